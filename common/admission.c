@@ -7,6 +7,7 @@
 #include <sodium.h>
 
 #include "common/admission.h"
+#include "common/base64.h"
 
 const uint8_t admission_none[WG_KEY_LEN];
 
@@ -46,13 +47,9 @@ admission_valid(const struct admins *by, const struct admission *a,
 bool
 admins_parse(const char *text, struct admins *out)
 {
-	size_t n;
-
 	for (out->n = 0; out->n < ADMIN_KEYS; text++) {
-		if (sodium_base642bin(out->key[out->n], ADMIN_KEY_LEN, text,
-			strlen(text), NULL, &n, &text,
-			sodium_base64_VARIANT_ORIGINAL) != 0 ||
-		    n != ADMIN_KEY_LEN)
+		text = base64_take(out->key[out->n], ADMIN_KEY_LEN, text);
+		if (text == NULL)
 			return false;
 		out->n++;
 		if (*text != ',')
@@ -68,8 +65,8 @@ admins_str(const struct admins *a, char text[ADMINS_TEXT])
 
 	text[0] = '\0';
 	for (i = 0; i < a->n; i++) {
-		sodium_bin2base64(text + i * 45, 45, a->key[i], ADMIN_KEY_LEN,
-		    sodium_base64_VARIANT_ORIGINAL);
+		sodium_bin2base64(
+		    text + i * 45, 45, a->key[i], ADMIN_KEY_LEN, BASE64);
 		if (i + 1 < a->n)
 			text[i * 45 + 44] = ',';
 	}

@@ -10,6 +10,7 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/fileio.h"
 #include "priv/wgkey.h"
 
@@ -24,20 +25,18 @@ wgkey_make(uint8_t key[WG_KEY_LEN])
 void
 wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT])
 {
-	sodium_bin2base64(
-	    text, WGKEY_TEXT, key, WG_KEY_LEN, sodium_base64_VARIANT_ORIGINAL);
+	sodium_bin2base64(text, WGKEY_TEXT, key, WG_KEY_LEN, BASE64);
 	text[WGKEY_TEXT - 1] = '\n';
 }
 
 int
 wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN])
 {
-	size_t n;
-
-	if (sodium_base642bin(key, WG_KEY_LEN, text, len, "\n", &n, NULL,
-		sodium_base64_VARIANT_ORIGINAL) != 0)
-		return -1;
-	return n == WG_KEY_LEN ? 0 : -1;
+	if (len > 0 && text[len - 1] == '\n')
+		len--;
+	return base64_decode(key, WG_KEY_LEN, text, len, BASE64) == WG_KEY_LEN
+		   ? 0
+		   : -1;
 }
 
 bool

@@ -20,7 +20,7 @@ check_admins(const char *s)
 	if (!admins_parse(s, &a))
 		return;
 	must(a.n >= 1 && a.n <= ADMIN_KEYS);
-	must(strlen(admins_str(&a, text)) == strlen(s));
+	must(strcmp(admins_str(&a, text), s) == 0);
 	must(admins_parse(text, &b) && b.n == a.n);
 	must(memcmp(a.key, b.key, a.n * sizeof(a.key[0])) == 0);
 }

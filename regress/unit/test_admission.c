@@ -16,8 +16,11 @@
 #include <sodium.h>
 
 #include "common/admission.h"
+#include "priv/wgkey.h"
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/invitation.h"
+#include "wesher/cli/option_value.h"
+#include "wesher/proto/node_meta.h"
 
 static struct admins admins;
 static uint8_t secret[2][ADMIN_SECRET_LEN];
@@ -101,6 +104,39 @@ admin_keys_as_text(void **state)
 	assert_false(admins_parse(more, &b));
 	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_false(admins_parse(bad[i], &b));
+}
+
+/* libsodium 1.0.18 takes any byte above 127 for a digit. */
+static void
+garbled_keys(void **state)
+{
+	char text[] = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", why[100];
+	uint8_t got[WG_KEY_LEN];
+	static struct conf c;
+	unsigned i;
+
+	(void)state;
+	for (i = 128; i < 256; i++) {
+		text[7] = (char)i;
+		assert_false(admins_parse(text, &c.admins));
+		assert_int_equal(value_keys(text, &c, why, sizeof(why)), -1);
+		assert_int_equal(wgkey_parse(text, strlen(text), got), -1);
+	}
+}
+
+static void
+no_admission_without_a_time(void **state)
+{
+	struct meta m = {.has_ext = true,
+	    .overlay.len = 4,
+	    .admission = {.time = 0x54494d45, .sig = {1}}};
+	uint8_t b[META_MAX];
+	size_t len = (size_t)meta_encode(&m, b, sizeof(b));
+
+	(void)state;
+	memset(memmem(b, len, "TIME", 4), 0, 4);
+	assert_int_equal(meta_decode(b, len, &m), 0);
+	assert_true(check_is_zero(&m.admission, sizeof(m.admission)));
 }
 
 static void
@@ -191,6 +227,8 @@ main(void)
 	    cmocka_unit_test(signatures),
 	    cmocka_unit_test(malleable_signature),
 	    cmocka_unit_test(admin_keys_as_text),
+	    cmocka_unit_test(garbled_keys),
+	    cmocka_unit_test(no_admission_without_a_time),
 	    cmocka_unit_test(key_file),
 	    cmocka_unit_test(invitations),
 	};

@@ -18,11 +18,11 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/fileio.h"
 #include "wesher/cli/admin_key.h"
 
 #define HEAD "wesher-admin-key-1 "
-#define B64  sodium_base64_VARIANT_ORIGINAL
 
 /* Of version 1. */
 #define OPS    3
@@ -34,8 +34,8 @@ struct sealed {
 	uint8_t box[crypto_secretbox_MACBYTES + ADMIN_SECRET_LEN];
 };
 
-#define PUB_TEXT    sodium_base64_ENCODED_LEN(ADMIN_KEY_LEN, B64)
-#define SEALED_TEXT sodium_base64_ENCODED_LEN(sizeof(struct sealed), B64)
+#define PUB_TEXT    BASE64_SIZE(ADMIN_KEY_LEN)
+#define SEALED_TEXT BASE64_SIZE(sizeof(struct sealed))
 #define FILE_MAX    4096
 
 static int
@@ -67,9 +67,9 @@ admin_key_new(const char *file, const char *passphrase,
 	crypto_secretbox_easy(s.box, secret, sizeof(secret), s.nonce, key);
 	sodium_memzero(secret, sizeof(secret));
 	sodium_memzero(key, sizeof(key));
-	sodium_bin2base64(text, sizeof(text), pub, ADMIN_KEY_LEN, B64);
+	sodium_bin2base64(text, sizeof(text), pub, ADMIN_KEY_LEN, BASE64);
 	sodium_bin2base64(
-	    sealed, sizeof(sealed), (uint8_t *)&s, sizeof(s), B64);
+	    sealed, sizeof(sealed), (uint8_t *)&s, sizeof(s), BASE64);
 	len = snprintf(line, sizeof(line), HEAD "%s %s\n", text, sealed);
 	fd = open(file, FILE_O_NEW, 0600);
 	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
@@ -87,19 +87,12 @@ admin_key_new(const char *file, const char *passphrase,
 static int
 parse(const char *text, uint8_t pub[ADMIN_KEY_LEN], struct sealed *s)
 {
-	const char *p = text + sizeof(HEAD) - 1;
-	size_t n;
-
-	if (strncmp(text, HEAD, sizeof(HEAD) - 1) != 0 ||
-	    sodium_base642bin(
-		pub, ADMIN_KEY_LEN, p, strlen(p), NULL, &n, &p, B64) != 0 ||
-	    n != ADMIN_KEY_LEN || *p++ != ' ')
+	if (strncmp(text, HEAD, strlen(HEAD)) != 0 ||
+	    (text = base64_take(pub, ADMIN_KEY_LEN, text + strlen(HEAD))) ==
+		NULL ||
+	    *text++ != ' ' || (text = base64_take(s, sizeof(*s), text)) == NULL)
 		return -1;
-	if (sodium_base642bin((uint8_t *)s, sizeof(*s), p, strlen(p), " \r\n",
-		&n, NULL, B64) != 0 ||
-	    n != sizeof(*s))
-		return -1;
-	return 0;
+	return text[strspn(text, " \r\n")] == '\0' ? 0 : -1;
 }
 
 int
@@ -141,11 +134,11 @@ admin_sign(const uint8_t secret[ADMIN_SECRET_LEN],
     const uint8_t key[WG_KEY_LEN], const char *name, char text[ADMIN_SIGNED])
 {
 	uint8_t what[ADMISSION_TEXT], sig[ADMIN_SIG_LEN];
-	char sig64[sodium_base64_ENCODED_LEN(ADMIN_SIG_LEN, B64)];
+	char sig64[BASE64_SIZE(ADMIN_SIG_LEN)];
 	uint32_t now = (uint32_t)time(NULL);
 
 	crypto_sign_detached(sig, NULL, what,
 	    admission_text(what, now, key, name, strlen(name)), secret);
-	sodium_bin2base64(sig64, sizeof(sig64), sig, sizeof(sig), B64);
+	sodium_bin2base64(sig64, sizeof(sig64), sig, sizeof(sig), BASE64);
 	snprintf(text, ADMIN_SIGNED, "%u %s", now, sig64);
 }

@@ -13,14 +13,14 @@
 #include <readpassphrase.h>
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/log.h"
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/control_client.h"
 #include "wesher/gossip/control.h"
 
-#define B64	 sodium_base64_VARIANT_ORIGINAL
-#define KEY_TEXT sodium_base64_ENCODED_LEN(WG_KEY_LEN, B64)
+#define KEY_TEXT BASE64_SIZE(WG_KEY_LEN)
 #define PASS_MAX 1024
 #define PASS_MIN 8
 #define LINE	 1024
@@ -92,7 +92,7 @@ admin_main(const struct options *o)
 	sodium_memzero(pass, sizeof(pass));
 	if (r == -1)
 		return 1;
-	sodium_bin2base64(text, sizeof(text), pub, sizeof(pub), B64);
+	sodium_bin2base64(text, sizeof(text), pub, sizeof(pub), BASE64);
 	printf("%s\n", text);
 	return fflush(stdout) == EOF;
 }
@@ -126,13 +126,9 @@ admit(const uint8_t secret[ADMIN_SECRET_LEN], const char *line)
 {
 	uint8_t key[WG_KEY_LEN];
 	char by[ADMIN_SIGNED];
-	const char *name;
-	size_t n;
+	const char *name = base64_take(key, sizeof(key), line);
 
-	if (sodium_base642bin(key, sizeof(key), line, strlen(line), NULL, &n,
-		&name, B64) != 0 ||
-	    n != sizeof(key) || *name++ != ' ' ||
-	    !check_name(name, strlen(name)))
+	if (name == NULL || *name++ != ' ' || !check_name(name, strlen(name)))
 		return false;
 	admin_sign(secret, key, name, by);
 	printf("%.*s %s %s\n", (int)(name - 1 - line), line, by, name);

@@ -14,6 +14,7 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/log.h"
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/cli.h"
@@ -23,7 +24,6 @@
 #include "wesher/gossip/control.h"
 #include "wesher/mesh/invited.h"
 
-#define B64    sodium_base64_VARIANT_ORIGINAL
 #define OUTPUT 8192
 #define JOINS  4
 
@@ -160,11 +160,9 @@ sign(const struct child *a, const uint8_t secret[ADMIN_SECRET_LEN],
 	uint8_t key[WG_KEY_LEN];
 	char by[ADMIN_SIGNED], line[CONTROL_LINE_MAX], said[OUTPUT];
 	struct child t = *a;
-	size_t n;
 
-	if (sodium_base642bin(key, sizeof(key), key64, strlen(key64), NULL, &n,
-		NULL, B64) != 0 ||
-	    n != sizeof(key) || strlen(name) > NAME_MAX_LEN)
+	if (base64_take(key, sizeof(key), key64) == NULL ||
+	    strlen(name) > NAME_MAX_LEN)
 		return 1;
 	admin_sign(secret, key, name, by);
 	if (self)
@@ -180,20 +178,17 @@ static const char *
 find_invited(char *lines, const struct conf *c, const char *name)
 {
 	uint8_t key[WG_KEY_LEN], mac[INVITED_MAC];
-	char want[sodium_base64_ENCODED_LEN(INVITED_MAC, B64)], *line;
+	char want[BASE64_SIZE(INVITED_MAC)], *line;
 	const char *key64, *proof;
-	size_t n;
 
 	while ((line = strsep(&lines, "\n")) != NULL) {
 		key64 = word(&line, " ");
 		proof = word(&line, " ");
 		if (line == NULL || strcmp(line, name) != 0 ||
-		    sodium_base642bin(key, sizeof(key), key64, strlen(key64),
-			NULL, &n, NULL, B64) != 0 ||
-		    n != sizeof(key))
+		    base64_take(key, sizeof(key), key64) == NULL)
 			continue;
 		invited_mac(c->invitation.secret, key, name, mac);
-		sodium_bin2base64(want, sizeof(want), mac, sizeof(mac), B64);
+		sodium_bin2base64(want, sizeof(want), mac, sizeof(mac), BASE64);
 		if (strlen(proof) == strlen(want) &&
 		    sodium_memcmp(proof, want, strlen(want)) == 0)
 			return key64;

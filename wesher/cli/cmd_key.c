@@ -13,6 +13,7 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/log.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/control_client.h"
@@ -24,14 +25,11 @@
 static int
 print_key(const uint8_t key[CLUSTER_KEY_LEN])
 {
-	char line[sodium_base64_ENCODED_LEN(
-		      CLUSTER_KEY_LEN, sodium_base64_VARIANT_ORIGINAL) +
-		  1];
+	char line[BASE64_SIZE(CLUSTER_KEY_LEN) + 1];
 	size_t len;
 	ssize_t n;
 
-	sodium_bin2base64(line, sizeof(line) - 1, key, CLUSTER_KEY_LEN,
-	    sodium_base64_VARIANT_ORIGINAL);
+	sodium_bin2base64(line, sizeof(line) - 1, key, CLUSTER_KEY_LEN, BASE64);
 	len = strlcat(line, "\n", sizeof(line));
 	n = write(STDOUT_FILENO, line, len);
 	sodium_memzero(line, sizeof(line));

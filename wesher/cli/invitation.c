@@ -13,20 +13,21 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "wesher/cli/invitation.h"
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
 #include "wesher/lib/host_port.h"
 
-#define HEAD "wesher-invitation-1"
-#define B64  sodium_base64_VARIANT_URLSAFE_NO_PADDING
+#define HEAD  "wesher-invitation-1"
+#define URL64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
 static json_t *
 put(const uint8_t *p, size_t len)
 {
-	char text[sodium_base64_ENCODED_LEN(CLUSTER_KEY_LEN, B64)];
+	char text[sodium_base64_ENCODED_LEN(CLUSTER_KEY_LEN, URL64)];
 
-	sodium_bin2base64(text, sizeof(text), p, len, B64);
+	sodium_bin2base64(text, sizeof(text), p, len, URL64);
 	return json_string(text);
 }
 
@@ -50,7 +51,7 @@ invitation_write(const struct conf *c, char text[INVITATION_MAX])
 		return 0;
 	strlcpy(text, HEAD "-", INVITATION_MAX);
 	sodium_bin2base64(text + sizeof(HEAD), INVITATION_MAX - sizeof(HEAD),
-	    (const uint8_t *)json, len, B64);
+	    (const uint8_t *)json, len, URL64);
 	sodium_memzero(json, sizeof(json));
 	return strlen(text);
 }
@@ -59,12 +60,9 @@ static bool
 get(const json_t *doc, const char *name, uint8_t *out, size_t want)
 {
 	const char *s = json_string_value(json_object_get(doc, name));
-	size_t n;
 
 	return s != NULL &&
-	       sodium_base642bin(
-		   out, want, s, strlen(s), NULL, &n, NULL, B64) == 0 &&
-	       n == want;
+	       base64_decode(out, want, s, strlen(s), URL64) == (ssize_t)want;
 }
 
 static bool
@@ -94,6 +92,7 @@ invitation_read(char *text, struct conf *c)
 	const char *admins, *by;
 	json_t *doc = NULL;
 	json_error_t e;
+	ssize_t size;
 	int r = -1;
 
 	for (i = 0; text[i] != '\0'; i++)
@@ -101,9 +100,9 @@ invitation_read(char *text, struct conf *c)
 			text[len++] = text[i];
 	text[len] = '\0';
 	if (strncmp(text, HEAD "-", sizeof(HEAD)) == 0 &&
-	    sodium_base642bin(json, sizeof(json), text + sizeof(HEAD),
-		len - sizeof(HEAD), NULL, &len, NULL, B64) == 0)
-		doc = json_loadb((char *)json, len, 0, &e);
+	    (size = base64_decode(json, sizeof(json), text + sizeof(HEAD),
+		 len - sizeof(HEAD), URL64)) != -1)
+		doc = json_loadb((char *)json, (size_t)size, 0, &e);
 	admins = json_string_value(json_object_get(doc, "admins"));
 	by = json_string_value(json_object_get(doc, "by"));
 	c->njoin = 0;

@@ -7,6 +7,7 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "wesher/cli/option_value.h"
 
 static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -40,21 +41,20 @@ key_add(const char *part, size_t len, struct conf *c, char *why, size_t whylen)
 {
 	char text[512];
 	uint8_t bin[sizeof(text)];
-	const char *end;
-	size_t n;
+	ssize_t n;
 	uint32_t i;
 	int ret = -1;
 
 	len = normalize(part, len, text, sizeof(text));
-	if (sodium_base642bin(bin, sizeof(bin), text, len, NULL, &n, &end,
-		sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == -1 ||
-	    end != text + len) {
+	n = base64_decode(bin, sizeof(bin), text, len,
+	    sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
+	if (n == -1) {
 		snprintf(why, whylen, "expected %u bytes in base64",
 		    CLUSTER_KEY_LEN);
 		goto out;
 	}
 	if (n != CLUSTER_KEY_LEN) {
-		snprintf(why, whylen, "expected a key of %u bytes, got %zu",
+		snprintf(why, whylen, "expected a key of %u bytes, got %zd",
 		    CLUSTER_KEY_LEN, n);
 		goto out;
 	}

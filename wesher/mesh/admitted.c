@@ -9,12 +9,11 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/log.h"
 #include "wesher/lib/event.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/proto/message.h"
-
-#define B64 sodium_base64_VARIANT_ORIGINAL
 
 static bool
 is_signed(const struct mesh *m, const char *name, size_t namelen,
@@ -85,13 +84,10 @@ admission_read(const char *text, struct admission *a)
 {
 	char *end;
 	unsigned long t = strtoul(text, &end, 10);
-	size_t n;
 
 	a->time = (uint32_t)t;
 	if (t == 0 || t > UINT32_MAX || *end != ' ' ||
-	    sodium_base642bin(a->sig, sizeof(a->sig), end + 1, strlen(end + 1),
-		NULL, &n, &text, B64) != 0 ||
-	    n != sizeof(a->sig))
+	    (text = base64_take(a->sig, sizeof(a->sig), end + 1)) == NULL)
 		return NULL;
 	return *text == ' ' ? text + 1 : text;
 }
@@ -100,12 +96,9 @@ admission_read(const char *text, struct admission *a)
 static bool
 read_own(const char *text, uint8_t key[WG_KEY_LEN], struct admission *a)
 {
-	size_t n;
-
-	return sodium_base642bin(key, WG_KEY_LEN, text, strlen(text), NULL, &n,
-		   &text, B64) == 0 &&
-	       n == WG_KEY_LEN && *text == ' ' &&
-	       (text = admission_read(text + 1, a)) != NULL && *text == '\0';
+	return (text = base64_take(key, WG_KEY_LEN, text)) != NULL &&
+	       *text == ' ' && (text = admission_read(text + 1, a)) != NULL &&
+	       *text == '\0';
 }
 
 /* NULL, or why this host does not take that admission. */

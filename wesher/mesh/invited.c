@@ -8,6 +8,7 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/log.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
@@ -111,10 +112,10 @@ mesh_invited(struct mesh *m)
 
 		if (h->name[0] == '\0')
 			continue;
-		sodium_bin2base64(key, sizeof(key), h->key, sizeof(h->key),
-		    sodium_base64_VARIANT_ORIGINAL);
-		sodium_bin2base64(mac, sizeof(mac), h->mac, sizeof(h->mac),
-		    sodium_base64_VARIANT_ORIGINAL);
+		sodium_bin2base64(
+		    key, sizeof(key), h->key, sizeof(h->key), BASE64);
+		sodium_bin2base64(
+		    mac, sizeof(mac), h->mac, sizeof(h->mac), BASE64);
 		json_array_append_new(
 		    list, json_pack("{s:o, s:s, s:s}", "name",
 			      json_text(h->name), "key", key, "proof", mac));

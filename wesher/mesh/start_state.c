@@ -15,6 +15,7 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/check.h"
 #include "common/log.h"
 #include "common/privmsg.h"
@@ -22,9 +23,7 @@
 #include "wesher/mesh/start_state.h"
 #include "wesher/net/hosts_lookup.h"
 
-#define KEY_TEXT                   \
-	sodium_base64_ENCODED_LEN( \
-	    CLUSTER_KEY_LEN, sodium_base64_VARIANT_ORIGINAL)
+#define KEY_TEXT BASE64_SIZE(CLUSTER_KEY_LEN)
 
 static char go_state[128]; /* the path of Go wesher's state file */
 static bool go_refused; /* wesher-priv did not open it */
@@ -158,8 +157,7 @@ show_key(const uint8_t key[CLUSTER_KEY_LEN])
 	size_t len;
 
 	memcpy(line, head, at);
-	sodium_bin2base64(line + at, KEY_TEXT, key, CLUSTER_KEY_LEN,
-	    sodium_base64_VARIANT_ORIGINAL);
+	sodium_bin2base64(line + at, KEY_TEXT, key, CLUSTER_KEY_LEN, BASE64);
 	len = strlen(line);
 	line[len++] = '\n';
 	if (write(STDOUT_FILENO, line, len) == -1)

@@ -18,6 +18,7 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "common/check.h"
 #include "wesher/mesh/state_int.h"
 #include "wesher/proto/node_meta.h"
@@ -110,19 +111,10 @@ check_shape(const char *text, size_t len)
 static ssize_t
 get_bytes(const json_t *j, uint8_t *out, size_t cap)
 {
-	const char *s = json_string_value(j), *end = NULL;
-	size_t len = json_string_length(j), i, n;
-
-	if (s == NULL || len % 4 != 0)
+	if (!json_is_string(j))
 		return -1;
-	/* libsodium 1.0.18 accepts bytes above 0x7f as digits. */
-	for (i = 0; i < len; i++)
-		if (s[i] & 0x80)
-			return -1;
-	if (sodium_base642bin(out, cap, s, len, NULL, &n, &end, B64) == -1 ||
-	    end != s + len)
-		return -1;
-	return (ssize_t)n;
+	return base64_decode(
+	    out, cap, json_string_value(j), json_string_length(j), BASE64);
 }
 
 /* A string, or {"IP": string, "Mask": ...} of Go wesher before 0.3; else len 0. */

@@ -3,10 +3,10 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "wesher/mesh/state.h"
 
 /* Reading (state.c) and writing (state_write.c) the state file share this. */
-#define B64 sodium_base64_VARIANT_ORIGINAL
 
 /* An allocation failed. jansson does not always report it, and a state that
  * lacks something must not replace a complete one. */

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "common/base64.h"
 #include "common/check.h"
 #include "wesher/mesh/state_int.h"
 #include "wesher/proto/node_meta.h"
@@ -14,12 +15,12 @@
 static json_t *
 put_bytes(const uint8_t *p, size_t len)
 {
-	char text[sodium_base64_ENCODED_LEN(META_MAX, B64)];
+	char text[BASE64_SIZE(META_MAX)];
 	json_t *j;
 
 	if (len > META_MAX)
 		return json_string("");
-	sodium_bin2base64(text, sizeof(text), p, len, B64);
+	sodium_bin2base64(text, sizeof(text), p, len, BASE64);
 	j = json_string(text);
 	sodium_memzero(text, strlen(text)); /* it may be a key */
 	return j;
@@ -234,7 +235,7 @@ static char *
 join_parts(const struct state *s, const char *nodes, const char *failed,
     const char *rest, size_t *len)
 {
-	char key[sodium_base64_ENCODED_LEN(CLUSTER_KEY_LEN, B64)] = "";
+	char key[BASE64_SIZE(CLUSTER_KEY_LEN)] = "";
 	size_t size = strlen(nodes) + strlen(failed) + strlen(rest) + 128;
 	char *text = state_noting(malloc(size));
 
@@ -242,7 +243,7 @@ join_parts(const struct state *s, const char *nodes, const char *failed,
 		return NULL;
 	if (s->has_key)
 		sodium_bin2base64(
-		    key, sizeof(key), s->key, sizeof(s->key), B64);
+		    key, sizeof(key), s->key, sizeof(s->key), BASE64);
 	*len = (size_t)snprintf(text, size,
 	    "{\n  \"ClusterKey\": \"%s\",\n  \"Nodes\": [%s],%s%s%s%s\n", key,
 	    nodes, *failed != '\0' ? "\n  \"Failed\": [" : "", failed,

@@ -9,6 +9,7 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
 
@@ -306,14 +307,12 @@ admission_doc(const struct mesh *m)
 static json_t *
 head_doc(struct mesh *m)
 {
-	char net[IPNET_STRLEN], key[sodium_base64_ENCODED_LEN(WG_KEY_LEN,
-				    sodium_base64_VARIANT_ORIGINAL)];
+	char net[IPNET_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
 	json_int_t uptime = (m->now - m->started) / US_PER_S;
 	struct mesh_view v;
 
 	mesh_view(m, &v);
-	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey),
-	    sodium_base64_VARIANT_ORIGINAL);
+	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
 	return json_pack(
 	    "{s:o, s:o, s:o, s:s, s:o, s:s, s:s, s:I, s:i, s:i, s:i, s:I, s:I, "
 	    "s:o}",

@@ -15,6 +15,7 @@
 
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "wesher/proto/admission_bytes.h"
 #include "wesher/proto/gob.h"
 #include "wesher/proto/node_meta.h"
@@ -273,8 +274,7 @@ x_item(struct meta *m, uint8_t type, const uint8_t *p, size_t len)
 		m->expelled = len == 4 ? be(p, 4) : 0;
 		return 0;
 	case X_ADMISSION:
-		m->admission.time = 0;
-		if (len == ADMISSION_BYTES)
+		if (len == ADMISSION_BYTES && be(p, 4) != 0)
 			admission_get(p, &m->admission);
 		return 0;
 	default:
@@ -569,8 +569,8 @@ put_value(struct out *o, const struct meta *m)
 	put(o, "\xff\x82", 2);
 	put_overlay(o, m);
 	if (m->has_pubkey) {
-		sodium_bin2base64(text, sizeof(text), m->pubkey,
-		    sizeof(m->pubkey), sodium_base64_VARIANT_ORIGINAL);
+		sodium_bin2base64(
+		    text, sizeof(text), m->pubkey, sizeof(m->pubkey), BASE64);
 		put_field(o, 1, text, KEY_TEXT);
 	} else
 		delta = 2;
