@@ -67,7 +67,7 @@ T_WESHER = $(patsubst regress/unit/%.c,$(O)/unit/%,$(filter-out \
 	regress/unit/priv_%.c,$(wildcard regress/unit/*.c)))
 # Of these the ones that use the simulator.
 T_HOSTS = $(addprefix $(O)/unit/,test_hostile_address test_hostile_self \
-	test_hostile_swim test_swim_cluster test_unconfirmed)
+	test_hostile_swim test_signed_mesh test_swim_cluster test_unconfirmed)
 
 # In these any allocation of ours can be made to fail: regress/unit/oom.h.
 T_OOM = $(addprefix $(O)/unit/,priv_faults test_overlay_addr test_mesh \
@@ -166,7 +166,7 @@ $(F_PRIV): $(O)/fuzz/%: $(O)/obj/regress/fuzz/%.o $(filter %.o,$(F_MAIN)) \
 $(F_WESHER): $(O)/fuzz/%: $(O)/obj/regress/fuzz/%.o $(filter %.o,$(F_MAIN)) \
     $(A_WESHER) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $^ $(LD_WESHER)
+	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $^ $(LD_WESHER) $(LD_TEST)
 
 $(O)/fuzz/seeds: $(O)/obj/regress/fuzz/seeds.o $(A_WESHER) $(A_COMMON)
 	@mkdir -p $(@D)

@@ -9,11 +9,11 @@
 #include "common/admission.h"
 #include "common/base64.h"
 
-const uint8_t admission_none[WG_KEY_LEN];
+const struct identity identity_none;
 
 size_t
 admission_text(uint8_t text[ADMISSION_TEXT], uint32_t time,
-    const uint8_t key[WG_KEY_LEN], const char *name, size_t len)
+    const struct identity *id, const char *name, size_t len)
 {
 	static const char what[16] =
 	    "wesher admission"; /* no other signature */
@@ -22,21 +22,21 @@ admission_text(uint8_t text[ADMISSION_TEXT], uint32_t time,
 
 	memcpy(text, what, 16);
 	memcpy(text + 16, t, 4);
-	memcpy(text + 20, key, WG_KEY_LEN);
-	memcpy(text + 20 + WG_KEY_LEN, name, len);
-	return 20 + WG_KEY_LEN + len;
+	memcpy(text + 20, id, sizeof(*id));
+	memcpy(text + 20 + sizeof(*id), name, len);
+	return 20 + sizeof(*id) + len;
 }
 
 bool
 admission_valid(const struct admins *by, const struct admission *a,
-    const uint8_t key[WG_KEY_LEN], const char *name, size_t len)
+    const struct identity *id, const char *name, size_t len)
 {
 	uint8_t text[ADMISSION_TEXT];
 	uint32_t i;
 
 	if (a->time == 0 || len > NAME_MAX_LEN)
 		return false;
-	len = admission_text(text, a->time, key, name, len);
+	len = admission_text(text, a->time, id, name, len);
 	for (i = 0; i < by->n; i++)
 		if (crypto_sign_verify_detached(
 			a->sig, text, len, by->key[i]) == 0)

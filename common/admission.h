@@ -8,8 +8,8 @@
 #include "common/check.h"
 
 /*
- * The administrator signs who is a member, by name and WireGuard key, and who is
- * none any more, by name. Both programs check that, with the public keys of
+ * The administrator signs admissions, by name and identity, and expulsions, by
+ * name. Both programs check them, with the public keys of
  * --admin-key (wesher-protocol(7), ADMISSION).
  */
 #define ADMIN_KEYS    4
@@ -26,18 +26,24 @@ struct admission {
 	uint8_t sig[ADMIN_SIG_LEN];
 };
 
-/* For the key of an expulsion, which ends all admissions of that name up to its
- * time. */
-extern const uint8_t admission_none[WG_KEY_LEN];
+/* The public keys of a member. */
+#define SIGNING_KEY_LEN 32
+struct identity {
+	uint8_t wireguard[WG_KEY_LEN];
+	uint8_t signing[SIGNING_KEY_LEN]; /* Ed25519, for its announcements */
+};
+
+/* Of an expulsion, which ends all admissions of that name up to its time. */
+extern const struct identity identity_none;
 
 /* What is signed. */
-#define ADMISSION_TEXT (16 + 4 + WG_KEY_LEN + NAME_MAX_LEN)
+#define ADMISSION_TEXT (16 + 4 + sizeof(struct identity) + NAME_MAX_LEN)
 size_t admission_text(uint8_t text[ADMISSION_TEXT], uint32_t time,
-    const uint8_t key[WG_KEY_LEN], const char *name, size_t len);
+    const struct identity *id, const char *name, size_t len);
 
-/* Has one of them signed this name with this key? */
+/* Has one of them signed this name with this identity? */
 bool admission_valid(const struct admins *by, const struct admission *a,
-    const uint8_t key[WG_KEY_LEN], const char *name, size_t len);
+    const struct identity *id, const char *name, size_t len);
 
 /* KEY[,KEY] in base64. */
 #define ADMINS_TEXT (ADMIN_KEYS * 45)

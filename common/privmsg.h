@@ -11,7 +11,7 @@
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 11
+#define PRIV_VERSION 12
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -21,7 +21,7 @@
 #define PRIV_RECORDS(R)               \
 	R(READY, 1, 8, bare)          \
 	R(SELF, 2, 12, self)          \
-	R(PEER_SET, 3, 444, peer_set) \
+	R(PEER_SET, 3, 476, peer_set) \
 	R(PEER_DEL, 4, 40, peer_del)  \
 	R(SYNC, 5, 8, bare)           \
 	R(ALIVE, 6, 20, alive)        \
@@ -98,7 +98,8 @@ struct priv_peer_set {
 	 * session */
 	uint8_t oldkey[WG_KEY_LEN];
 	struct priv_ep endpoint;
-	struct admission admission; /* of name and key, or zeros */
+	struct admission admission; /* of name and both keys, or zeros */
+	uint8_t signing_key[SIGNING_KEY_LEN];
 };
 
 struct priv_peer_del {
@@ -119,7 +120,7 @@ struct priv_vacant {
 
 struct priv_expel {
 	struct priv_hdr h;
-	struct admission by; /* of the name, with admission_none */
+	struct admission by; /* of the name, with identity_none */
 	uint8_t namelen;
 	uint8_t pad[3];
 	char name[256]; /* namelen bytes, then zeros */

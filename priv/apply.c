@@ -183,6 +183,7 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	if (q == NULL)
 		return -ENOMEM;
 	q->hosts = w->hosts;
+	q->admitted = w->admission.time;
 	q->passive = w->passive;
 	duty_hosts_changed(p);
 	q->pending = true;

@@ -114,6 +114,8 @@ do_peer_set(struct priv *p, struct request *q)
 
 	memcpy(q->r.key, s->key, WG_KEY_LEN);
 	memcpy(w.w.key, s->key, WG_KEY_LEN);
+	memcpy(w.id.wireguard, s->key, WG_KEY_LEN);
+	memcpy(w.id.signing, s->signing_key, SIGNING_KEY_LEN);
 	w.hosts = s->flags & PRIV_PEER_HOSTS &&
 		  hostname_error(s->name, s->namelen, p->name,
 		      p->env.pol->hosts_domains) == NULL;
@@ -227,7 +229,7 @@ do_expel(struct priv *p, struct request *q)
 
 	if (!bucket_take(&p->changes, p->env.now))
 		return -EBUSY;
-	if (!admission_valid(&p->env.pol->admins, &x->by, admission_none,
+	if (!admission_valid(&p->env.pol->admins, &x->by, &identity_none,
 		x->name, x->namelen))
 		return -EACCES;
 	err = expelled_add(&p->env.expelled, x->name, x->namelen, x->by.time);
@@ -236,7 +238,8 @@ do_expel(struct priv *p, struct request *q)
 	apply_flush(p);
 	for (f = peers_from(&p->env.peers, NULL); f != NULL; f = next) {
 		next = peers_next(f);
-		if (f->name == NULL || strcmp(f->name, x->name) != 0)
+		if (f->name == NULL || strcmp(f->name, x->name) != 0 ||
+		    f->admitted > x->by.time)
 			continue;
 		apply_room(p);
 		apply_drop(p, f, NULL);

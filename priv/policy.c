@@ -153,8 +153,8 @@ policy_peer(struct policy_env *e, struct want *w)
 	    !wgkey_usable(w->w.key))
 		return -EKEYREJECTED;
 	if (e->pol->admins.n > 0 &&
-	    (!admission_valid(&e->pol->admins, &w->admission, w->w.key, w->name,
-		 w->namelen) ||
+	    (!admission_valid(
+		 &e->pol->admins, &w->admission, &w->id, w->name, w->namelen) ||
 		w->admission.time <=
 		    expelled_since(&e->expelled, w->name, w->namelen)))
 		return -EACCES;

@@ -21,6 +21,7 @@ struct peer {
 	char *name; /* NULL for an adopted peer */
 	struct hosts_line line;
 	bool hosts, adopted, pending, unsure; /* unsure: a change failed */
+	uint32_t admitted; /* the time of its admission */
 	bool passive; /* as it was asked for */
 	bool seen; /* by the running repair */
 	int64_t until; /* ms; a former peer's address waits until then */
@@ -93,6 +94,7 @@ struct want {
 	struct wg_peer w; /* addr: a static address, or derived here */
 	const uint8_t *oldkey; /* NULL if it replaces none */
 	struct admission admission;
+	struct identity id;
 	bool reset; /* end its session */
 	struct peer *old; /* set here: the peer with oldkey */
 };

@@ -180,29 +180,25 @@ begin_mesh() {
 	KEY=$(head -c 32 /dev/urandom | base64)
 }
 
-# With WESHER_TEST_ADMISSION=1 all hosts require admission, and get it when they
-# start.
+# With WESHER_TEST_ADMISSION=1 all hosts require admission: host1 invites the others
+# at their first start.
 admin_begin() {
-	ADMIN=$WESHER
 	echo "a long passphrase" >"$DIR/pass"
-	ADMIN_OPTION=--admin-key=$("$ADMIN" admin new --admin-file "$DIR/admin.key" \
+	ADMIN_OPTION=--admin-key=$("$WESHER" admin new --admin-file "$DIR/admin.key" \
 	    --passphrase-file "$DIR/pass")
 }
 
-admit() { # NAME
-	on "$1" "$WESHER" request | "$ADMIN" admit --admin-file "$DIR/admin.key" \
-	    --passphrase-file "$DIR/pass" | on "$1" "$WESHER" admitted
-}
-
-admit_soon() { # NAME
-	[ -n "$ADMIN_OPTION" ] || return 0
-	for as_i in 1 2 3 4 5 6 7 8 9; do
-		sleep 0.5
-		case $(on "$1" "$WESHER" status --json) in
-		*'"admitted": true'*) return ;;
-		esac
-		admit "$1" && return
-	done >/dev/null 2>&1 &
+# Sets INVITATION, an option for the next start.
+invite_once() { # NAME
+	INVITATION=
+	[ -n "$ADMIN_OPTION" ] && [ "$1" != host1 ] && [ ! -e "$DIR/$1/etc/token" ] ||
+	    return 0
+	wait_until 30 logged host1 event=started
+	on host1 "$WESHER" invite "$1" --admin-file "$DIR/admin.key" \
+	    --passphrase-file "$DIR/pass" >"$DIR/$1/etc/token" 2>>"$DIR/invite.log" &
+	PIDS="$PIDS $!"
+	must "an invitation for $1" wait_until 30 test -s "$DIR/$1/etc/token"
+	INVITATION=--invitation-file=/etc/token
 }
 
 # wesher-priv is executed only from folders that are root's alone, which a
@@ -325,15 +321,16 @@ on_exec() { # NAME COMMAND...
 run_wesher() { # ID OPTION...
 	rw_id=$1
 	shift
+	[ -z "${INVITATION:-}" ] || [ "${1:-}" != --cluster-key ] || shift 2
 	# shellcheck disable=SC2086
 	on_exec "${rw_id%%.*}" env -i PATH="$PATH" HOME=/root \
 	    sh -c 'echo $$ >"/run/test.$1"; shift; exec "$@"' sh \
-	    "$rw_id" ${PROGRAM:-"$WESHER" -d} "$@" $ADMIN_OPTION
+	    "$rw_id" ${PROGRAM:-"$WESHER" -d} "$@" ${INVITATION:-$ADMIN_OPTION}
 }
 
 start() { # ID OPTION...
 	: >>"$DIR/$1.log"
-	admit_soon "${1%%.*}"
+	invite_once "${1%%.*}"
 	run_wesher "$@" >>"$DIR/$1.log" 2>&1 </dev/null &
 	PIDS="$PIDS $!"
 	echo $! >"$DIR/$1.pid"
@@ -344,7 +341,7 @@ start_loop() { # ID OPTION...
 	sl_id=$1
 	shift
 	rm -f "$DIR/$sl_id.noloop"
-	admit_soon "$sl_id"
+	invite_once "$sl_id"
 	while [ ! -e "$DIR/$sl_id.noloop" ]; do
 		(run_wesher "$sl_id" "$@")
 		echo "loop: ended with status $?, again"
@@ -382,7 +379,6 @@ start_tty() { # ID OPTION...
 	: >>"$DIR/$1.log"
 	st_id=$1
 	shift
-	admit_soon "$st_id"
 	on_exec "$st_id" env -i PATH="$PATH" HOME=/root SHELL=/bin/sh \
 	    script -qefc "echo \$\$ >/run/test.$st_id; exec $WESHER -d $* $ADMIN_OPTION" \
 	    /dev/null >>"$DIR/$st_id.log" 2>&1 </dev/null &

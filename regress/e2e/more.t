@@ -12,7 +12,8 @@ for s in collision partsigned natrelay natmoves nattable natmixed hostile vpn in
     rename clone crossed firewalls mixed mixed02 killed moving02 readdress \
     cleartext suspend clock meddling duplicate moving newhome dualstack \
     lancover wildcard oneway hearsay resolver check hostsfile container \
-    openrc runit hostilefolder rotate admission invite threesigned restartsigned - thirty; do
+    openrc runit hostilefolder rotate admission invite threesigned restartsigned \
+    kill9signed outlivesigned - thirty; do
 	[ "$s" = - ] || s=regress/e2e/$s
 	set -- "$@" "$s"
 done

@@ -4,6 +4,7 @@
  * byte may put the rest into the extension field of a right struct, since the
  * fuzzer would seldom get there by itself.
  */
+#include "wesher/proto/announcement.h"
 #include "wesher/proto/gob.h"
 #include "wesher/proto/node_meta.h"
 #include "regress/fuzz/fuzz.h"
@@ -118,6 +119,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(m.overlay.len == 0 || m.overlay.len == 4 ||
 		     m.overlay.len == 16);
 		must(!m.has_wgport || m.wgport != 0);
+		must(
+		    m.serial_at == 0 || m.serial_at + 4 + ADMIN_SIG_LEN <= len);
+		must(!announcement_valid(&(struct ipport){0}, p, len));
 		write_and_read(&m, META_V03);
 		write_and_read(&m, META_V02);
 	} else {

@@ -237,6 +237,24 @@ inside_member(void)
 	seed("meta", "m", 1, buf, (size_t)len);
 }
 
+/* One message of each kind for mesh.c, in its length, with a name at its end. */
+static void
+user_messages(void)
+{
+	static const char heads[][3] = {{0, 42, 'K'}, {1, 90, 'k'},
+	    {1, 74, 'X'}, {1, 102, 'I'}, {1, 69, 'i'}, {0, 35, 'Y'},
+	    {0, 35, 'y'}};
+	size_t i, len;
+
+	for (i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {
+		uint8_t b[128] = {1};
+
+		len = (size_t)heads[i][1] - 1;
+		memcpy(b + len - 5, "node2", 6);
+		seed("mesh", heads[i], 3, b, len);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -254,6 +272,7 @@ main(int argc, char **argv)
 	hexes("gob-handmade.json", "hex", "meta", "m", 1);
 	TEXT("meta", "X\1\1\1\5\2\2\xca\x6c\3\0\4\4\0\0\0\1");
 	inside_member();
+	user_messages();
 	texts();
 	netlinks();
 	events();

@@ -7,25 +7,20 @@
 
 #define HOUR (3600 * SEC)
 
+static bool admission; /* all experiments run without and with it */
+#define TITLE (admission ? "rotate, with admission" : "rotate")
+
 static struct cluster *
 mesh_of(unsigned n, uint64_t seed, unsigned *suspected)
 {
 	struct hosts_config cfg = {.seed = seed,
+	    .admission = admission,
 	    .level = LOG_L_INFO,
 	    .log = hosts_count_suspicions,
 	    .arg = suspected};
 	struct cluster *c = hosts_new(n, &cfg);
-	unsigned i;
 
-	start_member(c, 0);
-	run_for(c, SEC);
-	for (i = 1; i < n; i++) {
-		host_join(c, i, cluster_node(c, 0)->name);
-		start_member(c, i);
-		run_for(c, SEC / 20);
-	}
-	sim_assert(wait_whole(c, 600 * SEC) != -1);
-	run_for(c, 60 * SEC);
+	hosts_settle(c, n);
 	*suspected = 0;
 	return c;
 }
@@ -52,7 +47,7 @@ have_one_key(struct cluster *c, void *arg)
 static void
 row(const char *what, int64_t us, int64_t most, unsigned suspected)
 {
-	sim_row("rotate", what, "memberlist: by hand",
+	sim_row(TITLE, what, "memberlist: by hand",
 	    sim_fmt("one key after %.1f s, %u suspicions",
 		us == -1 ? -1 : (double)us / SEC, suspected),
 	    sim_fmt("%lld s, no suspicion", (long long)(most / SEC)),
@@ -112,7 +107,7 @@ cuts(uint64_t seed, unsigned times, bool twice)
 
 	for (i = 0; i < times; i++)
 		cut_at(seed + i, (int64_t)i * 3 * SEC / times, twice, &worst);
-	sim_row("rotate",
+	sim_row(TITLE,
 	    sim_fmt("a third cut off for an hour within 3 s, %u meshes%s",
 		times, twice ? ", and both parts change the key" : ""),
 	    "memberlist: apart for good",
@@ -143,7 +138,7 @@ away(uint64_t seed)
 		worst = us == -1 || worst == -1 ? -1 : us > worst ? us : worst;
 	}
 	run_for(c, 60 * SEC);
-	sim_row("rotate", "off at the change, back after 0, 1, 24 and 71 hours",
+	sim_row(TITLE, "off at the change, back after 0, 1, 24 and 71 hours",
 	    "memberlist: by hand",
 	    sim_fmt("has the key after %.1f s",
 		worst == -1 ? -1 : (double)worst / SEC),
@@ -172,12 +167,26 @@ killed(uint64_t seed, unsigned times)
 		worst = us == -1 || worst == -1 ? -1 : us > worst ? us : worst;
 		cluster_free(c);
 	}
-	sim_row("rotate",
+	sim_row(TITLE,
 	    sim_fmt("killed within a second of its change, %u meshes", times),
 	    "memberlist: by hand",
 	    sim_fmt(
 		"one key after %.1f s", worst == -1 ? -1 : (double)worst / SEC),
 	    "10 s", worst != -1 && worst <= 10 * SEC);
+}
+
+static void
+experiments(const struct sim_options *o)
+{
+	const bool brief = o->length == SIM_SHORT;
+
+	at_rest(30, o->seed);
+	cuts(o->seed, brief ? 8 : 100, false);
+	cuts(o->seed, brief ? 4 : 50, true);
+	away(o->seed);
+	killed(o->seed, brief ? 10 : 100);
+	if (!brief)
+		at_rest(1000, o->seed);
 }
 
 int
@@ -186,12 +195,8 @@ main(int argc, char **argv)
 	struct sim_options o;
 
 	sim_options(argc, argv, &o);
-	at_rest(30, o.seed);
-	cuts(o.seed, o.length == SIM_SHORT ? 8 : 100, false);
-	cuts(o.seed, o.length == SIM_SHORT ? 4 : 50, true);
-	away(o.seed);
-	killed(o.seed, o.length == SIM_SHORT ? 10 : 100);
-	if (o.length != SIM_SHORT)
-		at_rest(1000, o.seed);
+	experiments(&o);
+	admission = true;
+	experiments(&o);
 	return 0;
 }

@@ -24,6 +24,7 @@
 #define FAR	  (1000000 * SEC)
 #define EXCHANGE  (10 * SEC)
 #define START_MAX (1800 * SEC)
+#define METALEN	  340 /* of an admitted member, rounded up */
 #define SAVED	  4
 
 /* How the members learned of each other. */
@@ -267,7 +268,7 @@ make(const struct sim_options *o, enum mesh mesh, unsigned n)
 {
 	struct cluster_config cfg = {.profile = &swim_wan,
 	    .seed = o->seed,
-	    .metalen = 124,
+	    .metalen = METALEN,
 	    .warm = mesh != MESH_STARTED};
 	struct cluster *c = cluster_new(n, &cfg);
 

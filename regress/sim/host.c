@@ -515,8 +515,10 @@ host_new(struct cluster *c, unsigned i)
 	h->conf.forget_after = DEF_FORGET;
 	h->change = cfg->change;
 	h->counters = cfg->counters;
-	h->k = kernel_new(h, &pol);
 	host_key(c, i, 0, h->pubkey);
+	if (cfg->admission)
+		admin_enrol(n, &pol);
+	h->k = kernel_new(h, &pol);
 }
 
 struct ipaddr

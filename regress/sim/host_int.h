@@ -73,6 +73,9 @@ unsigned host_in_key(const uint8_t key[WG_KEY_LEN]);
 
 struct ipaddr host_go_overlay(const struct node *n);
 
+/* admin.c: give a new host --admin-key, and a state file with its admission. */
+void admin_enrol(struct node *n, struct policy *pol);
+
 /* kernel.c */
 struct kernel *kernel_new(struct host *h, const struct policy *pol);
 void kernel_free(struct kernel *k);

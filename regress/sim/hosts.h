@@ -28,6 +28,7 @@ struct hosts_config {
 	unsigned go_members;
 	const struct network *network; /* NULL: WAN */
 	bool allow_static;
+	bool admission; /* all require it, and have it from the start */
 	uint32_t hold_down; /* seconds, 0: the default */
 	enum log_level level; /* the least severe level that is logged */
 	/* Hooks; NULL: none. They may look and must not call the simulator,
@@ -59,6 +60,8 @@ struct cluster *hosts_new(unsigned n, const struct hosts_config *cfg);
 
 /* Start first .. last-1 one after the other within this time (us). */
 void hosts_start(struct cluster *c, unsigned first, unsigned last, int64_t us);
+/* Start the first n, which join host 0, and wait until the mesh is whole and calm. */
+void hosts_settle(struct cluster *c, unsigned n);
 /* Add a --join for its next start. text: HOST or HOST:PORT. The names of hosts
  * resolve. */
 void host_join(struct cluster *c, unsigned i, const char *text);
@@ -79,6 +82,9 @@ void host_move(struct cluster *c, unsigned i);
 /* A running host replaces the cluster key; at_once: refuse the old ones soon.
  * False: it does not do that. */
 bool host_rotate(struct cluster *c, unsigned i, bool at_once);
+/* With cfg.admission: host `by` expels host i; a running host is admitted again. */
+void host_expel(struct cluster *c, unsigned by, unsigned i);
+void host_admit(struct cluster *c, unsigned i);
 /* The cluster key that a running host uses, by its name. */
 uint32_t host_cluster_key(struct cluster *c, unsigned i);
 /* Set the host's wall clock off by this many seconds. */

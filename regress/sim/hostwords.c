@@ -276,6 +276,22 @@ wait_whole(struct cluster *c, int64_t max)
 	return run_until(c, SIM_STEP, max, whole, NULL);
 }
 
+void
+hosts_settle(struct cluster *c, unsigned n)
+{
+	unsigned i;
+
+	start_member(c, 0);
+	run_for(c, SEC);
+	for (i = 1; i < n; i++) {
+		host_join(c, i, cluster_node(c, 0)->name);
+		start_member(c, i);
+		run_for(c, SEC / 20);
+	}
+	sim_assert(wait_whole(c, 600 * SEC) != -1);
+	run_for(c, 60 * SEC);
+}
+
 /* Does a hold b alive, at b's address? */
 static bool
 holds_alive(struct node *a, struct node *b)

@@ -383,6 +383,18 @@ kernel_net(struct node *n)
 	tell(n);
 }
 
+/* All hosts write their expulsions here, and none reads them. */
+static int
+scratch_file(void)
+{
+	static FILE *f;
+
+	if (f == NULL)
+		f = tmpfile();
+	sim_assert(f != NULL);
+	return fileno(f);
+}
+
 void
 kernel_start(struct node *n)
 {
@@ -392,6 +404,7 @@ kernel_start(struct node *n)
 
 	sim_assert(p != NULL);
 	p->boundary = -1;
+	p->env.expelled.fd = scratch_file();
 	p->wgkey = &k->key;
 	p->env.pol = &k->pol;
 	p->env.ifindex = 7;

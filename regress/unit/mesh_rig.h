@@ -20,6 +20,8 @@
 
 #include <errno.h>
 
+#include <sodium.h>
+
 #include "common/log.h"
 #include "common/overlay.h"
 #include "common/clock.h"
@@ -29,6 +31,7 @@
 #include "wesher/net/priv_client.h"
 #include "wesher/mesh/invited.h"
 #include "wesher/mesh/key_usage.h"
+#include "wesher/proto/announcement.h"
 #include "wesher/proto/message.h"
 
 #define ASKED_MAX 262144
@@ -603,6 +606,8 @@ static inline size_t
 node_meta(const struct node *n, uint8_t buf[META_MAX])
 {
 	struct meta m = {.has_pubkey = true, .has_ext = n->x == 1};
+	const struct ipport at = {{.len = 4, .b = {192, 0, 2, n->k}}, 7946};
+	uint8_t secret[SIGNING_SECRET_LEN] = {0};
 	ssize_t len;
 
 	m.dialect = n->x == -1 ? META_V02 : META_V03;
@@ -623,8 +628,11 @@ node_meta(const struct node *n, uint8_t buf[META_MAX])
 		m.is_static = !w.forged[n->k];
 	}
 	memset(m.pubkey, n->k, WG_KEY_LEN);
+	if (m.admission.time != 0)
+		crypto_sign_seed_keypair(m.signing_key, secret, m.pubkey);
 	len = meta_encode(&m, buf, META_MAX);
 	assert_true(len > 0);
+	(void)announcement_sign(secret, 1, &at, buf, (size_t)len);
 	return (size_t)len;
 }
 

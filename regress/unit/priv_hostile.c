@@ -400,14 +400,16 @@ test_unsigned(void **state)
 {
 	uint8_t admin[crypto_sign_SECRETKEYBYTES], text[ADMISSION_TEXT];
 	struct admission a = {.time = 1700000000};
+	struct identity id = {0};
 	unsigned i, j, set = 0;
 	union priv_msg m;
 
 	(void)state;
+	memcpy(id.wireguard, h.keys[0], WG_KEY_LEN);
 	pol.admins.n = 1;
 	crypto_sign_keypair(pol.admins.key[0], admin);
 	crypto_sign_detached(a.sig, NULL, text,
-	    admission_text(text, a.time, h.keys[0], "n1", 2), admin);
+	    admission_text(text, a.time, &id, "n1", 2), admin);
 	reach(PS_UP);
 	for (i = 0; i < 20000; i++) {
 		(void)hostile_request(&h, &m);
@@ -434,7 +436,7 @@ test_unsigned(void **state)
 	assert_true(say(&m, sizeof(m.expel)));
 	assert_int_equal(expelled_since(&p->env.expelled, "n1", 2), 0);
 	crypto_sign_detached(m.expel.by.sig, NULL, text,
-	    admission_text(text, a.time, admission_none, "n1", 2), admin);
+	    admission_text(text, a.time, &identity_none, "n1", 2), admin);
 	p->env.expelled.fd = memfd_create("expelled", 0);
 	assert_true(say(&m, sizeof(m.expel)));
 	apply_flush(p);

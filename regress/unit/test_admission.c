@@ -24,7 +24,7 @@
 
 static struct admins admins;
 static uint8_t secret[2][ADMIN_SECRET_LEN];
-static const uint8_t key[WG_KEY_LEN] = {1, 2, 3};
+static const struct identity id = {{1, 2, 3}, {4}};
 
 static struct admission
 sign(unsigned who, uint32_t time, const char *name)
@@ -33,7 +33,7 @@ sign(unsigned who, uint32_t time, const char *name)
 	uint8_t text[ADMISSION_TEXT];
 
 	crypto_sign_detached(a.sig, NULL, text,
-	    admission_text(text, time, key, name, strlen(name)), secret[who]);
+	    admission_text(text, time, &id, name, strlen(name)), secret[who]);
 	return a;
 }
 
@@ -53,24 +53,25 @@ static void
 signatures(void **state)
 {
 	struct admission a = sign(0, 1790000000, "host1"), b;
-	uint8_t other[WG_KEY_LEN] = {1, 2, 4};
+	const struct identity other[] = {{{1, 2, 4}, {4}}, {{1, 2, 3}, {5}}};
 	unsigned i;
 
 	(void)state;
-	assert_true(admission_valid(&admins, &a, key, "host1", 5));
-	assert_false(admission_valid(&admins, &a, key, "host2", 5));
-	assert_false(admission_valid(&admins, &a, key, "host1", 4));
-	assert_false(admission_valid(&admins, &a, other, "host1", 5));
-	assert_false(admission_valid(&admins, &a, admission_none, "host1", 5));
+	assert_true(admission_valid(&admins, &a, &id, "host1", 5));
+	assert_false(admission_valid(&admins, &a, &id, "host2", 5));
+	assert_false(admission_valid(&admins, &a, &id, "host1", 4));
+	assert_false(admission_valid(&admins, &a, &other[0], "host1", 5));
+	assert_false(admission_valid(&admins, &a, &other[1], "host1", 5));
+	assert_false(admission_valid(&admins, &a, &identity_none, "host1", 5));
 	for (i = 0; i < sizeof(a) * 8; i++) {
 		b = a;
 		((uint8_t *)&b)[i / 8] ^= (uint8_t)(1 << i % 8);
-		assert_false(admission_valid(&admins, &b, key, "host1", 5));
+		assert_false(admission_valid(&admins, &b, &id, "host1", 5));
 	}
 	a = sign(1, 1790000000, "host1");
-	assert_false(admission_valid(&admins, &a, key, "host1", 5));
+	assert_false(admission_valid(&admins, &a, &id, "host1", 5));
 	a = sign(0, 0, "host1");
-	assert_false(admission_valid(&admins, &a, key, "host1", 5));
+	assert_false(admission_valid(&admins, &a, &id, "host1", 5));
 }
 
 /* S + L is the same number to a careless verifier. */
@@ -84,7 +85,7 @@ malleable_signature(void **state)
 
 	(void)state;
 	sodium_add(a.sig + 32, order, 32);
-	assert_false(admission_valid(&admins, &a, key, "host1", 5));
+	assert_false(admission_valid(&admins, &a, &id, "host1", 5));
 }
 
 static void

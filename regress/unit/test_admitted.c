@@ -4,7 +4,9 @@
  */
 #include <sodium.h>
 
+#include "common/base64.h"
 #include "regress/unit/mesh_rig.h"
+#include "wesher/proto/key_message.h"
 
 static uint8_t secret[crypto_sign_SECRETKEYBYTES];
 
@@ -12,27 +14,40 @@ static const struct node second = {"node2", 2, 1, 1, MSG_S_ALIVE},
 			 third = {"node3", 3, 1, 1, MSG_S_ALIVE};
 
 static struct admission
-signed_by_admin(const char *name, const uint8_t key[WG_KEY_LEN], uint32_t time)
+signed_by_admin(const char *name, const struct identity *id, uint32_t time)
 {
 	struct admission a = {.time = time};
 	uint8_t text[ADMISSION_TEXT];
 
 	crypto_sign_detached(a.sig, NULL, text,
-	    admission_text(text, time, key, name, strlen(name)), secret);
+	    admission_text(text, time, id, name, strlen(name)), secret);
 	return a;
+}
+
+#define SELF 0x80
+static uint8_t secret_of[256][SIGNING_SECRET_LEN];
+
+/* As the rig makes it. */
+static struct identity
+identity_of(uint8_t k)
+{
+	struct identity id;
+
+	memset(id.wireguard, k, WG_KEY_LEN);
+	crypto_sign_seed_keypair(id.signing, secret_of[k], id.wireguard);
+	return id;
 }
 
 static void
 admit(const struct node *n, uint32_t time)
 {
-	uint8_t key[WG_KEY_LEN];
+	const struct identity id = identity_of(n->k);
 
-	memset(key, n->k, sizeof(key));
-	w.admissions[n->k] = signed_by_admin(n->name, key, time);
+	w.admissions[n->k] = signed_by_admin(n->name, &id, time);
 }
 
 static int
-setup_signed(void **state)
+setup_options(void **state)
 {
 	(void)setup(state);
 	crypto_sign_keypair(w.conf.admins.key[0], secret);
@@ -41,8 +56,16 @@ setup_signed(void **state)
 	w.conf.invitation.is_set = true;
 	memset(w.conf.invitation.secret, 5, CONF_SECRET);
 	strcpy(w.conf.invitation.by, "node2");
-	up(0);
+	memset(w.st.signing_seed, SELF, sizeof(w.st.signing_seed));
 	admit(&second, 1000);
+	return 0;
+}
+
+static int
+setup_signed(void **state)
+{
+	(void)setup_options(state);
+	up(0);
 	alive(&second);
 	run_for(US_PER_S, true);
 	return 0;
@@ -79,7 +102,7 @@ nobody_without_admission(void **state)
 static size_t
 expulsion(uint8_t b[400], const char *name, uint32_t time)
 {
-	struct admission a = signed_by_admin(name, admission_none, time);
+	struct admission a = signed_by_admin(name, &identity_none, time);
 
 	memcpy(b,
 	    (uint8_t[]){MSG_USER, 'w', 'X', (uint8_t)(time >> 24),
@@ -110,6 +133,9 @@ expelled_until_admitted_again(void **state)
 	hear(from, b, (ssize_t)len);
 	assert_int_equal(members(), 1);
 	assert_int_equal(count(PRIV_EXPEL), 2);
+	run_for(30 * US_PER_S, true);
+	assert_int_equal(count(PRIV_PEER_DEL), 1);
+	assert_int_equal(w.nvacant, 0); /* its address stays unreachable */
 	alive(&second);
 	run_for(US_PER_S, true);
 	assert_int_equal(members(), 1);
@@ -124,18 +150,18 @@ expelled_until_admitted_again(void **state)
 static void
 an_invited_host_asks(void **state)
 {
-	uint8_t key[WG_KEY_LEN], mac[INVITED_MAC], b[71] = {MSG_USER, 'w', 'i'};
+	const struct identity id = identity_of(SELF);
+	uint8_t mac[INVITED_MAC], b[71] = {MSG_USER, 'w', 'i'};
 	struct admission a;
 
 	(void)state;
-	memset(key, 0x80, sizeof(key));
 	run_for(2 * US_PER_S, true);
-	assert_int_equal(w.user.len, 2 + WG_KEY_LEN + INVITED_MAC + 4);
+	assert_int_equal(w.user.len, 2 + sizeof(id) + INVITED_MAC + 4);
 	assert_int_equal(w.user.to.ip.b[3], 2);
-	assert_memory_equal(w.user.msg + 2, key, WG_KEY_LEN);
-	invited_mac(w.conf.invitation.secret, key, "self", mac);
-	assert_memory_equal(w.user.msg + 2 + WG_KEY_LEN, mac, INVITED_MAC);
-	a = signed_by_admin("self", key, 256);
+	assert_memory_equal(w.user.msg + 2, &id, sizeof(id));
+	invited_mac(w.conf.invitation.secret, &id, "self", mac);
+	assert_memory_equal(w.user.msg + 2 + sizeof(id), mac, INVITED_MAC);
+	a = signed_by_admin("self", &id, 256);
 	b[5] = 1;
 	memcpy(b + 7, a.sig, ADMIN_SIG_LEN);
 	b[9] ^= 1;
@@ -149,6 +175,111 @@ an_invited_host_asks(void **state)
 	w.nusers = 0;
 	run_for(5 * US_PER_S, true);
 	assert_int_equal(w.nusers, 0);
+}
+
+/* TIME SIGNATURE NAME */
+static const char *
+signed_line(const char *name, const struct identity *id, uint32_t time)
+{
+	const struct admission a = signed_by_admin(name, id, time);
+	char sig[BASE64_SIZE(ADMIN_SIG_LEN)];
+	static char line[200];
+
+	sodium_bin2base64(sig, sizeof(sig), a.sig, sizeof(a.sig), BASE64);
+	snprintf(line, sizeof(line), "%u %s %s", time, sig, name);
+	return line;
+}
+
+static void
+asks_as_node3(uint8_t k)
+{
+	const struct identity id = identity_of(k);
+	uint8_t b[3 + sizeof(id) + INVITED_MAC + 5] = {MSG_USER, 'w', 'I'};
+
+	memcpy(b + 3, &id, sizeof(id));
+	memcpy(b + sizeof(b) - 5, third.name, 5);
+	hear((uint8_t[]){192, 0, 2, k}, b, sizeof(b));
+}
+
+static void
+answers_the_invited_host_again(void **state)
+{
+	const struct identity id = identity_of(3);
+	char words[256];
+
+	(void)state;
+	asks_as_node3(3);
+	asks_as_node3(66);
+	w.nusers = 0;
+	assert_true(mesh_invite(
+	    w.mesh, w.now, signed_line("node3", &id, 9), words, sizeof(words)));
+	assert_int_equal(w.user.to.ip.b[3], 3);
+	asks_as_node3(3);
+	asks_as_node3(66);
+	assert_int_equal(w.nusers, 2);
+}
+
+static void
+expulsions_without_effect(void **state)
+{
+	char words[256];
+
+	(void)state;
+	assert_false(mesh_expel(w.mesh, w.now,
+	    signed_line("node2", &identity_none, 999), words, sizeof(words)));
+	assert_non_null(strstr(words, "check the clock"));
+	assert_false(mesh_expel(w.mesh, w.now,
+	    signed_line("self", &identity_none, 999), words, sizeof(words)));
+	assert_non_null(strstr(words, "another member"));
+}
+
+static void
+adopted_tunnels_need_admission(void **state)
+{
+	struct state_node *n;
+	unsigned i;
+
+	(void)state;
+	saved_two();
+	for (i = 0, n = w.st.nodes; i < 2; i++, n++) {
+		n->meta = malloc(META_MAX);
+		n->metalen = node_meta(&two[i], n->meta);
+		n->has_pubkey = true;
+		memset(n->pubkey, two[i].k, WG_KEY_LEN);
+	}
+	up(2);
+	assert_int_equal(count(PRIV_PEER_DEL), 1);
+	for (i = 0; w.asked[i].type != PRIV_PEER_DEL; i++)
+		;
+	assert_int_equal(w.asked[i].key[0], 3);
+}
+
+/* A thief can forge a member's source address, but not its box. */
+static void
+keys_come_in_boxes(void **state)
+{
+	static const uint8_t from[4] = {192, 0, 2, 2};
+	const struct identity self = identity_of(SELF), thief = identity_of(66);
+	const struct key_message k = {.since = 5, .key = {7}};
+	uint8_t b[KEY_BOX_MAX];
+
+	(void)state;
+	w.st.has_key = true;
+	w.st.admission = signed_by_admin("self", &self, 1);
+	w.keys[2] = seal_key_id(w.st.key);
+	up(0);
+	alive(&second);
+	log_level_set(LOG_L_INFO);
+	w.match = "told the new cluster key";
+	hear(from, b, (ssize_t)key_message_put(&k, b));
+	hear(from, b,
+	    (ssize_t)key_box_put(&k, "node2", secret_of[66], self.signing, b));
+	hear(from, b,
+	    (ssize_t)key_box_put(&k, "node2", secret_of[2], thief.signing, b));
+	assert_int_equal(w.matches, 0);
+	hear(from, b,
+	    (ssize_t)key_box_put(&k, "node2", secret_of[2], self.signing, b));
+	assert_int_equal(w.matches, 1);
 }
 
 /* Any bytes behind the four messages' heads, in any length. */
@@ -194,6 +325,12 @@ main(void)
 	    TEST(nobody_without_admission),
 	    TEST(expelled_until_admitted_again),
 	    TEST(an_invited_host_asks),
+	    TEST(answers_the_invited_host_again),
+	    TEST(expulsions_without_effect),
+	    cmocka_unit_test_setup_teardown(
+		adopted_tunnels_need_admission, setup_options, teardown),
+	    cmocka_unit_test_setup_teardown(
+		keys_come_in_boxes, setup_options, teardown),
 	    TEST(random_messages),
 	};
 

@@ -301,7 +301,7 @@ relay_between(const uint8_t own[WG_KEY_LEN], const uint8_t its[WG_KEY_LEN],
 	to->name = (char *)(to + 1);
 	to->metalen = (uint16_t)meta_with(
 	    "x", its, SEES, (uint8_t *)to->name + 1);
-	memcpy(w.mesh->pubkey, own, WG_KEY_LEN);
+	memcpy(w.mesh->id.wireguard, own, WG_KEY_LEN);
 	relay_ask(w.mesh, to, refused);
 	free(to);
 	if (w.nusers == n)

@@ -130,15 +130,15 @@ admin_key_open(const char *file, const char *passphrase,
 }
 
 void
-admin_sign(const uint8_t secret[ADMIN_SECRET_LEN],
-    const uint8_t key[WG_KEY_LEN], const char *name, char text[ADMIN_SIGNED])
+admin_sign(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
+    const char *name, char text[ADMIN_SIGNED])
 {
 	uint8_t what[ADMISSION_TEXT], sig[ADMIN_SIG_LEN];
 	char sig64[BASE64_SIZE(ADMIN_SIG_LEN)];
 	uint32_t now = (uint32_t)time(NULL);
 
 	crypto_sign_detached(sig, NULL, what,
-	    admission_text(what, now, key, name, strlen(name)), secret);
+	    admission_text(what, now, id, name, strlen(name)), secret);
 	sodium_bin2base64(sig64, sizeof(sig64), sig, sizeof(sig), BASE64);
 	snprintf(text, ADMIN_SIGNED, "%u %s", now, sig64);
 }

@@ -16,10 +16,10 @@ int admin_key_new(const char *file, const char *passphrase,
 int admin_key_open(const char *file, const char *passphrase,
     uint8_t secret[ADMIN_SECRET_LEN], char *err, size_t errlen);
 
-/* Sign a name with its WireGuard key, or its expulsion with admission_none. The
+/* Sign a name with its identity, or its expulsion with identity_none. The
  * text is TIME SIGNATURE. */
 #define ADMIN_SIGNED 100 /* 10 digits, a blank, 88 characters, NUL */
 void admin_sign(const uint8_t secret[ADMIN_SECRET_LEN],
-    const uint8_t key[WG_KEY_LEN], const char *name, char text[ADMIN_SIGNED]);
+    const struct identity *id, const char *name, char text[ADMIN_SIGNED]);
 
 #endif

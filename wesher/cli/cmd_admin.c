@@ -97,12 +97,13 @@ admin_main(const struct options *o)
 	return fflush(stdout) == EOF;
 }
 
-/* KEY NAME, for `wesher admit`. */
+/* IDENTITY NAME, for `wesher admit`. */
 int
 request_main(const struct conf *c, const struct options *o)
 {
 	char err[OPT_LINE], key[128], name[LINE];
-	json_t *doc;
+	json_t *doc, *x;
+	bool has_keys;
 	char *answer;
 	size_t len;
 
@@ -114,23 +115,31 @@ request_main(const struct conf *c, const struct options *o)
 		log_errorx("%s", err);
 		return 1;
 	}
-	printf("%s %s\n", reply_text(doc, "pubkey", key, sizeof(key)),
-	    reply_text(doc, "name", name, sizeof(name)));
+	x = json_object_get(doc, "admission");
+	has_keys = json_is_string(json_object_get(x, "identity"));
+	if (has_keys)
+		printf("%s %s\n", reply_text(x, "identity", key, sizeof(key)),
+		    reply_text(doc, "name", name, sizeof(name)));
+	else
+		log_errorx("this host runs without --admin-key: start it with "
+			   "the key that `wesher admin new` printed");
 	json_decref(doc);
-	return fflush(stdout) == EOF;
+	return !has_keys || fflush(stdout) == EOF;
 }
 
-/* Sign a line KEY NAME, and print KEY TIME SIGNATURE NAME. False: it is none. */
+/* Sign a line IDENTITY NAME, and print IDENTITY TIME SIGNATURE NAME. False: it is none. */
 static bool
 admit(const uint8_t secret[ADMIN_SECRET_LEN], const char *line)
 {
-	uint8_t key[WG_KEY_LEN];
+	struct identity id;
 	char by[ADMIN_SIGNED];
-	const char *name = base64_take(key, sizeof(key), line);
+	const char *name = base64_take(&id, sizeof(id), line);
 
-	if (name == NULL || *name++ != ' ' || !check_name(name, strlen(name)))
+	/* A signature over zeros would be an expulsion. */
+	if (name == NULL || check_is_zero(&id, sizeof(id)) || *name++ != ' ' ||
+	    !check_name(name, strlen(name)))
 		return false;
-	admin_sign(secret, key, name, by);
+	admin_sign(secret, &id, name, by);
 	printf("%.*s %s %s\n", (int)(name - 1 - line), line, by, name);
 	fprintf(stderr, "admitted %s\n", name);
 	return true;
@@ -152,8 +161,9 @@ admit_lines(const uint8_t secret[ADMIN_SECRET_LEN])
 	}
 	if (n > 0)
 		return fflush(stdout) == EOF;
-	log_errorx("expected lines of `wesher request` on standard input: KEY "
-		   "NAME");
+	log_errorx(
+	    "expected lines of `wesher request` on standard input: IDENTITY "
+	    "NAME");
 	return 1;
 }
 
@@ -192,13 +202,13 @@ expel_main(const struct conf *c, const struct options *o)
 		return 1;
 	if (admin_open(o, secret) == -1)
 		return 1;
-	admin_sign(secret, admission_none, o->operand, by);
+	admin_sign(secret, &identity_none, o->operand, by);
 	sodium_memzero(secret, sizeof(secret));
 	snprintf(command, sizeof(command), "expel %s %s", by, o->operand);
 	return control_line(c, o, command);
 }
 
-/* Pass on the line for this host: KEY TIME SIGNATURE NAME. */
+/* Pass on the line for this host: IDENTITY TIME SIGNATURE NAME. */
 int
 admitted_main(const struct conf *c, const struct options *o)
 {

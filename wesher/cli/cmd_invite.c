@@ -81,7 +81,7 @@ ask(const struct child *a, const char *line)
 	return doc;
 }
 
-/* This host: MODE ADMITTED PUBKEY NAME, its administrators, and where to join. */
+/* This host: MODE ADMITTED IDENTITY NAME, its administrators, and where to join. */
 static int
 print_host(const struct child *a)
 {
@@ -101,7 +101,7 @@ print_host(const struct child *a)
 	}
 	printf("%s %d %s %s\n", reply_text(x, "mode", mode, sizeof(mode)),
 	    json_is_true(json_object_get(x, "admitted")),
-	    reply_text(doc, "pubkey", key, sizeof(key)),
+	    reply_text(x, "identity", key, sizeof(key)),
 	    reply_text(doc, "name", text, sizeof(text)));
 	json_array_foreach(keys, i, m)
 	    printf("%s%s", i > 0 ? "," : "", json_string_value(m));
@@ -114,7 +114,7 @@ print_host(const struct child *a)
 	return 0;
 }
 
-/* The hosts that ask: KEY PROOF NAME. */
+/* The hosts that ask: IDENTITY PROOF NAME. */
 static int
 print_invited(const struct child *a)
 {
@@ -157,14 +157,14 @@ static int
 sign(const struct child *a, const uint8_t secret[ADMIN_SECRET_LEN],
     const char *key64, const char *name, bool self)
 {
-	uint8_t key[WG_KEY_LEN];
+	struct identity id;
 	char by[ADMIN_SIGNED], line[CONTROL_LINE_MAX], said[OUTPUT];
 	struct child t = *a;
 
-	if (base64_take(key, sizeof(key), key64) == NULL ||
+	if (base64_take(&id, sizeof(id), key64) == NULL ||
 	    strlen(name) > NAME_MAX_LEN)
 		return 1;
-	admin_sign(secret, key, name, by);
+	admin_sign(secret, &id, name, by);
 	if (self)
 		snprintf(line, sizeof(line), "admitted %s %s", key64, by);
 	else
@@ -177,7 +177,8 @@ sign(const struct child *a, const uint8_t secret[ADMIN_SECRET_LEN],
 static const char *
 find_invited(char *lines, const struct conf *c, const char *name)
 {
-	uint8_t key[WG_KEY_LEN], mac[INVITED_MAC];
+	struct identity id;
+	uint8_t mac[INVITED_MAC];
 	char want[BASE64_SIZE(INVITED_MAC)], *line;
 	const char *key64, *proof;
 
@@ -185,9 +186,9 @@ find_invited(char *lines, const struct conf *c, const char *name)
 		key64 = word(&line, " ");
 		proof = word(&line, " ");
 		if (line == NULL || strcmp(line, name) != 0 ||
-		    base64_take(key, sizeof(key), key64) == NULL)
+		    base64_take(&id, sizeof(id), key64) == NULL)
 			continue;
-		invited_mac(c->invitation.secret, key, name, mac);
+		invited_mac(c->invitation.secret, &id, name, mac);
 		sodium_bin2base64(want, sizeof(want), mac, sizeof(mac), BASE64);
 		if (strlen(proof) == strlen(want) &&
 		    sodium_memcmp(proof, want, strlen(want)) == 0)

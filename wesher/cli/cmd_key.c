@@ -19,6 +19,7 @@
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/pidfile.h"
+#include "wesher/cli/saved_admins.h"
 #include "wesher/mesh/state.h"
 
 /* Without stdio, whose buffer would keep the key. */
@@ -96,6 +97,10 @@ new_wireguard(const struct conf *c, const struct options *o, char *const *envp)
 	if (pidfile_find(path, &pidfd) != PIDFILE_NONE)
 		log_warnx("%s: the running daemon keeps its WireGuard key; "
 			  "restart it to use the new one",
+		    c->interface);
+	if (saved_admins_exist(c->interface))
+		log_warnx("%s: a new WireGuard key needs a new admission: run "
+			  "`wesher request` after the next start",
 		    c->interface);
 	exec_priv(EXEC_NEW_KEY, c, o, envp, err, sizeof(err));
 	log_errorx("%s", err);

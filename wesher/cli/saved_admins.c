@@ -88,3 +88,12 @@ saved_admins(struct conf *c, const struct options *o)
 		save(c, dir, name);
 	close(dir);
 }
+
+bool
+saved_admins_exist(const char *interface)
+{
+	char path[sizeof(DIR) + 64];
+
+	snprintf(path, sizeof(path), DIR "/%s.admins", interface);
+	return access(path, F_OK) == 0;
+}

@@ -3,7 +3,6 @@
  * root's, but a member that is forgotten may have a hostile name.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/log.h"
@@ -27,40 +26,6 @@ answer(bool ok, char *words, size_t len, const char *text)
 {
 	strlcpy(words, text, len);
 	return ok;
-}
-
-static bool
-drop_failed(struct mesh *m, const char *name)
-{
-	const struct state_node *n = failed_find(m->failed, name);
-
-	if (n == NULL)
-		return false;
-	seeds_drop(m->seeds, &n->addr);
-	return failed_drop(m->failed, name);
-}
-
-/* Among the members of the last run. */
-static bool
-drop_saved(struct mesh *m, const char *name)
-{
-	struct state_node *nodes = m->state.nodes;
-	struct ipport at;
-	size_t i;
-
-	for (i = 0; i < m->state.nnodes; i++)
-		if (strcmp(nodes[i].name, name) == 0)
-			break;
-	if (i == m->state.nnodes)
-		return false;
-	at = reconnect_addr(m, &nodes[i]);
-	seeds_drop(m->seeds, &at);
-	free(nodes[i].name);
-	free(nodes[i].meta);
-	memmove(
-	    &nodes[i], &nodes[i + 1], (--m->state.nnodes - i) * sizeof(*nodes));
-	m->reconnect.nback -= i < m->reconnect.nback;
-	return true;
 }
 
 /* Why the member cannot be forgotten; NULL: it can. */
@@ -105,8 +70,7 @@ mesh_forget(
 	mb = member_find(swim_members(m->swim), name, strlen(name));
 	if (mb != NULL && (why = still_there(m, mb)) != NULL)
 		return answer(false, words, len, why);
-	known = drop_failed(m, name);
-	known = drop_saved(m, name) || known;
+	known = reconnect_forget(m, name);
 	if (mb != NULL)
 		drop_member(m, now, mb);
 	/* wesher-priv must get this after the request that removes the tunnel. */

@@ -17,7 +17,8 @@
 #include "wesher/proto/message.h"
 
 /* Memberlist's type for users, "wX", the signature; then the name. */
-#define HEAD (3 + ADMISSION_BYTES)
+#define HEAD  (3 + ADMISSION_BYTES)
+#define BURST 16 /* expulsions that a member is told at a time */
 
 void
 expelled_free(struct expelled_hosts *x)
@@ -119,8 +120,24 @@ tell(struct mesh *m, const struct member *mb, const struct expelled_host *e)
 	m->ops.send(&at, b, HEAD + strlen(e->name));
 }
 
-bool
-expelled_agree(const struct mesh *m)
+/* A member that was away lacks the newest, a new member all. */
+void
+expelled_tell(struct mesh *m, const struct member *mb)
+{
+	const struct expelled_hosts *x = &m->state.expelled;
+	size_t i, older;
+
+	if (x->n == 0 || !differs(m, mb))
+		return;
+	for (i = 1; i <= x->n && i <= BURST / 2; i++)
+		tell(m, mb, &x->v[x->n - i]);
+	older = x->n - (i - 1);
+	for (i = 0; i < older && i < BURST / 2; i++)
+		tell(m, mb, &x->v[mesh_random(NULL) % older]);
+}
+
+static bool
+all_agree(const struct mesh *m)
 {
 	const struct member_table *t = swim_members(m->swim);
 	unsigned i;
@@ -136,7 +153,7 @@ expelled_members_changed(struct mesh *m, int64_t now)
 {
 	struct expelled_hosts *x = &m->state.expelled;
 
-	if (x->n == 0 || expelled_agree(m))
+	if (x->n == 0 || all_agree(m))
 		x->tell_at = NEVER;
 	else if (x->tell_at == NEVER)
 		x->since = x->tell_at = now;
@@ -147,28 +164,26 @@ expelled_tick(struct mesh *m, int64_t now)
 {
 	const struct member_table *t = swim_members(m->swim);
 	struct expelled_hosts *x = &m->state.expelled;
-	const struct member *mb;
 
 	if (x->tell_at > now)
 		return;
-	mb = t->list[mesh_random(NULL) % t->n];
-	if (differs(m, mb))
-		tell(m, mb, &x->v[mesh_random(NULL) % x->n]);
+	expelled_tell(m, t->list[mesh_random(NULL) % t->n]);
 	x->tell_at = mesh_tell_next(now, x->since);
 }
 
-/* It has no tunnel, no address and no name here any more. */
+/* Its overlay address stays unreachable, so nothing leaves in clear text. */
 static void
 remove_member(struct mesh *m, int64_t now, const char *name)
 {
 	struct member *mb = member_find(
 	    swim_members(m->swim), name, strlen(name));
 
-	if (mb == NULL || mb->is_self || admitted_member(m, mb))
+	if (mb != NULL && (mb->is_self || admitted_member(m, mb)))
 		return;
-	m->forgetting = true;
-	swim_expel(m->swim, now, mb);
-	m->forgetting = false;
+	admitted_prune(m, name);
+	(void)reconnect_forget(m, name);
+	if (mb != NULL)
+		swim_expel(m->swim, now, mb);
 	m->members_changed = true;
 }
 
@@ -210,9 +225,33 @@ expelled_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	if (check_name(name, len - HEAD) &&
 	    expelled_at(&m->state.expelled, name, len - HEAD) < by.time &&
 	    admission_valid(
-		&m->conf->admins, &by, admission_none, name, len - HEAD))
+		&m->conf->admins, &by, &identity_none, name, len - HEAD))
 		(void)expel(m, now, name, &by);
 	return true;
+}
+
+/* NULL, or why this expulsion would have no effect. */
+static const char *
+refuses(const struct mesh *m, const char *name, const struct admission *by)
+{
+	const struct member *mb;
+	struct meta meta;
+
+	if (m->conf->admins.n == 0)
+		return "this host has no --admin-key";
+	if (name == NULL || !admission_valid(&m->conf->admins, by,
+				&identity_none, name, strlen(name)))
+		return "no key of --admin-key has signed it";
+	/* It would make the next cluster key itself. */
+	if (strcmp(name, m->name) == 0)
+		return "that is this host: expel it on another member";
+	mb = member_find(swim_members(m->swim), name, strlen(name));
+	if (mb != NULL &&
+	    meta_decode(member_meta(mb), mb->metalen, &meta) == 0 &&
+	    meta.admission.time > by->time)
+		return "its admission has a time in the future: check the "
+		       "clock of this host";
+	return NULL;
 }
 
 bool
@@ -227,12 +266,9 @@ mesh_expel(
 	int r;
 
 	m->now = now;
-	if (why == NULL && m->conf->admins.n == 0)
-		why = "this host has no --admin-key";
-	else if (why == NULL && ((name = admission_read(text, &by)) == NULL ||
-				    !admission_valid(&m->conf->admins, &by,
-					admission_none, name, strlen(name))))
-		why = "no key of --admin-key has signed it";
+	name = admission_read(text, &by);
+	if (why == NULL)
+		why = refuses(m, name, &by);
 	if (why != NULL) {
 		strlcpy(words, why, len);
 		return false;

@@ -9,7 +9,7 @@
 #include "common/addr.h"
 
 /*
- * Names that the administrator has expelled, with his signatures, in the state
+ * Names that the administrator has expelled, with the signatures, in the state
  * file. Members pass them on to those that know others: wesher-protocol(7),
  * ADMISSION.
  */
@@ -45,7 +45,7 @@ bool expelled_packet(struct mesh *m, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len);
 void expelled_members_changed(struct mesh *m, int64_t now);
 void expelled_tick(struct mesh *m, int64_t now);
-/* Do all living members know the same? */
-bool expelled_agree(const struct mesh *m);
+/* Tell this member some, if it announces other expulsions. */
+void expelled_tell(struct mesh *m, const struct member *mb);
 
 #endif

@@ -144,7 +144,7 @@ host_addr_reached(struct mesh *m, int64_t now)
 		host_addr_tunnels(m);
 	/* A port that the operator chose may be forwarded. */
 	if (a->inside && port == DEF_WIREGUARD_PORT)
-		port = priv_own_port(m->pubkey);
+		port = priv_own_port(m->id.wireguard);
 	if (port != m->wgport) {
 		m->wgport = port;
 		overlay_addr_repeat(m, now);

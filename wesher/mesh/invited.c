@@ -16,18 +16,21 @@
 #include "wesher/proto/message.h"
 
 /* Memberlist's type for users, then: */
-#define ASK    (3 + WG_KEY_LEN + INVITED_MAC) /* "wI", key, proof; the name */
+#define ID     sizeof(struct identity)
+#define ASK    (3 + ID + INVITED_MAC) /* "wI", identity, proof; the name */
 #define ANSWER (3 + ADMISSION_BYTES) /* "wi", the signature */
-#define EVERY  (1 * US_PER_S)
+/* So long a host with an admission asks: it may have been expelled. */
+#define AGAIN (60 * US_PER_S)
+#define EVERY (1 * US_PER_S)
 
 void
-invited_mac(const uint8_t secret[CONF_SECRET], const uint8_t key[WG_KEY_LEN],
+invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
     const char *name, uint8_t mac[INVITED_MAC])
 {
 	crypto_generichash_state s;
 
 	(void)crypto_generichash_init(&s, secret, CONF_SECRET, INVITED_MAC);
-	(void)crypto_generichash_update(&s, key, WG_KEY_LEN);
+	(void)crypto_generichash_update(&s, (const uint8_t *)id, ID);
 	(void)crypto_generichash_update(
 	    &s, (const uint8_t *)name, strlen(name));
 	(void)crypto_generichash_final(&s, mac, INVITED_MAC);
@@ -36,8 +39,7 @@ invited_mac(const uint8_t secret[CONF_SECRET], const uint8_t key[WG_KEY_LEN],
 void
 invited_start(struct mesh *m, int64_t now)
 {
-	m->invited.ask_at =
-	    m->conf->invitation.is_set && !admitted_is_self(m) ? now : NEVER;
+	m->invited.ask_at = m->conf->invitation.is_set ? now : NEVER;
 }
 
 void
@@ -50,16 +52,35 @@ invited_tick(struct mesh *m, int64_t now)
 
 	if (m->invited.ask_at > now)
 		return;
-	m->invited.ask_at = admitted_is_self(m) ? NEVER : now + EVERY;
+	m->invited.ask_at = now - m->started > AGAIN && admitted_is_self(m)
+				? NEVER
+				: now + EVERY;
 	mb = member_find(swim_members(m->swim), i->by, strlen(i->by));
 	if (mb == NULL || m->invited.ask_at == NEVER)
 		return;
-	memcpy(b + 3, m->pubkey, WG_KEY_LEN);
-	invited_mac(i->secret, m->pubkey, m->name, b + 3 + WG_KEY_LEN);
+	memcpy(b + 3, &m->id, ID);
+	invited_mac(i->secret, &m->id, m->name, b + 3 + ID);
 	memcpy(b + ASK, m->name, strlen(m->name));
 	member_ipport(mb, &at);
 	other_family_to(m, &at);
 	m->ops.send(&at, b, ASK + strlen(m->name));
+}
+
+static void
+answer(struct mesh *m, const struct invited_host *h)
+{
+	uint8_t b[ANSWER] = {MSG_USER, 'w', 'i'};
+
+	admission_put(b + 3, &h->admission);
+	m->ops.send(&h->at, b, sizeof(b));
+}
+
+static bool
+is_same(const struct invited_host *a, const struct invited_host *b)
+{
+	return strcmp(a->name, b->name) == 0 &&
+	       memcmp(&a->id, &b->id, ID) == 0 &&
+	       memcmp(a->mac, b->mac, INVITED_MAC) == 0;
 }
 
 static void
@@ -71,10 +92,14 @@ asked(struct mesh *m, const struct ipport *from, const uint8_t *b, size_t len)
 	memcpy(is.name, b + ASK, len - ASK);
 	if (!check_name(is.name, len - ASK))
 		return;
-	memcpy(is.key, b + 3, WG_KEY_LEN);
-	memcpy(is.mac, b + 3 + WG_KEY_LEN, INVITED_MAC);
-	for (i = 0; i < INVITED_MAX - 1 && strcmp(h[i].name, is.name) != 0; i++)
+	memcpy(&is.id, b + 3, ID);
+	memcpy(is.mac, b + 3 + ID, INVITED_MAC);
+	for (i = 0; i < INVITED_MAX - 1 && !is_same(&h[i], &is); i++)
 		;
+	if (is_same(&h[i], &is) && h[i].admission.time != 0) {
+		is.admission = h[i].admission;
+		answer(m, &is); /* the first one was lost */
+	}
 	memmove(&h[1], &h[0], i * sizeof(*h));
 	h[0] = is;
 }
@@ -94,9 +119,13 @@ invited_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	if (plain[2] != 'i' || len != ANSWER)
 		return false;
 	admission_get(plain + 3, &a);
-	if (!admitted_is_self(m) && admission_valid(&m->conf->admins, &a,
-					m->pubkey, m->name, strlen(m->name)))
-		admitted_take(m, now, &a);
+	if (m->invited.ask_at == NEVER ||
+	    (a.time <= m->state.admission.time && admitted_is_self(m)) ||
+	    !admission_valid(
+		&m->conf->admins, &a, &m->id, m->name, strlen(m->name)))
+		return true;
+	m->invited.ask_at = NEVER;
+	admitted_take(m, now, &a);
 	return true;
 }
 
@@ -104,7 +133,7 @@ char *
 mesh_invited(struct mesh *m)
 {
 	json_t *list = json_array(), *doc;
-	char key[64], mac[64], *text;
+	char key[BASE64_SIZE(ID)], mac[64], *text;
 	unsigned i;
 
 	for (i = 0; i < INVITED_MAX; i++) {
@@ -113,7 +142,7 @@ mesh_invited(struct mesh *m)
 		if (h->name[0] == '\0')
 			continue;
 		sodium_bin2base64(
-		    key, sizeof(key), h->key, sizeof(h->key), BASE64);
+		    key, sizeof(key), (const uint8_t *)&h->id, ID, BASE64);
 		sodium_bin2base64(
 		    mac, sizeof(mac), h->mac, sizeof(h->mac), BASE64);
 		json_array_append_new(
@@ -130,21 +159,24 @@ bool
 mesh_invite(
     struct mesh *m, int64_t now, const char *text, char *words, size_t len)
 {
-	uint8_t b[ANSWER] = {MSG_USER, 'w', 'i'};
-	const struct invited_host *h = m->invited.host;
+	struct invited_host *h = m->invited.host;
 	struct admission a;
 	const char *name = admission_read(text, &a);
 
 	m->now = now;
 	while (name != NULL && h < m->invited.host + INVITED_MAX &&
-	       strcmp(h->name, name) != 0)
+	       !admission_valid(
+		   &m->conf->admins, &a, &h->id, h->name, strlen(h->name)))
 		h++;
 	if (name == NULL || h == m->invited.host + INVITED_MAX) {
-		strlcpy(words, "no such host asks for its admission", len);
+		strlcpy(words,
+		    "no host asks for that admission, or no key of --admin-key "
+		    "has signed it",
+		    len);
 		return false;
 	}
-	admission_put(b + 3, &a);
-	m->ops.send(&h->at, b, sizeof(b));
+	h->admission = a;
+	answer(m, h);
 	snprintf(words, len, "%s is admitted", name);
 	return true;
 }

@@ -19,7 +19,9 @@
 
 struct invited_host {
 	char name[NAME_MAX_LEN + 1]; /* "": free */
-	uint8_t key[WG_KEY_LEN], mac[INVITED_MAC];
+	struct identity id;
+	uint8_t mac[INVITED_MAC];
+	struct admission admission; /* time 0: not yet */
 	struct ipport at;
 };
 
@@ -35,8 +37,8 @@ void invited_tick(struct mesh *m, int64_t now);
 bool invited_packet(struct mesh *m, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len);
 
-/* The proof for a name and a WireGuard key. */
-void invited_mac(const uint8_t secret[CONF_SECRET],
-    const uint8_t key[WG_KEY_LEN], const char *name, uint8_t mac[INVITED_MAC]);
+/* The proof for a name and an identity. */
+void invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
+    const char *name, uint8_t mac[INVITED_MAC]);
 
 #endif

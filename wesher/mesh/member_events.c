@@ -96,6 +96,8 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	if (ev->m->state <= MEMBER_SUSPECT)
 		overlay_conflict_news(m, m->now, ev->m);
 	peers_update(m->peers, m->now, ev->m, news_of(ev));
+	if (ev->direct && ev->pushpull)
+		expelled_tell(m, ev->m);
 	reach_met(m, m->now, ev->m);
 }
 
@@ -221,6 +223,8 @@ const struct swim_ops member_events_ops = {
     .seen = on_seen,
     .has_ext = has_ext,
     .admits = admitted_host,
+    .order = admitted_order,
+    .sign = admitted_sign,
     .confides = rotation_confides,
     .inside = inside,
     .linked = linked,

@@ -45,6 +45,7 @@ mesh_new(const struct conf *conf, const struct mesh_ops *ops, struct state *st)
 	overlay_conflict_init(&m->conflict);
 	reconnect_init(&m->reconnect);
 	name_conflicts_init(&m->conflicts);
+	admitted_init(m);
 	reach_init(m);
 	check_init(&m->checks);
 	rotation_init(&m->rotation);
@@ -97,6 +98,18 @@ mesh_random(void *arg)
 {
 	(void)arg;
 	return random_u32();
+}
+
+void
+mesh_random_key(uint8_t *key, size_t len)
+{
+	uint32_t word;
+	size_t i;
+
+	for (i = 0; i < len; i += sizeof(word)) {
+		word = random_u32();
+		memcpy(key + i, &word, sizeof(word));
+	}
 }
 
 int64_t
@@ -329,7 +342,7 @@ mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len)
 {
 	m->now = now;
-	m->rotation.failures = 0;
+	rotation_stream_done(m, true);
 	if (!check_reply(m, now, id, body, len, NULL) &&
 	    !reach_reply(m, now, id, body, len, NULL))
 		swim_stream_reply(m->swim, now, id, type, body, len);
@@ -340,7 +353,7 @@ void
 mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why)
 {
 	m->now = now;
-	m->rotation.failures++;
+	rotation_stream_done(m, false);
 	if (!check_reply(m, now, id, NULL, 0, why) &&
 	    !reach_reply(m, now, id, NULL, 0, why))
 		swim_stream_failed(m->swim, now, id, why);

@@ -48,13 +48,14 @@ struct mesh {
 
 	/* This host, as HELLO describes it. */
 	char name[NAME_MAX_LEN + 1];
-	uint8_t pubkey[WG_KEY_LEN];
+	struct identity id; /* signing: zeros without --admin-key */
 	uint16_t wgport;
 	uint16_t link; /* as struct meta has it */
 	bool userspace; /* WireGuard is not the kernel's */
 	struct adopted adopted;
 	int64_t started;
 
+	uint8_t signing_secret[SIGNING_SECRET_LEN];
 	struct host_addr addr;
 	struct other_family others;
 	struct own_meta meta;
@@ -99,6 +100,8 @@ int64_t mesh_wall_us(const struct mesh *m);
 const char *mesh_path(const struct peer_view *v);
 /* As the callback random of the structs of callbacks. */
 uint32_t mesh_random(void *arg);
+/* Fill a key; len is a multiple of 4. */
+void mesh_random_key(uint8_t *key, size_t len);
 /* When to tell the next member what others lack since then: ever less often. */
 int64_t mesh_tell_next(int64_t now, int64_t since);
 /* Does the sandbox allow a TCP connection to this address? */

@@ -47,8 +47,9 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	}
 	rotation_meta(m, &meta);
 	meta.admission = m->state.admission;
+	memcpy(meta.signing_key, m->id.signing, SIGNING_KEY_LEN);
 	meta.expelled = expelled_sum(&m->state.expelled);
-	memcpy(meta.pubkey, m->pubkey, sizeof(meta.pubkey));
+	memcpy(meta.pubkey, m->id.wireguard, sizeof(meta.pubkey));
 	n = meta_encode(&meta, buf, META_MAX);
 	return n > 0 ? (size_t)n : 0;
 }

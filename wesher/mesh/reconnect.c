@@ -176,6 +176,48 @@ reconnect_missing(struct mesh *m)
 	}
 }
 
+static bool
+drop_failed(struct mesh *m, const char *name)
+{
+	const struct state_node *n = failed_find(m->failed, name);
+
+	if (n == NULL)
+		return false;
+	seeds_drop(m->seeds, &n->addr);
+	return failed_drop(m->failed, name);
+}
+
+/* Among the members of the last run. */
+static bool
+drop_saved(struct mesh *m, const char *name)
+{
+	struct state_node *nodes = m->state.nodes;
+	struct ipport at;
+	size_t i;
+
+	for (i = 0; i < m->state.nnodes; i++)
+		if (strcmp(nodes[i].name, name) == 0)
+			break;
+	if (i == m->state.nnodes)
+		return false;
+	at = reconnect_addr(m, &nodes[i]);
+	seeds_drop(m->seeds, &at);
+	free(nodes[i].name);
+	free(nodes[i].meta);
+	memmove(
+	    &nodes[i], &nodes[i + 1], (--m->state.nnodes - i) * sizeof(*nodes));
+	m->reconnect.nback -= i < m->reconnect.nback;
+	return true;
+}
+
+bool
+reconnect_forget(struct mesh *m, const char *name)
+{
+	bool failed = drop_failed(m, name);
+
+	return drop_saved(m, name) || failed;
+}
+
 /* It said goodbye, so it is not missing. */
 static void
 member_left(struct mesh *m, const char *name)

@@ -51,5 +51,7 @@ void reconnect_missing(struct mesh *m);
 
 void reconnect_tick(struct mesh *m, int64_t now);
 int64_t reconnect_deadline(const struct mesh *m);
+/* Stop trying a saved or failed member. False: there is none of that name. */
+bool reconnect_forget(struct mesh *m, const char *name);
 
 #endif

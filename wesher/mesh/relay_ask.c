@@ -21,7 +21,7 @@ pair_with(const struct mesh *m, const struct member *to, struct meta *meta,
 {
 	if (meta_decode(member_meta(to), to->metalen, meta) == -1)
 		return false;
-	relaying_pair(m->pubkey, meta->pubkey, pair);
+	relaying_pair(m->id.wireguard, meta->pubkey, pair);
 	return true;
 }
 

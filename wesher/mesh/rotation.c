@@ -6,8 +6,6 @@
  *
  * Any member can change the key: it has the old one.
  */
-#include <arpa/inet.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,11 +17,8 @@
 #include "wesher/lib/event.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/proto/message.h"
+#include "wesher/proto/key_message.h"
 
-/* Memberlist's type for users, "wK", the time, flags, the expulsions, the key. */
-#define LEN	 (3 + 4 + 1 + 4 + CLUSTER_KEY_LEN)
-#define AT_ONCE	 0x01 /* the former keys are not accepted any more */
 #define GRACE	 30 /* s until all living members have the key */
 #define AHEAD	 86400 /* s that another clock may be ahead */
 #define EXPELLED (2 * US_PER_S) /* until most members know an expulsion */
@@ -92,8 +87,8 @@ key_of_other(const struct mesh *m, const struct ipport *to)
 	struct meta meta;
 	size_t i;
 
-	if (m->rotation.failures > 0) /* it may have been away for long */
-		return nth(m, mesh_random(NULL) % (m->state.old.n + 1));
+	if (m->rotation.failed) /* it may have been away for long */
+		return nth(m, m->rotation.guess % (m->state.old.n + 1));
 	for (i = 0; i < m->state.nnodes; i++, n++)
 		if (ipaddr_eq(&n->addr.ip, &to->ip) &&
 		    meta_decode(n->meta, n->metalen, &meta) == 0)
@@ -154,12 +149,21 @@ rotation_heard(struct mesh *m, const struct ipport *from)
 
 /* A host that was expelled, or stole the key, may still have an old one. */
 bool
-rotation_confides(void *arg)
+rotation_confides(void *arg, const struct ipport *to)
 {
 	const struct mesh *m = arg;
+	const uint32_t key = mesh_key_for(m, to);
 
-	return m->conf->admission != ADMISSION_REQUIRE || m->state.old.n == 0 ||
-	       m->rotation.asked_with == nth(m, 0);
+	return m->conf->admission != ADMISSION_REQUIRE || key == 0 ||
+	       key == nth(m, 0);
+}
+
+void
+rotation_stream_done(struct mesh *m, bool ok)
+{
+	m->rotation.failed = !ok;
+	if (!ok && m->state.old.n > 0)
+		m->rotation.guess = mesh_random(NULL);
 }
 
 void
@@ -210,28 +214,26 @@ is_at_once(const struct mesh *m)
 }
 
 static void
-tell(struct mesh *m, const struct member *mb)
+tell(struct mesh *m, const struct member *mb, const struct meta *its)
 {
-	uint32_t since = htonl(m->state.old.since),
-		 expelled = htonl(expelled_sum(&m->state.expelled));
-	uint8_t b[LEN] = {MSG_USER, 'w', 'K'};
-	const struct ipaddr *in = peers_gossip_addr(mb);
-	struct ipport at;
+	struct key_message k = {.since = m->state.old.since,
+	    .at_once = is_at_once(m),
+	    .expelled = expelled_sum(&m->state.expelled)};
+	struct ipport at = mb->at;
+	uint8_t b[KEY_BOX_MAX];
+	size_t len = 0;
 
-	memcpy(b + 3, &since, 4);
-	b[7] = is_at_once(m) ? AT_ONCE : 0;
-	memcpy(b + 8, &expelled, 4);
-	memcpy(b + LEN - CLUSTER_KEY_LEN, m->state.key, CLUSTER_KEY_LEN);
-	member_ipport(mb, &at);
-	/* Only a tunnel leads to whom the administrator has signed. */
-	if (m->conf->admission != ADMISSION_REQUIRE)
-		tunnel_addr_to(m, &at);
-	else if (in != NULL)
-		at.ip = *in;
-	else
-		return;
-	m->ops.send(&at, b, sizeof(b));
+	memcpy(k.key, m->state.key, CLUSTER_KEY_LEN);
+	if (m->state.admission.time != 0 && its->serial_at != 0)
+		len = key_box_put(
+		    &k, m->name, m->signing_secret, its->signing_key, b);
+	else if (m->conf->admission != ADMISSION_REQUIRE)
+		len = key_message_put(&k, b);
+	tunnel_addr_to(m, &at);
+	if (len > 0)
+		m->ops.send(&at, b, len);
 	sodium_memzero(b, sizeof(b));
+	sodium_memzero(&k, sizeof(k));
 }
 
 /* All who have the key do this, so one member each time is enough. */
@@ -248,7 +250,7 @@ tell_one(struct mesh *m, int64_t now)
 	if (rotation_lacks(m, mb) && announces(mb, &meta) &&
 	    is_newer(
 		m->state.old.since, nth(m, 0), meta.key_since, meta.key_id[0]))
-		tell(m, mb);
+		tell(m, mb, &meta);
 	r->tell_at = mesh_tell_next(now, r->since);
 }
 
@@ -360,50 +362,49 @@ replace(struct mesh *m, int64_t now, const uint8_t key[CLUSTER_KEY_LEN],
 	rotation_members_changed(m, now);
 }
 
-/* The living member that sent this, or NULL. */
-static const struct member *
-sender(const struct mesh *m, const struct ipport *from)
+static void
+told(struct mesh *m, int64_t now, const struct member *by,
+    const struct key_message *k)
 {
-	const struct member *mb = member_at(m, from);
+	struct event_news news = news_of(by->name);
 
-	if (m->conf->admission == ADMISSION_REQUIRE &&
-	    !ipnet_contains(&m->conf->overlay, &from->ip))
-		return NULL;
-	return mb != NULL && lives(mb) ? mb : NULL;
-}
-
-static uint32_t
-be32(const uint8_t *p)
-{
-	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 |
-	       (uint32_t)p[2] << 8 | p[3];
+	/* A member that lacks an expulsion would pass the key on. */
+	if (!lives(by) || !m->state.has_key ||
+	    k->since > mesh_wall(m) + AHEAD ||
+	    (m->conf->admins.n > 0 &&
+		k->expelled != expelled_sum(&m->state.expelled)) ||
+	    !is_newer(
+		k->since, seal_key_id(k->key), m->state.old.since, nth(m, 0)) ||
+	    memcmp(k->key, m->state.key, CLUSTER_KEY_LEN) == 0)
+		return;
+	event_sayf(&news, "%s told the new cluster key", by->name);
+	replace(m, now, k->key, k->since, k->at_once);
+	swim_exchange(m->swim, now);
 }
 
 bool
 rotation_packet(struct mesh *m, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len)
 {
-	const uint8_t *key = plain + LEN - CLUSTER_KEY_LEN;
 	const struct member *by;
-	struct event_news news;
-	uint32_t since;
+	struct key_message k;
+	struct slice name;
+	struct meta its;
 
-	if (len != LEN || plain[0] != MSG_USER || plain[1] != 'w' ||
-	    plain[2] != 'K')
+	if (key_box_sender(plain, len, &name)) {
+		by = member_find(
+		    swim_members(m->swim), (const char *)name.p, name.len);
+		if (m->state.admission.time != 0 && by != NULL &&
+		    announces(by, &its) &&
+		    key_box_get(plain, m->signing_secret, its.signing_key, &k))
+			told(m, now, by, &k);
+	} else if (key_message_get(plain, len, &k)) {
+		by = member_at(m, from);
+		if (by != NULL && m->conf->admission != ADMISSION_REQUIRE)
+			told(m, now, by, &k);
+	} else
 		return false;
-	since = be32(plain + 3);
-	by = sender(m, from);
-	/* Who does not know of an expulsion would pass the key on. */
-	if (by == NULL || !m->state.has_key || since > mesh_wall(m) + AHEAD ||
-	    (m->conf->admins.n > 0 &&
-		be32(plain + 8) != expelled_sum(&m->state.expelled)) ||
-	    !is_newer(since, seal_key_id(key), m->state.old.since, nth(m, 0)) ||
-	    memcmp(key, m->state.key, CLUSTER_KEY_LEN) == 0)
-		return true;
-	news = news_of(by->name);
-	event_sayf(&news, "%s told the new cluster key", by->name);
-	replace(m, now, key, since, (plain[7] & AT_ONCE) != 0);
-	swim_exchange(m->swim, now);
+	sodium_memzero(&k, sizeof(k));
 	return true;
 }
 
@@ -419,9 +420,10 @@ rotation_expire(struct mesh *m)
 	save_soon(m, m->now);
 }
 
-/* Why the key cannot be replaced; false: it can. */
+/* Why the key cannot be replaced; false: it can. An expulsion is urgent: a member
+ * that lacks the last key can take the next one. */
 static bool
-is_stuck(const struct mesh *m, char *words, size_t len)
+is_stuck(const struct mesh *m, bool urgent, char *words, size_t len)
 {
 	const struct member_table *t = swim_members(m->swim);
 	const struct member *mb;
@@ -440,7 +442,7 @@ is_stuck(const struct mesh *m, char *words, size_t len)
 			    mb->name);
 			return true;
 		}
-		if (rotation_lacks(m, mb)) {
+		if (!urgent && rotation_lacks(m, mb)) {
 			snprintf(words, len,
 			    "%s does not have the last new key yet: try again, "
 			    "or leave it behind with --now",
@@ -461,7 +463,7 @@ rotate(struct mesh *m, int64_t now, bool at_once)
 {
 	const struct member_table *t = swim_members(m->swim);
 	struct event_news news = news_of(NULL);
-	uint32_t since = m->state.old.since, word;
+	uint32_t since = m->state.old.since;
 	uint8_t key[CLUSTER_KEY_LEN];
 	struct meta meta;
 	unsigned i;
@@ -471,10 +473,7 @@ rotate(struct mesh *m, int64_t now, bool at_once)
 		    meta.key_since <= mesh_wall(m) + AHEAD)
 			since = meta.key_since;
 	since = mesh_wall(m) > since ? (uint32_t)mesh_wall(m) : since + 1;
-	for (i = 0; i < sizeof(key); i += sizeof(word)) {
-		word = mesh_random(NULL);
-		memcpy(key + i, &word, sizeof(word));
-	}
+	mesh_random_key(key, sizeof(key));
 	event_sayf(&news, "this host has made a new cluster key");
 	replace(m, now, key, since, at_once);
 	sodium_memzero(key, sizeof(key));
@@ -491,7 +490,7 @@ mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *words, size_t len)
 		strlcpy(words, why, len);
 		return 0;
 	}
-	if (!at_once && is_stuck(m, words, len))
+	if (!at_once && is_stuck(m, false, words, len))
 		return 0;
 	answer(m); /* to an earlier command */
 	rotate(m, now, at_once);
@@ -512,7 +511,7 @@ replace_expelled(struct mesh *m, int64_t now)
 	char why[256];
 
 	m->rotation.expelled_at = NEVER;
-	if (is_stuck(m, why, sizeof(why)))
+	if (is_stuck(m, true, why, sizeof(why)))
 		log_warnx("the cluster key stays, and who was expelled has it: "
 			  "%s\tevent=key-stays",
 		    why);

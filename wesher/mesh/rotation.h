@@ -29,7 +29,8 @@ struct rotation {
 	uint32_t asked_with;
 	struct ipport late; /* the last one that used an old key */
 	int64_t expelled_at; /* then the key is replaced; NEVER */
-	unsigned failures; /* of streams, since the last that succeeded */
+	bool failed; /* the last stream did */
+	uint32_t guess; /* random: which key the next one tries then */
 };
 
 void rotation_init(struct rotation *r);
@@ -48,8 +49,10 @@ void rotation_expire(struct mesh *m);
 
 /* A member was expelled: replace the key when others know that. */
 void rotation_expelled(struct mesh *m, int64_t now);
-/* May who asks see all members? */
-bool rotation_confides(void *arg);
+/* The callback confides of struct swim_ops. */
+bool rotation_confides(void *arg, const struct ipport *to);
+/* A stream that this host opened was answered, or has failed. */
+void rotation_stream_done(struct mesh *m, bool ok);
 
 /* What this host announces about its keys. */
 void rotation_meta(const struct mesh *m, struct meta *meta);

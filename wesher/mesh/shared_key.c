@@ -73,7 +73,7 @@ shared_key_result(struct mesh *m, int64_t now, const struct priv_result *r)
 		    priv_reason(r->error));
 		return;
 	}
-	memcpy(m->pubkey, r->key, WG_KEY_LEN);
+	memcpy(m->id.wireguard, r->key, WG_KEY_LEN);
 	peers_rekeyed(m->peers, now, r->key);
 	own_meta_announce(m, now);
 }

@@ -239,7 +239,7 @@ start_peers(struct mesh *m)
 	    .forget_after = m->conf->forget_after * US_PER_S};
 
 	pc.outer = &m->sight.outer;
-	memcpy(pc.self_key, m->pubkey, WG_KEY_LEN);
+	memcpy(pc.self_key, m->id.wireguard, WG_KEY_LEN);
 	return peers_new(&pc);
 }
 
@@ -295,8 +295,7 @@ mesh_up(struct mesh *m, int64_t now)
 		fatalx("cannot start the mesh: out of memory");
 	expelled_start(m);
 	invited_start(m, now);
-	if (m->conf->admins.n > 0)
-		host_addr_tunnels(m); /* new cluster keys come there */
+	admitted_prune(m, NULL);
 	add_owners(m, now);
 	reconnect_start(m, now);
 	if (m->watched)
@@ -322,7 +321,7 @@ mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 		       "characters; set one with hostname(1)");
 	memcpy(m->name, h->name, h->namelen);
 	m->name[h->namelen] = '\0';
-	memcpy(m->pubkey, h->key, WG_KEY_LEN);
+	memcpy(m->id.wireguard, h->key, WG_KEY_LEN);
 	m->wgport = h->wgport;
 	m->userspace = h->flags & PRIV_HELLO_USERSPACE;
 	m->adopted.tunnels = h->adopted;

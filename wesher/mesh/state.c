@@ -314,6 +314,10 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	if (s->has_key)
 		get_old_keys(j, &s->old);
+	if (get_bytes(json_object_get(j, "SigningKey"), s->signing_seed,
+		sizeof(s->signing_seed)) != sizeof(s->signing_seed))
+		sodium_memzero(s->signing_seed, sizeof(s->signing_seed));
+	s->serial = (uint32_t)get_number(j, "Serial", UINT32_MAX);
 	get_expelled(json_object_get(j, "Expelled"), &s->expelled);
 	if (get_bytes(json_object_get(j, "Admission"), s->admission.sig,
 		ADMIN_SIG_LEN) == ADMIN_SIG_LEN)

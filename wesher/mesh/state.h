@@ -25,7 +25,7 @@
  * addresses without a tunnel ("Name", "OverlayAddr", "Since"); "KeySince",
  * "OldKeys" (a list of "Key" and "Until"), and "FormerKeys", their names;
  * "Admitted" (a time) and "Admission" (the signature); "Expelled", a list with
- * "Name", "Time" and "Signature".
+ * "Name", "Time" and "Signature"; "SigningKey" and "Serial".
  */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
@@ -45,6 +45,8 @@ struct state {
 	uint8_t key[CLUSTER_KEY_LEN];
 	struct old_keys old;
 	struct admission admission; /* of this host */
+	uint8_t signing_seed[32]; /* secret; zeros: none */
+	uint32_t serial; /* of the last announcement that it signed */
 	struct expelled_hosts expelled;
 	uint32_t incarnation; /* 0: none saved */
 	bool from_go; /* it is that of Go wesher */

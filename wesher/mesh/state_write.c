@@ -219,6 +219,11 @@ format_rest(const struct state *s)
 	if (s->expelled.n > 0)
 		(void)json_object_set_new(
 		    j, "Expelled", put_expelled(&s->expelled));
+	if (!check_is_zero(s->signing_seed, sizeof(s->signing_seed))) {
+		(void)json_object_set_new(j, "SigningKey",
+		    put_bytes(s->signing_seed, sizeof(s->signing_seed)));
+		(void)json_object_set_new(j, "Serial", json_integer(s->serial));
+	}
 	if (s->admission.time != 0) {
 		(void)json_object_set_new(
 		    j, "Admitted", json_integer(s->admission.time));

@@ -25,7 +25,7 @@ mesh_view(struct mesh *m, struct mesh_view *v)
 	v->announced.ip = *host_addr_outer(m);
 	if (m->addr.announced.len != 0)
 		v->announced.port = m->conf->cluster_port;
-	memcpy(v->pubkey, m->pubkey, sizeof(v->pubkey));
+	memcpy(v->pubkey, m->id.wireguard, sizeof(v->pubkey));
 	v->swim = m->swim;
 	v->peers = m->peers;
 }
@@ -294,14 +294,17 @@ admission_doc(const struct mesh *m)
 	    [ADMISSION_WARN] = "warn",
 	    [ADMISSION_REQUIRE] = "require"};
 	json_t *keys = json_array();
-	char text[ADMINS_TEXT], *at, *key;
+	char text[ADMINS_TEXT], *at, *key, id[BASE64_SIZE(sizeof(m->id))];
 
 	(void)admins_str(&m->conf->admins, text);
 	for (at = text; (key = strsep(&at, ",")) != NULL && *key != '\0';)
 		json_array_append_new(keys, json_string(key));
-	return json_pack("{s:s, s:b, s:o, s:i}", "mode",
+	sodium_bin2base64(
+	    id, sizeof(id), (const uint8_t *)&m->id, sizeof(m->id), BASE64);
+	return json_pack("{s:s, s:b, s:o, s:i, s:s?}", "mode",
 	    modes[m->conf->admission], "admitted", admitted_is_self(m), "keys",
-	    keys, "expelled", (int)m->state.expelled.n);
+	    keys, "expelled", (int)m->state.expelled.n, "identity",
+	    m->conf->admins.n > 0 ? id : NULL);
 }
 
 static json_t *

@@ -71,8 +71,10 @@ send_set(struct peers *ps, struct peer *p)
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);
 	priv_ep_to(&m.endpoint, &p->want.endpoint);
 	if (p->m != NULL &&
-	    meta_decode(member_meta(p->m), p->m->metalen, &meta) == 0)
+	    meta_decode(member_meta(p->m), p->m->metalen, &meta) == 0) {
 		m.admission = meta.admission;
+		memcpy(m.signing_key, meta.signing_key, SIGNING_KEY_LEN);
+	}
 	p->req.sent = p->want;
 	p->req.state = REQ_SET;
 	p->req.seq = ps->cfg.ops->set(ps->cfg.arg, &m);

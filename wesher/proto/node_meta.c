@@ -1,5 +1,6 @@
 /*
- * Node metadata, in the gossip process: wesher-protocol(7), Node metadata.
+ * Reading node metadata, in the gossip process: wesher-protocol(7), NODE
+ * METADATA.
  *
  * It comes from any member, possibly through others, and may be hostile. One
  * bad member must harm only itself: so the result concerns one buffer, and
@@ -10,33 +11,10 @@
  * its own; here both are read, and otherwise what Go refuses is refused: a
  * known field of another type, or no known field at all.
  */
-#include <arpa/inet.h>
 #include <string.h>
 
-#include <sodium.h>
-
-#include "common/base64.h"
-#include "wesher/proto/admission_bytes.h"
 #include "wesher/proto/gob.h"
-#include "wesher/proto/node_meta.h"
-
-#define KEY_TEXT 44 /* base64 of 32 bytes */
-
-#define X_VERSION  1
-#define OUTER_HEAD 6 /* from and port, before the address */
-enum x_type {
-	X_ATTEMPT = 1,
-	X_WGPORT,
-	X_STATIC,
-	X_CAPS,
-	X_OTHER,
-	X_LINK,
-	X_OUTER,
-	X_LAN,
-	X_KEYS,
-	X_ADMISSION,
-	X_EXPELLED
-};
+#include "wesher/proto/node_meta_int.h"
 
 /* The fields of the announced struct. */
 enum field { F_OTHER, F_OVERLAY_V03, F_OVERLAY_V02, F_PUBKEY, F_X, F_BAD };
@@ -227,9 +205,10 @@ read_keys(struct meta *m, const uint8_t *p, size_t len)
 		m->key_id[m->nkeys++] = be(p += 4, 4);
 }
 
-/* Read one item of the extension. Returns 0, or -1. */
+/* Read one item of the extension, in metadata that begin at `start`. Returns 0, or -1. */
 static int
-x_item(struct meta *m, uint8_t type, const uint8_t *p, size_t len)
+x_item(struct meta *m, const uint8_t *start, uint8_t type, const uint8_t *p,
+    size_t len)
 {
 	switch (type) {
 	case X_ATTEMPT:
@@ -273,6 +252,13 @@ x_item(struct meta *m, uint8_t type, const uint8_t *p, size_t len)
 	case X_EXPELLED:
 		m->expelled = len == 4 ? be(p, 4) : 0;
 		return 0;
+	case X_SIGNATURE:
+		if (len != SIGNATURE_LEN)
+			return 0;
+		memcpy(m->signing_key, p, SIGNING_KEY_LEN);
+		m->serial = be(p + SIGNING_KEY_LEN, 4);
+		m->serial_at = (size_t)(p - start) + SIGNING_KEY_LEN;
+		return 0;
 	case X_ADMISSION:
 		if (len == ADMISSION_BYTES && be(p, 4) != 0)
 			admission_get(p, &m->admission);
@@ -284,7 +270,7 @@ x_item(struct meta *m, uint8_t type, const uint8_t *p, size_t len)
 
 /* A version, then (type, length, value) in rising order. Returns 0, or -1. */
 static int
-x_parse(struct meta *m, const uint8_t *p, size_t len)
+x_parse(struct meta *m, const uint8_t *start, const uint8_t *p, size_t len)
 {
 	const uint8_t *end = p + len;
 	int last = -1;
@@ -295,51 +281,35 @@ x_parse(struct meta *m, const uint8_t *p, size_t len)
 		if (end - p < 2 || p[1] > end - p - 2 || p[0] <= last)
 			return -1;
 		last = p[0];
-		if (x_item(m, p[0], p + 2, p[1]) == -1)
+		if (x_item(m, start, p[0], p + 2, p[1]) == -1)
 			return -1;
 		p += 2 + p[1];
 	}
 	return 0;
 }
 
-static void
-x_copy(struct meta *to, const struct meta *from)
-{
-	to->attempt = from->attempt;
-	to->has_wgport = from->has_wgport;
-	to->wgport = from->wgport;
-	to->is_static = from->is_static;
-	to->has_caps = from->has_caps;
-	to->caps = from->caps;
-	to->other = from->other;
-	to->link = from->link;
-	to->outer = from->outer;
-	to->lan = from->lan;
-	to->key_since = from->key_since;
-	memcpy(to->key_id, from->key_id, sizeof(to->key_id));
-	to->nkeys = from->nkeys;
-	to->admission = from->admission;
-	to->expelled = from->expelled;
-}
-
 /* The extension counts as a whole or not at all. */
 static int
-read_x(struct gob *g, struct meta *out)
+read_x(struct gob *g, const uint8_t *start, struct meta *out)
 {
-	struct meta x = {0};
+	struct meta without = {.dialect = out->dialect,
+	    .overlay = out->overlay,
+	    .has_pubkey = out->has_pubkey};
 	struct gob_bytes b;
 
 	if (gob_bytes(g, &b) == -1)
 		return -1;
-	out->has_ext = x_parse(&x, b.p, b.len) == 0;
-	if (!out->has_ext)
-		memset(&x, 0, sizeof(x));
-	x_copy(out, &x);
+	memcpy(without.pubkey, out->pubkey, sizeof(without.pubkey));
+	*out = without;
+	out->has_ext = true;
+	if (x_parse(out, start, b.p, b.len) == -1)
+		*out = without;
 	return 0;
 }
 
 static int
-read_field(struct gob *g, const struct gob_field *f, struct meta *out)
+read_field(struct gob *g, const uint8_t *start, const struct gob_field *f,
+    struct meta *out)
 {
 	switch (classify(g, f)) {
 	case F_OVERLAY_V03:
@@ -349,7 +319,7 @@ read_field(struct gob *g, const struct gob_field *f, struct meta *out)
 	case F_PUBKEY:
 		return read_pubkey(g, out);
 	case F_X:
-		return read_x(g, out);
+		return read_x(g, start, out);
 	case F_OTHER:
 		return gob_skip(g, f->id);
 	default:
@@ -371,7 +341,7 @@ meta_decode(const void *buf, size_t len, struct meta *out)
 	if ((t = gob_value(&g)) == NULL || check_fields(&g, t, out) == -1)
 		goto bad;
 	while ((r = gob_next(&g, t->nfields, &field)) == 1)
-		if (read_field(&g, &t->field[field], out) == -1)
+		if (read_field(&g, buf, &t->field[field], out) == -1)
 			goto bad;
 	if (r == 0)
 		return 0;
@@ -399,209 +369,4 @@ meta_has_ext(const void *buf, size_t len)
 
 	return len > 0 && may_have_x(buf, len) &&
 	       meta_decode(buf, len, &m) == 0 && m.has_ext;
-}
-
-/* One gob message. */
-struct out {
-	uint8_t b[384];
-	size_t len;
-};
-
-static void
-put(struct out *o, const void *p, size_t len)
-{
-	memcpy(o->b + o->len, p, len);
-	o->len += len;
-}
-
-static void
-put_u8(struct out *o, unsigned v)
-{
-	uint8_t b = (uint8_t)v;
-
-	put(o, &b, 1);
-}
-
-/* Greater ones follow the number of their bytes, negated. */
-static void
-put_uint(struct out *o, size_t n)
-{
-	if (n > 255)
-		put_u8(o, 0xfe);
-	else if (n > 127)
-		put_u8(o, 0xff);
-	if (n > 255)
-		put_u8(o, (unsigned)n >> 8);
-	put_u8(o, (unsigned)n);
-}
-
-/* A field: how many numbers it is ahead, then bytes and their length. */
-static void
-put_field(struct out *o, unsigned delta, const void *p, size_t len)
-{
-	put_u8(o, delta);
-	put_uint(o, len);
-	put(o, p, len);
-}
-
-/*
- * The definitions are constant but for X. Each literal's own zero is the end
- * of what it opens. nodeMeta is type 65; its first field is of type 66.
- */
-static void
-put_struct_def(struct out *o, bool with_x)
-{
-	static const char head[] = "\xff\x81\x03\x01\x01\x08nodeMeta\x01\xff"
-				   "\x82\x00\x01";
-	static const char fields[] = "\x01\x0bOverlayAddr\x01\xff\x84\x00"
-				     "\x01\x06PubKey\x01\x0c";
-	static const char x[] = "\x01\x01X\x01\x0a";
-
-	put(o, head, sizeof(head) - 1);
-	put_u8(o, with_x ? 3 : 2);
-	put(o, fields, sizeof(fields));
-	if (with_x)
-		put(o, x, sizeof(x));
-	put(o, "\0", 2);
-}
-
-static void
-put_addr_def(struct out *o, enum meta_dialect dialect)
-{
-	static const char addr[] = "\xff\x83\x06\x01\x01\x04"
-				   "Addr\x01\xff\x84\x00\x00";
-	static const char ipnet[] =
-	    "\xff\x83\x03\x01\x01\x05IPNet\x01\xff\x84\x00\x01\x02"
-	    "\x01\x02IP\x01\x0a\x00\x01\x04Mask\x01\x0a\x00\x00";
-
-	if (dialect == META_V02)
-		put(o, ipnet, sizeof(ipnet));
-	else
-		put(o, addr, sizeof(addr));
-}
-
-static void
-put_overlay(struct out *o, const struct meta *m)
-{
-	static const uint8_t ones[16] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
-	    0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-	size_t len = m->overlay.len;
-
-	if (m->dialect == META_V03) {
-		put_field(o, 1, m->overlay.b, len);
-		return;
-	}
-	put_u8(o, 1);
-	put_field(o, 1, m->overlay.b, len);
-	put_field(o, 1, ones, len);
-	put_u8(o, 0);
-}
-
-/* An item of the extension: its length is a byte. */
-static void
-put_item(struct out *x, enum x_type type, const void *p, size_t len)
-{
-	put_u8(x, type);
-	put_u8(x, (unsigned)len);
-	put(x, p, len);
-}
-
-static void
-put_keys(struct out *o, const struct meta *m)
-{
-	uint32_t b[1 + META_KEYS] = {htonl(m->key_since)};
-	unsigned i;
-
-	for (i = 0; i < m->nkeys; i++)
-		b[1 + i] = htonl(m->key_id[i]);
-	if (i > 0)
-		put_item(o, X_KEYS, b, (1 + i) * sizeof(b[0]));
-}
-
-static void
-put_x(struct out *o, const struct meta *m, unsigned delta)
-{
-	struct out x = {.len = 0};
-	uint32_t caps = htonl(m->caps), expelled = htonl(m->expelled);
-	uint16_t port = htons(m->wgport), link = htons(m->link);
-
-	put_u8(&x, X_VERSION);
-	put_item(&x, X_ATTEMPT, &m->attempt, 1);
-	if (m->has_wgport)
-		put_item(&x, X_WGPORT, &port, sizeof(port));
-	if (m->is_static)
-		put_item(&x, X_STATIC, "", 0);
-	put_item(&x, X_CAPS, &caps, sizeof(caps));
-	if (m->other.len != 0)
-		put_item(&x, X_OTHER, m->other.b, m->other.len);
-	if (m->link != 0)
-		put_item(&x, X_LINK, &link, sizeof(link));
-	if (m->outer.at.ip.len != 0) {
-		uint32_t from = htonl(m->outer.from);
-		uint16_t at = htons(m->outer.at.port);
-		uint8_t b[OUTER_HEAD + 16];
-
-		memcpy(b, &from, 4);
-		memcpy(b + 4, &at, 2);
-		memcpy(b + OUTER_HEAD, m->outer.at.ip.b, m->outer.at.ip.len);
-		put_item(&x, X_OUTER, b, OUTER_HEAD + m->outer.at.ip.len);
-	}
-	if (m->lan.len != 0)
-		put_item(&x, X_LAN, m->lan.b, m->lan.len);
-	put_keys(&x, m);
-	if (m->admission.time != 0) {
-		uint8_t b[ADMISSION_BYTES];
-
-		admission_put(b, &m->admission);
-		put_item(&x, X_ADMISSION, b, sizeof(b));
-	}
-	if (m->expelled != 0)
-		put_item(&x, X_EXPELLED, &expelled, sizeof(expelled));
-	put_field(o, delta, x.b, x.len);
-}
-
-static void
-put_value(struct out *o, const struct meta *m)
-{
-	char text[KEY_TEXT + 1];
-	unsigned delta = 1;
-
-	put(o, "\xff\x82", 2);
-	put_overlay(o, m);
-	if (m->has_pubkey) {
-		sodium_bin2base64(
-		    text, sizeof(text), m->pubkey, sizeof(m->pubkey), BASE64);
-		put_field(o, 1, text, KEY_TEXT);
-	} else
-		delta = 2;
-	if (m->has_ext)
-		put_x(o, m, delta);
-	put_u8(o, 0);
-}
-
-ssize_t
-meta_encode(const struct meta *m, void *buf, size_t cap)
-{
-	struct out head[3] = {{.len = 0}}, msg[3] = {{.len = 0}};
-	uint8_t *p = buf;
-	size_t i, total = 0;
-
-	if (m->overlay.len != 4 && m->overlay.len != 16)
-		return -1;
-	put_struct_def(&msg[0], m->has_ext);
-	put_addr_def(&msg[1], m->dialect);
-	put_value(&msg[2], m);
-	for (i = 0; i < 3; i++) {
-		put_uint(&head[i], msg[i].len);
-		total += head[i].len + msg[i].len;
-	}
-	if (total > cap || total > META_MAX)
-		return -1;
-	for (i = 0; i < 3; i++) {
-		memcpy(p, head[i].b, head[i].len);
-		p += head[i].len;
-		memcpy(p, msg[i].b, msg[i].len);
-		p += msg[i].len;
-	}
-	return (ssize_t)total;
 }

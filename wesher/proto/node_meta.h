@@ -62,8 +62,12 @@ struct meta {
 	uint32_t key_since, key_id[META_KEYS];
 	unsigned nkeys; /* 0: it cannot replace them */
 	struct admission admission; /* type 10; time 0: none */
-	uint32_t
-	    expelled; /* type 11: the sum of the expulsions that it knows */
+	uint32_t expelled; /* type 11: the sum of its expulsions */
+	/* Type 12, written with type 10. Serial and signature are zeros until
+	 * announcement_sign() fills them in. */
+	uint8_t signing_key[SIGNING_KEY_LEN];
+	uint32_t serial;
+	size_t serial_at; /* decoded: its offset; 0: there is no such item */
 };
 
 /*

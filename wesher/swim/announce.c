@@ -24,6 +24,17 @@ announce_renew(struct swim *s, uint32_t inc)
 }
 
 void
+announce_changed(struct swim *s)
+{
+	struct member *m = s->self;
+
+	if (s->ops->sign != NULL)
+		s->ops->sign(s->arg, &m->at,
+		    (uint8_t *)m->name + m->namelen + 1, m->metalen);
+	inside_learn(s, m);
+}
+
+void
 announce_adopt(struct swim *s, const struct slice *addr)
 {
 	struct member *m = s->self;
@@ -168,7 +179,7 @@ swim_set_meta(struct swim *s, int64_t now, const uint8_t *meta, size_t len)
 	swim_set_now(s, now);
 	if (len > MSG_META_MAX || member_set_meta(s->self, meta, len) == -1)
 		return;
-	inside_learn(s, s->self);
+	announce_changed(s);
 	if (s->mode != SWIM_RUN)
 		return;
 	/* At the ceiling members believe only direct packets. */

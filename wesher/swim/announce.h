@@ -36,5 +36,7 @@ void announce_check(struct swim *s, int64_t in);
 /* Announce the address in the form under which others list it. */
 void announce_adopt(struct swim *s, const struct slice *addr);
 void announce_run(struct swim *s);
+/* This host's entry has another address or other metadata. */
+void announce_changed(struct swim *s);
 
 #endif

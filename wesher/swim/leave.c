@@ -108,7 +108,7 @@ take_new_addr(struct swim *s)
 	former_addr_add(s, &s->self->at);
 	member_set_addr(&s->t, s->self, l->new_addr.b, l->new_addr.len,
 	    l->new_port, l->new_port);
-	inside_learn(s, s->self);
+	announce_changed(s);
 	l->new_addr.len = 0;
 }
 

@@ -78,6 +78,13 @@ merge_same_meta(const struct member *m, const struct slice *meta)
 		   memcmp(member_meta(m), meta->p, meta->len) == 0);
 }
 
+int
+merge_order(
+    const struct swim *s, const struct member *m, const struct slice *meta)
+{
+	return s->ops->order == NULL ? 0 : s->ops->order(s->arg, m, meta);
+}
+
 bool
 merge_unconfirmed(const struct member *m, const struct via *v)
 {
@@ -245,7 +252,11 @@ static void
 alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
-	if (m->state == MEMBER_LEFT) {
+	const int order = merge_order(s, m, &a->meta);
+
+	if (order < 0)
+		return;
+	if (order > 0 || m->state == MEMBER_LEFT) {
 		former_addr_moved(s, m, &m->at, m->incarnation);
 		alive_apply(s, m, a, addr, v);
 	} else if (!unconfirmed_elsewhere(s, m, a) &&
@@ -266,11 +277,13 @@ merge_moved(struct swim *s, struct member *m, const struct msg_alive *a)
 }
 
 static bool
-merge_admits(struct swim *s, const struct member *m, const struct msg_alive *a)
+merge_admits(struct swim *s, const struct member *m, const struct msg_alive *a,
+    const struct ipport *addr)
 {
 	if (s->ops->admits == NULL ||
-	    (m != NULL && merge_same_meta(m, &a->meta)) ||
-	    s->ops->admits(s->arg, &a->node, a->meta.p, a->meta.len))
+	    (m != NULL && merge_same_meta(m, &a->meta) &&
+		ipport_cmp(&m->at, addr) == 0) ||
+	    s->ops->admits(s->arg, &a->node, addr, &a->meta))
 		return true;
 	s->count.unadmitted++;
 	return false;
@@ -289,7 +302,7 @@ merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 		refute_alive(s, a, &addr, v);
 		return;
 	}
-	if (!merge_admits(s, m, a))
+	if (!merge_admits(s, m, a, &addr))
 		return;
 	if (!alive_believable(s, m, a, &addr, v)) {
 		if (m != NULL && m->has_ext && a->incarnation < INCARNATION_MAX)

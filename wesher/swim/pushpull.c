@@ -21,12 +21,16 @@ error_message(const char *text, size_t *len)
 	return buf;
 }
 
+static bool
+confides(const struct swim *s, const struct ipport *to)
+{
+	return s->ops->confides == NULL || s->ops->confides(s->arg, to);
+}
+
 /* What to answer a state with. */
 static enum state_part
 answer_with(const struct swim *s, const struct scan *scan)
 {
-	if (s->ops->confides != NULL && !s->ops->confides(s->arg))
-		return STATE_SELF;
 	/* A member that lists nobody merges nothing of the answer. */
 	if (scan->head.nodes == 0 || scan->has_ext || !feed_is_needed(s))
 		return STATE_ALL;
@@ -82,7 +86,7 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		refuse_namesake(s, from, &scan, reply, replylen);
 		return 0;
 	}
-	part = answer_with(s, &scan);
+	part = confides(s, from) ? answer_with(s, &scan) : STATE_SELF;
 	s->pushpull.asker = member_find_addr(&s->t, &scan.sender);
 	*reply = state_build(s, part, scan.head.join, replylen);
 	s->pushpull.asker = NULL;
@@ -107,6 +111,8 @@ pushpull_send(struct swim *s, const struct ipport *to, enum stream_use use,
 	/* An inside host joins only where it is seen. */
 	s->pushpull.hides = !(use == USE_JOIN && s->self->inside) &&
 			    !inside_seen(s, to);
+	if (part != STATE_NONE && !confides(s, to))
+		part = STATE_SELF;
 	if ((msg = state_build(s, part, join, &len)) == NULL)
 		return NULL;
 	if ((st = stream_new(s, use, to)) != NULL) {

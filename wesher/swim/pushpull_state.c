@@ -179,6 +179,10 @@ static void
 scan_self(const struct swim *s, const struct msg_node *n,
     const struct ipport *addr, struct scan *scan)
 {
+	/* This host's later signature replaces that entry. */
+	if (ipport_cmp(&s->self->at, addr) != 0 &&
+	    merge_order(s, s->self, &n->meta) < 0)
+		return;
 	scan->self = true;
 	scan->self_here = ipport_cmp(&s->self->at, addr) == 0;
 	scan->self_former = n->state != MSG_S_LEFT && former_addr_is(s, addr);

@@ -126,6 +126,8 @@ refute_alive(struct swim *s, const struct msg_alive *a,
 	if (ipport_cmp(&s->self->at, addr) != 0) {
 		if (former_addr_is(s, addr))
 			former_addr_tell(s, a->incarnation, &v->sender);
+		else if (merge_order(s, s->self, &a->meta) < 0)
+			tell_again(s, &v->sender);
 		else
 			swim_emit_conflict(s, s->self, addr);
 		return;

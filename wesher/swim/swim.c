@@ -204,10 +204,10 @@ add_self(struct swim *s, const struct swim_config *cfg)
 	    &s->t, m, cfg->addr.b, cfg->addr.len, cfg->port, cfg->port);
 	memcpy(m->vsn, own_vsn, sizeof(m->vsn));
 	m->is_self = m->answered = m->heard = true;
-	inside_learn(s, m);
 	m->incarnation = s->inc;
 	m->since = s->now;
 	s->self = m;
+	announce_changed(s);
 	return 0;
 }
 

@@ -126,11 +126,18 @@ struct swim_ops {
 	void (*join_done)(void *arg, const struct swim_join_result *res);
 	/* Does this metadata have a valid extension field? */
 	bool (*has_ext)(void *arg, const uint8_t *meta, size_t len);
-	/* May a host with that name and metadata be a member? NULL: yes. */
-	bool (*admits)(void *arg, const struct slice *name, const uint8_t *meta,
-	    size_t len);
-	/* May who asks for a push/pull see other members? NULL: yes. */
-	bool (*confides)(void *arg);
+	/* May this announcement count? NULL: yes. */
+	bool (*admits)(void *arg, const struct slice *name,
+	    const struct ipport *at, const struct slice *meta);
+	/* Were these metadata signed before (< 0) or after (> 0) those of m?
+	 * 0 or NULL: unknown. */
+	int (*order)(
+	    void *arg, const struct member *m, const struct slice *meta);
+	/* Sign this host's metadata in place, for that address. May be NULL. */
+	void (*sign)(
+	    void *arg, const struct ipport *at, uint8_t *meta, size_t len);
+	/* May a push/pull with that host list other members? NULL: yes. */
+	bool (*confides)(void *arg, const struct ipport *to);
 	/* 32 random bits. */
 	uint32_t (*random)(void *arg);
 	/*

@@ -1,0 +1,71 @@
+/*
+ * Signed announcements, in the gossip process. Any holder of the cluster key can
+ * copy a member's admission. This signature keeps it from announcing the copy at
+ * another address, or with other metadata.
+ */
+#include <arpa/inet.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "wesher/proto/announcement.h"
+
+struct text {
+	char what[20];
+	uint8_t iplen, ip[16], port[2];
+	uint8_t meta[META_MAX]; /* with zeros for the signature */
+};
+
+/* What is signed. Returns its length. */
+static size_t
+fill(struct text *t, const struct ipport *at, const uint8_t *meta, size_t len,
+    size_t sig_at)
+{
+	*t = (struct text){.what = "wesher announcement",
+	    .iplen = at->ip.len,
+	    .port = {(uint8_t)(at->port >> 8), (uint8_t)at->port}};
+	memcpy(t->ip, at->ip.b, at->ip.len);
+	memcpy(t->meta, meta, len);
+	memset(t->meta + sig_at, 0, crypto_sign_BYTES);
+	return offsetof(struct text, meta) + len;
+}
+
+/* The offset of the signature; 0: there is none. */
+static size_t
+find(const uint8_t *meta, size_t len, struct meta *m)
+{
+	if (meta_decode(meta, len, m) == -1 || m->serial_at == 0)
+		return 0;
+	return m->serial_at + sizeof(m->serial);
+}
+
+bool
+announcement_sign(const uint8_t secret[SIGNING_SECRET_LEN], uint32_t serial,
+    const struct ipport *at, uint8_t *meta, size_t len)
+{
+	struct meta m;
+	struct text t;
+	size_t sig_at = find(meta, len, &m);
+
+	if (sig_at == 0)
+		return false;
+	serial = htonl(serial);
+	memcpy(meta + m.serial_at, &serial, sizeof(serial));
+	len = fill(&t, at, meta, len, sig_at);
+	crypto_sign_detached(meta + sig_at, NULL, (uint8_t *)&t, len, secret);
+	return true;
+}
+
+bool
+announcement_valid(const struct ipport *at, const uint8_t *meta, size_t len)
+{
+	struct meta m;
+	struct text t;
+	size_t sig_at = find(meta, len, &m);
+
+	if (sig_at == 0)
+		return false;
+	len = fill(&t, at, meta, len, sig_at);
+	return crypto_sign_verify_detached(
+		   meta + sig_at, (uint8_t *)&t, len, m.signing_key) == 0;
+}
