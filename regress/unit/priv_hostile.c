@@ -427,7 +427,7 @@ test_unsigned(void **state)
 			    fk.peers[j].key, h.keys[0], WG_KEY_LEN);
 		set += fk.npeers;
 	}
-	assert_true(set > 0);
+	assert_true(set > 0 && fk.npeers == 1);
 	memset(&m, 0, sizeof(m));
 	m.h.type = PRIV_EXPEL;
 	m.expel.namelen = 2;
@@ -435,9 +435,17 @@ test_unsigned(void **state)
 	m.expel.by = a; /* an admission is no expulsion */
 	assert_true(say(&m, sizeof(m.expel)));
 	assert_int_equal(expelled_since(&p->env.expelled, "n1", 2), 0);
+	p->env.expelled.fd = memfd_create("expelled", 0);
+	m.expel.by.time--; /* it was admitted again since */
+	crypto_sign_detached(m.expel.by.sig, NULL, text,
+	    admission_text(text, a.time - 1, &identity_none, "n1", 2), admin);
+	assert_true(say(&m, sizeof(m.expel)));
+	apply_flush(p);
+	assert_int_equal(expelled_since(&p->env.expelled, "n1", 2), a.time - 1);
+	assert_int_equal(fk.npeers, 1);
+	m.expel.by.time++;
 	crypto_sign_detached(m.expel.by.sig, NULL, text,
 	    admission_text(text, a.time, &identity_none, "n1", 2), admin);
-	p->env.expelled.fd = memfd_create("expelled", 0);
 	assert_true(say(&m, sizeof(m.expel)));
 	apply_flush(p);
 	for (i = 0; i < 20000; i++) {

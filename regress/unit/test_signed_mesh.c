@@ -175,7 +175,7 @@ expelled_seed_reads_no_table(void **state)
 	assert_int_equal(most_listed, 1);
 }
 
-/* A new host sets the peer first, and learns of the old expulsion then. */
+/* A new host learns of the old expulsion, too. */
 static void
 admitted_again(void **state)
 {
