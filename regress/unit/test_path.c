@@ -132,6 +132,7 @@ test_a_handshake_ends_the_try(void **state)
 	assert_int_equal(w.nasked, 2);
 	assert_int_equal(path_of(m), PEERS_PATH_DIRECT);
 	assert_int_equal(w.relays, 0);
+	assert_int_equal(w.triggers, 1); /* data try the session */
 	drop(m);
 }
 

@@ -135,6 +135,9 @@ found(struct peers *ps, struct peer *p)
 		      ipport_cmp(&p->endpoint, &t->relay) == 0;
 
 	tunnel_path(p, relays ? &t->relay : NULL);
+	/* Crossed initiations can leave a session that does not work. WireGuard
+	 * replaces it only when data get no answer. */
+	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 	t->pause = 0;
 	enter(ps, p, relays ? PEERS_PATH_RELAYED : PEERS_PATH_DIRECT,
 	    next_check(ps));
