@@ -31,7 +31,7 @@
 #define LINE_LEN   512 /* the longest known line has 80 bytes */
 #define ANSWER_MAX (64 << 20)
 #define PATIENCE   5000 /* ms */
-#define RETRY	   50
+#define RETRY	   1
 /* A peer has at most 267 bytes, see put_peer(), so 15 fit into SET_MAX. */
 #define PEERS_BATCH 15
 

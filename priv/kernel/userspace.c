@@ -27,7 +27,7 @@
 
 #define SEARCH	 "/usr/sbin:/usr/bin:/sbin:/bin"
 #define PATIENCE 5000 /* ms, for each step */
-#define STEP	 20
+#define STEP	 1 /* ms; each start waits for these */
 
 /* Can only root replace the program? path has no links, and is overwritten. */
 static bool
