@@ -46,7 +46,8 @@ logvis_one(char out[LOGVIS_MAX], const void *src, size_t n, size_t *took)
 {
 	const unsigned char *p = src;
 
-	*took = utf8_len(p, n);
+	/* vis(3) allocates for each byte. */
+	*took = p[0] >= ' ' && p[0] <= '~' ? 1 : utf8_len(p, n);
 	if (*took != 0) {
 		memcpy(out, p, *took);
 		return *took;

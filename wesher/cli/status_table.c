@@ -67,7 +67,7 @@ bytes(long long n, char *buf, size_t buflen)
 	size_t i;
 
 	if (v < 1000) {
-		snprintf(buf, buflen, "%.0f", v);
+		snprintf(buf, buflen, "%d", (int)v);
 		return buf;
 	}
 	for (i = 0, v /= 1024; v >= 999.5 && i + 2 < sizeof(units); i++)
@@ -129,9 +129,12 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 	bool local = self != NULL && reply_is(m, "name", self);
 	bool why = json_is_string(json_object_get(m, "why"));
 	char buf[CELL];
-	size_t i = 0;
+	size_t i;
 
-	memset(r, 0, sizeof(*r));
+	for (i = NCOL; i > 0; i--)
+		r->cell[i - 1][0] = '\0';
+	r->note[0] = '\0';
+	r->whole = r->lacks = false;
 	reply_text(m, "name", r->cell[i++], CELL);
 	reply_text(m, "state", r->cell[i++], CELL);
 	reply_text(m, "overlay", r->cell[i++], CELL);

@@ -3,6 +3,8 @@
  * member's choice: json_text() makes them valid JSON, and the client escapes
  * them for the terminal.
  */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -132,15 +134,6 @@ mesh_relay(const struct mesh *m, const struct peer_view *v)
 		   : NULL;
 }
 
-/* Milliseconds. */
-static json_t *
-rtt_or_null(const struct member *mb)
-{
-	int64_t us = member_rtt(mb);
-
-	return us < 0 ? json_null() : json_real((double)us / 1000);
-}
-
 int64_t
 mesh_handshake_age(const struct mesh *m, const struct peer_view *v)
 {
@@ -151,37 +144,58 @@ mesh_handshake_age(const struct mesh *m, const struct peer_view *v)
 	return age < 0 ? 0 : age;
 }
 
-static json_t *
-member_doc(const struct mesh *m, const struct member *mb)
+/* Text as it is, then a value, which this takes. */
+static bool
+put_value(FILE *out, const char *before, json_t *value)
 {
+	bool ok = fputs(before, out) != EOF &&
+		  json_dumpf(value, out, JSON_COMPACT | JSON_ENCODE_ANY) == 0;
+
+	json_decref(value);
+	return ok;
+}
+
+/* Without an object in between, which takes several times as long. */
+static bool
+put_member(FILE *out, const struct mesh *m, const struct member *mb)
+{
+	const int64_t rtt = member_rtt(mb);
 	struct ipaddr none = {0};
 	const struct member *by;
 	struct peer_view v;
-	struct ipport at;
 	int64_t age;
 	char buf[NOTE];
 
-	member_ipport(mb, &at);
 	peers_view(m->peers, mb, &v);
 	age = mesh_handshake_age(m, &v);
 	by = mesh_relay(m, &v);
 	if (v.why != PEER_OK)
 		v.endpoint.ip.len = 0;
-	return json_pack(
-	    "{s:o, s:s, s:I, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:s, s:o, "
-	    "s:o, s:s?, s:s?, s:o}",
-	    "name", json_text(mb->name), "state", member_state_name(mb->state),
-	    "since", (json_int_t)((m->now - mb->since) / US_PER_S), "addr",
-	    ipport_or_null(&at), "overlay",
-	    addr_or_null(v.decoded ? &v.meta.overlay : &none), "endpoint",
-	    ipport_or_null(&v.endpoint), "handshake",
-	    age == -1 ? json_null() : json_integer(age), "rx", (json_int_t)v.rx,
-	    "tx", (json_int_t)v.tx, "rtt", rtt_or_null(mb), "dialect",
-	    dialect(&v), "why",
-	    v.why == PEER_OK ? json_null() : json_text(v.detail), "conflict",
-	    conflict_or_null(m, mb), "note", note(m, mb, &at, &v, buf), "path",
-	    mesh_path(&v), "relay",
-	    json_text_or_null(by != NULL ? by->name : NULL));
+	return put_value(out, "{\"name\":", json_text(mb->name)) &&
+	       fprintf(out, ",\"state\":\"%s\",\"since\":%" PRId64,
+		   member_state_name(mb->state),
+		   (int64_t)((m->now - mb->since) / US_PER_S)) > 0 &&
+	       put_value(out, ",\"addr\":", ipport_or_null(&mb->at)) &&
+	       put_value(out, ",\"overlay\":",
+		   addr_or_null(v.decoded ? &v.meta.overlay : &none)) &&
+	       put_value(out, ",\"endpoint\":", ipport_or_null(&v.endpoint)) &&
+	       put_value(out, ",\"handshake\":",
+		   age == -1 ? json_null() : json_integer(age)) &&
+	       fprintf(out, ",\"rx\":%" PRId64 ",\"tx\":%" PRId64,
+		   (int64_t)v.rx, (int64_t)v.tx) > 0 &&
+	       put_value(out, ",\"rtt\":",
+		   rtt < 0 ? json_null()
+			   : json_real((double)rtt / US_PER_MS)) &&
+	       fprintf(out, ",\"dialect\":\"%s\"", dialect(&v)) > 0 &&
+	       put_value(out, ",\"why\":",
+		   json_text_or_null(v.why == PEER_OK ? NULL : v.detail)) &&
+	       put_value(out, ",\"conflict\":", conflict_or_null(m, mb)) &&
+	       put_value(out, ",\"note\":",
+		   json_text_or_null(note(m, mb, &mb->at, &v, buf))) &&
+	       put_value(out, ",\"path\":", json_text_or_null(mesh_path(&v))) &&
+	       put_value(out, ",\"relay\":",
+		   json_text_or_null(by != NULL ? by->name : NULL)) &&
+	       fputc('}', out) != EOF;
 }
 
 static int
@@ -192,30 +206,39 @@ by_name(const void *a, const void *b)
 	return strcmp((*x)->name, (*y)->name);
 }
 
-/* The other members, by name. Counts all members by state. */
-static json_t *
-members_doc(const struct mesh *m, unsigned count[4])
+/* The other members, by name. */
+static bool
+put_members(FILE *out, const struct mesh *m)
 {
 	const struct member_table *t = swim_members(m->swim);
-	struct member **sorted;
-	json_t *list = json_array();
+	struct member **sorted = calloc(t->n, sizeof(struct member *));
+	unsigned i, n = 0;
+	bool ok = true;
+
+	if (sorted == NULL)
+		return false;
+	for (i = 0; i < t->n; i++)
+		if (!t->list[i]->is_self)
+			sorted[n++] = t->list[i];
+	qsort(sorted, n, sizeof(struct member *), by_name);
+	for (i = 0; ok && i < n; i++)
+		ok = (i == 0 || fputc(',', out) != EOF) &&
+		     put_member(out, m, sorted[i]);
+	free(sorted);
+	return ok;
+}
+
+static json_t *
+count_doc(const struct mesh *m)
+{
+	int count[4] = {0};
 	unsigned i;
 
-	sorted = calloc(t->n + 1, sizeof(struct member *));
-	if (sorted == NULL || list == NULL) {
-		free(sorted);
-		json_decref(list);
-		return NULL;
-	}
-	memcpy(sorted, t->list, t->n * sizeof(struct member *));
-	qsort(sorted, t->n, sizeof(struct member *), by_name);
-	for (i = 0; i < t->n; i++) {
-		count[sorted[i]->state & 3]++;
-		if (!sorted[i]->is_self)
-			json_array_append_new(list, member_doc(m, sorted[i]));
-	}
-	free(sorted);
-	return list;
+	for (i = 0; m->swim != NULL && i < swim_members(m->swim)->n; i++)
+		count[swim_members(m->swim)->list[i]->state & 3]++;
+	return json_pack("{s:i, s:i, s:i, s:i, s:i}", "members", (int)i,
+	    "alive", count[MEMBER_ALIVE], "suspect", count[MEMBER_SUSPECT],
+	    "failed", count[MEMBER_DEAD], "left", count[MEMBER_LEFT]);
 }
 
 static json_t *
@@ -336,31 +359,30 @@ head_doc(struct mesh *m)
 char *
 mesh_status(struct mesh *m, int64_t now)
 {
-	unsigned count[4] = {0};
-	json_t *doc, *list;
-	char *out;
+	char *text = NULL;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+	json_t *head;
+	bool ok;
 
-	m->now = now;
-	doc = head_doc(m);
-	list = m->swim == NULL ? json_array() : members_doc(m, count);
-	if (doc == NULL || list == NULL) {
-		json_decref(doc);
-		json_decref(list);
+	if (out == NULL)
 		return NULL;
-	}
-	json_object_set_new(doc, "reach", reach_doc(m));
-	json_object_set_new(doc, "cluster_key", key_doc(m));
-	json_object_set_new(doc, "admission", admission_doc(m));
-	json_object_set_new(doc, "sandbox", sandbox_doc(m));
-	json_object_set_new(doc, "refused", refused_doc(m));
-	json_object_set_new(doc, "mesh",
-	    json_pack("{s:i, s:i, s:i, s:i, s:i}", "members",
-		(int)(count[0] + count[1] + count[2] + count[3]), "alive",
-		(int)count[MEMBER_ALIVE], "suspect", (int)count[MEMBER_SUSPECT],
-		"failed", (int)count[MEMBER_DEAD], "left",
-		(int)count[MEMBER_LEFT]));
-	json_object_set_new(doc, "members", list);
-	out = json_dumps(doc, JSON_COMPACT);
-	json_decref(doc);
-	return out;
+	m->now = now;
+	head = head_doc(m);
+	ok = fputc('{', out) != EOF &&
+	     json_dumpf(head, out, JSON_COMPACT | JSON_EMBED) == 0 &&
+	     put_value(out, ",\"reach\":", reach_doc(m)) &&
+	     put_value(out, ",\"cluster_key\":", key_doc(m)) &&
+	     put_value(out, ",\"admission\":", admission_doc(m)) &&
+	     put_value(out, ",\"sandbox\":", sandbox_doc(m)) &&
+	     put_value(out, ",\"refused\":", refused_doc(m)) &&
+	     put_value(out, ",\"mesh\":", count_doc(m)) &&
+	     fputs(",\"members\":[", out) != EOF &&
+	     (m->swim == NULL || put_members(out, m)) &&
+	     fputs("]}", out) != EOF;
+	json_decref(head);
+	if (fclose(out) == 0 && ok)
+		return text;
+	free(text);
+	return NULL;
 }
