@@ -26,4 +26,10 @@ int64_t awake_now(struct awake *a);
 /* The same from a given CLOCK_BOOTTIME. For tests. */
 int64_t awake_at(struct awake *a, int64_t raw);
 
+static inline int64_t
+earlier(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
 #endif

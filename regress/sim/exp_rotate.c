@@ -15,6 +15,7 @@ mesh_of(unsigned n, uint64_t seed, unsigned *suspected)
 {
 	struct hosts_config cfg = {.seed = seed,
 	    .admission = admission,
+	    .lean = n >= 1000,
 	    .level = LOG_L_INFO,
 	    .log = hosts_count_suspicions,
 	    .arg = suspected};

@@ -4,6 +4,7 @@
  * and a state file that is kept in memory as text. Its time stands still while
  * it is paused, like the daemon's clock.
  */
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,6 +36,14 @@ uint32_t
 random_u32(void)
 {
 	return (uint32_t)(sim_next(&host_current->seed) >> 32);
+}
+
+/* Replaces the C library's, which would search the memory of all hosts. */
+int
+malloc_trim(size_t pad)
+{
+	(void)pad;
+	return 0;
 }
 
 int64_t
@@ -123,6 +132,8 @@ on_save(const struct state *s)
 {
 	struct host *h = host_current->host;
 
+	if (host_current->c->lean)
+		return 0;
 	free(h->text);
 	h->text = state_format(s, &h->textlen);
 	sim_assert(h->text != NULL);
@@ -561,6 +572,7 @@ hosts_new(unsigned n, const struct hosts_config *cfg)
 	c->hosts = calloc(1, sizeof(*c->hosts));
 	sim_assert(c->hosts != NULL);
 	c->hosts->cfg = *cfg;
+	c->lean = cfg->lean;
 	sim_assert(
 	    ipnet_parse(cfg->overlay != NULL ? cfg->overlay : "100.64.0.0/10",
 		&c->hosts->overlay) == 0);

@@ -6,6 +6,8 @@
  * while its tunnel works, as with light traffic that never stops. In a cluster
  * with routers tunnels.c has the kernel's side, with all packets.
  */
+#include <sys/mman.h>
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -193,12 +195,25 @@ read_tunnel(struct priv *p, const struct node *n, struct peer *q)
 		p->env.peers.inside = true;
 }
 
+static bool
+carries(struct node *n, struct peer *q)
+{
+	int i;
+
+	if (n->c->lean && q->k.handshake != 0)
+		return !net_is_cut(n->c, n, &n->c->node[host_in_key(q->w.key)]);
+	if ((i = host_of_key(n->c, q->w.key)) == -1)
+		return false;
+	if (n->host->counters != NULL)
+		n->host->counters(n->c, n->i, (unsigned)i, &q->k);
+	return host_reaches(n->c, n->i, (unsigned)i);
+}
+
 void
 repair_dump(struct priv *p)
 {
 	struct node *n = current->h->n;
 	struct peer *q;
-	int i;
 
 	if (p->dumped != 0 && p->env.now - p->dumped < DUMP_AGE(p))
 		return;
@@ -208,10 +223,7 @@ repair_dump(struct priv *p)
 			read_tunnel(p, n, q);
 			continue;
 		}
-		i = host_of_key(n->c, q->w.key);
-		if (i != -1 && n->host->counters != NULL)
-			n->host->counters(n->c, n->i, (unsigned)i, &q->k);
-		if (i == -1 || !host_reaches(n->c, n->i, (unsigned)i))
+		if (!carries(n, q))
 			continue;
 		q->k.rx += 148;
 		q->k.tx += 148;
@@ -234,16 +246,13 @@ static void
 tell(struct node *n)
 {
 	struct kernel *k = n->host->k;
-	uint8_t *copy;
 
 	sim_assert(dispatch_write(k->p) == 0);
 	if (k->nout == 0)
 		return;
-	copy = malloc(k->nout);
-	sim_assert(copy != NULL);
-	memcpy(copy, k->out, k->nout);
-	boundary_put(n, P_TELL, copy, k->nout);
-	k->nout = 0;
+	boundary_put(n, P_TELL, k->out, k->nout);
+	k->out = NULL;
+	k->nout = k->capout = 0;
 }
 
 /* Change the port, and greet all peers, as repair() does. */
@@ -279,6 +288,9 @@ kernel_take(struct node *n)
 		sim_assert(dispatch_one(k->p, &k->in[i],
 			       priv_type_size(k->in[i].h.type)) == 0);
 	apply_flush(k->p);
+	free(k->in);
+	k->in = NULL;
+	k->capin = 0;
 	if (k->port != k->key.port)
 		set_port(n);
 	tell(n);
@@ -316,7 +328,7 @@ kernel_drop(struct kernel *k)
 	if (k->p == NULL)
 		return;
 	tables_clear(&k->p->env);
-	free(k->p);
+	(void)munmap(k->p, sizeof(*k->p));
 	k->p = NULL;
 }
 
@@ -400,9 +412,11 @@ kernel_start(struct node *n)
 {
 	struct host *h = n->host;
 	struct kernel *k = h->k;
-	struct priv *p = calloc(1, sizeof(*p));
+	/* Most of it is a queue that is never touched. */
+	struct priv *p = mmap(NULL, sizeof(*p), PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
-	sim_assert(p != NULL);
+	sim_assert(p != MAP_FAILED);
 	p->boundary = -1;
 	p->env.expelled.fd = scratch_file();
 	p->wgkey = &k->key;

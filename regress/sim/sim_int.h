@@ -14,6 +14,7 @@
 #define SIM_NET_END 60
 
 struct cluster {
+	bool lean; /* see hosts.h */
 	int64_t now;
 	unsigned n;
 	struct cluster_config cfg;

@@ -96,6 +96,8 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	if (ev->m->state <= MEMBER_SUSPECT)
 		overlay_conflict_news(m, m->now, ev->m);
 	peers_update(m->peers, m->now, ev->m, news_of(ev));
+	m->peer_missing |= ev->m->udata == NULL;
+	m->shared.seen |= peers_has_self_key(ev->m);
 	if (ev->direct && ev->pushpull)
 		expelled_tell(m, ev->m);
 	reach_met(m, m->now, ev->m);

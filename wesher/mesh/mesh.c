@@ -127,19 +127,6 @@ mesh_connects(const struct mesh *m, const struct ipport *to)
 	return m->ops.connects == NULL || m->ops.connects(to);
 }
 
-void
-mesh_count(const struct mesh *m, unsigned *alive, unsigned *failed)
-{
-	const struct member_table *t = swim_members(m->swim);
-	unsigned i;
-
-	*alive = *failed = 0;
-	for (i = 0; i < t->n; i++) {
-		*alive += t->list[i]->state <= MEMBER_SUSPECT;
-		*failed += t->list[i]->state == MEMBER_DEAD;
-	}
-}
-
 static void
 members_changed(struct mesh *m, int64_t now)
 {
@@ -394,11 +381,18 @@ add_missing_peers(struct mesh *m)
 	const struct member_table *t = swim_members(m->swim);
 	unsigned i;
 
-	for (i = 0; i < t->n; i++)
-		if (t->list[i]->state == MEMBER_ALIVE && !t->list[i]->is_self &&
-		    t->list[i]->udata == NULL)
-			peers_update(
-			    m->peers, m->now, t->list[i], PEERS_GOSSIP);
+	if (!m->peer_missing)
+		return;
+	m->peer_missing = false;
+	for (i = 0; i < t->n; i++) {
+		struct member *mb = t->list[i];
+
+		if (mb->state > MEMBER_SUSPECT || mb->is_self ||
+		    mb->udata != NULL)
+			continue;
+		peers_update(m->peers, m->now, mb, PEERS_GOSSIP);
+		m->peer_missing |= mb->udata == NULL;
+	}
 }
 
 static void
@@ -410,7 +404,8 @@ send_alive(struct mesh *m, int64_t now)
 	save_count(m, now);
 	if (m->swim != NULL) {
 		n = swim_members(m->swim)->n;
-		mesh_count(m, &alive, &failed);
+		alive = swim_living(m->swim);
+		failed = swim_failed(m->swim);
 		add_missing_peers(m);
 		rotation_expire(m);
 	}
@@ -457,12 +452,6 @@ mesh_woke(struct mesh *m, int64_t now, int64_t slept)
 	swim_woke(m->swim, now, slept);
 	seeds_hurry(m->seeds, now);
 	failed_hurry(m->failed, now);
-}
-
-static int64_t
-earlier(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
 }
 
 int64_t

@@ -78,11 +78,13 @@ struct mesh {
 	int64_t announce_at; /* at the latest; NEVER: not due */
 	bool met; /* a member answered or joined */
 	bool members_changed; /* and what follows from it is due */
+	bool peer_missing; /* memory was short for one */
 	bool go_changed; /* Go members hear of it, and replace their peers */
 	int64_t changed_at; /* not before that */
 	struct {
 		int64_t
 		    former_at; /* the next leave of a former name, earliest */
+		bool seen; /* a member had this host's key */
 		bool asked; /* for a new WireGuard key, once in a run */
 	} shared;
 	bool synced, sync_wanted, sync_anyway;
@@ -106,7 +108,6 @@ void mesh_random_key(uint8_t *key, size_t len);
 int64_t mesh_tell_next(int64_t now, int64_t since);
 /* Does the sandbox allow a TCP connection to this address? */
 bool mesh_connects(const struct mesh *m, const struct ipport *to);
-void mesh_count(const struct mesh *m, unsigned *alive, unsigned *failed);
 
 /* commands.c: why no command can be carried out; NULL: it can. */
 const char *mesh_not_now(const struct mesh *m);

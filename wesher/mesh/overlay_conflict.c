@@ -166,7 +166,7 @@ void
 overlay_conflict_healed(struct mesh *m, int64_t now)
 {
 	m->conflict.healed_until = now + HEAL;
-	m->conflict.contested = true;
+	m->conflict.contested |= m->conflict.rival_at != NEVER;
 }
 
 /*

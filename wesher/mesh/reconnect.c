@@ -260,10 +260,9 @@ void
 reconnect_members_changed(struct mesh *m, int64_t now)
 {
 	struct reconnect *r = &m->reconnect;
-	unsigned alive, nfailed;
+	const unsigned alive = swim_living(m->swim);
 
 	seeds_members_changed(m->seeds, now);
-	mesh_count(m, &alive, &nfailed);
 	if (alive > 1) {
 		if (!r->recalled && r->recall_at == NEVER)
 			r->recall_at = now + RECALL;
@@ -283,9 +282,8 @@ reconnect_members_changed(struct mesh *m, int64_t now)
 void
 reconnect_all(struct mesh *m, int64_t now)
 {
-	unsigned alive, nfailed;
+	const unsigned alive = swim_living(m->swim);
 
-	mesh_count(m, &alive, &nfailed);
 	seeds_again(m->seeds, now, alive < 2);
 	failed_hurry(m->failed, now);
 	if (alive < 2)

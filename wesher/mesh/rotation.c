@@ -278,7 +278,7 @@ first_lacking(const struct mesh *m)
 static void
 answer(struct mesh *m)
 {
-	const struct member *mb = first_lacking(m);
+	const struct member *mb;
 	struct rotation *r = &m->rotation;
 	char words[NAME_MAX_LEN + 128], more[32] = "";
 	json_t *doc;
@@ -287,6 +287,7 @@ answer(struct mesh *m)
 	if (r->answer_at == NEVER)
 		return;
 	r->answer_at = NEVER;
+	mb = first_lacking(m);
 	if (r->lacking > 1)
 		snprintf(more, sizeof(more), " and %u more", r->lacking - 1);
 	if (mb == NULL)
@@ -314,7 +315,7 @@ rotation_members_changed(struct mesh *m, int64_t now)
 	unsigned i, had = r->lacking;
 
 	r->lacking = 0;
-	for (i = 0; i < t->n; i++)
+	for (i = 0; m->state.old.n > 0 && i < t->n; i++)
 		r->lacking += rotation_lacks(m, t->list[i]);
 	if (r->lacking > had)
 		r->since = r->tell_at = now;

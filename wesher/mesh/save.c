@@ -158,10 +158,8 @@ save_count(struct mesh *m, int64_t now)
 {
 	struct key_usage *u = &m->state.usage;
 	uint64_t n = m->ops.sealed == NULL ? 0 : m->ops.sealed();
-	unsigned alive = 0, failed;
+	unsigned alive = m->swim == NULL ? 0 : swim_living(m->swim);
 
-	if (m->swim != NULL)
-		mesh_count(m, &alive, &failed);
 	key_usage_add(u, n - u->counted, alive);
 	u->counted = n;
 	if (m->save.at == NEVER && (u->own - u->saved >= KEY_USAGE_SAVE ||

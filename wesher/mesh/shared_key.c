@@ -46,7 +46,7 @@ shared_key_look(struct mesh *m, int64_t now)
 	struct member *mb;
 	unsigned i;
 
-	for (i = 0; i < t->n; i++) {
+	for (i = 0; m->shared.seen && i < t->n; i++) {
 		mb = t->list[i];
 		if (!peers_has_self_key(mb))
 			continue;

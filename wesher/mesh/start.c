@@ -104,10 +104,9 @@ on_known(void *arg, const struct ipport *to)
 static unsigned
 on_living(void *arg)
 {
-	unsigned alive, failed;
+	const struct mesh *m = arg;
 
-	mesh_count(arg, &alive, &failed);
-	return alive;
+	return swim_living(m->swim);
 }
 
 static const struct seeds_ops seeds_ops = {

@@ -20,7 +20,6 @@
 #define JITTER	    (1 * US_PER_S)
 #define TELL_WAIT   (40 * US_PER_MS) /* its own alive may still come */
 #define SPREAD	    (2 * US_PER_MS) /* for each of many peers */
-#define STATS_WAIT  (250 * US_PER_MS) /* for the answer of wesher-priv */
 #define STATS_OLD   (1 * US_PER_S)
 #define GRAIN	    (50 * US_PER_MS) /* of the times with many peers */
 #define SENT_MAX    4
@@ -79,11 +78,11 @@ plan(struct peers *ps, struct peer *p)
 {
 	int64_t at = ps->now + turn(ps, p);
 
-	/* peers_tick() looks at all peers: few times for many. */
+	/* Few wake-ups for many peers. */
 	if (ps->n > SPREAD_FROM && at > ps->now)
 		at += GRAIN - at % GRAIN;
 	p->hs.sent = 0;
-	peer_at(ps, &p->hs.at, at);
+	peer_at(ps, p, &p->hs.at, at);
 }
 
 /* What the kernel has, or gets. */
@@ -114,7 +113,7 @@ static void
 begin_soon(struct peers *ps, struct peer *p)
 {
 	p->hs.turned = true;
-	peer_at(ps, &p->hs.at, ps->now);
+	peer_at(ps, p, &p->hs.at, ps->now);
 }
 
 /* The other end announced itself. If this one did so as well, the smaller key
@@ -128,7 +127,7 @@ its_end_is_ready(struct peers *ps, struct peer *p)
 		begin_soon(ps, p);
 	} else if (p->applied) {
 		h->told = false;
-		peer_at(ps, &h->at, ps->now);
+		peer_at(ps, p, &h->at, ps->now);
 	}
 }
 
@@ -187,7 +186,7 @@ begin_inside(struct peers *ps, struct peer *p)
 		return;
 	}
 	if (!h->passive && !peer_stats_fresh(ps, h->sent_at)) {
-		h->stats_at = h->at = ps->now + STATS_WAIT;
+		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}
 	if (!h->passive && p->handshake != 0) {
@@ -213,7 +212,7 @@ peers_answered(struct peers *ps, int64_t now, const struct member *m)
 	ps->now = now;
 	if (ps->cfg.inside && p != NULL && p->applied && p->hs.passive) {
 		p->hs.sent = 0;
-		peer_at(ps, &p->hs.at, now + TELL_WAIT);
+		peer_at(ps, p, &p->hs.at, now + TELL_WAIT);
 	}
 }
 
@@ -227,7 +226,7 @@ handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 	if (ps->cfg.inside && fresh) {
 		if (p->hs.passive)
 			p->hs.sent = 0;
-		peer_at(ps, &p->hs.at,
+		peer_at(ps, p, &p->hs.at,
 		    p->hs.passive ? ps->now + TELL_WAIT : p->hs.sent_at);
 		return;
 	}
@@ -259,7 +258,7 @@ handshake_verify(struct peers *ps, struct peer *p)
 	p->hs.patient = true;
 	p->hs.moved = MOVED_SEND;
 	p->hs.sent = 0;
-	peer_at(ps, &p->hs.at, ps->now);
+	peer_at(ps, p, &p->hs.at, ps->now);
 }
 
 void
@@ -274,10 +273,14 @@ void
 handshake_counted(struct peers *ps)
 {
 	struct peer *p;
+	unsigned i;
 
-	TAILQ_FOREACH (p, &ps->all, all)
+	/* An earlier time moves a peer only among those already seen. */
+	for (i = 1; i <= ps->timers.n; i++) {
+		p = ps->timers.heap[i].p;
 		if (p->hs.at == p->hs.stats_at)
-			peer_at(ps, &p->hs.at, ps->now);
+			peer_at(ps, p, &p->hs.at, ps->now);
+	}
 }
 
 void
@@ -294,7 +297,7 @@ peers_moved(struct peers *ps, int64_t now, bool surely)
 		h->patient = !surely && (h->patient || h->moved == MOVED_NO);
 		h->moved = MOVED_SEND;
 		h->sent = 0;
-		peer_at(ps, &h->at, now);
+		peer_at(ps, p, &h->at, now);
 		if (ps->n > SPREAD_FROM)
 			h->at += jitter(ps, (int64_t)ps->n * US_PER_MS / 2);
 	}
@@ -317,6 +320,8 @@ peers_members_changed(struct peers *ps, int64_t now)
 	struct peer *p;
 
 	ps->now = now;
+	if (!ps->had_go)
+		return;
 	TAILQ_FOREACH (p, &ps->all, all) {
 		if (!p->applied || !p->wanted || !p->have.is_go ||
 		    p->hold.state == HOLD_ON)
@@ -326,7 +331,7 @@ peers_members_changed(struct peers *ps, int64_t now)
 			continue;
 		p->hs.checking = false;
 		p->hs.check_due = now + answer_time(p);
-		peer_at(ps, &p->hs.check_at, p->hs.check_due);
+		peer_at(ps, p, &p->hs.check_at, p->hs.check_due);
 	}
 }
 
@@ -353,7 +358,7 @@ after_move(struct peers *ps, struct peer *p)
 	struct handshake *h = &p->hs;
 
 	if (h->moved != MOVED_SEND && !peer_stats_fresh(ps, h->sent_at)) {
-		h->at = ps->now + STATS_WAIT;
+		h->at = peer_stats_due(ps);
 		return;
 	}
 	if (h->moved == MOVED_LISTEN) {
@@ -383,7 +388,7 @@ trigger_new(struct peers *ps, struct peer *p)
 
 	if ((!is_direct(p) || h->sent > 0) &&
 	    !peer_stats_fresh(ps, ps->now - STATS_OLD)) {
-		h->stats_at = h->at = ps->now + STATS_WAIT;
+		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}
 	trigger(ps, p);
@@ -415,7 +420,7 @@ wait_is_over(struct peers *ps, struct peer *p)
 	}
 	if ((ps->cfg.adopted || !h->turned) &&
 	    !peer_stats_fresh(ps, ps->now - STATS_OLD)) {
-		h->stats_at = h->at = ps->now + STATS_WAIT;
+		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}
 	if (p->handshake == 0 && !h->turned && p->rx != h->rx) {
@@ -468,7 +473,7 @@ check_session(struct peers *ps, struct peer *p)
 	if (!p->applied)
 		return;
 	if (!peer_stats_fresh(ps, h->check_due)) {
-		h->check_at = ps->now + STATS_WAIT;
+		h->check_at = peer_stats_due(ps);
 		return;
 	}
 	if (!h->checking && !p->m->answered && p->handshake == 0) {

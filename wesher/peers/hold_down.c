@@ -33,7 +33,6 @@
 #define MOVE_WINDOW   (1 * US_PER_S) /* without an answer it may have moved */
 #define CHECK_EVERY   (1 * US_PER_S)
 #define CHECK_RARELY  (2 * US_PER_S) /* with many peers */
-#define STATS_WAIT    (250 * US_PER_MS) /* for the answer of wesher-priv */
 #define STATS_MAX     (5 * US_PER_S)
 
 static bool
@@ -59,7 +58,7 @@ begin(struct peers *ps, struct peer *p, enum peers_news news)
 	    .rose_at = ps->now,
 	    .due = ps->now};
 	handshake_cancel(p);
-	peer_at(ps, &p->hold.at, ps->now);
+	peer_at(ps, p, &p->hold.at, ps->now);
 }
 
 static void
@@ -191,7 +190,7 @@ hold_down_tick(struct peers *ps, struct peer *p)
 	if (peer_stats_fresh(ps, h->due)) {
 		count(ps, p);
 	} else if (ps->now - h->due < STATS_MAX) {
-		h->at = ps->now + STATS_WAIT;
+		h->at = peer_stats_due(ps);
 		return false;
 	}
 	if (is_over(ps, p)) {

@@ -11,29 +11,29 @@
  *
  * Any member can announce any endpoint: what it gets is a few small packets.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-#define FIRST	   (10 * US_PER_S) /* further ahead a clock is wrong */
-#define TRY	   (6 * US_PER_S)
-#define LOOK	   (1 * US_PER_S) /* for a handshake */
-#define AGAIN	   (500 * US_PER_MS) /* until the other end yields */
-#define SILENCE	   (32 * US_PER_S)
-#define CYCLE	   (50 * US_PER_S)
-#define CLOCKS	   (40 * US_PER_MS) /* synchronized ones differ by less */
-#define SECOND	   (2 * US_PER_S) /* so much later begins the other one */
-#define TRIES	   7
-#define PROBES	   3 /* of a direct path while a relay works */
-#define ON_WAY	   (500 * US_PER_MS) /* packets from the relay */
-#define PROBE	   (2 * US_PER_S)
-#define EACH	   (5 * US_PER_S) /* new endpoint; then twice that, and so on */
-#define CHECK	   (20 * US_PER_S)
-#define LISTEN	   (2 * US_PER_S) /* at least, after a change */
-#define LOST	   (60 * US_PER_S) /* both ends send every 25 s */
-#define ASK	   (5 * US_PER_S) /* a relay, until one answers */
-#define STATS_WAIT (250 * US_PER_MS)
+#define FIRST	(10 * US_PER_S) /* further ahead a clock is wrong */
+#define TRY	(6 * US_PER_S)
+#define LOOK	(1 * US_PER_S) /* for a handshake */
+#define AGAIN	(500 * US_PER_MS) /* until the other end yields */
+#define SILENCE (32 * US_PER_S)
+#define CYCLE	(50 * US_PER_S)
+#define CLOCKS	(40 * US_PER_MS) /* synchronized ones differ by less */
+#define SECOND	(2 * US_PER_S) /* so much later begins the other one */
+#define TRIES	7
+#define PROBES	3 /* of a direct path while a relay works */
+#define ON_WAY	(500 * US_PER_MS) /* packets from the relay */
+#define PROBE	(2 * US_PER_S)
+#define EACH	(5 * US_PER_S) /* new endpoint; then twice that, and so on */
+#define CHECK	(20 * US_PER_S)
+#define LISTEN	(2 * US_PER_S) /* at least, after a change */
+#define LOST	(60 * US_PER_S) /* both ends send every 25 s */
+#define ASK	(5 * US_PER_S) /* a relay, until one answers */
 
 static bool
 goes_first(const struct peers *ps, const struct peer *p)
@@ -82,28 +82,34 @@ is_relayed(const struct path *t)
 void
 path_choose(struct peers *ps, struct peer *p)
 {
-	if (ipport_cmp(&p->path.tried, &p->want.endpoint) != 0)
-		peer_at(ps, &p->path.at, ps->now);
-	p->path.direct = p->want.endpoint;
-	p->want.endpoint = p->path.used;
+	/* Without memory only the other end can begin. */
+	if (p->path == NULL &&
+	    (p->path = calloc(1, sizeof(*p->path))) == NULL) {
+		p->want.endpoint.ip.len = 0;
+		return;
+	}
+	if (ipport_cmp(&p->path->tried, &p->want.endpoint) != 0)
+		peer_at(ps, p, &p->path->at, ps->now);
+	p->path->direct = p->want.endpoint;
+	p->want.endpoint = p->path->used;
 }
 
 bool
 path_sends(const struct peer *p)
 {
-	return p->path.used.ip.len != 0 && !p->path.yields;
+	return p->path != NULL && p->path->used.ip.len != 0 && !p->path->yields;
 }
 
 static void
 enter(struct peers *ps, struct peer *p, enum peers_path state, int64_t at)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	t->state = state;
 	t->yields = t->moved = false;
 	t->rx = p->rx;
 	t->heard = ps->now;
-	peer_at(ps, &t->at, at);
+	peer_at(ps, p, &t->at, at);
 	t->counted = at;
 	t->used = is_relayed(t) ? t->relay : t->direct;
 	if (state == PEERS_PATH_SILENT)
@@ -122,15 +128,15 @@ start(struct peers *ps, struct peer *p, enum peers_path state, int64_t at)
 static void
 ask_relay(struct peers *ps, struct peer *p)
 {
-	p->path.asked = true;
-	ps->cfg.ops->relay(ps->cfg.arg, p->m, p->path.refused);
+	p->path->asked = true;
+	ps->cfg.ops->relay(ps->cfg.arg, p->m, p->path->refused);
 }
 
 /* The tunnel works: does the other end send directly, or still to the relay? */
 static void
 found(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 	bool relays = t->relay.ip.len != 0 &&
 		      ipport_cmp(&p->endpoint, &t->relay) == 0;
 
@@ -150,14 +156,14 @@ try(struct peers *ps, struct peer *p)
 {
 	char buf[IPPORT_STRLEN];
 
-	p->path.tries++;
-	p->path.until = ps->now + TRY;
-	p->path.crossed = 0;
+	p->path->tries++;
+	p->path->until = ps->now + TRY;
+	p->path->crossed = 0;
 	enter(ps, p, PEERS_PATH_TRY, ps->now + LOOK);
-	if (p->path.direct.ip.len == 0)
+	if (p->path->direct.ip.len == 0)
 		return; /* only the other end can begin */
 	log_debug("trying a direct tunnel to %s at %s", p->name,
-	    ipport_str(&p->path.direct, buf));
+	    ipport_str(&p->path->direct, buf));
 	peer_reset(ps, p);
 }
 
@@ -166,20 +172,20 @@ try(struct peers *ps, struct peer *p)
 static void
 begin_anew(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	/* Who is seen at another port by each member has to begin. */
 	t->yields = !goes_first(ps, p) && ps->cfg.outer->at.port != 0;
 	if (t->yields == (t->crossed++ == 0))
 		peer_reset(ps, p);
 	t->counted = ps->now + (t->crossed == 1 ? AGAIN : LOOK);
-	peer_at(ps, &t->at, t->counted);
+	peer_at(ps, p, &t->at, t->counted);
 }
 
 static void
 try_done(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	if (p->handshake != 0) {
 		found(ps, p);
@@ -187,7 +193,7 @@ try_done(struct peers *ps, struct peer *p)
 		begin_anew(ps, p);
 	} else if (ps->now < t->until) {
 		t->counted = ps->now + LOOK;
-		peer_at(ps, &t->at, t->counted);
+		peer_at(ps, p, &t->at, t->counted);
 	} else {
 		tunnel_path(p, &(struct ipport){.port = 0});
 		t->until = t->tries < TRIES ? next_try(ps, p) : NEVER;
@@ -201,14 +207,14 @@ try_done(struct peers *ps, struct peer *p)
 static void
 wait(struct peers *ps, struct peer *p, int64_t until)
 {
-	p->path.until = until;
+	p->path->until = until;
 	enter(ps, p, PEERS_PATH_SILENT, until);
 }
 
 static void
 silent(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	if (p->handshake != 0) { /* the other end has begun */
 		found(ps, p);
@@ -217,14 +223,14 @@ silent(struct peers *ps, struct peer *p)
 	if (t->tries > 0)
 		ask_relay(ps, p);
 	t->counted = t->until < ps->now + ASK ? t->until : ps->now + ASK;
-	peer_at(ps, &t->at, t->counted);
+	peer_at(ps, p, &t->at, t->counted);
 }
 
 /* Has the other end been silent for long? */
 static bool
 is_lost(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	if (p->rx != t->rx) {
 		t->rx = p->rx;
@@ -238,10 +244,10 @@ static void
 probe(struct peers *ps, struct peer *p)
 {
 	log_debug("trying a direct path to %s", p->name);
-	p->path.tries++;
-	p->path.until = next_try(ps, p);
+	p->path->tries++;
+	p->path->until = next_try(ps, p);
 	enter(ps, p, PEERS_PATH_PROBE, ps->now + ON_WAY);
-	p->path.moved = true;
+	p->path->moved = true;
 	peer_enqueue(ps, p);
 	peer_pump(ps);
 }
@@ -250,20 +256,20 @@ probe(struct peers *ps, struct peer *p)
 static void
 probe_go(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	t->moved = false;
 	t->rx = p->rx;
 	t->counted = ps->now + PROBE;
-	peer_at(ps, &t->at, t->counted);
+	peer_at(ps, p, &t->at, t->counted);
 	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 }
 
 static void
 probe_done(struct peers *ps, struct peer *p)
 {
-	bool heard = p->rx != p->path.rx &&
-		     ipport_cmp(&p->endpoint, &p->path.relay) != 0;
+	bool heard = p->rx != p->path->rx &&
+		     ipport_cmp(&p->endpoint, &p->path->relay) != 0;
 
 	if (heard)
 		tunnel_path(p, NULL);
@@ -276,7 +282,7 @@ probe_done(struct peers *ps, struct peer *p)
 static void
 check_relay(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	if (is_lost(ps, p)) {
 		try(ps, p);
@@ -286,13 +292,13 @@ check_relay(struct peers *ps, struct peer *p)
 	t->counted = next_check(ps);
 	if (t->until <= t->counted && t->tries < PROBES)
 		t->counted = t->until;
-	peer_at(ps, &t->at, t->counted);
+	peer_at(ps, p, &t->at, t->counted);
 }
 
 static void
 step(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	if (t->state == PEERS_PATH_SILENT && t->until <= ps->now) {
 		try(ps, p);
@@ -300,7 +306,7 @@ step(struct peers *ps, struct peer *p)
 		   t->until <= ps->now) {
 		probe(ps, p);
 	} else if (!peer_stats_fresh(ps, t->counted)) {
-		peer_at(ps, &t->at, ps->now + STATS_WAIT);
+		peer_at(ps, p, &t->at, peer_stats_due(ps));
 	} else if (t->state == PEERS_PATH_TRY) {
 		try_done(ps, p);
 	} else if (t->state == PEERS_PATH_SILENT) {
@@ -317,7 +323,7 @@ step(struct peers *ps, struct peer *p)
 		t->rx = p->rx;
 		t->heard = t->until - LOST;
 		t->counted = t->until;
-		peer_at(ps, &t->at, t->until);
+		peer_at(ps, p, &t->at, t->until);
 	} else if (is_lost(ps, p)) {
 		try(ps, p);
 	} else if (t->relay.ip.len != 0 &&
@@ -325,7 +331,7 @@ step(struct peers *ps, struct peer *p)
 		found(ps, p);
 	} else {
 		t->counted = next_check(ps);
-		peer_at(ps, &t->at, t->counted);
+		peer_at(ps, p, &t->at, t->counted);
 	}
 }
 
@@ -337,9 +343,10 @@ peers_relayed(struct peers *ps, int64_t now, const struct member *m,
 	struct path *t;
 
 	ps->now = now;
-	if (p == NULL || !p->applied || !p->want.inside || !p->path.asked)
+	if (p == NULL || !p->applied || !p->want.inside || p->path == NULL ||
+	    !p->path->asked)
 		return;
-	t = &p->path;
+	t = p->path;
 	t->asked = false;
 	if (end->port == 0) {
 		if (++t->refused < PEERS_RELAYS)
@@ -358,9 +365,11 @@ peers_relayed(struct peers *ps, int64_t now, const struct member *m,
 void
 path_applied(struct peers *ps, struct peer *p)
 {
-	if (p->path.state == PEERS_PATH_NONE)
-		peer_at(ps, &p->path.at, ps->now);
-	else if (p->path.state == PEERS_PATH_PROBE)
+	if (p->path == NULL)
+		return;
+	if (p->path->state == PEERS_PATH_NONE)
+		peer_at(ps, p, &p->path->at, ps->now);
+	else if (p->path->state == PEERS_PATH_PROBE)
 		ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 }
 
@@ -368,7 +377,7 @@ path_applied(struct peers *ps, struct peer *p)
 static bool
 is_adopted(const struct peers *ps, const struct peer *p)
 {
-	return p->path.state == PEERS_PATH_NONE && p->handshake != 0 &&
+	return p->path->state == PEERS_PATH_NONE && p->handshake != 0 &&
 	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <
 		   PEER_SESSION;
 }
@@ -377,27 +386,27 @@ is_adopted(const struct peers *ps, const struct peer *p)
 static void
 moved(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	t->until = first_try(ps, p);
 	if (t->until < ps->now + LISTEN)
 		t->until = ps->now + LISTEN;
 	t->moved = true;
 	t->counted = ps->now;
-	peer_at(ps, &t->at, ps->now);
+	peer_at(ps, p, &t->at, ps->now);
 }
 
 /* A hostile member may announce another one all the time. */
 static bool
 has_new_end(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
 	if (ipport_cmp(&t->tried, &t->direct) == 0)
 		return false;
 	if (t->tried.ip.len != 0 && ps->now < t->next_end) {
 		if (t->next_end < t->at)
-			peer_at(ps, &t->at, t->next_end);
+			peer_at(ps, p, &t->at, t->next_end);
 		return false;
 	}
 	t->pause = t->pause == 0 ? EACH : t->pause * 2;
@@ -408,8 +417,10 @@ has_new_end(struct peers *ps, struct peer *p)
 void
 path_tick(struct peers *ps, struct peer *p)
 {
-	struct path *t = &p->path;
+	struct path *t = p->path;
 
+	if (t == NULL)
+		return;
 	if (!ps->cfg.inside || !p->wanted || !p->want.inside || p->m == NULL) {
 		t->state = PEERS_PATH_NONE;
 		t->tried.ip.len = t->used.ip.len = 0;
@@ -418,13 +429,13 @@ path_tick(struct peers *ps, struct peer *p)
 	}
 	if (!p->applied || p->req.state == REQ_SET) {
 		if (t->at <= ps->now)
-			t->at = ps->now + STATS_WAIT;
+			t->at = peer_stats_due(ps);
 		return;
 	}
 	/* Has this tunnel worked in an earlier run? */
 	if (t->state == PEERS_PATH_NONE && ps->cfg.adopted && !p->has_stat) {
 		(void)peer_stats_fresh(ps, ps->now - CHECK);
-		t->at = ps->now + STATS_WAIT;
+		t->at = peer_stats_due(ps);
 		return;
 	}
 	if (t->state == PEERS_PATH_NONE || has_new_end(ps, p)) {

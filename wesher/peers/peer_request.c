@@ -11,6 +11,10 @@
 
 #define IN_FLIGHT_MAX 256
 #define RETRY_MAX     (60 * US_PER_S)
+#define STATS_SOON    (250 * US_PER_MS) /* an answer is there by then */
+#define STATS_FEW     500 /* peers */
+#define STATS_EACH    (2 * US_PER_MS) /* for each further one, between requests */
+#define STATS_GAP     (4 * US_PER_S) /* at most: hold_down.c waits 5 s */
 #define STATS_WAIT    (1 * US_PER_S) /* for an answer, before asking again */
 
 void
@@ -85,7 +89,7 @@ postpone(struct peers *ps, struct peer *p)
 {
 	struct peer_request *r = &p->req;
 
-	peer_at(ps, &r->retry_at, ps->now + r->backoff);
+	peer_at(ps, p, &r->retry_at, ps->now + r->backoff);
 	r->backoff = r->backoff * 2 > RETRY_MAX ? RETRY_MAX : r->backoff * 2;
 }
 
@@ -292,6 +296,24 @@ peers_reached(const struct peers *ps)
 	return ps->req.marked == 0;
 }
 
+/* The kernel reports all peers or none, so many are asked for less often. */
+static int64_t
+stats_next(const struct peers *ps)
+{
+	int64_t gap = ps->n > STATS_FEW ? (ps->n - STATS_FEW) * STATS_EACH : 0;
+
+	return ps->req.stats_at + (gap < STATS_GAP ? gap : STATS_GAP);
+}
+
+int64_t
+peer_stats_due(const struct peers *ps)
+{
+	const bool answered = ps->req.stats_got >= ps->req.stats_at;
+
+	return answered && stats_next(ps) > ps->now ? stats_next(ps)
+						    : ps->now + STATS_SOON;
+}
+
 bool
 peer_stats_fresh(struct peers *ps, int64_t since)
 {
@@ -300,7 +322,7 @@ peer_stats_fresh(struct peers *ps, int64_t since)
 
 	if (answered && r->stats_at >= since)
 		return true;
-	if (answered || ps->now - r->stats_at >= STATS_WAIT) {
+	if (ps->now >= (answered ? stats_next(ps) : r->stats_at + STATS_WAIT)) {
 		r->stats_at = ps->now;
 		r->stats_got = INT64_MIN;
 		r->stats_seq = ps->cfg.ops->stats(ps->cfg.arg);

@@ -40,5 +40,7 @@ void peer_reset(struct peers *ps, struct peer *p);
 
 /* Are all counters younger than since? If not, ask for them. */
 bool peer_stats_fresh(struct peers *ps, int64_t since);
+/* If they were not: when to call it again. */
+int64_t peer_stats_due(const struct peers *ps);
 
 #endif

@@ -16,8 +16,9 @@ peer_new(struct peers *ps, struct member *m)
 {
 	struct peer *p = calloc(1, sizeof(*p) + m->namelen + 1u);
 
-	if (p == NULL) {
+	if (p == NULL || !peer_timers_reserve(&ps->timers, ps->n + 1)) {
 		log_warn("peer of %s", m->name);
+		free(p);
 		return NULL;
 	}
 	p->m = m;
@@ -26,7 +27,7 @@ peer_new(struct peers *ps, struct member *m)
 	p->owner.got_at = INT64_MIN;
 	p->req.backoff = RETRY_MIN;
 	p->req.retry_at = p->hold.at = p->ghost_until = NEVER;
-	p->hs.at = p->hs.check_at = p->path.at = NEVER;
+	p->hs.at = p->hs.check_at = NEVER;
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;
 	m->udata = p;
@@ -38,6 +39,8 @@ peer_free(struct peers *ps, struct peer *p)
 {
 	TAILQ_REMOVE(&ps->all, p, all);
 	ps->n--;
+	peer_timer_stop(&ps->timers, p);
+	free(p->path);
 	free(p);
 }
 

@@ -23,9 +23,7 @@
 #define GHOSTS_MAX   1024
 #define BLOCKED_MANY 64
 #define HANDOVER     (250 * US_PER_MS) /* for a request of a peer that lost */
-#define SIGHT_NEW    (100 * US_PER_MS)
-#define SIGHT_OLD    (20 * US_PER_S)
-#define TICK_GAP     (50 * US_PER_MS) /* between two looks at many peers */
+#define TICK_GAP     (50 * US_PER_MS) /* between two ticks with many peers */
 
 struct peers *
 peers_new(const struct peers_config *cfg)
@@ -36,7 +34,7 @@ peers_new(const struct peers_config *cfg)
 	if (ps == NULL)
 		return NULL;
 	ps->cfg = *cfg;
-	ps->next = ps->unblock_at = ps->watch.at = NEVER;
+	ps->unblock_at = ps->watch.at = NEVER;
 	ps->unblocked_at = ps->ticked_at = INT64_MIN / 2;
 	for (i = 0; i < 4; i++)
 		ps->table.hashkey[i] = cfg->ops->random(cfg->arg);
@@ -60,6 +58,7 @@ peers_free(struct peers *ps)
 		peer_free(ps, p);
 	}
 	saved_owners_free(ps->saved);
+	free(ps->timers.heap);
 	free(ps);
 }
 
@@ -137,7 +136,7 @@ check_losers(struct peers *ps, struct peer *p, struct peer *const lost[2])
 		if (lost[i]->req.state != REQ_SET)
 			continue;
 		p->req.handover = true;
-		peer_at(ps, &p->req.retry_at, ps->now + HANDOVER);
+		peer_at(ps, p, &p->req.retry_at, ps->now + HANDOVER);
 	}
 }
 
@@ -166,6 +165,8 @@ check(struct peers *ps, struct peer *p, enum peers_news news)
 	p->wanted = p->why == PEER_PENDING;
 	if (p->wanted && p->applied && tunnel_eq(&p->want, &p->have))
 		p->why = PEER_OK;
+	if (p->path != NULL) /* it may have ended */
+		peer_timer_set(&ps->timers, p, ps->now);
 	check_retry(p, &old);
 	if (is_blocked(p)) {
 		ps->nblocked++;
@@ -189,7 +190,7 @@ check_blocked(struct peers *ps)
 	struct peer *p;
 
 	if (n > BLOCKED_MANY && ps->now - ps->unblocked_at < US_PER_S) {
-		peer_at(ps, &ps->unblock_at, ps->unblocked_at + US_PER_S);
+		ps->unblock_at = ps->unblocked_at + US_PER_S;
 		return;
 	}
 	ps->unblocked_at = ps->now;
@@ -231,6 +232,7 @@ peers_update(
 	struct peer *p;
 
 	ps->now = now;
+	ps->had_go = ps->had_go || !m->has_ext;
 	if ((p = peer_of(ps, m)) == NULL)
 		return;
 	if (renew(ps, p, news, news))
@@ -243,53 +245,6 @@ peers_set_self(struct peers *ps, int64_t now, const struct ipaddr *self)
 {
 	ps->cfg.self_addr = *self;
 	peers_recheck(ps, now);
-}
-
-bool
-peers_connected(const struct member *m)
-{
-	const struct peer *p = m->udata;
-
-	return p != NULL && p->applied && p->has_stat && p->handshake != 0;
-}
-
-const struct ipaddr *
-peers_gossip_addr(const struct member *m)
-{
-	const struct peer *p = m->udata;
-
-	return peers_connected(m) && !p->want.bound ? &p->have.addr : NULL;
-}
-
-bool
-peers_sight(
-    struct peers *ps, int64_t now, const struct member *m, struct ipport *end)
-{
-	const struct peer *p = m->udata;
-
-	ps->now = now;
-	if (p == NULL || !p->applied)
-		return false;
-	(void)peer_stats_fresh(
-	    ps, now - (p->handshake == 0 ? SIGHT_NEW : SIGHT_OLD));
-	*end = p->endpoint;
-	return p->has_stat && p->handshake != 0 && end->ip.len != 0;
-}
-
-const struct member *
-peers_with_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN])
-{
-	const struct peer *p = peer_by_key(ps, key);
-
-	return p == NULL || !p->wanted ? NULL : p->m;
-}
-
-const struct member *
-peers_owner(const struct peers *ps, const struct ipaddr *a)
-{
-	const struct peer *p = peer_by_addr(ps, a);
-
-	return p == NULL || !p->applied ? NULL : p->m;
 }
 
 void
@@ -372,9 +327,20 @@ peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good)
 	ps->nghosts++;
 	p->ghost_until = now;
 	if (ps->nghosts <= GHOSTS_MAX)
-		peer_at(ps, &p->ghost_until, now + GHOST_TIME);
+		peer_at(ps, p, &p->ghost_until, now + GHOST_TIME);
 	peer_ghost_expire(ps, p);
 	peer_pump(ps);
+}
+
+static int64_t
+next_time(const struct peers *ps, const struct peer *p)
+{
+	int64_t at = earlier(earlier(p->hold.at, p->req.retry_at),
+	    earlier(p->hs.at, p->hs.check_at));
+
+	if (p->path != NULL)
+		at = earlier(at, p->path->at);
+	return p->ghost_until > ps->now ? earlier(at, p->ghost_until) : at;
 }
 
 /* Do what is due for p, and note its next time. True as for check(). */
@@ -389,13 +355,7 @@ tick(struct peers *ps, struct peer *p)
 		released = renew(ps, p, PEERS_GOSSIP, p->hold.news);
 	handshake_tick(ps, p);
 	path_tick(ps, p);
-	peer_at(ps, &p->path.at, p->path.at);
-	peer_at(ps, &p->hold.at, p->hold.at);
-	peer_at(ps, &p->req.retry_at, p->req.retry_at);
-	peer_at(ps, &p->hs.at, p->hs.at);
-	peer_at(ps, &p->hs.check_at, p->hs.check_at);
-	if (p->ghost_until > ps->now)
-		peer_at(ps, &p->ghost_until, p->ghost_until);
+	peer_timer_set(&ps->timers, p, next_time(ps, p));
 	peer_ghost_expire(ps, p);
 	return released;
 }
@@ -403,18 +363,16 @@ tick(struct peers *ps, struct peer *p)
 void
 peers_tick(struct peers *ps, int64_t now)
 {
-	struct peer *p, *tmp;
+	unsigned left = ps->timers.n; /* some are due again at once */
+	struct peer *p;
 	bool released;
 
 	if (now < peers_deadline(ps))
 		return;
 	ps->now = ps->ticked_at = now;
-	ps->next = NEVER;
 	released = ps->unblock_at <= now;
-	if (!released)
-		peer_at(ps, &ps->unblock_at, ps->unblock_at);
 	tunnel_events_tick(ps);
-	TAILQ_FOREACH_SAFE (p, &ps->all, all, tmp)
+	while (left-- > 0 && (p = peer_timers_take(&ps->timers, now)) != NULL)
 		released = tick(ps, p) || released;
 	if (released)
 		check_blocked(ps);
@@ -424,72 +382,11 @@ peers_tick(struct peers *ps, int64_t now)
 int64_t
 peers_deadline(const struct peers *ps)
 {
-	/* With many peers one look serves all that is due by then. */
-	if (ps->n > SPREAD_FROM && ps->next < ps->ticked_at + TICK_GAP)
+	const int64_t next = earlier(peer_timers_first(&ps->timers),
+	    earlier(ps->unblock_at, ps->watch.at));
+
+	/* With many peers one tick serves all that is due by then. */
+	if (ps->n > SPREAD_FROM && next < ps->ticked_at + TICK_GAP)
 		return ps->ticked_at + TICK_GAP;
-	return ps->next;
-}
-
-bool
-peers_has_self_key(const struct member *m)
-{
-	const struct peer *p = m->udata;
-
-	return p != NULL && p->why == PEER_SELF_KEY;
-}
-
-void
-peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
-{
-	const struct peer *p = m->udata;
-
-	memset(v, 0, sizeof(*v));
-	v->why = PEER_PENDING;
-	if (p == NULL)
-		return;
-	v->why = p->why;
-	peer_why_str(ps, p, v->detail, sizeof(v->detail));
-	if (p->why == PEER_OK)
-		v->no_hosts_line = peer_no_hosts_line(&ps->cfg, p);
-	v->kept = p->hold.state == HOLD_ON && m->state >= MEMBER_DEAD;
-	v->connected = v->kept && p->hold.proven;
-	v->decoded = meta_decode(member_meta(m), m->metalen, &v->meta) == 0;
-	if (p->hold.state == HOLD_ON) {
-		/* It still has these, whatever it announces. */
-		v->meta.overlay = p->want.addr;
-		memcpy(v->meta.pubkey, p->want.key, WG_KEY_LEN);
-	}
-	if (p->owner.owns_addr || !p->owner.claims)
-		v->since = p->owner.since;
-	v->endpoint = p->have.endpoint;
-	v->has_stat = p->has_stat;
-	if (p->has_stat && p->endpoint.ip.len != 0)
-		v->endpoint = p->endpoint;
-	v->path = p->path.state;
-	v->lan = p->path.state == PEERS_PATH_DIRECT &&
-		 ipaddr_eq(&v->meta.outer.at.ip, &ps->cfg.outer->at.ip);
-	v->relay = p->path.relay;
-	v->handshake = p->handshake;
-	v->rx = p->rx;
-	v->tx = p->tx;
-}
-
-void
-peers_dialects(const struct peers *ps, struct peers_dialects *d)
-{
-	const struct member *m;
-	const struct peer *p;
-	struct meta meta;
-
-	memset(d, 0, sizeof(*d));
-	TAILQ_FOREACH (p, &ps->all, all) {
-		m = p->m;
-		if (m == NULL || m->state >= MEMBER_DEAD || m->has_ext ||
-		    meta_decode(member_meta(m), m->metalen, &meta) == -1)
-			continue;
-		if (meta.dialect == META_V02)
-			d->v02++;
-		else
-			d->v03++;
-	}
+	return next;
 }

@@ -10,6 +10,7 @@
 #include "wesher/peers/path.h"
 #include "wesher/peers/peer_request.h"
 #include "wesher/peers/peer_table.h"
+#include "wesher/peers/peer_timer.h"
 #include "wesher/peers/peer_validate.h"
 #include "wesher/peers/peers.h"
 #include "wesher/peers/saved_owners.h"
@@ -22,6 +23,7 @@ struct peer {
 	TAILQ_ENTRY(peer) all, part; /* part: of ghosts or blocked */
 	struct member *m; /* NULL: forgotten, a ghost */
 	enum peer_why why;
+	unsigned timer; /* its place in the heap; 0: none */
 	bool wanted;
 	struct tunnel want; /* when wanted or claimed */
 	bool applied; /* the kernel has it */
@@ -37,7 +39,7 @@ struct peer {
 	struct addr_owner owner;
 	struct hold_down hold;
 	struct handshake hs;
-	struct path path;
+	struct path *path; /* NULL unless both ends are inside */
 	struct peer_request req;
 	struct tunnel_events ev;
 
@@ -61,19 +63,19 @@ struct peers {
 	struct saved_owners *saved; /* NULL: none is left */
 	int64_t saved_until;
 	int64_t now; /* of the call under way */
-	int64_t next; /* the earliest time of all peers, or earlier */
-	int64_t ticked_at; /* the last look at all peers */
+	struct peer_timers timers;
+	bool had_go; /* a Go member was ever seen */
+	int64_t ticked_at;
 	int64_t unblocked_at,
 	    unblock_at; /* the last check of blocked, the next */
 };
 
-/* Set one of a peer's times, and note the earliest. */
+/* Set one of a peer's times. Within its own tick an assignment is enough. */
 static inline void
-peer_at(struct peers *ps, int64_t *which, int64_t at)
+peer_at(struct peers *ps, struct peer *p, int64_t *which, int64_t at)
 {
 	*which = at;
-	if (at < ps->next)
-		ps->next = at;
+	peer_timer_set(&ps->timers, p, at);
 }
 
 /* Free a ghost when its time is over and the kernel has removed its tunnel. */

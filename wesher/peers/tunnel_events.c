@@ -44,7 +44,7 @@ peers_watch(struct peers *ps, int64_t now, bool on)
 	ps->watch.at = NEVER;
 	ps->watch.since = now;
 	if (on)
-		peer_at(ps, &ps->watch.at, now);
+		ps->watch.at = now;
 }
 
 void
@@ -55,7 +55,6 @@ tunnel_events_tick(struct peers *ps)
 		ps->watch.seq = ps->req.stats_seq;
 		ps->watch.at = ps->now + WATCH_EVERY;
 	}
-	peer_at(ps, &ps->watch.at, ps->watch.at);
 }
 
 static struct event_news

@@ -104,6 +104,8 @@ former_addr_run(struct swim *s)
 {
 	struct moved *g;
 
+	if (s->former.nmoved == 0)
+		return;
 	for (g = s->former.moved; g < s->former.moved + MOVED_MAX; g++) {
 		if (g->m == NULL || s->now < g->retell_at)
 			continue;
@@ -119,7 +121,7 @@ former_addr_deadline(const struct swim *s)
 	int64_t d = NEVER;
 	unsigned i;
 
-	for (i = 0; i < MOVED_MAX; i++)
+	for (i = 0; i < MOVED_MAX && i < s->former.nmoved; i++)
 		if (s->former.moved[i].m != NULL &&
 		    s->former.moved[i].retell_at < d)
 			d = s->former.moved[i].retell_at;

@@ -168,6 +168,7 @@ swim_set_state(struct swim *s, struct member *m, enum member_state state)
 		s->others_alive += is ? 1 : -1u;
 	if (m->state == MEMBER_DEAD)
 		conflict_forget(s, m);
+	s->nleft += (state == MEMBER_LEFT) - (m->state == MEMBER_LEFT);
 	m->state = (uint8_t)state;
 	m->since = s->now;
 	if (!is)
@@ -492,6 +493,18 @@ struct member_table *
 swim_members(struct swim *s)
 {
 	return &s->t;
+}
+
+unsigned
+swim_living(const struct swim *s)
+{
+	return s->others_alive + (s->self->state < MEMBER_DEAD);
+}
+
+unsigned
+swim_failed(const struct swim *s)
+{
+	return s->t.n - swim_living(s) - s->nleft;
 }
 
 unsigned

@@ -271,6 +271,9 @@ uint32_t swim_incarnation(const struct swim *s);
 unsigned swim_health(const struct swim *s);
 /* The table, with this host. Reentrant. */
 struct member_table *swim_members(struct swim *s);
+/* Members that are alive or suspect, with this host; that failed. Reentrant. */
+unsigned swim_living(const struct swim *s);
+unsigned swim_failed(const struct swim *s);
 /* How many broadcasts are queued. Reentrant. */
 unsigned swim_queued(const struct swim *s);
 

@@ -60,6 +60,7 @@ struct swim {
 	struct member_table t;
 	struct member *self;
 	unsigned others_alive; /* alive or suspect, without this host */
+	unsigned nleft; /* in the table, this host too */
 	unsigned joined; /* members that became alive, ever */
 	struct swim_counters count;
 
