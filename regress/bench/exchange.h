@@ -145,36 +145,58 @@ writes(int fd, void *p, size_t len)
 	return write(fd, p, len);
 }
 
-/* How many members the answer lists. It is not the measured one's time. */
-static unsigned
-answer_nodes(const uint8_t *frame, size_t len)
+struct received {
+	uint8_t head[FRAME_HEAD], *block, *inflated;
+	struct mp_in in; /* the entries, after open_state() */
+};
+
+static struct received
+receive(int fd)
+{
+	struct received r = {0};
+	size_t len;
+
+	all(read, fd, r.head, FRAME_HEAD);
+	len = frame_length(r.head);
+	if (len > ANSWER_MAX || (r.block = malloc(len)) == NULL)
+		errx(1, "a block of %zu bytes", len);
+	all(read, fd, r.block, len);
+	return r;
+}
+
+/* Returns how many members it lists. */
+static uint32_t
+open_state(struct received *r)
 {
 	struct msg_pushpull head;
-	uint8_t *plain = malloc(len), *owned, type;
+	uint8_t *plain, type;
 	const uint8_t *body;
-	struct mp_in in;
-	size_t bodylen;
-	ssize_t n;
+	size_t len;
+	ssize_t n = seal_open_here(
+	    seal, r->block, frame_length(r->head), r->head, FRAME_HEAD, &plain);
 
-	n = seal_open(seal, frame + FRAME_HEAD, len - FRAME_HEAD, frame,
-	    FRAME_HEAD, plain, len);
 	if (n == -1 || msg_stream_unwrap(plain, (size_t)n, MSG_INFLATE_STREAM,
-			   &type, &body, &bodylen, &owned) != 0)
-		errx(1, "the answer cannot be read");
-	mp_in_init(&in, body, bodylen);
-	if (type != MSG_PUSHPULL || msg_get_pushpull(&in, &head) == -1)
-		errx(1, "the answer is no state");
-	free(owned);
-	free(plain);
+			   &type, &body, &len, &r->inflated) != 0)
+		errx(1, "the block cannot be read");
+	mp_in_init(&r->in, body, len);
+	if (type != MSG_PUSHPULL || msg_get_pushpull(&r->in, &head) == -1)
+		errx(1, "the block is no state");
 	return head.nodes;
+}
+
+static void
+received_free(struct received *r)
+{
+	free(r->inflated);
+	free(r->block);
 }
 
 /* Send a state, read the answer and wait for the end: all is merged then. It
  * has to list so many, unless that is 0. */
-static void
+static inline void
 exchange(const struct block *state, unsigned want)
 {
-	static uint8_t answer[ANSWER_MAX];
+	struct received answer;
 	struct timeval tv = {.tv_sec = PATIENCE};
 	struct ipport to = address(TARGET);
 	struct sockaddr_storage ss;
@@ -189,16 +211,13 @@ exchange(const struct block *state, unsigned want)
 		err(1, "connect");
 	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &tv, sizeof(tv));
 	all(writes, fd, frame, len);
-	all(read, fd, answer, FRAME_HEAD);
-	len = frame_length(answer);
-	if (len > sizeof(answer) - FRAME_HEAD)
-		errx(1, "an answer of %zu bytes", len);
-	all(read, fd, answer + FRAME_HEAD, len);
+	answer = receive(fd);
 	if (read(fd, &c, 1) != 0)
 		errx(1, "no end behind the answer");
 	close(fd);
 	free(frame);
-	got = answer_nodes(answer, FRAME_HEAD + len);
+	got = open_state(&answer);
+	received_free(&answer);
 	if (want != 0 && got != want)
 		errx(1, "the answer lists %u members, not %u", got, want);
 }

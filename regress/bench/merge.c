@@ -14,7 +14,8 @@
  * from the connection until it closed it, which both do when all is merged.
  * Memory is the peak of what is resident during `again`, above what was before.
  *
- *	merge MEMBERS RUNS PEER		prints the medians as `NAME OURS THEIRS`
+ *	merge MEMBERS RUNS PEER BOUND	prints the medians as `NAME OURS THEIRS`,
+ *					and `first` beside bound.c as `bound`
  *	merge member			the process of ours
  *
  * Run: in a network namespace of its own. It fails when a process does not
@@ -366,6 +367,10 @@ measure(const char *program, const char *mode, unsigned n,
 	line(&t, word, sizeof(word));
 	if (strtoul(word, NULL, 10) != n + 1)
 		errx(1, "%s: %s members known, not %u", program, word, n + 1);
+	if (nobody == NULL) { /* the first figure only */
+		target_stop(&t);
+		return;
+	}
 	f[LOOK] = timed(&t, nobody, n + 1);
 	settle();
 	reset_peak(&t);
@@ -409,14 +414,15 @@ number(const char *s, unsigned max)
 int
 main(int argc, char **argv)
 {
-	static double ours[RUNS_MAX][FIGURES], theirs[RUNS_MAX][FIGURES];
+	static double ours[RUNS_MAX][FIGURES], theirs[RUNS_MAX][FIGURES],
+	    least[RUNS_MAX][FIGURES];
 	struct block state, nobody;
 	unsigned i, k, n, runs;
 
 	if (argc == 2 && strcmp(argv[1], "member") == 0)
 		return member_main();
-	if (argc != 4)
-		errx(1, "usage: merge MEMBERS RUNS PEER");
+	if (argc != 5)
+		errx(1, "usage: merge MEMBERS RUNS PEER BOUND");
 	signal(SIGPIPE, SIG_IGN);
 	n = number(argv[1], 16000);
 	runs = number(argv[2], RUNS_MAX);
@@ -425,6 +431,8 @@ main(int argc, char **argv)
 	nobody = state_make(0);
 	for (i = 0; i < 2 * runs; i++) {
 		k = i / 2;
+		if (i % 2 == 0)
+			measure(argv[4], "merge", n, &state, NULL, least[k]);
 		/* Now one is first, now the other. */
 		if ((i + k) % 2 == 0)
 			measure("/proc/self/exe", "member", n, &state, &nobody,
@@ -433,6 +441,8 @@ main(int argc, char **argv)
 			measure(
 			    argv[3], "merge", n, &state, &nobody, theirs[k]);
 	}
+	printf("bound %.3f %.3f\n", median(ours, runs, FIRST),
+	    median(least, runs, FIRST));
 	for (i = 0; i < FIGURES; i++)
 		printf("%s %.3f %.3f\n", names[i], median(ours, runs, i),
 		    median(theirs, runs, i));

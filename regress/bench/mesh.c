@@ -237,7 +237,7 @@ measure(int64_t limit, int64_t rest)
 	    (sent() - bytes) / mesh.n);
 	if (miss > 0)
 		tell();
-	serve(now + (rest > 0 ? CALM : 0));
+	serve(now + (rest < CALM ? rest : CALM));
 	cpu = used();
 	bytes = sent();
 	serve(clock_now() + rest);
