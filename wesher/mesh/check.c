@@ -375,8 +375,8 @@ check_deadline(const struct mesh *m)
 	int64_t d = NEVER;
 
 	TAILQ_FOREACH (c, &m->checks.list, entry) {
-		d = c->end_at < d ? c->end_at : d;
-		d = c->ping_at < d ? c->ping_at : d;
+		d = earlier(c->end_at, d);
+		d = earlier(c->ping_at, d);
 	}
 	return d;
 }

@@ -281,7 +281,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	if (m->swim == NULL)
 		return 0;
 	m->now = now;
-	rotation_heard(m, from);
+	key_choice_heard(m, from);
 	check_packet(m, plain, len);
 	if (reach_packet(m, now, plain, len)) {
 		follow_up(m, now);
@@ -312,7 +312,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	if (m->swim == NULL)
 		return 0;
 	m->now = now;
-	rotation_heard(m, from);
+	key_choice_heard(m, from);
 	check_request(m, now, type, body, len);
 	if (!reach_request(m, now, from, type, body, len, reply, replylen) &&
 	    !overlay_probe_hides(m, now)) {
@@ -329,7 +329,7 @@ mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len)
 {
 	m->now = now;
-	rotation_stream_done(m, true);
+	key_choice_stream_done(m, true);
 	if (!check_reply(m, now, id, body, len, NULL) &&
 	    !reach_reply(m, now, id, body, len, NULL))
 		swim_stream_reply(m->swim, now, id, type, body, len);
@@ -340,7 +340,7 @@ void
 mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why)
 {
 	m->now = now;
-	rotation_stream_done(m, false);
+	key_choice_stream_done(m, false);
 	if (!check_reply(m, now, id, NULL, 0, why) &&
 	    !reach_reply(m, now, id, NULL, 0, why))
 		swim_stream_failed(m->swim, now, id, why);

@@ -10,6 +10,7 @@
 #include "wesher/mesh/graph_json.h"
 #include "wesher/mesh/host_addr.h"
 #include "wesher/mesh/invited.h"
+#include "wesher/mesh/key_choice.h"
 #include "wesher/mesh/member_events.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/mesh/name_conflicts.h"
@@ -66,6 +67,7 @@ struct mesh {
 	struct sight sight;
 	struct relaying relaying;
 	struct rotation rotation;
+	struct key_choice key_choice;
 	struct invited invited;
 	struct overlay_conflict conflict;
 	struct reconnect reconnect;

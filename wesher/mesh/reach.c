@@ -350,8 +350,8 @@ int64_t
 reach_deadline(const struct mesh *m)
 {
 	const struct reach *r = &m->reach;
-	int64_t d = r->until < r->ask_at ? r->until : r->ask_at;
+	int64_t d = earlier(r->until, r->ask_at);
 
-	d = r->lost_at < d ? r->lost_at : d;
+	d = earlier(r->lost_at, d);
 	return r->patience > m->now && r->patience < d ? r->patience : d;
 }

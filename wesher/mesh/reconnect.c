@@ -323,6 +323,6 @@ reconnect_deadline(const struct mesh *m)
 {
 	int64_t d = failed_deadline(m->failed);
 
-	d = d < m->reconnect.alone_at ? d : m->reconnect.alone_at;
-	return d < m->reconnect.recall_at ? d : m->reconnect.recall_at;
+	d = earlier(d, m->reconnect.alone_at);
+	return earlier(d, m->reconnect.recall_at);
 }

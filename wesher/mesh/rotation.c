@@ -35,135 +35,9 @@ rotation_deadline(const struct mesh *m)
 {
 	const struct rotation *r = &m->rotation;
 
-	int64_t d = r->tell_at < r->answer_at ? r->tell_at : r->answer_at;
+	int64_t d = earlier(r->tell_at, r->answer_at);
 
-	return d < r->expelled_at ? d : r->expelled_at;
-}
-
-/* This host's keys by name, the one in use first. */
-static uint32_t
-nth(const struct mesh *m, unsigned i)
-{
-	return seal_key_id(i == 0 ? m->state.key : m->state.old.k[i - 1].key);
-}
-
-static bool
-has(const struct meta *meta, uint32_t id)
-{
-	unsigned i;
-
-	for (i = 0; i < meta->nkeys; i++)
-		if (meta->key_id[i] == id)
-			return true;
-	return false;
-}
-
-/* What a member announces about its keys. False: nothing, because it runs Go
- * wesher or an older release. */
-static bool
-announces(const struct member *mb, struct meta *meta)
-{
-	return meta_decode(member_meta(mb), mb->metalen, meta) == 0 &&
-	       meta->nkeys > 0;
-}
-
-/* The newest key that is announced there, too; 0: none. */
-static uint32_t
-common_key(const struct mesh *m, const struct meta *meta)
-{
-	unsigned i;
-
-	for (i = 0; i <= m->state.old.n; i++)
-		if (has(meta, nth(m, i)))
-			return nth(m, i);
-	return 0;
-}
-
-/* A host that is no member, perhaps one of the last run. */
-static uint32_t
-key_of_other(const struct mesh *m, const struct ipport *to)
-{
-	const struct state_node *n = m->state.nodes;
-	struct meta meta;
-	size_t i;
-
-	if (m->rotation.failed) /* it may have been away for long */
-		return nth(m, m->rotation.guess % (m->state.old.n + 1));
-	for (i = 0; i < m->state.nnodes; i++, n++)
-		if (ipaddr_eq(&n->addr.ip, &to->ip) &&
-		    meta_decode(n->meta, n->metalen, &meta) == 0)
-			return common_key(m, &meta);
-	return 0;
-}
-
-/* The member that has this address, outside or in its tunnel; or NULL. */
-static const struct member *
-member_at(const struct mesh *m, const struct ipport *a)
-{
-	struct ipport at = *a;
-
-	if (m->swim == NULL)
-		return NULL;
-	if (ipnet_contains(&m->conf->overlay, &a->ip))
-		return peers_owner(m->peers, &a->ip);
-	tunnel_addr_from(m, &at);
-	return member_find_addr(swim_members(m->swim), &at);
-}
-
-uint32_t
-mesh_key_for(const struct mesh *m, const struct ipport *to)
-{
-	const struct rotation *r = &m->rotation;
-	const struct member *mb;
-	struct meta meta;
-
-	if (m->state.old.n == 0)
-		return 0;
-	if (ipport_cmp(&r->asker, to) == 0)
-		return r->asked_with;
-	mb = member_at(m, to);
-	if (mb != NULL)
-		return announces(mb, &meta) ? common_key(m, &meta) : mb->key;
-	return ipaddr_eq(&r->asker.ip, &to->ip) ? r->asked_with
-						: key_of_other(m, to);
-}
-
-void
-rotation_heard(struct mesh *m, const struct ipport *from)
-{
-	struct ipport at = *from;
-	struct member *mb;
-
-	if (m->state.old.n == 0 || m->ops.opened_by == NULL)
-		return;
-	m->rotation.asker = *from;
-	m->rotation.asked_with = m->ops.opened_by();
-	tunnel_addr_from(m, &at);
-	mb = member_find_addr(swim_members(m->swim), &at);
-	if (mb != NULL)
-		mb->key = m->rotation.asked_with;
-	if (m->rotation.asked_with != nth(m, 0))
-		m->rotation.late = (struct ipport){
-		    from->ip, m->conf->cluster_port};
-}
-
-/* A host that was expelled, or stole the key, may still have an old one. */
-bool
-rotation_confides(void *arg, const struct ipport *to)
-{
-	const struct mesh *m = arg;
-	const uint32_t key = mesh_key_for(m, to);
-
-	return m->conf->admission != ADMISSION_REQUIRE || key == 0 ||
-	       key == nth(m, 0);
-}
-
-void
-rotation_stream_done(struct mesh *m, bool ok)
-{
-	m->rotation.failed = !ok;
-	if (!ok && m->state.old.n > 0)
-		m->rotation.guess = mesh_random(NULL);
+	return earlier(d, r->expelled_at);
 }
 
 void
@@ -175,7 +49,7 @@ rotation_meta(const struct mesh *m, struct meta *meta)
 		return;
 	meta->key_since = m->state.old.since;
 	while (i <= m->state.old.n && meta->nkeys < META_KEYS)
-		meta->key_id[meta->nkeys++] = nth(m, i++);
+		meta->key_id[meta->nkeys++] = key_choice_id(m, i++);
 }
 
 static bool
@@ -191,9 +65,9 @@ rotation_lacks(const struct mesh *m, const struct member *mb)
 
 	if (!lives(mb) || m->state.old.n == 0)
 		return false;
-	if (!announces(mb, &meta))
-		return mb->key != 0 && mb->key != nth(m, 0);
-	return !has(&meta, nth(m, 0));
+	if (!key_choice_read(mb, &meta))
+		return mb->key != 0 && mb->key != key_choice_id(m, 0);
+	return !key_choice_has(&meta, key_choice_id(m, 0));
 }
 
 /* Do members take the first key in place of the second? */
@@ -242,14 +116,14 @@ tell_one(struct mesh *m, int64_t now)
 {
 	const struct member_table *t = swim_members(m->swim);
 	struct rotation *r = &m->rotation;
-	const struct member *mb = member_find_addr(t, &r->late);
+	const struct member *mb = member_find_addr(t, &m->key_choice.late);
 	struct meta meta;
 
 	if (mb == NULL || !rotation_lacks(m, mb))
 		mb = t->list[mesh_random(NULL) % t->n];
-	if (rotation_lacks(m, mb) && announces(mb, &meta) &&
-	    is_newer(
-		m->state.old.since, nth(m, 0), meta.key_since, meta.key_id[0]))
+	if (rotation_lacks(m, mb) && key_choice_read(mb, &meta) &&
+	    is_newer(m->state.old.since, key_choice_id(m, 0), meta.key_since,
+		meta.key_id[0]))
 		tell(m, mb, &meta);
 	r->tell_at = mesh_tell_next(now, r->since);
 }
@@ -351,7 +225,7 @@ replace(struct mesh *m, int64_t now, const uint8_t key[CLUSTER_KEY_LEN],
 
 	for (i = 0; i < t->n; i++)
 		if (t->list[i]->key == 0)
-			t->list[i]->key = nth(m, 0);
+			t->list[i]->key = key_choice_id(m, 0);
 	old_keys_replace(&m->state, key, since, wall + m->conf->forget_after);
 	for (i = 0; at_once && i < o->n; i++)
 		o->k[i].until = wall + GRACE;
@@ -374,8 +248,8 @@ told(struct mesh *m, int64_t now, const struct member *by,
 	    k->since > mesh_wall(m) + AHEAD ||
 	    (m->conf->admins.n > 0 &&
 		k->expelled != expelled_sum(&m->state.expelled)) ||
-	    !is_newer(
-		k->since, seal_key_id(k->key), m->state.old.since, nth(m, 0)) ||
+	    !is_newer(k->since, seal_key_id(k->key), m->state.old.since,
+		key_choice_id(m, 0)) ||
 	    memcmp(k->key, m->state.key, CLUSTER_KEY_LEN) == 0)
 		return;
 	event_sayf(&news, "%s told the new cluster key", by->name);
@@ -396,11 +270,11 @@ rotation_packet(struct mesh *m, int64_t now, const struct ipport *from,
 		by = member_find(
 		    swim_members(m->swim), (const char *)name.p, name.len);
 		if (m->state.admission.time != 0 && by != NULL &&
-		    announces(by, &its) &&
+		    key_choice_read(by, &its) &&
 		    key_box_get(plain, m->signing_secret, its.signing_key, &k))
 			told(m, now, by, &k);
 	} else if (key_message_get(plain, len, &k)) {
-		by = member_at(m, from);
+		by = tunnel_addr_member(m, from);
 		if (by != NULL && m->conf->admission != ADMISSION_REQUIRE)
 			told(m, now, by, &k);
 	} else
@@ -435,7 +309,7 @@ is_stuck(const struct mesh *m, bool urgent, char *words, size_t len)
 		mb = t->list[i];
 		if (!lives(mb))
 			continue;
-		if (!announces(mb, &meta)) {
+		if (!key_choice_read(mb, &meta)) {
 			snprintf(words, len,
 			    "%s has Go wesher or an older wesher: upgrade it "
 			    "there, or change the key by restarts "
@@ -470,7 +344,8 @@ rotate(struct mesh *m, int64_t now, bool at_once)
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (announces(t->list[i], &meta) && meta.key_since > since &&
+		if (key_choice_read(t->list[i], &meta) &&
+		    meta.key_since > since &&
 		    meta.key_since <= mesh_wall(m) + AHEAD)
 			since = meta.key_since;
 	since = mesh_wall(m) > since ? (uint32_t)mesh_wall(m) : since + 1;

@@ -24,18 +24,10 @@ struct rotation {
 	/* A command waits for that until then; 0: none does. */
 	uint32_t asked;
 	int64_t answer_at;
-	/* Who sent the last message, and the key that sealed it. */
-	struct ipport asker;
-	uint32_t asked_with;
-	struct ipport late; /* the last one that used an old key */
 	int64_t expelled_at; /* then the key is replaced; NEVER */
-	bool failed; /* the last stream did */
-	uint32_t guess; /* random: which key the next one tries then */
 };
 
 void rotation_init(struct rotation *r);
-/* A message has come from there. */
-void rotation_heard(struct mesh *m, const struct ipport *from);
 /* False: this is no message about keys. */
 bool rotation_packet(struct mesh *m, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len);
@@ -49,10 +41,6 @@ void rotation_expire(struct mesh *m);
 
 /* A member was expelled: replace the key when others know that. */
 void rotation_expelled(struct mesh *m, int64_t now);
-/* The callback confides of struct swim_ops. */
-bool rotation_confides(void *arg, const struct ipport *to);
-/* A stream that this host opened was answered, or has failed. */
-void rotation_stream_done(struct mesh *m, bool ok);
 
 /* What this host announces about its keys. */
 void rotation_meta(const struct mesh *m, struct meta *meta);

@@ -29,3 +29,16 @@ tunnel_addr_from(const struct mesh *m, struct ipport *from)
 	else
 		other_family_from(m, from);
 }
+
+const struct member *
+tunnel_addr_member(const struct mesh *m, const struct ipport *a)
+{
+	struct ipport at = *a;
+
+	if (m->swim == NULL)
+		return NULL;
+	if (ipnet_contains(&m->conf->overlay, &a->ip))
+		return peers_owner(m->peers, &a->ip);
+	tunnel_addr_from(m, &at);
+	return member_find_addr(swim_members(m->swim), &at);
+}

@@ -14,5 +14,8 @@ struct mesh;
 void tunnel_addr_to(struct mesh *m, struct ipport *to);
 /* The announced address of the member that has sent from there. */
 void tunnel_addr_from(const struct mesh *m, struct ipport *from);
+/* The member that has this address, outside or in its tunnel; or NULL. */
+const struct member *
+tunnel_addr_member(const struct mesh *m, const struct ipport *a);
 
 #endif

@@ -33,6 +33,7 @@
 #define PATIENCE  100 /* seconds for a name */
 #define PROCESSES 200 /* of the user */
 
+#ifndef SANDBOX_NO
 static struct filter *
 rules(uint32_t arch, const void *arg)
 {
@@ -75,6 +76,7 @@ confine_files(void)
 		close(dirs[--box.ndirs].fd);
 	return err;
 }
+#endif
 
 static bool
 confine(void)

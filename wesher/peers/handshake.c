@@ -26,9 +26,6 @@
 #define ASK_GAP	    (200 * US_PER_MS)
 #define ASKED_MAX   8
 #define BEGIN_AGAIN (500 * US_PER_MS) /* and twice that, and so on */
-#define ANSWER_WAIT (1 * US_PER_S)
-#define ANSWER_MIN  (250 * US_PER_MS)
-#define CHECKED_FOR (4 * US_PER_S) /* after a change of the membership */
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define KEEPALIVE_WAIT (12 * US_PER_S)
 
@@ -38,8 +35,8 @@ jitter(const struct peers *ps, int64_t span)
 	return (int64_t)(ps->cfg.ops->random(ps->cfg.arg) % 1024) * span / 1024;
 }
 
-static void
-trigger(const struct peers *ps, const struct peer *p)
+void
+handshake_trigger(const struct peers *ps, const struct peer *p)
 {
 	log_debug("triggering a handshake with %s", p->name);
 	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
@@ -49,13 +46,6 @@ static bool
 is_direct(const struct peer *p)
 {
 	return p->hs.news == PEERS_DIRECT;
-}
-
-/* Of two ends in the same state, the one with the smaller key begins. */
-static bool
-goes_first(const struct peers *ps, const struct peer *p)
-{
-	return memcmp(ps->cfg.self_key, p->want.key, WG_KEY_LEN) < 0;
 }
 
 /* Until the next step: this host begins, announces itself, or waits no longer. */
@@ -70,7 +60,7 @@ turn(const struct peers *ps, const struct peer *p)
 		spread = jitter(ps, (int64_t)ps->n * SPREAD);
 	if (!p->hs.passive)
 		return spread;
-	return spread + (goes_first(ps, p) ? 2 : 1) * TELL_WAIT;
+	return spread + (peer_goes_first(ps, p) ? 2 : 1) * TELL_WAIT;
 }
 
 static void
@@ -123,7 +113,7 @@ its_end_is_ready(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
-	if (!h->told || goes_first(ps, p)) {
+	if (!h->told || peer_goes_first(ps, p)) {
 		begin_soon(ps, p);
 	} else if (p->applied) {
 		h->told = false;
@@ -303,41 +293,8 @@ peers_moved(struct peers *ps, int64_t now, bool surely)
 	}
 }
 
-/* How long an answer from the member may take. */
-static int64_t
-answer_time(const struct peer *p)
-{
-	int64_t rtt = member_rtt(p->m);
-
-	if (rtt == -1 || 4 * rtt > ANSWER_WAIT)
-		return ANSWER_WAIT;
-	return 4 * rtt > ANSWER_MIN ? 4 * rtt : ANSWER_MIN;
-}
-
 void
-peers_members_changed(struct peers *ps, int64_t now)
-{
-	struct peer *p;
-
-	ps->now = now;
-	if (!ps->had_go)
-		return;
-	TAILQ_FOREACH (p, &ps->all, all) {
-		if (!p->applied || !p->wanted || !p->have.is_go ||
-		    p->hold.state == HOLD_ON)
-			continue;
-		p->hs.check_until = now + CHECKED_FOR;
-		if (p->hs.check_at != NEVER)
-			continue;
-		p->hs.checking = false;
-		p->hs.check_due = now + answer_time(p);
-		peer_at(ps, p, &p->hs.check_at, p->hs.check_due);
-	}
-}
-
-/* Nothing was received since the last trigger: remove the peer and add it. */
-static void
-reset_if_silent(struct peers *ps, struct peer *p)
+handshake_reset_if_silent(struct peers *ps, struct peer *p)
 {
 	if (p->rx != p->hs.rx)
 		return;
@@ -364,10 +321,10 @@ after_move(struct peers *ps, struct peer *p)
 	if (h->moved == MOVED_LISTEN) {
 		h->moved = MOVED_NO;
 		h->at = NEVER;
-		reset_if_silent(ps, p);
+		handshake_reset_if_silent(ps, p);
 		return;
 	}
-	trigger(ps, p);
+	handshake_trigger(ps, p);
 	h->rx = p->rx;
 	if (h->moved == MOVED_SEND) {
 		h->moved = MOVED_COUNT;
@@ -375,7 +332,7 @@ after_move(struct peers *ps, struct peer *p)
 	} else {
 		h->moved = p->handshake != 0 ? MOVED_LISTEN : MOVED_NO;
 		h->at = ps->now + (h->patient ? KEEPALIVE_WAIT : LATER) +
-			(goes_first(ps, p) ? 0 : LATER);
+			(peer_goes_first(ps, p) ? 0 : LATER);
 	}
 	h->sent_at = h->at; /* the next step needs counters of then */
 	h->sent = 1;
@@ -391,7 +348,7 @@ trigger_new(struct peers *ps, struct peer *p)
 		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}
-	trigger(ps, p);
+	handshake_trigger(ps, p);
 	h->sent_at = ps->now;
 	/* WireGuard itself retries for 90 s. */
 	h->at = ps->now + (10 * US_PER_S << (2 * h->sent++));
@@ -449,7 +406,7 @@ is_due(struct peers *ps, struct peer *p)
 	} else if (h->again && !moved) {
 		h->again = false;
 		h->at = NEVER;
-		trigger(ps, p);
+		handshake_trigger(ps, p);
 	} else if (!moved && ((p->has_stat && p->handshake != 0) ||
 				 h->sent >= SENT_MAX)) {
 		h->at = NEVER;
@@ -460,37 +417,6 @@ is_due(struct peers *ps, struct peer *p)
 	} else {
 		trigger_new(ps, p);
 	}
-}
-
-/* Go wesher replaces all its peers when it hears of a change of the membership,
- * which takes a moment. */
-static void
-check_session(struct peers *ps, struct peer *p)
-{
-	struct handshake *h = &p->hs;
-
-	h->check_at = NEVER;
-	if (!p->applied)
-		return;
-	if (!peer_stats_fresh(ps, h->check_due)) {
-		h->check_at = peer_stats_due(ps);
-		return;
-	}
-	if (!h->checking && !p->m->answered && p->handshake == 0) {
-		h->check_at = h->check_due = ps->now + ANSWER_WAIT;
-		h->check_until = ps->now + CHECKED_FOR;
-		return;
-	}
-	if (h->checking)
-		reset_if_silent(ps, p);
-	h->checking = ps->now < h->check_until;
-	if (!h->checking)
-		return;
-	/* The peer that is added again gets a datagram, too. */
-	h->rx = p->req.reset ? 0 : p->rx;
-	if (!p->req.reset)
-		trigger(ps, p);
-	h->check_at = h->check_due = ps->now + answer_time(p);
 }
 
 void
@@ -507,5 +433,5 @@ handshake_tick(struct peers *ps, struct peer *p)
 	if (p->hs.at <= ps->now)
 		is_due(ps, p);
 	if (p->hs.check_at <= ps->now)
-		check_session(ps, p);
+		go_session_check(ps, p);
 }

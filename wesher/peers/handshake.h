@@ -3,6 +3,8 @@
 
 #include "wesher/peers/peers.h"
 
+#define ANSWER_WAIT (1 * US_PER_S)
+
 struct handshake {
 	enum peers_news news; /* how the last came: which end triggers first */
 	int64_t at; /* the next trigger; NEVER: none planned */
@@ -39,5 +41,12 @@ void handshake_cancel(struct peer *p);
 /* All counters that were asked for have come. */
 void handshake_counted(struct peers *ps);
 void handshake_tick(struct peers *ps, struct peer *p);
+/* Send one datagram into the tunnel. */
+void handshake_trigger(const struct peers *ps, const struct peer *p);
+/* If nothing was received since the last trigger, remove the peer and add it. */
+void handshake_reset_if_silent(struct peers *ps, struct peer *p);
+
+/* go_session.c: check_at has come. */
+void go_session_check(struct peers *ps, struct peer *p);
 
 #endif

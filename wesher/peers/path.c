@@ -35,12 +35,6 @@
 #define LOST	(60 * US_PER_S) /* both ends send every 25 s */
 #define ASK	(5 * US_PER_S) /* a relay, until one answers */
 
-static bool
-goes_first(const struct peers *ps, const struct peer *p)
-{
-	return memcmp(ps->cfg.self_key, p->want.key, WG_KEY_LEN) < 0;
-}
-
 /* Both ends begin at the moment that they have announced. */
 static int64_t
 first_try(const struct peers *ps, const struct peer *p)
@@ -59,9 +53,9 @@ next_try(const struct peers *ps, const struct peer *p)
 	int64_t turn = (wall + SILENCE) / CYCLE + 1;
 	int64_t at = ps->now + turn * CYCLE - wall;
 
-	if (turn % 4 == 1 + 2 * goes_first(ps, p))
+	if (turn % 4 == 1 + 2 * peer_goes_first(ps, p))
 		return at + SECOND;
-	if (turn % 2 == 1 || goes_first(ps, p))
+	if (turn % 2 == 1 || peer_goes_first(ps, p))
 		return at;
 	return at + ps->cfg.ops->random(ps->cfg.arg) % CLOCKS;
 }
@@ -175,7 +169,7 @@ begin_anew(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 
 	/* Who is seen at another port by each member has to begin. */
-	t->yields = !goes_first(ps, p) && ps->cfg.outer->at.port != 0;
+	t->yields = !peer_goes_first(ps, p) && ps->cfg.outer->at.port != 0;
 	if (t->yields == (t->crossed++ == 0))
 		peer_reset(ps, p);
 	t->counted = ps->now + (t->crossed == 1 ? AGAIN : LOOK);

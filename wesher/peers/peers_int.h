@@ -3,6 +3,8 @@
 
 #include <sys/queue.h>
 
+#include <string.h>
+
 #include "common/clock.h"
 #include "wesher/peers/addr_owner.h"
 #include "wesher/peers/handshake.h"
@@ -76,6 +78,13 @@ peer_at(struct peers *ps, struct peer *p, int64_t *which, int64_t at)
 {
 	*which = at;
 	peer_timer_set(&ps->timers, p, at);
+}
+
+/* Of two ends in the same state, the one with the smaller key begins. */
+static inline bool
+peer_goes_first(const struct peers *ps, const struct peer *p)
+{
+	return memcmp(ps->cfg.self_key, p->want.key, WG_KEY_LEN) < 0;
 }
 
 /* Free a ghost when its time is over and the kernel has removed its tunnel. */

@@ -38,6 +38,8 @@ bool merge_same_meta(const struct member *m, const struct slice *meta);
 void merge_moved(struct swim *s, struct member *m, const struct msg_alive *a);
 /* Declare the suspects dead whose time is over. */
 void merge_suspects_run(struct swim *s);
+/* The highest incarnation that others are believed about m (or NULL). */
+uint32_t merge_ceiling(const struct member *m);
 /* As ops->order. */
 int merge_order(
     const struct swim *s, const struct member *m, const struct slice *meta);

@@ -1,6 +1,6 @@
 /*
- * The membership core, in the gossip process: set-up, timers and the dispatch
- * of packets. Packets are authenticated, so they come from a holder of the
+ * The membership core, in the gossip process: set-up and timers.
+ * Packets are authenticated, so they come from a holder of the
  * cluster key, but it may be hostile: every field is checked before it has an
  * effect, and no received length or count allocates memory.
  *
@@ -24,7 +24,7 @@
  * This implementation differs from memberlist; the protocol stays the same:
  * - Sequence numbers are random, so that an old ack cannot be replayed.
  * - Nacks are sent early enough to be of use (indirect_probe.c).
- * - Only living members can accuse others (merge.c).
+ * - Only living members can accuse others (accusation.c).
  * - What others say about the end, key or address of a living member waits for
  *   its refutation (unconfirmed.c).
  * - Refutations and leaves also go directly to the members concerned, and
@@ -361,101 +361,6 @@ swim_count_all(struct swim_traffic *t, const struct msg_compound *c)
 
 	for (i = 0; i < c->n; msg += c->lens[i++])
 		swim_count(t, msg[0], c->lens[i]);
-}
-
-/* Probes are answered even after a leave. */
-static int
-dispatch_probe(struct swim *s, const struct via *v, uint8_t type,
-    const uint8_t *body, size_t len)
-{
-	struct msg_ping ping;
-	struct msg_indirect ind;
-	struct msg_ack ack;
-	uint32_t seqno;
-
-	switch (type) {
-	case MSG_PING:
-		if (msg_get_ping(body, len, &ping) == -1)
-			return -1;
-		probe_ping(s, &v->src, &ping);
-		return 0;
-	case MSG_INDIRECT_PING:
-		if (msg_get_indirect(body, len, &ind) == -1)
-			return -1;
-		indirect_request(s, &v->src, &ind);
-		return 0;
-	case MSG_ACK:
-		if (msg_get_ack(body, len, &ack) == -1)
-			return -1;
-		probe_ack(s, ack.seqno, &ack.payload);
-		indirect_ack(s, ack.seqno);
-		conflict_ack(s, ack.seqno);
-		inside_ack(s, &v->src, &ack);
-		return 0;
-	case MSG_NACK:
-		if (msg_get_nack(body, len, &seqno) == -1)
-			return -1;
-		probe_nack(s, seqno);
-		return 0;
-	}
-	return 0; /* user messages have no meaning in wesher */
-}
-
-static int
-dispatch_news(struct swim *s, const struct via *v, uint8_t type,
-    const uint8_t *body, size_t len)
-{
-	struct msg_alive alive;
-	struct msg_accuse accuse;
-
-	if (s->mode > SWIM_LEAVING)
-		return 0;
-	if (type == MSG_ALIVE) {
-		if (msg_get_alive(body, len, &alive) == -1)
-			return -1;
-		merge_alive(s, &alive, v);
-		return 0;
-	}
-	if (msg_get_accuse(body, len, &accuse) == -1)
-		return -1;
-	if (type == MSG_SUSPECT)
-		merge_suspect(s, &accuse, v);
-	else
-		merge_dead(s, &accuse, v);
-	return 0;
-}
-
-struct dispatch {
-	struct swim *s;
-	struct via via;
-};
-
-static void
-dispatch(void *arg, uint8_t type, const uint8_t *body, size_t len)
-{
-	struct dispatch *d = arg;
-	bool news = type == MSG_ALIVE || type == MSG_SUSPECT ||
-		    type == MSG_DEAD;
-	int rc;
-
-	swim_count(&d->s->count.in, type, len + 1);
-	rc = (news ? dispatch_news : dispatch_probe)(
-	    d->s, &d->via, type, body, len);
-	if (rc == -1)
-		d->s->count.bad_message++;
-}
-
-int
-swim_packet(struct swim *s, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len)
-{
-	struct dispatch d = {.s = s, .via = {.src = *from, .sender = *from}};
-
-	swim_set_now(s, now);
-	if (s->mode == SWIM_SILENT)
-		return 0;
-	gossip_heard(s, from);
-	return msg_packet(s->scratch, plain, len, dispatch, &d);
 }
 
 bool

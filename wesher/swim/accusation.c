@@ -1,0 +1,143 @@
+/*
+ * The rules of suspect and dead messages, in the gossip process
+ * (wesher-protocol(7), UNCONFIRMED REPORTS). The senders may be hostile, so an
+ * accusation counts only from a living member.
+ */
+#include <string.h>
+
+#include "common/check.h"
+#include "wesher/swim/swim_int.h"
+
+/* Only a living member can accuse. */
+static bool
+accuser_counts(const struct swim *s, const struct msg_accuse *a)
+{
+	const struct member *m = member_find(
+	    &s->t, (const char *)a->from.p, a->from.len);
+
+	return m != NULL && m->state < MEMBER_DEAD;
+}
+
+/* The accused member, or NULL if the accusation does not count. */
+static struct member *
+accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
+{
+	struct member *m = member_find(
+	    &s->t, (const char *)a->node.p, a->node.len);
+
+	if (m == NULL || m->is_self)
+		return m;
+	if (a->incarnation < m->incarnation)
+		return NULL;
+	if (v->src.ip.len == 0)
+		return m;
+	if (a->incarnation > INCARNATION_MAX && m->has_ext)
+		return NULL;
+	if (a->incarnation <= merge_ceiling(m) &&
+	    (a->incarnation < INCARNATION_MAX || !m->has_ext))
+		return m;
+	/* So high only the member itself is believed, when it leaves. */
+	return merge_direct(v, &m->at) ? m : NULL;
+}
+
+static void
+suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
+{
+	const struct swim_profile *p = s->prof;
+	unsigned n = s->t.n, k;
+	int64_t min, max;
+
+	k = p->suspicion_mult > 2 ? p->suspicion_mult - 2 : 0;
+	if (n < k + 2 || p->no_suspicion_scaling)
+		k = 0;
+	min = suspect_min(p->suspicion_mult, n, p->probe_interval);
+	max = min * p->suspicion_max_mult;
+	if (suspect_start(&s->suspects, m,
+		member_hash(&s->t, a->from.p, a->from.len), k, min, max,
+		s->now) == -1)
+		return;
+	m->incarnation = a->incarnation;
+	s->count.suspicions++;
+	swim_set_state(s, m, MEMBER_SUSPECT);
+	gossip_accuse(s, m, MSG_SUSPECT, a->incarnation, a->from);
+}
+
+void
+merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
+{
+	struct member *m = accused(s, a, v);
+
+	if (m == NULL)
+		return;
+	if (m->is_self) {
+		refute_accusation(s, a->incarnation, v);
+		return;
+	}
+	if (!accuser_counts(s, a))
+		return;
+	if (m->suspicion != NULL) {
+		if (suspect_confirm(&s->suspects, m->suspicion,
+			member_hash(&s->t, a->from.p, a->from.len)))
+			gossip_accuse(
+			    s, m, MSG_SUSPECT, a->incarnation, a->from);
+		return;
+	}
+	if (m->state != MEMBER_ALIVE)
+		return;
+	suspect_begin(s, m, a);
+	if (m->state == MEMBER_SUSPECT)
+		swim_emit(s, SWIM_EV_SUSPECT, m, v, false);
+}
+
+void
+merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
+{
+	struct member *m = accused(s, a, v);
+	struct slice from = a->from;
+	bool leave;
+
+	if (m == NULL)
+		return;
+	if (from.len == 0)
+		from = a->node; /* a leave of memberlist before 0.1.6 */
+	/* Do not pass on an invalid name. */
+	if (!check_name((const char *)from.p, from.len))
+		from = swim_str(s->self->name);
+	leave = a->node.len == from.len &&
+		memcmp(a->node.p, from.p, from.len) == 0;
+	if (m->is_self) {
+		refute_accusation(s, a->incarnation, v);
+		return;
+	}
+	/* A dead member leaves when it was cut off and returns elsewhere. */
+	if (m->state > MEMBER_DEAD || (m->state == MEMBER_DEAD && !leave))
+		return;
+	if (!s->prof->no_unconfirmed && merge_unconfirmed(m, v)) {
+		unconfirmed_dead(s, m, a->incarnation, &from);
+		return;
+	}
+	suspect_stop(&s->suspects, m);
+	m->incarnation = a->incarnation;
+	m->announce = ANNOUNCE_NO;
+	swim_set_state(s, m, leave ? MEMBER_LEFT : MEMBER_DEAD);
+	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
+	unconfirmed_settle(s, m);
+	swim_emit(s, leave ? SWIM_EV_LEFT : SWIM_EV_FAILED, m, v,
+	    merge_direct(v, &m->at));
+}
+
+void
+merge_suspects_run(struct swim *s)
+{
+	struct via v = {.stream = false};
+	struct msg_accuse a = {.from = swim_str(s->self->name)};
+	struct member *m;
+
+	if (s->mode > SWIM_LEAVING)
+		return;
+	while ((m = suspect_due(&s->suspects, s->now)) != NULL) {
+		a.incarnation = m->incarnation;
+		a.node = swim_str(m->name);
+		merge_dead(s, &a, &v);
+	}
+}
