@@ -181,6 +181,15 @@ gossip_known(struct swim *s, struct member *m)
 	    &s->queue, m, bcast_limit(s->prof->retransmit_mult, s->t.n));
 }
 
+/* An alive like that of this host has to fit, also with its signatures. */
+static size_t
+unheard_bytes(const struct swim *s)
+{
+	const size_t alive = s->self->metalen + LIMIT_UNHEARD_BYTES / 2;
+
+	return alive > LIMIT_UNHEARD_BYTES ? alive : LIMIT_UNHEARD_BYTES;
+}
+
 /* One packet to each of a few members. Returns how many there were. */
 static unsigned
 gossip_round(struct swim *s)
@@ -198,7 +207,7 @@ gossip_round(struct swim *s)
 	if (k == most || s->queue.n == 0 || !limit_unheard(s) ||
 	    pick_members(s, 1, wants_first_gossip, NULL, to) == 0)
 		return k;
-	msg_compound_init(&c, buf, LIMIT_UNHEARD_BYTES);
+	msg_compound_init(&c, buf, unheard_bytes(s));
 	send_filled(s, &to[0]->at, &c);
 	return k + 1;
 }
