@@ -1,6 +1,6 @@
 #!/bin/sh
-# The scenarios that everyday.t leaves out, in the same way. The one that counts
-# members runs alone.
+# The scenarios that everyday.t leaves out, in the same way, the longest first.
+# The one that counts members runs alone.
 cd "$(dirname "$0")/../.." || exit 1
 . regress/e2e/needs
 if ! has_kernel_wireguard; then
@@ -8,13 +8,14 @@ if ! has_kernel_wireguard; then
 	export WESHER_TEST_USERSPACE=1
 fi
 set --
-for s in collision partsigned natrelay natmoves nattable natmixed hostile vpn interface families \
-    rename clone crossed firewalls mixed mixed02 killed moving02 readdress \
-    cleartext suspend clock meddling duplicate moving newhome dualstack \
-    lancover wildcard oneway hearsay resolver check hostsfile container \
-    openrc runit hostilefolder rotate admission invite threesigned restartsigned \
-    kill9signed outlivesigned - thirty; do
+for s in partition suspend moving02 natmoves quiet partsigned rotate natrelay \
+    natmixed mixed02 nattable mixed firewalls oneway cleartext newhome meddling \
+    readdress sameaddr check wildcard rename hostile clock admission families \
+    outlivesigned moving hearsay invite clone crossed vpn fullnet killed duplicate \
+    hostsfile collision dualstack kill9signed openrc interface threesigned \
+    restartsigned runit container hostilefolder resolver five slash20 lancover \
+    - thirty; do
 	[ "$s" = - ] || s=regress/e2e/$s
 	set -- "$@" "$s"
 done
-exec regress/lib/together -j 6 "$@"
+exec regress/lib/together -j 8 "$@"

@@ -5,10 +5,10 @@
 cd "$(dirname "$0")/../.." || exit 1
 set --
 # These run over wireguard-go as well, in e2e/more.t.
-twice="newhome oneway killed mixed hostile"
+twice="partition quiet sameaddr fullnet newhome oneway killed mixed hostile five
+    slash20"
 [ "${LENGTH:-}" = long ] || twice=
-for s in partition quiet sameaddr fullnet outlive onepeer $twice \
-    meddling portloop stale five ipv6overlay slash20 confined sandbox; do
+for s in $twice outlive onepeer meddling portloop stale ipv6overlay confined sandbox; do
 	set -- "$@" regress/e2e/$s
 done
 set -- "$@" regress/priv/start
