@@ -15,7 +15,7 @@
 /* The table of peers. It holds values only; apply.c and repair.c change the
  * kernel. */
 struct peer {
-	RB_ENTRY(peer) bykey, byaddr, byep;
+	RB_ENTRY(peer) byep, byaddr, bykey; /* bykey next to the key */
 	struct wg_peer w; /* wanted; for an adopted peer, as found */
 	struct wg_peer k; /* as read from the kernel last */
 	char *name; /* NULL for an adopted peer */

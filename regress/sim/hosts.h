@@ -28,8 +28,9 @@ struct hosts_config {
 	unsigned go_members;
 	const struct network *network; /* NULL: WAN */
 	bool allow_static;
-	/* For thousands of hosts that never stop: no state file is written, and
-	 * the counters of a tunnel that once worked grow unless it is cut. */
+	/* For thousands of daemons without routers that never stop: no state
+	 * file is written, and the counters of a tunnel that once worked grow
+	 * unless it is cut. */
 	bool lean;
 	bool admission; /* all require it, and have it from the start */
 	uint32_t hold_down; /* seconds, 0: the default */

@@ -245,7 +245,8 @@ first_dark(struct cluster *c)
 			continue;
 		if (c->node[i].s == NULL)
 			break;
-		for (j = 0; j < c->n; j++)
+		/* Without routers and Go members one direction tells both. */
+		for (j = c->lean ? i : 0; j < c->n; j++)
 			if (j != i && c->node[j].s != NULL &&
 			    !host_reaches(c, i, j))
 				break;

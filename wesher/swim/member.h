@@ -21,6 +21,9 @@ struct bcast;
 struct unconfirmed;
 
 struct member {
+	/* What a search by name reads, in one cache line. */
+	struct member *name_next;
+	uint32_t name_hash, addr_hash;
 	char *name; /* valid by check_name; the metadata stands behind it */
 	void *udata; /* of the mesh; NULL at first */
 	int64_t since; /* us: last change of state */
@@ -52,9 +55,7 @@ struct member {
 	uint32_t direct_inc; /* the last incarnation in a packet of its own */
 	uint32_t spoken_inc; /* the same or in its push/pull, or its first */
 	uint32_t slot; /* in the table's list */
-	uint32_t name_hash, addr_hash;
 	uint32_t key; /* the mesh's: the cluster key that it used last, or 0 */
-	struct member *name_next;
 	LIST_ENTRY(member) by_addr;
 	TAILQ_ENTRY(member) evict;
 	struct suspicion *suspicion;
@@ -79,6 +80,9 @@ member_find(const struct member_table *t, const char *name, size_t len);
 /* A member that announced this address and port, or NULL. */
 struct member *
 member_find_addr(const struct member_table *t, const struct ipport *a);
+
+/* Fetch all members into the cache: far quicker than a miss at each search. */
+void member_table_prefetch(const struct member_table *t);
 
 /* Its metadata, metalen bytes; NULL when there is none. */
 static inline const uint8_t *

@@ -20,6 +20,22 @@ suspicion_cmp(const struct suspicion *a, const struct suspicion *b)
 RB_PROTOTYPE(suspicion_tree, suspicion, entry, suspicion_cmp);
 RB_GENERATE(suspicion_tree, suspicion, entry, suspicion_cmp);
 
+static void
+put_in(struct suspicions *s, struct suspicion *sp)
+{
+	RB_INSERT(suspicion_tree, &s->tree, sp);
+	if (s->first == NULL || suspicion_cmp(sp, s->first) < 0)
+		s->first = sp;
+}
+
+static void
+take_out(struct suspicions *s, struct suspicion *sp)
+{
+	if (s->first == sp)
+		s->first = RB_NEXT(suspicion_tree, &s->tree, sp);
+	RB_REMOVE(suspicion_tree, &s->tree, sp);
+}
+
 int64_t
 suspect_min(unsigned mult, unsigned n, int64_t interval)
 {
@@ -58,7 +74,7 @@ suspect_start(struct suspicions *s, struct member *m, uint64_t from, unsigned k,
 	sp->k = k;
 	sp->from[0] = from;
 	sp->deadline = now + suspect_timeout(0, k, min, max);
-	RB_INSERT(suspicion_tree, &s->tree, sp);
+	put_in(s, sp);
 	s->n++;
 	m->suspicion = sp;
 	return 0;
@@ -75,10 +91,10 @@ suspect_confirm(struct suspicions *s, struct suspicion *sp, uint64_t from)
 		if (sp->from[i] == from)
 			return false;
 	sp->from[++sp->c] = from;
-	RB_REMOVE(suspicion_tree, &s->tree, sp);
+	take_out(s, sp);
 	sp->deadline = sp->start +
 		       suspect_timeout(sp->c, sp->k, sp->min, sp->max);
-	RB_INSERT(suspicion_tree, &s->tree, sp);
+	put_in(s, sp);
 	return true;
 }
 
@@ -90,25 +106,15 @@ suspect_stop(struct suspicions *s, struct member *m)
 	if (sp == NULL)
 		return;
 	m->suspicion = NULL;
-	RB_REMOVE(suspicion_tree, &s->tree, sp);
+	take_out(s, sp);
 	s->n--;
 	free(sp);
-}
-
-static struct suspicion *
-first(const struct suspicions *s)
-{
-	struct suspicion *sp = RB_ROOT(&s->tree);
-
-	while (sp != NULL && RB_LEFT(sp, entry) != NULL)
-		sp = RB_LEFT(sp, entry);
-	return sp;
 }
 
 int64_t
 suspect_deadline(const struct suspicions *s)
 {
-	const struct suspicion *sp = first(s);
+	const struct suspicion *sp = s->first;
 
 	return sp == NULL ? INT64_MAX : sp->deadline;
 }
@@ -116,12 +122,12 @@ suspect_deadline(const struct suspicions *s)
 struct member *
 suspect_due(const struct suspicions *s, int64_t now)
 {
-	return suspect_deadline(s) <= now ? first(s)->m : NULL;
+	return suspect_deadline(s) <= now ? s->first->m : NULL;
 }
 
 void
 suspect_free(struct suspicions *s)
 {
 	while (s->n > 0)
-		suspect_stop(s, first(s)->m);
+		suspect_stop(s, s->first->m);
 }

@@ -20,6 +20,7 @@ struct suspicion {
 
 struct suspicions {
 	RB_HEAD(suspicion_tree, suspicion) tree; /* by deadline */
+	struct suspicion *first; /* asked for after each packet */
 	uint64_t next_id;
 	unsigned n;
 };
