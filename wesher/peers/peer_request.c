@@ -134,6 +134,8 @@ peer_pump(struct peers *ps)
 		p->req.state = REQ_NONE;
 		if (in_step(p) || !send_request(ps, p)) {
 			answered(r);
+			if (p->m == NULL) /* a ghost, which may be over */
+				peer_timer_set(&ps->timers, p, ps->now);
 			continue;
 		}
 		TAILQ_INSERT_TAIL(&r->flight, p, req.entry);
