@@ -6,8 +6,8 @@
  *	bound merge	receives a state, opens and inflates it, reads each entry
  *			once and keeps a copy of it
  *	bound mesh NAME ADDR INDEX SEEN
- *			pings one of $BOUND_MEMBERS every 5 s, answers pings, and
- *			exchanges an uncompressed state with one every 5 minutes
+ *			pings one of $BOUND_MEMBERS every 5 s and answers pings:
+ *			the rest between two push/pulls
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -19,7 +19,6 @@
 #define SENDER 0x7f400000u
 #define NET    0xac100000u /* as in mesh.c */
 #define PROBE  (5 * US_PER_S)
-#define PROBES 60 /* for each push/pull, with 257 to 512 members */
 
 static const uint8_t key[1][CLUSTER_KEY_LEN] = {
     "a key for the benchmark, public"};
@@ -49,54 +48,27 @@ read_state(int fd)
 		entry = r.in.p;
 		if (msg_get_node(&r.in, &node) == -1)
 			errx(1, "a bad entry");
-		if (i == nkept)
-			keep(entry, (size_t)(r.in.p - entry));
+		keep(entry, (size_t)(r.in.p - entry));
 	}
 	received_free(&r);
-}
-
-static void
-write_state(int fd, const struct block *state)
-{
-	const uint32_t len = (uint32_t)state->len + SEAL_OVERHEAD,
-		       be = htobe32(len);
-	static uint8_t b[ANSWER_MAX];
-
-	b[0] = MSG_ENCRYPT;
-	memcpy(b + 1, &be, sizeof(be));
-	(void)seal_close(
-	    seal, state->p, state->len, b, FRAME_HEAD, b + FRAME_HEAD, len);
-	all(writes, fd, b, FRAME_HEAD + len);
-}
-
-static int
-listener(uint32_t ip)
-{
-	int fd = bound(ip, PORT, SOCK_STREAM);
-
-	if (listen(fd, 16) == -1)
-		err(1, "listen");
-	return fd;
-}
-
-static void
-answer(int tcp, const struct block *state)
-{
-	int fd = accept(tcp, NULL, NULL);
-
-	read_state(fd);
-	write_state(fd, state);
-	close(fd);
 }
 
 static int
 merge(void)
 {
 	const struct block self = state_make(1);
-	int tcp = listener(TARGET);
+	int fd, tcp = bound(TARGET, PORT, SOCK_STREAM);
+	size_t len;
+	uint8_t *answer = frame_seal(seal, &lzw, self.p, self.len, &len);
 
+	if (answer == NULL || listen(tcp, 1) == -1)
+		err(1, "listen");
 	dprintf(STDOUT_FILENO, "ready\n");
-	answer(tcp, &self);
+	fd = accept(tcp, NULL, NULL);
+	read_state(fd);
+	all(writes, fd, answer, len);
+	close(fd);
+	free(answer);
 	dprintf(STDOUT_FILENO, "%u\n", nkept + 1);
 	free(self.p);
 	while (getchar() != EOF)
@@ -135,49 +107,32 @@ hear(int udp)
 		say(udp, MSG_ACK, &from);
 }
 
-/* state: exchange it, too; or NULL. */
 static void
-probe(int udp, uint32_t ip, const struct block *state)
+probe(int udp, uint32_t ip)
 {
 	const struct ipport at = address(ip);
 	struct sockaddr_storage to;
-	socklen_t len = ipport_to_sockaddr(&at, &to);
-	int fd;
 
+	(void)ipport_to_sockaddr(&at, &to);
 	say(udp, MSG_PING, &to);
-	if (state == NULL)
-		return;
-	fd = socket(AF_INET, SOCK_STREAM, 0);
-	if (connect(fd, (struct sockaddr *)&to, len) == 0) {
-		write_state(fd, state);
-		read_state(fd);
-	}
-	close(fd);
 }
 
 static _Noreturn void
 mesh(unsigned self, uint32_t n, const char *seen)
 {
-	struct pollfd p[] = {{bound(member(self), PORT, SOCK_DGRAM), POLLIN, 0},
-	    {listener(member(self)), POLLIN, 0}};
+	struct pollfd p = {bound(member(self), PORT, SOCK_DGRAM), POLLIN, 0};
 	int64_t now, next = clock_now() + randombytes_uniform(PROBE);
-	const struct block state = state_make(n);
 	unsigned turn = self;
 
 	if (pwrite(open(seen, O_WRONLY), &n, sizeof(n), self * sizeof(n)) == -1)
 		err(1, "%s", seen);
 	for (;;) {
 		if ((now = clock_now()) >= next) {
-			turn++;
-			probe(p[0].fd, member((self + 1 + turn % (n - 1)) % n),
-			    turn % PROBES == 0 ? &state : NULL);
+			probe(p.fd, member((self + 1 + turn++ % (n - 1)) % n));
 			next = now + PROBE;
 		}
-		(void)poll(p, 2, (int)((next - now) / US_PER_MS) + 1);
-		if (p[0].revents != 0)
-			hear(p[0].fd);
-		if (p[1].revents != 0)
-			answer(p[1].fd, &state);
+		if (poll(&p, 1, (int)((next - now) / US_PER_MS) + 1) == 1)
+			hear(p.fd);
 	}
 }
 

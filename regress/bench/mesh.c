@@ -243,7 +243,7 @@ measure(int64_t limit, int64_t rest)
 	serve(clock_now() + rest);
 	printf(" %u", miss > missing() ? miss : missing());
 	if (rest > 0)
-		printf(" %.3f %.0f\n", used() - cpu, (sent() - bytes) / mesh.n);
+		printf(" %.4f %.0f\n", used() - cpu, (sent() - bytes) / mesh.n);
 	else
 		printf(" - -\n");
 }
