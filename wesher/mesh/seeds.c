@@ -54,6 +54,13 @@ struct seeds {
 	bool any;
 };
 
+/* Behind the last target. C allows no sum with a null pointer. */
+static struct target *
+end(const struct seeds *s)
+{
+	return s->n == 0 ? s->targets : s->targets + s->n;
+}
+
 struct seeds *
 seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port)
 {
@@ -112,7 +119,7 @@ find(const struct seeds *s, const char *host, uint16_t port, bool saved)
 {
 	struct target *t;
 
-	for (t = s->targets; t < s->targets + s->n; t++)
+	for (t = s->targets; t != end(s); t++)
 		if (t->saved == saved && t->port == port &&
 		    strcmp(t->host, host) == 0)
 			return t;
@@ -286,7 +293,7 @@ seeds_tried(struct seeds *s, int64_t now, uint32_t id, enum join_outcome how,
 	struct target *t;
 	unsigned k;
 
-	for (t = s->targets; id != 0 && t < s->targets + s->n; t++) {
+	for (t = s->targets; id != 0 && t != end(s); t++) {
 		for (k = 0; k < IN_FLIGHT && t->ids[k] != id; k++)
 			;
 		if (k == IN_FLIGHT)
@@ -320,7 +327,7 @@ saved_busy(const struct seeds *s)
 	const struct target *t;
 	unsigned n = 0;
 
-	for (t = s->targets; t < s->targets + s->n; t++)
+	for (t = s->targets; t != end(s); t++)
 		n += t->saved &&
 		     (t->state == T_RESOLVING || t->state == T_TRYING);
 	return n;
@@ -396,7 +403,7 @@ seeds_members_changed(struct seeds *s, int64_t now)
 {
 	struct target *t;
 
-	for (t = s->targets; t < s->targets + s->n; t++) {
+	for (t = s->targets; t != end(s); t++) {
 		if (t->lost != 0 && t->state == T_WAITING && is_there(s, t))
 			done(s, t, now);
 		if (t->state != T_DONE || t->saved || t->never ||
@@ -449,7 +456,7 @@ seeds_hurry(struct seeds *s, int64_t now)
 {
 	struct target *t;
 
-	for (t = s->targets; t < s->targets + s->n; t++)
+	for (t = s->targets; t != end(s); t++)
 		if (t->state == T_WAITING) {
 			t->next = now;
 			t->backoff = BACKOFF_MIN;
@@ -462,7 +469,7 @@ seeds_again(struct seeds *s, int64_t now, bool alone)
 	struct target *t;
 
 	s->any = s->any && !alone;
-	for (t = s->targets; t < s->targets + s->n; t++)
+	for (t = s->targets; t != end(s); t++)
 		if (t->state == T_DONE && !t->never && (!t->saved || alone))
 			again(t, now);
 	seeds_hurry(s, now);
