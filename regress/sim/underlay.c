@@ -317,7 +317,7 @@ bool
 underlay_arrive(struct cluster *c, uint32_t what)
 {
 	struct parcel *p = parcel(&c->q, what);
-	struct nat_packet np = {p->tcp, p->src, p->dst};
+	struct nat_packet np;
 	int i;
 
 	if (p->kind == P_SYN_AGAIN) {
@@ -328,6 +328,7 @@ underlay_arrive(struct cluster *c, uint32_t what)
 	if (!p->wire)
 		return true;
 	p->wire = false;
+	np = (struct nat_packet){p->tcp, p->src, p->dst};
 	i = go_in(c, p->scope, &np, false);
 	if (i == -1 || net_is_cut(c, &c->node[p->from], &c->node[i])) {
 		parcel_free(&c->q, what);
