@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <sodium.h>
@@ -39,15 +40,31 @@ wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN])
 		   : -1;
 }
 
+/* A list, since a multiplication to find out doubles the cost of a new peer. */
 bool
 wgkey_usable(const uint8_t key[WG_KEY_LEN])
 {
-	static const uint8_t one[WG_KEY_LEN] = {1};
-	uint8_t q[WG_KEY_LEN];
+	/* 0, 1, the two points of order 8, p - 1, p, p + 1 */
+	static const char small_order[][WGKEY_TEXT] = {
+	    "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
+	    "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
+	    "4Ot6fDtBuK4WVuP68Z/EatoJjeucMrH9hmIFFl9JuAA=",
+	    "X5yVvKNQjCSx0LFVnIPvWwREXMRYHI6G2CJO3dCfEVc=",
+	    "7P///////////////////////////////////////38=",
+	    "7f///////////////////////////////////////38=",
+	    "7v///////////////////////////////////////38=",
+	};
+	uint8_t point[WG_KEY_LEN];
+	char text[WGKEY_TEXT];
+	size_t i;
 
-	/* Fails for points of small order: the secret would be zero. */
-	return !check_is_zero(key, WG_KEY_LEN) &&
-	       crypto_scalarmult(q, one, key) == 0;
+	memcpy(point, key, WG_KEY_LEN);
+	point[31] &= 127; /* X25519 ignores this bit */
+	wgkey_text(point, text);
+	for (i = 0; i < sizeof(small_order) / sizeof(small_order[0]); i++)
+		if (memcmp(text, small_order[i], WGKEY_TEXT - 1) == 0)
+			return false;
+	return true;
 }
 
 int

@@ -70,22 +70,40 @@ test_make(void **state)
 	}
 }
 
+/* Compare with X25519 all keys that differ from this one in the first byte and
+ * the last bit. Returns how many are refused. */
+static unsigned
+refused_around(const char *hex)
+{
+	uint8_t key[WG_KEY_LEN], shared[WG_KEY_LEN], own[WG_KEY_LEN] = {1, 2};
+	unsigned i, n = 0;
+
+	assert_int_equal(
+	    sodium_hex2bin(key, sizeof(key), hex, 64, NULL, NULL, NULL), 0);
+	for (i = 0; i < 512; i++) {
+		key[0] = (uint8_t)(i / 2);
+		key[31] ^= 128;
+		assert_int_equal(wgkey_usable(key),
+		    crypto_scalarmult(shared, own, key) == 0);
+		n += !wgkey_usable(key);
+	}
+	return n;
+}
+
 static void
 test_usable(void **state)
 {
-	/* Points of small order on the curve of RFC 7748. */
-	uint8_t key[WG_KEY_LEN] = {0}, seed[WG_KEY_LEN] = {1, 2, 3};
+	static const char *const small_order[] = {
+	    "0000000000000000000000000000000000000000000000000000000000000000",
+	    "e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800",
+	    "5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157",
+	    "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"};
+	unsigned i, n = 0;
 
 	(void)state;
-	assert_false(wgkey_usable(key));
-	key[0] = 1;
-	assert_false(wgkey_usable(key));
-	memset(key, 0xff, sizeof(key)); /* p - 1 */
-	key[0] = 0xec;
-	key[31] = 0x7f;
-	assert_false(wgkey_usable(key));
-	assert_int_equal(crypto_scalarmult_base(key, seed), 0);
-	assert_true(wgkey_usable(key));
+	for (i = 0; i < 4; i++)
+		n += refused_around(small_order[i]);
+	assert_int_equal(n, 14);
 }
 
 int
