@@ -234,9 +234,8 @@ finish() {
 ns_add() { # NAME
 	d=$DIR/$1
 	mkdir -p "$d/etc" "$d/run" "$d/lib"
-	for f in services protocols localtime ld.so.cache; do
-		[ ! -e "/etc/$f" ] || cp -L "/etc/$f" "$d/etc/"
-	done
+	cp -L /etc/services /etc/protocols /etc/localtime /etc/ld.so.cache \
+	    "$d/etc/" 2>/dev/null || : # those that exist
 	printf '%s\n' root:x:0:0::/root:/bin/sh \
 	    _wesher:x:64990:64990::/nonexistent:/bin/false \
 	    nobody:x:65534:65534::/nonexistent:/bin/false >"$d/etc/passwd"
@@ -302,14 +301,14 @@ host_bare() { # NAME BRIDGE
 }
 
 on() { # NAME COMMAND...
-	on_pid=$(cat "$DIR/$1/pid")
+	read -r on_pid <"$DIR/$1/pid" || return
 	shift
 	nsenter -t "$on_pid" -m -u -n -p -- "$@"
 }
 
 # The same as the last command of a background list: no shell stays between.
 on_exec() { # NAME COMMAND...
-	on_pid=$(cat "$DIR/$1/pid")
+	read -r on_pid <"$DIR/$1/pid" || return
 	shift
 	exec nsenter -t "$on_pid" -m -u -n -p -- "$@"
 }
