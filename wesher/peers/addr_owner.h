@@ -5,7 +5,6 @@
 
 /* A peer's claim to the address and key in its want. */
 struct addr_owner {
-	struct peer *addr_next, *key_next; /* chains of the peer table */
 	bool owns_addr, owns_key;
 	bool claims; /* an address that it may have */
 	bool known; /* owned it in an earlier run, or before it failed */

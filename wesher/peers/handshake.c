@@ -79,7 +79,7 @@ plan(struct peers *ps, struct peer *p)
 static const struct tunnel *
 latest(const struct peer *p)
 {
-	return p->req.state == REQ_SET ? &p->req.sent : &p->have;
+	return p->req.state == REQ_SET ? p->req.sent : &p->have;
 }
 
 static bool

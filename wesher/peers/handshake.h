@@ -6,26 +6,26 @@
 #define ANSWER_WAIT (1 * US_PER_S)
 
 struct handshake {
-	enum peers_news news; /* how the last came: which end triggers first */
 	int64_t at; /* the next trigger; NEVER: none planned */
 	int64_t stats_at; /* equals at while that waits for counters */
 	int64_t sent_at; /* the last trigger */
-	unsigned sent; /* triggers of this plan */
+	uint64_t rx; /* received bytes before it */
+	enum peers_news news; /* how the last came: which end triggers first */
+	uint16_t sent; /* triggers of this plan */
 	bool again; /* trigger once, although there was a handshake */
 	bool passive; /* the other end is to begin */
 	bool told; /* that this end is ready; a join tells all */
 	bool turned; /* passive no longer: begin */
 
 	/* This host or the member moved: trigger, count, trigger, listen. */
-	enum { MOVED_NO, MOVED_SEND, MOVED_COUNT, MOVED_LISTEN } moved;
+	enum { MOVED_NO, MOVED_SEND, MOVED_COUNT, MOVED_LISTEN } moved : 8;
 	bool patient; /* listen for long: perhaps neither has moved */
-	uint64_t rx; /* received bytes before the last trigger */
 
 	/* Go wesher may have dropped the session: trigger and listen. */
+	bool checking; /* triggered */
 	int64_t check_at; /* NEVER: none planned */
 	int64_t check_due; /* it needs counters younger than this */
 	int64_t check_until;
-	bool checking; /* triggered */
 };
 
 /* News of the member were checked. */

@@ -5,8 +5,8 @@
 
 /* A tunnel that is kept although its member is said to be gone. */
 struct hold_down {
-	enum { HOLD_NO, HOLD_ON, HOLD_OVER } state;
-	enum peers_news news; /* the last that changed nothing */
+	enum { HOLD_NO, HOLD_ON, HOLD_OVER } state : 8;
+	enum peers_news news : 8; /* the last that changed nothing */
 	bool said; /* the member itself announced that it leaves */
 	bool left; /* it left; else it failed */
 	bool counted; /* rx is set */

@@ -4,6 +4,7 @@
  * A refused request is sent again later.
  */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/log.h"
@@ -46,15 +47,18 @@ key_moved(struct peers *ps, const struct peer *p)
 	return (q->applied &&
 		   memcmp(q->have.key, p->have.key, WG_KEY_LEN) == 0) ||
 	       (q->req.state == REQ_SET &&
-		   memcmp(q->req.sent.key, p->have.key, WG_KEY_LEN) == 0);
+		   memcmp(q->req.sent->key, p->have.key, WG_KEY_LEN) == 0);
 }
 
-static void
+/* Returns the number of the request; 0: out of memory. */
+static uint32_t
 send_set(struct peers *ps, struct peer *p)
 {
 	struct priv_peer_set m = {0};
 	struct meta meta;
 
+	if ((p->req.sent = malloc(sizeof(*p->req.sent))) == NULL)
+		return 0;
 	m.namelen = p->namelen;
 	memcpy(m.name, p->name, p->namelen);
 	m.attempt = p->want.attempt;
@@ -79,9 +83,9 @@ send_set(struct peers *ps, struct peer *p)
 		m.admission = meta.admission;
 		memcpy(m.signing_key, meta.signing_key, SIGNING_KEY_LEN);
 	}
-	p->req.sent = p->want;
+	*p->req.sent = p->want;
 	p->req.state = REQ_SET;
-	p->req.seq = ps->cfg.ops->set(ps->cfg.arg, &m);
+	return ps->cfg.ops->set(ps->cfg.arg, &m);
 }
 
 static void
@@ -98,7 +102,7 @@ static bool
 send_request(struct peers *ps, struct peer *p)
 {
 	if (p->wanted) {
-		send_set(ps, p);
+		p->req.seq = send_set(ps, p);
 	} else if (key_moved(ps, p)) {
 		p->applied = p->had = p->req.reset = false;
 		return false;
@@ -108,6 +112,8 @@ send_request(struct peers *ps, struct peer *p)
 	}
 	if (p->req.seq != 0)
 		return true;
+	free(p->req.sent);
+	p->req.sent = NULL;
 	p->req.state = REQ_NONE; /* out of memory */
 	postpone(ps, p);
 	return false;
@@ -170,17 +176,18 @@ peer_reset(struct peers *ps, struct peer *p)
 }
 
 static void
-set_failed(struct peers *ps, struct peer *p, int error)
+set_failed(
+    struct peers *ps, struct peer *p, const struct tunnel *sent, int error)
 {
 	bool news = p->why != PEER_REFUSED || p->req.refused != error;
 
 	p->req.reset = false;
 	if (error == ESTALE)
 		p->had = false; /* the old key is another name's by now */
-	if (!p->wanted || in_step(p) || !tunnel_eq(&p->req.sent, &p->want))
+	if (!p->wanted || in_step(p) || !tunnel_eq(sent, &p->want))
 		return;
 	p->why = PEER_REFUSED;
-	p->req.refused = error;
+	p->req.refused = (int16_t)error;
 	if (news)
 		tunnel_refused(ps, p);
 	postpone(ps, p);
@@ -227,18 +234,18 @@ set_fresh(struct peers *ps, struct peer *p)
 }
 
 static void
-set_done(struct peers *ps, struct peer *p)
+set_done(struct peers *ps, struct peer *p, const struct tunnel *sent)
 {
 	const struct tunnel old = p->have;
-	bool same_addr = p->applied && ipaddr_eq(&old.addr, &p->req.sent.addr);
+	bool same_addr = p->applied && ipaddr_eq(&old.addr, &sent->addr);
 	bool fresh = !same_addr || p->req.reset ||
-		     memcmp(old.key, p->req.sent.key, WG_KEY_LEN) != 0;
+		     memcmp(old.key, sent->key, WG_KEY_LEN) != 0;
 
 	if (p->applied && !same_addr)
 		ps->cfg.ops->addr(
 		    ps->cfg.arg, p->name, &old.addr, PEERS_ADDR_VACANT);
 	p->applied = p->had = true;
-	p->have = p->req.sent;
+	p->have = *sent;
 	if (p->have.link == 0)
 		p->have.link = old.link;
 	p->req.reset = false;
@@ -255,7 +262,7 @@ void
 peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 {
 	struct peer *p;
-	bool set;
+	struct tunnel *sent;
 
 	ps->now = now;
 	TAILQ_FOREACH (p, &ps->req.flight, req.entry)
@@ -266,15 +273,17 @@ peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 	TAILQ_REMOVE(&ps->req.flight, p, req.entry);
 	ps->req.nflight--;
 	answered(&ps->req);
-	set = p->req.state == REQ_SET;
+	sent = p->req.sent;
+	p->req.sent = NULL;
 	p->req.state = REQ_NONE;
 	p->req.retry_at = NEVER;
-	if (!set)
+	if (sent == NULL)
 		del_done(ps, p, r->error);
 	else if (r->error == 0)
-		set_done(ps, p);
+		set_done(ps, p, sent);
 	else
-		set_failed(ps, p, r->error);
+		set_failed(ps, p, sent, r->error);
+	free(sent);
 	peer_enqueue(ps, p);
 	peer_ghost_expire(ps, p);
 	peer_pump(ps);

@@ -12,10 +12,11 @@ struct peer_request {
 	TAILQ_ENTRY(peer) entry; /* of the queue, or those in flight */
 	enum { REQ_NONE, REQ_QUEUED, REQ_SET, REQ_DEL } state;
 	uint32_t seq;
-	struct tunnel sent; /* while REQ_SET */
+	struct tunnel *sent; /* while REQ_SET, else NULL */
+	int64_t retry_at; /* NEVER: not waiting */
+	int32_t backoff; /* us */
+	int16_t refused; /* the errno */
 	bool reset; /* remove the peer and add it, for a new handshake */
-	int refused; /* the errno */
-	int64_t retry_at, backoff; /* NEVER: not waiting */
 	bool handover; /* it waits for the request of a peer that lost to it */
 };
 

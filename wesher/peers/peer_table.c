@@ -11,12 +11,39 @@
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
+#define SIZE_MIN 16
+
+bool
+peer_table_reserve(struct peers *ps)
+{
+	struct peer_table *t = &ps->table;
+	const unsigned size = t->size == 0 ? SIZE_MIN : 2 * t->size;
+	struct peer **chains, *p;
+
+	if (ps->n < t->size + t->size / 2)
+		return true;
+	if ((chains = calloc(size, 2 * sizeof(*chains))) == NULL)
+		return false;
+	free(t->by_addr);
+	t->by_addr = chains;
+	t->by_key = chains + size;
+	t->size = size;
+	TAILQ_FOREACH (p, &ps->all, all) {
+		if (p->owner.owns_addr)
+			peer_own_addr(ps, p);
+		if (p->owner.owns_key)
+			peer_own_key(ps, p);
+	}
+	return true;
+}
+
 struct peer *
 peer_new(struct peers *ps, struct member *m)
 {
 	struct peer *p = calloc(1, sizeof(*p) + m->namelen + 1u);
 
-	if (p == NULL || !peer_timers_reserve(&ps->timers, ps->n + 1)) {
+	if (p == NULL || !peer_table_reserve(ps) ||
+	    !peer_timers_reserve(&ps->timers, ps->n + 1)) {
 		log_warn("peer of %s", m->name);
 		free(p);
 		return NULL;
@@ -40,6 +67,7 @@ peer_free(struct peers *ps, struct peer *p)
 	TAILQ_REMOVE(&ps->all, p, all);
 	ps->n--;
 	peer_timer_stop(&ps->timers, p);
+	free(p->req.sent);
 	free(p->path);
 	free(p);
 }
@@ -52,7 +80,7 @@ bucket(const struct peers *ps, const void *b, size_t len)
 
 	crypto_shorthash(out, b, len, (const uint8_t *)ps->table.hashkey);
 	memcpy(&h, out, sizeof(h));
-	return h % PEER_BUCKETS;
+	return h & (ps->table.size - 1);
 }
 
 static unsigned
@@ -67,7 +95,7 @@ peer_by_addr(const struct peers *ps, const struct ipaddr *addr)
 	struct peer *p = ps->table.by_addr[addr_bucket(ps, addr)];
 
 	while (p != NULL && !ipaddr_eq(&p->want.addr, addr))
-		p = p->owner.addr_next;
+		p = p->addr_next;
 	return p;
 }
 
@@ -77,7 +105,7 @@ peer_by_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN])
 	struct peer *p = ps->table.by_key[bucket(ps, key, WG_KEY_LEN)];
 
 	while (p != NULL && memcmp(p->want.key, key, WG_KEY_LEN) != 0)
-		p = p->owner.key_next;
+		p = p->key_next;
 	return p;
 }
 
@@ -87,7 +115,7 @@ peer_own_addr(struct peers *ps, struct peer *p)
 	struct peer **q = &ps->table.by_addr[addr_bucket(ps, &p->want.addr)];
 
 	p->owner.owns_addr = true;
-	p->owner.addr_next = *q;
+	p->addr_next = *q;
 	*q = p;
 }
 
@@ -98,33 +126,34 @@ peer_own_key(struct peers *ps, struct peer *p)
 	    &ps->table.by_key[bucket(ps, p->want.key, WG_KEY_LEN)];
 
 	p->owner.owns_key = true;
-	p->owner.key_next = *q;
+	p->key_next = *q;
 	*q = p;
 }
 
 void
 peer_release_addr(struct peers *ps, struct peer *p)
 {
-	struct peer **q = &ps->table.by_addr[addr_bucket(ps, &p->want.addr)];
+	struct peer **q;
 
 	if (!p->owner.owns_addr)
 		return;
+	q = &ps->table.by_addr[addr_bucket(ps, &p->want.addr)];
 	while (*q != p)
-		q = &(*q)->owner.addr_next;
-	*q = p->owner.addr_next;
+		q = &(*q)->addr_next;
+	*q = p->addr_next;
 	p->owner.owns_addr = false;
 }
 
 void
 peer_release_key(struct peers *ps, struct peer *p)
 {
-	struct peer **q =
-	    &ps->table.by_key[bucket(ps, p->want.key, WG_KEY_LEN)];
+	struct peer **q;
 
 	if (!p->owner.owns_key)
 		return;
+	q = &ps->table.by_key[bucket(ps, p->want.key, WG_KEY_LEN)];
 	while (*q != p)
-		q = &(*q)->owner.key_next;
-	*q = p->owner.key_next;
+		q = &(*q)->key_next;
+	*q = p->key_next;
 	p->owner.owns_key = false;
 }

@@ -3,13 +3,15 @@
 
 #include "wesher/peers/peers.h"
 
-#define PEER_BUCKETS 4096 /* MAX_PEERS / 4 */
-
 /* The owners of overlay addresses and keys: hash chains. */
 struct peer_table {
-	struct peer *by_addr[PEER_BUCKETS], *by_key[PEER_BUCKETS];
+	struct peer **by_addr, **by_key; /* one allocation */
+	unsigned size; /* chains of each; a power of two */
 	uint32_t hashkey[4];
 };
+
+/* Make room for one more peer. False: out of memory. */
+bool peer_table_reserve(struct peers *ps);
 
 /* A peer for a new member, set as its udata. NULL when out of memory. */
 struct peer *peer_new(struct peers *ps, struct member *m);

@@ -5,14 +5,14 @@
 
 /* A WireGuard peer, as it is wanted or as the kernel has it. */
 struct tunnel {
-	bool inside; /* the member has no endpoint */
-	bool bound; /* its gossip does not come by tunnels */
 	uint8_t key[WG_KEY_LEN];
 	struct ipport endpoint;
 	struct ipaddr addr; /* its overlay address, the only allowed IP */
 	uint8_t attempt;
 	uint16_t link; /* its announced number, or 0 */
 	uint32_t from; /* try the endpoint of an inside member then; s */
+	bool inside; /* the member has no endpoint */
+	bool bound; /* its gossip does not come by tunnels */
 	bool is_go; /* a Go wesher: it announces no extension */
 	bool is_static; /* addr does not derive from its name */
 };

@@ -42,7 +42,10 @@ peers_new(const struct peers_config *cfg)
 	TAILQ_INIT(&ps->ghosts);
 	TAILQ_INIT(&ps->blocked);
 	peer_requests_init(&ps->req);
-	return ps;
+	if (peer_table_reserve(ps))
+		return ps;
+	free(ps);
+	return NULL;
 }
 
 void
@@ -58,6 +61,7 @@ peers_free(struct peers *ps)
 		peer_free(ps, p);
 	}
 	saved_owners_free(ps->saved);
+	free(ps->table.by_addr);
 	free(ps->timers.heap);
 	free(ps);
 }

@@ -20,17 +20,14 @@
 
 #define SPREAD_FROM 64 /* peers: with more of them work is spread in time */
 
-/* The WireGuard peer of one member. */
+/* The WireGuard peer of one member. The fields are ordered to leave no gaps. */
 struct peer {
-	TAILQ_ENTRY(peer) all, part; /* part: of ghosts or blocked */
-	struct member *m; /* NULL: forgotten, a ghost */
-	enum peer_why why;
-	unsigned timer; /* its place in the heap; 0: none */
-	bool wanted;
+	struct peer *addr_next, *key_next; /* chains of the peer table */
 	struct tunnel want; /* when wanted or claimed */
+	struct tunnel have; /* when applied or had */
+	bool wanted;
 	bool applied; /* the kernel has it */
 	bool had; /* the kernel had have.key at some time */
-	struct tunnel have; /* when applied or had */
 
 	/* The kernel's counters, when has_stat. */
 	bool has_stat;
@@ -38,15 +35,19 @@ struct peer {
 	int64_t handshake; /* s since 1970; 0: none */
 	uint64_t rx, tx;
 
+	struct tunnel_events ev;
 	struct addr_owner owner;
 	struct hold_down hold;
 	struct handshake hs;
 	struct path *path; /* NULL unless both ends are inside */
 	struct peer_request req;
-	struct tunnel_events ev;
 
-	bool line_told; /* that it gets no line in /etc/hosts */
+	TAILQ_ENTRY(peer) all, part; /* part: of ghosts or blocked */
+	struct member *m; /* NULL: forgotten, a ghost */
 	int64_t ghost_until; /* its address may still be its old key's */
+	unsigned timer; /* its place in the heap; 0: none */
+	enum peer_why why : 8;
+	bool line_told; /* that it gets no line in /etc/hosts */
 	bool for_good; /* forgotten by `wesher forget` */
 	uint8_t namelen;
 	char name[];
