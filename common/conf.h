@@ -88,7 +88,7 @@ struct conf {
 	char key_file[CONF_KEYFILE]; /* for a warning; "": no file */
 	char hosts_domains[CONF_DOMAINS]; /* D[,D]..., no other's get lines */
 	char metrics[CONF_METRICS]; /* as check_metrics() wants it; "": none */
-	/* HOST, HOST:PORT, [v6]:PORT */
+	/* HOST, HOST:PORT, [v6]:PORT. The last field: see conf_take(). */
 	char join[CONF_JOIN][CONF_JOINLEN];
 };
 #define CONF_MAGIC 0x77736831 /* "wsh1" */

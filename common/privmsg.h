@@ -217,7 +217,7 @@ enum priv_fd {
 };
 
 /* Seconds, see Limits in wesher-priv(8). */
-#define PRIV_ALIVE_INTERVAL 10
+#define PRIV_ALIVE_INTERVAL 11 /* two probes fit in */
 #define PRIV_SILENCE_MAX    30
 #define PRIV_LEAVE_MAX	    10
 

@@ -8,7 +8,7 @@
 void
 repeat_init(struct repeat *r)
 {
-	memset(r->line, 0, sizeof(r->line));
+	r->n = 0;
 	r->held = 0;
 	randombytes_buf(r->secret, sizeof(r->secret));
 }
@@ -41,7 +41,7 @@ repeat_tick(struct repeat *r, int64_t now, repeat_say *say)
 {
 	struct repeat_line *l;
 
-	for (l = r->line; l < r->line + REPEAT_LINES; l++) {
+	for (l = r->line; l < r->line + r->n; l++) {
 		if (l->site == NULL || now - l->at < REPEAT_TIME)
 			continue;
 		if (l->held > 0)
@@ -61,7 +61,7 @@ victim(struct repeat *r, const void *site, bool *full)
 	struct repeat_line *l, *own = NULL, *oldest = NULL;
 	unsigned n = 0;
 
-	for (l = r->line; l < r->line + REPEAT_LINES; l++) {
+	for (l = r->line; l < r->line + r->n; l++) {
 		if (l->site == NULL)
 			return l;
 		if (oldest == NULL || l->at < oldest->at)
@@ -71,6 +71,11 @@ victim(struct repeat *r, const void *site, bool *full)
 		n++;
 		if (own == NULL || l->at < own->at)
 			own = l;
+	}
+	if (r->n < REPEAT_LINES) {
+		l->site = NULL;
+		r->n++;
+		return l;
 	}
 	*full = n >= REPEAT_SITE;
 	return *full ? own : oldest;
@@ -96,7 +101,7 @@ repeat_may(struct repeat *r, const struct repeat_news *n, repeat_say *say)
 	repeat_tick(r, n->now, say);
 	crypto_shorthash(
 	    key, (const uint8_t *)n->subject, n->nsubject, r->secret);
-	for (l = r->line; l < r->line + REPEAT_LINES; l++)
+	for (l = r->line; l < r->line + r->n; l++)
 		if (l->site == n->site && l->level == n->level &&
 		    memcmp(l->key, key, sizeof(key)) == 0)
 			return hold(r, l, n);

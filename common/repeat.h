@@ -27,8 +27,9 @@ struct repeat_line {
 
 struct repeat {
 	uint8_t secret[16];
-	struct repeat_line line[REPEAT_LINES];
 	uint64_t held; /* ever */
+	unsigned n; /* lines that were ever used */
+	struct repeat_line line[REPEAT_LINES];
 	/* The last one held back of each: no page of it is touched before. */
 	char text[REPEAT_LINES][REPEAT_TEXT];
 };

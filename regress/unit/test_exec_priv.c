@@ -29,7 +29,7 @@
 #include "wesher/cli/options.h"
 #include "wesher/cli/pidfile.h"
 #include "wesher/cli/find_priv.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/gossip/conf_read.h"
 #include "common/log.h"
 #include "common/runas.h"
 #include "priv/args.h"
@@ -247,12 +247,14 @@ test_conf_take(void **state)
 	in.magic = CONF_MAGIC;
 	in.size = sizeof(in);
 	in.nkeys = CONF_KEYS;
-	in.njoin = 0;
+	in.njoin = CONF_JOIN;
 	fd = exec_priv_memfd(&in);
 	assert_true(conf_take(fd, &out, keys));
 	assert_memory_equal(keys, in.keys, sizeof(keys));
 	memset(in.keys, 0, sizeof(in.keys));
-	assert_memory_equal(&out, &in, sizeof(in));
+	assert_memory_equal(
+	    &out, &in, sizeof(in) - (_Alignof(struct conf) - 1));
+	assert_memory_equal(out.join, in.join, sizeof(in.join));
 	close(fd);
 	in.size--;
 	fd = exec_priv_memfd(&in);

@@ -47,7 +47,7 @@ test_alive_while_waiting_for_an_address(void **state)
 	answer(0);
 	net("", "");
 	run_for(60 * US_PER_S, false);
-	assert_true(count(PRIV_ALIVE) >= 6);
+	assert_true(count(PRIV_ALIVE) >= 60 / PRIV_ALIVE_INTERVAL);
 	assert_int_equal(count(PRIV_SYNC), 0);
 	net("192.0.2.1", "");
 	run_for(0, false);
@@ -81,7 +81,7 @@ oblige(unsigned *streams)
 static void
 test_rest(void **state)
 {
-	unsigned packets, streams = 0, told, stats, pings = 0;
+	unsigned packets, streams = 0, told, stats, pings = 0, alives = 0;
 	int64_t end, last;
 
 	(void)state;
@@ -104,8 +104,10 @@ test_rest(void **state)
 			continue;
 		assert_true(w.now - last <= PRIV_ALIVE_INTERVAL * US_PER_S);
 		last = w.now;
+		alives++;
 	}
 	assert_in_range(pings, 59, 62);
+	assert_in_range(alives, 28, 35);
 	assert_int_equal(count(PRIV_STATS), stats);
 	assert_true(end - last <= PRIV_ALIVE_INTERVAL * US_PER_S);
 }

@@ -7,11 +7,6 @@
  * The first byte of state or network is read inside the sandbox; files outside
  * are opened before. Keys are kept in sodium_malloc(3) memory.
  */
-#include <sys/mman.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
-#include <sys/uio.h>
-
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -31,6 +26,7 @@
 #include "common/privmsg.h"
 #include "common/clock.h"
 #include "wesher/gossip/sandbox.h"
+#include "wesher/gossip/conf_read.h"
 #include "wesher/gossip/control.h"
 #include "wesher/net/resolver.h"
 #include "wesher/relay/relay.h"
@@ -289,68 +285,6 @@ metrics_refresh(void)
 		metrics_refreshed();
 }
 
-/* Lock as much memory for keys as wesher-priv allows. */
-static void
-allow_mlock(void)
-{
-	struct rlimit r;
-
-	if (getrlimit(RLIMIT_MEMLOCK, &r) == 0 && r.rlim_cur < r.rlim_max) {
-		r.rlim_cur = r.rlim_max;
-		(void)setrlimit(RLIMIT_MEMLOCK, &r);
-	}
-}
-
-static void *
-secret(size_t size)
-{
-	void *p = sodium_malloc(size);
-
-	if (p == NULL)
-		fatalx("out of memory");
-	memset(p, 0, size);
-	return p;
-}
-
-bool
-conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
-{
-	const size_t at = offsetof(struct conf, keys);
-	const size_t behind = at + sizeof(conf->keys);
-	const struct iovec iov[] = {
-	    {conf, at},
-	    {keys, sizeof(conf->keys)},
-	    {(uint8_t *)conf + behind, sizeof(*conf) - behind},
-	};
-
-	return preadv(fd, iov, 3, 0) == (ssize_t)sizeof(*conf) &&
-	       conf->magic == CONF_MAGIC && conf->size == sizeof(*conf) &&
-	       conf->nkeys <= CONF_KEYS && conf->njoin <= CONF_JOIN;
-}
-
-/* The operator's options, from the sealed memfd. */
-static void
-conf_read(void)
-{
-	const int seals = F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW;
-	struct stat st;
-	int have;
-
-	allow_mlock();
-	if (sodium_init() == -1)
-		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
-	g.keys = secret(sizeof(g.conf.keys));
-	have = fcntl(PRIV_FD_CONF, F_GET_SEALS);
-	if (have == -1 || (have & seals) != seals ||
-	    fstat(PRIV_FD_CONF, &st) == -1 ||
-	    st.st_size != (off_t)sizeof(g.conf) ||
-	    !conf_take(PRIV_FD_CONF, &g.conf, g.keys))
-		fatalx("--gossip: only wesher-priv may use this option: "
-		       "nothing valid on descriptor %d",
-		    PRIV_FD_CONF);
-	close(PRIV_FD_CONF);
-}
-
 #define MBIT (1000000 / 8) /* bytes */
 
 /* The relay process starts before the keys are read, so that it has none. */
@@ -437,7 +371,7 @@ start_inside(void)
 	    .fd = PRIV_FD_METRICS,
 	    .page = metrics_page,
 	    .refresh = metrics_refresh};
-	struct state *st = secret(sizeof(*st));
+	struct state *st = secret_new(sizeof(*st));
 
 	start_state_load(&g.conf, g.keys, g.confine.root, st);
 	close(PRIV_FD_GO_STATE);
@@ -479,7 +413,7 @@ gossip_main(void)
 	if ((g.resolver = resolver_fork()) == -1)
 		fatal("cannot start the resolver process");
 	start_relay();
-	conf_read();
+	g.keys = conf_read(&g.conf);
 	log_level_set((enum log_level)g.conf.log_level);
 	log_limit();
 	g.status = 1;

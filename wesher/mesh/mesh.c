@@ -23,7 +23,7 @@
 #define TELL_MAX    (10 * US_PER_S)
 #define ALIVE_EVERY (PRIV_ALIVE_INTERVAL * US_PER_S)
 /* Send ALIVE up to this much early when a probe wakes the process anyway. */
-#define ALIVE_EARLY  (ALIVE_EVERY / 2 + ALIVE_EVERY / 20)
+#define ALIVE_EARLY  (ALIVE_EVERY / 2)
 #define CHANGED_EACH 200 /* us for each of many members: see MANY_MEMBERS */
 
 struct mesh *
@@ -71,6 +71,7 @@ mesh_free(struct mesh *m)
 	overlay_probe_free(&m->probe);
 	check_free(&m->checks);
 	free(m->overlay.candidates);
+	free(m->others);
 	free(m->relaying.pair);
 	state_clear(&m->state);
 	sodium_free(m);

@@ -58,7 +58,7 @@ struct mesh {
 
 	uint8_t signing_secret[SIGNING_SECRET_LEN];
 	struct host_addr addr;
-	struct other_family others;
+	struct other_family *others; /* NULL until one is needed */
 	struct own_meta meta;
 	struct overlay_addr overlay;
 	struct overlay_probes probe;

@@ -1,5 +1,7 @@
 /* Translates between the two addresses of a member, in the gossip process. Any
  * member can claim any address there, but not that of another member. */
+#include <stdlib.h>
+
 #include "wesher/mesh/mesh_int.h"
 
 static unsigned
@@ -29,9 +31,12 @@ other_family_to(struct mesh *m, struct ipport *to)
 	    meta.other.len == 0 || !host_addr_reaches(m, &meta.other) ||
 	    member_at(m, &meta.other) != NULL)
 		return;
+	if (m->others == NULL &&
+	    (m->others = calloc(OTHERS, sizeof(*m->others))) == NULL)
+		return;
 	i = slot(&meta.other);
-	m->others.used[i].other = meta.other;
-	m->others.used[i].announced = to->ip;
+	m->others[i].other = meta.other;
+	m->others[i].announced = to->ip;
 	to->ip = meta.other;
 }
 
@@ -40,7 +45,7 @@ other_family_from(const struct mesh *m, struct ipport *from)
 {
 	unsigned i = slot(&from->ip);
 
-	if (ipaddr_eq(&m->others.used[i].other, &from->ip) &&
+	if (m->others != NULL && ipaddr_eq(&m->others[i].other, &from->ip) &&
 	    member_at(m, &from->ip) == NULL)
-		from->ip = m->others.used[i].announced;
+		from->ip = m->others[i].announced;
 }

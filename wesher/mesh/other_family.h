@@ -13,10 +13,9 @@ struct mesh;
 
 #define OTHERS 256
 
+/* One of OTHERS, by the last byte of `other`. */
 struct other_family {
-	struct {
-		struct ipaddr other, announced;
-	} used[OTHERS]; /* by the last byte of `other` */
+	struct ipaddr other, announced;
 };
 
 /* Where packets to this announced address go. */

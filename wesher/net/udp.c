@@ -57,13 +57,13 @@ static struct {
 	struct local_filter accept;
 	struct ipaddr asker, asked; /* from and to of the handled packet */
 	int64_t now; /* of the handled packets, or 0 */
-	struct refused refused[REFUSED_SLOTS];
-	struct replay heard;
 	uint8_t hashkey[crypto_shorthash_KEYBYTES];
 	size_t page;
 	struct mmsghdr msg[SLOTS];
 	struct slot slot[SLOTS];
 	uint8_t (*in)[PACKET_MAX]; /* SLOTS of them */
+	struct replay heard;
+	struct refused refused[REFUSED_SLOTS];
 	uint8_t plain[PACKET_MAX]; /* unless packets open in place */
 } net;
 

@@ -25,18 +25,18 @@ chain(struct replay *r, const uint8_t *nonce)
 	uint8_t h[crypto_shorthash_BYTES];
 
 	crypto_shorthash(h, nonce, SEAL_NONCE_LEN, r->key);
-	return &r->head[(h[0] | (unsigned)h[1] << 8) % REPLAY_NONCES];
+	return &r->head[(h[0] | (unsigned)h[1] << 8) % REPLAY_CHAINS];
 }
 
 /* Take an entry out of its chain. */
 static void
 forget(struct replay *r, unsigned i)
 {
-	uint16_t *p = chain(r, r->nonce[i]);
+	uint16_t *p = chain(r, r->ring[i].nonce);
 
 	while (*p != i + 1)
-		p = &r->next[*p - 1];
-	*p = r->next[i];
+		p = &r->ring[*p - 1].next;
+	*p = r->ring[i].next;
 }
 
 bool
@@ -45,15 +45,15 @@ replay_seen(struct replay *r, const uint8_t nonce[SEAL_NONCE_LEN])
 	uint16_t *head = chain(r, nonce);
 	unsigned i;
 
-	for (i = *head; i != 0; i = r->next[i - 1])
-		if (memcmp(r->nonce[i - 1], nonce, SEAL_NONCE_LEN) == 0)
+	for (i = *head; i != 0; i = r->ring[i - 1].next)
+		if (memcmp(r->ring[i - 1].nonce, nonce, SEAL_NONCE_LEN) == 0)
 			return true;
 	if (r->n == REPLAY_NONCES)
 		forget(r, r->at);
 	else
 		r->n++;
-	memcpy(r->nonce[r->at], nonce, SEAL_NONCE_LEN);
-	r->next[r->at] = *head;
+	memcpy(r->ring[r->at].nonce, nonce, SEAL_NONCE_LEN);
+	r->ring[r->at].next = *head;
 	*head = (uint16_t)(r->at + 1);
 	r->at = (r->at + 1) % REPLAY_NONCES;
 	return false;

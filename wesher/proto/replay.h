@@ -10,12 +10,17 @@
 
 /* The nonces of the last blocks that opened. */
 #define REPLAY_NONCES 4096
+#define REPLAY_CHAINS 1024
 
+/* It fills from the front, so a quiet host touches few pages. */
 struct replay {
-	uint8_t nonce[REPLAY_NONCES][SEAL_NONCE_LEN]; /* a ring */
-	uint16_t head[REPLAY_NONCES], next[REPLAY_NONCES]; /* index + 1 */
 	unsigned n, at; /* how many are used; the next to be written */
 	uint8_t key[crypto_shorthash_KEYBYTES];
+	uint16_t head[REPLAY_CHAINS]; /* index + 1, like next */
+	struct {
+		uint8_t nonce[SEAL_NONCE_LEN];
+		uint16_t next;
+	} ring[REPLAY_NONCES];
 };
 
 void replay_init(struct replay *r);

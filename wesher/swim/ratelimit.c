@@ -5,6 +5,8 @@
  * members at any address. So the answers are few and small: a mesh must be no
  * weapon against other hosts, and must keep room for its own broadcasts.
  */
+#include <stdlib.h>
+
 #include "wesher/swim/swim_int.h"
 
 static void
@@ -17,16 +19,17 @@ set(struct bucket *b, int64_t rate, int64_t burst)
 void
 limit_init(struct limits *l)
 {
-	unsigned i;
-
 	set(&l->stranger, LIMIT_STRANGER, 2 * LIMIT_STRANGER);
 	set(&l->filled, LIMIT_FILLED, 4 * LIMIT_FILLED);
 	set(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
 	set(&l->unheard, LIMIT_UNHEARD, 4 * LIMIT_UNHEARD);
-	for (i = 0; i < LIMIT_SLOTS; i++) {
-		set(&l->claimed[i], LIMIT_CLAIMED, 4 * LIMIT_CLAIMED);
-		set(&l->asker[i], LIMIT_ASKER, 4 * LIMIT_ASKER);
-	}
+}
+
+void
+limit_free(struct limits *l)
+{
+	free(l->claimed);
+	free(l->asker);
 }
 
 static bool
@@ -36,17 +39,25 @@ take(const struct swim *s, struct bucket *b)
 }
 
 /* The port does not count, since a sender can change it at will. */
-static unsigned
-slot(const struct swim *s, const struct ipport *a)
+static bool
+take_for(const struct swim *s, struct bucket **slots, int64_t rate,
+    const struct ipport *a)
 {
-	return (unsigned)member_hash(&s->t, a->ip.b, a->ip.len) % LIMIT_SLOTS;
+	struct bucket *b;
+
+	if (*slots == NULL &&
+	    (*slots = calloc(LIMIT_SLOTS, sizeof(*b))) == NULL)
+		return false;
+	b = *slots + member_hash(&s->t, a->ip.b, a->ip.len) % LIMIT_SLOTS;
+	set(b, rate, 4 * rate);
+	return take(s, b);
 }
 
 bool
 limit_answer(struct swim *s, const struct ipport *from, const struct ipport *to)
 {
 	if (!ipaddr_eq(&from->ip, &to->ip))
-		return take(s, &s->limits.claimed[slot(s, to)]);
+		return take_for(s, &s->limits.claimed, LIMIT_CLAIMED, to);
 	return member_find_addr(&s->t, to) != NULL ||
 	       take(s, &s->limits.stranger);
 }
@@ -60,7 +71,7 @@ limit_filled(struct swim *s)
 bool
 limit_indirect(struct swim *s, const struct ipport *from)
 {
-	return take(s, &s->limits.asker[slot(s, from)]) &&
+	return take_for(s, &s->limits.asker, LIMIT_ASKER, from) &&
 	       take(s, &s->limits.relays);
 }
 

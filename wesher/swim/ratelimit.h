@@ -20,13 +20,14 @@
 
 struct limits {
 	struct bucket stranger, filled, relays, unheard;
-	struct bucket claimed[LIMIT_SLOTS], asker[LIMIT_SLOTS];
+	struct bucket *claimed, *asker; /* LIMIT_SLOTS each, once needed */
 };
 
 struct ipport;
 struct swim;
 
 void limit_init(struct limits *l);
+void limit_free(struct limits *l);
 /* May a ping seen from `from` be answered to `to`? */
 bool limit_answer(
     struct swim *s, const struct ipport *from, const struct ipport *to);

@@ -293,6 +293,7 @@ swim_free(struct swim *s)
 	indirect_free(s);
 	stream_free_all(s);
 	feed_free(s);
+	limit_free(&s->limits);
 	member_table_free(&s->t);
 	free(s->scratch);
 	free(s);

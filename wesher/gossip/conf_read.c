@@ -1,0 +1,84 @@
+/* The operator's options reach the gossip process in a sealed memfd. */
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+
+#include <fcntl.h>
+#include <stddef.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/log.h"
+#include "common/privmsg.h"
+#include "wesher/gossip/conf_read.h"
+
+/* Lock as much memory for keys as wesher-priv allows. */
+static void
+allow_mlock(void)
+{
+	struct rlimit r;
+
+	if (getrlimit(RLIMIT_MEMLOCK, &r) == 0 && r.rlim_cur < r.rlim_max) {
+		r.rlim_cur = r.rlim_max;
+		(void)setrlimit(RLIMIT_MEMLOCK, &r);
+	}
+}
+
+void *
+secret_new(size_t size)
+{
+	void *p = sodium_malloc(size);
+
+	if (p == NULL)
+		fatalx("out of memory");
+	memset(p, 0, size);
+	return p;
+}
+
+bool
+conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
+{
+	const size_t at = offsetof(struct conf, keys);
+	const size_t behind = at + sizeof(conf->keys);
+	const size_t join = offsetof(struct conf, join);
+	const struct iovec iov[] = {
+	    {conf, at},
+	    {keys, sizeof(conf->keys)},
+	    {(uint8_t *)conf + behind, join - behind},
+	};
+	size_t used;
+
+	if (preadv(fd, iov, 3, 0) != (ssize_t)join ||
+	    conf->magic != CONF_MAGIC || conf->size != sizeof(*conf) ||
+	    conf->nkeys > CONF_KEYS || conf->njoin > CONF_JOIN)
+		return false;
+	/* Untouched pages take no memory. */
+	used = conf->njoin * sizeof(conf->join[0]);
+	return pread(fd, conf->join, used, (off_t)join) == (ssize_t)used;
+}
+
+void *
+conf_read(struct conf *conf)
+{
+	const int seals = F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW;
+	struct stat st;
+	void *keys;
+	int have;
+
+	allow_mlock();
+	if (sodium_init() == -1)
+		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
+	keys = secret_new(sizeof(conf->keys));
+	have = fcntl(PRIV_FD_CONF, F_GET_SEALS);
+	if (have == -1 || (have & seals) != seals ||
+	    fstat(PRIV_FD_CONF, &st) == -1 ||
+	    st.st_size != (off_t)sizeof(*conf) ||
+	    !conf_take(PRIV_FD_CONF, conf, keys))
+		fatalx("--gossip: only wesher-priv may use this option: "
+		       "nothing valid on descriptor %d",
+		    PRIV_FD_CONF);
+	close(PRIV_FD_CONF);
+	return keys;
+}
