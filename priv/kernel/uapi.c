@@ -18,7 +18,6 @@
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -34,8 +33,6 @@
 #define RETRY	   1
 /* A peer has at most 267 bytes, see put_peer(), so 15 fit into SET_MAX. */
 #define PEERS_BATCH 15
-
-#define HEX_LEN (2 * WG_KEY_LEN + 1)
 
 static int sock = -1;
 
@@ -227,152 +224,23 @@ fill(void)
 static int
 get_line(void)
 {
-	char *line = in.line;
-	size_t n = 0;
+	const char *end = NULL;
+	size_t n, len;
 	int r;
 
-	for (;;) {
+	for (n = 0; end == NULL; n += len, in.pos += len) {
 		if (in.pos == in.len && (r = fill()) != 0)
 			return r;
-		line[n] = in.buf[in.pos++];
-		if (line[n] == '\n')
-			break;
-		if (line[n] == '\0' || ++n == LINE_LEN)
+		end = memchr(in.buf + in.pos, '\n', in.len - in.pos);
+		len = (end == NULL ? in.len : (size_t)(end + 1 - in.buf)) -
+		      in.pos;
+		if (n + len + (end == NULL) > LINE_LEN ||
+		    memchr(in.buf + in.pos, '\0', len) != NULL)
 			return -EPROTO;
+		memcpy(in.line + n, in.buf + in.pos, len);
 	}
-	line[n] = '\0';
+	in.line[n - 1] = '\0';
 	return 0;
-}
-
-/* Decimal digits alone, at most max. */
-static bool
-number(const char *s, uint64_t max, uint64_t *out)
-{
-	if (s[0] == '\0' || s[strspn(s, "0123456789")] != '\0')
-		return false;
-	errno = 0;
-	*out = strtoull(s, NULL, 10);
-	return errno == 0 && *out <= max;
-}
-
-static bool
-parse_key(const char *s, uint8_t key[WG_KEY_LEN])
-{
-	size_t len;
-
-	return strlen(s) == HEX_LEN - 1 &&
-	       sodium_hex2bin(
-		   key, WG_KEY_LEN, s, HEX_LEN - 1, NULL, &len, NULL) == 0 &&
-	       len == WG_KEY_LEN;
-}
-
-/* wesher never sets an endpoint with a zone; leave it unknown. */
-static bool
-parse_endpoint(const char *s, struct ipport *out)
-{
-	memset(out, 0, sizeof(*out));
-	return strchr(s, '%') != NULL || ipport_parse(s, out) == 0;
-}
-
-/* Only a single host address counts as the peer's address. */
-static bool
-parse_allowed(char *s, struct wg_peer *p)
-{
-	struct ipaddr ip;
-	char *slash = strchr(s, '/');
-	uint64_t bits;
-
-	if (slash == NULL || !number(slash + 1, 128, &bits))
-		return false;
-	*slash = '\0';
-	if (ipaddr_parse(s, &ip) == -1)
-		return false;
-	memset(&p->addr, 0, sizeof(p->addr));
-	if (p->nallowed == 0 && bits == (uint64_t)ip.len * 8)
-		p->addr = ip;
-	if (p->nallowed < UINT16_MAX)
-		p->nallowed++;
-	return true;
-}
-
-/* Read a line about a peer. Unknown keys are ignored. */
-static bool
-peer_line(struct wg_peer *p, const char *key, char *value)
-{
-	uint64_t n = 0;
-
-	if (strcmp(key, "endpoint") == 0)
-		return parse_endpoint(value, &p->endpoint);
-	if (strcmp(key, "allowed_ip") == 0)
-		return parse_allowed(value, p);
-	if (strcmp(key, "rx_bytes") == 0)
-		return number(value, UINT64_MAX, &p->rx);
-	if (strcmp(key, "tx_bytes") == 0)
-		return number(value, UINT64_MAX, &p->tx);
-	if (strcmp(key, "last_handshake_time_sec") == 0) {
-		if (!number(value, INT64_MAX, &n))
-			return false;
-		p->handshake = (int64_t)n;
-	} else if (strcmp(key, "persistent_keepalive_interval") == 0) {
-		if (!number(value, UINT16_MAX, &n))
-			return false;
-		p->keepalive = (uint16_t)n;
-	}
-	return true;
-}
-
-static bool
-device_line(struct wg_device *d, const char *key, const char *value)
-{
-	uint8_t priv[WG_KEY_LEN];
-	uint64_t n = 0;
-	bool ok = true;
-
-	if (strcmp(key, "private_key") == 0) {
-		ok = parse_key(value, priv);
-		/*
-		 * A device without a key reports zeros, and has no public key.
-		 */
-		if (ok && !check_is_zero(priv, sizeof(priv)))
-			ok = crypto_scalarmult_base(d->pubkey, priv) == 0;
-		sodium_memzero(priv, sizeof(priv));
-	} else if (strcmp(key, "listen_port") == 0) {
-		ok = number(value, UINT16_MAX, &n);
-		d->port = (uint16_t)n;
-	}
-	return ok;
-}
-
-/* Read a line of an answer. s is NULL if only an errno is expected. *p is the
- * peer that the lines are about. */
-static int
-answer_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
-{
-	char *value = strchr(line, '=');
-	uint8_t key[WG_KEY_LEN];
-	uint64_t n;
-	bool ok;
-
-	if (value == NULL)
-		return -EPROTO;
-	*value++ = '\0';
-	if (strcmp(line, "errno") == 0) {
-		value += *value == '-'; /* wireguard-go reports negative ones */
-		ok = *error == 1 && number(value, 4095, &n);
-		if (ok)
-			*error = -(int)n;
-	} else if (s == NULL || *error != 1) {
-		ok = false;
-	} else if (strcmp(line, "public_key") == 0) {
-		if ((ok = parse_key(value, key)) &&
-		    (*p = wg_dump_peer(s, key)) == NULL)
-			return -ENOMEM;
-	} else if (*p != NULL) {
-		ok = peer_line(*p, line, value);
-	} else {
-		ok = device_line(s->d, line, value);
-	}
-	return ok ? 0 : -EPROTO;
 }
 
 /* Read up to the empty line. *error is the errno in the answer. */
@@ -385,7 +253,7 @@ read_answer(struct wg_dump *s, int *error)
 	*error = 1; /* not read yet */
 	in.pos = in.len = in.total = 0;
 	while ((r = get_line()) == 0 && in.line[0] != '\0')
-		if ((r = answer_line(s, &p, in.line, error)) != 0)
+		if ((r = uapi_answer_line(s, &p, in.line, error)) != 0)
 			break;
 	if (r == 0 && (*error == 1 || in.pos != in.len))
 		r = -EPROTO;
@@ -425,7 +293,7 @@ static void __attribute__((format(printf, 1, 2))) put(const char *fmt, ...)
 static void
 put_key(const char *name, const uint8_t key[WG_KEY_LEN])
 {
-	char hex[HEX_LEN];
+	char hex[2 * WG_KEY_LEN + 1];
 
 	sodium_bin2hex(hex, sizeof(hex), key, WG_KEY_LEN);
 	put("%s=%s\n", name, hex);

@@ -34,4 +34,11 @@ bool uapi_alive(void);
  */
 extern const struct wg_ops wg_uapi;
 
+/*
+ * Read a line of an answer; 0 or -errno. s is NULL if only an errno is expected.
+ * *p is the peer that the lines are about. *error is 1 until the errno was read.
+ */
+int
+uapi_answer_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error);
+
 #endif
