@@ -29,7 +29,7 @@ enum kind {
 };
 
 struct field {
-	const char *name;
+	char name[MP_KEY_ROOM];
 	uint8_t namelen;
 	uint8_t kind;
 	bool optional; /* not written when zero or empty */
@@ -154,40 +154,35 @@ static int
 get_value(struct mp_in *in, const struct field *f, void *msg)
 {
 	void *dst = (uint8_t *)msg + f->off;
-	struct slice s;
-	bool b;
 
 	switch (f->kind) {
 	case K_BOOL:
-		if (mp_bool(in, &b) == -1)
-			return -1;
-		memcpy(dst, &b, sizeof(b));
-		return 0;
+		return mp_bool(in, dst);
 	case K_STR:
 	case K_BYTES:
-		if (mp_bytes(in, &s) == -1)
-			return -1;
-		memcpy(dst, &s, sizeof(s));
-		return 0;
+		return mp_bytes(in, dst);
 	default:
 		return get_number(in, f->kind, dst);
 	}
 }
 
-/* The field called key; usually it is the one at `from`. */
+/* Read a key. Returns its field, usually `next`; n: unknown, or an error. */
 static size_t
-find_field(
-    const struct field *fields, size_t n, size_t from, const struct slice *key)
+get_field(struct mp_in *in, const struct field *fields, size_t n, size_t next)
 {
-	size_t i, at;
+	struct slice key;
+	size_t at;
 
-	for (i = 0; i < n; i++) {
-		at = from + i < n ? from + i : from + i - n;
-		if (fields[at].namelen == key->len &&
-		    memcmp(fields[at].name, key->p, key->len) == 0)
-			return at;
-	}
-	return n;
+	if (next < n &&
+	    mp_take_key(in, fields[next].name, fields[next].namelen))
+		return next;
+	if (mp_bytes(in, &key) == -1)
+		return n;
+	for (at = 0; at < n; at++)
+		if (fields[at].namelen == key.len &&
+		    memcmp(fields[at].name, key.p, key.len) == 0)
+			break;
+	return at;
 }
 
 /* Read a map into the struct at msg, which has size bytes. 0, or -1. */
@@ -196,15 +191,12 @@ get_map(struct mp_in *in, const struct field *fields, size_t n, void *msg,
     size_t size)
 {
 	long pairs = mp_map(in);
-	struct slice key;
 	unsigned seen = 0;
 	size_t at, next = 0;
 
 	memset(msg, 0, size);
 	for (; pairs > 0; pairs--) {
-		if (mp_bytes(in, &key) == -1)
-			return -1;
-		if ((at = find_field(fields, n, next, &key)) == n) {
+		if ((at = get_field(in, fields, n, next)) == n) {
 			if (mp_skip(in) == -1)
 				return -1;
 			continue;

@@ -117,7 +117,7 @@ mp_map(struct mp_in *in)
  * The length of a string or byte string whose tag was read. Returns 0, 1 when
  * the tag is of another kind, or -1.
  */
-static int
+static inline int
 in_bytes_len(struct mp_in *in, uint8_t tag, uint64_t *n)
 {
 	if ((tag & 0xe0) == MP_RAW_FIX) {

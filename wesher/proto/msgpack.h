@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /*
  * The subset of msgpack that memberlist's messages use: maps with string keys,
@@ -42,6 +43,30 @@ int mp_uint(struct mp_in *in, uint64_t max, uint64_t *out);
 int mp_bool(struct mp_in *in, bool *out);
 /* Skip one value of any kind. 0, or -1. */
 int mp_skip(struct mp_in *in);
+
+#define MP_KEY_ROOM 16
+
+/*
+ * Take the next value if it is this key, in the shortest form and not near the end
+ * of the input. Keys are most of a state, so they are compared a word at a time.
+ */
+static inline bool
+mp_take_key(struct mp_in *in, const char name[MP_KEY_ROOM], size_t len)
+{
+	static const uint64_t ones_zeros[4] = {UINT64_MAX, UINT64_MAX};
+	uint64_t have[2], want[2], mask[2];
+
+	if (in->err || in->end - in->p <= MP_KEY_ROOM ||
+	    in->p[0] != (0xa0 | len))
+		return false;
+	memcpy(have, in->p + 1, MP_KEY_ROOM);
+	memcpy(want, name, MP_KEY_ROOM);
+	memcpy(mask, (const char *)ones_zeros + MP_KEY_ROOM - len, MP_KEY_ROOM);
+	if ((have[0] & mask[0]) != want[0] || (have[1] & mask[1]) != want[1])
+		return false;
+	in->p += 1 + len;
+	return true;
+}
 
 /* Write to buf[0..cap); out->p is where the next byte goes. */
 void mp_out_init(struct mp_out *out, void *buf, size_t cap);

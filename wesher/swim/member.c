@@ -168,6 +168,17 @@ grow(struct member_table *t)
 	return t->n < t->hashsize ? 0 : rehash(t, 2 * t->hashsize);
 }
 
+void
+member_table_expect(struct member_table *t, unsigned n)
+{
+	unsigned size = t->hashsize;
+
+	while (size < n)
+		size *= 2;
+	if (size != t->hashsize)
+		(void)rehash(t, size);
+}
+
 int
 member_table_init(struct member_table *t, const uint64_t hashkey[2])
 {

@@ -121,6 +121,8 @@ const char *member_state_name(unsigned state);
  * addresses that collide. 0, or -1 when out of memory.
  */
 int member_table_init(struct member_table *t, const uint64_t hashkey[2]);
+/* The table is about to have n members: grow it in one step. */
+void member_table_expect(struct member_table *t, unsigned n);
 void member_table_free(struct member_table *t);
 uint64_t
 member_hash(const struct member_table *t, const void *data, size_t len);

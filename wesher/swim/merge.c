@@ -180,7 +180,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	bool changed = !merge_same_meta(m, &a->meta);
 	bool direct = merge_direct(v, addr), is_new = m->at.ip.len == 0;
 
-	if (member_set_meta(m, a->meta.p, a->meta.len) == -1)
+	if (changed && member_set_meta(m, a->meta.p, a->meta.len) == -1)
 		return;
 	suspect_stop(&s->suspects, m);
 	/* No packet has come from a new address. */

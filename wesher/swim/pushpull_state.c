@@ -1,8 +1,8 @@
 /*
  * States, in the gossip process: the table of members as a push/pull carries
  * it. A received one is authenticated but may be hostile: its framing is
- * checked to the end before any entry has an effect, its count allocates
- * nothing, and an invalid entry is dropped alone.
+ * checked to the end before any entry or their count has an effect, and an
+ * invalid entry is dropped alone.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -320,6 +320,8 @@ state_merge(
 	if (s->mode > SWIM_LEAVING)
 		return;
 	s->count.pushpulls++;
+	member_table_expect(
+	    &s->t, nodes < s->max_members ? nodes : s->max_members);
 	for (i = 0; i < nodes && msg_get_node(&in, &n) == 0; i++) {
 		merge_node(s, &n, v);
 		if (s->reported != NULL && i < VIEWED_MAX)
