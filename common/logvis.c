@@ -67,7 +67,10 @@ log_vis(char *dst, size_t dstlen, const void *src, size_t n)
 	char tmp[LOGVIS_MAX];
 	size_t i, took, put, out = 0;
 
-	for (i = 0; i < n; i += took) {
+	for (; out < n && out + 1 < dstlen && p[out] >= ' ' && p[out] <= '~';
+	     out++)
+		dst[out] = p[out];
+	for (i = out; i < n; i += took) {
 		put = logvis_one(tmp, p + i, n - i, &took);
 		if (out + put >= dstlen)
 			break;

@@ -76,11 +76,13 @@ bufferevent_set_timeouts(struct bufferevent *bev, const struct timeval *in,
 }
 
 static char *
-on_answer(void)
+on_answer(bool rows)
 {
 	char *doc;
 
 	w.answers++;
+	if (rows)
+		return strdup("{\"members\": [[]]}");
 	if (w.big == 0)
 		return strdup("{\"name\": \"node1\"}");
 	doc = malloc(w.big + 1);
@@ -223,6 +225,10 @@ test_status(void **state)
 	take(client("status\n"), buf, sizeof(buf));
 	assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 	assert_int_equal(w.refreshes, 1);
+	take(client("status\nrows\n"), buf, sizeof(buf));
+	assert_string_equal(buf, "{\"members\": [[]]}\n");
+	take(client("status\nrowsx\n"), buf, sizeof(buf));
+	assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 	take(client("status\r\n"), buf, sizeof(buf));
 	assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 }

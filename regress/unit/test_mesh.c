@@ -3,6 +3,7 @@
  * reactions.
  */
 #include "regress/unit/mesh_rig.h"
+#include "wesher/cli/status_table.h"
 
 #include <jansson.h>
 
@@ -1075,7 +1076,7 @@ test_status(void **state)
 	(void)state;
 	strlcpy(w.conf.interface, "wg\xff", sizeof(w.conf.interface));
 	begin();
-	text = mesh_status(w.mesh, w.now);
+	text = mesh_status(w.mesh, w.now, false);
 	assert_non_null(text);
 	free(text);
 	mesh_free(w.mesh);
@@ -1084,7 +1085,7 @@ test_status(void **state)
 	alive(&two[0]);
 	alive(&odd);
 	answer(0);
-	text = mesh_status(w.mesh, w.now);
+	text = mesh_status(w.mesh, w.now, false);
 	assert_non_null(text);
 	doc = json_loads(text, 0, NULL);
 	free(text);
@@ -1104,11 +1105,55 @@ test_status(void **state)
 	json_decref(doc);
 }
 
+static char *
+table_of(bool rows)
+{
+	char *text = mesh_status(w.mesh, w.now, rows), *table, err[256];
+	size_t len;
+	FILE *out = open_memstream(&table, &len);
+
+	assert_int_equal(strstr(text, "\"members\":[[") != NULL, rows);
+	assert_int_equal(
+	    status_table(text, strlen(text), out, err, sizeof(err)),
+	    STATUS_PARTIAL);
+	assert_int_equal(fclose(out), 0);
+	free(text);
+	return table;
+}
+
+/* Rows and objects give the same table. */
+static void
+test_status_rows(void **state)
+{
+	struct node odd[] = {{"\xff\xfe", 7, 1, 5, MSG_S_ALIVE},
+	    {"a\"b\\", 8, 1, 5, MSG_S_ALIVE}};
+	struct priv_stat st = {.handshake = 1, .rx = 111, .tx = 222};
+	char *rows, *objects;
+
+	(void)state;
+	up(0);
+	alive(&two[0]);
+	memset(st.key, two[0].k, WG_KEY_LEN);
+	alive(&odd[0]);
+	answer(0);
+	alive(&odd[1]);
+	mesh_stat(w.mesh, w.now, &st);
+	rows = table_of(true);
+	objects = table_of(false);
+	assert_string_equal(rows, objects);
+	assert_non_null(strstr(rows, "111  222"));
+	assert_non_null(strstr(rows, "no hosts line"));
+	assert_non_null(strstr(rows, "\na\"b\\ "));
+	assert_non_null(strstr(rows, "no tunnel: "));
+	free(rows);
+	free(objects);
+}
+
 /* The sandbox's layers, and the members that it lets no stream go to. */
 static json_t *
 status_doc(void)
 {
-	char *text = mesh_status(w.mesh, w.now);
+	char *text = mesh_status(w.mesh, w.now, false);
 	json_t *doc = json_loads(text, 0, NULL);
 
 	free(text);
@@ -1183,7 +1228,7 @@ test_status_of_the_sandbox(void **state)
 	up(0);
 	alive(&two[0]);
 	answer(0);
-	text = mesh_status(w.mesh, w.now);
+	text = mesh_status(w.mesh, w.now, false);
 	assert_non_null(text);
 	doc = json_loads(text, 0, NULL);
 	free(text);
@@ -1371,6 +1416,7 @@ main(void)
 	    T(test_no_memory_for_self),
 	    T(test_incarnation_at_its_end),
 	    T(test_status),
+	    T(test_status_rows),
 	    T(test_status_of_conflicts),
 	    T(test_status_of_the_sandbox),
 	    T(test_quiet_when_well),

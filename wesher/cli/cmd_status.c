@@ -40,12 +40,14 @@ print_answer(const char *answer, size_t len, const struct options *o)
 static int
 status_once(const struct conf *c, const struct options *o)
 {
+	const char *command = o->graph	? "graph"
+			      : o->json ? "status"
+					: "status\nrows";
 	char *answer;
 	size_t len;
 	int ret;
 
-	if (daemon_ask(c, o, o->graph ? "graph" : "status", &answer, &len) ==
-	    -1)
+	if (daemon_ask(c, o, command, &answer, &len) == -1)
 		return STATUS_NONE;
 	ret = print_answer(answer, len, o);
 	free(answer);

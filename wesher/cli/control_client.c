@@ -259,16 +259,20 @@ reply_load(const char *json, size_t len, char *err, size_t errlen)
 }
 
 const char *
-reply_text(const json_t *obj, const char *key, char *buf, size_t buflen)
+reply_string(const json_t *s, char *buf, size_t buflen)
 {
-	const json_t *s = json_object_get(obj, key);
-
 	if (json_string_length(s) == 0)
 		strlcpy(buf, "-", buflen);
 	else
 		log_vis(
 		    buf, buflen, json_string_value(s), json_string_length(s));
 	return buf;
+}
+
+const char *
+reply_text(const json_t *obj, const char *key, char *buf, size_t buflen)
+{
+	return reply_string(json_object_get(obj, key), buf, buflen);
 }
 
 long long

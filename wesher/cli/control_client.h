@@ -53,6 +53,8 @@ json_t *reply_load(const char *json, size_t len, char *err, size_t errlen);
 /* A string of obj, escaped; "-" when there is none. Returns buf. */
 const char *
 reply_text(const json_t *obj, const char *key, char *buf, size_t buflen);
+/* The same of a value. */
+const char *reply_string(const json_t *s, char *buf, size_t buflen);
 /* An integer of obj, 0 when there is none. */
 long long reply_number(const json_t *obj, const char *key);
 /* Has obj a string of that name with that value? */

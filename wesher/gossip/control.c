@@ -34,7 +34,7 @@
 #define REFRESH_EVERY  (200 * US_PER_MS)
 #define REST_TIME      200000 /* microseconds */
 
-enum what { NOTHING, STATUS, GRAPH, KINDS, CHECK };
+enum what { NOTHING, STATUS, ROWS, GRAPH, KINDS, CHECK };
 
 struct client {
 	TAILQ_ENTRY(client) entry;
@@ -118,12 +118,12 @@ control_refreshed(void)
 		if ((k = c->waiting) == NOTHING || k == CHECK)
 			continue;
 		if (doc[k] == NULL)
-			doc[k] = k == STATUS ? ctl.ops->status()
-					     : ctl.ops->graph();
+			doc[k] = k == GRAPH ? ctl.ops->graph()
+					    : ctl.ops->status(k == ROWS);
 		say(c, doc[k]);
 	}
-	free(doc[STATUS]);
-	free(doc[GRAPH]);
+	for (k = STATUS; k < KINDS; k++)
+		free(doc[k]);
 }
 
 void
@@ -169,8 +169,12 @@ wait_for(struct client *c, enum what what)
 static void
 do_status(struct client *c, const char *operand)
 {
+	char next[sizeof("rows\n")] = "";
+
 	(void)operand;
-	wait_for(c, STATUS);
+	(void)evbuffer_copyout(
+	    bufferevent_get_input(c->bev), next, sizeof(next) - 1);
+	wait_for(c, strcmp(next, "rows\n") == 0 ? ROWS : STATUS);
 }
 
 static void

@@ -32,9 +32,9 @@ wall_ms(void)
 }
 
 static char *
-status(void)
+status(bool rows)
 {
-	return mesh_status(op.mesh, op.now());
+	return mesh_status(op.mesh, op.now(), rows);
 }
 
 static char *

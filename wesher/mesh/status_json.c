@@ -155,47 +155,94 @@ put_value(FILE *out, const char *before, json_t *value)
 	return ok;
 }
 
-/* Without an object in between, which takes several times as long. */
-static bool
-put_member(FILE *out, const struct mesh *m, const struct member *mb)
+/* Members are written without jansson's values, which take thrice as long. */
+struct writer {
+	FILE *out;
+	bool rows; /* status_row.h */
+	bool failed;
+	char next; /* what stands before the next value */
+};
+
+static void
+put_key(struct writer *w, const char *key)
+{
+	w->failed |= fputc_unlocked(w->next, w->out) == EOF;
+	w->next = ',';
+	if (!w->rows)
+		w->failed |= fprintf(w->out, "\"%s\":", key) < 0;
+}
+
+static void
+put_json(struct writer *w, const char *key, json_t *value)
+{
+	put_key(w, key);
+	w->failed |= !put_value(w->out, "", value);
+}
+
+static void
+put_text(struct writer *w, const char *key, const char *text)
+{
+	put_key(w, key);
+	w->failed |= !json_text_write(w->out, text);
+}
+
+/* A negative one is null. */
+static void
+put_number(struct writer *w, const char *key, int64_t n)
+{
+	put_key(w, key);
+	w->failed |= (n < 0 ? fputs("null", w->out)
+			    : fprintf(w->out, "%" PRId64, n)) < 0;
+}
+
+static void
+put_tunnel(struct writer *w, const struct mesh *m, const struct peer_view *v)
+{
+	char buf[IPPORT_STRLEN];
+
+	put_text(w, "overlay",
+	    v->decoded && v->meta.overlay.len != 0
+		? ipaddr_str(&v->meta.overlay, buf)
+		: NULL);
+	put_text(w, "endpoint",
+	    v->why == PEER_OK && v->endpoint.ip.len != 0
+		? ipport_str(&v->endpoint, buf)
+		: NULL);
+	put_number(w, "handshake", mesh_handshake_age(m, v));
+	put_number(w, "rx", (int64_t)v->rx);
+	put_number(w, "tx", (int64_t)v->tx);
+}
+
+static void
+put_member(struct writer *w, const struct mesh *m, const struct member *mb)
 {
 	const int64_t rtt = member_rtt(mb);
-	struct ipaddr none = {0};
 	const struct member *by;
 	struct peer_view v;
-	int64_t age;
 	char buf[NOTE];
 
 	peers_view(m->peers, mb, &v);
-	age = mesh_handshake_age(m, &v);
 	by = mesh_relay(m, &v);
-	if (v.why != PEER_OK)
-		v.endpoint.ip.len = 0;
-	return put_value(out, "{\"name\":", json_text(mb->name)) &&
-	       fprintf(out, ",\"state\":\"%s\",\"since\":%" PRId64,
-		   member_state_name(mb->state),
-		   (int64_t)((m->now - mb->since) / US_PER_S)) > 0 &&
-	       put_value(out, ",\"addr\":", ipport_or_null(&mb->at)) &&
-	       put_value(out, ",\"overlay\":",
-		   addr_or_null(v.decoded ? &v.meta.overlay : &none)) &&
-	       put_value(out, ",\"endpoint\":", ipport_or_null(&v.endpoint)) &&
-	       put_value(out, ",\"handshake\":",
-		   age == -1 ? json_null() : json_integer(age)) &&
-	       fprintf(out, ",\"rx\":%" PRId64 ",\"tx\":%" PRId64,
-		   (int64_t)v.rx, (int64_t)v.tx) > 0 &&
-	       put_value(out, ",\"rtt\":",
-		   rtt < 0 ? json_null()
-			   : json_real((double)rtt / US_PER_MS)) &&
-	       fprintf(out, ",\"dialect\":\"%s\"", dialect(&v)) > 0 &&
-	       put_value(out, ",\"why\":",
-		   json_text_or_null(v.why == PEER_OK ? NULL : v.detail)) &&
-	       put_value(out, ",\"conflict\":", conflict_or_null(m, mb)) &&
-	       put_value(out, ",\"note\":",
-		   json_text_or_null(note(m, mb, &mb->at, &v, buf))) &&
-	       put_value(out, ",\"path\":", json_text_or_null(mesh_path(&v))) &&
-	       put_value(out, ",\"relay\":",
-		   json_text_or_null(by != NULL ? by->name : NULL)) &&
-	       fputc('}', out) != EOF;
+	w->next = w->rows ? '[' : '{';
+	put_text(w, "name", mb->name);
+	put_text(w, "state", member_state_name(mb->state));
+	if (!w->rows) {
+		put_json(
+		    w, "since", json_integer((m->now - mb->since) / US_PER_S));
+		put_json(w, "addr", ipport_or_null(&mb->at));
+	}
+	put_tunnel(w, m, &v);
+	put_json(w, "rtt",
+	    rtt < 0 ? json_null() : json_real((double)rtt / US_PER_MS));
+	if (!w->rows)
+		put_text(w, "dialect", dialect(&v));
+	put_text(w, "why", v.why == PEER_OK ? NULL : v.detail);
+	if (!w->rows)
+		put_json(w, "conflict", conflict_or_null(m, mb));
+	put_text(w, "note", note(m, mb, &mb->at, &v, buf));
+	put_text(w, "path", mesh_path(&v));
+	put_text(w, "relay", by != NULL ? by->name : NULL);
+	w->failed |= fputc(w->rows ? ']' : '}', w->out) == EOF;
 }
 
 static int
@@ -208,12 +255,12 @@ by_name(const void *a, const void *b)
 
 /* The other members, by name. */
 static bool
-put_members(FILE *out, const struct mesh *m)
+put_members(FILE *out, const struct mesh *m, bool rows)
 {
 	const struct member_table *t = swim_members(m->swim);
 	struct member **sorted = calloc(t->n, sizeof(struct member *));
 	unsigned i, n = 0;
-	bool ok = true;
+	struct writer w = {.out = out, .rows = rows};
 
 	if (sorted == NULL)
 		return false;
@@ -221,11 +268,12 @@ put_members(FILE *out, const struct mesh *m)
 		if (!t->list[i]->is_self)
 			sorted[n++] = t->list[i];
 	qsort(sorted, n, sizeof(struct member *), by_name);
-	for (i = 0; ok && i < n; i++)
-		ok = (i == 0 || fputc(',', out) != EOF) &&
-		     put_member(out, m, sorted[i]);
+	for (i = 0; !w.failed && i < n; i++) {
+		w.failed = i > 0 && fputc(',', out) == EOF;
+		put_member(&w, m, sorted[i]);
+	}
 	free(sorted);
-	return ok;
+	return !w.failed;
 }
 
 static json_t *
@@ -357,7 +405,7 @@ head_doc(struct mesh *m)
 }
 
 char *
-mesh_status(struct mesh *m, int64_t now)
+mesh_status(struct mesh *m, int64_t now, bool rows)
 {
 	char *text = NULL;
 	size_t len;
@@ -378,7 +426,7 @@ mesh_status(struct mesh *m, int64_t now)
 	     put_value(out, ",\"refused\":", refused_doc(m)) &&
 	     put_value(out, ",\"mesh\":", count_doc(m)) &&
 	     fputs(",\"members\":[", out) != EOF &&
-	     (m->swim == NULL || put_members(out, m)) &&
+	     (m->swim == NULL || put_members(out, m, rows)) &&
 	     fputs("]}", out) != EOF;
 	json_decref(head);
 	if (fclose(out) == 0 && ok)
