@@ -139,12 +139,17 @@ write_files(size_t n)
 
 /* ---- the interface */
 
+static double replace_all(size_t n);
+
 /* Without a peer or a route, and a table that knows of none. */
 static void
 fresh(void)
 {
 	struct rtnl_link l;
 
+	/* With its interface a peer takes a whole RCU grace period to go. */
+	if (p->state == PS_UP)
+		(void)replace_all(1);
 	tables_clear(&p->env);
 	if (rtnl_unreachable_clear() != 0)
 		errx(1, "unreachable routes cannot be removed");
