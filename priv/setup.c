@@ -284,16 +284,38 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 	return err;
 }
 
+/* The kernel sleeps for an RCU grace period for each peer that goes with its
+ * interface: a large mesh would outlast the time for a stop. */
+static void
+remove_peers(const struct policy *pol, const struct rtnl_link *l)
+{
+	struct wg_device d;
+	size_t i;
+	int err;
+
+	if (strcmp(l->kind, "wireguard") != 0 ||
+	    (pol->remove && wg_open(pol->interface, l->kind) != 0) ||
+	    wg_device_get(l->ifindex, &d) != 0)
+		return;
+	for (i = 0; i < d.npeers; i++)
+		(void)wg_apply(l->ifindex,
+		    &(struct wg_change){.op = WG_DEL, .peer = d.peers[i]}, 1,
+		    &err);
+	wg_device_free(&d);
+}
+
 int
 setup_unlink(const struct policy *pol, struct hosts *h)
 {
 	struct rtnl_link l;
 	int err = rtnl_link_get(pol->interface, &l), rv = 0;
 
-	if (err == 0)
+	if (err == 0) {
+		remove_peers(pol, &l);
 		err = wg_is_device(pol->interface, l.kind)
 			  ? rtnl_link_delete(pol->interface)
 			  : -EEXIST;
+	}
 	if (err != 0 && err != -ENODEV) {
 		log_errorx("%s: %s", pol->interface,
 		    err == -EEXIST ? "is not a WireGuard interface"

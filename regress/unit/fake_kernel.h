@@ -32,6 +32,7 @@ static struct {
 	uint16_t port;
 	struct wg_peer peers[FK_MAX];
 	size_t npeers;
+	size_t with_link; /* peers that went with the interface */
 	struct ipaddr routes[FK_MAX], unreachable[FK_MAX];
 	size_t nroutes, nunreachable;
 	/* the network that is routed to "unreachable"; bits 0: none */
@@ -181,6 +182,7 @@ rtnl_link_delete(const char *name)
 	if (!fk.link)
 		return -ENODEV;
 	fk.link = false;
+	fk.with_link = fk.npeers;
 	fk.npeers = fk.nroutes = 0;
 	return FK_DONE(fails);
 }

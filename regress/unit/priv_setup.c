@@ -549,6 +549,27 @@ test_userspace(void **state)
 	sodium_free(k.priv);
 }
 
+/* Peers that go with the interface would outlast the time for a stop. */
+static void
+test_unlink_removes_peers_first(void **state)
+{
+	struct wgkey k = {.port = 0};
+	const char *why;
+	unsigned ifi = 0;
+	bool created;
+
+	(void)state;
+	ROOT();
+	setup_key(&pol, &k, false);
+	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), 0);
+	for (fk.npeers = 0; fk.npeers < 100; fk.npeers++)
+		fk.peers[fk.npeers].key[0] = (uint8_t)(fk.npeers + 1);
+	assert_int_equal(setup_unlink(&pol, NULL), 0);
+	assert_false(fk.link);
+	assert_int_equal(fk.with_link, 0);
+	sodium_free(k.priv);
+}
+
 /* An existing group may use the socket, without CAP_CHOWN. */
 static void
 test_control_group(void **state)
@@ -596,6 +617,7 @@ main(void)
 	    T(hostile_16_metrics_socket),
 	    T(test_link),
 	    T(test_userspace),
+	    T(test_unlink_removes_peers_first),
 	};
 
 	if (sodium_init() == -1)
