@@ -48,6 +48,7 @@ member_conf(
 	conf->cluster_port = DEF_CLUSTER_PORT;
 	conf->wireguard_port = DEF_WIREGUARD_PORT;
 	conf->hold_down = DEF_HOLD_DOWN;
+	conf->forget_after = DEF_FORGET;
 	strlcpy(conf->user, "nobody", sizeof(conf->user));
 	if (join != NULL)
 		strlcpy(conf->join[conf->njoin++], join, CONF_JOINLEN);

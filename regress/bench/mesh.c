@@ -39,7 +39,7 @@
 #define NET   0xac100000u /* 172.16.0.0/16 */
 #define KEY   'k'
 #define LOOK  10 /* ms between two looks */
-#define CALM  (15 * US_PER_S) /* after everybody was seen, before the rest */
+#define CALM  (30 * US_PER_S) /* for the gossip of the joins to end */
 #define TRIES 200 /* for a program's memory to be mapped */
 
 static struct {
