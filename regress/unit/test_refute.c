@@ -731,6 +731,10 @@ announce_to_members_with_the_extension_in_portions(void **state)
 	swim_announce(r->s, r->now);
 	bcast_clear(&r->s->queue);
 	assert_int_equal(announced(), 256);
+	/* The member that was asked comes first. */
+	assert_int_equal(
+	    ipport_cmp(&rig_msg(r, MSG_ALIVE, 0)->to, &rig_member(r, "j1")->at),
+	    0);
 	rig_run(r, SEC / 4 - 1);
 	assert_int_equal(announced(), 256);
 	rig_run(r, 1);

@@ -92,7 +92,8 @@ has_go_members(const struct swim *s)
 	return false;
 }
 
-/* Send one burst of unicast alives; the next follows if some are left. */
+/* Send one burst of unicast alives; the next follows if some are left. Members
+ * that have answered come first: the one that was joined is among them. */
 static void
 burst_run(struct swim *s)
 {
@@ -100,10 +101,12 @@ burst_run(struct swim *s)
 	unsigned i, left = 0, budget = go ? GO_BURST : EXT_BURST;
 
 	s->announce.at = NEVER;
-	for (i = 0; i < s->t.n; i++) {
-		struct member *m = s->t.list[i];
+	for (i = 0; i < 2 * s->t.n; i++) {
+		const bool first = i < s->t.n;
+		struct member *m = s->t.list[first ? i : i - s->t.n];
 
-		if (m->announce != ANNOUNCE_DUE || left++ >= budget)
+		if (m->announce != ANNOUNCE_DUE || m->answered != first ||
+		    left++ >= budget)
 			continue;
 		m->announce = ANNOUNCE_NO;
 		if (s->self->inside)
