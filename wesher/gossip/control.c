@@ -7,7 +7,6 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +21,7 @@
 #include "common/clock.h"
 #include "wesher/gossip/control.h"
 #include "wesher/lib/json_text.h"
+#include "wesher/net/listener.h"
 
 #define CLIENTS_MAX    16
 #define CLIENTS_ROOT   4 /* more, for root only */
@@ -32,7 +32,6 @@
 #define CLIENT_TIME    10 /* seconds */
 #define REFRESH_TIME   1
 #define REFRESH_EVERY  (200 * US_PER_MS)
-#define REST_TIME      200000 /* microseconds */
 
 enum what { NOTHING, STATUS, ROWS, GRAPH, KINDS, CHECK };
 
@@ -51,7 +50,8 @@ TAILQ_HEAD(client_list, client);
 
 static struct {
 	struct event_base *base;
-	struct event ev_accept, ev_rested, ev_refresh;
+	struct listener listener;
+	struct event ev_refresh;
 	struct client_list clients;
 	unsigned n, followers;
 	int64_t refreshed; /* 0: never */
@@ -167,20 +167,18 @@ wait_for(struct client *c, enum what what)
 }
 
 static void
-do_status(struct client *c, const char *operand)
+do_status(struct client *c)
 {
 	char next[sizeof("rows\n")] = "";
 
-	(void)operand;
 	(void)evbuffer_copyout(
 	    bufferevent_get_input(c->bev), next, sizeof(next) - 1);
 	wait_for(c, strcmp(next, "rows\n") == 0 ? ROWS : STATUS);
 }
 
 static void
-do_graph(struct client *c, const char *operand)
+do_graph(struct client *c)
 {
-	(void)operand;
 	wait_for(c, GRAPH);
 }
 
@@ -199,25 +197,12 @@ run_check(
 }
 
 static void
-do_check(struct client *c, const char *operand)
-{
-	run_check(c, ctl.ops->check, operand);
-}
-
-static void
-do_rotate_key(struct client *c, const char *operand)
-{
-	run_check(c, ctl.ops->rotate_key, operand);
-}
-
-static void
-do_monitor(struct client *c, const char *operand)
+do_monitor(struct client *c)
 {
 	struct timeval tv = {.tv_sec = FOLLOWER_TIME};
 	unsigned most = FOLLOWERS_MAX + (c->root ? FOLLOWERS_ROOT : 0);
 	char *hello;
 
-	(void)operand;
 	if (ctl.followers >= most) {
 		say_words(c, false, "too many monitors are already connected");
 		return;
@@ -247,82 +232,51 @@ run_op(struct client *c, bool (*op)(const char *, char *), const char *operand)
 }
 
 static void
-do_forget(struct client *c, const char *operand)
-{
-	run_op(c, ctl.ops->forget, operand);
-}
-
-static void
-do_join(struct client *c, const char *operand)
-{
-	run_op(c, ctl.ops->join, operand);
-}
-
-static void
-do_log_level(struct client *c, const char *operand)
-{
-	run_op(c, ctl.ops->log_level, operand);
-}
-
-static void
-do_admitted(struct client *c, const char *operand)
-{
-	run_op(c, ctl.ops->admitted, operand);
-}
-
-static void
-do_expel(struct client *c, const char *operand)
-{
-	run_op(c, ctl.ops->expel, operand);
-}
-
-static void
-do_invite(struct client *c, const char *operand)
-{
-	run_op(c, ctl.ops->invite, operand);
-}
-
-static void
-do_invited(struct client *c, const char *operand)
+do_invited(struct client *c)
 {
 	char *doc = ctl.ops->invited();
 
-	(void)operand;
 	say(c, doc);
 	free(doc);
 }
 
-static const struct command {
+struct command {
 	/* operand NULL: it takes none; in brackets: it may be missing */
 	const char *word, *operand;
 	bool root;
-	void (*run)(struct client *c, const char *operand);
-} commands[] = {
-    {"status", NULL, false, do_status},
-    {"graph", NULL, false, do_graph},
-    {"monitor", NULL, false, do_monitor},
-    {"check", "[HOST[:PORT]]", false, do_check},
-    {"forget", "NAME", true, do_forget},
-    {"join", "HOST[:PORT]", true, do_join},
-    {"log-level", "LEVEL", true, do_log_level},
-    {"rotate-key", "[now]", true, do_rotate_key},
-    {"admitted", "KEY TIME SIGNATURE", true, do_admitted},
-    {"expel", "TIME SIGNATURE NAME", true, do_expel},
-    {"invite", "TIME SIGNATURE NAME", true, do_invite},
-    {"invited", NULL, true, do_invited},
+	/* One of these. */
+	void (*run)(struct client *c);
+	bool (*op)(const char *operand, char *words);
+	uint32_t (*check)(const char *operand, char *words);
 };
 
-static const struct command *
+/* Its word is NULL if there is none. */
+static struct command
 find(const char *line, const char **operand)
 {
+	const struct control_ops *ops = ctl.ops;
+	const struct command commands[] = {
+	    {"status", NULL, false, .run = do_status},
+	    {"graph", NULL, false, .run = do_graph},
+	    {"monitor", NULL, false, .run = do_monitor},
+	    {"check", "[HOST[:PORT]]", false, .check = ops->check},
+	    {"forget", "NAME", true, .op = ops->forget},
+	    {"join", "HOST[:PORT]", true, .op = ops->join},
+	    {"log-level", "LEVEL", true, .op = ops->log_level},
+	    {"rotate-key", "[now]", true, .check = ops->rotate_key},
+	    {"admitted", "KEY TIME SIGNATURE", true, .op = ops->admitted},
+	    {"expel", "TIME SIGNATURE NAME", true, .op = ops->expel},
+	    {"invite", "TIME SIGNATURE NAME", true, .op = ops->invite},
+	    {"invited", NULL, true, .run = do_invited},
+	};
 	size_t len = strcspn(line, " "), i;
 
 	*operand = line[len] == ' ' ? line + len + 1 : NULL;
 	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		if (strlen(commands[i].word) == len &&
 		    memcmp(commands[i].word, line, len) == 0)
-			return &commands[i];
-	return NULL;
+			return commands[i];
+	return (struct command){.word = NULL};
 }
 
 /* The operand is the rest of the line: names may have blanks. */
@@ -330,24 +284,28 @@ static void
 command(struct client *c, const char *line)
 {
 	const char *operand;
-	const struct command *cmd = find(line, &operand);
+	const struct command cmd = find(line, &operand);
 	char words[128];
 
-	if (cmd == NULL || (cmd->operand == NULL && operand != NULL)) {
+	if (cmd.word == NULL || (cmd.operand == NULL && operand != NULL)) {
 		say_words(c, false, "unknown command");
-	} else if (cmd->root && !c->root) {
+	} else if (cmd.root && !c->root) {
 		snprintf(words, sizeof(words),
 		    "`%s` requires root; group wesher may only use status, "
 		    "monitor and check",
-		    cmd->word);
+		    cmd.word);
 		say_words(c, false, words);
-	} else if (cmd->operand != NULL && cmd->operand[0] != '[' &&
+	} else if (cmd.operand != NULL && cmd.operand[0] != '[' &&
 		   (operand == NULL || *operand == '\0')) {
 		snprintf(words, sizeof(words), "`%s` requires an operand: %s",
-		    cmd->word, cmd->operand);
+		    cmd.word, cmd.operand);
 		say_words(c, false, words);
-	} else
-		cmd->run(c, operand);
+	} else if (cmd.op != NULL)
+		run_op(c, cmd.op, operand);
+	else if (cmd.check != NULL)
+		run_check(c, cmd.check, operand);
+	else if (cmd.run != NULL)
+		cmd.run(c);
 }
 
 static void
@@ -439,26 +397,6 @@ on_deadline(evutil_socket_t fd, short what, void *arg)
 	client_free(arg);
 }
 
-/* Without a descriptor the client still waits, and poll(2) would say so again
- * and again: pause. */
-static void
-rest(void)
-{
-	struct timeval tv = {.tv_usec = REST_TIME};
-
-	event_del(&ctl.ev_accept);
-	evtimer_add(&ctl.ev_rested, &tv);
-}
-
-static void
-on_rested(evutil_socket_t fd, short what, void *arg)
-{
-	(void)fd;
-	(void)what;
-	(void)arg;
-	event_add(&ctl.ev_accept, NULL);
-}
-
 static bool
 is_root(int s)
 {
@@ -489,20 +427,13 @@ client_new(int s)
 }
 
 static void
-on_accept(evutil_socket_t fd, short what, void *arg)
+on_accept(int s, const struct sockaddr *from, socklen_t len)
 {
 	struct timeval tv = {.tv_sec = CLIENT_TIME};
 	struct client *c;
-	int s;
 
-	(void)what;
-	(void)arg;
-	s = accept4(fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-	if (s == -1) {
-		if (errno != EAGAIN && errno != EINTR)
-			rest();
-		return;
-	}
+	(void)from;
+	(void)len;
 	if ((c = client_new(s)) == NULL) {
 		close(s);
 		return;
@@ -524,12 +455,9 @@ control_start(struct event_base *base, int fd, const struct control_ops *ops)
 	TAILQ_INIT(&ctl.clients);
 	if (evutil_make_socket_nonblocking(fd) == -1 ||
 	    evtimer_assign(&ctl.ev_refresh, base, on_refresh_timeout, NULL) ==
-		-1 ||
-	    evtimer_assign(&ctl.ev_rested, base, on_rested, NULL) == -1 ||
-	    event_assign(&ctl.ev_accept, base, fd, EV_READ | EV_PERSIST,
-		on_accept, NULL) == -1)
+		-1)
 		return -1;
-	return event_add(&ctl.ev_accept, NULL);
+	return listener_start(&ctl.listener, base, fd, on_accept);
 }
 
 void
@@ -537,8 +465,7 @@ control_stop(void)
 {
 	struct client *c;
 
-	event_del(&ctl.ev_accept);
-	event_del(&ctl.ev_rested);
+	listener_stop(&ctl.listener);
 	event_del(&ctl.ev_refresh);
 	while ((c = TAILQ_FIRST(&ctl.clients)) != NULL)
 		client_free(c);

@@ -19,19 +19,16 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/event_struct.h>
-#include <sodium.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "wesher/proto/stream_frame.h"
+#include "wesher/net/listener.h"
+#include "wesher/net/stream_block.h"
 #include "wesher/net/stream_limit.h"
 #include "wesher/proto/replay.h"
 #include "wesher/net/tcp.h"
 #include "wesher/proto/message.h"
-
-#define READ_PIECE 4096 /* libevent's */
-#define READ_MOST  65536
-#define READ_TURNS 16 /* before other streams have their turn */
 
 struct conn {
 	struct limited_stream use; /* first: see conn_of */
@@ -45,15 +42,13 @@ struct conn {
 	uint32_t id; /* outgoing: the core's */
 	const char *why; /* outgoing: it could not even connect */
 	uint32_t key; /* incoming: the one of the request */
-	uint32_t need; /* block length, 0 = header not seen */
-	uint8_t *block; /* the part received, with its header */
-	size_t have, room;
+	struct stream_block block;
 };
 
 static struct {
 	struct net_config cfg;
 	struct net_counters *count;
-	struct event ev_accept, ev_resume;
+	struct listener listener;
 	struct stream_limit limit;
 	struct replay heard;
 	struct lzw_encoder lzw;
@@ -66,20 +61,12 @@ conn_of(struct limited_stream *u)
 }
 
 static void
-block_free(struct conn *c)
-{
-	free(c->block);
-	c->block = NULL;
-	c->have = c->room = 0;
-}
-
-static void
 conn_free(struct conn *c)
 {
 	stream_limit_remove(&st.limit, &c->use);
 	event_del(&c->deadline);
 	bufferevent_free(c->bev);
-	block_free(c);
+	stream_block_free(&c->block);
 	free(c);
 }
 
@@ -223,7 +210,7 @@ opened(struct conn *c, const uint8_t *plain, size_t len)
 		}
 		body = memcpy(owned, body, bodylen);
 	}
-	block_free(c);
+	stream_block_free(&c->block);
 	if (err < 0)
 		conn_fail(c, NET_MALFORMED, msg_error_str(err));
 	else
@@ -233,11 +220,11 @@ opened(struct conn *c, const uint8_t *plain, size_t len)
 static void
 open_block(struct conn *c)
 {
-	uint8_t *wire = c->block, *plain;
+	uint8_t *wire = c->block.data, *plain;
 	ssize_t n;
 
-	n = seal_open_here(
-	    st.cfg.seal, wire + FRAME_HEAD, c->need, wire, FRAME_HEAD, &plain);
+	n = seal_open_here(st.cfg.seal, wire + FRAME_HEAD, c->block.need, wire,
+	    FRAME_HEAD, &plain);
 	if (n == -1) {
 		conn_fail(c, NET_NOT_SEALED,
 		    "no cluster key opens it (another mesh, or a member with "
@@ -262,60 +249,11 @@ read_header(struct conn *c, struct evbuffer *in)
 		conn_fail(c, NET_NOT_SEALED, "not encrypted");
 		return -1;
 	}
-	c->need = frame_length(head);
-	if (c->need <= SEAL_OVERHEAD || c->need > HELD_MAX - FRAME_HEAD) {
+	c->block.need = frame_length(head);
+	if (c->block.need <= SEAL_OVERHEAD ||
+	    c->block.need > HELD_MAX - FRAME_HEAD) {
 		conn_fail(c, NET_LENGTH, "its length is out of range");
 		return -1;
-	}
-	return 0;
-}
-
-/* Make room for the next piece of a block, an eighth of what is there. */
-static int
-block_grow(struct conn *c)
-{
-	size_t total = FRAME_HEAD + (size_t)c->need, piece = c->have / 8;
-	uint8_t *p;
-
-	if (c->have < c->room)
-		return 0;
-	if (piece < READ_PIECE)
-		piece = READ_PIECE;
-	if (piece > READ_MOST)
-		piece = READ_MOST;
-	if (piece > total - c->have)
-		piece = total - c->have;
-	if ((p = realloc(c->block, c->have + piece)) == NULL)
-		return -1;
-	c->block = p;
-	c->room = c->have + piece;
-	return 0;
-}
-
-/*
- * Read all that has arrived. libevent would read 4 KiB at a time, and copy a
- * large block into one piece at the end. End of file and errors are left to it.
- * 0, or -1 when out of memory.
- */
-static int
-read_block(struct conn *c, struct evbuffer *in)
-{
-	size_t total = FRAME_HEAD + (size_t)c->need, want;
-	evutil_socket_t fd = bufferevent_getfd(c->bev);
-	unsigned turns;
-	ssize_t n = 1;
-
-	for (turns = 0; c->have < total && n > 0 && turns < READ_TURNS;
-	     turns++) {
-		if (block_grow(c) == -1)
-			return -1;
-		want = c->room - c->have;
-		if (evbuffer_get_length(in) > 0)
-			n = evbuffer_remove(in, c->block + c->have, want);
-		else
-			n = read(fd, c->block + c->have, want);
-		if (n > 0)
-			c->have += (size_t)n;
 	}
 	return 0;
 }
@@ -324,8 +262,8 @@ read_block(struct conn *c, struct evbuffer *in)
 static bool
 may_hold(struct conn *c, struct evbuffer *in)
 {
-	stream_limit_set(
-	    &st.limit, &c->use, c->use.kind, c->have + evbuffer_get_length(in));
+	stream_limit_set(&st.limit, &c->use, c->use.kind,
+	    c->block.have + evbuffer_get_length(in));
 	return keep_limits(c, "too many bytes before authentication");
 }
 
@@ -342,14 +280,15 @@ on_read(struct bufferevent *bev, void *arg)
 	}
 	if (!may_hold(c, in))
 		return;
-	if (c->need == 0 && evbuffer_get_length(in) >= FRAME_HEAD &&
+	if (c->block.need == 0 && evbuffer_get_length(in) >= FRAME_HEAD &&
 	    read_header(c, in) == -1)
 		return;
-	if (c->need == 0)
+	if (c->block.need == 0)
 		return;
-	if (read_block(c, in) == -1)
+	if (stream_block_read(&c->block, bev) == -1)
 		conn_fail(c, NET_CROWD, strerror(ENOMEM));
-	else if (may_hold(c, in) && c->have == FRAME_HEAD + (size_t)c->need)
+	else if (may_hold(c, in) &&
+		 c->block.have == FRAME_HEAD + (size_t)c->block.need)
 		open_block(c);
 }
 
@@ -441,50 +380,15 @@ conn_new(int fd, const struct ipport *peer, bool incoming)
 	return c;
 }
 
-/* Out of descriptors or memory: the socket stays readable, so wait a moment
- * instead of spinning. */
 static void
-rest(int error)
+on_accept(int s, const struct sockaddr *sa, socklen_t len)
 {
-	struct timeval tv = {.tv_usec = STREAM_REST * 1000};
-
-	if (error != EMFILE && error != ENFILE && error != ENOBUFS &&
-	    error != ENOMEM)
-		return;
-	log_debug("accept: %s", strerror(error));
-	event_del(&st.ev_accept);
-	evtimer_add(&st.ev_resume, &tv);
-}
-
-static void
-on_resume(evutil_socket_t fd, short what, void *arg)
-{
-	(void)fd;
-	(void)what;
-	(void)arg;
-	event_add(&st.ev_accept, NULL);
-}
-
-static void
-on_accept(evutil_socket_t fd, short what, void *arg)
-{
-	struct sockaddr_storage ss;
-	socklen_t slen = sizeof(ss);
 	struct net_local at;
 	struct ipport from;
 	struct conn *c;
-	int s;
 
-	(void)what;
-	(void)arg;
-	s = accept4(
-	    fd, (struct sockaddr *)&ss, &slen, SOCK_NONBLOCK | SOCK_CLOEXEC);
-	if (s == -1) {
-		rest(errno);
-		return;
-	}
 	net_local_stream(s, &at);
-	if (ipport_from_sockaddr((struct sockaddr *)&ss, slen, &from) == -1 ||
+	if (ipport_from_sockaddr(sa, len, &from) == -1 ||
 	    !net_allows(&from, &at) || (c = conn_new(s, &from, true)) == NULL) {
 		close(s);
 		return;
@@ -580,11 +484,7 @@ tcp_start(const struct net_config *cfg, struct net_counters *count)
 	st.count = count;
 	stream_limit_init(&st.limit);
 	replay_init(&st.heard);
-	(void)evtimer_assign(&st.ev_resume, cfg->base, on_resume, NULL);
-	if (event_assign(&st.ev_accept, cfg->base, cfg->tcp,
-		EV_READ | EV_PERSIST, on_accept, NULL) == -1)
-		return -1;
-	return event_add(&st.ev_accept, NULL);
+	return listener_start(&st.listener, cfg->base, cfg->tcp, on_accept);
 }
 
 void
@@ -592,8 +492,7 @@ tcp_stop(void)
 {
 	struct limited_stream *u;
 
-	event_del(&st.ev_accept);
-	event_del(&st.ev_resume);
+	listener_stop(&st.listener);
 	while ((u = TAILQ_FIRST(&st.limit.list)) != NULL)
 		conn_free(conn_of(u));
 }

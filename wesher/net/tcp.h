@@ -5,7 +5,6 @@
 
 /* The TCP part of udp.h, for udp.c only. */
 #define STREAM_TIMEOUT 30000 /* ms for each phase; half more for all */
-#define STREAM_REST    100 /* ms without accepting when out of descriptors */
 
 int tcp_start(const struct net_config *cfg, struct net_counters *c);
 void tcp_stop(void);
