@@ -38,4 +38,10 @@ done
 for tsv in members merge mesh node; do
 	check "bench-$tsv.tsv has points" test -s "$O/bench-$tsv.tsv"
 done
+# Both sides have a figure; whether one is worse is not judged here.
+against() {
+	regress/bench/against HEAD loss |
+	    grep -E '^lost .* packets +[0-9]+ +[0-9]+ '
+}
+[ ! -e .git ] || check "a comparison with a commit" against
 done_testing

@@ -32,6 +32,7 @@ make format | regress/check/format.t | -s format-check
 make diagrams | regress/check/diagrams.t | $dir/draw
 regress/vm/run regress/e2e/three | regress/vm/core.t | regress/e2e/three
 regress/bench/run full packets | regress/bench/bench.t | regress/bench/run short
+regress/bench/against c815503 | regress/bench/bench.t | regress/bench/against HEAD
 regress/sim/run full nat_change | regress/sim/sim.t | regress/sim/run "$LENGTH"
 build/sim/spread -s 7 full | regress/sim/sim.t | -s "$1" short
 sudo WESHER_TEST_USERSPACE=1 regress/e2e/suspend | regress/e2e/more.t | suspend
