@@ -50,12 +50,11 @@ bool ipaddr_eq(const struct ipaddr *a, const struct ipaddr *b);
 /* Is a in the list? */
 bool ipaddr_in(const struct ipaddr *a, const struct ipaddr *list, size_t n);
 
-/* False for len 0. Private is RFC 1918, RFC 6598 and fc00::/7. */
+/* False for len 0. */
 bool ipaddr_is_any(const struct ipaddr *a);
 bool ipaddr_is_loopback(const struct ipaddr *a);
 bool ipaddr_is_linklocal(const struct ipaddr *a);
 bool ipaddr_is_multicast(const struct ipaddr *a); /* and 255.255.255.255 */
-bool ipaddr_is_private(const struct ipaddr *a);
 
 /* Parse ADDR/BITS and zero the host bits. 0 or -1. */
 int ipnet_parse(const char *s, struct ipnet *out);

@@ -48,6 +48,5 @@ bool admission_valid(const struct admins *by, const struct admission *a,
 /* KEY[,KEY] in base64. */
 #define ADMINS_TEXT (ADMIN_KEYS * 45)
 bool admins_parse(const char *text, struct admins *out);
-const char *admins_str(const struct admins *a, char text[ADMINS_TEXT]);
 
 #endif

@@ -69,16 +69,3 @@ overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
 			out->b[bit / 8] |= (uint8_t)(0x80 >> (bit % 8));
 	}
 }
-
-int
-overlay_first(const struct ipnet *net, const char *name, size_t namelen,
-    unsigned from, struct ipaddr *out)
-{
-	for (; from <= 255; from++) {
-		overlay_addr(net, name, namelen, from, out);
-		if (check_overlay_host(net, out))
-			return (int)from;
-	}
-	memset(out, 0, sizeof(*out));
-	return -1;
-}

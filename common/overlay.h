@@ -14,8 +14,4 @@
 void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
     unsigned attempt, struct ipaddr *out);
 
-/* The first attempt from `from` to 255 with a usable address, or -1. */
-int overlay_first(const struct ipnet *net, const char *name, size_t namelen,
-    unsigned from, struct ipaddr *out);
-
 #endif

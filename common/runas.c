@@ -4,7 +4,6 @@
  * does the gossip process between fork and exec.
  */
 #include <sys/auxv.h>
-#include <sys/prctl.h>
 #include <sys/types.h>
 
 #include <errno.h>
@@ -58,20 +57,6 @@ runas_ids(const struct runas *as)
 	    setresgid(as->gid, as->gid, as->gid) == -1)
 		return -1;
 	return setresuid(as->uid, as->uid, as->uid);
-}
-
-int
-runas_become(const struct runas *as)
-{
-	if (geteuid() != 0)
-		return 0;
-	if (as->uid == 0 || as->gid == 0) {
-		errno = EINVAL;
-		return -1;
-	}
-	if (runas_ids(as) == -1)
-		return -1;
-	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }
 
 int

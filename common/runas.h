@@ -21,10 +21,6 @@ int runas_find(const char *user, struct runas *out, char *err, size_t errlen);
 /* Set the ids and drop all groups, for good. 0, or -1 (errno). */
 int runas_ids(const struct runas *as);
 
-/* If this is root, become that user for good, without groups, capabilities or a
- * way to gain them. 0, or -1 (errno), and the caller must not continue. */
-int runas_become(const struct runas *as);
-
 /* Is this process set-user-ID, or has its file capabilities? Then any user
  * could have chosen the options. */
 int runas_elevated(void);

@@ -501,7 +501,7 @@ start(void)
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, pub, WG_KEY_LEN);
 	strlcpy(p->name, "vm", sizeof(p->name));
-	(void)overlay_first(&pol.overlay, "vm", 2, 0, &self);
+	overlay_addr(&pol.overlay, "vm", 2, 0, &self);
 	if ((r = rtnl_open(IFACE)) != 0 || (r = rtnl_link_create(IFACE)) != 0 ||
 	    (r = wg_open(IFACE, "wireguard")) != 0)
 		errx(1, "this kernel has no WireGuard: %s", strerror(-r));

@@ -8,6 +8,7 @@
 #include "wesher/cli/invitation.h"
 #include "wesher/mesh/admitted.h"
 #include "regress/fuzz/fuzz.h"
+#include "wesher/lib/admins_str.h"
 
 static struct conf c, back;
 

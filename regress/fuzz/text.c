@@ -74,7 +74,6 @@ check_addr(char *s)
 	struct ipnet net, again;
 	struct ipport ep;
 	struct sockaddr_storage ss;
-	int n;
 
 	if (ipaddr_parse(s, &a) == 0) {
 		must(ipaddr_parse(ipaddr_str(&a, text), &b) == 0);
@@ -96,8 +95,6 @@ check_addr(char *s)
 		must(ipnet_contains(&net, &net.ip));
 		overlay_addr(&net, "test1", 5, 0, &a);
 		must(ipnet_contains(&net, &a));
-		n = overlay_first(&net, "test1", 5, 0, &a);
-		must(n == -1 || check_overlay_host(&net, &a));
 		must(!check_overlay_host(&net, &a) || ipnet_contains(&net, &a));
 	}
 }

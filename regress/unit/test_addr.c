@@ -14,6 +14,7 @@
 #include <sys/un.h>
 
 #include "common/addr.h"
+#include "wesher/net/local_addr.h"
 
 static struct ipaddr
 ip(const char *s)

@@ -21,6 +21,7 @@
 #include "wesher/cli/invitation.h"
 #include "wesher/cli/option_value.h"
 #include "wesher/proto/node_meta.h"
+#include "wesher/lib/admins_str.h"
 
 static struct admins admins;
 static uint8_t secret[2][ADMIN_SECRET_LEN];

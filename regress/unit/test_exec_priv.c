@@ -33,6 +33,7 @@
 #include "common/log.h"
 #include "common/runas.h"
 #include "priv/args.h"
+#include "wesher/cli/control_client.h"
 
 #define KEY "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 

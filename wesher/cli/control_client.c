@@ -5,6 +5,7 @@
  * answer is bounded in size and time, a field of it may be missing or of another
  * type, and every string is escaped before it comes near a terminal.
  */
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -287,4 +288,18 @@ reply_is(const json_t *obj, const char *key, const char *want)
 	const char *s = json_string_value(json_object_get(obj, key));
 
 	return s != NULL && strcmp(s, want) == 0;
+}
+
+int
+runas_become(const struct runas *as)
+{
+	if (geteuid() != 0)
+		return 0;
+	if (as->uid == 0 || as->gid == 0) {
+		errno = EINVAL;
+		return -1;
+	}
+	if (runas_ids(as) == -1)
+		return -1;
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }

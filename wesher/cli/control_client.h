@@ -60,4 +60,9 @@ long long reply_number(const json_t *obj, const char *key);
 /* Has obj a string of that name with that value? */
 bool reply_is(const json_t *obj, const char *key, const char *want);
 
+struct runas;
+/* If this is root, become that user for good, without groups, capabilities or a
+ * way to gain them. 0, or -1 (errno), and the caller must not continue. */
+int runas_become(const struct runas *as);
+
 #endif

@@ -22,6 +22,7 @@
 #include "common/privmsg.h"
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/find_priv.h"
+#include "wesher/lib/admins_str.h"
 
 #define PATH_SAFE "PATH=/usr/sbin:/usr/bin:/sbin:/bin"
 

@@ -18,6 +18,7 @@
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
 #include "wesher/lib/host_port.h"
+#include "wesher/lib/admins_str.h"
 
 #define HEAD  "wesher-invitation-1"
 #define URL64 sodium_base64_VARIANT_URLSAFE_NO_PADDING

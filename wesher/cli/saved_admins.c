@@ -14,6 +14,7 @@
 #include "common/fileio.h"
 #include "common/log.h"
 #include "wesher/cli/saved_admins.h"
+#include "wesher/lib/admins_str.h"
 
 #define DIR "/var/lib/wesher-priv"
 

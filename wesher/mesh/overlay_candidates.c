@@ -78,3 +78,16 @@ candidates_count(const struct candidates *c)
 	}
 	return n;
 }
+
+int
+overlay_first(const struct ipnet *net, const char *name, size_t namelen,
+    unsigned from, struct ipaddr *out)
+{
+	for (; from <= 255; from++) {
+		overlay_addr(net, name, namelen, from, out);
+		if (check_overlay_host(net, out))
+			return (int)from;
+	}
+	memset(out, 0, sizeof(*out));
+	return -1;
+}

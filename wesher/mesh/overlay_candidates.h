@@ -40,4 +40,8 @@ int candidates_find(const struct candidates *c, enum candidate_use use);
 /* The number of different addresses that a host may have. */
 unsigned candidates_count(const struct candidates *c);
 
+/* The first attempt from `from` to 255 with a usable address, or -1. */
+int overlay_first(const struct ipnet *net, const char *name, size_t namelen,
+    unsigned from, struct ipaddr *out);
+
 #endif

@@ -15,6 +15,7 @@
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/proto/message.h"
+#include "wesher/net/local_addr.h"
 
 #define ID    0x80000000u /* streams of swim/ have lower numbers */
 #define CALL  0x40000000u /* with ID: a call, not a question */

@@ -14,6 +14,7 @@
 #include "common/base64.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/lib/admins_str.h"
 
 #define NOTE 256
 

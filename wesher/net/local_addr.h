@@ -59,4 +59,7 @@ bool local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
 /* Is it one of the host's? */
 bool local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip);
 
+/* RFC 1918, RFC 6598 and fc00::/7. */
+bool ipaddr_is_private(const struct ipaddr *a);
+
 #endif
