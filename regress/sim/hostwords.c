@@ -233,26 +233,31 @@ hosts_dark(struct cluster *c)
 	return n;
 }
 
+/* Is it a daemon that lacks a tunnel? */
+static bool
+is_dark(struct cluster *c, unsigned i)
+{
+	unsigned j;
+
+	if (c->node[i].is_go || c->node[i].host->mesh == NULL)
+		return false;
+	if (c->node[i].s == NULL)
+		return true;
+	/* Without routers and Go members one direction tells both. */
+	for (j = c->lean ? i : 0; j < c->n; j++)
+		if (j != i && c->node[j].s != NULL && !host_reaches(c, i, j))
+			return true;
+	return false;
+}
+
 /* The first daemon that lacks a tunnel, or c->n. */
 static unsigned
 first_dark(struct cluster *c)
 {
-	unsigned i, j, k;
+	unsigned k = 0;
 
-	for (k = 0; k < c->n; k++) {
-		i = (c->dark_hint + k) % c->n;
-		if (c->node[i].is_go || c->node[i].host->mesh == NULL)
-			continue;
-		if (c->node[i].s == NULL)
-			break;
-		/* Without routers and Go members one direction tells both. */
-		for (j = c->lean ? i : 0; j < c->n; j++)
-			if (j != i && c->node[j].s != NULL &&
-			    !host_reaches(c, i, j))
-				break;
-		if (j < c->n)
-			break;
-	}
+	while (k < c->n && !is_dark(c, (c->dark_hint + k) % c->n))
+		k++;
 	c->dark_hint = k < c->n ? (c->dark_hint + k) % c->n : 0;
 	return k;
 }
@@ -260,8 +265,9 @@ first_dark(struct cluster *c)
 bool
 hosts_whole(struct cluster *c)
 {
-	return is_fullmesh(c) && first_dark(c) == c->n &&
-	       hosts_collisions(c) == 0;
+	/* The last one that lacked a tunnel saves reading all tables. */
+	return !is_dark(c, c->dark_hint) && is_fullmesh(c) &&
+	       first_dark(c) == c->n && hosts_collisions(c) == 0;
 }
 
 static bool
