@@ -122,8 +122,9 @@ write_state(struct mesh *m)
 	m->state.nnodes = nhad;
 	free(nodes);
 #ifdef __GLIBC__
-	/* Joins and the text leave free pages amid the heap. */
-	(void)malloc_trim(0);
+	/* The text of a large mesh was made of many small pieces. */
+	if (n > NODES_KEPT)
+		(void)malloc_trim(0);
 #endif
 	return rc;
 }

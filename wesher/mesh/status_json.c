@@ -156,7 +156,7 @@ put_value(FILE *out, const char *before, json_t *value)
 	return ok;
 }
 
-/* Members are written without jansson's values, which take thrice as long. */
+/* Members are written without jansson's values, which take far longer. */
 struct writer {
 	FILE *out;
 	bool rows; /* status_row.h */

@@ -3,7 +3,7 @@
 
 /*
  * For the table of `wesher status` a member is an array of these values, which is
- * read in a third of the time of an object. The command and the daemon may be of
+ * far quicker to read than an object. The command and the daemon may be of
  * different releases: add new values at the end.
  */
 enum status_row {
