@@ -21,10 +21,10 @@ struct pend {
 
 #define BATCH 512
 struct batch {
-	struct wg_change wg[BATCH];
-	struct rtnl_change del[BATCH], add[BATCH];
 	int wgerr[BATCH], delerr[BATCH], adderr[BATCH];
 	size_t nwg, ndel, nadd, npend;
+	struct wg_change wg[BATCH];
+	struct rtnl_change del[BATCH], add[BATCH];
 	struct pend pend[BATCH];
 };
 
@@ -38,14 +38,12 @@ struct priv {
 	int boundary;
 	struct wgkey *wgkey;
 	char name[NAME_MAX_LEN + 1]; /* the kernel's host name */
-	struct batch batch;
 	struct bucket changes, vacants; /* limits of requests */
 	struct bucket said; /* limit of log lines about refusals and repairs */
 	uint64_t refused;
 	struct priv_alive alive; /* the last ALIVE */
 
-	/* records for the gossip process */
-	union priv_msg out[OUTQ_MAX];
+	/* records for the gossip process, in `out` */
 	size_t outhead, nout;
 	bool adopting, stats; /* STATs are being sent */
 	uint32_t stats_seq;
@@ -59,6 +57,10 @@ struct priv {
 	int64_t repair_wait; /* ms to the next try while a repair fails, or 0 */
 	bool hosts_failed, hosts_look; /* hosts_look: only check the file */
 	struct hosts *hosts; /* NULL with --no-etc-hosts */
+
+	/* Last, since most of their pages are never touched. */
+	struct batch batch;
+	union priv_msg out[OUTQ_MAX];
 };
 
 /* Queue HELLO and a STAT for each adopted peer. */
