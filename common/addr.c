@@ -115,7 +115,7 @@ ipport_cmp(const struct ipport *a, const struct ipport *b)
 bool
 ipaddr_eq(const struct ipaddr *a, const struct ipaddr *b)
 {
-	return ipaddr_cmp(a, b) == 0;
+	return a->len == b->len && memcmp(a->b, b->b, sizeof(a->b)) == 0;
 }
 
 bool

@@ -20,7 +20,7 @@ peer_table_reserve(struct peers *ps)
 	const unsigned size = t->size == 0 ? SIZE_MIN : 2 * t->size;
 	struct peer **chains, *p;
 
-	if (ps->n < t->size + t->size / 2)
+	if (ps->n < t->size + t->size / 4)
 		return true;
 	if ((chains = calloc(size, 2 * sizeof(*chains))) == NULL)
 		return false;

@@ -38,9 +38,8 @@ int
 meta_key_parse(const char *s, size_t len, uint8_t key[32])
 {
 	char b[KEY_TEXT];
-	uint32_t bits = 0;
 	size_t i, n = 0;
-	unsigned v, bad = 0, nbits = 0;
+	unsigned bad = 0;
 
 	for (i = 0; i < len; i++) {
 		if (s[i] == '\r' || s[i] == '\n')
@@ -52,12 +51,16 @@ meta_key_parse(const char *s, size_t len, uint8_t key[32])
 	if (n != sizeof(b) || b[n - 1] != '=')
 		return -1;
 	/* Go ignores the two unused bits at the end. */
-	for (i = 0; i < n - 1; i++) {
-		v = digit(b[i]);
-		bad |= v;
-		bits = bits << 6 | (v & 63);
-		if ((nbits += 6) >= 8)
-			*key++ = (uint8_t)(bits >> (nbits -= 8));
+	b[n - 1] = 'A';
+	for (i = 0; i < n; i += 4) {
+		const unsigned v[4] = {digit(b[i]), digit(b[i + 1]),
+		    digit(b[i + 2]), digit(b[i + 3])};
+
+		bad |= v[0] | v[1] | v[2] | v[3];
+		*key++ = (uint8_t)(v[0] << 2 | v[1] >> 4);
+		*key++ = (uint8_t)(v[1] << 4 | v[2] >> 2);
+		if (i + 4 < n)
+			*key++ = (uint8_t)(v[2] << 6 | v[3]);
 	}
 	return bad & 64 ? -1 : 0;
 }
