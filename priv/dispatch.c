@@ -275,13 +275,12 @@ sane_peer_set(const struct priv_peer_set *s)
 {
 	struct ipaddr a;
 	struct ipport e;
-	static const char zeros[sizeof(s->name)];
 
 	return s->pad == 0 &&
 	       (s->flags & ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE |
 			       PRIV_PEER_KEEPALIVE)) == 0 &&
-	       memcmp(s->name + s->namelen, zeros,
-		   sizeof(zeros) - s->namelen) == 0 &&
+	       check_is_zero(
+		   s->name + s->namelen, sizeof(s->name) - s->namelen) &&
 	       priv_ip_from(&a, &s->addr) && priv_ep_from(&e, &s->endpoint);
 }
 
