@@ -48,7 +48,7 @@ test_alive_while_waiting_for_an_address(void **state)
 	answer(0);
 	net("", "");
 	run_for(60 * US_PER_S, false);
-	assert_true(count(PRIV_ALIVE) >= 60 / PRIV_ALIVE_INTERVAL);
+	assert_true(count(PRIV_ALIVE) >= 6);
 	assert_int_equal(count(PRIV_SYNC), 0);
 	net("192.0.2.1", "");
 	run_for(0, false);
