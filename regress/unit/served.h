@@ -1,6 +1,6 @@
 /*
  * For tests of servers in an event loop: clients, what they receive, and an
- * accept4(2) that can run out of descriptors. Include it once, after cmocka.h.
+ * accept4(2) that can be made to fail. Include it once, after cmocka.h.
  */
 #ifndef SERVED_H
 #define SERVED_H
@@ -23,7 +23,7 @@ static struct {
 	/* the address that the clients connect to */
 	struct sockaddr_storage at;
 	socklen_t len;
-	bool full; /* accept4(2) fails: no descriptor is left */
+	int error; /* of accept4(2); 0: it works */
 	unsigned accepts;
 } served;
 
@@ -31,9 +31,9 @@ int
 accept4(int fd, struct sockaddr *sa, socklen_t *len, int flags)
 {
 	served.accepts++;
-	if (!served.full || served.accepts > 1000)
+	if (served.error == 0 || served.accepts > 1000)
 		return (int)syscall(SYS_accept4, fd, sa, len, flags);
-	errno = EMFILE;
+	errno = served.error;
 	return -1;
 }
 
@@ -88,6 +88,20 @@ take(int fd, char *buf, size_t cap)
 	}
 	fail_msg("the client was not let go");
 	return 0;
+}
+
+/* While accept4(2) fails the event loop does not spin. Returns a waiting client. */
+static int
+client_not_accepted(const char *text, int error)
+{
+	int fd = client(text);
+
+	served.error = error;
+	served.accepts = 0;
+	turn(300);
+	assert_in_range(served.accepts, 1, 99);
+	served.error = 0;
+	return fd;
 }
 
 #endif

@@ -340,21 +340,18 @@ test_refreshes_are_shared(void **state)
 		assert_true(take(fds[i], buf, sizeof(buf)) > 0);
 }
 
-/* Without descriptors the event loop does not spin, and clients are accepted
- * later. */
+/* For lack of descriptors, or by a security module. Clients are served later. */
 static void
-test_no_descriptors(void **state)
+test_accept_fails(void **state)
 {
 	char buf[64];
 	int fd;
 
 	(void)state;
-	served.full = w.prompt = true;
-	fd = client("status\n");
-	turn(300);
-	assert_true(served.accepts >= 1);
-	assert_true(served.accepts < 100);
-	served.full = false;
+	w.prompt = true;
+	fd = client_not_accepted("status\n", EMFILE);
+	assert_true(take(fd, buf, sizeof(buf)) > 0);
+	fd = client_not_accepted("status\n", EACCES);
 	assert_true(take(fd, buf, sizeof(buf)) > 0);
 }
 
@@ -806,7 +803,7 @@ main(void)
 	    T(test_half_closed_client_is_answered),
 	    T(test_clients_that_hang_up),
 	    T(test_refreshes_are_shared),
-	    T(test_no_descriptors),
+	    T(test_accept_fails),
 	    T(test_slow_client_is_let_go),
 	    T(test_root_steers),
 	    T(test_any_bytes),

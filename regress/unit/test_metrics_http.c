@@ -529,19 +529,16 @@ without_memory(void **state)
 	is_served();
 }
 
-/* Without descriptors the event loop does not spin, and clients are accepted
- * later. */
+/* For lack of descriptors, or by a security module. Clients are served later. */
 static void
-without_descriptors(void **state)
+accept_fails(void **state)
 {
 	int fd;
 
 	(void)state;
-	served.full = true;
-	fd = client(GET);
-	turn(300);
-	assert_in_range(served.accepts, 1, 99);
-	served.full = false;
+	fd = client_not_accepted(GET, EMFILE);
+	assert_true(take(fd, answer, sizeof(answer)) > 0);
+	fd = client_not_accepted(GET, EACCES);
 	assert_true(take(fd, answer, sizeof(answer)) > 0);
 	is_served();
 }
@@ -570,7 +567,7 @@ main(void)
 	    T(client_that_does_not_wait),
 	    T(two_requests_at_once),
 	    T(without_memory),
-	    T(without_descriptors),
+	    T(accept_fails),
 	};
 
 	return cmocka_run_group_tests_name("metrics", tests, NULL, NULL);

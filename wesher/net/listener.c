@@ -31,8 +31,7 @@ on_accept(evutil_socket_t fd, short what, void *arg)
 	(void)what;
 	if (s != -1) {
 		l->accepted(s, (struct sockaddr *)&ss, len);
-	} else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
-		   errno == ENOMEM) {
+	} else if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
 		/* The socket stays readable: wait instead of spinning. */
 		log_debug("accept: %s", strerror(errno));
 		event_del(&l->accept);
