@@ -1,6 +1,6 @@
 /*
- * The block of a TCP stream while it is received, in the gossip process. Its length
- * is a stranger's claim, so memory grows only with the bytes that came.
+ * The blocks of a TCP stream, in the gossip process. The length of a received one is
+ * a stranger's claim, so memory grows only with the bytes that came.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -68,4 +68,29 @@ stream_block_read(struct stream_block *b, struct bufferevent *bev)
 			b->have += (size_t)n;
 	}
 	return 0;
+}
+
+static void
+sent_free(const void *p, size_t len, void *block)
+{
+	(void)p;
+	(void)len;
+	free(block);
+}
+
+int
+stream_block_write(
+    struct bufferevent *bev, struct seal *seal, const uint8_t *msg, size_t len)
+{
+	static struct lzw_encoder lzw;
+	struct evbuffer *out = bufferevent_get_output(bev);
+	size_t n;
+	uint8_t *block = frame_seal(seal, &lzw, msg, len, &n);
+
+	if (block == NULL)
+		return -1;
+	if (evbuffer_add_reference(out, block, n, sent_free, block) == 0)
+		return 0;
+	free(block);
+	return -1;
 }

@@ -11,6 +11,7 @@ struct stream_block {
 };
 
 struct bufferevent;
+struct seal;
 
 /*
  * Read what has arrived of it. End of file and errors are left to libevent. 0, or
@@ -18,5 +19,9 @@ struct bufferevent;
  */
 int stream_block_read(struct stream_block *b, struct bufferevent *bev);
 void stream_block_free(struct stream_block *b);
+
+/* Seal a message and queue its block. 0, or -1. */
+int stream_block_write(
+    struct bufferevent *bev, struct seal *seal, const uint8_t *msg, size_t len);
 
 #endif

@@ -51,7 +51,6 @@ static struct {
 	struct listener listener;
 	struct stream_limit limit;
 	struct replay heard;
-	struct lzw_encoder lzw;
 } st;
 
 static struct conn *
@@ -123,36 +122,19 @@ keep_limits(struct conn *c, const char *why)
 	return true;
 }
 
-static void
-sent_free(const void *p, size_t len, void *block)
-{
-	(void)p;
-	(void)len;
-	free(block);
-}
-
 /* 0, or -1. */
 static int
-put_block(struct evbuffer *out, uint32_t key, const uint8_t *msg, size_t len)
+put_block(struct conn *c, uint32_t key, const uint8_t *msg, size_t len)
 {
-	uint8_t *block;
-	size_t n;
-
 	seal_with(st.cfg.seal, key);
-	block = frame_seal(st.cfg.seal, &st.lzw, msg, len, &n);
-	if (block == NULL)
-		return -1;
-	if (evbuffer_add_reference(out, block, n, sent_free, block) == 0)
-		return 0;
-	free(block);
-	return -1;
+	return stream_block_write(c->bev, st.cfg.seal, msg, len);
 }
 
 static void
 answer(struct conn *c, uint8_t *reply, size_t len)
 {
 	struct evbuffer *out = bufferevent_get_output(c->bev);
-	int r = reply == NULL ? -1 : put_block(out, c->key, reply, len);
+	int r = reply == NULL ? -1 : put_block(c, c->key, reply, len);
 
 	free(reply);
 	c->answering = true;
@@ -433,8 +415,7 @@ try_connect(struct conn *c, int fd, const uint8_t *msg, size_t len)
 	socklen_t slen = ipport_to_sockaddr(&c->peer, &ss);
 	uint32_t key = st.cfg.key == NULL ? 0 : st.cfg.key(&c->peer);
 
-	if (fd == -1 ||
-	    put_block(bufferevent_get_output(c->bev), key, msg, len) == -1 ||
+	if (fd == -1 || put_block(c, key, msg, len) == -1 ||
 	    bufferevent_socket_connect(
 		c->bev, (struct sockaddr *)&ss, (int)slen) == -1)
 		return strerror(errno);
