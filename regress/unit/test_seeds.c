@@ -645,6 +645,18 @@ test_only_names_of_join_can_be_lost(void **state)
 	assert_true(seeds_deadline(j) == NEVER);
 }
 
+static void
+test_a_host_named_twice_is_one_target(void **state)
+{
+	struct seeds *j = *state;
+
+	assert_int_equal(seeds_add(j, "seed", 0), 0);
+	assert_int_equal(seeds_add(j, "seed:7946", 0), 0);
+	assert_int_equal(seeds_pending(j), 1);
+	assert_int_equal(seeds_add(j, "seed:7947", 0), 0);
+	assert_int_equal(seeds_pending(j), 2);
+}
+
 int
 main(void)
 {
@@ -672,6 +684,7 @@ main(void)
 	    T(test_many_members_share_a_lost_target),
 	    T(test_lost_and_found_by_itself),
 	    T(test_translated),
+	    T(test_a_host_named_twice_is_one_target),
 	    T(test_only_names_of_join_can_be_lost),
 	};
 

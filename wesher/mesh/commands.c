@@ -109,7 +109,7 @@ mesh_join_now(
 		    to.port, where);
 		return false;
 	}
-	if (seeds_add_now(m->seeds, where, now) == -1)
+	if (seeds_add(m->seeds, where, now) == -1)
 		return answer(false, words, len,
 		    "out of memory, or 64 hosts are being joined already");
 	log_info(

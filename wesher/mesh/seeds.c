@@ -103,17 +103,6 @@ add(struct seeds *s, const char *host, uint16_t port, bool saved, int64_t now)
 	return 0;
 }
 
-int
-seeds_add(struct seeds *s, const char *spec, int64_t now)
-{
-	char host[CONF_JOINLEN];
-	uint16_t port;
-
-	if (!host_port_parse(spec, host, sizeof(host), &port))
-		return -1;
-	return add(s, host, port, false, now);
-}
-
 static struct target *
 find(const struct seeds *s, const char *host, uint16_t port, bool saved)
 {
@@ -130,9 +119,8 @@ int
 seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now)
 {
 	char host[IPADDR_STRLEN];
-	struct target *t;
+	struct target *t = find(s, ipaddr_str(&to->ip, host), to->port, true);
 
-	t = find(s, ipaddr_str(&to->ip, host), to->port, true);
 	if (t == NULL)
 		return add(s, host, to->port, true, now);
 	t->never = false;
@@ -393,8 +381,7 @@ seeds_deadline(const struct seeds *s)
 	unsigned i;
 
 	for (i = 0; i < s->n; i++)
-		if (s->targets[i].next < d)
-			d = s->targets[i].next;
+		d = earlier(d, s->targets[i].next);
 	return d;
 }
 
@@ -476,7 +463,7 @@ seeds_again(struct seeds *s, int64_t now, bool alone)
 }
 
 int
-seeds_add_now(struct seeds *s, const char *spec, int64_t now)
+seeds_add(struct seeds *s, const char *spec, int64_t now)
 {
 	char host[CONF_JOINLEN];
 	struct target *t;
@@ -500,9 +487,8 @@ void
 seeds_drop(struct seeds *s, const struct ipport *to)
 {
 	char host[IPADDR_STRLEN];
-	struct target *t;
+	struct target *t = find(s, ipaddr_str(&to->ip, host), to->port, true);
 
-	t = find(s, ipaddr_str(&to->ip, host), to->port, true);
 	if (t == NULL)
 		return;
 	t->never = true;

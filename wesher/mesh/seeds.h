@@ -30,13 +30,13 @@ struct seeds_ops {
 struct seeds *seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port);
 void seeds_free(struct seeds *s);
 
-/* Add HOST, HOST:PORT, [v6]:PORT or a bare v6 address of --join. Returns 0, or -1
- * when it is malformed or memory is short. */
+/*
+ * Add HOST, HOST:PORT, [v6]:PORT or a bare v6 address, or try a known one again.
+ * 0, or -1: it is malformed, there are CONF_JOIN hosts, or memory is short.
+ */
 int seeds_add(struct seeds *s, const char *spec, int64_t now);
 /* Add a member of the last run, once. 0, or -1 when out of memory. */
 int seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now);
-/* As seeds_add, but try a known host again. -1 also with CONF_JOIN hosts. */
-int seeds_add_now(struct seeds *s, const char *spec, int64_t now);
 /* Do not try this member of the last run again. */
 void seeds_drop(struct seeds *s, const struct ipport *to);
 
