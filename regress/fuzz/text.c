@@ -95,7 +95,6 @@ check_addr(char *s)
 		must(ipnet_contains(&net, &net.ip));
 		overlay_addr(&net, "test1", 5, 0, &a);
 		must(ipnet_contains(&net, &a));
-		must(!check_overlay_host(&net, &a) || ipnet_contains(&net, &a));
 	}
 }
 

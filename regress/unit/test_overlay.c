@@ -145,6 +145,26 @@ test_first(void **state)
 	assert_int_equal(overlay_first(&net, "x", 1, 255, &a), 255);
 }
 
+/* Each size of network that has host addresses gives one. */
+static void
+test_first_of_all_sizes(void **state)
+{
+	static const char *const nets[] = {"128.0.0.0/1", "8000::/1"};
+	struct ipnet net;
+	struct ipaddr a;
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(ipnet_parse(nets[i], &net), 0);
+		for (; net.bits <= net.ip.len * 8 - 2; net.bits++) {
+			assert_in_range(
+			    overlay_first(&net, "x", 1, 0, &a), 0, 255);
+			assert_true(check_overlay_host(&net, &a));
+		}
+	}
+}
+
 int
 main(void)
 {
@@ -152,6 +172,7 @@ main(void)
 	    cmocka_unit_test(test_vectors),
 	    cmocka_unit_test(test_known),
 	    cmocka_unit_test(test_first),
+	    cmocka_unit_test(test_first_of_all_sizes),
 	};
 
 	return cmocka_run_group_tests_name("overlay", tests, NULL, NULL);
