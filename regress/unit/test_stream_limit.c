@@ -455,13 +455,16 @@ hostile_10_cache_of_4096(void **state)
 {
 	static struct replay r;
 	uint8_t nonce[SEAL_NONCE_LEN] = {0};
-	uint32_t i;
+	uint32_t i, oldest;
 
 	(void)state;
 	replay_init(&r);
 	for (i = 0; i < 20000; i++) {
 		memcpy(nonce, &i, sizeof(i));
 		assert_false(replay_seen(&r, nonce));
+		assert_true(replay_seen(&r, nonce));
+		oldest = i < REPLAY_NONCES ? 0 : i + 1 - REPLAY_NONCES;
+		memcpy(nonce, &oldest, sizeof(oldest));
 		assert_true(replay_seen(&r, nonce));
 	}
 	/* Exactly the last 4,096 nonces are known, in any order. */

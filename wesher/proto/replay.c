@@ -28,29 +28,29 @@ chain(struct replay *r, const uint8_t *nonce)
 	return &r->head[(h[0] | (unsigned)h[1] << 8) % REPLAY_CHAINS];
 }
 
-/* Take an entry out of its chain. */
-static void
-forget(struct replay *r, unsigned i)
+/* 1 for the newest entry; i as in head. */
+static unsigned
+age(const struct replay *r, unsigned i)
 {
-	uint16_t *p = chain(r, r->ring[i].nonce);
-
-	while (*p != i + 1)
-		p = &r->ring[*p - 1].next;
-	*p = r->ring[i].next;
+	return (r->at + REPLAY_NONCES - i) % REPLAY_NONCES + 1;
 }
 
+/*
+ * A chain leads to ever older entries. It ends at one that is not, since that was
+ * overwritten; so none has to be taken out.
+ */
 bool
 replay_seen(struct replay *r, const uint8_t nonce[SEAL_NONCE_LEN])
 {
 	uint16_t *head = chain(r, nonce);
-	unsigned i;
+	unsigned i, last = 0;
 
-	for (i = *head; i != 0; i = r->ring[i - 1].next)
+	for (i = *head; i != 0 && age(r, i) > last; i = r->ring[i - 1].next) {
 		if (memcmp(r->ring[i - 1].nonce, nonce, SEAL_NONCE_LEN) == 0)
 			return true;
-	if (r->n == REPLAY_NONCES)
-		forget(r, r->at);
-	else
+		last = age(r, i);
+	}
+	if (r->n < REPLAY_NONCES)
 		r->n++;
 	memcpy(r->ring[r->at].nonce, nonce, SEAL_NONCE_LEN);
 	r->ring[r->at].next = *head;
