@@ -85,7 +85,7 @@ member_table_prefetch(const struct member_table *t)
 
 	for (i = 0; i < t->n; i++) {
 		__builtin_prefetch(t->list[i]);
-		__builtin_prefetch(&t->list[i]->slot);
+		__builtin_prefetch(&t->list[i]->key);
 	}
 	for (i = 0; i < t->n; i++) {
 		m = t->list[i];

@@ -48,13 +48,13 @@ struct member {
 	uint8_t state; /* enum member_state */
 
 	/* The core's own. */
-	uint8_t mark; /* enum state_mark */
-	uint8_t announce; /* enum announce_state */
-	uint8_t evict_class; /* enum evict_class */
-	uint16_t id; /* 1 to MEMBER_IDS, unique; greater: none was free */
+	uint8_t mark : 2; /* enum state_mark */
+	uint8_t announce : 2; /* enum announce_state */
+	uint8_t evict_class : 4; /* enum evict_class */
+	unsigned id : 10; /* 1 to MEMBER_IDS, unique; greater: none was free */
+	unsigned slot : 22; /* in the table's list */
 	uint32_t direct_inc; /* the last incarnation in a packet of its own */
 	uint32_t spoken_inc; /* the same or in its push/pull, or its first */
-	uint32_t slot; /* in the table's list */
 	uint32_t key; /* the mesh's: the cluster key that it used last, or 0 */
 	LIST_ENTRY(member) by_addr;
 	TAILQ_ENTRY(member) evict;
