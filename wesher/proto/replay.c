@@ -14,7 +14,7 @@ void
 replay_init(struct replay *r)
 {
 	/* Untouched pages take no memory. */
-	if (r->n != 0)
+	if (r->used)
 		memset(r, 0, sizeof(*r));
 	randombytes_buf(r->key, sizeof(r->key));
 }
@@ -28,7 +28,7 @@ chain(struct replay *r, const uint8_t *nonce)
 	return &r->head[(h[0] | (unsigned)h[1] << 8) % REPLAY_CHAINS];
 }
 
-/* 1 for the newest entry; i as in head. */
+/* The newest entry has age 1. i is an index + 1. */
 static unsigned
 age(const struct replay *r, unsigned i)
 {
@@ -36,8 +36,8 @@ age(const struct replay *r, unsigned i)
 }
 
 /*
- * A chain leads to ever older entries. It ends at one that is not, since that was
- * overwritten; so none has to be taken out.
+ * A chain goes from newer entries to older ones. An overwritten entry breaks that
+ * order and ends the chain, so no entry has to be unlinked.
  */
 bool
 replay_seen(struct replay *r, const uint8_t nonce[SEAL_NONCE_LEN])
@@ -50,8 +50,7 @@ replay_seen(struct replay *r, const uint8_t nonce[SEAL_NONCE_LEN])
 			return true;
 		last = age(r, i);
 	}
-	if (r->n < REPLAY_NONCES)
-		r->n++;
+	r->used = true;
 	memcpy(r->ring[r->at].nonce, nonce, SEAL_NONCE_LEN);
 	r->ring[r->at].next = *head;
 	*head = (uint16_t)(r->at + 1);

@@ -14,7 +14,8 @@
 
 /* It fills from the front, so a quiet host touches few pages. */
 struct replay {
-	unsigned n, at; /* how many are used; the next to be written */
+	bool used;
+	unsigned at; /* the next to be written */
 	uint8_t key[crypto_shorthash_KEYBYTES];
 	uint16_t head[REPLAY_CHAINS]; /* index + 1, like next */
 	struct {
