@@ -95,6 +95,7 @@ check_addr(char *s)
 		must(ipnet_contains(&net, &net.ip));
 		overlay_addr(&net, "test1", 5, 0, &a);
 		must(ipnet_contains(&net, &a));
+		(void)check_overlay_host(&net, &a); /* for the sanitizers */
 	}
 }
 
