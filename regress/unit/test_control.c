@@ -340,7 +340,7 @@ test_refreshes_are_shared(void **state)
 		assert_true(take(fds[i], buf, sizeof(buf)) > 0);
 }
 
-/* For lack of descriptors, or by a security module. Clients are served later. */
+/* A waiting client is served when accept4(2) works again. */
 static void
 test_accept_fails(void **state)
 {

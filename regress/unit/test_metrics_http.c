@@ -529,7 +529,7 @@ without_memory(void **state)
 	is_served();
 }
 
-/* For lack of descriptors, or by a security module. Clients are served later. */
+/* A waiting client is served when accept4(2) works again. */
 static void
 accept_fails(void **state)
 {

@@ -6,8 +6,7 @@
 #include <event2/event.h>
 #include <event2/event_struct.h>
 
-#define LISTENER_REST \
-	100 /* ms without accepting after an error that may last */
+#define LISTENER_REST 100 /* ms without accepting after an error */
 
 /* Takes fd, which does not block. */
 typedef void listener_fn(int fd, const struct sockaddr *from, socklen_t len);

@@ -48,7 +48,7 @@ int mp_skip(struct mp_in *in);
 
 /*
  * Take the next value if it is this key, in the shortest form and not near the end
- * of the input. A state has seven for each member, so they are compared a word at a time.
+ * of the input. Keys are frequent, so they are compared a word at a time.
  */
 static inline bool
 mp_take_key(struct mp_in *in, const char name[MP_KEY_ROOM], size_t len)
