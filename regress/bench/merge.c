@@ -400,6 +400,24 @@ median(double v[RUNS_MAX][FIGURES], unsigned runs, unsigned figure)
 	return sorted[runs / 2];
 }
 
+/* The machine's speed changes between runs, so two medians may not belong
+ * together: print the run whose ratio is the median. */
+static void
+print_bound(double ours[RUNS_MAX][FIGURES], double least[RUNS_MAX][FIGURES],
+    unsigned runs)
+{
+	double pair[RUNS_MAX][3];
+	unsigned i;
+
+	for (i = 0; i < runs; i++) {
+		pair[i][0] = ours[i][FIRST] / least[i][FIRST];
+		pair[i][1] = ours[i][FIRST];
+		pair[i][2] = least[i][FIRST];
+	}
+	qsort(pair, runs, sizeof(pair[0]), by_value);
+	printf("bound %.3f %.3f\n", pair[runs / 2][1], pair[runs / 2][2]);
+}
+
 static unsigned
 number(const char *s, unsigned max)
 {
@@ -431,18 +449,16 @@ main(int argc, char **argv)
 	nobody = state_make(0);
 	for (i = 0; i < 2 * runs; i++) {
 		k = i / 2;
-		if (i % 2 == 0)
-			measure(argv[4], "merge", n, &state, NULL, least[k]);
 		/* Now one is first, now the other. */
-		if ((i + k) % 2 == 0)
+		if ((i + k) % 2 == 0) {
+			measure(argv[4], "merge", n, &state, NULL, least[k]);
 			measure("/proc/self/exe", "member", n, &state, &nobody,
 			    ours[k]);
-		else
+		} else
 			measure(
 			    argv[3], "merge", n, &state, &nobody, theirs[k]);
 	}
-	printf("bound %.3f %.3f\n", median(ours, runs, FIRST),
-	    median(least, runs, FIRST));
+	print_bound(ours, least, runs);
 	for (i = 0; i < FIGURES; i++)
 		printf("%s %.3f %.3f\n", names[i], median(ours, runs, i),
 		    median(theirs, runs, i));
