@@ -1075,6 +1075,57 @@ a_state_fits_into_a_stream(void **state)
 	free(reply);
 }
 
+static unsigned decoded;
+
+static bool
+counted(void *arg, const uint8_t *meta, size_t len)
+{
+	decoded++;
+	return rig_is_ours(arg, meta, len);
+}
+
+/* Bit i of `ext`: entry i has the extension; of `here`: the sender's address. */
+static bool
+scan_finds_ext(unsigned ext, unsigned here)
+{
+	const struct via v = {.src = ip("10.5.0.1", 40000), .request = true};
+	struct state_buf b = {0};
+	char name[] = "a";
+	struct scan scan;
+	uint8_t *msg;
+	unsigned i;
+	size_t len;
+
+	for (i = 0; i < 4; i++, name[0]++)
+		state_add(&b, name, here >> i & 1 ? "10.5.0.1" : "10.5.0.2", 1,
+		    MSG_S_ALIVE, ext >> i & 1 ? "X" : "go");
+	msg = state_finish(&b, false, &len);
+	decoded = 0;
+	assert_int_equal(state_scan(r->s, msg + 1, len - 1, &v, &scan), 0);
+	free(msg);
+	return scan.has_ext;
+}
+
+static void
+a_scan_decodes_only_what_decides(void **state)
+{
+	static struct swim_ops ops;
+	unsigned ext, here;
+
+	(void)state;
+	ops = rig_ops;
+	ops.has_ext = counted;
+	r->s->ops = &ops;
+	for (ext = 0; ext < 16; ext++) {
+		assert_int_equal(scan_finds_ext(ext, 0), ext == 15);
+		for (here = 1; here < 16; here++)
+			assert_int_equal(
+			    scan_finds_ext(ext, here), (ext & here) == here);
+		(void)scan_finds_ext(ext, 1);
+		assert_int_equal(decoded, 1);
+	}
+}
+
 static void
 portions_in_progress_are_bounded(void **state)
 {
@@ -1340,6 +1391,7 @@ main(void)
 	    T(members_that_a_go_member_knows_are_not_limited),
 	    T(a_shared_address_counts_as_a_go_members),
 	    T(a_state_fits_into_a_stream),
+	    T(a_scan_decodes_only_what_decides),
 	    T(portions_in_progress_are_bounded),
 	    T(members_that_a_go_member_knows_differently_are_limited),
 	    T(a_user_message_is_read_and_nothing_else),

@@ -201,9 +201,7 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 {
 	struct ipport addr = {.port = swim_port(s, n->port)};
 	const struct member *same = scan_mark(s, n);
-	bool has_ext = same != NULL
-			   ? same->has_ext
-			   : s->ops->has_ext(s->arg, n->meta.p, n->meta.len);
+	bool direct, has_ext;
 
 	scan->entries++;
 	if (ipaddr_from_bytes(n->addr.p, n->addr.len, &addr.ip) == -1)
@@ -215,11 +213,16 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 	if (n->state >= MSG_S_DEAD)
 		return;
 	scan->alive++;
-	scan->go_members += !has_ext;
-	if (!merge_direct(v, &addr))
+	direct = merge_direct(v, &addr);
+	/* Decode metadata only if it can change the result. */
+	if (!direct && (scan->has_ext || scan->go_seen))
 		return;
+	has_ext = same != NULL
+		      ? same->has_ext
+		      : s->ops->has_ext(s->arg, n->meta.p, n->meta.len);
+	scan->go_seen |= !has_ext;
 	/* Several members may have the sender's address. */
-	if (scan->sender.ip.len == 0 || !has_ext) {
+	if (direct && (scan->sender.ip.len == 0 || !has_ext)) {
 		scan->has_ext = has_ext;
 		scan->sender = addr;
 	}
@@ -247,7 +250,7 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 		return -1;
 	}
 	scan->sees_inside = inside_has_mark(in.p, scan->head.user_len);
-	if (scan->alive > 0 && scan->go_members == 0)
+	if (scan->alive > 0 && !scan->go_seen)
 		scan->has_ext = true;
 	if (scan->self_here && scan->self_state < MSG_S_DEAD)
 		announce_listed(s);

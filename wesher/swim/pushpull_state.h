@@ -27,7 +27,8 @@ state_build(struct swim *s, enum state_part part, bool join, size_t *len);
 struct scan {
 	struct msg_pushpull head;
 	unsigned entries;
-	unsigned alive, go_members; /* without this host */
+	unsigned alive; /* without this host */
+	bool go_seen; /* among the entries that were decoded */
 	bool has_ext; /* the sender has the extension, or every member has */
 	struct ipport sender; /* its announced address; ip.len 0: unclear */
 	bool sees_inside; /* the sender does */
