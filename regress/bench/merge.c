@@ -152,11 +152,14 @@ on_join(void *arg, const struct swim_join_result *res)
 	(void)res;
 }
 
-static bool
-has_ext(void *arg, const uint8_t *meta, size_t len)
+static unsigned
+traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
+	struct meta m;
+
 	(void)arg;
-	return meta_has_ext(meta, len);
+	(void)at;
+	return meta_decode_ext(meta, len, &m) ? SWIM_HAS_EXT : 0;
 }
 
 static uint32_t
@@ -187,7 +190,7 @@ member_start(void)
 	    .stream = do_stream,
 	    .event = on_event,
 	    .join_done = on_join,
-	    .has_ext = has_ext,
+	    .traits = traits,
 	    .random = random32,
 	};
 	uint8_t meta[META_MAX];

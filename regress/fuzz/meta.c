@@ -127,7 +127,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	} else {
 		must(memcmp(&m, &zero, sizeof(m)) == 0);
 	}
-	must(meta_has_ext(p, len) == m.has_ext);
+	must(meta_decode_ext(p, len, &(struct meta){0}) == m.has_ext);
 	free(p);
 	return 0;
 }

@@ -180,11 +180,12 @@ core_join_done(void *arg, const struct swim_join_result *res)
 	must(res->learned <= res->members);
 }
 
-static inline bool
-core_is_ours(void *arg, const uint8_t *meta, size_t len)
+static inline unsigned
+core_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
 	(void)arg;
-	return len > 0 && meta[0] == 'X';
+	(void)at;
+	return len > 0 && meta[0] == 'X' ? SWIM_HAS_EXT : 0;
 }
 
 static inline uint32_t
@@ -207,7 +208,7 @@ core_begin(uint64_t seed, unsigned max, uint32_t inc)
 	    .stream = core_stream,
 	    .event = core_event,
 	    .join_done = core_join_done,
-	    .has_ext = core_is_ours,
+	    .traits = core_traits,
 	    .random = core_random,
 	};
 	struct swim_config cfg = {.profile = seed & 1 ? &swim_lan : &swim_wan,

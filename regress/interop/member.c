@@ -132,11 +132,14 @@ do_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 	net_stream(id, to, msg, len);
 }
 
-static bool
-has_ext(void *arg, const uint8_t *meta, size_t len)
+static unsigned
+traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
+	struct meta m;
+
 	(void)arg;
-	return meta_has_ext(meta, len);
+	(void)at;
+	return meta_decode_ext(meta, len, &m) ? SWIM_HAS_EXT : 0;
 }
 
 static uint32_t
@@ -439,7 +442,7 @@ start(const struct options *o)
 	    .stream = do_stream,
 	    .event = on_event,
 	    .join_done = on_join,
-	    .has_ext = has_ext,
+	    .traits = traits,
 	    .random = random32,
 	};
 	uint8_t meta[META_MAX];

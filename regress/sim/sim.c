@@ -54,14 +54,16 @@ node_join_done(void *arg, const struct swim_join_result *res)
 		    res->why != NULL ? res->why : "");
 }
 
-static bool
-node_is_ours(void *arg, const uint8_t *meta, size_t len)
+static unsigned
+node_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
 	struct node *n = arg;
+	struct meta m;
 
+	(void)at;
 	if (n->c->cfg.metalen != 0)
-		return len > 0 && meta[0] == 'X';
-	return meta_has_ext(meta, len);
+		return len > 0 && meta[0] == 'X' ? SWIM_HAS_EXT : 0;
+	return meta_decode_ext(meta, len, &m) ? SWIM_HAS_EXT : 0;
 }
 
 static const struct swim_ops node_ops = {
@@ -69,7 +71,7 @@ static const struct swim_ops node_ops = {
     .stream = net_stream,
     .event = node_event,
     .join_done = node_join_done,
-    .has_ext = node_is_ours,
+    .traits = node_traits,
     .random = node_random,
 };
 

@@ -171,11 +171,12 @@ rig_join_done(void *arg, const struct swim_join_result *res)
 
 /* In these tests the metadata of a member with the extension begins with
  * 'X'. */
-static inline bool
-rig_is_ours(void *arg, const uint8_t *meta, size_t len)
+static inline unsigned
+rig_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
 	(void)arg;
-	return len > 0 && meta[0] == 'X';
+	(void)at;
+	return len > 0 && meta[0] == 'X' ? SWIM_HAS_EXT : 0;
 }
 
 static inline void
@@ -196,7 +197,7 @@ static const struct swim_ops rig_ops = {
     .stream = rig_stream,
     .event = rig_event,
     .join_done = rig_join_done,
-    .has_ext = rig_is_ours,
+    .traits = rig_traits,
     .random = rig_random,
     .seen = rig_seen,
 };

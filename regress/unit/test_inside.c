@@ -9,13 +9,13 @@
 static unsigned
 traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
-	(void)arg;
-	(void)at;
-	if (len < 2 || meta[0] != 'X')
-		return 0;
-	return meta[1] == 'S'	? SWIM_SEES_INSIDE
-	       : meta[1] == 'I' ? SWIM_SEES_INSIDE | SWIM_INSIDE
-				: 0;
+	const unsigned ext = rig_traits(arg, meta, len, at);
+
+	if (ext == 0 || len < 2)
+		return ext;
+	if (meta[1] == 'I')
+		return ext | SWIM_SEES_INSIDE | SWIM_INSIDE;
+	return meta[1] == 'S' ? ext | SWIM_SEES_INSIDE : ext;
 }
 
 static bool apart; /* there are no tunnels between this host and inside ones */
@@ -34,7 +34,7 @@ static int
 setup_at(const char *addr, const char *meta)
 {
 	inside_ops = rig_ops;
-	inside_ops.inside = traits;
+	inside_ops.traits = traits;
 	inside_ops.linked = linked;
 	apart = false;
 	r = rig_start(&swim_wan, &inside_ops, addr, meta, 16384);

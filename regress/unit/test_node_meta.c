@@ -77,7 +77,8 @@ decode(struct vec v, struct meta *m)
 	struct vec copy = vec_copy(v.p, v.len);
 	int r = meta_decode(copy.p, copy.len, m);
 
-	assert_int_equal(meta_has_ext(copy.p, copy.len), r == 0 && m->has_ext);
+	assert_int_equal(meta_decode_ext(copy.p, copy.len, &(struct meta){0}),
+	    r == 0 && m->has_ext);
 	free(copy.p);
 	return r;
 }
@@ -88,7 +89,8 @@ decode_stream(const char *s, struct meta *m)
 	struct vec v = stream(s);
 	int r = meta_decode(v.p, v.len, m);
 
-	assert_int_equal(meta_has_ext(v.p, v.len), r == 0 && m->has_ext);
+	assert_int_equal(meta_decode_ext(v.p, v.len, &(struct meta){0}),
+	    r == 0 && m->has_ext);
 	free(v.p);
 	return r;
 }
@@ -816,8 +818,9 @@ mutated(void **state)
 				v.p[i] = (uint8_t)c;
 				if (meta_decode(v.p, v.len, &m) == 0)
 					accepted++;
-				assert_int_equal(
-				    meta_has_ext(v.p, v.len), m.has_ext);
+				assert_int_equal(meta_decode_ext(v.p, v.len,
+						     &(struct meta){0}),
+				    m.has_ext);
 			}
 			v.p[i] = old;
 		}

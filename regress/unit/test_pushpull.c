@@ -1077,11 +1077,11 @@ a_state_fits_into_a_stream(void **state)
 
 static unsigned decoded;
 
-static bool
-counted(void *arg, const uint8_t *meta, size_t len)
+static unsigned
+counted(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *addr)
 {
 	decoded++;
-	return rig_is_ours(arg, meta, len);
+	return rig_traits(arg, meta, len, addr);
 }
 
 /* Bit i of `ext`: entry i has the extension; of `here`: the sender's address. */
@@ -1114,7 +1114,7 @@ a_scan_decodes_only_what_decides(void **state)
 
 	(void)state;
 	ops = rig_ops;
-	ops.has_ext = counted;
+	ops.traits = counted;
 	r->s->ops = &ops;
 	for (ext = 0; ext < 16; ext++) {
 		assert_int_equal(scan_finds_ext(ext, 0), ext == 15);

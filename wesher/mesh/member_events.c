@@ -191,22 +191,15 @@ on_seen(void *arg, const struct swim_seen *e)
 	overlay_probe_entry(arg, e);
 }
 
-static bool
-has_ext(void *arg, const uint8_t *meta, size_t len)
-{
-	(void)arg;
-	return meta_has_ext(meta, len);
-}
-
 static unsigned
-inside(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
+traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
 	struct meta m;
 
 	(void)arg;
-	if (meta_decode(meta, len, &m) == -1)
+	if (!meta_decode_ext(meta, len, &m))
 		return 0;
-	return (ipaddr_eq(&m.overlay, at) ? SWIM_INSIDE : 0) |
+	return SWIM_HAS_EXT | (ipaddr_eq(&m.overlay, at) ? SWIM_INSIDE : 0) |
 	       (m.caps & META_SEES_INSIDE ? SWIM_SEES_INSIDE : 0);
 }
 
@@ -223,12 +216,11 @@ const struct swim_ops member_events_ops = {
     .event = on_event,
     .join_done = on_join_done,
     .seen = on_seen,
-    .has_ext = has_ext,
+    .traits = traits,
     .admits = admitted_host,
     .order = admitted_order,
     .sign = admitted_sign,
     .confides = key_choice_confides,
-    .inside = inside,
     .linked = linked,
     .sight = sight_tell,
     .sighted = sight_told,

@@ -366,10 +366,8 @@ may_have_x(const uint8_t *p, size_t len)
 }
 
 bool
-meta_has_ext(const void *buf, size_t len)
+meta_decode_ext(const void *buf, size_t len, struct meta *out)
 {
-	struct meta m;
-
 	return len > 0 && may_have_x(buf, len) &&
-	       meta_decode(buf, len, &m) == 0 && m.has_ext;
+	       meta_decode(buf, len, out) == 0 && out->has_ext;
 }

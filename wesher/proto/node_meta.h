@@ -83,8 +83,8 @@ int meta_key_parse(const char *s, size_t len, uint8_t key[32]);
  */
 int meta_decode(const void *buf, size_t len, struct meta *out);
 
-/* Does it decode with a valid extension? Usually cheap if it does not. */
-bool meta_has_ext(const void *buf, size_t len);
+/* Decode it if it has a valid extension. Else false, usually at little cost. */
+bool meta_decode_ext(const void *buf, size_t len, struct meta *out);
 
 /*
  * Encode in m->dialect. Without has_ext the bytes are those of Go wesher; with

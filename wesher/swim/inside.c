@@ -9,13 +9,11 @@ static const uint8_t mark_[INSIDE_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
 void
 inside_learn(struct swim *s, struct member *m)
 {
-	const uint8_t *meta = member_meta(m);
-	unsigned traits = 0;
+	const unsigned traits = s->ops->traits(
+	    s->arg, member_meta(m), m->metalen, &m->at.ip);
 
 	s->ninside -= m->inside;
-	m->has_ext = s->ops->has_ext(s->arg, meta, m->metalen);
-	if (m->has_ext && s->ops->inside != NULL)
-		traits = s->ops->inside(s->arg, meta, m->metalen, &m->at.ip);
+	m->has_ext = (traits & SWIM_HAS_EXT) != 0;
 	m->sees = (traits & SWIM_SEES_INSIDE) != 0;
 	m->inside = (traits & SWIM_INSIDE) &&
 		    ipnet_contains(&s->inside, &m->at.ip);

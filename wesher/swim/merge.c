@@ -77,6 +77,14 @@ merge_same_meta(const struct member *m, const struct slice *meta)
 		   memcmp(member_meta(m), meta->p, meta->len) == 0);
 }
 
+bool
+merge_has_ext(
+    const struct swim *s, const struct slice *meta, const struct ipport *at)
+{
+	return s->ops->traits(s->arg, meta->p, meta->len, &at->ip) &
+	       SWIM_HAS_EXT;
+}
+
 int
 merge_order(
     const struct swim *s, const struct member *m, const struct slice *meta)
@@ -116,8 +124,7 @@ alive_believable(struct swim *s, const struct member *m,
 		return false;
 	if (a->incarnation < INCARNATION_MAX)
 		return true;
-	has_ext = (m != NULL && m->has_ext) ||
-		  s->ops->has_ext(s->arg, a->meta.p, a->meta.len);
+	has_ext = (m != NULL && m->has_ext) || merge_has_ext(s, &a->meta, addr);
 	if (direct)
 		return !has_ext || a->incarnation == INCARNATION_MAX;
 	return !has_ext || m == NULL || merge_same_meta(m, &a->meta);

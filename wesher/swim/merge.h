@@ -34,6 +34,9 @@ bool merge_direct(const struct via *v, const struct ipport *about);
 /* Did another member say it about a living one, so that it has to wait? */
 bool merge_unconfirmed(const struct member *m, const struct via *v);
 bool merge_same_meta(const struct member *m, const struct slice *meta);
+/* Do the metadata of a member at that address have the extension? */
+bool merge_has_ext(
+    const struct swim *s, const struct slice *meta, const struct ipport *at);
 /* Accept the new address of a member that failed. */
 void merge_moved(struct swim *s, struct member *m, const struct msg_alive *a);
 /* Declare the suspects dead whose time is over. */

@@ -217,9 +217,8 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 	/* Decode metadata only if it can change the result. */
 	if (!direct && (scan->has_ext || scan->go_seen))
 		return;
-	has_ext = same != NULL
-		      ? same->has_ext
-		      : s->ops->has_ext(s->arg, n->meta.p, n->meta.len);
+	has_ext = same != NULL ? same->has_ext
+			       : merge_has_ext(s, &n->meta, &addr);
 	scan->go_seen |= !has_ext;
 	/* Several members may have the sender's address. */
 	if (direct && (scan->sender.ip.len == 0 || !has_ext)) {

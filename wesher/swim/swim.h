@@ -106,9 +106,12 @@ struct swim_join_result {
 	const char *why; /* when !ok: a clause, valid during the call */
 };
 
+/* Traits of a member. */
 #define SWIM_INSIDE	 0x1 /* only tunnels reach the member */
 #define SWIM_SEES_INSIDE 0x2 /* it knows such members */
-#define SWIM_SIGHT_MAX	 32
+#define SWIM_HAS_EXT	 0x4 /* it has a valid extension field */
+
+#define SWIM_SIGHT_MAX 32
 
 struct slice;
 struct swim_ops {
@@ -124,8 +127,10 @@ struct swim_ops {
 	    const struct ipport *to, const uint8_t *msg, size_t len);
 	void (*event)(void *arg, const struct swim_event *ev);
 	void (*join_done)(void *arg, const struct swim_join_result *res);
-	/* Does this metadata have a valid extension field? */
-	bool (*has_ext)(void *arg, const uint8_t *meta, size_t len);
+	/* What the metadata of a member at that address say: 0, or
+	 * SWIM_HAS_EXT and perhaps the other traits. */
+	unsigned (*traits)(void *arg, const uint8_t *meta, size_t len,
+	    const struct ipaddr *at);
 	/* May this announcement count? NULL: yes. */
 	bool (*admits)(void *arg, const struct slice *name,
 	    const struct ipport *at, const struct slice *meta);
@@ -144,10 +149,6 @@ struct swim_ops {
 	 * Each entry of the answer to a query, before join_done. May be NULL.
 	 */
 	void (*seen)(void *arg, const struct swim_seen *e);
-	/* What the metadata of a member at that address says: SWIM_INSIDE and
-	 * SWIM_SEES_INSIDE. NULL: neither. */
-	unsigned (*inside)(void *arg, const uint8_t *meta, size_t len,
-	    const struct ipaddr *at);
 	/* Is there a tunnel to this inside member? NULL: yes. */
 	bool (*linked)(void *arg, const struct member *m);
 	/* What to tell an inside member with each answer to its probes: at most
