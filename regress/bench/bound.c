@@ -56,7 +56,7 @@ read_state(int fd)
 static int
 merge(void)
 {
-	const struct block self = state_make(1);
+	const struct block self = state_make(1, false);
 	int fd, tcp = bound(TARGET, PORT, SOCK_STREAM);
 	size_t len;
 	uint8_t *answer = frame_seal(seal, &lzw, self.p, self.len, &len);

@@ -72,18 +72,23 @@ seal_make(void)
 	return s;
 }
 
-/* Of a member of Go wesher, whose address its name derives. */
+/* Of a member whose address its name derives: of Go wesher, or with `ext` of
+ * this one. */
 static size_t
-metadata(const char *name, uint8_t buf[META_MAX])
+metadata(const char *name, bool ext, uint8_t buf[META_MAX])
 {
-	struct meta m = {.dialect = META_V03, .has_pubkey = true};
+	struct meta m = {.dialect = META_V03,
+	    .has_pubkey = true,
+	    .has_ext = ext,
+	    .has_caps = ext};
 	struct ipnet net;
 	ssize_t n;
 
 	ipnet_parse(DEF_OVERLAY_NET, &net);
 	overlay_addr(&net, name, strlen(name), 0, &m.overlay);
 	randombytes_buf(m.pubkey, sizeof(m.pubkey));
-	if ((n = meta_encode(&m, buf, META_MAX)) != META_LEN)
+	n = meta_encode(&m, buf, META_MAX);
+	if (ext ? n <= META_LEN : n != META_LEN)
 		errx(1, "metadata of %zd bytes", n);
 	return (size_t)n;
 }
@@ -98,7 +103,7 @@ static struct lzw_encoder lzw;
 
 /* The sender itself is the first of n members. */
 static struct block
-state_make(unsigned n)
+state_make(unsigned n, bool ext)
 {
 	size_t cap = 64 + (size_t)n * NODE_ROOM;
 	struct msg_pushpull head = {.nodes = n};
@@ -121,7 +126,7 @@ state_make(unsigned n)
 		    name, sizeof(name), "host%05u", i);
 		at = address(SENDER + i);
 		node.addr = (struct slice){at.ip.b, at.ip.len};
-		node.meta = (struct slice){meta, metadata(name, meta)};
+		node.meta = (struct slice){meta, metadata(name, ext, meta)};
 		b.len += (size_t)msg_put_node(b.p + b.len, cap - b.len, &node);
 	}
 	return b;

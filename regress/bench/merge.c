@@ -15,7 +15,8 @@
  * Memory is the peak of what is resident during `again`, above what was before.
  *
  *	merge MEMBERS RUNS PEER BOUND	prints the medians as `NAME OURS THEIRS`,
- *					and `first` beside bound.c as `bound`
+ *					and `first` beside bound.c as `bound`;
+ *					`bound-ext`: N with the extension
  *	merge member			the process of ours
  *
  * Run: in a network namespace of its own. It fails when a process does not
@@ -210,7 +211,7 @@ member_start(void)
 	    .addr = at.ip,
 	    .port = PORT,
 	    .meta = meta,
-	    .metalen = metadata("target", meta),
+	    .metalen = metadata("target", false, meta),
 	    .incarnation = 1,
 	    .max_members = 16384};
 
@@ -406,19 +407,23 @@ median(double v[RUNS_MAX][FIGURES], unsigned runs, unsigned figure)
 /* The machine's speed changes between runs, so two medians may not belong
  * together: print the run whose ratio is the median. */
 static void
-print_bound(double ours[RUNS_MAX][FIGURES], double least[RUNS_MAX][FIGURES],
-    unsigned runs)
+beside_bound(const char *program, unsigned n, bool ext, unsigned runs)
 {
-	double pair[RUNS_MAX][3];
+	const struct block state = state_make(n, ext);
+	double pair[RUNS_MAX][3], ours[FIGURES], least[FIGURES];
 	unsigned i;
 
 	for (i = 0; i < runs; i++) {
-		pair[i][0] = ours[i][FIRST] / least[i][FIRST];
-		pair[i][1] = ours[i][FIRST];
-		pair[i][2] = least[i][FIRST];
+		measure(program, "merge", n, &state, NULL, least);
+		measure("/proc/self/exe", "member", n, &state, NULL, ours);
+		pair[i][0] = ours[FIRST] / least[FIRST];
+		pair[i][1] = ours[FIRST];
+		pair[i][2] = least[FIRST];
 	}
 	qsort(pair, runs, sizeof(pair[0]), by_value);
-	printf("bound %.3f %.3f\n", pair[runs / 2][1], pair[runs / 2][2]);
+	printf("%s %.3f %.3f\n", ext ? "bound-ext" : "bound", pair[runs / 2][1],
+	    pair[runs / 2][2]);
+	free(state.p);
 }
 
 static unsigned
@@ -435,8 +440,7 @@ number(const char *s, unsigned max)
 int
 main(int argc, char **argv)
 {
-	static double ours[RUNS_MAX][FIGURES], theirs[RUNS_MAX][FIGURES],
-	    least[RUNS_MAX][FIGURES];
+	static double ours[RUNS_MAX][FIGURES], theirs[RUNS_MAX][FIGURES];
 	struct block state, nobody;
 	unsigned i, k, n, runs;
 
@@ -448,20 +452,20 @@ main(int argc, char **argv)
 	n = number(argv[1], 16000);
 	runs = number(argv[2], RUNS_MAX);
 	seal = seal_make();
-	state = state_make(n);
-	nobody = state_make(0);
+	state = state_make(n, false);
+	nobody = state_make(0, false);
 	for (i = 0; i < 2 * runs; i++) {
 		k = i / 2;
 		/* Now one is first, now the other. */
-		if ((i + k) % 2 == 0) {
-			measure(argv[4], "merge", n, &state, NULL, least[k]);
+		if ((i + k) % 2 == 0)
 			measure("/proc/self/exe", "member", n, &state, &nobody,
 			    ours[k]);
-		} else
+		else
 			measure(
 			    argv[3], "merge", n, &state, &nobody, theirs[k]);
 	}
-	print_bound(ours, least, runs);
+	beside_bound(argv[4], n, false, runs);
+	beside_bound(argv[4], n, true, runs);
 	for (i = 0; i < FIGURES; i++)
 		printf("%s %.3f %.3f\n", names[i], median(ours, runs, i),
 		    median(theirs, runs, i));
