@@ -72,8 +72,7 @@ seal_make(void)
 	return s;
 }
 
-/* Of a member whose address its name derives: of Go wesher, or with `ext` of
- * this one. */
+/* Encode the metadata of a member. Without `ext` they are Go wesher's. */
 static size_t
 metadata(const char *name, bool ext, uint8_t buf[META_MAX])
 {

@@ -83,7 +83,8 @@ int meta_key_parse(const char *s, size_t len, uint8_t key[32]);
  */
 int meta_decode(const void *buf, size_t len, struct meta *out);
 
-/* Decode it if it has a valid extension. Else false, usually at little cost. */
+/* Decode metadata with a valid extension. Returns false for other metadata,
+ * usually without decoding them. */
 bool meta_decode_ext(const void *buf, size_t len, struct meta *out);
 
 /*
