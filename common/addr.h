@@ -19,6 +19,11 @@ struct ipport {
 	uint16_t port;
 };
 
+/* Both ends belong to it. Zeros: none. */
+struct port_range {
+	uint16_t first, last;
+};
+
 /* The host bits of ip are zero. */
 struct ipnet {
 	struct ipaddr ip;

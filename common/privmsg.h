@@ -11,7 +11,7 @@
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 12
+#define PRIV_VERSION 13
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -30,7 +30,7 @@
 	R(REKEY, 9, 8, bare)          \
 	R(EXPEL, 10, 336, expel)      \
 	R(HELLO, 65, 316, hello)      \
-	R(NET, 66, 700, net)          \
+	R(NET, 66, 708, net)          \
 	R(RESULT, 67, 68, result)     \
 	R(STAT, 68, 112, stat)        \
 	R(LEAVE, 69, 8, bare)         \
@@ -74,10 +74,14 @@ struct priv_self {
  * Two hosts behind one router need different ports, or it changes one of them.
  * The ports are above those that Linux gives to other sockets.
  */
+#define PRIV_OWN_PORT_FIRST 61000
+#define PRIV_OWN_PORT_COUNT 4500
+
 static inline uint16_t
 priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
 {
-	return (uint16_t)(61000 + (pubkey[0] << 8 | pubkey[1]) % 4500);
+	return (uint16_t)(PRIV_OWN_PORT_FIRST +
+			  (pubkey[0] << 8 | pubkey[1]) % PRIV_OWN_PORT_COUNT);
 }
 
 #define PRIV_PEER_HOSTS	    0x01 /* a hosts line is wanted */
@@ -154,12 +158,15 @@ struct priv_net {
 	struct priv_hdr h;
 	uint16_t naddr; /* addresses of this host, without loopback and
 			 * overlay */
-	uint16_t pad;
+	uint16_t wgport; /* that WireGuard has, or is about to get */
 	uint32_t ifindex; /* of the interface, which may be a new one */
 	uint8_t layers; /* PRIV_LAYER_* */
 	uint8_t landlock; /* its ABI, or 0 */
 	/* so many of addr are on the interfaces of the default routes */
 	uint16_t nuplink;
+	/* so many follow the naddr ones: packets to them are still answered */
+	uint32_t ndeprecated;
+	uint32_t bind_ifindex; /* of --bind-iface; 0: it does not exist */
 	struct priv_ip addr[PRIV_NET_ADDRS];
 	struct priv_ip def4, def6; /* source addresses of the default routes */
 };

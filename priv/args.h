@@ -17,6 +17,9 @@ struct policy {
 	struct ipnet overlay;
 	struct ipaddr overlay_addr; /* len 0: derived from the host name */
 	uint16_t cluster_port, wireguard_port;
+	struct port_range relay; /* the ports of the relay process */
+	struct port_range
+	    connect; /* that gossip connects to; none: cluster_port */
 	uint32_t mtu; /* 0: follow the default route */
 	uint32_t keepalive;
 	uint32_t forget_after; /* s; how long a vacant address is unreachable */

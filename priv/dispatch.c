@@ -79,9 +79,14 @@ do_self(struct priv *p, struct request *q)
 	if (q->m->self.own_port)
 		port = priv_own_port(p->env.pubkey);
 	/* The kernel deletes routes whose source address is removed. */
-	if (port != p->wgkey->port || !ipaddr_eq(&p->env.self, &a))
+	if (!ipaddr_eq(&p->env.self, &a))
 		p->repair_at = p->env.now;
-	p->wgkey->port = port;
+	if (port != p->wgkey->asked) {
+		p->wgkey->port = p->wgkey->asked = port;
+		p->wgkey->movable = true;
+		p->repair_at = p->env.now;
+		p->net.wgport = 0; /* a NET tells which port it has become */
+	}
 	p->env.self = a;
 	dispatch_put(p, &q->r);
 	if (p->state == PS_READY)

@@ -37,8 +37,16 @@ duty_meddled(struct priv *p)
 		p->repair_at = p->meddled = at;
 }
 
-/* Put into NET the addresses that members may learn: those of the uplinks first,
- * those of tunnels last. */
+/* The order of addresses in NET: those of the uplinks, others, those of tunnels,
+ * deprecated ones. -1: it is left out. */
+static int
+net_round(const struct rtnl_host *h, const struct rtnl_own *o)
+{
+	if (o->hidden)
+		return o->deprecated ? 3 : -1;
+	return rtnl_is_uplink(h, o->ifindex) ? 0 : 1 + o->tunnel;
+}
+
 static void
 net_addrs(const struct priv *p, struct priv_net *n)
 {
@@ -46,23 +54,25 @@ net_addrs(const struct priv *p, struct priv_net *n)
 	const char *iface = p->env.pol->bind_iface;
 	const struct rtnl_own *o;
 	struct rtnl_link link = {0};
-	unsigned round;
-	bool up;
+	uint16_t count = 0;
+	int round;
 
 	if (iface[0] != '\0' && rtnl_link_get(iface, &link) != 0)
 		return;
-	for (round = 0; round < 3; round++) {
+	n->bind_ifindex = link.ifindex;
+	for (round = 0; round < 4; round++) {
 		for (o = h->own; o < h->own + h->nown; o++) {
-			up = o->ifindex == h->up4 || o->ifindex == h->up6;
-			if (o->hidden || n->naddr == PRIV_NET_ADDRS ||
-			    (iface[0] != '\0' && o->ifindex != link.ifindex) ||
-			    round != (up ? 0U : 1U + o->tunnel))
-				continue;
-			priv_ip_to(&n->addr[n->naddr++], &o->net.ip);
+			if (count < PRIV_NET_ADDRS &&
+			    round == net_round(h, o) &&
+			    (iface[0] == '\0' || o->ifindex == link.ifindex))
+				priv_ip_to(&n->addr[count++], &o->net.ip);
 		}
 		if (round == 0)
-			n->nuplink = n->naddr;
+			n->nuplink = count;
+		if (round == 2)
+			n->naddr = count;
 	}
+	n->ndeprecated = count - n->naddr;
 }
 
 /* With --mtu auto: WireGuard adds 80 bytes to packets over IPv6. */
@@ -81,43 +91,12 @@ follow_mtu(const struct policy_env *e)
 		log_info("%s: the MTU is %u", e->pol->interface, mtu);
 }
 
-/* Does this host announce the address of an uplink, or one of a 1:1 NAT? */
-static bool
-is_at_uplink(const struct policy *pol, const struct priv_net *n)
-{
-	struct ipaddr a;
-	size_t i;
-
-	for (i = n->nuplink; i < n->naddr; i++)
-		if (priv_ip_from(&a, &n->addr[i]) &&
-		    (ipaddr_eq(&a, &pol->bind_addr) ||
-			ipaddr_eq(&a, &pol->advertise_addr)))
-			return false;
-	return n->nuplink > 0;
-}
-
-static void
-bypass_vpn(struct priv *p, const struct priv_net *n)
-{
-	const struct policy *pol = p->env.pol;
-	const struct rtnl_host *h = &p->env.host;
-	const uint16_t port[2] = {pol->wireguard_port, pol->cluster_port};
-	bool at = is_at_uplink(pol, n);
-	int r = rtnl_bypass(at ? h->up4 : 0, at ? h->up6 : 0, port);
-
-	if (r > 0)
-		log_info("a VPN takes all traffic: gossip and WireGuard go "
-			 "past it\tevent=bypass");
-	else if (r < 0 && bucket_take(&p->said, p->env.now))
-		log_warnx("cannot route gossip and WireGuard past the VPN: %s",
-		    strerror(-r));
-}
-
 void
 duty_net(struct priv *p)
 {
 	struct policy_env *e = &p->env;
 	struct priv_net n = {.h = {.type = PRIV_NET},
+	    .wgport = p->wgkey->port,
 	    .ifindex = e->ifindex,
 	    .layers = p->layers,
 	    .landlock = p->landlock};
@@ -125,6 +104,8 @@ duty_net(struct priv *p)
 	struct rtnl_host host;
 	int err;
 
+	/* The rules of a VPN may hide the uplink until ours are ahead of them. */
+	routing_repair(p);
 	p->net_at = 0;
 	/* On an error keep the old state and try again. */
 	if ((err = rtnl_host_get(e->ifindex, &host)) != 0) {
@@ -141,12 +122,12 @@ duty_net(struct priv *p)
 		(void)repair_unreachable(p);
 		apply_flush(p);
 	}
+	routing_repair(p);
 	follow_mtu(e);
 	net_addrs(p, &n);
-	bypass_vpn(p, &n);
 	if (e->pol->bind_iface[0] == '\0') {
-		priv_ip_to(&n.def4, &e->host.def4);
-		priv_ip_to(&n.def6, &e->host.def6);
+		priv_ip_to(&n.def4, &e->host.up[0].path.src);
+		priv_ip_to(&n.def6, &e->host.up[1].path.src);
 	}
 	if (memcmp(&n, &p->net, sizeof(n)) == 0 || p->state == PS_LEAVING)
 		return;

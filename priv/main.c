@@ -52,9 +52,6 @@ start_priv(struct priv *p)
 	p->vacants = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	p->net_at = 1;
-	if (gethostname(p->name, sizeof(p->name) - 1) == -1 ||
-	    !check_name(p->name, strlen(p->name)))
-		fatalx("this host has no usable name: see hostname(1)");
 	loop_clock(p);
 	if ((err = rtnl_open(pol.interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
@@ -92,6 +89,7 @@ run(struct loop *l)
 
 	if (runas_find(pol.user, &c.user, why, sizeof(why)) == -1)
 		fatalx("%s", why);
+	p->user = c.user.uid;
 	for (i = 0; i < PRIV_FD_NEXT; i++)
 		c.fds[i] = -1;
 	c.dir = setup_dirs(&pol, &c.user);
@@ -104,7 +102,10 @@ run(struct loop *l)
 	c.fds[PRIV_FD_UDP] = setup_socket(&pol, SOCK_DGRAM);
 	c.fds[PRIV_FD_TCP] = setup_socket(&pol, SOCK_STREAM);
 	c.fds[PRIV_FD_CONTROL] = setup_control(&pol);
-	c.fds[PRIV_FD_METRICS] = setup_metrics(&pol);
+	if (gethostname(p->name, sizeof(p->name) - 1) == -1 ||
+	    !check_name(p->name, strlen(p->name)))
+		fatalx("this host has no usable name: see hostname(1)");
+	c.fds[PRIV_FD_METRICS] = setup_metrics(&pol, p->name);
 	created = start_priv(p);
 	p->hosts = setup_hosts(&pol);
 	resolv_open(pol.etcdir);
@@ -126,8 +127,10 @@ run(struct loop *l)
 	close(c.exe);
 	confine(l);
 	i = loop_run(l);
-	if (i != 0 && created && p->state == PS_START)
+	if (i != 0 && created && p->state == PS_START) {
 		(void)rtnl_link_delete(pol.interface);
+		routing_clear();
+	}
 	return i;
 }
 

@@ -5,7 +5,7 @@
 #include "priv/setup.h"
 
 /* What the files of the running wesher-priv share: dispatch, apply, duties,
- * repair and loop. */
+ * repair, routing and loop. */
 
 /* Decides which requests are allowed, see wesher-priv(8). */
 enum priv_state { PS_START, PS_READY, PS_UP, PS_SYNCED, PS_LEAVING };
@@ -37,6 +37,7 @@ struct priv {
 	enum priv_state state;
 	int boundary;
 	struct wgkey *wgkey;
+	uid_t user; /* of the gossip process */
 	char name[NAME_MAX_LEN + 1]; /* the kernel's host name */
 	struct bucket changes, vacants; /* limits of requests */
 	struct bucket said; /* limit of log lines about refusals and repairs */
@@ -56,6 +57,8 @@ struct priv {
 	int64_t meddled; /* ms; the last repair because of other programs */
 	int64_t repair_wait; /* ms to the next try while a repair fails, or 0 */
 	bool hosts_failed, hosts_look; /* hosts_look: only check the file */
+	bool bypassing; /* the mesh goes past a VPN */
+	int routing_error; /* the last one, which is logged once; or 0 */
 	struct hosts *hosts; /* NULL with --no-etc-hosts */
 
 	/* Last, since most of their pages are never touched. */
@@ -139,6 +142,11 @@ size_t repair_unreachable(struct priv *p);
 void repair_dump(struct priv *p);
 /* Compare the kernel with the table and repair it. */
 void repair(struct priv *p);
+
+/* Make the kernel's rules of policy routing those that env.host calls for. */
+void routing_repair(struct priv *p);
+/* Remove them. */
+void routing_clear(void);
 
 struct loop {
 	struct priv *p;

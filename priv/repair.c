@@ -257,6 +257,7 @@ repair(struct priv *p)
 		duty_hosts_changed(p);
 		p->hosts_look = true;
 	}
+	routing_repair(p); /* before WireGuard sends from a new port */
 	if (setup_link(e->pol, p->wgkey, &e->ifindex, &created, &why) != 0) {
 		if (p->repair_wait == 0)
 			log_warnx("%s: %s; tried again until it works"
@@ -269,6 +270,8 @@ repair(struct priv *p)
 		return;
 	}
 	p->repair_wait = 0;
+	if (p->net.wgport != p->wgkey->port)
+		p->net_at = e->now;
 	if (was != e->ifindex) {
 		log_warnx("%s was deleted: created again\tevent=repaired",
 		    e->pol->interface);
@@ -284,8 +287,10 @@ repair(struct priv *p)
 	np = repair_peers(p, &d);
 	wg_device_free(&d);
 	apply_flush(p);
-	if (p->wgkey->was_set)
+	if (p->wgkey->was_set) {
+		routing_repair(p);
 		repair_greet(p);
+	}
 	nr = repair_unreachable(p) + repair_routes(p);
 	apply_flush(p);
 	if (np + nr > 0 && bucket_take(&p->said, e->now))

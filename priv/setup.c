@@ -19,9 +19,10 @@
 #include "common/fileio.h"
 #include "common/log.h"
 #include "common/netns.h"
+#include "common/overlay.h"
 #include "priv/owned.h"
 #include "priv/sockets.h"
-#include "priv/setup.h"
+#include "priv/priv.h"
 #include "priv/wgkey.h"
 
 int
@@ -173,13 +174,30 @@ setup_control(const struct policy *pol)
 	return fd;
 }
 
-int
-setup_metrics(const struct policy *pol)
+/* May SELF give this host that address? */
+static bool
+may_be_overlay(
+    const struct policy *pol, const char *name, const struct ipaddr *a)
 {
+	struct ipaddr own = pol->overlay_addr;
+	unsigned i;
+
+	for (i = 0; i <= UINT8_MAX && pol->overlay_addr.len == 0 &&
+		    !ipaddr_eq(&own, a);
+	     i++)
+		overlay_addr(&pol->overlay, name, strlen(name), i, &own);
+	return ipaddr_eq(&own, a);
+}
+
+int
+setup_metrics(const struct policy *pol, const char *name)
+{
+	struct ipport at = {0};
 	int fd = -1;
 
-	if (pol->metrics[0] != '\0' &&
-	    (fd = sockets_metrics(pol->metrics)) == -1)
+	if (check_metrics(pol->metrics, &at) &&
+	    (fd = sockets_metrics(
+		 pol->metrics, may_be_overlay(pol, name, &at.ip))) == -1)
 		fatal("--metrics %s (must be a free port at an address of this "
 		      "host, or a path in a directory of root)",
 		    pol->metrics);
@@ -214,34 +232,85 @@ setup_hosts(const struct policy *pol)
 	return h;
 }
 
-/* Set key and port if they differ. Setting them ends all sessions. */
-static int
-link_key(
-    const struct policy *pol, struct wgkey *k, unsigned ifindex, bool created)
+/* The ports that are tried behind NAT, beginning with priv_own_port(). They are
+ * far apart, because programs take ranges. */
+#define OWN_PORT_TRIES 16
+
+static uint16_t
+own_port(const struct wgkey *k, unsigned try)
 {
-	const uint16_t own = priv_own_port(k->pub);
+	const unsigned first = priv_own_port(k->pub) - PRIV_OWN_PORT_FIRST;
+
+	return (uint16_t)(PRIV_OWN_PORT_FIRST +
+			  (first + try * 281) % PRIV_OWN_PORT_COUNT);
+}
+
+/* An earlier run may have moved to a port of its own. */
+static void
+adopt_port(const struct policy *pol, struct wgkey *k, uint16_t found)
+{
+	unsigned i;
+
+	k->port = k->asked = pol->wireguard_port;
+	for (i = 0; i < OWN_PORT_TRIES && found != pol->wireguard_port; i++)
+		if (own_port(k, i) == found) {
+			k->port = found;
+			k->asked = own_port(k, 0);
+			k->movable = true;
+		}
+}
+
+/* Bring the link up. Set key and port unless they are right, because setting
+ * them ends all sessions. The kernel binds the port when the link goes up. */
+static int
+link_up(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l)
+{
+	int err = 0;
+
+	if (k->was_set) {
+		(void)sodium_mprotect_readonly(k->priv);
+		err = wg_device_set(l->ifindex, k->priv, k->port);
+		(void)sodium_mprotect_noaccess(k->priv);
+	}
+	if (err == 0 && (!l->up || (pol->mtu != 0 && l->mtu != pol->mtu)))
+		err = rtnl_link_up(l->ifindex, pol->mtu);
+	return err;
+}
+
+static int
+link_start(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l,
+    bool created)
+{
 	struct wg_device d;
-	bool same, ours;
-	int err = wg_device_get(ifindex, &d);
+	bool same_key;
+	uint16_t wanted;
+	unsigned i;
+	int err = wg_device_get(l->ifindex, &d);
 
 	if (err != 0)
 		return err;
-	if (k->port == 0) /* the earlier run may have been told to */
-		k->port = d.port == own ? own : pol->wireguard_port;
-	ours = memcmp(d.pubkey, k->pub, WG_KEY_LEN) == 0 &&
-	       (d.port == pol->wireguard_port || d.port == own);
-	same = ours && d.port == k->port;
-	wg_device_free(&d);
-	k->was_set = !same;
-	if (same)
-		return 0;
-	if (!created && !ours)
+	if (k->port == 0)
+		adopt_port(pol, k, d.port);
+	wanted = k->port;
+	same_key = memcmp(d.pubkey, k->pub, WG_KEY_LEN) == 0;
+	k->was_set = !same_key || d.port != wanted;
+	if (!created &&
+	    (!same_key || (d.port != wanted && d.port != k->listening)))
 		log_warnx("%s: had another private key or listen port: "
 			  "changed",
 		    pol->interface);
-	(void)sodium_mprotect_readonly(k->priv);
-	err = wg_device_set(ifindex, k->priv, k->port);
-	(void)sodium_mprotect_noaccess(k->priv);
+	wg_device_free(&d);
+	for (i = 0; (err = link_up(pol, k, l)) == -EADDRINUSE && k->movable &&
+		    i < OWN_PORT_TRIES;
+	     i++) {
+		k->port = own_port(k, i);
+		k->was_set = true;
+	}
+	if (err != 0)
+		k->port = wanted;
+	if (k->port != wanted)
+		log_warnx("%s: UDP port %u is in use: WireGuard takes port %u",
+		    pol->interface, wanted, k->port);
 	return err;
 }
 
@@ -262,15 +331,15 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 		err = -EEXIST;
 	if (err == 0 && !opened)
 		opened = (err = wg_open(pol->interface, l.kind)) == 0;
-	if (err == 0 && (err = link_key(pol, k, l.ifindex, *created)) == 0 &&
-	    (!l.up || (pol->mtu != 0 && l.mtu != pol->mtu)))
-		err = rtnl_link_up(l.ifindex, pol->mtu);
+	if (err == 0)
+		err = link_start(pol, k, &l, *created);
 	if (err != 0 && *created)
 		(void)rtnl_link_delete(pol->interface);
 	*why = strerror(-err);
-	if (err == 0)
+	if (err == 0) {
 		*ifindex = l.ifindex;
-	else if (err == -EOPNOTSUPP)
+		k->listening = k->port;
+	} else if (err == -EOPNOTSUPP)
 		*why = "this kernel has no WireGuard: load the module "
 		       "(modprobe wireguard), install a kernel that has it, "
 		       "or wireguard-go";
@@ -322,7 +391,7 @@ setup_unlink(const struct policy *pol, struct hosts *h)
 				   : strerror(-err));
 		rv = -1;
 	}
-	rtnl_bypass_clear();
+	routing_clear();
 	if ((err = rtnl_unreachable_clear()) != 0) {
 		log_errorx("cannot remove the unreachable routes: %s; try "
 			   "`wesher leave` again",

@@ -12,6 +12,9 @@ struct wgkey {
 	uint8_t *priv;
 	uint8_t pub[WG_KEY_LEN];
 	uint16_t port; /* that WireGuard has to have; 0: not known yet */
+	uint16_t asked; /* the same, unless that one was in use */
+	uint16_t listening; /* the last port that it got, or 0 */
+	bool movable; /* this host was behind NAT: members expect any port */
 	int fd; /* its file, open for one change; -1: after that */
 	bool was_set; /* the last setup_link() set it, or the port */
 };
@@ -33,20 +36,22 @@ int setup_rekey(struct wgkey *k, unsigned ifindex);
 /* A bound membership socket; SOCK_STREAM listens. */
 int setup_socket(const struct policy *pol, int type);
 int setup_control(const struct policy *pol);
-int setup_metrics(const struct policy *pol); /* -1 without --metrics */
+/* -1 without --metrics. It may be at an overlay address that the host of this
+ * name has yet to get. */
+int setup_metrics(const struct policy *pol, const char *name);
 /* NULL with --no-etc-hosts */
 struct hosts *setup_hosts(const struct policy *pol);
 
 /*
  * Make or adopt the interface and bring it up. Key and port are set only if
- * they differ. Each repair repeats this. 0, or -errno and *why; then a new
+ * they differ; a movable port that is in use is replaced. Each repair repeats this. 0, or -errno and *why; then a new
  * interface has been deleted.
  */
 int setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
     bool *created, const char **why);
 
-/* Remove the interface, the unreachable routes and, unless h is NULL, the hosts
- * lines. 0, or -1 (logged). */
+/* Remove the interface, the rules, the unreachable routes and, unless h is NULL,
+ * the hosts lines. 0, or -1 (logged). */
 int setup_unlink(const struct policy *pol, struct hosts *h);
 
 struct child {

@@ -138,7 +138,7 @@ metrics_unix(const char *path)
 }
 
 int
-sockets_metrics(const char *where)
+sockets_metrics(const char *where, bool later)
 {
 	struct ipport at;
 	int fd;
@@ -150,5 +150,7 @@ sockets_metrics(const char *where)
 	if (at.ip.len == 0)
 		return metrics_unix(where + strlen("unix:"));
 	fd = sockets_open(&at.ip, SOCK_STREAM, "");
+	if (fd != -1 && set(fd, IPPROTO_IP, IP_FREEBIND, later) == -1)
+		return closed(fd);
 	return fd == -1 || sockets_bind(fd, &at, SOCK_STREAM) == -1 ? -1 : fd;
 }

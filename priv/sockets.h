@@ -23,7 +23,8 @@ int sockets_bind(int fd, const struct ipport *at, int type);
  * that exists, the group. The group id of the process changes meanwhile. */
 int sockets_control(const char *path, const char *group);
 
-/* The metrics socket, at ADDR:PORT, or at unix:PATH like the control socket. */
-int sockets_metrics(const char *where);
+/* The metrics socket, at ADDR:PORT, or at unix:PATH like the control socket.
+ * later: this host need not have ADDR yet. */
+int sockets_metrics(const char *where, bool later);
 
 #endif

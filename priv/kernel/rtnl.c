@@ -1,7 +1,7 @@
 /*
  * The interface by rtnetlink: link, address, and notices of changes. Routes are
- * in rtnl_route.c, the network of the host in rtnl_host.c. After rtnl_open() no
- * socket is made, so if_nametoindex(3) cannot be used. Only the interface that
+ * in rtnl_route.c, rules in rtnl_rule.c, the network of the host in rtnl_host.c.
+ * After rtnl_open() no socket is made, so if_nametoindex(3) cannot be used. Only the interface that
  * the caller names is changed, and every request can be repeated.
  */
 #include <sys/socket.h>
@@ -27,7 +27,8 @@ int
 rtnl_open(const char *interface)
 {
 	static const int groups[] = {RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,
-	    RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE};
+	    RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE,
+	    RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE};
 	size_t i, n = sizeof(groups) / sizeof(groups[0]);
 	int g, saved;
 
@@ -279,7 +280,8 @@ rtnl_event_fd(void)
 	return nl_fd(&events);
 }
 
-/* The kernel does not tell which routes went with a link that was down. */
+/* The kernel does not tell which routes went with a link that was down. Any rule
+ * may take packets from those of this mesh. */
 static bool
 is_meddling(const struct nlmsghdr *nlh, unsigned ifindex)
 {
@@ -287,6 +289,8 @@ is_meddling(const struct nlmsghdr *nlh, unsigned ifindex)
 
 	if (nlh->nlmsg_type == RTM_NEWLINK)
 		return ifi->ifi_index == (int)ifindex;
+	if (nlh->nlmsg_type == RTM_NEWRULE || nlh->nlmsg_type == RTM_DELRULE)
+		return true;
 	return nlh->nlmsg_type == RTM_DELROUTE &&
 	       rtnl_route_is_ours(nlh, ifindex);
 }

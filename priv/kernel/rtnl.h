@@ -10,10 +10,13 @@
 /* Link, address and routes of the interface, and the network of the host, by
  * rtnetlink. Functions return 0 or -errno unless stated otherwise. */
 
-/* Open a socket for requests and one for notices. The metric of unreachable
- * routes is derived from the name of the interface. */
+/* Open a socket for requests and one for notices. */
 int rtnl_open(const char *interface);
 void rtnl_close(void);
+
+/* The number of this mesh, from the name of its interface: the metric of its
+ * unreachable routes, the mark of its rules, and its routing table. */
+extern uint32_t rtnl_owner;
 
 struct rtnl_link {
 	unsigned ifindex;
@@ -71,11 +74,31 @@ int rtnl_unreachable_clear(void);
 struct rtnl_own {
 	struct ipnet net; /* the address, and the length of its network */
 	unsigned ifindex;
-	uint32_t mtu; /* of the link */
-	/* do not tell members: loopback, link-local, temporary (RFC 8981), or
-	 * the link is down */
+	/* do not tell members: loopback, link-local, temporary (RFC 8981),
+	 * deprecated, or the link is down */
 	bool hidden;
+	bool deprecated; /* or tentative, or a duplicate (RFC 4862) */
 	bool tunnel;
+};
+
+struct rtnl_route {
+	unsigned oif;
+	struct ipaddr src, gw;
+	uint32_t mtu; /* 0: that of the link */
+	/* of the entry in the routing table, unless the kernel is too old */
+	bool is_entry;
+	uint8_t bits;
+	uint32_t table, metric;
+};
+
+/* A route with a shorter prefix is a part of a default route. */
+#define RTNL_NETWORK_BITS 8
+
+/* The default route of one family, which is not that of a VPN for all traffic. */
+struct rtnl_uplink {
+	struct rtnl_route path; /* zeros: there is none */
+	struct ipaddr far; /* an address that it leads to */
+	bool taken; /* a VPN takes the packets that it would get */
 };
 
 /* IPv6 link-local addresses are left out, because they mean nothing without
@@ -83,27 +106,52 @@ struct rtnl_own {
 struct rtnl_host {
 	struct rtnl_own own[RTNL_OWN_MAX]; /* of all interfaces but skip */
 	size_t nown;
-	/* of the default routes, without those of a VPN for all traffic: source
-	 * addresses (len 0: none, or through skip), interfaces, next hops and
-	 * the smaller MTU */
-	struct ipaddr def4, def6;
-	unsigned up4, up6;
+	struct rtnl_uplink up[2]; /* IPv4, IPv6 */
+	/* their next hops, and the smaller MTU */
 	struct ipaddr gw[2];
 	size_t ngw;
 	uint32_t mtu;
 	bool truncated; /* there are more than RTNL_OWN_MAX addresses */
 };
+
+static inline bool
+rtnl_is_uplink(const struct rtnl_host *h, unsigned ifindex)
+{
+	return ifindex == h->up[0].path.oif || ifindex == h->up[1].path.oif;
+}
+
 /* Read the network of the host, without interface skip (0: none). */
 int rtnl_host_get(unsigned skip, struct rtnl_host *out);
 
+/* A rule of policy routing. Zeros match every packet. It has no padding, so
+ * rules can be compared as bytes. */
+struct rtnl_rule {
+	uint32_t table; /* 0: the rule does nothing */
+	uint32_t min_bits; /* ignore a route with a shorter prefix */
+	uint32_t uid;
+	struct port_range sport, dport;
+	struct ipnet to;
+	struct ipaddr from;
+	uint8_t proto;
+	bool local; /* this host sends the packet, or checks a reverse path */
+	bool has_uid;
+	bool marked; /* it is a lookup of rtnl_host_get() */
+	uint8_t pad;
+};
 /*
- * While a VPN takes all traffic, route the packets of WireGuard (port[0]) and
- * gossip (port[1]) past it, by the interfaces up4 and up6. Without a VPN, or for
- * interface 0, remove these rules. 1: rules were added; 0: none; or -errno.
+ * Make these n rules the only ones of this mesh in one family, ahead of all rules
+ * that lead packets away from the main table. If there is no such rule, they are
+ * removed unless without_rival. -EEXIST: a rule with priority 0 stays ahead of
+ * them.
  */
-int rtnl_bypass(unsigned up4, unsigned up6, const uint16_t port[2]);
-/* Remove the rules of all ports. */
-void rtnl_bypass_clear(void);
+int rtnl_rules_set(
+    uint8_t family, const struct rtnl_rule *want, size_t n, bool without_rival);
+/*
+ * Copy the uplink's route to table rtnl_owner, unless packets from that UDP port
+ * already take it. -EEXIST: they still do not take it.
+ */
+int rtnl_default_set(const struct rtnl_uplink *up, uint16_t port);
+void rtnl_default_clear(uint8_t family);
 
 /* The index of the interface that packets to dst would leave by, or -errno. */
 int rtnl_route_lookup(const struct ipaddr *dst);
@@ -114,10 +162,10 @@ unsigned rtnl_route_bits(const struct ipaddr *dst, unsigned skip);
 /* The socket for notices. */
 int rtnl_event_fd(void);
 /*
- * Read the notices. True if links, addresses or routes changed, or notices were
- * lost; changes by wesher-priv itself do not count. *meddled becomes true if
- * another program changed the interface, or deleted a route to it or an
- * unreachable one.
+ * Read the notices. True if links, addresses, routes or rules changed, or notices
+ * were lost; changes by wesher-priv itself do not count. *meddled becomes true if
+ * a different program changed the interface or a rule, or deleted a route of this
+ * mesh.
  */
 bool rtnl_event_drain(unsigned ifindex, bool *meddled);
 

@@ -10,8 +10,6 @@
 #include <linux/if_arp.h>
 #include <linux/rtnetlink.h>
 
-#include <arpa/inet.h>
-#include <errno.h>
 #include <string.h>
 
 #include "priv/kernel/rtnl.h"
@@ -19,10 +17,36 @@
 
 #define LOOPBACK 1 /* its index in every namespace */
 
+/* Addresses in the internet. There are several, because a host may have a route
+ * of its own to any one. A router with a full table has none to the last. */
+#define FAR_COUNT 3
+static const char *const far_addrs[2][FAR_COUNT] = {
+    {"33.1.2.3", "130.1.2.3", "198.51.100.123"},
+    {"2600:1:2::3", "2a0f:1:2::3", "2001:db8:ffff::3"}};
+
+struct link {
+	unsigned ifindex;
+	uint32_t mtu;
+	bool tunnel;
+};
+
 struct host_scan {
 	unsigned skip;
 	struct rtnl_host *h;
+	struct link link[RTNL_OWN_MAX]; /* those with any address */
+	size_t nlink;
 };
+
+static struct link *
+find_link(struct host_scan *s, unsigned ifindex)
+{
+	size_t i;
+
+	for (i = 0; i < s->nlink; i++)
+		if (s->link[i].ifindex == ifindex)
+			return &s->link[i];
+	return NULL;
+}
 
 static int
 link_cb(const struct nlmsghdr *nlh, void *arg)
@@ -30,17 +54,21 @@ link_cb(const struct nlmsghdr *nlh, void *arg)
 	const struct ifinfomsg *ifi = mnl_nlmsg_get_payload(nlh);
 	const unsigned on = IFF_UP | IFF_RUNNING;
 	struct host_scan *s = arg;
+	struct link *l = find_link(s, (unsigned)ifi->ifi_index);
 	struct nlattr *tb[IFLA_MTU + 1];
 	struct rtnl_own *o;
 
+	if (l == NULL)
+		return MNL_CB_OK;
 	rtnl_attrs(nlh, sizeof(*ifi), tb, IFLA_MTU + 1);
+	l->tunnel = ifi->ifi_type == ARPHRD_NONE;
+	l->mtu = rtnl_u32(tb[IFLA_MTU]);
 	for (o = s->h->own; o < s->h->own + s->h->nown; o++) {
-		if (o->ifindex != (unsigned)ifi->ifi_index)
+		if (o->ifindex != l->ifindex)
 			continue;
 		/* A link that is down is not told to members. */
 		o->hidden = o->hidden || (ifi->ifi_flags & on) != on;
-		o->tunnel = ifi->ifi_type == ARPHRD_NONE;
-		o->mtu = rtnl_u32(tb[IFLA_MTU]);
+		o->tunnel = l->tunnel;
 		if (o->tunnel) /* its prefix may be wider than its network */
 			o->net.bits = (uint8_t)(o->net.ip.len * 8);
 	}
@@ -51,6 +79,8 @@ static int
 own_cb(const struct nlmsghdr *nlh, void *arg)
 {
 	const struct ifaddrmsg *ifa = mnl_nlmsg_get_payload(nlh);
+	const unsigned unusable = IFA_F_DEPRECATED | IFA_F_TENTATIVE |
+				  IFA_F_DADFAILED;
 	struct host_scan *s = arg;
 	struct rtnl_host *h = s->h;
 	struct nlattr *tb[IFA_LOCAL + 1];
@@ -59,9 +89,11 @@ own_cb(const struct nlmsghdr *nlh, void *arg)
 
 	rtnl_attrs(nlh, sizeof(*ifa), tb, IFA_LOCAL + 1);
 	if (ifa->ifa_index == s->skip ||
-	    (!rtnl_addr(tb[IFA_LOCAL], &a) &&
-		!rtnl_addr(tb[IFA_ADDRESS], &a)) ||
-	    (a.len == 16 && ipaddr_is_linklocal(&a)))
+	    (!rtnl_addr(tb[IFA_LOCAL], &a) && !rtnl_addr(tb[IFA_ADDRESS], &a)))
+		return MNL_CB_OK;
+	if (find_link(s, ifa->ifa_index) == NULL && s->nlink < RTNL_OWN_MAX)
+		s->link[s->nlink++] = (struct link){.ifindex = ifa->ifa_index};
+	if (a.len == 16 && ipaddr_is_linklocal(&a))
 		return MNL_CB_OK;
 	if (h->nown == RTNL_OWN_MAX) {
 		h->truncated = true;
@@ -72,8 +104,9 @@ own_cb(const struct nlmsghdr *nlh, void *arg)
 	o->net.ip = a;
 	o->net.bits = ifa->ifa_prefixlen;
 	o->ifindex = ifa->ifa_index;
+	o->deprecated = a.len == 16 && (ifa->ifa_flags & unusable);
 	o->hidden = ifa->ifa_index == LOOPBACK || ipaddr_is_loopback(&a) ||
-		    ipaddr_is_linklocal(&a) ||
+		    ipaddr_is_linklocal(&a) || o->deprecated ||
 		    (a.len == 16 && (ifa->ifa_flags & IFA_F_TEMPORARY));
 	return MNL_CB_OK;
 }
@@ -84,150 +117,69 @@ scan_restart(void *arg)
 	struct host_scan *s = arg;
 
 	memset(s->h, 0, sizeof(*s->h));
+	s->nlink = 0;
 }
 
+/* A default route, and the question that finds it. */
+struct candidate {
+	struct rtnl_query q;
+	struct rtnl_route entry;
+	uint64_t rank; /* the lowest is the best */
+};
+
+/*
+ * Put the default route for q into *best if it is better. A VPN for all traffic
+ * loses, because others cannot reach this host through it: it is a tunnel, or has
+ * its route in a different table, or splits the default route in parts.
+ */
 static void
-route_mtu(const struct nlattr *metrics, struct rtnl_route *l)
+consider(struct rtnl_query q, bool v6, bool tunnel, struct candidate *best)
 {
-	struct nlattr *a;
+	struct rtnl_route l;
+	uint64_t rank;
+	size_t i;
 
-	if (metrics == NULL)
+	q.entry = q.marked = true;
+	for (i = 0; i < FAR_COUNT; i++) {
+		(void)ipaddr_parse(far_addrs[v6][i], &q.dst);
+		/* Some hosts route 2000::/3 in place of ::/0. */
+		if (rtnl_route_get(&q, &l) != 0 || !l.is_entry ||
+		    (l.bits != 0 && (!v6 || tunnel || l.bits != 3)))
+			continue;
+		rank = (uint64_t)tunnel << 34 |
+		       (uint64_t)(l.table != RT_TABLE_MAIN) << 33 |
+		       (uint64_t)(l.bits != 0) << 32 | l.metric;
+		if (rank < best->rank)
+			*best = (struct candidate){q, l, rank};
 		return;
-	mnl_attr_for_each_nested(a, metrics)
-	{
-		if (mnl_attr_get_type(a) == RTAX_MTU)
-			l->mtu = rtnl_u32(a);
 	}
 }
 
-static int
-lookup_cb(const struct nlmsghdr *nlh, void *arg)
+/* Do ordinary packets to the internet miss this default route? A VPN that has
+ * lost its server may refuse them all. */
+static bool
+is_taken(const struct candidate *c, bool v6)
 {
-	const struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
-	struct rtnl_route *l = arg;
-	struct nlattr *tb[RTA_TABLE + 1];
+	struct rtnl_query q = {.src = c->q.src, .entry = true};
+	struct rtnl_route l;
+	size_t i, refused = 0;
 
-	rtnl_attrs(nlh, sizeof(*rtm), tb, RTA_TABLE + 1);
-	l->oif = rtnl_u32(tb[RTA_OIF]);
-	(void)rtnl_addr(tb[RTA_PREFSRC], &l->src);
-	(void)rtnl_addr(tb[RTA_GATEWAY], &l->gw);
-	route_mtu(tb[RTA_METRICS], l);
-	l->is_entry = rtm->rtm_type == RTN_UNICAST &&
-		      !(rtm->rtm_flags & RTM_F_CLONED);
-	l->bits = rtm->rtm_dst_len;
-	l->table = rtnl_u32(tb[RTA_TABLE]);
-	l->metric = rtnl_u32(tb[RTA_PRIORITY]);
-	return MNL_CB_OK;
-}
-
-int
-rtnl_route_get(const struct ipaddr *dst, unsigned oif, uint16_t port,
-    bool entry, struct rtnl_route *l)
-{
-	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETROUTE, NLM_F_ACK);
-	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
-
-	memset(l, 0, sizeof(*l));
-	rtm->rtm_family = rtnl_family(dst);
-	rtm->rtm_dst_len = (uint8_t)(dst->len * 8);
-	if (entry)
-		rtm->rtm_flags = RTM_F_FIB_MATCH;
-	if (entry && dst->len == 4) /* IPv6 always tells the table */
-		rtm->rtm_flags |= RTM_F_LOOKUP_TABLE;
-	mnl_attr_put(nlh, RTA_DST, dst->len, dst->b);
-	if (oif != 0)
-		mnl_attr_put_u32(nlh, RTA_OIF, oif);
-	if (port != 0) {
-		mnl_attr_put_u8(nlh, RTA_IP_PROTO, IPPROTO_UDP);
-		mnl_attr_put_u16(nlh, RTA_SPORT, htons(port));
+	for (i = 0; i < FAR_COUNT; i++) {
+		(void)ipaddr_parse(far_addrs[v6][i], &q.dst);
+		if (rtnl_route_get(&q, &l) != 0)
+			refused++;
+		else if (l.bits < RTNL_NETWORK_BITS)
+			return l.table != c->entry.table ||
+			       l.bits != c->entry.bits ||
+			       l.metric != c->entry.metric;
 	}
-	return nl_dump(&rtnl_req, nlh, lookup_cb, NULL, l);
-}
-
-int
-rtnl_route_lookup(const struct ipaddr *dst)
-{
-	struct rtnl_route l;
-	int r = rtnl_route_get(dst, 0, 0, false, &l);
-
-	return r != 0 ? r : l.oif != 0 ? (int)l.oif : -ENETUNREACH;
-}
-
-unsigned
-rtnl_route_bits(const struct ipaddr *dst, unsigned skip)
-{
-	struct rtnl_route l;
-
-	if (rtnl_route_get(dst, 0, 0, true, &l) != 0 || !l.is_entry ||
-	    l.oif == skip)
-		return 0;
-	return l.bits;
+	return refused == FAR_COUNT;
 }
 
 /*
- * The interface that packets to the internet leave by, or 0. A VPN for all
- * traffic does not count, because others cannot reach this host through it: it
- * has routes in another table, or is a tunnel, or splits the default route in
- * two.
+ * The kernel prefers temporary addresses, and takes a deprecated one if it has
+ * nothing else. Take a permanent one of the same interface and network.
  */
-static unsigned
-uplink(const struct rtnl_host *h, const struct ipaddr *far)
-{
-	uint64_t rank, best = UINT64_MAX;
-	unsigned found = 0, last = 0;
-	struct rtnl_route l;
-	size_t i;
-
-	for (i = 0; i < h->nown; i++) {
-		const struct rtnl_own *o = &h->own[i];
-
-		if (o->net.ip.len != far->len || o->ifindex == LOOPBACK ||
-		    o->ifindex == last)
-			continue;
-		last = o->ifindex;
-		if (rtnl_route_get(far, o->ifindex, 0, true, &l) != 0 ||
-		    (l.is_entry && l.bits != 0))
-			continue;
-		rank = (uint64_t)o->tunnel << 33 |
-		       (uint64_t)(l.table != RT_TABLE_MAIN) << 32 | l.metric;
-		if (rank >= best)
-			continue;
-		best = rank;
-		/* An old kernel does not tell: let it choose. */
-		found = l.is_entry ? o->ifindex : 0;
-	}
-	return found;
-}
-
-/* Read the default route of one family: its source address, interface, next hop
- * and MTU. */
-static void
-default_source(struct rtnl_host *h, unsigned skip, const char *text,
-    struct ipaddr *src, unsigned *ifindex)
-{
-	struct ipaddr far;
-	struct rtnl_route l;
-	unsigned oif;
-	size_t i;
-
-	if (ipaddr_parse(text, &far) != 0 ||
-	    ((oif = uplink(h, &far)) == 0 && rtnl_route_bits(&far, 0) != 0) ||
-	    rtnl_route_get(&far, oif, 0, false, &l) != 0 || l.oif == skip ||
-	    ipaddr_is_linklocal(&l.src))
-		return;
-	*src = l.src;
-	*ifindex = l.oif;
-	if (l.gw.len != 0 && !ipaddr_is_linklocal(&l.gw))
-		h->gw[h->ngw++] = l.gw;
-	for (i = 0; i < h->nown && l.mtu == 0; i++)
-		if (h->own[i].ifindex == l.oif)
-			l.mtu = h->own[i].mtu;
-	if (l.mtu != 0 && (h->mtu == 0 || l.mtu < h->mtu))
-		h->mtu = l.mtu;
-}
-
-/* The kernel prefers temporary addresses. Take a permanent one of the same
- * interface and network. */
 static void
 lasting_source(const struct rtnl_host *h, struct ipaddr *src)
 {
@@ -244,6 +196,61 @@ lasting_source(const struct rtnl_host *h, struct ipaddr *src)
 			*src = p->net.ip;
 			return;
 		}
+	if (o->deprecated)
+		memset(src, 0, sizeof(*src));
+}
+
+static void
+find_default(const struct host_scan *s, bool v6, struct candidate *best)
+{
+	const struct rtnl_own *o, *end = s->h->own + s->h->nown;
+	const struct link *l;
+
+	for (l = s->link; l < s->link + s->nlink; l++)
+		consider((struct rtnl_query){.oif = l->ifindex}, v6, l->tunnel,
+		    best);
+	/* A default route may be for certain source addresses only. */
+	for (o = s->h->own; o < end && best->q.dst.len == 0; o++)
+		if (!o->hidden && !o->tunnel && (o->net.ip.len == 16) == v6)
+			consider((struct rtnl_query){.src = o->net.ip}, v6,
+			    false, best);
+}
+
+/* Read the default route of one family. Of several next hops one is taken. */
+static void
+read_uplink(struct host_scan *s, bool v6)
+{
+	struct candidate c = {.rank = UINT64_MAX};
+	struct rtnl_host *h = s->h;
+	struct rtnl_uplink *up = &h->up[v6];
+	const struct link *link;
+	struct rtnl_route l;
+	uint32_t mtu;
+
+	find_default(s, v6, &c);
+	if (c.q.dst.len == 0) {
+		/* An old kernel does not tell its entries: let it choose. */
+		(void)ipaddr_parse(far_addrs[v6][0], &c.q.dst);
+		if (rtnl_route_bits(&c.q.dst, 0) != 0)
+			return;
+	}
+	c.q.entry = false;
+	if (rtnl_route_get(&c.q, &l) != 0 || l.oif == s->skip ||
+	    ipaddr_is_linklocal(&l.src))
+		return;
+	if (c.q.src.len != 0)
+		l.src = c.q.src;
+	if (v6)
+		lasting_source(h, &l.src);
+	up->far = c.q.dst;
+	memcpy(&up->path, &l, sizeof(l));
+	up->taken = c.entry.is_entry && is_taken(&c, v6);
+	if (l.gw.len != 0 && !ipaddr_is_linklocal(&l.gw))
+		h->gw[h->ngw++] = l.gw;
+	link = find_link(s, l.oif);
+	mtu = l.mtu != 0 || link == NULL ? l.mtu : link->mtu;
+	if (mtu != 0 && (h->mtu == 0 || mtu < h->mtu))
+		h->mtu = mtu;
 }
 
 int
@@ -262,8 +269,7 @@ rtnl_host_get(unsigned skip, struct rtnl_host *out)
 	mnl_nlmsg_put_extra_header(nlh, sizeof(struct ifinfomsg));
 	if ((r = nl_dump(&rtnl_req, nlh, link_cb, NULL, &s)) != 0)
 		return r;
-	default_source(out, skip, RTNL_FAR4, &out->def4, &out->up4);
-	default_source(out, skip, RTNL_FAR6, &out->def6, &out->up6);
-	lasting_source(out, &out->def6);
+	read_uplink(&s, false);
+	read_uplink(&s, true);
 	return 0;
 }

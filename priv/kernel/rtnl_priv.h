@@ -19,24 +19,22 @@ void rtnl_attrs(
 uint32_t rtnl_u32(const struct nlattr *a);
 bool rtnl_addr(const struct nlattr *a, struct ipaddr *out);
 
-struct rtnl_route {
+/* A packet, as far as it decides its route. Zeros mean any. */
+struct rtnl_query {
+	struct ipaddr dst, src;
 	unsigned oif;
-	struct ipaddr src, gw;
-	uint32_t mtu;
-	/* of the entry in the routing table, unless the kernel is too old */
-	bool is_entry;
-	uint8_t bits;
-	uint32_t table, metric;
+	uint16_t port; /* its UDP source port */
+	bool marked; /* it has rtnl_owner as its firewall mark */
+	bool entry; /* ask for the entry of the table behind its route */
 };
-/*
- * The route of packets to dst, by interface oif and from a UDP port unless these
- * are 0; or the entry of a table behind it. No packet is sent. 0 or -errno.
- */
-int rtnl_route_get(const struct ipaddr *dst, unsigned oif, uint16_t port,
-    bool entry, struct rtnl_route *l);
-/* Addresses in the internet, whose route is a default one. */
-#define RTNL_FAR4 "1.1.1.1"
-#define RTNL_FAR6 "2606:4700::1111"
+/* 0 or -errno. */
+int rtnl_route_get(const struct rtnl_query *q, struct rtnl_route *l);
+
+/* RTA_VIA: the IPv6 next hop of an IPv4 route (RFC 8950). */
+struct rtnl_via {
+	uint16_t family;
+	uint8_t addr[16];
+};
 
 /* Dump routes of the main table. Old kernels ignore the filter, so cb has to
  * check. */
@@ -44,9 +42,9 @@ enum rtnl_which { ROUTES_OIF, ROUTES_UNREACHABLE };
 int rtnl_route_dump(int family, enum rtnl_which which, unsigned oif,
     mnl_cb_t cb, void (*restart)(void *arg), void *arg);
 
-/* Derive the metric of unreachable routes from the interface. */
+/* Derive rtnl_owner from the name of the interface. */
 void rtnl_route_owner(const char *interface);
-/* Is this a route to the interface, or an unreachable one of this mesh? */
+/* Is this a route to the interface, or another one of this mesh? */
 bool rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex);
 
 #endif

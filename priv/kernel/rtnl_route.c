@@ -16,7 +16,7 @@
 
 #define ROUTES_BATCH 64 /* changes in one write */
 
-static uint32_t mark; /* the metric of unreachable routes */
+uint32_t rtnl_owner;
 
 /* Each interface has its own: two meshes may need a route to one address. */
 void
@@ -26,7 +26,7 @@ rtnl_route_owner(const char *interface)
 
 	for (; *interface != '\0'; interface++)
 		h = (h ^ (uint8_t)*interface) * 16777619;
-	mark = h | 1U << 31; /* above the usual metrics */
+	rtnl_owner = h | 1U << 31; /* above the usual metrics and tables */
 }
 
 static bool
@@ -34,17 +34,18 @@ is_unreachable_of_ours(const struct rtmsg *rtm, struct nlattr *const *tb)
 {
 	return rtm->rtm_type == RTN_UNREACHABLE &&
 	       rtm->rtm_protocol == RTNL_PROTOCOL &&
-	       rtnl_u32(tb[RTA_PRIORITY]) == mark;
+	       rtnl_u32(tb[RTA_PRIORITY]) == rtnl_owner;
 }
 
 bool
 rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex)
 {
 	const struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
-	struct nlattr *tb[RTA_PRIORITY + 1];
+	struct nlattr *tb[RTA_TABLE + 1];
 
-	rtnl_attrs(nlh, sizeof(*rtm), tb, RTA_PRIORITY + 1);
+	rtnl_attrs(nlh, sizeof(*rtm), tb, RTA_TABLE + 1);
 	return rtnl_u32(tb[RTA_OIF]) == ifindex ||
+	       rtnl_u32(tb[RTA_TABLE]) == rtnl_owner ||
 	       is_unreachable_of_ours(rtm, tb);
 }
 
@@ -67,7 +68,7 @@ put_route(size_t off, unsigned ifindex, const struct ipaddr *src,
 	if (c->unreachable) {
 		rtm->rtm_protocol = RTNL_PROTOCOL;
 		rtm->rtm_type = RTN_UNREACHABLE;
-		mnl_attr_put_u32(nlh, RTA_PRIORITY, mark);
+		mnl_attr_put_u32(nlh, RTA_PRIORITY, rtnl_owner);
 		return off + MNL_ALIGN(nlh->nlmsg_len);
 	}
 	mnl_attr_put_u32(nlh, RTA_OIF, ifindex);

@@ -80,7 +80,8 @@ static size_t
 put_message(uint8_t *p, size_t room)
 {
 	static const uint16_t types[] = {NLMSG_ERROR, NLMSG_DONE, RTM_NEWLINK,
-	    RTM_NEWADDR, RTM_NEWROUTE, 0x20, NLMSG_NOOP, NLMSG_OVERRUN};
+	    RTM_NEWADDR, RTM_NEWROUTE, 0x20 /* also RTM_NEWRULE */, NLMSG_NOOP,
+	    NLMSG_OVERRUN};
 	struct nlmsghdr h = {.nlmsg_len = sizeof(h)};
 	uint8_t how = fz_u8(&input);
 	const uint8_t *q;
@@ -200,6 +201,19 @@ check_routes(void)
 }
 
 static void
+check_rules(void)
+{
+	static const struct rtnl_rule want[] = {
+	    {.table = 254, .marked = true}, {.sport = {1, 2}, .local = true}};
+	const struct rtnl_uplink up = {
+	    .path = {.oif = 2}, .far = {4, {192, 0, 2, 1}}};
+	const uint8_t how = fz_u8(&input);
+
+	(void)rtnl_rules_set(AF_INET, want, how % 3, how & 128);
+	(void)rtnl_default_set(&up, 51820);
+}
+
+static void
 check_wireguard(void)
 {
 	struct wg_change ch[2] = {{.op = WG_DEL, .peer = {.key = {1}}},
@@ -254,7 +268,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		(void)rtnl_addr_has(7, &a);
 		break;
 	case 4:
-		(void)rtnl_route_lookup(&a);
+		if (what & 8)
+			check_rules();
+		else
+			(void)rtnl_route_lookup(&a);
 		break;
 	case 5:
 		(void)rtnl_event_drain(7, &route_deleted);

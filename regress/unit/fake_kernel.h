@@ -68,6 +68,8 @@ static struct {
 	bool lost;
 
 	unsigned bypass; /* the interface that the mesh uses past a VPN */
+	/* a different program has these UDP ports */
+	uint16_t busy[4];
 
 	unsigned hosts_writes;
 	/* a program changed the file: the next write finds that out */
@@ -312,19 +314,32 @@ rtnl_route_lookup(const struct ipaddr *dst)
 	return ipaddr_eq(dst, &fk.inside) ? (int)fk.ifindex : 2;
 }
 
+uint32_t rtnl_owner = 1U << 31;
+
 int
-rtnl_bypass(unsigned up4, unsigned up6, const uint16_t port[2])
+rtnl_rules_set(
+    uint8_t family, const struct rtnl_rule *want, size_t n, bool without_rival)
 {
-	(void)up6;
+	(void)family;
+	(void)want;
+	(void)n;
+	(void)without_rival;
+	return 0;
+}
+
+int
+rtnl_default_set(const struct rtnl_uplink *up, uint16_t port)
+{
 	(void)port;
-	fk.bypass = up4;
+	fk.bypass = up->path.oif;
 	return 0;
 }
 
 void
-rtnl_bypass_clear(void)
+rtnl_default_clear(uint8_t family)
 {
-	fk.bypass = 0;
+	if (family == AF_INET)
+		fk.bypass = 0;
 }
 
 unsigned
@@ -395,9 +410,13 @@ wg_device_set(
     unsigned ifindex, const uint8_t privkey[WG_KEY_LEN], uint16_t port)
 {
 	bool fails = fk_fails();
+	size_t i;
 
 	FK_CHANGE(fails);
 	(void)ifindex;
+	for (i = 0; i < sizeof(fk.busy) / sizeof(fk.busy[0]); i++)
+		if (port != 0 && fk.busy[i] == port)
+			return -EADDRINUSE;
 	fk.keysets++;
 	memcpy(fk.privkey, privkey, WG_KEY_LEN);
 	crypto_scalarmult_base(fk.pubkey, privkey);

@@ -108,6 +108,7 @@ begin(enum priv_state st)
 		overlay_addr(&pol.overlay, "me", 2, 0, &p->env.self);
 		fk.addr = p->env.self;
 	}
+	p->net.wgport = wgkey.port;
 	p->state = st;
 }
 
@@ -461,6 +462,46 @@ test_own_port(void **state)
 	p->repair_at = INT64_MAX;
 	assert_int_equal(port_after(false), 51820);
 	assert_true(p->repair_at == INT64_MAX);
+}
+
+/* The port that the next NET tells. */
+static uint16_t
+port_told(void)
+{
+	assert_int_equal(duties_run(p), 0);
+	return next(PRIV_NET)->net.wgport;
+}
+
+/* A different program has the port. */
+static void
+test_own_port_in_use(void **state)
+{
+	uint16_t own = priv_own_port(wgkey.pub), second, third;
+	const char *why;
+	bool created;
+
+	(void)state;
+	begin(PS_UP);
+	fk.busy[0] = own;
+	second = port_after(true);
+	assert_in_range(second, 61000, 65499);
+	assert_int_not_equal(second, own);
+	assert_int_equal(port_told(), second);
+	/* The same request again, and the next run, keep that port. */
+	fk.busy[0] = 0;
+	assert_int_equal(port_after(true), second);
+	wgkey.port = 0;
+	assert_int_equal(
+	    setup_link(&pol, &wgkey, &p->env.ifindex, &created, &why), 0);
+	assert_int_equal(port_after(true), second);
+	/* The host becomes reachable, but the usual port is not free. */
+	fk.busy[0] = 51820;
+	fk.busy[1] = own;
+	fk.busy[2] = second;
+	third = port_after(false);
+	assert_in_range(third, 61000, 65499);
+	assert_true(third != own && third != second);
+	assert_int_equal(port_told(), third);
 }
 
 static void
@@ -1310,7 +1351,7 @@ test_net(void **state)
 	fk.host.own[0].hidden = true;
 	fk.host.own[1].net.ip = a;
 	fk.host.nown = 2;
-	fk.host.def4 = a;
+	fk.host.up[0].path.src = a;
 	duty_net(p);
 	m = next(PRIV_NET);
 	assert_non_null(m);
@@ -1365,18 +1406,19 @@ test_bypass(void **state)
 	(void)state;
 	begin(PS_READY);
 	fk.host.own[0].net.ip = lan;
-	fk.host.own[0].ifindex = fk.host.up4 = fk.ifindex + 1;
+	fk.host.own[0].ifindex = fk.host.up[0].path.oif = fk.ifindex + 1;
+	fk.host.up[0].taken = true;
 	fk.host.own[1].net.ip = vpn;
 	fk.host.own[1].ifindex = fk.ifindex + 2;
 	fk.host.nown = 2;
 	duty_net(p);
-	assert_int_equal(fk.bypass, fk.host.up4);
+	assert_int_equal(fk.bypass, fk.ifindex + 1);
 	pol.advertise_addr = vpn;
 	duty_net(p);
 	assert_int_equal(fk.bypass, 0);
 	pol.advertise_addr = nat;
 	duty_net(p);
-	assert_int_equal(fk.bypass, fk.host.up4);
+	assert_int_equal(fk.bypass, fk.ifindex + 1);
 	pol.advertise_addr = none;
 	pol.bind_addr = vpn;
 	duty_net(p);
@@ -1399,7 +1441,7 @@ test_net_of_one_interface(void **state)
 	fk.host.own[1].net.ip = a;
 	fk.host.own[1].ifindex = fk.ifindex;
 	fk.host.nown = 2;
-	fk.host.def4 = ip("192.0.2.7");
+	fk.host.up[0].path.src = ip("192.0.2.7");
 	duty_net(p);
 	pol.bind_iface[0] = '\0';
 	m = next(PRIV_NET);
@@ -1804,6 +1846,7 @@ main(void)
 	    T(test_over_the_socket),
 	    T(test_self),
 	    T(test_own_port),
+	    T(test_own_port_in_use),
 	    T(test_self_unusable),
 	    T(test_set_and_del),
 	    T(test_endpoint_only_when_changed),

@@ -19,41 +19,11 @@
 #include <cmocka.h>
 
 #include "priv/kernel/rtnl.h"
+#include "regress/unit/shell.h"
 
 #define ROUTES 1500
 
 static unsigned t0, lan0;
-
-static void
-sh(const char *cmd)
-{
-	if (system(cmd) != 0)
-		fail_msg("%s", cmd);
-}
-
-/* The number of lines that a command prints. */
-static int
-lines(const char *cmd)
-{
-	FILE *f = popen(cmd, "r");
-	char line[512];
-	int n = 0;
-
-	assert_non_null(f);
-	while (fgets(line, sizeof(line), f) != NULL)
-		n++;
-	pclose(f);
-	return n;
-}
-
-static struct ipaddr
-ip(const char *s)
-{
-	struct ipaddr a;
-
-	assert_int_equal(ipaddr_parse(s, &a), 0);
-	return a;
-}
 
 static int
 setup(void **state)
@@ -392,7 +362,7 @@ test_host(void **state)
 	(void)state;
 	assert_int_equal(rtnl_addr_set(t0, &a), 0);
 	assert_int_equal(rtnl_host_get(t0, &h), 0);
-	assert_int_equal(h.def4.len, 0);
+	assert_int_equal(h.up[0].path.src.len, 0);
 	sh("ip addr add 192.168.7.1/24 dev lan0");
 	sh("ip addr add fd00:7::1/64 dev lan0 nodad");
 	sh("ip addr add 10.200.0.1/32 dev lo");
@@ -419,9 +389,9 @@ test_host(void **state)
 	assert_true(ipaddr_eq(&h.gw[1], &a));
 	assert_int_equal(h.ngw, 2);
 	a = ip("192.168.7.1");
-	assert_true(ipaddr_eq(&h.def4, &a));
+	assert_true(ipaddr_eq(&h.up[0].path.src, &a));
 	a = ip("fd00:7::1");
-	assert_true(ipaddr_eq(&h.def6, &a));
+	assert_true(ipaddr_eq(&h.up[1].path.src, &a));
 	assert_int_equal(h.mtu, 1400);
 	assert_false(h.truncated);
 	assert_int_equal(bits_to("192.168.7.9"), 24);
@@ -432,72 +402,6 @@ test_host(void **state)
 	assert_int_equal(bits_to("10.10.1.1"), 0);
 	assert_int_equal(bits_to("10.11.1.1"), 0);
 	sh("ip addr del 10.200.0.1/32 dev lo");
-}
-
-/* The interface that packets from a port to a far host leave by. */
-static unsigned
-leaves_by(uint16_t port)
-{
-	char cmd[128], dev[16] = "";
-	struct rtnl_link l = {0};
-	FILE *f;
-
-	snprintf(cmd, sizeof(cmd),
-	    "ip route get 1.1.1.1 ipproto udp sport %u |"
-	    " sed -n 's/.* dev \\([^ ]*\\).*/\\1/p'",
-	    port);
-	f = popen(cmd, "r");
-	assert_non_null(f);
-	assert_int_equal(fscanf(f, "%15s", dev), 1);
-	pclose(f);
-	assert_int_equal(rtnl_link_get(dev, &l), 0);
-	return l.ifindex;
-}
-
-/* Four forms of a VPN for all traffic: the uplink stays the LAN, and the packets
- * of the mesh alone go there. */
-static void
-test_host_vpn(void **state)
-{
-	static const char *const up[] = {
-	    "ip route add default dev vpn table 77; ip rule add table 77; "
-	    "ip rule add table main suppress_prefixlength 0",
-	    "ip route add 0.0.0.0/1 dev vpn; ip route add 128.0.0.0/1 dev vpn",
-	    "ip route add 0.0.0.0/2 dev vpn; ip route add 64.0.0.0/2 dev vpn",
-	    "ip tuntap add tun7 mode tun; ip addr add 10.66.0.3/32 dev tun7; "
-	    "ip link set tun7 up; ip route add default dev tun7 metric 5"};
-	struct ipaddr lan = ip("192.168.7.1"), far = ip("1.1.1.1");
-	static const uint16_t port[2] = {51820, 7946};
-	static struct rtnl_host h;
-	size_t i;
-
-	(void)state;
-	for (i = 0; i < sizeof(up) / sizeof(up[0]); i++) {
-		if (i == 3 && access("/dev/net/tun", F_OK) == -1)
-			break;
-		sh("ip addr flush dev lan0");
-		sh("ip addr add 192.168.7.1/24 dev lan0");
-		sh("ip route add default via 192.168.7.254 metric 100");
-		sh("ip link add vpn type veth peer name vpnx; "
-		   "ip link set vpnx up; ip link set vpn up; "
-		   "ip addr add 10.66.0.2/32 dev vpn");
-		sh(up[i]);
-		assert_int_not_equal(rtnl_route_lookup(&far), (int)lan0);
-		assert_int_equal(rtnl_host_get(t0, &h), 0);
-		assert_true(ipaddr_eq(&h.def4, &lan));
-		assert_int_equal(h.up4, lan0);
-		assert_int_equal(rtnl_bypass(h.up4, h.up6, port), 1);
-		assert_int_equal(leaves_by(51820), lan0);
-		assert_int_equal(leaves_by(7946), lan0);
-		assert_int_not_equal(leaves_by(80), lan0);
-		assert_int_equal(rtnl_bypass(h.up4, h.up6, port), 0);
-		sh("ip link del vpn; while ip rule del table 77; do :; done "
-		   "2>/dev/null; ip rule del table main suppress_prefixlength "
-		   "0 2>/dev/null; ip link del tun7 2>/dev/null; :");
-		assert_int_equal(rtnl_host_get(t0, &h), 0);
-		assert_int_equal(rtnl_bypass(h.up4, h.up6, port), 0);
-		assert_int_equal(lines("ip rule show"), 3);
-	}
 }
 
 static bool
@@ -542,13 +446,47 @@ test_host_not_told(void **state)
 	assert_int_equal(rtnl_host_get(t0, &h), 0);
 	assert_true(told(&h, "fd00:7::1"));
 	a = ip("fd00:7::");
-	assert_int_equal(h.def6.len, 16);
-	assert_memory_equal(h.def6.b, a.b, 15);
+	assert_int_equal(h.up[1].path.src.len, 16);
+	assert_memory_equal(h.up[1].path.src.b, a.b, 15);
 	sh("ip link set lan0 down");
 	assert_int_equal(rtnl_host_get(t0, &h), 0);
 	assert_false(told(&h, "192.168.7.1"));
 	sh("ip link set lan0 up");
 	assert_true(told_soon(&h, "192.168.7.1"));
+}
+
+/* Neither an address of a former prefix is announced, nor one that the kernel has
+ * not yet tested for a duplicate, nor one that failed that test. */
+static void
+test_host_deprecated(void **state)
+{
+	static struct rtnl_host h;
+	struct ipaddr a = ip("2001:db8:1::1");
+
+	(void)state;
+	sh("ip addr add 2001:db8:1::1/64 dev lan0 nodad");
+	sh("ip route add default via fe80::1 dev lan0");
+	assert_true(told_soon(&h, "2001:db8:1::1"));
+	assert_true(ipaddr_eq(&h.up[1].path.src, &a));
+	sh("ip addr change 2001:db8:1::1/64 dev lan0 nodad preferred_lft 0");
+	assert_int_equal(rtnl_host_get(t0, &h), 0);
+	assert_false(told(&h, "2001:db8:1::1"));
+	assert_int_equal(h.up[1].path.src.len, 0);
+	assert_int_equal(h.up[1].path.oif, lan0);
+
+	sh("echo 1000 >/proc/sys/net/ipv6/conf/lan0/dad_transmits");
+	sh("ip addr add 2001:db8:3::1/64 dev lan1 nodad");
+	sh("ip addr add 2001:db8:3::1/64 dev lan0");
+	sh("ip addr add 2001:db8:4::1/64 dev lan0");
+	sh("for i in $(seq 200); do ip addr show dev lan0 dadfailed | "
+	   "grep -q . && exit; sleep 0.1; done; exit 1");
+	sh("ip addr del 2001:db8:3::1/64 dev lan1");
+	sh("ip addr add 2001:db8:2::1/64 dev lan0 nodad");
+	assert_int_equal(rtnl_host_get(t0, &h), 0);
+	assert_false(told(&h, "2001:db8:3::1"));
+	assert_false(told(&h, "2001:db8:4::1"));
+	a = ip("2001:db8:2::1");
+	assert_true(ipaddr_eq(&h.up[1].path.src, &a));
 }
 
 static void
@@ -686,7 +624,7 @@ main(void)
 	    T(test_addr), T(test_addr_many), T(test_addr6), T(test_routes4),
 	    T(test_routes6), T(test_route_form), T(test_unreachable4),
 	    T(test_unreachable6), T(test_no_routes), T(test_host),
-	    T(test_host_vpn), T(test_host_not_told), T(test_host_full),
+	    T(test_host_deprecated), T(test_host_not_told), T(test_host_full),
 	    T(test_lookup), T(test_events), T(test_events_overrun)};
 
 	if (geteuid() != 0 || unshare(CLONE_NEWNET) == -1) {

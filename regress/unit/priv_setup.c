@@ -385,7 +385,7 @@ test_control(void **state)
 static void
 do_metrics(void)
 {
-	close(setup_metrics(&pol));
+	close(setup_metrics(&pol, "host1"));
 }
 
 static void
@@ -404,12 +404,12 @@ test_metrics(void **state)
 
 	(void)state;
 	ROOT();
-	assert_int_equal(setup_metrics(&pol), -1);
+	assert_int_equal(setup_metrics(&pol, "host1"), -1);
 	close(setup_lock(&pol)); /* makes the directory */
 	metrics_at("unix:", path(run_dir, "m.sock"));
 	/* the second start replaces the first socket */
 	for (i = 0; i < 2; i++) {
-		fd = setup_metrics(&pol);
+		fd = setup_metrics(&pol, "host1");
 		assert_int_equal(lstat(path(run_dir, "m.sock"), &st), 0);
 		assert_true(S_ISSOCK(st.st_mode));
 		assert_int_equal(st.st_mode & 0007, 0);
@@ -417,7 +417,7 @@ test_metrics(void **state)
 	}
 	snprintf(name, sizeof(name), "127.0.0.1:%u", free_port());
 	metrics_at("", name);
-	fd = setup_metrics(&pol);
+	fd = setup_metrics(&pol, "host1");
 	assert_true(fcntl(fd, F_GETFL) & O_NONBLOCK);
 	assert_true(fcntl(fd, F_GETFD) & FD_CLOEXEC);
 	assert_int_equal(dies(do_metrics), 1);

@@ -23,6 +23,7 @@
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/find_priv.h"
 #include "wesher/lib/admins_str.h"
+#include "wesher/lib/host_port.h"
 
 #define PATH_SAFE "PATH=/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -80,6 +81,35 @@ add_admins(struct argvec *out, const struct conf *c)
 }
 
 static int
+add_relay(struct argvec *out, const struct conf *c)
+{
+	return c->relay.first != 0 &&
+	       (add_number(out, "relay-first", c->relay.first) ||
+		   add_number(out, "relay-last", c->relay.last));
+}
+
+/* The range of the cluster port and the ports of --join, if it has any. */
+static int
+add_connect(struct argvec *out, const struct conf *c)
+{
+	struct port_range r = {c->cluster_port, c->cluster_port};
+	char host[CONF_JOINLEN];
+	uint16_t port;
+	uint32_t i;
+
+	for (i = 0; i < c->njoin; i++) {
+		if (!host_port_parse(c->join[i], host, sizeof(host), &port) ||
+		    port == 0)
+			continue;
+		r.first = port < r.first ? port : r.first;
+		r.last = port > r.last ? port : r.last;
+	}
+	return r.first != r.last &&
+	       (add_number(out, "connect-first", r.first) ||
+		   add_number(out, "connect-last", r.last));
+}
+
+static int
 add_switch(struct argvec *out, const char *name, bool on)
 {
 	return on ? argvec_add(out, "--%s", name) : 0;
@@ -104,6 +134,7 @@ exec_priv_argv(enum exec_priv what, const struct conf *c, int conf_fd,
 		       add_address(out, "overlay-addr", &c->overlay_addr) ||
 		       add_number(out, "cluster-port", c->cluster_port) ||
 		       add_number(out, "wireguard-port", c->wireguard_port) ||
+		       add_relay(out, c) || add_connect(out, c) ||
 		       (c->mtu != 0 && add_number(out, "mtu", c->mtu)) ||
 		       add_number(out, "keepalive", c->keepalive) ||
 		       add_number(out, "forget-after", c->forget_after) ||

@@ -25,7 +25,7 @@ int exec_priv(enum exec_priv what, const struct conf *c,
 const char *exec_priv_variable(char *const *envp, const char *name);
 
 /* A NULL-terminated argument or environment vector with its text. */
-#define ARGVEC_MAX 48
+#define ARGVEC_MAX 64
 struct argvec {
 	char *v[ARGVEC_MAX];
 	size_t n;

@@ -1,0 +1,265 @@
+/*
+ * The rules of policy routing of one mesh, and the default route of its table.
+ * The caller says which it wants. This file compares them with the kernel's, and
+ * writes only if they differ.
+ *
+ * Rules of other programs and of other meshes are never changed. A rule of this
+ * mesh has the protocol number of wesher, and the number of the mesh as its
+ * firewall mark. The mask of that mark is 0, so it matches every packet.
+ */
+#include <sys/socket.h>
+
+#include <linux/fib_rules.h>
+#include <linux/rtnetlink.h>
+
+#include <errno.h>
+#include <string.h>
+
+#include "priv/kernel/rtnl.h"
+#include "priv/kernel/rtnl_priv.h"
+
+#define MAIN_PRIORITY 32766 /* of the kernel's rule for the main table */
+#define FOUND_MAX     64
+
+struct found {
+	struct rtnl_rule rule[FOUND_MAX]; /* of this mesh, in their order */
+	uint32_t priority[FOUND_MAX], mark[FOUND_MAX];
+	size_t n;
+	uint32_t rival; /* the priority of the first rule that is_rival() */
+	bool overtaken; /* it is ahead of a rule of this mesh */
+};
+
+/* Copy the beginning of an attribute. False if it is missing or too short. */
+static bool
+get(const struct nlattr *a, void *out, size_t len)
+{
+	if (a == NULL || mnl_attr_get_payload_len(a) < len)
+		return false;
+	memcpy(out, mnl_attr_get_payload(a), len);
+	return true;
+}
+
+/*
+ * Can this rule lead packets of this host away from the main table? Rules that
+ * refuse packets, select a VRF or concern one incoming interface cannot. They
+ * keep networks apart, so they are not overtaken without need.
+ */
+static bool
+is_rival(const struct fib_rule_hdr *h, const struct rtnl_rule *r, bool has_iif)
+{
+	return (h->action == FR_ACT_GOTO ||
+		   (r->table != 0 && r->table != RT_TABLE_LOCAL)) &&
+	       (!has_iif || r->local || (h->flags & FIB_RULE_INVERT));
+}
+
+static int
+rule_cb(const struct nlmsghdr *nlh, void *arg)
+{
+	const struct fib_rule_hdr *h = mnl_nlmsg_get_payload(nlh);
+	struct nlattr *tb[FRA_DPORT_RANGE + 1];
+	struct rtnl_rule r = {0};
+	struct found *f = arg;
+	uint32_t priority, mark;
+	uint8_t protocol = 0;
+	char iif[3];
+
+	rtnl_attrs(nlh, sizeof(*h), tb, FRA_DPORT_RANGE + 1);
+	if (tb[FRA_TABLE] == NULL)
+		return MNL_CB_OK;
+	priority = rtnl_u32(tb[FRA_PRIORITY]);
+	mark = rtnl_u32(tb[FRA_FWMARK]);
+	r.table = rtnl_u32(tb[FRA_TABLE]);
+	r.local = get(tb[FRA_IIFNAME], iif, 3) && memcmp(iif, "lo", 3) == 0;
+	(void)get(tb[FRA_PROTOCOL], &protocol, 1);
+	if (protocol != RTNL_PROTOCOL && priority < f->rival &&
+	    is_rival(h, &r, tb[FRA_IIFNAME] != NULL))
+		f->rival = priority;
+	/* Version 0.1.0 leaves rules without a mark. */
+	if (protocol != RTNL_PROTOCOL || f->n == FOUND_MAX ||
+	    (mark != 0 && mark != rtnl_owner))
+		return MNL_CB_OK;
+	if (get(tb[FRA_SUPPRESS_PREFIXLEN], &r.min_bits, 4))
+		r.min_bits++;
+	r.marked = rtnl_u32(tb[FRA_FWMASK]) != 0;
+	r.has_uid = get(tb[FRA_UID_RANGE], &r.uid, sizeof(r.uid));
+	(void)get(tb[FRA_IP_PROTO], &r.proto, 1);
+	(void)get(tb[FRA_SPORT_RANGE], &r.sport, sizeof(r.sport));
+	(void)get(tb[FRA_DPORT_RANGE], &r.dport, sizeof(r.dport));
+	(void)rtnl_addr(tb[FRA_SRC], &r.from);
+	(void)rtnl_addr(tb[FRA_DST], &r.to.ip);
+	r.to.bits = h->dst_len;
+	f->overtaken = f->rival <= priority;
+	f->rule[f->n] = r;
+	f->mark[f->n] = mark;
+	f->priority[f->n++] = priority;
+	return MNL_CB_OK;
+}
+
+static void
+found_restart(void *arg)
+{
+	struct found *f = arg;
+
+	f->n = 0;
+	f->rival = MAIN_PRIORITY;
+}
+
+/* These attributes, with mask 0, are enough to delete the oldest rule that has
+ * them. */
+static struct nlmsghdr *
+rule_request(uint16_t type, uint8_t family, uint32_t priority, uint32_t mark,
+    uint32_t mask)
+{
+	struct nlmsghdr *nlh = nl_request(
+	    &rtnl_req, type, type == RTM_NEWRULE ? NLM_F_CREATE : 0);
+	struct fib_rule_hdr *h = mnl_nlmsg_put_extra_header(nlh, sizeof(*h));
+
+	h->family = family;
+	mnl_attr_put_u32(nlh, FRA_PRIORITY, priority);
+	mnl_attr_put_u8(nlh, FRA_PROTOCOL, RTNL_PROTOCOL);
+	mnl_attr_put_u32(nlh, FRA_FWMARK, mark);
+	mnl_attr_put_u32(nlh, FRA_FWMASK, mask);
+	return nlh;
+}
+
+/* The kernel puts it behind the rules of the same priority. */
+static int
+add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
+{
+	const struct fib_rule_uid_range uid = {r->uid, r->uid};
+	struct nlmsghdr *nlh = rule_request(RTM_NEWRULE, family, priority,
+	    rtnl_owner, r->marked ? UINT32_MAX : 0);
+	struct fib_rule_hdr *h = mnl_nlmsg_get_payload(nlh);
+
+	h->action = r->table != 0 ? FR_ACT_TO_TBL : FR_ACT_NOP;
+	h->src_len = (uint8_t)(r->from.len * 8);
+	h->dst_len = r->to.bits;
+	mnl_attr_put_u32(nlh, FRA_TABLE, r->table);
+	mnl_attr_put_u32(nlh, FRA_SUPPRESS_PREFIXLEN, r->min_bits - 1);
+	mnl_attr_put_u8(nlh, FRA_IP_PROTO, r->proto);
+	if (r->local)
+		mnl_attr_put_strz(nlh, FRA_IIFNAME, "lo");
+	if (r->has_uid)
+		mnl_attr_put(nlh, FRA_UID_RANGE, sizeof(uid), &uid);
+	if (r->sport.first != 0)
+		mnl_attr_put(nlh, FRA_SPORT_RANGE, sizeof(r->sport), &r->sport);
+	if (r->dport.first != 0)
+		mnl_attr_put(nlh, FRA_DPORT_RANGE, sizeof(r->dport), &r->dport);
+	if (r->from.len != 0)
+		mnl_attr_put(nlh, FRA_SRC, r->from.len, r->from.b);
+	if (r->to.bits != 0)
+		mnl_attr_put(nlh, FRA_DST, r->to.ip.len, r->to.ip.b);
+	return nl_ack(&rtnl_req, nlh);
+}
+
+int
+rtnl_rules_set(
+    uint8_t family, const struct rtnl_rule *want, size_t n, bool without_rival)
+{
+	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETRULE, NLM_F_DUMP);
+	struct fib_rule_hdr *h = mnl_nlmsg_put_extra_header(nlh, sizeof(*h));
+	struct found f;
+	uint32_t priority;
+	size_t i;
+	int err;
+
+	h->family = family;
+	found_restart(&f);
+	/* Old kernels ignore ports: a rule would match all packets. */
+	err = rtnl_req.strict
+		  ? nl_dump(&rtnl_req, nlh, rule_cb, found_restart, &f)
+		  : -EOPNOTSUPP;
+	if (err == -EOPNOTSUPP || err == -EAFNOSUPPORT)
+		return without_rival ? -EOPNOTSUPP : 0;
+	if (err != 0)
+		return err;
+	if (f.rival == MAIN_PRIORITY && !without_rival)
+		n = 0;
+	priority = f.rival > 0 ? f.rival - 1 : 0;
+	for (i = 0; i < n && f.n == n && f.priority[i] == priority; i++)
+		if (memcmp(&f.rule[i], &want[i], sizeof(*want)) != 0)
+			break;
+	if (i == n && f.n == n)
+		return n > 0 && f.overtaken ? -EEXIST : 0;
+	/* The new rules come first, so that no packet finds none. */
+	for (i = 0; i < n && err == 0; i++)
+		err = add_rule(family, priority, &want[i]);
+	for (i = 0; i < f.n; i++)
+		(void)nl_ack(&rtnl_req, rule_request(RTM_DELRULE, family,
+					    f.priority[i], f.mark[i], 0));
+	return err != 0 ? err : n > 0 && f.rival == 0 ? -EEXIST : 0;
+}
+
+static struct nlmsghdr *
+default_request(uint16_t type, uint16_t flags, uint8_t family, uint32_t table)
+{
+	struct nlmsghdr *nlh = nl_request(&rtnl_req, type, flags);
+	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
+
+	rtm->rtm_family = family;
+	rtm->rtm_protocol = RTNL_PROTOCOL;
+	rtm->rtm_type = RTN_UNICAST;
+	rtm->rtm_scope = type == RTM_DELROUTE ? RT_SCOPE_NOWHERE : 0;
+	mnl_attr_put_u32(nlh, RTA_TABLE, table);
+	return nlh;
+}
+
+static int
+add_default(const struct rtnl_uplink *up)
+{
+	const struct rtnl_route *to = &up->path;
+	struct nlmsghdr *nlh = default_request(RTM_NEWROUTE,
+	    NLM_F_CREATE | NLM_F_REPLACE, rtnl_family(&up->far), rtnl_owner);
+	struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
+	struct rtnl_via via = {AF_INET6, {0}};
+	struct nlattr *metrics;
+
+	mnl_attr_put_u32(nlh, RTA_OIF, to->oif);
+	if (to->src.len != 0)
+		mnl_attr_put(nlh, RTA_PREFSRC, to->src.len, to->src.b);
+	if (to->gw.len != 0) /* the route to it may be hidden by the VPN's */
+		rtm->rtm_flags = RTNH_F_ONLINK;
+	memcpy(via.addr, to->gw.b, sizeof(via.addr));
+	if (to->gw.len == up->far.len)
+		mnl_attr_put(nlh, RTA_GATEWAY, to->gw.len, to->gw.b);
+	else if (to->gw.len != 0)
+		mnl_attr_put(nlh, RTA_VIA, sizeof(via), &via);
+	metrics = mnl_attr_nest_start(nlh, RTA_METRICS);
+	mnl_attr_put_u32(nlh, RTAX_MTU, to->mtu);
+	mnl_attr_nest_end(nlh, metrics);
+	return nl_ack(&rtnl_req, nlh);
+}
+
+/* Does the kernel send from this UDP port as it does by the uplink? */
+static bool
+takes_uplink(const struct rtnl_uplink *up, uint16_t port)
+{
+	const struct rtnl_query q = {.dst = up->far, .port = port};
+	struct rtnl_route l;
+
+	return rtnl_route_get(&q, &l) == 0 && l.oif == up->path.oif &&
+	       l.mtu == up->path.mtu && ipaddr_eq(&l.gw, &up->path.gw) &&
+	       (up->path.src.len == 0 || ipaddr_eq(&l.src, &up->path.src));
+}
+
+int
+rtnl_default_set(const struct rtnl_uplink *up, uint16_t port)
+{
+	int err;
+
+	if (takes_uplink(up, port))
+		return 0;
+	if ((err = add_default(up)) != 0)
+		return err;
+	return takes_uplink(up, port) ? 0 : -EEXIST;
+}
+
+void
+rtnl_default_clear(uint8_t family)
+{
+	(void)nl_ack(
+	    &rtnl_req, default_request(RTM_DELROUTE, 0, family, rtnl_owner));
+	/* Version 0.1.0 leaves its route in this table. */
+	(void)nl_ack(
+	    &rtnl_req, default_request(RTM_DELROUTE, 0, family, RTNL_PROTOCOL));
+}

@@ -1,0 +1,176 @@
+/*
+ * The rules of policy routing that this mesh needs beside a different VPN, see
+ * wesher-priv(8), Beside another VPN. They follow from the arguments and the
+ * kernel's state, so the gossip process has no influence on them.
+ *
+ * Packets for members must not go into that VPN. The packets of gossip, WireGuard
+ * and the relay must not either, since members would see a different source
+ * address. No packet of a different program may go past the VPN.
+ */
+#include <sys/socket.h>
+
+#include <linux/rtnetlink.h>
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "priv/priv.h"
+
+struct wanted {
+	struct rtnl_rule rule[24];
+	size_t n;
+};
+
+/* Does the operator want the mesh to use an interface that is not the uplink? */
+static bool
+is_elsewhere(const struct policy_env *e)
+{
+	const struct rtnl_host *h = &e->host;
+	const struct rtnl_own *o;
+	struct rtnl_link link = {0};
+
+	if (e->pol->bind_iface[0] != '\0')
+		return rtnl_link_get(e->pol->bind_iface, &link) != 0 ||
+		       !rtnl_is_uplink(h, link.ifindex);
+	for (o = h->own; o < h->own + h->nown; o++)
+		if (!o->hidden && !rtnl_is_uplink(h, o->ifindex) &&
+		    (ipaddr_eq(&o->net.ip, &e->pol->bind_addr) ||
+			ipaddr_eq(&o->net.ip, &e->pol->advertise_addr)))
+			return true;
+	return false;
+}
+
+/* Lead what this host sends, if it matches r, by the routes to single networks
+ * or else by the uplink. */
+static void
+add_bypass(struct wanted *w, struct rtnl_rule r)
+{
+	/* The kernel has no rules for port 65535. */
+	if (r.sport.first == UINT16_MAX || r.dport.first == UINT16_MAX)
+		return;
+	r.sport.last -= r.sport.last == UINT16_MAX;
+	r.dport.last -= r.dport.last == UINT16_MAX;
+	r.local = true;
+	r.table = RT_TABLE_MAIN;
+	r.min_bits = RTNL_NETWORK_BITS;
+	w->rule[w->n++] = r;
+	r.table = rtnl_owner;
+	r.min_bits = 0;
+	w->rule[w->n++] = r;
+}
+
+/* The kernel's WireGuard has no user. */
+static void
+add_wireguard(struct wanted *w, uint16_t port)
+{
+	add_bypass(
+	    w, (struct rtnl_rule){.proto = IPPROTO_UDP, .sport = {port, port}});
+}
+
+/* The user tells wesher's packets from others while its ports are free. Root
+ * made the listening sockets, and the kernel checks reverse paths as root. */
+static void
+add_listener(struct wanted *w, struct rtnl_rule r, uid_t user)
+{
+	r.has_uid = true;
+	add_bypass(w, r);
+	r.uid = user;
+	add_bypass(w, r);
+}
+
+static void
+want_bypass(
+    const struct priv *p, const struct rtnl_uplink *up, struct wanted *w)
+{
+	const struct policy *pol = p->env.pol;
+	const struct port_range gossip = {pol->cluster_port, pol->cluster_port};
+	struct rtnl_rule r = {
+	    .dport = pol->connect.first ? pol->connect : gossip,
+	    .has_uid = true,
+	    .uid = p->user};
+
+	add_wireguard(w, p->wgkey->port);
+	if (p->wgkey->listening != 0 && p->wgkey->listening != p->wgkey->port)
+		add_wireguard(w, p->wgkey->listening);
+	add_listener(w, (struct rtnl_rule){.sport = gossip}, p->user);
+	if (pol->relay.first != 0)
+		add_listener(w,
+		    (struct rtnl_rule){
+			.proto = IPPROTO_UDP, .sport = pol->relay},
+		    p->user);
+	add_bypass(w, r);
+	if (up->far.len == 16 || up->path.src.len == 0)
+		return;
+	/*
+	 * For rp_filter=1: the reverse path of these connections. One of root has
+	 * no source address when its route is chosen, so it does not match.
+	 */
+	r.uid = 0;
+	r.proto = IPPROTO_TCP;
+	r.from = up->path.src;
+	if (pol->bind_addr.len == 4 && !ipaddr_is_any(&pol->bind_addr))
+		r.from = pol->bind_addr;
+	add_bypass(w, r);
+	/* That filter sees ports only if a rule for all interfaces has one. */
+	w->rule[w->n++] = (struct rtnl_rule){.sport = {1, 1}};
+}
+
+/* 0 or -errno. */
+static int
+repair_family(const struct priv *p, bool v6, bool bypass)
+{
+	const struct ipnet *net = &p->env.pol->overlay;
+	const struct rtnl_uplink *up = &p->env.host.up[v6];
+	const uint8_t family = v6 ? AF_INET6 : AF_INET;
+	/* The uplink is found in the main table, whatever the VPN's table has. */
+	struct wanted w = {{{.table = RT_TABLE_MAIN, .marked = true}}, 1};
+	int err;
+
+	/* Each member has a host route: to its tunnel, or an unreachable one. */
+	if ((net->ip.len == 16) == v6)
+		w.rule[w.n++] = (struct rtnl_rule){.table = RT_TABLE_MAIN,
+		    .to = *net,
+		    .min_bits = apply_bits(&p->env, &net->ip)};
+	if (bypass)
+		want_bypass(p, up, &w);
+	err = rtnl_rules_set(family, w.rule, w.n, bypass);
+	if (!bypass)
+		rtnl_default_clear(family);
+	return err == 0 && bypass ? rtnl_default_set(up, p->wgkey->port) : err;
+}
+
+void
+routing_repair(struct priv *p)
+{
+	const struct rtnl_uplink *up = p->env.host.up;
+	const bool bypass = (up[0].taken || up[1].taken) &&
+			    !is_elsewhere(&p->env);
+	const int v4 = repair_family(p, false, bypass && up[0].taken);
+	const int v6 = repair_family(p, true, bypass && up[1].taken);
+	const int err = v4 != 0 ? v4 : v6;
+
+	if (p->net_at != 0) /* the uplink that is known may be gone */
+		return;
+	if (err != 0 && err != p->routing_error)
+		log_warnx("cannot route gossip and WireGuard past the VPN: %s",
+		    err == -EEXIST
+			? "a rule with priority 0 takes their packets; "
+			  "give it a higher number (see `ip rule`)"
+			: strerror(-err));
+	else if (err == 0 && bypass && !p->bypassing)
+		log_info("a VPN takes all traffic: gossip and WireGuard go "
+			 "past it\tevent=bypass");
+	p->routing_error = err;
+	p->bypassing = bypass && err == 0;
+}
+
+void
+routing_clear(void)
+{
+	(void)rtnl_rules_set(AF_INET, NULL, 0, false);
+	(void)rtnl_rules_set(AF_INET6, NULL, 0, false);
+	rtnl_default_clear(AF_INET);
+	rtnl_default_clear(AF_INET6);
+}
