@@ -10,6 +10,18 @@ man/limits.md | within their first {} seconds | CLAIM_YOUNG / US_PER_S
 man/limits.md | for failed members for {} hours | DEF_FORGET / 3600
 man/limits.md | for at most {} of them | FAILED_MAX
 man/limits.md | the state file keeps up to {} members | NODES_KEPT
+man/limits.md | At most {} names can be expelled | EXPELLED_MAX@wesher/mesh/expelled.h
+man/limits.md | at most {} keys of administrators | ADMIN_KEYS
+man/limits.md | A relay has at most {} ports | CONF_RELAY_PORTS
+man/operations.md | refuse the old keys after about {} seconds | GRACE
+man/wesher.8 | refuse the old keys after about {} seconds | GRACE
+man/wesher.8 | wait up to {} seconds for that | ANSWER@wesher/mesh/rotation.c / US_PER_S
+man/wesher.8 | while {} replaced keys are still accepted | OLD_KEYS
+man/wesher.8 | a passphrase of at least {} characters | PASS_MIN
+man/wesher-protocol.7 | or for {} seconds if flag 1 is set | GRACE
+man/wesher-protocol.7 | they ask the next one, {} in all | PEERS_RELAYS
+man/wesher-protocol.7 | They make {} such tries in all | TRIES
+man/wesher-protocol.7 | until they have tried it {} times in all | PROBES@wesher/peers/path.c
 man/wesher.8 | Cluster key, {} bytes in base64 | CLUSTER_KEY_LEN
 man/wesher.8 | a text file of at most {} bytes | FILE_MAX@wesher/cli/option_keyfile.c
 man/wesher.8 | Members to join, at most {}, | CONF_JOIN

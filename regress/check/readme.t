@@ -32,7 +32,7 @@ make format | regress/check/format.t | -s format-check
 make diagrams | regress/check/diagrams.t | $dir/draw
 regress/vm/run regress/e2e/three | regress/vm/core.t | regress/e2e/three
 regress/bench/run full packets | regress/bench/bench.t | regress/bench/run short
-regress/bench/against c815503 | regress/bench/bench.t | regress/bench/against HEAD
+regress/bench/against HEAD | regress/bench/bench.t | regress/bench/against HEAD
 regress/sim/run full nat_change | regress/sim/sim.t | regress/sim/run "$LENGTH"
 build/sim/spread -s 7 full | regress/sim/sim.t | -s "$1" short
 sudo WESHER_TEST_USERSPACE=1 regress/e2e/suspend | regress/e2e/more.t | suspend
@@ -43,7 +43,7 @@ systemctl enable --now wesher@* | regress/vm/systemd | systemctl enable --now we
 wesher -d | regress/e2e/lib.sh | "$WESHER" -d
 wesher --cluster-key XXXXX --join host* | regress/e2e/natted | --cluster-key "$KEY" --join
 wesher --relay 51900-51949 | regress/e2e/natrelay | --relay 519
-wesher check host* | regress/e2e/check | ends 0 host2 host1
+wesher check* | regress/e2e/check | ends 0 host2 host1
 wesher key --new-wireguard | regress/e2e/onepeer | --new-wireguard
 wesher admin new | regress/e2e/invite | admin admin new
 wesher --admin-key XXXXX | regress/e2e/invite | --admin-key "$PUB"
@@ -188,6 +188,14 @@ while read -r test; do
 	check "$test is a test" sh -c '[ -e "$1" ] || [ -e "$1.c" ]' sh \
 	    "regress/$test"
 done <"$OUT/tests"
+
+# What a compromised gossip process can ask for: every request of the boundary.
+sed -n '/^### A compromised gossip process/,/^### /s/^| \([A-Z_, ]*\) |.*/\1/p' \
+    man/security.md | tr -s ', ' '\n\n' | sort >"$OUT/said"
+sed -n '/^	R(HELLO,/q; s/^	R(\([A-Z_]*\), .*/\1/p' common/privmsg.h |
+    sort >"$OUT/requests"
+check "the boundary has requests" test -s "$OUT/requests"
+check "security.md lists them" diff "$OUT/requests" "$OUT/said"
 
 # ---- what no other test runs
 
