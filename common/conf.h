@@ -49,9 +49,12 @@ enum conf_admission {
 
 /* What a new host has to prove that it was invited: wesher-protocol(7). */
 #define CONF_SECRET 16
+#define INVITED_MAC 32
 struct conf_invitation {
 	bool is_set;
-	uint8_t secret[CONF_SECRET];
+	uint8_t secret[CONF_SECRET]; /* the gossip process gets zeros */
+	uint8_t seed[32]; /* of the signing key that this host asks with */
+	uint8_t proof[INVITED_MAC]; /* for its name and both of its keys */
 	char by[256]; /* the member that waits for it */
 };
 

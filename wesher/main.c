@@ -20,6 +20,7 @@
 #include "wesher/cli/options.h"
 #include "wesher/cli/saved_admins.h"
 #include "wesher/cli/service.h"
+#include "wesher/cli/this_host.h"
 #include "common/runas.h"
 
 /* Static: one call locks it in memory, one wipes it. */
@@ -93,6 +94,8 @@ agent(const struct options *o, char **envp)
 		log_errorx("%s", err);
 		return 1;
 	}
+	if (conf.invitation.is_set && this_host_prove(&conf, o, envp) == -1)
+		return 1;
 	service_place(&at);
 	conf.foreground = conf.debug || service_foreground(envp, &at);
 	conf.show_key = isatty(STDOUT_FILENO) == 1;

@@ -13,6 +13,13 @@
  *	log                a megabyte of log, with all that a terminal obeys
  *	flood N            N requests that have to be refused, as fast as may be
  *	random SEED N      N well-formed requests (hostile.h)
+ *	serve              answers each COMMAND on the control socket with the file
+ *	                   COMMAND of its directory, or never if there is none, and
+ *	                   appends the line to the file "heard"
+ *
+ * hostile --proof SECRET IDENTITY NAME prints the proof of an invited host.
+ * hostile --holds PID BYTES ends with 0 if the memory of that process has the bytes,
+ * with 1 if not, and with 2 if it cannot be read. Bytes are in base64.
  *
  * hostile --oracle INTERFACE NAME ADDR HOSTS [static], with `wg show INTERFACE
  * dump` as its input, tells what the kernel holds or the file HOSTS has that
@@ -28,6 +35,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/base64.h"
+#include "common/fileio.h"
 #include "common/hostname.h"
 #include "priv/hosts_text.h"
 #include "common/seqpacket.h"
@@ -326,6 +335,48 @@ do_random(uint64_t seed, unsigned long n)
 }
 
 static void
+answer_client(int fd)
+{
+	char line[1024] = "", *text;
+	struct stat st;
+	size_t len;
+	FILE *heard;
+
+	if (read(fd, line, sizeof(line) - 1) <= 0) {
+		close(fd);
+		return;
+	}
+	if ((heard = fopen("heard", "a")) == NULL)
+		_exit(6);
+	fputs(line, heard);
+	fclose(heard);
+	line[strcspn(line, " \n")] = '\0';
+	if ((text = file_read(AT_FDCWD, line, 65536, &len, &st)) == NULL)
+		return; /* the client waits */
+	(void)send(fd, text, len, MSG_NOSIGNAL);
+	free(text);
+	close(fd);
+}
+
+static void
+do_serve(void)
+{
+	struct pollfd pf = {.fd = PRIV_FD_CONTROL, .events = POLLIN};
+	int fd;
+
+	up();
+	say("serving");
+	for (;;) {
+		if (poll(&pf, 1, 1000) == 1 &&
+		    (fd = accept(pf.fd, NULL, NULL)) != -1)
+			answer_client(fd);
+		tell_type(PRIV_ALIVE);
+		while (hear(0) != 0)
+			;
+	}
+}
+
+static void
 child(void)
 {
 	char text[256] = "", what[16] = "";
@@ -370,6 +421,8 @@ child(void)
 		do_flood((unsigned long)a);
 	else if (strcmp(what, "random") == 0)
 		do_random((uint64_t)a, (unsigned long)b);
+	else if (strcmp(what, "serve") == 0)
+		do_serve();
 	else if (strcmp(what, "silent") == 0)
 		up();
 	stay();
@@ -494,6 +547,65 @@ oracle(char *argv[])
 	return bad != 0;
 }
 
+/* ---- the administrator's commands ---- */
+
+static size_t
+decode(uint8_t *out, size_t cap, const char *text)
+{
+	ssize_t n = base64_decode(out, cap, text, strlen(text), BASE64);
+
+	if (n <= 0)
+		errx(2, "%s: no base64", text);
+	return (size_t)n;
+}
+
+/* wesher-protocol(7), Invitation. */
+static int
+proof(char *argv[])
+{
+	uint8_t secret[16], text[sizeof(struct identity) + NAME_MAX_LEN],
+	    mac[32];
+	size_t len = decode(text, sizeof(struct identity), argv[1]);
+	size_t namelen = strnlen(argv[2], NAME_MAX_LEN);
+	char mac64[BASE64_SIZE(sizeof(mac))];
+
+	memcpy(text + len, argv[2], namelen);
+	crypto_generichash(mac, sizeof(mac), text, len + namelen, secret,
+	    decode(secret, sizeof(secret), argv[0]));
+	puts(sodium_bin2base64(mac64, sizeof(mac64), mac, sizeof(mac), BASE64));
+	return 0;
+}
+
+/* Larger mappings are a sanitizer's. */
+#define MAPPING_MAX (128UL << 20)
+
+static int
+holds(char *argv[])
+{
+	uint8_t bytes[256], *copy = malloc(MAPPING_MAX);
+	size_t len = decode(bytes, sizeof(bytes), argv[1]);
+	char path[64], line[PATH_MAX + 128];
+	unsigned long from, to;
+	int fd, status = 2;
+	FILE *maps;
+	ssize_t n;
+
+	snprintf(path, sizeof(path), "/proc/%s/maps", argv[0]);
+	maps = fopen(path, "r");
+	snprintf(path, sizeof(path), "/proc/%s/mem", argv[0]);
+	if (copy == NULL || maps == NULL || (fd = open(path, O_RDONLY)) == -1)
+		err(2, "%s", path);
+	while (status != 0 && fgets(line, sizeof(line), maps) != NULL)
+		if (sscanf(line, "%lx-%lx", &from, &to) == 2 &&
+		    to - from <= MAPPING_MAX &&
+		    (n = pread(fd, copy, to - from, (off_t)from)) > 0)
+			status = memmem(copy, (size_t)n, bytes, len) == NULL;
+	close(fd);
+	fclose(maps);
+	free(copy);
+	return status;
+}
+
 int
 main(int argc, char *argv[])
 {
@@ -501,6 +613,10 @@ main(int argc, char *argv[])
 		return 1;
 	if (argc > 5 && strcmp(argv[1], "--oracle") == 0)
 		return oracle(argv + 2);
+	if (argc == 5 && strcmp(argv[1], "--proof") == 0)
+		return proof(argv + 2);
+	if (argc == 4 && strcmp(argv[1], "--holds") == 0)
+		return holds(argv + 2);
 	if (argc > 1 && strcmp(argv[1], "--gossip") == 0)
 		child();
 	errx(2, "see the comment of this file");

@@ -24,7 +24,8 @@ signed_by_admin(const char *name, const struct identity *id, uint32_t time)
 	return a;
 }
 
-#define SELF 0x80
+#define SELF	0x80
+#define INVITED 0x81 /* the signing key that root made for the invitation */
 static uint8_t secret_of[256][SIGNING_SECRET_LEN];
 
 /* As the rig makes it. */
@@ -54,7 +55,8 @@ setup_options(void **state)
 	w.conf.admins.n = 1;
 	w.conf.admission = ADMISSION_REQUIRE;
 	w.conf.invitation.is_set = true;
-	memset(w.conf.invitation.secret, 5, CONF_SECRET);
+	memset(w.conf.invitation.seed, INVITED, sizeof(w.conf.invitation.seed));
+	memset(w.conf.invitation.proof, 5, INVITED_MAC);
 	strcpy(w.conf.invitation.by, "node2");
 	memset(w.st.signing_seed, SELF, sizeof(w.st.signing_seed));
 	admit(&second, 1000);
@@ -146,21 +148,41 @@ expelled_until_admitted_again(void **state)
 	assert_int_equal(members(), 2);
 }
 
-/* It asks each second, with its proof, until the administrator has signed it. */
+/* The identity in the status. */
+static bool
+has_identity(const struct identity *id)
+{
+	char text[BASE64_SIZE(sizeof(*id))];
+	char *status = mesh_status(w.mesh, w.now, false);
+	bool found;
+
+	sodium_bin2base64(
+	    text, sizeof(text), (const uint8_t *)id, sizeof(*id), BASE64);
+	found = strstr(status, text) != NULL;
+	free(status);
+	return found;
+}
+
+/*
+ * It asks each second, with root's proof, until the administrator has signed it. Only
+ * then it gives up the signing key that it had.
+ */
 static void
 an_invited_host_asks(void **state)
 {
-	const struct identity id = identity_of(SELF);
-	uint8_t mac[INVITED_MAC], b[71] = {MSG_USER, 'w', 'i'};
+	const struct identity saved = identity_of(SELF);
+	struct identity id = identity_of(INVITED);
+	uint8_t b[71] = {MSG_USER, 'w', 'i'};
 	struct admission a;
 
 	(void)state;
+	memcpy(id.wireguard, saved.wireguard, WG_KEY_LEN);
 	run_for(2 * US_PER_S, true);
 	assert_int_equal(w.user.len, 2 + sizeof(id) + INVITED_MAC + 4);
 	assert_int_equal(w.user.to.ip.b[3], 2);
 	assert_memory_equal(w.user.msg + 2, &id, sizeof(id));
-	invited_mac(w.conf.invitation.secret, &id, "self", mac);
-	assert_memory_equal(w.user.msg + 2 + sizeof(id), mac, INVITED_MAC);
+	assert_memory_equal(
+	    w.user.msg + 2 + sizeof(id), w.conf.invitation.proof, INVITED_MAC);
 	a = signed_by_admin("self", &id, 256);
 	b[5] = 1;
 	memcpy(b + 7, a.sig, ADMIN_SIG_LEN);
@@ -169,8 +191,10 @@ an_invited_host_asks(void **state)
 	w.nusers = 0;
 	run_for(3 * US_PER_S, true);
 	assert_true(w.nusers > 0);
+	assert_true(has_identity(&saved));
 	b[9] ^= 1;
 	hear((uint8_t[]){192, 0, 2, 2}, b, sizeof(b));
+	assert_true(has_identity(&id));
 	run_for(2 * US_PER_S, true);
 	w.nusers = 0;
 	run_for(5 * US_PER_S, true);

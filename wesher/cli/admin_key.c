@@ -129,8 +129,8 @@ admin_key_open(const char *file, const char *passphrase,
 	return r;
 }
 
-void
-admin_sign(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
+static void
+sign(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
     const char *name, char text[ADMIN_SIGNED])
 {
 	uint8_t what[ADMISSION_TEXT], sig[ADMIN_SIG_LEN];
@@ -141,4 +141,28 @@ admin_sign(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
 	    admission_text(what, now, id, name, strlen(name)), secret);
 	sodium_bin2base64(sig64, sizeof(sig64), sig, sizeof(sig), BASE64);
 	snprintf(text, ADMIN_SIGNED, "%u %s", now, sig64);
+}
+
+bool
+admin_may_admit(const struct identity *id)
+{
+	return !check_is_zero(id->wireguard, sizeof(id->wireguard)) &&
+	       !check_is_zero(id->signing, sizeof(id->signing));
+}
+
+bool
+admin_admit(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
+    const char *name, char text[ADMIN_SIGNED])
+{
+	if (!admin_may_admit(id))
+		return false;
+	sign(secret, id, name, text);
+	return true;
+}
+
+void
+admin_expel(const uint8_t secret[ADMIN_SECRET_LEN], const char *name,
+    char text[ADMIN_SIGNED])
+{
+	sign(secret, &identity_none, name, text);
 }

@@ -1,6 +1,7 @@
 #ifndef WESHER_CLI_ADMIN_KEY_H
 #define WESHER_CLI_ADMIN_KEY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,10 +17,15 @@ int admin_key_new(const char *file, const char *passphrase,
 int admin_key_open(const char *file, const char *passphrase,
     uint8_t secret[ADMIN_SECRET_LEN], char *err, size_t errlen);
 
-/* Sign a name with its identity, or its expulsion with identity_none. The
- * text is TIME SIGNATURE. */
+/* False if a key of the identity is zeros: a signature over zeros is an expulsion. */
+bool admin_may_admit(const struct identity *id);
+
+/* Sign an admission or an expulsion. The text is TIME SIGNATURE. admin_admit() signs
+ * nothing, and returns false, unless admin_may_admit(). */
 #define ADMIN_SIGNED 100 /* 10 digits, a blank, 88 characters, NUL */
-void admin_sign(const uint8_t secret[ADMIN_SECRET_LEN],
+bool admin_admit(const uint8_t secret[ADMIN_SECRET_LEN],
     const struct identity *id, const char *name, char text[ADMIN_SIGNED]);
+void admin_expel(const uint8_t secret[ADMIN_SECRET_LEN], const char *name,
+    char text[ADMIN_SIGNED]);
 
 #endif

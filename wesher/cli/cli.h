@@ -5,7 +5,8 @@
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/options.h"
 
-#define RUN_DIR "/run/wesher"
+#define RUN_DIR	 "/run/wesher"
+#define PRIV_DIR "/var/lib/wesher-priv" /* only root reads and writes there */
 
 /* The subcommands. Each logs its errors and returns the exit status. */
 int status_main(const struct conf *c, const struct options *o);

@@ -1,7 +1,7 @@
 /*
  * The operator's commands about who is a member: admin new, request, admit,
- * admitted. The administrator's key is read by these alone, after its passphrase,
- * and by no daemon. What hosts ask to have signed is shown first.
+ * admitted, expel. No daemon reads the administrator's key, and a process that has
+ * read it never reads the daemon's answers: see proxy.c.
  */
 #include <sys/stat.h>
 
@@ -17,7 +17,8 @@
 #include "common/log.h"
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
+#include "wesher/cli/proxy.h"
+#include "wesher/cli/this_host.h"
 #include "wesher/gossip/control.h"
 
 #define KEY_TEXT BASE64_SIZE(WG_KEY_LEN)
@@ -101,30 +102,27 @@ admin_main(const struct options *o)
 int
 request_main(const struct conf *c, const struct options *o)
 {
-	char err[OPT_LINE], key[128], name[LINE];
-	json_t *doc, *x;
-	bool has_keys;
-	char *answer;
-	size_t len;
+	char name[NAME_MAX_LEN + 1], id64[BASE64_SIZE(sizeof(struct identity))];
+	struct host_report r;
+	struct identity id;
+	struct proxy p;
+	int ret;
 
-	if (daemon_ask(c, o, "status", &answer, &len) == -1)
-		return 2;
-	doc = reply_load(answer, len, err, sizeof(err));
-	free(answer);
-	if (doc == NULL) {
-		log_errorx("%s", err);
+	if (need_root("request") == -1)
 		return 1;
-	}
-	x = json_object_get(doc, "admission");
-	has_keys = json_is_string(json_object_get(x, "identity"));
-	if (has_keys)
-		printf("%s %s\n", reply_text(x, "identity", key, sizeof(key)),
-		    reply_text(doc, "name", name, sizeof(name)));
-	else
-		log_errorx("this host runs without --admin-key: start it with "
-			   "the key that `wesher admin new` printed");
-	json_decref(doc);
-	return !has_keys || fflush(stdout) == EOF;
+	if (proxy_start(&p, c, o) == -1)
+		return 2;
+	ret = proxy_host(&p, &r);
+	proxy_stop(&p);
+	if (ret != 0)
+		return ret;
+	if (this_host_name(&r, name) == -1 ||
+	    this_host_identity(&r, p.interface, &id) == -1)
+		return 1;
+	sodium_bin2base64(
+	    id64, sizeof(id64), (const uint8_t *)&id, sizeof(id), BASE64);
+	printf("%s %s\n", id64, name);
+	return fflush(stdout) == EOF;
 }
 
 /* Sign a line IDENTITY NAME, and print IDENTITY TIME SIGNATURE NAME. False: it is none. */
@@ -135,11 +133,9 @@ admit(const uint8_t secret[ADMIN_SECRET_LEN], const char *line)
 	char by[ADMIN_SIGNED];
 	const char *name = base64_take(&id, sizeof(id), line);
 
-	/* A signature over zeros would be an expulsion. */
-	if (name == NULL || check_is_zero(&id, sizeof(id)) || *name++ != ' ' ||
-	    !check_name(name, strlen(name)))
+	if (name == NULL || *name++ != ' ' || !check_name(name, strlen(name)) ||
+	    !admin_admit(secret, &id, name, by))
 		return false;
-	admin_sign(secret, &id, name, by);
 	printf("%.*s %s %s\n", (int)(name - 1 - line), line, by, name);
 	fprintf(stderr, "admitted %s\n", name);
 	return true;
@@ -197,15 +193,22 @@ expel_main(const struct conf *c, const struct options *o)
 {
 	uint8_t secret[ADMIN_SECRET_LEN];
 	char by[ADMIN_SIGNED], command[CONTROL_LINE_MAX];
+	struct proxy p;
+	int ret = 1;
 
 	if (need_root("expel") == -1)
 		return 1;
-	if (admin_open(o, secret) == -1)
-		return 1;
-	admin_sign(secret, &identity_none, o->operand, by);
-	sodium_memzero(secret, sizeof(secret));
-	snprintf(command, sizeof(command), "expel %s %s", by, o->operand);
-	return control_line(c, o, command);
+	if (proxy_start(&p, c, o) == -1)
+		return 2;
+	if (admin_open(o, secret) == 0) {
+		admin_expel(secret, o->operand, by);
+		sodium_memzero(secret, sizeof(secret));
+		snprintf(
+		    command, sizeof(command), "expel %s %s", by, o->operand);
+		ret = proxy_command(&p, command, stdout);
+	}
+	proxy_stop(&p);
+	return ret;
 }
 
 /* Pass on the line for this host: IDENTITY TIME SIGNATURE NAME. */

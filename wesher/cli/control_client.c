@@ -166,13 +166,14 @@ elsewhere(const char *interface)
 	return why;
 }
 
+/* Connect to the daemon, whose interface goes into found. A descriptor, or -1: logged. */
 static int
-find_daemon(const struct conf *c, const struct options *o)
+find_daemon(const struct conf *c, const struct options *o, char found[IFNAMSIZ])
 {
 	int fd = connect_to(c->interface);
-	char other[IFNAMSIZ];
 	unsigned n;
 
+	strlcpy(found, c->interface, IFNAMSIZ);
 	if (fd != -1)
 		return fd;
 	if (errno == EXDEV)
@@ -183,16 +184,28 @@ find_daemon(const struct conf *c, const struct options *o)
 		    c->interface);
 	else if (errno != ENOENT && errno != ECONNREFUSED)
 		log_error(RUN_DIR "/%s.sock", c->interface);
-	else if (o->has_interface || (n = count_daemons(other)) == 0)
+	else if (o->has_interface || (n = count_daemons(found)) == 0)
 		log_errorx(
 		    "wesher is not running for interface %s", c->interface);
 	else if (n == 1)
-		return connect_to(other);
+		return connect_to(found);
 	else
 		log_errorx("this host has %u meshes; choose one with "
 			   "--interface, see " RUN_DIR "/*.sock",
 		    n);
 	return -1;
+}
+
+int
+daemon_interface(
+    const struct conf *c, const struct options *o, char interface[IFNAMSIZ])
+{
+	int fd = find_daemon(c, o, interface);
+
+	if (fd == -1)
+		return -1;
+	close(fd);
+	return 0;
 }
 
 int
@@ -213,7 +226,8 @@ become_user(const char *user)
 int
 daemon_connect(const struct conf *c, const struct options *o)
 {
-	int fd = find_daemon(c, o);
+	char interface[IFNAMSIZ];
+	int fd = find_daemon(c, o, interface);
 
 	if (fd == -1 || geteuid() != 0 || become_user(c->user) == 0)
 		return fd;

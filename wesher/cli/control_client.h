@@ -37,6 +37,10 @@ int client_ask(int fd, const char *command, size_t max, int timeout,
  */
 int daemon_connect(const struct conf *c, const struct options *o);
 
+/* Get the interface of that daemon, and stay root. 0, or -1: logged. */
+int daemon_interface(
+    const struct conf *c, const struct options *o, char interface[IFNAMSIZ]);
+
 /* Ask that daemon one command. *answer is malloc'ed. 0, or -1: logged. */
 int daemon_ask(const struct conf *c, const struct options *o,
     const char *command, char **answer, size_t *len);

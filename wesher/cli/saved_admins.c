@@ -13,10 +13,9 @@
 
 #include "common/fileio.h"
 #include "common/log.h"
+#include "wesher/cli/cli.h"
 #include "wesher/cli/saved_admins.h"
 #include "wesher/lib/admins_str.h"
-
-#define DIR "/var/lib/wesher-priv"
 
 static bool
 parse(char *text, struct conf *c)
@@ -43,7 +42,8 @@ load(struct conf *c, int dir, const char *name)
 		return;
 	text[len] = '\0'; /* there is room for it */
 	if (st.st_uid != 0 || (st.st_mode & 022) || !parse(text, c))
-		fatalx(DIR "/%s: damaged: give --admin-key, or --admission off",
+		fatalx(PRIV_DIR
+		    "/%s: damaged: give --admin-key, or --admission off",
 		    name);
 	free(text);
 }
@@ -60,7 +60,8 @@ save(const struct conf *c, int dir, const char *name)
 	    admins_str(&c->admins, admins));
 	r = file_replace(dir, name, tmp, text, (size_t)len);
 	if (r != 0)
-		log_warnx(DIR "/%s: %s: the next start needs --admin-key, too",
+		log_warnx(PRIV_DIR
+		    "/%s: %s: the next start needs --admin-key, too",
 		    name, strerror(-r));
 }
 
@@ -72,8 +73,8 @@ saved_admins(struct conf *c, const struct options *o)
 	char name[64];
 	int dir;
 
-	(void)mkdir(DIR, 0700);
-	dir = open(DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	(void)mkdir(PRIV_DIR, 0700);
+	dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (dir == -1) /* wesher-priv says why */
 		return;
 	snprintf(name, sizeof(name), "%s.admins", c->interface);
@@ -91,10 +92,26 @@ saved_admins(struct conf *c, const struct options *o)
 }
 
 bool
+saved_admins_read(const char *interface, struct admins *out)
+{
+	int dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct conf saved = {0};
+	char name[64];
+
+	if (dir == -1)
+		return false;
+	snprintf(name, sizeof(name), "%s.admins", interface);
+	load(&saved, dir, name);
+	close(dir);
+	*out = saved.admins;
+	return out->n > 0;
+}
+
+bool
 saved_admins_exist(const char *interface)
 {
-	char path[sizeof(DIR) + 64];
+	char path[sizeof(PRIV_DIR) + 64];
 
-	snprintf(path, sizeof(path), DIR "/%s.admins", interface);
+	snprintf(path, sizeof(path), PRIV_DIR "/%s.admins", interface);
 	return access(path, F_OK) == 0;
 }

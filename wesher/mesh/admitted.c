@@ -17,6 +17,13 @@
 #include "wesher/proto/message.h"
 
 void
+admitted_use_seed(struct mesh *m, const uint8_t *seed)
+{
+	memcpy(m->state.signing_seed, seed, sizeof(m->state.signing_seed));
+	crypto_sign_seed_keypair(m->id.signing, m->signing_secret, seed);
+}
+
+void
 admitted_init(struct mesh *m)
 {
 	struct state *s = &m->state;

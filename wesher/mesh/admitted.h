@@ -17,6 +17,8 @@ struct slice;
 
 /* Take this host's signing key from the state, or make one if it needs one. */
 void admitted_init(struct mesh *m);
+/* Replace the signing key, before admitted_take() of an admission for the new one. */
+void admitted_use_seed(struct mesh *m, const uint8_t *seed);
 /* The callbacks admits, order and sign of struct swim_ops. */
 bool admitted_host(void *arg, const struct slice *name, const struct ipport *at,
     const struct slice *meta);

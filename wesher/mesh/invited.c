@@ -37,6 +37,26 @@ invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
 }
 
 void
+invited_signing_key(
+    const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN])
+{
+	uint8_t secret[SIGNING_SECRET_LEN];
+
+	(void)crypto_sign_seed_keypair(key, secret, i->seed);
+	sodium_memzero(secret, sizeof(secret));
+}
+
+/* The identity of the proof. This host keeps a saved signing key until it is admitted. */
+static struct identity
+asked_identity(const struct mesh *m)
+{
+	struct identity id = m->id;
+
+	invited_signing_key(&m->conf->invitation, id.signing);
+	return id;
+}
+
+void
 invited_start(struct mesh *m, int64_t now)
 {
 	m->invited.ask_at = m->conf->invitation.is_set ? now : NEVER;
@@ -48,18 +68,28 @@ invited_tick(struct mesh *m, int64_t now)
 	const struct conf_invitation *i = &m->conf->invitation;
 	uint8_t b[ASK + NAME_MAX_LEN] = {MSG_USER, 'w', 'I'};
 	const struct member *mb;
+	struct identity id;
 	struct ipport at;
 
 	if (m->invited.ask_at > now)
 		return;
+	/* The proof is for the key that this host shared with another one. */
+	if (m->shared.asked) {
+		m->invited.ask_at = NEVER;
+		log_warnx(
+		    "cannot use the invitation with the new WireGuard key; "
+		    "restart wesher with the same invitation");
+		return;
+	}
 	m->invited.ask_at = now - m->started > AGAIN && admitted_is_self(m)
 				? NEVER
 				: now + EVERY;
 	mb = member_find(swim_members(m->swim), i->by, strlen(i->by));
 	if (mb == NULL || m->invited.ask_at == NEVER)
 		return;
-	memcpy(b + 3, &m->id, ID);
-	invited_mac(i->secret, &m->id, m->name, b + 3 + ID);
+	id = asked_identity(m);
+	memcpy(b + 3, &id, ID);
+	memcpy(b + 3 + ID, i->proof, INVITED_MAC);
 	memcpy(b + ASK, m->name, strlen(m->name));
 	member_ipport(mb, &at);
 	other_family_to(m, &at);
@@ -109,6 +139,7 @@ invited_packet(struct mesh *m, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len)
 {
 	struct admission a;
+	struct identity id;
 
 	if (len < 3 || plain[0] != MSG_USER || plain[1] != 'w')
 		return false;
@@ -120,11 +151,14 @@ invited_packet(struct mesh *m, int64_t now, const struct ipport *from,
 		return false;
 	admission_get(plain + 3, &a);
 	if (m->invited.ask_at == NEVER ||
-	    (a.time <= m->state.admission.time && admitted_is_self(m)) ||
-	    !admission_valid(
-		&m->conf->admins, &a, &m->id, m->name, strlen(m->name)))
+	    (a.time <= m->state.admission.time && admitted_is_self(m)))
+		return true;
+	id = asked_identity(m);
+	if (!admission_valid(
+		&m->conf->admins, &a, &id, m->name, strlen(m->name)))
 		return true;
 	m->invited.ask_at = NEVER;
+	admitted_use_seed(m, m->conf->invitation.seed);
 	admitted_take(m, now, &a);
 	return true;
 }

@@ -12,10 +12,10 @@
 /*
  * A new host asks the member that invited it for its admission, and proves that by
  * the invitation's secret. `wesher invite` there checks it and signs:
- * wesher-protocol(7), ADMISSION.
+ * wesher-protocol(7), ADMISSION. Root makes the proof on one host and checks it on
+ * the other, so neither gossip process has the secret.
  */
 #define INVITED_MAX 8 /* hosts that ask at a time */
-#define INVITED_MAC 32
 
 struct invited_host {
 	char name[NAME_MAX_LEN + 1]; /* "": free */
@@ -37,6 +37,9 @@ void invited_tick(struct mesh *m, int64_t now);
 bool invited_packet(struct mesh *m, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len);
 
+/* The public key of the invitation's seed. */
+void invited_signing_key(
+    const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN]);
 /* The proof for a name and an identity. */
 void invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
     const char *name, uint8_t mac[INVITED_MAC]);

@@ -1,0 +1,347 @@
+/*
+ * The operator's commands invite, expel and request never read what the gossip
+ * process wrote, since that process may be taken over.
+ *
+ *	command		root; has the passphrase and the administrator's key
+ *	  proxy		root; forked before the command read any secret
+ *	    worker	_wesher; one for each question, parses the answer
+ *
+ * The proxy stays root because the daemon notes the uid of each connect(2). It has
+ * no terminal and no descriptor of the command, so a worker cannot read the passphrase
+ * or the invitation there either. The command gets records of fixed size.
+ */
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/base64.h"
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/control_client.h"
+#include "wesher/cli/proxy.h"
+#include "wesher/gossip/control.h"
+
+#define PROXY_FD   (STDERR_FILENO + 1)
+#define OUTPUT_MAX 4096
+
+enum topic { TOPIC_HOST, TOPIC_INVITED, TOPIC_CLUSTER_KEY, TOPIC_COMMAND };
+
+struct question {
+	enum topic topic;
+	char text[CONTROL_LINE_MAX]; /* a name, or a line for the daemon */
+};
+
+union report {
+	struct host_report host;
+	struct invited_report invited;
+};
+
+struct answer {
+	int status; /* of the worker */
+	char output[OUTPUT_MAX]; /* its standard output and error */
+	union report report;
+};
+
+/* ---- the worker ---- */
+
+static int
+load(const struct conf *c, const struct options *o, const char *command,
+    json_t **doc)
+{
+	char err[OPT_LINE], *text;
+	size_t len;
+
+	if (daemon_ask(c, o, command, &text, &len) == -1)
+		return 2;
+	*doc = reply_load(text, len, err, sizeof(err));
+	free(text);
+	if (*doc != NULL)
+		return 0;
+	log_errorx("%s", err);
+	return 1;
+}
+
+static const char *
+string_of(const json_t *obj, const char *key)
+{
+	const char *s = json_string_value(json_object_get(obj, key));
+
+	return s == NULL ? "" : s;
+}
+
+static bool
+get_bytes(const json_t *obj, const char *key, void *out, size_t len)
+{
+	const char *s = string_of(obj, key);
+
+	return base64_decode(out, len, s, strlen(s), BASE64) == (ssize_t)len;
+}
+
+static bool
+get_addr(const json_t *obj, struct priv_ep *out)
+{
+	struct ipport at;
+
+	if (ipport_parse(string_of(obj, "addr"), &at) == -1)
+		return false;
+	priv_ep_to(out, &at);
+	return true;
+}
+
+static void
+parse_host(const json_t *doc, struct host_report *r)
+{
+	const json_t *admission = json_object_get(doc, "admission"),
+		     *members = json_object_get(doc, "members"), *m;
+	size_t i, n = get_addr(doc, &r->join[0]);
+
+	strlcpy(r->name, string_of(doc, "name"), sizeof(r->name));
+	r->has_identity = get_bytes(
+	    admission, "identity", &r->id, sizeof(r->id));
+	r->admitted = json_is_true(json_object_get(admission, "admitted"));
+	r->behind_nat = reply_is(
+	    json_object_get(doc, "reach"), "state", "inside");
+	for (i = 0; i < json_array_size(members) && n < PROXY_JOINS; i++) {
+		m = json_array_get(members, i);
+		n += reply_is(m, "state", "alive") && get_addr(m, &r->join[n]);
+	}
+}
+
+static void
+parse_invited(const json_t *doc, const char *name, struct invited_report *r)
+{
+	const json_t *list = json_object_get(doc, "invited"), *h;
+	size_t i, n = 0;
+
+	for (i = 0; i < json_array_size(list) && n < INVITED_MAX; i++) {
+		h = json_array_get(list, i);
+		n += reply_is(h, "name", name) &&
+		     get_bytes(
+			 h, "key", &r->host[n].id, sizeof(r->host[n].id)) &&
+		     get_bytes(h, "proof", r->host[n].proof, INVITED_MAC);
+	}
+}
+
+/* Each of these gives up root before it reads. Returns the exit status. */
+static int
+work(const struct conf *c, const struct options *o, const struct question *q,
+    union report *r)
+{
+	json_t *doc = NULL;
+	int status = 2;
+
+	switch (q->topic) {
+	case TOPIC_HOST:
+		if ((status = load(c, o, "status", &doc)) == 0)
+			parse_host(doc, &r->host);
+		break;
+	case TOPIC_INVITED:
+		if ((status = load(c, o, "invited", &doc)) == 0)
+			parse_invited(doc, q->text, &r->invited);
+		break;
+	case TOPIC_CLUSTER_KEY:
+		return key_print(c);
+	case TOPIC_COMMAND:
+		return control_line(c, o, q->text);
+	}
+	json_decref(doc);
+	return status;
+}
+
+/* ---- the proxy ---- */
+
+/* Have a worker answer one question. 0, or -1. */
+static int
+run_worker(const struct conf *c, const struct options *o,
+    const struct question *q, struct answer *a)
+{
+	union report *shared = mmap(NULL, sizeof(*shared),
+	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	size_t len = 0;
+	int out[2], status;
+	ssize_t n;
+	pid_t pid;
+
+	if (shared == MAP_FAILED || pipe(out) == -1 || (pid = fork()) == -1)
+		return -1;
+	if (pid == 0) {
+		if (dup2(out[1], STDOUT_FILENO) == -1 ||
+		    dup2(out[1], STDERR_FILENO) == -1)
+			_exit(2);
+		closefrom(STDERR_FILENO + 1);
+		_exit(work(c, o, q, shared));
+	}
+	close(out[1]);
+	while (len < OUTPUT_MAX &&
+	       (n = read(out[0], a->output + len, OUTPUT_MAX - len)) > 0)
+		len += (size_t)n;
+	close(out[0]);
+	if (waitpid(pid, &status, 0) == -1 || !WIFEXITED(status))
+		return -1;
+	a->status = WEXITSTATUS(status);
+	a->report = *shared;
+	return munmap(shared, sizeof(*shared));
+}
+
+/* Keep only the socket, as PROXY_FD. 0, or -1. */
+static int
+detach(int sock)
+{
+	int fd, null;
+
+	if (setsid() == -1 || dup2(sock, PROXY_FD) == -1)
+		return -1;
+	closefrom(PROXY_FD + 1);
+	if ((null = open("/dev/null", O_RDWR)) == -1)
+		return -1;
+	for (fd = 0; fd < PROXY_FD; fd++)
+		if (dup2(null, fd) == -1)
+			return -1;
+	return close(null);
+}
+
+/* Answer questions until the command ends. Returns the exit status. */
+static int
+serve(const struct conf *c, const struct options *o)
+{
+	struct answer a = {0};
+	struct question q;
+
+	/* If SIGCHLD was ignored, waitpid(2) would give no status. */
+	(void)signal(SIGCHLD, SIG_DFL);
+	while (recv(PROXY_FD, &q, sizeof(q), 0) == sizeof(q)) {
+		if (run_worker(c, o, &q, &a) == -1 ||
+		    send(PROXY_FD, &a, sizeof(a), MSG_NOSIGNAL) == -1)
+			return 1;
+		sodium_memzero(&a, sizeof(a));
+	}
+	return 0;
+}
+
+/* ---- the command ---- */
+
+int
+proxy_start(struct proxy *p, const struct conf *c, const struct options *o)
+{
+	int sv[2];
+
+	if (daemon_interface(c, o, p->interface) == -1)
+		return -1;
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, sv) == -1 ||
+	    (p->pid = fork()) == -1) {
+		log_error("fork");
+		return -1;
+	}
+	if (p->pid == 0) {
+		struct options fixed = *o;
+		struct conf mesh = *c;
+
+		/* Root's files and all answers must be of the same mesh. */
+		strlcpy(mesh.interface, p->interface, sizeof(mesh.interface));
+		fixed.has_interface = true;
+		_exit(detach(sv[1]) == -1 ? 1 : serve(&mesh, &fixed));
+	}
+	close(sv[1]);
+	p->fd = sv[0];
+	return 0;
+}
+
+void
+proxy_stop(struct proxy *p)
+{
+	close(p->fd);
+	(void)waitpid(p->pid, NULL, 0);
+}
+
+/* A worker that was taken over would not escape its output itself. */
+static void
+print_output(const struct answer *a, FILE *out)
+{
+	char line[OUTPUT_MAX];
+	const char *s;
+	size_t len;
+
+	for (s = a->output; *s != '\0'; s += len + (s[len] == '\n')) {
+		len = strcspn(s, "\n");
+		fprintf(out, "%s\n", log_vis(line, sizeof(line), s, len));
+	}
+}
+
+static int
+ask(const struct proxy *p, enum topic topic, const char *text, struct answer *a)
+{
+	struct question q = {.topic = topic};
+
+	strlcpy(q.text, text, sizeof(q.text));
+	if (send(p->fd, &q, sizeof(q), MSG_NOSIGNAL) == -1 ||
+	    recv(p->fd, a, sizeof(*a), 0) != sizeof(*a)) {
+		log_errorx("cannot ask the daemon: the process that reads its "
+			   "answer failed; try again");
+		memset(a, 0, sizeof(*a));
+		return 2;
+	}
+	a->output[OUTPUT_MAX - 1] = '\0';
+	if (a->status == 0)
+		return 0;
+	print_output(a, stderr);
+	return a->status == 1 ? 1 : 2;
+}
+
+int
+proxy_host(const struct proxy *p, struct host_report *out)
+{
+	struct answer a;
+	int status = ask(p, TOPIC_HOST, "", &a);
+
+	*out = a.report.host;
+	out->name[NAME_MAX_LEN] = '\0';
+	return status;
+}
+
+int
+proxy_invited(
+    const struct proxy *p, const char *name, struct invited_report *out)
+{
+	struct answer a;
+	int status = ask(p, TOPIC_INVITED, name, &a);
+
+	*out = a.report.invited;
+	return status;
+}
+
+int
+proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN])
+{
+	struct answer a;
+	int status = ask(p, TOPIC_CLUSTER_KEY, "", &a);
+
+	if (status == 0 &&
+	    base64_take(key, CLUSTER_KEY_LEN, a.output) == NULL) {
+		log_errorx("cannot read the cluster key; try `wesher key`");
+		status = 2;
+	}
+	sodium_memzero(&a, sizeof(a));
+	return status;
+}
+
+int
+proxy_command(const struct proxy *p, const char *line, FILE *out)
+{
+	struct answer a;
+	int status = ask(p, TOPIC_COMMAND, line, &a);
+
+	if (status != 0 || out == NULL)
+		return status;
+	print_output(&a, out);
+	return fflush(out) == EOF ? 2 : 0;
+}

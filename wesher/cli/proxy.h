@@ -1,0 +1,59 @@
+#ifndef WESHER_CLI_PROXY_H
+#define WESHER_CLI_PROXY_H
+
+#include <sys/types.h>
+
+#include <stdint.h>
+
+#include "common/conf.h"
+#include "common/privmsg.h"
+#include "wesher/cli/options.h"
+#include "wesher/mesh/invited.h"
+
+/*
+ * The proxy talks to the daemon for a command that stays root or holds a secret.
+ * The gossip process may have chosen every byte of the records below.
+ */
+struct proxy {
+	char interface[IFNAMSIZ]; /* of the daemon that it asks */
+	int fd;
+	pid_t pid;
+};
+
+#define PROXY_JOINS 4
+
+/* What the daemon says about this host. */
+struct host_report {
+	char name[NAME_MAX_LEN + 1];
+	struct identity id;
+	uint8_t has_identity; /* it runs with --admin-key */
+	uint8_t admitted;
+	uint8_t behind_nat;
+	struct priv_ep join[PROXY_JOINS]; /* this host, then living members */
+};
+
+/* The hosts that ask for an admission under one name; unused entries are zeros. */
+struct invited_report {
+	struct {
+		struct identity id;
+		uint8_t proof[INVITED_MAC];
+	} host[INVITED_MAX];
+};
+
+/*
+ * Find the daemon and start the proxy. Call it before any secret is read, since the
+ * proxy is a copy of this process. 0, or -1: logged.
+ */
+int proxy_start(struct proxy *p, const struct conf *c, const struct options *o);
+void proxy_stop(struct proxy *p);
+
+/* These return an exit status: 0, 1 (refused) or 2 (no answer). Errors are logged. */
+int proxy_host(const struct proxy *p, struct host_report *out);
+int proxy_invited(
+    const struct proxy *p, const char *name, struct invited_report *out);
+/* Read the cluster key from the saved state. The caller wipes it. */
+int proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN]);
+/* Send a line of gossip/control.h. The daemon's "ok" goes to out, unless that is NULL. */
+int proxy_command(const struct proxy *p, const char *line, FILE *out);
+
+#endif

@@ -1,0 +1,30 @@
+#ifndef WESHER_CLI_THIS_HOST_H
+#define WESHER_CLI_THIS_HOST_H
+
+#include "common/conf.h"
+#include "wesher/cli/options.h"
+#include "wesher/cli/proxy.h"
+
+/*
+ * The name and the keys of this host, as far as root knows them itself. All functions
+ * need root, and return 0, or -1: logged.
+ */
+
+/* Get the name from the kernel. The daemon must have reported the same. */
+int this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1]);
+
+/*
+ * Get the WireGuard key from the file of wesher-priv. The daemon must have reported
+ * the same. The signing key is the reported one: its secret belongs to the gossip
+ * process.
+ */
+int this_host_identity(
+    const struct host_report *r, const char *interface, struct identity *id);
+
+/*
+ * Before a start with an invitation: fill in the seed and the proof of
+ * c->invitation, and wipe its secret. Makes the WireGuard key if the start would.
+ */
+int this_host_prove(struct conf *c, const struct options *o, char *const *envp);
+
+#endif
