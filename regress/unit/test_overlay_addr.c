@@ -4,6 +4,7 @@
  */
 #include "regress/unit/mesh_rig.h"
 
+#include "wesher/mesh/mesh_int.h"
 #include "wesher/mesh/overlay_candidates.h"
 #include "regress/unit/oom.h"
 
@@ -872,6 +873,18 @@ test_own_static_is_refused(void **state)
 	assert_int_equal(w.asked[w.nasked - 1].attempt, 0);
 }
 
+/* A host that has chosen its address has no candidates to try or to count. */
+static void
+test_repeat_is_refused(void **state)
+{
+	(void)state;
+	looked(NULL, 0);
+	overlay_addr_repeat(w.mesh, w.now);
+	answer(EXDEV);
+	assert_attempt(0);
+	assert_false(w.mesh->conflict.full);
+}
+
 /* Only hosts with --allow-static accept others' static addresses. */
 static void
 test_their_static(void **state)
@@ -1222,6 +1235,7 @@ main(void)
 	    T(test_heal_by_a_wrong_clock),
 	    T(test_own_static),
 	    T(test_own_static_is_refused),
+	    T(test_repeat_is_refused),
 	    T(test_their_static),
 	    T(test_one_is_left),
 	    T(test_full),

@@ -143,7 +143,9 @@ refused(struct mesh *m, int64_t now, const struct priv_result *r)
 	if (m->swim != NULL && is_about_addr(r->error)) {
 		/* Keep the present address. */
 		o->moving = false;
-		overlay_conflict_full(m, now, o->candidates);
+		o->asked = o->attempt;
+		if (o->candidates != NULL)
+			overlay_conflict_full(m, now, o->candidates);
 		overlay_addr_chosen(m, now);
 		return;
 	}
