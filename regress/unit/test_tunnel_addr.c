@@ -86,6 +86,22 @@ test_whose_packet_it_is(void **state)
 	assert_true(comes_from(from, &from));
 }
 
+/* A member's real address may lie in the overlay network. */
+static void
+test_real_address_in_the_overlay(void **state)
+{
+	const struct ipport real = {{4, {192, 0, 2, 2}}, 7946};
+	const struct ipport stranger = {{4, {192, 0, 2, 99}}, 7946};
+
+	(void)state;
+	be_inside();
+	assert_int_equal(ipnet_parse("192.0.0.0/8", &w.conf.overlay), 0);
+	assert_non_null(member_named("node2"));
+	assert_ptr_equal(
+	    tunnel_addr_member(w.mesh, &real), member_named("node2"));
+	assert_null(tunnel_addr_member(w.mesh, &stranger));
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -95,6 +111,7 @@ main(void)
 	    TEST(test_gossip_goes_through_the_tunnel),
 	    TEST(test_not_to_a_bound_member),
 	    TEST(test_whose_packet_it_is),
+	    TEST(test_real_address_in_the_overlay),
 	};
 
 	return cmocka_run_group_tests_name("tunnel_addr", tests, NULL, NULL);

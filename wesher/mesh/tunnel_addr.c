@@ -33,12 +33,16 @@ tunnel_addr_from(const struct mesh *m, struct ipport *from)
 const struct member *
 tunnel_addr_member(const struct mesh *m, const struct ipport *a)
 {
+	const struct member *mb;
 	struct ipport at = *a;
 
 	if (m->swim == NULL)
 		return NULL;
-	if (ipnet_contains(&m->conf->overlay, &a->ip))
-		return peers_owner(m->peers, &a->ip);
+	if ((mb = peers_owner(m->peers, &a->ip)) != NULL)
+		return mb;
+	/* The real address of a member may lie in the overlay network too. An
+	 * inside member has only its tunnel. */
 	tunnel_addr_from(m, &at);
-	return member_find_addr(swim_members(m->swim), &at);
+	mb = member_find_addr(swim_members(m->swim), &at);
+	return mb != NULL && mb->inside ? NULL : mb;
 }
