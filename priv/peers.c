@@ -22,7 +22,7 @@ cmp_addr(struct peer *a, struct peer *b)
 static int
 cmp_ep(struct peer *a, struct peer *b)
 {
-	int c = ipaddr_cmp(&a->w.endpoint.ip, &b->w.endpoint.ip);
+	int c = ipaddr_cmp(&a->last_ep, &b->last_ep);
 
 	return c != 0 ? c : cmp_key(a, b);
 }
@@ -78,10 +78,10 @@ peers_former(struct peers *ps, const struct ipaddr *a)
 struct peer *
 peers_by_endpoint(struct peers *ps, const struct ipaddr *a)
 {
-	struct peer want = {.w = {.endpoint = {.ip = *a}}};
+	struct peer want = {.last_ep = *a};
 	struct peer *p = RB_NFIND(tree_ep, &ps->byep, &want);
 
-	if (p != NULL && ipaddr_eq(&p->w.endpoint.ip, a))
+	if (p != NULL && ipaddr_eq(&p->last_ep, a))
 		return p;
 	if (!ps->inside)
 		return NULL;
@@ -102,6 +102,7 @@ peers_add(
 		return NULL;
 	}
 	p->w = *w;
+	p->last_ep = w->endpoint.ip;
 	p->adopted = name == NULL;
 	ps->nadopted += p->adopted;
 	RB_INSERT(tree_key, &ps->bykey, p);
@@ -126,6 +127,8 @@ peers_set(struct peers *ps, struct peer *p, const struct wg_peer *w,
 	p->w.keepalive = w->keepalive;
 	RB_REMOVE(tree_ep, &ps->byep, p);
 	p->w.endpoint = w->endpoint;
+	if (w->endpoint.ip.len != 0)
+		p->last_ep = w->endpoint.ip;
 	RB_INSERT(tree_ep, &ps->byep, p);
 	return p;
 }

@@ -11,6 +11,29 @@
 #include "priv/wgkey.h"
 #include "priv/policy.h"
 
+const struct ipnet *
+policy_wide_lan(const struct policy_env *e)
+{
+	const struct ipnet *net = &e->pol->overlay;
+	const struct rtnl_own *o;
+
+	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
+		if (o->net.bits != 0 && o->net.bits <= net->bits &&
+		    ipnet_contains(&o->net, &net->ip))
+			return &o->net;
+	return NULL;
+}
+
+/* Does a peer have the address, or did one have it before it became vacant? */
+static bool
+is_granted(struct policy_env *e, const struct ipaddr *a)
+{
+	const struct vacant *v = vacant_find(&e->vacants, a);
+
+	return peers_by_addr(&e->peers, a) != NULL ||
+	       (v != NULL && v->had_peer);
+}
+
 /* Does the host need the address outside of the overlay? */
 static int
 check_host(struct policy_env *e, const struct ipaddr *a)
@@ -22,12 +45,18 @@ check_host(struct policy_env *e, const struct ipaddr *a)
 	for (i = 0; i < h->nown; i++) {
 		if (ipaddr_eq(&h->own[i].net.ip, a))
 			return -ENOTUNIQ;
-		near = near || (h->own[i].net.bits != 0 &&
+		/* A LAN that contains the whole overlay network would leave no
+		 * address for any member, so it does not count. */
+		near = near || (h->own[i].net.bits > e->pol->overlay.bits &&
 				   ipnet_contains(&h->own[i].net, a));
 	}
 	if (ipaddr_in(a, h->gw, h->ngw) || ipaddr_in(a, e->dns, e->ndns) ||
 	    peers_by_endpoint(&e->peers, a) != NULL)
 		return -ENOTUNIQ;
+	/* A network that the host enters later must not get the packets for a
+	 * member: any DHCP server could ask for them, unencrypted. */
+	if (is_granted(e, a))
+		return 0;
 	/* A route to half of the overlay network or more is a VPN's. */
 	if (near || rtnl_route_bits(a, e->ifindex) > e->pol->overlay.bits + 1U)
 		return -EXDEV;
@@ -52,12 +81,19 @@ int
 policy_self(struct policy_env *e, const char *name, size_t len,
     unsigned attempt, struct ipaddr *out)
 {
+	int err;
+
 	*out = e->pol->overlay_addr;
 	if (!overlay_of(e, name, len, attempt, out))
 		return -EADDRNOTAVAIL;
 	if (peers_by_addr(&e->peers, out) != NULL)
 		return -EADDRINUSE;
-	return check_host(e, out);
+	/* The host keeps its address in any network, also over a restart. SELF
+	 * is repeated to change the port. */
+	if (ipaddr_eq(out, &e->self))
+		return 0;
+	err = check_host(e, out);
+	return err == -EXDEV && rtnl_addr_has(e->ifindex, out) == 1 ? 0 : err;
 }
 
 int

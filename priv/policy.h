@@ -18,6 +18,9 @@ struct peer {
 	RB_ENTRY(peer) byep, byaddr, bykey; /* bykey next to the key */
 	struct wg_peer w; /* wanted; for an adopted peer, as found */
 	struct wg_peer k; /* as read from the kernel last */
+	/* The last endpoint that w had. The kernel keeps an endpoint until it
+	 * gets a different one. */
+	struct ipaddr last_ep;
 	char *name; /* NULL for an adopted peer */
 	struct hosts_line line;
 	bool hosts, adopted, pending, unsure; /* unsure: a change failed */
@@ -106,5 +109,8 @@ int policy_self(struct policy_env *e, const char *name, size_t len,
     unsigned attempt, struct ipaddr *out);
 /* Check whether an address may have an unreachable route. 0 or -errno. */
 int policy_vacant(struct policy_env *e, const struct ipaddr *a);
+/* A network of this host that equals or contains the overlay network, or NULL.
+ * Its ip is the address of the host. */
+const struct ipnet *policy_wide_lan(const struct policy_env *e);
 
 #endif

@@ -13,6 +13,7 @@ struct vacant {
 	RB_ENTRY(vacant) byaddr, byend;
 	struct ipaddr addr;
 	int64_t end; /* ms; its route is deleted then */
+	bool had_peer; /* in this run; else only VACANT has named it */
 	bool seen; /* by the running repair */
 };
 RB_HEAD(tree_vacant, vacant);

@@ -288,6 +288,153 @@ test_on_link(void **state)
 	assert_int_equal(policy_peer(&e, &w), 0);
 }
 
+/* The host gets an address on a link, and the kernel a route to its network. */
+static void
+arrive(const char *addr, uint8_t bits)
+{
+	e.host.own[0].net = fk.lan[0] = (struct ipnet){ip(addr), bits};
+	e.host.nown = fk.nlans = 1;
+}
+
+/* The answer to a PEER_SET of test1, which a VACANT of its address shares. */
+static int
+verdict(void)
+{
+	struct ipaddr a = derived("test1", 0);
+	int err;
+
+	good("test1", k1);
+	err = policy_peer(&e, &w);
+	assert_int_equal(policy_vacant(&e, &a), err);
+	return err;
+}
+
+static void
+wide_lan(const char *overlay, const char *addr, uint8_t bits)
+{
+	struct ipaddr a, member;
+	struct ipaddr *needed[] = {&e.host.own[0].net.ip, e.host.gw, e.dns};
+	struct wg_peer other = {0};
+	size_t i;
+
+	assert_int_equal(ipnet_parse(overlay, &pol.overlay), 0);
+	member = derived("test1", 0);
+	arrive(addr, bits);
+	assert_int_equal(policy_self(&e, "new", 3, 0, &a), 0);
+	assert_int_equal(verdict(), 0);
+	assert_ptr_equal(policy_wide_lan(&e), &e.host.own[0].net);
+
+	e.host.ngw = e.ndns = 1;
+	for (i = 0; i < sizeof(needed) / sizeof(needed[0]); i++) {
+		*needed[i] = member;
+		assert_int_equal(verdict(), -ENOTUNIQ);
+		assert_int_equal(policy_self(&e, "test1", 5, 0, &a), -ENOTUNIQ);
+		*needed[i] = ip(addr);
+	}
+	other.endpoint.ip = member;
+	assert_non_null(peers_add(&e.peers, &other, "x", 1));
+	assert_int_equal(verdict(), -ENOTUNIQ);
+	tables_clear(&e);
+
+	/* A smaller network within it counts. */
+	fk.lan[fk.nlans++] = (struct ipnet){member, pol.overlay.bits + 8};
+	assert_int_equal(verdict(), -EXDEV);
+}
+
+/* A LAN that contains the overlay network would leave no address at all. */
+static void
+test_wide_lan(void **state)
+{
+	(void)state;
+	wide_lan("10.0.0.0/8", "10.17.4.9", 8);
+	wide_lan("10.7.0.0/16", "10.17.4.9", 8);
+	wide_lan("fd00:1::/64", "fd00:1::9", 64);
+	wide_lan("fd00:1:0:7::/64", "fd00:1::9", 48);
+}
+
+static void
+test_narrow_lan(void **state)
+{
+	(void)state;
+	arrive("10.128.0.9", 9); /* test1 derives 10.171.249.28 */
+	assert_int_equal(verdict(), -EXDEV);
+	assert_null(policy_wide_lan(&e));
+	arrive("11.0.0.9", 8);
+	assert_int_equal(verdict(), 0);
+	assert_null(policy_wide_lan(&e));
+}
+
+/* The host arrives in a small network that has a member's address. */
+static void
+test_member_in_new_lan(void **state)
+{
+	struct peer *q = hold("test1", k1);
+	struct ipaddr a = q->w.addr;
+	struct vacant *v;
+
+	(void)state;
+	arrive("10.171.249.9", 24);
+	assert_int_equal(verdict(), 0);
+	peers_remove(&e.peers, q, e.now, e.wall);
+	v = vacant_put(&e.vacants, &a, e.now + 1000);
+	assert_non_null(v);
+	/* The gossip process cannot reserve addresses by VACANT alone. */
+	assert_int_equal(verdict(), -EXDEV);
+	v->had_peer = true;
+	assert_int_equal(verdict(), 0);
+	e.host.gw[e.host.ngw++] = a;
+	assert_int_equal(verdict(), -ENOTUNIQ);
+}
+
+/* The host arrives in a small network that has its own overlay address. */
+static void
+test_self_in_new_lan(void **state)
+{
+	struct ipaddr a;
+
+	(void)state;
+	e.self = derived("test1", 0);
+	arrive("10.171.249.9", 24);
+	assert_int_equal(policy_self(&e, "test1", 5, 0, &a), 0);
+	e.dns[e.ndns++] = e.self;
+	assert_int_equal(policy_self(&e, "test1", 5, 0, &a), 0);
+	e.ndns = 0;
+	/* After a restart the interface has the address still. */
+	fk.addr = e.self;
+	e.self.len = 0;
+	assert_int_equal(policy_self(&e, "test1", 5, 0, &a), 0);
+	/* After a reboot it does not. */
+	fk.addr.len = 0;
+	assert_int_equal(policy_self(&e, "test1", 5, 0, &a), -EXDEV);
+}
+
+/* The kernel keeps the endpoint of a peer if a change names none. */
+static void
+test_endpoint_withdrawn(void **state)
+{
+	struct peer *q = hold("other", k2);
+	struct ipaddr a;
+
+	(void)state;
+	good("other", k2);
+	w.w.endpoint.ip = derived("test1", 0);
+	assert_int_equal(policy_peer(&e, &w), 0);
+	assert_non_null(peers_set(&e.peers, q, &w.w, "other", 5));
+
+	good("other", k2);
+	w.passive = true;
+	w.w.endpoint = (struct ipport){0};
+	assert_int_equal(policy_peer(&e, &w), 0);
+	assert_non_null(peers_set(&e.peers, q, &w.w, "other", 5));
+	assert_int_equal(verdict(), -ENOTUNIQ);
+	assert_int_equal(policy_self(&e, "test1", 5, 0, &a), -ENOTUNIQ);
+
+	good("other", k2); /* a different endpoint */
+	assert_int_equal(policy_peer(&e, &w), 0);
+	assert_non_null(peers_set(&e.peers, q, &w.w, "other", 5));
+	assert_int_equal(verdict(), 0);
+}
+
 static void
 test_endpoint(void **state)
 {
@@ -430,6 +577,11 @@ main(void)
 	    T(test_key),
 	    T(test_host_addresses),
 	    T(test_on_link),
+	    T(test_wide_lan),
+	    T(test_narrow_lan),
+	    T(test_member_in_new_lan),
+	    T(test_self_in_new_lan),
+	    T(test_endpoint_withdrawn),
 	    T(test_endpoint),
 	    T(test_endpoint_in_overlay),
 	    T(test_holder),
