@@ -37,7 +37,7 @@ static struct wgkey wgkey = {.fd = -1};
 static uint8_t keys[KEYS][WG_KEY_LEN], privkey[WG_KEY_LEN];
 static struct ipaddr addr_of[ADDRS];
 static int peer_end;
-static bool faults, batched;
+static bool faults, refused, batched;
 /* The last PEER_SET. */
 static struct priv_peer_set asked;
 
@@ -95,11 +95,17 @@ clear(void)
 	memset(&fk.addr, 0, sizeof(fk) - offsetof(__typeof__(fk), addr));
 }
 
+/* wide: its LANs contain every overlay network. */
 static void
-a_host(void)
+a_host(bool wide)
 {
 	fk.host.own[fk.host.nown++].net.ip = addr_of[0];
 	fk.host.own[fk.host.nown++].net.ip = addr_of[3];
+	if (wide) {
+		fk.host.own[1].net.bits = 8;
+		fk.host.own[fk.host.nown++].net = (struct ipnet){
+		    addr_of[13], 48};
+	}
 	fk.host.gw[fk.host.ngw++] = addr_of[4];
 	must(ipnet_parse("192.0.2.0/24", &fk.lan[0]) == 0);
 	must(ipnet_parse("10.128.0.0/10", &fk.lan[1]) == 0);
@@ -138,7 +144,7 @@ begin(uint8_t how)
 
 	clear();
 	nholders = 0;
-	faults = batched = false;
+	faults = refused = batched = false;
 	pol = (struct policy){.wireguard_port = 51820, .mtu = 1420};
 	strcpy(pol.interface, "wgtest");
 	must(ipnet_parse(nets[how % 3], &pol.overlay) == 0);
@@ -153,7 +159,7 @@ begin(uint8_t how)
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	strcpy(p->name, "me");
-	a_host();
+	a_host(how & 4);
 	must(setup_link(&pol, &wgkey, &p->env.ifindex, &created, &why) == 0);
 	a_past(how >> 6);
 	p->env.host = fk.host;
@@ -193,6 +199,7 @@ put_set(struct priv_peer_set *s)
 	struct ipport ep = {.port = 51820};
 	const char *name = names[fz_u8(&in) % NAMES];
 	struct ipaddr a;
+	uint8_t where;
 
 	s->namelen = (uint8_t)strlen(name);
 	memcpy(s->name, name, s->namelen);
@@ -201,7 +208,8 @@ put_set(struct priv_peer_set *s)
 	memcpy(s->key, a_key(), WG_KEY_LEN);
 	if (how & 4)
 		memcpy(s->oldkey, how & 8 ? a_key() : s->key, WG_KEY_LEN);
-	ep.ip = addr_of[fz_u8(&in) % ADDRS];
+	where = fz_u8(&in);
+	ep.ip = addr_of[where % ADDRS];
 	if (how & 128) /* inside of the overlay, perhaps a peer's */
 		overlay_addr(&pol.overlay, names[how % 8],
 		    strlen(names[how % 8]), 0, &ep.ip);
@@ -212,6 +220,10 @@ put_set(struct priv_peer_set *s)
 	}
 	if (how == 255)
 		ep.port = 0;
+	if (where / ADDRS == 10 || where / ADDRS == 11)
+		s->flags |= PRIV_PEER_PASSIVE;
+	if (where / ADDRS == 11)
+		ep = (struct ipport){0};
 	priv_ep_to(&s->endpoint, &ep);
 }
 
@@ -355,8 +367,12 @@ check_peer(const struct wg_peer *k, bool thorough)
 	}
 	if (k->endpoint.ip.len != 0)
 		must(check_endpoint(&k->endpoint) &&
-		     !ipaddr_eq(&k->endpoint.ip, &fk.addr) &&
 		     !ipaddr_eq(&k->endpoint.ip, &fk.inside));
+	/* A kernel that refused a change keeps an endpoint that the table has
+	 * given up, and this host may take that address. */
+	if (k->endpoint.ip.len != 0 && ipaddr_eq(&k->endpoint.ip, &fk.addr))
+		must(refused &&
+		     (q == NULL || !ipaddr_eq(&q->last_ep, &fk.addr)));
 	if (thorough && !pol.allow_static && q != NULL && q->name != NULL)
 		must(derived(&k->addr, q->name));
 	check_holder(k, q);
@@ -435,6 +451,7 @@ outside(void)
 		break;
 	case 3:
 		fk.wg_error = i & 1 ? -ENOMEM : 0;
+		refused = refused || fk.wg_error != 0;
 		faults = true;
 		break;
 	case 4:
