@@ -165,7 +165,8 @@ struct priv_net {
 	/* so many of addr are on the interfaces of the default routes */
 	uint16_t nuplink;
 	/* so many follow the naddr ones: packets to them are still answered */
-	uint32_t ndeprecated;
+	uint16_t ndeprecated;
+	uint16_t wide_lan; /* 1: a LAN contains the whole overlay network */
 	uint32_t bind_ifindex; /* of --bind-iface; 0: it does not exist */
 	struct priv_ip addr[PRIV_NET_ADDRS];
 	struct priv_ip def4, def6; /* source addresses of the default routes */

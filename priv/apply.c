@@ -104,8 +104,11 @@ apply_vacant(struct priv *p, const struct ipaddr *a, uint32_t seconds)
 static void
 vacate(struct priv *p, struct peer *q)
 {
-	(void)vacant_put(&p->env.vacants, &q->w.addr,
+	struct vacant *v = vacant_put(&p->env.vacants, &q->w.addr,
 	    p->env.now + p->env.pol->forget_after * 1000LL);
+
+	if (v != NULL)
+		v->had_peer = true;
 	peers_remove(&p->env.peers, q, p->env.now, p->env.wall);
 }
 

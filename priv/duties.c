@@ -91,6 +91,24 @@ follow_mtu(const struct policy_env *e)
 		log_info("%s: the MTU is %u", e->pol->interface, mtu);
 }
 
+/* Warn once each time that the host enters such a network. */
+static void
+warn_wide_lan(const struct priv *p, struct priv_net *n)
+{
+	const struct policy_env *e = &p->env;
+	const struct ipnet *lan = policy_wide_lan(e);
+	char own[IPNET_STRLEN], net[IPNET_STRLEN];
+
+	n->wide_lan = lan != NULL;
+	if (lan != NULL && !p->net.wide_lan)
+		log_warnx(
+		    "the local network of %s covers the overlay network "
+		    "%s: tunnels hide local hosts that have a member's "
+		    "address; if this host stays here, choose a different "
+		    "--overlay-net\tevent=overlap",
+		    ipnet_str(lan, own), ipnet_str(&e->pol->overlay, net));
+}
+
 void
 duty_net(struct priv *p)
 {
@@ -123,6 +141,7 @@ duty_net(struct priv *p)
 		apply_flush(p);
 	}
 	routing_repair(p);
+	warn_wide_lan(p, &n);
 	follow_mtu(e);
 	net_addrs(p, &n);
 	if (e->pol->bind_iface[0] == '\0') {

@@ -1,6 +1,7 @@
 /*
  * wesher-priv, the process that stays root: see wesher-priv(8). Here is the
- * order of a start. It parses nothing that came from the network, and passes
+ * order of a start. It reads no packet from the network, but it checks the
+ * names, keys and signatures of members in records of fixed size. It passes
  * the file with the cluster key on unread.
  */
 #include <sys/stat.h>

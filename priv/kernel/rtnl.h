@@ -87,6 +87,7 @@ struct rtnl_route {
 	uint32_t mtu; /* 0: that of the link */
 	/* of the entry in the routing table, unless the kernel is too old */
 	bool is_entry;
+	bool by_source; /* it is for certain source addresses */
 	uint8_t bits;
 	uint32_t table, metric;
 };

@@ -144,6 +144,7 @@ consider(struct rtnl_query q, bool v6, bool tunnel, struct candidate *best)
 		(void)ipaddr_parse(far_addrs[v6][i], &q.dst);
 		/* Some hosts route 2000::/3 in place of ::/0. */
 		if (rtnl_route_get(&q, &l) != 0 || !l.is_entry ||
+		    l.by_source != (q.src.len != 0) ||
 		    (l.bits != 0 && (!v6 || tunnel || l.bits != 3)))
 			continue;
 		rank = (uint64_t)tunnel << 34 |
@@ -209,9 +210,9 @@ find_default(const struct host_scan *s, bool v6, struct candidate *best)
 	for (l = s->link; l < s->link + s->nlink; l++)
 		consider((struct rtnl_query){.oif = l->ifindex}, v6, l->tunnel,
 		    best);
-	/* A default route may be for certain source addresses only. */
-	for (o = s->h->own; o < end && best->q.dst.len == 0; o++)
-		if (!o->hidden && !o->tunnel && (o->net.ip.len == 16) == v6)
+	/* An IPv6 default route may be for certain source addresses only. */
+	for (o = s->h->own; o < end && v6; o++)
+		if (!o->hidden && !o->tunnel && o->net.ip.len == 16)
 			consider((struct rtnl_query){.src = o->net.ip}, v6,
 			    false, best);
 }

@@ -44,6 +44,7 @@ lookup_cb(const struct nlmsghdr *nlh, void *arg)
 	route_mtu(tb[RTA_METRICS], l);
 	l->is_entry = rtm->rtm_type == RTN_UNICAST &&
 		      !(rtm->rtm_flags & RTM_F_CLONED);
+	l->by_source = rtm->rtm_src_len != 0;
 	l->bits = rtm->rtm_dst_len;
 	l->table = rtnl_u32(tb[RTA_TABLE]);
 	l->metric = rtnl_u32(tb[RTA_PRIORITY]);

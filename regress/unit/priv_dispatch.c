@@ -1565,6 +1565,33 @@ due_repair(void)
 	assert_int_equal(duties_run(p), 0);
 }
 
+/* A peer that the kernel refused to delete has no route. The next repair
+ * removes it, whatever has become of its endpoint. */
+static void
+test_deletion_refused(void **state)
+{
+	struct priv_peer_set s = peer("a", 1, "192.0.2.1");
+	struct priv_self self = {.h = {.type = PRIV_SELF}, .attempt = 1};
+	struct ipport ep = {.port = 51820};
+
+	(void)state;
+	begin(PS_UP);
+	overlay_addr(&pol.overlay, "me", 2, 1, &ep.ip);
+	priv_ep_to(&s.endpoint, &ep);
+	assert_int_equal(set(&s), 0);
+	assert_int_equal(say(&self, sizeof(self)), 0);
+	assert_int_equal(next(PRIV_RESULT)->result.error, ENOTUNIQ);
+	fk.wg_error = -ENOMEM;
+	assert_int_equal(del(1), ENOMEM);
+	assert_int_equal(say(&self, sizeof(self)), 0);
+	assert_int_equal(next(PRIV_RESULT)->result.error, 0);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(fk.nroutes, 0);
+	fk.wg_error = 0;
+	due_repair();
+	assert_int_equal(fk.npeers, 0);
+}
+
 static void
 test_repair(void **state)
 {
@@ -1872,6 +1899,7 @@ main(void)
 	    T(test_adopt),
 	    T(test_adopt_behind_the_clock),
 	    T(test_endpoint_of_the_kernel),
+	    T(test_deletion_refused),
 	    T(test_sync_removes_adopted),
 	    T(test_hosts),
 	    T(test_stats),

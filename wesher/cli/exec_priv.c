@@ -147,7 +147,9 @@ exec_priv_argv(enum exec_priv what, const struct conf *c, int conf_fd,
 		       add_value(out, "metrics", c->metrics) ||
 		       add_admins(out, c) ||
 		       add_switch(out, "keep-interface", c->keep_interface) ||
-		       add_switch(out, "init", c->init) ||
+		       /* With an invitation the key is new already. */
+		       add_switch(
+			   out, "init", c->init && !c->invitation.is_set) ||
 		       add_switch(out, "exclusive-net", c->exclusive_net) ||
 		       add_switch(out, "allow-static", c->allow_static) ||
 		       add_switch(out, "foreground", c->foreground) ||
