@@ -15,8 +15,8 @@ size_t
 admission_text(uint8_t text[ADMISSION_TEXT], uint32_t time,
     const struct identity *id, const char *name, size_t len)
 {
-	static const char what[16] =
-	    "wesher admission"; /* no other signature */
+	/* No other signed text begins with these 16 bytes. */
+	static const char what[] = "wesher admission";
 	const uint8_t t[4] = {(uint8_t)(time >> 24), (uint8_t)(time >> 16),
 	    (uint8_t)(time >> 8), (uint8_t)time};
 

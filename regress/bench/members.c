@@ -18,8 +18,8 @@
 	0xac140002u /* 172.20.0.2, and the members up to 172.20.255.255 */
 
 /* As in gossip.c and peer/packets.go. */
-static const uint8_t key[1][CLUSTER_KEY_LEN] = {
-    "kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk"};
+#define K8 'k', 'k', 'k', 'k', 'k', 'k', 'k', 'k'
+static const uint8_t key[1][CLUSTER_KEY_LEN] = {{K8, K8, K8, K8}};
 
 #include "regress/bench/exchange.h"
 
