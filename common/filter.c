@@ -21,9 +21,10 @@
 
 #include "common/filter.h"
 
-#define PROLOGUE 8
-#define X32_BIT	 0x40000000u /* the x32 table of x86_64 */
-#define NR_END	 1024 /* above all numbers */
+#define PROLOGUE    8
+#define X32_BIT	    0x40000000u /* the x32 table of x86_64 */
+#define NR_END	    1024 /* above all numbers */
+#define NR_LANDLOCK 446 /* the last of its calls */
 
 struct filter {
 	scmp_filter_ctx ctx;
@@ -147,6 +148,15 @@ filter_map(struct filter *f, int flags)
 }
 
 void
+filter_fd_flags(struct filter *f)
+{
+	FILTER_IF(f, "fcntl", 0, FILTER_EQ(1, F_GETFL));
+	FILTER_IF(f, "fcntl", 0, FILTER_EQ(1, F_GETFD));
+	FILTER_IF(f, "fcntl64", 0, FILTER_EQ(1, F_GETFL));
+	FILTER_IF(f, "fcntl64", 0, FILTER_EQ(1, F_GETFD));
+}
+
+void
 filter_refuse(struct filter *f, const char *const *names, int error)
 {
 	for (; *names != NULL; names++)
@@ -159,16 +169,21 @@ filter_allow(struct filter *f, const char *const *names)
 	filter_refuse(f, names, 0);
 }
 
-/* The highest call that libseccomp knows. */
+/*
+ * The highest call that libseccomp knows. Before 2.5.2 it does not know Landlock,
+ * which the resolver uses behind a filter that allows all other calls.
+ */
 static uint32_t
-last_known(uint32_t arch)
+last_known(const struct filter *f)
 {
 	char *name = NULL;
 	int nr;
 
 	for (nr = NR_END; nr > 0 && name == NULL; nr--)
-		name = seccomp_syscall_resolve_num_arch(arch, nr - 1);
+		name = seccomp_syscall_resolve_num_arch(f->arch, nr - 1);
 	free(name);
+	if (f->other == SCMP_ACT_ALLOW && nr < NR_LANDLOCK)
+		return NR_LANDLOCK;
 	return (uint32_t)nr;
 }
 
@@ -197,7 +212,7 @@ prologue(struct sock_filter ins[PROLOGUE], const struct filter *f)
 		BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
 	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, multiplexer(f), 0, 1),
 	    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
-	    BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, last_known(f->arch), 0, 2),
+	    BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, last_known(f), 0, 2),
 	    BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, X32_BIT, 1, 0),
 	    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
 	};

@@ -54,6 +54,9 @@ uint32_t filter_open_large(const struct filter *f);
 /* Allow mmap(2) with at least these flags, and not executable. On s390x its
  * arguments are in memory, so it is allowed as a whole. */
 void filter_map(struct filter *f, int flags);
+/* Allow fcntl(2) to read the flags of a descriptor. musl does that in pwrite(3),
+ * and when some other calls fail. */
+void filter_fd_flags(struct filter *f);
 
 /*
  * Make the filter that rules(0, arg) returns. This runs in a child, because

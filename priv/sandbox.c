@@ -50,12 +50,14 @@ static const char *const calls[] = {
     /* memory; see memory() for mmap and mprotect */
     "brk", "munmap", "mremap", "madvise",
     /* libc and libsodium may call these */
-    "futex", "getrandom",
+    "futex", "futex_time64", "getrandom", "rt_sigprocmask",
     /* netlink, boundary, userspace WireGuard, syslog, supervisor */
     "recvfrom", "recvmsg", "sendto",
     /* open descriptors: signals, log pipe, files */
     "read", "write", "close", "pwrite64", "fstat", "fstat64", "ftruncate",
     "ftruncate64", "fsync", "fchown", "fchown32", "flock",
+    /* the copy of the hosts file; musl's pwrite(3) and stdio */
+    "pread64", "pwritev2", "writev",
     /* attributes that the new hosts file keeps */
     "flistxattr", "fgetxattr", "fsetxattr", "fremovexattr",
     /* syslog lines, qsort(3), detaching from the terminal */
@@ -78,6 +80,7 @@ files(struct filter *f, const struct sandbox *s)
 	FILTER_IF(f, "fstatat64", 0, FILTER_EQ(3, AT_EMPTY_PATH));
 	FILTER_IF(
 	    f, "statx", 0, FILTER_MASKED(2, ~AT_NO_AUTOMOUNT, AT_EMPTY_PATH));
+	filter_fd_flags(f);
 	FILTER_IF(f, "fchmod", 0, FILTER_MASKED(1, ~0777u, 0));
 	if (s->resolv != -1)
 		FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->resolv),

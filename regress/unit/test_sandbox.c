@@ -42,6 +42,7 @@
 #include "wesher/proto/seal.h"
 #include "wesher/mesh/state.h"
 #include "regress/unit/inside.h"
+#include "regress/unit/other_libc.h"
 
 #define KILLED	  INSIDE_SIGNAL(SIGSYS)
 #define ABSTRACT  "wesher-test-confine"
@@ -313,6 +314,38 @@ try_statx(void)
 
 	return syscall(SYS_statx, plan.root, "",
 	    AT_EMPTY_PATH | AT_NO_AUTOMOUNT, STATX_BASIC_STATS, buf);
+}
+
+static long
+try_musl_pwrite(void)
+{
+	return musl_pwrite(plan.root);
+}
+
+/* isatty(3) of musl, which its stdio calls too. */
+static long
+try_musl_isatty(void)
+{
+	struct winsize size;
+
+	return ioctl(plan.root, TIOCGWINSZ, &size);
+}
+
+/* accept4(3) of musl falls back to this after EINVAL. */
+static long
+try_musl_accept(void)
+{
+#ifdef SYS_accept
+	return syscall(SYS_accept, plan.root, NULL, NULL);
+#else
+	return accept(plan.root, NULL, NULL);
+#endif
+}
+
+static long
+try_musl_abort(void)
+{
+	return syscall(SYS_tkill, getpid(), SIGABRT);
 }
 
 static long
@@ -854,6 +887,13 @@ static const struct attempt attempts[] = {
     {"open", enter, try_open, KILLED, 0},
     {"openat in the working directory", enter, try_openat_cwd, KILLED, 0},
     {"fstat by statx", enter, try_statx, INSIDE_OK, 0},
+    {"pwrite of musl", enter, try_musl_pwrite, INSIDE_OK, 0},
+    {"musl checks a descriptor", enter, musl_check_fd, INSIDE_OK, 0},
+    {"stdio of musl", enter, musl_stdio, INSIDE_OK, 0},
+    {"isatty of musl", enter, try_musl_isatty, ENOTTY, 0},
+    {"accept4 of musl", enter, try_musl_accept, ENOTSOCK, 0},
+    {"abort of musl", enter, try_musl_abort, INSIDE_SIGNAL(SIGABRT), 0},
+    {"getrandom of glibc 2.41", enter, glibc_getrandom, INSIDE_OK, 0},
     {"openat elsewhere", enter, try_openat_other, KILLED, 0},
     {"openat for reading and writing", enter, try_openat_rdwr, KILLED, 0},
     {"openat that follows links", enter, try_openat_follow, KILLED, 0},

@@ -24,6 +24,7 @@
 #include "wesher/gossip/sandbox.h"
 
 #define ALLOW	  0
+#define DROPPABLE 0x08 /* MAP_DROPPABLE of Linux 6.11 */
 #define COUNT(a)  ((unsigned)(sizeof(a) / sizeof((a)[0])))
 #define TYPE_BITS (~(uint32_t)(SOCK_NONBLOCK | SOCK_CLOEXEC))
 #define INET_BITS (~(uint32_t)(AF_INET ^ AF_INET6)) /* they share the rest */
@@ -35,13 +36,14 @@ static const char *const loop[] = {"epoll_wait", "epoll_pwait", "epoll_ctl",
     "timerfd_settime", "timerfd_settime64", "read", "readv", "write", "writev",
     "close", NULL};
 
-/* The network and wesher-priv; Landlock limits the ports. */
-static const char *const net[] = {"accept4", "connect", "recvfrom", "recvmsg",
-    "recvmmsg", "recvmmsg_time64", "getsockname", NULL};
+/* The network and wesher-priv; Landlock limits the ports. musl tries accept(2)
+ * when accept4(2) fails. */
+static const char *const net[] = {"accept", "accept4", "connect", "recvfrom",
+    "recvmsg", "recvmmsg", "recvmmsg_time64", "getsockname", NULL};
 
-/* The state file, once it is open. */
+/* The state file, once it is open. musl's pwrite(3) is pwritev2(2). */
 static const char *const file[] = {"fstat", "fstat64", "pread64", "pwrite64",
-    "ftruncate", "ftruncate64", "fchmod", "fsync", NULL};
+    "pwritev2", "ftruncate", "ftruncate64", "fchmod", "fsync", NULL};
 
 /* Memory of malloc(3) and sodium_malloc(3); see also map_rules(). */
 static const char *const memory[] = {
@@ -146,11 +148,9 @@ file_rules(struct filter *f, const struct gossip_sandbox *c)
 static void
 fcntl_rules(struct filter *f, const char *name)
 {
-	FILTER_IF(f, name, ALLOW, FILTER_EQ(1, F_GETFL));
 	/* No O_ASYNC, whose signals are somebody else's. */
 	FILTER_IF(f, name, ALLOW, FILTER_EQ(1, F_SETFL),
 	    FILTER_MASKED(2, O_ASYNC, 0));
-	FILTER_IF(f, name, ALLOW, FILTER_EQ(1, F_GETFD));
 	FILTER_IF(
 	    f, name, ALLOW, FILTER_EQ(1, F_SETFD), FILTER_EQ(2, FD_CLOEXEC));
 }
@@ -158,10 +158,13 @@ fcntl_rules(struct filter *f, const char *name)
 static void
 fd_rules(struct filter *f)
 {
+	filter_fd_flags(f);
 	fcntl_rules(f, "fcntl");
 	fcntl_rules(f, "fcntl64");
 	FILTER_IF(f, "ioctl", ALLOW, FILTER_EQ(1, FIONREAD));
-	FILTER_IF(f, "ioctl", ENOTTY, FILTER_EQ(1, TCGETS)); /* isatty(3) */
+	/* isatty(3) of glibc, and of musl. */
+	FILTER_IF(f, "ioctl", ENOTTY, FILTER_EQ(1, TCGETS));
+	FILTER_IF(f, "ioctl", ENOTTY, FILTER_EQ(1, TIOCGWINSZ));
 }
 
 /* Memory without a file behind it, and nothing that can be executed. */
@@ -173,9 +176,19 @@ map_rules(struct filter *f)
 	unsigned i;
 
 	filter_map(f, MAP_PRIVATE | MAP_ANONYMOUS);
+	/* getrandom(3) of glibc 2.41 keeps its state in such private memory. */
+	filter_map(f, DROPPABLE | MAP_ANONYMOUS);
 	FILTER_IF(f, "mprotect", ALLOW, FILTER_MASKED(2, PROT_EXEC, 0));
 	for (i = 0; i < COUNT(advice); i++)
 		FILTER_IF(f, "madvise", ALLOW, FILTER_EQ(2, advice[i]));
+}
+
+/* raise(3) of glibc, and of musl. */
+static void
+raise_rules(struct filter *f, pid_t self, int sig)
+{
+	FILTER_IF(f, "tgkill", ALLOW, FILTER_EQ(0, self), FILTER_EQ(2, sig));
+	FILTER_IF(f, "tkill", ALLOW, FILTER_EQ(0, self), FILTER_EQ(1, sig));
 }
 
 /* Newer releases of libevent use it; not every libseccomp knows it. */
@@ -212,9 +225,7 @@ gossip_sandbox_filter(uint32_t arch, const void *confine)
 	newer_rules(f);
 	/* abort(3), and libsodium's way to say that memory was overrun, so
 	 * that they can be told from a violation. */
-	FILTER_IF(
-	    f, "tgkill", ALLOW, FILTER_EQ(0, c->pid), FILTER_EQ(2, SIGABRT));
-	FILTER_IF(
-	    f, "tgkill", ALLOW, FILTER_EQ(0, c->pid), FILTER_EQ(2, SIGSEGV));
+	raise_rules(f, c->pid, SIGABRT);
+	raise_rules(f, c->pid, SIGSEGV);
 	return f;
 }
