@@ -3,7 +3,8 @@
  * directories that wesher-priv writes. The administrator owns the file: a reader
  * must never see half of it, and it keeps its attributes. It is replaced by a
  * rename. A bind mount cannot be replaced and is written in place, from a copy
- * that survives a crash.
+ * that survives a crash. The copy lies beside the file, or in the lock file if the
+ * directory is read-only.
  */
 #include <sys/file.h>
 #include <sys/syscall.h>
@@ -51,6 +52,50 @@ open_place(struct hosts *h)
 	return fd;
 }
 
+/* The lock file has the length before the text, which tells a complete copy. */
+static int
+save_in_lock(struct hosts *h, const char *text, size_t len)
+{
+	const uint32_t head = (uint32_t)len;
+	char *copy = malloc(sizeof(head) + len);
+	int r;
+
+	if (copy == NULL)
+		return -ENOMEM;
+	memcpy(copy, &head, sizeof(head));
+	memcpy(copy + sizeof(head), text, len);
+	if ((r = file_overwrite(h->lockfd, copy, sizeof(head) + len)) != 0)
+		(void)!ftruncate(h->lockfd, 0);
+	free(copy);
+	return r;
+}
+
+/* The copy in the lock file, as file_read() returns it. ENOENT: there is none,
+ * and the lock file is empty. */
+static char *
+read_from_lock(struct hosts *h, size_t *len)
+{
+	struct stat st;
+	uint32_t head = 0;
+	char *text;
+
+	if (fstat(h->lockfd, &st) == -1 ||
+	    pread(h->lockfd, &head, sizeof(head), 0) == -1)
+		return NULL;
+	if (st.st_size != (off_t)sizeof(head) + head) {
+		if (st.st_size == 0 || ftruncate(h->lockfd, 0) == 0)
+			errno = ENOENT;
+		return NULL;
+	}
+	*len = head;
+	if ((text = malloc((size_t)head + 1)) == NULL ||
+	    pread(h->lockfd, text, head, sizeof(head)) == (ssize_t)head)
+		return text;
+	free(text);
+	errno = EIO;
+	return NULL;
+}
+
 /* Make the file itself exactly buf. If that fails and there is an old text, put
  * that back. Remove the copy once the file is whole. Closes fd. */
 static int
@@ -64,6 +109,7 @@ write_in_place(struct hosts *h, int fd, const char *buf, size_t len,
 		back = file_overwrite(fd, old, oldlen);
 	close(fd);
 	if (back == 0) {
+		(void)!ftruncate(h->lockfd, 0);
 		(void)unlinkat(h->dirfd, COPY, 0);
 		(void)file_sync_dir(h->dirfd);
 	}
@@ -79,6 +125,8 @@ finish_write(struct hosts *h)
 	char *buf = file_read(h->dirfd, COPY, FILE_MAX, &len, &st);
 	int fd, r;
 
+	if (buf == NULL && errno == ENOENT)
+		buf = read_from_lock(h, &len);
 	if (buf == NULL)
 		return errno == ENOENT ? 0 : -errno;
 	if ((fd = open_place(h)) == -1)
@@ -133,17 +181,20 @@ copy_attributes(struct hosts *h, const struct stat *was, bool *lost)
 	return r;
 }
 
-/* The file is a mount. The copy gets its name when it is complete. */
+/* The file is a mount. A copy beside it gets its name when it is complete. */
 static int
 replace_in_place(struct hosts *h, const char *old, size_t oldlen,
-    const char *new, size_t newlen)
+    const char *new, size_t newlen, bool read_only_dir)
 {
-	int r, fd = open_place(h);
+	int r = 0, fd = open_place(h);
 
 	if (fd == -1)
 		return -errno;
-	if (renameat(h->dirfd, h->beside, h->dirfd, COPY) == -1) {
+	if (read_only_dir)
+		r = save_in_lock(h, new, newlen);
+	else if (renameat(h->dirfd, h->beside, h->dirfd, COPY) == -1)
 		r = -errno;
+	if (r != 0) {
 		close(fd);
 		return r;
 	}
@@ -197,8 +248,8 @@ replace(struct hosts *h, const char *old, size_t oldlen, const char *new,
 	}
 	if (r == 0)
 		r = -errno;
-	if (r == -EBUSY || r == -EXDEV)
-		r = replace_in_place(h, old, oldlen, new, newlen);
+	if (r == -EBUSY || r == -EXDEV || r == -EROFS)
+		r = replace_in_place(h, old, oldlen, new, newlen, r == -EROFS);
 	(void)unlinkat(h->dirfd, h->beside, 0); /* unless it moved */
 	return r;
 }

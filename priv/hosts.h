@@ -9,8 +9,9 @@ struct hosts;
 /*
  * Open the hosts file, name in the directory dirfd, and complete a write in place
  * that was interrupted. lockfd is locked during writes, so that two meshes on a
- * host do not lose each other's lines. The caller closes both, and frees the
- * result with free(3). NULL when out of memory.
+ * host do not lose each other's lines. It is open for reading and writing, because
+ * it may hold a copy of the text. The caller closes both, and frees the result
+ * with free(3). NULL when out of memory.
  */
 struct hosts *
 hosts_open(int dirfd, const char *name, const char *interface, int lockfd);

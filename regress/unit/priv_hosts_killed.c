@@ -3,7 +3,7 @@
  * and each of these calls fails. The file must have the whole old or the whole
  * new text, and the next write must leave no other files. It is replaced by
  * rename, or written in place where it is a bind mount. There the next start
- * repairs a torn file.
+ * repairs a torn file, also if the directory is read-only.
  */
 #include <sys/mman.h>
 #include <sys/mount.h>
@@ -32,7 +32,7 @@
 
 static char top[64], below[80], over[80];
 static int dir, lock;
-static bool in_place;
+static bool in_place, read_only;
 static struct hosts *h;
 static const char *old, *new;
 static unsigned oldseen, newseen; /* results of the disturbed rewrites */
@@ -59,14 +59,15 @@ holds(const char *text)
 	return (size_t)n == strlen(text) && memcmp(buf, text, (size_t)n) == 0;
 }
 
-/* The number of files in the directory except hosts. */
+/* The number of files in the directory except hosts. A copy in the lock file
+ * counts as one. */
 static unsigned
 others(void)
 {
 	int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY);
 	DIR *d = fdopendir(fd);
 	struct dirent *e;
-	unsigned n = 0;
+	unsigned n = lseek(lock, 0, SEEK_END) > 0;
 
 	assert_non_null(d);
 	while ((e = readdir(d)) != NULL) {
@@ -222,7 +223,7 @@ static int
 setup(void **state)
 {
 	(void)state;
-	in_place = false;
+	in_place = read_only = false;
 	strlcpy(top, "/tmp/wesher-torn.XXXXXX", sizeof(top));
 	assert_non_null(mkdtemp(top));
 	snprintf(over, sizeof(over), "%s/hosts", top);
@@ -240,9 +241,9 @@ teardown(void **state)
 	h = NULL;
 	close(lock);
 	if (in_place)
-		(void)umount2(over, MNT_DETACH);
+		(void)umount2(read_only ? top : over, MNT_DETACH);
 	(void)unlink(below);
-	(void)unlinkat(dir, "hosts", 0);
+	(void)unlink(over);
 	close(dir);
 	return rmdir(top);
 }
@@ -261,6 +262,12 @@ bind_hosts(void)
 	close(dir); /* the descriptor refers to the old mount namespace */
 	put(over, "");
 	put(below, HEAD);
+	if (read_only) {
+		assert_int_equal(mount(top, top, NULL, MS_BIND, NULL), 0);
+		assert_int_equal(mount(NULL, top, NULL,
+				     MS_BIND | MS_REMOUNT | MS_RDONLY, NULL),
+		    0);
+	}
 	assert_int_equal(mount(below, over, NULL, MS_BIND, NULL), 0);
 	enter();
 	in_place = true;
@@ -296,13 +303,28 @@ test_failing_in_place(void **state)
 	failing();
 }
 
+static void
+test_killed_read_only(void **state)
+{
+	read_only = true;
+	test_killed_in_place(state);
+}
+
+static void
+test_failing_read_only(void **state)
+{
+	read_only = true;
+	test_failing_in_place(state);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_killed),
-	    T(test_killed_in_place), T(test_failing), T(test_failing_in_place)};
+	    T(test_killed_in_place), T(test_failing), T(test_failing_in_place),
+	    T(test_killed_read_only), T(test_failing_read_only)};
 
 	return cmocka_run_group_tests_name("priv_torn", tests, NULL, NULL);
 }
