@@ -12,18 +12,41 @@
 #include "common/log.h"
 #include "priv/resolv.h"
 
+#define LINKS_MAX 40 /* the limit of the kernel */
+
 static int dirfd_etc = -1, dirfd_to = -1;
+
+/* Replace path by what its links lead to. realpath(3) needs a target that exists. */
+static void
+follow_links(char path[PATH_MAX])
+{
+	char to[PATH_MAX];
+	ssize_t n;
+	int i;
+
+	for (i = 0;
+	     i < LINKS_MAX && (n = readlink(path, to, sizeof(to) - 1)) > 0;
+	     i++) {
+		to[n] = '\0';
+		*(to[0] == '/' ? path : strrchr(path, '/') + 1) = '\0';
+		strlcat(path, to, PATH_MAX);
+	}
+}
 
 void
 resolv_open(const char *etcdir)
 {
-	char path[PATH_MAX], real[PATH_MAX];
+	char path[PATH_MAX], real[PATH_MAX], *dir;
 
 	dirfd_etc = open(etcdir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	snprintf(path, sizeof(path), "%s/resolv.conf", etcdir);
-	if (realpath(path, real) != NULL)
-		dirfd_to = open(
-		    dirname(real), O_PATH | O_DIRECTORY | O_CLOEXEC);
+	follow_links(path);
+	dir = dirname(path);
+	/* The service that writes the file may make its directory later. Then the one
+	 * above is used, unless that is the root of all files. */
+	if (realpath(dir, real) != NULL ||
+	    (realpath(dirname(dir), real) != NULL && strcmp(real, "/") != 0))
+		dirfd_to = open(real, O_PATH | O_DIRECTORY | O_CLOEXEC);
 }
 
 size_t

@@ -6,8 +6,8 @@
 
 #include "common/addr.h"
 
-/* Open the directories of etcdir/resolv.conf and of the file that its link leads
- * to, before the sandbox. */
+/* Open the directories of etcdir/resolv.conf and of the file that its links lead
+ * to, before the sandbox. That file need not exist yet. */
 void resolv_open(const char *etcdir);
 #define RESOLV_MAX 8 /* nameservers */
 
@@ -19,7 +19,7 @@ void resolv_open(const char *etcdir);
 void resolv_get(struct ipaddr *out, size_t max, size_t *n);
 
 /* For the sandbox: the file is opened with RESOLV_O in the directory *etc, and
- * lies there or in *to (or -1). */
+ * lies there or beneath *to (or -1). */
 #define RESOLV_O (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
 void resolv_dirs(int *etc, int *to);
 

@@ -18,6 +18,7 @@
 #include "common/privmsg.h"
 #include "regress/unit/sandbox_try.h"
 #include "regress/unit/inside.h"
+#include "regress/unit/other_libc.h"
 
 static int abi;
 static bool *entered; /* shared with the process inside */
@@ -98,6 +99,47 @@ enter_mounted(void)
 	return enter();
 }
 
+/* The same in a read-only directory, after a write that was interrupted. */
+static int
+enter_read_only(void)
+{
+	char from[96], to[96], lock[96];
+
+	snprintf(from, sizeof(from), "%s/bound", top);
+	snprintf(to, sizeof(to), "%s/hosts", etc_path);
+	snprintf(lock, sizeof(lock), "%s/lock", top);
+	if (unshare(CLONE_NEWNS) == -1 ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == -1 ||
+	    mount(etc_path, etc_path, NULL, MS_BIND, NULL) == -1 ||
+	    mount(NULL, etc_path, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY,
+		NULL) == -1 ||
+	    mount(from, to, NULL, MS_BIND, NULL) == -1 || prepare() != 0 ||
+	    truncate(lock, 100) == -1)
+		return -1;
+	sandbox_enter(&box);
+	*entered = true;
+	return 0;
+}
+
+/* The service that writes resolv.conf has not made its directory yet. */
+static int
+enter_before_resolver(void)
+{
+	char dir[96], away[96];
+	int err;
+
+	snprintf(dir, sizeof(dir), "%s/run/dns", top);
+	snprintf(away, sizeof(away), "%s/away", top);
+	if (rename(dir, away) == -1)
+		return -1;
+	err = prepare();
+	if (rename(away, dir) == -1 || err != 0)
+		return -1;
+	sandbox_enter(&box);
+	*entered = true;
+	return 0;
+}
+
 /* The logger has restarted under its name. */
 static int
 enter_restarted_logger(void)
@@ -149,6 +191,18 @@ enter_caps(void)
 	return 0;
 }
 
+static long
+do_musl_pwrite(void)
+{
+	return musl_pwrite(box.etc);
+}
+
+static long
+try_set_flags(void)
+{
+	return fcntl(tcp, F_SETFL, O_ASYNC);
+}
+
 /* ---- the table: one test each */
 
 enum layer { NEEDED, FILTER, LANDLOCK, LIMIT, CAPS };
@@ -176,8 +230,16 @@ static struct row rows[] = {
     {"works: hosts lines, by rename", NEEDED, enter, do_write_hosts, 0, 0},
     {"works: hosts lines, in place", NEEDED, enter_mounted, do_write_hosts, 0,
 	0},
-    {"works: resolv.conf by its link", NEEDED, enter, do_resolv, 0, 0},
+    {"works: hosts lines, in a read-only directory", NEEDED, enter_read_only,
+	do_write_hosts, 0, 0},
+    {"works: resolv.conf by its links", NEEDED, enter, do_resolv, 0, 0},
+    {"works: resolv.conf that is made later", NEEDED, enter_before_resolver,
+	do_resolv, 0, 0},
     {"works: fstat(3) by statx(2)", NEEDED, enter, do_statx, 0, 0},
+    {"works: pwrite(3) of musl", NEEDED, enter, do_musl_pwrite, 0, 0},
+    {"works: musl checks a descriptor", NEEDED, enter, musl_check_fd, 0, 0},
+    {"works: stdio of musl", NEEDED, enter, musl_stdio, 0, 0},
+    {"works: getrandom(3) of glibc 2.41", NEEDED, enter, glibc_getrandom, 0, 0},
     {"works: a line in the log", NEEDED, enter_silent, do_log, 0, 0},
     {"works: syslog, restarted", NEEDED, enter_restarted_logger, do_syslog, 0,
 	0},
@@ -218,6 +280,7 @@ static struct row rows[] = {
     KILLS("reboot", try_reboot),
     KILLS("sethostname", try_sethostname),
     KILLS("ioctl", try_ioctl),
+    KILLS("fcntl that sets flags", try_set_flags),
 
     KILLS("socket", try_socket),
     KILLS("socket of packets", try_socket_raw),
@@ -532,11 +595,17 @@ setup(void **state)
 	snprintf(path, sizeof(path), "%s/run", top);
 	if (mkdir(etc_path, 0755) == -1 || mkdir(path, 0755) == -1)
 		return -1;
+	strlcat(path, "/dns", sizeof(path));
+	if (mkdir(path, 0755) == -1)
+		return -1;
 	put(path, "resolv.conf", "nameserver 192.0.2.1\n");
 	put(etc_path, "hosts", "127.0.0.1 localhost\n");
 	put(top, "bound", "127.0.0.1 localhost\n");
 	snprintf(path, sizeof(path), "%s/resolv.conf", etc_path);
-	if (symlink("../run/resolv.conf", path) == -1)
+	if (symlink("../between", path) == -1)
+		return -1;
+	snprintf(path, sizeof(path), "%s/between", top);
+	if (symlink("run/dns/resolv.conf", path) == -1)
 		return -1;
 	snprintf(path, sizeof(path), "%s/link", etc_path);
 	if (symlink("hosts", path) == -1)
