@@ -83,6 +83,8 @@ fs_rights(unsigned may)
 
 	if (may & LANDLOCK_READ)
 		r |= FS_READ_FILE | FS_READ_DIR;
+	if (may & LANDLOCK_READ_FILE)
+		r |= FS_READ_FILE;
 	if (may & LANDLOCK_WRITE)
 		r |= FS_WRITE_FILE | FS_TRUNCATE;
 	if (may & LANDLOCK_MAKE)

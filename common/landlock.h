@@ -11,9 +11,11 @@
 #define LANDLOCK_MAKE	0x4u /* create regular files, or rename them into it */
 #define LANDLOCK_REMOVE 0x8u /* remove files, or rename them out of it */
 #define LANDLOCK_DIRS	0x10u /* create, remove and rename directories */
+#define LANDLOCK_READ_FILE \
+	0x20u /* open files for reading, but no directories */
 
 struct landlock_dir {
-	int fd; /* the directory; or a file, without MAKE and REMOVE */
+	int fd; /* the directory; or a file, with READ_FILE or WRITE */
 	unsigned may; /* LANDLOCK_* */
 };
 

@@ -14,14 +14,23 @@ is_managed(const char *line)
 	       strstr(line, HOSTS_MARK_OLD) != NULL;
 }
 
+/* *names is for strtok_r(3). */
+static bool
+line_address(char *line, struct ipaddr *ip, char **names)
+{
+	const char *word;
+
+	line[strcspn(line, "#\n")] = '\0';
+	word = strtok_r(line, " \t\r\f\v", names);
+	return word != NULL && ipaddr_parse(word, ip) == 0;
+}
+
 static bool
 line_names(char *line, const char *name, struct ipaddr *ip)
 {
 	char *save, *word;
 
-	line[strcspn(line, "#\n")] = '\0';
-	word = strtok_r(line, " \t\r\f\v", &save);
-	if (word == NULL || ipaddr_parse(word, ip) == -1)
+	if (!line_address(line, ip, &save))
 		return false;
 	while ((word = strtok_r(NULL, " \t\r\f\v", &save)) != NULL)
 		if (strcasecmp(word, name) == 0)
@@ -49,4 +58,19 @@ hosts_lookup(FILE *in, const char *name, struct hosts_found *f)
 			f->addrs[f->n++] = ip;
 	}
 	free(line);
+}
+
+bool
+hosts_manage_any(FILE *in, const struct ipaddr *addrs, size_t n)
+{
+	char *line = NULL, *names;
+	struct ipaddr ip;
+	size_t size = 0;
+	bool found = false;
+
+	while (!found && getline(&line, &size, in) != -1)
+		found = is_managed(line) && line_address(line, &ip, &names) &&
+			ipaddr_in(&ip, addrs, n);
+	free(line);
+	return found;
 }

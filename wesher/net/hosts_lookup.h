@@ -1,6 +1,7 @@
 #ifndef WESHER_NET_HOSTS_LOOKUP_H
 #define WESHER_NET_HOSTS_LOOKUP_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -19,5 +20,7 @@ struct hosts_found {
 };
 
 void hosts_lookup(FILE *in, const char *name, struct hosts_found *f);
+/* Does one of wesher's own lines have one of these addresses, for any name? */
+bool hosts_manage_any(FILE *in, const struct ipaddr *addrs, size_t n);
 
 #endif

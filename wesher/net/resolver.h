@@ -15,7 +15,7 @@
 struct event_base;
 
 /* Start that process, before there is any secret in this one. Returns the socket
- * to it, or -1 (errno). */
+ * to it when it is in its sandbox, or -1 (errno). */
 int resolver_fork(void);
 
 /* n is 0 when the name does not resolve, and why says why not. */

@@ -4,12 +4,13 @@
  * nameserver delays no other name, and changed files count at once.
  *
  * Its sandbox is wider than that of the gossip process, since nobody knows what
- * the modules of nsswitch.conf(5) do. It can read the directories of libraries
- * and settings, and change nothing.
+ * the modules of nsswitch.conf(5) do. It can change nothing. The process of a name
+ * handles what the network answers, and can read only libraries and settings.
  */
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -27,13 +28,20 @@
 #include "common/filter.h"
 #include "common/landlock.h"
 #include "wesher/lib/rlimit.h"
+#include "wesher/net/resolved.h"
 #include "wesher/net/resolver.h"
 #include "wesher/net/resolver_int.h"
 
+#define COUNT(a)  (sizeof(a) / sizeof((a)[0]))
 #define PATIENCE  100 /* seconds for a name */
 #define PROCESSES 200 /* of the user */
 
 #ifndef SANDBOX_NO
+struct readable {
+	const char *path;
+	unsigned may; /* LANDLOCK_* */
+};
+
 static struct filter *
 rules(uint32_t arch, const void *arg)
 {
@@ -54,43 +62,87 @@ rules(uint32_t arch, const void *arg)
 	return f;
 }
 
-/* Read what the C library and its modules need, but no state of a mesh. */
 static int
-confine_files(void)
+confine_files(const struct readable *paths, size_t n)
 {
-	static const char *const paths[] = {"/etc", "/run", "/usr", "/lib",
-	    "/lib32", "/lib64", "/dev", "/nix/store", "/gnu/store",
-	    "/var/lib/sss"};
-	struct landlock_dir dirs[sizeof(paths) / sizeof(paths[0])];
+	struct landlock_dir *dirs = calloc(n, sizeof(*dirs));
 	struct landlock_rules box = {
 	    .dirs = dirs, .any_port = true, .scope_signals = true};
 	size_t i;
 	int fd, err;
 
-	for (i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
-		if ((fd = open(paths[i], O_PATH | O_CLOEXEC)) != -1)
+	if (dirs == NULL)
+		return -ENOMEM;
+	for (i = 0; i < n; i++)
+		if ((fd = open(paths[i].path, O_PATH | O_CLOEXEC)) != -1)
 			dirs[box.ndirs++] = (struct landlock_dir){
-			    fd, LANDLOCK_READ};
+			    fd, paths[i].may};
 	err = landlock_enter(landlock_abi(), &box);
 	while (box.ndirs > 0)
 		close(dirs[--box.ndirs].fd);
+	free(dirs);
 	return err;
 }
 #endif
 
-static bool
+/*
+ * The sandbox of the resolver process, which opens no file. It keeps the right to
+ * read for its children, since a link in /etc may lead anywhere later. 0 or -errno.
+ */
+static int
 confine(void)
 {
 #ifndef SANDBOX_NO
+	static const struct readable all = {"/", LANDLOCK_READ};
 	struct filter_program *program;
+	int err;
+#endif
 
-	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-	       caps_no_ambient() == 0 && caps_set(0) == 0 &&
-	       rlimit_set(RLIMIT_CORE, 0) == 0 && confine_files() == 0 &&
-	       filter_make(&program, rules, NULL) == 0 &&
-	       rlimit_set(RLIMIT_FSIZE, 0) == 0 && filter_load(program) == 0;
+	if (caps_no_ambient() == -1 || caps_set(0) == -1)
+		return -errno;
+#ifndef SANDBOX_NO
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 ||
+	    rlimit_set(RLIMIT_CORE, 0) == -1)
+		return -errno;
+	if ((err = confine_files(&all, 1)) != 0 ||
+	    (err = filter_make(&program, rules, NULL)) != 0)
+		return err;
+	return rlimit_set(RLIMIT_FSIZE, 0) == -1 ? -errno
+						 : filter_load(program);
 #else
-	return caps_no_ambient() == 0 && caps_set(0) == 0;
+	return 0;
+#endif
+}
+
+/*
+ * The process of a name reads what the C library and its modules need, but no state
+ * of a mesh. A rule for a link applies to the file that it leads to. 0 or -errno.
+ */
+static int
+confine_lookup(void)
+{
+#ifndef SANDBOX_NO
+	static const struct readable paths[] = {
+	    {"/etc", LANDLOCK_READ},
+	    {"/run", LANDLOCK_READ},
+	    {"/usr", LANDLOCK_READ},
+	    {"/lib", LANDLOCK_READ},
+	    {"/lib32", LANDLOCK_READ},
+	    {"/lib64", LANDLOCK_READ},
+	    {"/dev", LANDLOCK_READ},
+	    {"/nix/store", LANDLOCK_READ},
+	    {"/gnu/store", LANDLOCK_READ},
+	    {"/var/lib/sss", LANDLOCK_READ},
+	    {"/etc/resolv.conf", LANDLOCK_READ_FILE},
+	    {"/etc/hosts", LANDLOCK_READ_FILE},
+	    {"/etc/nsswitch.conf", LANDLOCK_READ_FILE},
+	    {"/etc/host.conf", LANDLOCK_READ_FILE},
+	    {"/etc/gai.conf", LANDLOCK_READ_FILE},
+	};
+
+	return confine_files(paths, COUNT(paths));
+#else
+	return 0;
 #endif
 }
 
@@ -127,83 +179,156 @@ skip_hosts_file(void)
 #endif
 }
 
+/* Ask the C library. known_as gets the name with its domain, and without aliases. */
 static void
-add(struct resolver_answer *a, const struct ipaddr *ip,
-    const struct hosts_found *f)
+ask_libc(const char *name, struct resolver_answer *a, char known_as[NI_MAXHOST])
 {
-	if (a->n < RESOLVER_ADDRS_MAX &&
-	    !ipaddr_in(ip, f->managed, f->nmanaged))
-		a->addrs[a->n++] = *ip;
+	const struct addrinfo hints = {
+	    .ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};
+	struct addrinfo *list, *i;
+	struct ipport at;
+	int err = getaddrinfo(name, NULL, &hints, &list);
+
+	a->n = 0;
+	if (err != 0) {
+		strlcpy(a->why,
+		    err == EAI_SYSTEM ? strerror(errno) : gai_strerror(err),
+		    sizeof(a->why));
+		return;
+	}
+	for (i = list; i != NULL && a->n < RESOLVER_ADDRS_MAX; i = i->ai_next)
+		if (ipport_from_sockaddr(i->ai_addr, i->ai_addrlen, &at) == 0)
+			a->addrs[a->n++] = at.ip;
+	strlcpy(known_as,
+	    list->ai_canonname != NULL ? list->ai_canonname : name, NI_MAXHOST);
+	freeaddrinfo(list);
+}
+
+/*
+ * The answer has come from wesher's own lines, because systemd-resolved or musl has
+ * read them. Replace it by that of the network, if there is one.
+ */
+static void
+ask_network(const char *name, const char *known_as, struct resolver_answer *a)
+{
+	struct resolver_answer real = {.target = a->target};
+
+	real.n = (unsigned)resolved_lookup(name, real.addrs, COUNT(real.addrs));
+	/* The C library may have added a search domain. */
+	if (real.n == 0 && strcasecmp(name, known_as) != 0)
+		real.n = (unsigned)resolved_lookup(
+		    known_as, real.addrs, COUNT(real.addrs));
+#ifndef __GLIBC__
+	/* musl always reads the hosts file. It compares case there, unlike the DNS. */
+	if (real.n == 0) {
+		char swapped[NI_MAXHOST], unused[NI_MAXHOST];
+		unsigned char *c;
+
+		strlcpy(swapped, name, sizeof(swapped));
+		for (c = (unsigned char *)swapped; *c != '\0'; c++)
+			*c = (unsigned char)(islower(*c) ? toupper(*c)
+							 : tolower(*c));
+		ask_libc(swapped, &real, unused);
+	}
+#endif
+	if (real.n > 0)
+		*a = real;
+}
+
+/* A join must not use the overlay addresses that wesher's lines have for the name. */
+static void
+drop_managed(struct resolver_answer *a, const struct hosts_found *f)
+{
+	unsigned i, n = 0;
+
+	for (i = 0; i < a->n; i++)
+		if (!ipaddr_in(&a->addrs[i], f->managed, f->nmanaged))
+			a->addrs[n++] = a->addrs[i];
+	if (n == 0 && a->n > 0)
+		strlcpy(
+		    a->why, "it has only an overlay address", sizeof(a->why));
+	a->n = n;
 }
 
 static void
-resolve(const char *name, struct resolver_answer *a)
+resolve(const char *name, FILE *hosts, struct resolver_answer *a)
 {
-	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	struct addrinfo *list = NULL, *i;
-	FILE *in = fopen("/etc/hosts", "re");
 	static struct hosts_found f;
-	struct ipport at;
-	size_t n;
-	int err;
+	char known_as[NI_MAXHOST] = "";
 
-	if (in != NULL) {
-		hosts_lookup(in, name, &f);
-		(void)fclose(in);
-	}
-	for (n = 0; n < f.n; n++)
-		add(a, &f.addrs[n], &f);
+	if (hosts != NULL)
+		hosts_lookup(hosts, name, &f);
+	memcpy(a->addrs, f.addrs, sizeof(a->addrs));
+	a->n = (unsigned)f.n;
+	drop_managed(a, &f);
 	if (a->n > 0)
 		return;
 	if (f.nmanaged > 0)
 		skip_hosts_file();
-	err = getaddrinfo(name, NULL, &hints, &list);
-	for (i = list; err == 0 && i != NULL; i = i->ai_next)
-		if (ipport_from_sockaddr(i->ai_addr, i->ai_addrlen, &at) == 0)
-			add(a, &at.ip, &f);
-	strlcpy(a->why,
-	    err == EAI_SYSTEM ? strerror(errno)
-	    : err != 0	      ? gai_strerror(err)
-			      : "it has only an overlay address",
-	    sizeof(a->why));
-	if (list != NULL)
-		freeaddrinfo(list);
+	ask_libc(name, a, known_as);
+	if (a->n > 0 && hosts != NULL && fseek(hosts, 0, SEEK_SET) == 0 &&
+	    hosts_manage_any(hosts, a->addrs, a->n))
+		ask_network(name, known_as, a);
+	drop_managed(a, &f);
 }
 
 static void
-answer(int sock, const struct resolver_question *q)
+refuse(int sock, const struct resolver_question *q, int error)
 {
 	struct resolver_answer a = {.target = q->target};
 
+	snprintf(a.why, sizeof(a.why), "cannot start a process for it: %s",
+	    strerror(error));
+	(void)send(sock, &a, sizeof(a), MSG_NOSIGNAL);
+}
+
+static _Noreturn void
+answer(int sock, const struct resolver_question *q)
+{
+	struct resolver_answer a = {.target = q->target};
+	int err;
+
 	(void)alarm(PATIENCE);
 	(void)rlimit_set(RLIMIT_NPROC, 0);
-	resolve(q->name, &a);
+	if ((err = confine_lookup()) != 0) {
+		refuse(sock, q, -err);
+		_exit(1);
+	}
+	resolve(q->name, fopen("/etc/hosts", "re"), &a);
 	(void)send(sock, &a, sizeof(a), MSG_NOSIGNAL);
+	_exit(0);
 }
 
 static void
 serve(int sock)
 {
 	struct resolver_question q;
-	struct resolver_answer failed;
-	bool confined = false;
-	pid_t pid = -1;
+	int err = confine();
+	pid_t pid;
 
+	if (send(sock, &err, sizeof(err), MSG_NOSIGNAL) == -1 || err != 0)
+		return;
 	while (recv(sock, &q, sizeof(q), 0) == (ssize_t)sizeof(q)) {
 		q.name[sizeof(q.name) - 1] = '\0';
-		if ((confined = confined || confine()))
-			pid = fork();
-		if (pid == 0) {
+		if ((pid = fork()) == 0)
 			answer(sock, &q);
-			_exit(0);
-		}
-		if (pid != -1)
-			continue;
-		failed = (struct resolver_answer){.target = q.target};
-		snprintf(failed.why, sizeof(failed.why),
-		    "cannot start a process for it: %s", strerror(errno));
-		(void)send(sock, &failed, sizeof(failed), MSG_NOSIGNAL);
+		if (pid == -1)
+			refuse(sock, &q, errno);
 	}
+}
+
+/* Wait until the process is in its sandbox. Returns sock, or -1 (errno). */
+static int
+wait_confined(int sock)
+{
+	int err = -ECHILD;
+
+	(void)recv(sock, &err, sizeof(err), 0);
+	if (err == 0)
+		return sock;
+	close(sock);
+	errno = -err;
+	return -1;
 }
 
 int
@@ -223,7 +348,7 @@ resolver_fork(void)
 		break;
 	default:
 		close(sv[1]);
-		return sv[0];
+		return wait_confined(sv[0]);
 	}
 	setproctitle("resolver");
 	(void)signal(SIGCHLD, SIG_IGN); /* no zombies */
