@@ -74,13 +74,15 @@ check_addr(char *s)
 	struct ipnet net, again;
 	struct ipport ep;
 	struct sockaddr_storage ss;
+	socklen_t sslen;
 
 	if (ipaddr_parse(s, &a) == 0) {
 		must(ipaddr_parse(ipaddr_str(&a, text), &b) == 0);
 		must(ipaddr_eq(&a, &b) && ipaddr_cmp(&a, &b) == 0);
 		ep = (struct ipport){a, 7946};
-		must(ipport_from_sockaddr((struct sockaddr *)&ss,
-			 ipport_to_sockaddr(&ep, &ss), &ep) == 0);
+		sslen = ipport_to_sockaddr(&ep, &ss);
+		must(ipport_from_sockaddr((struct sockaddr *)&ss, sslen, &ep) ==
+		     0);
 		must(ipaddr_eq(&ep.ip, &a) && ep.port == 7946);
 		must(strlen(ipport_str(&ep, port)) < sizeof(port));
 		if (check_endpoint(&ep))
