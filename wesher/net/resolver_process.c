@@ -196,11 +196,11 @@ ask_libc(const char *name, struct resolver_answer *a, char known_as[NI_MAXHOST])
 		    sizeof(a->why));
 		return;
 	}
+	strlcpy(known_as,
+	    list->ai_canonname != NULL ? list->ai_canonname : name, NI_MAXHOST);
 	for (i = list; i != NULL && a->n < RESOLVER_ADDRS_MAX; i = i->ai_next)
 		if (ipport_from_sockaddr(i->ai_addr, i->ai_addrlen, &at) == 0)
 			a->addrs[a->n++] = at.ip;
-	strlcpy(known_as,
-	    list->ai_canonname != NULL ? list->ai_canonname : name, NI_MAXHOST);
 	freeaddrinfo(list);
 }
 
