@@ -108,8 +108,6 @@ request_main(const struct conf *c, const struct options *o)
 	struct proxy p;
 	int ret;
 
-	if (need_root("request") == -1)
-		return 1;
 	if (proxy_start(&p, c, o) == -1)
 		return 2;
 	ret = proxy_host(&p, &r);

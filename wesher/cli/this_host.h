@@ -6,8 +6,8 @@
 #include "wesher/cli/proxy.h"
 
 /*
- * The name and the keys of this host, as far as root knows them itself. All functions
- * need root, and return 0, or -1: logged.
+ * The name and the keys of this host, as far as root knows them itself. The
+ * functions return 0, or -1: logged.
  */
 
 /* Get the name from the kernel. The daemon must have reported the same. */
@@ -16,7 +16,7 @@ int this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1]);
 /*
  * Get the WireGuard key from the file of wesher-priv. The daemon must have reported
  * the same. The signing key is the reported one: its secret belongs to the gossip
- * process.
+ * process. Without root the reported keys are taken, with a warning.
  */
 int this_host_identity(
     const struct host_report *r, const char *interface, struct identity *id);
