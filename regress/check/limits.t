@@ -15,6 +15,9 @@ man/limits.md | at most {} keys of administrators | ADMIN_KEYS
 man/limits.md | A relay has at most {} ports | CONF_RELAY_PORTS
 man/operations.md | refuse the old keys after about {} seconds | GRACE
 man/wesher.8 | refuse the old keys after about {} seconds | GRACE
+wesher/cli/option_table.c | refuse the old keys after about {} seconds | GRACE
+dist/completions/_wesher | keys after about {} seconds | GRACE
+dist/completions/wesher.fish | keys after about {} seconds | GRACE
 man/wesher.8 | wait up to {} seconds for that | ANSWER@wesher/mesh/rotation.c / US_PER_S
 man/wesher.8 | while {} replaced keys are still accepted | OLD_KEYS
 man/wesher.8 | a passphrase of at least {} characters | PASS_MIN
