@@ -119,8 +119,8 @@ add_rules(int rules, const struct ruleset *rs, const struct landlock_rules *b)
 	for (i = 0; rs->net != 0 && i < b->nports; i++)
 		if (add_port(rules, NET_CONNECT_TCP, b->ports[i]) == -1)
 			return -1;
-	if (rs->net != 0 && b->bind_any_port)
-		return add_port(rules, NET_BIND_TCP, 0);
+	if (rs->net != 0 && (b->bind_any_port || b->bind_port != 0))
+		return add_port(rules, NET_BIND_TCP, b->bind_port);
 	return 0;
 }
 

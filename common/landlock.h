@@ -27,6 +27,7 @@ struct landlock_rules {
 	size_t nports;
 	bool any_port; /* do not restrict them */
 	bool bind_any_port; /* bind(2) to port 0 */
+	uint16_t bind_port; /* if it is not 0: to this port instead */
 	/*
 	 * Since ABI 6: no signals and abstract sockets outside of the sandbox.
 	 */

@@ -1,20 +1,7 @@
 #ifndef PRIV_SOCKETS_H
 #define PRIV_SOCKETS_H
 
-#include "common/addr.h"
-
-/* The sockets of the gossip process, non-blocking and close-on-exec. Functions
- * return -1 with errno on errors. */
-
-/*
- * A membership socket for packets (SOCK_DGRAM) or streams (SOCK_STREAM), not
- * yet bound. It reports the destination address of what it receives. If ip has
- * len 0 it becomes ::, which includes IPv4, or 0.0.0.0 without IPv6. iface is
- * the interface to bind to, or "".
- */
-int sockets_open(struct ipaddr *ip, int type, const char *iface);
-/* Bind the socket, and listen on one for streams. 0, or -1 and it is closed. */
-int sockets_bind(int fd, const struct ipport *at, int type);
+#include "common/sockets.h"
 
 /* Members of this group may connect to the control socket. */
 #define SOCKETS_GROUP "wesher"

@@ -56,6 +56,7 @@ static struct {
 	int null; /* /dev/null, opened outside */
 	int resolver; /* the socket to that process */
 	int relay; /* the same; -1: there is none */
+	unsigned bind_ifindex; /* of --bind-iface; 0: not known yet */
 	int status;
 } g;
 
@@ -226,9 +227,25 @@ on_hello(const struct priv_hello *h)
 	rearm();
 }
 
+/* A socket stays bound to an interface that is gone, even if a new one gets its
+ * name. PPP makes a new one for each connection. */
+static void
+follow_interface(unsigned ifindex)
+{
+	if (ifindex == 0 || ifindex == g.bind_ifindex)
+		return;
+	if (g.bind_ifindex == 0 || net_rebind(g.conf.cluster_port) == 0)
+		g.bind_ifindex = ifindex;
+	else if (errno != ENODEV) /* it has gone again, and a NET follows */
+		fatal("cannot listen at the new interface %s (start wesher "
+		      "again)",
+		    g.conf.bind_iface);
+}
+
 static void
 on_net(const struct priv_net *n)
 {
+	follow_interface(n->bind_ifindex);
 	mesh_net(g.mesh, now(), n);
 	rearm();
 }

@@ -154,6 +154,7 @@ gossip_sandbox_landlock(const struct gossip_sandbox *c)
 	    /* Port 0 is any free one: of an outgoing stream, to choose its
 	     * address. It cannot listen there. */
 	    .bind_any_port = c->binds,
+	    .bind_port = c->to_device ? c->ports[0] : 0,
 	    .scope_signals = true,
 	    .scope_sockets = true,
 	};

@@ -19,11 +19,12 @@
 
 struct gossip_sandbox {
 	int abi; /* Landlock's: landlock_abi(), or less in tests; 0: none */
-	/* TCP may go to these. */
+	/* TCP may go to these. The first is the cluster port. */
 	uint16_t ports[GOSSIP_PORTS];
 	size_t nports;
 	bool binds; /* outgoing streams choose their address by bind(2) */
-	bool to_device; /* they are bound to an interface */
+	/* All sockets are bound to an interface, and made again with it. */
+	bool to_device;
 	pid_t pid;
 	/* Set by gossip_sandbox_enter: the state's directory. */
 	int root;

@@ -61,7 +61,7 @@ static const char *const ends[] = {"futex", "futex_time64", "rt_sigreturn",
 
 /* These fail with EPERM instead of killing the process, for libraries try them.
  * prctl(2) could make the process dumpable again. */
-static const char *const refused[] = {"shutdown", "listen", "prctl", NULL};
+static const char *const refused[] = {"shutdown", "prctl", NULL};
 
 /* TCP's fast open is a connect(2) that Landlock does not see. */
 static void
@@ -72,10 +72,35 @@ send_rules(struct filter *f)
 	FILTER_IF(f, "sendmmsg", ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));
 }
 
+/* With --bind-iface: the options of common/sockets.c. */
+static void
+setsockopt_rules(struct filter *f)
+{
+	static const struct {
+		int level, name, error;
+	} set[] = {
+	    {SOL_SOCKET, SO_BINDTODEVICE, ALLOW},
+	    {SOL_SOCKET, SO_REUSEADDR, ALLOW},
+	    {SOL_SOCKET, SO_RCVBUFFORCE, EPERM},
+	    {IPPROTO_IPV6, IPV6_V6ONLY, ALLOW},
+	    {IPPROTO_IPV6, IPV6_RECVPKTINFO, ALLOW},
+	    {IPPROTO_IP, IP_PKTINFO, ALLOW},
+	    /* A library may try this one, and those of TCP. */
+	    {SOL_SOCKET, SO_KEEPALIVE, EPERM},
+	};
+	unsigned i;
+
+	for (i = 0; i < COUNT(set); i++)
+		FILTER_IF(f, "setsockopt", set[i].error,
+		    FILTER_EQ(1, set[i].level), FILTER_EQ(2, set[i].name));
+	FILTER_IF(f, "setsockopt", EPERM, FILTER_EQ(1, IPPROTO_TCP));
+}
+
 static void
 socket_rules(struct filter *f, const struct gossip_sandbox *c)
 {
 	static const char *const bind_[] = {"bind", NULL};
+	static const char *const listen_[] = {"listen", NULL};
 	static const char *const set[] = {"setsockopt", NULL};
 	static const int types[] = {SOCK_STREAM, SOCK_DGRAM};
 	unsigned i;
@@ -86,15 +111,12 @@ socket_rules(struct filter *f, const struct gossip_sandbox *c)
 		    FILTER_MASKED(1, TYPE_BITS, types[i]), FILTER_EQ(2, 0));
 	/* connect(2) takes the source address from the route, unless bind(2)
 	 * said another (--bind-addr); nothing can listen there. */
-	filter_refuse(f, bind_, c->binds ? ALLOW : EPERM);
-	if (!c->to_device) {
+	filter_refuse(f, bind_, c->binds || c->to_device ? ALLOW : EPERM);
+	filter_refuse(f, listen_, c->to_device ? ALLOW : EPERM);
+	if (c->to_device)
+		setsockopt_rules(f);
+	else
 		filter_refuse(f, set, EPERM);
-		return;
-	}
-	FILTER_IF(f, "setsockopt", ALLOW, FILTER_EQ(1, SOL_SOCKET),
-	    FILTER_EQ(2, SO_BINDTODEVICE));
-	FILTER_IF(f, "setsockopt", EPERM, {1, SCMP_CMP_NE, SOL_SOCKET, 0});
-	FILTER_IF(f, "setsockopt", EPERM, {2, SCMP_CMP_NE, SO_BINDTODEVICE, 0});
 }
 
 /* How a connection ended, what the sockets of wesher-priv reach, where a stream

@@ -468,6 +468,15 @@ tcp_start(const struct net_config *cfg, struct net_counters *count)
 	return listener_start(&st.listener, cfg->base, cfg->tcp, on_accept);
 }
 
+int
+tcp_replace_listener(int fd)
+{
+	listener_stop(&st.listener);
+	close(st.cfg.tcp);
+	st.cfg.tcp = fd;
+	return listener_start(&st.listener, st.cfg.base, fd, on_accept);
+}
+
 void
 tcp_stop(void)
 {

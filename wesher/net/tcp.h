@@ -8,6 +8,8 @@
 
 int tcp_start(const struct net_config *cfg, struct net_counters *c);
 void tcp_stop(void);
+/* Close the listening socket, and accept streams at fd. 0, or -1. */
+int tcp_replace_listener(int fd);
 
 /* For tests. */
 struct stream_limit;

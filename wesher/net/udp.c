@@ -20,6 +20,7 @@
 
 #include "common/log.h"
 #include "common/clock.h"
+#include "common/sockets.h"
 #include "wesher/lib/event.h"
 #include "wesher/net/udp.h"
 #include "wesher/net/udp_send.h"
@@ -441,27 +442,65 @@ udp_family(void)
 	return 0;
 }
 
+static int
+udp_start(void)
+{
+	const struct udp_send_config oc = {
+	    net.cfg.base, net.cfg.udp, net.v6, net.mapped, on_left};
+
+	if (event_assign(&net.ev_udp, net.cfg.base, net.cfg.udp,
+		EV_READ | EV_PERSIST, on_udp, NULL) == -1 ||
+	    event_add(&net.ev_udp, NULL) == -1)
+		return -1;
+	return udp_send_start(&oc);
+}
+
+static void
+udp_stop(void)
+{
+	event_del(&net.ev_udp);
+	udp_send_stop();
+}
+
 int
 net_start(const struct net_config *cfg)
 {
-	struct udp_send_config oc;
-
 	net.cfg = *cfg;
 	randombytes_buf(net.hashkey, sizeof(net.hashkey));
 	replay_init(&net.heard);
 	if (udp_family() == -1 || inbox_new() == -1)
 		return -1;
-	oc = (struct udp_send_config){
-	    cfg->base, cfg->udp, net.v6, net.mapped, on_left};
 	/* Not bound: the route leads to the WireGuard interface. */
 	net.trigger4 = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	net.trigger6 = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (event_assign(&net.ev_udp, cfg->base, cfg->udp, EV_READ | EV_PERSIST,
-		on_udp, NULL) == -1 ||
-	    event_add(&net.ev_udp, NULL) == -1 || udp_send_start(&oc) == -1)
+	if (udp_start() == -1)
 		return -1;
 	net.started = true;
 	return tcp_start(cfg, &net.count);
+}
+
+static int
+listening_socket(int type, uint16_t port)
+{
+	struct ipport at = {.port = port};
+	int fd = sockets_open(&at.ip, type, net.cfg.bind_iface);
+
+	return fd == -1 || sockets_bind(fd, &at, type) == -1 ? -1 : fd;
+}
+
+int
+net_rebind(uint16_t port)
+{
+	int udp = listening_socket(SOCK_DGRAM, port), tcp;
+
+	if (udp == -1)
+		return -1;
+	if ((tcp = listening_socket(SOCK_STREAM, port)) == -1)
+		return sockets_fail(udp);
+	udp_stop();
+	close(net.cfg.udp);
+	net.cfg.udp = udp;
+	return tcp_replace_listener(tcp) == -1 ? -1 : udp_start();
 }
 
 void
@@ -470,8 +509,7 @@ net_stop(void)
 	if (!net.started)
 		return;
 	net.started = false;
-	event_del(&net.ev_udp);
-	udp_send_stop();
+	udp_stop();
 	tcp_stop();
 	sodium_memzero(net.plain, sizeof(net.plain));
 	(void)munmap(net.in, SLOTS * sizeof(*net.in));

@@ -54,6 +54,9 @@ struct net_config {
 /* Returns 0, or -1 with errno. */
 int net_start(const struct net_config *cfg);
 void net_stop(void);
+/* Replace both listening sockets by ones at the interface that has the name
+ * bind_iface at present. 0, or -1 with errno. */
+int net_rebind(uint16_t port);
 
 /* Can this process send to that family at all? */
 bool net_reaches(const struct ipaddr *ip);
