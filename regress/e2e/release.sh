@@ -1,0 +1,63 @@
+# Earlier releases for scenarios of an upgrade, built from the history of this
+# repository below $O/release; sourced behind lib.sh.
+#
+#	release_build [COMMIT]     set OLD_WESHER; by default the last release
+#	release_install NAME WESHER  give a host its own copy of the programs
+#
+# OLD_WESHER in the environment names a built program to use instead.
+
+RELEASES="3680577 c815503" # the newest first
+LAST_RELEASE=${RELEASES%% *}
+GIVEN_RELEASE=${OLD_WESHER:-}
+INSTALLED=/var/lib/sbin/wesher # as a host sees it
+
+# The checkout may belong to a different user than root, who runs the tests.
+release_git() { # ARGUMENT...
+	git -c safe.directory="$TOP" -C "$TOP" "$@"
+}
+
+# Flags of this tree's build do not apply: a release is built as its users did.
+# A newer compiler's warnings are no fault of it.
+release_make() { # COMMIT DIRECTORY
+	rm -rf "$2" && mkdir "$2" &&
+	    release_git archive "$1" | tar -x -C "$2" &&
+	    env -u MAKEFLAGS -u MFLAGS -u CI -u CFLAGS -u LDFLAGS -u SANDBOX \
+		make -s -j2 -C "$2" O=build CFLAGS=-O1 all &&
+	    : >"$2/built"
+}
+
+# Call it before begin_mesh: it may skip the scenario. Scenarios that run side
+# by side wait for the one that builds.
+release_build() { # [COMMIT]
+	if [ -n "$GIVEN_RELEASE" ]; then
+		OLD_WESHER=$GIVEN_RELEASE
+		[ -x "$OLD_WESHER" ] && return
+		echo "Bail out! OLD_WESHER=$OLD_WESHER is not a program"
+		exit 1
+	fi
+	rb_commit=${1:-$LAST_RELEASE}
+	rb_dir=$O/release/$rb_commit
+	OLD_WESHER=$rb_dir/build/wesher
+	[ ! -e "$rb_dir/built" ] || return 0
+	[ -e "$TOP/.git" ] &&
+	    release_git cat-file -e "$rb_commit^{commit}" 2>/dev/null ||
+	    skip_all "release $rb_commit is built from the git history," \
+		"which this tree lacks; clone it in full, or set OLD_WESHER"
+	mkdir -p "$O/release"
+	(
+		flock 9 &&
+		    { [ -e "$rb_dir/built" ] ||
+			release_make "$rb_commit" "$rb_dir" >"$rb_dir.log" 2>&1; }
+	) 9>"$rb_dir.lock" && return
+	tail -n 20 "$rb_dir.log" | sed 's/^/# /'
+	echo "Bail out! cannot build release $rb_commit; see $rb_dir.log"
+	exit 1
+}
+
+# As `make install` does it, also beside a running daemon. With
+# WESHER=$INSTALLED every word of lib.sh then uses the host's own release.
+release_install() { # NAME WESHER
+	install -d -m 755 "$DIR/$1/lib/sbin"
+	install -m 755 -o 0 -g 0 "$2" "$DIR/$1/lib/sbin/wesher"
+	install -m 755 -o 0 -g 0 "$2-priv" "$DIR/$1/lib/sbin/wesher-priv"
+}
