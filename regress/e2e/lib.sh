@@ -563,8 +563,11 @@ full_mesh() { # SECONDS NAME...
 
 oneway_start() { # TAG FROM TO [PORT]: 100 packets a second, by name
 	os_port=${4:-9}
-	on "$3" "$O/e2e/oneway" -l "$os_port" >"$DIR/oneway.$1" 2>&1 &
-	echo $! >"$DIR/oneway.$1.recv"
+	: >"$DIR/oneway.$1.send"
+	on "$3" sh -c 'echo $$ >"/run/oneway.$1.recv"; exec "$2" -l "$3"' \
+	    sh "$1" "$O/e2e/oneway" "$os_port" \
+	    <"$DIR/oneway.$1.send" >"$DIR/oneway.$1" 2>&1 &
+	echo "$3 $!" >"$DIR/oneway.$1.to"
 	PIDS="$PIDS $!"
 	wait_until 20 on "$3" grep -qi "$(printf ':%04x ' "$os_port")" \
 	    /proc/net/udp6 ||
@@ -576,12 +579,15 @@ oneway_start() { # TAG FROM TO [PORT]: 100 packets a second, by name
 	PIDS="$PIDS $!"
 }
 
-# Ends the sender; the receiver has then printed "sent N lost M ...".
+# Ends the sender, then the receiver, which compares with the sender's count.
+# The variables are empty if either of them has died.
 oneway_stop() { # TAG; sets SENT, LOST and HOLE
 	read -r ow_from ow_pid <"$DIR/oneway.$1.from"
 	on "$ow_from" kill -TERM "$(cat "$DIR/$ow_from/run/oneway.$1")"
 	wait "$ow_pid"
-	wait "$(cat "$DIR/oneway.$1.recv")"
+	read -r ow_to ow_pid <"$DIR/oneway.$1.to"
+	on "$ow_to" kill -TERM "$(cat "$DIR/$ow_to/run/oneway.$1.recv")"
+	wait "$ow_pid"
 	note "$1: $(cat "$DIR/oneway.$1")"
 	SENT=$(sed -n 's/.*sent \([0-9]*\) .*/\1/p' "$DIR/oneway.$1")
 	LOST=$(sed -n 's/.*lost \([0-9]*\) .*/\1/p' "$DIR/oneway.$1")

@@ -3,13 +3,14 @@
  * keeps a tunnel alive. Test tool, not installed.
  *
  *	oneway ADDR PORT   send 100 numbered datagrams a second until SIGTERM,
- *	                   then tell how many there were
- *	oneway -l PORT     receive until the sender's end (or 60 s of silence
- *	                   after the first), then print
+ *	                   then print "sent N, E refused by the kernel"
+ *	oneway -l PORT     receive until SIGTERM, read the sender's line from
+ *	                   standard input, wait for late packets, then print
  *	                   "sent N lost M hole H duplicates D gap G ms"
  *
- * The gap is the longest time between two arrivals, the hole the most that were
- * lost in a row. Late packets are not lost.
+ * The count does not travel with the packets, because it would be lost with a
+ * flow that dies for good. The gap is the longest time between two arrivals,
+ * the hole the most packets that were lost in a row.
  */
 #include <sys/socket.h>
 #include <sys/types.h>
@@ -27,13 +28,16 @@
 #include <time.h>
 
 #define PERIOD_NS   10000000L /* 100 a second */
-#define END_REPEAT  20 /* the end itself may be lost */
+#define POLL_MS	    100 /* a signal just before poll() is seen this late */
+#define LATE_MS	    2000 /* of silence, until missing packets count as lost */
 #define MAX_PACKETS (1u << 20)
 
-struct packet {
-	uint32_t seq; /* from 0; network order */
-	uint32_t total; /* 0, or in the end packets how many there were */
-};
+/* A packet is its number, from 0, in network order. */
+static struct {
+	bool seen[MAX_PACKETS];
+	uint32_t count, duplicates;
+	int64_t last, gap; /* ms */
+} got;
 
 static volatile sig_atomic_t quit;
 
@@ -87,23 +91,17 @@ static int
 send_all(const char *host, const char *port)
 {
 	struct addrinfo *ai;
-	struct packet p = {0};
 	struct timespec next;
-	uint32_t n, errors = 0;
-	int i, s;
+	uint32_t n, p, errors = 0;
+	int s;
 
 	s = open_socket(host, port, &ai);
 	clock_gettime(CLOCK_MONOTONIC, &next);
 	for (n = 0; !quit && n < MAX_PACKETS; n++) {
-		p.seq = htonl(n);
+		p = htonl(n);
 		if (sendto(s, &p, sizeof(p), 0, ai->ai_addr, ai->ai_addrlen) ==
 		    -1)
 			errors++;
-		tick(&next);
-	}
-	p.total = htonl(n);
-	for (i = 0; i < END_REPEAT; i++) {
-		sendto(s, &p, sizeof(p), 0, ai->ai_addr, ai->ai_addrlen);
 		tick(&next);
 	}
 	freeaddrinfo(ai);
@@ -120,48 +118,65 @@ now_ms(void)
 	return ts.tv_sec * 1000LL + ts.tv_nsec / 1000000;
 }
 
+/* Count the next packet. Returns false if none came in time. */
+static bool
+receive_one(int s, int timeout_ms)
+{
+	struct pollfd pfd = {.fd = s, .events = POLLIN};
+	uint32_t seq;
+	int64_t t;
+
+	if (poll(&pfd, 1, timeout_ms) <= 0)
+		return false;
+	if (recv(s, &seq, sizeof(seq), 0) != (ssize_t)sizeof(seq) ||
+	    (seq = ntohl(seq)) >= MAX_PACKETS)
+		return true;
+	t = now_ms();
+	if (got.last != 0 && t - got.last > got.gap)
+		got.gap = t - got.last;
+	got.last = t;
+	got.duplicates += got.seen[seq];
+	got.count += !got.seen[seq];
+	got.seen[seq] = true;
+	return true;
+}
+
+static uint32_t
+read_sent(void)
+{
+	char line[128];
+	unsigned long n = 0;
+
+	if (fgets(line, sizeof(line), stdin) != NULL &&
+	    strncmp(line, "sent ", 5) == 0)
+		n = strtoul(line + 5, NULL, 10);
+	if (n == 0 || n > MAX_PACKETS)
+		errx(1, "the sender has reported no packets");
+	return (uint32_t)n;
+}
+
 static int
 receive_all(const char *port)
 {
-	static bool seen[MAX_PACKETS];
 	struct addrinfo *ai;
-	struct packet p;
-	struct pollfd pfd = {.events = POLLIN};
-	uint32_t got = 0, duplicates = 0, total = 0, seq, highest = 0;
-	uint32_t row = 0, hole = 0;
-	int64_t last = 0, gap = 0, t;
+	uint32_t sent, seq, lost = 0, row = 0, hole = 0;
+	int s = open_socket(NULL, port, &ai);
 
-	pfd.fd = open_socket(NULL, port, &ai);
-	if (bind(pfd.fd, ai->ai_addr, ai->ai_addrlen) == -1)
+	if (bind(s, ai->ai_addr, ai->ai_addrlen) == -1)
 		err(1, "bind");
 	freeaddrinfo(ai);
-	while (total == 0) {
-		if (poll(&pfd, 1, last == 0 ? -1 : 60000) <= 0)
-			break;
-		if (recv(pfd.fd, &p, sizeof(p), 0) != (ssize_t)sizeof(p))
-			continue;
-		t = now_ms();
-		if (last != 0 && t - last > gap)
-			gap = t - last;
-		last = t;
-		total = ntohl(p.total);
-		if (total != 0)
-			break;
-		if ((seq = ntohl(p.seq)) >= MAX_PACKETS)
-			continue;
-		highest = seq > highest ? seq : highest;
-		duplicates += seen[seq];
-		got += !seen[seq];
-		seen[seq] = true;
-	}
-	if (total == 0) /* the sender vanished */
-		total = highest + 1;
-	for (seq = 0; seq < total && seq < MAX_PACKETS; seq++) {
-		row = seen[seq] ? 0 : row + 1;
+	while (!quit)
+		receive_one(s, POLL_MS);
+	sent = read_sent();
+	while (got.count < sent && receive_one(s, LATE_MS))
+		continue;
+	for (seq = 0; seq < sent; seq++) {
+		lost += !got.seen[seq];
+		row = got.seen[seq] ? 0 : row + 1;
 		hole = row > hole ? row : hole;
 	}
-	printf("sent %u lost %u hole %u duplicates %u gap %lld ms\n", total,
-	    total - got, hole, duplicates, (long long)gap);
+	printf("sent %u lost %u hole %u duplicates %u gap %lld ms\n", sent,
+	    lost, hole, got.duplicates, (long long)got.gap);
 	return 0;
 }
 
@@ -172,8 +187,8 @@ main(int argc, char **argv)
 
 	if (argc != 3)
 		errx(2, "usage: oneway ADDR PORT | oneway -l PORT");
+	sigaction(SIGTERM, &sa, NULL);
 	if (strcmp(argv[1], "-l") == 0)
 		return receive_all(argv[2]);
-	sigaction(SIGTERM, &sa, NULL);
 	return send_all(argv[1], argv[2]);
 }
