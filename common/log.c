@@ -175,8 +175,14 @@ log_limit(void)
 void
 log_tick(void)
 {
-	if (limited)
-		repeat_tick(&repeat, clock_now() / US_PER_MS, say_again);
+	int64_t now = clock_now() / US_PER_MS;
+	unsigned lines;
+
+	repeat_tick(&repeat, now, say_again);
+	if ((lines = repeat_flood(&repeat, now)) > 0)
+		log_from(NULL, (enum log_level)repeat.flood_level,
+		    "%u more lines were held back\tevent=held lines=%u", lines,
+		    lines);
 }
 
 uint64_t

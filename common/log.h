@@ -50,7 +50,8 @@ void log_from(const void *site, enum log_level level, const char *fmt, ...)
  * debug, and of fatal(), nothing is. To be called before a sandbox.
  */
 void log_limit(void);
-/* Call it every few seconds: the counts of the minutes that are over. */
+/* Call it every few seconds. It logs the counts of the minutes that are over,
+ * and event=held after a flood. */
 void log_tick(void);
 /* How many lines were held back so far. */
 uint64_t log_held(void);

@@ -10,6 +10,8 @@ repeat_init(struct repeat *r)
 {
 	r->n = 0;
 	r->held = 0;
+	r->flood = 0;
+	r->flood_due = 0;
 	randombytes_buf(r->secret, sizeof(r->secret));
 }
 
@@ -51,6 +53,18 @@ repeat_tick(struct repeat *r, int64_t now, repeat_say *say)
 	}
 }
 
+unsigned
+repeat_flood(struct repeat *r, int64_t now)
+{
+	unsigned lines = r->flood;
+
+	if (lines == 0 || now < r->flood_due)
+		return 0;
+	r->flood = 0;
+	r->flood_due = now + REPEAT_TIME;
+	return lines;
+}
+
 /*
  * A record for a new line: a free one, or the oldest of all. A place that has
  * its share of a full table gets its own oldest, and *full.
@@ -82,8 +96,11 @@ victim(struct repeat *r, const void *site, bool *full)
 }
 
 static bool
-hold(struct repeat *r, struct repeat_line *l, const struct repeat_news *n)
+hold(struct repeat *r, struct repeat_line *l, const struct repeat_news *n,
+    bool flood)
 {
+	if (flood && (r->flood++ == 0 || n->level < r->flood_level))
+		r->flood_level = n->level;
 	keep(r->text[l - r->line], n);
 	l->last = n->now;
 	l->held++;
@@ -104,10 +121,10 @@ repeat_may(struct repeat *r, const struct repeat_news *n, repeat_say *say)
 	for (l = r->line; l < r->line + r->n; l++)
 		if (l->site == n->site && l->level == n->level &&
 		    memcmp(l->key, key, sizeof(key)) == 0)
-			return hold(r, l, n);
+			return hold(r, l, n, l->held >= REPEAT_LINES);
 	l = victim(r, n->site, &full);
 	if (full)
-		return hold(r, l, n);
+		return hold(r, l, n, true);
 	if (l->site != NULL)
 		tell(r, l, n->now, say);
 	memcpy(l->key, key, sizeof(key));

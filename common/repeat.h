@@ -11,6 +11,9 @@
  * counted for a minute, then the last of them passes with the count. Memory is
  * fixed: when made-up subjects have filled it, further lines of that place are
  * counted as if they were alike, and lines of other places still pass.
+ *
+ * Those further lines are a flood, and so are lines alike beyond REPEAT_LINES
+ * in a minute. A flood has a count of its own, for programs that watch the log.
  */
 #define REPEAT_LINES 64 /* that pass in a minute, more or less */
 #define REPEAT_SITE  8 /* of one place, when all are taken */
@@ -28,6 +31,9 @@ struct repeat_line {
 struct repeat {
 	uint8_t secret[16];
 	uint64_t held; /* ever */
+	unsigned flood; /* lines of a flood that were not reported yet */
+	int flood_level; /* the most severe among them */
+	int64_t flood_due; /* the earliest time of the next report */
 	unsigned n; /* lines that were ever used */
 	struct repeat_line line[REPEAT_LINES];
 	/* The last one held back of each: no page of it is touched before. */
@@ -57,5 +63,8 @@ bool
 repeat_may(struct repeat *r, const struct repeat_news *news, repeat_say *say);
 /* Call say() for the lines whose minute is over. */
 void repeat_tick(struct repeat *r, int64_t now, repeat_say *say);
+/* The lines of a flood since the last report: 0 if there are none, or if that
+ * report is less than a minute old. r->flood_level is their level. */
+unsigned repeat_flood(struct repeat *r, int64_t now);
 
 #endif

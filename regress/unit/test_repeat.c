@@ -170,6 +170,26 @@ test_long(void **state)
 	assert_int_equal(strlen(said.text), 50);
 }
 
+/* Each line of a flood is reported once, in at most one report a minute. */
+static void
+test_flood_reports(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < 1 + REPEAT_LINES; i++)
+		may_at(0, there, "same", "same");
+	assert_int_equal(repeat_flood(&r, 1), 0);
+	for (i = 0; i < 3; i++)
+		may_at(1, there, "same", "same");
+	assert_int_equal(repeat_flood(&r, 1), 3);
+	assert_int_equal(r.flood_level, LOG_L_WARN);
+	i = many(0, 1000);
+	assert_int_equal(repeat_flood(&r, REPEAT_TIME), 0);
+	assert_int_equal(repeat_flood(&r, REPEAT_TIME + 1), 1000 - i);
+	assert_int_equal(repeat_flood(&r, 3 * REPEAT_TIME), 0);
+}
+
 static char line[LOG_LINE];
 static unsigned lines;
 static enum log_level level;
@@ -366,6 +386,27 @@ test_log_limit(void **state)
 	assert_int_equal(lines, 12);
 }
 
+/* A flood is reported at once, at the level of its lines. */
+static void
+test_held_event(void **state)
+{
+	char name[16];
+	unsigned i;
+
+	(void)state;
+	log_limit();
+	for (i = 0; i < REPEAT_LINES + 36; i++) {
+		snprintf(name, sizeof(name), "host%u", i);
+		log_info("%s joined", name);
+	}
+	assert_int_equal(lines, REPEAT_LINES);
+	log_tick();
+	assert_non_null(strstr(line, "; event=held lines=36"));
+	assert_int_equal(level, LOG_L_INFO);
+	log_tick();
+	assert_int_equal(lines, REPEAT_LINES + 1);
+}
+
 #define T(f) cmocka_unit_test_setup(f, setup)
 #define L(f) cmocka_unit_test_setup(f, setup_log)
 
@@ -378,11 +419,13 @@ main(void)
 	    T(test_flood),
 	    T(test_forgotten),
 	    T(test_long),
+	    T(test_flood_reports),
 	    L(test_pairs),
 	    L(test_forged_pairs),
 	    L(test_any_length),
 	    L(test_event_lines),
 	    L(test_log_limit),
+	    L(test_held_event),
 	};
 
 	return cmocka_run_group_tests_name("repeat", tests, NULL, NULL);
