@@ -564,6 +564,7 @@ full_mesh() { # SECONDS NAME...
 oneway_start() { # TAG FROM TO [PORT]: 100 packets a second, by name
 	os_port=${4:-9}
 	: >"$DIR/oneway.$1.send"
+	rm -f "$DIR/$2/run/oneway.$1"
 	on "$3" sh -c 'echo $$ >"/run/oneway.$1.recv"; exec "$2" -l "$3"' \
 	    sh "$1" "$O/e2e/oneway" "$os_port" \
 	    <"$DIR/oneway.$1.send" >"$DIR/oneway.$1" 2>&1 &
@@ -577,6 +578,8 @@ oneway_start() { # TAG FROM TO [PORT]: 100 packets a second, by name
 	    >"$DIR/oneway.$1.send" 2>&1 &
 	echo "$2 $!" >"$DIR/oneway.$1.from"
 	PIDS="$PIDS $!"
+	# Otherwise what the scenario does next could be over before the flow begins.
+	wait_until 20 test -s "$DIR/$2/run/oneway.$1"
 }
 
 # Ends the sender, then the receiver, which compares with the sender's count.
