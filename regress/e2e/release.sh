@@ -1,10 +1,11 @@
 # Earlier releases for scenarios of an upgrade, built from the history of this
 # repository below $O/release; sourced behind lib.sh.
 #
-#	release_build [COMMIT]     set OLD_WESHER; by default the last release
+#	release_build [COMMIT]       set OLD_WESHER to the program of a release
 #	release_install NAME WESHER  give a host its own copy of the programs
 #
-# OLD_WESHER in the environment names a built program to use instead.
+# The default of COMMIT is $RELEASE, or else the last release. OLD_WESHER in the
+# environment names a built program to use instead.
 
 RELEASES="3680577 c815503" # the newest first
 LAST_RELEASE=${RELEASES%% *}
@@ -35,14 +36,17 @@ release_build() { # [COMMIT]
 		echo "Bail out! OLD_WESHER=$OLD_WESHER is not a program"
 		exit 1
 	fi
-	rb_commit=${1:-$LAST_RELEASE}
+	rb_commit=${1:-${RELEASE:-$LAST_RELEASE}}
 	rb_dir=$O/release/$rb_commit
 	OLD_WESHER=$rb_dir/build/wesher
 	[ ! -e "$rb_dir/built" ] || return 0
-	[ -e "$TOP/.git" ] &&
-	    release_git cat-file -e "$rb_commit^{commit}" 2>/dev/null ||
-	    skip_all "release $rb_commit is built from the git history," \
-		"which this tree lacks; clone it in full, or set OLD_WESHER"
+	# Not skip_all: a packager builds from a tarball, also with CI=true.
+	if [ ! -e "$TOP/.git" ] ||
+	    ! release_git cat-file -e "$rb_commit^{commit}" 2>/dev/null; then
+		echo "1..0 # SKIP release $rb_commit is built from the git history," \
+		    "which this tree lacks; clone it in full, or set OLD_WESHER"
+		exit 0
+	fi
 	mkdir -p "$O/release"
 	(
 		flock 9 &&

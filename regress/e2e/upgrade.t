@@ -1,0 +1,23 @@
+#!/bin/sh
+# This tree keeps the promises of the last release, and with LENGTH=long those
+# of all releases in release.sh. The scenarios mostly wait, so they run side by
+# side.
+cd "$(dirname "$0")/../.." || exit 1
+. regress/e2e/needs
+. regress/e2e/release.sh
+if ! has_kernel_wireguard; then
+	need_userspace
+	export WESHER_TEST_USERSPACE=1
+fi
+[ "${LENGTH:-}" = long ] && [ -z "$GIVEN_RELEASE" ] || RELEASES=$LAST_RELEASE
+{
+	for release in $RELEASES; do
+		echo "@@ begin $release"
+		began=$(date +%s)
+		RELEASE=$release regress/lib/together -j 4 \
+		    regress/e2e/upgrade-hosts regress/e2e/upgrade-outputs \
+		    regress/e2e/upgrade-options regress/e2e/upgrade-signed
+		echo "@@ end $release $? $(($(date +%s) - began))"
+	done
+	echo "@@ done"
+} | perl regress/lib/tapjoin
