@@ -41,6 +41,8 @@ write_and_read(const struct state *s)
 	must(back.has_key == s->has_key && back.nnodes == s->nnodes);
 	must(memcmp(back.key, s->key, sizeof(s->key)) == 0);
 	must(back.incarnation == s->incarnation && back.attempt == s->attempt);
+	must(ipaddr_eq(&back.announced, &s->announced) &&
+	     ipaddr_eq(&back.kept, &s->kept));
 	must(back.has_attempt == s->has_attempt && back.moved == s->moved);
 	must(back.saved == s->saved);
 	for (i = 0; i < s->nnodes; i++)

@@ -128,6 +128,66 @@ test_waits_for_its_route(void **state)
 	assert_announced("172.17.0.1");
 }
 
+static bool
+accepts(const char *ip)
+{
+	const struct ipport to = at(ip, 0);
+	const char *why;
+
+	return local_filter_ok(&w.accept, &to.ip, 0, &why);
+}
+
+/* A deprecated address is missing in NET, but the kernel still has it. */
+static void
+test_accepts_a_given_up_address_for_a_while(void **state)
+{
+	(void)state;
+	w.six = true;
+	up(0);
+	net("192.0.2.1", "2001:db8::1");
+	net("192.0.2.1", "2001:db8:1::1");
+	assert_other("2001:db8:1::1");
+	run_for(30 * US_PER_S, true);
+	assert_true(accepts("2001:db8::1"));
+	run_for(31 * US_PER_S, true);
+	assert_false(accepts("2001:db8::1"));
+}
+
+static void
+test_gives_up_the_other_family_without_a_network(void **state)
+{
+	(void)state;
+	w.six = true;
+	up(0);
+	net("192.0.2.1", "2001:db8::1");
+	net("", "");
+	assert_other("");
+}
+
+static void
+test_a_lost_address_is_not_that_of_a_router(void **state)
+{
+	(void)state;
+	w.six = true;
+	ask_at("192.168.0.1");
+	net("192.168.0.1", "fd00::1");
+	reach("fd00::1");
+	net("192.168.0.1", "");
+	assert_int_equal(host_addr_outer(w.mesh)->len, 4);
+}
+
+static void
+test_an_inside_host_announces_its_new_lan_address(void **state)
+{
+	struct meta meta;
+
+	(void)state;
+	be_inside();
+	net("192.0.2.9", "");
+	own_meta(&meta);
+	assert_int_equal(meta.lan.b[3], 9);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -138,6 +198,10 @@ main(void)
 	    TEST(test_announces_no_address_that_it_cannot_use),
 	    TEST(test_reaches_more_members_with_another_family),
 	    TEST(test_joins_without_an_address),
+	    TEST(test_accepts_a_given_up_address_for_a_while),
+	    TEST(test_gives_up_the_other_family_without_a_network),
+	    TEST(test_a_lost_address_is_not_that_of_a_router),
+	    TEST(test_an_inside_host_announces_its_new_lan_address),
 	    TEST(test_addresses_before_the_start),
 	    TEST(test_waits_for_its_route),
 	};

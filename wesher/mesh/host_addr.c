@@ -17,6 +17,7 @@
 #include "wesher/net/local_addr.h"
 
 #define FORMER_ACCEPTED (60 * US_PER_S)
+#define JOINS_MAX	15 /* without a back-off, after a change of address */
 #define ROUTE_WAIT	(10 * US_PER_S)
 
 bool
@@ -39,6 +40,7 @@ host_addr_accept(struct mesh *m)
 	    .net = &m->addr.net,
 	    .announced = m->addr.announced,
 	    .former = m->addr.former,
+	    .former_other = m->addr.former_other,
 	    .overlay = m->overlay.addr,
 	    .tunnels = m->addr.tunnels};
 	struct local_filter a;
@@ -89,6 +91,7 @@ move(struct mesh *m, int64_t now, const struct ipaddr *to)
 		a->former = a->announced;
 	a->former_until = now + FORMER_ACCEPTED;
 	a->announced = *to;
+	a->joins = 0;
 	m->reach.seen.len = 0;
 	reach_again(m, now);
 	if (m->swim == NULL)
@@ -97,6 +100,10 @@ move(struct mesh *m, int64_t now, const struct ipaddr *to)
 	    ipaddr_str(to, is), ipaddr_str(&a->former, was), is);
 	peers_moved(m->peers, now, true);
 	host_addr_place(m, now);
+	/* An inside host has the address in its metadata only. */
+	if (a->inside)
+		own_meta_announce(m, now);
+	save_soon(m, now);
 }
 
 /* Behind a router that forwards, others see another address than this host's. A
@@ -277,8 +284,32 @@ learn_other(struct mesh *m, int64_t now)
 		c, &a->net, is_v4(&a->announced) ? is_v6 : is_v4, &a->other) ||
 	    !m->ops.reaches(&a->other))
 		a->other.len = 0;
-	if (m->swim != NULL && !ipaddr_eq(&was, &a->other))
-		own_meta_announce(m, now);
+	if (m->swim == NULL || ipaddr_eq(&was, &a->other))
+		return;
+	if (was.len != 0) {
+		a->former_other = was;
+		a->former_other_until = now + FORMER_ACCEPTED;
+	}
+	own_meta_announce(m, now);
+}
+
+void
+host_addr_move(struct mesh *m, int64_t now, const struct ipaddr *to)
+{
+	move(m, now, to);
+	learn_other(m, now);
+	host_addr_accept(m);
+}
+
+/* An address that this host has lost must not pass for that of its router. */
+static void
+forget_seen(struct mesh *m, int64_t now, const struct priv_net *before)
+{
+	if (!local_addr_is_own(before, &m->reach.seen) ||
+	    local_addr_is_own(&m->addr.net, &m->reach.seen))
+		return;
+	m->reach.seen.len = 0;
+	reach_again(m, now);
 }
 
 void
@@ -293,14 +324,18 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 		return;
 	a->net = *net;
 	learn_families(m, now);
+	forget_seen(m, now, &before);
 	if (!local_addr_pick(m->conf, net, m->ops.reaches, &addr)) {
 		no_address(m);
+		learn_other(m, now);
 		return;
 	}
+	kept_addr_prefer(m, &addr);
 	if (ipaddr_eq(&addr, &a->announced))
 		a->route_at = NEVER;
 	else if (waits(m, now, &before)) {
 		a->offline = true;
+		learn_other(m, now);
 		return;
 	}
 	if (ipaddr_eq(&addr, &a->announced) ||
@@ -314,6 +349,66 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 	mesh_up(m, now);
 }
 
+/* Is a different member listed at this host's address? */
+static bool
+is_swapped(const struct mesh *m)
+{
+	const struct ipport here = {m->addr.announced, m->conf->cluster_port};
+	const struct member_table *t = swim_members(m->swim);
+	unsigned i;
+
+	for (i = 0; m->addr.former.len != 0 && i < t->n; i++)
+		if (!t->list[i]->is_self && t->list[i]->state != MEMBER_LEFT &&
+		    ipport_cmp(&t->list[i]->at, &here) == 0)
+			return true;
+	return false;
+}
+
+void
+host_addr_join_soon(struct mesh *m, int64_t at)
+{
+	if (m->addr.joins < JOINS_MAX)
+		m->addr.join_at = earlier(m->addr.join_at, at);
+}
+
+void
+host_addr_returned(struct mesh *m)
+{
+	if (is_swapped(m))
+		host_addr_join_soon(m, m->now);
+}
+
+static void
+join_again(struct mesh *m, int64_t now)
+{
+	const struct ipport former = {m->addr.former, m->conf->cluster_port};
+
+	m->addr.join_at = NEVER;
+	m->addr.joins++;
+	if (m->leaving)
+		return;
+	seeds_hurry(m->seeds, now);
+	/* Saved members are not tried once one of them was joined. */
+	if (seeds_any(m->seeds) && m->addr.stale.ip.len != 0)
+		(void)swim_join(m->swim, now, &m->addr.stale, 0);
+	m->addr.stale.ip.len = 0;
+	/* After a swap there may be no third member to tell the two hosts. */
+	if (is_swapped(m) && mesh_connects(m, &former))
+		(void)swim_join(m->swim, now, &former, 0);
+}
+
+/* wesher-priv leaves a recently used tunnel its endpoint, which may be wrong at
+ * both ends. */
+void
+host_addr_follow_up(struct mesh *m, int64_t now)
+{
+	if (!m->addr.renumbered || !m->met || m->announce_at != NEVER ||
+	    !peers_settled(m->peers))
+		return;
+	m->addr.renumbered = false;
+	peers_moved(m->peers, now, true);
+}
+
 void
 host_addr_tick(struct mesh *m, int64_t now)
 {
@@ -323,6 +418,12 @@ host_addr_tick(struct mesh *m, int64_t now)
 		a->former.len = 0;
 		host_addr_accept(m);
 	}
+	if (a->former_other.len != 0 && now >= a->former_other_until) {
+		a->former_other.len = 0;
+		host_addr_accept(m);
+	}
+	if (now >= a->join_at)
+		join_again(m, now);
 	if (now >= a->route_at && !m->leaving)
 		mesh_net(m, now, &a->net);
 }
@@ -333,5 +434,8 @@ host_addr_deadline(const struct mesh *m)
 	const struct host_addr *a = &m->addr;
 	int64_t d = a->former.len != 0 ? a->former_until : NEVER;
 
+	if (a->former_other.len != 0)
+		d = earlier(d, a->former_other_until);
+	d = earlier(d, a->join_at);
 	return a->route_at < d && !m->leaving ? a->route_at : d;
 }

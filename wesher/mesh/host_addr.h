@@ -16,10 +16,17 @@ struct host_addr {
 	struct ipaddr other; /* one of the other family; len 0: none */
 	struct ipaddr former; /* accepted until then; len 0: none */
 	int64_t former_until;
+	struct ipaddr former_other; /* the same for `other` */
+	int64_t former_other_until;
+	int64_t join_at; /* join again; NEVER: no need */
+	struct ipport stale; /* the member that lists a former address */
+	unsigned joins; /* so often since the last change of address */
 	int64_t route_at; /* wait so long for a default route; NEVER: no wait */
 	bool has4, has6; /* the host had an address of that family */
 	bool inside; /* behind NAT: reached through tunnels only */
 	bool tunnels; /* gossip comes through tunnels: a member is inside */
+	bool
+	    renumbered; /* since the last run, whose tunnels are yet to be tested */
 	bool offline; /* it lost the announced address and has no other */
 };
 
@@ -35,6 +42,14 @@ void host_addr_reached(struct mesh *m, int64_t now);
 const struct ipaddr *host_addr_outer(const struct mesh *m);
 /* Announce the address that others can use. */
 void host_addr_place(struct mesh *m, int64_t now);
+/* Announce a different one of this host's addresses. */
+void host_addr_move(struct mesh *m, int64_t now, const struct ipaddr *to);
+/* This host has returned at its new address. */
+void host_addr_returned(struct mesh *m);
+/* A change of address delays the join: try again then, without a back-off. */
+void host_addr_join_soon(struct mesh *m, int64_t at);
+/* Test the adopted tunnels once they are set, if the address has changed. */
+void host_addr_follow_up(struct mesh *m, int64_t now);
 void host_addr_tick(struct mesh *m, int64_t now);
 int64_t host_addr_deadline(const struct mesh *m);
 

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "wesher/lib/event.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/net/local_addr.h"
 
 #define ANNOUNCE_WAIT (2 * US_PER_S) /* for wesher-priv's answers */
 
@@ -82,6 +83,8 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	if (ev->m->is_self)
 		return;
 	say_change(ev);
+	if (ev->type == SWIM_EV_JOIN)
+		name_conflict_forget(m, ev->m);
 	if (ev->type == SWIM_EV_JOIN && ev->direct)
 		m->met = true;
 	m->members_changed = true;
@@ -135,11 +138,15 @@ on_event(void *arg, const struct swim_event *ev)
 		break;
 	case SWIM_EV_CONFLICT:
 	case SWIM_EV_SELF_CONFLICT:
-		name_conflict_seen(m, ev->m, ev->addr, false);
+		if (ev->same_key)
+			name_conflict_doubt(m, ev->m, ev->addr);
+		else
+			name_conflict_seen(m, ev->m, ev->addr, false);
 		break;
 	case SWIM_EV_RETURNED:
 		/* Go members have replaced their peers meanwhile. */
 		m->members_changed = m->go_changed = m->returned = true;
+		host_addr_returned(m);
 		break;
 	case SWIM_EV_LEAVE_DONE:
 		m->finished = true;
@@ -153,6 +160,8 @@ joined(struct mesh *m, const struct swim_join_result *res, const char *at)
 	log_info("joined through %s: %u members, %u of them new"
 		 "\tevent=met addr=%s members=%u new=%u",
 	    at, res->members, res->learned, at, res->members, res->learned);
+	if (!seeds_any(m->seeds))
+		name_conflict_forget(m, NULL);
 	m->met = m->sync_wanted = true;
 	m->announce_at = m->now + ANNOUNCE_WAIT;
 	peers_mark(m->peers);
@@ -167,6 +176,7 @@ on_join_done(void *arg, const struct swim_join_result *res)
 	char at[IPPORT_STRLEN];
 	uint32_t id;
 
+	kept_addr_answer(m, res);
 	if (overlay_probe_done(m, res, &id))
 		return;
 	ipport_str(&res->to, at);
@@ -174,6 +184,11 @@ on_join_done(void *arg, const struct swim_join_result *res)
 		log_debug("%s is this host", at);
 		how = JOIN_SELF;
 		why = "it is this host";
+	} else if (res->former) {
+		m->addr.stale = res->to;
+		host_addr_join_soon(m, m->now + US_PER_S);
+	} else if (res->query) {
+		why = "it was only asked for this host's address";
 	} else if (res->refused_name) {
 		name_conflict_seen(m, NULL, &res->to, true);
 		why = "a member there has the name of this host";
@@ -204,6 +219,27 @@ traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 }
 
 static bool
+same_key(void *arg, const struct member *mb, const struct slice *meta)
+{
+	struct meta known, told;
+
+	(void)arg;
+	return meta_decode(member_meta(mb), mb->metalen, &known) == 0 &&
+	       meta_decode(meta->p, meta->len, &told) == 0 &&
+	       known.has_pubkey && told.has_pubkey &&
+	       memcmp(known.pubkey, told.pubkey, WG_KEY_LEN) == 0;
+}
+
+static bool
+is_local(void *arg, const struct ipaddr *ip)
+{
+	const struct mesh *m = arg;
+
+	return local_addr_is_own(&m->addr.net, ip) ||
+	       ipaddr_eq(&m->reach.seen, ip);
+}
+
+static bool
 linked(void *arg, const struct member *m)
 {
 	(void)arg;
@@ -219,6 +255,8 @@ const struct swim_ops member_events_ops = {
     .traits = traits,
     .admits = admitted_host,
     .order = admitted_order,
+    .same_key = same_key,
+    .is_local = is_local,
     .sign = admitted_sign,
     .confides = key_choice_confides,
     .linked = linked,

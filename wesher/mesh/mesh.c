@@ -46,6 +46,7 @@ mesh_new(const struct conf *conf, const struct mesh_ops *ops, struct state *st)
 	reconnect_init(&m->reconnect);
 	name_conflicts_init(&m->conflicts);
 	admitted_init(m);
+	kept_addr_init(m);
 	reach_init(m);
 	check_init(&m->checks);
 	rotation_init(&m->rotation);
@@ -54,7 +55,7 @@ mesh_new(const struct conf *conf, const struct mesh_ops *ops, struct state *st)
 		return NULL;
 	}
 	m->alive_at = m->announce_at = m->sync_latest = NEVER;
-	m->save.at = m->addr.route_at = NEVER;
+	m->save.at = m->addr.route_at = m->addr.join_at = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
 }
@@ -169,6 +170,7 @@ follow_up(struct mesh *m, int64_t now)
 {
 	if (m->swim == NULL || m->leaving)
 		return;
+	kept_addr_follow_up(m, now);
 	overlay_probe_follow_up(m, now);
 	overlay_conflict_follow_up(m, now);
 	if (m->announce_at != NEVER &&
@@ -178,6 +180,7 @@ follow_up(struct mesh *m, int64_t now)
 		swim_announce(m->swim, now);
 	}
 	sync_tunnels(m, now);
+	host_addr_follow_up(m, now);
 	if (m->returned) {
 		m->returned = false;
 		reconnect_all(m, now);

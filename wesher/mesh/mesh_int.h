@@ -10,6 +10,7 @@
 #include "wesher/mesh/graph_json.h"
 #include "wesher/mesh/host_addr.h"
 #include "wesher/mesh/invited.h"
+#include "wesher/mesh/kept_addr.h"
 #include "wesher/mesh/key_choice.h"
 #include "wesher/mesh/member_events.h"
 #include "wesher/mesh/mesh.h"
@@ -58,6 +59,7 @@ struct mesh {
 
 	uint8_t signing_secret[SIGNING_SECRET_LEN];
 	struct host_addr addr;
+	struct kept_addr kept;
 	struct other_family *others; /* NULL until one is needed */
 	struct own_meta meta;
 	struct overlay_addr overlay;

@@ -7,6 +7,7 @@
 #include "wesher/mesh/mesh_int.h"
 
 #define KEPT	  (600 * US_PER_S)
+#define GRACE	  (10 * US_PER_S) /* a restarted member is back by then */
 #define LOG_EVERY (60 * US_PER_S)
 
 void
@@ -67,8 +68,25 @@ name_conflict_seen(struct mesh *m, const struct member *mb,
 	uint32_t id = mb == NULL ? 0 : mb->id;
 
 	*find(&m->conflicts, id) = (struct name_conflict){
-	    .id = id, .at = *other, .seen = m->now};
+	    .id = id, .at = *other, .seen = m->now, .shown = true};
 	say(m, mb, other, joining);
+}
+
+void
+name_conflict_doubt(
+    struct mesh *m, const struct member *mb, const struct ipport *other)
+{
+	struct name_conflict *c = find(&m->conflicts, mb->id);
+
+	if (c->at.ip.len == 0 || c->id != mb->id || m->now - c->seen >= KEPT)
+		*c = (struct name_conflict){.id = mb->id,
+		    .at = *other,
+		    .first = m->now,
+		    .seen = m->now};
+	else if (c->shown || m->now - c->first >= GRACE) {
+		swim_count_conflict(m->swim);
+		name_conflict_seen(m, mb, other, false);
+	}
 }
 
 const struct name_conflict *
@@ -78,7 +96,8 @@ name_conflict_find(const struct mesh *m, const struct member *mb)
 	const struct name_conflict *c = m->conflicts.c;
 
 	for (; c < m->conflicts.c + NAME_CONFLICTS; c++)
-		if (c->at.ip.len != 0 && c->id == id && m->now - c->seen < KEPT)
+		if (c->at.ip.len != 0 && c->id == id && c->shown &&
+		    m->now - c->seen < KEPT)
 			return c;
 	return NULL;
 }
@@ -86,8 +105,9 @@ name_conflict_find(const struct mesh *m, const struct member *mb)
 void
 name_conflict_forget(struct mesh *m, const struct member *mb)
 {
-	struct name_conflict *c = find(&m->conflicts, mb->id);
+	uint32_t id = mb == NULL ? 0 : mb->id;
+	struct name_conflict *c = find(&m->conflicts, id);
 
-	if (c->id == mb->id)
+	if (c->id == id)
 		c->at.ip.len = 0;
 }

@@ -15,7 +15,8 @@ struct member;
 struct name_conflict {
 	uint32_t id; /* of the member; 0: this host */
 	struct ipport at; /* the other host; ip.len 0: a free entry */
-	int64_t seen;
+	int64_t first, seen;
+	bool shown; /* false: it may be the member itself, after a restart */
 };
 
 struct name_conflicts {
@@ -28,10 +29,15 @@ void name_conflicts_init(struct name_conflicts *n);
  * (mb is NULL). joining: it kept this host from joining. */
 void name_conflict_seen(struct mesh *m, const struct member *mb,
     const struct ipport *other, bool joining);
+/* The same for a claim with the member's WireGuard key. It counts only when it
+ * lasts: the member may have restarted at that address. */
+void name_conflict_doubt(
+    struct mesh *m, const struct member *mb, const struct ipport *other);
 /* The last claim within ten minutes, or NULL. */
 const struct name_conflict *
 name_conflict_find(const struct mesh *m, const struct member *mb);
-/* The member is about to be freed. */
+/* The member, or this host (NULL), has joined; or the member is about to be
+ * freed. */
 void name_conflict_forget(struct mesh *m, const struct member *mb);
 
 #endif

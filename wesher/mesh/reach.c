@@ -238,6 +238,7 @@ decide(struct mesh *m, int64_t now)
 		host_addr_reached(m, now);
 	else
 		host_addr_place(m, now);
+	kept_addr_tested(m, now);
 }
 
 static void

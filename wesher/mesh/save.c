@@ -101,6 +101,7 @@ write_state(struct mesh *m)
 	    &m->state.unreachable, mesh_wall(m) - m->conf->forget_after);
 	if (m->swim == NULL)
 		return m->ops.save(&m->state);
+	kept_addr_save(m);
 	m->state.incarnation = swim_incarnation(m->swim);
 	if ((nodes = living(m, &n)) == NULL)
 		return m->ops.save(&m->state);

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/net/local_addr.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/peers/saved_owners.h"
 
@@ -92,6 +93,8 @@ on_attempt(void *arg, const struct ipport *to)
 	if (m->leaving)
 		return 0;
 	log_debug("joining through %s", ipport_str(to, buf));
+	if (kept_addr_asks(m))
+		return swim_join(m->swim, m->now, to, SWIM_JOIN_QUERY);
 	return overlay_probe_join(m, m->now, to);
 }
 
@@ -131,6 +134,23 @@ first_incarnation(const struct mesh *m)
 	uint32_t saved = m->state.incarnation;
 
 	return saved >= secs && saved < UINT32_MAX ? saved + 1 : secs;
+}
+
+/* The last run had a different address. If a saved member had the present one,
+ * the two hosts may have swapped. */
+static void
+check_renumbered(struct mesh *m, int64_t now)
+{
+	const struct ipport was = {m->state.announced, m->conf->cluster_port};
+	size_t i;
+
+	if (was.ip.len == 0 || ipaddr_eq(&was.ip, &m->addr.announced))
+		return;
+	m->addr.renumbered = m->adopted.tunnels > 0 &&
+			     !local_addr_is_own(&m->addr.net, &was.ip);
+	for (i = 0; i < m->state.nnodes; i++)
+		if (ipaddr_eq(&m->state.nodes[i].addr.ip, &m->addr.announced))
+			(void)seeds_add_addr(m->seeds, &was, now);
 }
 
 static void
@@ -306,6 +326,7 @@ mesh_up(struct mesh *m, int64_t now)
 	m->sync_latest = now + SYNC_LATEST;
 	m->save.at = now;
 	add_seeds(m, now);
+	check_renumbered(m, now);
 	overlay_probe_start(m, now);
 }
 

@@ -307,6 +307,8 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->has_attempt = json_is_integer(attempt) &&
 			 json_integer_value(attempt) == s->attempt;
 	s->moved = get_number(j, "Moved", INT64_MAX);
+	get_overlay(json_object_get(j, "Announced"), &s->announced);
+	get_overlay(json_object_get(j, "Kept"), &s->kept);
 	s->saved = get_number(j, "Saved", INT64_MAX);
 	s->usage.own = (uint64_t)get_number(j, "Sealed", INT64_MAX);
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);

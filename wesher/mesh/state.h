@@ -25,7 +25,8 @@
  * addresses without a tunnel ("Name", "OverlayAddr", "Since"); "KeySince",
  * "OldKeys" (a list of "Key" and "Until"), and "FormerKeys", their names;
  * "Admitted" (a time) and "Admission" (the signature); "Expelled", a list with
- * "Name", "Time" and "Signature"; "SigningKey" and "Serial".
+ * "Name", "Time" and "Signature"; "SigningKey" and "Serial"; "Announced", this
+ * host's address, and "Kept", the one from before an upgrade.
  */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
@@ -49,6 +50,7 @@ struct state {
 	uint32_t serial; /* of the last announcement that it signed */
 	struct expelled_hosts expelled;
 	uint32_t incarnation; /* 0: none saved */
+	struct ipaddr announced, kept; /* see kept_addr.c; len 0: none */
 	bool from_go; /* it is that of Go wesher */
 	bool has_attempt; /* this host chose its overlay address */
 	uint8_t attempt;

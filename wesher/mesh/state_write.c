@@ -209,6 +209,11 @@ format_rest(const struct state *s)
 	    "SealedByAll", put_number(s->usage.all));
 	char *text;
 
+	if (s->announced.len != 0)
+		(void)json_object_set_new(
+		    j, "Announced", put_ip(&s->announced));
+	if (s->kept.len != 0)
+		(void)json_object_set_new(j, "Kept", put_ip(&s->kept));
 	if (s->old.since != 0) {
 		(void)json_object_set_new(
 		    j, "KeySince", json_integer(s->old.since));

@@ -42,6 +42,7 @@ local_filter_fill(struct local_filter *a, const struct local_filter_from *f)
 	a->tunnels = f->tunnels;
 	add(a, &f->announced);
 	add(a, &f->former);
+	add(a, &f->former_other);
 	if (!a->bound || f->conf->advertise_addr.len != 0)
 		add_own(a, f->net);
 }
@@ -69,15 +70,16 @@ local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
 	return a->all && !ipaddr_is_multicast(local);
 }
 
-static bool
-usable(const struct ipaddr *a, bool (*reaches)(const struct ipaddr *ip))
+bool
+local_addr_is_usable(
+    const struct ipaddr *a, bool (*reaches)(const struct ipaddr *ip))
 {
 	return a->len != 0 && !ipaddr_is_any(a) && !ipaddr_is_loopback(a) &&
 	       !ipaddr_is_linklocal(a) && !ipaddr_is_multicast(a) && reaches(a);
 }
 
-static bool
-is_public(const struct conf *conf, const struct ipaddr *a)
+bool
+local_addr_is_public(const struct conf *conf, const struct ipaddr *a)
 {
 	return a->len != 0 && !ipaddr_is_private(a) &&
 	       !ipnet_contains(&conf->overlay, a);
@@ -95,9 +97,10 @@ pick_first(const struct conf *conf, const struct priv_net *net, unsigned n,
 
 	out->len = 0;
 	for (i = 0; i < n && i < PRIV_NET_ADDRS; i++) {
-		if (!priv_ip_from(&a, &net->addr[i]) || !usable(&a, reaches))
+		if (!priv_ip_from(&a, &net->addr[i]) ||
+		    !local_addr_is_usable(&a, reaches))
 			continue;
-		if (iface ? a.len == 4 : is_public(conf, &a)) {
+		if (iface ? a.len == 4 : local_addr_is_public(conf, &a)) {
 			*out = a;
 			return true;
 		}
@@ -118,12 +121,14 @@ local_addr_pick(const struct conf *conf, const struct priv_net *net,
 		*out = conf->bind_addr;
 	if (out->len != 0)
 		return true;
-	if (!priv_ip_from(&def4, &net->def4) || !usable(&def4, reaches))
+	if (!priv_ip_from(&def4, &net->def4) ||
+	    !local_addr_is_usable(&def4, reaches))
 		def4.len = 0;
-	if (!priv_ip_from(&def6, &net->def6) || !usable(&def6, reaches))
+	if (!priv_ip_from(&def6, &net->def6) ||
+	    !local_addr_is_usable(&def6, reaches))
 		def6.len = 0;
-	*out = is_public(conf, &def4) ? def4 : def6;
-	if (is_public(conf, out) ||
+	*out = local_addr_is_public(conf, &def4) ? def4 : def6;
+	if (local_addr_is_public(conf, out) ||
 	    pick_first(conf, net, net->nuplink, reaches, out))
 		return true;
 	/* Other interfaces may be bridges, with the same address on every

@@ -29,7 +29,8 @@ struct local_filter {
 struct local_filter_from {
 	const struct conf *conf;
 	const struct priv_net *net;
-	struct ipaddr announced, former, overlay; /* len 0: none */
+	struct ipaddr announced, former, former_other,
+	    overlay; /* len 0: none */
 	bool tunnels;
 };
 void
@@ -58,6 +59,12 @@ bool local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
 
 /* Is it one of the host's? */
 bool local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip);
+
+/* Could members send to it? */
+bool local_addr_is_usable(
+    const struct ipaddr *a, bool (*reaches)(const struct ipaddr *ip));
+/* Neither private nor in the overlay network. */
+bool local_addr_is_public(const struct conf *conf, const struct ipaddr *a);
 
 /* RFC 1918, RFC 6598 and fc00::/7. */
 bool ipaddr_is_private(const struct ipaddr *a);

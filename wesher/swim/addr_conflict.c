@@ -150,7 +150,7 @@ conflict_ack(struct swim *s, uint32_t seqno)
 	if (msg_get_alive(t->msg + 1, t->len - 1, &a) == 0 &&
 	    ipaddr_from_bytes(a.addr.p, a.addr.len, &at.ip) == 0) {
 		at.port = swim_port(s, a.port);
-		swim_emit_conflict(s, t->m, &at);
+		swim_emit_conflict(s, t->m, &at, &a.meta);
 	}
 	takeover_free(s, t);
 }
@@ -183,7 +183,7 @@ conflict_living(struct swim *s, struct member *m, const struct msg_alive *a,
 		if (!v->stream && merge_direct(v, addr))
 			tell_claimant(s, m, addr);
 	}
-	swim_emit_conflict(s, m, addr);
+	swim_emit_conflict(s, m, addr, &a->meta);
 }
 
 void

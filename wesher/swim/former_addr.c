@@ -7,40 +7,71 @@
  */
 #include "wesher/swim/swim_int.h"
 
-void
-former_addr_add(struct swim *s, const struct ipport *at)
+static struct former *
+find_own(struct swim *s, const struct ipport *at)
 {
-	unsigned i = s->former.nown++ % FORMERS;
+	struct former *f;
 
-	s->former.own[i].at = *at;
-	s->former.own[i].until = s->now + FORMER_TIME;
+	for (f = s->former.own; f < s->former.own + FORMERS; f++)
+		if (s->now < f->until && ipport_cmp(&f->at, at) == 0)
+			return f;
+	return NULL;
+}
+
+void
+former_addr_add(struct swim *s, const struct ipport *at, uint32_t inc)
+{
+	struct former *f = find_own(s, at);
+
+	if (f == NULL)
+		f = &s->former.own[s->former.nown++ % FORMERS];
+	*f = (struct former){*at, s->now + FORMER_TIME, inc, 0};
 }
 
 bool
-former_addr_is(const struct swim *s, const struct ipport *at)
+former_addr_is(struct swim *s, const struct ipport *at)
 {
-	unsigned i;
+	return ipport_cmp(&s->self->at, at) != 0 && find_own(s, at) != NULL;
+}
 
-	if (ipport_cmp(&s->self->at, at) == 0)
-		return false;
-	for (i = 0; i < FORMERS; i++)
-		if (s->now < s->former.own[i].until &&
-		    ipport_cmp(&s->former.own[i].at, at) == 0)
-			return true;
-	return false;
+/* Not by gossip_send_accuse(), which would keep it from a member that this host
+ * does not know yet if this host is inside. */
+static void
+send_leave(struct swim *s, uint32_t inc, const struct ipport *to)
+{
+	const struct msg_accuse a = {.incarnation = inc,
+	    .node = swim_str(s->self->name),
+	    .from = swim_str(s->self->name)};
+	uint8_t msg[MESSAGE_MAX];
+	ssize_t n = msg_put_accuse(msg, sizeof(msg), MSG_DEAD, &a);
+
+	if (n != -1)
+		gossip_send(s, to, msg, (size_t)n);
 }
 
 void
-former_addr_tell(struct swim *s, uint32_t inc, const struct ipport *to)
+former_addr_tell(struct swim *s, const struct ipport *at, uint32_t inc,
+    const struct ipport *to)
 {
+	struct former *f = find_own(s, at);
 	struct member *m;
 
 	/* With the present incarnation it would be a leave of this host. */
-	if (s->mode != SWIM_RUN || inc >= s->inc || to->ip.len == 0 ||
-	    s->now < s->former.tell_at)
+	if (f == NULL || s->mode != SWIM_RUN || inc >= s->inc ||
+	    to->ip.len == 0 || s->now < s->former.tell_at)
 		return;
+	/* Only a running host raises its incarnation. A single rise may be
+	 * late news of the earlier run. */
+	if (inc > f->inc) {
+		f->inc = inc;
+		if (++f->refuted == REFUTED_MAX) {
+			f->until = s->now;
+			earlier_run_taken(s, at);
+			return;
+		}
+	}
 	s->former.tell_at = s->now + REFUTE_GAP;
-	gossip_send_accuse(s, to, s->self, MSG_DEAD, inc);
+	send_leave(s, inc, to);
 	/* Go members take the last message of a packet first. */
 	if ((m = member_find_addr(&s->t, to)) == NULL || m->is_self)
 		return;

@@ -5,12 +5,16 @@
 
 #define FORMERS	    4 /* of this host */
 #define MOVED_MAX   64 /* other members */
+#define REFUTED_MAX 2 /* leaves of one former address */
 #define FORMER_TIME (300 * SEC) /* others may list an old address so long */
 
 struct former_addrs {
-	struct {
+	struct former {
 		struct ipport at;
 		int64_t until;
+		uint32_t
+		    inc; /* the highest that it is known to have had there */
+		unsigned refuted; /* how often a higher one was listed */
 	} own[FORMERS];
 	unsigned nown;
 	int64_t tell_at; /* the next leave of an own address, at the earliest */
@@ -24,11 +28,12 @@ struct former_addrs {
 	unsigned nmoved;
 };
 
-/* This host leaves an address. */
-void former_addr_add(struct swim *s, const struct ipport *at);
-bool former_addr_is(const struct swim *s, const struct ipport *at);
-/* `to` still lists this host there, with incarnation inc: send the leave. */
-void former_addr_tell(struct swim *s, uint32_t inc, const struct ipport *to);
+/* This host has left an address, with that incarnation. */
+void former_addr_add(struct swim *s, const struct ipport *at, uint32_t inc);
+bool former_addr_is(struct swim *s, const struct ipport *at);
+/* `to` still lists this host at `at`, with incarnation inc: send the leave. */
+void former_addr_tell(struct swim *s, const struct ipport *at, uint32_t inc,
+    const struct ipport *to);
 
 /* m left `from` with incarnation inc, and has another address. */
 void former_addr_moved(

@@ -73,6 +73,7 @@ join_judge(
 	res->self_meta = scan->self_meta.p;
 	res->self_metalen = scan->self_meta.len;
 	res->self_inc = scan->self_inc;
+	res->self_at = scan->self_at;
 	res->listed = scan->self_here && scan->self_state < MSG_S_DEAD;
 	res->refused_name = !scan->self_here && scan->self_state < MSG_S_DEAD;
 	if (scan->self_here && scan->self_state != MSG_S_LEFT)
@@ -162,9 +163,14 @@ join_reply(
 		join_failed(s, st, "the answer is malformed");
 		return;
 	}
+	res.query = st->use == USE_QUERY;
 	join_judge(s, &scan, &res);
+	/* The leave of an earlier run must be older than this run. */
+	if (scan.self_former && scan.self_inc >= s->inc && s->mode == SWIM_RUN)
+		announce_renew(s, announce_above(scan.self_inc));
 	if (scan.self_former && scan.self_state < MSG_S_DEAD) {
 		res.ok = res.refused_name = false;
+		res.former = true;
 		res.why = "it still lists this host at its former address";
 	} else if (res.refused_name) {
 		res.ok = false;

@@ -105,11 +105,23 @@ take_new_addr(struct swim *s)
 
 	if (l->new_addr.len == 0)
 		return;
-	former_addr_add(s, &s->self->at);
+	former_addr_add(s, &s->self->at, s->inc);
 	member_set_addr(&s->t, s->self, l->new_addr.b, l->new_addr.len,
 	    l->new_port, l->new_port);
 	announce_changed(s);
 	l->new_addr.len = 0;
+}
+
+/* May a member have heard this host's address in this run? */
+static bool
+is_known(const struct swim *s)
+{
+	const struct stream *st;
+
+	TAILQ_FOREACH (st, &s->streams.list, entry)
+		if (st->use == USE_JOIN || st->use == USE_PERIODIC)
+			return true;
+	return s->t.n > 1;
 }
 
 void
@@ -127,10 +139,10 @@ swim_set_addr(
 	s->leave.new_port = port;
 	if (s->mode != SWIM_RUN)
 		return;
-	if (s->t.n > 1 || !TAILQ_EMPTY(&s->streams.list))
+	if (is_known(s))
 		leave_begin(s, true);
 	else
-		take_new_addr(s); /* nobody knows the former one */
+		take_new_addr(s);
 }
 
 /* Tell every member directly, since some may have this host as dead. */

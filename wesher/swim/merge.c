@@ -93,6 +93,13 @@ merge_order(
 }
 
 bool
+merge_same_key(
+    const struct swim *s, const struct member *m, const struct slice *meta)
+{
+	return s->ops->same_key != NULL && s->ops->same_key(s->arg, m, meta);
+}
+
+bool
 merge_unconfirmed(const struct member *m, const struct via *v)
 {
 	return m->state < MEMBER_DEAD && !v->settled && v->src.ip.len != 0 &&
@@ -186,12 +193,13 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	unsigned old = m->state;
 	bool changed = !merge_same_meta(m, &a->meta);
 	bool direct = merge_direct(v, addr), is_new = m->at.ip.len == 0;
+	bool moved = ipport_cmp(&m->at, addr) != 0;
 
 	if (changed && member_set_meta(m, a->meta.p, a->meta.len) == -1)
 		return;
 	suspect_stop(&s->suspects, m);
 	/* No packet has come from a new address. */
-	if (ipport_cmp(&m->at, addr) != 0)
+	if (moved)
 		m->answered = m->heard = false;
 	m->heard = m->heard || direct;
 	member_set_addr(&s->t, m, a->addr.p, a->addr.len, a->port, addr->port);
@@ -212,7 +220,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	if (old == MEMBER_SUSPECT)
 		swim_emit(s, SWIM_EV_REFUTED, m, v, direct);
 	if (old < MEMBER_DEAD)
-		alive_updated(s, m, changed, direct, v);
+		alive_updated(s, m, changed || moved, direct, v);
 	else
 		alive_joined(
 		    s, m, is_new, !is_new && old == MEMBER_DEAD, direct, v);
@@ -252,6 +260,17 @@ alive_known(struct swim *s, struct member *m, const struct msg_alive *a,
 	alive_repeated(s, m, a, addr, v);
 }
 
+/* This host has the member's address, as after a swap of two DHCP leases. So the
+ * member's leave went astray, and it cannot be asked. */
+static bool
+is_displaced(
+    const struct swim *s, const struct member *m, const struct msg_alive *a)
+{
+	return ipport_cmp(&m->at, &s->self->at) == 0 &&
+	       a->incarnation > m->incarnation &&
+	       merge_same_key(s, m, &a->meta);
+}
+
 /* An alive with the name of a member, at another address. */
 static void
 alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
@@ -261,7 +280,7 @@ alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
 
 	if (order < 0)
 		return;
-	if (order > 0 || m->state == MEMBER_LEFT) {
+	if (order > 0 || m->state == MEMBER_LEFT || is_displaced(s, m, a)) {
 		former_addr_moved(s, m, &m->at, m->incarnation);
 		alive_apply(s, m, a, addr, v);
 	} else if (!unconfirmed_elsewhere(s, m, a) &&

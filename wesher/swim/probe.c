@@ -288,7 +288,7 @@ probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p)
 	struct ipport to;
 
 	if (p->node.len != 0) {
-		if (!swim_is_self(s, &p->node))
+		if (!swim_is_self(s, &p->node) || earlier_run_ping(s, p->seqno))
 			return;
 		announce_listed(s);
 	}

@@ -57,7 +57,8 @@ refuse_namesake(struct swim *s, const struct ipport *from,
     const struct scan *scan, uint8_t **reply, size_t *replylen)
 {
 	s->count.asked_failed++;
-	swim_emit_conflict(s, s->self, &scan->self_at);
+	if (!scan->self_former)
+		swim_emit_conflict(s, s->self, &scan->self_at, NULL);
 	if (ipaddr_eq(&scan->self_at.ip, &from->ip))
 		*reply = state_build(s, STATE_ALL, scan->head.join, replylen);
 	state_unmark(s);

@@ -187,7 +187,6 @@ scan_self(const struct swim *s, const struct msg_node *n,
 		return;
 	scan->self = true;
 	scan->self_here = ipport_cmp(&s->self->at, addr) == 0;
-	scan->self_former = n->state != MSG_S_LEFT && former_addr_is(s, addr);
 	scan->self_addr = n->addr;
 	scan->self_meta = n->meta;
 	scan->self_at = *addr;
@@ -227,6 +226,20 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 	}
 }
 
+/* The state lists this host at a different address. */
+static void
+scan_elsewhere(struct swim *s, struct via v, struct scan *scan)
+{
+	enum entry_owner owner;
+
+	v.sender = v.request ? scan->sender : v.src;
+	owner = earlier_run_owner(
+	    s, &scan->self_at, scan->self_inc, &scan->self_meta, &v);
+	scan->self_former = owner != OWNER_OTHER;
+	if (owner == OWNER_SELF)
+		former_addr_tell(s, &scan->self_at, scan->self_inc, &v.sender);
+}
+
 int
 state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
     struct scan *scan)
@@ -253,9 +266,8 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 		scan->has_ext = true;
 	if (scan->self_here && scan->self_state < MSG_S_DEAD)
 		announce_listed(s);
-	if (scan->self_former)
-		former_addr_tell(
-		    s, scan->self_inc, v->request ? &scan->sender : &v->src);
+	if (scan->self && !scan->self_here && scan->self_state != MSG_S_LEFT)
+		scan_elsewhere(s, *v, scan);
 	return 0;
 }
 

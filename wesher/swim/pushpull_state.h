@@ -34,7 +34,7 @@ struct scan {
 	bool sees_inside; /* the sender does */
 	bool self; /* an entry has this host's name, */
 	bool self_here; /* and its address, */
-	bool self_former; /* or a former one */
+	bool self_former; /* or one that is, or may be, a former one */
 	struct slice self_addr; /* as it was written */
 	struct slice self_meta;
 	struct ipport self_at;

@@ -117,6 +117,23 @@ is_own_content(const struct swim *s, const struct msg_alive *a)
 	       memcmp(m->vsn, a->vsn.p, sizeof(m->vsn)) == 0;
 }
 
+static void
+alive_elsewhere(struct swim *s, const struct msg_alive *a,
+    const struct ipport *addr, const struct via *v)
+{
+	enum entry_owner owner;
+
+	if (!former_addr_is(s, addr) && merge_order(s, s->self, &a->meta) < 0) {
+		tell_again(s, &v->sender);
+		return;
+	}
+	owner = earlier_run_owner(s, addr, a->incarnation, &a->meta, v);
+	if (owner == OWNER_SELF)
+		former_addr_tell(s, addr, a->incarnation, &v->sender);
+	else if (owner == OWNER_OTHER)
+		swim_emit_conflict(s, s->self, addr, NULL);
+}
+
 void
 refute_alive(struct swim *s, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
@@ -124,12 +141,7 @@ refute_alive(struct swim *s, const struct msg_alive *a,
 	if (s->mode != SWIM_RUN)
 		return;
 	if (ipport_cmp(&s->self->at, addr) != 0) {
-		if (former_addr_is(s, addr))
-			former_addr_tell(s, a->incarnation, &v->sender);
-		else if (merge_order(s, s->self, &a->meta) < 0)
-			tell_again(s, &v->sender);
-		else
-			swim_emit_conflict(s, s->self, addr);
+		alive_elsewhere(s, a, addr, v);
 		return;
 	}
 	if (a->incarnation > s->inc || !is_own_content(s, a))

@@ -29,6 +29,8 @@
  *   its refutation (unconfirmed.c).
  * - Refutations and leaves also go directly to the members concerned, and
  *   refutations at most once a second (refute.c, leave.c).
+ * - A host ends the entry of its earlier run at a different address
+ *   (earlier_run.c).
  * - Incarnations have a ceiling (merge.c).
  * - An invalid entry of a push/pull is dropped alone.
  * - Go members get large states in bursts (feed.c).
@@ -120,16 +122,25 @@ swim_emit(struct swim *s, enum swim_event_type type, struct member *m,
 }
 
 void
-swim_emit_conflict(struct swim *s, struct member *m, const struct ipport *addr)
+swim_emit_conflict(struct swim *s, struct member *m, const struct ipport *addr,
+    const struct slice *meta)
 {
 	struct swim_event ev = {.type = SWIM_EV_CONFLICT, .m = m, .addr = addr};
 
-	s->count.conflicts++;
 	if (m->is_self) {
 		ev.type = SWIM_EV_SELF_CONFLICT;
 		ev.m = NULL;
-	}
+	} else
+		ev.same_key = merge_same_key(s, m, meta);
+	if (!ev.same_key)
+		swim_count_conflict(s);
 	s->ops->event(s->arg, &ev);
+}
+
+void
+swim_count_conflict(struct swim *s)
+{
+	s->count.conflicts++;
 }
 
 void
@@ -231,6 +242,7 @@ init_modules(struct swim *s)
 	s->queue.encode = gossip_encode_alive;
 	TAILQ_INIT(&s->conflicts.list);
 	s->conflicts.since = s->conflicts.claimant_at = s->now - SEC;
+	s->earlier.until = NEVER;
 	evict_init(s);
 	TAILQ_INIT(&s->feeds.list);
 	s->former.tell_at = s->now;
@@ -315,6 +327,7 @@ swim_tick(struct swim *s, int64_t now)
 	merge_suspects_run(s);
 	unconfirmed_run(s);
 	conflict_run(s);
+	earlier_run_tick(s);
 	feed_run(s);
 	newcomers_run(s);
 	pushpull_run(s);
@@ -348,7 +361,7 @@ swim_deadline(const struct swim *s)
 	    s->mode <= SWIM_LEAVING ? suspect_deadline(&s->suspects) : NEVER,
 	    unconfirmed_deadline(s), conflict_deadline(s), feed_deadline(s),
 	    newcomers_deadline(s), s->leave.end, s->leave.return_at,
-	    gossip_deadline(s),
+	    s->earlier.until, gossip_deadline(s),
 	    s->mode == SWIM_RUN ? earliest(running, NELEM(running)) : NEVER};
 
 	return earliest(all, NELEM(all));

@@ -67,8 +67,10 @@ struct swim_event {
 	bool back;
 	/* SWIM_EV_JOIN: the name was not in the table. */
 	bool is_new;
-	/* SWIM_EV_UPDATE: the metadata changed. */
+	/* SWIM_EV_UPDATE: the metadata or the address changed. */
 	bool changed;
+	/* SWIM_EV_CONFLICT: the claim has the WireGuard key of m. */
+	bool same_key;
 	const struct ipport *addr; /* conflicts: the other address */
 };
 
@@ -94,6 +96,8 @@ struct swim_join_result {
 	bool ok; /* a valid answer was merged, or reported for a query */
 	bool only_self; /* this host reached itself */
 	bool refused_name; /* another member there has this host's name */
+	bool former; /* it lists an earlier address of this host; try again */
+	bool query; /* of SWIM_JOIN_QUERY */
 	bool listed; /* the answer lists this host at its address */
 	unsigned members; /* entries in the answer */
 	unsigned learned; /* of these, new members */
@@ -103,6 +107,7 @@ struct swim_join_result {
 	const uint8_t *self_meta;
 	size_t self_metalen;
 	uint32_t self_inc;
+	struct ipport self_at; /* ip.len 0: the answer lacks this host */
 	const char *why; /* when !ok: a clause, valid during the call */
 };
 
@@ -138,6 +143,11 @@ struct swim_ops {
 	 * 0 or NULL: unknown. */
 	int (*order)(
 	    void *arg, const struct member *m, const struct slice *meta);
+	/* Do these metadata have the WireGuard key of m? NULL: no. */
+	bool (*same_key)(
+	    void *arg, const struct member *m, const struct slice *meta);
+	/* Is that an address of this host, announced or not? NULL: no. */
+	bool (*is_local)(void *arg, const struct ipaddr *ip);
 	/* Sign this host's metadata in place, for that address. May be NULL. */
 	void (*sign)(
 	    void *arg, const struct ipport *at, uint8_t *meta, size_t len);
@@ -299,5 +309,7 @@ struct swim_counters {
 	uint64_t table_full; /* new members that were dropped */
 };
 const struct swim_counters *swim_counters(const struct swim *s);
+/* A conflict with same_key counts only when the caller says so. Reentrant. */
+void swim_count_conflict(struct swim *s);
 
 #endif

@@ -12,6 +12,7 @@
 #include "wesher/swim/announce.h"
 #include "wesher/swim/awareness.h"
 #include "wesher/swim/broadcast_queue.h"
+#include "wesher/swim/earlier_run.h"
 #include "wesher/swim/evict.h"
 #include "wesher/swim/feed.h"
 #include "wesher/swim/former_addr.h"
@@ -68,6 +69,7 @@ struct swim {
 	struct aware aware;
 	struct bcast_queue queue;
 	struct conflicts conflicts;
+	struct earlier_run earlier;
 	struct evict_list evict[EVICT_CLASSES];
 	struct feeds feeds;
 	struct former_addrs former;
@@ -88,8 +90,9 @@ struct swim {
 uint32_t swim_random(struct swim *s, uint32_t n); /* 0 .. n - 1, n > 0 */
 void swim_emit(struct swim *s, enum swim_event_type type, struct member *m,
     const struct via *v, bool direct);
-void
-swim_emit_conflict(struct swim *s, struct member *m, const struct ipport *addr);
+/* meta: of the claim; NULL if it is about this host. */
+void swim_emit_conflict(struct swim *s, struct member *m,
+    const struct ipport *addr, const struct slice *meta);
 /* Start the probe and push/pull timers if there is another member. */
 void swim_arm(struct swim *s);
 void swim_disarm(struct swim *s);

@@ -1,0 +1,35 @@
+#ifndef WESHER_MESH_KEPT_ADDR_H
+#define WESHER_MESH_KEPT_ADDR_H
+
+#include <stdbool.h>
+
+#include "common/addr.h"
+#include "wesher/swim/swim.h"
+
+/* The address that this host announced before an upgrade. */
+struct mesh;
+
+struct kept_addr {
+	bool
+	    asking; /* the first run after an upgrade, and no member has answered */
+	bool asked; /* a member that joined this host */
+	bool due; /* addr is yet to be announced */
+	struct ipaddr addr; /* len 0: none */
+};
+
+/* Read the saved state. */
+void kept_addr_init(struct mesh *m);
+/* Replace the result of local_addr_pick() if an address is kept. */
+void kept_addr_prefer(const struct mesh *m, struct ipaddr *pick);
+/* Should a join be a query for that address? */
+bool kept_addr_asks(const struct mesh *m);
+/* A join or a query has ended. */
+void kept_addr_answer(struct mesh *m, const struct swim_join_result *res);
+/* Announce what the answer told, which a callback of swim/ must not do. */
+void kept_addr_follow_up(struct mesh *m, int64_t now);
+/* A member has tested whether it reaches this host. */
+void kept_addr_tested(struct mesh *m, int64_t now);
+/* Put into the state what the next run needs. */
+void kept_addr_save(struct mesh *m);
+
+#endif
