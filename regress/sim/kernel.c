@@ -113,6 +113,13 @@ rtnl_addr_set(unsigned ifindex, const struct ipaddr *addr)
 	return 0;
 }
 
+int
+rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr)
+{
+	(void)ifindex;
+	return ipaddr_eq(&current->self, addr);
+}
+
 /* No machine is cloned here. */
 int
 setup_rekey(struct wgkey *k, unsigned ifindex)

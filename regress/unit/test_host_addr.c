@@ -99,6 +99,24 @@ route(const char *ip, const char *source)
 	mesh_net(w.mesh, w.now, &n);
 }
 
+/* The port that it asked for is in use, so wesher-priv has taken a different one. */
+static void
+test_announces_the_port_that_it_got(void **state)
+{
+	struct priv_net n = {.wgport = 61234};
+	struct ipaddr a;
+	struct meta meta;
+
+	(void)state;
+	up(0);
+	assert_int_equal(ipaddr_parse("192.0.2.1", &a), 0);
+	priv_ip_to(&n.addr[n.naddr++], &a);
+	mesh_net(w.mesh, w.now, &n);
+	own_meta(&meta);
+	assert_true(meta.has_wgport);
+	assert_int_equal(meta.wgport, 61234);
+}
+
 /* DHCP begins anew, and a container's bridge is there all the time. */
 static void
 test_waits_for_its_route(void **state)
@@ -203,6 +221,7 @@ main(void)
 	    TEST(test_a_lost_address_is_not_that_of_a_router),
 	    TEST(test_an_inside_host_announces_its_new_lan_address),
 	    TEST(test_addresses_before_the_start),
+	    TEST(test_announces_the_port_that_it_got),
 	    TEST(test_waits_for_its_route),
 	};
 

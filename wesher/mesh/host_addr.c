@@ -152,8 +152,8 @@ host_addr_reached(struct mesh *m, int64_t now)
 	/* A port that the operator chose may be forwarded. */
 	if (a->inside && port == DEF_WIREGUARD_PORT)
 		port = priv_own_port(m->id.wireguard);
-	if (port != m->wgport) {
-		m->wgport = port;
+	if (port != m->wgport_asked) {
+		m->wgport = m->wgport_asked = port;
 		overlay_addr_repeat(m, now);
 		own_meta_announce(m, now);
 	}
@@ -312,6 +312,17 @@ forget_seen(struct mesh *m, int64_t now, const struct priv_net *before)
 	reach_again(m, now);
 }
 
+/* wesher-priv takes a different port if the one that was asked for is in use. */
+static void
+learn_port(struct mesh *m, int64_t now, uint16_t port)
+{
+	if (port == 0 || port == m->wgport)
+		return;
+	m->wgport = port;
+	if (m->swim != NULL)
+		own_meta_announce(m, now);
+}
+
 void
 mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 {
@@ -322,6 +333,8 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 	m->now = now;
 	if (m->leaving)
 		return;
+	if (net != &a->net) /* else it was seen before */
+		learn_port(m, now, net->wgport);
 	a->net = *net;
 	learn_families(m, now);
 	forget_seen(m, now, &before);

@@ -25,8 +25,9 @@ struct host_addr {
 	bool has4, has6; /* the host had an address of that family */
 	bool inside; /* behind NAT: reached through tunnels only */
 	bool tunnels; /* gossip comes through tunnels: a member is inside */
-	bool
-	    renumbered; /* since the last run, whose tunnels are yet to be tested */
+	/* The address is not that of the last run, whose tunnels are yet to be
+	 * tested. */
+	bool renumbered;
 	bool offline; /* it lost the announced address and has no other */
 };
 

@@ -10,8 +10,8 @@
 struct mesh;
 
 struct kept_addr {
-	bool
-	    asking; /* the first run after an upgrade, and no member has answered */
+	/* This is the first run after an upgrade, and no member has answered. */
+	bool asking;
 	bool asked; /* a member that joined this host */
 	bool due; /* addr is yet to be announced */
 	struct ipaddr addr; /* len 0: none */

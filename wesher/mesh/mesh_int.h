@@ -52,6 +52,7 @@ struct mesh {
 	char name[NAME_MAX_LEN + 1];
 	struct identity id; /* signing: zeros without --admin-key */
 	uint16_t wgport;
+	uint16_t wgport_asked; /* the same, unless that one is in use */
 	uint16_t link; /* as struct meta has it */
 	bool userspace; /* WireGuard is not the kernel's */
 	struct adopted adopted;

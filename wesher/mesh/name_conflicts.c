@@ -6,9 +6,9 @@
 #include "wesher/lib/event.h"
 #include "wesher/mesh/mesh_int.h"
 
-#define KEPT	  (600 * US_PER_S)
-#define GRACE	  (10 * US_PER_S) /* a restarted member is back by then */
-#define LOG_EVERY (60 * US_PER_S)
+#define KEPT	      (600 * US_PER_S)
+#define RESTART_GRACE (10 * US_PER_S) /* a restarted member is back by then */
+#define LOG_EVERY     (60 * US_PER_S)
 
 void
 name_conflicts_init(struct name_conflicts *n)
@@ -83,7 +83,7 @@ name_conflict_doubt(
 		    .at = *other,
 		    .first = m->now,
 		    .seen = m->now};
-	else if (c->shown || m->now - c->first >= GRACE) {
+	else if (c->shown || m->now - c->first >= RESTART_GRACE) {
 		swim_count_conflict(m->swim);
 		name_conflict_seen(m, mb, other, false);
 	}

@@ -48,8 +48,8 @@ static void
 ask(struct mesh *m, int64_t now, unsigned attempt)
 {
 	m->overlay.asked = (uint8_t)attempt;
-	if (priv_self(m->overlay.asked, m->wgport != m->conf->wireguard_port) ==
-	    0)
+	if (priv_self(m->overlay.asked,
+		m->wgport_asked != m->conf->wireguard_port) == 0)
 		m->overlay.ask_at = now + RETRY;
 }
 

@@ -32,7 +32,7 @@ void
 overlay_addr_result(struct mesh *m, int64_t now, const struct priv_result *r);
 /* Change to another attempt when wesher-priv grants it. */
 void overlay_addr_request(struct mesh *m, int64_t now, unsigned attempt);
-/* Ask for the same address again, and for the port m->wgport. */
+/* Ask for the same address again, and for m->wgport_asked. */
 void overlay_addr_repeat(struct mesh *m, int64_t now);
 /* The present address stays: save its attempt, and answer others. */
 void overlay_addr_chosen(struct mesh *m, int64_t now);

@@ -193,6 +193,7 @@ warn_inside(const struct mesh *m)
 	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
 
 	if (m->conf->advertise_addr.len == 0 && m->conf->bind_addr.len == 0 &&
+	    !m->addr.net.wide_lan &&
 	    ipnet_contains(&m->conf->overlay, &m->addr.announced))
 		log_warnx("announced at %s, which lies inside the overlay "
 			  "network %s: tunnels may hide hosts beyond this "
@@ -342,7 +343,9 @@ mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 	memcpy(m->name, h->name, h->namelen);
 	m->name[h->namelen] = '\0';
 	memcpy(m->id.wireguard, h->key, WG_KEY_LEN);
-	m->wgport = h->wgport;
+	m->wgport = m->wgport_asked = h->wgport;
+	if (h->wgport != m->conf->wireguard_port)
+		m->wgport_asked = priv_own_port(h->key);
 	m->userspace = h->flags & PRIV_HELLO_USERSPACE;
 	m->adopted.tunnels = h->adopted;
 	if (h->adopted == 0)

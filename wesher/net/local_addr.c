@@ -1,8 +1,9 @@
 /*
  * This host's addresses, in the gossip process: which one it announces, and to
  * which ones other members may send. These are its own, no broadcast or
- * multicast addresses. Nothing is accepted through a tunnel: the membership must
- * not depend on the tunnels that it builds.
+ * multicast addresses. Gossip through a tunnel is accepted only once this host
+ * or a member is behind NAT: otherwise the membership must not depend on the
+ * tunnels that it builds.
  */
 #include <string.h>
 
@@ -20,11 +21,12 @@ add(struct local_filter *a, const struct ipaddr *ip)
 static void
 add_own(struct local_filter *a, const struct priv_net *net)
 {
+	const unsigned n = net->naddr + net->ndeprecated;
 	struct ipaddr ip;
 	unsigned i;
 
-	a->all = net->naddr >= PRIV_NET_ADDRS;
-	for (i = 0; i < net->naddr && i < PRIV_NET_ADDRS; i++)
+	a->all = n >= PRIV_NET_ADDRS;
+	for (i = 0; i < n && i < PRIV_NET_ADDRS; i++)
 		if (priv_ip_from(&ip, &net->addr[i]))
 			add(a, &ip);
 }

@@ -12,8 +12,7 @@ struct former_addrs {
 	struct former {
 		struct ipport at;
 		int64_t until;
-		uint32_t
-		    inc; /* the highest that it is known to have had there */
+		uint32_t inc; /* its highest known one there */
 		unsigned refuted; /* how often a higher one was listed */
 	} own[FORMERS];
 	unsigned nown;
