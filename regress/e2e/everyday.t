@@ -8,9 +8,10 @@ if ! has_kernel_wireguard; then
 	export WESHER_TEST_USERSPACE=1
 fi
 set --
-for s in badinput natted hostnames control metrics leave seeds onepeer \
+for s in badinput newaddress natted hostnames control metrics leave seeds onepeer \
     restart readme three nonetwork daemon stale sandbox confined notify wrongkey \
-    simultaneous userspace troubleshooting oldstate twomeshes; do
+    simultaneous userspace vpnrouting hostlinks hostileadmin \
+    secondlink swapped troubleshooting oldstate twomeshes; do
 	set -- "$@" regress/e2e/$s
 done
 exec regress/lib/together -j 6 "$@"

@@ -9,12 +9,12 @@ if ! has_kernel_wireguard; then
 fi
 set --
 for s in partition suspend moving02 natmoves quiet partsigned rotate natrelay \
-    natmixed mixed02 nattable mixed firewalls oneway cleartext newhome meddling \
+    natmixed guestnet gokey mixed02 nattable mixed firewalls oneway cleartext newhome meddling \
     readdress sameaddr check wildcard rename hostile clock admission families \
     outlivesigned moving hearsay invite clone crossed vpn fullnet killed duplicate \
     hostsfile collision dualstack kill9signed openrc interface threesigned \
     restartsigned runit container hostilefolder resolver five slash20 lancover \
-    - thirty; do
+    vpnports stubresolver profiles - thirty; do
 	[ "$s" = - ] || s=regress/e2e/$s
 	set -- "$@" "$s"
 done
