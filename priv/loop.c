@@ -111,26 +111,35 @@ device_lost(const struct loop *l, struct pollfd *pf)
 }
 
 static void
+on_notices(struct priv *p)
+{
+	const struct rtnl_notices got = rtnl_event_drain(p->env.ifindex);
+	struct rtnl_link link;
+
+	if (!got.changed)
+		return;
+	duty_net_changed(p);
+	/* A new rule may take the packets for members, so there is no delay. The
+	 * limit is for a program that answers each change with its own. */
+	if (got.rules && bucket_take(&p->rule_notices, p->env.now))
+		p->net_at = p->env.now;
+	if (got.meddled || rtnl_link_get(p->env.pol->interface, &link) != 0 ||
+	    link.ifindex != p->env.ifindex || !link.up)
+		duty_meddled(p);
+}
+
+static void
 serve(struct loop *l, struct pollfd *pf)
 {
 	struct priv *p = l->p;
 	const enum priv_state was = p->state;
-	bool meddled = false;
 
 	if (pf[P_LOG].revents && !logfwd_read(&logfwd, p->env.now))
 		pf[P_LOG].fd = -1;
 	if (pf[P_SIGNAL].revents)
 		on_signal(l);
-	if (pf[P_RTNL].revents && rtnl_event_drain(p->env.ifindex, &meddled)) {
-		struct rtnl_link link;
-
-		duty_net_changed(p);
-		if (rtnl_link_get(p->env.pol->interface, &link) != 0 ||
-		    link.ifindex != p->env.ifindex || !link.up)
-			meddled = true;
-		if (meddled)
-			duty_meddled(p);
-	}
+	if (pf[P_RTNL].revents)
+		on_notices(p);
 	if (!closed &&
 	    (device_lost(l, &pf[P_WG]) ||
 		((pf[P_BOUNDARY].revents & ~POLLOUT) &&

@@ -41,6 +41,8 @@ struct priv {
 	char name[NAME_MAX_LEN + 1]; /* the kernel's host name */
 	struct bucket changes, vacants; /* limits of requests */
 	struct bucket said; /* limit of log lines about refusals and repairs */
+	struct bucket
+	    rule_notices; /* limit of those that are followed at once */
 	uint64_t refused;
 	struct priv_alive alive; /* the last ALIVE */
 
@@ -58,6 +60,7 @@ struct priv {
 	int64_t repair_wait; /* ms to the next try while a repair fails, or 0 */
 	bool hosts_failed, hosts_look; /* hosts_look: only check the file */
 	bool bypassing; /* the mesh goes past a VPN */
+	bool mirroring; /* its table has copies of the routes to members */
 	int routing_error; /* the last one, which is logged once; or 0 */
 	struct hosts *hosts; /* NULL with --no-etc-hosts */
 

@@ -18,11 +18,6 @@
 #include "common/log.h"
 #include "priv/priv.h"
 
-struct wanted {
-	struct rtnl_rule rule[24];
-	size_t n;
-};
-
 /* Does the operator want the mesh to use an interface that is not the uplink? */
 static bool
 is_elsewhere(const struct policy_env *e)
@@ -45,7 +40,7 @@ is_elsewhere(const struct policy_env *e)
 /* Lead what this host sends, if it matches r, by the routes to single networks
  * or else by the uplink. */
 static void
-add_bypass(struct wanted *w, struct rtnl_rule r)
+add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 {
 	/* The kernel has no rules for port 65535. */
 	if (r.sport.first == UINT16_MAX || r.dport.first == UINT16_MAX)
@@ -63,7 +58,7 @@ add_bypass(struct wanted *w, struct rtnl_rule r)
 
 /* The kernel's WireGuard has no user. */
 static void
-add_wireguard(struct wanted *w, uint16_t port)
+add_wireguard(struct rtnl_rules *w, uint16_t port)
 {
 	add_bypass(
 	    w, (struct rtnl_rule){.proto = IPPROTO_UDP, .sport = {port, port}});
@@ -72,7 +67,7 @@ add_wireguard(struct wanted *w, uint16_t port)
 /* The user tells wesher's packets from others while its ports are free. Root
  * made the listening sockets, and the kernel checks reverse paths as root. */
 static void
-add_listener(struct wanted *w, struct rtnl_rule r, uid_t user)
+add_listener(struct rtnl_rules *w, struct rtnl_rule r, uid_t user)
 {
 	r.has_uid = true;
 	add_bypass(w, r);
@@ -82,7 +77,7 @@ add_listener(struct wanted *w, struct rtnl_rule r, uid_t user)
 
 static void
 want_bypass(
-    const struct priv *p, const struct rtnl_uplink *up, struct wanted *w)
+    const struct priv *p, const struct rtnl_uplink *up, struct rtnl_rules *w)
 {
 	const struct policy *pol = p->env.pol;
 	const struct port_range gossip = {pol->cluster_port, pol->cluster_port};
@@ -117,28 +112,46 @@ want_bypass(
 	w->rule[w->n++] = (struct rtnl_rule){.sport = {1, 1}};
 }
 
+/* Each member has a host route: to its tunnel, or an unreachable one. With
+ * --exclusive-net the main table decides for the whole overlay network. */
+static void
+want_members(const struct policy_env *e, struct rtnl_rules *w)
+{
+	w->rule[w->n++] = (struct rtnl_rule){
+	    .table = e->pol->exclusive_net ? RT_TABLE_MAIN : rtnl_owner,
+	    .to = e->pol->overlay,
+	    .min_bits = apply_bits(e, &e->pol->overlay.ip)};
+}
+
 /* 0 or -errno. */
 static int
-repair_family(const struct priv *p, bool v6, bool bypass)
+repair_family(struct priv *p, bool v6, bool bypass)
 {
-	const struct ipnet *net = &p->env.pol->overlay;
-	const struct rtnl_uplink *up = &p->env.host.up[v6];
-	const uint8_t family = v6 ? AF_INET6 : AF_INET;
+	const struct policy_env *e = &p->env;
+	const struct rtnl_uplink *up = &e->host.up[v6];
+	const bool members = (e->pol->overlay.ip.len == 16) == v6;
 	/* The uplink is found in the main table, whatever the VPN's table has. */
-	struct wanted w = {{{.table = RT_TABLE_MAIN, .marked = true}}, 1};
-	int err;
+	struct rtnl_rules w = {.family = v6 ? AF_INET6 : AF_INET,
+	    .self = e->self,
+	    .without_rival = bypass,
+	    .rule = {{.table = RT_TABLE_MAIN, .marked = true}},
+	    .n = 1};
+	int n;
 
-	/* Each member has a host route: to its tunnel, or an unreachable one. */
-	if ((net->ip.len == 16) == v6)
-		w.rule[w.n++] = (struct rtnl_rule){.table = RT_TABLE_MAIN,
-		    .to = *net,
-		    .min_bits = apply_bits(&p->env, &net->ip)};
+	if (members)
+		want_members(e, &w);
 	if (bypass)
 		want_bypass(p, up, &w);
-	err = rtnl_rules_set(family, w.rule, w.n, bypass);
+	n = rtnl_rules_set(&w); /* after an error some rules may be there */
+	if (members && !e->pol->exclusive_net && p->mirroring != (n != 0)) {
+		p->mirroring = n != 0;
+		rtnl_routes_mirror(e->ifindex, p->mirroring);
+	}
 	if (!bypass)
-		rtnl_default_clear(family);
-	return err == 0 && bypass ? rtnl_default_set(up, p->wgkey->port) : err;
+		rtnl_default_clear(w.family);
+	if (n < 0)
+		return n;
+	return bypass ? rtnl_default_set(up, p->wgkey->port) : 0;
 }
 
 void
@@ -169,8 +182,9 @@ routing_repair(struct priv *p)
 void
 routing_clear(void)
 {
-	(void)rtnl_rules_set(AF_INET, NULL, 0, false);
-	(void)rtnl_rules_set(AF_INET6, NULL, 0, false);
+	(void)rtnl_rules_set(&(struct rtnl_rules){.family = AF_INET});
+	(void)rtnl_rules_set(&(struct rtnl_rules){.family = AF_INET6});
+	rtnl_routes_mirror(0, false);
 	rtnl_default_clear(AF_INET);
 	rtnl_default_clear(AF_INET6);
 }

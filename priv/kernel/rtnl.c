@@ -280,8 +280,7 @@ rtnl_event_fd(void)
 	return nl_fd(&events);
 }
 
-/* The kernel does not tell which routes went with a link that was down. Any rule
- * may take packets from those of this mesh. */
+/* The kernel does not tell which routes went with a link that was down. */
 static bool
 is_meddling(const struct nlmsghdr *nlh, unsigned ifindex)
 {
@@ -289,23 +288,21 @@ is_meddling(const struct nlmsghdr *nlh, unsigned ifindex)
 
 	if (nlh->nlmsg_type == RTM_NEWLINK)
 		return ifi->ifi_index == (int)ifindex;
-	if (nlh->nlmsg_type == RTM_NEWRULE || nlh->nlmsg_type == RTM_DELRULE)
-		return true;
 	return nlh->nlmsg_type == RTM_DELROUTE &&
 	       rtnl_route_is_ours(nlh, ifindex);
 }
 
-bool
-rtnl_event_drain(unsigned ifindex, bool *meddled)
+struct rtnl_notices
+rtnl_event_drain(unsigned ifindex)
 {
 	const struct nlmsghdr *nlh;
-	bool changed = false;
+	struct rtnl_notices got = {0};
 	ssize_t n;
 	int len;
 
 	while ((n = nl_receive(&events, 0)) != -EAGAIN) {
 		if (n < 0) {
-			changed = true;
+			got.changed = true;
 			if (n != -ENOBUFS && n != -EMSGSIZE)
 				break;
 			continue;
@@ -316,10 +313,11 @@ rtnl_event_drain(unsigned ifindex, bool *meddled)
 		     nlh = mnl_nlmsg_next(nlh, &len)) {
 			if (nlh->nlmsg_pid == rtnl_req.portid)
 				continue;
-			changed = true;
-			if (is_meddling(nlh, ifindex))
-				*meddled = true;
+			got.changed = true;
+			got.rules |= nlh->nlmsg_type == RTM_NEWRULE ||
+				     nlh->nlmsg_type == RTM_DELRULE;
+			got.meddled |= is_meddling(nlh, ifindex);
 		}
 	}
-	return changed;
+	return got;
 }

@@ -65,6 +65,9 @@ int rtnl_routes(unsigned ifindex, const struct ipaddr *src,
  * is from malloc(3), or NULL.
  */
 int rtnl_routes_get(unsigned ifindex, struct rtnl_change **out, size_t *n);
+/* Copy both kinds to table rtnl_owner, and have rtnl_routes() change the copies,
+ * too; or remove them. Copies that are right stay. */
+void rtnl_routes_mirror(unsigned ifindex, bool on);
 /* Delete all unreachable routes. */
 int rtnl_unreachable_clear(void);
 
@@ -139,14 +142,23 @@ struct rtnl_rule {
 	bool marked; /* it is a lookup of rtnl_host_get() */
 	uint8_t pad;
 };
+
+#define RTNL_RULES_MAX 24
+
+struct rtnl_rules {
+	uint8_t family;
+	struct ipaddr self; /* the source address of packets for members */
+	bool without_rival; /* they are needed even if there is no rival */
+	struct rtnl_rule rule[RTNL_RULES_MAX];
+	size_t n;
+};
 /*
- * Make these n rules the only ones of this mesh in one family, ahead of all rules
- * that lead packets away from the main table. If there is no such rule, they are
- * removed unless without_rival. -EEXIST: a rule with priority 0 stays ahead of
- * them.
+ * Make these the only rules of this mesh in their family, just ahead of the first
+ * rival: a rule that leads packets of this host away from the main table. Without
+ * a rival the mesh gets none. Returns how many it has; -EEXIST: a rival with
+ * priority 0 stays ahead of them; or -errno.
  */
-int rtnl_rules_set(
-    uint8_t family, const struct rtnl_rule *want, size_t n, bool without_rival);
+int rtnl_rules_set(const struct rtnl_rules *want);
 /*
  * Copy the uplink's route to table rtnl_owner, unless packets from that UDP port
  * already take it. -EEXIST: they still do not take it.
@@ -162,12 +174,14 @@ unsigned rtnl_route_bits(const struct ipaddr *dst, unsigned skip);
 
 /* The socket for notices. */
 int rtnl_event_fd(void);
-/*
- * Read the notices. True if links, addresses, routes or rules changed, or notices
- * were lost; changes by wesher-priv itself do not count. *meddled becomes true if
- * a different program changed the interface or a rule, or deleted a route of this
- * mesh.
- */
-bool rtnl_event_drain(unsigned ifindex, bool *meddled);
+struct rtnl_notices {
+	/* links, addresses, routes or rules changed, or notices were lost */
+	bool changed;
+	bool rules; /* rules changed */
+	/* the interface was changed, or a route of this mesh was deleted */
+	bool meddled;
+};
+/* Read the notices. Changes by wesher-priv itself do not count. */
+struct rtnl_notices rtnl_event_drain(unsigned ifindex);
 
 #endif

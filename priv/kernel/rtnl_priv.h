@@ -36,12 +36,6 @@ struct rtnl_via {
 	uint8_t addr[16];
 };
 
-/* Dump routes of the main table. Old kernels ignore the filter, so cb has to
- * check. */
-enum rtnl_which { ROUTES_OIF, ROUTES_UNREACHABLE };
-int rtnl_route_dump(int family, enum rtnl_which which, unsigned oif,
-    mnl_cb_t cb, void (*restart)(void *arg), void *arg);
-
 /* Derive rtnl_owner from the name of the interface. */
 void rtnl_route_owner(const char *interface);
 /* Is this a route to the interface, or another one of this mesh? */

@@ -1,7 +1,8 @@
 /*
  * Routes to the peers, and the unreachable ones to the same addresses. Only
  * routes to the interface that the caller names, and unreachable ones with its
- * metric, are changed.
+ * metric, are changed. They are in the main table. Beside a VPN the table of the
+ * mesh has copies, so that a rule can find these routes and no others.
  */
 #include <sys/socket.h>
 
@@ -17,6 +18,7 @@
 #define ROUTES_BATCH 64 /* changes in one write */
 
 uint32_t rtnl_owner;
+static bool mirrored; /* the table of the mesh has the copies */
 
 /* Each interface has its own: two meshes may need a route to one address. */
 void
@@ -51,8 +53,8 @@ rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex)
 
 /* Write a change into the buffer at off. Returns the next offset. */
 static size_t
-put_route(size_t off, unsigned ifindex, const struct ipaddr *src,
-    const struct rtnl_change *c)
+put_route(size_t off, uint32_t table, unsigned ifindex,
+    const struct ipaddr *src, const struct rtnl_change *c)
 {
 	const uint16_t how = c->unreachable ? NLM_F_EXCL : NLM_F_REPLACE;
 	struct nlmsghdr *nlh = nl_request_at(&rtnl_req, off,
@@ -62,8 +64,8 @@ put_route(size_t off, unsigned ifindex, const struct ipaddr *src,
 
 	rtm->rtm_family = rtnl_family(&c->dst);
 	rtm->rtm_dst_len = c->bits != 0 ? c->bits : (uint8_t)(c->dst.len * 8);
-	rtm->rtm_table = RT_TABLE_MAIN;
 	rtm->rtm_scope = c->del ? RT_SCOPE_NOWHERE : RT_SCOPE_LINK;
+	mnl_attr_put_u32(nlh, RTA_TABLE, table);
 	mnl_attr_put(nlh, RTA_DST, c->dst.len, c->dst.b);
 	if (c->unreachable) {
 		rtm->rtm_protocol = RTNL_PROTOCOL;
@@ -83,19 +85,20 @@ put_route(size_t off, unsigned ifindex, const struct ipaddr *src,
 
 /* Send one batch. Repeat those whose answer was lost. */
 static int
-route_batch(unsigned ifindex, const struct ipaddr *src,
+route_batch(uint32_t table, unsigned ifindex, const struct ipaddr *src,
     const struct rtnl_change *ch, size_t n, int *err)
 {
 	size_t i, len = 0;
 	int r;
 
 	for (i = 0; i < n; i++)
-		len = put_route(len, ifindex, src, &ch[i]);
+		len = put_route(len, table, ifindex, src, &ch[i]);
 	r = nl_batch(&rtnl_req, len, n, err);
 	for (i = 0; i < n; i++) {
 		if (err[i] == -ENOBUFS)
 			r = nl_batch(&rtnl_req,
-			    put_route(0, ifindex, src, &ch[i]), 1, &err[i]);
+			    put_route(0, table, ifindex, src, &ch[i]), 1,
+			    &err[i]);
 		if (err[i] == (ch[i].del ? -ESRCH : -EEXIST))
 			err[i] = 0;
 	}
@@ -111,8 +114,14 @@ rtnl_routes(unsigned ifindex, const struct ipaddr *src,
 
 	for (i = 0; i < n; i += k) {
 		k = n - i < ROUTES_BATCH ? n - i : ROUTES_BATCH;
+		/* A copy has no source address: the kernel would not delete it
+		 * with that address. The next repair mends what fails here. */
+		if (r == 0 && mirrored)
+			(void)route_batch(
+			    rtnl_owner, ifindex, NULL, ch + i, k, err + i);
 		if (r == 0)
-			r = route_batch(ifindex, src, ch + i, k, err + i);
+			r = route_batch(
+			    RT_TABLE_MAIN, ifindex, src, ch + i, k, err + i);
 		else
 			for (k = 0; i + k < n; k++)
 				err[i + k] = r;
@@ -120,27 +129,8 @@ rtnl_routes(unsigned ifindex, const struct ipaddr *src,
 	return r;
 }
 
-int
-rtnl_route_dump(int family, enum rtnl_which which, unsigned oif, mnl_cb_t cb,
-    void (*restart)(void *arg), void *arg)
-{
-	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETROUTE, NLM_F_DUMP);
-	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
-	int r;
-
-	rtm->rtm_family = (uint8_t)family;
-	rtm->rtm_table = RT_TABLE_MAIN;
-	if (which == ROUTES_UNREACHABLE) {
-		rtm->rtm_protocol = RTNL_PROTOCOL;
-		rtm->rtm_type = RTN_UNREACHABLE;
-	} else
-		mnl_attr_put_u32(nlh, RTA_OIF, oif);
-	r = nl_dump(&rtnl_req, nlh, cb, restart, arg);
-	/* The main table does not exist before its first route. */
-	return r == -ENOENT ? 0 : r;
-}
-
 struct route_list {
+	uint32_t table;
 	unsigned ifindex; /* 0: unreachable routes */
 	struct rtnl_change *v;
 	size_t n, cap, base; /* base: where this address family begins */
@@ -150,7 +140,7 @@ static bool
 is_listed(const struct route_list *l, const struct rtmsg *rtm,
     struct nlattr *const *tb, const struct ipaddr *dst)
 {
-	if (rtnl_u32(tb[RTA_TABLE]) != RT_TABLE_MAIN ||
+	if (rtnl_u32(tb[RTA_TABLE]) != l->table ||
 	    (rtm->rtm_flags & RTM_F_CLONED))
 		return false;
 	if (l->ifindex == 0)
@@ -195,26 +185,96 @@ list_restart(void *arg)
 	l->n = l->base;
 }
 
-int
-rtnl_routes_get(unsigned ifindex, struct rtnl_change **out, size_t *n)
+/* Old kernels ignore the filter, so list_cb() checks again. */
+static int
+list_family(struct route_list *l, uint8_t family)
 {
-	const enum rtnl_which which = ifindex == 0 ? ROUTES_UNREACHABLE
-						   : ROUTES_OIF;
-	struct route_list l = {.ifindex = ifindex};
+	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETROUTE, NLM_F_DUMP);
+	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
 	int r;
 
-	r = rtnl_route_dump(AF_INET, which, ifindex, list_cb, list_restart, &l);
-	l.base = l.n;
-	if (r == 0)
-		r = rtnl_route_dump(
-		    AF_INET6, which, ifindex, list_cb, list_restart, &l);
-	if (r != 0) {
+	rtm->rtm_family = family;
+	mnl_attr_put_u32(nlh, RTA_TABLE, l->table);
+	if (l->ifindex == 0) {
+		rtm->rtm_protocol = RTNL_PROTOCOL;
+		rtm->rtm_type = RTN_UNREACHABLE;
+	} else
+		mnl_attr_put_u32(nlh, RTA_OIF, l->ifindex);
+	l->base = l->n;
+	r = nl_dump(&rtnl_req, nlh, list_cb, list_restart, l);
+	/* A table does not exist before its first route. */
+	return r == -ENOENT ? 0 : r;
+}
+
+static int
+list(uint32_t table, unsigned ifindex, struct rtnl_change **out, size_t *n)
+{
+	struct route_list l = {.table = table, .ifindex = ifindex};
+	int r;
+
+	if ((r = list_family(&l, AF_INET)) != 0 ||
+	    (r = list_family(&l, AF_INET6)) != 0) {
 		free(l.v);
 		memset(&l, 0, sizeof(l));
 	}
 	*out = l.v;
 	*n = l.n;
 	return r;
+}
+
+int
+rtnl_routes_get(unsigned ifindex, struct rtnl_change **out, size_t *n)
+{
+	return list(RT_TABLE_MAIN, ifindex, out, n);
+}
+
+static int
+by_destination(const void *a, const void *b)
+{
+	const struct rtnl_change *x = a, *y = b;
+
+	return x->bits != y->bits ? x->bits - y->bits
+				  : ipaddr_cmp(&x->dst, &y->dst);
+}
+
+/* Make the copies of the routes to the interface, or of the unreachable ones. */
+static void
+mirror(unsigned ifindex)
+{
+	struct rtnl_change *want = NULL, *have, *found;
+	size_t i, nwant = 0, nhave;
+	int err;
+
+	if (list(rtnl_owner, ifindex, &have, &nhave) != 0 ||
+	    (mirrored && rtnl_routes_get(ifindex, &want, &nwant) != 0))
+		nhave = 0;
+	if (nhave > 0)
+		qsort(have, nhave, sizeof(*have), by_destination);
+	for (i = 0; i < nwant; i++) {
+		found = nhave == 0 ? NULL
+				   : bsearch(&want[i], have, nhave,
+					 sizeof(*have), by_destination);
+		want[i].del = false;
+		if (found != NULL)
+			found->del = false;
+		else
+			(void)route_batch(
+			    rtnl_owner, ifindex, NULL, &want[i], 1, &err);
+	}
+	for (i = 0; i < nhave; i++)
+		if (have[i].del)
+			(void)route_batch(
+			    rtnl_owner, ifindex, NULL, &have[i], 1, &err);
+	free(want);
+	free(have);
+}
+
+void
+rtnl_routes_mirror(unsigned ifindex, bool on)
+{
+	mirrored = on;
+	mirror(ifindex);
+	mirror(0);
 }
 
 int

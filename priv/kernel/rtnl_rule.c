@@ -22,10 +22,12 @@
 #define FOUND_MAX     64
 
 struct found {
+	const struct ipaddr *self;
 	struct rtnl_rule rule[FOUND_MAX]; /* of this mesh, in their order */
 	uint32_t priority[FOUND_MAX], mark[FOUND_MAX];
 	size_t n;
 	uint32_t rival; /* the priority of the first rule that is_rival() */
+	bool has_local; /* the rule for the local table has been read */
 	bool overtaken; /* it is ahead of a rule of this mesh */
 };
 
@@ -40,16 +42,21 @@ get(const struct nlattr *a, void *out, size_t len)
 }
 
 /*
- * Can this rule lead packets of this host away from the main table? Rules that
- * refuse packets, select a VRF or concern one incoming interface cannot. They
- * keep networks apart, so they are not overtaken without need.
+ * Can this rule lead packets of the mesh away from the main table? Rules that
+ * refuse packets or select a VRF cannot, nor those for one incoming interface or
+ * for different source addresses. They keep networks apart, so they are not
+ * overtaken without need.
  */
 static bool
-is_rival(const struct fib_rule_hdr *h, const struct rtnl_rule *r, bool has_iif)
+is_rival(const struct found *f, const struct fib_rule_hdr *h,
+    const struct rtnl_rule *r, bool has_iif)
 {
-	return (h->action == FR_ACT_GOTO ||
-		   (r->table != 0 && r->table != RT_TABLE_LOCAL)) &&
-	       (!has_iif || r->local || (h->flags & FIB_RULE_INVERT));
+	const struct ipnet from = {r->from, h->src_len};
+
+	return (h->action == FR_ACT_GOTO || r->table != 0) &&
+	       ((h->flags & FIB_RULE_INVERT) ||
+		   ((!has_iif || r->local) &&
+		       (from.bits == 0 || ipnet_contains(&from, f->self))));
 }
 
 static int
@@ -71,8 +78,13 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	r.table = rtnl_u32(tb[FRA_TABLE]);
 	r.local = get(tb[FRA_IIFNAME], iif, 3) && memcmp(iif, "lo", 3) == 0;
 	(void)get(tb[FRA_PROTOCOL], &protocol, 1);
-	if (protocol != RTNL_PROTOCOL && priority < f->rival &&
-	    is_rival(h, &r, tb[FRA_IIFNAME] != NULL))
+	(void)rtnl_addr(tb[FRA_SRC], &r.from);
+	/* The addresses of this host are looked up first, wherever that rule is. */
+	if (r.table == RT_TABLE_LOCAL && !f->has_local) {
+		f->has_local = true;
+		f->rival = MAIN_PRIORITY;
+	} else if (protocol != RTNL_PROTOCOL && priority < f->rival &&
+		   is_rival(f, h, &r, tb[FRA_IIFNAME] != NULL))
 		f->rival = priority;
 	/* Version 0.1.0 leaves rules without a mark. */
 	if (protocol != RTNL_PROTOCOL || f->n == FOUND_MAX ||
@@ -85,7 +97,6 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	(void)get(tb[FRA_IP_PROTO], &r.proto, 1);
 	(void)get(tb[FRA_SPORT_RANGE], &r.sport, sizeof(r.sport));
 	(void)get(tb[FRA_DPORT_RANGE], &r.dport, sizeof(r.dport));
-	(void)rtnl_addr(tb[FRA_SRC], &r.from);
 	(void)rtnl_addr(tb[FRA_DST], &r.to.ip);
 	r.to.bits = h->dst_len;
 	f->overtaken = f->rival <= priority;
@@ -101,6 +112,7 @@ found_restart(void *arg)
 	struct found *f = arg;
 
 	f->n = 0;
+	f->has_local = false;
 	f->rival = MAIN_PRIORITY;
 }
 
@@ -153,14 +165,14 @@ add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 }
 
 int
-rtnl_rules_set(
-    uint8_t family, const struct rtnl_rule *want, size_t n, bool without_rival)
+rtnl_rules_set(const struct rtnl_rules *want)
 {
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETRULE, NLM_F_DUMP);
 	struct fib_rule_hdr *h = mnl_nlmsg_put_extra_header(nlh, sizeof(*h));
-	struct found f;
+	const uint8_t family = want->family;
+	struct found f = {.self = &want->self};
 	uint32_t priority;
-	size_t i;
+	size_t i, n = want->n;
 	int err;
 
 	h->family = family;
@@ -170,24 +182,24 @@ rtnl_rules_set(
 		  ? nl_dump(&rtnl_req, nlh, rule_cb, found_restart, &f)
 		  : -EOPNOTSUPP;
 	if (err == -EOPNOTSUPP || err == -EAFNOSUPPORT)
-		return without_rival ? -EOPNOTSUPP : 0;
+		return want->without_rival ? -EOPNOTSUPP : 0;
 	if (err != 0)
 		return err;
-	if (f.rival == MAIN_PRIORITY && !without_rival)
+	if (f.rival == MAIN_PRIORITY && !want->without_rival)
 		n = 0;
 	priority = f.rival > 0 ? f.rival - 1 : 0;
 	for (i = 0; i < n && f.n == n && f.priority[i] == priority; i++)
-		if (memcmp(&f.rule[i], &want[i], sizeof(*want)) != 0)
+		if (memcmp(&f.rule[i], &want->rule[i], sizeof(f.rule[i])) != 0)
 			break;
 	if (i == n && f.n == n)
-		return n > 0 && f.overtaken ? -EEXIST : 0;
+		return n > 0 && f.overtaken ? -EEXIST : (int)n;
 	/* The new rules come first, so that no packet finds none. */
 	for (i = 0; i < n && err == 0; i++)
-		err = add_rule(family, priority, &want[i]);
+		err = add_rule(family, priority, &want->rule[i]);
 	for (i = 0; i < f.n; i++)
 		(void)nl_ack(&rtnl_req, rule_request(RTM_DELRULE, family,
 					    f.priority[i], f.mark[i], 0));
-	return err != 0 ? err : n > 0 && f.rival == 0 ? -EEXIST : 0;
+	return err != 0 ? err : n > 0 && f.rival == 0 ? -EEXIST : (int)n;
 }
 
 static struct nlmsghdr *

@@ -203,13 +203,18 @@ check_routes(void)
 static void
 check_rules(void)
 {
-	static const struct rtnl_rule want[] = {
-	    {.table = 254, .marked = true}, {.sport = {1, 2}, .local = true}};
+	struct rtnl_rules want = {.family = AF_INET,
+	    .self = {4, {10, 0, 0, 3}},
+	    .rule = {{.table = 254, .marked = true},
+		{.sport = {1, 2}, .local = true}}};
 	const struct rtnl_uplink up = {
 	    .path = {.oif = 2}, .far = {4, {192, 0, 2, 1}}};
 	const uint8_t how = fz_u8(&input);
 
-	(void)rtnl_rules_set(AF_INET, want, how % 3, how & 128);
+	want.n = how % 3;
+	want.without_rival = how & 128;
+	(void)rtnl_rules_set(&want);
+	rtnl_routes_mirror(7, how & 64);
 	(void)rtnl_default_set(&up, 51820);
 }
 
@@ -244,7 +249,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct ipaddr a = {4, {10, 0, 0, 1}};
 	struct rtnl_link l;
-	bool route_deleted;
 	uint8_t what;
 
 	input = (struct fz){data, size};
@@ -274,7 +278,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			(void)rtnl_route_lookup(&a);
 		break;
 	case 5:
-		(void)rtnl_event_drain(7, &route_deleted);
+		(void)rtnl_event_drain(7);
 		break;
 	case 6:
 		(void)rtnl_link_create("wgt");

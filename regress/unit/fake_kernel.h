@@ -317,14 +317,17 @@ rtnl_route_lookup(const struct ipaddr *dst)
 uint32_t rtnl_owner = 1U << 31;
 
 int
-rtnl_rules_set(
-    uint8_t family, const struct rtnl_rule *want, size_t n, bool without_rival)
+rtnl_rules_set(const struct rtnl_rules *want)
 {
-	(void)family;
 	(void)want;
-	(void)n;
-	(void)without_rival;
 	return 0;
+}
+
+void
+rtnl_routes_mirror(unsigned ifindex, bool on)
+{
+	(void)ifindex;
+	(void)on;
 }
 
 int
@@ -361,12 +364,11 @@ rtnl_event_fd(void)
 	return -1;
 }
 
-bool
-rtnl_event_drain(unsigned ifindex, bool *meddled)
+struct rtnl_notices
+rtnl_event_drain(unsigned ifindex)
 {
 	(void)ifindex;
-	(void)meddled;
-	return false;
+	return (struct rtnl_notices){0};
 }
 
 int

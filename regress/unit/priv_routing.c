@@ -79,8 +79,10 @@ setup(void **state)
 	priv.env.pol = &pol;
 	priv.wgkey = &key;
 	priv.user = 64990;
+	priv.mirroring = false;
 	priv.state = PS_LEAVING; /* there is no gossip process to tell */
 	open_mesh("t0");
+	routing_clear(); /* the last test may have left the copies on */
 	return 0;
 }
 
@@ -338,6 +340,71 @@ test_members6(void **state)
 	members("fd00:1::/64", "fd00:1::3", "fd00:1::4", "fd00:1::5");
 }
 
+/* Other routes of the main table do not take the overlay network from the VPN. */
+static void
+test_only_members(void **state)
+{
+	(void)state;
+	default_routes();
+	add_member("10.1.2.3", true);
+	sh("ip route add unreachable 10.0.0.0/8; "
+	   "ip route add 10.0.0.53 via 192.168.7.254; " EXIT_NODE);
+	follow();
+	assert_true(goes("10.1.2.3", "dev t0"));
+	assert_vpn("10.0.0.53");
+	assert_vpn("10.20.0.5");
+}
+
+/* The copies follow the routes to members, are repaired, and go with the VPN. */
+static void
+test_copies(void **state)
+{
+	const struct rtnl_change gone[] = {{.del = true, .dst = ip("10.1.2.3")},
+	    {.del = true, .unreachable = true, .dst = ip("10.1.2.3")}};
+	char cmd[128];
+	int err;
+
+	(void)state;
+	sh(EXIT_NODE);
+	follow();
+	add_member("10.1.2.3", true);
+	add_member("10.1.2.4", true);
+	assert_true(goes("10.1.2.3", "dev t0"));
+	assert_int_equal(rtnl_routes(priv.env.ifindex, NULL, gone, 1, &err), 0);
+	assert_true(goes("10.1.2.3", "No route to host"));
+	assert_int_equal(
+	    rtnl_routes(priv.env.ifindex, NULL, gone + 1, 1, &err), 0);
+	assert_vpn("10.1.2.3");
+	snprintf(cmd, sizeof(cmd),
+	    "ip route flush table %u; ip route add 10.1.2.5 dev t0 table %u",
+	    rtnl_owner, rtnl_owner);
+	sh(cmd);
+	rtnl_routes_mirror(priv.env.ifindex, priv.mirroring);
+	assert_true(goes("10.1.2.4", "dev t0"));
+	assert_vpn("10.1.2.5");
+	sh("for p in 5210 5250 5270; do ip rule del pref $p; done");
+	follow();
+	assert_int_equal(lines("ip route show table all | grep ^10.1.2.4"), 1);
+}
+
+/* These rules take no packet of the mesh, and stay ahead of its rules. */
+static void
+test_no_rivals(void **state)
+{
+	(void)state;
+	default_routes();
+	priv.env.self = ip("10.1.2.1");
+	sh("ip rule add pref 9 fwmark 0x200 table 2004; "
+	   "ip rule add pref 100 table local; ip rule del pref 0; "
+	   "ip rule add pref 200 from 198.18.0.2 table 100; "
+	   "ip rule add pref 300 iif lan0 table 100");
+	follow();
+	assert_int_equal(rules_of_wesher(), 0);
+	sh("ip rule add pref 400 from 10.0.0.0/8 table 100");
+	follow();
+	assert_int_equal(lines("ip rule show pref 399"), 2);
+}
+
 static void
 test_repair(void **state)
 {
@@ -348,7 +415,7 @@ test_repair(void **state)
 	    "ip rule del not fwmark 51820; ip rule add not fwmark 51820 table "
 	    "51820",
 	    "ip rule add pref 1 table 51820"};
-	bool meddled;
+	struct rtnl_notices got;
 	size_t i;
 	int n;
 
@@ -358,11 +425,10 @@ test_repair(void **state)
 	follow();
 	n = rules_of_wesher();
 	for (i = 0; i < COUNT(harm); i++) {
-		(void)rtnl_event_drain(priv.env.ifindex, &meddled);
-		meddled = false;
+		(void)rtnl_event_drain(priv.env.ifindex);
 		sh(harm[i]);
-		assert_true(rtnl_event_drain(priv.env.ifindex, &meddled));
-		assert_true(meddled);
+		got = rtnl_event_drain(priv.env.ifindex);
+		assert_true(got.rules || got.meddled);
 		routing_repair(&priv);
 		assert_uplink(FAR WG);
 		assert_int_equal(rules_of_wesher(), n);
@@ -443,6 +509,7 @@ main(void)
 	const struct CMUnitTest tests[] = {T(test_forms_of_vpn),
 	    T(test_kill_switch), T(test_only_own_packets), T(test_new_port),
 	    T(test_forms_of_default_route), T(test_members4), T(test_members6),
+	    T(test_only_members), T(test_copies), T(test_no_rivals),
 	    T(test_repair), T(test_priority_zero), T(test_foreign),
 	    T(test_former_rules)};
 

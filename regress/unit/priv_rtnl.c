@@ -526,12 +526,20 @@ test_lookup(void **state)
 static bool meddled;
 
 static bool
+drain(void)
+{
+	const struct rtnl_notices got = rtnl_event_drain(t0);
+
+	meddled = got.meddled;
+	return got.changed;
+}
+
+static bool
 event(void)
 {
 	struct pollfd pfd = {.fd = rtnl_event_fd(), .events = POLLIN};
 
-	meddled = false;
-	return poll(&pfd, 1, 10000) == 1 && rtnl_event_drain(t0, &meddled);
+	return poll(&pfd, 1, 10000) == 1 && drain();
 }
 
 /*
@@ -544,10 +552,10 @@ own_unnoticed(const struct ipaddr *src, const struct rtnl_change *ch)
 	int i, err;
 
 	for (i = 0; i < 100; i++) {
-		(void)rtnl_event_drain(t0, &meddled);
+		(void)drain();
 		assert_int_equal(rtnl_routes(t0, src, ch, 1, &err), 0);
 		assert_int_equal(err, 0);
-		if (!rtnl_event_drain(t0, &meddled))
+		if (!drain())
 			return true;
 		usleep(20000);
 	}
@@ -611,7 +619,7 @@ test_events_overrun(void **state)
 			     &size, sizeof(size)),
 	    0);
 	assert_int_equal(rtnl_routes(t0, &s, ch, ROUTES, err), 0);
-	assert_true(rtnl_event_drain(t0, &meddled));
+	assert_true(drain());
 	assert_true(own_unnoticed(&s, ch));
 }
 
