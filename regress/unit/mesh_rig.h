@@ -25,6 +25,7 @@
 #include "common/log.h"
 #include "common/overlay.h"
 #include "common/clock.h"
+#include "wesher/lib/random.h"
 #include "wesher/gossip/sandbox.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/net/udp.h"
@@ -397,10 +398,25 @@ on_line(enum log_level level, const char *tag, const char *line)
 	w.errors++;
 }
 
+static uint64_t random_state;
+
+/* Replaces wesher/lib/random.c, so that each test has the same times in every
+ * run. This is SplitMix64. */
+uint32_t
+random_u32(void)
+{
+	uint64_t z = random_state += 0x9e3779b97f4a7c15;
+
+	z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9;
+	z = (z ^ z >> 27) * 0x94d049bb133111eb;
+	return (uint32_t)((z ^ z >> 31) >> 32);
+}
+
 static inline int
 setup(void **state)
 {
 	(void)state;
+	random_state = 0;
 	memset(&w, 0, sizeof(w));
 	w.asked = all_asked;
 	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
