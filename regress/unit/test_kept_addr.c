@@ -157,7 +157,7 @@ test_a_later_run_prefers_a_public_uplink(void **state)
 }
 
 static void
-test_a_later_run_drops_it_among_private_members(void **state)
+test_a_later_run_keeps_it_among_private_members(void **state)
 {
 	(void)state;
 	saved_two();
@@ -165,7 +165,7 @@ test_a_later_run_drops_it_among_private_members(void **state)
 	w.st.nodes[1].addr = at("192.168.0.3", 0);
 	later_run();
 	start(UPLINK, SECOND);
-	assert_announced(UPLINK);
+	assert_announced(SECOND);
 }
 
 static void
@@ -194,7 +194,7 @@ main(void)
 	    TEST(test_never_keeps_a_bridge),
 	    TEST(test_a_later_run_prefers_it),
 	    TEST(test_a_later_run_prefers_a_public_uplink),
-	    TEST(test_a_later_run_drops_it_among_private_members),
+	    TEST(test_a_later_run_keeps_it_among_private_members),
 	    TEST(test_an_option_counts_more),
 	};
 

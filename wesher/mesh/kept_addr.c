@@ -7,7 +7,7 @@
  *
  * The address may also be that of a VPN. So it is given up when members do not
  * reach this host directly, and a later run keeps it only if a private address
- * would be announced to public members otherwise.
+ * would be announced otherwise.
  */
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/net/local_addr.h"
@@ -33,8 +33,7 @@ kept_addr_init(struct mesh *m)
 	    (c->bind_addr.len != 0 && !ipaddr_is_any(&c->bind_addr)))
 		return;
 	m->kept.asking = m->state.announced.len == 0 && m->state.nnodes > 0;
-	if (has_public_members(m))
-		m->kept.addr = m->state.kept;
+	m->kept.addr = m->state.kept;
 }
 
 static bool
