@@ -10,9 +10,11 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "common/check.h"
+#include "wesher/cli/cli.h"
 #include "wesher/cli/pidfile.h"
 
 /* Is there a lock on it? 1, 0, or -1: errno. */
@@ -79,4 +81,20 @@ pidfile_find(const char *path, int *pidfd)
 	close(fd);
 	errno = saved;
 	return r == 1 ? PIDFILE_LIVE : r == 0 ? PIDFILE_NONE : PIDFILE_ERROR;
+}
+
+bool
+pidfile_is_held(const char *interface)
+{
+	char path[sizeof(RUN_DIR "/.pid") + IFNAMSIZ];
+	bool held;
+	int fd;
+
+	snprintf(path, sizeof(path), RUN_DIR "/%s.pid", interface);
+	if ((fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)) ==
+	    -1)
+		return false;
+	held = locked(fd) == 1;
+	close(fd);
+	return held;
 }

@@ -14,6 +14,7 @@
 #include "common/fileio.h"
 #include "common/log.h"
 #include "wesher/cli/cli.h"
+#include "wesher/cli/pidfile.h"
 #include "wesher/cli/saved_admins.h"
 #include "wesher/lib/admins_str.h"
 
@@ -84,10 +85,13 @@ saved_admins(struct conf *c, const struct options *o)
 		c->admission = given;
 	if (c->admission != ADMISSION_OFF && c->admins.n == 0)
 		fatalx("--admission: give --admin-key, too");
-	if (c->admission == ADMISSION_OFF)
-		(void)unlinkat(dir, name, 0);
-	else
-		save(c, dir, name);
+	/* Beside a running daemon this start will fail, and must change nothing. */
+	if (!pidfile_is_held(c->interface)) {
+		if (c->admission == ADMISSION_OFF)
+			(void)unlinkat(dir, name, 0);
+		else
+			save(c, dir, name);
+	}
 	close(dir);
 }
 

@@ -116,14 +116,10 @@ static bool
 needs_new_key(const struct conf *c)
 {
 	char path[KEY_FILE_SIZE];
-	int pidfd;
 
-	snprintf(path, sizeof(path), RUN_DIR "/%s.pid", c->interface);
 	/* This start will fail, and the running daemon must keep its key. */
-	if (pidfile_find(path, &pidfd) == PIDFILE_LIVE) {
-		close(pidfd);
+	if (pidfile_is_held(c->interface))
 		return false;
-	}
 	snprintf(path, sizeof(path), KEY_FILE, c->interface);
 	return c->init || (access(path, F_OK) == -1 && errno == ENOENT);
 }
