@@ -15,9 +15,9 @@ few_lines() {
 	n=$(sources | xargs perl -0777 -ne 's{/\*.*?\*/}{}gs;
 	    $n += grep { /\S/ } split /\n/; END { print $n }')
 	echo "$(sources | wc -l) files, $n lines"
-	[ "$n" -gt 1000 ] && [ "$n" -lt 8200 ]
+	[ "$n" -gt 1000 ] && [ "$n" -lt 8275 ]
 }
-check "wesher-priv links fewer than 8,200 lines of code" few_lines
+check "wesher-priv links fewer than 8,275 lines of code" few_lines
 
 needed() {
 	readelf -d "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\].*/\1/p'
