@@ -99,8 +99,9 @@ want_bypass(
 	if (up->far.len == 16 || up->path.src.len == 0)
 		return;
 	/*
-	 * For rp_filter=1: the reverse path of these connections. One of root has
-	 * no source address when its route is chosen, so it does not match.
+	 * rp_filter=1 checks the answers to these connections as root, from the
+	 * uplink's address. Root's own connections do not match: they have no source
+	 * address when their route is chosen.
 	 */
 	r.uid = 0;
 	r.proto = IPPROTO_TCP;
