@@ -108,7 +108,7 @@ request_main(const struct conf *c, const struct options *o)
 	struct proxy p;
 	int ret;
 
-	if (proxy_start(&p, c, o) == -1)
+	if (proxy_start(&p, c, o, true) == -1)
 		return 2;
 	ret = proxy_host(&p, &r);
 	proxy_stop(&p);
@@ -196,7 +196,7 @@ expel_main(const struct conf *c, const struct options *o)
 
 	if (need_root("expel") == -1)
 		return 1;
-	if (proxy_start(&p, c, o) == -1)
+	if (proxy_start(&p, c, o, false) == -1)
 		return 2;
 	if (admin_open(o, secret) == 0) {
 		admin_expel(secret, o->operand, by);

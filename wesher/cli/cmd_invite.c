@@ -164,7 +164,7 @@ invite_main(const struct conf *c, const struct options *o)
 	struct proxy p;
 	int ret = 1;
 
-	if (need_root("invite") == -1 || proxy_start(&p, c, o) == -1)
+	if (need_root("invite") == -1 || proxy_start(&p, c, o, true) == -1)
 		return 1;
 	if (admin_open(o, secret) == 0)
 		ret = invite(&p, secret, &token, o->operand);

@@ -231,11 +231,13 @@ serve(const struct conf *c, const struct options *o)
 /* ---- the command ---- */
 
 int
-proxy_start(struct proxy *p, const struct conf *c, const struct options *o)
+proxy_start(
+    struct proxy *p, const struct conf *c, const struct options *o, bool find)
 {
 	int sv[2];
 
-	if (daemon_interface(c, o, p->interface) == -1)
+	strlcpy(p->interface, c->interface, sizeof(p->interface));
+	if (find && daemon_interface(c, o, p->interface) == -1)
 		return -1;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, sv) == -1 ||
 	    (p->pid = fork()) == -1) {
@@ -248,7 +250,7 @@ proxy_start(struct proxy *p, const struct conf *c, const struct options *o)
 
 		/* Root's files and all answers must be of the same mesh. */
 		strlcpy(mesh.interface, p->interface, sizeof(mesh.interface));
-		fixed.has_interface = true;
+		fixed.has_interface |= find;
 		_exit(detach(sv[1]) == -1 ? 1 : serve(&mesh, &fixed));
 	}
 	close(sv[1]);

@@ -41,10 +41,12 @@ struct invited_report {
 };
 
 /*
- * Find the daemon and start the proxy. Call it before any secret is read, since the
- * proxy is a copy of this process. 0, or -1: logged.
+ * Start the proxy. Call it before any secret is read, since the proxy is a copy of
+ * this process. find: the caller needs p->interface, so the daemon is found now and not
+ * with each question. 0, or -1: logged.
  */
-int proxy_start(struct proxy *p, const struct conf *c, const struct options *o);
+int proxy_start(
+    struct proxy *p, const struct conf *c, const struct options *o, bool find);
 void proxy_stop(struct proxy *p);
 
 /* These return an exit status: 0, 1 (refused) or 2 (no answer). Errors are logged. */
