@@ -94,8 +94,8 @@ kept() { # DESC FILE MIN
 	check "$1 ($facts facts)" test "$facts" -ge "$3" -a ! -s "$DIR/lost"
 	[ -s "$DIR/lost" ] || return 0
 	sed 's/^/# only old: /' "$DIR/lost"
-	comm -13 "$DIR/old.facts" "$DIR/new.facts" |
-	    sed 's/^/# only new: /; 30q'
+	sed 's/ => .*/ =>/' "$DIR/lost" | grep -Ff - "$DIR/new.facts" |
+	    sed 's/^/# new: /'
 }
 
 # ---- A running mesh changes its release

@@ -412,8 +412,7 @@ test_repair(void **state)
 	    "while ip rule del iif lo; do :; done 2>/dev/null",
 	    "ip rule del ipproto udp sport 51820",
 	    "ip route flush table all proto 119",
-	    "ip rule del not fwmark 51820; ip rule add not fwmark 51820 table "
-	    "51820",
+	    "ip rule del table 51820; ip rule add not fwmark 1 table 51820",
 	    "ip rule add pref 1 table 51820"};
 	struct rtnl_notices got;
 	size_t i;
