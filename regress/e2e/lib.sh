@@ -563,11 +563,11 @@ full_mesh() { # SECONDS NAME...
 
 oneway_start() { # TAG FROM TO [PORT]: 100 packets a second, by name
 	os_port=${4:-9}
-	: >"$DIR/oneway.$1.send"
+	: >"$DIR/$3/run/oneway.$1.sent"
 	rm -f "$DIR/$2/run/oneway.$1"
-	on "$3" sh -c 'echo $$ >"/run/oneway.$1.recv"; exec "$2" -l "$3"' \
-	    sh "$1" "$O/e2e/oneway" "$os_port" \
-	    <"$DIR/oneway.$1.send" >"$DIR/oneway.$1" 2>&1 &
+	on "$3" sh -c 'echo $$ >"/run/oneway.$1.recv"
+	    exec "$2" -l "$3" <"/run/oneway.$1.sent"' \
+	    sh "$1" "$O/e2e/oneway" "$os_port" >"$DIR/oneway.$1" 2>&1 &
 	echo "$3 $!" >"$DIR/oneway.$1.to"
 	PIDS="$PIDS $!"
 	wait_until 20 on "$3" grep -qi "$(printf ':%04x ' "$os_port")" \
@@ -589,6 +589,7 @@ oneway_stop() { # TAG; sets SENT, LOST and HOLE
 	on "$ow_from" kill -TERM "$(cat "$DIR/$ow_from/run/oneway.$1")"
 	wait "$ow_pid"
 	read -r ow_to ow_pid <"$DIR/oneway.$1.to"
+	cat "$DIR/oneway.$1.send" >>"$DIR/$ow_to/run/oneway.$1.sent"
 	on "$ow_to" kill -TERM "$(cat "$DIR/$ow_to/run/oneway.$1.recv")"
 	wait "$ow_pid"
 	note "$1: $(cat "$DIR/oneway.$1")"

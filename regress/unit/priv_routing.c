@@ -19,6 +19,7 @@
 
 #include "priv/kernel/nl.h"
 #include "priv/priv.h"
+#include "regress/lib/tables.h"
 #include "regress/unit/shell.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -75,6 +76,7 @@ setup(void **state)
 	   "grep -q . && exit; sleep 0.05; done; exit 1");
 	args_default(&pol);
 	key = (struct wgkey){.port = 51820};
+	tables_clear(&priv.env);
 	memset(&priv.env, 0, sizeof(priv.env));
 	priv.env.pol = &pol;
 	priv.wgkey = &key;
