@@ -16,9 +16,10 @@
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/net/local_addr.h"
 
-#define FORMER_ACCEPTED (60 * US_PER_S)
-#define JOINS_MAX	15 /* without a back-off, after a change of address */
-#define ROUTE_WAIT	(10 * US_PER_S)
+#define FORMER_ACCEPTED	    (60 * US_PER_S)
+#define JOINS_MAX	    15 /* without a back-off, after a change of address */
+#define SWAP_RETRY_INTERVAL (2 * US_PER_S)
+#define ROUTE_WAIT	    (10 * US_PER_S)
 
 bool
 host_addr_reaches(const struct mesh *m, const struct ipaddr *ip)
@@ -406,8 +407,11 @@ join_again(struct mesh *m, int64_t now)
 		(void)swim_join(m->swim, now, &m->addr.stale, 0);
 	m->addr.stale.ip.len = 0;
 	/* After a swap there may be no third member to tell the two hosts. */
-	if (is_swapped(m) && mesh_connects(m, &former))
-		(void)swim_join(m->swim, now, &former, 0);
+	if (!is_swapped(m) || !mesh_connects(m, &former))
+		return;
+	(void)swim_join(m->swim, now, &former, 0);
+	/* The other host does not answer while it is moving itself. */
+	host_addr_join_soon(m, now + SWAP_RETRY_INTERVAL);
 }
 
 /* wesher-priv leaves a recently used tunnel its endpoint, which may be wrong at
