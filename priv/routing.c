@@ -1,7 +1,7 @@
 /*
  * The rules of policy routing that this mesh needs beside a different VPN, see
  * wesher-priv(8), Beside another VPN. They follow from the arguments and the
- * kernel's state, so the gossip process has no influence on them.
+ * kernel's state. The gossip process only chooses among the ports of WireGuard.
  *
  * Packets for members must not go into that VPN. The packets of gossip, WireGuard
  * and the relay must not either, since members would see a different source

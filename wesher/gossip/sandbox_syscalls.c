@@ -23,11 +23,11 @@
 #include "common/filter.h"
 #include "wesher/gossip/sandbox.h"
 
-#define ALLOW	  0
-#define DROPPABLE 0x08 /* MAP_DROPPABLE of Linux 6.11 */
-#define COUNT(a)  ((unsigned)(sizeof(a) / sizeof((a)[0])))
-#define TYPE_BITS (~(uint32_t)(SOCK_NONBLOCK | SOCK_CLOEXEC))
-#define INET_BITS (~(uint32_t)(AF_INET ^ AF_INET6)) /* they share the rest */
+#define ALLOW		    0
+#define LINUX_MAP_DROPPABLE 0x08 /* since Linux 6.11; older headers lack it */
+#define COUNT(a)	    ((unsigned)(sizeof(a) / sizeof((a)[0])))
+#define TYPE_BITS	    (~(uint32_t)(SOCK_NONBLOCK | SOCK_CLOEXEC))
+#define INET_BITS	    (~(uint32_t)(AF_INET ^ AF_INET6)) /* they share the rest */
 _Static_assert(((AF_INET ^ AF_INET6) & ((AF_INET ^ AF_INET6) - 1)) == 0,
     "one bit tells the two families");
 
@@ -199,7 +199,7 @@ map_rules(struct filter *f)
 
 	filter_map(f, MAP_PRIVATE | MAP_ANONYMOUS);
 	/* getrandom(3) of glibc 2.41 keeps its state in such private memory. */
-	filter_map(f, DROPPABLE | MAP_ANONYMOUS);
+	filter_map(f, LINUX_MAP_DROPPABLE | MAP_ANONYMOUS);
 	FILTER_IF(f, "mprotect", ALLOW, FILTER_MASKED(2, PROT_EXEC, 0));
 	for (i = 0; i < COUNT(advice); i++)
 		FILTER_IF(f, "madvise", ALLOW, FILTER_EQ(2, advice[i]));
