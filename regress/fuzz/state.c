@@ -4,7 +4,7 @@
  */
 #include "common/check.h"
 #include "wesher/proto/node_meta.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 #include "regress/fuzz/fuzz.h"
 
 static void

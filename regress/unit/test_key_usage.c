@@ -14,8 +14,8 @@
 
 #include "common/log.h"
 #include "wesher/proto/seal.h"
-#include "wesher/mesh/state.h"
-#include "wesher/mesh/key_usage.h"
+#include "wesher/state/key_usage.h"
+#include "wesher/state/state.h"
 
 static unsigned lines;
 static char said[512];

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 #define NOW 1790000000
 

@@ -40,7 +40,7 @@
 #include "common/runas.h"
 #include "wesher/gossip/sandbox.h"
 #include "wesher/proto/seal.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 #include "regress/unit/inside.h"
 #include "regress/unit/other_libc.h"
 

@@ -26,7 +26,7 @@
 
 #include "common/check.h"
 #include "wesher/proto/node_meta.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 #define KEY64	"AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 #define PUB64	"q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s="

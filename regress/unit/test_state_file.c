@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 #define NAME "state.json"
 

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 #include "regress/unit/tracer.h"
 
 #define NAME  "state.json"

@@ -17,7 +17,7 @@
 
 #include "regress/unit/oom.h"
 
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 static struct state
 sample(void)

@@ -20,7 +20,7 @@
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/pidfile.h"
 #include "wesher/cli/saved_admins.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 /* Without stdio, whose buffer would keep the key. */
 static int

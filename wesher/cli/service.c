@@ -16,7 +16,7 @@
 #include "common/caps.h"
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/service.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 void
 service_place(struct service_place *at)

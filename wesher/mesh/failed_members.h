@@ -1,7 +1,7 @@
 #ifndef WESHER_MESH_FAILED_MEMBERS_H
 #define WESHER_MESH_FAILED_MEMBERS_H
 
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 /*
  * Members that failed, as targets of joins: wesher-protocol(7), RECONNECTION.

@@ -6,9 +6,9 @@
 
 #include "common/conf.h"
 #include "common/privmsg.h"
-#include "wesher/mesh/state.h"
 #include "wesher/net/local_addr.h"
 #include "wesher/peers/peers.h"
+#include "wesher/state/state.h"
 #include "wesher/swim/swim.h"
 
 /*

@@ -1,8 +1,8 @@
-#ifndef WESHER_MESH_START_STATE_H
-#define WESHER_MESH_START_STATE_H
+#ifndef WESHER_STATE_START_STATE_H
+#define WESHER_STATE_START_STATE_H
 
 #include "common/conf.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 /* Read what the sandbox will hide. */
 void start_state_prepare(const struct conf *conf);

@@ -1,10 +1,10 @@
-#ifndef WESHER_MESH_STATE_INT_H
-#define WESHER_MESH_STATE_INT_H
+#ifndef WESHER_STATE_STATE_INT_H
+#define WESHER_STATE_STATE_INT_H
 
 #include <sodium.h>
 
 #include "common/base64.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 /* Reading (state.c) and writing (state_write.c) the state file share this. */
 

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_KEY_USAGE_H
-#define WESHER_MESH_KEY_USAGE_H
+#ifndef WESHER_STATE_KEY_USAGE_H
+#define WESHER_STATE_KEY_USAGE_H
 
 #include <stdint.h>
 

@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 static void
 remove_key(struct old_keys *o, unsigned i)

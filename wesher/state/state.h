@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_STATE_H
-#define WESHER_MESH_STATE_H
+#ifndef WESHER_STATE_STATE_H
+#define WESHER_STATE_STATE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -8,9 +8,9 @@
 #include "common/addr.h"
 #include "common/conf.h"
 #include "wesher/mesh/expelled.h"
-#include "wesher/mesh/key_usage.h"
-#include "wesher/mesh/old_keys.h"
-#include "wesher/mesh/unreachable_list.h"
+#include "wesher/state/key_usage.h"
+#include "wesher/state/old_keys.h"
+#include "wesher/state/unreachable_list.h"
 
 #define STATE_DIR  "/var/lib/wesher"
 #define STATE_FILE "state.json" /* in STATE_DIR/INTERFACE */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/mesh/unreachable_list.h"
+#include "wesher/state/unreachable_list.h"
 
 void
 unreachable_free(struct unreachable *u)

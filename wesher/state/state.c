@@ -20,8 +20,8 @@
 
 #include "common/base64.h"
 #include "common/check.h"
-#include "wesher/mesh/state_int.h"
 #include "wesher/proto/node_meta.h"
+#include "wesher/state/state_int.h"
 
 #define STATE_DEPTH  32 /* 3 are in use */
 #define STATE_VALUES (16 * MAX_PEERS) /* up to 10 of each member are in use */

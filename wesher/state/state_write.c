@@ -7,8 +7,8 @@
 
 #include "common/base64.h"
 #include "common/check.h"
-#include "wesher/mesh/state_int.h"
 #include "wesher/proto/node_meta.h"
+#include "wesher/state/state_int.h"
 
 #define INDENT JSON_INDENT(2)
 

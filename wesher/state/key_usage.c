@@ -4,7 +4,7 @@
  * comes early, which is harmless.
  */
 #include "common/log.h"
-#include "wesher/mesh/key_usage.h"
+#include "wesher/state/key_usage.h"
 
 void
 key_usage_add(struct key_usage *u, uint64_t n, unsigned members)

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_OLD_KEYS_H
-#define WESHER_MESH_OLD_KEYS_H
+#ifndef WESHER_STATE_OLD_KEYS_H
+#define WESHER_STATE_OLD_KEYS_H
 
 #include <stdbool.h>
 #include <stdint.h>

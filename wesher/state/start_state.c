@@ -20,8 +20,8 @@
 #include "common/log.h"
 #include "common/privmsg.h"
 #include "wesher/lib/host_port.h"
-#include "wesher/mesh/start_state.h"
 #include "wesher/net/hosts_lookup.h"
+#include "wesher/state/start_state.h"
 
 #define KEY_TEXT BASE64_SIZE(CLUSTER_KEY_LEN)
 

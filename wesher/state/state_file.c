@@ -22,7 +22,7 @@
 
 #include "common/fileio.h"
 #include "common/log.h"
-#include "wesher/mesh/state.h"
+#include "wesher/state/state.h"
 
 static int
 fail(char *why, size_t whylen, int error, const char *what)

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_UNREACHABLE_LIST_H
-#define WESHER_MESH_UNREACHABLE_LIST_H
+#ifndef WESHER_STATE_UNREACHABLE_LIST_H
+#define WESHER_STATE_UNREACHABLE_LIST_H
 
 #include <stdbool.h>
 #include <stddef.h>
