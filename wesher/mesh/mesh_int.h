@@ -18,7 +18,6 @@
 #include "wesher/mesh/overlay_addr.h"
 #include "wesher/mesh/overlay_conflict.h"
 #include "wesher/mesh/overlay_probe.h"
-#include "wesher/mesh/other_family.h"
 #include "wesher/mesh/own_meta.h"
 #include "wesher/mesh/reach.h"
 #include "wesher/mesh/reconnect.h"
@@ -26,11 +25,12 @@
 #include "wesher/mesh/rotation.h"
 #include "wesher/mesh/save.h"
 #include "wesher/mesh/seeds.h"
-#include "wesher/mesh/sight.h"
 #include "wesher/mesh/shared_key.h"
+#include "wesher/mesh/sight.h"
 #include "wesher/mesh/start.h"
-#include "wesher/mesh/tunnel_addr.h"
 #include "wesher/mesh/unreachable.h"
+#include "wesher/self/other_family.h"
+#include "wesher/self/tunnel_addr.h"
 
 /* Work for each member waits a moment in a mesh of this size: a malicious member
  * can invent names by the thousand. */

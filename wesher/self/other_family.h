@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_OTHER_FAMILY_H
-#define WESHER_MESH_OTHER_FAMILY_H
+#ifndef WESHER_SELF_OTHER_FAMILY_H
+#define WESHER_SELF_OTHER_FAMILY_H
 
 #include "common/addr.h"
 

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_TUNNEL_ADDR_H
-#define WESHER_MESH_TUNNEL_ADDR_H
+#ifndef WESHER_SELF_TUNNEL_ADDR_H
+#define WESHER_SELF_TUNNEL_ADDR_H
 
 #include "common/addr.h"
 
