@@ -1,5 +1,5 @@
 /*
- * The announced address across an upgrade (wesher/mesh/kept_addr.c). The host has
+ * The announced address across an upgrade (wesher/addr/kept_addr.c). The host has
  * a private uplink, a public address on a second link, and a container's bridge.
  */
 #include "regress/unit/inside_rig.h"

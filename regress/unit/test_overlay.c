@@ -18,7 +18,7 @@
 
 #include "common/check.h"
 #include "common/overlay.h"
-#include "wesher/mesh/overlay_candidates.h"
+#include "wesher/addr/overlay_candidates.h"
 
 static const char *
 str(const json_t *o, const char *key)

@@ -4,8 +4,8 @@
  */
 #include "regress/unit/mesh_rig.h"
 
+#include "wesher/addr/overlay_candidates.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/mesh/overlay_candidates.h"
 #include "regress/unit/oom.h"
 
 /* most addresses of a host that is driven about, with its first one */

@@ -1,10 +1,10 @@
-#ifndef WESHER_MESH_OVERLAY_CONFLICT_H
-#define WESHER_MESH_OVERLAY_CONFLICT_H
+#ifndef WESHER_ADDR_OVERLAY_CONFLICT_H
+#define WESHER_ADDR_OVERLAY_CONFLICT_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "wesher/mesh/overlay_candidates.h"
+#include "wesher/addr/overlay_candidates.h"
 #include "wesher/peers/addr_tiebreak.h"
 #include "wesher/swim/swim.h"
 

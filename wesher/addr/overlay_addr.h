@@ -1,11 +1,11 @@
-#ifndef WESHER_MESH_OVERLAY_ADDR_H
-#define WESHER_MESH_OVERLAY_ADDR_H
+#ifndef WESHER_ADDR_OVERLAY_ADDR_H
+#define WESHER_ADDR_OVERLAY_ADDR_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "common/privmsg.h"
-#include "wesher/mesh/overlay_candidates.h"
+#include "wesher/addr/overlay_candidates.h"
 
 /* This host's overlay address: wesher-protocol(7), OVERLAY ADDRESSES. */
 struct mesh;

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_KEPT_ADDR_H
-#define WESHER_MESH_KEPT_ADDR_H
+#ifndef WESHER_ADDR_KEPT_ADDR_H
+#define WESHER_ADDR_KEPT_ADDR_H
 
 #include <stdbool.h>
 

@@ -7,7 +7,7 @@
 
 #include "common/check.h"
 #include "common/overlay.h"
-#include "wesher/mesh/overlay_candidates.h"
+#include "wesher/addr/overlay_candidates.h"
 
 void
 candidates_init(struct candidates *c, const struct ipnet *net, const char *name)

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_HOST_ADDR_H
-#define WESHER_MESH_HOST_ADDR_H
+#ifndef WESHER_ADDR_UNDERLAY_H
+#define WESHER_ADDR_UNDERLAY_H
 
 #include <stdbool.h>
 #include <stdint.h>
