@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "wesher/mesh/reach.h"
+#include "wesher/nat/detect.h"
 #include "wesher/swim/swim.h"
 
 /* Which overlay addresses are free, before a join: wesher-protocol(7),

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_RELAYING_H
-#define WESHER_MESH_RELAYING_H
+#ifndef WESHER_NAT_RELAYING_H
+#define WESHER_NAT_RELAYING_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_CHECK_H
-#define WESHER_MESH_CHECK_H
+#ifndef WESHER_NAT_PORTCHECK_H
+#define WESHER_NAT_PORTCHECK_H
 
 #include <sys/queue.h>
 
@@ -9,7 +9,7 @@
 
 #include "common/addr.h"
 #include "common/check.h"
-#include "wesher/mesh/reach.h"
+#include "wesher/nat/detect.h"
 #include "wesher/proto/message.h"
 
 /* `wesher check`: are the ports between this host and others open? */

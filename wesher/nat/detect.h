@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_REACH_H
-#define WESHER_MESH_REACH_H
+#ifndef WESHER_NAT_DETECT_H
+#define WESHER_NAT_DETECT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_SIGHT_H
-#define WESHER_MESH_SIGHT_H
+#ifndef WESHER_NAT_MAPPING_H
+#define WESHER_NAT_MAPPING_H
 
 #include <stddef.h>
 #include <stdint.h>
