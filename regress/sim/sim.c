@@ -4,7 +4,7 @@
  * process does. Each member has its own random sequence, so that it does not
  * change the others' runs. For the daemon's mesh layer the simulator announces
  * a member after a join and tries the members of the state file
- * (wesher/mesh/seeds.c).
+ * (wesher/join/seeds.c).
  */
 #include <stdarg.h>
 #include <stdlib.h>

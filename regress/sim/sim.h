@@ -163,7 +163,7 @@ void leave(struct cluster *c, unsigned i);
 /* i asks j once, as --join does. node.joined has the result. */
 void join(struct cluster *c, unsigned i, unsigned j);
 /* i tries these members as a daemon tries those of its state file: several at a
- * time, until one answers (wesher/mesh/seeds.c). */
+ * time, until one answers (wesher/join/seeds.c). */
 void join_saved(struct cluster *c, unsigned i, const unsigned *who, unsigned n);
 
 /* Let time pass. */

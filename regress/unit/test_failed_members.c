@@ -15,7 +15,7 @@
 #include <sodium.h>
 
 #include "common/clock.h"
-#include "wesher/mesh/failed_members.h"
+#include "wesher/join/failed_members.h"
 
 #define WALL  1700000000
 #define HOUR  (3600 * US_PER_S)

@@ -13,7 +13,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "wesher/mesh/seeds.h"
+#include "wesher/join/seeds.h"
 
 static struct {
 	unsigned resolves, attempts;

@@ -35,7 +35,7 @@ live(struct cluster *c)
 	run_for(c, 5 * SEC);
 }
 
-/* Join again, as wesher/mesh/seeds.c does after a failure. */
+/* Join again, as wesher/join/seeds.c does after a failure. */
 static void
 join_again(struct cluster *c)
 {

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_OVERLAY_PROBE_H
-#define WESHER_MESH_OVERLAY_PROBE_H
+#ifndef WESHER_JOIN_ATTEMPT_H
+#define WESHER_JOIN_ATTEMPT_H
 
 #include <sys/queue.h>
 

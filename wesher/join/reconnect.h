@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_RECONNECT_H
-#define WESHER_MESH_RECONNECT_H
+#ifndef WESHER_JOIN_RECONNECT_H
+#define WESHER_JOIN_RECONNECT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_NAME_CONFLICTS_H
-#define WESHER_MESH_NAME_CONFLICTS_H
+#ifndef WESHER_JOIN_NAME_CONFLICTS_H
+#define WESHER_JOIN_NAME_CONFLICTS_H
 
 #include <stdbool.h>
 #include <stdint.h>

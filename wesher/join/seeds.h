@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_SEEDS_H
-#define WESHER_MESH_SEEDS_H
+#ifndef WESHER_JOIN_SEEDS_H
+#define WESHER_JOIN_SEEDS_H
 
 #include <stdbool.h>
 #include <stddef.h>

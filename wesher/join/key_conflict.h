@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_SHARED_KEY_H
-#define WESHER_MESH_SHARED_KEY_H
+#ifndef WESHER_JOIN_KEY_CONFLICT_H
+#define WESHER_JOIN_KEY_CONFLICT_H
 
 #include <stdint.h>
 

@@ -13,9 +13,9 @@
 #include "common/clock.h"
 #include "common/conf.h"
 #include "common/log.h"
+#include "wesher/join/failed_members.h"
+#include "wesher/join/seeds.h"
 #include "wesher/lib/host_port.h"
-#include "wesher/mesh/failed_members.h"
-#include "wesher/mesh/seeds.h"
 
 #define BACKOFF_MIN   (1 * US_PER_S)
 #define BACKOFF_MAX   (60 * US_PER_S)

@@ -17,7 +17,7 @@
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "wesher/mesh/failed_members.h"
+#include "wesher/join/failed_members.h"
 
 #define BACKOFF_MIN (5 * US_PER_S)
 #define BACKOFF_DAY (45 * US_PER_S)

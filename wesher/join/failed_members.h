@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_FAILED_MEMBERS_H
-#define WESHER_MESH_FAILED_MEMBERS_H
+#ifndef WESHER_JOIN_FAILED_MEMBERS_H
+#define WESHER_JOIN_FAILED_MEMBERS_H
 
 #include "wesher/state/state.h"
 
