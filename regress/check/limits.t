@@ -10,7 +10,7 @@ man/limits.md | within their first {} seconds | CLAIM_YOUNG / US_PER_S
 man/limits.md | for failed members for {} hours | DEF_FORGET / 3600
 man/limits.md | for at most {} of them | FAILED_MAX
 man/limits.md | the state file keeps up to {} members | NODES_KEPT
-man/limits.md | At most {} names can be expelled | EXPELLED_MAX@wesher/mesh/expelled.h
+man/limits.md | At most {} names can be expelled | EXPELLED_MAX@wesher/trust/expel.h
 man/limits.md | at most {} keys of administrators | ADMIN_KEYS
 man/limits.md | A relay has at most {} ports | CONF_RELAY_PORTS
 man/operations.md | refuse the old keys after about {} seconds | GRACE
@@ -18,7 +18,7 @@ man/wesher.8 | refuse the old keys after about {} seconds | GRACE
 wesher/cli/option_table.c | refuse the old keys after about {} seconds | GRACE
 dist/completions/_wesher | keys after about {} seconds | GRACE
 dist/completions/wesher.fish | keys after about {} seconds | GRACE
-man/wesher.8 | wait up to {} seconds for that | ANSWER@wesher/mesh/rotation.c / US_PER_S
+man/wesher.8 | wait up to {} seconds for that | ANSWER@wesher/trust/key_rotation.c / US_PER_S
 man/wesher.8 | while {} replaced keys are still accepted | OLD_KEYS
 man/wesher.8 | a passphrase of at least {} characters | PASS_MIN
 man/wesher-protocol.7 | or for {} seconds if flag 1 is set | GRACE

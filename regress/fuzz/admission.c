@@ -6,7 +6,7 @@
 #include <sodium.h>
 
 #include "wesher/cli/invitation.h"
-#include "wesher/mesh/admitted.h"
+#include "wesher/trust/admit.h"
 #include "regress/fuzz/fuzz.h"
 #include "wesher/lib/admins_str.h"
 

@@ -27,13 +27,13 @@
 #include "common/clock.h"
 #include "wesher/gossip/sandbox.h"
 #include "wesher/lib/random.h"
-#include "wesher/mesh/invited.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/net/udp.h"
 #include "wesher/proto/announcement.h"
 #include "wesher/proto/message.h"
 #include "wesher/state/key_usage.h"
+#include "wesher/trust/invite.h"
 
 #define ASKED_MAX 262144
 

@@ -8,7 +8,7 @@
 #include "common/conf.h"
 #include "common/privmsg.h"
 #include "wesher/cli/options.h"
-#include "wesher/mesh/invited.h"
+#include "wesher/trust/invite.h"
 
 /*
  * The proxy talks to the daemon for a command that stays root or holds a secret.

@@ -13,15 +13,10 @@
 #include "wesher/join/name_conflicts.h"
 #include "wesher/join/reconnect.h"
 #include "wesher/join/seeds.h"
-#include "wesher/mesh/admitted.h"
-#include "wesher/mesh/expelled.h"
 #include "wesher/mesh/graph_json.h"
-#include "wesher/mesh/invited.h"
-#include "wesher/mesh/key_choice.h"
 #include "wesher/mesh/member_events.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/mesh/own_meta.h"
-#include "wesher/mesh/rotation.h"
 #include "wesher/mesh/save.h"
 #include "wesher/mesh/start.h"
 #include "wesher/mesh/unreachable.h"
@@ -31,6 +26,11 @@
 #include "wesher/nat/relaying.h"
 #include "wesher/self/other_family.h"
 #include "wesher/self/tunnel_addr.h"
+#include "wesher/trust/admit.h"
+#include "wesher/trust/expel.h"
+#include "wesher/trust/invite.h"
+#include "wesher/trust/key_rotation.h"
+#include "wesher/trust/keyring.h"
 
 /* Work for each member waits a moment in a mesh of this size: a malicious member
  * can invent names by the thousand. */

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_EXPELLED_H
-#define WESHER_MESH_EXPELLED_H
+#ifndef WESHER_TRUST_EXPEL_H
+#define WESHER_TRUST_EXPEL_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_KEY_CHOICE_H
-#define WESHER_MESH_KEY_CHOICE_H
+#ifndef WESHER_TRUST_KEYRING_H
+#define WESHER_TRUST_KEYRING_H
 
 #include "wesher/proto/node_meta.h"
 #include "wesher/swim/member.h"

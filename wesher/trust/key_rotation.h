@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_ROTATION_H
-#define WESHER_MESH_ROTATION_H
+#ifndef WESHER_TRUST_KEY_ROTATION_H
+#define WESHER_TRUST_KEY_ROTATION_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_ADMITTED_H
-#define WESHER_MESH_ADMITTED_H
+#ifndef WESHER_TRUST_ADMIT_H
+#define WESHER_TRUST_ADMIT_H
 
 #include <stdbool.h>
 #include <stddef.h>

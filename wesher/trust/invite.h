@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_INVITED_H
-#define WESHER_MESH_INVITED_H
+#ifndef WESHER_TRUST_INVITE_H
+#define WESHER_TRUST_INVITE_H
 
 #include <stdbool.h>
 #include <stddef.h>
