@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_UNREACHABLE_H
-#define WESHER_MESH_UNREACHABLE_H
+#ifndef WESHER_ROUTES_UNREACHABLE_H
+#define WESHER_ROUTES_UNREACHABLE_H
 
 #include "wesher/peers/peers.h"
 
