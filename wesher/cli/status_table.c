@@ -11,7 +11,7 @@
 
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/status_table.h"
-#include "wesher/mesh/status_row.h"
+#include "wesher/report/status_row.h"
 
 #define NCOL	  9
 #define CELL	  1100 /* 255 hostile bytes, each four characters */

@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_GRAPH_JSON_H
-#define WESHER_MESH_GRAPH_JSON_H
+#ifndef WESHER_REPORT_GRAPH_JSON_H
+#define WESHER_REPORT_GRAPH_JSON_H
 
 #include <stdint.h>
 

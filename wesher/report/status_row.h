@@ -1,5 +1,5 @@
-#ifndef WESHER_MESH_STATUS_ROW_H
-#define WESHER_MESH_STATUS_ROW_H
+#ifndef WESHER_REPORT_STATUS_ROW_H
+#define WESHER_REPORT_STATUS_ROW_H
 
 /*
  * For the table of `wesher status` a member is an array of these values, which is
