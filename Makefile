@@ -354,12 +354,6 @@ spec: dist
 deb:
 	@O=$(O) VERSION=$(VERSION) sh dist/debian/make
 
-# The diagrams of the pages from their texts; regress/check/diagrams.t compares.
-diagrams:
-	@for f in man/diagrams/*.txt; do \
-		man/diagrams/draw "$$f" >"$${f%.txt}.svg" || exit 1; \
-	done
-
 format:
 	@$(CLANG_FORMAT) -i $(C_FILES)
 
@@ -381,5 +375,5 @@ clean:
 
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
 	sim-programs deps check check-more check-long fuzz cov memcheck bench sim cross demo \
-	install dist spec deb diagrams format format-check tidy clean
+	install dist spec deb format format-check tidy clean
 .SECONDARY:
