@@ -148,12 +148,32 @@ expelled_until_admitted_again(void **state)
 	assert_int_equal(members(), 2);
 }
 
+static void
+status_shows_who_is_admitted(void **state)
+{
+	char key[BASE64_SIZE(WG_KEY_LEN)], want[160], *status;
+	const struct identity id = identity_of(second.k);
+
+	(void)state;
+	w.conf.admission = ADMISSION_WARN;
+	up(0);
+	alive(&second);
+	alive(&third);
+	sodium_bin2base64(key, sizeof(key), id.wireguard, WG_KEY_LEN, BASE64);
+	snprintf(want, sizeof(want),
+	    "\"pubkey\":\"%s\",\"admitted\":true,\"behind_nat\":false", key);
+	status = mesh_status(w.mesh, w.now);
+	assert_non_null(strstr(status, want));
+	assert_non_null(strstr(strstr(status, "node3"), "\"admitted\":false"));
+	free(status);
+}
+
 /* The identity in the status. */
 static bool
 has_identity(const struct identity *id)
 {
 	char text[BASE64_SIZE(sizeof(*id))];
-	char *status = mesh_status(w.mesh, w.now, false);
+	char *status = mesh_status(w.mesh, w.now);
 	bool found;
 
 	sodium_bin2base64(
@@ -355,6 +375,8 @@ main(void)
 		adopted_tunnels_need_admission, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
 		keys_come_in_boxes, setup_options, teardown),
+	    cmocka_unit_test_setup_teardown(
+		status_shows_who_is_admitted, setup_options, teardown),
 	    TEST(random_messages),
 	};
 

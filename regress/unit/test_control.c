@@ -76,13 +76,11 @@ bufferevent_set_timeouts(struct bufferevent *bev, const struct timeval *in,
 }
 
 static char *
-on_answer(bool rows)
+on_answer(void)
 {
 	char *doc;
 
 	w.answers++;
-	if (rows)
-		return strdup("{\"members\": [[]]}");
 	if (w.big == 0)
 		return strdup("{\"name\": \"node1\"}");
 	doc = malloc(w.big + 1);
@@ -226,8 +224,6 @@ test_status(void **state)
 	assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 	assert_int_equal(w.refreshes, 1);
 	take(client("status\nrows\n"), buf, sizeof(buf));
-	assert_string_equal(buf, "{\"members\": [[]]}\n");
-	take(client("status\nrowsx\n"), buf, sizeof(buf));
 	assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 	take(client("status\r\n"), buf, sizeof(buf));
 	assert_string_equal(buf, "{\"name\": \"node1\"}\n");

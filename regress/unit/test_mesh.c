@@ -1076,7 +1076,7 @@ test_status(void **state)
 	(void)state;
 	strlcpy(w.conf.interface, "wg\xff", sizeof(w.conf.interface));
 	begin();
-	text = mesh_status(w.mesh, w.now, false);
+	text = mesh_status(w.mesh, w.now);
 	assert_non_null(text);
 	free(text);
 	mesh_free(w.mesh);
@@ -1085,7 +1085,7 @@ test_status(void **state)
 	alive(&two[0]);
 	alive(&odd);
 	answer(0);
-	text = mesh_status(w.mesh, w.now, false);
+	text = mesh_status(w.mesh, w.now);
 	assert_non_null(text);
 	doc = json_loads(text, 0, NULL);
 	free(text);
@@ -1106,13 +1106,12 @@ test_status(void **state)
 }
 
 static char *
-table_of(bool rows)
+table_of_status(void)
 {
-	char *text = mesh_status(w.mesh, w.now, rows), *table, err[256];
+	char *text = mesh_status(w.mesh, w.now), *table, err[256];
 	size_t len;
 	FILE *out = open_memstream(&table, &len);
 
-	assert_int_equal(strstr(text, "\"members\":[[") != NULL, rows);
 	assert_int_equal(
 	    status_table(text, strlen(text), out, err, sizeof(err)),
 	    STATUS_PARTIAL);
@@ -1121,14 +1120,14 @@ table_of(bool rows)
 	return table;
 }
 
-/* Rows and objects give the same table. */
+/* The command understands the daemon's document. */
 static void
-test_status_rows(void **state)
+test_status_table(void **state)
 {
 	struct node odd[] = {{"\xff\xfe", 7, 1, 5, MSG_S_ALIVE},
 	    {"a\"b\\", 8, 1, 5, MSG_S_ALIVE}};
 	struct priv_stat st = {.handshake = 1, .rx = 111, .tx = 222};
-	char *rows, *objects;
+	char *table;
 
 	(void)state;
 	up(0);
@@ -1138,22 +1137,19 @@ test_status_rows(void **state)
 	answer(0);
 	alive(&odd[1]);
 	mesh_stat(w.mesh, w.now, &st);
-	rows = table_of(true);
-	objects = table_of(false);
-	assert_string_equal(rows, objects);
-	assert_non_null(strstr(rows, "111  222"));
-	assert_non_null(strstr(rows, "no hosts line"));
-	assert_non_null(strstr(rows, "\na\"b\\ "));
-	assert_non_null(strstr(rows, "no tunnel: "));
-	free(rows);
-	free(objects);
+	table = table_of_status();
+	assert_non_null(strstr(table, "111  222"));
+	assert_non_null(strstr(table, "no hosts line"));
+	assert_non_null(strstr(table, "\na\"b\\ "));
+	assert_non_null(strstr(table, "no tunnel: "));
+	free(table);
 }
 
 /* The sandbox's layers, and the members that it lets no stream go to. */
 static json_t *
 status_doc(void)
 {
-	char *text = mesh_status(w.mesh, w.now, false);
+	char *text = mesh_status(w.mesh, w.now);
 	json_t *doc = json_loads(text, 0, NULL);
 
 	free(text);
@@ -1228,7 +1224,7 @@ test_status_of_the_sandbox(void **state)
 	up(0);
 	alive(&two[0]);
 	answer(0);
-	text = mesh_status(w.mesh, w.now, false);
+	text = mesh_status(w.mesh, w.now);
 	assert_non_null(text);
 	doc = json_loads(text, 0, NULL);
 	free(text);
@@ -1416,7 +1412,7 @@ main(void)
 	    T(test_no_memory_for_self),
 	    T(test_incarnation_at_its_end),
 	    T(test_status),
-	    T(test_status_rows),
+	    T(test_status_table),
 	    T(test_status_of_conflicts),
 	    T(test_status_of_the_sandbox),
 	    T(test_quiet_when_well),

@@ -40,9 +40,7 @@ print_answer(const char *answer, size_t len, const struct options *o)
 static int
 status_once(const struct conf *c, const struct options *o)
 {
-	const char *command = o->graph	? "graph"
-			      : o->json ? "status"
-					: "status\nrows";
+	const char *command = o->graph ? "graph" : "status";
 	char *answer;
 	size_t len;
 	int ret;

@@ -11,7 +11,6 @@
 
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/status_table.h"
-#include "wesher/report/status_row.h"
 
 #define NCOL	  9
 #define CELL	  1100 /* 255 hostile bytes, each four characters */
@@ -33,26 +32,6 @@ struct row {
 };
 
 static bool colours;
-
-/* Of a member, which is an array or an object. */
-static const json_t *
-value(const json_t *m, enum status_row i)
-{
-	static const char *const keys[ROW_VALUES] = {"name", "state", "overlay",
-	    "endpoint", "handshake", "rx", "tx", "rtt", "why", "note", "path",
-	    "relay"};
-
-	return json_is_array(m) ? json_array_get(m, i)
-				: json_object_get(m, keys[i]);
-}
-
-static bool
-value_is(const json_t *m, enum status_row i, const char *want)
-{
-	const char *s = json_string_value(value(m, i));
-
-	return s != NULL && strcmp(s, want) == 0;
-}
 
 const char *
 status_age(long long s, char *buf, size_t buflen)
@@ -118,28 +97,28 @@ path(const json_t *m, char cell[CELL])
 {
 	char by[CELL - 3];
 
-	if (value_is(m, ROW_PATH, "relayed"))
+	if (reply_is(m, "path", "relayed"))
 		snprintf(cell, CELL, "by %s",
-		    reply_string(value(m, ROW_RELAY), by, sizeof(by)));
-	else if (value_is(m, ROW_PATH, "lan"))
+		    reply_text(m, "relay", by, sizeof(by)));
+	else if (reply_is(m, "path", "lan"))
 		strlcpy(cell, "LAN", CELL);
 	else
-		reply_string(value(m, ROW_PATH), cell, CELL);
+		reply_text(m, "path", cell, CELL);
 }
 
 static void
 make_counters(const json_t *m, struct row *r)
 {
-	const json_t *age = value(m, ROW_HANDSHAKE);
+	const json_t *age = json_object_get(m, "handshake");
 	size_t i = COL_END + 1;
 
 	if (json_is_integer(age))
 		short_age(json_integer_value(age), r->cell[i++], CELL);
 	else
 		strlcpy(r->cell[i++], "never", CELL);
-	bytes(json_integer_value(value(m, ROW_RX)), r->cell[i++], CELL);
-	bytes(json_integer_value(value(m, ROW_TX)), r->cell[i++], CELL);
-	round_trip(value(m, ROW_RTT), r->cell[i++], CELL);
+	bytes(reply_number(m, "rx"), r->cell[i++], CELL);
+	bytes(reply_number(m, "tx"), r->cell[i++], CELL);
+	round_trip(json_object_get(m, "rtt"), r->cell[i++], CELL);
 	path(m, r->cell[i]);
 }
 
@@ -147,8 +126,8 @@ static void
 make_row(const json_t *doc, const json_t *m, struct row *r)
 {
 	const char *self = json_string_value(json_object_get(doc, "name"));
-	bool local = self != NULL && value_is(m, ROW_NAME, self);
-	bool why = json_is_string(value(m, ROW_WHY));
+	bool local = self != NULL && reply_is(m, "name", self);
+	bool why = json_is_string(json_object_get(m, "why"));
 	char buf[CELL];
 	size_t i;
 
@@ -156,25 +135,25 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 		r->cell[i - 1][0] = '\0';
 	r->note[0] = '\0';
 	r->whole = r->lacks = false;
-	reply_string(value(m, ROW_NAME), r->cell[i++], CELL);
-	reply_string(value(m, ROW_STATE), r->cell[i++], CELL);
-	reply_string(value(m, ROW_OVERLAY), r->cell[i++], CELL);
+	reply_text(m, "name", r->cell[i++], CELL);
+	reply_text(m, "state", r->cell[i++], CELL);
+	reply_text(m, "overlay", r->cell[i++], CELL);
 	if (local) {
 		r->whole = true;
 		snprintf(r->cell[i], CELL, "%s (this host)",
 		    reply_text(m, "addr", buf, sizeof(buf)));
 	} else if (why) {
 		r->whole = true;
-		r->lacks = value_is(m, ROW_STATE, "alive");
+		r->lacks = reply_is(m, "state", "alive");
 		snprintf(r->cell[i], CELL, "no tunnel: %s",
-		    reply_string(value(m, ROW_WHY), buf, sizeof(buf)));
+		    reply_text(m, "why", buf, sizeof(buf)));
 	} else {
-		reply_string(value(m, ROW_ENDPOINT), r->cell[i], CELL);
+		reply_text(m, "endpoint", r->cell[i], CELL);
 		make_counters(m, r);
-		r->lacks = value_is(m, ROW_STATE, "alive") &&
-			   !json_is_integer(value(m, ROW_HANDSHAKE));
-		if (json_string_length(value(m, ROW_NOTE)) > 0)
-			reply_string(value(m, ROW_NOTE), r->note, CELL);
+		r->lacks = reply_is(m, "state", "alive") &&
+			   !json_is_integer(json_object_get(m, "handshake"));
+		if (json_string_length(json_object_get(m, "note")) > 0)
+			reply_text(m, "note", r->note, CELL);
 	}
 }
 

@@ -33,7 +33,7 @@
 #define REFRESH_TIME   1
 #define REFRESH_EVERY  (200 * US_PER_MS)
 
-enum what { NOTHING, STATUS, ROWS, GRAPH, KINDS, CHECK };
+enum what { NOTHING, STATUS, GRAPH, KINDS, CHECK };
 
 struct client {
 	TAILQ_ENTRY(client) entry;
@@ -119,7 +119,7 @@ control_refreshed(void)
 			continue;
 		if (doc[k] == NULL)
 			doc[k] = k == GRAPH ? ctl.ops->graph()
-					    : ctl.ops->status(k == ROWS);
+					    : ctl.ops->status();
 		say(c, doc[k]);
 	}
 	for (k = STATUS; k < KINDS; k++)
@@ -169,11 +169,7 @@ wait_for(struct client *c, enum what what)
 static void
 do_status(struct client *c)
 {
-	char next[sizeof("rows\n")] = "";
-
-	(void)evbuffer_copyout(
-	    bufferevent_get_input(c->bev), next, sizeof(next) - 1);
-	wait_for(c, strcmp(next, "rows\n") == 0 ? ROWS : STATUS);
+	wait_for(c, STATUS);
 }
 
 static void

@@ -5,11 +5,9 @@
  * The control socket, /run/wesher/<interface>.sock (SOCK_STREAM). The client
  * writes a command, one line of at most 512 bytes; the daemon answers with one
  * JSON object of at most 16 MiB, and closes. All but `monitor` must end within
- * 10 s.
+ * 10 s. Further lines are ignored: older commands send `rows`.
  *
- *   status   see JSON in wesher(8). If the line `rows` follows in the same write,
- *	      members may be arrays (status_row.h). It is no operand, which an
- *	      older daemon would refuse.
+ *   status   see JSON in wesher(8).
  *   monitor  events, one a line, until the client closes; see JSON in wesher(8).
  *	      8 such clients can connect, and 2 more of root's. A client that
  *	      reads nothing for 30 s is disconnected.
@@ -44,7 +42,7 @@
 /* The mesh behind the socket. */
 struct control_ops {
 	/* Documents, malloc'ed; NULL: no memory. */
-	char *(*status)(bool rows);
+	char *(*status)(void);
 	char *(*graph)(void);
 	char *(*hello)(void); /* the first line of `monitor` */
 	/* Ask for the kernel's counters. control_refreshed() must follow; after

@@ -32,9 +32,9 @@ wall_ms(void)
 }
 
 static char *
-status(bool rows)
+status(void)
 {
-	return mesh_status(op.mesh, op.now(), rows);
+	return mesh_status(op.mesh, op.now());
 }
 
 static char *

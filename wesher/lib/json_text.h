@@ -1,9 +1,6 @@
 #ifndef WESHER_LIB_JSON_TEXT_H
 #define WESHER_LIB_JSON_TEXT_H
 
-#include <stdbool.h>
-#include <stdio.h>
-
 #include <jansson.h>
 
 /*
@@ -14,8 +11,5 @@ json_t *json_text(const char *s);
 
 /* The same, and null for NULL. */
 json_t *json_text_or_null(const char *s);
-
-/* Write the same. False on error. */
-bool json_text_write(FILE *out, const char *s);
 
 #endif

@@ -123,8 +123,8 @@ void mesh_view(struct mesh *m, struct mesh_view *v);
 /* May STATS be sent? wesher-priv ends a process that sends it too early. */
 bool mesh_may_ask(const struct mesh *m);
 /* The documents of `wesher status` and `wesher status --graph` (control.h),
- * malloc'ed; NULL: no memory. rows: see status_row.h. */
-char *mesh_status(struct mesh *m, int64_t now, bool rows);
+ * malloc'ed; NULL: no memory. */
+char *mesh_status(struct mesh *m, int64_t now);
 char *mesh_graph(struct mesh *m, int64_t now);
 /* The page for Prometheus, malloc'ed; NULL: no memory. */
 char *mesh_metrics(struct mesh *m, size_t *len);

@@ -3,7 +3,6 @@
  * member's choice: json_text() makes them valid JSON, and the client escapes
  * them for the terminal.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -145,105 +144,65 @@ mesh_handshake_age(const struct mesh *m, const struct peer_view *v)
 	return age < 0 ? 0 : age;
 }
 
-/* Text as it is, then a value, which this takes. */
-static bool
-put_value(FILE *out, const char *before, json_t *value)
+static json_t *
+pubkey_or_null(const struct peer_view *v)
 {
-	bool ok = fputs(before, out) != EOF &&
-		  json_dumpf(value, out, JSON_COMPACT | JSON_ENCODE_ANY) == 0;
+	char key[BASE64_SIZE(WG_KEY_LEN)];
 
-	json_decref(value);
-	return ok;
+	if (!v->decoded || !v->meta.has_pubkey)
+		return json_null();
+	return json_string(sodium_bin2base64(
+	    key, sizeof(key), v->meta.pubkey, WG_KEY_LEN, BASE64));
 }
 
-/* Members are written without jansson's values, which take far longer. */
-struct writer {
-	FILE *out;
-	bool rows; /* status_row.h */
-	bool failed;
-	char next; /* what stands before the next value */
-};
-
-static void
-put_key(struct writer *w, const char *key)
+static json_t *
+admitted_or_null(const struct mesh *m, const struct member *mb)
 {
-	w->failed |= fputc_unlocked(w->next, w->out) == EOF;
-	w->next = ',';
-	if (!w->rows)
-		w->failed |= fprintf(w->out, "\"%s\":", key) < 0;
+	if (m->conf->admins.n == 0)
+		return json_null();
+	/* Signatures are slow to verify, and these were verified on arrival. */
+	if (m->conf->admission == ADMISSION_REQUIRE && mb->state < MEMBER_DEAD)
+		return json_true();
+	return json_boolean(admitted_member(m, mb));
 }
 
-static void
-put_json(struct writer *w, const char *key, json_t *value)
-{
-	put_key(w, key);
-	w->failed |= !put_value(w->out, "", value);
-}
-
-static void
-put_text(struct writer *w, const char *key, const char *text)
-{
-	put_key(w, key);
-	w->failed |= !json_text_write(w->out, text);
-}
-
-/* A negative one is null. */
-static void
-put_number(struct writer *w, const char *key, int64_t n)
-{
-	put_key(w, key);
-	w->failed |= (n < 0 ? fputs("null", w->out)
-			    : fprintf(w->out, "%" PRId64, n)) < 0;
-}
-
-static void
-put_tunnel(struct writer *w, const struct mesh *m, const struct peer_view *v)
-{
-	char buf[IPPORT_STRLEN];
-
-	put_text(w, "overlay",
-	    v->decoded && v->meta.overlay.len != 0
-		? ipaddr_str(&v->meta.overlay, buf)
-		: NULL);
-	put_text(w, "endpoint",
-	    v->why == PEER_OK && v->endpoint.ip.len != 0
-		? ipport_str(&v->endpoint, buf)
-		: NULL);
-	put_number(w, "handshake", mesh_handshake_age(m, v));
-	put_number(w, "rx", (int64_t)v->rx);
-	put_number(w, "tx", (int64_t)v->tx);
-}
-
-static void
-put_member(struct writer *w, const struct mesh *m, const struct member *mb)
+static json_t *
+member_doc(const struct mesh *m, const struct member *mb)
 {
 	const int64_t rtt = member_rtt(mb);
-	const struct member *by;
+	const struct member *relay;
 	struct peer_view v;
 	char buf[NOTE];
+	int64_t age;
 
 	peers_view(m->peers, mb, &v);
-	by = mesh_relay(m, &v);
-	w->next = w->rows ? '[' : '{';
-	put_text(w, "name", mb->name);
-	put_text(w, "state", member_state_name(mb->state));
-	if (!w->rows) {
-		put_json(
-		    w, "since", json_integer((m->now - mb->since) / US_PER_S));
-		put_json(w, "addr", ipport_or_null(&mb->at));
-	}
-	put_tunnel(w, m, &v);
-	put_json(w, "rtt",
-	    rtt < 0 ? json_null() : json_real((double)rtt / US_PER_MS));
-	if (!w->rows)
-		put_text(w, "dialect", dialect(&v));
-	put_text(w, "why", v.why == PEER_OK ? NULL : v.detail);
-	if (!w->rows)
-		put_json(w, "conflict", conflict_or_null(m, mb));
-	put_text(w, "note", note(m, mb, &mb->at, &v, buf));
-	put_text(w, "path", mesh_path(&v));
-	put_text(w, "relay", by != NULL ? by->name : NULL);
-	w->failed |= fputc(w->rows ? ']' : '}', w->out) == EOF;
+	relay = mesh_relay(m, &v);
+	age = mesh_handshake_age(m, &v);
+	/* clang-format off */
+	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "
+	    "so so sb sb}",
+	    "name", json_text(mb->name),
+	    "state", member_state_name(mb->state),
+	    "since", (json_int_t)((m->now - mb->since) / US_PER_S),
+	    "addr", ipport_or_null(&mb->at),
+	    "overlay", v.decoded ? addr_or_null(&v.meta.overlay) : json_null(),
+	    "endpoint",
+		v.why == PEER_OK ? ipport_or_null(&v.endpoint) : json_null(),
+	    "handshake", age < 0 ? json_null() : json_integer(age),
+	    "rx", (json_int_t)v.rx,
+	    "tx", (json_int_t)v.tx,
+	    "rtt", rtt < 0 ? json_null() : json_real((double)rtt / US_PER_MS),
+	    "dialect", dialect(&v),
+	    "why", json_text_or_null(v.why == PEER_OK ? NULL : v.detail),
+	    "conflict", conflict_or_null(m, mb),
+	    "note", json_text_or_null(note(m, mb, &mb->at, &v, buf)),
+	    "path", mesh_path(&v),
+	    "relay", json_text_or_null(relay != NULL ? relay->name : NULL),
+	    "pubkey", pubkey_or_null(&v),
+	    "admitted", admitted_or_null(m, mb),
+	    "behind_nat", mb->inside,
+	    "offers_relay", v.decoded && (v.meta.caps & META_RELAYS) != 0);
+	/* clang-format on */
 }
 
 static int
@@ -255,26 +214,32 @@ by_name(const void *a, const void *b)
 }
 
 /* The other members, by name. */
-static bool
-put_members(FILE *out, const struct mesh *m, bool rows)
+static json_t *
+members_doc(const struct mesh *m)
 {
-	const struct member_table *t = swim_members(m->swim);
-	struct member **sorted = calloc(t->n, sizeof(struct member *));
+	const struct member_table *t;
+	struct member **sorted;
+	json_t *list;
 	unsigned i, n = 0;
-	struct writer w = {.out = out, .rows = rows};
 
-	if (sorted == NULL)
-		return false;
+	if (m->swim == NULL)
+		return json_array();
+	t = swim_members(m->swim);
+	if ((sorted = calloc(t->n, sizeof(struct member *))) == NULL)
+		return NULL;
 	for (i = 0; i < t->n; i++)
 		if (!t->list[i]->is_self)
 			sorted[n++] = t->list[i];
 	qsort(sorted, n, sizeof(struct member *), by_name);
-	for (i = 0; !w.failed && i < n; i++) {
-		w.failed = i > 0 && fputc(',', out) == EOF;
-		put_member(&w, m, sorted[i]);
-	}
+	list = json_array();
+	for (i = 0; list != NULL && i < n; i++)
+		if (json_array_append_new(list, member_doc(m, sorted[i])) !=
+		    0) {
+			json_decref(list);
+			list = NULL;
+		}
 	free(sorted);
-	return !w.failed;
+	return list;
 }
 
 static json_t *
@@ -406,32 +371,21 @@ head_doc(struct mesh *m)
 }
 
 char *
-mesh_status(struct mesh *m, int64_t now, bool rows)
+mesh_status(struct mesh *m, int64_t now)
 {
 	char *text = NULL;
-	size_t len;
-	FILE *out = open_memstream(&text, &len);
-	json_t *head;
-	bool ok;
+	json_t *doc;
 
-	if (out == NULL)
-		return NULL;
 	m->now = now;
-	head = head_doc(m);
-	ok = fputc('{', out) != EOF &&
-	     json_dumpf(head, out, JSON_COMPACT | JSON_EMBED) == 0 &&
-	     put_value(out, ",\"reach\":", reach_doc(m)) &&
-	     put_value(out, ",\"cluster_key\":", key_doc(m)) &&
-	     put_value(out, ",\"admission\":", admission_doc(m)) &&
-	     put_value(out, ",\"sandbox\":", sandbox_doc(m)) &&
-	     put_value(out, ",\"refused\":", refused_doc(m)) &&
-	     put_value(out, ",\"mesh\":", count_doc(m)) &&
-	     fputs(",\"members\":[", out) != EOF &&
-	     (m->swim == NULL || put_members(out, m, rows)) &&
-	     fputs("]}", out) != EOF;
-	json_decref(head);
-	if (fclose(out) == 0 && ok)
-		return text;
-	free(text);
-	return NULL;
+	doc = head_doc(m);
+	if (json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
+	    json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
+	    json_object_set_new(doc, "admission", admission_doc(m)) == 0 &&
+	    json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
+	    json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
+	    json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
+	    json_object_set_new(doc, "members", members_doc(m)) == 0)
+		text = json_dumps(doc, JSON_COMPACT);
+	json_decref(doc);
+	return text;
 }
