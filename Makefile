@@ -60,18 +60,17 @@ A_COMMON = $(O)/libcommon.a
 A_PRIV = $(O)/libpriv.a
 A_WESHER = $(O)/libwesher.a
 
-# Unit tests by name: regress/unit/priv_*.c link libpriv, the others
-# libwesher; each is one cmocka program that speaks TAP.
-T_PRIV = $(patsubst regress/unit/%.c,$(O)/unit/%,$(wildcard regress/unit/priv_*.c))
-T_WESHER = $(patsubst regress/unit/%.c,$(O)/unit/%,$(filter-out \
-	regress/unit/priv_%.c,$(wildcard regress/unit/*.c)))
-# Of these the ones that use the simulator.
-T_HOSTS = $(addprefix $(O)/unit/,test_hostile_address test_hostile_self \
-	test_hostile_swim test_signed_mesh test_swim_cluster test_unconfirmed)
-
-# In these any allocation of ours can be made to fail: regress/unit/oom.h.
-T_OOM = $(addprefix $(O)/unit/,priv_faults test_overlay_addr test_mesh \
-	test_swim_oom test_state_oom)
+# Unit tests: each C file is one cmocka program that speaks TAP. Those of
+# regress/unit/priv link libpriv, the others libwesher.
+UNIT := $(wildcard regress/unit/*/*.c)
+unit = $(patsubst regress/%.c,$(O)/%,$(1))
+including = $(call unit,$(shell grep -lE 'include "regress/($(1))' $(UNIT)))
+T_PRIV = $(call unit,$(filter regress/unit/priv/%,$(UNIT)))
+T_WESHER = $(filter-out $(T_PRIV),$(call unit,$(UNIT)))
+# These run in the simulator.
+T_HOSTS := $(call including,sim/|unit/rig/forgery.h)
+# In these any allocation of ours can be made to fail.
+T_OOM := $(call including,unit/rig/oom.h)
 $(T_OOM): ALL_LDFLAGS += -Wl,--wrap=malloc -Wl,--wrap=calloc \
 	-Wl,--wrap=realloc -Wl,--wrap=reallocarray -Wl,--wrap=strdup \
 	-Wl,--wrap=strndup -Wl,--wrap=mmap -Wl,--wrap=mmap64
@@ -143,17 +142,17 @@ $(T_PRIV): $(O)/unit/%: $(O)/obj/regress/unit/%.o $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV) $(LD_TEST)
 
-$(filter-out $(T_HOSTS) %/test_swim_oom,$(T_WESHER)): $(O)/unit/%: \
+$(filter-out $(T_HOSTS),$(T_WESHER)): $(O)/unit/%: \
     $(O)/obj/regress/unit/%.o $(A_WESHER) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_TEST)
 
-$(T_HOSTS): $(O)/unit/%: $(O)/obj/regress/unit/%.o $(SIM_LIB) $(A_WESHER) \
-    $(A_PRIV) $(A_COMMON)
+$(filter-out $(T_OOM),$(T_HOSTS)): $(O)/unit/%: $(O)/obj/regress/unit/%.o \
+    $(SIM_LIB) $(A_WESHER) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_PRIV) $(LD_TEST)
 
-$(O)/unit/test_swim_oom: $(O)/obj/regress/unit/test_swim_oom.o \
+$(filter $(T_OOM),$(T_HOSTS)): $(O)/unit/%: $(O)/obj/regress/unit/%.o \
     $(SIM_LIB:$(O)/obj/%=$(O)/never-oom/%) $(A_WESHER) $(A_PRIV) $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_PRIV) $(LD_TEST)

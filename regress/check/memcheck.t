@@ -2,19 +2,20 @@
 # The unit programs under valgrind memcheck: no invalid access, no use of what was
 # never set, no lost memory. ALL=1 (make memcheck, check-long): each of them, built
 # with SANDBOX=no, some minutes; else those of the readers of what strangers send,
-# which enter no sandbox. test_exec_priv needs pidfd_open(2), which valgrind lacks.
+# which enter no sandbox. cli/exec_priv needs pidfd_open(2), which valgrind lacks.
 . "$(dirname "$0")/lib.sh"
 need valgrind
 D=$O
-names="test_msgpack test_message test_message_forms test_packet_captured
-    test_packet test_lzw test_seal test_node_meta test_privmsg
-    priv_args priv_resolv priv_logfwd test_addr test_check test_suspicion
-    test_broadcast_queue test_member test_merge priv_policy priv_wg"
+names="proto/msgpack proto/message proto/message_forms proto/packet_captured
+    proto/packet proto/lzw proto/seal proto/node_meta common/privmsg
+    priv/args priv/resolv priv/logfwd common/addr common/check swim/suspicion
+    swim/broadcast_queue swim/member swim/merge priv/policy priv/wg"
 if [ -n "${ALL:-}" ]; then
 	D=build-mem names=
-	for c in regress/unit/*.c; do
-		name=$(basename "$c" .c)
-		[ "$name" = test_exec_priv ] || names="$names $name"
+	for c in regress/unit/*/*.c; do
+		name=${c#regress/unit/}
+		name=${name%.c}
+		[ "$name" = cli/exec_priv ] || names="$names $name"
 	done
 fi
 [ "$D" = "$O" ] ||
@@ -23,6 +24,7 @@ fi
 export D OUT
 # shellcheck disable=SC2086
 printf '%s\n' $names | xargs -P "$(nproc)" -I{} sh -c '
+	mkdir -p "$OUT/${0%/*}"
 	start=$(date +%s)
 	timeout 1200 valgrind -q --error-exitcode=99 --leak-check=full \
 	    --errors-for-leak-kinds=definite,indirect \

@@ -8,7 +8,7 @@
  */
 #include <poll.h>
 
-#include "regress/unit/fake_kernel.h"
+#include "regress/unit/rig/fake_kernel.h"
 
 #include "common/log.h"
 #include "common/overlay.h"

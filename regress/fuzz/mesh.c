@@ -5,7 +5,7 @@
  * and with admission the cluster key has to stay.
  */
 #include "regress/fuzz/fuzz.h"
-#include "regress/unit/mesh_rig.h"
+#include "regress/unit/rig/mesh.h"
 
 static void
 on_new_key(const struct state *s)

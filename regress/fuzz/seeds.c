@@ -7,7 +7,7 @@
 
 #include <errno.h>
 
-#include "regress/unit/vec.h"
+#include "regress/unit/rig/vec.h"
 
 #include "wesher/proto/message.h"
 #include "wesher/proto/node_meta.h"

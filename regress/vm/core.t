@@ -2,7 +2,7 @@
 # Under a kernel with WireGuard, in one VM: the unit programs that need such a
 # kernel, then the scenarios that every release lives by. more.t has the others.
 cd "$(dirname "$0")/../.." || exit 1
-set -- build/unit/priv_wg_kernel build/unit/priv_sandbox regress/e2e/selftest \
+set -- build/unit/priv/wg_kernel build/unit/priv/sandbox regress/e2e/selftest \
     - regress/e2e/three -
 for s in cleartext restart readdress leave daemon kill9; do
 	set -- "$@" regress/e2e/$s

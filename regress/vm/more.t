@@ -12,7 +12,7 @@ for s in $twice outlive onepeer meddling portloop stale ipv6overlay confined san
     vpnports vpnrouting; do
 	set -- "$@" regress/e2e/$s
 done
-set -- "$@" regress/priv/start build/unit/priv_routing
+set -- "$@" regress/priv/start build/unit/priv/routing
 
 # Everything takes longer in there.
 export WESHER_TEST_REQUESTS=$((${WESHER_TEST_REQUESTS:-100000} / 5))

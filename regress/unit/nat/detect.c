@@ -1,0 +1,620 @@
+/*
+ * Does a host find out whether others reach it, and how does it answer others
+ * that ask? The test plays the members and the router.
+ */
+#include "regress/unit/rig/nat.h"
+
+#define WAIT   (400 * US_PER_MS) /* for calls */
+#define SETTLE US_PER_S /* before it asks again */
+
+/* Without NAT: such hosts always worked, by UDP or by TCP alone. */
+static void
+test_open_after_one_call(void **state)
+{
+	(void)state;
+	ask();
+	tell(question(0), 0, "192.0.2.1");
+	assert_int_equal(w.streams, 0);
+	call_tcp("192.0.2.2", number(question(0)));
+	assert_int_equal(w.streams, 1);
+	run_for(10 * US_PER_S, false);
+	assert_false(is_inside());
+}
+
+/* Behind NAT: the router may let in UDP for a port that was used before. */
+static void
+test_open_after_both_calls(void **state)
+{
+	uint32_t n;
+
+	(void)state;
+	ask();
+	n = number(question(0));
+	tell(question(0), 0, "198.51.100.1");
+	call_udp("192.0.2.2", n, "198.51.100.1");
+	call_udp("192.0.2.2", n, "198.51.100.1");
+	assert_int_equal(w.streams, 0);
+	call_tcp("192.0.2.2", n);
+	assert_int_equal(w.streams, 1);
+	assert_true(w.joining);
+	assert_false(is_inside());
+	assert_announced("192.0.2.1");
+}
+
+/* The calls may overtake the answer. */
+static void
+test_open_before_the_answer(void **state)
+{
+	uint32_t n;
+
+	(void)state;
+	ask();
+	n = number(question(0));
+	call_tcp("192.0.2.2", n);
+	call_udp("192.0.2.2", n, "192.0.2.1");
+	assert_int_equal(w.streams, 1);
+	tell(question(0), 0, "192.0.2.1");
+	run_for(10 * US_PER_S, false);
+	assert_false(is_inside());
+}
+
+/* It waits for 400 ms and the round trip. */
+static void
+test_inside_without_calls(void **state)
+{
+	char buf[IPADDR_STRLEN];
+	struct mesh_view v;
+
+	(void)state;
+	ask();
+	run_for(150 * US_PER_MS, false);
+	tell(question(0), 0, "198.51.100.1");
+	run_for(WAIT + 149 * US_PER_MS, false);
+	assert_int_equal(w.streams, 0);
+	run_for(US_PER_MS, false);
+	assert_true(is_inside());
+	mesh_view(w.mesh, &v);
+	assert_announced(ipaddr_str(&v.overlay, buf));
+	assert_int_equal(w.streams, 1);
+	assert_true(w.joining);
+}
+
+static void
+test_inside_with_one_kind_of_call(void **state)
+{
+	bool *tcp = *state;
+	uint32_t n;
+
+	ask();
+	n = number(question(0));
+	tell(question(0), 0, "198.51.100.1");
+	if (*tcp)
+		call_tcp("192.0.2.2", n);
+	else
+		call_udp("192.0.2.2", n, "198.51.100.1");
+	run_for(WAIT, false);
+	assert_true(is_inside());
+}
+
+static int
+setup_tcp(void **state)
+{
+	static bool tcp = true;
+
+	(void)setup(state);
+	*state = &tcp;
+	return 0;
+}
+
+static int
+setup_udp(void **state)
+{
+	static bool tcp = false;
+
+	(void)setup(state);
+	*state = &tcp;
+	return 0;
+}
+
+static void
+test_no_answer_no_join(void **state)
+{
+	(void)state;
+	ask();
+	run_for(US_PER_S, false);
+	mesh_failed(w.mesh, w.now, question(0)->id, "connection refused");
+	assert_int_equal(w.streams, 0);
+	assert_false(is_inside());
+	run_for(60 * US_PER_S, false);
+	resolved("192.0.2.2");
+	assert_int_equal(w.nquestions, 2);
+}
+
+/* A member of an older release does not call. The join waits for the answers of
+ * others, but not for long. */
+static void
+test_old_members_are_joined_after_a_second(void **state)
+{
+	(void)state;
+	ask_both("192.0.2.1");
+	tell_nothing(question(1));
+	run_for(US_PER_S - 1, false);
+	assert_int_equal(w.streams, 0);
+	run_for(1, false);
+	assert_int_equal(w.streams, 1);
+	assert_int_equal(w.to2, question(1)->to.ip.b[3] == 2);
+	run_for(30 * US_PER_S, false);
+	assert_false(is_inside());
+	assert_announced("192.0.2.1");
+}
+
+static void
+test_an_old_member_alone_is_joined_at_once(void **state)
+{
+	(void)state;
+	ask();
+	tell_nothing(question(0));
+	assert_int_equal(w.streams, 1);
+	assert_false(is_inside());
+}
+
+/* It would only call the host dead. */
+static void
+test_an_inside_host_joins_no_old_members(void **state)
+{
+	(void)state;
+	ask_both("192.0.2.1");
+	tell(question(0), 0, "198.51.100.1");
+	run_for(WAIT, false);
+	assert_true(is_inside());
+	tell_nothing(question(1));
+	run_for(US_PER_S, false);
+	assert_int_equal(w.streams, 1);
+	assert_int_equal(w.stream_to.ip.b[3], question(0)->to.ip.b[3]);
+}
+
+/* It sees no more than this host does. */
+static void
+test_the_answer_of_an_inside_member_decides_nothing(void **state)
+{
+	(void)state;
+	ask();
+	tell(question(0), INSIDE, "198.51.100.1");
+	assert_int_equal(w.streams, 1);
+	run_for(60 * US_PER_S, false);
+	assert_false(is_inside());
+	assert_announced("192.0.2.1");
+}
+
+static void
+test_the_operator_decides(void **state)
+{
+	(void)state;
+	ipaddr_parse("203.0.113.5", &w.conf.advertise_addr);
+	seed("seed");
+	up(0);
+	resolved("192.0.2.2");
+	assert_int_equal(w.nquestions, 0);
+	assert_int_equal(w.streams, 1);
+	net("192.0.2.7", "");
+	run_for(60 * US_PER_S, false);
+	assert_int_equal(w.nquestions, 0);
+	assert_false(is_inside());
+	assert_announced("203.0.113.5");
+}
+
+static void
+test_a_bound_address_decides(void **state)
+{
+	(void)state;
+	ipaddr_parse("192.0.2.1", &w.conf.bind_addr);
+	seed("seed");
+	up(0);
+	resolved("192.0.2.2");
+	assert_int_equal(w.nquestions, 0);
+	assert_int_equal(w.streams, 1);
+	assert_false(is_inside());
+}
+
+/* A cloud's router forwards everything to this host. */
+static void
+test_announced_where_others_see_it(void **state)
+{
+	(void)state;
+	ask_at("192.168.1.1");
+	reach("198.51.100.1");
+	assert_false(is_inside());
+	assert_announced("198.51.100.1");
+}
+
+/* Packets get lost: an open host asks twice before it becomes an inside one. */
+static void
+test_asks_again_after_a_change_of_the_network(void **state)
+{
+	(void)state;
+	be_open();
+	net("192.0.2.9", "");
+	live_for(SETTLE);
+	assert_int_equal(w.nquestions, 2);
+	assert_int_not_equal(number(question(0)), number(question(1)));
+	tell(question(0), 0, "198.51.100.1");
+	live_for(WAIT);
+	assert_false(is_inside());
+	live_for(SETTLE);
+	assert_int_equal(w.nquestions, 3);
+	tell(question(0), 0, "198.51.100.1");
+	live_for(WAIT - 1);
+	assert_false(is_inside());
+	live_for(3 * US_PER_S);
+	assert_true(is_inside());
+}
+
+/* A lost call is forgotten once both have come. */
+static void
+test_one_doubt_is_forgotten(void **state)
+{
+	unsigned round;
+
+	(void)state;
+	be_open();
+	for (round = 0; round < 3; round++) {
+		net(round & 1 ? "192.0.2.1" : "192.0.2.9", "");
+		live_for(SETTLE);
+		tell(question(0), 0, "192.0.2.9");
+		live_for(WAIT + SETTLE);
+		assert_int_equal(w.nquestions, 3 + 2 * round);
+		reach("192.0.2.9");
+		live_for(60 * US_PER_S);
+		assert_int_equal(w.nquestions, 3 + 2 * round);
+		assert_false(is_inside());
+	}
+}
+
+/* Without an answer it asks another member later. */
+static void
+test_a_question_that_fails_is_repeated(void **state)
+{
+	(void)state;
+	be_open();
+	net("192.0.2.9", "");
+	live_for(SETTLE);
+	mesh_failed(w.mesh, w.now, question(0)->id, "timeout");
+	live_for(20 * US_PER_S - 1);
+	assert_int_equal(w.nquestions, 2);
+	live_for(1);
+	assert_int_equal(w.nquestions, 3);
+	assert_false(is_inside());
+}
+
+/* The sandbox allows no TCP to members: this host stays what it was. */
+static void
+test_asks_nobody_without_tcp(void **state)
+{
+	(void)state;
+	be_open();
+	w.confined = true;
+	net("192.0.2.9", "");
+	live_for(60 * US_PER_S);
+	assert_int_equal(w.nquestions, 1);
+	assert_false(is_inside());
+}
+
+/* A neighbour behind the same router reaches this host, and a public member may
+ * not. */
+static void
+test_asks_the_first_public_member(void **state)
+{
+	static const uint8_t near[4] = {192, 168, 1, 2};
+	uint8_t meta[META_MAX];
+
+	(void)state;
+	w.unreached = true;
+	w.caps[2] = w.caps[3] = SEES;
+	seed("seed");
+	up_at("192.168.1.1", 0);
+	resolved("192.168.1.2");
+	reach("192.168.1.1");
+	say("node2", near, 1, meta, node_meta(&two[0], meta), near);
+	live_for(60 * US_PER_S);
+	assert_int_equal(w.nquestions, 1);
+	alive(&two[1]);
+	live_for(SETTLE);
+	assert_int_equal(w.nquestions, 2);
+	assert_int_equal(question(0)->to.ip.b[3], 3);
+}
+
+/* An inside host looks again, less and less often: a port may be forwarded by now,
+ * or all calls were lost. */
+static void
+test_an_inside_host_becomes_open(void **state)
+{
+	(void)state;
+	be_inside();
+	live_for(600 * US_PER_S);
+	assert_int_equal(w.nquestions, 6);
+	reach("192.0.2.1");
+	live_for(33 * US_PER_S);
+	assert_false(is_inside());
+	assert_announced("192.0.2.1");
+}
+
+/* Nobody was there when it wanted to ask. */
+static void
+test_an_inside_host_asks_later(void **state)
+{
+	unsigned before;
+
+	(void)state;
+	be_inside();
+	run_for(700 * US_PER_S, true);
+	alive(&(struct node){"node2", 2, 1, 9, MSG_S_ALIVE});
+	live_for(10 * US_PER_S);
+	before = w.nquestions;
+	live_for(600 * US_PER_S);
+	assert_int_equal(w.nquestions, before + 1);
+}
+
+/* Members cannot call back an inside host that lost them all. It looks every 10 s
+ * whether they answer, and else joins one. */
+static void
+test_an_inside_host_without_answers_joins_again(void **state)
+{
+	int64_t decided = w.now + WAIT;
+	unsigned i, before, joins = 0;
+
+	(void)state;
+	be_inside();
+	for (i = 1; i <= 10; i++) {
+		run_for(decided + i * 10 * US_PER_S - 1 - w.now, true);
+		before = w.streams;
+		w.joining = false;
+		run_for(1, true);
+		joins += w.streams > before && w.joining;
+		assert_true(i > 1 || joins == 0);
+	}
+	assert_true(joins > 0);
+}
+
+/* None of these calls counts, nor changes where this host is announced. */
+static void
+test_odd_calls(void **state)
+{
+	static const uint8_t bad[][8] = {{'w', 'R'}, {'w', 'R', 0},
+	    {'w', 'X', 0, 192, 0, 2, 1}, {'w', 'R', 0, 192, 0, 2}};
+	static const uint8_t len[] = {2, 3, 7, 6};
+	struct ipport from = at("192.0.2.2", 7946);
+	uint8_t buf[100];
+	uint32_t n;
+	unsigned i;
+
+	(void)state;
+	ask();
+	n = number(question(0));
+	tell(question(0), 0, "198.51.100.1");
+	for (i = 0; i < sizeof(len); i++) {
+		struct msg_ack a = {.seqno = n, .payload = {bad[i], len[i]}};
+
+		(void)mesh_packet(w.mesh, w.now, &from, buf,
+		    (size_t)msg_put_ack(buf, sizeof(buf), &a));
+	}
+	call_udp("192.0.2.2", n + 1, "198.51.100.1");
+	call_tcp("192.0.2.2", n);
+	run_for(WAIT, false);
+	assert_true(is_inside());
+}
+
+static void
+test_odd_streams(void **state)
+{
+	struct ipport from = at("192.0.2.2", 7946);
+	struct msg_ping p = {0};
+	uint32_t n;
+
+	(void)state;
+	ask();
+	n = number(question(0));
+	tell(question(0), 0, "198.51.100.1");
+	call_udp("192.0.2.2", n, "198.51.100.1");
+	call_tcp("192.0.2.2", n + 1);
+	p.seqno = n;
+	p.node = (struct slice){(const uint8_t *)"self", 4};
+	assert_true(request(&from, &p, NULL));
+	run_for(WAIT, false);
+	assert_true(is_inside());
+}
+
+/* The same of an ordinary ping by TCP, which every member answers. */
+static void
+test_calls_that_nobody_awaits(void **state)
+{
+	uint32_t n;
+
+	(void)state;
+	be_open();
+	n = number(question(0));
+	call_udp("192.0.2.3", n + 1, "203.0.113.9");
+	call_tcp("192.0.2.3", n + 1);
+	net("192.0.2.1", "192.0.2.9");
+	live_for(60 * US_PER_S);
+	assert_announced("192.0.2.1");
+}
+
+static const struct msg_ping asks = {.seqno = 77, .src_port = 7000};
+
+/* The host that asks is called where its stream came from, whatever it says. */
+static void
+test_calls_back_who_asks(void **state)
+{
+	static const uint8_t victim[4] = {203, 0, 113, 7};
+	struct ipport from = at("198.51.100.7", 40000),
+		      to = at("198.51.100.7", 7000);
+	struct msg_ping p = asks;
+	struct sent reply;
+	struct msg_ack a;
+	unsigned i;
+
+	(void)state;
+	up(0);
+	p.src_addr = (struct slice){victim, 4};
+	assert_true(request(&from, &p, &reply));
+	assert_int_equal(reply.msg[0], MSG_ACK);
+	assert_int_equal(msg_get_ack(reply.msg + 1, reply.len - 1, &a), 0);
+	assert_int_equal(a.seqno, 77);
+	assert_int_equal(a.payload.len, 7);
+	assert_memory_equal(a.payload.p, "wR\0\xc6\x33\x64\x07", 7);
+	assert_int_equal(w.ncalls, 2);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(ipport_cmp(&w.calls[i].to, &to), 0);
+		assert_int_equal(w.calls[i].len, reply.len);
+		assert_memory_equal(w.calls[i].msg, reply.msg, reply.len);
+	}
+	assert_int_equal(w.ncalled_back, 1);
+	assert_int_equal(ipport_cmp(&w.called_back.to, &to), 0);
+	assert_int_equal(number(&w.called_back), 77);
+	/* What it answers tells nothing about this host. */
+	tell(&w.called_back, 0, "198.51.100.1");
+	run_for(2000 * US_PER_S, true);
+	assert_false(is_inside());
+	assert_int_equal(w.ncalls, 2);
+	assert_int_equal(w.ncalled_back, 1);
+}
+
+/* At most 40 bytes each, whatever the question has. */
+static void
+test_calls_are_small(void **state)
+{
+	struct ipport from = at("2001:db8::7", 40000);
+	struct sent reply;
+
+	(void)state;
+	up(0);
+	assert_true(request(&from, &asks, &reply));
+	assert_int_equal(w.ncalls, 2);
+	assert_in_range(reply.len, 1, 40);
+	assert_in_range(w.calls[1].len, 1, 40);
+	assert_in_range(w.called_back.len, 1, 40);
+}
+
+static void
+test_an_inside_host_calls_nobody(void **state)
+{
+	struct ipport from = at("198.51.100.7", 40000);
+	struct sent reply;
+	struct msg_ack a;
+
+	(void)state;
+	be_inside();
+	assert_true(request(&from, &asks, &reply));
+	assert_int_equal(msg_get_ack(reply.msg + 1, reply.len - 1, &a), 0);
+	assert_memory_equal(a.payload.p, "wR\1", 3);
+	assert_int_equal(w.ncalls, 0);
+	assert_int_equal(w.ncalled_back, 0);
+}
+
+/* The sandbox allows no TCP there: it still calls by UDP. */
+static void
+test_calls_without_tcp(void **state)
+{
+	struct ipport from = at("198.51.100.7", 40000);
+	struct msg_ping p = asks;
+
+	(void)state;
+	up(0);
+	w.confined = true;
+	p.src_port = 7946;
+	assert_true(request(&from, &p, NULL));
+	assert_int_equal(w.ncalls, 2);
+	assert_int_equal(w.ncalled_back, 0);
+}
+
+/* The calls of a member that can tell may still come. */
+static void
+test_old_members_wait_for_the_decision(void **state)
+{
+	(void)state;
+	ask_both("192.0.2.1");
+	tell_nothing(question(1));
+	tell(question(0), 0, "198.51.100.1");
+	assert_int_equal(w.streams, 0);
+	run_for(WAIT, false);
+	assert_true(is_inside());
+	assert_int_equal(w.streams, 1);
+	assert_int_equal(w.stream_to.ip.b[3], question(0)->to.ip.b[3]);
+}
+
+/* Nor does it change where this host is announced. */
+static void
+test_an_inside_member_does_not_tell_the_address(void **state)
+{
+	char from[IPADDR_STRLEN];
+	const struct sent *q;
+
+	(void)state;
+	ask_both("192.168.1.1");
+	q = question(1);
+	ipaddr_str(&q->to.ip, from);
+	tell(q, 0, "198.51.100.1");
+	call_udp(from, number(q), "198.51.100.1");
+	tell(question(0), INSIDE, "203.0.113.66");
+	call_tcp(from, number(q));
+	run_for(5 * US_PER_S, false);
+	assert_announced("198.51.100.1");
+}
+
+/* A hostile member is asked, and tells another host's address. */
+static void
+test_a_public_host_keeps_its_address(void **state)
+{
+	(void)state;
+	be_open();
+	net("192.0.2.9", "");
+	live_for(SETTLE);
+	reach("203.0.113.66");
+	live_for(5 * US_PER_S);
+	assert_announced("192.0.2.9");
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(test_open_after_one_call),
+	    TEST(test_open_after_both_calls),
+	    TEST(test_open_before_the_answer),
+	    TEST(test_inside_without_calls),
+	    cmocka_unit_test_setup_teardown(
+		test_inside_with_one_kind_of_call, setup_tcp, teardown),
+	    cmocka_unit_test_setup_teardown(
+		test_inside_with_one_kind_of_call, setup_udp, teardown),
+	    TEST(test_no_answer_no_join),
+	    TEST(test_old_members_are_joined_after_a_second),
+	    TEST(test_an_old_member_alone_is_joined_at_once),
+	    TEST(test_an_inside_host_joins_no_old_members),
+	    TEST(test_the_answer_of_an_inside_member_decides_nothing),
+	    TEST(test_the_operator_decides),
+	    TEST(test_a_bound_address_decides),
+	    TEST(test_announced_where_others_see_it),
+	    TEST(test_asks_again_after_a_change_of_the_network),
+	    TEST(test_one_doubt_is_forgotten),
+	    TEST(test_a_question_that_fails_is_repeated),
+	    TEST(test_asks_nobody_without_tcp),
+	    TEST(test_asks_the_first_public_member),
+	    TEST(test_an_inside_host_becomes_open),
+	    TEST(test_an_inside_host_asks_later),
+	    TEST(test_an_inside_host_without_answers_joins_again),
+	    TEST(test_odd_calls),
+	    TEST(test_odd_streams),
+	    TEST(test_calls_that_nobody_awaits),
+	    TEST(test_calls_back_who_asks),
+	    TEST(test_calls_are_small),
+	    TEST(test_an_inside_host_calls_nobody),
+	    TEST(test_calls_without_tcp),
+	    TEST(test_old_members_wait_for_the_decision),
+	    TEST(test_an_inside_member_does_not_tell_the_address),
+	    TEST(test_a_public_host_keeps_its_address),
+	};
+
+	return cmocka_run_group_tests_name("reach", tests, NULL, NULL);
+}

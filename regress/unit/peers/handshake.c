@@ -1,0 +1,179 @@
+/*
+ * The handshakes of an inside host with open members, which cannot begin them.
+ */
+#include "regress/unit/rig/peers.h"
+
+#define MS US_PER_MS
+
+/* An open member that has not answered this host yet. */
+static struct member *
+new_member(void)
+{
+	struct member *m = member("node2", 2, true);
+
+	m->sees = true;
+	m->answered = false;
+	update(m, PEERS_JOINING);
+	answer(0);
+	return m;
+}
+
+/* The member sets its own end when it hears of this host. */
+static void
+test_announces_itself_first(void **state)
+{
+	struct member *m = new_member();
+
+	(void)state;
+	assert_int_equal(w.nasked, 1);
+	assert_true(is_passive(&w.asked[0]));
+	assert_true(w.asked[0].set.flags & PRIV_PEER_KEEPALIVE);
+	run_for(40 * MS, m, 0, 0);
+	assert_int_equal(w.announced, 1);
+	run_for(500 * MS, m, 0, 0);
+	assert_int_equal(w.announced, 2);
+	run_for(60 * US_PER_S, m, 0, 0);
+	assert_int_equal(w.announced, 4);
+	assert_int_equal(w.nasked, 1);
+	assert_int_equal(w.triggers, 0);
+	drop(m);
+}
+
+/* WireGuard's own retries take 5 s. */
+static void
+test_begins_when_the_member_has_answered(void **state)
+{
+	static const int64_t gap[] = {0, 500 * MS, 1000 * MS, 2000 * MS};
+	struct member *m = new_member();
+	int64_t begun;
+	unsigned i;
+
+	(void)state;
+	run_for(100 * MS, m, 0, 0);
+	m->answered = true;
+	peers_answered(w.peers, w.now, m);
+	begun = w.now + 40 * MS;
+	run_for(60 * US_PER_S, m, 0, 0);
+	assert_int_equal(w.nasked, 5);
+	for (i = 1; i < 5; i++) {
+		assert_false(is_passive(&w.asked[i]));
+		assert_true(is_reset(&w.asked[i]));
+		begun += gap[i - 1];
+		/* the kernel's counters take a moment */
+		assert_in_range(w.asked[i].at - begun, 0, 250 * MS);
+		begun = w.asked[i].at;
+	}
+	drop(m);
+}
+
+/* How often does it announce itself to a member whose tunnel works? */
+static unsigned
+announced_after_handshake(void)
+{
+	struct member *m = new_member();
+	unsigned before;
+
+	run_for(100 * MS, m, 0, 0);
+	before = w.announced;
+	m->answered = true;
+	peers_answered(w.peers, w.now, m);
+	run_for(60 * US_PER_S, m, WALL, 100);
+	assert_int_equal(w.nasked, 2);
+	drop(m);
+	return w.announced - before;
+}
+
+/* With each answer the member tells where it sees this host. */
+static void
+test_asks_where_it_is_seen(void **state)
+{
+	(void)state;
+	outer.at.ip.len = 0;
+	assert_in_range(announced_after_handshake(), 7, 8);
+}
+
+static void
+test_knows_where_it_is_seen(void **state)
+{
+	(void)state;
+	assert_int_equal(announced_after_handshake(), 0);
+}
+
+/* wesher-priv has not set the member's new port yet. */
+static void
+test_waits_for_the_tunnel(void **state)
+{
+	struct member *m = new_member();
+	struct meta meta;
+
+	(void)state;
+	m->answered = true;
+	decode(m, &meta);
+	meta.has_wgport = true;
+	meta.wgport = 7;
+	announce(m, &meta);
+	update(m, PEERS_GOSSIP);
+	assert_int_equal(w.nasked, 2);
+	w.now += US_PER_S;
+	peers_tick(w.peers, w.now);
+	assert_int_equal(w.nasked, 2);
+	run_for(60 * US_PER_S, m, 0, 0);
+	assert_int_equal(w.nasked, 2);
+	answer(0);
+	run_for(60 * US_PER_S, m, 0, 0);
+	assert_true(w.nasked > 2);
+	assert_false(is_passive(&w.asked[2]));
+	drop(m);
+}
+
+/* It knows no inside members, and would call this host dead. */
+static void
+test_no_tunnel_to_an_old_member(void **state)
+{
+	struct member *m = member("node2", 2, true);
+
+	(void)state;
+	update(m, PEERS_DIRECT);
+	assert_int_equal(w.nasked, 0);
+	assert_int_equal(why(m), PEER_BLIND);
+	m->sees = true;
+	update(m, PEERS_DIRECT);
+	assert_int_equal(w.nasked, 1);
+	answer(0);
+	assert_int_equal(why(m), PEER_OK);
+	drop(m);
+}
+
+/* This host was taken for an inside one: nothing else has to happen. */
+static void
+test_an_old_member_gets_a_tunnel_when_this_host_is_open(void **state)
+{
+	struct member *m = member("node2", 2, false);
+
+	(void)state;
+	update(m, PEERS_DIRECT);
+	assert_int_equal(why(m), PEER_BLIND);
+	peers_set_inside(w.peers, w.now, false);
+	assert_int_equal(w.nasked, 1);
+	answer(0);
+	assert_int_equal(why(m), PEER_OK);
+	drop(m);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup_inside, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(test_announces_itself_first),
+	    TEST(test_begins_when_the_member_has_answered),
+	    TEST(test_asks_where_it_is_seen),
+	    TEST(test_knows_where_it_is_seen),
+	    TEST(test_waits_for_the_tunnel),
+	    TEST(test_no_tunnel_to_an_old_member),
+	    TEST(test_an_old_member_gets_a_tunnel_when_this_host_is_open),
+	};
+
+	return cmocka_run_group_tests_name("handshake", tests, NULL, NULL);
+}

@@ -1,0 +1,99 @@
+/*
+ * wesher-priv's system call filters for other architectures, in readable form,
+ * compared with the reviewed files. test_sandbox_syscalls.c does the same for
+ * the gossip process.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "priv/sandbox.h"
+#include "regress/unit/rig/pfc.h"
+
+/* Numbers that are easy to find in the file. */
+static const struct sandbox box = {.child = 4242,
+    .etc = 1001,
+    .resolv = 1002,
+    .resolv_to = 1003,
+    .syslog = 1004,
+    .uapi = 1005};
+
+static void
+compare(uint32_t arch, const char *name)
+{
+#if defined(__x86_64__)
+	assert_true(pfc_same(sandbox_filter(arch, &box), name));
+#else
+	(void)arch;
+	print_message("# %s holds the flags of open(2) on x86_64\n", name);
+	skip();
+#endif
+}
+
+static void
+test_aarch64(void **state)
+{
+	(void)state;
+	compare(SCMP_ARCH_AARCH64, "wesher-priv.aarch64");
+}
+
+static void
+test_i386(void **state)
+{
+	(void)state;
+	compare(SCMP_ARCH_X86, "wesher-priv.i386");
+}
+
+static void
+test_arm(void **state)
+{
+	(void)state;
+	compare(SCMP_ARCH_ARM, "wesher-priv.arm");
+}
+
+static void
+test_s390x(void **state)
+{
+	(void)state;
+	compare(SCMP_ARCH_S390X, "wesher-priv.s390x");
+}
+
+static void
+test_x86_64(void **state)
+{
+	(void)state;
+	compare(SCMP_ARCH_X86_64, "wesher-priv.x86_64");
+}
+
+/* A wesher-priv with fewer duties gets fewer system calls. */
+static void
+test_without_files(void **state)
+{
+	struct sandbox s = box;
+
+	(void)state;
+	s.etc = s.resolv = s.syslog = s.uapi = -1;
+#if defined(__x86_64__)
+	assert_true(pfc_same(sandbox_filter(SCMP_ARCH_AARCH64, &s),
+	    "wesher-priv.aarch64.least"));
+#else
+	skip();
+#endif
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_aarch64),
+	    cmocka_unit_test(test_i386),
+	    cmocka_unit_test(test_arm),
+	    cmocka_unit_test(test_s390x),
+	    cmocka_unit_test(test_x86_64),
+	    cmocka_unit_test(test_without_files),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

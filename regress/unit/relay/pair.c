@@ -1,0 +1,266 @@
+/*
+ * Who may send through a port of the relay, and how much: with a clock of the
+ * test's own.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "common/clock.h"
+#include "wesher/relay/pair.h"
+#include "regress/unit/rig/wireguard_msg.h"
+
+static struct relay_pair p;
+static int64_t now;
+static struct ipaddr ip[3];
+
+static int
+begin(void **state)
+{
+	(void)state;
+	ipaddr_parse("192.0.2.1", &ip[0]);
+	ipaddr_parse("2001:db8::2", &ip[1]);
+	ipaddr_parse("198.51.100.3", &ip[2]);
+	now = 1000 * US_PER_S;
+	relay_pair_set(&p, &ip[0], &ip[1], now);
+	return 0;
+}
+
+/* The side to which a message counts. */
+static int
+says(const struct ipaddr *from, uint16_t port, uint8_t type, uint32_t own,
+    uint32_t other)
+{
+	const struct ipport at = {*from, port};
+	uint8_t msg[2048];
+
+	return relay_sender(
+	    &p, &at, msg, wireguard_msg(msg, type, own, other, 0), now);
+}
+
+static void
+test_shapes(void **state)
+{
+	static const struct {
+		uint8_t type;
+		size_t len;
+		bool good;
+	} t[] = {{1, 148, true}, {1, 147, false}, {1, 149, false},
+	    {2, 92, true}, {2, 148, false}, {3, 64, true}, {3, 80, false},
+	    {4, 32, true}, {4, 31, false}, {4, 16, false}, {4, 48, true},
+	    {4, 50, false}, {4, 1452, true}, {4, 0, false}, {0, 148, false},
+	    {5, 64, false}, {255, 1452, false}};
+	const struct ipport from = {ip[0], 5};
+	uint8_t msg[1500];
+	size_t i, k;
+
+	(void)state;
+	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+		memset(msg, 0, sizeof(msg));
+		msg[0] = t[i].type;
+		assert_int_equal(relay_sender(&p, &from, msg, t[i].len, now),
+		    t[i].good ? 0 : -1);
+		for (k = 1; k < 4; k++) {
+			msg[k] = 1;
+			assert_int_equal(
+			    relay_sender(&p, &from, msg, t[i].len, now), -1);
+			msg[k] = 0;
+		}
+	}
+}
+
+static void
+test_addresses(void **state)
+{
+	const struct ipaddr none = {0};
+
+	(void)state;
+	assert_int_equal(says(&ip[1], 7, INITIATION, 1, 0), 1);
+	assert_int_equal(says(&ip[0], 7, INITIATION, 2, 0), 0);
+	assert_int_equal(says(&ip[2], 7, INITIATION, 3, 0), -1);
+	assert_int_equal(says(&ip[0], 0, INITIATION, 4, 0), -1);
+	relay_pair_set(&p, &none, &none, now);
+	assert_int_equal(says(&ip[0], 7, INITIATION, 5, 0), -1);
+}
+
+/* A tunnel between the ports 10 and 20 with the numbers 100 and 200. */
+static void
+tunnel(void)
+{
+	assert_int_equal(says(&ip[0], 10, INITIATION, 99, 0), 0);
+	assert_int_equal(says(&ip[1], 20, INITIATION, 200, 0), 1);
+	assert_int_equal(says(&ip[0], 10, RESPONSE, 100, 200), 0);
+}
+
+static void
+moves(void)
+{
+	tunnel();
+	/* Of a forger, who does not know the numbers. */
+	assert_int_equal(says(&ip[0], 11, DATA, 0, 201), -1);
+	assert_int_equal(says(&ip[0], 11, DATA, 0, 0), -1);
+	assert_int_equal(says(&ip[0], 11, INITIATION, 200, 0), -1);
+	assert_int_equal(p.side[0].port, 10);
+	/* A NAT has changed its mapping, of one side and of the other. */
+	assert_int_equal(says(&ip[0], 12, DATA, 0, 200), 0);
+	assert_int_equal(p.side[0].port, 12);
+	assert_int_equal(says(&ip[1], 22, DATA, 0, 100), 1);
+	assert_int_equal(p.side[1].port, 22);
+	/* The same during a new handshake. */
+	assert_int_equal(says(&ip[1], 22, INITIATION, 300, 0), 1);
+	assert_int_equal(says(&ip[0], 13, DATA, 0, 200), 0);
+	assert_int_equal(says(&ip[0], 14, RESPONSE, 101, 300), 0);
+	/* The side begins anew at another port, once the old one is silent. */
+	now += 10 * US_PER_S;
+	assert_int_equal(says(&ip[1], 22, DATA, 0, 101), 1);
+	assert_int_equal(says(&ip[0], 15, INITIATION, 500, 0), -1);
+	now += 6 * US_PER_S;
+	assert_int_equal(says(&ip[0], 15, INITIATION, 500, 0), 0);
+	assert_int_equal(p.side[0].port, 15);
+	assert_int_equal(p.side[1].port, 22);
+}
+
+static void
+test_moves(void **state)
+{
+	(void)state;
+	moves();
+}
+
+/* Two hosts behind one address are told apart by their ports. */
+static void
+test_one_address(void **state)
+{
+	(void)state;
+	ip[1] = ip[0];
+	relay_pair_set(&p, &ip[0], &ip[1], now);
+	moves();
+	/* Of two silent sides the one that was it for longer. */
+	now += 20 * US_PER_S;
+	assert_int_equal(says(&ip[0], 15, DATA, 0, 300), 0);
+	now += 20 * US_PER_S;
+	assert_int_equal(says(&ip[0], 30, INITIATION, 600, 0), 1);
+	assert_int_equal(says(&ip[0], 31, INITIATION, 700, 0), 0);
+	assert_int_equal(says(&ip[0], 32, INITIATION, 800, 0), -1);
+}
+
+/* ---- limits */
+
+#define PAIRS 10
+#define LEN   1452
+
+/* Each pair offers so many bytes a second, for 20 s. What passed is in got. */
+static uint64_t
+offer(struct relay_limits *l, const uint32_t rate[PAIRS], uint64_t got[PAIRS])
+{
+	struct relay_pair pairs[PAIRS] = {0};
+	uint64_t sent[PAIRS] = {0}, sum = 0;
+	int64_t us;
+	unsigned i;
+
+	l->pairs = PAIRS;
+	memset(got, 0, PAIRS * sizeof(got[0]));
+	/* Always in the same order, as a busy relay may find them. */
+	for (us = 0; us < 20 * US_PER_S; us += 100)
+		for (i = 0; i < PAIRS; i++)
+			while (sent[i] * US_PER_S < (uint64_t)us * rate[i]) {
+				sent[i] += LEN;
+				if (relay_within_limits(
+					l, &pairs[i], LEN, now + us))
+					got[i] += LEN;
+			}
+	for (i = 0; i < PAIRS; i++)
+		sum += got[i];
+	now += us;
+	return sum;
+}
+
+/* Of so many bytes a second in 20 s, with the burst at the start. */
+static void
+assert_rate(uint64_t bytes, double rate)
+{
+	assert_in_range(
+	    bytes, (uint64_t)(rate * 19.9), (uint64_t)(rate * 20.3));
+}
+
+static void
+test_limits(void **state)
+{
+	struct relay_limits l = {.pair_rate = 300000, .total_rate = 1000000};
+	uint32_t rate[PAIRS] = {9000000, 20000};
+	uint64_t got[PAIRS];
+	unsigned i;
+
+	(void)state;
+	/* One busy pair has its own rate, and the other is not disturbed. */
+	(void)offer(&l, rate, got);
+	assert_rate(got[0], 300000);
+	assert_rate(got[1], 20000);
+	/* Many share the total, and the modest one still gets all it wants. */
+	for (i = 0; i < PAIRS - 1; i++)
+		rate[i] = 9000000;
+	rate[PAIRS - 1] = 50000;
+	assert_rate(offer(&l, rate, got), 1000000);
+	for (i = 0; i < PAIRS - 1; i++)
+		assert_in_range(got[i], 100000 * 19, 300000 * 21);
+	assert_rate(got[PAIRS - 1], 50000);
+	/* A rate that is less than a packet a second still lets some pass. */
+	l = (struct relay_limits){.pair_rate = 500, .total_rate = 1000000};
+	(void)offer(&l, rate, got);
+	assert_in_range(got[0], 500 * 18, 500 * 22 + LEN);
+}
+
+/* ---- whatever comes */
+
+static void
+test_any_messages(void **state)
+{
+	uint8_t msg[2048];
+	struct relay_pair was;
+	struct ipport from;
+	unsigned i, accepted = 0;
+	size_t len;
+	int side;
+
+	(void)state;
+	for (i = 0; i < 300000; i++) {
+		if (draw(1000) == 0)
+			relay_pair_set(&p, &ip[draw(3)], &ip[draw(3)], now);
+		now += draw(8) == 0 ? draw(20 * US_PER_S) : draw(1000);
+		from = (struct ipport){ip[draw(3)], (uint16_t)draw(6)};
+		len = wireguard_any(msg);
+		was = p;
+		side = relay_sender(&p, &from, msg, len, now);
+		if (side == -1) {
+			assert_memory_equal(&was, &p, sizeof(p));
+			continue;
+		}
+		accepted++;
+		assert_true(ipaddr_eq(&p.side[side].ip, &from.ip));
+		assert_int_equal(p.side[side].port, from.port);
+		assert_true(
+		    from.port != 0 && msg[0] >= 1 && msg[0] <= 4 && len >= 32);
+		assert_memory_equal(&was.side[!side], &p.side[!side],
+		    sizeof(struct relay_side));
+	}
+	assert_in_range(accepted, 30000, 270000);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_setup(test_shapes, begin),
+	    cmocka_unit_test_setup(test_addresses, begin),
+	    cmocka_unit_test_setup(test_moves, begin),
+	    cmocka_unit_test_setup(test_one_address, begin),
+	    cmocka_unit_test_setup(test_limits, begin),
+	    cmocka_unit_test_setup(test_any_messages, begin),
+	};
+
+	return cmocka_run_group_tests_name("relay pair", tests, NULL, NULL);
+}

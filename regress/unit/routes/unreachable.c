@@ -1,0 +1,223 @@
+/*
+ * Overlay addresses without a tunnel, in virtual time: what wesher-priv is told
+ * at the start and by `wesher forget`, and what the state keeps for the next
+ * start.
+ */
+#include "regress/unit/rig/mesh.h"
+
+#include "wesher/mesh/mesh_int.h"
+
+#define DAY (24 * 3600)
+
+static struct ipaddr
+addr_of(const char *name)
+{
+	struct ipaddr a;
+
+	overlay_addr(&w.conf.overlay, name, strlen(name), 0, &a);
+	return a;
+}
+
+/* The seconds that were last reported for this name's address; -1: not
+ * reported. */
+static int64_t
+told(const char *name)
+{
+	const struct ipaddr a = addr_of(name);
+	unsigned i;
+
+	for (i = w.nvacant; i-- > 0;)
+		if (ipaddr_eq(&w.vacant[i].addr, &a))
+			return w.vacant[i].seconds;
+	return -1;
+}
+
+static struct unreachable *
+list(void)
+{
+	return &w.mesh->state.unreachable;
+}
+
+static struct state_node *
+node(unsigned i, const char *name)
+{
+	struct state_node *n = &w.st.nodes[i];
+
+	n->name = strdup(name);
+	ipaddr_parse("192.0.2.9", &n->addr.ip);
+	n->overlay = addr_of(name);
+	w.st.nnodes = i + 1;
+	return n;
+}
+
+/* These are the first requests: the host may have booted a moment ago. */
+static void
+test_start(void **state)
+{
+	struct ipaddr left, old;
+
+	(void)state;
+	w.st.nodes = calloc(5, sizeof(*w.st.nodes));
+	(void)node(0, "alive");
+	node(1, "failed")->failed = w.wall - DAY;
+	/* The address that a hostile member claimed may be a real host's. */
+	node(2, "forged")->overlay = (struct ipaddr){4, {10, 1, 2, 3}};
+	/* The member held another address than its first. */
+	node(3, "moved")->overlay = (struct ipaddr){4, {10, 4, 5, 6}};
+	w.st.nodes[3].since = 7;
+	(void)node(4, "self");
+	left = addr_of("left");
+	old = addr_of("old");
+	assert_int_equal(unreachable_add(&w.st.unreachable, "old", &old,
+			     w.wall - 3 * DAY - 1),
+	    0);
+	assert_int_equal(
+	    unreachable_add(&w.st.unreachable, "left", &left, w.wall - 2 * DAY),
+	    0);
+	begin();
+	hello(0);
+	assert_int_equal(told("alive"), 3 * DAY);
+	assert_int_equal(told("failed"), 2 * DAY);
+	assert_int_equal(told("left"), DAY);
+	assert_int_equal(told("old"), 0); /* the kernel may still have it */
+	assert_int_equal(told("forged") + told("self"), -2);
+	assert_int_equal(w.nvacant, 5); /* the last is 10.4.5.6 */
+	assert_int_equal(w.vacant[4].addr.b[1], 4);
+}
+
+/* At boot the clock may be years behind. */
+static void
+test_clock_behind(void **state)
+{
+	struct ipaddr a = addr_of("left");
+
+	(void)state;
+	assert_int_equal(
+	    unreachable_add(&w.st.unreachable, "left", &a, w.wall + 999 * DAY),
+	    0);
+	begin();
+	hello(0);
+	assert_int_equal(told("left"), 3 * DAY);
+}
+
+/* Members that left are in no other list of the state. */
+static void
+test_many_saved(void **state)
+{
+	struct ipaddr a = addr_of("left");
+	char name[16];
+	unsigned i;
+
+	(void)state;
+	w.st.nodes = calloc(UNREACHABLE_MAX + 5, sizeof(*w.st.nodes));
+	for (i = 0; i < UNREACHABLE_MAX + 5; i++) {
+		snprintf(name, sizeof(name), "n%u", i);
+		(void)node(i, name);
+	}
+	assert_int_equal(
+	    unreachable_add(&w.st.unreachable, "left", &a, w.wall), 0);
+	begin();
+	hello(0);
+	assert_int_equal(list()->n, UNREACHABLE_MAX);
+	assert_true(unreachable_take(list(), "left", &a));
+}
+
+/* A living member has an address and gets no tunnel. Root forgets a member
+ * whose tunnel is not gone yet. */
+static void
+test_without_tunnel(void **state)
+{
+	struct peer_view v = {.why = PEER_NO_FAMILY, .decoded = true};
+
+	(void)state;
+	seed("seed");
+	up(0);
+	resolved("192.0.2.2");
+	join_answer(two, 2);
+	run_for(2 * US_PER_S, true);
+	v.meta.overlay = addr_of("node9");
+	unreachable_renew(w.mesh, &v);
+	assert_int_equal(told("node9"), 3 * DAY);
+	v.meta.overlay = addr_of("node8");
+	v.why = PEER_NOT_DERIVED;
+	unreachable_renew(w.mesh, &v);
+	assert_int_equal(told("node8"), -1);
+
+	leaves(&two[0]);
+	assert_true(mesh_forget(w.mesh, w.now, "node2", w.line, 256));
+	assert_int_equal(told("node2"), -1);
+	run_for(30 * US_PER_S, true);
+	assert_int_equal(told("node2"), 0);
+}
+
+/* A member that leaves or fails is listed until it returns or is forgotten. */
+static void
+test_comes_and_goes(void **state)
+{
+	const struct node back = {"node2", 2, 1, 6, MSG_S_ALIVE};
+	struct ipaddr a = addr_of("node2");
+
+	(void)state;
+	seed("seed");
+	up(0);
+	resolved("192.0.2.2");
+	join_answer(two, 2);
+	run_for(5 * US_PER_S, true);
+	assert_int_equal(list()->n, 0);
+	leaves(&two[0]);
+	run_for(30 * US_PER_S, true);
+	assert_int_equal(list()->n, 1);
+	assert_string_equal(list()->v[0].name, "node2");
+	assert_true(ipaddr_eq(&list()->v[0].addr, &a));
+	alive(&back);
+	run_for(5 * US_PER_S, true);
+	assert_int_equal(list()->n, 0);
+	leaves(&back);
+	run_for(30 * US_PER_S, true);
+	assert_true(mesh_forget(w.mesh, w.now, "node2", w.line, 256));
+	assert_false(unreachable_take(list(), "node2", &a));
+	assert_int_equal(told("node2"), 0);
+}
+
+static void
+test_list(void **state)
+{
+	struct ipaddr a = {4, {10, 0, 0, 0}}, b;
+	struct unreachable vs = {0};
+	char name[16];
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < UNREACHABLE_MAX + 10; i++) {
+		a.b[2] = (uint8_t)(i >> 8);
+		a.b[3] = (uint8_t)i;
+		snprintf(name, sizeof(name), "n%u", i / 2);
+		assert_int_equal(unreachable_add(&vs, name, &a, 100 + i), 0);
+	}
+	assert_int_equal(vs.n, UNREACHABLE_MAX);
+	/* the oldest was removed */
+	assert_false(unreachable_take(&vs, "n4", &b));
+	assert_true(unreachable_take(&vs, "n5", &b));
+	assert_true(unreachable_take(&vs, "n5", &b));
+	assert_int_equal(b.b[3], 11);
+	assert_false(unreachable_take(&vs, "n5", &b));
+	/* Each address has one entry, the latest. */
+	assert_int_equal(unreachable_add(&vs, "other", &a, 5000), 0);
+	assert_int_equal(vs.n, UNREACHABLE_MAX - 2);
+	assert_true(unreachable_take(&vs, "other", &b) && ipaddr_eq(&a, &b));
+	unreachable_expire(&vs, 100 + UNREACHABLE_MAX);
+	assert_int_equal(vs.n, 9);
+	unreachable_free(&vs);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {T(test_start), T(test_clock_behind),
+	    T(test_many_saved), T(test_without_tunnel), T(test_comes_and_goes),
+	    T(test_list)};
+
+	return cmocka_run_group_tests_name("vacant", tests, NULL, NULL);
+}
