@@ -263,14 +263,10 @@ void
 handshake_counted(struct peers *ps)
 {
 	struct peer *p;
-	unsigned i;
 
-	/* An earlier time moves a peer only among those already seen. */
-	for (i = 1; i <= ps->timers.n; i++) {
-		p = ps->timers.heap[i].p;
+	TAILQ_FOREACH (p, &ps->all, all)
 		if (p->hs.at == p->hs.stats_at)
 			peer_at(ps, p, &p->hs.at, ps->now);
-	}
 }
 
 void

@@ -1,51 +1,38 @@
 /*
- * The peers in memory, and the owners of overlay addresses and keys, in the
- * gossip process. Members choose both, so the hashes are keyed: a member cannot
- * build long chains.
+ * The peers in memory, in the gossip process, and their indexes by overlay
+ * address and by key. Members choose both; in a balanced tree no choice makes
+ * the search slow.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include <sodium.h>
-
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-#define SIZE_MIN 16
-
-bool
-peer_table_reserve(struct peers *ps)
+static int
+addr_cmp(const struct peer *a, const struct peer *b)
 {
-	struct peer_table *t = &ps->table;
-	const unsigned size = t->size == 0 ? SIZE_MIN : 2 * t->size;
-	struct peer **chains, *p;
-
-	if (ps->n < t->size + t->size / 4)
-		return true;
-	if ((chains = calloc(size, 2 * sizeof(*chains))) == NULL)
-		return false;
-	free(t->by_addr);
-	t->by_addr = chains;
-	t->by_key = chains + size;
-	t->size = size;
-	TAILQ_FOREACH (p, &ps->all, all) {
-		if (p->owner.owns_addr)
-			peer_own_addr(ps, p);
-		if (p->owner.owns_key)
-			peer_own_key(ps, p);
-	}
-	return true;
+	return ipaddr_cmp(&a->want.addr, &b->want.addr);
 }
+
+static int
+key_cmp(const struct peer *a, const struct peer *b)
+{
+	return memcmp(a->want.key, b->want.key, WG_KEY_LEN);
+}
+
+RB_PROTOTYPE(addr_tree, peer, by_addr, addr_cmp)
+RB_GENERATE(addr_tree, peer, by_addr, addr_cmp)
+RB_PROTOTYPE(key_tree, peer, by_key, key_cmp)
+RB_GENERATE(key_tree, peer, by_key, key_cmp)
 
 struct peer *
 peer_new(struct peers *ps, struct member *m)
 {
 	struct peer *p = calloc(1, sizeof(*p) + m->namelen + 1u);
 
-	if (p == NULL || !peer_table_reserve(ps) ||
-	    !peer_timers_reserve(&ps->timers, ps->n + 1)) {
+	if (p == NULL) {
 		log_warn("peer of %s", m->name);
-		free(p);
 		return NULL;
 	}
 	p->m = m;
@@ -72,88 +59,52 @@ peer_free(struct peers *ps, struct peer *p)
 	free(p);
 }
 
-static unsigned
-bucket(const struct peers *ps, const void *b, size_t len)
-{
-	uint8_t out[crypto_shorthash_BYTES];
-	uint64_t h;
-
-	crypto_shorthash(out, b, len, (const uint8_t *)ps->table.hashkey);
-	memcpy(&h, out, sizeof(h));
-	return h & (ps->table.size - 1);
-}
-
-static unsigned
-addr_bucket(const struct peers *ps, const struct ipaddr *addr)
-{
-	return bucket(ps, addr, sizeof(*addr));
-}
-
 struct peer *
 peer_by_addr(const struct peers *ps, const struct ipaddr *addr)
 {
-	struct peer *p = ps->table.by_addr[addr_bucket(ps, addr)];
+	struct addr_tree tree = ps->table.by_addr; /* RB_FIND takes no const */
+	struct peer like;
 
-	while (p != NULL && !ipaddr_eq(&p->want.addr, addr))
-		p = p->addr_next;
-	return p;
+	like.want.addr = *addr;
+	return RB_FIND(addr_tree, &tree, &like);
 }
 
 struct peer *
 peer_by_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN])
 {
-	struct peer *p = ps->table.by_key[bucket(ps, key, WG_KEY_LEN)];
+	struct key_tree tree = ps->table.by_key;
+	struct peer like;
 
-	while (p != NULL && memcmp(p->want.key, key, WG_KEY_LEN) != 0)
-		p = p->key_next;
-	return p;
+	memcpy(like.want.key, key, WG_KEY_LEN);
+	return RB_FIND(key_tree, &tree, &like);
 }
 
 void
 peer_own_addr(struct peers *ps, struct peer *p)
 {
-	struct peer **q = &ps->table.by_addr[addr_bucket(ps, &p->want.addr)];
-
 	p->owner.owns_addr = true;
-	p->addr_next = *q;
-	*q = p;
+	RB_INSERT(addr_tree, &ps->table.by_addr, p);
 }
 
 void
 peer_own_key(struct peers *ps, struct peer *p)
 {
-	struct peer **q =
-	    &ps->table.by_key[bucket(ps, p->want.key, WG_KEY_LEN)];
-
 	p->owner.owns_key = true;
-	p->key_next = *q;
-	*q = p;
+	RB_INSERT(key_tree, &ps->table.by_key, p);
 }
 
 void
 peer_release_addr(struct peers *ps, struct peer *p)
 {
-	struct peer **q;
-
-	if (!p->owner.owns_addr)
-		return;
-	q = &ps->table.by_addr[addr_bucket(ps, &p->want.addr)];
-	while (*q != p)
-		q = &(*q)->addr_next;
-	*q = p->addr_next;
+	if (p->owner.owns_addr)
+		RB_REMOVE(addr_tree, &ps->table.by_addr, p);
 	p->owner.owns_addr = false;
 }
 
 void
 peer_release_key(struct peers *ps, struct peer *p)
 {
-	struct peer **q;
-
-	if (!p->owner.owns_key)
-		return;
-	q = &ps->table.by_key[bucket(ps, p->want.key, WG_KEY_LEN)];
-	while (*q != p)
-		q = &(*q)->key_next;
-	*q = p->key_next;
+	if (p->owner.owns_key)
+		RB_REMOVE(key_tree, &ps->table.by_key, p);
 	p->owner.owns_key = false;
 }

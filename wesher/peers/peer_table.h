@@ -1,17 +1,15 @@
 #ifndef WESHER_PEERS_PEER_TABLE_H
 #define WESHER_PEERS_PEER_TABLE_H
 
+#include <sys/tree.h>
+
 #include "wesher/peers/peers.h"
 
-/* The owners of overlay addresses and keys: hash chains. */
+/* The peers that own an overlay address or a key. All zeros is empty. */
 struct peer_table {
-	struct peer **by_addr, **by_key; /* one allocation */
-	unsigned size; /* chains of each; a power of two */
-	uint32_t hashkey[4];
+	RB_HEAD(addr_tree, peer) by_addr;
+	RB_HEAD(key_tree, peer) by_key;
 };
-
-/* Make room for one more peer. False: out of memory. */
-bool peer_table_reserve(struct peers *ps);
 
 /* A peer for a new member, set as its udata. NULL when out of memory. */
 struct peer *peer_new(struct peers *ps, struct member *m);

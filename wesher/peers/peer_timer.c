@@ -1,86 +1,61 @@
 /*
- * The timers of the peers, in the gossip process. A tick costs as much as there
- * are peers due, however large the mesh is.
+ * The timers of the peers, in the gossip process. A tick visits only the peers
+ * that are due, however large the mesh is. Timers with equal times expire in the
+ * order in which they were set, so that a simulation can be repeated exactly.
  */
-#include <stdlib.h>
-
 #include "wesher/peers/peers_int.h"
 
-bool
-peer_timers_reserve(struct peer_timers *t, unsigned n)
+static int
+timer_cmp(const struct peer *pa, const struct peer *pb)
 {
-	const unsigned cap = n + n / 4 + 8;
-	struct peer_timer *heap;
+	const struct peer_timer *a = &pa->timer, *b = &pb->timer;
 
-	if (n < t->cap)
-		return true;
-	if ((heap = reallocarray(t->heap, cap, sizeof(*heap))) == NULL)
-		return false;
-	t->heap = heap;
-	t->cap = cap;
-	return true;
+	if (a->at != b->at)
+		return a->at < b->at ? -1 : 1;
+	return a->serial < b->serial ? -1 : a->serial > b->serial;
 }
 
-static void
-put(struct peer_timers *t, unsigned i, struct peer_timer e)
-{
-	t->heap[i] = e;
-	e.p->timer = i;
-}
-
-/* Move the gap at i to where e belongs, and fill it. */
-static void
-sift(struct peer_timers *t, unsigned i, struct peer_timer e)
-{
-	unsigned child;
-
-	for (; i > 1 && e.at < t->heap[i / 2].at; i /= 2)
-		put(t, i, t->heap[i / 2]);
-	for (; (child = 2 * i) <= t->n; i = child) {
-		if (child < t->n && t->heap[child + 1].at < t->heap[child].at)
-			child++;
-		if (t->heap[child].at >= e.at)
-			break;
-		put(t, i, t->heap[child]);
-	}
-	put(t, i, e);
-}
+RB_PROTOTYPE(timer_tree, peer, timer.entry, timer_cmp)
+RB_GENERATE(timer_tree, peer, timer.entry, timer_cmp)
 
 void
 peer_timer_set(struct peer_timers *t, struct peer *p, int64_t at)
 {
-	if (at < (p->timer == 0 ? NEVER : t->heap[p->timer].at))
-		sift(t, p->timer == 0 ? ++t->n : p->timer,
-		    (struct peer_timer){at, p});
+	if (at >= (p->timer.serial == 0 ? NEVER : p->timer.at))
+		return;
+	peer_timer_stop(t, p);
+	p->timer.at = at;
+	p->timer.serial = ++t->last_serial;
+	RB_INSERT(timer_tree, &t->tree, p);
+	t->n++;
 }
 
 void
 peer_timer_stop(struct peer_timers *t, struct peer *p)
 {
-	struct peer_timer last;
-
-	if (p->timer == 0)
+	if (p->timer.serial == 0)
 		return;
-	last = t->heap[t->n--];
-	if (last.p != p)
-		sift(t, p->timer, last);
-	p->timer = 0;
+	RB_REMOVE(timer_tree, &t->tree, p);
+	p->timer.serial = 0;
+	t->n--;
 }
 
 int64_t
 peer_timers_first(const struct peer_timers *t)
 {
-	return t->n == 0 ? NEVER : t->heap[1].at;
+	struct timer_tree tree = t->tree; /* RB_MIN takes no const head */
+	const struct peer *p = RB_MIN(timer_tree, &tree);
+
+	return p == NULL ? NEVER : p->timer.at;
 }
 
 struct peer *
 peer_timers_take(struct peer_timers *t, int64_t now)
 {
-	struct peer *p;
+	struct peer *p = RB_MIN(timer_tree, &t->tree);
 
-	if (t->n == 0 || t->heap[1].at > now)
+	if (p == NULL || p->timer.at > now)
 		return NULL;
-	p = t->heap[1].p;
 	peer_timer_stop(t, p);
 	return p;
 }

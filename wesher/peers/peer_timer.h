@@ -1,27 +1,30 @@
 #ifndef WESHER_PEERS_PEER_TIMER_H
 #define WESHER_PEERS_PEER_TIMER_H
 
+#include <sys/tree.h>
+
 #include "wesher/peers/peers.h"
 
-/* The peers that wait for a time, the earliest first: a binary heap. */
+/* Each peer has one timer for all of its deadlines. All zeros is stopped. */
 struct peer_timer {
-	int64_t at; /* the earliest of its times, or earlier */
-	struct peer *p;
+	RB_ENTRY(peer) entry;
+	int64_t at; /* no later than the peer's earliest deadline */
+	uint64_t serial; /* orders timers with equal times; 0: stopped */
 };
 
+/* The running timers, the earliest first. All zeros is empty. */
 struct peer_timers {
-	struct peer_timer *heap; /* from index 1 */
-	unsigned n, cap;
+	RB_HEAD(timer_tree, peer) tree;
+	unsigned n;
+	uint64_t last_serial;
 };
 
-/* Make room for n peers. False: out of memory. */
-bool peer_timers_reserve(struct peer_timers *t, unsigned n);
-/* p is due then, at the latest. */
+/* Make p due at that time, unless it is due earlier already. */
 void peer_timer_set(struct peer_timers *t, struct peer *p, int64_t at);
 void peer_timer_stop(struct peer_timers *t, struct peer *p);
-/* When the first is due, or NEVER. */
+/* When the first peer is due, or NEVER. */
 int64_t peer_timers_first(const struct peer_timers *t);
-/* Take out a peer that is due. NULL: there is none. */
+/* Stop the first timer and return its peer, or NULL if no peer is due. */
 struct peer *peer_timers_take(struct peer_timers *t, int64_t now);
 
 #endif

@@ -29,23 +29,17 @@ struct peers *
 peers_new(const struct peers_config *cfg)
 {
 	struct peers *ps = calloc(1, sizeof(*ps));
-	unsigned i;
 
 	if (ps == NULL)
 		return NULL;
 	ps->cfg = *cfg;
 	ps->unblock_at = ps->watch.at = NEVER;
 	ps->unblocked_at = ps->ticked_at = INT64_MIN / 2;
-	for (i = 0; i < 4; i++)
-		ps->table.hashkey[i] = cfg->ops->random(cfg->arg);
 	TAILQ_INIT(&ps->all);
 	TAILQ_INIT(&ps->ghosts);
 	TAILQ_INIT(&ps->blocked);
 	peer_requests_init(&ps->req);
-	if (peer_table_reserve(ps))
-		return ps;
-	free(ps);
-	return NULL;
+	return ps;
 }
 
 void
@@ -61,8 +55,6 @@ peers_free(struct peers *ps)
 		peer_free(ps, p);
 	}
 	saved_owners_free(ps->saved);
-	free(ps->table.by_addr);
-	free(ps->timers.heap);
 	free(ps);
 }
 

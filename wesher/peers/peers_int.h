@@ -22,7 +22,7 @@
 
 /* The WireGuard peer of one member. The fields are ordered to leave no gaps. */
 struct peer {
-	struct peer *addr_next, *key_next; /* chains of the peer table */
+	RB_ENTRY(peer) by_addr, by_key; /* while it owns them */
 	struct tunnel want; /* when wanted or claimed */
 	struct tunnel have; /* when applied or had */
 	bool wanted;
@@ -41,11 +41,11 @@ struct peer {
 	struct handshake hs;
 	struct path *path; /* NULL unless both ends are inside */
 	struct peer_request req;
+	struct peer_timer timer;
 
 	TAILQ_ENTRY(peer) all, part; /* part: of ghosts or blocked */
 	struct member *m; /* NULL: forgotten, a ghost */
 	int64_t ghost_until; /* its address may still be its old key's */
-	unsigned timer; /* its place in the heap; 0: none */
 	enum peer_why why : 8;
 	bool line_told; /* that it gets no line in /etc/hosts */
 	bool for_good; /* forgotten by `wesher forget` */

@@ -1,4 +1,4 @@
-/* The heap of the peers' timers against a list, and the pace of their counters. */
+/* The peers' timers against a list, and the pace of their counters. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,7 +24,6 @@ the_earliest_comes_first(void **state)
 		p[i] = calloc(1, sizeof(*p[i]));
 		p[i]->rx = i;
 		at[i] = NEVER;
-		assert_true(peer_timers_reserve(&t, i + 1));
 	}
 	for (step = 0; step < 100000; step++) {
 		i = (unsigned)rand_r(&seed) % PEERS;
@@ -46,7 +45,28 @@ the_earliest_comes_first(void **state)
 	}
 	for (i = 0; i < PEERS; i++)
 		free(p[i]);
-	free(t.heap);
+}
+
+static void
+equal_times_expire_in_the_order_set(void **state)
+{
+	struct peer_timers t = {0};
+	struct peer *p[PEERS];
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < PEERS; i++)
+		p[i] = calloc(1, sizeof(*p[i]));
+	/* Steps of 7 visit all peers, but not in the order of allocation. */
+	for (i = 0; i < PEERS; i++)
+		peer_timer_set(&t, p[i * 7 % PEERS], 5);
+	peer_timer_set(&t, p[0], 5); /* it keeps its place */
+	assert_int_equal(t.n, PEERS);
+	for (i = 0; i < PEERS; i++)
+		assert_ptr_equal(peer_timers_take(&t, 5), p[i * 7 % PEERS]);
+	assert_int_equal(t.n, 0);
+	for (i = 0; i < PEERS; i++)
+		free(p[i]);
 }
 
 static uint32_t
@@ -86,6 +106,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_earliest_comes_first),
+	    cmocka_unit_test(equal_times_expire_in_the_order_set),
 	    cmocka_unit_test(many_counters_are_read_less_often),
 	};
 
