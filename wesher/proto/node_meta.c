@@ -13,33 +13,19 @@
  */
 #include <string.h>
 
+#include "common/base64.h"
 #include "wesher/proto/gob.h"
 #include "wesher/proto/node_meta_int.h"
 
 /* The fields of the announced struct. */
 enum field { F_OTHER, F_OVERLAY_V03, F_OVERLAY_V02, F_PUBKEY, F_X, F_BAD };
 
-/* The value of a base64 digit; 64 when c is none. */
-static unsigned
-digit(char c)
-{
-	/* From '+' to 'z'. */
-	static const uint8_t value[] = {62, 64, 64, 64, 63, 52, 53, 54, 55, 56,
-	    57, 58, 59, 60, 61, 64, 64, 64, 64, 64, 64, 64, 0, 1, 2, 3, 4, 5, 6,
-	    7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
-	    25, 64, 64, 64, 64, 64, 64, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35,
-	    36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51};
-	unsigned i = (unsigned char)c - (unsigned)'+';
-
-	return i < sizeof(value) ? value[i] : 64;
-}
-
 int
 meta_key_parse(const char *s, size_t len, uint8_t key[32])
 {
 	char b[KEY_TEXT];
+	uint8_t bytes[KEY_TEXT / 4 * 3];
 	size_t i, n = 0;
-	unsigned bad = 0;
 
 	for (i = 0; i < len; i++) {
 		if (s[i] == '\r' || s[i] == '\n')
@@ -50,19 +36,15 @@ meta_key_parse(const char *s, size_t len, uint8_t key[32])
 	}
 	if (n != sizeof(b) || b[n - 1] != '=')
 		return -1;
-	/* Go ignores the two unused bits at the end. */
+	/*
+	 * Go ignores the two unused bits of the last digit, but libsodium
+	 * refuses them. With a digit for the padding they land in a 33rd byte.
+	 */
 	b[n - 1] = 'A';
-	for (i = 0; i < n; i += 4) {
-		const unsigned v[4] = {digit(b[i]), digit(b[i + 1]),
-		    digit(b[i + 2]), digit(b[i + 3])};
-
-		bad |= v[0] | v[1] | v[2] | v[3];
-		*key++ = (uint8_t)(v[0] << 2 | v[1] >> 4);
-		*key++ = (uint8_t)(v[1] << 4 | v[2] >> 2);
-		if (i + 4 < n)
-			*key++ = (uint8_t)(v[2] << 6 | v[3]);
-	}
-	return bad & 64 ? -1 : 0;
+	if (base64_decode(bytes, sizeof(bytes), b, n, BASE64) != sizeof(bytes))
+		return -1;
+	memcpy(key, bytes, sizeof(bytes) - 1);
+	return 0;
 }
 
 static bool
