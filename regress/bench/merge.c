@@ -46,6 +46,7 @@
 #include "wesher/lib/random.h"
 #include "wesher/swim/swim.h"
 #include "wesher/proto/message.h"
+#include "regress/lib/swim_defaults.h"
 
 #define TARGET	 0x7f000001u /* 127.0.0.1: the process that is measured */
 #define SENDER	 0x7f400000u /* 127.64.0.0: the sender, the others follow */
@@ -193,6 +194,8 @@ member_start(void)
 	    .join_done = on_join,
 	    .traits = traits,
 	    .random = random32,
+	    .seen = default_seen,
+	    SWIM_DEFAULT_OPS,
 	};
 	uint8_t meta[META_MAX];
 	struct ipport at = address(TARGET);
@@ -213,7 +216,8 @@ member_start(void)
 	    .meta = meta,
 	    .metalen = metadata("target", false, meta),
 	    .incarnation = 1,
-	    .max_members = 16384};
+	    .max_members = 16384,
+	    SWIM_DEFAULT_CONFIG};
 
 	if (listen(net.tcp, 128) == -1 || net_start(&net) == -1)
 		err(1, "net");

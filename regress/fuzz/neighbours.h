@@ -9,6 +9,7 @@
  */
 #include "wesher/swim/swim_int.h"
 #include "regress/fuzz/fuzz.h"
+#include "regress/lib/swim_defaults.h"
 
 #define ME	     "me"
 #define CORE_PORT    7946
@@ -210,6 +211,8 @@ core_begin(uint64_t seed, unsigned max, uint32_t inc)
 	    .join_done = core_join_done,
 	    .traits = core_traits,
 	    .random = core_random,
+	    .seen = default_seen,
+	    SWIM_DEFAULT_OPS,
 	};
 	struct swim_config cfg = {.profile = seed & 1 ? &swim_lan : &swim_wan,
 	    .ops = &ops,
@@ -219,7 +222,8 @@ core_begin(uint64_t seed, unsigned max, uint32_t inc)
 	    .meta = (const uint8_t *)"Xme",
 	    .metalen = 3,
 	    .incarnation = inc,
-	    .max_members = max};
+	    .max_members = max,
+	    SWIM_DEFAULT_CONFIG};
 
 	core.now = 1000 * SEC;
 	core.seed = seed;

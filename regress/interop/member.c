@@ -34,6 +34,7 @@
 #include "wesher/net/udp.h"
 #include "wesher/lib/random.h"
 #include "wesher/swim/swim.h"
+#include "regress/lib/swim_defaults.h"
 
 struct options {
 	const char *name, *key, *meta, *overlay;
@@ -444,6 +445,8 @@ start(const struct options *o)
 	    .join_done = on_join,
 	    .traits = traits,
 	    .random = random32,
+	    .seen = default_seen,
+	    SWIM_DEFAULT_OPS,
 	};
 	uint8_t meta[META_MAX];
 	struct net_config net = {.base = base,
@@ -456,7 +459,8 @@ start(const struct options *o)
 	    .port = o->at.port,
 	    .meta = meta,
 	    .incarnation = o->incarnation,
-	    .max_members = 16384};
+	    .max_members = 16384,
+	    SWIM_DEFAULT_CONFIG};
 
 	net.seal = sealed_by(o->key);
 	net.udp = bound(o, SOCK_DGRAM);

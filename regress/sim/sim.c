@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "wesher/proto/node_meta.h"
+#include "regress/lib/swim_defaults.h"
 #include "regress/sim/host_int.h"
 
 #define FIRST_INCARNATION 1000
@@ -73,6 +74,8 @@ static const struct swim_ops node_ops = {
     .join_done = node_join_done,
     .traits = node_traits,
     .random = node_random,
+    .seen = default_seen,
+    SWIM_DEFAULT_OPS,
 };
 
 /* The targets to try, as in the mesh layer. All are literal addresses. */
@@ -182,7 +185,8 @@ core_start(struct cluster *c, struct node *n)
 	    .meta = meta,
 	    .metalen = sim_meta(c, n, meta),
 	    .incarnation = n->is_go ? 1 : n->incarnation,
-	    .max_members = c->n + 64};
+	    .max_members = c->n + 64,
+	    SWIM_DEFAULT_CONFIG};
 
 	n->s = swim_new(&cfg, c->now);
 	sim_assert(n->s != NULL);

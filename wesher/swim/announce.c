@@ -28,9 +28,8 @@ announce_changed(struct swim *s)
 {
 	struct member *m = s->self;
 
-	if (s->ops->sign != NULL)
-		s->ops->sign(s->arg, &m->at,
-		    (uint8_t *)m->name + m->namelen + 1, m->metalen);
+	s->ops->sign(
+	    s->arg, &m->at, (uint8_t *)m->name + m->namelen + 1, m->metalen);
 	inside_learn(s, m);
 }
 

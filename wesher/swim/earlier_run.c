@@ -47,8 +47,8 @@ may_be_own(struct swim *s, const struct ipport *at, uint32_t inc,
 	/* A later start is a clone's, unless the clock was set back. */
 	if (inc >= s->inc && (!v->stream || v->request))
 		return false;
-	return merge_same_key(s, s->self, meta) ||
-	       (s->ops->is_local != NULL && s->ops->is_local(s->arg, &at->ip));
+	return s->ops->same_key(s->arg, s->self, meta) ||
+	       s->ops->is_local(s->arg, &at->ip);
 }
 
 enum entry_owner

@@ -31,8 +31,7 @@ inside_seen(const struct swim *s, const struct ipport *to)
 bool
 inside_linked(const struct swim *s, const struct member *m)
 {
-	return !m->inside || s->ops->linked == NULL ||
-	       s->ops->linked(s->arg, m);
+	return !m->inside || s->ops->linked(s->arg, m);
 }
 
 void
@@ -105,6 +104,6 @@ inside_ack(struct swim *s, const struct ipport *from, const struct msg_ack *ack)
 	    ack->seqno != hello_seqno(s, m))
 		return;
 	evict_answered(s, m);
-	if (ack->payload.len > 0 && s->ops->sighted != NULL)
+	if (ack->payload.len > 0)
 		s->ops->sighted(s->arg, m, ack->payload.p, ack->payload.len);
 }

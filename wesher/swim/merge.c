@@ -85,20 +85,6 @@ merge_has_ext(
 	       SWIM_HAS_EXT;
 }
 
-int
-merge_order(
-    const struct swim *s, const struct member *m, const struct slice *meta)
-{
-	return s->ops->order == NULL ? 0 : s->ops->order(s->arg, m, meta);
-}
-
-bool
-merge_same_key(
-    const struct swim *s, const struct member *m, const struct slice *meta)
-{
-	return s->ops->same_key != NULL && s->ops->same_key(s->arg, m, meta);
-}
-
 bool
 merge_unconfirmed(const struct member *m, const struct via *v)
 {
@@ -268,7 +254,7 @@ is_displaced(
 {
 	return ipport_cmp(&m->at, &s->self->at) == 0 &&
 	       a->incarnation > m->incarnation &&
-	       merge_same_key(s, m, &a->meta);
+	       s->ops->same_key(s->arg, m, &a->meta);
 }
 
 /* An alive with the name of a member, at another address. */
@@ -276,7 +262,7 @@ static void
 alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
-	const int order = merge_order(s, m, &a->meta);
+	const int order = s->ops->order(s->arg, m, &a->meta);
 
 	if (order < 0)
 		return;
@@ -304,8 +290,7 @@ static bool
 merge_admits(struct swim *s, const struct member *m, const struct msg_alive *a,
     const struct ipport *addr)
 {
-	if (s->ops->admits == NULL ||
-	    (m != NULL && merge_same_meta(m, &a->meta) &&
+	if ((m != NULL && merge_same_meta(m, &a->meta) &&
 		ipport_cmp(&m->at, addr) == 0) ||
 	    s->ops->admits(s->arg, &a->node, addr, &a->meta))
 		return true;

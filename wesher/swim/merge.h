@@ -43,11 +43,5 @@ void merge_moved(struct swim *s, struct member *m, const struct msg_alive *a);
 void merge_suspects_run(struct swim *s);
 /* The highest incarnation that others are believed about m (or NULL). */
 uint32_t merge_ceiling(const struct member *m);
-/* As ops->same_key. */
-bool merge_same_key(
-    const struct swim *s, const struct member *m, const struct slice *meta);
-/* As ops->order. */
-int merge_order(
-    const struct swim *s, const struct member *m, const struct slice *meta);
 
 #endif

@@ -224,7 +224,7 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *told)
 		return;
 	s->count.acks++;
 	evict_answered(s, p->m);
-	if (told->len > 0 && s->ops->sighted != NULL)
+	if (told->len > 0)
 		s->ops->sighted(s->arg, p->m, told->p, told->len);
 	/* Later the ack may have come through others, or have waited here. */
 	if (!p->indirect && s->now < p->indirect_at)
@@ -272,8 +272,8 @@ probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno)
 	const struct member *m;
 	ssize_t n;
 
-	if (s->ninside > 0 && s->ops->sight != NULL &&
-	    (m = member_find_addr(&s->t, to)) != NULL && m->inside) {
+	if (s->ninside > 0 && (m = member_find_addr(&s->t, to)) != NULL &&
+	    m->inside) {
 		ack.payload.p = sight;
 		ack.payload.len = s->ops->sight(s->arg, m, sight);
 	}

@@ -21,12 +21,6 @@ error_message(const char *text, size_t *len)
 	return buf;
 }
 
-static bool
-confides(const struct swim *s, const struct ipport *to)
-{
-	return s->ops->confides == NULL || s->ops->confides(s->arg, to);
-}
-
 /* What to answer a state with. */
 static enum state_part
 answer_with(const struct swim *s, const struct scan *scan)
@@ -87,7 +81,8 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		refuse_namesake(s, from, &scan, reply, replylen);
 		return 0;
 	}
-	part = confides(s, from) ? answer_with(s, &scan) : STATE_SELF;
+	part = s->ops->confides(s->arg, from) ? answer_with(s, &scan)
+					      : STATE_SELF;
 	s->pushpull.asker = member_find_addr(&s->t, &scan.sender);
 	*reply = state_build(s, part, scan.head.join, replylen);
 	s->pushpull.asker = NULL;
@@ -112,7 +107,7 @@ pushpull_send(struct swim *s, const struct ipport *to, enum stream_use use,
 	/* An inside host joins only where it is seen. */
 	s->pushpull.hides = !(use == USE_JOIN && s->self->inside) &&
 			    !inside_seen(s, to);
-	if (part != STATE_NONE && !confides(s, to))
+	if (part != STATE_NONE && !s->ops->confides(s->arg, to))
 		part = STATE_SELF;
 	if ((msg = state_build(s, part, join, &len)) == NULL)
 		return NULL;

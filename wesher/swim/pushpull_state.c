@@ -183,7 +183,7 @@ scan_self(const struct swim *s, const struct msg_node *n,
 {
 	/* This host's later signature replaces that entry. */
 	if (ipport_cmp(&s->self->at, addr) != 0 &&
-	    merge_order(s, s->self, &n->meta) < 0)
+	    s->ops->order(s->arg, s->self, &n->meta) < 0)
 		return;
 	scan->self = true;
 	scan->self_here = ipport_cmp(&s->self->at, addr) == 0;
@@ -291,8 +291,6 @@ state_report(struct swim *s, const uint8_t *body, size_t len)
 	struct mp_in in;
 	uint32_t left = read_head(&in, body, len);
 
-	if (s->ops->seen == NULL)
-		return;
 	for (; left > 0 && msg_get_node(&in, &n) == 0; left--) {
 		if (swim_is_self(s, &n.name) || !merge_node_ok(s, &n, &e.addr))
 			continue;
@@ -338,7 +336,7 @@ state_merge(
 	    &s->t, nodes < s->max_members ? nodes : s->max_members);
 	for (i = 0; i < nodes && msg_get_node(&in, &n) == 0; i++) {
 		merge_node(s, &n, v);
-		if (s->reported != NULL && i < VIEWED_MAX)
+		if (i < VIEWED_MAX)
 			note_view(s, &n, alive);
 	}
 	/* A single newcomer is spread by gossip. */
@@ -350,6 +348,6 @@ state_merge(
 	evict_answered(s, sender);
 	if (v->request && s->joined - before == 1)
 		inside_spread(s, sender);
-	if (s->reported != NULL && nodes > 0)
+	if (nodes > 0)
 		s->reported(s->arg, sender, alive);
 }

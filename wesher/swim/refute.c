@@ -123,7 +123,8 @@ alive_elsewhere(struct swim *s, const struct msg_alive *a,
 {
 	enum entry_owner owner;
 
-	if (!former_addr_is(s, addr) && merge_order(s, s->self, &a->meta) < 0) {
+	if (!former_addr_is(s, addr) &&
+	    s->ops->order(s->arg, s->self, &a->meta) < 0) {
 		tell_again(s, &v->sender);
 		return;
 	}

@@ -51,7 +51,7 @@ stream_free_all(struct swim *s)
 bool
 stream_allowed(const struct swim *s, const struct ipport *to)
 {
-	return s->connects == NULL || s->connects(s->arg, to);
+	return s->connects(s->arg, to);
 }
 
 void

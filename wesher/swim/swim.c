@@ -131,7 +131,7 @@ swim_emit_conflict(struct swim *s, struct member *m, const struct ipport *addr,
 		ev.type = SWIM_EV_SELF_CONFLICT;
 		ev.m = NULL;
 	} else
-		ev.same_key = merge_same_key(s, m, meta);
+		ev.same_key = s->ops->same_key(s->arg, m, meta);
 	if (!ev.same_key)
 		swim_count_conflict(s);
 	s->ops->event(s->arg, &ev);

@@ -119,6 +119,8 @@ struct swim_join_result {
 #define SWIM_SIGHT_MAX 32
 
 struct slice;
+
+/* All callbacks are required, as are those of struct swim_config. */
 struct swim_ops {
 	/* Seal and send one packet of at most MSG_PLAIN_MAX bytes. */
 	void (*send)(void *arg, const struct ipport *to, const uint8_t *plain,
@@ -136,33 +138,31 @@ struct swim_ops {
 	 * SWIM_HAS_EXT and perhaps the other traits. */
 	unsigned (*traits)(void *arg, const uint8_t *meta, size_t len,
 	    const struct ipaddr *at);
-	/* May this announcement count? NULL: yes. */
+	/* May this announcement count? */
 	bool (*admits)(void *arg, const struct slice *name,
 	    const struct ipport *at, const struct slice *meta);
 	/* Were these metadata signed before (< 0) or after (> 0) those of m?
-	 * 0 or NULL: unknown. */
+	 * 0: unknown. */
 	int (*order)(
 	    void *arg, const struct member *m, const struct slice *meta);
-	/* Do these metadata have the WireGuard key of m? NULL: no. */
+	/* Do these metadata have the WireGuard key of m? */
 	bool (*same_key)(
 	    void *arg, const struct member *m, const struct slice *meta);
-	/* Is that an address of this host, announced or not? NULL: no. */
+	/* Is that an address of this host, announced or not? */
 	bool (*is_local)(void *arg, const struct ipaddr *ip);
-	/* Sign this host's metadata in place, for that address. May be NULL. */
+	/* Sign this host's metadata in place, for that address. */
 	void (*sign)(
 	    void *arg, const struct ipport *at, uint8_t *meta, size_t len);
-	/* May a push/pull with that host list other members? NULL: yes. */
+	/* May a push/pull with that host list other members? */
 	bool (*confides)(void *arg, const struct ipport *to);
 	/* 32 random bits. */
 	uint32_t (*random)(void *arg);
-	/*
-	 * Each entry of the answer to a query, before join_done. May be NULL.
-	 */
+	/* Each entry of the answer to a query, before join_done. */
 	void (*seen)(void *arg, const struct swim_seen *e);
-	/* Is there a tunnel to this inside member? NULL: yes. */
+	/* Is there a tunnel to this inside member? */
 	bool (*linked)(void *arg, const struct member *m);
 	/* What to tell an inside member with each answer to its probes: at most
-	 * SWIM_SIGHT_MAX bytes. NULL: nothing. */
+	 * SWIM_SIGHT_MAX bytes. */
 	size_t (*sight)(void *arg, const struct member *m, uint8_t *buf);
 	/* That member told this. */
 	void (*sighted)(
@@ -185,11 +185,11 @@ struct swim_config {
 	struct ipnet inside;
 	/*
 	 * A push/pull was merged: which members its sender has as alive, a bit
-	 * for each id up to MEMBER_IDS. May be NULL.
+	 * for each id up to MEMBER_IDS.
 	 */
 	void (*reported)(void *arg, const struct member *from,
 	    const uint8_t alive[MEMBER_IDS / 8]);
-	/* May this host open a stream to `to`? NULL: always. */
+	/* May this host open a stream to `to`? */
 	bool (*connects)(void *arg, const struct ipport *to);
 };
 

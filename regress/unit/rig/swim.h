@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "wesher/swim/swim_int.h"
+#include "regress/lib/swim_defaults.h"
 
 #define RIG_MSGS   4096
 #define RIG_EVENTS 1024
@@ -200,6 +201,7 @@ static const struct swim_ops rig_ops = {
     .traits = rig_traits,
     .random = rig_random,
     .seen = rig_seen,
+    SWIM_DEFAULT_OPS,
 };
 
 /* "me" with incarnation 100. Members in 100.64.0.0/10 may be inside ones. */
@@ -217,7 +219,8 @@ rig_start(const struct swim_profile *prof, const struct swim_ops *with,
 	    .meta = (const uint8_t *)meta,
 	    .metalen = strlen(meta),
 	    .incarnation = 100,
-	    .max_members = max};
+	    .max_members = max,
+	    SWIM_DEFAULT_CONFIG};
 
 	assert_non_null(r);
 	r->seed = 42;

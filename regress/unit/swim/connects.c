@@ -117,7 +117,7 @@ without_reachable_members_there_is_no_exchange(void **state)
 	run_an_hour();
 	assert_int_equal(r->nstreams, 0);
 	assert_int_equal(r->s->feeds.n, 0);
-	r->s->connects = NULL;
+	r->s->connects = default_allowed;
 	others(3);
 	rig_exchange(r, &to);
 	assert_int_equal(r->nstreams, 1);

@@ -110,7 +110,8 @@ test_new(void **state)
 	    .port = PORT,
 	    .meta = (const uint8_t *)"X",
 	    .metalen = 1,
-	    .max_members = 100};
+	    .max_members = 100,
+	    SWIM_DEFAULT_CONFIG};
 	struct swim *s;
 	unsigned n;
 

@@ -259,7 +259,8 @@ impossible_configurations(void **state)
 	    .addr = ip("10.0.0.1", PORT).ip,
 	    .port = PORT,
 	    .incarnation = 0xFFFFFFFFu,
-	    .max_members = 10};
+	    .max_members = 10,
+	    SWIM_DEFAULT_CONFIG};
 	struct swim *s = swim_new(&cfg, 0);
 
 	(void)state;

@@ -1,0 +1,99 @@
+#ifndef REGRESS_SWIM_DEFAULTS_H
+#define REGRESS_SWIM_DEFAULTS_H
+
+/*
+ * Callbacks for tests that run the membership without the rest of the daemon.
+ * They behave like a mesh without admission and NAT: each announcement counts,
+ * nothing is signed, and each member can be reached.
+ */
+#include "wesher/swim/swim.h"
+
+/* For the initializer of a struct swim_ops. */
+#define SWIM_DEFAULT_OPS                                            \
+	.admits = default_admits, .order = default_order,           \
+	.same_key = default_same_key, .is_local = default_is_local, \
+	.sign = default_sign, .confides = default_allowed,          \
+	.linked = default_linked, .sight = default_sight,           \
+	.sighted = default_sighted
+
+/* For the initializer of a struct swim_config. */
+#define SWIM_DEFAULT_CONFIG \
+	.reported = default_reported, .connects = default_allowed
+
+static inline bool
+default_admits(void *arg, const struct slice *name, const struct ipport *at,
+    const struct slice *meta)
+{
+	(void)arg, (void)name, (void)at, (void)meta;
+	return true;
+}
+
+static inline int
+default_order(void *arg, const struct member *m, const struct slice *meta)
+{
+	(void)arg, (void)m, (void)meta;
+	return 0;
+}
+
+static inline bool
+default_same_key(void *arg, const struct member *m, const struct slice *meta)
+{
+	(void)arg, (void)m, (void)meta;
+	return false;
+}
+
+static inline bool
+default_is_local(void *arg, const struct ipaddr *ip)
+{
+	(void)arg, (void)ip;
+	return false;
+}
+
+static inline void
+default_sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
+{
+	(void)arg, (void)at, (void)meta, (void)len;
+}
+
+static inline bool
+default_allowed(void *arg, const struct ipport *to)
+{
+	(void)arg, (void)to;
+	return true;
+}
+
+static inline void
+default_seen(void *arg, const struct swim_seen *e)
+{
+	(void)arg, (void)e;
+}
+
+static inline bool
+default_linked(void *arg, const struct member *m)
+{
+	(void)arg, (void)m;
+	return true;
+}
+
+static inline size_t
+default_sight(void *arg, const struct member *m, uint8_t *buf)
+{
+	(void)arg, (void)m, (void)buf;
+	return 0;
+}
+
+static inline void
+default_sighted(
+    void *arg, const struct member *by, const uint8_t *p, size_t len)
+{
+	(void)arg, (void)by, (void)p, (void)len;
+}
+
+static inline void
+default_reported(
+    void *arg, const struct member *from, const uint8_t alive[MEMBER_IDS / 8])
+{
+	(void)arg, (void)from, (void)alive;
+}
+
+#endif
