@@ -3,8 +3,8 @@
 . "$(dirname "$0")/lib.sh"
 need clang-format
 check "clang-format has nothing to change" "$MAKE" -s format-check
-for f in regress/vm/* regress/interop/* regress/e2e/* regress/check/* regress/lib/* \
-    regress/demo .ci/run; do
+for f in regress/vm/* regress/interop/* regress/e2e/* regress/e2e/*/* \
+    regress/check/* regress/lib/* regress/demo .ci/run; do
 	[ -f "$f" ] || continue
 	read -r first <"$f"
 	case $first in

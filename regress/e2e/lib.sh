@@ -21,6 +21,7 @@
 #	done_testing               the plan, and logs when something failed
 
 : "${E2E:=$(cd "$(dirname "$0")" && pwd)}" # set by who is elsewhere
+[ -e "$E2E/lib.sh" ] || E2E=${E2E%/*} # the scenario is in a subject's folder
 TOP=$(cd "$E2E/../.." && pwd)
 : "${O:=build}"
 case $O in /*) ;; *) O=$TOP/$O ;; esac

@@ -339,7 +339,7 @@ hostile_bad_name(const struct hostile *h, const char *s, bool taken)
 	return NULL;
 }
 
-/* What the host has: see hostile_addrs and regress/e2e/hostile. */
+/* What the host has: see hostile_addrs and regress/e2e/priv/hostile-gossip. */
 static inline bool
 hostile_of_host(const struct ipaddr *a)
 {

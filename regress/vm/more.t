@@ -5,11 +5,11 @@
 cd "$(dirname "$0")/../.." || exit 1
 set --
 # These run over wireguard-go as well, in e2e/more.t.
-twice="partition quiet sameaddr fullnet newhome oneway killed mixed hostile five
-    slash20 guestnet swapped vpn hostlinks"
+twice="join/partition swim/idle overlay/contested-address overlay/full-network names/name-on-new-host tunnel/one-way-traffic restart/kill-at-random go/mixed-mesh priv/hostile-gossip join/chain
+    overlay/odd-prefix routes/guest-network underlay/swap routes/vpn-addresses underlay/late-links"
 [ "${LENGTH:-}" = long ] || twice=
-for s in $twice outlive onepeer meddling portloop stale ipv6overlay confined sandbox \
-    vpnports vpnrouting; do
+for s in $twice restart/keep-interface tunnel/one-peer-changes tunnel/repair tunnel/port-taken tunnel/stale-interface overlay/ipv6 priv/confined priv/sandbox \
+    routes/vpn-ports routes/vpn-routing; do
 	set -- "$@" regress/e2e/$s
 done
 set -- "$@" regress/priv/start build/unit/priv/routing
