@@ -9,6 +9,7 @@
 
 #include "common/check.h"
 #include "priv/args.h"
+#include "wesher/cli/command_table.h"
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/options.h"
 #include "regress/fuzz/fuzz.h"
@@ -110,7 +111,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    (int)nargs + 1, argv, envp, &c, &o, err, sizeof(err));
 		if (r == -1)
 			must(memchr(err, '\0', sizeof(err)) != NULL);
-		else if (o.command == CMD_AGENT)
+		else if (!o.help && !o.version &&
+			 o.command == command_find("agent"))
 			check_launch(&c);
 		must(o.nwarn <= OPT_WARN_MAX);
 		options_wipe((int)nargs + 1, argv, envp);

@@ -79,12 +79,13 @@ ask_pass(const struct options *o, bool again, char pass[PASS_MAX])
 }
 
 int
-admin_main(const struct options *o)
+admin_main(struct conf *c, const struct options *o)
 {
 	uint8_t pub[ADMIN_KEY_LEN];
 	char pass[PASS_MAX], err[OPT_LINE], text[KEY_TEXT];
 	int r = ask_pass(o, true, pass);
 
+	(void)c;
 	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0)
 		(void)mkdir(DEF_ADMIN_DIR, 0755);
 	if (r == 0 && (r = admin_key_new(
@@ -100,7 +101,7 @@ admin_main(const struct options *o)
 
 /* IDENTITY NAME, for `wesher admit`. */
 int
-request_main(const struct conf *c, const struct options *o)
+request_main(struct conf *c, const struct options *o)
 {
 	char name[NAME_MAX_LEN + 1], id64[BASE64_SIZE(sizeof(struct identity))];
 	struct host_report r;
@@ -175,11 +176,12 @@ admin_open(const struct options *o, uint8_t secret[ADMIN_SECRET_LEN])
 }
 
 int
-admit_main(const struct options *o)
+admit_main(struct conf *c, const struct options *o)
 {
 	uint8_t secret[ADMIN_SECRET_LEN];
 	int r = admin_open(o, secret);
 
+	(void)c;
 	if (r == 0)
 		r = admit_lines(secret);
 	sodium_memzero(secret, sizeof(secret));
@@ -187,15 +189,13 @@ admit_main(const struct options *o)
 }
 
 int
-expel_main(const struct conf *c, const struct options *o)
+expel_main(struct conf *c, const struct options *o)
 {
 	uint8_t secret[ADMIN_SECRET_LEN];
 	char by[ADMIN_SIGNED], command[CONTROL_LINE_MAX];
 	struct proxy p;
 	int ret = 1;
 
-	if (need_root("expel") == -1)
-		return 1;
 	if (proxy_start(&p, c, o, false) == -1)
 		return 2;
 	if (admin_open(o, secret) == 0) {
@@ -211,13 +211,11 @@ expel_main(const struct conf *c, const struct options *o)
 
 /* Pass on the line for this host: IDENTITY TIME SIGNATURE NAME. */
 int
-admitted_main(const struct conf *c, const struct options *o)
+admitted_main(struct conf *c, const struct options *o)
 {
 	char host[NAME_MAX_LEN + 1] = "", line[LINE], command[LINE + 16];
 	size_t len, at;
 
-	if (need_root("admitted") == -1)
-		return 1;
 	(void)gethostname(host, sizeof(host) - 1);
 	while (fgets(line, sizeof(line), stdin) != NULL) {
 		len = strcspn(line, "\r\n");

@@ -103,7 +103,7 @@ check_print(const char *answer, size_t len, bool json, FILE *out)
 }
 
 int
-check_main(const struct conf *c, const struct options *o)
+check_main(struct conf *c, const struct options *o)
 {
 	char line[CONTROL_LINE_MAX];
 	char *answer;

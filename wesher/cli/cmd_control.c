@@ -7,8 +7,9 @@
 #include <stdlib.h>
 
 #include "common/log.h"
-#include "wesher/cli/control_client.h"
 #include "wesher/cli/cli.h"
+#include "wesher/cli/command_table.h"
+#include "wesher/cli/control_client.h"
 #include "wesher/gossip/control.h"
 
 /* 0: done, 1: refused, 2: no valid answer. */
@@ -48,13 +49,11 @@ control_line(const struct conf *c, const struct options *o, const char *line)
 }
 
 int
-control_main(const struct conf *c, const struct options *o, const char *command)
+control_main(struct conf *c, const struct options *o)
 {
 	char line[CONTROL_LINE_MAX];
 
-	if (need_root(command) == -1)
-		return 1;
 	/* options.c bounds the operand. */
-	snprintf(line, sizeof(line), "%s %s", command, o->operand);
+	snprintf(line, sizeof(line), "%s %s", o->command->name, o->operand);
 	return control_line(c, o, line);
 }

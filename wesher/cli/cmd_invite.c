@@ -157,14 +157,14 @@ invite(const struct proxy *p, const uint8_t secret[ADMIN_SECRET_LEN],
 }
 
 int
-invite_main(const struct conf *c, const struct options *o)
+invite_main(struct conf *c, const struct options *o)
 {
 	static struct conf token;
 	uint8_t secret[ADMIN_SECRET_LEN];
 	struct proxy p;
 	int ret = 1;
 
-	if (need_root("invite") == -1 || proxy_start(&p, c, o, true) == -1)
+	if (proxy_start(&p, c, o, true) == -1)
 		return 1;
 	if (admin_open(o, secret) == 0)
 		ret = invite(&p, secret, &token, o->operand);

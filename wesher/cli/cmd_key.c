@@ -88,7 +88,7 @@ print_state(const char *interface)
  * at once would end all sessions before the other members know it.
  */
 static int
-new_wireguard(const struct conf *c, const struct options *o, char *const *envp)
+new_wireguard(const struct conf *c, const struct options *o)
 {
 	char path[128], err[OPT_LINE];
 	int pidfd;
@@ -102,7 +102,7 @@ new_wireguard(const struct conf *c, const struct options *o, char *const *envp)
 		log_warnx("%s: a new WireGuard key needs a new admission: run "
 			  "`wesher request` after the next start",
 		    c->interface);
-	exec_priv(EXEC_NEW_KEY, c, o, envp, err, sizeof(err));
+	exec_priv(EXEC_NEW_KEY, c, o, environ, err, sizeof(err));
 	log_errorx("%s", err);
 	return 1;
 }
@@ -114,7 +114,7 @@ key_print(const struct conf *c)
 }
 
 int
-key_main(const struct conf *c, const struct options *o, char *const *envp)
+key_main(struct conf *c, const struct options *o)
 {
 	if (o->generate)
 		return generate();
@@ -126,6 +126,6 @@ key_main(const struct conf *c, const struct options *o, char *const *envp)
 	if (need_root(o->new_wireguard ? "key --new-wireguard" : "key") == -1)
 		return 1;
 	if (o->new_wireguard)
-		return new_wireguard(c, o, envp);
+		return new_wireguard(c, o);
 	return key_print(c);
 }

@@ -64,13 +64,11 @@ stop_daemon(int pidfd, const char *interface)
 }
 
 int
-leave_main(const struct conf *c, const struct options *o, char *const *envp)
+leave_main(struct conf *c, const struct options *o)
 {
 	char path[128], err[OPT_LINE];
 	int pidfd, ret;
 
-	if (need_root("leave") == -1)
-		return 1;
 	snprintf(path, sizeof(path), RUN_DIR "/%s.pid", c->interface);
 	ret = pidfile_find(path, &pidfd);
 	if (ret != PIDFILE_NONE && netns_is_other(RUN_DIR, c->interface)) {
@@ -78,7 +76,7 @@ leave_main(const struct conf *c, const struct options *o, char *const *envp)
 		return 1;
 	}
 	if (ret == PIDFILE_NONE) {
-		exec_priv(EXEC_REMOVE, c, o, envp, err, sizeof(err));
+		exec_priv(EXEC_REMOVE, c, o, environ, err, sizeof(err));
 		log_errorx("%s", err);
 		return 1;
 	}

@@ -197,7 +197,7 @@ monitor_signals(void)
 }
 
 int
-monitor_main(const struct conf *c, const struct options *o)
+monitor_main(struct conf *c, const struct options *o)
 {
 	char err[OPT_LINE];
 	int fd = daemon_connect(c, o), ret;

@@ -84,7 +84,7 @@ watch(const struct conf *c, const struct options *o, bool terminal)
 }
 
 int
-status_main(const struct conf *c, const struct options *o)
+status_main(struct conf *c, const struct options *o)
 {
 	const char *term = getenv("TERM"), *plain = getenv("NO_COLOR");
 	bool terminal = isatty(STDOUT_FILENO) == 1 && term != NULL &&

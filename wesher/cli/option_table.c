@@ -1,8 +1,8 @@
 /*
  * The operator's command: the table of options. A row gives an option its flag,
- * its variable and its text in --help. A new option also needs a field in struct
- * conf, and an entry in wesher(8) and the shells' completions: options.t compares
- * them.
+ * its variable, its text in the help and its completion. A new option also needs a
+ * field in struct conf or struct options, its commands in command_table.c, an entry
+ * in wesher(8), and `make completions`.
  */
 #include <ctype.h>
 #include <string.h>
@@ -13,114 +13,145 @@
 #include "wesher/cli/option_value.h"
 
 const struct opt opts[NOPTS] = {
-    [O_CLUSTER_KEY] = {"cluster-key", "KEY[,KEY]", F_SECRET | F_EMPTY, AGENT,
-	"", "cluster key, 32 bytes in base64 (the saved one)"},
-    [O_CLUSTER_KEY_FILE] = {"cluster-key-file", "FILE", 0, AGENT,
+    [O_GRAPH] = {"graph", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"print a graph for Graphviz"},
+    [O_JSON] = {"json", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"print JSON, for scripts"},
+    [O_WATCH] = {"watch", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"refresh every two seconds"},
+    [O_GENERATE] = {"generate", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"print a new random key, and change nothing"},
+    [O_ROTATE] = {"rotate", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"replace the cluster key on all members"},
+    [O_NOW] = {"now", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"with --rotate, refuse the old keys after about 30 seconds"},
+    [O_NEW_WIREGUARD] = {"new-wireguard", NULL, F_BOOL | F_NOENV, NULL,
+	"true or false", "create a new WireGuard key for the next start"},
+    [O_ADMIN_FILE] = {"admin-file", "FILE", 0, VALUES_FILES,
+	"the name of a file", "the administrator's key (" DEF_ADMIN_FILE ")"},
+    [O_PASSPHRASE_FILE] = {"passphrase-file", "FILE", 0, VALUES_FILES,
+	"the name of a file",
+	"read the key's passphrase from a file (ask on the terminal)"},
+    [O_CLUSTER_KEY] = {"cluster-key", "KEY[,KEY]", F_SECRET | F_EMPTY, NULL, "",
+	"cluster key, 32 bytes in base64 (the saved key)"},
+    [O_CLUSTER_KEY_FILE] = {"cluster-key-file", "FILE", 0, VALUES_FILES,
 	"the name of a file, or - for standard input",
-	"read the keys from a file, or standard input (-)"},
-    [O_INVITATION_FILE] = {"invitation-file", "FILE", 0, AGENT,
+	"read the cluster key from a file, or standard input (-)"},
+    [O_INVITATION_FILE] = {"invitation-file", "FILE", 0, VALUES_FILES,
 	"the name of a file, or - for standard input",
-	"start with what `wesher invite` printed"},
-    [O_JOIN] = {"join", "HOST[,HOST]", F_REPEAT, AGENT,
+	"start with the invitation from wesher invite"},
+    [O_JOIN] = {"join", "HOST[,HOST]", F_REPEAT, VALUES_HOSTS,
 	"up to 64 hosts like host1 or [2001:db8::1]:7946",
 	"members to join: HOST, HOST:PORT or [V6]:PORT"},
-    [O_INIT] = {"init", NULL, F_BOOL, AGENT, "true or false",
-	"discard the saved state"},
-    [O_BIND_ADDR] = {"bind-addr", "ADDR", F_EMPTY, AGENT,
+    [O_INIT] = {"init", NULL, F_BOOL, NULL, "true or false",
+	"discard the saved members and keys"},
+    [O_BIND_ADDR] = {"bind-addr", "ADDR", F_EMPTY, NULL,
 	"a unicast address of this host", "address for gossip (all)"},
-    [O_BIND_IFACE] = {"bind-iface", "IFACE", F_EMPTY, AGENT,
+    [O_BIND_IFACE] = {"bind-iface", "IFACE", F_EMPTY, VALUES_DEVICES,
 	"the name of a network interface",
 	"network interface for gossip (all)"},
-    [O_ADVERTISE_ADDR] = {"advertise-addr", "ADDR", 0, AGENT,
+    [O_ADVERTISE_ADDR] = {"advertise-addr", "ADDR", 0, NULL,
 	"a unicast address that other hosts can reach",
 	"address to announce (found automatically)"},
-    [O_CLUSTER_PORT] = {"cluster-port", "PORT", 0, AGENT,
+    [O_CLUSTER_PORT] = {"cluster-port", "PORT", 0, NULL,
 	"a port from 1 to 65535", "port for gossip, UDP and TCP (7946)"},
-    [O_WIREGUARD_PORT] = {"wireguard-port", "PORT", 0, AGENT,
+    [O_WIREGUARD_PORT] = {"wireguard-port", "PORT", 0, NULL,
 	"a port from 1 to 65535", "port for the tunnels, UDP (51820)"},
-    [O_OVERLAY_NET] = {"overlay-net", "CIDR", 0, AGENT,
+    [O_OVERLAY_NET] = {"overlay-net", "CIDR", 0, NULL,
 	"a network like 10.0.0.0/8 or fd00:1234::/64 that leaves at least "
 	"2 host bits",
 	"network of the overlay addresses (10.0.0.0/8)"},
-    [O_EXCLUSIVE_NET] = {"exclusive-net", NULL, F_BOOL, AGENT, "true or false",
-	"only members have addresses in that network"},
-    [O_OVERLAY_ADDR] = {"overlay-addr", "ADDR", 0, AGENT,
+    [O_EXCLUSIVE_NET] = {"exclusive-net", NULL, F_BOOL, NULL, "true or false",
+	"make the overlay network unreachable outside of the tunnels"},
+    [O_OVERLAY_ADDR] = {"overlay-addr", "ADDR", 0, NULL,
 	"a host address inside --overlay-net",
 	"fixed overlay address (derived from the host name)"},
-    [O_INTERFACE] = {"interface", "NAME", 0, ALL,
+    [O_INTERFACE] = {"interface", "NAME", 0, VALUES_MESHES,
 	"1 to 15 characters without blanks, '/', ':' or '%'",
 	"name of the WireGuard interface (wgoverlay)"},
-    [O_MTU] = {"mtu", "N", 0, AGENT, "auto or a number from 576 to 65535",
+    [O_MTU] = {"mtu", "N", 0, "auto", "auto or a number from 576 to 65535",
 	"MTU of the interface (auto: as the default route allows)"},
-    [O_KEEPALIVE] = {"keepalive", "SECONDS", 0, AGENT,
+    [O_KEEPALIVE] = {"keepalive", "SECONDS", 0, NULL,
 	"a number of seconds from 0 to 65535",
-	"WireGuard's persistent keepalive (0, off)"},
-    [O_HOLD_DOWN] = {"hold-down", "TIME", 0, AGENT,
+	"interval of WireGuard's keepalives (0: off)"},
+    [O_HOLD_DOWN] = {"hold-down", "TIME", 0, NULL,
 	"a number of seconds from 0 to 86400, or like 10m or 1h",
-	"keep the working tunnel of a lost member (10m)"},
-    [O_FORGET_AFTER] = {"forget-after", "TIME", 0, AGENT,
+	"how long to keep the working tunnel of a member that failed or left "
+	"(10m)"},
+    [O_FORGET_AFTER] = {"forget-after", "TIME", 0, NULL,
 	"a number of seconds up to 30 days, or like 10m, 1h or 3d",
-	"remember and retry a failed member (72h)"},
-    [O_KEEP_INTERFACE] = {"keep-interface", NULL, F_BOOL, AGENT,
-	"true or false", "on SIGTERM, keep interface and tunnels"},
-    [O_NO_ETC_HOSTS] = {"no-etc-hosts", NULL, F_BOOL, AGENT | IN(CMD_LEAVE),
-	"true or false", "do not change /etc/hosts"},
-    [O_HOSTS_DOMAIN] = {"hosts-domain", "DOM[,DOM]", F_REPEAT, AGENT,
+	"how long to retry a failed member (72h)"},
+    [O_KEEP_INTERFACE] = {"keep-interface", NULL, F_BOOL, NULL, "true or false",
+	"on SIGTERM, keep interface and tunnels"},
+    [O_NO_ETC_HOSTS] = {"no-etc-hosts", NULL, F_BOOL, NULL, "true or false",
+	"do not change /etc/hosts"},
+    [O_HOSTS_DOMAIN] = {"hosts-domain", "DOM[,DOM]", F_REPEAT, NULL,
 	"domains like example.org, 511 characters in all",
-	"more domains of names in /etc/hosts (this host's)"},
-    [O_ALLOW_STATIC] = {"allow-static", NULL, F_BOOL, AGENT, "true or false",
-	"accept members with --overlay-addr"},
-    [O_ADMIN_KEY] = {"admin-key", "KEY[,KEY]", F_EMPTY, AGENT,
+	"more domains that members' names in /etc/hosts may have (this host's "
+	"domain)"},
+    [O_ALLOW_STATIC] = {"allow-static", NULL, F_BOOL, NULL, "true or false",
+	"accept members that have a fixed overlay address"},
+    [O_ADMIN_KEY] = {"admin-key", "KEY[,KEY]", F_EMPTY, NULL,
 	"up to 4 public keys that `wesher admin new` printed",
 	"public keys of the administrators"},
-    [O_ADMISSION] = {"admission", "MODE", 0, AGENT, "off, warn or require",
-	"off, warn or require admission (require with --admin-key)"},
-    [O_RELAY] = {"relay", "PORTS", 0, AGENT,
+    [O_ADMISSION] = {"admission", "MODE", 0, "off warn require",
+	"off, warn or require",
+	"off, warn or require: how to treat hosts that are not admitted "
+	"(require with --admin-key, else off)"},
+    [O_RELAY] = {"relay", "PORTS", 0, NULL,
 	"up to 1,000 UDP ports from 1024 on, like 51900-51949",
-	"relay tunnels of others that find no direct path (off)"},
-    [O_RELAY_RATE] = {"relay-rate", "MBIT", 0, AGENT,
+	"UDP ports at which to relay tunnels that find no direct path, like "
+	"51900-51949 (off)"},
+    [O_RELAY_RATE] = {"relay-rate", "MBIT", 0, NULL,
 	"a number of Mbit/s from 1 to 10000",
 	"limit of all relayed tunnels, in Mbit/s (100)"},
-    [O_METRICS] = {"metrics", "WHERE", 0, AGENT,
+    [O_METRICS] = {"metrics", "WHERE", 0, "127.0.0.1:9946 unix:",
 	"an address of this host with a port, like 127.0.0.1:9946 or "
 	"[::1]:9946, or unix: and the path of a socket",
 	"serve metrics at ADDR:PORT or unix:PATH (off)"},
-    [O_LOG_LEVEL] = {"log-level", "LEVEL", 0, ALL, VALUE_LEVEL,
+    [O_LOG_LEVEL] = {"log-level", "LEVEL", 0, VALUES_LEVELS, VALUE_LEVEL,
 	VALUE_LEVEL " (warn)"},
-    [O_DEBUG] = {"debug", NULL, F_BOOL, ALL, "true or false",
-	"-d: stay in the foreground, log at level debug"},
-    [O_USER] = {"user", "USER", 0, ALL, "the name or number of a user",
+    [O_DEBUG] = {"debug", NULL, F_BOOL, NULL, "true or false",
+	"stay in the foreground, log at level debug"},
+    [O_USER] = {"user", "USER", 0, VALUES_USERS, "the name or number of a user",
 	"unprivileged user, by name or number (_wesher)"},
-    [O_PRIV] = {"priv", "PATH", 0, AGENT | IN(CMD_LEAVE) | IN(CMD_KEY),
+    [O_PRIV] = {"priv", "PATH", 0, VALUES_FILES,
 	"the path of a wesher-priv program",
 	"wesher-priv to run, for developers"},
-    [O_JSON] = {"json", NULL, F_BOOL | F_NOENV, READS, "true or false",
-	"status, monitor, check: print JSON"},
-    [O_WATCH] = {"watch", NULL, F_BOOL | F_NOENV, IN(CMD_STATUS),
-	"true or false", "status: refresh every two seconds"},
-    [O_GRAPH] = {"graph", NULL, F_BOOL | F_NOENV, IN(CMD_STATUS),
-	"true or false", "status: print a graph for Graphviz"},
-    [O_GENERATE] = {"generate", NULL, F_BOOL | F_NOENV, IN(CMD_KEY),
-	"true or false", "key: print a new cluster key, save nothing"},
-    [O_ADMIN_FILE] = {"admin-file", "FILE", 0, SIGNS, "the name of a file",
-	"admin, admit, invite, expel: the admin's key (" DEF_ADMIN_FILE ")"},
-    [O_PASSPHRASE_FILE] = {"passphrase-file", "FILE", 0, SIGNS,
-	"the name of a file", "the same: read its passphrase there"},
-    [O_ROTATE] = {"rotate", NULL, F_BOOL | F_NOENV, IN(CMD_KEY),
-	"true or false", "key: give the whole mesh a new cluster key"},
-    [O_NOW] = {"now", NULL, F_BOOL | F_NOENV, IN(CMD_KEY), "true or false",
-	"key --rotate: refuse the old keys after about 30 seconds"},
-    [O_NEW_WIREGUARD] = {"new-wireguard", NULL, F_BOOL | F_NOENV, IN(CMD_KEY),
-	"true or false", "key: create a new WireGuard key for the next start"},
-    [O_VERSION] = {"version", NULL, F_BOOL | F_NOENV, ALL, "",
+    [O_VERSION] = {"version", NULL, F_BOOL | F_NOENV, NULL, "",
 	"print the version"},
-    [O_HELP] = {"help", NULL, F_BOOL | F_NOENV, ALL, "", "-h: print this help"},
+    [O_HELP] = {"help", NULL, F_BOOL | F_NOENV, NULL, "", "print the help"},
 };
 
 static const struct {
 	const char *alias;
 	enum opt_id id;
 } aliases[] = {{"clusterkey", O_CLUSTER_KEY}, {"joinaddrs", O_JOIN}};
+
+char
+opt_letter(enum opt_id id)
+{
+	return id == O_DEBUG ? 'd' : id == O_HELP ? 'h' : '\0';
+}
+
+bool
+opt_excludes(enum opt_id a, enum opt_id b)
+{
+	static const enum opt_id excluded[][2] = {
+	    {O_CLUSTER_KEY, O_CLUSTER_KEY_FILE},
+	    {O_CLUSTER_KEY, O_INVITATION_FILE},
+	    {O_CLUSTER_KEY_FILE, O_INVITATION_FILE},
+	    {O_BIND_ADDR, O_BIND_IFACE}, {O_GENERATE, O_NEW_WIREGUARD},
+	    {O_GENERATE, O_ROTATE}, {O_ROTATE, O_NEW_WIREGUARD},
+	    {O_GRAPH, O_JSON}, {O_GRAPH, O_WATCH}};
+	size_t i;
+
+	for (i = 0; i < sizeof(excluded) / sizeof(excluded[0]); i++)
+		if ((excluded[i][0] == a && excluded[i][1] == b) ||
+		    (excluded[i][0] == b && excluded[i][1] == a))
+			return true;
+	return false;
+}
 
 enum opt_id
 opt_find(const char *name, size_t n)
@@ -313,55 +344,4 @@ opt_find_env(const char *var, size_t n)
 					: (char)tolower((unsigned char)var[i]);
 	}
 	return opt_find(name, n);
-}
-
-void
-options_usage(FILE *out)
-{
-	char left[48];
-	size_t i;
-
-	fprintf(out,
-	    "usage: wesher [options]                 start the daemon\n"
-	    "       wesher status [--json] [--watch] show the members and "
-	    "their tunnels\n"
-	    "       wesher status --graph            print who reaches whom, "
-	    "for Graphviz\n"
-	    "       wesher monitor [--json]          print events as they "
-	    "happen\n"
-	    "       wesher check [HOST[:PORT]]       test the ports between "
-	    "this host and another\n"
-	    "       wesher forget NAME               remove a member that "
-	    "failed or left\n"
-	    "       wesher join HOST[:PORT]          join another host\n"
-	    "       wesher log-level LEVEL           change the daemon's log "
-	    "level\n"
-	    "       wesher key                       print the cluster key\n"
-	    "       wesher key --generate            print a new cluster key\n"
-	    "       wesher key --rotate [--now]      replace the cluster key "
-	    "on "
-	    "all hosts\n"
-	    "       wesher key --new-wireguard       create a new WireGuard "
-	    "key\n"
-	    "       wesher admin new                 make a key that admits "
-	    "members\n"
-	    "       wesher request | wesher admit | wesher admitted\n"
-	    "                                        admit a host: see "
-	    "wesher(8)\n"
-	    "       wesher invite NAME               print an invitation for a "
-	    "new host\n"
-	    "       wesher expel NAME                end the admission of a "
-	    "member\n"
-	    "       wesher leave                     leave the mesh and end "
-	    "the daemon\n"
-	    "\n");
-	for (i = 0; i < NOPTS; i++) {
-		snprintf(left, sizeof(left), "--%s%s%s", opts[i].name,
-		    opts[i].arg == NULL ? "" : " ",
-		    opts[i].arg == NULL ? "" : opts[i].arg);
-		fprintf(out, "  %-25s %s\n", left, opts[i].help);
-	}
-	fprintf(out, "\nDefaults are in parentheses. Most options can also be "
-		     "set by a variable, like\nWESHER_BIND_ADDR for "
-		     "--bind-addr: see wesher(8).\n");
 }

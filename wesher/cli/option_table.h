@@ -5,16 +5,6 @@
 
 #include "wesher/cli/options.h"
 
-#define IN(cmd) (1u << (cmd))
-#define AGENT	IN(CMD_AGENT)
-#define READS	(IN(CMD_STATUS) | IN(CMD_MONITOR) | IN(CMD_CHECK))
-#define CHANGES (IN(CMD_FORGET) | IN(CMD_JOIN) | IN(CMD_LOG_LEVEL))
-#define SIGNS	(IN(CMD_ADMIN) | IN(CMD_ADMIT) | IN(CMD_EXPEL) | IN(CMD_INVITE))
-#define ADMITS \
-	(IN(CMD_REQUEST) | IN(CMD_ADMITTED) | IN(CMD_EXPEL) | IN(CMD_INVITE))
-#define ALL \
-	(AGENT | READS | CHANGES | SIGNS | ADMITS | IN(CMD_KEY) | IN(CMD_LEAVE))
-
 #define F_BOOL	 0x01 /* --flag, --flag=true */
 #define F_NOENV	 0x02
 #define F_SECRET 0x04 /* the value is never shown */
@@ -23,9 +13,31 @@
 
 #define ENV_PREFIX "WESHER_"
 
-/* The order of this list is the order of --help. */
+/*
+ * What the shells offer for a value or an operand: words with blanks between
+ * them, or @ and the name of a function in the files of dist/completions.
+ */
+#define VALUES_FILES	"@files"
+#define VALUES_HOSTS	"@hosts"
+#define VALUES_MEMBERS	"@members"
+#define VALUES_MESHES	"@meshes"
+#define VALUES_DEVICES	"@devices"
+#define VALUES_USERS	"@users"
+#define VALUES_COMMANDS "@commands"
+#define VALUES_LEVELS	"debug info warn error"
+
+/* The order of this list is the order in the help. */
 enum opt_id {
-	O_CLUSTER_KEY,
+	O_GRAPH,
+	O_JSON,
+	O_WATCH,
+	O_GENERATE,
+	O_ROTATE,
+	O_NOW,
+	O_NEW_WIREGUARD,
+	O_ADMIN_FILE,
+	O_PASSPHRASE_FILE,
+	O_CLUSTER_KEY, /* this one and all below are the daemon's */
 	O_CLUSTER_KEY_FILE,
 	O_INVITATION_FILE,
 	O_JOIN,
@@ -56,15 +68,6 @@ enum opt_id {
 	O_DEBUG,
 	O_USER,
 	O_PRIV,
-	O_JSON,
-	O_WATCH,
-	O_GRAPH,
-	O_GENERATE,
-	O_ADMIN_FILE,
-	O_PASSPHRASE_FILE,
-	O_ROTATE,
-	O_NOW,
-	O_NEW_WIREGUARD,
 	O_VERSION,
 	O_HELP,
 	NOPTS
@@ -73,11 +76,18 @@ enum opt_id {
 struct opt {
 	const char *name;
 	const char *arg; /* NULL for F_BOOL */
-	unsigned flags, cmds;
+	unsigned flags;
+	const char
+	    *values; /* what the shells offer, see VALUES_FILES; or NULL */
 	const char *expect; /* what a value must be */
 	const char *help;
 };
 extern const struct opt opts[NOPTS];
+
+/* The letter of an option's short form, or 0. */
+char opt_letter(enum opt_id id);
+/* Is it an error to give both? */
+bool opt_excludes(enum opt_id a, enum opt_id b);
 
 /* By the first n bytes of a name or alias; NOPTS when there is none. */
 enum opt_id opt_find(const char *name, size_t n);

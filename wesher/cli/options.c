@@ -12,73 +12,13 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/command_table.h"
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
-#include "wesher/lib/host_port.h"
 
 #define SHOWN_LEN 80
 #define LABEL_LEN (SHOWN_LEN + 40)
-
-/* A member's name, which may be no legal host name. */
-static bool
-is_name(const char *s)
-{
-	size_t n = strlen(s);
-
-	return n >= 1 && n <= 255 && strpbrk(s, "\r\n") == NULL;
-}
-
-static bool
-is_host(const char *s)
-{
-	char host[CONF_JOINLEN];
-	uint16_t port;
-
-	return strlen(s) < CONF_JOINLEN &&
-	       host_port_parse(s, host, sizeof(host), &port);
-}
-
-static bool
-is_level(const char *s)
-{
-	int level;
-
-	return value_level(s, &level) == 0;
-}
-
-static bool
-is_new(const char *s)
-{
-	return strcmp(s, "new") == 0;
-}
-
-static const struct command_line {
-	const char *name;
-	enum command cmd;
-	/* NULL: it has none; in brackets: it may be missing */
-	const char *operand, *expect;
-	bool (*is_operand)(const char *s);
-} commands[] = {{.name = "agent", .cmd = CMD_AGENT},
-    {.name = "status", .cmd = CMD_STATUS},
-    {.name = "monitor", .cmd = CMD_MONITOR}, {.name = "key", .cmd = CMD_KEY},
-    {.name = "leave", .cmd = CMD_LEAVE},
-    {.name = "request", .cmd = CMD_REQUEST},
-    {.name = "admit", .cmd = CMD_ADMIT},
-    {.name = "admitted", .cmd = CMD_ADMITTED},
-    {"admin", CMD_ADMIN, "new", "new", is_new},
-    {"check", CMD_CHECK, "[HOST[:PORT]]", "a member's name or " HOST_PORT_FORMS,
-	is_name},
-    {"expel", CMD_EXPEL, "NAME", "a member's name", is_name},
-    {"invite", CMD_INVITE, "NAME", "a host name", is_name},
-    {"forget", CMD_FORGET, "NAME", "a member's name", is_name},
-    {"join", CMD_JOIN, "HOST[:PORT]", HOST_PORT_FORMS, is_host},
-    {"log-level", CMD_LOG_LEVEL, "LEVEL", VALUE_LEVEL, is_level}};
-
-static const enum opt_id excluded[][2] = {{O_CLUSTER_KEY, O_CLUSTER_KEY_FILE},
-    {O_CLUSTER_KEY, O_INVITATION_FILE}, {O_CLUSTER_KEY_FILE, O_INVITATION_FILE},
-    {O_BIND_ADDR, O_BIND_IFACE}, {O_GENERATE, O_NEW_WIREGUARD},
-    {O_GENERATE, O_ROTATE}, {O_ROTATE, O_NEW_WIREGUARD}, {O_GRAPH, O_JSON},
-    {O_GRAPH, O_WATCH}};
 
 struct parse {
 	struct conf *c;
@@ -87,10 +27,7 @@ struct parse {
 	size_t errlen;
 	const char *value[NOPTS]; /* as given, NULL: not yet */
 	bool flag[NOPTS]; /* given as a flag, not a variable */
-	const struct command_line *command; /* NULL: not yet */
 };
-
-#define NELEM(a) (sizeof(a) / sizeof((a)[0]))
 
 static int __attribute__((format(printf, 2, 3)))
 fail(struct parse *p, const char *fmt, ...)
@@ -172,31 +109,61 @@ take(struct parse *p, enum opt_id id, const char *as, const char *value,
 }
 
 static int
+unknown(struct parse *p, const char *what, const char *arg)
+{
+	char shown[SHOWN_LEN];
+
+	value_shown(arg, shown, sizeof(shown));
+	if (!p->o->has_command)
+		return fail(p, "%s: %s; see wesher --help", shown, what);
+	return fail(
+	    p, "%s: %s; see wesher help %s", shown, what, p->o->command->name);
+}
+
+/* Is arg the second word of a topic, as in "help admin new"? */
+static bool
+continues_topic(const struct options *o, const char *arg)
+{
+	const char *word;
+
+	if (o->command->run != help_main)
+		return false;
+	word = command_topic(o->operand)->operand.name;
+	return word != NULL && strcmp(word, arg) == 0;
+}
+
+static int
 positional(struct parse *p, const char *arg)
 {
-	const struct command_line *cmd = p->command;
+	struct options *o = p->o;
+	const struct command *cmd = o->command;
 	char shown[SHOWN_LEN];
-	int level;
-	size_t i;
 
-	for (i = 0; i < NELEM(commands) && cmd == NULL; i++) {
-		if (strcmp(arg, commands[i].name) == 0) {
-			p->o->command = commands[i].cmd;
-			p->command = &commands[i];
-			return 0;
-		}
+	if (!o->has_command) {
+		if ((cmd = command_find(arg)) == NULL)
+			return unknown(p, "unknown command", arg);
+		o->command = cmd;
+		o->has_command = true;
+		return 0;
 	}
-	if (cmd != NULL && cmd->operand != NULL && p->o->operand == NULL) {
-		p->o->operand = arg;
-		if (cmd->cmd == CMD_LOG_LEVEL && value_level(arg, &level) == 0)
-			p->o->operand = log_level_name((enum log_level)level);
-		if (cmd->is_operand(arg))
-			return 0;
-		return fail(p, "%s %s: expected %s", cmd->name,
-		    value_shown(arg, shown, sizeof(shown)), cmd->expect);
-	}
-	return fail(p, "%s: unknown command; see wesher --help",
-	    value_shown(arg, shown, sizeof(shown)));
+	if (o->operand != NULL && continues_topic(o, arg))
+		return 0;
+	if (o->operand != NULL || cmd->operand.name == NULL)
+		return unknown(p, "unexpected argument", arg);
+	if ((o->operand = cmd->operand.check(arg)) != NULL)
+		return 0;
+	return fail(p, "%s %s: expected %s", cmd->name,
+	    value_shown(arg, shown, sizeof(shown)), cmd->operand.expect);
+}
+
+/* A command may also follow --help. */
+static int
+help_flag(struct parse *p, const char *next)
+{
+	p->o->help = true;
+	if (p->o->has_command || next == NULL || command_find(next) == NULL)
+		return 0;
+	return positional(p, next);
 }
 
 /* One "--name[=value]" at argv[*i]; moves *i over a separate value. */
@@ -207,21 +174,22 @@ long_flag(struct parse *p, int argc, char **argv, int *i)
 	size_t n = strcspn(name, "=");
 	const char *value = name[n] == '=' ? name + n + 1 : NULL;
 	enum opt_id id = opt_find(name, n);
-	char as[48], cut[256], shown[SHOWN_LEN];
+	char as[48], cut[256];
 	bool yes;
 
 	if (id == NOPTS) {
 		snprintf(cut, sizeof(cut), "%.*s", (int)MIN(n + 2, 255), arg);
-		return fail(p, "%s: unknown option; see wesher --help",
-		    value_shown(cut, shown, sizeof(shown)));
+		return unknown(p, "unknown option", cut);
 	}
 	snprintf(as, sizeof(as), "%.*s", (int)n + 2, arg);
-	if (id == O_HELP || id == O_VERSION) {
-		p->o->command = id == O_HELP ? CMD_HELP : CMD_VERSION;
+	if (id == O_HELP)
+		return help_flag(p, *i + 1 < argc ? argv[*i + 1] : NULL);
+	if (id == O_VERSION) {
+		p->o->version = true;
 		return 0;
 	}
 	/* Go wesher v0.2.6 also takes "--init true". */
-	if (value == NULL && (opts[id].flags & F_BOOL) && p->command == NULL &&
+	if (value == NULL && (opts[id].flags & F_BOOL) && !p->o->has_command &&
 	    *i + 1 < argc && value_bool(argv[*i + 1], &yes) == 0)
 		value = argv[++*i];
 	if (value == NULL && (opts[id].flags & F_BOOL))
@@ -236,7 +204,6 @@ long_flag(struct parse *p, int argc, char **argv, int *i)
 static int
 flags(struct parse *p, int argc, char **argv)
 {
-	char shown[SHOWN_LEN];
 	bool only_args = false;
 	int i, r;
 
@@ -248,14 +215,12 @@ flags(struct parse *p, int argc, char **argv)
 		else if (strcmp(argv[i], "-d") == 0)
 			r = take(p, O_DEBUG, "-d", "true", false);
 		else if (strcmp(argv[i], "-h") == 0)
-			r = 0, p->o->command = CMD_HELP;
+			r = help_flag(p, i + 1 < argc ? argv[i + 1] : NULL);
 		else if (strncmp(argv[i], "--", 2) == 0)
 			r = long_flag(p, argc, argv, &i);
 		else
-			r = fail(p, "%s: unknown option; see wesher --help",
-			    value_shown(argv[i], shown, sizeof(shown)));
-		if (r == -1 || p->o->command == CMD_HELP ||
-		    p->o->command == CMD_VERSION)
+			r = unknown(p, "unknown option", argv[i]);
+		if (r == -1 || p->o->help || p->o->version)
 			return r;
 	}
 	return 0;
@@ -265,31 +230,26 @@ flags(struct parse *p, int argc, char **argv)
 static int
 applicable(struct parse *p)
 {
-	size_t i, j;
+	const struct command *cmd = p->o->command;
+	enum opt_id id;
 
-	if (p->command != NULL && p->command->operand != NULL &&
-	    p->command->operand[0] != '[' && p->o->operand == NULL)
-		return fail(
-		    p, "%s: missing %s", p->command->name, p->command->operand);
-	for (i = 0; i < NOPTS; i++) {
-		if (p->value[i] == NULL || (opts[i].cmds & IN(p->o->command)))
-			continue;
-		for (j = 0; commands[j].cmd != p->o->command; j++)
-			;
-		return fail(p, "--%s: not an option of wesher %s", opts[i].name,
-		    commands[j].name);
-	}
+	if (cmd->operand.name != NULL && !cmd->operand.optional &&
+	    p->o->operand == NULL)
+		return fail(p, "%s: missing %s", cmd->name, cmd->operand.name);
+	for (id = 0; id < NOPTS; id++)
+		if (p->value[id] != NULL && !command_accepts(cmd, id))
+			return fail(p, "--%s: not an option of wesher %s",
+			    opts[id].name, cmd->name);
 	return 0;
 }
 
 static bool
 silenced(const struct parse *p, enum opt_id id)
 {
-	size_t i;
+	enum opt_id other;
 
-	for (i = 0; i < NELEM(excluded); i++)
-		if ((excluded[i][0] == id && p->flag[excluded[i][1]]) ||
-		    (excluded[i][1] == id && p->flag[excluded[i][0]]))
+	for (other = 0; other < NOPTS; other++)
+		if (p->flag[other] && opt_excludes(id, other))
 			return true;
 	return p->flag[id];
 }
@@ -324,14 +284,14 @@ variable(struct parse *p, char *var)
 		return 0;
 	id = opt_find_env(var, n);
 	if (id == NOPTS || (opts[id].flags & F_NOENV)) {
-		if (p->o->command == CMD_AGENT)
+		if (p->o->command->run == agent_main)
 			warn(p, "%.*s: unknown variable, ignored",
 			    (int)MIN(n, 40), var);
 		return 0;
 	}
 	value = trim(var + n + 1);
 	if (value[0] == '\0' || silenced(p, id) ||
-	    !(opts[id].cmds & IN(p->o->command)))
+	    !command_accepts(p->o->command, id))
 		return 0;
 	snprintf(as, sizeof(as), "%.*s", (int)n, var);
 	if (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)
@@ -357,6 +317,7 @@ defaults(struct conf *c, struct options *o)
 	ipnet_parse(DEF_OVERLAY_NET, &c->overlay);
 	strlcpy(c->interface, DEF_INTERFACE, sizeof(c->interface));
 	strlcpy(c->user, DEF_USER, sizeof(c->user));
+	o->command = command_find("agent");
 	o->admin_file = DEF_ADMIN_FILE;
 }
 
@@ -400,14 +361,13 @@ static int
 together(struct parse *p)
 {
 	struct conf *c = p->c;
-	size_t i;
+	enum opt_id a, b;
 
-	for (i = 0; i < NELEM(excluded); i++)
-		if (p->value[excluded[i][0]] != NULL &&
-		    p->value[excluded[i][1]] != NULL)
-			return fail(p, "--%s cannot be used with --%s",
-			    opts[excluded[i][0]].name,
-			    opts[excluded[i][1]].name);
+	for (a = 0; a < NOPTS; a++)
+		for (b = a + 1; p->value[a] != NULL && b < NOPTS; b++)
+			if (p->value[b] != NULL && opt_excludes(a, b))
+				return fail(p, "--%s cannot be used with --%s",
+				    opts[a].name, opts[b].name);
 	if (p->o->now && !p->o->rotate)
 		return fail(p, "--now can only be used with key --rotate");
 	p->o->has_admission = p->value[O_ADMISSION] != NULL;
@@ -457,7 +417,8 @@ options_parse(int argc, char **argv, char **envp, struct conf *c,
 	defaults(c, o);
 	if (flags(&p, argc, argv) == -1)
 		return -1;
-	if (o->command == CMD_HELP || o->command == CMD_VERSION)
+	/* The help must be available while variables or files are wrong. */
+	if (o->help || o->version || o->command->run == help_main)
 		return 0;
 	if (applicable(&p) == -1)
 		return -1;

@@ -3,7 +3,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdio.h>
 
 #include "common/conf.h"
 
@@ -11,32 +10,16 @@
  * Options and environment of the operator's command. Every long option X-Y has
  * the variable WESHER_X_Y; a flag wins. An empty variable counts as unset.
  */
-enum command {
-	CMD_AGENT, /* start the daemon; the default */
-	CMD_STATUS,
-	CMD_KEY,
-	CMD_LEAVE,
-	CMD_HELP, /* --help was met: the rest was not read */
-	CMD_VERSION, /* likewise */
-	CMD_MONITOR,
-	CMD_FORGET,
-	CMD_JOIN,
-	CMD_LOG_LEVEL,
-	CMD_CHECK,
-	CMD_ADMIN,
-	CMD_REQUEST,
-	CMD_ADMIT,
-	CMD_ADMITTED,
-	CMD_EXPEL,
-	CMD_INVITE
-};
+struct command; /* command_table.h */
 
 #define OPT_WARN_MAX 4
 #define OPT_LINE     320 /* an error or warning */
 
 /* What does not travel in struct conf. Pointers go into argv or envp. */
 struct options {
-	enum command command;
+	const struct command *command; /* agent if none was given */
+	bool has_command; /* one was given */
+	bool help, version; /* that flag was met, and the rest was not read */
 	const char *key_file; /* NULL: none; already read */
 	const char *priv; /* --priv, or NULL */
 	const char *invitation_file; /* NULL: none; already read */
@@ -44,8 +27,9 @@ struct options {
 	const char *admin_file; /* with the administrator's key */
 	const char *pass_file; /* with its passphrase, or NULL: ask */
 	bool has_interface; /* --interface was given */
-	const char *operand; /* of check, forget, join, log-level: checked */
-	bool json, watch, graph; /* status; json: monitor and check, too */
+	const char *operand; /* of the command, checked; or NULL */
+	bool json; /* status, monitor, check */
+	bool watch, graph; /* status */
 	bool generate, rotate, now, new_wireguard; /* key */
 	unsigned nwarn;
 	char warn[OPT_WARN_MAX][OPT_LINE];
@@ -61,8 +45,5 @@ int options_parse(int argc, char **argv, char **envp, struct conf *c,
 
 /* Overwrite the cluster key's text in argv and envp. */
 void options_wipe(int argc, char **argv, char **envp);
-
-/* What --help prints. */
-void options_usage(FILE *out);
 
 #endif

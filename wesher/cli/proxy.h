@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <stdint.h>
+#include <stdio.h>
 
 #include "common/conf.h"
 #include "common/privmsg.h"

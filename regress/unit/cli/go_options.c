@@ -177,9 +177,9 @@ test_help_and_version(void **state)
 {
 	static const struct {
 		const char *flag;
-		enum command want;
-	} t[] = {{"--help", CMD_HELP}, {"-h", CMD_HELP},
-	    {"--version", CMD_VERSION}, {"agent", CMD_AGENT}};
+		bool help, version;
+	} t[] = {{"--help", true, false}, {"-h", true, false},
+	    {"--version", false, true}, {"agent", false, false}};
 	char a0[] = "wesher", a1[20], err[OPT_LINE];
 	char *argv[] = {a0, a1, NULL};
 	size_t i;
@@ -189,7 +189,8 @@ test_help_and_version(void **state)
 		snprintf(a1, sizeof(a1), "%s", t[i].flag);
 		assert_int_equal(
 		    options_parse(2, argv, NULL, &c, &o, err, sizeof(err)), 0);
-		assert_int_equal(o.command, t[i].want);
+		assert_int_equal(o.help, t[i].help);
+		assert_int_equal(o.version, t[i].version);
 	}
 }
 

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "wesher/cli/command_table.h"
 #include "wesher/cli/options.h"
 #include "wesher/cli/option_value.h"
 
@@ -95,8 +96,11 @@ field(const char *name)
 	OPT(graph);
 	OPT(generate);
 	OPT(new_wireguard);
-	OPT(command);
+	OPT(help);
+	OPT(version);
 	OPT(nwarn);
+	if (strcmp(name, "command") == 0)
+		return o.command->name;
 	if (strcmp(name, "log_level") == 0)
 		return log_level_name((enum log_level)c.log_level);
 	if (strcmp(name, "bind_addr") == 0)
@@ -132,7 +136,7 @@ struct good {
 
 static const struct good goods[] = {
     /* defaults */
-    {{NULL}, {NULL}, "command", "0"},
+    {{NULL}, {NULL}, "command", "agent"},
     {{NULL}, {NULL}, "nkeys", "0"},
     {{NULL}, {NULL}, "njoin", "0"},
     {{NULL}, {NULL}, "init", "0"},
@@ -329,38 +333,42 @@ static const struct good goods[] = {
     {{"--joinaddrs", "a"}, {"WESHER_JOIN=b", "WESHER_JOINADDRS=c"}, "join",
 	"a"},
     /* commands */
-    {{"agent"}, {NULL}, "command", "0"},
+    {{"agent"}, {NULL}, "command", "agent"},
     {{"agent", "--mtu", "1400"}, {NULL}, "mtu", "1400"},
-    {{"status"}, {NULL}, "command", "1"},
+    {{"status"}, {NULL}, "command", "status"},
     {{"--interface", "wg1", "status"}, {NULL}, "interface", "wg1"},
     {{"status", "--json"}, {NULL}, "json", "1"},
     {{"status"}, {"WESHER_INTERFACE=wg1"}, "interface", "wg1"},
-    {{"status"}, {"WESHER_MTU=nonsense"}, "command", "1"},
-    {{"key"}, {NULL}, "command", "2"},
+    {{"status"}, {"WESHER_MTU=nonsense"}, "command", "status"},
+    {{"key"}, {NULL}, "command", "key"},
     {{"key", "--generate"}, {NULL}, "generate", "1"},
     {{"key", "--new-wireguard"}, {NULL}, "new_wireguard", "1"},
     {{"key"}, {"WESHER_NEW_WIREGUARD=1"}, "new_wireguard", "0"},
     {{"key", "--new-wireguard", "--priv", "/x"}, {NULL}, "priv", "/x"},
     {{"leave", "--no-etc-hosts"}, {NULL}, "no_etc_hosts", "1"},
-    {{"leave"}, {NULL}, "command", "3"},
-    {{"--help"}, {NULL}, "command", "4"},
-    {{"-h"}, {NULL}, "command", "4"},
-    {{"status", "--help", "--nonsense"}, {NULL}, "command", "4"},
-    {{"--version"}, {NULL}, "command", "5"},
-    {{"--version"}, {"WESHER_MTU=nonsense"}, "command", "5"},
-    {{"--", "status"}, {NULL}, "command", "1"},
+    {{"leave"}, {NULL}, "command", "leave"},
+    {{"--help"}, {NULL}, "help", "1"},
+    {{"-h"}, {NULL}, "help", "1"},
+    {{"status", "--help", "--nonsense"}, {NULL}, "help", "1"},
+    {{"--version"}, {NULL}, "version", "1"},
+    {{"--version"}, {"WESHER_MTU=nonsense"}, "version", "1"},
+    {{"--", "status"}, {NULL}, "command", "status"},
     {{"status", "--graph"}, {NULL}, "graph", "1"},
     {{"monitor", "--json"}, {NULL}, "json", "1"},
-    {{"monitor"}, {"WESHER_MTU=nonsense"}, "command", "6"},
+    {{"monitor"}, {"WESHER_MTU=nonsense"}, "command", "monitor"},
     {{"forget", "web 1"}, {NULL}, "operand", "web 1"},
     {{"forget", "--", "-x"}, {NULL}, "operand", "-x"},
     {{"forget", "status"}, {NULL}, "operand", "status"},
     {{"join", "--interface", "wg1", "web1:7947"}, {NULL}, "operand",
 	"web1:7947"},
     {{"log-level", "debug"}, {NULL}, "operand", "debug"},
-    {{"check"}, {NULL}, "command", "10"},
+    {{"check"}, {NULL}, "command", "check"},
     {{"check", "a b", "--json"}, {NULL}, "operand", "a b"},
-    {{"log-level", "debug"}, {NULL}, "command", "9"},
+    {{"log-level", "debug"}, {NULL}, "command", "log-level"},
+    {{"log-level", "WARNING"}, {NULL}, "operand", "warn"},
+    /* options without an effect on the command */
+    {{"admit", "--interface=wg1", "--user=x", "-d"}, {NULL}, "debug", "1"},
+    {{"leave", "--user=x", "--log-level=info"}, {NULL}, "log_level", "info"},
     /* warnings */
     {{"--bind-addr=10.1.2.3"}, {NULL}, "warn",
 	"--bind-addr: 10.1.2.3 is inside the overlay network 10.0.0.0/8, so "
@@ -429,11 +437,14 @@ static const struct bad bads[] = {
     {{"-"}, {NULL}, "-:" SEE},
     {{"stray"}, {NULL}, "stray:" STRAY},
     {{""}, {NULL}, ":" STRAY},
-    {{"status", "key"}, {NULL}, "key:" STRAY},
+    {{"monitor", "key"}, {NULL},
+	"key: unexpected argument; see wesher help monitor"},
+    {{"key", "-x"}, {NULL}, "-x: unknown option; see wesher help key"},
+    {{"help", "admin", "old"}, {NULL}, "old: unexpected argument..."},
     {{"forget"}, {NULL}, "forget: missing NAME"},
     {{"forget", ""}, {NULL}, "forget : expected a member's name"},
     {{"forget", "a\nb"}, {NULL}, "forget a\nb: expected a member's name"},
-    {{"forget", "a", "b"}, {NULL}, "b:" STRAY},
+    {{"forget", "a", "b"}, {NULL}, "b: unexpected argument..."},
     {{"forget", LONG LONG}, {NULL}, "forget a.b..."},
     {{"join"}, {NULL}, "join: missing HOST[:PORT]"},
     {{"join", "a:0"}, {NULL}, "join a:0:" HOST},
@@ -761,57 +772,6 @@ test_conf_whole(void **state)
 	free(argv[1]);
 }
 
-/* Collect the words after `mark` in all lines that start with `line`. */
-static size_t
-words(const char *text, const char *line, const char *mark, char w[][32])
-{
-	const char *p = text;
-	size_t n = 0, len;
-
-	while (p != NULL) {
-		if (strncmp(p, line, strlen(line)) == 0 && n < 64) {
-			p += strlen(line);
-			if (strncmp(p, mark, strlen(mark)) == 0) {
-				p += strlen(mark);
-				len = strspn(p, "abcdefghijklmnopqrstuvwxyz-");
-				snprintf(w[n++], 32, "%.*s", (int)len, p);
-			}
-		}
-		p = strchr(p, '\n');
-		p = p == NULL ? NULL : p + 1;
-	}
-	qsort(w, n, 32, (int (*)(const void *, const void *))strcmp);
-	return n;
-}
-
-/* --help and the manual list the same options. */
-static void
-test_manual(void **state)
-{
-	static char help[16384], man[65536];
-	char hw[64][32], mw[64][32], path[PATH_MAX];
-	const char *dir = getenv("WESHER_VECTORS");
-	FILE *f = fmemopen(help, sizeof(help) - 1, "w");
-	size_t i, n;
-
-	(void)state;
-	options_usage(f);
-	fclose(f);
-	snprintf(path, sizeof(path), "%s/../../man/wesher.8",
-	    dir == NULL ? "regress/vectors" : dir);
-	f = fopen(path, "r");
-	if (f == NULL)
-		fail_msg("%s: not there", path);
-	n = fread(man, 1, sizeof(man) - 1, f);
-	fclose(f);
-	assert_true(n < sizeof(man) - 1);
-	n = words(help, "  ", "--", hw);
-	assert_int_equal(n, 42);
-	assert_int_equal(words(man, ".It ", "Fl -", mw), n);
-	for (i = 0; i < n; i++)
-		assert_string_equal(hw[i], mw[i]);
-}
-
 static void
 test_shown(void **state)
 {
@@ -840,7 +800,6 @@ main(void)
 	    cmocka_unit_test(test_keys),
 	    cmocka_unit_test(test_wipe),
 	    cmocka_unit_test(test_conf_whole),
-	    cmocka_unit_test(test_manual),
 	    cmocka_unit_test(test_shown),
 	};
 

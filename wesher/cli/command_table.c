@@ -1,0 +1,258 @@
+/*
+ * The operator's command: the table of commands. A row is all that the parser, the
+ * help and the shells' completions know about a command. A new command also needs an
+ * entry in wesher(8), and `make completions`.
+ */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/command_table.h"
+#include "wesher/cli/option_value.h"
+#include "wesher/lib/host_port.h"
+
+_Static_assert(NOPTS <= 64, "struct command has one bit for each option");
+
+#define OPT(name)	(UINT64_C(1) << O_##name)
+#define DAEMON_OPTIONS	(~(OPT(CLUSTER_KEY) - 1))
+#define CLIENT_OPTIONS	(OPT(INTERFACE) | OPT(USER))
+#define ADMIN_OPTIONS	(OPT(ADMIN_FILE) | OPT(PASSPHRASE_FILE))
+#define ALWAYS_ACCEPTED (CLIENT_OPTIONS | OPT(LOG_LEVEL) | OPT(DEBUG))
+
+/* A member's name need not be a legal host name. */
+static const char *
+operand_name(const char *s)
+{
+	size_t n = strlen(s);
+
+	return n >= 1 && n <= 255 && strpbrk(s, "\r\n") == NULL ? s : NULL;
+}
+
+static const char *
+operand_host(const char *s)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+
+	if (strlen(s) >= CONF_JOINLEN)
+		return NULL;
+	return host_port_parse(s, host, sizeof(host), &port) ? s : NULL;
+}
+
+/* The daemon does not know Go wesher's names of the levels. */
+static const char *
+operand_level(const char *s)
+{
+	int level;
+
+	if (value_level(s, &level) == -1)
+		return NULL;
+	return log_level_name((enum log_level)level);
+}
+
+static const char *
+operand_new(const char *s)
+{
+	return strcmp(s, "new") == 0 ? s : NULL;
+}
+
+static const char *
+operand_topic(const char *s)
+{
+	return command_topic(s) != NULL ? s : NULL;
+}
+
+/* clang-format off */
+const struct command commands[] = {
+    {.name = "agent", .group = "Run", .run = agent_main, .root = true,
+	.options = DAEMON_OPTIONS,
+	.summary = "start the daemon (the default command)",
+	.description = "Start the daemon in the background. It builds a tunnel "
+	    "to each host that has the same cluster key. Defaults are in "
+	    "parentheses. Each option below but --help and --version also has a "
+	    "variable, like WESHER_BIND_ADDR for --bind-addr.",
+	.example = "wesher --cluster-key-file /etc/wesher/cluster-key --join "
+	    "host1"},
+    {.name = "leave", .group = "Run", .run = leave_main, .root = true,
+	.options = OPT(INTERFACE) | OPT(NO_ETC_HOSTS) | OPT(PRIV),
+	.summary = "leave the mesh and end the daemon",
+	.description = "Leave the mesh, end the daemon, and remove its "
+	    "interface, routes and lines in /etc/hosts. If no daemon runs, "
+	    "remove what the last one left.",
+	.example = "wesher leave --interface wglab"},
+
+    {.name = "status", .group = "Inspect", .run = status_main,
+	.options = CLIENT_OPTIONS | OPT(JSON) | OPT(WATCH) | OPT(GRAPH),
+	.summary = "show the members and their tunnels",
+	.description = "Show this host, and a line for each other member. The "
+	    "exit status is 0 if every alive member has a working tunnel, 1 if "
+	    "not, and 2 if no daemon answers.",
+	.example = "wesher status --watch"},
+    {.name = "monitor", .group = "Inspect", .run = monitor_main,
+	.options = CLIENT_OPTIONS | OPT(JSON),
+	.summary = "print events as they happen",
+	.description = "Print a line when a member joins, fails or leaves, or "
+	    "when a tunnel changes, until interrupted.",
+	.example = "wesher monitor --json"},
+    {.name = "check", .group = "Inspect", .run = check_main,
+	.operand = {"HOST[:PORT]", true, operand_name,
+	    "a member's name or " HOST_PORT_FORMS, VALUES_HOSTS},
+	.options = CLIENT_OPTIONS | OPT(JSON),
+	.summary = "test the ports between this host and another",
+	.description = "Test the ports between this host and HOST in both "
+	    "directions, and say what to do about a closed port. Without HOST, "
+	    "test up to eight members.",
+	.example = "wesher check host2"},
+
+    {.name = "join", .group = "Change", .run = control_main, .root = true,
+	.operand = {"HOST[:PORT]", false, operand_host, HOST_PORT_FORMS,
+	    VALUES_HOSTS},
+	.options = CLIENT_OPTIONS,
+	.summary = "join one more host",
+	.description = "Make the running daemon join HOST, until its next "
+	    "start. HOST needs the same cluster key.",
+	.example = "wesher join host4"},
+    {.name = "forget", .group = "Change", .run = control_main, .root = true,
+	.operand = {"NAME", false, operand_name, "a member's name",
+	    VALUES_MEMBERS},
+	.options = CLIENT_OPTIONS,
+	.summary = "remove a member that failed or left",
+	.description = "Remove a member that failed or left from this host's "
+	    "list. This host stops retrying it, and its overlay address "
+	    "becomes free.",
+	.example = "wesher forget host3"},
+    {.name = "log-level", .group = "Change", .run = control_main, .root = true,
+	.operand = {"LEVEL", false, operand_level, VALUE_LEVEL, VALUES_LEVELS},
+	.options = CLIENT_OPTIONS,
+	.summary = "change the daemon's log level",
+	.description = "Change the log level of the running daemon until its "
+	    "next start. LEVEL is " VALUE_LEVEL ".",
+	.example = "wesher log-level debug"},
+    {.name = "key", .group = "Change", .run = key_main,
+	.options = CLIENT_OPTIONS | OPT(GENERATE) | OPT(ROTATE) | OPT(NOW) |
+	    OPT(NEW_WIREGUARD) | OPT(PRIV),
+	.summary = "print, generate or replace the cluster key",
+	.description = "Print the cluster key, which a new host needs to join. "
+	    "The options make new keys instead. Requires root, except with "
+	    "--generate.",
+	.example = "wesher key --rotate"},
+
+    {.name = "admin", .group = "Admit", .run = admin_main,
+	.operand = {"new", false, operand_new, "new", "new"},
+	.options = ADMIN_OPTIONS,
+	.summary = "make an administrator's key",
+	.description = "Make a key that admits members, protect it with a "
+	    "passphrase, and print its public key. Start the daemon with that "
+	    "public key as --admin-key. An existing file is not overwritten.",
+	.example = "wesher admin new --admin-file admin.key"},
+    {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
+	.operand = {"NAME", false, operand_name, "a host name", NULL},
+	.options = CLIENT_OPTIONS | ADMIN_OPTIONS,
+	.summary = "invite and admit a new host",
+	.description = "Print an invitation for the host NAME, wait until that "
+	    "host starts with it (wesher --invitation-file -), and admit it. The "
+	    "invitation is valid once, while this command runs.",
+	.example = "wesher invite host2"},
+    {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
+	.operand = {"NAME", false, operand_name, "a member's name",
+	    VALUES_MEMBERS},
+	.options = CLIENT_OPTIONS | ADMIN_OPTIONS,
+	.summary = "end the admission of a member",
+	.description = "End the admission of a member. All members that "
+	    "require admission remove their tunnels to it, and the cluster key "
+	    "is replaced.",
+	.example = "wesher expel host3"},
+    {.name = "request", .group = "Admit", .run = request_main,
+	.options = CLIENT_OPTIONS,
+	.summary = "print this host's request for admission",
+	.description = "Print a line with the public keys and the name of this "
+	    "host. The administrator signs it with wesher admit.",
+	.example = "wesher request > host2.request"},
+    {.name = "admit", .group = "Admit", .run = admit_main,
+	.options = ADMIN_OPTIONS,
+	.summary = "sign requests for admission",
+	.description = "Sign the lines of wesher request on standard input, "
+	    "and print them for wesher admitted. This needs no daemon.",
+	.example = "wesher admit < host2.request > host2.admission"},
+    {.name = "admitted", .group = "Admit", .run = admitted_main, .root = true,
+	.options = CLIENT_OPTIONS,
+	.summary = "install this host's signed admission",
+	.description = "Read the lines of wesher admit from standard input, and "
+	    "give the line for this host to the daemon.",
+	.example = "wesher admitted < host2.admission"},
+
+    {.name = "help", .group = "Help", .run = help_main,
+	.operand = {"COMMAND", true, operand_topic,
+	    "daemon, or a command that wesher help lists", VALUES_COMMANDS},
+	.summary = "explain a command and its options",
+	.description = "List the commands, or explain one of them. The topic "
+	    "daemon has the options of the daemon.",
+	.example = "wesher help status"},
+    {.name = NULL}};
+/* clang-format on */
+
+const struct command *
+command_find(const char *name)
+{
+	const struct command *cmd;
+
+	for (cmd = commands; cmd->name != NULL; cmd++)
+		if (strcmp(cmd->name, name) == 0)
+			return cmd;
+	return NULL;
+}
+
+const struct command *
+command_topic(const char *name)
+{
+	return command_find(strcmp(name, "daemon") == 0 ? "agent" : name);
+}
+
+bool
+command_shows(const struct command *cmd, enum opt_id id)
+{
+	return ((cmd->options | OPT(HELP)) >> id & 1) != 0;
+}
+
+bool
+command_accepts(const struct command *cmd, enum opt_id id)
+{
+	return ((cmd->options | ALWAYS_ACCEPTED) >> id & 1) != 0;
+}
+
+int
+need_root(const char *command)
+{
+	if (geteuid() == 0)
+		return 0;
+	log_errorx("this command requires root; try sudo wesher%s%s",
+	    command[0] == '\0' ? "" : " ", command);
+	return -1;
+}
+
+static int
+print_version(void)
+{
+	printf("wesher " WESHER_VERSION
+#ifdef SANDBOX_NO
+	       " SANDBOX=no"
+#endif
+	       "\n");
+	return fflush(stdout) == EOF;
+}
+
+int
+command_run(struct conf *c, const struct options *o)
+{
+	const struct command *cmd = o->command;
+
+	if (o->version)
+		return print_version();
+	if (o->help)
+		return help_main(c, o);
+	if (cmd->root && need_root(o->has_command ? cmd->name : "") == -1)
+		return 1;
+	return cmd->run(c, o);
+}
