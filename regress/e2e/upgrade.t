@@ -15,8 +15,8 @@ fi
 		echo "@@ begin $release"
 		began=$(date +%s)
 		RELEASE=$release regress/lib/together -j 4 \
-		    regress/e2e/upgrade/hosts regress/e2e/upgrade/outputs \
-		    regress/e2e/upgrade/options regress/e2e/upgrade/signed
+		    regress/e2e/upgrades/hosts regress/e2e/upgrades/outputs \
+		    regress/e2e/upgrades/options regress/e2e/upgrades/signed
 		echo "@@ end $release $? $(($(date +%s) - began))"
 	done
 	echo "@@ done"
