@@ -255,6 +255,17 @@ user_messages(void)
 	}
 }
 
+static void
+http_requests(void)
+{
+	TEXT("http", "GET /metrics HTTP/1.1\r\nHost: [::1]:9946\r\n"
+		     "Accept: text/plain;version=0.0.4\r\n\r\n");
+	TEXT("http", "GET http://a/metrics?b=c#d HTTP/1.0\nA: b\n c\n\n");
+	TEXT("http", "HEAD https://a HTTP/1.1\r\nContent-Length: 0\r\n\r\n");
+	TEXT("http", "POST /metrics HTTP/1.1\r\nTransfer-Encoding: "
+		     "chunked\r\n\r\n0\r\n");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -274,6 +285,7 @@ main(int argc, char **argv)
 	inside_member();
 	user_messages();
 	texts();
+	http_requests();
 	netlinks();
 	events();
 	return 0;

@@ -5,14 +5,13 @@
 
 #define METRICS_CLIENTS 8
 #define METRICS_TIME	10 /* seconds for a whole connection */
-#define METRICS_HEAD	4096 /* bytes of a request */
 #define METRICS_FRESH	5 /* seconds between reads of the kernel's counters */
 
 struct event_base;
 
 struct metrics_config {
 	struct event_base *base;
-	int fd; /* listens; the caller's */
+	int fd; /* listens and does not block; the caller's */
 	/* The text, malloc'ed; NULL: out of memory. */
 	char *(*page)(size_t *len);
 	/* Ask for the kernel's counters: metrics_refreshed() follows. */

@@ -11,11 +11,9 @@
 static void
 on_resume(evutil_socket_t fd, short what, void *arg)
 {
-	struct listener *l = arg;
-
 	(void)fd;
 	(void)what;
-	event_add(&l->accept, NULL);
+	listener_resume(arg);
 }
 
 static void
@@ -56,4 +54,10 @@ listener_stop(struct listener *l)
 {
 	event_del(&l->accept);
 	event_del(&l->resume);
+}
+
+void
+listener_resume(struct listener *l)
+{
+	event_add(&l->accept, NULL);
 }

@@ -19,6 +19,8 @@ struct listener {
 /* fd listens and does not block; it stays the caller's. 0, or -1. */
 int listener_start(
     struct listener *l, struct event_base *base, int fd, listener_fn *accepted);
+/* New connections wait in the kernel's backlog until listener_resume(). */
 void listener_stop(struct listener *l);
+void listener_resume(struct listener *l);
 
 #endif

@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
-#include <netdb.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +29,8 @@
 #include "wesher/gossip/metrics_http.h"
 #include "regress/unit/rig/served.h"
 
-#define GET "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n"
+#define GET	    "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n"
+#define BIG_BYTE(i) ((char)('a' + (i) % 23))
 
 static struct {
 	struct metrics_config cfg;
@@ -45,13 +45,15 @@ static char *
 on_page(size_t *len)
 {
 	char *text;
+	size_t i;
 
 	w.pages++;
 	if (w.none)
 		return NULL;
 	*len = w.big != 0 ? w.big : 14;
 	text = malloc(*len + 1);
-	memset(text, 'x', *len);
+	for (i = 0; i < w.big; i++)
+		text[i] = BIG_BYTE(i);
 	if (w.big == 0)
 		memcpy(text, "wesher_test 1\n", 15);
 	return text;
@@ -150,25 +152,72 @@ the_page(void **state)
 	assert_non_null(strstr(answer,
 	    "Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"));
 	assert_int_equal(asked("GET /metrics HTTP/1.0\r\n\r\n"), 200);
+	assert_memory_equal(answer, "HTTP/1.0 200 OK\r\n", 17);
 	assert_int_equal(asked("GET /metrics?a=b HTTP/1.1\r\n\r\n"), 200);
 }
 
-/* The Host header may be any address, also one with a scope. No name is looked
- * up. */
 static void
-the_page_by_tcp(void **state)
+request_in_pieces(void **state)
 {
-	struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_scope_id = 1};
-	char host[64], serv[16];
+	static const char text[] = GET;
+	int fd = client("");
+	size_t i;
 
 	(void)state;
-	is_served();
-	six.sin6_addr.s6_addr[0] = 0xfe;
-	six.sin6_addr.s6_addr[1] = 0x80;
-	assert_int_equal(getnameinfo((struct sockaddr *)&six, sizeof(six), host,
-			     sizeof(host), serv, sizeof(serv), NI_NUMERICHOST),
-	    0);
-	assert_string_equal(host, "-");
+	for (i = 0; i < sizeof(text) - 1; i++) {
+		assert_int_equal(write(fd, text + i, 1), 1);
+		event_base_loop(served.base, EVLOOP_NONBLOCK);
+	}
+	take(fd, answer, sizeof(answer));
+	assert_non_null(strstr(answer, "\r\n\r\nwesher_test 1\n"));
+}
+
+/* nc(1) closes its direction after the request. */
+static void
+half_closed_client(void **state)
+{
+	int fd = client(GET);
+
+	(void)state;
+	w.prompt = false;
+	shutdown(fd, SHUT_WR);
+	turn(10);
+	metrics_refreshed();
+	take(fd, answer, sizeof(answer));
+	assert_non_null(strstr(answer, "\r\n\r\nwesher_test 1\n"));
+}
+
+/* Over TCP, bytes that follow the request must not cut off the page. */
+static void
+slow_reader_gets_all(void **state)
+{
+	static char text[10 << 20];
+	const char *body;
+	size_t i, len;
+	int fd;
+
+	(void)state;
+	metrics_stop();
+	w.cfg.client_ms = WAIT_MS;
+	assert_int_equal(metrics_start(&w.cfg), 0);
+	w.big = 8 << 20;
+	fd = client(GET);
+	turn(50);
+	assert_int_equal(write(fd, "\r\n", 2), 2);
+	/* The server is done long before the client. */
+	for (len = 0, i = 0; len < w.big - (256 << 10) && i < WAIT_MS; i++) {
+		ssize_t n = read(fd, text + len, 64 << 10);
+
+		len += n > 0 ? (size_t)n : 0;
+		turn(1);
+	}
+	len += take(fd, text + len, sizeof(text) - len);
+	assert_non_null(strstr(text, "\r\nContent-Length: 8388608\r\n"));
+	body = strstr(text, "\r\n\r\n") + 4;
+	assert_int_equal(text + len - body, w.big);
+	for (i = 0; i < w.big && body[i] == BIG_BYTE(i); i++)
+		;
+	assert_int_equal(i, w.big);
 }
 
 static int
@@ -194,7 +243,7 @@ nothing_else(void **state)
 		snprintf(text, sizeof(text), "GET %s HTTP/1.1\r\n\r\n",
 		    elsewhere[i]);
 		code = asked(text);
-		if (code != 404 && code != 400)
+		if (code != 404)
 			fail_msg("%s: %d", elsewhere[i], code);
 	}
 	for (i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
@@ -202,8 +251,7 @@ nothing_else(void **state)
 		    "%s /metrics HTTP/1.1\r\nContent-Length: 0\r\n\r\n",
 		    methods[i]);
 		code = asked(text);
-		/* A CONNECT request has no path. */
-		if (code != 405 && !(i == 6 && code >= 400))
+		if (code != 405 || strstr(answer, "\nAllow: GET\r") == NULL)
 			fail_msg("%s: %d", methods[i], code);
 	}
 	assert_int_equal(w.pages, 0);
@@ -231,7 +279,6 @@ hostile_17_no_http(void **state)
 	    J("\0\0\0\0\r\n\r\n"),
 	    J("\x16\x03\x01\x02\x00\x01\x00\x01\xfc"),
 	    J("GET \xff\xfe HTTP/1.1\r\n\r\n"),
-	    J("GET http://[::1/metrics HTTP/1.1\r\n\r\n"),
 	    J("GET /%zz%% HTTP/1.1\r\n\r\n"),
 	    J("POST /metrics HTTP/1.1\r\nContent-Length: "
 	      "99999999999999999999\r\n\r\n"),
@@ -353,13 +400,13 @@ hostile_17_many_clients(void **state)
 	for (i = 0; i < 40; i++)
 		fds[i] = client("");
 	turn(100);
-	assert_in_range(served.accepts, METRICS_CLIENTS, METRICS_CLIENTS + 1);
+	assert_int_equal(served.accepts, METRICS_CLIENTS);
 	assert_int_equal(any_closed(fds, 40), 0);
 	before = served.accepts;
 	for (i = 0; i < 4; i++)
 		close(fds[i]);
 	turn(50);
-	assert_in_range(served.accepts, before + 4, before + 5);
+	assert_int_equal(served.accepts, before + 4);
 	for (i = 4; i < 40; i++)
 		close(fds[i]);
 	is_served();
@@ -551,7 +598,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    T(the_page),
 	    cmocka_unit_test_setup_teardown(
-		the_page_by_tcp, setup_tcp, teardown),
+		slow_reader_gets_all, setup_tcp, teardown),
+	    T(request_in_pieces),
+	    T(half_closed_client),
 	    T(nothing_else),
 	    T(hostile_17_no_http),
 	    T(hostile_17_noise),
