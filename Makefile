@@ -40,7 +40,7 @@ endif
 pc = $(shell $(PKG_CONFIG) $(1) $(2))
 LIBS_COMMON = libbsd-overlay libsodium libseccomp
 LIBS_PRIV = $(LIBS_COMMON) libmnl
-LIBS_WESHER = $(LIBS_COMMON) libevent_core libevent_extra jansson
+LIBS_WESHER = $(LIBS_COMMON) libevent_core jansson
 # Asked once, and only when something is compiled: `make deps` may come first.
 once = $(eval $(1) := $(2))$($(1))
 PC_CFLAGS = $(call once,PC_CFLAGS,$(call pc,--cflags,$(LIBS_PRIV) $(LIBS_WESHER)))

@@ -17,7 +17,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <event2/util.h>
 #include <jansson.h>
 #include <sodium.h>
 
@@ -84,8 +83,6 @@ gossip_sandbox_warm_up(void)
 	/* jansson's own seed would be the time: its /dev/urandom is outside. */
 	randombytes_buf(&seed, sizeof(seed));
 	json_object_seed(seed == 0 ? 1 : seed);
-	if (evutil_secure_rng_init() == -1)
-		fatalx("libevent has no source of random numbers");
 	/* glibc reads the size of the memory here. */
 	qsort(big, sizeof(big), 1, by_byte);
 	tzset();

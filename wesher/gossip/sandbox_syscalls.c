@@ -59,9 +59,9 @@ static const char *const ends[] = {"futex", "futex_time64", "rt_sigreturn",
     "sigreturn", "rt_sigprocmask", "rt_sigaction", "restart_syscall",
     "exit_group", "exit", NULL};
 
-/* These fail with EPERM instead of killing the process, for libraries try them.
- * prctl(2) could make the process dumpable again. */
-static const char *const refused[] = {"shutdown", "prctl", NULL};
+/* Libraries try prctl(2), so it fails with EPERM instead of killing the process.
+ * It could make the process dumpable again. */
+static const char *const refused[] = {"prctl", NULL};
 
 /* TCP's fast open is a connect(2) that Landlock does not see. */
 static void

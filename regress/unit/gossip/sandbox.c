@@ -930,7 +930,7 @@ static const struct attempt attempts[] = {
     {"SO_ERROR", enter, try_getsockopt, INSIDE_OK, 0},
     {"SO_PEERCRED", enter, try_peercred, INSIDE_OK, 0},
     {"getsockopt", enter, try_getsockopt_other, KILLED, 0},
-    {"shutdown", enter, try_shutdown, EPERM, 0},
+    {"shutdown", enter, try_shutdown, KILLED, 0},
     {"listen", enter, try_listen, EPERM, 0},
     {"bind", enter, try_bind, EPERM, 0},
     {"bind for --bind-addr", enter_to_bind, try_bind, INSIDE_OK, 0},
