@@ -15,9 +15,9 @@
 #define UDP_GRO 104
 #endif
 
-#define TRAIN_MAX 65536
+#define GSO_BUFFER_MAX 65536
 
-/* Room for the control messages of a train: an address and a length. */
+/* Room for the control messages: a local address and a segment length. */
 union control {
 	struct cmsghdr align;
 	uint8_t
@@ -25,7 +25,7 @@ union control {
 };
 
 static int
-set(int fd, int level, int name, int value)
+set_option(int fd, int level, int name, int value)
 {
 	return setsockopt(fd, level, name, &value, sizeof(value));
 }
@@ -39,17 +39,17 @@ batch_socket(uint16_t port)
 	int fd = socket(AF_INET6, type, 0), saved;
 
 	if (fd != -1) {
-		(void)set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-		(void)set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+		(void)set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+		(void)set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
 	} else if ((fd = socket(AF_INET, type, 0)) != -1) {
 		at.ip.len = 4;
-		(void)set(fd, IPPROTO_IP, IP_PKTINFO, 1);
+		(void)set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
 	} else {
 		return -1;
 	}
-	(void)set(fd, IPPROTO_UDP, UDP_GRO, 1);
-	/* Routers may fragment the packets, as those of WireGuard. */
-	(void)set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT);
+	(void)set_option(fd, IPPROTO_UDP, UDP_GRO, 1);
+	/* Routers may fragment these packets, as they may WireGuard's own. */
+	(void)set_option(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT);
 	if (bind(fd, (struct sockaddr *)&ss, ipport_to_sockaddr(&at, &ss)) == 0)
 		return fd;
 	saved = errno;
@@ -58,10 +58,13 @@ batch_socket(uint16_t port)
 	return -1;
 }
 
-/* Keep the address that the train came to, since an answer from another one
- * would not pass a NAT. But the route back may use another interface. */
+/*
+ * Keep the local address at which the buffer arrived: a NAT would drop an
+ * answer from a different address. Clear the interface, since the route back
+ * may use a different one.
+ */
 static void
-keep_local(struct end *e, const struct cmsghdr *c)
+keep_local_addr(struct udp_end *e, const struct cmsghdr *c)
 {
 	struct in_pktinfo p4;
 	struct in6_pktinfo p6;
@@ -80,32 +83,32 @@ keep_local(struct end *e, const struct cmsghdr *c)
 }
 
 static void
-read_control(struct msghdr *m, struct end *e, size_t *each)
+read_control(struct msghdr *m, struct udp_end *e, size_t *segment_len)
 {
 	struct cmsghdr *c;
 	int n;
 
 	for (c = CMSG_FIRSTHDR(m); c != NULL; c = CMSG_NXTHDR(m, c))
 		if (c->cmsg_level != IPPROTO_UDP) {
-			keep_local(e, c);
+			keep_local_addr(e, c);
 		} else {
 			memcpy(&n, CMSG_DATA(c), sizeof(n));
-			*each = (size_t)n;
+			*segment_len = (size_t)n;
 		}
 }
 
 unsigned
-batch_receive(int fd, struct train in[BATCH])
+batch_receive(int fd, struct gso_buffer in[BATCH_MAX])
 {
-	static uint8_t data[BATCH][TRAIN_MAX];
-	static struct end from[BATCH];
-	union control control[BATCH];
-	struct iovec iov[BATCH];
-	struct mmsghdr m[BATCH];
+	static uint8_t data[BATCH_MAX][GSO_BUFFER_MAX];
+	static struct udp_end from[BATCH_MAX];
+	union control control[BATCH_MAX];
+	struct iovec iov[BATCH_MAX];
+	struct mmsghdr m[BATCH_MAX];
 	int i, n;
 
-	for (i = 0; i < BATCH; i++) {
-		iov[i] = (struct iovec){data[i], TRAIN_MAX};
+	for (i = 0; i < BATCH_MAX; i++) {
+		iov[i] = (struct iovec){data[i], GSO_BUFFER_MAX};
 		m[i].msg_hdr = (struct msghdr){.msg_name = &from[i].name,
 		    .msg_namelen = sizeof(from[i].name),
 		    .msg_iov = &iov[i],
@@ -113,57 +116,61 @@ batch_receive(int fd, struct train in[BATCH])
 		    .msg_control = &control[i],
 		    .msg_controllen = sizeof(control[i])};
 	}
-	n = recvmmsg(fd, m, BATCH, MSG_DONTWAIT, NULL);
+	n = recvmmsg(fd, m, BATCH_MAX, MSG_DONTWAIT, NULL);
 	for (i = 0; i < n; i++) {
-		in[i] = (struct train){
+		in[i] = (struct gso_buffer){
 		    &from[i], data[i], m[i].msg_len, m[i].msg_len};
 		from[i].namelen = m[i].msg_hdr.msg_namelen;
 		from[i].locallen = 0;
-		read_control(&m[i].msg_hdr, &from[i], &in[i].each);
+		read_control(&m[i].msg_hdr, &from[i], &in[i].segment_len);
 	}
 	return n == -1 ? 0 : (unsigned)n;
 }
 
-/* For a route whose MTU is less than `each`, and devices without checksums. */
+/*
+ * Send the datagrams one by one. The kernel refuses a GSO buffer if the route's
+ * MTU is below segment_len or the device computes no checksums.
+ */
 static void
-send_each(int fd, const struct train *t, struct msghdr *m)
+send_segments(int fd, const struct gso_buffer *buf, struct msghdr *m)
 {
 	size_t at;
 
-	m->msg_controllen = t->end->locallen;
-	for (at = 0; at < t->len; at += t->each) {
-		m->msg_iov->iov_base = (void *)(uintptr_t)(t->data + at);
-		m->msg_iov->iov_len = t->len - at < t->each ? t->len - at
-							    : t->each;
+	m->msg_controllen = buf->end->locallen;
+	for (at = 0; at < buf->len; at += buf->segment_len) {
+		m->msg_iov->iov_base = (void *)(uintptr_t)(buf->data + at);
+		m->msg_iov->iov_len = buf->len - at < buf->segment_len
+					  ? buf->len - at
+					  : buf->segment_len;
 		(void)sendmsg(fd, m, MSG_DONTWAIT);
 	}
 }
 
 static void
-write_control(const struct train *t, union control *to, struct msghdr *m)
+write_control(const struct gso_buffer *buf, union control *to, struct msghdr *m)
 {
 	struct cmsghdr h = {.cmsg_len = CMSG_LEN(sizeof(uint16_t)),
 	    .cmsg_level = IPPROTO_UDP,
 	    .cmsg_type = UDP_SEGMENT};
-	const uint16_t each = (uint16_t)t->each;
-	uint8_t *p = to->b + t->end->locallen;
+	const uint16_t segment_len = (uint16_t)buf->segment_len;
+	uint8_t *p = to->b + buf->end->locallen;
 
-	memcpy(to->b, t->end->local, t->end->locallen);
+	memcpy(to->b, buf->end->local, buf->end->locallen);
 	m->msg_control = to;
-	m->msg_controllen = t->end->locallen;
-	if (t->len <= t->each)
+	m->msg_controllen = buf->end->locallen;
+	if (buf->len <= buf->segment_len)
 		return;
 	memcpy(p, &h, sizeof(h));
-	memcpy(p + CMSG_LEN(0), &each, sizeof(each));
-	m->msg_controllen += CMSG_SPACE(sizeof(each));
+	memcpy(p + CMSG_LEN(0), &segment_len, sizeof(segment_len));
+	m->msg_controllen += CMSG_SPACE(sizeof(segment_len));
 }
 
 void
-batch_send(int fd, const struct train *out, unsigned n)
+batch_send(int fd, const struct gso_buffer *out, unsigned n)
 {
-	union control control[BATCH] = {0};
-	struct iovec iov[BATCH];
-	struct mmsghdr m[BATCH];
+	union control control[BATCH_MAX] = {0};
+	struct iovec iov[BATCH_MAX];
+	struct mmsghdr m[BATCH_MAX];
 	unsigned i;
 	int sent;
 
@@ -181,8 +188,8 @@ batch_send(int fd, const struct train *out, unsigned n)
 		sent = sendmmsg(fd, m + i, n - i, MSG_DONTWAIT);
 		if (sent > 0)
 			continue;
-		if (out[i].len > out[i].each && errno != EAGAIN)
-			send_each(fd, &out[i], &m[i].msg_hdr);
+		if (out[i].len > out[i].segment_len && errno != EAGAIN)
+			send_segments(fd, &out[i], &m[i].msg_hdr);
 		sent = 1;
 	}
 }

@@ -7,33 +7,40 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define BATCH_MAX 16 /* buffers in one system call */
+
 /*
- * UDP by many datagrams at once. Those that follow each other from one source
- * come and go as one train: all but the last are `each` bytes long.
+ * UDP with many datagrams in one system call. With UDP_GRO and UDP_SEGMENT,
+ * consecutive datagrams of one source are received and sent as one GSO buffer.
+ * All its datagrams but the last are segment_len bytes long.
  */
 
-/* The other end, and the address of this host that it uses. */
-struct end {
+/* A remote address, and the address of this host to which it sends. */
+struct udp_end {
 	struct sockaddr_in6 name; /* or a sockaddr_in */
 	socklen_t namelen;
 	uint8_t local[CMSG_SPACE(sizeof(struct in6_pktinfo))];
 	size_t locallen;
 };
 
-struct train {
-	const struct end *end; /* where it came from, or goes to */
+struct gso_buffer {
+	const struct udp_end *end; /* where it came from, or goes to */
 	const uint8_t *data;
-	size_t len, each;
+	size_t len, segment_len;
 };
 
-/* A socket for both families, or for IPv4 where there is no IPv6. -1 (errno). */
+/*
+ * Bind a socket for both families, or for IPv4 if the host has no IPv6. Returns
+ * the socket, or -1 and sets errno.
+ */
 int batch_socket(uint16_t port);
 
-/* Receive up to BATCH trains without waiting. They are valid until the next
- * call. Returns how many. */
-#define BATCH 16
-unsigned batch_receive(int fd, struct train in[BATCH]);
-/* Send up to BATCH trains. What the kernel refuses is lost. */
-void batch_send(int fd, const struct train *out, unsigned n);
+/*
+ * Receive up to BATCH_MAX buffers without waiting, and return their number.
+ * They are valid until the next call.
+ */
+unsigned batch_receive(int fd, struct gso_buffer in[BATCH_MAX]);
+/* Send up to BATCH_MAX buffers. Those that the kernel refuses are dropped. */
+void batch_send(int fd, const struct gso_buffer *out, unsigned n);
 
 #endif

@@ -4,20 +4,20 @@
 #include "common/addr.h"
 
 /*
- * Who may send what through a port of the relay: no sockets and no clock. `now`
- * is CLOCK_MONOTONIC in us, rates are in bytes per second.
+ * Decides which packets a port of the relay forwards, without sockets or a
+ * clock. `now` is CLOCK_MONOTONIC in us, rates are in bytes per second.
  */
 
-/* What may still be sent, in bytes times us, and since when. */
+/* A token bucket. A byte costs US_PER_S tokens; `at` is the last refill. */
 struct relay_bucket {
-	int64_t left, at;
+	int64_t tokens, at;
 };
 
 struct relay_side {
 	struct ipaddr ip;
 	uint16_t port; /* of its last message; 0: none came */
-	int64_t heard; /* its last message, or the begin of the pair */
-	uint32_t session[2]; /* the last numbers that it chose for sessions */
+	int64_t heard_at; /* its last message, or the start of the pair */
+	uint32_t index[2]; /* its sender indexes in the last two handshakes */
 };
 
 /* A port without a pair is all zeros. */
@@ -33,15 +33,17 @@ struct relay_limits {
 	struct relay_bucket total;
 };
 
-void relay_pair_set(struct relay_pair *p, const struct ipaddr *a,
+void relay_pair_init(struct relay_pair *p, const struct ipaddr *a,
     const struct ipaddr *b, int64_t now);
 
-/* The side (0 or 1) that sent this message, and is now at its source. -1: it is
- * not WireGuard's, or from nobody of the pair. */
+/*
+ * Return the side (0 or 1) that sent this message, and record its source port.
+ * Returns -1 if the message is not WireGuard's or comes from neither side.
+ */
 int relay_sender(struct relay_pair *p, const struct ipport *from,
     const uint8_t *msg, size_t len, int64_t now);
 
-/* Do the limits let so many bytes of the pair pass? They then count. */
+/* May the pair send len more bytes? If so, they are charged to the buckets. */
 bool relay_within_limits(
     struct relay_limits *l, struct relay_pair *p, size_t len, int64_t now);
 

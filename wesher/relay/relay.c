@@ -61,9 +61,9 @@ relay_stop(void)
 int
 relay_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
 {
-	const struct relay_order o = {port, {*a, *b}};
+	const struct relay_request req = {port, {*a, *b}};
 
-	return seqpacket_send(r.sock, &o, sizeof(o));
+	return seqpacket_send(r.sock, &req, sizeof(req));
 }
 
 int

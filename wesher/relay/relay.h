@@ -4,9 +4,10 @@
 #include "common/addr.h"
 
 /*
- * Forwards the WireGuard traffic of pairs of members without a direct path, in a
- * process of its own that has no key. Each pair has a UDP port of this host,
- * which both members use as the other's endpoint.
+ * The relay forwards WireGuard traffic between pairs of members that have no
+ * direct path. It runs in its own process, which has no key. Each pair gets a
+ * UDP port of this host, and both members use that port as the other's
+ * endpoint.
  */
 struct event_base;
 
@@ -18,15 +19,22 @@ struct relay_config {
 	uint32_t pair_rate, total_rate;
 };
 
-/* Start that process, before there is any secret in this one; it has then bound
- * all ports. Returns the socket to it, or -1 and why not. */
+/*
+ * Start the relay process and wait until it has bound all ports. Call this
+ * before the calling process holds any secret. Returns the socket to the relay,
+ * or -1 with the reason in why.
+ */
 int relay_fork(const struct relay_config *c, char *why, size_t whylen);
 
-/* Since the start. Packets that were refused are no WireGuard messages, or not
- * from the pair, or the other side has not sent any yet. */
+/*
+ * Counters since the start of the relay. A packet is refused if it is no
+ * WireGuard message, comes from neither side, or the other side has not sent
+ * anything yet.
+ */
 struct relay_counters {
 	uint64_t bytes, packets; /* forwarded */
-	uint64_t dropped, refused; /* packets: above a limit; not allowed */
+	uint64_t dropped; /* packets above a rate limit */
+	uint64_t refused;
 	uint32_t npairs;
 	struct {
 		uint16_t port;
@@ -34,18 +42,23 @@ struct relay_counters {
 	} pair[RELAY_PORTS_MAX];
 };
 
-/* Called every 10 s while there are pairs or counters change; and once with NULL
- * if the process has ended. */
+/*
+ * This is called every 10 s while there are pairs or the counters change. It is
+ * called once with NULL if the relay process has ended.
+ */
 typedef void relay_fn(const struct relay_counters *c);
 
-/* Reports go to fn. 0, or -1 (errno). */
+/* Pass the relay's reports to fn. Returns 0, or -1 and sets errno. */
 int relay_start(struct event_base *base, int sock, relay_fn *fn);
 void relay_stop(void);
 
-/* Forward between two hosts on this port, in place of its former pair. Their
- * addresses may be equal. 0, or -1 (errno): the process is busy or has ended. */
+/*
+ * Forward between two hosts on this port, in place of its former pair. Their
+ * addresses may be equal. Returns 0, or -1 and sets errno if the relay process
+ * is busy or has ended.
+ */
 int relay_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
-/* Forward nothing on this port. As relay_pair(). */
+/* Stop forwarding on this port. Returns as relay_pair() does. */
 int relay_free(uint16_t port);
 
 #endif

@@ -3,14 +3,16 @@
 
 #include "wesher/relay/relay.h"
 
-/* What the gossip process sends: the pair of a port. Without addresses the port
- * is free. */
-struct relay_order {
+/*
+ * The gossip process sends this to set the pair of a port. Empty addresses free
+ * the port.
+ */
+struct relay_request {
 	uint16_t port;
 	struct ipaddr side[2];
 };
 
-/* Enter the sandbox of the relay process. 0, or -1. */
+/* Enter the sandbox of the relay process. Returns 0, or -1. */
 int relay_confine(void);
 
 #endif

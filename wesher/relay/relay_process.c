@@ -1,7 +1,8 @@
 /*
- * The relay process. It has the user of the gossip process, but none of its
- * secrets and sockets: only the UDP ports of the relay, bound before it enters a
- * sandbox of its own. What comes to them is hostile. pair.c decides what passes.
+ * The relay process. It runs as the user of the gossip process, but has none of
+ * its secrets and sockets. It has only the relay's UDP ports, which it binds
+ * before it enters its own sandbox. Every packet is hostile; pair.c decides
+ * which are forwarded.
  */
 #include <sys/epoll.h>
 #include <sys/prctl.h>
@@ -21,14 +22,14 @@
 #include "wesher/relay/pair.h"
 #include "wesher/relay/relay_int.h"
 
-#define PARENT	     (STDERR_FILENO + 1)
-#define REPORT_EVERY (10 * US_PER_S)
-#define WHY_LEN	     128
+#define PARENT_FD	(STDERR_FILENO + 1)
+#define REPORT_INTERVAL (10 * US_PER_S)
+#define ERROR_LEN	128
 
 struct port {
 	int fd;
 	struct relay_pair pair;
-	struct end end[2]; /* where its sides are */
+	struct udp_end end[2]; /* the addresses of the two sides */
 };
 
 static struct {
@@ -36,16 +37,16 @@ static struct {
 	struct port ports[RELAY_PORTS_MAX];
 	struct relay_limits limits;
 	struct relay_counters count;
-	struct train out[BATCH];
+	struct gso_buffer out[BATCH_MAX];
 	unsigned nout;
 	bool changed; /* since the last report */
-	int64_t due; /* the next one */
+	int64_t due; /* the time of the next report */
 } r;
 
-/* The side that gets a message, or -1. */
+/* Count a message and return the side that gets it, or -1 to drop it. */
 static int
-receiver(struct port *p, const struct end *source, const struct ipport *from,
-    const uint8_t *msg, size_t len, int64_t now)
+choose_receiver(struct port *p, const struct udp_end *source,
+    const struct ipport *from, const uint8_t *msg, size_t len, int64_t now)
 {
 	int side = relay_sender(&p->pair, from, msg, len, now);
 
@@ -65,15 +66,15 @@ receiver(struct port *p, const struct end *source, const struct ipport *from,
 }
 
 static void
-send_all(const struct port *p)
+flush_output(const struct port *p)
 {
 	batch_send(p->fd, r.out, r.nout);
 	r.nout = 0;
 }
 
-/* Messages that follow each other stay a train. */
+/* Consecutive messages to the same side are sent as one GSO buffer. */
 static void
-forward(struct port *p, const struct train *in, int64_t now)
+forward_buffer(struct port *p, const struct gso_buffer *in, int64_t now)
 {
 	struct ipport from;
 	size_t at, len;
@@ -83,32 +84,34 @@ forward(struct port *p, const struct train *in, int64_t now)
 		in->end->namelen, &from) == -1)
 		return;
 	for (at = 0; at < in->len; at += len, before = to) {
-		len = in->len - at < in->each ? in->len - at : in->each;
-		to = receiver(p, in->end, &from, in->data + at, len, now);
+		len = in->len - at < in->segment_len ? in->len - at
+						     : in->segment_len;
+		to = choose_receiver(
+		    p, in->end, &from, in->data + at, len, now);
 		if (to != -1 && to == before) {
 			r.out[r.nout - 1].len += len;
 			continue;
 		}
 		if (to == -1)
 			continue;
-		if (r.nout == BATCH)
-			send_all(p);
-		r.out[r.nout++] = (struct train){
-		    &p->end[to], in->data + at, len, in->each};
+		if (r.nout == BATCH_MAX)
+			flush_output(p);
+		r.out[r.nout++] = (struct gso_buffer){
+		    &p->end[to], in->data + at, len, in->segment_len};
 	}
 }
 
-/* One batch of a port, so that the others get their turn. */
+/* Read only one batch, so that a busy port cannot starve the others. */
 static void
 on_packets(struct port *p)
 {
-	struct train in[BATCH];
+	struct gso_buffer in[BATCH_MAX];
 	const int64_t now = clock_now();
 	unsigned i, n = batch_receive(p->fd, in);
 
 	for (i = 0; i < n; i++)
-		forward(p, &in[i], now);
-	send_all(p);
+		forward_buffer(p, &in[i], now);
+	flush_output(p);
 	r.changed = true;
 }
 
@@ -118,27 +121,30 @@ has_pair(const struct port *p)
 	return p->pair.side[0].ip.len != 0;
 }
 
-/* A record that is none ends the process, as does the end of its parent. */
+/*
+ * The process ends on a malformed request, or when its parent closes the
+ * socket.
+ */
 static void
-on_order(void)
+on_request(void)
 {
-	struct relay_order o;
-	ssize_t n = seqpacket_recv(PARENT, &o, sizeof(o));
+	struct relay_request req;
+	ssize_t n = seqpacket_recv(PARENT_FD, &req, sizeof(req));
 	struct port *p;
 
 	if (n == -1 && errno == EAGAIN)
 		return;
-	if (n != sizeof(o) || o.port < r.c.first || o.port > r.c.last)
+	if (n != sizeof(req) || req.port < r.c.first || req.port > r.c.last)
 		_exit(0);
-	p = &r.ports[o.port - r.c.first];
+	p = &r.ports[req.port - r.c.first];
 	r.limits.pairs -= has_pair(p);
-	relay_pair_set(&p->pair, &o.side[0], &o.side[1], clock_now());
+	relay_pair_init(&p->pair, &req.side[0], &req.side[1], clock_now());
 	r.limits.pairs += has_pair(p);
 	r.changed = true;
 }
 
 static void
-report(int64_t now)
+send_counters(int64_t now)
 {
 	struct relay_counters *c = &r.count;
 	const struct relay_side *s;
@@ -152,18 +158,18 @@ report(int64_t now)
 		c->pair[c->npairs].port = (uint16_t)(r.c.first + i);
 		for (k = 0; k < 2; k++)
 			c->pair[c->npairs].silent[k] =
-			    (uint32_t)((now - s[k].heard) / US_PER_S);
+			    (uint32_t)((now - s[k].heard_at) / US_PER_S);
 		c->npairs++;
 	}
-	r.changed = seqpacket_send(PARENT, c,
+	r.changed = seqpacket_send(PARENT_FD, c,
 			offsetof(struct relay_counters, pair) +
 			    c->npairs * sizeof(c->pair[0])) == -1 ||
 		    c->npairs > 0;
-	r.due = now + REPORT_EVERY;
+	r.due = now + REPORT_INTERVAL;
 }
 
 static _Noreturn void
-serve(int ep)
+event_loop(int ep)
 {
 	struct epoll_event ready[64];
 	int64_t now;
@@ -172,26 +178,26 @@ serve(int ep)
 	for (;;) {
 		now = clock_now();
 		if (r.changed && now >= r.due)
-			report(now);
+			send_counters(now);
 		n = epoll_wait(ep, ready, 64,
 		    r.changed ? (int)((r.due - now) / US_PER_MS) + 1 : -1);
 		for (i = 0; i < n; i++)
 			if (ready[i].data.u32 == RELAY_PORTS_MAX)
-				on_order();
+				on_request();
 			else
 				on_packets(&r.ports[ready[i].data.u32]);
 	}
 }
 
 static int
-watch(int ep, int fd, uint32_t i)
+watch_fd(int ep, int fd, uint32_t i)
 {
 	struct epoll_event e = {.events = EPOLLIN, .data.u32 = i};
 
 	return epoll_ctl(ep, EPOLL_CTL_ADD, fd, &e);
 }
 
-/* Bind all ports. An epoll descriptor, or -1 and why not. */
+/* Bind all ports and return an epoll descriptor. On an error why is set. */
 static int
 open_ports(char *why)
 {
@@ -201,26 +207,26 @@ open_ports(char *why)
 
 	if (r.c.first == 0 || r.c.last < r.c.first || n > RELAY_PORTS_MAX) {
 		snprintf(
-		    why, WHY_LEN, "expected 1 to %d ports", RELAY_PORTS_MAX);
+		    why, ERROR_LEN, "expected 1 to %d ports", RELAY_PORTS_MAX);
 		return -1;
 	}
-	if (rlimit_set(RLIMIT_NOFILE, PARENT + n + 10) == -1 ||
+	if (rlimit_set(RLIMIT_NOFILE, PARENT_FD + n + 10) == -1 ||
 	    (ep = epoll_create1(EPOLL_CLOEXEC)) == -1 ||
-	    watch(ep, PARENT, RELAY_PORTS_MAX) == -1)
-		snprintf(why, WHY_LEN, "epoll: %s", strerror(errno));
+	    watch_fd(ep, PARENT_FD, RELAY_PORTS_MAX) == -1)
+		snprintf(why, ERROR_LEN, "epoll: %s", strerror(errno));
 	for (i = 0; why[0] == '\0' && i < n; i++) {
 		r.ports[i].fd = batch_socket((uint16_t)(r.c.first + i));
-		if (r.ports[i].fd == -1 || watch(ep, r.ports[i].fd, i) == -1)
-			snprintf(why, WHY_LEN, "UDP port %u: %s", r.c.first + i,
-			    strerror(errno));
+		if (r.ports[i].fd == -1 || watch_fd(ep, r.ports[i].fd, i) == -1)
+			snprintf(why, ERROR_LEN, "UDP port %u: %s",
+			    r.c.first + i, strerror(errno));
 	}
 	return ep;
 }
 
 static _Noreturn void
-run(const struct relay_config *c)
+relay_main(const struct relay_config *c)
 {
-	char why[WHY_LEN] = "";
+	char why[ERROR_LEN] = "";
 	int ep;
 
 	r.c = *c;
@@ -229,17 +235,17 @@ run(const struct relay_config *c)
 	ep = open_ports(why);
 	if (why[0] == '\0' && relay_confine() == -1)
 		strlcpy(why, "cannot enter its sandbox", sizeof(why));
-	if (send(PARENT, why, sizeof(why), MSG_NOSIGNAL) != sizeof(why) ||
+	if (send(PARENT_FD, why, sizeof(why), MSG_NOSIGNAL) != sizeof(why) ||
 	    why[0] != '\0')
 		_exit(1);
-	serve(ep);
+	event_loop(ep);
 }
 
 int
 relay_fork(const struct relay_config *c, char *why, size_t whylen)
 {
 	pid_t parent = getpid();
-	char answer[WHY_LEN] = "it has ended";
+	char answer[ERROR_LEN] = "it has ended";
 	int sv[2], null;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1) {
@@ -256,11 +262,11 @@ relay_fork(const struct relay_config *c, char *why, size_t whylen)
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 ||
 		    getppid() != parent ||
 		    (null = open("/dev/null", O_RDWR)) == -1 ||
-		    dup2(sv[1], PARENT) == -1 || dup2(null, 0) == -1 ||
+		    dup2(sv[1], PARENT_FD) == -1 || dup2(null, 0) == -1 ||
 		    dup2(null, 1) == -1 || dup2(null, 2) == -1)
 			_exit(1);
-		closefrom(PARENT + 1);
-		run(c);
+		closefrom(PARENT_FD + 1);
+		relay_main(c);
 	default:
 		close(sv[1]);
 		(void)recv(sv[0], answer, sizeof(answer), 0);

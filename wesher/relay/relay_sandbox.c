@@ -1,6 +1,6 @@
 /*
- * The sandbox of the relay process: it reads and writes the sockets that it has,
- * and nothing else. Any other system call kills it.
+ * The sandbox of the relay process. The process may read and write the sockets
+ * that it has; any other system call kills it.
  */
 #include <sys/prctl.h>
 
@@ -12,7 +12,7 @@
 
 #ifndef SANDBOX_NO
 static struct filter *
-rules(uint32_t arch, const void *unused)
+make_filter(uint32_t arch, const void *unused)
 {
 	static const char *const calls[] = {"epoll_wait", "epoll_pwait",
 	    "recvmmsg", "recvmmsg_time64", "sendmmsg", "recvmsg", "sendmsg",
@@ -26,7 +26,7 @@ rules(uint32_t arch, const void *unused)
 	return f;
 }
 
-/* Sanitizers need more than this allows. */
+/* A build with sanitizers omits this, since they need more system calls. */
 static int
 confine_calls(void)
 {
@@ -35,7 +35,7 @@ confine_calls(void)
 	struct filter_program *program;
 
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-		       filter_make(&program, rules, NULL) == 0 &&
+		       filter_make(&program, make_filter, NULL) == 0 &&
 		       landlock_enter(landlock_abi(), &box) == 0 &&
 		       rlimit_set(RLIMIT_NPROC, 0) == 0 &&
 		       rlimit_set(RLIMIT_FSIZE, 0) == 0 &&

@@ -26,7 +26,7 @@ begin(void **state)
 	ipaddr_parse("2001:db8::2", &ip[1]);
 	ipaddr_parse("198.51.100.3", &ip[2]);
 	now = 1000 * US_PER_S;
-	relay_pair_set(&p, &ip[0], &ip[1], now);
+	relay_pair_init(&p, &ip[0], &ip[1], now);
 	return 0;
 }
 
@@ -83,7 +83,7 @@ test_addresses(void **state)
 	assert_int_equal(says(&ip[0], 7, INITIATION, 2, 0), 0);
 	assert_int_equal(says(&ip[2], 7, INITIATION, 3, 0), -1);
 	assert_int_equal(says(&ip[0], 0, INITIATION, 4, 0), -1);
-	relay_pair_set(&p, &none, &none, now);
+	relay_pair_init(&p, &none, &none, now);
 	assert_int_equal(says(&ip[0], 7, INITIATION, 5, 0), -1);
 }
 
@@ -137,7 +137,7 @@ test_one_address(void **state)
 {
 	(void)state;
 	ip[1] = ip[0];
-	relay_pair_set(&p, &ip[0], &ip[1], now);
+	relay_pair_init(&p, &ip[0], &ip[1], now);
 	moves();
 	/* Of two silent sides the one that was it for longer. */
 	now += 20 * US_PER_S;
@@ -229,7 +229,7 @@ test_any_messages(void **state)
 	(void)state;
 	for (i = 0; i < 300000; i++) {
 		if (draw(1000) == 0)
-			relay_pair_set(&p, &ip[draw(3)], &ip[draw(3)], now);
+			relay_pair_init(&p, &ip[draw(3)], &ip[draw(3)], now);
 		now += draw(8) == 0 ? draw(20 * US_PER_S) : draw(1000);
 		from = (struct ipport){ip[draw(3)], (uint16_t)draw(6)};
 		len = wireguard_any(msg);
