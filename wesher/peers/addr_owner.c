@@ -1,20 +1,22 @@
 /*
- * Which member owns an overlay address, in the gossip process. Members choose
- * their names, keys, addresses and flags, so only time decides: the member that
- * was first seen to claim an address owns it while it is alive or its tunnel is
- * held down (hold_down.c). wesher-protocol(7), OVERLAY ADDRESSES.
+ * Which member owns an overlay address, in the gossip process:
+ * wesher-protocol(7), OVERLAY ADDRESSES. Members choose their names, keys,
+ * addresses and flags, so only time can decide. The member whose claim arrived
+ * first owns the address while it is alive or its tunnel is held down
+ * (hold_down.c).
  *
- * Gossip does not bring the same news to every member first. So an owner can
- * lose its address for half a minute, and addr_tiebreak.c decides between
- * members that were first seen within half a minute of each other. All members
- * that saw both decide alike. A claim begins when a name first comes with an
- * address. It ends when the name claims something else or is gone. Repeating
- * it or changing the key makes it no younger.
+ * Gossip brings claims to different members in different orders. So an owner
+ * can lose its address during the first half minute: addr_tiebreak.c decides
+ * between claims that arrived within that time of each other. All members that
+ * received both claims decide alike. A claim begins when a name is first
+ * announced with an address. It ends when the member claims a different
+ * address, fails or leaves. Repeating a claim or changing the key does not
+ * reset its age.
  *
- * A member without a tunnel (its endpoint is unreachable or its key is another
- * member's) owns its address too: no other member may get the packets.
- * A key can be lost only to the member that had it in an earlier run: keys are
- * random, so two members never have the same by chance.
+ * A member without a tunnel (its endpoint is unreachable or its key is taken)
+ * owns its address too, so that no other member gets its packets. A key can be
+ * lost only to the member that had it in an earlier run: keys are random, so
+ * two members never have the same one by chance.
  */
 #include <string.h>
 
@@ -32,9 +34,12 @@ is_claim(const struct peers *ps, const struct peer *p, enum peer_why why)
 	       why == PEER_NO_FAMILY;
 }
 
-/* Since when the saved table has p as the owner of what it wants; 0: never. */
+/*
+ * Return since when p owned its address and key in an earlier run, or 0. Each
+ * saved owner is used only once.
+ */
 static int64_t
-take_saved(struct peers *ps, const struct peer *p)
+take_saved_since(struct peers *ps, const struct peer *p)
 {
 	const struct saved_owner o = {
 	    p->name, p->namelen, p->want.key, &p->want.addr};
@@ -53,14 +58,15 @@ take_saved(struct peers *ps, const struct peer *p)
 
 /* A member that failed may return to the address that it owned. */
 static void
-claim_ends(struct peer *p, const struct peer *old, enum peer_why why)
+end_claim(struct peer *p, const struct peer *old, enum peer_why why)
 {
 	struct addr_owner *o = &p->owner;
 
 	o->claims = false;
-	o->known = old->owner.owns_addr && o->since != 0 && why == PEER_GONE &&
-		   (p->m == NULL || p->m->state == MEMBER_DEAD);
-	if (!o->known)
+	o->owned_before = old->owner.owns_addr && o->since != 0 &&
+			  why == PEER_GONE &&
+			  (p->m == NULL || p->m->state == MEMBER_DEAD);
+	if (!o->owned_before)
 		o->since = 0;
 }
 
@@ -76,23 +82,23 @@ addr_owner_claim(
 
 	if (!is_claim(ps, p, why)) {
 		if (o->claims || why != PEER_GONE)
-			claim_ends(p, old, why);
+			end_claim(p, old, why);
 		return;
 	}
 	o->claims = true;
 	if (!old->owner.owns_addr || !same_addr)
-		o->got_at = ps->now;
+		o->owned_at = ps->now;
 	if (again && same_key)
 		return;
 	if (!again)
-		o->seen = ps->now;
-	o->known = o->known && same_addr && (again || same_key);
-	if (!again && !o->known)
+		o->claimed_at = ps->now;
+	o->owned_before = o->owned_before && same_addr && (again || same_key);
+	if (!again && !o->owned_before)
 		o->since = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S;
-	saved = take_saved(ps, p);
+	saved = take_saved_since(ps, p);
 	if (saved != 0) {
 		o->since = saved;
-		o->known = true;
+		o->owned_before = true;
 	}
 }
 
@@ -101,7 +107,7 @@ claim_of(const struct peer *p)
 {
 	struct addr_claim c = {p->name, p->namelen,
 	    .movable = !p->want.is_go && !p->want.is_static,
-	    .since = p->owner.known ? p->owner.since : 0};
+	    .since = p->owner.owned_before ? p->owner.since : 0};
 
 	return c;
 }
@@ -109,19 +115,22 @@ claim_of(const struct peer *p)
 static bool
 may_lose(const struct peers *ps, const struct peer *owner)
 {
-	if (owner->m == NULL || owner->hold.state == HOLD_ON)
+	if (owner->m == NULL || owner->hold.state == HOLD_ACTIVE)
 		return false;
-	return ps->now - owner->owner.seen < CLAIM_YOUNG ||
-	       owner->owner.got_at == ps->now;
+	return ps->now - owner->owner.claimed_at < CLAIM_YOUNG ||
+	       owner->owner.owned_at == ps->now;
 }
 
-/* Did p own the address before its owner, which has no tunnel there? */
+/*
+ * Did p own the address before the present owner, and does that owner have no
+ * tunnel there yet?
+ */
 static bool
-was_before(const struct peer *p, const struct peer *owner)
+owned_earlier(const struct peer *p, const struct peer *owner)
 {
 	if (owner->applied && ipaddr_eq(&owner->have.addr, &owner->want.addr))
 		return false;
-	return p->owner.known && p->owner.since < owner->owner.since;
+	return p->owner.owned_before && p->owner.since < owner->owner.since;
 }
 
 /* May p take its address from the owner? */
@@ -129,16 +138,17 @@ static bool
 takes_addr(
     const struct peers *ps, const struct peer *p, const struct peer *owner)
 {
-	int64_t later = p->owner.seen - owner->owner.seen;
+	int64_t later = p->owner.claimed_at - owner->owner.claimed_at;
 	struct addr_claim a, b;
 
 	/*
-	 * wesher-priv gives an address to another key only when no session of
-	 * the former one can live. A member that returns before has it back.
+	 * wesher-priv gives an address to a different key only when no session
+	 * of the former key can live. A member that returns before then gets
+	 * its address back.
 	 */
-	if (owner->wanted && was_before(p, owner))
+	if (owner->wanted && owned_earlier(p, owner))
 		return true;
-	if (!may_lose(ps, owner) || was_before(owner, p))
+	if (!may_lose(ps, owner) || owned_earlier(owner, p))
 		return false;
 	if (later >= CLAIM_YOUNG || later <= -CLAIM_YOUNG)
 		return later < 0;
@@ -151,12 +161,13 @@ static bool
 takes_key(
     const struct peers *ps, const struct peer *p, const struct peer *owner)
 {
-	return may_lose(ps, owner) && p->owner.known &&
-	       (!owner->owner.known || p->owner.since < owner->owner.since);
+	return may_lose(ps, owner) && p->owner.owned_before &&
+	       (!owner->owner.owned_before ||
+		   p->owner.since < owner->owner.since);
 }
 
 static void
-say_lost(const struct peer *p, const struct peer *lost)
+report_conflict(const struct peer *p, const struct peer *lost)
 {
 	struct event_news news = {.kind = EVENT_CONFLICT,
 	    .level = LOG_L_INFO,
@@ -194,9 +205,9 @@ decide_addr(struct peers *ps, struct peer *p, struct peer **lost)
 		if (!p->owner.owns_key || !takes_addr(ps, p, owner))
 			return;
 		peer_release_addr(ps, owner);
-		p->owner.got_at = owner->owner.got_at;
+		p->owner.owned_at = owner->owner.owned_at;
 		*lost = owner;
-		say_lost(p, owner);
+		report_conflict(p, owner);
 	}
 	peer_own_addr(ps, p);
 }

@@ -1,12 +1,14 @@
 /*
- * The order of two claims to one overlay address, in the gossip process. A host
- * uses it for the claims of others and for its own (mesh/overlay_addr.c).
+ * The order of two claims to one overlay address, in the gossip process. This
+ * host applies it to the claims of other members and to its own
+ * (addr/overlay_conflict.c).
  *
  * Members choose their names and whether they can move. With this order alone
- * any member could take an address by a small name. So it decides only between
- * claims that were first seen in the same half minute or in one push/pull. The
- * saved time comes first because a restarted host learns of all members at
- * once. It is this host's own time, never another member's word.
+ * any member could take an address by choosing a name that sorts first. So the
+ * order decides only between claims that arrived in the same half minute or in
+ * one push/pull. The saved time counts first, because a restarted host learns
+ * of all members at once. That time comes from this host's clock, never from a
+ * different member.
  */
 #include <string.h>
 

@@ -8,8 +8,8 @@
 #include "common/clock.h"
 
 /*
- * An owner can lose its overlay address for this long after its claim was first
- * seen. A member changes its own address only while its claim is younger.
+ * An owner can lose its overlay address for this long after its claim arrived.
+ * A member changes its own address only during that time.
  */
 #define CLAIM_YOUNG (30 * US_PER_S)
 
@@ -17,15 +17,14 @@
 struct addr_claim {
 	const char *name; /* need not be terminated */
 	size_t namelen;
-	bool movable; /* with the extension, and not a static address */
-	int64_t
-	    since; /* s since 1970, as saved in an earlier run; 0: unknown */
+	bool movable; /* it has the extension and no static address */
+	int64_t since; /* s since 1970, from an earlier run; 0: unknown */
 };
 
 /*
- * Is a the better claim? The order is strict and total for different names: the
- * one saved with the older time, the one that cannot move, the smaller name
- * (memcmp, a shorter name before its extensions).
+ * Is a the better claim? The older saved time wins, then the member that cannot
+ * move, then the smaller name (by memcmp; a prefix is smaller). For different
+ * names the order is strict and total.
  */
 bool addr_claim_wins(const struct addr_claim *a, const struct addr_claim *b);
 

@@ -1,22 +1,24 @@
 /*
- * Sessions with Go members, in the gossip process. Go wesher replaces all its peers
- * a moment after it hears of a change of the membership, which ends the sessions
- * on its side only. So this host tries these tunnels after each change.
+ * Sessions with Go members, in the gossip process. Go wesher replaces all its
+ * peers shortly after any change of the membership, which ends the sessions at
+ * its end only. So after each change this host sends into these tunnels, and
+ * resets those that do not answer.
  */
 #include "wesher/peers/peers_int.h"
 
-#define ANSWER_MIN  (250 * US_PER_MS)
-#define CHECKED_FOR (4 * US_PER_S) /* after a change of the membership */
+#define ANSWER_TIMEOUT_MIN (250 * US_PER_MS)
+/* The tunnels are checked for this long after a change of the membership. */
+#define CHECK_DURATION (4 * US_PER_S)
 
 /* How long an answer from the member may take. */
 static int64_t
-answer_time(const struct peer *p)
+answer_timeout(const struct peer *p)
 {
 	int64_t rtt = member_rtt(p->m);
 
-	if (rtt == -1 || 4 * rtt > ANSWER_WAIT)
-		return ANSWER_WAIT;
-	return 4 * rtt > ANSWER_MIN ? 4 * rtt : ANSWER_MIN;
+	if (rtt == -1 || 4 * rtt > ANSWER_TIMEOUT)
+		return ANSWER_TIMEOUT;
+	return 4 * rtt > ANSWER_TIMEOUT_MIN ? 4 * rtt : ANSWER_TIMEOUT_MIN;
 }
 
 void
@@ -25,18 +27,18 @@ peers_members_changed(struct peers *ps, int64_t now)
 	struct peer *p;
 
 	ps->now = now;
-	if (!ps->had_go)
+	if (!ps->seen_go_member)
 		return;
 	TAILQ_FOREACH (p, &ps->all, all) {
 		if (!p->applied || !p->wanted || !p->have.is_go ||
-		    p->hold.state == HOLD_ON)
+		    p->hold.state == HOLD_ACTIVE)
 			continue;
-		p->hs.check_until = now + CHECKED_FOR;
+		p->hs.check_until = now + CHECK_DURATION;
 		if (p->hs.check_at != NEVER)
 			continue;
 		p->hs.checking = false;
-		p->hs.check_due = now + answer_time(p);
-		peer_at(ps, p, &p->hs.check_at, p->hs.check_due);
+		p->hs.check_due = now + answer_timeout(p);
+		peer_schedule(ps, p, &p->hs.check_at, p->hs.check_due);
 	}
 }
 
@@ -53,8 +55,8 @@ go_session_check(struct peers *ps, struct peer *p)
 		return;
 	}
 	if (!h->checking && !p->m->answered && p->handshake == 0) {
-		h->check_at = h->check_due = ps->now + ANSWER_WAIT;
-		h->check_until = ps->now + CHECKED_FOR;
+		h->check_at = h->check_due = ps->now + ANSWER_TIMEOUT;
+		h->check_until = ps->now + CHECK_DURATION;
 		return;
 	}
 	if (h->checking)
@@ -62,9 +64,9 @@ go_session_check(struct peers *ps, struct peer *p)
 	h->checking = ps->now < h->check_until;
 	if (!h->checking)
 		return;
-	/* The peer that is added again gets a datagram, too. */
+	/* A peer that is reset gets its trigger from handshake.c. */
 	h->rx = p->req.reset ? 0 : p->rx;
 	if (!p->req.reset)
 		handshake_trigger(ps, p);
-	h->check_at = h->check_due = ps->now + answer_time(p);
+	h->check_at = h->check_due = ps->now + answer_timeout(p);
 }

@@ -1,33 +1,40 @@
 /*
- * Which end begins the handshake of a new tunnel, in the gossip process. When
- * both begin, their initiations cross, and WireGuard needs 5 s or more to mend
- * that. So one end is passive: its kernel gets no endpoint and cannot begin, not
- * even when a program sends. It announces itself to the other end when its peer
- * is set, and the other end begins: it sends one datagram into the tunnel.
+ * Which end initiates the handshake of a new tunnel, in the gossip process:
+ * wesher-protocol(7), HANDSHAKES. If both ends initiate, their messages cross,
+ * and WireGuard needs 5 s or more to recover. So one end is passive: its kernel
+ * gets no endpoint and cannot initiate, not even when a program sends. Once its
+ * peer is set, the passive end announces itself to the other end. That end
+ * triggers the handshake: it sends one datagram into the tunnel.
  *
- * A host that joins is passive, and announces itself to all members. Of two that
- * hear of each other by gossip, both are passive at first.
+ * A host that joins is passive, and announces itself to all members. Two
+ * members that learn of each other by gossip are both passive at first.
  *
  * A forged announcement must not direct the handshakes of all members at a
- * victim. So nothing is sent before an authenticated packet came from there.
+ * victim. So this host sends nothing to an address before an authenticated
+ * packet has come from it.
  */
 #include <string.h>
 
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-#define LATER	    (2 * US_PER_S) /* the other end had its chance */
-#define JITTER	    (1 * US_PER_S)
-#define TELL_WAIT   (40 * US_PER_MS) /* its own alive may still come */
-#define SPREAD	    (2 * US_PER_MS) /* for each of many peers */
-#define STATS_OLD   (1 * US_PER_S)
-#define GRAIN	    (50 * US_PER_MS) /* of the times with many peers */
-#define SENT_MAX    4
-#define ASK_GAP	    (200 * US_PER_MS)
-#define ASKED_MAX   8
-#define BEGIN_AGAIN (500 * US_PER_MS) /* and twice that, and so on */
+/* The other end has this long to initiate or answer before this end acts. */
+#define TURN_TIMEOUT (2 * US_PER_S)
+#define TURN_JITTER  (1 * US_PER_S)
+/* A passive end waits this long, since the other may announce itself first. */
+#define ANNOUNCE_DELAY (40 * US_PER_MS)
+/* Above SPREAD_THRESHOLD, handshakes are spread and their times are rounded. */
+#define SPREAD_PER_PEER	   (2 * US_PER_MS)
+#define TIMER_GRANULARITY  (50 * US_PER_MS)
+#define STATS_AGE_MAX	   (1 * US_PER_S)
+#define ATTEMPTS_MAX	   4
+#define TRIGGER_DELAY_MIN  (10 * US_PER_S) /* times 4 with each attempt */
+#define INITIATE_DELAY_MIN (500 * US_PER_MS) /* behind NAT; it doubles */
+/* A host behind NAT announces itself until it learns its mapped endpoint. */
+#define ENDPOINT_QUERY_INTERVAL (200 * US_PER_MS)
+#define ENDPOINT_QUERIES_MAX	8
 /* WireGuard answers received packets after 10 s (passive keepalive). */
-#define KEEPALIVE_WAIT (12 * US_PER_S)
+#define KEEPALIVE_TIMEOUT (12 * US_PER_S)
 
 static int64_t
 jitter(const struct peers *ps, int64_t span)
@@ -48,36 +55,40 @@ is_direct(const struct peer *p)
 	return p->hs.news == PEERS_DIRECT;
 }
 
-/* Until the next step: this host begins, announces itself, or waits no longer. */
+/*
+ * Return the time until the next step, in which this host initiates, announces
+ * itself, or stops being passive.
+ */
 static int64_t
-turn(const struct peers *ps, const struct peer *p)
+next_step_delay(const struct peers *ps, const struct peer *p)
 {
 	int64_t spread = 0;
 
-	if (p->hs.passive ? p->hs.told : p->have.is_go && !is_direct(p))
-		return LATER + jitter(ps, JITTER);
-	if (ps->n > SPREAD_FROM) /* many members hear a newcomer */
-		spread = jitter(ps, (int64_t)ps->n * SPREAD);
+	if (p->hs.passive ? p->hs.announced : p->have.is_go && !is_direct(p))
+		return TURN_TIMEOUT + jitter(ps, TURN_JITTER);
+	if (ps->n >
+	    SPREAD_THRESHOLD) /* all members hear of a new one at once */
+		spread = jitter(ps, (int64_t)ps->n * SPREAD_PER_PEER);
 	if (!p->hs.passive)
 		return spread;
-	return spread + (peer_goes_first(ps, p) ? 2 : 1) * TELL_WAIT;
+	return spread + (peer_goes_first(ps, p) ? 2 : 1) * ANNOUNCE_DELAY;
 }
 
 static void
-plan(struct peers *ps, struct peer *p)
+schedule_handshake(struct peers *ps, struct peer *p)
 {
-	int64_t at = ps->now + turn(ps, p);
+	int64_t at = ps->now + next_step_delay(ps, p);
 
-	/* Few wake-ups for many peers. */
-	if (ps->n > SPREAD_FROM && at > ps->now)
-		at += GRAIN - at % GRAIN;
+	/* With many peers, rounded times let one wake-up serve several. */
+	if (ps->n > SPREAD_THRESHOLD && at > ps->now)
+		at += TIMER_GRANULARITY - at % TIMER_GRANULARITY;
 	p->hs.sent = 0;
-	peer_at(ps, p, &p->hs.at, at);
+	peer_schedule(ps, p, &p->hs.at, at);
 }
 
-/* What the kernel has, or gets. */
+/* The tunnel that the kernel has once the request in flight is done. */
 static const struct tunnel *
-latest(const struct peer *p)
+latest_tunnel(const struct peer *p)
 {
 	return p->req.state == REQ_SET ? p->req.sent : &p->have;
 }
@@ -85,39 +96,42 @@ latest(const struct peer *p)
 static bool
 keeps_session(const struct peer *p)
 {
-	const struct tunnel *t = latest(p);
+	const struct tunnel *t = latest_tunnel(p);
 
 	return memcmp(t->key, p->want.key, WG_KEY_LEN) == 0 &&
 	       !tunnel_is_lost(&p->want, t);
 }
 
 static bool
-is_same_end(const struct peer *p)
+keeps_endpoint(const struct peer *p)
 {
 	return (p->applied || p->req.state == REQ_SET) && keeps_session(p) &&
-	       ipport_cmp(&latest(p)->endpoint, &p->want.endpoint) == 0;
+	       ipport_cmp(&latest_tunnel(p)->endpoint, &p->want.endpoint) == 0;
 }
 
-/* This end is to begin after all. */
+/* Make this passive end initiate. */
 static void
-begin_soon(struct peers *ps, struct peer *p)
+take_over(struct peers *ps, struct peer *p)
 {
-	p->hs.turned = true;
-	peer_at(ps, p, &p->hs.at, ps->now);
+	p->hs.takes_over = true;
+	peer_schedule(ps, p, &p->hs.at, ps->now);
 }
 
-/* The other end announced itself. If this one did so as well, the smaller key
- * decides; the other end may have missed it. */
+/*
+ * The other end has announced itself. If both ends have, the one with the
+ * smaller key initiates. The end with the greater key repeats its announcement,
+ * which may have been missed.
+ */
 static void
-its_end_is_ready(struct peers *ps, struct peer *p)
+on_peer_ready(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
-	if (!h->told || peer_goes_first(ps, p)) {
-		begin_soon(ps, p);
+	if (!h->announced || peer_goes_first(ps, p)) {
+		take_over(ps, p);
 	} else if (p->applied) {
-		h->told = false;
-		peer_at(ps, p, &h->at, ps->now);
+		h->announced = false;
+		peer_schedule(ps, p, &h->at, ps->now);
 	}
 }
 
@@ -126,42 +140,44 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 {
 	struct handshake *h = &p->hs;
 
-	if (!p->wanted || p->want.inside) {
+	if (!p->wanted || p->want.behind_nat) {
 		handshake_cancel(p);
 		return;
 	}
-	/* Gossip about a known member does not change whose turn it is. */
-	if (news == PEERS_GOSSIP && is_same_end(p))
+	/* Gossip about a known member does not change which end initiates. */
+	if (news == PEERS_GOSSIP && keeps_endpoint(p))
 		return;
 	h->news = news;
 	if (news == PEERS_JOINING)
-		h->told = true;
+		h->announced = true;
 	if (p->applied ? !keeps_session(p) : news != PEERS_DIRECT) {
-		handshake_anew(p, news);
+		handshake_restart(p, news);
 		return;
 	}
 	if (h->passive && news == PEERS_DIRECT) {
-		its_end_is_ready(ps, p);
+		on_peer_ready(ps, p);
 		return;
 	}
-	if (!p->applied || news != PEERS_DIRECT || h->moved != MOVED_NO)
+	if (!p->applied || news != PEERS_DIRECT || h->moved != MOVED_NONE)
 		return;
 	/*
-	 * The member may have lost its session. It cannot start another one if
-	 * its clock is behind: its initiations look like replays. WireGuard
-	 * notices when this host sends, and starts one from here.
+	 * The member may have lost its session. It cannot start a new one if
+	 * its clock is behind, because its initiations look like replays. When
+	 * this host sends data and gets no answer, WireGuard initiates from
+	 * here.
 	 */
-	h->again = p->handshake != 0;
-	if (h->again || h->sent == 0 || ps->now - h->sent_at > LATER)
-		plan(ps, p);
+	h->retrigger = p->handshake != 0;
+	if (h->retrigger || h->sent == 0 || ps->now - h->sent_at > TURN_TIMEOUT)
+		schedule_handshake(ps, p);
 }
 
 /*
- * Nobody else can begin a handshake with a host that is inside. It waits until the
- * member has answered its announcement, and so has set its own end.
+ * A host behind NAT must initiate, since no member can reach it. It waits until
+ * the member has answered its announcement: the member has set its peer by
+ * then.
  */
 static void
-begin_inside(struct peers *ps, struct peer *p)
+initiate_behind_nat(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
@@ -169,9 +185,9 @@ begin_inside(struct peers *ps, struct peer *p)
 	if (p->req.state == REQ_SET)
 		return;
 	if (!p->m->answered) {
-		if (h->sent < SENT_MAX) {
+		if (h->sent < ATTEMPTS_MAX) {
 			ps->cfg.ops->announce(ps->cfg.arg, p->m);
-			h->at = ps->now + (BEGIN_AGAIN << h->sent++);
+			h->at = ps->now + (INITIATE_DELAY_MIN << h->sent++);
 		}
 		return;
 	}
@@ -180,18 +196,19 @@ begin_inside(struct peers *ps, struct peer *p)
 		return;
 	}
 	if (!h->passive && p->handshake != 0) {
-		/* Its answer tells where it sees this host. */
-		if (ps->cfg.outer->at.ip.len == 0 && h->sent++ < ASKED_MAX) {
+		/* The member's ack carries this host's mapped endpoint. */
+		if (ps->cfg.outer->at.ip.len == 0 &&
+		    h->sent++ < ENDPOINT_QUERIES_MAX) {
 			ps->cfg.ops->announce(ps->cfg.arg, p->m);
-			h->at = ps->now + ASK_GAP;
+			h->at = ps->now + ENDPOINT_QUERY_INTERVAL;
 		}
 		return;
 	}
-	if (h->sent >= SENT_MAX)
+	if (h->sent >= ATTEMPTS_MAX)
 		return;
 	h->passive = false;
 	peer_reset(ps, p);
-	h->sent_at = ps->now + (BEGIN_AGAIN << h->sent++);
+	h->sent_at = ps->now + (INITIATE_DELAY_MIN << h->sent++);
 }
 
 void
@@ -202,42 +219,42 @@ peers_answered(struct peers *ps, int64_t now, const struct member *m)
 	ps->now = now;
 	if (ps->cfg.inside && p != NULL && p->applied && p->hs.passive) {
 		p->hs.sent = 0;
-		peer_at(ps, p, &p->hs.at, now + TELL_WAIT);
+		peer_schedule(ps, p, &p->hs.at, now + ANNOUNCE_DELAY);
 	}
 }
 
 void
 handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 {
-	if (p->want.inside) {
+	if (p->want.behind_nat) {
 		path_applied(ps, p);
 		return;
 	}
 	if (ps->cfg.inside && fresh) {
 		if (p->hs.passive)
 			p->hs.sent = 0;
-		peer_at(ps, p, &p->hs.at,
-		    p->hs.passive ? ps->now + TELL_WAIT : p->hs.sent_at);
+		peer_schedule(ps, p, &p->hs.at,
+		    p->hs.passive ? ps->now + ANNOUNCE_DELAY : p->hs.sent_at);
 		return;
 	}
-	p->hs.moved = moved && !fresh ? MOVED_SEND : MOVED_NO;
-	p->hs.patient = p->hs.checking = false;
-	if (p->hs.passive && p->hs.turned) {
-		begin_soon(ps, p);
+	p->hs.moved = moved && !fresh ? MOVED_SEND : MOVED_NONE;
+	p->hs.awaits_keepalive = p->hs.checking = false;
+	if (p->hs.passive && p->hs.takes_over) {
+		take_over(ps, p);
 		return;
 	}
 	if (fresh || moved) {
-		p->hs.again = false;
-		plan(ps, p);
+		p->hs.retrigger = false;
+		schedule_handshake(ps, p);
 	}
 }
 
 void
-handshake_anew(struct peer *p, enum peers_news news)
+handshake_restart(struct peer *p, enum peers_news news)
 {
 	p->hs.news = news;
 	p->hs.passive = news != PEERS_DIRECT && p->m->has_ext;
-	p->hs.again = p->hs.turned = false;
+	p->hs.retrigger = p->hs.takes_over = false;
 	p->hs.rx = 0;
 	p->hs.at = NEVER;
 }
@@ -245,28 +262,28 @@ handshake_anew(struct peer *p, enum peers_news news)
 void
 handshake_verify(struct peers *ps, struct peer *p)
 {
-	p->hs.patient = true;
+	p->hs.awaits_keepalive = true;
 	p->hs.moved = MOVED_SEND;
 	p->hs.sent = 0;
-	peer_at(ps, p, &p->hs.at, ps->now);
+	peer_schedule(ps, p, &p->hs.at, ps->now);
 }
 
 void
 handshake_cancel(struct peer *p)
 {
 	p->hs.at = p->hs.check_at = NEVER;
-	p->hs.moved = MOVED_NO;
-	p->hs.passive = p->hs.told = p->hs.turned = false;
+	p->hs.moved = MOVED_NONE;
+	p->hs.passive = p->hs.announced = p->hs.takes_over = false;
 }
 
 void
-handshake_counted(struct peers *ps)
+handshake_stats_done(struct peers *ps)
 {
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
 		if (p->hs.at == p->hs.stats_at)
-			peer_at(ps, p, &p->hs.at, ps->now);
+			peer_schedule(ps, p, &p->hs.at, ps->now);
 }
 
 void
@@ -280,11 +297,12 @@ peers_moved(struct peers *ps, int64_t now, bool surely)
 		if (!p->applied || !p->wanted)
 			continue;
 		h = &p->hs;
-		h->patient = !surely && (h->patient || h->moved == MOVED_NO);
+		h->awaits_keepalive =
+		    !surely && (h->awaits_keepalive || h->moved == MOVED_NONE);
 		h->moved = MOVED_SEND;
 		h->sent = 0;
-		peer_at(ps, p, &h->at, now);
-		if (ps->n > SPREAD_FROM)
+		peer_schedule(ps, p, &h->at, now);
+		if (ps->n > SPREAD_THRESHOLD)
 			h->at += jitter(ps, (int64_t)ps->n * US_PER_MS / 2);
 	}
 }
@@ -300,13 +318,14 @@ handshake_reset_if_silent(struct peers *ps, struct peer *p)
 }
 
 /*
- * The first trigger shows the other end where this host is. The second should
- * be answered, usually by ICMP. If not, WireGuard may still send from an
- * address that is gone (userspace WireGuard does for 15 s). A firewall may drop
- * the ICMP, so a patient check waits for WireGuard's keepalive.
+ * Check a tunnel after one of its ends has moved. The first trigger shows the
+ * other end where this host is. The second should be answered, usually by ICMP.
+ * If it is not, WireGuard may still be sending from an address that is gone, as
+ * userspace WireGuard does for 15 s. A firewall may drop the ICMP, so if the
+ * move is uncertain the check waits for WireGuard's keepalive.
  */
 static void
-after_move(struct peers *ps, struct peer *p)
+verify_after_move(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
@@ -315,7 +334,7 @@ after_move(struct peers *ps, struct peer *p)
 		return;
 	}
 	if (h->moved == MOVED_LISTEN) {
-		h->moved = MOVED_NO;
+		h->moved = MOVED_NONE;
 		h->at = NEVER;
 		handshake_reset_if_silent(ps, p);
 		return;
@@ -324,94 +343,98 @@ after_move(struct peers *ps, struct peer *p)
 	h->rx = p->rx;
 	if (h->moved == MOVED_SEND) {
 		h->moved = MOVED_COUNT;
-		h->at = ps->now + ANSWER_WAIT;
+		h->at = ps->now + ANSWER_TIMEOUT;
 	} else {
-		h->moved = p->handshake != 0 ? MOVED_LISTEN : MOVED_NO;
-		h->at = ps->now + (h->patient ? KEEPALIVE_WAIT : LATER) +
-			(peer_goes_first(ps, p) ? 0 : LATER);
+		h->moved = p->handshake != 0 ? MOVED_LISTEN : MOVED_NONE;
+		h->at =
+		    ps->now +
+		    (h->awaits_keepalive ? KEEPALIVE_TIMEOUT : TURN_TIMEOUT) +
+		    (peer_goes_first(ps, p) ? 0 : TURN_TIMEOUT);
 	}
-	h->sent_at = h->at; /* the next step needs counters of then */
+	h->sent_at = h->at; /* the next step needs newer counters */
 	h->sent = 1;
 }
 
 static void
-trigger_new(struct peers *ps, struct peer *p)
+trigger_new_tunnel(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
 	if ((!is_direct(p) || h->sent > 0) &&
-	    !peer_stats_fresh(ps, ps->now - STATS_OLD)) {
+	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
 		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}
 	handshake_trigger(ps, p);
 	h->sent_at = ps->now;
-	/* WireGuard itself retries for 90 s. */
-	h->at = ps->now + (10 * US_PER_S << (2 * h->sent++));
+	/* Triggers can be rare, since WireGuard itself retries for 90 s. */
+	h->at = ps->now + (TRIGGER_DELAY_MIN << (2 * h->sent++));
 }
 
 /*
- * This end was passive: announce it to the other end, or begin after all. Then the
- * peer is added again with its endpoint: without one wireguard-go takes what a
- * program has sent for an initiation, and sends no other for 5 s. But an adopted
- * interface has sessions.
+ * The passive end has waited long enough. It first announces itself, and at the
+ * next timeout it initiates. For that the peer is removed and added with its
+ * endpoint. Setting the endpoint is not enough: if a program has sent data
+ * meanwhile, wireguard-go believes that it has initiated and waits 5 s. An
+ * adopted interface may have a session already, so its counters are read first.
  */
 static void
-wait_is_over(struct peers *ps, struct peer *p)
+on_passive_timeout(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
 	if (p->req.state == REQ_SET) {
-		h->at = NEVER; /* handshake_applied() goes on */
+		h->at = NEVER; /* handshake_applied() continues */
 		return;
 	}
-	if (!h->told && !h->turned) {
-		h->told = true;
+	if (!h->announced && !h->takes_over) {
+		h->announced = true;
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
-		h->at = ps->now + turn(ps, p);
+		h->at = ps->now + next_step_delay(ps, p);
 		return;
 	}
-	if ((ps->cfg.adopted || !h->turned) &&
-	    !peer_stats_fresh(ps, ps->now - STATS_OLD)) {
+	if ((ps->cfg.adopted || !h->takes_over) &&
+	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
 		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}
-	if (p->handshake == 0 && !h->turned && p->rx != h->rx) {
-		h->rx = p->rx; /* it is under way, on a long path */
-		h->at = ps->now + turn(ps, p);
+	if (p->handshake == 0 && !h->takes_over && p->rx != h->rx) {
+		/* A handshake is under way on a slow path. */
+		h->rx = p->rx;
+		h->at = ps->now + next_step_delay(ps, p);
 		return;
 	}
-	h->passive = h->turned = false;
+	h->passive = h->takes_over = false;
 	h->at = NEVER;
 	if (p->handshake == 0)
 		peer_reset(ps, p);
 }
 
 static void
-is_due(struct peers *ps, struct peer *p)
+run_next_step(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
-	bool moved = h->moved != MOVED_NO;
+	bool moved = h->moved != MOVED_NONE;
 
 	if (!p->applied) {
 		h->at = NEVER;
 	} else if (ps->cfg.inside && !moved) {
-		begin_inside(ps, p);
+		initiate_behind_nat(ps, p);
 	} else if (h->passive && !moved) {
-		wait_is_over(ps, p);
-	} else if (h->again && !moved) {
-		h->again = false;
+		on_passive_timeout(ps, p);
+	} else if (h->retrigger && !moved) {
+		h->retrigger = false;
 		h->at = NEVER;
 		handshake_trigger(ps, p);
 	} else if (!moved && ((p->has_stat && p->handshake != 0) ||
-				 h->sent >= SENT_MAX)) {
+				 h->sent >= ATTEMPTS_MAX)) {
 		h->at = NEVER;
 	} else if (!is_direct(p) && !p->m->answered) {
 		h->at = ps->now + US_PER_S - ps->now % US_PER_S;
 	} else if (moved) {
-		after_move(ps, p);
+		verify_after_move(ps, p);
 	} else {
-		trigger_new(ps, p);
+		trigger_new_tunnel(ps, p);
 	}
 }
 
@@ -422,12 +445,13 @@ handshake_tick(struct peers *ps, struct peer *p)
 		handshake_cancel(p);
 		return;
 	}
-	if (p->want.inside) { /* only it can begin, or path.c */
+	/* The member initiates, or path.c does if both are behind NAT. */
+	if (p->want.behind_nat) {
 		p->hs.at = NEVER;
 		return;
 	}
 	if (p->hs.at <= ps->now)
-		is_due(ps, p);
+		run_next_step(ps, p);
 	if (p->hs.check_at <= ps->now)
 		go_session_check(ps, p);
 }

@@ -3,50 +3,57 @@
 
 #include "wesher/peers/peers.h"
 
-#define ANSWER_WAIT (1 * US_PER_S)
+/* The longest time that an answer through a tunnel is expected to take. */
+#define ANSWER_TIMEOUT (1 * US_PER_S)
 
 struct handshake {
-	int64_t at; /* the next trigger; NEVER: none planned */
-	int64_t stats_at; /* equals at while that waits for counters */
-	int64_t sent_at; /* the last trigger */
-	uint64_t rx; /* received bytes before it */
-	enum peers_news news; /* how the last came: which end triggers first */
-	uint16_t sent; /* triggers of this plan */
-	bool again; /* trigger once, although there was a handshake */
-	bool passive; /* the other end is to begin */
-	bool told; /* that this end is ready; a join tells all */
-	bool turned; /* passive no longer: begin */
+	int64_t at; /* the next step; NEVER: none is planned */
+	int64_t stats_at; /* equals `at` while the step waits for counters */
+	int64_t sent_at; /* when the last trigger was sent */
+	uint64_t rx; /* bytes received before that trigger */
+	enum peers_news news; /* how the latest news arrived */
+	uint16_t sent; /* attempts for this handshake */
+	bool retrigger; /* trigger once, even after a handshake */
+	bool passive; /* the other end is to initiate */
+	bool announced; /* the other end was sent an alive, or a join */
+	bool takes_over; /* this passive end is about to initiate */
 
-	/* This host or the member moved: trigger, count, trigger, listen. */
-	enum { MOVED_NO, MOVED_SEND, MOVED_COUNT, MOVED_LISTEN } moved : 8;
-	bool patient; /* listen for long: perhaps neither has moved */
+	/*
+	 * The steps after this host or the member has moved: send a trigger,
+	 * read the counters and send a second one, then expect an answer.
+	 */
+	enum { MOVED_NONE, MOVED_SEND, MOVED_COUNT, MOVED_LISTEN } moved : 8;
+	bool awaits_keepalive; /* the move is uncertain: wait longer */
 
-	/* Go wesher may have dropped the session: trigger and listen. */
-	bool checking; /* triggered */
-	int64_t check_at; /* NEVER: none planned */
-	int64_t check_due; /* it needs counters younger than this */
+	/* go_session.c checks whether Go wesher has dropped the session. */
+	bool checking; /* a trigger was sent */
+	int64_t check_at; /* the next check; NEVER: none is planned */
+	int64_t check_due; /* the check needs counters newer than this */
 	int64_t check_until;
 };
 
-/* News of the member were checked. */
+/* Decide which end initiates, after news about the member. */
 void handshake_news(struct peers *ps, struct peer *p, enum peers_news news);
-/* The kernel has p's tunnel: fresh without a session, moved with one. */
+/*
+ * The kernel has set p's tunnel. fresh means that it has no session, moved that
+ * its endpoint has changed.
+ */
 void
 handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved);
-/* The session is about to end. */
-void handshake_anew(struct peer *p, enum peers_news news);
-/* The session may be dead: add the peer again if nothing comes back. */
+/* The session is about to end: choose the passive end for the next one. */
+void handshake_restart(struct peer *p, enum peers_news news);
+/* The session may be dead: reset the peer if a trigger gets no answer. */
 void handshake_verify(struct peers *ps, struct peer *p);
 void handshake_cancel(struct peer *p);
-/* All counters that were asked for have come. */
-void handshake_counted(struct peers *ps);
+/* wesher-priv has sent all counters: run the steps that waited for them. */
+void handshake_stats_done(struct peers *ps);
 void handshake_tick(struct peers *ps, struct peer *p);
 /* Send one datagram into the tunnel. */
 void handshake_trigger(const struct peers *ps, const struct peer *p);
-/* If nothing was received since the last trigger, remove the peer and add it. */
+/* Reset the peer if nothing was received since the last trigger. */
 void handshake_reset_if_silent(struct peers *ps, struct peer *p);
 
-/* go_session.c: check_at has come. */
+/* Run the check that is due at check_at (go_session.c). */
 void go_session_check(struct peers *ps, struct peer *p);
 
 #endif

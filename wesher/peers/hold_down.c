@@ -1,39 +1,46 @@
 /*
  * When a member that left or failed loses its tunnel. This file alone decides
- * it, in the gossip process.
+ * that, in the gossip process.
  *
- * Anyone with the cluster key can say that a member is gone, and the membership
- * may believe it for a while. But what comes out of a tunnel was sealed by the
- * member itself. So these tunnels are kept, with route and hosts line:
+ * Anyone with the cluster key can report that a member is gone, and the
+ * membership may believe it for a while. But only the member itself can send
+ * through its tunnel. So the tunnel is held down: it stays, with its route and
+ * hosts line, for at most --hold-down.
  *
- * left: for 5 seconds, and longer while received bytes rise, unless its host is
- * there under another name;
- * failed: while received bytes rise and the last handshake is young;
- * neither for longer than --hold-down.
+ * - A member that left keeps it for 5 seconds, and longer while bytes are
+ *   received, unless its host has returned under a different name.
+ * - A member that failed keeps it while bytes are received and the last
+ *   handshake is recent.
  *
- * A member that really is gone has removed its interface: nothing is received.
- * No other member gets the address or the key of a tunnel that is held.
+ * A member that really is gone has removed its interface, so nothing is
+ * received. No other member gets the address or the key of a tunnel that is
+ * held down.
  *
- * When the name is alive again, another key or endpoint is accepted only if the
- * member itself announced its leave, or announces this from the known address,
- * or WireGuard has followed it to the new one, or, with the same key, nothing
- * answers in the tunnel.
+ * When the name is alive again, a new key or endpoint is accepted only if
+ * - the member itself had announced its leave, or
+ * - the announcement comes from the member's known address, or
+ * - the key is the same, and WireGuard has roamed to the new endpoint, or
+ * - the key is the same, the member had left, and its tunnel is silent.
  *
- * The same holds for a living member when others say that it has another key:
- * it may be restarting and unable to refute. Go wesher is excepted. It has a
- * new key at each start and tells only the member that it joins.
+ * The same rules protect a living member when others report a new key for it,
+ * since it may be restarting and unable to refute. Go members are exempt: Go
+ * wesher has a new key at each start and sends it only to the member that it
+ * joins.
  */
 #include <string.h>
 
 #include "wesher/peers/peers_int.h"
 
-#define LEFT_WINDOW (5 * US_PER_S)
+/* The hold-down ends when nothing was received for this long. */
+#define LEFT_IDLE_TIMEOUT (5 * US_PER_S)
 /* WireGuard answers received packets after 10 s (passive keepalive). */
-#define FAILED_WINDOW (15 * US_PER_S)
-#define MOVE_WINDOW   (1 * US_PER_S) /* without an answer it may have moved */
-#define CHECK_EVERY   (1 * US_PER_S)
-#define CHECK_RARELY  (2 * US_PER_S) /* with many peers */
-#define STATS_MAX     (5 * US_PER_S)
+#define FAILED_IDLE_TIMEOUT (15 * US_PER_S)
+/* A member that left may have moved if its tunnel is silent for this long. */
+#define MOVE_TIMEOUT	     (1 * US_PER_S)
+#define CHECK_INTERVAL	     (1 * US_PER_S)
+#define CHECK_INTERVAL_LARGE (2 * US_PER_S) /* above SPREAD_THRESHOLD */
+/* After this time a check goes on without new counters. */
+#define STATS_TIMEOUT (5 * US_PER_S)
 
 static bool
 is_gone(const struct peer *p)
@@ -48,21 +55,21 @@ has_left(const struct peer *p)
 }
 
 static void
-begin(struct peers *ps, struct peer *p, enum peers_news news)
+start_hold(struct peers *ps, struct peer *p, enum peers_news news)
 {
-	p->hold = (struct hold_down){.state = HOLD_ON,
+	p->hold = (struct hold_down){.state = HOLD_ACTIVE,
 	    .news = news,
 	    .left = has_left(p),
-	    .said = has_left(p) && news == PEERS_DIRECT,
+	    .own_leave = has_left(p) && news == PEERS_DIRECT,
 	    .since = ps->now,
 	    .rose_at = ps->now,
 	    .due = ps->now};
 	handshake_cancel(p);
-	peer_at(ps, p, &p->hold.at, ps->now);
+	peer_schedule(ps, p, &p->hold.at, ps->now);
 }
 
 static void
-end(struct peer *p, int state)
+end_hold(struct peer *p, int state)
 {
 	p->hold.state = state;
 	p->hold.at = NEVER;
@@ -70,13 +77,13 @@ end(struct peer *p, int state)
 		p->m->connected = false;
 }
 
-/* Do others say that a living member has another key? */
+/* Do other members report a new key for this living member? */
 static bool
 is_rekeyed(const struct peers *ps, const struct peer *p, enum peers_news news)
 {
 	struct tunnel want;
 
-	return p->hold.state == HOLD_NO && p->wanted && p->applied &&
+	return p->hold.state == HOLD_NONE && p->wanted && p->applied &&
 	       !p->have.is_go && p->handshake != 0 &&
 	       (news == PEERS_GOSSIP || news == PEERS_JOINING) &&
 	       peer_validate(&ps->cfg, p->m, &want) == PEER_PENDING &&
@@ -91,17 +98,17 @@ may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
 	struct tunnel want;
 
 	if (peer_validate(&ps->cfg, p->m, &want) != PEER_PENDING)
-		return h->said;
-	if (h->said ||
+		return h->own_leave;
+	if (h->own_leave ||
 	    (tunnel_eq(&want, &p->have) && !tunnel_is_lost(&want, &p->have)))
 		return true;
 	if ((news == PEERS_DIRECT || news == PEERS_ASKED) &&
 	    ipaddr_eq(&want.endpoint.ip, &p->have.endpoint.ip))
 		return true;
-	if (memcmp(want.key, p->have.key, WG_KEY_LEN) != 0 || !h->counted)
+	if (memcmp(want.key, p->have.key, WG_KEY_LEN) != 0 || !h->has_rx)
 		return false;
 	return ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
-	       (h->left && !h->proven && ps->now - h->since >= MOVE_WINDOW);
+	       (h->left && !h->rx_rose && ps->now - h->since >= MOVE_TIMEOUT);
 }
 
 enum peer_why
@@ -111,29 +118,31 @@ hold_down_check(struct peers *ps, struct peer *p, enum peers_news news)
 
 	if (!is_gone(p)) {
 		if (is_rekeyed(ps, p, news))
-			begin(ps, p, news);
-		if (h->state == HOLD_ON && !may_return(ps, p, news))
+			start_hold(ps, p, news);
+		if (h->state == HOLD_ACTIVE && !may_return(ps, p, news))
 			return PEER_OK;
-		end(p, HOLD_NO);
+		end_hold(p, HOLD_NONE);
 		return PEER_PENDING;
 	}
-	if (h->state == HOLD_NO && p->wanted && p->applied) {
-		begin(ps, p, news);
-	} else if (h->state == HOLD_ON && has_left(p) && !h->left) {
+	if (h->state == HOLD_NONE && p->wanted && p->applied) {
+		start_hold(ps, p, news);
+	} else if (h->state == HOLD_ACTIVE && has_left(p) && !h->left) {
 		h->left = true;
-		h->said = news == PEERS_DIRECT;
+		h->own_leave = news == PEERS_DIRECT;
 	}
-	return h->state == HOLD_ON ? PEER_OK : PEER_GONE;
+	return h->state == HOLD_ACTIVE ? PEER_OK : PEER_GONE;
 }
 
-/* Does its host answer at the same address under another name, which waits for
- * the key? */
+/*
+ * Does p's host answer at the same address under a different name, whose peer
+ * is blocked by p's key?
+ */
 static bool
 is_renamed(const struct peers *ps, const struct peer *p)
 {
 	const struct peer *q;
 
-	TAILQ_FOREACH (q, &ps->blocked, part)
+	TAILQ_FOREACH (q, &ps->blocked, subset)
 		if (q->why == PEER_KEY_TAKEN && q->m->answered &&
 		    memcmp(q->want.key, p->have.key, WG_KEY_LEN) == 0 &&
 		    ipport_cmp(&q->m->at, &p->m->at) == 0)
@@ -142,17 +151,18 @@ is_renamed(const struct peers *ps, const struct peer *p)
 }
 
 static bool
-is_over(const struct peers *ps, const struct peer *p)
+has_expired(const struct peers *ps, const struct peer *p)
 {
 	const struct hold_down *h = &p->hold;
-	int64_t window = h->left ? LEFT_WINDOW : FAILED_WINDOW;
+	int64_t timeout = h->left ? LEFT_IDLE_TIMEOUT : FAILED_IDLE_TIMEOUT;
 	int64_t held = ps->now - h->since;
 
-	if (h->said && p->m != NULL && is_renamed(ps, p))
+	if (h->own_leave && p->m != NULL && is_renamed(ps, p))
 		return true;
-	if (held >= ps->cfg.hold_down && (!h->left || held >= LEFT_WINDOW))
+	if (held >= ps->cfg.hold_down &&
+	    (!h->left || held >= LEFT_IDLE_TIMEOUT))
 		return true;
-	if (ps->now - h->rose_at >= window)
+	if (ps->now - h->rose_at >= timeout)
 		return true;
 	return !h->left &&
 	       (p->handshake == 0 ||
@@ -162,21 +172,24 @@ is_over(const struct peers *ps, const struct peer *p)
 
 /* Compare the received bytes with those of the last check. */
 static void
-count(struct peers *ps, struct peer *p)
+compare_rx(struct peers *ps, struct peer *p)
 {
 	struct hold_down *h = &p->hold;
 
-	if (!h->counted) {
-		/* The other end's kernel answers, usually by ICMP. */
+	if (!h->has_rx) {
+		/*
+		 * Provoke traffic: the other end's kernel answers, usually by
+		 * ICMP.
+		 */
 		if (p->handshake != 0)
 			ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 	} else if (p->rx != h->rx) {
-		h->proven = true;
+		h->rx_rose = true;
 		h->rose_at = ps->now;
 		if (p->m != NULL)
 			p->m->connected = is_gone(p);
 	}
-	h->counted = true;
+	h->has_rx = true;
 	h->rx = p->rx;
 }
 
@@ -185,21 +198,25 @@ hold_down_tick(struct peers *ps, struct peer *p)
 {
 	struct hold_down *h = &p->hold;
 
-	if (h->state != HOLD_ON || ps->now < h->at)
+	if (h->state != HOLD_ACTIVE || ps->now < h->at)
 		return false;
 	if (peer_stats_fresh(ps, h->due)) {
-		count(ps, p);
-	} else if (ps->now - h->due < STATS_MAX) {
+		compare_rx(ps, p);
+	} else if (ps->now - h->due < STATS_TIMEOUT) {
 		h->at = peer_stats_due(ps);
 		return false;
 	}
-	if (is_over(ps, p)) {
-		end(p, HOLD_OVER);
+	if (has_expired(ps, p)) {
+		end_hold(p, HOLD_EXPIRED);
 		return true;
 	}
-	h->at = h->due = ps->now +
-			 (ps->n > SPREAD_FROM ? CHECK_RARELY : CHECK_EVERY);
-	/* A living member waits for what was just counted. */
+	h->at = h->due = ps->now + (ps->n > SPREAD_THRESHOLD
+					   ? CHECK_INTERVAL_LARGE
+					   : CHECK_INTERVAL);
+	/*
+	 * With new counters, the announcement of a living member may be
+	 * accepted.
+	 */
 	return !is_gone(p);
 }
 
@@ -209,11 +226,11 @@ hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news)
 	if (!p->wanted || !p->applied || !tunnel_eq(&p->want, &p->have) ||
 	    tunnel_is_lost(&p->want, &p->have))
 		return;
-	if (p->hold.said) {
-		/* It was restarted and has no session. */
-		handshake_anew(p, news);
+	if (p->hold.own_leave) {
+		/* The member was restarted and has no session. */
+		handshake_restart(p, news);
 		peer_reset(ps, p);
-	} else if (!p->hold.proven) {
+	} else if (!p->hold.rx_rose) {
 		handshake_verify(ps, p);
 	}
 }

@@ -39,7 +39,8 @@
 static int64_t
 first_try(const struct peers *ps, const struct peer *p)
 {
-	int64_t left = p->want.from * US_PER_S - ps->cfg.ops->wall(ps->cfg.arg);
+	int64_t left = p->want.punch_at * US_PER_S -
+		       ps->cfg.ops->wall(ps->cfg.arg);
 
 	return left > 0 && left <= FIRST ? ps->now + left : ps->now;
 }
@@ -83,7 +84,7 @@ path_choose(struct peers *ps, struct peer *p)
 		return;
 	}
 	if (ipport_cmp(&p->path->tried, &p->want.endpoint) != 0)
-		peer_at(ps, p, &p->path->at, ps->now);
+		peer_schedule(ps, p, &p->path->at, ps->now);
 	p->path->direct = p->want.endpoint;
 	p->want.endpoint = p->path->used;
 }
@@ -103,7 +104,7 @@ enter(struct peers *ps, struct peer *p, enum peers_path state, int64_t at)
 	t->yields = t->moved = false;
 	t->rx = p->rx;
 	t->heard = ps->now;
-	peer_at(ps, p, &t->at, at);
+	peer_schedule(ps, p, &t->at, at);
 	t->counted = at;
 	t->used = is_relayed(t) ? t->relay : t->direct;
 	if (state == PEERS_PATH_SILENT)
@@ -134,7 +135,7 @@ found(struct peers *ps, struct peer *p)
 	bool relays = t->relay.ip.len != 0 &&
 		      ipport_cmp(&p->endpoint, &t->relay) == 0;
 
-	tunnel_path(p, relays ? &t->relay : NULL);
+	tunnel_report_path(p, relays ? &t->relay : NULL);
 	/* Crossed initiations can leave a session that does not work. WireGuard
 	 * replaces it only when data get no answer. */
 	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
@@ -173,7 +174,7 @@ begin_anew(struct peers *ps, struct peer *p)
 	if (t->yields == (t->crossed++ == 0))
 		peer_reset(ps, p);
 	t->counted = ps->now + (t->crossed == 1 ? AGAIN : LOOK);
-	peer_at(ps, p, &t->at, t->counted);
+	peer_schedule(ps, p, &t->at, t->counted);
 }
 
 static void
@@ -187,9 +188,9 @@ try_done(struct peers *ps, struct peer *p)
 		begin_anew(ps, p);
 	} else if (ps->now < t->until) {
 		t->counted = ps->now + LOOK;
-		peer_at(ps, p, &t->at, t->counted);
+		peer_schedule(ps, p, &t->at, t->counted);
 	} else {
-		tunnel_path(p, &(struct ipport){.port = 0});
+		tunnel_report_path(p, &(struct ipport){.port = 0});
 		t->until = t->tries < TRIES ? next_try(ps, p) : NEVER;
 		start(ps, p, PEERS_PATH_SILENT, ps->now + ASK);
 		t->refused = 0;
@@ -217,7 +218,7 @@ silent(struct peers *ps, struct peer *p)
 	if (t->tries > 0)
 		ask_relay(ps, p);
 	t->counted = t->until < ps->now + ASK ? t->until : ps->now + ASK;
-	peer_at(ps, p, &t->at, t->counted);
+	peer_schedule(ps, p, &t->at, t->counted);
 }
 
 /* Has the other end been silent for long? */
@@ -243,7 +244,7 @@ probe(struct peers *ps, struct peer *p)
 	enter(ps, p, PEERS_PATH_PROBE, ps->now + ON_WAY);
 	p->path->moved = true;
 	peer_enqueue(ps, p);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 /* What came until now does not count. */
@@ -255,7 +256,7 @@ probe_go(struct peers *ps, struct peer *p)
 	t->moved = false;
 	t->rx = p->rx;
 	t->counted = ps->now + PROBE;
-	peer_at(ps, p, &t->at, t->counted);
+	peer_schedule(ps, p, &t->at, t->counted);
 	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 }
 
@@ -266,11 +267,11 @@ probe_done(struct peers *ps, struct peer *p)
 		     ipport_cmp(&p->endpoint, &p->path->relay) != 0;
 
 	if (heard)
-		tunnel_path(p, NULL);
+		tunnel_report_path(p, NULL);
 	enter(ps, p, heard ? PEERS_PATH_DIRECT : PEERS_PATH_RELAYED,
 	    next_check(ps));
 	peer_enqueue(ps, p);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 static void
@@ -286,7 +287,7 @@ check_relay(struct peers *ps, struct peer *p)
 	t->counted = next_check(ps);
 	if (t->until <= t->counted && t->tries < PROBES)
 		t->counted = t->until;
-	peer_at(ps, p, &t->at, t->counted);
+	peer_schedule(ps, p, &t->at, t->counted);
 }
 
 static void
@@ -300,7 +301,7 @@ step(struct peers *ps, struct peer *p)
 		   t->until <= ps->now) {
 		probe(ps, p);
 	} else if (!peer_stats_fresh(ps, t->counted)) {
-		peer_at(ps, p, &t->at, peer_stats_due(ps));
+		peer_schedule(ps, p, &t->at, peer_stats_due(ps));
 	} else if (t->state == PEERS_PATH_TRY) {
 		try_done(ps, p);
 	} else if (t->state == PEERS_PATH_SILENT) {
@@ -317,7 +318,7 @@ step(struct peers *ps, struct peer *p)
 		t->rx = p->rx;
 		t->heard = t->until - LOST;
 		t->counted = t->until;
-		peer_at(ps, p, &t->at, t->until);
+		peer_schedule(ps, p, &t->at, t->until);
 	} else if (is_lost(ps, p)) {
 		try(ps, p);
 	} else if (t->relay.ip.len != 0 &&
@@ -325,7 +326,7 @@ step(struct peers *ps, struct peer *p)
 		found(ps, p);
 	} else {
 		t->counted = next_check(ps);
-		peer_at(ps, p, &t->at, t->counted);
+		peer_schedule(ps, p, &t->at, t->counted);
 	}
 }
 
@@ -337,8 +338,8 @@ peers_relayed(struct peers *ps, int64_t now, const struct member *m,
 	struct path *t;
 
 	ps->now = now;
-	if (p == NULL || !p->applied || !p->want.inside || p->path == NULL ||
-	    !p->path->asked)
+	if (p == NULL || !p->applied || !p->want.behind_nat ||
+	    p->path == NULL || !p->path->asked)
 		return;
 	t = p->path;
 	t->asked = false;
@@ -350,7 +351,7 @@ peers_relayed(struct peers *ps, int64_t now, const struct member *m,
 	if (t->state != PEERS_PATH_SILENT &&
 	    (!is_relayed(t) || ipport_cmp(&t->relay, end) == 0))
 		return;
-	tunnel_path(p, end);
+	tunnel_report_path(p, end);
 	t->relay = *end;
 	t->until = next_try(ps, p);
 	start(ps, p, PEERS_PATH_RELAYED, next_check(ps));
@@ -362,7 +363,7 @@ path_applied(struct peers *ps, struct peer *p)
 	if (p->path == NULL)
 		return;
 	if (p->path->state == PEERS_PATH_NONE)
-		peer_at(ps, p, &p->path->at, ps->now);
+		peer_schedule(ps, p, &p->path->at, ps->now);
 	else if (p->path->state == PEERS_PATH_PROBE)
 		ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 }
@@ -387,7 +388,7 @@ moved(struct peers *ps, struct peer *p)
 		t->until = ps->now + LISTEN;
 	t->moved = true;
 	t->counted = ps->now;
-	peer_at(ps, p, &t->at, ps->now);
+	peer_schedule(ps, p, &t->at, ps->now);
 }
 
 /* A hostile member may announce another one all the time. */
@@ -400,7 +401,7 @@ has_new_end(struct peers *ps, struct peer *p)
 		return false;
 	if (t->tried.ip.len != 0 && ps->now < t->next_end) {
 		if (t->next_end < t->at)
-			peer_at(ps, p, &t->at, t->next_end);
+			peer_schedule(ps, p, &t->at, t->next_end);
 		return false;
 	}
 	t->pause = t->pause == 0 ? EACH : t->pause * 2;
@@ -415,7 +416,8 @@ path_tick(struct peers *ps, struct peer *p)
 
 	if (t == NULL)
 		return;
-	if (!ps->cfg.inside || !p->wanted || !p->want.inside || p->m == NULL) {
+	if (!ps->cfg.inside || !p->wanted || !p->want.behind_nat ||
+	    p->m == NULL) {
 		t->state = PEERS_PATH_NONE;
 		t->tried.ip.len = t->used.ip.len = 0;
 		t->at = NEVER;

@@ -1,10 +1,14 @@
-/* What the mesh asks about peers, in the gossip process. */
+/* Queries about peers for the rest of the gossip process. */
 #include <string.h>
 
 #include "wesher/peers/peers_int.h"
 
-#define SIGHT_NEW (100 * US_PER_MS)
-#define SIGHT_OLD (20 * US_PER_S)
+/*
+ * An observed endpoint is read again when it is older than this: soon before
+ * the first handshake, rarely after it.
+ */
+#define STATS_AGE_MAX_NEW (100 * US_PER_MS)
+#define STATS_AGE_MAX	  (20 * US_PER_S)
 
 bool
 peers_connected(const struct member *m)
@@ -19,7 +23,8 @@ peers_gossip_addr(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	return peers_connected(m) && !p->want.bound ? &p->have.addr : NULL;
+	return peers_connected(m) && !p->want.bound_gossip ? &p->have.addr
+							   : NULL;
 }
 
 bool
@@ -32,7 +37,7 @@ peers_sight(
 	if (p == NULL || !p->applied)
 		return false;
 	(void)peer_stats_fresh(
-	    ps, now - (p->handshake == 0 ? SIGHT_NEW : SIGHT_OLD));
+	    ps, now - (p->handshake == 0 ? STATS_AGE_MAX_NEW : STATS_AGE_MAX));
 	*end = p->endpoint;
 	return p->has_stat && p->handshake != 0 && end->ip.len != 0;
 }
@@ -74,11 +79,13 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	peer_why_str(ps, p, v->detail, sizeof(v->detail));
 	if (p->why == PEER_OK)
 		v->no_hosts_line = peer_no_hosts_line(&ps->cfg, p);
-	v->kept = p->hold.state == HOLD_ON && m->state >= MEMBER_DEAD;
-	v->connected = v->kept && p->hold.proven;
+	v->kept = p->hold.state == HOLD_ACTIVE && m->state >= MEMBER_DEAD;
+	v->connected = v->kept && p->hold.rx_rose;
 	v->decoded = meta_decode(member_meta(m), m->metalen, &v->meta) == 0;
-	if (p->hold.state == HOLD_ON) {
-		/* It still has these, whatever it announces. */
+	if (p->hold.state == HOLD_ACTIVE) {
+		/*
+		 * The tunnel keeps its address and key, whatever is announced.
+		 */
 		v->meta.overlay = p->want.addr;
 		memcpy(v->meta.pubkey, p->want.key, WG_KEY_LEN);
 	}
@@ -107,7 +114,7 @@ peers_dialects(const struct peers *ps, struct peers_dialects *d)
 	struct meta meta;
 
 	memset(d, 0, sizeof(*d));
-	if (!ps->had_go)
+	if (!ps->seen_go_member)
 		return;
 	TAILQ_FOREACH (p, &ps->all, all) {
 		m = p->m;

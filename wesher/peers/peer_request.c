@@ -1,7 +1,7 @@
 /*
  * Requests to wesher-priv about tunnels, and its answers, in the gossip
- * process. An answer is about what was sent, which may no longer be wanted.
- * A refused request is sent again later.
+ * process. An answer refers to the tunnel that was sent, which may no longer be
+ * wanted. A refused request is repeated later.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -10,24 +10,30 @@
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-#define IN_FLIGHT_MAX 256
-#define RETRY_MAX     (60 * US_PER_S)
-#define STATS_SOON    (250 * US_PER_MS) /* an answer is there by then */
-#define STATS_FEW     500 /* peers */
-#define STATS_EACH    (2 * US_PER_MS) /* for each further one, between requests */
-#define STATS_GAP     (4 * US_PER_S) /* at most: hold_down.c waits 5 s */
-#define STATS_WAIT    (1 * US_PER_S) /* for an answer, before asking again */
+#define IN_FLIGHT_MAX	256
+#define RETRY_DELAY_MAX (60 * US_PER_S)
+/* A step that waits for counters runs again after this time. */
+#define STATS_POLL_INTERVAL (250 * US_PER_MS)
+/* An unanswered request for counters is repeated after this time. */
+#define STATS_TIMEOUT (1 * US_PER_S)
+/*
+ * Each peer above the threshold lengthens the interval between requests for
+ * counters. The maximum must stay below the 5 s that hold_down.c waits.
+ */
+#define STATS_PACING_THRESHOLD	500
+#define STATS_INTERVAL_PER_PEER (2 * US_PER_MS)
+#define STATS_INTERVAL_MAX	(4 * US_PER_S)
 
 void
 peer_requests_init(struct peer_requests *r)
 {
 	TAILQ_INIT(&r->queue);
 	TAILQ_INIT(&r->flight);
-	r->stats_at = r->stats_got = INT64_MIN / 2;
+	r->stats_at = r->stats_done_at = INT64_MIN / 2;
 }
 
 static bool
-in_step(const struct peer *p)
+is_in_sync(const struct peer *p)
 {
 	if (!p->wanted)
 		return !p->applied;
@@ -35,8 +41,10 @@ in_step(const struct peer *p)
 	       !tunnel_is_lost(&p->want, &p->have);
 }
 
-/* Does the kernel have, or get, p's old key for another peer? Then the key is
- * neither to be deleted nor to be named as replaced. */
+/*
+ * Does a different peer use p's old key in the kernel, or has it requested that
+ * key? Then p's request must neither delete the key nor name it as replaced.
+ */
 static bool
 key_moved(struct peers *ps, const struct peer *p)
 {
@@ -50,7 +58,7 @@ key_moved(struct peers *ps, const struct peer *p)
 		   memcmp(q->req.sent->key, p->have.key, WG_KEY_LEN) == 0);
 }
 
-/* Returns the number of the request; 0: out of memory. */
+/* Returns the sequence number of the request, or 0 when out of memory. */
 static uint32_t
 send_set(struct peers *ps, struct peer *p)
 {
@@ -64,7 +72,7 @@ send_set(struct peers *ps, struct peer *p)
 	m.attempt = p->want.attempt;
 	if (ps->cfg.hosts && peer_no_hosts_line(&ps->cfg, p) == NULL)
 		m.flags |= PRIV_PEER_HOSTS;
-	if (p->want.inside ? !path_sends(p) : p->hs.passive)
+	if (p->want.behind_nat ? !path_sends(p) : p->hs.passive)
 		m.flags |= PRIV_PEER_PASSIVE;
 	if (ps->cfg.inside)
 		m.flags |= PRIV_PEER_KEEPALIVE;
@@ -73,8 +81,10 @@ send_set(struct peers *ps, struct peer *p)
 	memcpy(m.key, p->want.key, WG_KEY_LEN);
 	if (p->applied && tunnel_is_lost(&p->want, &p->have))
 		p->req.reset = true;
-	/* The same key twice asks for a reset of its session. */
-	if (p->had && !key_moved(ps, p) &&
+	/*
+	 * An old key equal to the new one makes wesher-priv reset the session.
+	 */
+	if (p->was_applied && !key_moved(ps, p) &&
 	    (p->req.reset || memcmp(p->have.key, p->want.key, WG_KEY_LEN) != 0))
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);
 	priv_ep_to(&m.endpoint, &p->want.endpoint);
@@ -89,22 +99,23 @@ send_set(struct peers *ps, struct peer *p)
 }
 
 static void
-postpone(struct peers *ps, struct peer *p)
+schedule_retry(struct peers *ps, struct peer *p)
 {
 	struct peer_request *r = &p->req;
 
-	peer_at(ps, p, &r->retry_at, ps->now + r->backoff);
-	r->backoff = r->backoff * 2 > RETRY_MAX ? RETRY_MAX : r->backoff * 2;
+	peer_schedule(ps, p, &r->retry_at, ps->now + r->backoff);
+	r->backoff = r->backoff * 2 > RETRY_DELAY_MAX ? RETRY_DELAY_MAX
+						      : r->backoff * 2;
 }
 
-/* False: no answer will come. */
+/* Returns false if no request was sent. */
 static bool
 send_request(struct peers *ps, struct peer *p)
 {
 	if (p->wanted) {
 		p->req.seq = send_set(ps, p);
 	} else if (key_moved(ps, p)) {
-		p->applied = p->had = p->req.reset = false;
+		p->applied = p->was_applied = p->req.reset = false;
 		return false;
 	} else {
 		p->req.state = REQ_DEL;
@@ -115,20 +126,20 @@ send_request(struct peers *ps, struct peer *p)
 	free(p->req.sent);
 	p->req.sent = NULL;
 	p->req.state = REQ_NONE; /* out of memory */
-	postpone(ps, p);
+	schedule_retry(ps, p);
 	return false;
 }
 
-/* Requests are answered in order. */
+/* Requests are answered in order, so the marked ones come first. */
 static void
-answered(struct peer_requests *r)
+count_answer(struct peer_requests *r)
 {
 	if (r->marked > 0)
 		r->marked--;
 }
 
 void
-peer_pump(struct peers *ps)
+peer_send_requests(struct peers *ps)
 {
 	struct peer_requests *r = &ps->req;
 	struct peer *p;
@@ -138,9 +149,9 @@ peer_pump(struct peers *ps)
 		TAILQ_REMOVE(&r->queue, p, req.entry);
 		r->nqueued--;
 		p->req.state = REQ_NONE;
-		if (in_step(p) || !send_request(ps, p)) {
-			answered(r);
-			if (p->m == NULL) /* a ghost, which may be over */
+		if (is_in_sync(p) || !send_request(ps, p)) {
+			count_answer(r);
+			if (p->m == NULL) /* the tombstone may have expired */
 				peer_timer_set(&ps->timers, p, ps->now);
 			continue;
 		}
@@ -152,7 +163,8 @@ peer_pump(struct peers *ps)
 void
 peer_enqueue(struct peers *ps, struct peer *p)
 {
-	if (p->req.state != REQ_NONE || p->req.retry_at != NEVER || in_step(p))
+	if (p->req.state != REQ_NONE || p->req.retry_at != NEVER ||
+	    is_in_sync(p))
 		return;
 	p->req.state = REQ_QUEUED;
 	TAILQ_INSERT_TAIL(&ps->req.queue, p, req.entry);
@@ -172,25 +184,25 @@ peer_reset(struct peers *ps, struct peer *p)
 {
 	p->req.reset = true;
 	peer_enqueue(ps, p);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 static void
 set_failed(
     struct peers *ps, struct peer *p, const struct tunnel *sent, int error)
 {
-	bool news = p->why != PEER_REFUSED || p->req.refused != error;
+	bool is_new_error = p->why != PEER_REFUSED || p->req.refused != error;
 
 	p->req.reset = false;
 	if (error == ESTALE)
-		p->had = false; /* the old key is another name's by now */
-	if (!p->wanted || in_step(p) || !tunnel_eq(sent, &p->want))
+		p->was_applied = false; /* a different name has the old key */
+	if (!p->wanted || is_in_sync(p) || !tunnel_eq(sent, &p->want))
 		return;
 	p->why = PEER_REFUSED;
 	p->req.refused = (int16_t)error;
-	if (news)
-		tunnel_refused(ps, p);
-	postpone(ps, p);
+	if (is_new_error)
+		tunnel_report_refusal(ps, p);
+	schedule_retry(ps, p);
 }
 
 static void
@@ -203,11 +215,11 @@ del_done(struct peers *ps, struct peer *p, int error)
 		log_debug("the tunnel of %s cannot be removed: %s", p->name,
 		    strerror(error));
 		if (!p->wanted)
-			postpone(ps, p);
+			schedule_retry(ps, p);
 		return;
 	}
 	p->applied = p->req.reset = false;
-	p->req.backoff = RETRY_MIN;
+	p->req.backoff = RETRY_DELAY_MIN;
 	owner = peer_by_addr(ps, &p->have.addr);
 	if (owner != NULL && owner->wanted && owner->req.retry_at != NEVER)
 		peer_retry(ps, owner);
@@ -215,9 +227,9 @@ del_done(struct peers *ps, struct peer *p, int error)
 	    p->for_good ? PEERS_ADDR_FREE : PEERS_ADDR_VACANT);
 }
 
-/* The tunnel is new: it has no counters, and its address is in use. */
+/* A new tunnel has no counters yet, and its address is now in use. */
 static void
-set_fresh(struct peers *ps, struct peer *p)
+init_new_tunnel(struct peers *ps, struct peer *p)
 {
 	const char *why = peer_no_hosts_line(&ps->cfg, p);
 
@@ -225,9 +237,9 @@ set_fresh(struct peers *ps, struct peer *p)
 	p->has_stat = false;
 	p->handshake = 0;
 	p->rx = p->tx = 0;
-	if (why == NULL || p->line_told)
+	if (why == NULL || p->hosts_line_warned)
 		return;
-	p->line_told = true;
+	p->hosts_line_warned = true;
 	log_warnx("%s gets no line in /etc/hosts: %s"
 		  "\tevent=no-hosts-line member=%s",
 	    p->name, why, p->name);
@@ -244,16 +256,16 @@ set_done(struct peers *ps, struct peer *p, const struct tunnel *sent)
 	if (p->applied && !same_addr)
 		ps->cfg.ops->addr(
 		    ps->cfg.arg, p->name, &old.addr, PEERS_ADDR_VACANT);
-	p->applied = p->had = true;
+	p->applied = p->was_applied = true;
 	p->have = *sent;
 	if (p->have.link == 0)
 		p->have.link = old.link;
 	p->req.reset = false;
-	p->req.backoff = RETRY_MIN;
+	p->req.backoff = RETRY_DELAY_MIN;
 	if (p->wanted && tunnel_eq(&p->have, &p->want))
 		p->why = PEER_OK;
 	if (fresh)
-		set_fresh(ps, p);
+		init_new_tunnel(ps, p);
 	handshake_applied(
 	    ps, p, fresh, ipport_cmp(&old.endpoint, &p->have.endpoint) != 0);
 }
@@ -272,7 +284,7 @@ peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 		return;
 	TAILQ_REMOVE(&ps->req.flight, p, req.entry);
 	ps->req.nflight--;
-	answered(&ps->req);
+	count_answer(&ps->req);
 	sent = p->req.sent;
 	p->req.sent = NULL;
 	p->req.state = REQ_NONE;
@@ -285,8 +297,8 @@ peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 		set_failed(ps, p, sent, r->error);
 	free(sent);
 	peer_enqueue(ps, p);
-	peer_ghost_expire(ps, p);
-	peer_pump(ps);
+	peer_expire_tombstone(ps, p);
+	peer_send_requests(ps);
 }
 
 bool
@@ -307,35 +319,41 @@ peers_reached(const struct peers *ps)
 	return ps->req.marked == 0;
 }
 
-/* The kernel reports all peers or none, so many are asked for less often. */
+/* The kernel always reports all peers, so a large table is read less often. */
 static int64_t
-stats_next(const struct peers *ps)
+next_stats_time(const struct peers *ps)
 {
-	int64_t gap = ps->n > STATS_FEW ? (ps->n - STATS_FEW) * STATS_EACH : 0;
+	int64_t gap = ps->n > STATS_PACING_THRESHOLD
+			  ? (ps->n - STATS_PACING_THRESHOLD) *
+				STATS_INTERVAL_PER_PEER
+			  : 0;
 
-	return ps->req.stats_at + (gap < STATS_GAP ? gap : STATS_GAP);
+	return ps->req.stats_at +
+	       (gap < STATS_INTERVAL_MAX ? gap : STATS_INTERVAL_MAX);
 }
 
 int64_t
 peer_stats_due(const struct peers *ps)
 {
-	const bool answered = ps->req.stats_got >= ps->req.stats_at;
+	const bool answered = ps->req.stats_done_at >= ps->req.stats_at;
 
-	return answered && stats_next(ps) > ps->now ? stats_next(ps)
-						    : ps->now + STATS_SOON;
+	return answered && next_stats_time(ps) > ps->now
+		   ? next_stats_time(ps)
+		   : ps->now + STATS_POLL_INTERVAL;
 }
 
 bool
 peer_stats_fresh(struct peers *ps, int64_t since)
 {
 	struct peer_requests *r = &ps->req;
-	bool answered = r->stats_got >= r->stats_at;
+	bool answered = r->stats_done_at >= r->stats_at;
 
 	if (answered && r->stats_at >= since)
 		return true;
-	if (ps->now >= (answered ? stats_next(ps) : r->stats_at + STATS_WAIT)) {
+	if (ps->now >=
+	    (answered ? next_stats_time(ps) : r->stats_at + STATS_TIMEOUT)) {
 		r->stats_at = ps->now;
-		r->stats_got = INT64_MIN;
+		r->stats_done_at = INT64_MIN;
 		r->stats_seq = ps->cfg.ops->stats(ps->cfg.arg);
 	}
 	return false;
@@ -359,7 +377,7 @@ peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 	}
 	if (!last)
 		return;
-	ps->req.stats_got = now;
-	handshake_counted(ps);
-	tunnel_events_counted(ps);
+	ps->req.stats_done_at = now;
+	handshake_stats_done(ps);
+	tunnel_events_stats_done(ps);
 }

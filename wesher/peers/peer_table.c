@@ -38,9 +38,9 @@ peer_new(struct peers *ps, struct member *m)
 	p->m = m;
 	p->namelen = m->namelen;
 	memcpy(p->name, m->name, m->namelen);
-	p->owner.got_at = INT64_MIN;
-	p->req.backoff = RETRY_MIN;
-	p->req.retry_at = p->hold.at = p->ghost_until = NEVER;
+	p->owner.owned_at = INT64_MIN;
+	p->req.backoff = RETRY_DELAY_MIN;
+	p->req.retry_at = p->hold.at = p->tombstone_until = NEVER;
 	p->hs.at = p->hs.check_at = NEVER;
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;

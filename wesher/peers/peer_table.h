@@ -11,7 +11,10 @@ struct peer_table {
 	RB_HEAD(key_tree, peer) by_key;
 };
 
-/* A peer for a new member, set as its udata. NULL when out of memory. */
+/*
+ * Allocate a peer for a new member and set it as the member's udata. Returns
+ * NULL when out of memory.
+ */
 struct peer *peer_new(struct peers *ps, struct member *m);
 void peer_free(struct peers *ps, struct peer *p);
 
@@ -19,7 +22,7 @@ void peer_free(struct peers *ps, struct peer *p);
 struct peer *peer_by_addr(const struct peers *ps, const struct ipaddr *addr);
 struct peer *peer_by_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN]);
 
-/* Make p the owner of the address or key in p->want, which has none. */
+/* Make p the owner of the address or key in p->want. No peer may own it yet. */
 void peer_own_addr(struct peers *ps, struct peer *p);
 void peer_own_key(struct peers *ps, struct peer *p);
 /* Release what p owns, if anything. Call it before p->want changes. */

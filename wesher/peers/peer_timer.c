@@ -1,7 +1,8 @@
 /*
  * The timers of the peers, in the gossip process. A tick visits only the peers
- * that are due, however large the mesh is. Timers with equal times expire in the
- * order in which they were set, so that a simulation can be repeated exactly.
+ * that are due, however large the mesh is. Timers with equal times expire in
+ * the order in which they were set, so that a simulation can be repeated
+ * exactly.
  */
 #include "wesher/peers/peers_int.h"
 

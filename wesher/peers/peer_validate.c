@@ -1,8 +1,8 @@
 /*
- * May a member have a tunnel? Its metadata is hostile: a malicious member
- * announces anything. A refusal costs that member its own tunnel and no other
- * member's. wesher-priv checks again and derives the address itself.
- * wesher-protocol(7), NODE METADATA and OVERLAY ADDRESSES.
+ * Whether a member may have a tunnel: wesher-protocol(7), NODE METADATA and
+ * OVERLAY ADDRESSES. Its metadata is hostile, since a malicious member can
+ * announce anything. A refusal affects only that member's tunnel. wesher-priv
+ * checks again and derives the address itself.
  */
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +39,9 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 		    meta->has_ext ? meta->attempt : 0, &derived);
 		if (!ipaddr_eq(&derived, &meta->overlay))
 			return PEER_NOT_DERIVED;
-		/* Go wesher gives the first and last address as well. */
+		/*
+		 * Go wesher also derives the network's first and last address.
+		 */
 		if (!meta->has_ext || meta->attempt == 0)
 			return PEER_PENDING;
 	}
@@ -48,21 +50,23 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 }
 
 /*
- * Others wait for an inside member. Two of them meet at what others see, or behind
- * one router at its address there.
+ * Choose the endpoint of a member behind NAT. A reachable host sets none and
+ * waits for the member to initiate. A host behind NAT uses the member's mapped
+ * endpoint, or its LAN address if both are behind the same router.
  */
 static void
-set_inside(const struct peers_config *cfg, const struct meta *meta,
+choose_nat_endpoint(const struct peers_config *cfg, const struct meta *meta,
     struct tunnel *want)
 {
-	const struct outer *own = cfg->outer, *its = &meta->outer;
+	const struct outer *own = cfg->outer, *theirs = &meta->outer;
 
 	if (cfg->inside && own->at.ip.len != 0 &&
-	    ipaddr_eq(&its->at.ip, &own->at.ip)) {
+	    ipaddr_eq(&theirs->at.ip, &own->at.ip)) {
 		want->endpoint.ip = meta->lan;
-	} else if (cfg->inside && own->at.ip.len != 0 && its->at.port != 0) {
-		want->endpoint = its->at;
-		want->from = own->from > its->from ? own->from : its->from;
+	} else if (cfg->inside && own->at.ip.len != 0 && theirs->at.port != 0) {
+		want->endpoint = theirs->at;
+		want->punch_at = own->from > theirs->from ? own->from
+							  : theirs->from;
 	} else {
 		want->endpoint.ip.len = 0;
 	}
@@ -77,14 +81,14 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	if (!cfg->ops->reaches(cfg->arg, &want->endpoint.ip) &&
 	    meta->other.len != 0 && cfg->ops->reaches(cfg->arg, &meta->other))
 		want->endpoint.ip = meta->other;
-	/* Go members do not tell their port: all of them use the same one. */
+	/* Go members announce no port: they use the same one on all hosts. */
 	want->endpoint.port = !meta->has_ext	 ? cfg->wgport
 			      : meta->has_wgport ? meta->wgport
 						 : DEF_WIREGUARD_PORT;
-	want->inside = m->inside;
-	want->bound = meta->caps & META_BOUND;
-	if (want->inside)
-		set_inside(cfg, meta, want);
+	want->behind_nat = m->inside;
+	want->bound_gossip = meta->caps & META_BOUND;
+	if (want->behind_nat)
+		choose_nat_endpoint(cfg, meta, want);
 	memcpy(want->key, meta->pubkey, WG_KEY_LEN);
 	want->addr = meta->overlay;
 	want->is_static = meta->has_ext && meta->is_static;
@@ -116,7 +120,7 @@ peer_validate(
 		return why;
 	if (cfg->inside && !m->inside && !m->sees)
 		return PEER_BLIND;
-	if (want->inside && want->endpoint.ip.len == 0)
+	if (want->behind_nat && want->endpoint.ip.len == 0)
 		return PEER_PENDING;
 	if (!check_endpoint(&want->endpoint))
 		return PEER_BAD_ENDPOINT;
@@ -137,8 +141,8 @@ tunnel_eq(const struct tunnel *a, const struct tunnel *b)
 bool
 tunnel_is_lost(const struct tunnel *want, const struct tunnel *have)
 {
-	/* An inside member begins again by itself, and only it can. */
-	return !want->inside && want->link != 0 && want->link != have->link;
+	/* A member behind NAT initiates again by itself; this host cannot. */
+	return !want->behind_nat && want->link != 0 && want->link != have->link;
 }
 
 const char *
@@ -149,7 +153,7 @@ peer_no_hosts_line(const struct peers_config *cfg, const struct peer *p)
 			  : NULL;
 }
 
-static const char *const words[] = {
+static const char *const reasons[] = {
     [PEER_OK] = "",
     [PEER_PENDING] = "being set up",
     [PEER_GONE] = "it failed or left",
@@ -181,16 +185,16 @@ void
 peer_why_str(
     const struct peers *ps, const struct peer *p, char *buf, size_t len)
 {
-	const char *word = words[p->why];
+	const char *reason = reasons[p->why];
 	bool v6;
 
 	switch (p->why) {
 	case PEER_KEY_TAKEN:
-		snprintf(buf, len, "%s %s", word,
+		snprintf(buf, len, "%s %s", reason,
 		    owner_name(peer_by_key(ps, p->want.key)));
 		break;
 	case PEER_ADDR_TAKEN:
-		snprintf(buf, len, "%s %s", word,
+		snprintf(buf, len, "%s %s", reason,
 		    owner_name(peer_by_addr(ps, &p->want.addr)));
 		break;
 	case PEER_NO_FAMILY:
@@ -200,9 +204,10 @@ peer_why_str(
 		    v6 ? '6' : '4', v6 ? '4' : '6');
 		break;
 	case PEER_REFUSED:
-		snprintf(buf, len, "%s: %s", word, priv_reason(p->req.refused));
+		snprintf(
+		    buf, len, "%s: %s", reason, priv_reason(p->req.refused));
 		break;
 	default:
-		strlcpy(buf, word, len);
+		strlcpy(buf, reason, len);
 	}
 }

@@ -9,24 +9,24 @@ struct tunnel {
 	struct ipport endpoint;
 	struct ipaddr addr; /* its overlay address, the only allowed IP */
 	uint8_t attempt;
-	uint16_t link; /* its announced number, or 0 */
-	uint32_t from; /* try the endpoint of an inside member then; s */
-	bool inside; /* the member has no endpoint */
-	bool bound; /* its gossip does not come by tunnels */
+	uint16_t link; /* the random number of its interface, or 0 */
+	uint32_t punch_at; /* s since 1970: when hole punching starts */
+	bool behind_nat; /* no member can reach it */
+	bool bound_gossip; /* it takes no gossip through tunnels */
 	bool is_go; /* a Go wesher: it announces no extension */
 	bool is_static; /* addr does not derive from its name */
 };
 
-/* What WireGuard sees of both. */
+/* Are both tunnels the same for wesher-priv and WireGuard? */
 bool tunnel_eq(const struct tunnel *a, const struct tunnel *b);
 
-/* Has the member made its interface anew, and so lost the session? */
+/* Has the member created its interface again, and so lost the session? */
 bool tunnel_is_lost(const struct tunnel *want, const struct tunnel *have);
 
 /*
- * Check what a member announces against everything but other peers. Returns
- * PEER_PENDING if it may have a tunnel, and sets *want then. *want is also set
- * if only its endpoint is bad or it claims this host's address.
+ * Validate what a member announces, apart from conflicts with other peers.
+ * Returns PEER_PENDING if it may have a tunnel, and sets *want then. *want is
+ * also set if only its endpoint is bad or it claims this host's address.
  */
 enum peer_why peer_validate(const struct peers_config *cfg,
     const struct member *m, struct tunnel *want);
@@ -35,7 +35,7 @@ enum peer_why peer_validate(const struct peers_config *cfg,
 const char *
 peer_no_hosts_line(const struct peers_config *cfg, const struct peer *p);
 
-/* The sentence about p->why for status and log. */
+/* Describe p->why for the status and the log. */
 void peer_why_str(
     const struct peers *ps, const struct peer *p, char *buf, size_t len);
 

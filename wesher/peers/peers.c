@@ -1,16 +1,17 @@
 /*
- * Members to WireGuard peers, in the gossip process: what is wanted for each
- * member, what wesher-priv was asked for, and what it confirmed. A changed
- * member causes one small request; the peers are never replaced as a whole.
+ * Turns members into WireGuard peers, in the gossip process. For each member it
+ * tracks what is wanted, what wesher-priv was asked for, and what wesher-priv
+ * confirmed. A changed member causes one small request; the peers are never
+ * replaced as a whole.
  *
- * News about a member pass these steps, a file each:
+ * News about a member passes these steps, a file each:
  *
- * hold_down.c: does a member that is gone lose its tunnel already?
- * peer_validate.c: may it have a tunnel with what it announces?
- * addr_owner.c: does another member own its address or key?
- * peer_request.c: ask wesher-priv for what is wanted.
- * handshake.c: trigger a handshake in the new tunnel.
- * path.c: between two inside members, find a path for it.
+ * - hold_down.c: does a member that failed or left keep its tunnel for now?
+ * - peer_validate.c: may the member have a tunnel with what it announces?
+ * - addr_owner.c: does a different member own its address or key?
+ * - peer_request.c: ask wesher-priv for what is wanted.
+ * - handshake.c: trigger a handshake in the new tunnel.
+ * - path.c: find a path between two members behind NAT.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -19,11 +20,13 @@
 #include "wesher/peers/peers_int.h"
 
 /* wesher-priv keeps an address for its old key while a session can live. */
-#define GHOST_TIME   (PEER_SESSION * US_PER_S)
-#define GHOSTS_MAX   1024
-#define BLOCKED_MANY 64
-#define HANDOVER     (250 * US_PER_MS) /* for a request of a peer that lost */
-#define TICK_GAP     (50 * US_PER_MS) /* between two ticks with many peers */
+#define TOMBSTONE_LIFETIME (PEER_SESSION * US_PER_S)
+#define TOMBSTONES_MAX	   1024
+/* More blocked peers than this are checked only once a second. */
+#define BLOCKED_THRESHOLD 64
+/* A new owner waits this long for the request of the former owner. */
+#define HANDOVER_TIMEOUT  (250 * US_PER_MS)
+#define TICK_INTERVAL_MIN (50 * US_PER_MS) /* above SPREAD_THRESHOLD */
 
 struct peers *
 peers_new(const struct peers_config *cfg)
@@ -36,7 +39,7 @@ peers_new(const struct peers_config *cfg)
 	ps->unblock_at = ps->watch.at = NEVER;
 	ps->unblocked_at = ps->ticked_at = INT64_MIN / 2;
 	TAILQ_INIT(&ps->all);
-	TAILQ_INIT(&ps->ghosts);
+	TAILQ_INIT(&ps->tombstones);
 	TAILQ_INIT(&ps->blocked);
 	peer_requests_init(&ps->req);
 	return ps;
@@ -58,36 +61,39 @@ peers_free(struct peers *ps)
 	free(ps);
 }
 
-/* The member's peer. A ghost of that name becomes its peer again. */
+/* Return the member's peer. A tombstone of the same name is reused. */
 static struct peer *
-peer_of(struct peers *ps, struct member *m)
+find_or_add_peer(struct peers *ps, struct member *m)
 {
 	struct peer *p;
 
 	if (m->udata != NULL)
 		return m->udata;
-	TAILQ_FOREACH (p, &ps->ghosts, part)
+	TAILQ_FOREACH (p, &ps->tombstones, subset)
 		if (strcmp(p->name, m->name) == 0)
 			break;
 	if (p == NULL)
 		return peer_new(ps, m);
-	TAILQ_REMOVE(&ps->ghosts, p, part);
-	ps->nghosts--;
-	p->ghost_until = NEVER;
+	TAILQ_REMOVE(&ps->tombstones, p, subset);
+	ps->ntombstones--;
+	p->tombstone_until = NEVER;
 	p->for_good = false;
 	p->m = m;
 	m->udata = p;
 	return p;
 }
 
-/* Does another peer own its address or key? */
+/* Does a different peer own p's address or key? */
 static bool
 is_blocked(const struct peer *p)
 {
 	return p->why == PEER_ADDR_TAKEN || p->why == PEER_KEY_TAKEN;
 }
 
-/* A changed tunnel is asked for at once, a refused one when it is time. */
+/*
+ * A changed tunnel is requested at once. An unchanged one that was refused
+ * waits for its retry.
+ */
 static void
 check_retry(struct peer *p, const struct peer *old)
 {
@@ -116,9 +122,12 @@ is_released(const struct peer *old, const struct peer *p)
 	       (!p->owner.owns_key || memcmp(a->key, b->key, WG_KEY_LEN) != 0);
 }
 
-static bool check(struct peers *ps, struct peer *p, enum peers_news news);
+static bool check_peer(struct peers *ps, struct peer *p, enum peers_news news);
 
-/* These lost their address or key to p. Their tunnels go before p's comes. */
+/*
+ * Check the peers that lost their address or key to p. Their tunnels must be
+ * removed before p's is set, so p waits if one of them has a request in flight.
+ */
 static void
 check_losers(struct peers *ps, struct peer *p, struct peer *const lost[2])
 {
@@ -127,18 +136,22 @@ check_losers(struct peers *ps, struct peer *p, struct peer *const lost[2])
 	for (i = 0; i < 2; i++) {
 		if (lost[i] == NULL)
 			continue;
-		(void)check(ps, lost[i], PEERS_DIRECT);
+		(void)check_peer(ps, lost[i], PEERS_DIRECT);
 		peer_enqueue(ps, lost[i]);
 		if (lost[i]->req.state != REQ_SET)
 			continue;
 		p->req.handover = true;
-		peer_at(ps, p, &p->req.retry_at, ps->now + HANDOVER);
+		peer_schedule(
+		    ps, p, &p->req.retry_at, ps->now + HANDOVER_TIMEOUT);
 	}
 }
 
-/* Decide what is wanted for p. True: check the blocked peers, too. */
+/*
+ * Decide which tunnel is wanted for p. Returns true if an address or key was
+ * released: the caller must check the blocked peers then.
+ */
 static bool
-check(struct peers *ps, struct peer *p, enum peers_news news)
+check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 {
 	enum peer_why why = hold_down_check(ps, p, news);
 	const struct peer old = *p;
@@ -148,36 +161,37 @@ check(struct peers *ps, struct peer *p, enum peers_news news)
 		return false;
 	if (is_blocked(p)) {
 		ps->nblocked--;
-		TAILQ_REMOVE(&ps->blocked, p, part);
+		TAILQ_REMOVE(&ps->blocked, p, subset);
 	}
 	peer_release_addr(ps, p);
 	peer_release_key(ps, p);
 	if (why != PEER_GONE)
 		why = peer_validate(&ps->cfg, p->m, &p->want);
-	if (ps->cfg.inside && p->want.inside)
+	if (ps->cfg.inside && p->want.behind_nat)
 		path_choose(ps, p);
 	addr_owner_claim(ps, p, &old, why);
 	p->why = addr_owner_decide(ps, p, why, lost);
 	p->wanted = p->why == PEER_PENDING;
 	if (p->wanted && p->applied && tunnel_eq(&p->want, &p->have))
 		p->why = PEER_OK;
-	if (p->path != NULL) /* it may have ended */
+	if (p->path != NULL) /* path.c may have to stop */
 		peer_timer_set(&ps->timers, p, ps->now);
 	check_retry(p, &old);
 	if (is_blocked(p)) {
 		ps->nblocked++;
-		TAILQ_INSERT_TAIL(&ps->blocked, p, part);
+		TAILQ_INSERT_TAIL(&ps->blocked, p, subset);
 	}
 	if (p->why != old.why && p->why > PEER_NO_META &&
 	    p->why != PEER_REFUSED)
-		tunnel_refused(ps, p);
+		tunnel_report_refusal(ps, p);
 	check_losers(ps, p, lost);
 	return lost[0] != NULL || lost[1] != NULL || is_released(&old, p);
 }
 
 /*
- * An address or key was released: blocked peers may get it. Many of them are an
- * attack, and the attacker can release as often: then check once a second.
+ * An address or key was released, so a blocked peer may get it. A hostile
+ * member can create many blocked peers and release an address with each packet.
+ * Above BLOCKED_THRESHOLD they are therefore checked only once a second.
  */
 static void
 check_blocked(struct peers *ps)
@@ -185,35 +199,37 @@ check_blocked(struct peers *ps)
 	unsigned n = ps->nblocked;
 	struct peer *p;
 
-	if (n > BLOCKED_MANY && ps->now - ps->unblocked_at < US_PER_S) {
+	if (n > BLOCKED_THRESHOLD && ps->now - ps->unblocked_at < US_PER_S) {
 		ps->unblock_at = ps->unblocked_at + US_PER_S;
 		return;
 	}
 	ps->unblocked_at = ps->now;
 	ps->unblock_at = NEVER;
-	/* Those that stay go to the end. */
+	/* A peer that stays blocked moves to the end of the list. */
 	while (n-- > 0 && (p = TAILQ_FIRST(&ps->blocked)) != NULL) {
-		(void)check(ps, p, PEERS_GOSSIP);
+		(void)check_peer(ps, p, PEERS_GOSSIP);
 		peer_enqueue(ps, p);
 	}
 }
 
 /*
- * Check p by news about itself. `last` decides which end triggers: the last
- * news, which may have come while the tunnel was held. True as for check().
+ * Check p after news about its member. `last` is how the latest news arrived,
+ * perhaps while the tunnel was held down; it decides which end initiates.
+ * Returns as check_peer() does.
  */
 static bool
-renew(struct peers *ps, struct peer *p, enum peers_news news,
+apply_news(struct peers *ps, struct peer *p, enum peers_news news,
     enum peers_news last)
 {
-	bool held = p->hold.state == HOLD_ON, released = check(ps, p, news);
+	bool held = p->hold.state == HOLD_ACTIVE,
+	     released = check_peer(ps, p, news);
 
-	if (p->hold.state == HOLD_ON) {
+	if (p->hold.state == HOLD_ACTIVE) {
 		p->hold.news = last;
 		return released;
 	}
 	handshake_news(ps, p, last);
-	if (held && p->hold.state == HOLD_NO) {
+	if (held && p->hold.state == HOLD_NONE) {
 		hold_down_resumed(ps, p, last);
 		released = true; /* it can lose its address again */
 	}
@@ -228,12 +244,12 @@ peers_update(
 	struct peer *p;
 
 	ps->now = now;
-	ps->had_go = ps->had_go || !m->has_ext;
-	if ((p = peer_of(ps, m)) == NULL)
+	ps->seen_go_member = ps->seen_go_member || !m->has_ext;
+	if ((p = find_or_add_peer(ps, m)) == NULL)
 		return;
-	if (renew(ps, p, news, news))
+	if (apply_news(ps, p, news, news))
 		check_blocked(ps);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 void
@@ -252,15 +268,15 @@ peers_recheck(struct peers *ps, int64_t now)
 	ps->now = now;
 	TAILQ_FOREACH (p, &ps->all, all) {
 		was = p->wanted;
-		released = check(ps, p, PEERS_GOSSIP) || released;
-		/* This host has another overlay address: the others trigger. */
+		released = check_peer(ps, p, PEERS_GOSSIP) || released;
+		/* As after a join, the other end initiates. */
 		if (p->wanted && !was)
 			p->hs.news = PEERS_JOINING;
 		peer_enqueue(ps, p);
 	}
 	if (released)
 		check_blocked(ps);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 void
@@ -289,18 +305,18 @@ peers_retry(struct peers *ps, int64_t now)
 	TAILQ_FOREACH (p, &ps->all, all)
 		if (p->req.retry_at != NEVER)
 			peer_retry(ps, p);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 void
-peer_ghost_expire(struct peers *ps, struct peer *p)
+peer_expire_tombstone(struct peers *ps, struct peer *p)
 {
 	if (p->m != NULL || p->owner.owns_addr || p->owner.owns_key ||
 	    p->applied || p->req.state != REQ_NONE ||
-	    (p->had && ps->now < p->ghost_until))
+	    (p->was_applied && ps->now < p->tombstone_until))
 		return;
-	TAILQ_REMOVE(&ps->ghosts, p, part);
-	ps->nghosts--;
+	TAILQ_REMOVE(&ps->tombstones, p, subset);
+	ps->ntombstones--;
 	peer_free(ps, p);
 }
 
@@ -315,51 +331,54 @@ peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good)
 	m->udata = NULL;
 	p->m = NULL;
 	p->for_good = for_good;
-	if (check(ps, p, PEERS_GOSSIP))
+	if (check_peer(ps, p, PEERS_GOSSIP))
 		check_blocked(ps);
 	handshake_cancel(p);
 	peer_enqueue(ps, p);
-	TAILQ_INSERT_HEAD(&ps->ghosts, p, part);
-	ps->nghosts++;
-	p->ghost_until = now;
-	if (ps->nghosts <= GHOSTS_MAX)
-		peer_at(ps, p, &p->ghost_until, now + GHOST_TIME);
-	peer_ghost_expire(ps, p);
-	peer_pump(ps);
+	TAILQ_INSERT_HEAD(&ps->tombstones, p, subset);
+	ps->ntombstones++;
+	p->tombstone_until = now;
+	if (ps->ntombstones <= TOMBSTONES_MAX)
+		peer_schedule(
+		    ps, p, &p->tombstone_until, now + TOMBSTONE_LIFETIME);
+	peer_expire_tombstone(ps, p);
+	peer_send_requests(ps);
 }
 
 static int64_t
-next_time(const struct peers *ps, const struct peer *p)
+next_deadline(const struct peers *ps, const struct peer *p)
 {
 	int64_t at = earlier(earlier(p->hold.at, p->req.retry_at),
 	    earlier(p->hs.at, p->hs.check_at));
 
 	if (p->path != NULL)
 		at = earlier(at, p->path->at);
-	return p->ghost_until > ps->now ? earlier(at, p->ghost_until) : at;
+	return p->tombstone_until > ps->now ? earlier(at, p->tombstone_until)
+					    : at;
 }
 
-/* Do what is due for p, and note its next time. True as for check(). */
+/* Do what is due for p and set its timer. Returns as check_peer() does. */
 static bool
-tick(struct peers *ps, struct peer *p)
+tick_peer(struct peers *ps, struct peer *p)
 {
 	bool released = false;
 
 	if (p->req.retry_at <= ps->now)
 		peer_retry(ps, p);
 	if (hold_down_tick(ps, p))
-		released = renew(ps, p, PEERS_GOSSIP, p->hold.news);
+		released = apply_news(ps, p, PEERS_GOSSIP, p->hold.news);
 	handshake_tick(ps, p);
 	path_tick(ps, p);
-	peer_timer_set(&ps->timers, p, next_time(ps, p));
-	peer_ghost_expire(ps, p);
+	peer_timer_set(&ps->timers, p, next_deadline(ps, p));
+	peer_expire_tombstone(ps, p);
 	return released;
 }
 
 void
 peers_tick(struct peers *ps, int64_t now)
 {
-	unsigned left = ps->timers.n; /* some are due again at once */
+	/* A peer can be due again at once, so the loop needs a bound. */
+	unsigned left = ps->timers.n;
 	struct peer *p;
 	bool released;
 
@@ -369,10 +388,10 @@ peers_tick(struct peers *ps, int64_t now)
 	released = ps->unblock_at <= now;
 	tunnel_events_tick(ps);
 	while (left-- > 0 && (p = peer_timers_take(&ps->timers, now)) != NULL)
-		released = tick(ps, p) || released;
+		released = tick_peer(ps, p) || released;
 	if (released)
 		check_blocked(ps);
-	peer_pump(ps);
+	peer_send_requests(ps);
 }
 
 int64_t
@@ -381,8 +400,9 @@ peers_deadline(const struct peers *ps)
 	const int64_t next = earlier(peer_timers_first(&ps->timers),
 	    earlier(ps->unblock_at, ps->watch.at));
 
-	/* With many peers one tick serves all that is due by then. */
-	if (ps->n > SPREAD_FROM && next < ps->ticked_at + TICK_GAP)
-		return ps->ticked_at + TICK_GAP;
+	/* With many peers, ticks are rarer and each serves more of them. */
+	if (ps->n > SPREAD_THRESHOLD &&
+	    next < ps->ticked_at + TICK_INTERVAL_MIN)
+		return ps->ticked_at + TICK_INTERVAL_MIN;
 	return next;
 }

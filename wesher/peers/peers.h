@@ -10,14 +10,16 @@
 #include "wesher/swim/member.h"
 
 /*
- * Members to WireGuard peers: which are wanted, what wesher-priv has confirmed,
- * and small requests for what differs. Pure: the caller passes the time, and
- * requests and datagrams leave by callbacks.
+ * Turns members into WireGuard peers. This module tracks which tunnels are
+ * wanted and which wesher-priv has confirmed, and requests the difference. It
+ * does no I/O: the caller passes the time, and requests and datagrams leave
+ * through callbacks.
  */
 struct peers;
-struct peer;
+struct peer; /* the udata of a struct member */
 
-#define PEER_SESSION 180 /* s that a WireGuard session lives at most */
+/* The longest life of a WireGuard session in s (Reject-After-Time). */
+#define PEER_SESSION 180
 
 enum peers_addr {
 	PEERS_ADDR_USED, /* a tunnel leads there */
@@ -25,21 +27,26 @@ enum peers_addr {
 	PEERS_ADDR_FREE /* the same, and `wesher forget` removed the member */
 };
 
-/* How a tunnel between two inside members goes. */
+/* The path of a tunnel between two members behind NAT. */
 enum peers_path {
-	PEERS_PATH_NONE, /* they are not both inside */
+	PEERS_PATH_NONE, /* at least one of them is reachable */
 	PEERS_PATH_TRY, /* a direct path is being tried */
-	PEERS_PATH_SILENT, /* there is none; it is tried again later */
+	PEERS_PATH_SILENT, /* no path; this end pauses until the next try */
 	PEERS_PATH_DIRECT,
 	PEERS_PATH_PROBE, /* relayed, while a direct path is tried */
 	PEERS_PATH_RELAYED
 };
 
-#define PEERS_RELAYS 4 /* that are asked for one tunnel */
+/* This host asks at most this many relays for one tunnel. */
+#define PEERS_RELAYS 4
 
+/* All callbacks are required. */
 struct peers_ops {
-	/* Requests to wesher-priv. They return its number (0: out of memory).
-	 * stats is answered by peers_stat(), the others by peers_result(). */
+	/*
+	 * These send a request to wesher-priv and return its sequence number,
+	 * or 0 when out of memory. The answer to stats goes to peers_stat(),
+	 * the other answers go to peers_result().
+	 */
 	uint32_t (*set)(void *arg, const struct priv_peer_set *m);
 	uint32_t (*del)(void *arg, const uint8_t key[WG_KEY_LEN]);
 	uint32_t (*stats)(void *arg);
@@ -50,9 +57,9 @@ struct peers_ops {
 	/* Announce this host to a member. */
 	void (*announce)(void *arg, struct member *m);
 	uint32_t (*random)(void *arg);
-	/* Has this host the address family? */
+	/* Can this host send to addresses of this family? */
 	bool (*reaches)(void *arg, const struct ipaddr *ip);
-	/* us since 1970 */
+	/* Return the wall clock in us since 1970. */
 	int64_t (*wall)(void *arg);
 	/* A member's overlay address got or lost its tunnel. */
 	void (*addr)(void *arg, const char *name, const struct ipaddr *addr,
@@ -67,96 +74,103 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
-	bool inside; /* nobody can reach this host */
-	const struct outer *outer; /* where others see it then */
+	bool inside; /* no member can reach this host */
+	const struct outer *outer; /* its mapped endpoint, if behind NAT */
 	bool allow_static; /* accept --overlay-addr of others */
 	bool hosts; /* write /etc/hosts */
 	const char *self_name, *hosts_domains; /* as for hostname_error() */
 	int64_t hold_down; /* us */
-	int64_t forget_after; /* us, for what peers_remember() told */
+	int64_t forget_after; /* us until saved owners are dropped */
 };
 
 /* Why a member has no tunnel. */
 enum peer_why {
-	PEER_OK, /* it has one */
-	PEER_PENDING, /* on its way to the kernel */
+	PEER_OK, /* it has a tunnel */
+	PEER_PENDING, /* wesher-priv has not confirmed it yet */
 	PEER_GONE, /* failed or left */
 	PEER_NO_META, /* it has not announced any metadata yet */
 	PEER_BAD_META, /* not decodable */
 	PEER_BAD_KEY, /* missing, malformed or zero */
-	PEER_SELF_KEY, /* this host's */
-	PEER_KEY_TAKEN, /* another member's */
+	PEER_SELF_KEY, /* it announces this host's key */
+	PEER_KEY_TAKEN, /* a different member owns its key */
 	PEER_OUTSIDE, /* its address is outside the overlay network */
 	PEER_NOT_DERIVED, /* its name does not derive the address */
 	PEER_STATIC, /* a static address, without --allow-static */
-	PEER_SELF_ADDR, /* this host's */
-	PEER_ADDR_TAKEN, /* another member's */
+	PEER_SELF_ADDR, /* it claims this host's address */
+	PEER_ADDR_TAKEN, /* a different member owns its address */
 	PEER_BAD_ENDPOINT, /* loopback, link-local, multicast ... */
 	PEER_NO_FAMILY, /* this host lacks IPv4 or IPv6 */
-	PEER_BLIND, /* this host is inside, and it does not know such members */
+	PEER_BLIND, /* it cannot talk to this host behind NAT */
 	PEER_REFUSED /* by wesher-priv or the kernel */
 };
-
-struct peer; /* a struct member's udata */
 
 /* NULL when out of memory. */
 struct peers *peers_new(const struct peers_config *cfg);
 void peers_free(struct peers *ps);
 
 /*
- * The owners of addresses in an earlier run, before any member is known: first
- * how many, then each with its time (s since 1970). Without memory they are
- * ignored.
+ * Load the owners of overlay addresses from an earlier run, before any member
+ * is known. Pass their number first, then each owner with the time of its claim
+ * (s since 1970). If memory runs out, the owners are ignored.
  */
 struct saved_owner;
 void peers_expect(struct peers *ps, int64_t now, size_t n);
 void
 peers_remember(struct peers *ps, const struct saved_owner *o, int64_t since);
 
-/* How news of a member came: it decides which end triggers the handshake. */
+/* How news about a member arrived. This decides which end initiates. */
 enum peers_news {
-	PEERS_GOSSIP, /* from another member, or a change of state */
+	PEERS_GOSSIP, /* from a third member, or a change of state */
 	PEERS_JOINING, /* in the answer to this host's own join */
-	PEERS_ASKED, /* it joined through this host: its alive follows */
-	PEERS_DIRECT /* from itself: its peers are set, or it leaves */
+	PEERS_ASKED, /* in its join request; its alive follows */
+	PEERS_DIRECT /* from the member: it is ready, or leaves */
 };
 
-/* Another member is new or changed in any way. */
+/* Call this when a member, not this host, is new or has changed in any way. */
 void peers_update(
     struct peers *ps, int64_t now, struct member *m, enum peers_news news);
-/* Any member joined, changed, failed or left. Go wesher then replaces all its
- * peers and loses their sessions. */
+/*
+ * Call this when any member joined, changed, failed or left. Go wesher then
+ * replaces all its peers and loses their sessions.
+ */
 void peers_members_changed(struct peers *ps, int64_t now);
-/* Is this host behind NAT? Some members can have no tunnel then. */
+/*
+ * Set whether this host is behind NAT. If it is, members without support for
+ * NAT get no tunnel.
+ */
 void peers_set_inside(struct peers *ps, int64_t now, bool inside);
 /* The member has answered for the first time. */
 void peers_answered(struct peers *ps, int64_t now, const struct member *m);
-/* Has its tunnel worked? */
+/* Has the member's tunnel completed a handshake? */
 bool peers_connected(const struct member *m);
-/* Its overlay address, if gossip may go there; or NULL. */
+/* The member's overlay address if gossip may use the tunnel, else NULL. */
 const struct ipaddr *peers_gossip_addr(const struct member *m);
-/* Where the kernel sees that member's WireGuard. False: unknown. */
+/*
+ * Get the observed endpoint: the source of the member's WireGuard packets, as
+ * the kernel reports it. Returns false if that is unknown.
+ */
 bool peers_sight(
     struct peers *ps, int64_t now, const struct member *m, struct ipport *end);
 /* The member whose tunnel has that overlay address, or NULL. */
 const struct member *
 peers_owner(const struct peers *ps, const struct ipaddr *a);
-/* This host has another overlay address. */
+/* This host's overlay address has changed. */
 void peers_set_self(struct peers *ps, int64_t now, const struct ipaddr *self);
 /*
- * This host has another address, surely or perhaps: send into each tunnel, so
- * that the other ends learn it before gossip tells them (WireGuard's roaming).
- * A peer that does not answer is removed and added.
+ * This host's underlay address has changed, or may have (!surely). Send into
+ * each tunnel, so that the other ends learn the address by WireGuard's roaming,
+ * which is faster than gossip. A peer that does not answer is removed and added
+ * again.
  */
 void peers_moved(struct peers *ps, int64_t now, bool surely);
-/* Check all members again: this host reaches more than before. */
+/* Validate all members again, for example after this host gained IPv6. */
 void peers_recheck(struct peers *ps, int64_t now);
-/* This host has another WireGuard key. */
+/* This host's WireGuard key has changed. */
 void
 peers_rekeyed(struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
-/* wesher-priv may accept what it refused: ask again at once. */
+/* Repeat refused requests at once, since wesher-priv may accept them now. */
 void peers_retry(struct peers *ps, int64_t now);
-/* m is about to be freed; for_good: by `wesher forget`. */
+/* m is about to be freed. for_good is true if `wesher forget` removed it. */
 void
 peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good);
 
@@ -169,38 +183,49 @@ int64_t peers_deadline(const struct peers *ps);
 
 /* No request is queued or unanswered. */
 bool peers_settled(const struct peers *ps);
-/* Has wesher-priv answered all that was wanted when peers_mark() was called? */
+/*
+ * Mark the requests that are queued or unanswered, and test later whether
+ * wesher-priv has answered all of them.
+ */
 void peers_mark(struct peers *ps);
 bool peers_reached(const struct peers *ps);
 
-/* Start or stop to report tunnels that come up or grow stale. While on,
- * counters are asked for every 5 s. */
+/*
+ * Start or stop reporting tunnels that come up or grow stale. Meanwhile the
+ * counters are read every 5 s.
+ */
 void peers_watch(struct peers *ps, int64_t now, bool on);
 
+/* What status, metrics and the state file show of a member's tunnel. */
 struct peer_view {
 	enum peer_why why;
 	char detail[160]; /* why in words, "" for PEER_OK */
 	/* Why a member with a tunnel has no line in /etc/hosts; else NULL. */
 	const char *no_hosts_line;
-	bool kept; /* it is gone, but its tunnel is held */
+	bool kept; /* it failed or left, but its tunnel is held down */
 	bool connected; /* kept, and something was received from it */
-	bool decoded; /* meta is */
+	bool decoded; /* meta is valid */
 	struct meta meta;
-	/* Since when it owns its address, or did until it failed, for the state
-	 * file (s since 1970); 0: it does not. */
+	/*
+	 * When the member claimed the address that it owns, or owned until it
+	 * failed, in s since 1970. It is 0 if the member owns none.
+	 */
 	int64_t since;
 	struct ipport endpoint; /* the kernel's, or as announced */
 	enum peers_path path;
 	bool lan; /* a direct path behind one router */
 	struct ipport relay; /* of a relayed path */
-	bool has_stat; /* for what follows */
+	bool has_stat; /* the following counters are valid */
 	int64_t handshake; /* s since 1970; 0: none */
 	uint64_t rx, tx;
 };
 /* The living member with this WireGuard key, or NULL. */
 const struct member *
 peers_with_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN]);
-/* The tunnel to m may be relayed there; port 0: that relay refuses. */
+/*
+ * A relay answered that it forwards the tunnel to m at this endpoint. Port 0
+ * means that the relay refuses.
+ */
 void peers_relayed(struct peers *ps, int64_t now, const struct member *m,
     const struct ipport *end);
 /* Does a living member announce this host's WireGuard key? */
@@ -208,7 +233,7 @@ bool peers_has_self_key(const struct member *m);
 void
 peers_view(const struct peers *ps, const struct member *m, struct peer_view *v);
 
-/* Living members without the extension, by their dialect. */
+/* The numbers of living Go members, by the dialect of their metadata. */
 struct peers_dialects {
 	unsigned v03, v02;
 };

@@ -18,18 +18,23 @@
 #include "wesher/peers/saved_owners.h"
 #include "wesher/peers/tunnel_events.h"
 
-#define SPREAD_FROM 64 /* peers: with more of them work is spread in time */
+/* With more peers than this, work is spread in time and batched. */
+#define SPREAD_THRESHOLD 64
 
-/* The WireGuard peer of one member. The fields are ordered to leave no gaps. */
+/*
+ * The WireGuard peer of one member. It outlives a forgotten member as a
+ * tombstone, because wesher-priv reserves the address for the old key. If the
+ * name returns with a new key, the request must name the old one.
+ */
 struct peer {
-	RB_ENTRY(peer) by_addr, by_key; /* while it owns them */
-	struct tunnel want; /* when wanted or claimed */
-	struct tunnel have; /* when applied or had */
+	RB_ENTRY(peer) by_addr, by_key; /* while it is their owner */
+	struct tunnel want; /* valid if wanted or owner.claims */
+	struct tunnel have; /* valid if applied or was_applied */
 	bool wanted;
-	bool applied; /* the kernel has it */
-	bool had; /* the kernel had have.key at some time */
+	bool applied; /* the kernel has the tunnel */
+	bool was_applied; /* the kernel had have.key at some time */
 
-	/* The kernel's counters, when has_stat. */
+	/* The kernel's counters, valid if has_stat. */
 	bool has_stat;
 	struct ipport endpoint;
 	int64_t handshake; /* s since 1970; 0: none */
@@ -39,15 +44,15 @@ struct peer {
 	struct addr_owner owner;
 	struct hold_down hold;
 	struct handshake hs;
-	struct path *path; /* NULL unless both ends are inside */
+	struct path *path; /* NULL unless both ends are behind NAT */
 	struct peer_request req;
 	struct peer_timer timer;
 
-	TAILQ_ENTRY(peer) all, part; /* part: of ghosts or blocked */
-	struct member *m; /* NULL: forgotten, a ghost */
-	int64_t ghost_until; /* its address may still be its old key's */
+	TAILQ_ENTRY(peer) all, subset; /* subset: tombstones or blocked */
+	struct member *m; /* NULL in a tombstone */
+	int64_t tombstone_until; /* until then the old key may have a session */
 	enum peer_why why : 8;
-	bool line_told; /* that it gets no line in /etc/hosts */
+	bool hosts_line_warned; /* it gets no hosts line, which was logged */
 	bool for_good; /* forgotten by `wesher forget` */
 	uint8_t namelen;
 	char name[];
@@ -58,37 +63,40 @@ TAILQ_HEAD(peer_list, peer);
 struct peers {
 	struct peers_config cfg;
 	struct peer_table table;
-	struct peer_list all, ghosts;
-	struct peer_list blocked; /* another owns their address or key */
-	unsigned n, nghosts, nblocked;
+	struct peer_list all, tombstones;
+	struct peer_list blocked; /* other peers own their address or key */
+	unsigned n, ntombstones, nblocked;
 	struct peer_requests req;
 	struct tunnel_watch watch;
 	struct saved_owners *saved; /* NULL: none is left */
 	int64_t saved_until;
-	int64_t now; /* of the call under way */
+	int64_t now; /* as passed to the current call */
 	struct peer_timers timers;
-	bool had_go; /* a Go member was ever seen */
+	bool seen_go_member; /* at any time in this run */
 	int64_t ticked_at;
-	int64_t unblocked_at,
-	    unblock_at; /* the last check of blocked, the next */
+	int64_t unblocked_at; /* the last check of the blocked peers */
+	int64_t unblock_at; /* the next one; NEVER: none is planned */
 };
 
-/* Set one of a peer's times. Within its own tick an assignment is enough. */
+/*
+ * Set one of p's deadlines, and make its timer expire by then. During p's own
+ * tick an assignment is enough, since the tick sets the timer last.
+ */
 static inline void
-peer_at(struct peers *ps, struct peer *p, int64_t *which, int64_t at)
+peer_schedule(struct peers *ps, struct peer *p, int64_t *which, int64_t at)
 {
 	*which = at;
 	peer_timer_set(&ps->timers, p, at);
 }
 
-/* Of two ends in the same state, the one with the smaller key begins. */
+/* Of two ends in the same state, the one with the smaller key initiates. */
 static inline bool
 peer_goes_first(const struct peers *ps, const struct peer *p)
 {
 	return memcmp(ps->cfg.self_key, p->want.key, WG_KEY_LEN) < 0;
 }
 
-/* Free a ghost when its time is over and the kernel has removed its tunnel. */
-void peer_ghost_expire(struct peers *ps, struct peer *p);
+/* Free a tombstone if it has expired and the kernel has no tunnel for it. */
+void peer_expire_tombstone(struct peers *ps, struct peer *p);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * The saved owners of overlay addresses, in the gossip process. The table is
- * filled once at the start, and asked when a member claims an address. Members
- * choose what is looked up but do not know the hash key, so they cannot find a
- * name, key or address that passes for another.
+ * filled once at the start, and searched when a member claims an address.
+ * Members choose what is searched for but do not know the hash key. So they
+ * cannot find a name, key and address with the hash of a different owner.
  */
 #include <stdbool.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 
 struct entry {
 	uint64_t hash;
-	int64_t since; /* 0: taken */
+	int64_t since; /* 0: the entry was used */
 };
 
 struct saved_owners {

@@ -21,17 +21,19 @@ struct saved_owner {
 	const struct ipaddr *addr;
 };
 
-/* An empty table for up to max; hashkey as for crypto_shorthash(). NULL when
- * out of memory. */
+/*
+ * Allocate a table for up to max owners. hashkey is the key of
+ * crypto_shorthash(). Returns NULL when out of memory.
+ */
 struct saved_owners *saved_owners_new(const uint32_t hashkey[4], size_t max);
 void saved_owners_free(struct saved_owners *so);
 
-/* since: s since 1970, more than 0. Ignored when the table is full. */
+/* Add an owner, unless the table is full. since is in s since 1970, above 0. */
 void saved_owners_add(
     struct saved_owners *so, const struct saved_owner *o, int64_t since);
-/* Remove o and return its since; 0: not found. */
+/* Remove o and return its time, or 0 if the table does not have o. */
 int64_t saved_owners_take(struct saved_owners *so, const struct saved_owner *o);
-/* How many are left. */
+/* How many owners have not been removed yet. */
 size_t saved_owners_left(const struct saved_owners *so);
 
 #endif

@@ -1,21 +1,23 @@
 /*
- * Events about tunnels, in the gossip process: why a member gets none and,
- * while events are followed, which tunnels come up or grow stale. WireGuard
- * reports neither, so its counters are asked for and compared.
+ * Events about tunnels, in the gossip process: why a member gets no tunnel and,
+ * while events are being followed, which tunnels come up or grow stale.
+ * WireGuard reports neither change, so this file polls its counters and
+ * compares them.
  *
- * An idle tunnel makes no handshakes, and that is no fault. A tunnel is stale if
- * its session is over, it still sends, and two more looks find no handshake.
+ * An idle tunnel makes no handshakes, which is no fault. A tunnel is stale if
+ * its session has expired, it still sends, and two more polls find no
+ * handshake.
  */
 #include <stdio.h>
 
 #include "wesher/lib/event.h"
 #include "wesher/peers/peers_int.h"
 
-#define WARN_EVERY  (60 * US_PER_S) /* about one member */
-#define WATCH_EVERY (5 * US_PER_S)
+#define WARN_INTERVAL (60 * US_PER_S) /* between warnings about one member */
+#define POLL_INTERVAL (5 * US_PER_S)
 
 void
-tunnel_refused(struct peers *ps, struct peer *p)
+tunnel_report_refusal(struct peers *ps, struct peer *p)
 {
 	struct event_news ev = {
 	    .kind = EVENT_REFUSED, .level = LOG_L_WARN, .member = p->name};
@@ -33,14 +35,14 @@ tunnel_refused(struct peers *ps, struct peer *p)
 	if (ps->now < p->ev.warn_at)
 		ev.level = LOG_L_DEBUG;
 	else
-		p->ev.warn_at = ps->now + WARN_EVERY;
+		p->ev.warn_at = ps->now + WARN_INTERVAL;
 	event_sayf(&ev, "%s gets no tunnel: %s", p->name, why);
 }
 
 void
 peers_watch(struct peers *ps, int64_t now, bool on)
 {
-	ps->watch.state = on ? WATCH_BASE : WATCH_OFF;
+	ps->watch.state = on ? WATCH_BASELINE : WATCH_OFF;
 	ps->watch.at = NEVER;
 	ps->watch.since = now;
 	if (on)
@@ -53,7 +55,7 @@ tunnel_events_tick(struct peers *ps)
 	if (ps->watch.at <= ps->now) {
 		(void)peer_stats_fresh(ps, ps->now);
 		ps->watch.seq = ps->req.stats_seq;
-		ps->watch.at = ps->now + WATCH_EVERY;
+		ps->watch.at = ps->now + POLL_INTERVAL;
 	}
 }
 
@@ -70,7 +72,7 @@ event_of(const struct peer *p, enum event_kind kind)
 }
 
 void
-tunnel_path(const struct peer *p, const struct ipport *relay)
+tunnel_report_path(const struct peer *p, const struct ipport *relay)
 {
 	struct event_news ev = event_of(p, EVENT_TUNNEL_PATH);
 	char buf[IPPORT_STRLEN];
@@ -85,7 +87,7 @@ tunnel_path(const struct peer *p, const struct ipport *relay)
 }
 
 static void
-say_up(const struct peer *p)
+report_up(const struct peer *p)
 {
 	struct event_news ev = event_of(p, EVENT_TUNNEL_UP);
 
@@ -93,7 +95,7 @@ say_up(const struct peer *p)
 }
 
 static void
-say_stale(const struct peer *p, int64_t age)
+report_stale(const struct peer *p, int64_t age)
 {
 	struct event_news ev = event_of(p, EVENT_TUNNEL_STALE);
 	char why[96];
@@ -105,22 +107,25 @@ say_stale(const struct peer *p, int64_t age)
 	event_sayf(&ev, "the tunnel to %s is stale", p->name);
 }
 
-/* The session is over. Counters that others asked for do not count as looks. */
+/*
+ * Is this tunnel, whose session has expired, stale? Only this file's polls
+ * count: others request counters at any rate.
+ */
 static bool
 is_stale(const struct peers *ps, struct peer *p, const struct priv_stat *st)
 {
-	if (p->ev.looks == 0 && st->tx > p->tx)
-		p->ev.looks = 1;
-	if (p->ev.looks == 0 || st->h.seq != ps->watch.seq)
+	if (p->ev.polls == 0 && st->tx > p->tx)
+		p->ev.polls = 1;
+	if (p->ev.polls == 0 || st->h.seq != ps->watch.seq)
 		return false;
-	return p->ev.looks++ == 2;
+	return p->ev.polls++ == 2;
 }
 
 void
 tunnel_events_stat(struct peers *ps, struct peer *p, const struct priv_stat *st)
 {
-	bool tells = ps->watch.state == WATCH_ON && p->m != NULL;
-	bool was = p->ev.up;
+	bool reports = ps->watch.state == WATCH_ON && p->m != NULL;
+	bool was_up = p->ev.up;
 	int64_t age;
 
 	if (ps->watch.state == WATCH_OFF)
@@ -128,24 +133,24 @@ tunnel_events_stat(struct peers *ps, struct peer *p, const struct priv_stat *st)
 	age = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S -
 	      (int64_t)st->handshake;
 	if (st->handshake == 0 || age <= PEER_SESSION) {
-		p->ev.looks = 0;
+		p->ev.polls = 0;
 		p->ev.up = st->handshake != 0;
-		if (tells && p->ev.up && !was)
-			say_up(p);
+		if (reports && p->ev.up && !was_up)
+			report_up(p);
 		return;
 	}
 	if (!p->ev.up || !is_stale(ps, p, st))
 		return;
 	p->ev.up = false;
-	p->ev.looks = 0;
-	if (tells && p->m->state < MEMBER_DEAD)
-		say_stale(p, age);
+	p->ev.polls = 0;
+	if (reports && p->m->state < MEMBER_DEAD)
+		report_stale(p, age);
 }
 
 void
-tunnel_events_counted(struct peers *ps)
+tunnel_events_stats_done(struct peers *ps)
 {
-	if (ps->watch.state == WATCH_BASE &&
+	if (ps->watch.state == WATCH_BASELINE &&
 	    ps->req.stats_at >= ps->watch.since)
 		ps->watch.state = WATCH_ON;
 }

@@ -4,28 +4,32 @@
 #include "wesher/peers/peers.h"
 
 struct tunnel_events {
-	int64_t warn_at; /* no warning about the member before */
-	bool up; /* it had a handshake in the last session time */
-	uint8_t looks; /* since it sends without a session, plus 1; 0: no */
+	int64_t warn_at; /* the earliest time for the next warning */
+	bool up; /* it had a handshake and has not grown stale */
+	uint8_t polls; /* 1 + polls since it sent without a session, or 0 */
 };
 
-/* Counters are asked for while events are followed. */
+/* The polling of counters while events are being followed. */
 struct tunnel_watch {
-	/* Tunnels that are up in the first counters are not reported. */
-	enum { WATCH_OFF, WATCH_BASE, WATCH_ON } state;
-	int64_t since, at; /* at: the next look; NEVER: none */
-	uint32_t seq; /* of the last look */
+	/* The first poll is the baseline: it reports no tunnel as new. */
+	enum { WATCH_OFF, WATCH_BASELINE, WATCH_ON } state;
+	int64_t since; /* when the polling started */
+	int64_t at; /* the next poll; NEVER: none */
+	uint32_t seq; /* the sequence number of the last poll */
 };
 
-/* Report why p has no tunnel, in the log not too often. */
-void tunnel_refused(struct peers *ps, struct peer *p);
-/* Report how p's tunnel goes. relay NULL: directly; port 0: it does not. */
-void tunnel_path(const struct peer *p, const struct ipport *relay);
+/* Report why p has no tunnel. Warnings in the log are rate-limited. */
+void tunnel_report_refusal(struct peers *ps, struct peer *p);
+/*
+ * Report the path of p's tunnel: direct if relay is NULL, none if its port is
+ * 0, else through that relay.
+ */
+void tunnel_report_path(const struct peer *p, const struct ipport *relay);
 void tunnel_events_tick(struct peers *ps);
-/* New counters of p, which still has the last ones. */
+/* Compare new counters with those in p. Call it before p is updated. */
 void tunnel_events_stat(
     struct peers *ps, struct peer *p, const struct priv_stat *st);
-/* All counters that were asked for have come. */
-void tunnel_events_counted(struct peers *ps);
+/* wesher-priv has sent all counters. */
+void tunnel_events_stats_done(struct peers *ps);
 
 #endif

@@ -87,7 +87,7 @@ requests_with(unsigned n)
 	for (; ps.now < 60 * US_PER_S; ps.now += US_PER_S / 4) {
 		assert_false(peer_stats_fresh(&ps, ps.now));
 		assert_in_range(peer_stats_due(&ps) - ps.now, 1, 4 * US_PER_S);
-		ps.req.stats_got = ps.now;
+		ps.req.stats_done_at = ps.now;
 	}
 	return asked;
 }
