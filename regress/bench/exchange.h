@@ -72,14 +72,11 @@ seal_make(void)
 	return s;
 }
 
-/* Encode the metadata of a member. Without `ext` they are Go wesher's. */
+/* Encode the metadata of a member as Go wesher does. */
 static size_t
-metadata(const char *name, bool ext, uint8_t buf[META_MAX])
+metadata(const char *name, uint8_t buf[META_MAX])
 {
-	struct meta m = {.dialect = META_V03,
-	    .has_pubkey = true,
-	    .has_ext = ext,
-	    .has_caps = ext};
+	struct meta m = {.dialect = META_V03, .has_pubkey = true};
 	struct ipnet net;
 	ssize_t n;
 
@@ -87,7 +84,7 @@ metadata(const char *name, bool ext, uint8_t buf[META_MAX])
 	overlay_addr(&net, name, strlen(name), 0, &m.overlay);
 	randombytes_buf(m.pubkey, sizeof(m.pubkey));
 	n = meta_encode(&m, buf, META_MAX);
-	if (ext ? n <= META_LEN : n != META_LEN)
+	if (n != META_LEN)
 		errx(1, "metadata of %zd bytes", n);
 	return (size_t)n;
 }
@@ -102,7 +99,7 @@ static struct lzw_encoder lzw;
 
 /* The sender itself is the first of n members. */
 static struct block
-state_make(unsigned n, bool ext)
+state_make(unsigned n)
 {
 	size_t cap = 64 + (size_t)n * NODE_ROOM;
 	struct msg_pushpull head = {.nodes = n};
@@ -125,7 +122,7 @@ state_make(unsigned n, bool ext)
 		    name, sizeof(name), "host%05u", i);
 		at = address(SENDER + i);
 		node.addr = (struct slice){at.ip.b, at.ip.len};
-		node.meta = (struct slice){meta, metadata(name, ext, meta)};
+		node.meta = (struct slice){meta, metadata(name, meta)};
 		b.len += (size_t)msg_put_node(b.p + b.len, cap - b.len, &node);
 	}
 	return b;
@@ -151,7 +148,6 @@ writes(int fd, void *p, size_t len)
 
 struct received {
 	uint8_t head[FRAME_HEAD], *block, *inflated;
-	struct mp_in in; /* the entries, after open_state() */
 };
 
 static struct received
@@ -173,6 +169,7 @@ static uint32_t
 open_state(struct received *r)
 {
 	struct msg_pushpull head;
+	struct mp_in in;
 	uint8_t *plain, type;
 	const uint8_t *body;
 	size_t len;
@@ -182,8 +179,8 @@ open_state(struct received *r)
 	if (n == -1 || msg_stream_unwrap(plain, (size_t)n, MSG_INFLATE_STREAM,
 			   &type, &body, &len, &r->inflated) != 0)
 		errx(1, "the block cannot be read");
-	mp_in_init(&r->in, body, len);
-	if (type != MSG_PUSHPULL || msg_get_pushpull(&r->in, &head) == -1)
+	mp_in_init(&in, body, len);
+	if (type != MSG_PUSHPULL || msg_get_pushpull(&in, &head) == -1)
 		errx(1, "the block is no state");
 	return head.nodes;
 }
@@ -197,7 +194,7 @@ received_free(struct received *r)
 
 /* Send a state, read the answer and wait for the end: all is merged then. It
  * has to list so many, unless that is 0. */
-static inline void
+static void
 exchange(const struct block *state, unsigned want)
 {
 	struct received answer;

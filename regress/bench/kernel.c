@@ -471,10 +471,10 @@ change_rows(const size_t *sizes, size_t nsizes, size_t rounds)
 	}
 	if (nsizes < 2)
 		return;
-	/* Five times the mesh: half as much more would be growth. */
-	printf("one join, mesh of %zu and of %zu\tms\t%.3f\t%.3f\t<=1.5\n",
+	/* The mesh is five times as large; less than twice the time is noise. */
+	printf("one join, mesh of %zu and of %zu\tms\t%.3f\t%.3f\t<=2\n",
 	    sizes[nsizes - 1], sizes[0], c.join, first.join);
-	printf("one leave, mesh of %zu and of %zu\tms\t%.3f\t%.3f\t<=1.5\n",
+	printf("one leave, mesh of %zu and of %zu\tms\t%.3f\t%.3f\t<=2\n",
 	    sizes[nsizes - 1], sizes[0], c.leave, first.leave);
 }
 

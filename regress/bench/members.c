@@ -34,7 +34,7 @@ main(int argc, char **argv)
 		errx(1, "usage: members N [known]");
 	signal(SIGPIPE, SIG_IGN);
 	seal = seal_make();
-	state = state_make(argc == 3 ? 0 : n, false);
+	state = state_make(argc == 3 ? 0 : n);
 	exchange(&state, argc == 3 ? n + 1 : 0);
 	return 0;
 }

@@ -14,10 +14,8 @@
  * from the connection until it closed it, which both do when all is merged.
  * Memory is the peak of what is resident during `again`, above what was before.
  *
- *	merge MEMBERS RUNS PEER BOUND	prints the medians as `NAME OURS THEIRS`,
- *					and `first` beside bound.c as `bound`;
- *					`bound-ext`: N with the extension
- *	merge member			the process of ours
+ *	merge MEMBERS RUNS PEER	prints the medians as `NAME OURS THEIRS`
+ *	merge member		the process of ours
  *
  * Run: in a network namespace of its own. It fails when a process does not
  * know all N afterwards, or an answer does not list them.
@@ -214,7 +212,7 @@ member_start(void)
 	    .addr = at.ip,
 	    .port = PORT,
 	    .meta = meta,
-	    .metalen = metadata("target", false, meta),
+	    .metalen = metadata("target", meta),
 	    .incarnation = 1,
 	    .max_members = 16384,
 	    SWIM_DEFAULT_CONFIG};
@@ -375,10 +373,6 @@ measure(const char *program, const char *mode, unsigned n,
 	line(&t, word, sizeof(word));
 	if (strtoul(word, NULL, 10) != n + 1)
 		errx(1, "%s: %s members known, not %u", program, word, n + 1);
-	if (nobody == NULL) { /* the first figure only */
-		target_stop(&t);
-		return;
-	}
 	f[LOOK] = timed(&t, nobody, n + 1);
 	settle();
 	reset_peak(&t);
@@ -408,28 +402,6 @@ median(double v[RUNS_MAX][FIGURES], unsigned runs, unsigned figure)
 	return sorted[runs / 2];
 }
 
-/* The machine's speed changes between runs, so two medians may not belong
- * together: print the run whose ratio is the median. */
-static void
-beside_bound(const char *program, unsigned n, bool ext, unsigned runs)
-{
-	const struct block state = state_make(n, ext);
-	double pair[RUNS_MAX][3], ours[FIGURES], least[FIGURES];
-	unsigned i;
-
-	for (i = 0; i < runs; i++) {
-		measure(program, "merge", n, &state, NULL, least);
-		measure("/proc/self/exe", "member", n, &state, NULL, ours);
-		pair[i][0] = ours[FIRST] / least[FIRST];
-		pair[i][1] = ours[FIRST];
-		pair[i][2] = least[FIRST];
-	}
-	qsort(pair, runs, sizeof(pair[0]), by_value);
-	printf("%s %.3f %.3f\n", ext ? "bound-ext" : "bound", pair[runs / 2][1],
-	    pair[runs / 2][2]);
-	free(state.p);
-}
-
 static unsigned
 number(const char *s, unsigned max)
 {
@@ -450,14 +422,14 @@ main(int argc, char **argv)
 
 	if (argc == 2 && strcmp(argv[1], "member") == 0)
 		return member_main();
-	if (argc != 5)
-		errx(1, "usage: merge MEMBERS RUNS PEER BOUND");
+	if (argc != 4)
+		errx(1, "usage: merge MEMBERS RUNS PEER");
 	signal(SIGPIPE, SIG_IGN);
 	n = number(argv[1], 16000);
 	runs = number(argv[2], RUNS_MAX);
 	seal = seal_make();
-	state = state_make(n, false);
-	nobody = state_make(0, false);
+	state = state_make(n);
+	nobody = state_make(0);
 	for (i = 0; i < 2 * runs; i++) {
 		k = i / 2;
 		/* Now one is first, now the other. */
@@ -468,8 +440,6 @@ main(int argc, char **argv)
 			measure(
 			    argv[3], "merge", n, &state, &nobody, theirs[k]);
 	}
-	beside_bound(argv[4], n, false, runs);
-	beside_bound(argv[4], n, true, runs);
 	for (i = 0; i < FIGURES; i++)
 		printf("%s %.3f %.3f\n", names[i], median(ours, runs, i),
 		    median(theirs, runs, i));
