@@ -9,14 +9,13 @@
  *
  * Keys stay in sodium_malloc memory (guarded, locked, not dumped, read-only).
  * Where libsodium has no AES for the CPU, libcrypto is opened with dlopen
- * before the sandbox. Its cipher context holds the expanded key; it lives for
- * one block, and libcrypto wipes it. Both back-ends must pass a known-answer
- * test.
+ * before the sandbox. If it were linked, its relocations would cost every node
+ * private memory. Its cipher context holds the expanded key; it lives for one
+ * block, and libcrypto wipes it. Both back-ends must pass a known-answer test.
  */
 #include <dlfcn.h>
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -109,20 +108,17 @@ libcrypto_try(const char *name)
 	return false;
 }
 
-/* Any release with these functions: OpenSSL 3 and later, LibreSSL, whose numbers
- * are higher, or OpenSSL 1.1. */
+/* LibreSSL's number changes with most releases: the last name finds it. */
 static int
 libcrypto_open(void)
 {
+	static const char *const names[] = {"libcrypto.so.3", "libcrypto.so.4",
+	    "libcrypto.so.1.1", "libcrypto.so"};
 	static bool open;
-	char name[24];
-	int i;
+	size_t i;
 
-	for (i = 3; !open && i < 100; i++) {
-		snprintf(name, sizeof(name), "libcrypto.so.%d", i);
-		open = libcrypto_try(name);
-	}
-	open = open || libcrypto_try("libcrypto.so.1.1");
+	for (i = 0; !open && i < sizeof(names) / sizeof(names[0]); i++)
+		open = libcrypto_try(names[i]);
 	return open ? 0 : -1;
 }
 

@@ -17,6 +17,7 @@
 #include "wesher/proto/seal.h"
 
 static const char *only;
+static unsigned tries;
 
 void *
 dlopen(const char *name, int flags)
@@ -24,6 +25,9 @@ dlopen(const char *name, int flags)
 	void *(*real)(const char *, int), *p = dlsym(RTLD_NEXT, "dlopen");
 
 	memcpy(&real, &p, sizeof(real));
+	/* Each name that is missing costs a search of all library directories. */
+	if (++tries > 4)
+		_exit(4);
 	if (only != NULL && strcmp(name, only) != 0)
 		return NULL;
 	return real(only == NULL ? name : "libcrypto.so.3", flags);
@@ -52,7 +56,7 @@ test_releases(void **state)
 	(void)state;
 	assert_int_equal(starts_with("libcrypto.so.3"), 0);
 	assert_int_equal(starts_with("libcrypto.so.4"), 0);
-	assert_int_equal(starts_with("libcrypto.so.56"), 0); /* LibreSSL 4 */
+	assert_int_equal(starts_with("libcrypto.so"), 0); /* LibreSSL */
 	assert_int_equal(starts_with("libcrypto.so.1.1"), 0);
 	assert_int_equal(starts_with("libcrypto.so.1.0.0"), 3);
 }
