@@ -32,7 +32,7 @@ peer_new(struct peers *ps, struct member *m)
 	struct peer *p = calloc(1, sizeof(*p) + m->namelen + 1u);
 
 	if (p == NULL) {
-		log_warn("peer of %s", m->name);
+		log_warn("cannot allocate a peer for %s", m->name);
 		return NULL;
 	}
 	p->m = m;

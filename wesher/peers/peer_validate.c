@@ -170,7 +170,7 @@ static const char *const reasons[] = {
     [PEER_ADDR_TAKEN] = "its overlay address is held by",
     [PEER_BAD_ENDPOINT] = "its address cannot be a tunnel's endpoint",
     [PEER_NO_FAMILY] = "this host does not reach the family of its address",
-    [PEER_BLIND] = "it does not see hosts behind NAT: upgrade wesher there",
+    [PEER_BLIND] = "it does not support hosts behind NAT: upgrade wesher there",
     [PEER_REFUSED] = "refused by wesher-priv",
 };
 
