@@ -1,6 +1,6 @@
 /*
  * The operator's command: wesher status. Prints the daemon's answer as a table,
- * JSON or a graph. Reads the answer without privilege.
+ * one member, JSON or a graph. Reads the answer without privilege.
  */
 #include <sys/wait.h>
 
@@ -21,14 +21,19 @@ static int
 print_answer(const char *answer, size_t len, const struct options *o)
 {
 	int (*form)(const char *, size_t, FILE *, char *, size_t) =
-	    o->graph  ? graph_dot
-	    : o->json ? status_json
-		      : status_table;
-	char err[OPT_LINE];
+	    o->graph	 ? graph_dot
+	    : o->json	 ? status_json
+	    : o->verbose ? status_verbose
+			 : status_table;
+	char err[STATUS_CELL + OPT_LINE] = "";
 	int ret;
 
-	ret = form(answer, len, stdout, err, sizeof(err));
-	if (ret == STATUS_NONE)
+	if (o->operand != NULL)
+		ret = status_member(
+		    answer, len, o->operand, o->json, stdout, err, sizeof(err));
+	else
+		ret = form(answer, len, stdout, err, sizeof(err));
+	if (err[0] != '\0')
 		log_errorx("%s", err);
 	if (fflush(stdout) == EOF) {
 		log_error("cannot write to standard output");

@@ -84,12 +84,16 @@ const struct command commands[] = {
 	.example = "wesher leave --interface wglab"},
 
     {.name = "status", .group = "Inspect", .run = status_main,
-	.options = CLIENT_OPTIONS | OPT(JSON) | OPT(WATCH) | OPT(GRAPH),
+	.operand = {"NAME", true, operand_name, "a member's name",
+	    VALUES_MEMBERS},
+	.options = CLIENT_OPTIONS | OPT(GRAPH) | OPT(JSON) | OPT(VERBOSE) |
+	    OPT(WATCH),
 	.summary = "show the members and their tunnels",
-	.description = "Show this host, and a line for each other member. The "
-	    "exit status is 0 if every alive member has a working tunnel, 1 if "
-	    "not, and 2 if no daemon answers.",
-	.example = "wesher status --watch"},
+	.description = "Show this host, and a line for each other member. With "
+	    "NAME, show everything about that member. The exit status is 0 if "
+	    "every alive member has a tunnel that had a handshake, 1 if not, and "
+	    "2 if no daemon answers.",
+	.example = "wesher status host2"},
     {.name = "monitor", .group = "Inspect", .run = monitor_main,
 	.options = CLIENT_OPTIONS | OPT(JSON),
 	.summary = "print events as they happen",

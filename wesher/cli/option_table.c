@@ -17,6 +17,8 @@ const struct opt opts[NOPTS] = {
 	"print a graph for Graphviz"},
     [O_JSON] = {"json", NULL, F_BOOL | F_NOENV, NULL, "true or false",
 	"print JSON, for scripts"},
+    [O_VERBOSE] = {"verbose", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"also show this host's keys, sandbox and counters"},
     [O_WATCH] = {"watch", NULL, F_BOOL | F_NOENV, NULL, "true or false",
 	"refresh every two seconds"},
     [O_GENERATE] = {"generate", NULL, F_BOOL | F_NOENV, NULL, "true or false",
@@ -143,7 +145,7 @@ opt_excludes(enum opt_id a, enum opt_id b)
 	    {O_CLUSTER_KEY_FILE, O_INVITATION_FILE},
 	    {O_BIND_ADDR, O_BIND_IFACE}, {O_GENERATE, O_NEW_WIREGUARD},
 	    {O_GENERATE, O_ROTATE}, {O_ROTATE, O_NEW_WIREGUARD},
-	    {O_GRAPH, O_JSON}, {O_GRAPH, O_WATCH}};
+	    {O_GRAPH, O_JSON}, {O_GRAPH, O_VERBOSE}, {O_GRAPH, O_WATCH}};
 	size_t i;
 
 	for (i = 0; i < sizeof(excluded) / sizeof(excluded[0]); i++)
@@ -244,6 +246,8 @@ boolean(enum opt_id id, struct conf *c, struct options *o)
 		return &c->debug;
 	case O_JSON:
 		return &o->json;
+	case O_VERBOSE:
+		return &o->verbose;
 	case O_WATCH:
 		return &o->watch;
 	case O_GRAPH:

@@ -30,6 +30,7 @@
 enum opt_id {
 	O_GRAPH,
 	O_JSON,
+	O_VERBOSE,
 	O_WATCH,
 	O_GENERATE,
 	O_ROTATE,

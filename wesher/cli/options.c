@@ -368,6 +368,8 @@ together(struct parse *p)
 			if (p->value[b] != NULL && opt_excludes(a, b))
 				return fail(p, "--%s cannot be used with --%s",
 				    opts[a].name, opts[b].name);
+	if (p->o->graph && p->o->operand != NULL)
+		return fail(p, "--graph cannot be used with a NAME");
 	if (p->o->now && !p->o->rotate)
 		return fail(p, "--now can only be used with key --rotate");
 	p->o->has_admission = p->value[O_ADMISSION] != NULL;

@@ -29,7 +29,7 @@ struct options {
 	bool has_interface; /* --interface was given */
 	const char *operand; /* of the command, checked; or NULL */
 	bool json; /* status, monitor, check */
-	bool watch, graph; /* status */
+	bool verbose, watch, graph; /* status */
 	bool generate, rotate, now, new_wireguard; /* key */
 	unsigned nwarn;
 	char warn[OPT_WARN_MAX][OPT_LINE];

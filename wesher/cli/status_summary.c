@@ -1,7 +1,8 @@
 /*
- * The operator's command: wesher status, the lines above the table: this host,
- * refused messages, the sandboxes, the number of members. Strings from other
- * hosts are escaped; a missing field is left out, or is "-" or 0.
+ * The operator's command: wesher status, the lines above the table. One line is
+ * about this host, warnings follow if something is wrong, and --verbose adds the
+ * details. Strings from other hosts are escaped; a missing field is left out, or is
+ * "-" or 0.
  */
 #include <stdarg.h>
 #include <stdbool.h>
@@ -12,7 +13,7 @@
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/status_table.h"
 
-#define CELL 1100 /* 255 hostile bytes, each four characters */
+#define CELL STATUS_CELL
 #define LINE 80 /* columns */
 
 size_t
@@ -48,75 +49,155 @@ add(FILE *out, size_t *col, const char *fmt, ...)
 }
 
 static void
-layer(FILE *out, size_t *col, const json_t *box, const char *key,
-    const char *words)
+print_host(FILE *out, const json_t *doc)
 {
-	const json_t *v = json_object_get(box, key);
+	const json_t *reach = json_object_get(doc, "reach");
+	const json_t *uptime = json_object_get(doc, "uptime");
+	char buf[CELL], net[CELL];
 
-	if (v != NULL)
-		add(out, col, "%s%s", json_is_true(v) ? "" : "NO ", words);
+	reply_text(doc, "overlay_net", net, sizeof(net));
+	fprintf(out, "%s  ", reply_text(doc, "name", buf, sizeof(buf)));
+	fprintf(out, "%s%s", reply_text(doc, "overlay_addr", buf, sizeof(buf)),
+	    net + strcspn(net, "/"));
+	fprintf(out, " on %s", reply_text(doc, "interface", buf, sizeof(buf)));
+	if (reply_is(reach, "state", "inside"))
+		fprintf(out, ", behind NAT at %s",
+		    reply_text(reach, "seen", buf, sizeof(buf)));
+	else if (json_is_string(json_object_get(doc, "addr")))
+		fprintf(out, ", %s %s",
+		    reply_is(reach, "state", "open") ? "reachable at"
+						     : "announced as",
+		    reply_text(doc, "addr", buf, sizeof(buf)));
+	if (json_is_integer(uptime))
+		fprintf(out, ", up %s",
+		    status_age(json_integer_value(uptime), buf, sizeof(buf)));
+	fputc('\n', out);
+}
+
+static const struct {
+	const char *key, *name;
+} layers[] = {{"chroot", "chroot"}, {"no_capabilities", "capabilities dropped"},
+    {"bounded", "capabilities locked"}, {"no_new_privs", "no_new_privs"},
+    {"limits", "limits"}, {"seccomp", "seccomp"}};
+
+#define NLAYERS (sizeof(layers) / sizeof(layers[0]))
+
+static bool
+sandbox_is_complete(const json_t *box)
+{
+	size_t i;
+
+	for (i = 0; i < NLAYERS; i++)
+		if (json_is_false(json_object_get(box, layers[i].key)))
+			return false;
+	return reply_number(box, "landlock") > 0;
+}
+
+/* An incomplete sandbox is a warning. Only verbose shows the layers in force. */
+static void
+print_sandbox(FILE *out, const json_t *doc, const char *program, bool verbose)
+{
+	const json_t *box = json_object_get(
+	    json_object_get(doc, "sandbox"), program);
+	long long abi = reply_number(box, "landlock");
+	size_t i, col;
+
+	if (!json_is_object(box) || (!verbose && sandbox_is_complete(box)))
+		return;
+	if (!verbose)
+		col = (size_t)fprintf(
+		    out, "warning: the sandbox of %s is incomplete", program);
+	else if (json_object_get(box, "uid") == NULL)
+		col = (size_t)fprintf(out, "sandbox of %s: root", program);
+	else
+		col = (size_t)fprintf(out, "sandbox of %s: uid %lld", program,
+		    reply_number(box, "uid"));
+	for (i = 0; i < NLAYERS; i++) {
+		const json_t *on = json_object_get(box, layers[i].key);
+
+		if (json_is_false(on) || (verbose && json_is_true(on)))
+			add(out, &col, "%s%s", json_is_true(on) ? "" : "NO ",
+			    layers[i].name);
+	}
+	if (abi <= 0)
+		add(out, &col, "NO Landlock");
+	else if (verbose)
+		add(out, &col, "Landlock ABI %lld", abi);
+	fputc('\n', out);
+}
+
+/* Have members replaced the cluster key, and is a former one still accepted? */
+static bool
+key_is_new(const json_t *key)
+{
+	return reply_number(key, "old") != 0 &&
+	       reply_number(key, "replaced") != 0;
 }
 
 static void
-sandbox(FILE *out, const json_t *box, const char *who, const char *user)
+warn_key(FILE *out, const json_t *key)
 {
-	long long abi = reply_number(box, "landlock");
-	size_t col;
+	const json_t *lacking = json_object_get(key, "lacking");
+	char buf[CELL];
+	size_t i, col;
 
-	if (!json_is_object(box))
+	if (!key_is_new(key) || json_array_size(lacking) == 0)
 		return;
-	col = (size_t)fprintf(out, "sandbox of %s: %s", who, user);
-	layer(out, &col, box, "chroot", "chroot");
-	layer(out, &col, box, "no_capabilities", "capabilities dropped");
-	layer(out, &col, box, "bounded", "capabilities locked");
-	layer(out, &col, box, "no_new_privs", "no_new_privs");
-	layer(out, &col, box, "limits", "limits");
-	layer(out, &col, box, "seccomp", "seccomp");
-	if (abi > 0)
-		add(out, &col, "Landlock ABI %lld", abi);
-	else
-		add(out, &col, "NO Landlock");
+	col = (size_t)fprintf(out,
+	    "warning: the new cluster key is missing at %s",
+	    reply_string(json_array_get(lacking, 0), buf, sizeof(buf)));
+	for (i = 1; i < json_array_size(lacking); i++)
+		add(out, &col, "%s",
+		    reply_string(json_array_get(lacking, i), buf, sizeof(buf)));
 	fputc('\n', out);
 }
 
 static void
-sandboxes(FILE *out, const json_t *all)
+warn_conflict(FILE *out, const json_t *other)
 {
-	const json_t *gossip = json_object_get(all, "wesher");
-	char user[32];
+	char buf[CELL], age[32];
 
-	snprintf(user, sizeof(user), "uid %lld", reply_number(gossip, "uid"));
-	sandbox(out, gossip, "wesher", user);
-	sandbox(
-	    out, json_object_get(all, "wesher-priv"), "wesher-priv", "root");
+	if (!json_is_object(other))
+		return;
+	fprintf(out,
+	    "warning: CONFLICT: a different host has this host's name\n"
+	    "  (seen at %s %s ago); change one with hostname(1)\n",
+	    reply_text(other, "addr", buf, sizeof(buf)),
+	    status_age(reply_number(other, "age"), age, sizeof(age)));
 }
 
 static void
-whoami(FILE *out, const json_t *doc)
+print_warnings(FILE *out, const json_t *doc)
 {
-	const json_t *uptime = json_object_get(doc, "uptime");
-	char buf[CELL];
+	const json_t *admission = json_object_get(doc, "admission");
+	const json_t *mesh = json_object_get(doc, "mesh");
+	/* Only probes lower the score, so it is stale on a host that is alone. */
+	bool probes = reply_number(mesh, "alive") > 1 ||
+		      reply_number(mesh, "suspect") > 0;
 
-	fputs(reply_text(doc, "name", buf, sizeof(buf)), out);
-	fprintf(
-	    out, " is %s", reply_text(doc, "overlay_addr", buf, sizeof(buf)));
-	fprintf(
-	    out, " in %s", reply_text(doc, "overlay_net", buf, sizeof(buf)));
-	fprintf(out, " on %s", reply_text(doc, "interface", buf, sizeof(buf)));
-	if (json_is_integer(uptime)) {
-		status_age(json_integer_value(uptime), buf, sizeof(buf));
-		fprintf(out, ", up %.*s", (int)strcspn(buf, " "), buf);
-	}
-	fprintf(out, "\nannounced as %s",
-	    reply_text(doc, "addr", buf, sizeof(buf)));
-	fprintf(out, ", health %lld%s, queue %lld\n",
-	    reply_number(doc, "health"),
-	    reply_number(doc, "health") == 0 ? " (good)" : "",
-	    reply_number(doc, "queue"));
+	if (json_is_null(json_object_get(doc, "addr")))
+		fputs(
+		    "warning: this host has no address to announce; check its "
+		    "network\n",
+		    out);
+	if (json_is_false(json_object_get(admission, "admitted")))
+		fputs("warning: NOT ADMITTED: members with --admission require "
+		      "ignore this host;\n  see `wesher help request`\n",
+		    out);
+	warn_conflict(out, json_object_get(doc, "conflict"));
+	warn_key(out, json_object_get(doc, "cluster_key"));
+	if (probes && reply_number(doc, "health") > 0)
+		fprintf(out,
+		    "warning: this host misses answers (health %lld); check "
+		    "its "
+		    "load and network\n",
+		    reply_number(doc, "health"));
+	print_sandbox(out, doc, "wesher", false);
+	print_sandbox(out, doc, "wesher-priv", false);
 }
 
 static void
-reach(FILE *out, const json_t *reach)
+print_reach(FILE *out, const json_t *reach)
 {
 	char seen[CELL], wg[CELL];
 
@@ -124,66 +205,34 @@ reach(FILE *out, const json_t *reach)
 		return;
 	fprintf(out,
 	    "behind NAT or a firewall, seen as %s (WireGuard: %s);\n"
-	    "  for direct tunnels with all members, let the router forward "
-	    "--cluster-port (TCP, UDP) and --wireguard-port\n",
+	    "  for direct tunnels with all members, let the router forward\n"
+	    "  --cluster-port (TCP, UDP) and --wireguard-port\n",
 	    reply_text(reach, "seen", seen, sizeof(seen)),
 	    reply_text(reach, "wireguard", wg, sizeof(wg)));
 }
 
 static void
-admission(FILE *out, const json_t *x)
+print_keys(FILE *out, const json_t *doc)
 {
-	if (json_is_false(json_object_get(x, "admitted")))
-		fputs("NOT ADMITTED: members with --admission require ignore "
-		      "this host; see `wesher request`\n",
-		    out);
-}
-
-/* While members replace the cluster key. */
-static void
-cluster_key(FILE *out, const json_t *key)
-{
-	const json_t *lacking = json_object_get(key, "lacking"), *name;
+	const json_t *admission = json_object_get(doc, "admission");
+	size_t keys = json_array_size(json_object_get(admission, "keys"));
 	char buf[CELL];
-	size_t i, col;
 
-	if (reply_number(key, "old") == 0 || reply_number(key, "replaced") == 0)
-		return;
-	if (json_array_size(lacking) == 0) {
+	fprintf(out, "public key %s\n",
+	    reply_text(doc, "pubkey", buf, sizeof(buf)));
+	if (key_is_new(json_object_get(doc, "cluster_key")))
 		fputs("new cluster key; the old one is accepted from members "
 		      "that return\n",
 		    out);
-		return;
-	}
-	col = (size_t)fprintf(out, "new cluster key, which is missing at");
-	json_array_foreach(lacking, i, name)
-	{
-		log_vis(buf, sizeof(buf), json_string_value(name),
-		    json_string_length(name));
-		if (i == 0)
-			col += (size_t)fprintf(out, " %s", buf);
-		else
-			add(out, &col, "%s", buf);
-	}
-	fputc('\n', out);
+	if (keys > 0)
+		fprintf(out,
+		    "admission %s, %zu administrator%s, %lld expelled\n",
+		    reply_text(admission, "mode", buf, sizeof(buf)), keys,
+		    keys == 1 ? "" : "s", reply_number(admission, "expelled"));
 }
 
 static void
-conflict(FILE *out, const json_t *other)
-{
-	char buf[CELL], age[32];
-
-	if (!json_is_object(other))
-		return;
-	fprintf(out,
-	    "CONFLICT: another host has this host's name (seen at %s %s): "
-	    "change one with hostname(1)\n",
-	    reply_text(other, "addr", buf, sizeof(buf)),
-	    status_age(reply_number(other, "age"), age, sizeof(age)));
-}
-
-static void
-refused(FILE *out, json_t *by_reason)
+print_refused(FILE *out, json_t *by_reason)
 {
 	char name[CELL / 4];
 	const char *reason;
@@ -206,23 +255,38 @@ refused(FILE *out, json_t *by_reason)
 		fputc('\n', out);
 }
 
-void
-status_head(FILE *out, const json_t *doc)
+static void
+print_details(FILE *out, const json_t *doc)
 {
 	const json_t *mesh = json_object_get(doc, "mesh");
 	long long members = reply_number(mesh, "members");
+	char buf[CELL];
 
-	whoami(out, doc);
-	reach(out, json_object_get(doc, "reach"));
-	admission(out, json_object_get(doc, "admission"));
-	cluster_key(out, json_object_get(doc, "cluster_key"));
-	conflict(out, json_object_get(doc, "conflict"));
-	refused(out, json_object_get(doc, "refused"));
-	sandboxes(out, json_object_get(doc, "sandbox"));
+	fprintf(
+	    out, "version %s", reply_text(doc, "version", buf, sizeof(buf)));
+	fprintf(out, ", announced as %s",
+	    reply_text(doc, "addr", buf, sizeof(buf)));
+	fprintf(out, ", health %lld%s, queue %lld\n",
+	    reply_number(doc, "health"),
+	    reply_number(doc, "health") == 0 ? " (good)" : "",
+	    reply_number(doc, "queue"));
+	print_reach(out, json_object_get(doc, "reach"));
+	print_keys(out, doc);
+	print_refused(out, json_object_get(doc, "refused"));
+	print_sandbox(out, doc, "wesher", true);
+	print_sandbox(out, doc, "wesher-priv", true);
 	fprintf(out,
-	    "%lld member%s: %lld alive, %lld suspect, %lld failed, "
-	    "%lld left\n\n",
+	    "%lld member%s: %lld alive, %lld suspect, %lld failed, %lld left\n",
 	    members, members == 1 ? "" : "s", reply_number(mesh, "alive"),
 	    reply_number(mesh, "suspect"), reply_number(mesh, "failed"),
 	    reply_number(mesh, "left"));
+}
+
+void
+status_head(FILE *out, const json_t *doc, bool verbose)
+{
+	print_host(out, doc);
+	print_warnings(out, doc);
+	if (verbose)
+		print_details(out, doc);
 }

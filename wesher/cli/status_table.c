@@ -13,14 +13,14 @@
 #include "wesher/cli/status_table.h"
 
 #define NCOL	  9
-#define CELL	  1100 /* 255 hostile bytes, each four characters */
+#define CELL	  STATUS_CELL
 #define COL_NAME  0
 #define COL_STATE 1
 #define COL_END	  3 /* the endpoint, or why there is no tunnel */
 #define COL_PATH  8 /* hidden (width 0) while all paths are direct */
 
-static const char *const heads[NCOL] = {
-    "NAME", "STATE", "OVERLAY", "ENDPOINT", "SEEN", "RX", "TX", "RTT", "PATH"};
+static const char *const heads[NCOL] = {"NAME", "STATE", "OVERLAY", "ENDPOINT",
+    "HANDSHAKE", "RX", "TX", "RTT", "PATH"};
 /* A longer cell does not widen its column. */
 static const size_t widest[NCOL] = {24, 8, 39, 47, 6, 6, 6, 6, 24};
 
@@ -39,28 +39,18 @@ status_age(long long s, char *buf, size_t buflen)
 	if (s < 0)
 		s = 0;
 	if (s < 120)
-		snprintf(buf, buflen, "%llds ago", s);
+		snprintf(buf, buflen, "%llds", s);
 	else if (s < 120 * 60)
-		snprintf(buf, buflen, "%lldm ago", s / 60);
+		snprintf(buf, buflen, "%lldm", s / 60);
 	else if (s < 48 * 3600)
-		snprintf(buf, buflen, "%lldh ago", s / 3600);
+		snprintf(buf, buflen, "%lldh", s / 3600);
 	else
-		snprintf(buf, buflen, "%lldd ago", s / 86400);
+		snprintf(buf, buflen, "%lldd", s / 86400);
 	return buf;
 }
 
-/* The same for a column: "12s", "3m", "5h", "2d". */
-static const char *
-short_age(long long s, char *buf, size_t buflen)
-{
-	status_age(s, buf, buflen);
-	buf[strcspn(buf, " ")] = '\0';
-	return buf;
-}
-
-/* Powers of 1,024: "0", "999", "1.2K", "34M". Returns buf. */
-static const char *
-bytes(long long n, char *buf, size_t buflen)
+const char *
+status_bytes(long long n, char *buf, size_t buflen)
 {
 	static const char units[] = "KMGTPE";
 	double v = n < 0 ? 0 : (double)n;
@@ -76,10 +66,10 @@ bytes(long long n, char *buf, size_t buflen)
 	return buf;
 }
 
-/* Milliseconds: "0.4ms", "12ms", "1.5s". Returns buf. */
-static const char *
-round_trip(const json_t *ms, char *buf, size_t buflen)
+const char *
+status_rtt(const json_t *m, char *buf, size_t buflen)
 {
+	const json_t *ms = json_object_get(m, "rtt");
 	double v = json_number_value(ms);
 
 	if (!json_is_number(ms))
@@ -91,19 +81,27 @@ round_trip(const json_t *ms, char *buf, size_t buflen)
 	return buf;
 }
 
-/* "direct", "LAN", "by NAME", "none". */
-static void
-path(const json_t *m, char cell[CELL])
+const char *
+status_path(const json_t *m, char *buf, size_t buflen)
 {
 	char by[CELL - 3];
 
 	if (reply_is(m, "path", "relayed"))
-		snprintf(cell, CELL, "by %s",
+		snprintf(buf, buflen, "by %s",
 		    reply_text(m, "relay", by, sizeof(by)));
 	else if (reply_is(m, "path", "lan"))
-		strlcpy(cell, "LAN", CELL);
+		strlcpy(buf, "LAN", buflen);
 	else
-		reply_text(m, "path", cell, CELL);
+		reply_text(m, "path", buf, buflen);
+	return buf;
+}
+
+bool
+status_lacks_tunnel(const json_t *m)
+{
+	return reply_is(m, "state", "alive") &&
+	       (json_is_string(json_object_get(m, "why")) ||
+		   !json_is_integer(json_object_get(m, "handshake")));
 }
 
 static void
@@ -113,13 +111,13 @@ make_counters(const json_t *m, struct row *r)
 	size_t i = COL_END + 1;
 
 	if (json_is_integer(age))
-		short_age(json_integer_value(age), r->cell[i++], CELL);
+		status_age(json_integer_value(age), r->cell[i++], CELL);
 	else
 		strlcpy(r->cell[i++], "never", CELL);
-	bytes(reply_number(m, "rx"), r->cell[i++], CELL);
-	bytes(reply_number(m, "tx"), r->cell[i++], CELL);
-	round_trip(json_object_get(m, "rtt"), r->cell[i++], CELL);
-	path(m, r->cell[i]);
+	status_bytes(reply_number(m, "rx"), r->cell[i++], CELL);
+	status_bytes(reply_number(m, "tx"), r->cell[i++], CELL);
+	status_rtt(m, r->cell[i++], CELL);
+	status_path(m, r->cell[i], CELL);
 }
 
 static void
@@ -134,7 +132,8 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 	for (i = NCOL; i > 0; i--)
 		r->cell[i - 1][0] = '\0';
 	r->note[0] = '\0';
-	r->whole = r->lacks = false;
+	r->whole = false;
+	r->lacks = !local && status_lacks_tunnel(m);
 	reply_text(m, "name", r->cell[i++], CELL);
 	reply_text(m, "state", r->cell[i++], CELL);
 	reply_text(m, "overlay", r->cell[i++], CELL);
@@ -144,14 +143,11 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 		    reply_text(m, "addr", buf, sizeof(buf)));
 	} else if (why) {
 		r->whole = true;
-		r->lacks = reply_is(m, "state", "alive");
 		snprintf(r->cell[i], CELL, "no tunnel: %s",
 		    reply_text(m, "why", buf, sizeof(buf)));
 	} else {
 		reply_text(m, "endpoint", r->cell[i], CELL);
 		make_counters(m, r);
-		r->lacks = reply_is(m, "state", "alive") &&
-			   !json_is_integer(json_object_get(m, "handshake"));
 		if (json_string_length(json_object_get(m, "note")) > 0)
 			reply_text(m, "note", r->note, CELL);
 	}
@@ -207,8 +203,8 @@ print_heads(FILE *out, const size_t w[NCOL])
 	print_row(out, &r, w);
 }
 
-static json_t *
-load(const char *json, size_t len, char *err, size_t errlen)
+json_t *
+status_load(const char *json, size_t len, char *err, size_t errlen)
 {
 	json_t *doc = reply_load(json, len, err, errlen);
 
@@ -255,10 +251,11 @@ status_colours(bool on)
 	colours = on;
 }
 
-int
-status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen)
+static int
+print_table(const char *json, size_t len, bool verbose, FILE *out, char *err,
+    size_t errlen)
 {
-	json_t *doc = load(json, len, err, errlen);
+	json_t *doc = status_load(json, len, err, errlen);
 	const json_t *members = json_object_get(doc, "members");
 	size_t w[NCOL], i;
 	struct row r;
@@ -267,7 +264,8 @@ status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen)
 	if (doc == NULL)
 		return STATUS_NONE;
 	ret = measure(doc, members, w);
-	status_head(out, doc);
+	status_head(out, doc, verbose);
+	fputc('\n', out);
 	print_heads(out, w);
 	for (i = 0; i < json_array_size(members); i++) {
 		make_row(doc, json_array_get(members, i), &r);
@@ -278,19 +276,38 @@ status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen)
 }
 
 int
+status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen)
+{
+	return print_table(json, len, false, out, err, errlen);
+}
+
+int
+status_verbose(
+    const char *json, size_t len, FILE *out, char *err, size_t errlen)
+{
+	return print_table(json, len, true, out, err, errlen);
+}
+
+void
+status_dump(FILE *out, const json_t *doc)
+{
+	/* ENSURE_ASCII: no control or direction character gets through. */
+	json_dumpf(doc, out,
+	    JSON_INDENT(2) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(9));
+	fputc('\n', out);
+}
+
+int
 status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen)
 {
-	json_t *doc = load(json, len, err, errlen);
+	json_t *doc = status_load(json, len, err, errlen);
 	size_t w[NCOL];
 	int ret;
 
 	if (doc == NULL)
 		return STATUS_NONE;
 	ret = measure(doc, json_object_get(doc, "members"), w);
-	/* ENSURE_ASCII: no control or direction character gets through. */
-	json_dumpf(doc, out,
-	    JSON_INDENT(2) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(9));
-	fputc('\n', out);
+	status_dump(out, doc);
 	json_decref(doc);
 	return ret;
 }

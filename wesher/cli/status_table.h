@@ -10,10 +10,12 @@
 #include "common/conf.h"
 #include "wesher/cli/options.h"
 
+#define STATUS_CELL 1100 /* 255 hostile bytes, each four characters */
+
 /* Exit status of wesher status. */
 enum status_exit {
 	STATUS_WHOLE = 0, /* every alive member has a tunnel that worked */
-	STATUS_PARTIAL = 1, /* some have not */
+	STATUS_PARTIAL = 1, /* some have not, or no member has that name */
 	STATUS_NONE = 2 /* no daemon, or no answer that makes sense */
 };
 
@@ -23,11 +25,18 @@ enum status_exit {
  */
 int
 status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen);
-/* Colour the states in tables. */
-void status_colours(bool on);
+/* The same with the details of this host. */
+int status_verbose(
+    const char *json, size_t len, FILE *out, char *err, size_t errlen);
 /* The same as indented, pure ASCII JSON. */
 int
 status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen);
+
+/* The same for one member or this host. An unknown name is a line in err, too. */
+int status_member(const char *json, size_t len, const char *name, bool as_json,
+    FILE *out, char *err, size_t errlen);
+/* Colour the states in tables. */
+void status_colours(bool on);
 
 /*
  * Print the daemon's answer to `graph` (control.h) for Graphviz: fresh handshakes
@@ -37,12 +46,25 @@ status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen);
 int
 graph_dot(const char *json, size_t len, FILE *out, char *err, size_t errlen);
 
-/* Print the lines above the table. */
-void status_head(FILE *out, const json_t *doc);
+/* Parse the answer; the caller frees it. NULL: with a line in err. */
+json_t *status_load(const char *json, size_t len, char *err, size_t errlen);
+/* Print a document or a part of it as indented, pure ASCII JSON. */
+void status_dump(FILE *out, const json_t *doc);
+/* Is that member alive, and without a tunnel that had a handshake? */
+bool status_lacks_tunnel(const json_t *member);
+
+/* Print the line about this host and the warnings; verbose: the details, too. */
+void status_head(FILE *out, const json_t *doc, bool verbose);
 /* Columns on a terminal: characters, not bytes. */
 size_t status_width(const char *s);
 
-/* "12s ago", "3m ago", "5h ago", "2d ago". Returns buf. */
+/* These return buf. "12s", "3m", "5h", "2d": */
 const char *status_age(long long seconds, char *buf, size_t buflen);
+/* Powers of 1,024: "0", "999", "1.2K", "34M". */
+const char *status_bytes(long long n, char *buf, size_t buflen);
+/* Of a member: "0.4ms", "12ms", "1.5s", "-". */
+const char *status_rtt(const json_t *member, char *buf, size_t buflen);
+/* Of a member: "direct", "LAN", "by NAME", "none", "-". */
+const char *status_path(const json_t *member, char *buf, size_t buflen);
 
 #endif

@@ -44,10 +44,8 @@
 	"\"endpoint\":\"192.0.2.2:51820\",\"handshake\":12,"                 \
 	"\"rx\":1572864,\"tx\":0,\"rtt\":0.4,\"why\":null}"
 
-#define TITLE                                                     \
-	"web1 is 10.59.76.237 in 10.0.0.0/8 on wgoverlay\n"       \
-	"announced as 192.0.2.1:7946, health 0 (good), queue 0\n" \
-	"3 members: 2 alive, 0 suspect, 1 failed, 0 left\n\n"
+#define TITLE \
+	"web1  10.59.76.237/8 on wgoverlay, announced as 192.0.2.1:7946\n\n"
 
 static char out[1 << 20], err[256];
 
@@ -68,12 +66,13 @@ static void
 test_table(void **state)
 {
 	static const char want[] = TITLE
-	    "NAME  STATE   OVERLAY       ENDPOINT         SEEN   RX    TX  "
+	    "NAME  STATE   OVERLAY       ENDPOINT         HANDSHAKE  RX    TX  "
 	    "RTT\n"
 	    "web1  alive   10.59.76.237  192.0.2.1:7946 (this host)\n"
-	    "web2  alive   10.149.1.2    192.0.2.2:51820  12s    1.5M  0   "
+	    "web2  alive   10.149.1.2    192.0.2.2:51820  12s        1.5M  0   "
 	    "0.4ms\n"
-	    "web3  failed  10.149.1.2    192.0.2.2:51820  never  0     0   -\n";
+	    "web3  failed  10.149.1.2    192.0.2.2:51820  never      0     0   "
+	    "-\n";
 
 	(void)state;
 	assert_int_equal(run(HEAD SELF "," BUSY "," OTHER(
@@ -125,19 +124,25 @@ test_sandbox(void **state)
 {
 	(void)state;
 	run(HEAD SELF "]" BOXES("true", "7"), status_table);
+	assert_memory_equal(out, TITLE, strlen(TITLE));
+	run(HEAD SELF "]" BOXES("false", "0"), status_table);
 	assert_non_null(strstr(out,
-	    "health 0 (good), queue 0\n"
+	    ":7946\nwarning: the sandbox of wesher is incomplete, NO seccomp, "
+	    "NO Landlock\n\nNAME"));
+	run(HEAD SELF "]" BOXES("true", "7"), status_verbose);
+	assert_non_null(strstr(out,
+	    "health 0 (good), queue 0\npublic key x\n"
 	    "sandbox of wesher: uid 990, chroot, capabilities dropped, "
 	    "no_new_privs, limits,\n"
 	    "  seccomp, Landlock ABI 7\n"
 	    "sandbox of wesher-priv: root, capabilities locked, seccomp, "
 	    "Landlock ABI 3\n"
 	    "3 members"));
-	run(HEAD SELF "]" BOXES("false", "0"), status_table);
+	run(HEAD SELF "]" BOXES("false", "0"), status_verbose);
 	assert_non_null(
 	    strstr(out, "no_new_privs, limits,\n  NO seccomp, NO Landlock\n"));
 	assert_int_equal(
-	    run(HEAD SELF "],\"sandbox\":{\"wesher\":7}}", status_table),
+	    run(HEAD SELF "],\"sandbox\":{\"wesher\":7}}", status_verbose),
 	    STATUS_WHOLE);
 	assert_null(strstr(out, "sandbox"));
 }
@@ -157,14 +162,132 @@ test_head(void **state)
 
 	(void)state;
 	run(doc, status_table);
-	assert_non_null(strstr(out, " on wgoverlay, up 2h\nannounced as "));
+	assert_non_null(strstr(out, ":7946, up 2h\n\nNAME"));
+	run(doc, status_verbose);
 	assert_non_null(strstr(out, "\nrefused: 3 not_sealed, 1 a\\033\n"));
-	run(HEAD SELF TAIL, status_table);
+	run(HEAD SELF TAIL, status_verbose);
 	assert_null(strstr(out, "refused"));
-	run(many, status_table);
+	run(many, status_verbose);
 	assert_non_null(strstr(out, " 1 time\n"));
 	for (p = out; (end = strchr(p, '\n')) != NULL; p = end + 1)
 		assert_true(end - p <= 80);
+}
+
+/* Above the table is one line, and more only if something is wrong. */
+static void
+test_warnings(void **state)
+{
+	static const struct {
+		const char *json, *want;
+	} t[] = {
+	    {"\"reach\":{\"state\":\"open\"},\"addr\":\"a\"",
+		"on -, reachable at a\n\n"},
+	    {"\"reach\":{\"state\":\"inside\",\"seen\":\"b\"},\"addr\":\"a\"",
+		"on -, behind NAT at b\n\n"},
+	    {"\"addr\":null", "on -\nwarning: this host has no address"},
+	    {"\"admission\":{\"admitted\":false}", "\nwarning: NOT ADMITTED"},
+	    {"\"admission\":{\"admitted\":true}", "on -\n\n"},
+	    {"\"conflict\":{\"addr\":\"c\",\"age\":5}",
+		"name\n  (seen at c 5s ago)"},
+	    {"\"cluster_key\":{\"old\":1,\"replaced\":9,\"lacking\":["
+	     "\"a\\u001b\",7,\"b\"]}",
+		"\nwarning: the new cluster key is missing at a\\033, -, b\n"},
+	    {"\"cluster_key\":{\"old\":1,\"replaced\":9,\"lacking\":[]}",
+		"on -\n\n"},
+	    {"\"health\":2,\"mesh\":{\"alive\":2}",
+		"\nwarning: this host misses answers (health 2)"},
+	    {"\"health\":2,\"mesh\":{\"alive\":1}", "on -\n\n"},
+	};
+	char json[256];
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
+		snprintf(json, sizeof(json), "{%s,\"members\":[]}", t[i].json);
+		assert_int_equal(run(json, status_table), STATUS_WHOLE);
+		if (strstr(out, t[i].want) == NULL)
+			fail_msg("%s: %s", t[i].json, out);
+	}
+}
+
+static int
+run_member(const char *json, const char *name, bool as_json)
+{
+	FILE *f = fmemopen(out, sizeof(out), "w");
+	int ret;
+
+	out[0] = err[0] = '\0';
+	ret = status_member(
+	    json, strlen(json), name, as_json, f, err, sizeof(err));
+	fclose(f);
+	return ret;
+}
+
+static void
+test_member(void **state)
+{
+	static const char doc[] = HEAD BUSY
+	    ","
+	    "{\"name\":\"a\",\"state\":\"alive\",\"since\":130,"
+	    "\"overlay\":\"10.1.1.1\",\"addr\":\"192.0.2.3:7946\","
+	    "\"endpoint\":\"192.0.2.9:51900\",\"handshake\":3,"
+	    "\"rx\":2048,\"tx\":5,\"rtt\":12.2,\"path\":\"relayed\","
+	    "\"relay\":\"web2\",\"pubkey\":\"KEY\",\"admitted\":true,"
+	    "\"behind_nat\":true,\"offers_relay\":false,"
+	    "\"dialect\":\"ours\",\"why\":null,\"note\":\"n\","
+	    "\"conflict\":{\"addr\":\"192.0.2.4:7946\"}}],"
+	    "\"cluster_key\":{\"lacking\":[\"a\"]}}";
+
+	(void)state;
+	assert_int_equal(run_member(doc, "a", false), STATUS_WHOLE);
+	assert_string_equal(out, "a  alive for 2m\n"
+				 "  overlay         10.1.1.1\n"
+				 "  announced as    192.0.2.3:7946\n"
+				 "  round trip      12ms\n"
+				 "  endpoint        192.0.2.9:51900\n"
+				 "  handshake       3s ago\n"
+				 "  received        2.0K\n"
+				 "  sent            5\n"
+				 "  path            by web2\n"
+				 "  public key      KEY\n"
+				 "  admitted        yes\n"
+				 "  behind NAT      yes\n"
+				 "  offers a relay  no\n"
+				 "  program         wesher\n"
+				 "  cluster key     lacks the one in use\n"
+				 "  same name at    192.0.2.4:7946\n"
+				 "  note            n\n");
+	/* An older daemon reports less. */
+	assert_int_equal(run_member(doc, "web2", false), STATUS_WHOLE);
+	assert_null(strstr(out, "behind NAT"));
+	assert_int_equal(run_member(doc, "web2", true), STATUS_WHOLE);
+	assert_ptr_equal(strstr(out, "{\n  \"name\": \"web2\""), out);
+	/* This host. */
+	assert_int_equal(run_member(doc, "web1", false), STATUS_WHOLE);
+	assert_non_null(strstr(out, "\npublic key x\n"));
+	assert_null(strstr(out, "web2"));
+	assert_int_equal(run_member(doc, "web1", true), STATUS_WHOLE);
+	assert_non_null(strstr(out, "\"overlay_net\""));
+	assert_null(strstr(out, "web2"));
+	assert_int_equal(run_member(doc, "web", true), STATUS_PARTIAL);
+	assert_string_equal(out, "");
+	assert_non_null(strstr(err, "web: no member has this name"));
+	assert_int_equal(run_member("{}", "a", false), STATUS_NONE);
+}
+
+/* A hostile name is found as it is and as the table shows it. */
+static void
+test_hostile_member(void **state)
+{
+	static const char doc[] = HEAD OTHER(
+	    "\"a\\u001b\"", "alive", "null", "\"\\u0007\"") TAIL;
+
+	(void)state;
+	assert_int_equal(run_member(doc, "a\033", false), STATUS_PARTIAL);
+	assert_non_null(strstr(out, "a\\033  alive"));
+	assert_int_equal(run_member(doc, "a\\033", false), STATUS_PARTIAL);
+	assert_non_null(strstr(out, "  no tunnel       \\a\n"));
+	assert_null(strpbrk(out, "\033\a"));
 }
 
 /* Which member sees which. A name cannot end its string. */
@@ -229,7 +352,7 @@ test_note(void **state)
 
 	(void)state;
 	assert_int_equal(run(doc, status_table), STATUS_WHOLE);
-	assert_non_null(strstr(out, "  12s   0   0   -  no line\n"));
+	assert_non_null(strstr(out, "  12s        0   0   -  no line\n"));
 	assert_int_equal(run(both, status_table), STATUS_PARTIAL);
 	assert_non_null(strstr(out, "  no tunnel: x\n"));
 }
@@ -253,7 +376,7 @@ test_hostile(void **state)
 		lines += c == '\n';
 		assert_true(c == '\n' || (c >= 0x20 && c < 0x7f));
 	}
-	assert_int_equal(lines, 7);
+	assert_int_equal(lines, 5);
 	assert_non_null(strstr(out,
 	    "\n\\033[2Jweb\\nroot  alive\\302\\2331m\\342\\200\\256\\177  "));
 	assert_non_null(strstr(out, "\\033]0;x\\a\\r\n"));
@@ -326,11 +449,11 @@ test_odd(void **state)
 	assert_int_equal(
 	    run("{\"members\":[1,null,\"x\",[],{},{\"name\":7,\"state\":{},"
 		"\"handshake\":\"soon\",\"why\":[]},{\"name\":\"\"}]}",
-		status_table),
+		status_verbose),
 	    STATUS_WHOLE);
 	assert_non_null(strstr(out, "\n-     -      -        -         never"));
 	assert_non_null(strstr(out, "0 members: 0 alive"));
-	run("{\"mesh\":{\"members\":1},\"members\":[]}", status_table);
+	run("{\"mesh\":{\"members\":1},\"members\":[]}", status_verbose);
 	assert_non_null(strstr(out, "1 member: 0 alive"));
 	/* No number of floating point shows its last digits. */
 	run("{\"members\":[{\"rtt\":0.29999999999999999}]}", status_json);
@@ -389,10 +512,9 @@ test_age(void **state)
 	static const struct {
 		long long s;
 		const char *want;
-	} t[] = {{-5, "0s ago"}, {0, "0s ago"}, {119, "119s ago"},
-	    {120, "2m ago"}, {7199, "119m ago"}, {7200, "2h ago"},
-	    {172799, "47h ago"}, {172800, "2d ago"}, {86400 * 400, "400d ago"},
-	    {9223372036854775807LL, "106751991167300d ago"}};
+	} t[] = {{-5, "0s"}, {0, "0s"}, {119, "119s"}, {120, "2m"},
+	    {7199, "119m"}, {7200, "2h"}, {172799, "47h"}, {172800, "2d"},
+	    {86400 * 400, "400d"}, {9223372036854775807LL, "106751991167300d"}};
 	char buf[40];
 	size_t i;
 
@@ -530,6 +652,9 @@ main(void)
 	    cmocka_unit_test(test_note),
 	    cmocka_unit_test(test_sandbox),
 	    cmocka_unit_test(test_head),
+	    cmocka_unit_test(test_warnings),
+	    cmocka_unit_test(test_member),
+	    cmocka_unit_test(test_hostile_member),
 	    cmocka_unit_test(test_graph),
 	    cmocka_unit_test(test_hostile),
 	    cmocka_unit_test(test_width),
