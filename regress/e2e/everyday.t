@@ -7,11 +7,6 @@ if ! has_kernel_wireguard; then
 	need_userspace
 	export WESHER_TEST_USERSPACE=1
 fi
-set --
-for s in cli/bad-input underlay/change-while-down nat/join-and-idle names/unusual-names cli/control cli/metrics restart/leave join/bad-seeds tunnel/one-peer-changes \
-    restart/from-state docs/commands docs/quickstart join/no-network service/background tunnel/stale-interface priv/sandbox priv/confined service/systemd-notify trust/wrong-key \
-    join/three-at-once tunnel/userspace routes/vpn-routing underlay/late-links priv/hostile-control \
-    underlay/second-link underlay/swap docs/troubleshooting go/state-files service/two-meshes; do
-	set -- "$@" regress/e2e/$s
-done
-exec regress/lib/together -j 6 "$@"
+scenarios=$(regress/lib/scenarios check) || exit 1
+# shellcheck disable=SC2086
+exec regress/lib/together -j 6 $scenarios

@@ -10,13 +10,13 @@ if ! has_kernel_wireguard; then
 	export WESHER_TEST_USERSPACE=1
 fi
 [ "${LENGTH:-}" = long ] && [ -z "$GIVEN_RELEASE" ] || RELEASES=$LAST_RELEASE
+scenarios=$(regress/lib/scenarios upgrade) || exit 1
 {
 	for release in $RELEASES; do
 		echo "@@ begin $release"
 		began=$(date +%s)
-		RELEASE=$release regress/lib/together -j 4 \
-		    regress/e2e/upgrades/hosts regress/e2e/upgrades/outputs \
-		    regress/e2e/upgrades/options regress/e2e/upgrades/signed
+		# shellcheck disable=SC2086
+		RELEASE=$release regress/lib/together -j 4 $scenarios
 		echo "@@ end $release $? $(($(date +%s) - began))"
 	done
 	echo "@@ done"

@@ -1,4 +1,7 @@
 #!/bin/sh
-# The quickstart with the programs built for ASan and UBSan.
-WESHER_TEST_FIRST=3000 exec "$(dirname "$0")/run" -O build-asan -t 300 \
-    -m 3072 regress/e2e/docs/quickstart
+# Scenarios in the VM, with the programs built for ASan and UBSan.
+cd "$(dirname "$0")/../.." || exit 1
+scenarios=$(regress/lib/scenarios vm-asan) || exit 1
+# shellcheck disable=SC2086
+WESHER_TEST_FIRST=3000 exec regress/vm/run -O build-asan -t 300 -m 3072 \
+    $scenarios

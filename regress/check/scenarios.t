@@ -1,0 +1,50 @@
+#!/bin/sh
+# Each scenario says where it runs, and regress/lib/scenarios follows that.
+. "$(dirname "$0")/lib.sh"
+scenarios=$PWD/regress/lib/scenarios
+
+check "each scenario says where it runs" "$scenarios" check
+check "no scenario is committed outside of a subject's folder" \
+    not git grep -l '^done_testing$' -- ':(glob)regress/e2e/*'
+
+mkdir -p "$OUT/regress/e2e/x"
+cd "$OUT" || exit 1
+scenario() { # NAME LINE...
+	file=regress/e2e/x/$1
+	shift
+	printf '%s\n' '#!/bin/sh' "$@" >"$file"
+	chmod +x "$file"
+}
+
+lists() { # NAMES PLACE...
+	names=$1
+	shift
+	[ "$("$scenarios" "$@" | sed 's,.*/,,' | xargs)" = "$names" ]
+}
+
+scenario a '# runs: check vm-check:first; 9 s'
+scenario b '# runs: check more; 10 s'
+scenario c '# runs: check:last vm-check; 30 s'
+: >regress/e2e/x/helper.sh
+check "the longest is first, but for the one that runs last" \
+    lists "b a - c" check
+check "the others wait for the one that runs first" lists "a - c" vm-check
+check "a scenario of two places is listed once" lists "b a - c" check more
+check "an unknown place is refused" not "$scenarios" chek
+check "a place without scenarios is refused" not "$scenarios" cov
+
+refused() {
+	! "$scenarios" check 2>"$OUT/error" && grep x/bad "$OUT/error"
+}
+
+for line in '# no such line' '# runs: check' '# runs: ; 5 s' \
+    '# runs: more chek; 5 s' '# runs: more:alone; 5 s'; do
+	scenario bad "$line"
+	check "refused: ${line#\# }" refused
+done
+scenario bad '# runs: check; 5 s' '# runs: more; 5 s'
+check "two lines are refused" refused
+scenario bad '# runs: check; 5 s'
+chmod -x regress/e2e/x/bad
+check "a scenario that cannot be executed is refused" refused
+done_testing
