@@ -14,9 +14,11 @@ git rev-parse -q --verify "$since^{commit}" >/dev/null || {
 new() { # PATTERN...
 	git diff --name-only --diff-filter=d $since -- "$@"
 }
+# A C file that was only moved, or whose headers were, has no new code.
 tidy() {
 	export NODES=$nodes
-	new '*.c' | xargs -n 8 -P 2 sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
+	git diff -M -I'^#include' $since -- '*.c' | sed -n 's,^+++ b/,,p' |
+	    xargs -r -n 8 -P 2 sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
 }
 check "clang-tidy has nothing to say of what is new" tidy
 for f in $(new regress dist .ci); do
