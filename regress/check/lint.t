@@ -17,7 +17,8 @@ new() { # PATTERN...
 # A C file that was only moved, or whose headers were, has no new code.
 tidy() {
 	export NODES=$nodes
-	git diff -M -I'^#include' $since -- '*.c' | sed -n 's,^+++ b/,,p' |
+	git diff -M -I'^#include' --dst-prefix=b/ $since -- '*.c' |
+	    sed -n 's,^+++ b/,,p' |
 	    xargs -r -n 8 -P 2 sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
 }
 check "clang-tidy has nothing to say of what is new" tidy
