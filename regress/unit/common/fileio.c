@@ -1,6 +1,6 @@
 /*
  * Reading and writing small files. Only regular files are read, and a new file
- * replaces the old one completely or not at all. test_state.c and priv_hosts.c
+ * replaces the old one completely or not at all. state/state.c and priv/hosts.c
  * test a full disk.
  */
 #include <setjmp.h>

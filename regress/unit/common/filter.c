@@ -1,7 +1,7 @@
 /*
  * The mechanism of both sandboxes, tried from inside: what a system call filter
  * and a Landlock ruleset refuse. The list of each process is tested in
- * priv_sandbox.c and test_sandbox.c.
+ * priv/sandbox.c and gossip/sandbox.c.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /*
  * How a mesh finds lost members again, in virtual time: which members are
  * remembered and tried, also after a restart, and what a member without others
- * logs. test_failed_members.c and test_seeds.c test how often they are tried.
+ * logs. failed_members.c and seeds.c test how often they are tried.
  */
 #include "regress/unit/rig/mesh.h"
 

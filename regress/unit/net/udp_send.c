@@ -1,6 +1,6 @@
 /*
  * Many packets at once in both directions: none is lost, cut or replaced by
- * another. test_net.c tests single packets.
+ * another. sockets.c tests single packets.
  */
 #include "regress/unit/rig/net.h"
 

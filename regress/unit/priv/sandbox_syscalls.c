@@ -1,6 +1,6 @@
 /*
  * wesher-priv's system call filters for other architectures, in readable form,
- * compared with the reviewed files. test_sandbox_syscalls.c does the same for
+ * compared with the reviewed files. gossip/sandbox_syscalls.c does the same for
  * the gossip process.
  */
 #include <setjmp.h>

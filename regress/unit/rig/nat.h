@@ -2,7 +2,7 @@
 #define REGRESS_INSIDE_RIG_H
 
 /*
- * More of mesh_rig.h: the test also plays the members that tell this host whether
+ * More of mesh.h: the test also plays the members that tell this host whether
  * others reach it, and its router, which lets their calls in or not.
  */
 #include "regress/unit/rig/mesh.h"
