@@ -221,6 +221,16 @@ $(T_SIM): $(O)/sim/%: $(O)/obj/regress/sim/exp_%.o $(SIM_LIB) $(A_WESHER) \
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_PRIV)
 
+$(O)/completions: $(O)/obj/dist/completions/generate.o $(A_WESHER) $(A_COMMON)
+	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER)
+
+# After a change to the tables of commands and options; commit the result.
+completions: $(O)/completions
+	@for c in bash:wesher.bash zsh:_wesher fish:wesher.fish; do \
+		file=dist/completions/$${c#*:}; \
+		$< $${c%:*} <$$file >$<.new && cp $<.new $$file || exit 1; \
+	done
+
 bench-programs: $(T_BENCH)
 
 sim-programs: $(T_SIM)
@@ -230,7 +240,7 @@ e2e-programs: $(T_E2E)
 unit-programs: $(T_PRIV) $(T_WESHER)
 
 test-programs: unit-programs fuzz-programs bench-programs sim-programs \
-	$(T_E2E) $(T_INTEROP)
+	$(T_E2E) $(T_INTEROP) $(O)/completions
 
 # What a fresh Debian lacks; quick and offline when nothing is missing.
 deps:
@@ -365,7 +375,7 @@ tidy:
 	$(CLANG_TIDY) --quiet $(FILES) -- $(ALL_CPPFLAGS) -std=c11 \
 	    -Xclang -analyzer-config -Xclang max-nodes=$(NODES)
 
-C_FILES = $(shell find common priv wesher regress -name "*.[ch]")
+C_FILES = $(shell find common priv wesher regress dist -name "*.[ch]")
 
 clean:
 	rm -rf build build-* $(O)
@@ -374,5 +384,5 @@ clean:
 
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
 	sim-programs deps check check-more check-long fuzz cov memcheck bench sim cross demo \
-	install dist spec deb format format-check tidy clean
+	completions install dist spec deb format format-check tidy clean
 .SECONDARY:

@@ -1,134 +1,142 @@
 # bash completion for wesher(8): commands, options, values.
 
-# What an option's value may be; nothing for free text.
-_wesher_values() {
-	case $1 in
-	--log-level)
-		COMPREPLY=($(compgen -W "debug info warn error" -- "$2"))
-		;;
-	--interface)
-		local sock meshes=""
-		for sock in /run/wesher/*.sock; do
-			[[ -S $sock ]] || continue
-			sock=${sock##*/}
-			meshes+=" ${sock%.sock}"
-		done
-		COMPREPLY=($(compgen -W "${meshes:- wgoverlay}" -- "$2"))
-		;;
-	--bind-iface)
-		local dev devs=""
-		for dev in /sys/class/net/*; do
-			devs+=" ${dev##*/}"
-		done
-		COMPREPLY=($(compgen -W "$devs" -- "$2"))
-		;;
-	--admission)
-		COMPREPLY=($(compgen -W "off warn require" -- "$2"))
-		;;
-	--cluster-key-file | --invitation-file | --admin-file | \
-		--passphrase-file | --priv)
-		compopt -o filenames 2>/dev/null
-		mapfile -t COMPREPLY < <(compgen -f -- "$2")
-		;;
-	--join)
-		local head=""
-		[[ $2 == *,* ]] && head=${2%,*},
-		COMPREPLY=($(compgen -P "$head" -A hostname -- "${2##*,}"))
-		;;
-	--metrics)
-		COMPREPLY=($(compgen -W "127.0.0.1:9946 unix:" -- "$2"))
-		;;
-	--user)
-		COMPREPLY=($(compgen -u -- "$2"))
-		;;
-	esac
+# BEGIN of the part that `make completions` generates
+declare -gA _wesher_options=(
+	[agent]=' --cluster-key --cluster-key-file --invitation-file --join --init --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --metrics --log-level --debug --user --priv --version --help'
+	[leave]=' --interface --no-etc-hosts --priv --help'
+	[status]=' --graph --json --verbose --watch --interface --user --help'
+	[monitor]=' --json --interface --user --help'
+	[check]=' --json --interface --user --help'
+	[join]=' --interface --user --help'
+	[forget]=' --interface --user --help'
+	[log-level]=' --interface --user --help'
+	[key]=' --generate --rotate --now --new-wireguard --interface --user --priv --help'
+	[admin]=' --admin-file --passphrase-file --help'
+	[invite]=' --admin-file --passphrase-file --interface --user --help'
+	[expel]=' --admin-file --passphrase-file --interface --user --help'
+	[request]=' --interface --user --help'
+	[admit]=' --admin-file --passphrase-file --help'
+	[admitted]=' --interface --user --help'
+	[help]=' --help'
+)
+declare -gA _wesher_values=(
+	[status]='@members'
+	[check]='@hosts'
+	[join]='@hosts'
+	[forget]='@members'
+	[log-level]='debug info warn error'
+	[admin]='new'
+	[expel]='@members'
+	[help]='@commands'
+	[--admin-file]='@files'
+	[--passphrase-file]='@files'
+	[--cluster-key]=''
+	[--cluster-key-file]='@files'
+	[--invitation-file]='@files'
+	[--join]='@hosts'
+	[--bind-addr]=''
+	[--bind-iface]='@devices'
+	[--advertise-addr]=''
+	[--cluster-port]=''
+	[--wireguard-port]=''
+	[--overlay-net]=''
+	[--overlay-addr]=''
+	[--interface]='@meshes'
+	[--mtu]='auto'
+	[--keepalive]=''
+	[--hold-down]=''
+	[--forget-after]=''
+	[--hosts-domain]=''
+	[--admin-key]=''
+	[--admission]='off warn require'
+	[--relay]=''
+	[--relay-rate]=''
+	[--metrics]='127.0.0.1:9946 unix:'
+	[--log-level]='debug info warn error'
+	[--user]='@users'
+	[--priv]='@files'
+)
+# END
+
+# The functions for values that begin with @. $1 is the word so far.
+_wesher_commands() {
+	mapfile -t COMPREPLY < <(compgen -W "daemon ${!_wesher_options[*]}" -- "$1")
+}
+
+_wesher_devices() {
+	local devices=(/sys/class/net/*)
+	mapfile -t COMPREPLY < <(compgen -W '"${devices[@]##*/}"' -- "$1")
+}
+
+_wesher_files() {
+	compopt -o filenames 2>/dev/null
+	mapfile -t COMPREPLY < <(compgen -f -- "$1")
+}
+
+_wesher_hosts() {
+	local head=""
+	[[ $1 == *,* ]] && head=${1%,*},
+	mapfile -t COMPREPLY < <(compgen -P "$head" -A hostname -- "${1##*,}")
+}
+
+# Other hosts choose their names, so only plain ones get near the shell.
+_wesher_members() {
+	local names
+	names=$("${COMP_WORDS[0]}" status --json ${interface:+--interface "$interface"} \
+		2>/dev/null | LC_ALL=C sed -n 's/^ *"name": "\([[:alnum:]][[:alnum:]._-]*\)",$/\1/p')
+	mapfile -t COMPREPLY < <(compgen -W "$names" -- "$1")
+}
+
+_wesher_meshes() {
+	local sock meshes=""
+	for sock in /run/wesher/*.sock; do
+		[[ -S $sock ]] || continue
+		sock=${sock##*/}
+		meshes+=" ${sock%.sock}"
+	done
+	mapfile -t COMPREPLY < <(compgen -W "${meshes:- wgoverlay}" -- "$1")
+}
+
+_wesher_users() {
+	mapfile -t COMPREPLY < <(compgen -u -- "$1")
+}
+
+_wesher_offer() { # VALUES WORD
+	if [[ $1 == @* ]]; then
+		"_wesher_${1#@}" "$2"
+	else
+		mapfile -t COMPREPLY < <(compgen -W "$1" -- "$2")
+	fi
 }
 
 _wesher() {
-	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
-	local signs="--admin-file --passphrase-file"
-	local starts="--cluster-key --cluster-key-file --join --bind-addr
-		--bind-iface --advertise-addr --cluster-port --wireguard-port
-		--overlay-net --overlay-addr --interface --mtu --keepalive
-		--hold-down --forget-after --hosts-domain --relay --relay-rate
-		--admin-key --admission --invitation-file --metrics --log-level
-		--user --priv"
-	local values="$starts $signs"
-	local agent="$starts --init --keep-interface --no-etc-hosts
-		--allow-static --exclusive-net"
-	local every="--debug --version --help"
-	local named="--interface --log-level --user"
-	local word command="" skip="" i
+	local cur=${COMP_WORDS[COMP_CWORD]}
+	local word option="" interface="" operands=()
 
 	COMPREPLY=()
-	# "--option=value" comes in three words, "=" being one of them.
-	if [[ $cur == "=" ]]; then
-		cur=
-	elif [[ $prev == "=" ]]; then
-		prev=${COMP_WORDS[COMP_CWORD - 2]}
-	fi
-	if [[ $prev == --* && " ${values//[$'\n\t']/ } " == *" $prev "* ]]; then
-		_wesher_values "$prev" "$cur"
-		return
-	fi
-	for ((i = 1; i < COMP_CWORD; i++)); do
-		word=${COMP_WORDS[i]}
-		if [[ $word == "=" ]]; then
-			skip=1
-		elif [[ -n $skip ]]; then
-			skip=
-		elif [[ " ${values//[$'\n\t']/ } " == *" $word "* ]]; then
-			skip=1
-			[[ ${COMP_WORDS[i + 1]} == "=" ]] && skip=
-		elif [[ $word != -* && -z $command ]]; then
-			command=$word
+	# "--option=value" and "host:port" come in three words each.
+	[[ $cur == "=" ]] && cur=
+	for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+		if [[ $word =~ ^[=:]+$ ]]; then
+			option=${option:-other}
+		elif [[ -n $option ]]; then
+			[[ $option == --interface ]] && interface=$word
+			option=
+		elif [[ $word == --* && -n ${_wesher_values[$word]+set} ]]; then
+			option=$word
+		elif [[ $word != -* ]]; then
+			operands+=("$word")
 		fi
 	done
-	if [[ $cur != -* ]]; then
-		[[ -n $command ]] ||
-			COMPREPLY=($(compgen -W "agent status monitor check
-				key leave forget join log-level admin invite expel
-				request admit admitted" -- "$cur"))
-		case $command in
-		admin)
-			COMPREPLY=($(compgen -W "new" -- "$cur"))
-			;;
-		log-level | join)
-			_wesher_values "--$command" "$cur"
-			;;
-		check)
-			_wesher_values --join "$cur"
-			;;
-		esac
-		return
+	if [[ -n $option ]]; then
+		_wesher_offer "${_wesher_values[$option]-}" "$cur"
+	elif [[ $cur == -* ]]; then
+		_wesher_offer "${_wesher_options[${operands[0]:-agent}]-}" "$cur"
+	elif ((${#operands[@]} == 0)); then
+		_wesher_offer "${!_wesher_options[*]}" "$cur"
+	elif ((${#operands[@]} == 1)); then
+		_wesher_offer "${_wesher_values[${operands[0]}]-}" "$cur"
 	fi
-	case ${command:-agent} in
-	agent)
-		COMPREPLY=($(compgen -W "$agent $every" -- "$cur"))
-		;;
-	status)
-		COMPREPLY=($(compgen -W "--json --watch --graph $named $every" \
-			-- "$cur"))
-		;;
-	monitor | check)
-		COMPREPLY=($(compgen -W "--json $named $every" -- "$cur"))
-		;;
-	admin | admit | invite | expel)
-		COMPREPLY=($(compgen -W "$signs $named $every" -- "$cur"))
-		;;
-	forget | join | log-level | request | admitted)
-		COMPREPLY=($(compgen -W "$named $every" -- "$cur"))
-		;;
-	key)
-		COMPREPLY=($(compgen -W "--generate --rotate --now --new-wireguard
-			--priv $named
-			$every" -- "$cur"))
-		;;
-	leave)
-		COMPREPLY=($(compgen -W "--no-etc-hosts --priv $named $every" \
-			-- "$cur"))
-		;;
-	esac
 }
 
 complete -F _wesher wesher

@@ -1,11 +1,136 @@
 # fish completion for wesher(8): commands, options, values.
 
-function __wesher_meshes
-    set -l socks /run/wesher/*.sock
-    test (count $socks) -gt 0; or echo wgoverlay
-    for sock in $socks
-        string replace -r '.*/(.*)\.sock$' '$1' -- $sock
+complete -c wesher -f
+
+# BEGIN of the part that `make completions` generates
+set -g __wesher_names agent leave status monitor check join forget log-level key admin invite expel request admit admitted help
+set -g __wesher_valued \
+    --admin-file \
+    --passphrase-file \
+    --cluster-key \
+    --cluster-key-file \
+    --invitation-file \
+    --join \
+    --bind-addr \
+    --bind-iface \
+    --advertise-addr \
+    --cluster-port \
+    --wireguard-port \
+    --overlay-net \
+    --overlay-addr \
+    --interface \
+    --mtu \
+    --keepalive \
+    --hold-down \
+    --forget-after \
+    --hosts-domain \
+    --admin-key \
+    --admission \
+    --relay \
+    --relay-rate \
+    --metrics \
+    --log-level \
+    --user \
+    --priv
+complete -c wesher -n __wesher_after -a agent -d 'start the daemon (the default command)'
+complete -c wesher -n __wesher_after -a leave -d 'leave the mesh and end the daemon'
+complete -c wesher -n __wesher_after -a status -d 'show the members and their tunnels'
+complete -c wesher -n '__wesher_after status' -a '(__wesher_members)'
+complete -c wesher -n __wesher_after -a monitor -d 'print events as they happen'
+complete -c wesher -n __wesher_after -a check -d 'test the ports between this host and another'
+complete -c wesher -n '__wesher_after check' -a '(__wesher_hosts)'
+complete -c wesher -n __wesher_after -a join -d 'join one more host'
+complete -c wesher -n '__wesher_after join' -a '(__wesher_hosts)'
+complete -c wesher -n __wesher_after -a forget -d 'remove a member that failed or left'
+complete -c wesher -n '__wesher_after forget' -a '(__wesher_members)'
+complete -c wesher -n __wesher_after -a log-level -d 'change the daemon'\''s log level'
+complete -c wesher -n '__wesher_after log-level' -a 'debug info warn error'
+complete -c wesher -n __wesher_after -a key -d 'print, generate or replace the cluster key'
+complete -c wesher -n __wesher_after -a admin -d 'make an administrator'\''s key'
+complete -c wesher -n '__wesher_after admin' -a 'new'
+complete -c wesher -n __wesher_after -a invite -d 'invite and admit a new host'
+complete -c wesher -n __wesher_after -a expel -d 'end the admission of a member'
+complete -c wesher -n '__wesher_after expel' -a '(__wesher_members)'
+complete -c wesher -n __wesher_after -a request -d 'print this host'\''s request for admission'
+complete -c wesher -n __wesher_after -a admit -d 'sign requests for admission'
+complete -c wesher -n __wesher_after -a admitted -d 'install this host'\''s signed admission'
+complete -c wesher -n __wesher_after -a help -d 'explain a command and its options'
+complete -c wesher -n '__wesher_after help' -a '(__wesher_commands)'
+complete -c wesher -n '__wesher_is status' -l graph -d 'print a graph for Graphviz'
+complete -c wesher -n '__wesher_is status monitor check' -l json -d 'print JSON, for scripts'
+complete -c wesher -n '__wesher_is status' -l verbose -d 'also show this host'\''s keys, sandbox and counters'
+complete -c wesher -n '__wesher_is status' -l watch -d 'refresh every two seconds'
+complete -c wesher -n '__wesher_is key' -l generate -d 'print a new random key, and change nothing'
+complete -c wesher -n '__wesher_is key' -l rotate -d 'replace the cluster key on all members'
+complete -c wesher -n '__wesher_is key' -l now -d 'with --rotate, refuse the old keys after about 30 seconds'
+complete -c wesher -n '__wesher_is key' -l new-wireguard -d 'create a new WireGuard key for the next start'
+complete -c wesher -n '__wesher_is admin invite expel admit' -l admin-file -r -F -d 'the administrator'\''s key (/etc/wesher/admin.key)'
+complete -c wesher -n '__wesher_is admin invite expel admit' -l passphrase-file -r -F -d 'read the key'\''s passphrase from a file (ask on the terminal)'
+complete -c wesher -n '__wesher_is agent' -l cluster-key -x -d 'cluster key, 32 bytes in base64 (the saved key)'
+complete -c wesher -n '__wesher_is agent' -l cluster-key-file -r -F -d 'read the cluster key from a file, or standard input (-)'
+complete -c wesher -n '__wesher_is agent' -l invitation-file -r -F -d 'start with the invitation from wesher invite'
+complete -c wesher -n '__wesher_is agent' -l join -x -a '(__wesher_hosts)' -d 'members to join: HOST, HOST:PORT or [V6]:PORT'
+complete -c wesher -n '__wesher_is agent' -l init -d 'discard the saved members and keys'
+complete -c wesher -n '__wesher_is agent' -l bind-addr -x -d 'address for gossip (all)'
+complete -c wesher -n '__wesher_is agent' -l bind-iface -x -a '(__wesher_devices)' -d 'network interface for gossip (all)'
+complete -c wesher -n '__wesher_is agent' -l advertise-addr -x -d 'address to announce (found automatically)'
+complete -c wesher -n '__wesher_is agent' -l cluster-port -x -d 'port for gossip, UDP and TCP (7946)'
+complete -c wesher -n '__wesher_is agent' -l wireguard-port -x -d 'port for the tunnels, UDP (51820)'
+complete -c wesher -n '__wesher_is agent' -l overlay-net -x -d 'network of the overlay addresses (10.0.0.0/8)'
+complete -c wesher -n '__wesher_is agent' -l exclusive-net -d 'make the overlay network unreachable outside of the tunnels'
+complete -c wesher -n '__wesher_is agent' -l overlay-addr -x -d 'fixed overlay address (derived from the host name)'
+complete -c wesher -n '__wesher_is agent leave status monitor check join forget log-level key invite expel request admitted' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
+complete -c wesher -n '__wesher_is agent' -l mtu -x -a 'auto' -d 'MTU of the interface (auto: as the default route allows)'
+complete -c wesher -n '__wesher_is agent' -l keepalive -x -d 'interval of WireGuard'\''s keepalives (0: off)'
+complete -c wesher -n '__wesher_is agent' -l hold-down -x -d 'how long to keep the working tunnel of a member that failed or left (10m)'
+complete -c wesher -n '__wesher_is agent' -l forget-after -x -d 'how long to retry a failed member (72h)'
+complete -c wesher -n '__wesher_is agent' -l keep-interface -d 'on SIGTERM, keep interface and tunnels'
+complete -c wesher -n '__wesher_is agent leave' -l no-etc-hosts -d 'do not change /etc/hosts'
+complete -c wesher -n '__wesher_is agent' -l hosts-domain -x -d 'more domains that members'\'' names in /etc/hosts may have (this host'\''s domain)'
+complete -c wesher -n '__wesher_is agent' -l allow-static -d 'accept members that have a fixed overlay address'
+complete -c wesher -n '__wesher_is agent' -l admin-key -x -d 'public keys of the administrators'
+complete -c wesher -n '__wesher_is agent' -l admission -x -a 'off warn require' -d 'off, warn or require: how to treat hosts that are not admitted (require with --admin-key, else off)'
+complete -c wesher -n '__wesher_is agent' -l relay -x -d 'UDP ports at which to relay tunnels that find no direct path, like 51900-51949 (off)'
+complete -c wesher -n '__wesher_is agent' -l relay-rate -x -d 'limit of all relayed tunnels, in Mbit/s (100)'
+complete -c wesher -n '__wesher_is agent' -l metrics -x -a '127.0.0.1:9946 unix:' -d 'serve metrics at ADDR:PORT or unix:PATH (off)'
+complete -c wesher -n '__wesher_is agent' -l log-level -x -a 'debug info warn error' -d 'debug, info, warn or error (warn)'
+complete -c wesher -n '__wesher_is agent' -l debug -s d -d 'stay in the foreground, log at level debug'
+complete -c wesher -n '__wesher_is agent status monitor check join forget log-level key invite expel request admitted' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
+complete -c wesher -n '__wesher_is agent leave key' -l priv -r -F -d 'wesher-priv to run, for developers'
+complete -c wesher -n '__wesher_is agent' -l version -d 'print the version'
+complete -c wesher -n '__wesher_is agent leave status monitor check join forget log-level key admin invite expel request admit admitted help' -l help -s h -d 'print the help'
+# END
+
+# The command and its operands so far. The value of an option may read like a
+# command.
+function __wesher_operands
+    set -l skip no
+    for word in (commandline -opc)[2..]
+        if test $skip = yes
+            set skip no
+        else if contains -- $word $__wesher_valued
+            set skip yes
+        else if not string match -q -- '-*' $word
+            echo $word
+        end
     end
+end
+
+# Is the command one of these?
+function __wesher_is
+    set -l words (__wesher_operands) agent
+    contains -- $words[1] $argv
+end
+
+# Are exactly these words there? Then the next one is the command or its operand.
+function __wesher_after
+    set -l words (__wesher_operands)
+    test "$words" = "$argv"
+end
+
+# The functions for values that begin with @.
+function __wesher_commands
+    printf '%s\n' daemon $__wesher_names
 end
 
 function __wesher_devices
@@ -14,107 +139,27 @@ function __wesher_devices
     end
 end
 
-# The command that was typed, "agent" when none was: options' values may read
-# like one. With --any, whether there is one.
-function __wesher_command
-    set -l valued --cluster-key --cluster-key-file --join --bind-addr \
-        --bind-iface --advertise-addr --cluster-port --wireguard-port \
-        --overlay-net --overlay-addr --interface --mtu --keepalive \
-        --hold-down --forget-after --hosts-domain --relay --relay-rate \
-        --admin-key --admission --invitation-file --admin-file --passphrase-file \
-        --metrics --log-level --user --priv
-    set -l value no
-    for word in (commandline -opc)[2..]
-        if test $value = yes
-            set value no
-        else if contains -- $word $valued
-            set value yes
-        else if not string match -q -- '-*' $word
-            echo $word
-            return 0
-        end
+function __wesher_hosts
+    __fish_print_hostnames
+end
+
+# Other hosts choose their names, so only plain ones get near the shell.
+function __wesher_members
+    set -l words (commandline -opc)
+    set -l interface (string match -r -- '--interface[= ](\S+)' "$words")[2]
+    command -q -- $words[1]; or return
+    command $words[1] status --json --interface=$interface 2>/dev/null |
+        string replace -rf '^ *"name": "([A-Za-z0-9][A-Za-z0-9._-]*)",$' '$1'
+end
+
+function __wesher_meshes
+    set -l socks /run/wesher/*.sock
+    test (count $socks) -gt 0; or echo wgoverlay
+    for sock in $socks
+        string replace -r '.*/(.*)\.sock$' '$1' -- $sock
     end
-    contains -- --any $argv; and return 1
-    echo agent
 end
 
-function __wesher_is
-    contains -- (__wesher_command) $argv
+function __wesher_users
+    __fish_complete_users
 end
-
-set -l none "not __wesher_command --any >/dev/null"
-set -l agent "__wesher_is agent"
-set -l follows "__wesher_is monitor check"
-set -l looks "__wesher_is status"
-set -l keys "__wesher_is key"
-set -l leaves "__wesher_is leave"
-set -l signs "__wesher_is admin admit invite expel"
-
-complete -c wesher -f
-complete -c wesher -n $none -a agent -d "Start the daemon"
-complete -c wesher -n $none -a status -d "Show the members and their tunnels"
-complete -c wesher -n $none -a key -d "Print the cluster key"
-complete -c wesher -n $none -a leave -d "Leave the mesh"
-complete -c wesher -n $none -a monitor -d "Print events as they happen"
-complete -c wesher -n $none -a check -d "Test the ports between this host and another"
-complete -c wesher -n $none -a forget -d "Remove a failed or left member from the list"
-complete -c wesher -n $none -a join -d "Join one more host"
-complete -c wesher -n $none -a admin -d "Make a key that admits members"
-complete -c wesher -n $none -a invite -d "Print an invitation for a new host"
-complete -c wesher -n $none -a expel -d "End the admission of a member"
-complete -c wesher -n $none -a request -d "Print this host's line for admit"
-complete -c wesher -n $none -a admit -d "Sign the lines of request"
-complete -c wesher -n $none -a admitted -d "Take the line of admit"
-complete -c wesher -n "__wesher_is admin" -a new
-complete -c wesher -n $signs -l admin-file -r -F -d "The administrator's key"
-complete -c wesher -n $signs -l passphrase-file -r -F -d "Read its passphrase there"
-complete -c wesher -n $agent -l admin-key -x -d "Public keys of who admits members"
-complete -c wesher -n $agent -l admission -x -a "off warn require" -d "What hosts without admission get"
-complete -c wesher -n $agent -l invitation-file -r -F -d "Start with an invitation"
-complete -c wesher -n $none -a log-level -d "Change the log level"
-complete -c wesher -n "__wesher_is join check" -a "(__fish_print_hostnames)"
-complete -c wesher -n "__wesher_is log-level" -a "debug info warn error"
-
-complete -c wesher -l interface -x -a "(__wesher_meshes)" -d "WireGuard interface"
-complete -c wesher -l log-level -x -a "debug info warn error" -d "Log level"
-complete -c wesher -l debug -s d -d "Stay in the foreground, log to standard error"
-complete -c wesher -l user -x -a "(__fish_complete_users)" -d "Unprivileged user"
-complete -c wesher -l version -d "Print the version"
-complete -c wesher -l help -s h -d "List the options"
-
-complete -c wesher -n $agent -l cluster-key -x -d "Cluster key, 32 bytes in base64"
-complete -c wesher -n $agent -l cluster-key-file -r -F -d "File with the cluster key"
-complete -c wesher -n $agent -l join -x -a "(__fish_print_hostnames)" -d "Members to join"
-complete -c wesher -n $agent -l init -d "Discard the saved state"
-complete -c wesher -n $agent -l bind-addr -x -d "Address for gossip"
-complete -c wesher -n $agent -l bind-iface -x -a "(__wesher_devices)" -d "Interface for gossip"
-complete -c wesher -n $agent -l advertise-addr -x -d "Address announced to other members"
-complete -c wesher -n $agent -l cluster-port -x -d "UDP and TCP port for gossip"
-complete -c wesher -n $agent -l wireguard-port -x -d "UDP port for the tunnels"
-complete -c wesher -n $agent -l overlay-net -x -d "Network of the overlay addresses"
-complete -c wesher -n $agent -l overlay-addr -x -d "Fixed overlay address"
-complete -c wesher -n $agent -l mtu -x -d "MTU of the interface"
-complete -c wesher -n $agent -l keepalive -x -d "Persistent keepalive in seconds"
-complete -c wesher -n $agent -l hold-down -x -d "How long a working tunnel outlasts a failed member"
-complete -c wesher -n $agent -l forget-after -x -d "How long failed members are tried again"
-complete -c wesher -n $agent -l keep-interface -d "On SIGTERM, keep interface and tunnels"
-complete -c wesher -n $agent -l no-etc-hosts -d "Do not change /etc/hosts"
-complete -c wesher -n $agent -l hosts-domain -x -d "Domains of member names in /etc/hosts"
-complete -c wesher -n $agent -l exclusive-net -d "Only members have addresses in the overlay network"
-complete -c wesher -n $agent -l allow-static -d "Accept members with a fixed overlay address"
-complete -c wesher -n $agent -l relay -x -d "Relay tunnels of others at these UDP ports"
-complete -c wesher -n $agent -l relay-rate -x -d "Limit of all relayed tunnels in Mbit/s"
-complete -c wesher -n $agent -l metrics -x -a "127.0.0.1:9946 unix:" -d "Serve metrics for Prometheus at this address"
-complete -c wesher -n $agent -l priv -r -F -d "wesher-priv to run"
-
-complete -c wesher -n $looks -l json -d "Print JSON"
-complete -c wesher -n $looks -l watch -d "Refresh every two seconds"
-complete -c wesher -n $looks -l graph -d "Print a graph for Graphviz"
-complete -c wesher -n $follows -l json -d "Print JSON"
-complete -c wesher -n $keys -l generate -d "Print a new key"
-complete -c wesher -n $keys -l rotate -d "Replace the cluster key on all hosts"
-complete -c wesher -n $keys -l now -d "Refuse the old cluster keys after about 30 seconds"
-complete -c wesher -n $keys -l new-wireguard -d "Create a new WireGuard key"
-complete -c wesher -n $keys -l priv -r -F -d "wesher-priv to run"
-complete -c wesher -n $leaves -l no-etc-hosts -d "Do not change /etc/hosts"
-complete -c wesher -n $leaves -l priv -r -F -d "wesher-priv to run"

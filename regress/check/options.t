@@ -1,35 +1,103 @@
 #!/bin/sh
-# The options are the same set in --help, wesher(8) and the three completions,
-# and each shell, asked for a command's options, offers those that
-# the command takes, and the values that an option has.
+# The help of each command fits a terminal and has an example. The help and wesher(8)
+# have the same commands and options. The completions are current, and each shell
+# offers a command's options, their values and its operand.
 . "$(dirname "$0")/lib.sh"
 need bash
 need zsh
 need fish
 dir=dist/completions
 
-"$O/wesher" --help | sed -n 's/^  --\([a-z-]*\).*/\1/p' | sort >"$OUT/help"
-check "--help lists options" test -s "$OUT/help"
-same() { # FILE: the same lines as --help's
-	diff "$OUT/help" "$1"
-}
-sed -n 's/^\.It Fl -\([a-z-]*\).*/\1/p' man/wesher.8 | sort >"$OUT/man"
-check "wesher(8) has these" same "$OUT/man"
+# ---- the help
 
-check "bash: syntax" bash -n $dir/wesher.bash
-check "zsh: syntax" zsh -n $dir/_wesher
-check "fish: syntax" fish -n $dir/wesher.fish
+options_in() { # FILE
+	sed -n 's/^  \(--[a-z-]*\).*/\1/p' "$1" | sort -u
+}
+# The help needs neither valid variables nor a key.
+prints() { # FILE WORD...: exactly that, with status 0
+	file=$1
+	shift
+	WESHER_MTU=x WESHER_INTERFACE=/ WESHER_CLUSTER_KEY_FILE=/none \
+	    "$O/wesher" "$@" >"$OUT/printed" && diff "$file" "$OUT/printed"
+}
+is_help_of() { # COMMAND
+	prints "$OUT/help.$1" "$1" --help && prints "$OUT/help.$1" "$1" -h &&
+	    prints "$OUT/help.$1" --help "$1" && prints "$OUT/help.$1" help "$1" &&
+	    grep "^usage: wesher $1 " "$OUT/help.$1" &&
+	    grep -A 1 '^Example:' "$OUT/help.$1" | grep '^  wesher '
+}
+# --help ends the reading, so that the command is parsed and not run.
+example_parses() { # COMMAND
+	words=$(sed -n '/^Example:/{n; s/^  wesher //; s/ [<>].*//; p;}' "$OUT/help.$1")
+	"$O/wesher" $words --help
+}
+fails_with() { # TEXT WORD...: one line on standard error
+	text=$1
+	shift
+	! "$O/wesher" "$@" 2>"$OUT/error" && grep "$text" "$OUT/error" &&
+	    [ "$(wc -l <"$OUT/error")" -eq 1 ]
+}
+
+"$O/wesher" help >"$OUT/help.list"
+"$O/wesher" --help >"$OUT/help.bare"
+commands=$(sed '1,/^$/d; /^$/,$d' "$OUT/help.list" | cut -c 10- | cut -d ' ' -f 1)
+for c in $commands; do
+	"$O/wesher" help "$c" >"$OUT/help.$c"
+	options_in "$OUT/help.$c" >"$OUT/options.$c"
+	check "help of $c" is_help_of "$c"
+	check "its example is valid" example_parses "$c"
+done
+check "no line is wider than 80 columns" not grep '.\{81\}' "$OUT"/help.*
+check "help daemon" prints "$OUT/help.agent" help daemon
+check "help of two words" prints "$OUT/help.admin" help admin new
+check "--help behind two words" prints "$OUT/help.admin" admin new --help
+check "status has no option of the daemon" not grep -e --mtu "$OUT/help.status"
+options_in "$OUT/help.bare" >"$OUT/bare"
+check "--help lists the daemon's options" diff "$OUT/options.agent" "$OUT/bare"
+check "an unknown topic" fails_with 'help nothing: expected' help nothing
+
+sort -u "$OUT"/options.* >"$OUT/all"
+sed -n 's/^\.It Fl \(-[a-z-]*\).*/-\1/p' man/wesher.8 | sort >"$OUT/man"
+check "wesher(8) has the same options" diff "$OUT/all" "$OUT/man"
+printf '%s\n' $commands | sort >"$OUT/all"
+sed -n '/^\.Ss Commands/,/^\.Ss Options/s/^\.It Cm \([a-z-]*\).*/\1/p' man/wesher.8 |
+    sort >"$OUT/man"
+check "wesher(8) has the same commands" diff "$OUT/all" "$OUT/man"
+
+# ---- the completions
+
+is_current() { # SHELL FILE
+	"$O/completions" "$1" <"$2" >"$OUT/generated" && diff "$2" "$OUT/generated"
+}
+for pair in bash:wesher.bash zsh:_wesher fish:wesher.fish; do
+	s=${pair%:*} file=$dir/${pair#*:}
+	check "$s: current; else run make completions" is_current "$s" "$file"
+	check "$s: syntax" "$s" -n "$file"
+done
+
+# It stands in for a daemon with two meshes and a member with a hostile name.
+mkdir "$OUT/bin" "$OUT/files"
+touch "$OUT/files/key1" "$OUT/files/key2"
+cat >"$OUT/bin/wesher" <<'END'
+#!/bin/sh
+case $* in
+"status --json") printf '      "name": "%s",\n' db web '$(echo evil)' ;;
+"status --json --interface"?wglab) printf '      "name": "%s",\n' east west ;;
+esac
+END
+chmod +x "$OUT/bin/wesher"
+PATH=$OUT/bin:$PATH
 
 # What a shell offers behind a line: one word a line.
 ask_bash() { # LINE
-	bash --norc -c '. "$0"; COMP_WORDBREAKS=" ="
-	    read -ra COMP_WORDS <<<"${1//=/ = }"
+	bash --norc -c '. "$0"; line=${1//=/ = }
+	    read -ra COMP_WORDS <<<"${line//:/ : }"
 	    [[ $1 == *" " ]] && COMP_WORDS+=("")
 	    COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
 	    _wesher && printf "%s\n" "${COMPREPLY[@]}"' $dir/wesher.bash "$1"
 }
 ask_zsh() {
-	zsh -f regress/lib/zsh-complete $dir "$1" | perl -e '
+	zsh -f regress/lib/zsh-complete $dir "$1" "$OUT/zcompdump" | perl -e '
 		# The list is drawn below our line, then the cursor goes up.
 		undef $/;
 		my ($list) = <STDIN> =~ /\a.*?\e\[J(.*?)\e\[\d*A/s or exit;
@@ -42,18 +110,8 @@ ask_fish() {
 	    $dir/wesher.fish "$1" | cut -f 1 | sed 's/^--.*=//'
 }
 
-takes() { # COMMAND: what the table of options says
-	perl -0ne 'while (/\[O_\w+\] = \{"([a-z-]+)",(.*?)\},\n/gs) {
-		my ($name, $rest) = ($1, $2);
-		print "--$name\n" if $rest =~ /\bALL\b/ ||
-		    ($ENV{C} eq "AGENT" ? $rest =~ /\bAGENT\b/
-					: $rest =~ /IN\(CMD_$ENV{C}\)/) ||
-		    ($ENV{C} =~ /^(STATUS|MONITOR|CHECK)$/ && $rest =~ /\bREADS\b/) ||
-		    ($ENV{C} =~ /^(ADMIN|ADMIT|INVITE|EXPEL)$/ && $rest =~ /\bSIGNS\b/);
-	}' wesher/cli/option_table.c | sort
-}
 offers() { # SHELL LINE FILE: exactly the words of that file
-	"ask_$1" "$2" | sort -u >"$OUT/offered"
+	"ask_$1" "$2" | sed 's,.*/,,' | sort -u >"$OUT/offered"
 	diff "$3" "$OUT/offered"
 }
 says() { # SHELL LINE WORD...
@@ -63,35 +121,28 @@ says() { # SHELL LINE WORD...
 	offers "$how" "$line" "$OUT/wanted"
 }
 
-: >"$OUT/all"
-commands="agent status monitor check key leave forget join log-level admin invite
-    expel request admit admitted"
-for c in $commands; do
-	C=$(echo $c | tr "[:lower:]-" "[:upper:]_") takes >"$OUT/$c"
-	cat "$OUT/$c" >>"$OUT/all"
-done
-sort -u "$OUT/all" | sed 's/^--//' >"$OUT/table"
-check "the table of options was understood" same "$OUT/table"
-
 for s in bash zsh fish; do
 	for c in $commands; do
-		check "$s: options of $c" offers $s "wesher $c --" "$OUT/$c"
+		# Of a single option zsh shows no list.
+		[ "$c" = help ] || check "$s: options of $c" \
+		    offers $s "wesher $c --" "$OUT/options.$c"
 	done
 	check "$s: options without a command" offers $s "wesher --" \
-	    "$OUT/agent"
+	    "$OUT/options.agent"
 	check "$s: commands" says $s "wesher " $commands
+	check "$s: topics" says $s "wesher help " daemon $commands
 	check "$s: levels, as an operand" says $s "wesher log-level " \
 	    debug error info warn
 	check "$s: levels" says $s "wesher --log-level " debug error info warn
-	check "$s: levels behind =, and of a command" says $s \
-	    "wesher status --log-level=" debug error info warn
-done
-for s in bash fish; do
+	check "$s: values behind =" says $s "wesher agent --admission=" \
+	    off warn require
+	check "$s: files" says $s "wesher admit --admin-file $OUT/files/key" key1 key2
+	check "$s: members" says $s "wesher status " db web
+	check "$s: members of the chosen mesh" says $s \
+	    "wesher --interface wglab expel " east west
+	check "$s: behind a port" says $s "wesher --join a:1 --admi" \
+	    --admin-key --admission
 	check "$s: a value is no command" offers $s \
-	    "wesher --user status key --" "$OUT/key"
+	    "wesher --log-level status key --" "$OUT/options.key"
 done
-# It offers nothing twice.
-grep -v '^--user' "$OUT/key" >"$OUT/key.zsh"
-check "zsh: a value is no command" offers zsh \
-    "wesher --user status key --" "$OUT/key.zsh"
 done_testing
