@@ -38,9 +38,9 @@ HARDEN_P += -DSANDBOX_NO
 endif
 
 pc = $(shell $(PKG_CONFIG) $(1) $(2))
-LIBS_COMMON = libbsd-overlay libsodium libseccomp
+LIBS_COMMON = libbsd-overlay libsodium
 LIBS_PRIV = $(LIBS_COMMON) libmnl
-LIBS_WESHER = $(LIBS_COMMON) libevent_core jansson
+LIBS_WESHER = $(LIBS_COMMON) libseccomp libevent_core jansson
 # Asked once, and only when something is compiled: `make deps` may come first.
 once = $(eval $(1) := $(2))$($(1))
 PC_CFLAGS = $(call once,PC_CFLAGS,$(call pc,--cflags,$(LIBS_PRIV) $(LIBS_WESHER)))
@@ -61,7 +61,7 @@ A_PRIV = $(O)/libpriv.a
 A_WESHER = $(O)/libwesher.a
 
 # Unit tests: each C file is one cmocka program that speaks TAP. Those of
-# regress/unit/priv link libpriv, the others libwesher.
+# regress/unit/priv link libpriv first, the others libwesher.
 UNIT := $(wildcard regress/unit/*/*.c)
 unit = $(patsubst regress/%.c,$(O)/%,$(1))
 including = $(call unit,$(shell grep -lE 'include "regress/($(1))' $(UNIT)))
@@ -77,7 +77,7 @@ $(T_OOM): ALL_LDFLAGS += -Wl,--wrap=malloc -Wl,--wrap=calloc \
 
 # Tools of the scenarios, one file each.
 T_E2E = $(patsubst regress/e2e/%.c,$(O)/e2e/%,$(wildcard regress/e2e/*.c)) \
-	$(O)/e2e/shift.so $(O)/e2e/hostile
+	$(O)/e2e/shift.so $(O)/e2e/hostile $(O)/e2e/launch
 
 # Members of ours and of the original for the tests of their interoperation;
 # the latter where Debian's Go and its memberlist are.
@@ -138,9 +138,10 @@ $(O)/wesher: $(O)/obj/wesher/main.o $(A_WESHER) $(A_COMMON)
 $(O)/wesher-priv: $(O)/obj/priv/main.o $(A_PRIV) $(A_COMMON)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV)
 
-$(T_PRIV): $(O)/unit/%: $(O)/obj/regress/unit/%.o $(A_PRIV) $(A_COMMON)
+$(T_PRIV): $(O)/unit/%: $(O)/obj/regress/unit/%.o $(A_PRIV) $(A_WESHER) \
+    $(A_COMMON)
 	@mkdir -p $(@D)
-	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV) $(LD_TEST)
+	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV) $(LD_WESHER) $(LD_TEST)
 
 $(filter-out $(T_HOSTS),$(T_WESHER)): $(O)/unit/%: \
     $(O)/obj/regress/unit/%.o $(A_WESHER) $(A_PRIV) $(A_COMMON)
@@ -177,12 +178,16 @@ $(O)/e2e/%.so: regress/preload/%.c
 	@mkdir -p $(@D)
 	$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) -fPIC -shared -o $@ $<
 
-# What takes the gossip process's place.
+# What takes the gossip process's place, and what starts a daemon with it.
+$(O)/e2e/launch: $(O)/obj/regress/priv/launch.o $(A_WESHER) $(A_COMMON)
+	@mkdir -p $(@D)
+	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER)
+
 $(O)/e2e/hostile: $(O)/obj/regress/priv/hostile.o $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV)
 
-$(filter-out %.so %/ask %/forger %/hostile,$(T_E2E)): $(O)/e2e/%: $(O)/obj/regress/e2e/%.o
+$(filter-out %.so %/ask %/forger %/hostile %/launch,$(T_E2E)): $(O)/e2e/%: $(O)/obj/regress/e2e/%.o
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^
 

@@ -11,7 +11,7 @@
 
 /*
  * The operator's options. `wesher` writes them into a sealed memfd for the gossip
- * process; wesher-priv gets its part as arguments, and never reads the key.
+ * process; wesher-priv gets its part, without the key, in struct policy.
  */
 #define CLUSTER_KEY_LEN	 32
 #define CONF_KEYS	 4
@@ -38,6 +38,13 @@
 struct conf_relay {
 	uint16_t first, last; /* its ports; 0: relay nothing */
 	uint32_t rate; /* Mbit/s of all pairs */
+};
+
+/* The TCP ports that the gossip process connects to, each once: the cluster port,
+ * then those of --join. */
+#define CONF_PORTS (CONF_JOIN + 1)
+struct conf_ports {
+	uint16_t n, port[CONF_PORTS];
 };
 
 /* What a host needs to be a member, besides the cluster key. */

@@ -1,5 +1,5 @@
 /*
- * System call filters for both processes. libseccomp writes the program, and
+ * System call filters for all processes. libseccomp writes the program, and
  * this file puts a few instructions before it. libseccomp knows one action for
  * all calls that are not listed, but a call that is newer than libseccomp must
  * fail with ENOSYS instead of killing: a libc tries it and falls back.
@@ -297,6 +297,17 @@ filter_load(struct filter_program *p)
 		err = -errno;
 	(void)munmap(p, sizeof(*p));
 	return err;
+}
+
+int
+filter_take(struct filter_program *p, struct sock_filter *out, size_t max)
+{
+	const int n = p->len <= max ? p->len : -E2BIG;
+
+	if (n > 0)
+		memcpy(out, p->ins, p->len * sizeof(*out));
+	(void)munmap(p, sizeof(*p));
+	return n;
 }
 
 int

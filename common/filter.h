@@ -1,6 +1,7 @@
 #ifndef COMMON_FILTER_H
 #define COMMON_FILTER_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 #include <seccomp.h>
@@ -69,6 +70,10 @@ int filter_make(struct filter_program **out,
 /* Load the filter into this process, for good. no_new_privs must be set. 0, or
  * -errno and there is no filter. */
 int filter_load(struct filter_program *p);
+/* Copy the instructions for a different program to load, and free p. Returns their
+ * number, or -E2BIG. */
+struct sock_filter;
+int filter_take(struct filter_program *p, struct sock_filter *out, size_t max);
 /* Write the filter to fd in libseccomp's readable form. 0 or -errno. */
 int filter_pfc(struct filter *f, int fd);
 

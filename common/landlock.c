@@ -1,5 +1,5 @@
 /*
- * Landlock for both processes. The constants are here because the headers of a
+ * Landlock for all processes. The constants are here because the headers of a
  * distribution may be older than its kernel. Rules that a kernel does not know
  * are left out.
  */
@@ -125,19 +125,32 @@ add_rules(int rules, const struct ruleset *rs, const struct landlock_rules *b)
 }
 
 int
+landlock_ruleset(int abi, const struct landlock_rules *b)
+{
+	/* Old kernels have a shorter struct and accept zeros behind it. */
+	const struct ruleset rs = handled(abi, b);
+	int fd = (int)syscall(SYS_landlock_create_ruleset, &rs, sizeof(rs), 0);
+	int err;
+
+	if (fd == -1)
+		return -errno;
+	if (add_rules(fd, &rs, b) == 0)
+		return fd;
+	err = -errno;
+	close(fd);
+	return err;
+}
+
+int
 landlock_enter(int abi, const struct landlock_rules *b)
 {
-	const struct ruleset rs = handled(abi, b);
-	/* Old kernels have a shorter struct and accept zeros behind it. */
 	int fd, err = 0;
 
 	if (abi <= 0)
 		return 0;
-	fd = (int)syscall(SYS_landlock_create_ruleset, &rs, sizeof(rs), 0);
-	if (fd == -1)
-		return -errno;
-	if (add_rules(fd, &rs, b) == -1 ||
-	    syscall(SYS_landlock_restrict_self, fd, 0) == -1)
+	if ((fd = landlock_ruleset(abi, b)) < 0)
+		return fd;
+	if (syscall(SYS_landlock_restrict_self, fd, 0) == -1)
 		err = -errno;
 	close(fd);
 	return err;

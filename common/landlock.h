@@ -36,6 +36,8 @@ struct landlock_rules {
 
 /* The Landlock ABI of the kernel; 0 if it has none or does not use it. */
 int landlock_abi(void);
+/* Make the rules without applying them; abi > 0. A descriptor, or -errno. */
+int landlock_ruleset(int abi, const struct landlock_rules *b);
 /* Restrict this process for good, as far as the ABI can; 0 does nothing.
  * no_new_privs must be set. Open descriptors are not affected. 0 or -errno. */
 int landlock_enter(int abi, const struct landlock_rules *b);

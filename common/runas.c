@@ -3,7 +3,6 @@
  * anything from the network or from a file that this user can write, and so
  * does the gossip process between fork and exec.
  */
-#include <sys/auxv.h>
 #include <sys/types.h>
 
 #include <errno.h>
@@ -57,11 +56,4 @@ runas_ids(const struct runas *as)
 	    setresgid(as->gid, as->gid, as->gid) == -1)
 		return -1;
 	return setresuid(as->uid, as->uid, as->uid);
-}
-
-int
-runas_elevated(void)
-{
-	return getauxval(AT_SECURE) != 0 || getuid() != geteuid() ||
-	       getgid() != getegid();
 }

@@ -1,9 +1,11 @@
 #ifndef COMMON_RUNAS_H
 #define COMMON_RUNAS_H
 
+#include <sys/auxv.h>
 #include <sys/types.h>
 
 #include <stddef.h>
+#include <unistd.h>
 
 /* The unprivileged user. */
 struct runas {
@@ -23,6 +25,11 @@ int runas_ids(const struct runas *as);
 
 /* Is this process set-user-ID, or has its file capabilities? Then any user
  * could have chosen the options. */
-int runas_elevated(void);
+static inline int
+runas_elevated(void)
+{
+	return getauxval(AT_SECURE) != 0 || getuid() != geteuid() ||
+	       getgid() != getegid();
+}
 
 #endif

@@ -1,4 +1,4 @@
-/* The IP sockets at which the gossip process listens. wesher-priv makes them at the
+/* The IP sockets at which the gossip process listens. The command makes them at the
  * start, and the gossip process again if their interface is replaced. */
 #include <sys/socket.h>
 

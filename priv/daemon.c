@@ -1,14 +1,6 @@
-/*
- * Descriptors, signals and the way into the background. Unlike with daemon(3),
- * the front process waits, and its exit status tells whether the start
- * succeeded. After daemon_fork() nothing here needs a privilege.
- */
-#include <sys/signalfd.h>
+/* Ends the start for the front process, and logs the end of the gossip process. */
 #include <sys/wait.h>
 
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <unistd.h>
 
 #include "priv/daemon.h"
@@ -17,41 +9,10 @@
 static int readyfd = -1, nullfd = -1;
 
 void
-daemon_fds(int *a, int *b)
+daemon_use(int front, int null)
 {
-	int fd, ca, cb;
-
-	while ((fd = open("/dev/null", O_RDWR)) != -1 && fd <= 2)
-		;
-	close(fd);
-	ca = fcntl(*a, F_DUPFD_CLOEXEC, 64);
-	cb = fcntl(*b, F_DUPFD_CLOEXEC, 64);
-	if (ca == -1 || cb == -1)
-		fatal("--conf-fd, --gossip-fd");
-	if ((*a = dup3(ca, 3, O_CLOEXEC)) == -1 ||
-	    (*b = dup3(cb, 4, O_CLOEXEC)) == -1)
-		fatal("descriptors");
-	closefrom(5);
-}
-
-int
-daemon_signals(void)
-{
-	sigset_t set;
-	int fd;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
-	sigaddset(&set, SIGCHLD);
-	(void)signal(SIGPIPE, SIG_IGN);
-	(void)signal(SIGCHLD, SIG_DFL); /* else there is no exit status */
-	if (sigprocmask(SIG_SETMASK, &set, NULL) == -1 ||
-	    (fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) == -1)
-		fatal("signals");
-	log_limit();
-	return fd;
+	readyfd = front;
+	nullfd = null;
 }
 
 void
@@ -70,29 +31,6 @@ daemon_child(int status, bool wanted, bool explained)
 		log_errorx("the gossip process ended with status %d"
 			   "\tevent=died status=%d",
 		    WEXITSTATUS(status), WEXITSTATUS(status));
-}
-
-void
-daemon_fork(void)
-{
-	int pfd[2];
-	char byte;
-
-	if ((nullfd = open("/dev/null", O_RDWR | O_CLOEXEC)) == -1)
-		fatal("/dev/null");
-	if (pipe2(pfd, O_CLOEXEC) == -1)
-		fatal("pipe");
-	switch (fork()) {
-	case -1:
-		fatal("fork");
-	case 0:
-		close(pfd[0]);
-		readyfd = pfd[1];
-		return;
-	default:
-		close(pfd[1]);
-		_exit(read(pfd[0], &byte, 1) == 1 ? 0 : 1);
-	}
 }
 
 int

@@ -315,12 +315,6 @@ hosts_write(struct hosts *h, const struct hosts_entry *e, size_t n)
 }
 
 int
-hosts_fd(const struct hosts *h)
-{
-	return h->dirfd;
-}
-
-int
 hosts_clear(struct hosts *h)
 {
 	int r, i;

@@ -23,8 +23,6 @@ hosts_open(int dirfd, const char *name, const char *interface, int lockfd);
  * file is not created, and a link not followed.
  */
 int hosts_write(struct hosts *h, const struct hosts_entry *e, size_t n);
-/* The descriptor of the directory. */
-int hosts_fd(const struct hosts *h);
 /* Remove the managed lines. Waits up to 2 s for another mesh. Returns as
  * hosts_write(). */
 int hosts_clear(struct hosts *h);

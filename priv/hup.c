@@ -7,95 +7,56 @@
 #include <sys/stat.h>
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/log.h"
-#include "priv/args.h"
 #include "priv/daemon.h"
 
-static struct watched {
-	char path[256];
-	bool
-	    rekeys; /* a restart waits for members to learn the new name or key */
-	struct stat st;
-} files[8];
-static unsigned nfiles;
-static bool keeps, forgets;
+static const struct handover *start;
+static struct stat at_start[HANDOVER_WATCHED];
 
 static void
 look(const char *path, struct stat *st)
 {
-	/* priv/sandbox.c allows this form only. */
+	/* The filter allows this form only. */
 	if (fstatat(AT_FDCWD, path, st, AT_EMPTY_PATH) == -1)
 		memset(st, 0, sizeof(*st));
 }
 
 static bool
-changed(const struct watched *f)
+changed(const char *path, const struct stat *was)
 {
 	struct stat st;
 
-	look(f->path, &st);
-	return st.st_dev != f->st.st_dev || st.st_ino != f->st.st_ino ||
-	       st.st_size != f->st.st_size ||
-	       st.st_mtim.tv_sec != f->st.st_mtim.tv_sec ||
-	       st.st_mtim.tv_nsec != f->st.st_mtim.tv_nsec;
-}
-
-static void __attribute__((format(printf, 2, 3)))
-watch(bool rekeys, const char *fmt, ...)
-{
-	struct watched *f = &files[nfiles++];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(f->path, sizeof(f->path), fmt, ap);
-	va_end(ap);
-	f->rekeys = rekeys;
-	look(f->path, &f->st);
-}
-
-/* The file that a link in /proc points to. */
-static void
-watch_program(const char *link)
-{
-	char path[256];
-	ssize_t n = readlink(link, path, sizeof(path));
-
-	if (n > 0)
-		watch(false, "%.*s", (int)n, path);
+	look(path, &st);
+	return st.st_dev != was->st_dev || st.st_ino != was->st_ino ||
+	       st.st_size != was->st_size ||
+	       st.st_mtim.tv_sec != was->st_mtim.tv_sec ||
+	       st.st_mtim.tv_nsec != was->st_mtim.tv_nsec;
 }
 
 void
-hup_prepare(const struct policy *pol)
+hup_prepare(const struct handover *h)
 {
-	char link[32];
+	unsigned i;
 
-	keeps = pol->keep_interface;
-	forgets = pol->init;
-	nfiles = 0;
-	watch_program("/proc/self/exe");
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", pol->gossip_fd);
-	watch_program(link);
-	/* The options of the units and services. */
-	watch(false, "%s/default/wesher", pol->etcdir);
-	watch(false, "%s/wesher/%s.env", pol->etcdir, pol->interface);
-	watch(false, "%s/conf.d/wesher", pol->etcdir);
-	watch(true, "%s/hostname", pol->etcdir);
-	watch(true, "%s/%s.key", pol->keydir, pol->interface);
+	start = h;
+	for (i = 0; i < HANDOVER_WATCHED; i++)
+		look(h->watched[i].path, &at_start[i]);
 }
 
 void
 daemon_hup(void)
 {
+	const struct handover_watched *files = start->watched;
+	const bool keeps = start->pol.keep_interface, forgets = start->pol.init;
 	char list[1024] = "";
 	bool rekeys = forgets;
 	unsigned i;
 
-	for (i = 0; i < nfiles; i++) {
-		if (!changed(&files[i]))
+	for (i = 0; i < HANDOVER_WATCHED; i++) {
+		if (files[i].path[0] == '\0' ||
+		    !changed(files[i].path, &at_start[i]))
 			continue;
 		if (list[0] != '\0')
 			strlcat(list, ", ", sizeof(list));

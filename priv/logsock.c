@@ -1,13 +1,12 @@
 /*
- * The sockets to syslogd(8) and to the supervisor. They are opened before the
- * sandbox is entered, which allows send(2) and connect(2) but not syslog(3). If
- * the other end is slow or gone, the line is lost.
+ * The sockets to syslogd(8) and to the supervisor, which the command has made. The
+ * sandbox allows send(2) and connect(2) but not syslog(3). If the other end is slow
+ * or gone, the line is lost.
  */
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #include <errno.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -18,22 +17,11 @@
 static struct sockaddr_un syslog_addr = {.sun_family = AF_UNIX};
 static int syslogfd = -1, notifyfd = -1;
 
-int
-syslog_open(const char *path)
+void
+syslog_use(int fd, const char *path)
 {
+	syslogfd = fd;
 	strlcpy(syslog_addr.sun_path, path, sizeof(syslog_addr.sun_path));
-	syslogfd = socket(
-	    AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (syslogfd == -1)
-		return -1;
-	return connect(
-	    syslogfd, (struct sockaddr *)&syslog_addr, sizeof(syslog_addr));
-}
-
-int
-syslog_fd(void)
-{
-	return syslogfd;
 }
 
 void
@@ -54,29 +42,16 @@ syslog_send(enum log_level level, const char *tag, const char *line)
 	if (send(syslogfd, buf, (size_t)n, MSG_NOSIGNAL) != -1 ||
 	    errno == EAGAIN)
 		return;
-	/* syslogd(8) was restarted. */
+	/* This is the first line, or syslogd(8) was restarted. */
 	if (connect(syslogfd, (struct sockaddr *)&syslog_addr,
 		sizeof(syslog_addr)) == 0)
 		(void)send(syslogfd, buf, (size_t)n, MSG_NOSIGNAL);
 }
 
 void
-notify_open(const char *path)
+notify_use(int fd)
 {
-	struct sockaddr_un sun = {.sun_family = AF_UNIX};
-	size_t len = path == NULL ? 0 : strlen(path);
-
-	if (len < 2 || len >= sizeof(sun.sun_path))
-		return;
-	memcpy(sun.sun_path, path, len);
-	if (path[0] == '@')
-		sun.sun_path[0] = '\0';
-	notifyfd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (notifyfd == -1 ||
-	    connect(notifyfd, (struct sockaddr *)&sun,
-		(socklen_t)(offsetof(struct sockaddr_un, sun_path) + len)) ==
-		-1)
-		log_warn("cannot connect to NOTIFY_SOCKET");
+	notifyfd = fd;
 }
 
 void

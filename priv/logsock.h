@@ -3,16 +3,13 @@
 
 #include "common/log.h"
 
-/* Open the socket to syslogd(8), before the sandbox. log_sink() takes
+/* Take a datagram socket for the syslogd(8) at path. log_sink() takes
  * syslog_send(). */
-int syslog_open(const char *path);
-int syslog_fd(void); /* or -1 */
+void syslog_use(int fd, const char *path);
 void syslog_send(enum log_level level, const char *tag, const char *line);
 
-/*
- * Open the socket of the supervisor, if path (NOTIFY_SOCKET) is set; likewise.
- */
-void notify_open(const char *path);
+/* Take the socket that is connected to the supervisor; -1: there is none. */
+void notify_use(int fd);
 void notify_send(const char *text);
 /* Feed the watchdog, and set the status line to these counts. */
 void notify_alive(unsigned members, unsigned alive, unsigned failed);

@@ -1,52 +1,100 @@
 /*
  * wesher-priv, the process that stays root: see wesher-priv(8). Here is the
- * order of a start. It reads no packet from the network, but it checks the
- * names, keys and signatures of members in records of fixed size. It passes
- * the file with the cluster key on unread.
+ * order of a start, which the command has begun (wesher/launch). It reads no packet from the network, but it checks the
+ * names, keys and signatures of members in records of fixed size. It never
+ * has the cluster key.
  */
 #include <sys/stat.h>
+#include <sys/wait.h>
 
-#include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
-#include "priv/daemon.h"
 #include "common/log.h"
+#include "common/owned.h"
+#include "common/paths.h"
+#include "common/runas.h"
+#include "priv/args.h"
+#include "priv/daemon.h"
+#include "priv/kernel/uapi.h"
 #include "priv/logsock.h"
-#include "priv/owned.h"
-#include "common/seqpacket.h"
-#include "priv/resolv.h"
 #include "priv/priv.h"
+#include "priv/resolv.h"
 #include "priv/sandbox.h"
 
-static struct policy pol;
+static struct handover given;
 static struct priv priv;
 static struct wgkey wgkey;
+static bool serving;
 
 /* --remove */
 static int
-remove_all(void)
+remove_all(const struct policy *pol)
 {
+	char pid[16], name[NAME_MAX + 1];
+	struct hosts *hosts = NULL;
 	int err;
 
-	(void)setup_lock(&pol); /* fails while a daemon runs */
-	if ((err = rtnl_open(pol.interface)) != 0)
+	if (owned_lock(RUN_DIR, pol->interface, pid) == -1)
+		fatalx(OWNED_IN_USE, pol->interface, pid, pol->interface);
+	if ((err = rtnl_open(pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
-	return setup_unlink(&pol, setup_hosts(&pol)) == 0 ? 0 : 1;
+	if (!pol->no_etc_hosts)
+		hosts = setup_hosts(pol, owned_hosts_dir(ETC_DIR, name), name);
+	return setup_unlink(pol, hosts) == 0 ? 0 : 1;
+}
+
+/* After a failed start the ports must be free when this process has ended. */
+static void
+end_waiting_child(void)
+{
+	if (!serving && kill(given.child, SIGKILL) == 0)
+		(void)waitpid(given.child, NULL, 0);
+}
+
+/* Take what the command has prepared for this interface. */
+static void
+take_over(const char *interface)
+{
+	const char *bad = args_handover(HANDOVER_FD_STRUCT, &given);
+	const struct policy *pol = &given.pol;
+	int fd;
+
+	if (bad == NULL && strcmp(interface, pol->interface) != 0)
+		bad = "interface";
+	for (fd = HANDOVER_FD_STRUCT; bad == NULL && fd < HANDOVER_FD_END; fd++)
+		if (fcntl(fd, F_SETFD, FD_CLOEXEC) == -1)
+			bad = "descriptor";
+	if (bad != NULL)
+		fatalx("--start: invalid %s; " ARGS_ADVICE, bad);
+	close(HANDOVER_FD_STRUCT);
+	closefrom(HANDOVER_FD_END);
+	(void)atexit(end_waiting_child);
+	log_init(pol->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
+	    (enum log_level)pol->log_level,
+	    pol->foreground ? "wesher-priv" : "wesher", -1);
+	log_limit();
+	daemon_use(handover_fd(&given, HANDOVER_FD_FRONT), HANDOVER_FD_NULL);
+	syslog_use(handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET);
+	notify_use(handover_fd(&given, HANDOVER_FD_NOTIFY));
+	resolv_use(handover_fd(&given, HANDOVER_FD_RESOLV));
 }
 
 /* Prepare the table and the interface. Returns whether the interface is new. */
 static bool
-start_priv(struct priv *p)
+start_priv(struct priv *p, const struct policy *pol)
 {
 	const char *why;
 	bool created;
 	int err;
 
-	p->env.pol = &pol;
+	p->env.pol = pol;
+	p->user = given.user;
+	p->boundary = HANDOVER_FD_BOUNDARY;
 	p->wgkey = &wgkey;
 	p->said = (struct bucket){.rate = 1, .burst = 100};
 	p->rule_notices = (struct bucket){.rate = 1, .burst = 30};
@@ -55,121 +103,76 @@ start_priv(struct priv *p)
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	p->net_at = 1;
 	loop_clock(p);
-	if ((err = rtnl_open(pol.interface)) != 0)
+	if ((err = rtnl_open(pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
-	if (setup_link(&pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
-		fatalx("%s: %s", pol.interface, why);
-	if ((err = repair_adopt(p)) != 0)
-		fatalx("%s: %s", pol.interface, strerror(-err));
+	if (setup_link(pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
+		fatalx("%s: %s", pol->interface, why);
+	/* The filter knows the socket of a userspace WireGuard by its number. */
+	if ((err = uapi_move(HANDOVER_FD_UAPI)) != 0 ||
+	    (err = repair_adopt(p)) != 0)
+		fatalx("%s: %s", pol->interface, strerror(-err));
 	return created;
 }
 
-static void
-confine(struct loop *l)
-{
-	struct priv *p = l->p;
-	struct sandbox s = {.child = l->child,
-	    .etc = p->hosts == NULL ? -1 : hosts_fd(p->hosts),
-	    .syslog = syslog_fd(),
-	    .uapi = wg_event_fd(),
-	    .low_port = pol.wireguard_port < 1024};
-
-	resolv_dirs(&s.resolv, &s.resolv_to);
-	sandbox_enter(&s);
-	p->layers = s.layers;
-	p->landlock = s.abi;
-}
-
 static int
-run(struct loop *l)
+run(struct priv *p, const struct policy *pol)
 {
-	struct child c = {.exe = pol.gossip_fd};
-	struct priv *p = l->p;
-	char why[512];
-	int i, sv[2], logpipe[2];
+	struct loop l = {.p = p,
+	    .child = given.child,
+	    .logfd = HANDOVER_FD_LOG,
+	    .sigfd = HANDOVER_FD_SIGNALS};
 	bool created;
+	int status;
 
-	if (runas_find(pol.user, &c.user, why, sizeof(why)) == -1)
-		fatalx("%s", why);
-	p->user = c.user.uid;
-	for (i = 0; i < PRIV_FD_NEXT; i++)
-		c.fds[i] = -1;
-	c.dir = setup_dirs(&pol, &c.user);
-	(void)setup_lock(&pol);
-	setup_key(&pol, &wgkey, pol.init);
-	setup_expelled(&pol, &p->env.expelled);
-	hup_prepare(&pol);
-	c.fds[PRIV_FD_CONF] = pol.conf_fd;
-	c.fds[PRIV_FD_GO_STATE] = owned_go_state(pol.statedir, pol.interface);
-	c.fds[PRIV_FD_UDP] = setup_socket(&pol, SOCK_DGRAM);
-	c.fds[PRIV_FD_TCP] = setup_socket(&pol, SOCK_STREAM);
-	c.fds[PRIV_FD_CONTROL] = setup_control(&pol);
+	setup_key(pol, PRIV_DIR, &wgkey, pol->init);
+	setup_expelled(pol, PRIV_DIR, &p->env.expelled);
+	hup_prepare(&given);
 	if (gethostname(p->name, sizeof(p->name) - 1) == -1 ||
 	    !check_name(p->name, strlen(p->name)))
 		fatalx("this host has no usable name: see hostname(1)");
-	c.fds[PRIV_FD_METRICS] = setup_metrics(&pol, p->name);
-	created = start_priv(p);
-	p->hosts = setup_hosts(&pol);
-	resolv_open(pol.etcdir);
-	/* A full log pipe must not block the gossip process either. */
-	if (seqpacket_pair(sv) == -1 ||
-	    pipe2(logpipe, O_CLOEXEC | O_NONBLOCK) == -1)
-		fatal("boundary");
-	p->boundary = sv[0];
-	l->logfd = logpipe[0];
-	c.fds[PRIV_FD_BOUNDARY] = sv[1];
-	c.fds[PRIV_FD_LOG] = logpipe[1];
+	created = start_priv(p, pol);
+	if (!pol->no_etc_hosts)
+		p->hosts = setup_hosts(
+		    pol, HANDOVER_FD_HOSTS, given.hosts_name);
 	dispatch_hello(p);
-	if ((l->child = child_start(&c)) == -1)
-		fatal("fork");
-	for (i = 0; i < PRIV_FD_NEXT; i++)
-		if (c.fds[i] != -1)
-			close(c.fds[i]);
-	close(c.dir);
-	close(c.exe);
-	confine(l);
-	i = loop_run(l);
-	if (i != 0 && created && p->state == PS_START) {
-		(void)rtnl_link_delete(pol.interface);
+	p->layers = sandbox_enter(
+	    &given.sandbox, HANDOVER_FD_LANDLOCK, pol->wireguard_port < 1024);
+	p->landlock = given.sandbox.landlock;
+	serving = true;
+	status = loop_run(&l);
+	if (status != 0 && created && p->state == PS_START) {
+		(void)rtnl_link_delete(pol->interface);
 		routing_clear();
 	}
-	return i;
+	return status;
 }
 
 int
 main(int argc, char *argv[])
 {
-	struct loop l = {.p = &priv};
-	char err[512] = "wesher(8) starts this program";
+	char err[512] = ARGS_ADVICE;
+	enum args_task task;
+	struct policy args;
 
 	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
 	if (runas_elevated())
 		fatalx("set-user-ID and file capabilities are refused: run "
 		       "wesher as root");
-	if (argc < 1 || args_decode(argv, &pol, err, sizeof(err)) == -1)
+	if (argc < 1 ||
+	    (task = args_decode(argv, &args, err, sizeof(err))) == ARGS_NONE)
 		fatalx("%s", err);
 	if (geteuid() != 0)
 		fatalx("wesher-priv must run as root");
 	(void)umask(022);
+	if (task == ARGS_START) /* before libsodium may open a descriptor */
+		take_over(args.interface);
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium");
-	if (pol.remove)
-		return remove_all();
-	if (pol.new_key) {
-		setup_key(&pol, &wgkey, true);
+	if (task == ARGS_REMOVE)
+		return remove_all(&args);
+	if (task == ARGS_NEW_KEY) {
+		setup_key(&args, PRIV_DIR, &wgkey, true);
 		return 0;
 	}
-	daemon_fds(&pol.conf_fd, &pol.gossip_fd);
-	log_init(pol.foreground ? LOG_D_STDERR : LOG_D_PLAIN,
-	    (enum log_level)pol.log_level,
-	    pol.foreground ? "wesher-priv" : "wesher", -1);
-	if (chdir("/") == -1)
-		fatal("/");
-	if (!pol.foreground) {
-		daemon_fork();
-		(void)syslog_open("/dev/log");
-	}
-	notify_open(getenv("NOTIFY_SOCKET"));
-	l.sigfd = daemon_signals();
-	return run(&l);
+	return run(&priv, &given.pol);
 }

@@ -4,7 +4,7 @@
 #include <sys/tree.h>
 
 #include "common/privmsg.h"
-#include "priv/args.h"
+#include "common/handover.h"
 #include "priv/expelled.h"
 #include "priv/hosts_text.h"
 #include "priv/kernel/wg.h"

@@ -2,51 +2,20 @@
  * writes the file. Unusable lines are skipped. */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/handover.h"
 #include "common/log.h"
 #include "priv/resolv.h"
 
-#define LINKS_MAX 40 /* the limit of the kernel */
-
-static int dirfd_etc = -1, dirfd_to = -1;
-
-/* Replace path by what its links lead to. realpath(3) needs a target that exists. */
-static void
-follow_links(char path[PATH_MAX])
-{
-	char to[PATH_MAX];
-	ssize_t n;
-	int i;
-
-	for (i = 0;
-	     i < LINKS_MAX && (n = readlink(path, to, sizeof(to) - 1)) > 0;
-	     i++) {
-		to[n] = '\0';
-		*(to[0] == '/' ? path : strrchr(path, '/') + 1) = '\0';
-		strlcat(path, to, PATH_MAX);
-	}
-}
+static int dirfd_etc = -1;
 
 void
-resolv_open(const char *etcdir)
+resolv_use(int dir)
 {
-	char path[PATH_MAX], real[PATH_MAX], *dir;
-
-	dirfd_etc = open(etcdir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	snprintf(path, sizeof(path), "%s/resolv.conf", etcdir);
-	follow_links(path);
-	dir = dirname(path);
-	/* The service that writes the file may make its directory later. Then the one
-	 * above is used, unless that is the root of all files. */
-	if (realpath(dir, real) != NULL ||
-	    (realpath(dirname(dir), real) != NULL && strcmp(real, "/") != 0))
-		dirfd_to = open(real, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	dirfd_etc = dir;
 }
 
 size_t
@@ -94,11 +63,4 @@ resolv_get(struct ipaddr *out, size_t max, size_t *count)
 	if ((n = read(fd, buf, sizeof(buf))) > 0)
 		*count = resolv_parse(buf, (size_t)n, out, max);
 	close(fd);
-}
-
-void
-resolv_dirs(int *etc, int *to)
-{
-	*etc = dirfd_etc;
-	*to = dirfd_to;
 }

@@ -1,14 +1,12 @@
 #ifndef PRIV_RESOLV_H
 #define PRIV_RESOLV_H
 
-#include <fcntl.h>
 #include <stddef.h>
 
 #include "common/addr.h"
 
-/* Open the directories of etcdir/resolv.conf and of the file that its links lead
- * to, before the sandbox. That file need not exist yet. */
-void resolv_open(const char *etcdir);
+/* Read resolv.conf in this open directory from now on; -1: there is none. */
+void resolv_use(int dir);
 #define RESOLV_MAX 8 /* nameservers */
 
 /*
@@ -17,11 +15,6 @@ void resolv_open(const char *etcdir);
  * keep both and log that once.
  */
 void resolv_get(struct ipaddr *out, size_t max, size_t *n);
-
-/* For the sandbox: the file is opened with RESOLV_O in the directory *etc, and
- * lies there or beneath *to (or -1). */
-#define RESOLV_O (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
-void resolv_dirs(int *etc, int *to);
 
 /*
  * Parse the "nameserver ADDRESS" lines of text. Returns how many went to out.

@@ -1,6 +1,6 @@
 /*
  * The rules of policy routing that this mesh needs beside a different VPN, see
- * wesher-priv(8), Beside another VPN. They follow from the arguments and the
+ * wesher-priv(8), Beside another VPN. They follow from the options and the
  * kernel's state. The gossip process only chooses among the ports of WireGuard.
  *
  * Packets for members must not go into that VPN. The packets of gossip, WireGuard
@@ -17,6 +17,8 @@
 
 #include "common/log.h"
 #include "priv/priv.h"
+
+_Static_assert(RTNL_RULES_MAX >= 15 + 4 * CONF_PORTS, "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
 static bool
@@ -75,16 +77,44 @@ add_listener(struct rtnl_rules *w, struct rtnl_rule r, uid_t user)
 	add_bypass(w, r);
 }
 
+/* Only IPv4 has a reverse path filter. */
+static bool
+has_rp_filter(const struct rtnl_uplink *up)
+{
+	return up->far.len != 16 && up->path.src.len != 0;
+}
+
+/* The connections of the gossip process to one port of other members. */
+static void
+add_connect(const struct priv *p, const struct rtnl_uplink *up, uint16_t port,
+    struct rtnl_rules *w)
+{
+	const struct ipaddr *bound = &p->env.pol->bind_addr;
+	struct rtnl_rule r = {
+	    .dport = {port, port}, .has_uid = true, .uid = p->user};
+
+	add_bypass(w, r);
+	if (!has_rp_filter(up))
+		return;
+	/*
+	 * rp_filter=1 checks the answers to these connections as root, from the
+	 * uplink's address. Root's own connections do not match: they have no source
+	 * address when their route is chosen.
+	 */
+	r.uid = 0;
+	r.proto = IPPROTO_TCP;
+	r.from = bound->len == 4 && !ipaddr_is_any(bound) ? *bound
+							  : up->path.src;
+	add_bypass(w, r);
+}
+
 static void
 want_bypass(
     const struct priv *p, const struct rtnl_uplink *up, struct rtnl_rules *w)
 {
 	const struct policy *pol = p->env.pol;
 	const struct port_range gossip = {pol->cluster_port, pol->cluster_port};
-	struct rtnl_rule r = {
-	    .dport = pol->connect.first ? pol->connect : gossip,
-	    .has_uid = true,
-	    .uid = p->user};
+	uint16_t i;
 
 	add_wireguard(w, p->wgkey->port);
 	if (p->wgkey->listening != 0 && p->wgkey->listening != p->wgkey->port)
@@ -95,22 +125,11 @@ want_bypass(
 		    (struct rtnl_rule){
 			.proto = IPPROTO_UDP, .sport = pol->relay},
 		    p->user);
-	add_bypass(w, r);
-	if (up->far.len == 16 || up->path.src.len == 0)
-		return;
-	/*
-	 * rp_filter=1 checks the answers to these connections as root, from the
-	 * uplink's address. Root's own connections do not match: they have no source
-	 * address when their route is chosen.
-	 */
-	r.uid = 0;
-	r.proto = IPPROTO_TCP;
-	r.from = up->path.src;
-	if (pol->bind_addr.len == 4 && !ipaddr_is_any(&pol->bind_addr))
-		r.from = pol->bind_addr;
-	add_bypass(w, r);
+	for (i = 0; i < pol->connect.n; i++)
+		add_connect(p, up, pol->connect.port[i], w);
 	/* That filter sees ports only if a rule for all interfaces has one. */
-	w->rule[w->n++] = (struct rtnl_rule){.sport = {1, 1}};
+	if (has_rp_filter(up))
+		w->rule[w->n++] = (struct rtnl_rule){.sport = {1, 1}};
 }
 
 /* Each member has a host route: to its tunnel, or an unreachable one. With
@@ -131,14 +150,16 @@ repair_family(struct priv *p, bool v6, bool bypass)
 	const struct policy_env *e = &p->env;
 	const struct rtnl_uplink *up = &e->host.up[v6];
 	const bool members = (e->pol->overlay.ip.len == 16) == v6;
-	/* The uplink is found in the main table, whatever the VPN's table has. */
-	struct rtnl_rules w = {.family = v6 ? AF_INET6 : AF_INET,
-	    .self = e->self,
-	    .without_rival = bypass,
-	    .rule = {{.table = RT_TABLE_MAIN, .marked = true}},
-	    .n = 1};
+	/* Static and not cleared, so that the pages of unused rules stay untouched. */
+	static struct rtnl_rules w;
 	int n;
 
+	w.family = v6 ? AF_INET6 : AF_INET;
+	w.self = e->self;
+	w.without_rival = bypass;
+	/* The uplink is found in the main table, whatever the VPN's table has. */
+	w.rule[0] = (struct rtnl_rule){.table = RT_TABLE_MAIN, .marked = true};
+	w.n = 1;
 	if (members)
 		want_members(e, &w);
 	if (bypass)

@@ -1,16 +1,10 @@
 /*
- * The steps of a start that need all privileges: directories, pid file, key,
- * sockets, interface. Nothing below /var/lib/wesher/INTERFACE, which belongs to
- * the gossip process, is opened. Elsewhere links and directories that others
- * can write are refused.
+ * What wesher-priv opens or makes before its sandbox: key, expelled names, hosts
+ * file and interface. Links, and directories that others can write, are refused.
  */
-#include <sys/socket.h>
-#include <sys/stat.h>
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -18,65 +12,20 @@
 
 #include "common/fileio.h"
 #include "common/log.h"
-#include "common/netns.h"
-#include "common/overlay.h"
-#include "priv/owned.h"
-#include "priv/sockets.h"
+#include "common/owned.h"
+#include "common/paths.h"
 #include "priv/priv.h"
 #include "priv/wgkey.h"
 
-int
-setup_dirs(const struct policy *pol, const struct runas *as)
-{
-	struct stat st;
-	int fd, state = owned_dir(pol->statedir, 0711);
+#define HOSTS_LOCK RUN_DIR "/hosts.lock"
 
-	if ((mkdirat(state, pol->interface, 0700) == -1 && errno != EEXIST) ||
-	    (fd = openat(state, pol->interface,
-		 O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) == -1 ||
-	    fstat(fd, &st) == -1 ||
-	    (st.st_uid == geteuid() &&
-		(fchownat(fd, "", as->uid, as->gid, AT_EMPTY_PATH) == -1 ||
-		    fstat(fd, &st) == -1)) ||
-	    /* repair a mode that locks the user out */
-	    (st.st_uid == as->uid && (st.st_mode & 0700) != 0700 &&
-		fchmodat(state, pol->interface, st.st_mode | 0700, 0) == -1))
-		fatal("%s/%s", pol->statedir, pol->interface);
-	if (st.st_uid != as->uid || (st.st_mode & 077))
-		fatalx("%s/%s: must belong to %s, mode 0700: chown -R %s it",
-		    pol->statedir, pol->interface, pol->user, pol->user);
-	close(state);
-	return fd;
-}
-
-int
-setup_lock(const struct policy *pol)
-{
-	char path[PATH_MAX], pid[16];
-	int fd;
-
-	close(owned_dir(pol->rundir, 0755));
-	snprintf(path, sizeof(path), "%s/%s.pid", pol->rundir, pol->interface);
-	fd = owned_lock(path, pid);
-	if (fd == -1 && netns_is_other(pol->rundir, pol->interface))
-		fatalx("interface %s is in use by wesher in another network "
-		       "namespace, which shares %s: choose another name with "
-		       "--interface",
-		    pol->interface, pol->rundir);
-	if (fd == -1)
-		fatalx("interface %s is in use by wesher, pid %s: `wesher "
-		       "leave --interface %s` ends it",
-		    pol->interface, pid, pol->interface);
-	if (netns_note(pol->rundir, pol->interface) == -1)
-		fatal("cannot make a link in %s (is it full or read-only?)",
-		    pol->rundir);
-	return fd;
-}
+static bool opened; /* the connection to WireGuard stays for all repairs */
 
 void
-setup_key(const struct policy *pol, struct wgkey *k, bool fresh)
+setup_key(
+    const struct policy *pol, const char *keydir, struct wgkey *k, bool fresh)
 {
-	int err = -ENOENT, dir = owned_dir(pol->keydir, 0700);
+	int err = -ENOENT, dir = owned_dir(keydir, 0700);
 	char name[IFNAMSIZ + 8];
 
 	snprintf(name, sizeof(name), "%s.key", pol->interface);
@@ -102,17 +51,17 @@ setup_key(const struct policy *pol, struct wgkey *k, bool fresh)
 }
 
 void
-setup_expelled(const struct policy *pol, struct expelled *x)
+setup_expelled(const struct policy *pol, const char *keydir, struct expelled *x)
 {
 	char name[IFNAMSIZ + 16];
 	int err, dir;
 
 	if (pol->admins.n == 0)
 		return;
-	dir = owned_dir(pol->keydir, 0700);
+	dir = owned_dir(keydir, 0700);
 	snprintf(name, sizeof(name), "%s.expelled", pol->interface);
 	if ((err = expelled_open(x, dir, name)) != 0)
-		fatalx("%s/%s: %s", pol->keydir, name, strerror(-err));
+		fatalx("%s/%s: %s", keydir, name, strerror(-err));
 	close(dir);
 }
 
@@ -142,93 +91,18 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 	return err;
 }
 
-int
-setup_socket(const struct policy *pol, int type)
-{
-	struct ipport at = {.ip = pol->bind_addr, .port = pol->cluster_port};
-	char text[IPPORT_STRLEN];
-	int fd = sockets_open(&at.ip, type, pol->bind_iface);
-
-	if (fd == -1)
-		fatal("membership socket%s%s", pol->bind_iface[0] ? " on " : "",
-		    pol->bind_iface);
-	if (sockets_bind(fd, &at, type) == 0)
-		return fd;
-	if (errno == EADDRINUSE)
-		fatalx("port %u is in use (Docker Swarm uses 7946 too): choose "
-		       "another with --cluster-port on every member",
-		    at.port);
-	fatal("cannot bind %s (--bind-addr must be an address of this host)",
-	    ipport_str(&at, text));
-}
-
-int
-setup_control(const struct policy *pol)
-{
-	char path[PATH_MAX];
-	int fd;
-
-	snprintf(path, sizeof(path), "%s/%s.sock", pol->rundir, pol->interface);
-	if ((fd = sockets_control(path, SOCKETS_GROUP)) == -1)
-		fatal("%s", path);
-	return fd;
-}
-
-/* May SELF give this host that address? */
-static bool
-may_be_overlay(
-    const struct policy *pol, const char *name, const struct ipaddr *a)
-{
-	struct ipaddr own = pol->overlay_addr;
-	unsigned i;
-
-	for (i = 0; i <= UINT8_MAX && pol->overlay_addr.len == 0 &&
-		    !ipaddr_eq(&own, a);
-	     i++)
-		overlay_addr(&pol->overlay, name, strlen(name), i, &own);
-	return ipaddr_eq(&own, a);
-}
-
-int
-setup_metrics(const struct policy *pol, const char *name)
-{
-	struct ipport at = {0};
-	int fd = -1;
-
-	if (check_metrics(pol->metrics, &at) &&
-	    (fd = sockets_metrics(
-		 pol->metrics, may_be_overlay(pol, name, &at.ip))) == -1)
-		fatal("--metrics %s (must be a free port at an address of this "
-		      "host, or a path in a directory of root)",
-		    pol->metrics);
-	return fd;
-}
-
 struct hosts *
-setup_hosts(const struct policy *pol)
+setup_hosts(const struct policy *pol, int dir, const char *name)
 {
 	const int flags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
-	char path[PATH_MAX], real[PATH_MAX], dir[PATH_MAX];
-	const char *name = "hosts";
-	struct hosts *h = NULL;
-	int lock, etc;
-
-	if (pol->no_etc_hosts)
-		return NULL;
 	/* Only root may open it, because opening is enough to lock it. */
-	snprintf(path, sizeof(path), "%s/hosts.lock", pol->rundir);
-	if ((lock = open(path, flags, 0600)) == -1)
-		fatal("%s", path);
-	/* A link to another file below etcdir is followed. */
-	snprintf(path, sizeof(path), "%s/hosts", pol->etcdir);
-	if (realpath(path, real) != NULL && strstr(real, pol->etcdir) == real &&
-	    owned_place(real, dir) == 0)
-		name = strrchr(real, '/') + 1;
-	else
-		strlcpy(dir, pol->etcdir, sizeof(dir));
-	etc = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (etc == -1 || !(h = hosts_open(etc, name, pol->interface, lock)))
-		fatal("%s", dir);
+	const int lock = open(HOSTS_LOCK, flags, 0600);
+	struct hosts *h;
+
+	if (lock == -1)
+		fatal(HOSTS_LOCK);
+	if ((h = hosts_open(dir, name, pol->interface, lock)) == NULL)
+		fatal("hosts file");
 	return h;
 }
 
@@ -318,7 +192,6 @@ int
 setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
     bool *created, const char **why)
 {
-	static bool opened; /* keep the connection for all repairs */
 	struct rtnl_link l;
 	int err = rtnl_link_get(pol->interface, &l);
 
@@ -363,7 +236,7 @@ remove_peers(const struct policy *pol, const struct rtnl_link *l)
 	int err;
 
 	if (strcmp(l->kind, "wireguard") != 0 ||
-	    (pol->remove && wg_open(pol->interface, l->kind) != 0) ||
+	    (!opened && wg_open(pol->interface, l->kind) != 0) ||
 	    wg_device_get(l->ifindex, &d) != 0)
 		return;
 	for (i = 0; i < d.npeers; i++)

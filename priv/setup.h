@@ -2,7 +2,6 @@
 #define PRIV_SETUP_H
 
 #include "priv/hosts.h"
-#include "common/runas.h"
 #include "priv/policy.h"
 
 /*
@@ -21,26 +20,18 @@ struct wgkey {
 
 /* The steps of a start. Those without an error in their result end the process
  * with a message. Descriptors are close-on-exec. */
-/* Make the directories. Returns that of the gossip process, O_PATH. */
-int setup_dirs(const struct policy *pol, const struct runas *as);
-/* Lock the pid file and write the pid into it. */
-int setup_lock(const struct policy *pol);
 /* Who was expelled, if somebody can be. */
-void setup_expelled(const struct policy *pol, struct expelled *x);
+void setup_expelled(
+    const struct policy *pol, const char *keydir, struct expelled *x);
 /*
  * Read the key of the interface. Make a new one if there is none, or if fresh.
  */
-void setup_key(const struct policy *pol, struct wgkey *k, bool fresh);
+void setup_key(
+    const struct policy *pol, const char *keydir, struct wgkey *k, bool fresh);
 /* Give file and interface a new key. 0 or -errno. */
 int setup_rekey(struct wgkey *k, unsigned ifindex);
-/* A bound membership socket; SOCK_STREAM listens. */
-int setup_socket(const struct policy *pol, int type);
-int setup_control(const struct policy *pol);
-/* -1 without --metrics. It may be at an overlay address that the host of this
- * name has yet to get. */
-int setup_metrics(const struct policy *pol, const char *name);
-/* NULL with --no-etc-hosts */
-struct hosts *setup_hosts(const struct policy *pol);
+/* The hosts file with this name in the open directory dir. */
+struct hosts *setup_hosts(const struct policy *pol, int dir, const char *name);
 
 /*
  * Make or adopt the interface and bring it up. Key and port are set only if
@@ -53,16 +44,5 @@ int setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 /* Remove the interface, the rules, the unreachable routes and, unless h is NULL,
  * the hosts lines. 0, or -1 (logged). */
 int setup_unlink(const struct policy *pol, struct hosts *h);
-
-struct child {
-	struct runas user;
-	int dir; /* its state directory, O_PATH */
-	int exe; /* the program */
-	int fds[PRIV_FD_NEXT]; /* by enum priv_fd; -1 becomes /dev/null */
-};
-
-/* Start the gossip process. Returns its pid, or -1 (errno). Later errors are
- * written to the log pipe, and the exit status is 127. */
-pid_t child_start(const struct child *c);
 
 #endif

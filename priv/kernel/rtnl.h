@@ -143,14 +143,14 @@ struct rtnl_rule {
 	uint8_t pad;
 };
 
-#define RTNL_RULES_MAX 24
+#define RTNL_RULES_MAX 280
 
 struct rtnl_rules {
 	uint8_t family;
 	struct ipaddr self; /* the source address of packets for members */
 	bool without_rival; /* they are needed even if there is no rival */
-	struct rtnl_rule rule[RTNL_RULES_MAX];
 	size_t n;
+	struct rtnl_rule rule[RTNL_RULES_MAX];
 };
 /*
  * Make these the only rules of this mesh in their family, just ahead of the first

@@ -19,7 +19,8 @@
 #include "priv/kernel/rtnl_priv.h"
 
 #define MAIN_PRIORITY 32766 /* of the kernel's rule for the main table */
-#define FOUND_MAX     64
+/* An interrupted change leaves the old rules and the new ones. */
+#define FOUND_MAX (2 * RTNL_RULES_MAX)
 
 struct found {
 	const struct ipaddr *self;
@@ -112,7 +113,7 @@ found_restart(void *arg)
 	struct found *f = arg;
 
 	f->n = 0;
-	f->has_local = false;
+	f->has_local = f->overtaken = false;
 	f->rival = MAIN_PRIORITY;
 }
 
@@ -170,12 +171,13 @@ rtnl_rules_set(const struct rtnl_rules *want)
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETRULE, NLM_F_DUMP);
 	struct fib_rule_hdr *h = mnl_nlmsg_put_extra_header(nlh, sizeof(*h));
 	const uint8_t family = want->family;
-	struct found f = {.self = &want->self};
+	struct found f; /* not cleared: most of its pages stay untouched */
 	uint32_t priority;
 	size_t i, n = want->n;
 	int err;
 
 	h->family = family;
+	f.self = &want->self;
 	found_restart(&f);
 	/* Old kernels ignore ports: a rule would match all packets. */
 	err = rtnl_req.strict

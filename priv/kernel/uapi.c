@@ -143,6 +143,18 @@ uapi_fd(void)
 	return sock;
 }
 
+int
+uapi_move(int fd)
+{
+	if (sock == -1)
+		return 0;
+	if (dup3(sock, fd, O_CLOEXEC) == -1)
+		return -errno;
+	close(sock);
+	sock = fd;
+	return 0;
+}
+
 bool
 uapi_alive(void)
 {

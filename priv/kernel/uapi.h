@@ -24,6 +24,8 @@ int uapi_connect(const char *dir, const char *name, int wait);
 bool uapi_exists(const char *dir, const char *name);
 /* The connection, or -1. It becomes readable when it is closed. */
 int uapi_fd(void);
+/* Give the connection, if there is one, the number fd. */
+int uapi_move(int fd);
 /* Is it still open? */
 bool uapi_alive(void);
 

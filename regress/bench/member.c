@@ -19,9 +19,10 @@
 #include "common/log.h"
 #include "common/overlay.h"
 #include "common/privmsg.h"
-#include "priv/sockets.h"
-#include "priv/setup.h"
+#include "common/sockets.h"
 #include "wesher/cli/exec_priv.h"
+#include "wesher/launch/child.h"
+#include "wesher/launch/listeners.h"
 #include "regress/bench/member.h"
 
 #define NOBODY	   65534
@@ -65,6 +66,44 @@ bound(const struct conf *conf, int type)
 	return fd;
 }
 
+/*
+ * Its WireGuard key tells who it is; no key (zeroes) is nobody's. The rest looks
+ * as random as a key does: what repeats would be compressed away.
+ */
+static void
+key_make(uint8_t key[WG_KEY_LEN], uint32_t index)
+{
+	uint32_t x = ++index, i;
+
+	memcpy(key, &index, sizeof(index));
+	for (i = sizeof(index); i < WG_KEY_LEN; i++) {
+		x = x * 1664525 + 1013904223;
+		key[i] = (uint8_t)(x >> 24);
+	}
+}
+
+static void
+say(struct member_stub *m, union priv_msg *r, enum priv_type type, uint32_t seq)
+{
+	r->h.type = (uint16_t)type;
+	r->h.seq = seq;
+	(void)send(m->boundary, r, priv_type_size(type), MSG_NOSIGNAL);
+}
+
+static void
+hello(struct member_stub *m)
+{
+	union priv_msg r = {
+	    .hello = {.version = PRIV_VERSION, .ifindex = IFINDEX}};
+
+	r.hello.mtu = m->conf.mtu;
+	r.hello.wgport = m->conf.wireguard_port;
+	key_make(r.hello.key, m->index);
+	r.hello.namelen = (uint8_t)strlen(m->name);
+	memcpy(r.hello.name, m->name, r.hello.namelen);
+	say(m, &r, PRIV_HELLO, 0);
+}
+
 static int
 folder(const char *path)
 {
@@ -94,54 +133,24 @@ member_start(struct member_stub *m, int exe, const char *dir, int log)
 	c.fds[PRIV_FD_CONF] = exec_priv_memfd(&m->conf);
 	c.fds[PRIV_FD_UDP] = bound(&m->conf, SOCK_DGRAM);
 	c.fds[PRIV_FD_TCP] = bound(&m->conf, SOCK_STREAM);
-	c.fds[PRIV_FD_CONTROL] = sockets_control(path, SOCKETS_GROUP);
+	c.fds[PRIV_FD_CONTROL] = listen_unix(path, LISTEN_GROUP);
 	c.fds[PRIV_FD_METRICS] = c.fds[PRIV_FD_GO_STATE] = -1;
 	c.fds[PRIV_FD_LOG] = log;
 	if ((m->pid = child_start(&c)) == -1)
 		err(1, "fork");
 	m->boundary = pair[0];
+	hello(m);
 	close(c.dir);
 	for (i = PRIV_FD_BOUNDARY; i < PRIV_FD_LOG; i++)
 		if (c.fds[i] != -1)
 			close(c.fds[i]);
 }
 
-/*
- * Its WireGuard key tells who it is; no key (zeroes) is nobody's. The rest looks
- * as random as a key does: what repeats would be compressed away.
- */
-static void
-key_make(uint8_t key[WG_KEY_LEN], uint32_t index)
-{
-	uint32_t x = ++index, i;
-
-	memcpy(key, &index, sizeof(index));
-	for (i = sizeof(index); i < WG_KEY_LEN; i++) {
-		x = x * 1664525 + 1013904223;
-		key[i] = (uint8_t)(x >> 24);
-	}
-}
-
-static void
-say(struct member_stub *m, union priv_msg *r, enum priv_type type, uint32_t seq)
-{
-	r->h.type = (uint16_t)type;
-	r->h.seq = seq;
-	(void)send(m->boundary, r, priv_type_size(type), MSG_NOSIGNAL);
-}
-
 static void
 welcome(struct member_stub *m)
 {
-	union priv_msg r = {
-	    .hello = {.version = PRIV_VERSION, .ifindex = IFINDEX}};
+	union priv_msg r;
 
-	r.hello.mtu = m->conf.mtu;
-	r.hello.wgport = m->conf.wireguard_port;
-	key_make(r.hello.key, m->index);
-	r.hello.namelen = (uint8_t)strlen(m->name);
-	memcpy(r.hello.name, m->name, r.hello.namelen);
-	say(m, &r, PRIV_HELLO, 0);
 	memset(&r, 0, sizeof(r));
 	r.net.ifindex = IFINDEX;
 	/* Bound to the wildcard it announces what it was told to. */

@@ -12,7 +12,9 @@ same() { # WHAT PAGE'S SOURCES' SOURCE...
 	check "the page has the same $what" diff "$OUT/source" "$OUT/page"
 }
 same options 's/^\.(Op )?Fl -([a-z-]+).*/\2/p' \
-    's/^    \{"([a-z-]+)", K_.*/\1/p' priv/args.c
+    's/.*strcmp\(\*argv, "--([a-z-]+)"\).*/\1/p' priv/args.c
+same descriptors 's/^\.It Dv HANDOVER_FD_([A-Z]+) Ta.*/\1/p' \
+    '/_END/d;s/^	HANDOVER_FD_([A-Z]+).*/\1/p' common/handover.h
 same records 's/^\.It Sy ([A-Z_]+)( Pq .*)?$/\1/p' \
     's/^	R\(([A-Z_]+), .*/\1/p' common/privmsg.h
 same "states for each request" 's/^\.It Sy ([A-Z_]+) Pq (.*)/\1 \2/p' \
@@ -22,7 +24,7 @@ same states 's/^\.It ([A-Z]+) Ta .*/\1/p' \
     '/^enum priv_state/{s/.*\{ PS_| \}.*//g;s/, PS_/\n/g;p;}' priv/priv.h
 same refusals 's/^\.It Er ([A-Z]+)$/\1/p' 's/^	    \{(E[A-Z]+), ".*/\1/p' \
     common/privmsg.c
-same limits '/^\.It Dv/{s/,([0-9]{3}) /\1 /;s/.*Dv (.*) Ta ([0-9]+) Ta.*/\1 \2/p;}' \
+same limits '/HANDOVER/d;/^\.It Dv/{s/,([0-9]{3}) /\1 /;s/.*Dv (.*) Ta ([0-9]+) Ta.*/\1 \2/p;}' \
     's/^(#define |	)([A-Z_]+)[ 	=]+([0-9]+)(,? .*|,)?$/\2 \3/p' \
     "common/check.h common/privmsg.h priv/logfwd.h priv/policy.h priv/priv.h"
 done_testing

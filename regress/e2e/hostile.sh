@@ -9,15 +9,11 @@ attack() { # ID WHAT OPTION...
 	at_id=$1
 	echo "$2" >"$DIR/$1.what"
 	shift 2
-	on "${at_id%%.*}" env -i PATH="$PATH" sh -c '
+	on "${at_id%%.*}" env -i PATH="$PATH" FOREGROUND=1 sh -c '
 		echo $$ >"/run/test.$1"
-		what=$2 self=$3 priv=$4
-		shift 4
-		exec "$priv" --interface wgoverlay --overlay-net 10.0.0.0/8 \
-		    --cluster-port 7946 --wireguard-port 51820 --mtu 1420 \
-		    --keepalive 0 --user _wesher --log-level info \
-		    --foreground --keep-interface \
-		    --conf-fd 7 --gossip-fd 8 "$@" 7<"$what" 8<"$self"' sh \
-	    "$at_id" "$DIR/$at_id.what" "$O/e2e/hostile" "$PRIV" "$@" \
+		shift
+		exec "$@"' sh "$at_id" \
+	    "$O/e2e/launch" "$PRIV" "$O/e2e/hostile" "$DIR/$at_id.what" \
+	    --mtu 1420 --log-level info --keep-interface "$@" \
 	    >"$DIR/$at_id.log" 2>&1 </dev/null
 }

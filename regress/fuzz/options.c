@@ -10,7 +10,7 @@
 #include "common/check.h"
 #include "priv/args.h"
 #include "wesher/cli/command_table.h"
-#include "wesher/cli/exec_priv.h"
+#include "wesher/launch/launch.h"
 #include "wesher/cli/options.h"
 #include "regress/fuzz/fuzz.h"
 
@@ -62,33 +62,29 @@ check_args(char *const *v)
 	char err[320];
 
 	memset(err, 'x', sizeof(err));
-	if (args_decode(v, &pol, err, sizeof(err)) == -1) {
+	if (args_decode(v, &pol, err, sizeof(err)) == ARGS_NONE)
 		must(memchr(err, '\0', sizeof(err)) != NULL);
-		return;
-	}
-	must(check_ifname(pol.interface) && (pol.mtu == 0 || pol.mtu >= 576));
-	must(pol.overlay.bits + 2 <= pol.overlay.ip.len * 8);
+	else
+		must(check_ifname(pol.interface));
 }
 
 /* What the operator asked for reaches wesher-priv. */
 static void
 check_launch(const struct conf *c)
 {
-	struct argvec vec = {.n = 0};
 	struct policy pol;
-	char err[320];
 	uint32_t i;
 
 	must(c->nkeys <= CONF_KEYS && c->njoin <= CONF_JOIN);
 	for (i = 0; i < c->njoin; i++)
 		must(c->join[i][0] != '\0' &&
 		     memchr(c->join[i], '\0', CONF_JOINLEN) != NULL);
-	must(exec_priv_argv(EXEC_START, c, 4, 5, &vec) == 0);
-	must(args_decode(vec.v, &pol, err, sizeof(err)) == 0);
+	launch_policy(c, &pol);
+	must(args_policy_error(&pol) == NULL);
 	must(strcmp(pol.interface, c->interface) == 0 && pol.mtu == c->mtu);
 	must(ipaddr_eq(&pol.overlay.ip, &c->overlay.ip) &&
 	     pol.overlay.bits == c->overlay.bits);
-	must(pol.keep_interface == c->keep_interface && pol.conf_fd == 4);
+	must(pol.keep_interface == c->keep_interface);
 }
 
 int

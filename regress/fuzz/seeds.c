@@ -119,8 +119,8 @@ texts(void)
 	TEXT("options",
 	    "\x12--interface\nwg0\n--overlay-net\nfd00::/64\n--cluster-port\n"
 	    "7946\n--mtu\n1420\n--user\n_wesher\n--log-level\nwarn\n"
-	    "--bind-addr\n192.0.2.1\n--keep-interface\n--conf-fd\n4\n"
-	    "--gossip-fd\n5");
+	    "--bind-addr\n192.0.2.1\n--keep-interface\n--join\na:22\n"
+	    "--relay\n1-5");
 	TEXT("options", "\3--remove\n--interface=wg0\n--no-etc-hosts");
 	TEXT("text", "rnameserver 192.0.2.53\nnameserver\tfd00::53\noptions a");
 	TEXT("text", "l\7<4>a warning\n<7>x\x1b[2Jy\nno level\n");

@@ -508,13 +508,15 @@ host_new(struct cluster *c, unsigned i)
 	const struct hosts_config *cfg = &c->hosts->cfg;
 	struct node *n = &c->node[i];
 	struct host *h = calloc(1, sizeof(*h));
-	struct policy pol;
+	struct policy pol = {.interface = DEF_INTERFACE,
+	    .cluster_port = DEF_CLUSTER_PORT,
+	    .wireguard_port = DEF_WIREGUARD_PORT,
+	    .forget_after = DEF_FORGET};
 
 	sim_assert(h != NULL);
 	n->host = h;
 	h->n = n;
 	name_node(c, n);
-	args_default(&pol);
 	pol.overlay = h->conf.overlay = c->hosts->overlay;
 	pol.allow_static = h->conf.allow_static = cfg->allow_static;
 	pol.no_etc_hosts = h->conf.no_etc_hosts = true;

@@ -2,7 +2,7 @@
 #define REGRESS_SIM_HOST_INT_H
 
 #include "common/clock.h"
-#include "priv/args.h"
+#include "common/handover.h"
 /* The membership code has a STATE_NONE, too. */
 #define STATE_NONE STATE_NO_FILE
 #include "wesher/mesh/mesh.h"

@@ -2,11 +2,9 @@
 #define WESHER_CLI_CLI_H
 
 #include "common/conf.h"
+#include "common/paths.h"
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/options.h"
-
-#define RUN_DIR	 "/run/wesher"
-#define PRIV_DIR "/var/lib/wesher-priv" /* only root reads and writes there */
 
 /* The commands of command_table.c. Each logs its errors and returns the exit status. */
 int agent_main(struct conf *c, const struct options *o);

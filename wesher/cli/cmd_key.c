@@ -90,11 +90,9 @@ print_state(const char *interface)
 static int
 new_wireguard(const struct conf *c, const struct options *o)
 {
-	char path[128], err[OPT_LINE];
-	int pidfd;
+	char err[OPT_LINE];
 
-	snprintf(path, sizeof(path), RUN_DIR "/%s.pid", c->interface);
-	if (pidfile_find(path, &pidfd) != PIDFILE_NONE)
+	if (pidfile_is_held(c->interface))
 		log_warnx("%s: the running daemon keeps its WireGuard key; "
 			  "restart it to use the new one",
 		    c->interface);

@@ -18,6 +18,7 @@
 
 #include "common/log.h"
 #include "common/netns.h"
+#include "common/owned.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/exec_priv.h"
@@ -66,11 +67,10 @@ stop_daemon(int pidfd, const char *interface)
 int
 leave_main(struct conf *c, const struct options *o)
 {
-	char path[128], err[OPT_LINE];
+	char path[PATH_MAX], err[OPT_LINE];
 	int pidfd, ret;
 
-	snprintf(path, sizeof(path), RUN_DIR "/%s.pid", c->interface);
-	ret = pidfile_find(path, &pidfd);
+	ret = pidfile_find(owned_pid_path(path, RUN_DIR, c->interface), &pidfd);
 	if (ret != PIDFILE_NONE && netns_is_other(RUN_DIR, c->interface)) {
 		log_errorx("%s", elsewhere(c->interface));
 		return 1;

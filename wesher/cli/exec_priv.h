@@ -6,6 +6,7 @@
 
 #include "common/conf.h"
 #include "wesher/cli/options.h"
+#include "wesher/launch/launch.h"
 
 /* What wesher-priv is run for. */
 enum exec_priv {
@@ -16,7 +17,8 @@ enum exec_priv {
 
 /*
  * Become wesher-priv; returns (-1) only when that failed, with a line in err.
- * All descriptors but the standard ones are closed first.
+ * All descriptors but the standard ones are closed first. EXEC_START begins with
+ * launch_prepare(), whose errors end the process.
  */
 int exec_priv(enum exec_priv what, const struct conf *c,
     const struct options *o, char *const *envp, char *err, size_t errlen);
@@ -37,10 +39,12 @@ struct argvec {
 int argvec_add(struct argvec *vec, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Exported for tests. The command line; the descriptors are those of
- * EXEC_START, else -1. 0, or -1: it does not fit. */
-int exec_priv_argv(enum exec_priv what, const struct conf *c, int conf_fd,
-    int gossip_fd, struct argvec *out);
+/* Exported for tests: exec_priv() with programs that the caller has chosen. */
+int exec_priv_with(enum exec_priv what, const struct conf *c,
+    const struct launch *l, char *const *envp, char *err, size_t errlen);
+/* The command line. 0, or -1: it does not fit. */
+int
+exec_priv_argv(enum exec_priv what, const struct conf *c, struct argvec *out);
 /* The environment: a fixed PATH, TZ and a supervisor's variables; no key is
  * among them. 0, or -1: it does not fit. */
 int exec_priv_environ(char *const *envp, struct argvec *out);

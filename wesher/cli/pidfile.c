@@ -10,11 +10,11 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "common/check.h"
-#include "wesher/cli/cli.h"
+#include "common/owned.h"
+#include "common/paths.h"
 #include "wesher/cli/pidfile.h"
 
 /* Is there a lock on it? 1, 0, or -1: errno. */
@@ -86,11 +86,11 @@ pidfile_find(const char *path, int *pidfd)
 bool
 pidfile_is_held(const char *interface)
 {
-	char path[sizeof(RUN_DIR "/.pid") + IFNAMSIZ];
+	char path[PATH_MAX];
 	bool held;
 	int fd;
 
-	snprintf(path, sizeof(path), RUN_DIR "/%s.pid", interface);
+	owned_pid_path(path, RUN_DIR, interface);
 	if ((fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)) ==
 	    -1)
 		return false;

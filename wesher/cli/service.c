@@ -135,7 +135,7 @@ check_port(const char *option, uint16_t port, char *err, size_t errlen)
 	return -1;
 }
 
-/* wesher-priv gives the state directory to the user. Without that right it must
+/* The start gives the state directory to the user. Without that right it must
  * be there, as it is in wesher.service for one interface and user. */
 static int
 check_state(const struct conf *c, const struct runas *as, bool unit, char *err,
@@ -147,7 +147,7 @@ check_state(const struct conf *c, const struct runas *as, bool unit, char *err,
 	snprintf(path, sizeof(path), STATE_DIR "/%s", c->interface);
 	if (stat(path, &st) == 0 && st.st_uid == as->uid)
 		return 0;
-	if (st.st_uid != 0) /* if this is no unit, wesher-priv says how */
+	if (st.st_uid != 0) /* if this is no unit, dirs_state() says how */
 		snprintf(err, errlen,
 		    "cannot use --user %s: the unit gives %s to %s; remove the "
 		    "option, or change ExecStartPre= there",

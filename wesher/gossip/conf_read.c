@@ -13,8 +13,9 @@
 #include "common/log.h"
 #include "common/privmsg.h"
 #include "wesher/gossip/conf_read.h"
+#include "wesher/lib/host_port.h"
 
-/* Lock as much memory for keys as wesher-priv allows. */
+/* Lock as much memory for keys as the limit allows. */
 static void
 allow_mlock(void)
 {
@@ -81,4 +82,30 @@ conf_read(struct conf *conf)
 		    PRIV_FD_CONF);
 	close(PRIV_FD_CONF);
 	return keys;
+}
+
+static void
+add_port(struct conf_ports *to, uint16_t port)
+{
+	size_t i;
+
+	for (i = 0; i < to->n; i++)
+		if (to->port[i] == port)
+			return;
+	to->port[to->n++] = port;
+}
+
+void
+conf_ports(const struct conf *conf, struct conf_ports *out)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+	uint32_t i;
+
+	memset(out, 0, sizeof(*out));
+	add_port(out, conf->cluster_port);
+	for (i = 0; i < conf->njoin && i < CONF_JOIN; i++)
+		if (host_port_parse(conf->join[i], host, sizeof(host), &port) &&
+		    port != 0)
+			add_port(out, port);
 }

@@ -18,4 +18,7 @@ bool conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN]);
 /* The same from PRIV_FD_CONF, or fatal. Returns the keys, from secret_new(). */
 void *conf_read(struct conf *conf);
 
+/* Collect the ports for the gossip sandbox and for the rules that bypass a VPN. */
+void conf_ports(const struct conf *conf, struct conf_ports *out);
+
 #endif

@@ -25,8 +25,8 @@
 #include "common/landlock.h"
 #include "common/log.h"
 #include "common/privmsg.h"
+#include "wesher/gossip/conf_read.h"
 #include "wesher/gossip/sandbox.h"
-#include "wesher/lib/host_port.h"
 #include "wesher/lib/rlimit.h"
 
 #define ABI_PORTS 4 /* Landlock's first with TCP ports */
@@ -88,34 +88,19 @@ gossip_sandbox_warm_up(void)
 	tzset();
 }
 
-static void
-add_port(struct gossip_sandbox *c, uint16_t port)
-{
-	size_t i;
-
-	for (i = 0; i < c->nports; i++)
-		if (c->ports[i] == port)
-			return;
-	c->ports[c->nports++] = port;
-}
-
 void
 gossip_sandbox_plan(struct gossip_sandbox *c, const struct conf *conf)
 {
-	char host[CONF_JOINLEN];
-	uint16_t port;
-	uint32_t i;
+	struct conf_ports to;
 
 	memset(c, 0, sizeof(*c));
 	c->abi = landlock_abi();
 	c->pid = getpid();
 	c->binds = conf->bind_addr.len != 0 && !ipaddr_is_any(&conf->bind_addr);
 	c->to_device = conf->bind_iface[0] != '\0';
-	add_port(c, conf->cluster_port);
-	for (i = 0; i < conf->njoin && i < CONF_JOIN; i++)
-		if (host_port_parse(conf->join[i], host, sizeof(host), &port) &&
-		    port != 0)
-			add_port(c, port);
+	conf_ports(conf, &to);
+	memcpy(c->ports, to.port, sizeof(c->ports));
+	c->nports = to.n;
 }
 
 int

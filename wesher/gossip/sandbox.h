@@ -12,7 +12,7 @@
 #include "wesher/mesh/mesh.h"
 
 /* The sandbox of the gossip process: see wesher-priv(8), SANDBOXES. */
-#define GOSSIP_PORTS	 (CONF_JOIN + 1)
+#define GOSSIP_PORTS	 CONF_PORTS
 #define GOSSIP_FILES	 1024 /* descriptors: twice what all streams need */
 #define GOSSIP_MEMORY	 (1ull << 30) /* bytes of address space */
 #define GOSSIP_FILE_SIZE (32ull << 20) /* bytes: STATE_MAX */

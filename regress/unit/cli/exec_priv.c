@@ -66,49 +66,39 @@ joined(const struct argvec *v)
 static void
 test_argv(void **state)
 {
-	char *plain[] = {"wesher", "--cluster-key", KEY, NULL};
-	char *full[] = {"wesher", "--interface=wg1", "--overlay-net=fd00::/64",
-	    "--cluster-port=1", "--wireguard-port=2", "--mtu=1300",
-	    "--keepalive=25", "--forget-after=1h", "--user=1234", "-d",
-	    "--bind-addr=2001:db8::1", "--keep-interface", "--no-etc-hosts",
-	    "--init", "--hosts-domain=a.b,c", "--allow-static",
-	    "--overlay-addr=fd00::7", NULL};
-	char *iface[] = {"wesher", "--bind-iface=eth0", NULL};
+	char *argv[] = {"wesher", "--interface=wg1", "--no-etc-hosts",
+	    "--cluster-key", KEY, NULL};
 	struct argvec v;
+	struct policy p;
 
 	(void)state;
-	conf_of(3, plain);
-	assert_int_equal(exec_priv_argv(EXEC_START, &c, 7, 8, &v), 0);
-	assert_string_equal(joined(&v),
-	    "wesher-priv --interface wgoverlay --overlay-net 10.0.0.0/8 "
-	    "--cluster-port 7946 --wireguard-port 51820 "
-	    "--keepalive 0 --forget-after 259200 --user _wesher "
-	    "--log-level warn "
-	    "--conf-fd 7 --gossip-fd 8");
-	conf_of(17, full);
-	c.foreground = true;
-	assert_int_equal(exec_priv_argv(EXEC_START, &c, 3, 4, &v), 0);
-	assert_string_equal(joined(&v),
-	    "wesher-priv --interface wg1 --no-etc-hosts "
-	    "--overlay-net fd00::/64 "
-	    "--overlay-addr fd00::7 "
-	    "--cluster-port 1 --wireguard-port 2 --mtu 1300 --keepalive 25 "
-	    "--forget-after 3600 "
-	    "--user 1234 --log-level debug --bind-addr "
-	    "2001:db8::1 "
-	    "--hosts-domain a.b,c --keep-interface --init "
-	    "--allow-static "
-	    "--foreground "
-	    "--conf-fd 3 --gossip-fd 4");
-	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, -1, -1, &v), 0);
+	conf_of(5, argv);
+	assert_int_equal(exec_priv_argv(EXEC_START, &c, &v), 0);
+	assert_string_equal(joined(&v), "wesher-priv --interface wg1 --start");
+	assert_int_equal(args_decode(v.v, &p, err, sizeof(err)), ARGS_START);
+	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, &v), 0);
 	assert_string_equal(
 	    joined(&v), "wesher-priv --interface wg1 --no-etc-hosts --remove");
-	conf_of(2, iface);
-	assert_int_equal(exec_priv_argv(EXEC_START, &c, 3, 4, &v), 0);
-	assert_non_null(strstr(joined(&v), " --bind-iface eth0 "));
-	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, -1, -1, &v), 0);
+	assert_int_equal(exec_priv_argv(EXEC_NEW_KEY, &c, &v), 0);
 	assert_string_equal(
-	    joined(&v), "wesher-priv --interface wgoverlay --remove");
+	    joined(&v), "wesher-priv --interface wg1 --new-key");
+	c.no_etc_hosts = false;
+	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, &v), 0);
+	assert_string_equal(joined(&v), "wesher-priv --interface wg1 --remove");
+}
+
+static void
+test_join_ports(void **state)
+{
+	char *argv[] = {"wesher", "--join=a:22,b,[::1]:8000,c:22,d:7946", NULL};
+	const uint16_t want[] = {7946, 22, 8000};
+	struct policy p;
+
+	(void)state;
+	conf_of(2, argv);
+	launch_policy(&c, &p);
+	assert_int_equal(p.connect.n, 3);
+	assert_memory_equal(p.connect.port, want, sizeof(want));
 }
 
 /* wesher-priv reads what the operator's command writes, at its longest. */
@@ -123,22 +113,17 @@ test_arrives(void **state)
 	    "--no-etc-hosts", "--init", "--allow-static", "--exclusive-net",
 	    "-d", NULL};
 	struct policy p;
-	struct argvec v;
 	size_t i;
 
 	(void)state;
 	conf_of(17, argv);
 	c.foreground = true;
-	memset(c.user, 'u', sizeof(c.user) - 1);
 	strcpy(c.bind_iface, "fifteen-bytes-y");
 	for (i = 0; i + 2 < sizeof(c.hosts_domains); i += 2)
 		memcpy(c.hosts_domains + i, "a,", 2);
 	strcpy(c.hosts_domains + i, "b");
-	snprintf(c.metrics, sizeof(c.metrics), "unix:/%0*d",
-	    (int)sizeof(c.metrics) - 7, 1);
-	assert_int_equal(exec_priv_argv(EXEC_START, &c, 3, 1 << 20, &v), 0);
-	if (args_decode(v.v, &p, err, sizeof(err)) != 0)
-		fail_msg("%s", err);
+	launch_policy(&c, &p);
+	assert_null(args_policy_error(&p));
 	assert_string_equal(p.interface, c.interface);
 	assert_memory_equal(&p.overlay, &c.overlay, sizeof(p.overlay));
 	assert_true(ipaddr_eq(&p.overlay_addr, &c.overlay_addr));
@@ -150,18 +135,10 @@ test_arrives(void **state)
 	assert_true(ipaddr_eq(&p.bind_addr, &c.bind_addr));
 	assert_true(ipaddr_eq(&p.advertise_addr, &c.advertise_addr));
 	assert_string_equal(p.bind_iface, c.bind_iface);
-	assert_string_equal(p.user, c.user);
 	assert_string_equal(p.hosts_domains, c.hosts_domains);
-	assert_string_equal(p.metrics, c.metrics);
 	assert_int_equal(p.log_level, LOG_L_DEBUG);
 	assert_true(p.keep_interface && p.no_etc_hosts && p.foreground &&
 		    p.allow_static && p.exclusive_net && p.init);
-	assert_false(p.remove || p.new_key);
-	assert_int_equal(p.conf_fd, 3);
-	assert_int_equal(p.gossip_fd, 1 << 20);
-	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, -1, -1, &v), 0);
-	assert_int_equal(args_decode(v.v, &p, err, sizeof(err)), 0);
-	assert_true(p.remove && p.no_etc_hosts && !p.keep_interface);
 }
 
 /* A vector that is full says so, and stays terminated. */
@@ -474,6 +451,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_argv),
+	    cmocka_unit_test(test_join_ports),
 	    cmocka_unit_test(test_arrives),
 	    cmocka_unit_test(test_full_vector),
 	    cmocka_unit_test(test_environ),

@@ -1,6 +1,6 @@
 /*
- * wesher-priv's command line: nothing that is not exactly an option is taken.
- * test_exec_priv.c has what wesher writes.
+ * wesher-priv's command line, and the struct that it gets at a start: only exact
+ * options and valid fields are taken. cli/exec_priv.c has what wesher writes.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,129 +10,171 @@
 
 #include <cmocka.h>
 
-#include <stdio.h>
-#include <string.h>
+#include <sys/mman.h>
 
-#include "common/log.h"
+#include <string.h>
+#include <unistd.h>
+
 #include "priv/args.h"
 
 static char err[256];
 
 static void
-test_default(void **state)
+test_tasks(void **state)
 {
-	char name[] = "wesher-priv", *argv[] = {name, NULL};
+	char *key[] = {"wesher-priv", "--new-key", NULL};
+	char *remove[] = {"wesher-priv", "--remove", "--interface=a=b",
+	    "--no-etc-hosts", NULL};
+	char *start[] = {"wesher-priv", "--interface", "wg1", "--start", NULL};
 	struct policy p;
 
 	(void)state;
-	assert_int_equal(args_decode(argv, &p, err, sizeof(err)), 0);
+	assert_int_equal(args_decode(key, &p, err, sizeof(err)), ARGS_NEW_KEY);
 	assert_string_equal(p.interface, "wgoverlay");
-	assert_int_equal(p.overlay.bits, 8);
-	assert_int_equal(p.cluster_port, 7946);
-	assert_int_equal(p.log_level, LOG_L_WARN);
-	assert_int_equal(p.conf_fd, -1);
-	assert_string_equal(p.etcdir, "/etc");
+	assert_int_equal(
+	    args_decode(remove, &p, err, sizeof(err)), ARGS_REMOVE);
+	assert_string_equal(p.interface, "a=b");
+	assert_true(p.no_etc_hosts);
+	assert_int_equal(args_decode(start, &p, err, sizeof(err)), ARGS_START);
+	assert_string_equal(p.interface, "wg1");
+	assert_false(p.no_etc_hosts);
 }
 
-static void
-test_forms(void **state)
-{
-	char *argv[] = {"wesher-priv", "--mtu=1300", "--bind-iface", "e=0",
-	    "--init", "--mtu", "1301", NULL};
-	struct policy p;
-
-	(void)state;
-	assert_int_equal(args_decode(argv, &p, err, sizeof(err)), 0);
-	assert_int_equal(p.mtu, 1301);
-	assert_string_equal(p.bind_iface, "e=0");
-	assert_true(p.init);
-}
-
-#define STATIC "--overlay-addr: not a host address of --overlay-net"
+#define UNKNOWN(word)                                                     \
+	{                                                                 \
+		{"--remove", word}, word ": no such option; " ARGS_ADVICE \
+	}
 
 static void
 test_refused(void **state)
 {
 	static const struct {
-		char *argv[6];
+		char *argv[3];
 		const char *why;
 	} t[] = {
-	    {{"--hosts-domain", "a,"}, "--hosts-domain: invalid value \"a,\""},
-	    {{"--overlay-addr", "10.0.0.1/8"},
-		"--overlay-addr: invalid value \"10.0.0.1/8\""},
-	    {{"--overlay-addr", "fd00::1"}, STATIC},
-	    {{"--overlay-addr=10.1.2.3", "--overlay-net=10.2.0.0/16"}, STATIC},
-	    {{"--overlay-addr=10.2.0.0", "--overlay-net=10.2.0.0/16"}, STATIC},
-	    {{"--overlay-addr=10.2.255.255", "--overlay-net=10.2.0.0/16"},
-		STATIC},
-	    {{"--mtu", "575"}, "--mtu: invalid value \"575\""},
-	    {{"--mtu=65536"}, "--mtu: invalid value \"65536\""},
-	    {{"--mtu", ""}, "--mtu: invalid value \"\""},
-	    {{"--mtu", "+1300"}, "--mtu: invalid value \"+1300\""},
-	    {{"--mtu", " 1300"}, "--mtu: invalid value \" 1300\""},
-	    {{"--mtu"}, "--mtu: invalid value \"\""},
-	    {{"--cluster-port", "0"}, "--cluster-port: invalid value \"0\""},
-	    {{"--wireguard-port", "65536"},
-		"--wireguard-port: invalid value \"65536\""},
-	    {{"--keepalive", "-1"}, "--keepalive: invalid value \"-1\""},
-	    {{"--conf-fd", "2"}, "--conf-fd: invalid value \"2\""},
-	    {{"--gossip-fd", "-1"}, "--gossip-fd: invalid value \"-1\""},
 	    {{"--interface", "sixteen-bytes-xx"},
 		"--interface: invalid value \"sixteen-bytes-xx\""},
 	    {{"--interface", "../x"}, "--interface: invalid value \"../x\""},
 	    {{"--interface="}, "--interface: invalid value \"\""},
-	    {{"--bind-iface", "a b"}, "--bind-iface: invalid value \"a b\""},
-	    {{"--overlay-net", "10.0.0.0/31"},
-		"--overlay-net: invalid value \"10.0.0.0/31\""},
-	    {{"--overlay-net", "10.0.0.0"},
-		"--overlay-net: invalid value \"10.0.0.0\""},
-	    {{"--bind-addr", "host"}, "--bind-addr: invalid value \"host\""},
-	    {{"--log-level", "loud"}, "--log-level: invalid value \"loud\""},
-	    {{"--user", ""}, "--user: invalid value \"\""},
-	    {{"--init=1"},
-		"--init=1: no such option; wesher(8) starts this program"},
-	    {{"--ini"}, "--ini: no such option; wesher(8) starts this program"},
-	    {{"--initx"},
-		"--initx: no such option; wesher(8) starts this program"},
-	    {{"-d"}, "-d: no such option; wesher(8) starts this program"},
-	    {{"--"}, "--: no such option; wesher(8) starts this program"},
-	    {{"x"}, "x: no such option; wesher(8) starts this program"},
-	    {{""}, ": no such option; wesher(8) starts this program"},
+	    {{"--remove", "--interface"}, "--interface: invalid value \"\""},
+	    {{NULL}, "expected --remove or --new-key; " ARGS_ADVICE},
+	    UNKNOWN("--overlay-net"), /* from the command of version 0.1.1 */
+	    UNKNOWN("--remove=1"),
+	    UNKNOWN("--remov"),
+	    UNKNOWN("--removex"),
+	    UNKNOWN("-d"),
+	    UNKNOWN("--"),
+	    UNKNOWN("x"),
+	    UNKNOWN(""),
 	};
-	char *argv[8] = {"wesher-priv"};
+	char *argv[4] = {"wesher-priv"};
 	struct policy p;
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
 		memcpy(argv + 1, t[i].argv, sizeof(t[i].argv));
-		assert_int_equal(args_decode(argv, &p, err, sizeof(err)), -1);
+		assert_int_equal(
+		    args_decode(argv, &p, err, sizeof(err)), ARGS_NONE);
 		assert_string_equal(err, t[i].why);
 	}
 }
 
-static void
-test_too_long_a_user(void **state)
+static const struct handover valid = {.version = HANDOVER_VERSION,
+    .size = sizeof(valid),
+    .pol = {.interface = "wg0",
+	.overlay = {{4, {10, 2}}, 16},
+	.cluster_port = 7946,
+	.wireguard_port = 51820,
+	.connect = {1, {7946}}},
+    .child = 2,
+    .user = 1,
+    .hosts_name = "hosts"};
+static struct handover h;
+
+/* What wesher-priv says about the first len bytes of h, which then becomes valid. */
+static const char *
+verdict(size_t len)
 {
-	char user[65], *argv[] = {"wesher-priv", "--user", user, NULL};
-	struct policy p;
+	static struct handover got;
+	const int fd = memfd_create("handover", MFD_CLOEXEC);
+	const char *bad;
+
+	assert_int_equal(write(fd, &h, len), len);
+	bad = args_handover(fd, &got);
+	close(fd);
+	h = valid;
+	return bad == NULL ? "valid" : bad;
+}
+
+#define AFTER(change, want) \
+	assert_string_equal(((void)(change), verdict(sizeof(h))), want)
+#define FILL(field) memset(field, 'a', sizeof(field))
+
+static void
+test_handover(void **state)
+{
+	(void)state;
+	AFTER(h = valid, "valid");
+	assert_string_equal(verdict(sizeof(h) - 1), "version");
+	assert_string_equal(args_handover(-1, &h), "version");
+	AFTER(h.version++, "version");
+	AFTER(h.size++, "version");
+	AFTER(h.child = 1, "gossip process");
+	AFTER(h.child = -1, "gossip process");
+	AFTER(h.user = 0, "gossip process");
+	AFTER(FILL(h.hosts_name), "file");
+	AFTER(strcpy(h.hosts_name, "../x"), "file");
+	AFTER(FILL(h.watched[HANDOVER_WATCHED - 1].path), "file");
+	AFTER(h.sandbox.nfilter = HANDOVER_FILTER_MAX + 1, "filter");
+}
+
+static void
+test_policy(void **state)
+{
+	struct policy *p = &h.pol;
 
 	(void)state;
-	memset(user, 'u', sizeof(user));
-	user[64] = '\0';
-	assert_int_equal(args_decode(argv, &p, err, sizeof(err)), -1);
-	user[63] = '\0';
-	assert_int_equal(args_decode(argv, &p, err, sizeof(err)), 0);
+	h = valid;
+	AFTER(FILL(p->interface), "interface");
+	AFTER(strcpy(p->interface, "../x"), "interface");
+	AFTER(FILL(p->bind_iface), "interface");
+	AFTER(strcpy(p->bind_iface, "a b"), "interface");
+	AFTER(p->overlay.bits = 30, "valid");
+	AFTER(p->overlay.bits = 31, "overlay network");
+	AFTER(p->overlay.ip.len = 17, "overlay network");
+	AFTER(p->bind_addr.len = 5, "address");
+	AFTER(p->advertise_addr.b[15] = 1, "address");
+	AFTER(ipaddr_parse("10.2.0.1", &p->overlay_addr), "valid");
+	AFTER(ipaddr_parse("fd00::1", &p->overlay_addr), "address");
+	AFTER(ipaddr_parse("10.1.2.3", &p->overlay_addr), "address");
+	AFTER(ipaddr_parse("10.2.0.0", &p->overlay_addr), "address");
+	AFTER(ipaddr_parse("10.2.255.255", &p->overlay_addr), "address");
+	AFTER(p->cluster_port = 0, "port");
+	AFTER(p->wireguard_port = 0, "port");
+	AFTER(p->relay.first = 1, "port");
+	AFTER(p->connect.n = 2, "port");
+	FILL(p->connect.port);
+	AFTER(p->connect.n = CONF_PORTS + 1, "port");
+	AFTER(p->mtu = 576, "valid");
+	AFTER(p->mtu = 575, "number");
+	AFTER(p->mtu = 65536, "number");
+	AFTER(p->keepalive = 65536, "number");
+	AFTER(p->forget_after = 30 * 86400 + 1, "number");
+	AFTER(p->admins.n = ADMIN_KEYS + 1, "number");
+	AFTER(p->log_level = -1, "number");
+	AFTER(FILL(p->hosts_domains), "domain");
+	AFTER(strcpy(p->hosts_domains, "a,"), "domain");
 }
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_default),
-	    cmocka_unit_test(test_forms),
+	    cmocka_unit_test(test_tasks),
 	    cmocka_unit_test(test_refused),
-	    cmocka_unit_test(test_too_long_a_user),
+	    cmocka_unit_test(test_handover),
+	    cmocka_unit_test(test_policy),
 	};
 
 	return cmocka_run_group_tests_name("args", tests, NULL, NULL);

@@ -11,7 +11,6 @@
 
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -29,7 +28,11 @@
 #include "common/log.h"
 #include "common/seqpacket.h"
 #include "priv/priv.h"
+#include "priv/daemon.h"
 #include "priv/sandbox.h"
+#include "wesher/launch/background.h"
+#include "wesher/launch/child.h"
+#include "wesher/launch/priv_rules.h"
 
 #define UID 12345
 
@@ -176,6 +179,18 @@ stub(char *envp[])
 
 static char dir[] = "/tmp/privchild.XXXXXX";
 
+/* The child's exit status after the boundary is closed. */
+static int
+without_hello(const struct loop *l)
+{
+	int status = 0;
+
+	(void)poll(NULL, 0, 300); /* time to run the stub, which it must not */
+	close(l->p->boundary);
+	(void)waitpid(l->child, &status, 0);
+	return WEXITSTATUS(status);
+}
+
 static int
 daemon_main(char what, bool keep)
 {
@@ -184,12 +199,12 @@ daemon_main(char what, bool keep)
 	static struct wgkey key = {.fd = -1};
 	struct child c = {.user = {UID, UID}};
 	struct loop l = {.p = &priv};
-	struct sandbox s = {
+	struct priv_rules s = {
 	    .etc = -1, .resolv = -1, .resolv_to = -1, .syslog = -1, .uapi = -1};
 	int i, sv[2], lp[2];
 	const char *why;
 	bool created;
-	sigset_t set;
+	static struct handover h;
 
 	log_init(LOG_D_STDERR, LOG_L_INFO, "wesher-priv", -1);
 	pol = (struct policy){
@@ -219,20 +234,19 @@ daemon_main(char what, bool keep)
 	c.exe = open("/proc/self/exe", O_PATH | O_CLOEXEC);
 	priv.boundary = sv[0];
 	l.logfd = lp[0];
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
-	sigaddset(&set, SIGCHLD);
-	sigprocmask(SIG_SETMASK, &set, NULL);
-	l.sigfd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	l.sigfd = background_signals();
+	hup_prepare(&h);
 	loop_clock(&priv);
-	dispatch_hello(&priv);
+	if (what != 'w')
+		dispatch_hello(&priv);
 	l.child = child_start(&c);
 	close(sv[1]);
 	close(lp[1]);
 	s.child = l.child;
-	sandbox_enter(&s);
+	if (what == 'w') /* wesher-priv fails before HELLO */
+		return without_hello(&l);
+	i = priv_rules_make(&s, &h.sandbox);
+	(void)sandbox_enter(&h.sandbox, i, false);
 	i = loop_run(&l);
 	/* the process was waited for */
 	if (waitpid(l.child, NULL, WNOHANG) != -1)
@@ -372,6 +386,17 @@ test_child_fails_to_start(void **state)
 	assert_null(strstr(r.seen, "ready"));
 }
 
+/* The gossip process would replace the state of a start that has failed. */
+static void
+test_not_executed_before_hello(void **state)
+{
+	struct run r;
+
+	(void)state;
+	start(&r, 'w', false);
+	assert_int_equal(finish(&r), 127);
+}
+
 static void
 test_malformed_ends_both(void **state)
 {
@@ -480,6 +505,7 @@ main(int argc, char *argv[], char *envp[])
 	    cmocka_unit_test(test_stop_keeps_the_interface),
 	    cmocka_unit_test(test_child_dies),
 	    cmocka_unit_test(test_child_fails_to_start),
+	    cmocka_unit_test(test_not_executed_before_hello),
 	    cmocka_unit_test(test_malformed_ends_both),
 	    cmocka_unit_test(test_second_signal_ends_at_once),
 	    cmocka_unit_test(test_parent_dies),

@@ -22,7 +22,8 @@
 
 #include "priv/daemon.h"
 #include "common/log.h"
-#include "priv/args.h"
+#include "wesher/launch/background.h"
+#include "wesher/launch/launch.h"
 
 static int said[2];
 
@@ -34,7 +35,7 @@ front(void (*f)(void))
 	pid_t pid = fork();
 
 	if (pid == 0) {
-		daemon_fork();
+		daemon_use(background_fork(), open("/dev/null", O_RDWR));
 		f();
 		_exit(0);
 	}
@@ -114,11 +115,10 @@ answers(const char *want)
 static void
 test_hup(void **state)
 {
-	struct policy pol = {.interface = "wgt",
-	    .keydir = top,
-	    .etcdir = top,
-	    .gossip_fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC),
-	    .keep_interface = true};
+	static struct handover h = {
+	    .pol = {.interface = "wgt", .keep_interface = true}};
+	const struct launch l = {.priv = "/bin/sh",
+	    .gossip_fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)};
 	char want[256];
 
 	(void)state;
@@ -126,7 +126,8 @@ test_hup(void **state)
 	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
 	assert_non_null(mkdtemp(top));
 	put("wgt.key");
-	hup_prepare(&pol);
+	launch_watch(&h, &l, top, top);
+	hup_prepare(&h);
 	answers(
 	    "SIGHUP: options change with a restart: nothing has changed "
 	    "since the start; it costs no packet; event=sighup restart=free");
@@ -148,15 +149,15 @@ test_hup(void **state)
 	    "event=sighup changed=\"",
 	    top, top, top);
 	answers(want);
-	hup_prepare(&pol);
+	hup_prepare(&h);
 	answers("costs no packet");
 	/* The warnings do not depend on a changed file. */
-	pol.init = true;
-	hup_prepare(&pol);
+	h.pol.init = true;
+	hup_prepare(&h);
 	answers(
 	    "; --init would forget the state and the keys; it interrupts the");
-	pol.keep_interface = false;
-	hup_prepare(&pol);
+	h.pol.keep_interface = false;
+	hup_prepare(&h);
 	answers("it takes the tunnels down (not with --keep-interface)");
 	snprintf(want, sizeof(want), "rm -r %s", top);
 	assert_int_equal(system(want), 0);

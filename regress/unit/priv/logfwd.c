@@ -20,6 +20,7 @@
 
 #include "priv/logfwd.h"
 #include "priv/logsock.h"
+#include "wesher/launch/background.h"
 
 static struct {
 	enum log_level level;
@@ -213,7 +214,7 @@ test_syslog(void **state)
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof(path), "%s/log", dir);
 	fd = listener(path);
-	assert_int_equal(syslog_open(path), 0);
+	syslog_use(background_syslog(), path);
 	syslog_send(LOG_L_WARN, "wesher", "hello");
 	n = recv(fd, buf, sizeof(buf) - 1, 0);
 	assert_true(n > 0);

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "priv/logsock.h"
+#include "wesher/launch/background.h"
 
 static char dir[] = "/tmp/testlogsock.XXXXXX", path[64];
 
@@ -59,7 +60,7 @@ test_syslog(void **state)
 	int fd;
 
 	(void)state;
-	assert_int_equal(syslog_open(path), -1); /* no logger yet */
+	syslog_use(background_syslog(), path); /* no logger yet */
 	syslog_send(LOG_L_WARN, "wesher", "lost");
 	fd = listener(path);
 	syslog_send(LOG_L_WARN, "wesher", "one");
@@ -93,7 +94,7 @@ test_syslog_full(void **state)
 	int fd = listener(path), i;
 
 	(void)state;
-	assert_int_equal(syslog_open(path), 0);
+	syslog_use(background_syslog(), path);
 	for (i = 0; i < 2000; i++)
 		syslog_send(LOG_L_INFO, "wesher", "more and more");
 	assert_memory_equal(next(fd), "<30>", 4);
@@ -109,19 +110,19 @@ test_notify(void **state)
 
 	(void)state;
 	notify_send("READY=1"); /* there is no supervisor */
-	notify_open(NULL);
-	notify_open("");
+	assert_int_equal(background_notify(NULL), -1);
+	assert_int_equal(background_notify(""), -1);
 	memset(toolong, 'x', sizeof(toolong) - 1);
 	toolong[sizeof(toolong) - 1] = '\0';
-	notify_open(toolong);
+	assert_int_equal(background_notify(toolong), -1);
 	snprintf(name, sizeof(name), "@wesher-test-%d", (int)getpid());
 	fd = listener(name);
-	notify_open(name);
+	notify_use(background_notify(name));
 	notify_send("READY=1");
 	assert_string_equal(next(fd), "READY=1");
 	close(fd);
 	fd = listener(path);
-	notify_open(path);
+	notify_use(background_notify(path));
 	notify_send("STOPPING=1");
 	assert_string_equal(next(fd), "STOPPING=1");
 	close(fd);
@@ -137,7 +138,7 @@ test_notify_alive(void **state)
 	int fd = listener(path);
 
 	(void)state;
-	notify_open(path);
+	notify_use(background_notify(path));
 	notify_alive(0, 0, 0);
 	assert_string_equal(next(fd), "WATCHDOG=1");
 	notify_alive(3, 2, 1);

@@ -7,6 +7,7 @@
 
 #include <sys/stat.h>
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,7 +94,7 @@ test_follows_its_link(void **state)
 	assert_int_equal(mkdir(run, 0755), 0);
 	write_file(file, "nameserver 192.0.2.1\n");
 	assert_int_equal(symlink("../run/stub.conf", link), 0);
-	resolv_open(etc);
+	resolv_use(open(etc, O_PATH | O_CLOEXEC));
 	resolv_get(a, 8, &n);
 	assert_int_equal(n, 1);
 	write_file(tmp, "nameserver 192.0.2.1\nnameserver 192.0.2.2\n");

@@ -74,7 +74,10 @@ setup(void **state)
 	   "ip addr add fd00:66::2/128 dev vpn; "
 	   "for i in $(seq 200); do ip -6 addr show dev lan0 scope link | "
 	   "grep -q . && exit; sleep 0.05; done; exit 1");
-	args_default(&pol);
+	pol = (struct policy){.interface = DEF_INTERFACE,
+	    .overlay = {{4, {10}}, 8},
+	    .cluster_port = 7946,
+	    .connect = {1, {7946}}};
 	key = (struct wgkey){.port = 51820};
 	tables_clear(&priv.env);
 	memset(&priv.env, 0, sizeof(priv.env));
@@ -192,12 +195,39 @@ test_kill_switch(void **state)
 	assert_false(goes(FAR, "dev"));
 }
 
+/* With --join host:22 the resolver's queries to port 53 stay in the VPN. */
+static void
+test_only_ports_of_join(void **state)
+{
+	uint16_t i;
+	int n;
+
+	(void)state;
+	for (i = 1; i < CONF_PORTS; i++)
+		pol.connect.port[pol.connect.n++] = 22 * i;
+	pol.relay = (struct port_range){51821, 51830};
+	key.listening = 61234;
+	default_routes();
+	sh(WG_QUICK);
+	follow();
+	assert_uplink(FAR "ipproto tcp sport 40000 dport 22" GOSSIP);
+	assert_uplink(FAR "ipproto tcp sport 40000 dport 1408" GOSSIP);
+	assert_vpn(FAR "ipproto udp sport 40000 dport 53" GOSSIP);
+	assert_vpn(FAR6 "ipproto tcp sport 40000 dport 53" GOSSIP);
+	/* The largest set of rules is recognized, and removed. */
+	n = rules_of_wesher();
+	follow();
+	assert_int_equal(rules_of_wesher(), n);
+	routing_clear();
+	assert_int_equal(rules_of_wesher(), 0);
+}
+
 static void
 test_only_own_packets(void **state)
 {
 	(void)state;
 	pol.relay = (struct port_range){65500, 65535};
-	pol.connect = (struct port_range){7946, 8000};
+	pol.connect = (struct conf_ports){2, {7946, 8000}};
 	default_routes();
 	sh(WG_QUICK);
 	follow();
@@ -508,6 +538,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_forms_of_vpn),
+	    T(test_kill_switch), T(test_only_ports_of_join), T(test_new_port),
 	    T(test_kill_switch), T(test_only_own_packets), T(test_new_port),
 	    T(test_forms_of_default_route), T(test_members4), T(test_members6),
 	    T(test_only_members), T(test_copies), T(test_no_rivals),

@@ -19,11 +19,24 @@
 #include "regress/unit/priv/sandbox_try.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/other_libc.h"
+#include "wesher/launch/background.h"
+#include "wesher/launch/dirs.h"
 
 static int abi;
+static uint8_t layers;
 static bool *entered; /* shared with the process inside */
 
 /* ---- how the processes enter it */
+
+/* The command's part, then wesher-priv's. */
+static void
+confine(void)
+{
+	struct handover_sandbox s;
+	const int ruleset = priv_rules_make(&box, &s);
+
+	layers = sandbox_enter(&s, ruleset, false);
+}
 
 static int
 prepare(void)
@@ -32,7 +45,7 @@ prepare(void)
 	char lock[80];
 	int lockfd;
 
-	box = (struct sandbox){.syslog = -1, .uapi = -1};
+	box = (struct priv_rules){.syslog = -1, .uapi = -1};
 	if ((victim = fork()) == 0) {
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 		while (getppid() == self)
@@ -46,8 +59,8 @@ prepare(void)
 	snprintf(lock, sizeof(lock), "%s/lock", top);
 	lockfd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	hosts = hosts_open(box.etc, "hosts", "wgt", lockfd);
-	resolv_open(etc_path);
-	resolv_dirs(&box.resolv, &box.resolv_to);
+	resolv_use(box.resolv = open(etc_path, O_PATH | O_CLOEXEC));
+	box.resolv_to = dirs_resolv_target(etc_path);
 	return victim == -1 || box.etc == -1 || tcp == -1 || hosts == NULL;
 }
 
@@ -56,7 +69,7 @@ enter(void)
 {
 	if (prepare() != 0)
 		return -1;
-	sandbox_enter(&box);
+	confine();
 	*entered = true;
 	return 0;
 }
@@ -68,7 +81,7 @@ enter_connecting(void)
 	if (prepare() != 0)
 		return -1;
 	box.syslog = tcp;
-	sandbox_enter(&box);
+	confine();
 	*entered = true;
 	return 0;
 }
@@ -79,7 +92,7 @@ enter_connecting_unix(void)
 	if (prepare() != 0)
 		return -1;
 	box.syslog = tcp = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	sandbox_enter(&box);
+	confine();
 	*entered = true;
 	return 0;
 }
@@ -116,7 +129,7 @@ enter_read_only(void)
 	    mount(from, to, NULL, MS_BIND, NULL) == -1 || prepare() != 0 ||
 	    truncate(lock, 100) == -1)
 		return -1;
-	sandbox_enter(&box);
+	confine();
 	*entered = true;
 	return 0;
 }
@@ -135,7 +148,7 @@ enter_before_resolver(void)
 	err = prepare();
 	if (rename(away, dir) == -1 || err != 0)
 		return -1;
-	sandbox_enter(&box);
+	confine();
 	*entered = true;
 	return 0;
 }
@@ -145,18 +158,20 @@ static int
 enter_restarted_logger(void)
 {
 	struct sockaddr_un sun = {.sun_family = AF_UNIX};
+	const int fd = background_syslog();
 	int former = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
 	logger = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	snprintf(sun.sun_path, sizeof(sun.sun_path), "%s/log", top);
+	syslog_use(fd, sun.sun_path);
 	if (bind(former, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
-	    syslog_open(sun.sun_path) == -1 || close(former) == -1 ||
-	    unlink(sun.sun_path) == -1 ||
+	    connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
+	    close(former) == -1 || unlink(sun.sun_path) == -1 ||
 	    bind(logger, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
 	    prepare() != 0)
 		return -1;
-	box.syslog = syslog_fd();
-	sandbox_enter(&box);
+	box.syslog = fd;
+	confine();
 	*entered = true;
 	return 0;
 }
@@ -166,7 +181,7 @@ static char supervisor_name[64];
 static int
 enter_supervised(void)
 {
-	notify_open(supervisor_name);
+	notify_use(background_notify(supervisor_name));
 	return enter();
 }
 
@@ -402,7 +417,7 @@ enter_without_setpcap(void)
 		return -1;
 	if (enter() == -1)
 		return -1;
-	return box.layers & PRIV_LAYER_BOUND ? -1 : 0;
+	return layers & PRIV_LAYER_BOUND ? -1 : 0;
 }
 
 static void
@@ -432,7 +447,7 @@ enter_without_landlock(void)
 	    syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &prog) == -1 ||
 	    enter() == -1)
 		return -1;
-	return box.layers & PRIV_LAYER_LANDLOCK ? -1 : 0;
+	return layers & PRIV_LAYER_LANDLOCK ? -1 : 0;
 }
 
 static void

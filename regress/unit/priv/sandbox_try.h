@@ -37,10 +37,11 @@
 #include "priv/logsock.h"
 #include "priv/resolv.h"
 #include "priv/sandbox.h"
+#include "wesher/launch/priv_rules.h"
 
 /* The tests make these before they enter the sandbox. */
 static char top[32], etc_path[64];
-static struct sandbox box;
+static struct priv_rules box;
 static struct hosts *hosts;
 static pid_t victim;
 static int tcp, other_dir, logger, supervisor;
@@ -95,7 +96,7 @@ do_log(void)
 	return 0;
 }
 
-/* The logger was restarted after syslog_open(): connect(2) again. */
+/* The logger was restarted after the first line: connect(2) again. */
 static long
 do_syslog(void)
 {

@@ -512,13 +512,6 @@ hosts_open(int dirfd, const char *name, const char *interface, int lockfd)
 }
 
 int
-hosts_fd(const struct hosts *h)
-{
-	(void)h;
-	return -1;
-}
-
-int
 hosts_clear(struct hosts *h)
 {
 	return hosts_write(h, NULL, 0);

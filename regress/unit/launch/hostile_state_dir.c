@@ -1,6 +1,6 @@
 /*
  * The state directory as a hostile gossip process may leave it, when
- * wesher-priv starts. Root refers to it by an O_PATH descriptor and opens
+ * the daemon starts. Root refers to it by an O_PATH descriptor and opens
  * nothing in it. inotify proves that.
  */
 #include <setjmp.h>
@@ -21,15 +21,14 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "priv/owned.h"
-#include "priv/setup.h"
+#include "wesher/launch/dirs.h"
 
 #define UID 12345
 
 static char top[] = "/tmp/privfolder.XXXXXX";
 static char folder[64], secret[64];
 static const struct runas user = {UID, UID};
-static struct policy pol;
+static const struct conf conf = {.interface = "wgt", .user = "12345"};
 
 static const char *
 at(const char *name)
@@ -52,9 +51,6 @@ make(void **state)
 	if (mkdtemp(top) == NULL)
 		return -1;
 	chmod(top, 0755);
-	pol = (struct policy){.statedir = top};
-	strcpy(pol.interface, "wgt");
-	strcpy(pol.user, "12345");
 	snprintf(folder, sizeof(folder), "%s/wgt", top);
 	snprintf(secret, sizeof(secret), "%s/secret", top);
 	fd = open(secret, O_WRONLY | O_CREAT, 0600);
@@ -118,13 +114,13 @@ hostile_16_root_opens_nothing(void **state)
 	(void)state;
 	if (geteuid() != 0)
 		skip();
-	close(setup_dirs(&pol, &user));
+	close(dirs_state(top, &conf, &user));
 	plant();
 	in = inotify_init1(IN_NONBLOCK);
 	assert_true(inotify_add_watch(in, folder, IN_ALL_EVENTS) != -1);
-	fd = setup_dirs(&pol, &user);
+	fd = dirs_state(top, &conf, &user);
 	assert_int_equal(fcntl(fd, F_GETFL) & O_PATH, O_PATH);
-	assert_int_equal(owned_go_state(top, "wgt"), -1);
+	assert_int_equal(dirs_go_state(top, "wgt"), -1);
 	close(fd);
 	assert_int_equal(events(in), 0);
 	/* An open file would have been reported. */
@@ -164,7 +160,7 @@ hostile_16_folder_shut(void **state)
 		skip();
 	for (i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
 		assert_int_equal(chmod(folder, modes[i]), 0);
-		fd = setup_dirs(&pol, &user);
+		fd = dirs_state(top, &conf, &user);
 		assert_true(enters(fd));
 		close(fd);
 	}

@@ -9,11 +9,13 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "priv/sandbox.h"
+#include <errno.h>
+
+#include "wesher/launch/priv_rules.h"
 #include "regress/unit/rig/pfc.h"
 
 /* Numbers that are easy to find in the file. */
-static const struct sandbox box = {.child = 4242,
+static const struct priv_rules box = {.child = 4242,
     .etc = 1001,
     .resolv = 1002,
     .resolv_to = 1003,
@@ -24,7 +26,7 @@ static void
 compare(uint32_t arch, const char *name)
 {
 #if defined(__x86_64__)
-	assert_true(pfc_same(sandbox_filter(arch, &box), name));
+	assert_true(pfc_same(priv_rules_filter(arch, &box), name));
 #else
 	(void)arch;
 	print_message("# %s holds the flags of open(2) on x86_64\n", name);
@@ -71,16 +73,38 @@ test_x86_64(void **state)
 static void
 test_without_files(void **state)
 {
-	struct sandbox s = box;
+	struct priv_rules s = box;
 
 	(void)state;
 	s.etc = s.resolv = s.syslog = s.uapi = -1;
 #if defined(__x86_64__)
-	assert_true(pfc_same(sandbox_filter(SCMP_ARCH_AARCH64, &s),
+	assert_true(pfc_same(priv_rules_filter(SCMP_ARCH_AARCH64, &s),
 	    "wesher-priv.aarch64.least"));
 #else
 	skip();
 #endif
+}
+
+static struct filter *
+for_i386(uint32_t arch, const void *rules)
+{
+	(void)arch;
+	return priv_rules_filter(SCMP_ARCH_X86, rules);
+}
+
+/* i386 has the most names for its calls. Its filter has room in struct handover. */
+static void
+test_fits(void **state)
+{
+	struct sock_filter ins[HANDOVER_FILTER_MAX];
+	struct filter_program *p;
+
+	(void)state;
+	assert_int_equal(filter_make(&p, for_i386, &box), 0);
+	assert_in_range(filter_take(p, ins, HANDOVER_FILTER_MAX), 50,
+	    HANDOVER_FILTER_MAX / 2);
+	assert_int_equal(filter_make(&p, for_i386, &box), 0);
+	assert_int_equal(filter_take(p, ins, 50), -E2BIG);
 }
 
 int
@@ -93,6 +117,7 @@ main(void)
 	    cmocka_unit_test(test_s390x),
 	    cmocka_unit_test(test_x86_64),
 	    cmocka_unit_test(test_without_files),
+	    cmocka_unit_test(test_fits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

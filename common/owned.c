@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "priv/owned.h"
+#include "common/owned.h"
 
 int
 owned_dir(const char *path, mode_t mode)
@@ -31,32 +31,6 @@ owned_dir(const char *path, mode_t mode)
 	if ((st.st_mode & 07777) != mode && fchmod(fd, mode) == -1)
 		fatal("%s", path);
 	return fd;
-}
-
-int
-owned_go_state(const char *dir, const char *interface)
-{
-	const char *names[] = {interface, "state"};
-	char path[PATH_MAX];
-	struct stat st;
-	int i, fd, empty[2];
-
-	for (i = 0; i < 2; i++) {
-		snprintf(path, sizeof(path), "%s/%s.json", dir, names[i]);
-		fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-		if (fd == -1 && errno == ENOENT)
-			continue;
-		if (fd != -1 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-		    st.st_nlink == 1 && st.st_uid == geteuid())
-			return fd;
-		if (fd != -1)
-			close(fd);
-		if (pipe2(empty, O_CLOEXEC) == -1)
-			fatal("%s", path);
-		close(empty[1]);
-		return empty[0];
-	}
-	return -1;
 }
 
 /* Can nobody but root replace what is in the directory? */
@@ -98,11 +72,41 @@ owned_place(const char *path, char real[PATH_MAX])
 }
 
 int
-owned_lock(const char *path, char pid[16])
+owned_hosts_dir(const char *etcdir, char name[NAME_MAX + 1])
 {
-	int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
-	ssize_t n;
+	char path[PATH_MAX], real[PATH_MAX], dir[PATH_MAX];
+	int fd;
 
+	snprintf(path, sizeof(path), "%s/hosts", etcdir);
+	if (realpath(path, real) != NULL && strstr(real, etcdir) == real &&
+	    owned_place(real, dir) == 0) {
+		strlcpy(name, strrchr(real, '/') + 1, NAME_MAX + 1);
+	} else {
+		strlcpy(name, "hosts", NAME_MAX + 1);
+		strlcpy(dir, etcdir, sizeof(dir));
+	}
+	if ((fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+		fatal("%s", dir);
+	return fd;
+}
+
+const char *
+owned_pid_path(char path[PATH_MAX], const char *rundir, const char *interface)
+{
+	snprintf(path, PATH_MAX, "%s/%s.pid", rundir, interface);
+	return path;
+}
+
+int
+owned_lock(const char *rundir, const char *interface, char pid[16])
+{
+	char path[PATH_MAX];
+	ssize_t n;
+	int fd;
+
+	close(owned_dir(rundir, 0755));
+	fd = open(owned_pid_path(path, rundir, interface),
+	    O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
 	strlcpy(pid, "?", 16);
 	if (fd == -1)
 		fatal("%s", path);

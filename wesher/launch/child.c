@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +16,7 @@
 
 #include "common/caps.h"
 #include "common/log.h"
-#include "priv/setup.h"
+#include "wesher/launch/child.h"
 
 static void __attribute__((noreturn)) die(const char *what)
 {
@@ -67,6 +68,21 @@ drop_root(const struct child *c)
 		die("state directory");
 }
 
+/*
+ * The gossip process writes the state at once, and --init replaces it. So it must
+ * not run before wesher-priv has its interface, which HELLO tells.
+ */
+static void
+wait_for_hello(void)
+{
+	struct pollfd pf = {.fd = PRIV_FD_BOUNDARY, .events = POLLIN};
+
+	if (poll(&pf, 1, -1) != 1)
+		die("poll");
+	if (pf.revents & POLLHUP) /* wesher-priv has logged why it ended */
+		_exit(127);
+}
+
 static void __attribute__((noreturn))
 child_main(const struct child *c, pid_t parent)
 {
@@ -89,6 +105,9 @@ child_main(const struct child *c, pid_t parent)
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);
 	drop_root(c);
+	/* Until the exec its memory is a copy of the command's, with the keys. */
+	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1)
+		die("PR_SET_DUMPABLE");
 	(void)umask(077);
 	/* Last, because a change of ids clears it. */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) == -1 ||
@@ -96,6 +115,7 @@ child_main(const struct child *c, pid_t parent)
 		die("parent");
 	place_fds(c);
 	log_init(LOG_D_PIPE, LOG_L_INFO, "wesher", PRIV_FD_LOG);
+	wait_for_hello();
 	/* Not every libc has execveat(). */
 	(void)syscall(SYS_execveat, PRIV_FD_NEXT, "", argv, env, AT_EMPTY_PATH);
 	die("exec");

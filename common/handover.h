@@ -1,0 +1,95 @@
+#ifndef COMMON_HANDOVER_H
+#define COMMON_HANDOVER_H
+
+#include <sys/types.h>
+
+#include <linux/filter.h>
+
+#include <fcntl.h>
+#include <limits.h>
+
+#include "common/conf.h"
+
+/*
+ * What the command wesher prepares for wesher-priv before it executes that
+ * program: some descriptors and one struct. See wesher-priv(8), The start.
+ */
+#define HANDOVER_VERSION 1
+
+/* The options that wesher-priv needs. They never change. */
+struct policy {
+	char interface[IFNAMSIZ];
+	struct ipnet overlay;
+	struct ipaddr overlay_addr; /* len 0: derived from the host name */
+	uint16_t cluster_port, wireguard_port;
+	struct port_range relay; /* the ports of the relay process */
+	struct conf_ports connect;
+	uint32_t mtu; /* 0: follow the default route */
+	uint32_t keepalive;
+	uint32_t forget_after; /* s; how long a vacant address is unreachable */
+	struct ipaddr bind_addr; /* len 0: wildcard */
+	struct ipaddr advertise_addr; /* len 0: a found one */
+	char bind_iface[IFNAMSIZ];
+	struct admins admins; /* who admits peers; n 0: nobody has to */
+	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
+	bool keep_interface, no_etc_hosts, foreground, allow_static;
+	bool init; /* make a new WireGuard key */
+	bool exclusive_net; /* only members have addresses in overlay */
+	int log_level; /* enum log_level */
+};
+
+/* All of these are open. Those that a start does not need are /dev/null. */
+enum handover_fd {
+	HANDOVER_FD_STRUCT = 3, /* a file with struct handover */
+	HANDOVER_FD_BOUNDARY,
+	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
+	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
+	HANDOVER_FD_LOCK, /* the locked pid file */
+	HANDOVER_FD_NULL, /* always /dev/null */
+	HANDOVER_FD_FRONT, /* a pipe for which the front process waits */
+	HANDOVER_FD_SYSLOG, /* a datagram socket, not connected yet */
+	HANDOVER_FD_NOTIFY, /* connected to NOTIFY_SOCKET */
+	HANDOVER_FD_HOSTS, /* the directory of the hosts file */
+	HANDOVER_FD_RESOLV, /* the directory of resolv.conf */
+	HANDOVER_FD_LANDLOCK, /* the ruleset */
+	HANDOVER_FD_UAPI, /* reserved for the socket of a userspace WireGuard */
+	HANDOVER_FD_END
+};
+
+/* The only flags with which the filter lets wesher-priv open resolv.conf. */
+#define RESOLV_O (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+
+#define HANDOVER_FILTER_MAX 512 /* instructions */
+struct handover_sandbox {
+	uint8_t landlock; /* the ABI of the ruleset; 0: the kernel has none */
+	uint16_t nfilter;
+	struct sock_filter filter[HANDOVER_FILTER_MAX];
+};
+
+/* A file whose change SIGHUP reports. */
+#define HANDOVER_WATCHED 7
+struct handover_watched {
+	char path[256]; /* "": none */
+	bool
+	    rekeys; /* a restart waits for members to learn a new name or key */
+};
+
+struct handover {
+	uint32_t version, size; /* HANDOVER_VERSION, sizeof(struct handover) */
+	struct policy pol;
+	pid_t child; /* the gossip process, which waits for HELLO */
+	uid_t user; /* of that process */
+	uint32_t given; /* a bit for each descriptor that is not /dev/null */
+	char hosts_name[NAME_MAX + 1]; /* in HANDOVER_FD_HOSTS */
+	struct handover_watched watched[HANDOVER_WATCHED];
+	struct handover_sandbox sandbox;
+};
+
+/* The descriptor, or -1 if this start does not have it. */
+static inline int
+handover_fd(const struct handover *h, enum handover_fd fd)
+{
+	return h->given & 1u << fd ? (int)fd : -1;
+}
+
+#endif

@@ -1,0 +1,36 @@
+/*
+ * launch PRIV PROGRAM FILE [OPTION]...: starts the daemon as `wesher OPTION...` does,
+ * with PRIV as wesher-priv. PROGRAM takes the place of the gossip process, and gets
+ * FILE instead of the options. With FOREGROUND in the environment the daemon
+ * does not detach. PRIV is an absolute path.
+ */
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/log.h"
+#include "wesher/cli/exec_priv.h"
+
+int
+main(int argc, char **argv)
+{
+	static struct conf c;
+	static struct options o;
+	char err[OPT_LINE];
+	struct launch l = {0};
+
+	if (argc < 4 || sodium_init() == -1)
+		fatalx("usage: launch PRIV PROGRAM FILE [OPTION]...");
+	l.priv = argv[1];
+	if ((l.gossip_fd = open(argv[2], O_RDONLY | O_CLOEXEC)) == -1 ||
+	    (l.conf_fd = open(argv[3], O_RDONLY | O_CLOEXEC)) == -1)
+		fatal("%s, %s", argv[2], argv[3]);
+	if (options_parse(argc - 3, argv + 3, NULL, &c, &o, err, sizeof(err)) ==
+	    0) {
+		c.foreground = exec_priv_variable(environ, "FOREGROUND") !=
+			       NULL;
+		exec_priv_with(EXEC_START, &c, &l, environ, err, sizeof(err));
+	}
+	fatalx("%s", err);
+}

@@ -1,0 +1,84 @@
+/*
+ * The way into the background, and the daemon's signals and log sockets. Unlike
+ * with daemon(3), the front process waits, and its exit status tells whether the
+ * start succeeded.
+ */
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sockets.h"
+#include "wesher/launch/background.h"
+
+int
+background_fork(void)
+{
+	int pfd[2];
+	char byte;
+
+	if (pipe2(pfd, O_CLOEXEC) == -1)
+		fatal("pipe");
+	switch (fork()) {
+	case -1:
+		fatal("fork");
+	case 0:
+		close(pfd[0]);
+		return pfd[1];
+	default:
+		close(pfd[1]);
+		_exit(read(pfd[0], &byte, 1) == 1 ? 0 : 1);
+	}
+}
+
+int
+background_signals(void)
+{
+	sigset_t set;
+	int fd;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGCHLD);
+	(void)signal(SIGPIPE, SIG_IGN);
+	(void)signal(SIGCHLD, SIG_DFL); /* else there is no exit status */
+	if (sigprocmask(SIG_SETMASK, &set, NULL) == -1 ||
+	    (fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) == -1)
+		fatal("signals");
+	return fd;
+}
+
+int
+background_syslog(void)
+{
+	return socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+}
+
+int
+background_notify(const char *path)
+{
+	struct sockaddr_un sun = {.sun_family = AF_UNIX};
+	size_t len = path == NULL ? 0 : strlen(path);
+	int fd;
+
+	if (len < 2 || len >= sizeof(sun.sun_path))
+		return -1;
+	memcpy(sun.sun_path, path, len);
+	if (path[0] == '@')
+		sun.sun_path[0] = '\0';
+	len += offsetof(struct sockaddr_un, sun_path);
+	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd != -1 &&
+	    connect(fd, (struct sockaddr *)&sun, (socklen_t)len) == -1)
+		fd = sockets_fail(fd);
+	if (fd == -1)
+		log_warn("cannot connect to NOTIFY_SOCKET");
+	return fd;
+}

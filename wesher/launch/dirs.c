@@ -1,0 +1,123 @@
+/*
+ * The directories and files of a start. The command is root here. Nothing below
+ * /var/lib/wesher/INTERFACE, which belongs to the gossip process, is opened.
+ * Elsewhere links, and directories that others can write, are refused.
+ */
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/netns.h"
+#include "common/owned.h"
+#include "wesher/launch/dirs.h"
+
+#define LINKS_MAX 40 /* the limit of the kernel */
+
+int
+dirs_state(const char *statedir, const struct conf *c, const struct runas *as)
+{
+	struct stat st;
+	int fd, state = owned_dir(statedir, 0711);
+
+	if ((mkdirat(state, c->interface, 0700) == -1 && errno != EEXIST) ||
+	    (fd = openat(state, c->interface,
+		 O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) == -1 ||
+	    fstat(fd, &st) == -1 ||
+	    (st.st_uid == geteuid() &&
+		(fchownat(fd, "", as->uid, as->gid, AT_EMPTY_PATH) == -1 ||
+		    fstat(fd, &st) == -1)) ||
+	    /* repair a mode that locks the user out */
+	    (st.st_uid == as->uid && (st.st_mode & 0700) != 0700 &&
+		fchmodat(state, c->interface, st.st_mode | 0700, 0) == -1))
+		fatal("%s/%s", statedir, c->interface);
+	if (st.st_uid != as->uid || (st.st_mode & 077))
+		fatalx("%s/%s: must belong to %s, mode 0700: chown -R %s it",
+		    statedir, c->interface, c->user, c->user);
+	close(state);
+	return fd;
+}
+
+int
+dirs_go_state(const char *dir, const char *interface)
+{
+	const char *names[] = {interface, "state"};
+	char path[PATH_MAX];
+	struct stat st;
+	int i, fd, empty[2];
+
+	for (i = 0; i < 2; i++) {
+		snprintf(path, sizeof(path), "%s/%s.json", dir, names[i]);
+		fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+		if (fd == -1 && errno == ENOENT)
+			continue;
+		if (fd != -1 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+		    st.st_nlink == 1 && st.st_uid == geteuid())
+			return fd;
+		if (fd != -1)
+			close(fd);
+		if (pipe2(empty, O_CLOEXEC) == -1)
+			fatal("%s", path);
+		close(empty[1]);
+		return empty[0];
+	}
+	return -1;
+}
+
+int
+dirs_lock(const char *rundir, const char *interface)
+{
+	char pid[16];
+	int fd = owned_lock(rundir, interface, pid);
+
+	if (fd == -1 && netns_is_other(rundir, interface))
+		fatalx("interface %s is in use by wesher in another network "
+		       "namespace, which shares %s: choose another name with "
+		       "--interface",
+		    interface, rundir);
+	if (fd == -1)
+		fatalx(OWNED_IN_USE, interface, pid, interface);
+	if (netns_note(rundir, interface) == -1)
+		fatal("cannot make a link in %s (is it full or read-only?)",
+		    rundir);
+	return fd;
+}
+
+/* Replace path by what its links lead to. realpath(3) needs a target that exists. */
+static void
+follow_links(char path[PATH_MAX])
+{
+	char to[PATH_MAX];
+	ssize_t n;
+	int i;
+
+	for (i = 0;
+	     i < LINKS_MAX && (n = readlink(path, to, sizeof(to) - 1)) > 0;
+	     i++) {
+		to[n] = '\0';
+		*(to[0] == '/' ? path : strrchr(path, '/') + 1) = '\0';
+		strlcat(path, to, PATH_MAX);
+	}
+}
+
+int
+dirs_resolv_target(const char *etcdir)
+{
+	char path[PATH_MAX], real[PATH_MAX], *dir;
+
+	snprintf(path, sizeof(path), "%s/resolv.conf", etcdir);
+	follow_links(path);
+	dir = dirname(path);
+	/* The service that writes the file may make its directory later. Then the one
+	 * above is used, unless that is the root of all files. */
+	if (realpath(dir, real) != NULL ||
+	    (realpath(dirname(dir), real) != NULL && strcmp(real, "/") != 0))
+		return open(real, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	return -1;
+}

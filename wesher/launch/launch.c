@@ -1,0 +1,212 @@
+/*
+ * The order of a start, as far as it needs neither netlink nor WireGuard: see
+ * wesher-priv(8), The start. The command does this as root, so that the code is
+ * gone after its exec. It reads nothing from the network, and nothing that the
+ * gossip process can write.
+ */
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/fileio.h"
+#include "common/log.h"
+#include "common/owned.h"
+#include "common/paths.h"
+#include "common/seqpacket.h"
+#include "wesher/gossip/conf_read.h"
+#include "wesher/launch/background.h"
+#include "wesher/launch/child.h"
+#include "wesher/launch/dirs.h"
+#include "wesher/launch/launch.h"
+#include "wesher/launch/listeners.h"
+#include "wesher/launch/priv_rules.h"
+#include "wesher/state/state.h"
+
+void
+launch_policy(const struct conf *c, struct policy *out)
+{
+	*out = (struct policy){
+	    .overlay = c->overlay,
+	    .overlay_addr = c->overlay_addr,
+	    .cluster_port = c->cluster_port,
+	    .wireguard_port = c->wireguard_port,
+	    .relay = {c->relay.first, c->relay.last},
+	    .mtu = c->mtu,
+	    .keepalive = c->keepalive,
+	    .forget_after = c->forget_after,
+	    .bind_addr = c->bind_addr,
+	    .advertise_addr = c->advertise_addr,
+	    .keep_interface = c->keep_interface,
+	    .no_etc_hosts = c->no_etc_hosts,
+	    .foreground = c->foreground,
+	    .allow_static = c->allow_static,
+	    /* With an invitation the key is new already. */
+	    .init = c->init && !c->invitation.is_set,
+	    .exclusive_net = c->exclusive_net,
+	    .log_level = c->log_level,
+	};
+	strlcpy(out->interface, c->interface, sizeof(out->interface));
+	strlcpy(out->bind_iface, c->bind_iface, sizeof(out->bind_iface));
+	strlcpy(
+	    out->hosts_domains, c->hosts_domains, sizeof(out->hosts_domains));
+	conf_ports(c, &out->connect);
+	if (c->admission == ADMISSION_REQUIRE)
+		out->admins = c->admins;
+}
+
+static void __attribute__((format(printf, 3, 4)))
+watch(struct handover_watched *w, bool rekeys, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(w->path, sizeof(w->path), fmt, ap);
+	va_end(ap);
+	w->rekeys = rekeys;
+}
+
+void
+launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
+    const char *keydir)
+{
+	struct handover_watched *w = h->watched;
+	char link[32], program[sizeof(w->path)];
+	ssize_t n;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", l->gossip_fd);
+	n = readlink(link, program, sizeof(program));
+	watch(w++, false, "%s", l->priv);
+	watch(w++, false, "%.*s", n < 0 ? 0 : (int)n, program);
+	/* The options of the units and services. */
+	watch(w++, false, "%s/default/wesher", etcdir);
+	watch(w++, false, "%s/wesher/%s.env", etcdir, h->pol.interface);
+	watch(w++, false, "%s/conf.d/wesher", etcdir);
+	watch(w++, true, "%s/hostname", etcdir);
+	watch(w, true, "%s/%s.key", keydir, h->pol.interface);
+}
+
+/* A copy of fd above the numbers that wesher-priv expects. */
+static int
+above(int fd)
+{
+	if ((fd = fcntl(fd, F_DUPFD_CLOEXEC, HANDOVER_FD_END)) == -1)
+		fatal("descriptors");
+	return fd;
+}
+
+/* Fill those numbers with /dev/null, so that no other file gets one. */
+static void
+reserve_fds(void)
+{
+	const int null = above(open("/dev/null", O_RDWR | O_CLOEXEC));
+	int fd;
+
+	for (fd = HANDOVER_FD_STRUCT; fd < HANDOVER_FD_END; fd++)
+		if (dup2(null, fd) == -1)
+			fatal("descriptors");
+}
+
+/* Move fd, unless it is -1, to the number that wesher-priv expects. */
+static void
+give(struct handover *h, enum handover_fd number, int fd)
+{
+	if (fd == -1)
+		return;
+	if (dup2(fd, (int)number) == -1)
+		fatal("descriptors");
+	close(fd);
+	h->given |= 1u << number;
+}
+
+static void
+start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
+{
+	struct child child = {.exe = l->gossip_fd};
+	char why[512], name[NAME_MAX_LEN + 1] = "";
+	int sv[2], logpipe[2];
+
+	if (runas_find(c->user, &child.user, why, sizeof(why)) == -1)
+		fatalx("%s", why);
+	child.dir = dirs_state(STATE_DIR, c, &child.user);
+	/* The lock comes first: the control socket of a running daemon must stay. */
+	give(h, HANDOVER_FD_LOCK, dirs_lock(RUN_DIR, c->interface));
+	child.fds[PRIV_FD_CONF] = l->conf_fd;
+	child.fds[PRIV_FD_GO_STATE] = dirs_go_state(STATE_DIR, c->interface);
+	child.fds[PRIV_FD_UDP] = listen_cluster(c, SOCK_DGRAM);
+	child.fds[PRIV_FD_TCP] = listen_cluster(c, SOCK_STREAM);
+	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
+	(void)gethostname(name, sizeof(name) - 1); /* wesher-priv checks it */
+	child.fds[PRIV_FD_METRICS] = listen_metrics(c, name);
+	/* A full log pipe must not block the gossip process either. */
+	if (seqpacket_pair(sv) == -1 ||
+	    pipe2(logpipe, O_CLOEXEC | O_NONBLOCK) == -1)
+		fatal("boundary");
+	give(h, HANDOVER_FD_BOUNDARY, sv[0]);
+	give(h, HANDOVER_FD_LOG, logpipe[0]);
+	child.fds[PRIV_FD_BOUNDARY] = sv[1];
+	child.fds[PRIV_FD_LOG] = logpipe[1];
+	h->user = child.user.uid;
+	if ((h->child = child_start(&child)) == -1)
+		fatal("fork");
+}
+
+static void
+make_sandbox(struct handover *h)
+{
+	const struct priv_rules rules = {.child = h->child,
+	    .etc = handover_fd(h, HANDOVER_FD_HOSTS),
+	    .resolv = handover_fd(h, HANDOVER_FD_RESOLV),
+	    .resolv_to = dirs_resolv_target(ETC_DIR),
+	    .syslog = handover_fd(h, HANDOVER_FD_SYSLOG),
+	    .uapi = HANDOVER_FD_UAPI};
+
+	give(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
+}
+
+static void
+write_handover(struct handover *h)
+{
+	const int fd = memfd_create("wesher-handover", MFD_CLOEXEC);
+	const int err = fd == -1 ? -errno : file_overwrite(fd, h, sizeof(*h));
+
+	if (err != 0)
+		fatalx("cannot pass on the options: %s", strerror(-err));
+	give(h, HANDOVER_FD_STRUCT, fd);
+}
+
+void
+launch_prepare(const struct conf *c, const struct launch *from)
+{
+	struct handover h = {.version = HANDOVER_VERSION, .size = sizeof(h)};
+	struct launch l = *from;
+
+	log_init(c->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
+	    (enum log_level)c->log_level, "wesher", -1);
+	l.gossip_fd = above(l.gossip_fd);
+	l.conf_fd = above(l.conf_fd);
+	reserve_fds();
+	(void)umask(022);
+	if (chdir("/") == -1)
+		fatal("/");
+	launch_policy(c, &h.pol);
+	launch_watch(&h, &l, ETC_DIR, PRIV_DIR);
+	if (!c->foreground) {
+		give(&h, HANDOVER_FD_FRONT, background_fork());
+		give(&h, HANDOVER_FD_SYSLOG, background_syslog());
+	}
+	give(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
+	give(&h, HANDOVER_FD_SIGNALS, background_signals());
+	give(&h, HANDOVER_FD_RESOLV,
+	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
+	if (!c->no_etc_hosts)
+		give(&h, HANDOVER_FD_HOSTS,
+		    owned_hosts_dir(ETC_DIR, h.hosts_name));
+	start_gossip(&h, c, &l);
+	make_sandbox(&h);
+	write_handover(&h);
+	closefrom(HANDOVER_FD_END);
+}

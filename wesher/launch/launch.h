@@ -1,0 +1,27 @@
+#ifndef WESHER_LAUNCH_LAUNCH_H
+#define WESHER_LAUNCH_LAUNCH_H
+
+#include "common/handover.h"
+
+/* What a start needs besides the options. */
+struct launch {
+	const char *priv; /* the path of wesher-priv */
+	int gossip_fd; /* the program that becomes the gossip process */
+	int conf_fd; /* what that process gets as PRIV_FD_CONF */
+	const char *notify; /* NOTIFY_SOCKET, or NULL */
+};
+
+/*
+ * Do all steps of a start that come before wesher-priv, which the caller executes
+ * next. Unless c->foreground, only a process in the background returns. Afterwards
+ * the standard descriptors and those of enum handover_fd are open, and no others.
+ * Errors end the process with a message.
+ */
+void launch_prepare(const struct conf *c, const struct launch *l);
+
+/* Its parts, for tests: wesher-priv's options, and the files that SIGHUP compares. */
+void launch_policy(const struct conf *c, struct policy *out);
+void launch_watch(struct handover *h, const struct launch *l,
+    const char *etcdir, const char *keydir);
+
+#endif

@@ -1,0 +1,148 @@
+/* The sockets at which the gossip process listens. The command makes them as root,
+ * and does not read from them. */
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+
+#include <errno.h>
+#include <grp.h>
+#include <limits.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/check.h"
+#include "common/log.h"
+#include "common/overlay.h"
+#include "common/owned.h"
+#include "common/sockets.h"
+#include "wesher/launch/listeners.h"
+
+/* The socket gets its group when it is made. Changing it later needs CAP_CHOWN,
+ * which a container may lack. */
+int
+listen_unix(const char *path, const char *group)
+{
+	const int flags = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
+	struct sockaddr_un sun = {.sun_family = AF_UNIX};
+	const struct group *g = getgrnam(group);
+	gid_t own = getegid();
+	bool shared = g != NULL && setegid(g->gr_gid) == 0;
+	mode_t old = umask(shared ? 0117 : 0177);
+	int fd = socket(AF_UNIX, flags, 0);
+
+	snprintf(sun.sun_path, sizeof(sun.sun_path), "%s", path);
+	(void)unlink(sun.sun_path);
+	if (fd != -1 && (bind(fd, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
+			    listen(fd, 16) == -1))
+		fd = sockets_fail(fd);
+	(void)umask(old);
+	if (shared && setegid(own) == -1)
+		fatal("group id");
+	return fd;
+}
+
+/* Make the socket in a directory that nobody but root can change. */
+static int
+metrics_unix(const char *path)
+{
+	const size_t max = sizeof(((struct sockaddr_un *)NULL)->sun_path);
+	char real[PATH_MAX];
+	struct stat st;
+	size_t n;
+
+	if (owned_place(path, real) == -1)
+		return -1;
+	n = strlen(real);
+	if (n + strlen(strrchr(path, '/')) >= max) {
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	snprintf(real + n, sizeof(real) - n, "%s",
+	    strrchr(path, '/') + (real[n - 1] == '/'));
+	/* Replace a socket of an earlier run, but no file. */
+	if (lstat(real, &st) == 0 && !S_ISSOCK(st.st_mode)) {
+		errno = EEXIST;
+		return -1;
+	}
+	return listen_unix(real, LISTEN_GROUP);
+}
+
+/* later: this host need not have the address yet. */
+static int
+metrics_tcp(struct ipport *at, bool later)
+{
+	const int freebind = later;
+	int fd = sockets_open(&at->ip, SOCK_STREAM, "");
+
+	if (fd != -1 && setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &freebind,
+			    sizeof(freebind)) == -1)
+		return sockets_fail(fd);
+	return fd == -1 || sockets_bind(fd, at, SOCK_STREAM) == -1 ? -1 : fd;
+}
+
+int
+listen_cluster(const struct conf *c, int type)
+{
+	struct ipport at = {.ip = c->bind_addr, .port = c->cluster_port};
+	char text[IPPORT_STRLEN];
+	int fd = sockets_open(&at.ip, type, c->bind_iface);
+
+	if (fd == -1)
+		fatal("membership socket%s%s", c->bind_iface[0] ? " on " : "",
+		    c->bind_iface);
+	if (sockets_bind(fd, &at, type) == 0)
+		return fd;
+	if (errno == EADDRINUSE)
+		fatalx("port %u is in use (Docker Swarm uses 7946 too): choose "
+		       "another with --cluster-port on every member",
+		    at.port);
+	fatal("cannot bind %s (--bind-addr must be an address of this host)",
+	    ipport_str(&at, text));
+}
+
+int
+listen_control(const char *rundir, const struct conf *c)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s.sock", rundir, c->interface);
+	if ((fd = listen_unix(path, LISTEN_GROUP)) == -1)
+		fatal("%s", path);
+	return fd;
+}
+
+/* May SELF give this host that address? */
+static bool
+may_be_overlay(const struct conf *c, const char *name, const struct ipaddr *a)
+{
+	struct ipaddr own = c->overlay_addr;
+	unsigned i;
+
+	for (i = 0;
+	     i <= UINT8_MAX && c->overlay_addr.len == 0 && !ipaddr_eq(&own, a);
+	     i++)
+		overlay_addr(&c->overlay, name, strlen(name), i, &own);
+	return ipaddr_eq(&own, a);
+}
+
+int
+listen_metrics(const struct conf *c, const char *name)
+{
+	struct ipport at;
+	int fd;
+
+	if (!check_metrics(c->metrics, &at))
+		return -1;
+	if (at.ip.len == 0)
+		fd = metrics_unix(c->metrics + strlen("unix:"));
+	else
+		fd = metrics_tcp(&at, may_be_overlay(c, name, &at.ip));
+	if (fd == -1)
+		fatal("--metrics %s (must be a free port at an address of this "
+		      "host, or a path in a directory of root)",
+		    c->metrics);
+	return fd;
+}
