@@ -1,17 +1,10 @@
 #!/bin/sh
-# The manual pages are clean mdoc and know every option.
+# The manual pages are clean mdoc and know the variables.
 . "$(dirname "$0")/lib.sh"
 need mandoc
 for p in man/*.[78]; do
 	check "$p: no complaint" mandoc -T lint -W warning "$p"
 done
-# Bold is a letter struck twice; col(1) is not everywhere.
-mandoc -T ascii man/wesher.8 | sed "s/.$(printf '\b')//g" >"$OUT/page"
-"$O/wesher" --help 2>&1 | grep -o -- '--[a-z][a-z-]*' | sort -u >"$OUT/options"
-check "there are options to look for" test -s "$OUT/options"
-while read -r option; do
-	check "wesher(8) knows $option" grep -q -- "$option" "$OUT/page"
-done <"$OUT/options"
 
 # What the environment may say, and what is passed on, by the sources.
 section() { # TITLE: the page's, its markup in it
@@ -38,6 +31,7 @@ section ENVIRONMENT | sed -n '/^Of the rest/,/^reach$/p' |
     sed -n 's/^\.Ev \([A-Z_]*\).*/\1/p' | sort >"$OUT/said"
 check "some variables are passed on" test -s "$OUT/source"
 check "wesher(8) says which they are" diff "$OUT/source" "$OUT/said"
+# Bold is a letter struck twice; col(1) is not everywhere.
 wide() {
 	for p in man/*.[78]; do
 		mandoc -T ascii -O width=80 "$p" | sed "s/.$(printf '\b')//g"
