@@ -10,6 +10,7 @@
 #include "regress/unit/rig/vec.h"
 
 #include "wesher/proto/message.h"
+#include "wesher/proto/message.h"
 #include "wesher/proto/node_meta.h"
 #include "regress/fuzz/fuzz.h"
 
@@ -237,7 +238,7 @@ inside_member(void)
 	seed("meta", "m", 1, buf, (size_t)len);
 }
 
-/* One message of each kind for mesh.c, in its length, with a name at its end. */
+/* One message of each kind in its length, with a name at its end. */
 static void
 user_messages(void)
 {
@@ -252,7 +253,11 @@ user_messages(void)
 		len = (size_t)heads[i][1] - 1;
 		memcpy(b + len - 5, "node2", 6);
 		seed("mesh", heads[i], 3, b, len);
+		seed("own_messages", (char[]){MSG_USER, 'w', heads[i][2]}, 3, b,
+		    len);
 	}
+	TEXT("own_messages", "wR\1\xc0\0\2\1");
+	TEXT("own_messages", "wE\xca\x6c\xc0\0\2\1");
 }
 
 static void

@@ -14,15 +14,12 @@
 #define NONCE	3 /* offsets in a box */
 #define SEALED	(NONCE + crypto_box_NONCEBYTES)
 
-static const uint8_t plain_head[] = {MSG_USER, 'w', 'K'};
-static const uint8_t box_head[] = {MSG_USER, 'w', 'k'};
-
 size_t
 key_message_put(const struct key_message *k, uint8_t b[KEY_MESSAGE_LEN])
 {
 	const uint32_t since = htonl(k->since), expelled = htonl(k->expelled);
 
-	memcpy(b, plain_head, 3);
+	(void)user_header_put(b, USER_CLUSTER_KEY);
 	memcpy(b + 3, &since, 4);
 	b[7] = k->at_once ? AT_ONCE : 0;
 	memcpy(b + 8, &expelled, 4);
@@ -33,7 +30,7 @@ key_message_put(const struct key_message *k, uint8_t b[KEY_MESSAGE_LEN])
 bool
 key_message_get(const uint8_t *b, size_t len, struct key_message *k)
 {
-	if (len != KEY_MESSAGE_LEN || memcmp(b, plain_head, 3) != 0)
+	if (len != KEY_MESSAGE_LEN || user_type(b, len) != USER_CLUSTER_KEY)
 		return false;
 	memcpy(&k->since, b + 3, 4);
 	k->since = ntohl(k->since);
@@ -71,7 +68,7 @@ key_box_put(const struct key_message *k, const char *sender,
 	struct secrets s;
 	bool ok;
 
-	memcpy(b, box_head, 3);
+	(void)user_header_put(b, USER_BOXED_KEY);
 	randombytes_buf(b + NONCE, crypto_box_NONCEBYTES);
 	memcpy(b + KEY_BOX_HEAD, sender, len);
 	ok = agree(&s, secret, to) &&
@@ -85,7 +82,7 @@ bool
 key_box_sender(const uint8_t *b, size_t len, struct slice *name)
 {
 	if (len <= KEY_BOX_HEAD || len > KEY_BOX_MAX ||
-	    memcmp(b, box_head, 3) != 0)
+	    user_type(b, len) != USER_BOXED_KEY)
 		return false;
 	*name = (struct slice){b + KEY_BOX_HEAD, len - KEY_BOX_HEAD};
 	return true;

@@ -3,7 +3,7 @@
 
 #include "common/conf.h"
 #include "wesher/proto/announcement.h"
-#include "wesher/proto/message.h"
+#include "wesher/proto/user_message.h"
 
 /*
  * The message with a new cluster key, as it is or in a box from one admitted

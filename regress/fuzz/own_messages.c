@@ -1,0 +1,66 @@
+/*
+ * wesher's own messages. Every parser gets the input. What a parser accepts must be
+ * written again as the same bytes, apart from unknown flags and mapped addresses.
+ */
+#include "regress/fuzz/fuzz.h"
+#include "wesher/proto/key_message.h"
+#include "wesher/proto/nat_message.h"
+#include "wesher/proto/trust_message.h"
+
+static uint8_t out[1024];
+
+static bool
+is_written(size_t n, const uint8_t *data, size_t size)
+{
+	return n == size && memcmp(out, data, size) == 0;
+}
+
+static void
+check_nat(const uint8_t *data, size_t size)
+{
+	struct ipport endpoint, endpoint2;
+	struct relay_message relay;
+	struct dial_back d, d2;
+
+	if (dial_back_get(data, size, &d)) {
+		must(dial_back_get(out, dial_back_put(&d, out), &d2));
+		must(d.behind_nat == d2.behind_nat);
+		must(ipaddr_eq(&d.observed, &d2.observed));
+	}
+	if (observed_endpoint_get(data, size, &endpoint)) {
+		must(observed_endpoint_get(
+		    out, observed_endpoint_put(&endpoint, out), &endpoint2));
+		must(ipport_cmp(&endpoint, &endpoint2) == 0);
+	}
+	if (relay_message_get(data, size, &relay))
+		must(is_written(relay_message_put(&relay, out), data, size));
+}
+
+static void
+check_trust(const uint8_t *data, size_t size)
+{
+	struct invite_request request;
+	char name[NAME_MAX_LEN + 1];
+	struct key_message k;
+	struct admission a;
+	struct slice sender;
+
+	if (expulsion_get(data, size, name, &a))
+		must(is_written(expulsion_put(name, &a, out), data, size));
+	if (invite_request_get(data, size, &request))
+		must(is_written(invite_request_put(&request, out), data, size));
+	if (invite_reply_get(data, size, &a))
+		must(is_written(invite_reply_put(&a, out), data, size));
+	if (key_message_get(data, size, &k))
+		must(key_message_put(&k, out) == size);
+	if (key_box_sender(data, size, &sender))
+		must(sender.len > 0 && sender.p + sender.len == data + size);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	check_nat(data, size);
+	check_trust(data, size);
+	return 0;
+}

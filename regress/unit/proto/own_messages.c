@@ -1,0 +1,126 @@
+/* wesher's own messages have the bytes of wesher-protocol(7), and no others pass. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "wesher/proto/nat_message.h"
+#include "wesher/proto/trust_message.h"
+
+static uint8_t b[1024];
+
+static struct admission
+signature(void)
+{
+	struct admission a = {.time = 0x01020304};
+
+	memset(a.sig, 's', sizeof(a.sig));
+	return a;
+}
+
+static void
+dial_back_has_flag_and_address(void **state)
+{
+	struct dial_back d = {true, {.len = 4, .b = {192, 0, 2, 1}}}, back;
+
+	(void)state;
+	assert_int_equal(dial_back_put(&d, b), 7);
+	assert_memory_equal(b, "wR\1\xc0\0\2\1", 7);
+	assert_true(dial_back_get(b, 7, &back));
+	assert_true(back.behind_nat && ipaddr_eq(&back.observed, &d.observed));
+	b[2] = 0xfe; /* flags of a later release */
+	assert_true(dial_back_get(b, 7, &back));
+	assert_false(back.behind_nat);
+	assert_false(dial_back_get(b, 6, &back));
+	assert_false(dial_back_get(b, 2, &back));
+}
+
+static void
+observed_endpoint_has_port_and_address(void **state)
+{
+	struct ipport endpoint = {.port = 51820}, back;
+
+	(void)state;
+	assert_int_equal(ipaddr_parse("2001:db8::1", &endpoint.ip), 0);
+	assert_int_equal(observed_endpoint_put(&endpoint, b), 20);
+	assert_memory_equal(b, "wE\xca\x6c\x20\x01\x0d\xb8", 8);
+	assert_true(observed_endpoint_get(b, 20, &back));
+	assert_int_equal(ipport_cmp(&back, &endpoint), 0);
+	assert_false(observed_endpoint_get(b, 19, &back));
+}
+
+static void
+relay_message_has_port_and_key(void **state)
+{
+	struct relay_message r = {true, 0x0102, {'k', [31] = 'z'}}, back;
+
+	(void)state;
+	assert_int_equal(relay_message_put(&r, b), 37);
+	assert_memory_equal(b, "\10wy\1\2k", 6);
+	assert_true(relay_message_get(b, 37, &back));
+	assert_true(back.is_reply && back.port == r.port);
+	assert_memory_equal(back.key, r.key, WG_KEY_LEN);
+	assert_false(relay_message_get(b, 36, &back));
+	assert_false(relay_message_get(b, 38, &back));
+	r.is_reply = false;
+	(void)relay_message_put(&r, b);
+	assert_memory_equal(b, "\10wY", 3);
+}
+
+static void
+expulsion_ends_with_a_valid_name(void **state)
+{
+	struct admission by = signature(), back;
+	char name[NAME_MAX_LEN + 1];
+
+	(void)state;
+	memset(b, 'n', sizeof(b));
+	assert_int_equal(expulsion_put("web", &by, b), 74);
+	assert_memory_equal(b, "\10wX\1\2\3\4s", 8);
+	assert_true(expulsion_get(b, 74, name, &back));
+	assert_string_equal(name, "web");
+	assert_int_equal(back.time, by.time);
+	assert_false(expulsion_get(b, 71, name, &back));
+	assert_true(expulsion_get(b, 71 + NAME_MAX_LEN, name, &back));
+	assert_false(expulsion_get(b, 72 + NAME_MAX_LEN, name, &back));
+	b[72] = '\0';
+	assert_false(expulsion_get(b, 74, name, &back));
+}
+
+static void
+invitation_has_a_request_and_a_reply(void **state)
+{
+	struct invite_request r = {"web", {{'w'}, {'s'}}, {'p'}}, back;
+	struct admission a = signature(), got;
+
+	(void)state;
+	assert_int_equal(invite_request_put(&r, b), 102);
+	assert_memory_equal(b, "\10wIw", 4);
+	assert_true(b[35] == 's' && b[67] == 'p');
+	assert_true(invite_request_get(b, 102, &back));
+	assert_string_equal(back.name, "web");
+	assert_false(invite_request_get(b, 99, &back));
+	assert_false(invite_reply_get(b, 71, &got));
+
+	assert_int_equal(invite_reply_put(&a, b), 71);
+	assert_memory_equal(b, "\10wi\1\2\3\4s", 8);
+	assert_true(invite_reply_get(b, 71, &got));
+	assert_memory_equal(got.sig, a.sig, sizeof(a.sig));
+	assert_false(invite_reply_get(b, 72, &got));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(dial_back_has_flag_and_address),
+	    cmocka_unit_test(observed_endpoint_has_port_and_address),
+	    cmocka_unit_test(relay_message_has_port_and_key),
+	    cmocka_unit_test(expulsion_ends_with_a_valid_name),
+	    cmocka_unit_test(invitation_has_a_request_and_a_reply),
+	};
+
+	return cmocka_run_group_tests_name("own messages", tests, NULL, NULL);
+}

@@ -1,0 +1,42 @@
+#ifndef WESHER_PROTO_USER_MESSAGE_H
+#define WESHER_PROTO_USER_MESSAGE_H
+
+#include "wesher/proto/message.h"
+
+/*
+ * wesher's own packets are user messages of memberlist. Each begins with MSG_USER,
+ * the letter 'w' and its type.
+ */
+#define USER_HEADER_LEN 3
+
+enum user_type {
+	USER_NONE = 0, /* not a message of wesher */
+	USER_RELAY_REQUEST = 'Y',
+	USER_RELAY_REPLY = 'y',
+	USER_CLUSTER_KEY = 'K',
+	USER_BOXED_KEY = 'k',
+	USER_EXPULSION = 'X',
+	USER_INVITE_REQUEST = 'I',
+	USER_INVITE_REPLY = 'i'
+};
+
+/* The type of a decrypted packet. A later release may send types not listed. */
+static inline enum user_type
+user_type(const uint8_t *b, size_t len)
+{
+	if (len < USER_HEADER_LEN || b[0] != MSG_USER || b[1] != 'w')
+		return USER_NONE;
+	return (enum user_type)b[2];
+}
+
+/* Write the header. Returns where the body begins. */
+static inline uint8_t *
+user_header_put(uint8_t *b, enum user_type type)
+{
+	b[0] = MSG_USER;
+	b[1] = 'w';
+	b[2] = (uint8_t)type;
+	return b + USER_HEADER_LEN;
+}
+
+#endif
