@@ -195,7 +195,31 @@ on_checked(uint32_t id, const char *doc)
 	(void)doc;
 }
 
-static const struct mesh_ops host_ops = {
+/* A simulated host has no sockets, no sandbox and no cipher. */
+static void
+on_accept(const struct local_filter *filter)
+{
+	(void)filter;
+}
+
+static bool
+on_connects(const struct ipport *to)
+{
+	(void)to;
+	return true;
+}
+
+static uint64_t
+on_sealed(void)
+{
+	return 0;
+}
+
+/* It makes no reports either, so it needs neither layers nor net. */
+static const struct self_ops host_ops = {
+    .accept = on_accept,
+    .connects = on_connects,
+    .sealed = on_sealed,
     .checked = on_checked,
     .use_keys = on_use_keys,
     .opened_by = on_opened_by,

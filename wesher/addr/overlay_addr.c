@@ -11,7 +11,7 @@
 
 #include "common/log.h"
 #include "common/overlay.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/addr/addrs.h"
 #include "wesher/net/priv_client.h"
 
 #define RETRY (10 * US_PER_S)
@@ -24,63 +24,63 @@ overlay_addr_init(struct overlay_addr *o)
 }
 
 bool
-overlay_addr_is_static(const struct mesh *m)
+overlay_addr_is_static(const struct addrs *addrs)
 {
-	return m->conf->overlay_addr.len != 0;
+	return addrs->conf->overlay_addr.len != 0;
 }
 
 /* The first attempt from there on whose address a host may have, or -1. */
 static int
-usable(const struct mesh *m, unsigned from)
+usable(const struct addrs *addrs, unsigned from)
 {
 	struct ipaddr addr;
 
-	if (overlay_addr_is_static(m))
+	if (overlay_addr_is_static(addrs))
 		return from == 0 ? 0 : -1;
 	/* Go wesher may have given the first or last address of the network. */
-	if (m->state.has_attempt && from == m->state.attempt)
+	if (addrs->state->has_attempt && from == addrs->state->attempt)
 		return (int)from;
-	return overlay_first(
-	    &m->conf->overlay, m->name, strlen(m->name), from, &addr);
+	return overlay_first(&addrs->conf->overlay, addrs->self->name,
+	    strlen(addrs->self->name), from, &addr);
 }
 
 static void
-ask(struct mesh *m, int64_t now, unsigned attempt)
+ask(struct addrs *addrs, int64_t now, unsigned attempt)
 {
-	m->overlay.asked = (uint8_t)attempt;
-	if (priv_self(m->overlay.asked,
-		m->wgport_asked != m->conf->wireguard_port) == 0)
-		m->overlay.ask_at = now + RETRY;
+	addrs->overlay.asked = (uint8_t)attempt;
+	if (priv_self(addrs->overlay.asked,
+		addrs->self->wgport_asked != addrs->conf->wireguard_port) == 0)
+		addrs->overlay.ask_at = now + RETRY;
 }
 
 void
-overlay_addr_request(struct mesh *m, int64_t now, unsigned attempt)
+overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt)
 {
-	m->overlay.moving = true;
-	ask(m, now, attempt);
+	addrs->overlay.moving = true;
+	ask(addrs, now, attempt);
 }
 
 void
-overlay_addr_repeat(struct mesh *m, int64_t now)
+overlay_addr_repeat(struct addrs *addrs, int64_t now)
 {
-	ask(m, now, m->overlay.asked);
+	ask(addrs, now, addrs->overlay.asked);
 }
 
 void
-overlay_addr_start(struct mesh *m, int64_t now)
+overlay_addr_start(struct addrs *addrs, int64_t now)
 {
 	int attempt;
 
-	if (m->state.from_go && usable(m, 0) != 0)
-		m->state.has_attempt = true; /* 0 */
-	attempt = usable(m, overlay_addr_first_attempt(m));
+	if (addrs->state->from_go && usable(addrs, 0) != 0)
+		addrs->state->has_attempt = true; /* 0 */
+	attempt = usable(addrs, overlay_addr_first_attempt(addrs));
 	if (attempt == -1)
-		attempt = usable(m, 0);
+		attempt = usable(addrs, 0);
 	if (attempt == -1)
 		fatalx("no usable address for %s in the overlay network: "
 		       "choose a wider --overlay-net",
-		    m->name);
-	ask(m, now, (unsigned)attempt);
+		    addrs->self->name);
+	ask(addrs, now, (unsigned)attempt);
 }
 
 /* Does the error concern this one address only? */
@@ -92,18 +92,18 @@ is_about_addr(int error)
 }
 
 static void
-complain(struct mesh *m, const struct priv_result *r)
+complain(struct addrs *addrs, const struct priv_result *r)
 {
 	struct ipaddr addr = {0};
 	char buf[IPADDR_STRLEN];
 	const char *hint = "";
 
-	if (m->overlay.complained)
+	if (addrs->overlay.complained)
 		return;
-	m->overlay.complained = true;
+	addrs->overlay.complained = true;
 	(void)priv_ip_from(&addr, &r->addr);
 	if (is_about_addr(r->error))
-		hint = overlay_addr_is_static(m)
+		hint = overlay_addr_is_static(addrs)
 			   ? " (--overlay-addr)"
 			   : " (is --overlay-net in use on this host?)";
 	log_errorx("cannot have the overlay address %s: %s; trying again%s",
@@ -112,67 +112,70 @@ complain(struct mesh *m, const struct priv_result *r)
 
 /* The attempt after the refused one, or -1. */
 static int
-next_attempt(struct mesh *m, const struct priv_result *r)
+next_attempt(struct addrs *addrs, const struct priv_result *r)
 {
-	struct overlay_addr *o = &m->overlay;
+	struct overlay_addr *o = &addrs->overlay;
 	struct ipaddr addr = {0};
 
 	if (!is_about_addr(r->error))
 		return -1;
 	if (o->candidates == NULL)
-		return m->swim == NULL ? usable(m, o->asked + 1u) : -1;
+		return addrs->self->swim == NULL ? usable(addrs, o->asked + 1u)
+						 : -1;
 	(void)priv_ip_from(&addr, &r->addr);
 	candidates_mark(o->candidates, &addr, CANDIDATE_NEVER);
-	return candidates_pick(o->candidates, overlay_addr_first_attempt(m));
+	return candidates_pick(
+	    o->candidates, overlay_addr_first_attempt(addrs));
 }
 
 static void
-refused(struct mesh *m, int64_t now, const struct priv_result *r)
+refused(struct addrs *addrs, int64_t now, const struct priv_result *r)
 {
-	struct overlay_addr *o = &m->overlay;
-	int next = next_attempt(m, r);
+	struct overlay_addr *o = &addrs->overlay;
+	int next = next_attempt(addrs, r);
 
 	if (next != -1) {
 		if (o->skipped.len == 0 && priv_ip_from(&o->skipped, &r->addr))
 			o->skipped_error = r->error;
 		log_debug("overlay address of attempt %d refused: %s", o->asked,
 		    priv_reason(r->error));
-		ask(m, now, (unsigned)next);
+		ask(addrs, now, (unsigned)next);
 		return;
 	}
-	if (m->swim != NULL && is_about_addr(r->error)) {
+	if (addrs->self->swim != NULL && is_about_addr(r->error)) {
 		/* Keep the present address. */
 		o->moving = false;
 		o->asked = o->attempt;
 		if (o->candidates != NULL)
-			overlay_conflict_full(m, now, o->candidates);
-		overlay_addr_chosen(m, now);
+			overlay_conflict_full(addrs, now, o->candidates);
+		overlay_addr_chosen(addrs, now);
 		return;
 	}
-	complain(m, r);
-	if (is_about_addr(r->error) && (next = usable(m, 0)) != -1)
+	complain(addrs, r);
+	if (is_about_addr(r->error) && (next = usable(addrs, 0)) != -1)
 		o->asked = (uint8_t)next;
 	o->ask_at = now + RETRY;
 }
 
 static void
-changed(struct mesh *m, int64_t now)
+changed(struct addrs *addrs, int64_t now)
 {
 	char buf[IPADDR_STRLEN];
 
-	m->overlay.moving = false;
-	overlay_conflict_moved(m, now);
+	addrs->overlay.moving = false;
+	overlay_conflict_moved(addrs, now);
 	log_info("the overlay address of this host changed to %s"
 		 "\tevent=address overlay=%s",
-	    ipaddr_str(&m->overlay.addr, buf), buf);
-	peers_set_self(m->peers, now, &m->overlay.addr);
-	host_addr_place(m, now);
-	host_addr_accept(m);
-	own_meta_announce(m, now);
+	    ipaddr_str(&addrs->overlay.addr, buf), buf);
+	peers_set_self(addrs->self->peers, now, &addrs->overlay.addr);
+	underlay_announce(addrs, now);
+	underlay_update_filter(addrs);
+	self_announce(addrs->self);
 	/* Newcomers choose among the addresses that they know to be free. */
-	if (m->announce_at == NEVER && !overlay_probe_hides(m, now))
-		swim_announce_all(m->swim, now);
-	m->save.at = now;
+	if (addrs->self->announce_at == NEVER &&
+	    !overlay_probe_hides(addrs, now))
+		swim_announce_all(addrs->self->swim, now);
+	self_save(addrs->self, SAVE_NEXT_TICK);
 }
 
 static void
@@ -190,56 +193,57 @@ say_skipped(struct overlay_addr *o)
 }
 
 void
-overlay_addr_result(struct mesh *m, int64_t now, const struct priv_result *r)
+overlay_addr_result(
+    struct addrs *addrs, int64_t now, const struct priv_result *r)
 {
 	struct ipaddr was;
 
 	if (r->error != 0) {
-		refused(m, now, r);
+		refused(addrs, now, r);
 		return;
 	}
-	was = m->overlay.addr;
-	if (!priv_ip_from(&m->overlay.addr, &r->addr))
+	was = addrs->overlay.addr;
+	if (!priv_ip_from(&addrs->overlay.addr, &r->addr))
 		return;
-	m->overlay.attempt = m->overlay.asked;
-	say_skipped(&m->overlay);
-	if (m->swim == NULL) {
-		mesh_up(m, now);
+	addrs->overlay.attempt = addrs->overlay.asked;
+	say_skipped(&addrs->overlay);
+	if (addrs->self->swim == NULL)
 		return;
-	}
-	if (!ipaddr_eq(&was, &m->overlay.addr) || m->overlay.moving)
-		changed(m, now);
-	overlay_addr_chosen(m, now);
+	if (!ipaddr_eq(&was, &addrs->overlay.addr) || addrs->overlay.moving)
+		changed(addrs, now);
+	overlay_addr_chosen(addrs, now);
 }
 
 void
-overlay_addr_chosen(struct mesh *m, int64_t now)
+overlay_addr_chosen(struct addrs *addrs, int64_t now)
 {
-	struct overlay_addr *o = &m->overlay;
+	struct overlay_addr *o = &addrs->overlay;
 
 	o->chosen = true;
-	m->probe.decide = false;
-	m->probe.hidden_until = now;
+	o->probed = false;
+	o->hidden_until = now;
 	free(o->candidates);
 	o->candidates = NULL;
-	if (overlay_addr_is_static(m))
+	if (overlay_addr_is_static(addrs))
 		return;
-	m->state.has_attempt = true;
-	m->state.attempt = o->attempt;
-	m->save.at = now;
+	addrs->state->has_attempt = true;
+	addrs->state->attempt = o->attempt;
+	self_save(addrs->self, SAVE_NEXT_TICK);
 }
 
 unsigned
-overlay_addr_first_attempt(const struct mesh *m)
+overlay_addr_first_attempt(const struct addrs *addrs)
 {
-	return m->conf->init && !m->overlay.chosen ? 0 : m->state.attempt;
+	return addrs->conf->init && !addrs->overlay.chosen
+		   ? 0
+		   : addrs->state->attempt;
 }
 
 void
-overlay_addr_tick(struct mesh *m, int64_t now)
+overlay_addr_tick(struct addrs *addrs, int64_t now)
 {
-	if (now < m->overlay.ask_at)
+	if (now < addrs->overlay.ask_at)
 		return;
-	m->overlay.ask_at = NEVER;
-	overlay_addr_repeat(m, now);
+	addrs->overlay.ask_at = NEVER;
+	overlay_addr_repeat(addrs, now);
 }

@@ -8,7 +8,7 @@
 #include "wesher/addr/overlay_candidates.h"
 
 /* This host's overlay address: wesher-protocol(7), OVERLAY ADDRESSES. */
-struct mesh;
+struct addrs;
 
 struct overlay_addr {
 	struct ipaddr addr; /* len 0: none yet */
@@ -21,25 +21,27 @@ struct overlay_addr {
 	bool complained; /* that wesher-priv refuses the address */
 	int64_t ask_at; /* ask wesher-priv again; NEVER: no need */
 	bool chosen; /* joins need no probe */
+	bool probed; /* a member has answered a probe, and a choice is due */
+	int64_t hidden_until; /* this host answers no member until then */
 	int listed; /* the attempt under which members list this host; -1 */
 	struct candidates *candidates; /* NULL: nobody was probed */
 };
 
 void overlay_addr_init(struct overlay_addr *o);
 /* HELLO arrived: ask wesher-priv for an address. */
-void overlay_addr_start(struct mesh *m, int64_t now);
-void
-overlay_addr_result(struct mesh *m, int64_t now, const struct priv_result *r);
+void overlay_addr_start(struct addrs *addrs, int64_t now);
+void overlay_addr_result(
+    struct addrs *addrs, int64_t now, const struct priv_result *r);
 /* Change to another attempt when wesher-priv grants it. */
-void overlay_addr_request(struct mesh *m, int64_t now, unsigned attempt);
-/* Ask for the same address again, and for m->wgport_asked. */
-void overlay_addr_repeat(struct mesh *m, int64_t now);
+void overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt);
+/* Ask for the same address again, and for addrs->self->wgport_asked. */
+void overlay_addr_repeat(struct addrs *addrs, int64_t now);
 /* The present address stays: save its attempt, and answer others. */
-void overlay_addr_chosen(struct mesh *m, int64_t now);
+void overlay_addr_chosen(struct addrs *addrs, int64_t now);
 /* The attempt to begin with. */
-unsigned overlay_addr_first_attempt(const struct mesh *m);
+unsigned overlay_addr_first_attempt(const struct addrs *addrs);
 /* --overlay-addr gives the address. */
-bool overlay_addr_is_static(const struct mesh *m);
-void overlay_addr_tick(struct mesh *m, int64_t now);
+bool overlay_addr_is_static(const struct addrs *addrs);
+void overlay_addr_tick(struct addrs *addrs, int64_t now);
 
 #endif

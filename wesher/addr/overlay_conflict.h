@@ -10,7 +10,7 @@
 
 /* Other members that claim this host's overlay address: wesher-protocol(7), When
  * a member changes its address. */
-struct mesh;
+struct addrs;
 
 struct overlay_conflict {
 	uint32_t first_inc; /* the incarnation that this run began with */
@@ -36,34 +36,34 @@ struct overlay_claim {
 
 void overlay_conflict_init(struct overlay_conflict *c);
 /* saved: the address is that of an earlier run. */
-void overlay_conflict_start(struct mesh *m, int64_t now, bool saved);
+void overlay_conflict_start(struct addrs *addrs, int64_t now, bool saved);
 /* This host has another address. */
-void overlay_conflict_moved(struct mesh *m, int64_t now);
+void overlay_conflict_moved(struct addrs *addrs, int64_t now);
 
 /* Read the claim in a member's metadata. False: it may not have the address. */
-bool overlay_claim_read(const struct mesh *m, const char *name, size_t namelen,
-    const uint8_t *meta, size_t len, struct overlay_claim *c);
-enum candidate_use overlay_claim_use(const struct mesh *m,
+bool overlay_claim_read(const struct addrs *addrs, const char *name,
+    size_t namelen, const uint8_t *meta, size_t len, struct overlay_claim *c);
+enum candidate_use overlay_claim_use(const struct addrs *addrs,
     const struct overlay_claim *c, enum member_state state);
 /* Mark the claims of all members. */
-void overlay_claims_mark(struct mesh *m, struct candidates *all);
+void overlay_claims_mark(struct addrs *addrs, struct candidates *all);
 
 /* A member came, changed, or is alive again. */
-void
-overlay_conflict_news(struct mesh *m, int64_t now, const struct member *mb);
+void overlay_conflict_news(
+    struct addrs *addrs, int64_t now, const struct member *mb);
 /* A member that had failed is back: two parts of the mesh may have met, in which
  * two members took the same address. */
-void overlay_conflict_healed(struct mesh *m, int64_t now);
+void overlay_conflict_healed(struct addrs *addrs, int64_t now);
 /* The member is new to this host: it may be of such a part. */
 void overlay_conflict_new_member(
-    struct mesh *m, int64_t now, const struct member *mb);
+    struct addrs *addrs, int64_t now, const struct member *mb);
 /* A mesh answered: does it list this host? */
-void
-overlay_conflict_listed(struct mesh *m, const struct swim_join_result *res);
+void overlay_conflict_listed(
+    struct addrs *addrs, const struct swim_join_result *res);
 /* Change the address if a rival has the better claim. Not reentrant for swim. */
-void overlay_conflict_follow_up(struct mesh *m, int64_t now);
+void overlay_conflict_follow_up(struct addrs *addrs, int64_t now);
 /* Log now and then that no candidate is free. */
 void overlay_conflict_full(
-    struct mesh *m, int64_t now, const struct candidates *all);
+    struct addrs *addrs, int64_t now, const struct candidates *all);
 
 #endif

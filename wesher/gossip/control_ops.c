@@ -10,11 +10,12 @@
 #include "common/log.h"
 #include "common/privmsg.h"
 #include "wesher/gossip/control.h"
+#include "wesher/gossip/control_ops.h"
 #include "wesher/lib/event.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh.h"
-#include "wesher/gossip/control_ops.h"
 #include "wesher/net/priv_client.h"
+#include "wesher/report/report.h"
 
 static struct {
 	struct mesh *mesh;
@@ -34,13 +35,13 @@ wall_ms(void)
 static char *
 status(void)
 {
-	return mesh_status(op.mesh, op.now());
+	return report_status(op.mesh, op.now());
 }
 
 static char *
 graph(void)
 {
-	return mesh_graph(op.mesh, op.now());
+	return report_graph(op.mesh, op.now());
 }
 
 static void

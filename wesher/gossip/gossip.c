@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <event2/event.h>
@@ -38,6 +39,7 @@
 #include "wesher/net/udp.h"
 #include "wesher/proto/seal.h"
 #include "wesher/relay/relay.h"
+#include "wesher/report/report.h"
 #include "wesher/state/start_state.h"
 
 #define OFF INT64_MIN
@@ -201,7 +203,17 @@ sealed(void)
 	return seal_count(g.seal);
 }
 
-static const struct mesh_ops mesh_ops = {
+static int64_t
+wall(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_REALTIME, &ts);
+	return ts.tv_sec * US_PER_S + ts.tv_nsec / 1000;
+}
+
+static const struct self_ops mesh_ops = {
+    .wall = wall,
     .sealed = sealed,
     .use_keys = use_keys,
     .opened_by = opened_by,
@@ -292,7 +304,7 @@ on_gone(const char *why)
 static char *
 metrics_page(size_t *len)
 {
-	return mesh_metrics(g.mesh, len);
+	return report_metrics(g.mesh, len);
 }
 
 static void

@@ -9,9 +9,8 @@
 #include "wesher/nat/detect.h"
 #include "wesher/swim/swim.h"
 
-/* Which overlay addresses are free, before a join: wesher-protocol(7),
- * Choosing. */
-struct mesh;
+/* The joins that are under way, each with its steps. */
+struct join;
 
 enum join_step {
 	JOIN_ASK, /* can members reach this host? */
@@ -19,8 +18,8 @@ enum join_step {
 	JOIN_LAST
 };
 
-struct overlay_probe {
-	TAILQ_ENTRY(overlay_probe) entry;
+struct join_attempt {
+	TAILQ_ENTRY(join_attempt) entry;
 	struct ipport to;
 	uint32_t id; /* of the first step; seeds.c knows all steps by it */
 	uint32_t step; /* id of the step under way, 0: none */
@@ -29,33 +28,25 @@ struct overlay_probe {
 	bool refused; /* a living member there has this host's name */
 };
 
-struct overlay_probes {
-	TAILQ_HEAD(, overlay_probe) list;
-	bool decide; /* an answer came: choose */
-	int64_t hidden_until;
+struct join_attempts {
+	TAILQ_HEAD(, join_attempt) list;
 };
 
-void overlay_probe_init(struct overlay_probes *p);
-void overlay_probe_free(struct overlay_probes *p);
-/* The seeds are known: does this host probe? */
-void overlay_probe_start(struct mesh *m, int64_t now);
-/* Must this host not answer yet? */
-bool overlay_probe_hides(const struct mesh *m, int64_t now);
+void join_attempts_init(struct join_attempts *p);
+void join_attempts_free(struct join_attempts *p);
 /* Join there, after a probe if one is due. Returns an id, 0: out of memory. */
 uint32_t
-overlay_probe_join(struct mesh *m, int64_t now, const struct ipport *to);
+join_attempt_start(struct join *join, int64_t now, const struct ipport *to);
 /* The question of that id was answered, or failed: why is a short clause. */
-void overlay_probe_asked(struct mesh *m, int64_t now, uint32_t id,
+void join_attempt_detected(struct join *join, int64_t now, uint32_t id,
     enum reach_answer answer, const char *why);
-/* A member in the answer to a probe. */
-void overlay_probe_entry(struct mesh *m, const struct swim_seen *e);
 /*
- * A probe or join has ended. Sets *id to what overlay_probe_join returned. True:
+ * A probe or join has ended. Sets *id to what join_attempt_start returned. True:
  * the join is still to come.
  */
-bool overlay_probe_done(
-    struct mesh *m, const struct swim_join_result *res, uint32_t *id);
-/* Choose an address, and start the joins that wait for it. */
-void overlay_probe_follow_up(struct mesh *m, int64_t now);
+bool join_attempt_done(
+    struct join *join, const struct swim_join_result *res, uint32_t *id);
+/* Begin the steps that have become possible. */
+void join_attempts_follow_up(struct join *join, int64_t now);
 
 #endif

@@ -3,8 +3,8 @@
  * process. Any holder of the key can make such claims, so only the last few are
  * kept, for ten minutes, and nothing depends on them.
  */
+#include "wesher/join/join.h"
 #include "wesher/lib/event.h"
-#include "wesher/mesh/mesh_int.h"
 
 #define KEPT	      (600 * US_PER_S)
 #define RESTART_GRACE (10 * US_PER_S) /* a restarted member is back by then */
@@ -32,28 +32,28 @@ find(struct name_conflicts *n, uint32_t id)
 }
 
 static void
-say(struct mesh *m, const struct member *mb, const struct ipport *other,
+say(struct join *join, const struct member *mb, const struct ipport *other,
     bool joining)
 {
 	struct event_news news = {.kind = EVENT_CONFLICT,
 	    .level = mb == NULL ? LOG_L_ERROR : LOG_L_WARN,
-	    .member = mb == NULL ? m->name : mb->name,
+	    .member = mb == NULL ? join->self->name : mb->name,
 	    .addr = *other,
 	    .why = "two hosts have one name"};
-	int64_t *logged = &m->conflicts.logged[mb != NULL];
+	int64_t *logged = &join->name_conflicts.logged[mb != NULL];
 	char at[IPPORT_STRLEN];
 
 	ipport_str(other, at);
 	/* The host that joins, and other members, repeat it. */
-	news.unlogged = *logged != 0 && m->now - *logged < LOG_EVERY;
+	news.unlogged = *logged != 0 && join->self->now - *logged < LOG_EVERY;
 	if (!news.unlogged)
-		*logged = m->now;
+		*logged = join->self->now;
 	if (mb == NULL)
 		event_sayf(&news,
 		    "another host uses the same name %s (heard from %s): host "
 		    "names must be unique in a mesh, change one with "
 		    "hostname(1)%s",
-		    m->name, at, joining ? "; not joining" : "");
+		    join->self->name, at, joining ? "; not joining" : "");
 	else
 		event_sayf(&news,
 		    "a host at %s uses the name of the member %s, which keeps "
@@ -62,51 +62,52 @@ say(struct mesh *m, const struct member *mb, const struct ipport *other,
 }
 
 void
-name_conflict_seen(struct mesh *m, const struct member *mb,
+name_conflict_seen(struct join *join, const struct member *mb,
     const struct ipport *other, bool joining)
 {
 	uint32_t id = mb == NULL ? 0 : mb->id;
 
-	*find(&m->conflicts, id) = (struct name_conflict){
-	    .id = id, .at = *other, .seen = m->now, .shown = true};
-	say(m, mb, other, joining);
+	*find(&join->name_conflicts, id) = (struct name_conflict){
+	    .id = id, .at = *other, .seen = join->self->now, .shown = true};
+	say(join, mb, other, joining);
 }
 
 void
 name_conflict_doubt(
-    struct mesh *m, const struct member *mb, const struct ipport *other)
+    struct join *join, const struct member *mb, const struct ipport *other)
 {
-	struct name_conflict *c = find(&m->conflicts, mb->id);
+	struct name_conflict *c = find(&join->name_conflicts, mb->id);
 
-	if (c->at.ip.len == 0 || c->id != mb->id || m->now - c->seen >= KEPT)
+	if (c->at.ip.len == 0 || c->id != mb->id ||
+	    join->self->now - c->seen >= KEPT)
 		*c = (struct name_conflict){.id = mb->id,
 		    .at = *other,
-		    .first = m->now,
-		    .seen = m->now};
-	else if (c->shown || m->now - c->first >= RESTART_GRACE) {
-		swim_count_conflict(m->swim);
-		name_conflict_seen(m, mb, other, false);
+		    .first = join->self->now,
+		    .seen = join->self->now};
+	else if (c->shown || join->self->now - c->first >= RESTART_GRACE) {
+		swim_count_conflict(join->self->swim);
+		name_conflict_seen(join, mb, other, false);
 	}
 }
 
 const struct name_conflict *
-name_conflict_find(const struct mesh *m, const struct member *mb)
+name_conflict_find(const struct join *join, const struct member *mb)
 {
 	uint32_t id = mb == NULL ? 0 : mb->id;
-	const struct name_conflict *c = m->conflicts.c;
+	const struct name_conflict *c = join->name_conflicts.c;
 
-	for (; c < m->conflicts.c + NAME_CONFLICTS; c++)
+	for (; c < join->name_conflicts.c + NAME_CONFLICTS; c++)
 		if (c->at.ip.len != 0 && c->id == id && c->shown &&
-		    m->now - c->seen < KEPT)
+		    join->self->now - c->seen < KEPT)
 			return c;
 	return NULL;
 }
 
 void
-name_conflict_forget(struct mesh *m, const struct member *mb)
+name_conflict_forget(struct join *join, const struct member *mb)
 {
 	uint32_t id = mb == NULL ? 0 : mb->id;
-	struct name_conflict *c = find(&m->conflicts, id);
+	struct name_conflict *c = find(&join->name_conflicts, id);
 
 	if (c->id == id)
 		c->at.ip.len = 0;

@@ -7,7 +7,7 @@
 #include "common/addr.h"
 
 /* Names that two hosts claim: wesher-protocol(7), ADDRESS CHANGES. */
-struct mesh;
+struct join;
 struct member;
 
 #define NAME_CONFLICTS 16
@@ -27,17 +27,17 @@ struct name_conflicts {
 void name_conflicts_init(struct name_conflicts *n);
 /* Log and keep that another host claims the name of a member, or of this host
  * (mb is NULL). joining: it kept this host from joining. */
-void name_conflict_seen(struct mesh *m, const struct member *mb,
+void name_conflict_seen(struct join *join, const struct member *mb,
     const struct ipport *other, bool joining);
 /* The same for a claim with the member's WireGuard key. It counts only when it
  * lasts: the member may have restarted at that address. */
 void name_conflict_doubt(
-    struct mesh *m, const struct member *mb, const struct ipport *other);
+    struct join *join, const struct member *mb, const struct ipport *other);
 /* The last claim within ten minutes, or NULL. */
 const struct name_conflict *
-name_conflict_find(const struct mesh *m, const struct member *mb);
+name_conflict_find(const struct join *join, const struct member *mb);
 /* The member, or this host (NULL), has joined; or the member is about to be
  * freed. */
-void name_conflict_forget(struct mesh *m, const struct member *mb);
+void name_conflict_forget(struct join *join, const struct member *mb);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/join/join.h"
 
 #define SAVED_MAX      1024 /* saved members that are tried */
 #define ALONE_AT_START (60 * US_PER_S) /* the mesh may be starting */
@@ -27,21 +27,21 @@ reconnect_init(struct reconnect *r)
 static uint32_t
 on_attempt(void *arg, const struct ipport *to)
 {
-	struct mesh *m = arg;
+	struct join *join = arg;
 
-	return swim_join(m->swim, m->now, to, 0);
+	return swim_join(join->self->swim, join->self->now, to, 0);
 }
 
 static const char *
 on_spare(void *arg, const struct ipport *to)
 {
-	struct mesh *m = arg;
+	struct join *join = arg;
 
-	if (reconnect_known(m, to))
+	if (reconnect_known(join, to))
 		return "another member is there";
-	if (!host_addr_reaches(m, &to->ip))
+	if (!self_reaches(join->self, &to->ip))
 		return "this host has no address of that family";
-	if (!mesh_connects(m, to))
+	if (!self_connects(join->self, to))
 		return "the sandbox allows no connection to that port";
 	return NULL;
 }
@@ -51,8 +51,8 @@ on_spare(void *arg, const struct ipport *to)
 static bool
 on_lighter(void *arg, const char *target, uint64_t slot, uint64_t than)
 {
-	struct mesh *m = arg;
-	const struct member_table *t = swim_members(m->swim);
+	struct join *join = arg;
+	const struct member_table *t = swim_members(join->self->swim);
 	const struct member *mb;
 	unsigned i;
 
@@ -71,198 +71,201 @@ static const struct failed_ops failed_ops = {
     .attempt = on_attempt,
     .spare = on_spare,
     .lighter = on_lighter,
-    .random = mesh_random,
+    .random = self_random,
 };
 
 bool
-reconnect_known(const struct mesh *m, const struct ipport *to)
+reconnect_known(const struct join *join, const struct ipport *to)
 {
-	const struct member *mb = member_find_addr(swim_members(m->swim), to);
+	const struct member *mb = member_find_addr(
+	    swim_members(join->self->swim), to);
 
 	return mb != NULL && !mb->is_self && mb->state == MEMBER_ALIVE;
 }
 
 struct ipport
-reconnect_addr(const struct mesh *m, const struct state_node *n)
+reconnect_addr(const struct join *join, const struct state_node *n)
 {
 	struct ipport at = n->addr;
 
 	if (at.port == 0)
-		at.port = m->conf->cluster_port;
+		at.port = join->conf->cluster_port;
 	return at;
 }
 
 size_t
-reconnect_saved(struct mesh *m, int64_t now)
+reconnect_saved(struct join *join, int64_t now)
 {
-	const struct state_node *node = m->state.nodes;
+	const struct state_node *node = join->state->nodes;
 	struct ipport at;
 	size_t i, n = 0;
 
-	for (i = 0; i < m->state.nnodes && n < SAVED_MAX; i++, node++) {
-		at = reconnect_addr(m, node);
-		if (strcmp(node->name, m->name) != 0 &&
-		    seeds_add_addr(m->seeds, &at, now) == 0)
+	for (i = 0; i < join->state->nnodes && n < SAVED_MAX; i++, node++) {
+		at = reconnect_addr(join, node);
+		if (strcmp(node->name, join->self->name) != 0 &&
+		    seeds_add_addr(join->seeds, &at, now) == 0)
 			n++;
 	}
 	return n;
 }
 
 static void
-add_failed(struct mesh *m, const struct state_node *saved, int64_t failed)
+add_failed(struct join *join, const struct state_node *saved, int64_t failed)
 {
 	struct state_node n = *saved;
 
-	n.addr = reconnect_addr(m, saved);
+	n.addr = reconnect_addr(join, saved);
 	n.failed = failed;
-	(void)failed_add(m->failed, m->now, mesh_wall(m), &n);
+	(void)failed_add(
+	    join->failed, join->self->now, self_wall(join->self), &n);
 }
 
 void
-reconnect_start(struct mesh *m, int64_t now)
+reconnect_start(struct join *join, int64_t now)
 {
-	struct state_node *n = m->state.nodes;
+	struct state_node *n = join->state->nodes;
 	size_t i, kept = 0;
 
-	m->failed = failed_new(
-	    &failed_ops, m, m->name, m->conf->forget_after * US_PER_S);
-	if (m->failed == NULL)
+	join->failed = failed_new(&failed_ops, join, join->self->name,
+	    join->conf->forget_after * US_PER_S);
+	if (join->failed == NULL)
 		fatalx("cannot start the mesh: out of memory");
-	for (i = 0; i < m->state.nnodes; i++, n++) {
+	for (i = 0; i < join->state->nnodes; i++, n++) {
 		if (n->failed == 0) {
-			m->state.nodes[kept++] = *n;
+			join->state->nodes[kept++] = *n;
 			continue;
 		}
-		add_failed(m, n, n->failed);
+		add_failed(join, n, n->failed);
 		free(n->name);
 		free(n->meta);
 	}
-	m->state.nnodes = kept;
-	m->reconnect.alone_at = now + ALONE_AT_START;
+	join->state->nnodes = kept;
+	join->reconnect.alone_at = now + ALONE_AT_START;
 }
 
 bool
-reconnect_all_back(struct mesh *m)
+reconnect_all_back(struct join *join)
 {
-	size_t *i = &m->reconnect.nback;
+	size_t *i = &join->reconnect.nback;
 	const char *name;
 
-	for (; *i < m->state.nnodes; ++*i) {
-		name = m->state.nodes[*i].name;
-		if (strcmp(name, m->name) != 0 &&
-		    member_find(swim_members(m->swim), name, strlen(name)) ==
-			NULL)
+	for (; *i < join->state->nnodes; ++*i) {
+		name = join->state->nodes[*i].name;
+		if (strcmp(name, join->self->name) != 0 &&
+		    member_find(swim_members(join->self->swim), name,
+			strlen(name)) == NULL)
 			return false;
 	}
 	return true;
 }
 
 void
-reconnect_missing(struct mesh *m)
+reconnect_missing(struct join *join)
 {
-	int64_t failed = m->state.saved != 0 ? m->state.saved : mesh_wall(m);
-	const struct state_node *n = m->state.nodes;
+	int64_t failed = join->state->saved != 0 ? join->state->saved
+						 : self_wall(join->self);
+	const struct state_node *n = join->state->nodes;
 	const struct member *mb;
 	size_t i;
 
-	m->reconnect.recalled = true;
-	m->reconnect.recall_at = NEVER;
-	for (i = 0; i < m->state.nnodes; i++, n++) {
+	join->reconnect.recalled = true;
+	join->reconnect.recall_at = NEVER;
+	for (i = 0; i < join->state->nnodes; i++, n++) {
 		mb = member_find(
-		    swim_members(m->swim), n->name, strlen(n->name));
+		    swim_members(join->self->swim), n->name, strlen(n->name));
 		if (n->answered && (mb == NULL || mb->state == MEMBER_DEAD) &&
-		    failed_find(m->failed, n->name) == NULL)
-			add_failed(m, n, failed);
+		    failed_find(join->failed, n->name) == NULL)
+			add_failed(join, n, failed);
 	}
 }
 
 static bool
-drop_failed(struct mesh *m, const char *name)
+drop_failed(struct join *join, const char *name)
 {
-	const struct state_node *n = failed_find(m->failed, name);
+	const struct state_node *n = failed_find(join->failed, name);
 
 	if (n == NULL)
 		return false;
-	seeds_drop(m->seeds, &n->addr);
-	return failed_drop(m->failed, name);
+	seeds_drop(join->seeds, &n->addr);
+	return failed_drop(join->failed, name);
 }
 
 /* Among the members of the last run. */
 static bool
-drop_saved(struct mesh *m, const char *name)
+drop_saved(struct join *join, const char *name)
 {
-	struct state_node *nodes = m->state.nodes;
+	struct state_node *nodes = join->state->nodes;
 	struct ipport at;
 	size_t i;
 
-	for (i = 0; i < m->state.nnodes; i++)
+	for (i = 0; i < join->state->nnodes; i++)
 		if (strcmp(nodes[i].name, name) == 0)
 			break;
-	if (i == m->state.nnodes)
+	if (i == join->state->nnodes)
 		return false;
-	at = reconnect_addr(m, &nodes[i]);
-	seeds_drop(m->seeds, &at);
+	at = reconnect_addr(join, &nodes[i]);
+	seeds_drop(join->seeds, &at);
 	free(nodes[i].name);
 	free(nodes[i].meta);
-	memmove(
-	    &nodes[i], &nodes[i + 1], (--m->state.nnodes - i) * sizeof(*nodes));
-	m->reconnect.nback -= i < m->reconnect.nback;
+	memmove(&nodes[i], &nodes[i + 1],
+	    (--join->state->nnodes - i) * sizeof(*nodes));
+	join->reconnect.nback -= i < join->reconnect.nback;
 	return true;
 }
 
 bool
-reconnect_forget(struct mesh *m, const char *name)
+reconnect_forget(struct join *join, const char *name)
 {
-	bool failed = drop_failed(m, name);
+	bool failed = drop_failed(join, name);
 
-	return drop_saved(m, name) || failed;
+	return drop_saved(join, name) || failed;
 }
 
 /* It said goodbye, so it is not missing. */
 static void
-member_left(struct mesh *m, const char *name)
+member_left(struct join *join, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < m->state.nnodes; i++)
-		if (strcmp(m->state.nodes[i].name, name) == 0)
-			m->state.nodes[i].answered = false;
+	for (i = 0; i < join->state->nnodes; i++)
+		if (strcmp(join->state->nodes[i].name, name) == 0)
+			join->state->nodes[i].answered = false;
 }
 
 /* A member may claim any address: keep only one that answered from there. */
 static void
-member_failed(struct mesh *m, const struct member *mb)
+member_failed(struct join *join, const struct member *mb)
 {
 	struct state_node n;
 	struct peer_view v;
 
 	if (!mb->answered)
 		return;
-	save_member(m, mb, &v, &n);
-	n.failed = mesh_wall(m);
-	(void)failed_add(m->failed, m->now, n.failed, &n);
+	tunnel_to_node(join->self, mb, &v, &n);
+	n.failed = self_wall(join->self);
+	(void)failed_add(join->failed, join->self->now, n.failed, &n);
 }
 
 bool
-reconnect_event(struct mesh *m, const struct swim_event *ev)
+reconnect_event(struct join *join, const struct swim_event *ev)
 {
 	if (ev->type == SWIM_EV_LEFT)
-		member_left(m, ev->m->name);
+		member_left(join, ev->m->name);
 	if (ev->type == SWIM_EV_FAILED)
-		member_failed(m, ev->m);
+		member_failed(join, ev->m);
 	else if (ev->type == SWIM_EV_JOIN || ev->type == SWIM_EV_LEFT)
-		return failed_drop(m->failed, ev->m->name) &&
+		return failed_drop(join->failed, ev->m->name) &&
 		       ev->type == SWIM_EV_JOIN;
 	return false;
 }
 
 void
-reconnect_members_changed(struct mesh *m, int64_t now)
+reconnect_members_changed(struct join *join, int64_t now)
 {
-	struct reconnect *r = &m->reconnect;
-	const unsigned alive = swim_living(m->swim);
+	struct reconnect *r = &join->reconnect;
+	const unsigned alive = swim_living(join->self->swim);
 
-	seeds_members_changed(m->seeds, now);
+	seeds_members_changed(join->seeds, now);
 	if (alive > 1) {
 		if (!r->recalled && r->recall_at == NEVER)
 			r->recall_at = now + RECALL;
@@ -280,49 +283,49 @@ reconnect_members_changed(struct mesh *m, int64_t now)
 }
 
 void
-reconnect_all(struct mesh *m, int64_t now)
+reconnect_all(struct join *join, int64_t now)
 {
-	const unsigned alive = swim_living(m->swim);
+	const unsigned alive = swim_living(join->self->swim);
 
-	seeds_again(m->seeds, now, alive < 2);
-	failed_hurry(m->failed, now);
+	seeds_again(join->seeds, now, alive < 2);
+	failed_hurry(join->failed, now);
 	if (alive < 2)
-		(void)reconnect_saved(m, now);
+		(void)reconnect_saved(join, now);
 }
 
 static void
-log_alone(struct mesh *m, int64_t now)
+log_alone(struct join *join, int64_t now)
 {
-	size_t n = failed_count(m->failed) + seeds_saved(m->seeds);
-	unsigned names = seeds_names(m->seeds);
+	size_t n = failed_count(join->failed) + seeds_saved(join->seeds);
+	unsigned names = seeds_names(join->seeds);
 
-	m->reconnect.alone_at = now + ALONE_EVERY;
+	join->reconnect.alone_at = now + ALONE_EVERY;
 	if (n == 0 && names == 0)
 		return;
 	log_warnx("this host is alone: trying %zu former members and %u of "
 		  "--join\tevent=alone",
 	    n, names);
-	m->reconnect.alone = true;
-	m->reconnect.alone_logged = now;
+	join->reconnect.alone = true;
+	join->reconnect.alone_logged = now;
 }
 
 void
-reconnect_tick(struct mesh *m, int64_t now)
+reconnect_tick(struct join *join, int64_t now)
 {
-	failed_tick(m->failed, now, mesh_wall(m));
-	if (now >= m->reconnect.alone_at)
-		log_alone(m, now);
-	if (now >= m->reconnect.recall_at) {
-		reconnect_missing(m);
-		m->save.at = now;
+	failed_tick(join->failed, now, self_wall(join->self));
+	if (now >= join->reconnect.alone_at)
+		log_alone(join, now);
+	if (now >= join->reconnect.recall_at) {
+		reconnect_missing(join);
+		self_save(join->self, SAVE_NEXT_TICK);
 	}
 }
 
 int64_t
-reconnect_deadline(const struct mesh *m)
+reconnect_deadline(const struct join *join)
 {
-	int64_t d = failed_deadline(m->failed);
+	int64_t d = failed_deadline(join->failed);
 
-	d = earlier(d, m->reconnect.alone_at);
-	return earlier(d, m->reconnect.recall_at);
+	d = earlier(d, join->reconnect.alone_at);
+	return earlier(d, join->reconnect.recall_at);
 }

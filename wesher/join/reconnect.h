@@ -11,7 +11,7 @@
  * How this host finds members again that it lost: wesher-protocol(7),
  * RECONNECTION.
  */
-struct mesh;
+struct join;
 struct state_node;
 struct swim_event;
 
@@ -26,32 +26,33 @@ struct reconnect {
 
 void reconnect_init(struct reconnect *r);
 /* Take the members that failed in earlier runs out of the state. */
-void reconnect_start(struct mesh *m, int64_t now);
+void reconnect_start(struct join *join, int64_t now);
 /* Add the saved members to the seeds; returns how many. */
-size_t reconnect_saved(struct mesh *m, int64_t now);
+size_t reconnect_saved(struct join *join, int64_t now);
 /* Where a saved member was: without a port at the cluster port. */
-struct ipport reconnect_addr(const struct mesh *m, const struct state_node *n);
+struct ipport
+reconnect_addr(const struct join *join, const struct state_node *n);
 /* Is another living member at this address? */
-bool reconnect_known(const struct mesh *m, const struct ipport *to);
+bool reconnect_known(const struct join *join, const struct ipport *to);
 
 /* Call it before the member's peer changes. True: a member that had failed is
  * back. */
-bool reconnect_event(struct mesh *m, const struct swim_event *ev);
-void reconnect_members_changed(struct mesh *m, int64_t now);
+bool reconnect_event(struct join *join, const struct swim_event *ev);
+void reconnect_members_changed(struct join *join, int64_t now);
 /* This host was offline or has moved: try all targets again. */
-void reconnect_all(struct mesh *m, int64_t now);
+void reconnect_all(struct join *join, int64_t now);
 
 /*
  * Is every saved member known again, in any state? The first member that
  * answers may have just started too and know nobody else.
  */
-bool reconnect_all_back(struct mesh *m);
+bool reconnect_all_back(struct join *join);
 /* Count the saved members that are not back as failed. */
-void reconnect_missing(struct mesh *m);
+void reconnect_missing(struct join *join);
 
-void reconnect_tick(struct mesh *m, int64_t now);
-int64_t reconnect_deadline(const struct mesh *m);
+void reconnect_tick(struct join *join, int64_t now);
+int64_t reconnect_deadline(const struct join *join);
 /* Stop trying a saved or failed member. False: there is none of that name. */
-bool reconnect_forget(struct mesh *m, const char *name);
+bool reconnect_forget(struct join *join, const char *name);
 
 #endif

@@ -10,16 +10,12 @@
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/net/local_addr.h"
 
-#define ANNOUNCE_WAIT (2 * US_PER_S) /* for wesher-priv's answers */
-
 static void
 on_send(void *arg, const struct ipport *to, const uint8_t *plain, size_t len)
 {
 	struct mesh *m = arg;
-	struct ipport at = *to;
 
-	tunnel_addr_to(m, &at);
-	m->ops.send(&at, plain, len);
+	self_send(&m->self, to, plain, len);
 }
 
 static void
@@ -30,8 +26,8 @@ on_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 	struct ipport at = *to;
 
 	(void)kind;
-	other_family_to(m, &at);
-	m->ops.stream(id, &at, msg, len);
+	other_family_to(&m->self, &at);
+	m->self.ops.stream(id, &at, msg, len);
 }
 
 static enum peers_news
@@ -83,27 +79,17 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	if (ev->m->is_self)
 		return;
 	say_change(ev);
-	if (ev->type == SWIM_EV_JOIN)
-		name_conflict_forget(m, ev->m);
 	if (ev->type == SWIM_EV_JOIN && ev->direct)
-		m->met = true;
-	m->members_changed = true;
+		m->self.met = true;
+	m->self.members_changed = true;
 	m->go_changed = m->go_changed || !ev->m->inside;
-	if (ev->m->inside)
-		host_addr_tunnels(m);
-	back = reconnect_event(m, ev) || ev->back;
-	if (back)
-		overlay_conflict_healed(m, m->now);
-	else if (ev->is_new)
-		overlay_conflict_new_member(m, m->now, ev->m);
-	if (ev->m->state <= MEMBER_SUSPECT)
-		overlay_conflict_news(m, m->now, ev->m);
-	peers_update(m->peers, m->now, ev->m, news_of(ev));
+	back = join_member_event(&m->join, ev);
+	addrs_member_event(&m->addrs, ev, back);
+	peers_update(m->self.peers, m->self.now, ev->m, news_of(ev));
 	m->peer_missing |= ev->m->udata == NULL;
-	m->shared.seen |= peers_has_self_key(ev->m);
-	if (ev->direct && ev->pushpull)
-		expelled_tell(m, ev->m);
-	reach_met(m, m->now, ev->m);
+	m->join.key_conflict.seen |= peers_has_self_key(ev->m);
+	trust_member_event(&m->trust, ev);
+	nat_member_event(&m->nat, ev);
 }
 
 static void
@@ -126,27 +112,28 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_REFUTED:
 		log_info("%s refuted the suspicion\tevent=refuted member=%s",
 		    ev->m->name, ev->m->name);
-		overlay_conflict_news(m, m->now, ev->m);
+		overlay_conflict_news(&m->addrs, m->self.now, ev->m);
 		break;
 	case SWIM_EV_ANSWERED:
-		peers_answered(m->peers, m->now, ev->m);
+		peers_answered(m->self.peers, m->self.now, ev->m);
 		break;
 	case SWIM_EV_REAPED:
-		name_conflict_forget(m, ev->m);
-		graph_forget(m, ev->m);
-		peers_forget(m->peers, m->now, ev->m, m->forgetting);
+		name_conflict_forget(&m->join, ev->m);
+		member_view_forget(m, ev->m);
+		peers_forget(m->self.peers, m->self.now, ev->m, m->forgetting);
 		break;
 	case SWIM_EV_CONFLICT:
 	case SWIM_EV_SELF_CONFLICT:
 		if (ev->same_key)
-			name_conflict_doubt(m, ev->m, ev->addr);
+			name_conflict_doubt(&m->join, ev->m, ev->addr);
 		else
-			name_conflict_seen(m, ev->m, ev->addr, false);
+			name_conflict_seen(&m->join, ev->m, ev->addr, false);
 		break;
 	case SWIM_EV_RETURNED:
 		/* Go members have replaced their peers meanwhile. */
-		m->members_changed = m->go_changed = m->returned = true;
-		host_addr_returned(m);
+		m->self.members_changed = m->go_changed = true;
+		m->addrs.underlay.reconnect = true;
+		rejoin_returned(&m->join);
 		break;
 	case SWIM_EV_LEAVE_DONE:
 		m->finished = true;
@@ -155,67 +142,80 @@ on_event(void *arg, const struct swim_event *ev)
 }
 
 static void
-joined(struct mesh *m, const struct swim_join_result *res, const char *at)
-{
-	log_info("joined through %s: %u members, %u of them new"
-		 "\tevent=met addr=%s members=%u new=%u",
-	    at, res->members, res->learned, at, res->members, res->learned);
-	if (!seeds_any(m->seeds))
-		name_conflict_forget(m, NULL);
-	m->met = m->sync_wanted = true;
-	m->announce_at = m->now + ANNOUNCE_WAIT;
-	peers_mark(m->peers);
-}
-
-static void
 on_join_done(void *arg, const struct swim_join_result *res)
 {
-	const char *why = res->why != NULL ? res->why : "refused";
-	enum join_outcome how = JOIN_FAILED;
 	struct mesh *m = arg;
-	char at[IPPORT_STRLEN];
-	uint32_t id;
 
-	kept_addr_answer(m, res);
-	if (overlay_probe_done(m, res, &id))
-		return;
-	ipport_str(&res->to, at);
-	if (res->only_self) {
-		log_debug("%s is this host", at);
-		how = JOIN_SELF;
-		why = "it is this host";
-	} else if (res->former) {
-		m->addr.stale = res->to;
-		host_addr_join_soon(m, m->now + US_PER_S);
-	} else if (res->query) {
-		why = "it was only asked for this host's address";
-	} else if (res->refused_name) {
-		name_conflict_seen(m, NULL, &res->to, true);
-		why = "a member there has the name of this host";
-	} else if (res->ok) {
-		joined(m, res, at);
-		how = JOIN_REACHED;
-	}
-	if (!failed_tried(m->failed, id, how == JOIN_SELF))
-		seeds_tried(m->seeds, m->now, id, how, why);
+	join_done(&m->join, res);
 }
 
 static void
 on_seen(void *arg, const struct swim_seen *e)
 {
-	overlay_probe_entry(arg, e);
+	struct mesh *m = arg;
+
+	overlay_probe_entry(&m->addrs, e);
+}
+
+static bool
+admits(void *arg, const struct slice *name, const struct ipport *at,
+    const struct slice *meta)
+{
+	struct mesh *m = arg;
+
+	return admit_announcement(&m->trust, name, at, meta);
+}
+
+static int
+order(void *arg, const struct member *mb, const struct slice *meta)
+{
+	struct mesh *m = arg;
+
+	return admit_order(&m->trust, mb, meta);
+}
+
+static void
+sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
+{
+	struct mesh *m = arg;
+
+	admit_sign(&m->trust, at, meta, len);
+}
+
+static bool
+confides(void *arg, const struct ipport *to)
+{
+	struct mesh *m = arg;
+
+	return keyring_may_list_members(&m->trust, to);
+}
+
+static size_t
+put_observed(void *arg, const struct member *of, uint8_t *buf)
+{
+	struct mesh *m = arg;
+
+	return mapping_put_observed(&m->nat, of, buf);
+}
+
+static void
+on_observed(void *arg, const struct member *by, const uint8_t *p, size_t len)
+{
+	struct mesh *m = arg;
+
+	mapping_recv_observed(&m->nat, by, p, len);
 }
 
 static unsigned
 traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
-	struct meta m;
+	struct meta md;
 
 	(void)arg;
-	if (!meta_decode_ext(meta, len, &m))
+	if (!meta_decode_ext(meta, len, &md))
 		return 0;
-	return SWIM_HAS_EXT | (ipaddr_eq(&m.overlay, at) ? SWIM_INSIDE : 0) |
-	       (m.caps & META_SEES_INSIDE ? SWIM_SEES_INSIDE : 0);
+	return SWIM_HAS_EXT | (ipaddr_eq(&md.overlay, at) ? SWIM_INSIDE : 0) |
+	       (md.caps & META_SEES_INSIDE ? SWIM_SEES_INSIDE : 0);
 }
 
 static bool
@@ -235,15 +235,15 @@ is_local(void *arg, const struct ipaddr *ip)
 {
 	const struct mesh *m = arg;
 
-	return local_addr_is_own(&m->addr.net, ip) ||
-	       ipaddr_eq(&m->reach.seen, ip);
+	return local_addr_is_own(&m->addrs.underlay.net, ip) ||
+	       ipaddr_eq(&m->addrs.underlay.observed, ip);
 }
 
 static bool
-linked(void *arg, const struct member *m)
+linked(void *arg, const struct member *mb)
 {
 	(void)arg;
-	return peers_connected(m);
+	return peers_connected(mb);
 }
 
 const struct swim_ops member_events_ops = {
@@ -253,14 +253,14 @@ const struct swim_ops member_events_ops = {
     .join_done = on_join_done,
     .seen = on_seen,
     .traits = traits,
-    .admits = admitted_host,
-    .order = admitted_order,
+    .admits = admits,
+    .order = order,
     .same_key = same_key,
     .is_local = is_local,
-    .sign = admitted_sign,
-    .confides = key_choice_confides,
+    .sign = sign,
+    .confides = confides,
     .linked = linked,
-    .sight = sight_tell,
-    .sighted = sight_told,
-    .random = mesh_random,
+    .sight = put_observed,
+    .sighted = on_observed,
+    .random = self_random,
 };

@@ -8,6 +8,7 @@
 #include "common/privmsg.h"
 #include "wesher/net/local_addr.h"
 #include "wesher/peers/peers.h"
+#include "wesher/self/self_ops.h"
 #include "wesher/state/state.h"
 #include "wesher/swim/swim.h"
 
@@ -17,59 +18,12 @@
  * overlay address and the host has an address to announce.
  */
 struct mesh;
-struct net_counters;
 struct relay_counters;
-
-/* The layers of the sandbox, each true when no call for it failed. */
-struct layers {
-	uid_t uid;
-	bool rooted; /* the state directory is "/" */
-	bool no_caps, no_new_privs, filtered, limited;
-	int landlock; /* the ABI, 0: none */
-};
-
-struct mesh_ops {
-	void (*send)(const struct ipport *to, const uint8_t *plain, size_t len);
-	/* The same from a port of its own, so that no router takes the packet
-	 * for an answer. */
-	void (*call)(const struct ipport *to, const uint8_t *plain, size_t len);
-	void (*stream)(uint32_t id, const struct ipport *to, const uint8_t *msg,
-	    size_t len);
-	/* Relay between two addresses at this port; 0, or -1. NULL if conf has no
-	 * such ports. */
-	int (*relay)(
-	    uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
-	void (*resolve)(unsigned target, const char *name);
-	void (*trigger)(const struct ipaddr *overlay);
-	/* The cluster keys of this state count from now on. May be NULL. */
-	void (*use_keys)(const struct state *s);
-	/* The key that opened what is being handled, by seal_key_id(). May be
-	 * NULL. */
-	uint32_t (*opened_by)(void);
-	/* Write the state; 0, or -1 with errno. */
-	int (*save)(const struct state *s);
-	/* Can the sockets send to this address family? */
-	bool (*reaches)(const struct ipaddr *ip);
-	/* Accept packets only at these addresses. May be NULL. */
-	void (*accept)(const struct local_filter *a);
-	/* Does the sandbox allow a stream there? NULL: anywhere. */
-	bool (*connects)(const struct ipport *to);
-	/* The result of mesh_check() or mesh_rotate(); doc NULL: no memory. */
-	void (*checked)(uint32_t id, const char *doc);
-	/* NULL: unknown. */
-	const struct layers *(*layers)(void);
-	/* Messages sealed since the start. May be NULL. */
-	uint64_t (*sealed)(void);
-	/* May be NULL. */
-	const struct net_counters *(*net)(void);
-	/* us since 1970. NULL: clock_gettime(2). */
-	int64_t (*wall)(void);
-};
 
 /* Takes what st owns and clears it. conf must outlive the mesh; its keys are not
  * used. NULL when out of memory. */
 struct mesh *
-mesh_new(const struct conf *conf, const struct mesh_ops *ops, struct state *st);
+mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
 void mesh_free(struct mesh *m);
 
 /* Messages of wesher-priv. */
@@ -122,15 +76,6 @@ struct mesh_view {
 void mesh_view(struct mesh *m, struct mesh_view *v);
 /* May STATS be sent? wesher-priv ends a process that sends it too early. */
 bool mesh_may_ask(const struct mesh *m);
-/* The documents of `wesher status` and `wesher status --graph` (control.h),
- * malloc'ed; NULL: no memory. */
-char *mesh_status(struct mesh *m, int64_t now);
-char *mesh_graph(struct mesh *m, int64_t now);
-/* The page for Prometheus, malloc'ed; NULL: no memory. */
-char *mesh_metrics(struct mesh *m, size_t *len);
-/* The number of refused packets, streams and messages for each reason. */
-void mesh_refused(const struct mesh *m,
-    void (*each)(void *arg, const char *reason, uint64_t n), void *arg);
 
 /* Forget a member that failed or left; join a host. words gets a sentence:
  * what happens next, or why it failed (false). */

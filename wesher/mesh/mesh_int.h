@@ -1,36 +1,11 @@
 #ifndef WESHER_MESH_MESH_INT_H
 #define WESHER_MESH_MESH_INT_H
 
-#include "common/check.h"
-#include "common/clock.h"
-#include "wesher/addr/kept_addr.h"
-#include "wesher/addr/overlay_addr.h"
-#include "wesher/addr/overlay_conflict.h"
-#include "wesher/addr/underlay.h"
-#include "wesher/join/attempt.h"
-#include "wesher/join/failed_members.h"
-#include "wesher/join/key_conflict.h"
-#include "wesher/join/name_conflicts.h"
-#include "wesher/join/reconnect.h"
-#include "wesher/join/seeds.h"
-#include "wesher/mesh/member_events.h"
 #include "wesher/mesh/mesh.h"
-#include "wesher/mesh/own_meta.h"
-#include "wesher/mesh/save.h"
-#include "wesher/mesh/start.h"
-#include "wesher/nat/detect.h"
-#include "wesher/nat/mapping.h"
-#include "wesher/nat/portcheck.h"
-#include "wesher/nat/relaying.h"
-#include "wesher/report/graph_json.h"
-#include "wesher/routes/unreachable.h"
-#include "wesher/self/other_family.h"
-#include "wesher/self/tunnel_addr.h"
-#include "wesher/trust/admit.h"
-#include "wesher/trust/expel.h"
-#include "wesher/trust/invite.h"
-#include "wesher/trust/key_rotation.h"
-#include "wesher/trust/keyring.h"
+#include "wesher/routes/routes.h"
+#include "wesher/trust/trust.h"
+
+/* The inside of struct mesh. mesh/ changes it, and report/ reads it. */
 
 /* Work for each member waits a moment in a mesh of this size: a malicious member
  * can invent names by the thousand. */
@@ -38,89 +13,79 @@
 #define SYNC_LATEST  (60 * US_PER_S) /* after the start, if a member answered */
 #define MESH_ERRNOS  134 /* errno values that are counted apart */
 
+#define MEMBER_VIEWS_MAX 64
+
+struct own_meta {
+	enum meta_dialect dialect;
+	bool warned; /* of Go members that cannot read the dialect */
+};
+
+struct save {
+	int64_t at; /* the next save; NEVER: nothing has changed */
+	int64_t changed_at; /* the first change that is not saved */
+	int64_t done_at; /* the last save that succeeded */
+	bool failed; /* the last save has failed */
+};
+
+struct member_view {
+	const struct member *from; /* NULL: a free entry */
+	int64_t at;
+	uint8_t alive[MEMBER_IDS / 8]; /* a bit for each member's id */
+};
+
 struct mesh {
 	const struct conf *conf; /* the caller's */
-	struct mesh_ops ops;
 	struct state state;
-	struct swim *swim; /* NULL before mesh_up, as are the next three */
-	struct peers *peers;
-	struct seeds *seeds;
-	struct failed_members *failed;
-	int64_t now; /* of the call under way */
 
-	/* This host, as HELLO describes it. */
-	char name[NAME_MAX_LEN + 1];
-	struct identity id; /* signing: zeros without --admin-key */
-	uint16_t wgport;
-	uint16_t wgport_asked; /* the same, unless that one is in use */
-	uint16_t link; /* as struct meta has it */
-	bool userspace; /* WireGuard is not the kernel's */
-	struct adopted adopted;
-	int64_t started;
+	/* The subjects. Each may call those before it. */
+	struct self self;
+	struct addrs addrs;
+	struct nat nat;
+	struct join join;
+	struct trust trust;
+	struct routes routes;
 
-	uint8_t signing_secret[SIGNING_SECRET_LEN];
-	struct host_addr addr;
-	struct kept_addr kept;
-	struct other_family *others; /* NULL until one is needed */
 	struct own_meta meta;
-	struct overlay_addr overlay;
-	struct overlay_probes probe;
-	struct reach reach;
-	struct checks checks;
-	struct sight sight;
-	struct relaying relaying;
-	struct rotation rotation;
-	struct key_choice key_choice;
-	struct invited invited;
-	struct overlay_conflict conflict;
-	struct reconnect reconnect;
 	struct save save;
-	struct name_conflicts conflicts;
-	struct graph_report reports[GRAPH_REPORTS];
+	struct member_view views[MEMBER_VIEWS_MAX];
 	uint32_t errors[MESH_ERRNOS]; /* RESULTs by errno; 0: any other */
 
-	int64_t alive_at; /* the next ALIVE */
-	int64_t announce_at; /* at the latest; NEVER: not due */
-	bool met; /* a member answered or joined */
-	bool members_changed; /* and what follows from it is due */
-	bool peer_missing; /* memory was short for one */
+	int64_t alive_at; /* when the next ALIVE goes to wesher-priv */
+	int64_t changed_at; /* the subjects hear of no change before then */
 	bool go_changed; /* Go members hear of it, and replace their peers */
-	int64_t changed_at; /* not before that */
-	struct {
-		int64_t
-		    former_at; /* the next leave of a former name, earliest */
-		bool seen; /* a member had this host's key */
-		bool asked; /* for a new WireGuard key, once in a run */
-	} shared;
-	bool synced, sync_wanted, sync_anyway;
+	bool peer_missing; /* memory was short for a member's peer */
+	bool sync_anyway; /* SYNC does not wait for the saved members */
 	int64_t sync_latest;
-	bool returned; /* from a change of address: reconnect */
-	bool leaving, finished;
+	bool finished;
 	bool watched; /* `wesher monitor` follows events */
 	bool forgetting; /* `wesher forget` is removing a member */
 };
 
-/* Seconds since 1970. */
-int64_t mesh_wall(const struct mesh *m);
-int64_t mesh_wall_us(const struct mesh *m);
-/* "direct", "lan", "relayed", "none"; NULL: there is no tunnel. */
-const char *mesh_path(const struct peer_view *v);
-/* As the callback random of the structs of callbacks. */
-uint32_t mesh_random(void *arg);
-/* Fill a key; len is a multiple of 4. */
-void mesh_random_key(uint8_t *key, size_t len);
-/* When to tell the next member what others lack since then: ever less often. */
-int64_t mesh_tell_next(int64_t now, int64_t since);
-/* Does the sandbox allow a TCP connection to this address? */
-bool mesh_connects(const struct mesh *m, const struct ipport *to);
+/* mesh.c: do what the call that is being handled has made possible or necessary. */
+void mesh_follow_up(struct mesh *m, int64_t now);
 
-/* commands.c: why no command can be carried out; NULL: it can. */
-const char *mesh_not_now(const struct mesh *m);
+/* start.c: begin, if wesher-priv has told the key and both addresses of this host. */
+void mesh_up(struct mesh *m, int64_t now);
 
-/* status_json.c: seconds since the last handshake, -1: there was none. */
-int64_t mesh_handshake_age(const struct mesh *m, const struct peer_view *v);
-/* The member that relays the tunnel, or NULL. */
-const struct member *
-mesh_relay(const struct mesh *m, const struct peer_view *v);
+/* member_events.c */
+extern const struct swim_ops member_events_ops;
+
+/* member_views.c: the callback reported of struct swim_config. */
+void member_view_store(
+    void *arg, const struct member *from, const uint8_t alive[MEMBER_IDS / 8]);
+/* The member is about to be freed. */
+void member_view_forget(struct mesh *m, const struct member *mb);
+
+/* own_meta.c: encode this host's metadata, and return the length. */
+size_t own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX]);
+/* The hook announce of struct self_hooks. */
+void own_meta_hook(void *arg);
+/* Choose the dialect that the Go members can read. */
+void own_meta_members_changed(struct mesh *m);
+
+/* save.c: the hook save of struct self_hooks. */
+void save_hook(void *arg, enum save_when when);
+/* Count the sealed messages, and save soon if the saved count or list is old. */
+void save_count(struct mesh *m, int64_t now);
 
 #endif

@@ -11,7 +11,7 @@
 static uint8_t
 own_caps(const struct mesh *m)
 {
-	uint8_t caps = m->relaying.n > 0 ? META_RELAYS : 0;
+	uint8_t caps = m->nat.relaying.n > 0 ? META_RELAYS : 0;
 
 	if (m->conf->bind_addr.len != 0)
 		caps |= META_BOUND;
@@ -27,47 +27,48 @@ size_t
 own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 {
 	struct meta meta = {.dialect = m->meta.dialect,
-	    .overlay = m->overlay.addr,
+	    .overlay = m->addrs.overlay.addr,
 	    .has_pubkey = true,
 	    .has_ext = true,
 	    .has_caps = true,
-	    .attempt = m->overlay.attempt,
+	    .attempt = m->addrs.overlay.attempt,
 	    .is_static = m->conf->overlay_addr.len != 0,
-	    .has_wgport = m->wgport != DEF_WIREGUARD_PORT,
-	    .wgport = m->wgport,
-	    .other = m->addr.other,
-	    .link = m->link,
+	    .has_wgport = m->self.wgport != DEF_WIREGUARD_PORT,
+	    .wgport = m->self.wgport,
+	    .other = m->addrs.underlay.other,
+	    .link = m->self.link,
 	    .caps = own_caps(m)};
 	ssize_t n;
 
-	if (m->addr.inside) {
+	if (m->self.behind_nat) {
 		meta.other.len = 0;
-		meta.outer = m->sight.outer;
-		meta.lan = m->addr.announced;
+		meta.outer = m->nat.mapping.outer;
+		meta.lan = m->addrs.underlay.announced;
 	}
-	rotation_meta(m, &meta);
+	key_rotation_meta(&m->trust, &meta);
 	meta.admission = m->state.admission;
-	memcpy(meta.signing_key, m->id.signing, SIGNING_KEY_LEN);
+	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);
 	meta.expelled = expelled_sum(&m->state.expelled);
-	memcpy(meta.pubkey, m->id.wireguard, sizeof(meta.pubkey));
+	memcpy(meta.pubkey, m->self.id.wireguard, sizeof(meta.pubkey));
 	n = meta_encode(&meta, buf, META_MAX);
 	return n > 0 ? (size_t)n : 0;
 }
 
 void
-own_meta_announce(struct mesh *m, int64_t now)
+own_meta_hook(void *arg)
 {
+	struct mesh *m = arg;
 	uint8_t buf[META_MAX];
 	size_t len = own_meta_encode(m, buf);
 
-	swim_set_meta(m->swim, now, buf, len);
+	swim_set_meta(m->self.swim, m->self.now, buf, len);
 }
 
 /* Name the living Go members that cannot read v0.3, once. */
 static void
 warn_mixed(struct mesh *m)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(m->self.swim);
 	struct peer_view v;
 	char names[512] = "";
 	unsigned i;
@@ -78,7 +79,7 @@ warn_mixed(struct mesh *m)
 	for (i = 0; i < t->n; i++) {
 		if (t->list[i]->is_self || t->list[i]->state >= MEMBER_DEAD)
 			continue;
-		peers_view(m->peers, t->list[i], &v);
+		peers_view(m->self.peers, t->list[i], &v);
 		if (!v.decoded || v.meta.has_ext || v.meta.dialect != META_V02)
 			continue;
 		if (names[0] != '\0')
@@ -92,12 +93,12 @@ warn_mixed(struct mesh *m)
 }
 
 void
-own_meta_members_changed(struct mesh *m, int64_t now)
+own_meta_members_changed(struct mesh *m)
 {
 	struct peers_dialects d;
 	enum meta_dialect want;
 
-	peers_dialects(m->peers, &d);
+	peers_dialects(m->self.peers, &d);
 	want = d.v02 > 0 && d.v03 == 0 ? META_V02 : META_V03;
 	if (d.v02 > 0 && d.v03 > 0)
 		warn_mixed(m);
@@ -106,5 +107,5 @@ own_meta_members_changed(struct mesh *m, int64_t now)
 	m->meta.dialect = want;
 	log_info("writing metadata for Go wesher %s",
 	    want == META_V02 ? "v0.2" : "v0.3");
-	own_meta_announce(m, now);
+	self_announce(&m->self);
 }

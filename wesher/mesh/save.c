@@ -19,33 +19,14 @@
 #define LIST_OLD   (60 * US_PER_S) /* or an eighth of --forget-after */
 #define NODES_KEPT 256
 
-void
-save_member(const struct mesh *m, const struct member *mb, struct peer_view *v,
-    struct state_node *n)
-{
-	memset(n, 0, sizeof(*n));
-	n->name = (char *)(uintptr_t)mb->name;
-	member_ipport(mb, &n->addr);
-	n->meta = (uint8_t *)(uintptr_t)member_meta(mb);
-	n->metalen = mb->metalen;
-	peers_view(m->peers, mb, v);
-	if (v->decoded) {
-		n->overlay = v->meta.overlay;
-		n->has_pubkey = v->meta.has_pubkey;
-		memcpy(n->pubkey, v->meta.pubkey, sizeof(n->pubkey));
-	}
-	n->since = v->since;
-	n->answered = mb->answered;
-}
-
 /* The living members, with room behind them for the former list and for the
  * members that failed. NULL: out of memory. */
 static struct state_node *
 living(const struct mesh *m, size_t *n)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(m->self.swim);
 	struct state_node *nodes = calloc(
-	    t->n + m->state.nnodes + failed_count(m->failed) + 1,
+	    t->n + m->state.nnodes + failed_count(m->join.failed) + 1,
 	    sizeof(*nodes));
 	struct peer_view v;
 	unsigned i;
@@ -55,8 +36,8 @@ living(const struct mesh *m, size_t *n)
 	for (i = 0; nodes != NULL && i < t->n; i++) {
 		if (t->list[i]->is_self || t->list[i]->state > MEMBER_SUSPECT)
 			continue;
-		save_member(m, t->list[i], &v, &nodes[(*n)++]);
-		unreachable_renew(m, &v);
+		tunnel_to_node(&m->self, t->list[i], &v, &nodes[(*n)++]);
+		unreachable_renew(&m->routes, &v);
 	}
 	return nodes;
 }
@@ -98,27 +79,29 @@ write_state(struct mesh *m)
 	int rc;
 
 	unreachable_expire(
-	    &m->state.unreachable, mesh_wall(m) - m->conf->forget_after);
-	if (m->swim == NULL)
-		return m->ops.save(&m->state);
-	kept_addr_save(m);
-	m->state.incarnation = swim_incarnation(m->swim);
+	    &m->state.unreachable, self_wall(&m->self) - m->conf->forget_after);
+	if (m->self.swim == NULL)
+		return m->self.ops.save(&m->state);
+	kept_addr_save(&m->addrs);
+	m->state.incarnation = swim_incarnation(m->self.swim);
 	if ((nodes = living(m, &n)) == NULL)
-		return m->ops.save(&m->state);
-	if (n > 0 && (m->reconnect.recalled || reconnect_all_back(m))) {
-		if (!m->reconnect.recalled)
-			reconnect_missing(m);
+		return m->self.ops.save(&m->state);
+	if (n > 0 &&
+	    (m->join.reconnect.recalled || reconnect_all_back(&m->join))) {
+		if (!m->join.reconnect.recalled)
+			reconnect_missing(&m->join);
 		keep(m, nodes, n);
-		m->state.saved = mesh_wall(m);
+		m->state.saved = self_wall(&m->self);
 	} else if (m->state.nnodes > 0)
 		memcpy(nodes, m->state.nodes,
 		    (n = m->state.nnodes) * sizeof(*nodes));
-	failed_save(m->failed, m->now, mesh_wall(m), nodes + n);
+	failed_save(
+	    m->join.failed, m->self.now, self_wall(&m->self), nodes + n);
 	had = m->state.nodes;
 	nhad = m->state.nnodes;
 	m->state.nodes = nodes;
-	m->state.nnodes = n + failed_count(m->failed);
-	rc = m->ops.save(&m->state);
+	m->state.nnodes = n + failed_count(m->join.failed);
+	rc = m->self.ops.save(&m->state);
 	m->state.nodes = had;
 	m->state.nnodes = nhad;
 	free(nodes);
@@ -131,10 +114,10 @@ write_state(struct mesh *m)
 }
 
 /* Each save costs as much as there are members, so it waits while many join. */
-void
+static void
 save_soon(struct mesh *m, int64_t now)
 {
-	unsigned n = swim_members(m->swim)->n;
+	unsigned n = swim_members(m->self.swim)->n;
 	int64_t delay = DELAY + n * DELAY_EACH;
 
 	if (m->save.at == NEVER)
@@ -159,8 +142,8 @@ void
 save_count(struct mesh *m, int64_t now)
 {
 	struct key_usage *u = &m->state.usage;
-	uint64_t n = m->ops.sealed == NULL ? 0 : m->ops.sealed();
-	unsigned alive = m->swim == NULL ? 0 : swim_living(m->swim);
+	uint64_t n = m->self.ops.sealed();
+	unsigned alive = m->self.swim == NULL ? 0 : swim_living(m->self.swim);
 
 	key_usage_add(u, n - u->counted, alive);
 	u->counted = n;
@@ -169,7 +152,7 @@ save_count(struct mesh *m, int64_t now)
 		m->save.at = now;
 }
 
-void
+static void
 save_now(struct mesh *m, int64_t now)
 {
 	save_count(m, now);
@@ -178,7 +161,7 @@ save_now(struct mesh *m, int64_t now)
 			log_info("the state can be saved again\tevent=saved");
 		m->state.usage.saved = m->state.usage.own;
 		m->save = (struct save){.at = NEVER, .done_at = now};
-		rotation_saved(m);
+		key_rotation_saved(&m->trust);
 		return;
 	}
 	if (!m->save.failed)
@@ -187,4 +170,17 @@ save_now(struct mesh *m, int64_t now)
 		    (int)(RETRY / US_PER_S));
 	m->save.failed = true;
 	m->save.at = now + RETRY;
+}
+
+void
+save_hook(void *arg, enum save_when when)
+{
+	struct mesh *m = arg;
+
+	if (when == SAVE_NOW)
+		save_now(m, m->self.now);
+	else if (when == SAVE_SOON)
+		save_soon(m, m->self.now);
+	else
+		m->save.at = m->self.now;
 }

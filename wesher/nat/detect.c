@@ -13,13 +13,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/proto/message.h"
+#include "wesher/nat/nat.h"
 #include "wesher/net/local_addr.h"
+#include "wesher/proto/nat_message.h"
 
-#define ID    0x80000000u /* streams of swim/ have lower numbers */
-#define CALL  0x40000000u /* with ID: a call, not a question */
-#define CHECK 0x20000000u /* with ID, without CALL: of check.c */
 #define WAIT  (400 * US_PER_MS) /* for calls, behind the answer */
 #define CALLS 2 /* by UDP */
 
@@ -31,88 +28,86 @@
 #define SOON	 (10 * US_PER_S)
 #define RECHECK	 (600 * US_PER_S) /* was a port forwarded meanwhile? */
 
-/* The payload of the answer: "wR", flags, the address that asked. */
-#define FLAG_INSIDE 0x01 /* the answering member is inside itself */
-#define HEAD	    3
-
 void
-reach_init(struct mesh *m)
+nat_detect_init(struct nat *nat)
 {
-	struct reach *r = &m->reach;
+	struct nat_detect *r = &nat->detect;
 
 	r->until = r->patience = r->ask_at = r->lost_at = NEVER;
-	r->seqno = mesh_random(m);
-	r->fixed = m->conf->advertise_addr.len != 0 ||
-		   m->conf->bind_addr.len != 0;
+	r->seqno = random_u32();
+	r->fixed = nat->conf->advertise_addr.len != 0 ||
+		   nat->conf->bind_addr.len != 0;
 	if (r->fixed)
 		r->state = REACH_OPEN;
 }
 
 void
-reach_question(
-    struct mesh *m, uint32_t id, const struct ipport *to, uint32_t seqno)
+nat_detect_send_request(
+    struct nat *nat, uint32_t id, const struct ipport *to, uint32_t seqno)
 {
-	struct msg_ping p = {.seqno = seqno, .src_port = m->conf->cluster_port};
+	struct msg_ping p = {
+	    .seqno = seqno, .src_port = nat->conf->cluster_port};
 	uint8_t msg[MSG_PLAIN_MAX];
 	ssize_t n = msg_put_ping(msg, sizeof(msg), &p);
 
 	if (n != -1)
-		m->ops.stream(id, to, msg, (size_t)n);
+		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
 uint32_t
-reach_ask(struct mesh *m, int64_t now, const struct ipport *to)
+nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to)
 {
-	uint32_t id = ID | (++m->reach.last_id & ~(ID | CALL | CHECK));
+	uint32_t id = self_stream_id(nat->self, STREAM_NAT_DETECT);
 
-	if (!mesh_connects(m, to))
+	if (!self_connects(nat->self, to))
 		return 0;
-	m->reach.asked = now;
-	reach_question(m, id, to, m->reach.seqno);
+	nat->detect.asked = now;
+	nat_detect_send_request(nat, id, to, nat->detect.seqno);
 	return id;
 }
 
 void
-reach_again(struct mesh *m, int64_t now)
+nat_detect_again(struct nat *nat, int64_t now)
 {
-	if (m->reach.fixed || m->swim == NULL)
+	if (nat->detect.fixed || nat->self->swim == NULL)
 		return;
-	m->reach.ask_at = now + SETTLE;
-	m->reach.pause = 0;
+	nat->detect.ask_at = now + SETTLE;
+	nat->detect.pause = 0;
 }
 
 /* Can that member tell? */
 static bool
-sees_more(const struct mesh *m, const struct member *by)
+sees_more(const struct nat *nat, const struct member *by)
 {
 	return by->sees && !by->inside && !by->is_self &&
-	       by->state == MEMBER_ALIVE && host_addr_reaches(m, &by->at.ip);
+	       by->state == MEMBER_ALIVE && self_reaches(nat->self, &by->at.ip);
 }
 
 /* Who asked a neighbour does not know how it looks from farther away. */
 void
-reach_met(struct mesh *m, int64_t now, const struct member *by)
+nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 {
-	const struct reach *r = &m->reach;
+	const struct nat_detect *r = &nat->detect;
 
-	if (r->ask_at == NEVER && r->until == NEVER && sees_more(m, by) &&
+	if (r->ask_at == NEVER && r->until == NEVER && sees_more(nat, by) &&
 	    (r->state == REACH_UNKNOWN ||
-		(r->state == REACH_OPEN && ipaddr_is_private(&r->seen) &&
+		(r->state == REACH_OPEN &&
+		    ipaddr_is_private(&nat->addrs->underlay.observed) &&
 		    !ipaddr_is_private(&by->at.ip))))
-		reach_again(m, now);
+		nat_detect_again(nat, now);
 }
 
 /* A member that can tell, or NULL. A public one knows more. */
 static const struct member *
-choose(struct mesh *m)
+choose(struct nat *nat)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(nat->self->swim);
 	const struct member *by, *best = NULL;
-	unsigned i, from = mesh_random(m);
+	unsigned i, from = random_u32();
 
 	for (i = 0; i < t->n; i++) {
 		by = t->list[(from + i) % t->n];
-		if (sees_more(m, by) &&
+		if (sees_more(nat, by) &&
 		    (best == NULL || (ipaddr_is_private(&best->at.ip) &&
 					 !ipaddr_is_private(&by->at.ip))))
 			best = by;
@@ -123,7 +118,7 @@ choose(struct mesh *m)
 /* All calls may have been lost, so an inside host asks again soon, then less and
  * less often. */
 static int64_t
-next_pause(struct reach *r)
+next_pause(struct nat_detect *r)
 {
 	r->pause = r->pause == 0 ? SOON : r->pause * 2;
 	if (r->pause > RECHECK)
@@ -132,73 +127,63 @@ next_pause(struct reach *r)
 }
 
 static void
-ask_any(struct mesh *m, int64_t now)
+ask_any(struct nat *nat, int64_t now)
 {
-	const struct member *by = choose(m);
-	struct reach *r = &m->reach;
+	const struct member *by = choose(nat);
+	struct nat_detect *r = &nat->detect;
 	struct ipport to;
 
 	r->ask_at = r->state == REACH_INSIDE ? now + next_pause(r) : NEVER;
 	if (by == NULL)
 		return;
-	r->seqno = mesh_random(m);
+	r->seqno = random_u32();
 	r->udp = r->tcp = false;
 	member_ipport(by, &to);
-	r->again = reach_ask(m, now, &to);
-}
-
-/* Take the address from the answer to a question, or from a call. */
-static bool
-read_seen(const struct msg_ack *a, struct ipaddr *seen)
-{
-	return a->payload.len >= HEAD && memcmp(a->payload.p, "wR", 2) == 0 &&
-	       ipaddr_from_bytes(
-		   a->payload.p + HEAD, a->payload.len - HEAD, seen) == 0;
+	r->again = nat_detect_start(nat, now, &to);
 }
 
 enum reach_answer
-reach_read(const struct msg_ack *a, struct ipaddr *seen)
+nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *seen)
 {
-	if (!read_seen(a, seen))
+	struct dial_back d;
+
+	if (!dial_back_get(a->payload.p, a->payload.len, &d))
 		return REACH_OLD;
-	return a->payload.p[2] & FLAG_INSIDE ? REACH_BLIND : REACH_KNOWS;
+	*seen = d.observed;
+	return d.behind_nat ? REACH_BLIND : REACH_KNOWS;
 }
 
 static enum reach_answer
-read_answer(struct mesh *m, int64_t now, const uint8_t *body, size_t len)
+read_answer(struct nat *nat, int64_t now, const uint8_t *body, size_t len)
 {
 	enum reach_answer how = REACH_OLD;
-	struct reach *r = &m->reach;
+	struct nat_detect *r = &nat->detect;
 	struct ipaddr seen;
 	struct msg_ack a;
 
 	if (msg_get_ack(body, len, &a) == 0)
-		how = reach_read(&a, &seen);
+		how = nat_detect_read_ack(&a, &seen);
 	if (r->patience == NEVER)
 		r->patience = now + PATIENCE;
 	if (how != REACH_KNOWS)
 		return how;
-	r->seen = seen;
+	nat->addrs->underlay.observed = seen;
 	if (r->until == NEVER && (r->state == REACH_UNKNOWN || r->again != 0))
 		r->until = now + WAIT + now - r->asked;
 	return REACH_KNOWS;
 }
 
-bool
-reach_reply(struct mesh *m, int64_t now, uint32_t id, const uint8_t *body,
+enum reach_answer
+nat_detect_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
     size_t len, const char *why)
 {
 	enum reach_answer answer = REACH_ASKED;
 
-	if (!(id & ID) || (id & CALL))
-		return id & ID;
 	if (why == NULL)
-		answer = read_answer(m, now, body, len);
-	if (id != m->reach.again)
-		overlay_probe_asked(m, now, id, answer, why);
-	else if (answer != REACH_KNOWS)
-		m->reach.ask_at = now + RETRY;
-	return true;
+		answer = read_answer(nat, now, body, len);
+	if (id == nat->detect.again && answer != REACH_KNOWS)
+		nat->detect.ask_at = now + RETRY;
+	return answer;
 }
 
 /*
@@ -206,23 +191,25 @@ reach_reply(struct mesh *m, int64_t now, uint32_t id, const uint8_t *body,
  * by UDP alone. A router with NAT may let in UDP for a port that was used before.
  */
 static bool
-is_reached(const struct mesh *m)
+is_reached(const struct nat *nat)
 {
-	const struct reach *r = &m->reach;
+	const struct nat_detect *r = &nat->detect;
 
-	return local_addr_is_own(&m->addr.net, &r->seen) ? r->udp || r->tcp
-							 : r->udp && r->tcp;
+	return local_addr_is_own(
+		   &nat->addrs->underlay.net, &nat->addrs->underlay.observed)
+		   ? r->udp || r->tcp
+		   : r->udp && r->tcp;
 }
 
 static void
-decide(struct mesh *m, int64_t now)
+decide(struct nat *nat, int64_t now)
 {
-	struct reach *r = &m->reach;
+	struct nat_detect *r = &nat->detect;
 	enum reach_state was = r->state;
 
 	r->until = NEVER;
 	r->again = 0;
-	if (is_reached(m)) {
+	if (is_reached(nat)) {
 		r->state = REACH_OPEN;
 		r->doubts = 0;
 		r->pause = 0;
@@ -235,61 +222,64 @@ decide(struct mesh *m, int64_t now)
 		r->lost_at = now + LOST;
 	}
 	if (r->state != was)
-		host_addr_reached(m, now);
+		underlay_set_behind_nat(
+		    nat->addrs, now, r->state == REACH_INSIDE);
 	else
-		host_addr_place(m, now);
-	kept_addr_tested(m, now);
+		underlay_announce(nat->addrs, now);
+	kept_addr_tested(nat->addrs, now, r->state == REACH_OPEN);
 }
 
 static void
-called(struct mesh *m, int64_t now, bool tcp)
+called(struct nat *nat, int64_t now, bool tcp)
 {
-	struct reach *r = &m->reach;
+	struct nat_detect *r = &nat->detect;
 
 	*(tcp ? &r->tcp : &r->udp) = true;
-	if (is_reached(m) && (r->state == REACH_UNKNOWN || r->again != 0))
-		decide(m, now);
+	if (is_reached(nat) && (r->state == REACH_UNKNOWN || r->again != 0))
+		decide(nat, now);
 }
 
 bool
-reach_packet(struct mesh *m, int64_t now, const uint8_t *plain, size_t len)
+nat_detect_packet(
+    struct nat *nat, int64_t now, const uint8_t *plain, size_t len)
 {
 	struct ipaddr seen;
 	struct msg_ack a;
 
 	if (len == 0 || plain[0] != MSG_ACK ||
 	    msg_get_ack(plain + 1, len - 1, &a) == -1 ||
-	    a.seqno != m->reach.seqno || !read_seen(&a, &seen))
+	    a.seqno != nat->detect.seqno ||
+	    nat_detect_read_ack(&a, &seen) == REACH_OLD)
 		return false;
-	m->reach.seen = seen;
-	called(m, now, false);
+	nat->addrs->underlay.observed = seen;
+	called(nat, now, false);
 	return true;
 }
 
 static void
-call(struct mesh *m, const struct ipport *to, uint32_t seqno,
+call(struct nat *nat, const struct ipport *to, uint32_t seqno,
     const uint8_t *ack, size_t len)
 {
 	struct msg_ping p = {.seqno = seqno};
 	uint8_t msg[MSG_PLAIN_MAX];
 	ssize_t n = msg_put_ping(msg, sizeof(msg), &p);
-	uint32_t id = ++m->reach.last_id | ID | CALL;
+	uint32_t id = self_stream_id(nat->self, STREAM_DIAL_BACK);
 	unsigned i;
 
 	for (i = 0; i < CALLS; i++)
-		m->ops.call(to, ack, len);
-	if (n != -1 && mesh_connects(m, to))
-		m->ops.stream(id, to, msg, (size_t)n);
+		nat->self->ops.call(to, ack, len);
+	if (n != -1 && self_connects(nat->self, to))
+		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
 bool
-reach_request(struct mesh *m, int64_t now, const struct ipport *from,
+nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen)
 {
-	uint8_t payload[HEAD + 16] = {
-	    'w', 'R', m->addr.inside ? FLAG_INSIDE : 0};
-	struct msg_ack a = {.payload = {payload, HEAD + from->ip.len}};
+	const struct dial_back d = {nat->self->behind_nat, from->ip};
+	uint8_t payload[DIAL_BACK_MAX];
+	struct msg_ack a = {.payload = {payload, dial_back_put(&d, payload)}};
 	struct ipport to = {.ip = from->ip};
 	struct msg_ping p;
 	ssize_t n;
@@ -298,32 +288,31 @@ reach_request(struct mesh *m, int64_t now, const struct ipport *from,
 	    p.node.len != 0)
 		return false;
 	if (p.src_port == 0) {
-		if (p.seqno == m->reach.seqno)
-			called(m, now, true);
+		if (p.seqno == nat->detect.seqno)
+			called(nat, now, true);
 		return false; /* swim/ answers */
 	}
 	if ((*reply = malloc(MSG_PLAIN_MAX)) == NULL)
 		return false;
 	a.seqno = p.seqno;
-	memcpy(payload + HEAD, from->ip.b, from->ip.len);
 	n = msg_put_ack(*reply, MSG_PLAIN_MAX, &a);
 	*replylen = n == -1 ? 0 : (size_t)n;
 	to.port = p.src_port;
-	if (n != -1 && !m->addr.inside)
-		call(m, &to, p.seqno, *reply, *replylen);
+	if (n != -1 && !nat->self->behind_nat)
+		call(nat, &to, p.seqno, *reply, *replylen);
 	return true;
 }
 
 /* Others cannot call an inside host back that lost them all. */
 static void
-check_lost(struct mesh *m, int64_t now)
+check_lost(struct nat *nat, int64_t now)
 {
-	const struct member_table *t = swim_members(m->swim);
-	unsigned i, from = mesh_random(m);
+	const struct member_table *t = swim_members(nat->self->swim);
+	unsigned i, from = random_u32();
 	struct ipport to;
 
-	m->reach.lost_at = m->addr.inside ? now + LOST : NEVER;
-	if (swim_health(m->swim) < POOR)
+	nat->detect.lost_at = nat->self->behind_nat ? now + LOST : NEVER;
+	if (swim_health(nat->self->swim) < POOR)
 		return;
 	for (i = 0; i < t->n; i++) {
 		const struct member *by = t->list[(from + i) % t->n];
@@ -332,28 +321,29 @@ check_lost(struct mesh *m, int64_t now)
 		    !by->sees)
 			continue;
 		member_ipport(by, &to);
-		(void)swim_join(m->swim, now, &to, 0);
+		(void)swim_join(nat->self->swim, now, &to, 0);
 		return;
 	}
 }
 
 void
-reach_tick(struct mesh *m, int64_t now)
+nat_detect_tick(struct nat *nat, int64_t now)
 {
-	if (m->reach.until <= now)
-		decide(m, now);
-	if (m->reach.ask_at <= now)
-		ask_any(m, now);
-	if (m->reach.lost_at <= now)
-		check_lost(m, now);
+	if (nat->detect.until <= now)
+		decide(nat, now);
+	if (nat->detect.ask_at <= now)
+		ask_any(nat, now);
+	if (nat->detect.lost_at <= now)
+		check_lost(nat, now);
 }
 
 int64_t
-reach_deadline(const struct mesh *m)
+nat_detect_deadline(const struct nat *nat)
 {
-	const struct reach *r = &m->reach;
+	const struct nat_detect *r = &nat->detect;
 	int64_t d = earlier(r->until, r->ask_at);
 
 	d = earlier(r->lost_at, d);
-	return r->patience > m->now && r->patience < d ? r->patience : d;
+	return r->patience > nat->self->now && r->patience < d ? r->patience
+							       : d;
 }

@@ -10,7 +10,7 @@
 #include "wesher/swim/member.h"
 
 /* Can other members reach this host? wesher-protocol(7), INSIDE MEMBERS. */
-struct mesh;
+struct nat;
 
 enum reach_state {
 	REACH_UNKNOWN,
@@ -18,12 +18,11 @@ enum reach_state {
 	REACH_INSIDE /* they do not */
 };
 
-struct reach {
+struct nat_detect {
 	enum reach_state state;
 	bool fixed; /* the operator says so */
-	struct ipaddr seen; /* the address that others see; len 0: unknown */
 	uint32_t seqno; /* of the questions; calls repeat it */
-	uint32_t last_id, again; /* of streams; again: the question below */
+	uint32_t again; /* the stream of the question at ask_at */
 	bool udp, tcp; /* such a call came */
 	unsigned doubts; /* questions without calls, of an open host */
 	int64_t asked; /* when the last question left */
@@ -43,30 +42,33 @@ enum reach_answer {
 	REACH_KNOWS
 };
 
-void reach_init(struct mesh *m);
+void nat_detect_init(struct nat *nat);
 /* Ask the host at `to` to call back with that number, by the stream `id`. */
-void reach_question(
-    struct mesh *m, uint32_t id, const struct ipport *to, uint32_t seqno);
-/* Ask the member at `to`. The id for overlay_probe_asked(), or 0: it cannot be
+void nat_detect_send_request(
+    struct nat *nat, uint32_t id, const struct ipport *to, uint32_t seqno);
+/* Ask the member at `to`. The id for nat_detect_reply(), or 0: it cannot be
  * asked. */
-uint32_t reach_ask(struct mesh *m, int64_t now, const struct ipport *to);
+uint32_t
+nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to);
 /* The network of this host changed: look again. */
-void reach_again(struct mesh *m, int64_t now);
+void nat_detect_again(struct nat *nat, int64_t now);
 /* So did the membership. */
-void reach_met(struct mesh *m, int64_t now, const struct member *by);
-/* The end of the stream `id`; why NULL: an answer. False: it was no question. */
-bool reach_reply(struct mesh *m, int64_t now, uint32_t id, const uint8_t *body,
-    size_t len, const char *why);
+void
+nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by);
+/* The end of the stream `id`; why NULL: an answer. */
+enum reach_answer nat_detect_reply(struct nat *nat, int64_t now, uint32_t id,
+    const uint8_t *body, size_t len, const char *why);
 /* Was this packet a call? */
-bool
-reach_packet(struct mesh *m, int64_t now, const uint8_t *plain, size_t len);
+bool nat_detect_packet(
+    struct nat *nat, int64_t now, const uint8_t *plain, size_t len);
 /* Answer the question of another host, or take its call. False: it is none. */
-bool reach_request(struct mesh *m, int64_t now, const struct ipport *from,
+bool nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen);
 /* What a member says in its answer or call, and where it sees this host. */
-enum reach_answer reach_read(const struct msg_ack *a, struct ipaddr *seen);
-void reach_tick(struct mesh *m, int64_t now);
-int64_t reach_deadline(const struct mesh *m);
+enum reach_answer
+nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *seen);
+void nat_detect_tick(struct nat *nat, int64_t now);
+int64_t nat_detect_deadline(const struct nat *nat);
 
 #endif

@@ -9,8 +9,10 @@
 #include "wesher/swim/member.h"
 
 /* Where others see the WireGuard of an inside member, which cannot know that
- * itself: wesher-protocol(7), INSIDE MEMBERS. Callbacks of swim/. */
-struct sight {
+ * itself: wesher-protocol(7), INSIDE MEMBERS. */
+struct nat;
+
+struct mapping {
 	struct outer outer; /* of this host */
 	struct ipport told; /* by that member, */
 	uint32_t by; /* the hash of its name, */
@@ -19,9 +21,10 @@ struct sight {
 };
 
 /* What this host sees of an inside member. Returns the length. */
-size_t sight_tell(void *arg, const struct member *of, uint8_t *buf);
+size_t
+mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf);
 /* A member tells what it sees of this host. */
-void
-sight_told(void *arg, const struct member *by, const uint8_t *p, size_t len);
+void mapping_recv_observed(
+    struct nat *nat, const struct member *by, const uint8_t *p, size_t len);
 
 #endif

@@ -12,25 +12,23 @@
 #include <string.h>
 
 #include "wesher/lib/host_port.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/nat/nat.h"
 #include "wesher/net/priv_client.h"
 
 #define RUNNING	   8 /* checks at a time */
-#define ID	   0xa0000000u /* see reach.c */
-#define ID_MASK	   0xe0000000u
 #define PING_EVERY US_PER_S /* packets get lost */
 #define WAIT	   (3 * US_PER_S)
 #define HANDSHAKE  US_PER_S
 #define COUNTERS   (200 * US_PER_MS) /* until wesher-priv has told them */
 
 void
-check_init(struct checks *c)
+portcheck_init(struct portchecks *c)
 {
 	TAILQ_INIT(&c->list);
 }
 
 static void
-end(struct checks *all, struct check *c)
+end(struct portchecks *all, struct portcheck *c)
 {
 	TAILQ_REMOVE(&all->list, c, entry);
 	all->n--;
@@ -38,71 +36,59 @@ end(struct checks *all, struct check *c)
 }
 
 void
-check_free(struct checks *all)
+portcheck_free(struct portchecks *all)
 {
 	while (!TAILQ_EMPTY(&all->list))
 		end(all, TAILQ_FIRST(&all->list));
 }
 
-bool
-check_is_id(uint32_t id)
-{
-	return (id & ID_MASK) == ID;
-}
-
-static uint32_t
-next_id(struct mesh *m)
-{
-	return ID | (++m->checks.last_id & ~ID_MASK);
-}
-
 static void
-ping(struct mesh *m, const struct check_host *h)
+ping(struct nat *nat, const struct portcheck_host *h)
 {
 	struct msg_ping p = {.seqno = h->seqno + 1};
 	uint8_t msg[MSG_PLAIN_MAX];
 	ssize_t n = msg_put_ping(msg, sizeof(msg), &p);
 
 	if (n != -1 && h->note[0] == '\0' && !h->acked)
-		m->ops.send(&h->at, msg, (size_t)n);
+		nat->self->ops.send(&h->at, msg, (size_t)n);
 }
 
 static void
-ask(struct mesh *m, struct check_host *h)
+ask(struct nat *nat, struct portcheck_host *h)
 {
-	if (!mesh_connects(m, &h->at)) {
+	if (!self_connects(nat->self, &h->at)) {
 		snprintf(h->why, sizeof(h->why),
 		    "the sandbox allows no TCP to port %u: start wesher with a "
 		    "--join that has this port",
 		    h->at.port);
 	} else {
-		h->id = next_id(m);
-		reach_question(m, h->id, &h->at, h->seqno);
+		h->id = self_stream_id(nat->self, STREAM_PORTCHECK);
+		nat_detect_send_request(nat, h->id, &h->at, h->seqno);
 	}
 }
 
 /* The address of h is known. */
 static void
-try(struct mesh *m, int64_t now, struct check *c, struct check_host *h)
+try(struct nat *nat, int64_t now, struct portcheck *c, struct portcheck_host *h)
 {
 	const struct member *mb = member_find_addr(
-	    swim_members(m->swim), &h->at);
+	    swim_members(nat->self->swim), &h->at);
 	struct peer_view v;
 
-	h->seqno = mesh_random(m) & ~1u;
+	h->seqno = random_u32() & ~1u;
 	c->end_at = now + WAIT;
 	c->ping_at = now + PING_EVERY;
 	if ((mb != NULL && mb->is_self) ||
-	    (h->at.port == m->conf->cluster_port &&
-		local_addr_is_own(&m->addr.net, &h->at.ip))) {
+	    (h->at.port == nat->conf->cluster_port &&
+		local_addr_is_own(&nat->addrs->underlay.net, &h->at.ip))) {
 		strlcpy(h->note, "that is this host", sizeof(h->note));
 		return;
 	}
 	if (mb != NULL) {
 		strlcpy(h->name, mb->name, sizeof(h->name));
-		peers_view(m->peers, mb, &v);
+		peers_view(nat->self->peers, mb, &v);
 		if (v.why == PEER_OK) {
-			m->ops.trigger(&v.meta.overlay);
+			nat->self->ops.trigger(&v.meta.overlay);
 			c->earliest = now + HANDSHAKE;
 		}
 	}
@@ -112,15 +98,15 @@ try(struct mesh *m, int64_t now, struct check *c, struct check_host *h)
 		    sizeof(h->note));
 		return;
 	}
-	other_family_to(m, &h->at);
-	ask(m, h);
-	ping(m, h);
+	other_family_to(nat->self, &h->at);
+	ask(nat, h);
+	ping(nat, h);
 }
 
-static struct check_host *
-add(struct check *c, const char *name, const struct ipport *at)
+static struct portcheck_host *
+add(struct portcheck *c, const char *name, const struct ipport *at)
 {
-	struct check_host *h = &c->host[c->n++];
+	struct portcheck_host *h = &c->host[c->n++];
 
 	strlcpy(h->name, name, sizeof(h->name));
 	h->at = *at;
@@ -129,12 +115,12 @@ add(struct check *c, const char *name, const struct ipport *at)
 
 /* Some public members, by chance. NULL, or why there are none. */
 static const char *
-add_members(struct mesh *m, struct check *c)
+add_members(struct nat *nat, struct portcheck *c)
 {
-	const struct member_table *t = swim_members(m->swim);
-	unsigned i, from = mesh_random(m);
+	const struct member_table *t = swim_members(nat->self->swim);
+	unsigned i, from = random_u32();
 
-	for (i = 0; i < t->n && c->n < CHECK_HOSTS; i++) {
+	for (i = 0; i < t->n && c->n < PORTCHECK_HOSTS_MAX; i++) {
 		const struct member *mb = t->list[(from + i) % t->n];
 
 		if (!mb->is_self && !mb->inside && mb->state <= MEMBER_SUSPECT)
@@ -146,13 +132,13 @@ add_members(struct mesh *m, struct check *c)
 
 /* NULL, or why not. */
 static const char *
-add_named(struct mesh *m, struct check *c, const char *name)
+add_named(struct nat *nat, struct portcheck *c, const char *name)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(nat->self->swim);
 	const struct member *mb = member_find(t, name, strlen(name));
-	struct ipport at = {.port = m->conf->cluster_port};
+	struct ipport at = {.port = nat->conf->cluster_port};
 	char host[CONF_JOINLEN];
-	struct check_host *h;
+	struct portcheck_host *h;
 	uint16_t port = 0;
 
 	if (mb == NULL && !host_port_parse(name, host, sizeof(host), &port))
@@ -168,46 +154,46 @@ add_named(struct mesh *m, struct check *c, const char *name)
 	if (mb == NULL) {
 		strlcpy(h->note, "cannot resolve the name: no answer",
 		    sizeof(h->note));
-		m->ops.resolve(c->id, host);
+		nat->self->ops.resolve(c->id, host);
 	}
 	return NULL;
 }
 
 uint32_t
-mesh_check(
-    struct mesh *m, int64_t now, const char *host, char *words, size_t len)
+portcheck_start(
+    struct nat *nat, int64_t now, const char *host, char *words, size_t len)
 {
-	const char *why = mesh_not_now(m);
-	struct check *c = NULL;
+	const char *why = NULL;
+	struct portcheck *c = NULL;
 	unsigned i;
 
-	m->now = now;
-	if (why == NULL && m->checks.n >= RUNNING)
+	if (nat->portchecks.n >= RUNNING)
 		why = "too many checks are running: try again in 10 s";
-	else if (why == NULL && (c = calloc(1, sizeof(*c))) == NULL)
+	else if ((c = calloc(1, sizeof(*c))) == NULL)
 		why = "out of memory";
 	if (c != NULL) {
-		c->id = next_id(m);
+		c->id = self_stream_id(nat->self, STREAM_PORTCHECK);
 		c->end_at = now + WAIT;
 		c->ping_at = NEVER;
-		why = host == NULL ? add_members(m, c) : add_named(m, c, host);
+		why = host == NULL ? add_members(nat, c)
+				   : add_named(nat, c, host);
 	}
 	if (why != NULL) {
 		free(c);
 		strlcpy(words, why, len);
 		return 0;
 	}
-	TAILQ_INSERT_TAIL(&m->checks.list, c, entry);
-	m->checks.n++;
+	TAILQ_INSERT_TAIL(&nat->portchecks.list, c, entry);
+	nat->portchecks.n++;
 	for (i = 0; i < c->n; i++)
 		if (c->host[i].at.ip.len != 0)
-			try(m, now, c, &c->host[i]);
+			try(nat, now, c, &c->host[i]);
 	return c->id;
 }
 
 /* Can no more answers change the result? */
 static bool
-is_settled(const struct check_host *h)
+is_settled(const struct portcheck_host *h)
 {
 	return h->note[0] != '\0' ||
 	       (h->acked && h->answer != REACH_ASKED &&
@@ -215,7 +201,7 @@ is_settled(const struct check_host *h)
 }
 
 static void
-settle(struct check *c, int64_t now)
+settle(struct portcheck *c, int64_t now)
 {
 	unsigned i;
 
@@ -227,35 +213,35 @@ settle(struct check *c, int64_t now)
 }
 
 void
-check_resolved(struct mesh *m, int64_t now, uint32_t id,
+portcheck_resolved(struct nat *nat, int64_t now, uint32_t id,
     const struct ipaddr *addrs, size_t n, const char *why)
 {
-	struct check *c;
+	struct portcheck *c;
 	size_t i;
 
-	TAILQ_FOREACH (c, &m->checks.list, entry)
+	TAILQ_FOREACH (c, &nat->portchecks.list, entry)
 		if (c->id == id)
 			break;
 	if (c == NULL || c->counting || c->host[0].at.ip.len != 0)
 		return;
 	strlcpy(c->host[0].note, n > 0 ? "" : why, sizeof(c->host[0].note));
-	for (i = 1; i < n && i < CHECK_HOSTS; i++)
+	for (i = 1; i < n && i < PORTCHECK_HOSTS_MAX; i++)
 		c->host[c->n++] = c->host[0];
-	for (i = 0; i < n && i < CHECK_HOSTS; i++) {
+	for (i = 0; i < n && i < PORTCHECK_HOSTS_MAX; i++) {
 		c->host[i].at.ip = addrs[i];
-		try(m, now, c, &c->host[i]);
+		try(nat, now, c, &c->host[i]);
 	}
 	settle(c, now);
 }
 
 /* The host that was asked with this number or the one before. */
-static struct check_host *
-find(struct mesh *m, uint32_t seqno, struct check **of)
+static struct portcheck_host *
+find(struct nat *nat, uint32_t seqno, struct portcheck **of)
 {
-	struct check *c;
+	struct portcheck *c;
 	unsigned i;
 
-	TAILQ_FOREACH (c, &m->checks.list, entry)
+	TAILQ_FOREACH (c, &nat->portchecks.list, entry)
 		for (i = 0; i < c->n; i++)
 			if (c->host[i].at.ip.len != 0 &&
 			    c->host[i].seqno == (seqno & ~1u)) {
@@ -268,57 +254,55 @@ find(struct mesh *m, uint32_t seqno, struct check **of)
 static void
 on_message(void *arg, uint8_t type, const uint8_t *body, size_t len)
 {
-	struct mesh *m = arg;
-	struct check_host *h;
+	struct nat *nat = arg;
+	struct portcheck_host *h;
 	struct ipaddr seen;
 	struct msg_ack a;
-	struct check *c;
+	struct portcheck *c;
 
 	if (type != MSG_ACK || msg_get_ack(body, len, &a) == -1 ||
-	    (h = find(m, a.seqno, &c)) == NULL)
+	    (h = find(nat, a.seqno, &c)) == NULL)
 		return;
 	if (a.seqno != h->seqno)
 		h->acked = true;
-	else if (reach_read(&a, &seen) != REACH_OLD)
+	else if (nat_detect_read_ack(&a, &seen) != REACH_OLD)
 		h->udp = true;
-	settle(c, m->now);
+	settle(c, nat->self->now);
 }
 
 void
-check_packet(struct mesh *m, const uint8_t *plain, size_t len)
+portcheck_packet(struct nat *nat, const uint8_t *plain, size_t len)
 {
-	struct check *c = TAILQ_FIRST(&m->checks.list);
+	struct portcheck *c = TAILQ_FIRST(&nat->portchecks.list);
 
 	if (c != NULL)
-		(void)msg_packet(&c->scratch, plain, len, on_message, m);
+		(void)msg_packet(&c->scratch, plain, len, on_message, nat);
 }
 
 void
-check_request(
-    struct mesh *m, int64_t now, uint8_t type, const uint8_t *body, size_t len)
+portcheck_request(
+    struct nat *nat, int64_t now, uint8_t type, const uint8_t *body, size_t len)
 {
-	struct check_host *h;
+	struct portcheck_host *h;
 	struct msg_ping p;
-	struct check *c;
+	struct portcheck *c;
 
 	if (type != MSG_PING || msg_get_ping(body, len, &p) == -1 ||
-	    (h = find(m, p.seqno, &c)) == NULL || p.seqno != h->seqno)
+	    (h = find(nat, p.seqno, &c)) == NULL || p.seqno != h->seqno)
 		return;
 	h->tcp = true;
 	settle(c, now);
 }
 
-bool
-check_reply(struct mesh *m, int64_t now, uint32_t id, const uint8_t *body,
+void
+portcheck_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
     size_t len, const char *why)
 {
-	struct check_host *h;
+	struct portcheck_host *h;
 	struct msg_ack a;
-	struct check *c;
+	struct portcheck *c;
 
-	if (!check_is_id(id))
-		return false;
-	TAILQ_FOREACH (c, &m->checks.list, entry)
+	TAILQ_FOREACH (c, &nat->portchecks.list, entry)
 		for (h = c->host; h < c->host + c->n; h++) {
 			if (h->id != id)
 				continue;
@@ -328,33 +312,32 @@ check_reply(struct mesh *m, int64_t now, uint32_t id, const uint8_t *body,
 			if (why != NULL)
 				strlcpy(h->why, why, sizeof(h->why));
 			else
-				h->answer = reach_read(&a, &h->seen);
+				h->answer = nat_detect_read_ack(&a, &h->seen);
 			settle(c, now);
-			return true;
+			return;
 		}
-	return true; /* it came too late */
 }
 
 static void
-finish(struct mesh *m, struct check *c)
+finish(struct nat *nat, struct portcheck *c)
 {
-	char *doc = check_json(m, c);
+	char *doc = portcheck_json(nat, c);
 
-	m->ops.checked(c->id, doc);
+	nat->self->ops.checked(c->id, doc);
 	free(doc);
-	end(&m->checks, c);
+	end(&nat->portchecks, c);
 }
 
 void
-check_tick(struct mesh *m, int64_t now)
+portcheck_tick(struct nat *nat, int64_t now)
 {
-	struct check *c, *next;
+	struct portcheck *c, *next;
 	unsigned i;
 
-	for (c = TAILQ_FIRST(&m->checks.list); c != NULL; c = next) {
+	for (c = TAILQ_FIRST(&nat->portchecks.list); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, entry);
 		if (now >= c->end_at && c->counting) {
-			finish(m, c);
+			finish(nat, c);
 		} else if (now >= c->end_at) {
 			c->counting = true;
 			c->end_at = now + COUNTERS;
@@ -363,18 +346,18 @@ check_tick(struct mesh *m, int64_t now)
 		} else if (now >= c->ping_at) {
 			c->ping_at = now + PING_EVERY;
 			for (i = 0; i < c->n; i++)
-				ping(m, &c->host[i]);
+				ping(nat, &c->host[i]);
 		}
 	}
 }
 
 int64_t
-check_deadline(const struct mesh *m)
+portcheck_deadline(const struct nat *nat)
 {
-	const struct check *c;
+	const struct portcheck *c;
 	int64_t d = NEVER;
 
-	TAILQ_FOREACH (c, &m->checks.list, entry) {
+	TAILQ_FOREACH (c, &nat->portchecks.list, entry) {
 		d = earlier(c->end_at, d);
 		d = earlier(c->ping_at, d);
 	}

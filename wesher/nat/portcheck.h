@@ -13,11 +13,11 @@
 #include "wesher/proto/message.h"
 
 /* `wesher check`: are the ports between this host and others open? */
-struct mesh;
+struct nat;
 
-#define CHECK_HOSTS 8 /* of one command */
+#define PORTCHECK_HOSTS_MAX 8 /* of one command */
 
-struct check_host {
+struct portcheck_host {
 	char name[NAME_MAX_LEN + 1]; /* as asked for, or a member's */
 	struct ipport at; /* ip.len 0: not resolved */
 	char note[224]; /* why its ports are not tried; "": they are */
@@ -30,43 +30,43 @@ struct check_host {
 	bool udp, tcp; /* it called back */
 };
 
-struct check {
-	TAILQ_ENTRY(check) entry;
+struct portcheck {
+	TAILQ_ENTRY(portcheck) entry;
 	uint32_t id;
 	int64_t ping_at, end_at;
 	int64_t earliest; /* the end: a handshake takes a moment */
 	bool counting; /* asked for the kernel's counters, then it ends */
 	unsigned n;
-	struct check_host host[CHECK_HOSTS];
+	struct portcheck_host host[PORTCHECK_HOSTS_MAX];
 	struct msg_scratch scratch;
 };
 
-struct checks {
-	TAILQ_HEAD(, check) list;
+struct portchecks {
+	TAILQ_HEAD(, portcheck) list;
 	unsigned n;
-	uint32_t last_id;
 };
 
-void check_init(struct checks *c);
-void check_free(struct checks *c);
-/* Is it the id of a check, or of a stream of one? */
-bool check_is_id(uint32_t id);
+void portcheck_init(struct portchecks *c);
+void portcheck_free(struct portchecks *c);
+/* As mesh_check(). */
+uint32_t portcheck_start(
+    struct nat *nat, int64_t now, const char *host, char *words, size_t len);
 
 /* The name of HOST has these addresses: try each. n 0: none, for the reason
  * why. */
-void check_resolved(struct mesh *m, int64_t now, uint32_t id,
+void portcheck_resolved(struct nat *nat, int64_t now, uint32_t id,
     const struct ipaddr *addrs, size_t n, const char *why);
 /* See whether this answers a check; others may handle it as well. */
-void check_packet(struct mesh *m, const uint8_t *plain, size_t len);
-void check_request(
-    struct mesh *m, int64_t now, uint8_t type, const uint8_t *body, size_t len);
-/* The end of the stream `id`; why NULL: an answer. False: it is not of a check. */
-bool check_reply(struct mesh *m, int64_t now, uint32_t id, const uint8_t *body,
-    size_t len, const char *why);
-void check_tick(struct mesh *m, int64_t now);
-int64_t check_deadline(const struct mesh *m);
+void portcheck_packet(struct nat *nat, const uint8_t *plain, size_t len);
+void portcheck_request(struct nat *nat, int64_t now, uint8_t type,
+    const uint8_t *body, size_t len);
+/* The end of the stream `id`; why NULL: an answer. */
+void portcheck_reply(struct nat *nat, int64_t now, uint32_t id,
+    const uint8_t *body, size_t len, const char *why);
+void portcheck_tick(struct nat *nat, int64_t now);
+int64_t portcheck_deadline(const struct nat *nat);
 
-/* check_json.c: the result (control.h), malloc'ed; NULL: no memory. */
-char *check_json(const struct mesh *m, const struct check *c);
+/* portcheck_json.c: the result (control.h), malloc'ed; NULL: no memory. */
+char *portcheck_json(const struct nat *nat, const struct portcheck *c);
 
 #endif

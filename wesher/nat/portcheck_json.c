@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "wesher/lib/json_text.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/nat/nat.h"
 
 /* Add a port to the list. */
 static void __attribute__((format(printf, 6, 7)))
@@ -31,13 +31,13 @@ add(json_t *ports, const char *protocol, unsigned port, const char *at,
 }
 
 static bool
-failed_with(const struct check_host *h, int error)
+failed_with(const struct portcheck_host *h, int error)
 {
 	return strcmp(h->why, strerror(error)) == 0;
 }
 
 static void
-tcp_there(json_t *ports, const struct check_host *h)
+tcp_there(json_t *ports, const struct portcheck_host *h)
 {
 	unsigned port = h->at.port;
 
@@ -68,7 +68,7 @@ tcp_there(json_t *ports, const struct check_host *h)
 }
 
 static void
-udp_there(json_t *ports, const struct check_host *h)
+udp_there(json_t *ports, const struct portcheck_host *h)
 {
 	unsigned port = h->at.port;
 
@@ -89,10 +89,11 @@ udp_there(json_t *ports, const struct check_host *h)
 
 /* Did the other host reach this one? */
 static void
-here(const struct mesh *m, json_t *ports, const struct check_host *h, bool tcp)
+here(const struct nat *nat, json_t *ports, const struct portcheck_host *h,
+    bool tcp)
 {
 	const char *protocol = tcp ? "tcp" : "udp";
-	unsigned port = m->conf->cluster_port;
+	unsigned port = nat->conf->cluster_port;
 	char seen[IPADDR_STRLEN];
 
 	if (tcp ? h->tcp : h->udp)
@@ -111,7 +112,7 @@ here(const struct mesh *m, json_t *ports, const struct check_host *h, bool tcp)
 	else if (tcp && h->at.port != port)
 		add(ports, protocol, port, "self", "unknown",
 		    "the sandbox of %s may allow no TCP to this port", h->name);
-	else if (local_addr_is_own(&m->addr.net, &h->seen))
+	else if (local_addr_is_own(&nat->addrs->underlay.net, &h->seen))
 		add(ports, protocol, port, "self", "closed",
 		    "open %s %u in the firewall of this host",
 		    tcp ? "TCP" : "UDP", port);
@@ -119,14 +120,14 @@ here(const struct mesh *m, json_t *ports, const struct check_host *h, bool tcp)
 		add(ports, protocol, port, "self", "closed",
 		    "this host is behind NAT, at %s: forward TCP and UDP %u "
 		    "and UDP %u in the router%s",
-		    ipaddr_str(&h->seen, seen), port, m->conf->wireguard_port,
-		    m->reach.fixed ? ""
-				   : ", or leave it: this host keeps its "
-				     "tunnels open by itself");
+		    ipaddr_str(&h->seen, seen), port, nat->conf->wireguard_port,
+		    nat->detect.fixed ? ""
+				      : ", or leave it: this host keeps its "
+					"tunnels open by itself");
 }
 
 static void
-tunnel(const struct mesh *m, json_t *ports, const struct check_host *h)
+tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h)
 {
 	const struct member *by, *mb;
 	struct ipport at = h->at;
@@ -134,13 +135,13 @@ tunnel(const struct mesh *m, json_t *ports, const struct check_host *h)
 	unsigned port;
 	int64_t age;
 
-	other_family_from(m, &at);
-	mb = member_find_addr(swim_members(m->swim), &at);
+	other_family_from(nat->self, &at);
+	mb = member_find_addr(swim_members(nat->self->swim), &at);
 	if (mb == NULL || mb->is_self)
 		return;
-	peers_view(m->peers, mb, &v);
-	age = mesh_handshake_age(m, &v);
-	by = mesh_relay(m, &v);
+	peers_view(nat->self->peers, mb, &v);
+	age = tunnel_handshake_age(nat->self, &v);
+	by = tunnel_relay(nat->self, &v);
 	port = v.endpoint.port;
 	if (v.why != PEER_OK)
 		add(ports, "udp", port, "tunnel", "unknown", "no tunnel: %s",
@@ -149,7 +150,7 @@ tunnel(const struct mesh *m, json_t *ports, const struct check_host *h)
 		add(ports, "udp", port, "tunnel", "closed",
 		    "no handshake: open UDP %u in the firewall of %s, and UDP "
 		    "%u in that of this host",
-		    port, h->name, m->wgport);
+		    port, h->name, nat->self->wgport);
 	else
 		add(ports, "udp", port, "tunnel", "open",
 		    "last handshake %llds ago%s%s", (long long)age,
@@ -160,7 +161,7 @@ tunnel(const struct mesh *m, json_t *ports, const struct check_host *h)
 }
 
 static json_t *
-host_doc(const struct mesh *m, const struct check_host *h)
+host_doc(const struct nat *nat, const struct portcheck_host *h)
 {
 	json_t *ports = json_array();
 	char at[IPPORT_STRLEN];
@@ -168,11 +169,11 @@ host_doc(const struct mesh *m, const struct check_host *h)
 	if (h->note[0] == '\0') {
 		tcp_there(ports, h);
 		udp_there(ports, h);
-		here(m, ports, h, true);
-		here(m, ports, h, false);
+		here(nat, ports, h, true);
+		here(nat, ports, h, false);
 	}
 	if (h->at.ip.len != 0)
-		tunnel(m, ports, h);
+		tunnel(nat, ports, h);
 	return json_pack("{s:o, s:s?, s:o, s:o}", "host", json_text(h->name),
 	    "addr", h->at.ip.len == 0 ? NULL : ipport_str(&h->at, at), "note",
 	    json_text_or_null(h->note[0] != '\0' ? h->note : NULL), "ports",
@@ -180,14 +181,14 @@ host_doc(const struct mesh *m, const struct check_host *h)
 }
 
 char *
-check_json(const struct mesh *m, const struct check *c)
+portcheck_json(const struct nat *nat, const struct portcheck *c)
 {
 	json_t *list = json_array(), *doc;
 	char *out;
 	unsigned i;
 
 	for (i = 0; i < c->n; i++)
-		json_array_append_new(list, host_doc(m, &c->host[i]));
+		json_array_append_new(list, host_doc(nat, &c->host[i]));
 	doc = json_pack("{s:o}", "checks", list);
 	out = doc == NULL ? NULL : json_dumps(doc, JSON_COMPACT);
 	json_decref(doc);

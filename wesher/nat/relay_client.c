@@ -4,33 +4,33 @@
  */
 #include <string.h>
 
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/nat/nat.h"
 
 static bool
-relays(const struct member *m, struct meta *meta)
+relays(const struct member *mb, struct meta *meta)
 {
-	return m->state == MEMBER_ALIVE && !m->inside && !m->is_self &&
-	       meta_decode(member_meta(m), m->metalen, meta) == 0 &&
+	return mb->state == MEMBER_ALIVE && !mb->inside && !mb->is_self &&
+	       meta_decode(member_meta(mb), mb->metalen, meta) == 0 &&
 	       (meta->caps & META_RELAYS);
 }
 
 /* What both ends know of this tunnel. */
 static bool
-pair_with(const struct mesh *m, const struct member *to, struct meta *meta,
+pair_with(const struct nat *nat, const struct member *to, struct meta *meta,
     uint8_t pair[WG_KEY_LEN])
 {
 	if (meta_decode(member_meta(to), to->metalen, meta) == -1)
 		return false;
-	relaying_pair(m->id.wireguard, meta->pubkey, pair);
+	relaying_pair(nat->self->id.wireguard, meta->pubkey, pair);
 	return true;
 }
 
 /* The nearest relay behind that distance, which it replaces. */
 static const struct member *
-nearest(const struct mesh *m, const uint8_t pair[WG_KEY_LEN],
+nearest(const struct nat *nat, const uint8_t pair[WG_KEY_LEN],
     uint8_t behind[WG_KEY_LEN])
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(nat->self->swim);
 	uint8_t best[WG_KEY_LEN], d[WG_KEY_LEN];
 	const struct member *which = NULL;
 	struct meta meta;
@@ -52,26 +52,25 @@ nearest(const struct mesh *m, const uint8_t pair[WG_KEY_LEN],
 }
 
 void
-relay_ask(void *arg, const struct member *to, unsigned refused)
+relay_client_request(struct nat *nat, const struct member *to, unsigned refused)
 {
-	struct relaying_msg r = {.kind = RELAYING_ASK};
+	struct relay_message r = {.is_reply = false};
 	uint8_t pair[WG_KEY_LEN], at[WG_KEY_LEN] = {0};
 	const struct member *relay = NULL;
-	struct mesh *m = arg;
 	struct meta meta;
 	unsigned i;
 
-	if (!pair_with(m, to, &meta, pair))
+	if (!pair_with(nat, to, &meta, pair))
 		return;
 	for (i = 0; i <= refused; i++)
-		if ((relay = nearest(m, pair, at)) == NULL)
+		if ((relay = nearest(nat, pair, at)) == NULL)
 			return;
 	memcpy(r.key, meta.pubkey, WG_KEY_LEN);
-	relaying_send(m, relay, &r);
+	relaying_send(nat, relay, &r);
 }
 
 void
-relay_answered(struct mesh *m, int64_t now, const struct member *by,
+relay_client_recv_reply(struct nat *nat, int64_t now, const struct member *by,
     const struct member *to, uint16_t port)
 {
 	struct ipport end = {.ip = by->at.ip, .port = port};
@@ -79,13 +78,13 @@ relay_answered(struct mesh *m, int64_t now, const struct member *by,
 	struct meta meta;
 	unsigned i;
 
-	if (!pair_with(m, to, &meta, pair))
+	if (!pair_with(nat, to, &meta, pair))
 		return;
-	for (i = 0; i < PEERS_RELAYS && nearest(m, pair, at) != by; i++)
+	for (i = 0; i < PEERS_RELAYS && nearest(nat, pair, at) != by; i++)
 		;
 	if (i == PEERS_RELAYS || !relays(by, &meta))
 		return; /* it was not asked */
-	if (!host_addr_reaches(m, &end.ip))
+	if (!self_reaches(nat->self, &end.ip))
 		end.ip = meta.other;
-	peers_relayed(m->peers, now, to, &end);
+	peers_relayed(nat->self->peers, now, to, &end);
 }

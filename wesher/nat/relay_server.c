@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/nat/nat.h"
 #include "wesher/relay/relay.h"
 
 #define KEPT (65 * US_PER_S) /* they ask every 20 s */
@@ -20,23 +20,23 @@ struct relay_pair {
 };
 
 bool
-relay_give_init(struct mesh *m)
+relay_server_init(struct nat *nat)
 {
-	const struct conf *c = m->conf;
+	const struct conf *c = nat->conf;
 
 	if (c->relay.first == 0)
 		return true;
-	m->relaying.n = c->relay.last - c->relay.first + 1u;
-	m->relaying.pair = calloc(m->relaying.n, sizeof(*m->relaying.pair));
-	return m->relaying.pair != NULL;
+	nat->relaying.n = c->relay.last - c->relay.first + 1u;
+	nat->relaying.pair = calloc(
+	    nat->relaying.n, sizeof(*nat->relaying.pair));
+	return nat->relaying.pair != NULL;
 }
 
 void
-mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c)
+relay_server_report(struct nat *nat, const struct relay_counters *c)
 {
-	struct relaying *r = &m->relaying;
+	struct relaying *r = &nat->relaying;
 
-	m->now = now;
 	if (c != NULL) {
 		r->bytes = c->bytes;
 		r->packets = c->packets;
@@ -47,20 +47,20 @@ mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c)
 	log_warnx("the relay process has ended: this host relays nothing until "
 		  "it is restarted");
 	r->n = 0;
-	if (m->swim != NULL)
-		own_meta_announce(m, now);
+	if (nat->self->swim != NULL)
+		self_announce(nat->self);
 }
 
 /* Where this host sees them. */
 static bool
-see(struct mesh *m, int64_t now, const struct member *const ends[2],
+see(struct nat *nat, int64_t now, const struct member *const ends[2],
     struct ipaddr ip[2])
 {
 	struct ipport a, b;
 	bool swap;
 
-	if (!peers_sight(m->peers, now, ends[0], &a) ||
-	    !peers_sight(m->peers, now, ends[1], &b))
+	if (!peers_sight(nat->self->peers, now, ends[0], &a) ||
+	    !peers_sight(nat->self->peers, now, ends[1], &b))
 		return false;
 	swap = memcmp(a.ip.b, b.ip.b, sizeof(a.ip.b)) > 0;
 	ip[swap] = a.ip;
@@ -89,7 +89,7 @@ find(const struct relaying *r, int64_t now, const struct relay_pair *is)
 }
 
 uint16_t
-relay_give(struct mesh *m, int64_t now, const struct member *a,
+relay_server_allocate(struct nat *nat, int64_t now, const struct member *a,
     const struct member *b, const uint8_t key[WG_KEY_LEN])
 {
 	const struct member *const ends[2] = {a, b};
@@ -101,14 +101,14 @@ relay_give(struct mesh *m, int64_t now, const struct member *a,
 	if (meta_decode(member_meta(a), a->metalen, &meta) == -1)
 		return 0;
 	relaying_pair(meta.pubkey, key, is.pair);
-	if (!see(m, now, ends, is.ip) ||
-	    (p = find(&m->relaying, now, &is)) == NULL)
+	if (!see(nat, now, ends, is.ip) ||
+	    (p = find(&nat->relaying, now, &is)) == NULL)
 		return 0;
-	port = (uint16_t)(m->conf->relay.first + (p - m->relaying.pair));
+	port = (uint16_t)(nat->conf->relay.first + (p - nat->relaying.pair));
 	if (memcmp(p->pair, is.pair, WG_KEY_LEN) != 0 ||
 	    !ipaddr_eq(&p->ip[0], &is.ip[0]) ||
 	    !ipaddr_eq(&p->ip[1], &is.ip[1])) {
-		if (m->ops.relay(port, &is.ip[0], &is.ip[1]) == -1)
+		if (nat->self->ops.relay(port, &is.ip[0], &is.ip[1]) == -1)
 			return 0;
 		log_debug("relaying between %s and %s at port %u", a->name,
 		    b->name, port);

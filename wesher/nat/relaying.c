@@ -1,49 +1,36 @@
-/* The messages between a relay and those that need it, in the gossip process. */
-#include <string.h>
-
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/proto/message.h"
-
-/* Memberlist's type for users, "w", the kind, the port, the key. */
-#define LEN (3 + 2 + WG_KEY_LEN)
+/*
+ * The messages between a relay and its clients, in the gossip process. A message
+ * counts only if its sender and the other end of the tunnel are members.
+ */
+#include "wesher/nat/nat.h"
 
 void
 relaying_send(
-    struct mesh *m, const struct member *to, const struct relaying_msg *r)
+    struct nat *nat, const struct member *to, const struct relay_message *r)
 {
-	uint8_t b[LEN] = {MSG_USER, 'w', (uint8_t)r->kind,
-	    (uint8_t)(r->port >> 8), (uint8_t)r->port};
-	struct ipport at;
+	uint8_t b[RELAY_MESSAGE_LEN];
 
-	memcpy(b + 5, r->key, WG_KEY_LEN);
-	member_ipport(to, &at);
-	tunnel_addr_to(m, &at);
-	m->ops.send(&at, b, sizeof(b));
+	self_send(nat->self, &to->at, b, relay_message_put(r, b));
 }
 
-bool
-relaying_packet(struct mesh *m, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len)
+void
+relaying_recv(struct nat *nat, int64_t now, const struct ipport *from,
+    const struct relay_message *r)
 {
-	struct relaying_msg r = {.kind = RELAYING_ANSWER};
-	const struct member *by, *other;
+	const struct member *by = member_find_addr(
+	    swim_members(nat->self->swim), from);
+	const struct member *other = peers_with_key(nat->self->peers, r->key);
+	struct relay_message reply = *r;
 
-	if (len != LEN || plain[0] != MSG_USER || plain[1] != 'w' ||
-	    (plain[2] != RELAYING_ASK && plain[2] != RELAYING_ANSWER))
-		return false;
-	r.port = (uint16_t)(plain[3] << 8 | plain[4]);
-	memcpy(r.key, plain + 5, WG_KEY_LEN);
-	by = member_find_addr(swim_members(m->swim), from);
-	other = peers_with_key(m->peers, r.key);
 	if (by == NULL || by->is_self || other == NULL || other == by)
-		return true;
-	if (plain[2] == RELAYING_ANSWER) {
-		relay_answered(m, now, by, other, r.port);
-	} else if (m->relaying.n > 0) {
-		r.port = relay_give(m, now, by, other, r.key);
-		relaying_send(m, by, &r);
+		return;
+	if (r->is_reply) {
+		relay_client_recv_reply(nat, now, by, other, r->port);
+	} else if (nat->relaying.n > 0) {
+		reply.is_reply = true;
+		reply.port = relay_server_allocate(nat, now, by, other, r->key);
+		relaying_send(nat, by, &reply);
 	}
-	return true;
 }
 
 void

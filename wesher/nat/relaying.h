@@ -5,51 +5,48 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/addr.h"
 #include "common/check.h"
+#include "wesher/proto/nat_message.h"
+#include "wesher/relay/relay.h"
 #include "wesher/swim/member.h"
 
 /*
  * Members relay the tunnels of others that find no direct path:
- * wesher-protocol(7), INSIDE MEMBERS. relay_ask.c asks, relay_give.c answers, and
- * the process of relay/ forwards.
+ * wesher-protocol(7), INSIDE MEMBERS. relay_client.c asks, relay_server.c answers,
+ * and the process of relay/ forwards.
  */
-struct mesh;
-
-enum relaying_kind { RELAYING_ASK = 'Y', RELAYING_ANSWER = 'y' };
-
-/* One end of the tunnel to the other asks, or is answered. */
-struct relaying_msg {
-	enum relaying_kind kind;
-	uint16_t port; /* at the relay; 0: none, as in each question */
-	uint8_t key[WG_KEY_LEN]; /* the other end's, for WireGuard */
-};
-void relaying_send(
-    struct mesh *m, const struct member *to, const struct relaying_msg *r);
-/* False: this is no such message. */
-bool relaying_packet(struct mesh *m, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len);
-
-/* The name of a pair, whichever is first: the exclusive or of their keys. */
-void relaying_pair(const uint8_t a[WG_KEY_LEN], const uint8_t b[WG_KEY_LEN],
-    uint8_t pair[WG_KEY_LEN]);
-
-/* Ask for a relay of the tunnel to `to`. refused: by so many. */
-void relay_ask(void *arg, const struct member *to, unsigned refused);
-void relay_answered(struct mesh *m, int64_t now, const struct member *by,
-    const struct member *to, uint16_t port);
-
-/* The pairs that this host relays for. */
+struct nat;
 struct relay_pair;
+
+/* The pairs for which this host relays. */
 struct relaying {
-	struct relay_pair *pair; /* by port; NULL: it relays nothing */
+	struct relay_pair *pair; /* by port; NULL: this host relays nothing */
 	unsigned n;
 	uint64_t bytes, packets, dropped, refused; /* by the relay process */
 };
-/* True, or out of memory. */
-bool relay_give_init(struct mesh *m);
-/* The port for these two, or 0. */
-uint16_t relay_give(struct mesh *m, int64_t now, const struct member *a,
+
+/* Handle a request or a reply from the member that announces this address. */
+void relaying_recv(struct nat *nat, int64_t now, const struct ipport *from,
+    const struct relay_message *r);
+void relaying_send(
+    struct nat *nat, const struct member *to, const struct relay_message *r);
+/* The id of a pair, the same at both ends: the exclusive or of their keys. */
+void relaying_pair(const uint8_t a[WG_KEY_LEN], const uint8_t b[WG_KEY_LEN],
+    uint8_t pair[WG_KEY_LEN]);
+
+/* Ask a relay for the tunnel to `to`. refused: so many relays have refused. */
+void relay_client_request(
+    struct nat *nat, const struct member *to, unsigned refused);
+void relay_client_recv_reply(struct nat *nat, int64_t now,
+    const struct member *by, const struct member *to, uint16_t port);
+
+/* False: out of memory. */
+bool relay_server_init(struct nat *nat);
+/* The port for the tunnel between a and b, or 0. key is that of b. */
+uint16_t
+relay_server_allocate(struct nat *nat, int64_t now, const struct member *a,
     const struct member *b, const uint8_t key[WG_KEY_LEN]);
+/* The relay process has sent its counters; NULL: it has ended. */
+void relay_server_report(struct nat *nat, const struct relay_counters *c);
 
 #endif

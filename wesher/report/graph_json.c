@@ -9,44 +9,9 @@
 
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/report/report.h"
 
 #define NAMES_MAX (4u << 20) /* bytes of names in the reports */
-
-void
-graph_report(
-    void *arg, const struct member *from, const uint8_t alive[MEMBER_IDS / 8])
-{
-	struct mesh *m = arg;
-	struct graph_report *r = &m->reports[0];
-	unsigned i;
-
-	/* Its own entry, else a free one (its time is 0) or the oldest. */
-	for (i = 0; i < GRAPH_REPORTS; i++) {
-		if (m->reports[i].from == from) {
-			r = &m->reports[i];
-			break;
-		}
-		if (m->reports[i].at < r->at)
-			r = &m->reports[i];
-	}
-	r->from = from;
-	r->at = m->now;
-	memcpy(r->alive, alive, sizeof(r->alive));
-}
-
-void
-graph_forget(struct mesh *m, const struct member *mb)
-{
-	struct graph_report *r;
-
-	for (r = m->reports; r < m->reports + GRAPH_REPORTS; r++) {
-		if (r->from == mb)
-			memset(r, 0, sizeof(*r));
-		if (mb->id <= MEMBER_IDS)
-			r->alive[(mb->id - 1) / 8] &= (uint8_t) ~(
-			    1u << (mb->id - 1) % 8);
-	}
-}
 
 static json_t *
 member_doc(const struct mesh *m, const struct member *mb)
@@ -54,9 +19,9 @@ member_doc(const struct mesh *m, const struct member *mb)
 	struct peer_view v;
 	int64_t age = -1;
 
-	peers_view(m->peers, mb, &v);
+	peers_view(m->self.peers, mb, &v);
 	if (v.why == PEER_OK || v.connected)
-		age = mesh_handshake_age(m, &v);
+		age = tunnel_handshake_age(&m->self, &v);
 	return json_pack("{s:o, s:s, s:o, s:b}", "name", json_text(mb->name),
 	    "state", member_state_name(mb->state), "handshake",
 	    age == -1 ? json_null() : json_integer(age), "fresh",
@@ -66,7 +31,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 static json_t *
 members_doc(const struct mesh *m)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(m->self.swim);
 	json_t *list = json_array();
 	unsigned i;
 
@@ -77,9 +42,9 @@ members_doc(const struct mesh *m)
 }
 
 static json_t *
-alive_doc(const struct mesh *m, const struct graph_report *r, size_t *bytes)
+alive_doc(const struct mesh *m, const struct member_view *r, size_t *bytes)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(m->self.swim);
 	json_t *list = json_array();
 	const struct member *mb;
 	unsigned i;
@@ -99,10 +64,10 @@ static json_t *
 reports_doc(const struct mesh *m)
 {
 	json_t *list = json_array();
-	const struct graph_report *r;
+	const struct member_view *r;
 	size_t bytes = 0;
 
-	for (r = m->reports; r < m->reports + GRAPH_REPORTS; r++) {
+	for (r = m->views; r < m->views + MEMBER_VIEWS_MAX; r++) {
 		if (r->from == NULL || bytes >= NAMES_MAX)
 			continue;
 		if (r->from->state >= MEMBER_DEAD)
@@ -110,21 +75,21 @@ reports_doc(const struct mesh *m)
 		json_array_append_new(
 		    list, json_pack("{s:o, s:I, s:o}", "from",
 			      json_text(r->from->name), "age",
-			      (json_int_t)((m->now - r->at) / US_PER_S),
+			      (json_int_t)((m->self.now - r->at) / US_PER_S),
 			      "alive", alive_doc(m, r, &bytes)));
 	}
 	return list;
 }
 
 char *
-mesh_graph(struct mesh *m, int64_t now)
+report_graph(struct mesh *m, int64_t now)
 {
-	bool up = m->swim != NULL;
+	bool up = m->self.swim != NULL;
 	json_t *doc;
 	char *out;
 
-	m->now = now;
-	doc = json_pack("{s:o, s:o, s:o}", "name", json_text(m->name),
+	m->self.now = now;
+	doc = json_pack("{s:o, s:o, s:o}", "name", json_text(m->self.name),
 	    "members", up ? members_doc(m) : json_array(), "reports",
 	    up ? reports_doc(m) : json_array());
 	out = doc == NULL ? NULL : json_dumps(doc, JSON_COMPACT);

@@ -8,10 +8,11 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "wesher/lib/prometheus.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/net/udp.h"
-#include "wesher/lib/prometheus.h"
 #include "wesher/proto/message.h"
+#include "wesher/report/report.h"
 
 enum column { COL_TUNNEL, COL_AGE, COL_RX, COL_TX, COL_RTT, COLUMNS };
 
@@ -64,8 +65,8 @@ errors(const struct mesh *m, FILE *out)
 }
 
 void
-mesh_refused(const struct mesh *m, void (*each)(void *, const char *, uint64_t),
-    void *arg)
+report_refusals(const struct mesh *m,
+    void (*each)(void *, const char *, uint64_t), void *arg)
 {
 	static const char *const reasons[NET_REASONS] = {
 	    [NET_NOT_SEALED] = "not_sealed",
@@ -77,16 +78,13 @@ mesh_refused(const struct mesh *m, void (*each)(void *, const char *, uint64_t),
 	    [NET_TIME] = "time",
 	    [NET_CUT] = "cut",
 	};
-	static const struct net_counters none;
 	static const struct swim_counters nobody;
-	const struct net_counters *n = &none;
+	const struct net_counters *n = m->self.ops.net();
 	const struct swim_counters *c = &nobody;
 	unsigned i;
 
-	if (m->ops.net != NULL)
-		n = m->ops.net();
-	if (m->swim != NULL)
-		c = swim_counters(m->swim);
+	if (m->self.swim != NULL)
+		c = swim_counters(m->self.swim);
 	for (i = 0; i < NET_REASONS; i++)
 		each(arg, reasons[i], n->refused[i]);
 	each(arg, "bad_message", c->bad_message);
@@ -217,8 +215,7 @@ key_wear(const struct mesh *m, FILE *out)
 {
 	static const char name[] = "wesher_key_sealed_messages_total";
 	const struct key_usage *u = &m->state.usage;
-	uint64_t more = m->ops.sealed == NULL ? 0
-					      : m->ops.sealed() - u->counted;
+	uint64_t more = m->self.ops.sealed() - u->counted;
 
 	prom_family(out, name, "counter",
 	    "Messages sealed with the cluster key; for all members an "
@@ -230,13 +227,13 @@ key_wear(const struct mesh *m, FILE *out)
 static void
 core(const struct mesh *m, FILE *out)
 {
-	const struct swim_counters *c = swim_counters(m->swim);
+	const struct swim_counters *c = swim_counters(m->self.swim);
 
 	one(out, "wesher_health_score", "gauge",
 	    "Lifeguard health score of this host, 0 is healthy.",
-	    swim_health(m->swim));
+	    swim_health(m->self.swim));
 	one(out, "wesher_queue_length", "gauge",
-	    "Broadcasts waiting to be sent.", swim_queued(m->swim));
+	    "Broadcasts waiting to be sent.", swim_queued(m->self.swim));
 	probes(c, out);
 	pushpulls(c, out);
 	by_type(out, "wesher_messages_total",
@@ -297,11 +294,11 @@ row_of(const struct mesh *m, const struct member *mb)
 	struct peer_view v;
 	bool stat;
 
-	peers_view(m->peers, mb, &v);
+	peers_view(m->self.peers, mb, &v);
 	stat = v.has_stat && v.why == PEER_OK;
-	return (struct row){mb->name, mesh_path(&v),
+	return (struct row){mb->name, tunnel_path_name(&v),
 	    {[COL_TUNNEL] = mb->state < MEMBER_DEAD ? v.why == PEER_OK : -1,
-		[COL_AGE] = stat ? mesh_handshake_age(m, &v) : -1,
+		[COL_AGE] = stat ? tunnel_handshake_age(&m->self, &v) : -1,
 		[COL_RX] = stat ? (int64_t)v.rx : -1,
 		[COL_TX] = stat ? (int64_t)v.tx : -1,
 		[COL_RTT] = member_rtt(mb)}};
@@ -348,7 +345,7 @@ columns(FILE *out, const struct row *rows, unsigned n)
 static int
 members(const struct mesh *m, FILE *out)
 {
-	const struct member_table *t = swim_members(m->swim);
+	const struct member_table *t = swim_members(m->self.swim);
 	struct row *rows = calloc(t->n + 1, sizeof(*rows));
 	unsigned i, n = 0;
 
@@ -365,7 +362,7 @@ members(const struct mesh *m, FILE *out)
 }
 
 char *
-mesh_metrics(struct mesh *m, size_t *len)
+report_metrics(struct mesh *m, size_t *len)
 {
 	static const char info[] = "wesher_build_info";
 	char *text = NULL;
@@ -377,19 +374,18 @@ mesh_metrics(struct mesh *m, size_t *len)
 	prom_family(
 	    out, info, "gauge", "Always 1, with the version as a label.");
 	prom_count(out, info, PROM_LABELS("version", WESHER_VERSION), 1);
-	if (m->swim != NULL) {
+	if (m->self.swim != NULL) {
 		core(m, out);
 		one(out, "wesher_inside", "gauge",
 		    "1 if this host is behind NAT or a firewall.",
-		    m->addr.inside);
-		relay(&m->relaying, out);
+		    m->self.behind_nat);
+		relay(&m->nat.relaying, out);
 		bad = members(m, out);
 	}
-	if (m->ops.net != NULL)
-		sockets(m->ops.net(), out);
+	sockets(m->self.ops.net(), out);
 	prom_family(
 	    out, refusals, "counter", "Refused packets, streams and messages.");
-	mesh_refused(m, refusal, out);
+	report_refusals(m, refusal, out);
 	errors(m, out);
 	key_wear(m, out);
 	bad |= ferror(out);

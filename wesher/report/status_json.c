@@ -11,26 +11,12 @@
 #include <sodium.h>
 
 #include "common/base64.h"
+#include "wesher/lib/admins_str.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/lib/admins_str.h"
+#include "wesher/report/report.h"
 
 #define NOTE 256
-
-void
-mesh_view(struct mesh *m, struct mesh_view *v)
-{
-	memset(v, 0, sizeof(*v));
-	v->conf = m->conf;
-	v->name = m->name;
-	v->overlay = m->overlay.addr;
-	v->announced.ip = *host_addr_outer(m);
-	if (m->addr.announced.len != 0)
-		v->announced.port = m->conf->cluster_port;
-	memcpy(v->pubkey, m->id.wireguard, sizeof(v->pubkey));
-	v->swim = m->swim;
-	v->peers = m->peers;
-}
 
 static json_t *
 addr_or_null(const struct ipaddr *a)
@@ -61,12 +47,12 @@ dialect(const struct peer_view *v)
 static json_t *
 conflict_or_null(const struct mesh *m, const struct member *mb)
 {
-	const struct name_conflict *c = name_conflict_find(m, mb);
+	const struct name_conflict *c = name_conflict_find(&m->join, mb);
 
 	if (c == NULL)
 		return json_null();
 	return json_pack("{s:o, s:I}", "addr", ipport_or_null(&c->at), "age",
-	    (json_int_t)((m->now - c->seen) / US_PER_S));
+	    (json_int_t)((m->self.now - c->seen) / US_PER_S));
 }
 
 /* What is missing although the member has a tunnel. */
@@ -74,7 +60,7 @@ static const char *
 note(const struct mesh *m, const struct member *mb, const struct ipport *at,
     const struct peer_view *v, char buf[NOTE])
 {
-	const struct name_conflict *c = name_conflict_find(m, mb);
+	const struct name_conflict *c = name_conflict_find(&m->join, mb);
 	const char *line = v->no_hosts_line, *left = "failed";
 	char other[IPPORT_STRLEN];
 
@@ -97,51 +83,13 @@ note(const struct mesh *m, const struct member *mb, const struct ipport *at,
 		snprintf(buf + strlen(buf), NOTE - strlen(buf),
 		    "%sits name is also claimed at %s, %llds ago",
 		    buf[0] != '\0' ? "; " : "", ipport_str(&c->at, other),
-		    (long long)((m->now - c->seen) / US_PER_S));
-	if (mb->state < MEMBER_DEAD && !mesh_connects(m, at))
+		    (long long)((m->self.now - c->seen) / US_PER_S));
+	if (mb->state < MEMBER_DEAD && !self_connects(&m->self, at))
 		snprintf(buf + strlen(buf), NOTE - strlen(buf),
 		    "%sreached only by UDP: the sandbox allows no TCP to port "
 		    "%u (a --join with that port does)",
 		    buf[0] != '\0' ? "; " : "", at->port);
 	return buf[0] == '\0' ? NULL : buf;
-}
-
-/* How the tunnel goes; NULL: there is none. */
-const char *
-mesh_path(const struct peer_view *v)
-{
-	if (v->why != PEER_OK)
-		return NULL;
-	switch (v->path) {
-	case PEERS_PATH_TRY:
-	case PEERS_PATH_SILENT:
-		return "none";
-	case PEERS_PATH_PROBE:
-	case PEERS_PATH_RELAYED:
-		return "relayed";
-	default:
-		return v->lan ? "lan" : "direct";
-	}
-}
-
-const struct member *
-mesh_relay(const struct mesh *m, const struct peer_view *v)
-{
-	const struct ipport at = {v->relay.ip, m->conf->cluster_port};
-
-	return v->path == PEERS_PATH_RELAYED || v->path == PEERS_PATH_PROBE
-		   ? member_find_addr(swim_members(m->swim), &at)
-		   : NULL;
-}
-
-int64_t
-mesh_handshake_age(const struct mesh *m, const struct peer_view *v)
-{
-	int64_t age = mesh_wall(m) - v->handshake;
-
-	if (v->handshake == 0)
-		return -1;
-	return age < 0 ? 0 : age;
 }
 
 static json_t *
@@ -163,7 +111,7 @@ admitted_or_null(const struct mesh *m, const struct member *mb)
 	/* Signatures are slow to verify, and these were verified on arrival. */
 	if (m->conf->admission == ADMISSION_REQUIRE && mb->state < MEMBER_DEAD)
 		return json_true();
-	return json_boolean(admitted_member(m, mb));
+	return json_boolean(admit_is_signed(&m->trust, mb));
 }
 
 static json_t *
@@ -175,15 +123,15 @@ member_doc(const struct mesh *m, const struct member *mb)
 	char buf[NOTE];
 	int64_t age;
 
-	peers_view(m->peers, mb, &v);
-	relay = mesh_relay(m, &v);
-	age = mesh_handshake_age(m, &v);
+	peers_view(m->self.peers, mb, &v);
+	relay = tunnel_relay(&m->self, &v);
+	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
 	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "
 	    "so so sb sb}",
 	    "name", json_text(mb->name),
 	    "state", member_state_name(mb->state),
-	    "since", (json_int_t)((m->now - mb->since) / US_PER_S),
+	    "since", (json_int_t)((m->self.now - mb->since) / US_PER_S),
 	    "addr", ipport_or_null(&mb->at),
 	    "overlay", v.decoded ? addr_or_null(&v.meta.overlay) : json_null(),
 	    "endpoint",
@@ -196,7 +144,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "why", json_text_or_null(v.why == PEER_OK ? NULL : v.detail),
 	    "conflict", conflict_or_null(m, mb),
 	    "note", json_text_or_null(note(m, mb, &mb->at, &v, buf)),
-	    "path", mesh_path(&v),
+	    "path", tunnel_path_name(&v),
 	    "relay", json_text_or_null(relay != NULL ? relay->name : NULL),
 	    "pubkey", pubkey_or_null(&v),
 	    "admitted", admitted_or_null(m, mb),
@@ -222,9 +170,9 @@ members_doc(const struct mesh *m)
 	json_t *list;
 	unsigned i, n = 0;
 
-	if (m->swim == NULL)
+	if (m->self.swim == NULL)
 		return json_array();
-	t = swim_members(m->swim);
+	t = swim_members(m->self.swim);
 	if ((sorted = calloc(t->n, sizeof(struct member *))) == NULL)
 		return NULL;
 	for (i = 0; i < t->n; i++)
@@ -248,8 +196,9 @@ count_doc(const struct mesh *m)
 	int count[4] = {0};
 	unsigned i;
 
-	for (i = 0; m->swim != NULL && i < swim_members(m->swim)->n; i++)
-		count[swim_members(m->swim)->list[i]->state & 3]++;
+	for (i = 0; m->self.swim != NULL && i < swim_members(m->self.swim)->n;
+	     i++)
+		count[swim_members(m->self.swim)->list[i]->state & 3]++;
 	return json_pack("{s:i, s:i, s:i, s:i, s:i}", "members", (int)i,
 	    "alive", count[MEMBER_ALIVE], "suspect", count[MEMBER_SUSPECT],
 	    "failed", count[MEMBER_DEAD], "left", count[MEMBER_LEFT]);
@@ -258,11 +207,9 @@ count_doc(const struct mesh *m)
 static json_t *
 sandbox_doc(const struct mesh *m)
 {
-	const struct layers none = {0}, *l = &none;
-	const struct priv_net *net = &m->addr.net;
+	const struct layers *l = m->self.ops.layers();
+	const struct priv_net *net = &m->addrs.underlay.net;
 
-	if (m->ops.layers != NULL)
-		l = m->ops.layers();
 	return json_pack("{s:{s:I, s:b, s:b, s:b, s:b, s:b, s:i}, "
 			 "s:{s:b, s:b, s:i}}",
 	    "wesher", "uid", (json_int_t)l->uid, "chroot", l->rooted,
@@ -286,7 +233,7 @@ refused_doc(const struct mesh *m)
 	json_t *doc = json_object();
 
 	if (doc != NULL)
-		mesh_refused(m, refused, doc);
+		report_refusals(m, refused, doc);
 	return doc;
 }
 
@@ -300,9 +247,10 @@ reach_doc(const struct mesh *m)
 	    [REACH_INSIDE] = "inside",
 	};
 
-	return json_pack("{s:s, s:o, s:o}", "state", states[m->reach.state],
-	    "seen", addr_or_null(&m->reach.seen), "wireguard",
-	    ipport_or_null(&m->sight.outer.at));
+	return json_pack("{s:s, s:o, s:o}", "state",
+	    states[m->nat.detect.state], "seen",
+	    addr_or_null(&m->addrs.underlay.observed), "wireguard",
+	    ipport_or_null(&m->nat.mapping.outer.at));
 }
 
 /* The names of the living members that lack the key in use, and more. */
@@ -313,10 +261,11 @@ key_doc(const struct mesh *m)
 	json_t *lacking = json_array();
 	unsigned i;
 
-	for (i = 0; m->swim != NULL && i < swim_members(m->swim)->n; i++) {
-		const struct member *mb = swim_members(m->swim)->list[i];
+	for (i = 0; m->self.swim != NULL && i < swim_members(m->self.swim)->n;
+	     i++) {
+		const struct member *mb = swim_members(m->self.swim)->list[i];
 
-		if (rotation_lacks(m, mb))
+		if (key_rotation_lacks(&m->trust, mb))
 			json_array_append_new(lacking, json_text(mb->name));
 	}
 	return json_pack("{s:o, s:i, s:o}", "replaced",
@@ -331,16 +280,17 @@ admission_doc(const struct mesh *m)
 	    [ADMISSION_WARN] = "warn",
 	    [ADMISSION_REQUIRE] = "require"};
 	json_t *keys = json_array();
-	char text[ADMINS_TEXT], *at, *key, id[BASE64_SIZE(sizeof(m->id))];
+	char text[ADMINS_TEXT], *at, *key, id[BASE64_SIZE(sizeof(m->self.id))];
 
 	(void)admins_str(&m->conf->admins, text);
 	for (at = text; (key = strsep(&at, ",")) != NULL && *key != '\0';)
 		json_array_append_new(keys, json_string(key));
-	sodium_bin2base64(
-	    id, sizeof(id), (const uint8_t *)&m->id, sizeof(m->id), BASE64);
+	sodium_bin2base64(id, sizeof(id), (const uint8_t *)&m->self.id,
+	    sizeof(m->self.id), BASE64);
 	return json_pack("{s:s, s:b, s:o, s:i, s:s?}", "mode",
-	    modes[m->conf->admission], "admitted", admitted_is_self(m), "keys",
-	    keys, "expelled", (int)m->state.expelled.n, "identity",
+	    modes[m->conf->admission], "admitted",
+	    admit_self_is_signed(&m->trust), "keys", keys, "expelled",
+	    (int)m->state.expelled.n, "identity",
 	    m->conf->admins.n > 0 ? id : NULL);
 }
 
@@ -348,7 +298,7 @@ static json_t *
 head_doc(struct mesh *m)
 {
 	char net[IPNET_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
-	json_int_t uptime = (m->now - m->started) / US_PER_S;
+	json_int_t uptime = (m->self.now - m->self.started) / US_PER_S;
 	struct mesh_view v;
 
 	mesh_view(m, &v);
@@ -361,22 +311,22 @@ head_doc(struct mesh *m)
 	    addr_or_null(&v.overlay), "overlay_net",
 	    ipnet_str(&m->conf->overlay, net), "addr",
 	    ipport_or_null(&v.announced), "pubkey", key, "version",
-	    WESHER_VERSION, "uptime", m->started == 0 ? 0 : uptime, "attempt",
-	    (int)m->overlay.attempt, "health",
-	    m->swim == NULL ? 0 : (int)swim_health(m->swim), "queue",
-	    m->swim == NULL ? 0 : (int)swim_queued(m->swim), "sealed",
+	    WESHER_VERSION, "uptime", m->self.started == 0 ? 0 : uptime,
+	    "attempt", (int)m->addrs.overlay.attempt, "health",
+	    m->self.swim == NULL ? 0 : (int)swim_health(m->self.swim), "queue",
+	    m->self.swim == NULL ? 0 : (int)swim_queued(m->self.swim), "sealed",
 	    (json_int_t)m->state.usage.own, "sealed_by_all",
 	    (json_int_t)m->state.usage.all, "conflict",
 	    conflict_or_null(m, NULL));
 }
 
 char *
-mesh_status(struct mesh *m, int64_t now)
+report_status(struct mesh *m, int64_t now)
 {
 	char *text = NULL;
 	json_t *doc;
 
-	m->now = now;
+	m->self.now = now;
 	doc = head_doc(m);
 	if (json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
 	    json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&

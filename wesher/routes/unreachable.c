@@ -7,50 +7,52 @@
 #include <string.h>
 
 #include "common/overlay.h"
-#include "wesher/mesh/mesh_int.h"
 #include "wesher/net/priv_client.h"
+#include "wesher/routes/routes.h"
 
 /* Believe a member that held the address, or whose name derives it. An invented
  * address would cut this host off from a real host. */
 static bool
-is_rightful(const struct mesh *m, const struct state_node *n)
+is_rightful(const struct routes *routes, const struct state_node *n)
 {
 	struct ipaddr derived;
 
-	overlay_addr(&m->conf->overlay, n->name, strlen(n->name), 0, &derived);
+	overlay_addr(
+	    &routes->conf->overlay, n->name, strlen(n->name), 0, &derived);
 	return n->overlay.len != 0 &&
 	       (n->since != 0 || ipaddr_eq(&n->overlay, &derived));
 }
 
 /* Ask for the rest of --forget-after. The clock may have been set back. */
 static void
-ask(const struct mesh *m, const struct ipaddr *addr, int64_t since)
+ask(const struct routes *routes, const struct ipaddr *addr, int64_t since)
 {
-	const int64_t most = m->conf->forget_after;
-	int64_t left = since + most - mesh_wall(m);
+	const int64_t most = routes->conf->forget_after;
+	int64_t left = since + most - self_wall(routes->self);
 
 	left = left < 0 ? 0 : left;
-	if (ipnet_contains(&m->conf->overlay, addr))
+	if (ipnet_contains(&routes->conf->overlay, addr))
 		(void)priv_vacant(addr, (uint32_t)(left < most ? left : most));
 }
 
 void
-unreachable_start(struct mesh *m)
+unreachable_start(struct routes *routes)
 {
-	const int64_t wall = mesh_wall(m);
-	struct unreachable *u = &m->state.unreachable;
-	const struct state_node *n = m->state.nodes;
+	const int64_t wall = self_wall(routes->self);
+	struct unreachable *u = &routes->state->unreachable;
+	const struct state_node *n = routes->state->nodes;
 	int64_t since;
 	size_t i;
 
 	for (i = 0; i < u->n; i++)
-		ask(m, &u->v[i].addr, u->v[i].since);
-	unreachable_expire(u, wall - m->conf->forget_after);
-	for (i = 0; i < m->state.nnodes; i++, n++) {
+		ask(routes, &u->v[i].addr, u->v[i].since);
+	unreachable_expire(u, wall - routes->conf->forget_after);
+	for (i = 0; i < routes->state->nnodes; i++, n++) {
 		since = n->failed != 0 ? n->failed : wall;
-		if (!is_rightful(m, n) || strcmp(n->name, m->name) == 0)
+		if (!is_rightful(routes, n) ||
+		    strcmp(n->name, routes->self->name) == 0)
 			continue;
-		ask(m, &n->overlay, since);
+		ask(routes, &n->overlay, since);
 		/* Do not displace members that left: no other list has them. */
 		if (u->n < UNREACHABLE_MAX)
 			(void)unreachable_add(u, n->name, &n->overlay, since);
@@ -58,27 +60,25 @@ unreachable_start(struct mesh *m)
 }
 
 void
-unreachable_changed(void *arg, const char *name, const struct ipaddr *addr,
-    enum peers_addr what)
+unreachable_changed(struct routes *routes, const char *name,
+    const struct ipaddr *addr, enum peers_addr what)
 {
-	struct mesh *m = arg;
-
 	if (what == PEERS_ADDR_VACANT)
-		(void)unreachable_add(
-		    &m->state.unreachable, name, addr, mesh_wall(m));
+		(void)unreachable_add(&routes->state->unreachable, name, addr,
+		    self_wall(routes->self));
 	else
-		unreachable_drop(&m->state.unreachable, addr);
+		unreachable_drop(&routes->state->unreachable, addr);
 	if (what == PEERS_ADDR_FREE)
 		(void)priv_vacant(addr, 0);
 }
 
 bool
-unreachable_forget(struct mesh *m, const char *name)
+unreachable_forget(struct routes *routes, const char *name)
 {
 	struct ipaddr addr;
 	bool known = false;
 
-	while (unreachable_take(&m->state.unreachable, name, &addr)) {
+	while (unreachable_take(&routes->state->unreachable, name, &addr)) {
 		(void)priv_vacant(&addr, 0);
 		known = true;
 	}
@@ -86,10 +86,10 @@ unreachable_forget(struct mesh *m, const char *name)
 }
 
 void
-unreachable_renew(const struct mesh *m, const struct peer_view *v)
+unreachable_renew(const struct routes *routes, const struct peer_view *v)
 {
 	if (v->decoded &&
 	    (v->why == PEER_NO_FAMILY || v->why == PEER_REFUSED ||
 		v->why == PEER_BAD_ENDPOINT || v->why == PEER_KEY_TAKEN))
-		(void)priv_vacant(&v->meta.overlay, m->conf->forget_after);
+		(void)priv_vacant(&v->meta.overlay, routes->conf->forget_after);
 }

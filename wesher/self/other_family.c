@@ -2,7 +2,7 @@
  * member can claim any address there, but not that of another member. */
 #include <stdlib.h>
 
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/self/self.h"
 
 static unsigned
 slot(const struct ipaddr *a)
@@ -11,41 +11,42 @@ slot(const struct ipaddr *a)
 }
 
 static const struct member *
-member_at(const struct mesh *m, const struct ipaddr *ip)
+member_at(const struct self *self, const struct ipaddr *ip)
 {
-	const struct ipport at = {.ip = *ip, .port = m->conf->cluster_port};
+	const struct ipport at = {.ip = *ip, .port = self->conf->cluster_port};
 
-	return member_find_addr(swim_members(m->swim), &at);
+	return member_find_addr(swim_members(self->swim), &at);
 }
 
 void
-other_family_to(struct mesh *m, struct ipport *to)
+other_family_to(struct self *self, struct ipport *to)
 {
 	const struct member *mb;
 	struct meta meta;
 	unsigned i;
 
-	if (m->swim == NULL || host_addr_reaches(m, &to->ip) ||
-	    (mb = member_find_addr(swim_members(m->swim), to)) == NULL ||
+	if (self->swim == NULL || self_reaches(self, &to->ip) ||
+	    (mb = member_find_addr(swim_members(self->swim), to)) == NULL ||
 	    meta_decode(member_meta(mb), mb->metalen, &meta) == -1 ||
-	    meta.other.len == 0 || !host_addr_reaches(m, &meta.other) ||
-	    member_at(m, &meta.other) != NULL)
+	    meta.other.len == 0 || !self_reaches(self, &meta.other) ||
+	    member_at(self, &meta.other) != NULL)
 		return;
-	if (m->others == NULL &&
-	    (m->others = calloc(OTHERS, sizeof(*m->others))) == NULL)
+	if (self->others == NULL &&
+	    (self->others = calloc(OTHERS, sizeof(*self->others))) == NULL)
 		return;
 	i = slot(&meta.other);
-	m->others[i].other = meta.other;
-	m->others[i].announced = to->ip;
+	self->others[i].other = meta.other;
+	self->others[i].announced = to->ip;
 	to->ip = meta.other;
 }
 
 void
-other_family_from(const struct mesh *m, struct ipport *from)
+other_family_from(const struct self *self, struct ipport *from)
 {
 	unsigned i = slot(&from->ip);
 
-	if (m->others != NULL && ipaddr_eq(&m->others[i].other, &from->ip) &&
-	    member_at(m, &from->ip) == NULL)
-		from->ip = m->others[i].announced;
+	if (self->others != NULL &&
+	    ipaddr_eq(&self->others[i].other, &from->ip) &&
+	    member_at(self, &from->ip) == NULL)
+		from->ip = self->others[i].announced;
 }

@@ -9,7 +9,7 @@
  * membership knows only the announced address: what goes to it or comes from
  * the other one is translated here.
  */
-struct mesh;
+struct self;
 
 #define OTHERS 256
 
@@ -19,8 +19,8 @@ struct other_family {
 };
 
 /* Where packets to this announced address go. */
-void other_family_to(struct mesh *m, struct ipport *to);
+void other_family_to(struct self *self, struct ipport *to);
 /* The announced address of a member that has sent from its other one. */
-void other_family_from(const struct mesh *m, struct ipport *from);
+void other_family_from(const struct self *self, struct ipport *from);
 
 #endif

@@ -1,48 +1,48 @@
 /* The address that gossip really takes in place of the announced one, and back. */
-#include "wesher/mesh/mesh_int.h"
+#include "wesher/self/self.h"
 
 void
-tunnel_addr_to(struct mesh *m, struct ipport *to)
+tunnel_addr_to(struct self *self, struct ipport *to)
 {
 	const struct member *mb = NULL;
 	const struct ipaddr *in = NULL;
 
-	if (m->swim != NULL && m->addr.inside)
-		mb = member_find_addr(swim_members(m->swim), to);
+	if (self->swim != NULL && self->behind_nat)
+		mb = member_find_addr(swim_members(self->swim), to);
 	if (mb != NULL && !mb->is_self && !mb->inside)
 		in = peers_gossip_addr(mb);
 	if (in != NULL)
 		to->ip = *in;
 	else
-		other_family_to(m, to);
+		other_family_to(self, to);
 }
 
 void
-tunnel_addr_from(const struct mesh *m, struct ipport *from)
+tunnel_addr_from(const struct self *self, struct ipport *from)
 {
 	const struct member *mb = NULL;
 
-	if (m->addr.inside && ipnet_contains(&m->conf->overlay, &from->ip))
-		mb = peers_owner(m->peers, &from->ip);
+	if (self->behind_nat && ipnet_contains(&self->conf->overlay, &from->ip))
+		mb = peers_owner(self->peers, &from->ip);
 	if (mb != NULL)
 		member_ipport(mb, from);
 	else
-		other_family_from(m, from);
+		other_family_from(self, from);
 }
 
 const struct member *
-tunnel_addr_member(const struct mesh *m, const struct ipport *a)
+tunnel_addr_member(const struct self *self, const struct ipport *a)
 {
 	const struct member *mb;
 	struct ipport at = *a;
 
-	if (m->swim == NULL)
+	if (self->swim == NULL)
 		return NULL;
-	if ((mb = peers_owner(m->peers, &a->ip)) != NULL)
+	if ((mb = peers_owner(self->peers, &a->ip)) != NULL)
 		return mb;
 	/* The real address of a member may lie in the overlay network too. An
 	 * inside member has only its tunnel. */
-	tunnel_addr_from(m, &at);
-	mb = member_find_addr(swim_members(m->swim), &at);
+	tunnel_addr_from(self, &at);
+	mb = member_find_addr(swim_members(self->swim), &at);
 	return mb != NULL && mb->inside ? NULL : mb;
 }

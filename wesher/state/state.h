@@ -7,10 +7,10 @@
 
 #include "common/addr.h"
 #include "common/conf.h"
+#include "wesher/state/expelled_list.h"
 #include "wesher/state/key_usage.h"
 #include "wesher/state/old_keys.h"
 #include "wesher/state/unreachable_list.h"
-#include "wesher/trust/expel.h"
 
 #define STATE_DIR  "/var/lib/wesher"
 #define STATE_FILE "state.json" /* in STATE_DIR/INTERFACE */

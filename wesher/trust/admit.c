@@ -12,43 +12,46 @@
 #include "common/base64.h"
 #include "common/log.h"
 #include "wesher/lib/event.h"
-#include "wesher/mesh/mesh_int.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/proto/message.h"
+#include "wesher/trust/trust.h"
 
 void
-admitted_use_seed(struct mesh *m, const uint8_t *seed)
+admit_use_seed(struct trust *trust, const uint8_t *seed)
 {
-	memcpy(m->state.signing_seed, seed, sizeof(m->state.signing_seed));
-	crypto_sign_seed_keypair(m->id.signing, m->signing_secret, seed);
+	memcpy(trust->state->signing_seed, seed,
+	    sizeof(trust->state->signing_seed));
+	crypto_sign_seed_keypair(
+	    trust->self->id.signing, trust->self->signing_secret, seed);
 }
 
 void
-admitted_init(struct mesh *m)
+admit_init(struct trust *trust)
 {
-	struct state *s = &m->state;
+	struct state *s = trust->state;
 
 	if (check_is_zero(s->signing_seed, sizeof(s->signing_seed))) {
 		s->admission.time = 0;
-		if (m->conf->admins.n == 0)
+		if (trust->conf->admins.n == 0)
 			return;
-		mesh_random_key(s->signing_seed, sizeof(s->signing_seed));
+		self_random_key(s->signing_seed, sizeof(s->signing_seed));
 	}
-	crypto_sign_seed_keypair(
-	    m->id.signing, m->signing_secret, s->signing_seed);
+	crypto_sign_seed_keypair(trust->self->id.signing,
+	    trust->self->signing_secret, s->signing_seed);
 }
 
 /* The clock orders announcements even after a state file was restored. */
 void
-admitted_sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
+admit_sign(
+    struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len)
 {
-	struct mesh *m = arg;
-	uint32_t serial = m->state.serial + 1;
+	uint32_t serial = trust->state->serial + 1;
 
-	if (mesh_wall(m) > serial)
-		serial = (uint32_t)mesh_wall(m);
-	if (announcement_sign(m->signing_secret, serial, at, meta, len))
-		m->state.serial = serial;
+	if (self_wall(trust->self) > serial)
+		serial = (uint32_t)self_wall(trust->self);
+	if (announcement_sign(
+		trust->self->signing_secret, serial, at, meta, len))
+		trust->state->serial = serial;
 }
 
 static uint64_t
@@ -61,12 +64,12 @@ rank(const uint8_t *meta, size_t len)
 }
 
 int
-admitted_order(void *arg, const struct member *mb, const struct slice *meta)
+admit_order(
+    struct trust *trust, const struct member *mb, const struct slice *meta)
 {
-	const struct mesh *m = arg;
 	uint64_t known, told;
 
-	if (m->conf->admission != ADMISSION_REQUIRE)
+	if (trust->conf->admission != ADMISSION_REQUIRE)
 		return 0; /* the numbers may be invented */
 	known = rank(member_meta(mb), mb->metalen);
 	told = rank(meta->p, meta->len);
@@ -76,95 +79,97 @@ admitted_order(void *arg, const struct member *mb, const struct slice *meta)
 }
 
 static bool
-is_signed(const struct mesh *m, const char *name, size_t namelen,
+is_signed(const struct trust *trust, const char *name, size_t namelen,
     const uint8_t *meta, size_t len)
 {
 	struct identity id;
 	struct meta x;
 
 	if (meta_decode(meta, len, &x) == -1 || !x.has_pubkey ||
-	    x.admission.time <= expelled_at(&m->state.expelled, name, namelen))
+	    x.admission.time <=
+		expelled_at(&trust->state->expelled, name, namelen))
 		return false;
 	memcpy(id.wireguard, x.pubkey, WG_KEY_LEN);
 	memcpy(id.signing, x.signing_key, SIGNING_KEY_LEN);
 	return admission_valid(
-	    &m->conf->admins, &x.admission, &id, name, namelen);
+	    &trust->conf->admins, &x.admission, &id, name, namelen);
 }
 
 void
-admitted_prune(struct mesh *m, const char *name)
+admit_prune_tunnels(struct trust *trust, const char *name)
 {
 	size_t i;
 
-	if (m->conf->admission != ADMISSION_REQUIRE || m->synced ||
-	    m->adopted.tunnels == 0)
+	if (trust->conf->admission != ADMISSION_REQUIRE ||
+	    trust->self->synced || trust->self->adopted.tunnels == 0)
 		return;
-	for (i = 0; i < m->state.nnodes; i++) {
-		const struct state_node *n = &m->state.nodes[i];
+	for (i = 0; i < trust->state->nnodes; i++) {
+		const struct state_node *n = &trust->state->nodes[i];
 
 		if ((name == NULL || strcmp(name, n->name) == 0) &&
 		    n->has_pubkey && n->failed == 0 &&
-		    peers_with_key(m->peers, n->pubkey) == NULL &&
+		    peers_with_key(trust->self->peers, n->pubkey) == NULL &&
 		    !is_signed(
-			m, n->name, strlen(n->name), n->meta, n->metalen))
+			trust, n->name, strlen(n->name), n->meta, n->metalen))
 			(void)priv_peer_del(n->pubkey);
 	}
 }
 
 bool
-admitted_member(const struct mesh *m, const struct member *mb)
+admit_is_signed(const struct trust *trust, const struct member *mb)
 {
-	return m->conf->admins.n == 0 || is_signed(m, mb->name, mb->namelen,
-					     member_meta(mb), mb->metalen);
+	return trust->conf->admins.n == 0 ||
+	       is_signed(
+		   trust, mb->name, mb->namelen, member_meta(mb), mb->metalen);
 }
 
 bool
-admitted_host(void *arg, const struct slice *name, const struct ipport *at,
-    const struct slice *meta)
+admit_announcement(struct trust *trust, const struct slice *name,
+    const struct ipport *at, const struct slice *meta)
 {
 	struct event_news news = {.kind = EVENT_REFUSED,
 	    .level = LOG_L_WARN,
 	    .why = "the administrator has not signed its name and WireGuard "
 		   "key"};
-	const struct mesh *m = arg;
 	char text[NAME_MAX_LEN + 1];
 
-	if (m->conf->admission == ADMISSION_OFF)
+	if (trust->conf->admission == ADMISSION_OFF)
 		return true;
 	if (is_signed(
-		m, (const char *)name->p, name->len, meta->p, meta->len)) {
+		trust, (const char *)name->p, name->len, meta->p, meta->len)) {
 		if (announcement_valid(at, meta->p, meta->len))
 			return true;
 		news.why = "it has not signed this announcement";
 	}
 	snprintf(text, sizeof(text), "%.*s", (int)name->len, name->p);
 	news.member = text;
-	if (m->conf->admission == ADMISSION_REQUIRE)
+	if (trust->conf->admission == ADMISSION_REQUIRE)
 		event_sayf(&news, "%s refused: %s", text, news.why);
 	else
 		log_warnx("%s is a member, although %s (--admission warn)"
 			  "\tevent=unadmitted member=%s",
 		    text, news.why, text);
-	return m->conf->admission == ADMISSION_WARN;
+	return trust->conf->admission == ADMISSION_WARN;
 }
 
 bool
-admitted_is_self(const struct mesh *m)
+admit_self_is_signed(const struct trust *trust)
 {
-	return m->conf->admins.n == 0 ||
-	       admission_valid(&m->conf->admins, &m->state.admission, &m->id,
-		   m->name, strlen(m->name));
+	return trust->conf->admins.n == 0 ||
+	       admission_valid(&trust->conf->admins, &trust->state->admission,
+		   &trust->self->id, trust->self->name,
+		   strlen(trust->self->name));
 }
 
 void
-admitted_self(const struct mesh *m)
+admit_warn_unadmitted(const struct trust *trust)
 {
-	if (!admitted_is_self(m) && !m->conf->invitation.is_set)
+	if (!admit_self_is_signed(trust) && !trust->conf->invitation.is_set)
 		log_warnx("this host is not admitted, so members with "
 			  "--admission require ignore it: pass the line of "
 			  "`wesher request` to `wesher admit`"
 			  "\tevent=unadmitted member=%s",
-		    m->name);
+		    trust->self->name);
 }
 
 const char *
@@ -191,48 +196,48 @@ read_own(const char *text, struct identity *id, struct admission *a)
 
 /* NULL, or why this host does not take that admission. */
 static const char *
-refuses(const struct mesh *m, const char *text, struct admission *a)
+refuses(const struct trust *trust, const char *text, struct admission *a)
 {
 	struct identity id;
 
 	if (!read_own(text, &id, a))
 		return "expected a line of `wesher admit`";
-	if (memcmp(&id, &m->id, sizeof(id)) != 0)
+	if (memcmp(&id, &trust->self->id, sizeof(id)) != 0)
 		return "this host has other keys: begin again with "
 		       "`wesher request`";
-	if (m->conf->admins.n > 0 && !admission_valid(&m->conf->admins, a, &id,
-					 m->name, strlen(m->name)))
+	if (trust->conf->admins.n > 0 &&
+	    !admission_valid(&trust->conf->admins, a, &id, trust->self->name,
+		strlen(trust->self->name)))
 		return "no key of --admin-key has signed it";
 	return NULL;
 }
 
 void
-admitted_take(struct mesh *m, int64_t now, const struct admission *a)
+admit_take(struct trust *trust, int64_t now, const struct admission *a)
 {
-	m->state.admission = *a;
-	save_now(m, now);
-	own_meta_announce(m, now);
-	swim_announce_all(m->swim, now);
+	trust->state->admission = *a;
+	self_save(trust->self, SAVE_NOW);
+	self_announce(trust->self);
+	swim_announce_all(trust->self->swim, now);
 	/* Those that it joined before have ignored it. */
-	seeds_again(m->seeds, now, swim_members(m->swim)->n < 2);
-	log_info("this host is admitted\tevent=admitted member=%s", m->name);
+	seeds_again(
+	    trust->join->seeds, now, swim_members(trust->self->swim)->n < 2);
+	log_info("this host is admitted\tevent=admitted member=%s",
+	    trust->self->name);
 }
 
 bool
-mesh_admitted(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len)
+admit_command(
+    struct trust *trust, int64_t now, const char *text, char *words, size_t len)
 {
-	const char *why = mesh_not_now(m);
+	const char *why;
 	struct admission a;
 
-	m->now = now;
-	if (why == NULL)
-		why = refuses(m, text, &a);
-	if (why != NULL) {
+	if ((why = refuses(trust, text, &a)) != NULL) {
 		strlcpy(words, why, len);
 		return false;
 	}
-	admitted_take(m, now, &a);
-	snprintf(words, len, "%s is admitted", m->name);
+	admit_take(trust, now, &a);
+	snprintf(words, len, "%s is admitted", trust->self->name);
 	return true;
 }

@@ -6,46 +6,29 @@
 #include <stdint.h>
 
 #include "common/admission.h"
-#include "common/addr.h"
 
 /*
- * Names that the administrator has expelled, with the signatures, in the state
- * file. Members pass them on to those that know others: wesher-protocol(7),
- * ADMISSION.
+ * Members pass the administrator's expulsions on to members whose list differs:
+ * wesher-protocol(7), ADMISSION. state/expelled_list.h has the list.
  */
-#define EXPELLED_MAX 1024
-
-struct expelled_host {
-	char *name; /* malloc'ed */
-	struct admission by;
-};
-
-struct expelled_hosts {
-	struct expelled_host *v;
-	size_t n;
-	int64_t since, tell_at; /* others know less since then; NEVER */
-};
-
-struct mesh;
+struct trust;
 struct member;
 
-void expelled_free(struct expelled_hosts *x);
-/* Add one. 1; 0: it was there; -1: no room or memory. */
-int expelled_put(
-    struct expelled_hosts *x, const char *name, const struct admission *by);
-/* When that name was expelled; 0: never. */
-uint32_t
-expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
-/* A number for all of them together; 0: there are none. */
-uint32_t expelled_sum(const struct expelled_hosts *x);
+struct expel {
+	int64_t since; /* a member's list has differed since then */
+	int64_t tell_at; /* the next expulsions are sent then; or NEVER */
+};
 
-void expelled_start(struct mesh *m);
-/* False: this is no such message. */
-bool expelled_packet(struct mesh *m, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len);
-void expelled_members_changed(struct mesh *m, int64_t now);
-void expelled_tick(struct mesh *m, int64_t now);
-/* Tell this member some, if it announces other expulsions. */
-void expelled_tell(struct mesh *m, const struct member *mb);
+void expel_start(struct trust *trust);
+/* An expulsion has arrived. Only its signature counts, whoever sent it. */
+void expel_recv(struct trust *trust, int64_t now, const char *name,
+    const struct admission *by);
+void expel_members_changed(struct trust *trust, int64_t now);
+void expel_tick(struct trust *trust, int64_t now);
+/* Send some expulsions to this member if its list differs. */
+void expel_send_missing(struct trust *trust, const struct member *mb);
+/* As mesh_expel(). */
+bool expel_command(struct trust *trust, int64_t now, const char *text,
+    char *words, size_t len);
 
 #endif

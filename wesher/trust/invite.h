@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 #include "common/addr.h"
-#include "common/check.h"
 #include "common/conf.h"
+#include "wesher/proto/trust_message.h"
 
 /*
  * A new host asks the member that invited it for its admission, and proves that by
@@ -18,24 +18,27 @@
 #define INVITED_MAX 8 /* hosts that ask at a time */
 
 struct invited_host {
-	char name[NAME_MAX_LEN + 1]; /* "": free */
-	struct identity id;
-	uint8_t mac[INVITED_MAC];
+	struct invite_request request; /* the name of a free entry is "" */
 	struct admission admission; /* time 0: not yet */
 	struct ipport at;
 };
 
-struct invited {
+struct invite {
 	int64_t ask_at; /* NEVER: this host needs nothing */
 	struct invited_host host[INVITED_MAX]; /* the newest first */
 };
 
-struct mesh;
-void invited_start(struct mesh *m, int64_t now);
-void invited_tick(struct mesh *m, int64_t now);
-/* False: this is no such message. */
-bool invited_packet(struct mesh *m, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len);
+struct trust;
+void invite_start(struct trust *trust, int64_t now);
+void invite_tick(struct trust *trust, int64_t now);
+void invite_recv_request(struct trust *trust, const struct ipport *from,
+    const struct invite_request *r);
+void
+invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a);
+/* As mesh_invited() and mesh_invite(). */
+char *invite_requests_json(const struct trust *trust);
+bool
+invite_command(struct trust *trust, const char *text, char *words, size_t len);
 
 /* The public key of the invitation's seed. */
 void invited_signing_key(

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "common/addr.h"
+#include "wesher/proto/key_message.h"
 #include "wesher/proto/node_meta.h"
 #include "wesher/swim/member.h"
 
@@ -13,9 +14,9 @@
  * Members replace the cluster key while they run: wesher-protocol(7), CLUSTER
  * KEYS. Each uses the newest key that the receiver has.
  */
-struct mesh;
+struct trust;
 
-struct rotation {
+struct key_rotation {
 	unsigned lacking; /* living members without the key in use */
 	int64_t since; /* they are told since then */
 	int64_t tell_at; /* NEVER: all have it */
@@ -27,24 +28,29 @@ struct rotation {
 	int64_t expelled_at; /* then the key is replaced; NEVER */
 };
 
-void rotation_init(struct rotation *r);
-/* False: this is no message about keys. */
-bool rotation_packet(struct mesh *m, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len);
-void rotation_members_changed(struct mesh *m, int64_t now);
+void key_rotation_init(struct key_rotation *r);
+/* A new cluster key has arrived, as it is or in a box that key_box_sender() took. */
+void key_rotation_recv(struct trust *trust, int64_t now,
+    const struct ipport *from, const struct key_message *k);
+void key_rotation_recv_box(struct trust *trust, int64_t now,
+    const struct slice *sender, const uint8_t *box);
+/* As mesh_rotate(). */
+uint32_t key_rotation_command(
+    struct trust *trust, int64_t now, bool at_once, char *words, size_t len);
+void key_rotation_members_changed(struct trust *trust, int64_t now);
 /* The state was written. */
-void rotation_saved(struct mesh *m);
-void rotation_tick(struct mesh *m, int64_t now);
-int64_t rotation_deadline(const struct mesh *m);
+void key_rotation_saved(struct trust *trust);
+void key_rotation_tick(struct trust *trust, int64_t now);
+int64_t key_rotation_deadline(const struct trust *trust);
 /* Stop accepting the former keys whose time is over. */
-void rotation_expire(struct mesh *m);
+void key_rotation_expire(struct trust *trust);
 
 /* A member was expelled: replace the key when others know that. */
-void rotation_expelled(struct mesh *m, int64_t now);
+void key_rotation_expelled(struct trust *trust, int64_t now);
 
 /* What this host announces about its keys. */
-void rotation_meta(const struct mesh *m, struct meta *meta);
+void key_rotation_meta(const struct trust *trust, struct meta *meta);
 /* Has this member not got the key in use? */
-bool rotation_lacks(const struct mesh *m, const struct member *mb);
+bool key_rotation_lacks(const struct trust *trust, const struct member *mb);
 
 #endif

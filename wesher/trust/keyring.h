@@ -5,9 +5,9 @@
 #include "wesher/swim/member.h"
 
 /* Which cluster key seals a message: wesher-protocol(7), CLUSTER KEYS. */
-struct mesh;
+struct trust;
 
-struct key_choice {
+struct keyring {
 	/* Who sent the last message, and the key that sealed it. */
 	struct ipport asker;
 	uint32_t asked_with;
@@ -17,17 +17,19 @@ struct key_choice {
 };
 
 /* This host's keys by name, the one in use first. */
-uint32_t key_choice_id(const struct mesh *m, unsigned i);
+uint32_t keyring_id(const struct trust *trust, unsigned i);
 /* What a member announces about its keys. False: nothing, because it runs Go
  * wesher or an older release. */
-bool key_choice_read(const struct member *mb, struct meta *meta);
-bool key_choice_has(const struct meta *meta, uint32_t id);
+bool keyring_read_meta(const struct member *mb, struct meta *meta);
+bool keyring_meta_has(const struct meta *meta, uint32_t id);
 
 /* A message has come from there. */
-void key_choice_heard(struct mesh *m, const struct ipport *from);
+void keyring_heard(struct trust *trust, const struct ipport *from);
 /* The callback confides of struct swim_ops. */
-bool key_choice_confides(void *arg, const struct ipport *to);
+bool keyring_may_list_members(struct trust *trust, const struct ipport *to);
 /* A stream that this host opened was answered, or has failed. */
-void key_choice_stream_done(struct mesh *m, bool ok);
+void keyring_stream_done(struct trust *trust, bool ok);
+/* As mesh_key_for(). */
+uint32_t keyring_key_for(const struct trust *trust, const struct ipport *to);
 
 #endif

@@ -63,7 +63,8 @@ test_keeps_the_listed_address(void **state)
 	assert_announced(SECOND);
 	run_for(10 * US_PER_S, true);
 	assert_int_equal(w.leaves[2], 0);
-	assert_true(ipaddr_eq(&w.mesh->state.kept, &w.mesh->addr.announced));
+	assert_true(
+	    ipaddr_eq(&w.mesh->state.kept, &w.mesh->addrs.underlay.announced));
 }
 
 static void
@@ -125,9 +126,10 @@ test_never_keeps_a_bridge(void **state)
 	(void)state;
 	saved_two();
 	start(UPLINK, "");
-	assert_false(kept_addr_asks(w.mesh));
-	kept_addr_answer(w.mesh, &(struct swim_join_result){.members = 2,
-				     .self_at = at(BRIDGE, 7946)});
+	assert_false(kept_addr_asks(&w.mesh->addrs));
+	kept_addr_answer(
+	    &w.mesh->addrs, &(struct swim_join_result){
+				.members = 2, .self_at = at(BRIDGE, 7946)});
 	run_for(3 * US_PER_S, true);
 	assert_announced(UPLINK);
 }

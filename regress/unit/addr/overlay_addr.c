@@ -879,10 +879,10 @@ test_repeat_is_refused(void **state)
 {
 	(void)state;
 	looked(NULL, 0);
-	overlay_addr_repeat(w.mesh, w.now);
+	overlay_addr_repeat(&w.mesh->addrs, w.now);
 	answer(EXDEV);
 	assert_attempt(0);
-	assert_false(w.mesh->conflict.full);
+	assert_false(w.mesh->addrs.conflict.full);
 }
 
 /* Only hosts with --allow-static accept others' static addresses. */

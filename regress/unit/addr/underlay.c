@@ -191,7 +191,7 @@ test_a_lost_address_is_not_that_of_a_router(void **state)
 	net("192.168.0.1", "fd00::1");
 	reach("fd00::1");
 	net("192.168.0.1", "");
-	assert_int_equal(host_addr_outer(w.mesh)->len, 4);
+	assert_int_equal(underlay_reachable_addr(&w.mesh->addrs)->len, 4);
 }
 
 static void

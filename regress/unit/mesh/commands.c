@@ -263,7 +263,7 @@ test_join_confined(void **state)
 static json_t *
 graph(void)
 {
-	char *text = mesh_graph(w.mesh, w.now);
+	char *text = report_graph(w.mesh, w.now);
 	json_t *doc;
 
 	assert_non_null(text);
@@ -331,7 +331,7 @@ reported_by_all(size_t bytes)
 	mesh_view(w.mesh, &v);
 	memset(bits, 0xff, bytes);
 	for (i = 0; i < swim_members(v.swim)->n; i++)
-		graph_report(w.mesh, swim_members(v.swim)->list[i], bits);
+		member_view_store(w.mesh, swim_members(v.swim)->list[i], bits);
 	doc = graph();
 	assert_int_equal(json_array_size(json_object_get(doc, "members")), 255);
 	reports = json_object_get(doc, "reports");

@@ -121,7 +121,7 @@ hostile_11_logs(void **state)
 	assert_in_range(lines, 3, 128 + 32 + 4 * 60 + 10);
 	run_for(60 * US_PER_S, true);
 	assert_true(log_held() > 0);
-	text = mesh_status(w.mesh, w.now);
+	text = report_status(w.mesh, w.now);
 	assert_non_null(text);
 	free(text);
 }

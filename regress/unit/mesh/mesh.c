@@ -1076,7 +1076,7 @@ test_status(void **state)
 	(void)state;
 	strlcpy(w.conf.interface, "wg\xff", sizeof(w.conf.interface));
 	begin();
-	text = mesh_status(w.mesh, w.now);
+	text = report_status(w.mesh, w.now);
 	assert_non_null(text);
 	free(text);
 	mesh_free(w.mesh);
@@ -1085,7 +1085,7 @@ test_status(void **state)
 	alive(&two[0]);
 	alive(&odd);
 	answer(0);
-	text = mesh_status(w.mesh, w.now);
+	text = report_status(w.mesh, w.now);
 	assert_non_null(text);
 	doc = json_loads(text, 0, NULL);
 	free(text);
@@ -1108,7 +1108,7 @@ test_status(void **state)
 static char *
 table_of_status(void)
 {
-	char *text = mesh_status(w.mesh, w.now), *table, err[256];
+	char *text = report_status(w.mesh, w.now), *table, err[256];
 	size_t len;
 	FILE *out = open_memstream(&table, &len);
 
@@ -1149,7 +1149,7 @@ test_status_table(void **state)
 static json_t *
 status_doc(void)
 {
-	char *text = mesh_status(w.mesh, w.now);
+	char *text = report_status(w.mesh, w.now);
 	json_t *doc = json_loads(text, 0, NULL);
 
 	free(text);
@@ -1224,7 +1224,7 @@ test_status_of_the_sandbox(void **state)
 	up(0);
 	alive(&two[0]);
 	answer(0);
-	text = mesh_status(w.mesh, w.now);
+	text = report_status(w.mesh, w.now);
 	assert_non_null(text);
 	doc = json_loads(text, 0, NULL);
 	free(text);

@@ -187,7 +187,7 @@ test_an_inside_member_is_not_believed(void **state)
 	alive_inside(&in);
 	assert_true(member_named("node4")->inside);
 	w.hellos[from.ip.b[3]] = 0;
-	swim_announce_all(w.mesh->swim, w.now);
+	swim_announce_all(w.mesh->self.swim, w.now);
 	run_for(US_PER_S, true);
 	a.seqno = seqno = w.hellos[from.ip.b[3]];
 	assert_int_not_equal(seqno, 0);

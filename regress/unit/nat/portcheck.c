@@ -38,7 +38,7 @@ on_check_stream(
 {
 	struct msg_ping p;
 
-	if (!check_is_id(id)) {
+	if (self_stream_owner(id) != STREAM_PORTCHECK) {
 		on_stream(id, to, msg, len);
 		return;
 	}
@@ -92,10 +92,10 @@ up_with_two(void)
 	alive(&two[0]);
 	alive(&two[1]);
 	run_for(5 * US_PER_S, true);
-	w.mesh->ops.checked = on_checked;
-	w.mesh->ops.stream = on_check_stream;
-	w.mesh->ops.send = on_check_send;
-	w.mesh->ops.resolve = on_check_resolve;
+	w.mesh->self.ops.checked = on_checked;
+	w.mesh->self.ops.stream = on_check_stream;
+	w.mesh->self.ops.send = on_check_send;
+	w.mesh->self.ops.resolve = on_check_resolve;
 }
 
 static uint32_t
@@ -378,7 +378,7 @@ test_nat(void **state)
 	    "behind NAT, at 192.0.2.77: forward TCP and UDP 7946 and UDP "
 	    "51820");
 	is("udp", "self", "closed", "or leave it");
-	w.mesh->reach.fixed = true;
+	w.mesh->nat.detect.fixed = true;
 	ask_stranger();
 	answers_tcp(c.question, 0, 77);
 	run_for(4 * US_PER_S, true);
@@ -461,11 +461,13 @@ test_hostile_answers(void **state)
 static void
 test_reach_is_not_disturbed(void **state)
 {
-	struct reach before;
+	struct nat_detect before;
+	struct ipaddr observed;
 
 	(void)state;
 	up_with_two();
-	before = w.mesh->reach;
+	before = w.mesh->nat.detect;
+	observed = w.mesh->addrs.underlay.observed;
 	ask_stranger();
 	answers_tcp(c.question, 0, 77);
 	answers_udp(c.question, 0);
@@ -474,9 +476,13 @@ test_reach_is_not_disturbed(void **state)
 	mesh_failed(w.mesh, w.now, c.stream, "late");
 	run_for(US_PER_S, true);
 	assert_int_equal(c.results, 1);
-	assert_memory_equal(&w.mesh->reach, &before, sizeof(before));
-	w.mesh->reach.last_id = 0x1fffffff;
-	assert_false(check_is_id(reach_ask(w.mesh, w.now, &c.to)));
+	assert_memory_equal(&w.mesh->nat.detect, &before, sizeof(before));
+	assert_memory_equal(
+	    &w.mesh->addrs.underlay.observed, &observed, sizeof(observed));
+	w.mesh->self.streams = 0x1fffffff;
+	assert_int_equal(
+	    self_stream_owner(nat_detect_start(&w.mesh->nat, w.now, &c.to)),
+	    STREAM_NAT_DETECT);
 }
 
 static void

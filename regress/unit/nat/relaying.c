@@ -236,8 +236,8 @@ test_the_relay_process_ends(void **state)
 	assert_true(offers_to_relay());
 	mesh_relayed(w.mesh, w.now, &c);
 	assert_true(offers_to_relay());
-	assert_int_equal(w.mesh->relaying.bytes, 5);
-	assert_int_equal(w.mesh->relaying.refused, 2);
+	assert_int_equal(w.mesh->nat.relaying.bytes, 5);
+	assert_int_equal(w.mesh->nat.relaying.refused, 2);
 	mesh_relayed(w.mesh, w.now, NULL);
 	assert_false(offers_to_relay());
 	assert_int_equal(asks(0, 5), NONE);
@@ -301,8 +301,8 @@ relay_between(const uint8_t own[WG_KEY_LEN], const uint8_t its[WG_KEY_LEN],
 	to->name = (char *)(to + 1);
 	to->metalen = (uint16_t)meta_with(
 	    "x", its, SEES, (uint8_t *)to->name + 1);
-	memcpy(w.mesh->id.wireguard, own, WG_KEY_LEN);
-	relay_ask(w.mesh, to, refused);
+	memcpy(w.mesh->self.id.wireguard, own, WG_KEY_LEN);
+	relay_client_request(&w.mesh->nat, to, refused);
 	free(to);
 	if (w.nusers == n)
 		return 0;
@@ -363,7 +363,7 @@ be_apart(void)
 	w.caps[3] = SEES | META_RELAYS;
 	w.caps[4] = SEES;
 	alive(&(struct node){"node3", 3, 1, 9, MSG_S_ALIVE});
-	w.mesh->sight.outer.at = at("198.51.100.1", 40001);
+	w.mesh->nat.mapping.outer.at = at("198.51.100.1", 40001);
 	w.outer[4].at = at("203.0.113.4", 40004);
 	alive_inside(&ends[0]);
 	while (w.nusers == 0 && w.now < 1100 * US_PER_S)
@@ -441,7 +441,7 @@ test_relays_that_are_too_far(void **state)
 	add_relays(&seed);
 	to = member_named("node4");
 	for (i = 9; i-- > 0;) {
-		relay_ask(w.mesh, to, i);
+		relay_client_request(&w.mesh->nat, to, i);
 		relay = w.user.to;
 		(void)mesh_packet(
 		    w.mesh, w.now, &relay, b, message(b, 'y', 4, 7001));

@@ -97,7 +97,7 @@ take_page(void)
 
 	free(page);
 	nfamilies = 0;
-	page = mesh_metrics(w.mesh, &len);
+	page = report_metrics(w.mesh, &len);
 	assert_non_null(page);
 	assert_int_equal(strlen(page), len);
 	utf8 = json_string(page); /* jansson accepts valid UTF-8 only */

@@ -28,6 +28,7 @@
 #include "wesher/gossip/sandbox.h"
 #include "wesher/lib/random.h"
 #include "wesher/mesh/mesh.h"
+#include "wesher/report/report.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/net/udp.h"
 #include "wesher/proto/announcement.h"
@@ -368,7 +369,22 @@ on_net(void)
 	return &w.counters;
 }
 
-static struct mesh_ops ops = {
+/* Tests of the cluster keys replace these two. */
+static inline void
+ignore_keys(const struct state *s)
+{
+	(void)s;
+}
+
+static inline uint32_t
+opened_by_unknown(void)
+{
+	return 0;
+}
+
+static struct self_ops ops = {
+    .use_keys = ignore_keys,
+    .opened_by = opened_by_unknown,
     .send = on_send,
     .call = on_call,
     .relay = on_relay,

@@ -136,11 +136,11 @@ test_without_tunnel(void **state)
 	join_answer(two, 2);
 	run_for(2 * US_PER_S, true);
 	v.meta.overlay = addr_of("node9");
-	unreachable_renew(w.mesh, &v);
+	unreachable_renew(&w.mesh->routes, &v);
 	assert_int_equal(told("node9"), 3 * DAY);
 	v.meta.overlay = addr_of("node8");
 	v.why = PEER_NOT_DERIVED;
-	unreachable_renew(w.mesh, &v);
+	unreachable_renew(&w.mesh->routes, &v);
 	assert_int_equal(told("node8"), -1);
 
 	leaves(&two[0]);

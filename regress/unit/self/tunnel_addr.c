@@ -64,7 +64,7 @@ test_not_to_a_bound_member(void **state)
 static bool
 comes_from(struct ipport from, const struct ipport *announced)
 {
-	tunnel_addr_from(w.mesh, &from);
+	tunnel_addr_from(&w.mesh->self, &from);
 	return ipport_cmp(&from, announced) == 0;
 }
 
@@ -82,7 +82,7 @@ test_whose_packet_it_is(void **state)
 	assert_true(comes_from(from, &announced));
 	assert_true(comes_from(free, &free));
 	assert_true(comes_from(announced, &announced));
-	w.mesh->addr.inside = false;
+	w.mesh->self.behind_nat = false;
 	assert_true(comes_from(from, &from));
 }
 
@@ -98,8 +98,8 @@ test_real_address_in_the_overlay(void **state)
 	assert_int_equal(ipnet_parse("192.0.0.0/8", &w.conf.overlay), 0);
 	assert_non_null(member_named("node2"));
 	assert_ptr_equal(
-	    tunnel_addr_member(w.mesh, &real), member_named("node2"));
-	assert_null(tunnel_addr_member(w.mesh, &stranger));
+	    tunnel_addr_member(&w.mesh->self, &real), member_named("node2"));
+	assert_null(tunnel_addr_member(&w.mesh->self, &stranger));
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

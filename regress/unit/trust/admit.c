@@ -162,7 +162,7 @@ status_shows_who_is_admitted(void **state)
 	sodium_bin2base64(key, sizeof(key), id.wireguard, WG_KEY_LEN, BASE64);
 	snprintf(want, sizeof(want),
 	    "\"pubkey\":\"%s\",\"admitted\":true,\"behind_nat\":false", key);
-	status = mesh_status(w.mesh, w.now);
+	status = report_status(w.mesh, w.now);
 	assert_non_null(strstr(status, want));
 	assert_non_null(strstr(strstr(status, "node3"), "\"admitted\":false"));
 	free(status);
@@ -173,7 +173,7 @@ static bool
 has_identity(const struct identity *id)
 {
 	char text[BASE64_SIZE(sizeof(*id))];
-	char *status = mesh_status(w.mesh, w.now);
+	char *status = report_status(w.mesh, w.now);
 	bool found;
 
 	sodium_bin2base64(

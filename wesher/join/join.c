@@ -1,0 +1,233 @@
+/*
+ * The entry points of join/, in the gossip process. It connects the lists of hosts
+ * to try (seeds.c, failed_members.c) with the joins of swim/ and their results.
+ */
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/join/join.h"
+
+#define SAVED_MEMBERS_DELAY (5 * US_PER_S) /* after the hosts of --join */
+#define ANNOUNCE_TIMEOUT    (2 * US_PER_S) /* for wesher-priv's answers */
+
+static void
+on_resolve(void *arg, unsigned target, const char *name)
+{
+	struct join *join = arg;
+
+	join->self->ops.resolve(target, name);
+}
+
+static uint32_t
+on_attempt(void *arg, const struct ipport *to)
+{
+	struct join *join = arg;
+	char buf[IPPORT_STRLEN];
+
+	if (join->self->leaving)
+		return 0;
+	log_debug("joining through %s", ipport_str(to, buf));
+	if (kept_addr_asks(join->addrs))
+		return swim_join(
+		    join->self->swim, join->self->now, to, SWIM_JOIN_QUERY);
+	return join_attempt_start(join, join->self->now, to);
+}
+
+static bool
+on_known(void *arg, const struct ipport *to)
+{
+	return reconnect_known(arg, to);
+}
+
+static unsigned
+on_living(void *arg)
+{
+	const struct join *join = arg;
+
+	return swim_living(join->self->swim);
+}
+
+static const struct seeds_ops seeds_ops = {
+    .resolve = on_resolve,
+    .attempt = on_attempt,
+    .known = on_known,
+    .living = on_living,
+    .random = self_random,
+};
+
+/* The last run had a different address. If a saved member had the present one,
+ * the two hosts may have swapped. */
+static void
+check_renumbered(struct join *join, int64_t now)
+{
+	const struct ipport was = {
+	    join->state->announced, join->conf->cluster_port};
+	size_t i;
+
+	if (was.ip.len == 0 ||
+	    ipaddr_eq(&was.ip, &join->addrs->underlay.announced))
+		return;
+	join->addrs->underlay.renumbered =
+	    join->self->adopted.tunnels > 0 &&
+	    !local_addr_is_own(&join->addrs->underlay.net, &was.ip);
+	for (i = 0; i < join->state->nnodes; i++)
+		if (ipaddr_eq(&join->state->nodes[i].addr.ip,
+			&join->addrs->underlay.announced))
+			(void)seeds_add_addr(join->seeds, &was, now);
+}
+
+static void
+add_seeds(struct join *join, int64_t now)
+{
+	size_t i, n;
+
+	for (i = 0; i < join->conf->njoin; i++)
+		if (seeds_add(join->seeds, join->conf->join[i], now) == -1)
+			log_warnx("--join %s: neither a name nor an address",
+			    join->conf->join[i]);
+	if (join->conf->njoin > 0) {
+		/* Perhaps none of these answers. */
+		(void)reconnect_saved(join, now + SAVED_MEMBERS_DELAY);
+		return;
+	}
+	n = reconnect_saved(join, now);
+	if (n == 0) {
+		/* After a crash before the first save only the tunnels know. */
+		n = join->self->adopted.nends;
+		for (i = 0; i < n; i++)
+			(void)seeds_add_addr(join->seeds,
+			    &(struct ipport){join->self->adopted.ends[i],
+				join->conf->cluster_port},
+			    now);
+	}
+	if (n > 0)
+		log_info("trying the %zu members of the last run\tevent=trying "
+			 "members=%zu",
+		    n, n);
+	else
+		log_info("no member is known: waiting for others to "
+			 "join\tevent=waiting");
+}
+
+static void
+joined(struct join *join, const struct swim_join_result *res, const char *at)
+{
+	log_info("joined through %s: %u members, %u of them new"
+		 "\tevent=met addr=%s members=%u new=%u",
+	    at, res->members, res->learned, at, res->members, res->learned);
+	if (!seeds_any(join->seeds))
+		name_conflict_forget(join, NULL);
+	join->self->met = join->joined = true;
+	join->self->announce_at = join->self->now + ANNOUNCE_TIMEOUT;
+	peers_mark(join->self->peers);
+}
+
+void
+join_done(struct join *join, const struct swim_join_result *res)
+{
+	const char *why = res->why != NULL ? res->why : "refused";
+	enum join_outcome how = JOIN_FAILED;
+	char at[IPPORT_STRLEN];
+	uint32_t id;
+	const bool was_asking = kept_addr_asks(join->addrs);
+
+	kept_addr_answer(join->addrs, res);
+	if (res->query && was_asking && !kept_addr_asks(join->addrs))
+		rejoin_schedule(join, join->self->now);
+	if (join_attempt_done(join, res, &id))
+		return;
+	ipport_str(&res->to, at);
+	if (res->only_self) {
+		log_debug("%s is this host", at);
+		how = JOIN_SELF;
+		why = "it is this host";
+	} else if (res->former) {
+		join->rejoin.stale = res->to;
+		rejoin_schedule(join, join->self->now + US_PER_S);
+	} else if (res->query) {
+		why = "it was only asked for this host's address";
+	} else if (res->refused_name) {
+		name_conflict_seen(join, NULL, &res->to, true);
+		why = "a member there has the name of this host";
+	} else if (res->ok) {
+		joined(join, res, at);
+		how = JOIN_REACHED;
+	}
+	if (!failed_tried(join->failed, id, how == JOIN_SELF))
+		seeds_tried(join->seeds, join->self->now, id, how, why);
+}
+
+void
+join_init(struct join *join, struct nat *nat)
+{
+	*join = (struct join){.self = nat->self,
+	    .conf = nat->conf,
+	    .state = nat->state,
+	    .addrs = nat->addrs,
+	    .nat = nat,
+	    .rejoin.at = NEVER};
+	join_attempts_init(&join->attempts);
+	reconnect_init(&join->reconnect);
+	name_conflicts_init(&join->name_conflicts);
+}
+
+void
+join_free(struct join *join)
+{
+	seeds_free(join->seeds);
+	failed_free(join->failed);
+	join_attempts_free(&join->attempts);
+}
+
+void
+join_start(struct join *join, int64_t now)
+{
+	if ((join->seeds = seeds_new(
+		 &seeds_ops, join, join->conf->cluster_port)) == NULL)
+		fatalx("cannot start the mesh: out of memory");
+	reconnect_start(join, now);
+	add_seeds(join, now);
+	check_renumbered(join, now);
+	overlay_probe_start(join->addrs, now, seeds_pending(join->seeds) > 0);
+}
+
+bool
+join_member_event(struct join *join, const struct swim_event *ev)
+{
+	if (ev->type == SWIM_EV_JOIN)
+		name_conflict_forget(join, ev->m);
+	return reconnect_event(join, ev) || ev->back;
+}
+
+void
+join_members_changed(struct join *join, int64_t now)
+{
+	key_conflict_members_changed(join, now);
+	reconnect_members_changed(join, now);
+}
+
+void
+join_hurry(struct join *join, int64_t now)
+{
+	seeds_hurry(join->seeds, now);
+	failed_hurry(join->failed, now);
+}
+
+void
+join_tick(struct join *join, int64_t now)
+{
+	if (join->self->leaving)
+		return;
+	rejoin_tick(join, now);
+	seeds_tick(join->seeds, now);
+	reconnect_tick(join, now);
+}
+
+int64_t
+join_deadline(const struct join *join)
+{
+	if (join->self->leaving)
+		return NEVER;
+	return earlier(join->rejoin.at,
+	    earlier(seeds_deadline(join->seeds), reconnect_deadline(join)));
+}

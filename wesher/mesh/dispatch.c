@@ -1,0 +1,231 @@
+/*
+ * Who handles what comes from the network, in the gossip process. Packets and
+ * streams are decrypted, but their sender may be hostile. proto/ parses wesher's own
+ * messages here, so that no subject reads their bytes. swim/ gets all the rest.
+ */
+#include <stdio.h>
+
+#include <sodium.h>
+
+#include "wesher/mesh/mesh_int.h"
+
+struct packet {
+	const struct ipport *from; /* its source address */
+	struct ipport sender; /* the address that its sender announces */
+	const uint8_t *b;
+	size_t len;
+};
+
+static bool
+recv_relay_message(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct relay_message r;
+
+	if (!relay_message_get(p->b, p->len, &r))
+		return false;
+	relaying_recv(&m->nat, now, &p->sender, &r);
+	return true;
+}
+
+static bool
+recv_cluster_key(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct key_message k;
+
+	if (!key_message_get(p->b, p->len, &k))
+		return false;
+	key_rotation_recv(&m->trust, now, p->from, &k);
+	sodium_memzero(&k, sizeof(k));
+	return true;
+}
+
+static bool
+recv_boxed_key(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct slice sender;
+
+	if (!key_box_sender(p->b, p->len, &sender))
+		return false;
+	key_rotation_recv_box(&m->trust, now, &sender, p->b);
+	return true;
+}
+
+static bool
+recv_expulsion(struct mesh *m, int64_t now, const struct packet *p)
+{
+	char name[NAME_MAX_LEN + 1];
+	struct admission by;
+
+	if (!expulsion_get(p->b, p->len, name, &by))
+		return false;
+	expel_recv(&m->trust, now, name, &by);
+	return true;
+}
+
+static bool
+recv_invite_request(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct invite_request r;
+
+	(void)now;
+	if (!invite_request_get(p->b, p->len, &r))
+		return false;
+	invite_recv_request(&m->trust, p->from, &r);
+	return true;
+}
+
+static bool
+recv_invite_reply(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct admission a;
+
+	if (!invite_reply_get(p->b, p->len, &a))
+		return false;
+	invite_recv_reply(&m->trust, now, &a);
+	return true;
+}
+
+/* A handler returns false if the message is malformed. */
+static const struct {
+	enum user_type type;
+	bool (*recv)(struct mesh *m, int64_t now, const struct packet *p);
+} handlers[] = {
+    {USER_RELAY_REQUEST, recv_relay_message},
+    {USER_RELAY_REPLY, recv_relay_message},
+    {USER_CLUSTER_KEY, recv_cluster_key},
+    {USER_BOXED_KEY, recv_boxed_key},
+    {USER_EXPULSION, recv_expulsion},
+    {USER_INVITE_REQUEST, recv_invite_request},
+    {USER_INVITE_REPLY, recv_invite_reply},
+};
+
+static int
+dispatch_packet(struct mesh *m, int64_t now, const struct packet *p)
+{
+	const enum user_type type = user_type(p->b, p->len);
+	size_t i;
+
+	for (i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++)
+		if (handlers[i].type == type && handlers[i].recv(m, now, p))
+			return 0;
+	return swim_packet(m->self.swim, now, &p->sender, p->b, p->len);
+}
+
+int
+mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
+    const uint8_t *plain, size_t len)
+{
+	struct packet p = {from, *from, plain, len};
+	int err = 0;
+
+	if (m->self.swim == NULL)
+		return 0;
+	m->self.now = now;
+	keyring_heard(&m->trust, from);
+	/* Dial-backs are acks of memberlist, and come while this host hides. */
+	portcheck_packet(&m->nat, plain, len);
+	if (!nat_detect_packet(&m->nat, now, plain, len)) {
+		if (overlay_probe_hides(&m->addrs, now))
+			return 0;
+		tunnel_addr_from(&m->self, &p.sender);
+		err = dispatch_packet(m, now, &p);
+	}
+	mesh_follow_up(m, now);
+	return err;
+}
+
+int
+mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
+    uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
+    size_t *replylen)
+{
+	struct ipport sender = *from;
+	int err = 0;
+
+	*reply = NULL;
+	*replylen = 0;
+	if (m->self.swim == NULL)
+		return 0;
+	m->self.now = now;
+	keyring_heard(&m->trust, from);
+	portcheck_request(&m->nat, now, type, body, len);
+	if (!nat_detect_request(
+		&m->nat, now, from, type, body, len, reply, replylen) &&
+	    !overlay_probe_hides(&m->addrs, now)) {
+		tunnel_addr_from(&m->self, &sender);
+		err = swim_stream_request(m->self.swim, now, &sender, type,
+		    body, len, reply, replylen);
+	}
+	mesh_follow_up(m, now);
+	return err;
+}
+
+/* A stream that this host opened has an answer, or has failed for the reason why. */
+static void
+stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
+    const uint8_t *body, size_t len, const char *why)
+{
+	enum reach_answer answer;
+
+	m->self.now = now;
+	keyring_stream_done(&m->trust, why == NULL);
+	switch (self_stream_owner(id)) {
+	case STREAM_SWIM:
+		if (why == NULL)
+			swim_stream_reply(
+			    m->self.swim, now, id, type, body, len);
+		else
+			swim_stream_failed(m->self.swim, now, id, why);
+		break;
+	case STREAM_NAT_DETECT:
+		answer = nat_detect_reply(&m->nat, now, id, body, len, why);
+		join_attempt_detected(&m->join, now, id, answer, why);
+		break;
+	case STREAM_PORTCHECK:
+		portcheck_reply(&m->nat, now, id, body, len, why);
+		break;
+	case STREAM_DIAL_BACK: /* only its arrival matters */
+		break;
+	}
+	mesh_follow_up(m, now);
+}
+
+void
+mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
+    const uint8_t *body, size_t len)
+{
+	stream_done(m, now, id, type, body, len, NULL);
+}
+
+void
+mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why)
+{
+	stream_done(m, now, id, 0, NULL, 0, why);
+}
+
+void
+mesh_resolved(struct mesh *m, int64_t now, unsigned target,
+    const struct ipaddr *addrs, size_t n, const char *why)
+{
+	struct ipaddr usable[64];
+	char words[160] = "";
+	size_t i, k = 0;
+
+	m->self.now = now;
+	if (m->self.leaving)
+		return;
+	for (i = 0; i < n && k < sizeof(usable) / sizeof(usable[0]); i++)
+		if (self_reaches(&m->self, &addrs[i]))
+			usable[k++] = addrs[i];
+	if (n > 0)
+		snprintf(words, sizeof(words),
+		    "it has only %s addresses, which this host cannot reach",
+		    addrs[0].len == 4 ? "IPv4" : "IPv6");
+	else
+		snprintf(words, sizeof(words), "cannot resolve the name: %s",
+		    why != NULL ? why : "no answer");
+	if (self_stream_owner(target) == STREAM_PORTCHECK)
+		portcheck_resolved(&m->nat, now, target, usable, k, words);
+	else
+		seeds_resolved(m->join.seeds, now, target, usable, k, words);
+}

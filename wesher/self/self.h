@@ -1,0 +1,117 @@
+#ifndef WESHER_SELF_SELF_H
+#define WESHER_SELF_SELF_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/check.h"
+#include "common/clock.h"
+#include "common/conf.h"
+#include "wesher/lib/random.h"
+#include "wesher/peers/peers.h"
+#include "wesher/proto/announcement.h"
+#include "wesher/self/other_family.h"
+#include "wesher/self/self_ops.h"
+#include "wesher/self/tunnel_addr.h"
+#include "wesher/self/tunnel_info.h"
+#include "wesher/swim/swim.h"
+
+/*
+ * What all subjects share: who this host is, what time it is, who the members are,
+ * and how a packet reaches one of them.
+ */
+
+enum save_when {
+	SAVE_NOW, /* before self_save() returns */
+	SAVE_NEXT_TICK,
+	SAVE_SOON /* after a delay that collects further changes */
+};
+
+/*
+ * The only calls from a subject up to mesh/. Metadata and saved state have parts of
+ * several subjects, so only mesh/ can put them together.
+ */
+struct self_hooks {
+	void (*announce)(void *arg);
+	void (*save)(void *arg, enum save_when when);
+	void *arg;
+};
+
+/* The tunnels of an earlier run that wesher-priv found. */
+struct adopted {
+	unsigned tunnels;
+	struct ipaddr ends[64]; /* other hosts' addresses, to join there */
+	unsigned nends;
+};
+
+struct self {
+	const struct conf *conf;
+	struct self_ops ops;
+	struct self_hooks hooks;
+	struct state *state;
+	struct swim *swim; /* NULL until the mesh starts, as is peers */
+	struct peers *peers;
+	int64_t now; /* the time of the call that is being handled */
+	int64_t started;
+
+	char name[NAME_MAX_LEN + 1];
+	struct identity id; /* the signing key is zeros without --admin-key */
+	uint8_t signing_secret[SIGNING_SECRET_LEN];
+	uint16_t wgport;
+	uint16_t wgport_asked; /* differs from wgport if that port is in use */
+	uint16_t link; /* see struct meta */
+	bool userspace; /* WireGuard is not the kernel's */
+	struct adopted adopted;
+	bool has4, has6; /* this host has had an address of that family */
+	bool behind_nat; /* members reach this host only through tunnels */
+
+	bool met; /* a member has answered or joined this host */
+	int64_t announce_at; /* a join announces this host by then; or NEVER */
+	bool synced; /* the unclaimed tunnels of an earlier run are removed */
+	bool members_changed; /* the subjects have yet to hear of it */
+	bool leaving;
+
+	struct other_family *others; /* NULL until one is needed */
+	uint32_t streams; /* the number of stream ids given out */
+};
+
+void self_init(struct self *self, const struct conf *conf,
+    const struct self_ops *ops, struct state *state,
+    const struct self_hooks *hooks);
+void self_free(struct self *self);
+
+/* This host's metadata have changed: tell the members. */
+void self_announce(struct self *self);
+/* The state has changed: write it. */
+void self_save(struct self *self, enum save_when when);
+
+/* Seconds and microseconds since 1970. */
+int64_t self_wall(const struct self *self);
+int64_t self_wall_us(const struct self *self);
+/* random_u32() in the form of a callback. It ignores arg. */
+uint32_t self_random(void *arg);
+/* Fill a key with random bytes; len is a multiple of 4. */
+void self_random_key(uint8_t *key, size_t len);
+/* When to resend what a member has lacked since that time. The interval grows. */
+int64_t self_resend_at(int64_t now, int64_t since);
+
+/* Can this host send to the address? Its sockets and its addresses decide. */
+bool self_reaches(const struct self *self, const struct ipaddr *ip);
+/* Does the sandbox allow a TCP connection to the address? */
+bool self_connects(const struct self *self, const struct ipport *to);
+/* Send a packet to the member that announces this address, by the path that works. */
+void self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
+    size_t len);
+
+/* The id of a stream or a name lookup says who gets the answer. */
+enum stream_owner {
+	STREAM_SWIM, /* swim/ and seeds.c make their own ids, below 2^31 */
+	STREAM_NAT_DETECT = 4,
+	STREAM_PORTCHECK,
+	STREAM_DIAL_BACK
+};
+uint32_t self_stream_id(struct self *self, enum stream_owner owner);
+enum stream_owner self_stream_owner(uint32_t id);
+
+#endif

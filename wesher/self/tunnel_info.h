@@ -1,0 +1,23 @@
+#ifndef WESHER_SELF_TUNNEL_INFO_H
+#define WESHER_SELF_TUNNEL_INFO_H
+
+#include <stdint.h>
+
+#include "wesher/peers/peers.h"
+#include "wesher/state/state.h"
+
+struct self;
+
+/* "direct", "lan", "relayed" or "none"; NULL: there is no tunnel. */
+const char *tunnel_path_name(const struct peer_view *v);
+/* The member that relays the tunnel, or NULL. */
+const struct member *
+tunnel_relay(const struct self *self, const struct peer_view *v);
+/* Seconds since the last handshake; -1: there was none. */
+int64_t
+tunnel_handshake_age(const struct self *self, const struct peer_view *v);
+/* Fill v and n for a member. Name and metadata in n point into the member. */
+void tunnel_to_node(const struct self *self, const struct member *mb,
+    struct peer_view *v, struct state_node *n);
+
+#endif
