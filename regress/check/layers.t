@@ -1,7 +1,7 @@
 #!/bin/sh
-# Each folder includes only what stands below it: regress/lib/layers.
+# Each folder includes and calls only what stands below it: regress/lib/layers.
 . "$(dirname "$0")/lib.sh"
-check "the sources keep to their layers" regress/lib/layers
+check "the sources keep to their layers" regress/lib/layers . "$O/obj"
 broken() { # FILE INCLUDE
 	rm -rf "$OUT/tree"
 	mkdir -p "$OUT/tree/common" "$OUT/tree/priv" "$OUT/tree/$(dirname "$1")"
@@ -21,4 +21,26 @@ check "nor priv/kernel/ the boundary" \
 check "nor another folder a private header" \
     broken wesher/mesh/save.c '"wesher/swim/swim_int.h"'
 check "nor swim/ libevent" broken wesher/swim/swim.c '<event2/event.h>'
+check "nor a subject a later one" \
+    broken wesher/addr/underlay.c '"wesher/nat/nat.h"'
+check "nor the gossip process the inside of the mesh" \
+    broken wesher/gossip/gossip.c '"wesher/mesh/mesh_int.h"'
+
+calls() { # CALLER CALLEE: a call without an include
+	rm -rf "$OUT/tree"
+	(
+		mkdir -p "$OUT/tree" && cd "$OUT/tree" &&
+		    mkdir -p common priv "wesher/$1" "wesher/$2" || exit 2
+		echo "void f(void); void g(void) { f(); }" >"wesher/$1/g.c"
+		echo "void f(void) {}" >"wesher/$2/f.c"
+		for c in wesher/*/*.c; do
+			cc -c -o "${c%c}o" "$c" || exit 2
+		done
+	) && regress/lib/layers "$OUT/tree" .
+}
+calls_upwards() {
+	calls join mesh | grep "g.c calls f of wesher/mesh/f.c"
+}
+check "mesh/ may call a subject" calls mesh join
+check "a subject may not call mesh/" calls_upwards
 done_testing
