@@ -32,7 +32,6 @@ living(const struct mesh *m, size_t *n)
 	unsigned i;
 
 	*n = 0;
-	member_table_prefetch(t);
 	for (i = 0; nodes != NULL && i < t->n; i++) {
 		if (t->list[i]->is_self || t->list[i]->state > MEMBER_SUSPECT)
 			continue;

@@ -10,8 +10,7 @@
 
 #include "wesher/swim/member.h"
 
-#define CACHE_LINE 64u
-#define HASH_MIN   16 /* chains of an empty table */
+#define HASH_MIN 16 /* chains of an empty table */
 
 _Static_assert(
     sizeof(((struct member_table *)0)->hashkey) == crypto_shorthash_KEYBYTES,
@@ -75,24 +74,6 @@ member_find_addr(const struct member_table *t, const struct ipport *a)
 		if (m->addr_hash == h && ipport_cmp(&m->at, a) == 0)
 			return m;
 	return NULL;
-}
-
-void
-member_table_prefetch(const struct member_table *t)
-{
-	const struct member *m;
-	unsigned i, at;
-
-	for (i = 0; i < t->n; i++) {
-		__builtin_prefetch(t->list[i]);
-		__builtin_prefetch(&t->list[i]->key);
-	}
-	for (i = 0; i < t->n; i++) {
-		m = t->list[i];
-		for (at = 0; at < m->namelen + m->metalen + CACHE_LINE;
-		     at += CACHE_LINE)
-			__builtin_prefetch(m->name + at);
-	}
 }
 
 size_t

@@ -81,9 +81,6 @@ member_find(const struct member_table *t, const char *name, size_t len);
 struct member *
 member_find_addr(const struct member_table *t, const struct ipport *a);
 
-/* Fetch all members into the cache: far quicker than a miss at each search. */
-void member_table_prefetch(const struct member_table *t);
-
 /* Its metadata, metalen bytes; NULL when there is none. */
 static inline const uint8_t *
 member_meta(const struct member *m)

@@ -106,8 +106,6 @@ put_members(struct swim *s, enum state_part part, uint8_t *buf, size_t cap,
 	size_t len = HEAD_ROOM;
 	ssize_t n;
 
-	if (part == STATE_ALL)
-		member_table_prefetch(&s->t);
 	for (i = 0; i <= s->t.n && len < PUSHPULL_MAX; i++) {
 		struct member *m = s->self;
 
@@ -252,8 +250,6 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 	mp_in_init(&in, body, len);
 	if (msg_get_pushpull(&in, &scan->head) == -1)
 		return -1;
-	if (scan->head.nodes > s->t.n / 4)
-		member_table_prefetch(&s->t);
 	for (i = 0; i < scan->head.nodes && msg_get_node(&in, &n) == 0; i++)
 		scan_node(s, &n, v, scan);
 	if (i < scan->head.nodes ||
