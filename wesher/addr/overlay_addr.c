@@ -167,7 +167,7 @@ changed(struct addrs *addrs, int64_t now)
 	log_info("the overlay address of this host changed to %s"
 		 "\tevent=address overlay=%s",
 	    ipaddr_str(&addrs->overlay.addr, buf), buf);
-	peers_set_self(addrs->self->peers, now, &addrs->overlay.addr);
+	peers_set_self_addr(addrs->self->peers, now, &addrs->overlay.addr);
 	underlay_announce(addrs, now);
 	underlay_update_filter(addrs);
 	self_announce(addrs->self);

@@ -184,7 +184,8 @@ overlay_conflict_new_member(
 	int64_t settle = addrs->conflict.settle_at;
 	struct overlay_claim c;
 
-	if (mb->has_ext && settle != NEVER && now >= settle + CLAIM_YOUNG &&
+	if (mb->has_ext && settle != NEVER &&
+	    now >= settle + CLAIM_CONTEST_WINDOW &&
 	    self_wall(addrs->self) - mb->incarnation >= HEAL / US_PER_S &&
 	    !is_rival(addrs, mb, &c))
 		overlay_conflict_healed(addrs, now);
@@ -221,7 +222,7 @@ static bool
 is_young(const struct overlay_conflict *c, int64_t now)
 {
 	return !c->settled && c->settle_at != NEVER &&
-	       now < c->claimed_at + CLAIM_YOUNG &&
+	       now < c->claimed_at + CLAIM_CONTEST_WINDOW &&
 	       now < c->settle_at + SETTLE && c->moves < MOVES_MAX;
 }
 

@@ -83,7 +83,7 @@ move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 		return;
 	log_info("now announced at %s, before at %s\tevent=announced addr=%s",
 	    ipaddr_str(to, is), ipaddr_str(&a->former, was), is);
-	peers_moved(addrs->self->peers, now, true);
+	peers_self_moved(addrs->self->peers, now, true);
 	underlay_announce(addrs, now);
 	/* An inside host has the address in its metadata only. */
 	if (addrs->self->behind_nat)
@@ -142,7 +142,7 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 		overlay_addr_repeat(addrs, now);
 		self_announce(addrs->self);
 	}
-	peers_set_inside(addrs->self->peers, now, behind_nat);
+	peers_set_behind_nat(addrs->self->peers, now, behind_nat);
 	ipaddr_str(&addrs->underlay.observed, buf);
 	if (behind_nat)
 		event_sayf(&ev,
@@ -191,7 +191,7 @@ stay(struct addrs *addrs, int64_t now, const struct priv_net *before)
 	if (addrs->self->swim == NULL)
 		return;
 	if (surely || address_gone(before, net))
-		peers_moved(
+		peers_self_moved(
 		    addrs->self->peers, now, surely || addrs->self->userspace);
 	if (addrs->underlay.offline)
 		addrs->underlay.reconnect = true;
@@ -355,7 +355,7 @@ underlay_follow_up(struct addrs *addrs, int64_t now)
 	    !peers_settled(addrs->self->peers))
 		return;
 	addrs->underlay.renumbered = false;
-	peers_moved(addrs->self->peers, now, true);
+	peers_self_moved(addrs->self->peers, now, true);
 }
 
 void

@@ -119,7 +119,7 @@ joined(struct join *join, const struct swim_join_result *res, const char *at)
 		name_conflict_forget(join, NULL);
 	join->self->met = join->joined = true;
 	join->self->announce_at = join->self->now + ANNOUNCE_TIMEOUT;
-	peers_mark(join->self->peers);
+	peers_mark_requests(join->self->peers);
 }
 
 void

@@ -77,6 +77,6 @@ key_conflict_result(struct join *join, int64_t now, const struct priv_result *r)
 		return;
 	}
 	memcpy(join->self->id.wireguard, r->key, WG_KEY_LEN);
-	peers_rekeyed(join->self->peers, now, r->key);
+	peers_set_self_key(join->self->peers, now, r->key);
 	self_announce(join->self);
 }

@@ -34,10 +34,10 @@ static enum peers_news
 news_of(const struct swim_event *ev)
 {
 	if (ev->joining)
-		return PEERS_JOINING;
+		return PEERS_JOIN_REPLY;
 	if (!ev->direct)
 		return PEERS_GOSSIP;
-	return ev->pushpull && ev->type != SWIM_EV_LEFT ? PEERS_ASKED
+	return ev->pushpull && ev->type != SWIM_EV_LEFT ? PEERS_JOIN_REQUEST
 							: PEERS_DIRECT;
 }
 
@@ -115,7 +115,7 @@ on_event(void *arg, const struct swim_event *ev)
 		overlay_conflict_news(&m->addrs, m->self.now, ev->m);
 		break;
 	case SWIM_EV_ANSWERED:
-		peers_answered(m->self.peers, m->self.now, ev->m);
+		peers_member_answered(m->self.peers, m->self.now, ev->m);
 		break;
 	case SWIM_EV_REAPED:
 		name_conflict_forget(&m->join, ev->m);

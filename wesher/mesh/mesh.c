@@ -119,7 +119,8 @@ mesh_follow_up(struct mesh *m, int64_t now)
 	join_attempts_follow_up(&m->join, now);
 	overlay_conflict_follow_up(&m->addrs, now);
 	if (m->self.announce_at != NEVER &&
-	    ((peers_reached(m->self.peers) && !m->addrs.overlay.moving) ||
+	    ((peers_marked_answered(m->self.peers) &&
+		 !m->addrs.overlay.moving) ||
 		now >= m->self.announce_at)) {
 		m->self.announce_at = NEVER;
 		swim_announce(m->self.swim, now);
@@ -213,7 +214,7 @@ mesh_watch(struct mesh *m, int64_t now, bool on)
 	m->self.now = now;
 	m->watched = on;
 	if (m->self.peers != NULL)
-		peers_watch(m->self.peers, now, on);
+		peers_watch_tunnels(m->self.peers, now, on);
 }
 
 bool

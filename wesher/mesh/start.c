@@ -156,7 +156,7 @@ add_owners(struct mesh *m, int64_t now)
 	struct saved_owner h;
 	size_t i;
 
-	peers_expect(m->self.peers, now, m->state.nnodes);
+	peers_reserve_owners(m->self.peers, now, m->state.nnodes);
 	for (i = 0; i < m->state.nnodes; i++, n++) {
 		seen = n->failed != 0 ? n->failed : m->state.saved;
 		if (n->since == 0 || n->overlay.len == 0 || !n->has_pubkey ||
@@ -166,7 +166,7 @@ add_owners(struct mesh *m, int64_t now)
 		h.namelen = strlen(n->name);
 		h.key = n->pubkey;
 		h.addr = &n->overlay;
-		peers_remember(m->self.peers, &h, n->since);
+		peers_restore_owner(m->self.peers, &h, n->since);
 	}
 }
 
@@ -186,7 +186,7 @@ start_peers(struct mesh *m)
 	    .hold_down = m->conf->hold_down * US_PER_S,
 	    .forget_after = m->conf->forget_after * US_PER_S};
 
-	pc.outer = &m->nat.mapping.outer;
+	pc.mapped = &m->nat.mapping.outer;
 	memcpy(pc.self_key, m->self.id.wireguard, WG_KEY_LEN);
 	return peers_new(&pc);
 }
@@ -244,7 +244,7 @@ mesh_up(struct mesh *m, int64_t now)
 	trust_start(&m->trust, now);
 	add_owners(m, now);
 	if (m->watched)
-		peers_watch(m->self.peers, now, true);
+		peers_watch_tunnels(m->self.peers, now, true);
 	log_start(m);
 	underlay_update_filter(&m->addrs);
 	m->sync_anyway = m->self.adopted.tunnels == 0;

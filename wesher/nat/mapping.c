@@ -13,8 +13,8 @@ mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf)
 	struct ipport end;
 
 	/* Behind the same router it sees another address than the rest. */
-	if (nat->self->behind_nat ||
-	    !peers_sight(nat->self->peers, nat->self->now, of, &end))
+	if (nat->self->behind_nat || !peers_observed_endpoint(nat->self->peers,
+					 nat->self->now, of, &end))
 		return 0;
 	return observed_endpoint_put(&end, buf);
 }

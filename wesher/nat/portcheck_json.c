@@ -146,7 +146,7 @@ tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h)
 	if (v.why != PEER_OK)
 		add(ports, "udp", port, "tunnel", "unknown", "no tunnel: %s",
 		    v.detail);
-	else if (age == -1 || age > PEER_SESSION)
+	else if (age == -1 || age > PEER_SESSION_LIFETIME)
 		add(ports, "udp", port, "tunnel", "closed",
 		    "no handshake: open UDP %u in the firewall of %s, and UDP "
 		    "%u in that of this host",

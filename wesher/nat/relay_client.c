@@ -80,11 +80,11 @@ relay_client_recv_reply(struct nat *nat, int64_t now, const struct member *by,
 
 	if (!pair_with(nat, to, &meta, pair))
 		return;
-	for (i = 0; i < PEERS_RELAYS && nearest(nat, pair, at) != by; i++)
+	for (i = 0; i < PEERS_RELAYS_MAX && nearest(nat, pair, at) != by; i++)
 		;
-	if (i == PEERS_RELAYS || !relays(by, &meta))
+	if (i == PEERS_RELAYS_MAX || !relays(by, &meta))
 		return; /* it was not asked */
 	if (!self_reaches(nat->self, &end.ip))
 		end.ip = meta.other;
-	peers_relayed(nat->self->peers, now, to, &end);
+	peers_relay_answered(nat->self->peers, now, to, &end);
 }

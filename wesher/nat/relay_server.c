@@ -59,8 +59,8 @@ see(struct nat *nat, int64_t now, const struct member *const ends[2],
 	struct ipport a, b;
 	bool swap;
 
-	if (!peers_sight(nat->self->peers, now, ends[0], &a) ||
-	    !peers_sight(nat->self->peers, now, ends[1], &b))
+	if (!peers_observed_endpoint(nat->self->peers, now, ends[0], &a) ||
+	    !peers_observed_endpoint(nat->self->peers, now, ends[1], &b))
 		return false;
 	swap = memcmp(a.ip.b, b.ip.b, sizeof(a.ip.b)) > 0;
 	ip[swap] = a.ip;

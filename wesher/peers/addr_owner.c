@@ -117,7 +117,7 @@ may_lose(const struct peers *ps, const struct peer *owner)
 {
 	if (owner->m == NULL || owner->hold.state == HOLD_ACTIVE)
 		return false;
-	return ps->now - owner->owner.claimed_at < CLAIM_YOUNG ||
+	return ps->now - owner->owner.claimed_at < CLAIM_CONTEST_WINDOW ||
 	       owner->owner.owned_at == ps->now;
 }
 
@@ -150,7 +150,7 @@ takes_addr(
 		return true;
 	if (!may_lose(ps, owner) || owned_earlier(owner, p))
 		return false;
-	if (later >= CLAIM_YOUNG || later <= -CLAIM_YOUNG)
+	if (later >= CLAIM_CONTEST_WINDOW || later <= -CLAIM_CONTEST_WINDOW)
 		return later < 0;
 	a = claim_of(p);
 	b = claim_of(owner);
@@ -229,7 +229,7 @@ addr_owner_decide(
 }
 
 void
-peers_expect(struct peers *ps, int64_t now, size_t n)
+peers_reserve_owners(struct peers *ps, int64_t now, size_t n)
 {
 	uint32_t key[4];
 	unsigned i;
@@ -242,7 +242,8 @@ peers_expect(struct peers *ps, int64_t now, size_t n)
 }
 
 void
-peers_remember(struct peers *ps, const struct saved_owner *o, int64_t since)
+peers_restore_owner(
+    struct peers *ps, const struct saved_owner *o, int64_t since)
 {
 	if (ps->saved != NULL)
 		saved_owners_add(ps->saved, o, since);

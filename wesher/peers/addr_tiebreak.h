@@ -11,7 +11,7 @@
  * An owner can lose its overlay address for this long after its claim arrived.
  * A member changes its own address only during that time.
  */
-#define CLAIM_YOUNG (30 * US_PER_S)
+#define CLAIM_CONTEST_WINDOW (30 * US_PER_S)
 
 /* A member's claim to an overlay address. */
 struct addr_claim {

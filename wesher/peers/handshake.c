@@ -148,7 +148,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 	if (news == PEERS_GOSSIP && keeps_endpoint(p))
 		return;
 	h->news = news;
-	if (news == PEERS_JOINING)
+	if (news == PEERS_JOIN_REPLY)
 		h->announced = true;
 	if (p->applied ? !keeps_session(p) : news != PEERS_DIRECT) {
 		handshake_restart(p, news);
@@ -197,7 +197,7 @@ initiate_behind_nat(struct peers *ps, struct peer *p)
 	}
 	if (!h->passive && p->handshake != 0) {
 		/* The member's ack carries this host's mapped endpoint. */
-		if (ps->cfg.outer->at.ip.len == 0 &&
+		if (ps->cfg.mapped->at.ip.len == 0 &&
 		    h->sent++ < ENDPOINT_QUERIES_MAX) {
 			ps->cfg.ops->announce(ps->cfg.arg, p->m);
 			h->at = ps->now + ENDPOINT_QUERY_INTERVAL;
@@ -212,12 +212,12 @@ initiate_behind_nat(struct peers *ps, struct peer *p)
 }
 
 void
-peers_answered(struct peers *ps, int64_t now, const struct member *m)
+peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 {
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (ps->cfg.inside && p != NULL && p->applied && p->hs.passive) {
+	if (ps->cfg.behind_nat && p != NULL && p->applied && p->hs.passive) {
 		p->hs.sent = 0;
 		peer_schedule(ps, p, &p->hs.at, now + ANNOUNCE_DELAY);
 	}
@@ -230,7 +230,7 @@ handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 		path_applied(ps, p);
 		return;
 	}
-	if (ps->cfg.inside && fresh) {
+	if (ps->cfg.behind_nat && fresh) {
 		if (p->hs.passive)
 			p->hs.sent = 0;
 		peer_schedule(ps, p, &p->hs.at,
@@ -287,7 +287,7 @@ handshake_stats_done(struct peers *ps)
 }
 
 void
-peers_moved(struct peers *ps, int64_t now, bool surely)
+peers_self_moved(struct peers *ps, int64_t now, bool surely)
 {
 	struct handshake *h;
 	struct peer *p;
@@ -418,7 +418,7 @@ run_next_step(struct peers *ps, struct peer *p)
 
 	if (!p->applied) {
 		h->at = NEVER;
-	} else if (ps->cfg.inside && !moved) {
+	} else if (ps->cfg.behind_nat && !moved) {
 		initiate_behind_nat(ps, p);
 	} else if (h->passive && !moved) {
 		on_passive_timeout(ps, p);

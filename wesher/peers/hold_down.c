@@ -85,7 +85,7 @@ is_rekeyed(const struct peers *ps, const struct peer *p, enum peers_news news)
 
 	return p->hold.state == HOLD_NONE && p->wanted && p->applied &&
 	       !p->have.is_go && p->handshake != 0 &&
-	       (news == PEERS_GOSSIP || news == PEERS_JOINING) &&
+	       (news == PEERS_GOSSIP || news == PEERS_JOIN_REPLY) &&
 	       peer_validate(&ps->cfg, p->m, &want) == PEER_PENDING &&
 	       memcmp(want.key, p->have.key, WG_KEY_LEN) != 0;
 }
@@ -102,7 +102,7 @@ may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
 	if (h->own_leave ||
 	    (tunnel_eq(&want, &p->have) && !tunnel_is_lost(&want, &p->have)))
 		return true;
-	if ((news == PEERS_DIRECT || news == PEERS_ASKED) &&
+	if ((news == PEERS_DIRECT || news == PEERS_JOIN_REQUEST) &&
 	    ipaddr_eq(&want.endpoint.ip, &p->have.endpoint.ip))
 		return true;
 	if (memcmp(want.key, p->have.key, WG_KEY_LEN) != 0 || !h->has_rx)
@@ -167,7 +167,7 @@ has_expired(const struct peers *ps, const struct peer *p)
 	return !h->left &&
 	       (p->handshake == 0 ||
 		   ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake >=
-		       PEER_SESSION);
+		       PEER_SESSION_LIFETIME);
 }
 
 /* Compare the received bytes with those of the last check. */

@@ -170,7 +170,7 @@ begin_anew(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 
 	/* Who is seen at another port by each member has to begin. */
-	t->yields = !peer_goes_first(ps, p) && ps->cfg.outer->at.port != 0;
+	t->yields = !peer_goes_first(ps, p) && ps->cfg.mapped->at.port != 0;
 	if (t->yields == (t->crossed++ == 0))
 		peer_reset(ps, p);
 	t->counted = ps->now + (t->crossed == 1 ? AGAIN : LOOK);
@@ -331,7 +331,7 @@ step(struct peers *ps, struct peer *p)
 }
 
 void
-peers_relayed(struct peers *ps, int64_t now, const struct member *m,
+peers_relay_answered(struct peers *ps, int64_t now, const struct member *m,
     const struct ipport *end)
 {
 	struct peer *p = m->udata;
@@ -344,7 +344,7 @@ peers_relayed(struct peers *ps, int64_t now, const struct member *m,
 	t = p->path;
 	t->asked = false;
 	if (end->port == 0) {
-		if (++t->refused < PEERS_RELAYS)
+		if (++t->refused < PEERS_RELAYS_MAX)
 			ask_relay(ps, p);
 		return;
 	}
@@ -374,7 +374,7 @@ is_adopted(const struct peers *ps, const struct peer *p)
 {
 	return p->path->state == PEERS_PATH_NONE && p->handshake != 0 &&
 	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <
-		   PEER_SESSION;
+		   PEER_SESSION_LIFETIME;
 }
 
 /* One of the two has another address: the path is lost unless it is heard. */
@@ -416,7 +416,7 @@ path_tick(struct peers *ps, struct peer *p)
 
 	if (t == NULL)
 		return;
-	if (!ps->cfg.inside || !p->wanted || !p->want.behind_nat ||
+	if (!ps->cfg.behind_nat || !p->wanted || !p->want.behind_nat ||
 	    p->m == NULL) {
 		t->state = PEERS_PATH_NONE;
 		t->tried.ip.len = t->used.ip.len = 0;

@@ -28,7 +28,7 @@ peers_gossip_addr(const struct member *m)
 }
 
 bool
-peers_sight(
+peers_observed_endpoint(
     struct peers *ps, int64_t now, const struct member *m, struct ipport *end)
 {
 	const struct peer *p = m->udata;
@@ -51,7 +51,7 @@ peers_with_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN])
 }
 
 const struct member *
-peers_owner(const struct peers *ps, const struct ipaddr *a)
+peers_with_addr(const struct peers *ps, const struct ipaddr *a)
 {
 	const struct peer *p = peer_by_addr(ps, a);
 
@@ -100,7 +100,7 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 		v->relay = p->path->relay;
 	}
 	v->lan = v->path == PEERS_PATH_DIRECT &&
-		 ipaddr_eq(&v->meta.outer.at.ip, &ps->cfg.outer->at.ip);
+		 ipaddr_eq(&v->meta.outer.at.ip, &ps->cfg.mapped->at.ip);
 	v->handshake = p->handshake;
 	v->rx = p->rx;
 	v->tx = p->tx;

@@ -74,7 +74,7 @@ send_set(struct peers *ps, struct peer *p)
 		m.flags |= PRIV_PEER_HOSTS;
 	if (p->want.behind_nat ? !path_sends(p) : p->hs.passive)
 		m.flags |= PRIV_PEER_PASSIVE;
-	if (ps->cfg.inside)
+	if (ps->cfg.behind_nat)
 		m.flags |= PRIV_PEER_KEEPALIVE;
 	if (p->want.is_static)
 		priv_ip_to(&m.addr, &p->want.addr);
@@ -308,13 +308,13 @@ peers_settled(const struct peers *ps)
 }
 
 void
-peers_mark(struct peers *ps)
+peers_mark_requests(struct peers *ps)
 {
 	ps->req.marked = ps->req.nqueued + ps->req.nflight;
 }
 
 bool
-peers_reached(const struct peers *ps)
+peers_marked_answered(const struct peers *ps)
 {
 	return ps->req.marked == 0;
 }

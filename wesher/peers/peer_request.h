@@ -24,7 +24,7 @@ struct peer_request {
 struct peer_requests {
 	TAILQ_HEAD(, peer) queue, flight;
 	unsigned nqueued, nflight;
-	unsigned marked; /* unanswered since peers_mark() */
+	unsigned marked; /* unanswered since peers_mark_requests() */
 	int64_t stats_at; /* when counters were last requested */
 	int64_t stats_done_at; /* when the end of the answer came */
 	uint32_t stats_seq;

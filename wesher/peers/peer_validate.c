@@ -30,7 +30,7 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 	struct ipaddr derived;
 
 	if (!ipnet_contains(&cfg->overlay, &meta->overlay))
-		return PEER_OUTSIDE;
+		return PEER_OUTSIDE_OVERLAY;
 	if (meta->has_ext && meta->is_static) {
 		if (!cfg->allow_static)
 			return PEER_STATIC;
@@ -45,8 +45,9 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 		if (!meta->has_ext || meta->attempt == 0)
 			return PEER_PENDING;
 	}
-	return check_overlay_host(&cfg->overlay, &meta->overlay) ? PEER_PENDING
-								 : PEER_OUTSIDE;
+	return check_overlay_host(&cfg->overlay, &meta->overlay)
+		   ? PEER_PENDING
+		   : PEER_OUTSIDE_OVERLAY;
 }
 
 /*
@@ -58,12 +59,13 @@ static void
 choose_nat_endpoint(const struct peers_config *cfg, const struct meta *meta,
     struct tunnel *want)
 {
-	const struct outer *own = cfg->outer, *theirs = &meta->outer;
+	const struct outer *own = cfg->mapped, *theirs = &meta->outer;
 
-	if (cfg->inside && own->at.ip.len != 0 &&
+	if (cfg->behind_nat && own->at.ip.len != 0 &&
 	    ipaddr_eq(&theirs->at.ip, &own->at.ip)) {
 		want->endpoint.ip = meta->lan;
-	} else if (cfg->inside && own->at.ip.len != 0 && theirs->at.port != 0) {
+	} else if (cfg->behind_nat && own->at.ip.len != 0 &&
+		   theirs->at.port != 0) {
 		want->endpoint = theirs->at;
 		want->punch_at = own->from > theirs->from ? own->from
 							  : theirs->from;
@@ -114,12 +116,13 @@ peer_validate(
 	why = check_addr(cfg, m, &meta);
 	if (why == PEER_PENDING)
 		set_want(cfg, m, &meta, want);
-	if (why != PEER_OUTSIDE && ipaddr_eq(&meta.overlay, &cfg->self_addr))
+	if (why != PEER_OUTSIDE_OVERLAY &&
+	    ipaddr_eq(&meta.overlay, &cfg->self_addr))
 		return PEER_SELF_ADDR;
 	if (why != PEER_PENDING)
 		return why;
-	if (cfg->inside && !m->inside && !m->sees)
-		return PEER_BLIND;
+	if (cfg->behind_nat && !m->inside && !m->sees)
+		return PEER_NO_NAT_SUPPORT;
 	if (want->behind_nat && want->endpoint.ip.len == 0)
 		return PEER_PENDING;
 	if (!check_endpoint(&want->endpoint))
@@ -162,7 +165,7 @@ static const char *const reasons[] = {
     [PEER_BAD_KEY] = "its WireGuard key is missing or malformed",
     [PEER_SELF_KEY] = "it announces this host's WireGuard key",
     [PEER_KEY_TAKEN] = "its WireGuard key is that of",
-    [PEER_OUTSIDE] = "its overlay address is outside --overlay-net",
+    [PEER_OUTSIDE_OVERLAY] = "its overlay address is outside --overlay-net",
     [PEER_NOT_DERIVED] = "its overlay address does not derive from its name",
     [PEER_STATIC] = ("its overlay address is static, and this host runs "
 		     "without --allow-static"),
@@ -170,7 +173,8 @@ static const char *const reasons[] = {
     [PEER_ADDR_TAKEN] = "its overlay address is held by",
     [PEER_BAD_ENDPOINT] = "its address cannot be a tunnel's endpoint",
     [PEER_NO_FAMILY] = "this host does not reach the family of its address",
-    [PEER_BLIND] = "it does not support hosts behind NAT: upgrade wesher there",
+    [PEER_NO_NAT_SUPPORT] =
+	"it does not support hosts behind NAT: upgrade wesher there",
     [PEER_REFUSED] = "refused by wesher-priv",
 };
 

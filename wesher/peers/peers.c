@@ -20,7 +20,7 @@
 #include "wesher/peers/peers_int.h"
 
 /* wesher-priv keeps an address for its old key while a session can live. */
-#define TOMBSTONE_LIFETIME (PEER_SESSION * US_PER_S)
+#define TOMBSTONE_LIFETIME (PEER_SESSION_LIFETIME * US_PER_S)
 #define TOMBSTONES_MAX	   1024
 /* More blocked peers than this are checked only once a second. */
 #define BLOCKED_THRESHOLD 64
@@ -167,7 +167,7 @@ check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 	peer_release_key(ps, p);
 	if (why != PEER_GONE)
 		why = peer_validate(&ps->cfg, p->m, &p->want);
-	if (ps->cfg.inside && p->want.behind_nat)
+	if (ps->cfg.behind_nat && p->want.behind_nat)
 		path_choose(ps, p);
 	addr_owner_claim(ps, p, &old, why);
 	p->why = addr_owner_decide(ps, p, why, lost);
@@ -253,7 +253,7 @@ peers_update(
 }
 
 void
-peers_set_self(struct peers *ps, int64_t now, const struct ipaddr *self)
+peers_set_self_addr(struct peers *ps, int64_t now, const struct ipaddr *self)
 {
 	ps->cfg.self_addr = *self;
 	peers_recheck(ps, now);
@@ -271,7 +271,7 @@ peers_recheck(struct peers *ps, int64_t now)
 		released = check_peer(ps, p, PEERS_GOSSIP) || released;
 		/* As after a join, the other end initiates. */
 		if (p->wanted && !was)
-			p->hs.news = PEERS_JOINING;
+			p->hs.news = PEERS_JOIN_REPLY;
 		peer_enqueue(ps, p);
 	}
 	if (released)
@@ -280,17 +280,17 @@ peers_recheck(struct peers *ps, int64_t now)
 }
 
 void
-peers_set_inside(struct peers *ps, int64_t now, bool inside)
+peers_set_behind_nat(struct peers *ps, int64_t now, bool behind_nat)
 {
-	bool was = ps->cfg.inside;
+	bool was = ps->cfg.behind_nat;
 
-	ps->cfg.inside = inside;
-	if (inside != was)
+	ps->cfg.behind_nat = behind_nat;
+	if (behind_nat != was)
 		peers_recheck(ps, now);
 }
 
 void
-peers_rekeyed(struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN])
+peers_set_self_key(struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN])
 {
 	memcpy(ps->cfg.self_key, key, WG_KEY_LEN);
 	peers_recheck(ps, now);

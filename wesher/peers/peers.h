@@ -19,7 +19,7 @@ struct peers;
 struct peer; /* the udata of a struct member */
 
 /* The longest life of a WireGuard session in s (Reject-After-Time). */
-#define PEER_SESSION 180
+#define PEER_SESSION_LIFETIME 180
 
 enum peers_addr {
 	PEERS_ADDR_USED, /* a tunnel leads there */
@@ -38,7 +38,7 @@ enum peers_path {
 };
 
 /* This host asks at most this many relays for one tunnel. */
-#define PEERS_RELAYS 4
+#define PEERS_RELAYS_MAX 4
 
 /* All callbacks are required. */
 struct peers_ops {
@@ -52,7 +52,7 @@ struct peers_ops {
 	uint32_t (*stats)(void *arg);
 	/* Trigger a handshake: send one datagram into the tunnel. */
 	void (*trigger)(void *arg, const struct ipaddr *overlay);
-	/* Ask a member to relay the tunnel to m: see peers_relayed(). */
+	/* Ask a member to relay the tunnel to m: see peers_relay_answered(). */
 	void (*relay)(void *arg, const struct member *m, unsigned refused);
 	/* Announce this host to a member. */
 	void (*announce)(void *arg, struct member *m);
@@ -74,8 +74,8 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
-	bool inside; /* no member can reach this host */
-	const struct outer *outer; /* its mapped endpoint, if behind NAT */
+	bool behind_nat; /* no member can reach this host */
+	const struct outer *mapped; /* its mapped endpoint, if behind NAT */
 	bool allow_static; /* accept --overlay-addr of others */
 	bool hosts; /* write /etc/hosts */
 	const char *self_name, *hosts_domains; /* as for hostname_error() */
@@ -93,14 +93,14 @@ enum peer_why {
 	PEER_BAD_KEY, /* missing, malformed or zero */
 	PEER_SELF_KEY, /* it announces this host's key */
 	PEER_KEY_TAKEN, /* a different member owns its key */
-	PEER_OUTSIDE, /* its address is outside the overlay network */
+	PEER_OUTSIDE_OVERLAY, /* its address is outside the overlay network */
 	PEER_NOT_DERIVED, /* its name does not derive the address */
 	PEER_STATIC, /* a static address, without --allow-static */
 	PEER_SELF_ADDR, /* it claims this host's address */
 	PEER_ADDR_TAKEN, /* a different member owns its address */
 	PEER_BAD_ENDPOINT, /* loopback, link-local, multicast ... */
 	PEER_NO_FAMILY, /* this host lacks IPv4 or IPv6 */
-	PEER_BLIND, /* it cannot talk to this host behind NAT */
+	PEER_NO_NAT_SUPPORT, /* it cannot talk to this host behind NAT */
 	PEER_REFUSED /* by wesher-priv or the kernel */
 };
 
@@ -114,15 +114,15 @@ void peers_free(struct peers *ps);
  * (s since 1970). If memory runs out, the owners are ignored.
  */
 struct saved_owner;
-void peers_expect(struct peers *ps, int64_t now, size_t n);
-void
-peers_remember(struct peers *ps, const struct saved_owner *o, int64_t since);
+void peers_reserve_owners(struct peers *ps, int64_t now, size_t n);
+void peers_restore_owner(
+    struct peers *ps, const struct saved_owner *o, int64_t since);
 
 /* How news about a member arrived. This decides which end initiates. */
 enum peers_news {
 	PEERS_GOSSIP, /* from a third member, or a change of state */
-	PEERS_JOINING, /* in the answer to this host's own join */
-	PEERS_ASKED, /* in its join request; its alive follows */
+	PEERS_JOIN_REPLY, /* in the answer to this host's own join */
+	PEERS_JOIN_REQUEST, /* in its join request; its alive follows */
 	PEERS_DIRECT /* from the member: it is ready, or leaves */
 };
 
@@ -138,9 +138,10 @@ void peers_members_changed(struct peers *ps, int64_t now);
  * Set whether this host is behind NAT. If it is, members without support for
  * NAT get no tunnel.
  */
-void peers_set_inside(struct peers *ps, int64_t now, bool inside);
+void peers_set_behind_nat(struct peers *ps, int64_t now, bool behind_nat);
 /* The member has answered for the first time. */
-void peers_answered(struct peers *ps, int64_t now, const struct member *m);
+void
+peers_member_answered(struct peers *ps, int64_t now, const struct member *m);
 /* Has the member's tunnel completed a handshake? */
 bool peers_connected(const struct member *m);
 /* The member's overlay address if gossip may use the tunnel, else NULL. */
@@ -149,25 +150,26 @@ const struct ipaddr *peers_gossip_addr(const struct member *m);
  * Get the observed endpoint: the source of the member's WireGuard packets, as
  * the kernel reports it. Returns false if that is unknown.
  */
-bool peers_sight(
+bool peers_observed_endpoint(
     struct peers *ps, int64_t now, const struct member *m, struct ipport *end);
 /* The member whose tunnel has that overlay address, or NULL. */
 const struct member *
-peers_owner(const struct peers *ps, const struct ipaddr *a);
+peers_with_addr(const struct peers *ps, const struct ipaddr *a);
 /* This host's overlay address has changed. */
-void peers_set_self(struct peers *ps, int64_t now, const struct ipaddr *self);
+void
+peers_set_self_addr(struct peers *ps, int64_t now, const struct ipaddr *self);
 /*
  * This host's underlay address has changed, or may have (!surely). Send into
  * each tunnel, so that the other ends learn the address by WireGuard's roaming,
  * which is faster than gossip. A peer that does not answer is removed and added
  * again.
  */
-void peers_moved(struct peers *ps, int64_t now, bool surely);
+void peers_self_moved(struct peers *ps, int64_t now, bool surely);
 /* Validate all members again, for example after this host gained IPv6. */
 void peers_recheck(struct peers *ps, int64_t now);
 /* This host's WireGuard key has changed. */
-void
-peers_rekeyed(struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
+void peers_set_self_key(
+    struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
 /* Repeat refused requests at once, since wesher-priv may accept them now. */
 void peers_retry(struct peers *ps, int64_t now);
 /* m is about to be freed. for_good is true if `wesher forget` removed it. */
@@ -187,14 +189,14 @@ bool peers_settled(const struct peers *ps);
  * Mark the requests that are queued or unanswered, and test later whether
  * wesher-priv has answered all of them.
  */
-void peers_mark(struct peers *ps);
-bool peers_reached(const struct peers *ps);
+void peers_mark_requests(struct peers *ps);
+bool peers_marked_answered(const struct peers *ps);
 
 /*
  * Start or stop reporting tunnels that come up or grow stale. Meanwhile the
  * counters are read every 5 s.
  */
-void peers_watch(struct peers *ps, int64_t now, bool on);
+void peers_watch_tunnels(struct peers *ps, int64_t now, bool on);
 
 /* What status, metrics and the state file show of a member's tunnel. */
 struct peer_view {
@@ -226,7 +228,7 @@ peers_with_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN]);
  * A relay answered that it forwards the tunnel to m at this endpoint. Port 0
  * means that the relay refuses.
  */
-void peers_relayed(struct peers *ps, int64_t now, const struct member *m,
+void peers_relay_answered(struct peers *ps, int64_t now, const struct member *m,
     const struct ipport *end);
 /* Does a living member announce this host's WireGuard key? */
 bool peers_has_self_key(const struct member *m);

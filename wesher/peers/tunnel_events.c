@@ -40,7 +40,7 @@ tunnel_report_refusal(struct peers *ps, struct peer *p)
 }
 
 void
-peers_watch(struct peers *ps, int64_t now, bool on)
+peers_watch_tunnels(struct peers *ps, int64_t now, bool on)
 {
 	ps->watch.state = on ? WATCH_BASELINE : WATCH_OFF;
 	ps->watch.at = NEVER;
@@ -132,7 +132,7 @@ tunnel_events_stat(struct peers *ps, struct peer *p, const struct priv_stat *st)
 		return;
 	age = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S -
 	      (int64_t)st->handshake;
-	if (st->handshake == 0 || age <= PEER_SESSION) {
+	if (st->handshake == 0 || age <= PEER_SESSION_LIFETIME) {
 		p->ev.polls = 0;
 		p->ev.up = st->handshake != 0;
 		if (reports && p->ev.up && !was_up)

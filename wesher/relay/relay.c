@@ -59,7 +59,7 @@ relay_stop(void)
 }
 
 int
-relay_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
+relay_set_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
 {
 	const struct relay_request req = {port, {*a, *b}};
 
@@ -67,9 +67,9 @@ relay_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
 }
 
 int
-relay_free(uint16_t port)
+relay_clear_pair(uint16_t port)
 {
 	const struct ipaddr none = {0};
 
-	return relay_pair(port, &none, &none);
+	return relay_set_pair(port, &none, &none);
 }

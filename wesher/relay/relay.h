@@ -57,8 +57,9 @@ void relay_stop(void);
  * addresses may be equal. Returns 0, or -1 and sets errno if the relay process
  * is busy or has ended.
  */
-int relay_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
-/* Stop forwarding on this port. Returns as relay_pair() does. */
-int relay_free(uint16_t port);
+int
+relay_set_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
+/* Stop forwarding on this port. Returns as relay_set_pair() does. */
+int relay_clear_pair(uint16_t port);
 
 #endif

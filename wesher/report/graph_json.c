@@ -25,7 +25,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	return json_pack("{s:o, s:s, s:o, s:b}", "name", json_text(mb->name),
 	    "state", member_state_name(mb->state), "handshake",
 	    age == -1 ? json_null() : json_integer(age), "fresh",
-	    age != -1 && age <= PEER_SESSION);
+	    age != -1 && age <= PEER_SESSION_LIFETIME);
 }
 
 static json_t *

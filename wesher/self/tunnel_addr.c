@@ -23,7 +23,7 @@ tunnel_addr_from(const struct self *self, struct ipport *from)
 	const struct member *mb = NULL;
 
 	if (self->behind_nat && ipnet_contains(&self->conf->overlay, &from->ip))
-		mb = peers_owner(self->peers, &from->ip);
+		mb = peers_with_addr(self->peers, &from->ip);
 	if (mb != NULL)
 		member_ipport(mb, from);
 	else
@@ -38,7 +38,7 @@ tunnel_addr_member(const struct self *self, const struct ipport *a)
 
 	if (self->swim == NULL)
 		return NULL;
-	if ((mb = peers_owner(self->peers, &a->ip)) != NULL)
+	if ((mb = peers_with_addr(self->peers, &a->ip)) != NULL)
 		return mb;
 	/* The real address of a member may lie in the overlay network too. An
 	 * inside member has only its tunnel. */

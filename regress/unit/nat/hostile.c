@@ -90,7 +90,7 @@ test_public_hosts_send_nothing_to_a_victim(void **state)
 	struct member *m = hostile(false);
 
 	(void)state;
-	peers_set_inside(w.peers, w.now, false);
+	peers_set_behind_nat(w.peers, w.now, false);
 	update(m, PEERS_GOSSIP);
 	answer(0);
 	run_for(MINUTES, m, 0, 0);
@@ -119,7 +119,7 @@ test_a_relay_changes_no_key_and_no_address(void **state)
 	for (i = 0; i < 200; i++) {
 		end.port = (uint16_t)(i * 7919);
 		end.ip.b[3] = (uint8_t)i;
-		peers_relayed(w.peers, w.now, m, &end);
+		peers_relay_answered(w.peers, w.now, m, &end);
 		answer(0);
 		run_for(S, m, 0, 0);
 	}

@@ -446,7 +446,8 @@ test_relays_that_are_too_far(void **state)
 		(void)mesh_packet(
 		    w.mesh, w.now, &relay, b, message(b, 'y', 4, 7001));
 		assert_int_equal(path_to("node4", &relay),
-		    i < PEERS_RELAYS ? PEERS_PATH_RELAYED : PEERS_PATH_SILENT);
+		    i < PEERS_RELAYS_MAX ? PEERS_PATH_RELAYED
+					 : PEERS_PATH_SILENT);
 	}
 }
 

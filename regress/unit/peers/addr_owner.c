@@ -8,7 +8,7 @@
 
 #include "wesher/peers/addr_tiebreak.h"
 
-#define YOUNG CLAIM_YOUNG
+#define YOUNG CLAIM_CONTEST_WINDOW
 #define HOST  "10.1.1.0/28" /* so that names collide */
 
 #define HOLD_OVER_TIME (7 * US_PER_S) /* the time that a leave keeps a tunnel */
@@ -148,7 +148,7 @@ remember(const struct member *m, uint8_t key, int64_t since_wall)
 	struct saved_owner h = {m->name, m->namelen, k, &at};
 
 	memset(k, key, sizeof(k));
-	peers_remember(w.peers, &h, since_wall);
+	peers_restore_owner(w.peers, &h, since_wall);
 }
 
 /* The first member keeps the address, whatever a later one announces. */
@@ -258,7 +258,7 @@ test_members_of_one_pushpull_are_ordered(void **state)
 	for (i = 0; i < 16; i++) {
 		m[i] = claimant((i * 7 + 5) % 16, (uint8_t)(i + 2),
 		    (i * 7 + 5) % 16 != best);
-		update(m[i], PEERS_JOINING);
+		update(m[i], PEERS_JOIN_REPLY);
 	}
 	while (w.answered < w.nasked) {
 		answer(0);
@@ -280,8 +280,8 @@ test_winner_waits_for_the_open_request(void **state)
 	struct member *z = claimant(9, 2, true), *a = claimant(1, 3, true);
 
 	(void)state;
-	update(z, PEERS_JOINING);
-	update(a, PEERS_JOINING);
+	update(z, PEERS_JOIN_REPLY);
+	update(a, PEERS_JOIN_REPLY);
 	assert_int_equal(w.nasked, 1);
 	assert_int_equal(why(a), PEER_PENDING);
 	update(a, PEERS_GOSSIP); /* news about it do not shorten the wait */
@@ -665,7 +665,7 @@ test_saved_entry_is_for_one_claim(void **state)
 	uint8_t key;
 
 	(void)state;
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	remember(z, 2, 500);
 	come(z);
 	say(z, true, false, 8);
@@ -706,8 +706,8 @@ test_a_refusal_after_waiting_is_shown(void **state)
 	struct member *z = claimant(9, 2, true), *a = claimant(1, 3, true);
 
 	(void)state;
-	update(z, PEERS_JOINING);
-	update(a, PEERS_JOINING);
+	update(z, PEERS_JOIN_REPLY);
+	update(a, PEERS_JOIN_REPLY);
 	addr(a)[3] = 77; /* another endpoint is requested at once */
 	update(a, PEERS_GOSSIP);
 	assert_int_equal(w.nasked, 2);
@@ -733,7 +733,7 @@ test_the_saved_holder_comes_first(void **state)
 	struct member *absent = claimant(3, 9, true);
 
 	(void)state;
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	remember(real, 2, 500);
 	remember(absent, 9, 400);
 	drop(absent);
@@ -755,7 +755,7 @@ test_the_saved_holder_comes_first(void **state)
 	drop(real);
 	drop(forger);
 	anew();
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	real = claimant(9, 8, true);
 	forger = claimant(1, 3, false);
 	remember(real, 2, 500);
@@ -779,7 +779,7 @@ test_the_saved_table_takes_nothing_later(void **state)
 	struct member *forger = claimant(0, 4, false);
 
 	(void)state;
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	remember(a, 2, 501);
 	remember(z, 3, 500);
 	come(forger);
@@ -812,7 +812,7 @@ test_keys_are_not_ordered(void **state)
 	anew();
 	a = member("aa", 2, false);
 	z = claimant(9, 2, true);
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	remember(z, 2, 500);
 	come(a);
 	assert_true(holds(a));
@@ -826,7 +826,7 @@ test_keys_are_not_ordered(void **state)
 	a = claimant(9, 2, true);
 	z = claimant(8, 2, true);
 	move_on(z, 0);
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	remember(a, 2, 500);
 	remember(z, 2, 501);
 	come(a);
@@ -894,7 +894,7 @@ test_own_address_goes_to_the_first_claim(void **state)
 	struct ipaddr other;
 
 	(void)state;
-	peers_set_self(w.peers, w.now, &at);
+	peers_set_self_addr(w.peers, w.now, &at);
 	come(a);
 	a->state = MEMBER_LEFT;
 	come(a);
@@ -905,7 +905,7 @@ test_own_address_goes_to_the_first_claim(void **state)
 	come(a);
 	assert_int_equal(why(a), PEER_SELF_ADDR);
 	ipaddr_parse("10.1.1.15", &other);
-	peers_set_self(w.peers, w.now, &other);
+	peers_set_self_addr(w.peers, w.now, &other);
 	answer(0);
 	assert_true(holds(z));
 	assert_true(lost_to(a, z));
@@ -1011,7 +1011,7 @@ test_the_saved_table_is_forgotten(void **state)
 	(void)state;
 	w.cfg.forget_after = 100 * US_PER_S;
 	anew();
-	peers_expect(w.peers, w.now, 8);
+	peers_reserve_owners(w.peers, w.now, 8);
 	remember(real, 2, 500);
 	remember(forger, 9, 500);
 	w.now += 100 * US_PER_S;
@@ -1021,7 +1021,7 @@ test_the_saved_table_is_forgotten(void **state)
 	assert_null(w.peers->saved);
 	/* The table takes no more entries than expected, and none without a
 	 * time. */
-	peers_expect(w.peers, w.now, 1);
+	peers_reserve_owners(w.peers, w.now, 1);
 	remember(real, 2, 0);
 	assert_int_equal(saved_owners_left(w.peers->saved), 0);
 	remember(real, 2, 500);
@@ -1091,7 +1091,7 @@ test_any_sequence(void **state)
 	for (seed = 0; seed < 200; seed++) {
 		rolled = seed;
 		anew();
-		peers_expect(w.peers, w.now, 12);
+		peers_reserve_owners(w.peers, w.now, 12);
 		for (i = 0; i < 12; i++) {
 			m[i] = claimant(i, (uint8_t)(10 + i), true);
 			if (roll(2))

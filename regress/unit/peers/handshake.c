@@ -13,7 +13,7 @@ new_member(void)
 
 	m->sees = true;
 	m->answered = false;
-	update(m, PEERS_JOINING);
+	update(m, PEERS_JOIN_REPLY);
 	answer(0);
 	return m;
 }
@@ -51,7 +51,7 @@ test_begins_when_the_member_has_answered(void **state)
 	(void)state;
 	run_for(100 * MS, m, 0, 0);
 	m->answered = true;
-	peers_answered(w.peers, w.now, m);
+	peers_member_answered(w.peers, w.now, m);
 	begun = w.now + 40 * MS;
 	run_for(60 * US_PER_S, m, 0, 0);
 	assert_int_equal(w.nasked, 5);
@@ -76,7 +76,7 @@ announced_after_handshake(void)
 	run_for(100 * MS, m, 0, 0);
 	before = w.announced;
 	m->answered = true;
-	peers_answered(w.peers, w.now, m);
+	peers_member_answered(w.peers, w.now, m);
 	run_for(60 * US_PER_S, m, WALL, 100);
 	assert_int_equal(w.nasked, 2);
 	drop(m);
@@ -135,7 +135,7 @@ test_no_tunnel_to_an_old_member(void **state)
 	(void)state;
 	update(m, PEERS_DIRECT);
 	assert_int_equal(w.nasked, 0);
-	assert_int_equal(why(m), PEER_BLIND);
+	assert_int_equal(why(m), PEER_NO_NAT_SUPPORT);
 	m->sees = true;
 	update(m, PEERS_DIRECT);
 	assert_int_equal(w.nasked, 1);
@@ -152,8 +152,8 @@ test_an_old_member_gets_a_tunnel_when_this_host_is_open(void **state)
 
 	(void)state;
 	update(m, PEERS_DIRECT);
-	assert_int_equal(why(m), PEER_BLIND);
-	peers_set_inside(w.peers, w.now, false);
+	assert_int_equal(why(m), PEER_NO_NAT_SUPPORT);
+	peers_set_behind_nat(w.peers, w.now, false);
 	assert_int_equal(w.nasked, 1);
 	answer(0);
 	assert_int_equal(why(m), PEER_OK);

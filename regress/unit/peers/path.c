@@ -340,7 +340,7 @@ test_asks_until_a_relay_answers(void **state)
 	silence(16 * S, m);
 	assert_int_equal(w.relays, 4);
 	assert_int_equal(w.refused, 0);
-	peers_relayed(w.peers, w.now, m, &relay);
+	peers_relay_answered(w.peers, w.now, m, &relay);
 	answer(0);
 	assert_true(sends_to(last(), "192.0.2.77:7001"));
 	assert_true(is_reset(last()));
@@ -358,11 +358,11 @@ test_relays_that_refuse(void **state)
 
 	(void)state;
 	for (i = 1; i <= 3; i++) {
-		peers_relayed(w.peers, w.now, m, &none);
+		peers_relay_answered(w.peers, w.now, m, &none);
 		assert_int_equal(w.relays, 1 + i);
 		assert_int_equal(w.refused, i);
 	}
-	peers_relayed(w.peers, w.now, m, &none);
+	peers_relay_answered(w.peers, w.now, m, &none);
 	assert_int_equal(w.relays, 4);
 	assert_int_equal(w.nasked, n);
 	silence(60 * S, m);
@@ -386,9 +386,9 @@ test_relays_that_nobody_asked(void **state)
 	silence(S / 2, m);
 	n = w.nasked;
 	assert_int_equal(path_of(m), PEERS_PATH_TRY);
-	peers_relayed(w.peers, w.now, open, &relay);
-	peers_relayed(w.peers, w.now, gone, &relay);
-	peers_relayed(w.peers, w.now, m, &relay);
+	peers_relay_answered(w.peers, w.now, open, &relay);
+	peers_relay_answered(w.peers, w.now, gone, &relay);
+	peers_relay_answered(w.peers, w.now, m, &relay);
 	assert_int_equal(w.nasked, n);
 	assert_int_equal(path_of(m), PEERS_PATH_TRY);
 	drop(open);
@@ -402,7 +402,7 @@ relayed(void)
 {
 	struct member *m = unreached();
 
-	peers_relayed(w.peers, w.now, m, &relay);
+	peers_relay_answered(w.peers, w.now, m, &relay);
 	w.seen = relay;
 	answer(0);
 	return m;
@@ -553,13 +553,13 @@ test_the_relay_changes(void **state)
 
 	(void)state;
 	traffic(20 * S, m);
-	peers_relayed(w.peers, w.now, m, &relay);
+	peers_relay_answered(w.peers, w.now, m, &relay);
 	assert_int_equal(w.nasked, n);
 	other.port++;
-	peers_relayed(w.peers, w.now, m, &other);
+	peers_relay_answered(w.peers, w.now, m, &other);
 	assert_int_equal(w.nasked, n); /* nobody has asked again */
 	traffic(20 * S, m);
-	peers_relayed(w.peers, w.now, m, &other);
+	peers_relay_answered(w.peers, w.now, m, &other);
 	assert_int_equal(w.nasked, n + 1);
 	assert_true(sends_to(last(), "192.0.2.77:7002"));
 	answer(0);
@@ -707,7 +707,7 @@ test_an_open_host_waits(void **state)
 	struct member *m = inside_member(0x90);
 
 	(void)state;
-	peers_set_inside(w.peers, w.now, false);
+	peers_set_behind_nat(w.peers, w.now, false);
 	update(m, PEERS_GOSSIP);
 	silence(600 * S, m);
 	assert_int_equal(w.nasked, 1);
@@ -724,7 +724,7 @@ test_no_path_is_needed_any_more(void **state)
 	struct member *m = relayed();
 
 	(void)state;
-	peers_set_inside(w.peers, w.now, false);
+	peers_set_behind_nat(w.peers, w.now, false);
 	traffic(300 * S, m);
 	assert_int_equal(path_of(m), PEERS_PATH_NONE);
 	drop(m);

@@ -15,16 +15,16 @@ test_reached_up_to_the_mark(void **state)
 	struct member *c = member("c", 4, true);
 
 	(void)state;
-	assert_true(peers_reached(w.peers));
-	update(a, PEERS_JOINING);
-	update(b, PEERS_JOINING);
-	peers_mark(w.peers);
-	assert_false(peers_reached(w.peers));
+	assert_true(peers_marked_answered(w.peers));
+	update(a, PEERS_JOIN_REPLY);
+	update(b, PEERS_JOIN_REPLY);
+	peers_mark_requests(w.peers);
+	assert_false(peers_marked_answered(w.peers));
 	update(c, PEERS_GOSSIP);
 	answer_one(0);
-	assert_false(peers_reached(w.peers));
+	assert_false(peers_marked_answered(w.peers));
 	answer_one(0);
-	assert_true(peers_reached(w.peers));
+	assert_true(peers_marked_answered(w.peers));
 	assert_false(peers_settled(w.peers));
 	answer_one(0);
 	assert_true(peers_settled(w.peers));
@@ -189,7 +189,7 @@ test_static(void **state)
 	announce(m, &meta);
 	update(m, PEERS_DIRECT);
 	peers_view(w.peers, m, &v);
-	assert_int_equal(v.why, PEER_OUTSIDE);
+	assert_int_equal(v.why, PEER_OUTSIDE_OVERLAY);
 	answer(0);
 	drop(m);
 	/* For a derived address the request has only the name. */
@@ -391,11 +391,11 @@ test_unusable_members(void **state)
 	ipaddr_parse("11.1.2.3", &bad.overlay);
 	announce(m, &bad);
 	update(m, PEERS_DIRECT);
-	assert_int_equal(why(m), PEER_OUTSIDE);
+	assert_int_equal(why(m), PEER_OUTSIDE_OVERLAY);
 	ipaddr_parse("fd00::1", &bad.overlay);
 	announce(m, &bad);
 	update(m, PEERS_DIRECT);
-	assert_int_equal(why(m), PEER_OUTSIDE);
+	assert_int_equal(why(m), PEER_OUTSIDE_OVERLAY);
 	ipaddr_parse("10.9.9.9", &bad.overlay);
 	announce(m, &bad);
 	update(m, PEERS_DIRECT);
@@ -555,7 +555,7 @@ test_bounded_in_flight(void **state)
 		meta.pubkey[0] = (uint8_t)i;
 		meta.pubkey[1] = (uint8_t)(i >> 8);
 		announce(m[i], &meta);
-		update(m[i], PEERS_JOINING);
+		update(m[i], PEERS_JOIN_REPLY);
 	}
 	assert_true(w.nasked <= 256);
 	answer(0);
@@ -601,8 +601,8 @@ test_joiner_is_passive(void **state)
 	struct member *old = member("go", 0x11, false);
 
 	(void)state;
-	update(m, PEERS_JOINING);
-	update(old, PEERS_JOINING); /* Go wesher begins no handshake */
+	update(m, PEERS_JOIN_REPLY);
+	update(old, PEERS_JOIN_REPLY); /* Go wesher begins no handshake */
 	assert_true(is_passive(&w.asked[0]));
 	assert_false(is_passive(&w.asked[1]));
 	answer(0);
@@ -620,7 +620,7 @@ test_passive_end_waits_no_longer(void **state)
 	struct member *m = member("node2", 0xf0, true);
 
 	(void)state;
-	update(m, PEERS_JOINING);
+	update(m, PEERS_JOIN_REPLY);
 	answer(0);
 	run_for(3500 * US_PER_MS, m, 0, 0);
 	begins(m, 2);
@@ -634,7 +634,7 @@ test_handshake_under_way_is_left_alone(void **state)
 	struct member *m = member("node2", 0xf0, true);
 
 	(void)state;
-	update(m, PEERS_JOINING);
+	update(m, PEERS_JOIN_REPLY);
 	answer(0);
 	run_for(3500 * US_PER_MS, m, 0, 148);
 	assert_int_equal(w.nasked, 1);
@@ -694,7 +694,7 @@ test_ready_before_the_answer(void **state)
 	struct member *m = member("node2", 0xf0, true);
 
 	(void)state;
-	update(m, PEERS_ASKED);
+	update(m, PEERS_JOIN_REQUEST);
 	update(m, PEERS_DIRECT);
 	assert_int_equal(w.nasked, 1);
 	answer(0);
@@ -717,7 +717,7 @@ test_ready_with_a_new_key(void **state)
 	decode(m, &meta);
 	memset(meta.pubkey, 0xf1, WG_KEY_LEN);
 	announce(m, &meta);
-	update(m, PEERS_ASKED);
+	update(m, PEERS_JOIN_REQUEST);
 	update(m, PEERS_DIRECT);
 	peers_tick(w.peers, w.now);
 	assert_int_equal(w.nasked, 2);
@@ -736,7 +736,7 @@ test_adopted_session_stays(void **state)
 	w.cfg.adopted = true;
 	peers_free(w.peers);
 	w.peers = peers_new(&w.cfg);
-	update(m, PEERS_JOINING);
+	update(m, PEERS_JOIN_REPLY);
 	answer(0);
 	update(m, PEERS_DIRECT);
 	run_for(10 * US_PER_S, m, 1700000000, 100);
@@ -762,7 +762,7 @@ test_new_interface(void **state)
 	assert_int_equal(w.nasked, 1);
 	meta.link = 0; /* restarted, with the same interface */
 	announce(m, &meta);
-	update(m, PEERS_ASKED);
+	update(m, PEERS_JOIN_REQUEST);
 	run_for(US_PER_S, m, 1700000000, 100);
 	assert_int_equal(w.nasked, 1);
 	w.triggers = 0;
@@ -817,7 +817,7 @@ test_joiner_leaves_a_tunnel_that_works(void **state)
 	struct member *m = member("node2", 0xf0, true);
 
 	(void)state;
-	update(m, PEERS_JOINING);
+	update(m, PEERS_JOIN_REPLY);
 	answer(0);
 	run_for(600 * US_PER_S, m, 1700000000, 100);
 	assert_int_equal(w.triggers, 0);
@@ -896,7 +896,7 @@ test_replaced_peers_of_a_newcomer(void **state)
 
 	(void)state;
 	m->answered = false;
-	update(m, PEERS_JOINING);
+	update(m, PEERS_JOIN_REPLY);
 	answer(0);
 	peers_members_changed(w.peers, w.now);
 	run_for(3 * US_PER_S, m, 0, 0);
@@ -1343,7 +1343,7 @@ test_our_move_is_shown(void **state)
 	run_for(30 * US_PER_S, m, 1, 1000);
 	for (silent = false;; silent = true) {
 		w.triggers = 0;
-		peers_moved(w.peers, w.now, true);
+		peers_self_moved(w.peers, w.now, true);
 		peers_tick(w.peers, w.now);
 		assert_int_equal(w.triggers, 1);
 		run_for(US_PER_S + US_PER_S / 2, m, 1, 1000);
@@ -1373,7 +1373,7 @@ test_what_may_be_a_move_is_listened_for_longer(void **state)
 	answer(0);
 	run_for(30 * US_PER_S, m, 1, 1000);
 	w.triggers = 0;
-	peers_moved(w.peers, w.now, false);
+	peers_self_moved(w.peers, w.now, false);
 	run_for(2 * US_PER_S, m, 1, 1000);
 	assert_int_equal(w.triggers, 2);
 	run_for(9 * US_PER_S, m, 1, 1000);
@@ -1399,7 +1399,7 @@ test_our_move_in_a_large_mesh_is_spread(void **state)
 		m[i]->answered = true;
 	}
 	w.triggers = 0;
-	peers_moved(w.peers, w.now, true);
+	peers_self_moved(w.peers, w.now, true);
 	peers_tick(w.peers, w.now);
 	first = w.triggers;
 	assert_true(first < 200);
@@ -1837,7 +1837,7 @@ test_large_mesh_spreads_its_handshakes(void **state)
 	for (i = 0; i < 100; i++) {
 		snprintf(names[i], sizeof(names[i]), "m%u", i);
 		m[i] = member(names[i], (uint8_t)(i + 1), true);
-		update(m[i], PEERS_JOINING);
+		update(m[i], PEERS_JOIN_REPLY);
 	}
 	answer(0);
 	run_for(600 * US_PER_S, m[0], 1700000000, 5);
@@ -1879,7 +1879,7 @@ test_many_that_never_answer_share_a_wake_up(void **state)
 		meta.pubkey[0] = (uint8_t)i;
 		meta.pubkey[1] = (uint8_t)(i >> 8);
 		announce(m[i], &meta);
-		update(m[i], PEERS_JOINING);
+		update(m[i], PEERS_JOIN_REPLY);
 		answer(0);
 		w.now += 1111;
 	}

@@ -109,7 +109,7 @@ pair(const char *a, const char *b)
 	const struct ipaddr x = addr(a), y = addr(b);
 	int unread;
 
-	assert_int_equal(relay_pair(conf.first, &x, &y), 0);
+	assert_int_equal(relay_set_pair(conf.first, &x, &y), 0);
 	do
 		assert_int_equal(ioctl(sock, SIOCOUTQ, &unread), 0);
 	while (unread > 0);
@@ -281,7 +281,7 @@ test_hostile(void **state)
 	assert_int_equal(last.pair[0].port, conf.first);
 	assert_in_range(last.pair[0].silent[0], 5, 60);
 	/* A free port forwards nothing, and a new pair begins anew. */
-	assert_int_equal(relay_free(conf.first), 0);
+	assert_int_equal(relay_clear_pair(conf.first), 0);
 	say(a, DATA, 0, 2, 5);
 	pair("127.0.0.1", "127.0.0.2");
 	say(a, DATA, 0, 2, 6);
@@ -360,7 +360,7 @@ test_end(void **state)
 		assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
 	assert_int_equal(event_base_loop(base, EVLOOP_NONBLOCK), 1);
 	assert_int_equal(ends, 1);
-	assert_int_equal(relay_free(conf.first), -1);
+	assert_int_equal(relay_clear_pair(conf.first), -1);
 }
 
 /* ---- orders and packets by chance */
@@ -385,7 +385,7 @@ test_anything(void **state)
 		if (draw(500) == 0)
 			pair(ips[draw(4)], ips[draw(4)]);
 		if (draw(5000) == 0)
-			assert_int_equal(relay_free(conf.first), 0);
+			assert_int_equal(relay_clear_pair(conf.first), 0);
 		len = wireguard_any(msg);
 		say_raw(fd[draw(4)], msg, len);
 		sent += len;

@@ -190,8 +190,8 @@ setup_inside(void **state)
 
 	peers_free(w.peers);
 	outer = (struct outer){{{4, {198, 51, 100, 1}}, 40001}, WALL};
-	w.cfg.inside = true;
-	w.cfg.outer = &outer;
+	w.cfg.behind_nat = true;
+	w.cfg.mapped = &outer;
 	w.peers = peers_new(&w.cfg);
 	return r || w.peers == NULL;
 }
