@@ -163,32 +163,6 @@ ipaddr_is_multicast(const struct ipaddr *a)
 	return a->len == 16 && a->b[0] == 0xff;
 }
 
-int
-ipnet_parse(const char *s, struct ipnet *out)
-{
-	char buf[IPADDR_STRLEN];
-	const char *slash = strchr(s, '/');
-	uint32_t bits;
-	unsigned i;
-
-	memset(out, 0, sizeof(*out));
-	if (slash == NULL || (size_t)(slash - s) >= sizeof(buf))
-		return -1;
-	strlcpy(buf, s, (size_t)(slash - s) + 1);
-	if (ipaddr_parse(buf, &out->ip) == -1 ||
-	    !check_number(slash + 1, 0, out->ip.len * 8, &bits))
-		return -1;
-	out->bits = (uint8_t)bits;
-	for (i = 0; i < out->ip.len; i++) {
-		if (i * 8 >= out->bits)
-			out->ip.b[i] = 0;
-		else if (out->bits - i * 8 < 8)
-			out->ip.b[i] &=
-			    (uint8_t)(0xff00 >> (out->bits - i * 8));
-	}
-	return 0;
-}
-
 bool
 ipnet_contains(const struct ipnet *n, const struct ipaddr *a)
 {

@@ -7,7 +7,6 @@
 #include <sodium.h>
 
 #include "common/admission.h"
-#include "common/base64.h"
 
 const struct identity identity_none;
 
@@ -41,19 +40,5 @@ admission_valid(const struct admins *by, const struct admission *a,
 		if (crypto_sign_verify_detached(
 			a->sig, text, len, by->key[i]) == 0)
 			return true;
-	return false;
-}
-
-bool
-admins_parse(const char *text, struct admins *out)
-{
-	for (out->n = 0; out->n < ADMIN_KEYS; text++) {
-		text = base64_take(out->key[out->n], ADMIN_KEY_LEN, text);
-		if (text == NULL)
-			return false;
-		out->n++;
-		if (*text != ',')
-			return *text == '\0';
-	}
 	return false;
 }

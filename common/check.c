@@ -8,7 +8,6 @@
 #include <sodium.h>
 
 #include "common/check.h"
-#include "common/conf.h"
 
 bool
 check_name(const char *name, size_t len)
@@ -114,28 +113,6 @@ check_domains(const char *s)
 		if (s[n] == '\0')
 			return true;
 	}
-}
-
-/* An absolute path without control characters. */
-static bool
-is_socket_path(const char *s)
-{
-	size_t n = strlen(s);
-
-	return s[0] == '/' && n + 5 < CONF_METRICS && s[n - 1] != '/' &&
-	       check_name(s, n);
-}
-
-bool
-check_metrics(const char *s, struct ipport *at)
-{
-	memset(at, 0, sizeof(*at));
-	if (strncmp(s, "unix:", 5) == 0)
-		return is_socket_path(s + 5);
-	if (ipport_parse(s, at) == -1 || at->port == 0)
-		return false;
-	return !ipaddr_is_multicast(&at->ip) &&
-	       (at->ip.len == 4 || !ipaddr_is_linklocal(&at->ip));
 }
 
 bool

@@ -1,0 +1,73 @@
+/*
+ * The parsers of addr.h, admission.h and check.h that only options need. They are in a
+ * file of their own so that wesher-priv, which gets parsed values, does not link them.
+ */
+#include <string.h>
+
+#include "common/addr.h"
+#include "common/admission.h"
+#include "common/base64.h"
+#include "common/check.h"
+#include "common/conf.h"
+
+int
+ipnet_parse(const char *s, struct ipnet *out)
+{
+	char buf[IPADDR_STRLEN];
+	const char *slash = strchr(s, '/');
+	uint32_t bits;
+	unsigned i;
+
+	memset(out, 0, sizeof(*out));
+	if (slash == NULL || (size_t)(slash - s) >= sizeof(buf))
+		return -1;
+	strlcpy(buf, s, (size_t)(slash - s) + 1);
+	if (ipaddr_parse(buf, &out->ip) == -1 ||
+	    !check_number(slash + 1, 0, out->ip.len * 8, &bits))
+		return -1;
+	out->bits = (uint8_t)bits;
+	for (i = 0; i < out->ip.len; i++) {
+		if (i * 8 >= out->bits)
+			out->ip.b[i] = 0;
+		else if (out->bits - i * 8 < 8)
+			out->ip.b[i] &=
+			    (uint8_t)(0xff00 >> (out->bits - i * 8));
+	}
+	return 0;
+}
+
+/* An absolute path without control characters. */
+static bool
+is_socket_path(const char *s)
+{
+	size_t n = strlen(s);
+
+	return s[0] == '/' && n + 5 < CONF_METRICS && s[n - 1] != '/' &&
+	       check_name(s, n);
+}
+
+bool
+check_metrics(const char *s, struct ipport *at)
+{
+	memset(at, 0, sizeof(*at));
+	if (strncmp(s, "unix:", 5) == 0)
+		return is_socket_path(s + 5);
+	if (ipport_parse(s, at) == -1 || at->port == 0)
+		return false;
+	return !ipaddr_is_multicast(&at->ip) &&
+	       (at->ip.len == 4 || !ipaddr_is_linklocal(&at->ip));
+}
+
+bool
+admins_parse(const char *text, struct admins *out)
+{
+	for (out->n = 0; out->n < ADMIN_KEYS; text++) {
+		text = base64_take(out->key[out->n], ADMIN_KEY_LEN, text);
+		if (text == NULL)
+			return false;
+		out->n++;
+		if (*text != ',')
+			return *text == '\0';
+	}
+	return false;
+}
