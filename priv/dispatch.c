@@ -317,21 +317,41 @@ malformed(const union priv_msg *m, size_t n, const char *what)
 	return -1;
 }
 
+/* priv_reason() is about peers and their addresses. */
+static const char *
+reason(const union priv_msg *m, int err)
+{
+	if (m->h.type == PRIV_EXPEL && err == EEXIST)
+		return "the name is already expelled";
+	if (m->h.type == PRIV_EXPEL && err == ENOSPC)
+		return "the list of expelled names is full";
+	return priv_reason(err);
+}
+
+static void
+log_refusal(const struct request *q)
+{
+	const union priv_msg *m = q->m;
+	const char *name = m->h.type == PRIV_PEER_SET ? m->peer_set.name
+			   : m->h.type == PRIV_EXPEL  ? m->expel.name
+						      : "";
+	char addr[IPADDR_STRLEN] = "";
+	struct ipaddr a;
+
+	if (priv_ip_from(&a, &q->r.addr) && a.len != 0)
+		ipaddr_str(&a, addr);
+	log_info("%s refused: %s%s%s%s%s\tevent=refused",
+	    priv_type_name(m->h.type), name, name[0] && addr[0] ? " " : "",
+	    addr, name[0] || addr[0] ? ": " : "", reason(m, q->r.error));
+}
+
 static void
 refuse(struct priv *p, struct request *q, int err)
 {
-	char addr[IPADDR_STRLEN];
-	struct ipaddr a;
-
 	p->refused++;
-	if (bucket_take(&p->said, p->env.now))
-		log_info("%s refused: %s %s: %s\tevent=refused",
-		    priv_type_name(q->r.request),
-		    q->m->h.type == PRIV_PEER_SET ? q->m->peer_set.name : "",
-		    priv_ip_from(&a, &q->r.addr) && a.len ? ipaddr_str(&a, addr)
-							  : "",
-		    priv_reason(-err));
 	q->r.error = -err;
+	if (bucket_take(&p->said, p->env.now))
+		log_refusal(q);
 	dispatch_put(p, &q->r);
 }
 

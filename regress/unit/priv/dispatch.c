@@ -1797,6 +1797,60 @@ test_repair_is_logged_once(void **state)
 	log_sink(NULL);
 }
 
+static char last_line[512];
+
+static void
+keep_line(enum log_level level, const char *tag, const char *line)
+{
+	(void)level;
+	(void)tag;
+	strlcpy(last_line, line, sizeof(last_line));
+}
+
+/* The line names what the request has, and a reason that fits the request. */
+static void
+test_refusal_lines(void **state)
+{
+	struct priv_peer_set s = peer("a", 1, "127.0.0.1");
+	struct priv_expel x = {.h = {.type = PRIV_EXPEL},
+	    .by = {.time = 5},
+	    .namelen = 1,
+	    .name = "b"};
+	uint8_t secret[crypto_sign_SECRETKEYBYTES], text[ADMISSION_TEXT];
+	const struct ipaddr a = addr_of("a");
+	char want[128], addr[IPADDR_STRLEN];
+	size_t i;
+
+	(void)state;
+	begin(PS_UP);
+	log_sink(keep_line);
+	assert_int_equal(set(&s), EDESTADDRREQ);
+	snprintf(want, sizeof(want),
+	    "PEER_SET refused: a %s: the endpoint is not a usable address; "
+	    "event=refused",
+	    ipaddr_str(&a, addr));
+	assert_string_equal(last_line, want);
+	assert_int_equal(del(1), ENOENT);
+	assert_string_equal(
+	    last_line, "PEER_DEL refused: no such peer; event=refused");
+
+	pol.admins.n = 1;
+	crypto_sign_keypair(pol.admins.key[0], secret);
+	crypto_sign_detached(x.by.sig, NULL, text,
+	    admission_text(text, 5, &identity_none, "b", 1), secret);
+	p->env.expelled.fd = -1; /* so the name is only in memory */
+	assert_int_equal(expelled_add(&p->env.expelled, "b", 1, 5), -EBADF);
+	assert_int_equal(say(&x, sizeof(x)), 0);
+	assert_string_equal(last_line,
+	    "EXPEL refused: b: the name is already expelled; event=refused");
+	for (i = 0; i < EXPELLED_MAX; i++)
+		p->env.expelled.name[i] = (struct expelled_name){.time = 1};
+	assert_int_equal(say(&x, sizeof(x)), 0);
+	assert_string_equal(last_line, "EXPEL refused: b: the list of expelled "
+				       "names is full; event=refused");
+	log_sink(NULL);
+}
+
 /* The child can neither fill the log nor keep the kernel busy. */
 static void
 test_floods_are_limited(void **state)
@@ -1900,6 +1954,7 @@ main(void)
 	    T(test_adopt_behind_the_clock),
 	    T(test_endpoint_of_the_kernel),
 	    T(test_deletion_refused),
+	    T(test_refusal_lines),
 	    T(test_sync_removes_adopted),
 	    T(test_hosts),
 	    T(test_stats),
