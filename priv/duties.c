@@ -120,10 +120,10 @@ duty_net(struct priv *p)
 	    .landlock = p->landlock};
 	struct ipaddr dns[RESOLV_MAX];
 	struct rtnl_host host;
-	int err;
+	int err, routing;
 
 	/* The rules of a VPN may hide the uplink until ours are ahead of them. */
-	routing_repair(p);
+	routing = routing_set(p);
 	p->net_at = 0;
 	/* On an error keep the old state and try again. */
 	if ((err = rtnl_host_get(e->ifindex, &host)) != 0) {
@@ -139,8 +139,9 @@ duty_net(struct priv *p)
 		e->host = host;
 		(void)repair_unreachable(p);
 		apply_flush(p);
+		routing = routing_set(p);
 	}
-	routing_repair(p);
+	routing_report(p, routing);
 	warn_wide_lan(p, &n);
 	follow_mtu(e);
 	net_addrs(p, &n);

@@ -60,7 +60,6 @@ struct priv {
 	int64_t repair_wait; /* ms to the next try while a repair fails, or 0 */
 	bool hosts_failed, hosts_look; /* hosts_look: only check the file */
 	bool bypassing; /* the mesh goes past a VPN */
-	bool mirroring; /* its table has copies of the routes to members */
 	int routing_error; /* the last one, which is logged once; or 0 */
 	struct hosts *hosts; /* NULL with --no-etc-hosts */
 
@@ -146,7 +145,12 @@ void repair_dump(struct priv *p);
 /* Compare the kernel with the table and repair it. */
 void repair(struct priv *p);
 
-/* Make the kernel's rules of policy routing those that env.host calls for. */
+/* Make the kernel's rules of policy routing those that env.host calls for. 1: they
+ * lead the mesh past a VPN; 0: there is no need; or -errno. */
+int routing_set(struct priv *p);
+/* Log such a result, if it differs from the last one. */
+void routing_report(struct priv *p, int result);
+/* Both, between two readings of the host's network. */
 void routing_repair(struct priv *p);
 /* Remove them. */
 void routing_clear(void);

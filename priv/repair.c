@@ -293,7 +293,7 @@ repair(struct priv *p)
 	}
 	nr = repair_unreachable(p) + repair_routes(p);
 	apply_flush(p);
-	rtnl_routes_mirror(e->ifindex, p->mirroring);
+	rtnl_mirror_repair(e->ifindex);
 	if (np + nr > 0 && bucket_take(&p->said, e->now))
 		log_warnx(
 		    "%s: %zu peers and %zu routes repaired\tevent=repaired",

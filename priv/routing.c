@@ -165,10 +165,8 @@ repair_family(struct priv *p, bool v6, bool bypass)
 	if (bypass)
 		want_bypass(p, up, &w);
 	n = rtnl_rules_set(&w); /* after an error some rules may be there */
-	if (members && !e->pol->exclusive_net && p->mirroring != (n != 0)) {
-		p->mirroring = n != 0;
-		rtnl_routes_mirror(e->ifindex, p->mirroring);
-	}
+	if (members && !e->pol->exclusive_net)
+		rtnl_mirror_set(e->ifindex, n != 0);
 	if (!bypass)
 		rtnl_default_clear(w.family);
 	if (n < 0)
@@ -176,29 +174,43 @@ repair_family(struct priv *p, bool v6, bool bypass)
 	return bypass ? rtnl_default_set(up, p->wgkey->port) : 0;
 }
 
-void
-routing_repair(struct priv *p)
+int
+routing_set(struct priv *p)
 {
 	const struct rtnl_uplink *up = p->env.host.up;
 	const bool bypass = (up[0].taken || up[1].taken) &&
 			    !is_elsewhere(&p->env);
 	const int v4 = repair_family(p, false, bypass && up[0].taken);
 	const int v6 = repair_family(p, true, bypass && up[1].taken);
-	const int err = v4 != 0 ? v4 : v6;
 
-	if (p->net_at != 0) /* the uplink that is known may be gone */
-		return;
+	return v4 != 0 ? v4 : v6 != 0 ? v6 : bypass;
+}
+
+void
+routing_report(struct priv *p, int result)
+{
+	const int err = result < 0 ? result : 0;
+
 	if (err != 0 && err != p->routing_error)
 		log_warnx("cannot route gossip and WireGuard past the VPN: %s",
 		    err == -EEXIST
 			? "a rule with priority 0 takes their packets; "
 			  "give it a higher number (see `ip rule`)"
 			: strerror(-err));
-	else if (err == 0 && bypass && !p->bypassing)
+	else if (result == 1 && !p->bypassing)
 		log_info("a VPN takes all traffic: gossip and WireGuard go "
 			 "past it\tevent=bypass");
 	p->routing_error = err;
-	p->bypassing = bypass && err == 0;
+	p->bypassing = result == 1;
+}
+
+void
+routing_repair(struct priv *p)
+{
+	const int result = routing_set(p);
+
+	if (p->net_at == 0) /* else the uplink that is known may be gone */
+		routing_report(p, result);
 }
 
 void
@@ -206,7 +218,8 @@ routing_clear(void)
 {
 	(void)rtnl_rules_set(&(struct rtnl_rules){.family = AF_INET});
 	(void)rtnl_rules_set(&(struct rtnl_rules){.family = AF_INET6});
-	rtnl_routes_mirror(0, false);
+	rtnl_mirror_set(0, false);
+	rtnl_mirror_repair(0); /* an earlier run may have left copies */
 	rtnl_default_clear(AF_INET);
 	rtnl_default_clear(AF_INET6);
 }

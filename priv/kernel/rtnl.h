@@ -65,9 +65,11 @@ int rtnl_routes(unsigned ifindex, const struct ipaddr *src,
  * is from malloc(3), or NULL.
  */
 int rtnl_routes_get(unsigned ifindex, struct rtnl_change **out, size_t *n);
-/* Copy both kinds to table rtnl_owner, and have rtnl_routes() change the copies,
- * too; or remove them. Copies that are right stay. */
-void rtnl_routes_mirror(unsigned ifindex, bool on);
+/* Begin or end keeping copies of both kinds in table rtnl_owner. rtnl_routes() changes
+ * the copies, too. */
+void rtnl_mirror_set(unsigned ifindex, bool on);
+/* Add the copies that are missing and remove those that are not wanted. */
+void rtnl_mirror_repair(unsigned ifindex);
 /* Delete all unreachable routes. */
 int rtnl_unreachable_clear(void);
 

@@ -270,11 +270,19 @@ mirror(unsigned ifindex)
 }
 
 void
-rtnl_routes_mirror(unsigned ifindex, bool on)
+rtnl_mirror_repair(unsigned ifindex)
 {
-	mirrored = on;
 	mirror(ifindex);
 	mirror(0);
+}
+
+void
+rtnl_mirror_set(unsigned ifindex, bool on)
+{
+	if (mirrored == on)
+		return;
+	mirrored = on;
+	rtnl_mirror_repair(ifindex);
 }
 
 int

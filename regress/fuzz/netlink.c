@@ -214,7 +214,8 @@ check_rules(void)
 	want.n = how % 3;
 	want.without_rival = how & 128;
 	(void)rtnl_rules_set(&want);
-	rtnl_routes_mirror(7, how & 64);
+	rtnl_mirror_set(7, how & 64);
+	rtnl_mirror_repair(7);
 	(void)rtnl_default_set(&up, 51820);
 }
 

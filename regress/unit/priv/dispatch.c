@@ -1851,6 +1851,18 @@ test_refusal_lines(void **state)
 	log_sink(NULL);
 }
 
+/* Each family's rules are compared once, and again only if the network has changed. */
+static void
+test_rules_compared_once(void **state)
+{
+	(void)state;
+	begin(PS_UP);
+	duty_net(p);
+	fk.rulesets = 0;
+	duty_net(p);
+	assert_int_equal(fk.rulesets, 2);
+}
+
 /* The child can neither fill the log nor keep the kernel busy. */
 static void
 test_floods_are_limited(void **state)
@@ -1955,6 +1967,7 @@ main(void)
 	    T(test_endpoint_of_the_kernel),
 	    T(test_deletion_refused),
 	    T(test_refusal_lines),
+	    T(test_rules_compared_once),
 	    T(test_sync_removes_adopted),
 	    T(test_hosts),
 	    T(test_stats),

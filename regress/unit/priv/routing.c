@@ -84,7 +84,6 @@ setup(void **state)
 	priv.env.pol = &pol;
 	priv.wgkey = &key;
 	priv.user = 64990;
-	priv.mirroring = false;
 	priv.state = PS_LEAVING; /* there is no gossip process to tell */
 	open_mesh("t0");
 	routing_clear(); /* the last test may have left the copies on */
@@ -411,7 +410,7 @@ test_copies(void **state)
 	    "ip route flush table %u; ip route add 10.1.2.5 dev t0 table %u",
 	    rtnl_owner, rtnl_owner);
 	sh(cmd);
-	rtnl_routes_mirror(priv.env.ifindex, priv.mirroring);
+	rtnl_mirror_repair(priv.env.ifindex);
 	assert_true(goes("10.1.2.4", "dev t0"));
 	assert_vpn("10.1.2.5");
 	sh("for p in 5210 5250 5270; do ip rule del pref $p; done");

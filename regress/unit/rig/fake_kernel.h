@@ -47,6 +47,7 @@ static struct {
 	/* the kernel sends a keepalive when its interval is set */
 	unsigned greetings;
 	unsigned applies, dumps, keysets, creates, route_calls;
+	unsigned rulesets; /* calls of rtnl_rules_set() */
 	struct wg_change last[512];
 	size_t nlast;
 	int create_error, up_error, start_error;
@@ -320,11 +321,18 @@ int
 rtnl_rules_set(const struct rtnl_rules *want)
 {
 	(void)want;
+	fk.rulesets++;
 	return 0;
 }
 
 void
-rtnl_routes_mirror(unsigned ifindex, bool on)
+rtnl_mirror_repair(unsigned ifindex)
+{
+	(void)ifindex;
+}
+
+void
+rtnl_mirror_set(unsigned ifindex, bool on)
 {
 	(void)ifindex;
 	(void)on;
