@@ -19,7 +19,7 @@ same records 's/^\.It Sy ([A-Z_]+)( Pq .*)?$/\1/p' \
     's/^	R\(([A-Z_]+), .*/\1/p' common/privmsg.h
 same "states for each request" 's/^\.It Sy ([A-Z_]+) Pq (.*)/\1 \2/p' \
     '/^    \{PRIV_/{s/IN\(([A-Z]+)\)/\1/g;s/ \|//g
-	s/^    \{PRIV_([A-Z_]+), (.*), do_.*/\1 \2/p;}' priv/dispatch.c
+	s/^    \{PRIV_([A-Z_]+), (.*), do_.*/\1 \2/p;}' priv/request_dispatch.c
 same states 's/^\.It ([A-Z]+) Ta .*/\1/p' \
     '/^enum priv_state/{s/.*\{ PS_| \}.*//g;s/, PS_/\n/g;p;}' priv/priv.h
 same refusals 's/^\.It Er ([A-Z]+)$/\1/p' 's/^	    \{(E[A-Z]+), ".*/\1/p' \

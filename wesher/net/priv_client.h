@@ -9,7 +9,7 @@
 
 /*
  * The gossip process's end of the boundary, wesher-priv(8). priv_x() sends the
- * request x, which do_x() in priv/dispatch.c serves. Requests are queued and
+ * request x, which do_x() in priv/request_dispatch.c serves. Requests are queued and
  * never block; the answer is a RESULT with the request's number.
  */
 struct event_base;
