@@ -4,7 +4,7 @@
 #include "common/bucket.h"
 #include "priv/setup.h"
 
-/* What the files of the running wesher-priv share: dispatch, apply, duties,
+/* What the files of the running wesher-priv share: request_dispatch, apply, duties,
  * repair, routing and loop. */
 
 /* Decides which requests are allowed, see wesher-priv(8). */

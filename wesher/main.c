@@ -1,8 +1,8 @@
 /*
  * wesher: the operator's command. It checks options and environment, and then
  * runs one of the commands of cli/command_table.c.
- * wesher-priv runs the same file with --gossip, as the unprivileged half of the
- * daemon (gossip.c).
+ * A start runs the same file again with --gossip, as the unprivileged half of
+ * the daemon (gossip.c).
  */
 #include <sys/mman.h>
 

@@ -77,7 +77,7 @@ conf_read(struct conf *conf)
 	    fstat(PRIV_FD_CONF, &st) == -1 ||
 	    st.st_size != (off_t)sizeof(*conf) ||
 	    !conf_take(PRIV_FD_CONF, conf, keys))
-		fatalx("--gossip: only wesher-priv may use this option: "
+		fatalx("--gossip: only the daemon may use this option: "
 		       "nothing valid on descriptor %d",
 		    PRIV_FD_CONF);
 	close(PRIV_FD_CONF);

@@ -119,7 +119,7 @@ socket_rules(struct filter *f, const struct gossip_sandbox *c)
 		filter_refuse(f, set, EPERM);
 }
 
-/* How a connection ended, what the sockets of wesher-priv reach, where a stream
+/* How a connection ended, what the inherited sockets reach, where a stream
  * came from, who is at the control socket. */
 static void
 getsockopt_rules(struct filter *f)

@@ -2,7 +2,7 @@
 #define SANDBOX_TRY_H
 
 /*
- * The actions that priv_sandbox.c tries inside wesher-priv's sandbox, one
+ * The actions that sandbox.c tries inside wesher-priv's sandbox, one
  * function each. Each returns what its last system call returned.
  */
 #include <sys/file.h>
