@@ -33,15 +33,13 @@
 #define REFRESH_TIME   1
 #define REFRESH_EVERY  (200 * US_PER_MS)
 
-enum what { NOTHING, STATUS, GRAPH, KINDS, CHECK };
-
 struct client {
 	TAILQ_ENTRY(client) entry;
 	struct bufferevent *bev;
 	struct event deadline; /* however many bytes came or went */
 	bool root;
-	enum what waiting; /* for counters or a check, before it is answered */
-	uint32_t check; /* its id */
+	const struct control_command *waiting; /* for its answer; or NULL */
+	uint32_t id; /* of what that command has started */
 	bool closing, follows;
 	unsigned long missed; /* lines, by one that follows */
 	size_t noise; /* bytes behind the command */
@@ -88,7 +86,7 @@ put(struct client *c, const char *text)
 static void
 say(struct client *c, const char *text)
 {
-	c->waiting = NOTHING;
+	c->waiting = NULL;
 	c->closing = true;
 	if (!put(c, text != NULL ? text : "{\"error\": \"out of memory\"}"))
 		client_free(c);
@@ -105,25 +103,39 @@ say_words(struct client *c, bool ok, const char *words)
 	json_decref(doc);
 }
 
+static char *
+document(const struct control_command *cmd)
+{
+	return cmd->document(ctl.ops->mesh, ctl.ops->now());
+}
+
+/* All clients that wait for the same command share one document. */
+static void
+answer_waiting(const struct control_command *cmd)
+{
+	struct client *c, *next;
+	char *doc = NULL;
+
+	for (c = TAILQ_FIRST(&ctl.clients); c != NULL; c = next) {
+		next = TAILQ_NEXT(c, entry);
+		if (c->waiting != cmd)
+			continue;
+		if (doc == NULL)
+			doc = document(cmd);
+		say(c, doc);
+	}
+	free(doc);
+}
+
 void
 control_refreshed(void)
 {
-	char *doc[KINDS] = {NULL};
-	struct client *c, *next;
-	enum what k;
+	const struct control_command *cmd;
 
 	event_del(&ctl.ev_refresh);
-	for (c = TAILQ_FIRST(&ctl.clients); c != NULL; c = next) {
-		next = TAILQ_NEXT(c, entry);
-		if ((k = c->waiting) == NOTHING || k == CHECK)
-			continue;
-		if (doc[k] == NULL)
-			doc[k] = k == GRAPH ? ctl.ops->graph()
-					    : ctl.ops->status();
-		say(c, doc[k]);
-	}
-	for (k = STATUS; k < KINDS; k++)
-		free(doc[k]);
+	for (cmd = ctl.ops->commands; cmd->word != NULL; cmd++)
+		if (cmd->counters)
+			answer_waiting(cmd);
 }
 
 void
@@ -132,7 +144,8 @@ control_checked(uint32_t id, const char *doc)
 	struct client *c;
 
 	TAILQ_FOREACH (c, &ctl.clients, entry)
-		if (c->waiting == CHECK && c->check == id) {
+		if (c->waiting != NULL && c->waiting->start != NULL &&
+		    c->id == id) {
 			say(c, doc);
 			return;
 		}
@@ -149,12 +162,12 @@ on_refresh_timeout(evutil_socket_t fd, short what, void *arg)
 
 /* Answer when the kernel's counters are there; ask for them once for all. */
 static void
-wait_for(struct client *c, enum what what)
+wait_for_counters(struct client *c, const struct control_command *cmd)
 {
 	struct timeval tv = {.tv_sec = REFRESH_TIME};
 	int64_t now = clock_now();
 
-	c->waiting = what;
+	c->waiting = cmd;
 	if (evtimer_pending(&ctl.ev_refresh, NULL))
 		return;
 	evtimer_add(&ctl.ev_refresh, &tv);
@@ -167,33 +180,7 @@ wait_for(struct client *c, enum what what)
 }
 
 static void
-do_status(struct client *c)
-{
-	wait_for(c, STATUS);
-}
-
-static void
-do_graph(struct client *c)
-{
-	wait_for(c, GRAPH);
-}
-
-/* Start what takes some seconds. */
-static void
-run_check(
-    struct client *c, uint32_t (*op)(const char *, char *), const char *operand)
-{
-	char words[CONTROL_WORDS] = "";
-
-	c->check = op(operand, words);
-	if (c->check == 0)
-		say_words(c, false, words);
-	else
-		c->waiting = CHECK;
-}
-
-static void
-do_monitor(struct client *c)
+follow_events(struct client *c, const struct control_command *cmd)
 {
 	struct timeval tv = {.tv_sec = FOLLOWER_TIME};
 	unsigned most = FOLLOWERS_MAX + (c->root ? FOLLOWERS_ROOT : 0);
@@ -203,7 +190,7 @@ do_monitor(struct client *c)
 		say_words(c, false, "too many monitors are already connected");
 		return;
 	}
-	hello = ctl.ops->hello();
+	hello = document(cmd);
 	if (hello == NULL || !put(c, hello)) {
 		free(hello);
 		client_free(c);
@@ -219,60 +206,38 @@ do_monitor(struct client *c)
 }
 
 static void
-run_op(struct client *c, bool (*op)(const char *, char *), const char *operand)
-{
-	char words[CONTROL_WORDS] = "";
-	bool ok = op(operand, words);
-
-	say_words(c, ok, words);
-}
-
-static void
-do_invited(struct client *c)
-{
-	char *doc = ctl.ops->invited();
-
-	say(c, doc);
-	free(doc);
-}
-
-struct command {
-	/* operand NULL: it takes none; in brackets: it may be missing */
-	const char *word, *operand;
-	bool root;
-	/* One of these. */
-	void (*run)(struct client *c);
-	bool (*op)(const char *operand, char *words);
-	uint32_t (*check)(const char *operand, char *words);
-};
-
-/* Its word is NULL if there is none. */
-static struct command
-find(const char *line, const char **operand)
+run(struct client *c, const struct control_command *cmd, const char *operand)
 {
 	const struct control_ops *ops = ctl.ops;
-	const struct command commands[] = {
-	    {"status", NULL, false, .run = do_status},
-	    {"graph", NULL, false, .run = do_graph},
-	    {"monitor", NULL, false, .run = do_monitor},
-	    {"check", "[HOST[:PORT]]", false, .check = ops->check},
-	    {"forget", "NAME", true, .op = ops->forget},
-	    {"join", "HOST[:PORT]", true, .op = ops->join},
-	    {"log-level", "LEVEL", true, .op = ops->log_level},
-	    {"rotate-key", "[now]", true, .check = ops->rotate_key},
-	    {"admitted", "KEY TIME SIGNATURE", true, .op = ops->admitted},
-	    {"expel", "TIME SIGNATURE NAME", true, .op = ops->expel},
-	    {"invite", "TIME SIGNATURE NAME", true, .op = ops->invite},
-	    {"invited", NULL, true, .run = do_invited},
-	};
-	size_t len = strcspn(line, " "), i;
+	char words[CONTROL_WORDS] = "";
+	bool ok = false;
+
+	if (cmd->change != NULL)
+		ok = cmd->change(
+		    ops->mesh, ops->now(), operand, words, sizeof(words));
+	else
+		c->id = cmd->start(
+		    ops->mesh, ops->now(), operand, words, sizeof(words));
+	ops->changed();
+	if (c->id != 0)
+		c->waiting = cmd;
+	else
+		say_words(c, ok, words);
+}
+
+/* The command with which a line begins, or NULL. */
+static const struct control_command *
+find(const char *line, const char **operand)
+{
+	const struct control_command *cmd;
+	size_t len = strcspn(line, " ");
 
 	*operand = line[len] == ' ' ? line + len + 1 : NULL;
-	for (i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
-		if (strlen(commands[i].word) == len &&
-		    memcmp(commands[i].word, line, len) == 0)
-			return commands[i];
-	return (struct command){.word = NULL};
+	for (cmd = ctl.ops->commands; cmd->word != NULL; cmd++)
+		if (strlen(cmd->word) == len &&
+		    memcmp(cmd->word, line, len) == 0)
+			return cmd;
+	return NULL;
 }
 
 /* The operand is the rest of the line: names may have blanks. */
@@ -280,28 +245,32 @@ static void
 command(struct client *c, const char *line)
 {
 	const char *operand;
-	const struct command cmd = find(line, &operand);
+	const struct control_command *cmd = find(line, &operand);
 	char words[128];
 
-	if (cmd.word == NULL || (cmd.operand == NULL && operand != NULL)) {
+	if (cmd == NULL || (cmd->operand == NULL && operand != NULL)) {
 		say_words(c, false, "unknown command");
-	} else if (cmd.root && !c->root) {
+	} else if (cmd->root && !c->root) {
 		snprintf(words, sizeof(words),
 		    "`%s` requires root; group wesher may only use status, "
 		    "monitor and check",
-		    cmd.word);
+		    cmd->word);
 		say_words(c, false, words);
-	} else if (cmd.operand != NULL && cmd.operand[0] != '[' &&
+	} else if (cmd->operand != NULL && cmd->operand[0] != '[' &&
 		   (operand == NULL || *operand == '\0')) {
 		snprintf(words, sizeof(words), "`%s` requires an operand: %s",
-		    cmd.word, cmd.operand);
+		    cmd->word, cmd->operand);
 		say_words(c, false, words);
-	} else if (cmd.op != NULL)
-		run_op(c, cmd.op, operand);
-	else if (cmd.check != NULL)
-		run_check(c, cmd.check, operand);
-	else if (cmd.run != NULL)
-		cmd.run(c);
+	} else if (cmd->document == NULL) {
+		run(c, cmd, operand);
+	} else if (cmd->counters) {
+		wait_for_counters(c, cmd);
+	} else if (cmd->events) {
+		follow_events(c, cmd);
+	} else {
+		c->waiting = cmd;
+		answer_waiting(cmd);
+	}
 }
 
 static void
@@ -321,7 +290,7 @@ on_read(struct bufferevent *bev, void *arg)
 	char *line;
 	size_t len;
 
-	if (c->waiting != NOTHING || c->closing || c->follows) {
+	if (c->waiting != NULL || c->closing || c->follows) {
 		drain(c, in);
 		return;
 	}
@@ -380,7 +349,7 @@ on_event(struct bufferevent *bev, short what, void *arg)
 
 	(void)bev;
 	/* A half-closed client still wants its answer. */
-	if ((what & BEV_EVENT_EOF) && (c->waiting != NOTHING || c->closing))
+	if ((what & BEV_EVENT_EOF) && (c->waiting != NULL || c->closing))
 		return;
 	client_free(c);
 }

@@ -27,7 +27,7 @@
  *	      {"ok": sentence} or {"error": sentence}; see wesher(8).
  *
  * Root can connect, and the group `wesher` if there is one (priv/sockets.h).
- * The last seven commands, and `invited`, are only for root: the uid that the kernel noted at
+ * control_ops.c says which commands are only for root. The uid that the kernel noted at
  * connect(2) counts, so a client may give up root before it reads.
  */
 #define CONTROL_LINE_MAX   512
@@ -39,29 +39,37 @@
 
 #define CONTROL_WORDS 512 /* room for a sentence */
 
+struct mesh;
+
+struct control_command {
+	const char *word; /* NULL ends the table */
+	const char *operand; /* NULL: none; in brackets: it may be missing */
+	bool root; /* only root may use it */
+
+	/* One of the next three is set. A document, malloc'ed; NULL: no memory. */
+	char *(*document)(struct mesh *m, int64_t now);
+	/* True if done; words says what happens next, or why it failed. */
+	bool (*change)(struct mesh *m, int64_t now, const char *operand,
+	    char *words, size_t len);
+	/* Start what takes seconds. Returns the id for control_checked(), which
+	 * must follow; 0: words says why not. */
+	uint32_t (*start)(struct mesh *m, int64_t now, const char *operand,
+	    char *words, size_t len);
+
+	bool counters; /* the document waits for the kernel's counters */
+	bool events; /* the document is followed by the events */
+};
+
 /* The mesh behind the socket. */
 struct control_ops {
-	/* Documents, malloc'ed; NULL: no memory. */
-	char *(*status)(void);
-	char *(*graph)(void);
-	char *(*hello)(void); /* the first line of `monitor` */
+	const struct control_command *commands;
+	struct mesh *mesh;
+	int64_t (*now)(void);
+	/* A command may have changed the mesh's deadline. */
+	void (*changed)(void);
 	/* Ask for the kernel's counters. control_refreshed() must follow; after
-	 * a second status and graph are answered without. */
+	 * a second the documents are made without. */
 	void (*refresh)(void);
-	/* True if done; words (CONTROL_WORDS) says what happens now, or why
-	 * not. */
-	bool (*forget)(const char *name, char *words);
-	bool (*join)(const char *where, char *words);
-	bool (*log_level)(const char *level, char *words);
-	bool (*admitted)(const char *text, char *words);
-	bool (*expel)(const char *text, char *words);
-	bool (*invite)(const char *text, char *words);
-	char *(*invited)(void);
-	/* host may be NULL. The id for control_checked(), which must follow; 0:
-	 * words says why not. */
-	uint32_t (*check)(const char *host, char *words);
-	/* The same; how: "now" or NULL. */
-	uint32_t (*rotate_key)(const char *how, char *words);
 	/* The first monitor has connected, or the last one is gone. */
 	void (*followed)(bool yes);
 };

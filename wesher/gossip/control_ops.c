@@ -1,5 +1,5 @@
 /*
- * The gossip process: what the commands of the control socket do to the mesh.
+ * The gossip process: the table of the control socket's commands, and its events.
  * control.c has checked who asks.
  */
 #include <stdio.h>
@@ -17,11 +17,7 @@
 #include "wesher/net/priv_client.h"
 #include "wesher/report/report.h"
 
-static struct {
-	struct mesh *mesh;
-	int64_t (*now)(void);
-	void (*changed)(void);
-} op;
+static struct control_ops op;
 
 static int64_t
 wall_ms(void)
@@ -30,18 +26,6 @@ wall_ms(void)
 
 	gettimeofday(&tv, NULL);
 	return (int64_t)tv.tv_sec * 1000 + tv.tv_usec / 1000;
-}
-
-static char *
-status(void)
-{
-	return report_status(op.mesh, op.now());
-}
-
-static char *
-graph(void)
-{
-	return report_graph(op.mesh, op.now());
 }
 
 static void
@@ -62,11 +46,12 @@ event_line(json_t *doc)
 }
 
 static char *
-hello(void)
+hello(struct mesh *m, int64_t now)
 {
 	struct mesh_view v;
 
-	mesh_view(op.mesh, &v);
+	(void)now;
+	mesh_view(m, &v);
 	return event_line(json_pack("{s:s, s:f, s:o, s:o, s:s}", "event",
 	    "hello", "time", (double)wall_ms() / 1000, "name",
 	    json_text(v.name), "interface", json_text(v.conf->interface),
@@ -99,85 +84,37 @@ followed(bool yes)
 	op.changed();
 }
 
-static bool
-change(bool (*fn)(struct mesh *, int64_t, const char *, char *, size_t),
-    const char *operand, char *words)
-{
-	bool ok = fn(op.mesh, op.now(), operand, words, CONTROL_WORDS);
-
-	op.changed();
-	return ok;
-}
-
-static bool
-forget(const char *name, char *words)
-{
-	return change(mesh_forget, name, words);
-}
-
-static bool
-join(const char *where, char *words)
-{
-	return change(mesh_join_now, where, words);
-}
-
 static uint32_t
-check(const char *host, char *words)
+rotate_key(
+    struct mesh *m, int64_t now, const char *how, char *words, size_t len)
 {
-	uint32_t id = mesh_check(op.mesh, op.now(), host, words, CONTROL_WORDS);
-
-	op.changed();
-	return id;
-}
-
-static uint32_t
-rotate_key(const char *how, char *words)
-{
-	bool at_once = how != NULL && strcmp(how, "now") == 0;
-	uint32_t id = mesh_rotate(
-	    op.mesh, op.now(), at_once, words, CONTROL_WORDS);
-
-	op.changed();
-	return id;
-}
-
-static bool
-admitted(const char *text, char *words)
-{
-	return change(mesh_admitted, text, words);
-}
-
-static bool
-expel(const char *text, char *words)
-{
-	return change(mesh_expel, text, words);
-}
-
-static bool
-invite(const char *text, char *words)
-{
-	return change(mesh_invite, text, words);
+	return mesh_rotate(
+	    m, now, how != NULL && strcmp(how, "now") == 0, words, len);
 }
 
 static char *
-invited(void)
+invited(struct mesh *m, int64_t now)
 {
-	return mesh_invited(op.mesh);
+	(void)now;
+	return mesh_invited(m);
 }
 
 /* The change is logged at the more talkative of the two levels. */
 static bool
-set_log_level(const char *level, char *words)
+set_log_level(
+    struct mesh *m, int64_t now, const char *level, char *words, size_t len)
 {
 	enum log_level was = log_level_get();
 	int is = log_level_parse(level);
 
+	(void)m;
+	(void)now;
 	if (is == -1) {
-		snprintf(words, CONTROL_WORDS,
-		    "expected a level: debug, info, warn or error");
+		snprintf(
+		    words, len, "expected a level: debug, info, warn or error");
 		return false;
 	}
-	snprintf(words, CONTROL_WORDS,
+	snprintf(words, len,
 	    "the log level is %s until the next start (was %s)",
 	    log_level_name((enum log_level)is), log_level_name(was));
 	if (is > (int)was)
@@ -187,29 +124,31 @@ set_log_level(const char *level, char *words)
 	return true;
 }
 
+const struct control_command control_commands[] = {
+    {"status", NULL, false, .document = report_status, .counters = true},
+    {"graph", NULL, false, .document = report_graph, .counters = true},
+    {"monitor", NULL, false, .document = hello, .events = true},
+    {"check", "[HOST[:PORT]]", false, .start = mesh_check},
+    {"forget", "NAME", true, .change = mesh_forget},
+    {"join", "HOST[:PORT]", true, .change = mesh_join_now},
+    {"log-level", "LEVEL", true, .change = set_log_level},
+    {"rotate-key", "[now]", true, .start = rotate_key},
+    {"admitted", "KEY TIME SIGNATURE", true, .change = mesh_admitted},
+    {"expel", "TIME SIGNATURE NAME", true, .change = mesh_expel},
+    {"invite", "TIME SIGNATURE NAME", true, .change = mesh_invite},
+    {"invited", NULL, true, .document = invited},
+    {.word = NULL},
+};
+
 int
 control_ops_start(struct event_base *base, struct mesh *mesh,
     int64_t (*now)(void), void (*changed)(void))
 {
-	static const struct control_ops ops = {
-	    .status = status,
-	    .graph = graph,
-	    .hello = hello,
+	op = (struct control_ops){.commands = control_commands,
+	    .mesh = mesh,
+	    .now = now,
+	    .changed = changed,
 	    .refresh = refresh,
-	    .forget = forget,
-	    .join = join,
-	    .check = check,
-	    .log_level = set_log_level,
-	    .rotate_key = rotate_key,
-	    .admitted = admitted,
-	    .expel = expel,
-	    .invite = invite,
-	    .invited = invited,
-	    .followed = followed,
-	};
-
-	op.mesh = mesh;
-	op.now = now;
-	op.changed = changed;
-	return control_start(base, PRIV_FD_CONTROL, &ops);
+	    .followed = followed};
+	return control_start(base, PRIV_FD_CONTROL, &op);
 }

@@ -3,8 +3,9 @@
 
 #include <stdint.h>
 
-struct event_base;
-struct mesh;
+#include "wesher/gossip/control.h"
+
+extern const struct control_command control_commands[];
 
 /*
  * Serve the control socket (control.h) with this mesh behind it. now is the

@@ -26,7 +26,7 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 
-#include "wesher/gossip/control.h"
+#include "wesher/gossip/control_ops.h"
 #include "regress/unit/rig/served.h"
 
 static struct {
@@ -36,7 +36,7 @@ static struct {
 	size_t big; /* length of the document, 0: a small one */
 	uid_t uid; /* the user that connects */
 	bool nobody; /* the kernel does not tell which user */
-	unsigned steered, graphs, follows, unfollows, checks;
+	unsigned steered, graphs, follows, unfollows, checks, changes;
 	char operand[600];
 	bool refuses;
 	bool hasty;
@@ -76,10 +76,12 @@ bufferevent_set_timeouts(struct bufferevent *bev, const struct timeval *in,
 }
 
 static char *
-on_answer(void)
+on_answer(struct mesh *m, int64_t now)
 {
 	char *doc;
 
+	(void)m;
+	(void)now;
 	w.answers++;
 	if (w.big == 0)
 		return strdup("{\"name\": \"node1\"}");
@@ -98,33 +100,41 @@ on_refresh(void)
 }
 
 static char *
-on_graph(void)
+on_graph(struct mesh *m, int64_t now)
 {
+	(void)m;
+	(void)now;
 	w.graphs++;
 	return strdup("{\"reports\": []}");
 }
 
 static char *
-on_hello(void)
+on_hello(struct mesh *m, int64_t now)
 {
+	(void)m;
+	(void)now;
 	return strdup("{\"event\": \"hello\"}");
 }
 
 static bool
-on_steer(const char *operand, char *words)
+on_steer(
+    struct mesh *m, int64_t now, const char *operand, char *words, size_t len)
 {
+	(void)m;
+	(void)now;
 	w.steered++;
 	strlcpy(w.operand, operand, sizeof(w.operand));
-	snprintf(words, CONTROL_WORDS, "%s \"%s\"", w.refuses ? "not" : "done",
-	    operand);
+	snprintf(words, len, "%s \"%s\"", w.refuses ? "not" : "done", operand);
 	return !w.refuses;
 }
 
 static uint32_t
-on_check(const char *host, char *words)
+on_check(struct mesh *m, int64_t now, const char *host, char *words, size_t len)
 {
+	(void)m;
+	(void)now;
 	strlcpy(w.operand, host != NULL ? host : "(none)", sizeof(w.operand));
-	strlcpy(words, "not now", CONTROL_WORDS);
+	strlcpy(words, "not now", len);
 	return w.refuses ? 0 : ++w.checks;
 }
 
@@ -137,17 +147,46 @@ on_followed(bool yes)
 		w.unfollows++;
 }
 
-static const struct control_ops ops = {
-    .status = on_answer,
-    .graph = on_graph,
-    .hello = on_hello,
+static int64_t
+on_now(void)
+{
+	return 1;
+}
+
+static void
+on_changed(void)
+{
+	w.changes++;
+}
+
+static struct control_command commands[32];
+static const struct control_ops ops = {.commands = commands,
+    .now = on_now,
+    .changed = on_changed,
     .refresh = on_refresh,
-    .forget = on_steer,
-    .join = on_steer,
-    .log_level = on_steer,
-    .check = on_check,
-    .followed = on_followed,
-};
+    .followed = on_followed};
+
+/* The daemon's own table, with this test in the place of the mesh. */
+static void
+fake_commands(void)
+{
+	struct control_command *cmd;
+	size_t i;
+
+	for (i = 0; control_commands[i].word != NULL; i++) {
+		assert_true(i + 1 < sizeof(commands) / sizeof(commands[0]));
+		cmd = &commands[i];
+		*cmd = control_commands[i];
+		if (cmd->change != NULL)
+			cmd->change = on_steer;
+		else if (cmd->start != NULL)
+			cmd->start = on_check;
+		else if (strcmp(cmd->word, "graph") == 0)
+			cmd->document = on_graph;
+		else
+			cmd->document = cmd->events ? on_hello : on_answer;
+	}
+}
 
 static int
 setup(void **state)
@@ -155,6 +194,7 @@ setup(void **state)
 	(void)state;
 	memset(&w, 0, sizeof(w));
 	memset(&served, 0, sizeof(served));
+	fake_commands();
 	signal(SIGPIPE, SIG_IGN);
 	served.base = event_base_new();
 	w.fd = socket(AF_UNIX, SOCK_STREAM, 0);
@@ -402,6 +442,10 @@ test_root_steers(void **state)
 		assert_string_equal(buf, want);
 	}
 	assert_int_equal(w.steered, i);
+	assert_int_equal(w.changes, i);
+	take(client("invited\n"), buf, sizeof(buf));
+	assert_non_null(strstr(buf, "node1"));
+	assert_int_equal(w.refreshes, 0);
 }
 
 /* Bytes that are not valid UTF-8 are accepted as text. */
@@ -447,6 +491,11 @@ test_others_look(void **state)
 		refused_to("join host\n", "requires root");
 		refused_to("log-level debug\n", "requires root");
 		refused_to("forget\n", "requires root");
+		refused_to("rotate-key\n", "requires root");
+		refused_to("admitted a\n", "requires root");
+		refused_to("expel a\n", "requires root");
+		refused_to("invite a\n", "requires root");
+		refused_to("invited\n", "requires root");
 		take(client("status\n"), buf, sizeof(buf));
 		assert_string_equal(buf, "{\"name\": \"node1\"}\n");
 		take(client("graph\n"), buf, sizeof(buf));
