@@ -31,7 +31,7 @@ same_node(const struct state_node *a, const struct state_node *b)
 static void
 write_and_read(const struct state *s)
 {
-	char why[STATE_WHY], *text;
+	char why[STATE_WHY_SIZE], *text;
 	struct state back;
 	size_t len, i;
 
@@ -54,7 +54,7 @@ write_and_read(const struct state *s)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	char *text = (char *)fz_copy(data, size), why[STATE_WHY] = "";
+	char *text = (char *)fz_copy(data, size), why[STATE_WHY_SIZE] = "";
 	struct state s;
 	size_t i;
 	int r;

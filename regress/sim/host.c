@@ -220,11 +220,11 @@ static const struct self_ops host_ops = {
     .accept = on_accept,
     .connects = on_connects,
     .sealed = on_sealed,
-    .checked = on_checked,
+    .command_done = on_checked,
     .use_keys = on_use_keys,
     .opened_by = on_opened_by,
     .send = on_send,
-    .call = on_call,
+    .dial_back = on_call,
     .relay = on_relay,
     .stream = on_stream,
     .resolve = on_resolve,
@@ -300,7 +300,7 @@ host_start(struct node *n)
 {
 	struct host *h = n->host;
 	struct state st;
-	char why[STATE_WHY];
+	char why[STATE_WHY_SIZE];
 
 	host_current = n;
 	memset(&st, 0, sizeof(st));

@@ -49,7 +49,8 @@ ask(struct addrs *addrs, int64_t now, unsigned attempt)
 {
 	addrs->overlay.asked = (uint8_t)attempt;
 	if (priv_self(addrs->overlay.asked,
-		addrs->self->wgport_asked != addrs->conf->wireguard_port) == 0)
+		addrs->self->wgport_requested != addrs->conf->wireguard_port) ==
+	    0)
 		addrs->overlay.ask_at = now + RETRY;
 }
 

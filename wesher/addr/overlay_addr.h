@@ -34,7 +34,7 @@ void overlay_addr_result(
     struct addrs *addrs, int64_t now, const struct priv_result *r);
 /* Change to another attempt when wesher-priv grants it. */
 void overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt);
-/* Ask for the same address again, and for addrs->self->wgport_asked. */
+/* Ask for the same address again, and for addrs->self->wgport_requested. */
 void overlay_addr_repeat(struct addrs *addrs, int64_t now);
 /* The present address stays: save its attempt, and answer others. */
 void overlay_addr_chosen(struct addrs *addrs, int64_t now);

@@ -137,8 +137,8 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	/* A port that the operator chose may be forwarded. */
 	if (behind_nat && port == DEF_WIREGUARD_PORT)
 		port = priv_own_port(addrs->self->id.wireguard);
-	if (port != addrs->self->wgport_asked) {
-		addrs->self->wgport = addrs->self->wgport_asked = port;
+	if (port != addrs->self->wgport_requested) {
+		addrs->self->wgport = addrs->self->wgport_requested = port;
 		overlay_addr_repeat(addrs, now);
 		self_announce(addrs->self);
 	}

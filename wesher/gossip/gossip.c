@@ -219,7 +219,7 @@ static const struct self_ops mesh_ops = {
     .opened_by = opened_by,
     .net = net_counters,
     .send = net_send,
-    .call = net_call,
+    .dial_back = net_call,
     .relay = relay_set_pair,
     .stream = net_stream,
     .resolve = resolver_ask,
@@ -228,7 +228,7 @@ static const struct self_ops mesh_ops = {
     .reaches = net_reaches,
     .accept = net_filter,
     .connects = connects,
-    .checked = control_checked,
+    .command_done = control_checked,
     .layers = gossip_sandbox_layers,
 };
 

@@ -146,8 +146,9 @@ save_count(struct mesh *m, int64_t now)
 
 	key_usage_add(u, n - u->counted, alive);
 	u->counted = n;
-	if (m->save.at == NEVER && (u->own - u->saved >= KEY_USAGE_SAVE ||
-				       (alive > 1 && is_list_old(m, now))))
+	if (m->save.at == NEVER &&
+	    (u->own - u->saved >= KEY_USAGE_UNSAVED_MAX ||
+		(alive > 1 && is_list_old(m, now))))
 		m->save.at = now;
 }
 

@@ -265,9 +265,9 @@ mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 	memcpy(m->self.name, h->name, h->namelen);
 	m->self.name[h->namelen] = '\0';
 	memcpy(m->self.id.wireguard, h->key, WG_KEY_LEN);
-	m->self.wgport = m->self.wgport_asked = h->wgport;
+	m->self.wgport = m->self.wgport_requested = h->wgport;
 	if (h->wgport != m->conf->wireguard_port)
-		m->self.wgport_asked = priv_own_port(h->key);
+		m->self.wgport_requested = priv_own_port(h->key);
 	m->self.userspace = h->flags & PRIV_HELLO_USERSPACE;
 	m->self.adopted.tunnels = h->adopted;
 	if (h->adopted == 0)

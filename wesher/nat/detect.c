@@ -267,7 +267,7 @@ call(struct nat *nat, const struct ipport *to, uint32_t seqno,
 	unsigned i;
 
 	for (i = 0; i < CALLS; i++)
-		nat->self->ops.call(to, ack, len);
+		nat->self->ops.dial_back(to, ack, len);
 	if (n != -1 && self_connects(nat->self, to))
 		nat->self->ops.stream(id, to, msg, (size_t)n);
 }

@@ -323,7 +323,7 @@ finish(struct nat *nat, struct portcheck *c)
 {
 	char *doc = portcheck_json(nat, c);
 
-	nat->self->ops.checked(c->id, doc);
+	nat->self->ops.command_done(c->id, doc);
 	free(doc);
 	end(&nat->portchecks, c);
 }

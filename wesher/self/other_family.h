@@ -4,23 +4,24 @@
 #include "common/addr.h"
 
 /*
- * A member announces one address, and in its metadata one of the other family
- * (IPv4 or IPv6). A host that lacks the first family uses the second one. The
- * membership knows only the announced address: what goes to it or comes from
- * the other one is translated here.
+ * A member announces one address. Its metadata may hold a second address, of
+ * the other family (IPv4 or IPv6). A host that lacks the first family uses the
+ * second address. swim/ knows only the announced address, so destinations and
+ * sources are translated here.
  */
 struct self;
 
-#define OTHERS 256
+#define OTHER_FAMILY_SLOTS 256
 
-/* One of OTHERS, by the last byte of `other`. */
+/* A translation in use. The last byte of `other` selects its slot. */
 struct other_family {
 	struct ipaddr other, announced;
 };
 
-/* Where packets to this announced address go. */
+/* Replace an announced address with the member's second address, if this host
+ * can reach only that one. */
 void other_family_to(struct self *self, struct ipport *to);
-/* The announced address of a member that has sent from its other one. */
+/* Replace a member's second address with its announced address. */
 void other_family_from(const struct self *self, struct ipport *from);
 
 #endif

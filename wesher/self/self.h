@@ -17,10 +17,8 @@
 #include "wesher/self/tunnel_info.h"
 #include "wesher/swim/swim.h"
 
-/*
- * What all subjects share: who this host is, what time it is, who the members are,
- * and how a packet reaches one of them.
- */
+/* What all subjects share: who this host is, what time it is, who the members
+ * are, and how a packet reaches one of them. */
 
 enum save_when {
 	SAVE_NOW, /* before self_save() returns */
@@ -28,10 +26,8 @@ enum save_when {
 	SAVE_SOON /* after a delay that collects further changes */
 };
 
-/*
- * The only calls from a subject up to mesh/. Metadata and saved state have parts of
- * several subjects, so only mesh/ can put them together.
- */
+/* The only calls from a subject up to mesh/. Metadata and saved state have
+ * parts of several subjects, so only mesh/ can put them together. */
 struct self_hooks {
 	void (*announce)(void *arg);
 	void (*save)(void *arg, enum save_when when);
@@ -41,7 +37,7 @@ struct self_hooks {
 /* The tunnels of an earlier run that wesher-priv found. */
 struct adopted {
 	unsigned tunnels;
-	struct ipaddr ends[64]; /* other hosts' addresses, to join there */
+	struct ipaddr ends[64]; /* their endpoints, which can serve as seeds */
 	unsigned nends;
 };
 
@@ -50,7 +46,7 @@ struct self {
 	struct self_ops ops;
 	struct self_hooks hooks;
 	struct state *state;
-	struct swim *swim; /* NULL until the mesh starts, as is peers */
+	struct swim *swim; /* swim and peers are NULL until the mesh starts */
 	struct peers *peers;
 	int64_t now; /* the time of the call that is being handled */
 	int64_t started;
@@ -59,7 +55,7 @@ struct self {
 	struct identity id; /* the signing key is zeros without --admin-key */
 	uint8_t signing_secret[SIGNING_SECRET_LEN];
 	uint16_t wgport;
-	uint16_t wgport_asked; /* differs from wgport if that port is in use */
+	uint16_t wgport_requested; /* wgport differs if this port is in use */
 	uint16_t link; /* see struct meta */
 	bool userspace; /* WireGuard is not the kernel's */
 	struct adopted adopted;
@@ -67,9 +63,11 @@ struct self {
 	bool behind_nat; /* members reach this host only through tunnels */
 
 	bool met; /* a member has answered or joined this host */
-	int64_t announce_at; /* a join announces this host by then; or NEVER */
+	/* After a join, the latest time at which this host announces itself to
+	 * the members. NEVER: no announcement is pending. */
+	int64_t announce_at;
 	bool synced; /* the unclaimed tunnels of an earlier run are removed */
-	bool members_changed; /* the subjects have yet to hear of it */
+	bool members_changed; /* the subjects have not yet been notified */
 	bool leaving;
 
 	struct other_family *others; /* NULL until one is needed */
@@ -81,9 +79,9 @@ void self_init(struct self *self, const struct conf *conf,
     const struct self_hooks *hooks);
 void self_free(struct self *self);
 
-/* This host's metadata have changed: tell the members. */
+/* Announce this host's metadata to the members, after a change. */
 void self_announce(struct self *self);
-/* The state has changed: write it. */
+/* Write the state file, after a change. */
 void self_save(struct self *self, enum save_when when);
 
 /* Seconds and microseconds since 1970. */
@@ -93,20 +91,24 @@ int64_t self_wall_us(const struct self *self);
 uint32_t self_random(void *arg);
 /* Fill a key with random bytes; len is a multiple of 4. */
 void self_random_key(uint8_t *key, size_t len);
-/* When to resend what a member has lacked since that time. The interval grows. */
+/* Returns when to resend something that a member has lacked since the time
+ * `since`. The interval grows with the time that has passed. */
 int64_t self_resend_at(int64_t now, int64_t since);
 
-/* Can this host send to the address? Its sockets and its addresses decide. */
+/* Can this host send to the address? It needs a socket and an address of that
+ * family. */
 bool self_reaches(const struct self *self, const struct ipaddr *ip);
 /* Does the sandbox allow a TCP connection to the address? */
 bool self_connects(const struct self *self, const struct ipport *to);
-/* Send a packet to the member that announces this address, by the path that works. */
+/* Send a packet to the member that announces this address. It may go through
+ * the tunnel, or to the member's second address. */
 void self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
     size_t len);
 
-/* The id of a stream or a name lookup says who gets the answer. */
+/* The id of a stream or a name lookup shows who gets the result. */
 enum stream_owner {
-	STREAM_SWIM, /* swim/ and seeds.c make their own ids, below 2^31 */
+	/* Swim/ and join/seeds.c make their own ids, below 2^31. */
+	STREAM_SWIM,
 	STREAM_NAT_DETECT = 4,
 	STREAM_PORTCHECK,
 	STREAM_DIAL_BACK

@@ -20,40 +20,46 @@ struct layers {
 	int landlock; /* the ABI, 0: none */
 };
 
-/* What the process does for the mesh. The simulator and the tests have their own. */
+/* The input and output that the process performs for the mesh. The simulator
+ * and the tests have their own implementations. */
 struct self_ops {
 	void (*send)(const struct ipport *to, const uint8_t *plain, size_t len);
-	/* The same from a port of its own, so that no router takes the packet
-	 * for an answer. */
-	void (*call)(const struct ipport *to, const uint8_t *plain, size_t len);
+	/* Send a packet from a separate port, so that no router takes it for
+	 * the reply to an earlier packet. */
+	void (*dial_back)(
+	    const struct ipport *to, const uint8_t *plain, size_t len);
+	/* Send msg by TCP. mesh_reply() or mesh_failed() gets the result. */
 	void (*stream)(uint32_t id, const struct ipport *to, const uint8_t *msg,
 	    size_t len);
-	/* Relay between two addresses at this port; 0, or -1. */
+	/* Relay between two addresses at this port. Returns 0, or -1. */
 	int (*relay)(
 	    uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
+	/* Look up a name. mesh_resolved() gets the result. */
 	void (*resolve)(unsigned target, const char *name);
+	/* Send a datagram into a tunnel, which starts a handshake. */
 	void (*trigger)(const struct ipaddr *overlay);
-	/* The cluster keys of this state count from now on. */
+	/* Seal and open messages with the cluster keys of this state. */
 	void (*use_keys)(const struct state *s);
-	/* The key that opened what is being handled, by seal_key_id(). */
+	/* The seal_key_id() of the key that decrypted the current message. */
 	uint32_t (*opened_by)(void);
-	/* Write the state; 0, or -1 with errno. */
+	/* Write the state file. Returns 0, or -1 with errno. */
 	int (*save)(const struct state *s);
 	/* Can the sockets send to this address family? */
 	bool (*reaches)(const struct ipaddr *ip);
 	/* Accept packets only at these addresses. */
 	void (*accept)(const struct local_filter *a);
-	/* Does the sandbox allow a stream there? */
+	/* Does the sandbox allow a TCP connection to this address? */
 	bool (*connects)(const struct ipport *to);
-	/* The result of mesh_check() or mesh_rotate(); doc NULL: no memory. */
-	void (*checked)(uint32_t id, const char *doc);
-	/* Which layers of the sandbox hold. */
+	/* Deliver the result of mesh_check() or mesh_rotate(). doc is NULL if
+	 * memory was short. */
+	void (*command_done)(uint32_t id, const char *doc);
+	/* The layers of the sandbox that are in effect. */
 	const struct layers *(*layers)(void);
-	/* Messages sealed since the start. */
+	/* The number of messages sealed since the start. */
 	uint64_t (*sealed)(void);
 	/* The counters of the sockets. */
 	const struct net_counters *(*net)(void);
-	/* us since 1970. */
+	/* The wall clock, in microseconds since 1970. */
 	int64_t (*wall)(void);
 };
 

@@ -1,18 +1,21 @@
-/* The address that gossip really takes in place of the announced one, and back. */
+/*
+ * Translates between the address that a member announces and the address that
+ * its gossip really uses, in the gossip process.
+ */
 #include "wesher/self/self.h"
 
 void
 tunnel_addr_to(struct self *self, struct ipport *to)
 {
 	const struct member *mb = NULL;
-	const struct ipaddr *in = NULL;
+	const struct ipaddr *tunnel = NULL;
 
 	if (self->swim != NULL && self->behind_nat)
 		mb = member_find_addr(swim_members(self->swim), to);
 	if (mb != NULL && !mb->is_self && !mb->inside)
-		in = peers_gossip_addr(mb);
-	if (in != NULL)
-		to->ip = *in;
+		tunnel = peers_gossip_addr(mb);
+	if (tunnel != NULL)
+		to->ip = *tunnel;
 	else
 		other_family_to(self, to);
 }
@@ -40,8 +43,8 @@ tunnel_addr_member(const struct self *self, const struct ipport *a)
 		return NULL;
 	if ((mb = peers_with_addr(self->peers, &a->ip)) != NULL)
 		return mb;
-	/* The real address of a member may lie in the overlay network too. An
-	 * inside member has only its tunnel. */
+	/* A member's underlay address may lie in the overlay network too. A
+	 * member behind NAT counts only by its tunnel. */
 	tunnel_addr_from(self, &at);
 	mb = member_find_addr(swim_members(self->swim), &at);
 	return mb != NULL && mb->inside ? NULL : mb;

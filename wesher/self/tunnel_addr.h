@@ -4,18 +4,19 @@
 #include "common/addr.h"
 
 /*
- * An inside host sends its gossip through tunnels as soon as they work, so that
- * members see it come from its own address. All else goes to the address that a
- * member announces, or to its other one (other_family.h).
+ * A host behind NAT sends its gossip through its tunnels as soon as they work.
+ * Members then see it come from the overlay address, which that host announces.
+ * All other gossip goes to a member's announced address, or to its second
+ * address (other_family.h).
  */
 struct member;
 struct self;
 
-/* Where packets to this announced address go. */
+/* Replace an announced address with the address to send to. */
 void tunnel_addr_to(struct self *self, struct ipport *to);
-/* The announced address of the member that has sent from there. */
+/* Replace a packet's source with the address that its sender announces. */
 void tunnel_addr_from(const struct self *self, struct ipport *from);
-/* The member that has this address, outside or in its tunnel; or NULL. */
+/* Returns the member with this underlay or overlay address, or NULL. */
 const struct member *
 tunnel_addr_member(const struct self *self, const struct ipport *a);
 

@@ -8,12 +8,12 @@
 
 struct self;
 
-/* "direct", "lan", "relayed" or "none"; NULL: there is no tunnel. */
+/* Returns "direct", "lan", "relayed" or "none"; NULL if there is no tunnel. */
 const char *tunnel_path_name(const struct peer_view *v);
-/* The member that relays the tunnel, or NULL. */
+/* Returns the member that relays the tunnel, or NULL. */
 const struct member *
 tunnel_relay(const struct self *self, const struct peer_view *v);
-/* Seconds since the last handshake; -1: there was none. */
+/* Returns the seconds since the last handshake, or -1 if there was none. */
 int64_t
 tunnel_handshake_age(const struct self *self, const struct peer_view *v);
 /* Fill v and n for a member. Name and metadata in n point into the member. */

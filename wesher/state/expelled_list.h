@@ -20,16 +20,18 @@ struct expelled_hosts {
 };
 
 void expelled_free(struct expelled_hosts *x);
-/* Returns 1 if the expulsion is new, 0 if it was known, -1 without room or memory. */
+/* Add an expulsion, or replace an older one of that name. Returns 1 if it is
+ * new, 0 if it was known, and -1 if the list is full or memory is short. */
 int expelled_put(
     struct expelled_hosts *x, const char *name, const struct admission *by);
-/* NULL: the name is not expelled. */
+/* Returns NULL if the name is not expelled. */
 struct expelled_host *
 expelled_find(const struct expelled_hosts *x, const char *name, size_t len);
-/* When that name was expelled; 0: never. */
+/* Returns the time of the name's expulsion, or 0 if there is none. */
 uint32_t
 expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
-/* A checksum by which members compare their lists; 0: the list is empty. */
+/* Returns the checksum by which members compare their lists. Only an empty list
+ * has the checksum 0. */
 uint32_t expelled_sum(const struct expelled_hosts *x);
 
 #endif

@@ -5,20 +5,22 @@
 
 /*
  * How many messages the members sealed under the cluster key. AES-GCM with
- * random nonces allows 2^32 for one key. Each member counts its own messages and
- * assumes that every other member sealed as many.
+ * random nonces allows 2^32 for one key. Each member counts its own messages
+ * and assumes that every other member sealed as many.
  */
-#define KEY_USAGE_MAX  (UINT64_C(1) << 32)
-#define KEY_USAGE_SAVE 65536 /* own messages after which the count is saved */
+#define KEY_USAGE_MAX (UINT64_C(1) << 32)
+/* The count is saved when this host has sealed this many more messages. */
+#define KEY_USAGE_UNSAVED_MAX 65536
 
 struct key_usage {
-	uint64_t own, all; /* saved and read again */
-	uint64_t counted; /* of this run's messages */
-	uint64_t saved; /* own, when it was last saved */
+	uint64_t own, all; /* by this host and by all members; both are saved */
+	uint64_t counted; /* messages of this run that were added so far */
+	uint64_t saved; /* the value of `own` at the last save */
 	unsigned warned; /* 1: at half of the maximum, 2: at the maximum */
 };
 
-/* This host sealed n more while so many members were alive, itself included. */
+/* Count n more messages that this host sealed. `members` is the number of
+ * living members, including this host. */
 void key_usage_add(struct key_usage *u, uint64_t n, unsigned members);
 
 #endif

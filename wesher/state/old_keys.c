@@ -12,9 +12,9 @@ remove_key(struct old_keys *o, unsigned i)
 	sodium_memzero(&o->k[o->n], sizeof(o->k[0]));
 }
 
-/* Returns its place, or o->n. */
+/* Returns the index of the key, or o->n if it is not in the list. */
 static unsigned
-find(const struct old_keys *o, const uint8_t key[CLUSTER_KEY_LEN])
+find_key(const struct old_keys *o, const uint8_t key[CLUSTER_KEY_LEN])
 {
 	unsigned i;
 
@@ -41,16 +41,16 @@ old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
     uint32_t since, int64_t until)
 {
 	struct old_keys *o = &s->old;
-	unsigned i = find(o, key);
+	unsigned i = find_key(o, key);
 
 	if (i < o->n)
 		remove_key(o, i);
-	if (o->n == OLD_KEYS)
+	if (o->n == OLD_KEYS_MAX)
 		remove_key(o, o->n - 1);
 	memmove(&o->k[1], &o->k[0], o->n++ * sizeof(o->k[0]));
 	memcpy(o->k[0].key, s->key, CLUSTER_KEY_LEN);
 	o->k[0].until = until;
-	if (o->nformer < FORMER_KEYS)
+	if (o->nformer < FORMER_KEYS_MAX)
 		o->nformer++;
 	memmove(&o->former[1], &o->former[0],
 	    (o->nformer - 1) * sizeof(o->former[0]));
@@ -76,7 +76,7 @@ old_keys_expire(struct state *s, int64_t wall)
 }
 
 bool
-old_keys_options(
+old_keys_apply_options(
     struct state *s, const uint8_t (*keys)[CLUSTER_KEY_LEN], unsigned n)
 {
 	struct old_keys *o = &s->old;
@@ -92,7 +92,7 @@ old_keys_options(
 		s->has_key = true;
 	}
 	for (i = 1; i < n; i++) {
-		if (o->n == OLD_KEYS || find(o, keys[i]) < o->n ||
+		if (o->n == OLD_KEYS_MAX || find_key(o, keys[i]) < o->n ||
 		    memcmp(s->key, keys[i], sizeof(s->key)) == 0)
 			continue;
 		memcpy(o->k[o->n].key, keys[i], CLUSTER_KEY_LEN);

@@ -1,8 +1,9 @@
 /*
- * The saved state and the cluster key at a start, in the gossip process. The key
- * comes from the options, this host's state, or the state of Go wesher. A new key
- * means a new mesh and would cut this host off from its old one. So none is made
- * when a state file exists that cannot be read, or when --join names other hosts.
+ * The saved state and the cluster key at a start, in the gossip process. The
+ * key comes from the options, this host's state, or the state of Go wesher. A
+ * new key means a new mesh and would cut this host off from its old one. So
+ * none is made when a state file exists that cannot be read, or when --join
+ * names other hosts.
  *
  * The state files are parsed inside the sandbox.
  */
@@ -23,18 +24,18 @@
 #include "wesher/net/hosts_lookup.h"
 #include "wesher/state/start_state.h"
 
-#define KEY_TEXT BASE64_SIZE(CLUSTER_KEY_LEN)
+#define KEY_TEXT_SIZE BASE64_SIZE(CLUSTER_KEY_LEN)
 
 static char go_state[128]; /* the path of Go wesher's state file */
-static bool go_refused; /* wesher-priv did not open it */
-static bool itself; /* --join names this host */
+static bool go_refused; /* wesher-priv refused to open that file */
+static bool join_names_self; /* --join names this host */
 /* This host's name and addresses. */
 static char self[NAME_MAX_LEN + 1];
 static struct ipaddr own[64];
 static size_t nown;
 
 static void
-read_host(void)
+read_own_name_and_addrs(void)
 {
 	struct ifaddrs *list, *i;
 	struct ipport a;
@@ -114,16 +115,19 @@ start_state_prepare(const struct conf *conf)
 	if (lstat(go_state, &st) == -1)
 		strlcpy(go_state, STATE_DIR "/state.json", sizeof(go_state));
 	if (conf->nkeys == 0 && conf->njoin > 0) {
-		read_host();
-		itself = joins_itself(conf);
+		read_own_name_and_addrs();
+		join_names_self = joins_itself(conf);
 	}
 }
 
-/* Read this host's state, else that of Go wesher. Returns an enum state_error;
- * path is that of the file, why the reason. */
+/*
+ * Read this host's state or, if there is none, that of Go wesher. Returns an
+ * enum state_error. path gets the file's path, and why gets the reason for an
+ * error.
+ */
 static int
-load(const struct conf *conf, int root, struct state *st, char path[160],
-    char *why, size_t whylen)
+load_saved_state(const struct conf *conf, int root, struct state *st,
+    char path[160], char *why, size_t whylen)
 {
 	int err = state_load(root, STATE_FILE, st, why, whylen);
 
@@ -147,17 +151,18 @@ load(const struct conf *conf, int root, struct state *st, char path[160],
 	return err;
 }
 
-/* Not by stdio, which would keep a copy of the key. */
+/* Print the key with write(2), because stdio would keep a copy of it. */
 static void
 show_key(const uint8_t key[CLUSTER_KEY_LEN])
 {
 	static const char head[] = "new cluster key generated: ";
 	const size_t at = sizeof(head) - 1;
-	char line[sizeof(head) + KEY_TEXT + 1];
+	char line[sizeof(head) + KEY_TEXT_SIZE + 1];
 	size_t len;
 
 	memcpy(line, head, at);
-	sodium_bin2base64(line + at, KEY_TEXT, key, CLUSTER_KEY_LEN, BASE64);
+	sodium_bin2base64(
+	    line + at, KEY_TEXT_SIZE, key, CLUSTER_KEY_LEN, BASE64);
 	len = strlen(line);
 	line[len++] = '\n';
 	if (write(STDOUT_FILENO, line, len) == -1)
@@ -168,7 +173,7 @@ show_key(const uint8_t key[CLUSTER_KEY_LEN])
 static void
 make_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
 {
-	if (conf->njoin > 0 && !itself)
+	if (conf->njoin > 0 && !join_names_self)
 		fatalx("--join without a cluster key: give the key of the mesh "
 		       "with --cluster-key (`wesher key` prints it on a "
 		       "member); for a new mesh, give one that `wesher key "
@@ -188,12 +193,12 @@ void
 start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
     struct state *st)
 {
-	char path[160], why[STATE_WHY + 96] = "";
+	char path[160], why[STATE_WHY_SIZE + 96] = "";
 	int err = STATE_NONE;
 
 	memset(st, 0, sizeof(*st));
 	if (!conf->init)
-		err = load(conf, root, st, path, why, sizeof(why));
+		err = load_saved_state(conf, root, st, path, why, sizeof(why));
 	if (conf->nkeys == 0 && !st->has_key && err != STATE_NONE)
 		fatalx("%s: %s: repair the file, give the key of the mesh with "
 		       "--cluster-key-file, or remove it to begin a new mesh",
@@ -206,7 +211,7 @@ start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
 		make_key(conf, keys[0]);
 		conf->nkeys = 1;
 	}
-	if (!old_keys_options(st, keys, conf->nkeys))
+	if (!old_keys_apply_options(st, keys, conf->nkeys))
 		log_warnx(
 		    "the cluster key of %s was replaced: this host uses "
 		    "the new one, which `wesher key` prints; put it there",

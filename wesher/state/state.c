@@ -7,7 +7,8 @@
  * network once, so they are checked again. Depth and size are checked before
  * jansson parses the text, as it needs far more memory than the text has bytes.
  *
- * The text holds the cluster key, so jansson's memory is wiped when it is freed.
+ * The text holds the cluster key, so jansson's memory is wiped when it is
+ * freed.
  */
 #include <errno.h>
 #include <malloc.h>
@@ -23,8 +24,10 @@
 #include "wesher/proto/node_meta.h"
 #include "wesher/state/state_int.h"
 
-#define STATE_DEPTH  32 /* 3 are in use */
-#define STATE_VALUES (16 * MAX_PEERS) /* up to 10 of each member are in use */
+/* A real state file is nested 3 levels deep. */
+#define JSON_DEPTH_MAX 32
+/* A real state file has up to 10 values for each member. */
+#define JSON_VALUES_MAX (16 * MAX_PEERS)
 
 void
 state_free_nodes(struct state *s)
@@ -55,30 +58,31 @@ state_wipe_free(void *p)
 	free(p);
 }
 
-bool state_starved;
+bool state_alloc_failed;
 
 void *
-state_noting(void *p)
+state_check_alloc(void *p)
 {
-	state_starved = state_starved || p == NULL;
+	state_alloc_failed = state_alloc_failed || p == NULL;
 	return p;
 }
 
 static void *
-noting_malloc(size_t size)
+checked_malloc(size_t size)
 {
-	return state_noting(malloc(size));
+	return state_check_alloc(malloc(size));
 }
 
-/* Both also fit memory that jansson allocated before the call. */
+/* Both functions also work on memory that jansson allocated before. */
 void
-state_use_memory(void)
+state_set_allocator(void)
 {
-	state_starved = false;
-	json_set_alloc_funcs(noting_malloc, state_wipe_free);
+	state_alloc_failed = false;
+	json_set_alloc_funcs(checked_malloc, state_wipe_free);
 }
 
-/* Check depth and number of values outside of strings. Returns 0, or -1. */
+/* Check the depth of the text and its number of values, ignoring the contents
+ * of strings. Returns 0, or -1 if a limit is exceeded. */
 static int
 check_shape(const char *text, size_t len)
 {
@@ -101,7 +105,7 @@ check_shape(const char *text, size_t len)
 			depth++, values++;
 		else if (text[i] == ',')
 			values++;
-		if (depth > STATE_DEPTH || values > STATE_VALUES)
+		if (depth > JSON_DEPTH_MAX || values > JSON_VALUES_MAX)
 			return -1;
 	}
 	return 0;
@@ -117,7 +121,8 @@ get_bytes(const json_t *j, uint8_t *out, size_t cap)
 	    out, cap, json_string_value(j), json_string_length(j), BASE64);
 }
 
-/* A string, or {"IP": string, "Mask": ...} of Go wesher before 0.3; else len 0. */
+/* Read an address from a string, or from the {"IP": string, "Mask": ...} of Go
+ * wesher before 0.3. Anything else gives len 0. */
 static void
 get_overlay(const json_t *j, struct ipaddr *out)
 {
@@ -130,7 +135,7 @@ get_overlay(const json_t *j, struct ipaddr *out)
 		memset(out, 0, sizeof(*out));
 }
 
-/* An integer from 1 to max, else 0. */
+/* Returns the value if it is an integer from 1 to max, and 0 otherwise. */
 static int64_t
 get_number(const json_t *o, const char *key, int64_t max)
 {
@@ -145,7 +150,8 @@ get_meta(const json_t *j, struct state_node *n)
 	uint8_t buf[META_MAX];
 	ssize_t len = get_bytes(j, buf, sizeof(buf));
 
-	if (len <= 0 || (n->meta = state_noting(malloc((size_t)len))) == NULL)
+	if (len <= 0 ||
+	    (n->meta = state_check_alloc(malloc((size_t)len))) == NULL)
 		return;
 	memcpy(n->meta, buf, (size_t)len);
 	n->metalen = (size_t)len;
@@ -164,7 +170,8 @@ get_node(const json_t *j, struct state_node *n)
 	    !check_name(json_string_value(name), json_string_length(name)) ||
 	    ipaddr_parse(addr, &n->addr.ip) == -1)
 		return -1;
-	if ((n->name = state_noting(strdup(json_string_value(name)))) == NULL)
+	if ((n->name = state_check_alloc(strdup(json_string_value(name)))) ==
+	    NULL)
 		return -1;
 	n->addr.port = (uint16_t)get_number(j, "Port", UINT16_MAX);
 	n->since = get_number(j, "Since", INT64_MAX);
@@ -179,7 +186,8 @@ get_node(const json_t *j, struct state_node *n)
 	return 0;
 }
 
-/* Read up to `most` members; failed: those with the time of their failure. */
+/* Read up to `most` members. If failed is set, each needs the time of its
+ * failure. */
 static void
 get_nodes(const json_t *list, struct state *s, size_t most, bool failed)
 {
@@ -196,11 +204,12 @@ get_nodes(const json_t *list, struct state *s, size_t most, bool failed)
 }
 
 static void
-get_lists(const json_t *nodes, const json_t *failed, struct state *s)
+get_node_lists(const json_t *nodes, const json_t *failed, struct state *s)
 {
 	size_t n = json_array_size(nodes) + json_array_size(failed);
 
-	if (n == 0 || !(s->nodes = state_noting(calloc(n, sizeof(*s->nodes)))))
+	if (n == 0 ||
+	    !(s->nodes = state_check_alloc(calloc(n, sizeof(*s->nodes)))))
 		return;
 	get_nodes(nodes, s, MAX_PEERS, false);
 	get_nodes(failed, s, FAILED_MAX, true);
@@ -222,7 +231,7 @@ get_unreachable(const json_t *list, struct unreachable *u)
 			json_string_value(name), json_string_length(name)) &&
 		    unreachable_add(u, json_string_value(name), &addr,
 			get_number(j, "Since", INT64_MAX)) == -1)
-			state_starved = true;
+			state_alloc_failed = true;
 	}
 }
 
@@ -236,7 +245,7 @@ get_old_keys(const json_t *j, struct old_keys *o)
 	size_t i;
 
 	o->since = (uint32_t)get_number(j, "KeySince", UINT32_MAX);
-	for (i = 0; i < json_array_size(keys) && o->n < OLD_KEYS; i++) {
+	for (i = 0; i < json_array_size(keys) && o->n < OLD_KEYS_MAX; i++) {
 		const json_t *old = json_array_get(keys, i);
 
 		k = &o->k[o->n];
@@ -246,7 +255,7 @@ get_old_keys(const json_t *j, struct old_keys *o)
 			sizeof(k->key)) == sizeof(k->key))
 			o->n++;
 	}
-	for (i = 0; i < json_array_size(former) && o->nformer < FORMER_KEYS;
+	for (i = 0; i < json_array_size(former) && o->nformer < FORMER_KEYS_MAX;
 	     i++) {
 		id = json_integer_value(json_array_get(former, i));
 		if (id > 0 && id <= UINT32_MAX)
@@ -271,12 +280,12 @@ get_expelled(const json_t *list, struct expelled_hosts *x)
 		    get_bytes(json_object_get(j, "Signature"), by.sig,
 			sizeof(by.sig)) == sizeof(by.sig) &&
 		    expelled_put(x, json_string_value(name), &by) == -1)
-			state_starved = x->n < EXPELLED_MAX;
+			state_alloc_failed = x->n < EXPELLED_MAX;
 	}
 }
 
 static int
-bad(char *why, size_t whylen, const char *what)
+bad_state(char *why, size_t whylen, const char *what)
 {
 	strlcpy(why, what, whylen);
 	return STATE_BAD;
@@ -290,18 +299,20 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 		     *attempt = json_object_get(j, "Attempt");
 
 	if (key == NULL && nodes == NULL)
-		return bad(why, whylen, "neither ClusterKey nor Nodes in it");
+		return bad_state(
+		    why, whylen, "neither ClusterKey nor Nodes in it");
 	if (key != NULL && !json_is_null(key)) {
 		if (!json_is_string(key))
-			return bad(why, whylen, "ClusterKey is not a string");
+			return bad_state(
+			    why, whylen, "ClusterKey is not a string");
 		s->has_key = json_string_length(key) != 0;
 		if (s->has_key &&
 		    get_bytes(key, s->key, sizeof(s->key)) != sizeof(s->key))
-			return bad(why, whylen,
+			return bad_state(why, whylen,
 			    "ClusterKey is not 32 bytes in base64");
 	}
 	if (nodes != NULL && !json_is_null(nodes) && !json_is_array(nodes))
-		return bad(why, whylen, "Nodes is not a list");
+		return bad_state(why, whylen, "Nodes is not a list");
 	s->incarnation = (uint32_t)get_number(j, "Incarnation", UINT32_MAX);
 	s->attempt = (uint8_t)get_number(j, "Attempt", UINT8_MAX);
 	s->has_attempt = json_is_integer(attempt) &&
@@ -312,7 +323,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->saved = get_number(j, "Saved", INT64_MAX);
 	s->usage.own = (uint64_t)get_number(j, "Sealed", INT64_MAX);
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);
-	get_lists(nodes, json_object_get(j, "Failed"), s);
+	get_node_lists(nodes, json_object_get(j, "Failed"), s);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	if (s->has_key)
 		get_old_keys(j, &s->old);
@@ -331,7 +342,8 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 static int
 parse_error(const json_error_t *e, char *why, size_t whylen)
 {
-	/* Not jansson's text: it quotes the file, which holds the key. */
+	/* Do not use jansson's message: it quotes the file, which has the
+	 * key. */
 	snprintf(why, whylen, "not %s at line %d, column %d",
 	    json_error_code(e) == json_error_invalid_utf8 ? "UTF-8" : "JSON",
 	    e->line, e->column);
@@ -348,26 +360,27 @@ state_parse(
 
 	memset(s, 0, sizeof(*s));
 	if (len > STATE_MAX)
-		return bad(why, whylen, "larger than a state can be");
+		return bad_state(why, whylen, "larger than a state can be");
 	if (len >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 ||
 			    memcmp(text, "\xfe\xff", 2) == 0))
-		return bad(why, whylen, "UTF-16 text (save it as UTF-8)");
+		return bad_state(why, whylen, "UTF-16 text (save it as UTF-8)");
 	if (len >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) {
 		text += 3; /* a byte-order mark */
 		len -= 3;
 	}
 	if (check_shape(text, len) == -1)
-		return bad(why, whylen, "nested or listed beyond all bounds");
-	state_use_memory();
-	/* A name with a NUL only costs that member. */
+		return bad_state(
+		    why, whylen, "nested or listed beyond all bounds");
+	state_set_allocator();
+	/* Allow NUL, so that such a name costs one member, not the file. */
 	if ((j = json_loadb(text, len, JSON_ALLOW_NUL, &e)) == NULL)
 		r = parse_error(&e, why, whylen);
 	else if (json_is_object(j))
 		r = get_state(j, s, why, whylen);
 	else
-		r = bad(why, whylen, "not an object");
+		r = bad_state(why, whylen, "not an object");
 	json_decref(j);
-	if (state_starved) {
+	if (state_alloc_failed) {
 		strlcpy(why, "out of memory", whylen);
 		r = STATE_IO;
 	}

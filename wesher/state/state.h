@@ -23,7 +23,7 @@
  * "Moved", "Saved", "Sealed", "SealedByAll", and in a node "Port", "Since" and
  * "Answered"; "Failed", a list of nodes with "FailedAt"; "Vacant", a list of
  * addresses without a tunnel ("Name", "OverlayAddr", "Since"); "KeySince",
- * "OldKeys" (a list of "Key" and "Until"), and "FormerKeys", their names;
+ * "OldKeys" (a list of "Key" and "Until"), and "FormerKeys", their ids;
  * "Admitted" (a time) and "Admission" (the signature); "Expelled", a list with
  * "Name", "Time" and "Signature"; "SigningKey" and "Serial"; "Announced", this
  * host's address, and "Kept", the one from before an upgrade.
@@ -36,9 +36,11 @@ struct state_node {
 	struct ipaddr overlay; /* len 0 when absent */
 	uint8_t pubkey[32];
 	bool has_pubkey;
-	int64_t since; /* wall s: it claims overlay and key; 0: unknown */
-	int64_t failed; /* wall s; 0: alive when saved */
-	bool answered; /* it once answered from that address */
+	/* Since when the member claims this overlay address and key (wall s).
+	 * 0: unknown. */
+	int64_t since;
+	int64_t failed; /* when it failed (wall s); 0: it was alive */
+	bool answered; /* the member has answered from addr */
 };
 
 struct state {
@@ -47,30 +49,35 @@ struct state {
 	struct old_keys old;
 	struct admission admission; /* of this host */
 	uint8_t signing_seed[32]; /* secret; zeros: none */
-	uint32_t serial; /* of the last announcement that it signed */
+	uint32_t serial; /* of the last announcement that this host signed */
 	struct expelled_hosts expelled;
 	uint32_t incarnation; /* 0: none saved */
-	struct ipaddr announced, kept; /* see kept_addr.c; len 0: none */
-	bool from_go; /* it is that of Go wesher */
+	struct ipaddr announced, kept; /* see addr/kept_addr.c; len 0: none */
+	bool from_go; /* the state was read from Go wesher's file */
 	bool has_attempt; /* this host chose its overlay address */
 	uint8_t attempt;
-	int64_t moved; /* wall s: to another address after a heal; 0: never */
-	int64_t saved; /* wall s: the nodes were alive then; 0: unknown */
+	/* When this host last changed its overlay address after a partition
+	 * healed (wall s). 0: never. */
+	int64_t moved;
+	int64_t saved; /* when the nodes were alive (wall s); 0: unknown */
 	struct key_usage usage; /* of the cluster key */
-	struct state_node *nodes; /* those that failed come last when parsed */
+	/* After parsing, the failed members come last. */
+	struct state_node *nodes;
 	size_t nnodes;
 	struct unreachable unreachable;
 };
 
-#define FAILED_MAX 1024 /* members that failed */
+/* At most this many failed members are remembered. */
+#define FAILED_MAX 1024
 #define STATE_MAX  (32u << 20) /* larger files are refused */
-#define STATE_WHY  160 /* room for a reason */
+/* The size of a buffer for the reason of an error. */
+#define STATE_WHY_SIZE 160
 
 enum state_error {
 	STATE_OK = 0,
 	STATE_NONE = 1, /* no such file, or a device */
 	STATE_BAD = -1, /* truncated, foreign or half written */
-	STATE_IO = -2 /* errno */
+	STATE_IO = -2 /* errno is set */
 };
 
 /* Free what s owns and wipe the key. */
@@ -78,23 +85,25 @@ void state_clear(struct state *s);
 void state_free_nodes(struct state *s);
 
 /*
- * Parse the text. Unusable nodes are skipped, and unusable details of a node are
- * left out; at most MAX_PEERS nodes are read, then those that failed. Returns 0;
- * or STATE_BAD; or STATE_IO with ENOMEM. On an error *s is empty and why holds
- * the reason.
+ * Parse the text. Unusable nodes are skipped, and unusable details of a node
+ * are left out; at most MAX_PEERS nodes are read, then those that failed.
+ * Returns 0; or STATE_BAD; or STATE_IO with ENOMEM. On an error *s is empty and
+ * why holds the reason.
  */
 int state_parse(
     const char *text, size_t len, struct state *s, char *why, size_t whylen);
 /*
  * Returns the text, malloc'ed and terminated, or NULL when out of memory. Wipe
- * it before freeing it: it holds the key. Names that are not UTF-8 are left out.
+ * it before freeing it: it holds the key. Names that are not UTF-8 are left
+ * out.
  */
 char *state_format(const struct state *s, size_t *len);
 
-/* Read a file in directory dirfd. Returns an enum state_error; why as above. */
+/* Read a file in the directory dirfd. Returns an enum state_error; on an error,
+ * why holds the reason. */
 int state_load(
     int dirfd, const char *name, struct state *s, char *why, size_t whylen);
-/* The same from an open descriptor. */
+/* As state_load(), but read from an open descriptor. */
 int state_load_fd(int fd, struct state *s, char *why, size_t whylen);
 /* Rename a file that is STATE_BAD to NAME.bad, so that the next start does not
  * read it again. Appends the result to why. */

@@ -25,7 +25,7 @@
 #include "wesher/state/state.h"
 
 static int
-fail(char *why, size_t whylen, int error, const char *what)
+fail_with(char *why, size_t whylen, int error, const char *what)
 {
 	strlcpy(why, what, whylen);
 	return error;
@@ -87,13 +87,13 @@ state_load_fd(int fd, struct state *s, char *why, size_t whylen)
 	if (fstat(fd, &st) == -1)
 		return fail_errno(why, whylen, "cannot be examined");
 	if (S_ISCHR(st.st_mode))
-		return fail(why, whylen, STATE_NONE, "a device");
+		return fail_with(why, whylen, STATE_NONE, "a device");
 	if (!S_ISREG(st.st_mode))
-		return fail(why, whylen, STATE_BAD, "not a regular file");
+		return fail_with(why, whylen, STATE_BAD, "not a regular file");
 	if (st.st_size == 0)
-		return fail(why, whylen, STATE_BAD, "empty");
+		return fail_with(why, whylen, STATE_BAD, "empty");
 	if (st.st_size > (off_t)STATE_MAX)
-		return fail(
+		return fail_with(
 		    why, whylen, STATE_BAD, "larger than a state can be");
 	return read_state(fd, (size_t)st.st_size, s, why, whylen);
 }
@@ -105,19 +105,19 @@ open_state(int dirfd, const char *name, int *fd, char *why, size_t whylen)
 	if (*fd != -1)
 		return STATE_OK;
 	if (errno == ENOENT)
-		return fail(why, whylen, STATE_NONE, "no such file");
+		return fail_with(why, whylen, STATE_NONE, "no such file");
 	if (errno == ELOOP)
-		return fail(why, whylen, STATE_BAD, "a symbolic link");
+		return fail_with(why, whylen, STATE_BAD, "a symbolic link");
 	if (errno == ENXIO)
-		return fail(why, whylen, STATE_BAD, "not a regular file");
+		return fail_with(why, whylen, STATE_BAD, "not a regular file");
 	if (errno == EACCES)
-		return fail(why, whylen, STATE_IO,
+		return fail_with(why, whylen, STATE_IO,
 		    "not readable for the user of wesher (chown it)");
 	return fail_errno(why, whylen, "cannot be opened");
 }
 
 static int
-with_suffix(char buf[NAME_MAX + 1], const char *name, const char *suffix)
+add_suffix(char buf[NAME_MAX + 1], const char *name, const char *suffix)
 {
 	int n = snprintf(buf, NAME_MAX + 1, "%s%s", name, suffix);
 
@@ -133,7 +133,7 @@ state_put_aside(int dirfd, const char *name, char *why, size_t whylen)
 	char aside[NAME_MAX + 1];
 	size_t n = strlen(why);
 
-	if (with_suffix(aside, name, ".bad") == 0 &&
+	if (add_suffix(aside, name, ".bad") == 0 &&
 	    renameat(dirfd, name, dirfd, aside) == 0)
 		snprintf(why + n, whylen - n, " (kept as %s)", aside);
 	else
@@ -159,14 +159,14 @@ state_load(
 	return r;
 }
 
-/* rename(2) does not replace a directory with a file. */
+/* Move a directory out of the way: rename(2) cannot replace it with a file. */
 static bool
-push_aside(int dirfd, const char *name)
+rename_directory(int dirfd, const char *name)
 {
 	char suffix[16], aside[NAME_MAX + 1];
 
 	snprintf(suffix, sizeof(suffix), ".%08x", randombytes_random());
-	if (with_suffix(aside, name, suffix) == -1 ||
+	if (add_suffix(aside, name, suffix) == -1 ||
 	    renameat(dirfd, name, dirfd, aside) == -1)
 		return false;
 	log_warnx("%s is a directory: renamed it to %s", name, aside);
@@ -174,15 +174,16 @@ push_aside(int dirfd, const char *name)
 }
 
 static int
-replace(
+replace_file(
     int dirfd, const char *name, const char *tmp, const char *text, size_t len)
 {
 	int r = file_replace(dirfd, name, tmp, text, len);
 
-	/* file_replace() unlinked a file, so this is a directory. */
-	if (r == -EEXIST && push_aside(dirfd, tmp))
+	/* file_replace() unlinks a file of that name, so this is a
+	 * directory. */
+	if (r == -EEXIST && rename_directory(dirfd, tmp))
 		r = file_replace(dirfd, name, tmp, text, len);
-	if ((r == -EISDIR || r == -ENOTEMPTY) && push_aside(dirfd, name))
+	if ((r == -EISDIR || r == -ENOTEMPTY) && rename_directory(dirfd, name))
 		r = file_replace(dirfd, name, tmp, text, len);
 	return r;
 }
@@ -194,13 +195,13 @@ state_save(int dirfd, const char *name, const struct state *s)
 	size_t len;
 	int r;
 
-	if (with_suffix(tmp, name, ".tmp") == -1)
+	if (add_suffix(tmp, name, ".tmp") == -1)
 		return -1;
 	if ((text = state_format(s, &len)) == NULL) {
 		errno = ENOMEM;
 		return -1;
 	}
-	r = replace(dirfd, name, tmp, text, len);
+	r = replace_file(dirfd, name, tmp, text, len);
 	explicit_bzero(text, len);
 	free(text);
 	errno = -r;

@@ -6,15 +6,15 @@
 #include "common/base64.h"
 #include "wesher/state/state.h"
 
-/* Reading (state.c) and writing (state_write.c) the state file share this. */
+/* What the reader (state.c) and the writer (state_write.c) have in common. */
 
 /* An allocation failed. jansson does not always report it, and a state that
  * lacks something must not replace a complete one. */
-extern bool state_starved;
-/* Returns p and notes whether it is NULL. */
-void *state_noting(void *p);
+extern bool state_alloc_failed;
+/* Returns p, and sets state_alloc_failed if it is NULL. */
+void *state_check_alloc(void *p);
 void state_wipe_free(void *p);
-/* Let jansson wipe what it frees. */
-void state_use_memory(void);
+/* Make jansson wipe what it frees, and clear state_alloc_failed. */
+void state_set_allocator(void);
 
 #endif

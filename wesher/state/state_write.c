@@ -10,7 +10,7 @@
 #include "wesher/proto/node_meta.h"
 #include "wesher/state/state_int.h"
 
-#define INDENT JSON_INDENT(2)
+#define DUMP_FLAGS JSON_INDENT(2)
 
 static json_t *
 put_bytes(const uint8_t *p, size_t len)
@@ -34,7 +34,7 @@ put_ip(const struct ipaddr *a)
 	return json_string(a->len == 0 ? "" : ipaddr_str(a, text));
 }
 
-/* NULL for 0: json_pack() then leaves the key out of the object. */
+/* Returns NULL for 0, so that json_pack() leaves the key out of the object. */
 static json_t *
 put_number(uint64_t n)
 {
@@ -62,7 +62,7 @@ put_node(const struct state_node *n)
 	    "Answered", n->answered ? json_true() : NULL);
 }
 
-/* JSON has only names that are valid UTF-8. */
+/* JSON can hold only names that are valid UTF-8. */
 static bool
 is_utf8(const char *name)
 {
@@ -72,7 +72,7 @@ is_utf8(const char *name)
 	return j != NULL;
 }
 
-/* NULL when there are none. */
+/* Returns NULL if the list is empty. */
 static json_t *
 put_unreachable(const struct unreachable *u)
 {
@@ -130,7 +130,7 @@ put_expelled(const struct expelled_hosts *x)
 	return list;
 }
 
-/* Text that grows. Growing leaves copies in memory, so it must not be secret. */
+/* A growing text. It must hold no secret: realloc() leaves copies behind. */
 struct text {
 	char *p;
 	size_t len, cap;
@@ -143,7 +143,7 @@ text_add(struct text *t, const char *s, size_t len)
 	char *p;
 
 	if (t->len + len >= t->cap) {
-		if ((p = state_noting(realloc(t->p, cap))) == NULL)
+		if ((p = state_check_alloc(realloc(t->p, cap))) == NULL)
 			return -1;
 		t->p = p;
 		t->cap = cap;
@@ -159,7 +159,7 @@ text_end(struct text *t)
 	return text_add(t, "\n  ", t->len > 0 ? 3 : 0) | text_add(t, "", 1);
 }
 
-/* The node as jansson indents it in a list in an object. */
+/* Append the node, indented as jansson would indent it in the whole file. */
 static int
 add_node(struct text *t, const struct state_node *n)
 {
@@ -167,7 +167,7 @@ add_node(struct text *t, const struct state_node *n)
 	const size_t around = sizeof(head) + sizeof(tail) - 2;
 	json_t *j = json_pack("{s:[o]}", "", put_node(n));
 	char buf[4096];
-	size_t len = json_dumpb(j, buf, sizeof(buf), INDENT);
+	size_t len = json_dumpb(j, buf, sizeof(buf), DUMP_FLAGS);
 
 	json_decref(j);
 	if (len <= around || len > sizeof(buf))
@@ -176,8 +176,8 @@ add_node(struct text *t, const struct state_node *n)
 	       text_add(t, buf + sizeof(head) - 1, len - around);
 }
 
-/* Format one node after the other: as jansson's objects a large mesh takes many
- * times the memory of its text. */
+/* Format the nodes one at a time. As jansson's objects, a large mesh would take
+ * many times the memory of its text. */
 static int
 add_nodes(struct text *nodes, struct text *failed, const struct state *s)
 {
@@ -197,7 +197,7 @@ add_nodes(struct text *nodes, struct text *failed, const struct state *s)
 	return text_end(nodes) | text_end(failed);
 }
 
-/* What follows the members, as an object. */
+/* Format everything that follows the members in the file, as a JSON object. */
 static char *
 format_rest(const struct state *s)
 {
@@ -235,19 +235,19 @@ format_rest(const struct state *s)
 		(void)json_object_set_new(
 		    j, "Admission", put_bytes(s->admission.sig, ADMIN_SIG_LEN));
 	}
-	text = json_dumps(j, INDENT);
+	text = json_dumps(j, DUMP_FLAGS);
 	json_decref(j);
 	return text;
 }
 
-/* The buffer has its full size at once: growing would leave copies of the key. */
+/* Allocate the full size at once: growing would leave copies of the key. */
 static char *
 join_parts(const struct state *s, const char *nodes, const char *failed,
     const char *rest, size_t *len)
 {
 	char key[BASE64_SIZE(CLUSTER_KEY_LEN)] = "";
 	size_t size = strlen(nodes) + strlen(failed) + strlen(rest) + 128;
-	char *text = state_noting(malloc(size));
+	char *text = state_check_alloc(malloc(size));
 
 	if (text == NULL)
 		return NULL;
@@ -268,14 +268,14 @@ state_format(const struct state *s, size_t *len)
 	struct text nodes = {0}, failed = {0};
 	char *text = NULL, *rest = NULL;
 
-	state_use_memory();
+	state_set_allocator();
 	if (add_nodes(&nodes, &failed, s) == 0 &&
 	    (rest = format_rest(s)) != NULL)
 		text = join_parts(s, nodes.p, failed.p, rest, len);
 	free(nodes.p);
 	free(failed.p);
 	state_wipe_free(rest);
-	if (state_starved && text != NULL) {
+	if (state_alloc_failed && text != NULL) {
 		explicit_bzero(text, *len);
 		free(text);
 		text = NULL;

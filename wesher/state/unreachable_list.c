@@ -1,6 +1,6 @@
 /*
- * The list of overlay addresses without a tunnel, in the gossip process. Names
- * and addresses were checked before. Pure.
+ * The list of overlay addresses without a tunnel, in the gossip process. The
+ * callers have checked names and addresses.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@ unreachable_free(struct unreachable *u)
 }
 
 static void
-take_out(struct unreachable *u, size_t i)
+remove_entry(struct unreachable *u, size_t i)
 {
 	free(u->v[i].name);
 	memmove(&u->v[i], &u->v[i + 1], (--u->n - i) * sizeof(*u->v));
@@ -31,7 +31,7 @@ unreachable_add(struct unreachable *u, const char *name,
 
 	unreachable_drop(u, addr);
 	if (u->n == UNREACHABLE_MAX)
-		take_out(u, 0);
+		remove_entry(u, 0);
 	v = reallocarray(u->v, u->n + 1, sizeof(*v));
 	if (v != NULL)
 		u->v = v;
@@ -50,7 +50,7 @@ unreachable_drop(struct unreachable *u, const struct ipaddr *addr)
 
 	for (i = 0; i < u->n; i++)
 		if (ipaddr_eq(&u->v[i].addr, addr)) {
-			take_out(u, i);
+			remove_entry(u, i);
 			return;
 		}
 }
@@ -63,7 +63,7 @@ unreachable_take(struct unreachable *u, const char *name, struct ipaddr *addr)
 	for (i = 0; i < u->n; i++)
 		if (strcmp(u->v[i].name, name) == 0) {
 			*addr = u->v[i].addr;
-			take_out(u, i);
+			remove_entry(u, i);
 			return true;
 		}
 	return false;
@@ -76,5 +76,5 @@ unreachable_expire(struct unreachable *u, int64_t oldest)
 
 	for (i = u->n; i-- > 0;)
 		if (u->v[i].since < oldest)
-			take_out(u, i);
+			remove_entry(u, i);
 }

@@ -25,14 +25,16 @@ struct unreachable {
 };
 
 void unreachable_free(struct unreachable *u);
-/* Replaces the entry of the same address. 0, or -1 when out of memory. */
+/* Add an entry, which replaces any of the same address. Returns 0, or -1 when
+ * out of memory. */
 int unreachable_add(struct unreachable *u, const char *name,
     const struct ipaddr *addr, int64_t since);
 void unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
-/* Remove one entry of a member and return its address; false: none. */
+/* Remove one entry of a member and store its address in *addr. Returns false if
+ * the member has none. */
 bool
 unreachable_take(struct unreachable *u, const char *name, struct ipaddr *addr);
-/* Remove the entries from before oldest. */
+/* Remove the entries that were added before the time `oldest`. */
 void unreachable_expire(struct unreachable *u, int64_t oldest);
 
 #endif

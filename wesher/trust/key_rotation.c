@@ -171,7 +171,7 @@ answer(struct trust *trust)
 		    mb->name, more);
 	doc = json_pack("{s:o}", "ok", json_text(words));
 	text = json_dumps(doc, 0);
-	trust->self->ops.checked(r->asked, text);
+	trust->self->ops.command_done(r->asked, text);
 	free(text);
 	json_decref(doc);
 }
@@ -321,10 +321,10 @@ is_stuck(const struct trust *trust, bool urgent, char *words, size_t len)
 			return true;
 		}
 	}
-	if (trust->state->old.n < OLD_KEYS)
+	if (trust->state->old.n < OLD_KEYS_MAX)
 		return false;
 	snprintf(words, len,
-	    "%d former keys are still accepted; --now ends that", OLD_KEYS);
+	    "%d former keys are still accepted; --now ends that", OLD_KEYS_MAX);
 	return true;
 }
 

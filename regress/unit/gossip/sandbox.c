@@ -721,7 +721,7 @@ static long
 try_state(void)
 {
 	struct state s = {.has_key = true, .incarnation = 7}, t;
-	char why[STATE_WHY];
+	char why[STATE_WHY_SIZE];
 
 	if (state_save(plan.root, "state.json", &s) == -1)
 		return -1;
@@ -747,7 +747,7 @@ static long
 try_bad_state(void)
 {
 	struct state t;
-	char why[STATE_WHY];
+	char why[STATE_WHY_SIZE];
 
 	errno = EIO;
 	if (state_load(plan.root, "bad.json", &t, why, sizeof(why)) !=

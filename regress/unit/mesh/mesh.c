@@ -166,13 +166,13 @@ test_sealed_is_counted(void **state)
 	run_for(US_PER_S, false);
 	assert_int_equal(w.saved_sealed, 1000);
 	saves = w.saves;
-	w.sealed = KEY_USAGE_SAVE - 1;
+	w.sealed = KEY_USAGE_UNSAVED_MAX - 1;
 	run_for(20 * US_PER_S, false);
 	assert_int_equal(w.saves, saves);
-	w.sealed = KEY_USAGE_SAVE;
+	w.sealed = KEY_USAGE_UNSAVED_MAX;
 	run_for(20 * US_PER_S, false);
 	assert_int_equal(w.saves, saves + 1);
-	assert_int_equal(w.saved_sealed, 1000 + KEY_USAGE_SAVE);
+	assert_int_equal(w.saved_sealed, 1000 + KEY_USAGE_UNSAVED_MAX);
 	assert_null(strstr(w.line, "replace it"));
 	w.sealed += 50000;
 	run_for(20 * US_PER_S, false);

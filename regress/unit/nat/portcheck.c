@@ -92,7 +92,7 @@ up_with_two(void)
 	alive(&two[0]);
 	alive(&two[1]);
 	run_for(5 * US_PER_S, true);
-	w.mesh->self.ops.checked = on_checked;
+	w.mesh->self.ops.command_done = on_checked;
 	w.mesh->self.ops.stream = on_check_stream;
 	w.mesh->self.ops.send = on_check_send;
 	w.mesh->self.ops.resolve = on_check_resolve;

@@ -76,7 +76,7 @@ saved_and_read(void **state)
 	static const uint64_t v[] = {
 	    0, 1, KEY_USAGE_MAX - 1, KEY_USAGE_MAX * 1000, INT64_MAX};
 	struct state s = {.has_key = true}, got;
-	char why[STATE_WHY], *text;
+	char why[STATE_WHY_SIZE], *text;
 	size_t i, len;
 
 	(void)state;

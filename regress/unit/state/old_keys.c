@@ -54,7 +54,7 @@ options(struct state *s, const char *digits)
 	for (i = 0; digits[i] != '\0'; i++)
 		memcpy(
 		    keys[i], key((uint8_t)(digits[i] - '0')), CLUSTER_KEY_LEN);
-	return old_keys_options(s, keys, i);
+	return old_keys_apply_options(s, keys, i);
 }
 
 static void
@@ -84,8 +84,8 @@ many_changes(void **state)
 	(void)state;
 	for (i = 2; i < 200; i++)
 		old_keys_replace(&s, key((uint8_t)i), NOW + i, NOW + 10000);
-	assert_int_equal(s.old.n, OLD_KEYS);
-	assert_int_equal(s.old.nformer, FORMER_KEYS);
+	assert_int_equal(s.old.n, OLD_KEYS_MAX);
+	assert_int_equal(s.old.nformer, FORMER_KEYS_MAX);
 	assert_int_equal(s.old.former[0], seal_key_id(key(198)));
 	assert_int_equal(s.old.k[0].key[0], 198);
 }
@@ -133,7 +133,7 @@ static void
 the_state_file_has_them(void **state)
 {
 	struct state s = state_with(1), got;
-	char why[STATE_WHY], *text;
+	char why[STATE_WHY_SIZE], *text;
 	size_t len;
 
 	(void)state;
@@ -162,7 +162,7 @@ damaged_keys(void **state)
 	    "{\"Key\": \"AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=\"},"
 	    "{\"Key\": \"AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=\","
 	    "\"Until\": 5}], \"FormerKeys\": [-1, \"x\", 4294967296, 9]}";
-	char why[STATE_WHY];
+	char why[STATE_WHY_SIZE];
 	struct state s;
 
 	(void)state;

@@ -37,7 +37,7 @@
 #define TMP	NAME ".tmp"
 
 static char folder[] = "/tmp/wesher-state-XXXXXX";
-static char why[STATE_WHY];
+static char why[STATE_WHY_SIZE];
 static int dir = -1;
 
 static int

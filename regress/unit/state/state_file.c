@@ -164,7 +164,7 @@ static void
 starts(void)
 {
 	struct state s, got;
-	char why[STATE_WHY];
+	char why[STATE_WHY_SIZE];
 	int r;
 
 	put("victim", "untouched");

@@ -60,7 +60,7 @@ static uint32_t
 load(void)
 {
 	struct state s;
-	char why[STATE_WHY];
+	char why[STATE_WHY_SIZE];
 	uint32_t got;
 	size_t i;
 

@@ -39,7 +39,7 @@ sample(void)
 	return s;
 }
 
-static char top[64], why[STATE_WHY];
+static char top[64], why[STATE_WHY_SIZE];
 static int dir;
 
 static int

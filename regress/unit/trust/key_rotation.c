@@ -59,7 +59,7 @@ setup_keys(void **state)
 	memset(&k, 0, sizeof(k));
 	ops.use_keys = use_keys;
 	ops.opened_by = opened_by;
-	ops.checked = answered;
+	ops.command_done = answered;
 	w.st.has_key = true;
 	memset(w.st.key, 1, sizeof(w.st.key));
 	w.keys[2] = w.keys[3] = id_of(1);
