@@ -33,7 +33,7 @@ addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back)
 	else if (ev->is_new)
 		overlay_conflict_new_member(addrs, now, ev->m);
 	if (ev->m->state <= MEMBER_SUSPECT)
-		overlay_conflict_news(addrs, now, ev->m);
+		overlay_conflict_check_member(addrs, now, ev->m);
 }
 
 void
@@ -47,7 +47,7 @@ addrs_tick(struct addrs *addrs, int64_t now)
 int64_t
 addrs_deadline(const struct addrs *addrs)
 {
-	int64_t d = addrs->overlay.ask_at;
+	int64_t d = addrs->overlay.retry_at;
 
 	if (addrs->self->swim == NULL)
 		return d;

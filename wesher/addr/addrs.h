@@ -22,10 +22,10 @@ struct addrs {
 
 void addrs_init(struct addrs *addrs, struct self *self);
 void addrs_free(struct addrs *addrs);
-/* back: the member had failed. */
+/* back is true if the member had failed and has returned. */
 void
 addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back);
-/* Unlike those of other subjects, these two also run before the mesh starts. */
+/* These two also run before the mesh starts, unlike in other subjects. */
 void addrs_tick(struct addrs *addrs, int64_t now);
 int64_t addrs_deadline(const struct addrs *addrs);
 

@@ -2,8 +2,8 @@
  * The announced address across an upgrade, in the gossip process. Go wesher and
  * earlier releases announce a public address of any interface, which may be the
  * only one that members reach. They do not save it, so the first run after an
- * upgrade asks a member before it joins. The member may be hostile, but it can
- * only choose among this host's addresses.
+ * upgrade queries a member before it joins. The member may be hostile, but it
+ * can only choose among this host's addresses.
  *
  * The address may also be that of a VPN. So it is given up when members do not
  * reach this host directly, and a later run keeps it only if a private address
@@ -32,8 +32,8 @@ kept_addr_init(struct addrs *addrs)
 	if (c->advertise_addr.len != 0 ||
 	    (c->bind_addr.len != 0 && !ipaddr_is_any(&c->bind_addr)))
 		return;
-	addrs->kept.asking = addrs->state->announced.len == 0 &&
-			     addrs->state->nnodes > 0;
+	addrs->kept.needs_query = addrs->state->announced.len == 0 &&
+				  addrs->state->nnodes > 0;
 	addrs->kept.addr = addrs->state->kept;
 }
 
@@ -53,9 +53,10 @@ kept_addr_prefer(const struct addrs *addrs, struct ipaddr *pick)
 		*pick = addrs->kept.addr;
 }
 
-/* No member remembers the earlier run: choose as it did. len 0: no other. */
+/* No member remembers the earlier run, so choose the address as that release
+ * did. Returns len 0 if that gives no different address. */
 static struct ipaddr
-guess(const struct addrs *addrs)
+guess_former_addr(const struct addrs *addrs)
 {
 	const struct priv_net *net = &addrs->underlay.net;
 	struct ipaddr a;
@@ -71,7 +72,7 @@ guess(const struct addrs *addrs)
 	return (struct ipaddr){0};
 }
 
-/* Is it a different address, at which a running host would stay? */
+/* Is ip a different address, which a running host would keep announcing? */
 static bool
 may_keep(const struct addrs *addrs, const struct ipaddr *ip)
 {
@@ -82,13 +83,14 @@ may_keep(const struct addrs *addrs, const struct ipaddr *ip)
 }
 
 bool
-kept_addr_asks(const struct addrs *addrs)
+kept_addr_needs_query(const struct addrs *addrs)
 {
 	const struct priv_net *net = &addrs->underlay.net;
 	struct ipaddr a;
 	unsigned i;
 
-	for (i = 0; addrs->kept.asking && i < net->naddr && i < PRIV_NET_ADDRS;
+	for (i = 0;
+	     addrs->kept.needs_query && i < net->naddr && i < PRIV_NET_ADDRS;
 	     i++)
 		if (priv_ip_from(&a, &net->addr[i]) && may_keep(addrs, &a))
 			return true;
@@ -96,34 +98,35 @@ kept_addr_asks(const struct addrs *addrs)
 }
 
 void
-kept_addr_answer(struct addrs *addrs, const struct swim_join_result *res)
+kept_addr_recv_answer(struct addrs *addrs, const struct swim_join_result *res)
 {
 	struct ipaddr was = res->self_at.ip;
 
-	if (!addrs->kept.asking || res->only_self || res->members == 0)
+	if (!addrs->kept.needs_query || res->only_self || res->members == 0)
 		return;
-	addrs->kept.asking = false;
-	/* That entry is of this run, if a member joined this host first. */
+	addrs->kept.needs_query = false;
+	/* If a member joined this host first, the entry comes from this run. */
 	if (was.len == 0 ||
 	    (res->listed && res->self_inc >= addrs->conflict.first_inc))
-		was = guess(addrs);
+		was = guess_former_addr(addrs);
 	if (!may_keep(addrs, &was))
 		return;
 	addrs->kept.addr = was;
-	addrs->kept.due = true;
+	addrs->kept.move_pending = true;
 }
 
-/* A member has joined this host first, so this host may never join one. */
+/* Query a member that joined this host first, since this host may never start a
+ * join of its own. */
 static void
-ask_member(struct addrs *addrs, int64_t now)
+query_member(struct addrs *addrs, int64_t now)
 {
 	const struct member_table *t = swim_members(addrs->self->swim);
 	const struct member *mb;
 	unsigned i;
 
-	addrs->kept.asked = true;
-	addrs->kept.asking = kept_addr_asks(addrs);
-	for (i = 0; addrs->kept.asking && i < t->n; i++) {
+	addrs->kept.queried = true;
+	addrs->kept.needs_query = kept_addr_needs_query(addrs);
+	for (i = 0; addrs->kept.needs_query && i < t->n; i++) {
 		mb = t->list[i];
 		if (!mb->is_self && !mb->inside && mb->state == MEMBER_ALIVE &&
 		    self_connects(addrs->self, &mb->at)) {
@@ -137,19 +140,19 @@ ask_member(struct addrs *addrs, int64_t now)
 void
 kept_addr_follow_up(struct addrs *addrs, int64_t now)
 {
-	if (addrs->kept.asking && !addrs->kept.asked &&
+	if (addrs->kept.needs_query && !addrs->kept.queried &&
 	    swim_living(addrs->self->swim) > 1)
-		ask_member(addrs, now);
-	if (!addrs->kept.due)
+		query_member(addrs, now);
+	if (!addrs->kept.move_pending)
 		return;
-	addrs->kept.due = false;
+	addrs->kept.move_pending = false;
 	underlay_move(addrs, now, &addrs->kept.addr);
 }
 
 void
 kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable)
 {
-	const struct ipaddr seen = addrs->underlay.observed;
+	const struct ipaddr observed = addrs->underlay.observed;
 	struct ipaddr pick;
 
 	if (addrs->kept.addr.len == 0 ||
@@ -165,15 +168,15 @@ kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable)
 		return;
 	underlay_move(addrs, now, &pick);
 	/* The network is the same, so the result of the test stays true. */
-	addrs->underlay.observed = seen;
+	addrs->underlay.observed = observed;
 	underlay_announce(addrs, now);
 }
 
 void
 kept_addr_save(struct addrs *addrs)
 {
-	/* Without an answer the next run has to ask, too. */
-	if (addrs->kept.asking)
+	/* Save nothing before an answer, so that the next run queries too. */
+	if (addrs->kept.needs_query)
 		return;
 	addrs->state->announced = addrs->underlay.announced;
 	addrs->state->kept = addrs->kept.addr;

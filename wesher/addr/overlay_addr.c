@@ -1,9 +1,10 @@
 /*
  * This host's overlay address, in the gossip process. wesher-priv derives it
- * from the host name and the attempt that this file asks for, so the gossip
+ * from the host name and the attempt that this file requests, so the gossip
  * process cannot name an address. overlay_probe.c chooses the attempt before a
- * join, overlay_conflict.c another one when a member claims the same address.
- * With --overlay-addr wesher-priv gives that address for any attempt.
+ * join. overlay_conflict.c chooses a different one when a member claims the
+ * same address. With --overlay-addr, wesher-priv grants that address for any
+ * attempt.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -14,13 +15,13 @@
 #include "wesher/addr/addrs.h"
 #include "wesher/net/priv_client.h"
 
-#define RETRY (10 * US_PER_S)
+#define REQUEST_RETRY_INTERVAL (10 * US_PER_S)
 
 void
 overlay_addr_init(struct overlay_addr *o)
 {
 	o->listed = -1;
-	o->ask_at = NEVER;
+	o->retry_at = NEVER;
 }
 
 bool
@@ -29,9 +30,10 @@ overlay_addr_is_static(const struct addrs *addrs)
 	return addrs->conf->overlay_addr.len != 0;
 }
 
-/* The first attempt from there on whose address a host may have, or -1. */
+/* Returns the first attempt at or after `from` whose address a host may have,
+ * or -1. */
 static int
-usable(const struct addrs *addrs, unsigned from)
+first_usable_attempt(const struct addrs *addrs, unsigned from)
 {
 	struct ipaddr addr;
 
@@ -45,26 +47,26 @@ usable(const struct addrs *addrs, unsigned from)
 }
 
 static void
-ask(struct addrs *addrs, int64_t now, unsigned attempt)
+request_attempt(struct addrs *addrs, int64_t now, unsigned attempt)
 {
-	addrs->overlay.asked = (uint8_t)attempt;
-	if (priv_self(addrs->overlay.asked,
+	addrs->overlay.requested = (uint8_t)attempt;
+	if (priv_self(addrs->overlay.requested,
 		addrs->self->wgport_requested != addrs->conf->wireguard_port) ==
 	    0)
-		addrs->overlay.ask_at = now + RETRY;
+		addrs->overlay.retry_at = now + REQUEST_RETRY_INTERVAL;
 }
 
 void
 overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt)
 {
 	addrs->overlay.moving = true;
-	ask(addrs, now, attempt);
+	request_attempt(addrs, now, attempt);
 }
 
 void
-overlay_addr_repeat(struct addrs *addrs, int64_t now)
+overlay_addr_request_again(struct addrs *addrs, int64_t now)
 {
-	ask(addrs, now, addrs->overlay.asked);
+	request_attempt(addrs, now, addrs->overlay.requested);
 }
 
 void
@@ -72,16 +74,18 @@ overlay_addr_start(struct addrs *addrs, int64_t now)
 {
 	int attempt;
 
-	if (addrs->state->from_go && usable(addrs, 0) != 0)
-		addrs->state->has_attempt = true; /* 0 */
-	attempt = usable(addrs, overlay_addr_first_attempt(addrs));
+	if (addrs->state->from_go && first_usable_attempt(addrs, 0) != 0)
+		/* Keep Go wesher's address, which is attempt 0. */
+		addrs->state->has_attempt = true;
+	attempt = first_usable_attempt(
+	    addrs, overlay_addr_first_attempt(addrs));
 	if (attempt == -1)
-		attempt = usable(addrs, 0);
+		attempt = first_usable_attempt(addrs, 0);
 	if (attempt == -1)
 		fatalx("no usable address for %s in the overlay network: "
 		       "choose a wider --overlay-net",
 		    addrs->self->name);
-	ask(addrs, now, (unsigned)attempt);
+	request_attempt(addrs, now, (unsigned)attempt);
 }
 
 /* Does the error concern this one address only? */
@@ -93,15 +97,15 @@ is_about_addr(int error)
 }
 
 static void
-complain(struct addrs *addrs, const struct priv_result *r)
+log_refusal(struct addrs *addrs, const struct priv_result *r)
 {
 	struct ipaddr addr = {0};
 	char buf[IPADDR_STRLEN];
 	const char *hint = "";
 
-	if (addrs->overlay.complained)
+	if (addrs->overlay.refusal_logged)
 		return;
-	addrs->overlay.complained = true;
+	addrs->overlay.refusal_logged = true;
 	(void)priv_ip_from(&addr, &r->addr);
 	if (is_about_addr(r->error))
 		hint = overlay_addr_is_static(addrs)
@@ -111,7 +115,7 @@ complain(struct addrs *addrs, const struct priv_result *r)
 	    ipaddr_str(&addr, buf), priv_reason(r->error), hint);
 }
 
-/* The attempt after the refused one, or -1. */
+/* Returns the attempt to try after a refusal, or -1. */
 static int
 next_attempt(struct addrs *addrs, const struct priv_result *r)
 {
@@ -121,8 +125,9 @@ next_attempt(struct addrs *addrs, const struct priv_result *r)
 	if (!is_about_addr(r->error))
 		return -1;
 	if (o->candidates == NULL)
-		return addrs->self->swim == NULL ? usable(addrs, o->asked + 1u)
-						 : -1;
+		return addrs->self->swim == NULL
+			   ? first_usable_attempt(addrs, o->requested + 1u)
+			   : -1;
 	(void)priv_ip_from(&addr, &r->addr);
 	candidates_mark(o->candidates, &addr, CANDIDATE_NEVER);
 	return candidates_pick(
@@ -130,7 +135,7 @@ next_attempt(struct addrs *addrs, const struct priv_result *r)
 }
 
 static void
-refused(struct addrs *addrs, int64_t now, const struct priv_result *r)
+handle_refusal(struct addrs *addrs, int64_t now, const struct priv_result *r)
 {
 	struct overlay_addr *o = &addrs->overlay;
 	int next = next_attempt(addrs, r);
@@ -138,28 +143,29 @@ refused(struct addrs *addrs, int64_t now, const struct priv_result *r)
 	if (next != -1) {
 		if (o->skipped.len == 0 && priv_ip_from(&o->skipped, &r->addr))
 			o->skipped_error = r->error;
-		log_debug("overlay address of attempt %d refused: %s", o->asked,
-		    priv_reason(r->error));
-		ask(addrs, now, (unsigned)next);
+		log_debug("overlay address of attempt %d refused: %s",
+		    o->requested, priv_reason(r->error));
+		request_attempt(addrs, now, (unsigned)next);
 		return;
 	}
 	if (addrs->self->swim != NULL && is_about_addr(r->error)) {
 		/* Keep the present address. */
 		o->moving = false;
-		o->asked = o->attempt;
+		o->requested = o->attempt;
 		if (o->candidates != NULL)
 			overlay_conflict_full(addrs, now, o->candidates);
 		overlay_addr_chosen(addrs, now);
 		return;
 	}
-	complain(addrs, r);
-	if (is_about_addr(r->error) && (next = usable(addrs, 0)) != -1)
-		o->asked = (uint8_t)next;
-	o->ask_at = now + RETRY;
+	log_refusal(addrs, r);
+	if (is_about_addr(r->error) &&
+	    (next = first_usable_attempt(addrs, 0)) != -1)
+		o->requested = (uint8_t)next;
+	o->retry_at = now + REQUEST_RETRY_INTERVAL;
 }
 
 static void
-changed(struct addrs *addrs, int64_t now)
+announce_new_addr(struct addrs *addrs, int64_t now)
 {
 	char buf[IPADDR_STRLEN];
 
@@ -172,7 +178,7 @@ changed(struct addrs *addrs, int64_t now)
 	underlay_announce(addrs, now);
 	underlay_update_filter(addrs);
 	self_announce(addrs->self);
-	/* Newcomers choose among the addresses that they know to be free. */
+	/* Spread the change at once, or a new host may choose this address. */
 	if (addrs->self->announce_at == NEVER &&
 	    !overlay_probe_hides(addrs, now))
 		swim_announce_all(addrs->self->swim, now);
@@ -180,7 +186,7 @@ changed(struct addrs *addrs, int64_t now)
 }
 
 static void
-say_skipped(struct overlay_addr *o)
+log_skipped_addr(struct overlay_addr *o)
 {
 	char was[IPADDR_STRLEN], is[IPADDR_STRLEN];
 
@@ -200,18 +206,18 @@ overlay_addr_result(
 	struct ipaddr was;
 
 	if (r->error != 0) {
-		refused(addrs, now, r);
+		handle_refusal(addrs, now, r);
 		return;
 	}
 	was = addrs->overlay.addr;
 	if (!priv_ip_from(&addrs->overlay.addr, &r->addr))
 		return;
-	addrs->overlay.attempt = addrs->overlay.asked;
-	say_skipped(&addrs->overlay);
+	addrs->overlay.attempt = addrs->overlay.requested;
+	log_skipped_addr(&addrs->overlay);
 	if (addrs->self->swim == NULL)
 		return;
 	if (!ipaddr_eq(&was, &addrs->overlay.addr) || addrs->overlay.moving)
-		changed(addrs, now);
+		announce_new_addr(addrs, now);
 	overlay_addr_chosen(addrs, now);
 }
 
@@ -243,8 +249,8 @@ overlay_addr_first_attempt(const struct addrs *addrs)
 void
 overlay_addr_tick(struct addrs *addrs, int64_t now)
 {
-	if (now < addrs->overlay.ask_at)
+	if (now < addrs->overlay.retry_at)
 		return;
-	addrs->overlay.ask_at = NEVER;
-	overlay_addr_repeat(addrs, now);
+	addrs->overlay.retry_at = NEVER;
+	overlay_addr_request_again(addrs, now);
 }

@@ -12,35 +12,35 @@ struct addrs;
 
 struct overlay_addr {
 	struct ipaddr addr; /* len 0: none yet */
-	uint8_t attempt; /* of addr */
-	uint8_t asked; /* the attempt that wesher-priv was asked for */
-	bool moving; /* wesher-priv was asked for another address */
-	/* the first address that this host could not have, and why */
+	uint8_t attempt; /* the attempt from which addr is derived */
+	uint8_t requested; /* the attempt last requested from wesher-priv */
+	bool moving; /* a request for a different address is pending */
+	/* The first address that wesher-priv refused, and its error. */
 	struct ipaddr skipped;
 	int skipped_error;
-	bool complained; /* that wesher-priv refuses the address */
-	int64_t ask_at; /* ask wesher-priv again; NEVER: no need */
-	bool chosen; /* joins need no probe */
+	bool refusal_logged; /* a refusal by wesher-priv was logged */
+	int64_t retry_at; /* when to repeat the request; or NEVER */
+	bool chosen; /* the address is chosen, so joins need no probe */
 	bool probed; /* a member has answered a probe, and a choice is due */
 	int64_t hidden_until; /* this host answers no member until then */
-	int listed; /* the attempt under which members list this host; -1 */
-	struct candidates *candidates; /* NULL: nobody was probed */
+	int listed; /* The attempt under which members list this host, or -1. */
+	struct candidates *candidates; /* NULL unless a choice is under way */
 };
 
 void overlay_addr_init(struct overlay_addr *o);
-/* HELLO arrived: ask wesher-priv for an address. */
+/* Request the first address from wesher-priv, after its HELLO. */
 void overlay_addr_start(struct addrs *addrs, int64_t now);
 void overlay_addr_result(
     struct addrs *addrs, int64_t now, const struct priv_result *r);
-/* Change to another attempt when wesher-priv grants it. */
+/* Request a different attempt. The address changes when it is granted. */
 void overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt);
-/* Ask for the same address again, and for addrs->self->wgport_requested. */
-void overlay_addr_repeat(struct addrs *addrs, int64_t now);
-/* The present address stays: save its attempt, and answer others. */
+/* Repeat the last request, with the present self->wgport_requested. */
+void overlay_addr_request_again(struct addrs *addrs, int64_t now);
+/* Settle on the present address: save its attempt, and answer members. */
 void overlay_addr_chosen(struct addrs *addrs, int64_t now);
-/* The attempt to begin with. */
+/* Returns the attempt at which the search for an address begins. */
 unsigned overlay_addr_first_attempt(const struct addrs *addrs);
-/* --overlay-addr gives the address. */
+/* Is the address fixed by --overlay-addr? */
 bool overlay_addr_is_static(const struct addrs *addrs);
 void overlay_addr_tick(struct addrs *addrs, int64_t now);
 

@@ -14,7 +14,7 @@ candidates_init(struct candidates *c, const struct ipnet *net, const char *name)
 {
 	unsigned i;
 
-	for (i = 0; i < CANDIDATES; i++) {
+	for (i = 0; i < CANDIDATES_MAX; i++) {
 		overlay_addr(net, name, strlen(name), i, &c->at[i]);
 		c->use[i] = check_overlay_host(net, &c->at[i])
 				? CANDIDATE_FREE
@@ -28,13 +28,13 @@ candidates_mark(
 {
 	unsigned i;
 
-	for (i = 0; i < CANDIDATES; i++)
+	for (i = 0; i < CANDIDATES_MAX; i++)
 		if (c->use[i] < use && ipaddr_eq(&c->at[i], addr))
 			c->use[i] = (uint8_t)use;
 }
 
 static int
-first(const struct candidates *c, unsigned from, unsigned end,
+find_in_range(const struct candidates *c, unsigned from, unsigned end,
     enum candidate_use u)
 {
 	for (; from < end; from++)
@@ -46,7 +46,7 @@ first(const struct candidates *c, unsigned from, unsigned end,
 int
 candidates_find(const struct candidates *c, enum candidate_use use)
 {
-	return first(c, 0, CANDIDATES, use);
+	return find_in_range(c, 0, CANDIDATES_MAX, use);
 }
 
 int
@@ -56,8 +56,8 @@ candidates_pick(const struct candidates *c, unsigned from)
 	int i;
 
 	for (u = CANDIDATE_FREE; u <= CANDIDATE_GONE; u++) {
-		if ((i = first(c, from, CANDIDATES, u)) == -1)
-			i = first(c, 0, from, u);
+		if ((i = find_in_range(c, from, CANDIDATES_MAX, u)) == -1)
+			i = find_in_range(c, 0, from, u);
 		if (i != -1)
 			return i;
 	}
@@ -69,7 +69,7 @@ candidates_count(const struct candidates *c)
 {
 	unsigned i, k, n = 0;
 
-	for (i = 0; i < CANDIDATES; i++) {
+	for (i = 0; i < CANDIDATES_MAX; i++) {
 		if (c->use[i] == CANDIDATE_NEVER)
 			continue;
 		for (k = 0; k < i && !ipaddr_eq(&c->at[k], &c->at[i]); k++)

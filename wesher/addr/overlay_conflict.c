@@ -5,8 +5,9 @@
  *
  * A malicious member may claim any address that it finds a name for, and must
  * not drive this host from one address to the next. So this host changes only
- * while its claim is young, and at most once a day after a heal. In all other
- * cases it stays: the other members keep the claim that they saw first.
+ * while its claim is young, and at most once a day after a partition heals. In
+ * all other cases it stays: the other members keep the claim that they saw
+ * first.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,22 +18,28 @@
 #include "wesher/addr/addrs.h"
 #include "wesher/lib/event.h"
 
-#define ASK_MAX	   (30 * US_PER_S) /* see ask_until */
-#define SETTLE	   (60 * US_PER_S)
-#define HEAL	   (60 * US_PER_S)
-#define OLD_RIVAL  (20 * US_PER_S) /* a younger one would have moved */
-#define DAY	   86400 /* s */
-#define MOVES_MAX  32 /* while this host settles */
-#define HEAL_MOVES 4 /* after a heal, when all claims are known */
-#define CHECK_FULL (60 * US_PER_S)
-#define CHECK_SOON (1 * US_PER_S) /* memory was short */
-#define LOG_EVERY  (3600 * US_PER_S)
+/* See wait_until in struct overlay_conflict. */
+#define LISTING_TIMEOUT (30 * US_PER_S)
+/* This host may move for this long after it has met its first member. */
+#define SETTLE_PERIOD (60 * US_PER_S)
+/* This host may move for this long after a partition has healed. */
+#define HEAL_PERIOD (60 * US_PER_S)
+/* A rival with a young, worse claim would have moved within this time. */
+#define RIVAL_MOVE_TIMEOUT   (20 * US_PER_S)
+#define HEAL_MOVE_INTERVAL_S 86400
+/* The limit of moves while this host settles. */
+#define MOVES_MAX 32
+/* The limit is lower after a heal, because all claims are known then. */
+#define HEAL_MOVES_MAX	      4
+#define FULL_RECHECK_INTERVAL (60 * US_PER_S)
+#define NO_MEMORY_RETRY_DELAY (1 * US_PER_S)
+#define LOG_INTERVAL	      (3600 * US_PER_S)
 
 void
 overlay_conflict_init(struct overlay_conflict *c)
 {
 	c->settle_at = c->rival_at = c->check_at = NEVER;
-	c->healed_until = c->logged = c->ask_until = INT64_MIN / 2;
+	c->healed_until = c->logged_at = c->wait_until = INT64_MIN / 2;
 }
 
 void
@@ -40,7 +47,7 @@ overlay_conflict_start(struct addrs *addrs, int64_t now, bool saved)
 {
 	addrs->conflict.first_inc = swim_incarnation(addrs->self->swim);
 	if (saved)
-		addrs->conflict.ask_until = now + ASK_MAX;
+		addrs->conflict.wait_until = now + LISTING_TIMEOUT;
 }
 
 void
@@ -75,9 +82,9 @@ overlay_claim_read(const struct addrs *addrs, const char *name, size_t namelen,
 	return ipaddr_eq(&c->addr, &derived);
 }
 
-/* By the order of claims alone. */
+/* Does the claim win by the order of claims alone, ignoring its age? */
 static bool
-is_better(const struct addrs *addrs, const struct overlay_claim *c)
+beats_own_claim(const struct addrs *addrs, const struct overlay_claim *c)
 {
 	const struct addr_claim self = {.name = addrs->self->name,
 	    .namelen = strlen(addrs->self->name),
@@ -94,11 +101,11 @@ overlay_claim_use(const struct addrs *addrs, const struct overlay_claim *c,
 		return CANDIDATE_FREE;
 	if (state == MEMBER_DEAD)
 		return CANDIDATE_GONE;
-	return is_better(addrs, c) ? CANDIDATE_STRONG : CANDIDATE_WEAK;
+	return beats_own_claim(addrs, c) ? CANDIDATE_STRONG : CANDIDATE_WEAK;
 }
 
 static bool
-claim_of(
+read_member_claim(
     const struct addrs *addrs, const struct member *mb, struct overlay_claim *c)
 {
 	return !mb->is_self && overlay_claim_read(addrs, mb->name, mb->namelen,
@@ -113,14 +120,14 @@ overlay_claims_mark(struct addrs *addrs, struct candidates *all)
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (claim_of(addrs, t->list[i], &c))
+		if (read_member_claim(addrs, t->list[i], &c))
 			candidates_mark(all, &c.addr,
 			    overlay_claim_use(addrs, &c,
 				(enum member_state)t->list[i]->state));
 }
 
-/* Does it claim this host's address and may have it? The search for the bytes
- * saves decoding the metadata of most members. */
+/* Does the member have a valid claim to this host's address? The search for the
+ * address's bytes avoids decoding the metadata of most members. */
 static bool
 is_rival(
     const struct addrs *addrs, const struct member *mb, struct overlay_claim *c)
@@ -130,11 +137,11 @@ is_rival(
 	return mb->state <= MEMBER_SUSPECT && mb->metalen > 0 &&
 	       memmem(member_meta(mb), mb->metalen, self->b, self->len) !=
 		   NULL &&
-	       claim_of(addrs, mb, c) && ipaddr_eq(&c->addr, self) &&
+	       read_member_claim(addrs, mb, c) && ipaddr_eq(&c->addr, self) &&
 	       (!c->is_static || addrs->conf->allow_static);
 }
 
-/* The rival with the best claim. False: there is none. */
+/* Find the rival with the best claim. Returns false if there is none. */
 static bool
 find_rival(struct addrs *addrs, struct overlay_claim *best)
 {
@@ -153,12 +160,13 @@ find_rival(struct addrs *addrs, struct overlay_claim *best)
 }
 
 void
-overlay_conflict_news(struct addrs *addrs, int64_t now, const struct member *mb)
+overlay_conflict_check_member(
+    struct addrs *addrs, int64_t now, const struct member *mb)
 {
 	struct overlay_conflict *c = &addrs->conflict;
 	struct overlay_claim claim;
 
-	if (c->settle_at == NEVER && now >= c->ask_until)
+	if (c->settle_at == NEVER && now >= c->wait_until)
 		c->settle_at = c->claimed_at = now;
 	if (!c->contested && is_rival(addrs, mb, &claim))
 		c->contested = true;
@@ -167,15 +175,16 @@ overlay_conflict_news(struct addrs *addrs, int64_t now, const struct member *mb)
 void
 overlay_conflict_healed(struct addrs *addrs, int64_t now)
 {
-	addrs->conflict.healed_until = now + HEAL;
+	addrs->conflict.healed_until = now + HEAL_PERIOD;
 	addrs->conflict.contested |= addrs->conflict.rival_at != NEVER;
 }
 
 /*
- * Was it in another part of the mesh for long? A member with the extension
- * starts with the time as its incarnation, so the incarnation tells its age. A
- * member that joined after the mesh fell apart never saw the others fail, yet it
- * must notice the heal. A rival proves nothing: it would be its own witness.
+ * A new member that has run for a long time comes from a different part of the
+ * mesh. A member with the extension starts with the time as its incarnation, so
+ * the incarnation shows its age. This matters for a host that joined during the
+ * partition: it never saw the others fail, yet it must notice the heal. A rival
+ * does not count, because it could fake a heal to make this host move.
  */
 void
 overlay_conflict_new_member(
@@ -186,7 +195,8 @@ overlay_conflict_new_member(
 
 	if (mb->has_ext && settle != NEVER &&
 	    now >= settle + CLAIM_CONTEST_WINDOW &&
-	    self_wall(addrs->self) - mb->incarnation >= HEAL / US_PER_S &&
+	    self_wall(addrs->self) - mb->incarnation >=
+		HEAL_PERIOD / US_PER_S &&
 	    !is_rival(addrs, mb, &c))
 		overlay_conflict_healed(addrs, now);
 }
@@ -198,13 +208,13 @@ overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
 	struct ipaddr derived;
 	struct meta md;
 
-	if (c->ask_until > addrs->self->now) {
-		c->ask_until = addrs->self->now;
+	if (c->wait_until > addrs->self->now) {
+		c->wait_until = addrs->self->now;
 		c->settle_at = c->claimed_at = addrs->self->now;
 		c->contested = true;
 	}
-	/* Only the first answer counts: later ones repeat what this host said in
-	 * this run. */
+	/* Only the first answer counts: later ones repeat what this host
+	 * announced in this run. */
 	if ((c->settle_at != NEVER && c->settle_at != addrs->self->now) ||
 	    res->self_inc == c->first_inc || res->self_metalen == 0 ||
 	    meta_decode(res->self_meta, res->self_metalen, &md) == -1 ||
@@ -219,29 +229,31 @@ overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
 }
 
 static bool
-is_young(const struct overlay_conflict *c, int64_t now)
+is_claim_young(const struct overlay_conflict *c, int64_t now)
 {
 	return !c->settled && c->settle_at != NEVER &&
 	       now < c->claimed_at + CLAIM_CONTEST_WINDOW &&
-	       now < c->settle_at + SETTLE && c->moves < MOVES_MAX;
+	       now < c->settle_at + SETTLE_PERIOD && c->moves < MOVES_MAX;
 }
 
-/* After a heal at most once a day. If the clock is set back, it is two. */
+/* After a heal, this host moves at most once a day. If the clock was set back,
+ * the wait is at most two days. */
 static bool
-may_heal(const struct addrs *addrs, int64_t now)
+may_move_after_heal(const struct addrs *addrs, int64_t now)
 {
 	int64_t ago = self_wall(addrs->self) - addrs->state->moved;
 
 	return now < addrs->conflict.healed_until &&
-	       (addrs->state->moved == 0 || ago >= DAY || ago < -DAY);
+	       (addrs->state->moved == 0 || ago >= HEAL_MOVE_INTERVAL_S ||
+		   ago < -HEAL_MOVE_INTERVAL_S);
 }
 
 static bool
 may_log(struct addrs *addrs, int64_t now)
 {
-	if (now < addrs->conflict.logged + LOG_EVERY)
+	if (now < addrs->conflict.logged_at + LOG_INTERVAL)
 		return false;
-	addrs->conflict.logged = now;
+	addrs->conflict.logged_at = now;
 	return true;
 }
 
@@ -252,7 +264,7 @@ overlay_conflict_full(
 	char net[IPNET_STRLEN];
 
 	addrs->conflict.full = true;
-	addrs->conflict.check_at = now + CHECK_FULL;
+	addrs->conflict.check_at = now + FULL_RECHECK_INTERVAL;
 	if (may_log(addrs, now))
 		log_errorx("all %u overlay addresses of the name %s in %s are "
 			   "taken: this host gets no tunnels; choose a wider "
@@ -262,7 +274,7 @@ overlay_conflict_full(
 }
 
 static struct event_news
-news_of(const struct addrs *addrs, const struct overlay_claim *c)
+conflict_event(const struct addrs *addrs, const struct overlay_claim *c)
 {
 	return (struct event_news){.kind = EVENT_CONFLICT,
 	    .member = c->by.name,
@@ -271,24 +283,25 @@ news_of(const struct addrs *addrs, const struct overlay_claim *c)
 }
 
 static void
-leave_to(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
+yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
-	struct event_news news = news_of(addrs, c);
+	struct event_news news = conflict_event(addrs, c);
 	struct candidates *all = malloc(sizeof(*all));
 	char buf[IPADDR_STRLEN];
 	int next;
 
 	if (all == NULL) {
 		addrs->conflict.contested = true;
-		addrs->conflict.check_at = now + CHECK_SOON;
+		addrs->conflict.check_at = now + NO_MEMORY_RETRY_DELAY;
 		return;
 	}
 	candidates_init(all, &addrs->conf->overlay, addrs->self->name);
 	overlay_claims_mark(addrs, all);
 	next = candidates_pick(all, overlay_addr_first_attempt(addrs));
 	if (next == -1) {
-		/* A rival with the worse claim found no free address itself. */
-		if (addrs->conflict.full || is_better(addrs, c))
+		/* If the rival's claim is worse, the rival is the host that
+		 * lacks an address, so this host logs nothing. */
+		if (addrs->conflict.full || beats_own_claim(addrs, c))
 			overlay_conflict_full(addrs, now, all);
 		free(all);
 		return;
@@ -303,22 +316,24 @@ leave_to(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	overlay_addr_request(addrs, now, (unsigned)next);
 }
 
-/* Two parts of the mesh are one again: this host is young once more. */
+/* A partition has healed: this host's claim counts as young again. */
 static void
-heal(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
+yield_after_heal(
+    struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
 	addrs->state->moved = self_wall(addrs->self);
 	addrs->overlay.listed = -1;
 	addrs->conflict.settled = false;
 	addrs->conflict.settle_at = now;
-	addrs->conflict.moves = MOVES_MAX - HEAL_MOVES;
-	leave_to(addrs, now, c);
+	addrs->conflict.moves = MOVES_MAX - HEAL_MOVES_MAX;
+	yield_addr(addrs, now, c);
 }
 
 static void
-say_static(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
+log_static_conflict(
+    struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
-	struct event_news news = news_of(addrs, c);
+	struct event_news news = conflict_event(addrs, c);
 	char buf[IPADDR_STRLEN];
 
 	if (!may_log(addrs, now))
@@ -331,23 +346,26 @@ say_static(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 }
 
 static void
-judge(struct addrs *addrs, int64_t now, const struct overlay_claim *rival)
+resolve_conflict(
+    struct addrs *addrs, int64_t now, const struct overlay_claim *rival)
 {
 	struct overlay_conflict *c = &addrs->conflict;
 
 	if (c->rival_at == NEVER)
 		c->rival_at = now;
 	if (overlay_addr_is_static(addrs))
-		say_static(addrs, now, rival);
+		log_static_conflict(addrs, now, rival);
 	else if (c->full)
-		leave_to(addrs, now, rival);
-	else if (is_young(c, now)) {
-		if (is_better(addrs, rival) || now >= c->rival_at + OLD_RIVAL)
-			leave_to(addrs, now, rival);
+		yield_addr(addrs, now, rival);
+	else if (is_claim_young(c, now)) {
+		if (beats_own_claim(addrs, rival) ||
+		    now >= c->rival_at + RIVAL_MOVE_TIMEOUT)
+			yield_addr(addrs, now, rival);
 		else
-			c->check_at = c->rival_at + OLD_RIVAL;
-	} else if (may_heal(addrs, now) && is_better(addrs, rival))
-		heal(addrs, now, rival);
+			c->check_at = c->rival_at + RIVAL_MOVE_TIMEOUT;
+	} else if (may_move_after_heal(addrs, now) &&
+		   beats_own_claim(addrs, rival))
+		yield_after_heal(addrs, now, rival);
 }
 
 void
@@ -362,7 +380,7 @@ overlay_conflict_follow_up(struct addrs *addrs, int64_t now)
 	c->contested = false;
 	c->check_at = NEVER;
 	if (find_rival(addrs, &rival)) {
-		judge(addrs, now, &rival);
+		resolve_conflict(addrs, now, &rival);
 		return;
 	}
 	c->rival_at = NEVER;

@@ -1,13 +1,13 @@
 /*
- * Probing for a free overlay address, in the gossip process. A newcomer fetches
+ * Probing for a free overlay address, in the gossip process. A new host fetches
  * a member's state without showing its own, chooses the first candidate that no
- * member claims, and then joins. Until then it answers no member. A host that chose
- * in an earlier run joins at once.
+ * member claims, and then joins. Until then it answers no member. A host that
+ * chose in an earlier run joins at once. join/attempt.c sends the probe.
  *
- * The answer comes from any holder of the key at an address that the operator, a
- * name server or the state file gave. It may claim anything for other members,
- * but it can only affect this host's choice, and only with addresses that the
- * claimed names derive.
+ * The answer can come from any holder of the key, at an address from the
+ * operator, a name server or the state file. It may claim anything for other
+ * members. But it can only affect this host's choice, and only with addresses
+ * that the claimed names derive.
  */
 #include <string.h>
 
@@ -17,12 +17,12 @@
 #define HIDE_TIMEOUT (3 * US_PER_S)
 
 void
-overlay_probe_start(struct addrs *addrs, int64_t now, bool seeds)
+overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds)
 {
 	bool saved = addrs->state->has_attempt && !addrs->conf->init;
 
-	overlay_conflict_start(addrs, now, saved && seeds);
-	if (saved || overlay_addr_is_static(addrs) || !seeds)
+	overlay_conflict_start(addrs, now, saved && has_seeds);
+	if (saved || overlay_addr_is_static(addrs) || !has_seeds)
 		overlay_addr_chosen(addrs, now);
 	else
 		addrs->overlay.hidden_until = now + HIDE_TIMEOUT;
@@ -35,7 +35,7 @@ overlay_probe_hides(const struct addrs *addrs, int64_t now)
 }
 
 void
-overlay_probe_entry(struct addrs *addrs, const struct swim_seen *e)
+overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e)
 {
 	struct overlay_claim c;
 
@@ -46,9 +46,10 @@ overlay_probe_entry(struct addrs *addrs, const struct swim_seen *e)
 		    overlay_claim_use(addrs, &c, e->state));
 }
 
-/* The listed attempt if no other member claims it, or else the first free one. */
+/* Returns the attempt under which members list this host, unless a living
+ * member claims it. Otherwise it returns the first free one, or -1. */
 static int
-choice(const struct addrs *addrs)
+choose_attempt(const struct addrs *addrs)
 {
 	const struct overlay_addr *o = &addrs->overlay;
 
@@ -70,7 +71,7 @@ overlay_probe_follow_up(struct addrs *addrs, int64_t now)
 		return;
 	o->probed = false;
 	overlay_claims_mark(addrs, o->candidates);
-	if ((attempt = choice(addrs)) == -1) {
+	if ((attempt = choose_attempt(addrs)) == -1) {
 		overlay_conflict_full(addrs, now, o->candidates);
 		attempt = candidates_find(o->candidates, CANDIDATE_STRONG);
 		if (attempt == -1)

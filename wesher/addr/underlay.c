@@ -5,9 +5,9 @@
  * To move, this host leaves under the old address and returns under the new one
  * (swim.h), which takes two seconds. The tunnels do not wait for it: this host
  * sends into each of them at once, and the other ends follow by WireGuard's
- * roaming. Until NET arrives, packets to the new address are dropped and answers
- * go to the old one. That costs at most one probe, which is repeated by TCP
- * before a member is suspected.
+ * roaming. Until NET arrives, packets to the new address are dropped and
+ * answers go to the old one. That costs at most one probe, which is repeated by
+ * TCP before a member is suspected.
  */
 #include <string.h>
 
@@ -16,8 +16,8 @@
 #include "wesher/lib/event.h"
 #include "wesher/net/local_addr.h"
 
-#define FORMER_ACCEPTED (60 * US_PER_S)
-#define ROUTE_WAIT	(10 * US_PER_S)
+#define FORMER_ADDR_LIFETIME  (60 * US_PER_S)
+#define DEFAULT_ROUTE_TIMEOUT (10 * US_PER_S)
 
 void
 underlay_update_filter(struct addrs *addrs)
@@ -47,7 +47,7 @@ learn_family(struct self *self, const struct priv_ip *from)
 	self->has6 = self->has6 || a.len == 16;
 }
 
-/* A family is never unlearned: its last address may only be flapping. */
+/* A family is never forgotten: its last address may only be flapping. */
 static void
 learn_families(struct addrs *addrs, int64_t now)
 {
@@ -65,16 +65,17 @@ learn_families(struct addrs *addrs, int64_t now)
 }
 
 static void
-move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
+change_addr(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 {
 	char was[IPADDR_STRLEN], is[IPADDR_STRLEN];
 	struct underlay *a = &addrs->underlay;
 
-	/* During a move the others still know the first address. */
+	/* If a move is still under way, members know only the address from
+	 * before that move. So it stays the former address. */
 	if (a->former.len == 0 ||
-	    now >= a->former_until - FORMER_ACCEPTED + SWIM_MOVE_MAX)
+	    now >= a->former_until - FORMER_ADDR_LIFETIME + SWIM_MOVE_MAX)
 		a->former = a->announced;
-	a->former_until = now + FORMER_ACCEPTED;
+	a->former_until = now + FORMER_ADDR_LIFETIME;
 	a->announced = *to;
 	a->moved = true;
 	addrs->underlay.observed.len = 0;
@@ -85,24 +86,24 @@ move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 	    ipaddr_str(to, is), ipaddr_str(&a->former, was), is);
 	peers_self_moved(addrs->self->peers, now, true);
 	underlay_announce(addrs, now);
-	/* An inside host has the address in its metadata only. */
+	/* Behind NAT, the underlay address appears only in the metadata. */
 	if (addrs->self->behind_nat)
 		self_announce(addrs->self);
 	self_save(addrs->self, SAVE_SOON);
 }
 
-/* Behind a router that forwards, others see another address than this host's. A
- * public one needs nobody to confirm it. */
+/* Behind a router that forwards the ports, members reach this host at the
+ * observed address. A public address or --advertise-addr is used as it is. */
 const struct ipaddr *
 underlay_reachable_addr(const struct addrs *addrs)
 {
-	const struct ipaddr *seen = &addrs->underlay.observed;
+	const struct ipaddr *observed = &addrs->underlay.observed;
 
-	return addrs->conf->advertise_addr.len != 0 || seen->len == 0 ||
+	return addrs->conf->advertise_addr.len != 0 || observed->len == 0 ||
 		       !ipaddr_is_private(&addrs->underlay.announced) ||
-		       local_addr_is_own(&addrs->underlay.net, seen)
+		       local_addr_is_own(&addrs->underlay.net, observed)
 		   ? &addrs->underlay.announced
-		   : seen;
+		   : observed;
 }
 
 void
@@ -134,12 +135,12 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	addrs->self->behind_nat = behind_nat;
 	if (behind_nat)
 		underlay_accept_tunnels(addrs);
-	/* A port that the operator chose may be forwarded. */
+	/* Keep a port that the operator chose: the router may forward it. */
 	if (behind_nat && port == DEF_WIREGUARD_PORT)
 		port = priv_own_port(addrs->self->id.wireguard);
 	if (port != addrs->self->wgport_requested) {
 		addrs->self->wgport = addrs->self->wgport_requested = port;
-		overlay_addr_repeat(addrs, now);
+		overlay_addr_request_again(addrs, now);
 		self_announce(addrs->self);
 	}
 	peers_set_behind_nat(addrs->self->peers, now, behind_nat);
@@ -155,13 +156,13 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 }
 
 static bool
-has_default(const struct priv_net *n)
+has_default_route(const struct priv_net *n)
 {
 	return n->def4.len != 0 || n->def6.len != 0;
 }
 
 static bool
-default_changed(const struct priv_net *was, const struct priv_net *is)
+default_route_changed(const struct priv_net *was, const struct priv_net *is)
 {
 	return memcmp(&was->def4, &is->def4, sizeof(is->def4)) != 0 ||
 	       memcmp(&was->def6, &is->def6, sizeof(is->def6)) != 0;
@@ -180,19 +181,20 @@ address_gone(const struct priv_net *was, const struct priv_net *is)
 	return false;
 }
 
-/* The announced address stays. Tunnels may have used one that is gone; the
- * kernel's WireGuard finds another source by itself. */
+/* The announced address stays, but tunnels may have used a source address that
+ * is gone. The kernel's WireGuard finds a new source by itself. */
 static void
-stay(struct addrs *addrs, int64_t now, const struct priv_net *before)
+keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
 {
 	const struct priv_net *net = &addrs->underlay.net;
-	bool surely = addrs->underlay.offline || default_changed(before, net);
+	bool path_changed = addrs->underlay.offline ||
+			    default_route_changed(before, net);
 
 	if (addrs->self->swim == NULL)
 		return;
-	if (surely || address_gone(before, net))
-		peers_self_moved(
-		    addrs->self->peers, now, surely || addrs->self->userspace);
+	if (path_changed || address_gone(before, net))
+		peers_self_moved(addrs->self->peers, now,
+		    path_changed || addrs->self->userspace);
 	if (addrs->underlay.offline)
 		addrs->underlay.reconnect = true;
 }
@@ -204,7 +206,7 @@ lost_route(const struct addrs *addrs, const struct priv_net *was)
 	const struct underlay *h = &addrs->underlay;
 	struct ipaddr a;
 
-	if (addrs->self->swim == NULL || has_default(&h->net) ||
+	if (addrs->self->swim == NULL || has_default_route(&h->net) ||
 	    local_addr_is_own(&h->net, &h->announced))
 		return false;
 	return (priv_ip_from(&a, &was->def4) && ipaddr_eq(&a, &h->announced)) ||
@@ -213,24 +215,25 @@ lost_route(const struct addrs *addrs, const struct priv_net *was)
 
 /*
  * DHCP removes address and route, and adds new ones a moment later. Do not
- * announce another address meanwhile: it may be that of a container's bridge.
+ * announce a different address meanwhile: it may be that of a container's
+ * bridge. Returns true while this host waits.
  */
 static bool
-waits(struct addrs *addrs, int64_t now, const struct priv_net *was)
+wait_for_route(struct addrs *addrs, int64_t now, const struct priv_net *was)
 {
 	struct underlay *a = &addrs->underlay;
 
 	if (a->route_at == NEVER) {
 		if (lost_route(addrs, was))
-			a->route_at = now + ROUTE_WAIT;
-	} else if (now >= a->route_at || has_default(&a->net) ||
+			a->route_at = now + DEFAULT_ROUTE_TIMEOUT;
+	} else if (now >= a->route_at || has_default_route(&a->net) ||
 		   local_addr_is_own(&a->net, &a->announced))
 		a->route_at = NEVER;
 	return a->route_at != NEVER;
 }
 
 static void
-no_address(struct addrs *addrs)
+go_offline(struct addrs *addrs)
 {
 	if (addrs->self->swim == NULL)
 		log_warnx("this host has no address to announce yet: waiting "
@@ -254,9 +257,9 @@ is_v6(const struct ipaddr *ip)
 	return ip->len == 16;
 }
 
-/* For members that lack the family of the announced address. */
+/* Choose a second address, for members that lack the announced family. */
 static void
-learn_other(struct addrs *addrs, int64_t now)
+pick_other_family(struct addrs *addrs, int64_t now)
 {
 	struct underlay *a = &addrs->underlay;
 	const struct ipaddr was = a->other;
@@ -274,7 +277,7 @@ learn_other(struct addrs *addrs, int64_t now)
 		return;
 	if (was.len != 0) {
 		a->former_other = was;
-		a->former_other_until = now + FORMER_ACCEPTED;
+		a->former_other_until = now + FORMER_ADDR_LIFETIME;
 	}
 	self_announce(addrs->self);
 }
@@ -282,14 +285,15 @@ learn_other(struct addrs *addrs, int64_t now)
 void
 underlay_move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 {
-	move(addrs, now, to);
-	learn_other(addrs, now);
+	change_addr(addrs, now, to);
+	pick_other_family(addrs, now);
 	underlay_update_filter(addrs);
 }
 
-/* An address that this host has lost must not pass for that of its router. */
+/* Forget an observed address that this host has lost. Otherwise it would pass
+ * for the address of a router. */
 static void
-forget_seen(struct addrs *addrs, const struct priv_net *before)
+forget_lost_observed(struct addrs *addrs, const struct priv_net *before)
 {
 	if (!local_addr_is_own(before, &addrs->underlay.observed) ||
 	    local_addr_is_own(&addrs->underlay.net, &addrs->underlay.observed))
@@ -298,7 +302,7 @@ forget_seen(struct addrs *addrs, const struct priv_net *before)
 	addrs->underlay.retest_nat = true;
 }
 
-/* wesher-priv takes a different port if the one that was asked for is in use. */
+/* wesher-priv takes a different port if the requested one is in use. */
 static void
 learn_port(struct addrs *addrs, uint16_t port)
 {
@@ -316,37 +320,38 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 	const struct priv_net before = a->net;
 	struct ipaddr addr;
 
-	if (net != &a->net) /* else it was seen before */
+	/* underlay_tick() repeats the last NET, whose port may be outdated. */
+	if (net != &a->net)
 		learn_port(addrs, net->wgport);
 	a->net = *net;
 	learn_families(addrs, now);
-	forget_seen(addrs, &before);
+	forget_lost_observed(addrs, &before);
 	if (!local_addr_pick(
 		addrs->conf, net, addrs->self->ops.reaches, &addr)) {
-		no_address(addrs);
-		learn_other(addrs, now);
+		go_offline(addrs);
+		pick_other_family(addrs, now);
 		return;
 	}
 	kept_addr_prefer(addrs, &addr);
 	if (ipaddr_eq(&addr, &a->announced))
 		a->route_at = NEVER;
-	else if (waits(addrs, now, &before)) {
+	else if (wait_for_route(addrs, now, &before)) {
 		a->offline = true;
-		learn_other(addrs, now);
+		pick_other_family(addrs, now);
 		return;
 	}
 	if (ipaddr_eq(&addr, &a->announced) ||
 	    local_addr_keep(&a->announced, &addr, &before, net))
-		stay(addrs, now, &before);
+		keep_addr(addrs, now, &before);
 	else
-		move(addrs, now, &addr);
+		change_addr(addrs, now, &addr);
 	a->offline = false;
-	learn_other(addrs, now);
+	pick_other_family(addrs, now);
 	underlay_update_filter(addrs);
 }
 
-/* wesher-priv leaves a recently used tunnel its endpoint, which may be wrong at
- * both ends. */
+/* wesher-priv does not change the endpoint of a recently used tunnel. After a
+ * change of address, that endpoint may be wrong at both ends. */
 void
 underlay_follow_up(struct addrs *addrs, int64_t now)
 {

@@ -53,7 +53,7 @@ begin(
 uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 {
-	bool open = join->nat->detect.state == REACH_OPEN ||
+	bool open = join->nat->detect.state == REACH_REACHABLE ||
 		    !self_connects(join->self, to);
 	struct join_attempt *o;
 
@@ -91,7 +91,7 @@ give_up(struct join *join, int64_t now, struct join_attempt *o, const char *why)
 
 void
 join_attempt_detected(struct join *join, int64_t now, uint32_t id,
-    enum reach_answer answer, const char *why)
+    enum dial_back_answer answer, const char *why)
 {
 	struct join_attempt *o;
 
@@ -156,11 +156,12 @@ is_due(const struct join *join, int64_t now, const struct join_attempt *o)
 		       (join->addrs->overlay.chosen || o->refused);
 	if (o->at != JOIN_ASK)
 		return false;
-	if (join->nat->detect.state == REACH_OPEN)
+	if (join->nat->detect.state == REACH_REACHABLE)
 		return true;
 	return o->step == 0 && join->nat->detect.until == NEVER &&
-	       (join->nat->detect.state == REACH_INSIDE ||
-		   ((o->answer == REACH_OLD || o->answer == REACH_BLIND) &&
+	       (join->nat->detect.state == REACH_BEHIND_NAT ||
+		   ((o->answer == DIAL_BACK_UNSUPPORTED ||
+			o->answer == DIAL_BACK_BEHIND_NAT) &&
 		       (now >= join->nat->detect.patience ||
 			   !others_asked(join))));
 }
@@ -174,8 +175,8 @@ join_attempts_follow_up(struct join *join, int64_t now)
 		next = TAILQ_NEXT(o, entry);
 		if (!is_due(join, now, o))
 			continue;
-		if (o->at == JOIN_ASK && o->answer == REACH_OLD &&
-		    join->nat->detect.state == REACH_INSIDE)
+		if (o->at == JOIN_ASK && o->answer == DIAL_BACK_UNSUPPORTED &&
+		    join->nat->detect.state == REACH_BEHIND_NAT)
 			give_up(join, now, o,
 			    "the member there does not see hosts behind NAT: "
 			    "upgrade wesher there, or join another member");

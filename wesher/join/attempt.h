@@ -24,7 +24,7 @@ struct join_attempt {
 	uint32_t id; /* of the first step; seeds.c knows all steps by it */
 	uint32_t step; /* id of the step under way, 0: none */
 	enum join_step at;
-	enum reach_answer answer;
+	enum dial_back_answer answer;
 	bool refused; /* a living member there has this host's name */
 };
 
@@ -39,7 +39,7 @@ uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to);
 /* The question of that id was answered, or failed: why is a short clause. */
 void join_attempt_detected(struct join *join, int64_t now, uint32_t id,
-    enum reach_answer answer, const char *why);
+    enum dial_back_answer answer, const char *why);
 /*
  * A probe or join has ended. Sets *id to what join_attempt_start returned. True:
  * the join is still to come.

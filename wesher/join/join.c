@@ -27,7 +27,7 @@ on_attempt(void *arg, const struct ipport *to)
 	if (join->self->leaving)
 		return 0;
 	log_debug("joining through %s", ipport_str(to, buf));
-	if (kept_addr_asks(join->addrs))
+	if (kept_addr_needs_query(join->addrs))
 		return swim_join(
 		    join->self->swim, join->self->now, to, SWIM_JOIN_QUERY);
 	return join_attempt_start(join, join->self->now, to);
@@ -129,10 +129,10 @@ join_done(struct join *join, const struct swim_join_result *res)
 	enum join_outcome how = JOIN_FAILED;
 	char at[IPPORT_STRLEN];
 	uint32_t id;
-	const bool was_asking = kept_addr_asks(join->addrs);
+	const bool was_asking = kept_addr_needs_query(join->addrs);
 
-	kept_addr_answer(join->addrs, res);
-	if (res->query && was_asking && !kept_addr_asks(join->addrs))
+	kept_addr_recv_answer(join->addrs, res);
+	if (res->query && was_asking && !kept_addr_needs_query(join->addrs))
 		rejoin_schedule(join, join->self->now);
 	if (join_attempt_done(join, res, &id))
 		return;

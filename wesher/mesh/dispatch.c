@@ -165,7 +165,7 @@ static void
 stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len, const char *why)
 {
-	enum reach_answer answer;
+	enum dial_back_answer answer;
 
 	m->self.now = now;
 	keyring_stream_done(&m->trust, why == NULL);

@@ -112,7 +112,7 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_REFUTED:
 		log_info("%s refuted the suspicion\tevent=refuted member=%s",
 		    ev->m->name, ev->m->name);
-		overlay_conflict_news(&m->addrs, m->self.now, ev->m);
+		overlay_conflict_check_member(&m->addrs, m->self.now, ev->m);
 		break;
 	case SWIM_EV_ANSWERED:
 		peers_member_answered(m->self.peers, m->self.now, ev->m);
@@ -154,7 +154,7 @@ on_seen(void *arg, const struct swim_seen *e)
 {
 	struct mesh *m = arg;
 
-	overlay_probe_entry(&m->addrs, e);
+	overlay_probe_mark_claim(&m->addrs, e);
 }
 
 static bool

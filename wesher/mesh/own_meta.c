@@ -42,7 +42,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 
 	if (m->self.behind_nat) {
 		meta.other.len = 0;
-		meta.outer = m->nat.mapping.outer;
+		meta.outer = m->nat.mapping.mapped;
 		meta.lan = m->addrs.underlay.announced;
 	}
 	key_rotation_meta(&m->trust, &meta);

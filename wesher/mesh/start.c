@@ -186,7 +186,7 @@ start_peers(struct mesh *m)
 	    .hold_down = m->conf->hold_down * US_PER_S,
 	    .forget_after = m->conf->forget_after * US_PER_S};
 
-	pc.mapped = &m->nat.mapping.outer;
+	pc.mapped = &m->nat.mapping.mapped;
 	memcpy(pc.self_key, m->self.id.wireguard, WG_KEY_LEN);
 	return peers_new(&pc);
 }

@@ -1,13 +1,15 @@
 /*
- * Can other members reach this host? Before it joins, it asks the member there by
- * a TCP ping without a name, which every member answers. One that understands
- * the question tells the address that it came from, and calls that address at the
- * cluster port: by TCP, and by UDP from a port to which this host has never sent.
- * A router with NAT or a firewall drops such calls. Then this host is inside.
+ * NAT detection, in the gossip process: can other members reach this host?
+ * Before a join, this host sends a dial-back request: a TCP ping without a
+ * name, which every member answers. A member that understands it replies with
+ * the source address that it observed. It then dials back to that address at
+ * the cluster port: by TCP, and by UDP from a port to which this host has never
+ * sent. A router with NAT or a firewall drops these dial-backs, and this host
+ * then counts as behind NAT.
  *
- * The other side holds the key but may be hostile. It can make this host believe
- * either. It calls only the address that the TCP stream came from, so that nobody
- * can use it against others.
+ * The other side holds the key but may be hostile. It can make this host
+ * believe either result. This host dials back only to the source of the TCP
+ * stream, so that nobody can aim it at a third host.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +40,7 @@ nat_detect_init(struct nat *nat)
 	r->fixed = nat->conf->advertise_addr.len != 0 ||
 		   nat->conf->bind_addr.len != 0;
 	if (r->fixed)
-		r->state = REACH_OPEN;
+		r->state = REACH_REACHABLE;
 }
 
 void
@@ -91,7 +93,7 @@ nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 
 	if (r->ask_at == NEVER && r->until == NEVER && sees_more(nat, by) &&
 	    (r->state == REACH_UNKNOWN ||
-		(r->state == REACH_OPEN &&
+		(r->state == REACH_REACHABLE &&
 		    ipaddr_is_private(&nat->addrs->underlay.observed) &&
 		    !ipaddr_is_private(&by->at.ip))))
 		nat_detect_again(nat, now);
@@ -133,7 +135,7 @@ ask_any(struct nat *nat, int64_t now)
 	struct nat_detect *r = &nat->detect;
 	struct ipport to;
 
-	r->ask_at = r->state == REACH_INSIDE ? now + next_pause(r) : NEVER;
+	r->ask_at = r->state == REACH_BEHIND_NAT ? now + next_pause(r) : NEVER;
 	if (by == NULL)
 		return;
 	r->seqno = random_u32();
@@ -142,21 +144,21 @@ ask_any(struct nat *nat, int64_t now)
 	r->again = nat_detect_start(nat, now, &to);
 }
 
-enum reach_answer
+enum dial_back_answer
 nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *seen)
 {
 	struct dial_back d;
 
 	if (!dial_back_get(a->payload.p, a->payload.len, &d))
-		return REACH_OLD;
+		return DIAL_BACK_UNSUPPORTED;
 	*seen = d.observed;
-	return d.behind_nat ? REACH_BLIND : REACH_KNOWS;
+	return d.behind_nat ? DIAL_BACK_BEHIND_NAT : DIAL_BACK_SENT;
 }
 
-static enum reach_answer
+static enum dial_back_answer
 read_answer(struct nat *nat, int64_t now, const uint8_t *body, size_t len)
 {
-	enum reach_answer how = REACH_OLD;
+	enum dial_back_answer how = DIAL_BACK_UNSUPPORTED;
 	struct nat_detect *r = &nat->detect;
 	struct ipaddr seen;
 	struct msg_ack a;
@@ -165,23 +167,23 @@ read_answer(struct nat *nat, int64_t now, const uint8_t *body, size_t len)
 		how = nat_detect_read_ack(&a, &seen);
 	if (r->patience == NEVER)
 		r->patience = now + PATIENCE;
-	if (how != REACH_KNOWS)
+	if (how != DIAL_BACK_SENT)
 		return how;
 	nat->addrs->underlay.observed = seen;
 	if (r->until == NEVER && (r->state == REACH_UNKNOWN || r->again != 0))
 		r->until = now + WAIT + now - r->asked;
-	return REACH_KNOWS;
+	return DIAL_BACK_SENT;
 }
 
-enum reach_answer
+enum dial_back_answer
 nat_detect_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
     size_t len, const char *why)
 {
-	enum reach_answer answer = REACH_ASKED;
+	enum dial_back_answer answer = DIAL_BACK_NO_ANSWER;
 
 	if (why == NULL)
 		answer = read_answer(nat, now, body, len);
-	if (id == nat->detect.again && answer != REACH_KNOWS)
+	if (id == nat->detect.again && answer != DIAL_BACK_SENT)
 		nat->detect.ask_at = now + RETRY;
 	return answer;
 }
@@ -210,23 +212,23 @@ decide(struct nat *nat, int64_t now)
 	r->until = NEVER;
 	r->again = 0;
 	if (is_reached(nat)) {
-		r->state = REACH_OPEN;
+		r->state = REACH_REACHABLE;
 		r->doubts = 0;
 		r->pause = 0;
-	} else if (was == REACH_OPEN && r->doubts++ == 0) {
+	} else if (was == REACH_REACHABLE && r->doubts++ == 0) {
 		r->ask_at = now + SETTLE; /* packets get lost */
 		return;
 	} else {
-		r->state = REACH_INSIDE;
+		r->state = REACH_BEHIND_NAT;
 		r->ask_at = now + next_pause(r);
 		r->lost_at = now + LOST;
 	}
 	if (r->state != was)
 		underlay_set_behind_nat(
-		    nat->addrs, now, r->state == REACH_INSIDE);
+		    nat->addrs, now, r->state == REACH_BEHIND_NAT);
 	else
 		underlay_announce(nat->addrs, now);
-	kept_addr_tested(nat->addrs, now, r->state == REACH_OPEN);
+	kept_addr_tested(nat->addrs, now, r->state == REACH_REACHABLE);
 }
 
 static void
@@ -249,7 +251,7 @@ nat_detect_packet(
 	if (len == 0 || plain[0] != MSG_ACK ||
 	    msg_get_ack(plain + 1, len - 1, &a) == -1 ||
 	    a.seqno != nat->detect.seqno ||
-	    nat_detect_read_ack(&a, &seen) == REACH_OLD)
+	    nat_detect_read_ack(&a, &seen) == DIAL_BACK_UNSUPPORTED)
 		return false;
 	nat->addrs->underlay.observed = seen;
 	called(nat, now, false);

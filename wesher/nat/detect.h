@@ -9,65 +9,73 @@
 #include "wesher/proto/message.h"
 #include "wesher/swim/member.h"
 
-/* Can other members reach this host? wesher-protocol(7), INSIDE MEMBERS. */
+/* NAT detection: can other members reach this host? See wesher-protocol(7),
+ * INSIDE MEMBERS. */
 struct nat;
 
 enum reach_state {
 	REACH_UNKNOWN,
-	REACH_OPEN, /* packets that nobody asked for arrive */
-	REACH_INSIDE /* they do not */
+	REACH_REACHABLE, /* unsolicited packets arrive */
+	REACH_BEHIND_NAT /* NAT or a firewall drops them */
 };
 
 struct nat_detect {
 	enum reach_state state;
-	bool fixed; /* the operator says so */
-	uint32_t seqno; /* of the questions; calls repeat it */
-	uint32_t again; /* the stream of the question at ask_at */
-	bool udp, tcp; /* such a call came */
-	unsigned doubts; /* questions without calls, of an open host */
-	int64_t asked; /* when the last question left */
-	int64_t until; /* a call may come until then; NEVER: none is awaited */
-	int64_t
-	    patience; /* older members' answers wait for others until then */
-	int64_t ask_at; /* ask any member; NEVER: no need */
-	int64_t pause; /* between two such questions of an inside host */
-	int64_t lost_at; /* does any answer? Only for an inside host */
+	bool fixed; /* reachable by --advertise-addr or --bind-addr */
+	uint32_t seqno; /* of the requests; the dial-backs repeat it */
+	uint32_t again; /* the stream of the request sent at ask_at */
+	bool udp, tcp; /* a dial-back has arrived by that protocol */
+	/* Requests in a row that got no dial-back although this host was
+	 * reachable. */
+	unsigned doubts;
+	int64_t asked; /* when the last request was sent */
+	int64_t until; /* when the wait for dial-backs ends; or NEVER */
+	/* After an answer without a dial-back, a join waits until this time for
+	 * the answers of other members. */
+	int64_t patience;
+	int64_t ask_at; /* when the next request is sent; or NEVER */
+	int64_t pause; /* the interval between requests while behind NAT */
+	/* Behind NAT: when to check next whether members still answer. */
+	int64_t lost_at;
 };
 
-/* What the member that was asked knows. */
-enum reach_answer {
-	REACH_ASKED, /* no answer yet */
-	REACH_OLD, /* it does not know inside members */
-	REACH_BLIND, /* it is inside itself, and sees no more than this host */
-	REACH_KNOWS
+/* How a member has answered a dial-back request. */
+enum dial_back_answer {
+	DIAL_BACK_NO_ANSWER,
+	DIAL_BACK_UNSUPPORTED, /* it runs Go wesher or an older release */
+	/* It is behind NAT itself, and cannot test this host. */
+	DIAL_BACK_BEHIND_NAT,
+	DIAL_BACK_SENT
 };
 
 void nat_detect_init(struct nat *nat);
-/* Ask the host at `to` to call back with that number, by the stream `id`. */
+/* Send a dial-back request with this seqno to `to`, on the stream `id`. */
 void nat_detect_send_request(
     struct nat *nat, uint32_t id, const struct ipport *to, uint32_t seqno);
-/* Ask the member at `to`. The id for nat_detect_reply(), or 0: it cannot be
- * asked. */
+/* Start a test with the member at `to`. Returns the id for nat_detect_reply(),
+ * or 0 if the sandbox allows no connection there. */
 uint32_t
 nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to);
-/* The network of this host changed: look again. */
+/* This host's network has changed: test again soon. */
 void nat_detect_again(struct nat *nat, int64_t now);
-/* So did the membership. */
+/* A member has changed: test again if it can give a better result. */
 void
 nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by);
-/* The end of the stream `id`; why NULL: an answer. */
-enum reach_answer nat_detect_reply(struct nat *nat, int64_t now, uint32_t id,
-    const uint8_t *body, size_t len, const char *why);
-/* Was this packet a call? */
+/* The stream `id` has ended. why is NULL if it was answered. */
+enum dial_back_answer nat_detect_reply(struct nat *nat, int64_t now,
+    uint32_t id, const uint8_t *body, size_t len, const char *why);
+/* Handle a dial-back by UDP. Returns false if the packet is not one. */
 bool nat_detect_packet(
     struct nat *nat, int64_t now, const uint8_t *plain, size_t len);
-/* Answer the question of another host, or take its call. False: it is none. */
+/* Answer a dial-back request, or note a dial-back by TCP. Returns false if
+ * swim/ must answer the stream. */
 bool nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen);
-/* What a member says in its answer or call, and where it sees this host. */
-enum reach_answer
-nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *seen);
+/* Read an answer or a dial-back, and the address that the member observed for
+ * this host. */
+enum dial_back_answer
+nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *observed);
 void nat_detect_tick(struct nat *nat, int64_t now);
 int64_t nat_detect_deadline(const struct nat *nat);
 

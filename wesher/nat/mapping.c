@@ -1,42 +1,51 @@
-/* Where others see this host's WireGuard, and where this host sees theirs. */
+/*
+ * Observed and mapped WireGuard endpoints, in the gossip process. This host
+ * reports the endpoints of members behind NAT to them. Behind NAT, it announces
+ * what members report. A member may report anything, so changes are rate
+ * limited.
+ */
 #include "common/log.h"
 #include "wesher/nat/nat.h"
 #include "wesher/proto/nat_message.h"
 
-#define EACH	(5 * US_PER_S) /* between two changes */
-#define SPREADS 5 /* s until all have heard of a change */
-#define VALID	(60 * US_PER_S) /* what a member told */
+#define CHANGE_INTERVAL_MIN (5 * US_PER_S)
+/* All members have heard of a change after this time. */
+#define GOSSIP_DELAY_S	     5
+#define OBSERVATION_LIFETIME (60 * US_PER_S)
 
 size_t
 mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf)
 {
 	struct ipport end;
 
-	/* Behind the same router it sees another address than the rest. */
+	/* A host behind NAT reports nothing: behind the member's own router it
+	 * would observe a different address than all others. */
 	if (nat->self->behind_nat || !peers_observed_endpoint(nat->self->peers,
 					 nat->self->now, of, &end))
 		return 0;
 	return observed_endpoint_put(&end, buf);
 }
 
-/* Two members see different ports: no third one can know the next. */
+/* Returns the endpoint to announce. If two members observe different ports, the
+ * NAT is symmetric and the port is 0: no third member can predict its own. */
 static struct ipport
-agree(struct mapping *s, int64_t now, uint32_t by, const struct ipport *end)
+merge_observation(
+    struct mapping *s, int64_t now, uint32_t by, const struct ipport *end)
 {
 	struct ipport is = *end;
 
-	if (s->by != by && now - s->at < VALID &&
-	    ipaddr_eq(&s->told.ip, &end->ip)) {
-		if (s->told.port != end->port)
+	if (s->by != by && now - s->observed_at < OBSERVATION_LIFETIME &&
+	    ipaddr_eq(&s->observed.ip, &end->ip)) {
+		if (s->observed.port != end->port)
 			is.port = 0;
 		return is;
 	}
-	/* Until another member tells, a port that varied still does. */
-	if (s->outer.at.port == 0 && ipaddr_eq(&s->outer.at.ip, &end->ip))
+	/* The port stays 0 until a second member reports the same one. */
+	if (s->mapped.at.port == 0 && ipaddr_eq(&s->mapped.at.ip, &end->ip))
 		is.port = 0;
-	s->told = *end;
+	s->observed = *end;
 	s->by = by;
-	s->at = now;
+	s->observed_at = now;
 	return is;
 }
 
@@ -51,15 +60,18 @@ mapping_recv_observed(
 	if (!nat->self->behind_nat || by->inside ||
 	    !observed_endpoint_get(p, len, &end) || !check_endpoint(&end))
 		return;
-	end = agree(s, nat->self->now, by->name_hash, &end);
-	if (ipport_cmp(&end, &s->outer.at) == 0 ||
-	    (s->outer.at.ip.len != 0 && nat->self->now - s->since < EACH))
+	end = merge_observation(s, nat->self->now, by->name_hash, &end);
+	if (ipport_cmp(&end, &s->mapped.at) == 0 ||
+	    (s->mapped.at.ip.len != 0 &&
+		nat->self->now - s->changed_at < CHANGE_INTERVAL_MIN))
 		return;
-	if (s->outer.at.ip.len == 0) /* what others announced before */
+	/* On the first report, fetch the endpoints that others announced
+	 * earlier. */
+	if (s->mapped.at.ip.len == 0)
 		swim_exchange(nat->self->swim, nat->self->now);
-	s->outer.at = end;
-	s->outer.from = (uint32_t)(self_wall(nat->self) + SPREADS);
-	s->since = nat->self->now;
+	s->mapped.at = end;
+	s->mapped.from = (uint32_t)(self_wall(nat->self) + GOSSIP_DELAY_S);
+	s->changed_at = nat->self->now;
 	log_debug(
 	    "others see this host's WireGuard at %s", ipport_str(&end, buf));
 	self_announce(nat->self);

@@ -8,22 +8,26 @@
 #include "wesher/proto/node_meta.h"
 #include "wesher/swim/member.h"
 
-/* Where others see the WireGuard of an inside member, which cannot know that
- * itself: wesher-protocol(7), INSIDE MEMBERS. */
+/*
+ * A host behind NAT cannot know the endpoint to which its router maps its
+ * WireGuard port. Members report the endpoint that they observe: see
+ * wesher-protocol(7), INSIDE MEMBERS.
+ */
 struct nat;
 
 struct mapping {
-	struct outer outer; /* of this host */
-	struct ipport told; /* by that member, */
-	uint32_t by; /* the hash of its name, */
-	int64_t at; /* then */
-	int64_t since; /* the last change of outer */
+	struct outer mapped; /* the endpoint that this host announces */
+	struct ipport observed; /* the report to compare later ones with */
+	uint32_t by; /* the name hash of the member that reported it */
+	int64_t observed_at;
+	int64_t changed_at; /* when `mapped` last changed */
 };
 
-/* What this host sees of an inside member. Returns the length. */
+/* Encode the endpoint that this host observes for a member behind NAT. Returns
+ * the length, or 0 if there is nothing to report. */
 size_t
 mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf);
-/* A member tells what it sees of this host. */
+/* A member reports the endpoint that it observes for this host. */
 void mapping_recv_observed(
     struct nat *nat, const struct member *by, const uint8_t *p, size_t len);
 

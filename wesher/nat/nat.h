@@ -20,7 +20,7 @@ struct nat {
 	struct portchecks portchecks;
 };
 
-/* False: out of memory. */
+/* Returns false when out of memory. */
 bool nat_init(struct nat *nat, struct addrs *addrs);
 void nat_free(struct nat *nat);
 void nat_member_event(struct nat *nat, const struct swim_event *ev);

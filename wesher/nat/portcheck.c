@@ -1,11 +1,11 @@
 /*
- * `wesher check`, in the gossip process: tries the ports between this host and
- * others. A TCP ping asks the other host to call back, as in reach.c; UDP pings
- * and a datagram into its tunnel go out at the same time.
+ * `wesher check`, in the gossip process: it tests the ports between this host
+ * and others. A TCP ping requests a dial-back from the other host, as in
+ * detect.c. UDP pings and a datagram into the tunnel go out at the same time.
  *
  * Only the control socket starts a check. The other side may be hostile, but an
- * answer needs the random number that only the asked host got, and changes
- * nothing but the printed result.
+ * answer needs the random number that only the tested host got. An answer
+ * changes nothing but the printed result.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,11 +15,14 @@
 #include "wesher/nat/nat.h"
 #include "wesher/net/priv_client.h"
 
-#define RUNNING	   8 /* checks at a time */
-#define PING_EVERY US_PER_S /* packets get lost */
-#define WAIT	   (3 * US_PER_S)
-#define HANDSHAKE  US_PER_S
-#define COUNTERS   (200 * US_PER_MS) /* until wesher-priv has told them */
+/* At most this many checks run at a time. */
+#define CHECKS_MAX 8
+/* Pings are repeated, because packets get lost. */
+#define PING_INTERVAL	US_PER_S
+#define CHECK_TIMEOUT	(3 * US_PER_S)
+#define HANDSHAKE_DELAY US_PER_S
+/* wesher-priv gets this long to send the counters of the tunnels. */
+#define COUNTERS_DELAY (200 * US_PER_MS)
 
 void
 portcheck_init(struct portchecks *c)
@@ -28,7 +31,7 @@ portcheck_init(struct portchecks *c)
 }
 
 static void
-end(struct portchecks *all, struct portcheck *c)
+remove_check(struct portchecks *all, struct portcheck *c)
 {
 	TAILQ_REMOVE(&all->list, c, entry);
 	all->n--;
@@ -39,11 +42,11 @@ void
 portcheck_free(struct portchecks *all)
 {
 	while (!TAILQ_EMPTY(&all->list))
-		end(all, TAILQ_FIRST(&all->list));
+		remove_check(all, TAILQ_FIRST(&all->list));
 }
 
 static void
-ping(struct nat *nat, const struct portcheck_host *h)
+send_ping(struct nat *nat, const struct portcheck_host *h)
 {
 	struct msg_ping p = {.seqno = h->seqno + 1};
 	uint8_t msg[MSG_PLAIN_MAX];
@@ -54,7 +57,7 @@ ping(struct nat *nat, const struct portcheck_host *h)
 }
 
 static void
-ask(struct nat *nat, struct portcheck_host *h)
+request_dial_back(struct nat *nat, struct portcheck_host *h)
 {
 	if (!self_connects(nat->self, &h->at)) {
 		snprintf(h->why, sizeof(h->why),
@@ -67,17 +70,18 @@ ask(struct nat *nat, struct portcheck_host *h)
 	}
 }
 
-/* The address of h is known. */
+/* Start the tests of a host whose address is known. */
 static void
-try(struct nat *nat, int64_t now, struct portcheck *c, struct portcheck_host *h)
+test_host(
+    struct nat *nat, int64_t now, struct portcheck *c, struct portcheck_host *h)
 {
 	const struct member *mb = member_find_addr(
 	    swim_members(nat->self->swim), &h->at);
 	struct peer_view v;
 
 	h->seqno = random_u32() & ~1u;
-	c->end_at = now + WAIT;
-	c->ping_at = now + PING_EVERY;
+	c->end_at = now + CHECK_TIMEOUT;
+	c->ping_at = now + PING_INTERVAL;
 	if ((mb != NULL && mb->is_self) ||
 	    (h->at.port == nat->conf->cluster_port &&
 		local_addr_is_own(&nat->addrs->underlay.net, &h->at.ip))) {
@@ -89,7 +93,7 @@ try(struct nat *nat, int64_t now, struct portcheck *c, struct portcheck_host *h)
 		peers_view(nat->self->peers, mb, &v);
 		if (v.why == PEER_OK) {
 			nat->self->ops.trigger(&v.meta.overlay);
-			c->earliest = now + HANDSHAKE;
+			c->earliest = now + HANDSHAKE_DELAY;
 		}
 	}
 	if (mb != NULL && mb->inside) {
@@ -99,12 +103,12 @@ try(struct nat *nat, int64_t now, struct portcheck *c, struct portcheck_host *h)
 		return;
 	}
 	other_family_to(nat->self, &h->at);
-	ask(nat, h);
-	ping(nat, h);
+	request_dial_back(nat, h);
+	send_ping(nat, h);
 }
 
 static struct portcheck_host *
-add(struct portcheck *c, const char *name, const struct ipport *at)
+add_host(struct portcheck *c, const char *name, const struct ipport *at)
 {
 	struct portcheck_host *h = &c->host[c->n++];
 
@@ -113,7 +117,8 @@ add(struct portcheck *c, const char *name, const struct ipport *at)
 	return h;
 }
 
-/* Some public members, by chance. NULL, or why there are none. */
+/* Add some members that are not behind NAT, at random. Returns NULL, or the
+ * error if there are none. */
 static const char *
 add_members(struct nat *nat, struct portcheck *c)
 {
@@ -124,13 +129,13 @@ add_members(struct nat *nat, struct portcheck *c)
 		const struct member *mb = t->list[(from + i) % t->n];
 
 		if (!mb->is_self && !mb->inside && mb->state <= MEMBER_SUSPECT)
-			add(c, mb->name, &mb->at);
+			add_host(c, mb->name, &mb->at);
 	}
 	return c->n > 0 ? NULL
 			: "this host knows no public member: name a HOST";
 }
 
-/* NULL, or why not. */
+/* Add the member or host of that name. Returns NULL, or the error. */
 static const char *
 add_named(struct nat *nat, struct portcheck *c, const char *name)
 {
@@ -143,14 +148,15 @@ add_named(struct nat *nat, struct portcheck *c, const char *name)
 
 	if (mb == NULL && !host_port_parse(name, host, sizeof(host), &port))
 		return "HOST is the name of a member, or " HOST_PORT_FORMS;
-	/* The hosts file has only its overlay address. */
+	/* Prefer a member of that name: /etc/hosts has only its overlay
+	 * address. */
 	if (mb == NULL)
 		mb = member_find(t, host, strlen(host));
 	if (mb != NULL)
 		at = mb->at;
 	if (port != 0)
 		at.port = port;
-	h = add(c, mb != NULL ? mb->name : host, &at);
+	h = add_host(c, mb != NULL ? mb->name : host, &at);
 	if (mb == NULL) {
 		strlcpy(h->note, "cannot resolve the name: no answer",
 		    sizeof(h->note));
@@ -161,54 +167,54 @@ add_named(struct nat *nat, struct portcheck *c, const char *name)
 
 uint32_t
 portcheck_start(
-    struct nat *nat, int64_t now, const char *host, char *words, size_t len)
+    struct nat *nat, int64_t now, const char *host, char *reply, size_t len)
 {
 	const char *why = NULL;
 	struct portcheck *c = NULL;
 	unsigned i;
 
-	if (nat->portchecks.n >= RUNNING)
+	if (nat->portchecks.n >= CHECKS_MAX)
 		why = "too many checks are running: try again in 10 s";
 	else if ((c = calloc(1, sizeof(*c))) == NULL)
 		why = "out of memory";
 	if (c != NULL) {
 		c->id = self_stream_id(nat->self, STREAM_PORTCHECK);
-		c->end_at = now + WAIT;
+		c->end_at = now + CHECK_TIMEOUT;
 		c->ping_at = NEVER;
 		why = host == NULL ? add_members(nat, c)
 				   : add_named(nat, c, host);
 	}
 	if (why != NULL) {
 		free(c);
-		strlcpy(words, why, len);
+		strlcpy(reply, why, len);
 		return 0;
 	}
 	TAILQ_INSERT_TAIL(&nat->portchecks.list, c, entry);
 	nat->portchecks.n++;
 	for (i = 0; i < c->n; i++)
 		if (c->host[i].at.ip.len != 0)
-			try(nat, now, c, &c->host[i]);
+			test_host(nat, now, c, &c->host[i]);
 	return c->id;
 }
 
-/* Can no more answers change the result? */
+/* Is the result final, whatever else arrives? */
 static bool
 is_settled(const struct portcheck_host *h)
 {
 	return h->note[0] != '\0' ||
-	       (h->acked && h->answer != REACH_ASKED &&
-		   (h->answer != REACH_KNOWS || (h->udp && h->tcp)));
+	       (h->acked && h->answer != DIAL_BACK_NO_ANSWER &&
+		   (h->answer != DIAL_BACK_SENT || (h->udp && h->tcp)));
 }
 
 static void
-settle(struct portcheck *c, int64_t now)
+end_if_settled(struct portcheck *c, int64_t now)
 {
 	unsigned i;
 
 	for (i = 0; i < c->n; i++)
 		if (!is_settled(&c->host[i]))
 			return;
-	if (!c->counting)
+	if (!c->awaits_counters)
 		c->end_at = now > c->earliest ? now : c->earliest;
 }
 
@@ -222,21 +228,21 @@ portcheck_resolved(struct nat *nat, int64_t now, uint32_t id,
 	TAILQ_FOREACH (c, &nat->portchecks.list, entry)
 		if (c->id == id)
 			break;
-	if (c == NULL || c->counting || c->host[0].at.ip.len != 0)
+	if (c == NULL || c->awaits_counters || c->host[0].at.ip.len != 0)
 		return;
 	strlcpy(c->host[0].note, n > 0 ? "" : why, sizeof(c->host[0].note));
 	for (i = 1; i < n && i < PORTCHECK_HOSTS_MAX; i++)
 		c->host[c->n++] = c->host[0];
 	for (i = 0; i < n && i < PORTCHECK_HOSTS_MAX; i++) {
 		c->host[i].at.ip = addrs[i];
-		try(nat, now, c, &c->host[i]);
+		test_host(nat, now, c, &c->host[i]);
 	}
-	settle(c, now);
+	end_if_settled(c, now);
 }
 
-/* The host that was asked with this number or the one before. */
+/* Returns the host whose request or pings use this seqno, or NULL. */
 static struct portcheck_host *
-find(struct nat *nat, uint32_t seqno, struct portcheck **of)
+find_host(struct nat *nat, uint32_t seqno, struct portcheck **of)
 {
 	struct portcheck *c;
 	unsigned i;
@@ -256,18 +262,18 @@ on_message(void *arg, uint8_t type, const uint8_t *body, size_t len)
 {
 	struct nat *nat = arg;
 	struct portcheck_host *h;
-	struct ipaddr seen;
+	struct ipaddr observed;
 	struct msg_ack a;
 	struct portcheck *c;
 
 	if (type != MSG_ACK || msg_get_ack(body, len, &a) == -1 ||
-	    (h = find(nat, a.seqno, &c)) == NULL)
+	    (h = find_host(nat, a.seqno, &c)) == NULL)
 		return;
 	if (a.seqno != h->seqno)
 		h->acked = true;
-	else if (nat_detect_read_ack(&a, &seen) != REACH_OLD)
+	else if (nat_detect_read_ack(&a, &observed) != DIAL_BACK_UNSUPPORTED)
 		h->udp = true;
-	settle(c, nat->self->now);
+	end_if_settled(c, nat->self->now);
 }
 
 void
@@ -288,10 +294,10 @@ portcheck_request(
 	struct portcheck *c;
 
 	if (type != MSG_PING || msg_get_ping(body, len, &p) == -1 ||
-	    (h = find(nat, p.seqno, &c)) == NULL || p.seqno != h->seqno)
+	    (h = find_host(nat, p.seqno, &c)) == NULL || p.seqno != h->seqno)
 		return;
 	h->tcp = true;
-	settle(c, now);
+	end_if_settled(c, now);
 }
 
 void
@@ -312,20 +318,21 @@ portcheck_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
 			if (why != NULL)
 				strlcpy(h->why, why, sizeof(h->why));
 			else
-				h->answer = nat_detect_read_ack(&a, &h->seen);
-			settle(c, now);
+				h->answer = nat_detect_read_ack(
+				    &a, &h->observed);
+			end_if_settled(c, now);
 			return;
 		}
 }
 
 static void
-finish(struct nat *nat, struct portcheck *c)
+report_result(struct nat *nat, struct portcheck *c)
 {
 	char *doc = portcheck_json(nat, c);
 
 	nat->self->ops.command_done(c->id, doc);
 	free(doc);
-	end(&nat->portchecks, c);
+	remove_check(&nat->portchecks, c);
 }
 
 void
@@ -336,17 +343,17 @@ portcheck_tick(struct nat *nat, int64_t now)
 
 	for (c = TAILQ_FIRST(&nat->portchecks.list); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, entry);
-		if (now >= c->end_at && c->counting) {
-			finish(nat, c);
+		if (now >= c->end_at && c->awaits_counters) {
+			report_result(nat, c);
 		} else if (now >= c->end_at) {
-			c->counting = true;
-			c->end_at = now + COUNTERS;
+			c->awaits_counters = true;
+			c->end_at = now + COUNTERS_DELAY;
 			c->ping_at = NEVER;
 			(void)priv_stats();
 		} else if (now >= c->ping_at) {
-			c->ping_at = now + PING_EVERY;
+			c->ping_at = now + PING_INTERVAL;
 			for (i = 0; i < c->n; i++)
-				ping(nat, &c->host[i]);
+				send_ping(nat, &c->host[i]);
 		}
 	}
 }

@@ -15,27 +15,33 @@
 /* `wesher check`: are the ports between this host and others open? */
 struct nat;
 
-#define PORTCHECK_HOSTS_MAX 8 /* of one command */
+/* One command tests at most this many hosts. */
+#define PORTCHECK_HOSTS_MAX 8
 
 struct portcheck_host {
-	char name[NAME_MAX_LEN + 1]; /* as asked for, or a member's */
+	char name[NAME_MAX_LEN + 1]; /* as given, or the member's name */
 	struct ipport at; /* ip.len 0: not resolved */
-	char note[224]; /* why its ports are not tried; "": they are */
+	char note[224]; /* why the ports are not tested; "": they are */
 	uint32_t id; /* of the stream */
-	uint32_t seqno; /* even, of the question; the pings have the next */
-	enum reach_answer answer; /* by TCP */
-	char why[160]; /* there is none; "": not yet */
-	struct ipaddr seen; /* this host, as that one sees it */
-	bool acked; /* a ping by UDP */
-	bool udp, tcp; /* it called back */
+	/* An even number for the dial-back request. The UDP pings use seqno +
+	 * 1. */
+	uint32_t seqno;
+	enum dial_back_answer answer; /* to the dial-back request */
+	char why[160]; /* why the request failed; "": it has not */
+	/* This host's address, as the other host sees it. */
+	struct ipaddr observed;
+	bool acked; /* the host has answered a UDP ping */
+	bool udp, tcp; /* its dial-back has arrived by that protocol */
 };
 
 struct portcheck {
 	TAILQ_ENTRY(portcheck) entry;
 	uint32_t id;
 	int64_t ping_at, end_at;
-	int64_t earliest; /* the end: a handshake takes a moment */
-	bool counting; /* asked for the kernel's counters, then it ends */
+	/* The check does not end before this time, so that a handshake can
+	 * finish. */
+	int64_t earliest;
+	bool awaits_counters; /* the check ends once the counters are read */
 	unsigned n;
 	struct portcheck_host host[PORTCHECK_HOSTS_MAX];
 	struct msg_scratch scratch;
@@ -50,23 +56,25 @@ void portcheck_init(struct portchecks *c);
 void portcheck_free(struct portchecks *c);
 /* As mesh_check(). */
 uint32_t portcheck_start(
-    struct nat *nat, int64_t now, const char *host, char *words, size_t len);
+    struct nat *nat, int64_t now, const char *host, char *reply, size_t len);
 
-/* The name of HOST has these addresses: try each. n 0: none, for the reason
- * why. */
+/* The name of HOST has resolved to these addresses: test each. If n is 0, why
+ * is the reason. */
 void portcheck_resolved(struct nat *nat, int64_t now, uint32_t id,
     const struct ipaddr *addrs, size_t n, const char *why);
-/* See whether this answers a check; others may handle it as well. */
+/* Look for answers to a check in a packet or a stream. Other handlers still get
+ * the message. */
 void portcheck_packet(struct nat *nat, const uint8_t *plain, size_t len);
 void portcheck_request(struct nat *nat, int64_t now, uint8_t type,
     const uint8_t *body, size_t len);
-/* The end of the stream `id`; why NULL: an answer. */
+/* The stream `id` has ended. why is NULL if it was answered. */
 void portcheck_reply(struct nat *nat, int64_t now, uint32_t id,
     const uint8_t *body, size_t len, const char *why);
 void portcheck_tick(struct nat *nat, int64_t now);
 int64_t portcheck_deadline(const struct nat *nat);
 
-/* portcheck_json.c: the result (control.h), malloc'ed; NULL: no memory. */
+/* portcheck_json.c: returns the result (gossip/control.h), malloc'ed, or NULL
+ * when out of memory. */
 char *portcheck_json(const struct nat *nat, const struct portcheck *c);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The result of `wesher check` in words, in the gossip process: which port is
- * closed, and what to do. Names are other hosts' choice: the client escapes all
+ * The result of `wesher check`, in the gossip process: which port is closed,
+ * and what to do. Other hosts choose their names, so the client escapes all
  * text for the terminal.
  */
 #include <errno.h>
@@ -15,7 +15,7 @@
 
 /* Add a port to the list. */
 static void __attribute__((format(printf, 6, 7)))
-add(json_t *ports, const char *protocol, unsigned port, const char *at,
+add_port(json_t *ports, const char *protocol, unsigned port, const char *at,
     const char *state, const char *fmt, ...)
 {
 	char why[NAME_MAX_LEN + 512];
@@ -37,97 +37,98 @@ failed_with(const struct portcheck_host *h, int error)
 }
 
 static void
-tcp_there(json_t *ports, const struct portcheck_host *h)
+add_remote_tcp(json_t *ports, const struct portcheck_host *h)
 {
 	unsigned port = h->at.port;
 
-	if (h->answer != REACH_ASKED)
-		add(ports, "tcp", port, "host", "open", "%s", "");
+	if (h->answer != DIAL_BACK_NO_ANSWER)
+		add_port(ports, "tcp", port, "host", "open", "%s", "");
 	else if (h->why[0] == '\0')
-		add(ports, "tcp", port, "host", "closed",
+		add_port(ports, "tcp", port, "host", "closed",
 		    "no answer: open TCP %u in the firewall of %s, if that "
 		    "host is up",
 		    port, h->name);
 	else if (failed_with(h, ECONNREFUSED))
-		add(ports, "tcp", port, "host", "closed",
+		add_port(ports, "tcp", port, "host", "closed",
 		    "refused: start wesher on %s, or open TCP %u in its "
 		    "firewall",
 		    h->name, port);
 	else if (failed_with(h, EHOSTUNREACH) || failed_with(h, ENETUNREACH))
-		add(ports, "tcp", port, "host", "closed",
+		add_port(ports, "tcp", port, "host", "closed",
 		    "no route to %s, or a firewall rejects TCP %u", h->name,
 		    port);
 	else if (failed_with(h, ECONNRESET) ||
-		 strncmp(h->why, "closed without", 14) == 0) /* of net/tcp.c */
-		add(ports, "tcp", port, "host", "open",
+		 strncmp(h->why, "closed without", 14) == 0) /* see net/tcp.c */
+		add_port(ports, "tcp", port, "host", "open",
 		    "but %s does not answer: it has another cluster key "
 		    "(compare `wesher key`), or announces another address",
 		    h->name);
 	else
-		add(ports, "tcp", port, "host", "unknown", "%s", h->why);
+		add_port(ports, "tcp", port, "host", "unknown", "%s", h->why);
 }
 
 static void
-udp_there(json_t *ports, const struct portcheck_host *h)
+add_remote_udp(json_t *ports, const struct portcheck_host *h)
 {
 	unsigned port = h->at.port;
 
 	if (h->acked)
-		add(ports, "udp", port, "host", "open", "%s", "");
-	else if (h->answer == REACH_ASKED)
-		add(ports, "udp", port, "host", "unknown",
+		add_port(ports, "udp", port, "host", "open", "%s", "");
+	else if (h->answer == DIAL_BACK_NO_ANSWER)
+		add_port(ports, "udp", port, "host", "unknown",
 		    "no answer: check again when %s answers by TCP", h->name);
-	else if (h->answer == REACH_KNOWS && !h->udp)
-		add(ports, "udp", port, "host", "unknown",
+	else if (h->answer == DIAL_BACK_SENT && !h->udp)
+		add_port(ports, "udp", port, "host", "unknown",
 		    "no answer, but this host may drop it: open its own UDP "
 		    "port first");
 	else
-		add(ports, "udp", port, "host", "closed",
+		add_port(ports, "udp", port, "host", "closed",
 		    "no answer: open UDP %u in the firewall of %s", port,
 		    h->name);
 }
 
-/* Did the other host reach this one? */
+/* Report whether the other host's dial-back has reached this host. */
 static void
-here(const struct nat *nat, json_t *ports, const struct portcheck_host *h,
-    bool tcp)
+add_own_port(const struct nat *nat, json_t *ports,
+    const struct portcheck_host *h, bool tcp)
 {
 	const char *protocol = tcp ? "tcp" : "udp";
 	unsigned port = nat->conf->cluster_port;
-	char seen[IPADDR_STRLEN];
+	char observed[IPADDR_STRLEN];
 
 	if (tcp ? h->tcp : h->udp)
-		add(ports, protocol, port, "self", "open", "%s", "");
-	else if (h->answer == REACH_ASKED)
-		add(ports, protocol, port, "self", "unknown",
+		add_port(ports, protocol, port, "self", "open", "%s", "");
+	else if (h->answer == DIAL_BACK_NO_ANSWER)
+		add_port(ports, protocol, port, "self", "unknown",
 		    "%s could not be asked to connect to this host", h->name);
-	else if (h->answer == REACH_OLD)
-		add(ports, protocol, port, "self", "unknown",
+	else if (h->answer == DIAL_BACK_UNSUPPORTED)
+		add_port(ports, protocol, port, "self", "unknown",
 		    "%s has Go wesher or an older release, which cannot test "
 		    "this",
 		    h->name);
-	else if (h->answer == REACH_BLIND)
-		add(ports, protocol, port, "self", "unknown",
+	else if (h->answer == DIAL_BACK_BEHIND_NAT)
+		add_port(ports, protocol, port, "self", "unknown",
 		    "%s is behind NAT itself, and cannot test this", h->name);
 	else if (tcp && h->at.port != port)
-		add(ports, protocol, port, "self", "unknown",
+		add_port(ports, protocol, port, "self", "unknown",
 		    "the sandbox of %s may allow no TCP to this port", h->name);
-	else if (local_addr_is_own(&nat->addrs->underlay.net, &h->seen))
-		add(ports, protocol, port, "self", "closed",
+	else if (local_addr_is_own(&nat->addrs->underlay.net, &h->observed))
+		add_port(ports, protocol, port, "self", "closed",
 		    "open %s %u in the firewall of this host",
 		    tcp ? "TCP" : "UDP", port);
 	else
-		add(ports, protocol, port, "self", "closed",
+		add_port(ports, protocol, port, "self", "closed",
 		    "this host is behind NAT, at %s: forward TCP and UDP %u "
 		    "and UDP %u in the router%s",
-		    ipaddr_str(&h->seen, seen), port, nat->conf->wireguard_port,
+		    ipaddr_str(&h->observed, observed), port,
+		    nat->conf->wireguard_port,
 		    nat->detect.fixed ? ""
 				      : ", or leave it: this host keeps its "
 					"tunnels open by itself");
 }
 
 static void
-tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h)
+add_tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h)
 {
 	const struct member *by, *mb;
 	struct ipport at = h->at;
@@ -144,15 +145,15 @@ tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h)
 	by = tunnel_relay(nat->self, &v);
 	port = v.endpoint.port;
 	if (v.why != PEER_OK)
-		add(ports, "udp", port, "tunnel", "unknown", "no tunnel: %s",
-		    v.detail);
+		add_port(ports, "udp", port, "tunnel", "unknown",
+		    "no tunnel: %s", v.detail);
 	else if (age == -1 || age > PEER_SESSION_LIFETIME)
-		add(ports, "udp", port, "tunnel", "closed",
+		add_port(ports, "udp", port, "tunnel", "closed",
 		    "no handshake: open UDP %u in the firewall of %s, and UDP "
 		    "%u in that of this host",
 		    port, h->name, nat->self->wgport);
 	else
-		add(ports, "udp", port, "tunnel", "open",
+		add_port(ports, "udp", port, "tunnel", "open",
 		    "last handshake %llds ago%s%s", (long long)age,
 		    by != NULL ? ", relayed by "
 		    : v.lan    ? ", through the local network"
@@ -167,13 +168,13 @@ host_doc(const struct nat *nat, const struct portcheck_host *h)
 	char at[IPPORT_STRLEN];
 
 	if (h->note[0] == '\0') {
-		tcp_there(ports, h);
-		udp_there(ports, h);
-		here(nat, ports, h, true);
-		here(nat, ports, h, false);
+		add_remote_tcp(ports, h);
+		add_remote_udp(ports, h);
+		add_own_port(nat, ports, h, true);
+		add_own_port(nat, ports, h, false);
 	}
 	if (h->at.ip.len != 0)
-		tunnel(nat, ports, h);
+		add_tunnel(nat, ports, h);
 	return json_pack("{s:o, s:s?, s:o, s:o}", "host", json_text(h->name),
 	    "addr", h->at.ip.len == 0 ? NULL : ipport_str(&h->at, at), "note",
 	    json_text_or_null(h->note[0] != '\0' ? h->note : NULL), "ports",

@@ -1,7 +1,8 @@
 /*
- * This host relays the tunnels of others. Each pair has a port as long as one of
- * the two asks for it. The relay process takes packets there only from the
- * addresses at which this host's WireGuard sees the two.
+ * Relaying the tunnels of other members, in the gossip process. A pair keeps
+ * its port as long as one of its ends repeats the request. At that port the
+ * relay process accepts packets only from the addresses that this host's
+ * WireGuard observes for the two ends.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,8 @@
 #include "wesher/nat/nat.h"
 #include "wesher/relay/relay.h"
 
-#define KEPT (65 * US_PER_S) /* they ask every 20 s */
+/* The ends repeat their request every 20 s. */
+#define PAIR_LIFETIME (65 * US_PER_S)
 
 struct relay_pair {
 	uint8_t pair[WG_KEY_LEN];
@@ -51,10 +53,10 @@ relay_server_report(struct nat *nat, const struct relay_counters *c)
 		self_announce(nat->self);
 }
 
-/* Where this host sees them. */
+/* Get the addresses that this host observes for both ends, in order. */
 static bool
-see(struct nat *nat, int64_t now, const struct member *const ends[2],
-    struct ipaddr ip[2])
+get_observed_addrs(struct nat *nat, int64_t now,
+    const struct member *const ends[2], struct ipaddr ip[2])
 {
 	struct ipport a, b;
 	bool swap;
@@ -68,10 +70,11 @@ see(struct nat *nat, int64_t now, const struct member *const ends[2],
 	return true;
 }
 
-/* The pair's entry, or a free one, or NULL. One member gets at most half of them,
- * and two in any case. */
+/* Returns the pair's entry, a free one, or NULL. One member gets at most half
+ * of the entries, but may always have two. */
 static struct relay_pair *
-find(const struct relaying *r, int64_t now, const struct relay_pair *is)
+find_pair_slot(
+    const struct relaying *r, int64_t now, const struct relay_pair *is)
 {
 	struct relay_pair *vacant = NULL;
 	unsigned i, held = 0;
@@ -93,16 +96,16 @@ relay_server_allocate(struct nat *nat, int64_t now, const struct member *a,
     const struct member *b, const uint8_t key[WG_KEY_LEN])
 {
 	const struct member *const ends[2] = {a, b};
-	struct relay_pair *p,
-	    is = {.until = now + KEPT, .end = {a->name_hash, b->name_hash}};
+	struct relay_pair *p, is = {.until = now + PAIR_LIFETIME,
+				  .end = {a->name_hash, b->name_hash}};
 	struct meta meta;
 	uint16_t port;
 
 	if (meta_decode(member_meta(a), a->metalen, &meta) == -1)
 		return 0;
-	relaying_pair(meta.pubkey, key, is.pair);
-	if (!see(nat, now, ends, is.ip) ||
-	    (p = find(&nat->relaying, now, &is)) == NULL)
+	relaying_xor_keys(meta.pubkey, key, is.pair);
+	if (!get_observed_addrs(nat, now, ends, is.ip) ||
+	    (p = find_pair_slot(&nat->relaying, now, &is)) == NULL)
 		return 0;
 	port = (uint16_t)(nat->conf->relay.first + (p - nat->relaying.pair));
 	if (memcmp(p->pair, is.pair, WG_KEY_LEN) != 0 ||

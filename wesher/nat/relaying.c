@@ -1,6 +1,7 @@
 /*
- * The messages between a relay and its clients, in the gossip process. A message
- * counts only if its sender and the other end of the tunnel are members.
+ * The messages between a relay and its clients, in the gossip process. A
+ * message counts only if its sender and the other end of the tunnel are
+ * members.
  */
 #include "wesher/nat/nat.h"
 
@@ -34,7 +35,7 @@ relaying_recv(struct nat *nat, int64_t now, const struct ipport *from,
 }
 
 void
-relaying_pair(const uint8_t a[WG_KEY_LEN], const uint8_t b[WG_KEY_LEN],
+relaying_xor_keys(const uint8_t a[WG_KEY_LEN], const uint8_t b[WG_KEY_LEN],
     uint8_t pair[WG_KEY_LEN])
 {
 	unsigned i;

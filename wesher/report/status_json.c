@@ -243,14 +243,14 @@ reach_doc(const struct mesh *m)
 {
 	static const char *const states[] = {
 	    [REACH_UNKNOWN] = "unknown",
-	    [REACH_OPEN] = "open",
-	    [REACH_INSIDE] = "inside",
+	    [REACH_REACHABLE] = "open",
+	    [REACH_BEHIND_NAT] = "inside",
 	};
 
 	return json_pack("{s:s, s:o, s:o}", "state",
 	    states[m->nat.detect.state], "seen",
 	    addr_or_null(&m->addrs.underlay.observed), "wireguard",
-	    ipport_or_null(&m->nat.mapping.outer.at));
+	    ipport_or_null(&m->nat.mapping.mapped.at));
 }
 
 /* The names of the living members that lack the key in use, and more. */

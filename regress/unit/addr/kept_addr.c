@@ -126,8 +126,8 @@ test_never_keeps_a_bridge(void **state)
 	(void)state;
 	saved_two();
 	start(UPLINK, "");
-	assert_false(kept_addr_asks(&w.mesh->addrs));
-	kept_addr_answer(
+	assert_false(kept_addr_needs_query(&w.mesh->addrs));
+	kept_addr_recv_answer(
 	    &w.mesh->addrs, &(struct swim_join_result){
 				.members = 2, .self_at = at(BRIDGE, 7946)});
 	run_for(3 * US_PER_S, true);

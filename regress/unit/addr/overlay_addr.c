@@ -879,7 +879,7 @@ test_repeat_is_refused(void **state)
 {
 	(void)state;
 	looked(NULL, 0);
-	overlay_addr_repeat(&w.mesh->addrs, w.now);
+	overlay_addr_request_again(&w.mesh->addrs, w.now);
 	answer(EXDEV);
 	assert_attempt(0);
 	assert_false(w.mesh->addrs.conflict.full);
@@ -918,7 +918,7 @@ fill(struct node nodes[256], int spare)
 	candidates_init(&all, &w.conf.overlay, "self");
 	if (spare != -1)
 		free_addr = all.at[spare];
-	for (i = 0; i < CANDIDATES; i++) {
+	for (i = 0; i < CANDIDATES_MAX; i++) {
 		if (all.use[i] != CANDIDATE_FREE ||
 		    ipaddr_eq(&all.at[i], &free_addr))
 			continue;
@@ -1110,14 +1110,14 @@ test_attempts(void **state)
 	(void)state;
 	assert_int_equal(ipnet_parse("10.0.0.0/8", &wide), 0);
 	candidates_init(&a, &wide, "self");
-	assert_int_equal(candidates_count(&a), CANDIDATES);
+	assert_int_equal(candidates_count(&a), CANDIDATES_MAX);
 	assert_int_equal(candidates_pick(&a, 7), 7);
 	candidates_mark(&a, &a.at[7], CANDIDATE_WEAK);
 	candidates_mark(&a, &a.at[7], CANDIDATE_GONE);
 	assert_int_equal(candidates_pick(&a, 7), 8);
 	assert_int_equal(candidates_find(&a, CANDIDATE_WEAK), 7);
 	candidates_mark(&a, &a.at[200], CANDIDATE_GONE);
-	for (i = 1; i < CANDIDATES; i++)
+	for (i = 1; i < CANDIDATES_MAX; i++)
 		candidates_mark(
 		    &a, &a.at[i], i == 200 ? CANDIDATE_GONE : CANDIDATE_STRONG);
 	assert_int_equal(candidates_pick(&a, 7), 0);
@@ -1125,7 +1125,7 @@ test_attempts(void **state)
 	assert_int_equal(candidates_pick(&a, 7), 200);
 	candidates_mark(&a, &a.at[200], CANDIDATE_STRONG);
 	assert_int_equal(candidates_pick(&a, 7), -1);
-	assert_int_equal(candidates_count(&a), CANDIDATES - 1);
+	assert_int_equal(candidates_count(&a), CANDIDATES_MAX - 1);
 }
 
 /* A member with the extension may have any port; a Go member has this

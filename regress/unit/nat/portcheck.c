@@ -457,7 +457,7 @@ test_hostile_answers(void **state)
 	is("udp", "self", "unknown", "could not be asked");
 }
 
-/* The question of reach.c and its own ones stay apart. */
+/* The dial-back requests of detect.c and those of a check stay apart. */
 static void
 test_reach_is_not_disturbed(void **state)
 {

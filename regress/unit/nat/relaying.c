@@ -6,7 +6,7 @@
 #include "regress/unit/rig/nat.h"
 #include "wesher/relay/relay.h"
 
-#define KEPT (65 * US_PER_S)
+#define PAIR_LIFETIME (65 * US_PER_S)
 
 static const struct node ends[] = {{"node4", 4, 1, 1, MSG_S_ALIVE},
     {"node5", 5, 1, 1, MSG_S_ALIVE}, {"node6", 6, 1, 1, MSG_S_ALIVE}};
@@ -119,7 +119,7 @@ test_one_member_gets_half_of_the_ports(void **state)
 	assert_int_equal(asks(0, 2), 0);
 	assert_int_equal(asks(0, 5), 7001);
 	assert_int_equal(asks(1, 6), 7003);
-	run_for(KEPT, true);
+	run_for(PAIR_LIFETIME, true);
 	assert_int_equal(asks(0, 2), 7001);
 }
 
@@ -131,7 +131,7 @@ test_all_ports_are_taken(void **state)
 	assert_int_equal(asks(0, 5), 7001);
 	assert_int_equal(asks(2, 4), 7002);
 	assert_int_equal(asks(1, 6), 0);
-	run_for(KEPT - 1, true);
+	run_for(PAIR_LIFETIME - 1, true);
 	assert_int_equal(asks(1, 6), 0);
 	assert_int_equal(asks(2, 4), 7002);
 	run_for(1, true);
@@ -363,7 +363,7 @@ be_apart(void)
 	w.caps[3] = SEES | META_RELAYS;
 	w.caps[4] = SEES;
 	alive(&(struct node){"node3", 3, 1, 9, MSG_S_ALIVE});
-	w.mesh->nat.mapping.outer.at = at("198.51.100.1", 40001);
+	w.mesh->nat.mapping.mapped.at = at("198.51.100.1", 40001);
 	w.outer[4].at = at("203.0.113.4", 40004);
 	alive_inside(&ends[0]);
 	while (w.nusers == 0 && w.now < 1100 * US_PER_S)
