@@ -401,7 +401,7 @@ node_tick(struct cluster *c, struct node *n)
 	if (n->join != NULL)
 		seeds_tick(n->join, c->now);
 	/* The one that answered has sent the whole table. */
-	if (n->join != NULL && seeds_any(n->join)) {
+	if (n->join != NULL && seeds_any_reached(n->join)) {
 		seeds_free(n->join);
 		n->join = NULL;
 	}

@@ -121,9 +121,9 @@ wait_for_proof(const struct proxy *p, const uint8_t secret[CONF_SECRET],
 		sleep(1);
 		if (proxy_invited(p, name, &r) != 0)
 			return -1;
-		for (i = 0; i < INVITED_MAX; i++) {
+		for (i = 0; i < INVITED_HOSTS_MAX; i++) {
 			*id = r.host[i].id;
-			invited_mac(secret, id, name, want);
+			invite_mac(secret, id, name, want);
 			if (sodium_memcmp(r.host[i].proof, want, INVITED_MAC) ==
 			    0)
 				return 0;

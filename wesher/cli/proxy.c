@@ -123,7 +123,7 @@ parse_invited(const json_t *doc, const char *name, struct invited_report *r)
 	const json_t *list = json_object_get(doc, "invited"), *h;
 	size_t i, n = 0;
 
-	for (i = 0; i < json_array_size(list) && n < INVITED_MAX; i++) {
+	for (i = 0; i < json_array_size(list) && n < INVITED_HOSTS_MAX; i++) {
 		h = json_array_get(list, i);
 		n += reply_is(h, "name", name) &&
 		     get_bytes(

@@ -38,7 +38,7 @@ struct invited_report {
 	struct {
 		struct identity id;
 		uint8_t proof[INVITED_MAC];
-	} host[INVITED_MAX];
+	} host[INVITED_HOSTS_MAX];
 };
 
 /*

@@ -172,8 +172,8 @@ this_host_prove(struct conf *c, const struct options *o, char *const *envp)
 		return -1;
 	if ((ret = wireguard_keys(c->interface, priv, id.wireguard)) == 0) {
 		derive_seed(i, priv);
-		invited_signing_key(i, id.signing);
-		invited_mac(i->secret, &id, name, i->proof);
+		invite_signing_key(i, id.signing);
+		invite_mac(i->secret, &id, name, i->proof);
 	}
 	sodium_memzero(priv, sizeof(priv));
 	sodium_memzero(i->secret, sizeof(i->secret));

@@ -1,7 +1,8 @@
 /*
- * The steps of one join, in the gossip process: learn whether members reach this
- * host (nat/detect.c), probe for a free overlay address (addr/join_attempt.c),
- * then exchange states. A step is skipped when its result is known.
+ * The steps of one join, in the gossip process: learn whether members reach
+ * this host (nat/detect.c), probe for a free overlay address
+ * (addr/overlay_probe.c), then exchange states. A step is skipped when its
+ * result is known.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,7 @@ join_attempts_init(struct join_attempts *p)
 }
 
 static void
-drop(struct join_attempts *p, struct join_attempt *o)
+remove_attempt(struct join_attempts *p, struct join_attempt *o)
 {
 	TAILQ_REMOVE(&p->list, o, entry);
 	free(o);
@@ -25,25 +26,25 @@ void
 join_attempts_free(struct join_attempts *p)
 {
 	while (!TAILQ_EMPTY(&p->list))
-		drop(p, TAILQ_FIRST(&p->list));
+		remove_attempt(p, TAILQ_FIRST(&p->list));
 }
 
-/* Begin a step. False: out of memory. */
+/* Returns false when out of memory. */
 static bool
-begin(
+begin_step(
     struct join *join, int64_t now, struct join_attempt *o, enum join_step step)
 {
 	struct candidates **c = &join->addrs->overlay.candidates;
 
 	if (step == JOIN_PROBE && join->addrs->overlay.chosen)
-		step = JOIN_LAST;
+		step = JOIN_EXCHANGE;
 	if (step == JOIN_PROBE && *c == NULL) {
 		if ((*c = malloc(sizeof(**c))) == NULL)
 			return false;
 		candidates_init(*c, &join->conf->overlay, join->self->name);
 	}
 	o->at = step;
-	o->step = step == JOIN_ASK
+	o->step = step == JOIN_DETECT_NAT
 		      ? nat_detect_start(join->nat, now, &o->to)
 		      : swim_join(join->self->swim, now, &o->to,
 			    step == JOIN_PROBE ? SWIM_JOIN_QUERY : 0);
@@ -53,21 +54,23 @@ begin(
 uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 {
-	bool open = join->nat->detect.state == REACH_REACHABLE ||
-		    !self_connects(join->self, to);
+	bool skip_detection = join->nat->detect.state == REACH_REACHABLE ||
+			      !self_connects(join->self, to);
 	struct join_attempt *o;
 
-	/* A member joined this host meanwhile, so it is known already. */
+	/* A member has joined this host meanwhile and knows its address: keep
+	 * it. */
 	if (!join->addrs->overlay.chosen &&
 	    join->addrs->overlay.candidates == NULL &&
 	    swim_members(join->self->swim)->n > 1)
 		overlay_addr_chosen(join->addrs, now);
-	if (open && join->addrs->overlay.chosen)
+	if (skip_detection && join->addrs->overlay.chosen)
 		return swim_join(join->self->swim, now, to, 0);
 	if ((o = calloc(1, sizeof(*o))) == NULL)
 		return 0;
 	o->to = *to;
-	if (!begin(join, now, o, open ? JOIN_PROBE : JOIN_ASK)) {
+	if (!begin_step(
+		join, now, o, skip_detection ? JOIN_PROBE : JOIN_DETECT_NAT)) {
 		free(o);
 		return 0;
 	}
@@ -76,13 +79,14 @@ join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 	return o->id;
 }
 
-/* Seeds.c is told last: it may start other joins. */
+/* Notify seeds.c last, because it may start other joins. */
 static void
-give_up(struct join *join, int64_t now, struct join_attempt *o, const char *why)
+fail_attempt(
+    struct join *join, int64_t now, struct join_attempt *o, const char *why)
 {
 	uint32_t id = o->id;
 
-	drop(&join->attempts, o);
+	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
 		join->addrs->overlay.hidden_until = now;
 	if (!failed_tried(join->failed, id, false))
@@ -103,7 +107,7 @@ join_attempt_detected(struct join *join, int64_t now, uint32_t id,
 	o->step = 0;
 	o->answer = answer;
 	if (why != NULL)
-		give_up(join, now, o, why);
+		fail_attempt(join, now, o, why);
 }
 
 bool
@@ -122,7 +126,8 @@ join_attempt_done(
 	if (o == NULL)
 		return false;
 	*id = o->id;
-	/* When the name is refused, the join tells the members there as well. */
+	/* Join even if the name is taken, so that the members there learn of
+	 * the conflict too. */
 	if (o->at == JOIN_PROBE && (answered || res->refused_name)) {
 		o->step = 0;
 		o->refused = !answered;
@@ -130,31 +135,31 @@ join_attempt_done(
 					       !join->addrs->overlay.chosen;
 		return true;
 	}
-	drop(&join->attempts, o);
+	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
 		join->addrs->overlay.hidden_until = join->self->now;
 	return false;
 }
 
 static bool
-others_asked(const struct join *join)
+is_detection_pending(const struct join *join)
 {
 	const struct join_attempt *o;
 
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->at == JOIN_ASK && o->step != 0)
+		if (o->at == JOIN_DETECT_NAT && o->step != 0)
 			return true;
 	return false;
 }
 
-/* Can the next step begin? */
 static bool
-is_due(const struct join *join, int64_t now, const struct join_attempt *o)
+is_next_step_due(
+    const struct join *join, int64_t now, const struct join_attempt *o)
 {
 	if (o->at == JOIN_PROBE)
 		return o->step == 0 &&
 		       (join->addrs->overlay.chosen || o->refused);
-	if (o->at != JOIN_ASK)
+	if (o->at != JOIN_DETECT_NAT)
 		return false;
 	if (join->nat->detect.state == REACH_REACHABLE)
 		return true;
@@ -163,7 +168,7 @@ is_due(const struct join *join, int64_t now, const struct join_attempt *o)
 		   ((o->answer == DIAL_BACK_UNSUPPORTED ||
 			o->answer == DIAL_BACK_BEHIND_NAT) &&
 		       (now >= join->nat->detect.patience ||
-			   !others_asked(join))));
+			   !is_detection_pending(join))));
 }
 
 void
@@ -173,14 +178,15 @@ join_attempts_follow_up(struct join *join, int64_t now)
 
 	for (o = TAILQ_FIRST(&join->attempts.list); o != NULL; o = next) {
 		next = TAILQ_NEXT(o, entry);
-		if (!is_due(join, now, o))
+		if (!is_next_step_due(join, now, o))
 			continue;
-		if (o->at == JOIN_ASK && o->answer == DIAL_BACK_UNSUPPORTED &&
+		if (o->at == JOIN_DETECT_NAT &&
+		    o->answer == DIAL_BACK_UNSUPPORTED &&
 		    join->nat->detect.state == REACH_BEHIND_NAT)
-			give_up(join, now, o,
+			fail_attempt(join, now, o,
 			    "the member there does not see hosts behind NAT: "
 			    "upgrade wesher there, or join another member");
-		else if (!begin(join, now, o, o->at + 1))
-			give_up(join, now, o, "out of memory");
+		else if (!begin_step(join, now, o, o->at + 1))
+			fail_attempt(join, now, o, "out of memory");
 	}
 }

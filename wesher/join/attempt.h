@@ -13,16 +13,16 @@
 struct join;
 
 enum join_step {
-	JOIN_ASK, /* can members reach this host? */
+	JOIN_DETECT_NAT, /* can members reach this host? */
 	JOIN_PROBE, /* which overlay addresses are free? */
-	JOIN_LAST
+	JOIN_EXCHANGE /* the join proper: exchange states */
 };
 
 struct join_attempt {
 	TAILQ_ENTRY(join_attempt) entry;
 	struct ipport to;
-	uint32_t id; /* of the first step; seeds.c knows all steps by it */
-	uint32_t step; /* id of the step under way, 0: none */
+	uint32_t id; /* of the first step; seeds.c uses it for all steps */
+	uint32_t step; /* the id of the step under way; 0: none */
 	enum join_step at;
 	enum dial_back_answer answer;
 	bool refused; /* a living member there has this host's name */
@@ -34,16 +34,16 @@ struct join_attempts {
 
 void join_attempts_init(struct join_attempts *p);
 void join_attempts_free(struct join_attempts *p);
-/* Join there, after a probe if one is due. Returns an id, 0: out of memory. */
+/* Start a join, with NAT detection and a probe first if they are needed.
+ * Returns its id, or 0 when out of memory. */
 uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to);
-/* The question of that id was answered, or failed: why is a short clause. */
+/* The dial-back request `id` has ended. If it has failed, why is a short
+ * clause. */
 void join_attempt_detected(struct join *join, int64_t now, uint32_t id,
     enum dial_back_answer answer, const char *why);
-/*
- * A probe or join has ended. Sets *id to what join_attempt_start returned. True:
- * the join is still to come.
- */
+/* A probe or join has ended. Sets *id to what join_attempt_start() returned.
+ * Returns true if it was a probe, and the join is still to come. */
 bool join_attempt_done(
     struct join *join, const struct swim_join_result *res, uint32_t *id);
 /* Begin the steps that have become possible. */

@@ -1,13 +1,13 @@
 /*
- * When to try the members that failed, in the gossip process. Names and
- * addresses are a member's choice. They were checked when they came, and only a
- * member that once answered from its address is added.
+ * When to try the members that failed, in the gossip process. A member chooses
+ * its name and address. They were checked when they arrived, and a member is
+ * added only if it once answered from its address.
  *
- * The members of one part of a mesh share the tries without a message: see
- * failed_weight. The interval depends on the age of the failure and not on the
- * number of tries, so the next owner continues where the last one stopped. All
- * targets together make about one try a second, but the few that failed last
- * follow their back-off alone, as they are the likeliest to return.
+ * The members of one part of a mesh share the tries without any message: see
+ * failed_weight(). The interval depends on the age of the failure, not on the
+ * number of tries. So the next member in charge continues where the last one
+ * stopped. All targets together get about one try a second. The few that failed
+ * last are exempt from that limit, as they are the likeliest to return.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -19,20 +19,23 @@
 #include "common/log.h"
 #include "wesher/join/failed_members.h"
 
-#define BACKOFF_MIN (5 * US_PER_S)
-#define BACKOFF_DAY (45 * US_PER_S)
-#define BACKOFF_MAX (300 * US_PER_S)
-#define EARLY	    (6 * 3600 * US_PER_S)
-#define FRESH	    8 /* that failed last and do not wait for the others */
-#define IN_FLIGHT   8
-#define SILENCE	    (300 * US_PER_S) /* longer than any stream lives */
-#define SLOT	    64 /* s */
+#define BACKOFF_MIN	(5 * US_PER_S)
+#define BACKOFF_PLATEAU (45 * US_PER_S)
+#define BACKOFF_MAX	(300 * US_PER_S)
+#define PLATEAU_END_AGE (6 * 3600 * US_PER_S)
+/* This many of the latest failures follow only their own back-off. */
+#define RECENT_FAILURES_MAX 8
+/* At most this many joins are under way at a time. */
+#define JOINS_MAX 8
+/* This is longer than any stream lives. */
+#define JOIN_TIMEOUT  (300 * US_PER_S)
+#define SLOT_LENGTH_S 64
 
 struct entry {
 	struct state_node node; /* without metadata */
-	int64_t failed; /* us of the monotonic clock */
-	int64_t turn; /* the last one, or when it was added */
-	unsigned wait; /* until the next one, in thousandths of the interval */
+	int64_t failed; /* when it failed, by the monotonic clock */
+	int64_t turn; /* the time of its last turn, or when it was added */
+	unsigned wait; /* until the next turn, in 1/1000 of the interval */
 	uint32_t id; /* of the join under way, or 0 */
 };
 
@@ -43,25 +46,25 @@ struct failed_members {
 	int64_t forget_after;
 	struct entry *e[FAILED_MAX]; /* the oldest failure first */
 	unsigned n;
-	int64_t next; /* no turn is due before; 0: not known */
+	int64_t next; /* no turn is due before this time; 0: unknown */
 };
 
 int64_t
 failed_backoff(int64_t age)
 {
-	int64_t late = age / (EARLY / BACKOFF_DAY);
+	int64_t late = age / (PLATEAU_END_AGE / BACKOFF_PLATEAU);
 
-	if (age < BACKOFF_DAY)
+	if (age < BACKOFF_PLATEAU)
 		return age < BACKOFF_MIN ? BACKOFF_MIN : age;
-	if (age < EARLY)
-		return BACKOFF_DAY;
+	if (age < PLATEAU_END_AGE)
+		return BACKOFF_PLATEAU;
 	return late < BACKOFF_MAX ? late : BACKOFF_MAX;
 }
 
 uint64_t
 failed_weight(const char *target, uint64_t slot, const char *member)
 {
-	/* Not secret: all members compute the same. */
+	/* The key is not secret: all members must compute the same weights. */
 	static const uint8_t key[crypto_shorthash_KEYBYTES] = "wesher remember";
 	uint8_t buf[2 * NAME_MAX_LEN + 9], out[crypto_shorthash_BYTES];
 	size_t i, n = 0, targetlen = strlen(target), len = strlen(member);
@@ -113,7 +116,7 @@ failed_free(struct failed_members *f)
 }
 
 static void
-take_out(struct failed_members *f, unsigned i)
+remove_entry(struct failed_members *f, unsigned i)
 {
 	entry_free(f->e[i]);
 	f->next = 0;
@@ -121,9 +124,9 @@ take_out(struct failed_members *f, unsigned i)
 	memmove(&f->e[i], &f->e[i + 1], (f->n - i) * sizeof(f->e[0]));
 }
 
-/* Its index; n when there is none. */
+/* Returns the member's index, or f->n if it is not in the list. */
 static unsigned
-find(const struct failed_members *f, const char *name)
+find_entry(const struct failed_members *f, const char *name)
 {
 	unsigned i;
 
@@ -136,7 +139,7 @@ find(const struct failed_members *f, const char *name)
 const struct state_node *
 failed_find(const struct failed_members *f, const char *name)
 {
-	unsigned i = find(f, name);
+	unsigned i = find_entry(f, name);
 
 	return i < f->n ? &f->e[i]->node : NULL;
 }
@@ -144,11 +147,11 @@ failed_find(const struct failed_members *f, const char *name)
 bool
 failed_drop(struct failed_members *f, const char *name)
 {
-	unsigned i = find(f, name);
+	unsigned i = find_entry(f, name);
 
 	if (i == f->n)
 		return false;
-	take_out(f, i);
+	remove_entry(f, i);
 	return true;
 }
 
@@ -162,17 +165,17 @@ make_room(struct failed_members *f, const struct ipaddr *ip)
 	for (i = 0; i < f->n; i++)
 		if (ipaddr_eq(&f->e[i]->node.addr.ip, ip))
 			break;
-	take_out(f, i < f->n ? i : 0);
+	remove_entry(f, i < f->n ? i : 0);
 }
 
 static int64_t
-interval(const struct failed_members *f, unsigned i)
+retry_interval(const struct failed_members *f, unsigned i)
 {
 	int64_t each = failed_backoff(f->e[i]->turn - f->e[i]->failed);
-	/* A quarter more for the jitter and for the fresh ones. */
+	/* Add a quarter for the jitter and for the tries of recent failures. */
 	int64_t all = f->n * US_PER_S * 5 / 4;
 
-	return f->n - i <= FRESH || each > all ? each : all;
+	return f->n - i <= RECENT_FAILURES_MAX || each > all ? each : all;
 }
 
 static int64_t
@@ -180,14 +183,14 @@ due_at(const struct failed_members *f, unsigned i)
 {
 	const struct entry *e = f->e[i];
 
-	/* Without memory the end of a join is never reported. */
+	/* When memory is short, the end of a join may never be reported. */
 	if (e->id != 0)
-		return e->turn + SILENCE;
-	return e->turn + interval(f, i) * e->wait / 1000;
+		return e->turn + JOIN_TIMEOUT;
+	return e->turn + retry_interval(f, i) * e->wait / 1000;
 }
 
 static void
-put_in(struct failed_members *f, struct entry *e)
+insert_entry(struct failed_members *f, struct entry *e)
 {
 	unsigned i = f->n;
 
@@ -223,7 +226,7 @@ failed_add(struct failed_members *f, int64_t now, int64_t wall,
 	e->turn = now + 1;
 	/* Spread the first turns over the interval: many may fail at once. */
 	e->wait = f->ops.random(f->arg) % 1000;
-	put_in(f, e);
+	insert_entry(f, e);
 	f->next = 0;
 	return true;
 }
@@ -249,16 +252,16 @@ failed_save(const struct failed_members *f, int64_t now, int64_t wall,
 }
 
 static void
-try(struct failed_members *f, struct entry *e, uint64_t slot)
+try_member(struct failed_members *f, struct entry *e, uint64_t slot)
 {
 	const char *name = e->node.name, *why;
 	char buf[IPPORT_STRLEN];
 
-	if (f->ops.lighter(
+	if (f->ops.has_lower_weight(
 		f->arg, name, slot, failed_weight(name, slot, f->self)))
 		return;
 	ipport_str(&e->node.addr, buf);
-	if ((why = f->ops.spare(f->arg, &e->node.addr)) != NULL) {
+	if ((why = f->ops.why_skip(f->arg, &e->node.addr)) != NULL) {
 		log_debug(
 		    "%s failed at %s and is not tried: %s", name, buf, why);
 		return;
@@ -268,7 +271,7 @@ try(struct failed_members *f, struct entry *e, uint64_t slot)
 }
 
 static unsigned
-in_flight(const struct failed_members *f)
+count_joins(const struct failed_members *f)
 {
 	unsigned i, n = 0;
 
@@ -283,8 +286,8 @@ take_turn(struct failed_members *f, struct entry *e, int64_t now, uint64_t slot)
 	e->id = 0;
 	e->turn = now;
 	e->wait = 1000 - f->ops.random(f->arg) % 250;
-	if (in_flight(f) < IN_FLIGHT)
-		try(f, e, slot);
+	if (count_joins(f) < JOINS_MAX)
+		try_member(f, e, slot);
 	else {
 		e->turn += US_PER_S;
 		e->wait = 0;
@@ -294,7 +297,7 @@ take_turn(struct failed_members *f, struct entry *e, int64_t now, uint64_t slot)
 void
 failed_tick(struct failed_members *f, int64_t now, int64_t wall)
 {
-	uint64_t slot = wall > 0 ? (uint64_t)wall / SLOT : 0;
+	uint64_t slot = wall > 0 ? (uint64_t)wall / SLOT_LENGTH_S : 0;
 	int64_t next;
 	unsigned i;
 
@@ -304,7 +307,7 @@ failed_tick(struct failed_members *f, int64_t now, int64_t wall)
 		if (due_at(f, i) > now)
 			continue;
 		else if (now - f->e[i]->failed >= f->forget_after)
-			take_out(f, i);
+			remove_entry(f, i);
 		else
 			take_turn(f, f->e[i], now, slot);
 	f->next = NEVER;
@@ -332,7 +335,7 @@ failed_tried(struct failed_members *f, uint32_t id, bool is_self)
 	f->e[i]->id = 0;
 	f->next = 0;
 	if (is_self)
-		take_out(f, i);
+		remove_entry(f, i);
 	return true;
 }
 

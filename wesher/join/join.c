@@ -1,14 +1,18 @@
 /*
- * The entry points of join/, in the gossip process. It connects the lists of hosts
- * to try (seeds.c, failed_members.c) with the joins of swim/ and their results.
+ * The entry points of join/, in the gossip process. It connects the lists of
+ * hosts to try (seeds.c, failed_members.c) with the joins of swim/ and their
+ * results.
  */
 #include <string.h>
 
 #include "common/log.h"
 #include "wesher/join/join.h"
 
-#define SAVED_MEMBERS_DELAY (5 * US_PER_S) /* after the hosts of --join */
-#define ANNOUNCE_TIMEOUT    (2 * US_PER_S) /* for wesher-priv's answers */
+/* The saved members are tried this long after the hosts of --join. */
+#define SAVED_MEMBERS_DELAY (5 * US_PER_S)
+/* After a join, the announcement waits at most this long for wesher-priv to set
+ * the tunnels. */
+#define ANNOUNCE_TIMEOUT (2 * US_PER_S)
 
 static void
 on_resolve(void *arg, unsigned target, const char *name)
@@ -36,7 +40,7 @@ on_attempt(void *arg, const struct ipport *to)
 static bool
 on_known(void *arg, const struct ipport *to)
 {
-	return reconnect_known(arg, to);
+	return reconnect_is_member_at(arg, to);
 }
 
 static unsigned
@@ -55,8 +59,10 @@ static const struct seeds_ops seeds_ops = {
     .random = self_random,
 };
 
-/* The last run had a different address. If a saved member had the present one,
- * the two hosts may have swapped. */
+/*
+ * Check whether the last run had a different address. If a saved member had the
+ * present one, the two hosts may have swapped, so try the former address too.
+ */
 static void
 check_renumbered(struct join *join, int64_t now)
 {
@@ -86,13 +92,15 @@ add_seeds(struct join *join, int64_t now)
 			log_warnx("--join %s: neither a name nor an address",
 			    join->conf->join[i]);
 	if (join->conf->njoin > 0) {
-		/* Perhaps none of these answers. */
-		(void)reconnect_saved(join, now + SAVED_MEMBERS_DELAY);
+		/* The saved members are the fallback if none of these
+		 * answers. */
+		(void)reconnect_seed_saved(join, now + SAVED_MEMBERS_DELAY);
 		return;
 	}
-	n = reconnect_saved(join, now);
+	n = reconnect_seed_saved(join, now);
 	if (n == 0) {
-		/* After a crash before the first save only the tunnels know. */
+		/* After a crash before the first save, only the endpoints of
+		 * the adopted tunnels show where members are. */
 		n = join->self->adopted.nends;
 		for (i = 0; i < n; i++)
 			(void)seeds_add_addr(join->seeds,
@@ -110,12 +118,13 @@ add_seeds(struct join *join, int64_t now)
 }
 
 static void
-joined(struct join *join, const struct swim_join_result *res, const char *at)
+handle_joined(
+    struct join *join, const struct swim_join_result *res, const char *at)
 {
 	log_info("joined through %s: %u members, %u of them new"
 		 "\tevent=met addr=%s members=%u new=%u",
 	    at, res->members, res->learned, at, res->members, res->learned);
-	if (!seeds_any(join->seeds))
+	if (!seeds_any_reached(join->seeds))
 		name_conflict_forget(join, NULL);
 	join->self->met = join->joined = true;
 	join->self->announce_at = join->self->now + ANNOUNCE_TIMEOUT;
@@ -129,10 +138,10 @@ join_done(struct join *join, const struct swim_join_result *res)
 	enum join_outcome how = JOIN_FAILED;
 	char at[IPPORT_STRLEN];
 	uint32_t id;
-	const bool was_asking = kept_addr_needs_query(join->addrs);
+	const bool needed_query = kept_addr_needs_query(join->addrs);
 
 	kept_addr_recv_answer(join->addrs, res);
-	if (res->query && was_asking && !kept_addr_needs_query(join->addrs))
+	if (res->query && needed_query && !kept_addr_needs_query(join->addrs))
 		rejoin_schedule(join, join->self->now);
 	if (join_attempt_done(join, res, &id))
 		return;
@@ -147,10 +156,10 @@ join_done(struct join *join, const struct swim_join_result *res)
 	} else if (res->query) {
 		why = "it was only asked for this host's address";
 	} else if (res->refused_name) {
-		name_conflict_seen(join, NULL, &res->to, true);
+		name_conflict_record(join, NULL, &res->to, true);
 		why = "a member there has the name of this host";
 	} else if (res->ok) {
-		joined(join, res, at);
+		handle_joined(join, res, at);
 		how = JOIN_REACHED;
 	}
 	if (!failed_tried(join->failed, id, how == JOIN_SELF))
@@ -196,7 +205,7 @@ join_member_event(struct join *join, const struct swim_event *ev)
 {
 	if (ev->type == SWIM_EV_JOIN)
 		name_conflict_forget(join, ev->m);
-	return reconnect_event(join, ev) || ev->back;
+	return reconnect_member_event(join, ev) || ev->back;
 }
 
 void

@@ -18,7 +18,8 @@ struct join {
 	struct addrs *addrs;
 	struct nat *nat;
 
-	struct seeds *seeds; /* NULL until the mesh starts, as is failed */
+	/* Seeds and failed are NULL until the mesh starts. */
+	struct seeds *seeds;
 	struct failed_members *failed;
 	struct join_attempts attempts;
 	struct rejoin rejoin;
@@ -31,7 +32,8 @@ struct join {
 void join_init(struct join *join, struct nat *nat);
 void join_free(struct join *join);
 void join_start(struct join *join, int64_t now);
-/* Call it before the member's peer changes. True: a member that had failed is back. */
+/* Call it before peers/ learns of the event. Returns true if a member that had
+ * failed is back. */
 bool join_member_event(struct join *join, const struct swim_event *ev);
 void join_members_changed(struct join *join, int64_t now);
 void join_tick(struct join *join, int64_t now);
@@ -39,7 +41,8 @@ int64_t join_deadline(const struct join *join);
 
 /* A join or a query of swim/ has ended. */
 void join_done(struct join *join, const struct swim_join_result *res);
-/* Try all hosts that are not reached yet, without waiting for their back-off. */
+/* Try all hosts that are not reached yet, without waiting for their
+ * back-off. */
 void join_hurry(struct join *join, int64_t now);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * A member with the WireGuard key of this host, in the gossip process. With the
- * same address it is this host, which had another name before: the others refuse
- * the key under the new name until the old one has left. With another address one
- * of the two was cloned from the other. The younger then makes a key of its own,
- * before the two take packets from each other.
+ * A member with the WireGuard key of this host, in the gossip process. If it
+ * also has this host's address, it is this host under a former name. Members
+ * refuse the key under the new name until the former name has left. If it has a
+ * different address, one host was cloned from the other. The younger host then
+ * makes a new key, before the two take each other's packets.
  */
 #include <string.h>
 
@@ -11,17 +11,18 @@
 #include "wesher/join/join.h"
 #include "wesher/net/priv_client.h"
 
-#define FORMER_GAP (10 * US_PER_S) /* between two messages to all members */
+#define LEAVE_INTERVAL_MIN (10 * US_PER_S)
 
 static void
-former_name_leave(struct join *join, int64_t now, struct member *mb)
+send_former_name_leave(struct join *join, int64_t now, struct member *mb)
 {
 	char addr[IPADDR_STRLEN];
 
-	if (now < join->key_conflict.former_at)
+	if (now < join->key_conflict.next_leave_at)
 		return;
-	/* Anybody can claim this host's key and address. */
-	join->key_conflict.former_at = now + FORMER_GAP;
+	/* Any member can claim this host's key and address, and a leave goes to
+	 * all members. So limit the rate. */
+	join->key_conflict.next_leave_at = now + LEAVE_INTERVAL_MIN;
 	log_warnx("this host was %s before; it is %s now, with the overlay "
 		  "address %s",
 	    mb->name, join->self->name,
@@ -29,7 +30,7 @@ former_name_leave(struct join *join, int64_t now, struct member *mb)
 	swim_left(join->self->swim, now, mb);
 }
 
-/* An incarnation begins with the time of the start. */
+/* Did this host start later? An incarnation begins as the time of the start. */
 static bool
 is_younger(const struct join *join, const struct member *mb)
 {
@@ -49,17 +50,17 @@ key_conflict_members_changed(struct join *join, int64_t now)
 	struct member *mb;
 	unsigned i;
 
-	for (i = 0; join->key_conflict.seen && i < t->n; i++) {
+	for (i = 0; join->key_conflict.detected && i < t->n; i++) {
 		mb = t->list[i];
 		if (!peers_has_self_key(mb))
 			continue;
 		if (ipport_cmp(&mb->at, &here) == 0) {
-			former_name_leave(join, now, mb);
+			send_former_name_leave(join, now, mb);
 			return;
 		}
-		if (!join->key_conflict.asked && is_younger(join, mb) &&
-		    priv_rekey() != 0) {
-			join->key_conflict.asked = true;
+		if (!join->key_conflict.rekey_requested &&
+		    is_younger(join, mb) && priv_rekey() != 0) {
+			join->key_conflict.rekey_requested = true;
 			log_warnx("%s has the same WireGuard key, as a cloned "
 				  "machine does: this host makes a new one",
 			    mb->name);

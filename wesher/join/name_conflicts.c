@@ -1,53 +1,56 @@
 /*
- * Names that two hosts claim, for the log and for `wesher status`, in the gossip
- * process. Any holder of the key can make such claims, so only the last few are
- * kept, for ten minutes, and nothing depends on them.
+ * Names that two hosts claim, for the log and for `wesher status`, in the
+ * gossip process. Any holder of the key can make such claims, so only the last
+ * few are kept, for ten minutes, and nothing depends on them.
  */
 #include "wesher/join/join.h"
 #include "wesher/lib/event.h"
 
-#define KEPT	      (600 * US_PER_S)
-#define RESTART_GRACE (10 * US_PER_S) /* a restarted member is back by then */
-#define LOG_EVERY     (60 * US_PER_S)
+#define CONFLICT_LIFETIME (600 * US_PER_S)
+/* A member that has restarted is back within this time. */
+#define RESTART_GRACE_PERIOD (10 * US_PER_S)
+#define LOG_INTERVAL	     (60 * US_PER_S)
 
 void
 name_conflicts_init(struct name_conflicts *n)
 {
-	n->logged[0] = n->logged[1] = INT64_MIN / 2;
+	n->logged_at[0] = n->logged_at[1] = INT64_MIN / 2;
 }
 
-/* The entry of that id, or the oldest. */
+/* Returns the entry with this id or, if there is none, the oldest. */
 static struct name_conflict *
-find(struct name_conflicts *n, uint32_t id)
+find_conflict_slot(struct name_conflicts *n, uint32_t id)
 {
 	struct name_conflict *c, *oldest = n->c;
 
-	for (c = n->c; c < n->c + NAME_CONFLICTS; c++) {
+	for (c = n->c; c < n->c + NAME_CONFLICTS_MAX; c++) {
 		if (c->at.ip.len != 0 && c->id == id)
 			return c;
-		if (c->seen < oldest->seen)
+		if (c->last_at < oldest->last_at)
 			oldest = c;
 	}
 	return oldest;
 }
 
 static void
-say(struct join *join, const struct member *mb, const struct ipport *other,
-    bool joining)
+log_conflict(struct join *join, const struct member *mb,
+    const struct ipport *other, bool joining)
 {
 	struct event_news news = {.kind = EVENT_CONFLICT,
 	    .level = mb == NULL ? LOG_L_ERROR : LOG_L_WARN,
 	    .member = mb == NULL ? join->self->name : mb->name,
 	    .addr = *other,
 	    .why = "two hosts have one name"};
-	int64_t *logged = &join->name_conflicts.logged[mb != NULL];
+	int64_t *logged_at = &join->name_conflicts.logged_at[mb != NULL];
 	char at[IPPORT_STRLEN];
 
 	ipport_str(other, at);
-	/* The host that joins, and other members, repeat it. */
-	news.unlogged = *logged != 0 && join->self->now - *logged < LOG_EVERY;
+	/* The joining host and other members repeat the claim: limit the
+	 * log. */
+	news.unlogged = *logged_at != 0 &&
+			join->self->now - *logged_at < LOG_INTERVAL;
 	if (!news.unlogged)
-		*logged = join->self->now;
+		*logged_at = join->self->now;
 	if (mb == NULL)
 		event_sayf(&news,
 		    "another host uses the same name %s (heard from %s): host "
@@ -62,31 +65,36 @@ say(struct join *join, const struct member *mb, const struct ipport *other,
 }
 
 void
-name_conflict_seen(struct join *join, const struct member *mb,
+name_conflict_record(struct join *join, const struct member *mb,
     const struct ipport *other, bool joining)
 {
 	uint32_t id = mb == NULL ? 0 : mb->id;
 
-	*find(&join->name_conflicts, id) = (struct name_conflict){
-	    .id = id, .at = *other, .seen = join->self->now, .shown = true};
-	say(join, mb, other, joining);
+	*find_conflict_slot(&join->name_conflicts, id) = (struct name_conflict){
+	    .id = id,
+	    .at = *other,
+	    .last_at = join->self->now,
+	    .confirmed = true};
+	log_conflict(join, mb, other, joining);
 }
 
 void
-name_conflict_doubt(
+name_conflict_suspect(
     struct join *join, const struct member *mb, const struct ipport *other)
 {
-	struct name_conflict *c = find(&join->name_conflicts, mb->id);
+	struct name_conflict *c = find_conflict_slot(
+	    &join->name_conflicts, mb->id);
 
 	if (c->at.ip.len == 0 || c->id != mb->id ||
-	    join->self->now - c->seen >= KEPT)
+	    join->self->now - c->last_at >= CONFLICT_LIFETIME)
 		*c = (struct name_conflict){.id = mb->id,
 		    .at = *other,
-		    .first = join->self->now,
-		    .seen = join->self->now};
-	else if (c->shown || join->self->now - c->first >= RESTART_GRACE) {
+		    .first_at = join->self->now,
+		    .last_at = join->self->now};
+	else if (c->confirmed ||
+		 join->self->now - c->first_at >= RESTART_GRACE_PERIOD) {
 		swim_count_conflict(join->self->swim);
-		name_conflict_seen(join, mb, other, false);
+		name_conflict_record(join, mb, other, false);
 	}
 }
 
@@ -96,9 +104,9 @@ name_conflict_find(const struct join *join, const struct member *mb)
 	uint32_t id = mb == NULL ? 0 : mb->id;
 	const struct name_conflict *c = join->name_conflicts.c;
 
-	for (; c < join->name_conflicts.c + NAME_CONFLICTS; c++)
-		if (c->at.ip.len != 0 && c->id == id && c->shown &&
-		    join->self->now - c->seen < KEPT)
+	for (; c < join->name_conflicts.c + NAME_CONFLICTS_MAX; c++)
+		if (c->at.ip.len != 0 && c->id == id && c->confirmed &&
+		    join->self->now - c->last_at < CONFLICT_LIFETIME)
 			return c;
 	return NULL;
 }
@@ -107,7 +115,7 @@ void
 name_conflict_forget(struct join *join, const struct member *mb)
 {
 	uint32_t id = mb == NULL ? 0 : mb->id;
-	struct name_conflict *c = find(&join->name_conflicts, id);
+	struct name_conflict *c = find_conflict_slot(&join->name_conflicts, id);
 
 	if (c->id == id)
 		c->at.ip.len = 0;

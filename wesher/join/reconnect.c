@@ -11,16 +11,21 @@
 #include "common/log.h"
 #include "wesher/join/join.h"
 
-#define SAVED_MAX      1024 /* saved members that are tried */
-#define ALONE_AT_START (60 * US_PER_S) /* the mesh may be starting */
-#define ALONE_SINCE    (5 * US_PER_S) /* it may last a moment only */
-#define ALONE_EVERY    (3600 * US_PER_S)
-#define RECALL	       (60 * US_PER_S) /* from the first living member */
+/* At most this many saved members are tried. */
+#define SAVED_SEEDS_MAX 1024
+/* The first warning waits, because the whole mesh may be starting. */
+#define ALONE_START_DELAY (60 * US_PER_S)
+/* Later warnings wait too, because this host may be alone for only a moment. */
+#define ALONE_WARN_DELAY    (5 * US_PER_S)
+#define ALONE_WARN_INTERVAL (3600 * US_PER_S)
+/* Saved members count as failed this long after the first living member
+ * appeared. */
+#define SAVED_RETURN_TIMEOUT (60 * US_PER_S)
 
 void
 reconnect_init(struct reconnect *r)
 {
-	r->alone_at = r->recall_at = NEVER;
+	r->alone_at = r->fail_missing_at = NEVER;
 	r->alone_logged = INT64_MIN / 2;
 }
 
@@ -33,11 +38,11 @@ on_attempt(void *arg, const struct ipport *to)
 }
 
 static const char *
-on_spare(void *arg, const struct ipport *to)
+on_why_skip(void *arg, const struct ipport *to)
 {
 	struct join *join = arg;
 
-	if (reconnect_known(join, to))
+	if (reconnect_is_member_at(join, to))
 		return "another member is there";
 	if (!self_reaches(join->self, &to->ip))
 		return "this host has no address of that family";
@@ -46,10 +51,13 @@ on_spare(void *arg, const struct ipport *to)
 	return NULL;
 }
 
-/* Members that were never heard may be invented, and try nobody. With n members
- * one of the first few usually has a lower weight, so this loop ends early. */
+/*
+ * Skip members that this host never heard from: they may be invented, and would
+ * try no target. One of the first few members usually has a lower weight, so
+ * the loop ends early.
+ */
 static bool
-on_lighter(void *arg, const char *target, uint64_t slot, uint64_t than)
+on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
 {
 	struct join *join = arg;
 	const struct member_table *t = swim_members(join->self->swim);
@@ -69,13 +77,13 @@ on_lighter(void *arg, const char *target, uint64_t slot, uint64_t than)
 
 static const struct failed_ops failed_ops = {
     .attempt = on_attempt,
-    .spare = on_spare,
-    .lighter = on_lighter,
+    .why_skip = on_why_skip,
+    .has_lower_weight = on_has_lower_weight,
     .random = self_random,
 };
 
 bool
-reconnect_known(const struct join *join, const struct ipport *to)
+reconnect_is_member_at(const struct join *join, const struct ipport *to)
 {
 	const struct member *mb = member_find_addr(
 	    swim_members(join->self->swim), to);
@@ -94,13 +102,14 @@ reconnect_addr(const struct join *join, const struct state_node *n)
 }
 
 size_t
-reconnect_saved(struct join *join, int64_t now)
+reconnect_seed_saved(struct join *join, int64_t now)
 {
 	const struct state_node *node = join->state->nodes;
 	struct ipport at;
 	size_t i, n = 0;
 
-	for (i = 0; i < join->state->nnodes && n < SAVED_MAX; i++, node++) {
+	for (i = 0; i < join->state->nnodes && n < SAVED_SEEDS_MAX;
+	     i++, node++) {
 		at = reconnect_addr(join, node);
 		if (strcmp(node->name, join->self->name) != 0 &&
 		    seeds_add_addr(join->seeds, &at, now) == 0)
@@ -140,7 +149,7 @@ reconnect_start(struct join *join, int64_t now)
 		free(n->meta);
 	}
 	join->state->nnodes = kept;
-	join->reconnect.alone_at = now + ALONE_AT_START;
+	join->reconnect.alone_at = now + ALONE_START_DELAY;
 }
 
 bool
@@ -160,7 +169,7 @@ reconnect_all_back(struct join *join)
 }
 
 void
-reconnect_missing(struct join *join)
+reconnect_fail_missing(struct join *join)
 {
 	int64_t failed = join->state->saved != 0 ? join->state->saved
 						 : self_wall(join->self);
@@ -168,8 +177,8 @@ reconnect_missing(struct join *join)
 	const struct member *mb;
 	size_t i;
 
-	join->reconnect.recalled = true;
-	join->reconnect.recall_at = NEVER;
+	join->reconnect.missing_failed = true;
+	join->reconnect.fail_missing_at = NEVER;
 	for (i = 0; i < join->state->nnodes; i++, n++) {
 		mb = member_find(
 		    swim_members(join->self->swim), n->name, strlen(n->name));
@@ -190,7 +199,7 @@ drop_failed(struct join *join, const char *name)
 	return failed_drop(join->failed, name);
 }
 
-/* Among the members of the last run. */
+/* Remove a member from the list of the last run. */
 static bool
 drop_saved(struct join *join, const char *name)
 {
@@ -221,7 +230,7 @@ reconnect_forget(struct join *join, const char *name)
 	return drop_saved(join, name) || failed;
 }
 
-/* It said goodbye, so it is not missing. */
+/* A member that has left must not count as missing. */
 static void
 member_left(struct join *join, const char *name)
 {
@@ -232,7 +241,7 @@ member_left(struct join *join, const char *name)
 			join->state->nodes[i].answered = false;
 }
 
-/* A member may claim any address: keep only one that answered from there. */
+/* A member may claim any address, so keep it only if it answered from there. */
 static void
 member_failed(struct join *join, const struct member *mb)
 {
@@ -247,7 +256,7 @@ member_failed(struct join *join, const struct member *mb)
 }
 
 bool
-reconnect_event(struct join *join, const struct swim_event *ev)
+reconnect_member_event(struct join *join, const struct swim_event *ev)
 {
 	if (ev->type == SWIM_EV_LEFT)
 		member_left(join, ev->m->name);
@@ -267,8 +276,8 @@ reconnect_members_changed(struct join *join, int64_t now)
 
 	seeds_members_changed(join->seeds, now);
 	if (alive > 1) {
-		if (!r->recalled && r->recall_at == NEVER)
-			r->recall_at = now + RECALL;
+		if (!r->missing_failed && r->fail_missing_at == NEVER)
+			r->fail_missing_at = now + SAVED_RETURN_TIMEOUT;
 		if (r->alone)
 			log_warnx("no longer alone: %u members are alive"
 				  "\tevent=not-alone alive=%u",
@@ -276,9 +285,9 @@ reconnect_members_changed(struct join *join, int64_t now)
 		r->alone_at = NEVER;
 		r->alone = false;
 	} else if (r->alone_at == NEVER) {
-		r->alone_at = r->alone_logged + ALONE_EVERY;
-		if (r->alone_at < now + ALONE_SINCE)
-			r->alone_at = now + ALONE_SINCE;
+		r->alone_at = r->alone_logged + ALONE_WARN_INTERVAL;
+		if (r->alone_at < now + ALONE_WARN_DELAY)
+			r->alone_at = now + ALONE_WARN_DELAY;
 	}
 }
 
@@ -287,19 +296,19 @@ reconnect_all(struct join *join, int64_t now)
 {
 	const unsigned alive = swim_living(join->self->swim);
 
-	seeds_again(join->seeds, now, alive < 2);
+	seeds_restart(join->seeds, now, alive < 2);
 	failed_hurry(join->failed, now);
 	if (alive < 2)
-		(void)reconnect_saved(join, now);
+		(void)reconnect_seed_saved(join, now);
 }
 
 static void
 log_alone(struct join *join, int64_t now)
 {
-	size_t n = failed_count(join->failed) + seeds_saved(join->seeds);
-	unsigned names = seeds_names(join->seeds);
+	size_t n = failed_count(join->failed) + seeds_count_saved(join->seeds);
+	unsigned names = seeds_count_join_hosts(join->seeds);
 
-	join->reconnect.alone_at = now + ALONE_EVERY;
+	join->reconnect.alone_at = now + ALONE_WARN_INTERVAL;
 	if (n == 0 && names == 0)
 		return;
 	log_warnx("this host is alone: trying %zu former members and %u of "
@@ -315,8 +324,8 @@ reconnect_tick(struct join *join, int64_t now)
 	failed_tick(join->failed, now, self_wall(join->self));
 	if (now >= join->reconnect.alone_at)
 		log_alone(join, now);
-	if (now >= join->reconnect.recall_at) {
-		reconnect_missing(join);
+	if (now >= join->reconnect.fail_missing_at) {
+		reconnect_fail_missing(join);
 		self_save(join->self, SAVE_NEXT_TICK);
 	}
 }
@@ -327,5 +336,5 @@ reconnect_deadline(const struct join *join)
 	int64_t d = failed_deadline(join->failed);
 
 	d = earlier(d, join->reconnect.alone_at);
-	return earlier(d, join->reconnect.recall_at);
+	return earlier(d, join->reconnect.fail_missing_at);
 }

@@ -16,28 +16,32 @@ struct state_node;
 struct swim_event;
 
 struct reconnect {
-	size_t nback; /* of the saved members, from the first: known again */
-	bool recalled; /* the missing ones count as failed */
-	int64_t recall_at; /* when they do; NEVER: nobody else was alive yet */
-	int64_t alone_at; /* of the next warning; NEVER: not alone */
-	int64_t alone_logged; /* the last warning */
-	bool alone; /* it was logged and still holds */
+	size_t nback; /* the first nback saved members are known again */
+	bool missing_failed; /* the missing saved members count as failed */
+	/* When the missing saved members begin to count as failed. NEVER: they
+	 * already do, or no other member was alive yet. */
+	int64_t fail_missing_at;
+	int64_t alone_at; /* when to warn next; NEVER: this host is not alone */
+	int64_t alone_logged; /* the time of the last warning */
+	bool alone; /* this host has warned, and is still alone */
 };
 
 void reconnect_init(struct reconnect *r);
-/* Take the members that failed in earlier runs out of the state. */
+/* Move the members that failed in earlier runs from the state to the list of
+ * failed members. */
 void reconnect_start(struct join *join, int64_t now);
 /* Add the saved members to the seeds; returns how many. */
-size_t reconnect_saved(struct join *join, int64_t now);
-/* Where a saved member was: without a port at the cluster port. */
+size_t reconnect_seed_saved(struct join *join, int64_t now);
+/* Returns the address of a saved member; the default port is the cluster
+ * port. */
 struct ipport
 reconnect_addr(const struct join *join, const struct state_node *n);
-/* Is another living member at this address? */
-bool reconnect_known(const struct join *join, const struct ipport *to);
+/* Is a living member other than this host at this address? */
+bool reconnect_is_member_at(const struct join *join, const struct ipport *to);
 
-/* Call it before the member's peer changes. True: a member that had failed is
- * back. */
-bool reconnect_event(struct join *join, const struct swim_event *ev);
+/* Call it before peers/ learns of the event. Returns true if a member that had
+ * failed is back. */
+bool reconnect_member_event(struct join *join, const struct swim_event *ev);
 void reconnect_members_changed(struct join *join, int64_t now);
 /* This host was offline or has moved: try all targets again. */
 void reconnect_all(struct join *join, int64_t now);
@@ -48,11 +52,11 @@ void reconnect_all(struct join *join, int64_t now);
  */
 bool reconnect_all_back(struct join *join);
 /* Count the saved members that are not back as failed. */
-void reconnect_missing(struct join *join);
+void reconnect_fail_missing(struct join *join);
 
 void reconnect_tick(struct join *join, int64_t now);
 int64_t reconnect_deadline(const struct join *join);
-/* Stop trying a saved or failed member. False: there is none of that name. */
+/* Stop trying a saved or failed member. Returns false if none has that name. */
 bool reconnect_forget(struct join *join, const char *name);
 
 #endif

@@ -1,7 +1,8 @@
 /*
  * Joining again after this host has changed its address, in the gossip process.
- * Members refuse the new address until the old one has left, so these joins skip
- * the back-off. A hostile member can ask for them, so their number is limited.
+ * Members refuse the new address until the old one has left, so these joins
+ * skip the back-off. A hostile member can cause them, so their number is
+ * limited.
  */
 #include "wesher/join/join.h"
 
@@ -50,10 +51,11 @@ rejoin_tick(struct join *join, int64_t now)
 	join->rejoin.joins++;
 	seeds_hurry(join->seeds, now);
 	/* Saved members are not tried once one of them was joined. */
-	if (seeds_any(join->seeds) && join->rejoin.stale.ip.len != 0)
+	if (seeds_any_reached(join->seeds) && join->rejoin.stale.ip.len != 0)
 		(void)swim_join(join->self->swim, now, &join->rejoin.stale, 0);
 	join->rejoin.stale.ip.len = 0;
-	/* After a swap there may be no third member to tell the two hosts. */
+	/* After a swap, no third member may be there to pass on the new
+	 * addresses. */
 	if (!is_swapped(join) || !self_connects(join->self, &former))
 		return;
 	(void)swim_join(join->self->swim, now, &former, 0);

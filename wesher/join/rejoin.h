@@ -5,7 +5,8 @@
 
 #include "common/addr.h"
 
-/* Joins after a change of this host's address: wesher-protocol(7), ADDRESS CHANGES. */
+/* Joins after a change of this host's address: wesher-protocol(7), ADDRESS
+ * CHANGES. */
 struct join;
 
 struct rejoin {
@@ -14,7 +15,8 @@ struct rejoin {
 	unsigned joins; /* since the last change of address */
 };
 
-/* A change of address delays the join: try again then, without a back-off. */
+/* Schedule a join without back-off, since a change of address delayed the
+ * last. */
 void rejoin_schedule(struct join *join, int64_t at);
 /* This host has returned at its new address. */
 void rejoin_returned(struct join *join);

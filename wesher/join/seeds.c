@@ -1,10 +1,11 @@
 /*
- * Joining, in the gossip process: each target has its own interval, and is done
- * when one of its addresses answered. The others are tried for ever, as a host
- * may start later and a name may resolve later.
+ * The targets of joins, in the gossip process. Each target has its own
+ * interval, and is done when one of its addresses has answered. The other
+ * targets are tried for ever, as a host may start later and a name may resolve
+ * later.
  *
- * All members of a mesh usually have the same --join, so the intervals grow with
- * the number of members: together they try about once a second.
+ * All members of a mesh usually have the same --join, so the intervals grow
+ * with the number of members. Together the members try about once a second.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,16 +18,26 @@
 #include "wesher/join/seeds.h"
 #include "wesher/lib/host_port.h"
 
-#define BACKOFF_MIN   (1 * US_PER_S)
-#define BACKOFF_MAX   (60 * US_PER_S)
-#define IN_FLIGHT     8 /* joins of one target at a time */
-#define SAVED_BUSY    8 /* members of the last run tried at a time */
-#define RESOLVE_MAX   (120 * US_PER_S)
-#define SILENCE	      (300 * US_PER_S) /* longer than any stream lives */
-#define LOG_AFTER     (2 * US_PER_S) /* earlier failures may be short ones */
-#define RETRY_FORWARD (300 * US_PER_S) /* see forwarded */
+#define BACKOFF_MIN (1 * US_PER_S)
+#define BACKOFF_MAX (60 * US_PER_S)
+/* At most this many addresses of one target are tried at a time. */
+#define TARGET_JOINS_MAX 8
+/* At most this many members of the last run are tried at a time. */
+#define SAVED_JOINS_MAX 8
+#define RESOLVE_TIMEOUT (120 * US_PER_S)
+/* This is longer than any stream lives. */
+#define JOIN_TIMEOUT (300 * US_PER_S)
+/* A failure within this time may be transient, and causes no warning. */
+#define WARN_DELAY (2 * US_PER_S)
+/* See `forwarded` in struct target. */
+#define FORWARDED_RETRY_INTERVAL (300 * US_PER_S)
 
-enum target_state { T_WAITING, T_RESOLVING, T_TRYING, T_DONE };
+enum target_state {
+	TARGET_WAITING,
+	TARGET_RESOLVING,
+	TARGET_TRYING,
+	TARGET_DONE
+};
 
 struct target {
 	char host[CONF_JOINLEN];
@@ -34,12 +45,12 @@ struct target {
 	bool saved; /* a member of the last run; false: of --join */
 	enum target_state state;
 	int64_t since, next, backoff;
-	int64_t lost; /* no member is there any more since then; or 0 */
+	int64_t lost; /* since when no member is at its addresses; or 0 */
 	struct ipaddr *addrs; /* of the last resolution */
 	size_t naddrs, nexttry;
-	uint32_t ids[IN_FLIGHT]; /* of joins; 0: free */
+	uint32_t ids[TARGET_JOINS_MAX]; /* of joins; 0: free */
 	bool reached;
-	bool never; /* it is this host, or was forgotten */
+	bool disabled; /* it is this host, or was forgotten */
 	bool forwarded; /* no member announces the address that answered */
 	bool warned;
 	char why[128];
@@ -51,12 +62,12 @@ struct seeds {
 	uint16_t port;
 	struct target *targets;
 	unsigned n;
-	bool any;
+	bool any_reached;
 };
 
-/* Behind the last target. C allows no sum with a null pointer. */
+/* Returns the end of the targets. C does not allow adding 0 to NULL. */
 static struct target *
-end(const struct seeds *s)
+targets_end(const struct seeds *s)
 {
 	return s->n == 0 ? s->targets : s->targets + s->n;
 }
@@ -86,7 +97,8 @@ seeds_free(struct seeds *s)
 }
 
 static int
-add(struct seeds *s, const char *host, uint16_t port, bool saved, int64_t now)
+add_target(
+    struct seeds *s, const char *host, uint16_t port, bool saved, int64_t now)
 {
 	struct target *t;
 
@@ -104,11 +116,11 @@ add(struct seeds *s, const char *host, uint16_t port, bool saved, int64_t now)
 }
 
 static struct target *
-find(const struct seeds *s, const char *host, uint16_t port, bool saved)
+find_target(const struct seeds *s, const char *host, uint16_t port, bool saved)
 {
 	struct target *t;
 
-	for (t = s->targets; t != end(s); t++)
+	for (t = s->targets; t != targets_end(s); t++)
 		if (t->saved == saved && t->port == port &&
 		    strcmp(t->host, host) == 0)
 			return t;
@@ -119,29 +131,31 @@ int
 seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now)
 {
 	char host[IPADDR_STRLEN];
-	struct target *t = find(s, ipaddr_str(&to->ip, host), to->port, true);
+	struct target *t = find_target(
+	    s, ipaddr_str(&to->ip, host), to->port, true);
 
 	if (t == NULL)
-		return add(s, host, to->port, true, now);
-	t->never = false;
+		return add_target(s, host, to->port, true, now);
+	t->disabled = false;
 	return 0;
 }
 
 static unsigned
-in_flight(const struct target *t)
+count_joins(const struct target *t)
 {
 	unsigned i, n = 0;
 
-	for (i = 0; i < IN_FLIGHT; i++)
+	for (i = 0; i < TARGET_JOINS_MAX; i++)
 		n += t->ids[i] != 0;
 	return n;
 }
 
-/* Warn once for each target, so that the operator notices a lonely host. */
+/* Warn once for each host of --join, so that the operator notices the
+ * failure. */
 static void
 log_failure(struct target *t, int64_t now)
 {
-	if (t->warned || t->saved || now - t->since < LOG_AFTER) {
+	if (t->warned || t->saved || now - t->since < WARN_DELAY) {
 		log_debug(
 		    "join %s port %u failed: %s", t->host, t->port, t->why);
 		return;
@@ -152,9 +166,9 @@ log_failure(struct target *t, int64_t now)
 	t->warned = true;
 }
 
-/* Is a living member known at one of its last addresses? */
+/* Is a living member at one of the target's last addresses? */
 static bool
-is_there(const struct seeds *s, const struct target *t)
+has_living_member(const struct seeds *s, const struct target *t)
 {
 	struct ipport to = {.port = t->port};
 	size_t i;
@@ -167,28 +181,28 @@ is_there(const struct seeds *s, const struct target *t)
 	return false;
 }
 
-/* At least t, and long enough for one try a second of all members together. */
+/* Lengthen the interval t, so that all members together try once a second. */
 static int64_t
-at_least(const struct seeds *s, int64_t t)
+scale_interval(const struct seeds *s, int64_t t)
 {
 	int64_t all = (int64_t)s->ops.living(s->arg) * US_PER_S;
 	unsigned i, n = 0;
 
 	for (i = 0; i < s->n; i++)
-		n += s->targets[i].state != T_DONE && !s->targets[i].saved;
+		n += s->targets[i].state != TARGET_DONE && !s->targets[i].saved;
 	all *= n > 0 ? n : 1;
 	return t < all ? all : t;
 }
 
-/* When to try it again. */
+/* Returns the time of the next try, and doubles the back-off. */
 static int64_t
-again_at(const struct seeds *s, struct target *t, int64_t now)
+next_try_at(const struct seeds *s, struct target *t, int64_t now)
 {
 	int64_t wait = t->lost != 0 ? failed_backoff(now - t->lost)
 				    : t->backoff;
 	int64_t jitter = s->ops.random(s->arg) % 1000;
 
-	wait = at_least(s, wait);
+	wait = scale_interval(s, wait);
 	t->backoff *= 2;
 	if (t->backoff > BACKOFF_MAX)
 		t->backoff = BACKOFF_MAX;
@@ -197,9 +211,9 @@ again_at(const struct seeds *s, struct target *t, int64_t now)
 }
 
 static void
-done(struct seeds *s, struct target *t, int64_t now)
+finish_target(struct seeds *s, struct target *t, int64_t now)
 {
-	t->state = T_DONE;
+	t->state = TARGET_DONE;
 	t->next = NEVER;
 	t->lost = 0;
 	if (t->warned)
@@ -207,33 +221,33 @@ done(struct seeds *s, struct target *t, int64_t now)
 			  "\tevent=join-succeeded host=%s port=%u",
 		    t->host, t->port, t->host, t->port);
 	t->warned = false;
-	/* The member table cannot tell when a forwarded address is lost. */
-	t->forwarded = !t->never && !t->saved && !is_there(s, t);
+	/* The member table does not show the loss of a forwarded address. */
+	t->forwarded = !t->disabled && !t->saved && !has_living_member(s, t);
 	if (t->forwarded)
-		t->next = now + at_least(s, RETRY_FORWARD);
+		t->next = now + scale_interval(s, FORWARDED_RETRY_INTERVAL);
 }
 
-/* All addresses were tried. */
+/* All addresses were tried: finish the target, or schedule the next round. */
 static void
-settle(struct seeds *s, struct target *t, int64_t now)
+finish_round(struct seeds *s, struct target *t, int64_t now)
 {
-	if (t->reached || t->never) {
-		done(s, t, now);
+	if (t->reached || t->disabled) {
+		finish_target(s, t, now);
 		return;
 	}
-	t->state = T_WAITING;
-	t->next = again_at(s, t, now);
+	t->state = TARGET_WAITING;
+	t->next = next_try_at(s, t, now);
 	log_failure(t, now);
 }
 
-/* Try further addresses while there is room. */
+/* Start joins to further addresses, up to TARGET_JOINS_MAX at a time. */
 static void
-advance(struct seeds *s, struct target *t, int64_t now)
+try_next_addrs(struct seeds *s, struct target *t, int64_t now)
 {
 	struct ipport to = {.port = t->port};
 	unsigned i = 0;
 
-	while (i < IN_FLIGHT && t->nexttry < t->naddrs) {
+	while (i < TARGET_JOINS_MAX && t->nexttry < t->naddrs) {
 		if (t->ids[i] != 0) {
 			i++;
 			continue;
@@ -244,9 +258,9 @@ advance(struct seeds *s, struct target *t, int64_t now)
 		else if ((t->ids[i] = s->ops.attempt(s->arg, &to)) == 0)
 			strlcpy(t->why, "out of memory", sizeof(t->why));
 	}
-	t->next = now + SILENCE;
-	if (t->nexttry >= t->naddrs && in_flight(t) == 0)
-		settle(s, t, now);
+	t->next = now + JOIN_TIMEOUT;
+	if (t->nexttry >= t->naddrs && count_joins(t) == 0)
+		finish_round(s, t, now);
 }
 
 void
@@ -255,12 +269,13 @@ seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 {
 	struct target *t;
 
-	if (target >= s->n || s->targets[target].state != T_RESOLVING)
+	if (target >= s->n || s->targets[target].state != TARGET_RESOLVING)
 		return;
 	t = &s->targets[target];
 	t->nexttry = 0;
-	t->state = T_TRYING;
-	/* The name server may be lost too: then keep the last addresses. */
+	t->state = TARGET_TRYING;
+	/* The name server may be unreachable too: then keep the last
+	 * addresses. */
 	if (n > 0 || t->lost == 0) {
 		free(t->addrs);
 		t->addrs = n > 0 ? calloc(n, sizeof(*addrs)) : NULL;
@@ -271,7 +286,7 @@ seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 			strlcpy(t->why, why != NULL ? why : "out of memory",
 			    sizeof(t->why));
 	}
-	advance(s, t, now);
+	try_next_addrs(s, t, now);
 }
 
 void
@@ -281,28 +296,27 @@ seeds_tried(struct seeds *s, int64_t now, uint32_t id, enum join_outcome how,
 	struct target *t;
 	unsigned k;
 
-	for (t = s->targets; id != 0 && t != end(s); t++) {
-		for (k = 0; k < IN_FLIGHT && t->ids[k] != id; k++)
+	for (t = s->targets; id != 0 && t != targets_end(s); t++) {
+		for (k = 0; k < TARGET_JOINS_MAX && t->ids[k] != id; k++)
 			;
-		if (k == IN_FLIGHT)
+		if (k == TARGET_JOINS_MAX)
 			continue;
 		t->ids[k] = 0;
 		if (how == JOIN_REACHED)
-			t->reached = s->any = true;
+			t->reached = s->any_reached = true;
 		else if (how == JOIN_SELF && t->naddrs == 1)
-			t->never = true;
+			t->disabled = true;
 		else
 			strlcpy(t->why, why, sizeof(t->why));
-		advance(s, t, now);
+		try_next_addrs(s, t, now);
 		return;
 	}
 }
 
-/* Start over. */
 static void
-again(struct target *t, int64_t now)
+restart_target(struct target *t, int64_t now)
 {
-	t->state = T_WAITING;
+	t->state = TARGET_WAITING;
 	t->since = t->next = now;
 	t->backoff = BACKOFF_MIN;
 	t->lost = 0;
@@ -310,56 +324,57 @@ again(struct target *t, int64_t now)
 }
 
 static unsigned
-saved_busy(const struct seeds *s)
+count_busy_saved(const struct seeds *s)
 {
 	const struct target *t;
 	unsigned n = 0;
 
-	for (t = s->targets; t != end(s); t++)
-		n += t->saved &&
-		     (t->state == T_RESOLVING || t->state == T_TRYING);
+	for (t = s->targets; t != targets_end(s); t++)
+		n += t->saved && (t->state == TARGET_RESOLVING ||
+				     t->state == TARGET_TRYING);
 	return n;
 }
 
 static void
-resolve(struct seeds *s, struct target *t, int64_t now)
+resolve_target(struct seeds *s, struct target *t, int64_t now)
 {
-	/* A member that answers lists all others. */
-	if (t->saved && s->any) {
-		t->state = T_DONE;
+	/* One saved member is enough, because its answer lists all others. */
+	if (t->saved && s->any_reached) {
+		t->state = TARGET_DONE;
 		t->next = NEVER;
-	} else if (t->saved && saved_busy(s) >= SAVED_BUSY)
+	} else if (t->saved && count_busy_saved(s) >= SAVED_JOINS_MAX)
 		t->next = now + US_PER_S;
 	else {
-		t->state = T_RESOLVING;
-		t->next = now + RESOLVE_MAX;
+		t->state = TARGET_RESOLVING;
+		t->next = now + RESOLVE_TIMEOUT;
 		s->ops.resolve(s->arg, (unsigned)(t - s->targets), t->host);
 	}
 }
 
 static void
-due(struct seeds *s, struct target *t, int64_t now)
+run_target(struct seeds *s, struct target *t, int64_t now)
 {
 	switch (t->state) {
-	case T_RESOLVING:
+	case TARGET_RESOLVING:
 		seeds_resolved(s, now, (unsigned)(t - s->targets), NULL, 0,
 		    "cannot resolve the name: no answer");
 		break;
-	case T_TRYING:
-		/* Without memory the end of a join is never reported. */
+	case TARGET_TRYING:
+		/* When memory is short, the end of a join may never be
+		 * reported. */
 		memset(t->ids, 0, sizeof(t->ids));
 		strlcpy(t->why, "no answer", sizeof(t->why));
-		settle(s, t, now);
+		finish_round(s, t, now);
 		break;
-	case T_DONE:
-		again(t, now);
-		resolve(s, t, now);
+	case TARGET_DONE:
+		restart_target(t, now);
+		resolve_target(s, t, now);
 		break;
-	case T_WAITING:
-		if (t->lost != 0 && is_there(s, t))
-			done(s, t, now);
+	case TARGET_WAITING:
+		if (t->lost != 0 && has_living_member(s, t))
+			finish_target(s, t, now);
 		else
-			resolve(s, t, now);
+			resolve_target(s, t, now);
 		break;
 	}
 }
@@ -371,7 +386,7 @@ seeds_tick(struct seeds *s, int64_t now)
 
 	for (i = 0; i < s->n; i++)
 		if (s->targets[i].next <= now)
-			due(s, &s->targets[i], now);
+			run_target(s, &s->targets[i], now);
 }
 
 int64_t
@@ -390,42 +405,43 @@ seeds_members_changed(struct seeds *s, int64_t now)
 {
 	struct target *t;
 
-	for (t = s->targets; t != end(s); t++) {
-		if (t->lost != 0 && t->state == T_WAITING && is_there(s, t))
-			done(s, t, now);
-		if (t->state != T_DONE || t->saved || t->never ||
-		    t->forwarded || t->naddrs == 0 || is_there(s, t))
+	for (t = s->targets; t != targets_end(s); t++) {
+		if (t->lost != 0 && t->state == TARGET_WAITING &&
+		    has_living_member(s, t))
+			finish_target(s, t, now);
+		if (t->state != TARGET_DONE || t->saved || t->disabled ||
+		    t->forwarded || t->naddrs == 0 || has_living_member(s, t))
 			continue;
-		again(t, now);
+		restart_target(t, now);
 		t->lost = now;
-		t->next = again_at(s, t, now);
+		t->next = next_try_at(s, t, now);
 	}
 }
 
 unsigned
-seeds_names(const struct seeds *s)
+seeds_count_join_hosts(const struct seeds *s)
 {
 	unsigned i, n = 0;
 
 	for (i = 0; i < s->n; i++)
-		n += !s->targets[i].saved && !s->targets[i].never;
+		n += !s->targets[i].saved && !s->targets[i].disabled;
 	return n;
 }
 
 unsigned
-seeds_saved(const struct seeds *s)
+seeds_count_saved(const struct seeds *s)
 {
 	unsigned i, n = 0;
 
 	for (i = 0; i < s->n; i++)
-		n += s->targets[i].saved && s->targets[i].state != T_DONE;
+		n += s->targets[i].saved && s->targets[i].state != TARGET_DONE;
 	return n;
 }
 
 bool
-seeds_any(const struct seeds *s)
+seeds_any_reached(const struct seeds *s)
 {
-	return s->any;
+	return s->any_reached;
 }
 
 unsigned
@@ -434,7 +450,7 @@ seeds_pending(const struct seeds *s)
 	unsigned i, n = 0;
 
 	for (i = 0; i < s->n; i++)
-		n += s->targets[i].state != T_DONE;
+		n += s->targets[i].state != TARGET_DONE;
 	return n;
 }
 
@@ -443,22 +459,23 @@ seeds_hurry(struct seeds *s, int64_t now)
 {
 	struct target *t;
 
-	for (t = s->targets; t != end(s); t++)
-		if (t->state == T_WAITING) {
+	for (t = s->targets; t != targets_end(s); t++)
+		if (t->state == TARGET_WAITING) {
 			t->next = now;
 			t->backoff = BACKOFF_MIN;
 		}
 }
 
 void
-seeds_again(struct seeds *s, int64_t now, bool alone)
+seeds_restart(struct seeds *s, int64_t now, bool alone)
 {
 	struct target *t;
 
-	s->any = s->any && !alone;
-	for (t = s->targets; t != end(s); t++)
-		if (t->state == T_DONE && !t->never && (!t->saved || alone))
-			again(t, now);
+	s->any_reached = s->any_reached && !alone;
+	for (t = s->targets; t != targets_end(s); t++)
+		if (t->state == TARGET_DONE && !t->disabled &&
+		    (!t->saved || alone))
+			restart_target(t, now);
 	seeds_hurry(s, now);
 }
 
@@ -471,15 +488,15 @@ seeds_add(struct seeds *s, const char *spec, int64_t now)
 
 	if (!host_port_parse(spec, host, sizeof(host), &port))
 		return -1;
-	t = find(s, host, port != 0 ? port : s->port, false);
-	if (t == NULL && seeds_names(s) >= CONF_JOIN)
+	t = find_target(s, host, port != 0 ? port : s->port, false);
+	if (t == NULL && seeds_count_join_hosts(s) >= CONF_JOIN)
 		return -1;
 	if (t == NULL)
-		return add(s, host, port, false, now);
-	/* A try under way ends first. */
-	if (t->state == T_DONE || t->state == T_WAITING)
-		again(t, now);
-	t->never = false;
+		return add_target(s, host, port, false, now);
+	/* Do not interrupt a try that is under way. */
+	if (t->state == TARGET_DONE || t->state == TARGET_WAITING)
+		restart_target(t, now);
+	t->disabled = false;
 	return 0;
 }
 
@@ -487,13 +504,14 @@ void
 seeds_drop(struct seeds *s, const struct ipport *to)
 {
 	char host[IPADDR_STRLEN];
-	struct target *t = find(s, ipaddr_str(&to->ip, host), to->port, true);
+	struct target *t = find_target(
+	    s, ipaddr_str(&to->ip, host), to->port, true);
 
 	if (t == NULL)
 		return;
-	t->never = true;
-	if (t->state == T_WAITING) {
-		t->state = T_DONE;
+	t->disabled = true;
+	if (t->state == TARGET_WAITING) {
+		t->state = TARGET_DONE;
 		t->next = NEVER;
 	}
 }

@@ -121,7 +121,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	if (m->self.swim == NULL)
 		return 0;
 	m->self.now = now;
-	keyring_heard(&m->trust, from);
+	keyring_note_sender(&m->trust, from);
 	/* Dial-backs are acks of memberlist, and come while this host hides. */
 	portcheck_packet(&m->nat, plain, len);
 	if (!nat_detect_packet(&m->nat, now, plain, len)) {
@@ -147,7 +147,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	if (m->self.swim == NULL)
 		return 0;
 	m->self.now = now;
-	keyring_heard(&m->trust, from);
+	keyring_note_sender(&m->trust, from);
 	portcheck_request(&m->nat, now, type, body, len);
 	if (!nat_detect_request(
 		&m->nat, now, from, type, body, len, reply, replylen) &&

@@ -87,7 +87,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	addrs_member_event(&m->addrs, ev, back);
 	peers_update(m->self.peers, m->self.now, ev->m, news_of(ev));
 	m->peer_missing |= ev->m->udata == NULL;
-	m->join.key_conflict.seen |= peers_has_self_key(ev->m);
+	m->join.key_conflict.detected |= peers_has_self_key(ev->m);
 	trust_member_event(&m->trust, ev);
 	nat_member_event(&m->nat, ev);
 }
@@ -125,9 +125,9 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_CONFLICT:
 	case SWIM_EV_SELF_CONFLICT:
 		if (ev->same_key)
-			name_conflict_doubt(&m->join, ev->m, ev->addr);
+			name_conflict_suspect(&m->join, ev->m, ev->addr);
 		else
-			name_conflict_seen(&m->join, ev->m, ev->addr, false);
+			name_conflict_record(&m->join, ev->m, ev->addr, false);
 		break;
 	case SWIM_EV_RETURNED:
 		/* Go members have replaced their peers meanwhile. */

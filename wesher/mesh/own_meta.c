@@ -45,7 +45,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 		meta.outer = m->nat.mapping.mapped;
 		meta.lan = m->addrs.underlay.announced;
 	}
-	key_rotation_meta(&m->trust, &meta);
+	key_rotation_fill_meta(&m->trust, &meta);
 	meta.admission = m->state.admission;
 	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);
 	meta.expelled = expelled_sum(&m->state.expelled);

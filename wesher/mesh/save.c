@@ -85,10 +85,10 @@ write_state(struct mesh *m)
 	m->state.incarnation = swim_incarnation(m->self.swim);
 	if ((nodes = living(m, &n)) == NULL)
 		return m->self.ops.save(&m->state);
-	if (n > 0 &&
-	    (m->join.reconnect.recalled || reconnect_all_back(&m->join))) {
-		if (!m->join.reconnect.recalled)
-			reconnect_missing(&m->join);
+	if (n > 0 && (m->join.reconnect.missing_failed ||
+			 reconnect_all_back(&m->join))) {
+		if (!m->join.reconnect.missing_failed)
+			reconnect_fail_missing(&m->join);
 		keep(m, nodes, n);
 		m->state.saved = self_wall(&m->self);
 	} else if (m->state.nnodes > 0)

@@ -52,7 +52,7 @@ conflict_or_null(const struct mesh *m, const struct member *mb)
 	if (c == NULL)
 		return json_null();
 	return json_pack("{s:o, s:I}", "addr", ipport_or_null(&c->at), "age",
-	    (json_int_t)((m->self.now - c->seen) / US_PER_S));
+	    (json_int_t)((m->self.now - c->last_at) / US_PER_S));
 }
 
 /* What is missing although the member has a tunnel. */
@@ -83,7 +83,7 @@ note(const struct mesh *m, const struct member *mb, const struct ipport *at,
 		snprintf(buf + strlen(buf), NOTE - strlen(buf),
 		    "%sits name is also claimed at %s, %llds ago",
 		    buf[0] != '\0' ? "; " : "", ipport_str(&c->at, other),
-		    (long long)((m->self.now - c->seen) / US_PER_S));
+		    (long long)((m->self.now - c->last_at) / US_PER_S));
 	if (mb->state < MEMBER_DEAD && !self_connects(&m->self, at))
 		snprintf(buf + strlen(buf), NOTE - strlen(buf),
 		    "%sreached only by UDP: the sandbox allows no TCP to port "

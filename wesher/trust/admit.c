@@ -1,7 +1,8 @@
 /*
- * Admission, in the gossip process. A host without it is no member here: nothing
- * that it announces counts, and nobody can announce a name that is another's.
- * wesher-priv checks the same signature before it sets a tunnel.
+ * Admission, in the gossip process. With --admission require, this host ignores
+ * all announcements of a host that is not admitted. No host can then announce
+ * the name of a different one. wesher-priv checks the same signature before it
+ * sets a tunnel.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +41,8 @@ admit_init(struct trust *trust)
 	    trust->self->signing_secret, s->signing_seed);
 }
 
-/* The clock orders announcements even after a state file was restored. */
+/* The serial follows the clock, so that it grows even after an old state file
+ * was restored. */
 void
 admit_sign(
     struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len)
@@ -55,7 +57,7 @@ admit_sign(
 }
 
 static uint64_t
-rank(const uint8_t *meta, size_t len)
+announcement_rank(const uint8_t *meta, size_t len)
 {
 	struct meta x;
 
@@ -67,15 +69,15 @@ int
 admit_order(
     struct trust *trust, const struct member *mb, const struct slice *meta)
 {
-	uint64_t known, told;
+	uint64_t known, received;
 
 	if (trust->conf->admission != ADMISSION_REQUIRE)
-		return 0; /* the numbers may be invented */
-	known = rank(member_meta(mb), mb->metalen);
-	told = rank(meta->p, meta->len);
-	if (known == 0) /* this host, whose admission is yet to come */
+		return 0; /* unverified numbers may be invented */
+	known = announcement_rank(member_meta(mb), mb->metalen);
+	received = announcement_rank(meta->p, meta->len);
+	if (known == 0) /* the entry of this host, not yet admitted */
 		return -1;
-	return (told > known) - (told < known);
+	return (received > known) - (received < known);
 }
 
 static bool
@@ -185,22 +187,23 @@ admission_read(const char *text, struct admission *a)
 	return *text == ' ' ? text + 1 : text;
 }
 
-/* IDENTITY TIME SIGNATURE, as `wesher admit` printed them. */
+/* Parse "IDENTITY TIME SIGNATURE", as `wesher admit` prints it. */
 static bool
-read_own(const char *text, struct identity *id, struct admission *a)
+parse_own_admission(const char *text, struct identity *id, struct admission *a)
 {
 	return (text = base64_take(id, sizeof(*id), text)) != NULL &&
 	       *text == ' ' && (text = admission_read(text + 1, a)) != NULL &&
 	       *text == '\0';
 }
 
-/* NULL, or why this host does not take that admission. */
+/* Returns NULL, or why this host refuses the admission. */
 static const char *
-refuses(const struct trust *trust, const char *text, struct admission *a)
+check_own_admission(
+    const struct trust *trust, const char *text, struct admission *a)
 {
 	struct identity id;
 
-	if (!read_own(text, &id, a))
+	if (!parse_own_admission(text, &id, a))
 		return "expected a line of `wesher admit`";
 	if (memcmp(&id, &trust->self->id, sizeof(id)) != 0)
 		return "this host has other keys: begin again with "
@@ -213,14 +216,14 @@ refuses(const struct trust *trust, const char *text, struct admission *a)
 }
 
 void
-admit_take(struct trust *trust, int64_t now, const struct admission *a)
+admit_accept(struct trust *trust, int64_t now, const struct admission *a)
 {
 	trust->state->admission = *a;
 	self_save(trust->self, SAVE_NOW);
 	self_announce(trust->self);
 	swim_announce_all(trust->self->swim, now);
-	/* Those that it joined before have ignored it. */
-	seeds_again(
+	/* Join again: members ignored this host while it was not admitted. */
+	seeds_restart(
 	    trust->join->seeds, now, swim_members(trust->self->swim)->n < 2);
 	log_info("this host is admitted\tevent=admitted member=%s",
 	    trust->self->name);
@@ -228,16 +231,16 @@ admit_take(struct trust *trust, int64_t now, const struct admission *a)
 
 bool
 admit_command(
-    struct trust *trust, int64_t now, const char *text, char *words, size_t len)
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
 	const char *why;
 	struct admission a;
 
-	if ((why = refuses(trust, text, &a)) != NULL) {
-		strlcpy(words, why, len);
+	if ((why = check_own_admission(trust, text, &a)) != NULL) {
+		strlcpy(reply, why, len);
 		return false;
 	}
-	admit_take(trust, now, &a);
-	snprintf(words, len, "%s is admitted", trust->self->name);
+	admit_accept(trust, now, &a);
+	snprintf(reply, len, "%s is admitted", trust->self->name);
 	return true;
 }

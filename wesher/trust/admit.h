@@ -7,39 +7,41 @@
 
 #include "wesher/proto/announcement.h"
 
-/*
- * Which hosts are members: with --admission those whose name and identity
- * the administrator has signed (wesher-protocol(7), ADMISSION).
- */
+/* With --admission, a host is a member only if an administrator has signed its
+ * name and identity: wesher-protocol(7), ADMISSION. */
 struct trust;
 struct member;
 struct slice;
 
 /* Take this host's signing key from the state, or make one if it needs one. */
 void admit_init(struct trust *trust);
-/* Replace the signing key, before admit_take() of an admission for the new one. */
+/* Replace the signing key. Call it before admit_accept() of an admission for
+ * the new key. */
 void admit_use_seed(struct trust *trust, const uint8_t *seed);
-/* The callbacks admits, order and sign of struct swim_ops. */
+/* These three implement admits, order and sign of struct swim_ops, through
+ * mesh/member_events.c. */
 bool admit_announcement(struct trust *trust, const struct slice *name,
     const struct ipport *at, const struct slice *meta);
 int admit_order(
     struct trust *trust, const struct member *mb, const struct slice *meta);
 void admit_sign(
     struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len);
-/* Remove adopted tunnels to hosts without admission: of one name, or (NULL) all. */
+/* Remove the adopted tunnel of a host that is not admitted. If name is NULL,
+ * remove those of all such hosts. */
 void admit_prune_tunnels(struct trust *trust, const char *name);
-/* Has it been signed? True if nobody has to be. */
+/* Is the member admitted? Without --admin-key, every member is. */
 bool admit_is_signed(const struct trust *trust, const struct member *mb);
-/* Read TIME SIGNATURE and a blank. Returns what follows; NULL: they are not there. */
+/* Read "TIME SIGNATURE" and a blank, if there is one. Returns the rest of the
+ * text, or NULL if it is malformed. */
 const char *admission_read(const char *text, struct admission *a);
-/* Is this host admitted? True if nobody has to be. */
+/* Is this host admitted? Without --admin-key, it always is. */
 bool admit_self_is_signed(const struct trust *trust);
-/* Save and announce its admission. */
-void admit_take(struct trust *trust, int64_t now, const struct admission *a);
-/* Log if it has none. */
+/* Save and announce this host's admission. */
+void admit_accept(struct trust *trust, int64_t now, const struct admission *a);
+/* Warn if this host is neither admitted nor invited. */
 void admit_warn_unadmitted(const struct trust *trust);
 /* As mesh_admitted(). */
 bool admit_command(struct trust *trust, int64_t now, const char *text,
-    char *words, size_t len);
+    char *reply, size_t len);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * Expulsions, in the gossip process. Any member can withhold them, so each tells
- * one random member now and then, as long as their numbers differ.
+ * Expulsions, in the gossip process. Any member can withhold an expulsion. So
+ * every member sends its expulsions to a random member now and then, as long as
+ * the checksums of their lists differ.
  */
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +19,7 @@ expel_start(struct trust *trust)
 	const struct expelled_hosts *x = &trust->state->expelled;
 	size_t i;
 
-	trust->expel.tell_at = NEVER;
+	trust->expel.send_at = NEVER;
 	for (i = 0; i < x->n && trust->conf->admission == ADMISSION_REQUIRE;
 	     i++)
 		(void)priv_expel(&x->v[i].by, x->v[i].name);
@@ -79,9 +80,9 @@ expel_members_changed(struct trust *trust, int64_t now)
 	struct expel *x = &trust->expel;
 
 	if (trust->state->expelled.n == 0 || all_agree(trust))
-		x->tell_at = NEVER;
-	else if (x->tell_at == NEVER)
-		x->since = x->tell_at = now;
+		x->send_at = NEVER;
+	else if (x->send_at == NEVER)
+		x->since = x->send_at = now;
 }
 
 void
@@ -90,10 +91,10 @@ expel_tick(struct trust *trust, int64_t now)
 	const struct member_table *t = swim_members(trust->self->swim);
 	struct expel *x = &trust->expel;
 
-	if (x->tell_at > now)
+	if (x->send_at > now)
 		return;
 	expel_send_missing(trust, t->list[random_u32() % t->n]);
-	x->tell_at = self_resend_at(now, x->since);
+	x->send_at = self_resend_at(now, x->since);
 }
 
 /* Its overlay address stays unreachable, so nothing leaves in clear text. */
@@ -174,7 +175,7 @@ refuses(const struct trust *trust, const char *name, const struct admission *by)
 
 bool
 expel_command(
-    struct trust *trust, int64_t now, const char *text, char *words, size_t len)
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
 	const struct member_table *t;
 	const char *name, *why;
@@ -185,7 +186,7 @@ expel_command(
 
 	name = admission_read(text, &by);
 	if ((why = refuses(trust, name, &by)) != NULL) {
-		strlcpy(words, why, len);
+		strlcpy(reply, why, len);
 		return false;
 	}
 	t = swim_members(trust->self->swim);
@@ -198,7 +199,7 @@ expel_command(
 				&trust->state->expelled, name, strlen(name)));
 	if (r == 1)
 		key_rotation_expelled(trust, now);
-	snprintf(words, len, "%s %s%s", name,
+	snprintf(reply, len, "%s %s%s", name,
 	    r == 1   ? "is expelled"
 	    : r == 0 ? "was expelled before"
 		     : "cannot be expelled: 1,024 names are",

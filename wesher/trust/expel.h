@@ -15,12 +15,12 @@ struct trust;
 struct member;
 
 struct expel {
-	int64_t since; /* a member's list has differed since then */
-	int64_t tell_at; /* the next expulsions are sent then; or NEVER */
+	int64_t since; /* since when a member's list differs */
+	int64_t send_at; /* when to send expulsions next; or NEVER */
 };
 
 void expel_start(struct trust *trust);
-/* An expulsion has arrived. Only its signature counts, whoever sent it. */
+/* An expulsion has arrived. Its signature counts, not its sender. */
 void expel_recv(struct trust *trust, int64_t now, const char *name,
     const struct admission *by);
 void expel_members_changed(struct trust *trust, int64_t now);
@@ -29,6 +29,6 @@ void expel_tick(struct trust *trust, int64_t now);
 void expel_send_missing(struct trust *trust, const struct member *mb);
 /* As mesh_expel(). */
 bool expel_command(struct trust *trust, int64_t now, const char *text,
-    char *words, size_t len);
+    char *reply, size_t len);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * Invitations, in the gossip process. Whoever has the cluster key can ask; only the
- * command that made the invitation can tell who holds it.
+ * Invitations, in the gossip process. Any holder of the cluster key can send a
+ * request. Only the command that made the invitation can check whether the
+ * sender holds it.
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,12 +14,13 @@
 #include "wesher/lib/json_text.h"
 #include "wesher/trust/trust.h"
 
-/* So long a host with an admission asks: it may have been expelled. */
-#define AGAIN (60 * US_PER_S)
-#define EVERY (1 * US_PER_S)
+/* A host that has an admission still requests a new one for this long after its
+ * start, because it may have been expelled. */
+#define READMISSION_PERIOD (60 * US_PER_S)
+#define REQUEST_INTERVAL   (1 * US_PER_S)
 
 void
-invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
+invite_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
     const char *name, uint8_t mac[INVITED_MAC])
 {
 	crypto_generichash_state s;
@@ -31,7 +33,7 @@ invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
 }
 
 void
-invited_signing_key(
+invite_signing_key(
     const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN])
 {
 	uint8_t secret[SIGNING_SECRET_LEN];
@@ -40,20 +42,21 @@ invited_signing_key(
 	sodium_memzero(secret, sizeof(secret));
 }
 
-/* The identity of the proof. This host keeps a saved signing key until it is admitted. */
+/* Returns the identity that the proof covers. It may differ from self->id,
+ * because this host keeps a saved signing key until it is admitted. */
 static struct identity
-asked_identity(const struct trust *trust)
+invited_identity(const struct trust *trust)
 {
 	struct identity id = trust->self->id;
 
-	invited_signing_key(&trust->conf->invitation, id.signing);
+	invite_signing_key(&trust->conf->invitation, id.signing);
 	return id;
 }
 
 void
 invite_start(struct trust *trust, int64_t now)
 {
-	trust->invite.ask_at = trust->conf->invitation.is_set ? now : NEVER;
+	trust->invite.request_at = trust->conf->invitation.is_set ? now : NEVER;
 }
 
 void
@@ -65,24 +68,25 @@ invite_tick(struct trust *trust, int64_t now)
 	struct invite_request request;
 	struct ipport at;
 
-	if (trust->invite.ask_at > now)
+	if (trust->invite.request_at > now)
 		return;
-	/* The proof is for the key that this host shared with another one. */
-	if (trust->join->key_conflict.asked) {
-		trust->invite.ask_at = NEVER;
+	/* The proof covers the former WireGuard key, which a clone shared. */
+	if (trust->join->key_conflict.rekey_requested) {
+		trust->invite.request_at = NEVER;
 		log_warnx(
 		    "cannot use the invitation with the new WireGuard key; "
 		    "restart wesher with the same invitation");
 		return;
 	}
-	trust->invite.ask_at = now - trust->self->started > AGAIN &&
-				       admit_self_is_signed(trust)
-				   ? NEVER
-				   : now + EVERY;
+	trust->invite.request_at = now - trust->self->started >
+					       READMISSION_PERIOD &&
+					   admit_self_is_signed(trust)
+				       ? NEVER
+				       : now + REQUEST_INTERVAL;
 	mb = member_find(swim_members(trust->self->swim), i->by, strlen(i->by));
-	if (mb == NULL || trust->invite.ask_at == NEVER)
+	if (mb == NULL || trust->invite.request_at == NEVER)
 		return;
-	request.id = asked_identity(trust);
+	request.id = invited_identity(trust);
 	memcpy(request.proof, i->proof, sizeof(request.proof));
 	strlcpy(request.name, trust->self->name, sizeof(request.name));
 	member_ipport(mb, &at);
@@ -91,7 +95,7 @@ invite_tick(struct trust *trust, int64_t now)
 }
 
 static void
-answer(struct trust *trust, const struct invited_host *h)
+send_admission(struct trust *trust, const struct invited_host *h)
 {
 	uint8_t b[INVITE_REPLY_LEN];
 
@@ -99,7 +103,7 @@ answer(struct trust *trust, const struct invited_host *h)
 }
 
 static bool
-is_same(const struct invite_request *a, const struct invite_request *b)
+is_same_request(const struct invite_request *a, const struct invite_request *b)
 {
 	return strcmp(a->name, b->name) == 0 &&
 	       memcmp(&a->id, &b->id, sizeof(a->id)) == 0 &&
@@ -114,11 +118,13 @@ invite_recv_request(struct trust *trust, const struct ipport *from,
 			    is = {.request = *r, .at = *from};
 	unsigned i;
 
-	for (i = 0; i < INVITED_MAX - 1 && !is_same(&h[i].request, r); i++)
+	for (i = 0;
+	     i < INVITED_HOSTS_MAX - 1 && !is_same_request(&h[i].request, r);
+	     i++)
 		;
-	if (is_same(&h[i].request, r) && h[i].admission.time != 0) {
+	if (is_same_request(&h[i].request, r) && h[i].admission.time != 0) {
 		is.admission = h[i].admission;
-		answer(trust, &is); /* the first one was lost */
+		send_admission(trust, &is); /* the first reply was lost */
 	}
 	memmove(&h[1], &h[0], i * sizeof(*h));
 	h[0] = is;
@@ -129,17 +135,17 @@ invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a)
 {
 	struct identity id;
 
-	if (trust->invite.ask_at == NEVER ||
+	if (trust->invite.request_at == NEVER ||
 	    (a->time <= trust->state->admission.time &&
 		admit_self_is_signed(trust)))
 		return;
-	id = asked_identity(trust);
+	id = invited_identity(trust);
 	if (!admission_valid(&trust->conf->admins, a, &id, trust->self->name,
 		strlen(trust->self->name)))
 		return;
-	trust->invite.ask_at = NEVER;
+	trust->invite.request_at = NEVER;
 	admit_use_seed(trust, trust->conf->invitation.seed);
-	admit_take(trust, now, a);
+	admit_accept(trust, now, a);
 }
 
 char *
@@ -149,7 +155,7 @@ invite_requests_json(const struct trust *trust)
 	char key[BASE64_SIZE(sizeof(struct identity))], mac[64], *text;
 	unsigned i;
 
-	for (i = 0; i < INVITED_MAX; i++) {
+	for (i = 0; i < INVITED_HOSTS_MAX; i++) {
 		const struct invite_request *h = &trust->invite.host[i].request;
 
 		if (h->name[0] == '\0')
@@ -169,25 +175,25 @@ invite_requests_json(const struct trust *trust)
 }
 
 bool
-invite_command(struct trust *trust, const char *text, char *words, size_t len)
+invite_command(struct trust *trust, const char *text, char *reply, size_t len)
 {
 	struct invited_host *h = trust->invite.host;
 	struct admission a;
 	const char *name = admission_read(text, &a);
 
-	while (name != NULL && h < trust->invite.host + INVITED_MAX &&
+	while (name != NULL && h < trust->invite.host + INVITED_HOSTS_MAX &&
 	       !admission_valid(&trust->conf->admins, &a, &h->request.id,
 		   h->request.name, strlen(h->request.name)))
 		h++;
-	if (name == NULL || h == trust->invite.host + INVITED_MAX) {
-		strlcpy(words,
+	if (name == NULL || h == trust->invite.host + INVITED_HOSTS_MAX) {
+		strlcpy(reply,
 		    "no host asks for that admission, or no key of --admin-key "
 		    "has signed it",
 		    len);
 		return false;
 	}
 	h->admission = a;
-	answer(trust, h);
-	snprintf(words, len, "%s is admitted", name);
+	send_admission(trust, h);
+	snprintf(reply, len, "%s is admitted", name);
 	return true;
 }

@@ -10,22 +10,24 @@
 #include "wesher/proto/trust_message.h"
 
 /*
- * A new host asks the member that invited it for its admission, and proves that by
- * the invitation's secret. `wesher invite` there checks it and signs:
- * wesher-protocol(7), ADMISSION. Root makes the proof on one host and checks it on
- * the other, so neither gossip process has the secret.
+ * An invited host requests its admission from the member that invited it, with
+ * a proof made from the invitation's secret. `wesher invite` on that member
+ * checks the proof and signs: wesher-protocol(7), Invitation. Root makes the
+ * proof on one host and checks it on the other, so neither gossip process has
+ * the secret.
  */
-#define INVITED_MAX 8 /* hosts that ask at a time */
+/* The requests of this many hosts are kept. */
+#define INVITED_HOSTS_MAX 8
 
 struct invited_host {
 	struct invite_request request; /* the name of a free entry is "" */
-	struct admission admission; /* time 0: not yet */
+	struct admission admission; /* time 0: not signed yet */
 	struct ipport at;
 };
 
 struct invite {
-	int64_t ask_at; /* NEVER: this host needs nothing */
-	struct invited_host host[INVITED_MAX]; /* the newest first */
+	int64_t request_at; /* when to send the next request; or NEVER */
+	struct invited_host host[INVITED_HOSTS_MAX]; /* the newest first */
 };
 
 struct trust;
@@ -38,13 +40,13 @@ invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a);
 /* As mesh_invited() and mesh_invite(). */
 char *invite_requests_json(const struct trust *trust);
 bool
-invite_command(struct trust *trust, const char *text, char *words, size_t len);
+invite_command(struct trust *trust, const char *text, char *reply, size_t len);
 
-/* The public key of the invitation's seed. */
-void invited_signing_key(
+/* Derive the public signing key from the invitation's seed. */
+void invite_signing_key(
     const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN]);
-/* The proof for a name and an identity. */
-void invited_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
+/* Compute the proof for a name and an identity. */
+void invite_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
     const char *name, uint8_t mac[INVITED_MAC]);
 
 #endif

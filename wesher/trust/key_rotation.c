@@ -1,10 +1,11 @@
 /*
- * Replacing the cluster key, in the gossip process. Nobody leads: who has a newer
- * key tells members that announce an older one, and what is sealed for a member
- * is sealed with the newest key that it has. So it does not matter when a member
- * hears of a change, or whether several changed the key at once.
+ * Replacing the cluster key, in the gossip process. There is no leader. A
+ * member with a newer key sends it to members that announce an older one. Each
+ * message is sealed with the newest key that its receiver has. So it does not
+ * matter when a member hears of a change, or whether several members changed
+ * the key at once.
  *
- * Any member can change the key: it has the old one.
+ * Any member can change the key, since the old key is all that it needs.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,15 +19,19 @@
 #include "wesher/lib/json_text.h"
 #include "wesher/trust/trust.h"
 
-#define GRACE	 30 /* s until all living members have the key */
-#define AHEAD	 86400 /* s that another clock may be ahead */
-#define EXPELLED (2 * US_PER_S) /* until most members know an expulsion */
-#define ANSWER	 (8 * US_PER_S)
+/* With --now, old keys stay valid this long, so that all living members can get
+ * the new one. */
+#define OLD_KEY_GRACE_S 30
+/* The clock of a different member may be this far ahead. */
+#define CLOCK_SKEW_MAX_S 86400
+/* Most members know of an expulsion after this time. */
+#define EXPULSION_SPREAD_DELAY (2 * US_PER_S)
+#define COMMAND_TIMEOUT	       (8 * US_PER_S)
 
 void
 key_rotation_init(struct key_rotation *r)
 {
-	r->tell_at = r->answer_at = r->expelled_at = NEVER;
+	r->send_at = r->reply_at = r->rotate_at = NEVER;
 }
 
 int64_t
@@ -34,13 +39,13 @@ key_rotation_deadline(const struct trust *trust)
 {
 	const struct key_rotation *r = &trust->rotation;
 
-	int64_t d = earlier(r->tell_at, r->answer_at);
+	int64_t d = earlier(r->send_at, r->reply_at);
 
-	return earlier(d, r->expelled_at);
+	return earlier(d, r->rotate_at);
 }
 
 void
-key_rotation_meta(const struct trust *trust, struct meta *meta)
+key_rotation_fill_meta(const struct trust *trust, struct meta *meta)
 {
 	unsigned i = trust->rotation.unsaved ? 1 : 0;
 
@@ -52,7 +57,7 @@ key_rotation_meta(const struct trust *trust, struct meta *meta)
 }
 
 static bool
-lives(const struct member *mb)
+is_other_living_member(const struct member *mb)
 {
 	return !mb->is_self && mb->state <= MEMBER_SUSPECT;
 }
@@ -62,32 +67,33 @@ key_rotation_lacks(const struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
-	if (!lives(mb) || trust->state->old.n == 0)
+	if (!is_other_living_member(mb) || trust->state->old.n == 0)
 		return false;
 	if (!keyring_read_meta(mb, &meta))
 		return mb->key != 0 && mb->key != keyring_id(trust, 0);
 	return !keyring_meta_has(&meta, keyring_id(trust, 0));
 }
 
-/* Do members take the first key in place of the second? */
+/* Do members prefer the first key to the second? */
 static bool
-is_newer(uint32_t since, uint32_t id, uint32_t than, uint32_t its)
+is_newer_key(uint32_t since, uint32_t id, uint32_t than, uint32_t its)
 {
 	return since > than || (since == than && since != 0 && id > its);
 }
 
-/* Do the former keys end with this change? */
+/* Did the last rotation end the former keys, as --now does? */
 static bool
 is_at_once(const struct trust *trust)
 {
 	const struct old_keys *o = &trust->state->old;
 
 	return o->n > 0 && o->k[0].until != 0 &&
-	       o->k[0].until <= self_wall(trust->self) + GRACE;
+	       o->k[0].until <= self_wall(trust->self) + OLD_KEY_GRACE_S;
 }
 
 static void
-tell(struct trust *trust, const struct member *mb, const struct meta *its)
+send_cluster_key(
+    struct trust *trust, const struct member *mb, const struct meta *its)
 {
 	struct key_message k = {.since = trust->state->old.since,
 	    .at_once = is_at_once(trust),
@@ -107,32 +113,33 @@ tell(struct trust *trust, const struct member *mb, const struct meta *its)
 	sodium_memzero(&k, sizeof(k));
 }
 
-/* All who have the key do this, so one member each time is enough. */
+/* Every member with the key does this, so one receiver each time is enough. */
 static void
-tell_one(struct trust *trust, int64_t now)
+send_key_to_one(struct trust *trust, int64_t now)
 {
 	const struct member_table *t = swim_members(trust->self->swim);
 	struct key_rotation *r = &trust->rotation;
-	const struct member *mb = member_find_addr(t, &trust->keyring.late);
+	const struct member *mb = member_find_addr(
+	    t, &trust->keyring.outdated_sender);
 	struct meta meta;
 
 	if (mb == NULL || !key_rotation_lacks(trust, mb))
 		mb = t->list[random_u32() % t->n];
 	if (key_rotation_lacks(trust, mb) && keyring_read_meta(mb, &meta) &&
-	    is_newer(trust->state->old.since, keyring_id(trust, 0),
+	    is_newer_key(trust->state->old.since, keyring_id(trust, 0),
 		meta.key_since, meta.key_id[0]))
-		tell(trust, mb, &meta);
-	r->tell_at = self_resend_at(now, r->since);
+		send_cluster_key(trust, mb, &meta);
+	r->send_at = self_resend_at(now, r->since);
 }
 
 static struct event_news
-news_of(const char *member)
+key_event(const char *member)
 {
 	return (struct event_news){
 	    .kind = EVENT_KEY, .level = LOG_L_INFO, .member = member};
 }
 
-/* The first of the living members that lack the key in use, or NULL. */
+/* Returns the first living member that lacks the key in use, or NULL. */
 static const struct member *
 first_lacking(const struct trust *trust)
 {
@@ -145,43 +152,43 @@ first_lacking(const struct trust *trust)
 	return NULL;
 }
 
-/* Answer the command. */
+/* Reply to `wesher key --rotate`, if such a command is waiting. */
 static void
-answer(struct trust *trust)
+reply_to_command(struct trust *trust)
 {
 	const struct member *mb;
 	struct key_rotation *r = &trust->rotation;
-	char words[NAME_MAX_LEN + 128], more[32] = "";
+	char reply[NAME_MAX_LEN + 128], more[32] = "";
 	json_t *doc;
 	char *text;
 
-	if (r->answer_at == NEVER)
+	if (r->reply_at == NEVER)
 		return;
-	r->answer_at = NEVER;
+	r->reply_at = NEVER;
 	mb = first_lacking(trust);
 	if (r->lacking > 1)
 		snprintf(more, sizeof(more), " and %u more", r->lacking - 1);
 	if (mb == NULL)
-		strlcpy(words, "all living members have the new cluster key",
-		    sizeof(words));
+		strlcpy(reply, "all living members have the new cluster key",
+		    sizeof(reply));
 	else
-		snprintf(words, sizeof(words),
+		snprintf(reply, sizeof(reply),
 		    "there is a new cluster key, but not yet at %s%s: see "
 		    "`wesher status`",
 		    mb->name, more);
-	doc = json_pack("{s:o}", "ok", json_text(words));
+	doc = json_pack("{s:o}", "ok", json_text(reply));
 	text = json_dumps(doc, 0);
-	trust->self->ops.command_done(r->asked, text);
+	trust->self->ops.command_done(r->command_id, text);
 	free(text);
 	json_decref(doc);
 }
 
-/* Whether others have the key in use. */
+/* Count the members that lack the key in use. */
 void
 key_rotation_members_changed(struct trust *trust, int64_t now)
 {
 	const struct member_table *t = swim_members(trust->self->swim);
-	struct event_news news = news_of(NULL);
+	struct event_news news = key_event(NULL);
 	struct key_rotation *r = &trust->rotation;
 	unsigned i, had = r->lacking;
 
@@ -189,15 +196,15 @@ key_rotation_members_changed(struct trust *trust, int64_t now)
 	for (i = 0; trust->state->old.n > 0 && i < t->n; i++)
 		r->lacking += key_rotation_lacks(trust, t->list[i]);
 	if (r->lacking > had)
-		r->since = r->tell_at = now;
+		r->since = r->send_at = now;
 	if (r->lacking > 0)
 		return;
-	r->tell_at = NEVER;
+	r->send_at = NEVER;
 	if (r->spreading)
 		event_sayf(
 		    &news, "all living members have the new cluster key");
 	r->spreading = false;
-	answer(trust);
+	reply_to_command(trust);
 }
 
 void
@@ -209,11 +216,11 @@ key_rotation_saved(struct trust *trust)
 	self_announce(trust->self);
 }
 
-/* The key is saved before it is announced: a member that restarts without it
- * might come too late for the old one. */
+/* The key is saved before it is announced. Otherwise this host could restart
+ * without it, after the members have stopped accepting the old key. */
 static void
-replace(struct trust *trust, int64_t now, const uint8_t key[CLUSTER_KEY_LEN],
-    uint32_t since, bool at_once)
+replace_key(struct trust *trust, int64_t now,
+    const uint8_t key[CLUSTER_KEY_LEN], uint32_t since, bool at_once)
 {
 	const struct member_table *t = swim_members(trust->self->swim);
 	int64_t wall = self_wall(trust->self);
@@ -226,7 +233,7 @@ replace(struct trust *trust, int64_t now, const uint8_t key[CLUSTER_KEY_LEN],
 	old_keys_replace(
 	    trust->state, key, since, wall + trust->conf->forget_after);
 	for (i = 0; at_once && i < o->n; i++)
-		o->k[i].until = wall + GRACE;
+		o->k[i].until = wall + OLD_KEY_GRACE_S;
 	trust->self->ops.use_keys(trust->state);
 	trust->rotation.spreading = trust->rotation.unsaved = true;
 	trust->rotation.lacking = 0;
@@ -235,22 +242,23 @@ replace(struct trust *trust, int64_t now, const uint8_t key[CLUSTER_KEY_LEN],
 }
 
 static void
-told(struct trust *trust, int64_t now, const struct member *by,
+recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
     const struct key_message *k)
 {
-	struct event_news news = news_of(by->name);
+	struct event_news news = key_event(by->name);
 
-	/* A member that lacks an expulsion would pass the key on. */
-	if (!lives(by) || !trust->state->has_key ||
-	    k->since > self_wall(trust->self) + AHEAD ||
+	/* Refuse the key of a member whose list of expulsions differs: it could
+	 * pass the key on to an expelled host. */
+	if (!is_other_living_member(by) || !trust->state->has_key ||
+	    k->since > self_wall(trust->self) + CLOCK_SKEW_MAX_S ||
 	    (trust->conf->admins.n > 0 &&
 		k->expelled != expelled_sum(&trust->state->expelled)) ||
-	    !is_newer(k->since, seal_key_id(k->key), trust->state->old.since,
-		keyring_id(trust, 0)) ||
+	    !is_newer_key(k->since, seal_key_id(k->key),
+		trust->state->old.since, keyring_id(trust, 0)) ||
 	    memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) == 0)
 		return;
 	event_sayf(&news, "%s told the new cluster key", by->name);
-	replace(trust, now, k->key, k->since, k->at_once);
+	replace_key(trust, now, k->key, k->since, k->at_once);
 	swim_exchange(trust->self->swim, now);
 }
 
@@ -266,7 +274,7 @@ key_rotation_recv_box(struct trust *trust, int64_t now,
 	if (trust->state->admission.time != 0 && by != NULL &&
 	    keyring_read_meta(by, &its) &&
 	    key_box_get(box, trust->self->signing_secret, its.signing_key, &k))
-		told(trust, now, by, &k);
+		recv_cluster_key(trust, now, by, &k);
 	sodium_memzero(&k, sizeof(k));
 }
 
@@ -277,7 +285,7 @@ key_rotation_recv(struct trust *trust, int64_t now, const struct ipport *from,
 	const struct member *by = tunnel_addr_member(trust->self, from);
 
 	if (by != NULL && trust->conf->admission != ADMISSION_REQUIRE)
-		told(trust, now, by, k);
+		recv_cluster_key(trust, now, by, k);
 }
 
 void
@@ -291,10 +299,14 @@ key_rotation_expire(struct trust *trust)
 	self_save(trust->self, SAVE_SOON);
 }
 
-/* Why the key cannot be replaced; false: it can. An expulsion is urgent: a member
- * that lacks the last key can take the next one. */
+/*
+ * Returns true if the key cannot be replaced now, and puts the reason into
+ * reply. An urgent rotation, after an expulsion, does not wait for members that
+ * lack the last key: they can take the next one directly.
+ */
 static bool
-is_stuck(const struct trust *trust, bool urgent, char *words, size_t len)
+is_rotation_blocked(
+    const struct trust *trust, bool urgent, char *reply, size_t len)
 {
 	const struct member_table *t = swim_members(trust->self->swim);
 	const struct member *mb;
@@ -303,10 +315,10 @@ is_stuck(const struct trust *trust, bool urgent, char *words, size_t len)
 
 	for (i = 0; i < t->n; i++) {
 		mb = t->list[i];
-		if (!lives(mb))
+		if (!is_other_living_member(mb))
 			continue;
 		if (!keyring_read_meta(mb, &meta)) {
-			snprintf(words, len,
+			snprintf(reply, len,
 			    "%s has Go wesher or an older wesher: upgrade it "
 			    "there, or change the key by restarts "
 			    "(man/operations.md); --now leaves it behind",
@@ -314,7 +326,7 @@ is_stuck(const struct trust *trust, bool urgent, char *words, size_t len)
 			return true;
 		}
 		if (!urgent && key_rotation_lacks(trust, mb)) {
-			snprintf(words, len,
+			snprintf(reply, len,
 			    "%s does not have the last new key yet: try again, "
 			    "or leave it behind with --now",
 			    mb->name);
@@ -323,17 +335,17 @@ is_stuck(const struct trust *trust, bool urgent, char *words, size_t len)
 	}
 	if (trust->state->old.n < OLD_KEYS_MAX)
 		return false;
-	snprintf(words, len,
+	snprintf(reply, len,
 	    "%d former keys are still accepted; --now ends that", OLD_KEYS_MAX);
 	return true;
 }
 
 /* Make a new key, and use it. */
 static void
-rotate(struct trust *trust, int64_t now, bool at_once)
+rotate_key(struct trust *trust, int64_t now, bool at_once)
 {
 	const struct member_table *t = swim_members(trust->self->swim);
-	struct event_news news = news_of(NULL);
+	struct event_news news = key_event(NULL);
 	uint32_t since = trust->state->old.since;
 	uint8_t key[CLUSTER_KEY_LEN];
 	struct meta meta;
@@ -342,59 +354,59 @@ rotate(struct trust *trust, int64_t now, bool at_once)
 	for (i = 0; i < t->n; i++)
 		if (keyring_read_meta(t->list[i], &meta) &&
 		    meta.key_since > since &&
-		    meta.key_since <= self_wall(trust->self) + AHEAD)
+		    meta.key_since <= self_wall(trust->self) + CLOCK_SKEW_MAX_S)
 			since = meta.key_since;
 	since = self_wall(trust->self) > since
 		    ? (uint32_t)self_wall(trust->self)
 		    : since + 1;
 	self_random_key(key, sizeof(key));
 	event_sayf(&news, "this host has made a new cluster key");
-	replace(trust, now, key, since, at_once);
+	replace_key(trust, now, key, since, at_once);
 	sodium_memzero(key, sizeof(key));
 }
 
 uint32_t
 key_rotation_command(
-    struct trust *trust, int64_t now, bool at_once, char *words, size_t len)
+    struct trust *trust, int64_t now, bool at_once, char *reply, size_t len)
 {
 	struct key_rotation *r = &trust->rotation;
 
-	if (!at_once && is_stuck(trust, false, words, len))
+	if (!at_once && is_rotation_blocked(trust, false, reply, len))
 		return 0;
-	answer(trust); /* to an earlier command */
-	rotate(trust, now, at_once);
-	r->answer_at = r->lacking == 0 ? now : now + ANSWER;
-	return ++r->asked;
+	reply_to_command(trust); /* to an earlier command */
+	rotate_key(trust, now, at_once);
+	r->reply_at = r->lacking == 0 ? now : now + COMMAND_TIMEOUT;
+	return ++r->command_id;
 }
 
 void
 key_rotation_expelled(struct trust *trust, int64_t now)
 {
-	trust->rotation.expelled_at = now + EXPELLED;
+	trust->rotation.rotate_at = now + EXPULSION_SPREAD_DELAY;
 }
 
-/* The expelled host must not learn the next key. */
+/* Replace the key, so that the expelled host has only an old one. */
 static void
-replace_expelled(struct trust *trust, int64_t now)
+rotate_after_expulsion(struct trust *trust, int64_t now)
 {
 	char why[256];
 
-	trust->rotation.expelled_at = NEVER;
-	if (is_stuck(trust, true, why, sizeof(why)))
+	trust->rotation.rotate_at = NEVER;
+	if (is_rotation_blocked(trust, true, why, sizeof(why)))
 		log_warnx("the cluster key stays, and who was expelled has it: "
 			  "%s\tevent=key-stays",
 		    why);
 	else
-		rotate(trust, now, false);
+		rotate_key(trust, now, false);
 }
 
 void
 key_rotation_tick(struct trust *trust, int64_t now)
 {
-	if (trust->rotation.tell_at <= now)
-		tell_one(trust, now);
-	if (trust->rotation.answer_at <= now)
-		answer(trust);
-	if (trust->rotation.expelled_at <= now)
-		replace_expelled(trust, now);
+	if (trust->rotation.send_at <= now)
+		send_key_to_one(trust, now);
+	if (trust->rotation.reply_at <= now)
+		reply_to_command(trust);
+	if (trust->rotation.rotate_at <= now)
+		rotate_after_expulsion(trust, now);
 }

@@ -1,6 +1,6 @@
 /*
- * Which cluster key seals a message, in the gossip process: the newest that the
- * receiver has, and for an answer that of the question.
+ * Which cluster key seals a message, in the gossip process. It is the newest
+ * key that the receiver has. A reply uses the key of its request.
  */
 #include "wesher/trust/trust.h"
 
@@ -29,7 +29,7 @@ keyring_read_meta(const struct member *mb, struct meta *meta)
 	       meta->nkeys > 0;
 }
 
-/* The newest key that is announced there, too; 0: none. */
+/* Returns the newest key that the metadata list too, or 0 if there is none. */
 static uint32_t
 common_key(const struct trust *trust, const struct meta *meta)
 {
@@ -41,15 +41,17 @@ common_key(const struct trust *trust, const struct meta *meta)
 	return 0;
 }
 
-/* A host that is no member, perhaps one of the last run. */
+/* Choose the key for a host that is not a member. It may be a member of the
+ * last run. */
 static uint32_t
-key_of_other(const struct trust *trust, const struct ipport *to)
+key_for_non_member(const struct trust *trust, const struct ipport *to)
 {
 	const struct state_node *n = trust->state->nodes;
 	struct meta meta;
 	size_t i;
 
-	if (trust->keyring.failed) /* it may have been away for long */
+	/* The host may have been away for long: try a random key. */
+	if (trust->keyring.stream_failed)
 		return keyring_id(
 		    trust, trust->keyring.guess % (trust->state->old.n + 1));
 	for (i = 0; i < trust->state->nnodes; i++, n++)
@@ -68,32 +70,33 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 
 	if (trust->state->old.n == 0)
 		return 0;
-	if (ipport_cmp(&r->asker, to) == 0)
-		return r->asked_with;
+	if (ipport_cmp(&r->last_sender, to) == 0)
+		return r->last_key_id;
 	mb = tunnel_addr_member(trust->self, to);
 	if (mb != NULL)
 		return keyring_read_meta(mb, &meta) ? common_key(trust, &meta)
 						    : mb->key;
-	return ipaddr_eq(&r->asker.ip, &to->ip) ? r->asked_with
-						: key_of_other(trust, to);
+	return ipaddr_eq(&r->last_sender.ip, &to->ip)
+		   ? r->last_key_id
+		   : key_for_non_member(trust, to);
 }
 
 void
-keyring_heard(struct trust *trust, const struct ipport *from)
+keyring_note_sender(struct trust *trust, const struct ipport *from)
 {
 	struct ipport at = *from;
 	struct member *mb;
 
 	if (trust->state->old.n == 0)
 		return;
-	trust->keyring.asker = *from;
-	trust->keyring.asked_with = trust->self->ops.opened_by();
+	trust->keyring.last_sender = *from;
+	trust->keyring.last_key_id = trust->self->ops.opened_by();
 	tunnel_addr_from(trust->self, &at);
 	mb = member_find_addr(swim_members(trust->self->swim), &at);
 	if (mb != NULL)
-		mb->key = trust->keyring.asked_with;
-	if (trust->keyring.asked_with != keyring_id(trust, 0))
-		trust->keyring.late = (struct ipport){
+		mb->key = trust->keyring.last_key_id;
+	if (trust->keyring.last_key_id != keyring_id(trust, 0))
+		trust->keyring.outdated_sender = (struct ipport){
 		    from->ip, trust->conf->cluster_port};
 }
 
@@ -110,7 +113,7 @@ keyring_may_list_members(struct trust *trust, const struct ipport *to)
 void
 keyring_stream_done(struct trust *trust, bool ok)
 {
-	trust->keyring.failed = !ok;
+	trust->keyring.stream_failed = !ok;
 	if (!ok && trust->state->old.n > 0)
 		trust->keyring.guess = random_u32();
 }

@@ -8,24 +8,25 @@
 struct trust;
 
 struct keyring {
-	/* Who sent the last message, and the key that sealed it. */
-	struct ipport asker;
-	uint32_t asked_with;
-	struct ipport late; /* the last one that used an old key */
-	bool failed; /* the last stream did */
-	uint32_t guess; /* random: which key the next one tries then */
+	/* The source of the last message, and the key that sealed it. */
+	struct ipport last_sender;
+	uint32_t last_key_id;
+	/* The last sender that used an old key. */
+	struct ipport outdated_sender;
+	bool stream_failed; /* the last outgoing stream has failed */
+	uint32_t guess; /* random; selects the key to try after a failure */
 };
 
-/* This host's keys by name, the one in use first. */
+/* Returns the id of this host's key number i. Key 0 is the one in use. */
 uint32_t keyring_id(const struct trust *trust, unsigned i);
-/* What a member announces about its keys. False: nothing, because it runs Go
+/* Decode a member's metadata. Returns false if they list no keys, as with Go
  * wesher or an older release. */
 bool keyring_read_meta(const struct member *mb, struct meta *meta);
 bool keyring_meta_has(const struct meta *meta, uint32_t id);
 
-/* A message has come from there. */
-void keyring_heard(struct trust *trust, const struct ipport *from);
-/* The callback confides of struct swim_ops. */
+/* Note the source of the current message, and the key that sealed it. */
+void keyring_note_sender(struct trust *trust, const struct ipport *from);
+/* May a push/pull with this host list the other members? */
 bool keyring_may_list_members(struct trust *trust, const struct ipport *to);
 /* A stream that this host opened was answered, or has failed. */
 void keyring_stream_done(struct trust *trust, bool ok);

@@ -46,5 +46,5 @@ int64_t
 trust_deadline(const struct trust *trust)
 {
 	return earlier(key_rotation_deadline(trust),
-	    earlier(trust->expel.tell_at, trust->invite.ask_at));
+	    earlier(trust->expel.send_at, trust->invite.request_at));
 }

@@ -42,7 +42,7 @@ static struct {
 		uint32_t id;
 		struct node *of;
 	} open[TRIES];
-	unsigned nopen, lighter;
+	unsigned nopen, has_lower_weight;
 	unsigned by_target[FAILED_MAX + 64];
 	int64_t last[FAILED_MAX + 64], gap[FAILED_MAX + 64];
 	bool self; /* joins reach this host */
@@ -85,7 +85,7 @@ on_attempt(void *arg, const struct ipport *to)
 }
 
 static const char *
-on_spare(void *arg, const struct ipport *to)
+on_why_skip(void *arg, const struct ipport *to)
 {
 	(void)arg;
 	(void)to;
@@ -93,12 +93,12 @@ on_spare(void *arg, const struct ipport *to)
 }
 
 static bool
-on_lighter(void *arg, const char *target, uint64_t slot, uint64_t than)
+on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
 {
 	const struct node *self = arg;
 	unsigned i;
 
-	w.lighter++;
+	w.has_lower_weight++;
 	for (i = 0; i < w.n; i++)
 		if (w.node[i].ours && &w.node[i] != self &&
 		    failed_weight(target, slot, w.node[i].name) < than)
@@ -115,7 +115,7 @@ on_random(void *arg)
 }
 
 static const struct failed_ops ops = {
-    on_attempt, on_spare, on_lighter, on_random};
+    on_attempt, on_why_skip, on_has_lower_weight, on_random};
 
 static void
 half(unsigned n, int64_t forget_after)
@@ -374,9 +374,9 @@ test_few_looks(void **state)
 	half(2, 72 * HOUR);
 	fail_now(0, 1000);
 	run(t0 + HOUR);
-	w.lighter = 0;
+	w.has_lower_weight = 0;
 	run(t0 + 2 * HOUR);
-	assert_between(w.lighter, 1, 2 * 2 * 3600);
+	assert_between(w.has_lower_weight, 1, 2 * 2 * 3600);
 }
 
 static void

@@ -113,7 +113,7 @@ test_every_address_is_tried(void **state)
 	seeds_tried(j, 0, 2, JOIN_REACHED, NULL);
 	assert_int_equal(seeds_pending(j), 1); /* one try is still open */
 	seeds_tried(j, 0, 3, JOIN_FAILED, "time-out");
-	assert_true(seeds_any(j));
+	assert_true(seeds_any_reached(j));
 	assert_int_equal(seeds_pending(j), 0);
 	assert_true(seeds_deadline(j) == NEVER);
 }
@@ -161,7 +161,7 @@ test_retried_for_ever_with_back_off(void **state)
 		now = d;
 	}
 	assert_true(gap >= 30 * US_PER_S);
-	assert_false(seeds_any(j));
+	assert_false(seeds_any_reached(j));
 }
 
 static void
@@ -175,7 +175,7 @@ test_this_host_is_not_a_join(void **state)
 	seeds_tick(j, 0);
 	seeds_resolved(j, 0, 0, &a, 1, NULL);
 	seeds_tried(j, 0, 1, JOIN_SELF, NULL);
-	assert_false(seeds_any(j));
+	assert_false(seeds_any_reached(j));
 	assert_true(seeds_deadline(j) == NEVER);
 }
 
@@ -254,7 +254,7 @@ test_late_and_foreign_answers(void **state)
 	addr("192.0.2.1", &a);
 	seeds_resolved(j, 0, 7, &a, 1, NULL);
 	seeds_tried(j, 0, 99, JOIN_REACHED, NULL);
-	assert_false(seeds_any(j));
+	assert_false(seeds_any_reached(j));
 	seeds_add(j, "seed", 0);
 	seeds_resolved(j, 0, 0, &a, 1, NULL); /* an answer without a request */
 	assert_int_equal(w.attempts, 0);
@@ -350,7 +350,7 @@ test_attempt_that_never_ends(void **state)
 	assert_int_equal(w.attempts, 4);
 	seeds_tried(j, now, 3, JOIN_FAILED, "refused");
 	seeds_tried(j, now, 4, JOIN_REACHED, NULL);
-	assert_true(seeds_any(j));
+	assert_true(seeds_any_reached(j));
 	assert_int_equal(seeds_pending(j), 0);
 }
 
@@ -426,7 +426,7 @@ test_again_is_a_beginning(void **state)
 	seeds_tried(j, 0, w.id, JOIN_REACHED, NULL);
 	log_init(LOG_D_SINK, LOG_L_INFO, "test", -1);
 	log_sink(on_line);
-	seeds_again(j, 100 * US_PER_S, false);
+	seeds_restart(j, 100 * US_PER_S, false);
 	seeds_tick(j, 100 * US_PER_S);
 	seeds_resolved(j, 100 * US_PER_S, 0, NULL, 0, "no answer");
 	assert_int_equal(w.lines, 0);
@@ -476,14 +476,14 @@ test_again(void **state)
 	seeds_resolved(j, 0, 1, &saved.ip, 1, NULL);
 	seeds_tried(j, 0, w.attempts, JOIN_REACHED, NULL);
 	assert_int_equal(seeds_pending(j), 0);
-	seeds_again(j, 100, false);
+	seeds_restart(j, 100, false);
 	assert_int_equal(seeds_pending(j), 1);
 	seeds_tick(j, 100);
 	assert_int_equal(w.resolves, 3);
 	w.known = true;
 	seeds_resolved(j, 100, 0, &a, 1, NULL);
 	assert_int_equal(seeds_pending(j), 0);
-	seeds_again(j, 200, true);
+	seeds_restart(j, 200, true);
 	assert_int_equal(seeds_pending(j), 2);
 	seeds_tick(j, 200);
 	assert_int_equal(w.resolves, 5);
@@ -633,13 +633,13 @@ test_only_names_of_join_can_be_lost(void **state)
 	seeds_add_addr(j, &saved, t0);
 	addr("192.0.2.1", &a);
 	seeds_add(j, "me", t0);
-	assert_int_equal(seeds_names(j), 1);
+	assert_int_equal(seeds_count_join_hosts(j), 1);
 	seeds_tick(j, t0);
 	seeds_resolved(j, t0, 0, &saved.ip, 1, NULL);
 	seeds_tried(j, t0, w.id, JOIN_REACHED, NULL);
 	seeds_resolved(j, t0, 1, &a, 1, NULL);
 	seeds_tried(j, t0, w.id, JOIN_SELF, NULL);
-	assert_int_equal(seeds_names(j), 0);
+	assert_int_equal(seeds_count_join_hosts(j), 0);
 	seeds_members_changed(j, t0);
 	assert_int_equal(seeds_pending(j), 0);
 	assert_true(seeds_deadline(j) == NEVER);
