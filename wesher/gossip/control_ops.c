@@ -31,7 +31,7 @@ wall_ms(void)
 static void
 refresh(void)
 {
-	if (!mesh_may_ask(op.mesh) || priv_stats() == 0)
+	if (!mesh_may_request_stats(op.mesh) || priv_stats() == 0)
 		control_refreshed();
 }
 

@@ -310,7 +310,7 @@ metrics_page(size_t *len)
 static void
 metrics_refresh(void)
 {
-	if (!mesh_may_ask(g.mesh) || priv_stats() == 0)
+	if (!mesh_may_request_stats(g.mesh) || priv_stats() == 0)
 		metrics_refreshed();
 }
 

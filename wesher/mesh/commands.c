@@ -9,7 +9,7 @@
 #include "wesher/lib/host_port.h"
 #include "wesher/mesh/mesh_int.h"
 
-/* Why no command can be carried out; NULL: it can. */
+/* Returns why no command can be carried out, or NULL if the mesh is ready. */
 static const char *
 why_not_ready(const struct mesh *m)
 {
@@ -24,25 +24,25 @@ why_not_ready(const struct mesh *m)
 }
 
 static bool
-answer(bool ok, char *words, size_t len, const char *text)
+set_reply(bool ok, char *reply, size_t len, const char *text)
 {
-	strlcpy(words, text, len);
+	strlcpy(reply, text, len);
 	return ok;
 }
 
-/* Begin a command. False: words says why it cannot be carried out. */
+/* Returns false if no command can be carried out; reply then says why. */
 static bool
-begin(struct mesh *m, int64_t now, char *words, size_t len)
+begin_command(struct mesh *m, int64_t now, char *reply, size_t len)
 {
 	const char *why = why_not_ready(m);
 
 	m->self.now = now;
-	return why == NULL || answer(false, words, len, why);
+	return why == NULL || set_reply(false, reply, len, why);
 }
 
-/* Why the member cannot be forgotten; NULL: it can. */
+/* Returns why the member cannot be forgotten, or NULL if it can. */
 static const char *
-still_there(const struct mesh *m, const struct member *mb)
+why_not_forgettable(const struct mesh *m, const struct member *mb)
 {
 	struct peer_view v;
 
@@ -70,94 +70,95 @@ drop_member(struct mesh *m, int64_t now, struct member *mb)
 
 bool
 mesh_forget(
-    struct mesh *m, int64_t now, const char *name, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len)
 {
 	const char *why;
 	struct member *mb;
 	bool known;
 
-	if (!begin(m, now, words, len))
+	if (!begin_command(m, now, reply, len))
 		return false;
 	mb = member_find(swim_members(m->self.swim), name, strlen(name));
-	if (mb != NULL && (why = still_there(m, mb)) != NULL)
-		return answer(false, words, len, why);
+	if (mb != NULL && (why = why_not_forgettable(m, mb)) != NULL)
+		return set_reply(false, reply, len, why);
 	known = reconnect_forget(&m->join, name);
 	if (mb != NULL)
 		drop_member(m, now, mb);
-	/* wesher-priv must get this after the request that removes the tunnel. */
+	/* wesher-priv must get this after the request that removes the
+	 * tunnel. */
 	known = unreachable_forget(&m->routes, name) || known;
 	if (mb == NULL && !known)
-		return answer(false, words, len, "no member has that name");
+		return set_reply(false, reply, len, "no member has that name");
 	m->self.members_changed = true;
 	log_info("removed member %s (wesher forget)"
 		 "\tevent=forgotten member=%s",
 	    name, name);
-	return answer(true, words, len,
+	return set_reply(true, reply, len,
 	    "removed on this host; other members remove it after a while, or "
 	    "with `wesher forget` there");
 }
 
 bool
 mesh_join_now(
-    struct mesh *m, int64_t now, const char *where, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *where, char *reply, size_t len)
 {
 	struct ipport to = {.port = m->conf->cluster_port};
 	char host[CONF_JOINLEN];
 	uint16_t port;
 
-	if (!begin(m, now, words, len))
+	if (!begin_command(m, now, reply, len))
 		return false;
 	if (!host_port_parse(where, host, sizeof(host), &port))
-		return answer(false, words, len, "HOST is " HOST_PORT_FORMS);
+		return set_reply(false, reply, len, "HOST is " HOST_PORT_FORMS);
 	if (port != 0)
 		to.port = port;
 	if (!self_connects(&m->self, &to)) {
-		snprintf(words, len,
+		snprintf(reply, len,
 		    "the sandbox allows no TCP to port %u: start wesher with "
 		    "--join %s",
 		    to.port, where);
 		return false;
 	}
 	if (seeds_add(m->join.seeds, where, now) == -1)
-		return answer(false, words, len,
+		return set_reply(false, reply, len,
 		    "out of memory, or 64 hosts are being joined already");
 	log_info(
 	    "joining %s (wesher join)\tevent=joining host=%s", where, where);
-	snprintf(words, len, "trying %s until it answers once", where);
+	snprintf(reply, len, "trying %s until it answers once", where);
 	return true;
 }
 
 uint32_t
 mesh_check(
-    struct mesh *m, int64_t now, const char *host, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *host, char *reply, size_t len)
 {
-	if (!begin(m, now, words, len))
+	if (!begin_command(m, now, reply, len))
 		return 0;
-	return portcheck_start(&m->nat, now, host, words, len);
+	return portcheck_start(&m->nat, now, host, reply, len);
 }
 
 uint32_t
-mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *words, size_t len)
+mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *reply, size_t len)
 {
-	if (!begin(m, now, words, len))
+	if (!begin_command(m, now, reply, len))
 		return 0;
-	return key_rotation_command(&m->trust, now, at_once, words, len);
+	return key_rotation_command(&m->trust, now, at_once, reply, len);
 }
 
 bool
 mesh_admitted(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
 {
-	return begin(m, now, words, len) &&
-	       admit_command(&m->trust, now, text, words, len);
+	return begin_command(m, now, reply, len) &&
+	       admit_command(&m->trust, now, text, reply, len);
 }
 
 bool
 mesh_expel(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
 {
-	return begin(m, now, words, len) &&
-	       expel_command(&m->trust, now, text, words, len);
+	return begin_command(m, now, reply, len) &&
+	       expel_command(&m->trust, now, text, reply, len);
 }
 
 char *
@@ -168,8 +169,8 @@ mesh_invited(struct mesh *m)
 
 bool
 mesh_invite(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
 {
 	m->self.now = now;
-	return invite_command(&m->trust, text, words, len);
+	return invite_command(&m->trust, text, reply, len);
 }

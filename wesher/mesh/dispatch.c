@@ -1,7 +1,8 @@
 /*
- * Who handles what comes from the network, in the gossip process. Packets and
- * streams are decrypted, but their sender may be hostile. proto/ parses wesher's own
- * messages here, so that no subject reads their bytes. swim/ gets all the rest.
+ * Passes what comes from the network to its handler, in the gossip process.
+ * Packets and streams are decrypted, but their sender may be hostile. wesher's
+ * own messages are parsed here with proto/, so that no subject reads their
+ * bytes. swim/ gets all the rest.
  */
 #include <stdio.h>
 
@@ -122,7 +123,8 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 		return 0;
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
-	/* Dial-backs are acks of memberlist, and come while this host hides. */
+	/* Dial-backs are acks of memberlist. They must be handled even while
+	 * this host answers no member. */
 	portcheck_packet(&m->nat, plain, len);
 	if (!nat_detect_packet(&m->nat, now, plain, len)) {
 		if (overlay_probe_hides(&m->addrs, now))
@@ -160,7 +162,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	return err;
 }
 
-/* A stream that this host opened has an answer, or has failed for the reason why. */
+/* A stream that this host opened has ended. why is NULL if it was answered. */
 static void
 stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len, const char *why)
@@ -208,7 +210,7 @@ mesh_resolved(struct mesh *m, int64_t now, unsigned target,
     const struct ipaddr *addrs, size_t n, const char *why)
 {
 	struct ipaddr usable[64];
-	char words[160] = "";
+	char error[160] = "";
 	size_t i, k = 0;
 
 	m->self.now = now;
@@ -218,14 +220,14 @@ mesh_resolved(struct mesh *m, int64_t now, unsigned target,
 		if (self_reaches(&m->self, &addrs[i]))
 			usable[k++] = addrs[i];
 	if (n > 0)
-		snprintf(words, sizeof(words),
+		snprintf(error, sizeof(error),
 		    "it has only %s addresses, which this host cannot reach",
 		    addrs[0].len == 4 ? "IPv4" : "IPv6");
 	else
-		snprintf(words, sizeof(words), "cannot resolve the name: %s",
+		snprintf(error, sizeof(error), "cannot resolve the name: %s",
 		    why != NULL ? why : "no answer");
 	if (self_stream_owner(target) == STREAM_PORTCHECK)
-		portcheck_resolved(&m->nat, now, target, usable, k, words);
+		portcheck_resolved(&m->nat, now, target, usable, k, error);
 	else
-		seeds_resolved(m->join.seeds, now, target, usable, k, words);
+		seeds_resolved(m->join.seeds, now, target, usable, k, error);
 }

@@ -1,7 +1,8 @@
 /*
- * What follows when members come, change, fail and leave, in the gossip process.
- * Names, addresses and metadata are a member's choice. swim/ has checked their
- * form; peers/ decides what a member gets.
+ * The callbacks of swim/, in the gossip process: what follows when members
+ * join, change, fail and leave. A member chooses its name, address and
+ * metadata. swim/ has checked their form; peers/ decides whether the member
+ * gets a tunnel.
  */
 #include <string.h>
 
@@ -31,7 +32,7 @@ on_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 }
 
 static enum peers_news
-news_of(const struct swim_event *ev)
+event_source(const struct swim_event *ev)
 {
 	if (ev->joining)
 		return PEERS_JOIN_REPLY;
@@ -42,7 +43,7 @@ news_of(const struct swim_event *ev)
 }
 
 static void
-say_change(const struct swim_event *ev)
+log_change(const struct swim_event *ev)
 {
 	static const enum event_kind kinds[] = {[SWIM_EV_JOIN] = EVENT_JOINED,
 	    [SWIM_EV_UPDATE] = EVENT_UPDATED,
@@ -78,14 +79,14 @@ on_change(struct mesh *m, const struct swim_event *ev)
 
 	if (ev->m->is_self)
 		return;
-	say_change(ev);
+	log_change(ev);
 	if (ev->type == SWIM_EV_JOIN && ev->direct)
 		m->self.met = true;
 	m->self.members_changed = true;
 	m->go_changed = m->go_changed || !ev->m->inside;
 	back = join_member_event(&m->join, ev);
 	addrs_member_event(&m->addrs, ev, back);
-	peers_update(m->self.peers, m->self.now, ev->m, news_of(ev));
+	peers_update(m->self.peers, m->self.now, ev->m, event_source(ev));
 	m->peer_missing |= ev->m->udata == NULL;
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);
 	trust_member_event(&m->trust, ev);
@@ -158,7 +159,7 @@ on_seen(void *arg, const struct swim_seen *e)
 }
 
 static bool
-admits(void *arg, const struct slice *name, const struct ipport *at,
+on_admits(void *arg, const struct slice *name, const struct ipport *at,
     const struct slice *meta)
 {
 	struct mesh *m = arg;
@@ -167,7 +168,7 @@ admits(void *arg, const struct slice *name, const struct ipport *at,
 }
 
 static int
-order(void *arg, const struct member *mb, const struct slice *meta)
+on_order(void *arg, const struct member *mb, const struct slice *meta)
 {
 	struct mesh *m = arg;
 
@@ -175,7 +176,7 @@ order(void *arg, const struct member *mb, const struct slice *meta)
 }
 
 static void
-sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
+on_sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
 {
 	struct mesh *m = arg;
 
@@ -183,7 +184,7 @@ sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
 }
 
 static bool
-confides(void *arg, const struct ipport *to)
+on_confides(void *arg, const struct ipport *to)
 {
 	struct mesh *m = arg;
 
@@ -207,7 +208,7 @@ on_observed(void *arg, const struct member *by, const uint8_t *p, size_t len)
 }
 
 static unsigned
-traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
+on_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
 	struct meta md;
 
@@ -219,19 +220,19 @@ traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 }
 
 static bool
-same_key(void *arg, const struct member *mb, const struct slice *meta)
+on_same_key(void *arg, const struct member *mb, const struct slice *meta)
 {
-	struct meta known, told;
+	struct meta known, received;
 
 	(void)arg;
 	return meta_decode(member_meta(mb), mb->metalen, &known) == 0 &&
-	       meta_decode(meta->p, meta->len, &told) == 0 &&
-	       known.has_pubkey && told.has_pubkey &&
-	       memcmp(known.pubkey, told.pubkey, WG_KEY_LEN) == 0;
+	       meta_decode(meta->p, meta->len, &received) == 0 &&
+	       known.has_pubkey && received.has_pubkey &&
+	       memcmp(known.pubkey, received.pubkey, WG_KEY_LEN) == 0;
 }
 
 static bool
-is_local(void *arg, const struct ipaddr *ip)
+on_is_local(void *arg, const struct ipaddr *ip)
 {
 	const struct mesh *m = arg;
 
@@ -240,7 +241,7 @@ is_local(void *arg, const struct ipaddr *ip)
 }
 
 static bool
-linked(void *arg, const struct member *mb)
+on_linked(void *arg, const struct member *mb)
 {
 	(void)arg;
 	return peers_connected(mb);
@@ -252,14 +253,14 @@ const struct swim_ops member_events_ops = {
     .event = on_event,
     .join_done = on_join_done,
     .seen = on_seen,
-    .traits = traits,
-    .admits = admits,
-    .order = order,
-    .same_key = same_key,
-    .is_local = is_local,
-    .sign = sign,
-    .confides = confides,
-    .linked = linked,
+    .traits = on_traits,
+    .admits = on_admits,
+    .order = on_order,
+    .same_key = on_same_key,
+    .is_local = on_is_local,
+    .sign = on_sign,
+    .confides = on_confides,
+    .linked = on_linked,
     .sight = put_observed,
     .sighted = on_observed,
     .random = self_random,

@@ -1,7 +1,7 @@
 /*
  * Which members each member sees alive, by its last push/pull, in the gossip
- * process. Only `wesher status --graph` reads it. A member may report anything, so
- * the number of views is limited.
+ * process. Only `wesher status --graph` reads it. A member may report anything,
+ * so the number of views is limited.
  */
 #include <string.h>
 
@@ -15,7 +15,7 @@ member_view_store(
 	struct member_view *r = &m->views[0];
 	unsigned i;
 
-	/* Its own entry, else a free one (its time is 0) or the oldest. */
+	/* Use the member's entry, or else the oldest. A free one has time 0. */
 	for (i = 0; i < MEMBER_VIEWS_MAX; i++) {
 		if (m->views[i].from == from) {
 			r = &m->views[i];

@@ -1,10 +1,10 @@
 /*
- * The mesh, in the gossip process: it owns the subjects (self/, addr/, nat/, join/,
- * trust/, routes/) and decides in which order they run.
+ * The mesh, in the gossip process: it owns the subjects (self/, addr/, nat/,
+ * join/, trust/, routes/) and decides in which order they run.
  *
  * The order of a join: learn the members, request their tunnels, wait for
- * wesher-priv's answers, and only then announce this host to them. A member that
- * hears of this host sends into its tunnel, so this end must be ready.
+ * wesher-priv's answers, and only then announce this host to them. A member
+ * that hears of this host sends into its tunnel, so this end must be ready.
  */
 #include <string.h>
 
@@ -14,15 +14,16 @@
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/net/priv_client.h"
 
-#define ALIVE_EVERY (PRIV_ALIVE_INTERVAL * US_PER_S)
+#define ALIVE_INTERVAL (PRIV_ALIVE_INTERVAL * US_PER_S)
 /* Send ALIVE up to this much early when a probe wakes the process anyway. */
-#define ALIVE_EARLY  (ALIVE_EVERY / 2)
-#define CHANGED_EACH 200 /* us for each of many members: see MANY_MEMBERS */
+#define ALIVE_SLACK (ALIVE_INTERVAL / 2)
+/* In microseconds. It applies from MANY_MEMBERS on. */
+#define CHANGE_DELAY_PER_MEMBER 200
 
 struct mesh *
 mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 {
-	/* The state holds the cluster key. */
+	/* The mesh lives in locked memory, because its state holds the key. */
 	struct mesh *m;
 
 	if (sodium_init() == -1 || (m = sodium_malloc(sizeof(*m))) == NULL)
@@ -61,12 +62,13 @@ mesh_free(struct mesh *m)
 }
 
 static void
-members_changed(struct mesh *m, int64_t now)
+notify_members_changed(struct mesh *m, int64_t now)
 {
 	unsigned n = swim_members(m->self.swim)->n;
 
 	m->self.members_changed = false;
-	m->changed_at = now + (n < MANY_MEMBERS ? 0 : n * CHANGED_EACH);
+	m->changed_at = now +
+			(n < MANY_MEMBERS ? 0 : n * CHANGE_DELAY_PER_MEMBER);
 	own_meta_members_changed(m);
 	join_members_changed(&m->join, now);
 	if (m->go_changed)
@@ -94,9 +96,9 @@ sync_tunnels(struct mesh *m, int64_t now)
 		peers_retry(m->self.peers, now);
 }
 
-/* Pass on what addr/ asks of the subjects above it. */
+/* Pass the requests of addr/ on to the subjects above it. */
 static void
-underlay_changed(struct mesh *m, int64_t now)
+forward_underlay_requests(struct mesh *m, int64_t now)
 {
 	struct underlay *u = &m->addrs.underlay;
 
@@ -127,9 +129,9 @@ mesh_follow_up(struct mesh *m, int64_t now)
 	}
 	sync_tunnels(m, now);
 	underlay_follow_up(&m->addrs, now);
-	underlay_changed(m, now);
+	forward_underlay_requests(m, now);
 	if (m->self.members_changed && now >= m->changed_at)
-		members_changed(m, now);
+		notify_members_changed(m, now);
 }
 
 void
@@ -139,8 +141,8 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 	if (m->self.leaving)
 		return;
 	underlay_update(&m->addrs, now, net);
-	underlay_changed(m, now);
-	mesh_up(m, now);
+	forward_underlay_requests(m, now);
+	mesh_start_if_ready(m, now);
 }
 
 void
@@ -148,11 +150,11 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 {
 	m->self.now = now;
 	if (r->error != 0)
-		m->errors[r->error > 0 && r->error < MESH_ERRNOS ? r->error
-								 : 0]++;
+		m->errors[r->error > 0 && r->error < MESH_ERRNO_SLOTS ? r->error
+								      : 0]++;
 	if (r->request == PRIV_SELF) {
 		overlay_addr_result(&m->addrs, now, r);
-		mesh_up(m, now);
+		mesh_start_if_ready(m, now);
 	} else if (r->request == PRIV_REKEY)
 		key_conflict_result(&m->join, now, r);
 	else if (m->self.peers != NULL &&
@@ -203,7 +205,7 @@ mesh_stop(struct mesh *m, int64_t now)
 }
 
 bool
-mesh_may_ask(const struct mesh *m)
+mesh_may_request_stats(const struct mesh *m)
 {
 	return m->self.peers != NULL;
 }
@@ -245,7 +247,7 @@ mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c)
 	relay_server_report(&m->nat, c);
 }
 
-/* Peers for members that memory was short for when they came. */
+/* Add the peers that could not be allocated when their members joined. */
 static void
 add_missing_peers(struct mesh *m)
 {
@@ -271,8 +273,8 @@ send_alive(struct mesh *m, int64_t now)
 {
 	unsigned n = 0, alive = 0, failed = 0;
 
-	m->alive_at = now + ALIVE_EVERY;
-	save_count(m, now);
+	m->alive_at = now + ALIVE_INTERVAL;
+	save_update_usage(m, now);
 	if (m->self.swim != NULL) {
 		n = swim_members(m->self.swim)->n;
 		alive = swim_living(m->self.swim);
@@ -288,7 +290,7 @@ mesh_tick(struct mesh *m, int64_t now)
 {
 	m->self.now = now;
 	addrs_tick(&m->addrs, now);
-	if (m->alive_at != NEVER && now >= m->alive_at - ALIVE_EARLY)
+	if (m->alive_at != NEVER && now >= m->alive_at - ALIVE_SLACK)
 		send_alive(m, now);
 	if (m->self.swim == NULL)
 		return;
@@ -302,7 +304,7 @@ mesh_tick(struct mesh *m, int64_t now)
 		self_save(&m->self, SAVE_NOW);
 	if (m->sync_latest <= now)
 		m->sync_latest =
-		    m->self.synced || m->self.met ? NEVER : now + SYNC_LATEST;
+		    m->self.synced || m->self.met ? NEVER : now + SYNC_TIMEOUT;
 }
 
 void

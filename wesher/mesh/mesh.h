@@ -13,15 +13,15 @@
 #include "wesher/swim/swim.h"
 
 /*
- * The mesh as the gossip process drives it: time is passed in, output goes
- * through callbacks. It starts when wesher-priv has told this host's key and
- * overlay address and the host has an address to announce.
+ * The mesh as the gossip process drives it: time is passed in, and output goes
+ * through callbacks. The mesh starts when wesher-priv has sent this host's key
+ * and overlay address, and the host has an address to announce.
  */
 struct mesh;
 struct relay_counters;
 
-/* Takes what st owns and clears it. conf must outlive the mesh; its keys are not
- * used. NULL when out of memory. */
+/* Create the mesh. It takes over what st owns, and clears st. conf must outlive
+ * the mesh; its keys are not used. Returns NULL when out of memory. */
 struct mesh *
 mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
 void mesh_free(struct mesh *m);
@@ -37,8 +37,8 @@ void mesh_stop(struct mesh *m, int64_t now);
 /* Is a member, in any state, at this address and the cluster port? */
 bool mesh_knows(const struct mesh *m, const struct ipaddr *ip);
 
-/* The cluster key for messages to this address, by seal_key_id(); 0: the one in
- * use. */
+/* Returns the seal_key_id() of the cluster key for messages to this address, or
+ * 0 for the key in use. */
 uint32_t mesh_key_for(const struct mesh *m, const struct ipport *to);
 
 /* Input from the network: see struct net_handler. */
@@ -53,11 +53,11 @@ void mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why);
 void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
     const struct ipaddr *addrs, size_t n, const char *why);
 
-/* A report of the relay process; NULL: it has ended. */
+/* The relay process has sent its counters. c is NULL if it has ended. */
 void mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c);
 
 void mesh_tick(struct mesh *m, int64_t now);
-/* The process did not run for that long (us); now does not count that time. */
+/* The process was suspended for `slept` us, which `now` does not include. */
 void mesh_woke(struct mesh *m, int64_t now, int64_t slept);
 int64_t mesh_deadline(const struct mesh *m);
 
@@ -75,34 +75,43 @@ struct mesh_view {
 };
 void mesh_view(struct mesh *m, struct mesh_view *v);
 /* May STATS be sent? wesher-priv ends a process that sends it too early. */
-bool mesh_may_ask(const struct mesh *m);
+bool mesh_may_request_stats(const struct mesh *m);
 
-/* Forget a member that failed or left; join a host. words gets a sentence:
- * what happens next, or why it failed (false). */
+/*
+ * The commands of the control socket. Each writes a sentence into reply: what
+ * happens next or, if it returns false, why it failed.
+ *
+ * These two forget a member that failed or left, and join a host.
+ */
 bool mesh_forget(
-    struct mesh *m, int64_t now, const char *name, char *words, size_t len);
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
 bool mesh_join_now(
-    struct mesh *m, int64_t now, const char *where, char *words, size_t len);
-/* Replace the cluster key; at_once: stop accepting the former ones, too. The id
- * for the callback checked, which follows within 8 s; 0: words says why not. */
+    struct mesh *m, int64_t now, const char *where, char *reply, size_t len);
+/*
+ * Replace the cluster key. With at_once, also stop accepting the former keys.
+ * Returns the id for the callback command_done, which follows within 8 s. It
+ * returns 0 on an error, and reply then says why.
+ */
 uint32_t
-mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *words, size_t len);
-/* Keep the admission of this host: KEY TIME SIGNATURE. words as above. */
+mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *reply, size_t len);
+/* Save and announce this host's admission: "IDENTITY TIME SIGNATURE". */
 bool mesh_admitted(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len);
-/* Expel a member: TIME SIGNATURE NAME. words as above. */
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Expel a member: "TIME SIGNATURE NAME". */
 bool mesh_expel(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len);
-/* The hosts that ask for their admission (control.h), malloc'ed; NULL: no memory. */
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Returns the hosts that request their admission (gossip/control.h), malloc'ed,
+ * or NULL when out of memory. */
 char *mesh_invited(struct mesh *m);
-/* Send one its admission: TIME SIGNATURE NAME. words as above. */
+/* Send such a host its admission: "TIME SIGNATURE NAME". */
 bool mesh_invite(
-    struct mesh *m, int64_t now, const char *text, char *words, size_t len);
-/* Try the ports between this host and another, or some members (host NULL). The
- * id for the callback checked, which follows within 8 s; 0: words says why not. */
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Test the ports between this host and a different one, or some members if host
+ * is NULL. Returns as mesh_rotate(). */
 uint32_t mesh_check(
-    struct mesh *m, int64_t now, const char *host, char *words, size_t len);
-/* Does `wesher monitor` run? Tunnels are polled for its events. */
+    struct mesh *m, int64_t now, const char *host, char *reply, size_t len);
+/* `wesher monitor` has started or ended. While it runs, the tunnels are polled
+ * for its events. */
 void mesh_watch(struct mesh *m, int64_t now, bool on);
 
 #endif

@@ -5,19 +5,22 @@
 #include "wesher/routes/routes.h"
 #include "wesher/trust/trust.h"
 
-/* The inside of struct mesh. mesh/ changes it, and report/ reads it. */
+/* The definition of struct mesh. mesh/ changes it, and report/ reads it. */
 
-/* Work for each member waits a moment in a mesh of this size: a malicious member
- * can invent names by the thousand. */
+/* In a mesh of this size, work that visits every member is delayed and batched.
+ * A malicious member can invent names by the thousand. */
 #define MANY_MEMBERS 64
-#define SYNC_LATEST  (60 * US_PER_S) /* after the start, if a member answered */
-#define MESH_ERRNOS  134 /* errno values that are counted apart */
+/* If a member has answered, SYNC waits for the saved members at most this long
+ * after the start. */
+#define SYNC_TIMEOUT (60 * US_PER_S)
+/* Each errno value below this one has its own counter. */
+#define MESH_ERRNO_SLOTS 134
 
 #define MEMBER_VIEWS_MAX 64
 
 struct own_meta {
 	enum meta_dialect dialect;
-	bool warned; /* of Go members that cannot read the dialect */
+	bool warned; /* the warning about mixed dialects was logged */
 };
 
 struct save {
@@ -48,12 +51,15 @@ struct mesh {
 	struct own_meta meta;
 	struct save save;
 	struct member_view views[MEMBER_VIEWS_MAX];
-	uint32_t errors[MESH_ERRNOS]; /* RESULTs by errno; 0: any other */
+	/* Failed requests to wesher-priv by errno. Slot 0 counts all other
+	 * values. */
+	uint32_t errors[MESH_ERRNO_SLOTS];
 
 	int64_t alive_at; /* when the next ALIVE goes to wesher-priv */
-	int64_t changed_at; /* the subjects hear of no change before then */
-	bool go_changed; /* Go members hear of it, and replace their peers */
-	bool peer_missing; /* memory was short for a member's peer */
+	int64_t changed_at; /* the earliest next notification of the subjects */
+	/* Go members learn of the change too, and will replace their peers. */
+	bool go_changed;
+	bool peer_missing; /* a member's peer could not be allocated */
 	bool sync_anyway; /* SYNC does not wait for the saved members */
 	int64_t sync_latest;
 	bool finished;
@@ -61,31 +67,33 @@ struct mesh {
 	bool forgetting; /* `wesher forget` is removing a member */
 };
 
-/* mesh.c: do what the call that is being handled has made possible or necessary. */
+/* mesh.c: do the work that the current call has made possible or necessary. */
 void mesh_follow_up(struct mesh *m, int64_t now);
 
-/* start.c: begin, if wesher-priv has told the key and both addresses of this host. */
-void mesh_up(struct mesh *m, int64_t now);
+/* start.c: start the mesh once the key and both addresses of this host are
+ * known. */
+void mesh_start_if_ready(struct mesh *m, int64_t now);
 
 /* member_events.c */
 extern const struct swim_ops member_events_ops;
 
-/* member_views.c: the callback reported of struct swim_config. */
+/* member_views.c: the callback `reported` of struct swim_config. */
 void member_view_store(
     void *arg, const struct member *from, const uint8_t alive[MEMBER_IDS / 8]);
-/* The member is about to be freed. */
+/* Remove a member that is about to be freed from all views. */
 void member_view_forget(struct mesh *m, const struct member *mb);
 
 /* own_meta.c: encode this host's metadata, and return the length. */
 size_t own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX]);
-/* The hook announce of struct self_hooks. */
+/* The hook `announce` of struct self_hooks. */
 void own_meta_hook(void *arg);
 /* Choose the dialect that the Go members can read. */
 void own_meta_members_changed(struct mesh *m);
 
-/* save.c: the hook save of struct self_hooks. */
+/* save.c: the hook `save` of struct self_hooks. */
 void save_hook(void *arg, enum save_when when);
-/* Count the sealed messages, and save soon if the saved count or list is old. */
-void save_count(struct mesh *m, int64_t now);
+/* Count the sealed messages. Schedule a save if the saved count or the saved
+ * list of members is old. */
+void save_update_usage(struct mesh *m, int64_t now);
 
 #endif

@@ -64,9 +64,9 @@ own_meta_hook(void *arg)
 	swim_set_meta(m->self.swim, m->self.now, buf, len);
 }
 
-/* Name the living Go members that cannot read v0.3, once. */
+/* Warn once about the living Go members that cannot read the v0.3 dialect. */
 static void
-warn_mixed(struct mesh *m)
+warn_mixed_dialects(struct mesh *m)
 {
 	const struct member_table *t = swim_members(m->self.swim);
 	struct peer_view v;
@@ -101,7 +101,7 @@ own_meta_members_changed(struct mesh *m)
 	peers_dialects(m->self.peers, &d);
 	want = d.v02 > 0 && d.v03 == 0 ? META_V02 : META_V03;
 	if (d.v02 > 0 && d.v03 > 0)
-		warn_mixed(m);
+		warn_mixed_dialects(m);
 	if (want == m->meta.dialect)
 		return;
 	m->meta.dialect = want;

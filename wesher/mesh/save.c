@@ -1,7 +1,8 @@
 /*
- * Saving the state, in the gossip process: when, and which members it lists for
- * the next start. Names and metadata are a member's choice. They were checked
- * when they came, and state.c checks them again when it reads the file.
+ * Saving the state, in the gossip process: when it is saved, and which members
+ * it lists for the next start. A member chooses its name and metadata. They
+ * were checked when they arrived, and state/state.c checks them again when it
+ * reads the file.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,17 +13,20 @@
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
 
-#define DELAY	   (500 * US_PER_MS)
-#define DELAY_EACH (10 * US_PER_MS) /* more for each member */
-#define DELAYS_MAX 3 /* while more members come */
-#define RETRY	   (30 * US_PER_S)
-#define LIST_OLD   (60 * US_PER_S) /* or an eighth of --forget-after */
-#define NODES_KEPT 256
+#define SAVE_DELAY	      (500 * US_PER_MS)
+#define SAVE_DELAY_PER_MEMBER (10 * US_PER_MS)
+/* While members keep joining, a save is put off by about this many delays. */
+#define SAVE_DELAYS_MAX	    3
+#define SAVE_RETRY_INTERVAL (30 * US_PER_S)
+/* The interval is an eighth of --forget-after if that is longer. */
+#define LIST_REFRESH_INTERVAL_MIN (60 * US_PER_S)
+/* At most this many of the saved members are also kept in memory. */
+#define NODES_KEPT_MAX 256
 
-/* The living members, with room behind them for the former list and for the
- * members that failed. NULL: out of memory. */
+/* Returns the living members, or NULL when out of memory. The array has room
+ * for the former list and for the members that failed. */
 static struct state_node *
-living(const struct mesh *m, size_t *n)
+list_living_members(const struct mesh *m, size_t *n)
 {
 	const struct member_table *t = swim_members(m->self.swim);
 	struct state_node *nodes = calloc(
@@ -41,13 +45,14 @@ living(const struct mesh *m, size_t *n)
 	return nodes;
 }
 
-/* Copy some of the nodes into m->state. A large mesh is not kept twice. */
+/* Copy the first nodes into m->state, so that a large mesh is not kept
+ * twice. */
 static void
-keep(struct mesh *m, const struct state_node *nodes, size_t n)
+keep_nodes(struct mesh *m, const struct state_node *nodes, size_t n)
 {
 	struct state_node *kept, *k;
 
-	n = n > NODES_KEPT ? NODES_KEPT : n;
+	n = n > NODES_KEPT_MAX ? NODES_KEPT_MAX : n;
 	if ((kept = calloc(n, sizeof(*kept))) == NULL)
 		return;
 	state_free_nodes(&m->state);
@@ -83,13 +88,13 @@ write_state(struct mesh *m)
 		return m->self.ops.save(&m->state);
 	kept_addr_save(&m->addrs);
 	m->state.incarnation = swim_incarnation(m->self.swim);
-	if ((nodes = living(m, &n)) == NULL)
+	if ((nodes = list_living_members(m, &n)) == NULL)
 		return m->self.ops.save(&m->state);
 	if (n > 0 && (m->join.reconnect.missing_failed ||
 			 reconnect_all_back(&m->join))) {
 		if (!m->join.reconnect.missing_failed)
 			reconnect_fail_missing(&m->join);
-		keep(m, nodes, n);
+		keep_nodes(m, nodes, n);
 		m->state.saved = self_wall(&m->self);
 	} else if (m->state.nnodes > 0)
 		memcpy(nodes, m->state.nodes,
@@ -105,40 +110,42 @@ write_state(struct mesh *m)
 	m->state.nnodes = nhad;
 	free(nodes);
 #ifdef __GLIBC__
-	/* The text of a large mesh was made of many small pieces. */
-	if (n > NODES_KEPT)
+	/* Formatting a large mesh has freed many small pieces: return them. */
+	if (n > NODES_KEPT_MAX)
 		(void)malloc_trim(0);
 #endif
 	return rc;
 }
 
-/* Each save costs as much as there are members, so it waits while many join. */
+/* The cost of a save grows with the members, so it waits while many join. */
 static void
 save_soon(struct mesh *m, int64_t now)
 {
 	unsigned n = swim_members(m->self.swim)->n;
-	int64_t delay = DELAY + n * DELAY_EACH;
+	int64_t delay = SAVE_DELAY + n * SAVE_DELAY_PER_MEMBER;
 
 	if (m->save.at == NEVER)
 		m->save.changed_at = now;
 	else if (n < MANY_MEMBERS || m->save.failed ||
-		 m->save.at >= m->save.changed_at + DELAYS_MAX * delay)
+		 m->save.at >= m->save.changed_at + SAVE_DELAYS_MAX * delay)
 		return;
 	m->save.at = now + delay;
 }
 
-/* After a crash the members of the list count as failed at the time when it was
- * saved, so save it now and then without a change. */
+/* After a crash, the listed members count as failed since the time of the save.
+ * So the list is saved now and then without a change. */
 static bool
 is_list_old(const struct mesh *m, int64_t now)
 {
 	int64_t most = m->conf->forget_after * US_PER_S / 8;
 
-	return now - m->save.done_at >= (most > LIST_OLD ? most : LIST_OLD);
+	return now - m->save.done_at >= (most > LIST_REFRESH_INTERVAL_MIN
+						? most
+						: LIST_REFRESH_INTERVAL_MIN);
 }
 
 void
-save_count(struct mesh *m, int64_t now)
+save_update_usage(struct mesh *m, int64_t now)
 {
 	struct key_usage *u = &m->state.usage;
 	uint64_t n = m->self.ops.sealed();
@@ -155,7 +162,7 @@ save_count(struct mesh *m, int64_t now)
 static void
 save_now(struct mesh *m, int64_t now)
 {
-	save_count(m, now);
+	save_update_usage(m, now);
 	if (write_state(m) == 0) {
 		if (m->save.failed)
 			log_info("the state can be saved again\tevent=saved");
@@ -167,9 +174,9 @@ save_now(struct mesh *m, int64_t now)
 	if (!m->save.failed)
 		log_warn("cannot save the state (trying again every %d s)"
 			 "\tevent=save-failed",
-		    (int)(RETRY / US_PER_S));
+		    (int)(SAVE_RETRY_INTERVAL / US_PER_S));
 	m->save.failed = true;
-	m->save.at = now + RETRY;
+	m->save.at = now + SAVE_RETRY_INTERVAL;
 }
 
 void

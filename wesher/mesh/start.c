@@ -1,7 +1,8 @@
 /*
- * The start of the mesh, in the gossip process. wesher-priv tells name, WireGuard
- * key, overlay address and network addresses of this host. The saved members are
- * the only input that members could influence; it was checked when it was read.
+ * The start of the mesh, in the gossip process. wesher-priv sends this host's
+ * name, WireGuard key, overlay address and underlay addresses. The saved
+ * members are the only input that members could influence, and they were
+ * checked when the state was read.
  */
 #include <string.h>
 
@@ -115,7 +116,7 @@ first_incarnation(const struct mesh *m)
 
 /* The operator did not choose this address, so explain what it costs. */
 static void
-warn_inside(const struct mesh *m)
+warn_addr_in_overlay(const struct mesh *m)
 {
 	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
 
@@ -147,20 +148,22 @@ log_families(const struct mesh *m)
 		    v4 ? "IPv4" : "IPv6", v4 ? "IPv6" : "IPv4");
 }
 
-/* Which member had which overlay address in the last run, and since when. */
+/* Restore which member had which overlay address in the last run, and since
+ * when. */
 static void
-add_owners(struct mesh *m, int64_t now)
+restore_addr_owners(struct mesh *m, int64_t now)
 {
 	const struct state_node *n = m->state.nodes;
-	int64_t oldest = self_wall(&m->self) - m->conf->forget_after, seen;
+	int64_t oldest = self_wall(&m->self) - m->conf->forget_after,
+		last_alive;
 	struct saved_owner h;
 	size_t i;
 
 	peers_reserve_owners(m->self.peers, now, m->state.nnodes);
 	for (i = 0; i < m->state.nnodes; i++, n++) {
-		seen = n->failed != 0 ? n->failed : m->state.saved;
+		last_alive = n->failed != 0 ? n->failed : m->state.saved;
 		if (n->since == 0 || n->overlay.len == 0 || !n->has_pubkey ||
-		    (seen != 0 && seen < oldest))
+		    (last_alive != 0 && last_alive < oldest))
 			continue;
 		h.name = n->name;
 		h.namelen = strlen(n->name);
@@ -226,13 +229,13 @@ log_start(const struct mesh *m)
 	    m->self.name, ipaddr_str(&m->addrs.overlay.addr, overlay),
 	    ipaddr_str(&m->addrs.underlay.announced, addr), m->self.name,
 	    overlay, addr);
-	warn_inside(m);
+	warn_addr_in_overlay(m);
 	log_families(m);
 	admit_warn_unadmitted(&m->trust);
 }
 
 void
-mesh_up(struct mesh *m, int64_t now)
+mesh_start_if_ready(struct mesh *m, int64_t now)
 {
 	if (m->self.swim != NULL || m->addrs.overlay.addr.len == 0 ||
 	    m->addrs.underlay.announced.len == 0)
@@ -242,13 +245,13 @@ mesh_up(struct mesh *m, int64_t now)
 	if (m->self.peers == NULL || m->self.swim == NULL)
 		fatalx("cannot start the mesh: out of memory");
 	trust_start(&m->trust, now);
-	add_owners(m, now);
+	restore_addr_owners(m, now);
 	if (m->watched)
 		peers_watch_tunnels(m->self.peers, now, true);
 	log_start(m);
 	underlay_update_filter(&m->addrs);
 	m->sync_anyway = m->self.adopted.tunnels == 0;
-	m->sync_latest = now + SYNC_LATEST;
+	m->sync_latest = now + SYNC_TIMEOUT;
 	self_save(&m->self, SAVE_NEXT_TICK);
 	join_start(&m->join, now);
 }

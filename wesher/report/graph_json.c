@@ -1,8 +1,8 @@
 /*
- * The document of `wesher status --graph` (control.h), in the gossip process:
- * which members have a fresh handshake with this host, and which members each of
- * them sees alive. A member may report anything, so the reports are bounded in
- * number and size.
+ * The document of `wesher status --graph` (gossip/control.h), in the gossip
+ * process. It shows which members have a fresh handshake with this host, and
+ * which members each of them sees alive. A member may report anything, so the
+ * reports are bounded in number and size.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/report/report.h"
 
-#define NAMES_MAX (4u << 20) /* bytes of names in the reports */
+#define REPORT_NAME_BYTES_MAX (4u << 20)
 
 static json_t *
 member_doc(const struct mesh *m, const struct member *mb)
@@ -49,7 +49,7 @@ alive_doc(const struct mesh *m, const struct member_view *r, size_t *bytes)
 	const struct member *mb;
 	unsigned i;
 
-	for (i = 0; i < t->n && *bytes < NAMES_MAX; i++) {
+	for (i = 0; i < t->n && *bytes < REPORT_NAME_BYTES_MAX; i++) {
 		mb = t->list[i];
 		if (mb->id > MEMBER_IDS ||
 		    !(r->alive[(mb->id - 1) / 8] & 1u << (mb->id - 1) % 8))
@@ -68,7 +68,7 @@ reports_doc(const struct mesh *m)
 	size_t bytes = 0;
 
 	for (r = m->views; r < m->views + MEMBER_VIEWS_MAX; r++) {
-		if (r->from == NULL || bytes >= NAMES_MAX)
+		if (r->from == NULL || bytes >= REPORT_NAME_BYTES_MAX)
 			continue;
 		if (r->from->state >= MEMBER_DEAD)
 			continue;

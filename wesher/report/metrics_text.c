@@ -1,7 +1,7 @@
 /*
  * The metrics page for Prometheus, in the gossip process: members, tunnels, and
- * the counters of swim/ and of the sockets. Names are a member's choice
- * (prometheus.c escapes them). A test compares the metrics with wesher(8).
+ * the counters of swim/ and of the sockets. A member chooses its name, so
+ * lib/prometheus.c escapes it. A test compares the metrics with wesher(8).
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -14,16 +14,17 @@
 #include "wesher/proto/message.h"
 #include "wesher/report/report.h"
 
-enum column { COL_TUNNEL, COL_AGE, COL_RX, COL_TX, COL_RTT, COLUMNS };
+enum column { COL_TUNNEL, COL_AGE, COL_RX, COL_TX, COL_RTT, COLUMN_COUNT };
 
-/* One member's values: each metric lists all members. */
+/* One member's values. They are collected first, because the page lists all
+ * members under each metric. */
 struct row {
-	const char *name, *path; /* NULL: no tunnel is to be expected */
-	int64_t value[COLUMNS]; /* COL_RTT in us; below 0: not known */
+	const char *name, *path; /* path is NULL if there is no tunnel */
+	int64_t value[COLUMN_COUNT]; /* COL_RTT in us; below 0: not known */
 };
 
 static void
-one(FILE *out, const char *name, const char *type, const char *help,
+put_metric(FILE *out, const char *name, const char *type, const char *help,
     uint64_t value)
 {
 	prom_family(out, name, type, help);
@@ -34,7 +35,7 @@ static const char *
 errno_name(unsigned error, char buf[16])
 {
 #define E(x) [x] = #x
-	static const char *const names[MESH_ERRNOS] = {E(EPERM), E(ENOENT),
+	static const char *const names[MESH_ERRNO_SLOTS] = {E(EPERM), E(ENOENT),
 	    E(EIO), E(EAGAIN), E(ENOMEM), E(EACCES), E(EBUSY), E(EEXIST),
 	    E(EXDEV), E(ENODEV), E(EINVAL), E(ENOSPC), E(ERANGE), E(ELOOP),
 	    E(ENOTUNIQ), E(EDESTADDRREQ), E(EOPNOTSUPP), E(EAFNOSUPPORT),
@@ -49,7 +50,7 @@ errno_name(unsigned error, char buf[16])
 }
 
 static void
-errors(const struct mesh *m, FILE *out)
+put_errors(const struct mesh *m, FILE *out)
 {
 	static const char name[] = "wesher_netlink_errors_total";
 	char buf[16];
@@ -57,7 +58,7 @@ errors(const struct mesh *m, FILE *out)
 
 	prom_family(out, name, "counter",
 	    "Requests that wesher-priv or the kernel refused, by error.");
-	for (i = 0; i < MESH_ERRNOS; i++)
+	for (i = 0; i < MESH_ERRNO_SLOTS; i++)
 		if (m->errors[i] != 0)
 			prom_count(out, name,
 			    PROM_LABELS("errno", errno_name(i, buf)),
@@ -78,9 +79,9 @@ report_refusals(const struct mesh *m,
 	    [NET_TIME] = "time",
 	    [NET_CUT] = "cut",
 	};
-	static const struct swim_counters nobody;
+	static const struct swim_counters no_counters;
 	const struct net_counters *n = m->self.ops.net();
-	const struct swim_counters *c = &nobody;
+	const struct swim_counters *c = &no_counters;
 	unsigned i;
 
 	if (m->self.swim != NULL)
@@ -98,40 +99,40 @@ report_refusals(const struct mesh *m,
 static const char refusals[] = "wesher_refusals_total";
 
 static void
-refusal(void *arg, const char *reason, uint64_t n)
+put_refusal(void *arg, const char *reason, uint64_t n)
 {
 	prom_count(arg, refusals, PROM_LABELS("reason", reason), n);
 }
 
 static void
-both_ways(
-    FILE *out, const char *name, const char *help, uint64_t in, uint64_t away)
+put_in_and_out(FILE *out, const char *name, const char *help, uint64_t received,
+    uint64_t sent)
 {
 	prom_family(out, name, "counter", help);
-	prom_count(out, name, PROM_LABELS("direction", "in"), in);
-	prom_count(out, name, PROM_LABELS("direction", "out"), away);
+	prom_count(out, name, PROM_LABELS("direction", "in"), received);
+	prom_count(out, name, PROM_LABELS("direction", "out"), sent);
 }
 
 static void
-sockets(const struct net_counters *n, FILE *out)
+put_socket_counters(const struct net_counters *n, FILE *out)
 {
-	both_ways(out, "wesher_packets_total",
+	put_in_and_out(out, "wesher_packets_total",
 	    "Membership packets, including refused ones.", n->rx_packets,
 	    n->tx_packets);
-	both_ways(out, "wesher_packet_bytes_total",
+	put_in_and_out(out, "wesher_packet_bytes_total",
 	    "Bytes of these packets, encrypted.", n->rx_bytes, n->tx_bytes);
-	both_ways(out, "wesher_streams_total",
+	put_in_and_out(out, "wesher_streams_total",
 	    "Membership streams that members (in) or this host (out) opened.",
 	    n->streams_in, n->streams_out);
-	one(out, "wesher_send_errors_total", "counter",
+	put_metric(out, "wesher_send_errors_total", "counter",
 	    "Packets that could not be sent.", n->send_errors);
-	one(out, "wesher_log_lines_held_total", "counter",
+	put_metric(out, "wesher_log_lines_held_total", "counter",
 	    "Log lines that were suppressed.", log_held());
 }
 
 static void
-by_type(FILE *out, const char *name, const char *help,
-    const uint64_t in[SWIM_TYPES], const uint64_t away[SWIM_TYPES])
+put_by_type(FILE *out, const char *name, const char *help,
+    const uint64_t received[SWIM_TYPES], const uint64_t sent[SWIM_TYPES])
 {
 	static const char *const types[SWIM_TYPES] = {[MSG_PING] = "ping",
 	    [MSG_INDIRECT_PING] = "indirect_ping",
@@ -150,14 +151,15 @@ by_type(FILE *out, const char *name, const char *help,
 		if (types[i] == NULL)
 			continue;
 		prom_count(out, name,
-		    PROM_LABELS("direction", "in", "type", types[i]), in[i]);
+		    PROM_LABELS("direction", "in", "type", types[i]),
+		    received[i]);
 		prom_count(out, name,
-		    PROM_LABELS("direction", "out", "type", types[i]), away[i]);
+		    PROM_LABELS("direction", "out", "type", types[i]), sent[i]);
 	}
 }
 
 static void
-probes(const struct swim_counters *c, FILE *out)
+put_probes(const struct swim_counters *c, FILE *out)
 {
 	const struct {
 		const char *name, *help;
@@ -186,11 +188,11 @@ probes(const struct swim_counters *c, FILE *out)
 	size_t i;
 
 	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		one(out, all[i].name, "counter", all[i].help, all[i].n);
+		put_metric(out, all[i].name, "counter", all[i].help, all[i].n);
 }
 
 static void
-pushpulls(const struct swim_counters *c, FILE *out)
+put_pushpulls(const struct swim_counters *c, FILE *out)
 {
 	static const char name[] = "wesher_push_pulls_total";
 	const struct {
@@ -211,7 +213,7 @@ pushpulls(const struct swim_counters *c, FILE *out)
 }
 
 static void
-key_wear(const struct mesh *m, FILE *out)
+put_key_usage(const struct mesh *m, FILE *out)
 {
 	static const char name[] = "wesher_key_sealed_messages_total";
 	const struct key_usage *u = &m->state.usage;
@@ -225,26 +227,26 @@ key_wear(const struct mesh *m, FILE *out)
 }
 
 static void
-core(const struct mesh *m, FILE *out)
+put_swim_metrics(const struct mesh *m, FILE *out)
 {
 	const struct swim_counters *c = swim_counters(m->self.swim);
 
-	one(out, "wesher_health_score", "gauge",
+	put_metric(out, "wesher_health_score", "gauge",
 	    "Lifeguard health score of this host, 0 is healthy.",
 	    swim_health(m->self.swim));
-	one(out, "wesher_queue_length", "gauge",
+	put_metric(out, "wesher_queue_length", "gauge",
 	    "Broadcasts waiting to be sent.", swim_queued(m->self.swim));
-	probes(c, out);
-	pushpulls(c, out);
-	by_type(out, "wesher_messages_total",
+	put_probes(c, out);
+	put_pushpulls(c, out);
+	put_by_type(out, "wesher_messages_total",
 	    "Messages within packets and streams.", c->in.n, c->out.n);
-	by_type(out, "wesher_message_bytes_total",
+	put_by_type(out, "wesher_message_bytes_total",
 	    "Bytes of these messages, not encrypted.", c->in.bytes,
 	    c->out.bytes);
 }
 
 static void
-paths(FILE *out, const struct row *rows, unsigned n)
+put_paths(FILE *out, const struct row *rows, unsigned n)
 {
 	static const char name[] = "wesher_tunnels";
 	static const char *const how[] = {"direct", "lan", "relayed", "none"};
@@ -260,11 +262,11 @@ paths(FILE *out, const struct row *rows, unsigned n)
 }
 
 static void
-relay(const struct relaying *r, FILE *out)
+put_relay_counters(const struct relaying *r, FILE *out)
 {
 	static const char packets[] = "wesher_relay_packets_total";
 
-	one(out, "wesher_relay_bytes_total", "counter",
+	put_metric(out, "wesher_relay_bytes_total", "counter",
 	    "Bytes relayed for other members.", r->bytes);
 	prom_family(out, packets, "counter",
 	    "Packets of other members: relayed, above a limit, refused.");
@@ -274,7 +276,7 @@ relay(const struct relaying *r, FILE *out)
 }
 
 static void
-states(const struct member_table *t, FILE *out)
+put_member_states(const struct member_table *t, FILE *out)
 {
 	static const char name[] = "wesher_members";
 	unsigned i, n[4] = {0};
@@ -289,7 +291,7 @@ states(const struct member_table *t, FILE *out)
 }
 
 static struct row
-row_of(const struct mesh *m, const struct member *mb)
+member_row(const struct mesh *m, const struct member *mb)
 {
 	struct peer_view v;
 	bool stat;
@@ -317,11 +319,11 @@ put_value(FILE *out, const char *name, const struct row *r, unsigned column)
 }
 
 static void
-columns(FILE *out, const struct row *rows, unsigned n)
+put_columns(FILE *out, const struct row *rows, unsigned n)
 {
 	static const struct {
 		const char *name, *type, *help;
-	} col[COLUMNS] = {
+	} col[COLUMN_COUNT] = {
 	    [COL_TUNNEL] = {"wesher_peer_tunnel", "gauge",
 		"1 if the living member has a tunnel."},
 	    [COL_AGE] = {"wesher_peer_handshake_age_seconds", "gauge",
@@ -335,7 +337,7 @@ columns(FILE *out, const struct row *rows, unsigned n)
 	};
 	unsigned c, i;
 
-	for (c = 0; c < COLUMNS; c++) {
+	for (c = 0; c < COLUMN_COUNT; c++) {
 		prom_family(out, col[c].name, col[c].type, col[c].help);
 		for (i = 0; i < n; i++)
 			put_value(out, col[c].name, &rows[i], c);
@@ -343,7 +345,7 @@ columns(FILE *out, const struct row *rows, unsigned n)
 }
 
 static int
-members(const struct mesh *m, FILE *out)
+put_members(const struct mesh *m, FILE *out)
 {
 	const struct member_table *t = swim_members(m->self.swim);
 	struct row *rows = calloc(t->n + 1, sizeof(*rows));
@@ -353,10 +355,10 @@ members(const struct mesh *m, FILE *out)
 		return -1;
 	for (i = 0; i < t->n; i++)
 		if (!t->list[i]->is_self)
-			rows[n++] = row_of(m, t->list[i]);
-	states(t, out);
-	paths(out, rows, n);
-	columns(out, rows, n);
+			rows[n++] = member_row(m, t->list[i]);
+	put_member_states(t, out);
+	put_paths(out, rows, n);
+	put_columns(out, rows, n);
 	free(rows);
 	return 0;
 }
@@ -375,19 +377,19 @@ report_metrics(struct mesh *m, size_t *len)
 	    out, info, "gauge", "Always 1, with the version as a label.");
 	prom_count(out, info, PROM_LABELS("version", WESHER_VERSION), 1);
 	if (m->self.swim != NULL) {
-		core(m, out);
-		one(out, "wesher_inside", "gauge",
+		put_swim_metrics(m, out);
+		put_metric(out, "wesher_inside", "gauge",
 		    "1 if this host is behind NAT or a firewall.",
 		    m->self.behind_nat);
-		relay(&m->nat.relaying, out);
-		bad = members(m, out);
+		put_relay_counters(&m->nat.relaying, out);
+		bad = put_members(m, out);
 	}
-	sockets(m->self.ops.net(), out);
+	put_socket_counters(m->self.ops.net(), out);
 	prom_family(
 	    out, refusals, "counter", "Refused packets, streams and messages.");
-	report_refusals(m, refusal, out);
-	errors(m, out);
-	key_wear(m, out);
+	report_refusals(m, put_refusal, out);
+	put_errors(m, out);
+	put_key_usage(m, out);
 	bad |= ferror(out);
 	if (fclose(out) == 0 && !bad)
 		return text;

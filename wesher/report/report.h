@@ -4,16 +4,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What the mesh tells its operator. Each text is malloc'ed; NULL: no memory. */
+/* The reports for the operator. Each function returns a malloc'ed text, or NULL
+ * when out of memory. */
 struct mesh;
 
-/* The documents of `wesher status` and `wesher status --graph` (control.h). */
+/* The JSON of `wesher status` and of its --graph (gossip/control.h). */
 char *report_status(struct mesh *m, int64_t now);
 char *report_graph(struct mesh *m, int64_t now);
 /* The page for Prometheus. */
 char *report_metrics(struct mesh *m, size_t *len);
 
-/* The number of refused packets, streams and messages for each reason. */
+/* Call each() with the number of refused packets, streams and messages for
+ * every reason. */
 void report_refusals(const struct mesh *m,
     void (*each)(void *arg, const char *reason, uint64_t n), void *arg);
 

@@ -1,7 +1,7 @@
 /*
- * The document of `wesher status` (control.h), in the gossip process. Names are a
- * member's choice: json_text() makes them valid JSON, and the client escapes
- * them for the terminal.
+ * The document of `wesher status` (gossip/control.h), in the gossip process. A
+ * member chooses its name: json_text() makes it valid JSON, and the client
+ * escapes it for the terminal.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/report/report.h"
 
-#define NOTE 256
+#define NOTE_SIZE 256
 
 static json_t *
 addr_or_null(const struct ipaddr *a)
@@ -35,7 +35,7 @@ ipport_or_null(const struct ipport *a)
 }
 
 static const char *
-dialect(const struct peer_view *v)
+dialect_name(const struct peer_view *v)
 {
 	if (!v->decoded)
 		return "none";
@@ -55,10 +55,10 @@ conflict_or_null(const struct mesh *m, const struct member *mb)
 	    (json_int_t)((m->self.now - c->last_at) / US_PER_S));
 }
 
-/* What is missing although the member has a tunnel. */
+/* Returns the remarks on a member's tunnel, hosts line and name, or NULL. */
 static const char *
-note(const struct mesh *m, const struct member *mb, const struct ipport *at,
-    const struct peer_view *v, char buf[NOTE])
+format_note(const struct mesh *m, const struct member *mb,
+    const struct ipport *at, const struct peer_view *v, char buf[NOTE_SIZE])
 {
 	const struct name_conflict *c = name_conflict_find(&m->join, mb);
 	const char *line = v->no_hosts_line, *left = "failed";
@@ -68,24 +68,25 @@ note(const struct mesh *m, const struct member *mb, const struct ipport *at,
 		left = "left";
 	buf[0] = '\0';
 	if (v->connected)
-		snprintf(buf, NOTE, "%s but connected", left);
+		snprintf(buf, NOTE_SIZE, "%s but connected", left);
 	else if (v->kept)
-		snprintf(buf, NOTE, "gone, but its tunnel is kept for a while");
+		snprintf(
+		    buf, NOTE_SIZE, "gone, but its tunnel is kept for a while");
 	else if (v->why == PEER_OK && v->path == PEERS_PATH_TRY)
-		snprintf(buf, NOTE, "a direct path is being tried");
+		snprintf(buf, NOTE_SIZE, "a direct path is being tried");
 	else if (v->why == PEER_OK && v->path == PEERS_PATH_SILENT)
-		snprintf(buf, NOTE,
+		snprintf(buf, NOTE_SIZE,
 		    "no direct path between the two routers, and no member "
 		    "relays (--relay)");
 	else if (line != NULL)
-		snprintf(buf, NOTE, "no hosts line: %s", line);
+		snprintf(buf, NOTE_SIZE, "no hosts line: %s", line);
 	if (c != NULL)
-		snprintf(buf + strlen(buf), NOTE - strlen(buf),
+		snprintf(buf + strlen(buf), NOTE_SIZE - strlen(buf),
 		    "%sits name is also claimed at %s, %llds ago",
 		    buf[0] != '\0' ? "; " : "", ipport_str(&c->at, other),
 		    (long long)((m->self.now - c->last_at) / US_PER_S));
 	if (mb->state < MEMBER_DEAD && !self_connects(&m->self, at))
-		snprintf(buf + strlen(buf), NOTE - strlen(buf),
+		snprintf(buf + strlen(buf), NOTE_SIZE - strlen(buf),
 		    "%sreached only by UDP: the sandbox allows no TCP to port "
 		    "%u (a --join with that port does)",
 		    buf[0] != '\0' ? "; " : "", at->port);
@@ -120,7 +121,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	const int64_t rtt = member_rtt(mb);
 	const struct member *relay;
 	struct peer_view v;
-	char buf[NOTE];
+	char buf[NOTE_SIZE];
 	int64_t age;
 
 	peers_view(m->self.peers, mb, &v);
@@ -140,10 +141,10 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "rx", (json_int_t)v.rx,
 	    "tx", (json_int_t)v.tx,
 	    "rtt", rtt < 0 ? json_null() : json_real((double)rtt / US_PER_MS),
-	    "dialect", dialect(&v),
+	    "dialect", dialect_name(&v),
 	    "why", json_text_or_null(v.why == PEER_OK ? NULL : v.detail),
 	    "conflict", conflict_or_null(m, mb),
-	    "note", json_text_or_null(note(m, mb, &mb->at, &v, buf)),
+	    "note", json_text_or_null(format_note(m, mb, &mb->at, &v, buf)),
 	    "path", tunnel_path_name(&v),
 	    "relay", json_text_or_null(relay != NULL ? relay->name : NULL),
 	    "pubkey", pubkey_or_null(&v),
@@ -154,14 +155,14 @@ member_doc(const struct mesh *m, const struct member *mb)
 }
 
 static int
-by_name(const void *a, const void *b)
+compare_names(const void *a, const void *b)
 {
 	const struct member *const *x = a, *const *y = b;
 
 	return strcmp((*x)->name, (*y)->name);
 }
 
-/* The other members, by name. */
+/* Returns the other members, sorted by name. */
 static json_t *
 members_doc(const struct mesh *m)
 {
@@ -178,7 +179,7 @@ members_doc(const struct mesh *m)
 	for (i = 0; i < t->n; i++)
 		if (!t->list[i]->is_self)
 			sorted[n++] = t->list[i];
-	qsort(sorted, n, sizeof(struct member *), by_name);
+	qsort(sorted, n, sizeof(struct member *), compare_names);
 	list = json_array();
 	for (i = 0; list != NULL && i < n; i++)
 		if (json_array_append_new(list, member_doc(m, sorted[i])) !=
@@ -222,7 +223,7 @@ sandbox_doc(const struct mesh *m)
 }
 
 static void
-refused(void *doc, const char *reason, uint64_t n)
+add_refusal(void *doc, const char *reason, uint64_t n)
 {
 	json_object_set_new(doc, reason, json_integer((json_int_t)n));
 }
@@ -233,11 +234,11 @@ refused_doc(const struct mesh *m)
 	json_t *doc = json_object();
 
 	if (doc != NULL)
-		report_refusals(m, refused, doc);
+		report_refusals(m, add_refusal, doc);
 	return doc;
 }
 
-/* Can others reach this host? */
+/* The result of NAT detection, with the observed and mapped addresses. */
 static json_t *
 reach_doc(const struct mesh *m)
 {
@@ -253,7 +254,8 @@ reach_doc(const struct mesh *m)
 	    ipport_or_null(&m->nat.mapping.mapped.at));
 }
 
-/* The names of the living members that lack the key in use, and more. */
+/* When the cluster key was replaced, the number of old keys, and the living
+ * members that lack the key in use. */
 static json_t *
 key_doc(const struct mesh *m)
 {

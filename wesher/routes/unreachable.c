@@ -10,10 +10,10 @@
 #include "wesher/net/priv_client.h"
 #include "wesher/routes/routes.h"
 
-/* Believe a member that held the address, or whose name derives it. An invented
- * address would cut this host off from a real host. */
+/* A claim is valid if the member held the address, or if its name derives it.
+ * An invented address would cut this host off from a real host. */
 static bool
-is_rightful(const struct routes *routes, const struct state_node *n)
+is_valid_claim(const struct routes *routes, const struct state_node *n)
 {
 	struct ipaddr derived;
 
@@ -23,9 +23,11 @@ is_rightful(const struct routes *routes, const struct state_node *n)
 	       (n->since != 0 || ipaddr_eq(&n->overlay, &derived));
 }
 
-/* Ask for the rest of --forget-after. The clock may have been set back. */
+/* Request the route for the rest of --forget-after. The time is capped, because
+ * the clock may have been set back. */
 static void
-ask(const struct routes *routes, const struct ipaddr *addr, int64_t since)
+request_unreachable(
+    const struct routes *routes, const struct ipaddr *addr, int64_t since)
 {
 	const int64_t most = routes->conf->forget_after;
 	int64_t left = since + most - self_wall(routes->self);
@@ -45,14 +47,14 @@ unreachable_start(struct routes *routes)
 	size_t i;
 
 	for (i = 0; i < u->n; i++)
-		ask(routes, &u->v[i].addr, u->v[i].since);
+		request_unreachable(routes, &u->v[i].addr, u->v[i].since);
 	unreachable_expire(u, wall - routes->conf->forget_after);
 	for (i = 0; i < routes->state->nnodes; i++, n++) {
 		since = n->failed != 0 ? n->failed : wall;
-		if (!is_rightful(routes, n) ||
+		if (!is_valid_claim(routes, n) ||
 		    strcmp(n->name, routes->self->name) == 0)
 			continue;
-		ask(routes, &n->overlay, since);
+		request_unreachable(routes, &n->overlay, since);
 		/* Do not displace members that left: no other list has them. */
 		if (u->n < UNREACHABLE_MAX)
 			(void)unreachable_add(u, n->name, &n->overlay, since);

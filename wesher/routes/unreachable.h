@@ -3,20 +3,18 @@
 
 #include "wesher/peers/peers.h"
 
-/*
- * Tell wesher-priv which overlay addresses have no tunnel: wesher-priv(8),
- * Unreachable routes.
- */
+/* The overlay addresses without a tunnel, which wesher-priv makes unreachable:
+ * wesher-priv(8), Unreachable routes. */
 struct routes;
 
-/* The addresses that members had in earlier runs. */
+/* Make the addresses that members had in earlier runs unreachable. */
 void unreachable_start(struct routes *routes);
-/* As the callback addr of struct peers_ops. */
+/* peers/ reports that an address has gained or lost its tunnel, or is free. */
 void unreachable_changed(struct routes *routes, const char *name,
     const struct ipaddr *addr, enum peers_addr what);
-/* Ask again for a living member that gets no tunnel. */
+/* Renew the route of a living member that gets no tunnel. */
 void unreachable_renew(const struct routes *routes, const struct peer_view *v);
-/* Free all addresses of a member; false: it has none. */
+/* Free all addresses of a member. Returns false if it has none. */
 bool unreachable_forget(struct routes *routes, const char *name);
 
 #endif

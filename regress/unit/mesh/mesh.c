@@ -27,9 +27,9 @@ test_order_of_a_start(void **state)
 	assert_null(v.swim);
 	/* `wesher status` may come this early, but PRIV_STATS would end the
 	 * process. */
-	assert_false(mesh_may_ask(w.mesh));
+	assert_false(mesh_may_request_stats(w.mesh));
 	answer(0);
-	assert_true(mesh_may_ask(w.mesh));
+	assert_true(mesh_may_request_stats(w.mesh));
 	mesh_view(w.mesh, &v);
 	assert_non_null(v.swim);
 	run_for(0, false);

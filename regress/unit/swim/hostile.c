@@ -271,7 +271,7 @@ replay_old(struct cluster *c, unsigned j, uint32_t inc)
 
 /*
  * All hosts restarted, so no cache has the old nonces. But each started with a
- * higher incarnation (saved + 1, or the seconds since 1970; see mesh/mesh.c).
+ * higher incarnation (saved + 1, or the seconds since 1970; see mesh/start.c).
  */
 static void
 hostile_10_stale_after_a_restart(void **state)
