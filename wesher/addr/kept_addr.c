@@ -152,23 +152,24 @@ kept_addr_follow_up(struct addrs *addrs, int64_t now)
 void
 kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable)
 {
-	const struct ipaddr observed = addrs->underlay.observed;
+	struct underlay *underlay = &addrs->underlay;
+	const struct ipaddr observed = underlay->observed;
 	struct ipaddr pick;
 
 	if (addrs->kept.addr.len == 0 ||
-	    !ipaddr_eq(&addrs->kept.addr, &addrs->underlay.announced) ||
-	    (reachable && local_addr_is_own(
-			      &addrs->underlay.net, &addrs->underlay.observed)))
+	    !ipaddr_eq(&addrs->kept.addr, &underlay->announced) ||
+	    (reachable &&
+		local_addr_is_own(&underlay->net, &underlay->observed)))
 		return;
 	addrs->kept.addr.len = 0;
 	self_save(addrs->self, SAVE_SOON);
-	if (!local_addr_pick(addrs->conf, &addrs->underlay.net,
-		addrs->self->ops.reaches, &pick) ||
-	    ipaddr_eq(&pick, &addrs->underlay.announced))
+	if (!local_addr_pick(
+		addrs->conf, &underlay->net, addrs->self->ops.reaches, &pick) ||
+	    ipaddr_eq(&pick, &underlay->announced))
 		return;
 	underlay_move(addrs, now, &pick);
 	/* The network is the same, so the result of the test stays true. */
-	addrs->underlay.observed = observed;
+	underlay->observed = observed;
 	underlay_announce(addrs, now);
 }
 

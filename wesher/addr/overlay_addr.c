@@ -203,20 +203,21 @@ void
 overlay_addr_result(
     struct addrs *addrs, int64_t now, const struct priv_result *r)
 {
+	struct overlay_addr *overlay = &addrs->overlay;
 	struct ipaddr was;
 
 	if (r->error != 0) {
 		handle_refusal(addrs, now, r);
 		return;
 	}
-	was = addrs->overlay.addr;
-	if (!priv_ip_from(&addrs->overlay.addr, &r->addr))
+	was = overlay->addr;
+	if (!priv_ip_from(&overlay->addr, &r->addr))
 		return;
-	addrs->overlay.attempt = addrs->overlay.requested;
-	log_skipped_addr(&addrs->overlay);
+	overlay->attempt = overlay->requested;
+	log_skipped_addr(overlay);
 	if (addrs->self->swim == NULL)
 		return;
-	if (!ipaddr_eq(&was, &addrs->overlay.addr) || addrs->overlay.moving)
+	if (!ipaddr_eq(&was, &overlay->addr) || overlay->moving)
 		announce_new_addr(addrs, now);
 	overlay_addr_chosen(addrs, now);
 }

@@ -204,26 +204,27 @@ overlay_conflict_new_member(
 void
 overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
 {
+	struct self *self = addrs->self;
 	struct overlay_conflict *c = &addrs->conflict;
 	struct ipaddr derived;
 	struct meta md;
 
-	if (c->wait_until > addrs->self->now) {
-		c->wait_until = addrs->self->now;
-		c->settle_at = c->claimed_at = addrs->self->now;
+	if (c->wait_until > self->now) {
+		c->wait_until = self->now;
+		c->settle_at = c->claimed_at = self->now;
 		c->contested = true;
 	}
 	/* Only the first answer counts: later ones repeat what this host
 	 * announced in this run. */
-	if ((c->settle_at != NEVER && c->settle_at != addrs->self->now) ||
+	if ((c->settle_at != NEVER && c->settle_at != self->now) ||
 	    res->self_inc == c->first_inc || res->self_metalen == 0 ||
 	    meta_decode(res->self_meta, res->self_metalen, &md) == -1 ||
 	    !md.has_ext)
 		return;
 	if (ipaddr_eq(&md.overlay, &addrs->overlay.addr))
 		c->settled = true;
-	overlay_addr(&addrs->conf->overlay, addrs->self->name,
-	    strlen(addrs->self->name), md.attempt, &derived);
+	overlay_addr(&addrs->conf->overlay, self->name, strlen(self->name),
+	    md.attempt, &derived);
 	if (!md.is_static && ipaddr_eq(&md.overlay, &derived))
 		addrs->overlay.listed = md.attempt;
 }
@@ -285,14 +286,15 @@ conflict_event(const struct addrs *addrs, const struct overlay_claim *c)
 static void
 yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
+	struct overlay_conflict *conflict = &addrs->conflict;
 	struct event_news news = conflict_event(addrs, c);
 	struct candidates *all = malloc(sizeof(*all));
 	char buf[IPADDR_STRLEN];
 	int next;
 
 	if (all == NULL) {
-		addrs->conflict.contested = true;
-		addrs->conflict.check_at = now + NO_MEMORY_RETRY_DELAY;
+		conflict->contested = true;
+		conflict->check_at = now + NO_MEMORY_RETRY_DELAY;
 		return;
 	}
 	candidates_init(all, &addrs->conf->overlay, addrs->self->name);
@@ -301,7 +303,7 @@ yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	if (next == -1) {
 		/* If the rival's claim is worse, the rival is the host that
 		 * lacks an address, so this host logs nothing. */
-		if (addrs->conflict.full || beats_own_claim(addrs, c))
+		if (conflict->full || beats_own_claim(addrs, c))
 			overlay_conflict_full(addrs, now, all);
 		free(all);
 		return;
@@ -312,7 +314,7 @@ yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	    ipaddr_str(&addrs->overlay.addr, buf), c->by.name);
 	free(addrs->overlay.candidates);
 	addrs->overlay.candidates = all;
-	addrs->conflict.moves++;
+	conflict->moves++;
 	overlay_addr_request(addrs, now, (unsigned)next);
 }
 

@@ -9,7 +9,6 @@
  * members. But it can only affect this host's choice, and only with addresses
  * that the claimed names derive.
  */
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/addr/addrs.h"

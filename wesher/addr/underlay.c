@@ -22,13 +22,14 @@
 void
 underlay_update_filter(struct addrs *addrs)
 {
+	struct underlay *underlay = &addrs->underlay;
 	struct local_filter_from f = {.conf = addrs->conf,
-	    .net = &addrs->underlay.net,
-	    .announced = addrs->underlay.announced,
-	    .former = addrs->underlay.former,
-	    .former_other = addrs->underlay.former_other,
+	    .net = &underlay->net,
+	    .announced = underlay->announced,
+	    .former = underlay->former,
+	    .former_other = underlay->former_other,
 	    .overlay = addrs->overlay.addr,
-	    .tunnels = addrs->underlay.tunnels};
+	    .tunnels = underlay->tunnels};
 	struct local_filter a;
 
 	local_filter_fill(&a, &f);
@@ -51,17 +52,17 @@ learn_family(struct self *self, const struct priv_ip *from)
 static void
 learn_families(struct addrs *addrs, int64_t now)
 {
+	struct self *self = addrs->self;
 	struct underlay *a = &addrs->underlay;
-	bool had4 = addrs->self->has4, had6 = addrs->self->has6;
+	bool had4 = self->has4, had6 = self->has6;
 	unsigned i;
 
 	for (i = 0; i < a->net.naddr && i < PRIV_NET_ADDRS; i++)
-		learn_family(addrs->self, &a->net.addr[i]);
-	learn_family(addrs->self, &a->net.def4);
-	learn_family(addrs->self, &a->net.def6);
-	if (addrs->self->peers != NULL &&
-	    (had4 != addrs->self->has4 || had6 != addrs->self->has6))
-		peers_recheck(addrs->self->peers, now);
+		learn_family(self, &a->net.addr[i]);
+	learn_family(self, &a->net.def4);
+	learn_family(self, &a->net.def6);
+	if (self->peers != NULL && (had4 != self->has4 || had6 != self->has6))
+		peers_recheck(self->peers, now);
 }
 
 static void
@@ -78,8 +79,8 @@ change_addr(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 	a->former_until = now + FORMER_ADDR_LIFETIME;
 	a->announced = *to;
 	a->moved = true;
-	addrs->underlay.observed.len = 0;
-	addrs->underlay.retest_nat = true;
+	a->observed.len = 0;
+	a->retest_nat = true;
 	if (addrs->self->swim == NULL)
 		return;
 	log_info("now announced at %s, before at %s\tevent=announced addr=%s",
@@ -97,12 +98,13 @@ change_addr(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 const struct ipaddr *
 underlay_reachable_addr(const struct addrs *addrs)
 {
-	const struct ipaddr *observed = &addrs->underlay.observed;
+	const struct underlay *underlay = &addrs->underlay;
+	const struct ipaddr *observed = &underlay->observed;
 
 	return addrs->conf->advertise_addr.len != 0 || observed->len == 0 ||
-		       !ipaddr_is_private(&addrs->underlay.announced) ||
-		       local_addr_is_own(&addrs->underlay.net, observed)
-		   ? &addrs->underlay.announced
+		       !ipaddr_is_private(&underlay->announced) ||
+		       local_addr_is_own(&underlay->net, observed)
+		   ? &underlay->announced
 		   : observed;
 }
 
@@ -127,23 +129,24 @@ underlay_accept_tunnels(struct addrs *addrs)
 void
 underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 {
+	struct self *self = addrs->self;
 	struct event_news ev = {.kind = EVENT_REACH, .level = LOG_L_INFO};
 	uint16_t port = addrs->conf->wireguard_port;
 	char buf[IPADDR_STRLEN];
-	bool was = addrs->self->behind_nat;
+	bool was = self->behind_nat;
 
-	addrs->self->behind_nat = behind_nat;
+	self->behind_nat = behind_nat;
 	if (behind_nat)
 		underlay_accept_tunnels(addrs);
 	/* Keep a port that the operator chose: the router may forward it. */
 	if (behind_nat && port == DEF_WIREGUARD_PORT)
-		port = priv_own_port(addrs->self->id.wireguard);
-	if (port != addrs->self->wgport_requested) {
-		addrs->self->wgport = addrs->self->wgport_requested = port;
+		port = priv_own_port(self->id.wireguard);
+	if (port != self->wgport_requested) {
+		self->wgport = self->wgport_requested = port;
 		overlay_addr_request_again(addrs, now);
-		self_announce(addrs->self);
+		self_announce(self);
 	}
-	peers_set_behind_nat(addrs->self->peers, now, behind_nat);
+	peers_set_behind_nat(self->peers, now, behind_nat);
 	ipaddr_str(&addrs->underlay.observed, buf);
 	if (behind_nat)
 		event_sayf(&ev,
@@ -186,8 +189,9 @@ address_gone(const struct priv_net *was, const struct priv_net *is)
 static void
 keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
 {
-	const struct priv_net *net = &addrs->underlay.net;
-	bool path_changed = addrs->underlay.offline ||
+	struct underlay *underlay = &addrs->underlay;
+	const struct priv_net *net = &underlay->net;
+	bool path_changed = underlay->offline ||
 			    default_route_changed(before, net);
 
 	if (addrs->self->swim == NULL)
@@ -195,8 +199,8 @@ keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
 	if (path_changed || address_gone(before, net))
 		peers_self_moved(addrs->self->peers, now,
 		    path_changed || addrs->self->userspace);
-	if (addrs->underlay.offline)
-		addrs->underlay.reconnect = true;
+	if (underlay->offline)
+		underlay->reconnect = true;
 }
 
 /* Are the default route and its source, the announced address, both gone? */
@@ -295,11 +299,13 @@ underlay_move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 static void
 forget_lost_observed(struct addrs *addrs, const struct priv_net *before)
 {
-	if (!local_addr_is_own(before, &addrs->underlay.observed) ||
-	    local_addr_is_own(&addrs->underlay.net, &addrs->underlay.observed))
+	struct underlay *underlay = &addrs->underlay;
+
+	if (!local_addr_is_own(before, &underlay->observed) ||
+	    local_addr_is_own(&underlay->net, &underlay->observed))
 		return;
-	addrs->underlay.observed.len = 0;
-	addrs->underlay.retest_nat = true;
+	underlay->observed.len = 0;
+	underlay->retest_nat = true;
 }
 
 /* wesher-priv takes a different port if the requested one is in use. */
@@ -355,12 +361,13 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 void
 underlay_follow_up(struct addrs *addrs, int64_t now)
 {
-	if (!addrs->underlay.renumbered || !addrs->self->met ||
-	    addrs->self->announce_at != NEVER ||
-	    !peers_settled(addrs->self->peers))
+	struct self *self = addrs->self;
+
+	if (!addrs->underlay.renumbered || !self->met ||
+	    self->announce_at != NEVER || !peers_settled(self->peers))
 		return;
 	addrs->underlay.renumbered = false;
-	peers_self_moved(addrs->self->peers, now, true);
+	peers_self_moved(self->peers, now, true);
 }
 
 void

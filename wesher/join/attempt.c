@@ -5,7 +5,6 @@
  * result is known.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "wesher/join/join.h"
 
@@ -54,17 +53,17 @@ begin_step(
 uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 {
+	struct overlay_addr *overlay = &join->addrs->overlay;
 	bool skip_detection = join->nat->detect.state == REACH_REACHABLE ||
 			      !self_connects(join->self, to);
 	struct join_attempt *o;
 
 	/* A member has joined this host meanwhile and knows its address: keep
 	 * it. */
-	if (!join->addrs->overlay.chosen &&
-	    join->addrs->overlay.candidates == NULL &&
+	if (!overlay->chosen && overlay->candidates == NULL &&
 	    swim_members(join->self->swim)->n > 1)
 		overlay_addr_chosen(join->addrs, now);
-	if (skip_detection && join->addrs->overlay.chosen)
+	if (skip_detection && overlay->chosen)
 		return swim_join(join->self->swim, now, to, 0);
 	if ((o = calloc(1, sizeof(*o))) == NULL)
 		return 0;
@@ -114,6 +113,7 @@ bool
 join_attempt_done(
     struct join *join, const struct swim_join_result *res, uint32_t *id)
 {
+	struct overlay_addr *overlay = &join->addrs->overlay;
 	bool answered = res->ok && !res->only_self;
 	struct join_attempt *o;
 
@@ -131,13 +131,12 @@ join_attempt_done(
 	if (o->at == JOIN_PROBE && (answered || res->refused_name)) {
 		o->step = 0;
 		o->refused = !answered;
-		join->addrs->overlay.probed |= answered &&
-					       !join->addrs->overlay.chosen;
+		overlay->probed |= answered && !overlay->chosen;
 		return true;
 	}
 	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
-		join->addrs->overlay.hidden_until = join->self->now;
+		overlay->hidden_until = join->self->now;
 	return false;
 }
 
@@ -156,18 +155,20 @@ static bool
 is_next_step_due(
     const struct join *join, int64_t now, const struct join_attempt *o)
 {
+	const struct nat_detect *detect = &join->nat->detect;
+
 	if (o->at == JOIN_PROBE)
 		return o->step == 0 &&
 		       (join->addrs->overlay.chosen || o->refused);
 	if (o->at != JOIN_DETECT_NAT)
 		return false;
-	if (join->nat->detect.state == REACH_REACHABLE)
+	if (detect->state == REACH_REACHABLE)
 		return true;
-	return o->step == 0 && join->nat->detect.until == NEVER &&
-	       (join->nat->detect.state == REACH_BEHIND_NAT ||
+	return o->step == 0 && detect->until == NEVER &&
+	       (detect->state == REACH_BEHIND_NAT ||
 		   ((o->answer == DIAL_BACK_UNSUPPORTED ||
 			o->answer == DIAL_BACK_BEHIND_NAT) &&
-		       (now >= join->nat->detect.patience ||
+		       (now >= detect->patience ||
 			   !is_detection_pending(join))));
 }
 

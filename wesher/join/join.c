@@ -3,7 +3,6 @@
  * hosts to try (seeds.c, failed_members.c) with the joins of swim/ and their
  * results.
  */
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/join/join.h"
@@ -26,15 +25,15 @@ static uint32_t
 on_attempt(void *arg, const struct ipport *to)
 {
 	struct join *join = arg;
+	struct self *self = join->self;
 	char buf[IPPORT_STRLEN];
 
-	if (join->self->leaving)
+	if (self->leaving)
 		return 0;
 	log_debug("joining through %s", ipport_str(to, buf));
 	if (kept_addr_needs_query(join->addrs))
-		return swim_join(
-		    join->self->swim, join->self->now, to, SWIM_JOIN_QUERY);
-	return join_attempt_start(join, join->self->now, to);
+		return swim_join(self->swim, self->now, to, SWIM_JOIN_QUERY);
+	return join_attempt_start(join, self->now, to);
 }
 
 static bool
@@ -66,19 +65,18 @@ static const struct seeds_ops seeds_ops = {
 static void
 check_renumbered(struct join *join, int64_t now)
 {
+	struct underlay *underlay = &join->addrs->underlay;
 	const struct ipport was = {
 	    join->state->announced, join->conf->cluster_port};
 	size_t i;
 
-	if (was.ip.len == 0 ||
-	    ipaddr_eq(&was.ip, &join->addrs->underlay.announced))
+	if (was.ip.len == 0 || ipaddr_eq(&was.ip, &underlay->announced))
 		return;
-	join->addrs->underlay.renumbered =
-	    join->self->adopted.tunnels > 0 &&
-	    !local_addr_is_own(&join->addrs->underlay.net, &was.ip);
+	underlay->renumbered = join->self->adopted.tunnels > 0 &&
+			       !local_addr_is_own(&underlay->net, &was.ip);
 	for (i = 0; i < join->state->nnodes; i++)
-		if (ipaddr_eq(&join->state->nodes[i].addr.ip,
-			&join->addrs->underlay.announced))
+		if (ipaddr_eq(
+			&join->state->nodes[i].addr.ip, &underlay->announced))
 			(void)seeds_add_addr(join->seeds, &was, now);
 }
 
@@ -121,14 +119,16 @@ static void
 handle_joined(
     struct join *join, const struct swim_join_result *res, const char *at)
 {
+	struct self *self = join->self;
+
 	log_info("joined through %s: %u members, %u of them new"
 		 "\tevent=met addr=%s members=%u new=%u",
 	    at, res->members, res->learned, at, res->members, res->learned);
 	if (!seeds_any_reached(join->seeds))
 		name_conflict_forget(join, NULL);
-	join->self->met = join->joined = true;
-	join->self->announce_at = join->self->now + ANNOUNCE_TIMEOUT;
-	peers_mark_requests(join->self->peers);
+	self->met = join->joined = true;
+	self->announce_at = self->now + ANNOUNCE_TIMEOUT;
+	peers_mark_requests(self->peers);
 }
 
 void

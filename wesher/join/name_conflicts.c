@@ -36,9 +36,10 @@ static void
 log_conflict(struct join *join, const struct member *mb,
     const struct ipport *other, bool joining)
 {
+	struct self *self = join->self;
 	struct event_news news = {.kind = EVENT_CONFLICT,
 	    .level = mb == NULL ? LOG_L_ERROR : LOG_L_WARN,
-	    .member = mb == NULL ? join->self->name : mb->name,
+	    .member = mb == NULL ? self->name : mb->name,
 	    .addr = *other,
 	    .why = "two hosts have one name"};
 	int64_t *logged_at = &join->name_conflicts.logged_at[mb != NULL];
@@ -48,15 +49,15 @@ log_conflict(struct join *join, const struct member *mb,
 	/* The joining host and other members repeat the claim: limit the
 	 * log. */
 	news.unlogged = *logged_at != 0 &&
-			join->self->now - *logged_at < LOG_INTERVAL;
+			self->now - *logged_at < LOG_INTERVAL;
 	if (!news.unlogged)
-		*logged_at = join->self->now;
+		*logged_at = self->now;
 	if (mb == NULL)
 		event_sayf(&news,
 		    "another host uses the same name %s (heard from %s): host "
 		    "names must be unique in a mesh, change one with "
 		    "hostname(1)%s",
-		    join->self->name, at, joining ? "; not joining" : "");
+		    self->name, at, joining ? "; not joining" : "");
 	else
 		event_sayf(&news,
 		    "a host at %s uses the name of the member %s, which keeps "
@@ -82,18 +83,19 @@ void
 name_conflict_suspect(
     struct join *join, const struct member *mb, const struct ipport *other)
 {
+	struct self *self = join->self;
 	struct name_conflict *c = find_conflict_slot(
 	    &join->name_conflicts, mb->id);
 
 	if (c->at.ip.len == 0 || c->id != mb->id ||
-	    join->self->now - c->last_at >= CONFLICT_LIFETIME)
+	    self->now - c->last_at >= CONFLICT_LIFETIME)
 		*c = (struct name_conflict){.id = mb->id,
 		    .at = *other,
-		    .first_at = join->self->now,
-		    .last_at = join->self->now};
+		    .first_at = self->now,
+		    .last_at = self->now};
 	else if (c->confirmed ||
-		 join->self->now - c->first_at >= RESTART_GRACE_PERIOD) {
-		swim_count_conflict(join->self->swim);
+		 self->now - c->first_at >= RESTART_GRACE_PERIOD) {
+		swim_count_conflict(self->swim);
 		name_conflict_record(join, mb, other, false);
 	}
 }

@@ -132,23 +132,24 @@ add_failed(struct join *join, const struct state_node *saved, int64_t failed)
 void
 reconnect_start(struct join *join, int64_t now)
 {
-	struct state_node *n = join->state->nodes;
+	struct state *state = join->state;
+	struct state_node *n = state->nodes;
 	size_t i, kept = 0;
 
 	join->failed = failed_new(&failed_ops, join, join->self->name,
 	    join->conf->forget_after * US_PER_S);
 	if (join->failed == NULL)
 		fatalx("cannot start the mesh: out of memory");
-	for (i = 0; i < join->state->nnodes; i++, n++) {
+	for (i = 0; i < state->nnodes; i++, n++) {
 		if (n->failed == 0) {
-			join->state->nodes[kept++] = *n;
+			state->nodes[kept++] = *n;
 			continue;
 		}
 		add_failed(join, n, n->failed);
 		free(n->name);
 		free(n->meta);
 	}
-	join->state->nnodes = kept;
+	state->nnodes = kept;
 	join->reconnect.alone_at = now + ALONE_START_DELAY;
 }
 
@@ -171,15 +172,16 @@ reconnect_all_back(struct join *join)
 void
 reconnect_fail_missing(struct join *join)
 {
-	int64_t failed = join->state->saved != 0 ? join->state->saved
-						 : self_wall(join->self);
-	const struct state_node *n = join->state->nodes;
+	struct state *state = join->state;
+	int64_t failed = state->saved != 0 ? state->saved
+					   : self_wall(join->self);
+	const struct state_node *n = state->nodes;
 	const struct member *mb;
 	size_t i;
 
 	join->reconnect.missing_failed = true;
 	join->reconnect.fail_missing_at = NEVER;
-	for (i = 0; i < join->state->nnodes; i++, n++) {
+	for (i = 0; i < state->nnodes; i++, n++) {
 		mb = member_find(
 		    swim_members(join->self->swim), n->name, strlen(n->name));
 		if (n->answered && (mb == NULL || mb->state == MEMBER_DEAD) &&
@@ -203,21 +205,22 @@ drop_failed(struct join *join, const char *name)
 static bool
 drop_saved(struct join *join, const char *name)
 {
-	struct state_node *nodes = join->state->nodes;
+	struct state *state = join->state;
+	struct state_node *nodes = state->nodes;
 	struct ipport at;
 	size_t i;
 
-	for (i = 0; i < join->state->nnodes; i++)
+	for (i = 0; i < state->nnodes; i++)
 		if (strcmp(nodes[i].name, name) == 0)
 			break;
-	if (i == join->state->nnodes)
+	if (i == state->nnodes)
 		return false;
 	at = reconnect_addr(join, &nodes[i]);
 	seeds_drop(join->seeds, &at);
 	free(nodes[i].name);
 	free(nodes[i].meta);
-	memmove(&nodes[i], &nodes[i + 1],
-	    (--join->state->nnodes - i) * sizeof(*nodes));
+	memmove(
+	    &nodes[i], &nodes[i + 1], (--state->nnodes - i) * sizeof(*nodes));
 	join->reconnect.nback -= i < join->reconnect.nback;
 	return true;
 }

@@ -13,12 +13,13 @@
 static bool
 is_swapped(const struct join *join)
 {
+	const struct underlay *underlay = &join->addrs->underlay;
 	const struct ipport here = {
-	    join->addrs->underlay.announced, join->conf->cluster_port};
+	    underlay->announced, join->conf->cluster_port};
 	const struct member_table *t = swim_members(join->self->swim);
 	unsigned i;
 
-	for (i = 0; join->addrs->underlay.former.len != 0 && i < t->n; i++)
+	for (i = 0; underlay->former.len != 0 && i < t->n; i++)
 		if (!t->list[i]->is_self && t->list[i]->state != MEMBER_LEFT &&
 		    ipport_cmp(&t->list[i]->at, &here) == 0)
 			return true;

@@ -7,7 +7,6 @@
  * All members of a mesh usually have the same --join, so the intervals grow
  * with the number of members. Together the members try about once a second.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

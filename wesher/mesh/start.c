@@ -9,7 +9,6 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/net/local_addr.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/peers/saved_owners.h"
 

@@ -12,9 +12,7 @@
  * stream, so that nobody can aim it at a third host.
  */
 #include <stdlib.h>
-#include <string.h>
 
-#include "common/log.h"
 #include "wesher/nat/nat.h"
 #include "wesher/net/local_addr.h"
 #include "wesher/proto/nat_message.h"

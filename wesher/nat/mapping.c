@@ -53,27 +53,28 @@ void
 mapping_recv_observed(
     struct nat *nat, const struct member *by, const uint8_t *p, size_t len)
 {
+	struct self *self = nat->self;
 	struct mapping *s = &nat->mapping;
 	struct ipport end;
 	char buf[IPPORT_STRLEN];
 
-	if (!nat->self->behind_nat || by->inside ||
+	if (!self->behind_nat || by->inside ||
 	    !observed_endpoint_get(p, len, &end) || !check_endpoint(&end))
 		return;
-	end = merge_observation(s, nat->self->now, by->name_hash, &end);
+	end = merge_observation(s, self->now, by->name_hash, &end);
 	if (ipport_cmp(&end, &s->mapped.at) == 0 ||
 	    (s->mapped.at.ip.len != 0 &&
-		nat->self->now - s->changed_at < CHANGE_INTERVAL_MIN))
+		self->now - s->changed_at < CHANGE_INTERVAL_MIN))
 		return;
 	/* On the first report, fetch the endpoints that others announced
 	 * earlier. */
 	if (s->mapped.at.ip.len == 0)
-		swim_exchange(nat->self->swim, nat->self->now);
+		swim_exchange(self->swim, self->now);
 	s->mapped.at = end;
-	s->mapped.from = (uint32_t)(self_wall(nat->self) + GOSSIP_DELAY_S);
-	s->changed_at = nat->self->now;
+	s->mapped.from = (uint32_t)(self_wall(self) + GOSSIP_DELAY_S);
+	s->changed_at = self->now;
 	log_debug(
 	    "others see this host's WireGuard at %s", ipport_str(&end, buf));
-	self_announce(nat->self);
-	peers_recheck(nat->self->peers, nat->self->now);
+	self_announce(self);
+	peers_recheck(self->peers, self->now);
 }

@@ -2,7 +2,6 @@
 #define WESHER_NAT_RELAYING_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "common/check.h"

@@ -4,8 +4,6 @@
  * which members each of them sees alive. A member may report anything, so the
  * reports are bounded in number and size.
  */
-#include <stdlib.h>
-#include <string.h>
 
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"

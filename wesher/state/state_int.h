@@ -1,9 +1,6 @@
 #ifndef WESHER_STATE_STATE_INT_H
 #define WESHER_STATE_STATE_INT_H
 
-#include <sodium.h>
-
-#include "common/base64.h"
 #include "wesher/state/state.h"
 
 /* What the reader (state.c) and the writer (state_write.c) have in common. */

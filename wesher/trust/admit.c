@@ -14,7 +14,6 @@
 #include "common/log.h"
 #include "wesher/lib/event.h"
 #include "wesher/net/priv_client.h"
-#include "wesher/proto/message.h"
 #include "wesher/trust/trust.h"
 
 void

@@ -62,6 +62,7 @@ invite_start(struct trust *trust, int64_t now)
 void
 invite_tick(struct trust *trust, int64_t now)
 {
+	struct self *self = trust->self;
 	const struct conf_invitation *i = &trust->conf->invitation;
 	uint8_t b[INVITE_REQUEST_MAX];
 	const struct member *mb;
@@ -78,20 +79,19 @@ invite_tick(struct trust *trust, int64_t now)
 		    "restart wesher with the same invitation");
 		return;
 	}
-	trust->invite.request_at = now - trust->self->started >
-					       READMISSION_PERIOD &&
+	trust->invite.request_at = now - self->started > READMISSION_PERIOD &&
 					   admit_self_is_signed(trust)
 				       ? NEVER
 				       : now + REQUEST_INTERVAL;
-	mb = member_find(swim_members(trust->self->swim), i->by, strlen(i->by));
+	mb = member_find(swim_members(self->swim), i->by, strlen(i->by));
 	if (mb == NULL || trust->invite.request_at == NEVER)
 		return;
 	request.id = invited_identity(trust);
 	memcpy(request.proof, i->proof, sizeof(request.proof));
-	strlcpy(request.name, trust->self->name, sizeof(request.name));
+	strlcpy(request.name, self->name, sizeof(request.name));
 	member_ipport(mb, &at);
-	other_family_to(trust->self, &at);
-	trust->self->ops.send(&at, b, invite_request_put(&request, b));
+	other_family_to(self, &at);
+	self->ops.send(&at, b, invite_request_put(&request, b));
 }
 
 static void

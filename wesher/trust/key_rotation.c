@@ -95,14 +95,15 @@ static void
 send_cluster_key(
     struct trust *trust, const struct member *mb, const struct meta *its)
 {
-	struct key_message k = {.since = trust->state->old.since,
+	struct state *state = trust->state;
+	struct key_message k = {.since = state->old.since,
 	    .at_once = is_at_once(trust),
-	    .expelled = expelled_sum(&trust->state->expelled)};
+	    .expelled = expelled_sum(&state->expelled)};
 	uint8_t b[KEY_BOX_MAX];
 	size_t len = 0;
 
-	memcpy(k.key, trust->state->key, CLUSTER_KEY_LEN);
-	if (trust->state->admission.time != 0 && its->serial_at != 0)
+	memcpy(k.key, state->key, CLUSTER_KEY_LEN);
+	if (state->admission.time != 0 && its->serial_at != 0)
 		len = key_box_put(&k, trust->self->name,
 		    trust->self->signing_secret, its->signing_key, b);
 	else if (trust->conf->admission != ADMISSION_REQUIRE)
@@ -245,17 +246,18 @@ static void
 recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
     const struct key_message *k)
 {
+	struct state *state = trust->state;
 	struct event_news news = key_event(by->name);
 
 	/* Refuse the key of a member whose list of expulsions differs: it could
 	 * pass the key on to an expelled host. */
-	if (!is_other_living_member(by) || !trust->state->has_key ||
+	if (!is_other_living_member(by) || !state->has_key ||
 	    k->since > self_wall(trust->self) + CLOCK_SKEW_MAX_S ||
 	    (trust->conf->admins.n > 0 &&
-		k->expelled != expelled_sum(&trust->state->expelled)) ||
-	    !is_newer_key(k->since, seal_key_id(k->key),
-		trust->state->old.since, keyring_id(trust, 0)) ||
-	    memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) == 0)
+		k->expelled != expelled_sum(&state->expelled)) ||
+	    !is_newer_key(k->since, seal_key_id(k->key), state->old.since,
+		keyring_id(trust, 0)) ||
+	    memcmp(k->key, state->key, CLUSTER_KEY_LEN) == 0)
 		return;
 	event_sayf(&news, "%s told the new cluster key", by->name);
 	replace_key(trust, now, k->key, k->since, k->at_once);
