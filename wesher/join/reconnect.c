@@ -314,8 +314,8 @@ log_alone(struct join *join, int64_t now)
 	join->reconnect.alone_at = now + ALONE_WARN_INTERVAL;
 	if (n == 0 && names == 0)
 		return;
-	log_warnx("this host is alone: trying %zu former members and %u of "
-		  "--join\tevent=alone",
+	log_warnx("no other member is alive; retrying %zu known members and "
+		  "%u --join hosts\tevent=alone",
 	    n, names);
 	join->reconnect.alone = true;
 	join->reconnect.alone_logged = now;

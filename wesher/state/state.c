@@ -370,7 +370,7 @@ state_parse(
 	}
 	if (check_shape(text, len) == -1)
 		return bad_state(
-		    why, whylen, "nested or listed beyond all bounds");
+		    why, whylen, "nested too deeply, or too many values");
 	state_set_allocator();
 	/* Allow NUL, so that such a name costs one member, not the file. */
 	if ((j = json_loadb(text, len, JSON_ALLOW_NUL, &e)) == NULL)

@@ -199,10 +199,15 @@ expel_command(
 				&trust->state->expelled, name, strlen(name)));
 	if (r == 1)
 		key_rotation_expelled(trust, now);
+	if (r == -1) {
+		snprintf(reply, len,
+		    "cannot expel %s: the limit of 1,024 expelled names is "
+		    "reached",
+		    name);
+		return false;
+	}
 	snprintf(reply, len, "%s %s%s", name,
-	    r == 1   ? "is expelled"
-	    : r == 0 ? "was expelled before"
-		     : "cannot be expelled: 1,024 names are",
+	    r == 1 ? "is expelled" : "was expelled before",
 	    r == 1 && !known ? "; no member has that name" : "");
-	return r != -1;
+	return true;
 }

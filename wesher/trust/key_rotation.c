@@ -259,7 +259,7 @@ recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
 		keyring_id(trust, 0)) ||
 	    memcmp(k->key, state->key, CLUSTER_KEY_LEN) == 0)
 		return;
-	event_sayf(&news, "%s told the new cluster key", by->name);
+	event_sayf(&news, "received a new cluster key from %s", by->name);
 	replace_key(trust, now, k->key, k->since, k->at_once);
 	swim_exchange(trust->self->swim, now);
 }
@@ -395,8 +395,8 @@ rotate_after_expulsion(struct trust *trust, int64_t now)
 
 	trust->rotation.rotate_at = NEVER;
 	if (is_rotation_blocked(trust, true, why, sizeof(why)))
-		log_warnx("the cluster key stays, and who was expelled has it: "
-			  "%s\tevent=key-stays",
+		log_warnx("cannot replace the cluster key, which the expelled "
+			  "host still has: %s\tevent=key-stays",
 		    why);
 	else
 		rotate_key(trust, now, false);

@@ -317,7 +317,7 @@ test_host_without_members_is_logged(void **state)
 	struct node n = two[0];
 
 	(void)state;
-	w.match = " alone";
+	w.match = "alone";
 	seed("seed");
 	up(0);
 	resolved("192.0.2.2");
@@ -340,7 +340,7 @@ test_without_targets_nothing_is_logged(void **state)
 	struct node n = two[0];
 
 	(void)state;
-	w.match = " alone";
+	w.match = "alone";
 	up(0);
 	alive(&n);
 	run_for(5 * US_PER_S, true);
@@ -358,7 +358,7 @@ test_returning_member_causes_no_more_lines(void **state)
 	unsigned i;
 
 	(void)state;
-	w.match = " alone";
+	w.match = "alone";
 	seed("seed");
 	up(0);
 	w.refuse = true;
@@ -378,7 +378,7 @@ static void
 test_host_without_members_since_the_start(void **state)
 {
 	(void)state;
-	w.match = " alone";
+	w.match = "alone";
 	last_run(true);
 	w.refuse = true;
 	up(0);

@@ -314,7 +314,7 @@ keys_come_in_boxes(void **state)
 	up(0);
 	alive(&second);
 	log_level_set(LOG_L_INFO);
-	w.match = "told the new cluster key";
+	w.match = "received a new cluster key from";
 	hear(from, b, (ssize_t)key_message_put(&k, b));
 	hear(from, b,
 	    (ssize_t)key_box_put(&k, "node2", secret_of[66], self.signing, b));
