@@ -162,33 +162,32 @@ compare_names(const void *a, const void *b)
 	return strcmp((*x)->name, (*y)->name);
 }
 
-/* Returns the other members, sorted by name. */
-static json_t *
-members_doc(const struct mesh *m)
+/*
+ * Write the other members, sorted by name. jansson needs 4 kB for each, so only one
+ * of them is in its memory at a time.
+ */
+static bool
+write_members(FILE *out, const struct mesh *m)
 {
-	const struct member_table *t;
-	struct member **sorted;
-	json_t *list;
+	const struct member_table *t = swim_members(m->self.swim);
+	struct member **sorted = calloc(t->n, sizeof(struct member *));
+	bool ok = sorted != NULL;
 	unsigned i, n = 0;
+	json_t *doc;
 
-	if (m->self.swim == NULL)
-		return json_array();
-	t = swim_members(m->self.swim);
-	if ((sorted = calloc(t->n, sizeof(struct member *))) == NULL)
-		return NULL;
-	for (i = 0; i < t->n; i++)
+	for (i = 0; ok && i < t->n; i++)
 		if (!t->list[i]->is_self)
 			sorted[n++] = t->list[i];
-	qsort(sorted, n, sizeof(struct member *), compare_names);
-	list = json_array();
-	for (i = 0; list != NULL && i < n; i++)
-		if (json_array_append_new(list, member_doc(m, sorted[i])) !=
-		    0) {
-			json_decref(list);
-			list = NULL;
-		}
+	if (ok)
+		qsort(sorted, n, sizeof(struct member *), compare_names);
+	for (i = 0; ok && i < n; i++) {
+		doc = member_doc(m, sorted[i]);
+		ok = (i == 0 || fputc(',', out) != EOF) &&
+		     json_dumpf(doc, out, JSON_COMPACT) == 0;
+		json_decref(doc);
+	}
 	free(sorted);
-	return list;
+	return ok;
 }
 
 static json_t *
@@ -322,22 +321,41 @@ head_doc(struct mesh *m)
 	    conflict_or_null(m, NULL));
 }
 
+/* Write all keys but "members", without the braces around them. */
+static bool
+write_host(FILE *out, struct mesh *m)
+{
+	json_t *doc = head_doc(m);
+	bool ok = json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
+		  json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
+		  json_object_set_new(doc, "admission", admission_doc(m)) ==
+		      0 &&
+		  json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
+		  json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
+		  json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
+		  json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
+
+	json_decref(doc);
+	return ok;
+}
+
 char *
 report_status(struct mesh *m, int64_t now)
 {
 	char *text = NULL;
-	json_t *doc;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+	bool ok;
 
+	if (out == NULL)
+		return NULL;
 	m->self.now = now;
-	doc = head_doc(m);
-	if (json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
-	    json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
-	    json_object_set_new(doc, "admission", admission_doc(m)) == 0 &&
-	    json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
-	    json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
-	    json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
-	    json_object_set_new(doc, "members", members_doc(m)) == 0)
-		text = json_dumps(doc, JSON_COMPACT);
-	json_decref(doc);
-	return text;
+	ok = fputc('{', out) != EOF && write_host(out, m) &&
+	     fputs(",\"members\":[", out) != EOF &&
+	     (m->self.swim == NULL || write_members(out, m)) &&
+	     fputs("]}", out) != EOF;
+	if (fclose(out) == 0 && ok)
+		return text;
+	free(text);
+	return NULL;
 }
