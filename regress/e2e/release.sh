@@ -7,7 +7,7 @@
 # The default of COMMIT is $RELEASE, or else the last release. OLD_WESHER in the
 # environment names a built program to use instead.
 
-RELEASES="3680577 c815503" # the newest first
+RELEASES="059e39d 3680577 c815503" # the newest first
 LAST_RELEASE=${RELEASES%% *}
 GIVEN_RELEASE=${OLD_WESHER:-}
 INSTALLED=/var/lib/sbin/wesher # as a host sees it
