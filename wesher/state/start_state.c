@@ -109,7 +109,7 @@ start_state_prepare(const struct conf *conf)
 	struct stat st;
 
 	go_refused = fstat(PRIV_FD_GO_STATE, &st) == 0 && S_ISFIFO(st.st_mode);
-	/* wesher-priv opens the first of the two that exists. */
+	/* dirs_go_state() opens the first of the two that exists. */
 	snprintf(
 	    go_state, sizeof(go_state), STATE_DIR "/%s.json", conf->interface);
 	if (lstat(go_state, &st) == -1)
