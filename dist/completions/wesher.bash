@@ -110,24 +110,30 @@ _wesher_offer() { # VALUES WORD
 }
 
 _wesher() {
-	local cur=${COMP_WORDS[COMP_CWORD]}
-	local word option="" interface="" operands=()
+	local cur=${COMP_WORDS[COMP_CWORD]} rest=${COMP_LINE#*"${COMP_WORDS[0]}"}
+	local word option="" interface="" words=("") operands=()
 
 	COMPREPLY=()
-	# "--option=value" and "host:port" come in three words each.
 	[[ $cur == "=" ]] && cur=
-	for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-		if [[ $word =~ ^[=:]+$ ]]; then
-			option=${option:-other}
-		elif [[ -n $option ]]; then
+	# bash also splits at "=" and ":", which are part of keys and addresses.
+	for word in "${COMP_WORDS[@]:1:COMP_CWORD}"; do
+		[[ $rest == [[:space:]]* ]] && words+=("")
+		words[-1]+=$word
+		rest=${rest#*"$word"}
+	done
+	for word in "${words[@]:1:${#words[@]}-2}"; do
+		if [[ -n $option ]]; then
 			[[ $option == --interface ]] && interface=$word
 			option=
+		elif [[ $word == --interface=* ]]; then
+			interface=${word#*=}
 		elif [[ $word == --* && -n ${_wesher_values[$word]+set} ]]; then
 			option=$word
 		elif [[ $word != -* ]]; then
 			operands+=("$word")
 		fi
 	done
+	[[ ${words[-1]} == --*=* ]] && option=${words[-1]%%=*}
 	if [[ -n $option ]]; then
 		_wesher_offer "${_wesher_values[$option]-}" "$cur"
 	elif [[ $cur == -* ]]; then

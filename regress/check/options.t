@@ -49,6 +49,7 @@ for c in $commands; do
 done
 check "no line is wider than 80 columns" not grep '.\{81\}' "$OUT"/help.*
 check "help daemon" prints "$OUT/help.agent" help daemon
+check "--help daemon" prints "$OUT/help.agent" --help daemon
 check "help of two words" prints "$OUT/help.admin" help admin new
 check "--help behind two words" prints "$OUT/help.admin" admin new --help
 check "status has no option of the daemon" not grep -e --mtu "$OUT/help.status"
@@ -90,7 +91,7 @@ PATH=$OUT/bin:$PATH
 
 # What a shell offers behind a line: one word a line.
 ask_bash() { # LINE
-	bash --norc -c '. "$0"; line=${1//=/ = }
+	bash --norc -c '. "$0"; COMP_LINE=$1 line=${1//=/ = }
 	    read -ra COMP_WORDS <<<"${line//:/ : }"
 	    [[ $1 == *" " ]] && COMP_WORDS+=("")
 	    COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
@@ -142,6 +143,10 @@ for s in bash zsh fish; do
 	    "wesher --interface wglab expel " east west
 	check "$s: behind a port" says $s "wesher --join a:1 --admi" \
 	    --admin-key --admission
+	check "$s: behind a key" says $s "wesher --admin-key a= --admission " \
+	    off warn require
+	check "$s: a mesh behind =" says $s "wesher --interface=wglab expel " \
+	    east west
 	check "$s: a value is no command" offers $s \
 	    "wesher --log-level status key --" "$OUT/options.key"
 done

@@ -160,10 +160,14 @@ positional(struct parse *p, const char *arg)
 static int
 help_flag(struct parse *p, const char *next)
 {
+	const struct command *topic = next == NULL ? NULL : command_topic(next);
+
 	p->o->help = true;
-	if (p->o->has_command || next == NULL || command_find(next) == NULL)
-		return 0;
-	return positional(p, next);
+	if (topic != NULL && !p->o->has_command) {
+		p->o->command = topic;
+		p->o->has_command = true;
+	}
+	return 0;
 }
 
 /* One "--name[=value]" at argv[*i]; moves *i over a separate value. */
