@@ -13,11 +13,22 @@
 
 #define IS_STRING(field) (memchr(field, '\0', sizeof(field)) != NULL)
 
+static enum args_task
+task_named(const char *option)
+{
+	if (strcmp(option, "--start") == 0)
+		return ARGS_START;
+	if (strcmp(option, "--remove") == 0)
+		return ARGS_REMOVE;
+	return strcmp(option, "--new-key") == 0 ? ARGS_NEW_KEY : ARGS_NONE;
+}
+
 enum args_task
 args_decode(char *const argv[], struct policy *out, char *err, size_t errlen)
 {
 	const char *name = DEF_INTERFACE;
 	enum args_task task = ARGS_NONE;
+	unsigned tasks = 0;
 
 	memset(out, 0, sizeof(*out));
 	for (argv++; *argv != NULL; argv++) {
@@ -27,12 +38,8 @@ args_decode(char *const argv[], struct policy *out, char *err, size_t errlen)
 			name = *argv + 12;
 		else if (strcmp(*argv, "--no-etc-hosts") == 0)
 			out->no_etc_hosts = true;
-		else if (strcmp(*argv, "--start") == 0)
-			task = ARGS_START;
-		else if (strcmp(*argv, "--remove") == 0)
-			task = ARGS_REMOVE;
-		else if (strcmp(*argv, "--new-key") == 0)
-			task = ARGS_NEW_KEY;
+		else if ((task = task_named(*argv)) != ARGS_NONE)
+			tasks++;
 		else
 			break;
 	}
@@ -42,7 +49,7 @@ args_decode(char *const argv[], struct policy *out, char *err, size_t errlen)
 	else if (!check_ifname(name))
 		snprintf(
 		    err, errlen, "--interface: invalid value \"%s\"", name);
-	else if (task == ARGS_NONE)
+	else if (tasks != 1)
 		snprintf(err, errlen,
 		    "expected --remove or --new-key; " ARGS_ADVICE);
 	else {

@@ -57,6 +57,8 @@ test_refused(void **state)
 	    {{"--interface", "../x"}, "--interface: invalid value \"../x\""},
 	    {{"--interface="}, "--interface: invalid value \"\""},
 	    {{"--remove", "--interface"}, "--interface: invalid value \"\""},
+	    {{"--remove", "--new-key"},
+		"expected --remove or --new-key; " ARGS_ADVICE},
 	    {{NULL}, "expected --remove or --new-key; " ARGS_ADVICE},
 	    UNKNOWN("--overlay-net"), /* from the command of version 0.1.1 */
 	    UNKNOWN("--remove=1"),
