@@ -53,6 +53,8 @@ control_main(struct conf *c, const struct options *o)
 {
 	char line[CONTROL_LINE_MAX];
 
+	if (o->operand == NULL)
+		return control_line(c, o, o->command->name);
 	/* options.c bounds the operand. */
 	snprintf(line, sizeof(line), "%s %s", o->command->name, o->operand);
 	return control_line(c, o, line);

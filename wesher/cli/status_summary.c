@@ -171,9 +171,8 @@ print_warnings(FILE *out, const json_t *doc)
 {
 	const json_t *admission = json_object_get(doc, "admission");
 	const json_t *mesh = json_object_get(doc, "mesh");
-	/* Only probes lower the score, so it is stale on a host that is alone. */
-	bool probes = reply_number(mesh, "alive") > 1 ||
-		      reply_number(mesh, "suspect") > 0;
+	/* Without a member that answers, the score says nothing about this host. */
+	bool answered = reply_number(mesh, "alive") > 1;
 
 	if (json_is_null(json_object_get(doc, "addr")))
 		fputs(
@@ -186,11 +185,11 @@ print_warnings(FILE *out, const json_t *doc)
 		    out);
 	warn_conflict(out, json_object_get(doc, "conflict"));
 	warn_key(out, json_object_get(doc, "cluster_key"));
-	if (probes && reply_number(doc, "health") > 0)
+	if (answered && reply_number(doc, "health") > 0)
 		fprintf(out,
 		    "warning: this host misses answers (health %lld); check "
-		    "its "
-		    "load and network\n",
+		    "its load and network,\n  unless a member has just been "
+		    "down\n",
 		    reply_number(doc, "health"));
 	print_sandbox(out, doc, "wesher", false);
 	print_sandbox(out, doc, "wesher-priv", false);

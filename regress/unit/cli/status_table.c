@@ -197,6 +197,7 @@ test_warnings(void **state)
 	    {"\"health\":2,\"mesh\":{\"alive\":2}",
 		"\nwarning: this host misses answers (health 2)"},
 	    {"\"health\":2,\"mesh\":{\"alive\":1}", "on -\n\n"},
+	    {"\"health\":1,\"mesh\":{\"alive\":1,\"suspect\":1}", "on -\n\n"},
 	};
 	char json[256];
 	size_t i;
