@@ -107,7 +107,7 @@ void self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
 
 /* The id of a stream or a name lookup shows who gets the result. */
 enum stream_owner {
-	/* Swim/ and join/seeds.c make their own ids, below 2^31. */
+	/* The ids of swim/ and join/seeds.c are their own, below 2^31. */
 	STREAM_SWIM,
 	STREAM_NAT_DETECT = 4,
 	STREAM_PORTCHECK,
