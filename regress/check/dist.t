@@ -34,7 +34,7 @@ no_git() {
 }
 check "no commit, no tarball: it says so" no_git
 elsewhere() {
-	git grep -nF "$version" -- . ':!regress' | grep -v '^Makefile:[0-9]*:VERSION ='
+	git grep -nwF "$version" -- . ':!regress' | grep -v '^Makefile:[0-9]*:VERSION ='
 }
 check "the version is written in one place" not elsewhere
 done_testing
