@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/time.h>
 
 #include "common/log.h"
 #include "common/privmsg.h"
@@ -13,6 +12,7 @@
 #include "wesher/gossip/control_ops.h"
 #include "wesher/lib/event.h"
 #include "wesher/lib/json_text.h"
+#include "wesher/lib/wall_clock.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/report/report.h"
@@ -22,10 +22,7 @@ static struct control_ops op;
 static int64_t
 wall_ms(void)
 {
-	struct timeval tv;
-
-	gettimeofday(&tv, NULL);
-	return (int64_t)tv.tv_sec * 1000 + tv.tv_usec / 1000;
+	return wall_clock_us() / US_PER_MS;
 }
 
 static void

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <event2/event.h>
@@ -32,6 +31,7 @@
 #include "wesher/gossip/gossip.h"
 #include "wesher/gossip/metrics_http.h"
 #include "wesher/gossip/sandbox.h"
+#include "wesher/lib/wall_clock.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/net/resolver.h"
@@ -203,17 +203,8 @@ sealed(void)
 	return seal_count(g.seal);
 }
 
-static int64_t
-wall(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_REALTIME, &ts);
-	return ts.tv_sec * US_PER_S + ts.tv_nsec / 1000;
-}
-
 static const struct self_ops mesh_ops = {
-    .wall = wall,
+    .wall = wall_clock_us,
     .sealed = sealed,
     .use_keys = use_keys,
     .opened_by = opened_by,
