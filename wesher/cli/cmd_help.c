@@ -10,9 +10,9 @@
 #include "wesher/cli/cli.h"
 #include "wesher/cli/command_table.h"
 
-#define WIDTH	       79 /* columns */
-#define GROUP_COLUMNS  9
-#define SUMMARY_COLUMN 30
+#define HELP_COLUMNS_MAX 79
+#define GROUP_COLUMNS	 9
+#define SUMMARY_COLUMN	 30
 
 /* Continue a line at this column, and break it between words. */
 static void
@@ -22,7 +22,7 @@ print_wrapped(int column, int indent, const char *text)
 
 	for (; *text != '\0'; text += len + (text[len] == ' ')) {
 		len = (int)strcspn(text, " ");
-		if (column > indent && column + 1 + len > WIDTH) {
+		if (column > indent && column + 1 + len > HELP_COLUMNS_MAX) {
 			putchar('\n');
 			column = 0;
 		}

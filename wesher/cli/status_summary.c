@@ -13,7 +13,6 @@
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/status_table.h"
 
-#define CELL STATUS_CELL
 #define LINE 80 /* columns */
 
 size_t
@@ -30,7 +29,7 @@ status_width(const char *s)
 static void __attribute__((format(printf, 3, 4)))
 add(FILE *out, size_t *col, const char *fmt, ...)
 {
-	char words[CELL];
+	char words[STATUS_CELL];
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -53,7 +52,7 @@ print_host(FILE *out, const json_t *doc)
 {
 	const json_t *reach = json_object_get(doc, "reach");
 	const json_t *uptime = json_object_get(doc, "uptime");
-	char buf[CELL], net[CELL];
+	char buf[STATUS_CELL], net[STATUS_CELL];
 
 	reply_text(doc, "overlay_net", net, sizeof(net));
 	fprintf(out, "%s  ", reply_text(doc, "name", buf, sizeof(buf)));
@@ -80,14 +79,14 @@ static const struct {
     {"bounded", "capabilities locked"}, {"no_new_privs", "no_new_privs"},
     {"limits", "limits"}, {"seccomp", "seccomp"}};
 
-#define NLAYERS (sizeof(layers) / sizeof(layers[0]))
+#define SANDBOX_LAYER_COUNT (sizeof(layers) / sizeof(layers[0]))
 
 static bool
 sandbox_is_complete(const json_t *box)
 {
 	size_t i;
 
-	for (i = 0; i < NLAYERS; i++)
+	for (i = 0; i < SANDBOX_LAYER_COUNT; i++)
 		if (json_is_false(json_object_get(box, layers[i].key)))
 			return false;
 	return reply_number(box, "landlock") > 0;
@@ -112,7 +111,7 @@ print_sandbox(FILE *out, const json_t *doc, const char *program, bool verbose)
 	else
 		col = (size_t)fprintf(out, "sandbox of %s: uid %lld", program,
 		    reply_number(box, "uid"));
-	for (i = 0; i < NLAYERS; i++) {
+	for (i = 0; i < SANDBOX_LAYER_COUNT; i++) {
 		const json_t *on = json_object_get(box, layers[i].key);
 
 		if (json_is_false(on) || (verbose && json_is_true(on)))
@@ -138,7 +137,7 @@ static void
 warn_key(FILE *out, const json_t *key)
 {
 	const json_t *lacking = json_object_get(key, "lacking");
-	char buf[CELL];
+	char buf[STATUS_CELL];
 	size_t i, col;
 
 	if (!key_is_new(key) || json_array_size(lacking) == 0)
@@ -155,7 +154,7 @@ warn_key(FILE *out, const json_t *key)
 static void
 warn_conflict(FILE *out, const json_t *other)
 {
-	char buf[CELL], age[32];
+	char buf[STATUS_CELL], age[32];
 
 	if (!json_is_object(other))
 		return;
@@ -198,7 +197,7 @@ print_warnings(FILE *out, const json_t *doc)
 static void
 print_reach(FILE *out, const json_t *reach)
 {
-	char seen[CELL], wg[CELL];
+	char seen[STATUS_CELL], wg[STATUS_CELL];
 
 	if (!reply_is(reach, "state", "inside"))
 		return;
@@ -215,7 +214,7 @@ print_keys(FILE *out, const json_t *doc)
 {
 	const json_t *admission = json_object_get(doc, "admission");
 	size_t keys = json_array_size(json_object_get(admission, "keys"));
-	char buf[CELL];
+	char buf[STATUS_CELL];
 
 	fprintf(out, "public key %s\n",
 	    reply_text(doc, "pubkey", buf, sizeof(buf)));
@@ -233,7 +232,7 @@ print_keys(FILE *out, const json_t *doc)
 static void
 print_refused(FILE *out, json_t *by_reason)
 {
-	char name[CELL / 4];
+	char name[STATUS_CELL / 4];
 	const char *reason;
 	json_t *n;
 	size_t col = 0;
@@ -259,7 +258,7 @@ print_details(FILE *out, const json_t *doc)
 {
 	const json_t *mesh = json_object_get(doc, "mesh");
 	long long members = reply_number(mesh, "members");
-	char buf[CELL];
+	char buf[STATUS_CELL];
 
 	fprintf(
 	    out, "version %s", reply_text(doc, "version", buf, sizeof(buf)));

@@ -13,7 +13,6 @@
 #include "wesher/cli/status_table.h"
 
 #define NCOL	  9
-#define CELL	  STATUS_CELL
 #define COL_NAME  0
 #define COL_STATE 1
 #define COL_END	  3 /* the endpoint, or why there is no tunnel */
@@ -25,8 +24,8 @@ static const char *const heads[NCOL] = {"NAME", "STATE", "OVERLAY", "ENDPOINT",
 static const size_t widest[NCOL] = {24, 8, 39, 47, 6, 6, 6, 6, 24};
 
 struct row {
-	char cell[NCOL][CELL];
-	char note[CELL]; /* behind it; "": none */
+	char cell[NCOL][STATUS_CELL];
+	char note[STATUS_CELL]; /* behind it; "": none */
 	bool whole; /* the endpoint's cell takes the rest of the line */
 	bool lacks; /* it should have a tunnel, and has none that works */
 };
@@ -84,7 +83,7 @@ status_rtt(const json_t *m, char *buf, size_t buflen)
 const char *
 status_path(const json_t *m, char *buf, size_t buflen)
 {
-	char by[CELL - 3];
+	char by[STATUS_CELL - 3];
 
 	if (reply_is(m, "path", "relayed"))
 		snprintf(buf, buflen, "by %s",
@@ -111,13 +110,13 @@ make_counters(const json_t *m, struct row *r)
 	size_t i = COL_END + 1;
 
 	if (json_is_integer(age))
-		status_age(json_integer_value(age), r->cell[i++], CELL);
+		status_age(json_integer_value(age), r->cell[i++], STATUS_CELL);
 	else
-		strlcpy(r->cell[i++], "never", CELL);
-	status_bytes(reply_number(m, "rx"), r->cell[i++], CELL);
-	status_bytes(reply_number(m, "tx"), r->cell[i++], CELL);
-	status_rtt(m, r->cell[i++], CELL);
-	status_path(m, r->cell[i], CELL);
+		strlcpy(r->cell[i++], "never", STATUS_CELL);
+	status_bytes(reply_number(m, "rx"), r->cell[i++], STATUS_CELL);
+	status_bytes(reply_number(m, "tx"), r->cell[i++], STATUS_CELL);
+	status_rtt(m, r->cell[i++], STATUS_CELL);
+	status_path(m, r->cell[i], STATUS_CELL);
 }
 
 static void
@@ -126,7 +125,7 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 	const char *self = json_string_value(json_object_get(doc, "name"));
 	bool local = self != NULL && reply_is(m, "name", self);
 	bool why = json_is_string(json_object_get(m, "why"));
-	char buf[CELL];
+	char buf[STATUS_CELL];
 	size_t i;
 
 	for (i = NCOL; i > 0; i--)
@@ -134,22 +133,22 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 	r->note[0] = '\0';
 	r->whole = false;
 	r->lacks = !local && status_lacks_tunnel(m);
-	reply_text(m, "name", r->cell[i++], CELL);
-	reply_text(m, "state", r->cell[i++], CELL);
-	reply_text(m, "overlay", r->cell[i++], CELL);
+	reply_text(m, "name", r->cell[i++], STATUS_CELL);
+	reply_text(m, "state", r->cell[i++], STATUS_CELL);
+	reply_text(m, "overlay", r->cell[i++], STATUS_CELL);
 	if (local) {
 		r->whole = true;
-		snprintf(r->cell[i], CELL, "%s (this host)",
+		snprintf(r->cell[i], STATUS_CELL, "%s (this host)",
 		    reply_text(m, "addr", buf, sizeof(buf)));
 	} else if (why) {
 		r->whole = true;
-		snprintf(r->cell[i], CELL, "no tunnel: %s",
+		snprintf(r->cell[i], STATUS_CELL, "no tunnel: %s",
 		    reply_text(m, "why", buf, sizeof(buf)));
 	} else {
-		reply_text(m, "endpoint", r->cell[i], CELL);
+		reply_text(m, "endpoint", r->cell[i], STATUS_CELL);
 		make_counters(m, r);
 		if (json_string_length(json_object_get(m, "note")) > 0)
-			reply_text(m, "note", r->note, CELL);
+			reply_text(m, "note", r->note, STATUS_CELL);
 	}
 }
 
@@ -199,7 +198,7 @@ print_heads(FILE *out, const size_t w[NCOL])
 	size_t i;
 
 	for (i = 0; i < NCOL; i++)
-		strlcpy(r.cell[i], heads[i], CELL);
+		strlcpy(r.cell[i], heads[i], STATUS_CELL);
 	print_row(out, &r, w);
 }
 
