@@ -70,8 +70,8 @@ struct handover_sandbox {
 #define HANDOVER_WATCHED 7
 struct handover_watched {
 	char path[256]; /* "": none */
-	bool
-	    rekeys; /* a restart waits for members to learn a new name or key */
+	/* A restart waits for members to learn a new name or key. */
+	bool rekeys;
 };
 
 struct handover {

@@ -1,8 +1,8 @@
 /*
- * wesher-priv, the process that stays root: see wesher-priv(8). Here is the
- * order of a start, which the command has begun (wesher/launch). It reads no packet from the network, but it checks the
- * names, keys and signatures of members in records of fixed size. It never
- * has the cluster key.
+ * wesher-priv, the process that stays root: see wesher-priv(8). This file
+ * finishes the start that the command has begun (wesher/launch). The process
+ * reads no packet from the network, but it checks the names, keys and signatures
+ * of members in records of fixed size. It never has the cluster key.
  */
 #include <sys/stat.h>
 #include <sys/wait.h>
