@@ -4,7 +4,9 @@
  */
 #include <string.h>
 
+#include "priv/kernel/wg.h"
 #include "regress/sim/places.h"
+#include "regress/sim/underlay.h"
 
 #define WG 51820
 
@@ -178,6 +180,28 @@ test_tunnels(void)
 	cluster_free(c);
 }
 
+static void
+test_throw_away(void)
+{
+	struct hosts_config cfg = {.seed = 1, .level = LOG_L_ERROR};
+	struct cluster *c = hosts_new(2, &cfg);
+	struct wg_change ch = {.op = WG_ADD, .peer.keepalive = 1};
+	struct nat *r;
+
+	place_host(c, 1, AT_RESTRICTED);
+	r = &c->underlay->router[0].nat;
+	memset(ch.peer.key, 0xee, WG_KEY_LEN);
+	ch.peer.endpoint = (struct ipport){c->node[0].addr.ip, WG};
+	tunnels_change(&c->node[1], &ch);
+	ch.op = WG_DEL;
+	tunnels_change(&c->node[1], &ch);
+	run_for(c, 10 * SEC);
+	ok(c->node[1].sent == 1 && c->node[0].sent == 0,
+	    "a throw-away peer sends one packet, which gets no answer");
+	ok(in(r, c->now, X, WG, A), "and opens its router");
+	cluster_free(c);
+}
+
 static uint64_t
 digest(uint64_t seed)
 {
@@ -207,6 +231,7 @@ main(void)
 	test_others();
 	test_look();
 	test_tunnels();
+	test_throw_away();
 	test_seed();
 	printf("1..%u\n", tests);
 	return failures != 0;

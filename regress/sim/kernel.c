@@ -163,7 +163,9 @@ wg_apply(unsigned ifindex, const struct wg_change *ch, size_t n, int *err)
 	int j;
 
 	(void)ifindex;
-	h->changes += (unsigned)n;
+	/* A throw-away peer has a random key and changes no tunnel. */
+	for (i = 0; i < n; i++)
+		h->changes += host_in_key(ch[i].peer.key) < h->n->c->n;
 	for (i = 0; i < n && h->n->c->underlay != NULL; i++)
 		tunnels_change(h->n, &ch[i]);
 	for (i = 0; i < n && h->change != NULL; i++)

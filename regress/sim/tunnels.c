@@ -473,6 +473,31 @@ tunnel_send(struct node *n, const struct ipaddr *to, uint32_t what)
 	parcel_free(&c->q, what);
 }
 
+/*
+ * A peer whose key belongs to no host sends one initiation when its keepalive is
+ * set. That opens routers, and no kernel can read it.
+ */
+static void
+send_unreadable(struct node *n, const struct wg_change *ch)
+{
+	uint32_t what;
+	struct parcel *p;
+
+	if (ch->op != WG_ADD || ch->peer.keepalive == 0 ||
+	    ch->peer.endpoint.ip.len == 0)
+		return;
+	what = parcel_new(&n->c->q);
+	p = parcel(&n->c->q, what);
+	p->kind = P_WIREGUARD;
+	p->tcp = false;
+	p->len = 0;
+	p->head = (struct tunnel_head){
+	    .type = INITIATION, .sender = n->i, .peer = n->c->n};
+	p->src = (struct ipport){n->addr.ip, kernel_port(n->host->k)};
+	p->dst = ch->peer.endpoint;
+	underlay_send(n, what);
+}
+
 void
 tunnels_change(struct node *n, const struct wg_change *ch)
 {
@@ -481,8 +506,10 @@ tunnels_change(struct node *n, const struct wg_change *ch)
 	struct tunnel_peer *q;
 	bool switched_on;
 
-	if (j >= c->n)
+	if (j >= c->n) {
+		send_unreadable(n, ch);
 		return;
+	}
 	q = peer(c, n->i, j);
 	if (q->on && memcmp(q->key, ch->peer.key, WG_KEY_LEN) != 0) {
 		if (ch->op != WG_ADD)
