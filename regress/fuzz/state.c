@@ -20,6 +20,9 @@ same_node(const struct state_node *a, const struct state_node *b)
 {
 	return strcmp(a->name, b->name) == 0 &&
 	       ipport_cmp(&a->addr, &b->addr) == 0 &&
+	       ipport_cmp(&a->endpoint, &b->endpoint) == 0 &&
+	       ipport_cmp(&a->also[0], &b->also[0]) == 0 &&
+	       ipport_cmp(&a->also[1], &b->also[1]) == 0 &&
 	       a->metalen == b->metalen &&
 	       (a->metalen == 0 || memcmp(a->meta, b->meta, a->metalen) == 0) &&
 	       ipaddr_eq(&a->overlay, &b->overlay) &&
@@ -44,7 +47,8 @@ write_and_read(const struct state *s)
 	must(ipaddr_eq(&back.announced, &s->announced) &&
 	     ipaddr_eq(&back.kept, &s->kept));
 	must(back.has_attempt == s->has_attempt && back.moved == s->moved);
-	must(back.saved == s->saved);
+	must(back.saved == s->saved && back.reach == s->reach);
+	must(ipaddr_eq(&back.observed, &s->observed));
 	for (i = 0; i < s->nnodes; i++)
 		must(same_node(&s->nodes[i], &back.nodes[i]));
 	state_clear(&back);

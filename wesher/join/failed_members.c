@@ -25,18 +25,20 @@
 #define PLATEAU_END_AGE (6 * 3600 * US_PER_S)
 /* This many of the latest failures follow only their own back-off. */
 #define RECENT_FAILURES_MAX 8
-/* At most this many joins are under way at a time. */
+/* At most this many members are tried at a time. */
 #define JOINS_MAX 8
 /* This is longer than any stream lives. */
 #define JOIN_TIMEOUT  (300 * US_PER_S)
 #define SLOT_LENGTH_S 64
+/* A member is tried at its announced address and at its further ones. */
+#define ADDRS_MAX (1 + STATE_ALSO_MAX)
 
 struct entry {
 	struct state_node node; /* without metadata */
 	int64_t failed; /* when it failed, by the monotonic clock */
 	int64_t turn; /* the time of its last turn, or when it was added */
 	unsigned wait; /* until the next turn, in 1/1000 of the interval */
-	uint32_t id; /* of the join under way, or 0 */
+	uint32_t ids[ADDRS_MAX]; /* of the joins under way, or 0 */
 };
 
 struct failed_members {
@@ -178,13 +180,19 @@ retry_interval(const struct failed_members *f, unsigned i)
 	return f->n - i <= RECENT_FAILURES_MAX || each > all ? each : all;
 }
 
+static bool
+is_joining(const struct entry *e)
+{
+	return !check_is_zero(e->ids, sizeof(e->ids));
+}
+
 static int64_t
 due_at(const struct failed_members *f, unsigned i)
 {
 	const struct entry *e = f->e[i];
 
 	/* When memory is short, the end of a join may never be reported. */
-	if (e->id != 0)
+	if (is_joining(e))
 		return e->turn + JOIN_TIMEOUT;
 	return e->turn + retry_interval(f, i) * e->wait / 1000;
 }
@@ -251,23 +259,36 @@ failed_save(const struct failed_members *f, int64_t now, int64_t wall,
 	}
 }
 
+/* Returns the id of the join, or 0 if none was started. */
+static uint32_t
+try_addr(struct failed_members *f, const char *name, const struct ipport *to)
+{
+	char buf[IPPORT_STRLEN];
+	const char *why;
+
+	ipport_str(to, buf);
+	if ((why = f->ops.why_skip(f->arg, to)) != NULL) {
+		log_debug(
+		    "%s failed at %s and is not tried: %s", name, buf, why);
+		return 0;
+	}
+	log_debug("trying %s, which failed at %s", name, buf);
+	return f->ops.attempt(f->arg, to);
+}
+
 static void
 try_member(struct failed_members *f, struct entry *e, uint64_t slot)
 {
-	const char *name = e->node.name, *why;
-	char buf[IPPORT_STRLEN];
+	const struct state_node *n = &e->node;
+	unsigned i;
 
 	if (f->ops.has_lower_weight(
-		f->arg, name, slot, failed_weight(name, slot, f->self)))
+		f->arg, n->name, slot, failed_weight(n->name, slot, f->self)))
 		return;
-	ipport_str(&e->node.addr, buf);
-	if ((why = f->ops.why_skip(f->arg, &e->node.addr)) != NULL) {
-		log_debug(
-		    "%s failed at %s and is not tried: %s", name, buf, why);
-		return;
-	}
-	log_debug("trying %s, which failed at %s", name, buf);
-	e->id = f->ops.attempt(f->arg, &e->node.addr);
+	e->ids[0] = try_addr(f, n->name, &n->addr);
+	for (i = 0; i < STATE_ALSO_MAX; i++)
+		if (n->also[i].ip.len != 0)
+			e->ids[1 + i] = try_addr(f, n->name, &n->also[i]);
 }
 
 static unsigned
@@ -276,14 +297,14 @@ count_joins(const struct failed_members *f)
 	unsigned i, n = 0;
 
 	for (i = 0; i < f->n; i++)
-		n += f->e[i]->id != 0;
+		n += is_joining(f->e[i]);
 	return n;
 }
 
 static void
 take_turn(struct failed_members *f, struct entry *e, int64_t now, uint64_t slot)
 {
-	e->id = 0;
+	memset(e->ids, 0, sizeof(e->ids));
 	e->turn = now;
 	e->wait = 1000 - f->ops.random(f->arg) % 250;
 	if (count_joins(f) < JOINS_MAX)
@@ -325,18 +346,25 @@ failed_deadline(const struct failed_members *f)
 bool
 failed_tried(struct failed_members *f, uint32_t id, bool is_self)
 {
-	unsigned i;
+	struct entry *e;
+	unsigned i, k;
 
-	for (i = 0; i < f->n; i++)
-		if (f->e[i]->id == id && id != 0)
-			break;
-	if (i == f->n)
-		return false;
-	f->e[i]->id = 0;
-	f->next = 0;
-	if (is_self)
-		remove_entry(f, i);
-	return true;
+	for (i = 0; i < f->n && id != 0; i++) {
+		e = f->e[i];
+		for (k = 0; k < ADDRS_MAX && e->ids[k] != id; k++)
+			;
+		if (k == ADDRS_MAX)
+			continue;
+		e->ids[k] = 0;
+		f->next = 0;
+		/* Hosts on different LANs can have the same further address. */
+		if (is_self && k > 0)
+			e->node.also[k - 1] = (struct ipport){0};
+		else if (is_self)
+			remove_entry(f, i);
+		return true;
+	}
+	return false;
 }
 
 void
@@ -349,7 +377,7 @@ failed_hurry(struct failed_members *f, int64_t now)
 		int64_t at = now + (int64_t)(f->n - 1 - i) * US_PER_S / 8;
 
 		e = f->e[i];
-		if (e->id == 0 && at < due_at(f, i)) {
+		if (!is_joining(e) && at < due_at(f, i)) {
 			e->turn = at;
 			e->wait = 0;
 		}

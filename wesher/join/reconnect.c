@@ -101,20 +101,43 @@ reconnect_addr(const struct join *join, const struct state_node *n)
 	return at;
 }
 
+/* Returns 0, or -1 when out of memory. */
+static int
+add_seeds(struct join *join, const struct state_node *n, int64_t now)
+{
+	const struct ipport at = reconnect_addr(join, n);
+	unsigned i;
+
+	if (seeds_add_addr(join->seeds, &at, now) == -1)
+		return -1;
+	for (i = 0; i < STATE_ALSO_MAX; i++)
+		if (n->also[i].ip.len != 0)
+			(void)seeds_add_addr(join->seeds, &n->also[i], now);
+	return 0;
+}
+
+static void
+drop_seeds(struct join *join, const struct state_node *n)
+{
+	const struct ipport at = reconnect_addr(join, n);
+	unsigned i;
+
+	seeds_drop(join->seeds, &at);
+	for (i = 0; i < STATE_ALSO_MAX; i++)
+		if (n->also[i].ip.len != 0)
+			seeds_drop(join->seeds, &n->also[i]);
+}
+
 size_t
 reconnect_seed_saved(struct join *join, int64_t now)
 {
 	const struct state_node *node = join->state->nodes;
-	struct ipport at;
 	size_t i, n = 0;
 
-	for (i = 0; i < join->state->nnodes && n < SAVED_SEEDS_MAX;
-	     i++, node++) {
-		at = reconnect_addr(join, node);
+	for (i = 0; i < join->state->nnodes && n < SAVED_SEEDS_MAX; i++, node++)
 		if (strcmp(node->name, join->self->name) != 0 &&
-		    seeds_add_addr(join->seeds, &at, now) == 0)
+		    add_seeds(join, node, now) == 0)
 			n++;
-	}
 	return n;
 }
 
@@ -197,7 +220,7 @@ drop_failed(struct join *join, const char *name)
 
 	if (n == NULL)
 		return false;
-	seeds_drop(join->seeds, &n->addr);
+	drop_seeds(join, n);
 	return failed_drop(join->failed, name);
 }
 
@@ -207,7 +230,6 @@ drop_saved(struct join *join, const char *name)
 {
 	struct state *state = join->state;
 	struct state_node *nodes = state->nodes;
-	struct ipport at;
 	size_t i;
 
 	for (i = 0; i < state->nnodes; i++)
@@ -215,8 +237,7 @@ drop_saved(struct join *join, const char *name)
 			break;
 	if (i == state->nnodes)
 		return false;
-	at = reconnect_addr(join, &nodes[i]);
-	seeds_drop(join->seeds, &at);
+	drop_seeds(join, &nodes[i]);
 	free(nodes[i].name);
 	free(nodes[i].meta);
 	memmove(

@@ -23,14 +23,19 @@ tunnel_path_name(const struct peer_view *v)
 	}
 }
 
+static bool
+is_relayed(const struct peer_view *v)
+{
+	return v->path == PEERS_PATH_RELAYED || v->path == PEERS_PATH_PROBE;
+}
+
 const struct member *
 tunnel_relay(const struct self *self, const struct peer_view *v)
 {
 	const struct ipport at = {v->relay.ip, self->conf->cluster_port};
 
-	return v->path == PEERS_PATH_RELAYED || v->path == PEERS_PATH_PROBE
-		   ? member_find_addr(swim_members(self->swim), &at)
-		   : NULL;
+	return is_relayed(v) ? member_find_addr(swim_members(self->swim), &at)
+			     : NULL;
 }
 
 int64_t
@@ -60,4 +65,7 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 	}
 	n->since = v->since;
 	n->answered = mb->answered;
+	if (mb->inside && v->handshake != 0 && !is_relayed(v) &&
+	    !ipaddr_is_loopback(&v->endpoint.ip))
+		n->endpoint = v->endpoint;
 }

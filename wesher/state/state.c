@@ -24,9 +24,9 @@
 #include "wesher/proto/node_meta.h"
 #include "wesher/state/state_int.h"
 
-/* A real state file is nested 3 levels deep. */
+/* A real state file is nested 4 levels deep. */
 #define JSON_DEPTH_MAX 32
-/* A real state file has up to 10 values for each member. */
+/* A real state file has up to 14 values for each member. */
 #define JSON_VALUES_MAX (16 * MAX_PEERS)
 
 void
@@ -144,6 +144,39 @@ get_number(const json_t *o, const char *key, int64_t max)
 	return v > 0 && v <= max ? v : 0;
 }
 
+/* Anything but ADDRESS:PORT gives ip.len 0. */
+static void
+get_ipport(const json_t *j, struct ipport *out)
+{
+	const char *text = json_string_value(j);
+
+	if (text == NULL || ipport_parse(text, out) == -1 || out->port == 0)
+		memset(out, 0, sizeof(*out));
+}
+
+static void
+get_also(const json_t *list, struct ipport also[STATE_ALSO_MAX])
+{
+	size_t i, n = 0;
+
+	for (i = 0; i < json_array_size(list) && n < STATE_ALSO_MAX; i++) {
+		get_ipport(json_array_get(list, i), &also[n]);
+		n += also[n].ip.len != 0;
+	}
+}
+
+static enum saved_reach
+get_reach(const json_t *j)
+{
+	const char *text = json_string_value(j);
+
+	if (text != NULL && strcmp(text, "open") == 0)
+		return SAVED_REACH_OPEN;
+	if (text != NULL && strcmp(text, "inside") == 0)
+		return SAVED_REACH_INSIDE;
+	return SAVED_REACH_UNKNOWN;
+}
+
 static void
 get_meta(const json_t *j, struct state_node *n)
 {
@@ -176,6 +209,8 @@ get_node(const json_t *j, struct state_node *n)
 	n->addr.port = (uint16_t)get_number(j, "Port", UINT16_MAX);
 	n->since = get_number(j, "Since", INT64_MAX);
 	n->answered = json_is_true(json_object_get(j, "Answered"));
+	get_ipport(json_object_get(j, "Endpoint"), &n->endpoint);
+	get_also(json_object_get(j, "Also"), n->also);
 	get_meta(json_object_get(j, "Meta"), n);
 	get_overlay(json_object_get(j, "OverlayAddr"), &n->overlay);
 	n->has_pubkey = json_is_string(key) &&
@@ -320,6 +355,8 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->moved = get_number(j, "Moved", INT64_MAX);
 	get_overlay(json_object_get(j, "Announced"), &s->announced);
 	get_overlay(json_object_get(j, "Kept"), &s->kept);
+	s->reach = get_reach(json_object_get(j, "Reach"));
+	get_overlay(json_object_get(j, "Observed"), &s->observed);
 	s->saved = get_number(j, "Saved", INT64_MAX);
 	s->usage.own = (uint64_t)get_number(j, "Sealed", INT64_MAX);
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);

@@ -15,18 +15,22 @@
 #define STATE_DIR  "/var/lib/wesher"
 #define STATE_FILE "state.json" /* in STATE_DIR/INTERFACE */
 
+#define STATE_ALSO_MAX 2
+
 /*
  * The state file, read and written by the gossip process only. It has the JSON
  * of Go wesher: "ClusterKey" and "Nodes", which may be null, each node with
  * "Name", "Addr", "Meta", "OverlayAddr" and "PubKey"; bytes are in base64.
  * Go wesher ignores the keys that this program adds: "Incarnation", "Attempt",
- * "Moved", "Saved", "Sealed", "SealedByAll", and in a node "Port", "Since" and
- * "Answered"; "Failed", a list of nodes with "FailedAt"; "Vacant", a list of
- * addresses without a tunnel ("Name", "OverlayAddr", "Since"); "KeySince",
- * "OldKeys" (a list of "Key" and "Until"), and "FormerKeys", their ids;
- * "Admitted" (a time) and "Admission" (the signature); "Expelled", a list with
- * "Name", "Time" and "Signature"; "SigningKey" and "Serial"; "Announced", this
- * host's address, and "Kept", the one from before an upgrade.
+ * "Moved", "Saved", "Sealed", "SealedByAll", and in a node "Port", "Since",
+ * "Answered", "Endpoint" and "Also" (ADDRESS:PORT, and a list of them); "Reach"
+ * ("open" or "inside") and "Observed"; "Failed", a list of nodes with
+ * "FailedAt"; "Vacant", a list of addresses without a tunnel ("Name",
+ * "OverlayAddr", "Since"); "KeySince", "OldKeys" (a list of "Key" and "Until"),
+ * and "FormerKeys", their ids; "Admitted" (a time) and "Admission" (the
+ * signature); "Expelled", a list with "Name", "Time" and "Signature";
+ * "SigningKey" and "Serial"; "Announced", this host's address, and "Kept", the
+ * one from before an upgrade.
  */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
@@ -41,7 +45,14 @@ struct state_node {
 	int64_t since;
 	int64_t failed; /* when it failed (wall s); 0: it was alive */
 	bool answered; /* the member has answered from addr */
+	/* The last direct WireGuard endpoint of a member behind NAT. */
+	struct ipport endpoint; /* ip.len 0: none */
+	/* Further addresses at which an open member can be joined. */
+	struct ipport also[STATE_ALSO_MAX]; /* ip.len 0: none */
 };
+
+/* The last result of NAT detection. */
+enum saved_reach { SAVED_REACH_UNKNOWN, SAVED_REACH_OPEN, SAVED_REACH_INSIDE };
 
 struct state {
 	bool has_key;
@@ -53,6 +64,8 @@ struct state {
 	struct expelled_hosts expelled;
 	uint32_t incarnation; /* 0: none saved */
 	struct ipaddr announced, kept; /* see addr/kept_addr.c; len 0: none */
+	enum saved_reach reach;
+	struct ipaddr observed; /* where members saw this host; len 0: none */
 	bool from_go; /* the state was read from Go wesher's file */
 	bool has_attempt; /* this host chose its overlay address */
 	uint8_t attempt;

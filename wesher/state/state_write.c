@@ -50,17 +50,45 @@ put_time(int64_t t)
 	return put_number(t > 0 ? (uint64_t)t : 0);
 }
 
+/* Returns NULL if there is no address. */
+static json_t *
+put_ipport(const struct ipport *a)
+{
+	char text[IPPORT_STRLEN];
+
+	return a->ip.len == 0 ? NULL : json_string(ipport_str(a, text));
+}
+
+/* Returns NULL if the list is empty. */
+static json_t *
+put_also(const struct ipport also[STATE_ALSO_MAX])
+{
+	json_t *list = NULL;
+	unsigned i;
+
+	for (i = 0; i < STATE_ALSO_MAX; i++) {
+		if (also[i].ip.len == 0)
+			continue;
+		if (list == NULL)
+			list = json_array();
+		(void)json_array_append_new(list, put_ipport(&also[i]));
+	}
+	return list;
+}
+
 static json_t *
 put_node(const struct state_node *n)
 {
-	return json_pack("{s:s, s:o, s:o*, s:o, s:o, s:o, s:o*, s:o*, s:o*}",
+	return json_pack(
+	    "{s:s, s:o, s:o*, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}",
 	    "Name", n->name, "Addr", put_ip(&n->addr.ip), "Port",
 	    put_number(n->addr.port), "Meta",
 	    put_bytes(n->meta, n->meta == NULL ? 0 : n->metalen), "OverlayAddr",
 	    put_ip(&n->overlay), "PubKey",
 	    put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
 	    "Since", put_time(n->since), "FailedAt", put_time(n->failed),
-	    "Answered", n->answered ? json_true() : NULL);
+	    "Answered", n->answered ? json_true() : NULL, "Endpoint",
+	    put_ipport(&n->endpoint), "Also", put_also(n->also));
 }
 
 /* JSON can hold only names that are valid UTF-8. */
@@ -215,6 +243,12 @@ format_rest(const struct state *s)
 		    j, "Announced", put_ip(&s->announced));
 	if (s->kept.len != 0)
 		(void)json_object_set_new(j, "Kept", put_ip(&s->kept));
+	if (s->reach != SAVED_REACH_UNKNOWN)
+		(void)json_object_set_new(j, "Reach",
+		    json_string(
+			s->reach == SAVED_REACH_OPEN ? "open" : "inside"));
+	if (s->observed.len != 0)
+		(void)json_object_set_new(j, "Observed", put_ip(&s->observed));
 	if (s->old.since != 0) {
 		(void)json_object_set_new(
 		    j, "KeySince", json_integer(s->old.since));

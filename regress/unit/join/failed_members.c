@@ -545,6 +545,32 @@ test_last_targets_are_tried_soon(void **state)
 	assert_between(run(t0 + HOUR + 46 * US_PER_S), 2, 4);
 }
 
+/* A further address that leads to this host is dropped; the member stays. */
+static void
+test_further_addresses(void **state)
+{
+	struct state_node e = {.name = (char[]){"t"},
+	    .failed = wall(),
+	    .addr = at(1),
+	    .also = {at(2), at(3)}};
+	struct failed_members *f;
+
+	(void)state;
+	half(1, 72 * HOUR);
+	f = w.node[0].r;
+	assert_true(failed_add(f, w.now, wall(), &e));
+	w.silent = true;
+	assert_int_equal(run(w.now + 60 * US_PER_S), 3);
+	assert_true(failed_tried(f, 1, false));
+	assert_true(failed_tried(f, 2, true));
+	assert_int_equal(run(w.now + 60 * US_PER_S), 0);
+	assert_true(failed_tried(f, 3, false));
+	assert_int_equal(run(w.now + 60 * US_PER_S), 2);
+	assert_int_equal(w.by_target[1], 2);
+	assert_int_equal(w.by_target[2], 1);
+	assert_int_equal(w.by_target[3], 2);
+}
+
 /* This host's network has changed. */
 static void
 test_hurry(void **state)
@@ -581,6 +607,7 @@ main(void)
 	    T(test_out_of_reach),
 	    T(test_few_in_flight),
 	    T(test_last_targets_are_tried_soon),
+	    T(test_further_addresses),
 	    T(test_hurry),
 	};
 

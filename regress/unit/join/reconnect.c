@@ -4,6 +4,7 @@
  * logs. failed_members.c and seeds.c test how often they are tried.
  */
 #include "regress/unit/rig/mesh.h"
+#include "wesher/mesh/mesh_int.h"
 
 static void
 run_minutes(unsigned n)
@@ -93,6 +94,22 @@ test_saved_failed_are_tried(void **state)
 	assert_true(w.streams == w.to2);
 	assert_int_equal(w.saved_failed, 2);
 	assert_true(w.failed_since == 7);
+}
+
+static void
+test_saved_are_tried_at_further_addresses(void **state)
+{
+	(void)state;
+	saved_two();
+	ipport_parse("203.0.113.9:7000", &w.st.nodes[1].also[1]);
+	up(0);
+	assert_int_equal(w.resolves, 3);
+	resolved("203.0.113.9");
+	assert_int_equal(w.stream_to.port, 7000);
+	assert_true(reconnect_forget(&w.mesh->join, "node3"));
+	w.refuse = true;
+	run_minutes(1);
+	assert_int_equal(w.resolves, 3);
 }
 
 /* Two members of a run that ended a minute ago. */
@@ -394,6 +411,7 @@ main(void)
 	    T(test_failed_are_remembered),
 	    T(test_none_are_remembered_with_zero),
 	    T(test_saved_failed_are_tried),
+	    T(test_saved_are_tried_at_further_addresses),
 	    T(test_invented_members_own_no_target),
 	    T(test_failed_behind_the_sandbox),
 	    T(test_no_tries_while_leaving),

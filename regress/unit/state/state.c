@@ -502,6 +502,74 @@ failed_form(void **state)
 	free(text);
 }
 
+static void
+assert_ipport(const struct ipport *a, const char *want)
+{
+	char text[IPPORT_STRLEN];
+
+	assert_string_equal(a->ip.len == 0 ? "" : ipport_str(a, text), want);
+}
+
+static void
+nat_keys_round_trip(void **state)
+{
+	struct state s = sample(2), got;
+	size_t len;
+	char *text;
+
+	(void)state;
+	ipaddr_parse("203.0.113.9", &s.observed);
+	ipport_parse("203.0.113.7:40000", &s.nodes[0].endpoint);
+	ipport_parse("192.168.1.2:7946", &s.nodes[0].also[1]);
+	ipport_parse("[2001:db8::5]:7946", &s.nodes[1].also[0]);
+	ipport_parse("203.0.113.5:7000", &s.nodes[1].also[1]);
+	s.nodes[1].failed = 9;
+	for (s.reach = 0; s.reach <= SAVED_REACH_INSIDE; s.reach++) {
+		assert_non_null(text = state_format(&s, &len));
+		assert_int_equal(parse(text, &got), STATE_OK);
+		assert_same(&s, &got);
+		assert_int_equal(got.reach, s.reach);
+		assert_ip(&got.observed, "203.0.113.9");
+		assert_ipport(&got.nodes[0].endpoint, "203.0.113.7:40000");
+		assert_ipport(&got.nodes[0].also[0], "192.168.1.2:7946");
+		assert_ipport(&got.nodes[0].also[1], "");
+		assert_ipport(&got.nodes[1].endpoint, "");
+		assert_ipport(&got.nodes[1].also[0], "[2001:db8::5]:7946");
+		assert_ipport(&got.nodes[1].also[1], "203.0.113.5:7000");
+		state_clear(&got);
+		free(text);
+	}
+	state_clear(&s);
+}
+
+/* An unusable value is left out, and the member stays. */
+static void
+nat_keys_are_checked(void **state)
+{
+	static const char *const bad[] = {"null", "7", "{}", "[]", "\"\"",
+	    "\"x:1\"", "\"192.0.2.1:0\"", "\"192.0.2.1:65536\"", "\"[::1]\""};
+	struct state s;
+	char text[512];
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+		snprintf(text, sizeof(text),
+		    "{\"Reach\":%s,\"Observed\":%s,\"Nodes\":[{\"Name\":\"n\","
+		    "\"Addr\":\"192.0.2.1\",\"Endpoint\":%s,\"Also\":[%s,"
+		    "\"192.0.2.2:2\",\"192.0.2.3:3\",\"192.0.2.4:4\"]}]}",
+		    bad[i], bad[i], bad[i], bad[i]);
+		assert_int_equal(parse(text, &s), STATE_OK);
+		assert_int_equal(s.reach, SAVED_REACH_UNKNOWN);
+		assert_int_equal(s.observed.len, 0);
+		assert_int_equal(s.nnodes, 1);
+		assert_ipport(&s.nodes[0].endpoint, "");
+		assert_ipport(&s.nodes[0].also[0], "192.0.2.2:2");
+		assert_ipport(&s.nodes[0].also[1], "192.0.2.3:3");
+		state_clear(&s);
+	}
+}
+
 /* An entry without a time is dropped, and so is a list of another type. */
 static void
 failed_is_checked(void **state)
@@ -1077,6 +1145,8 @@ main(void)
 	    cmocka_unit_test(round_trip),
 	    cmocka_unit_test(own_form),
 	    cmocka_unit_test(failed_form),
+	    cmocka_unit_test(nat_keys_round_trip),
+	    cmocka_unit_test(nat_keys_are_checked),
 	    cmocka_unit_test(failed_is_checked),
 	    cmocka_unit_test(alive_are_not_failed),
 	    cmocka_unit_test(failed_are_bounded),
