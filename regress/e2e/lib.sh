@@ -31,7 +31,7 @@ export WG_COLOR_MODE=never LC_ALL=C
 IF=wgoverlay
 DIR=
 N=0 FAILED=0 PIDS= HOSTS= STATUS= ADMIN_OPTION=
-SUBNET=172.30.77 # the real network; sw is .254
+SUBNET=203.0.113 # the real network, a public one (RFC 5737); sw is .254
 
 # ---- TAP
 

@@ -21,13 +21,13 @@
 # A router forgets a silent UDP connection after 30 seconds.
 
 : "${LATENCY:=40}" # ms to and from each router
-V6=fd00:77 # the real network; sw is ::254
+V6=2001:db8:77 # the real network, a public one (RFC 3849); sw is ::254
 
 command -v nft >/dev/null || skip_all "nft is missing, try make deps"
 
 lan_addr() { # LAN N
 	if [ -e "$DIR/lan$1.v6" ]; then
-		echo "fd00:$1::$2/64"
+		echo "2001:db8:$1::$2/64"
 	else
 		echo "192.168.$1.$2/24"
 	fi

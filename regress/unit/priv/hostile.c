@@ -80,7 +80,7 @@ setup(void **state)
 {
 	(void)state;
 	memset(&fk, 0, sizeof(fk));
-	host_has("172.30.77.1", "172.30.77.254", "172.30.77.0/24");
+	host_has("203.0.113.1", "203.0.113.254", "203.0.113.0/24");
 	host_has("10.99.0.1", "10.99.0.254", "10.99.0.0/24");
 	pol = (struct policy){.wireguard_port = 51820, .mtu = 1420};
 	strcpy(pol.interface, "wgtest");
