@@ -13,6 +13,8 @@
  * victim. So this host sends nothing to an address before an authenticated
  * packet has come from it.
  */
+#include <sys/param.h>
+
 #include <string.h>
 
 #include "common/log.h"
@@ -226,6 +228,8 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 void
 handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 {
+	if (fresh)
+		p->hs.fresh_at = ps->now;
 	if (p->want.behind_nat) {
 		path_applied(ps, p);
 		return;
@@ -382,6 +386,7 @@ static void
 on_passive_timeout(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
+	int64_t since = MAX(h->fresh_at, ps->now - STATS_AGE_MAX);
 
 	if (p->req.state == REQ_SET) {
 		h->at = NEVER; /* handshake_applied() continues */
@@ -394,7 +399,7 @@ on_passive_timeout(struct peers *ps, struct peer *p)
 		return;
 	}
 	if ((ps->cfg.adopted || !h->takes_over) &&
-	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
+	    !peer_stats_fresh(ps, since)) {
 		h->stats_at = h->at = peer_stats_due(ps);
 		return;
 	}

@@ -744,6 +744,31 @@ test_adopted_session_stays(void **state)
 	drop(m);
 }
 
+/* Counters from before a tunnel was set do not show its session. */
+static void
+test_adopted_session_stays_after_early_counters(void **state)
+{
+	struct member *first = member("node2", 0xf0, true);
+	struct member *second = member("node3", 0xf1, true);
+
+	(void)state;
+	w.cfg.adopted = true;
+	peers_free(w.peers);
+	w.peers = peers_new(&w.cfg);
+	update(first, PEERS_JOIN_REPLY);
+	answer(0);
+	update(first, PEERS_DIRECT);
+	run_for(3 * US_PER_MS, first, 1700000000, 100);
+	assert_int_equal(w.stats, 1);
+	update(second, PEERS_JOIN_REPLY);
+	answer(0);
+	update(second, PEERS_DIRECT);
+	run_for(10 * US_PER_S, second, 1700000000, 100);
+	assert_int_equal(w.nasked, 2);
+	drop(second);
+	drop(first);
+}
+
 /* After a crash the member has made its interface anew. Only its own word ends the
  * session. */
 static void
@@ -1980,6 +2005,7 @@ main(void)
 	    T(test_ready_before_the_answer),
 	    T(test_ready_with_a_new_key),
 	    T(test_adopted_session_stays),
+	    T(test_adopted_session_stays_after_early_counters),
 	    T(test_new_interface),
 	    T(test_handshake_in_time_is_left_alone),
 	    T(test_a_restarted_member_gets_a_datagram),
