@@ -90,10 +90,10 @@ on_call(const struct ipport *to, const uint8_t *plain, size_t len)
 }
 
 static int
-on_relay(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
+on_relay(const struct relay_request *r)
 {
 	if (host_current->c->underlay != NULL)
-		relay_set(host_current, port, a, b);
+		relay_set(host_current, r);
 	return 0;
 }
 

@@ -95,9 +95,9 @@ void underlay_gossip(
 /* The same from another port. */
 void underlay_call(
     struct node *n, const struct ipport *to, const uint8_t *plain, size_t len);
-/* n relays WireGuard between two addresses at this port. */
-void relay_set(struct node *n, uint16_t port, const struct ipaddr *a,
-    const struct ipaddr *b);
+/* The relay process of n gets a request. */
+struct relay_request;
+void relay_set(struct node *n, const struct relay_request *req);
 void underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
     const uint8_t *msg, size_t len);
 /* A program sends to a closed port at this overlay address. */

@@ -111,7 +111,8 @@ relay_server_allocate(struct nat *nat, int64_t now, const struct member *a,
 	if (memcmp(p->pair, is.pair, WG_KEY_LEN) != 0 ||
 	    !ipaddr_eq(&p->ip[0], &is.ip[0]) ||
 	    !ipaddr_eq(&p->ip[1], &is.ip[1])) {
-		if (nat->self->ops.relay(port, &is.ip[0], &is.ip[1]) == -1)
+		if (nat->self->ops.relay(&(struct relay_request){
+			port, RELAY_NEW, {is.ip[0], is.ip[1]}, 0}) == -1)
 			return 0;
 		log_debug("relaying between %s and %s at port %u", a->name,
 		    b->name, port);

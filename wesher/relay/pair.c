@@ -8,13 +8,19 @@
  * A side's port is the source port of its last message. A message from a
  * different port of the side's address changes that port if
  * - it carries an index of the other side: a NAT has changed its mapping; or
- * - the side has been idle for a while: it has restarted. If both sides have
- *   that address and both are idle, the one that was idle for longer moves.
+ * - the side has been idle for a while, or was reopened: it has restarted. If
+ *   both sides have that address and both are idle, the one that was silent for
+ *   longer moves.
+ *
+ * An initiation often arrives just before the first message of the other side.
+ * WireGuard would repeat it only after 5 s, so the relay holds it for a moment.
  *
  * A pair always gets an equal share of the total rate. Up to its own limit it
  * also gets what other pairs do not use. Busy pairs slow each other down, but
  * no pair is starved.
  */
+#include <sys/param.h>
+
 #include <string.h>
 
 #include "common/clock.h"
@@ -22,6 +28,9 @@
 
 /* WireGuard answers data within 10 s, so a side in use is idle for less. */
 #define IDLE_TIMEOUT (15 * US_PER_S)
+/* Messages that were under way from a side's former port arrive in this time. */
+#define REOPEN_GRACE  US_PER_S
+#define HOLD_DURATION US_PER_S
 /* A token bucket holds what its rate allows in this time. */
 #define BURST_DURATION (US_PER_S / 10)
 
@@ -43,7 +52,7 @@ is_wireguard(const uint8_t *msg, size_t len)
 		return false;
 	switch (msg[0]) {
 	case WG_INITIATION:
-		return len == 148;
+		return len == RELAY_INITIATION_LEN;
 	case WG_RESPONSE:
 		return len == 92;
 	case WG_COOKIE:
@@ -54,23 +63,95 @@ is_wireguard(const uint8_t *msg, size_t len)
 	}
 }
 
-static bool
-has_receiver_index(const uint8_t *msg, const struct relay_side *receiver)
+static uint32_t
+sender_index(const uint8_t *msg)
+{
+	uint32_t n;
+
+	memcpy(&n, msg + 4, sizeof(n));
+	return n;
+}
+
+/* An initiation has none: 0. */
+static uint32_t
+receiver_index(const uint8_t *msg)
 {
 	uint32_t n;
 
 	memcpy(&n, msg + (msg[0] == WG_RESPONSE ? 8 : 4), sizeof(n));
-	return msg[0] != WG_INITIATION && n != 0 &&
-	       (n == receiver->index[0] || n == receiver->index[1]);
+	return msg[0] == WG_INITIATION ? 0 : n;
+}
+
+static bool
+contains_index(const uint32_t *list, size_t n, uint32_t index)
+{
+	while (n > 0 && list[n - 1] != index)
+		n--;
+	return n > 0;
+}
+
+static void
+push_index(uint32_t *list, size_t n, uint32_t index)
+{
+	memmove(list + 1, list, (n - 1) * sizeof(*list));
+	list[0] = index;
+}
+
+static bool
+has_receiver_index(const uint8_t *msg, const struct relay_side *to)
+{
+	const uint32_t n = receiver_index(msg);
+
+	return n != 0 &&
+	       (contains_index(to->answered, RELAY_ANSWERED_MAX, n) ||
+		   contains_index(to->initiated, RELAY_INITIATED_MAX, n));
+}
+
+static bool
+is_idle(const struct relay_side *s, int64_t now)
+{
+	return s->port == 0 || s->reopened || now - s->heard_at > IDLE_TIMEOUT;
+}
+
+static bool
+has_one_address(const struct relay_pair *p)
+{
+	return ipaddr_eq(&p->side[0].ip, &p->side[1].ip);
+}
+
+/*
+ * An index says that side i has a new port. With one address for both sides,
+ * the other host may have taken side i by a wrong guess. That host then keeps
+ * side i with its held initiation, and the sender gets the idle side.
+ */
+static int
+correct_guess(struct relay_pair *p, int i, int64_t now)
+{
+	struct relay_side *s = p->side;
+	uint32_t swap[RELAY_ANSWERED_MAX];
+
+	if (!has_one_address(p) || !s[i].guessed || !is_idle(&s[!i], now))
+		return i;
+	memcpy(swap, s[0].answered, sizeof(swap));
+	memcpy(s[0].answered, s[1].answered, sizeof(swap));
+	memcpy(s[1].answered, swap, sizeof(swap));
+	return !i;
+}
+
+/* A side without a port has been silent for ever. */
+static int64_t
+silent_since(const struct relay_side *s)
+{
+	return s->port == 0 ? INT64_MIN : s->heard_at;
 }
 
 /* The side that sent the message, or -1. */
 static int
-find_sender(const struct relay_pair *p, const struct ipport *from,
-    const uint8_t *msg, int64_t now)
+find_sender(struct relay_pair *p, const struct ipport *from, const uint8_t *msg,
+    int64_t now)
 {
 	const struct relay_side *s = p->side;
-	int i, silent = -1;
+	int i, idle = -1;
 
 	for (i = 0; i < 2; i++)
 		if (s[i].port == from->port && ipaddr_eq(&s[i].ip, &from->ip))
@@ -79,23 +160,48 @@ find_sender(const struct relay_pair *p, const struct ipport *from,
 		if (!ipaddr_eq(&s[i].ip, &from->ip))
 			continue;
 		if (has_receiver_index(msg, &s[!i]))
-			return i;
-		if ((s[i].port == 0 || now - s[i].heard_at > IDLE_TIMEOUT) &&
-		    (silent == -1 || s[i].heard_at < s[silent].heard_at))
-			silent = i;
+			return correct_guess(p, i, now);
+		if (is_idle(&s[i], now) &&
+		    (idle == -1 ||
+			silent_since(&s[i]) < silent_since(&s[idle])))
+			idle = i;
 	}
-	return silent;
+	return idle;
 }
 
 static void
-update_side(
-    struct relay_side *s, uint16_t port, const uint8_t *msg, int64_t now)
+update_port(
+    struct relay_pair *p, int i, uint16_t port, const uint8_t *msg, int64_t now)
 {
+	struct relay_side *s = &p->side[i];
+
+	s->moved = s->port != port;
 	s->port = port;
 	s->heard_at = now;
-	if (msg[0] == WG_INITIATION || msg[0] == WG_RESPONSE) {
-		s->index[1] = s->index[0];
-		memcpy(&s->index[0], msg + 4, sizeof(s->index[0]));
+	if (s->moved || now - p->reopened_at > REOPEN_GRACE)
+		s->reopened = false;
+	if (s->moved || s->guessed)
+		s->guessed = !has_receiver_index(msg, &p->side[!i]);
+	/* Both hosts have a side, so no guess has displaced this one. */
+	p->side[!i].guessed = false;
+}
+
+static void
+record_handshake(struct relay_side *from, struct relay_side *to,
+    const uint8_t *msg, int64_t now)
+{
+	if (msg[0] == WG_INITIATION) {
+		push_index(
+		    from->initiated, RELAY_INITIATED_MAX, sender_index(msg));
+		memcpy(from->held, msg, sizeof(from->held));
+		from->held_until = now + HOLD_DURATION;
+	} else if (msg[0] == WG_RESPONSE) {
+		push_index(
+		    from->answered, RELAY_ANSWERED_MAX, sender_index(msg));
+		push_index(
+		    to->answered, RELAY_ANSWERED_MAX, receiver_index(msg));
+		if (receiver_index(msg) == sender_index(to->held))
+			to->held_until = 0;
 	}
 }
 
@@ -135,12 +241,54 @@ relay_within_limits(
 	return true;
 }
 
-void
-relay_pair_init(struct relay_pair *p, const struct ipaddr *a,
-    const struct ipaddr *b, int64_t now)
+/* A side keeps its indexes, since a session outlives a change of address. */
+static void
+move_sides(struct relay_pair *p, const struct ipaddr ip[2], int64_t now)
 {
-	*p = (struct relay_pair){
-	    .side = {{.ip = *a, .heard_at = now}, {.ip = *b, .heard_at = now}}};
+	int i;
+
+	for (i = 0; i < 2; i++) {
+		if (ipaddr_eq(&p->side[i].ip, &ip[i]))
+			continue;
+		p->side[i].ip = ip[i];
+		p->side[i].port = 0;
+		p->side[i].guessed = false;
+		p->side[i].heard_at = now;
+	}
+}
+
+static void
+reopen_sides(struct relay_pair *p, int64_t now)
+{
+	p->side[0].reopened = p->side[1].reopened = true;
+	p->reopened_at = now;
+}
+
+void
+relay_pair_apply(
+    struct relay_pair *p, const struct relay_request *r, int64_t now)
+{
+	switch (r->verb) {
+	case RELAY_NEW:
+		memset(p, 0, sizeof(*p));
+		move_sides(p, r->side, now);
+		break;
+	case RELAY_MOVE:
+		/* The side that stays may have the port of the host that left. */
+		if (has_one_address(p) && !ipaddr_eq(&r->side[0], &r->side[1]))
+			reopen_sides(p, now);
+		move_sides(p, r->side, now);
+		break;
+	case RELAY_REOPEN:
+		move_sides(p, r->side, now);
+		reopen_sides(p, now);
+		p->paused_until = 0;
+		break;
+	case RELAY_PAUSE:
+		p->paused_until =
+		    now + US_PER_MS * MIN(r->pause_ms, RELAY_PAUSE_MAX_MS);
+		break;
+	}
 }
 
 int
@@ -151,7 +299,26 @@ relay_sender(struct relay_pair *p, const struct ipport *from,
 
 	if (from->port != 0 && is_wireguard(msg, len))
 		i = find_sender(p, from, msg, now);
-	if (i != -1)
-		update_side(&p->side[i], from->port, msg, now);
+	if (i == -1)
+		return -1;
+	update_port(p, i, from->port, msg, now);
+	record_handshake(&p->side[i], &p->side[!i], msg, now);
 	return i;
+}
+
+bool
+relay_can_forward(const struct relay_pair *p, int to, int64_t now)
+{
+	return p->side[to].port != 0 && now >= p->paused_until;
+}
+
+const uint8_t *
+relay_held_initiation(const struct relay_pair *p, int sender, int64_t now)
+{
+	const struct relay_side *other = &p->side[!sender];
+
+	if (!p->side[sender].moved || now >= other->held_until ||
+	    !relay_can_forward(p, sender, now))
+		return NULL;
+	return other->held;
 }

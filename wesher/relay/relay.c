@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stddef.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <event2/event.h>
@@ -59,17 +60,16 @@ relay_stop(void)
 }
 
 int
-relay_set_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
+relay_send_request(const struct relay_request *req)
 {
-	const struct relay_request req = {port, {*a, *b}};
+	struct relay_request copy;
 
-	return seqpacket_send(r.sock, &req, sizeof(req));
-}
-
-int
-relay_clear_pair(uint16_t port)
-{
-	const struct ipaddr none = {0};
-
-	return relay_set_pair(port, &none, &none);
+	/* The padding of req may hold stack bytes, which the relay must not see. */
+	memset(&copy, 0, sizeof(copy));
+	copy.port = req->port;
+	copy.verb = req->verb;
+	copy.side[0] = req->side[0];
+	copy.side[1] = req->side[1];
+	copy.pause_ms = req->pause_ms;
+	return seqpacket_send(r.sock, &copy, sizeof(copy));
 }

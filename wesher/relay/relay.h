@@ -28,8 +28,8 @@ int relay_fork(const struct relay_config *c, char *why, size_t whylen);
 
 /*
  * Counters since the start of the relay. A packet is refused if it is no
- * WireGuard message, comes from neither side, or the other side has not sent
- * anything yet.
+ * WireGuard message, comes from neither side, the other side has not sent
+ * anything yet, or the pair is paused.
  */
 struct relay_counters {
 	uint64_t bytes, packets; /* forwarded */
@@ -52,14 +52,34 @@ typedef void relay_fn(const struct relay_counters *c);
 int relay_start(struct event_base *base, int sock, relay_fn *fn);
 void relay_stop(void);
 
-/*
- * Forward between two hosts on this port, in place of its former pair. Their
- * addresses may be equal. Returns 0, or -1 and sets errno if the relay process
- * is busy or has ended.
- */
-int
-relay_set_pair(uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
-/* Stop forwarding on this port. Returns as relay_set_pair() does. */
-int relay_clear_pair(uint16_t port);
+enum relay_verb {
+	/* A new pair replaces the former one. Empty addresses free the port. */
+	RELAY_NEW,
+	/*
+	 * The same pair has these addresses, in the same order. A side whose
+	 * address has changed gets its port from its next packet.
+	 */
+	RELAY_MOVE,
+	/*
+	 * As RELAY_MOVE, and each side may change its port once without proof.
+	 * It ends a pause.
+	 */
+	RELAY_REOPEN,
+	/* Forward nothing for pause_ms. The addresses are ignored. */
+	RELAY_PAUSE
+};
+
+#define RELAY_PAUSE_MAX_MS 1000
+
+/* The two addresses may be equal, and may be of different families. */
+struct relay_request {
+	uint16_t port;
+	enum relay_verb verb;
+	struct ipaddr side[2];
+	uint16_t pause_ms;
+};
+
+/* Returns 0, or -1 and sets errno if the relay process is busy or has ended. */
+int relay_send_request(const struct relay_request *r);
 
 #endif

@@ -43,6 +43,31 @@ static struct {
 	int64_t due; /* the time of the next report */
 } r;
 
+/* Charge a message to the limits and count it. Returns whether it may pass. */
+static bool
+admit_message(struct port *p, size_t len, int64_t now)
+{
+	if (!relay_within_limits(&r.limits, &p->pair, len, now)) {
+		r.count.dropped++;
+		return false;
+	}
+	r.count.packets++;
+	r.count.bytes += len;
+	return true;
+}
+
+/* It is sent at once, since the next message of the batch may replace it. */
+static void
+send_held_initiation(struct port *p, int to, int64_t now)
+{
+	const struct gso_buffer held = {&p->end[to],
+	    relay_held_initiation(&p->pair, to, now), RELAY_INITIATION_LEN,
+	    RELAY_INITIATION_LEN};
+
+	if (held.data != NULL && admit_message(p, held.len, now))
+		batch_send(p->fd, &held, 1);
+}
+
 /* Count a message and return the side that gets it, or -1 to drop it. */
 static int
 choose_receiver(struct port *p, const struct udp_end *source,
@@ -50,19 +75,15 @@ choose_receiver(struct port *p, const struct udp_end *source,
 {
 	int side = relay_sender(&p->pair, from, msg, len, now);
 
-	if (side != -1)
+	if (side != -1) {
 		p->end[side] = *source;
-	if (side == -1 || p->pair.side[!side].port == 0) {
+		send_held_initiation(p, side, now);
+	}
+	if (side == -1 || !relay_can_forward(&p->pair, !side, now)) {
 		r.count.refused++;
 		return -1;
 	}
-	if (!relay_within_limits(&r.limits, &p->pair, len, now)) {
-		r.count.dropped++;
-		return -1;
-	}
-	r.count.packets++;
-	r.count.bytes += len;
-	return !side;
+	return admit_message(p, len, now) ? !side : -1;
 }
 
 static void
@@ -134,11 +155,12 @@ on_request(void)
 
 	if (n == -1 && errno == EAGAIN)
 		return;
-	if (n != sizeof(req) || req.port < r.c.first || req.port > r.c.last)
+	if (n != sizeof(req) || req.port < r.c.first || req.port > r.c.last ||
+	    req.verb > RELAY_PAUSE)
 		_exit(0);
 	p = &r.ports[req.port - r.c.first];
 	r.limits.pairs -= has_pair(p);
-	relay_pair_init(&p->pair, &req.side[0], &req.side[1], clock_now());
+	relay_pair_apply(&p->pair, &req, clock_now());
 	r.limits.pairs += has_pair(p);
 	r.changed = true;
 }

@@ -11,6 +11,7 @@
 #include "wesher/state/state.h"
 
 struct net_counters;
+struct relay_request;
 
 /* The layers of the sandbox, each true when no call for it failed. */
 struct layers {
@@ -31,9 +32,8 @@ struct self_ops {
 	/* Send msg by TCP. mesh_reply() or mesh_failed() gets the result. */
 	void (*stream)(uint32_t id, const struct ipport *to, const uint8_t *msg,
 	    size_t len);
-	/* Relay between two addresses at this port. Returns 0, or -1. */
-	int (*relay)(
-	    uint16_t port, const struct ipaddr *a, const struct ipaddr *b);
+	/* Send a request to the relay process. Returns 0, or -1. */
+	int (*relay)(const struct relay_request *r);
 	/* Look up a name. mesh_resolved() gets the result. */
 	void (*resolve)(unsigned target, const char *name);
 	/* Send a datagram into a tunnel, which starts a handshake. */

@@ -98,8 +98,8 @@ test_both_ends_get_the_same_port(void **state)
 	assert_int_equal(w.relayed.port, 7001);
 	ipaddr_parse("203.0.113.9", &want[0]);
 	ipaddr_parse("203.0.113.10", &want[1]);
-	assert_true(ipaddr_eq(&w.relayed.ip[0], &want[0]));
-	assert_true(ipaddr_eq(&w.relayed.ip[1], &want[1]));
+	assert_true(ipaddr_eq(&w.relayed.side[0], &want[0]));
+	assert_true(ipaddr_eq(&w.relayed.side[1], &want[1]));
 	assert_int_equal(asks(1, 4), 7001);
 	assert_int_equal(w.nrelayed, 1);
 	assert_int_equal(asks(2, 5), 7002);
@@ -157,13 +157,13 @@ test_an_end_has_moved(void **state)
 		assert_int_equal(asks(1, 4), 7001);
 		assert_int_equal(w.nrelayed, 2 + i);
 		assert_int_equal(w.relayed.port, 7001);
-		assert_true(ipaddr_eq(&w.relayed.ip[0], &end.ip));
+		assert_true(ipaddr_eq(&w.relayed.side[0], &end.ip));
 	}
 	end = at("203.0.113.7", 40000);
 	stat_at(5, &end);
 	assert_int_equal(asks(1, 4), 7001);
 	assert_int_equal(w.nrelayed, 4);
-	assert_true(ipaddr_eq(&w.relayed.ip[1], &end.ip));
+	assert_true(ipaddr_eq(&w.relayed.side[1], &end.ip));
 }
 
 static void

@@ -18,6 +18,20 @@ static struct relay_pair p;
 static int64_t now;
 static struct ipaddr ip[3];
 
+static void
+request(enum relay_verb verb, const struct ipaddr *a, const struct ipaddr *b)
+{
+	relay_pair_apply(
+	    &p, &(struct relay_request){1, verb, {*a, *b}, 0}, now);
+}
+
+static void
+pause_for(uint16_t ms)
+{
+	relay_pair_apply(&p,
+	    &(struct relay_request){.verb = RELAY_PAUSE, .pause_ms = ms}, now);
+}
+
 static int
 begin(void **state)
 {
@@ -26,7 +40,7 @@ begin(void **state)
 	ipaddr_parse("2001:db8::2", &ip[1]);
 	ipaddr_parse("198.51.100.3", &ip[2]);
 	now = 1000 * US_PER_S;
-	relay_pair_init(&p, &ip[0], &ip[1], now);
+	request(RELAY_NEW, &ip[0], &ip[1]);
 	return 0;
 }
 
@@ -83,7 +97,7 @@ test_addresses(void **state)
 	assert_int_equal(says(&ip[0], 7, INITIATION, 2, 0), 0);
 	assert_int_equal(says(&ip[2], 7, INITIATION, 3, 0), -1);
 	assert_int_equal(says(&ip[0], 0, INITIATION, 4, 0), -1);
-	relay_pair_init(&p, &none, &none, now);
+	request(RELAY_NEW, &none, &none);
 	assert_int_equal(says(&ip[0], 7, INITIATION, 5, 0), -1);
 }
 
@@ -137,7 +151,7 @@ test_one_address(void **state)
 {
 	(void)state;
 	ip[1] = ip[0];
-	relay_pair_init(&p, &ip[0], &ip[1], now);
+	request(RELAY_NEW, &ip[0], &ip[1]);
 	moves();
 	/* Of two silent sides the one that was it for longer. */
 	now += 20 * US_PER_S;
@@ -146,6 +160,194 @@ test_one_address(void **state)
 	assert_int_equal(says(&ip[0], 30, INITIATION, 600, 0), 1);
 	assert_int_equal(says(&ip[0], 31, INITIATION, 700, 0), 0);
 	assert_int_equal(says(&ip[0], 32, INITIATION, 800, 0), -1);
+}
+
+/* The index of the initiation that follows this side's last message, or 0. */
+static uint32_t
+released(int side)
+{
+	const uint8_t *msg = relay_held_initiation(&p, side, now);
+	uint32_t index = 0;
+
+	if (msg != NULL)
+		memcpy(&index, msg + 4, sizeof(index));
+	return index;
+}
+
+static void
+test_new_forgets(void **state)
+{
+	(void)state;
+	tunnel();
+	assert_int_equal(says(&ip[0], 10, INITIATION, 101, 0), 0);
+	pause_for(500);
+	request(RELAY_NEW, &ip[0], &ip[1]);
+	assert_false(relay_can_forward(&p, 0, now));
+	assert_int_equal(says(&ip[1], 21, INITIATION, 201, 0), 1);
+	assert_true(relay_can_forward(&p, 1, now));
+	assert_int_equal(released(1), 0);
+	assert_int_equal(says(&ip[1], 22, DATA, 0, 100), -1);
+}
+
+static void
+test_move(void **state)
+{
+	(void)state;
+	tunnel();
+	request(RELAY_MOVE, &ip[0], &ip[2]);
+	assert_true(relay_can_forward(&p, 0, now));
+	assert_false(relay_can_forward(&p, 1, now));
+	assert_int_equal(says(&ip[0], 11, INITIATION, 1, 0), -1);
+	assert_int_equal(says(&ip[1], 20, DATA, 0, 100), -1);
+	assert_int_equal(says(&ip[2], 30, INITIATION, 2, 0), 1);
+	assert_true(relay_can_forward(&p, 1, now));
+	/* The indexes of the session still prove a new port. */
+	assert_int_equal(says(&ip[0], 12, DATA, 0, 200), 0);
+	assert_int_equal(says(&ip[2], 31, DATA, 0, 100), 1);
+}
+
+static void
+test_move_to_and_from_one_address(void **state)
+{
+	(void)state;
+	tunnel();
+	now += US_PER_S;
+	request(RELAY_REOPEN, &ip[0], &ip[0]);
+	assert_int_equal(says(&ip[0], 21, INITIATION, 1, 0), 1);
+	now += 2 * US_PER_S;
+	assert_int_equal(says(&ip[0], 10, DATA, 0, 200), 0);
+	/* The host that stays is the one that the relay took for side 1. */
+	request(RELAY_MOVE, &ip[0], &ip[2]);
+	assert_int_equal(says(&ip[0], 21, DATA, 0, 100), 0);
+}
+
+static void
+test_reopen(void **state)
+{
+	(void)state;
+	tunnel();
+	request(RELAY_REOPEN, &ip[0], &ip[1]);
+	assert_true(relay_can_forward(&p, 0, now));
+	assert_int_equal(says(&ip[0], 10, DATA, 0, 200), 0);
+	assert_int_equal(says(&ip[2], 11, INITIATION, 1, 0), -1);
+	assert_int_equal(says(&ip[0], 11, INITIATION, 2, 0), 0);
+	assert_int_equal(says(&ip[0], 12, INITIATION, 3, 0), -1);
+	/* A side that goes on using its port is closed again. */
+	now += 2 * US_PER_S;
+	assert_int_equal(says(&ip[1], 20, DATA, 0, 100), 1);
+	assert_int_equal(says(&ip[1], 21, INITIATION, 4, 0), -1);
+}
+
+/*
+ * One of two hosts behind one address restarts and initiates from port 30. The
+ * other sends an initiation or data, from its port or a new one, before or
+ * after that. It must get the initiation, and both must keep their sides.
+ */
+static void
+restart_at_one_address(int stays, uint8_t type, bool new_port, bool first)
+{
+	static const uint32_t index[] = {100, 200};
+	const uint16_t port = new_port ? 40 : stays == 0 ? 10 : 20;
+	int caller, other = -1;
+
+	request(RELAY_NEW, &ip[0], &ip[1]);
+	tunnel();
+	assert_int_equal(says(&ip[1], 20, DATA, 0, 100), 1);
+	now += 2 * US_PER_S;
+	request(RELAY_REOPEN, &ip[0], &ip[1]);
+	if (first)
+		other = says(&ip[0], port, type, 7, index[!stays]);
+	caller = says(&ip[0], 30, INITIATION, 300, 0);
+	if (!first) {
+		other = says(&ip[0], port, type, 7, index[!stays]);
+		assert_in_range(other, 0, 1);
+		if (p.side[other].moved)
+			assert_int_equal(released(other), 300);
+	}
+	assert_in_range(caller, 0, 1);
+	assert_int_equal(other, !caller);
+	assert_int_equal(p.side[caller].port, 30);
+	assert_int_equal(says(&ip[0], port, RESPONSE, 400, 300), other);
+	assert_int_equal(says(&ip[0], 31, DATA, 0, 400), caller);
+	assert_int_equal(says(&ip[0], 41, DATA, 0, 300), other);
+}
+
+static void
+test_reopen_one_address(void **state)
+{
+	int i;
+
+	(void)state;
+	ip[1] = ip[0];
+	for (i = 0; i < 16; i++)
+		restart_at_one_address(
+		    i & 1, i & 2 ? INITIATION : DATA, i & 4, i & 8);
+}
+
+static void
+test_pause(void **state)
+{
+	(void)state;
+	tunnel();
+	pause_for(300);
+	assert_false(relay_can_forward(&p, 0, now));
+	assert_false(relay_can_forward(&p, 1, now + 299 * US_PER_MS));
+	assert_true(relay_can_forward(&p, 1, now + 300 * US_PER_MS));
+	pause_for(UINT16_MAX);
+	assert_false(relay_can_forward(&p, 0, now + US_PER_S - 1));
+	assert_true(relay_can_forward(&p, 0, now + US_PER_S));
+	assert_int_equal(says(&ip[0], 10, INITIATION, 101, 0), 0);
+	assert_int_equal(says(&ip[1], 21, DATA, 0, 100), 1);
+	assert_int_equal(released(1), 0);
+	request(RELAY_MOVE, &ip[0], &ip[1]);
+	assert_false(relay_can_forward(&p, 0, now));
+	request(RELAY_REOPEN, &ip[0], &ip[1]);
+	assert_true(relay_can_forward(&p, 0, now));
+}
+
+static void
+test_held_initiation(void **state)
+{
+	(void)state;
+	assert_int_equal(says(&ip[0], 10, INITIATION, 99, 0), 0);
+	assert_int_equal(released(0), 0);
+	assert_int_equal(says(&ip[0], 10, INITIATION, 100, 0), 0);
+	now += US_PER_S - 1;
+	assert_int_equal(says(&ip[1], 20, INITIATION, 1, 0), 1);
+	assert_int_equal(released(1), 100);
+	assert_int_equal(says(&ip[1], 20, INITIATION, 2, 0), 1);
+	assert_int_equal(released(1), 0);
+	request(RELAY_REOPEN, &ip[0], &ip[1]);
+	assert_int_equal(says(&ip[1], 21, INITIATION, 3, 0), 1);
+	assert_int_equal(released(1), 100);
+	/* It is too old, or it has been answered. */
+	now++;
+	request(RELAY_REOPEN, &ip[0], &ip[1]);
+	assert_int_equal(says(&ip[1], 22, INITIATION, 4, 0), 1);
+	assert_int_equal(released(1), 0);
+	assert_int_equal(says(&ip[0], 10, INITIATION, 101, 0), 0);
+	assert_int_equal(says(&ip[1], 23, RESPONSE, 200, 101), 1);
+	assert_int_equal(released(1), 0);
+}
+
+static void
+test_unanswered_initiations(void **state)
+{
+	uint32_t i;
+
+	(void)state;
+	tunnel();
+	for (i = 1; i < 20; i++) {
+		assert_int_equal(says(&ip[0], 10, INITIATION, i, 0), 0);
+		assert_int_equal(says(&ip[1], 20, INITIATION, 20 + i, 0), 1);
+	}
+	assert_int_equal(says(&ip[0], 11, DATA, 0, 200), 0);
+	assert_int_equal(says(&ip[1], 21, DATA, 0, 100), 1);
+	/* A few of them do not displace a handshake in progress either. */
+	assert_int_equal(says(&ip[0], 11, INITIATION, 101, 0), 0);
+	for (i = 1; i < 4; i++)
+		assert_int_equal(says(&ip[0], 11, INITIATION, i, 0), 0);
+	assert_int_equal(says(&ip[1], 22, RESPONSE, 201, 101), 1);
 }
 
 /* ---- limits */
@@ -229,11 +431,11 @@ test_any_messages(void **state)
 	(void)state;
 	for (i = 0; i < 300000; i++) {
 		if (draw(1000) == 0)
-			relay_pair_init(&p, &ip[draw(3)], &ip[draw(3)], now);
+			request(draw(RELAY_PAUSE), &ip[draw(3)], &ip[draw(3)]);
 		now += draw(8) == 0 ? draw(20 * US_PER_S) : draw(1000);
 		from = (struct ipport){ip[draw(3)], (uint16_t)draw(6)};
 		len = wireguard_any(msg);
-		was = p;
+		memcpy(&was, &p, sizeof(p));
 		side = relay_sender(&p, &from, msg, len, now);
 		if (side == -1) {
 			assert_memory_equal(&was, &p, sizeof(p));
@@ -244,8 +446,7 @@ test_any_messages(void **state)
 		assert_int_equal(p.side[side].port, from.port);
 		assert_true(
 		    from.port != 0 && msg[0] >= 1 && msg[0] <= 4 && len >= 32);
-		assert_memory_equal(&was.side[!side], &p.side[!side],
-		    sizeof(struct relay_side));
+		assert_int_equal(was.side[!side].port, p.side[!side].port);
 	}
 	assert_in_range(accepted, 30000, 270000);
 }
@@ -258,6 +459,14 @@ main(void)
 	    cmocka_unit_test_setup(test_addresses, begin),
 	    cmocka_unit_test_setup(test_moves, begin),
 	    cmocka_unit_test_setup(test_one_address, begin),
+	    cmocka_unit_test_setup(test_new_forgets, begin),
+	    cmocka_unit_test_setup(test_move, begin),
+	    cmocka_unit_test_setup(test_move_to_and_from_one_address, begin),
+	    cmocka_unit_test_setup(test_reopen, begin),
+	    cmocka_unit_test_setup(test_reopen_one_address, begin),
+	    cmocka_unit_test_setup(test_pause, begin),
+	    cmocka_unit_test_setup(test_held_initiation, begin),
+	    cmocka_unit_test_setup(test_unanswered_initiations, begin),
 	    cmocka_unit_test_setup(test_limits, begin),
 	    cmocka_unit_test_setup(test_any_messages, begin),
 	};

@@ -104,15 +104,27 @@ start(uint32_t pair_rate)
 
 /* The process has read this before it sees a packet that is sent now. */
 static void
-pair(const char *a, const char *b)
+request(const struct relay_request *r)
 {
-	const struct ipaddr x = addr(a), y = addr(b);
 	int unread;
 
-	assert_int_equal(relay_set_pair(conf.first, &x, &y), 0);
+	assert_int_equal(relay_send_request(r), 0);
 	do
 		assert_int_equal(ioctl(sock, SIOCOUTQ, &unread), 0);
 	while (unread > 0);
+}
+
+static void
+pair(const char *a, const char *b)
+{
+	request(&(struct relay_request){
+	    conf.first, RELAY_NEW, {addr(a), addr(b)}, 0});
+}
+
+static int
+free_port(void)
+{
+	return relay_send_request(&(struct relay_request){.port = conf.first});
 }
 
 static void
@@ -184,6 +196,7 @@ test_forwards(void **state)
 		say(a, INITIATION, 1, 0, 'x'); /* b is nowhere yet */
 		say(b, INITIATION, 2, 0, 'y');
 		assert_int_equal(hears(a), 'y');
+		assert_int_equal(hears(b), 'x');
 		say(a, RESPONSE, 3, 2, 'z');
 		say(a, DATA, 0, 2, 'A');
 		assert_int_equal(hears(b), 'z');
@@ -193,6 +206,33 @@ test_forwards(void **state)
 		close(a);
 		close(b);
 	}
+}
+
+static void
+test_pause_and_reopen(void **state)
+{
+	int a = host("127.0.0.1", 0), b = host("::1", 0);
+	int restarted = host("127.0.0.2", 0);
+
+	(void)state;
+	start(UINT32_MAX);
+	pair("127.0.0.1", "::1");
+	say(b, DATA, 0, 1, 1);
+	say(a, DATA, 0, 2, 2);
+	assert_int_equal(hears(b), 2);
+	request(&(struct relay_request){
+	    .port = conf.first, .verb = RELAY_PAUSE, .pause_ms = 1000});
+	say(a, DATA, 0, 2, 3);
+	assert_int_equal(poll(&(struct pollfd){b, POLLIN, 0}, 1, 100), 0);
+	request(&(struct relay_request){
+	    conf.first, RELAY_REOPEN, {addr("127.0.0.2"), addr("::1")}, 0});
+	say(restarted, INITIATION, 4, 0, 4);
+	assert_int_equal(hears(b), 4);
+	say(b, RESPONSE, 5, 4, 5);
+	assert_int_equal(hears(restarted), 5);
+	close(a);
+	close(b);
+	close(restarted);
 }
 
 /* The answer comes from the address of this host that was asked. */
@@ -258,6 +298,7 @@ test_hostile(void **state)
 	say(b, INITIATION, 2, 0, 1);
 	say(a, INITIATION, 1, 0, 2);
 	assert_int_equal(hears(b), 2);
+	assert_int_equal(hears(a), 1);
 	for (i = 0; i < 20; i++) {
 		say(stranger, DATA, 0, 2, 3);
 		say(third, DATA, 0, 4, 3);
@@ -271,17 +312,17 @@ test_hostile(void **state)
 	assert_true(hears_nothing(b) && hears_nothing(third) &&
 		    hears_nothing(stranger));
 	/* All of it is in the next report. */
-	while (last.packets < 10)
+	while (last.packets < 11)
 		assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-	assert_int_equal(last.packets, 10);
-	assert_int_equal(last.bytes, 148 + TRAIN_LEN);
+	assert_int_equal(last.packets, 11);
+	assert_int_equal(last.bytes, 2 * 148 + TRAIN_LEN);
 	assert_int_equal(last.refused, 1 + 5 * 20 + 1);
 	assert_int_equal(last.dropped, 0);
 	assert_int_equal(last.npairs, 1);
 	assert_int_equal(last.pair[0].port, conf.first);
 	assert_in_range(last.pair[0].silent[0], 5, 60);
 	/* A free port forwards nothing, and a new pair begins anew. */
-	assert_int_equal(relay_clear_pair(conf.first), 0);
+	assert_int_equal(free_port(), 0);
 	say(a, DATA, 0, 2, 5);
 	pair("127.0.0.1", "127.0.0.2");
 	say(a, DATA, 0, 2, 6);
@@ -316,7 +357,8 @@ test_flood(void **state)
 	us = clock_now() - begin;
 	assert_true(got > 5000);
 	assert_true(got < 10000 + 1452 + (uint64_t)us / 10);
-	/* It recovers. */
+	/* It recovers. The held initiation is no sign of that. */
+	(void)hears_nothing(a);
 	do {
 		say(b, DATA, 0, 1, 3);
 		usleep(10000);
@@ -360,7 +402,7 @@ test_end(void **state)
 		assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
 	assert_int_equal(event_base_loop(base, EVLOOP_NONBLOCK), 1);
 	assert_int_equal(ends, 1);
-	assert_int_equal(relay_clear_pair(conf.first), -1);
+	assert_int_equal(free_port(), -1);
 }
 
 /* ---- orders and packets by chance */
@@ -385,7 +427,7 @@ test_anything(void **state)
 		if (draw(500) == 0)
 			pair(ips[draw(4)], ips[draw(4)]);
 		if (draw(5000) == 0)
-			assert_int_equal(relay_clear_pair(conf.first), 0);
+			assert_int_equal(free_port(), 0);
 		len = wireguard_any(msg);
 		say_raw(fd[draw(4)], msg, len);
 		sent += len;
@@ -485,6 +527,7 @@ main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_teardown(test_forwards, stop),
+	    cmocka_unit_test_teardown(test_pause_and_reopen, stop),
 	    cmocka_unit_test_teardown(test_keeps_its_address, stop),
 	    cmocka_unit_test_teardown(test_hostile, stop),
 	    cmocka_unit_test_teardown(test_flood, stop),

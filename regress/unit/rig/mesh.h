@@ -33,6 +33,7 @@
 #include "wesher/net/udp.h"
 #include "wesher/proto/announcement.h"
 #include "wesher/proto/message.h"
+#include "wesher/relay/relay.h"
 #include "wesher/state/key_usage.h"
 #include "wesher/trust/invite.h"
 
@@ -116,10 +117,7 @@ static struct {
 	struct admission admissions[256];
 	struct outer outer[256]; /* of inside ones */
 	struct ipaddr lan[256], other[256];
-	struct {
-		uint16_t port;
-		struct ipaddr ip[2];
-	} relayed; /* the last call of ops.relay */
+	struct relay_request relayed; /* the last call of ops.relay */
 	unsigned nrelayed;
 	int relay_error;
 	bool newcomer; /* the state file has no address of an earlier run */
@@ -233,11 +231,9 @@ on_call(const struct ipport *to, const uint8_t *msg, size_t len)
 }
 
 static inline int
-on_relay(uint16_t port, const struct ipaddr *a, const struct ipaddr *b)
+on_relay(const struct relay_request *r)
 {
-	w.relayed.port = port;
-	w.relayed.ip[0] = *a;
-	w.relayed.ip[1] = *b;
+	w.relayed = *r;
 	w.nrelayed++;
 	return w.relay_error;
 }
