@@ -270,7 +270,9 @@ relay_pair_apply(
 {
 	switch (r->verb) {
 	case RELAY_NEW:
+	case RELAY_NEW_NO_HOLD:
 		memset(p, 0, sizeof(*p));
+		p->holds = r->verb == RELAY_NEW;
 		move_sides(p, r->side, now);
 		break;
 	case RELAY_MOVE:
@@ -317,7 +319,7 @@ relay_held_initiation(const struct relay_pair *p, int sender, int64_t now)
 {
 	const struct relay_side *other = &p->side[!sender];
 
-	if (!p->side[sender].moved || now >= other->held_until ||
+	if (!p->holds || !p->side[sender].moved || now >= other->held_until ||
 	    !relay_can_forward(p, sender, now))
 		return NULL;
 	return other->held;

@@ -37,6 +37,7 @@ struct relay_side {
 /* A port without a pair is all zeros. */
 struct relay_pair {
 	struct relay_side side[2];
+	bool holds; /* initiations */
 	int64_t reopened_at, paused_until;
 	struct relay_bucket own, share;
 };

@@ -66,7 +66,12 @@ enum relay_verb {
 	 */
 	RELAY_REOPEN,
 	/* Forward nothing for pause_ms. The addresses are ignored. */
-	RELAY_PAUSE
+	RELAY_PAUSE,
+	/*
+	 * As RELAY_NEW, for two members that both initiate. No initiation is
+	 * held, since crossing initiations make both handshakes fail.
+	 */
+	RELAY_NEW_NO_HOLD
 };
 
 #define RELAY_PAUSE_MAX_MS 1000

@@ -156,7 +156,7 @@ on_request(void)
 	if (n == -1 && errno == EAGAIN)
 		return;
 	if (n != sizeof(req) || req.port < r.c.first || req.port > r.c.last ||
-	    req.verb > RELAY_PAUSE)
+	    req.verb > RELAY_NEW_NO_HOLD)
 		_exit(0);
 	p = &r.ports[req.port - r.c.first];
 	r.limits.pairs -= has_pair(p);

@@ -331,6 +331,18 @@ test_held_initiation(void **state)
 }
 
 static void
+test_no_hold(void **state)
+{
+	(void)state;
+	request(RELAY_NEW_NO_HOLD, &ip[0], &ip[1]);
+	request(RELAY_REOPEN, &ip[0], &ip[2]);
+	assert_int_equal(says(&ip[0], 10, INITIATION, 100, 0), 0);
+	assert_int_equal(says(&ip[2], 20, INITIATION, 200, 0), 1);
+	assert_true(relay_can_forward(&p, 0, now));
+	assert_int_equal(released(1), 0);
+}
+
+static void
 test_unanswered_initiations(void **state)
 {
 	uint32_t i;
@@ -466,6 +478,7 @@ main(void)
 	    cmocka_unit_test_setup(test_reopen_one_address, begin),
 	    cmocka_unit_test_setup(test_pause, begin),
 	    cmocka_unit_test_setup(test_held_initiation, begin),
+	    cmocka_unit_test_setup(test_no_hold, begin),
 	    cmocka_unit_test_setup(test_unanswered_initiations, begin),
 	    cmocka_unit_test_setup(test_limits, begin),
 	    cmocka_unit_test_setup(test_any_messages, begin),
