@@ -52,6 +52,31 @@ is_open(const json_t *check)
 	return n > 0;
 }
 
+/* A filtered address family is no failure while the other one works. */
+static bool
+is_needed(const json_t *check)
+{
+	return !json_is_false(json_object_get(check, "needed"));
+}
+
+static void
+print_packets(const json_t *packets, FILE *out)
+{
+	char label[64] = "large packets", text[TEXT];
+
+	if (!json_is_object(packets))
+		return;
+	if (reply_number(packets, "size") != 0)
+		snprintf(label, sizeof(label), "packets of %lld bytes",
+		    reply_number(packets, "size"));
+	fprintf(out, "  %-*s  %s", LABEL, label,
+	    reply_text(packets, "state", text, sizeof(text)));
+	if (json_is_string(json_object_get(packets, "why")))
+		fprintf(out, ": %s",
+		    reply_text(packets, "why", text, sizeof(text)));
+	fputc('\n', out);
+}
+
 static void
 print_host(const json_t *check, FILE *out)
 {
@@ -68,14 +93,20 @@ print_host(const json_t *check, FILE *out)
 	for (i = 0; i < json_array_size(ports); i++)
 		print_port(json_array_get(ports, i),
 		    i > 0 ? json_array_get(ports, i - 1) : NULL, host, out);
+	print_packets(json_object_get(check, "packets"), out);
+	if (i > 0 && !is_open(check) && !is_needed(check))
+		fputs("  this address is not needed: the other address family "
+		      "works\n",
+		    out);
 }
 
 int
-check_print(const char *answer, size_t len, bool json, FILE *out)
+check_print(const char *answer, size_t len, const struct icmp_echo *echo,
+    bool json, FILE *out)
 {
 	char err[CONTROL_WORDS * 4 + 32];
 	json_t *doc = reply_load(answer, len, err, sizeof(err));
-	const json_t *check, *checks = json_object_get(doc, "checks");
+	json_t *check, *checks = json_object_get(doc, "checks");
 	int ret = 0;
 	size_t i;
 
@@ -83,6 +114,7 @@ check_print(const char *answer, size_t len, bool json, FILE *out)
 		log_errorx("%s", err);
 		return 1;
 	}
+	check_sizes(checks, echo);
 	if (!json_is_array(checks)) {
 		log_errorx("the daemon's answer lists no checks; restart the "
 			   "daemon if wesher was upgraded");
@@ -95,7 +127,9 @@ check_print(const char *answer, size_t len, bool json, FILE *out)
 	{
 		if (!json)
 			print_host(check, out);
-		if (!is_open(check))
+		if ((is_needed(check) && !is_open(check)) ||
+		    reply_is(
+			json_object_get(check, "packets"), "state", "dropped"))
 			ret = 1;
 	}
 	json_decref(doc);
@@ -105,16 +139,21 @@ check_print(const char *answer, size_t len, bool json, FILE *out)
 int
 check_main(struct conf *c, const struct options *o)
 {
-	char line[CONTROL_LINE_MAX];
+	char line[CONTROL_LINE_MAX], interface[IFNAMSIZ];
+	struct icmp_echo echo;
 	char *answer;
 	size_t len;
-	int ret;
+	int ret = 2;
 
 	snprintf(line, sizeof(line), "check%s%s", o->operand != NULL ? " " : "",
 	    o->operand != NULL ? o->operand : "");
-	if (daemon_ask(c, o, line, &answer, &len) == -1)
+	if (daemon_interface(c, o, interface) == -1)
 		return 2;
-	ret = check_print(answer, len, o->json, stdout);
-	free(answer);
+	icmp_echo_open(&echo, interface);
+	if (daemon_ask(c, o, line, &answer, &len) == 0) {
+		ret = check_print(answer, len, &echo, o->json, stdout);
+		free(answer);
+	}
+	icmp_echo_close(&echo);
 	return ret;
 }

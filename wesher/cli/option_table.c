@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
+#include "wesher/cli/options.h"
 
 const struct opt opts[NOPTS] = {
     [O_GRAPH] = {"graph", NULL, F_BOOL | F_NOENV, NULL, "true or false",
@@ -293,7 +294,7 @@ opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o)
 	case O_MTU:
 		c->mtu = 0;
 		return strcmp(v, "auto") == 0 ||
-			       check_number(v, 576, 65535, &c->mtu)
+			       check_number(v, MTU_MIN, 65535, &c->mtu)
 			   ? 0
 			   : -1;
 	case O_KEEPALIVE:

@@ -389,7 +389,7 @@ together(struct parse *p)
 		    "--relay %u-%u: expected ports without --cluster-port and "
 		    "--wireguard-port",
 		    c->relay.first, c->relay.last);
-	if (c->overlay.ip.len == 16 && c->mtu != 0 && c->mtu < 1280)
+	if (c->overlay.ip.len == 16 && c->mtu != 0 && c->mtu < MTU_MIN_IPV6)
 		return fail(p,
 		    "--mtu %u: expected at least 1280 for an IPv6 overlay",
 		    c->mtu);

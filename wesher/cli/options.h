@@ -6,6 +6,10 @@
 
 #include "common/conf.h"
 
+/* The least --mtu, and the least for an IPv6 overlay network. */
+#define MTU_MIN	     576
+#define MTU_MIN_IPV6 1280
+
 /*
  * Options and environment of the operator's command. Every long option X-Y has
  * the variable WESHER_X_Y; a flag wins. An empty variable counts as unset.

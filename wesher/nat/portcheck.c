@@ -90,6 +90,7 @@ test_host(
 	}
 	if (mb != NULL) {
 		strlcpy(h->name, mb->name, sizeof(h->name));
+		h->is_member = true;
 		peers_view(nat->self->peers, mb, &v);
 		if (v.why == PEER_OK) {
 			nat->self->ops.trigger(&v.meta.overlay);
@@ -102,7 +103,13 @@ test_host(
 		    sizeof(h->note));
 		return;
 	}
-	other_family_to(nat->self, &h->at);
+	if (h->twin == NULL) {
+		other_family_to(nat->self, &h->at);
+	} else if (!self_reaches(nat->self, &h->at.ip)) {
+		snprintf(h->note, sizeof(h->note), "this host has no IPv%d",
+		    h->at.ip.len == 4 ? 4 : 6);
+		return;
+	}
 	request_dial_back(nat, h);
 	send_ping(nat, h);
 }
@@ -117,19 +124,54 @@ add_host(struct portcheck *c, const char *name, const struct ipport *at)
 	return h;
 }
 
+/* Get a member's second address, if it may be tested. A member can name any
+ * address there. */
+static bool
+second_addr(const struct nat *nat, const struct member *mb, struct ipport *at)
+{
+	struct meta meta;
+
+	if (mb->is_self || mb->inside ||
+	    meta_decode(member_meta(mb), mb->metalen, &meta) == -1)
+		return false;
+	*at = (struct ipport){meta.other, mb->at.port};
+	return at->ip.len != mb->at.ip.len &&
+	       local_addr_is_usable(&at->ip, nat->self->ops.reaches) &&
+	       !local_addr_is_own(&nat->addrs->underlay.net, &at->ip) &&
+	       member_find_addr(swim_members(nat->self->swim), at) == NULL;
+}
+
+/* Add a member, at an address of each family that it has. */
+static void
+add_member(const struct nat *nat, struct portcheck *c, const struct member *mb)
+{
+	struct portcheck_host *second, *first = add_host(c, mb->name, &mb->at);
+	struct ipport at;
+
+	if (!second_addr(nat, mb, &at))
+		return;
+	second = add_host(c, mb->name, &at);
+	second->is_member = true;
+	second->twin = first;
+	first->twin = second;
+}
+
 /* Add some members that are not behind NAT, at random. Returns NULL, or the
  * error if there are none. */
 static const char *
 add_members(struct nat *nat, struct portcheck *c)
 {
 	const struct member_table *t = swim_members(nat->self->swim);
-	unsigned i, from = random_u32();
+	unsigned i, n = 0, from = random_u32();
 
-	for (i = 0; i < t->n && c->n < PORTCHECK_HOSTS_MAX; i++) {
+	for (i = 0; i < t->n && n < PORTCHECK_HOSTS_MAX; i++) {
 		const struct member *mb = t->list[(from + i) % t->n];
 
-		if (!mb->is_self && !mb->inside && mb->state <= MEMBER_SUSPECT)
-			add_host(c, mb->name, &mb->at);
+		if (!mb->is_self && !mb->inside &&
+		    mb->state <= MEMBER_SUSPECT) {
+			add_member(nat, c, mb);
+			n++;
+		}
 	}
 	return c->n > 0 ? NULL
 			: "this host knows no public member: name a HOST";
@@ -152,6 +194,10 @@ add_named(struct nat *nat, struct portcheck *c, const char *name)
 	 * address. */
 	if (mb == NULL)
 		mb = member_find(t, host, strlen(host));
+	if (mb != NULL && (port == 0 || port == mb->at.port)) {
+		add_member(nat, c, mb);
+		return NULL;
+	}
 	if (mb != NULL)
 		at = mb->at;
 	if (port != 0)

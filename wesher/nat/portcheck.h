@@ -15,12 +15,16 @@
 /* `wesher check`: are the ports between this host and others open? */
 struct nat;
 
-/* One command tests at most this many hosts. */
+/* One command tests at most this many hosts, a member at up to two addresses. */
 #define PORTCHECK_HOSTS_MAX 8
 
 struct portcheck_host {
 	char name[NAME_MAX_LEN + 1]; /* as given, or the member's name */
 	struct ipport at; /* ip.len 0: not resolved */
+	bool is_member; /* name is that of a member */
+	/* The member's address of the other family, or NULL. Its announced
+	 * address comes first in the list. */
+	const struct portcheck_host *twin;
 	char note[224]; /* why the ports are not tested; "": they are */
 	uint32_t id; /* of the stream */
 	/* An even number for the dial-back request. The UDP pings use seqno +
@@ -43,7 +47,7 @@ struct portcheck {
 	int64_t earliest;
 	bool awaits_counters; /* the check ends once the counters are read */
 	unsigned n;
-	struct portcheck_host host[PORTCHECK_HOSTS_MAX];
+	struct portcheck_host host[2 * PORTCHECK_HOSTS_MAX];
 	struct msg_scratch scratch;
 };
 

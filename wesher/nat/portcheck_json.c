@@ -127,45 +127,77 @@ add_own_port(const struct nat *nat, json_t *ports,
 					"tunnels open by itself");
 }
 
-static void
-add_tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h)
+static bool
+tunnel_works(const struct nat *nat, const struct peer_view *v)
 {
-	const struct member *by, *mb;
-	struct ipport at = h->at;
-	struct peer_view v;
-	unsigned port;
-	int64_t age;
+	const int64_t age = tunnel_handshake_age(nat->self, v);
 
-	other_family_from(nat->self, &at);
-	mb = member_find_addr(swim_members(nat->self->swim), &at);
-	if (mb == NULL || mb->is_self)
-		return;
-	peers_view(nat->self->peers, mb, &v);
-	age = tunnel_handshake_age(nat->self, &v);
-	by = tunnel_relay(nat->self, &v);
-	port = v.endpoint.port;
-	if (v.why != PEER_OK)
+	return v->why == PEER_OK && age != -1 && age <= PEER_SESSION_LIFETIME;
+}
+
+static void
+add_tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h,
+    const struct peer_view *v)
+{
+	const struct member *by = tunnel_relay(nat->self, v);
+	const unsigned port = v->endpoint.port;
+
+	if (v->why != PEER_OK)
 		add_port(ports, "udp", port, "tunnel", "unknown",
-		    "no tunnel: %s", v.detail);
-	else if (age == -1 || age > PEER_SESSION_LIFETIME)
+		    "no tunnel: %s", v->detail);
+	else if (!tunnel_works(nat, v))
 		add_port(ports, "udp", port, "tunnel", "closed",
 		    "no handshake: open UDP %u in the firewall of %s, and UDP "
 		    "%u in that of this host",
 		    port, h->name, nat->self->wgport);
 	else
 		add_port(ports, "udp", port, "tunnel", "open",
-		    "last handshake %llds ago%s%s", (long long)age,
+		    "last handshake %llds ago%s%s",
+		    (long long)tunnel_handshake_age(nat->self, v),
 		    by != NULL ? ", relayed by "
-		    : v.lan    ? ", through the local network"
+		    : v->lan   ? ", through the local network"
 			       : "",
 		    by != NULL ? by->name : "");
+}
+
+/* Of a member's two addresses, the tunnel is listed under the one of its
+ * endpoint's family. */
+static bool
+has_tunnel(const struct portcheck_host *h, const struct peer_view *v)
+{
+	if (h->twin == NULL)
+		return true;
+	return v->endpoint.ip.len == 0 ? h < h->twin
+				       : v->endpoint.ip.len == h->at.ip.len;
+}
+
+static bool
+all_open(const struct portcheck_host *h)
+{
+	return h->answer != DIAL_BACK_NO_ANSWER && h->acked && h->tcp && h->udp;
+}
+
+/* Does a closed port at this address count as a failure? */
+static bool
+is_needed(const struct nat *nat, const struct portcheck_host *h,
+    const struct peer_view *v)
+{
+	if (h->twin == NULL)
+		return true;
+	if (!has_tunnel(h, v))
+		return !tunnel_works(nat, v) && h->note[0] == '\0';
+	/* Gossip needs no second address if the announced one is open. */
+	return !tunnel_works(nat, v) || h < h->twin || !all_open(h->twin);
 }
 
 static json_t *
 host_doc(const struct nat *nat, const struct portcheck_host *h)
 {
+	const struct member *mb = NULL;
 	json_t *ports = json_array();
-	char at[IPPORT_STRLEN];
+	char at[IPPORT_STRLEN], buf[IPADDR_STRLEN];
+	const char *overlay = NULL;
+	struct peer_view v;
 
 	if (h->note[0] == '\0') {
 		add_remote_tcp(ports, h);
@@ -173,12 +205,22 @@ host_doc(const struct nat *nat, const struct portcheck_host *h)
 		add_own_port(nat, ports, h, true);
 		add_own_port(nat, ports, h, false);
 	}
-	if (h->at.ip.len != 0)
-		add_tunnel(nat, ports, h);
-	return json_pack("{s:o, s:s?, s:o, s:o}", "host", json_text(h->name),
-	    "addr", h->at.ip.len == 0 ? NULL : ipport_str(&h->at, at), "note",
+	if (h->is_member)
+		mb = member_find(
+		    swim_members(nat->self->swim), h->name, strlen(h->name));
+	if (mb != NULL)
+		peers_view(nat->self->peers, mb, &v);
+	if (mb != NULL && has_tunnel(h, &v)) {
+		add_tunnel(nat, ports, h, &v);
+		if (tunnel_works(nat, &v))
+			overlay = ipaddr_str(&v.meta.overlay, buf);
+	}
+	return json_pack("{s:o, s:s?, s:o, s:o, s:b, s:s?}", "host",
+	    json_text(h->name), "addr",
+	    h->at.ip.len == 0 ? NULL : ipport_str(&h->at, at), "note",
 	    json_text_or_null(h->note[0] != '\0' ? h->note : NULL), "ports",
-	    ports);
+	    ports, "needed", mb == NULL || is_needed(nat, h, &v), "overlay",
+	    overlay);
 }
 
 char *

@@ -21,6 +21,8 @@ static struct {
 	json_t *doc;
 } c;
 
+static const struct icmp_echo no_echo = {.fd = {-1, -1}};
+
 static void
 on_checked(uint32_t id, const char *doc)
 {
@@ -526,6 +528,66 @@ test_member(void **state)
 	note_is("that is this host");
 }
 
+static const json_t *
+key_of(size_t host, const char *key)
+{
+	return json_object_get(
+	    json_array_get(json_object_get(c.doc, "checks"), host), key);
+}
+
+/* Check node2, which has this second address and answers at none. Returns the
+ * number of addresses in the result. */
+static size_t
+check_with_second(const char *addr, int64_t handshake_age)
+{
+	static uint32_t inc = 100;
+	struct node n = two[0];
+
+	assert_int_equal(ipaddr_parse(addr, &w.other[n.k]), 0);
+	n.inc = ++inc;
+	alive(&n);
+	run_for(US_PER_S, true);
+	c.streams = 0;
+	assert_true(begin_check("node2") != 0);
+	run_for(3 * US_PER_S, true);
+	counted(w.wall - handshake_age, 0);
+	run_for(US_PER_S, true);
+	return json_array_size(json_object_get(c.doc, "checks"));
+}
+
+static void
+test_both_families(void **state)
+{
+	(void)state;
+	w.six = true;
+	up_with_two();
+	w.mesh->self.has4 = w.mesh->self.has6 = true;
+	assert_int_equal(check_with_second("2001:db8::2", 5), 2);
+	assert_int_equal(c.streams, 2);
+	assert_string_equal(
+	    json_string_value(key_of(1, "addr")), "[2001:db8::2]:7946");
+	is("udp", "tunnel", "open", "last handshake");
+	assert_int_equal(json_array_size(key_of(1, "ports")), 4);
+	assert_true(json_is_true(key_of(0, "needed")));
+	assert_true(json_is_false(key_of(1, "needed")));
+	assert_true(json_is_string(key_of(0, "overlay")));
+	assert_true(json_is_null(key_of(1, "overlay")));
+	/* Without a tunnel, each family counts. */
+	check_with_second("2001:db8::2", 1000);
+	assert_true(json_is_true(key_of(1, "needed")));
+	assert_true(json_is_null(key_of(0, "overlay")));
+	/* A member cannot direct the test at this host or its link. */
+	assert_int_equal(check_with_second("::1", 5), 1);
+	assert_int_equal(check_with_second("fe80::1", 5), 1);
+	assert_int_equal(check_with_second("ff02::1", 5), 1);
+	w.mesh->self.has6 = false;
+	assert_int_equal(check_with_second("2001:db8::2", 5), 2);
+	assert_int_equal(c.streams, 1);
+	assert_string_equal(
+	    json_string_value(key_of(1, "note")), "this host has no IPv6");
+	assert_true(json_is_false(key_of(1, "needed")));
+}
+
 /* The name of a member is text, whatever it has. */
 static void
 test_hostile_name(void **state)
@@ -545,7 +607,8 @@ test_hostile_name(void **state)
 	run_for(4 * US_PER_S, true);
 	is("tcp", "host", "closed", "%s%n");
 	text = json_dumps(c.doc, 0);
-	assert_int_equal(check_print(text, strlen(text), false, f), 1);
+	assert_int_equal(
+	    check_print(text, strlen(text), &no_echo, false, f), 1);
 	fclose(f);
 	assert_non_null(strstr(out, "%s%n"));
 	assert_null(strpbrk(out, "\033\302\233\377"));
@@ -559,7 +622,7 @@ printed(const char *answer, const char *line)
 	char *out;
 	size_t len;
 	FILE *f = open_memstream(&out, &len);
-	int ret = check_print(answer, strlen(answer), false, f);
+	int ret = check_print(answer, strlen(answer), &no_echo, false, f);
 
 	fclose(f);
 	if (strstr(out, line) == NULL)
@@ -584,6 +647,16 @@ test_print(void **state)
 	assert_int_equal(printed(PORT("\"state\": 7"), "TCP 1 of h"), 1);
 	assert_int_equal(
 	    printed("{\"checks\": [{\"ports\": 1}, 3]}", "- at -"), 1);
+	assert_int_equal(
+	    printed("{\"checks\": [{\"needed\": false, \"ports\": [{}]}]}",
+		"not needed"),
+	    0);
+	/* The command tests the size itself, whatever the daemon says. */
+	assert_int_equal(
+	    printed("{\"checks\": [{\"needed\": false, \"overlay\": "
+		    "\"10.0.0.1\", \"packets\": {\"state\": \"dropped\"}}]}",
+		"unknown: cannot send ping"),
+	    0);
 	assert_int_equal(printed("{\"error\": \"no\"}", ""), 1);
 	assert_int_equal(printed("{\"checks\": 5}", ""), 2);
 	assert_int_equal(printed("{", ""), 1);
@@ -649,6 +722,7 @@ main(void)
 	    T(test_hostile_answers),
 	    T(test_reach_is_not_disturbed),
 	    T(test_member),
+	    T(test_both_families),
 	    T(test_hostile_name),
 	    T(test_print),
 	    T(test_limits),
