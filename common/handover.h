@@ -14,7 +14,7 @@
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 1
+#define HANDOVER_VERSION 2
 
 /* The options that wesher-priv needs. They never change. */
 struct policy {
@@ -23,6 +23,7 @@ struct policy {
 	struct ipaddr overlay_addr; /* len 0: derived from the host name */
 	uint16_t cluster_port, wireguard_port;
 	struct port_range relay; /* the ports of the relay process */
+	uint16_t carrier_port; /* of the carrier process; 0: there is none */
 	struct conf_ports connect;
 	uint32_t mtu; /* 0: follow the default route */
 	uint32_t keepalive;

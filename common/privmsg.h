@@ -221,6 +221,7 @@ enum priv_fd {
 	PRIV_FD_METRICS = 8,
 	PRIV_FD_LOG = 9,
 	PRIV_FD_GO_STATE = 10,
+	PRIV_FD_CARRIER = 11, /* UDP on loopback, for the carrier process */
 	PRIV_FD_NEXT
 };
 

@@ -135,6 +135,7 @@ member_start(struct member_stub *m, int exe, const char *dir, int log)
 	c.fds[PRIV_FD_TCP] = bound(&m->conf, SOCK_STREAM);
 	c.fds[PRIV_FD_CONTROL] = listen_unix(path, LISTEN_GROUP);
 	c.fds[PRIV_FD_METRICS] = c.fds[PRIV_FD_GO_STATE] = -1;
+	c.fds[PRIV_FD_CARRIER] = -1;
 	c.fds[PRIV_FD_LOG] = log;
 	if ((m->pid = child_start(&c)) == -1)
 		err(1, "fork");

@@ -97,6 +97,12 @@ on_relay(const struct relay_request *r)
 	return 0;
 }
 
+static uint16_t
+on_carrier_port(void)
+{
+	return 0;
+}
+
 static void
 on_stream(uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len)
 {
@@ -226,6 +232,7 @@ static const struct self_ops host_ops = {
     .send = on_send,
     .dial_back = on_call,
     .relay = on_relay,
+    .carrier_port = on_carrier_port,
     .stream = on_stream,
     .resolve = on_resolve,
     .trigger = on_trigger,

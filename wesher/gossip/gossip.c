@@ -25,6 +25,7 @@
 #include "common/log.h"
 #include "common/privmsg.h"
 #include "common/clock.h"
+#include "wesher/carrier/carrier.h"
 #include "wesher/gossip/conf_read.h"
 #include "wesher/gossip/control.h"
 #include "wesher/gossip/control_ops.h"
@@ -203,6 +204,12 @@ sealed(void)
 	return seal_count(g.seal);
 }
 
+static int
+carry(uint32_t conn, bool accepted)
+{
+	return carrier_add(conn, accepted, net_share_stream());
+}
+
 static const struct self_ops mesh_ops = {
     .wall = wall_clock_us,
     .sealed = sealed,
@@ -212,6 +219,10 @@ static const struct self_ops mesh_ops = {
     .send = net_send,
     .dial_back = net_call,
     .relay = relay_send_request,
+    .carrier_port = carrier_port,
+    .carry = carry,
+    .carry_end = carrier_remove,
+    .carry_to = carrier_set_wireguard,
     .stream = net_stream,
     .resolve = resolver_ask,
     .trigger = net_trigger,
@@ -307,25 +318,48 @@ metrics_refresh(void)
 
 #define MBIT (1000000 / 8) /* bytes */
 
-/* The relay process starts before the keys are read, so that it has none. */
 static void
-start_relay(void)
+start_relay(const struct conf_relay *conf)
 {
-	struct conf_relay conf;
 	struct relay_config c;
 	char why[128];
 
 	g.relay = -1;
-	if (pread(PRIV_FD_CONF, &conf, sizeof(conf),
-		offsetof(struct conf, relay)) != sizeof(conf) ||
-	    conf.first == 0)
+	if (conf->first == 0)
 		return;
-	c = (struct relay_config){.first = conf.first,
-	    .last = conf.last,
-	    .pair_rate = conf.rate * (MBIT / 2),
-	    .total_rate = conf.rate * MBIT};
+	c = (struct relay_config){.first = conf->first,
+	    .last = conf->last,
+	    .pair_rate = conf->rate * (MBIT / 2),
+	    .total_rate = conf->rate * MBIT};
 	if ((g.relay = relay_fork(&c, why, sizeof(why))) == -1)
 		fatalx("--relay: %s", why);
+}
+
+/* These processes start before the keys are read, so that they have none. */
+static void
+start_subprocesses(void)
+{
+	struct conf_relay relay;
+
+	if ((g.resolver = resolver_fork()) == -1)
+		fatal("cannot start the resolver process");
+	if (pread(PRIV_FD_CONF, &relay, sizeof(relay),
+		offsetof(struct conf, relay)) != sizeof(relay))
+		relay = (struct conf_relay){0};
+	start_relay(&relay);
+	/* ENOTSOCK: the command has logged why there is no socket. */
+	if (carrier_fork(PRIV_FD_CARRIER,
+		(struct port_range){relay.first, relay.last}) == -1 &&
+	    errno != ENOTSOCK)
+		log_warn("no tunnel of this host can use TCP: cannot start the "
+			 "carrier process");
+}
+
+static void
+on_carry_ended(uint32_t conn)
+{
+	mesh_carry_ended(g.mesh, now(), conn);
+	rearm();
 }
 
 static void
@@ -412,6 +446,7 @@ start_inside(void)
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||
 	    resolver_start(g.base, g.resolver, on_resolved) == -1 ||
 	    (g.relay != -1 && relay_start(g.base, g.relay, on_relay) == -1) ||
+	    carrier_start(g.base, on_carry_ended) == -1 ||
 	    control_ops_start(g.base, g.mesh, now, rearm) == -1)
 		fatal("cannot start the event loop");
 	if (g.conf.metrics[0] != '\0' && metrics_start(&mc) == -1)
@@ -430,9 +465,7 @@ gossip_main(void)
 	signal(SIGHUP, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
 	gossip_sandbox_check();
-	if ((g.resolver = resolver_fork()) == -1)
-		fatal("cannot start the resolver process");
-	start_relay();
+	start_subprocesses();
 	g.keys = conf_read(&g.conf);
 	log_level_set((enum log_level)g.conf.log_level);
 	log_limit();
@@ -447,6 +480,7 @@ gossip_main(void)
 	metrics_stop();
 	resolver_stop();
 	relay_stop();
+	carrier_stop();
 	mesh_free(g.mesh);
 	seal_free(g.seal);
 	timer_stop(&g.tick);

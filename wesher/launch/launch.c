@@ -141,6 +141,7 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
 	(void)gethostname(name, sizeof(name) - 1); /* wesher-priv checks it */
 	child.fds[PRIV_FD_METRICS] = listen_metrics(c, name);
+	child.fds[PRIV_FD_CARRIER] = listen_carrier(c, &h->pol.carrier_port);
 	/* A full log pipe must not block the gossip process either. */
 	if (seqpacket_pair(sv) == -1 ||
 	    pipe2(logpipe, O_CLOEXEC | O_NONBLOCK) == -1)

@@ -16,8 +16,11 @@
 #include "common/log.h"
 #include "common/overlay.h"
 #include "common/owned.h"
+#include "common/privmsg.h"
 #include "common/sockets.h"
 #include "wesher/launch/listeners.h"
+
+#define CARRIER_BIND_TRIES 16
 
 /* The socket gets its group when it is made. Changing it later needs CAP_CHOWN,
  * which a container may lack. */
@@ -100,6 +103,39 @@ listen_cluster(const struct conf *c, int type)
 		    at.port);
 	fatal("cannot bind %s (--bind-addr must be an address of this host)",
 	    ipport_str(&at, text));
+}
+
+/* WireGuard and the relay bind their ports after the carrier's is chosen. */
+static bool
+is_needed_later(const struct conf *c, uint16_t port)
+{
+	return port == c->wireguard_port || port >= PRIV_OWN_PORT_FIRST ||
+	       (port >= c->relay.first && port <= c->relay.last);
+}
+
+int
+listen_carrier(const struct conf *c, uint16_t *port)
+{
+	struct ipport at = {.ip.len = 4};
+	struct sockaddr_in sin = {0};
+	socklen_t len = sizeof(sin);
+	int fd, i;
+
+	for (i = 0; i < CARRIER_BIND_TRIES; i++) {
+		if ((fd = sockets_open(&at.ip, SOCK_DGRAM, "lo")) == -1 ||
+		    sockets_bind(fd, &at, SOCK_DGRAM) == -1)
+			break;
+		if (getsockname(fd, (struct sockaddr *)&sin, &len) == 0 &&
+		    !is_needed_later(c, ntohs(sin.sin_port))) {
+			*port = ntohs(sin.sin_port);
+			return fd;
+		}
+		close(fd);
+		errno = EADDRINUSE;
+	}
+	log_warn("no tunnel of this host can use TCP: cannot bind a UDP port "
+		 "on loopback");
+	return -1;
 }
 
 int

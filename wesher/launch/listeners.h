@@ -10,6 +10,10 @@
  * the group. The group id of the process changes meanwhile. -1: errno. */
 int listen_unix(const char *path, const char *group);
 
+/* The UDP socket of the carrier process, at a free port of every loopback address.
+ * -1 after a warning: the daemon runs without it. */
+int listen_carrier(const struct conf *c, uint16_t *port);
+
 /* These end the process with a message when they fail. */
 
 /* A bound membership socket; SOCK_STREAM listens. */

@@ -5,6 +5,7 @@
  * bytes. swim/ gets all the rest.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <sodium.h>
 
@@ -136,6 +137,30 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	return err;
 }
 
+static bool
+recv_tcp_request(struct mesh *m, uint8_t type, const uint8_t *body, size_t len,
+    uint8_t **reply, size_t *replylen)
+{
+	struct tcp_request r;
+
+	if (!tcp_request_get(type, body, len, &r))
+		return false;
+	if ((*reply = malloc(TCP_REPLY_LEN)) != NULL)
+		*replylen = tcp_reply_put(tcp_path_accept(&m->nat, &r), *reply);
+	return true;
+}
+
+static void
+recv_tcp_reply(struct mesh *m, uint32_t id, uint8_t type, const uint8_t *body,
+    size_t len, const char *why)
+{
+	uint8_t answer = 0;
+
+	if (why == NULL && !tcp_reply_get(type, body, len, &answer))
+		why = "its answer is malformed";
+	tcp_path_reply(&m->nat, id, answer, why);
+}
+
 int
 mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
@@ -151,7 +176,8 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
 	portcheck_request(&m->nat, now, type, body, len);
-	if (!nat_detect_request(
+	if (!recv_tcp_request(m, type, body, len, reply, replylen) &&
+	    !nat_detect_request(
 		&m->nat, now, from, type, body, len, reply, replylen) &&
 	    !overlay_probe_hides(&m->addrs, now)) {
 		tunnel_addr_from(&m->self, &sender);
@@ -185,6 +211,9 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 		break;
 	case STREAM_PORTCHECK:
 		portcheck_reply(&m->nat, now, id, body, len, why);
+		break;
+	case STREAM_TCP_PATH:
+		recv_tcp_reply(m, id, type, body, len, why);
 		break;
 	case STREAM_DIAL_BACK: /* only its arrival matters */
 		break;

@@ -122,6 +122,7 @@ on_event(void *arg, const struct swim_event *ev)
 		name_conflict_forget(&m->join, ev->m);
 		member_view_forget(m, ev->m);
 		peers_forget(m->self.peers, m->self.now, ev->m, m->forgetting);
+		tcp_path_forget(&m->nat, ev->m);
 		break;
 	case SWIM_EV_CONFLICT:
 	case SWIM_EV_SELF_CONFLICT:

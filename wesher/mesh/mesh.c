@@ -177,7 +177,7 @@ mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s)
 		peers_stat(m->self.peers, now, s);
 	else if ((s->flags & PRIV_STAT_ADOPTED) &&
 		 a->nends < sizeof(a->ends) / sizeof(a->ends[0]) &&
-		 priv_ep_from(&end, &s->endpoint) && end.ip.len != 0)
+		 priv_ep_from(&end, &s->endpoint) && check_endpoint(&end))
 		a->ends[a->nends++] = end.ip;
 }
 
@@ -245,6 +245,13 @@ mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c)
 {
 	m->self.now = now;
 	relay_server_report(&m->nat, c);
+}
+
+void
+mesh_carry_ended(struct mesh *m, int64_t now, uint32_t conn)
+{
+	m->self.now = now;
+	tcp_path_ended(&m->nat, conn);
 }
 
 /* Add the peers that could not be allocated when their members joined. */

@@ -55,6 +55,8 @@ void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
 
 /* The relay process has sent its counters. c is NULL if it has ended. */
 void mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c);
+/* A connection of the carrier has ended. conn is 0 if its process has. */
+void mesh_carry_ended(struct mesh *m, int64_t now, uint32_t conn);
 
 void mesh_tick(struct mesh *m, int64_t now);
 /* The process was suspended for `slept` us, which `now` does not include. */

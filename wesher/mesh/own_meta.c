@@ -13,6 +13,8 @@ own_caps(const struct mesh *m)
 {
 	uint8_t caps = m->nat.relaying.n > 0 ? META_RELAYS : 0;
 
+	if (tcp_path_offered(&m->nat))
+		caps |= META_CARRIES;
 	if (m->conf->bind_addr.len != 0)
 		caps |= META_BOUND;
 	/* Packets from a bound interface cannot go into tunnels. */

@@ -19,6 +19,7 @@ void
 nat_free(struct nat *nat)
 {
 	portcheck_free(&nat->portchecks);
+	tcp_path_free(nat);
 	free(nat->relaying.pair);
 }
 
@@ -26,6 +27,8 @@ void
 nat_member_event(struct nat *nat, const struct swim_event *ev)
 {
 	nat_detect_member_event(nat, nat->self->now, ev->m);
+	if (ev->type == SWIM_EV_LEFT)
+		tcp_path_forget(nat, ev->m);
 }
 
 void
@@ -33,10 +36,13 @@ nat_tick(struct nat *nat, int64_t now)
 {
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
+	tcp_path_tick(nat);
 }
 
 int64_t
 nat_deadline(const struct nat *nat)
 {
-	return earlier(nat_detect_deadline(nat), portcheck_deadline(nat));
+	return earlier(
+	    earlier(nat_detect_deadline(nat), portcheck_deadline(nat)),
+	    tcp_path_deadline(nat));
 }

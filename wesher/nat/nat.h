@@ -6,6 +6,7 @@
 #include "wesher/nat/mapping.h"
 #include "wesher/nat/portcheck.h"
 #include "wesher/nat/relaying.h"
+#include "wesher/nat/tcp_path.h"
 
 /* By which path this host and a member reach each other. */
 struct nat {
@@ -17,6 +18,7 @@ struct nat {
 	struct nat_detect detect;
 	struct mapping mapping;
 	struct relaying relaying;
+	struct tcp_paths tcp;
 	struct portchecks portchecks;
 };
 

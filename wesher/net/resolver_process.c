@@ -28,6 +28,7 @@
 #include "common/filter.h"
 #include "common/landlock.h"
 #include "wesher/lib/rlimit.h"
+#include "wesher/lib/subprocess.h"
 #include "wesher/net/resolved.h"
 #include "wesher/net/resolver.h"
 #include "wesher/net/resolver_int.h"
@@ -335,7 +336,7 @@ int
 resolver_fork(void)
 {
 	pid_t parent = getpid();
-	int sv[2], i;
+	int sv[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1)
 		return -1;
@@ -350,15 +351,9 @@ resolver_fork(void)
 		close(sv[1]);
 		return wait_confined(sv[0]);
 	}
-	setproctitle("resolver");
+	subprocess_detach("resolver", parent, sv[1], -1);
 	(void)signal(SIGCHLD, SIG_IGN); /* no zombies */
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid() != parent ||
-	    (i = open("/dev/null", O_RDWR)) == -1 ||
-	    dup2(sv[1], STDERR_FILENO + 1) == -1 || dup2(i, 0) == -1 ||
-	    dup2(i, 1) == -1 || dup2(i, 2) == -1)
-		_exit(1);
-	closefrom(STDERR_FILENO + 2);
 	(void)rlimit_set(RLIMIT_NPROC, PROCESSES);
-	serve(STDERR_FILENO + 1);
+	serve(SUBPROCESS_PARENT_FD);
 	_exit(0);
 }

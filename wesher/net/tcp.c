@@ -51,6 +51,8 @@ static struct {
 	struct listener listener;
 	struct stream_limit limit;
 	struct replay heard;
+	int handled; /* the stream whose message is being handled, or -1 */
+	bool shared; /* net_share_stream() has returned it */
 } st;
 
 static struct conn *
@@ -158,18 +160,35 @@ deliver(struct conn *c, uint8_t type, const uint8_t *body, size_t len,
 	uint8_t *reply = NULL;
 	size_t replylen = 0;
 	uint32_t id = c->id;
+	const int fd = bufferevent_getfd(c->bev);
 
+	st.handled = fd;
+	st.shared = false;
 	if (!c->incoming) {
+		/* The socket outlives c, for net_share_stream(). */
+		(void)bufferevent_setfd(c->bev, -1);
 		conn_free(c);
 		st.cfg.handler.reply(id, type, body, len);
+		close(fd);
+		st.handled = -1;
 		free(owned);
 		return;
 	}
 	if (st.cfg.handler.request(
 		&c->peer, type, body, len, &reply, &replylen) == -1)
 		refuse_stream(c, NET_MALFORMED, "malformed message");
+	st.handled = -1;
+	if (st.shared)
+		bufferevent_disable(c->bev, EV_READ);
 	free(owned);
 	answer(c, reply, replylen);
+}
+
+int
+net_share_stream(void)
+{
+	st.shared = true;
+	return st.handled;
 }
 
 /* The plain text is in c->block. The message gets a buffer of its own, so that
@@ -463,6 +482,7 @@ tcp_start(const struct net_config *cfg, struct net_counters *count)
 {
 	st.cfg = *cfg;
 	st.count = count;
+	st.handled = -1;
 	stream_limit_init(&st.limit);
 	replay_init(&st.heard);
 	return listener_start(&st.listener, cfg->base, cfg->tcp, on_accept);

@@ -79,6 +79,13 @@ void net_call(const struct ipport *to, const uint8_t *plain, size_t len);
 void net_stream(
     uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len);
 
+/*
+ * In the handlers request and reply: get the socket of the stream, to pass a copy to
+ * a different process. It is valid during the call. This process reads no more from
+ * it, and closes its own copy once the reply is sent.
+ */
+int net_share_stream(void);
+
 /* Send one datagram to the discard port of an overlay address, so that
  * WireGuard starts a handshake. */
 void net_trigger(const struct ipaddr *overlay);

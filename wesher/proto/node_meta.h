@@ -26,6 +26,7 @@ enum meta_dialect {
 #define META_RELAYS	 0x02 /* it relays the tunnels of others */
 #define META_ADMITS	 0x08 /* it knows the administrator's key */
 #define META_BOUND	 0x04 /* its gossip comes to one address, not by tunnels */
+#define META_CARRIES	 0x20 /* it accepts the connections of TCP paths */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {

@@ -13,6 +13,8 @@ enum user_type {
 	USER_NONE = 0, /* not a message of wesher */
 	USER_RELAY_REQUEST = 'Y',
 	USER_RELAY_REPLY = 'y',
+	USER_TCP_REQUEST = 'T', /* these two only on streams */
+	USER_TCP_REPLY = 't',
 	USER_CLUSTER_KEY = 'K',
 	USER_BOXED_KEY = 'k',
 	USER_EXPULSION = 'X',

@@ -43,8 +43,8 @@ enum { WG_INITIATION = 1, WG_RESPONSE, WG_COOKIE, WG_DATA };
  * zeros. Handshake messages have fixed lengths. Data is padded to a multiple of
  * 16, but not beyond the tunnel's MTU.
  */
-static bool
-is_wireguard(const uint8_t *msg, size_t len)
+bool
+relay_is_wireguard(const uint8_t *msg, size_t len)
 {
 	static const uint8_t zeros[3];
 
@@ -299,7 +299,7 @@ relay_sender(struct relay_pair *p, const struct ipport *from,
 {
 	int i = -1;
 
-	if (from->port != 0 && is_wireguard(msg, len))
+	if (from->port != 0 && relay_is_wireguard(msg, len))
 		i = find_sender(p, from, msg, now);
 	if (i == -1)
 		return -1;

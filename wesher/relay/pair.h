@@ -73,4 +73,7 @@ relay_held_initiation(const struct relay_pair *p, int sender, int64_t now);
 bool relay_within_limits(
     struct relay_limits *l, struct relay_pair *p, size_t len, int64_t now);
 
+/* Does msg have the form of a WireGuard message? */
+bool relay_is_wireguard(const uint8_t *msg, size_t len);
+
 #endif

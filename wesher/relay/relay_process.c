@@ -5,11 +5,8 @@
  * which are forwarded.
  */
 #include <sys/epoll.h>
-#include <sys/prctl.h>
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,11 +15,12 @@
 #include "common/clock.h"
 #include "common/seqpacket.h"
 #include "wesher/lib/rlimit.h"
+#include "wesher/lib/subprocess.h"
 #include "wesher/relay/batch.h"
 #include "wesher/relay/pair.h"
 #include "wesher/relay/relay_int.h"
 
-#define PARENT_FD	(STDERR_FILENO + 1)
+#define PARENT_FD	SUBPROCESS_PARENT_FD
 #define REPORT_INTERVAL (10 * US_PER_S)
 #define ERROR_LEN	128
 
@@ -268,7 +266,7 @@ relay_fork(const struct relay_config *c, char *why, size_t whylen)
 {
 	pid_t parent = getpid();
 	char answer[ERROR_LEN] = "it has ended";
-	int sv[2], null;
+	int sv[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1) {
 		strlcpy(why, strerror(errno), whylen);
@@ -280,14 +278,7 @@ relay_fork(const struct relay_config *c, char *why, size_t whylen)
 		close(sv[1]);
 		break;
 	case 0:
-		setproctitle("relay");
-		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 ||
-		    getppid() != parent ||
-		    (null = open("/dev/null", O_RDWR)) == -1 ||
-		    dup2(sv[1], PARENT_FD) == -1 || dup2(null, 0) == -1 ||
-		    dup2(null, 1) == -1 || dup2(null, 2) == -1)
-			_exit(1);
-		closefrom(PARENT_FD + 1);
+		subprocess_detach("relay", parent, sv[1], -1);
 		relay_main(c);
 	default:
 		close(sv[1]);

@@ -111,7 +111,8 @@ enum stream_owner {
 	STREAM_SWIM,
 	STREAM_NAT_DETECT = 4,
 	STREAM_PORTCHECK,
-	STREAM_DIAL_BACK
+	STREAM_DIAL_BACK,
+	STREAM_TCP_PATH
 };
 uint32_t self_stream_id(struct self *self, enum stream_owner owner);
 enum stream_owner self_stream_owner(uint32_t id);

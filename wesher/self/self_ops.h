@@ -34,6 +34,17 @@ struct self_ops {
 	    size_t len);
 	/* Send a request to the relay process. Returns 0, or -1. */
 	int (*relay)(const struct relay_request *r);
+	/* The UDP port of the carrier (carrier/carrier.h). If it is 0 there is
+	 * no carrier, and the next three are not called. */
+	uint16_t (*carrier_port)(void);
+	/* Within mesh_request() or mesh_reply(): keep that stream open, as this
+	 * connection of the carrier. mesh_carry_ended() gets its end. Returns 0,
+	 * or -1. */
+	int (*carry)(uint32_t conn, bool accepted);
+	/* Close a connection of the carrier. */
+	void (*carry_end)(uint32_t conn);
+	/* Tell the carrier the port of this host's WireGuard. */
+	void (*carry_to)(uint16_t wgport);
 	/* Look up a name. mesh_resolved() gets the result. */
 	void (*resolve)(unsigned target, const char *name);
 	/* Send a datagram into a tunnel, which starts a handshake. */

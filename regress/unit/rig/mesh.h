@@ -378,12 +378,20 @@ opened_by_unknown(void)
 	return 0;
 }
 
+/* A test of TCP paths has a carrier of its own. */
+static inline uint16_t
+no_carrier(void)
+{
+	return 0;
+}
+
 static struct self_ops ops = {
     .use_keys = ignore_keys,
     .opened_by = opened_by_unknown,
     .send = on_send,
     .dial_back = on_call,
     .relay = on_relay,
+    .carrier_port = no_carrier,
     .stream = on_stream,
     .resolve = on_resolve,
     .trigger = on_trigger,
