@@ -69,7 +69,7 @@ send_syn(struct cluster *c, uint32_t i)
 	p->len = 0;
 	p->id = i;
 	p->life = k->life;
-	p->src = (struct ipport){n->addr.ip, k->port};
+	p->src = (struct ipport){.port = k->port};
 	p->dst = k->to;
 	if (ipnet_contains(&n->host->conf.overlay, &k->to.ip)) {
 		p->head.inner = INNER_SYN;
@@ -139,7 +139,7 @@ connection_arrive(struct cluster *c, unsigned j, const struct parcel *syn)
 {
 	struct connection *k = &c->underlay->conn[syn->id];
 	struct node *n = &c->node[k->node];
-	int64_t us = net_latency(c, k->node, j);
+	int64_t us = underlay_latency(c, k->node, j);
 	struct parcel *p;
 	uint32_t what;
 

@@ -7,7 +7,7 @@
 
 #define PUBLIC	2 /* members of the meshes for the table */
 #define BLOCKED (60 * SEC) /* no tunnel may come by then */
-#define RELAYED 30 /* s, until a relayed tunnel works */
+#define RELAYED 40 /* s, until a relayed tunnel works */
 
 static struct cluster *
 mesh(unsigned n, uint64_t seed, unsigned *suspected)

@@ -7,6 +7,7 @@
 #include "priv/kernel/wg.h"
 #include "regress/sim/places.h"
 #include "regress/sim/underlay.h"
+#include "regress/sim/world.h"
 
 #define WG 51820
 
@@ -33,10 +34,11 @@ router(enum nat_kind kind)
 {
 	struct nat r = {.kind = kind,
 	    .outer = at("80.0.0.1:1").ip,
-	    .forward = at("192.168.0.2:1").ip,
 	    .life = NAT_LIFE,
 	    .seed = 1};
 
+	if (kind == NAT_FORWARD)
+		r.forward = at("192.168.0.2:1").ip;
 	return r;
 }
 
@@ -64,8 +66,8 @@ in(struct nat *r, int64_t now, const char *from, uint16_t port,
 
 #define A "192.168.0.2:51820"
 #define B "192.168.0.3:51820"
-#define X "10.0.0.1:51820"
-#define Y "10.0.0.2:51820"
+#define X "90.0.0.1:51820"
+#define Y "90.0.0.2:51820"
 
 static void
 test_restricted(void)
@@ -189,9 +191,9 @@ test_throw_away(void)
 	struct nat *r;
 
 	place_host(c, 1, AT_RESTRICTED);
-	r = &c->underlay->router[0].nat;
+	r = &c->underlay->router[0].nat[V4];
 	memset(ch.peer.key, 0xee, WG_KEY_LEN);
-	ch.peer.endpoint = (struct ipport){c->node[0].addr.ip, WG};
+	ch.peer.endpoint = at(X);
 	tunnels_change(&c->node[1], &ch);
 	ch.op = WG_DEL;
 	tunnels_change(&c->node[1], &ch);
@@ -200,6 +202,69 @@ test_throw_away(void)
 	    "a throw-away peer sends one packet, which gets no answer");
 	ok(in(r, c->now, X, WG, A), "and opens its router");
 	cluster_free(c);
+}
+
+/* Does a packet of host a to this address arrive at host b, and its answer? */
+static bool
+round_trip(
+    struct cluster *c, unsigned a, struct ipaddr to, unsigned b, bool tcp)
+{
+	struct nat_packet p = {tcp, {.port = 40000 + b}, {to, WG}};
+
+	if (to.len == 0 || underlay_carry(c, a, &p, false) != (int)b)
+		return false;
+	p = (struct nat_packet){tcp, p.dst, p.src};
+	return underlay_carry(c, b, &p, false) == (int)a;
+}
+
+/* The ways between two hosts that the model has, and those that fail. */
+struct ways {
+	unsigned asked, failed, overlooked;
+};
+
+static void
+compare_ways(struct world *w, unsigned a, unsigned b, struct ways *n)
+{
+	unsigned k, f;
+	bool tcp, is, should;
+	int link;
+
+	for (k = 0; k < 2 * FAMILIES; k++) {
+		f = k / 2;
+		tcp = k % 2;
+		link = world_near(w, a, b, f, tcp);
+		should = link != -1 || world_passes(w, a, b, f, tcp);
+		is = round_trip(w->c, a,
+		    link != -1 ? host_link_addr(w->c, b, (unsigned)link, f)
+			       : host_outer_addr(w->c, b, f),
+		    b, tcp);
+		n->asked += should;
+		n->failed += should && !is;
+		n->overlooked += is && !should;
+	}
+}
+
+/* The model and the routers were written apart, so each checks the other. */
+static void
+test_model(void)
+{
+	struct hosts_config cfg = {.level = LOG_L_ERROR};
+	struct ways n = {0, 0, 0};
+	struct world w;
+	unsigned k;
+
+	for (cfg.seed = 0; cfg.seed < 1000; cfg.seed++) {
+		world_generate(&w, &cfg);
+		for (k = 0; k < w.n * w.n; k++)
+			if (k / w.n != k % w.n)
+				compare_ways(&w, k / w.n, k % w.n, &n);
+		cluster_free(w.c);
+	}
+	printf("# %u ways, %u fail, %u more exist\n", n.asked, n.failed,
+	    n.overlooked);
+	ok(n.asked > 0 && n.failed == 0,
+	    "packets pass where the model says so");
+	ok(n.overlooked == 0, "and nowhere else");
 }
 
 static uint64_t
@@ -232,6 +297,7 @@ main(void)
 	test_look();
 	test_tunnels();
 	test_throw_away();
+	test_model();
 	test_seed();
 	printf("1..%u\n", tests);
 	return failures != 0;

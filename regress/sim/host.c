@@ -149,7 +149,7 @@ on_save(const struct state *s)
 static bool
 on_reaches(const struct ipaddr *ip)
 {
-	return ip->len == 4;
+	return ip->len == 4 || host_current->c->underlay != NULL;
 }
 
 static void
@@ -201,13 +201,22 @@ on_checked(uint32_t id, const char *doc)
 	(void)doc;
 }
 
-/* A simulated host has no sockets, no sandbox and no cipher. */
 static void
 on_accept(const struct local_filter *filter)
 {
-	(void)filter;
+	host_current->host->filter = *filter;
 }
 
+bool
+host_accepts(const struct node *n, const struct ipaddr *at, bool tunnel)
+{
+	const char *why;
+
+	return local_filter_ok(
+	    &n->host->filter, at, tunnel ? SIM_IFINDEX : 1, &why);
+}
+
+/* A simulated host has no sandbox and no cipher. */
 static bool
 on_connects(const struct ipport *to)
 {
@@ -320,6 +329,7 @@ host_start(struct node *n)
 	}
 	on_use_keys(&st);
 	h->slept = 0;
+	h->off = h->filter.ready = false;
 	h->mesh = mesh_new(&h->conf, &host_ops, &st);
 	sim_assert(h->mesh != NULL);
 	kernel_start(n);
@@ -412,20 +422,37 @@ lookup(const struct cluster *c, const char *name)
 	return -1;
 }
 
+/* Returns the number of addresses of host i that its name has. */
+static size_t
+addresses(const struct cluster *c, unsigned i, struct ipaddr ip[FAMILIES])
+{
+	size_t n = 0;
+	unsigned f;
+
+	if (c->underlay == NULL) {
+		ip[0] = c->node[i].addr.ip;
+		return 1;
+	}
+	for (f = 0; f < FAMILIES; f++) {
+		ip[n] = host_outer_addr(c, i, f);
+		n += ip[n].len != 0;
+	}
+	return n;
+}
+
 static void
 resolved(struct node *n, const struct parcel *p)
 {
 	const char *name = (const char *)p->small;
-	struct ipaddr ip;
+	struct ipaddr ip[FAMILIES];
 	size_t found = 1;
 	int i;
 
-	if (ipaddr_parse(name, &ip) == -1) {
+	if (ipaddr_parse(name, ip) == -1) {
 		i = lookup(n->c, name);
-		found = i != -1;
-		ip = n->c->node[i != -1 ? i : 0].addr.ip;
+		found = i == -1 ? 0 : addresses(n->c, (unsigned)i, ip);
 	}
-	mesh_resolved(n->host->mesh, host_now(n), p->id, &ip, found,
+	mesh_resolved(n->host->mesh, host_now(n), p->id, ip, found,
 	    found ? NULL : "no such name");
 }
 
@@ -481,6 +508,9 @@ host_take(struct node *n, struct parcel *p)
 		break;
 	case P_ASK:
 		kernel_take(n);
+		return;
+	case P_LINKS:
+		kernel_net(n);
 		return;
 	case P_TELL:
 		kernel_answers(n, p);

@@ -14,6 +14,8 @@
  * hostwords.c share. */
 struct kernel;
 
+#define SIM_IFINDEX 7 /* of the WireGuard interface */
+
 struct host {
 	struct node *n;
 	struct conf conf;
@@ -35,6 +37,8 @@ struct host {
 	int64_t clock; /* seconds that its wall clock is off */
 	/* us; its own time stands still while it is paused */
 	int64_t slept, paused_at;
+	bool off; /* suspended or without power: no packet passes */
+	struct local_filter filter;
 };
 
 /* The host whose code runs: the callbacks of mesh and wesher-priv have no
@@ -57,6 +61,8 @@ void host_free(struct host *h);
 uint32_t host_seals(const struct node *n, const struct ipport *to);
 /* Can this node open what that key sealed? */
 bool host_opens(const struct node *n, uint32_t key);
+/* Does the daemon handle what comes to this address of its host? */
+bool host_accepts(const struct node *n, const struct ipaddr *at, bool tunnel);
 /* The host's wall clock, in seconds since 1970. */
 int64_t host_wall(const struct node *n);
 /* The same in us. */
@@ -83,6 +89,8 @@ void kernel_free(struct kernel *k);
 void kernel_start(struct node *n);
 /* The host's address has changed: send NET. */
 void kernel_net(struct node *n);
+/* The same after the time that wesher-priv takes to notice it. */
+void kernel_links_changed(struct node *n);
 /* Remove all peers and the interface's address. */
 void kernel_wipe(struct kernel *k);
 /* wesher-priv handles the daemon's requests and queues its answers. */

@@ -2,8 +2,7 @@
 #define REGRESS_SIM_HOSTS_H
 
 #include "common/log.h"
-#include "regress/sim/nat.h"
-#include "regress/sim/sim.h"
+#include "regress/sim/routers.h"
 
 /*
  * The simulator's second kind of member: a whole daemon without sockets. Each
@@ -70,7 +69,8 @@ void hosts_settle(struct cluster *c, unsigned n);
  * resolve. */
 void host_join(struct cluster *c, unsigned i, const char *text);
 /* Let a name for --join resolve to host i from now on, wherever that host
- * moves; to nothing if i is the number of hosts. */
+ * moves; to nothing if i is the number of hosts. Behind routers a name has the
+ * outer address of each family. */
 void host_dns(struct cluster *c, const char *name, unsigned i);
 /* The state file of a host that does not run: delete it, save a copy, put that
  * back. */
@@ -94,22 +94,24 @@ uint32_t host_cluster_key(struct cluster *c, unsigned i);
 /* Set the host's wall clock off by this many seconds. */
 void host_clock(struct cluster *c, unsigned i, int64_t off);
 
-/*
- * Routers. The first one gives all hosts, none of which may run yet, a WireGuard
- * with handshakes, timers and roaming; Go members are not possible then.
- */
-/* A new router, in the internet or (CGNAT) behind router `outside`. */
-#define INTERNET (-1)
-unsigned router_new(struct cluster *c, enum nat_kind kind, int outside);
-/* It forgets UDP after this time (us) instead of NAT_LIFE. */
-void router_life(struct cluster *c, unsigned router, int64_t us);
-/* It loses its table, or also gets another outer address. */
-void router_reboot(struct cluster *c, unsigned router);
-void router_readdress(struct cluster *c, unsigned router);
-/* The host relays tunnels of others from its next start on. */
+/* The following need routers (routers.h). */
+
+/* From its next start on the host relays tunnels of others, or has this
+ * --advertise-addr. */
 void host_relays(struct cluster *c, unsigned i);
-/* The host is behind this router from now on. */
-void host_behind(struct cluster *c, unsigned i, int router);
+void host_advertises(struct cluster *c, unsigned i, const struct ipaddr *a);
+/* A running host suspends with its kernel, and resumes. */
+void host_suspend(struct cluster *c, unsigned i);
+void host_resume(struct cluster *c, unsigned i);
+/* A host loses power and answers nothing until start_member(). */
+void host_power_off(struct cluster *c, unsigned i);
+/* A program on host i sends one packet through the tunnel to host j. */
+void host_traffic(struct cluster *c, unsigned i, unsigned j, bool answered);
+/* Print each packet from now on; NULL: stop that. */
+void hosts_trace(struct cluster *c, FILE *to);
+/* The path of a tunnel, from worst to best. */
+enum way { WAY_NONE, WAY_RELAYED, WAY_DIRECT };
+enum way host_way(struct cluster *c, unsigned i, unsigned j);
 
 /* The overlay address in its kernel; len 0: none. */
 struct ipaddr host_overlay(struct cluster *c, unsigned i);

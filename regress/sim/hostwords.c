@@ -69,6 +69,38 @@ host_reboot(struct cluster *c, unsigned i)
 }
 
 void
+host_power_off(struct cluster *c, unsigned i)
+{
+	crash_member(c, i);
+	host_reboot(c, i);
+	host_of(c, i)->off = true;
+}
+
+void
+host_suspend(struct cluster *c, unsigned i)
+{
+	pause_member(c, i);
+	tunnels_suspend(cluster_node(c, i));
+	host_of(c, i)->off = true;
+}
+
+void
+host_resume(struct cluster *c, unsigned i)
+{
+	struct host *h = host_of(c, i);
+
+	h->off = false;
+	tunnels_resume(h->n, c->now - h->paused_at);
+	wake_member(c, i);
+}
+
+void
+host_advertises(struct cluster *c, unsigned i, const struct ipaddr *a)
+{
+	host_of(c, i)->conf.advertise_addr = *a;
+}
+
+void
 host_rekey(struct cluster *c, unsigned i)
 {
 	struct host *h = host_of(c, i);
@@ -178,10 +210,21 @@ host_reaches(struct cluster *c, unsigned i, unsigned j)
 	struct node *a = cluster_node(c, i), *b = cluster_node(c, j);
 	bool ab, ba;
 
-	if (net_is_cut(c, a, b) || net_is_cut(c, b, a) || !has(a, b, &ab) ||
-	    !has(b, a, &ba))
-		return false;
-	return c->underlay != NULL ? tunnel_works(c, i, j) : ab || ba;
+	if (c->underlay != NULL)
+		return host_way(c, i, j) != WAY_NONE;
+	return !net_is_cut(c, a, b) && !net_is_cut(c, b, a) && has(a, b, &ab) &&
+	       has(b, a, &ba) && (ab || ba);
+}
+
+enum way
+host_way(struct cluster *c, unsigned i, unsigned j)
+{
+	struct node *a = cluster_node(c, i), *b = cluster_node(c, j);
+
+	if (net_is_cut(c, a, b) || net_is_cut(c, b, a) || !host_has(c, i, j) ||
+	    !host_has(c, j, i))
+		return WAY_NONE;
+	return tunnel_way(c, i, j);
 }
 
 int

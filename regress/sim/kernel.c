@@ -49,9 +49,8 @@ grown(void *p, size_t *cap, size_t need, size_t size)
 	return p;
 }
 
-/* Send something to the other process of the same host. */
-static void
-boundary_put(struct node *n, enum parcel_kind kind, uint8_t *big, size_t len)
+static uint32_t
+local_parcel(struct node *n, enum parcel_kind kind)
 {
 	uint32_t what = parcel_new(&n->c->q);
 	struct parcel *p = parcel(&n->c->q, what);
@@ -59,6 +58,16 @@ boundary_put(struct node *n, enum parcel_kind kind, uint8_t *big, size_t len)
 	p->kind = (uint8_t)kind;
 	p->from = p->to = n->i;
 	p->life = n->life;
+	return what;
+}
+
+/* Send something to the other process of the same host. */
+static void
+boundary_put(struct node *n, enum parcel_kind kind, uint8_t *big, size_t len)
+{
+	uint32_t what = local_parcel(n, kind);
+	struct parcel *p = parcel(&n->c->q, what);
+
 	p->big = big;
 	p->len = (uint32_t)len;
 	queue_put(&n->c->q, what,
@@ -362,7 +371,7 @@ kernel_free(struct kernel *k)
 
 /* Adopt the peers in the kernel, as repair_adopt() does. */
 static void
-adopt(struct priv *p, struct priv *old)
+adopt(const struct node *n, struct priv *p, struct priv *old)
 {
 	struct wg_peer w;
 	struct peer *q, *mine;
@@ -370,6 +379,8 @@ adopt(struct priv *p, struct priv *old)
 	if (old == NULL)
 		return;
 	for (q = peers_from(&old->env.peers, NULL); q; q = peers_next(q)) {
+		if (n->c->underlay != NULL)
+			read_tunnel(p, n, q);
 		w = q->w;
 		w.handshake = q->k.handshake;
 		w.rx = q->k.rx;
@@ -383,25 +394,62 @@ adopt(struct priv *p, struct priv *old)
 	}
 }
 
+/* The addresses of the default routes come first, as in duty_net(). */
+static void
+list_links(const struct node *n, struct priv_net *net)
+{
+	const struct underlay *u = n->c->underlay;
+	const struct link *up[FAMILIES] = {
+	    link_default(u, n->i, V4), link_default(u, n->i, V6)};
+	const struct link *l;
+	unsigned f;
+
+	for (l = u->link[n->i]; l < u->link[n->i] + LINKS; l++) {
+		for (f = 0; f < FAMILIES; f++)
+			if (l->addr[f].len != 0)
+				priv_ip_to(
+				    &net->addr[net->naddr++], &l->addr[f]);
+		if (l == up[V4] || l == up[V6])
+			net->nuplink = net->naddr;
+	}
+	if (up[V4] != NULL)
+		priv_ip_to(&net->def4, &up[V4]->addr[V4]);
+	if (up[V6] != NULL)
+		priv_ip_to(&net->def6, &up[V6]->addr[V6]);
+}
+
 static void
 tell_net(struct node *n)
 {
-	struct priv_net net = {.h.type = PRIV_NET, .naddr = 1};
+	struct priv_net net = {.h.type = PRIV_NET, .ifindex = SIM_IFINDEX};
+	struct priv *p = n->host->k->p;
+	unsigned i;
 
-	priv_ip_to(&net.addr[0], &n->addr.ip);
-	priv_ip_to(&net.def4, &n->addr.ip);
-	dispatch_put(n->host->k->p, &net);
+	if (n->c->underlay != NULL) {
+		list_links(n, &net);
+	} else {
+		priv_ip_to(&net.addr[net.naddr++], &n->addr.ip);
+		priv_ip_to(&net.def4, &n->addr.ip);
+	}
+	p->env.host.nown = net.naddr;
+	for (i = 0; i < net.naddr; i++)
+		(void)priv_ip_from(&p->env.host.own[i].net.ip, &net.addr[i]);
+	dispatch_put(p, &net);
 }
 
 void
 kernel_net(struct node *n)
 {
-	struct kernel *k = n->host->k;
-
-	set_clock(k);
-	k->p->env.host.own[0].net.ip = n->addr.ip;
+	set_clock(n->host->k);
 	tell_net(n);
 	tell(n);
+}
+
+void
+kernel_links_changed(struct node *n)
+{
+	queue_put(&n->c->q, local_parcel(n, P_LINKS),
+	    n->c->now + NET_DELAY * US_PER_MS);
 }
 
 /* All hosts write their expulsions here, and none reads them. */
@@ -430,15 +478,13 @@ kernel_start(struct node *n)
 	p->env.expelled.fd = scratch_file();
 	p->wgkey = &k->key;
 	p->env.pol = &k->pol;
-	p->env.ifindex = 7;
+	p->env.ifindex = SIM_IFINDEX;
 	p->said = (struct bucket){.rate = 1, .burst = 100};
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, h->pubkey, WG_KEY_LEN);
 	strlcpy(p->name, n->name, sizeof(p->name));
-	p->env.host.own[0].net.ip = n->addr.ip;
-	p->env.host.nown = 1;
-	adopt(p, k->p);
+	adopt(n, p, k->p);
 	kernel_drop(k);
 	k->p = p;
 	k->nin = k->nout = 0;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/conf.h"
 #include "regress/sim/nat.h"
 #include "regress/sim/sim_int.h"
 
@@ -89,7 +90,9 @@ free_port(struct nat *r, int64_t now, const struct nat_packet *p,
 
 	if (r->kind == NAT_FIREWALL)
 		return port;
+	/* In a hairpin, equal ports would send the packet back to its source. */
 	while ((r->kind == NAT_SYMMETRIC && port == p->src.port) ||
+	       (port == p->dst.port && ipaddr_eq(&p->dst.ip, &r->outer)) ||
 	       find(r, now, p->tcp, to, NULL, port) != NULL)
 		port = (uint16_t)(PORT_MIN +
 				  sim_next(&r->seed) % (65536 - PORT_MIN));
@@ -100,9 +103,11 @@ bool
 nat_out(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 {
 	const struct ipport *to = r->kind == NAT_FULL_CONE ? &any : &p->dst;
-	struct nat_entry *e = find(r, now, p->tcp, to, &p->src, 0), new;
+	struct nat_entry *e, new;
 
-	if (e == NULL) {
+	if (r->kind >= NAT_OPEN)
+		return r->kind == NAT_OPEN;
+	if ((e = find(r, now, p->tcp, to, &p->src, 0)) == NULL) {
 		if (look && (r->kind == NAT_SYMMETRIC ||
 				find(r, now, p->tcp, to, NULL, p->src.port)))
 			return false;
@@ -121,6 +126,19 @@ nat_out(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 	return true;
 }
 
+static bool
+is_forwarded(const struct nat *r, const struct nat_packet *p)
+{
+	const uint16_t port = p->dst.port;
+
+	if (r->forward.len == 0 || r->kind == NAT_FULL_CONE ||
+	    (r->kind == NAT_FIREWALL && !ipaddr_eq(&p->dst.ip, &r->forward)))
+		return false;
+	return r->kind == NAT_FORWARD || port == DEF_CLUSTER_PORT ||
+	       port == DEF_WIREGUARD_PORT ||
+	       (port >= RELAY_FIRST && port <= RELAY_LAST);
+}
+
 /* A packet that belongs to no entry. */
 static bool
 unsolicited(struct nat *r, int64_t now, struct nat_packet *p, bool look)
@@ -128,7 +146,7 @@ unsolicited(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 	struct nat_entry e = {
 	    .tcp = p->tcp, .port = p->dst.port, .remote = p->src};
 
-	if (r->kind == NAT_FORWARD)
+	if (is_forwarded(r, p))
 		e.inner = (struct ipport){r->forward, p->dst.port};
 	else if (r->kind == NAT_OPEN_INPUT && !p->tcp)
 		e.own = true;
@@ -145,9 +163,11 @@ nat_in(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 {
 	const struct ipport *from = r->kind == NAT_FULL_CONE ? &any : &p->src;
 	const struct ipport *to = r->kind == NAT_FIREWALL ? &p->dst : NULL;
-	struct nat_entry *e = find(r, now, p->tcp, from, to, p->dst.port);
+	struct nat_entry *e;
 
-	if (e == NULL)
+	if (r->kind >= NAT_OPEN)
+		return r->kind == NAT_OPEN;
+	if ((e = find(r, now, p->tcp, from, to, p->dst.port)) == NULL)
 		return unsolicited(r, now, p, look);
 	if (!look)
 		renew(r, now, e);

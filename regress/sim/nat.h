@@ -21,7 +21,8 @@ enum nat_kind {
 	NAT_FULL_CONE, /* one port for all, open to all */
 	NAT_FIREWALL, /* stateful, without translation */
 	NAT_FORWARD, /* forwards all ports to one inner host, as 1:1 NAT does */
-	NAT_KINDS
+	NAT_OPEN, /* neither translates nor drops */
+	NAT_ABSENT /* the network lacks the family */
 };
 
 struct nat_packet {
@@ -34,12 +35,24 @@ struct nat_packet {
 
 struct nat {
 	enum nat_kind kind;
-	struct ipaddr outer; /* not for NAT_FIREWALL */
-	struct ipaddr forward; /* the inner host of NAT_FORWARD */
+	struct ipaddr outer; /* if it translates */
+	/* The inner host that gets all ports (NAT_FORWARD) or wesher's; len 0:
+	 * none. A full cone forwards nothing. */
+	struct ipaddr forward;
 	int64_t life; /* of a UDP entry after its last packet */
 	uint64_t seed; /* of its random ports */
 	struct nat_entry *bucket[NAT_BUCKETS]; /* by remote end */
 };
+
+/* The ports of a host that relays. */
+#define RELAY_FIRST 52000
+#define RELAY_LAST  52999
+
+static inline bool
+nat_translates(enum nat_kind kind)
+{
+	return kind != NAT_FIREWALL && kind < NAT_OPEN;
+}
 
 /*
  * Translate a packet from inside or from outside. False: it is dropped, or goes

@@ -79,7 +79,8 @@ net_latency(struct cluster *c, unsigned a, unsigned b)
 static int64_t
 latency(struct cluster *c, const struct node *a, const struct node *b)
 {
-	return net_latency(c, a->i, b->i);
+	return c->underlay != NULL ? underlay_latency(c, a->i, b->i)
+				   : net_latency(c, a->i, b->i);
 }
 
 bool

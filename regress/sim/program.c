@@ -18,7 +18,7 @@
 static _Noreturn void
 usage(const char *name)
 {
-	fprintf(stderr, "usage: %s [-s SEED] [short|full|long]\n", name);
+	fprintf(stderr, "usage: %s [-v] [-s SEED] [short|full|long]\n", name);
 	exit(2);
 }
 
@@ -44,10 +44,14 @@ sim_options(int argc, char **argv, struct sim_options *o)
 
 	o->seed = 5;
 	o->length = SIM_SHORT;
-	while ((ch = getopt(argc, argv, "s:")) != -1) {
-		if (ch != 's')
+	o->verbose = 0;
+	while ((ch = getopt(argc, argv, "s:v")) != -1) {
+		if (ch == 's')
+			o->seed = parse_seed(optarg);
+		else if (ch == 'v')
+			o->verbose++;
+		else
 			usage(argv[0]);
-		o->seed = parse_seed(optarg);
 	}
 	if (optind < argc) {
 		for (i = 0; i < 3 && strcmp(argv[optind], lengths[i]) != 0; i++)

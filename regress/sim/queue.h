@@ -18,9 +18,10 @@ enum parcel_kind {
 	P_REQUEST,
 	P_REPLY,
 	P_FAILED,
-	P_ASK, /* this and the next two stay within a host */
+	P_ASK, /* this and the next three stay within a host */
 	P_TELL,
 	P_NAME,
+	P_LINKS,
 	P_WIREGUARD, /* these are for underlay.c */
 	P_SYN, /* opens a stream */
 	P_SYN_AGAIN

@@ -8,9 +8,6 @@
 #include "regress/sim/underlay.h"
 #include "wesher/relay/pair.h"
 
-#define RELAY_FIRST 52000
-#define RELAY_LAST  52999
-
 /* A message has its parcel's head after the indexes. */
 #define HEAD_OFFSET 12
 _Static_assert(HEAD_OFFSET + sizeof(struct tunnel_head) <= RELAY_INITIATION_LEN,

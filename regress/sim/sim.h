@@ -190,13 +190,14 @@ int64_t
 wait_status_everywhere(struct cluster *c, unsigned j, int state, int64_t max);
 
 /*
- * What the programs share: PROGRAM [-s SEED] [short|full|long]. The seed is
+ * What the programs share: PROGRAM [-v] [-s SEED] [short|full|long]. The seed is
  * printed on standard error.
  */
 enum sim_length { SIM_SHORT, SIM_FULL, SIM_LONG };
 struct sim_options {
 	uint64_t seed;
 	enum sim_length length;
+	unsigned verbose; /* the number of -v; few programs use it */
 };
 void sim_options(int argc, char **argv, struct sim_options *o);
 /*

@@ -33,6 +33,7 @@ struct cluster {
 	unsigned dark_hint; /* the same for tunnels */
 	struct hosts *hosts; /* NULL: members have no daemon */
 	struct underlay *underlay; /* NULL: no routers */
+	FILE *trace; /* of its packets, or NULL */
 };
 
 /* splitmix64: the next of a sequence. */
@@ -100,6 +101,8 @@ struct relay_request;
 void relay_set(struct node *n, const struct relay_request *req);
 void underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
     const uint8_t *msg, size_t len);
+/* The latency of a stream between two hosts. */
+int64_t underlay_latency(struct cluster *c, unsigned i, unsigned j);
 /* A program sends to a closed port at this overlay address. */
 void underlay_trigger(struct node *n, const struct ipaddr *overlay);
 /* A parcel is due. False: it was dropped, or handled and freed. */

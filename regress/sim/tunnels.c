@@ -21,7 +21,6 @@
 #define JITTER		  (SEC / 3)
 #define STAGED_MAX	  8
 
-enum { INITIATION, RESPONSE, DATA };
 static const unsigned bytes[] = {148, 92, 32};
 
 struct session {
@@ -152,8 +151,7 @@ put(struct cluster *c, unsigned i, unsigned j, uint32_t what, unsigned type)
 	p->head.type = (uint8_t)type;
 	p->head.sender = i;
 	p->head.peer = j;
-	p->src = (struct ipport){
-	    c->node[i].addr.ip, kernel_port(c->node[i].host->k)};
+	p->src = (struct ipport){.port = kernel_port(c->node[i].host->k)};
 	p->dst = q->endpoint;
 	q->tx += bytes[type] + p->len;
 	underlay_send(&c->node[i], what);
@@ -183,7 +181,7 @@ send_initiation(struct cluster *c, unsigned i, unsigned j, bool again)
 	if (c->now - q->sent < REKEY_TIMEOUT)
 		return;
 	q->initiated = ++c->underlay->tunnels->last_id;
-	put_handshake(c, i, j, INITIATION, q->initiated);
+	put_handshake(c, i, j, WG_INITIATION, q->initiated);
 	q->retransmit = c->now + REKEY_TIMEOUT + jitter(c);
 }
 
@@ -213,7 +211,7 @@ send_staged(struct cluster *c, unsigned i, unsigned j)
 		if (p->head.inner != INNER_NONE && q->silence == NEVER)
 			q->silence = c->now + KEEPALIVE_TIMEOUT +
 				     REKEY_TIMEOUT + jitter(c);
-		put(c, i, j, q->staged[k], DATA);
+		put(c, i, j, q->staged[k], WG_DATA);
 	}
 	if (q->current.initiator &&
 	    c->now - q->current.born >= REKEY_AFTER_TIME)
@@ -299,6 +297,8 @@ tunnels_tick(struct cluster *c)
 		return;
 	c->now = at > c->now ? at : c->now;
 	q->due = NEVER;
+	if (c->node[i].host->off)
+		return;
 	if (take_timer(c, &q->retransmit))
 		expired_retransmit(c, i, j);
 	if (take_timer(c, &q->passive))
@@ -337,7 +337,7 @@ take_initiation(struct cluster *c, unsigned i, struct parcel *p)
 	q->endpoint = p->src;
 	q->next = (struct session){.id = p->head.id, .born = c->now};
 	q->previous.id = 0;
-	put_handshake(c, i, p->head.sender, RESPONSE, p->head.id);
+	put_handshake(c, i, p->head.sender, WG_RESPONSE, p->head.id);
 	return true;
 }
 
@@ -396,7 +396,7 @@ answer(struct cluster *c, unsigned i, const struct ipaddr *to)
 	uint32_t what = parcel_new(&c->q);
 	struct parcel *p = parcel(&c->q, what);
 
-	p->len = 0;
+	p->len = TRAFFIC_BYTES;
 	p->head.inner = INNER_ICMP;
 	tunnel_send(&c->node[i], to, what);
 }
@@ -407,6 +407,7 @@ deliver(struct cluster *c, unsigned i, uint32_t what)
 {
 	struct parcel *p = parcel(&c->q, what);
 	struct ipaddr addr, from = kernel_self(c->node[p->head.sender].host->k);
+	const struct ipaddr self = kernel_self(c->node[i].host->k);
 	struct ipport unused;
 
 	/* Only the allowed IP of a peer may be a source. */
@@ -416,6 +417,9 @@ deliver(struct cluster *c, unsigned i, uint32_t what)
 	    !ipaddr_eq(&addr, &from))
 		return false;
 	p->src = (struct ipport){from, SIM_PORT};
+	if (p->head.inner != INNER_TRIGGER &&
+	    !host_accepts(&c->node[i], &self, true))
+		return false;
 	if (p->head.inner == INNER_GOSSIP) {
 		p->kind = P_PACKET;
 		return true;
@@ -437,14 +441,14 @@ tunnel_arrive(struct cluster *c, uint32_t what)
 	bool good = q->on && p->head.peer == i, gossip = false;
 
 	if (good)
-		good = p->head.type == INITIATION ? take_initiation(c, i, p)
-		       : p->head.type == RESPONSE ? take_response(c, i, p)
-						  : take_data(c, i, p);
+		good = p->head.type == WG_INITIATION ? take_initiation(c, i, p)
+		       : p->head.type == WG_RESPONSE ? take_response(c, i, p)
+						     : take_data(c, i, p);
 	if (good) {
 		q->rx += bytes[p->head.type] + p->len;
 		q->silence = NEVER;
 		any_packet_traversal(c, q);
-		gossip = p->head.type == DATA && deliver(c, i, what);
+		gossip = p->head.type == WG_DATA && deliver(c, i, what);
 		rearm(c, i, from);
 	}
 	if (!gossip)
@@ -492,8 +496,8 @@ send_unreadable(struct node *n, const struct wg_change *ch)
 	p->tcp = false;
 	p->len = 0;
 	p->head = (struct tunnel_head){
-	    .type = INITIATION, .sender = n->i, .peer = n->c->n};
-	p->src = (struct ipport){n->addr.ip, kernel_port(n->host->k)};
+	    .type = WG_INITIATION, .sender = n->i, .peer = n->c->n};
+	p->src = (struct ipport){.port = kernel_port(n->host->k)};
 	p->dst = ch->peer.endpoint;
 	underlay_send(n, what);
 }
@@ -543,6 +547,43 @@ tunnels_wipe(struct node *n)
 		forget(n->c, peer(n->c, n->i, j));
 }
 
+/* Linux wipes the session keys before it suspends (wg_pm_notification). */
+void
+tunnels_suspend(struct node *n)
+{
+	struct tunnel_peer *q;
+	unsigned j;
+
+	for (j = 0; j < n->c->n; j++) {
+		q = peer(n->c, n->i, j);
+		q->initiated = q->current.id = q->next.id = q->previous.id = 0;
+	}
+}
+
+static void
+postpone(int64_t *at, int64_t us)
+{
+	if (*at != NEVER)
+		*at += us;
+}
+
+/* The kernel's timers stand still while it is suspended. */
+void
+tunnels_resume(struct node *n, int64_t slept)
+{
+	struct tunnel_peer *q;
+	unsigned j;
+
+	for (j = 0; j < n->c->n; j++) {
+		q = peer(n->c, n->i, j);
+		postpone(&q->retransmit, slept);
+		postpone(&q->passive, slept);
+		postpone(&q->silence, slept);
+		postpone(&q->persistent, slept);
+		rearm(n->c, n->i, j);
+	}
+}
+
 void
 tunnels_stat(const struct node *n, struct wg_peer *k)
 {
@@ -570,18 +611,21 @@ knows(const struct cluster *c, const struct tunnel_peer *a,
 		   id == b->previous.id);
 }
 
-bool
-tunnel_works(struct cluster *c, unsigned i, unsigned j)
+enum way
+tunnel_way(struct cluster *c, unsigned i, unsigned j)
 {
 	const struct tunnel_peer *a = peer(c, i, j), *b = peer(c, j, i);
-	bool ab = underlay_leads(c, i, &a->endpoint, j);
-	bool ba = underlay_leads(c, j, &b->endpoint, i);
+	enum way ab, ba;
 
 	if (!a->on || !b->on)
-		return false;
+		return WAY_NONE;
+	ab = underlay_leads(c, i, &a->endpoint, j);
+	ba = underlay_leads(c, j, &b->endpoint, i);
 	/* Without a session the first packet begins one. */
 	if (!is_young(c, &a->current) && !is_young(c, &b->current) &&
 	    a->keepalive == 0 && b->keepalive == 0)
-		return ab || ba;
-	return ab && ba && knows(c, a, b) && knows(c, b, a);
+		return ab > ba ? ab : ba;
+	if (!knows(c, a, b) || !knows(c, b, a))
+		return WAY_NONE;
+	return ab < ba ? ab : ba;
 }

@@ -1,253 +1,124 @@
 /*
  * The ways through routers. A packet passes the sender's routers when it is
- * sent, and the receiver's when it arrives: it matters who was first. Hosts in
- * the internet have the addresses of sim.c, routers 80.x, and hosts in a LAN
- * 192.168.x, which two LANs may share. A router does not send to itself what its
- * own hosts send to its outer address (hairpin).
+ * sent, and the receiver's when it arrives: it matters who was first. It leaves
+ * by the link that the route names, and may come in by any.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "regress/sim/underlay.h"
 
-#define ROUTER_NET 80
-#define LAN_NETS   100
-#define LAN_FIRST  2
 #define LAN_US	   300
+#define CARRIER_US 5000 /* between LANs behind one router */
 #define CALL_PORT  40000
 
-static struct ipaddr
-address(unsigned a, unsigned b, unsigned c, unsigned d)
+static bool
+is_filtered(const struct router *r, const struct nat_packet *p)
 {
-	return (struct ipaddr){
-	    4, {(uint8_t)a, (uint8_t)b, (uint8_t)c, (uint8_t)d}};
+	return r->cfg.dead[family_of(&p->dst.ip)] || (r->cfg.no_udp && !p->tcp);
 }
 
-static struct underlay *
-underlay(struct cluster *c)
+static bool
+is_owned(const struct cluster *c, int scope, const struct ipaddr *a)
 {
-	struct underlay *u = c->underlay;
-	unsigned i;
+	const struct hop hop = next_hop(c, scope, a);
 
-	if (u != NULL)
-		return u;
-	for (i = 0; i < c->n; i++)
-		sim_assert(c->node[i].host != NULL && c->node[i].s == NULL &&
-			   !c->node[i].is_go);
-	u = c->underlay = calloc(1, sizeof(*u));
-	sim_assert(u != NULL);
-	u->where = malloc(c->n * sizeof(*u->where));
-	sim_assert(u->where != NULL);
-	memset(u->where, 0xff, c->n * sizeof(*u->where));
-	u->tunnels = tunnels_new(c);
-	return u;
+	return hop.host != NOBODY || hop.router != NOBODY;
 }
 
-void
-underlay_free(struct cluster *c)
-{
-	struct underlay *u = c->underlay;
-	unsigned i;
-
-	if (u == NULL)
-		return;
-	for (i = 0; i < u->nrouters; i++)
-		nat_clear(&u->router[i].nat);
-	connections_free(u);
-	tunnels_free(c, u->tunnels);
-	free(u->relay);
-	free(u->router);
-	free(u->where);
-	free(u);
-	c->underlay = NULL;
-}
-
-unsigned
-router_new(struct cluster *c, enum nat_kind kind, int outside)
-{
-	struct underlay *u = underlay(c);
-	unsigned r = u->nrouters++, k;
-	struct router *new;
-
-	u->router = reallocarray(u->router, u->nrouters, sizeof(*u->router));
-	sim_assert(u->router != NULL && outside < (int)r && r < INT16_MAX);
-	new = &u->router[r];
-	memset(new, 0, sizeof(*new));
-	new->nat.kind = kind;
-	new->nat.life = NAT_LIFE;
-	new->nat.seed = c->seed ^ r;
-	new->nat.outer = address(ROUTER_NET, 1, r >> 8, r & 255);
-	new->outside = outside;
-	for (k = 0; k < LAN_HOSTS; k++)
-		new->host[k] = -1;
-	return r;
-}
-
-void
-router_life(struct cluster *c, unsigned r, int64_t us)
-{
-	sim_assert(r < underlay(c)->nrouters);
-	c->underlay->router[r].nat.life = us;
-}
-
-void
-router_reboot(struct cluster *c, unsigned r)
-{
-	sim_assert(r < underlay(c)->nrouters);
-	nat_clear(&c->underlay->router[r].nat);
-}
-
-void
-router_readdress(struct cluster *c, unsigned r)
-{
-	router_reboot(c, r);
-	c->underlay->router[r].nat.outer.b[1]++;
-}
-
-static void
-lan_leave(struct underlay *u, unsigned i)
-{
-	unsigned k;
-
-	if (u->where[i] == -1)
-		return;
-	for (k = 0; k < LAN_HOSTS; k++)
-		if (u->router[u->where[i]].host[k] == (int)i)
-			u->router[u->where[i]].host[k] = -1;
-}
-
-void
-host_behind(struct cluster *c, unsigned i, int r)
-{
-	struct underlay *u = underlay(c);
-	struct node *n = cluster_node(c, i);
-	unsigned k = 0, id = i + 1;
-
-	sim_assert(r < (int)u->nrouters);
-	lan_leave(u, i);
-	u->where[i] = (int16_t)r;
-	n->addr.ip = address(SIM_NET, id >> 16, id >> 8 & 255, id & 255);
-	if (r != -1) {
-		struct router *at = &u->router[r];
-
-		while (k < LAN_HOSTS && at->host[k] != -1)
-			k++;
-		sim_assert(k < LAN_HOSTS);
-		at->host[k] = (int)i;
-		if (at->nat.kind != NAT_FIREWALL)
-			n->addr.ip = address(
-			    192, 168, (unsigned)r % LAN_NETS, LAN_FIRST + k);
-		if (k == 0)
-			at->nat.forward = n->addr.ip;
-	}
-	if (n->host->mesh != NULL)
-		kernel_net(n);
-}
-
-/* The host with this address behind router `scope` (-1: in the internet), or
- * -1. */
-static int
-host_at(const struct cluster *c, int scope, const struct ipaddr *a)
-{
-	const struct underlay *u = c->underlay;
-	unsigned k = a->b[3] - LAN_FIRST;
-	int i = -1;
-
-	if (a->len != 4)
-		return -1;
-	if (a->b[0] == SIM_NET)
-		i = (a->b[1] << 16 | a->b[2] << 8 | a->b[3]) - 1;
-	else if (scope != -1 && k < LAN_HOSTS)
-		i = u->router[scope].host[k];
-	return i >= 0 && i < (int)c->n && u->where[i] == scope &&
-		       ipaddr_eq(a, &c->node[i].addr.ip)
-		   ? i
-		   : -1;
-}
-
-/* The router at this address there, or the firewall before it; or -1. */
-static int
-router_at(const struct cluster *c, int scope, const struct ipaddr *a)
-{
-	const struct underlay *u = c->underlay;
-	int r = -1, i;
-
-	if (a->len != 4)
-		return -1;
-	if (a->b[0] == ROUTER_NET) {
-		r = a->b[2] << 8 | a->b[3];
-		if (r >= (int)u->nrouters ||
-		    !ipaddr_eq(a, &u->router[r].nat.outer))
-			return -1;
-	} else if (a->b[0] == SIM_NET) {
-		i = (a->b[1] << 16 | a->b[2] << 8 | a->b[3]) - 1;
-		r = i >= 0 && i < (int)c->n ? u->where[i] : -1;
-		if (r != -1 && u->router[r].nat.kind != NAT_FIREWALL)
-			return -1;
-	}
-	return r != -1 && u->router[r].outside == scope ? r : -1;
-}
-
-/* Pass the routers of host i. *scope: the network that the packet is in then. */
+/*
+ * Pass the routers of host i. *scope: the network that the packet is in then, or
+ * the router that has dropped it.
+ */
 static bool
 go_out(
     struct cluster *c, unsigned i, struct nat_packet *p, int *scope, bool look)
 {
-	struct underlay *u = c->underlay;
-	int r;
+	const struct link *l = link_towards(c->underlay, i, &p->dst.ip);
+	const enum family f = family_of(&p->dst.ip);
+	struct router *r;
 
-	for (r = u->where[i]; r != -1; r = u->router[r].outside) {
-		if (host_at(c, r, &p->dst.ip) != -1 ||
-		    router_at(c, r, &p->dst.ip) != -1)
+	*scope = NO_LINK;
+	if (l == NULL || c->node[i].host->off)
+		return false;
+	if (p->src.ip.len == 0)
+		p->src.ip = l->addr[f];
+	for (*scope = l->router; *scope != INTERNET; *scope = r->cfg.outside) {
+		r = &c->underlay->router[*scope];
+		if (ipnet_contains(&r->lan[f], &p->dst.ip) ||
+		    is_owned(c, *scope, &p->dst.ip))
 			break;
-		if (ipaddr_eq(&p->dst.ip, &u->router[r].nat.outer) ||
-		    !nat_out(&u->router[r].nat, c->now, p, look))
+		if (is_filtered(r, p) ||
+		    (ipaddr_eq(&p->dst.ip, &r->nat[f].outer) &&
+			!r->cfg.hairpin) ||
+		    !nat_out(&r->nat[f], c->now, p, look))
 			return false;
 	}
-	*scope = r;
 	return true;
 }
 
-/* Pass the routers before the receiver. Returns it, or -1. */
+/*
+ * Pass the routers before the receiver. Returns the host; or NOBODY, and *scope
+ * is the last router that had the packet.
+ */
 static int
-go_in(struct cluster *c, int scope, struct nat_packet *p, bool look)
+go_in(struct cluster *c, int *scope, struct nat_packet *p, bool look)
 {
-	int i;
+	const enum family f = family_of(&p->dst.ip);
+	struct router *r;
+	struct hop hop;
 
-	while ((i = host_at(c, scope, &p->dst.ip)) == -1) {
-		scope = router_at(c, scope, &p->dst.ip);
-		if (scope == -1 ||
-		    !nat_in(&c->underlay->router[scope].nat, c->now, p, look))
-			return -1;
+	while ((hop = next_hop(c, *scope, &p->dst.ip)).router != NOBODY) {
+		*scope = hop.router;
+		r = &c->underlay->router[hop.router];
+		if (is_filtered(r, p) || !nat_in(&r->nat[f], c->now, p, look))
+			return NOBODY;
 	}
-	return i;
+	return hop.host != NOBODY && !c->node[hop.host].host->off ? hop.host
+								  : NOBODY;
 }
 
-/* The number of a place for net_latency(). */
+/* The number of a place for net_latency(): a host, or the outermost router. */
 static unsigned
-place(const struct cluster *c, unsigned i)
+place(const struct cluster *c, unsigned i, int r)
 {
-	int r = c->underlay->where[i];
-
-	if (r == -1)
+	if (r == INTERNET)
 		return i;
-	while (c->underlay->router[r].outside != -1)
-		r = c->underlay->router[r].outside;
+	while (c->underlay->router[r].cfg.outside != INTERNET)
+		r = c->underlay->router[r].cfg.outside;
 	return c->n + (unsigned)r;
+}
+
+static int64_t
+latency_between(struct cluster *c, unsigned a, unsigned b)
+{
+	return a == b ? CARRIER_US : net_latency(c, a, b);
+}
+
+int64_t
+underlay_latency(struct cluster *c, unsigned i, unsigned j)
+{
+	unsigned k;
+
+	for (k = 0; k < LINKS * LINKS; k++)
+		if (host_link(c, i, k / LINKS) >= 0 &&
+		    host_link(c, i, k / LINKS) == host_link(c, j, k % LINKS))
+			return LAN_US;
+	return latency_between(c, place(c, i, host_link(c, i, 0)),
+	    place(c, j, host_link(c, j, 0)));
 }
 
 static int64_t
 latency(struct cluster *c, unsigned i, int scope, const struct ipaddr *to)
 {
-	int j = host_at(c, -1, to), r;
+	const int from = link_towards(c->underlay, i, to)->router;
+	const struct hop hop = next_hop(c, scope, to);
 
-	if (scope != -1)
+	if (scope != INTERNET)
+		return scope == from ? LAN_US : CARRIER_US;
+	if (hop.host == NOBODY && hop.router == NOBODY)
 		return LAN_US;
-	if (j != -1)
-		return net_latency(c, place(c, i), (unsigned)j);
-	r = router_at(c, -1, to);
-	return r == -1 ? LAN_US
-		       : net_latency(c, place(c, i), c->n + (unsigned)r);
+	return latency_between(
+	    c, place(c, i, from), place(c, (unsigned)hop.host, hop.router));
 }
 
 void
@@ -257,39 +128,48 @@ underlay_send(struct node *n, uint32_t what)
 	struct parcel *p = parcel(&c->q, what);
 	struct nat_packet np = {p->tcp, p->src, p->dst};
 	int scope;
+	const bool out = go_out(c, n->i, &np, &scope, false);
 
 	n->sent++;
-	if (!go_out(c, n->i, &np, &scope, false) || net_loses(c, n, n)) {
+	p->from = p->to = n->i;
+	p->src = np.src;
+	if (!out || net_loses(c, n, n)) {
+		trace_packet(c, p, NOBODY, scope);
 		parcel_free(&c->q, what);
 		return;
 	}
 	p->wire = true;
-	p->from = p->to = n->i;
 	p->scope = (int16_t)scope;
-	p->src = np.src;
-	p->dst = np.dst;
 	queue_put(&c->q, what, c->now + latency(c, n->i, scope, &np.dst.ip));
 }
 
-bool
+int
+underlay_carry(struct cluster *c, unsigned i, struct nat_packet *p, bool look)
+{
+	int scope;
+
+	return go_out(c, i, p, &scope, look) ? go_in(c, &scope, p, look)
+					     : NOBODY;
+}
+
+enum way
 underlay_leads(
     struct cluster *c, unsigned i, const struct ipport *to, unsigned j)
 {
 	struct nat_packet np = {
-	    .src = {c->node[i].addr.ip, kernel_port(c->node[i].host->k)},
-	    .dst = *to};
-	int scope, at;
+	    .src.port = kernel_port(c->node[i].host->k), .dst = *to};
+	const uint16_t port = kernel_port(c->node[j].host->k);
+	int at = to->ip.len == 0 ? NOBODY : underlay_carry(c, i, &np, true);
 
-	if (to->ip.len == 0 || !go_out(c, i, &np, &scope, true))
-		return false;
-	at = go_in(c, scope, &np, true);
-	if (at == -1 || at == (int)j)
-		return at != -1;
-	if (!relay_leads(&c->node[at], &np, &np.dst))
-		return false;
-	np.src = (struct ipport){c->node[at].addr.ip, to->port};
-	return go_out(c, (unsigned)at, &np, &scope, true) &&
-	       go_in(c, scope, &np, true) == (int)j;
+	if (at == (int)j && np.dst.port == port)
+		return WAY_DIRECT;
+	if (at == NOBODY || !relay_leads(&c->node[at], &np, &np.dst))
+		return WAY_NONE;
+	np.src = (struct ipport){.port = to->port};
+	return underlay_carry(c, (unsigned)at, &np, true) == (int)j &&
+		       np.dst.port == port
+		   ? WAY_RELAYED
+		   : WAY_NONE;
 }
 
 /* Handle what has passed all routers. False: it is freed or was handled. */
@@ -297,20 +177,31 @@ static bool
 arrived(struct cluster *c, uint32_t what)
 {
 	struct parcel *p = parcel(&c->q, what);
+	struct node *n = &c->node[p->to];
 
-	if (p->kind == P_WIREGUARD &&
-	    p->dst.port == kernel_port(c->node[p->to].host->k))
+	if (p->kind == P_WIREGUARD && p->dst.port == kernel_port(n->host->k))
 		return tunnel_arrive(c, what);
-	if (p->kind == P_WIREGUARD && relay_forward(&c->node[p->to], p)) {
-		underlay_send(&c->node[p->to], what);
+	if (p->kind == P_WIREGUARD && relay_forward(n, p)) {
+		underlay_send(n, what);
 		return false;
 	}
-	if (p->kind == P_PACKET && p->dst.port == SIM_PORT)
-		return true;
-	if (p->kind == P_SYN && p->dst.port == SIM_PORT)
+	if (p->kind != P_WIREGUARD && p->dst.port == SIM_PORT &&
+	    host_accepts(n, &p->dst.ip, false)) {
+		if (p->kind == P_PACKET)
+			return true;
 		connection_arrive(c, p->to, p);
+	}
 	parcel_free(&c->q, what);
 	return false;
+}
+
+/* An answer that leaves by a different link cannot open a TCP connection. */
+static bool
+has_way_back(const struct cluster *c, unsigned i, const struct nat_packet *p)
+{
+	const struct link *l = link_towards(c->underlay, i, &p->src.ip);
+
+	return ipaddr_eq(&l->addr[family_of(&p->dst.ip)], &p->dst.ip);
 }
 
 bool
@@ -318,7 +209,7 @@ underlay_arrive(struct cluster *c, uint32_t what)
 {
 	struct parcel *p = parcel(&c->q, what);
 	struct nat_packet np;
-	int i;
+	int i, scope;
 
 	if (p->kind == P_SYN_AGAIN) {
 		connection_again(c, p->id, p->life);
@@ -329,8 +220,13 @@ underlay_arrive(struct cluster *c, uint32_t what)
 		return true;
 	p->wire = false;
 	np = (struct nat_packet){p->tcp, p->src, p->dst};
-	i = go_in(c, p->scope, &np, false);
-	if (i == -1 || net_is_cut(c, &c->node[p->from], &c->node[i])) {
+	scope = p->scope;
+	i = go_in(c, &scope, &np, false);
+	if (i != NOBODY && (net_is_cut(c, &c->node[p->from], &c->node[i]) ||
+			       (p->tcp && !has_way_back(c, (unsigned)i, &np))))
+		i = NOBODY;
+	trace_packet(c, p, i, scope);
+	if (i == NOBODY) {
 		parcel_free(&c->q, what);
 		return false;
 	}
@@ -351,7 +247,7 @@ put_gossip(struct node *n, uint16_t port, const struct ipport *to,
 	p->key = host_seals(n, to);
 	p->len = (uint32_t)len;
 	memcpy(p->small, plain, len);
-	p->src = (struct ipport){n->addr.ip, port};
+	p->src = (struct ipport){.port = port};
 	p->dst = *to;
 	if (ipnet_contains(&n->host->conf.overlay, &to->ip)) {
 		p->head.inner = INNER_GOSSIP;
@@ -375,13 +271,29 @@ underlay_call(
 	put_gossip(n, CALL_PORT, to, plain, len);
 }
 
-void
-underlay_trigger(struct node *n, const struct ipaddr *overlay)
+static void
+put_traffic(struct node *n, const struct ipaddr *overlay, enum inner inner)
 {
 	uint32_t what = parcel_new(&n->c->q);
 	struct parcel *p = parcel(&n->c->q, what);
 
-	p->len = 1;
-	p->head.inner = INNER_TRIGGER;
+	p->len = TRAFFIC_BYTES;
+	p->head.inner = (uint8_t)inner;
 	tunnel_send(n, overlay, what);
+}
+
+void
+underlay_trigger(struct node *n, const struct ipaddr *overlay)
+{
+	put_traffic(n, overlay, INNER_TRIGGER);
+}
+
+void
+host_traffic(struct cluster *c, unsigned i, unsigned j, bool answered)
+{
+	const struct ipaddr to = host_overlay(c, j);
+
+	if (!c->node[i].host->off)
+		put_traffic(
+		    &c->node[i], &to, answered ? INNER_TRIGGER : INNER_ICMP);
 }

@@ -5,21 +5,33 @@
 #include "regress/sim/nat.h"
 
 /*
- * The network of a cluster with routers: underlay.c has the ways through them,
- * tunnels.c the kernels' WireGuard, connect.c the opening of streams.
+ * The network of a cluster with routers: routers.c has them and their addresses,
+ * underlay.c the ways through them, tunnels.c the kernels' WireGuard, connect.c
+ * the opening of streams.
  */
-#define LAN_HOSTS 16
+#define TRAFFIC_BYTES 96 /* of a program's packet in a tunnel */
 
 struct router {
-	struct nat nat;
-	int outside; /* the router that it is behind, or -1 */
-	int host[LAN_HOSTS]; /* -1: none */
+	struct router_config cfg;
+	struct nat nat[FAMILIES];
+	struct ipnet lan[FAMILIES];
+	unsigned moves; /* how often it got new addresses */
+	unsigned leases; /* addresses given to routers behind it */
+};
+
+struct link {
+	int router;
+	unsigned lease; /* the last byte of its addresses */
+	struct ipaddr addr[FAMILIES];
 };
 
 struct underlay {
 	struct router *router;
 	unsigned nrouters;
-	int16_t *where; /* each host's router, -1: none */
+	struct link (*link)[LINKS]; /* of each host */
+	struct owner *owner; /* hash table of all addresses */
+	unsigned nowners;
+	bool stale; /* that table must be made again */
 	struct tunnels *tunnels;
 	struct relay *relay;
 	unsigned nrelays;
@@ -27,18 +39,47 @@ struct underlay {
 	uint32_t nconn;
 };
 
-/* Send the parcel from n, whose src, dst and tcp are set. */
+static inline enum family
+family_of(const struct ipaddr *a)
+{
+	return a->len == 4 ? V4 : V6;
+}
+
+/* routers.c: who gets packets to this address in the network of router `scope`. */
+struct hop {
+	int host, router; /* one of them, or both NOBODY */
+};
+struct hop
+next_hop(const struct cluster *c, int scope, const struct ipaddr *to);
+/* The link of host i with the default route, or with the route to an address;
+ * NULL: none. */
+const struct link *
+link_default(const struct underlay *u, unsigned i, enum family f);
+const struct link *
+link_towards(const struct underlay *u, unsigned i, const struct ipaddr *to);
+
+/* Send the parcel from n, whose src, dst and tcp are set. Without a source
+ * address it gets that of the route. */
 void underlay_send(struct node *n, uint32_t what);
-/* Would a packet of WireGuard from host i arrive at host j now, perhaps by a
- * relay? */
-bool underlay_leads(
+/* Carry a packet of host i through all routers at once. Returns its receiver, or
+ * NOBODY. `look` is that of nat.h. */
+int
+underlay_carry(struct cluster *c, unsigned i, struct nat_packet *p, bool look);
+/* How would a packet of WireGuard from host i arrive at host j now? */
+enum way underlay_leads(
     struct cluster *c, unsigned i, const struct ipport *to, unsigned j);
+
+/* trace.c: the packet is at host `to`, or (NOBODY) was lost at this router. */
+void trace_packet(
+    const struct cluster *c, const struct parcel *p, int to, int router);
 
 /* relay.c: forward a packet that came to this port of n. False: no relay. */
 bool relay_forward(struct node *n, struct parcel *p);
 /* Where it would go; false: nowhere. */
 bool relay_leads(
     const struct node *n, const struct nat_packet *p, struct ipport *to);
+
+enum tunnel_type { WG_INITIATION, WG_RESPONSE, WG_DATA };
 
 /* What a tunnel carries. */
 enum inner {
@@ -60,8 +101,11 @@ void tunnel_send(struct node *n, const struct ipaddr *to, uint32_t what);
 void tunnels_change(struct node *n, const struct wg_change *ch);
 void tunnels_wipe(struct node *n);
 void tunnels_stat(const struct node *n, struct wg_peer *k);
-/* Does a packet pass in both directions, now or after a handshake? */
-bool tunnel_works(struct cluster *c, unsigned i, unsigned j);
+/* The host suspends, or resumes after this time. */
+void tunnels_suspend(struct node *n);
+void tunnels_resume(struct node *n, int64_t slept);
+/* How does a packet pass in both directions, now or after a handshake? */
+enum way tunnel_way(struct cluster *c, unsigned i, unsigned j);
 /* A packet of WireGuard has arrived. True: it became one of gossip. */
 bool tunnel_arrive(struct cluster *c, uint32_t what);
 

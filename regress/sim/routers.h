@@ -1,0 +1,55 @@
+#ifndef REGRESS_SIM_ROUTERS_H
+#define REGRESS_SIM_ROUTERS_H
+
+#include "regress/sim/nat.h"
+#include "regress/sim/sim.h"
+
+/*
+ * Routers, and the links of hosts to them. The first router gives all hosts, none
+ * of which may run yet, a WireGuard with handshakes, timers and roaming. Go
+ * members are not possible then.
+ */
+#define INTERNET (-1) /* in place of a router; it has IPv4 only */
+#define NO_LINK	 (-2)
+#define NOBODY	 (-1)
+#define LINKS	 2
+
+enum family { V4, V6, FAMILIES };
+
+struct router_config {
+	int outside; /* the router that it is behind, or INTERNET */
+	enum nat_kind kind[FAMILIES];
+	/* The host for which wesher's ports are forwarded or open, or NOBODY. */
+	int forward[FAMILIES];
+	bool hairpin; /* its hosts can send to its outer address */
+	int64_t life; /* us until it forgets UDP */
+	uint8_t lan[3]; /* the IPv4 network behind it, if it translates */
+	/* Filters. They may be changed at any time. */
+	bool dead[FAMILIES], no_udp;
+};
+
+/* An IPv4 router without forwarded ports, hairpin or filters. */
+struct router_config router_plain(enum nat_kind kind, int outside);
+unsigned router_add(struct cluster *c, const struct router_config *cfg);
+/* Add a plain one with a LAN of its own. */
+unsigned router_new(struct cluster *c, enum nat_kind kind, int outside);
+unsigned routers_count(const struct cluster *c);
+struct router_config *router_config(const struct cluster *c, int router);
+/* It loses its tables, or also gets a new IPv4 address and IPv6 prefix. */
+void router_reboot(struct cluster *c, unsigned router);
+void router_readdress(struct cluster *c, unsigned router);
+
+/*
+ * Connect the host to these routers; the second may be NO_LINK. A family's
+ * default route takes the first link that has the family.
+ */
+void host_connect(struct cluster *c, unsigned i, int first, int second);
+void host_behind(struct cluster *c, unsigned i, int router);
+int host_link(const struct cluster *c, unsigned i, unsigned link);
+/* The address on that link, and the one that the internet sees; len 0: none. */
+struct ipaddr host_link_addr(
+    const struct cluster *c, unsigned i, unsigned link, enum family f);
+struct ipaddr
+host_outer_addr(const struct cluster *c, unsigned i, enum family f);
+
+#endif

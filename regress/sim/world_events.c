@@ -1,0 +1,203 @@
+/*
+ * What happens to a generated network. Each event takes a random host or one of
+ * its routers, and returns NULL if it does not apply to them.
+ */
+#include "regress/sim/world.h"
+
+static int64_t
+between(struct world *w, unsigned least, unsigned most)
+{
+	return least * SEC + cluster_random_of(w->c, (most - least) * SEC);
+}
+
+/* One of the routers of the host's first link. */
+static int
+any_router(struct world *w, unsigned i)
+{
+	int r = host_link(w->c, i, 0);
+
+	if (router_config(w->c, r)->outside != INTERNET && world_chance(w, 50))
+		r = router_config(w->c, r)->outside;
+	return r;
+}
+
+static bool
+is_behind(const struct world *w, unsigned i, int router)
+{
+	int r = host_link(w->c, i, 0);
+
+	while (r != INTERNET && r != router)
+		r = router_config(w->c, r)->outside;
+	return r == router;
+}
+
+static const char *
+move(struct world *w, unsigned i)
+{
+	const int to = w->lan[cluster_random_of(w->c, w->nlans)];
+
+	if (w->host[i].role != ROLE_LAPTOP || to == host_link(w->c, i, 0))
+		return NULL;
+	host_behind(w->c, i, to);
+	return sim_fmt("host%u moves behind router %d", i, to);
+}
+
+static const char *
+switch_uplink(struct world *w, unsigned i)
+{
+	const int was = host_link(w->c, i, 0), to = host_link(w->c, i, 1);
+
+	if (w->host[i].role == ROLE_SERVER || to == NO_LINK)
+		return NULL;
+	host_connect(w->c, i, to, was);
+	return sim_fmt("host%u takes router %d as its uplink", i, to);
+}
+
+static const char *
+readdress(struct world *w, unsigned i)
+{
+	const int r = any_router(w, i);
+	unsigned s;
+
+	if (!nat_translates(router_config(w->c, r)->kind[V4]))
+		return NULL;
+	for (s = 0; s < w->n; s++)
+		if (w->host[s].role == ROLE_SERVER && is_behind(w, s, r) &&
+		    !w->host[s].dynamic)
+			return NULL;
+	for (s = 0; s < w->n; s++)
+		w->host[s].moved |= is_behind(w, s, r);
+	router_readdress(w->c, (unsigned)r);
+	return sim_fmt("router %d gets a new address", r);
+}
+
+static const char *
+lose_table(struct world *w, unsigned i)
+{
+	const int r = any_router(w, i);
+
+	if (router_config(w->c, r)->kind[V4] == NAT_OPEN)
+		return NULL;
+	router_reboot(w->c, (unsigned)r);
+	return sim_fmt("router %d loses its table", r);
+}
+
+static const char *
+take_away(struct world *w, unsigned i, const char *what, int64_t us)
+{
+	w->host[i].away = true;
+	w->absent = (int)i;
+	w->back_at = cluster_now(w->c) + us;
+	return sim_fmt("host%u %s for %.1f s", i, what, (double)us / SEC);
+}
+
+static const char *
+suspend(struct world *w, unsigned i)
+{
+	const char *moved, *text;
+
+	if (w->host[i].role != ROLE_LAPTOP)
+		return NULL;
+	host_suspend(w->c, i);
+	moved = world_chance(w, 40) ? move(w, i) : NULL;
+	text = take_away(
+	    w, i, "sleeps", between(w, 10, world_chance(w, 50) ? 40 : 400));
+	return moved == NULL ? text : sim_fmt("%s, and %s", text, moved);
+}
+
+static const char *
+restart(struct world *w, unsigned i)
+{
+	restart_member(w->c, i);
+	return sim_fmt("host%u restarts wesher", i);
+}
+
+static const char *
+reboot(struct world *w, unsigned i)
+{
+	if (w->host[i].role != ROLE_SERVER && world_chance(w, 70))
+		return NULL;
+	host_power_off(w->c, i);
+	return take_away(w, i, "reboots and is off", between(w, 2, 90));
+}
+
+static const char *
+kill_relay(struct world *w, unsigned i)
+{
+	unsigned s, servers = 0;
+
+	for (s = 0; s < w->n; s++)
+		servers += w->host[s].role == ROLE_SERVER && !w->host[s].away;
+	if (!w->host[i].relays || servers < 2)
+		return NULL;
+	host_power_off(w->c, i);
+	w->host[i].away = true;
+	return sim_fmt("host%u, a relay, dies", i);
+}
+
+static const char *
+toggle(int r, bool *filter, const char *what)
+{
+	*filter = !*filter;
+	return sim_fmt(
+	    "router %d %s %s", r, *filter ? "drops" : "stops dropping", what);
+}
+
+/* The networks of servers keep UDP, and those that they translate keep IPv4. */
+static const char *
+filter(struct world *w, unsigned i)
+{
+	const int r = host_link(w->c, i, 0);
+	struct router_config *cfg = router_config(w->c, r);
+	bool serves = false;
+	unsigned s;
+
+	for (s = 0; s < w->n; s++)
+		serves |= w->host[s].role == ROLE_SERVER && is_behind(w, s, r);
+	if (cfg->no_udp)
+		return toggle(r, &cfg->no_udp, "UDP");
+	if (cfg->dead[V4])
+		return toggle(r, &cfg->dead[V4], "IPv4");
+	if (cfg->dead[V6])
+		return toggle(r, &cfg->dead[V6], "IPv6");
+	if (cfg->kind[V4] == NAT_ABSENT || cfg->kind[V6] == NAT_ABSENT)
+		return serves || world_chance(w, 50)
+			   ? NULL
+			   : toggle(r, &cfg->no_udp, "UDP");
+	return serves || world_chance(w, 60)
+		   ? toggle(r, &cfg->dead[V6], "IPv6")
+		   : toggle(r, &cfg->dead[V4], "IPv4");
+}
+
+const char *
+world_event(struct world *w)
+{
+	/* Those that apply to few hosts stand here more than once. */
+	static const char *(*const events[])(struct world *, unsigned) = {move,
+	    move, move, move, switch_uplink, switch_uplink, readdress,
+	    readdress, lose_table, suspend, suspend, restart, reboot,
+	    kill_relay, kill_relay, kill_relay, filter, filter};
+	const char *text = NULL;
+	unsigned i, e;
+
+	while (text == NULL) {
+		i = cluster_random_of(w->c, w->n);
+		e = cluster_random_of(w->c, sizeof(events) / sizeof(events[0]));
+		if (!w->host[i].away)
+			text = events[e](w, i);
+	}
+	return text;
+}
+
+void
+world_return(struct world *w)
+{
+	const unsigned i = (unsigned)w->absent;
+
+	if (cluster_node(w->c, i)->paused)
+		host_resume(w->c, i);
+	else
+		start_member(w->c, i);
+	w->host[i].away = false;
+	w->absent = NOBODY;
+}
