@@ -7,6 +7,10 @@
 #	router_is NAME KIND             change its rules; it keeps its connections
 #	router_forgets NAME             it loses its connections
 #	router_moves NAME ADDR          it gets another address
+#	router_timeout NAME SECONDS     it forgets silent UDP after so long (30)
+#	router_drops NAME MATCH         it drops these packets, until router_is
+#	router_ipv6 NAME                it also routes IPv6, as a firewall
+#	inner_ipv6 NAME LAN N           a global address behind such a router
 #
 #	KIND        what comes from outside without a question from inside
 #	restricted  is dropped
@@ -17,8 +21,6 @@
 #	forwarded   goes to host 2 if it is for wesher's ports
 #	cgnat       is dropped, by a second router, too
 #	firewall    is dropped; no NAT. ADDR may be an IPv6 address
-#
-# A router forgets a silent UDP connection after 30 seconds.
 
 : "${LATENCY:=40}" # ms to and from each router
 V6=2001:db8:77 # the real network, a public one (RFC 3849); sw is ::254
@@ -38,10 +40,11 @@ gateway() { # NAME ADDR/LEN
 }
 
 router_uplink() { # NAME
-	if [ "$LATENCY" = 0 ] || [ ! -c /dev/net/tun ]; then
+	if [ "$LATENCY" = 0 ]; then
 		link_add "$1" eth0 br0
 		return
 	fi
+	[ -c /dev/net/tun ] || skip_all "/dev/net/tun is missing; try LATENCY=0"
 	"$O/e2e/latency" "$LATENCY" "$(cat "$DIR/$1/pid")" eth0 \
 	    "$(cat "$DIR/sw/pid")" "v-$1" >"$DIR/$1/latency" 2>&1 &
 	PIDS="$PIDS $!"
@@ -76,9 +79,8 @@ router_add() { # NAME LAN ADDR KIND
 	addr_add "$1" eth1 "$(lan_addr "$2" 254)"
 	on "$1" sh -c 'cd /proc/sys/net
 		echo 1 >ipv4/ip_forward
-		echo 1 >ipv6/conf/all/forwarding
-		echo 30 >netfilter/nf_conntrack_udp_timeout
-		echo 30 >netfilter/nf_conntrack_udp_timeout_stream'
+		echo 1 >ipv6/conf/all/forwarding'
+	router_timeout "$1" 30
 	echo "$2" >"$DIR/$1/lan"
 	router_is "$1" "$4"
 	[ "$4" != firewall ] || route_to_lan "$2" "$3"
@@ -146,4 +148,30 @@ router_moves() { # NAME ADDR
 	on "$1" ip addr flush dev eth0
 	addr_add "$1" eth0 "$2/24"
 	gateway "$1" $SUBNET.254
+}
+
+router_timeout() { # NAME SECONDS
+	on "$1" sh -c 'cd /proc/sys/net/netfilter
+		echo "$0" >nf_conntrack_udp_timeout
+		echo "$0" >nf_conntrack_udp_timeout_stream' "$2"
+}
+
+router_drops() { # NAME MATCH: of nft(8)
+	on "$1" nft "insert rule inet router forward $2 drop"
+}
+
+# The network is 2001:db8:LAN::/64. sw needs its own address, $V6::254.
+router_ipv6() { # NAME
+	read -r r6_lan <"$DIR/$1/lan"
+	on "$1" nft "insert rule inet router out meta nfproto ipv6 accept"
+	addr_add "$1" eth0 "$V6::$r6_lan/64"
+	gateway "$1" $V6::254
+	addr_add "$1" eth1 "2001:db8:$r6_lan::254/64"
+	on sw sh -c 'echo 1 >/proc/sys/net/ipv6/conf/all/forwarding'
+	on sw ip route add "2001:db8:$r6_lan::/64" via "$V6::$r6_lan"
+}
+
+inner_ipv6() { # NAME LAN N
+	addr_add "$1" eth0 "2001:db8:$2::$3/64"
+	gateway "$1" "2001:db8:$2::254"
 }
