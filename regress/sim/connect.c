@@ -15,11 +15,10 @@ struct connection {
 	bool used;
 	uint32_t life; /* of this entry */
 	uint32_t node, node_life, id; /* whose stream */
-	struct ipport to;
+	struct ipport from, to;
 	uint8_t *msg;
 	size_t len;
 	uint32_t key;
-	uint16_t port;
 	unsigned tries;
 };
 
@@ -69,7 +68,7 @@ send_syn(struct cluster *c, uint32_t i)
 	p->len = 0;
 	p->id = i;
 	p->life = k->life;
-	p->src = (struct ipport){.port = k->port};
+	p->src = k->from;
 	p->dst = k->to;
 	if (ipnet_contains(&n->host->conf.overlay, &k->to.ip)) {
 		p->head.inner = INNER_SYN;
@@ -118,6 +117,7 @@ underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
 	struct underlay *u = n->c->underlay;
 	uint32_t i = unused(u);
 	struct connection *k = &u->conn[i];
+	const struct link *l = link_towards(u, n->i, &to->ip);
 
 	k->used = true;
 	k->node = n->i;
@@ -129,7 +129,10 @@ underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
 	k->msg = malloc(len + 1);
 	sim_assert(k->msg != NULL);
 	memcpy(k->msg, msg, len);
-	k->port = (uint16_t)(PORT_FIRST + n->streams % PORTS);
+	k->from = (struct ipport){
+	    .port = (uint16_t)(PORT_FIRST + n->streams % PORTS)};
+	if (l != NULL)
+		k->from.ip = l->addr[family_of(&to->ip)];
 	k->tries = 0;
 	connection_again(n->c, i, k->life);
 }
@@ -159,6 +162,9 @@ connection_arrive(struct cluster *c, unsigned j, const struct parcel *syn)
 	p->id = k->id;
 	p->life = n->life;
 	p->src = syn->src;
+	p->dst = syn->dst;
+	p->origin = k->from;
+	p->dialled = k->to;
 	p->big = k->msg;
 	p->key = k->key;
 	p->len = (uint32_t)k->len;

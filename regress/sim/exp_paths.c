@@ -24,7 +24,7 @@
 #define LAST_HOLD (200 * SEC)
 
 enum fault { NO_TUNNEL, NOT_BEST, DECLARED_FAILED, FAULTS };
-static const char *const ways[] = {"none", "relayed", "direct"};
+static const char *const ways[] = {"none", "TCP", "relayed", "direct"};
 
 struct totals {
 	unsigned seeds, bad_seeds, faults[FAULTS];
@@ -150,7 +150,7 @@ look_at_pair(struct run *r, unsigned a, unsigned b, struct lack *lack)
 {
 	const int64_t age = cluster_now(r->w.c) - r->since;
 	const enum way now = host_way(r->w.c, a, b), was = r->way[a][b];
-	const enum way has = now > was ? now : was, best = r->demand.best[a][b];
+	const enum way has = better(now, was), best = r->demand.best[a][b];
 	const bool dark = has == WAY_NONE && r->demand.soon[a][b] != WAY_NONE;
 
 	if (now != was)
@@ -285,9 +285,9 @@ report(const struct totals *t)
 	    "%u generated networks, %d events each", t->seeds, EVENTS);
 
 	sim_row("paths", what,
-	    sim_fmt("the model asks for %u direct and %u relayed tunnels, and "
-		    "nothing of %u pairs",
-		t->asked[WAY_DIRECT], t->asked[WAY_RELAYED],
+	    sim_fmt("the model asks for %u direct, %u relayed and %u TCP "
+		    "tunnels, and nothing of %u pairs",
+		t->asked[WAY_DIRECT], t->asked[WAY_RELAYED], t->asked[WAY_TCP],
 		t->asked[WAY_NONE]),
 	    sim_fmt("%u seeds lack a tunnel, %u its best path, %u declare a "
 		    "living member failed; %u tunnels are better than asked; "

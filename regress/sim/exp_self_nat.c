@@ -8,6 +8,7 @@
 #include "regress/sim/places.h"
 #include "regress/sim/underlay.h"
 #include "regress/sim/world.h"
+#include "wesher/carrier/carrier.h"
 
 #define WG 51820
 
@@ -204,6 +205,48 @@ test_throw_away(void)
 	cluster_free(c);
 }
 
+/* Host 1 sends a datagram to the port WG of host 0 through its connection. */
+static bool
+carried(struct cluster *c, uint32_t conn)
+{
+	struct nat_packet p = {
+	    .dst = {carrier_remote_addr(conn, WG), CARRIER_PORT}};
+	int64_t us;
+
+	if (carrier_send(c, 1, &p, false, &us) != 0 || p.dst.port != WG)
+		return false;
+	p = (struct nat_packet){false, p.dst, p.src};
+	return carrier_send(c, 0, &p, false, &us) == 1;
+}
+
+static void
+test_carrier(void)
+{
+	const uint32_t conn = CARRIER_CONN(3, 1);
+	struct hosts_config cfg = {.seed = 1, .level = LOG_L_ERROR};
+	struct cluster *c = hosts_new(2, &cfg);
+	const int r = place_host(c, 1, AT_RESTRICTED);
+	struct parcel stream = {.kind = P_REQUEST,
+	    .from = 1,
+	    .origin = at(A),
+	    .dialled = at(X),
+	    .src = {host_outer_addr(c, 1, V4), WG},
+	    .dst = at(X)};
+
+	router_config(c, r)->no_udp = true;
+	carrier_take(&c->node[0], &stream, CARRIER_CONN(7, 9));
+	stream.kind = P_REPLY;
+	carrier_take(&c->node[1], &stream, conn);
+	run_for(c, 600 * SEC);
+	ok(carried(c, conn), "TCP carries datagrams where UDP is dropped");
+	router_config(c, r)->dead[V4] = true;
+	ok(!carried(c, conn), "but not through a dead network");
+	run_for(c, 60 * SEC);
+	router_config(c, r)->dead[V4] = false;
+	ok(!carried(c, conn), "in which the connection ends");
+	cluster_free(c);
+}
+
 /* Does a packet of host a to this address arrive at host b, and its answer? */
 static bool
 round_trip(
@@ -297,6 +340,7 @@ main(void)
 	test_look();
 	test_tunnels();
 	test_throw_away();
+	test_carrier();
 	test_model();
 	test_seed();
 	printf("1..%u\n", tests);

@@ -11,7 +11,7 @@
 #include "common/overlay.h"
 #include "wesher/proto/node_meta.h"
 #include "wesher/lib/random.h"
-#include "regress/sim/host_int.h"
+#include "regress/sim/underlay.h"
 
 #define EPOCH	  1790000000 /* the start, in seconds since 1970 */
 #define CLOCK_OFF (20 * US_PER_MS)
@@ -100,7 +100,29 @@ on_relay(const struct relay_request *r)
 static uint16_t
 on_carrier_port(void)
 {
-	return 0;
+	return host_current->c->underlay != NULL ? CARRIER_PORT : 0;
+}
+
+static int
+on_carry(uint32_t conn, bool accepted)
+{
+	const struct parcel *stream = host_current->host->stream;
+
+	sim_assert(stream != NULL && accepted == (stream->kind == P_REQUEST));
+	return carrier_take(host_current, stream, conn);
+}
+
+static void
+on_carry_end(uint32_t conn)
+{
+	carrier_close(host_current, conn);
+}
+
+/* The simulated carrier asks the kernel for the port. */
+static void
+on_carry_to(uint16_t wgport)
+{
+	(void)wgport;
 }
 
 static void
@@ -242,6 +264,9 @@ static const struct self_ops host_ops = {
     .dial_back = on_call,
     .relay = on_relay,
     .carrier_port = on_carrier_port,
+    .carry = on_carry,
+    .carry_end = on_carry_end,
+    .carry_to = on_carry_to,
     .stream = on_stream,
     .resolve = on_resolve,
     .trigger = on_trigger,
@@ -340,6 +365,8 @@ host_stop(struct node *n)
 {
 	host_current = n;
 	mesh_free(n->host->mesh);
+	if (n->c->underlay != NULL)
+		carrier_close(n, 0);
 	n->host->mesh = NULL;
 	n->s = NULL;
 }
@@ -501,7 +528,12 @@ host_take(struct node *n, struct parcel *p)
 		    p->small, p->len);
 		break;
 	case P_REPLY:
+		n->host->stream = p;
 		mesh_reply(m, now, p->id, p->big[0], p->big + 1, p->len - 1);
+		n->host->stream = NULL;
+		break;
+	case P_CARRY_ENDED:
+		mesh_carry_ended(m, now, p->id);
 		break;
 	case P_FAILED:
 		mesh_failed(m, now, p->id, "no answer");
@@ -533,8 +565,10 @@ host_request(struct node *n, const struct ipport *from, struct parcel *p,
 	*reply = NULL;
 	if (!host_opens(n, p->key))
 		return;
+	n->host->stream = p;
 	(void)mesh_request(n->host->mesh, host_now(n), from, p->big[0],
 	    p->big + 1, p->len - 1, reply, len);
+	n->host->stream = NULL;
 	follow(n);
 }
 

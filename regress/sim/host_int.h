@@ -39,6 +39,7 @@ struct host {
 	int64_t slept, paused_at;
 	bool off; /* suspended or without power: no packet passes */
 	struct local_filter filter;
+	const struct parcel *stream; /* the request or reply that is handled */
 };
 
 /* The host whose code runs: the callbacks of mesh and wesher-priv have no
@@ -83,6 +84,8 @@ struct ipaddr host_go_overlay(const struct node *n);
 void admin_enrol(struct node *n, struct policy *pol);
 
 /* kernel.c */
+/* A new parcel that stays within the present run of this host. */
+uint32_t local_parcel(struct node *n, enum parcel_kind kind);
 struct kernel *kernel_new(struct host *h, const struct policy *pol);
 void kernel_free(struct kernel *k);
 /* Start wesher-priv. It adopts the tunnels in the kernel and sends HELLO. */

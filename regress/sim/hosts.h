@@ -110,8 +110,20 @@ void host_traffic(struct cluster *c, unsigned i, unsigned j, bool answered);
 /* Print each packet from now on; NULL: stop that. */
 void hosts_trace(struct cluster *c, FILE *to);
 /* The path of a tunnel, from worst to best. */
-enum way { WAY_NONE, WAY_RELAYED, WAY_DIRECT };
+enum way { WAY_NONE, WAY_TCP, WAY_RELAYED, WAY_DIRECT };
 enum way host_way(struct cluster *c, unsigned i, unsigned j);
+
+static inline enum way
+better(enum way a, enum way b)
+{
+	return a > b ? a : b;
+}
+
+static inline enum way
+worse(enum way a, enum way b)
+{
+	return a < b ? a : b;
+}
 
 /* The overlay address in its kernel; len 0: none. */
 struct ipaddr host_overlay(struct cluster *c, unsigned i);

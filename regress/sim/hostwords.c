@@ -71,9 +71,9 @@ host_reboot(struct cluster *c, unsigned i)
 void
 host_power_off(struct cluster *c, unsigned i)
 {
+	host_of(c, i)->off = true;
 	crash_member(c, i);
 	host_reboot(c, i);
-	host_of(c, i)->off = true;
 }
 
 void

@@ -49,7 +49,7 @@ grown(void *p, size_t *cap, size_t need, size_t size)
 	return p;
 }
 
-static uint32_t
+uint32_t
 local_parcel(struct node *n, enum parcel_kind kind)
 {
 	uint32_t what = parcel_new(&n->c->q);
@@ -477,6 +477,7 @@ kernel_start(struct node *n)
 	p->boundary = -1;
 	p->env.expelled.fd = scratch_file();
 	p->wgkey = &k->key;
+	k->pol.carrier_port = n->c->underlay != NULL ? CARRIER_PORT : 0;
 	p->env.pol = &k->pol;
 	p->env.ifindex = SIM_IFINDEX;
 	p->said = (struct bucket){.rate = 1, .burst = 100};

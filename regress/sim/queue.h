@@ -18,10 +18,12 @@ enum parcel_kind {
 	P_REQUEST,
 	P_REPLY,
 	P_FAILED,
-	P_ASK, /* this and the next three stay within a host */
+	P_ASK, /* this and the next five stay within a host */
 	P_TELL,
 	P_NAME,
 	P_LINKS,
+	P_CARRY_ENDED,
+	P_CARRY_CHECK,
 	P_WIREGUARD, /* these are for underlay.c */
 	P_SYN, /* opens a stream */
 	P_SYN_AGAIN
@@ -49,6 +51,7 @@ struct parcel {
 	bool wire, tcp;
 	int16_t scope;
 	struct ipport src, dst;
+	struct ipport origin, dialled; /* of a stream, before any router */
 	struct tunnel_head head; /* of P_WIREGUARD, and what it carries */
 	uint8_t *big; /* a stream's message, malloc'ed, or NULL */
 	uint8_t small[MSG_PLAIN_MAX];

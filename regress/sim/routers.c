@@ -121,6 +121,7 @@ underlay_free(struct cluster *c)
 	connections_free(u);
 	tunnels_free(c, u->tunnels);
 	free(u->relay);
+	free(u->carried);
 	free(u->router);
 	free(u->link);
 	free(u->owner);

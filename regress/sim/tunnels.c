@@ -624,8 +624,8 @@ tunnel_way(struct cluster *c, unsigned i, unsigned j)
 	/* Without a session the first packet begins one. */
 	if (!is_young(c, &a->current) && !is_young(c, &b->current) &&
 	    a->keepalive == 0 && b->keepalive == 0)
-		return ab > ba ? ab : ba;
+		return better(ab, ba);
 	if (!knows(c, a, b) || !knows(c, b, a))
 		return WAY_NONE;
-	return ab < ba ? ab : ba;
+	return worse(ab, ba);
 }

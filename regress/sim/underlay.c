@@ -121,6 +121,27 @@ latency(struct cluster *c, unsigned i, int scope, const struct ipaddr *to)
 	    c, place(c, i, from), place(c, (unsigned)hop.host, hop.router));
 }
 
+/* A datagram to a loopback address goes through the carrier, past the routers. */
+static void
+send_carried(struct node *n, uint32_t what)
+{
+	struct cluster *c = n->c;
+	struct parcel *p = parcel(&c->q, what);
+	struct nat_packet np = {false, p->src, p->dst};
+	int64_t us;
+	const int to = carrier_send(c, n->i, &np, false, &us);
+
+	trace_packet(c, p, to, NO_LINK);
+	if (to == NOBODY) {
+		parcel_free(&c->q, what);
+		return;
+	}
+	p->to = (uint32_t)to;
+	p->src = np.src;
+	p->dst = np.dst;
+	queue_put(&c->q, what, c->now + us);
+}
+
 void
 underlay_send(struct node *n, uint32_t what)
 {
@@ -128,10 +149,15 @@ underlay_send(struct node *n, uint32_t what)
 	struct parcel *p = parcel(&c->q, what);
 	struct nat_packet np = {p->tcp, p->src, p->dst};
 	int scope;
-	const bool out = go_out(c, n->i, &np, &scope, false);
+	bool out;
 
 	n->sent++;
 	p->from = p->to = n->i;
+	if (p->kind == P_WIREGUARD && ipaddr_is_loopback(&p->dst.ip)) {
+		send_carried(n, what);
+		return;
+	}
+	out = go_out(c, n->i, &np, &scope, false);
 	p->src = np.src;
 	if (!out || net_loses(c, n, n)) {
 		trace_packet(c, p, NOBODY, scope);
@@ -152,6 +178,18 @@ underlay_carry(struct cluster *c, unsigned i, struct nat_packet *p, bool look)
 					     : NOBODY;
 }
 
+/* Where would a datagram arrive? If it takes TCP, *way says so. */
+static int
+look(struct cluster *c, unsigned i, struct nat_packet *p, enum way *way)
+{
+	int64_t us;
+
+	if (!ipaddr_is_loopback(&p->dst.ip))
+		return underlay_carry(c, i, p, true);
+	*way = WAY_TCP;
+	return carrier_send(c, i, p, true, &us);
+}
+
 enum way
 underlay_leads(
     struct cluster *c, unsigned i, const struct ipport *to, unsigned j)
@@ -159,17 +197,19 @@ underlay_leads(
 	struct nat_packet np = {
 	    .src.port = kernel_port(c->node[i].host->k), .dst = *to};
 	const uint16_t port = kernel_port(c->node[j].host->k);
-	int at = to->ip.len == 0 ? NOBODY : underlay_carry(c, i, &np, true);
+	enum way way = WAY_DIRECT;
+	int at = to->ip.len == 0 ? NOBODY : look(c, i, &np, &way);
+	struct ipport next;
 
 	if (at == (int)j && np.dst.port == port)
-		return WAY_DIRECT;
-	if (at == NOBODY || !relay_leads(&c->node[at], &np, &np.dst))
+		return way;
+	if (at == NOBODY || !relay_leads(&c->node[at], &np, &next))
 		return WAY_NONE;
-	np.src = (struct ipport){.port = to->port};
-	return underlay_carry(c, (unsigned)at, &np, true) == (int)j &&
-		       np.dst.port == port
-		   ? WAY_RELAYED
-		   : WAY_NONE;
+	if (way == WAY_DIRECT)
+		way = WAY_RELAYED;
+	np = (struct nat_packet){.src.port = np.dst.port, .dst = next};
+	at = look(c, (unsigned)at, &np, &way);
+	return at == (int)j && np.dst.port == port ? way : WAY_NONE;
 }
 
 /* Handle what has passed all routers. False: it is freed or was handled. */
@@ -211,13 +251,16 @@ underlay_arrive(struct cluster *c, uint32_t what)
 	struct nat_packet np;
 	int i, scope;
 
-	if (p->kind == P_SYN_AGAIN) {
-		connection_again(c, p->id, p->life);
+	if (p->kind == P_SYN_AGAIN || p->kind == P_CARRY_CHECK) {
+		if (p->kind == P_SYN_AGAIN)
+			connection_again(c, p->id, p->life);
+		else
+			carrier_check(c, p->id);
 		parcel_free(&c->q, what);
 		return false;
 	}
 	if (!p->wire)
-		return true;
+		return p->kind != P_WIREGUARD || arrived(c, what);
 	p->wire = false;
 	np = (struct nat_packet){p->tcp, p->src, p->dst};
 	scope = p->scope;

@@ -7,7 +7,7 @@
 /*
  * The network of a cluster with routers: routers.c has them and their addresses,
  * underlay.c the ways through them, tunnels.c the kernels' WireGuard, connect.c
- * the opening of streams.
+ * the opening of streams, carrier.c the TCP paths.
  */
 #define TRAFFIC_BYTES 96 /* of a program's packet in a tunnel */
 
@@ -37,6 +37,8 @@ struct underlay {
 	unsigned nrelays;
 	struct connection *conn;
 	uint32_t nconn;
+	struct carried *carried;
+	uint32_t ncarried;
 };
 
 static inline enum family
@@ -108,6 +110,17 @@ void tunnels_resume(struct node *n, int64_t slept);
 enum way tunnel_way(struct cluster *c, unsigned i, unsigned j);
 /* A packet of WireGuard has arrived. True: it became one of gossip. */
 bool tunnel_arrive(struct cluster *c, uint32_t what);
+
+/* carrier.c: host n keeps the stream of this request or reply. 0 or -1. */
+#define CARRIER_PORT 40001
+int carrier_take(struct node *n, const struct parcel *stream, uint32_t conn);
+/* Close a connection of n, or (0) all. */
+void carrier_close(struct node *n, uint32_t conn);
+/* As underlay_carry(), for a datagram to a loopback address. */
+int carrier_send(struct cluster *c, unsigned host, struct nat_packet *p,
+    bool look, int64_t *latency);
+/* Handle a P_CARRY_CHECK. */
+void carrier_check(struct cluster *c, uint32_t index);
 
 void connections_free(struct underlay *u);
 /* A SYN has arrived at host j. */

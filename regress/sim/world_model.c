@@ -207,26 +207,29 @@ observe(const struct world *w, enum family f, bool known[WORLD_HOSTS])
 
 struct facts {
 	bool known[FAMILIES][WORLD_HOSTS];
-	/* The first host reaches the second by UDP without help. */
-	bool reaches[WORLD_HOSTS][WORLD_HOSTS];
+	/* How the first host reaches the second without help: directly, by TCP if
+	 * the second relays, or not at all. */
+	enum way reaches[WORLD_HOSTS][WORLD_HOSTS];
 	/* It also does when no other member tells it the address. */
 	bool finds[WORLD_HOSTS][WORLD_HOSTS];
 };
 
 static void
-gather(const struct world *w, struct facts *t, unsigned a, unsigned b)
+gather(const struct world *w, struct facts *t, unsigned a, unsigned b, bool tcp)
 {
 	const bool named = joins_by_name(w, a, b);
 	bool near, far;
 	unsigned f;
 
-	if (a == b || w->host[a].away || w->host[b].away)
+	if (a == b || w->host[a].away || w->host[b].away ||
+	    (tcp && !w->host[b].relays))
 		return;
 	for (f = 0; f < FAMILIES; f++) {
-		near = world_near(w, a, b, f, false) != -1;
+		near = world_near(w, a, b, f, tcp) != -1;
 		far = offers(w, b, f) && (named || t->known[f][b]) &&
-		      world_passes(w, a, b, f, false);
-		t->reaches[a][b] |= near || far;
+		      world_passes(w, a, b, f, tcp);
+		if (near || far)
+			t->reaches[a][b] = tcp ? WAY_TCP : WAY_DIRECT;
 		t->finds[a][b] |= near || (far && (named || !w->host[b].moved));
 	}
 }
@@ -242,19 +245,21 @@ unite(const struct world *w, struct demand *d, unsigned a, unsigned b)
 			d->part[i] = d->part[b];
 }
 
-/* Do both reach one server, or one that relays? */
-static bool
+/* The best way on which both reach one server, or one that relays. */
+static enum way
 share_server(const struct world *w, const struct facts *t,
     const struct demand *d, unsigned a, unsigned b, bool relay)
 {
+	enum way best = WAY_NONE, both;
 	unsigned s;
 
-	for (s = 0; s < w->n; s++)
+	for (s = 0; s < w->n; s++) {
+		both = worse(t->reaches[a][s], t->reaches[b][s]);
 		if (is_server(w, s) && d->part[s] == d->part[a] &&
-		    t->reaches[a][s] && t->reaches[b][s] &&
 		    (!relay || w->host[s].relays))
-			return true;
-	return false;
+			best = better(best, both);
+	}
+	return best;
 }
 
 /* Can both open their routers for each other? *trap: the first try may fail. */
@@ -278,15 +283,16 @@ static void
 demand_pair(const struct world *w, const struct facts *t, struct demand *d,
     unsigned a, unsigned b)
 {
-	enum way soon = WAY_NONE, best;
-	bool helped = share_server(w, t, d, a, b, false), trap;
+	const bool helped = share_server(w, t, d, a, b, false) != WAY_NONE;
+	enum way soon, best;
 	unsigned f;
+	bool trap;
 
-	if (share_server(w, t, d, a, b, true))
-		soon = WAY_RELAYED;
-	if ((t->reaches[a][b] && (helped || is_server(w, b))) ||
-	    (t->reaches[b][a] && (helped || is_server(w, a))))
-		soon = WAY_DIRECT;
+	soon = worse(share_server(w, t, d, a, b, true), WAY_RELAYED);
+	if (helped || is_server(w, b))
+		soon = better(soon, t->reaches[a][b]);
+	if (helped || is_server(w, a))
+		soon = better(soon, t->reaches[b][a]);
 	best = soon;
 	for (f = 0; f < FAMILIES && helped; f++) {
 		if (!can_punch(w, t, a, b, f, &trap))
@@ -312,7 +318,8 @@ world_demand(const struct world *w, struct demand *d)
 		d->part[a] = a;
 	for (a = 0; a < w->n; a++)
 		for (b = 0; b < w->n; b++) {
-			gather(w, &t, a, b);
+			gather(w, &t, a, b, true);
+			gather(w, &t, a, b, false);
 			if (is_server(w, b) && t.finds[a][b])
 				unite(w, d, a, b);
 		}
