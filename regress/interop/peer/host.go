@@ -96,6 +96,18 @@ func deriveOverlay(name string) netip.Addr {
 	return overlay
 }
 
+// Go wesher prefers a public address. Without one, memberlist picks a private one.
+func publicAddr() string {
+	addrs, _ := net.InterfaceAddrs()
+	for _, a := range addrs {
+		ip := a.(*net.IPNet).IP
+		if ip.To4() != nil && ip.IsGlobalUnicast() && !ip.IsPrivate() {
+			return ip.String()
+		}
+	}
+	return ""
+}
+
 func (h *host) load() []string {
 	var st savedState
 	var known []string
@@ -283,6 +295,7 @@ func beHost() {
 	}
 	d := &delegate{}
 	c := config(*name, *port, d)
+	c.AdvertiseAddr = publicAddr()
 	h.key = c.SecretKey
 	events := make(chan memberlist.NodeEvent, 100)
 	c.Events = &memberlist.ChannelEventDelegate{Ch: events}
