@@ -333,7 +333,7 @@ endif
 	    $(DESTDIR)$(SYSUSERSDIR)/wesher.conf
 	install -m 644 dist/systemd/tmpfiles.conf \
 	    $(DESTDIR)$(TMPFILESDIR)/wesher.conf
-	install -m 644 dist/systemd/userspace.conf \
+	install -m 644 dist/systemd/userspace.conf dist/systemd/low-port.conf \
 	    dist/systemd/credential.conf dist/systemd/networkd.network \
 	    dist/networkmanager.conf dist/grafana/wesher.json \
 	    $(DESTDIR)$(DATADIR)

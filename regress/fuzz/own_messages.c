@@ -5,6 +5,7 @@
 #include "regress/fuzz/fuzz.h"
 #include "wesher/proto/key_message.h"
 #include "wesher/proto/nat_message.h"
+#include "wesher/proto/tcp_message.h"
 #include "wesher/proto/trust_message.h"
 
 static uint8_t out[1024];
@@ -36,6 +37,23 @@ check_nat(const uint8_t *data, size_t size)
 		must(is_written(relay_message_put(&relay, out), data, size));
 }
 
+/* These two may have more bytes at their end. */
+static void
+check_tcp(const uint8_t *data, size_t size)
+{
+	struct tcp_request request;
+	uint8_t answer;
+
+	if (size == 0)
+		return;
+	if (tcp_request_get(data[0], data + 1, size - 1, &request))
+		must(is_written(
+		    tcp_request_put(&request, out), data, TCP_REQUEST_LEN));
+	if (tcp_reply_get(data[0], data + 1, size - 1, &answer))
+		must(is_written(
+		    tcp_reply_put(answer, out), data, TCP_REPLY_LEN));
+}
+
 static void
 check_trust(const uint8_t *data, size_t size)
 {
@@ -61,6 +79,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_nat(data, size);
+	check_tcp(data, size);
 	check_trust(data, size);
 	return 0;
 }

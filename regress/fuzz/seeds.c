@@ -260,6 +260,20 @@ user_messages(void)
 	TEXT("own_messages", "wE\xca\x6c\xc0\0\2\1");
 }
 
+/* Both messages, and two frames for each end of a connection. */
+static void
+tcp_paths(void)
+{
+	static const uint8_t keys[64] = {2};
+	static const uint8_t frames[2][36] = {
+	    {0, 32, 0xca, 0x6c, 4}, {0, 32, 0x1b, 0x5a, 4}};
+
+	seed("own_messages", "\10wT", 3, keys, sizeof(keys));
+	TEXT("own_messages", "\10wt\2");
+	seed("carrier", "\4", 1, frames, sizeof(frames));
+	seed("carrier", "\21", 1, frames, sizeof(frames));
+}
+
 static void
 http_requests(void)
 {
@@ -289,6 +303,7 @@ main(int argc, char **argv)
 	TEXT("meta", "X\1\1\1\5\2\2\xca\x6c\3\0\4\4\0\0\0\1");
 	inside_member();
 	user_messages();
+	tcp_paths();
 	texts();
 	http_requests();
 	netlinks();

@@ -87,7 +87,8 @@ size_t
 link_make_room(struct link *l)
 {
 	l->in_len -= l->in_at;
-	memmove(l->in, l->in + l->in_at, l->in_len);
+	if (l->in_at > 0)
+		memmove(l->in, l->in + l->in_at, l->in_len);
 	l->in_at = 0;
 	return sizeof(l->in) - l->in_len;
 }

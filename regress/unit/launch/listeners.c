@@ -204,6 +204,28 @@ test_control_group(void **state)
 	close(fd);
 }
 
+static void
+test_carrier(void **state)
+{
+	char device[IFNAMSIZ] = "";
+	socklen_t len = sizeof(device);
+	uint16_t port = 0;
+	int fd = listen_carrier(&conf, &port);
+
+	(void)state;
+	assert_int_not_equal(port, 0);
+	assert_int_equal(
+	    getsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device, &len), 0);
+	assert_string_equal(device, "lo");
+	close(fd);
+	/* The relay needs every port that the kernel offers. */
+	conf.relay.first = 1;
+	conf.relay.last = UINT16_MAX;
+	port = 0;
+	assert_int_equal(listen_carrier(&conf, &port), -1);
+	assert_int_equal(port, 0);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -214,6 +236,7 @@ main(void)
 	    T(test_control),
 	    T(test_control_group),
 	    T(test_metrics),
+	    T(test_carrier),
 	    T(hostile_16_metrics_socket),
 	};
 

@@ -460,6 +460,27 @@ test_endpoint(void **state)
 	assert_int_equal(policy_peer(&e, &w), 0);
 }
 
+static int
+try_endpoint(const char *addr, uint16_t port)
+{
+	good("test1", k1);
+	w.w.endpoint = (struct ipport){ip(addr), port};
+	return policy_peer(&e, &w);
+}
+
+static void
+test_endpoint_of_the_carrier(void **state)
+{
+	(void)state;
+	assert_int_equal(try_endpoint("127.1.202.108", 0), -EDESTADDRREQ);
+	pol.carrier_port = 40000;
+	assert_int_equal(try_endpoint("127.1.202.108", 40000), 0);
+	assert_int_equal(try_endpoint("127.1.202.108", 40001), -EDESTADDRREQ);
+	assert_int_equal(try_endpoint("::1", 40000), -EDESTADDRREQ);
+	assert_int_equal(try_endpoint("224.0.0.1", 40000), -EDESTADDRREQ);
+	pol.carrier_port = 0;
+}
+
 static void
 test_endpoint_in_overlay(void **state)
 {
@@ -583,6 +604,7 @@ main(void)
 	    T(test_self_in_new_lan),
 	    T(test_endpoint_withdrawn),
 	    T(test_endpoint),
+	    T(test_endpoint_of_the_carrier),
 	    T(test_endpoint_in_overlay),
 	    T(test_holder),
 	    T(test_former_holder),

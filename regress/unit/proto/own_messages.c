@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "wesher/proto/nat_message.h"
+#include "wesher/proto/tcp_message.h"
 #include "wesher/proto/trust_message.h"
 
 static uint8_t b[1024];
@@ -70,6 +71,29 @@ relay_message_has_port_and_key(void **state)
 }
 
 static void
+tcp_request_has_two_keys(void **state)
+{
+	struct tcp_request r = {{'c'}, {'r'}}, back;
+	uint8_t answer;
+
+	(void)state;
+	assert_int_equal(tcp_request_put(&r, b), 67);
+	assert_memory_equal(b, "\10wTc", 4);
+	assert_int_equal(b[35], 'r');
+	assert_true(tcp_request_get(MSG_USER, b + 1, 67, &back));
+	assert_memory_equal(&back, &r, sizeof(r));
+	assert_false(tcp_request_get(MSG_USER, b + 1, 65, &back));
+	assert_false(tcp_request_get(MSG_PING, b + 1, 66, &back));
+	assert_false(tcp_reply_get(MSG_USER, b + 1, 66, &answer));
+
+	assert_int_equal(tcp_reply_put(TCP_FULL, b), 4);
+	assert_memory_equal(b, "\10wt\3", 4);
+	assert_true(tcp_reply_get(MSG_USER, b + 1, 3, &answer));
+	assert_int_equal(answer, TCP_FULL);
+	assert_false(tcp_reply_get(MSG_USER, b + 1, 2, &answer));
+}
+
+static void
 expulsion_ends_with_a_valid_name(void **state)
 {
 	struct admission by = signature(), back;
@@ -118,6 +142,7 @@ main(void)
 	    cmocka_unit_test(dial_back_has_flag_and_address),
 	    cmocka_unit_test(observed_endpoint_has_port_and_address),
 	    cmocka_unit_test(relay_message_has_port_and_key),
+	    cmocka_unit_test(tcp_request_has_two_keys),
 	    cmocka_unit_test(expulsion_ends_with_a_valid_name),
 	    cmocka_unit_test(invitation_has_a_request_and_a_reply),
 	};
