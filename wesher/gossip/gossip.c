@@ -329,7 +329,7 @@ start_relay(const struct conf_relay *conf)
 		return;
 	c = (struct relay_config){.first = conf->first,
 	    .last = conf->last,
-	    .pair_rate = conf->rate * (MBIT / 2),
+	    .pair_rate = relay_pair_rate(conf->rate * MBIT),
 	    .total_rate = conf->rate * MBIT};
 	if ((g.relay = relay_fork(&c, why, sizeof(why))) == -1)
 		fatalx("--relay: %s", why);

@@ -16,6 +16,11 @@
 #endif
 
 #define GSO_BUFFER_MAX 65536
+/*
+ * TCP sends in bursts, and on a long path one lost packet slows it for seconds.
+ * The kernel limits this size to net.core.rmem_max.
+ */
+#define RECEIVE_BUFFER (1 << 20)
 
 /* Room for the control messages: a local address and a segment length. */
 union control {
@@ -47,6 +52,7 @@ batch_socket(uint16_t port)
 	} else {
 		return -1;
 	}
+	(void)set_option(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BUFFER);
 	(void)set_option(fd, IPPROTO_UDP, UDP_GRO, 1);
 	/* Routers may fragment these packets, as they may WireGuard's own. */
 	(void)set_option(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT);

@@ -31,8 +31,12 @@
 /* Messages that were under way from a side's former port arrive in this time. */
 #define REOPEN_GRACE  US_PER_S
 #define HOLD_DURATION US_PER_S
-/* A token bucket holds what its rate allows in this time. */
-#define BURST_DURATION (US_PER_S / 10)
+/*
+ * A token bucket holds what its rate allows in this time. TCP stops for a
+ * retransmission timeout when a bucket runs empty, which is 200 ms plus a round
+ * trip. The tokens of that time must not be lost.
+ */
+#define BURST_DURATION (US_PER_S / 2)
 
 #define TUNNEL_MTU_MIN 576
 

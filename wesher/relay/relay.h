@@ -20,6 +20,16 @@ struct relay_config {
 };
 
 /*
+ * One pair gets 55% of the total rate. That leaves half of the total for the
+ * payload of TCP, after the headers of WireGuard, IP and TCP, and the ACKs.
+ */
+static inline uint32_t
+relay_pair_rate(uint32_t total_rate)
+{
+	return total_rate / 100 * 55;
+}
+
+/*
  * Start the relay process and wait until it has bound all ports. Call this
  * before the calling process holds any secret. Returns the socket to the relay,
  * or -1 with the reason in why.

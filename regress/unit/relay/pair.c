@@ -398,7 +398,7 @@ static void
 assert_rate(uint64_t bytes, double rate)
 {
 	assert_in_range(
-	    bytes, (uint64_t)(rate * 19.9), (uint64_t)(rate * 20.3));
+	    bytes, (uint64_t)(rate * 19.9), (uint64_t)(rate * 20.6));
 }
 
 static void
@@ -426,6 +426,37 @@ test_limits(void **state)
 	l = (struct relay_limits){.pair_rate = 500, .total_rate = 1000000};
 	(void)offer(&l, rate, got);
 	assert_in_range(got[0], 500 * 18, 500 * 22 + LEN);
+}
+
+/*
+ * The Mbit/s of payload that a minute of TCP gets at the default rate. The
+ * sender is faster than the limit, and each loss stops it for `timeout`.
+ */
+static unsigned
+tcp_payload(int64_t timeout)
+{
+	enum { PAYLOAD = 1368, ACK_LEN = 96, TOTAL = 100 * 1000000 / 8 };
+	struct relay_limits l = {.pair_rate = relay_pair_rate(TOTAL),
+	    .total_rate = TOTAL,
+	    .pairs = 1};
+	const int64_t end = now + 60 * US_PER_S;
+	uint64_t segments = 0;
+
+	for (; now < end; now += 50)
+		if (!relay_within_limits(&l, &p, LEN, now) ||
+		    (++segments % 2 == 0 &&
+			!relay_within_limits(&l, &p, ACK_LEN, now)))
+			now += timeout;
+	return (unsigned)(segments * PAYLOAD * 8 / 60 / 1000000);
+}
+
+/* Linux's timeout is 200 ms plus the round trip. */
+static void
+test_tcp_gets_half(void **state)
+{
+	(void)state;
+	assert_in_range(tcp_payload(200 * US_PER_MS), 49, 51);
+	assert_in_range(tcp_payload(400 * US_PER_MS), 49, 51);
 }
 
 /* ---- whatever comes */
@@ -481,6 +512,7 @@ main(void)
 	    cmocka_unit_test_setup(test_no_hold, begin),
 	    cmocka_unit_test_setup(test_unanswered_initiations, begin),
 	    cmocka_unit_test_setup(test_limits, begin),
+	    cmocka_unit_test_setup(test_tcp_gets_half, begin),
 	    cmocka_unit_test_setup(test_any_messages, begin),
 	};
 

@@ -356,7 +356,7 @@ test_flood(void **state)
 	}
 	us = clock_now() - begin;
 	assert_true(got > 5000);
-	assert_true(got < 10000 + 1452 + (uint64_t)us / 10);
+	assert_true(got < 50000 + 1452 + (uint64_t)us / 10);
 	/* It recovers. The held initiation is no sign of that. */
 	(void)hears_nothing(a);
 	do {
