@@ -25,7 +25,8 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags)
 	struct stream *st;
 
 	swim_set_now(s, now);
-	if (query)
+	/* Members would give this host the twin's entry if the twin were briefly away. */
+	if (query || s->twin.state == TWIN_ALIVE)
 		part = STATE_NONE;
 	else if (feed_is_needed(s))
 		part = STATE_NEWS;
@@ -75,7 +76,9 @@ join_judge(
 	res->self_inc = scan->self_inc;
 	res->self_at = scan->self_at;
 	res->listed = scan->self_here && scan->self_state < MSG_S_DEAD;
-	res->refused_name = !scan->self_here && scan->self_state < MSG_S_DEAD;
+	/* Only the join can judge an inside entry: see twin.c. */
+	res->refused_name = !scan->self_here && scan->self_state < MSG_S_DEAD &&
+			    !(res->query && scan->self_inside);
 	if (scan->self_here && scan->self_state != MSG_S_LEFT)
 		announce_adopt(s, &scan->self_addr);
 }
@@ -155,7 +158,9 @@ join_reply(
     struct swim *s, const struct stream *st, const uint8_t *body, size_t len)
 {
 	struct swim_join_result res = {.id = st->id, .to = st->to, .ok = true};
-	struct via v = {.src = st->to, .stream = true};
+	struct via v = {
+	    .src = st->to, .stream = true, .query = st->use == USE_QUERY};
+	enum entry_owner owner = OWNER_SELF;
 	struct scan scan;
 
 	if (state_scan(s, body, len, &v, &scan) == -1) {
@@ -163,18 +168,26 @@ join_reply(
 		join_failed(s, st, "the answer is malformed");
 		return;
 	}
-	res.query = st->use == USE_QUERY;
+	res.query = v.query;
 	join_judge(s, &scan, &res);
-	/* The leave of an earlier run must be older than this run. */
-	if (scan.self_former && scan.self_inc >= s->inc && s->mode == SWIM_RUN)
+	if (!res.query && !res.only_self)
+		owner = twin_judge(s, &st->to, &scan);
+	/* The leave or the entry of an earlier run must be older than this run. */
+	if ((scan.self_former || owner == OWNER_UNKNOWN) &&
+	    scan.self_inc >= s->inc && s->mode == SWIM_RUN)
 		announce_renew(s, announce_above(scan.self_inc));
 	if (scan.self_former && scan.self_state < MSG_S_DEAD) {
 		res.ok = res.refused_name = false;
 		res.former = true;
 		res.why = "it still lists this host at its former address";
-	} else if (res.refused_name) {
-		res.ok = false;
+	} else if (res.refused_name || owner == OWNER_OTHER) {
+		res.ok = res.listed = false;
+		res.refused_name = true;
 		res.why = "another member has this host's name";
+	} else if (owner == OWNER_UNKNOWN) {
+		res.ok = res.listed = false;
+		res.former = true;
+		res.why = "it listed this host's name with a different key";
 	} else if (st->use == USE_JOIN && !res.only_self)
 		join_merge(s, st, body, len, &scan, &res);
 	else if (!res.only_self)

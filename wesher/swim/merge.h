@@ -12,6 +12,7 @@ struct via {
 	bool request; /* on an accepted stream: src.port means nothing */
 	bool stream; /* in a push/pull */
 	bool joining; /* in the answer to this host's join */
+	bool query; /* in the answer to this host's query */
 	bool settled; /* it waited, and the member did not refute it */
 	bool quiet; /* no broadcast: this host knows no other member */
 	struct ipport sender; /* where a refutation goes; ip.len 0: nowhere */

@@ -291,6 +291,7 @@ probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p)
 		if (!swim_is_self(s, &p->node) || earlier_run_ping(s, p->seqno))
 			return;
 		announce_listed(s);
+		twin_pinged(s);
 	}
 	probe_reply_to(s, &p->src_addr, p->src_port, from, &to);
 	if (limit_answer(s, from, &to))

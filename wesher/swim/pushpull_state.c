@@ -184,6 +184,9 @@ scan_self(const struct swim *s, const struct msg_node *n,
 	    s->ops->order(s->arg, s->self, &n->meta) < 0)
 		return;
 	scan->self = true;
+	scan->self_inside = s->ops->traits(
+				s->arg, n->meta.p, n->meta.len, &addr->ip) &
+			    SWIM_INSIDE;
 	scan->self_here = ipport_cmp(&s->self->at, addr) == 0;
 	scan->self_addr = n->addr;
 	scan->self_meta = n->meta;
@@ -262,6 +265,9 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 		scan->has_ext = true;
 	if (scan->self_here && scan->self_state < MSG_S_DEAD)
 		announce_listed(s);
+	/* A query may precede the NAT test, which gives this host that address. */
+	if (v->query && scan->self_inside)
+		return 0;
 	if (scan->self && !scan->self_here && scan->self_state != MSG_S_LEFT)
 		scan_elsewhere(s, *v, scan);
 	return 0;

@@ -35,6 +35,7 @@ struct scan {
 	bool self; /* an entry has this host's name, */
 	bool self_here; /* and its address, */
 	bool self_former; /* or one that is, or may be, a former one */
+	bool self_inside; /* that entry is an inside member's */
 	struct slice self_addr; /* as it was written */
 	struct slice self_meta;
 	struct ipport self_at;

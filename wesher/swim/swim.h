@@ -96,7 +96,7 @@ struct swim_join_result {
 	bool ok; /* a valid answer was merged, or reported for a query */
 	bool only_self; /* this host reached itself */
 	bool refused_name; /* another member there has this host's name */
-	bool former; /* it lists an earlier address of this host; try again */
+	bool former; /* it may list an earlier run of this host; try again */
 	bool query; /* of SWIM_JOIN_QUERY */
 	bool listed; /* the answer lists this host at its address */
 	unsigned members; /* entries in the answer */

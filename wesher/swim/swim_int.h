@@ -32,6 +32,7 @@
 #include "wesher/swim/streams.h"
 #include "wesher/swim/suspicion.h"
 #include "wesher/swim/swim.h"
+#include "wesher/swim/twin.h"
 #include "wesher/swim/unconfirmed.h"
 
 enum swim_mode {
@@ -84,6 +85,7 @@ struct swim {
 	struct refute refute;
 	struct streams streams;
 	struct suspicions suspects;
+	struct twin twin;
 	struct unconfirmed_list unconfirmed;
 };
 
