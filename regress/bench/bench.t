@@ -30,6 +30,7 @@ check "one that is missed" missed a 1/s 8 3 '>=3'
 check "nothing of theirs is no figure" missed a 1/s 100 0 '>=3'
 check "with a unit theirs do not count" missed a ms 70 900 '<=60 ms'
 check "and need not be there" row a ms 50 '' '<=60 ms'
+check "what never happened misses even without a mark" missed a s none 1 -
 rm -f "$O"/bench-*.tsv "$O/bench-row"
 for part in regress/bench/part/*; do
 	part=${part##*/}
