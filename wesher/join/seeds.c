@@ -51,6 +51,7 @@ struct target {
 	bool reached;
 	bool disabled; /* it is this host, or was forgotten */
 	bool forwarded; /* no member announces the address that answered */
+	bool urgent; /* see seeds_try_now() */
 	bool warned;
 	char why[128];
 };
@@ -215,6 +216,7 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 	t->state = TARGET_DONE;
 	t->next = NEVER;
 	t->lost = 0;
+	t->urgent = false;
 	if (t->warned)
 		log_warnx("joined %s port %u"
 			  "\tevent=join-succeeded host=%s port=%u",
@@ -235,7 +237,7 @@ finish_round(struct seeds *s, struct target *t, int64_t now)
 		return;
 	}
 	t->state = TARGET_WAITING;
-	t->next = next_try_at(s, t, now);
+	t->next = t->urgent ? now : next_try_at(s, t, now);
 	log_failure(t, now);
 }
 
@@ -338,13 +340,14 @@ static void
 resolve_target(struct seeds *s, struct target *t, int64_t now)
 {
 	/* One saved member is enough, because its answer lists all others. */
-	if (t->saved && s->any_reached) {
+	if (t->saved && s->any_reached && !t->urgent) {
 		t->state = TARGET_DONE;
 		t->next = NEVER;
 	} else if (t->saved && count_busy_saved(s) >= SAVED_JOINS_MAX)
 		t->next = now + US_PER_S;
 	else {
 		t->state = TARGET_RESOLVING;
+		t->urgent = false;
 		t->next = now + RESOLVE_TIMEOUT;
 		s->ops.resolve(s->arg, (unsigned)(t - s->targets), t->host);
 	}
@@ -499,12 +502,31 @@ seeds_add(struct seeds *s, const char *spec, int64_t now)
 	return 0;
 }
 
+static struct target *
+find_saved(const struct seeds *s, const struct ipport *to)
+{
+	char host[IPADDR_STRLEN];
+
+	return find_target(s, ipaddr_str(&to->ip, host), to->port, true);
+}
+
+void
+seeds_try_now(struct seeds *s, const struct ipport *to, int64_t now)
+{
+	struct target *t = find_saved(s, to);
+
+	if (t == NULL || t->disabled)
+		return;
+	/* A try that is under way began too early: repeat it if it fails. */
+	t->urgent = true;
+	if (t->state == TARGET_DONE || t->state == TARGET_WAITING)
+		restart_target(t, now);
+}
+
 void
 seeds_drop(struct seeds *s, const struct ipport *to)
 {
-	char host[IPADDR_STRLEN];
-	struct target *t = find_target(
-	    s, ipaddr_str(&to->ip, host), to->port, true);
+	struct target *t = find_saved(s, to);
 
 	if (t == NULL)
 		return;

@@ -39,6 +39,9 @@ void seeds_free(struct seeds *s);
 int seeds_add(struct seeds *s, const char *spec, int64_t now);
 /* Add a member of the last run, once. Returns 0, or -1 when out of memory. */
 int seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now);
+/* This member of the last run has become reachable: try it once at once, even if
+ * a different one has answered. */
+void seeds_try_now(struct seeds *s, const struct ipport *to, int64_t now);
 /* Do not try this member of the last run again. */
 void seeds_drop(struct seeds *s, const struct ipport *to);
 

@@ -86,6 +86,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	m->go_changed = m->go_changed || !ev->m->inside;
 	back = join_member_event(&m->join, ev);
 	addrs_member_event(&m->addrs, ev, back);
+	recall_make_way(&m->nat, ev->m);
 	peers_update(m->self.peers, m->self.now, ev->m, event_source(ev));
 	m->peer_missing |= ev->m->udata == NULL;
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);

@@ -148,7 +148,12 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 void
 mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 {
+	const struct ipport *recalled;
+
 	m->self.now = now;
+	if (r->request == PRIV_PEER_SET &&
+	    (recalled = recall_result(&m->nat, r)) != NULL)
+		seeds_try_now(m->join.seeds, recalled, now);
 	if (r->error != 0)
 		m->errors[r->error > 0 && r->error < MESH_ERRNO_SLOTS ? r->error
 								      : 0]++;

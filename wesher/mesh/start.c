@@ -103,6 +103,14 @@ on_connects(void *arg, const struct ipport *to)
 	return self_connects(&m->self, to);
 }
 
+static bool
+on_admits_saved(void *arg, const struct state_node *n)
+{
+	const struct mesh *m = arg;
+
+	return admit_saved_is_signed(&m->trust, n);
+}
+
 static uint32_t
 first_incarnation(const struct mesh *m)
 {
@@ -181,7 +189,7 @@ start_peers(struct mesh *m)
 	    .self_addr = m->addrs.overlay.addr,
 	    .self_name = m->self.name,
 	    .wgport = m->conf->wireguard_port,
-	    .adopted = m->self.adopted.tunnels > 0,
+	    .adopted = m->self.adopted.tunnels > 0 || m->nat.recall.n > 0,
 	    .allow_static = m->conf->allow_static,
 	    .hosts = !m->conf->no_etc_hosts,
 	    .hosts_domains = m->conf->hosts_domains,
@@ -239,6 +247,7 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	if (m->self.swim != NULL || m->addrs.overlay.addr.len == 0 ||
 	    m->addrs.underlay.announced.len == 0)
 		return;
+	recall_start(&m->nat, now, on_admits_saved, m);
 	m->self.peers = start_peers(m);
 	m->self.swim = start_swim(m, now);
 	if (m->self.peers == NULL || m->self.swim == NULL)

@@ -20,6 +20,7 @@ nat_free(struct nat *nat)
 {
 	portcheck_free(&nat->portchecks);
 	tcp_path_free(nat);
+	free(nat->recall.v);
 	free(nat->relaying.pair);
 }
 
@@ -37,12 +38,15 @@ nat_tick(struct nat *nat, int64_t now)
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
 	tcp_path_tick(nat);
+	recall_tick(nat, now);
 }
 
 int64_t
 nat_deadline(const struct nat *nat)
 {
-	return earlier(
-	    earlier(nat_detect_deadline(nat), portcheck_deadline(nat)),
-	    tcp_path_deadline(nat));
+	int64_t d = nat_detect_deadline(nat);
+
+	d = earlier(d, portcheck_deadline(nat));
+	d = earlier(d, tcp_path_deadline(nat));
+	return earlier(d, recall_deadline(nat));
 }

@@ -5,6 +5,7 @@
 #include "wesher/nat/detect.h"
 #include "wesher/nat/mapping.h"
 #include "wesher/nat/portcheck.h"
+#include "wesher/nat/recall.h"
 #include "wesher/nat/relaying.h"
 #include "wesher/nat/tcp_path.h"
 
@@ -20,6 +21,7 @@ struct nat {
 	struct relaying relaying;
 	struct tcp_paths tcp;
 	struct portchecks portchecks;
+	struct recall recall;
 };
 
 /* Returns false when out of memory. */

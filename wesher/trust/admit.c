@@ -96,6 +96,13 @@ is_signed(const struct trust *trust, const char *name, size_t namelen,
 	    &trust->conf->admins, &x.admission, &id, name, namelen);
 }
 
+bool
+admit_saved_is_signed(const struct trust *trust, const struct state_node *n)
+{
+	return trust->conf->admins.n == 0 ||
+	       is_signed(trust, n->name, strlen(n->name), n->meta, n->metalen);
+}
+
 void
 admit_prune_tunnels(struct trust *trust, const char *name)
 {

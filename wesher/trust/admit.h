@@ -12,6 +12,7 @@
 struct trust;
 struct member;
 struct slice;
+struct state_node;
 
 /* Take this host's signing key from the state, or make one if it needs one. */
 void admit_init(struct trust *trust);
@@ -31,6 +32,9 @@ void admit_sign(
 void admit_prune_tunnels(struct trust *trust, const char *name);
 /* Is the member admitted? Without --admin-key, every member is. */
 bool admit_is_signed(const struct trust *trust, const struct member *mb);
+/* The same for a member of the last run. */
+bool
+admit_saved_is_signed(const struct trust *trust, const struct state_node *n);
 /* Read "TIME SIGNATURE" and a blank, if there is one. Returns the rest of the
  * text, or NULL if it is malformed. */
 const char *admission_read(const char *text, struct admission *a);

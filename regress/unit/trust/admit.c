@@ -298,6 +298,33 @@ adopted_tunnels_need_admission(void **state)
 	assert_int_equal(w.asked[i].key[0], 3);
 }
 
+/* node3 was never admitted, and node4 was expelled. */
+static void
+recalled_tunnels_need_admission(void **state)
+{
+	const struct node all[] = {second, third, {"node4", 4, 1, 1, 0}};
+	const struct admission by = signed_by_admin("node4", &identity_none, 9);
+	struct state_node *n = w.st.nodes = calloc(3, sizeof(*n));
+	unsigned i;
+
+	(void)state;
+	admit(&all[2], 5);
+	assert_true(expelled_put(&w.st.expelled, "node4", &by) != -1);
+	w.st.saved = w.wall;
+	for (i = 0; i < 3; i++, n++, w.st.nnodes++) {
+		n->name = strdup(all[i].name);
+		n->meta = malloc(META_MAX);
+		n->metalen = node_meta(&all[i], n->meta);
+		overlay_addr(&w.conf.overlay, n->name, 5, 0, &n->addr.ip);
+		ipport_parse("198.51.100.4:40000", &n->endpoint);
+	}
+	up(0);
+	assert_int_equal(count(PRIV_PEER_SET), 1);
+	for (i = 0; w.asked[i].type != PRIV_PEER_SET; i++)
+		;
+	assert_int_equal(w.asked[i].key[0], 2);
+}
+
 /* A thief can forge a member's source address, but not its box. */
 static void
 keys_come_in_boxes(void **state)
@@ -373,6 +400,8 @@ main(void)
 	    TEST(expulsions_without_effect),
 	    cmocka_unit_test_setup_teardown(
 		adopted_tunnels_need_admission, setup_options, teardown),
+	    cmocka_unit_test_setup_teardown(
+		recalled_tunnels_need_admission, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
 		keys_come_in_boxes, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
