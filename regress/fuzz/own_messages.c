@@ -3,6 +3,7 @@
  * written again as the same bytes, apart from unknown flags and mapped addresses.
  */
 #include "regress/fuzz/fuzz.h"
+#include "wesher/proto/digest_message.h"
 #include "wesher/proto/key_message.h"
 #include "wesher/proto/nat_message.h"
 #include "wesher/proto/tcp_message.h"
@@ -75,11 +76,21 @@ check_trust(const uint8_t *data, size_t size)
 		must(sender.len > 0 && sender.p + sender.len == data + size);
 }
 
+static void
+check_digest(const uint8_t *data, size_t size)
+{
+	struct digest_message d;
+
+	if (digest_message_get(data, size, &d))
+		must(is_written(digest_message_put(&d, out), data, size));
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_nat(data, size);
 	check_tcp(data, size);
 	check_trust(data, size);
+	check_digest(data, size);
 	return 0;
 }

@@ -244,7 +244,7 @@ user_messages(void)
 {
 	static const char heads[][3] = {{0, 42, 'K'}, {1, 90, 'k'},
 	    {1, 74, 'X'}, {1, 102, 'I'}, {1, 69, 'i'}, {0, 35, 'Y'},
-	    {0, 35, 'y'}};
+	    {0, 35, 'y'}, {0, 14, 'D'}};
 	size_t i, len;
 
 	for (i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {

@@ -218,6 +218,7 @@ on_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 	if (!meta_decode_ext(meta, len, &md))
 		return 0;
 	return SWIM_HAS_EXT | (ipaddr_eq(&md.overlay, at) ? SWIM_INSIDE : 0) |
+	       (md.caps & META_DIGEST ? SWIM_DIGESTS : 0) |
 	       (md.caps & META_SEES_INSIDE ? SWIM_SEES_INSIDE : 0);
 }
 

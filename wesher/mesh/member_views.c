@@ -1,7 +1,7 @@
 /*
- * Which members each member sees alive, by its last push/pull, in the gossip
- * process. Only `wesher status --graph` reads it. A member may report anything,
- * so the number of views is limited.
+ * Which members each member sees alive, by its last push/pull or equal digest,
+ * in the gossip process. Only `wesher status --graph` reads it. A member may
+ * report anything, so the number of views is limited.
  */
 #include <string.h>
 

@@ -11,7 +11,7 @@
 static uint8_t
 own_caps(const struct mesh *m)
 {
-	uint8_t caps = m->nat.relaying.n > 0 ? META_RELAYS : 0;
+	uint8_t caps = META_DIGEST | (m->nat.relaying.n > 0 ? META_RELAYS : 0);
 
 	if (tcp_path_offered(&m->nat))
 		caps |= META_CARRIES;

@@ -27,6 +27,7 @@ enum meta_dialect {
 #define META_ADMITS	 0x08 /* it knows the administrator's key */
 #define META_BOUND	 0x04 /* its gossip comes to one address, not by tunnels */
 #define META_CARRIES	 0x20 /* it accepts the connections of TCP paths */
+#define META_DIGEST	 0x80 /* it answers digests of the table of members */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {

@@ -15,6 +15,7 @@ enum user_type {
 	USER_RELAY_REPLY = 'y',
 	USER_TCP_REQUEST = 'T', /* these two only on streams */
 	USER_TCP_REPLY = 't',
+	USER_DIGEST = 'D',
 	USER_CLUSTER_KEY = 'K',
 	USER_BOXED_KEY = 'k',
 	USER_EXPULSION = 'X',

@@ -41,7 +41,7 @@ dispatch_probe(struct swim *s, const struct via *v, uint8_t type,
 		probe_nack(s, seqno);
 		return 0;
 	}
-	return 0; /* user messages are the mesh's */
+	return 0; /* other user messages are the mesh's */
 }
 
 static int
@@ -93,10 +93,15 @@ swim_packet(struct swim *s, int64_t now, const struct ipport *from,
     const uint8_t *plain, size_t len)
 {
 	struct dispatch d = {.s = s, .via = {.src = *from, .sender = *from}};
+	struct digest_message digest;
 
 	swim_set_now(s, now);
 	if (s->mode == SWIM_SILENT)
 		return 0;
 	gossip_heard(s, from);
+	if (digest_message_get(plain, len, &digest)) {
+		digest_recv(s, from, &digest);
+		return 0;
+	}
 	return msg_packet(s->scratch, plain, len, dispatch, &d);
 }

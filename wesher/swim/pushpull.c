@@ -163,8 +163,10 @@ pushpull_reply(
 void
 swim_exchange(struct swim *s, int64_t now)
 {
-	if (s->mode == SWIM_RUN && s->pushpull.next_at != NEVER)
-		s->pushpull.next_at = now;
+	if (s->mode != SWIM_RUN || s->pushpull.next_at == NEVER)
+		return;
+	s->pushpull.next_at = now;
+	s->pushpull.urgent = true;
 }
 
 static bool
@@ -180,14 +182,20 @@ is_reachable_heard(const struct swim *s, const struct member *m)
 	return m->heard && is_reachable(s, m);
 }
 
+static unsigned
+pick_partners(struct swim *s, unsigned k, struct member **m)
+{
+	unsigned n = pick_members(s, k, is_reachable_heard, NULL, m);
+
+	return n > 0 ? n : pick_members(s, 1, is_reachable, NULL, m);
+}
+
 void
 pushpull_start_some(struct swim *s, unsigned k, bool query)
 {
 	struct member *m[PICK_MAX];
-	unsigned i, n = pick_members(s, k, is_reachable_heard, NULL, m);
+	unsigned i, n = pick_partners(s, k, m);
 
-	if (n == 0)
-		n = pick_members(s, 1, is_reachable, NULL, m);
 	for (i = 0; i < n; i++)
 		pushpull_start(s, m[i], query);
 }
@@ -206,10 +214,18 @@ void
 pushpull_run(struct swim *s)
 {
 	struct pushpull *p = &s->pushpull;
+	/* Soon after a join most members know everything: ask first. */
+	const bool query = s->now < s->joins.until;
+	struct member *m;
 
-	if (s->now < p->next_at || s->mode != SWIM_RUN)
+	if (s->mode != SWIM_RUN)
+		return;
+	digest_run(s);
+	if (s->now < p->next_at)
 		return;
 	p->next_at = s->t.n < 2 ? NEVER : s->now + pushpull_interval(s);
-	/* Soon after a join most members know everything: ask first. */
-	pushpull_start_some(s, 1, s->now < s->joins.until);
+	if (pick_partners(s, 1, &m) == 1 &&
+	    (query || p->urgent || !digest_start(s, m)))
+		pushpull_start(s, m, query);
+	p->urgent = false;
 }

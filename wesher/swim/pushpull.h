@@ -1,11 +1,15 @@
 #ifndef WESHER_SWIM_PUSHPULL_H
 #define WESHER_SWIM_PUSHPULL_H
 
+#include "wesher/swim/pushpull_digest.h"
 #include "wesher/swim/pushpull_state.h"
 #include "wesher/swim/streams.h"
 
 struct pushpull {
 	int64_t next_at;
+	bool
+	    urgent; /* swim_exchange() has asked for it: send no digest first */
+	struct digest digest;
 	const struct member *asker; /* who gets the state that is being built */
 	bool hides; /* the other side does not see inside members */
 };

@@ -305,6 +305,13 @@ state_report(struct swim *s, const uint8_t *body, size_t len)
 	}
 }
 
+void
+state_view_add(uint8_t alive[MEMBER_IDS / 8], const struct member *m)
+{
+	if (m->id <= MEMBER_IDS)
+		alive[(m->id - 1) / 8] |= (uint8_t)(1u << (m->id - 1) % 8);
+}
+
 /* The sender of a state has this entry: note it if it is alive there. */
 static void
 note_view(const struct swim *s, const struct msg_node *n,
@@ -315,8 +322,8 @@ note_view(const struct swim *s, const struct msg_node *n,
 	if (n->state != MSG_S_ALIVE)
 		return;
 	m = member_find(&s->t, (const char *)n->name.p, n->name.len);
-	if (m != NULL && m->id <= MEMBER_IDS)
-		alive[(m->id - 1) / 8] |= (uint8_t)(1u << (m->id - 1) % 8);
+	if (m != NULL)
+		state_view_add(alive, m);
 }
 
 void

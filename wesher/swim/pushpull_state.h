@@ -52,6 +52,8 @@ void state_unmark(struct swim *s);
 /* Merge a state that was scanned. */
 void state_merge(
     struct swim *s, const uint8_t *body, size_t len, const struct via *v);
+/* Set the bit of m in a view for swim_config.reported. */
+void state_view_add(uint8_t alive[MEMBER_IDS / 8], const struct member *m);
 /* Pass the entries of a state that was scanned to ops->seen. */
 void state_report(struct swim *s, const uint8_t *body, size_t len);
 

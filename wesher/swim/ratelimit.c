@@ -23,6 +23,7 @@ limit_init(struct limits *l)
 	set(&l->filled, LIMIT_FILLED, 4 * LIMIT_FILLED);
 	set(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
 	set(&l->unheard, LIMIT_UNHEARD, 4 * LIMIT_UNHEARD);
+	set(&l->digests, LIMIT_DIGESTS, 4 * LIMIT_DIGESTS);
 }
 
 void
@@ -79,4 +80,10 @@ bool
 limit_unheard(struct swim *s)
 {
 	return take(s, &s->limits.unheard);
+}
+
+bool
+limit_digest(struct swim *s)
+{
+	return take(s, &s->limits.digests);
 }

@@ -17,9 +17,10 @@
 #define LIMIT_ASKER	    4 /* and for one of them */
 #define LIMIT_UNHEARD	    1 /* gossip packets to members never heard */
 #define LIMIT_UNHEARD_BYTES 400
+#define LIMIT_DIGESTS	    4 /* answers to digests: each hashes the table */
 
 struct limits {
-	struct bucket stranger, filled, relays, unheard;
+	struct bucket stranger, filled, relays, unheard, digests;
 	struct bucket *claimed, *asker; /* LIMIT_SLOTS each, once needed */
 };
 
@@ -37,5 +38,7 @@ bool limit_filled(struct swim *s);
 bool limit_indirect(struct swim *s, const struct ipport *from);
 /* May a member that was never heard get gossip? */
 bool limit_unheard(struct swim *s);
+/* May a digest be answered? */
+bool limit_digest(struct swim *s);
 
 #endif

@@ -33,6 +33,7 @@
  *   (earlier_run.c).
  * - Incarnations have a ceiling (merge.c).
  * - An invalid entry of a push/pull is dropped alone.
+ * - Equal digests replace a periodic push/pull (pushpull_digest.c).
  * - Go members get large states in bursts (feed.c).
  * - What others can make this host send is limited (ratelimit.c).
  * - A full table gives up members that never answered (evict.c).
@@ -164,6 +165,7 @@ swim_disarm(struct swim *s)
 	s->probe.m = NULL;
 	s->newcomers.n = 0;
 	s->probe.next_at = s->pushpull.next_at = NEVER;
+	s->pushpull.digest.until = NEVER;
 	s->refute.at = s->announce.at = s->announce.listed_at = NEVER;
 	s->leave.catch_up_at = NEVER;
 }
@@ -354,8 +356,9 @@ earliest(const int64_t *at, size_t n)
 int64_t
 swim_deadline(const struct swim *s)
 {
-	const int64_t running[] = {s->pushpull.next_at, s->refute.at,
-	    s->announce.at, s->announce.listed_at, s->leave.catch_up_at,
+	const int64_t running[] = {s->pushpull.next_at,
+	    s->pushpull.digest.until, s->refute.at, s->announce.at,
+	    s->announce.listed_at, s->leave.catch_up_at,
 	    former_addr_deadline(s)};
 	const int64_t all[] = {indirect_deadline(s), probe_deadline(s),
 	    s->mode <= SWIM_LEAVING ? suspect_deadline(&s->suspects) : NEVER,

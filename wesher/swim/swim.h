@@ -115,6 +115,7 @@ struct swim_join_result {
 #define SWIM_INSIDE	 0x1 /* only tunnels reach the member */
 #define SWIM_SEES_INSIDE 0x2 /* it knows such members */
 #define SWIM_HAS_EXT	 0x4 /* it has a valid extension field */
+#define SWIM_DIGESTS	 0x8 /* it answers digests */
 
 #define SWIM_SIGHT_MAX 32
 
@@ -184,8 +185,8 @@ struct swim_config {
 	 * are none. */
 	struct ipnet inside;
 	/*
-	 * A push/pull was merged: which members its sender has as alive, a bit
-	 * for each id up to MEMBER_IDS.
+	 * A push/pull was merged, or a digest was equal: which members its
+	 * sender has as alive, a bit for each id up to MEMBER_IDS.
 	 */
 	void (*reported)(void *arg, const struct member *from,
 	    const uint8_t alive[MEMBER_IDS / 8]);

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "wesher/proto/digest_message.h"
 #include "wesher/proto/nat_message.h"
 #include "wesher/proto/tcp_message.h"
 #include "wesher/proto/trust_message.h"
@@ -94,6 +95,22 @@ tcp_request_has_two_keys(void **state)
 }
 
 static void
+digest_has_kind_nonce_and_hash(void **state)
+{
+	struct digest_message d = {true, {1, 2, 3, 4}, {'h', [7] = 'z'}}, back;
+
+	(void)state;
+	assert_int_equal(digest_message_put(&d, b), 16);
+	assert_memory_equal(b, "\10wD\1\1\2\3\4h\0\0\0\0\0\0z", 16);
+	assert_true(digest_message_get(b, 16, &back));
+	assert_memory_equal(&back, &d, sizeof(d));
+	assert_false(digest_message_get(b, 15, &back));
+	assert_false(digest_message_get(b, 17, &back));
+	b[3] = 2;
+	assert_false(digest_message_get(b, 16, &back));
+}
+
+static void
 expulsion_ends_with_a_valid_name(void **state)
 {
 	struct admission by = signature(), back;
@@ -143,6 +160,7 @@ main(void)
 	    cmocka_unit_test(observed_endpoint_has_port_and_address),
 	    cmocka_unit_test(relay_message_has_port_and_key),
 	    cmocka_unit_test(tcp_request_has_two_keys),
+	    cmocka_unit_test(digest_has_kind_nonce_and_hash),
 	    cmocka_unit_test(expulsion_ends_with_a_valid_name),
 	    cmocka_unit_test(invitation_has_a_request_and_a_reply),
 	};
