@@ -11,7 +11,7 @@
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 13
+#define PRIV_VERSION 14
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -29,6 +29,7 @@
 	R(VACANT, 8, 32, vacant)      \
 	R(REKEY, 9, 8, bare)          \
 	R(EXPEL, 10, 336, expel)      \
+	R(PUNCH, 11, 32, punch)       \
 	R(HELLO, 65, 316, hello)      \
 	R(NET, 66, 708, net)          \
 	R(RESULT, 67, 68, result)     \
@@ -87,7 +88,9 @@ priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
 #define PRIV_PEER_HOSTS	    0x01 /* a hosts line is wanted */
 #define PRIV_PEER_PASSIVE   0x02 /* the other end begins the handshake */
 #define PRIV_PEER_KEEPALIVE 0x04 /* keep the mapping of a router */
-#define PRIV_KEEPALIVE	    25
+#define PRIV_PEER_RENEW	    0x08 /* set the endpoint, even if it is the same */
+/* Some routers forget a mapping after 20 s. */
+#define PRIV_KEEPALIVE 15
 
 struct priv_peer_set {
 	struct priv_hdr h;
@@ -128,6 +131,11 @@ struct priv_expel {
 	uint8_t namelen;
 	uint8_t pad[3];
 	char name[256]; /* namelen bytes, then zeros */
+};
+
+struct priv_punch {
+	struct priv_hdr h;
+	struct priv_ep endpoint;
 };
 
 #define PRIV_HELLO_USERSPACE 0x01 /* WireGuard is not the kernel's */
@@ -205,6 +213,7 @@ union priv_msg {
 	struct priv_alive alive;
 	struct priv_vacant vacant;
 	struct priv_expel expel;
+	struct priv_punch punch;
 	struct priv_hello hello;
 	struct priv_net net;
 	struct priv_result result;

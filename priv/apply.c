@@ -2,8 +2,8 @@
  * Brings allowed changes to the kernel in batches. A route is added after its
  * peer and deleted before it. An unreachable route to the same address is added
  * first and stays when the peer goes, so that no packet leaves unencrypted by
- * the default route. An endpoint is set only if it has changed, because that
- * overwrites what WireGuard learned by roaming.
+ * the default route. An endpoint is set only if it has changed or is renewed,
+ * because that overwrites what WireGuard learned by roaming.
  */
 #include <errno.h>
 #include <string.h>
@@ -149,6 +149,7 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 	if (q->adopted && peers_fresh(q, p->env.wall) &&
 	    q->k.handshake <= p->env.wall) /* else the clock was behind */
 		ep = false;
+	ep = ep || w->renew;
 	if (!ep)
 		memset(&out->endpoint, 0, sizeof(out->endpoint));
 	if (q->w.keepalive != w->w.keepalive)
@@ -188,6 +189,8 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	q->hosts = w->hosts;
 	q->admitted = w->admission.time;
 	q->passive = w->passive;
+	if (w->renew) /* the next STAT must not have the former endpoint */
+		p->dumped = 0;
 	duty_hosts_changed(p);
 	q->pending = true;
 	pd = pend_new(p, q, r);

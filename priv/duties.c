@@ -22,7 +22,10 @@ void
 duty_net_changed(struct priv *p)
 {
 	if (p->net_at == 0)
-		p->net_at = p->env.now + NET_DELAY;
+		p->net_at = p->env.now +
+			    (bucket_take(&p->net_notices, p->env.now)
+				    ? NET_SETTLE
+				    : NET_DELAY);
 }
 
 void

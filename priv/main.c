@@ -98,6 +98,7 @@ start_priv(struct priv *p, const struct policy *pol)
 	p->wgkey = &wgkey;
 	p->said = (struct bucket){.rate = 1, .burst = 100};
 	p->rule_notices = (struct bucket){.rate = 1, .burst = 30};
+	p->net_notices = p->rule_notices;
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);

@@ -148,8 +148,8 @@ check_holder(struct policy_env *e, struct want *w)
 	return -EAGAIN;
 }
 
-static int
-check_ep(struct policy_env *e, const struct want *w)
+int
+policy_endpoint(struct policy_env *e, const struct want *w)
 {
 	const struct ipaddr *ip = &w->w.endpoint.ip;
 
@@ -199,7 +199,8 @@ policy_peer(struct policy_env *e, struct want *w)
 		w->admission.time <=
 		    expelled_since(&e->expelled, w->name, w->namelen)))
 		return -EACCES;
-	if ((err = check_addr(e, w)) != 0 || (err = check_ep(e, w)) != 0 ||
+	if ((err = check_addr(e, w)) != 0 ||
+	    (err = policy_endpoint(e, w)) != 0 ||
 	    (err = check_holder(e, w)) != 0)
 		return err;
 	return check_room(e, w);

@@ -93,7 +93,7 @@ struct want {
 	const char *name;
 	size_t namelen;
 	unsigned attempt;
-	bool hosts, passive;
+	bool hosts, passive, renew;
 	struct wg_peer w; /* addr: a static address, or derived here */
 	const uint8_t *oldkey; /* NULL if it replaces none */
 	struct admission admission;
@@ -107,6 +107,8 @@ struct want {
 int policy_peer(struct policy_env *e, struct want *w);
 int policy_self(struct policy_env *e, const char *name, size_t len,
     unsigned attempt, struct ipaddr *out);
+/* Check only the endpoint. 0 or -errno. */
+int policy_endpoint(struct policy_env *e, const struct want *w);
 /* Check whether an address may have an unreachable route. 0 or -errno. */
 int policy_vacant(struct policy_env *e, const struct ipaddr *a);
 /* A network of this host that equals or contains the overlay network, or NULL.

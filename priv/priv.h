@@ -43,6 +43,7 @@ struct priv {
 	struct bucket said; /* limit of log lines about refusals and repairs */
 	struct bucket
 	    rule_notices; /* limit of those that are followed at once */
+	struct bucket net_notices; /* limit of readings after NET_SETTLE */
 	uint64_t refused;
 	struct priv_alive alive; /* the last ALIVE */
 
@@ -105,6 +106,7 @@ void apply_flush(struct priv *p);
 
 /* What is done by time. */
 #define HOSTS_DELAY  200 /* ms; changes are collected */
+#define NET_SETTLE   100 /* ms; changes of the network are collected */
 #define NET_DELAY    1000
 #define REPAIR_EVERY 60000
 #define REPAIR_RETRY 2000 /* doubled at each failure, up to REPAIR_EVERY */

@@ -8,6 +8,8 @@
 #include <poll.h>
 #include <string.h>
 
+#include <sodium.h>
+
 #include "common/hostname.h"
 #include "common/log.h"
 #include "priv/logsock.h"
@@ -125,6 +127,7 @@ do_peer_set(struct priv *p, struct request *q)
 		  hostname_error(s->name, s->namelen, p->name,
 		      p->env.pol->hosts_domains) == NULL;
 	w.passive = s->flags & PRIV_PEER_PASSIVE;
+	w.renew = s->flags & PRIV_PEER_RENEW;
 	if ((s->flags & PRIV_PEER_KEEPALIVE) && w.w.keepalive == 0)
 		w.w.keepalive = PRIV_KEEPALIVE;
 	w.reset = memcmp(s->oldkey, s->key, WG_KEY_LEN) == 0;
@@ -252,6 +255,25 @@ do_expel(struct priv *p, struct request *q)
 	return err;
 }
 
+/* A new peer with a keepalive sends one initiation, also if it is removed at once.
+ * Nobody has its private key, and it has no allowed IP. */
+static int
+do_punch(struct priv *p, struct request *q)
+{
+	struct want w = {.w = {.keepalive = 1}};
+	int err;
+
+	if (!bucket_take(&p->changes, p->env.now))
+		return -EBUSY;
+	(void)priv_ep_from(&w.w.endpoint, &q->m->punch.endpoint);
+	if ((err = policy_endpoint(&p->env, &w)) != 0)
+		return err;
+	randombytes_buf(w.w.key, WG_KEY_LEN);
+	apply_wg(p, WG_ADD, &w.w);
+	apply_wg(p, WG_DEL, &w.w);
+	return 0;
+}
+
 #define IN(s) (1u << PS_##s)
 /*
  * The requests, and the states that allow them. A handler returns 0 or -errno,
@@ -273,6 +295,7 @@ static const struct {
     {PRIV_VACANT, IN(READY) | IN(UP) | IN(SYNCED), do_vacant},
     {PRIV_REKEY, IN(UP) | IN(SYNCED), do_rekey},
     {PRIV_EXPEL, IN(UP) | IN(SYNCED), do_expel},
+    {PRIV_PUNCH, IN(UP) | IN(SYNCED), do_punch},
 };
 
 static bool
@@ -283,7 +306,7 @@ sane_peer_set(const struct priv_peer_set *s)
 
 	return s->pad == 0 &&
 	       (s->flags & ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE |
-			       PRIV_PEER_KEEPALIVE)) == 0 &&
+			       PRIV_PEER_KEEPALIVE | PRIV_PEER_RENEW)) == 0 &&
 	       check_is_zero(
 		   s->name + s->namelen, sizeof(s->name) - s->namelen) &&
 	       priv_ip_from(&a, &s->addr) && priv_ep_from(&e, &s->endpoint);
@@ -294,9 +317,12 @@ static bool
 sane(const union priv_msg *m)
 {
 	struct ipaddr a;
+	struct ipport e;
 
 	if (m->h.pad != 0)
 		return false;
+	if (m->h.type == PRIV_PUNCH)
+		return priv_ep_from(&e, &m->punch.endpoint);
 	if (m->h.type == PRIV_SELF)
 		return m->self.own_port <= 1 &&
 		       check_is_zero(m->self.pad, sizeof(m->self.pad));

@@ -259,7 +259,7 @@ a_record(union priv_msg *m)
 {
 	static const uint16_t types[] = {PRIV_PEER_SET, PRIV_PEER_SET,
 	    PRIV_PEER_SET, PRIV_PEER_DEL, PRIV_SELF, PRIV_SYNC, PRIV_ALIVE,
-	    PRIV_STATS, PRIV_READY, PRIV_VACANT, PRIV_REKEY};
+	    PRIV_STATS, PRIV_READY, PRIV_VACANT, PRIV_REKEY, PRIV_PUNCH};
 	uint8_t how = fz_u8(&in);
 	size_t len, at;
 

@@ -92,6 +92,16 @@ priv_vacant(const struct ipaddr *addr, uint32_t seconds)
 	return priv_request(&m, PRIV_VACANT);
 }
 
+/* Send one packet from WireGuard's port. */
+static inline uint32_t
+priv_punch(const struct ipport *to)
+{
+	union priv_msg m = {.h = {0}};
+
+	priv_ep_to(&m.punch.endpoint, to);
+	return priv_request(&m, PRIV_PUNCH);
+}
+
 /* The administrator has expelled that name. */
 static inline uint32_t
 priv_expel(const struct admission *by, const char *name)
