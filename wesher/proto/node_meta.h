@@ -26,6 +26,8 @@ enum meta_dialect {
 #define META_RELAYS	 0x02 /* it relays the tunnels of others */
 #define META_ADMITS	 0x08 /* it knows the administrator's key */
 #define META_BOUND	 0x04 /* its gossip comes to one address, not by tunnels */
+#define META_PATHS	 0x10 /* it understands path messages */
+#define META_SHIELDED	 0x40 /* no member reaches its address */
 #define META_CARRIES	 0x20 /* it accepts the connections of TCP paths */
 #define META_DIGEST	 0x80 /* it answers digests of the table of members */
 

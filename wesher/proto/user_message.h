@@ -13,6 +13,7 @@ enum user_type {
 	USER_NONE = 0, /* not a message of wesher */
 	USER_RELAY_REQUEST = 'Y',
 	USER_RELAY_REPLY = 'y',
+	USER_PATH = 'P',
 	USER_TCP_REQUEST = 'T', /* these two only on streams */
 	USER_TCP_REPLY = 't',
 	USER_DIGEST = 'D',
