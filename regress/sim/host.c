@@ -230,12 +230,13 @@ on_accept(const struct local_filter *filter)
 }
 
 bool
-host_accepts(const struct node *n, const struct ipaddr *at, bool tunnel)
+host_accepts(
+    const struct node *n, const struct ipaddr *at, bool tunnel, bool stream)
 {
 	const char *why;
 
 	return local_filter_ok(
-	    &n->host->filter, at, tunnel ? SIM_IFINDEX : 1, &why);
+	    &n->host->filter, at, tunnel ? SIM_IFINDEX : 1, stream, &why);
 }
 
 /* A simulated host has no sandbox and no cipher. */

@@ -63,7 +63,8 @@ uint32_t host_seals(const struct node *n, const struct ipport *to);
 /* Can this node open what that key sealed? */
 bool host_opens(const struct node *n, uint32_t key);
 /* Does the daemon handle what comes to this address of its host? */
-bool host_accepts(const struct node *n, const struct ipaddr *at, bool tunnel);
+bool host_accepts(
+    const struct node *n, const struct ipaddr *at, bool tunnel, bool stream);
 /* The host's wall clock, in seconds since 1970. */
 int64_t host_wall(const struct node *n);
 /* The same in us. */

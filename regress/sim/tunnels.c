@@ -418,7 +418,7 @@ deliver(struct cluster *c, unsigned i, uint32_t what)
 		return false;
 	p->src = (struct ipport){from, SIM_PORT};
 	if (p->head.inner != INNER_TRIGGER &&
-	    !host_accepts(&c->node[i], &self, true))
+	    !host_accepts(&c->node[i], &self, true, p->head.inner == INNER_SYN))
 		return false;
 	if (p->head.inner == INNER_GOSSIP) {
 		p->kind = P_PACKET;

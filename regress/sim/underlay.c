@@ -226,7 +226,7 @@ arrived(struct cluster *c, uint32_t what)
 		return false;
 	}
 	if (p->kind != P_WIREGUARD && p->dst.port == SIM_PORT &&
-	    host_accepts(n, &p->dst.ip, false)) {
+	    host_accepts(n, &p->dst.ip, false, p->tcp)) {
 		if (p->kind == P_PACKET)
 			return true;
 		connection_arrive(c, p->to, p);

@@ -16,6 +16,7 @@ struct underlay {
 	struct ipaddr announced; /* len 0: none yet */
 	struct ipaddr observed; /* as members see this host; len 0: unknown */
 	struct ipaddr other; /* an address of the other family; len 0: none */
+	struct ipaddr announced_other; /* in its place, after the last test */
 	/* The address that was announced before. Packets to it are accepted
 	 * until former_until. len 0: none. */
 	struct ipaddr former;
@@ -26,15 +27,16 @@ struct underlay {
 	/* When the wait for a default route ends. NEVER: this host is not
 	 * waiting. */
 	int64_t route_at;
-	/* Gossip may come through tunnels, because this host or a member is
-	 * behind NAT. */
+	/* Streams may come through tunnels, because this host or a member is not
+	 * reached otherwise. */
 	bool tunnels;
 	/* The address differs from that of the last run, and the adopted
 	 * tunnels are not tested yet. */
 	bool renumbered;
 	bool offline; /* this host has lost its address and has no new one */
+	bool was_inside; /* when the last run ended */
 	/* Requests to higher subjects. mesh/ passes them on and clears them. */
-	bool moved, retest_nat, reconnect;
+	bool changed, moved, retest_nat, reconnect;
 };
 
 /* wesher-priv has read this host's addresses: choose the one to announce. */
@@ -46,6 +48,10 @@ void underlay_update_filter(struct addrs *addrs);
 void underlay_accept_tunnels(struct addrs *addrs);
 /* Apply the result of NAT detection. */
 void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
+/* Is a member known, or saved, that does not support hosts behind NAT? */
+bool underlay_knows_older(const struct addrs *addrs);
+/* Returns the address for members that lack the announced family, or len 0. */
+struct ipaddr underlay_other_addr(const struct addrs *addrs);
 /* Returns the address at which members reach this host, if they can. */
 const struct ipaddr *underlay_reachable_addr(const struct addrs *addrs);
 /* Announce the reachable address or, behind NAT, the overlay address. */

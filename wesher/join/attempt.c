@@ -1,8 +1,8 @@
 /*
- * The steps of one join, in the gossip process: learn whether members reach
- * this host (nat/detect.c), probe for a free overlay address
- * (addr/overlay_probe.c), then exchange states. A step is skipped when its
- * result is known.
+ * The steps of one join, in the gossip process. This host learns whether members
+ * reach it (nat/detect.c), and meanwhile probes for a free overlay address
+ * (addr/overlay_probe.c). Then it exchanges states. A host that returns knows both
+ * from its last run, and does not wait.
  */
 #include <stdlib.h>
 
@@ -28,34 +28,48 @@ join_attempts_free(struct join_attempts *p)
 		remove_attempt(p, TAILQ_FIRST(&p->list));
 }
 
-/* Returns false when out of memory. */
-static bool
-begin_step(
-    struct join *join, int64_t now, struct join_attempt *o, enum join_step step)
+/* Returns its id, or 0 when out of memory. */
+static uint32_t
+start_probe(struct join *join, int64_t now, const struct ipport *to)
 {
 	struct candidates **c = &join->addrs->overlay.candidates;
 
-	if (step == JOIN_PROBE && join->addrs->overlay.chosen)
-		step = JOIN_EXCHANGE;
-	if (step == JOIN_PROBE && *c == NULL) {
+	if (*c == NULL) {
 		if ((*c = malloc(sizeof(**c))) == NULL)
-			return false;
+			return 0;
 		candidates_init(*c, &join->conf->overlay, join->self->name);
 	}
-	o->at = step;
-	o->step = step == JOIN_DETECT_NAT
-		      ? nat_detect_start(join->nat, now, &o->to)
-		      : swim_join(join->self->swim, now, &o->to,
-			    step == JOIN_PROBE ? SWIM_JOIN_QUERY : 0);
-	return o->step != 0;
+	return swim_join(join->self->swim, now, to, SWIM_JOIN_QUERY);
+}
+
+/* A test through a tunnel would say nothing. */
+static bool
+needs_test(const struct join *join, const struct ipport *to)
+{
+	const struct nat_detect *detect = &join->nat->detect;
+
+	return (detect->state != REACH_REACHABLE ||
+		   detect->vantage == VANTAGE_NONE) &&
+	       self_connects(join->self, to) &&
+	       !reconnect_is_inside_at(join, to);
+}
+
+/* An inside host must not show itself to a member that does not support that. */
+static bool
+needs_test_first(const struct join *join)
+{
+	return join->nat->detect.state == REACH_UNKNOWN ||
+	       (join->self->inside && (join->state->nnodes == 0 ||
+					  underlay_knows_older(join->addrs)));
 }
 
 uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 {
 	struct overlay_addr *overlay = &join->addrs->overlay;
-	bool skip_detection = join->nat->detect.state == REACH_REACHABLE ||
-			      !self_connects(join->self, to);
+	const uint32_t test =
+	    needs_test(join, to) ? nat_detect_start(join->nat, now, to) : 0;
+	const bool awaits_test = test != 0 && needs_test_first(join);
 	struct join_attempt *o;
 
 	/* A member has joined this host meanwhile and knows its address: keep
@@ -63,17 +77,17 @@ join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 	if (!overlay->chosen && overlay->candidates == NULL &&
 	    swim_members(join->self->swim)->n > 1)
 		overlay_addr_chosen(join->addrs, now);
-	if (skip_detection && overlay->chosen)
+	if (!awaits_test && overlay->chosen)
 		return swim_join(join->self->swim, now, to, 0);
 	if ((o = calloc(1, sizeof(*o))) == NULL)
 		return 0;
-	o->to = *to;
-	if (!begin_step(
-		join, now, o, skip_detection ? JOIN_PROBE : JOIN_DETECT_NAT)) {
+	*o = (struct join_attempt){
+	    .to = *to, .test = test, .awaits_test = awaits_test};
+	if (!overlay->chosen && (o->probe = start_probe(join, now, to)) == 0) {
 		free(o);
 		return 0;
 	}
-	o->id = o->step;
+	o->id = o->probe != 0 ? o->probe : test;
 	TAILQ_INSERT_TAIL(&join->attempts.list, o, entry);
 	return o->id;
 }
@@ -99,13 +113,14 @@ join_attempt_detected(struct join *join, int64_t now, uint32_t id,
 	struct join_attempt *o;
 
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->step == id)
+		if (o->test == id)
 			break;
 	if (o == NULL)
 		return;
-	o->step = 0;
+	o->test = 0;
 	o->answer = answer;
-	if (why != NULL)
+	/* A probe that is under way reports the failure, with its own reason. */
+	if (why != NULL && o->awaits_test && o->probe == 0 && o->exchange == 0)
 		fail_attempt(join, now, o, why);
 }
 
@@ -121,15 +136,15 @@ join_attempt_done(
 		overlay_conflict_listed(join->addrs, res);
 	*id = res->id;
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->step == res->id)
+		if (o->probe == res->id || o->exchange == res->id)
 			break;
 	if (o == NULL)
 		return false;
 	*id = o->id;
 	/* Join even if the name is taken, so that the members there learn of
 	 * the conflict too. */
-	if (o->at == JOIN_PROBE && (answered || res->refused_name)) {
-		o->step = 0;
+	if (o->probe == res->id && (answered || res->refused_name)) {
+		o->probe = 0;
 		o->refused = !answered;
 		overlay->probed |= answered && !overlay->chosen;
 		return true;
@@ -141,35 +156,29 @@ join_attempt_done(
 }
 
 static bool
-is_detection_pending(const struct join *join)
+is_test_pending(const struct join *join)
 {
 	const struct join_attempt *o;
 
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->at == JOIN_DETECT_NAT && o->step != 0)
+		if (o->test != 0)
 			return true;
 	return false;
 }
 
+/* If the member could not test this host, a different one may. */
 static bool
-is_next_step_due(
-    const struct join *join, int64_t now, const struct join_attempt *o)
+is_test_over(const struct join *join, int64_t now, const struct join_attempt *o)
 {
 	const struct nat_detect *detect = &join->nat->detect;
 
-	if (o->at == JOIN_PROBE)
-		return o->step == 0 &&
-		       (join->addrs->overlay.chosen || o->refused);
-	if (o->at != JOIN_DETECT_NAT)
-		return false;
-	if (detect->state == REACH_REACHABLE)
+	if (!o->awaits_test || detect->state == REACH_REACHABLE)
 		return true;
-	return o->step == 0 && detect->until == NEVER &&
-	       (detect->state == REACH_BEHIND_NAT ||
-		   ((o->answer == DIAL_BACK_UNSUPPORTED ||
-			o->answer == DIAL_BACK_BEHIND_NAT) &&
-		       (now >= detect->patience ||
-			   !is_detection_pending(join))));
+	if (o->test != 0)
+		return false;
+	return detect->state == REACH_BEHIND_NAT ||
+	       (!nat_detect_waits(join->nat) &&
+		   (now >= detect->patience || !is_test_pending(join)));
 }
 
 void
@@ -179,15 +188,20 @@ join_attempts_follow_up(struct join *join, int64_t now)
 
 	for (o = TAILQ_FIRST(&join->attempts.list); o != NULL; o = next) {
 		next = TAILQ_NEXT(o, entry);
-		if (!is_next_step_due(join, now, o))
+		if (o->probe != 0 || o->exchange != 0 ||
+		    !(join->addrs->overlay.chosen || o->refused) ||
+		    !is_test_over(join, now, o))
 			continue;
-		if (o->at == JOIN_DETECT_NAT &&
-		    o->answer == DIAL_BACK_UNSUPPORTED &&
-		    join->nat->detect.state == REACH_BEHIND_NAT)
+		if (o->awaits_test && o->answer == DIAL_BACK_NO_ANSWER &&
+		    o->test == 0 && join->nat->detect.state != REACH_REACHABLE)
+			fail_attempt(join, now, o, "no answer");
+		else if (o->answer == DIAL_BACK_UNSUPPORTED &&
+			 join->self->inside)
 			fail_attempt(join, now, o,
 			    "the member there does not see hosts behind NAT: "
 			    "upgrade wesher there, or join another member");
-		else if (!begin_step(join, now, o, o->at + 1))
+		else if ((o->exchange = swim_join(
+			      join->self->swim, now, &o->to, 0)) == 0)
 			fail_attempt(join, now, o, "out of memory");
 	}
 }

@@ -12,18 +12,15 @@
 /* The joins that are under way, each with its steps. */
 struct join;
 
-enum join_step {
-	JOIN_DETECT_NAT, /* can members reach this host? */
-	JOIN_PROBE, /* which overlay addresses are free? */
-	JOIN_EXCHANGE /* the join proper: exchange states */
-};
-
 struct join_attempt {
 	TAILQ_ENTRY(join_attempt) entry;
 	struct ipport to;
-	uint32_t id; /* of the first step; seeds.c uses it for all steps */
-	uint32_t step; /* the id of the step under way; 0: none */
-	enum join_step at;
+	uint32_t id; /* of the first stream; seeds.c uses it for all */
+	/* The ids of the streams under way; 0: none. */
+	uint32_t test; /* can members reach this host? */
+	uint32_t probe; /* which overlay addresses are free? */
+	uint32_t exchange; /* the join proper, after both */
+	bool awaits_test; /* the exchange needs its result */
 	enum dial_back_answer answer;
 	bool refused; /* a living member there has this host's name */
 };

@@ -129,6 +129,8 @@ handle_joined(
 	self->met = join->joined = true;
 	self->announce_at = self->now + ANNOUNCE_TIMEOUT;
 	peers_mark_requests(self->peers);
+	if (res->by != NULL)
+		nat_joined(join->nat, res->by, &res->to);
 }
 
 void

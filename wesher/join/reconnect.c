@@ -91,6 +91,20 @@ reconnect_is_member_at(const struct join *join, const struct ipport *to)
 	return mb != NULL && !mb->is_self && mb->state == MEMBER_ALIVE;
 }
 
+bool
+reconnect_is_inside_at(const struct join *join, const struct ipport *to)
+{
+	const struct state_node *n = join->state->nodes;
+	size_t i;
+
+	if (!ipnet_contains(&join->conf->overlay, &to->ip))
+		return false;
+	for (i = 0; i < join->state->nnodes; i++)
+		if (ipaddr_eq(&n[i].overlay, &to->ip))
+			return true;
+	return peers_with_addr(join->self->peers, &to->ip) != NULL;
+}
+
 struct ipport
 reconnect_addr(const struct join *join, const struct state_node *n)
 {

@@ -58,5 +58,7 @@ void reconnect_tick(struct join *join, int64_t now);
 int64_t reconnect_deadline(const struct join *join);
 /* Stop trying a saved or failed member. Returns false if none has that name. */
 bool reconnect_forget(struct join *join, const char *name);
+/* Is this the overlay address of an inside member, known or saved? */
+bool reconnect_is_inside_at(const struct join *join, const struct ipport *to);
 
 #endif

@@ -20,7 +20,7 @@ enum event_kind {
 	EVENT_REFUSED, /* a tunnel, a member or a message; why is set */
 	EVENT_TUNNEL_UP, /* the first handshake, or one after it was stale */
 	EVENT_TUNNEL_STALE, /* the member is alive, but has no new handshake */
-	EVENT_TUNNEL_PATH, /* the tunnel between two inside members has another */
+	EVENT_TUNNEL_PATH, /* a tunnel takes a different way, or none */
 	EVENT_REACH, /* others reach this host, or do not */
 	EVENT_KEY, /* the cluster key was replaced, or all have the new one */
 	EVENT_KINDS

@@ -23,9 +23,22 @@ recv_relay_message(struct mesh *m, int64_t now, const struct packet *p)
 {
 	struct relay_message r;
 
+	(void)now;
 	if (!relay_message_get(p->b, p->len, &r))
 		return false;
-	relaying_recv(&m->nat, now, &p->sender, &r);
+	nat_recv_relay(&m->nat, &p->sender, &r);
+	return true;
+}
+
+static bool
+recv_path_message(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct path_message path;
+
+	(void)now;
+	if (!path_message_get(p->b, p->len, &path))
+		return false;
+	nat_recv_path(&m->nat, p->from, &path);
 	return true;
 }
 
@@ -92,6 +105,7 @@ static const struct {
 	enum user_type type;
 	bool (*recv)(struct mesh *m, int64_t now, const struct packet *p);
 } handlers[] = {
+    {USER_PATH, recv_path_message},
     {USER_RELAY_REQUEST, recv_relay_message},
     {USER_RELAY_REPLY, recv_relay_message},
     {USER_CLUSTER_KEY, recv_cluster_key},

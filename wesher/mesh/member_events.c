@@ -27,7 +27,7 @@ on_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 	struct ipport at = *to;
 
 	(void)kind;
-	other_family_to(&m->self, &at);
+	tunnel_addr_stream_to(&m->self, &at);
 	m->self.ops.stream(id, &at, msg, len);
 }
 
@@ -119,6 +119,12 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_ANSWERED:
 		peers_member_answered(m->self.peers, m->self.now, ev->m);
 		break;
+	case SWIM_EV_SILENT:
+		nat_member_silent(&m->nat, ev->m, ev->ping);
+		break;
+	case SWIM_EV_DETOURED:
+		peers_member_detoured(m->self.peers, m->self.now, ev->m);
+		break;
 	case SWIM_EV_REAPED:
 		name_conflict_forget(&m->join, ev->m);
 		member_view_forget(m, ev->m);
@@ -205,8 +211,10 @@ static void
 on_observed(void *arg, const struct member *by, const uint8_t *p, size_t len)
 {
 	struct mesh *m = arg;
+	struct ipport at;
 
-	mapping_recv_observed(&m->nat, by, p, len);
+	if (m->self.behind_nat && observed_endpoint_get(p, len, &at))
+		mapping_recv_observed(&m->nat, by, &at);
 }
 
 static unsigned

@@ -102,13 +102,15 @@ forward_underlay_requests(struct mesh *m, int64_t now)
 {
 	struct underlay *u = &m->addrs.underlay;
 
+	if (u->changed || u->moved)
+		nat_net_changed(&m->nat, u->moved);
 	if (u->moved)
 		m->join.rejoin.joins = 0;
 	if (u->retest_nat)
 		nat_detect_again(&m->nat, now);
 	if (u->reconnect)
 		reconnect_all(&m->join, now);
-	u->moved = u->retest_nat = u->reconnect = false;
+	u->changed = u->moved = u->retest_nat = u->reconnect = false;
 }
 
 void
@@ -327,6 +329,7 @@ mesh_woke(struct mesh *m, int64_t now, int64_t slept)
 	    (long long)(slept / US_PER_S), (long long)(slept / US_PER_S));
 	if (m->self.swim == NULL || m->self.leaving)
 		return;
+	peers_woke(m->self.peers, now, slept);
 	swim_woke(m->self.swim, now, slept);
 	join_hurry(&m->join, now);
 }

@@ -19,7 +19,9 @@ own_caps(const struct mesh *m)
 		caps |= META_BOUND;
 	/* Packets from a bound interface cannot go into tunnels. */
 	if (m->conf->bind_iface[0] == '\0')
-		caps |= META_SEES_INSIDE;
+		caps |= META_SEES_INSIDE | META_PATHS;
+	if (m->self.behind_nat && !m->self.inside)
+		caps |= META_SHIELDED;
 	if (m->conf->admins.n > 0)
 		caps |= META_ADMITS;
 	return caps;
@@ -37,16 +39,14 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	    .is_static = m->conf->overlay_addr.len != 0,
 	    .has_wgport = m->self.wgport != DEF_WIREGUARD_PORT,
 	    .wgport = m->self.wgport,
-	    .other = m->addrs.underlay.other,
+	    .other = underlay_other_addr(&m->addrs),
+	    .outer = m->nat.mapping.mapped,
 	    .link = m->self.link,
 	    .caps = own_caps(m)};
 	ssize_t n;
 
-	if (m->self.behind_nat) {
-		meta.other.len = 0;
-		meta.outer = m->nat.mapping.mapped;
+	if (m->self.inside)
 		meta.lan = m->addrs.underlay.announced;
-	}
 	key_rotation_fill_meta(&m->trust, &meta);
 	meta.admission = m->state.admission;
 	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);

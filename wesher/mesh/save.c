@@ -87,6 +87,7 @@ write_state(struct mesh *m)
 	if (m->self.swim == NULL)
 		return m->self.ops.save(&m->state);
 	kept_addr_save(&m->addrs);
+	nat_detect_save(&m->nat);
 	m->state.incarnation = swim_incarnation(m->self.swim);
 	if ((nodes = list_living_members(m, &n)) == NULL)
 		return m->self.ops.save(&m->state);

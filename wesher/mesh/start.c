@@ -66,11 +66,49 @@ on_wall(void *arg)
 }
 
 static void
-on_relay(void *arg, const struct member *to, unsigned refused)
+on_punch(void *arg, const struct ipport *to)
+{
+	(void)arg;
+	(void)priv_punch(to);
+}
+
+static void
+on_send(void *arg, const struct ipport *to, const uint8_t *b, size_t len)
 {
 	struct mesh *m = arg;
 
-	relay_client_request(&m->nat, to, refused);
+	m->self.ops.send(to, b, len);
+}
+
+static void
+on_tcp_open(void *arg, const struct member *relay, const struct ipport *at)
+{
+	tcp_path_open(&((struct mesh *)arg)->nat, relay, at);
+}
+
+static bool
+on_tcp_endpoint(
+    void *arg, const struct member *relay, uint16_t port, struct ipport *out)
+{
+	return tcp_path_endpoint(&((struct mesh *)arg)->nat, relay, port, out);
+}
+
+static void
+on_tcp_close(void *arg, const struct member *relay)
+{
+	tcp_path_close(&((struct mesh *)arg)->nat, relay);
+}
+
+static void
+on_roamed(void *arg, const struct member *mb)
+{
+	nat_roamed(&((struct mesh *)arg)->nat, mb);
+}
+
+static void
+on_lost(void *arg, const struct member *mb)
+{
+	nat_path_lost(&((struct mesh *)arg)->nat, mb);
 }
 
 static void
@@ -83,7 +121,13 @@ on_addr(void *arg, const char *name, const struct ipaddr *addr,
 }
 
 static const struct peers_ops peers_ops = {
-    .relay = on_relay,
+    .punch = on_punch,
+    .send = on_send,
+    .tcp_open = on_tcp_open,
+    .tcp_endpoint = on_tcp_endpoint,
+    .tcp_close = on_tcp_close,
+    .roamed = on_roamed,
+    .lost = on_lost,
     .wall = on_wall,
     .reaches = on_reaches,
     .set = on_peer_set,
@@ -190,13 +234,14 @@ start_peers(struct mesh *m)
 	    .self_name = m->self.name,
 	    .wgport = m->conf->wireguard_port,
 	    .adopted = m->self.adopted.tunnels > 0 || m->nat.recall.n > 0,
+	    .has_paths = m->conf->bind_iface[0] == '\0',
+	    .bound_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,
 	    .hosts = !m->conf->no_etc_hosts,
 	    .hosts_domains = m->conf->hosts_domains,
 	    .hold_down = m->conf->hold_down * US_PER_S,
 	    .forget_after = m->conf->forget_after * US_PER_S};
 
-	pc.mapped = &m->nat.mapping.mapped;
 	memcpy(pc.self_key, m->self.id.wireguard, WG_KEY_LEN);
 	return peers_new(&pc);
 }
@@ -261,6 +306,8 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	m->sync_anyway = m->self.adopted.tunnels == 0;
 	m->sync_latest = now + SYNC_TIMEOUT;
 	self_save(&m->self, SAVE_NEXT_TICK);
+	mapping_publish(&m->nat);
+	nat_detect_restore(&m->nat, now);
 	join_start(&m->join, now);
 }
 

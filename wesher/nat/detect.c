@@ -1,11 +1,13 @@
 /*
- * NAT detection, in the gossip process: can other members reach this host?
- * Before a join, this host sends a dial-back request: a TCP ping without a
- * name, which every member answers. A member that understands it replies with
- * the source address that it observed. It then dials back to that address at
- * the cluster port: by TCP, and by UDP from a port to which this host has never
- * sent. A router with NAT or a firewall drops these dial-backs, and this host
- * then counts as behind NAT.
+ * NAT detection, in the gossip process: can other members reach this host? The
+ * result decides which address it announces for gossip, and whether it keeps its
+ * tunnels open. The way of each tunnel is found by peers/path.c.
+ *
+ * This host sends a dial-back request: a TCP ping without a name, which every
+ * member answers. A member that understands it replies with the source address
+ * that it observed. It then dials back to that address at the cluster port: by
+ * TCP, and by UDP from a port to which this host has never sent. A router with
+ * NAT or a firewall drops these dial-backs.
  *
  * The other side holds the key but may be hostile. It can make this host
  * believe either result. This host dials back only to the source of the TCP
@@ -17,28 +19,70 @@
 #include "wesher/net/local_addr.h"
 #include "wesher/proto/nat_message.h"
 
-#define WAIT  (400 * US_PER_MS) /* for calls, behind the answer */
-#define CALLS 2 /* by UDP */
+/* The dial-backs by UDP leave before the answer, the one by TCP a round trip later. */
+#define UDP_DIAL_BACK_TIMEOUT (20 * US_PER_MS)
+#define TCP_DIAL_BACK_TIMEOUT (250 * US_PER_MS)
+#define UDP_DIAL_BACKS	      2
 
-#define PATIENCE US_PER_S
-#define SETTLE	 US_PER_S /* after a change of the network */
-#define RETRY	 (20 * US_PER_S)
-#define LOST	 (10 * US_PER_S)
-#define POOR	 3 /* health while few probes are answered */
-#define SOON	 (10 * US_PER_S)
-#define RECHECK	 (600 * US_PER_S) /* was a port forwarded meanwhile? */
+#define OTHER_ANSWERS_TIMEOUT (1 * US_PER_S)
+#define NETWORK_SETTLE_DELAY  (1 * US_PER_S)
+/* Dial-backs get lost, a port gets forwarded, a router gets a new address. */
+#define RETEST_INTERVAL_MIN (10 * US_PER_S)
+#define RETEST_INTERVAL_MAX (600 * US_PER_S)
 
 void
 nat_detect_init(struct nat *nat)
 {
 	struct nat_detect *r = &nat->detect;
 
-	r->until = r->patience = r->ask_at = r->lost_at = NEVER;
-	r->seqno = random_u32();
+	r->patience = r->ask_at = NEVER;
+	r->asked_at = INT64_MIN / 2;
 	r->fixed = nat->conf->advertise_addr.len != 0 ||
 		   nat->conf->bind_addr.len != 0;
-	if (r->fixed)
-		r->state = REACH_REACHABLE;
+	if (!r->fixed)
+		return;
+	r->state = REACH_REACHABLE;
+	r->vantage = r->asked = VANTAGE_IPV4;
+}
+
+static void
+apply_result(struct nat *nat, int64_t now, bool reachable)
+{
+	nat->detect.state = reachable ? REACH_REACHABLE : REACH_BEHIND_NAT;
+	underlay_set_behind_nat(nat->addrs, now, !reachable);
+	mapping_publish(nat);
+}
+
+/* An inside member works anywhere, a reachable one only where it was. */
+void
+nat_detect_restore(struct nat *nat, int64_t now)
+{
+	const struct state *s = nat->state;
+	struct underlay *u = &nat->addrs->underlay;
+	const bool same = ipaddr_eq(&s->announced, &u->announced);
+
+	if (nat->detect.fixed || nat->conf->init || s->nnodes == 0 ||
+	    s->reach == SAVED_REACH_UNKNOWN ||
+	    !(same || (s->reach == SAVED_REACH_INSIDE &&
+			  ipaddr_is_private(&u->announced))))
+		return;
+	if (same)
+		u->observed = s->observed;
+	u->was_inside = s->reach == SAVED_REACH_INSIDE;
+	if (same)
+		mapping_note_source(nat, &s->observed);
+	apply_result(nat, now, s->reach == SAVED_REACH_OPEN);
+}
+
+void
+nat_detect_save(struct nat *nat)
+{
+	struct state *s = nat->state;
+
+	if (nat->detect.state == REACH_UNKNOWN)
+		return;
+	s->observed = nat->addrs->underlay.observed;
+	s->reach = nat->self->inside ? SAVED_REACH_INSIDE : SAVED_REACH_OPEN;
 }
 
 void
@@ -54,210 +98,333 @@ nat_detect_send_request(
 		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
-uint32_t
-nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to)
+static uint32_t
+start_test(struct nat *nat, int64_t now, const struct ipport *to, bool joins)
 {
-	uint32_t id = self_stream_id(nat->self, STREAM_NAT_DETECT);
+	struct nat_detect *r = &nat->detect;
+	struct nat_test *t;
 
 	if (!self_connects(nat->self, to))
 		return 0;
-	nat->detect.asked = now;
-	nat_detect_send_request(nat, id, to, nat->detect.seqno);
-	return id;
+	/* An entry that still awaits its answer is given up last. */
+	do
+		t = &r->tests[r->ntests++ % NAT_TESTS_MAX];
+	while (t->id != 0 && t->observed.len == 0 &&
+	       r->ntests % NAT_TESTS_MAX != 0);
+	*t = (struct nat_test){
+	    .id = self_stream_id(nat->self, STREAM_NAT_DETECT),
+	    .seqno = random_u32(),
+	    .asked_at = r->asked_at = now,
+	    .until = NEVER,
+	    .joins = joins};
+	nat_detect_send_request(nat, t->id, to, t->seqno);
+	return t->id;
+}
+
+uint32_t
+nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to)
+{
+	return start_test(nat, now, to, true);
+}
+
+static void
+ask_by(struct nat *nat, int64_t at)
+{
+	if (!nat->detect.fixed && nat->self->swim != NULL)
+		nat->detect.ask_at = earlier(nat->detect.ask_at, at);
+}
+
+static void
+ask_later(struct nat *nat, int64_t now)
+{
+	struct nat_detect *r = &nat->detect;
+
+	r->pause = r->pause == 0 ? RETEST_INTERVAL_MIN
+				 : earlier(r->pause * 2, RETEST_INTERVAL_MAX);
+	ask_by(nat, now + r->pause);
 }
 
 void
 nat_detect_again(struct nat *nat, int64_t now)
 {
-	if (nat->detect.fixed || nat->self->swim == NULL)
+	struct nat_detect *r = &nat->detect;
+
+	if (r->fixed)
 		return;
-	nat->detect.ask_at = now + SETTLE;
-	nat->detect.pause = 0;
+	r->vantage = r->asked = VANTAGE_NONE;
+	r->pause = 0;
+	r->ask_at = NEVER;
+	ask_by(nat, now + NETWORK_SETTLE_DELAY);
 }
 
-/* Can that member tell? */
+/* Do members reach this host at the address of its router? */
 static bool
-sees_more(const struct nat *nat, const struct member *by)
+is_forwarded(const struct nat *nat)
 {
-	return by->sees && !by->inside && !by->is_self &&
-	       by->state == MEMBER_ALIVE && self_reaches(nat->self, &by->at.ip);
+	const struct underlay *u = &nat->addrs->underlay;
+
+	return nat->detect.state == REACH_REACHABLE && u->observed.len != 0 &&
+	       !local_addr_is_own(&u->net, &u->observed);
 }
 
-/* Who asked a neighbour does not know how it looks from farther away. */
+void
+nat_detect_doubt(struct nat *nat, int64_t now)
+{
+	const int64_t soonest = nat->detect.asked_at + RETEST_INTERVAL_MIN / 2;
+
+	if (is_forwarded(nat))
+		ask_by(nat, soonest > now ? soonest : now);
+}
+
+void
+nat_detect_reached(struct nat *nat, int64_t now)
+{
+	const int64_t soonest = nat->detect.asked_at + RETEST_INTERVAL_MIN / 2;
+
+	if (nat->detect.vantage < VANTAGE_IPV6)
+		nat->detect.vantage = VANTAGE_IPV6;
+	ask_by(nat, soonest > now ? soonest : now);
+}
+
+void
+nat_detect_hidden(struct nat *nat, int64_t now)
+{
+	struct nat_detect *r = &nat->detect;
+
+	if (r->vantage > VANTAGE_LAN || nat->self->behind_nat ||
+	    nat->mapping.neighbour.len == 0)
+		return;
+	r->vantage = VANTAGE_IPV6;
+	nat->addrs->underlay.observed = nat->mapping.neighbour;
+	apply_result(nat, now, false);
+	ask_later(nat, now);
+}
+
+/* From where a member sees this host, and at which address it is asked. */
+static enum vantage
+vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
+{
+	struct ipport joined, local;
+
+	if (!by->sees || by->inside || by->is_self || by->state != MEMBER_ALIVE)
+		return VANTAGE_NONE;
+	*at = by->at;
+	peers_other_addrs(by, &joined, &local);
+	if (joined.ip.len != 0 && ipaddr_is_private(&at->ip))
+		*at = joined;
+	else
+		other_family_to(nat->self, at);
+	if (!self_reaches(nat->self, &at->ip))
+		return VANTAGE_NONE;
+	if (ipaddr_is_private(&at->ip))
+		return VANTAGE_LAN;
+	return at->ip.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
+}
+
+bool
+nat_detect_waits(const struct nat *nat)
+{
+	unsigned i;
+
+	for (i = 0; i < NAT_TESTS_MAX; i++)
+		if (nat->detect.tests[i].id != 0 &&
+		    nat->detect.tests[i].until != NEVER)
+			return true;
+	return false;
+}
+
 void
 nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 {
-	const struct nat_detect *r = &nat->detect;
+	struct nat_detect *r = &nat->detect;
+	struct ipport at;
+	enum vantage v;
 
-	if (r->ask_at == NEVER && r->until == NEVER && sees_more(nat, by) &&
-	    (r->state == REACH_UNKNOWN ||
-		(r->state == REACH_REACHABLE &&
-		    ipaddr_is_private(&nat->addrs->underlay.observed) &&
-		    !ipaddr_is_private(&by->at.ip))))
-		nat_detect_again(nat, now);
-}
-
-/* A member that can tell, or NULL. A public one knows more. */
-static const struct member *
-choose(struct nat *nat)
-{
-	const struct member_table *t = swim_members(nat->self->swim);
-	const struct member *by, *best = NULL;
-	unsigned i, from = random_u32();
-
-	for (i = 0; i < t->n; i++) {
-		by = t->list[(from + i) % t->n];
-		if (sees_more(nat, by) &&
-		    (best == NULL || (ipaddr_is_private(&best->at.ip) &&
-					 !ipaddr_is_private(&by->at.ip))))
-			best = by;
-	}
-	return best;
-}
-
-/* All calls may have been lost, so an inside host asks again soon, then less and
- * less often. */
-static int64_t
-next_pause(struct nat_detect *r)
-{
-	r->pause = r->pause == 0 ? SOON : r->pause * 2;
-	if (r->pause > RECHECK)
-		r->pause = RECHECK;
-	return r->pause;
+	if (r->vantage == VANTAGE_IPV4)
+		return;
+	v = vantage_of(nat, by, &at);
+	if (v > r->vantage && v > r->asked)
+		ask_by(nat, now + NETWORK_SETTLE_DELAY);
 }
 
 static void
-ask_any(struct nat *nat, int64_t now)
+ask_farthest(struct nat *nat, int64_t now)
 {
-	const struct member *by = choose(nat);
+	const struct member_table *t = swim_members(nat->self->swim);
 	struct nat_detect *r = &nat->detect;
-	struct ipport to;
+	enum vantage v, best = VANTAGE_NONE;
+	unsigned i, from = random_u32();
+	struct ipport at, to;
 
-	r->ask_at = r->state == REACH_BEHIND_NAT ? now + next_pause(r) : NEVER;
-	if (by == NULL)
-		return;
-	r->seqno = random_u32();
-	r->udp = r->tcp = false;
-	member_ipport(by, &to);
-	r->again = nat_detect_start(nat, now, &to);
+	for (i = 0; i < t->n && best != VANTAGE_IPV4; i++) {
+		v = vantage_of(nat, t->list[(from + i) % t->n], &at);
+		if (v > best) {
+			best = v;
+			to = at;
+		}
+	}
+	r->ask_at = NEVER;
+	if (best > r->asked)
+		r->asked = best;
+	if (best != VANTAGE_NONE)
+		(void)start_test(nat, now, &to, false);
+	else if (nat->self->behind_nat)
+		ask_later(nat, now);
 }
 
 enum dial_back_answer
-nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *seen)
+nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *observed)
 {
 	struct dial_back d;
 
 	if (!dial_back_get(a->payload.p, a->payload.len, &d))
 		return DIAL_BACK_UNSUPPORTED;
-	*seen = d.observed;
+	*observed = d.observed;
 	return d.behind_nat ? DIAL_BACK_BEHIND_NAT : DIAL_BACK_SENT;
 }
 
-static enum dial_back_answer
-read_answer(struct nat *nat, int64_t now, const uint8_t *body, size_t len)
+static bool
+is_translated(const struct nat *nat, const struct nat_test *t)
 {
-	enum dial_back_answer how = DIAL_BACK_UNSUPPORTED;
-	struct nat_detect *r = &nat->detect;
-	struct ipaddr seen;
-	struct msg_ack a;
+	return !local_addr_is_own(&nat->addrs->underlay.net, &t->observed);
+}
 
-	if (msg_get_ack(body, len, &a) == 0)
-		how = nat_detect_read_ack(&a, &seen);
-	if (r->patience == NEVER)
-		r->patience = now + PATIENCE;
-	if (how != DIAL_BACK_SENT)
-		return how;
-	nat->addrs->underlay.observed = seen;
-	if (r->until == NEVER && (r->state == REACH_UNKNOWN || r->again != 0))
-		r->until = now + WAIT + now - r->asked;
-	return DIAL_BACK_SENT;
+/*
+ * Without NAT one kind of dial-back is enough: such members work by TCP or by UDP
+ * alone. A router with NAT may let in UDP for a port that was used before.
+ */
+static bool
+is_reached(const struct nat *nat, const struct nat_test *t)
+{
+	return is_translated(nat, t) ? t->udp && t->tcp : t->udp || t->tcp;
+}
+
+static enum vantage
+vantage_of_test(const struct nat *nat, const struct nat_test *t)
+{
+	if (ipaddr_is_private(&t->observed) && !is_translated(nat, t))
+		return VANTAGE_LAN;
+	return t->observed.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
+}
+
+/* A join through a neighbour says nothing about a router that was found before. */
+static bool
+counts(const struct nat *nat, const struct nat_test *t, enum vantage v)
+{
+	if (v == VANTAGE_LAN && nat->self->behind_nat &&
+	    (t->joins || nat->mapping.neighbour.len != 0))
+		return false;
+	return v >= nat->detect.vantage;
+}
+
+static void
+conclude(struct nat *nat, int64_t now, struct nat_test *t)
+{
+	const enum vantage v = vantage_of_test(nat, t);
+	const bool reached = is_reached(nat, t);
+	struct nat_detect *r = &nat->detect;
+
+	t->until = NEVER;
+	/* Otherwise the entry stays, since a dial-back may come late. */
+	if (reached)
+		t->id = 0;
+	if (!counts(nat, t, v)) {
+		if (nat->self->behind_nat || is_forwarded(nat))
+			ask_later(nat, now);
+		return;
+	}
+	if (!reached && r->state == REACH_REACHABLE && v == r->vantage &&
+	    r->doubts++ == 0) {
+		ask_by(nat, now + NETWORK_SETTLE_DELAY); /* packets get lost */
+		return;
+	}
+	r->doubts = 0;
+	r->vantage = v;
+	nat->addrs->underlay.observed = t->observed;
+	apply_result(nat, now, reached);
+	kept_addr_tested(nat->addrs, now, reached);
+	if (!reached || is_forwarded(nat))
+		ask_later(nat, now);
+}
+
+/* An answer or a dial-back has come. */
+static void
+review(struct nat *nat, int64_t now, struct nat_test *t, bool waits)
+{
+	const int64_t trip = (now - t->asked_at) / 2;
+
+	if (t->observed.len == 0)
+		return;
+	if (is_reached(nat, t))
+		conclude(nat, now, t);
+	else if (waits && is_translated(nat, t) && !t->udp)
+		t->until = now + UDP_DIAL_BACK_TIMEOUT + trip / 16;
+	else if (waits)
+		t->until = now + TCP_DIAL_BACK_TIMEOUT + trip;
+}
+
+static struct nat_test *
+find_test(struct nat *nat, uint32_t id, uint32_t seqno)
+{
+	struct nat_test *t = nat->detect.tests;
+
+	for (; t < nat->detect.tests + NAT_TESTS_MAX; t++)
+		if (t->id != 0 && (id != 0 ? t->id == id : t->seqno == seqno))
+			return t;
+	return NULL;
 }
 
 enum dial_back_answer
 nat_detect_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
     size_t len, const char *why)
 {
-	enum dial_back_answer answer = DIAL_BACK_NO_ANSWER;
+	enum dial_back_answer answer = why == NULL ? DIAL_BACK_UNSUPPORTED
+						   : DIAL_BACK_NO_ANSWER;
+	struct nat_test *t = find_test(nat, id, 0);
+	struct ipaddr observed;
+	struct msg_ack a;
 
-	if (why == NULL)
-		answer = read_answer(nat, now, body, len);
-	if (id == nat->detect.again && answer != DIAL_BACK_SENT)
-		nat->detect.ask_at = now + RETRY;
-	return answer;
-}
-
-/*
- * Without NAT one kind of calls is enough: such members always worked, by TCP or
- * by UDP alone. A router with NAT may let in UDP for a port that was used before.
- */
-static bool
-is_reached(const struct nat *nat)
-{
-	const struct nat_detect *r = &nat->detect;
-
-	return local_addr_is_own(
-		   &nat->addrs->underlay.net, &nat->addrs->underlay.observed)
-		   ? r->udp || r->tcp
-		   : r->udp && r->tcp;
-}
-
-static void
-decide(struct nat *nat, int64_t now)
-{
-	struct nat_detect *r = &nat->detect;
-	enum reach_state was = r->state;
-
-	r->until = NEVER;
-	r->again = 0;
-	if (is_reached(nat)) {
-		r->state = REACH_REACHABLE;
-		r->doubts = 0;
-		r->pause = 0;
-	} else if (was == REACH_REACHABLE && r->doubts++ == 0) {
-		r->ask_at = now + SETTLE; /* packets get lost */
-		return;
-	} else {
-		r->state = REACH_BEHIND_NAT;
-		r->ask_at = now + next_pause(r);
-		r->lost_at = now + LOST;
+	if (why == NULL && msg_get_ack(body, len, &a) == 0)
+		answer = nat_detect_read_ack(&a, &observed);
+	if (why == NULL && nat->detect.patience == NEVER)
+		nat->detect.patience = now + OTHER_ANSWERS_TIMEOUT;
+	if (t == NULL)
+		return answer;
+	if (answer == DIAL_BACK_SENT) {
+		t->observed = observed;
+		mapping_note_source(nat, &observed);
+		review(nat, now, t, true);
+		return answer;
 	}
-	if (r->state != was)
-		underlay_set_behind_nat(
-		    nat->addrs, now, r->state == REACH_BEHIND_NAT);
-	else
-		underlay_announce(nat->addrs, now);
-	kept_addr_tested(nat->addrs, now, r->state == REACH_REACHABLE);
-}
-
-static void
-called(struct nat *nat, int64_t now, bool tcp)
-{
-	struct nat_detect *r = &nat->detect;
-
-	*(tcp ? &r->tcp : &r->udp) = true;
-	if (is_reached(nat) && (r->state == REACH_UNKNOWN || r->again != 0))
-		decide(nat, now);
+	if (!t->joins)
+		ask_later(nat, now);
+	t->id = 0;
+	return answer;
 }
 
 bool
 nat_detect_packet(
     struct nat *nat, int64_t now, const uint8_t *plain, size_t len)
 {
-	struct ipaddr seen;
+	struct ipaddr observed;
+	struct nat_test *t;
 	struct msg_ack a;
 
 	if (len == 0 || plain[0] != MSG_ACK ||
 	    msg_get_ack(plain + 1, len - 1, &a) == -1 ||
-	    a.seqno != nat->detect.seqno ||
-	    nat_detect_read_ack(&a, &seen) == DIAL_BACK_UNSUPPORTED)
+	    (t = find_test(nat, 0, a.seqno)) == NULL ||
+	    nat_detect_read_ack(&a, &observed) == DIAL_BACK_UNSUPPORTED)
 		return false;
-	nat->addrs->underlay.observed = seen;
-	called(nat, now, false);
+	if (!t->udp) {
+		t->udp = true;
+		t->observed = observed;
+		review(nat, now, t, t->until != NEVER);
+	}
 	return true;
 }
 
 static void
-call(struct nat *nat, const struct ipport *to, uint32_t seqno,
+dial_back(struct nat *nat, const struct ipport *to, uint32_t seqno,
     const uint8_t *ack, size_t len)
 {
 	struct msg_ping p = {.seqno = seqno};
@@ -266,7 +433,7 @@ call(struct nat *nat, const struct ipport *to, uint32_t seqno,
 	uint32_t id = self_stream_id(nat->self, STREAM_DIAL_BACK);
 	unsigned i;
 
-	for (i = 0; i < CALLS; i++)
+	for (i = 0; i < UDP_DIAL_BACKS; i++)
 		nat->self->ops.dial_back(to, ack, len);
 	if (n != -1 && self_connects(nat->self, to))
 		nat->self->ops.stream(id, to, msg, (size_t)n);
@@ -281,6 +448,7 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 	uint8_t payload[DIAL_BACK_MAX];
 	struct msg_ack a = {.payload = {payload, dial_back_put(&d, payload)}};
 	struct ipport to = {.ip = from->ip};
+	struct nat_test *t;
 	struct msg_ping p;
 	ssize_t n;
 
@@ -288,8 +456,10 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 	    p.node.len != 0)
 		return false;
 	if (p.src_port == 0) {
-		if (p.seqno == nat->detect.seqno)
-			called(nat, now, true);
+		if ((t = find_test(nat, 0, p.seqno)) != NULL) {
+			t->tcp = true;
+			review(nat, now, t, false);
+		}
 		return false; /* swim/ answers */
 	}
 	if ((*reply = malloc(MSG_PLAIN_MAX)) == NULL)
@@ -299,51 +469,31 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 	*replylen = n == -1 ? 0 : (size_t)n;
 	to.port = p.src_port;
 	if (n != -1 && !nat->self->behind_nat)
-		call(nat, &to, p.seqno, *reply, *replylen);
+		dial_back(nat, &to, p.seqno, *reply, *replylen);
 	return true;
-}
-
-/* Others cannot call an inside host back that lost them all. */
-static void
-check_lost(struct nat *nat, int64_t now)
-{
-	const struct member_table *t = swim_members(nat->self->swim);
-	unsigned i, from = random_u32();
-	struct ipport to;
-
-	nat->detect.lost_at = nat->self->behind_nat ? now + LOST : NEVER;
-	if (swim_health(nat->self->swim) < POOR)
-		return;
-	for (i = 0; i < t->n; i++) {
-		const struct member *by = t->list[(from + i) % t->n];
-
-		if (by->inside || by->is_self || by->state == MEMBER_LEFT ||
-		    !by->sees)
-			continue;
-		member_ipport(by, &to);
-		(void)swim_join(nat->self->swim, now, &to, 0);
-		return;
-	}
 }
 
 void
 nat_detect_tick(struct nat *nat, int64_t now)
 {
-	if (nat->detect.until <= now)
-		decide(nat, now);
+	struct nat_test *t = nat->detect.tests;
+
+	for (; t < nat->detect.tests + NAT_TESTS_MAX; t++)
+		if (t->id != 0 && t->until <= now)
+			conclude(nat, now, t);
 	if (nat->detect.ask_at <= now)
-		ask_any(nat, now);
-	if (nat->detect.lost_at <= now)
-		check_lost(nat, now);
+		ask_farthest(nat, now);
 }
 
 int64_t
 nat_detect_deadline(const struct nat *nat)
 {
 	const struct nat_detect *r = &nat->detect;
-	int64_t d = earlier(r->until, r->ask_at);
+	int64_t d = r->ask_at;
+	unsigned i;
 
-	d = earlier(r->lost_at, d);
-	return r->patience > nat->self->now && r->patience < d ? r->patience
-							       : d;
+	for (i = 0; i < NAT_TESTS_MAX; i++)
+		if (r->tests[i].id != 0)
+			d = earlier(d, r->tests[i].until);
+	return r->patience > nat->self->now ? earlier(d, r->patience) : d;
 }

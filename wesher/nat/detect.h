@@ -19,24 +19,43 @@ enum reach_state {
 	REACH_BEHIND_NAT /* NAT or a firewall drops them */
 };
 
+/* Where a result comes from. It gives way only to one from as far or farther. */
+enum vantage {
+	VANTAGE_NONE, /* the last run, or a former network */
+	VANTAGE_LAN,
+	VANTAGE_IPV6,
+	VANTAGE_IPV4 /* this family counts most: more members have it */
+};
+
+/* One dial-back request. */
+struct nat_test {
+	uint32_t id; /* of its stream; 0: a free entry */
+	uint32_t seqno; /* the dial-backs repeat it */
+	int64_t asked_at;
+	int64_t until; /* when the wait for dial-backs ends; or NEVER */
+	struct ipaddr observed; /* by the member; len 0: no answer yet */
+	bool udp, tcp; /* a dial-back has arrived by that protocol */
+	bool joins; /* a join has sent it, to whatever address it has */
+};
+
+#define NAT_TESTS_MAX 8
+
 struct nat_detect {
 	enum reach_state state;
+	enum vantage vantage; /* of that result */
+	enum vantage
+	    asked; /* the farthest that was asked since the last move */
 	bool fixed; /* reachable by --advertise-addr or --bind-addr */
-	uint32_t seqno; /* of the requests; the dial-backs repeat it */
-	uint32_t again; /* the stream of the request sent at ask_at */
-	bool udp, tcp; /* a dial-back has arrived by that protocol */
-	/* Requests in a row that got no dial-back although this host was
-	 * reachable. */
+	struct nat_test tests[NAT_TESTS_MAX];
+	unsigned ntests; /* started so far */
+	/* Tests in a row that failed although this host was reachable. */
 	unsigned doubts;
-	int64_t asked; /* when the last request was sent */
-	int64_t until; /* when the wait for dial-backs ends; or NEVER */
 	/* After an answer without a dial-back, a join waits until this time for
 	 * the answers of other members. */
 	int64_t patience;
 	int64_t ask_at; /* when the next request is sent; or NEVER */
-	int64_t pause; /* the interval between requests while behind NAT */
-	/* Behind NAT: when to check next whether members still answer. */
-	int64_t lost_at;
+	int64_t asked_at; /* when the last one was */
+	int64_t pause; /* the interval between requests; it grows */
 };
 
 /* How a member has answered a dial-back request. */
@@ -49,15 +68,26 @@ enum dial_back_answer {
 };
 
 void nat_detect_init(struct nat *nat);
+/* Begin with the result of the last run, if it may still hold. */
+void nat_detect_restore(struct nat *nat, int64_t now);
+void nat_detect_save(struct nat *nat);
 /* Send a dial-back request with this seqno to `to`, on the stream `id`. */
 void nat_detect_send_request(
     struct nat *nat, uint32_t id, const struct ipport *to, uint32_t seqno);
-/* Start a test with the member at `to`. Returns the id for nat_detect_reply(),
- * or 0 if the sandbox allows no connection there. */
+/* Start a test with the member at `to`, for a join. Returns the id for
+ * nat_detect_reply(), or 0 if the sandbox allows no connection there. */
 uint32_t
 nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to);
+/* Is a test waiting for dial-backs? */
+bool nat_detect_waits(const struct nat *nat);
 /* This host's network has changed: test again soon. */
 void nat_detect_again(struct nat *nat, int64_t now);
+/* The router before this reachable host may have a new address. */
+void nat_detect_doubt(struct nat *nat, int64_t now);
+/* A member has reached this host at a public address that is not its own. */
+void nat_detect_reached(struct nat *nat, int64_t now);
+/* A member outside finds no way to this host, which only its LAN has tested. */
+void nat_detect_hidden(struct nat *nat, int64_t now);
 /* A member has changed: test again if it can give a better result. */
 void
 nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by);

@@ -1,17 +1,21 @@
 /*
- * Observed and mapped WireGuard endpoints, in the gossip process. This host
- * reports the endpoints of members behind NAT to them. Behind NAT, it announces
- * what members report. A member may report anything, so changes are rate
+ * The endpoints of this host, in the gossip process: its own addresses, and those
+ * at which members see it. Members of different families, or behind different
+ * links, see different ones. A member may report anything, so changes are rate
  * limited.
  */
+#include <string.h>
+
 #include "common/log.h"
 #include "wesher/nat/nat.h"
 #include "wesher/proto/nat_message.h"
 
-#define CHANGE_INTERVAL_MIN (5 * US_PER_S)
+#define CHANGE_INTERVAL (5 * US_PER_S)
+#define CHANGE_BURST	4
 /* All members have heard of a change after this time. */
 #define GOSSIP_DELAY_S	     5
 #define OBSERVATION_LIFETIME (60 * US_PER_S)
+#define LOCAL_ADDRS_MAX	     4
 
 size_t
 mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf)
@@ -20,61 +24,291 @@ mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf)
 
 	/* A host behind NAT reports nothing: behind the member's own router it
 	 * would observe a different address than all others. */
-	if (nat->self->behind_nat || !peers_observed_endpoint(nat->self->peers,
-					 nat->self->now, of, &end))
+	if (nat->self->behind_nat ||
+	    !peers_observed_endpoint(
+		nat->self->peers, nat->self->now, of, &end) ||
+	    !check_endpoint(&end))
 		return 0;
 	return observed_endpoint_put(&end, buf);
 }
 
-/* Returns the endpoint to announce. If two members observe different ports, the
- * NAT is symmetric and the port is 0: no third member can predict its own. */
-static struct ipport
-merge_observation(
-    struct mapping *s, int64_t now, uint32_t by, const struct ipport *end)
+static bool
+is_own(const struct nat *nat, const struct ipaddr *ip)
 {
-	struct ipport is = *end;
-
-	if (s->by != by && now - s->observed_at < OBSERVATION_LIFETIME &&
-	    ipaddr_eq(&s->observed.ip, &end->ip)) {
-		if (s->observed.port != end->port)
-			is.port = 0;
-		return is;
-	}
-	/* The port stays 0 until a second member reports the same one. */
-	if (s->mapped.at.port == 0 && ipaddr_eq(&s->mapped.at.ip, &end->ip))
-		is.port = 0;
-	s->observed = *end;
-	s->by = by;
-	s->observed_at = now;
-	return is;
+	return local_addr_is_own(&nat->addrs->underlay.net, ip);
 }
 
-void
-mapping_recv_observed(
-    struct nat *nat, const struct member *by, const uint8_t *p, size_t len)
+static void
+add_endpoint(const struct nat *nat, struct endpoints *list,
+    const struct ipaddr *ip, uint16_t port, bool observed)
+{
+	const struct ipport at = {*ip, port};
+	unsigned i;
+
+	for (i = 0; i < list->n; i++)
+		if (ipaddr_eq(&list->e[i].at.ip, ip))
+			return;
+	if (list->n < ENDPOINTS_MAX && check_endpoint(&at) &&
+	    observed != is_own(nat, ip))
+		list->e[list->n++] = (struct endpoint){at, observed};
+}
+
+static bool
+has_outer(const struct endpoints *list, uint8_t len)
+{
+	unsigned i;
+
+	for (i = 0; i < list->n; i++)
+		if (list->e[i].at.ip.len == len &&
+		    !ipaddr_is_private(&list->e[i].at.ip))
+			return true;
+	return false;
+}
+
+static void
+list_outer(const struct nat *nat, struct endpoints *list)
+{
+	const struct mapping *s = &nat->mapping;
+	const struct ipaddr *guesses[] = {&nat->conf->advertise_addr,
+	    &s->source[0], &s->source[1], &s->neighbour};
+	unsigned i;
+
+	for (i = 0; i < s->nseen; i++)
+		add_endpoint(
+		    nat, list, &s->seen[i].at.ip, s->seen[i].at.port, true);
+	for (i = 0; i < sizeof(guesses) / sizeof(guesses[0]); i++)
+		if (!has_outer(list, guesses[i]->len) &&
+		    list->n < ENDPOINTS_MAX - LOCAL_ADDRS_MAX)
+			add_endpoint(
+			    nat, list, guesses[i], nat->self->wgport, true);
+}
+
+/* The addresses of the default routes come first, those of bridges last. */
+static void
+list_local(const struct nat *nat, struct endpoints *list)
+{
+	const struct priv_net *net = &nat->addrs->underlay.net;
+	const struct priv_ip *first[] = {&net->def4, &net->def6};
+	const unsigned most = list->n + LOCAL_ADDRS_MAX;
+	struct ipaddr ip;
+	unsigned i;
+
+	for (i = 0;
+	     i < 2u + net->naddr && i < 2 + PRIV_NET_ADDRS && list->n < most;
+	     i++)
+		if (priv_ip_from(&ip, i < 2 ? first[i] : &net->addr[i - 2]))
+			add_endpoint(nat, list, &ip, nat->self->wgport, false);
+}
+
+/* Older members read one endpoint. Most of them have IPv4, and are outside. */
+static unsigned
+merit(const struct nat *nat, const struct ipaddr *ip)
+{
+	return 1 + !ipaddr_is_private(ip) * 2u +
+	       (ip->len == 4) * 4u *
+		   !(ipaddr_is_private(ip) && is_own(nat, ip));
+}
+
+static struct ipport
+best_observation(const struct nat *nat)
+{
+	const struct mapping *s = &nat->mapping;
+	const struct observation *o, *best = NULL;
+
+	for (o = s->seen; o < s->seen + s->nseen; o++)
+		if (best == NULL ||
+		    merit(nat, &o->at.ip) > merit(nat, &best->at.ip))
+			best = o;
+	if (best == NULL)
+		return (struct ipport){.port = 0};
+	return (struct ipport){best->at.ip, best->varies ? 0 : best->at.port};
+}
+
+/* A reachable host announces it only if its address does not show its router. */
+static void
+announce_best(struct nat *nat)
 {
 	struct self *self = nat->self;
 	struct mapping *s = &nat->mapping;
-	struct ipport end;
+	struct ipport best = best_observation(nat);
 	char buf[IPPORT_STRLEN];
 
-	if (!self->behind_nat || by->inside ||
-	    !observed_endpoint_get(p, len, &end) || !check_endpoint(&end))
+	if (!self->behind_nat &&
+	    (ipaddr_is_private(&best.ip) ||
+		!ipaddr_is_private(underlay_reachable_addr(nat->addrs))))
+		best = (struct ipport){.port = 0};
+	else if (best.ip.len == 0 ||
+		 (s->mapped.at.ip.len != 0 &&
+		     self->now - s->changed_at < CHANGE_INTERVAL))
 		return;
-	end = merge_observation(s, self->now, by->name_hash, &end);
-	if (ipport_cmp(&end, &s->mapped.at) == 0 ||
-	    (s->mapped.at.ip.len != 0 &&
-		self->now - s->changed_at < CHANGE_INTERVAL_MIN))
+	if (ipport_cmp(&best, &s->mapped.at) == 0)
 		return;
 	/* On the first report, fetch the endpoints that others announced
 	 * earlier. */
 	if (s->mapped.at.ip.len == 0)
 		swim_exchange(self->swim, self->now);
-	s->mapped.at = end;
+	s->mapped.at = best;
 	s->mapped.from = (uint32_t)(self_wall(self) + GOSSIP_DELAY_S);
 	s->changed_at = self->now;
 	log_debug(
-	    "others see this host's WireGuard at %s", ipport_str(&end, buf));
+	    "others see this host's WireGuard at %s", ipport_str(&best, buf));
 	self_announce(self);
-	peers_recheck(self->peers, self->now);
+}
+
+void
+mapping_publish(struct nat *nat)
+{
+	struct mapping *s = &nat->mapping;
+	struct endpoints list = {.n = 0};
+
+	if (nat->self->swim == NULL)
+		return;
+	if (s->wgport != nat->self->wgport)
+		s->nseen = 0;
+	s->wgport = nat->self->wgport;
+	announce_best(nat);
+	list_outer(nat, &list);
+	list_local(nat, &list);
+	peers_set_endpoints(
+	    nat->self->peers, nat->self->now, &list, s->nseen > 0, &s->mapped);
+}
+
+static bool
+may_change(struct mapping *s, int64_t now)
+{
+	if (s->limited_until < now)
+		s->limited_until = now;
+	if (s->limited_until - now > (CHANGE_BURST - 1) * CHANGE_INTERVAL)
+		return false;
+	s->limited_until += CHANGE_INTERVAL;
+	return true;
+}
+
+/*
+ * Remove the other addresses of that family which this member had reported, or
+ * which nobody confirms. Returns true if there was one.
+ */
+static bool
+drop_outdated(
+    struct mapping *s, int64_t now, uint32_t by, const struct ipaddr *ip)
+{
+	const unsigned had = s->nseen;
+	const struct observation *o;
+	unsigned i;
+
+	for (s->nseen = 0, i = 0; i < had; i++) {
+		o = &s->seen[i];
+		if (o->at.ip.len != ip->len || ipaddr_eq(&o->at.ip, ip) ||
+		    (o->by != by && (now - o->heard_at < OBSERVATION_LIFETIME ||
+					ipaddr_is_private(&o->at.ip) !=
+					    ipaddr_is_private(ip))))
+			s->seen[s->nseen++] = *o;
+	}
+	return s->nseen != had;
+}
+
+/* Returns true if the endpoint has changed. */
+static bool
+confirm(struct mapping *s, int64_t now, struct observation *o, uint32_t by,
+    uint16_t port)
+{
+	const struct observation was = *o;
+
+	o->heard_at = now;
+	if (o->by != by && now - o->port_at < OBSERVATION_LIFETIME) {
+		o->varies = o->at.port != port;
+	} else if (o->at.port == port || may_change(s, now)) {
+		o->at.port = port;
+		o->by = by;
+		o->port_at = now;
+	}
+	return o->at.port != was.at.port || o->varies != was.varies;
+}
+
+static bool
+observe(struct mapping *s, int64_t now, uint32_t by, const struct ipport *at)
+{
+	struct observation *o;
+
+	for (o = s->seen; o < s->seen + s->nseen; o++)
+		if (ipaddr_eq(&o->at.ip, &at->ip)) {
+			const bool changed = confirm(s, now, o, by, at->port);
+
+			return drop_outdated(s, now, by, &at->ip) || changed;
+		}
+	if (s->nseen > 0 && !may_change(s, now))
+		return false;
+	(void)drop_outdated(s, now, by, &at->ip);
+	s->nseen -= s->nseen == OBSERVATIONS_MAX;
+	memmove(s->seen + 1, s->seen, s->nseen++ * sizeof(*o));
+	s->seen[0] = (struct observation){*at, by, now, now, false};
+	return true;
+}
+
+void
+mapping_recv_observed(
+    struct nat *nat, const struct member *by, const struct ipport *at)
+{
+	const struct self *self = nat->self;
+	struct mapping *s = &nat->mapping;
+	struct ipport best;
+	bool changed;
+
+	if (!check_endpoint(at) || (self->behind_nat && by->inside))
+		return;
+	changed = observe(s, self->now, by->name_hash, at);
+	best = best_observation(nat);
+	if (changed ||
+	    (self->behind_nat && ipport_cmp(&best, &s->mapped.at) != 0))
+		mapping_publish(nat);
+	if (changed && !self->behind_nat && !is_own(nat, &at->ip) &&
+	    !ipaddr_is_private(&at->ip))
+		nat_detect_reached(nat, self->now);
+}
+
+void
+mapping_note_source(struct nat *nat, const struct ipaddr *ip)
+{
+	struct ipaddr *source = &nat->mapping.source[ip->len == 16];
+
+	if (ip->len == 0 || is_own(nat, ip) || ipaddr_eq(source, ip) ||
+	    (ipaddr_is_private(ip) && source->len != 0 &&
+		!ipaddr_is_private(source)))
+		return;
+	*source = *ip;
+	mapping_publish(nat);
+}
+
+void
+mapping_note_member(struct nat *nat, const struct member *m)
+{
+	const struct ipaddr *own = &nat->addrs->underlay.announced;
+	const struct ipaddr *outer = &m->at.ip;
+	struct ipport joined, local;
+	struct meta meta;
+
+	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
+		return;
+	peers_other_addrs(m, &joined, &local);
+	if (ipaddr_same_lan(own, &m->at.ip) &&
+	    !(joined.ip.len != 0 && !ipaddr_is_private(&joined.ip)) &&
+	    meta_decode_ext(member_meta(m), m->metalen, &meta))
+		outer = &meta.outer.at.ip;
+	else if (!ipaddr_same_lan(own, &joined.ip))
+		return;
+	if (!local_addr_is_public(nat->conf, outer) ||
+	    ipaddr_eq(outer, &nat->mapping.neighbour))
+		return;
+	nat->mapping.neighbour = *outer;
+	mapping_publish(nat);
+}
+
+void
+mapping_forget(struct nat *nat)
+{
+	struct mapping *s = &nat->mapping;
+
+	*s = (struct mapping){.wgport = s->wgport,
+	    .mapped = s->mapped,
+	    .changed_at = nat->self->now - CHANGE_INTERVAL};
 }

@@ -1,7 +1,11 @@
 /* The entry points of nat/, in the gossip process. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "wesher/nat/nat.h"
+
+#define REJOIN_INTERVAL_MIN (1 * US_PER_S)
+#define REJOIN_INTERVAL_MAX (30 * US_PER_S)
 
 bool
 nat_init(struct nat *nat, struct addrs *addrs)
@@ -25,9 +29,118 @@ nat_free(struct nat *nat)
 }
 
 void
+nat_net_changed(struct nat *nat, bool moved)
+{
+	if (moved)
+		mapping_forget(nat);
+	mapping_publish(nat);
+}
+
+void
+nat_joined(struct nat *nat, const struct member *m, const struct ipport *at)
+{
+	if (peers_with_addr(nat->self->peers, &at->ip) != NULL)
+		return;
+	peers_joined_at(nat->self->peers, nat->self->now, m, at);
+	mapping_note_member(nat, m);
+}
+
+/* Repeat the ping to the addresses that it did not go to. */
+void
+nat_member_silent(
+    struct nat *nat, const struct member *m, const struct slice *ping)
+{
+	struct ipport to[4] = {m->at, m->at};
+	struct self *self = nat->self;
+	struct meta meta;
+	unsigned i;
+
+	nat_detect_doubt(nat, self->now);
+	if (!m->inside && meta_decode_ext(member_meta(m), m->metalen, &meta) &&
+	    (meta.caps & META_PATHS)) {
+		to[1].ip = meta.other;
+		peers_other_addrs(m, &to[2], &to[3]);
+		for (i = peers_gossip_addr(m) == NULL; i < 3; i++)
+			if (to[i].ip.len != 0 && self_reaches(self, &to[i].ip))
+				self->ops.send(&to[i], ping->p, ping->len);
+	}
+	peers_member_silent(self->peers, self->now, m);
+}
+
+void
+nat_roamed(struct nat *nat, const struct member *m)
+{
+	relay_server_roamed(nat, m);
+	if (m->inside || peers_gossip_detours(m)) {
+		underlay_accept_tunnels(nat->addrs);
+		self_save(nat->self, SAVE_SOON);
+	}
+}
+
+/* The member may have forgotten this host, or its name may lead elsewhere. */
+void
+nat_path_lost(struct nat *nat, const struct member *m)
+{
+	struct self *self = nat->self;
+	struct ipport to, local;
+
+	nat_detect_doubt(nat, self->now);
+	nat->lost_inside |= m->inside;
+	peers_other_addrs(m, &to, &local);
+	if (m->inside || !self->behind_nat || self->leaving ||
+	    self->now < nat->rejoin_at || (to.ip.len == 0 && !m->answered))
+		return;
+	if (self->now - nat->rejoin_at > REJOIN_INTERVAL_MAX)
+		nat->rejoin_interval = 0;
+	nat->rejoin_interval = earlier(REJOIN_INTERVAL_MAX,
+	    nat->rejoin_interval * 2 + REJOIN_INTERVAL_MIN);
+	nat->rejoin_at = self->now + nat->rejoin_interval;
+	nat->rejoin = to.ip.len != 0 ? to : m->at;
+	nat->addrs->underlay.reconnect = true;
+}
+
+void
+nat_recv_path(
+    struct nat *nat, const struct ipport *from, const struct path_message *m)
+{
+	struct self *self = nat->self;
+	const struct member *by = peers_with_key(self->peers, m->from);
+	const bool own = memcmp(m->to, self->id.wireguard, WG_KEY_LEN) == 0;
+
+	if (by == NULL || self->leaving)
+		return;
+	peers_recv_path(self->peers, self->now, from, by, m);
+	if (own &&
+	    (m->kind == PATH_RELAY_REQUEST || m->kind == PATH_RELAY_PAUSE))
+		relay_server_recv(nat, from, by, m);
+	if (own && m->kind == PATH_OBSERVED && m->endpoints.n == 1 &&
+	    peers_with_addr(self->peers, &from->ip) == by)
+		mapping_recv_observed(nat, by, &m->endpoints.e[0].at);
+}
+
+void
+nat_recv_relay(
+    struct nat *nat, const struct ipport *from, const struct relay_message *r)
+{
+	struct self *self = nat->self;
+	const struct member *by = member_find_addr(
+	    swim_members(self->swim), from);
+	const struct member *other = peers_with_key(self->peers, r->key);
+
+	if (by == NULL || by->is_self || other == NULL || other == by)
+		return;
+	if (r->is_reply)
+		peers_relay_answered(
+		    self->peers, self->now, by, other, r->port);
+	else
+		relay_server_recv_old(nat, by, other, r);
+}
+
+void
 nat_member_event(struct nat *nat, const struct swim_event *ev)
 {
 	nat_detect_member_event(nat, nat->self->now, ev->m);
+	mapping_note_member(nat, ev->m);
 	if (ev->type == SWIM_EV_LEFT)
 		tcp_path_forget(nat, ev->m);
 }
@@ -35,6 +148,12 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 void
 nat_tick(struct nat *nat, int64_t now)
 {
+	if (nat->lost_inside)
+		nat_detect_hidden(nat, now);
+	if (nat->rejoin.ip.len != 0 && self_connects(nat->self, &nat->rejoin))
+		(void)swim_join(nat->self->swim, now, &nat->rejoin, 0);
+	nat->lost_inside = false;
+	nat->rejoin.ip.len = 0;
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
 	tcp_path_tick(nat);
@@ -44,6 +163,8 @@ nat_tick(struct nat *nat, int64_t now)
 int64_t
 nat_deadline(const struct nat *nat)
 {
+	if (nat->lost_inside || nat->rejoin.ip.len != 0)
+		return nat->self->now;
 	int64_t d = nat_detect_deadline(nat);
 
 	d = earlier(d, portcheck_deadline(nat));

@@ -139,7 +139,7 @@ static void
 add_tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h,
     const struct peer_view *v)
 {
-	const struct member *by = tunnel_relay(nat->self, v);
+	const struct member *by = v->relay;
 	const unsigned port = v->endpoint.port;
 
 	if (v->why != PEER_OK)
@@ -154,9 +154,9 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h,
 		add_port(ports, "udp", port, "tunnel", "open",
 		    "last handshake %llds ago%s%s",
 		    (long long)tunnel_handshake_age(nat->self, v),
-		    by != NULL ? ", relayed by "
-		    : v->lan   ? ", through the local network"
-			       : "",
+		    by != NULL			? ", relayed by "
+		    : v->path == PEERS_PATH_LAN ? ", through the local network"
+						: "",
 		    by != NULL ? by->name : "");
 }
 

@@ -13,12 +13,16 @@
 
 /* The ends repeat their request every 20 s. */
 #define PAIR_LIFETIME (65 * US_PER_S)
+/* A pair that has paused is leaving. If it stays, its ends ask again. */
+#define PAUSED_LIFETIME (25 * US_PER_S)
 
-struct relay_pair {
+struct relayed_pair {
 	uint8_t pair[WG_KEY_LEN];
-	struct ipaddr ip[2]; /* the smaller one first */
+	/* Of both ends, the one with the smaller key first. */
+	struct ipaddr ip[2];
 	uint32_t end[2]; /* the hashes of their names */
 	int64_t until;
+	bool paused; /* a different pair may have the port, if none is free */
 };
 
 bool
@@ -53,70 +57,222 @@ relay_server_report(struct nat *nat, const struct relay_counters *c)
 		self_announce(nat->self);
 }
 
-/* Get the addresses that this host observes for both ends, in order. */
-static bool
-get_observed_addrs(struct nat *nat, int64_t now,
-    const struct member *const ends[2], struct ipaddr ip[2])
-{
-	struct ipport a, b;
-	bool swap;
+/* The member that asks, and the other end. */
+struct ends {
+	const struct member *m[2];
+	struct meta meta[2];
+	unsigned side; /* of the member that asks, in struct relayed_pair */
+	uint8_t pair[WG_KEY_LEN];
+};
 
-	if (!peers_observed_endpoint(nat->self->peers, now, ends[0], &a) ||
-	    !peers_observed_endpoint(nat->self->peers, now, ends[1], &b))
-		return false;
-	swap = memcmp(a.ip.b, b.ip.b, sizeof(a.ip.b)) > 0;
-	ip[swap] = a.ip;
-	ip[!swap] = b.ip;
-	return true;
+static bool
+read_ends(struct ends *e, const struct member *by, const struct member *other)
+{
+	unsigned i;
+
+	e->m[0] = by;
+	e->m[1] = other;
+	for (i = 0; i < 2; i++)
+		if (e->m[i] == NULL || meta_decode(member_meta(e->m[i]),
+					   e->m[i]->metalen, &e->meta[i]) == -1)
+			return false;
+	for (i = 0; i < WG_KEY_LEN; i++)
+		e->pair[i] = e->meta[0].pubkey[i] ^ e->meta[1].pubkey[i];
+	e->side = memcmp(e->meta[0].pubkey, e->meta[1].pubkey, WG_KEY_LEN) > 0;
+	return by != other;
 }
 
-/* Returns the pair's entry, a free one, or NULL. One member gets at most half
- * of the entries, but may always have two. */
-static struct relay_pair *
-find_pair_slot(
-    const struct relaying *r, int64_t now, const struct relay_pair *is)
+static struct relayed_pair *
+find_pair(const struct relaying *r, const struct ends *e)
 {
-	struct relay_pair *vacant = NULL;
-	unsigned i, held = 0;
+	unsigned i;
 
-	for (i = 0; i < r->n; i++) {
-		if (memcmp(r->pair[i].pair, is->pair, WG_KEY_LEN) == 0)
+	for (i = 0; i < r->n; i++)
+		if (memcmp(r->pair[i].pair, e->pair, WG_KEY_LEN) == 0)
 			return &r->pair[i];
-		if (r->pair[i].until > now)
-			held += r->pair[i].end[0] == is->end[0] ||
-				r->pair[i].end[1] == is->end[0];
-		else if (vacant == NULL)
-			vacant = &r->pair[i];
-	}
+	return NULL;
+}
+
+/* Returns a free entry, or NULL. One member gets at most half of the entries,
+ * but may always have two. */
+static struct relayed_pair *
+find_vacant(const struct relaying *r, int64_t now, const struct member *by)
+{
+	struct relayed_pair *p, *vacant = NULL;
+	unsigned held = 0;
+
+	for (p = r->pair; p < r->pair + r->n; p++)
+		if (p->until > now && !p->paused)
+			held += p->end[0] == by->name_hash ||
+				p->end[1] == by->name_hash;
+		else if (vacant == NULL || p->until < vacant->until)
+			vacant = p;
 	return held >= 2 && held >= r->n / 2 ? NULL : vacant;
 }
 
-uint16_t
-relay_server_allocate(struct nat *nat, int64_t now, const struct member *a,
-    const struct member *b, const uint8_t key[WG_KEY_LEN])
+static uint16_t
+port_of(const struct nat *nat, const struct relayed_pair *p)
 {
-	const struct member *const ends[2] = {a, b};
-	struct relay_pair *p, is = {.until = now + PAIR_LIFETIME,
-				  .end = {a->name_hash, b->name_hash}};
-	struct meta meta;
-	uint16_t port;
+	return (uint16_t)(nat->conf->relay.first + (p - nat->relaying.pair));
+}
 
-	if (meta_decode(member_meta(a), a->metalen, &meta) == -1)
+static bool
+tell_process(struct nat *nat, const struct relayed_pair *p,
+    enum relay_verb verb, uint16_t pause_ms)
+{
+	const struct relay_request r = {
+	    port_of(nat, p), verb, {p->ip[0], p->ip[1]}, pause_ms};
+
+	return nat->self->ops.relay(&r) == 0;
+}
+
+static bool
+observed_addr(struct nat *nat, const struct member *m, struct ipaddr *ip)
+{
+	struct ipport end;
+
+	if (!peers_observed_endpoint(nat->self->peers, nat->self->now, m, &end))
+		return false;
+	*ip = end.ip;
+	return true;
+}
+
+/*
+ * Returns the port of the pair, or 0 to refuse. A member that has just joined has
+ * no tunnel yet, and is expected from `source`, the address of its request.
+ */
+static uint16_t
+allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
+    bool reopen)
+{
+	const int64_t now = nat->self->now;
+	struct relayed_pair *p = find_pair(&nat->relaying, e);
+	struct relayed_pair is = {.until = now + PAIR_LIFETIME};
+	enum relay_verb verb = reopen ? RELAY_REOPEN : RELAY_MOVE;
+
+	is.ip[e->side] = *source;
+	(void)observed_addr(nat, e->m[0], &is.ip[e->side]);
+	if (is.ip[e->side].len == 0 ||
+	    !observed_addr(nat, e->m[1], &is.ip[!e->side]))
 		return 0;
-	relaying_xor_keys(meta.pubkey, key, is.pair);
-	if (!get_observed_addrs(nat, now, ends, is.ip) ||
-	    (p = find_pair_slot(&nat->relaying, now, &is)) == NULL)
-		return 0;
-	port = (uint16_t)(nat->conf->relay.first + (p - nat->relaying.pair));
-	if (memcmp(p->pair, is.pair, WG_KEY_LEN) != 0 ||
-	    !ipaddr_eq(&p->ip[0], &is.ip[0]) ||
-	    !ipaddr_eq(&p->ip[1], &is.ip[1])) {
-		if (nat->self->ops.relay(&(struct relay_request){
-			port, RELAY_NEW, {is.ip[0], is.ip[1]}, 0}) == -1)
+	is.end[e->side] = e->m[0]->name_hash;
+	is.end[!e->side] = e->m[1]->name_hash;
+	memcpy(is.pair, e->pair, WG_KEY_LEN);
+	if (p == NULL) {
+		if ((p = find_vacant(&nat->relaying, now, e->m[0])) == NULL)
 			return 0;
-		log_debug("relaying between %s and %s at port %u", a->name,
-		    b->name, port);
+		verb = (e->meta[0].caps | e->meta[1].caps) & META_PATHS
+			   ? RELAY_NEW
+			   : RELAY_NEW_NO_HOLD;
+		log_debug("relaying between %s and %s at port %u",
+		    e->m[0]->name, e->m[1]->name, port_of(nat, p));
+	} else if (!reopen && ipaddr_eq(&p->ip[0], &is.ip[0]) &&
+		   ipaddr_eq(&p->ip[1], &is.ip[1])) {
+		*p = is;
+		return port_of(nat, p);
 	}
 	*p = is;
-	return port;
+	if (tell_process(nat, p, verb, 0))
+		return port_of(nat, p);
+	*p = (struct relayed_pair){.until = 0};
+	return 0;
+}
+
+/* Send to one of the ends. `at` is NULL unless it answers a message. */
+static void
+send_to_end(struct nat *nat, const struct ends *e, unsigned to,
+    const struct ipport *at, struct path_message *m)
+{
+	memcpy(m->from, nat->self->id.wireguard, WG_KEY_LEN);
+	memcpy(m->to, e->meta[to].pubkey, WG_KEY_LEN);
+	memcpy(m->about, e->meta[!to].pubkey, WG_KEY_LEN);
+	peers_send_path(nat->self->peers, nat->self->now, e->m[to], at, m);
+}
+
+/* The other end has to open its side. */
+static void
+notify_other(struct nat *nat, const struct ends *e, uint16_t port)
+{
+	struct path_message m = {.kind = PATH_RELAY_NOTICE, .number = port};
+
+	if (port != 0 && (e->meta[1].caps & META_PATHS))
+		send_to_end(nat, e, 1, NULL, &m);
+}
+
+void
+relay_server_recv(struct nat *nat, const struct ipport *from,
+    const struct member *by, const struct path_message *m)
+{
+	struct path_message reply = {.nonce = m->nonce, .stamp = m->stamp};
+	const bool renews = m->flags & PATH_F_RENEW;
+	struct ipaddr source = from->ip, observed;
+	struct relayed_pair *p;
+	bool authentic;
+	struct ends e;
+
+	if (nat->relaying.n == 0 ||
+	    !read_ends(&e, by, peers_with_key(nat->self->peers, m->about)))
+		return;
+	/* Anybody can use the member's name, and so must not disturb its pair. */
+	authentic = !observed_addr(nat, by, &observed) ||
+		    ipaddr_eq(&observed, &source);
+	if (peers_with_addr(nat->self->peers, &source) == by) {
+		authentic = true;
+		source = (struct ipaddr){.len = 0};
+	}
+	if (m->kind == PATH_RELAY_PAUSE) {
+		if (!authentic || (p = find_pair(&nat->relaying, &e)) == NULL ||
+		    !tell_process(nat, p, RELAY_PAUSE, m->number))
+			return;
+		p->paused = true;
+		p->until = nat->self->now + PAUSED_LIFETIME;
+		reply.kind = PATH_RELAY_PAUSED;
+		send_to_end(nat, &e, 0, from, &reply);
+		return;
+	}
+	/* The member's endpoint is being read, and it repeats its request. */
+	if (source.len == 0 && !observed_addr(nat, by, &observed))
+		return;
+	reply.kind = PATH_RELAY_REPLY;
+	reply.number = allocate(nat, &e, &source, authentic && !renews);
+	if (renews)
+		return;
+	notify_other(nat, &e, reply.number);
+	send_to_end(nat, &e, 0, from, &reply);
+}
+
+void
+relay_server_recv_old(struct nat *nat, const struct member *by,
+    const struct member *other, const struct relay_message *r)
+{
+	struct relay_message reply = *r;
+	uint8_t b[RELAY_MESSAGE_LEN];
+	struct ends e;
+
+	if (nat->relaying.n == 0 || !read_ends(&e, by, other))
+		return;
+	reply.is_reply = true;
+	reply.port = allocate(nat, &e, &(struct ipaddr){.len = 0}, false);
+	notify_other(nat, &e, reply.port);
+	self_send(nat->self, &by->at, b, relay_message_put(&reply, b));
+}
+
+void
+relay_server_roamed(struct nat *nat, const struct member *m)
+{
+	const struct relaying *r = &nat->relaying;
+	struct relayed_pair *p;
+	struct ipaddr ip;
+	unsigned side;
+
+	if (r->n == 0 || !observed_addr(nat, m, &ip))
+		return;
+	for (p = r->pair; p < r->pair + r->n; p++)
+		for (side = 0; side < 2; side++)
+			if (p->until > nat->self->now &&
+			    p->end[side] == m->name_hash &&
+			    !ipaddr_eq(&p->ip[side], &ip)) {
+				p->ip[side] = ip;
+				(void)tell_process(nat, p, RELAY_MOVE, 0);
+			}
 }

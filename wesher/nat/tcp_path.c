@@ -112,14 +112,6 @@ hand_over(struct nat *nat, struct tcp_conn *c)
 	return true;
 }
 
-static void
-tell_peers(struct nat *nat, const struct member *relay)
-{
-	/* peers_tcp_changed(nat->self->peers, nat->self->now, relay) goes here. */
-	(void)nat;
-	(void)relay;
-}
-
 void
 tcp_path_open(
     struct nat *nat, const struct member *relay, const struct ipport *at)
@@ -199,7 +191,7 @@ tcp_path_reply(struct nat *nat, uint32_t id, uint8_t answer, const char *why)
 	}
 	log_debug("opened a TCP path to %s", c->m->name);
 	c->state = CONN_DIALLED;
-	tell_peers(nat, c->m);
+	peers_tcp_changed(nat->self->peers, nat->self->now, c->m);
 }
 
 bool
@@ -327,7 +319,7 @@ tcp_path_tick(struct nat *nat)
 		return;
 	relay = c->m;
 	remove_conn(nat, c);
-	tell_peers(nat, relay);
+	peers_tcp_changed(nat->self->peers, nat->self->now, relay);
 }
 
 int64_t

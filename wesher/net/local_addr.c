@@ -1,9 +1,9 @@
 /*
  * This host's addresses, in the gossip process: which one it announces, and to
  * which ones other members may send. These are its own, no broadcast or
- * multicast addresses. Gossip through a tunnel is accepted only once this host
- * or a member is behind NAT: otherwise the membership must not depend on the
- * tunnels that it builds.
+ * multicast addresses. Packets through a tunnel are accepted, since they prove its
+ * path. Streams are accepted only once a member is not reached otherwise: a join
+ * must not depend on the tunnels that it builds.
  */
 #include <string.h>
 
@@ -51,12 +51,12 @@ local_filter_fill(struct local_filter *a, const struct local_filter_from *f)
 
 bool
 local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
-    unsigned ifindex, const char **why)
+    unsigned ifindex, bool stream, const char **why)
 {
 	size_t i;
 
-	if (a->ready && a->tunnels && ifindex != 0 && ifindex == a->ifindex &&
-	    ipaddr_eq(local, &a->overlay))
+	if (a->ready && (a->tunnels || !stream) && ifindex != 0 &&
+	    ifindex == a->ifindex && ipaddr_eq(local, &a->overlay))
 		return true;
 	*why = "received through a tunnel";
 	if (a->ready && ifindex != 0 && ifindex == a->ifindex)
@@ -182,4 +182,11 @@ ipaddr_is_private(const struct ipaddr *a)
 		       (a->b[0] == 192 && a->b[1] == 168) ||
 		       (a->b[0] == 100 && (a->b[1] & 0xc0) == 64);
 	return a->len == 16 && (a->b[0] & 0xfe) == 0xfc;
+}
+
+bool
+ipaddr_same_lan(const struct ipaddr *a, const struct ipaddr *b)
+{
+	return a->len != 0 && a->len == b->len &&
+	       memcmp(a->b, b->b, a->len == 4 ? 3 : 8) == 0;
 }

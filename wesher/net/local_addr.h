@@ -21,7 +21,7 @@ struct local_filter {
 	bool bound; /* to one address: the kernel decides */
 	bool all; /* the host has more addresses than wesher-priv can list */
 	struct ipaddr overlay; /* allowed from tunnels at most */
-	bool tunnels; /* there are inside members */
+	bool tunnels; /* streams may come through them */
 	struct ipaddr addr[LOCAL_FILTER_MAX];
 	size_t n;
 };
@@ -36,10 +36,10 @@ struct local_filter_from {
 void
 local_filter_fill(struct local_filter *a, const struct local_filter_from *f);
 
-/* May a packet to the address local be handled, which came by the interface
- * ifindex (0: unknown)? If not, *why says why. */
+/* May a packet or stream to the address local be handled, which came by the
+ * interface ifindex (0: unknown)? If not, *why says why. */
 bool local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
-    unsigned ifindex, const char **why);
+    unsigned ifindex, bool stream, const char **why);
 
 /*
  * Choose the address to announce: --advertise-addr, --bind-addr, the first IPv4
@@ -68,5 +68,8 @@ bool local_addr_is_public(const struct conf *conf, const struct ipaddr *a);
 
 /* RFC 1918, RFC 6598 and fc00::/7. */
 bool ipaddr_is_private(const struct ipaddr *a);
+
+/* Are both in one /24, or one /64? Most local networks have that size. */
+bool ipaddr_same_lan(const struct ipaddr *a, const struct ipaddr *b);
 
 #endif

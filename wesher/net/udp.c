@@ -150,7 +150,8 @@ net_allows(const struct ipport *from, const struct net_local *at)
 {
 	const char *why;
 
-	if (local_filter_ok(&net.accept, &at->ip, at->ifindex, &why))
+	if (local_filter_ok(
+		&net.accept, &at->ip, at->ifindex, at->stream, &why))
 		return true;
 	net.count.refused[NET_STRAY]++;
 	net_refused(from, at->stream ? "stream" : "packet", why);

@@ -26,15 +26,13 @@
 /* A passive end waits this long, since the other may announce itself first. */
 #define ANNOUNCE_DELAY (40 * US_PER_MS)
 /* Above SPREAD_THRESHOLD, handshakes are spread and their times are rounded. */
-#define SPREAD_PER_PEER	   (2 * US_PER_MS)
-#define TIMER_GRANULARITY  (50 * US_PER_MS)
-#define STATS_AGE_MAX	   (1 * US_PER_S)
-#define ATTEMPTS_MAX	   4
-#define TRIGGER_DELAY_MIN  (10 * US_PER_S) /* times 4 with each attempt */
-#define INITIATE_DELAY_MIN (500 * US_PER_MS) /* behind NAT; it doubles */
-/* A host behind NAT announces itself until it learns its mapped endpoint. */
-#define ENDPOINT_QUERY_INTERVAL (200 * US_PER_MS)
-#define ENDPOINT_QUERIES_MAX	8
+#define SPREAD_PER_PEER	  (2 * US_PER_MS)
+#define TIMER_GRANULARITY (50 * US_PER_MS)
+#define STATS_AGE_MAX	  (1 * US_PER_S)
+#define ATTEMPTS_MAX	  4
+#define TRIGGER_DELAY_MIN (10 * US_PER_S) /* times 4 with each attempt */
+/* Both ends have had their turn by then. */
+#define DOUBT_DELAY (4 * US_PER_S)
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define KEEPALIVE_TIMEOUT (12 * US_PER_S)
 
@@ -142,7 +140,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 {
 	struct handshake *h = &p->hs;
 
-	if (!p->wanted || p->want.behind_nat) {
+	if (!p->wanted || path_is_on(p->path)) {
 		handshake_cancel(p);
 		return;
 	}
@@ -173,74 +171,14 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 		schedule_handshake(ps, p);
 }
 
-/*
- * A host behind NAT must initiate, since no member can reach it. It waits until
- * the member has answered its announcement: the member has set its peer by
- * then.
- */
-static void
-initiate_behind_nat(struct peers *ps, struct peer *p)
-{
-	struct handshake *h = &p->hs;
-
-	h->at = NEVER;
-	if (p->req.state == REQ_SET)
-		return;
-	if (!p->m->answered) {
-		if (h->sent < ATTEMPTS_MAX) {
-			ps->cfg.ops->announce(ps->cfg.arg, p->m);
-			h->at = ps->now + (INITIATE_DELAY_MIN << h->sent++);
-		}
-		return;
-	}
-	if (!h->passive && !peer_stats_fresh(ps, h->sent_at)) {
-		h->stats_at = h->at = peer_stats_due(ps);
-		return;
-	}
-	if (!h->passive && p->handshake != 0) {
-		/* The member's ack carries this host's mapped endpoint. */
-		if (ps->cfg.mapped->at.ip.len == 0 &&
-		    h->sent++ < ENDPOINT_QUERIES_MAX) {
-			ps->cfg.ops->announce(ps->cfg.arg, p->m);
-			h->at = ps->now + ENDPOINT_QUERY_INTERVAL;
-		}
-		return;
-	}
-	if (h->sent >= ATTEMPTS_MAX)
-		return;
-	h->passive = false;
-	peer_reset(ps, p);
-	h->sent_at = ps->now + (INITIATE_DELAY_MIN << h->sent++);
-}
-
-void
-peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
-{
-	struct peer *p = m->udata;
-
-	ps->now = now;
-	if (ps->cfg.behind_nat && p != NULL && p->applied && p->hs.passive) {
-		p->hs.sent = 0;
-		peer_schedule(ps, p, &p->hs.at, now + ANNOUNCE_DELAY);
-	}
-}
-
 void
 handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 {
 	if (fresh)
 		p->hs.fresh_at = ps->now;
-	if (p->want.behind_nat) {
-		path_applied(ps, p);
-		return;
-	}
-	if (ps->cfg.behind_nat && fresh) {
-		if (p->hs.passive)
-			p->hs.sent = 0;
-		peer_schedule(ps, p, &p->hs.at,
-		    p->hs.passive ? ps->now + ANNOUNCE_DELAY : p->hs.sent_at);
-		return;
-	}
+	if (fresh && p->want.has_paths && p->hs.doubt_at == NEVER)
+		peer_schedule(ps, p, &p->hs.doubt_at,
+		    ps->now + DOUBT_DELAY + 2 * ps->n * SPREAD_PER_PEER);
 	p->hs.moved = moved && !fresh ? MOVED_SEND : MOVED_NONE;
 	p->hs.awaits_keepalive = p->hs.checking = false;
 	if (p->hs.passive && p->hs.takes_over) {
@@ -275,7 +213,7 @@ handshake_verify(struct peers *ps, struct peer *p)
 void
 handshake_cancel(struct peer *p)
 {
-	p->hs.at = p->hs.check_at = NEVER;
+	p->hs.at = p->hs.check_at = p->hs.doubt_at = NEVER;
 	p->hs.moved = MOVED_NONE;
 	p->hs.passive = p->hs.announced = p->hs.takes_over = false;
 }
@@ -300,6 +238,10 @@ peers_self_moved(struct peers *ps, int64_t now, bool surely)
 	TAILQ_FOREACH (p, &ps->all, all) {
 		if (!p->applied || !p->wanted)
 			continue;
+		if (path_is_on(p->path)) {
+			path_self_moved(ps, p, surely);
+			continue;
+		}
 		h = &p->hs;
 		h->awaits_keepalive =
 		    !surely && (h->awaits_keepalive || h->moved == MOVED_NONE);
@@ -309,6 +251,7 @@ peers_self_moved(struct peers *ps, int64_t now, bool surely)
 		if (ps->n > SPREAD_THRESHOLD)
 			h->at += jitter(ps, (int64_t)ps->n * US_PER_MS / 2);
 	}
+	peer_send_requests(ps);
 }
 
 void
@@ -423,8 +366,6 @@ run_next_step(struct peers *ps, struct peer *p)
 
 	if (!p->applied) {
 		h->at = NEVER;
-	} else if (ps->cfg.behind_nat && !moved) {
-		initiate_behind_nat(ps, p);
 	} else if (h->passive && !moved) {
 		on_passive_timeout(ps, p);
 	} else if (h->retrigger && !moved) {
@@ -443,18 +384,29 @@ run_next_step(struct peers *ps, struct peer *p)
 	}
 }
 
+/* The announced address may lead nowhere, although the member is alive. */
+static void
+check_doubt(struct peers *ps, struct peer *p)
+{
+	if (p->handshake == 0 &&
+	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
+		p->hs.doubt_at = peer_stats_due(ps);
+		return;
+	}
+	p->hs.doubt_at = NEVER;
+	if (p->handshake == 0 && p->applied)
+		(void)path_start(ps, p, true);
+}
+
 void
 handshake_tick(struct peers *ps, struct peer *p)
 {
-	if (p->m == NULL || !p->wanted) {
+	if (p->m == NULL || !p->wanted || path_is_on(p->path)) {
 		handshake_cancel(p);
 		return;
 	}
-	/* The member initiates, or path.c does if both are behind NAT. */
-	if (p->want.behind_nat) {
-		p->hs.at = NEVER;
-		return;
-	}
+	if (p->hs.doubt_at <= ps->now)
+		check_doubt(ps, p);
 	if (p->hs.at <= ps->now)
 		run_next_step(ps, p);
 	if (p->hs.check_at <= ps->now)

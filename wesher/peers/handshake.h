@@ -10,6 +10,7 @@ struct handshake {
 	int64_t at; /* the next step; NEVER: none is planned */
 	int64_t stats_at; /* equals `at` while the step waits for counters */
 	int64_t sent_at; /* when the last trigger was sent */
+	int64_t doubt_at; /* without a handshake, path.c takes over then */
 	int64_t fresh_at; /* older counters lack this tunnel */
 	uint64_t rx; /* bytes received before that trigger */
 	enum peers_news news; /* how the latest news arrived */

@@ -65,6 +65,8 @@ start_hold(struct peers *ps, struct peer *p, enum peers_news news)
 	    .rose_at = ps->now,
 	    .due = ps->now};
 	handshake_cancel(p);
+	if (path_is_on(p->path) && p->path->route == PEERS_PATH_NONE)
+		path_lost(ps, p); /* it waits for the end of the hold-down */
 	peer_schedule(ps, p, &p->hold.at, ps->now);
 }
 
@@ -220,9 +222,22 @@ hold_down_tick(struct peers *ps, struct peer *p)
 	return !is_gone(p);
 }
 
+static void
+resume_path(struct peers *ps, struct peer *p, enum peers_news news)
+{
+	if (p->path->route == PEERS_PATH_NONE)
+		path_restart(ps, p, news == PEERS_JOIN_REPLY);
+	else if (p->hold.own_leave || !p->hold.rx_rose)
+		path_doubt(ps, p);
+}
+
 void
 hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news)
 {
+	if (path_is_on(p->path)) {
+		resume_path(ps, p, news);
+		return;
+	}
 	if (!p->wanted || !p->applied || !tunnel_eq(&p->want, &p->have) ||
 	    tunnel_is_lost(&p->want, &p->have))
 		return;

@@ -1,412 +1,393 @@
 /*
- * Tunnels between two inside members, which only their own routers keep apart.
- * Both send to where others see the other one, so that each router lets its
- * packets in. If none comes through, a member that relays does.
+ * The path of each tunnel, in the gossip process: wesher-protocol(7), PATHS.
+ * One state machine for each member that is not simply reached at its announced
+ * address.
  *
- * A router may let in a packet before its own host has sent one. A Linux router
- * then gives that host another port towards the other end, where nobody knows it,
- * for 30 s after the last packet. So both begin at the same moment, by their
- * clocks. After a failure both are silent before the next try. If a clock is wrong
- * it helps that one of them begins later.
+ * The end that lacks a path searches: it points its endpoint at one candidate
+ * after the other. The other end only opens its router, and follows by
+ * WireGuard's roaming. So no message can change the endpoint of a tunnel that
+ * works, and initiations do not cross. Whatever comes through the tunnel ends
+ * the search.
  *
- * Any member can announce any endpoint: what it gets is a few small packets.
+ * A tunnel that is relayed searches in the same way for a direct path.
  */
+#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-#define FIRST	(10 * US_PER_S) /* further ahead a clock is wrong */
-#define TRY	(6 * US_PER_S)
-#define LOOK	(1 * US_PER_S) /* for a handshake */
-#define AGAIN	(500 * US_PER_MS) /* until the other end yields */
-#define SILENCE (32 * US_PER_S)
-#define CYCLE	(50 * US_PER_S)
-#define CLOCKS	(40 * US_PER_MS) /* synchronized ones differ by less */
-#define SECOND	(2 * US_PER_S) /* so much later begins the other one */
-#define TRIES	7
-#define PROBES	3 /* of a direct path while a relay works */
-#define ON_WAY	(500 * US_PER_MS) /* packets from the relay */
-#define PROBE	(2 * US_PER_S)
-#define EACH	(5 * US_PER_S) /* new endpoint; then twice that, and so on */
-#define CHECK	(20 * US_PER_S)
-#define LISTEN	(2 * US_PER_S) /* at least, after a change */
-#define LOST	(60 * US_PER_S) /* both ends send every 25 s */
-#define ASK	(5 * US_PER_S) /* a relay, until one answers */
-
-/* Both ends begin at the moment that they have announced. */
-static int64_t
-first_try(const struct peers *ps, const struct peer *p)
-{
-	int64_t left = p->want.punch_at * US_PER_S -
-		       ps->cfg.ops->wall(ps->cfg.arg);
-
-	return left > 0 && left <= FIRST ? ps->now + left : ps->now;
-}
-
-/* The next moment for both. One of them begins a little later, in every second
- * turn much, because their clocks may differ. */
-static int64_t
-next_try(const struct peers *ps, const struct peer *p)
-{
-	int64_t wall = ps->cfg.ops->wall(ps->cfg.arg);
-	int64_t turn = (wall + SILENCE) / CYCLE + 1;
-	int64_t at = ps->now + turn * CYCLE - wall;
-
-	if (turn % 4 == 1 + 2 * peer_goes_first(ps, p))
-		return at + SECOND;
-	if (turn % 2 == 1 || peer_goes_first(ps, p))
-		return at;
-	return at + ps->cfg.ops->random(ps->cfg.arg) % CLOCKS;
-}
-
-/* The same moments for all peers: their counters come in one answer. */
-static int64_t
-next_check(const struct peers *ps)
-{
-	return ps->now + CHECK - ps->now % CHECK;
-}
-
-static bool
-is_relayed(const struct path *t)
-{
-	return t->state == PEERS_PATH_RELAYED;
-}
+#define RTT_GUESS (200 * US_PER_MS)
+/* The time that both hosts may need beside the round trips. */
+#define ANSWER_SLACK (100 * US_PER_MS)
+/* After failed searches, timeouts grow up to this. The link may be slow. */
+#define TIMEOUT_MAX (4 * US_PER_S)
+/* The other end has this long for its search. */
+#define YIELD_TIME (3 * US_PER_S)
+/* Of two hosts behind NAT that have only heard of each other, one begins then. */
+#define SECOND_START_DELAY  (800 * US_PER_MS)
+#define SEARCH_INTERVAL_MIN (1 * US_PER_S)
+#define SEARCH_INTERVAL_MAX (15 * US_PER_S)
+#define HURRY_INTERVAL	    (1 * US_PER_S)
+/* A silent session is kept this long, since the outage may pass. */
+#define SESSION_KEEP_TIME (60 * US_PER_S)
+/* A member that has never answered is greeted in so many searches. */
+#define GREETINGS_MAX 4
+#define CHECK_ECHOES  4
+/* WireGuard answers received packets after 10 s (passive keepalive). */
+#define PATIENT_CHECK_ECHOES 12
+#define QUERIES_MAX	     8
+#define MESSAGE_RATE	     200 /* a second */
+#define MESSAGE_BURST	     1000
 
 void
-path_choose(struct peers *ps, struct peer *p)
+paths_init(struct paths *all)
 {
-	/* Without memory only the other end can begin. */
-	if (p->path == NULL &&
-	    (p->path = calloc(1, sizeof(*p->path))) == NULL) {
-		p->want.endpoint.ip.len = 0;
-		return;
-	}
-	if (ipport_cmp(&p->path->tried, &p->want.endpoint) != 0)
-		peer_schedule(ps, p, &p->path->at, ps->now);
-	p->path->direct = p->want.endpoint;
-	p->want.endpoint = p->path->used;
+	all->poll_at = all->hurry_at = NEVER;
+	all->hurried_at = INT64_MIN / 2;
+	all->messages = (struct bucket){
+	    .rate = MESSAGE_RATE, .burst = MESSAGE_BURST};
 }
 
 bool
-path_sends(const struct peer *p)
+path_has_session(const struct peers *ps, const struct peer *p)
 {
-	return p->path != NULL && p->path->used.ip.len != 0 && !p->path->yields;
-}
-
-static void
-enter(struct peers *ps, struct peer *p, enum peers_path state, int64_t at)
-{
-	struct path *t = p->path;
-
-	t->state = state;
-	t->yields = t->moved = false;
-	t->rx = p->rx;
-	t->heard = ps->now;
-	peer_schedule(ps, p, &t->at, at);
-	t->counted = at;
-	t->used = is_relayed(t) ? t->relay : t->direct;
-	if (state == PEERS_PATH_SILENT)
-		t->used.ip.len = 0;
-	p->want.endpoint = t->used;
-}
-
-/* Begin a new session at this end, or none. */
-static void
-start(struct peers *ps, struct peer *p, enum peers_path state, int64_t at)
-{
-	enter(ps, p, state, at);
-	peer_reset(ps, p);
-}
-
-static void
-ask_relay(struct peers *ps, struct peer *p)
-{
-	p->path->asked = true;
-	ps->cfg.ops->relay(ps->cfg.arg, p->m, p->path->refused);
-}
-
-/* The tunnel works: does the other end send directly, or still to the relay? */
-static void
-found(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-	bool relays = t->relay.ip.len != 0 &&
-		      ipport_cmp(&p->endpoint, &t->relay) == 0;
-
-	tunnel_report_path(p, relays ? &t->relay : NULL);
-	/* Crossed initiations can leave a session that does not work. WireGuard
-	 * replaces it only when data get no answer. */
-	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
-	t->pause = 0;
-	enter(ps, p, relays ? PEERS_PATH_RELAYED : PEERS_PATH_DIRECT,
-	    next_check(ps));
-	if (relays)
-		peer_enqueue(ps, p);
-}
-
-static void
-try(struct peers *ps, struct peer *p)
-{
-	char buf[IPPORT_STRLEN];
-
-	p->path->tries++;
-	p->path->until = ps->now + TRY;
-	p->path->crossed = 0;
-	enter(ps, p, PEERS_PATH_TRY, ps->now + LOOK);
-	if (p->path->direct.ip.len == 0)
-		return; /* only the other end can begin */
-	log_debug("trying a direct tunnel to %s at %s", p->name,
-	    ipport_str(&p->path->direct, buf));
-	peer_reset(ps, p);
-}
-
-/* Both routers let packets in, but the initiations have crossed. One end yields,
- * a moment later the other begins anew. */
-static void
-begin_anew(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	/* Who is seen at another port by each member has to begin. */
-	t->yields = !peer_goes_first(ps, p) && ps->cfg.mapped->at.port != 0;
-	if (t->yields == (t->crossed++ == 0))
-		peer_reset(ps, p);
-	t->counted = ps->now + (t->crossed == 1 ? AGAIN : LOOK);
-	peer_schedule(ps, p, &t->at, t->counted);
-}
-
-static void
-try_done(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	if (p->handshake != 0) {
-		found(ps, p);
-	} else if (t->crossed < 2 && t->direct.ip.len != 0) {
-		begin_anew(ps, p);
-	} else if (ps->now < t->until) {
-		t->counted = ps->now + LOOK;
-		peer_schedule(ps, p, &t->at, t->counted);
-	} else {
-		tunnel_report_path(p, &(struct ipport){.port = 0});
-		t->until = t->tries < TRIES ? next_try(ps, p) : NEVER;
-		start(ps, p, PEERS_PATH_SILENT, ps->now + ASK);
-		t->refused = 0;
-		ask_relay(ps, p);
-	}
-}
-
-/* Be silent until the next try. */
-static void
-wait(struct peers *ps, struct peer *p, int64_t until)
-{
-	p->path->until = until;
-	enter(ps, p, PEERS_PATH_SILENT, until);
-}
-
-static void
-silent(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	if (p->handshake != 0) { /* the other end has begun */
-		found(ps, p);
-		return;
-	}
-	if (t->tries > 0)
-		ask_relay(ps, p);
-	t->counted = t->until < ps->now + ASK ? t->until : ps->now + ASK;
-	peer_schedule(ps, p, &t->at, t->counted);
-}
-
-/* Has the other end been silent for long? */
-static bool
-is_lost(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	if (p->rx != t->rx) {
-		t->rx = p->rx;
-		t->heard = ps->now;
-	}
-	return ps->now - t->heard >= LOST;
-}
-
-/* The session goes on: its packets try the direct path for a moment. */
-static void
-probe(struct peers *ps, struct peer *p)
-{
-	log_debug("trying a direct path to %s", p->name);
-	p->path->tries++;
-	p->path->until = next_try(ps, p);
-	enter(ps, p, PEERS_PATH_PROBE, ps->now + ON_WAY);
-	p->path->moved = true;
-	peer_enqueue(ps, p);
-	peer_send_requests(ps);
-}
-
-/* What came until now does not count. */
-static void
-probe_go(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	t->moved = false;
-	t->rx = p->rx;
-	t->counted = ps->now + PROBE;
-	peer_schedule(ps, p, &t->at, t->counted);
-	ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
-}
-
-static void
-probe_done(struct peers *ps, struct peer *p)
-{
-	bool heard = p->rx != p->path->rx &&
-		     ipport_cmp(&p->endpoint, &p->path->relay) != 0;
-
-	if (heard)
-		tunnel_report_path(p, NULL);
-	enter(ps, p, heard ? PEERS_PATH_DIRECT : PEERS_PATH_RELAYED,
-	    next_check(ps));
-	peer_enqueue(ps, p);
-	peer_send_requests(ps);
-}
-
-static void
-check_relay(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	if (is_lost(ps, p)) {
-		try(ps, p);
-		return;
-	}
-	ask_relay(ps, p); /* it forgets pairs that do not ask */
-	t->counted = next_check(ps);
-	if (t->until <= t->counted && t->tries < PROBES)
-		t->counted = t->until;
-	peer_schedule(ps, p, &t->at, t->counted);
-}
-
-static void
-step(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-
-	if (t->state == PEERS_PATH_SILENT && t->until <= ps->now) {
-		try(ps, p);
-	} else if (t->state == PEERS_PATH_RELAYED && t->tries < PROBES &&
-		   t->until <= ps->now) {
-		probe(ps, p);
-	} else if (!peer_stats_fresh(ps, t->counted)) {
-		peer_schedule(ps, p, &t->at, peer_stats_due(ps));
-	} else if (t->state == PEERS_PATH_TRY) {
-		try_done(ps, p);
-	} else if (t->state == PEERS_PATH_SILENT) {
-		silent(ps, p);
-	} else if (t->state == PEERS_PATH_PROBE) {
-		if (t->moved)
-			probe_go(ps, p);
-		else
-			probe_done(ps, p);
-	} else if (t->state == PEERS_PATH_RELAYED) {
-		check_relay(ps, p);
-	} else if (t->moved) { /* what came before does not count */
-		t->moved = false;
-		t->rx = p->rx;
-		t->heard = t->until - LOST;
-		t->counted = t->until;
-		peer_schedule(ps, p, &t->at, t->until);
-	} else if (is_lost(ps, p)) {
-		try(ps, p);
-	} else if (t->relay.ip.len != 0 &&
-		   ipport_cmp(&p->endpoint, &t->relay) == 0) {
-		found(ps, p);
-	} else {
-		t->counted = next_check(ps);
-		peer_schedule(ps, p, &t->at, t->counted);
-	}
-}
-
-void
-peers_relay_answered(struct peers *ps, int64_t now, const struct member *m,
-    const struct ipport *end)
-{
-	struct peer *p = m->udata;
-	struct path *t;
-
-	ps->now = now;
-	if (p == NULL || !p->applied || !p->want.behind_nat ||
-	    p->path == NULL || !p->path->asked)
-		return;
-	t = p->path;
-	t->asked = false;
-	if (end->port == 0) {
-		if (++t->refused < PEERS_RELAYS_MAX)
-			ask_relay(ps, p);
-		return;
-	}
-	if (t->state != PEERS_PATH_SILENT &&
-	    (!is_relayed(t) || ipport_cmp(&t->relay, end) == 0))
-		return;
-	tunnel_report_path(p, end);
-	t->relay = *end;
-	t->until = next_try(ps, p);
-	start(ps, p, PEERS_PATH_RELAYED, next_check(ps));
-}
-
-void
-path_applied(struct peers *ps, struct peer *p)
-{
-	if (p->path == NULL)
-		return;
-	if (p->path->state == PEERS_PATH_NONE)
-		peer_schedule(ps, p, &p->path->at, ps->now);
-	else if (p->path->state == PEERS_PATH_PROBE)
-		ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
-}
-
-/* An earlier run has left a tunnel that may work. */
-static bool
-is_adopted(const struct peers *ps, const struct peer *p)
-{
-	return p->path->state == PEERS_PATH_NONE && p->handshake != 0 &&
+	return p->handshake != 0 && !p->req.reset && !p->path->resets &&
+	       !p->path->stale &&
 	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <
 		   PEER_SESSION_LIFETIME;
 }
 
-/* One of the two has another address: the path is lost unless it is heard. */
-static void
-moved(struct peers *ps, struct peer *p)
+int64_t
+path_rtt(const struct peer *p)
+{
+	if (p->path != NULL && p->path->rtt != 0)
+		return p->path->rtt;
+	return member_rtt(p->m) != -1 ? member_rtt(p->m) : RTT_GUESS;
+}
+
+int64_t
+path_timeout(const struct path *t, int64_t rtt, unsigned trips)
+{
+	const int64_t once = rtt * trips + ANSWER_SLACK;
+
+	return earlier(once << (t->searches < 4 ? t->searches : 4),
+	    once > TIMEOUT_MAX ? once : TIMEOUT_MAX);
+}
+
+int64_t
+path_point(struct peers *ps, struct peer *p, const struct ipport *to,
+    uint16_t tag, int64_t pause)
 {
 	struct path *t = p->path;
 
-	t->until = first_try(ps, p);
-	if (t->until < ps->now + LISTEN)
-		t->until = ps->now + LISTEN;
-	t->moved = true;
-	t->counted = ps->now;
+	t->endpoint = *to;
+	t->tag = tag;
+	t->pause = pause;
+	t->pointing = p->req.renew = true;
+	/* WireGuard initiates at most every 5 s, unless the peer is new. */
+	if (to->ip.len == 0 || (pause != 0 && !path_has_session(ps, p)))
+		t->resets = true;
+	peer_enqueue(ps, p);
+	return NEVER;
+}
+
+/* Undo the last trial of a candidate. */
+static void
+return_home(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->tag != 0 && t->home.ip.len != 0 &&
+	    ipport_cmp(&t->endpoint, &t->home) != 0)
+		(void)path_point(ps, p, &t->home, 0, 0);
+}
+
+/*
+ * The steps. Each is called when its state begins, and again after the time that
+ * it returns. It returns 0 when the state has nothing more to do.
+ */
+
+static int64_t
+step_up(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	/* Only a reachable member can tell this host where others see it. */
+	if (ps->cfg.behind_nat && !ps->paths.observed && !p->want.behind_nat &&
+	    t->route != PEERS_PATH_TCP && t->steps < QUERIES_MAX) {
+		if (!path_signal_echoes(ps, p))
+			ps->cfg.ops->announce(ps->cfg.arg, p->m);
+		else if (t->steps > 0)
+			path_signal_echo(ps, p, 0);
+		return path_timeout(t, path_rtt(p), 1);
+	}
+	if (t->route != PEERS_PATH_RELAYED && t->route != PEERS_PATH_TCP)
+		return NEVER;
+	return t->punch.at > ps->now ? t->punch.at - ps->now : 0;
+}
+
+static int64_t
+step_checking(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const int64_t rtt = path_rtt(p);
+
+	if (p->handshake != 0 && t->patient &&
+	    t->steps < PATIENT_CHECK_ECHOES) {
+		path_signal_echo(ps, p, 0);
+		return US_PER_S;
+	}
+	if (p->handshake != 0 && t->steps < CHECK_ECHOES) {
+		path_signal_echo(ps, p, 0);
+		return ANSWER_SLACK +
+		       (t->steps + 1 < CHECK_ECHOES ? rtt / 4 : rtt + rtt / 2);
+	}
+	if (t->route != PEERS_PATH_NONE)
+		path_watch_route(ps, p, PEERS_PATH_NONE);
+	return 0;
+}
+
+static int64_t
+step_waiting(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	/* A search would change the counters that hold_down.c reads. */
+	if (p->hold.state == HOLD_ACTIVE)
+		return NEVER;
+	return t->search_at > ps->now ? t->search_at - ps->now : 0;
+}
+
+static int64_t
+step_greeting(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->steps > 0)
+		return 0;
+	t->relay.rank = 0;
+	if (t->route != PEERS_PATH_NONE)
+		return 0;
+	if (t->searches > 0 || t->stale)
+		ps->cfg.ops->lost(ps->cfg.arg, p->m);
+	if (!ps->cfg.behind_nat || p->want.behind_nat)
+		return 0;
+	if (p->m->answered || t->searches < GREETINGS_MAX)
+		ps->cfg.ops->announce(ps->cfg.arg, p->m);
+	return path_candidates_may_dial(p) ? GREETING_DELAY
+					   : path_timeout(t, path_rtt(p), 1);
+}
+
+/*
+ * Try the next selected candidate. With a session that takes only a moment, and
+ * the answers to all of them are awaited together.
+ */
+static int64_t
+dial_next(struct peers *ps, struct peer *p, bool awaits)
+{
+	struct path *t = p->path;
+	const struct path_candidate *c = path_candidates_next(&t->candidates);
+	const bool session = path_has_session(ps, p);
+
+	if (c != NULL)
+		return path_point(ps, p, &c->at, c->tag,
+		    session ? TRIAL_TIME : path_timeout(t, path_rtt(p), 2));
+	if (!session || t->tag == 0)
+		return 0;
+	return_home(ps, p);
+	t->tag = 0;
+	return awaits ? path_timeout(t, path_rtt(p), 1) : 0;
+}
+
+static int64_t
+step_dialing(struct peers *ps, struct peer *p)
+{
+	if (p->path->steps == 0)
+		path_candidates_select(ps, p, SELECT_OPEN);
+	return dial_next(ps, p, !p->want.behind_nat);
+}
+
+static int64_t
+step_punching(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	int64_t wait;
+
+	if (t->steps == 0) {
+		t->punch.repeated = false;
+		path_candidates_select(ps, p, SELECT_ALL);
+		path_punch_all(ps, p);
+	}
+	if ((wait = dial_next(ps, p, true)) != 0 || t->punch.repeated)
+		return wait;
+	/* The first packets may have come before the other router was open. */
+	t->punch.repeated = true;
+	path_candidates_select(
+	    ps, p, path_has_session(ps, p) ? SELECT_ALL : SELECT_BEST);
+	return dial_next(ps, p, true);
+}
+
+static int64_t
+step_connecting(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct ipport at;
+
+	if (t->route != PEERS_PATH_NONE || !p->want.carries)
+		return 0;
+	if (t->steps > 0 && ipaddr_is_loopback(&t->endpoint.ip)) {
+		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+		return 0;
+	}
+	if (ps->cfg.ops->tcp_endpoint(
+		ps->cfg.arg, p->m, p->want.endpoint.port, &at))
+		return path_point(
+		    ps, p, &at, 0, path_timeout(t, path_rtt(p), 3));
+	if (t->steps > 0 || !path_candidates_may_dial(p))
+		return 0;
+	path_signal_addr(p, &at);
+	ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
+	return path_timeout(t, path_rtt(p), 3);
+}
+
+/*
+ * Choose the endpoint for the time between two searches. WireGuard goes on
+ * sending there. Towards a router that would spoil the next punch.
+ */
+static void
+rest(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct ipport at = {.port = 0};
+
+	if (!p->want.behind_nat && path_candidates_may_dial(p)) {
+		path_signal_addr(p, &at);
+		at.port = p->want.endpoint.port;
+	} else if (path_has_session(ps, p) && !t->punch.answered &&
+		   ps->now - t->lost_at < SESSION_KEEP_TIME) {
+		at = t->home;
+	}
+	if (ipport_cmp(&at, &t->endpoint) != 0 ||
+	    (at.ip.len == 0 && t->home.ip.len != 0))
+		(void)path_point(ps, p, &at, 0, 0);
+	if (at.ip.len == 0)
+		t->home = at;
+}
+
+static int64_t
+step_failed(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const int64_t wait = earlier(SEARCH_INTERVAL_MAX,
+	    SEARCH_INTERVAL_MIN << (t->searches < 4 ? t->searches : 4));
+
+	if (t->route != PEERS_PATH_NONE) {
+		if (t->punch.at <= ps->now)
+			path_punch_postpone(ps, p);
+		return_home(ps, p);
+		path_up(ps, p);
+		return 0;
+	}
+	rest(ps, p);
+	t->searches++;
+	t->yielded = t->punch.answered = false;
+	/* The jitter keeps the searches of both ends apart. */
+	t->search_at = ps->now + wait / 2 +
+		       ps->cfg.ops->random(ps->cfg.arg) % wait;
+	if (t->punch.at > ps->now)
+		t->search_at = earlier(t->search_at, t->punch.at);
+	return 0;
+}
+
+/* Without traffic both ends have roamed after this time, and lose nothing. */
+static int64_t
+step_settling(struct peers *ps, struct peer *p)
+{
+	if (p->path->steps > 0)
+		return 0;
+	return path_point(ps, p, &p->path->candidates.chosen, 0,
+	    path_timeout(p->path, path_rtt(p), 1));
+}
+
+static int64_t
+step_switching(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->steps > 0)
+		return 0;
+	return path_point(ps, p, &t->candidates.chosen,
+	    path_candidates_try(&t->candidates, &t->candidates.chosen),
+	    path_timeout(t, path_rtt(p), 1));
+}
+
+static const struct {
+	const char *name;
+	int64_t (*step)(struct peers *ps, struct peer *p);
+	enum path_state next; /* when the step has returned 0 */
+} states[PATH_STATES] = {
+    [PATH_OFF] = {"off", NULL, PATH_OFF},
+    [PATH_UP] = {"up", step_up, PATH_GREETING},
+    [PATH_CHECKING] = {"checking", step_checking, PATH_WAITING},
+    [PATH_WAITING] = {"waiting", step_waiting, PATH_GREETING},
+    [PATH_GREETING] = {"greeting", step_greeting, PATH_DIALING},
+    [PATH_DIALING] = {"dialing", step_dialing, PATH_REQUESTING},
+    [PATH_REQUESTING] = {"requesting", path_relay_request, PATH_OFFERING},
+    [PATH_RELAYING] = {"relaying", path_relay_dial, PATH_REQUESTING},
+    [PATH_OFFERING] = {"offering", path_punch_offer, PATH_CONNECTING},
+    [PATH_SYNCING] = {"syncing", path_punch_sync, PATH_PUNCHING},
+    [PATH_PUNCHING] = {"punching", step_punching, PATH_CONNECTING},
+    [PATH_CONNECTING] = {"connecting", step_connecting, PATH_FAILED},
+    [PATH_FAILED] = {"failed", step_failed, PATH_WAITING},
+    [PATH_SETTLING] = {"settling", step_settling, PATH_PAUSING},
+    [PATH_PAUSING] = {"pausing", path_relay_pause, PATH_SWITCHING},
+    [PATH_SWITCHING] = {"switching", step_switching, PATH_FAILED},
+};
+
+void
+path_enter(struct peers *ps, struct peer *p, enum path_state state)
+{
+	struct path *t = p->path;
+
+	t->state = state;
+	t->steps = 0;
+	t->pause = 0;
+	t->reads = t->patient = false;
 	peer_schedule(ps, p, &t->at, ps->now);
 }
 
-/* A hostile member may announce another one all the time. */
-static bool
-has_new_end(struct peers *ps, struct peer *p)
+/* Before a search gives something up, it reads the counters. */
+void
+path_schedule(struct peers *ps, struct peer *p, int64_t wait)
 {
 	struct path *t = p->path;
 
-	if (ipport_cmp(&t->tried, &t->direct) == 0)
-		return false;
-	if (t->tried.ip.len != 0 && ps->now < t->next_end) {
-		if (t->next_end < t->at)
-			peer_schedule(ps, p, &t->at, t->next_end);
-		return false;
-	}
-	t->pause = t->pause == 0 ? EACH : t->pause * 2;
-	t->next_end = ps->now + t->pause;
-	return true;
+	t->reads = wait > GREETING_DELAY &&
+		   (t->route == PEERS_PATH_NONE || t->state == PATH_CHECKING);
+	t->due = wait == NEVER ? NEVER : ps->now + wait;
+	peer_schedule(ps, p, &t->at, t->due);
+}
+
+static void
+run_steps(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	enum path_state was;
+	int64_t wait;
+
+	do {
+		was = t->state;
+		wait = states[was].step(ps, p);
+		if (wait == 0 && t->state == was)
+			path_enter(ps, p, states[was].next);
+	} while (wait == 0);
+	if (t->logged != t->state)
+		log_debug("path to %s: %s -> %s", p->name,
+		    states[t->logged].name, states[t->state].name);
+	t->logged = t->state;
+	t->steps++;
+	path_schedule(ps, p, wait);
 }
 
 void
@@ -414,39 +395,277 @@ path_tick(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
-	if (t == NULL)
+	/* While a request is open, path_applied() continues. */
+	if (!path_is_on(t) || !p->applied || t->pointing)
 		return;
-	if (!ps->cfg.behind_nat || !p->wanted || !p->want.behind_nat ||
-	    p->m == NULL) {
-		t->state = PEERS_PATH_NONE;
-		t->tried.ip.len = t->used.ip.len = 0;
-		t->at = NEVER;
+	path_relay_tick(ps, p);
+	path_punch_tick(ps, p);
+	if (t->at > ps->now)
 		return;
-	}
-	if (!p->applied || p->req.state == REQ_SET) {
-		if (t->at <= ps->now)
-			t->at = peer_stats_due(ps);
-		return;
-	}
-	/* Has this tunnel worked in an earlier run? */
-	if (t->state == PEERS_PATH_NONE && ps->cfg.adopted && !p->has_stat) {
-		(void)peer_stats_fresh(ps, ps->now - CHECK);
+	if (t->reads && !peer_stats_fresh(ps, t->due))
 		t->at = peer_stats_due(ps);
+	else
+		run_steps(ps, p);
+}
+
+int64_t
+path_deadline(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	if (!path_is_on(t) || !p->applied || t->pointing)
+		return NEVER;
+	return earlier(t->at, earlier(t->relay.renew_at, t->punch.agreed_at));
+}
+
+void
+path_applied(struct peers *ps, struct peer *p, bool fresh)
+{
+	struct path *t = p->path;
+
+	if (fresh)
+		path_watch_reset(ps, p);
+	if (fresh && !t->pointing && t->route != PEERS_PATH_NONE)
+		path_restart(ps, p, false);
+	t->pointing = p->req.renew;
+	peer_timer_set(&ps->timers, p, ps->now);
+	if (t->pointing || t->pause == 0)
+		return;
+	path_signal_echo(ps, p, t->tag);
+	path_schedule(ps, p, t->pause);
+	t->pause = 0;
+}
+
+bool
+path_refused(struct peers *ps, struct peer *p, int error)
+{
+	struct path *t = p->path;
+
+	if (!path_is_on(t))
+		return false;
+	p->req.renew = t->pointing; /* for the next attempt */
+	if (t->endpoint.ip.len == 0 ||
+	    (error != ELOOP && error != EDESTADDRREQ))
+		return false;
+	path_candidates_refused(&t->candidates, &t->endpoint);
+	if (ipport_cmp(&t->home, &t->endpoint) == 0)
+		t->home = (struct ipport){.port = 0};
+	t->endpoint = (struct ipport){.port = 0};
+	t->pointing = p->req.renew = t->resets = t->reads = false;
+	peer_schedule(ps, p, &t->at, ps->now);
+	return true;
+}
+
+void
+path_up(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	t->tag = 0;
+	t->stale = t->yielded = t->punch.answered = false;
+	t->searches = 0;
+	t->search_at = ps->now;
+	if (t->route == PEERS_PATH_NONE && !p->want.behind_nat)
+		paths_hurry(ps);
+	path_enter(ps, p, PATH_UP);
+	path_watch_up(ps, p);
+}
+
+void
+path_doubt(struct peers *ps, struct peer *p)
+{
+	if (p->path->route == PEERS_PATH_NONE ||
+	    p->path->state == PATH_CHECKING)
+		return;
+	return_home(ps, p);
+	path_enter(ps, p, PATH_CHECKING);
+	path_watch_doubt(ps, p);
+}
+
+void
+path_lost(struct peers *ps, struct peer *p)
+{
+	if (p->path->route != PEERS_PATH_NONE) {
+		path_watch_route(ps, p, PEERS_PATH_NONE);
+		path_watch_doubt(ps, p);
+	}
+	p->path->searches = 0;
+	p->path->search_at = ps->now;
+	path_enter(ps, p, PATH_WAITING);
+}
+
+void
+path_hurry(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	if (t->state == PATH_WAITING && t->searches > 0 && !t->yielded)
+		t->search_at = ps->now;
+	if (t->state == PATH_WAITING || t->state == PATH_UP)
+		path_enter(ps, p, t->state);
+}
+
+void
+path_yield(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+
+	/* Anybody can forge the message, so this end gets its turn anyway. */
+	if (t->yielded)
+		return;
+	t->yielded = t->route == PEERS_PATH_NONE;
+	t->search_at = ps->now + YIELD_TIME;
+	if (t->state != PATH_WAITING && t->state != PATH_REQUESTING &&
+	    t->state != PATH_OFFERING && t->state != PATH_GREETING)
+		return;
+	path_enter(ps, p, t->route == PEERS_PATH_NONE ? PATH_WAITING : PATH_UP);
+}
+
+/* How long this end leaves the first search to the other one. */
+static int64_t
+start_delay(const struct peers *ps, const struct peer *p, bool goes_first)
+{
+	if (!p->want.behind_nat)
+		return 0;
+	if (!ps->cfg.behind_nat)
+		return YIELD_TIME;
+	if (goes_first)
+		return 0;
+	return peer_goes_first(ps, p) ? SECOND_START_DELAY : YIELD_TIME;
+}
+
+void
+path_restart(struct peers *ps, struct peer *p, bool goes_first)
+{
+	struct path *t = p->path;
+
+	path_lost(ps, p);
+	t->endpoint = t->home = (struct ipport){.port = 0};
+	t->tag = 0;
+	t->yielded = false;
+	t->search_at = ps->now + start_delay(ps, p, goes_first);
+	path_punch_reset(ps, p);
+}
+
+struct path *
+path_of(struct peer *p)
+{
+	if (p->path == NULL && (p->path = calloc(1, sizeof(*p->path))) != NULL)
+		p->path->route = PEERS_PATH_NONE;
+	return p->path;
+}
+
+bool
+path_start(struct peers *ps, struct peer *p, bool goes_first)
+{
+	struct path *t = path_of(p);
+
+	if (t == NULL || t->state != PATH_OFF)
+		return t != NULL;
+	handshake_cancel(p);
+	t->lost_at = ps->now;
+	t->relay.renew_at = NEVER;
+	t->nonce = ps->cfg.ops->random(ps->cfg.arg);
+	path_restart(ps, p, goes_first);
+	path_candidates_update(ps, p);
+	if (!p->applied && !ps->cfg.adopted)
+		return true;
+	/* The tunnel may work already. */
+	if (p->applied)
+		t->endpoint = t->home = p->have.endpoint;
+	if (p->applied && p->has_stat && p->handshake != 0)
+		t->route = PEERS_PATH_DIRECT;
+	path_enter(ps, p, PATH_CHECKING);
+	path_watch_doubt(ps, p);
+	t->reads = true;
+	t->due = ps->now;
+	return true;
+}
+
+void
+path_stop(struct peer *p)
+{
+	if (!path_is_on(p->path))
+		return;
+	p->path->state = p->path->logged = PATH_OFF;
+	p->path->route = PEERS_PATH_NONE;
+	p->path->pointing = p->path->resets = p->req.renew = false;
+	p->path->stale = false;
+	p->have.link = p->want.link;
+}
+
+bool
+path_is_detour(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	return path_is_on(t) && t->route != PEERS_PATH_NONE &&
+	       !(path_is_direct(t) &&
+		   ipaddr_eq(&t->home.ip, &p->want.endpoint.ip));
+}
+
+bool
+path_is_needed(const struct peers *ps, const struct peer *p)
+{
+	if (p->want.behind_nat ||
+	    !ps->cfg.ops->reaches(ps->cfg.arg, &p->want.endpoint.ip))
+		return true;
+	return ps->cfg.inside || (ps->cfg.behind_nat && p->want.has_paths);
+}
+
+void
+path_update(struct peers *ps, struct peer *p, const struct peer *old,
+    enum peers_news news)
+{
+	if (!p->wanted || p->m == NULL) {
+		path_stop(p);
 		return;
 	}
-	if (t->state == PEERS_PATH_NONE || has_new_end(ps, p)) {
-		if (!ipaddr_eq(&t->tried.ip, &t->direct.ip))
-			t->tries = 0;
-		t->tried = t->direct;
-		if (is_adopted(ps, p))
-			enter(ps, p, PEERS_PATH_DIRECT, next_check(ps));
-		else if (t->state <= PEERS_PATH_SILENT)
-			wait(ps, p, first_try(ps, p));
-		else if (is_relayed(t))
-			t->until = ps->now;
-		else
-			moved(ps, p);
+	if (p->want.relays && !old->want.relays)
+		paths_hurry(ps);
+	if (!path_is_on(p->path)) {
+		if (path_is_needed(ps, p))
+			(void)path_start(ps, p, news == PEERS_JOIN_REPLY);
+		return;
 	}
-	if (ps->now >= t->at)
-		step(ps, p);
+	path_candidates_update(ps, p);
+	path_punch_update(ps, p);
+	if (p->want.link != 0 && p->want.link != old->want.link) {
+		/* It has made its interface again, and may have called since. */
+		p->path->stale = true;
+		path_doubt(ps, p);
+		path_hurry(ps, p);
+	} else if (ipport_cmp(&p->want.endpoint, &old->want.endpoint) != 0) {
+		path_doubt(ps, p);
+		path_hurry(ps, p);
+	}
+}
+
+bool
+path_keeps_alive(const struct peers *ps, const struct peer *p)
+{
+	return ps->cfg.behind_nat || (!p->want.behind_nat && path_is_detour(p));
+}
+
+void
+paths_hurry(struct peers *ps)
+{
+	const int64_t at = ps->paths.hurried_at + HURRY_INTERVAL;
+
+	ps->paths.hurry_at = at > ps->now ? at : ps->now;
+}
+
+void
+paths_tick(struct peers *ps)
+{
+	struct peer *p;
+
+	path_watch_tick(ps);
+	if (ps->paths.hurry_at > ps->now)
+		return;
+	ps->paths.hurry_at = NEVER;
+	ps->paths.hurried_at = ps->now;
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (path_is_on(p->path) && p->path->state == PATH_WAITING)
+			path_hurry(ps, p);
 }

@@ -1,6 +1,7 @@
 /* Queries about peers for the rest of the gossip process. */
 #include <string.h>
 
+#include "wesher/net/local_addr.h"
 #include "wesher/peers/peers_int.h"
 
 /*
@@ -15,7 +16,12 @@ peers_connected(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	return p != NULL && p->applied && p->has_stat && p->handshake != 0;
+	if (p == NULL || !p->applied)
+		return false;
+	if (path_is_on(p->path))
+		return p->path->route != PEERS_PATH_NONE ||
+		       p->path->state == PATH_UP;
+	return p->has_stat && p->handshake != 0;
 }
 
 const struct ipaddr *
@@ -23,8 +29,43 @@ peers_gossip_addr(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	return peers_connected(m) && !p->want.bound_gossip ? &p->have.addr
-							   : NULL;
+	if (!peers_connected(m) || !path_is_on(p->path) || p->want.bound_gossip)
+		return NULL;
+	/* With a keepalive, the tunnel is what this host's router keeps open. */
+	return p->req.keepalive || path_is_detour(p) ? &p->have.addr : NULL;
+}
+
+bool
+peers_gossip_detours(const struct member *m)
+{
+	return peers_gossip_addr(m) != NULL && path_is_detour(m->udata);
+}
+
+void
+peers_other_addrs(
+    const struct member *m, struct ipport *joined, struct ipport *local)
+{
+	const struct peer *p = m->udata;
+	const struct endpoints *told;
+	unsigned i;
+
+	*joined = *local = (struct ipport){.port = 0};
+	if (p == NULL || p->path == NULL || p->want.behind_nat)
+		return;
+	if (ipport_cmp(&p->path->candidates.contact, &m->at) != 0)
+		*joined = p->path->candidates.contact;
+	told = &p->path->candidates.told;
+	/* Only a member behind a router is out of reach from its own LAN. */
+	for (i = told->n; i-- > 0;) {
+		if (told->e[i].observed)
+			continue;
+		if (ipaddr_eq(&told->e[i].at.ip, &m->at.ip)) {
+			local->ip.len = 0;
+			return;
+		}
+		if (ipaddr_is_private(&told->e[i].at.ip))
+			*local = (struct ipport){told->e[i].at.ip, m->at.port};
+	}
 }
 
 bool
@@ -37,9 +78,40 @@ peers_observed_endpoint(
 	if (p == NULL || !p->applied)
 		return false;
 	(void)peer_stats_fresh(
-	    ps, now - (p->handshake == 0 ? STATS_AGE_MAX_NEW : STATS_AGE_MAX));
-	*end = p->endpoint;
-	return p->has_stat && p->handshake != 0 && end->ip.len != 0;
+	    ps, now - (peers_connected(m) ? STATS_AGE_MAX : STATS_AGE_MAX_NEW));
+	if (!path_is_on(p->path)) {
+		*end = p->endpoint;
+		return peers_connected(m) && end->ip.len != 0;
+	}
+	*end = p->path->home;
+	return end->ip.len != 0 &&
+	       (path_is_direct(p->path) || p->path->route == PEERS_PATH_TCP);
+}
+
+enum peers_cause
+peers_cause(const struct peers *ps, const struct member *m)
+{
+	const struct peer *p = m->udata;
+
+	if (p == NULL || !p->wanted || peers_connected(m))
+		return PEERS_CAUSE_NONE;
+	if (ps->cfg.behind_nat && !ps->paths.observed && !p->want.relays &&
+	    !path_relay_exists(ps, p) && !p->want.behind_nat)
+		return PEERS_CAUSE_NO_UDP;
+	if (!path_is_on(p->path) || p->want.relays)
+		return PEERS_CAUSE_FILTERED;
+	if (path_relay_exists(ps, p))
+		return p->path->relay.refused ? PEERS_CAUSE_RELAY_REFUSED
+					      : PEERS_CAUSE_RELAY_SILENT;
+	if (p->path->candidates.n == 0 && p->path->candidates.told.n > 0)
+		return PEERS_CAUSE_NO_FAMILY;
+	if (!p->want.behind_nat && p->m->answered &&
+	    !ipaddr_is_private(&p->want.endpoint.ip))
+		return PEERS_CAUSE_FILTERED;
+	if (!p->want.has_paths)
+		return PEERS_CAUSE_OLDER_MEMBER;
+	return p->path->punch.ever_answered ? PEERS_CAUSE_NO_RELAY
+					    : PEERS_CAUSE_NO_HELPER;
 }
 
 const struct member *
@@ -64,6 +136,21 @@ peers_has_self_key(const struct member *m)
 	const struct peer *p = m->udata;
 
 	return p != NULL && p->why == PEER_SELF_KEY;
+}
+
+static void
+view_path(const struct peers *ps, const struct peer *p, struct peer_view *v)
+{
+	const struct peer *relay;
+
+	v->path = p->path->route;
+	v->pathless_since = p->path->lost_at;
+	/* The kernel's endpoint may be that of a trial. */
+	if (v->path != PEERS_PATH_NONE)
+		v->endpoint = p->path->home;
+	if (v->path == PEERS_PATH_RELAYED &&
+	    (relay = path_relay_of(ps, p)) != NULL)
+		v->relay = relay->m;
 }
 
 void
@@ -95,12 +182,8 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	v->has_stat = p->has_stat;
 	if (p->has_stat && p->endpoint.ip.len != 0)
 		v->endpoint = p->endpoint;
-	if (p->path != NULL) {
-		v->path = p->path->state;
-		v->relay = p->path->relay;
-	}
-	v->lan = v->path == PEERS_PATH_DIRECT &&
-		 ipaddr_eq(&v->meta.outer.at.ip, &ps->cfg.mapped->at.ip);
+	if (path_is_on(p->path))
+		view_path(ps, p, v);
 	v->handshake = p->handshake;
 	v->rx = p->rx;
 	v->tx = p->tx;

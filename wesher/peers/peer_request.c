@@ -32,13 +32,21 @@ peer_requests_init(struct peer_requests *r)
 	r->stats_at = r->stats_done_at = INT64_MIN / 2;
 }
 
+/* A path finds out by itself whether the session is lost. */
 static bool
-is_in_sync(const struct peer *p)
+has_lost_session(const struct peer *p)
+{
+	return !path_is_on(p->path) && tunnel_is_lost(&p->want, &p->have);
+}
+
+static bool
+is_in_sync(const struct peers *ps, const struct peer *p)
 {
 	if (!p->wanted)
 		return !p->applied;
-	return p->applied && !p->req.reset && tunnel_eq(&p->want, &p->have) &&
-	       !tunnel_is_lost(&p->want, &p->have);
+	return p->applied && !p->req.reset && !p->req.renew &&
+	       p->req.keepalive == path_keeps_alive(ps, p) &&
+	       tunnel_eq(&p->want, &p->have) && !has_lost_session(p);
 }
 
 /*
@@ -58,6 +66,26 @@ key_moved(struct peers *ps, const struct peer *p)
 		   memcmp(q->req.sent->key, p->have.key, WG_KEY_LEN) == 0);
 }
 
+static void
+fill_endpoint(const struct peers *ps, struct peer *p, struct priv_peer_set *m)
+{
+	const bool on = path_is_on(p->path);
+	const struct ipport *at = on ? &p->path->endpoint : &p->want.endpoint;
+
+	priv_ep_to(&m->endpoint, at);
+	if (at->ip.len == 0 || p->hs.passive)
+		m->flags |= PRIV_PEER_PASSIVE;
+	if ((p->req.keepalive = path_keeps_alive(ps, p)))
+		m->flags |= PRIV_PEER_KEEPALIVE;
+	if (p->req.renew)
+		m->flags |= PRIV_PEER_RENEW;
+	p->req.renew = false;
+	if (on && p->path->resets) {
+		p->req.reset = true;
+		p->path->resets = false;
+	}
+}
+
 /* Returns the sequence number of the request, or 0 when out of memory. */
 static uint32_t
 send_set(struct peers *ps, struct peer *p)
@@ -72,14 +100,11 @@ send_set(struct peers *ps, struct peer *p)
 	m.attempt = p->want.attempt;
 	if (ps->cfg.hosts && peer_no_hosts_line(&ps->cfg, p) == NULL)
 		m.flags |= PRIV_PEER_HOSTS;
-	if (p->want.behind_nat ? !path_sends(p) : p->hs.passive)
-		m.flags |= PRIV_PEER_PASSIVE;
-	if (ps->cfg.behind_nat)
-		m.flags |= PRIV_PEER_KEEPALIVE;
+	fill_endpoint(ps, p, &m);
 	if (p->want.is_static)
 		priv_ip_to(&m.addr, &p->want.addr);
 	memcpy(m.key, p->want.key, WG_KEY_LEN);
-	if (p->applied && tunnel_is_lost(&p->want, &p->have))
+	if (p->applied && has_lost_session(p))
 		p->req.reset = true;
 	/*
 	 * An old key equal to the new one makes wesher-priv reset the session.
@@ -87,7 +112,6 @@ send_set(struct peers *ps, struct peer *p)
 	if (p->was_applied && !key_moved(ps, p) &&
 	    (p->req.reset || memcmp(p->have.key, p->want.key, WG_KEY_LEN) != 0))
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);
-	priv_ep_to(&m.endpoint, &p->want.endpoint);
 	if (p->m != NULL &&
 	    meta_decode(member_meta(p->m), p->m->metalen, &meta) == 0) {
 		m.admission = meta.admission;
@@ -149,7 +173,7 @@ peer_send_requests(struct peers *ps)
 		TAILQ_REMOVE(&r->queue, p, req.entry);
 		r->nqueued--;
 		p->req.state = REQ_NONE;
-		if (is_in_sync(p) || !send_request(ps, p)) {
+		if (is_in_sync(ps, p) || !send_request(ps, p)) {
 			count_answer(r);
 			if (p->m == NULL) /* the tombstone may have expired */
 				peer_timer_set(&ps->timers, p, ps->now);
@@ -164,7 +188,7 @@ void
 peer_enqueue(struct peers *ps, struct peer *p)
 {
 	if (p->req.state != REQ_NONE || p->req.retry_at != NEVER ||
-	    is_in_sync(p))
+	    is_in_sync(ps, p))
 		return;
 	p->req.state = REQ_QUEUED;
 	TAILQ_INSERT_TAIL(&ps->req.queue, p, req.entry);
@@ -194,9 +218,11 @@ set_failed(
 	bool is_new_error = p->why != PEER_REFUSED || p->req.refused != error;
 
 	p->req.reset = false;
+	if (path_refused(ps, p, error))
+		return;
 	if (error == ESTALE)
 		p->was_applied = false; /* a different name has the old key */
-	if (!p->wanted || is_in_sync(p) || !tunnel_eq(sent, &p->want))
+	if (!p->wanted || is_in_sync(ps, p) || !tunnel_eq(sent, &p->want))
 		return;
 	p->why = PEER_REFUSED;
 	p->req.refused = (int16_t)error;
@@ -266,8 +292,11 @@ set_done(struct peers *ps, struct peer *p, const struct tunnel *sent)
 		p->why = PEER_OK;
 	if (fresh)
 		init_new_tunnel(ps, p);
-	handshake_applied(
-	    ps, p, fresh, ipport_cmp(&old.endpoint, &p->have.endpoint) != 0);
+	if (path_is_on(p->path))
+		path_applied(ps, p, fresh);
+	else
+		handshake_applied(ps, p, fresh,
+		    ipport_cmp(&old.endpoint, &p->have.endpoint) != 0);
 }
 
 void
@@ -369,15 +398,22 @@ peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 	ps->now = now;
 	if (p != NULL && p->applied &&
 	    memcmp(p->have.key, s->key, WG_KEY_LEN) == 0) {
+		const struct ipport was = p->endpoint;
+
 		tunnel_events_stat(ps, p, s);
 		p->has_stat = priv_ep_from(&p->endpoint, &s->endpoint);
 		p->handshake = s->handshake;
 		p->rx = s->rx;
 		p->tx = s->tx;
+		if (p->m != NULL && !path_is_on(p->path) && was.ip.len != 0 &&
+		    ipport_cmp(&was, &p->endpoint) != 0)
+			ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 	}
 	if (!last)
 		return;
 	ps->req.stats_done_at = now;
 	handshake_stats_done(ps);
 	tunnel_events_stats_done(ps);
+	path_watch_stats_done(ps);
+	peer_send_requests(ps);
 }

@@ -18,6 +18,8 @@ struct peer_request {
 	int32_t backoff; /* us */
 	int16_t refused; /* the errno of the last refusal */
 	bool reset; /* remove the peer and add it, for a new handshake */
+	bool renew; /* set the endpoint of its path, even if it is the same */
+	bool keepalive; /* as requested last */
 	bool handover; /* it waits for the former owner's request */
 };
 

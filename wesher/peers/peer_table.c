@@ -41,7 +41,7 @@ peer_new(struct peers *ps, struct member *m)
 	p->owner.owned_at = INT64_MIN;
 	p->req.backoff = RETRY_DELAY_MIN;
 	p->req.retry_at = p->hold.at = p->tombstone_until = NEVER;
-	p->hs.at = p->hs.check_at = NEVER;
+	p->hs.at = p->hs.check_at = p->hs.doubt_at = NEVER;
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;
 	m->udata = p;

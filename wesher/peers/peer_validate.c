@@ -50,30 +50,6 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 		   : PEER_OUTSIDE_OVERLAY;
 }
 
-/*
- * Choose the endpoint of a member behind NAT. A reachable host sets none and
- * waits for the member to initiate. A host behind NAT uses the member's mapped
- * endpoint, or its LAN address if both are behind the same router.
- */
-static void
-choose_nat_endpoint(const struct peers_config *cfg, const struct meta *meta,
-    struct tunnel *want)
-{
-	const struct outer *own = cfg->mapped, *theirs = &meta->outer;
-
-	if (cfg->behind_nat && own->at.ip.len != 0 &&
-	    ipaddr_eq(&theirs->at.ip, &own->at.ip)) {
-		want->endpoint.ip = meta->lan;
-	} else if (cfg->behind_nat && own->at.ip.len != 0 &&
-		   theirs->at.port != 0) {
-		want->endpoint = theirs->at;
-		want->punch_at = own->from > theirs->from ? own->from
-							  : theirs->from;
-	} else {
-		want->endpoint.ip.len = 0;
-	}
-}
-
 static void
 set_want(const struct peers_config *cfg, const struct member *m,
     const struct meta *meta, struct tunnel *want)
@@ -87,10 +63,16 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	want->endpoint.port = !meta->has_ext	 ? cfg->wgport
 			      : meta->has_wgport ? meta->wgport
 						 : DEF_WIREGUARD_PORT;
-	want->behind_nat = m->inside;
+	want->has_paths = cfg->has_paths && (meta->caps & META_PATHS);
+	want->behind_nat = m->inside ||
+			   (want->has_paths && (meta->caps & META_SHIELDED));
 	want->bound_gossip = meta->caps & META_BOUND;
+	want->relays = !want->behind_nat && (meta->caps & META_RELAYS);
+	want->carries = want->relays && want->has_paths &&
+			(meta->caps & META_CARRIES);
+	want->punch_at = meta->outer.from;
 	if (want->behind_nat)
-		choose_nat_endpoint(cfg, meta, want);
+		want->endpoint = (struct ipport){.port = 0};
 	memcpy(want->key, meta->pubkey, WG_KEY_LEN);
 	want->addr = meta->overlay;
 	want->is_static = meta->has_ext && meta->is_static;
@@ -121,13 +103,14 @@ peer_validate(
 		return PEER_SELF_ADDR;
 	if (why != PEER_PENDING)
 		return why;
-	if (cfg->behind_nat && !m->inside && !m->sees)
+	if (cfg->inside && !m->inside && !m->sees)
 		return PEER_NO_NAT_SUPPORT;
-	if (want->behind_nat && want->endpoint.ip.len == 0)
+	if (want->behind_nat)
 		return PEER_PENDING;
 	if (!check_endpoint(&want->endpoint))
 		return PEER_BAD_ENDPOINT;
-	if (!cfg->ops->reaches(cfg->arg, &want->endpoint.ip))
+	if (!cfg->ops->reaches(cfg->arg, &want->endpoint.ip) &&
+	    !(want->has_paths && cfg->seen_relay))
 		return PEER_NO_FAMILY;
 	return PEER_PENDING;
 }

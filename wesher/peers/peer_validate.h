@@ -6,13 +6,15 @@
 /* A WireGuard peer, as it is wanted or as the kernel has it. */
 struct tunnel {
 	uint8_t key[WG_KEY_LEN];
-	struct ipport endpoint;
+	struct ipport endpoint; /* as announced; none behind NAT */
 	struct ipaddr addr; /* its overlay address, the only allowed IP */
 	uint8_t attempt;
 	uint16_t link; /* the random number of its interface, or 0 */
-	uint32_t punch_at; /* s since 1970: when hole punching starts */
+	uint32_t punch_at; /* s since 1970: when an older member punches */
 	bool behind_nat; /* no member can reach it */
 	bool bound_gossip; /* it takes no gossip through tunnels */
+	bool has_paths; /* both ends understand path messages */
+	bool relays, carries; /* for others; and also over TCP */
 	bool is_go; /* a Go wesher: it announces no extension */
 	bool is_static; /* addr does not derive from its name */
 };

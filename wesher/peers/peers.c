@@ -11,7 +11,7 @@
  * - addr_owner.c: does a different member own its address or key?
  * - peer_request.c: ask wesher-priv for what is wanted.
  * - handshake.c: trigger a handshake in the new tunnel.
- * - path.c: find a path between two members behind NAT.
+ * - path.c: find a path, where the announced address is none.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -42,6 +42,7 @@ peers_new(const struct peers_config *cfg)
 	TAILQ_INIT(&ps->tombstones);
 	TAILQ_INIT(&ps->blocked);
 	peer_requests_init(&ps->req);
+	paths_init(&ps->paths);
 	return ps;
 }
 
@@ -167,15 +168,12 @@ check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 	peer_release_key(ps, p);
 	if (why != PEER_GONE)
 		why = peer_validate(&ps->cfg, p->m, &p->want);
-	if (ps->cfg.behind_nat && p->want.behind_nat)
-		path_choose(ps, p);
 	addr_owner_claim(ps, p, &old, why);
 	p->why = addr_owner_decide(ps, p, why, lost);
 	p->wanted = p->why == PEER_PENDING;
 	if (p->wanted && p->applied && tunnel_eq(&p->want, &p->have))
 		p->why = PEER_OK;
-	if (p->path != NULL) /* path.c may have to stop */
-		peer_timer_set(&ps->timers, p, ps->now);
+	path_update(ps, p, &old, news);
 	check_retry(p, &old);
 	if (is_blocked(p)) {
 		ps->nblocked++;
@@ -249,6 +247,11 @@ peers_update(
 		return;
 	if (apply_news(ps, p, news, news))
 		check_blocked(ps);
+	/* Through a relay, members of the other family can have tunnels too. */
+	if (p->wanted && p->want.relays && !ps->cfg.seen_relay) {
+		ps->cfg.seen_relay = true;
+		peers_recheck(ps, now);
+	}
 	peer_send_requests(ps);
 }
 
@@ -280,13 +283,14 @@ peers_recheck(struct peers *ps, int64_t now)
 }
 
 void
-peers_set_behind_nat(struct peers *ps, int64_t now, bool behind_nat)
+peers_set_behind_nat(
+    struct peers *ps, int64_t now, bool behind_nat, bool inside)
 {
-	bool was = ps->cfg.behind_nat;
-
+	if (behind_nat == ps->cfg.behind_nat && inside == ps->cfg.inside)
+		return;
 	ps->cfg.behind_nat = behind_nat;
-	if (behind_nat != was)
-		peers_recheck(ps, now);
+	ps->cfg.inside = inside;
+	peers_recheck(ps, now);
 }
 
 void
@@ -331,6 +335,7 @@ peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good)
 	m->udata = NULL;
 	p->m = NULL;
 	p->for_good = for_good;
+	path_stop(p);
 	if (check_peer(ps, p, PEERS_GOSSIP))
 		check_blocked(ps);
 	handshake_cancel(p);
@@ -351,8 +356,7 @@ next_deadline(const struct peers *ps, const struct peer *p)
 	int64_t at = earlier(earlier(p->hold.at, p->req.retry_at),
 	    earlier(p->hs.at, p->hs.check_at));
 
-	if (p->path != NULL)
-		at = earlier(at, p->path->at);
+	at = earlier(at, earlier(p->hs.doubt_at, path_deadline(p)));
 	return p->tombstone_until > ps->now ? earlier(at, p->tombstone_until)
 					    : at;
 }
@@ -387,6 +391,7 @@ peers_tick(struct peers *ps, int64_t now)
 	ps->now = ps->ticked_at = now;
 	released = ps->unblock_at <= now;
 	tunnel_events_tick(ps);
+	paths_tick(ps);
 	while (left-- > 0 && (p = peer_timers_take(&ps->timers, now)) != NULL)
 		released = tick_peer(ps, p) || released;
 	if (released)
@@ -398,7 +403,8 @@ int64_t
 peers_deadline(const struct peers *ps)
 {
 	const int64_t next = earlier(peer_timers_first(&ps->timers),
-	    earlier(ps->unblock_at, ps->watch.at));
+	    earlier(earlier(ps->unblock_at, ps->watch.at),
+		earlier(ps->paths.poll_at, ps->paths.hurry_at)));
 
 	/* With many peers, ticks are rarer and each serves more of them. */
 	if (ps->n > SPREAD_THRESHOLD &&

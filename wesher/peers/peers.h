@@ -7,6 +7,7 @@
 
 #include "common/privmsg.h"
 #include "wesher/proto/node_meta.h"
+#include "wesher/proto/path_message.h"
 #include "wesher/swim/member.h"
 
 /*
@@ -27,18 +28,46 @@ enum peers_addr {
 	PEERS_ADDR_FREE /* the same, and `wesher forget` removed the member */
 };
 
-/* The path of a tunnel between two members behind NAT. */
+/* The way that a tunnel takes. */
 enum peers_path {
-	PEERS_PATH_NONE, /* at least one of them is reachable */
-	PEERS_PATH_TRY, /* a direct path is being tried */
-	PEERS_PATH_SILENT, /* no path; this end pauses until the next try */
 	PEERS_PATH_DIRECT,
-	PEERS_PATH_PROBE, /* relayed, while a direct path is tried */
-	PEERS_PATH_RELAYED
+	PEERS_PATH_LAN, /* direct, in a local network */
+	PEERS_PATH_RELAYED,
+	PEERS_PATH_TCP, /* to a member that relays, in a connection with it */
+	PEERS_PATH_NONE
 };
 
-/* This host asks at most this many relays for one tunnel. */
-#define PEERS_RELAYS_MAX 4
+/* Why a tunnel has no path. */
+enum peers_cause {
+	PEERS_CAUSE_NONE,
+	PEERS_CAUSE_NO_RELAY, /* no direct path, and no member relays */
+	PEERS_CAUSE_NO_FAMILY, /* the same, and no address of a common family */
+	PEERS_CAUSE_RELAY_REFUSED, /* the relays have no free port */
+	PEERS_CAUSE_RELAY_SILENT, /* nothing passes a relay either */
+	PEERS_CAUSE_NO_UDP, /* no UDP of this host has reached any member */
+	PEERS_CAUSE_NO_HELPER, /* no reachable member passes messages on */
+	PEERS_CAUSE_OLDER_MEMBER, /* it tries only a few times */
+	PEERS_CAUSE_FILTERED /* it is reachable, but its WireGuard is silent */
+};
+
+/* An endpoint at which a member's WireGuard may be reached. */
+#define PEERS_CANDIDATES_MAX 10
+struct peer_candidate {
+	struct ipport at;
+	enum peers_origin {
+		PEERS_ORIGIN_ANNOUNCED,
+		PEERS_ORIGIN_JOINED, /* a join has reached it there */
+		PEERS_ORIGIN_OBSERVED, /* others see it there */
+		PEERS_ORIGIN_LOCAL /* it has that address */
+	} origin;
+	enum peers_outcome {
+		PEERS_OUTCOME_UNTRIED,
+		PEERS_OUTCOME_SILENT,
+		PEERS_OUTCOME_REFUSED, /* by wesher-priv */
+		PEERS_OUTCOME_ANSWERED,
+		PEERS_OUTCOME_IN_USE
+	} outcome;
+};
 
 /* All callbacks are required. */
 struct peers_ops {
@@ -52,8 +81,21 @@ struct peers_ops {
 	uint32_t (*stats)(void *arg);
 	/* Trigger a handshake: send one datagram into the tunnel. */
 	void (*trigger)(void *arg, const struct ipaddr *overlay);
-	/* Ask a member to relay the tunnel to m: see peers_relay_answered(). */
-	void (*relay)(void *arg, const struct member *m, unsigned refused);
+	/* Open this host's router: send one packet from WireGuard's port. */
+	void (*punch)(void *arg, const struct ipport *to);
+	/* Send a gossip packet to exactly this address. */
+	void (*send)(
+	    void *arg, const struct ipport *to, const uint8_t *b, size_t len);
+	/* As the functions of nat/tcp_path.h. */
+	void (*tcp_open)(
+	    void *arg, const struct member *relay, const struct ipport *at);
+	bool (*tcp_endpoint)(void *arg, const struct member *relay,
+	    uint16_t port, struct ipport *out);
+	void (*tcp_close)(void *arg, const struct member *relay);
+	/* The member's observed endpoint has changed. */
+	void (*roamed)(void *arg, const struct member *m);
+	/* A search for a path has failed: one end may have a new address. */
+	void (*lost)(void *arg, const struct member *m);
 	/* Announce this host to a member. */
 	void (*announce)(void *arg, struct member *m);
 	uint32_t (*random)(void *arg);
@@ -75,7 +117,10 @@ struct peers_config {
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
 	bool behind_nat; /* no member can reach this host */
-	const struct outer *mapped; /* its mapped endpoint, if behind NAT */
+	bool inside; /* and so it announces its overlay address */
+	bool has_paths; /* it can send gossip into tunnels */
+	bool bound_gossip; /* it takes none from them */
+	bool seen_relay; /* set here: a member has offered to relay */
 	bool allow_static; /* accept --overlay-addr of others */
 	bool hosts; /* write /etc/hosts */
 	const char *self_name, *hosts_domains; /* as for hostname_error() */
@@ -135,17 +180,53 @@ void peers_update(
  */
 void peers_members_changed(struct peers *ps, int64_t now);
 /*
- * Set whether this host is behind NAT. If it is, members without support for
- * NAT get no tunnel.
+ * Set whether this host is behind NAT. If it is also an inside member, members
+ * without support for NAT get no tunnel.
  */
-void peers_set_behind_nat(struct peers *ps, int64_t now, bool behind_nat);
+void peers_set_behind_nat(
+    struct peers *ps, int64_t now, bool behind_nat, bool inside);
+/*
+ * Set this host's endpoints, whether a member has seen its WireGuard packets, and
+ * what it announces for older members.
+ */
+void peers_set_endpoints(struct peers *ps, int64_t now,
+    const struct endpoints *own, bool observed, const struct outer *outer);
+/* This host was suspended for `slept` us. */
+void peers_woke(struct peers *ps, int64_t now, int64_t slept);
+/* A join has reached the member at this address. */
+void peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
+    const struct ipport *at);
 /* The member has answered for the first time. */
 void
 peers_member_answered(struct peers *ps, int64_t now, const struct member *m);
-/* Has the member's tunnel completed a handshake? */
+/* It has not answered a probe in time; it has answered only by a detour. */
+void peers_member_silent(struct peers *ps, int64_t now, const struct member *m);
+void
+peers_member_detoured(struct peers *ps, int64_t now, const struct member *m);
+/* The connection to a member that relays is up, has failed or is lost. */
+void
+peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay);
+/* Handle a path message in the name of `by`, a result of peers_with_key(). */
+void peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
+    const struct member *by, const struct path_message *m);
+/* Send one to such a member: to `at`, or if that is NULL by the best way. */
+void peers_send_path(struct peers *ps, int64_t now, const struct member *to,
+    const struct ipport *at, const struct path_message *m);
+/* Does the member's tunnel work, as far as this host knows? */
 bool peers_connected(const struct member *m);
-/* The member's overlay address if gossip may use the tunnel, else NULL. */
+/* The member's overlay address if packets go through the tunnel, else NULL. */
 const struct ipaddr *peers_gossip_addr(const struct member *m);
+/* Is the tunnel the only known way to the member, so that streams take it too? */
+bool peers_gossip_detours(const struct member *m);
+/*
+ * Get further addresses for a member that is not behind NAT: where a join has
+ * reached it, and one in its local network. Either may have ip.len 0.
+ */
+void peers_other_addrs(
+    const struct member *m, struct ipport *joined, struct ipport *local);
+/* List the member's candidates. Returns their number. */
+unsigned peers_candidates(
+    const struct member *m, struct peer_candidate out[PEERS_CANDIDATES_MAX]);
 /*
  * Get the observed endpoint: the source of the member's WireGuard packets, as
  * the kernel reports it. Returns false if that is unknown.
@@ -215,8 +296,8 @@ struct peer_view {
 	int64_t since;
 	struct ipport endpoint; /* the kernel's, or as announced */
 	enum peers_path path;
-	bool lan; /* a direct path behind one router */
-	struct ipport relay; /* of a relayed path */
+	const struct member *relay; /* of a relayed path; NULL: unknown */
+	int64_t pathless_since; /* us; for PEERS_PATH_NONE */
 	bool has_stat; /* the following counters are valid */
 	int64_t handshake; /* s since 1970; 0: none */
 	uint64_t rx, tx;
@@ -224,12 +305,11 @@ struct peer_view {
 /* The living member with this WireGuard key, or NULL. */
 const struct member *
 peers_with_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN]);
-/*
- * A relay answered that it forwards the tunnel to m at this endpoint. Port 0
- * means that the relay refuses.
- */
-void peers_relay_answered(struct peers *ps, int64_t now, const struct member *m,
-    const struct ipport *end);
+/* An older relay forwards the tunnel to `to` at this port. 0 is a refusal. */
+void peers_relay_answered(struct peers *ps, int64_t now,
+    const struct member *by, const struct member *to, uint16_t port);
+/* Why a member's path is PEERS_PATH_NONE. This visits all peers. */
+enum peers_cause peers_cause(const struct peers *ps, const struct member *m);
 /* Does a living member announce this host's WireGuard key? */
 bool peers_has_self_key(const struct member *m);
 void

@@ -44,7 +44,7 @@ struct peer {
 	struct addr_owner owner;
 	struct hold_down hold;
 	struct handshake hs;
-	struct path *path; /* NULL unless both ends are behind NAT */
+	struct path *path; /* NULL until one is needed */
 	struct peer_request req;
 	struct peer_timer timer;
 
@@ -68,6 +68,7 @@ struct peers {
 	unsigned n, ntombstones, nblocked;
 	struct peer_requests req;
 	struct tunnel_watch watch;
+	struct paths paths;
 	struct saved_owners *saved; /* NULL: none is left */
 	int64_t saved_until;
 	int64_t now; /* as passed to the current call */

@@ -72,18 +72,22 @@ event_of(const struct peer *p, enum event_kind kind)
 }
 
 void
-tunnel_report_path(const struct peer *p, const struct ipport *relay)
+tunnel_report_path(const struct peer *p)
 {
 	struct event_news ev = event_of(p, EVENT_TUNNEL_PATH);
 	char buf[IPPORT_STRLEN];
 
-	if (relay == NULL)
-		event_sayf(&ev, "the tunnel to %s is direct", p->name);
-	else if (relay->port == 0)
+	ipport_str(&p->path->home, buf);
+	if (p->path->route == PEERS_PATH_NONE)
 		event_sayf(&ev, "the tunnel to %s has no path yet", p->name);
+	else if (p->path->route == PEERS_PATH_RELAYED)
+		event_sayf(
+		    &ev, "the tunnel to %s is relayed by %s", p->name, buf);
+	else if (p->path->route == PEERS_PATH_TCP)
+		event_sayf(&ev, "the tunnel to %s goes over TCP", p->name);
 	else
-		event_sayf(&ev, "the tunnel to %s is relayed by %s", p->name,
-		    ipport_str(relay, buf));
+		event_sayf(
+		    &ev, "the tunnel to %s is direct, at %s", p->name, buf);
 }
 
 static void

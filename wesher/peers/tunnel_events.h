@@ -20,11 +20,8 @@ struct tunnel_watch {
 
 /* Report why p has no tunnel. Warnings in the log are rate-limited. */
 void tunnel_report_refusal(struct peers *ps, struct peer *p);
-/*
- * Report the path of p's tunnel: direct if relay is NULL, none if its port is
- * 0, else through that relay.
- */
-void tunnel_report_path(const struct peer *p, const struct ipport *relay);
+/* Report the way that p's tunnel takes. */
+void tunnel_report_path(const struct peer *p);
 void tunnel_events_tick(struct peers *ps);
 /* Compare new counters with those in p. Call it before p is updated. */
 void tunnel_events_stat(

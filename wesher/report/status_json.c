@@ -72,12 +72,8 @@ format_note(const struct mesh *m, const struct member *mb,
 	else if (v->kept)
 		snprintf(
 		    buf, NOTE_SIZE, "gone, but its tunnel is kept for a while");
-	else if (v->why == PEER_OK && v->path == PEERS_PATH_TRY)
-		snprintf(buf, NOTE_SIZE, "a direct path is being tried");
-	else if (v->why == PEER_OK && v->path == PEERS_PATH_SILENT)
-		snprintf(buf, NOTE_SIZE,
-		    "no direct path between the two routers, and no member "
-		    "relays (--relay)");
+	else if (v->why == PEER_OK && v->path == PEERS_PATH_NONE)
+		snprintf(buf, NOTE_SIZE, "a path is being searched for");
 	else if (line != NULL)
 		snprintf(buf, NOTE_SIZE, "no hosts line: %s", line);
 	if (c != NULL)
@@ -125,7 +121,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	int64_t age;
 
 	peers_view(m->self.peers, mb, &v);
-	relay = tunnel_relay(&m->self, &v);
+	relay = v.relay;
 	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
 	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "

@@ -61,6 +61,7 @@ struct self {
 	struct adopted adopted;
 	bool has4, has6; /* this host has had an address of that family */
 	bool behind_nat; /* members reach this host only through tunnels */
+	bool inside; /* and so it announces its overlay address */
 
 	bool met; /* a member has answered or joined this host */
 	/* After a join, the latest time at which this host announces itself to

@@ -10,7 +10,7 @@ tunnel_addr_to(struct self *self, struct ipport *to)
 	const struct member *mb = NULL;
 	const struct ipaddr *tunnel = NULL;
 
-	if (self->swim != NULL && self->behind_nat)
+	if (self->swim != NULL)
 		mb = member_find_addr(swim_members(self->swim), to);
 	if (mb != NULL && !mb->is_self && !mb->inside)
 		tunnel = peers_gossip_addr(mb);
@@ -20,12 +20,25 @@ tunnel_addr_to(struct self *self, struct ipport *to)
 		other_family_to(self, to);
 }
 
+/* A stream is how a member is found again, so it avoids the tunnel if it can. */
+void
+tunnel_addr_stream_to(struct self *self, struct ipport *to)
+{
+	const struct member *mb = member_find_addr(
+	    swim_members(self->swim), to);
+
+	if (mb != NULL && !mb->is_self && peers_gossip_detours(mb))
+		to->ip = *peers_gossip_addr(mb);
+	else
+		other_family_to(self, to);
+}
+
 void
 tunnel_addr_from(const struct self *self, struct ipport *from)
 {
 	const struct member *mb = NULL;
 
-	if (self->behind_nat && ipnet_contains(&self->conf->overlay, &from->ip))
+	if (ipnet_contains(&self->conf->overlay, &from->ip))
 		mb = peers_with_addr(self->peers, &from->ip);
 	if (mb != NULL)
 		member_ipport(mb, from);

@@ -9,33 +9,13 @@
 const char *
 tunnel_path_name(const struct peer_view *v)
 {
-	if (v->why != PEER_OK)
-		return NULL;
-	switch (v->path) {
-	case PEERS_PATH_TRY:
-	case PEERS_PATH_SILENT:
-		return "none";
-	case PEERS_PATH_PROBE:
-	case PEERS_PATH_RELAYED:
-		return "relayed";
-	default:
-		return v->lan ? "lan" : "direct";
-	}
-}
+	static const char *const names[] = {[PEERS_PATH_DIRECT] = "direct",
+	    [PEERS_PATH_LAN] = "lan",
+	    [PEERS_PATH_RELAYED] = "relayed",
+	    [PEERS_PATH_TCP] = "tcp",
+	    [PEERS_PATH_NONE] = "none"};
 
-static bool
-is_relayed(const struct peer_view *v)
-{
-	return v->path == PEERS_PATH_RELAYED || v->path == PEERS_PATH_PROBE;
-}
-
-const struct member *
-tunnel_relay(const struct self *self, const struct peer_view *v)
-{
-	const struct ipport at = {v->relay.ip, self->conf->cluster_port};
-
-	return is_relayed(v) ? member_find_addr(swim_members(self->swim), &at)
-			     : NULL;
+	return v->why == PEER_OK ? names[v->path] : NULL;
 }
 
 int64_t
@@ -65,7 +45,7 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 	}
 	n->since = v->since;
 	n->answered = mb->answered;
-	if (mb->inside && v->handshake != 0 && !is_relayed(v) &&
-	    !ipaddr_is_loopback(&v->endpoint.ip))
+	peers_other_addrs(mb, &n->also[0], &n->also[1]);
+	if (mb->inside && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)
 		n->endpoint = v->endpoint;
 }

@@ -8,11 +8,8 @@
 
 struct self;
 
-/* Returns "direct", "lan", "relayed" or "none"; NULL if there is no tunnel. */
+/* Returns the word for the path of a tunnel; NULL if there is no tunnel. */
 const char *tunnel_path_name(const struct peer_view *v);
-/* Returns the member that relays the tunnel, or NULL. */
-const struct member *
-tunnel_relay(const struct self *self, const struct peer_view *v);
 /* Returns the seconds since the last handshake, or -1 if there was none. */
 int64_t
 tunnel_handshake_age(const struct self *self, const struct peer_view *v);

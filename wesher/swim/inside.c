@@ -34,6 +34,15 @@ inside_linked(const struct swim *s, const struct member *m)
 	return !m->inside || s->ops->linked(s->arg, m);
 }
 
+/* All other senders are known by their addresses. */
+bool
+inside_is_first_hand(
+    const struct swim *s, const struct member *m, const struct via *v)
+{
+	return m->inside && !v->settled && (v->request || !v->stream) &&
+	       member_find_addr(&s->t, &v->sender) == NULL;
+}
+
 void
 inside_spread(struct swim *s, const struct member *m)
 {

@@ -200,7 +200,8 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	swim_set_state(s, m, MEMBER_ALIVE);
 	if (!v->quiet)
 		gossip_alive(s, m, old >= MEMBER_DEAD);
-	if (direct && !v->stream && (changed || old >= MEMBER_DEAD))
+	if ((changed || old >= MEMBER_DEAD) &&
+	    ((direct && !v->stream) || inside_is_first_hand(s, m, v)))
 		inside_spread(s, m);
 	unconfirmed_settle(s, m);
 	if (old == MEMBER_SUSPECT)

@@ -154,6 +154,23 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	gossip_send_full(s, &via->at, msg, (size_t)n);
 }
 
+/* This ping names no source, so its ack returns by the way that it took. */
+static void
+report_silence(struct swim *s, struct member *m)
+{
+	const struct msg_ping p = {.seqno = s->probe.seqno,
+	    .node = swim_str(m->name),
+	    .src_node = swim_str(s->self->name)};
+	uint8_t msg[MESSAGE_MAX];
+	const ssize_t n = msg_put_ping(msg, sizeof(msg), &p);
+	const struct swim_event ev = {.type = SWIM_EV_SILENT,
+	    .m = m,
+	    .ping = &(struct slice){msg, (size_t)n}};
+
+	if (n != -1)
+		s->ops->event(s->arg, &ev);
+}
+
 /* No ack in time: ask other members, and try TCP. */
 static void
 probe_indirect(struct swim *s)
@@ -166,6 +183,8 @@ probe_indirect(struct swim *s)
 		probe_ask(s, via[i], m);
 	if (m->vsn[1] >= PMAX_TCP_PING)
 		stream_ping(s, m, s->probe.seqno);
+	if (m->has_ext)
+		report_silence(s, m);
 }
 
 static void
@@ -229,6 +248,8 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *told)
 	/* Later the ack may have come through others, or have waited here. */
 	if (!p->indirect && s->now < p->indirect_at)
 		member_measured(p->m, s->now - p->sent_at);
+	if (p->indirect && p->m->has_ext)
+		swim_emit(s, SWIM_EV_DETOURED, p->m, NULL, false);
 	p->m = NULL;
 	aware_apply(&s->aware, -1);
 }

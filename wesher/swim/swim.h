@@ -47,12 +47,16 @@ enum swim_event_type {
 	SWIM_EV_FAILED, /* -> dead */
 	SWIM_EV_LEFT, /* -> left */
 	SWIM_EV_ANSWERED, /* for the first time */
+	SWIM_EV_SILENT, /* a probe got no direct answer in time */
+	SWIM_EV_DETOURED, /* it got one later, or in a different way */
 	SWIM_EV_REAPED, /* m is about to be freed */
 	SWIM_EV_CONFLICT, /* *addr claims the name of m, in vain */
 	SWIM_EV_SELF_CONFLICT, /* *addr claims this host's name; m is NULL */
 	SWIM_EV_RETURNED, /* this host has its new address; m is NULL */
 	SWIM_EV_LEAVE_DONE /* the leave was sent often enough; m is NULL */
 };
+
+struct slice;
 
 struct swim_event {
 	enum swim_event_type type;
@@ -72,6 +76,8 @@ struct swim_event {
 	/* SWIM_EV_CONFLICT: the claim has the WireGuard key of m. */
 	bool same_key;
 	const struct ipport *addr; /* conflicts: the other address */
+	/* SWIM_EV_SILENT: a ping that may be sent to any address of m. */
+	const struct slice *ping;
 };
 
 /*
@@ -99,6 +105,9 @@ struct swim_join_result {
 	bool former; /* it may list an earlier run of this host; try again */
 	bool query; /* of SWIM_JOIN_QUERY */
 	bool listed; /* the answer lists this host at its address */
+	/* The member that has answered, which may announce a different address
+	 * than `to`; NULL: unknown. */
+	const struct member *by;
 	unsigned members; /* entries in the answer */
 	unsigned learned; /* of these, new members */
 	/*
@@ -118,8 +127,6 @@ struct swim_join_result {
 #define SWIM_DIGESTS	 0x8 /* it answers digests */
 
 #define SWIM_SIGHT_MAX 32
-
-struct slice;
 
 /* All callbacks are required, as are those of struct swim_config. */
 struct swim_ops {

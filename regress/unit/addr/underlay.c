@@ -152,7 +152,7 @@ accepts(const char *ip)
 	const struct ipport to = at(ip, 0);
 	const char *why;
 
-	return local_filter_ok(&w.accept, &to.ip, 0, &why);
+	return local_filter_ok(&w.accept, &to.ip, 0, true, &why);
 }
 
 /* A deprecated address is missing in NET, but the kernel still has it. */

@@ -153,7 +153,7 @@ test_an_old_member_gets_a_tunnel_when_this_host_is_open(void **state)
 	(void)state;
 	update(m, PEERS_DIRECT);
 	assert_int_equal(why(m), PEER_NO_NAT_SUPPORT);
-	peers_set_behind_nat(w.peers, w.now, false);
+	peers_set_behind_nat(w.peers, w.now, false, false);
 	assert_int_equal(w.nasked, 1);
 	answer(0);
 	assert_int_equal(why(m), PEER_OK);

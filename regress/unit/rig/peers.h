@@ -124,12 +124,26 @@ on_addr(void *arg, const char *name, const struct ipaddr *addr,
 }
 
 static inline void
-on_relay(void *arg, const struct member *m, unsigned refused)
+on_punch(void *arg, const struct ipport *to)
+{
+	(void)arg;
+	(void)to;
+}
+
+static inline void
+on_send(void *arg, const struct ipport *to, const uint8_t *b, size_t len)
+{
+	(void)arg;
+	(void)to;
+	(void)b;
+	(void)len;
+}
+
+static inline void
+on_member(void *arg, const struct member *m)
 {
 	(void)arg;
 	(void)m;
-	w.refused = refused;
-	w.relays++;
 }
 
 static inline void
@@ -140,8 +154,19 @@ on_announce(void *arg, struct member *m)
 	w.announced++;
 }
 
-static const struct peers_ops ops = {on_set, on_del, on_stats, on_trigger,
-    on_relay, on_announce, on_random, on_reaches, on_wall, on_addr};
+static const struct peers_ops ops = {.set = on_set,
+    .del = on_del,
+    .stats = on_stats,
+    .trigger = on_trigger,
+    .punch = on_punch,
+    .send = on_send,
+    .roamed = on_member,
+    .lost = on_member,
+    .announce = on_announce,
+    .random = on_random,
+    .reaches = on_reaches,
+    .wall = on_wall,
+    .addr = on_addr};
 
 static inline void
 on_line(enum log_level level, const char *tag, const char *line)
@@ -190,8 +215,7 @@ setup_inside(void **state)
 
 	peers_free(w.peers);
 	outer = (struct outer){{{4, {198, 51, 100, 1}}, 40001}, WALL};
-	w.cfg.behind_nat = true;
-	w.cfg.mapped = &outer;
+	w.cfg.behind_nat = w.cfg.inside = true;
 	w.peers = peers_new(&w.cfg);
 	return r || w.peers == NULL;
 }

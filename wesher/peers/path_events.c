@@ -1,0 +1,163 @@
+/*
+ * What other events mean for the paths, in the gossip process: changes of this
+ * host's network, joins, and the results of probes.
+ */
+#include "wesher/net/local_addr.h"
+#include "wesher/peers/peers_int.h"
+
+/* After a longer sleep, members may have removed this host's tunnel. */
+#define SLEEP_KEEPS_SESSION (30 * US_PER_S)
+
+void
+path_self_moved(struct peers *ps, struct peer *p, bool surely)
+{
+	struct path *t = p->path;
+
+	/* Setting the endpoint makes WireGuard choose its source again. */
+	if (t->home.ip.len != 0)
+		(void)path_point(ps, p, &t->home, 0, 0);
+	if (!surely) {
+		path_doubt(ps, p);
+		return;
+	}
+	if (p->want.carries)
+		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+	path_candidates_forgive(&t->candidates);
+	path_punch_reset(ps, p);
+	path_lost(ps, p);
+}
+
+/* Does the new list lack an outer endpoint of the old one? */
+static bool
+has_lost_endpoint(const struct endpoints *was, const struct endpoints *is)
+{
+	unsigned i, k;
+
+	for (i = 0; i < was->n; i++) {
+		for (k = 0; k < is->n; k++)
+			if (ipport_cmp(&was->e[i].at, &is->e[k].at) == 0)
+				break;
+		if (k == is->n && was->e[i].observed)
+			return true;
+	}
+	return false;
+}
+
+void
+peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
+    bool observed, const struct outer *outer)
+{
+	const bool lost = has_lost_endpoint(&ps->paths.own, own);
+	const bool changed = lost || has_lost_endpoint(own, &ps->paths.own);
+	struct peer *p;
+
+	ps->now = now;
+	ps->paths.own = *own;
+	ps->paths.observed = observed;
+	ps->paths.outer = *outer;
+	TAILQ_FOREACH (p, &ps->all, all) {
+		if (!path_is_on(p->path))
+			continue;
+		path_punch_update(ps, p);
+		if (!changed || !p->want.behind_nat)
+			continue;
+		path_punch_reset(ps, p);
+		if (p->path->route == PEERS_PATH_NONE &&
+		    p->path->state > PATH_OFFERING)
+			path_lost(ps, p);
+		else if (lost && path_is_direct(p->path))
+			path_doubt(ps, p);
+		else
+			path_hurry(ps, p);
+	}
+	peer_send_requests(ps);
+}
+
+void
+peers_woke(struct peers *ps, int64_t now, int64_t slept)
+{
+	struct peer *p;
+
+	ps->now = now;
+	TAILQ_FOREACH (p, &ps->all, all) {
+		if (!path_is_on(p->path))
+			continue;
+		p->path->stale = slept > SLEEP_KEEPS_SESSION;
+		path_self_moved(ps, p, p->path->stale);
+	}
+	peer_send_requests(ps);
+}
+
+void
+peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
+    const struct ipport *at)
+{
+	struct peer *p = m->udata;
+
+	ps->now = now;
+	if (p == NULL || !p->wanted ||
+	    (p->path == NULL && ipport_cmp(at, &m->at) == 0) ||
+	    path_of(p) == NULL)
+		return;
+	p->path->candidates.contact = *at;
+	/* From outside, the private address of a home server leads nowhere. */
+	if (p->want.has_paths && ipaddr_is_private(&p->want.endpoint.ip) &&
+	    !ipaddr_is_private(&at->ip))
+		(void)path_start(ps, p, true);
+	if (path_is_on(p->path) && p->path->route == PEERS_PATH_NONE &&
+	    (p->path->state == PATH_WAITING || p->path->state == PATH_GREETING))
+		path_lost(ps, p);
+	peer_enqueue(ps, p);
+	peer_send_requests(ps);
+}
+
+void
+peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
+{
+	struct peer *p = m->udata;
+
+	ps->now = now;
+	if (p == NULL || !path_is_on(p->path) || p->want.behind_nat)
+		return;
+	if (p->path->state == PATH_GREETING && p->path->steps > 0)
+		path_schedule(ps, p, GREETING_DELAY);
+	else
+		path_hurry(ps, p);
+}
+
+void
+peers_member_silent(struct peers *ps, int64_t now, const struct member *m)
+{
+	struct peer *p = m->udata;
+
+	ps->now = now;
+	if (p != NULL && path_is_on(p->path))
+		path_doubt(ps, p);
+	peer_send_requests(ps);
+}
+
+void
+peers_member_detoured(struct peers *ps, int64_t now, const struct member *m)
+{
+	struct peer *p = m->udata;
+
+	ps->now = now;
+	if (p == NULL || !p->applied || !p->wanted || !p->want.has_paths ||
+	    p->hold.state == HOLD_ACTIVE)
+		return;
+	(void)path_start(ps, p, true);
+}
+
+void
+peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay)
+{
+	struct peer *p = relay->udata;
+
+	ps->now = now;
+	if (p == NULL || !path_is_on(p->path))
+		return;
+	if (p->path->state == PATH_CONNECTING && !p->path->pointing)
+		path_schedule(ps, p, 0);
+	else if (p->path->route == PEERS_PATH_TCP)
+		path_doubt(ps, p);
+}

@@ -1,0 +1,274 @@
+/*
+ * The relay of a tunnel, in the gossip process. Both ends prefer the relay whose
+ * key is nearest to the exclusive or of their own. So they meet at the same one,
+ * and the pairs spread over all. The relay tells the other end, which opens its
+ * side. A relay can name only a port, never an address.
+ */
+#include <string.h>
+
+#include "wesher/peers/peers_int.h"
+#include "wesher/proto/nat_message.h"
+
+#define RELAYS_MAX   4 /* in one search */
+#define REQUESTS_MAX 3 /* to each of them */
+#define DIALS_MAX    2
+/* A relay keeps a port for 65 s. */
+#define RENEW_INTERVAL (20 * US_PER_S)
+
+static bool
+is_usable(const struct peer *q, const struct peer *p)
+{
+	return q != p && q->want.relays && path_signal_reaches(q) &&
+	       !(path_is_on(q->path) && q->path->route == PEERS_PATH_RELAYED);
+}
+
+/* The relay with `rank` nearer ones, or NULL. */
+static const struct peer *
+nearest_relay(const struct peers *ps, const struct peer *p, unsigned rank)
+{
+	uint8_t floor[WG_KEY_LEN], best[WG_KEY_LEN], d[WG_KEY_LEN];
+	const struct peer *q, *found = NULL;
+	unsigned i, k;
+
+	for (k = 0; ps->cfg.seen_relay && k <= rank; k++) {
+		found = NULL;
+		TAILQ_FOREACH (q, &ps->all, all) {
+			if (!is_usable(q, p))
+				continue;
+			for (i = 0; i < WG_KEY_LEN; i++)
+				d[i] = ps->cfg.self_key[i] ^ p->want.key[i] ^
+				       q->want.key[i];
+			if ((k > 0 && memcmp(d, floor, sizeof(d)) <= 0) ||
+			    (found != NULL && memcmp(d, best, sizeof(d)) >= 0))
+				continue;
+			memcpy(best, d, sizeof(d));
+			found = q;
+		}
+		if (found == NULL)
+			break;
+		memcpy(floor, best, sizeof(best));
+	}
+	return found;
+}
+
+bool
+path_relay_exists(const struct peers *ps, const struct peer *p)
+{
+	return nearest_relay(ps, p, 0) != NULL;
+}
+
+const struct peer *
+path_relay_of(const struct peers *ps, const struct peer *p)
+{
+	const struct peer *q = peer_by_key(ps, p->path->relay.key);
+
+	return q != NULL && q->m != NULL && q->wanted ? q : NULL;
+}
+
+static void
+fill(const struct peers *ps, const struct peer *p, const struct peer *relay,
+    enum path_kind kind, struct path_message *m)
+{
+	path_signal_fill(ps, p, kind, m);
+	memcpy(m->to, relay->want.key, WG_KEY_LEN);
+	memcpy(m->about, p->want.key, WG_KEY_LEN);
+}
+
+static void
+send_request(struct peers *ps, const struct peer *p, const struct peer *relay,
+    uint8_t flags)
+{
+	struct relay_message old = {.is_reply = false};
+	uint8_t b[RELAY_MESSAGE_LEN];
+	struct ipport at = relay->m->at;
+	struct path_message m;
+
+	if (relay->want.has_paths) {
+		fill(ps, p, relay, PATH_RELAY_REQUEST, &m);
+		m.flags = flags;
+		path_signal_send(ps, relay, &m);
+		return;
+	}
+	/* An older relay knows the sender only by its address. */
+	if (peers_gossip_addr(relay->m) != NULL)
+		at.ip = relay->want.addr;
+	memcpy(old.key, p->want.key, WG_KEY_LEN);
+	ps->cfg.ops->send(ps->cfg.arg, &at, b, relay_message_put(&old, b));
+}
+
+int64_t
+path_relay_request(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	struct path_relay *r = &t->relay;
+	const struct peer *relay;
+
+	if (t->route != PEERS_PATH_NONE || !(p->m->inside || p->want.has_paths))
+		return 0;
+	if (t->steps > 0 && t->steps % REQUESTS_MAX == 0)
+		r->rank++;
+	if (r->rank >= RELAYS_MAX ||
+	    (relay = nearest_relay(ps, p, r->rank)) == NULL)
+		return 0;
+	memcpy(r->asked, relay->want.key, WG_KEY_LEN);
+	send_request(ps, p, relay, 0);
+	return path_timeout(t, path_rtt(relay), 1);
+}
+
+int64_t
+path_relay_dial(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const bool session = path_has_session(ps, p);
+	const int64_t rtt = 2 * t->relay.rtt;
+
+	if (t->steps == (session ? DIALS_MAX : 1))
+		return 0;
+	return path_point(ps, p, &t->relay.at, 0,
+	    path_timeout(
+		t, rtt > path_rtt(p) ? rtt : path_rtt(p), 2 - session));
+}
+
+int64_t
+path_relay_pause(struct peers *ps, struct peer *p)
+{
+	struct path *t = p->path;
+	const struct peer *relay = path_relay_of(ps, p);
+	struct path_message m;
+
+	if (t->steps > 0 || t->route != PEERS_PATH_RELAYED || relay == NULL ||
+	    !relay->want.has_paths)
+		return 0;
+	fill(ps, p, relay, PATH_RELAY_PAUSE, &m);
+	m.number = (uint16_t)(path_timeout(t, path_rtt(p), 1) / US_PER_MS);
+	path_signal_send(ps, relay, &m);
+	return path_timeout(t, path_rtt(relay), 1);
+}
+
+/* The relay's port is reached the same way as its WireGuard. */
+static bool
+port_at(const struct peers *ps, const struct peer *relay, uint16_t port,
+    struct ipport *at)
+{
+	if (ps->cfg.ops->tcp_endpoint(ps->cfg.arg, relay->m, port, at))
+		return true;
+	path_signal_addr(relay, at);
+	at->port = port;
+	return check_endpoint(at);
+}
+
+static bool
+take_port(const struct peers *ps, struct peer *p, const struct peer *relay,
+    uint16_t port)
+{
+	struct ipport at;
+
+	if (port == 0 || !port_at(ps, relay, port, &at))
+		return false;
+	p->path->relay.at = at;
+	memcpy(p->path->relay.key, relay->want.key, WG_KEY_LEN);
+	return true;
+}
+
+static void
+recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
+    uint16_t port, int64_t rtt)
+{
+	struct path_relay *r = &p->path->relay;
+
+	if (p->path->state != PATH_REQUESTING || p->path->steps == 0 ||
+	    memcmp(r->asked, relay->want.key, WG_KEY_LEN) != 0)
+		return;
+	r->rank++;
+	r->rtt = rtt;
+	r->refused = !take_port(ps, p, relay, port);
+	path_enter(ps, p, r->refused ? PATH_REQUESTING : PATH_RELAYING);
+}
+
+static void
+recv_notice(
+    struct peers *ps, struct peer *p, const struct peer *relay, uint16_t port)
+{
+	struct path *t = p->path;
+
+	/* This end's own request came first, and it is dialing. */
+	if (t->state == PATH_RELAYING &&
+	    memcmp(t->relay.key, relay->want.key, WG_KEY_LEN) == 0)
+		return;
+	if (!take_port(ps, p, relay, port))
+		return;
+	ps->cfg.ops->punch(ps->cfg.arg, &t->relay.at);
+	path_yield(ps, p);
+}
+
+void
+path_relay_recv(
+    struct peers *ps, const struct peer *relay, const struct path_message *m)
+{
+	struct peer *p = peer_by_key(ps, m->about);
+
+	if (p == NULL || p == relay || p->m == NULL || !p->wanted ||
+	    !relay->want.relays)
+		return;
+	if (m->kind == PATH_RELAY_NOTICE && path_start(ps, p, false)) {
+		recv_notice(ps, p, relay, m->number);
+		peer_enqueue(ps, p);
+	}
+	if (!path_is_on(p->path) || m->nonce != p->path->nonce)
+		return;
+	if (m->kind == PATH_RELAY_REPLY)
+		recv_reply(ps, p, relay, m->number, path_signal_rtt(ps, m));
+	else if (m->kind == PATH_RELAY_PAUSED && p->path->state == PATH_PAUSING)
+		path_enter(ps, p, PATH_SWITCHING);
+}
+
+void
+peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
+    const struct member *to, uint16_t port)
+{
+	const struct peer *relay = by->udata;
+	struct peer *p = to->udata;
+
+	ps->now = now;
+	if (relay != NULL && !relay->want.has_paths && path_is_on(p->path))
+		recv_reply(ps, p, relay, port, path_rtt(relay));
+}
+
+/* After a restart, only the address tells which member it is. */
+bool
+path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
+{
+	const struct peer *q;
+	struct ipport port;
+
+	if (ipport_cmp(at, &p->path->relay.at) == 0)
+		return true;
+	if (!ps->cfg.seen_relay || p->want.relays ||
+	    path_candidates_find(&p->path->candidates, at) != NULL)
+		return false;
+	TAILQ_FOREACH (q, &ps->all, all)
+		if (q->m != NULL && q->wanted && q->want.relays &&
+		    port_at(ps, q, at->port, &port) &&
+		    ipport_cmp(&port, at) == 0)
+			return take_port(ps, p, q, at->port);
+	return false;
+}
+
+void
+path_relay_tick(struct peers *ps, struct peer *p)
+{
+	struct path_relay *r = &p->path->relay;
+	const struct peer *relay;
+
+	if (r->renew_at > ps->now)
+		return;
+	r->renew_at = NEVER;
+	if (p->path->route != PEERS_PATH_RELAYED)
+		return;
+	r->renew_at = ps->now + RENEW_INTERVAL;
+	if ((relay = path_relay_of(ps, p)) != NULL &&
+	    relay->m->state < MEMBER_DEAD)
+		send_request(ps, p, relay, PATH_F_RENEW);
+	else
+		path_doubt(ps, p);
+}

@@ -1,0 +1,263 @@
+/*
+ * How path messages travel, in the gossip process, and the echo that proves a
+ * path. Any holder of the cluster key can send a message in any member's name.
+ * Only one that comes through the member's tunnel is surely the member's.
+ */
+#include <string.h>
+
+#include "wesher/peers/peers_int.h"
+
+/* A longer round trip is a late or replayed answer. */
+#define RTT_MAX (4 * US_PER_S)
+
+bool
+path_signal_echoes(const struct peers *ps, const struct peer *p)
+{
+	return p->want.has_paths && !p->want.bound_gossip &&
+	       !ps->cfg.bound_gossip;
+}
+
+static struct ipport
+tunnel_addr(const struct peer *p)
+{
+	return (struct ipport){p->want.addr, p->m->at.port};
+}
+
+void
+path_signal_addr(const struct peer *p, struct ipport *at)
+{
+	const struct path *t = p->path;
+
+	*at = (struct ipport){p->want.endpoint.ip, p->m->at.port};
+	if (!path_is_on(t))
+		return;
+	if (path_is_direct(t))
+		at->ip = t->home.ip;
+	else if (t->candidates.contact.ip.len != 0)
+		*at = t->candidates.contact;
+}
+
+void
+path_signal_fill(const struct peers *ps, const struct peer *p,
+    enum path_kind kind, struct path_message *m)
+{
+	*m = (struct path_message){
+	    .kind = kind, .nonce = p->path->nonce, .stamp = (uint32_t)ps->now};
+	memcpy(m->from, ps->cfg.self_key, WG_KEY_LEN);
+	memcpy(m->to, p->want.key, WG_KEY_LEN);
+	if (kind == PATH_OBSERVED || kind >= PATH_SYNC)
+		return;
+	m->endpoints = ps->paths.own;
+	if (ps->cfg.behind_nat && !ps->paths.observed)
+		m->flags |= PATH_F_OBSERVE;
+	if (!path_has_session(ps, p))
+		m->flags |= PATH_F_NO_SESSION;
+}
+
+void
+path_signal_send_at(
+    struct peers *ps, const struct ipport *at, const struct path_message *m)
+{
+	uint8_t b[PATH_MESSAGE_MAX];
+
+	if (at->ip.len != 0 &&
+	    bucket_take(&ps->paths.messages, ps->now / US_PER_MS))
+		ps->cfg.ops->send(ps->cfg.arg, at, b, path_message_put(m, b));
+}
+
+void
+path_signal_send(
+    struct peers *ps, const struct peer *to, const struct path_message *m)
+{
+	struct ipport at = tunnel_addr(to);
+
+	if (!to->want.behind_nat && peers_gossip_addr(to->m) == NULL)
+		path_signal_addr(to, &at);
+	path_signal_send_at(ps, &at, m);
+}
+
+void
+peers_send_path(struct peers *ps, int64_t now, const struct member *to,
+    const struct ipport *at, const struct path_message *m)
+{
+	ps->now = now;
+	if (at != NULL)
+		path_signal_send_at(ps, at, m);
+	else
+		path_signal_send(ps, to->udata, m);
+}
+
+bool
+path_signal_reaches(const struct peer *p)
+{
+	if (p->m == NULL || p->m->state != MEMBER_ALIVE || !p->wanted ||
+	    p->want.behind_nat)
+		return false;
+	return path_candidates_may_dial(p) || peers_connected(p->m);
+}
+
+static bool
+may_help(const struct peer *q, const struct peer *to, bool connected)
+{
+	return q != to && q->want.has_paths && path_signal_reaches(q) &&
+	       (!connected || peers_connected(q->m));
+}
+
+static unsigned
+count_helpers(const struct peers *ps, const struct peer *to, bool connected)
+{
+	const struct peer *q;
+	unsigned n = 0;
+
+	TAILQ_FOREACH (q, &ps->all, all)
+		n += may_help(q, to, connected);
+	return n;
+}
+
+/* Each message takes the next helper, since one may lack a tunnel to the member. */
+bool
+path_signal_by_helper(
+    struct peers *ps, const struct peer *to, const struct path_message *m)
+{
+	unsigned n = count_helpers(ps, to, true), skip;
+	const bool connected = n > 0;
+	const struct peer *q;
+
+	if (!connected && (n = count_helpers(ps, to, false)) == 0)
+		return false;
+	skip = to->path->punch.helper % n;
+	TAILQ_FOREACH (q, &ps->all, all)
+		if (may_help(q, to, connected) && skip-- == 0 && m != NULL)
+			path_signal_send(ps, q, m);
+	return true;
+}
+
+int64_t
+path_signal_rtt(const struct peers *ps, const struct path_message *m)
+{
+	return earlier((uint32_t)((uint32_t)ps->now - m->stamp) + 1LL, RTT_MAX);
+}
+
+void
+path_signal_echo(struct peers *ps, struct peer *p, uint16_t tag)
+{
+	const struct ipport at = tunnel_addr(p);
+	struct path_message m;
+
+	/* The kernel answers this, even if the member's daemon is not running. */
+	if (!path_signal_echoes(ps, p) ||
+	    (p->path->state == PATH_CHECKING && p->path->steps > 0))
+		ps->cfg.ops->trigger(ps->cfg.arg, &p->want.addr);
+	if (!path_signal_echoes(ps, p))
+		return;
+	path_signal_fill(ps, p, PATH_ECHO, &m);
+	m.number = tag;
+	path_signal_send_at(ps, &at, &m);
+}
+
+static void
+recv_echo(struct peers *ps, struct peer *p, const struct path_message *m)
+{
+	const struct ipport at = tunnel_addr(p);
+	struct path_message reply;
+
+	path_signal_fill(ps, p, PATH_ECHO_REPLY, &reply);
+	reply.nonce = m->nonce;
+	reply.stamp = m->stamp;
+	reply.number = m->number;
+	path_signal_send_at(ps, &at, &reply);
+	if (m->flags & PATH_F_OBSERVE)
+		p->path->watch.reported.port = 0;
+	if (!path_is_searching(p->path))
+		return;
+	/* The packet has set the endpoint, and the other end is searching. */
+	path_up(ps, p);
+	path_punch_yield(ps, p);
+}
+
+static void
+recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
+{
+	struct path *t = p->path;
+	const struct path_candidate *c = path_candidates_by_tag(
+	    &t->candidates, m->number);
+
+	if (m->nonce != t->nonce)
+		return;
+	/* An echo that has waited for a handshake took two round trips. */
+	t->rtt = path_signal_rtt(ps, m);
+	if (t->route == PEERS_PATH_NONE && !path_has_session(ps, p))
+		t->rtt = t->rtt / 2 + 1;
+	if (path_is_searching(t) || t->state == PATH_SWITCHING) {
+		if (c == NULL && t->state == PATH_SWITCHING)
+			return;
+		/* The search may have gone on to a different endpoint. */
+		if (c != NULL && ipport_cmp(&c->at, &t->endpoint) != 0)
+			(void)path_point(ps, p, &c->at, 0, 0);
+		path_up(ps, p);
+	} else if (c != NULL && t->state < PATH_FAILED &&
+		   (t->route == PEERS_PATH_RELAYED ||
+		       t->route == PEERS_PATH_TCP)) {
+		t->candidates.chosen = c->at;
+		path_enter(ps, p, PATH_SETTLING);
+	}
+}
+
+static void
+forward(struct peers *ps, const struct path_message *m)
+{
+	const struct peer *to = peer_by_key(ps, m->to);
+	struct path_message copy = *m;
+
+	if (to == NULL || to->m == NULL || !to->wanted ||
+	    (m->flags & PATH_F_FORWARDED) || m->kind < PATH_OFFER ||
+	    m->kind > PATH_SYNC || !(to->want.behind_nat || to->m->heard))
+		return;
+	copy.flags |= PATH_F_FORWARDED;
+	path_signal_send(ps, to, &copy);
+}
+
+static void
+dispatch(struct peers *ps, struct peer *p, const struct ipport *from,
+    const struct path_message *m)
+{
+	if (m->kind >= PATH_RELAY_REQUEST) {
+		path_relay_recv(ps, p, m);
+		return;
+	}
+	if (m->kind == PATH_OBSERVED ||
+	    (m->kind <= PATH_ECHO_REPLY &&
+		!ipaddr_eq(&from->ip, &p->want.addr)))
+		return;
+	if (!path_start(ps, p, false))
+		return;
+	if (m->kind != PATH_SYNC) {
+		p->path->candidates.told = m->endpoints;
+		path_candidates_update(ps, p);
+	}
+	p->path->echoed |= m->kind <= PATH_ECHO_REPLY;
+	if (m->kind == PATH_ECHO)
+		recv_echo(ps, p, m);
+	else if (m->kind == PATH_ECHO_REPLY)
+		recv_echo_reply(ps, p, m);
+	else
+		path_punch_recv(ps, p, from, m);
+	peer_enqueue(ps, p);
+}
+
+void
+peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
+    const struct member *by, const struct path_message *m)
+{
+	struct peer *p = by->udata;
+
+	ps->now = now;
+	if (memcmp(m->to, ps->cfg.self_key, WG_KEY_LEN) != 0)
+		forward(ps, m);
+	else if (p->want.has_paths)
+		dispatch(ps, p, from, m);
+	/* The message may have come from a new endpoint. */
+	if (ipaddr_eq(&from->ip, &p->want.addr) || m->kind > PATH_SYNC)
+		path_watch_soon(ps);
+	peer_send_requests(ps);
+}
