@@ -80,6 +80,7 @@ change_addr(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 	a->announced = *to;
 	a->moved = true;
 	a->observed.len = 0;
+	a->reached_by_ipv6 = false;
 	a->retest_nat = true;
 	if (addrs->self->swim == NULL)
 		return;
@@ -102,7 +103,8 @@ underlay_reachable_addr(const struct addrs *addrs)
 	const struct ipaddr *observed = &underlay->observed;
 
 	return addrs->conf->advertise_addr.len != 0 || observed->len == 0 ||
-		       !ipaddr_is_private(&underlay->announced) ||
+		       !(ipaddr_is_private(&underlay->announced) ||
+			   underlay->prefers_ipv4) ||
 		       local_addr_is_own(&underlay->net, observed)
 		   ? &underlay->announced
 		   : observed;
@@ -114,8 +116,10 @@ underlay_other_addr(const struct addrs *addrs)
 	const struct underlay *u = &addrs->underlay;
 	const struct ipaddr *announced = underlay_reachable_addr(addrs);
 
-	if (addrs->self->inside || u->other.len == announced->len)
+	if (addrs->self->inside)
 		return (struct ipaddr){.len = 0};
+	if (u->other.len == announced->len)
+		return u->announced;
 	if (!addrs->self->behind_nat && u->observed.len == u->other.len &&
 	    ipaddr_is_private(&u->other) &&
 	    !local_addr_is_own(&u->net, &u->observed))
@@ -254,6 +258,9 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	self->behind_nat = behind_nat;
 	self->inside = inside;
 	u->was_inside = false;
+	u->prefers_ipv4 = !behind_nat && u->announced.len == 16 &&
+			  u->observed.len == 4 && !u->reached_by_ipv6 &&
+			  (u->prefers_ipv4 || !underlay_knows_older(addrs));
 	if (behind_nat)
 		underlay_accept_tunnels(addrs);
 	choose_port(addrs, now);

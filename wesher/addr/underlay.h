@@ -34,6 +34,9 @@ struct underlay {
 	 * tunnels are not tested yet. */
 	bool renumbered;
 	bool offline; /* this host has lost its address and has no new one */
+	/* Most routers that forward ports for IPv4 shield IPv6. So their address is
+	 * announced, unless a dial-back has come by IPv6. */
+	bool prefers_ipv4, reached_by_ipv6;
 	bool was_inside; /* when the last run ended */
 	/* Requests to higher subjects. mesh/ passes them on and clears them. */
 	bool changed, moved, retest_nat, reconnect;

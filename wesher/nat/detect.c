@@ -328,6 +328,8 @@ conclude(struct nat *nat, int64_t now, struct nat_test *t)
 	/* Otherwise the entry stays, since a dial-back may come late. */
 	if (reached)
 		t->id = 0;
+	if (t->observed.len == 16)
+		nat->addrs->underlay.reached_by_ipv6 = reached;
 	if (!counts(nat, t, v)) {
 		if (nat->self->behind_nat || is_forwarded(nat))
 			ask_later(nat, now);

@@ -641,10 +641,25 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 	}
 }
 
+/*
+ * A router that forwards the ports may still change those of outgoing packets.
+ * WireGuard at the other end roams there, so that mapping has to last. A large
+ * mesh of hosts behind one-to-one NAT is spared these packets.
+ */
+static bool
+is_forwarded(const struct peers *ps, const struct peer *p)
+{
+	return ps->paths.own.n > 0 && ps->paths.own.e[0].observed &&
+	       ps->n <= SPREAD_THRESHOLD && p->want.has_paths && p->m != NULL &&
+	       (p->m->answered || p->req.keepalive || ps->cfg.adopted);
+}
+
 bool
 path_keeps_alive(const struct peers *ps, const struct peer *p)
 {
-	return ps->cfg.behind_nat || (!p->want.behind_nat && path_is_detour(p));
+	return ps->cfg.behind_nat ||
+	       (!p->want.behind_nat &&
+		   (path_is_detour(p) || is_forwarded(ps, p)));
 }
 
 void

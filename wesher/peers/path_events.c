@@ -56,6 +56,7 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 	ps->paths.observed = observed;
 	ps->paths.outer = *outer;
 	TAILQ_FOREACH (p, &ps->all, all) {
+		peer_enqueue(ps, p); /* the keepalive may have changed */
 		if (!path_is_on(p->path))
 			continue;
 		path_punch_update(ps, p);
@@ -117,7 +118,11 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p == NULL || !path_is_on(p->path) || p->want.behind_nat)
+	if (p == NULL || p->want.behind_nat)
+		return;
+	peer_enqueue(ps, p); /* the keepalive may have changed */
+	peer_send_requests(ps);
+	if (!path_is_on(p->path))
 		return;
 	if (p->path->state == PATH_GREETING && p->path->steps > 0)
 		path_schedule(ps, p, GREETING_DELAY);

@@ -199,6 +199,8 @@ recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 		   (t->route == PEERS_PATH_RELAYED ||
 		       t->route == PEERS_PATH_TCP)) {
 		t->candidates.chosen = c->at;
+		if (t->punch.at <= ps->now)
+			path_punch_postpone(ps, p);
 		path_enter(ps, p, PATH_SETTLING);
 	}
 }
