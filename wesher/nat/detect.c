@@ -292,11 +292,14 @@ is_translated(const struct nat *nat, const struct nat_test *t)
 /*
  * Without NAT one kind of dial-back is enough: such members work by TCP or by UDP
  * alone. A router with NAT may let in UDP for a port that was used before.
+ * A host that was reached before is not given up for a member whose UDP fails.
  */
 static bool
 is_reached(const struct nat *nat, const struct nat_test *t)
 {
-	return is_translated(nat, t) ? t->udp && t->tcp : t->udp || t->tcp;
+	if (!is_translated(nat, t))
+		return t->udp || t->tcp;
+	return t->tcp && (t->udp || is_forwarded(nat));
 }
 
 static enum vantage
@@ -359,7 +362,8 @@ review(struct nat *nat, int64_t now, struct nat_test *t, bool waits)
 		return;
 	if (is_reached(nat, t))
 		conclude(nat, now, t);
-	else if (waits && is_translated(nat, t) && !t->udp)
+	else if (waits && is_translated(nat, t) && !t->udp &&
+		 !is_forwarded(nat))
 		t->until = now + UDP_DIAL_BACK_TIMEOUT + trip / 16;
 	else if (waits)
 		t->until = now + TCP_DIAL_BACK_TIMEOUT + trip;

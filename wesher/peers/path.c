@@ -228,27 +228,38 @@ step_punching(struct peers *ps, struct peer *p)
 	return dial_next(ps, p, true);
 }
 
+/*
+ * Where no UDP passes, a connection to the member is better than one to a relay:
+ * it makes the member's relay usable too.
+ */
 static int64_t
 step_connecting(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
+	const bool improves = t->route == PEERS_PATH_RELAYED &&
+			      ipaddr_is_loopback(&t->home.ip);
+	const int64_t timeout = path_timeout(t, path_rtt(p), 3);
 	struct ipport at;
 
-	if (t->route != PEERS_PATH_NONE || !p->want.carries)
+	if (!p->want.carries || (t->route != PEERS_PATH_NONE && !improves))
 		return 0;
-	if (t->steps > 0 && ipaddr_is_loopback(&t->endpoint.ip)) {
-		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+	if (!ps->cfg.ops->tcp_endpoint(
+		ps->cfg.arg, p->m, p->want.endpoint.port, &at)) {
+		if (t->steps > 0 || !(improves || path_candidates_may_dial(p) ||
+					t->searches < GREETINGS_MAX))
+			return 0;
+		path_signal_addr(p, &at);
+		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
+		return timeout;
+	}
+	if (improves) {
+		path_switch(ps, p, &at);
 		return 0;
 	}
-	if (ps->cfg.ops->tcp_endpoint(
-		ps->cfg.arg, p->m, p->want.endpoint.port, &at))
-		return path_point(
-		    ps, p, &at, 0, path_timeout(t, path_rtt(p), 3));
-	if (t->steps > 0 || !path_candidates_may_dial(p))
-		return 0;
-	path_signal_addr(p, &at);
-	ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
-	return path_timeout(t, path_rtt(p), 3);
+	if (t->steps == 0 || ipport_cmp(&t->endpoint, &at) != 0)
+		return path_point(ps, p, &at, 0, timeout);
+	ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
+	return 0;
 }
 
 /*
@@ -469,6 +480,15 @@ path_up(struct peers *ps, struct peer *p)
 		paths_hurry(ps);
 	path_enter(ps, p, PATH_UP);
 	path_watch_up(ps, p);
+}
+
+void
+path_switch(struct peers *ps, struct peer *p, const struct ipport *to)
+{
+	p->path->candidates.chosen = *to;
+	if (p->path->punch.at <= ps->now)
+		path_punch_postpone(ps, p);
+	path_enter(ps, p, PATH_SETTLING);
 }
 
 void

@@ -134,6 +134,8 @@ void path_enter(struct peers *ps, struct peer *p, enum path_state state);
 void path_schedule(struct peers *ps, struct peer *p, int64_t wait);
 /* The tunnel works. */
 void path_up(struct peers *ps, struct peer *p);
+/* A better endpoint than that of the working tunnel is known. */
+void path_switch(struct peers *ps, struct peer *p, const struct ipport *to);
 /* The tunnel may be broken: check it if it is up. */
 void path_doubt(struct peers *ps, struct peer *p);
 /* The tunnel is broken: search at once. */

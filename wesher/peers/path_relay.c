@@ -110,10 +110,6 @@ path_relay_request(struct peers *ps, struct peer *p)
 	if (r->rank >= RELAYS_MAX ||
 	    (relay = nearest_relay(ps, p, r->rank)) == NULL)
 		return 0;
-	/* Where no UDP passes, a connection of its own is the better path. */
-	if (p->want.carries && t->searches == 0 && path_is_on(relay->path) &&
-	    relay->path->route == PEERS_PATH_TCP)
-		return 0;
 	memcpy(r->asked, relay->want.key, WG_KEY_LEN);
 	send_request(ps, p, relay, 0);
 	return path_timeout(t, path_rtt(relay), 1);

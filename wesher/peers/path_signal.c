@@ -198,10 +198,7 @@ recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 	} else if (c != NULL && t->state < PATH_FAILED &&
 		   (t->route == PEERS_PATH_RELAYED ||
 		       t->route == PEERS_PATH_TCP)) {
-		t->candidates.chosen = c->at;
-		if (t->punch.at <= ps->now)
-			path_punch_postpone(ps, p);
-		path_enter(ps, p, PATH_SETTLING);
+		path_switch(ps, p, &c->at);
 	}
 }
 

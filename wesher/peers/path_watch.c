@@ -139,7 +139,7 @@ follow_endpoint(struct peers *ps, struct peer *p)
 		doubt_relayed_by(ps, p);
 	t->home = p->endpoint;
 	path_candidates_worked(&t->candidates, &t->home);
-	if (route != PEERS_PATH_TCP && p->want.carries)
+	if (!ipaddr_is_loopback(&t->home.ip) && p->want.carries)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 	if (!path_is_needed(ps, p) &&
 	    ipport_cmp(&t->home, &p->want.endpoint) == 0) {
