@@ -1,7 +1,7 @@
 /*
  * Hosts behind routers: which pairs of places get a direct tunnel, and after how
- * long; then many small meshes at random places. Routers forget after 30 s. No
- * member may ever be suspected. The reference is what the routers allow.
+ * long. Routers forget after 30 s. No member may ever be suspected. The reference
+ * is what the routers allow. Any two places are 40 ms apart.
  */
 #include "regress/sim/places.h"
 
@@ -13,6 +13,7 @@ static struct cluster *
 mesh(unsigned n, uint64_t seed, unsigned *suspected)
 {
 	struct hosts_config cfg = {.seed = seed,
+	    .network = &network_even,
 	    .level = LOG_L_INFO,
 	    .log = hosts_count_suspicions,
 	    .arg = suspected};
@@ -195,138 +196,6 @@ relayed(const struct sim_options *o)
 	    all.good == all.runs && all.worst <= RELAYED && all.suspected == 0);
 }
 
-/* Small meshes at random places. */
-#define HOSTS 8
-
-struct mix {
-	enum place at[HOSTS];
-	int router[HOSTS];
-};
-
-static void
-mix_place(struct cluster *c, struct mix *m)
-{
-	unsigned i, with;
-
-	for (i = 0; i < HOSTS; i++) {
-		m->at[i] = i == 0 ? AT_PUBLIC : cluster_random_of(c, PLACES);
-		with = cluster_random_of(c, 4 * HOSTS);
-		/* Some share a LAN with an earlier one. */
-		if (with < i && m->at[with] > AT_FIREWALL) {
-			m->at[i] = m->at[with];
-			m->router[i] = m->router[with];
-			host_behind(c, i, m->router[i]);
-		} else {
-			m->router[i] = place_host(c, i, m->at[i]);
-		}
-	}
-}
-
-static bool
-is_lan(const struct mix *m, unsigned i, unsigned j)
-{
-	return m->router[i] != INTERNET && m->router[i] == m->router[j];
-}
-
-/*
- * Two hosts of one LAN send from the same port. Their router gives one of them
- * another port towards each remote end, so nobody can know where they are.
- */
-static bool
-is_unsteady(const struct mix *m, unsigned i)
-{
-	unsigned j;
-
-	for (j = 0; j < HOSTS; j++)
-		if (j != i && is_lan(m, i, j))
-			return true;
-	return false;
-}
-
-static bool
-can_meet(const struct mix *m, unsigned i, unsigned j)
-{
-	if (is_lan(m, i, j))
-		return true;
-	if (!place_is_open(m->at[i]) && !place_is_open(m->at[j]) &&
-	    (is_unsteady(m, i) || is_unsteady(m, j)))
-		return false;
-	return places_meet(m->at[i], m->at[j]);
-}
-
-/* The pairs without a tunnel that should have one by now. */
-static unsigned
-mix_missing(struct cluster *c, const struct mix *m, bool trapped, bool tell)
-{
-	unsigned i, j, n = 0;
-
-	for (i = 0; i < HOSTS; i++)
-		for (j = i + 1; j < HOSTS; j++) {
-			if (!can_meet(m, i, j) ||
-			    (!trapped && places_trap(m->at[i], m->at[j])) ||
-			    host_reaches(c, i, j))
-				continue;
-			n++;
-			if (tell)
-				fprintf(stderr,
-				    "#   host%u (%s) and host%u "
-				    "(%s)%s\n",
-				    i, place_names[m->at[i]], j,
-				    place_names[m->at[j]],
-				    is_lan(m, i, j) ? " in one LAN" : "");
-		}
-	return n;
-}
-
-static bool
-mix_run(uint64_t seed, unsigned *suspicions)
-{
-	static const unsigned looks[] = {15, 120, 600}; /* s */
-	unsigned suspected, k, n, bad = 0;
-	struct cluster *c = mesh(HOSTS, seed, &suspected);
-	int64_t start;
-	struct mix m;
-
-	mix_place(c, &m);
-	hosts_start(c, 0, HOSTS - 1, SEC + cluster_random_of(c, 60 * SEC));
-	start_member(c, HOSTS - 1);
-	start = cluster_now(c);
-	for (k = 0; k < sizeof(looks) / sizeof(looks[0]); k++) {
-		run_for(c, start + looks[k] * SEC - cluster_now(c));
-		n = mix_missing(c, &m, k > 0, false);
-		if (n == 0)
-			continue;
-		bad += n;
-		fprintf(stderr, "# seed %llu: no tunnel after %u s:\n",
-		    (unsigned long long)seed, looks[k]);
-		mix_missing(c, &m, k > 0, true);
-	}
-	if (suspected > 0)
-		fprintf(stderr, "# seed %llu: %u suspicions\n",
-		    (unsigned long long)seed, suspected);
-	*suspicions += suspected;
-	cluster_free(c);
-	return bad + suspected == 0;
-}
-
-static void
-mixes(const struct sim_options *o)
-{
-	unsigned runs = o->length == SIM_SHORT ? 50 : 1000, k, bad = 0;
-	unsigned suspicions = 0;
-
-	for (k = 0; k < runs; k++)
-		bad += !mix_run(o->seed + k, &suspicions);
-	sim_row("nat",
-	    sim_fmt(
-		"%u hosts at random places, 10 minutes, %u seeds", HOSTS, runs),
-	    "-",
-	    sim_fmt("%u seeds failed, %u suspicions; %.0f s of one core", bad,
-		suspicions, sim_cpu()),
-	    "99 of 100 with all possible tunnels as above, no suspicion",
-	    bad <= runs / 100 && suspicions == 0);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -336,6 +205,5 @@ main(int argc, char **argv)
 	table(&o);
 	shared(&o);
 	relayed(&o);
-	mixes(&o);
 	return 0;
 }

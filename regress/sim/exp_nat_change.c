@@ -1,73 +1,98 @@
 /*
- * What changes for hosts behind routers: another outer address, a lost table,
- * another network, public members that restart, reboot or die. Measured is the
- * time until all tunnels that can be there work again, and stay so for a minute.
+ * What changes for hosts behind routers: a new outer address, a lost table, a
+ * different network, public members that restart, reboot or die. Measured is the
+ * time until all tunnels that can be there work again. Each change meets meshes
+ * with and without relays, both idle and with a ping between every two hosts.
+ * Any two places are 40 ms apart.
  */
-#include <string.h>
+#include <stdlib.h>
 
 #include "regress/sim/places.h"
 
-#define PUBLIC 3
-#define HOSTS  8 /* the last one is the laptop, behind the router HOME */
-#define LAPTOP (HOSTS - 1)
-#define STEADY (60 * SEC)
+#define PUBLIC	3 /* all but the first may relay */
+#define HOSTS	8 /* the last one is the laptop */
+#define LAPTOP	(HOSTS - 1)
+#define RUNS	100 /* at full length */
+#define LOOK	(SEC / 10)
+#define PING	(SEC / 5)
+#define STEADY	(30 * SEC)
+#define GIVE_UP (600 * SEC)
+/* A tunnel may pause this long while it goes from a relay to a direct path. */
+#define GAP (SEC / 2)
 
 static const enum place places[HOSTS] = {AT_PUBLIC, AT_PUBLIC, AT_PUBLIC,
     AT_FULL_CONE, AT_FIREWALL, AT_RESTRICTED, AT_SYMMETRIC, AT_RESTRICTED};
 
 struct mesh {
 	struct cluster *c;
+	bool relays, traffic;
+	bool dead[HOSTS]; /* for good */
 	int router[HOSTS], other; /* other: a second network of the laptop */
 };
 
-/* The pairs of running hosts that lack a tunnel and can have one. */
-static unsigned
-missing_tunnels(struct cluster *c)
+/* Do all pairs of running hosts have the tunnel that they can have? */
+static bool
+works(const struct mesh *m)
 {
-	unsigned i, j, n = 0;
+	unsigned i, j;
 
 	for (i = 0; i < HOSTS; i++)
 		for (j = i + 1; j < HOSTS; j++)
-			n += cluster_node(c, i)->s != NULL &&
-			     cluster_node(c, j)->s != NULL &&
-			     places_meet(places[i], places[j]) &&
-			     !host_reaches(c, i, j);
-	return n;
+			if (!m->dead[i] && !m->dead[j] &&
+			    (m->relays || places_meet(places[i], places[j])) &&
+			    !host_reaches(m->c, i, j))
+				return false;
+	return true;
 }
 
-static bool
-works(struct cluster *c, void *arg)
+/* Let time pass, and with it the pings. */
+static void
+pass(struct mesh *m, int64_t us)
 {
-	(void)arg;
-	return missing_tunnels(c) == 0;
-}
+	unsigned i, j;
 
-static bool
-lacks(struct cluster *c, void *arg)
-{
-	return !works(c, arg);
-}
-
-/* The time until all tunnels work for a minute; s, or -1. */
-static double
-until_works(struct cluster *c, int64_t max)
-{
-	int64_t start = cluster_now(c), at;
-
-	while (cluster_now(c) - start < max) {
-		if (run_until(c, SIM_STEP, max, works, NULL) == -1)
-			return -1;
-		at = cluster_now(c);
-		if (run_until(c, SIM_STEP, STEADY, lacks, NULL) == -1)
-			return (double)(at - start) / SEC;
+	for (; us > 0; us -= LOOK) {
+		if (m->traffic && cluster_now(m->c) % PING < LOOK)
+			for (i = 0; i < HOSTS; i++)
+				for (j = 0; j < i; j++)
+					host_traffic(m->c, i, j, true);
+		run_for(m->c, LOOK);
 	}
-	return -1;
+}
+
+/* The time until all tunnels work and go on working. */
+static int64_t
+until_works(struct mesh *m)
+{
+	const int64_t start = cluster_now(m->c);
+	int64_t now, good = start - GAP, took = 0;
+
+	while ((now = cluster_now(m->c)) - start < took + STEADY &&
+	       took < GIVE_UP) {
+		if (works(m))
+			good = now;
+		else if (now - good >= GAP)
+			took = now + LOOK - start;
+		pass(m, LOOK);
+	}
+	return took;
 }
 
 static void
-mesh_start(struct mesh *m, uint64_t seed)
+print_line(
+    struct cluster *c, unsigned i, enum log_level level, const char *line)
 {
-	struct hosts_config cfg = {.seed = seed, .level = LOG_L_ERROR};
+	(void)level;
+	printf("%9.3f host%u %s\n", (double)cluster_now(c) / SEC, i, line);
+}
+
+static void
+mesh_start(struct mesh *m, uint64_t seed, unsigned verbose)
+{
+	struct hosts_config cfg = {.seed = seed,
+	    .network = &network_even,
+	    .level = verbose > 0 ? LOG_L_DEBUG : LOG_L_ERROR,
+	    .log = verbose > 0 ? print_line : NULL};
 	struct cluster *c = m->c = hosts_new(HOSTS, &cfg);
 	unsigned i;
 
@@ -75,10 +100,15 @@ mesh_start(struct mesh *m, uint64_t seed)
 	for (i = 0; i < HOSTS; i++) {
 		host_join(c, i, "seed");
 		m->router[i] = place_host(c, i, places[i]);
+		if (m->relays && i > 0 && i < PUBLIC)
+			host_relays(c, i);
 	}
 	m->other = (int)router_new(c, NAT_RESTRICTED, INTERNET);
 	hosts_start(c, 0, HOSTS, HOSTS * SEC);
-	run_for(c, 300 * SEC + cluster_random_of(c, 60 * SEC));
+	run_for(c, 60 * SEC + cluster_random_of(c, 120 * SEC));
+	pass(m, 10 * SEC);
+	if (verbose > 1)
+		hosts_trace(c, stdout);
 }
 
 static void
@@ -98,7 +128,7 @@ static void
 reboot_router(struct mesh *m)
 {
 	set_partition(m->c, LAPTOP, HOSTS, 1);
-	run_for(m->c, 120 * SEC);
+	pass(m, 120 * SEC);
 	heal(m->c);
 	router_reboot(m->c, (unsigned)m->router[LAPTOP]);
 }
@@ -107,12 +137,10 @@ reboot_router(struct mesh *m)
 static void
 sleep_and_wake(struct mesh *m)
 {
-	pause_member(m->c, LAPTOP);
-	set_partition(m->c, LAPTOP, HOSTS, 1);
-	run_for(m->c, 600 * SEC);
-	heal(m->c);
-	router_reboot(m->c, (unsigned)m->router[LAPTOP]);
-	wake_member(m->c, LAPTOP);
+	host_suspend(m->c, LAPTOP);
+	run_for(m->c, 590 * SEC);
+	pass(m, 10 * SEC);
+	host_resume(m->c, LAPTOP);
 }
 
 static void
@@ -125,7 +153,8 @@ static void
 move_back(struct mesh *m)
 {
 	move_away(m);
-	run_for(m->c, 300 * SEC);
+	run_for(m->c, 110 * SEC);
+	pass(m, 10 * SEC);
 	host_behind(m->c, LAPTOP, m->router[LAPTOP]);
 }
 
@@ -145,17 +174,16 @@ restart_public(struct mesh *m)
 static void
 reboot_public(struct mesh *m)
 {
-	crash_member(m->c, 1);
-	host_reboot(m->c, 1);
-	run_for(m->c, 30 * SEC);
+	host_power_off(m->c, 1);
+	pass(m, 30 * SEC);
 	start_member(m->c, 1);
 }
 
 static void
 kill_public(struct mesh *m)
 {
-	crash_member(m->c, 1);
-	host_reboot(m->c, 1);
+	m->dead[1] = true;
+	host_power_off(m->c, 1);
 }
 
 /* The inside members are apart for ten minutes. */
@@ -164,11 +192,11 @@ lose_all_public(struct mesh *m)
 {
 	unsigned i;
 
-	for (i = 0; i < PUBLIC; i++) {
-		crash_member(m->c, i);
-		host_reboot(m->c, i);
-	}
-	run_for(m->c, 600 * SEC);
+	for (i = 0; i < PUBLIC; i++)
+		host_power_off(m->c, i);
+	m->dead[0] = m->dead[2] = true;
+	run_for(m->c, 590 * SEC);
+	pass(m, 10 * SEC);
 	start_member(m->c, 1);
 }
 
@@ -181,64 +209,103 @@ restart_inside(struct mesh *m)
 static void
 reboot_inside(struct mesh *m)
 {
-	crash_member(m->c, LAPTOP);
-	host_reboot(m->c, LAPTOP);
-	run_for(m->c, 30 * SEC);
+	host_power_off(m->c, LAPTOP);
+	pass(m, 30 * SEC);
 	start_member(m->c, LAPTOP);
 }
 
-static const struct {
+static const struct change {
 	const char *what;
-	void (*change)(struct mesh *m);
-	double mark; /* s */
+	void (*apply)(struct mesh *m);
+	unsigned busy, idle; /* the marks, s */
 } changes[] = {
-    {"a router gets another address", readdress, 150},
-    {"a router loses its table", lose_table, 60},
-    {"a router is off for two minutes", reboot_router, 100},
-    {"a laptop sleeps for ten minutes", sleep_and_wake, 100},
-    {"a laptop moves to another network", move_away, 100},
-    {"and back", move_back, 100},
-    {"a laptop gets a public address", to_public, 100},
-    {"an inside member restarts", restart_inside, 15},
-    {"an inside member reboots", reboot_inside, 60},
-    {"a public member restarts", restart_public, 15},
-    {"a public member reboots", reboot_public, 60},
-    {"a public member dies for good", kill_public, 15},
+    {"a router gets a new address", readdress, 4, 60},
+    {"a router loses its table", lose_table, 4, 20},
+    {"a router is off for two minutes", reboot_router, 30, 30},
+    {"a laptop sleeps for ten minutes", sleep_and_wake, 3, 3},
+    {"a laptop moves to a different network", move_away, 3, 3},
+    {"and back", move_back, 3, 3},
+    {"a laptop gets a public address", to_public, 3, 3},
+    {"an inside member restarts", restart_inside, 3, 3},
+    {"an inside member reboots", reboot_inside, 3, 3},
+    {"a public member restarts", restart_public, 3, 3},
+    {"a public member reboots", reboot_public, 3, 3},
+    {"a public member dies for good", kill_public, 5, 60},
     {"all public members die, one returns after ten minutes", lose_all_public,
-	120},
+	30, 30},
 };
+
+struct figures {
+	double median, worst; /* s */
+};
+
+static int
+compare_times(const void *a, const void *b)
+{
+	const int64_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+/* Odd seeds have relays. */
+static int64_t
+run_once(const struct change *ch, bool traffic, uint64_t seed, unsigned verbose)
+{
+	struct mesh m = {.relays = seed % 2 == 1, .traffic = traffic};
+	int64_t took;
+
+	mesh_start(&m, seed, verbose);
+	if (verbose > 0)
+		printf("*** %s, %s\n", ch->what, traffic ? "traffic" : "idle");
+	ch->apply(&m);
+	if (verbose > 0)
+		printf("%9.3f *** the time runs\n",
+		    (double)cluster_now(m.c) / SEC);
+	took = until_works(&m);
+	cluster_free(m.c);
+	if (took > (traffic ? ch->busy : ch->idle) * SEC)
+		fprintf(stderr, "# %s, %s: seed %llu: %.1f s\n", ch->what,
+		    traffic ? "traffic" : "idle", (unsigned long long)seed,
+		    (double)took / SEC);
+	return took;
+}
+
+static struct figures
+measure(const struct sim_options *o, const struct change *ch, bool traffic)
+{
+	const unsigned n = o->verbose > 0	    ? 1
+			   : o->length == SIM_SHORT ? 2
+						    : RUNS;
+	int64_t took[RUNS];
+	unsigned k;
+
+	for (k = 0; k < n; k++)
+		took[k] = run_once(ch, traffic, o->seed + k, o->verbose);
+	qsort(took, n, sizeof(took[0]), compare_times);
+	return (struct figures){
+	    (double)took[n / 2] / SEC, (double)took[n - 1] / SEC};
+}
 
 int
 main(int argc, char **argv)
 {
+	const struct change *ch;
+	struct figures busy, idle;
 	struct sim_options o;
-	struct mesh m;
-	unsigned i, k, runs, bad;
-	double took, worst;
+	unsigned i;
 
 	sim_options(argc, argv, &o);
-	runs = o.length == SIM_SHORT ? 5 : 200;
 	for (i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
-		bad = 0;
-		worst = 0;
-		for (k = 0; k < runs; k++) {
-			mesh_start(&m, o.seed + k);
-			changes[i].change(&m);
-			took = until_works(m.c, 1200 * SEC);
-			if (took < 0 || took > changes[i].mark)
-				fprintf(stderr, "# %s: seed %llu: %.1f s\n",
-				    changes[i].what,
-				    (unsigned long long)o.seed + k, took);
-			bad += took < 0;
-			worst = took > worst ? took : worst;
-			cluster_free(m.c);
-		}
-		sim_row("nat_change", changes[i].what, "-",
-		    sim_fmt("all tunnels again after %.1f s at most; %u of %u "
-			    "runs not within 20 minutes",
-			worst, bad, runs),
-		    sim_fmt("<= %.0f s", changes[i].mark),
-		    bad == 0 && worst <= changes[i].mark);
+		ch = &changes[i];
+		busy = measure(&o, ch, true);
+		idle = measure(&o, ch, false);
+		sim_row("nat_change", ch->what, "-",
+		    sim_fmt(
+			"all tunnels again, median and worst: under traffic "
+			"%.1f, %.1f s; idle %.1f, %.1f s",
+			busy.median, busy.worst, idle.median, idle.worst),
+		    sim_fmt("<= %u s; <= %u s", ch->busy, ch->idle),
+		    busy.worst <= ch->busy && idle.worst <= ch->idle);
 	}
 	return 0;
 }

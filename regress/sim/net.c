@@ -36,6 +36,15 @@ const struct network network_wan = {
     .rate = 12.5e6,
 };
 
+const struct network network_even = {
+    .kind = LATENCY_UNIFORM,
+    .lo = 40000,
+    .hi = 40000,
+    .jitter = 0.1,
+    .mtu = 1500,
+    .rate = 12.5e6,
+};
+
 static double
 uniform(uint64_t *state)
 {

@@ -41,6 +41,7 @@ struct network {
 	double rate; /* bytes a second of a stream, 0: no limit */
 };
 extern const struct network network_lan, network_wan;
+extern const struct network network_even; /* 40 ms between any two places */
 
 struct cluster_config {
 	const struct swim_profile *profile; /* kept, not copied */
