@@ -28,7 +28,7 @@ struct side {
 	bool cone; /* the same, once it has sent to somebody */
 	bool translates;
 	bool symmetric;
-	bool trap; /* an early packet from outside takes the port */
+	bool trap; /* its port may be taken for a while */
 };
 
 static struct chain
@@ -66,6 +66,8 @@ side(const struct world *w, unsigned i, const struct chain *ch, enum family f,
 		s.open &= open;
 		s.cone &= kind == NAT_OPEN || kind == NAT_FORWARD ||
 			  kind == NAT_FULL_CONE;
+		/* The outer router may keep the port for an old inner address. */
+		s.trap |= s.translates && nat_translates(kind);
 		s.translates |= nat_translates(kind);
 		s.symmetric |= kind == NAT_SYMMETRIC;
 		s.trap |= kind == NAT_OPEN_INPUT;

@@ -329,7 +329,7 @@ mesh_woke(struct mesh *m, int64_t now, int64_t slept)
 	    (long long)(slept / US_PER_S), (long long)(slept / US_PER_S));
 	if (m->self.swim == NULL || m->self.leaving)
 		return;
-	peers_woke(m->self.peers, now, slept);
+	peers_woke(m->self.peers, now);
 	swim_woke(m->self.swim, now, slept);
 	join_hurry(&m->join, now);
 }

@@ -33,7 +33,9 @@
 #define SESSION_KEEP_TIME (60 * US_PER_S)
 /* A member that has never answered is greeted in so many searches. */
 #define GREETINGS_MAX 4
-#define CHECK_ECHOES  4
+/* The counters are read soon after a tunnel has come up. */
+#define READ_TIMEOUT (100 * US_PER_MS)
+#define CHECK_ECHOES 4
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define PATIENT_CHECK_ECHOES 12
 #define QUERIES_MAX	     8
@@ -124,7 +126,10 @@ step_up(struct peers *ps, struct peer *p)
 	}
 	if (t->route != PEERS_PATH_RELAYED && t->route != PEERS_PATH_TCP)
 		return NEVER;
-	return t->punch.at > ps->now ? t->punch.at - ps->now : 0;
+	if (t->punch.at > ps->now)
+		return t->punch.at - ps->now;
+	/* The route may be outdated, and a trial without a session would end it. */
+	return t->watch.located && path_has_session(ps, p) ? 0 : READ_TIMEOUT;
 }
 
 static int64_t

@@ -139,6 +139,11 @@ add_all(const struct peers *ps, const struct peer *p, const struct meta *meta)
 	for (e = all->told.e; e < all->told.e + all->told.n; e++)
 		add(ps, all, &e->at.ip, e->at.port,
 		    e->observed ? PEERS_ORIGIN_OBSERVED : PEERS_ORIGIN_LOCAL);
+	/* A router that found the port taken towards one member keeps it towards
+	 * others. */
+	for (e = all->told.e; e < all->told.e + all->told.n; e++)
+		if (e->observed)
+			add(ps, all, &e->at.ip, port, PEERS_ORIGIN_OBSERVED);
 	if (all->told.n > 0)
 		return;
 	add(ps, all, &meta->outer.at.ip, meta->outer.at.port,

@@ -5,9 +5,6 @@
 #include "wesher/net/local_addr.h"
 #include "wesher/peers/peers_int.h"
 
-/* After a longer sleep, members may have removed this host's tunnel. */
-#define SLEEP_KEEPS_SESSION (30 * US_PER_S)
-
 void
 path_self_moved(struct peers *ps, struct peer *p, bool surely)
 {
@@ -16,7 +13,7 @@ path_self_moved(struct peers *ps, struct peer *p, bool surely)
 	/* Setting the endpoint makes WireGuard choose its source again. */
 	if (t->home.ip.len != 0)
 		(void)path_point(ps, p, &t->home, 0, 0);
-	if (!surely) {
+	if (!surely && !t->stale) {
 		path_doubt(ps, p);
 		return;
 	}
@@ -74,19 +71,16 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 	peer_send_requests(ps);
 }
 
+/* Linux wipes the keys of all sessions when it suspends. */
 void
-peers_woke(struct peers *ps, int64_t now, int64_t slept)
+peers_woke(struct peers *ps, int64_t now)
 {
 	struct peer *p;
 
-	ps->now = now;
-	TAILQ_FOREACH (p, &ps->all, all) {
-		if (!path_is_on(p->path))
-			continue;
-		p->path->stale = slept > SLEEP_KEEPS_SESSION;
-		path_self_moved(ps, p, p->path->stale);
-	}
-	peer_send_requests(ps);
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (path_is_on(p->path))
+			p->path->stale = true;
+	peers_self_moved(ps, now, false);
 }
 
 void

@@ -194,6 +194,9 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 		path_punch_yield(ps, p);
 	path_yield(ps, p);
 	note_session(ps, p, m);
+	/* If only this host's outer address is new, an echo repairs the tunnel. */
+	if (path_is_direct(t))
+		path_doubt(ps, p);
 }
 
 static void

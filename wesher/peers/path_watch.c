@@ -138,6 +138,7 @@ follow_endpoint(struct peers *ps, struct peer *p)
 	if (changed && p->want.relays)
 		doubt_relayed_by(ps, p);
 	t->home = p->endpoint;
+	t->watch.located = true;
 	path_candidates_worked(&t->candidates, &t->home);
 	if (!ipaddr_is_loopback(&t->home.ip) && p->want.carries)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
@@ -163,7 +164,7 @@ path_watch_up(struct peers *ps, struct peer *p)
 
 	w->since = w->heard_at = ps->now;
 	w->flowing = 0;
-	w->unanswered = false;
+	w->unanswered = w->located = false;
 	path_watch_soon(ps);
 }
 
@@ -174,7 +175,7 @@ is_silent(const struct peers *ps, const struct peer *p)
 	const struct path_watch *w = &p->path->watch;
 	const int64_t quiet = ps->now - w->heard_at;
 
-	if (w->unanswered || w->flowing > 1)
+	if (w->unanswered || w->flowing > 1 || p->handshake == 0)
 		return quiet > BUSY_INTERVAL * 3 / 4;
 	return quiet > KEEPALIVE_TIMEOUT &&
 	       (p->want.behind_nat
@@ -235,10 +236,12 @@ read_path(struct peers *ps, struct peer *p)
 	busy = count(ps, p);
 	if (heard && path_is_searching(t))
 		path_up(ps, p);
-	else if (t->state != PATH_UP || p->handshake == 0)
+	else if (t->state != PATH_UP)
 		return t->state != PATH_WAITING;
 	else if (is_silent(ps, p))
 		check_silence(ps, p);
+	else if (p->handshake == 0)
+		return true;
 	else
 		follow_endpoint(ps, p);
 	return busy;

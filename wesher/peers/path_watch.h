@@ -10,6 +10,7 @@ struct path_watch {
 	int64_t since; /* counters that were requested earlier do not count */
 	int64_t heard_at; /* when received bytes last rose */
 	unsigned flowing; /* readings in a row with received traffic */
+	bool located; /* the endpoint was read since the tunnel came up */
 	bool unanswered; /* traffic was sent since heard_at */
 	struct ipport reported; /* the member was told that it is seen here */
 };

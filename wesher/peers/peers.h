@@ -192,7 +192,7 @@ void peers_set_behind_nat(
 void peers_set_endpoints(struct peers *ps, int64_t now,
     const struct endpoints *own, bool observed, const struct outer *outer);
 /* This host was suspended for `slept` us. */
-void peers_woke(struct peers *ps, int64_t now, int64_t slept);
+void peers_woke(struct peers *ps, int64_t now);
 /* A join has reached the member at this address. */
 void peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
     const struct ipport *at);
