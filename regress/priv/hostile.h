@@ -211,6 +211,8 @@ hostile_peer_set(struct hostile *h, struct priv_peer_set *s)
 		memset(s->name, (int)hostile_below(h, 32), s->namelen);
 	}
 	s->flags = (uint8_t)hostile_below(h, 2);
+	if (hostile_below(h, 4) == 0)
+		s->flags |= PRIV_PEER_RENEW;
 	r = hostile_below(h, 4);
 	if (hostile_below(h, 2) == 0)
 		s->attempt = (uint8_t)(r == 0 ? hostile_below(h, 256)
@@ -224,6 +226,18 @@ hostile_peer_set(struct hostile *h, struct priv_peer_set *s)
 	else if (r == 1)
 		hostile_key(h, s->oldkey);
 	hostile_endpoint(h, &s->endpoint);
+}
+
+/* It causes a real packet, so it names only addresses of the scenario itself. */
+static inline void
+hostile_punch(struct hostile *h, struct priv_punch *m)
+{
+	const struct ipaddr to[] = {{4, {203, 0, 113, 2}}, {4, {127, 0, 0, 1}},
+	    {.len = 0}, h->self_addr};
+
+	priv_ip_to(&m->endpoint.ip, &to[hostile_below(h, 4)]);
+	m->endpoint.port =
+	    m->endpoint.ip.len != 0 && hostile_below(h, 4) > 0 ? 9 : 0;
 }
 
 /* A request whose form is right, for READY, UP or later; its size. */
@@ -251,6 +265,9 @@ hostile_request(struct hostile *h, union priv_msg *m)
 			m->vacant.seconds = 0;
 		while (m->vacant.addr.len == 0)
 			hostile_ip(h, &m->vacant.addr);
+	} else if (r < 98) {
+		m->h.type = PRIV_PUNCH;
+		hostile_punch(h, &m->punch);
 	} else {
 		m->h.type = PRIV_ALIVE;
 		m->alive.members = (uint32_t)hostile_random(h);

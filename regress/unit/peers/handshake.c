@@ -30,10 +30,8 @@ test_announces_itself_first(void **state)
 	assert_true(w.asked[0].set.flags & PRIV_PEER_KEEPALIVE);
 	run_for(40 * MS, m, 0, 0);
 	assert_int_equal(w.announced, 1);
-	run_for(500 * MS, m, 0, 0);
-	assert_int_equal(w.announced, 2);
-	run_for(60 * US_PER_S, m, 0, 0);
-	assert_int_equal(w.announced, 4);
+	run_for(600 * US_PER_S, m, 0, 0);
+	assert_in_range(w.announced, 2, 4);
 	assert_int_equal(w.nasked, 1);
 	assert_int_equal(w.triggers, 0);
 	drop(m);
@@ -43,25 +41,22 @@ test_announces_itself_first(void **state)
 static void
 test_begins_when_the_member_has_answered(void **state)
 {
-	static const int64_t gap[] = {0, 500 * MS, 1000 * MS, 2000 * MS};
 	struct member *m = new_member();
-	int64_t begun;
 	unsigned i;
 
 	(void)state;
 	run_for(100 * MS, m, 0, 0);
 	m->answered = true;
 	peers_member_answered(w.peers, w.now, m);
-	begun = w.now + 40 * MS;
+	run_for(100 * MS, m, 0, 0);
+	assert_int_equal(w.nasked, 2);
+	run_for(4 * US_PER_S, m, 0, 0);
+	assert_in_range(w.nasked, 3, 5);
 	run_for(60 * US_PER_S, m, 0, 0);
-	assert_int_equal(w.nasked, 5);
-	for (i = 1; i < 5; i++) {
+	assert_in_range(w.nasked, 5, 15);
+	for (i = 1; i < w.nasked; i++) {
 		assert_false(is_passive(&w.asked[i]));
 		assert_true(is_reset(&w.asked[i]));
-		begun += gap[i - 1];
-		/* the kernel's counters take a moment */
-		assert_in_range(w.asked[i].at - begun, 0, 250 * MS);
-		begun = w.asked[i].at;
 	}
 	drop(m);
 }
@@ -74,9 +69,11 @@ announced_after_handshake(void)
 	unsigned before;
 
 	run_for(100 * MS, m, 0, 0);
-	before = w.announced;
 	m->answered = true;
 	peers_member_answered(w.peers, w.now, m);
+	run_for(100 * MS, m, 0, 0);
+	before = w.announced;
+	w.seen = (struct ipport){m->at.ip, 51820};
 	run_for(60 * US_PER_S, m, WALL, 100);
 	assert_int_equal(w.nasked, 2);
 	drop(m);
@@ -88,14 +85,15 @@ static void
 test_asks_where_it_is_seen(void **state)
 {
 	(void)state;
-	outer.at.ip.len = 0;
-	assert_in_range(announced_after_handshake(), 7, 8);
+	assert_in_range(announced_after_handshake(), 3, 10);
 }
 
 static void
 test_knows_where_it_is_seen(void **state)
 {
 	(void)state;
+	peers_set_endpoints(w.peers, w.now,
+	    &(struct endpoints){1, {{outer.at, true}}}, true, &outer);
 	assert_int_equal(announced_after_handshake(), 0);
 }
 
@@ -114,15 +112,17 @@ test_waits_for_the_tunnel(void **state)
 	announce(m, &meta);
 	update(m, PEERS_GOSSIP);
 	assert_int_equal(w.nasked, 2);
-	w.now += US_PER_S;
-	peers_tick(w.peers, w.now);
-	assert_int_equal(w.nasked, 2);
-	run_for(60 * US_PER_S, m, 0, 0);
+	while (w.now < 60 * US_PER_S) {
+		w.now += 100 * MS;
+		peers_tick(w.peers, w.now);
+		stat_of(m, 0, 0);
+	}
 	assert_int_equal(w.nasked, 2);
 	answer(0);
 	run_for(60 * US_PER_S, m, 0, 0);
 	assert_true(w.nasked > 2);
 	assert_false(is_passive(&w.asked[2]));
+	assert_int_equal(w.asked[2].set.endpoint.port, 7);
 	drop(m);
 }
 

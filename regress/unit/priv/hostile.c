@@ -370,6 +370,9 @@ test_bytes(void **state)
 			good.vacant.addr.len = 4;
 			memcpy(good.vacant.addr.b, "\x0a\x01\x02\x03", 4);
 		}
+		if (type == PRIV_PUNCH)
+			priv_ep_to(&good.punch.endpoint,
+			    &(struct ipport){{4, {192, 0, 2, 1}}, 51820});
 		good.h.type = (uint16_t)type;
 		for (i = 0; i < n; i++)
 			for (b = 0; b < 256; b++) {

@@ -201,7 +201,8 @@ later(int64_t ms)
 }
 
 static const unsigned types[] = {PRIV_READY, PRIV_SELF, PRIV_PEER_SET,
-    PRIV_PEER_DEL, PRIV_SYNC, PRIV_ALIVE, PRIV_STATS, PRIV_VACANT, PRIV_REKEY};
+    PRIV_PEER_DEL, PRIV_SYNC, PRIV_ALIVE, PRIV_STATS, PRIV_VACANT, PRIV_REKEY,
+    PRIV_PUNCH};
 
 /* A harmless message of each type. */
 static size_t
@@ -217,6 +218,8 @@ sample(unsigned type, union priv_msg *m)
 
 		priv_ip_to(&m->vacant.addr, &a);
 	}
+	if (type == PRIV_PUNCH)
+		m->punch.endpoint = peer("other", 1, "192.0.2.1").endpoint;
 	m->h.type = (uint16_t)type;
 	return priv_type_size(type);
 }
@@ -234,6 +237,7 @@ test_states(void **state)
 	    {true, true, true, true, true},
 	    {false, false, true, true, true},
 	    {false, true, true, true, true},
+	    {false, false, true, true, true},
 	    {false, false, true, true, true},
 	};
 	union priv_msg m;
@@ -320,7 +324,7 @@ test_reserved(void **state)
 		assert_int_equal(say(&m, sizeof(m.peer_set)), -1); \
 	} while (0)
 	BAD(pad, 1);
-	for (j = 3; j < 8; j++)
+	for (j = 4; j < 8; j++)
 		BAD(flags, (uint8_t)(1 << j));
 	for (j = strlen("other"); j < sizeof(m.peer_set.name); j++)
 		BAD(name[j], 'x');
@@ -339,6 +343,15 @@ test_reserved(void **state)
 	for (j = 4; j < 16; j++)
 		BAD(endpoint.ip.b[j], 1);
 	BAD(endpoint.pad, 1);
+	for (j = 0; j < 4; j++) {
+		struct priv_ep *e = &m.punch.endpoint;
+		uint8_t *const bad[] = {
+		    (uint8_t *)&e->pad, e->ip.pad, &e->ip.b[4], &e->ip.len};
+
+		len = sample(PRIV_PUNCH, &m);
+		*bad[j] = 1;
+		assert_int_equal(say(&m, len), -1);
+	}
 	assert_int_equal(fk.npeers, 0);
 	(void)state;
 }
@@ -576,6 +589,132 @@ test_endpoint_only_when_changed(void **state)
 	assert_int_equal(fk.nlast, 1);
 	assert_int_equal(fk.last[0].op, WG_ENDPOINT);
 	assert_int_equal(fk_peer(key(1))->endpoint.port, 8);
+}
+
+/* The session stays, and the next counters show the endpoint that was set. */
+static void
+test_renew_undoes_roaming(void **state)
+{
+	struct priv_peer_set s = peer("a", 1, "192.0.2.1");
+	struct priv_bare ask = {.h = {.type = PRIV_STATS}};
+	union priv_msg got;
+
+	(void)state;
+	begin(PS_UP);
+	assert_int_equal(set(&s), 0);
+	fk_peer(key(1))->endpoint.port = 7;
+	later(STATS_EVERY);
+	repair_dump(p);
+	s.flags |= PRIV_PEER_RENEW;
+	assert_int_equal(set(&s), 0);
+	assert_int_equal(fk.nlast, 1);
+	assert_int_equal(fk.last[0].op, WG_ENDPOINT);
+	assert_int_equal(say(&ask, sizeof(ask)), 0);
+	assert_int_equal(dispatch_write(p), 0);
+	assert_true(seqpacket_recv(peer_end, &got, sizeof(got)) > 0);
+	assert_int_equal(got.stat.endpoint.port, 51820);
+
+	s.endpoint = peer("a", 1, "127.0.0.1").endpoint;
+	assert_int_equal(set(&s), EDESTADDRREQ);
+}
+
+/* Returns the error of the refusal, or 0 if there is no answer. */
+static int
+punch(struct ipaddr to, uint16_t port)
+{
+	struct priv_punch m = {.h = {.type = PRIV_PUNCH}};
+	const union priv_msg *r;
+
+	priv_ep_to(&m.endpoint, &(struct ipport){to, port});
+	assert_int_equal(say(&m, sizeof(m)), 0);
+	if ((r = next(PRIV_RESULT)) == NULL)
+		return 0;
+	assert_int_not_equal(r->result.error, 0);
+	return r->result.error;
+}
+
+static void
+test_punch_leaves_no_peer(void **state)
+{
+	struct priv_peer_set s = peer("a", 1, "192.0.2.1");
+	struct wg_peer first;
+
+	(void)state;
+	begin(PS_UP);
+	assert_int_equal(set(&s), 0);
+	fk.greetings = 0;
+	assert_int_equal(punch(ip("198.51.100.7"), 5000), 0);
+	assert_int_equal(fk.greetings, 1);
+	first = fk.last[0].peer;
+	assert_int_equal(first.addr.len, 0);
+	assert_int_equal(first.endpoint.port, 5000);
+	assert_memory_equal(first.endpoint.ip.b, ip("198.51.100.7").b, 4);
+
+	assert_int_equal(punch(ip("2001:db8::7"), 5000), 0);
+	assert_memory_not_equal(fk.last[0].peer.key, first.key, WG_KEY_LEN);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(fk.nroutes, 1);
+	assert_int_equal(p->env.peers.n, 1);
+	assert_int_equal(fk_peer(key(1))->endpoint.port, 51820);
+}
+
+static void
+test_punch_refused(void **state)
+{
+	static const char *const unusable[] = {"127.0.0.1", "::1", "0.0.0.0",
+	    "224.0.0.1", "255.255.255.255", "169.254.0.1", "fe80::1"};
+	struct priv_peer_set s = peer("a", 1, "192.0.2.1");
+	unsigned i, applies;
+
+	(void)state;
+	begin(PS_UP);
+	assert_int_equal(set(&s), 0);
+	applies = fk.applies;
+	for (i = 0; i < sizeof(unusable) / sizeof(unusable[0]); i++)
+		assert_int_equal(punch(ip(unusable[i]), 53), EDESTADDRREQ);
+	assert_int_equal(punch(ip("192.0.2.1"), 0), EDESTADDRREQ);
+	assert_int_equal(punch((struct ipaddr){.len = 0}, 0), EDESTADDRREQ);
+	assert_int_equal(punch(addr_of("a"), 51820), ELOOP);
+	assert_int_equal(punch(p->env.self, 51820), ELOOP);
+	assert_int_equal(fk.applies, applies);
+}
+
+/* Punches and changes of peers share one limit. */
+static void
+test_punch_rate_limit(void **state)
+{
+	struct priv_peer_set s = peer("a", 1, "192.0.2.1");
+	unsigned i;
+
+	(void)state;
+	begin(PS_UP);
+	for (i = 0; i < MAX_PEERS; i++)
+		assert_int_equal(punch(ip("192.0.2.1"), 5000), 0);
+	assert_int_equal(punch(ip("192.0.2.1"), 5000), EBUSY);
+	assert_int_equal(set(&s), EBUSY);
+	later(1);
+	assert_int_equal(punch(ip("192.0.2.1"), 5000), 0);
+	assert_int_equal(fk.greetings, MAX_PEERS + 1);
+	assert_int_equal(fk.npeers, 0);
+}
+
+/* A full batch must not come between adding the peer and removing it. */
+static void
+test_punches_in_one_round(void **state)
+{
+	union priv_msg m;
+	size_t len = sample(PRIV_PUNCH, &m);
+	unsigned i;
+
+	(void)state;
+	begin(PS_UP);
+	for (i = 0; i < 2 * BATCH; i++) {
+		assert_int_equal(dispatch_one(p, &m, len), 0);
+		assert_int_equal(fk.npeers, 0);
+	}
+	apply_flush(p);
+	assert_int_equal(fk.greetings, 2 * BATCH);
+	assert_int_equal(fk.npeers, 0);
 }
 
 static void
@@ -1372,6 +1511,28 @@ test_net(void **state)
 	assert_int_equal(next(PRIV_NET)->net.naddr, 0);
 }
 
+/* A laptop that moves learns it soon. A flapping link causes few readings. */
+static void
+test_net_settles(void **state)
+{
+	unsigned i, notices = 0;
+
+	(void)state;
+	begin(PS_READY);
+	p->net_notices = (struct bucket){.rate = 1, .burst = 3};
+	fk.host.own[0].net.ip = ip("192.0.2.7");
+	fk.host.nown = 1;
+	for (i = 1; i <= 100; i++) {
+		fk.host.own[0].net.ip.b[3] = (uint8_t)i;
+		duty_net_changed(p);
+		later(NET_SETTLE);
+		duties_run(p);
+		notices += next(PRIV_NET) != NULL;
+		assert_true(i > 3 || notices == i);
+	}
+	assert_in_range(notices, 10, 25);
+}
+
 /* An incomplete reading of the host's addresses would let the policy accept too
  * much. */
 static void
@@ -1943,6 +2104,11 @@ main(void)
 	    T(test_self_unusable),
 	    T(test_set_and_del),
 	    T(test_endpoint_only_when_changed),
+	    T(test_renew_undoes_roaming),
+	    T(test_punch_leaves_no_peer),
+	    T(test_punch_refused),
+	    T(test_punch_rate_limit),
+	    T(test_punches_in_one_round),
 	    T(test_replace_key_is_one_batch),
 	    T(test_reset_of_a_session),
 	    T(test_replace_under_another_name),
@@ -1972,6 +2138,7 @@ main(void)
 	    T(test_hosts),
 	    T(test_stats),
 	    T(test_net),
+	    T(test_net_settles),
 	    T(test_net_look_that_fails),
 	    T(test_bypass),
 	    T(test_net_of_one_interface),
