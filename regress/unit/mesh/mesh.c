@@ -658,6 +658,7 @@ test_a_move_while_joining(void **state)
 	up_with_seed();
 	resolved("192.0.2.2");
 	assert_int_equal(w.streams, 1);
+	w.unreached = true; /* or the next test would move it again */
 	net("192.168.1.6", "");
 	join_answer(two, 2);
 	w.resolves = 0;

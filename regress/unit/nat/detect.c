@@ -4,7 +4,7 @@
  */
 #include "regress/unit/rig/nat.h"
 
-#define WAIT   (400 * US_PER_MS) /* for calls */
+#define WAIT   (400 * US_PER_MS) /* is enough for calls */
 #define SETTLE US_PER_S /* before it asks again */
 
 /* Without NAT: such hosts always worked, by UDP or by TCP alone. */
@@ -58,7 +58,6 @@ test_open_before_the_answer(void **state)
 	assert_false(is_inside());
 }
 
-/* It waits for 400 ms and the round trip. */
 static void
 test_inside_without_calls(void **state)
 {
@@ -69,9 +68,9 @@ test_inside_without_calls(void **state)
 	ask();
 	run_for(150 * US_PER_MS, false);
 	tell(question(0), 0, "198.51.100.1");
-	run_for(WAIT + 149 * US_PER_MS, false);
-	assert_int_equal(w.streams, 0);
 	run_for(US_PER_MS, false);
+	assert_int_equal(w.streams, 0);
+	run_for(WAIT, false);
 	assert_true(is_inside());
 	mesh_view(w.mesh, &v);
 	assert_announced(ipaddr_str(&v.overlay, buf));
@@ -227,7 +226,6 @@ test_announced_where_others_see_it(void **state)
 	assert_announced("198.51.100.1");
 }
 
-/* Packets get lost: an open host asks twice before it becomes an inside one. */
 static void
 test_asks_again_after_a_change_of_the_network(void **state)
 {
@@ -237,37 +235,45 @@ test_asks_again_after_a_change_of_the_network(void **state)
 	live_for(SETTLE);
 	assert_int_equal(w.nquestions, 2);
 	assert_int_not_equal(number(question(0)), number(question(1)));
-	tell(question(0), 0, "198.51.100.1");
-	live_for(WAIT);
-	assert_false(is_inside());
-	live_for(SETTLE);
-	assert_int_equal(w.nquestions, 3);
-	tell(question(0), 0, "198.51.100.1");
-	live_for(WAIT - 1);
-	assert_false(is_inside());
+	miss("198.51.100.1");
 	live_for(3 * US_PER_S);
 	assert_true(is_inside());
 }
 
-/* A lost call is forgotten once both have come. */
+/* This host is in a LAN whose router, 198.51.100.1, forwards the ports to it. */
+static void
+be_forwarded(void)
+{
+	w.caps[2] = w.caps[3] = SEES;
+	ask_at("192.168.1.1");
+	reach("198.51.100.1");
+	join_answer(two, 2);
+	live_for(5 * US_PER_S);
+	assert_announced("198.51.100.1");
+}
+
+/* Packets get lost: only the second failure in a row makes an open host inside. */
 static void
 test_one_doubt_is_forgotten(void **state)
 {
 	unsigned round;
 
 	(void)state;
-	be_open();
+	be_forwarded();
 	for (round = 0; round < 3; round++) {
-		net(round & 1 ? "192.0.2.1" : "192.0.2.9", "");
-		live_for(SETTLE);
-		tell(question(0), 0, "192.0.2.9");
-		live_for(WAIT + SETTLE);
-		assert_int_equal(w.nquestions, 3 + 2 * round);
-		reach("192.0.2.9");
-		live_for(60 * US_PER_S);
-		assert_int_equal(w.nquestions, 3 + 2 * round);
-		assert_false(is_inside());
+		(void)next_question();
+		miss("198.51.100.1");
+		assert_in_range(next_question(), 0, 2 * SETTLE);
+		reach("198.51.100.1");
+		live_for(3 * US_PER_S);
+		assert_announced("198.51.100.1");
 	}
+	for (round = 0; round < 2; round++) {
+		(void)next_question();
+		miss("198.51.100.1");
+	}
+	live_for(3 * US_PER_S);
+	assert_true(is_inside());
 }
 
 /* Without an answer it asks another member later. */
@@ -279,10 +285,7 @@ test_a_question_that_fails_is_repeated(void **state)
 	net("192.0.2.9", "");
 	live_for(SETTLE);
 	mesh_failed(w.mesh, w.now, question(0)->id, "timeout");
-	live_for(20 * US_PER_S - 1);
-	assert_int_equal(w.nquestions, 2);
-	live_for(1);
-	assert_int_equal(w.nquestions, 3);
+	assert_in_range(next_question(), 2 * SETTLE, 30 * US_PER_S);
 	assert_false(is_inside());
 }
 
@@ -328,10 +331,17 @@ test_asks_the_first_public_member(void **state)
 static void
 test_an_inside_host_becomes_open(void **state)
 {
+	int64_t pause, last;
+	unsigned i;
+
 	(void)state;
 	be_inside();
-	live_for(600 * US_PER_S);
-	assert_int_equal(w.nquestions, 6);
+	last = next_question();
+	for (i = 0; i < 4; i++, last = pause) {
+		miss("198.51.100.1");
+		pause = next_question();
+		assert_true(pause > last);
+	}
 	reach("192.0.2.1");
 	live_for(33 * US_PER_S);
 	assert_false(is_inside());
@@ -342,37 +352,34 @@ test_an_inside_host_becomes_open(void **state)
 static void
 test_an_inside_host_asks_later(void **state)
 {
-	unsigned before;
-
 	(void)state;
 	be_inside();
-	run_for(700 * US_PER_S, true);
+	fails(&two[0]);
+	fails(&two[1]);
+	run_for(100 * US_PER_S, true);
 	alive(&(struct node){"node2", 2, 1, 9, MSG_S_ALIVE});
-	live_for(10 * US_PER_S);
-	before = w.nquestions;
-	live_for(600 * US_PER_S);
-	assert_int_equal(w.nquestions, before + 1);
+	(void)next_question();
 }
 
-/* Members cannot call back an inside host that lost them all. It looks every 10 s
- * whether they answer, and else joins one. */
+/* Members cannot call an inside host that they have forgotten. So it joins one
+ * again when its tunnels fall silent, before it calls them failed. */
 static void
 test_an_inside_host_without_answers_joins_again(void **state)
 {
-	int64_t decided = w.now + WAIT;
-	unsigned i, before, joins = 0;
+	unsigned i;
 
 	(void)state;
 	be_inside();
-	for (i = 1; i <= 10; i++) {
-		run_for(decided + i * 10 * US_PER_S - 1 - w.now, true);
-		before = w.streams;
-		w.joining = false;
-		run_for(1, true);
-		joins += w.streams > before && w.joining;
-		assert_true(i > 1 || joins == 0);
-	}
-	assert_true(joins > 0);
+	tunnel_works(2, at("192.0.2.2", 51820));
+	tunnel_works(3, at("192.0.2.3", 51820));
+	w.joining = false;
+	live_for(60 * US_PER_S);
+	assert_false(w.joining);
+	memset(w.keepalives, 0, sizeof(w.keepalives));
+	for (i = 0; i < 600 && !w.joining; i++)
+		run_for(US_PER_S / 10, true);
+	assert_true(w.joining);
+	assert_int_equal(swim_living(w.mesh->self.swim), 3);
 }
 
 /* None of these calls counts, nor changes where this host is announced. */

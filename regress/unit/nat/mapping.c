@@ -241,7 +241,7 @@ have_tunnel(const struct ipport *end)
 	run_for(US_PER_S, true);
 	assert_int_equal(why_of("node4"), PEER_OK);
 	if (end != NULL)
-		stat_at(4, end);
+		tunnel_works(4, *end);
 }
 
 static void
@@ -254,7 +254,7 @@ test_tells_an_inside_member_what_the_kernel_sees(void **state)
 	be_open();
 	have_tunnel(NULL);
 	assert_int_equal(answer_to_inside(payload), 0);
-	stat_at(4, &end);
+	tunnel_works(4, end);
 	assert_int_equal(answer_to_inside(payload), 8);
 	assert_memory_equal(payload, "wE\xc7\x38\xcb\x00\x71\x04", 8);
 }

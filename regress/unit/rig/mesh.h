@@ -122,7 +122,10 @@ static struct {
 	int relay_error;
 	bool newcomer; /* the state file has no address of an earlier run */
 	struct state kept; /* the last saved state, without the members */
-	bool stats; /* answer() also ends PRIV_STATS: no peer has any */
+	bool stats; /* answer() also answers PRIV_STATS */
+	/* In that answer, keepalives have come from these endpoints, by k. */
+	struct ipport keepalives[256];
+	unsigned nkeepalives[256];
 	bool deaf; /* priv_self and priv_sync run out of memory */
 	bool six; /* the sockets have IPv6 */
 	bool confined; /* the sandbox blocks TCP to port 7946 */
@@ -510,6 +513,24 @@ net(const char *first, const char *second)
 }
 
 static inline void
+report_counters(uint32_t seq)
+{
+	struct priv_stat s = {.h.seq = seq, .handshake = w.wall};
+	unsigned k;
+
+	for (k = 0; k < 256; k++) {
+		if (w.keepalives[k].ip.len == 0)
+			continue;
+		memset(s.key, (int)k, sizeof(s.key));
+		priv_ep_to(&s.endpoint, &w.keepalives[k]);
+		s.rx = 32 * (uint64_t)++w.nkeepalives[k];
+		mesh_stat(w.mesh, w.now, &s);
+	}
+	mesh_stat(w.mesh, w.now,
+	    &(struct priv_stat){.h.seq = seq, .flags = PRIV_STAT_LAST});
+}
+
+static inline void
 result(const struct asked *a, int error)
 {
 	struct priv_result r = {
@@ -530,9 +551,7 @@ result(const struct asked *a, int error)
 	    a->type == PRIV_PEER_DEL || a->type == PRIV_REKEY)
 		mesh_result(w.mesh, w.now, &r);
 	if (a->type == PRIV_STATS && w.stats)
-		mesh_stat(w.mesh, w.now,
-		    &(struct priv_stat){
-			.h.seq = a->seq, .flags = PRIV_STAT_LAST});
+		report_counters(a->seq);
 }
 
 /* wesher-priv answers all open requests. */

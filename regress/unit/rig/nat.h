@@ -293,4 +293,36 @@ stat_at(uint8_t k, const struct ipport *end)
 	mesh_stat(w.mesh, w.now, &s);
 }
 
+/* The tunnel of the member with key k works from now on, with this endpoint. Time
+ * passes until this host has read the counters. */
+static inline void
+tunnel_works(uint8_t k, struct ipport end)
+{
+	w.stats = true;
+	w.keepalives[k] = end;
+	live_for(12 * US_PER_S);
+}
+
+/* The member that was asked last sees this host at `ip`, and its dial-backs are
+ * dropped. */
+static inline void
+miss(const char *ip)
+{
+	tell(question(0), 0, ip);
+	live_for(US_PER_S / 2);
+}
+
+/* Let time pass until the next question, for 700 s at most. Returns that time. */
+static inline int64_t
+next_question(void)
+{
+	const unsigned before = w.nquestions;
+	const int64_t start = w.now;
+
+	while (w.nquestions == before && w.now - start < 700 * US_PER_S)
+		live_for(US_PER_S / 10);
+	assert_int_equal(w.nquestions, before + 1);
+	return w.now - start;
+}
+
 #endif

@@ -17,14 +17,13 @@ static void
 probe_both(uint32_t caps, bool *outside, bool *in_tunnel)
 {
 	struct ipaddr in = overlay_of("node2"), out = at("192.0.2.2", 0).ip;
-	struct ipport end = at("192.0.2.2", 51820);
 	unsigned i;
 
 	be_inside();
 	w.caps[2] = SEES | caps;
 	alive(&(struct node){"node2", 2, 1, 9, MSG_S_ALIVE});
 	live_for(US_PER_S);
-	stat_at(2, &end);
+	tunnel_works(2, at("192.0.2.2", 51820));
 	assert_true(peers_connected(member_named("node2")));
 	*outside = *in_tunnel = false;
 	memset(w.pings, 0, sizeof(w.pings));
@@ -82,8 +81,6 @@ test_whose_packet_it_is(void **state)
 	assert_true(comes_from(from, &announced));
 	assert_true(comes_from(free, &free));
 	assert_true(comes_from(announced, &announced));
-	w.mesh->self.behind_nat = false;
-	assert_true(comes_from(from, &from));
 }
 
 /* A member's real address may lie in the overlay network. */

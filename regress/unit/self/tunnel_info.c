@@ -22,11 +22,11 @@ test_only_direct_endpoints_behind_nat(void **state)
 	alive_inside(&(struct node){"node4", 4, 1, 5, MSG_S_ALIVE});
 	live_for(US_PER_S);
 	assert_int_equal(saved_port("node4"), 0);
-	stat_at(4, &router);
+	tunnel_works(4, router);
 	assert_int_equal(saved_port("node4"), 40000);
-	stat_at(4, &local);
+	tunnel_works(4, local);
 	assert_int_equal(saved_port("node4"), 0);
-	stat_at(2, &router);
+	tunnel_works(2, router);
 	assert_int_equal(saved_port("node2"), 0);
 }
 
