@@ -14,11 +14,13 @@
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/status_table.h"
+#include "wesher/gossip/control.h"
 
 #define WATCH_EVERY 2 /* seconds */
 
 static int
-print_answer(const char *answer, size_t len, const struct options *o)
+print_answer(
+    const char *answer, size_t len, json_t *candidates, const struct options *o)
 {
 	int (*form)(const char *, size_t, FILE *, char *, size_t) =
 	    o->graph	 ? graph_dot
@@ -29,8 +31,8 @@ print_answer(const char *answer, size_t len, const struct options *o)
 	int ret;
 
 	if (o->operand != NULL)
-		ret = status_member(
-		    answer, len, o->operand, o->json, stdout, err, sizeof(err));
+		ret = status_member(answer, len, o->operand, candidates,
+		    o->json, stdout, err, sizeof(err));
 	else
 		ret = form(answer, len, stdout, err, sizeof(err));
 	if (err[0] != '\0')
@@ -42,18 +44,45 @@ print_answer(const char *answer, size_t len, const struct options *o)
 	return ret;
 }
 
+/* Returns the daemon's answer, or NULL. An older daemon answers with an error. */
+static json_t *
+ask_candidates(int fd, const char *name)
+{
+	char line[CONTROL_LINE_MAX], *answer;
+	json_t *doc;
+	size_t len;
+
+	snprintf(line, sizeof(line), "candidates %s", name);
+	if (client_ask(fd, line, CONTROL_ANSWER_MAX, CLIENT_TIMEOUT, &answer,
+		&len) == -1)
+		return NULL;
+	doc = json_loadb(answer, len, 0, NULL);
+	free(answer);
+	return doc;
+}
+
 static int
 status_once(const struct conf *c, const struct options *o)
 {
 	const char *command = o->graph ? "graph" : "status";
 	char *answer;
 	size_t len;
-	int ret;
+	json_t *more = NULL;
+	int second = -1, ret = STATUS_NONE;
 
-	if (daemon_ask(c, o, command, &answer, &len) == -1)
+	/* Each command takes a connection, and only root may be able to connect. */
+	if (o->operand != NULL && (second = daemon_connect_first(c, o)) == -1)
 		return STATUS_NONE;
-	ret = print_answer(answer, len, o);
-	free(answer);
+	if (daemon_ask(c, o, command, &answer, &len) == 0) {
+		if (second != -1)
+			more = ask_candidates(second, o->operand);
+		ret = print_answer(
+		    answer, len, json_object_get(more, "candidates"), o);
+		json_decref(more);
+		free(answer);
+	}
+	if (second != -1)
+		close(second);
 	return ret;
 }
 

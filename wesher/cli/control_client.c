@@ -224,10 +224,17 @@ become_user(const char *user)
 }
 
 int
-daemon_connect(const struct conf *c, const struct options *o)
+daemon_connect_first(const struct conf *c, const struct options *o)
 {
 	char interface[IFNAMSIZ];
-	int fd = find_daemon(c, o, interface);
+
+	return find_daemon(c, o, interface);
+}
+
+int
+daemon_connect(const struct conf *c, const struct options *o)
+{
+	int fd = daemon_connect_first(c, o);
 
 	if (fd == -1 || geteuid() != 0 || become_user(c->user) == 0)
 		return fd;

@@ -37,6 +37,9 @@ int client_ask(int fd, const char *command, size_t max, int timeout,
  */
 int daemon_connect(const struct conf *c, const struct options *o);
 
+/* Connect to that daemon, and stay root. A descriptor, or -1: logged. */
+int daemon_connect_first(const struct conf *c, const struct options *o);
+
 /* Get the interface of that daemon, and stay root. 0, or -1: logged. */
 int daemon_interface(
     const struct conf *c, const struct options *o, char interface[IFNAMSIZ]);

@@ -3,6 +3,8 @@
  * string is escaped. A fact that the daemon does not report is left out, since the
  * daemon may be of an older release.
  */
+#include <sys/param.h>
+
 #include <string.h>
 
 #include "wesher/cli/control_client.h"
@@ -53,6 +55,43 @@ print_tunnel(FILE *out, const json_t *m)
 }
 
 static void
+print_candidates(FILE *out, const json_t *list)
+{
+	char addr[STATUS_CELL], kind[STATUS_CELL], outcome[STATUS_CELL];
+	size_t i, width = 0, kind_width = 0;
+	const json_t *c;
+
+	json_array_foreach(list, i, c)
+	{
+		width = MAX(
+		    width, strlen(reply_text(c, "addr", addr, sizeof(addr))));
+		kind_width = MAX(kind_width,
+		    strlen(reply_text(c, "kind", kind, sizeof(kind))));
+	}
+	json_array_foreach(list, i, c)
+	{
+		fprintf(out, "  %-14s  %-*s  %-*s  %s\n",
+		    i == 0 ? "candidates" : "", (int)width,
+		    reply_text(c, "addr", addr, sizeof(addr)), (int)kind_width,
+		    reply_text(c, "kind", kind, sizeof(kind)),
+		    reply_text(c, "outcome", outcome, sizeof(outcome)));
+	}
+}
+
+static void
+print_outage(FILE *out, const json_t *outage)
+{
+	char age[32];
+
+	if (outage == NULL)
+		return;
+	fprintf(out, "  %-14s  no tunnel for %s\n", "warning",
+	    status_age(reply_number(outage, "age"), age, sizeof(age)));
+	print_key(out, "cause", outage, "why");
+	print_key(out, "what helps", outage, "help");
+}
+
+static void
 print_program(FILE *out, const json_t *m)
 {
 	if (reply_is(m, "dialect", "ours"))
@@ -92,12 +131,14 @@ print_member(FILE *out, const json_t *doc, const json_t *m)
 	if (json_is_number(json_object_get(m, "rtt")))
 		print_field(out, "round trip", status_rtt(m, buf, sizeof(buf)));
 	print_tunnel(out, m);
+	print_candidates(out, json_object_get(m, "candidates"));
 	print_key(out, "public key", m, "pubkey");
 	print_key(out, "admitted", m, "admitted");
 	print_key(out, "behind NAT", m, "behind_nat");
 	print_key(out, "offers a relay", m, "offers_relay");
 	print_program(out, m);
 	print_problems(out, doc, m);
+	print_outage(out, status_outage(m));
 }
 
 /* The name itself, or its escaped form as copied from the table. */
@@ -112,10 +153,10 @@ has_name(const json_t *obj, const json_t *name)
 }
 
 /* Returns doc itself for this host, NULL for an unknown name. */
-static const json_t *
-find_member(const json_t *doc, const char *name)
+static json_t *
+find_member(json_t *doc, const char *name)
 {
-	const json_t *members = json_object_get(doc, "members"), *found = NULL;
+	json_t *members = json_object_get(doc, "members"), *found = NULL;
 	json_t *wanted = json_text(name);
 	size_t i;
 
@@ -131,11 +172,11 @@ find_member(const json_t *doc, const char *name)
 }
 
 int
-status_member(const char *json, size_t len, const char *name, bool as_json,
-    FILE *out, char *err, size_t errlen)
+status_member(const char *json, size_t len, const char *name,
+    json_t *candidates, bool as_json, FILE *out, char *err, size_t errlen)
 {
 	json_t *doc = status_load(json, len, err, errlen);
-	const json_t *m;
+	json_t *m;
 	int ret;
 
 	if (doc == NULL)
@@ -145,6 +186,8 @@ status_member(const char *json, size_t len, const char *name, bool as_json,
 						  : STATUS_WHOLE;
 	if (m == doc)
 		json_object_del(doc, "members");
+	else if (json_is_array(candidates))
+		json_object_set(m, "candidates", candidates);
 	if (m == NULL)
 		snprintf(err, errlen,
 		    "%s: no member has this name; wesher status lists them",

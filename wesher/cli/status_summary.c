@@ -184,6 +184,7 @@ print_warnings(FILE *out, const json_t *doc)
 		    out);
 	warn_conflict(out, json_object_get(doc, "conflict"));
 	warn_key(out, json_object_get(doc, "cluster_key"));
+	status_warn_outages(out, json_object_get(doc, "members"));
 	if (answered && reply_number(doc, "health") > 0)
 		fprintf(out,
 		    "warning: this host misses answers (health %lld); check "

@@ -16,7 +16,7 @@
 #define COL_NAME  0
 #define COL_STATE 1
 #define COL_END	  3 /* the endpoint, or why there is no tunnel */
-#define COL_PATH  8 /* hidden (width 0) while all paths are direct */
+#define COL_PATH  8 /* hidden (width 0) while no member has a path */
 
 static const char *const heads[NCOL] = {"NAME", "STATE", "OVERLAY", "ENDPOINT",
     "HANDSHAKE", "RX", "TX", "RTT", "PATH"};
@@ -80,16 +80,27 @@ status_rtt(const json_t *m, char *buf, size_t buflen)
 	return buf;
 }
 
+/* The endpoint of a tunnel over TCP is a loopback port. */
+static bool
+is_carried(const json_t *m)
+{
+	const char *at = json_string_value(json_object_get(m, "endpoint"));
+
+	return at != NULL && strncmp(at, "127.", 4) == 0;
+}
+
 const char *
 status_path(const json_t *m, char *buf, size_t buflen)
 {
-	char by[STATUS_CELL - 3];
+	char by[STATUS_CELL - sizeof("TCP by")];
 
 	if (reply_is(m, "path", "relayed"))
-		snprintf(buf, buflen, "by %s",
+		snprintf(buf, buflen, "%sby %s", is_carried(m) ? "TCP " : "",
 		    reply_text(m, "relay", by, sizeof(by)));
 	else if (reply_is(m, "path", "lan"))
 		strlcpy(buf, "LAN", buflen);
+	else if (reply_is(m, "path", "tcp"))
+		strlcpy(buf, "TCP", buflen);
 	else
 		reply_text(m, "path", buf, buflen);
 	return buf;
@@ -232,7 +243,6 @@ measure(const json_t *doc, const json_t *members, size_t w[NCOL])
 		if (r.lacks)
 			ret = STATUS_PARTIAL;
 		if (w[COL_PATH] == 0 && r.cell[COL_PATH][0] != '\0' &&
-		    strcmp(r.cell[COL_PATH], "direct") != 0 &&
 		    strcmp(r.cell[COL_PATH], "-") != 0)
 			w[COL_PATH] = strlen(heads[COL_PATH]);
 		for (col = 0; col < (r.whole ? COL_END : NCOL); col++) {

@@ -32,9 +32,10 @@ int status_verbose(
 int
 status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen);
 
-/* The same for one member or this host. An unknown name is a line in err, too. */
-int status_member(const char *json, size_t len, const char *name, bool as_json,
-    FILE *out, char *err, size_t errlen);
+/* The same for one member or this host. candidates is the list from the daemon's
+ * answer to `candidates`, or NULL. An unknown name is a line in err, too. */
+int status_member(const char *json, size_t len, const char *name,
+    json_t *candidates, bool as_json, FILE *out, char *err, size_t errlen);
 /* Colour the states in tables. */
 void status_colours(bool on);
 
@@ -55,6 +56,10 @@ bool status_lacks_tunnel(const json_t *member);
 
 /* Print the line about this host and the warnings; verbose: the details, too. */
 void status_head(FILE *out, const json_t *doc, bool verbose);
+/* Returns why a living member has had no tunnel for a minute, or NULL. */
+const json_t *status_outage(const json_t *member);
+/* Print the warnings about such members. */
+void status_warn_outages(FILE *out, const json_t *members);
 /* Columns on a terminal: characters, not bytes. */
 size_t status_width(const char *s);
 
@@ -64,7 +69,7 @@ const char *status_age(long long seconds, char *buf, size_t buflen);
 const char *status_bytes(long long n, char *buf, size_t buflen);
 /* Of a member: "0.4ms", "12ms", "1.5s", "-". */
 const char *status_rtt(const json_t *member, char *buf, size_t buflen);
-/* Of a member: "direct", "LAN", "by NAME", "none", "-". */
+/* Of a member: "direct", "LAN", "by NAME", "TCP", "TCP by NAME", "none", "-". */
 const char *status_path(const json_t *member, char *buf, size_t buflen);
 
 #endif

@@ -206,6 +206,16 @@ follow_events(struct client *c, const struct control_command *cmd)
 }
 
 static void
+say_about(
+    struct client *c, const struct control_command *cmd, const char *operand)
+{
+	char *doc = cmd->about(ctl.ops->mesh, operand);
+
+	say(c, doc);
+	free(doc);
+}
+
+static void
 run(struct client *c, const struct control_command *cmd, const char *operand)
 {
 	const struct control_ops *ops = ctl.ops;
@@ -261,6 +271,8 @@ command(struct client *c, const char *line)
 		snprintf(words, sizeof(words), "`%s` requires an operand: %s",
 		    cmd->word, cmd->operand);
 		say_words(c, false, words);
+	} else if (cmd->about != NULL) {
+		say_about(c, cmd, operand);
 	} else if (cmd->document == NULL) {
 		run(c, cmd, operand);
 	} else if (cmd->counters) {

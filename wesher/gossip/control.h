@@ -8,6 +8,8 @@
  * 10 s. Further lines are ignored: older commands send `rows`.
  *
  *   status   see JSON in wesher(8).
+ *   candidates NAME
+ *	      {"candidates": [...]} of that member; see JSON in wesher(8).
  *   monitor  events, one a line, until the client closes; see JSON in wesher(8).
  *	      8 such clients can connect, and 2 more of root's. A client that
  *	      reads nothing for 30 s is disconnected.
@@ -46,8 +48,10 @@ struct control_command {
 	const char *operand; /* NULL: none; in brackets: it may be missing */
 	bool root; /* only root may use it */
 
-	/* One of the next three is set. A document, malloc'ed; NULL: no memory. */
+	/* One of the next four is set. A document, malloc'ed; NULL: no memory. */
 	char *(*document)(struct mesh *m, int64_t now);
+	/* The same, about the operand. */
+	char *(*about)(struct mesh *m, const char *operand);
 	/* True if done; words says what happens next, or why it failed. */
 	bool (*change)(struct mesh *m, int64_t now, const char *operand,
 	    char *words, size_t len);

@@ -123,6 +123,7 @@ set_log_level(
 
 const struct control_command control_commands[] = {
     {"status", NULL, false, .document = report_status, .counters = true},
+    {"candidates", "NAME", false, .about = report_candidates},
     {"graph", NULL, false, .document = report_graph, .counters = true},
     {"monitor", NULL, false, .document = hello, .events = true},
     {"check", "[HOST[:PORT]]", false, .start = mesh_check},

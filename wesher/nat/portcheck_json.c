@@ -132,32 +132,51 @@ tunnel_works(const struct nat *nat, const struct peer_view *v)
 {
 	const int64_t age = tunnel_handshake_age(nat->self, v);
 
-	return v->why == PEER_OK && age != -1 && age <= PEER_SESSION_LIFETIME;
+	return v->why == PEER_OK && v->path != PEERS_PATH_NONE && age != -1 &&
+	       age <= PEER_SESSION_LIFETIME;
+}
+
+static const char *
+path_words(const struct peer_view *v)
+{
+	const bool tcp = ipaddr_is_loopback(&v->endpoint.ip);
+
+	if (v->path == PEERS_PATH_RELAYED)
+		return tcp ? "over TCP, relayed" : "relayed";
+	if (v->path == PEERS_PATH_TCP)
+		return "over TCP";
+	return v->path == PEERS_PATH_LAN ? "through the local network"
+					 : "direct";
 }
 
 static void
-add_tunnel(const struct nat *nat, json_t *ports, const struct portcheck_host *h,
+add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
     const struct peer_view *v)
 {
-	const struct member *by = v->relay;
-	const unsigned port = v->endpoint.port;
+	const enum peers_cause cause = peers_cause(nat->self->peers, mb);
+	unsigned port = v->endpoint.port;
 
+	/* A tunnel without a path may have no endpoint. */
+	if (v->why == PEER_OK && port == 0)
+		port = v->meta.has_wgport ? v->meta.wgport : DEF_WIREGUARD_PORT;
 	if (v->why != PEER_OK)
 		add_port(ports, "udp", port, "tunnel", "unknown",
 		    "no tunnel: %s", v->detail);
-	else if (!tunnel_works(nat, v))
+	else if (tunnel_works(nat, v))
+		add_port(ports, "udp", port, "tunnel", "open",
+		    "last handshake %llds ago, %s%s%s",
+		    (long long)tunnel_handshake_age(nat->self, v),
+		    path_words(v), v->relay != NULL ? " by " : "",
+		    v->relay != NULL ? v->relay->name : "");
+	else if (cause == PEERS_CAUSE_NONE || cause == PEERS_CAUSE_FILTERED)
 		add_port(ports, "udp", port, "tunnel", "closed",
 		    "no handshake: open UDP %u in the firewall of %s, and UDP "
 		    "%u in that of this host",
-		    port, h->name, nat->self->wgport);
+		    port, mb->name, nat->self->wgport);
 	else
-		add_port(ports, "udp", port, "tunnel", "open",
-		    "last handshake %llds ago%s%s",
-		    (long long)tunnel_handshake_age(nat->self, v),
-		    by != NULL			? ", relayed by "
-		    : v->path == PEERS_PATH_LAN ? ", through the local network"
-						: "",
-		    by != NULL ? by->name : "");
+		add_port(ports, "udp", port, "tunnel", "closed",
+		    "no path: %s; %s", peers_advice(cause)->why,
+		    peers_advice(cause)->help);
 }
 
 /* Of a member's two addresses, the tunnel is listed under the one of its
@@ -211,7 +230,7 @@ host_doc(const struct nat *nat, const struct portcheck_host *h)
 	if (mb != NULL)
 		peers_view(nat->self->peers, mb, &v);
 	if (mb != NULL && has_tunnel(h, &v)) {
-		add_tunnel(nat, ports, h, &v);
+		add_tunnel(nat, ports, mb, &v);
 		if (tunnel_works(nat, &v))
 			overlay = ipaddr_str(&v.meta.overlay, buf);
 	}

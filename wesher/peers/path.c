@@ -306,6 +306,7 @@ step_failed(struct peers *ps, struct peer *p)
 		return 0;
 	}
 	rest(ps, p);
+	tunnel_report_outage(ps, p);
 	t->searches++;
 	t->yielded = t->punch.answered = false;
 	/* The jitter keeps the searches of both ends apart. */

@@ -43,6 +43,7 @@ struct path {
 	enum peers_path route; /* the way that works */
 	struct ipport home; /* its endpoint, or that of the last one */
 	int64_t lost_at; /* since when the route is PEERS_PATH_NONE */
+	int64_t warned_at; /* when an outage was last logged */
 	int64_t rtt; /* of the last answer; 0: unknown */
 	bool stale; /* the other end has probably lost the session */
 	bool echoed; /* an echo was answered: no firewall drops them */

@@ -260,6 +260,8 @@ init_new_tunnel(struct peers *ps, struct peer *p)
 	const char *why = peer_no_hosts_line(&ps->cfg, p);
 
 	ps->cfg.ops->addr(ps->cfg.arg, p->name, &p->have.addr, PEERS_ADDR_USED);
+	if (p->handshake != 0)
+		p->ev.lost_at = ps->now;
 	p->has_stat = false;
 	p->handshake = 0;
 	p->rx = p->tx = 0;

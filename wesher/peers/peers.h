@@ -47,7 +47,8 @@ enum peers_cause {
 	PEERS_CAUSE_NO_UDP, /* no UDP of this host has reached any member */
 	PEERS_CAUSE_NO_HELPER, /* no reachable member passes messages on */
 	PEERS_CAUSE_OLDER_MEMBER, /* it tries only a few times */
-	PEERS_CAUSE_FILTERED /* it is reachable, but its WireGuard is silent */
+	PEERS_CAUSE_FILTERED, /* it is reachable, but its WireGuard is silent */
+	PEERS_CAUSES
 };
 
 /* An endpoint at which a member's WireGuard may be reached. */
@@ -310,6 +311,19 @@ void peers_relay_answered(struct peers *ps, int64_t now,
     const struct member *by, const struct member *to, uint16_t port);
 /* Why a member's path is PEERS_PATH_NONE. This visits all peers. */
 enum peers_cause peers_cause(const struct peers *ps, const struct member *m);
+/* A cause as a word for scripts, as a sentence, and what would help. */
+struct peers_advice {
+	const char *cause, *why, *help;
+};
+const struct peers_advice *peers_advice(enum peers_cause cause);
+struct peers_outage {
+	int64_t age; /* s */
+	struct peers_advice advice;
+	char detail[160]; /* advice.why may point here */
+};
+/* Is the member alive, and has it had no tunnel for a minute? Then fill o. */
+bool peers_outage(const struct peers *ps, int64_t now, const struct member *m,
+    struct peers_outage *o);
 /* Does a living member announce this host's WireGuard key? */
 bool peers_has_self_key(const struct member *m);
 void

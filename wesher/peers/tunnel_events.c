@@ -24,6 +24,8 @@ tunnel_report_refusal(struct peers *ps, struct peer *p)
 	struct meta meta;
 	char why[320];
 
+	if (p->applied && p->handshake != 0)
+		p->ev.lost_at = ps->now;
 	peer_why_str(ps, p, why, sizeof(why));
 	if (p->m != NULL) {
 		(void)meta_decode(member_meta(p->m), p->m->metalen, &meta);
@@ -132,6 +134,8 @@ tunnel_events_stat(struct peers *ps, struct peer *p, const struct priv_stat *st)
 	bool was_up = p->ev.up;
 	int64_t age;
 
+	if (p->handshake != 0 && st->handshake == 0)
+		p->ev.lost_at = ps->now;
 	if (ps->watch.state == WATCH_OFF)
 		return;
 	age = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S -

@@ -5,6 +5,7 @@
 
 struct tunnel_events {
 	int64_t warn_at; /* the earliest time for the next warning */
+	int64_t lost_at; /* when it last lost its session or its peer */
 	bool up; /* it had a handshake and has not grown stale */
 	uint8_t polls; /* 1 + polls since it sent without a session, or 0 */
 };
@@ -22,6 +23,8 @@ struct tunnel_watch {
 void tunnel_report_refusal(struct peers *ps, struct peer *p);
 /* Report the way that p's tunnel takes. */
 void tunnel_report_path(const struct peer *p);
+/* outage.c: warn once if p's search for a path has failed for a minute. */
+void tunnel_report_outage(struct peers *ps, struct peer *p);
 void tunnel_events_tick(struct peers *ps);
 /* Compare new counters with those in p. Call it before p is updated. */
 void tunnel_events_stat(

@@ -11,6 +11,8 @@ struct mesh;
 /* The JSON of `wesher status` and of its --graph (gossip/control.h). */
 char *report_status(struct mesh *m, int64_t now);
 char *report_graph(struct mesh *m, int64_t now);
+/* The candidates for the tunnel of one member. */
+char *report_candidates(struct mesh *m, const char *name);
 /* The page for Prometheus. */
 char *report_metrics(struct mesh *m, size_t *len);
 

@@ -112,6 +112,18 @@ admitted_or_null(const struct mesh *m, const struct member *mb)
 }
 
 static json_t *
+outage_or_null(const struct mesh *m, const struct member *mb)
+{
+	struct peers_outage o;
+
+	if (!peers_outage(m->self.peers, m->self.now, mb, &o))
+		return json_null();
+	return json_pack("{s:I, s:s, s:o, s:s}", "age", (json_int_t)o.age,
+	    "cause", o.advice.cause, "why", json_text(o.advice.why), "help",
+	    o.advice.help);
+}
+
+static json_t *
 member_doc(const struct mesh *m, const struct member *mb)
 {
 	const int64_t rtt = member_rtt(mb);
@@ -125,7 +137,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
 	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "
-	    "so so sb sb}",
+	    "so so sb sb so}",
 	    "name", json_text(mb->name),
 	    "state", member_state_name(mb->state),
 	    "since", (json_int_t)((m->self.now - mb->since) / US_PER_S),
@@ -146,7 +158,8 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "pubkey", pubkey_or_null(&v),
 	    "admitted", admitted_or_null(m, mb),
 	    "behind_nat", mb->inside,
-	    "offers_relay", v.decoded && (v.meta.caps & META_RELAYS) != 0);
+	    "offers_relay", v.decoded && (v.meta.caps & META_RELAYS) != 0,
+	    "outage", outage_or_null(m, mb));
 	/* clang-format on */
 }
 
@@ -170,6 +183,7 @@ write_members(FILE *out, const struct mesh *m)
 	bool ok = sorted != NULL;
 	unsigned i, n = 0;
 	json_t *doc;
+	char *text;
 
 	for (i = 0; ok && i < t->n; i++)
 		if (!t->list[i]->is_self)
@@ -178,8 +192,11 @@ write_members(FILE *out, const struct mesh *m)
 		qsort(sorted, n, sizeof(struct member *), compare_names);
 	for (i = 0; ok && i < n; i++) {
 		doc = member_doc(m, sorted[i]);
-		ok = (i == 0 || fputc(',', out) != EOF) &&
-		     json_dumpf(doc, out, JSON_COMPACT) == 0;
+		/* json_dumpf() is slower: it calls fwrite() for each token. */
+		text = json_dumps(doc, JSON_COMPACT);
+		ok = text != NULL && (i == 0 || fputc(',', out) != EOF) &&
+		     fputs(text, out) != EOF;
+		free(text);
 		json_decref(doc);
 	}
 	free(sorted);

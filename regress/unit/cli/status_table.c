@@ -211,6 +211,8 @@ test_warnings(void **state)
 	}
 }
 
+static json_t *candidates;
+
 static int
 run_member(const char *json, const char *name, bool as_json)
 {
@@ -219,7 +221,7 @@ run_member(const char *json, const char *name, bool as_json)
 
 	out[0] = err[0] = '\0';
 	ret = status_member(
-	    json, strlen(json), name, as_json, f, err, sizeof(err));
+	    json, strlen(json), name, candidates, as_json, f, err, sizeof(err));
 	fclose(f);
 	return ret;
 }
@@ -276,6 +278,62 @@ test_member(void **state)
 	assert_int_equal(run_member("{}", "a", false), STATUS_NONE);
 }
 
+static void
+test_candidates(void **state)
+{
+	(void)state;
+	candidates = json_loads("[{\"addr\":\"[2001:db8::2]:1\",\"kind\":"
+				"\"announced\",\"outcome\":\"a\\u001b\"},"
+				"{\"addr\":\"192.0.2.2:1\",\"kind\":\"lan\","
+				"\"outcome\":\"works\"},7]",
+	    0, NULL);
+	run_member(HEAD BUSY TAIL, "web2", false);
+	assert_non_null(
+	    strstr(out, "  candidates      [2001:db8::2]:1  announced  a\\033\n"
+			"                  192.0.2.2:1      lan        works\n"
+			"                  -                -          -\n"));
+	run_member(HEAD BUSY TAIL, "web2", true);
+	assert_non_null(strstr(out, "\"kind\": \"lan\""));
+	run_member(HEAD BUSY TAIL, "web1", true);
+	assert_null(strstr(out, "candidates"));
+	assert_int_equal(run_member(HEAD BUSY TAIL, "x", true), STATUS_PARTIAL);
+	json_decref(candidates);
+	candidates = NULL;
+}
+
+#define OUTAGE(name, age, why)                                                \
+	",{\"name\":\"" name "\",\"outage\":{\"age\":" #age ",\"why\":\"" why \
+	"\",\"help\":\"do it\"}}"
+
+/* Members with the same cause share a warning, and the warnings are few. */
+static void
+test_outages(void **state)
+{
+	/* clang-format off */
+	static const char doc[] = HEAD BUSY
+	    OUTAGE("a", 300, "one") OUTAGE("b\\u001b", 61, "two\\u0007")
+	    OUTAGE("c", 200, "one") OUTAGE("d", 300, "one")
+	    OUTAGE("e", 300, "one") OUTAGE("f", 60, "3") OUTAGE("g", 60, "4")
+	    OUTAGE("h", 60, "5") OUTAGE("i", 60, "6") OUTAGE("j", 300, "one")
+	    ",{\"outage\":7}" TAIL;
+	/* clang-format on */
+
+	(void)state;
+	run(doc, status_table);
+	assert_non_null(strstr(out,
+	    ":7946\nwarning: no tunnel for 3m with a, c, d and 2 more:\n"
+	    "  one;\n  do it\n"
+	    "warning: no tunnel for 61s with b\\033:\n  two\\a;\n  do it\n"));
+	assert_non_null(strstr(out, "with h:\n  5;\n  do it\nwarning: no "
+				    "tunnel with 1 more for other"));
+	run_member(doc, "c", false);
+	assert_non_null(strstr(out, "  warning         no tunnel for 3m\n"
+				    "  cause           one\n"
+				    "  what helps      do it\n"));
+	run_member(doc, "web2", false);
+	assert_null(strstr(out, "warning"));
+}
+
 /* A hostile name is found as it is and as the table shows it. */
 static void
 test_hostile_member(void **state)
@@ -324,22 +382,24 @@ test_graph(void **state)
 	"\"endpoint\":\"192.0.2.3:7000\",\"handshake\":1,\"rx\":0," \
 	"\"tx\":0,\"why\":null,\"path\":" how "}"
 
-/* How the tunnels go is shown as soon as one of them is not direct. */
 static void
 test_paths(void **state)
 {
 	(void)state;
 	run(HEAD SELF PATH("a", "\"direct\"") TAIL, status_table);
-	assert_null(strstr(out, "PATH"));
-	run(HEAD SELF PATH("a", "\"direct\"") PATH("b", "\"lan\"")
-		PATH("c", "\"relayed\",\"relay\":\"v\\u001bs1\"")
-		    PATH("d", "\"none\"") TAIL,
+	assert_non_null(strstr(out, "RTT  PATH\n"));
+	run(HEAD SELF PATH("a", "\"direct\"") PATH("b", "\"lan\"") PATH("c",
+		"\"relayed\",\"relay\":\"v\\u001bs1\"") PATH("d", "\"none\"")
+		PATH("e", "\"tcp\"") ",{\"path\":\"relayed\",\"relay\":\"b\","
+				     "\"endpoint\":\"127.0.0.1:9\"}" TAIL,
 	    status_table);
 	assert_non_null(strstr(out, "RTT  PATH\n"));
 	assert_non_null(strstr(out, "-    direct\n"));
 	assert_non_null(strstr(out, "-    LAN\n"));
 	assert_non_null(strstr(out, "-    by v\\033s1\n"));
 	assert_non_null(strstr(out, "-    none\n"));
+	assert_non_null(strstr(out, "-    TCP by b\n"));
+	assert_non_null(strstr(out, "-    TCP\n"));
 }
 
 /* A remark about a working tunnel is in the column of reasons. */
@@ -655,6 +715,8 @@ main(void)
 	    cmocka_unit_test(test_head),
 	    cmocka_unit_test(test_warnings),
 	    cmocka_unit_test(test_member),
+	    cmocka_unit_test(test_candidates),
+	    cmocka_unit_test(test_outages),
 	    cmocka_unit_test(test_hostile_member),
 	    cmocka_unit_test(test_graph),
 	    cmocka_unit_test(test_hostile),

@@ -511,7 +511,7 @@ test_member(void **state)
 	counted(w.wall - 7, 0);
 	run_for(US_PER_S, true);
 	assert_int_equal(c.results, 1);
-	is("udp", "tunnel", "open", "last handshake 7s ago");
+	is("udp", "tunnel", "open", "last handshake 7s ago, direct");
 	assert_true(begin_check("node2:7946") != 0);
 	assert_int_equal(c.streams, 2);
 	run_for(3 * US_PER_S, true);

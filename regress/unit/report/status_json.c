@@ -1,0 +1,152 @@
+/*
+ * What the status says about a member's path, in virtual time: its candidates,
+ * and the warning after a minute without a tunnel.
+ */
+#include <jansson.h>
+
+#include "regress/unit/rig/nat.h"
+
+#include "wesher/cli/control_client.h"
+#include "wesher/mesh/mesh_int.h"
+
+static json_t *doc;
+
+static int
+teardown_doc(void **state)
+{
+	json_decref(doc);
+	doc = NULL;
+	return teardown(state);
+}
+
+/* The first element of that list in a report. */
+static const json_t *
+first_of(char *text, const char *list)
+{
+	assert_non_null(text);
+	json_decref(doc);
+	doc = json_loads(text, 0, NULL);
+	free(text);
+	assert_true(json_is_array(json_object_get(doc, list)));
+	return json_array_get(json_object_get(doc, list), 0);
+}
+
+static const json_t *
+outage(void)
+{
+	return json_object_get(
+	    first_of(report_status(w.mesh, w.now), "members"), "outage");
+}
+
+static const json_t *
+candidate(const char *name)
+{
+	return first_of(report_candidates(w.mesh, name), "candidates");
+}
+
+/* Let the time pass, while the member answers gossip. */
+static void
+pass(int seconds)
+{
+	live_for(seconds * US_PER_S);
+}
+
+static void
+test_silent_wireguard(void **state)
+{
+	(void)state;
+	up(0);
+	alive(&two[0]);
+	pass(55);
+	assert_true(json_is_null(outage()));
+	pass(10);
+	assert_true(reply_is(outage(), "cause", "filtered"));
+	assert_int_equal(reply_number(outage(), "age"), 65);
+	counted(w.wall, 148);
+	assert_true(json_is_null(outage()));
+	/* A session that has just been lost is no warning. */
+	counted(0, 0);
+	assert_true(json_is_null(outage()));
+	pass(65);
+	assert_true(reply_is(outage(), "cause", "filtered"));
+	fails(&two[0]);
+	assert_true(json_is_null(outage()));
+}
+
+static void
+test_refused(void **state)
+{
+	(void)state;
+	up(0);
+	assert_int_equal(ipaddr_parse("10.9.9.9", &w.chosen[two[0].k]), 0);
+	alive(&two[0]);
+	pass(65);
+	assert_true(reply_is(outage(), "cause", "refused"));
+	assert_true(
+	    reply_is(outage(), "help", "start this host with --allow-static"));
+	assert_null(candidate("node2"));
+}
+
+/* The search of a path logs the warning, once. */
+static void
+test_logged(void **state)
+{
+	(void)state;
+	up(0);
+	w.stats = true;
+	w.caps[two[0].k] = META_PATHS | META_SEES_INSIDE;
+	alive(&two[0]);
+	pass(1);
+	peers_member_detoured(w.mesh->self.peers, w.now,
+	    member_find(swim_members(w.mesh->self.swim), "node2", 5));
+	w.match = "no tunnel with node2 for a minute: gossip passes";
+	pass(55);
+	assert_int_equal(w.matches, 0);
+	pass(200);
+	assert_int_equal(w.matches, 1);
+	assert_true(reply_is(candidate("node2"), "outcome", "silent"));
+}
+
+static void
+test_candidates(void **state)
+{
+	(void)state;
+	begin();
+	assert_null(candidate("node2"));
+	mesh_free(w.mesh);
+	up(0);
+	alive(&two[0]);
+	pass(1);
+	assert_true(reply_is(candidate("node2"), "addr", "192.0.2.2:51820"));
+	assert_true(reply_is(candidate("node2"), "kind", "announced"));
+	assert_true(reply_is(candidate("node2"), "outcome", "untried"));
+	counted(w.wall, 148);
+	assert_true(reply_is(candidate("node2"), "outcome", "used"));
+	assert_null(candidate("self"));
+	assert_null(candidate("nobody"));
+}
+
+static void
+test_each_cause_has_advice(void **state)
+{
+	enum peers_cause c;
+
+	(void)state;
+	for (c = 0; c < PEERS_CAUSES; c++)
+		assert_non_null(peers_advice(c)->help);
+}
+
+int
+main(void)
+{
+#define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown_doc)
+	const struct CMUnitTest tests[] = {
+	    T(test_silent_wireguard),
+	    T(test_refused),
+	    T(test_logged),
+	    T(test_candidates),
+	    cmocka_unit_test(test_each_cause_has_advice),
+	};
+
+	return cmocka_run_group_tests_name("status_json", tests, NULL, NULL);
+}
