@@ -45,6 +45,7 @@ struct run {
 	/* These could not gossip at some time since the event. */
 	bool apart[WORLD_HOSTS][WORLD_HOSTS];
 	enum way way[WORLD_HOSTS][WORLD_HOSTS]; /* at the last look */
+	enum way before[WORLD_HOSTS][WORLD_HOSTS]; /* at the one before it */
 	bool bad;
 };
 
@@ -144,17 +145,19 @@ struct lack {
 	bool tunnel, best;
 };
 
-/* A tunnel that fails at a single look may be changing its path or session. */
+/* A tunnel that fails at two looks may be trying a path, or changing its session. */
 static void
 look_at_pair(struct run *r, unsigned a, unsigned b, struct lack *lack)
 {
 	const int64_t age = cluster_now(r->w.c) - r->since;
 	const enum way now = host_way(r->w.c, a, b), was = r->way[a][b];
-	const enum way has = better(now, was), best = r->demand.best[a][b];
+	const enum way has = better(better(now, was), r->before[a][b]),
+		       best = r->demand.best[a][b];
 	const bool dark = has == WAY_NONE && r->demand.soon[a][b] != WAY_NONE;
 
 	if (now != was)
 		say(r, "*** tunnel: host%u and host%u: %s", a, b, ways[now]);
+	r->before[a][b] = was;
 	r->way[a][b] = now;
 	lack->tunnel |= dark;
 	lack->best |= has < best;

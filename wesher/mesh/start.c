@@ -106,9 +106,9 @@ on_roamed(void *arg, const struct member *mb)
 }
 
 static void
-on_lost(void *arg, const struct member *mb)
+on_lost(void *arg, const struct member *mb, bool first)
 {
-	nat_path_lost(&((struct mesh *)arg)->nat, mb);
+	nat_path_lost(&((struct mesh *)arg)->nat, mb, first);
 }
 
 static void

@@ -450,7 +450,11 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen)
 {
-	const struct dial_back d = {nat->self->behind_nat, from->ip};
+	/* Behind NAT, a dial-back to a neighbour would pass no router. */
+	const struct dial_back d = {
+	    nat->self->behind_nat &&
+		!local_addr_is_public(nat->conf, &from->ip),
+	    from->ip};
 	uint8_t payload[DIAL_BACK_MAX];
 	struct msg_ack a = {.payload = {payload, dial_back_put(&d, payload)}};
 	struct ipport to = {.ip = from->ip};
@@ -474,7 +478,7 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 	n = msg_put_ack(*reply, MSG_PLAIN_MAX, &a);
 	*replylen = n == -1 ? 0 : (size_t)n;
 	to.port = p.src_port;
-	if (n != -1 && !nat->self->behind_nat)
+	if (n != -1 && !d.behind_nat)
 		dial_back(nat, &to, p.seqno, *reply, *replylen);
 	return true;
 }

@@ -79,7 +79,7 @@ nat_roamed(struct nat *nat, const struct member *m)
 
 /* The member may have forgotten this host, or its name may lead elsewhere. */
 void
-nat_path_lost(struct nat *nat, const struct member *m)
+nat_path_lost(struct nat *nat, const struct member *m, bool first)
 {
 	struct self *self = nat->self;
 	struct ipport to, local;
@@ -88,12 +88,18 @@ nat_path_lost(struct nat *nat, const struct member *m)
 	nat->lost_inside |= m->inside;
 	peers_other_addrs(m, &to, &local);
 	if (m->inside || !self->behind_nat || self->leaving ||
-	    self->now < nat->rejoin_at || (to.ip.len == 0 && !m->answered))
+	    (to.ip.len == 0 && !m->answered))
 		return;
-	if (self->now - nat->rejoin_at > REJOIN_INTERVAL_MAX)
-		nat->rejoin_interval = 0;
-	nat->rejoin_interval = earlier(REJOIN_INTERVAL_MAX,
-	    nat->rejoin_interval * 2 + REJOIN_INTERVAL_MIN);
+	/* A member that stays out of reach must not delay the join after a new loss. */
+	if (first) {
+		nat->rejoin_at += REJOIN_INTERVAL_MIN - nat->rejoin_interval;
+		nat->rejoin_interval = REJOIN_INTERVAL_MIN;
+	}
+	if (self->now < nat->rejoin_at)
+		return;
+	if (!first)
+		nat->rejoin_interval = earlier(REJOIN_INTERVAL_MAX,
+		    nat->rejoin_interval * 2 + REJOIN_INTERVAL_MIN);
 	nat->rejoin_at = self->now + nat->rejoin_interval;
 	nat->rejoin = to.ip.len != 0 ? to : m->at;
 	nat->addrs->underlay.reconnect = true;

@@ -42,7 +42,7 @@ void nat_member_silent(
     struct nat *nat, const struct member *m, const struct slice *ping);
 /* The callbacks `roamed` and `lost` of struct peers_ops. */
 void nat_roamed(struct nat *nat, const struct member *m);
-void nat_path_lost(struct nat *nat, const struct member *m);
+void nat_path_lost(struct nat *nat, const struct member *m, bool first);
 /* Handle a path message that came from this address. */
 void nat_recv_path(
     struct nat *nat, const struct ipport *from, const struct path_message *m);

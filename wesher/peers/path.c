@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "common/log.h"
+#include "wesher/net/local_addr.h"
 #include "wesher/peers/peers_int.h"
 
 #define RTT_GUESS (200 * US_PER_MS)
@@ -124,7 +125,7 @@ step_up(struct peers *ps, struct peer *p)
 			path_signal_echo(ps, p, 0);
 		return path_timeout(t, path_rtt(p), 1);
 	}
-	if (t->route != PEERS_PATH_RELAYED && t->route != PEERS_PATH_TCP)
+	if (!path_seeks_better(p))
 		return NEVER;
 	if (t->punch.at > ps->now)
 		return t->punch.at - ps->now;
@@ -175,7 +176,7 @@ step_greeting(struct peers *ps, struct peer *p)
 	if (t->route != PEERS_PATH_NONE)
 		return 0;
 	if (t->searches > 0 || t->stale)
-		ps->cfg.ops->lost(ps->cfg.arg, p->m);
+		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->searches <= 1);
 	if (!ps->cfg.behind_nat || p->want.behind_nat)
 		return 0;
 	if (p->m->answered || t->searches < GREETINGS_MAX)
@@ -628,6 +629,19 @@ path_is_detour(const struct peer *p)
 	return path_is_on(t) && t->route != PEERS_PATH_NONE &&
 	       !(path_is_direct(t) &&
 		   ipaddr_eq(&t->home.ip, &p->want.endpoint.ip));
+}
+
+/* A relay's firewall may shield its ports at an address that only punching opens. */
+bool
+path_seeks_better(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	if (t->route == PEERS_PATH_DIRECT)
+		return p->want.relays && !p->want.behind_nat &&
+		       path_is_detour(p) &&
+		       !ipaddr_is_private(&p->want.endpoint.ip);
+	return t->route == PEERS_PATH_RELAYED || t->route == PEERS_PATH_TCP;
 }
 
 bool

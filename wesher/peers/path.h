@@ -107,6 +107,8 @@ path_is_direct(const struct path *t)
 bool path_is_needed(const struct peers *ps, const struct peer *p);
 /* Does the tunnel work, but not at the address that the member announces? */
 bool path_is_detour(const struct peer *p);
+/* Does the tunnel work, and search for a better path from time to time? */
+bool path_seeks_better(const struct peer *p);
 /* Return p's path, which may be off, or NULL when out of memory. */
 struct path *path_of(struct peer *p);
 /* Choose p's endpoint here from now on. Returns false when out of memory. */

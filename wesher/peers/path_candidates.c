@@ -193,6 +193,8 @@ may_be_open(const struct peers *ps, const struct peer *p,
 {
 	const bool session = path_has_session(ps, p);
 
+	if (p->path->route == PEERS_PATH_DIRECT)
+		return ipaddr_eq(&c->at.ip, &p->want.endpoint.ip);
 	if (c->origin == PEERS_ORIGIN_JOINED)
 		return true;
 	if (c->origin == PEERS_ORIGIN_ANNOUNCED)

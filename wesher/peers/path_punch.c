@@ -143,7 +143,7 @@ path_punch_offer(struct peers *ps, struct peer *p)
 		k->offers = 0;
 	/* A reachable member can be asked at any time. */
 	if ((k->at > ps->now && p->want.behind_nat) ||
-	    k->offers == OFFERS_MAX ||
+	    k->offers == OFFERS_MAX || t->route == PEERS_PATH_DIRECT ||
 	    (t->route == PEERS_PATH_TCP && !p->want.behind_nat))
 		return 0;
 	if (!knows_outer_addr(ps) && p->want.behind_nat &&
@@ -152,9 +152,9 @@ path_punch_offer(struct peers *ps, struct peer *p)
 	path_signal_fill(ps, p, PATH_OFFER, &m);
 	if (!send_offer(ps, p, &m))
 		return 0;
-	k->offers++;
 	k->helper++;
-	return path_timeout(t, path_rtt(p), 1);
+	/* The last round trip may be that of a much shorter path. */
+	return path_timeout(t, path_rtt(p), 1) << k->offers++;
 }
 
 int64_t

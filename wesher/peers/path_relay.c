@@ -243,7 +243,8 @@ path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
 
 	if (ipport_cmp(at, &p->path->relay.at) == 0)
 		return true;
-	if (!ps->cfg.seen_relay || p->want.relays ||
+	if (!ps->cfg.adopted || !ps->cfg.seen_relay || p->want.relays ||
+	    at->port == p->want.endpoint.port ||
 	    path_candidates_find(&p->path->candidates, at) != NULL)
 		return false;
 	TAILQ_FOREACH (q, &ps->all, all)

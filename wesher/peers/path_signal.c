@@ -196,8 +196,7 @@ recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 			(void)path_point(ps, p, &c->at, 0, 0);
 		path_up(ps, p);
 	} else if (c != NULL && t->state < PATH_FAILED &&
-		   (t->route == PEERS_PATH_RELAYED ||
-		       t->route == PEERS_PATH_TCP)) {
+		   path_seeks_better(p)) {
 		path_switch(ps, p, &c->at);
 	}
 }

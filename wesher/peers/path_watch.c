@@ -73,6 +73,8 @@ path_watch_route(struct peers *ps, struct peer *p, enum peers_path route)
 		t->lost_at = ps->now;
 	if (route == PEERS_PATH_RELAYED && t->relay.renew_at == NEVER)
 		peer_schedule(ps, p, &t->relay.renew_at, ps->now);
+	if (route == PEERS_PATH_RELAYED && path_is_direct(t))
+		t->rtt = 0;
 	t->route = route;
 	if (path_is_direct(t)) {
 		t->punch.rounds = 0;

@@ -95,8 +95,9 @@ struct peers_ops {
 	void (*tcp_close)(void *arg, const struct member *relay);
 	/* The member's observed endpoint has changed. */
 	void (*roamed)(void *arg, const struct member *m);
-	/* A search for a path has failed: one end may have a new address. */
-	void (*lost)(void *arg, const struct member *m);
+	/* A search for a path has failed: one end may have a new address.
+	 * `first` means that no earlier one has. */
+	void (*lost)(void *arg, const struct member *m, bool first);
 	/* Announce this host to a member. */
 	void (*announce)(void *arg, struct member *m);
 	uint32_t (*random)(void *arg);

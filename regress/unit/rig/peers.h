@@ -147,6 +147,13 @@ on_member(void *arg, const struct member *m)
 }
 
 static inline void
+on_lost(void *arg, const struct member *m, bool first)
+{
+	(void)first;
+	on_member(arg, m);
+}
+
+static inline void
 on_announce(void *arg, struct member *m)
 {
 	(void)arg;
@@ -161,7 +168,7 @@ static const struct peers_ops ops = {.set = on_set,
     .punch = on_punch,
     .send = on_send,
     .roamed = on_member,
-    .lost = on_member,
+    .lost = on_lost,
     .announce = on_announce,
     .random = on_random,
     .reaches = on_reaches,
