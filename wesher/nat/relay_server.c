@@ -17,8 +17,8 @@
 #define PAUSED_LIFETIME (25 * US_PER_S)
 
 struct relayed_pair {
-	uint8_t pair[WG_KEY_LEN];
 	/* Of both ends, the one with the smaller key first. */
+	uint8_t keys[2][WG_KEY_LEN];
 	struct ipaddr ip[2];
 	uint32_t end[2]; /* the hashes of their names */
 	int64_t until;
@@ -62,7 +62,7 @@ struct ends {
 	const struct member *m[2];
 	struct meta meta[2];
 	unsigned side; /* of the member that asks, in struct relayed_pair */
-	uint8_t pair[WG_KEY_LEN];
+	uint8_t keys[2][WG_KEY_LEN]; /* in the order of that struct */
 };
 
 static bool
@@ -76,9 +76,9 @@ read_ends(struct ends *e, const struct member *by, const struct member *other)
 		if (e->m[i] == NULL || meta_decode(member_meta(e->m[i]),
 					   e->m[i]->metalen, &e->meta[i]) == -1)
 			return false;
-	for (i = 0; i < WG_KEY_LEN; i++)
-		e->pair[i] = e->meta[0].pubkey[i] ^ e->meta[1].pubkey[i];
 	e->side = memcmp(e->meta[0].pubkey, e->meta[1].pubkey, WG_KEY_LEN) > 0;
+	memcpy(e->keys[e->side], e->meta[0].pubkey, WG_KEY_LEN);
+	memcpy(e->keys[!e->side], e->meta[1].pubkey, WG_KEY_LEN);
 	return by != other;
 }
 
@@ -88,9 +88,15 @@ find_pair(const struct relaying *r, const struct ends *e)
 	unsigned i;
 
 	for (i = 0; i < r->n; i++)
-		if (memcmp(r->pair[i].pair, e->pair, WG_KEY_LEN) == 0)
+		if (memcmp(r->pair[i].keys, e->keys, sizeof(e->keys)) == 0)
 			return &r->pair[i];
 	return NULL;
+}
+
+static bool
+holds_port(const struct relayed_pair *p, int64_t now)
+{
+	return p->until > now && !p->paused;
 }
 
 /* Returns a free entry, or NULL. One member gets at most half of the entries,
@@ -102,7 +108,7 @@ find_vacant(const struct relaying *r, int64_t now, const struct member *by)
 	unsigned held = 0;
 
 	for (p = r->pair; p < r->pair + r->n; p++)
-		if (p->until > now && !p->paused)
+		if (holds_port(p, now))
 			held += p->end[0] == by->name_hash ||
 				p->end[1] == by->name_hash;
 		else if (vacant == NULL || p->until < vacant->until)
@@ -157,7 +163,11 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 		return 0;
 	is.end[e->side] = e->m[0]->name_hash;
 	is.end[!e->side] = e->m[1]->name_hash;
-	memcpy(is.pair, e->pair, WG_KEY_LEN);
+	memcpy(is.keys, e->keys, sizeof(is.keys));
+	/* A pair that returns counts like a new one, but keeps its port. */
+	if (p != NULL && !holds_port(p, now) &&
+	    find_vacant(&nat->relaying, now, e->m[0]) == NULL)
+		return 0;
 	if (p == NULL) {
 		if ((p = find_vacant(&nat->relaying, now, e->m[0])) == NULL)
 			return 0;

@@ -75,6 +75,8 @@ static struct {
 	struct sent ack; /* the payload of the last ack */
 	struct sent user; /* the last message of memberlist's type for users */
 	unsigned nusers;
+	/* If set, it gets each of these messages. */
+	void (*on_user)(const struct ipport *to, const uint8_t *b, size_t len);
 	/* The last numbers by destination: of pings, and of those behind this
 	 * host's alive. */
 	uint32_t pings[256], hellos[256];
@@ -207,6 +209,8 @@ on_message(void *arg, uint8_t type, const uint8_t *body, size_t len)
 	if (type == MSG_USER) {
 		keep(&w.user, &w.sending, body, len);
 		w.nusers++;
+		if (w.on_user != NULL)
+			w.on_user(&w.sending, body, len);
 	}
 	if (type == MSG_ALIVE && msg_get_alive(body, len, &a) == 0 &&
 	    a.node.len == 4 && memcmp(a.node.p, "self", 4) == 0) {
