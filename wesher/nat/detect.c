@@ -14,6 +14,7 @@
  * stream, so that nobody can aim it at a third host.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "wesher/nat/nat.h"
 #include "wesher/net/local_addr.h"
@@ -79,10 +80,10 @@ nat_detect_save(struct nat *nat)
 {
 	struct state *s = nat->state;
 
-	if (nat->detect.state == REACH_UNKNOWN)
-		return;
 	s->observed = nat->addrs->underlay.observed;
 	s->reach = nat->self->inside ? SAVED_REACH_INSIDE : SAVED_REACH_OPEN;
+	if (nat->detect.state == REACH_UNKNOWN)
+		s->reach = SAVED_REACH_UNKNOWN;
 }
 
 void
@@ -151,6 +152,9 @@ nat_detect_again(struct nat *nat, int64_t now)
 
 	if (r->fixed)
 		return;
+	/* Drop the tests of the former network, unless a first join needs one. */
+	if (r->state != REACH_UNKNOWN)
+		memset(r->tests, 0, sizeof(r->tests));
 	r->vantage = r->asked = VANTAGE_NONE;
 	r->pause = 0;
 	r->ask_at = NEVER;
@@ -268,7 +272,7 @@ ask_farthest(struct nat *nat, int64_t now)
 		r->asked = best;
 	if (best != VANTAGE_NONE)
 		(void)start_test(nat, now, &to, false);
-	else if (nat->self->behind_nat)
+	else if (nat->self->behind_nat || is_forwarded(nat))
 		ask_later(nat, now);
 }
 
@@ -316,6 +320,8 @@ counts(const struct nat *nat, const struct nat_test *t, enum vantage v)
 {
 	if (v == VANTAGE_LAN && nat->self->behind_nat &&
 	    (t->joins || nat->mapping.neighbour.len != 0))
+		return false;
+	if (v == VANTAGE_LAN && t->joins && is_forwarded(nat))
 		return false;
 	return v >= nat->detect.vantage;
 }

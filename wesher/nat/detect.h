@@ -38,7 +38,8 @@ struct nat_test {
 	bool joins; /* a join has sent it, to whatever address it has */
 };
 
-#define NAT_TESTS_MAX 8
+/* A start joins at eight saved members and eight addresses of each name. */
+#define NAT_TESTS_MAX 32
 
 struct nat_detect {
 	enum reach_state state;

@@ -240,18 +240,6 @@ test_asks_again_after_a_change_of_the_network(void **state)
 	assert_true(is_inside());
 }
 
-/* This host is in a LAN whose router, 198.51.100.1, forwards the ports to it. */
-static void
-be_forwarded(void)
-{
-	w.caps[2] = w.caps[3] = SEES;
-	ask_at("192.168.1.1");
-	reach("198.51.100.1");
-	join_answer(two, 2);
-	live_for(5 * US_PER_S);
-	assert_announced("198.51.100.1");
-}
-
 /* Packets get lost: only the second failure in a row makes an open host inside. */
 static void
 test_one_doubt_is_forgotten(void **state)
@@ -502,10 +490,11 @@ test_calls_are_small(void **state)
 	assert_in_range(w.called_back.len, 1, 40);
 }
 
+/* The call would pass no router, and so prove nothing. */
 static void
-test_an_inside_host_calls_nobody(void **state)
+test_an_inside_host_calls_no_neighbour(void **state)
 {
-	struct ipport from = at("198.51.100.7", 40000);
+	struct ipport from = at("192.168.1.7", 40000);
 	struct sent reply;
 	struct msg_ack a;
 
@@ -516,6 +505,9 @@ test_an_inside_host_calls_nobody(void **state)
 	assert_memory_equal(a.payload.p, "wR\1", 3);
 	assert_int_equal(w.ncalls, 0);
 	assert_int_equal(w.ncalled_back, 0);
+	from = at("198.51.100.7", 40000);
+	assert_true(request(&from, &asks, &reply));
+	assert_int_equal(w.ncalled_back, 1);
 }
 
 /* The sandbox allows no TCP there: it still calls by UDP. */
@@ -581,6 +573,231 @@ test_a_public_host_keeps_its_address(void **state)
 	assert_announced("192.0.2.9");
 }
 
+/* Both members are asked at once. They answer in this order, with these results. */
+static void
+answer_both(const char *first, bool reached, const char *second, bool too)
+{
+	const struct sent q[] = {*question(0), *question(1)};
+	const char *const observed[] = {first, second};
+	unsigned i;
+
+	for (i = 0; i < 2; i++) {
+		tell(&q[i], 0, observed[i]);
+		if (i == 0 ? reached : too) {
+			call_udp("192.0.2.2", number(&q[i]), observed[i]);
+			call_tcp("192.0.2.2", number(&q[i]));
+		}
+		run_for(3 * US_PER_S, true);
+	}
+}
+
+static void
+test_the_lan_does_not_overrule_a_router(void **state)
+{
+	(void)state;
+	ask_both("192.168.1.1");
+	answer_both("198.51.100.1", false, "192.168.1.1", true);
+	assert_true(is_inside());
+}
+
+static void
+test_the_lan_does_not_overrule_a_forwarded_port(void **state)
+{
+	(void)state;
+	ask_both("192.168.1.1");
+	answer_both("198.51.100.1", true, "192.168.1.1", true);
+	assert_announced("198.51.100.1");
+}
+
+static void
+test_an_answer_from_outside_overrules_the_lan(void **state)
+{
+	(void)state;
+	ask_both("192.168.1.1");
+	answer_both("192.168.1.1", true, "198.51.100.1", false);
+	assert_true(is_inside());
+}
+
+/* More members have IPv4. */
+static void
+test_ipv6_does_not_overrule_ipv4(void **state)
+{
+	(void)state;
+	w.six = true;
+	ask_both("192.168.1.1");
+	net("192.168.1.1", "2001:db8::1");
+	answer_both("198.51.100.1", false, "2001:db8::1", true);
+	assert_true(is_inside());
+}
+
+/* TCP repeats a lost SYN after a second. */
+static void
+test_a_late_dial_back_counts(void **state)
+{
+	uint32_t n;
+
+	(void)state;
+	ask_at("192.168.1.1");
+	n = number(question(0));
+	tell(question(0), 0, "198.51.100.1");
+	call_udp("192.0.2.2", n, "198.51.100.1");
+	run_for(US_PER_S, true);
+	assert_true(is_inside());
+	call_tcp("192.0.2.2", n);
+	run_for(3 * US_PER_S, true);
+	assert_announced("198.51.100.1");
+}
+
+/* It describes the network that this host has left. */
+static void
+test_an_answer_from_before_a_move_does_not_count(void **state)
+{
+	(void)state;
+	be_forwarded();
+	(void)next_question();
+	net("192.168.7.1", "");
+	reach("198.51.100.1");
+	live_for(3 * US_PER_S);
+	assert_announced("192.168.7.1");
+}
+
+static void
+test_a_forwarded_host_follows_its_router(void **state)
+{
+	(void)state;
+	be_forwarded();
+	(void)next_question();
+	reach("198.51.100.9");
+	live_for(3 * US_PER_S);
+	assert_announced("198.51.100.9");
+}
+
+/* Silence may mean that the router has a new address. */
+static void
+test_a_forwarded_host_asks_when_members_are_silent(void **state)
+{
+	unsigned i, before;
+
+	(void)state;
+	be_forwarded();
+	for (i = 0; i < 5; i++) {
+		(void)next_question();
+		reach("198.51.100.1");
+	}
+	before = w.nquestions;
+	live_for(30 * US_PER_S);
+	assert_int_equal(w.nquestions, before);
+	run_for(15 * US_PER_S, true);
+	assert_in_range(w.nquestions, before + 1, before + 3);
+}
+
+/* Nobody was there when it wanted to ask. */
+static void
+test_a_forwarded_host_asks_later(void **state)
+{
+	(void)state;
+	be_forwarded();
+	fails(&two[0]);
+	fails(&two[1]);
+	run_for(100 * US_PER_S, true);
+	alive(&(struct node){"node2", 2, 1, 9, MSG_S_ALIVE});
+	(void)next_question();
+}
+
+static void
+test_the_result_is_saved(void **state)
+{
+	const struct ipaddr router = at("198.51.100.1", 0).ip;
+
+	(void)state;
+	be_inside();
+	live_for(15 * US_PER_S);
+	assert_int_equal(w.kept.reach, SAVED_REACH_INSIDE);
+	assert_true(ipaddr_eq(&w.kept.observed, &router));
+	reach("192.0.2.1");
+	live_for(15 * US_PER_S);
+	assert_int_equal(w.kept.reach, SAVED_REACH_OPEN);
+}
+
+static void
+restart_at(const char *own, enum saved_reach reach)
+{
+	w.caps[2] = w.caps[3] = SEES;
+	saved_run(reach, "192.168.1.1", "198.51.100.1");
+	up_at(own, 0);
+	resolve_both();
+}
+
+static void
+test_begins_with_the_saved_address(void **state)
+{
+	(void)state;
+	restart_at("192.168.1.1", SAVED_REACH_OPEN);
+	assert_announced("198.51.100.1");
+	miss("198.51.100.1");
+	run_for(3 * US_PER_S, true);
+	assert_true(is_inside());
+}
+
+/* A neighbour answers sooner than a member outside. */
+static void
+test_the_lan_does_not_overrule_the_saved_address(void **state)
+{
+	(void)state;
+	restart_at("192.168.1.1", SAVED_REACH_OPEN);
+	reach("192.168.1.1");
+	run_for(3 * US_PER_S, true);
+	assert_announced("198.51.100.1");
+}
+
+static void
+test_stays_inside_in_a_different_lan(void **state)
+{
+	(void)state;
+	restart_at("192.168.7.1", SAVED_REACH_INSIDE);
+	assert_true(is_inside());
+}
+
+static void
+test_forgets_the_result_at_a_public_address(void **state)
+{
+	(void)state;
+	restart_at("192.0.2.1", SAVED_REACH_INSIDE);
+	assert_announced("192.0.2.1");
+}
+
+/* The next run would take it for the result at the new address. */
+static void
+test_does_not_save_the_result_of_a_different_lan(void **state)
+{
+	(void)state;
+	restart_at("192.168.7.1", SAVED_REACH_OPEN);
+	assert_announced("192.168.7.1");
+	run_for(US_PER_S, true);
+	assert_int_equal(w.kept.announced.b[2], 7);
+	assert_int_equal(w.kept.reach, SAVED_REACH_UNKNOWN);
+}
+
+/* The only member that answers is asked among many that are down. */
+static void
+test_many_questions_at_once(void **state)
+{
+	struct ipport to = at("192.0.2.10", 7946);
+	struct sent q;
+
+	(void)state;
+	w.unreached = true;
+	up(0);
+	for (; to.ip.b[3] < 30; to.ip.b[3]++) {
+		(void)nat_detect_start(&w.mesh->nat, w.now, &to);
+		if (to.ip.b[3] == 20)
+			q = *question(0);
+	}
+	tell(&q, 0, "198.51.100.1");
+	run_for(WAIT, true);
+	assert_true(is_inside());
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -616,11 +833,27 @@ main(void)
 	    TEST(test_calls_that_nobody_awaits),
 	    TEST(test_calls_back_who_asks),
 	    TEST(test_calls_are_small),
-	    TEST(test_an_inside_host_calls_nobody),
+	    TEST(test_an_inside_host_calls_no_neighbour),
 	    TEST(test_calls_without_tcp),
 	    TEST(test_old_members_wait_for_the_decision),
 	    TEST(test_an_inside_member_does_not_tell_the_address),
 	    TEST(test_a_public_host_keeps_its_address),
+	    TEST(test_the_lan_does_not_overrule_a_router),
+	    TEST(test_the_lan_does_not_overrule_a_forwarded_port),
+	    TEST(test_an_answer_from_outside_overrules_the_lan),
+	    TEST(test_ipv6_does_not_overrule_ipv4),
+	    TEST(test_a_late_dial_back_counts),
+	    TEST(test_an_answer_from_before_a_move_does_not_count),
+	    TEST(test_a_forwarded_host_follows_its_router),
+	    TEST(test_a_forwarded_host_asks_when_members_are_silent),
+	    TEST(test_a_forwarded_host_asks_later),
+	    TEST(test_the_result_is_saved),
+	    TEST(test_begins_with_the_saved_address),
+	    TEST(test_the_lan_does_not_overrule_the_saved_address),
+	    TEST(test_stays_inside_in_a_different_lan),
+	    TEST(test_forgets_the_result_at_a_public_address),
+	    TEST(test_does_not_save_the_result_of_a_different_lan),
+	    TEST(test_many_questions_at_once),
 	};
 
 	return cmocka_run_group_tests_name("reach", tests, NULL, NULL);

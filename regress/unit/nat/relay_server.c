@@ -7,7 +7,6 @@
 #define PAIR_LIFETIME (65 * US_PER_S)
 #define OWN_KEY	      0x80
 #define NONE	      (-1) /* no answer */
-#define NONCE	      0x01020304
 
 /* The messages about relays that the last message has caused. */
 static struct {
@@ -19,12 +18,9 @@ static struct {
 static void
 collect(const struct ipport *to, const uint8_t *body, size_t len)
 {
-	uint8_t b[1 + PATH_MESSAGE_MAX] = {MSG_USER};
 	struct path_message m;
 
-	assert_true(len < sizeof(b));
-	memcpy(b + 1, body, len);
-	if (!path_message_get(b, len + 1, &m) || m.kind <= PATH_RELAY_REQUEST)
+	if (!path_of_body(body, len, &m) || m.kind <= PATH_RELAY_REQUEST)
 		return;
 	assert_true(out.n < 4);
 	out.to[out.n] = *to;
@@ -94,10 +90,8 @@ setup_four(void **state)
 static struct path_message
 message(enum path_kind kind, uint8_t by, uint8_t about)
 {
-	struct path_message m = {.kind = kind, .nonce = NONCE, .stamp = 77};
+	struct path_message m = path_from(kind, by);
 
-	memset(m.from, by, WG_KEY_LEN);
-	memset(m.to, OWN_KEY, WG_KEY_LEN);
 	memset(m.about, about, WG_KEY_LEN);
 	return m;
 }
@@ -106,12 +100,10 @@ message(enum path_kind kind, uint8_t by, uint8_t about)
 static int
 send_from(struct ipport from, struct path_message m)
 {
-	uint8_t b[PATH_MESSAGE_MAX];
 	unsigned i;
 
 	out.n = 0;
-	assert_int_equal(
-	    mesh_packet(w.mesh, w.now, &from, b, path_message_put(&m, b)), 0);
+	hear_path(from, &m);
 	for (i = 0; i < out.n; i++) {
 		if (out.m[i].kind != m.kind + 1)
 			continue;

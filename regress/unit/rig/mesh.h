@@ -322,6 +322,9 @@ on_save(const struct state *s)
 	    .has_attempt = s->has_attempt,
 	    .attempt = s->attempt,
 	    .moved = s->moved,
+	    .announced = s->announced,
+	    .observed = s->observed,
+	    .reach = s->reach,
 	    .saved = s->saved};
 	errno = w.save_errno;
 	return w.save_errno == 0 ? 0 : -1;

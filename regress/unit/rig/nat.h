@@ -174,7 +174,17 @@ ask(void)
 	ask_at("192.0.2.1");
 }
 
-/* The same with those at 192.0.2.2 and 192.0.2.3. */
+/* The two last names that this host has looked up are those of both members. */
+static inline void
+resolve_both(void)
+{
+	resolved("192.0.2.3");
+	w.target--;
+	resolved("192.0.2.2");
+	assert_int_equal(w.nquestions, 2);
+}
+
+/* The same as ask_at() with the members at 192.0.2.2 and 192.0.2.3. */
 static inline void
 ask_both(const char *own)
 {
@@ -182,10 +192,7 @@ ask_both(const char *own)
 	seed("seed2");
 	seed("seed3");
 	up_at(own, 0);
-	resolved("192.0.2.3");
-	w.target--;
-	resolved("192.0.2.2");
-	assert_int_equal(w.nquestions, 2);
+	resolve_both();
 }
 
 /* Members that this host has pinged since then answer. */
@@ -244,6 +251,35 @@ be_open(void)
 	assert_int_equal(w.nquestions, 1);
 }
 
+/* This host is in a LAN whose router, 198.51.100.1, forwards the ports to it. */
+static inline void
+be_forwarded(void)
+{
+	w.caps[2] = w.caps[3] = SEES;
+	ask_at("192.168.1.1");
+	reach("198.51.100.1");
+	join_answer(two, 2);
+	live_for(5 * US_PER_S);
+	assert_announced("198.51.100.1");
+}
+
+/* The last run had the address `own` and knew both members, with their w.caps. */
+static inline void
+saved_run(enum saved_reach reach, const char *own, const char *observed)
+{
+	struct state_node *n;
+
+	saved_two();
+	for (n = w.st.nodes; n < w.st.nodes + 2; n++) {
+		assert_non_null(n->meta = malloc(META_MAX));
+		n->metalen = node_meta(&two[n - w.st.nodes], n->meta);
+	}
+	w.st.reach = reach;
+	w.st.announced = at(own, 0).ip;
+	w.st.observed = at(observed, 0).ip;
+	w.unreached = true;
+}
+
 /* The address that the name derives. */
 static inline struct ipaddr
 overlay_of(const char *name)
@@ -280,6 +316,37 @@ say_at(const struct node *n, const char *ip)
 
 	assert_true(len > 0);
 	assert_int_equal(mesh_packet(w.mesh, w.now, &from, b, (size_t)len), 0);
+}
+
+/* A path message of the member with key k to this host. */
+static inline struct path_message
+path_from(enum path_kind kind, uint8_t k)
+{
+	struct path_message m = {.kind = kind, .nonce = 66, .stamp = 77};
+
+	memset(m.from, k, WG_KEY_LEN);
+	memset(m.to, 0x80, WG_KEY_LEN);
+	return m;
+}
+
+/* Decode what w.on_user gets. */
+static inline bool
+path_of_body(const uint8_t *body, size_t len, struct path_message *m)
+{
+	uint8_t b[1 + PATH_MESSAGE_MAX] = {MSG_USER};
+
+	assert_true(len < sizeof(b));
+	memcpy(b + 1, body, len);
+	return path_message_get(b, len + 1, m);
+}
+
+static inline void
+hear_path(struct ipport from, const struct path_message *m)
+{
+	uint8_t b[PATH_MESSAGE_MAX];
+
+	assert_int_equal(
+	    mesh_packet(w.mesh, w.now, &from, b, path_message_put(m, b)), 0);
 }
 
 /* The kernel sees the WireGuard of the member with key k at `end`. */
