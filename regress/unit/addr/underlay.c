@@ -206,6 +206,97 @@ test_an_inside_host_announces_its_new_lan_address(void **state)
 	assert_int_equal(meta.lan.b[3], 9);
 }
 
+static bool
+is_shielded(void)
+{
+	struct meta meta;
+
+	own_meta(&meta);
+	return meta.caps & META_SHIELDED;
+}
+
+/* This host was open, and has moved to 192.0.2.9. It has asked node2 again; node3
+ * does not support hosts behind NAT. */
+static void
+move_beside_an_older_member(void)
+{
+	w.caps[2] = SEES;
+	w.match = "upgraded: node3";
+	ask();
+	reach("192.0.2.1");
+	join_answer(two, 2);
+	live_for(5 * US_PER_S);
+	net("192.0.2.9", "");
+	live_for(3 * US_PER_S);
+	assert_int_equal(w.nquestions, 2);
+}
+
+static void
+test_stays_visible_behind_a_firewall(void **state)
+{
+	struct meta meta;
+
+	(void)state;
+	move_beside_an_older_member();
+	miss("192.0.2.9");
+	live_for(3 * US_PER_S);
+	assert_announced("192.0.2.9");
+	assert_true(is_shielded());
+	own_meta(&meta);
+	assert_false(meta.has_wgport);
+	assert_int_equal(w.matches, 0);
+	/* The older member is upgraded. */
+	w.caps[3] = SEES;
+	alive(&(struct node){"node3", 3, 1, 9, MSG_S_ALIVE});
+	(void)next_question();
+	miss("192.0.2.9");
+	live_for(3 * US_PER_S);
+	assert_true(is_inside());
+	assert_false(is_shielded());
+}
+
+static void
+test_warns_once_when_older_members_lose_it(void **state)
+{
+	(void)state;
+	move_beside_an_older_member();
+	tell(question(0), 0, "198.51.100.1");
+	run_for(US_PER_S / 2, true);
+	assert_int_equal(w.matches, 1);
+	live_for(3 * US_PER_S);
+	assert_true(is_inside());
+	(void)next_question();
+	miss("198.51.100.1");
+	assert_int_equal(w.matches, 1);
+}
+
+/* Just after an upgrade, only the state file knows the older members. */
+static void
+test_stays_visible_for_saved_members(void **state)
+{
+	(void)state;
+	w.caps[2] = SEES;
+	saved_run(SAVED_REACH_UNKNOWN, "192.0.2.1", "192.0.2.1");
+	up(0);
+	resolve_both();
+	miss("192.0.2.1");
+	assert_announced("192.0.2.1");
+	assert_true(is_shielded());
+}
+
+/* They have lost it already, and its WireGuard has a different port. */
+static void
+test_a_saved_inside_host_stays_inside(void **state)
+{
+	(void)state;
+	w.caps[2] = SEES;
+	saved_run(SAVED_REACH_INSIDE, "192.0.2.1", "192.0.2.1");
+	up(0);
+	resolve_both();
+	miss("192.0.2.1");
+	assert_true(is_inside());
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -223,6 +314,10 @@ main(void)
 	    TEST(test_addresses_before_the_start),
 	    TEST(test_announces_the_port_that_it_got),
 	    TEST(test_waits_for_its_route),
+	    TEST(test_stays_visible_behind_a_firewall),
+	    TEST(test_warns_once_when_older_members_lose_it),
+	    TEST(test_stays_visible_for_saved_members),
+	    TEST(test_a_saved_inside_host_stays_inside),
 	};
 
 	return cmocka_run_group_tests_name("host_addr", tests, NULL, NULL);

@@ -272,6 +272,191 @@ test_an_inside_host_tells_nothing(void **state)
 	assert_int_equal(answer_to_inside(payload), 0);
 }
 
+/* The member with that key reports this in a path message. */
+static void
+reports_from(struct ipport from, uint8_t k, const char *ip, uint16_t port)
+{
+	struct path_message m = path_from(PATH_OBSERVED, k);
+
+	m.endpoints = (struct endpoints){1, {{at(ip, port), true}}};
+	hear_path(from, &m);
+}
+
+static void
+reports(uint8_t k, const char *ip, uint16_t port)
+{
+	reports_from(
+	    (struct ipport){overlay_of(two[k - 2].name), 7946}, k, ip, port);
+}
+
+static struct endpoints echoed;
+
+static void
+keep_echo(const struct ipport *to, const uint8_t *body, size_t len)
+{
+	struct path_message m;
+
+	(void)to;
+	if (path_of_body(body, len, &m) && m.kind == PATH_ECHO_REPLY)
+		echoed = m.endpoints;
+}
+
+/* The port that this host lists to members for this address, or 0. */
+static uint16_t
+listed_port(const char *ip)
+{
+	const struct path_message echo = path_from(PATH_ECHO, 9);
+	const struct ipaddr want = at(ip, 0).ip;
+	unsigned i;
+
+	w.caps[9] = SEES | META_PATHS;
+	alive(&(struct node){"node9", 9, 1, 1, MSG_S_ALIVE});
+	answer(0);
+	w.on_user = keep_echo;
+	echoed.n = 0;
+	hear_path((struct ipport){overlay_of("node9"), 7946}, &echo);
+	assert_true(echoed.n > 0);
+	for (i = 0; i < echoed.n; i++)
+		if (ipaddr_eq(&echoed.e[i].at.ip, &want))
+			return echoed.e[i].at.port;
+	return 0;
+}
+
+/* Until a member reports an endpoint, the router is assumed to keep the port. */
+static void
+test_guesses_until_a_member_reports(void **state)
+{
+	struct meta meta;
+
+	(void)state;
+	be_inside();
+	own_meta(&meta);
+	assert_int_equal(listed_port("192.0.2.1"), meta.wgport);
+	assert_int_equal(listed_port("198.51.100.1"), meta.wgport);
+	assert_no_outer();
+	reports(2, "198.51.100.9", 40001);
+	assert_int_equal(listed_port("198.51.100.9"), 40001);
+	assert_int_equal(listed_port("198.51.100.1"), 0);
+}
+
+/* Older members read only one endpoint, and most of them have IPv4. */
+static void
+test_families_do_not_replace_each_other(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	be_inside();
+	for (i = 0; i < 3; i++) {
+		reports(2, "198.51.100.1", 40001);
+		live_for(70 * US_PER_S);
+		reports(2, "2001:db8::1", 40002);
+		assert_outer("198.51.100.1", 40001);
+	}
+	assert_int_equal(listed_port("198.51.100.1"), 40001);
+	assert_int_equal(listed_port("2001:db8::1"), 40002);
+}
+
+/* One member is between two routers of this host, and one is outside. */
+static void
+test_private_and_public_observers(void **state)
+{
+	(void)state;
+	be_inside();
+	reports(2, "198.51.100.1", 40001);
+	live_for(70 * US_PER_S);
+	reports(3, "100.64.0.7", 40002);
+	assert_outer("198.51.100.1", 40001);
+	assert_int_equal(listed_port("198.51.100.1"), 40001);
+	assert_int_equal(listed_port("100.64.0.7"), 40002);
+}
+
+/* The router has two links, until one of them is not confirmed for a while. */
+static void
+test_an_address_lasts_while_it_is_confirmed(void **state)
+{
+	(void)state;
+	be_inside();
+	reports(2, "198.51.100.1", 40001);
+	reports(3, "203.0.113.1", 40002);
+	assert_int_equal(listed_port("198.51.100.1"), 40001);
+	live_for(120 * US_PER_S);
+	reports(3, "203.0.113.1", 40002);
+	assert_int_equal(listed_port("198.51.100.1"), 0);
+	reports(3, "203.0.113.2", 40002);
+	assert_int_equal(listed_port("203.0.113.1"), 0);
+	assert_int_equal(listed_port("203.0.113.2"), 40002);
+}
+
+/* Each change restarts the searches for paths. */
+static void
+test_a_member_changes_the_list_rarely(void **state)
+{
+	unsigned i, changes = 0;
+	char ip[IPADDR_STRLEN];
+
+	(void)state;
+	be_inside();
+	for (i = 1; i <= 200; i++) {
+		snprintf(ip, sizeof(ip), "203.0.113.%u", i);
+		reports(2, ip, 40001);
+		changes += listed_port(ip) != 0;
+		live_for(US_PER_S / 10);
+	}
+	assert_in_range(changes, 2, 15);
+}
+
+static void
+test_a_report_counts_only_from_the_members_tunnel(void **state)
+{
+	(void)state;
+	be_inside();
+	reports_from(at("192.0.2.2", 7946), 2, "203.0.113.66", 53);
+	reports_from(
+	    (struct ipport){overlay_of("node3"), 7946}, 2, "203.0.113.66", 53);
+	assert_no_outer();
+	assert_int_equal(listed_port("203.0.113.66"), 0);
+}
+
+static void
+test_a_move_forgets_the_reports(void **state)
+{
+	(void)state;
+	be_inside();
+	reports(2, "198.51.100.1", 40001);
+	net("192.168.7.1", "");
+	assert_int_equal(listed_port("198.51.100.1"), 0);
+	assert_int_equal(listed_port("192.0.2.1"), 0);
+	reports(2, "203.0.113.1", 40002);
+	assert_outer("203.0.113.1", 40002);
+}
+
+/* The first member of a mesh, behind a router that forwards the ports. It has
+ * nobody to ask, and learns the router's address from the one that joins. */
+static void
+test_a_home_server_announces_its_router(void **state)
+{
+	(void)state;
+	up_at("192.168.1.1", 0);
+	w.caps[2] = SEES | META_PATHS;
+	alive_inside(&two[0]);
+	live_for(US_PER_S);
+	reports(2, "198.51.100.1", 51820);
+	assert_outer("198.51.100.1", 51820);
+	assert_announced("192.168.1.1");
+}
+
+/* A member cannot make it point others at a third host. */
+static void
+test_a_public_host_announces_no_report(void **state)
+{
+	(void)state;
+	be_open();
+	reports(2, "203.0.113.66", 53);
+	assert_no_outer();
+	assert_announced("192.0.2.1");
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -289,6 +474,15 @@ main(void)
 	    TEST(test_an_open_host_announces_none),
 	    TEST(test_tells_an_inside_member_what_the_kernel_sees),
 	    TEST(test_an_inside_host_tells_nothing),
+	    TEST(test_guesses_until_a_member_reports),
+	    TEST(test_families_do_not_replace_each_other),
+	    TEST(test_private_and_public_observers),
+	    TEST(test_an_address_lasts_while_it_is_confirmed),
+	    TEST(test_a_member_changes_the_list_rarely),
+	    TEST(test_a_report_counts_only_from_the_members_tunnel),
+	    TEST(test_a_move_forgets_the_reports),
+	    TEST(test_a_home_server_announces_its_router),
+	    TEST(test_a_public_host_announces_no_report),
 	};
 
 	return cmocka_run_group_tests_name("sight", tests, NULL, NULL);

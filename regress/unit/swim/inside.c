@@ -484,6 +484,76 @@ test_an_inside_host_greets(void **state)
 	assert_true(m->answered);
 }
 
+/* A newcomer has no tunnel yet, so its news come from its router's address. */
+static void
+test_news_of_a_newcomer_are_passed_on_at_once(void **state)
+{
+	const struct ipport in = ip("100.64.0.9", PORT),
+			    router = ip("198.51.100.9", 40000);
+	const struct msg_alive a = alive_of("inner9", &in, 1, "XI");
+	struct state_buf b = {0};
+
+	(void)state;
+	populate();
+	rig_run(r, SEC);
+	rig_clear(r);
+	feed_alive_w(r, &router, &a);
+	assert_int_equal(sent_to(MSG_ALIVE, "100.64.0.2"), 1);
+	feed_alive_w(r, &router, &a);
+	assert_int_equal(sent_to(MSG_ALIVE, "100.64.0.2"), 1);
+	state_add(&b, "inner8", "100.64.0.8", 1, MSG_S_ALIVE, "XI");
+	free(rig_ask(r, &router, &b, true, NULL));
+	assert_int_equal(sent_to(MSG_ALIVE, "100.64.0.2"), 2);
+}
+
+/* Otherwise each open member would tell each inside one. */
+static void
+test_gossip_about_a_newcomer_is_not(void **state)
+{
+	const struct ipport in = ip("100.64.0.9", PORT);
+	const struct msg_alive a = alive_of("inner9", &in, 1, "XI");
+
+	(void)state;
+	populate();
+	rig_clear(r);
+	feed_alive_w(r, &rig_member(r, "sees1")->at, &a);
+	assert_non_null(rig_member(r, "inner9"));
+	assert_int_equal(sent_to(MSG_ALIVE, "100.64.0.2"), 0);
+}
+
+/* It may announce a different address than the one that was dialled. */
+static void
+test_a_join_tells_which_member_answered(void **state)
+{
+	const struct ipport to = ip("198.51.100.1", PORT);
+	uint8_t *msg;
+	size_t len;
+	int marked;
+
+	(void)state;
+	for (marked = 0; marked < 2; marked++) {
+		const struct msg_pushpull head = {
+		    .nodes = 2, .user_len = marked ? INSIDE_MARK_LEN : 0};
+		struct state_buf b = {0};
+
+		rig_clear(r);
+		assert_int_not_equal(swim_join(r->s, r->now, &to, 0), 0);
+		state_add(&b, "home", "192.168.1.1", 1, MSG_S_ALIVE, "XS");
+		state_add(&b, "sees1", "10.1.0.1", 1, MSG_S_ALIVE, "XS");
+		assert_non_null(msg = malloc(64 + b.len + INSIDE_MARK_LEN));
+		len = (size_t)msg_put_pushpull(msg, 64, &head);
+		memcpy(msg + len, b.buf, b.len);
+		inside_put_mark(msg + len + b.len);
+		swim_stream_reply(r->s, r->now, r->streams[0].id, msg[0],
+		    msg + 1, len + b.len + head.user_len - 1);
+		free(msg);
+		free(b.buf);
+		assert_true(r->join.ok);
+		assert_ptr_equal(
+		    r->join.by, marked ? rig_member(r, "home") : NULL);
+	}
+}
+
 #define OPEN(f)	  cmocka_unit_test_setup_teardown(f, setup_open, teardown)
 #define INSIDE(f) cmocka_unit_test_setup_teardown(f, setup_inside, teardown)
 
@@ -507,6 +577,9 @@ main(void)
 	    INSIDE(test_an_inside_host_shows_itself_to_whom_it_joins),
 	    OPEN(test_news_for_inside_members_are_limited),
 	    INSIDE(test_an_inside_host_greets),
+	    OPEN(test_news_of_a_newcomer_are_passed_on_at_once),
+	    OPEN(test_gossip_about_a_newcomer_is_not),
+	    OPEN(test_a_join_tells_which_member_answered),
 	};
 
 	return cmocka_run_group_tests_name("inside", tests, NULL, NULL);

@@ -740,6 +740,45 @@ at_rest_it_wakes_for_probes_only(void **state)
 	assert_in_range(wakes, 20, 23);
 }
 
+/* Its tunnel may still work, or a different address of it. */
+static void
+a_silent_member_is_reported(void **state)
+{
+	struct ipport a;
+	uint32_t seq;
+
+	(void)state;
+	rig_populate(r, 1);
+	a = addr_of("m1");
+	feed_ack(r, &a, rig_next_ping(r, NULL));
+	seq = rig_next_ping(r, NULL);
+	assert_int_equal(rig_evs(r, SWIM_EV_SILENT), 0);
+	rig_run(r, 3 * SEC);
+	assert_int_equal(rig_evs(r, SWIM_EV_SILENT), 1);
+	assert_int_equal(rig_evs(r, SWIM_EV_DETOURED), 0);
+	feed_ack(r, &a, seq);
+	feed_ack(r, &a, seq);
+	assert_int_equal(rig_evs(r, SWIM_EV_DETOURED), 1);
+	assert_string_equal(rig_ev(r, SWIM_EV_DETOURED)->name, "m1");
+}
+
+static void
+a_silent_go_member_is_not_reported(void **state)
+{
+	const struct ipport a = ip("10.1.0.2", PORT);
+	const struct msg_alive m = alive_of("go", &a, 1, "G");
+	uint32_t seq;
+
+	(void)state;
+	feed_alive_w(r, &a, &m);
+	seq = rig_next_ping(r, NULL);
+	rig_run(r, 3 * SEC);
+	assert_true(r->nstreams > 0);
+	feed_ack(r, &a, seq);
+	assert_int_equal(rig_evs(r, SWIM_EV_SILENT), 0);
+	assert_int_equal(rig_evs(r, SWIM_EV_DETOURED), 0);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_rig, teardown)
 
 int
@@ -782,6 +821,8 @@ main(void)
 	    T(tcp_pings_for_another_name_are_not_answered),
 	    T(without_members_there_is_no_timer),
 	    T(at_rest_it_wakes_for_probes_only),
+	    T(a_silent_member_is_reported),
+	    T(a_silent_go_member_is_not_reported),
 	};
 
 	return cmocka_run_group_tests_name("probe", tests, NULL, NULL);
