@@ -176,7 +176,8 @@ place_server(struct world *w, unsigned i)
 		first = public_network(w, i == 0 ? 0 : 20);
 		r = cloud(
 		    w, world_chance(w, 50) ? NAT_RESTRICTED : NAT_SYMMETRIC);
-		if (world_chance(w, 25))
+		if (world_chance(w, 25) &&
+		    router_config(w->c, first)->kind[V4] != NAT_ABSENT)
 			second = add_lan(w, &r);
 	} else if (dice < 60) {
 		r = cloud(w, NAT_FORWARD);

@@ -53,6 +53,7 @@ switch_uplink(struct world *w, unsigned i)
 	return sim_fmt("host%u takes router %d as its uplink", i, to);
 }
 
+/* A router to which ports are forwarded has a fixed address. */
 static const char *
 readdress(struct world *w, unsigned i)
 {
@@ -63,7 +64,8 @@ readdress(struct world *w, unsigned i)
 		return NULL;
 	for (s = 0; s < w->n; s++)
 		if (w->host[s].role == ROLE_SERVER && is_behind(w, s, r) &&
-		    !w->host[s].dynamic)
+		    (!w->host[s].dynamic ||
+			router_config(w->c, r)->outside != INTERNET))
 			return NULL;
 	for (s = 0; s < w->n; s++)
 		w->host[s].moved |= is_behind(w, s, r);

@@ -222,15 +222,18 @@ gather(const struct world *w, struct facts *t, unsigned a, unsigned b, bool tcp)
 	const bool named = joins_by_name(w, a, b);
 	bool near, far;
 	unsigned f;
+	int link;
 
 	if (a == b || w->host[a].away || w->host[b].away ||
 	    (tcp && !w->host[b].relays))
 		return;
 	for (f = 0; f < FAMILIES; f++) {
-		near = world_near(w, a, b, f, tcp) != -1;
+		link = world_near(w, a, b, f, tcp);
+		/* A host does not announce the address of its second link. */
+		near = link == 0 || (link != -1 && w->host[a].joins == (int)b);
 		far = offers(w, b, f) && (named || t->known[f][b]) &&
 		      world_passes(w, a, b, f, tcp);
-		if (near || far)
+		if (link != -1 || far)
 			t->reaches[a][b] = tcp ? WAY_TCP : WAY_DIRECT;
 		t->finds[a][b] |= near || (far && (named || !w->host[b].moved));
 	}
@@ -291,9 +294,9 @@ demand_pair(const struct world *w, const struct facts *t, struct demand *d,
 	bool trap;
 
 	soon = worse(share_server(w, t, d, a, b, true), WAY_RELAYED);
-	if (helped || is_server(w, b))
+	if (helped || (is_server(w, b) && t->finds[a][b]))
 		soon = better(soon, t->reaches[a][b]);
-	if (helped || is_server(w, a))
+	if (helped || (is_server(w, a) && t->finds[b][a]))
 		soon = better(soon, t->reaches[b][a]);
 	best = soon;
 	for (f = 0; f < FAMILIES && helped; f++) {

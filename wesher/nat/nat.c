@@ -71,6 +71,7 @@ void
 nat_roamed(struct nat *nat, const struct member *m)
 {
 	relay_server_roamed(nat, m);
+	nat->saw_inside |= m->inside;
 	if (m->inside || peers_gossip_detours(m)) {
 		underlay_accept_tunnels(nat->addrs);
 		self_save(nat->self, SAVE_SOON);
@@ -85,7 +86,7 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 	struct ipport to, local;
 
 	nat_detect_doubt(nat, self->now);
-	nat->lost_inside |= m->inside;
+	nat->saw_inside |= m->inside;
 	peers_other_addrs(m, &to, &local);
 	if (m->inside || !self->behind_nat || self->leaving ||
 	    (to.ip.len == 0 && !m->answered))
@@ -154,11 +155,11 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 void
 nat_tick(struct nat *nat, int64_t now)
 {
-	if (nat->lost_inside)
+	if (nat->saw_inside)
 		nat_detect_hidden(nat, now);
 	if (nat->rejoin.ip.len != 0 && self_connects(nat->self, &nat->rejoin))
 		(void)swim_join(nat->self->swim, now, &nat->rejoin, 0);
-	nat->lost_inside = false;
+	nat->saw_inside = false;
 	nat->rejoin.ip.len = 0;
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
@@ -169,7 +170,7 @@ nat_tick(struct nat *nat, int64_t now)
 int64_t
 nat_deadline(const struct nat *nat)
 {
-	if (nat->lost_inside || nat->rejoin.ip.len != 0)
+	if (nat->saw_inside || nat->rejoin.ip.len != 0)
 		return nat->self->now;
 	int64_t d = nat_detect_deadline(nat);
 

@@ -15,7 +15,6 @@
 #include <stdlib.h>
 
 #include "common/log.h"
-#include "wesher/net/local_addr.h"
 #include "wesher/peers/peers_int.h"
 
 #define RTT_GUESS (200 * US_PER_MS)
@@ -639,8 +638,7 @@ path_seeks_better(const struct peer *p)
 
 	if (t->route == PEERS_PATH_DIRECT)
 		return p->want.relays && !p->want.behind_nat &&
-		       path_is_detour(p) &&
-		       !ipaddr_is_private(&p->want.endpoint.ip);
+		       !ipaddr_eq(&t->home.ip, path_candidates_open_addr(p));
 	return t->route == PEERS_PATH_RELAYED || t->route == PEERS_PATH_TCP;
 }
 

@@ -187,6 +187,14 @@ path_candidates_may_dial(const struct peer *p)
 	       (p->path != NULL && p->path->candidates.contact.ip.len != 0);
 }
 
+const struct ipaddr *
+path_candidates_open_addr(const struct peer *p)
+{
+	const struct ipaddr *contact = &p->path->candidates.contact.ip;
+
+	return contact->len != 0 ? contact : &p->want.endpoint.ip;
+}
+
 static bool
 may_be_open(const struct peers *ps, const struct peer *p,
     const struct path_candidate *c)
@@ -194,7 +202,7 @@ may_be_open(const struct peers *ps, const struct peer *p,
 	const bool session = path_has_session(ps, p);
 
 	if (p->path->route == PEERS_PATH_DIRECT)
-		return ipaddr_eq(&c->at.ip, &p->want.endpoint.ip);
+		return ipaddr_eq(&c->at.ip, path_candidates_open_addr(p));
 	if (c->origin == PEERS_ORIGIN_JOINED)
 		return true;
 	if (c->origin == PEERS_ORIGIN_ANNOUNCED)

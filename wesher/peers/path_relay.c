@@ -96,6 +96,18 @@ send_request(struct peers *ps, const struct peer *p, const struct peer *relay,
 	ps->cfg.ops->send(ps->cfg.arg, &at, b, relay_message_put(&old, b));
 }
 
+/* The way to a relay that does not answer may be broken, too. */
+static void
+doubt_relay(struct peers *ps, struct peer *relay)
+{
+	if (relay == NULL || relay->m == NULL)
+		return;
+	if (path_is_on(relay->path))
+		path_doubt(ps, relay);
+	else
+		peers_member_detoured(ps, ps->now, relay->m);
+}
+
 int64_t
 path_relay_request(struct peers *ps, struct peer *p)
 {
@@ -105,8 +117,10 @@ path_relay_request(struct peers *ps, struct peer *p)
 
 	if (t->route != PEERS_PATH_NONE || !(p->m->inside || p->want.has_paths))
 		return 0;
-	if (t->steps > 0 && t->steps % REQUESTS_MAX == 0)
+	if (t->steps > 0 && t->steps % REQUESTS_MAX == 0) {
+		doubt_relay(ps, peer_by_key(ps, r->asked));
 		r->rank++;
+	}
 	if (r->rank >= RELAYS_MAX ||
 	    (relay = nearest_relay(ps, p, r->rank)) == NULL)
 		return 0;

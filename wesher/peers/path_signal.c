@@ -31,7 +31,10 @@ path_signal_addr(const struct peer *p, struct ipport *at)
 	*at = (struct ipport){p->want.endpoint.ip, p->m->at.port};
 	if (!path_is_on(t))
 		return;
-	if (path_is_direct(t))
+	/* Every second search uses the address at which the tunnel worked last. */
+	if (path_is_direct(t) ||
+	    (t->searches % 2 == 1 &&
+		path_candidates_find(&p->path->candidates, &t->home) != NULL))
 		at->ip = t->home.ip;
 	else if (t->candidates.contact.ip.len != 0)
 		*at = t->candidates.contact;
