@@ -49,6 +49,7 @@ paths_init(struct paths *all)
 	all->hurried_at = INT64_MIN / 2;
 	all->messages = (struct bucket){
 	    .rate = MESSAGE_RATE, .burst = MESSAGE_BURST};
+	all->replies = all->messages;
 }
 
 bool
@@ -84,6 +85,7 @@ path_point(struct peers *ps, struct peer *p, const struct ipport *to,
 	struct path *t = p->path;
 
 	t->endpoint = *to;
+	t->leftover = false;
 	t->tag = tag;
 	t->pause = pause;
 	t->pointing = p->req.renew = true;
@@ -160,7 +162,7 @@ step_waiting(struct peers *ps, struct peer *p)
 
 	/* A search would change the counters that hold_down.c reads. */
 	if (p->hold.state == HOLD_ACTIVE)
-		return NEVER;
+		return SEARCH_INTERVAL_MIN;
 	return t->search_at > ps->now ? t->search_at - ps->now : 0;
 }
 
@@ -285,7 +287,7 @@ rest(struct peers *ps, struct peer *p)
 		at = t->home;
 	}
 	if (ipport_cmp(&at, &t->endpoint) != 0 ||
-	    (at.ip.len == 0 && t->home.ip.len != 0))
+	    (at.ip.len == 0 && (t->home.ip.len != 0 || t->leftover)))
 		(void)path_point(ps, p, &at, 0, 0);
 	if (at.ip.len == 0)
 		t->home = at;
@@ -509,6 +511,13 @@ path_doubt(struct peers *ps, struct peer *p)
 }
 
 void
+path_mistrust(struct peer *p, enum path_state was)
+{
+	if (p->path->state == PATH_CHECKING && was != PATH_CHECKING)
+		p->path->patient = !p->path->echoed;
+}
+
+void
 path_lost(struct peers *ps, struct peer *p)
 {
 	if (p->path->route != PEERS_PATH_NONE) {
@@ -565,6 +574,7 @@ path_restart(struct peers *ps, struct peer *p, bool goes_first)
 {
 	struct path *t = p->path;
 
+	t->leftover |= path_is_on(t) && t->endpoint.ip.len != 0;
 	path_lost(ps, p);
 	t->endpoint = t->home = (struct ipport){.port = 0};
 	t->tag = 0;

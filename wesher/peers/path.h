@@ -50,6 +50,7 @@ struct path {
 	bool patient; /* this check waits for WireGuard's keepalive */
 
 	struct ipport endpoint; /* as requested last; ip.len 0: none */
+	bool leftover; /* the kernel still has an earlier one */
 	uint16_t tag; /* of the candidate that it is, or 0 */
 	bool pointing; /* wesher-priv has not yet set it */
 	bool resets; /* the next request also ends the session */
@@ -75,6 +76,7 @@ struct paths {
 	int64_t hurry_at; /* when waiting paths search again; NEVER: none */
 	int64_t hurried_at;
 	struct bucket messages;
+	struct bucket replies; /* what the messages of others cause */
 };
 
 void paths_init(struct paths *all);
@@ -141,6 +143,11 @@ void path_up(struct peers *ps, struct peer *p);
 void path_switch(struct peers *ps, struct peer *p, const struct ipport *to);
 /* The tunnel may be broken: check it if it is up. */
 void path_doubt(struct peers *ps, struct peer *p);
+/*
+ * A message that anybody can forge came in state `was`. If it began a check, that
+ * must not take a firewall in the overlay for a broken tunnel.
+ */
+void path_mistrust(struct peer *p, enum path_state was);
 /* The tunnel is broken: search at once. */
 void path_lost(struct peers *ps, struct peer *p);
 /* Something has changed for the better: end the wait for the next search. */

@@ -10,6 +10,10 @@ path_self_moved(struct peers *ps, struct peer *p, bool surely)
 {
 	struct path *t = p->path;
 
+	/* This trial is about to set an endpoint, and its search must go on. */
+	if (!surely && !t->stale && t->pause != 0 &&
+	    t->route == PEERS_PATH_NONE)
+		return;
 	/* Setting the endpoint makes WireGuard choose its source again. */
 	if (t->home.ip.len != 0)
 		(void)path_point(ps, p, &t->home, 0, 0);

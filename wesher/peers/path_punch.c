@@ -33,6 +33,11 @@
 #define AGREED_TIMES   7
 #define AGREED_AHEAD   (10 * US_PER_S) /* further ahead a clock is wrong */
 #define AGREED_SILENCE (35 * US_PER_S)
+/* Metadata reaches all members, so it may cause fewer punches than a message. */
+#define AGREED_INTERVAL (45 * US_PER_S)
+#define AGREED_BURST	3
+/* A punch waits in such steps while the tunnel may turn out to work. */
+#define AGREED_POSTPONE (100 * US_PER_MS)
 
 void
 path_punch_all(struct peers *ps, struct peer *p)
@@ -45,14 +50,16 @@ path_punch_all(struct peers *ps, struct peer *p)
 			ps->cfg.ops->punch(ps->cfg.arg, &c->at);
 }
 
+/* Allow `burst` times at once, and then one in each interval. */
 static bool
-may_prompt(const struct peers *ps, struct path_punch *k)
+may_prompt(
+    const struct peers *ps, int64_t *until, int64_t interval, unsigned burst)
 {
-	if (k->prompted_until < ps->now)
-		k->prompted_until = ps->now;
-	if (k->prompted_until - ps->now > (PROMPT_BURST - 1) * PROMPT_INTERVAL)
+	if (*until < ps->now)
+		*until = ps->now;
+	if (*until - ps->now > (burst - 1) * interval)
 		return false;
-	k->prompted_until += PROMPT_INTERVAL;
+	*until += interval;
 	return true;
 }
 
@@ -226,7 +233,8 @@ recv_sync(struct peers *ps, struct peer *p, const struct path_message *m)
 {
 	struct path_punch *k = &p->path->punch;
 
-	if (!k->awaits_sync || m->nonce != k->offered || !may_prompt(ps, k))
+	if (!k->awaits_sync || m->nonce != k->offered ||
+	    !may_prompt(ps, &k->prompted_until, PROMPT_INTERVAL, PROMPT_BURST))
 		return;
 	k->awaits_sync = false;
 	k->ever_answered = true;
@@ -286,6 +294,11 @@ path_punch_tick(struct peers *ps, struct peer *p)
 
 	if (k->agreed_at > ps->now)
 		return;
+	if (t->route == PEERS_PATH_NONE &&
+	    (t->state == PATH_CHECKING || t->state == PATH_UP)) {
+		k->agreed_at = ps->now + AGREED_POSTPONE;
+		return;
+	}
 	wall = ps->cfg.ops->wall(ps->cfg.arg);
 	k->agreed_at = NEVER;
 	if (--k->agreed_left > 0)
@@ -293,7 +306,8 @@ path_punch_tick(struct peers *ps, struct peer *p)
 			       ((wall + AGREED_SILENCE) / AGREED_CYCLE + 1) *
 				   AGREED_CYCLE;
 	if (path_is_direct(t) || p->hold.state == HOLD_ACTIVE ||
-	    send_offer(ps, p, NULL) || !may_prompt(ps, k))
+	    send_offer(ps, p, NULL) ||
+	    !may_prompt(ps, &k->agreed_until, AGREED_INTERVAL, AGREED_BURST))
 		return;
 	k->delay = 0;
 	if (!p->want.has_paths || !peer_goes_first(ps, p)) {

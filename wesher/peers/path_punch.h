@@ -21,6 +21,7 @@ struct path_punch {
 	/* Without messages, the ends agree on a time by their clocks. */
 	int64_t agreed_at; /* NEVER: none */
 	uint32_t announced; /* the later time of both items 7, as last seen */
+	int64_t agreed_until; /* limits what changing metadata causes */
 	unsigned agreed_left; /* further such times */
 };
 

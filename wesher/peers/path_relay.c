@@ -203,15 +203,25 @@ static void
 recv_notice(
     struct peers *ps, struct peer *p, const struct peer *relay, uint16_t port)
 {
-	struct path *t = p->path;
+	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
+	struct ipport at;
+	struct path *t;
 
+	if (port == 0 || !port_at(ps, relay, port, &at) ||
+	    !path_start(ps, p, false))
+		return;
+	t = p->path;
+	path_mistrust(p, was);
 	/* This end's own request came first, and it is dialing. */
 	if (t->state == PATH_RELAYING &&
 	    memcmp(t->relay.key, relay->want.key, WG_KEY_LEN) == 0)
 		return;
-	if (!take_port(ps, p, relay, port))
-		return;
-	ps->cfg.ops->punch(ps->cfg.arg, &t->relay.at);
+	t->relay.noticed_at = at;
+	memcpy(t->relay.noticed_key, relay->want.key, WG_KEY_LEN);
+	/* A relay that has never answered may be a victim's address. */
+	if ((path_candidates_may_dial(relay) || peers_connected(relay->m)) &&
+	    bucket_take(&ps->paths.replies, ps->now / US_PER_MS))
+		ps->cfg.ops->punch(ps->cfg.arg, &at);
 	path_yield(ps, p);
 }
 
@@ -224,7 +234,7 @@ path_relay_recv(
 	if (p == NULL || p == relay || p->m == NULL || !p->wanted ||
 	    !relay->want.relays)
 		return;
-	if (m->kind == PATH_RELAY_NOTICE && path_start(ps, p, false)) {
+	if (m->kind == PATH_RELAY_NOTICE) {
 		recv_notice(ps, p, relay, m->number);
 		peer_enqueue(ps, p);
 	}
@@ -253,9 +263,14 @@ bool
 path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
 {
 	const struct peer *q;
+	struct path_relay *r = &p->path->relay;
 	struct ipport port;
 
-	if (ipport_cmp(at, &p->path->relay.at) == 0)
+	if (r->noticed_at.ip.len != 0 && ipport_cmp(at, &r->noticed_at) == 0) {
+		r->at = *at;
+		memcpy(r->key, r->noticed_key, WG_KEY_LEN);
+	}
+	if (ipport_cmp(at, &r->at) == 0)
 		return true;
 	if (!ps->cfg.adopted || !ps->cfg.seen_relay || p->want.relays ||
 	    at->port == p->want.endpoint.port ||

@@ -10,6 +10,9 @@ struct path_relay {
 	int64_t rtt; /* to the relay that has answered */
 	uint8_t key[WG_KEY_LEN]; /* the relay that gave a port last */
 	struct ipport at; /* the endpoint there; ip.len 0: none */
+	/* The same from the last notice. They count once packets come from there. */
+	uint8_t noticed_key[WG_KEY_LEN];
+	struct ipport noticed_at;
 	int64_t renew_at; /* NEVER: the tunnel is not relayed */
 	bool refused; /* the last answer was a refusal */
 };

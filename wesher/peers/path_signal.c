@@ -57,14 +57,31 @@ path_signal_fill(const struct peers *ps, const struct peer *p,
 		m->flags |= PATH_F_NO_SESSION;
 }
 
+/*
+ * A flood of forged messages must not suppress this host's own. Echoes stay in
+ * the tunnel, and a working tunnel would seem broken without them.
+ */
+static bool
+may_send(struct peers *ps, const struct path_message *m)
+{
+	const bool own = !(m->flags & PATH_F_FORWARDED) &&
+			 (m->kind == PATH_OFFER || m->kind == PATH_SYNC ||
+			     m->kind == PATH_OBSERVED ||
+			     m->kind == PATH_RELAY_REQUEST ||
+			     m->kind == PATH_RELAY_PAUSE);
+
+	return m->kind <= PATH_ECHO_REPLY ||
+	       bucket_take(own ? &ps->paths.messages : &ps->paths.replies,
+		   ps->now / US_PER_MS);
+}
+
 void
 path_signal_send_at(
     struct peers *ps, const struct ipport *at, const struct path_message *m)
 {
 	uint8_t b[PATH_MESSAGE_MAX];
 
-	if (at->ip.len != 0 &&
-	    bucket_take(&ps->paths.messages, ps->now / US_PER_MS))
+	if (at->ip.len != 0 && may_send(ps, m))
 		ps->cfg.ops->send(ps->cfg.arg, at, b, path_message_put(m, b));
 }
 
@@ -222,6 +239,8 @@ static void
 dispatch(struct peers *ps, struct peer *p, const struct ipport *from,
     const struct path_message *m)
 {
+	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
+
 	if (m->kind >= PATH_RELAY_REQUEST) {
 		path_relay_recv(ps, p, m);
 		return;
@@ -243,6 +262,7 @@ dispatch(struct peers *ps, struct peer *p, const struct ipport *from,
 		recv_echo_reply(ps, p, m);
 	else
 		path_punch_recv(ps, p, from, m);
+	path_mistrust(p, was);
 	peer_enqueue(ps, p);
 }
 

@@ -8,6 +8,7 @@
 
 #include "wesher/proto/digest_message.h"
 #include "wesher/proto/nat_message.h"
+#include "wesher/proto/path_message.h"
 #include "wesher/proto/tcp_message.h"
 #include "wesher/proto/trust_message.h"
 
@@ -69,6 +70,87 @@ relay_message_has_port_and_key(void **state)
 	r.is_reply = false;
 	(void)relay_message_put(&r, b);
 	assert_memory_equal(b, "\10wY", 3);
+}
+
+static struct path_message
+path_sample(enum path_kind kind)
+{
+	struct path_message m = {kind, PATH_F_SECOND, {'f'}, {'t'}, {'a'},
+	    0x01020304, 0x05060708, 0x090a,
+	    {2, {{{{4, {192, 0, 2, 1}}, 0x0b0c}, true},
+		    {{{16, {0x20, 1, 0x0d, 0xb8, [15] = 7}}, 9}, false}}}};
+
+	return m;
+}
+
+static void
+path_message_has_keys_numbers_and_endpoints(void **state)
+{
+	struct path_message m = path_sample(PATH_OFFER), back;
+	unsigned i;
+
+	(void)state;
+	assert_int_equal(path_message_put(&m, b), 106);
+	assert_memory_equal(b, "\10wP\4\10f", 6);
+	assert_int_equal(b[37], 't');
+	assert_memory_equal(b + 69,
+	    "\1\2\3\4\5\6\7\10\11\12\2"
+	    "\2\13\14\xc0\0\2\1"
+	    "\1\0\11\x20\1\x0d\xb8",
+	    25);
+	b[80] |= 0xfc; /* flags and a field of a later release */
+	assert_true(path_message_get(b, 110, &back));
+	assert_true(back.kind == m.kind && back.flags == m.flags);
+	assert_true(back.from[0] == 'f' && back.to[0] == 't');
+	assert_true(back.nonce == m.nonce && back.stamp == m.stamp);
+	assert_true(back.number == m.number && back.endpoints.n == 2);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(
+		    ipport_cmp(&back.endpoints.e[i].at, &m.endpoints.e[i].at),
+		    0);
+		assert_int_equal(back.endpoints.e[i].observed, i == 0);
+	}
+}
+
+static void
+path_message_of_a_relay_has_a_third_key(void **state)
+{
+	struct path_message m, back;
+	unsigned kind;
+	size_t len;
+
+	(void)state;
+	for (kind = PATH_ECHO; kind <= PATH_RELAY_PAUSED; kind++) {
+		m = path_sample(kind);
+		len = path_message_put(&m, b);
+		assert_int_equal(len, kind < PATH_RELAY_REQUEST ? 106 : 138);
+		assert_true(path_message_get(b, len, &back));
+		assert_int_equal(back.about[0], len == 138 ? 'a' : 0);
+		assert_int_equal(back.number, m.number);
+		while (len-- > 0)
+			assert_false(path_message_get(b, len, &back));
+	}
+}
+
+static void
+path_message_has_limits(void **state)
+{
+	struct path_message m = path_sample(PATH_RELAY_PAUSED), back;
+
+	(void)state;
+	m.endpoints.e[0] = m.endpoints.e[1];
+	while (m.endpoints.n < ENDPOINTS_MAX)
+		m.endpoints.e[m.endpoints.n++] = m.endpoints.e[0];
+	assert_int_equal(path_message_put(&m, b), PATH_MESSAGE_MAX);
+	assert_true(path_message_get(b, sizeof(b), &back));
+	b[111] = ENDPOINTS_MAX + 1;
+	assert_false(path_message_get(b, sizeof(b), &back));
+	b[111] = 0;
+	assert_true(path_message_get(b, sizeof(b), &back));
+	b[3] = PATH_RELAY_PAUSED + 1;
+	assert_false(path_message_get(b, sizeof(b), &back));
+	b[3] = 0;
+	assert_false(path_message_get(b, sizeof(b), &back));
 }
 
 static void
@@ -159,6 +241,9 @@ main(void)
 	    cmocka_unit_test(dial_back_has_flag_and_address),
 	    cmocka_unit_test(observed_endpoint_has_port_and_address),
 	    cmocka_unit_test(relay_message_has_port_and_key),
+	    cmocka_unit_test(path_message_has_keys_numbers_and_endpoints),
+	    cmocka_unit_test(path_message_of_a_relay_has_a_third_key),
+	    cmocka_unit_test(path_message_has_limits),
 	    cmocka_unit_test(tcp_request_has_two_keys),
 	    cmocka_unit_test(digest_has_kind_nonce_and_hash),
 	    cmocka_unit_test(expulsion_ends_with_a_valid_name),

@@ -1,0 +1,704 @@
+/*
+ * How a tunnel finds, keeps and changes its path. The tests read what is sent,
+ * requested and shown. Their times are generous, since the timers are tuned.
+ */
+#include "regress/unit/rig/paths.h"
+
+#define HELPER META_PATHS
+#define RELAY  (META_PATHS | META_RELAYS)
+#define OLDER  0
+/* This host's key lies between these two. */
+#define SMALLER 0x70
+#define GREATER 0x90
+
+static void
+test_dials_a_reachable_member_at_once(void **state)
+{
+	struct remote *r = open_remote(2, HELPER);
+
+	(void)state;
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(S / 2, r, PEERS_PATH_DIRECT));
+	assert_true(r->k.keepalive);
+	assert_int_equal(net.punches, 0);
+	assert_true(ipaddr_eq(peers_gossip_addr(r->m), &r->meta.overlay));
+}
+
+static void
+test_reachable_hosts_exchange_no_message(void **state)
+{
+	struct remote *r;
+
+	(void)state;
+	start_host(false, false);
+	r = joined_remote(2, HELPER);
+	run(300 * S);
+	assert_int_equal(r->last.kind, 0);
+	assert_int_equal(r->sets, 1);
+	assert_false(r->k.keepalive);
+	assert_null(peers_gossip_addr(r->m));
+}
+
+/* The private address of a home server leads nowhere from outside. */
+static void
+test_dials_where_the_join_worked(void **state)
+{
+	struct remote *r = open_remote(2, HELPER);
+
+	(void)state;
+	r->m->at.ip = (struct ipaddr){4, {192, 168, 7, 7}};
+	r->m->answered = false;
+	publish(r, PEERS_JOIN_REPLY);
+	peers_joined_at(w.peers, w.now, r->m, &(struct ipport){r->at.ip, 7946});
+	assert_true(works_within(S, r, PEERS_PATH_DIRECT));
+	assert_true(peers_gossip_detours(r->m));
+}
+
+static void
+test_punches_through_a_helper(void **state)
+{
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct peer_candidate c[PEERS_CANDIDATES_MAX];
+
+	(void)state;
+	(void)joined_remote(2, HELPER);
+	r->punches = true;
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(S, r, PEERS_PATH_DIRECT));
+	assert_int_equal(r->received[PATH_OFFER], 1);
+	assert_int_equal(r->received[PATH_SYNC], 1);
+	assert_true(peers_candidates(r->m, c) > 0);
+	assert_true(is_same(&c[0].at, &r->at));
+	assert_int_equal(c[0].outcome, PEERS_OUTCOME_IN_USE);
+}
+
+static void
+test_neighbours_meet_in_their_lan(void **state)
+{
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+
+	(void)state;
+	(void)joined_remote(2, HELPER);
+	r->meta.outer.at.ip = r->at.ip = outer.at.ip;
+	r->lan = (struct ipport){{4, {192, 168, 1, 7}}, 61007};
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(S, r, PEERS_PATH_LAN));
+}
+
+/* The end that is asked opens its router, and leaves the initiation to the other. */
+static void
+test_answers_an_offer_and_follows(void **state)
+{
+	struct remote *helper = joined_remote(2, HELPER);
+	struct remote *r = inside_remote(SMALLER, META_PATHS);
+	struct path_message m = message_of(r, PATH_OFFER);
+
+	(void)state;
+	publish(r, PEERS_GOSSIP);
+	run(100 * MS);
+	m.nonce = 77;
+	deliver(&helper->meta.overlay, &m);
+	assert_int_equal(r->last.kind, PATH_ANSWER);
+	assert_int_equal(r->last.nonce, 77);
+	assert_true(is_same(&r->last.endpoints.e[0].at, &outer.at));
+	m.kind = PATH_SYNC;
+	m.nonce = 78;
+	deliver(&helper->meta.overlay, &m);
+	assert_int_equal(net.punches, 0);
+	m.nonce = 77;
+	deliver(&helper->meta.overlay, &m);
+	assert_in_range(net.punches, 1, 2);
+	run(RTT);
+	r->open = true;
+	complete_handshake(r, &r->at);
+	m.kind = PATH_ECHO;
+	deliver(&r->meta.overlay, &m);
+	assert_int_equal(r->last.kind, PATH_ECHO_REPLY);
+	assert_true(works_within(S, r, PEERS_PATH_DIRECT));
+	run(300 * S);
+	assert_int_equal(r->moves + r->resets, 0);
+}
+
+/* Both routers have to forget a failed punch, which takes them 30 s. */
+static void
+test_is_silent_between_punches(void **state)
+{
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+	int64_t used_at = 0;
+	unsigned rounds = 0;
+
+	(void)state;
+	(void)joined_remote(2, HELPER);
+	publish(r, PEERS_JOIN_REPLY);
+	while (w.now < 1800 * S) {
+		run(100 * MS);
+		if (r->k.endpoint.ip.len == 0)
+			continue;
+		if (w.now - used_at > S)
+			assert_true(rounds++ == 0 || w.now - used_at > 30 * S);
+		used_at = w.now;
+	}
+	assert_in_range(rounds, 4, 15);
+	assert_int_equal(route(r), PEERS_PATH_NONE);
+	assert_int_equal(peers_cause(w.peers, r->m), PEERS_CAUSE_NO_RELAY);
+	r->punches = true;
+	assert_true(works_within(600 * S, r, PEERS_PATH_DIRECT));
+}
+
+static void
+test_takes_a_relay_first_and_leaves_it(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct peer_view v;
+
+	(void)state;
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+	peers_view(w.peers, r->m, &v);
+	assert_ptr_equal(v.relay, relay->m);
+	r->resets = 0;
+	run(10 * S);
+	r->punches = true;
+	assert_true(works_within(120 * S, r, PEERS_PATH_DIRECT));
+	assert_int_equal(relay->received[PATH_RELAY_PAUSE], 1);
+	assert_int_equal(r->resets, 0);
+}
+
+/* The other end has asked the relay. */
+static void
+test_follows_the_notice_of_a_relay(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = inside_remote(SMALLER, META_PATHS);
+	struct path_message m = message_of(relay, PATH_RELAY_NOTICE);
+
+	(void)state;
+	publish(r, PEERS_GOSSIP);
+	run(100 * MS);
+	memcpy(m.about, r->meta.pubkey, WG_KEY_LEN);
+	m.number = RELAY_PORT;
+	deliver(&relay->meta.overlay, &m);
+	assert_int_equal(net.punches, 1);
+	run(RTT);
+	complete_handshake(r, &(struct ipport){relay->at.ip, RELAY_PORT});
+	m = message_of(r, PATH_ECHO);
+	deliver(&r->meta.overlay, &m);
+	assert_true(works_within(2 * S, r, PEERS_PATH_RELAYED));
+	assert_int_equal(r->resets + r->moves, 0);
+	run(30 * S);
+	assert_true(relay->received[PATH_RELAY_REQUEST] > 0);
+}
+
+/* A relay keeps a port for 65 s. */
+static void
+test_a_relayed_tunnel_keeps_its_port_and_session(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = connected_remote(
+	    GREATER, META_PATHS, PEERS_PATH_RELAYED);
+	unsigned i, away = 0, requests = 0;
+
+	(void)state;
+	for (i = 1; i <= 60000; i++) {
+		run(10 * MS);
+		away += !works(r, PEERS_PATH_RELAYED);
+		if (i % 3000 != 0)
+			continue;
+		assert_true(relay->received[PATH_RELAY_REQUEST] > requests);
+		requests = relay->received[PATH_RELAY_REQUEST];
+	}
+	assert_in_range(away, 1, 60);
+	assert_int_equal(r->resets, 0);
+}
+
+static void
+test_asks_the_next_relay(void **state)
+{
+	struct remote *relay[2], *r;
+	unsigned i;
+
+	for (i = 0; i < 4; i++) {
+		start_again(state);
+		relay[0] = joined_remote(2, RELAY);
+		relay[1] = joined_remote(3, RELAY);
+		relay[i % 2]->refuses = i < 2;
+		relay[i % 2]->down = i >= 2;
+		r = connected_remote(GREATER, META_PATHS, PEERS_PATH_RELAYED);
+		assert_true(
+		    ipaddr_eq(&r->k.endpoint.ip, &relay[!(i % 2)]->at.ip));
+	}
+}
+
+static void
+test_shows_that_relays_refuse(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+
+	(void)state;
+	relay->refuses = true;
+	publish(r, PEERS_JOIN_REPLY);
+	run(60 * S);
+	assert_int_equal(peers_cause(w.peers, r->m), PEERS_CAUSE_RELAY_REFUSED);
+	assert_in_range(relay->received[PATH_RELAY_REQUEST], 2, 20);
+	relay->refuses = false;
+	assert_true(works_within(30 * S, r, PEERS_PATH_RELAYED));
+}
+
+static void
+test_leaves_a_relay_that_dies(void **state)
+{
+	struct remote *r;
+
+	(void)state;
+	(void)joined_remote(2, RELAY);
+	(void)joined_remote(3, RELAY);
+	r = connected_remote(GREATER, META_PATHS, PEERS_PATH_RELAYED);
+	r->uploads = r->downloads = true;
+	run(10 * S);
+	remote_at(&r->via.ip)->down = true;
+	assert_true(works_within(6 * S, r, PEERS_PATH_RELAYED));
+}
+
+static void
+test_takes_tcp_while_no_udp_passes(void **state)
+{
+	struct remote *r = open_remote(2, RELAY | META_CARRIES);
+
+	(void)state;
+	net.no_udp = true;
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
+	r->resets = 0;
+	run(100 * S);
+	net.no_udp = false;
+	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
+	assert_false(r->connected);
+	assert_int_equal(r->resets, 0);
+}
+
+/* Returns a member with a direct tunnel, for which a relay stands by. */
+static struct remote *
+direct_beside_relay(void)
+{
+	struct remote *r;
+
+	(void)joined_remote(2, HELPER);
+	r = connected_remote(GREATER, META_PATHS, PEERS_PATH_DIRECT);
+	(void)joined_remote(3, RELAY);
+	return r;
+}
+
+static void
+assert_undisturbed(struct remote *r, int64_t us)
+{
+	const enum peers_path path = route(r);
+	const int64_t end = w.now + us;
+
+	r->resets = r->moves = 0;
+	while (w.now < end) {
+		run(100 * MS);
+		assert_true(works(r, path));
+	}
+	assert_int_equal(r->resets + r->moves, 0);
+}
+
+static void
+test_an_idle_tunnel_costs_little(void **state)
+{
+	struct remote *r = direct_beside_relay();
+
+	(void)state;
+	net.ticks = r->received[PATH_ECHO] = 0;
+	assert_undisturbed(r, 600 * S);
+	assert_in_range(r->received[PATH_ECHO], 0, 10);
+	assert_in_range(net.ticks, 1, 600);
+}
+
+static void
+test_one_way_traffic_is_no_failure(void **state)
+{
+	struct remote *r = direct_beside_relay();
+
+	(void)state;
+	r->uploads = true;
+	assert_undisturbed(r, 300 * S);
+	r->uploads = false;
+	r->downloads = true;
+	assert_undisturbed(r, 300 * S);
+	r->downloads = false;
+	assert_undisturbed(r, 60 * S);
+}
+
+/* Only WireGuard's own keepalive answers. */
+static void
+test_a_filtered_overlay_is_no_failure(void **state)
+{
+	struct remote *r = open_remote(2, HELPER);
+
+	(void)state;
+	(void)joined_remote(3, RELAY);
+	r->filters = true;
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(5 * S, r, PEERS_PATH_DIRECT));
+	r->uploads = true;
+	assert_undisturbed(r, 300 * S);
+}
+
+static void
+test_silence_leads_to_the_relay(void **state)
+{
+	struct remote *r;
+	unsigned busy;
+
+	for (busy = 0; busy < 2; busy++) {
+		start_again(state);
+		r = direct_beside_relay();
+		r->uploads = r->downloads = busy;
+		run(10 * S);
+		r->open = r->punches = false;
+		assert_true(
+		    works_within(busy ? 5 * S : 60 * S, r, PEERS_PATH_RELAYED));
+		assert_int_equal(r->resets, 0);
+	}
+}
+
+static void
+test_a_member_that_lost_its_session(void **state)
+{
+	struct remote *r = direct_beside_relay();
+
+	(void)state;
+	r->has_session = false;
+	r->meta.link = 7;
+	publish(r, PEERS_GOSSIP);
+	assert_true(works_within(10 * S, r, PEERS_PATH_DIRECT));
+}
+
+static void
+test_new_metadata_leaves_a_working_tunnel(void **state)
+{
+	struct remote *r = direct_beside_relay();
+
+	(void)state;
+	r->meta.outer = (struct outer){victim, WALL + 40};
+	r->meta.link = 7;
+	publish(r, PEERS_GOSSIP);
+	assert_undisturbed(r, 400 * S);
+}
+
+static void
+test_follows_a_member_that_roams(void **state)
+{
+	struct remote *r = direct_beside_relay();
+	struct ipport seen;
+
+	(void)state;
+	r->at.port++;
+	r->via = r->at;
+	r->downloads = true;
+	run(10 * S);
+	assert_true(peers_observed_endpoint(w.peers, w.now, r->m, &seen));
+	assert_true(is_same(&seen, &r->at));
+	assert_int_equal(r->resets + r->moves, 0);
+}
+
+static void
+test_this_host_moves(void **state)
+{
+	struct remote *r = direct_beside_relay();
+
+	(void)state;
+	r->open = r->punches = false;
+	peers_self_moved(w.peers, w.now, true);
+	assert_true(works_within(2 * S, r, PEERS_PATH_RELAYED));
+	assert_int_equal(r->resets, 0);
+}
+
+/* The daemon starts again, and the kernel still has the sessions. */
+static void
+test_adopted_sessions_are_kept(void **state)
+{
+	struct remote *helper, *r;
+	enum peers_path path;
+	unsigned i;
+
+	for (i = 0; i < 16; i++) {
+		start_again(state);
+		path = i & 1 ? PEERS_PATH_RELAYED : PEERS_PATH_DIRECT;
+		helper = joined_remote(2, i & 1 ? RELAY : HELPER);
+		r = connected_remote(
+		    i & 2 ? SMALLER : GREATER, META_PATHS, path);
+		if (i & 4)
+			r->meta.caps &= ~META_PATHS;
+		helper->resets = 0;
+		helper->m->answered = i & 8;
+		start_host(true, true);
+		publish(r, PEERS_JOIN_REPLY);
+		publish(helper, PEERS_JOIN_REPLY);
+		run(100 * S);
+		assert_true(works_within(S, r, path));
+		assert_true(works(helper, PEERS_PATH_DIRECT));
+		assert_int_equal(r->resets + helper->resets, 0);
+	}
+}
+
+static void
+test_a_dead_adopted_session_is_replaced(void **state)
+{
+	struct remote *r = joined_remote(2, HELPER);
+
+	(void)state;
+	r->has_session = false;
+	start_host(true, true);
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(5 * S, r, PEERS_PATH_DIRECT));
+}
+
+/* It dials at the later time of both announcements. */
+static void
+test_punches_for_an_older_member(void **state)
+{
+	struct remote *r = inside_remote(GREATER, OLDER);
+
+	(void)state;
+	r->meta.outer.from = WALL + 6;
+	publish(r, PEERS_GOSSIP);
+	run(6 * S - w.now - 50 * MS);
+	assert_int_equal(net.punches + r->moves, 0);
+	run(100 * MS);
+	assert_int_equal(net.punches, 1);
+	assert_int_equal(r->moves, 0);
+	r->open = true;
+	assert_true(works_within(10 * S, r, PEERS_PATH_DIRECT));
+	assert_undisturbed(r, 400 * S);
+}
+
+static void
+test_older_members_and_relays(void **state)
+{
+	struct remote *relay, *r;
+	unsigned i;
+
+	for (i = 1; i < 4; i++) {
+		start_again(state);
+		relay = joined_remote(2, i & 1 ? META_RELAYS : RELAY);
+		r = connected_remote(
+		    GREATER, i & 2 ? OLDER : META_PATHS, PEERS_PATH_RELAYED);
+		run(300 * S);
+		assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+		assert_int_equal(r->resets, 0);
+		assert_in_range(i & 1 ? relay->old_requests
+				      : relay->received[PATH_RELAY_REQUEST],
+		    10, 30);
+	}
+}
+
+static void
+test_forwards_only_what_punching_needs(void **state)
+{
+	struct remote *a, *b;
+	struct path_message m;
+	unsigned kind;
+
+	(void)state;
+	start_host(false, false);
+	a = joined_remote(2, META_PATHS);
+	b = joined_remote(3, META_PATHS);
+	b->punches = true;
+	for (kind = PATH_ECHO; kind <= PATH_RELAY_PAUSED; kind++) {
+		m = message_of(a, kind);
+		memcpy(m.to, b->meta.pubkey, WG_KEY_LEN);
+		deliver(&a->at.ip, &m);
+		m.flags = PATH_F_FORWARDED;
+		deliver(&a->at.ip, &m);
+		assert_int_equal(
+		    b->received[kind], kind >= PATH_OFFER && kind <= PATH_SYNC);
+	}
+	assert_true(b->last.flags & PATH_F_FORWARDED);
+}
+
+/* wesher-priv refuses an endpoint that is routed into the overlay. */
+static void
+test_a_refused_candidate_leaves_the_session(void **state)
+{
+	struct peer_candidate c[PEERS_CANDIDATES_MAX];
+	unsigned n, refused = 0;
+	struct remote *r;
+
+	(void)state;
+	(void)joined_remote(2, RELAY);
+	r = connected_remote(GREATER, META_PATHS, PEERS_PATH_RELAYED);
+	r->lan = (struct ipport){{4, {192, 168, 1, 7}}, 61007};
+	net.in_overlay = r->lan.ip;
+	run(300 * S);
+	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+	assert_int_equal(r->resets, 0);
+	for (n = peers_candidates(r->m, c); n-- > 0;)
+		refused += c[n].outcome == PEERS_OUTCOME_REFUSED;
+	assert_int_equal(refused, 1);
+}
+
+/* The network changes while wesher-priv sets the endpoint of a trial. */
+static void
+test_a_change_during_a_request(void **state)
+{
+	struct remote *r = joined_remote(2, HELPER);
+
+	(void)state;
+	r->down = true;
+	peers_member_silent(w.peers, w.now, r->m);
+	while (w.nasked == 0)
+		step(NEVER);
+	peers_self_moved(w.peers, w.now, false);
+	run(S);
+	(void)joined_remote(3, RELAY);
+	r->down = r->open = false;
+	assert_true(works_within(60 * S, r, PEERS_PATH_RELAYED));
+}
+
+static void
+random_event(struct remote *r)
+{
+	struct path_message m = message_of(r, PATH_OFFER);
+
+	switch (net_random(NULL) % 14) {
+	case 0:
+		peers_self_moved(w.peers, w.now, net_random(NULL) & 1);
+		break;
+	case 1:
+		peers_woke(w.peers, w.now);
+		break;
+	case 2:
+		peers_member_silent(w.peers, w.now, r->m);
+		break;
+	case 3:
+		peers_member_detoured(w.peers, w.now, r->m);
+		break;
+	case 4:
+		r->down = !r->down;
+		break;
+	case 5:
+		r->m->state = r->m->state == MEMBER_ALIVE ? MEMBER_DEAD
+							  : MEMBER_ALIVE;
+		publish(r, PEERS_GOSSIP);
+		break;
+	case 6: /* it restarts, perhaps with a new key */
+		r->has_session = false;
+		r->meta.link++;
+		r->meta.pubkey[1] += net_random(NULL) & 1;
+		publish(r, PEERS_GOSSIP);
+		break;
+	case 7:
+		peers_forget(w.peers, w.now, r->m, false);
+		publish(r, PEERS_GOSSIP);
+		break;
+	case 8:
+		net.error = EBUSY;
+		break;
+	case 9:
+		net.no_udp = !net.no_udp;
+		break;
+	case 10:
+		m.flags = net_random(NULL) & PATH_F_NO_SESSION;
+		deliver(&victim.ip, &m);
+		break;
+	case 11:
+		m.kind = PATH_SYNC;
+		deliver(&victim.ip, &m);
+		break;
+	case 12:
+		m = message_of(&net.remote[0], PATH_RELAY_NOTICE);
+		memcpy(m.about, r->meta.pubkey, WG_KEY_LEN);
+		m.number = RELAY_PORT;
+		deliver(&victim.ip, &m);
+		break;
+	default:
+		r->uploads = !r->uploads;
+	}
+}
+
+static bool
+works_anyhow(const struct remote *r)
+{
+	return route(r) != PEERS_PATH_NONE && works(r, route(r));
+}
+
+/* Events also come while wesher-priv has not answered. No search may get stuck. */
+static void
+test_recovers_after_random_events(void **state)
+{
+	unsigned seed, i, n;
+	struct remote *r;
+
+	for (seed = 0; seed < 300; seed++) {
+		start_again(state);
+		net.random = seed;
+		(void)joined_remote(2, RELAY | META_CARRIES);
+		r = connected_remote(seed & 1 ? SMALLER : GREATER, META_PATHS,
+		    PEERS_PATH_RELAYED);
+		r->punches = seed & 2;
+		for (i = 0; i < 40; i++) {
+			random_event(&net.remote[net_random(NULL) % 2]);
+			for (n = net_random(NULL) % 40; n > 0; n--) {
+				step(NEVER);
+				if (w.nasked > 0 && net_random(NULL) % 2 == 0)
+					break;
+			}
+		}
+		net.no_udp = false;
+		for (r = net.remote; r < net.remote + 2; r++) {
+			r->down = false;
+			r->m->state = MEMBER_ALIVE;
+			publish(r, PEERS_GOSSIP);
+		}
+		for (r = net.remote; r < net.remote + 2; r++) {
+			r->uploads = true;
+			for (i = 0; i < 300 && !works_anyhow(r); i++)
+				run(S);
+			if (i == 300)
+				fail_msg("seed %u: %s has no tunnel", seed,
+				    r->m->name);
+		}
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(test_dials_a_reachable_member_at_once),
+	    TEST(test_reachable_hosts_exchange_no_message),
+	    TEST(test_dials_where_the_join_worked),
+	    TEST(test_punches_through_a_helper),
+	    TEST(test_neighbours_meet_in_their_lan),
+	    TEST(test_answers_an_offer_and_follows),
+	    TEST(test_is_silent_between_punches),
+	    TEST(test_takes_a_relay_first_and_leaves_it),
+	    TEST(test_follows_the_notice_of_a_relay),
+	    TEST(test_a_relayed_tunnel_keeps_its_port_and_session),
+	    TEST(test_asks_the_next_relay),
+	    TEST(test_shows_that_relays_refuse),
+	    TEST(test_leaves_a_relay_that_dies),
+	    TEST(test_takes_tcp_while_no_udp_passes),
+	    TEST(test_an_idle_tunnel_costs_little),
+	    TEST(test_one_way_traffic_is_no_failure),
+	    TEST(test_a_filtered_overlay_is_no_failure),
+	    TEST(test_silence_leads_to_the_relay),
+	    TEST(test_a_member_that_lost_its_session),
+	    TEST(test_new_metadata_leaves_a_working_tunnel),
+	    TEST(test_follows_a_member_that_roams),
+	    TEST(test_this_host_moves),
+	    TEST(test_adopted_sessions_are_kept),
+	    TEST(test_a_dead_adopted_session_is_replaced),
+	    TEST(test_punches_for_an_older_member),
+	    TEST(test_older_members_and_relays),
+	    TEST(test_forwards_only_what_punching_needs),
+	    TEST(test_a_refused_candidate_leaves_the_session),
+	    TEST(test_a_change_during_a_request),
+	    TEST(test_recovers_after_random_events),
+	};
+
+	return cmocka_run_group_tests_name("path", tests, NULL, NULL);
+}
