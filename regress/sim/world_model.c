@@ -294,6 +294,9 @@ demand_pair(const struct world *w, const struct facts *t, struct demand *d,
 	bool trap;
 
 	soon = worse(share_server(w, t, d, a, b, true), WAY_RELAYED);
+	/* A relay's own TCP path is as good as one through a different relay. */
+	if (t->reaches[a][b] == WAY_TCP || t->reaches[b][a] == WAY_TCP)
+		soon = worse(soon, WAY_TCP);
 	if (helped || (is_server(w, b) && t->finds[a][b]))
 		soon = better(soon, t->reaches[a][b]);
 	if (helped || (is_server(w, a) && t->finds[b][a]))

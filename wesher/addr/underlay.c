@@ -317,6 +317,8 @@ keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
 	if (path_changed || address_gone(before, net))
 		peers_self_moved(addrs->self->peers, now,
 		    path_changed || addrs->self->userspace);
+	if (default_route_changed(before, net))
+		underlay->moved = underlay->retest_nat = true;
 	if (underlay->offline)
 		underlay->reconnect = true;
 }

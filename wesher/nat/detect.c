@@ -259,12 +259,15 @@ ask_farthest(struct nat *nat, int64_t now)
 	enum vantage v, best = VANTAGE_NONE;
 	unsigned i, from = random_u32();
 	struct ipport at, to;
+	bool near = false;
 
-	for (i = 0; i < t->n && best != VANTAGE_IPV4; i++) {
+	for (i = 0; i < t->n && (best != VANTAGE_IPV4 || near); i++) {
 		v = vantage_of(nat, t->list[(from + i) % t->n], &at);
-		if (v > best) {
+		if (v > best || (v > VANTAGE_LAN && near)) {
 			best = v;
 			to = at;
+			/* Only a hairpin leads to the own router's address. */
+			near = ipaddr_eq(&at.ip, &nat->mapping.neighbour);
 		}
 	}
 	r->ask_at = NEVER;

@@ -72,6 +72,10 @@ nat_roamed(struct nat *nat, const struct member *m)
 {
 	relay_server_roamed(nat, m);
 	nat->saw_inside |= m->inside;
+	/* Without UDP, this host has missed all gossip since its join. */
+	if (!m->inside && nat->self->inside && nat->mapping.nseen == 0 &&
+	    peers_gossip_detours(m))
+		swim_exchange(nat->self->swim, nat->self->now);
 	if (m->inside || peers_gossip_detours(m)) {
 		underlay_accept_tunnels(nat->addrs);
 		self_save(nat->self, SAVE_SOON);
