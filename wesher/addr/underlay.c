@@ -151,19 +151,15 @@ is_older(const struct member *m)
 	return !m->is_self && !m->sees && m->state <= MEMBER_SUSPECT;
 }
 
-bool
-underlay_knows_older(const struct addrs *addrs)
+static bool
+has_saved_older(const struct addrs *addrs, bool failed_too)
 {
-	const struct member_table *t = swim_members(addrs->self->swim);
 	const struct state_node *n = addrs->state->nodes;
 	struct meta meta;
 	size_t i;
 
-	for (i = 0; i < t->n; i++)
-		if (is_older(t->list[i]))
-			return true;
-	for (i = 0; t->n == 1 && i < addrs->state->nnodes; i++)
-		if (n[i].failed == 0 &&
+	for (i = 0; i < addrs->state->nnodes; i++)
+		if ((failed_too || n[i].failed == 0) &&
 		    strcmp(n[i].name, addrs->self->name) != 0 &&
 		    !(meta_decode_ext(n[i].meta, n[i].metalen, &meta) &&
 			(meta.caps & META_SEES_INSIDE)))
@@ -171,9 +167,22 @@ underlay_knows_older(const struct addrs *addrs)
 	return false;
 }
 
+bool
+underlay_knows_older(const struct addrs *addrs)
+{
+	const struct member_table *t = swim_members(addrs->self->swim);
+	size_t i;
+
+	for (i = 0; i < t->n; i++)
+		if (is_older(t->list[i]))
+			return true;
+	return t->n == 1 && has_saved_older(addrs, false);
+}
+
 /*
  * Older members would lose this host with its address. Behind a firewall they can
- * keep it: this host's own packets hold the way open.
+ * keep it: this host's own packets hold the way open. One that has failed may
+ * return.
  */
 static bool
 stays_visible(const struct addrs *addrs)
@@ -182,7 +191,8 @@ stays_visible(const struct addrs *addrs)
 
 	return !addrs->self->inside && !u->was_inside &&
 	       local_addr_is_own(&u->net, &u->observed) &&
-	       underlay_knows_older(addrs);
+	       (underlay_knows_older(addrs) ||
+		   (addrs->self->behind_nat && has_saved_older(addrs, true)));
 }
 
 static void

@@ -226,6 +226,19 @@ vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 }
 
 bool
+nat_detect_has_tester(const struct nat *nat)
+{
+	const struct member_table *t = swim_members(nat->self->swim);
+	struct ipport at;
+	unsigned i;
+
+	for (i = 0; i < t->n; i++)
+		if (vantage_of(nat, t->list[i], &at) > VANTAGE_LAN)
+			return true;
+	return false;
+}
+
+bool
 nat_detect_waits(const struct nat *nat)
 {
 	unsigned i;

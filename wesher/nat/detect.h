@@ -81,6 +81,8 @@ uint32_t
 nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to);
 /* Is a test waiting for dial-backs? */
 bool nat_detect_waits(const struct nat *nat);
+/* Can a member test this host from outside of its LAN? */
+bool nat_detect_has_tester(const struct nat *nat);
 /* This host's network has changed: test again soon. */
 void nat_detect_again(struct nat *nat, int64_t now);
 /* The router before this reachable host may have a new address. */

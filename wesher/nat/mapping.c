@@ -130,15 +130,17 @@ announce_best(struct nat *nat)
 {
 	struct self *self = nat->self;
 	struct mapping *s = &nat->mapping;
+	const struct ipaddr *announced = underlay_reachable_addr(nat->addrs);
 	struct ipport best = best_observation(nat);
 	char buf[IPPORT_STRLEN];
 
 	if (!self->behind_nat &&
-	    (ipaddr_is_private(&best.ip) ||
-		!ipaddr_is_private(underlay_reachable_addr(nat->addrs))))
+	    (ipaddr_is_private(&best.ip) || is_own(nat, &best.ip) ||
+		(announced->len == best.ip.len &&
+		    !ipaddr_is_private(announced))))
 		best = (struct ipport){.port = 0};
 	else if (best.ip.len == 0 ||
-		 (s->mapped.at.ip.len != 0 &&
+		 (self->behind_nat && s->mapped.at.ip.len != 0 &&
 		     self->now - s->changed_at < CHANGE_INTERVAL))
 		return;
 	if (ipport_cmp(&best, &s->mapped.at) == 0)
@@ -290,16 +292,18 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
 		return;
 	peers_other_addrs(m, &joined, &local);
-	if (ipaddr_same_lan(own, &m->at.ip) &&
-	    !(joined.ip.len != 0 && !ipaddr_is_private(&joined.ip)) &&
+	if (!ipaddr_same_lan(own, &joined.ip) &&
+	    (!ipaddr_same_lan(own, &m->at.ip) ||
+		(joined.ip.len != 0 && !ipaddr_is_private(&joined.ip))))
+		return;
+	if ((outer->len != own->len || ipaddr_is_private(outer)) &&
 	    meta_decode_ext(member_meta(m), m->metalen, &meta))
 		outer = &meta.outer.at.ip;
-	else if (!ipaddr_same_lan(own, &joined.ip))
-		return;
-	if (!local_addr_is_public(nat->conf, outer) ||
+	if (outer->len != own->len || !local_addr_is_public(nat->conf, outer) ||
 	    ipaddr_eq(outer, &nat->mapping.neighbour))
 		return;
 	nat->mapping.neighbour = *outer;
+	nat->found_router = true;
 	mapping_publish(nat);
 }
 

@@ -43,6 +43,9 @@ nat_joined(struct nat *nat, const struct member *m, const struct ipport *at)
 		return;
 	peers_joined_at(nat->self->peers, nat->self->now, m, at);
 	mapping_note_member(nat, m);
+	/* The router that both are behind may have no loopback. */
+	if (ipaddr_eq(&nat->mapping.neighbour, &m->at.ip))
+		peers_member_detoured(nat->self->peers, nat->self->now, m);
 }
 
 /* Repeat the ping to the addresses that it did not go to. */
@@ -50,7 +53,7 @@ void
 nat_member_silent(
     struct nat *nat, const struct member *m, const struct slice *ping)
 {
-	struct ipport to[4] = {m->at, m->at};
+	struct ipport to[3] = {m->at, m->at}, local;
 	struct self *self = nat->self;
 	struct meta meta;
 	unsigned i;
@@ -59,7 +62,7 @@ nat_member_silent(
 	if (!m->inside && meta_decode_ext(member_meta(m), m->metalen, &meta) &&
 	    (meta.caps & META_PATHS)) {
 		to[1].ip = meta.other;
-		peers_other_addrs(m, &to[2], &to[3]);
+		peers_other_addrs(m, &to[2], &local);
 		for (i = peers_gossip_addr(m) == NULL; i < 3; i++)
 			if (to[i].ip.len != 0 && self_reaches(self, &to[i].ip))
 				self->ops.send(&to[i], ping->p, ping->len);
@@ -76,6 +79,7 @@ nat_roamed(struct nat *nat, const struct member *m)
 	if (!m->inside && nat->self->inside && nat->mapping.nseen == 0 &&
 	    peers_gossip_detours(m))
 		swim_exchange(nat->self->swim, nat->self->now);
+	swim_way_found(nat->self->swim, m);
 	if (m->inside || peers_gossip_detours(m)) {
 		underlay_accept_tunnels(nat->addrs);
 		self_save(nat->self, SAVE_SOON);
@@ -159,11 +163,13 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 void
 nat_tick(struct nat *nat, int64_t now)
 {
-	if (nat->saw_inside)
+	if (nat->saw_inside ||
+	    (nat->found_router && !nat_detect_has_tester(nat) &&
+		!underlay_knows_older(nat->addrs)))
 		nat_detect_hidden(nat, now);
 	if (nat->rejoin.ip.len != 0 && self_connects(nat->self, &nat->rejoin))
 		(void)swim_join(nat->self->swim, now, &nat->rejoin, 0);
-	nat->saw_inside = false;
+	nat->saw_inside = nat->found_router = false;
 	nat->rejoin.ip.len = 0;
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
@@ -174,10 +180,10 @@ nat_tick(struct nat *nat, int64_t now)
 int64_t
 nat_deadline(const struct nat *nat)
 {
-	if (nat->saw_inside || nat->rejoin.ip.len != 0)
-		return nat->self->now;
 	int64_t d = nat_detect_deadline(nat);
 
+	if (nat->saw_inside || nat->found_router || nat->rejoin.ip.len != 0)
+		return nat->self->now;
 	d = earlier(d, portcheck_deadline(nat));
 	d = earlier(d, tcp_path_deadline(nat));
 	return earlier(d, recall_deadline(nat));

@@ -176,7 +176,8 @@ step_greeting(struct peers *ps, struct peer *p)
 	t->relay.rank = 0;
 	if (t->route != PEERS_PATH_NONE)
 		return 0;
-	if (t->searches > 0 || t->stale)
+	if (t->searches > 0 || t->stale ||
+	    (p->want.behind_nat && !ps->cfg.behind_nat))
 		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->searches <= 1);
 	if (!ps->cfg.behind_nat || p->want.behind_nat)
 		return 0;
@@ -484,6 +485,9 @@ path_up(struct peers *ps, struct peer *p)
 	t->stale = t->yielded = t->punch.answered = false;
 	t->searches = 0;
 	t->search_at = ps->now;
+	/* Echoes that waited for the session have left by this way, not by theirs. */
+	if (t->route == PEERS_PATH_NONE)
+		t->nonce = ps->cfg.ops->random(ps->cfg.arg);
 	if (t->route == PEERS_PATH_NONE && !p->want.behind_nat)
 		paths_hurry(ps);
 	path_enter(ps, p, PATH_UP);

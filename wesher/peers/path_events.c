@@ -145,7 +145,7 @@ peers_member_detoured(struct peers *ps, int64_t now, const struct member *m)
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p == NULL || !p->applied || !p->wanted || !p->want.has_paths ||
+	if (p == NULL || !p->wanted || !p->want.has_paths ||
 	    p->hold.state == HOLD_ACTIVE)
 		return;
 	(void)path_start(ps, p, true);

@@ -123,6 +123,14 @@ knows_outer_addr(const struct peers *ps)
 	       (own->n > 0 && own->e[0].observed);
 }
 
+/* Where even the relay is reached by TCP, a punch would only lose packets. */
+static bool
+lacks_udp(const struct path *t)
+{
+	return t->route == PEERS_PATH_RELAYED &&
+	       ipaddr_is_loopback(&t->home.ip);
+}
+
 /* Returns false if no way leads to the member. m may be NULL, only to ask. */
 static bool
 send_offer(struct peers *ps, struct peer *p, const struct path_message *m)
@@ -151,7 +159,12 @@ path_punch_offer(struct peers *ps, struct peer *p)
 	/* A reachable member can be asked at any time. */
 	if ((k->at > ps->now && p->want.behind_nat) ||
 	    k->offers == OFFERS_MAX || t->route == PEERS_PATH_DIRECT ||
+	    (lacks_udp(t) && p->want.behind_nat) ||
 	    (t->route == PEERS_PATH_TCP && !p->want.behind_nat))
+		return 0;
+	/* No UDP has come back yet, so the first search hurries on to TCP. */
+	if (ps->cfg.behind_nat && !p->want.behind_nat && p->want.carries &&
+	    !p->m->answered && t->searches == 0 && t->route == PEERS_PATH_NONE)
 		return 0;
 	if (!knows_outer_addr(ps) && p->want.behind_nat &&
 	    t->steps < OBSERVE_STEPS && send_offer(ps, p, NULL))
@@ -188,6 +201,8 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 	struct path *t = p->path;
 	struct path_message answer;
 
+	if (lacks_udp(t))
+		return;
 	/* Both ends have offered at once: one of them answers. */
 	if (t->state == PATH_OFFERING && t->punch.offers > 0 &&
 	    peer_goes_first(ps, p))

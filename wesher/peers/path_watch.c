@@ -114,18 +114,31 @@ report_endpoint(struct peers *ps, struct peer *p)
 	path_signal_send_at(ps, &at, &m);
 }
 
-/* The relay's ports are reached the same way as the relay itself. */
+/*
+ * The relay's ports are reached the same way as the relay itself. A search that
+ * began before the relay was reached by TCP waits for UDP in vain.
+ */
 static void
-doubt_relayed_by(struct peers *ps, const struct peer *relay)
+follow_relay(struct peers *ps, const struct peer *relay)
 {
+	const bool tcp = ipaddr_is_loopback(&relay->endpoint.ip);
+	const struct path *t;
 	struct peer *p;
 
-	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_on(p->path) &&
-		    p->path->route == PEERS_PATH_RELAYED &&
-		    memcmp(p->path->relay.key, relay->want.key, WG_KEY_LEN) ==
-			0)
+	TAILQ_FOREACH (p, &ps->all, all) {
+		if (!path_is_on(t = p->path) || p == relay)
+			continue;
+		if (tcp && t->route == PEERS_PATH_NONE &&
+		    t->state != PATH_RELAYING && t->state != PATH_CONNECTING)
+			path_lost(ps, p);
+		if (t->route != PEERS_PATH_RELAYED ||
+		    memcmp(t->relay.key, relay->want.key, WG_KEY_LEN) != 0)
+			continue;
+		if (!tcp && ipaddr_is_loopback(&t->home.ip))
+			path_lost(ps, p);
+		else
 			path_doubt(ps, p);
+	}
 }
 
 /* Take the endpoint that the kernel has for a tunnel that works. */
@@ -138,7 +151,7 @@ follow_endpoint(struct peers *ps, struct peer *p)
 			     ipport_cmp(&t->home, &p->endpoint) != 0;
 
 	if (changed && p->want.relays)
-		doubt_relayed_by(ps, p);
+		follow_relay(ps, p);
 	t->home = p->endpoint;
 	t->watch.located = true;
 	path_candidates_worked(&t->candidates, &t->home);

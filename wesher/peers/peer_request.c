@@ -308,6 +308,8 @@ peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 	struct tunnel *sent;
 
 	ps->now = now;
+	if (r->h.seq == ps->req.stats_seq && r->error == EBUSY)
+		ps->req.stats_refused = true;
 	TAILQ_FOREACH (p, &ps->req.flight, req.entry)
 		if (p->req.seq == r->h.seq)
 			break;
@@ -373,6 +375,17 @@ peer_stats_due(const struct peers *ps)
 		   : ps->now + STATS_POLL_INTERVAL;
 }
 
+static void
+request_stats(struct peers *ps)
+{
+	struct peer_requests *r = &ps->req;
+
+	r->stats_at = ps->now;
+	r->stats_done_at = INT64_MIN;
+	r->stats_refused = false;
+	r->stats_seq = ps->cfg.ops->stats(ps->cfg.arg);
+}
+
 bool
 peer_stats_fresh(struct peers *ps, int64_t since)
 {
@@ -382,11 +395,8 @@ peer_stats_fresh(struct peers *ps, int64_t since)
 	if (answered && r->stats_at >= since)
 		return true;
 	if (ps->now >=
-	    (answered ? next_stats_time(ps) : r->stats_at + STATS_TIMEOUT)) {
-		r->stats_at = ps->now;
-		r->stats_done_at = INT64_MIN;
-		r->stats_seq = ps->cfg.ops->stats(ps->cfg.arg);
-	}
+	    (answered ? next_stats_time(ps) : r->stats_at + STATS_TIMEOUT))
+		request_stats(ps);
 	return false;
 }
 
@@ -411,6 +421,8 @@ peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 		    ipport_cmp(&was, &p->endpoint) != 0)
 			ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 	}
+	if ((s->flags & PRIV_STAT_LAST) && ps->req.stats_refused)
+		request_stats(ps);
 	if (!last)
 		return;
 	ps->req.stats_done_at = now;

@@ -30,6 +30,7 @@ struct peer_requests {
 	int64_t stats_at; /* when counters were last requested */
 	int64_t stats_done_at; /* when the end of the answer came */
 	uint32_t stats_seq;
+	bool stats_refused; /* wesher-priv was still answering somebody else */
 };
 
 void peer_requests_init(struct peer_requests *r);

@@ -81,7 +81,8 @@ format_note(const struct mesh *m, const struct member *mb,
 		    "%sits name is also claimed at %s, %llds ago",
 		    buf[0] != '\0' ? "; " : "", ipport_str(&c->at, other),
 		    (long long)((m->self.now - c->last_at) / US_PER_S));
-	if (mb->state < MEMBER_DEAD && !self_connects(&m->self, at))
+	if (mb->state < MEMBER_DEAD && v->path != PEERS_PATH_TCP &&
+	    !self_connects(&m->self, at))
 		snprintf(buf + strlen(buf), NOTE_SIZE - strlen(buf),
 		    "%sreached only by UDP: the sandbox allows no TCP to port "
 		    "%u (a --join with that port does)",

@@ -187,6 +187,20 @@ probe_indirect(struct swim *s)
 		report_silence(s, m);
 }
 
+void
+swim_way_found(struct swim *s, const struct member *m)
+{
+	struct probe *p = &s->probe;
+	uint8_t msg[MESSAGE_MAX];
+
+	if (p->m == m)
+		gossip_send_full(
+		    s, &m->at, msg, probe_encode_ping(s, p->seqno, m, msg));
+	else if (p->m != NULL && p->indirect && m->state == MEMBER_ALIVE &&
+		 p->nacks == 0 && p->asked <= s->prof->indirect_checks)
+		probe_ask(s, m, p->m);
+}
+
 static void
 probe_failed(struct swim *s)
 {

@@ -249,6 +249,8 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags);
 void swim_announce(struct swim *s, int64_t now);
 /* Send it to one member. */
 void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
+/* A way to m has opened. A probe that is under way gets to use it. */
+void swim_way_found(struct swim *s, const struct member *m);
 /* Exchange states with a member at once. */
 void swim_exchange(struct swim *s, int64_t now);
 /* Send it to every living member, because a change must not wait for gossip. */

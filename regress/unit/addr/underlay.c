@@ -256,6 +256,19 @@ test_stays_visible_behind_a_firewall(void **state)
 }
 
 static void
+test_stays_visible_while_the_older_member_is_down(void **state)
+{
+	(void)state;
+	move_beside_an_older_member();
+	miss("192.0.2.9");
+	fails(&two[1]);
+	(void)next_question();
+	miss("192.0.2.9");
+	live_for(3 * US_PER_S);
+	assert_announced("192.0.2.9");
+}
+
+static void
 test_warns_once_when_older_members_lose_it(void **state)
 {
 	(void)state;
@@ -315,6 +328,7 @@ main(void)
 	    TEST(test_announces_the_port_that_it_got),
 	    TEST(test_waits_for_its_route),
 	    TEST(test_stays_visible_behind_a_firewall),
+	    TEST(test_stays_visible_while_the_older_member_is_down),
 	    TEST(test_warns_once_when_older_members_lose_it),
 	    TEST(test_stays_visible_for_saved_members),
 	    TEST(test_a_saved_inside_host_stays_inside),

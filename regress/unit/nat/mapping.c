@@ -446,6 +446,23 @@ test_a_home_server_announces_its_router(void **state)
 	assert_announced("192.168.1.1");
 }
 
+/* Its IPv6 address does not tell its LAN where IPv4 members see them. */
+static void
+test_a_home_server_with_ipv6_announces_its_router(void **state)
+{
+	(void)state;
+	w.six = true;
+	up_at("192.168.1.1", 0);
+	net("192.168.1.1", "2001:db8::1");
+	live_for(5 * US_PER_S);
+	assert_announced("2001:db8::1");
+	w.caps[2] = SEES | META_PATHS;
+	alive_inside(&two[0]);
+	live_for(US_PER_S);
+	reports(2, "198.51.100.1", 51820);
+	assert_outer("198.51.100.1", 51820);
+}
+
 /* A member cannot make it point others at a third host. */
 static void
 test_a_public_host_announces_no_report(void **state)
@@ -482,6 +499,7 @@ main(void)
 	    TEST(test_a_report_counts_only_from_the_members_tunnel),
 	    TEST(test_a_move_forgets_the_reports),
 	    TEST(test_a_home_server_announces_its_router),
+	    TEST(test_a_home_server_with_ipv6_announces_its_router),
 	    TEST(test_a_public_host_announces_no_report),
 	};
 

@@ -45,25 +45,28 @@ test_an_older_member_is_not(void **state)
 	assert_int_equal(pings_to("2001:db8::2"), 0);
 }
 
-/* node2 is in this host's LAN, and announces where the router is seen. Only its
- * LAN has tested this host, and node4 is inside and finds no path to it. */
+/* node2 is in this host's LAN, and nobody else can test this host. Then node2
+ * announces where somebody outside sees their router. */
 static void
-test_a_host_that_outsiders_miss_becomes_inside(void **state)
+test_a_host_behind_its_neighbours_router_becomes_inside(void **state)
 {
+	struct node neighbour = two[0];
+
 	(void)state;
 	w.stats = true;
-	w.caps[2] = w.caps[4] = SEES | META_PATHS;
-	w.outer[2].at = at("198.51.100.1", 51820);
+	w.caps[2] = SEES | META_PATHS;
 	w.unreached = true;
 	seed("seed");
 	up_at("192.168.1.1", 0);
 	resolved("192.168.1.2");
 	reach("192.168.1.1");
-	say_at(&two[0], "192.168.1.2");
+	say_at(&neighbour, "192.168.1.2");
 	live_for(30 * US_PER_S);
 	assert_announced("192.168.1.1");
-	alive_inside(&(struct node){"node4", 4, 1, 1, MSG_S_ALIVE});
-	live_for(30 * US_PER_S);
+	w.outer[2].at = at("198.51.100.1", 51820);
+	neighbour.inc += 10;
+	say_at(&neighbour, "192.168.1.2");
+	live_for(3 * US_PER_S);
 	assert_true(is_inside());
 }
 
@@ -75,7 +78,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(test_a_silent_member_is_pinged_by_the_other_family),
 	    TEST(test_an_older_member_is_not),
-	    TEST(test_a_host_that_outsiders_miss_becomes_inside),
+	    TEST(test_a_host_behind_its_neighbours_router_becomes_inside),
 	};
 
 	return cmocka_run_group_tests_name("nat", tests, NULL, NULL);

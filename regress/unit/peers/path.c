@@ -2,6 +2,8 @@
  * How a tunnel finds, keeps and changes its path. The tests read what is sent,
  * requested and shown. Their times are generous, since the timers are tuned.
  */
+#include <errno.h>
+
 #include "regress/unit/rig/paths.h"
 
 #define HELPER META_PATHS
@@ -276,6 +278,72 @@ test_takes_tcp_while_no_udp_passes(void **state)
 	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
 	assert_false(r->connected);
 	assert_int_equal(r->resets, 0);
+}
+
+static void
+test_goes_on_to_tcp_without_an_offer(void **state)
+{
+	struct remote *r = open_remote(2, RELAY | META_CARRIES);
+
+	(void)state;
+	net.no_udp = true;
+	r->m->answered = false;
+	publish(r, PEERS_JOIN_REPLY);
+	peers_joined_at(w.peers, w.now, r->m, &(struct ipport){r->at.ip, 443});
+	assert_true(works_within(1200 * MS, r, PEERS_PATH_TCP));
+}
+
+/* The echo of a trial waits for a handshake, which then comes by the relay. */
+static void
+test_an_echo_from_before_the_session_proves_nothing(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct path_message m = message_of(r, PATH_ECHO);
+	struct path_message notice = message_of(relay, PATH_RELAY_NOTICE);
+	int i;
+
+	(void)state;
+	relay->refuses = true;
+	publish(r, PEERS_JOIN_REPLY);
+	for (i = 0; i < 1000 && !r->k.has_staged; i++)
+		run(10 * MS);
+	assert_int_not_equal(r->k.staged.number, 0);
+	relay->refuses = false;
+	memcpy(notice.about, r->meta.pubkey, WG_KEY_LEN);
+	notice.number = RELAY_PORT;
+	deliver(&relay->meta.overlay, &notice);
+	r->k.has_staged = false;
+	complete_handshake(r, &(struct ipport){relay->at.ip, RELAY_PORT});
+	deliver(&r->meta.overlay, &m);
+	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+	r->punches = false;
+	m = message_of(r, PATH_ECHO_REPLY);
+	m.nonce = r->k.staged.nonce;
+	m.number = r->k.staged.number;
+	for (i = 0; i < 500; i++) {
+		deliver(&r->meta.overlay, &m);
+		run(10 * MS);
+	}
+	assert_int_equal(relay->received[PATH_RELAY_PAUSE], 0);
+}
+
+/* wesher-priv lists the counters for one request at a time. */
+static void
+test_asks_again_for_counters_that_were_refused(void **state)
+{
+	struct priv_stat other = {.flags = PRIV_STAT_LAST};
+	struct priv_result busy = {.error = EBUSY};
+	unsigned asked;
+
+	(void)state;
+	(void)joined_remote(2, HELPER);
+	for (asked = w.stats; asked == w.stats;)
+		step(NEVER);
+	busy.h.seq = w.stats_seq;
+	peers_result(w.peers, w.now, &busy);
+	peers_stat(w.peers, w.now, &other);
+	assert_int_equal(w.stats, asked + 2);
 }
 
 /* Returns a member with a direct tunnel, for which a relay stands by. */
@@ -682,6 +750,9 @@ main(void)
 	    TEST(test_shows_that_relays_refuse),
 	    TEST(test_leaves_a_relay_that_dies),
 	    TEST(test_takes_tcp_while_no_udp_passes),
+	    TEST(test_goes_on_to_tcp_without_an_offer),
+	    TEST(test_an_echo_from_before_the_session_proves_nothing),
+	    TEST(test_asks_again_for_counters_that_were_refused),
 	    TEST(test_an_idle_tunnel_costs_little),
 	    TEST(test_one_way_traffic_is_no_failure),
 	    TEST(test_a_filtered_overlay_is_no_failure),

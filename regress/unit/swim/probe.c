@@ -741,6 +741,22 @@ at_rest_it_wakes_for_probes_only(void **state)
 }
 
 /* Its tunnel may still work, or a different address of it. */
+/* The first ping may have left before there was a tunnel. */
+static void
+a_new_way_repeats_the_ping(void **state)
+{
+	char name[256];
+	uint32_t seq;
+
+	(void)state;
+	rig_populate(r, 1);
+	seq = rig_next_ping(r, name);
+	rig_clear(r);
+	swim_way_found(r->s, rig_member(r, name));
+	assert_non_null(rig_msg(r, MSG_PING, 0));
+	assert_int_equal(ping_of(rig_msg(r, MSG_PING, 0), name), seq);
+}
+
 static void
 a_silent_member_is_reported(void **state)
 {
@@ -821,6 +837,7 @@ main(void)
 	    T(tcp_pings_for_another_name_are_not_answered),
 	    T(without_members_there_is_no_timer),
 	    T(at_rest_it_wakes_for_probes_only),
+	    T(a_new_way_repeats_the_ping),
 	    T(a_silent_member_is_reported),
 	    T(a_silent_go_member_is_not_reported),
 	};
