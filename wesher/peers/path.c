@@ -24,6 +24,8 @@
 #define TIMEOUT_MAX (4 * US_PER_S)
 /* The other end has this long for its search. */
 #define YIELD_TIME (3 * US_PER_S)
+/* If both ends have yielded, both begin again at once, and one has to yield. */
+#define YIELDS_MAX 2
 /* Of two hosts behind NAT that have only heard of each other, one begins then. */
 #define SECOND_START_DELAY  (800 * US_PER_MS)
 #define SEARCH_INTERVAL_MIN (1 * US_PER_S)
@@ -311,7 +313,8 @@ step_failed(struct peers *ps, struct peer *p)
 	rest(ps, p);
 	tunnel_report_outage(ps, p);
 	t->searches++;
-	t->yielded = t->punch.answered = false;
+	t->yields = 0;
+	t->punch.answered = false;
 	/* The jitter keeps the searches of both ends apart. */
 	t->search_at = ps->now + wait / 2 +
 		       ps->cfg.ops->random(ps->cfg.arg) % wait;
@@ -482,8 +485,8 @@ path_up(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 
 	t->tag = 0;
-	t->stale = t->yielded = t->punch.answered = false;
-	t->searches = 0;
+	t->stale = t->punch.answered = false;
+	t->searches = t->yields = 0;
 	t->search_at = ps->now;
 	/* Echoes that waited for the session have left by this way, not by theirs. */
 	if (t->route == PEERS_PATH_NONE)
@@ -538,7 +541,7 @@ path_hurry(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
-	if (t->state == PATH_WAITING && t->searches > 0 && !t->yielded)
+	if (t->state == PATH_WAITING && t->searches > 0 && t->yields == 0)
 		t->search_at = ps->now;
 	if (t->state == PATH_WAITING || t->state == PATH_UP)
 		path_enter(ps, p, t->state);
@@ -550,9 +553,9 @@ path_yield(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 
 	/* Anybody can forge the message, so this end gets its turn anyway. */
-	if (t->yielded)
+	if (t->yields == YIELDS_MAX)
 		return;
-	t->yielded = t->route == PEERS_PATH_NONE;
+	t->yields += t->route == PEERS_PATH_NONE;
 	t->search_at = ps->now + YIELD_TIME;
 	if (t->state != PATH_WAITING && t->state != PATH_REQUESTING &&
 	    t->state != PATH_OFFERING && t->state != PATH_GREETING)
@@ -582,7 +585,7 @@ path_restart(struct peers *ps, struct peer *p, bool goes_first)
 	path_lost(ps, p);
 	t->endpoint = t->home = (struct ipport){.port = 0};
 	t->tag = 0;
-	t->yielded = false;
+	t->yields = 0;
 	t->search_at = ps->now + start_delay(ps, p, goes_first);
 	path_punch_reset(ps, p);
 }

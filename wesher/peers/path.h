@@ -58,7 +58,7 @@ struct path {
 
 	int64_t search_at; /* the next search while no way works */
 	unsigned searches; /* that have failed in a row */
-	bool yielded; /* the other end went first, since the last search */
+	unsigned yields; /* to the other end, since the last search */
 	uint32_t nonce; /* answers to this search repeat it */
 
 	struct path_candidates candidates;

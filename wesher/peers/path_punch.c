@@ -164,7 +164,7 @@ path_punch_offer(struct peers *ps, struct peer *p)
 		return 0;
 	/* No UDP has come back yet, so the first search hurries on to TCP. */
 	if (ps->cfg.behind_nat && !p->want.behind_nat && p->want.carries &&
-	    !p->m->answered && t->searches == 0 && t->route == PEERS_PATH_NONE)
+	    member_rtt(p->m) == -1 && p->handshake == 0 && t->searches == 0)
 		return 0;
 	if (!knows_outer_addr(ps) && p->want.behind_nat &&
 	    t->steps < OBSERVE_STEPS && send_offer(ps, p, NULL))
@@ -214,7 +214,9 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 	path_signal_send_at(ps, from, &answer);
 	if (t->route != PEERS_PATH_NONE)
 		path_punch_yield(ps, p);
-	path_yield(ps, p);
+	/* The relay may be telling the other end to yield. */
+	if (t->state != PATH_REQUESTING)
+		path_yield(ps, p);
 	note_session(ps, p, m);
 	/* If only this host's outer address is new, an echo repairs the tunnel. */
 	if (path_is_direct(t))

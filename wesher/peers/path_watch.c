@@ -80,7 +80,7 @@ path_watch_route(struct peers *ps, struct peer *p, enum peers_path route)
 		t->punch.rounds = 0;
 		t->punch.at = ps->now;
 	}
-	tunnel_report_path(p);
+	tunnel_report_path(ps, p);
 }
 
 static enum peers_path

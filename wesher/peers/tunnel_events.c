@@ -74,8 +74,9 @@ event_of(const struct peer *p, enum event_kind kind)
 }
 
 void
-tunnel_report_path(const struct peer *p)
+tunnel_report_path(const struct peers *ps, const struct peer *p)
 {
+	const struct peer *relay = path_relay_of(ps, p);
 	struct event_news ev = event_of(p, EVENT_TUNNEL_PATH);
 	char buf[IPPORT_STRLEN];
 
@@ -83,8 +84,8 @@ tunnel_report_path(const struct peer *p)
 	if (p->path->route == PEERS_PATH_NONE)
 		event_sayf(&ev, "the tunnel to %s has no path yet", p->name);
 	else if (p->path->route == PEERS_PATH_RELAYED)
-		event_sayf(
-		    &ev, "the tunnel to %s is relayed by %s", p->name, buf);
+		event_sayf(&ev, "the tunnel to %s is relayed by %s", p->name,
+		    relay != NULL ? relay->name : buf);
 	else if (p->path->route == PEERS_PATH_TCP)
 		event_sayf(&ev, "the tunnel to %s goes over TCP", p->name);
 	else

@@ -22,7 +22,7 @@ struct tunnel_watch {
 /* Report why p has no tunnel. Warnings in the log are rate-limited. */
 void tunnel_report_refusal(struct peers *ps, struct peer *p);
 /* Report the way that p's tunnel takes. */
-void tunnel_report_path(const struct peer *p);
+void tunnel_report_path(const struct peers *ps, const struct peer *p);
 /* outage.c: warn once if p's search for a path has failed for a minute. */
 void tunnel_report_outage(struct peers *ps, struct peer *p);
 void tunnel_events_tick(struct peers *ps);

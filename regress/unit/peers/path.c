@@ -192,6 +192,21 @@ test_follows_the_notice_of_a_relay(void **state)
 	assert_true(relay->received[PATH_RELAY_REQUEST] > 0);
 }
 
+/* The other end offers, since the relay did not know this host a moment ago. */
+static void
+test_an_offer_does_not_cancel_a_request(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = inside_remote(GREATER, META_PATHS);
+	const struct path_message m = message_of(r, PATH_OFFER);
+
+	(void)state;
+	publish(r, PEERS_JOIN_REPLY);
+	run(RTT / 2);
+	deliver(&relay->meta.overlay, &m);
+	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+}
+
 /* A relay keeps a port for 65 s. */
 static void
 test_a_relayed_tunnel_keeps_its_port_and_session(void **state)
@@ -287,9 +302,7 @@ test_goes_on_to_tcp_without_an_offer(void **state)
 
 	(void)state;
 	net.no_udp = true;
-	r->m->answered = false;
 	publish(r, PEERS_JOIN_REPLY);
-	peers_joined_at(w.peers, w.now, r->m, &(struct ipport){r->at.ip, 443});
 	assert_true(works_within(1200 * MS, r, PEERS_PATH_TCP));
 }
 
@@ -745,6 +758,7 @@ main(void)
 	    TEST(test_is_silent_between_punches),
 	    TEST(test_takes_a_relay_first_and_leaves_it),
 	    TEST(test_follows_the_notice_of_a_relay),
+	    TEST(test_an_offer_does_not_cancel_a_request),
 	    TEST(test_a_relayed_tunnel_keeps_its_port_and_session),
 	    TEST(test_asks_the_next_relay),
 	    TEST(test_shows_that_relays_refuse),
