@@ -366,8 +366,10 @@ host_stop(struct node *n)
 {
 	host_current = n;
 	mesh_free(n->host->mesh);
-	if (n->c->underlay != NULL)
+	if (n->c->underlay != NULL) {
 		carrier_close(n, 0);
+		relay_end(n);
+	}
 	n->host->mesh = NULL;
 	n->s = NULL;
 }

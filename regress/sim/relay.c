@@ -49,6 +49,17 @@ relay_set(struct node *n, const struct relay_request *req)
 }
 
 void
+relay_end(struct node *n)
+{
+	struct underlay *u = n->c->underlay;
+	unsigned k;
+
+	for (k = u->nrelays; k-- > 0;)
+		if (u->relay[k].i == n->i)
+			u->relay[k] = u->relay[--u->nrelays];
+}
+
+void
 host_relays(struct cluster *c, unsigned i)
 {
 	struct conf *conf = &cluster_node(c, i)->host->conf;

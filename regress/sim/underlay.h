@@ -77,6 +77,8 @@ void trace_packet(
 
 /* relay.c: forward a packet that came to this port of n. False: no relay. */
 bool relay_forward(struct node *n, struct parcel *p);
+/* The relay process ends with its daemon. */
+void relay_end(struct node *n);
 /* Where it would go; false: nowhere. */
 bool relay_leads(
     const struct node *n, const struct nat_packet *p, struct ipport *to);

@@ -264,6 +264,14 @@ nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 		ask_by(nat, now + NETWORK_SETTLE_DELAY);
 }
 
+/* Only a hairpin leads to the address of this host's own router. */
+static bool
+may_not_answer(
+    const struct nat *nat, const struct member *by, const struct ipport *at)
+{
+	return ipaddr_eq(&at->ip, &nat->mapping.neighbour) || !by->answered;
+}
+
 static void
 ask_farthest(struct nat *nat, int64_t now)
 {
@@ -272,15 +280,17 @@ ask_farthest(struct nat *nat, int64_t now)
 	enum vantage v, best = VANTAGE_NONE;
 	unsigned i, from = random_u32();
 	struct ipport at, to;
-	bool near = false;
+	const struct member *by;
+	bool doubtful = false;
 
-	for (i = 0; i < t->n && (best != VANTAGE_IPV4 || near); i++) {
-		v = vantage_of(nat, t->list[(from + i) % t->n], &at);
-		if (v > best || (v > VANTAGE_LAN && near)) {
+	for (i = 0; i < t->n && (best != VANTAGE_IPV4 || doubtful); i++) {
+		by = t->list[(from + i) % t->n];
+		v = vantage_of(nat, by, &at);
+		if (v > best || (v > VANTAGE_LAN && doubtful &&
+				    !may_not_answer(nat, by, &at))) {
 			best = v;
 			to = at;
-			/* Only a hairpin leads to the own router's address. */
-			near = ipaddr_eq(&at.ip, &nat->mapping.neighbour);
+			doubtful = may_not_answer(nat, by, &at);
 		}
 	}
 	r->ask_at = NEVER;
@@ -467,16 +477,24 @@ dial_back(struct nat *nat, const struct ipport *to, uint32_t seqno,
 		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
+/* A dial-back to a neighbour passes no router, and would prove nothing. */
+static bool
+is_neighbour(const struct nat *nat, const struct ipaddr *ip)
+{
+	const struct underlay *u = &nat->addrs->underlay;
+
+	return !local_addr_is_public(nat->conf, ip) ||
+	       ipaddr_same_lan(&u->announced, ip) ||
+	       ipaddr_same_lan(&u->other, ip);
+}
+
 bool
 nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen)
 {
-	/* Behind NAT, a dial-back to a neighbour would pass no router. */
 	const struct dial_back d = {
-	    nat->self->behind_nat &&
-		!local_addr_is_public(nat->conf, &from->ip),
-	    from->ip};
+	    nat->self->behind_nat && is_neighbour(nat, &from->ip), from->ip};
 	uint8_t payload[DIAL_BACK_MAX];
 	struct msg_ack a = {.payload = {payload, dial_back_put(&d, payload)}};
 	struct ipport to = {.ip = from->ip};

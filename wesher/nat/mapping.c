@@ -271,12 +271,19 @@ mapping_recv_observed(
 void
 mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 {
-	struct ipaddr *source = &nat->mapping.source[ip->len == 16];
+	struct mapping *s = &nat->mapping;
+	struct ipaddr *source = &s->source[ip->len == 16];
+	unsigned i;
 
 	if (ip->len == 0 || is_own(nat, ip) || ipaddr_eq(source, ip) ||
 	    (ipaddr_is_private(ip) && source->len != 0 &&
 		!ipaddr_is_private(source)))
 		return;
+	/* The router has a new address. */
+	for (i = s->nseen; i-- > 0;)
+		if (ipaddr_eq(&s->seen[i].at.ip, source) &&
+		    !ipaddr_is_private(source))
+			s->seen[i] = s->seen[--s->nseen];
 	*source = *ip;
 	mapping_publish(nat);
 }
@@ -284,7 +291,10 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 void
 mapping_note_member(struct nat *nat, const struct member *m)
 {
-	const struct ipaddr *own = &nat->addrs->underlay.announced;
+	const struct underlay *u = &nat->addrs->underlay;
+	/* Beside a public IPv6 address, the second one is that in the LAN. */
+	const struct ipaddr *own =
+	    ipaddr_is_private(&u->announced) ? &u->announced : &u->other;
 	const struct ipaddr *outer = &m->at.ip;
 	struct ipport joined, local;
 	struct meta meta;

@@ -110,7 +110,7 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 		nat->rejoin_interval = earlier(REJOIN_INTERVAL_MAX,
 		    nat->rejoin_interval * 2 + REJOIN_INTERVAL_MIN);
 	nat->rejoin_at = self->now + nat->rejoin_interval;
-	nat->rejoin = to.ip.len != 0 ? to : m->at;
+	peers_search_addr(m, &nat->rejoin);
 	nat->addrs->underlay.reconnect = true;
 }
 

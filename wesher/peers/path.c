@@ -655,7 +655,7 @@ path_seeks_better(const struct peer *p)
 
 	if (t->route == PEERS_PATH_DIRECT)
 		return p->want.relays && !p->want.behind_nat &&
-		       !ipaddr_eq(&t->home.ip, path_candidates_open_addr(p));
+		       !path_candidates_is_open(p, &t->home.ip);
 	return t->route == PEERS_PATH_RELAYED || t->route == PEERS_PATH_TCP;
 }
 

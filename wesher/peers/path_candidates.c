@@ -187,12 +187,31 @@ path_candidates_may_dial(const struct peer *p)
 	       (p->path != NULL && p->path->candidates.contact.ip.len != 0);
 }
 
-const struct ipaddr *
-path_candidates_open_addr(const struct peer *p)
+/* A host that has not been tested may announce an IPv6 address that is shielded. */
+bool
+path_candidates_is_open(const struct peer *p, const struct ipaddr *ip)
 {
 	const struct ipaddr *contact = &p->path->candidates.contact.ip;
 
-	return contact->len != 0 ? contact : &p->want.endpoint.ip;
+	return ipaddr_eq(ip, contact) ||
+	       (ipaddr_eq(ip, &p->want.endpoint.ip) &&
+		   (ip->len == 4 || contact->len == 0));
+}
+
+void
+path_candidates_take_turns(const struct peer *p, struct ipaddr *ip)
+{
+	const struct path_candidates *all = &p->path->candidates;
+	const struct path_candidate *c, *known[PEERS_CANDIDATES_MAX];
+	unsigned n = 0;
+
+	for (c = all->c; c < all->c + all->n; c++)
+		if (c->origin == PEERS_ORIGIN_JOINED ||
+		    c->origin == PEERS_ORIGIN_ANNOUNCED ||
+		    ipport_cmp(&c->at, &p->path->home) == 0)
+			known[n++] = c;
+	if (n > 0)
+		*ip = known[(p->path->searches - 1) % n]->at.ip;
 }
 
 static bool
@@ -202,7 +221,7 @@ may_be_open(const struct peers *ps, const struct peer *p,
 	const bool session = path_has_session(ps, p);
 
 	if (p->path->route == PEERS_PATH_DIRECT)
-		return ipaddr_eq(&c->at.ip, path_candidates_open_addr(p));
+		return path_candidates_is_open(p, &c->at.ip);
 	if (c->origin == PEERS_ORIGIN_JOINED)
 		return true;
 	if (c->origin == PEERS_ORIGIN_ANNOUNCED)

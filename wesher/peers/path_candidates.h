@@ -57,8 +57,11 @@ path_candidates_refused(struct path_candidates *all, const struct ipport *at);
 void path_candidates_forgive(struct path_candidates *all);
 /* Has the member answered at an address, so that it is no victim's? */
 bool path_candidates_may_dial(const struct peer *p);
-/* The address of a reachable member that most likely needs no punching. */
-const struct ipaddr *path_candidates_open_addr(const struct peer *p);
+/* Is it an address of a reachable member that needs no punching? */
+bool path_candidates_is_open(const struct peer *p, const struct ipaddr *ip);
+/* After a failed search, the next of the addresses that the member was joined
+ * at, announces, or last had. *ip stays if there is none. */
+void path_candidates_take_turns(const struct peer *p, struct ipaddr *ip);
 /* Is it an address of the member in a local network of this host? */
 bool path_candidates_is_local(
     const struct peers *ps, const struct peer *p, const struct ipaddr *ip);

@@ -13,7 +13,8 @@
  */
 #include "wesher/peers/peers_int.h"
 
-#define OFFERS_MAX 3
+#define OFFERS_MAX    3
+#define OFFER_BACKOFF (200 * US_PER_MS)
 /* After a move, an offer waits so many steps for the new outer endpoint. */
 #define OBSERVE_STEPS	 20
 #define OBSERVE_INTERVAL (40 * US_PER_MS)
@@ -174,7 +175,7 @@ path_punch_offer(struct peers *ps, struct peer *p)
 		return 0;
 	k->helper++;
 	/* The last round trip may be that of a much shorter path. */
-	return path_timeout(t, path_rtt(p), 1) << k->offers++;
+	return path_timeout(t, path_rtt(p), 1) + k->offers++ * OFFER_BACKOFF;
 }
 
 int64_t

@@ -31,13 +31,14 @@ path_signal_addr(const struct peer *p, struct ipport *at)
 	*at = (struct ipport){p->want.endpoint.ip, p->m->at.port};
 	if (!path_is_on(t))
 		return;
-	/* Every second search uses the address at which the tunnel worked last. */
-	if (path_is_direct(t) ||
-	    (t->searches % 2 == 1 &&
-		path_candidates_find(&p->path->candidates, &t->home) != NULL))
+	if (path_is_direct(t))
 		at->ip = t->home.ip;
+	else if (t->searches > 0)
+		path_candidates_take_turns(p, &at->ip);
 	else if (t->candidates.contact.ip.len != 0)
-		*at = t->candidates.contact;
+		at->ip = t->candidates.contact.ip;
+	if (!path_is_direct(t) && ipaddr_eq(&at->ip, &t->candidates.contact.ip))
+		at->port = t->candidates.contact.port;
 }
 
 void
@@ -281,4 +282,10 @@ peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
 	if (ipaddr_eq(&from->ip, &p->want.addr) || m->kind > PATH_SYNC)
 		path_watch_soon(ps);
 	peer_send_requests(ps);
+}
+
+void
+peers_search_addr(const struct member *m, struct ipport *at)
+{
+	path_signal_addr(m->udata, at);
 }

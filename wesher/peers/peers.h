@@ -226,6 +226,8 @@ bool peers_gossip_detours(const struct member *m);
  */
 void peers_other_addrs(
     const struct member *m, struct ipport *joined, struct ipport *local);
+/* The cluster address of a reachable member that its present search uses. */
+void peers_search_addr(const struct member *m, struct ipport *at);
 /* List the member's candidates. Returns their number. */
 unsigned peers_candidates(
     const struct member *m, struct peer_candidate out[PEERS_CANDIDATES_MAX]);
