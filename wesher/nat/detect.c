@@ -204,6 +204,17 @@ nat_detect_hidden(struct nat *nat, int64_t now)
 	ask_later(nat, now);
 }
 
+/* A dial-back to a neighbour passes no router, and would prove nothing. */
+static bool
+is_neighbour(const struct nat *nat, const struct ipaddr *ip)
+{
+	const struct underlay *u = &nat->addrs->underlay;
+
+	return !local_addr_is_public(nat->conf, ip) ||
+	       ipaddr_same_lan(&u->announced, ip) ||
+	       ipaddr_same_lan(&u->other, ip);
+}
+
 /* From where a member sees this host, and at which address it is asked. */
 static enum vantage
 vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
@@ -220,7 +231,7 @@ vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 		other_family_to(nat->self, at);
 	if (!self_reaches(nat->self, &at->ip))
 		return VANTAGE_NONE;
-	if (ipaddr_is_private(&at->ip))
+	if (is_neighbour(nat, &at->ip))
 		return VANTAGE_LAN;
 	return at->ip.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
 }
@@ -475,17 +486,6 @@ dial_back(struct nat *nat, const struct ipport *to, uint32_t seqno,
 		nat->self->ops.dial_back(to, ack, len);
 	if (n != -1 && self_connects(nat->self, to))
 		nat->self->ops.stream(id, to, msg, (size_t)n);
-}
-
-/* A dial-back to a neighbour passes no router, and would prove nothing. */
-static bool
-is_neighbour(const struct nat *nat, const struct ipaddr *ip)
-{
-	const struct underlay *u = &nat->addrs->underlay;
-
-	return !local_addr_is_public(nat->conf, ip) ||
-	       ipaddr_same_lan(&u->announced, ip) ||
-	       ipaddr_same_lan(&u->other, ip);
 }
 
 bool
