@@ -222,6 +222,9 @@ put_set(struct priv_peer_set *s)
 		ep.port = 0;
 	if (where / ADDRS == 10 || where / ADDRS == 11)
 		s->flags |= PRIV_PEER_PASSIVE;
+	if (where / ADDRS >= 12)
+		s->flags |= where / ADDRS % 4 *
+			    PRIV_PEER_KEEPALIVE; /* or RENEW */
 	if (where / ADDRS == 11)
 		ep = (struct ipport){0};
 	priv_ep_to(&s->endpoint, &ep);
@@ -240,6 +243,19 @@ put_vacant(struct priv_vacant *v)
 		a = addr_of[how % ADDRS];
 	priv_ip_to(&v->addr, &a);
 	v->seconds = fz_u8(&in) * 100u;
+}
+
+/* Any address, or one that some name derives. */
+static void
+put_punch(struct priv_punch *m)
+{
+	uint8_t how = fz_u8(&in);
+	const char *name = names[how % NAMES];
+	struct ipport to = {addr_of[how % ADDRS], fz_u8(&in)};
+
+	if (how >= 128)
+		overlay_addr(&pol.overlay, name, strlen(name), 0, &to.ip);
+	priv_ep_to(&m->endpoint, &to);
 }
 
 /* Whoever has a key's session ended could as well replace the key at once. */
@@ -275,6 +291,8 @@ a_record(union priv_msg *m)
 		m->self.attempt = fz_u8(&in) % 8;
 	else if (m->h.type == PRIV_VACANT)
 		put_vacant(&m->vacant);
+	else if (m->h.type == PRIV_PUNCH)
+		put_punch(&m->punch);
 	if (how >= 240) {
 		at = fz_u16(&in) % sizeof(*m);
 		((uint8_t *)m)[at] = fz_u8(&in);
@@ -462,6 +480,21 @@ outside(void)
 	}
 }
 
+/* A punch adds a peer without an allowed IP, and the same batch removes it. */
+static void
+check_batch(void)
+{
+	const struct wg_change *c, *end = p->batch.wg + p->batch.nwg;
+
+	for (c = p->batch.wg; c < end; c++) {
+		if (c->op != WG_ADD || c->peer.addr.len != 0)
+			continue;
+		must(check_endpoint(&c->peer.endpoint));
+		must(c + 1 < end && c[1].op == WG_DEL &&
+		     memcmp(c[1].peer.key, c->peer.key, WG_KEY_LEN) == 0);
+	}
+}
+
 /* 0, or -1: the child must die. */
 static int
 event(void)
@@ -498,6 +531,7 @@ event(void)
 	    asked.attempt, asked.key[0], asked.oldkey[0]);
 	r = dispatch_one(p, &m, n);
 	must(memcmp(&m, &copy, sizeof(m)) == 0);
+	check_batch();
 	if (m.h.type == PRIV_PEER_SET &&
 	    memcmp(asked.key, asked.oldkey, WG_KEY_LEN) == 0)
 		forget_session(asked.key);

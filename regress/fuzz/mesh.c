@@ -1,11 +1,29 @@
 /*
  * Messages that wesher adds to memberlist's, from a member to a whole mesh: keys,
- * expulsions, invitations, relays. The input is a byte for the mode, then messages
- * with a byte for their length. The fuzzer cannot sign, so nobody may be expelled,
- * and with admission the cluster key has to stay.
+ * expulsions, invitations, relays, paths. The input is a byte for the mode, then
+ * messages with a byte for their length. The fuzzer cannot sign, so nobody may be
+ * expelled, and with admission the cluster key has to stay.
+ *
+ * With MODE_PATHS, node2 relays and node3 is behind NAT. Each message then comes
+ * after a byte that says what happens before it.
  */
 #include "regress/fuzz/fuzz.h"
 #include "regress/unit/rig/mesh.h"
+#include "wesher/mesh/mesh_int.h"
+#include "wesher/peers/peers_int.h"
+
+#define MODE_REQUIRE	0x01
+#define MODE_LONG	0x02
+#define MODE_PATHS	0x04
+#define MODE_BEHIND_NAT 0x08
+
+#define BEFORE_TIME    0x07 /* so many steps pass, each longer than the last */
+#define BEFORE_TRAFFIC 0x08 /* the tunnels receive meanwhile */
+#define BEFORE_RELAYED 0x10 /* node3's packets come from node2's address */
+#define BEFORE_TUNNEL  0x20 /* the message comes through its sender's tunnel */
+#define BEFORE_NONCE   0x40 /* it repeats the nonce of the search */
+
+static uint64_t received;
 
 static void
 on_new_key(const struct state *s)
@@ -14,7 +32,7 @@ on_new_key(const struct state *s)
 }
 
 static void
-start(bool require)
+start(uint8_t how)
 {
 	(void)setup(NULL);
 	ops.use_keys = on_new_key;
@@ -24,27 +42,89 @@ start(bool require)
 	w.st.admission.time = w.admissions[2].time = w.keys[2] = 1;
 	w.conf.admins.n = 1;
 	w.conf.relay = (struct conf_relay){.first = 51900, .last = 51901};
+	received = 0;
+	if (how & MODE_PATHS) {
+		w.caps[2] = META_SEES_INSIDE | META_PATHS | META_RELAYS;
+		w.caps[3] = META_SEES_INSIDE | META_PATHS | META_SHIELDED;
+	}
 	up(0);
 	alive(&two[0]);
 	alive(&two[1]);
 	answer(0);
-	w.conf.admission = require ? ADMISSION_REQUIRE : ADMISSION_WARN;
+	if (how & MODE_PATHS)
+		member_find(swim_members(w.mesh->self.swim), "node2", 5)
+		    ->answered = true;
+	if (how & MODE_BEHIND_NAT)
+		underlay_set_behind_nat(&w.mesh->addrs, w.now, true);
+	w.conf.admission = how & MODE_REQUIRE ? ADMISSION_REQUIRE
+					      : ADMISSION_WARN;
+}
+
+static void
+send_counters(uint8_t before)
+{
+	struct priv_stat s = {.h.seq = w.mesh->self.peers->req.stats_seq};
+	struct ipport at = {{4, {192, 0, 2, 2}}, 51820};
+
+	received += before & BEFORE_TRAFFIC ? 100 : 0;
+	s.rx = received;
+	s.handshake = received != 0 ? w.wall : 0;
+	memset(s.key, 2, WG_KEY_LEN);
+	priv_ep_to(&s.endpoint, &at);
+	mesh_stat(w.mesh, w.now, &s);
+	at.ip.b[3] = before & BEFORE_RELAYED ? 2 : 3;
+	at.port = 51900;
+	memset(s.key, 3, WG_KEY_LEN);
+	priv_ep_to(&s.endpoint, &at);
+	s.flags = PRIV_STAT_LAST;
+	mesh_stat(w.mesh, w.now, &s);
+}
+
+/* Let time pass, and give the message what the fuzzer cannot guess. */
+static void
+prepare(uint8_t before, struct ipport *from, uint8_t *b, size_t len)
+{
+	const struct peer *by, *about;
+	struct path_message m;
+	unsigned i;
+
+	for (i = 0; i < (before & BEFORE_TIME); i++) {
+		run_for(16 * US_PER_MS << i, true);
+		send_counters(before);
+	}
+	if (!path_message_get(b, len, &m) ||
+	    (by = peer_by_key(w.mesh->self.peers, m.from)) == NULL)
+		return;
+	if (before & BEFORE_TUNNEL)
+		from->ip = by->want.addr;
+	if ((about = peer_by_key(w.mesh->self.peers, m.about)) == NULL)
+		about = by;
+	if (!(before & BEFORE_NONCE) || about->path == NULL)
+		return;
+	m.nonce = about->path->nonce;
+	(void)path_message_put(&m, b);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	const struct ipport from = {{.len = 4, .b = {192, 0, 2, 2}}, 7946};
 	uint8_t b[2 + 2 * UINT8_MAX + 1] = {MSG_USER, 'w'}, *copy;
 	struct fz f = {data, size};
 	const uint8_t how = fz_u8(&f), *p;
+	struct ipport from;
+	unsigned n = 0;
+	uint8_t before;
 	size_t len;
 
-	start(how & 1);
+	start(how);
 	while (f.len > 0) {
-		len = fz_u8(&f) + (how & 2 ? 256 : 0);
+		from = (struct ipport){{4, {192, 0, 2, 2}}, 7946};
+		before = how & MODE_PATHS ? fz_u8(&f) : 0;
+		len = fz_u8(&f) + (how & MODE_LONG ? 256 : 0);
 		p = fz_take(&f, len, &len);
 		memcpy(b + 2, p, len);
+		if (n++ < 32) /* later the silent members would be forgotten */
+			prepare(before, &from, b, 2 + len);
 		copy = fz_copy(b, 2 + len);
 		(void)mesh_packet(w.mesh, w.now, &from, copy, 2 + len);
 		free(copy);

@@ -6,6 +6,7 @@
 #include "wesher/proto/digest_message.h"
 #include "wesher/proto/key_message.h"
 #include "wesher/proto/nat_message.h"
+#include "wesher/proto/path_message.h"
 #include "wesher/proto/tcp_message.h"
 #include "wesher/proto/trust_message.h"
 
@@ -36,6 +37,28 @@ check_nat(const uint8_t *data, size_t size)
 	}
 	if (relay_message_get(data, size, &relay))
 		must(is_written(relay_message_put(&relay, out), data, size));
+}
+
+/* It may have more bytes at its end. Its endpoints have flags and addresses. */
+static void
+check_path(const uint8_t *data, size_t size)
+{
+	struct path_message m, m2;
+	const struct endpoint *e = m.endpoints.e, *e2 = m2.endpoints.e;
+	size_t n, head;
+	unsigned i;
+
+	if (!path_message_get(data, size, &m))
+		return;
+	must((n = path_message_put(&m, out)) <= size && n <= PATH_MESSAGE_MAX);
+	must(!path_message_get(out, n - 1, &m2));
+	must(path_message_get(out, n, &m2) && m.endpoints.n == m2.endpoints.n);
+	for (i = 0, head = n; i < m.endpoints.n; i++) {
+		must(ipport_cmp(&e[i].at, &e2[i].at) == 0);
+		must(e[i].observed == e2[i].observed);
+		head -= 3 + e[i].at.ip.len;
+	}
+	must(memcmp(out, data, head) == 0);
 }
 
 /* These two may have more bytes at their end. */
@@ -89,6 +112,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_nat(data, size);
+	check_path(data, size);
 	check_tcp(data, size);
 	check_trust(data, size);
 	check_digest(data, size);

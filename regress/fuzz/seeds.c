@@ -12,6 +12,7 @@
 #include "wesher/proto/message.h"
 #include "wesher/proto/message.h"
 #include "wesher/proto/node_meta.h"
+#include "wesher/proto/path_message.h"
 #include "regress/fuzz/fuzz.h"
 
 static const char *root;
@@ -200,6 +201,8 @@ events(void)
 	TEXT("core",
 	    "\2\2\1\1\2\1\2\0\6\0\1\0\0\7\2\5\1\2\0\0\2\10\1\1\0\0\11\1\1\0\0"
 	    "\12\203\1\1\2\1\2\0\2\1\2\1\3\1\0\10\15\3\1\0\4\0\10");
+	TEXT("boundary", "\x08\x47\0\1\2\0\1\xe1\x47\0\2\2\0\1\xe1"
+			 "\x46\13\3\2\7\x47\13\4\x8c\7\x47\13\5\5\7");
 	TEXT("boundary",
 	    "\x28\1\0\1\0\1\0\2\1\2\1\2\0\1\0\0\3\1\2\0\1\0\0\2\0\1\0\2\0\2"
 	    "\3\4\1\x2a\1\0\x05\5\6\1\1\0");
@@ -260,6 +263,48 @@ user_messages(void)
 	TEXT("own_messages", "wE\xca\x6c\xc0\0\2\1");
 }
 
+/* Append a message between the members of mesh.c. Returns the new end. */
+static uint8_t *
+put_path(uint8_t *p, uint8_t before, enum path_kind kind, uint8_t to)
+{
+	struct path_message m = {.kind = kind,
+	    .number = kind > PATH_SYNC ? 51900 : 1,
+	    .endpoints = {kind == PATH_OBSERVED ? 1 : 2,
+		{{{{4, {203, 0, 113, 3}}, 5000}, true},
+		    {{{16, {0xfd, [15] = 3}}, 51820}, false}}}};
+	size_t len;
+
+	memset(m.from, kind > PATH_SYNC || to == 3 ? 2 : 3, WG_KEY_LEN);
+	memset(m.to, to, WG_KEY_LEN);
+	memset(m.about, 3, WG_KEY_LEN);
+	len = path_message_put(&m, p);
+	seed("own_messages", "", 0, p, len);
+	p[0] = before;
+	p[1] = (uint8_t)(len - 2);
+	return p + len;
+}
+
+/* Each kind alone and forwarded, then all in both orders, with and without traffic. */
+static void
+path_messages(void)
+{
+	static const uint8_t before[] = {0x42, 0x67, 0x6c, 0x7b};
+	uint8_t b[PATH_RELAY_PAUSED * PATH_MESSAGE_MAX], *p;
+	unsigned i, kind;
+
+	for (kind = PATH_ECHO; kind <= PATH_RELAY_PAUSED; kind++) {
+		p = put_path(put_path(b, 0x6b, kind, 0x80), 0, kind, 3);
+		seed("mesh", "\4", 1, b, (size_t)(p - b));
+	}
+	for (i = 0; i < 8; i++) {
+		for (p = b, kind = PATH_RELAY_PAUSED; kind > 0; kind--)
+			p = put_path(p, before[i % 4],
+			    i < 4 ? kind : PATH_RELAY_PAUSED + 1 - kind, 0x80);
+		seed("mesh", "\4", 1, b, (size_t)(p - b));
+		seed("mesh", "\14", 1, b, (size_t)(p - b));
+	}
+}
+
 /* Both messages, and two frames for each end of a connection. */
 static void
 tcp_paths(void)
@@ -303,6 +348,7 @@ main(int argc, char **argv)
 	TEXT("meta", "X\1\1\1\5\2\2\xca\x6c\3\0\4\4\0\0\0\1");
 	inside_member();
 	user_messages();
+	path_messages();
 	tcp_paths();
 	texts();
 	http_requests();
