@@ -11,6 +11,8 @@
 
 #define PORTS_PER_ADDR_MAX 2
 #define FAILURES_MAX	   3
+/* A second announced address has its turns only in so many searches. */
+#define TURNS_MAX 8
 
 enum rank {
 	RANK_JOINED,
@@ -207,7 +209,9 @@ path_candidates_take_turns(const struct peer *p, struct ipaddr *ip)
 
 	for (c = all->c; c < all->c + all->n; c++)
 		if (c->origin == PEERS_ORIGIN_JOINED ||
-		    c->origin == PEERS_ORIGIN_ANNOUNCED ||
+		    (c->origin == PEERS_ORIGIN_ANNOUNCED &&
+			(p->path->searches <= TURNS_MAX ||
+			    ipaddr_eq(&c->at.ip, &p->want.endpoint.ip))) ||
 		    ipport_cmp(&c->at, &p->path->home) == 0)
 			known[n++] = c;
 	if (n > 0)
@@ -224,8 +228,12 @@ may_be_open(const struct peers *ps, const struct peer *p,
 		return path_candidates_is_open(p, &c->at.ip);
 	if (c->origin == PEERS_ORIGIN_JOINED)
 		return true;
+	/* The member has answered at one address. The other may be a victim's. */
 	if (c->origin == PEERS_ORIGIN_ANNOUNCED)
-		return p->m->answered || session;
+		return session ||
+		       (p->m->answered &&
+			   (c->failures < FAILURES_MAX ||
+			       ipaddr_eq(&c->at.ip, &p->want.endpoint.ip)));
 	/* A relayed tunnel goes on asking whether UDP passes. */
 	if (c->failures >= FAILURES_MAX && !(session && !p->want.behind_nat))
 		return false;

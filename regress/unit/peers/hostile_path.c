@@ -132,6 +132,23 @@ test_reachable_hosts_send_nothing_for_an_inside_member(void **state)
 	assert_int_equal(net.victim_packets, 0);
 }
 
+/* It answers gossip at its first address, but WireGuard is silent there. */
+static void
+test_a_victim_as_second_address(void **state)
+{
+	struct remote *r = open_remote(2, 0);
+
+	(void)state;
+	r->open = false;
+	r->at.ip = r->m->at.ip = (struct ipaddr){
+	    16, {0x20, 1, 0x0d, 0xb8, [15] = 2}};
+	r->meta.other = victim.ip;
+	publish(r, PEERS_JOIN_REPLY);
+	run(DURATION * S);
+	assert_victim_got("second address", 20);
+	assert_victim_is_left_alone();
+}
+
 /* The member fails and returns while its tunnel points at the victim. */
 static void
 test_an_interrupted_trial_ends(void **state)
@@ -365,6 +382,7 @@ main(void)
 	    TEST(test_one_announcement),
 	    TEST(test_many_announcements),
 	    TEST(test_reachable_hosts_send_nothing_for_an_inside_member),
+	    TEST(test_a_victim_as_second_address),
 	    TEST(test_an_interrupted_trial_ends),
 	    TEST(test_offers_answers_and_syncs),
 	    TEST(test_notices_of_an_invented_relay),
