@@ -179,6 +179,10 @@ path_candidates_update(struct peers *ps, struct peer *p)
 			c->tag = all->last_tag = all->last_tag % UINT16_MAX + 1;
 		}
 		c->rank = (uint8_t)rank_of(ps, c, neighbour);
+		/* Others see the member there, so that network is routed. */
+		if (c->rank == RANK_FAR &&
+		    ipaddr_eq(&c->at.ip, &meta.outer.at.ip))
+			c->rank = RANK_NEAR;
 	}
 }
 
