@@ -16,7 +16,7 @@ scenarios=$(regress/lib/scenarios upgrade) || exit 1
 		echo "@@ begin $release"
 		began=$(date +%s)
 		# shellcheck disable=SC2086
-		RELEASE=$release regress/lib/together -j 4 $scenarios
+		RELEASE=$release regress/lib/together -j 6 $scenarios
 		echo "@@ end $release $? $(($(date +%s) - began))"
 	done
 	echo "@@ done"
