@@ -31,8 +31,16 @@ nat_free(struct nat *nat)
 void
 nat_net_changed(struct nat *nat, bool moved)
 {
+	const struct member_table *t;
+	unsigned i;
+
 	if (moved)
 		mapping_forget(nat);
+	/* The new network may be the LAN of a member. */
+	if (moved && nat->self->swim != NULL)
+		for (t = swim_members(nat->self->swim), i = 0; i < t->n; i++)
+			if (!t->list[i]->is_self)
+				mapping_note_member(nat, t->list[i]);
 	mapping_publish(nat);
 }
 

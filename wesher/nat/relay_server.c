@@ -201,9 +201,11 @@ send_to_end(struct nat *nat, const struct ends *e, unsigned to,
 
 /* The other end has to open its side. */
 static void
-notify_other(struct nat *nat, const struct ends *e, uint16_t port)
+notify_other(
+    struct nat *nat, const struct ends *e, uint16_t port, uint8_t flags)
 {
-	struct path_message m = {.kind = PATH_RELAY_NOTICE, .number = port};
+	struct path_message m = {
+	    .kind = PATH_RELAY_NOTICE, .flags = flags, .number = port};
 
 	if (port != 0 && (e->meta[1].caps & META_PATHS))
 		send_to_end(nat, e, 1, NULL, &m);
@@ -245,10 +247,9 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 		return;
 	reply.kind = PATH_RELAY_REPLY;
 	reply.number = allocate(nat, &e, &source, authentic && !renews);
-	if (renews)
-		return;
-	notify_other(nat, &e, reply.number);
-	send_to_end(nat, &e, 0, from, &reply);
+	notify_other(nat, &e, reply.number, m->flags & PATH_F_RENEW);
+	if (!renews)
+		send_to_end(nat, &e, 0, from, &reply);
 }
 
 void
@@ -263,7 +264,7 @@ relay_server_recv_old(struct nat *nat, const struct member *by,
 		return;
 	reply.is_reply = true;
 	reply.port = allocate(nat, &e, &(struct ipaddr){.len = 0}, false);
-	notify_other(nat, &e, reply.port);
+	notify_other(nat, &e, reply.port, 0);
 	self_send(nat->self, &by->at, b, relay_message_put(&reply, b));
 }
 

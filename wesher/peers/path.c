@@ -119,6 +119,10 @@ step_up(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
+	if (t->stale && t->route != PEERS_PATH_NONE) {
+		path_doubt(ps, p);
+		return 0;
+	}
 	/* Only a reachable member can tell this host where others see it. */
 	if (ps->cfg.behind_nat && !ps->paths.observed && !p->want.behind_nat &&
 	    t->route != PEERS_PATH_TCP && t->steps < QUERIES_MAX) {

@@ -134,8 +134,13 @@ peers_member_silent(struct peers *ps, int64_t now, const struct member *m)
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p != NULL && path_is_on(p->path))
+	if (p != NULL && path_is_on(p->path) &&
+	    p->path->state != PATH_CHECKING) {
 		path_doubt(ps, p);
+		/* A firewall on the overlay may drop both probes and echoes. */
+		p->path->patient = p->path->state == PATH_CHECKING &&
+				   !p->path->echoed;
+	}
 	peer_send_requests(ps);
 }
 

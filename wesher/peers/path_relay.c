@@ -200,9 +200,10 @@ recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
 }
 
 static void
-recv_notice(
-    struct peers *ps, struct peer *p, const struct peer *relay, uint16_t port)
+recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
+    const struct path_message *m)
 {
+	const uint16_t port = m->number;
 	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
 	struct ipport at;
 	struct path *t;
@@ -218,6 +219,9 @@ recv_notice(
 		return;
 	t->relay.noticed_at = at;
 	memcpy(t->relay.noticed_key, relay->want.key, WG_KEY_LEN);
+	/* It only replaces a notice that may have been lost. */
+	if (m->flags & PATH_F_RENEW)
+		return;
 	/* A relay that has never answered may be a victim's address. */
 	if ((path_candidates_may_dial(relay) || peers_connected(relay->m)) &&
 	    bucket_take(&ps->paths.replies, ps->now / US_PER_MS))
@@ -235,7 +239,7 @@ path_relay_recv(
 	    !relay->want.relays)
 		return;
 	if (m->kind == PATH_RELAY_NOTICE) {
-		recv_notice(ps, p, relay, m->number);
+		recv_notice(ps, p, relay, m);
 		peer_enqueue(ps, p);
 	}
 	if (!path_is_on(p->path) || m->nonce != p->path->nonce)

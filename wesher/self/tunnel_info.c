@@ -28,6 +28,20 @@ tunnel_handshake_age(const struct self *self, const struct peer_view *v)
 	return age < 0 ? 0 : age;
 }
 
+/* A laptop that has joined a home server at home needs its router from outside. */
+static void
+add_outer_addr(struct state_node *n, const struct ipaddr *outer)
+{
+	struct ipport *also = n->also;
+
+	if (outer->len == 0 ||
+	    (also[0].ip.len != 0 && !ipaddr_is_private(&also[0].ip)))
+		return;
+	if (also[0].ip.len != 0)
+		also[1] = also[0];
+	also[0] = (struct ipport){*outer, n->addr.port};
+}
+
 void
 tunnel_to_node(const struct self *self, const struct member *mb,
     struct peer_view *v, struct state_node *n)
@@ -46,6 +60,9 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 	n->since = v->since;
 	n->answered = mb->answered;
 	peers_other_addrs(mb, &n->also[0], &n->also[1]);
+	if (v->decoded && !mb->inside && (v->meta.caps & META_PATHS) &&
+	    !(v->meta.caps & META_SHIELDED) && mb->answered)
+		add_outer_addr(n, &v->meta.outer.at.ip);
 	if (mb->inside && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)
 		n->endpoint = v->endpoint;
 }

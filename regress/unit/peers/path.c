@@ -207,6 +207,46 @@ test_an_offer_does_not_cancel_a_request(void **state)
 	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
 }
 
+static void
+test_a_lost_notice_is_replaced(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = inside_remote(SMALLER, META_PATHS);
+	struct path_message m = message_of(r, PATH_ECHO);
+
+	(void)state;
+	publish(r, PEERS_GOSSIP);
+	run(100 * MS);
+	complete_handshake(r, &(struct ipport){relay->at.ip, RELAY_PORT});
+	deliver(&r->meta.overlay, &m);
+	run(S);
+	m = message_of(relay, PATH_RELAY_NOTICE);
+	memcpy(m.about, r->meta.pubkey, WG_KEY_LEN);
+	m.number = RELAY_PORT;
+	m.flags = PATH_F_RENEW;
+	deliver(&relay->meta.overlay, &m);
+	assert_int_equal(net.punches, 0);
+	assert_true(works_within(10 * S, r, PEERS_PATH_RELAYED));
+}
+
+static void
+test_probes_that_a_firewall_drops_are_no_failure(void **state)
+{
+	struct remote *r = open_remote(2, HELPER);
+	int i;
+
+	(void)state;
+	r->filters = true;
+	publish(r, PEERS_JOIN_REPLY);
+	run(30 * S);
+	for (i = 0; i < 600; i++) {
+		if (i % 50 == 0)
+			peers_member_silent(w.peers, w.now, r->m);
+		run(100 * MS);
+		assert_true(works(r, PEERS_PATH_DIRECT));
+	}
+}
+
 /* A relay keeps a port for 65 s. */
 static void
 test_a_relayed_tunnel_keeps_its_port_and_session(void **state)
@@ -758,6 +798,8 @@ main(void)
 	    TEST(test_is_silent_between_punches),
 	    TEST(test_takes_a_relay_first_and_leaves_it),
 	    TEST(test_follows_the_notice_of_a_relay),
+	    TEST(test_a_lost_notice_is_replaced),
+	    TEST(test_probes_that_a_firewall_drops_are_no_failure),
 	    TEST(test_an_offer_does_not_cancel_a_request),
 	    TEST(test_a_relayed_tunnel_keeps_its_port_and_session),
 	    TEST(test_asks_the_next_relay),
