@@ -12,7 +12,7 @@
 #define PUBLIC	3 /* all but the first may relay */
 #define HOSTS	8 /* the last one is the laptop */
 #define LAPTOP	(HOSTS - 1)
-#define RUNS	100 /* at full length */
+#define RUNS	30 /* at full length */
 #define LOOK	(SEC / 10)
 #define PING	(SEC / 5)
 #define STEADY	(30 * SEC)

@@ -229,8 +229,8 @@ gather(const struct world *w, struct facts *t, unsigned a, unsigned b, bool tcp)
 		return;
 	for (f = 0; f < FAMILIES; f++) {
 		link = world_near(w, a, b, f, tcp);
-		/* A host does not announce the address of its second link. */
-		near = link == 0 || (link != -1 && w->host[a].joins == (int)b);
+		/* Only the member itself tells its address in a LAN. */
+		near = link != -1 && w->host[a].joins == (int)b;
 		far = offers(w, b, f) && (named || t->known[f][b]) &&
 		      world_passes(w, a, b, f, tcp);
 		if (link != -1 || far)
@@ -290,13 +290,14 @@ demand_pair(const struct world *w, const struct facts *t, struct demand *d,
 {
 	const bool helped = share_server(w, t, d, a, b, false) != WAY_NONE;
 	enum way soon, best;
-	unsigned f;
+	unsigned f, s;
 	bool trap;
 
 	soon = worse(share_server(w, t, d, a, b, true), WAY_RELAYED);
-	/* A relay's own TCP path is as good as one through a different relay. */
-	if (t->reaches[a][b] == WAY_TCP || t->reaches[b][a] == WAY_TCP)
-		soon = worse(soon, WAY_TCP);
+	/* A tunnel stays with the first relay that works, even over TCP. */
+	for (s = 0; s < w->n; s++)
+		if (t->reaches[a][s] == WAY_TCP || t->reaches[b][s] == WAY_TCP)
+			soon = worse(soon, WAY_TCP);
 	if (helped || (is_server(w, b) && t->finds[a][b]))
 		soon = better(soon, t->reaches[a][b]);
 	if (helped || (is_server(w, a) && t->finds[b][a]))

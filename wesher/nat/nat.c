@@ -104,8 +104,7 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 	nat_detect_doubt(nat, self->now);
 	nat->saw_inside |= m->inside;
 	peers_other_addrs(m, &to, &local);
-	if (m->inside || !self->behind_nat || self->leaving ||
-	    (to.ip.len == 0 && !m->answered))
+	if (m->inside || self->leaving || (to.ip.len == 0 && !m->answered))
 		return;
 	/* A member that stays out of reach must not delay the join after a new loss. */
 	if (first) {

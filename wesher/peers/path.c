@@ -259,6 +259,9 @@ step_connecting(struct peers *ps, struct peer *p)
 		return 0;
 	if (!ps->cfg.ops->tcp_endpoint(
 		ps->cfg.arg, p->m, p->want.endpoint.port, &at)) {
+		/* The next search may use a different address. */
+		if (t->steps > 0 && !improves)
+			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 		if (t->steps > 0 || !(improves || path_candidates_may_dial(p) ||
 					t->searches < GREETINGS_MAX))
 			return 0;

@@ -62,9 +62,10 @@ is_own(const struct peers *ps, const struct ipaddr *ip, bool observed)
 	return false;
 }
 
-static bool
-shares_router(const struct peers *ps, const struct path_candidates *all)
+bool
+path_candidates_share_router(const struct peers *ps, const struct peer *p)
 {
+	const struct path_candidates *all = &p->path->candidates;
 	const struct path_candidate *c;
 
 	for (c = all->c; c < all->c + all->n; c++)
@@ -167,7 +168,7 @@ path_candidates_update(struct peers *ps, struct peer *p)
 		return;
 	all->n = 0;
 	add_all(ps, p, &meta);
-	neighbour = shares_router(ps, all) ||
+	neighbour = path_candidates_share_router(ps, p) ||
 		    is_own(ps, &meta.outer.at.ip, true);
 	for (c = all->c; c < all->c + all->n; c++) {
 		if ((was = path_candidates_find(&old, &c->at)) != NULL) {
@@ -238,14 +239,16 @@ may_be_open(const struct peers *ps, const struct peer *p,
 		       (p->m->answered &&
 			   (c->failures < FAILURES_MAX ||
 			       ipaddr_eq(&c->at.ip, &p->want.endpoint.ip)));
+	/* Without a session each trial takes long, and a relay is faster. A host
+	 * may enter the member's LAN and keep its address. */
+	if (session && c->origin == PEERS_ORIGIN_LOCAL &&
+	    is_near(ps, &c->at.ip))
+		return true;
 	/* A relayed tunnel goes on asking whether UDP passes. */
 	if (c->failures >= FAILURES_MAX && !(session && !p->want.behind_nat))
 		return false;
-	if (!p->want.behind_nat)
-		return session || p->path->candidates.told.n > 0;
-	/* Without a session each trial takes long, and a relay is faster. */
-	return session && c->origin == PEERS_ORIGIN_LOCAL &&
-	       is_near(ps, &c->at.ip);
+	return !p->want.behind_nat &&
+	       (session || p->path->candidates.told.n > 0);
 }
 
 /* The selected candidate to try first. Those that have failed come later. */

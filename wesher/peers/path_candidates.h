@@ -57,6 +57,8 @@ path_candidates_refused(struct path_candidates *all, const struct ipport *at);
 void path_candidates_forgive(struct path_candidates *all);
 /* Has the member answered at an address, so that it is no victim's? */
 bool path_candidates_may_dial(const struct peer *p);
+/* Is the member seen at one of this host's outer addresses? */
+bool path_candidates_share_router(const struct peers *ps, const struct peer *p);
 /* Is it an address of a reachable member that needs no punching? */
 bool path_candidates_is_open(const struct peer *p, const struct ipaddr *ip);
 /* After a failed search, the next of the addresses that the member was joined

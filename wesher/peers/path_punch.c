@@ -124,12 +124,13 @@ knows_outer_addr(const struct peers *ps)
 	       (own->n > 0 && own->e[0].observed);
 }
 
-/* Where even the relay is reached by TCP, a punch would only lose packets. */
+/* Where even the relay is reached by TCP, only a neighbour is worth a punch. */
 static bool
-lacks_udp(const struct path *t)
+lacks_udp(const struct peers *ps, const struct peer *p)
 {
-	return t->route == PEERS_PATH_RELAYED &&
-	       ipaddr_is_loopback(&t->home.ip);
+	return p->path->route == PEERS_PATH_RELAYED &&
+	       ipaddr_is_loopback(&p->path->home.ip) &&
+	       !path_candidates_share_router(ps, p);
 }
 
 /* Returns false if no way leads to the member. m may be NULL, only to ask. */
@@ -160,7 +161,7 @@ path_punch_offer(struct peers *ps, struct peer *p)
 	/* A reachable member can be asked at any time. */
 	if ((k->at > ps->now && p->want.behind_nat) ||
 	    k->offers == OFFERS_MAX || t->route == PEERS_PATH_DIRECT ||
-	    (lacks_udp(t) && p->want.behind_nat) ||
+	    (lacks_udp(ps, p) && p->want.behind_nat) ||
 	    (t->route == PEERS_PATH_TCP && !p->want.behind_nat))
 		return 0;
 	/* No UDP has come back yet, so the first search hurries on to TCP. */
@@ -202,7 +203,7 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 	struct path *t = p->path;
 	struct path_message answer;
 
-	if (lacks_udp(t))
+	if (lacks_udp(ps, p))
 		return;
 	/* Both ends have offered at once: one of them answers. */
 	if (t->state == PATH_OFFERING && t->punch.offers > 0 &&
