@@ -182,7 +182,8 @@ step_greeting(struct peers *ps, struct peer *p)
 	t->relay.rank = 0;
 	if (t->route != PEERS_PATH_NONE)
 		return 0;
-	if (t->searches > 0 || t->stale ||
+	/* Packets that pass only one way end each search, but no suspicion. */
+	if (t->searches > 0 || t->stale || p->m->state == MEMBER_SUSPECT ||
 	    (p->want.behind_nat && !ps->cfg.behind_nat))
 		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->searches <= 1);
 	if (!ps->cfg.behind_nat || p->want.behind_nat)

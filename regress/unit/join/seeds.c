@@ -607,6 +607,7 @@ test_translated(void **state)
 	struct seeds *j = *state;
 	struct ipaddr a;
 
+	w.living = 2;
 	addr("192.0.2.9", &a);
 	seeds_add(j, "seed", t0);
 	seeds_tick(j, t0);
@@ -618,6 +619,13 @@ test_translated(void **state)
 	assert_true(seeds_deadline(j) == t0 + 300 * US_PER_S);
 	seeds_tick(j, t0 + 300 * US_PER_S);
 	assert_int_equal(w.resolves, 2);
+
+	/* A host that is alone has lost that member, too. */
+	seeds_resolved(j, t0 + 300 * US_PER_S, 0, &a, 1, NULL);
+	seeds_tried(j, t0 + 300 * US_PER_S, w.id, JOIN_REACHED, NULL);
+	w.living = 1;
+	seeds_members_changed(j, t0 + 310 * US_PER_S);
+	assert_true(seeds_deadline(j) < t0 + 330 * US_PER_S);
 }
 
 /* Saved members and this host itself do not count as names of --join. */

@@ -525,6 +525,21 @@ test_follows_a_member_that_roams(void **state)
 	assert_int_equal(r->resets + r->moves, 0);
 }
 
+/* Its name may lead elsewhere, even if each search ends with a packet from it. */
+static void
+test_the_first_search_reports_a_suspect(void **state)
+{
+	struct remote *r = direct_beside_relay();
+
+	(void)state;
+	r->open = r->punches = false;
+	r->m->state = MEMBER_SUSPECT;
+	w.losses = 0;
+	peers_self_moved(w.peers, w.now, true);
+	run(S / 10);
+	assert_int_equal(w.losses, 1);
+}
+
 static void
 test_this_host_moves(void **state)
 {
@@ -816,6 +831,7 @@ main(void)
 	    TEST(test_a_member_that_lost_its_session),
 	    TEST(test_new_metadata_leaves_a_working_tunnel),
 	    TEST(test_follows_a_member_that_roams),
+	    TEST(test_the_first_search_reports_a_suspect),
 	    TEST(test_this_host_moves),
 	    TEST(test_adopted_sessions_are_kept),
 	    TEST(test_a_dead_adopted_session_is_replaced),

@@ -37,6 +37,7 @@ static struct {
 	struct peers_config cfg;
 	struct asked asked[2048];
 	unsigned nasked, answered, stats, triggers, announced, relays, lines;
+	unsigned losses; /* calls of ops.lost */
 	bool poor; /* requests to wesher-priv run out of memory */
 	bool v4alone; /* the host has no IPv6 */
 	uint32_t stats_seq;
@@ -150,6 +151,7 @@ static inline void
 on_lost(void *arg, const struct member *m, bool first)
 {
 	(void)first;
+	w.losses++;
 	on_member(arg, m);
 }
 
