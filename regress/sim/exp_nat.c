@@ -5,9 +5,11 @@
  */
 #include "regress/sim/places.h"
 
-#define PUBLIC	2 /* members of the meshes for the table */
-#define BLOCKED (60 * SEC) /* no tunnel may come by then */
-#define RELAYED 40 /* s, until a relayed tunnel works */
+#define PUBLIC	    2 /* members of the meshes for the table */
+#define BLOCKED	    (60 * SEC) /* no tunnel may come by then */
+#define DIRECT	    2 /* s, until a direct tunnel works */
+#define SECOND_TURN 5 /* s, if only the other end's punch can succeed */
+#define RELAYED	    2 /* s, until a relayed tunnel works */
 
 static struct cluster *
 mesh(unsigned n, uint64_t seed, unsigned *suspected)
@@ -51,7 +53,7 @@ struct result {
 static double
 mark(enum place a, enum place b)
 {
-	return places_trap(a, b) ? 120 : 15;
+	return a == AT_SYMMETRIC || b == AT_SYMMETRIC ? SECOND_TURN : DIRECT;
 }
 
 static void
@@ -133,16 +135,15 @@ table(const struct sim_options *o)
 				    sizeof(text) - n, "%s%u of %u without",
 				    r.good > 0 ? " and " : "", r.runs - r.good,
 				    r.runs);
-			/* The clocks of a few differ by too much. */
-			good = good &&
-			       (meet ? r.late <= r.runs / 50 : r.good == 0);
+			good = good && (meet ? r.late == 0 : r.good == 0);
 		}
 		snprintf(
 		    text + n, sizeof(text) - n, "; %u suspicions", suspected);
 		sim_row("nat", sim_fmt("%s host with another", place_names[a]),
 		    "no tunnel for symmetric with most others", text,
-		    "49 of 50 possible tunnels within 15 s, with open input "
-		    "120 s",
+		    sim_fmt(
+			"all possible tunnels within %d s, with symmetric %d s",
+			DIRECT, SECOND_TURN),
 		    good && suspected == 0);
 	}
 }
@@ -162,9 +163,10 @@ shared(const struct sim_options *o)
 		    "router %u of %u within %.1f s; %u suspicions",
 		lan.good, lan.runs, lan.worst, sym.good, sym.runs, sym.worst,
 		lan.suspected + sym.suspected),
-	    "all within 15 s",
-	    lan.good == lan.runs && sym.good == sym.runs && lan.worst <= 15 &&
-		sym.worst <= 15 && lan.suspected + sym.suspected == 0);
+	    sim_fmt("all within %d s", DIRECT),
+	    lan.good == lan.runs && sym.good == sym.runs &&
+		lan.worst <= DIRECT && sym.worst <= DIRECT &&
+		lan.suspected + sym.suspected == 0);
 	sim_row("nat", "two LANs behind one CGNAT without hairpin",
 	    "no direct way",
 	    sim_fmt("%u of %u tunnels; %u suspicions", cgnat.good, cgnat.runs,

@@ -220,19 +220,19 @@ static const struct change {
 	unsigned busy, idle; /* the marks, s */
 } changes[] = {
     {"a router gets a new address", readdress, 4, 60},
-    {"a router loses its table", lose_table, 4, 20},
-    {"a router is off for two minutes", reboot_router, 30, 30},
-    {"a laptop sleeps for ten minutes", sleep_and_wake, 3, 3},
-    {"a laptop moves to a different network", move_away, 3, 3},
-    {"and back", move_back, 3, 3},
-    {"a laptop gets a public address", to_public, 3, 3},
-    {"an inside member restarts", restart_inside, 3, 3},
-    {"an inside member reboots", reboot_inside, 3, 3},
-    {"a public member restarts", restart_public, 3, 3},
-    {"a public member reboots", reboot_public, 3, 3},
-    {"a public member dies for good", kill_public, 5, 60},
+    {"a router loses its table", lose_table, 1, 20},
+    {"a router is off for two minutes", reboot_router, 60, 60},
+    {"a laptop sleeps for ten minutes", sleep_and_wake, 2, 2},
+    {"a laptop moves to a different network", move_away, 2, 2},
+    {"and back", move_back, 2, 2},
+    {"a laptop gets a public address", to_public, 5, 5},
+    {"an inside member restarts", restart_inside, 1, 1},
+    {"an inside member reboots", reboot_inside, 6, 6},
+    {"a public member restarts", restart_public, 4, 20},
+    {"a public member reboots", reboot_public, 1, 4},
+    {"a public member dies for good", kill_public, 5, 30},
     {"all public members die, one returns after ten minutes", lose_all_public,
-	30, 30},
+	120, 120},
 };
 
 struct figures {

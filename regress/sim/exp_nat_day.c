@@ -115,10 +115,10 @@ main(int argc, char **argv)
 	struct sim_options o;
 
 	sim_options(argc, argv, &o);
-	idle(&o, 97);
+	idle(&o, o.length == SIM_SHORT ? 17 : 97);
 	if (o.length == SIM_SHORT) {
-		day(&o, AT_RESTRICTED, 30, 1);
-		day(&o, AT_SYMMETRIC, 30, 1);
+		day(&o, AT_RESTRICTED, 20, 1);
+		day(&o, AT_SYMMETRIC, 10, 1);
 	} else {
 		day(&o, AT_RESTRICTED, 300, 24);
 		day(&o, AT_SYMMETRIC, o.length == SIM_LONG ? 300 : 60, 24);

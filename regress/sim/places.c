@@ -35,12 +35,6 @@ place_host(struct cluster *c, unsigned i, enum place where)
 }
 
 bool
-place_is_open(enum place where)
-{
-	return where <= AT_FORWARD;
-}
-
-bool
 places_meet(enum place a, enum place b)
 {
 	/* Nobody knows the port towards the other one, which a full cone does
@@ -48,11 +42,4 @@ places_meet(enum place a, enum place b)
 	if (a == AT_SYMMETRIC)
 		return b <= AT_FULL_CONE;
 	return b != AT_SYMMETRIC || a <= AT_FULL_CONE;
-}
-
-bool
-places_trap(enum place a, enum place b)
-{
-	return !place_is_open(a) && !place_is_open(b) &&
-	       (a == AT_OPEN_INPUT || b == AT_OPEN_INPUT);
 }

@@ -20,11 +20,7 @@ extern const char *const place_names[PLACES];
 /* Put host i behind a new router, or routers. Returns the inner one, or
  * INTERNET. */
 int place_host(struct cluster *c, unsigned i, enum place where);
-/* Can packets of others reach a host there? */
-bool place_is_open(enum place where);
 /* Can two hosts behind different routers have a direct tunnel? */
 bool places_meet(enum place a, enum place b);
-/* Can a packet that comes too early spoil it for a while? */
-bool places_trap(enum place a, enum place b);
 
 #endif
