@@ -6,6 +6,7 @@
 
 #define REJOIN_INTERVAL_MIN (1 * US_PER_S)
 #define REJOIN_INTERVAL_MAX (30 * US_PER_S)
+#define EXCHANGE_INTERVAL   (15 * US_PER_S)
 
 bool
 nat_init(struct nat *nat, struct addrs *addrs)
@@ -121,6 +122,23 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 	nat->addrs->underlay.reconnect = true;
 }
 
+/*
+ * A message names a member that this host has missed or holds dead. An exchange
+ * brings it, or makes it refute. Anybody can forge one, so this is rare.
+ */
+static void
+ask_about(struct nat *nat, const uint8_t key[WG_KEY_LEN])
+{
+	struct self *self = nat->self;
+	const struct member *m = peers_with_key(self->peers, key);
+
+	if ((m != NULL && m->state < MEMBER_DEAD) ||
+	    self->now < nat->exchange_at)
+		return;
+	nat->exchange_at = self->now + EXCHANGE_INTERVAL;
+	swim_exchange(self->swim, self->now);
+}
+
 void
 nat_recv_path(
     struct nat *nat, const struct ipport *from, const struct path_message *m)
@@ -129,6 +147,10 @@ nat_recv_path(
 	const struct member *by = peers_with_key(self->peers, m->from);
 	const bool own = memcmp(m->to, self->id.wireguard, WG_KEY_LEN) == 0;
 
+	if (own && m->kind == PATH_RELAY_NOTICE)
+		ask_about(nat, m->about);
+	else if (own && m->kind == PATH_OFFER)
+		ask_about(nat, m->from);
 	if (by == NULL || self->leaving)
 		return;
 	peers_recv_path(self->peers, self->now, from, by, m);

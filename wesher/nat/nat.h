@@ -27,6 +27,7 @@ struct nat {
 	struct ipport rejoin; /* ip.len 0: no join */
 	/* A lost path starts a join no earlier than this. The interval grows. */
 	int64_t rejoin_at, rejoin_interval;
+	int64_t exchange_at; /* an unknown member causes none earlier */
 	struct recall recall;
 };
 
