@@ -6,6 +6,7 @@
 #	reaches WHEN NAME OTHER...     a test: NAME and each OTHER ping each other
 #	takes WHEN NAME OTHER PATH     a test: their tunnel works, on this path
 #	stays WHEN NAME:OTHER...       tests: these tunnels go on working
+#	checks NAME TEXT [HOST]        tests: `wesher check` succeeds, and says TEXT
 #	unsuspected NAME...            a test: these have suspected nobody
 #	router_redials NAME ADDR       a new address; the old one is dead at once
 #	loses_power NAME               its daemon and its interface are gone
@@ -86,6 +87,16 @@ stays() { # WHEN NAME:OTHER...
 		    "$(awk '/transmitted/ { print $1 - $4 }' "$DIR/stays.$st_pair")" \
 		    $((2 + STAY / 50))
 	done
+}
+
+run_check() { # NAME [HOST]
+	on "$1" "$WESHER" check ${2:+"$2"} >"$DIR/checked" 2>&1
+}
+
+checks() { # NAME TEXT [HOST]
+	check "$1: check ${3:+$3 }succeeds" wait_until "$WAIT" run_check "$1" "${3:-}"
+	sed 's/^/# /' "$DIR/checked"
+	check "$1: it says $2" grep -q "$2" "$DIR/checked"
 }
 
 unsuspected() { # NAME...

@@ -16,6 +16,13 @@
 #define TEXT  4096 /* a name and a sentence, each byte four characters */
 #define LABEL 28
 
+/* An address or a port that the tunnel does without is no failure. */
+static bool
+is_needed(const json_t *obj)
+{
+	return !json_is_false(json_object_get(obj, "needed"));
+}
+
 /* "UDP 7946 of host1", "UDP 51820, WireGuard". before: the last port. */
 static void
 print_port(
@@ -33,13 +40,14 @@ print_port(
 	reply_text(port, "why", why, sizeof(why));
 	if (json_equal(reason, json_object_get(before, "why")))
 		strlcpy(why, "for the same reason", sizeof(why));
-	fprintf(out, "  %-*s  %s%s%s\n", LABEL, label,
+	fprintf(out, "  %-*s  %s%s%s%s\n", LABEL, label,
 	    reply_text(port, "state", state, sizeof(state)),
+	    is_needed(port) ? "" : ", not needed",
 	    json_is_string(reason) ? ": " : "",
 	    json_is_string(reason) ? why : "");
 }
 
-/* Are all its ports open? */
+/* Are all its ports open that are needed? */
 static bool
 is_open(const json_t *check)
 {
@@ -47,16 +55,10 @@ is_open(const json_t *check)
 	size_t i, n = json_array_size(ports);
 
 	for (i = 0; i < n; i++)
-		if (!reply_is(json_array_get(ports, i), "state", "open"))
+		if (!reply_is(json_array_get(ports, i), "state", "open") &&
+		    is_needed(json_array_get(ports, i)))
 			return false;
 	return n > 0;
-}
-
-/* A filtered address family is no failure while the other one works. */
-static bool
-is_needed(const json_t *check)
-{
-	return !json_is_false(json_object_get(check, "needed"));
 }
 
 static void

@@ -70,13 +70,51 @@ request_dial_back(struct nat *nat, struct portcheck_host *h)
 	}
 }
 
+struct ipport
+portcheck_member_addr(const struct nat *nat, const struct member *mb)
+{
+	struct ipport joined, local;
+	struct peer_view v;
+
+	if (mb->is_self || mb->inside)
+		return mb->at;
+	peers_view(nat->self->peers, mb, &v);
+	peers_other_addrs(mb, &joined, &local);
+	if (v.path != PEERS_PATH_DIRECT && v.path != PEERS_PATH_LAN)
+		return joined.ip.len != 0 ? joined : mb->at;
+	/* A router may forward a different port. */
+	if (ipaddr_eq(&joined.ip, &v.endpoint.ip))
+		return joined;
+	return peers_gossip_detours(mb) && v.endpoint.ip.len != 0
+		   ? (struct ipport){v.endpoint.ip, mb->at.port}
+		   : mb->at;
+}
+
+/* Returns the member that h stands for, or NULL. */
+static const struct member *
+member_of(const struct nat *nat, const struct portcheck_host *h)
+{
+	const struct member_table *t = swim_members(nat->self->swim);
+	struct ipport at;
+	unsigned i;
+
+	if (h->is_member)
+		return member_find(t, h->name, strlen(h->name));
+	for (i = 0; i < t->n; i++) {
+		at = portcheck_member_addr(nat, t->list[i]);
+		if (t->list[i]->state <= MEMBER_SUSPECT &&
+		    ipport_cmp(&at, &h->at) == 0)
+			return t->list[i];
+	}
+	return member_find_addr(t, &h->at);
+}
+
 /* Start the tests of a host whose address is known. */
 static void
 test_host(
     struct nat *nat, int64_t now, struct portcheck *c, struct portcheck_host *h)
 {
-	const struct member *mb = member_find_addr(
-	    swim_members(nat->self->swim), &h->at);
+	const struct member *mb = member_of(nat, h);
 	struct peer_view v;
 
 	h->seqno = random_u32() & ~1u;
@@ -141,25 +179,29 @@ second_addr(const struct nat *nat, const struct member *mb, struct ipport *at)
 	       member_find_addr(swim_members(nat->self->swim), at) == NULL;
 }
 
-/* Add a member, at an address of each family that it has. */
+/* Add a member, at an address of each family that it has. The address that works
+ * takes the place of the announced one. */
 static void
 add_member(const struct nat *nat, struct portcheck *c, const struct member *mb)
 {
+	const struct ipport works = portcheck_member_addr(nat, mb);
 	struct portcheck_host *second, *first = add_host(c, mb->name, &mb->at);
 	struct ipport at;
 
-	if (!second_addr(nat, mb, &at))
+	first->is_member = !mb->is_self;
+	if (!second_addr(nat, mb, &at)) {
+		first->at = works;
 		return;
+	}
 	second = add_host(c, mb->name, &at);
+	(works.ip.len == at.ip.len ? second : first)->at = works;
 	second->is_member = true;
 	second->twin = first;
 	first->twin = second;
 }
 
-/* Add some members that are not behind NAT, at random. Returns NULL, or the
- * error if there are none. */
-static const char *
-add_members(struct nat *nat, struct portcheck *c)
+static void
+add_some(struct nat *nat, struct portcheck *c, bool inside)
 {
 	const struct member_table *t = swim_members(nat->self->swim);
 	unsigned i, n = 0, from = random_u32();
@@ -167,14 +209,23 @@ add_members(struct nat *nat, struct portcheck *c)
 	for (i = 0; i < t->n && n < PORTCHECK_HOSTS_MAX; i++) {
 		const struct member *mb = t->list[(from + i) % t->n];
 
-		if (!mb->is_self && !mb->inside &&
+		if (!mb->is_self && mb->inside == inside &&
 		    mb->state <= MEMBER_SUSPECT) {
 			add_member(nat, c, mb);
 			n++;
 		}
 	}
-	return c->n > 0 ? NULL
-			: "this host knows no public member: name a HOST";
+}
+
+/* Add some members at random, those behind NAT only if there are no others. Returns
+ * NULL, or the error. */
+static const char *
+add_members(struct nat *nat, struct portcheck *c)
+{
+	add_some(nat, c, false);
+	if (c->n == 0)
+		add_some(nat, c, true);
+	return c->n > 0 ? NULL : "this host knows no other member: name a HOST";
 }
 
 /* Add the member or host of that name. Returns NULL, or the error. */
@@ -199,7 +250,7 @@ add_named(struct nat *nat, struct portcheck *c, const char *name)
 		return NULL;
 	}
 	if (mb != NULL)
-		at = mb->at;
+		at = portcheck_member_addr(nat, mb);
 	if (port != 0)
 		at.port = port;
 	h = add_host(c, mb != NULL ? mb->name : host, &at);

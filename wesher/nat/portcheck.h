@@ -58,6 +58,10 @@ struct portchecks {
 
 void portcheck_init(struct portchecks *c);
 void portcheck_free(struct portchecks *c);
+/* The cluster address at which this host reaches a member: that of the path in use,
+ * the one that a join has reached, or the announced one. */
+struct ipport
+portcheck_member_addr(const struct nat *nat, const struct member *mb);
 /* As mesh_check(). */
 uint32_t portcheck_start(
     struct nat *nat, int64_t now, const char *host, char *reply, size_t len);

@@ -24,10 +24,18 @@ add_port(json_t *ports, const char *protocol, unsigned port, const char *at,
 	va_start(ap, fmt);
 	vsnprintf(why, sizeof(why), fmt, ap);
 	va_end(ap);
-	json_array_append_new(
-	    ports, json_pack("{s:s, s:i, s:s, s:s, s:o}", "protocol", protocol,
-		       "port", (int)port, "at", at, "state", state, "why",
-		       json_text_or_null(why[0] != '\0' ? why : NULL)));
+	json_array_append_new(ports,
+	    json_pack("{s:s, s:i, s:s, s:s, s:b, s:o}", "protocol", protocol,
+		"port", (int)port, "at", at, "state", state, "needed", true,
+		"why", json_text_or_null(why[0] != '\0' ? why : NULL)));
+}
+
+static bool
+has_value(const json_t *port, const char *key, const char *value)
+{
+	const char *text = json_string_value(json_object_get(port, key));
+
+	return text != NULL && strcmp(text, value) == 0;
 }
 
 static bool
@@ -136,15 +144,37 @@ tunnel_works(const struct nat *nat, const struct peer_view *v)
 	       age <= PEER_SESSION_LIFETIME;
 }
 
+static bool
+goes_by_tcp(const struct nat *nat, const struct peer_view *v)
+{
+	return tunnel_works(nat, v) && ipaddr_is_loopback(&v->endpoint.ip);
+}
+
+/* The port of a tunnel that goes by TCP is that of the relay's connection. */
+static void
+add_tcp_tunnel(const struct nat *nat, json_t *ports,
+    const struct portcheck_host *h, const struct member *mb,
+    const struct peer_view *v)
+{
+	const struct member *end = v->relay != NULL ? v->relay : mb;
+
+	add_port(ports, "tcp",
+	    end->inside ? nat->conf->cluster_port
+			: portcheck_member_addr(nat, end).port,
+	    "tunnel", "open",
+	    "last handshake %llds ago; no UDP passes%s, so the tunnel goes by "
+	    "TCP%s%s",
+	    (long long)tunnel_handshake_age(nat->self, v),
+	    h->acked ? " between the WireGuard ports" : "",
+	    v->relay != NULL ? ", relayed by " : "",
+	    v->relay != NULL ? v->relay->name : "");
+}
+
 static const char *
 path_words(const struct peer_view *v)
 {
-	const bool tcp = ipaddr_is_loopback(&v->endpoint.ip);
-
 	if (v->path == PEERS_PATH_RELAYED)
-		return tcp ? "over TCP, relayed" : "relayed";
-	if (v->path == PEERS_PATH_TCP)
-		return "over TCP";
+		return "relayed";
 	return v->path == PEERS_PATH_LAN ? "through the local network"
 					 : "direct";
 }
@@ -186,8 +216,9 @@ has_tunnel(const struct portcheck_host *h, const struct peer_view *v)
 {
 	if (h->twin == NULL)
 		return true;
-	return v->endpoint.ip.len == 0 ? h < h->twin
-				       : v->endpoint.ip.len == h->at.ip.len;
+	if (v->endpoint.ip.len == 0 || ipaddr_is_loopback(&v->endpoint.ip))
+		return h < h->twin;
+	return v->endpoint.ip.len == h->at.ip.len;
 }
 
 static bool
@@ -207,6 +238,35 @@ is_needed(const struct nat *nat, const struct portcheck_host *h,
 		return !tunnel_works(nat, v) && h->note[0] == '\0';
 	/* Gossip needs no second address if the announced one is open. */
 	return !tunnel_works(nat, v) || h < h->twin || !all_open(h->twin);
+}
+
+/*
+ * Mark the ports without which the tunnel works as it should. Where it goes by TCP,
+ * the network in between is the likely cause, and advice on firewalls would mislead.
+ */
+static void
+mark_unneeded(const struct nat *nat, json_t *ports, const struct peer_view *v)
+{
+	const bool by_tcp = goes_by_tcp(nat, v);
+	json_t *port;
+	size_t i;
+
+	json_array_foreach(ports, i, port)
+	{
+		const bool own = has_value(port, "at", "self");
+
+		if (has_value(port, "state", "open") ||
+		    !(by_tcp || (own && nat->self->behind_nat)))
+			continue;
+		json_object_set_new(port, "needed", json_false());
+		if (!by_tcp)
+			continue;
+		json_object_set_new(port, "why",
+		    json_string(has_value(port, "protocol", "udp")
+				    ? "no UDP passes between these hosts"
+				: own ? "this host opens its connections itself"
+				      : "this network may block the port"));
+	}
 }
 
 static json_t *
@@ -230,10 +290,15 @@ host_doc(const struct nat *nat, const struct portcheck_host *h)
 	if (mb != NULL)
 		peers_view(nat->self->peers, mb, &v);
 	if (mb != NULL && has_tunnel(h, &v)) {
-		add_tunnel(nat, ports, mb, &v);
+		if (goes_by_tcp(nat, &v))
+			add_tcp_tunnel(nat, ports, h, mb, &v);
+		else
+			add_tunnel(nat, ports, mb, &v);
 		if (tunnel_works(nat, &v))
 			overlay = ipaddr_str(&v.meta.overlay, buf);
 	}
+	if (mb != NULL && tunnel_works(nat, &v))
+		mark_unneeded(nat, ports, &v);
 	return json_pack("{s:o, s:s?, s:o, s:o, s:b, s:s?}", "host",
 	    json_text(h->name), "addr",
 	    h->at.ip.len == 0 ? NULL : ipport_str(&h->at, at), "note",

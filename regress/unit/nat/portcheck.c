@@ -704,7 +704,7 @@ test_no_member(void **state)
 {
 	(void)state;
 	up(0);
-	refused(NULL, "knows no public member");
+	refused(NULL, "knows no other member");
 }
 
 int
