@@ -52,6 +52,10 @@ print_host(FILE *out, const json_t *doc)
 {
 	const json_t *reach = json_object_get(doc, "reach");
 	const json_t *uptime = json_object_get(doc, "uptime");
+	const bool inside = reply_is(reach, "state", "inside");
+	/* A reachable host has this endpoint if its address hides its router. */
+	const bool forwarded = json_is_string(
+	    json_object_get(reach, "wireguard"));
 	char buf[STATUS_CELL], net[STATUS_CELL];
 
 	reply_text(doc, "overlay_net", net, sizeof(net));
@@ -59,14 +63,17 @@ print_host(FILE *out, const json_t *doc)
 	fprintf(out, "%s%s", reply_text(doc, "overlay_addr", buf, sizeof(buf)),
 	    net + strcspn(net, "/"));
 	fprintf(out, " on %s", reply_text(doc, "interface", buf, sizeof(buf)));
-	if (reply_is(reach, "state", "inside"))
-		fprintf(out, ", behind NAT at %s",
-		    reply_text(reach, "seen", buf, sizeof(buf)));
+	if (inside)
+		fputs(", behind NAT", out);
 	else if (json_is_string(json_object_get(doc, "addr")))
 		fprintf(out, ", %s %s",
 		    reply_is(reach, "state", "open") ? "reachable at"
 						     : "announced as",
 		    reply_text(doc, "addr", buf, sizeof(buf)));
+	if ((inside || forwarded) &&
+	    json_is_string(json_object_get(reach, "seen")))
+		fprintf(out, "%s at %s", inside ? "" : ", from outside",
+		    reply_text(reach, "seen", buf, sizeof(buf)));
 	if (json_is_integer(uptime))
 		fprintf(out, ", up %s",
 		    status_age(json_integer_value(uptime), buf, sizeof(buf)));

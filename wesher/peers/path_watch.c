@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "wesher/net/local_addr.h"
 #include "wesher/peers/peers_int.h"
 
 #define BUSY_INTERVAL (1 * US_PER_S)
@@ -90,7 +91,8 @@ route_at(struct peers *ps, struct peer *p, const struct ipport *at)
 		return PEERS_PATH_RELAYED;
 	if (ipaddr_is_loopback(&at->ip))
 		return PEERS_PATH_TCP;
-	if (!p->want.behind_nat && ipaddr_eq(&at->ip, &p->want.endpoint.ip))
+	if (!p->want.behind_nat && !ipaddr_is_private(&at->ip) &&
+	    ipaddr_eq(&at->ip, &p->want.endpoint.ip))
 		return PEERS_PATH_DIRECT;
 	return path_candidates_is_local(ps, p, &at->ip) ? PEERS_PATH_LAN
 							: PEERS_PATH_DIRECT;
@@ -165,6 +167,9 @@ follow_endpoint(struct peers *ps, struct peer *p)
 	} else if (changed) {
 		path_watch_route(ps, p, route);
 		path_enter(ps, p, PATH_UP);
+		/* Gossip measures anew. Until then timeouts need an estimate. */
+		if (t->rtt == 0 && member_rtt(p->m) != -1)
+			t->rtt = member_rtt(p->m);
 		ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 	}
 	if (path_is_on(t))

@@ -260,11 +260,14 @@ reach_doc(const struct mesh *m)
 	    [REACH_REACHABLE] = "open",
 	    [REACH_BEHIND_NAT] = "inside",
 	};
+	const struct ipaddr *seen = &m->nat.mapping.mapped.at.ip;
 
+	/* Only its LAN may have tested a host with forwarded ports. */
+	if (m->self.behind_nat || seen->len == 0)
+		seen = &m->addrs.underlay.observed;
 	return json_pack("{s:s, s:o, s:o}", "state",
-	    states[m->nat.detect.state], "seen",
-	    addr_or_null(&m->addrs.underlay.observed), "wireguard",
-	    ipport_or_null(&m->nat.mapping.mapped.at));
+	    states[m->nat.detect.state], "seen", addr_or_null(seen),
+	    "wireguard", ipport_or_null(&m->nat.mapping.mapped.at));
 }
 
 /* When the cluster key was replaced, the number of old keys, and the living

@@ -115,7 +115,7 @@ probe_start(struct swim *s)
 	p->sent_at = s->now;
 	p->indirect_at = s->now + s->prof->probe_timeout;
 	p->end = s->now + aware_scale(&s->aware, s->prof->probe_interval);
-	p->indirect = false;
+	p->indirect = p->rerouted = false;
 	p->asked = p->nacks = 0;
 	s->count.pings++;
 	s->refute.blamed = false;
@@ -193,6 +193,8 @@ swim_way_found(struct swim *s, const struct member *m)
 	struct probe *p = &s->probe;
 	uint8_t msg[MESSAGE_MAX];
 
+	member_find(&s->t, m->name, strlen(m->name))->rtt = 0;
+	p->rerouted |= p->m == m;
 	if (p->m == m)
 		gossip_send_full(
 		    s, &m->at, msg, probe_encode_ping(s, p->seqno, m, msg));
@@ -260,7 +262,7 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *told)
 	if (told->len > 0)
 		s->ops->sighted(s->arg, p->m, told->p, told->len);
 	/* Later the ack may have come through others, or have waited here. */
-	if (!p->indirect && s->now < p->indirect_at)
+	if (!p->indirect && !p->rerouted && s->now < p->indirect_at)
 		member_measured(p->m, s->now - p->sent_at);
 	if (p->indirect && p->m->has_ext)
 		swim_emit(s, SWIM_EV_DETOURED, p->m, NULL, false);

@@ -12,6 +12,7 @@ struct probe {
 	uint32_t seqno, incarnation;
 	int64_t sent_at, indirect_at, end;
 	bool indirect; /* other members were asked to probe it */
+	bool rerouted; /* its path has changed, so its time means nothing */
 	unsigned asked, nacks; /* nacks expected and received */
 	unsigned index; /* of the next target, in the table's order */
 	int64_t next_at;

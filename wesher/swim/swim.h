@@ -249,7 +249,8 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags);
 void swim_announce(struct swim *s, int64_t now);
 /* Send it to one member. */
 void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
-/* A way to m has opened. A probe that is under way gets to use it. */
+/* A way to m has opened. A probe that is under way gets to use it, and the
+ * round trip is measured anew. */
 void swim_way_found(struct swim *s, const struct member *m);
 /* Exchange states with a member at once. */
 void swim_exchange(struct swim *s, int64_t now);

@@ -184,6 +184,11 @@ test_warnings(void **state)
 		"on -, reachable at a\n\n"},
 	    {"\"reach\":{\"state\":\"inside\",\"seen\":\"b\"},\"addr\":\"a\"",
 		"on -, behind NAT at b\n\n"},
+	    {"\"reach\":{\"state\":\"inside\",\"seen\":null}",
+		"on -, behind NAT\n\n"},
+	    {"\"reach\":{\"state\":\"open\",\"seen\":\"b\",\"wireguard\":"
+	     "\"b:1\"},\"addr\":\"a\"",
+		"on -, reachable at a, from outside at b\n\n"},
 	    {"\"addr\":null", "on -\nwarning: this host has no address"},
 	    {"\"admission\":{\"admitted\":false}", "\nwarning: NOT ADMITTED"},
 	    {"\"admission\":{\"admitted\":true}", "on -\n\n"},

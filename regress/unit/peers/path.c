@@ -87,6 +87,17 @@ test_neighbours_meet_in_their_lan(void **state)
 	assert_true(works_within(S, r, PEERS_PATH_LAN));
 }
 
+static void
+test_a_home_server_is_in_the_lan_too(void **state)
+{
+	struct remote *r = open_remote(2, HELPER);
+
+	(void)state;
+	r->m->at.ip = r->at.ip = (struct ipaddr){4, {192, 168, 1, 7}};
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(S, r, PEERS_PATH_LAN));
+}
+
 /* The end that is asked opens its router, and leaves the initiation to the other. */
 static void
 test_answers_an_offer_and_follows(void **state)
@@ -809,6 +820,7 @@ main(void)
 	    TEST(test_dials_where_the_join_worked),
 	    TEST(test_punches_through_a_helper),
 	    TEST(test_neighbours_meet_in_their_lan),
+	    TEST(test_a_home_server_is_in_the_lan_too),
 	    TEST(test_answers_an_offer_and_follows),
 	    TEST(test_is_silent_between_punches),
 	    TEST(test_takes_a_relay_first_and_leaves_it),

@@ -126,6 +126,21 @@ test_candidates(void **state)
 	assert_null(candidate("nobody"));
 }
 
+/* Only members behind NAT can tell a home server the address of its router. */
+static void
+test_outer_address(void **state)
+{
+	const struct ipport outer = at("198.51.100.1", 51820);
+
+	(void)state;
+	up_at("192.168.1.1", 0);
+	alive(&two[0]);
+	mapping_recv_observed(&w.mesh->nat, member_named("node2"), &outer);
+	(void)first_of(report_status(w.mesh, w.now), "members");
+	assert_true(
+	    reply_is(json_object_get(doc, "reach"), "seen", "198.51.100.1"));
+}
+
 static void
 test_each_cause_has_advice(void **state)
 {
@@ -145,6 +160,7 @@ main(void)
 	    T(test_refused),
 	    T(test_logged),
 	    T(test_candidates),
+	    T(test_outer_address),
 	    cmocka_unit_test(test_each_cause_has_advice),
 	};
 

@@ -96,6 +96,24 @@ a_member_that_is_gone_has_no_time(void **state)
 }
 
 static void
+a_new_path_is_timed_anew(void **state)
+{
+	struct ipport a = ip("203.0.113.5", 999);
+	uint32_t seq;
+
+	(void)state;
+	rig_populate(r, 1);
+	answered_after(700000);
+	seq = rig_next_ping(r, NULL);
+	rig_run(r, 150000);
+	swim_way_found(r->s, rig_member(r, "m1"));
+	feed_ack(r, &a, seq);
+	assert_int_equal(rtt_of("m1"), -1);
+	answered_after(400);
+	assert_int_equal(rtt_of("m1"), 400);
+}
+
+static void
 the_longest_time_fits(void **state)
 {
 	struct member m = {.rtt = 0};
@@ -259,6 +277,7 @@ main(void)
 	    T(small_times_are_followed_too),
 	    T(only_direct_answers_in_time_are_timed),
 	    T(a_member_that_is_gone_has_no_time),
+	    T(a_new_path_is_timed_anew),
 	    T(the_longest_time_fits),
 	    T(messages_are_counted_by_type),
 	    T(exchanges_that_others_ask_for),
