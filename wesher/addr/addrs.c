@@ -28,6 +28,8 @@ addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back)
 
 	if (ev->m->inside)
 		underlay_accept_tunnels(addrs);
+	if (ev->type == SWIM_EV_FAILED && !ev->m->sees)
+		addrs->underlay.older_failed = true;
 	if (back)
 		overlay_conflict_healed(addrs, now);
 	else if (ev->is_new)

@@ -151,32 +151,24 @@ is_older(const struct member *m)
 	return !m->is_self && !m->sees && m->state <= MEMBER_SUSPECT;
 }
 
-static bool
-has_saved_older(const struct addrs *addrs, bool failed_too)
-{
-	const struct state_node *n = addrs->state->nodes;
-	struct meta meta;
-	size_t i;
-
-	for (i = 0; i < addrs->state->nnodes; i++)
-		if ((failed_too || n[i].failed == 0) &&
-		    strcmp(n[i].name, addrs->self->name) != 0 &&
-		    !(meta_decode_ext(n[i].meta, n[i].metalen, &meta) &&
-			(meta.caps & META_SEES_INSIDE)))
-			return true;
-	return false;
-}
-
 bool
 underlay_knows_older(const struct addrs *addrs)
 {
 	const struct member_table *t = swim_members(addrs->self->swim);
+	const struct state_node *n = addrs->state->nodes;
+	struct meta meta;
 	size_t i;
 
 	for (i = 0; i < t->n; i++)
 		if (is_older(t->list[i]))
 			return true;
-	return t->n == 1 && has_saved_older(addrs, false);
+	for (i = 0; t->n == 1 && i < addrs->state->nnodes; i++)
+		if (n[i].failed == 0 &&
+		    strcmp(n[i].name, addrs->self->name) != 0 &&
+		    !(meta_decode_ext(n[i].meta, n[i].metalen, &meta) &&
+			(meta.caps & META_SEES_INSIDE)))
+			return true;
+	return false;
 }
 
 /*
@@ -192,7 +184,7 @@ stays_visible(const struct addrs *addrs)
 	return !addrs->self->inside && !u->was_inside &&
 	       local_addr_is_own(&u->net, &u->observed) &&
 	       (underlay_knows_older(addrs) ||
-		   (addrs->self->behind_nat && has_saved_older(addrs, true)));
+		   (addrs->self->behind_nat && u->older_failed));
 }
 
 static void

@@ -37,6 +37,7 @@ struct underlay {
 	/* Most routers that forward ports for IPv4 shield IPv6. So their address is
 	 * announced, unless a dial-back has come by IPv6. */
 	bool prefers_ipv4, reached_by_ipv6;
+	bool older_failed; /* an older member has, in this run */
 	bool was_inside; /* when the last run ended */
 	/* Requests to higher subjects. mesh/ passes them on and clears them. */
 	bool changed, moved, retest_nat, reconnect;

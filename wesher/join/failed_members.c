@@ -32,6 +32,7 @@
 #define SLOT_LENGTH_S 64
 /* A member is tried at its announced address and at its further ones. */
 #define ADDRS_MAX (1 + STATE_ALSO_MAX)
+#define CALLS_MAX 3
 
 struct entry {
 	struct state_node node; /* without metadata */
@@ -380,6 +381,28 @@ failed_hurry(struct failed_members *f, int64_t now)
 		if (!is_joining(e) && at < due_at(f, i)) {
 			e->turn = at;
 			e->wait = 0;
+		}
+	}
+	f->next = 0;
+}
+
+void
+failed_call(struct failed_members *f, int64_t now)
+{
+	const struct ipport *to;
+	struct entry *e;
+	unsigned i, k, called = 0;
+
+	for (i = f->n; i-- > 0 && called < CALLS_MAX;) {
+		e = f->e[i];
+		if (ipaddr_eq(&e->node.addr.ip, &e->node.overlay))
+			continue;
+		called++;
+		e->turn = now;
+		for (k = 0; k < ADDRS_MAX; k++) {
+			to = k == 0 ? &e->node.addr : &e->node.also[k - 1];
+			if (e->ids[k] == 0 && to->ip.len != 0)
+				e->ids[k] = try_addr(f, e->node.name, to);
 		}
 	}
 	f->next = 0;

@@ -66,5 +66,8 @@ int64_t failed_deadline(const struct failed_members *f);
 bool failed_tried(struct failed_members *f, uint32_t id, bool is_self);
 /* This host's network has changed: try all members soon. */
 void failed_hurry(struct failed_members *f, int64_t now);
+/* Try the last few reachable members at once, at each address where no join is
+ * under way. One address may hang while the next refuses at once. */
+void failed_call(struct failed_members *f, int64_t now);
 
 #endif

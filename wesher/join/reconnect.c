@@ -21,11 +21,15 @@
 /* Saved members count as failed this long after the first living member
  * appeared. */
 #define SAVED_RETURN_TIMEOUT (60 * US_PER_S)
+/* Nobody can call a host behind NAT, so it calls often for the time of a reboot. */
+#define CALL_DURATION		 (600 * US_PER_S)
+#define CALL_INTERVAL		 (1 * US_PER_S)
+#define CALL_INTERVAL_PER_MEMBER (50 * US_PER_MS)
 
 void
 reconnect_init(struct reconnect *r)
 {
-	r->alone_at = r->fail_missing_at = NEVER;
+	r->alone_at = r->fail_missing_at = r->cut_off_at = r->call_at = NEVER;
 	r->alone_logged = INT64_MIN / 2;
 }
 
@@ -51,6 +55,23 @@ on_why_skip(void *arg, const struct ipport *to)
 	return NULL;
 }
 
+/* Is this host behind NAT, and without a tunnel to a reachable member? */
+static bool
+is_cut_off(const struct join *join)
+{
+	const struct member_table *t = swim_members(join->self->swim);
+	const struct member *mb;
+	unsigned i;
+
+	for (i = 0; join->self->inside && i < t->n; i++) {
+		mb = t->list[i];
+		if (!mb->is_self && !mb->inside && mb->sees &&
+		    mb->state <= MEMBER_SUSPECT && peers_connected(mb))
+			return false;
+	}
+	return join->self->inside;
+}
+
 /*
  * Skip members that this host never heard from: they may be invented, and would
  * try no target. One of the first few members usually has a lower weight, so
@@ -64,6 +85,8 @@ on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
 	const struct member *mb;
 	unsigned i;
 
+	if (is_cut_off(join))
+		return false;
 	for (i = 0; i < t->n; i++) {
 		mb = t->list[i];
 		if (!mb->is_self && mb->has_ext &&
@@ -296,9 +319,20 @@ member_failed(struct join *join, const struct member *mb)
 bool
 reconnect_member_event(struct join *join, const struct swim_event *ev)
 {
+	const bool gone = ev->type == SWIM_EV_LEFT ||
+			  ev->type == SWIM_EV_FAILED;
+	/* Such a member cannot join this host when it returns, even after a leave. */
+	const bool was_last = gone && !ev->m->inside && ev->m->answered &&
+			      is_cut_off(join);
+	struct reconnect *r = &join->reconnect;
+
+	if (was_last)
+		r->cut_off_at = r->call_at = join->self->now;
+	else if (ev->type == SWIM_EV_JOIN && !ev->m->inside)
+		r->cut_off_at = r->call_at = NEVER;
 	if (ev->type == SWIM_EV_LEFT)
 		member_left(join, ev->m->name);
-	if (ev->type == SWIM_EV_FAILED)
+	if (ev->type == SWIM_EV_FAILED || was_last)
 		member_failed(join, ev->m);
 	else if (ev->type == SWIM_EV_JOIN || ev->type == SWIM_EV_LEFT)
 		return failed_drop(join->failed, ev->m->name) &&
@@ -356,9 +390,23 @@ log_alone(struct join *join, int64_t now)
 	join->reconnect.alone_logged = now;
 }
 
+static void
+call_failed(struct join *join, int64_t now)
+{
+	struct reconnect *r = &join->reconnect;
+
+	failed_call(join->failed, now);
+	r->call_at = now + CALL_INTERVAL +
+		     swim_living(join->self->swim) * CALL_INTERVAL_PER_MEMBER;
+	if (r->call_at - r->cut_off_at > CALL_DURATION)
+		r->cut_off_at = r->call_at = NEVER;
+}
+
 void
 reconnect_tick(struct join *join, int64_t now)
 {
+	if (now >= join->reconnect.call_at)
+		call_failed(join, now);
 	failed_tick(join->failed, now, self_wall(join->self));
 	if (now >= join->reconnect.alone_at)
 		log_alone(join, now);
@@ -374,5 +422,6 @@ reconnect_deadline(const struct join *join)
 	int64_t d = failed_deadline(join->failed);
 
 	d = earlier(d, join->reconnect.alone_at);
+	d = earlier(d, join->reconnect.call_at);
 	return earlier(d, join->reconnect.fail_missing_at);
 }

@@ -23,6 +23,9 @@ struct reconnect {
 	int64_t fail_missing_at;
 	int64_t alone_at; /* when to warn next; NEVER: this host is not alone */
 	int64_t alone_logged; /* the time of the last warning */
+	/* Since when this host has no tunnel to a reachable member, and when it
+	 * tries them next. NEVER: it has one, or tries at the usual intervals. */
+	int64_t cut_off_at, call_at;
 	bool alone; /* this host has warned, and is still alone */
 };
 

@@ -195,7 +195,7 @@ log_families(const struct mesh *m)
 		    ipaddr_str(&m->addrs.underlay.announced, buf));
 	else if (v4 != v6)
 		log_info("this host has only %s: members announced at %s "
-			 "addresses are out of reach",
+			 "addresses need a second address or a relay",
 		    v4 ? "IPv4" : "IPv6", v4 ? "IPv6" : "IPv4");
 }
 

@@ -99,6 +99,17 @@ nat_detect_send_request(
 		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
+/* A dial-back to a neighbour passes no router, and would prove nothing. */
+static bool
+is_neighbour(const struct nat *nat, const struct ipaddr *ip)
+{
+	const struct underlay *u = &nat->addrs->underlay;
+
+	return !local_addr_is_public(nat->conf, ip) ||
+	       ipaddr_same_lan(&u->announced, ip) ||
+	       ipaddr_same_lan(&u->other, ip);
+}
+
 static uint32_t
 start_test(struct nat *nat, int64_t now, const struct ipport *to, bool joins)
 {
@@ -117,6 +128,7 @@ start_test(struct nat *nat, int64_t now, const struct ipport *to, bool joins)
 	    .seqno = random_u32(),
 	    .asked_at = r->asked_at = now,
 	    .until = NEVER,
+	    .near = to->ip.len == 16 && is_neighbour(nat, &to->ip),
 	    .joins = joins};
 	nat_detect_send_request(nat, t->id, to, t->seqno);
 	return t->id;
@@ -202,17 +214,6 @@ nat_detect_hidden(struct nat *nat, int64_t now)
 	nat->addrs->underlay.observed = nat->mapping.neighbour;
 	apply_result(nat, now, false);
 	ask_later(nat, now);
-}
-
-/* A dial-back to a neighbour passes no router, and would prove nothing. */
-static bool
-is_neighbour(const struct nat *nat, const struct ipaddr *ip)
-{
-	const struct underlay *u = &nat->addrs->underlay;
-
-	return !local_addr_is_public(nat->conf, ip) ||
-	       ipaddr_same_lan(&u->announced, ip) ||
-	       ipaddr_same_lan(&u->other, ip);
 }
 
 /* From where a member sees this host, and at which address it is asked. */
@@ -346,7 +347,8 @@ is_reached(const struct nat *nat, const struct nat_test *t)
 static enum vantage
 vantage_of_test(const struct nat *nat, const struct nat_test *t)
 {
-	if (ipaddr_is_private(&t->observed) && !is_translated(nat, t))
+	if ((t->near || ipaddr_is_private(&t->observed)) &&
+	    !is_translated(nat, t))
 		return VANTAGE_LAN;
 	return t->observed.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
 }

@@ -36,6 +36,7 @@ struct nat_test {
 	struct ipaddr observed; /* by the member; len 0: no answer yet */
 	bool udp, tcp; /* a dial-back has arrived by that protocol */
 	bool joins; /* a join has sent it, to whatever address it has */
+	bool near; /* the member is in the same IPv6 network */
 };
 
 /* A start joins at eight saved members and eight addresses of each name. */

@@ -71,13 +71,16 @@ list_outer(const struct nat *nat, struct endpoints *list)
 	const struct mapping *s = &nat->mapping;
 	const struct ipaddr *guesses[] = {&nat->conf->advertise_addr,
 	    &s->source[0], &s->source[1], &s->neighbour};
+	struct endpoints seen;
 	unsigned i;
 
 	for (i = 0; i < s->nseen; i++)
 		add_endpoint(
 		    nat, list, &s->seen[i].at.ip, s->seen[i].at.port, true);
+	/* One guess may be outdated, so it does not exclude the next. */
+	seen = *list;
 	for (i = 0; i < sizeof(guesses) / sizeof(guesses[0]); i++)
-		if (!has_outer(list, guesses[i]->len) &&
+		if (!has_outer(&seen, guesses[i]->len) &&
 		    list->n < ENDPOINTS_MAX - LOCAL_ADDRS_MAX)
 			add_endpoint(
 			    nat, list, guesses[i], nat->self->wgport, true);
@@ -135,7 +138,8 @@ announce_best(struct nat *nat)
 	char buf[IPPORT_STRLEN];
 
 	if (!self->behind_nat &&
-	    (ipaddr_is_private(&best.ip) || is_own(nat, &best.ip) ||
+	    (best.ip.len == 0 || ipaddr_is_private(&best.ip) ||
+		is_own(nat, &best.ip) ||
 		(announced->len == best.ip.len &&
 		    !ipaddr_is_private(announced))))
 		best = (struct ipport){.port = 0};
@@ -288,6 +292,34 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 	mapping_publish(nat);
 }
 
+/* Is the member behind the same router? This host has `own` in its LAN. */
+static bool
+is_neighbour(const struct nat *nat, const struct member *m,
+    const struct ipaddr *own, const struct ipaddr *joined)
+{
+	struct peer_view v;
+
+	if (ipaddr_same_lan(own, joined))
+		return true;
+	if ((joined->len == 0 || ipaddr_is_private(joined)) &&
+	    ipaddr_same_lan(own, &m->at.ip))
+		return true;
+	/* A router with a loopback shows this host at its own inner address. */
+	if (ipaddr_same_lan(own, &nat->mapping.source[0]))
+		return true;
+	if (!peers_connected(m))
+		return false;
+	peers_view(nat->self->peers, m, &v);
+	return ipaddr_same_lan(own, &v.endpoint.ip);
+}
+
+static bool
+is_router_of(
+    const struct nat *nat, const struct ipaddr *own, const struct ipaddr *outer)
+{
+	return outer->len == own->len && local_addr_is_public(nat->conf, outer);
+}
+
 void
 mapping_note_member(struct nat *nat, const struct member *m)
 {
@@ -302,19 +334,18 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
 		return;
 	peers_other_addrs(m, &joined, &local);
-	if (!ipaddr_same_lan(own, &joined.ip) &&
-	    (!ipaddr_same_lan(own, &m->at.ip) ||
-		(joined.ip.len != 0 && !ipaddr_is_private(&joined.ip))))
+	if (!is_neighbour(nat, m, own, &joined.ip))
 		return;
-	if ((outer->len != own->len || ipaddr_is_private(outer)) &&
+	if (!is_router_of(nat, own, outer) &&
 	    meta_decode_ext(member_meta(m), m->metalen, &meta))
 		outer = &meta.outer.at.ip;
-	if (outer->len != own->len || !local_addr_is_public(nat->conf, outer) ||
+	if (!is_router_of(nat, own, outer))
+		outer = &joined.ip;
+	if (!is_router_of(nat, own, outer) ||
 	    ipaddr_eq(outer, &nat->mapping.neighbour))
 		return;
 	nat->mapping.neighbour = *outer;
 	nat->found_router = true;
-	mapping_publish(nat);
 }
 
 void

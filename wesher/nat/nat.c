@@ -83,6 +83,7 @@ void
 nat_roamed(struct nat *nat, const struct member *m)
 {
 	relay_server_roamed(nat, m);
+	mapping_note_member(nat, m);
 	nat->saw_inside |= m->inside;
 	/* Without UDP, this host has missed all gossip since its join. */
 	if (!m->inside && nat->self->inside && nat->mapping.nseen == 0 &&
@@ -192,6 +193,8 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 void
 nat_tick(struct nat *nat, int64_t now)
 {
+	if (nat->found_router)
+		mapping_publish(nat);
 	if (nat->saw_inside ||
 	    (nat->found_router && !nat_detect_has_tester(nat) &&
 		!underlay_knows_older(nat->addrs)))

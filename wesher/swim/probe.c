@@ -115,7 +115,7 @@ probe_start(struct swim *s)
 	p->sent_at = s->now;
 	p->indirect_at = s->now + s->prof->probe_timeout;
 	p->end = s->now + aware_scale(&s->aware, s->prof->probe_interval);
-	p->indirect = p->rerouted = false;
+	p->indirect = p->rerouted = p->by_open = false;
 	p->asked = p->nacks = 0;
 	s->count.pings++;
 	s->refute.blamed = false;
@@ -151,6 +151,7 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	s->count.indirect++;
 	if (r.nack)
 		s->probe.asked++;
+	s->probe.by_open |= r.nack && !via->inside;
 	gossip_send_full(s, &via->at, msg, (size_t)n);
 }
 
@@ -210,13 +211,17 @@ probe_failed(struct swim *s)
 	struct msg_accuse a = {.incarnation = p->incarnation,
 	    .node = swim_str(p->m->name),
 	    .from = swim_str(s->self->name)};
+	/* Without UDP and tunnels, this host can judge only by TCP. */
+	const bool blind = s->self->inside && p->m->inside && p->by_open &&
+			   p->nacks == 0;
 	struct via v = {.stream = false};
 
 	p->m = NULL;
 	s->count.probes_failed++;
 	/* Missing nacks show that this host is the one without a network. */
 	aware_apply(&s->aware, p->asked == 0 ? 1 : (int)(p->asked - p->nacks));
-	merge_suspect(s, &a, &v);
+	if (!blind)
+		merge_suspect(s, &a, &v);
 }
 
 void

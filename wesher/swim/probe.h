@@ -13,6 +13,7 @@ struct probe {
 	int64_t sent_at, indirect_at, end;
 	bool indirect; /* other members were asked to probe it */
 	bool rerouted; /* its path has changed, so its time means nothing */
+	bool by_open; /* one of them is no inside member */
 	unsigned asked, nacks; /* nacks expected and received */
 	unsigned index; /* of the next target, in the table's order */
 	int64_t next_at;

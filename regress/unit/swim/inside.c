@@ -337,6 +337,27 @@ test_probes_through_open_members(void **state)
 	assert_int_equal(rig_count(r, MSG_INDIRECT_PING), open);
 }
 
+/* Nothing answers by UDP, not even with a nack. */
+static void
+test_an_inside_host_without_udp_accuses_no_inside_member(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	announces("sees1", "10.1.0.1", 1, "XS");
+	announces("inner1", "100.64.0.2", 1, "XI");
+	for (i = 0; i < 120 && rig_member(r, "sees1")->state == MEMBER_ALIVE;
+	     i++) {
+		rig_run(r, SEC);
+		/* The open member is spared its turn, as if TCP had answered. */
+		if (r->s->probe.m == rig_member(r, "sees1"))
+			feed_ack(r, &r->s->probe.m->at, r->s->probe.seqno);
+		assert_int_equal(rig_member(r, "inner1")->state, MEMBER_ALIVE);
+		rig_clear(r);
+	}
+	assert_int_equal(i, 120);
+}
+
 /* There is no other member. */
 static void
 test_probes_through_an_inside_member(void **state)
@@ -569,6 +590,7 @@ main(void)
 	    OPEN(test_becomes_an_inside_host),
 	    OPEN(test_probes_through_open_members),
 	    INSIDE(test_probes_through_open_members),
+	    INSIDE(test_an_inside_host_without_udp_accuses_no_inside_member),
 	    OPEN(test_probes_through_an_inside_member),
 	    OPEN(test_probes_in_a_large_mesh),
 	    OPEN(test_sends_nothing_without_a_tunnel),
