@@ -8,7 +8,7 @@
 #	stays WHEN NAME:OTHER...       tests: these tunnels go on working
 #	checks NAME TEXT [HOST]        tests: `wesher check` succeeds, and says TEXT
 #	unsuspected NAME...            a test: these have suspected nobody
-#	router_redials NAME ADDR       a new address; the old one is dead at once
+#	router_redials NAME ADDR       router_moves, and it loses all connections
 #	loses_power NAME               its daemon and its interface are gone
 
 : "${WAIT:=40}" # seconds for one step
@@ -112,13 +112,9 @@ loses_power() { # NAME
 	on "$1" ip link del $IF
 }
 
-# After router_moves alone the old address still carries forwarded connections,
-# until its neighbours' ARP entries expire.
+# The kernel keeps forwarded connections at router_moves, with the old address.
 router_redials() { # NAME ADDR
 	command -v conntrack >/dev/null || skip_all "conntrack is missing, try make deps"
 	router_moves "$1" "$2"
-	for rr_host in $HOSTS; do
-		on "$rr_host" ip neigh flush to $SUBNET.0/24
-	done
 	on "$1" conntrack -F 2>/dev/null
 }

@@ -6,7 +6,7 @@
 #	inner_moves NAME LAN N          it moves to another network
 #	router_is NAME KIND             change its rules; it keeps its connections
 #	router_forgets NAME             it loses its connections
-#	router_moves NAME ADDR          it gets another address
+#	router_moves NAME ADDR          it gets another address; the old one is dead
 #	router_timeout NAME SECONDS     it forgets silent UDP after so long (30)
 #	router_drops NAME MATCH         it drops these packets, until router_is
 #	router_ipv6 NAME                it also routes IPv6, as a firewall
@@ -144,10 +144,15 @@ router_forgets() { # NAME
 	gateway "$1" $SUBNET.254
 }
 
+# The neighbours' ARP entries would go on delivering packets for the old address, and
+# the router would forward them.
 router_moves() { # NAME ADDR
 	on "$1" ip addr flush dev eth0
 	addr_add "$1" eth0 "$2/24"
 	gateway "$1" $SUBNET.254
+	for rm_host in $HOSTS; do
+		on "$rm_host" ip neigh flush to $SUBNET.0/24
+	done
 }
 
 router_timeout() { # NAME SECONDS
