@@ -41,8 +41,9 @@ struct conf_relay {
 };
 
 /* The TCP ports that the gossip process connects to, each once: the cluster port,
- * then those of --join. */
-#define CONF_PORTS (CONF_JOIN + 1)
+ * those of --join, then the saved ones of earlier starts while there is room. */
+#define CONF_PORTS	 (CONF_JOIN + 1)
+#define CONF_SAVED_PORTS 8
 struct conf_ports {
 	uint16_t n, port[CONF_PORTS];
 };
@@ -86,6 +87,7 @@ struct conf {
 	struct ipnet overlay;
 	struct ipaddr overlay_addr; /* len 0: derived from the host's name */
 	uint16_t cluster_port, wireguard_port;
+	uint16_t saved_ports[CONF_SAVED_PORTS]; /* 0: none */
 	struct conf_relay relay;
 	uint32_t admission; /* enum conf_admission */
 	struct admins admins;

@@ -9,6 +9,7 @@
 #include "wesher/cli/cli.h"
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/saved_admins.h"
+#include "wesher/cli/saved_ports.h"
 #include "wesher/cli/service.h"
 #include "wesher/cli/this_host.h"
 
@@ -36,6 +37,7 @@ agent_main(struct conf *c, const struct options *o)
 	}
 	if (c->invitation.is_set && this_host_prove(c, o, environ) == -1)
 		return 1;
+	saved_ports(c);
 	service_place(&at);
 	c->foreground = c->debug || service_foreground(environ, &at);
 	c->show_key = isatty(STDOUT_FILENO) == 1;

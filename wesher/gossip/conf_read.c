@@ -92,7 +92,8 @@ add_port(struct conf_ports *to, uint16_t port)
 	for (i = 0; i < to->n; i++)
 		if (to->port[i] == port)
 			return;
-	to->port[to->n++] = port;
+	if (port != 0 && to->n < CONF_PORTS)
+		to->port[to->n++] = port;
 }
 
 void
@@ -105,7 +106,8 @@ conf_ports(const struct conf *conf, struct conf_ports *out)
 	memset(out, 0, sizeof(*out));
 	add_port(out, conf->cluster_port);
 	for (i = 0; i < conf->njoin && i < CONF_JOIN; i++)
-		if (host_port_parse(conf->join[i], host, sizeof(host), &port) &&
-		    port != 0)
+		if (host_port_parse(conf->join[i], host, sizeof(host), &port))
 			add_port(out, port);
+	for (i = 0; i < CONF_SAVED_PORTS; i++)
+		add_port(out, conf->saved_ports[i]);
 }
