@@ -42,6 +42,7 @@ check_invitation(char *s)
 	char text[INVITATION_MAX];
 	uint32_t i;
 
+	c.njoin = back.njoin = 0;
 	if (strlen(s) >= INVITATION_MAX || invitation_read(s, &c) == -1)
 		return;
 	must(c.nkeys == 1 && c.admins.n >= 1 && c.invitation.is_set);

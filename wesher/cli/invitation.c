@@ -106,7 +106,6 @@ invitation_read(char *text, struct conf *c)
 		doc = json_loadb((char *)json, (size_t)size, 0, &e);
 	admins = json_string_value(json_object_get(doc, "admins"));
 	by = json_string_value(json_object_get(doc, "by"));
-	c->njoin = 0;
 	if (admins != NULL && admins_parse(admins, &c->admins) && by != NULL &&
 	    strlcpy(c->invitation.by, by, sizeof(c->invitation.by)) <
 		sizeof(c->invitation.by) &&
@@ -153,9 +152,16 @@ invitation_option(
 		return -1;
 	if (invitation_read(text, c) == 0)
 		return 0;
-	snprintf(err, errlen,
-	    "--invitation-file %s: expected the line that `wesher invite` "
-	    "printed",
-	    shown);
+	if (c->njoin == CONF_JOIN)
+		snprintf(err, errlen,
+		    "--invitation-file %s: more than %d hosts to join: give "
+		    "fewer with --join",
+		    shown, CONF_JOIN);
+	else
+		snprintf(err, errlen,
+		    "--invitation-file %s: expected the line that `wesher "
+		    "invite` "
+		    "printed",
+		    shown);
 	return -1;
 }

@@ -14,7 +14,8 @@
 /* From c: the first key, join, admins, and invitation. Returns its length, or 0: too
  * long. */
 size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
-/* 0, or -1: it is none. Wipes the text. */
+/* Its addresses are added to those of --join. 0, or -1: it is none, or they do not
+ * fit. Wipes the text. */
 int invitation_read(char *text, struct conf *c);
 
 #endif

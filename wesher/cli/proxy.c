@@ -98,6 +98,26 @@ get_addr(const json_t *obj, struct priv_ep *out)
 	return true;
 }
 
+/*
+ * The cluster port at the address of a router that forwards it. Members behind NAT do
+ * not test this host, and report only where they see its WireGuard.
+ */
+static bool
+get_observed(const json_t *doc, struct priv_ep *out)
+{
+	const json_t *reach = json_object_get(doc, "reach");
+	struct ipport own, at;
+
+	if (ipport_parse(string_of(doc, "addr"), &own) == -1 ||
+	    (ipport_parse(string_of(reach, "wireguard"), &at) == -1 &&
+		ipaddr_parse(string_of(reach, "seen"), &at.ip) == -1) ||
+	    ipaddr_eq(&at.ip, &own.ip))
+		return false;
+	at.port = own.port;
+	priv_ep_to(out, &at);
+	return true;
+}
+
 static void
 parse_host(const json_t *doc, struct host_report *r)
 {
@@ -105,6 +125,7 @@ parse_host(const json_t *doc, struct host_report *r)
 		     *members = json_object_get(doc, "members"), *m;
 	size_t i, n = get_addr(doc, &r->join[0]);
 
+	n += get_observed(doc, &r->join[n]);
 	strlcpy(r->name, string_of(doc, "name"), sizeof(r->name));
 	r->has_identity = get_bytes(
 	    admission, "identity", &r->id, sizeof(r->id));

@@ -21,7 +21,7 @@ struct proxy {
 	pid_t pid;
 };
 
-#define PROXY_JOINS 4
+#define PROXY_JOINS 5
 
 /* What the daemon says about this host. */
 struct host_report {
@@ -30,7 +30,8 @@ struct host_report {
 	uint8_t has_identity; /* it runs with --admin-key */
 	uint8_t admitted;
 	uint8_t behind_nat;
-	struct priv_ep join[PROXY_JOINS]; /* this host, then living members */
+	/* This host as it is announced and observed, then living members. */
+	struct priv_ep join[PROXY_JOINS];
 };
 
 /* The hosts that ask for an admission under one name; unused entries are zeros. */

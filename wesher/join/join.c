@@ -3,6 +3,7 @@
  * hosts to try (seeds.c, failed_members.c) with the joins of swim/ and their
  * results.
  */
+#include <string.h>
 
 #include "common/log.h"
 #include "wesher/join/join.h"
@@ -163,6 +164,9 @@ join_done(struct join *join, const struct swim_join_result *res)
 	} else if (res->ok) {
 		handle_joined(join, res, at);
 		how = JOIN_REACHED;
+		if (res->by != NULL &&
+		    strcmp(res->by->name, join->conf->invitation.by) == 0)
+			join->inviter_at = res->to;
 	}
 	if (!failed_tried(join->failed, id, how == JOIN_SELF))
 		seeds_tried(join->seeds, join->self->now, id, how, why);

@@ -26,6 +26,7 @@ struct join {
 	struct reconnect reconnect;
 	struct name_conflicts name_conflicts;
 	struct key_conflict key_conflict;
+	struct ipport inviter_at; /* where it answered a join; ip.len 0: none */
 	bool joined; /* a join that this host began has succeeded */
 };
 

@@ -64,6 +64,7 @@ invite_tick(struct trust *trust, int64_t now)
 {
 	struct self *self = trust->self;
 	const struct conf_invitation *i = &trust->conf->invitation;
+	const struct ipport *joined_at = &trust->join->inviter_at;
 	uint8_t b[INVITE_REQUEST_MAX];
 	const struct member *mb;
 	struct invite_request request;
@@ -92,6 +93,10 @@ invite_tick(struct trust *trust, int64_t now)
 	member_ipport(mb, &at);
 	other_family_to(self, &at);
 	self->ops.send(&at, b, invite_request_put(&request, b));
+	/* A home server announces its private address until a member has told it
+	 * that of its router. */
+	if (joined_at->ip.len != 0 && ipport_cmp(joined_at, &at) != 0)
+		self->ops.send(joined_at, b, invite_request_put(&request, b));
 }
 
 static void
