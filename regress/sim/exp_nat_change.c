@@ -222,7 +222,7 @@ static const struct change {
     {"a router gets a new address", readdress, 4, 60},
     {"a router loses its table", lose_table, 1, 20},
     {"a router is off for two minutes", reboot_router, 60, 60},
-    {"a laptop sleeps for ten minutes", sleep_and_wake, 2, 2},
+    {"a laptop sleeps for ten minutes", sleep_and_wake, 5, 5},
     {"a laptop moves to a different network", move_away, 2, 2},
     {"and back", move_back, 2, 2},
     {"a laptop gets a public address", to_public, 5, 5},
