@@ -299,7 +299,9 @@ is_neighbour(const struct nat *nat, const struct member *m,
 {
 	struct peer_view v;
 
-	if (ipaddr_same_lan(own, joined))
+	if (ipaddr_same_lan(own, joined) ||
+	    (m->at.ip.len == 16 &&
+		ipaddr_same_lan(&nat->addrs->underlay.announced, &m->at.ip)))
 		return true;
 	if ((joined->len == 0 || ipaddr_is_private(joined)) &&
 	    ipaddr_same_lan(own, &m->at.ip))

@@ -571,6 +571,27 @@ test_further_addresses(void **state)
 	assert_int_equal(w.by_target[3], 2);
 }
 
+/* The private address of a home server hangs, while its router refuses at once. */
+static void
+test_a_call_does_not_wait_for_other_addresses(void **state)
+{
+	struct state_node e = {.name = (char[]){"t"},
+	    .failed = wall(),
+	    .addr = at(1),
+	    .also = {at(2)}};
+	struct failed_members *f;
+
+	(void)state;
+	half(1, 72 * HOUR);
+	f = w.node[0].r;
+	assert_true(failed_add(f, w.now, wall(), &e));
+	failed_call(f, w.now);
+	assert_true(failed_tried(f, 2, false));
+	failed_call(f, w.now);
+	assert_int_equal(w.by_target[1], 1);
+	assert_int_equal(w.by_target[2], 2);
+}
+
 /* This host's network has changed. */
 static void
 test_hurry(void **state)
@@ -608,6 +629,7 @@ main(void)
 	    T(test_few_in_flight),
 	    T(test_last_targets_are_tried_soon),
 	    T(test_further_addresses),
+	    T(test_a_call_does_not_wait_for_other_addresses),
 	    T(test_hurry),
 	};
 
