@@ -234,6 +234,9 @@ vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 		return VANTAGE_NONE;
 	if (is_neighbour(nat, &at->ip))
 		return VANTAGE_LAN;
+	/* A neighbour's outer address needs a hairpin: a different member is better. */
+	if (joined.ip.len != 0 && is_neighbour(nat, &joined.ip))
+		return VANTAGE_IPV6;
 	return at->ip.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
 }
 
