@@ -407,3 +407,13 @@ failed_call(struct failed_members *f, int64_t now)
 	}
 	f->next = 0;
 }
+
+void
+failed_abandon(struct failed_members *f)
+{
+	unsigned i;
+
+	for (i = 0; i < f->n; i++)
+		memset(f->e[i]->ids, 0, sizeof(f->e[i]->ids));
+	f->next = 0;
+}

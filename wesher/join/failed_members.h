@@ -69,5 +69,7 @@ void failed_hurry(struct failed_members *f, int64_t now);
 /* Try the last few reachable members at once, at each address where no join is
  * under way. One address may hang while the next refuses at once. */
 void failed_call(struct failed_members *f, int64_t now);
+/* Do not wait for the joins that are under way. */
+void failed_abandon(struct failed_members *f);
 
 #endif

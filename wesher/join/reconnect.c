@@ -374,6 +374,15 @@ reconnect_all(struct join *join, int64_t now)
 		(void)reconnect_seed_saved(join, now);
 }
 
+void
+reconnect_moved(struct join *join, int64_t now)
+{
+	if (join->failed == NULL || !is_cut_off(join))
+		return;
+	failed_abandon(join->failed);
+	join->reconnect.cut_off_at = join->reconnect.call_at = now;
+}
+
 static void
 log_alone(struct join *join, int64_t now)
 {
@@ -398,7 +407,8 @@ call_failed(struct join *join, int64_t now)
 	failed_call(join->failed, now);
 	r->call_at = now + CALL_INTERVAL +
 		     swim_living(join->self->swim) * CALL_INTERVAL_PER_MEMBER;
-	if (r->call_at - r->cut_off_at > CALL_DURATION)
+	if (r->call_at - r->cut_off_at > CALL_DURATION ||
+	    failed_count(join->failed) == 0)
 		r->cut_off_at = r->call_at = NEVER;
 }
 

@@ -48,6 +48,8 @@ bool reconnect_member_event(struct join *join, const struct swim_event *ev);
 void reconnect_members_changed(struct join *join, int64_t now);
 /* This host was offline or has moved: try all targets again. */
 void reconnect_all(struct join *join, int64_t now);
+/* This host has a new address, so the joins under way will get no answer. */
+void reconnect_moved(struct join *join, int64_t now);
 
 /*
  * Is every saved member known again, in any state? The first member that

@@ -104,8 +104,10 @@ forward_underlay_requests(struct mesh *m, int64_t now)
 
 	if (u->changed || u->moved)
 		nat_net_changed(&m->nat, u->moved);
-	if (u->moved)
+	if (u->moved) {
 		m->join.rejoin.joins = 0;
+		reconnect_moved(&m->join, now);
+	}
 	if (u->retest_nat)
 		nat_detect_again(&m->nat, now);
 	if (u->reconnect)

@@ -590,6 +590,10 @@ test_a_call_does_not_wait_for_other_addresses(void **state)
 	failed_call(f, w.now);
 	assert_int_equal(w.by_target[1], 1);
 	assert_int_equal(w.by_target[2], 2);
+	/* This host has moved into the server's LAN. */
+	failed_abandon(f);
+	failed_call(f, w.now);
+	assert_int_equal(w.by_target[1], 2);
 }
 
 /* This host's network has changed. */
