@@ -30,7 +30,8 @@ static const struct peers_advice causes[PEERS_CAUSES] = {
 	"allow outgoing UDP, or start a reachable member with --relay to use "
 	"TCP"},
     [PEERS_CAUSE_NO_HELPER] = {"no_helper",
-	"no reachable member passes messages between the two hosts",
+	"no reachable member passes messages between the two hosts, or "
+	"one of them gets no UDP",
 	"start or upgrade a member that both hosts reach, best with --relay"},
     [PEERS_CAUSE_OLDER_MEMBER] = {"older_release",
 	"the member runs an older release, which has found no path",
