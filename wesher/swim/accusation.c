@@ -18,6 +18,19 @@ accuser_counts(const struct swim *s, const struct msg_accuse *a)
 	return m != NULL && m->state < MEMBER_DEAD;
 }
 
+/* A member without a tunnel to m cannot hear its refutation from m itself. */
+static void
+correct_accuser(struct swim *s, const struct member *m,
+    const struct msg_accuse *a, const struct via *v)
+{
+	const struct member *by = member_find(
+	    &s->t, (const char *)a->from.p, a->from.len);
+
+	if (s->ninside > 0 && m->state == MEMBER_ALIVE && by != NULL &&
+	    by != m && by->answered && merge_direct(v, &by->at))
+		gossip_send_alive(s, &by->at, m);
+}
+
 /* The accused member, or NULL if the accusation does not count. */
 static struct member *
 accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
@@ -27,8 +40,10 @@ accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 
 	if (m == NULL || m->is_self)
 		return m;
-	if (a->incarnation < m->incarnation)
+	if (a->incarnation < m->incarnation) {
+		correct_accuser(s, m, a, v);
 		return NULL;
+	}
 	if (v->src.ip.len == 0)
 		return m;
 	if (a->incarnation > INCARNATION_MAX && m->has_ext)

@@ -247,15 +247,26 @@ alive_known(struct swim *s, struct member *m, const struct msg_alive *a,
 	alive_repeated(s, m, a, addr, v);
 }
 
-/* This host has the member's address, as after a swap of two DHCP leases. So the
- * member's leave went astray, and it cannot be asked. */
 static bool
-is_displaced(
+is_successor(
     const struct swim *s, const struct member *m, const struct msg_alive *a)
 {
-	return ipport_cmp(&m->at, &s->self->at) == 0 &&
-	       a->incarnation > m->incarnation &&
+	return a->incarnation > m->incarnation &&
 	       s->ops->same_key(s->arg, m, &a->meta);
+}
+
+/*
+ * The member's leave went astray. It says so itself through its tunnel, from where
+ * it could as well leave. Or this host has its address, as after a swap of two
+ * DHCP leases, so that it cannot be asked.
+ */
+static bool
+is_displaced(const struct swim *s, const struct member *m,
+    const struct msg_alive *a, const struct via *v)
+{
+	return (merge_direct(v, &m->at) ||
+		   ipport_cmp(&m->at, &s->self->at) == 0) &&
+	       is_successor(s, m, a);
 }
 
 /* An alive with the name of a member, at another address. */
@@ -267,13 +278,16 @@ alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
 
 	if (order < 0)
 		return;
-	if (order > 0 || m->state == MEMBER_LEFT || is_displaced(s, m, a)) {
+	if (order > 0 || m->state == MEMBER_LEFT || is_displaced(s, m, a, v)) {
 		former_addr_moved(s, m, &m->at, m->incarnation);
 		alive_apply(s, m, a, addr, v);
 	} else if (!unconfirmed_elsewhere(s, m, a) &&
 		   !former_addr_stale(s, m, addr, a->incarnation, v) &&
-		   !(m->state == MEMBER_DEAD && conflict_failed(s, m, a)))
+		   !(m->state == MEMBER_DEAD && conflict_failed(s, m, a))) {
+		if (s->ninside > 0 && is_successor(s, m, a))
+			unconfirmed_ask(s, m);
 		conflict_living(s, m, a, addr, v);
+	}
 }
 
 void

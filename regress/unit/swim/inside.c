@@ -28,6 +28,15 @@ linked(void *arg, const struct member *m)
 	return !apart;
 }
 
+static bool
+same_key(void *arg, const struct member *m, const struct slice *meta)
+{
+	(void)arg;
+	(void)m;
+	(void)meta;
+	return true;
+}
+
 static struct swim_ops inside_ops;
 
 static int
@@ -358,6 +367,41 @@ test_an_inside_host_without_udp_accuses_no_inside_member(void **state)
 	assert_int_equal(i, 120);
 }
 
+/* The accuser has no tunnel to inner1, and has missed its refutation. */
+static void
+test_an_outdated_suspicion_is_corrected(void **state)
+{
+	const struct ipport accuser = ip("10.1.0.1", PORT);
+
+	(void)state;
+	populate();
+	announces("inner1", "100.64.0.2", 5, "XI");
+	rig_member(r, "sees1")->answered = true;
+	rig_clear(r);
+	feed_accuse(r, MSG_SUSPECT, "inner1", "sees1", 1);
+	assert_int_equal(sent_to(MSG_ALIVE, "10.1.0.1"), 0);
+	feed_accuse_from(r, &accuser, MSG_SUSPECT, "inner1", "sees1", 1);
+	assert_int_equal(sent_to(MSG_ALIVE, "10.1.0.1"), 1);
+}
+
+/* sees1 has become an inside member, and its leave was lost. */
+static void
+test_a_member_says_itself_where_it_has_moved(void **state)
+{
+	const struct ipport was = ip("10.1.0.1", PORT);
+	const struct ipport other = ip("10.1.0.2", PORT);
+	struct ipport is = ip("100.64.0.9", PORT);
+	struct msg_alive m = alive_of("sees1", &is, 5, "XI");
+
+	(void)state;
+	inside_ops.same_key = same_key;
+	populate();
+	feed_alive_w(r, &other, &m);
+	assert_false(rig_member(r, "sees1")->inside);
+	feed_alive_w(r, &was, &m);
+	assert_true(rig_member(r, "sees1")->inside);
+}
+
 /* There is no other member. */
 static void
 test_probes_through_an_inside_member(void **state)
@@ -591,6 +635,8 @@ main(void)
 	    OPEN(test_probes_through_open_members),
 	    INSIDE(test_probes_through_open_members),
 	    INSIDE(test_an_inside_host_without_udp_accuses_no_inside_member),
+	    OPEN(test_an_outdated_suspicion_is_corrected),
+	    OPEN(test_a_member_says_itself_where_it_has_moved),
 	    OPEN(test_probes_through_an_inside_member),
 	    OPEN(test_probes_in_a_large_mesh),
 	    OPEN(test_sends_nothing_without_a_tunnel),
