@@ -276,6 +276,7 @@ measure(const struct sim_options *o, const struct change *ch, bool traffic)
 	const unsigned n = o->verbose > 0	    ? 1
 			   : o->length == SIM_SHORT ? 2
 						    : RUNS;
+	const unsigned middle = n / 2;
 	int64_t took[RUNS];
 	unsigned k;
 
@@ -283,7 +284,7 @@ measure(const struct sim_options *o, const struct change *ch, bool traffic)
 		took[k] = run_once(ch, traffic, o->seed + k, o->verbose);
 	qsort(took, n, sizeof(took[0]), compare_times);
 	return (struct figures){
-	    (double)took[n / 2] / SEC, (double)took[n - 1] / SEC};
+	    (double)took[middle] / SEC, (double)took[n - 1] / SEC};
 }
 
 int

@@ -148,7 +148,7 @@ recall_tick(struct nat *nat, int64_t now)
 	struct recall *r = &nat->recall;
 	unsigned i;
 
-	if (now < recall_deadline(nat))
+	if (r->v == NULL || now < r->until)
 		return;
 	for (i = r->n; i-- > 0;)
 		remove_tunnel(nat, i);

@@ -261,6 +261,7 @@ test_stays_visible_while_the_older_member_is_down(void **state)
 	(void)state;
 	move_beside_an_older_member();
 	miss("192.0.2.9");
+	live_for(3 * US_PER_S);
 	fails(&two[1]);
 	(void)next_question();
 	miss("192.0.2.9");

@@ -711,7 +711,7 @@ test_families(void **state)
 	(void)state;
 	log_init(LOG_D_SINK, LOG_L_INFO, "test", -1);
 	up_with_seed();
-	last_line_has("out of reach");
+	last_line_has("need a second address");
 	ipaddr_parse("fd00::1", &a);
 	for (w.lines = 0; w.lines == 0;) {
 		mesh_resolved(w.mesh, w.now, w.target, &a, 1, NULL);

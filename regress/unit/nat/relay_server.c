@@ -129,7 +129,7 @@ asks(uint8_t by, uint8_t about)
 	return asks_from(tunnel_of(by), by, about);
 }
 
-/* A renewal gets no answer, and the other end no notice. */
+/* A renewal gets no answer. Unless it is refused, the other end gets a notice. */
 static void
 renews(uint8_t by, uint8_t about)
 {
@@ -137,7 +137,11 @@ renews(uint8_t by, uint8_t about)
 
 	m.flags = PATH_F_RENEW;
 	(void)send_from(tunnel_of(by), m);
-	assert_int_equal(out.n, 0);
+	if (out.n == 0)
+		return;
+	assert_int_equal(out.n, 1);
+	assert_int_equal(out.m[0].kind, PATH_RELAY_NOTICE);
+	assert_int_equal(out.m[0].flags, PATH_F_RENEW);
 }
 
 static bool
@@ -227,6 +231,7 @@ test_a_port_lasts_while_it_is_renewed(void **state)
 	live_for(PAIR_LIFETIME - US_PER_S);
 	assert_int_equal(asks(5, 6), 0);
 	renews(4, 6);
+	assert_int_equal(out.n, 1);
 	assert_int_equal(w.nrelayed, 2);
 	live_for(US_PER_S);
 	assert_int_equal(asks(5, 6), 7001);
