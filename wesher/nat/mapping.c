@@ -295,7 +295,7 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 /* Is the member behind the same router? This host has `own` in its LAN. */
 static bool
 is_neighbour(const struct nat *nat, const struct member *m,
-    const struct ipaddr *own, const struct ipaddr *joined)
+    const struct ipaddr *own, const struct ipaddr *joined, bool has_router)
 {
 	struct peer_view v;
 
@@ -309,7 +309,10 @@ is_neighbour(const struct nat *nat, const struct member *m,
 	/* A router with a loopback shows this host at its own inner address. */
 	if (ipaddr_same_lan(own, &nat->mapping.source[0]))
 		return true;
-	if (!peers_connected(m))
+	/* A public address on a second link of the member is no router's. */
+	if (!peers_connected(m) ||
+	    (m->at.ip.len == own->len && !ipaddr_is_private(&m->at.ip) &&
+		!has_router))
 		return false;
 	peers_view(nat->self->peers, m, &v);
 	return ipaddr_same_lan(own, &v.endpoint.ip);
@@ -336,7 +339,7 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
 		return;
 	peers_other_addrs(m, &joined, &local);
-	if (!is_neighbour(nat, m, own, &joined.ip))
+	if (!is_neighbour(nat, m, own, &joined.ip, local.ip.len != 0))
 		return;
 	if (!is_router_of(nat, own, outer) &&
 	    meta_decode_ext(member_meta(m), m->metalen, &meta))
