@@ -243,6 +243,7 @@ repair_dump(struct priv *p)
 		}
 		if (!carries(n, q))
 			continue;
+		q->k.endpoint = q->w.endpoint;
 		q->k.rx += 148;
 		q->k.tx += 148;
 		if (q->k.handshake == 0 ||
