@@ -14,7 +14,8 @@
 #include "regress/sim/world.h"
 
 #define EVENTS 3
-#define STEP   (SEC / 2) /* between packets of a flow, and between looks */
+/* The time between packets of a flow, and between looks at the tunnels. */
+#define TICK_INTERVAL (SEC / 2)
 /* A tunnel must work after the first time, and have its best path after the
  * second. */
 #define TUNNEL_TIMEOUT (60 * SEC)
@@ -137,7 +138,7 @@ step(struct run *r)
 
 	for (f = r->w.flow; f < r->w.flow + r->w.nflows; f++)
 		host_traffic(r->w.c, f->from, f->to, f->answered);
-	run_for(r->w.c, STEP);
+	run_for(r->w.c, TICK_INTERVAL);
 }
 
 /* What pairs lack at one look. */
@@ -229,7 +230,7 @@ start(struct run *r)
 static void
 change(struct run *r)
 {
-	run_for(r->w.c, cluster_random_of(r->w.c, STEP));
+	run_for(r->w.c, cluster_random_of(r->w.c, TICK_INTERVAL));
 	memset(r->apart, 0, sizeof(r->apart));
 	ask_model(r);
 	snprintf(r->event, sizeof(r->event), "\"%s\"", world_event(&r->w));

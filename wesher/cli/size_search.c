@@ -6,8 +6,8 @@
 #include "wesher/cli/size_search.h"
 
 /* WireGuard pads packets to a multiple of 16 bytes, but not beyond the MTU. */
-#define STEP	 16
-#define SMALLEST 64
+#define SIZE_STEP     16
+#define SIZE_SMALLEST 64
 /* Random loss at any rate imitates a limit in at most 1 of 2^16 searches. */
 #define REPEATS_NEEDED	  16
 #define SILENT_ROUNDS_MAX 20
@@ -23,10 +23,10 @@ size_search_round(struct size_search *s, unsigned sizes[SIZE_ROUND_MAX])
 
 	s->rounds++;
 	sizes[n++] = s->mtu;
-	for (step = 32768; s->largest != 0 && step >= STEP; step /= 2)
+	for (step = 32768; s->largest != 0 && step >= SIZE_STEP; step /= 2)
 		if (s->largest + step < s->mtu)
 			sizes[n++] = s->largest + step;
-	sizes[n++] = s->largest != 0 ? s->largest : SMALLEST;
+	sizes[n++] = s->largest != 0 ? s->largest : SIZE_SMALLEST;
 	return n;
 }
 

@@ -31,8 +31,8 @@
 #define JOIN_TIMEOUT  (300 * US_PER_S)
 #define SLOT_LENGTH_S 64
 /* A member is tried at its announced address and at its further ones. */
-#define ADDRS_MAX (1 + STATE_ALSO_MAX)
-#define CALLS_MAX 3
+#define ADDRS_MAX	   (1 + STATE_ALSO_MAX)
+#define CALLED_MEMBERS_MAX 3
 
 struct entry {
 	struct state_node node; /* without metadata */
@@ -393,7 +393,7 @@ failed_call(struct failed_members *f, int64_t now)
 	struct entry *e;
 	unsigned i, k, called = 0;
 
-	for (i = f->n; i-- > 0 && called < CALLS_MAX;) {
+	for (i = f->n; i-- > 0 && called < CALLED_MEMBERS_MAX;) {
 		e = f->e[i];
 		if (ipaddr_eq(&e->node.addr.ip, &e->node.overlay))
 			continue;

@@ -292,9 +292,9 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 	mapping_publish(nat);
 }
 
-/* Is the member behind the same router? This host has `own` in its LAN. */
+/* This host has the address `own` in its LAN. */
 static bool
-is_neighbour(const struct nat *nat, const struct member *m,
+is_behind_same_router(const struct nat *nat, const struct member *m,
     const struct ipaddr *own, const struct ipaddr *joined, bool has_router)
 {
 	struct peer_view v;
@@ -339,7 +339,7 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
 		return;
 	peers_other_addrs(m, &joined, &local);
-	if (!is_neighbour(nat, m, own, &joined.ip, local.ip.len != 0))
+	if (!is_behind_same_router(nat, m, own, &joined.ip, local.ip.len != 0))
 		return;
 	if (!is_router_of(nat, own, outer) &&
 	    meta_decode_ext(member_meta(m), m->metalen, &meta))
