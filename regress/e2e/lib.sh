@@ -449,6 +449,11 @@ sees() { # ID N: that many are alive, itself included
 	[ "$(count "$1" alive)" = "$2" ]
 }
 
+# A host that is killed before this holds starts again without that member.
+has_saved() { # NAME OTHER
+	grep -qF "\"$2\"" "$DIR/$1/lib/wesher/$IF/state.json"
+}
+
 state_is() { # ID OTHER STATE
 	[ "$(member "$1" "$2" state)" = "$3" ]
 }
