@@ -163,7 +163,9 @@ join_done(struct join *join, const struct swim_join_result *res)
 		why = "a member there has the name of this host";
 	} else if (res->ok) {
 		handle_joined(join, res, at);
-		how = JOIN_REACHED;
+		/* It may be the only member that this host can reach. */
+		how = res->moving ? JOIN_FAILED : JOIN_REACHED;
+		why = "the member there is leaving, or changing its address";
 		if (res->by != NULL &&
 		    strcmp(res->by->name, join->conf->invitation.by) == 0)
 			join->inviter_at = res->to;

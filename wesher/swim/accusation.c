@@ -75,6 +75,22 @@ suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
 	s->count.suspicions++;
 	swim_set_state(s, m, MEMBER_SUSPECT);
 	gossip_accuse(s, m, MSG_SUSPECT, a->incarnation, a->from);
+	inside_warn(s, m);
+}
+
+/* A host with two links may send from an address that it does not announce. */
+static void
+refute_suspicion(
+    struct swim *s, const struct msg_accuse *a, const struct via *v)
+{
+	const struct member *by = member_find(
+	    &s->t, (const char *)a->from.p, a->from.len);
+	struct via via = *v;
+
+	if (by != NULL && by->answered && a->incarnation < s->inc &&
+	    !v->stream && member_find_addr(&s->t, &v->sender) == NULL)
+		via.sender = by->at;
+	refute_accusation(s, a->incarnation, &via);
 }
 
 void
@@ -85,7 +101,7 @@ merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	if (m == NULL)
 		return;
 	if (m->is_self) {
-		refute_accusation(s, a->incarnation, v);
+		refute_suspicion(s, a, v);
 		return;
 	}
 	if (!accuser_counts(s, a))
@@ -137,6 +153,9 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	swim_set_state(s, m, leave ? MEMBER_LEFT : MEMBER_DEAD);
 	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
 	unconfirmed_settle(s, m);
+	/* Gossip may not bring its return at a different address to this host. */
+	if (leave && s->self->inside && s->mode == SWIM_RUN)
+		join_exchange_soon(s);
 	swim_emit(s, leave ? SWIM_EV_LEFT : SWIM_EV_FAILED, m, v,
 	    merge_direct(v, &m->at));
 }

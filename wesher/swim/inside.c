@@ -3,6 +3,9 @@
 
 #include "wesher/swim/swim_int.h"
 
+/* About so many open members tell an inside one that it is suspected. */
+#define WARNERS 8
+
 /* "wX" and capabilities, of which this is the first. */
 static const uint8_t mark_[INSIDE_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
 
@@ -56,6 +59,14 @@ inside_spread(struct swim *s, const struct member *m)
 		    s->t.list[i]->state < MEMBER_DEAD &&
 		    inside_linked(s, s->t.list[i]))
 			gossip_send_alive(s, &s->t.list[i]->at, m);
+}
+
+void
+inside_warn(struct swim *s, const struct member *m)
+{
+	if (m->inside && !s->self->inside && inside_linked(s, m) &&
+	    swim_random(s, s->t.n - s->ninside) < WARNERS)
+		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
 }
 
 bool

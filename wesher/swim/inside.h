@@ -21,6 +21,8 @@ bool inside_linked(const struct swim *s, const struct member *m);
 /* This host has news of m from itself. Tell the inside members, which reach few
  * others: gossip alone would miss some. */
 void inside_spread(struct swim *s, const struct member *m);
+/* m has become a suspect. Gossip alone may not tell it, if it is inside. */
+void inside_warn(struct swim *s, const struct member *m);
 /* Is this news of an inside member from itself, before its tunnel works? */
 bool inside_is_first_hand(
     const struct swim *s, const struct member *m, const struct via *v);

@@ -139,9 +139,11 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 	state_merge(s, body, len, &v);
 	res->learned = s->joins.learned;
 	if (scan->sees_inside && scan->entries > 0 &&
-	    !swim_is_self(s, &scan->first))
+	    !swim_is_self(s, &scan->first)) {
 		res->by = member_find(
 		    &s->t, (const char *)scan->first.p, scan->first.len);
+		res->moving = scan->first_state == MSG_S_LEFT;
+	}
 	if (s->mode != SWIM_RUN)
 		return;
 	s->joins.until = s->now + JOIN_TIME;

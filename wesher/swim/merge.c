@@ -269,6 +269,21 @@ is_displaced(const struct swim *s, const struct member *m,
 	       is_successor(s, m, a);
 }
 
+/*
+ * The member's leave may have gone astray, since few hosts reach an inside one. Any
+ * holder of the key could report that leave as well, and a living member refutes it.
+ */
+static void
+assume_leave(struct swim *s, struct member *m, const struct msg_alive *a)
+{
+	const struct slice name = swim_str(m->name);
+
+	if (s->mode != SWIM_RUN || m->state >= MEMBER_DEAD)
+		return;
+	unconfirmed_dead(s, m, m->incarnation, &name);
+	(void)unconfirmed_elsewhere(s, m, a);
+}
+
 /* An alive with the name of a member, at another address. */
 static void
 alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
@@ -284,8 +299,8 @@ alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
 	} else if (!unconfirmed_elsewhere(s, m, a) &&
 		   !former_addr_stale(s, m, addr, a->incarnation, v) &&
 		   !(m->state == MEMBER_DEAD && conflict_failed(s, m, a))) {
-		if (s->ninside > 0 && is_successor(s, m, a))
-			unconfirmed_ask(s, m);
+		if (is_successor(s, m, a))
+			assume_leave(s, m, a);
 		conflict_living(s, m, a, addr, v);
 	}
 }

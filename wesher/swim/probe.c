@@ -148,6 +148,9 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	n = msg_put_indirect(msg, sizeof(msg), &r);
 	if (n == -1)
 		return;
+	/* Without a path to m, this host can hear its refutation only from others. */
+	if (s->ninside > 0 && m->state == MEMBER_SUSPECT)
+		gossip_send_accuse(s, &via->at, m, MSG_SUSPECT, m->incarnation);
 	s->count.indirect++;
 	if (r.nack)
 		s->probe.asked++;
@@ -195,6 +198,8 @@ swim_way_found(struct swim *s, const struct member *m)
 	uint8_t msg[MESSAGE_MAX];
 
 	member_find(&s->t, m->name, strlen(m->name))->rtt = 0;
+	if (m->state == MEMBER_SUSPECT)
+		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
 	p->rerouted |= p->m == m;
 	if (p->m == m)
 		gossip_send_full(

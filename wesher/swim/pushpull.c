@@ -169,6 +169,14 @@ swim_exchange(struct swim *s, int64_t now)
 	s->pushpull.urgent = true;
 }
 
+void
+swim_exchange_with(struct swim *s, int64_t now, const struct member *m)
+{
+	swim_set_now(s, now);
+	if (s->mode == SWIM_RUN)
+		pushpull_start(s, m, false);
+}
+
 static bool
 is_reachable(const struct swim *s, const struct member *m)
 {

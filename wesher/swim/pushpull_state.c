@@ -203,8 +203,10 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 	const struct member *same = scan_mark(s, n);
 	bool direct, has_ext;
 
-	if (scan->entries++ == 0)
+	if (scan->entries++ == 0) {
 		scan->first = n->name;
+		scan->first_state = n->state;
+	}
 	if (ipaddr_from_bytes(n->addr.p, n->addr.len, &addr.ip) == -1)
 		return;
 	if (swim_is_self(s, &n->name)) {

@@ -33,6 +33,7 @@ struct scan {
 	struct ipport sender; /* its announced address; ip.len 0: unclear */
 	bool sees_inside; /* the sender does */
 	struct slice first; /* the first name: its own, if it sees them */
+	uint8_t first_state;
 	bool self; /* an entry has this host's name, */
 	bool self_here; /* and its address, */
 	bool self_former; /* or one that is, or may be, a former one */

@@ -104,6 +104,7 @@ struct swim_join_result {
 	bool refused_name; /* another member there has this host's name */
 	bool former; /* it may list an earlier run of this host; try again */
 	bool query; /* of SWIM_JOIN_QUERY */
+	bool moving; /* the member there has left, perhaps to move */
 	bool listed; /* the answer lists this host at its address */
 	/* The member that has answered, which may announce a different address
 	 * than `to`; NULL: unknown. */
@@ -254,6 +255,8 @@ void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
 void swim_way_found(struct swim *s, const struct member *m);
 /* Exchange states with a member at once. */
 void swim_exchange(struct swim *s, int64_t now);
+/* The same at once, with this member. */
+void swim_exchange_with(struct swim *s, int64_t now, const struct member *m);
 /* Send it to every living member, because a change must not wait for gossip. */
 void swim_announce_all(struct swim *s, int64_t now);
 

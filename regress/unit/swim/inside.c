@@ -402,6 +402,25 @@ test_a_member_says_itself_where_it_has_moved(void **state)
 	assert_true(rig_member(r, "sees1")->inside);
 }
 
+/* Its leave has not come, and at the old address nobody refutes one. */
+static void
+test_others_say_where_a_member_has_moved(void **state)
+{
+	const struct ipport other = ip("10.1.0.2", PORT);
+	struct ipport is = ip("100.64.0.9", PORT);
+	struct msg_alive m = alive_of("sees1", &is, 5, "XI");
+
+	(void)state;
+	inside_ops.same_key = same_key;
+	populate();
+	feed_alive_w(r, &other, &m);
+	rig_run(r, UNCONFIRMED_WAIT / 2);
+	assert_false(rig_member(r, "sees1")->inside);
+	rig_run(r, UNCONFIRMED_WAIT + SEC);
+	assert_true(rig_member(r, "sees1")->inside);
+	assert_int_equal(rig_member(r, "sees1")->state, MEMBER_ALIVE);
+}
+
 /* There is no other member. */
 static void
 test_probes_through_an_inside_member(void **state)
@@ -596,14 +615,16 @@ test_a_join_tells_which_member_answered(void **state)
 	int marked;
 
 	(void)state;
-	for (marked = 0; marked < 2; marked++) {
+	/* The third time that member is changing its address. */
+	for (marked = 0; marked < 3; marked++) {
 		const struct msg_pushpull head = {
 		    .nodes = 2, .user_len = marked ? INSIDE_MARK_LEN : 0};
 		struct state_buf b = {0};
 
 		rig_clear(r);
 		assert_int_not_equal(swim_join(r->s, r->now, &to, 0), 0);
-		state_add(&b, "home", "192.168.1.1", 1, MSG_S_ALIVE, "XS");
+		state_add(&b, "home", "192.168.1.1", 1,
+		    marked == 2 ? MSG_S_LEFT : MSG_S_ALIVE, "XS");
 		state_add(&b, "sees1", "10.1.0.1", 1, MSG_S_ALIVE, "XS");
 		assert_non_null(msg = malloc(64 + b.len + INSIDE_MARK_LEN));
 		len = (size_t)msg_put_pushpull(msg, 64, &head);
@@ -616,6 +637,7 @@ test_a_join_tells_which_member_answered(void **state)
 		assert_true(r->join.ok);
 		assert_ptr_equal(
 		    r->join.by, marked ? rig_member(r, "home") : NULL);
+		assert_int_equal(r->join.moving, marked == 2);
 	}
 }
 
@@ -637,6 +659,7 @@ main(void)
 	    INSIDE(test_an_inside_host_without_udp_accuses_no_inside_member),
 	    OPEN(test_an_outdated_suspicion_is_corrected),
 	    OPEN(test_a_member_says_itself_where_it_has_moved),
+	    OPEN(test_others_say_where_a_member_has_moved),
 	    OPEN(test_probes_through_an_inside_member),
 	    OPEN(test_probes_in_a_large_mesh),
 	    OPEN(test_sends_nothing_without_a_tunnel),
