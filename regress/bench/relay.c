@@ -84,8 +84,10 @@ serve(char **arg)
 	if (relay_start(base, sock, on_report) == -1)
 		errx(1, "relay_start");
 	for (port = c.first; port <= c.last; port++)
-		if (relay_send_request(&(struct relay_request){
-			(uint16_t)port, RELAY_NEW, {a, b}, 0}) == -1)
+		if (relay_send_request(
+			&(struct relay_request){.port = (uint16_t)port,
+			    .verb = RELAY_NEW,
+			    .side = {a, b}}) == -1)
 			err(1, "relay_send_request");
 	event_base_once(base, STDIN_FILENO, EV_READ, on_end, NULL, NULL);
 	event_base_dispatch(base);

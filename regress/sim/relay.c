@@ -37,6 +37,7 @@ relay_set(struct node *n, const struct relay_request *req)
 {
 	struct underlay *u = n->c->underlay;
 	struct relay *r = find(n, req->port);
+	unsigned k;
 
 	if (r == NULL) {
 		u->relay = reallocarray(
@@ -46,6 +47,10 @@ relay_set(struct node *n, const struct relay_request *req)
 		*r = (struct relay){.i = n->i, .port = req->port};
 	}
 	relay_pair_apply(&r->pair, req, n->c->now);
+	for (k = 0; k < 2; k++)
+		if (req->knock[k] != 0 && req->side[k].len == 16)
+			tunnels_send_unreadable(n, req->port,
+			    &(struct ipport){req->side[k], req->knock[k]});
 }
 
 void

@@ -481,24 +481,19 @@ tunnel_send(struct node *n, const struct ipaddr *to, uint32_t what)
  * A peer whose key belongs to no host sends one initiation when its keepalive is
  * set. That opens routers, and no kernel can read it.
  */
-static void
-send_unreadable(struct node *n, const struct wg_change *ch)
+void
+tunnels_send_unreadable(struct node *n, uint16_t port, const struct ipport *to)
 {
-	uint32_t what;
-	struct parcel *p;
+	const uint32_t what = parcel_new(&n->c->q);
+	struct parcel *p = parcel(&n->c->q, what);
 
-	if (ch->op != WG_ADD || ch->peer.keepalive == 0 ||
-	    ch->peer.endpoint.ip.len == 0)
-		return;
-	what = parcel_new(&n->c->q);
-	p = parcel(&n->c->q, what);
 	p->kind = P_WIREGUARD;
 	p->tcp = false;
 	p->len = 0;
 	p->head = (struct tunnel_head){
 	    .type = WG_INITIATION, .sender = n->i, .peer = n->c->n};
-	p->src = (struct ipport){.port = kernel_port(n->host->k)};
-	p->dst = ch->peer.endpoint;
+	p->src = (struct ipport){.port = port};
+	p->dst = *to;
 	underlay_send(n, what);
 }
 
@@ -511,7 +506,10 @@ tunnels_change(struct node *n, const struct wg_change *ch)
 	bool switched_on;
 
 	if (j >= c->n) {
-		send_unreadable(n, ch);
+		if (ch->op == WG_ADD && ch->peer.keepalive != 0 &&
+		    ch->peer.endpoint.ip.len != 0)
+			tunnels_send_unreadable(
+			    n, kernel_port(n->host->k), &ch->peer.endpoint);
 		return;
 	}
 	q = peer(c, n->i, j);

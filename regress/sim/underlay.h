@@ -103,6 +103,8 @@ void tunnels_free(struct cluster *c, struct tunnels *t);
 void tunnel_send(struct node *n, const struct ipaddr *to, uint32_t what);
 /* Change a peer in the kernel of n, remove all, and read the counters. */
 void tunnels_change(struct node *n, const struct wg_change *ch);
+void
+tunnels_send_unreadable(struct node *n, uint16_t port, const struct ipport *to);
 void tunnels_wipe(struct node *n);
 void tunnels_stat(const struct node *n, struct wg_peer *k);
 /* The host suspends, or resumes after this time. */

@@ -19,7 +19,7 @@
 struct relayed_pair {
 	/* Of both ends, the one with the smaller key first. */
 	uint8_t keys[2][WG_KEY_LEN];
-	struct ipaddr ip[2];
+	struct ipport at[2]; /* port 0: it has no tunnel to this host yet */
 	uint32_t end[2]; /* the hashes of their names */
 	int64_t until;
 	bool paused; /* a different pair may have the port, if none is free */
@@ -126,20 +126,23 @@ static bool
 tell_process(struct nat *nat, const struct relayed_pair *p,
     enum relay_verb verb, uint16_t pause_ms)
 {
-	const struct relay_request r = {
-	    port_of(nat, p), verb, {p->ip[0], p->ip[1]}, pause_ms};
+	const struct relay_request r = {.port = port_of(nat, p),
+	    .verb = verb,
+	    .side = {p->at[0].ip, p->at[1].ip},
+	    .pause_ms = pause_ms,
+	    .knock = {p->at[0].port, p->at[1].port}};
 
 	return nat->self->ops.relay(&r) == 0;
 }
 
 static bool
-observed_addr(struct nat *nat, const struct member *m, struct ipaddr *ip)
+observe(struct nat *nat, const struct member *m, struct ipport *at)
 {
 	struct ipport end;
 
 	if (!peers_observed_endpoint(nat->self->peers, nat->self->now, m, &end))
 		return false;
-	*ip = end.ip;
+	*at = end;
 	return true;
 }
 
@@ -156,10 +159,10 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 	struct relayed_pair is = {.until = now + PAIR_LIFETIME};
 	enum relay_verb verb = reopen ? RELAY_REOPEN : RELAY_MOVE;
 
-	is.ip[e->side] = *source;
-	(void)observed_addr(nat, e->m[0], &is.ip[e->side]);
-	if (is.ip[e->side].len == 0 ||
-	    !observed_addr(nat, e->m[1], &is.ip[!e->side]))
+	is.at[e->side].ip = *source;
+	(void)observe(nat, e->m[0], &is.at[e->side]);
+	if (is.at[e->side].ip.len == 0 ||
+	    !observe(nat, e->m[1], &is.at[!e->side]))
 		return 0;
 	is.end[e->side] = e->m[0]->name_hash;
 	is.end[!e->side] = e->m[1]->name_hash;
@@ -176,8 +179,8 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 			   : RELAY_NEW_NO_HOLD;
 		log_debug("relaying between %s and %s at port %u",
 		    e->m[0]->name, e->m[1]->name, port_of(nat, p));
-	} else if (!reopen && ipaddr_eq(&p->ip[0], &is.ip[0]) &&
-		   ipaddr_eq(&p->ip[1], &is.ip[1])) {
+	} else if (!reopen && ipaddr_eq(&p->at[0].ip, &is.at[0].ip) &&
+		   ipaddr_eq(&p->at[1].ip, &is.at[1].ip)) {
 		*p = is;
 		return port_of(nat, p);
 	}
@@ -217,7 +220,8 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 {
 	struct path_message reply = {.nonce = m->nonce, .stamp = m->stamp};
 	const bool renews = m->flags & PATH_F_RENEW;
-	struct ipaddr source = from->ip, observed;
+	struct ipaddr source = from->ip;
+	struct ipport observed;
 	struct relayed_pair *p;
 	bool authentic;
 	struct ends e;
@@ -226,8 +230,8 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	    !read_ends(&e, by, peers_with_key(nat->self->peers, m->about)))
 		return;
 	/* Anybody can use the member's name, and so must not disturb its pair. */
-	authentic = !observed_addr(nat, by, &observed) ||
-		    ipaddr_eq(&observed, &source);
+	authentic = !observe(nat, by, &observed) ||
+		    ipaddr_eq(&observed.ip, &source);
 	if (peers_with_addr(nat->self->peers, &source) == by) {
 		authentic = true;
 		source = (struct ipaddr){.len = 0};
@@ -243,7 +247,7 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 		return;
 	}
 	/* The member's endpoint is being read, and it repeats its request. */
-	if (source.len == 0 && !observed_addr(nat, by, &observed))
+	if (source.len == 0 && !observe(nat, by, &observed))
 		return;
 	reply.kind = PATH_RELAY_REPLY;
 	reply.number = allocate(nat, &e, &source, authentic && !renews);
@@ -273,17 +277,17 @@ relay_server_roamed(struct nat *nat, const struct member *m)
 {
 	const struct relaying *r = &nat->relaying;
 	struct relayed_pair *p;
-	struct ipaddr ip;
+	struct ipport at;
 	unsigned side;
 
-	if (r->n == 0 || !observed_addr(nat, m, &ip))
+	if (r->n == 0 || !observe(nat, m, &at))
 		return;
 	for (p = r->pair; p < r->pair + r->n; p++)
 		for (side = 0; side < 2; side++)
 			if (p->until > nat->self->now &&
 			    p->end[side] == m->name_hash &&
-			    !ipaddr_eq(&p->ip[side], &ip)) {
-				p->ip[side] = ip;
+			    !ipaddr_eq(&p->at[side].ip, &at.ip)) {
+				p->at[side] = at;
 				(void)tell_process(nat, p, RELAY_MOVE, 0);
 			}
 }

@@ -247,18 +247,48 @@ relay_within_limits(
 
 /* A side keeps its indexes, since a session outlives a change of address. */
 static void
+move_side(struct relay_side *s, struct ipaddr ip, int64_t now)
+{
+	s->other = ip.len != s->ip.len ? s->ip : (struct ipaddr){.len = 0};
+	s->ip = ip;
+	s->port = 0;
+	s->guessed = false;
+	s->heard_at = now;
+}
+
+static void
 move_sides(struct relay_pair *p, const struct ipaddr ip[2], int64_t now)
 {
+	struct relay_side *s;
 	int i;
 
 	for (i = 0; i < 2; i++) {
-		if (ipaddr_eq(&p->side[i].ip, &ip[i]))
-			continue;
-		p->side[i].ip = ip[i];
-		p->side[i].port = 0;
-		p->side[i].guessed = false;
-		p->side[i].heard_at = now;
+		s = &p->side[i];
+		/* That address may have passed from one host to the other. */
+		if (ipaddr_eq(&s->other, &ip[!i]))
+			s->other.len = 0;
+		if (ip[i].len != s->ip.len && s->port != 0)
+			s->other = ip[i];
+		else if (!ipaddr_eq(&s->ip, &ip[i]))
+			move_side(s, ip[i], now);
 	}
+}
+
+/* Each tunnel of a host with both families may use a different one. */
+static int
+follow_family(struct relay_pair *p, const struct ipaddr *from,
+    const uint8_t *msg, int64_t now)
+{
+	struct relay_side *s = p->side;
+	int i;
+
+	for (i = 0; i < 2; i++)
+		if (ipaddr_eq(&s[i].other, from) &&
+		    (has_receiver_index(msg, &s[!i]) || is_idle(&s[i], now))) {
+			move_side(&s[i], *from, now);
+			return i;
+		}
+	return -1;
 }
 
 static void
@@ -301,11 +331,12 @@ int
 relay_sender(struct relay_pair *p, const struct ipport *from,
     const uint8_t *msg, size_t len, int64_t now)
 {
-	int i = -1;
+	int i;
 
-	if (from->port != 0 && relay_is_wireguard(msg, len))
-		i = find_sender(p, from, msg, now);
-	if (i == -1)
+	if (from->port == 0 || !relay_is_wireguard(msg, len))
+		return -1;
+	if ((i = find_sender(p, from, msg, now)) == -1 &&
+	    (i = follow_family(p, &from->ip, msg, now)) == -1)
 		return -1;
 	update_port(p, i, from->port, msg, now);
 	record_handshake(&p->side[i], &p->side[!i], msg, now);

@@ -19,6 +19,8 @@ struct relay_bucket {
 
 struct relay_side {
 	struct ipaddr ip;
+	struct ipaddr
+	    other; /* its last address of the other family; len 0: none */
 	uint16_t port; /* of its last message; 0: none came */
 	bool moved; /* its last message has set or changed the port */
 	bool reopened; /* it counts as idle */

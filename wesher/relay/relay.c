@@ -71,5 +71,6 @@ relay_send_request(const struct relay_request *req)
 	copy.side[0] = req->side[0];
 	copy.side[1] = req->side[1];
 	copy.pause_ms = req->pause_ms;
+	memcpy(copy.knock, req->knock, sizeof(copy.knock));
 	return seqpacket_send(r.sock, &copy, sizeof(copy));
 }

@@ -92,6 +92,9 @@ struct relay_request {
 	enum relay_verb verb;
 	struct ipaddr side[2];
 	uint16_t pause_ms;
+	/* An empty datagram to this port of a side with IPv6 opens a firewall
+	 * before the relay for it. 0: none is sent. */
+	uint16_t knock[2];
 };
 
 /* Returns 0, or -1 and sets errno if the relay process is busy or has ended. */

@@ -140,6 +140,19 @@ has_pair(const struct port *p)
 	return p->pair.side[0].ip.len != 0;
 }
 
+static void
+knock(const struct port *p, const struct ipaddr *ip, uint16_t port)
+{
+	struct udp_end to = {
+	    .name = {.sin6_family = AF_INET6, .sin6_port = htons(port)},
+	    .namelen = sizeof(to.name)};
+
+	if (port == 0 || ip->len != sizeof(to.name.sin6_addr))
+		return;
+	memcpy(&to.name.sin6_addr, ip->b, ip->len);
+	batch_send(p->fd, &(struct gso_buffer){.end = &to}, 1);
+}
+
 /*
  * The process ends on a malformed request, or when its parent closes the
  * socket.
@@ -160,6 +173,8 @@ on_request(void)
 	r.limits.pairs -= has_pair(p);
 	relay_pair_apply(&p->pair, &req, clock_now());
 	r.limits.pairs += has_pair(p);
+	knock(p, &req.side[0], req.knock[0]);
+	knock(p, &req.side[1], req.knock[1]);
 	r.changed = true;
 }
 

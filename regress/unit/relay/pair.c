@@ -21,8 +21,9 @@ static struct ipaddr ip[3];
 static void
 request(enum relay_verb verb, const struct ipaddr *a, const struct ipaddr *b)
 {
-	relay_pair_apply(
-	    &p, &(struct relay_request){1, verb, {*a, *b}, 0}, now);
+	relay_pair_apply(&p,
+	    &(struct relay_request){.port = 1, .verb = verb, .side = {*a, *b}},
+	    now);
 }
 
 static void
@@ -193,6 +194,7 @@ static void
 test_move(void **state)
 {
 	(void)state;
+	ipaddr_parse("2001:db8::3", &ip[2]);
 	tunnel();
 	request(RELAY_MOVE, &ip[0], &ip[2]);
 	assert_true(relay_can_forward(&p, 0, now));
@@ -206,10 +208,39 @@ test_move(void **state)
 	assert_int_equal(says(&ip[2], 31, DATA, 0, 100), 1);
 }
 
+/* The relay's own tunnel to a host changes its family, but the relayed one need not. */
+static void
+test_either_family(void **state)
+{
+	(void)state;
+	tunnel();
+	request(RELAY_MOVE, &ip[0], &ip[2]);
+	assert_true(relay_can_forward(&p, 1, now));
+	assert_int_equal(says(&ip[1], 20, DATA, 0, 100), 1);
+	assert_int_equal(says(&ip[2], 30, INITIATION, 2, 0), -1);
+	assert_int_equal(says(&ip[2], 30, DATA, 0, 100), 1);
+	assert_true(ipaddr_eq(&p.side[1].ip, &ip[2]));
+	assert_int_equal(says(&ip[1], 20, DATA, 0, 100), 1);
+}
+
+static void
+test_an_address_passes_to_the_other_host(void **state)
+{
+	(void)state;
+	tunnel();
+	request(RELAY_MOVE, &ip[0], &ip[2]);
+	assert_int_equal(says(&ip[2], 30, DATA, 0, 100), 1);
+	request(RELAY_REOPEN, &ip[1], &ip[2]);
+	assert_int_equal(p.side[1].other.len, 0);
+	assert_int_equal(says(&ip[1], 40, INITIATION, 2, 0), 0);
+}
+
 static void
 test_move_to_and_from_one_address(void **state)
 {
 	(void)state;
+	ipaddr_parse("198.51.100.2", &ip[1]);
+	request(RELAY_NEW, &ip[0], &ip[1]);
 	tunnel();
 	now += US_PER_S;
 	request(RELAY_REOPEN, &ip[0], &ip[0]);
@@ -504,6 +535,9 @@ main(void)
 	    cmocka_unit_test_setup(test_one_address, begin),
 	    cmocka_unit_test_setup(test_new_forgets, begin),
 	    cmocka_unit_test_setup(test_move, begin),
+	    cmocka_unit_test_setup(test_either_family, begin),
+	    cmocka_unit_test_setup(
+		test_an_address_passes_to_the_other_host, begin),
 	    cmocka_unit_test_setup(test_move_to_and_from_one_address, begin),
 	    cmocka_unit_test_setup(test_reopen, begin),
 	    cmocka_unit_test_setup(test_reopen_one_address, begin),

@@ -118,7 +118,7 @@ static void
 pair(const char *a, const char *b)
 {
 	request(&(struct relay_request){
-	    conf.first, RELAY_NEW, {addr(a), addr(b)}, 0});
+	    .port = conf.first, .verb = RELAY_NEW, .side = {addr(a), addr(b)}});
 }
 
 static int
@@ -209,6 +209,28 @@ test_forwards(void **state)
 }
 
 static void
+test_opens_its_firewall_for_ipv6(void **state)
+{
+	int a = host("127.0.0.1", 0), b = host("::1", 0);
+	struct sockaddr_in6 from;
+	socklen_t len = sizeof(from);
+	char byte;
+
+	(void)state;
+	start(UINT32_MAX);
+	request(&(struct relay_request){.port = conf.first,
+	    .side = {addr("127.0.0.1"), addr("::1")},
+	    .knock = {port_of(a), port_of(b)}});
+	assert_int_equal(poll(&(struct pollfd){b, POLLIN, 0}, 1, 30000), 1);
+	assert_int_equal(
+	    recvfrom(b, &byte, 1, 0, (struct sockaddr *)&from, &len), 0);
+	assert_int_equal(ntohs(from.sin6_port), conf.first);
+	assert_int_equal(recv(a, &byte, 1, 0), -1);
+	close(a);
+	close(b);
+}
+
+static void
 test_pause_and_reopen(void **state)
 {
 	int a = host("127.0.0.1", 0), b = host("::1", 0);
@@ -224,8 +246,9 @@ test_pause_and_reopen(void **state)
 	    .port = conf.first, .verb = RELAY_PAUSE, .pause_ms = 1000});
 	say(a, DATA, 0, 2, 3);
 	assert_int_equal(poll(&(struct pollfd){b, POLLIN, 0}, 1, 100), 0);
-	request(&(struct relay_request){
-	    conf.first, RELAY_REOPEN, {addr("127.0.0.2"), addr("::1")}, 0});
+	request(&(struct relay_request){.port = conf.first,
+	    .verb = RELAY_REOPEN,
+	    .side = {addr("127.0.0.2"), addr("::1")}});
 	say(restarted, INITIATION, 4, 0, 4);
 	assert_int_equal(hears(b), 4);
 	say(b, RESPONSE, 5, 4, 5);
@@ -527,6 +550,7 @@ main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_teardown(test_forwards, stop),
+	    cmocka_unit_test_teardown(test_opens_its_firewall_for_ipv6, stop),
 	    cmocka_unit_test_teardown(test_pause_and_reopen, stop),
 	    cmocka_unit_test_teardown(test_keeps_its_address, stop),
 	    cmocka_unit_test_teardown(test_hostile, stop),
