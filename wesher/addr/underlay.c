@@ -61,8 +61,11 @@ learn_families(struct addrs *addrs, int64_t now)
 		learn_family(self, &a->net.addr[i]);
 	learn_family(self, &a->net.def4);
 	learn_family(self, &a->net.def6);
-	if (self->peers != NULL && (had4 != self->has4 || had6 != self->has6))
-		peers_recheck(self->peers, now);
+	if (self->peers == NULL || (had4 == self->has4 && had6 == self->has6))
+		return;
+	peers_recheck(self->peers, now);
+	if (addrs->conf->advertise_addr.len != 0)
+		self_announce(self);
 }
 
 static void
@@ -108,6 +111,21 @@ underlay_reachable_addr(const struct addrs *addrs)
 		       local_addr_is_own(&underlay->net, observed)
 		   ? &underlay->announced
 		   : observed;
+}
+
+struct ipaddr
+underlay_lan_addr(const struct addrs *addrs)
+{
+	const struct underlay *u = &addrs->underlay;
+	const struct ipaddr *announced = underlay_reachable_addr(addrs);
+	struct ipaddr own;
+
+	if (addrs->self->inside)
+		return u->announced;
+	if (announced->len == 4 && !local_addr_is_own(&u->net, announced) &&
+	    priv_ip_from(&own, &u->net.def4) && ipaddr_is_private(&own))
+		return own;
+	return (struct ipaddr){.len = 0};
 }
 
 struct ipaddr
@@ -243,6 +261,8 @@ choose_port(struct addrs *addrs, int64_t now)
 	self->wgport = self->wgport_requested = port;
 	overlay_addr_request_again(addrs, now);
 	self_announce(self);
+	/* The other ends send to the old port until a packet comes from the new. */
+	peers_self_moved(self->peers, now, false);
 }
 
 void
@@ -254,6 +274,7 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	const bool changed = behind_nat != self->behind_nat ||
 			     inside != self->inside;
 	const struct ipaddr other = u->announced_other;
+	const struct ipaddr lan = u->announced_lan;
 
 	if (inside && !self->inside)
 		warn_older(addrs);
@@ -267,8 +288,10 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 		underlay_accept_tunnels(addrs);
 	choose_port(addrs, now);
 	u->announced_other = underlay_other_addr(addrs);
-	if (changed || (!ipaddr_eq(&other, &u->announced_other) &&
-			   !ipaddr_eq(&u->other, &u->announced_other)))
+	u->announced_lan = underlay_lan_addr(addrs);
+	if (changed || (!inside && !ipaddr_eq(&lan, &u->announced_lan)) ||
+	    (!ipaddr_eq(&other, &u->announced_other) &&
+		!ipaddr_eq(&u->other, &u->announced_other)))
 		self_announce(self);
 	peers_set_behind_nat(self->peers, now, behind_nat, inside);
 	if (changed) {

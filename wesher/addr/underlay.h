@@ -17,6 +17,7 @@ struct underlay {
 	struct ipaddr observed; /* as members see this host; len 0: unknown */
 	struct ipaddr other; /* an address of the other family; len 0: none */
 	struct ipaddr announced_other; /* in its place, after the last test */
+	struct ipaddr announced_lan; /* underlay_lan_addr() at that time */
 	/* The address that was announced before. Packets to it are accepted
 	 * until former_until. len 0: none. */
 	struct ipaddr former;
@@ -58,6 +59,8 @@ bool underlay_knows_older(const struct addrs *addrs);
 struct ipaddr underlay_other_addr(const struct addrs *addrs);
 /* Returns the address at which members reach this host, if they can. */
 const struct ipaddr *underlay_reachable_addr(const struct addrs *addrs);
+/* Returns this host's own address if it announces a different one, or len 0. */
+struct ipaddr underlay_lan_addr(const struct addrs *addrs);
 /* Announce the reachable address or, behind NAT, the overlay address. */
 void underlay_announce(struct addrs *addrs, int64_t now);
 /* Announce a different one of this host's addresses. */

@@ -10,6 +10,7 @@
 
 #include "common/log.h"
 #include "wesher/join/join.h"
+#include "wesher/net/local_addr.h"
 
 /* At most this many saved members are tried. */
 #define SAVED_SEEDS_MAX 1024
@@ -302,14 +303,16 @@ member_left(struct join *join, const char *name)
 			join->state->nodes[i].answered = false;
 }
 
-/* A member may claim any address, so keep it only if it answered from there. */
+/* A member may claim any address, so keep it only if it answered from there. A home
+ * server that was joined at its router answers only there from outside. */
 static void
 member_failed(struct join *join, const struct member *mb)
 {
 	struct state_node n;
 	struct peer_view v;
 
-	if (!mb->answered)
+	if (!mb->answered && !(peers_joined_addr(mb).ip.len != 0 &&
+				 ipaddr_is_private(&mb->at.ip)))
 		return;
 	tunnel_to_node(join->self, mb, &v, &n);
 	n.failed = self_wall(join->self);
@@ -340,13 +343,26 @@ reconnect_member_event(struct join *join, const struct swim_event *ev)
 	return false;
 }
 
+static bool
+knows_only_inside(const struct join *join)
+{
+	const struct member_table *t = swim_members(join->self->swim);
+	unsigned i;
+
+	for (i = 0; i < t->n; i++)
+		if (!t->list[i]->inside && t->list[i]->state <= MEMBER_SUSPECT)
+			return false;
+	return true;
+}
+
 void
 reconnect_members_changed(struct join *join, int64_t now)
 {
 	struct reconnect *r = &join->reconnect;
 	const unsigned alive = swim_living(join->self->swim);
 
-	seeds_members_changed(join->seeds, now);
+	seeds_members_changed(
+	    join->seeds, now, alive < 2 || knows_only_inside(join));
 	if (alive > 1) {
 		if (!r->missing_failed && r->fail_missing_at == NEVER)
 			r->fail_missing_at = now + SAVED_RETURN_TIMEOUT;

@@ -403,7 +403,7 @@ seeds_deadline(const struct seeds *s)
 }
 
 void
-seeds_members_changed(struct seeds *s, int64_t now)
+seeds_members_changed(struct seeds *s, int64_t now, bool alone)
 {
 	struct target *t;
 
@@ -412,8 +412,8 @@ seeds_members_changed(struct seeds *s, int64_t now)
 		    has_living_member(s, t))
 			finish_target(s, t, now);
 		if (t->state != TARGET_DONE || t->saved || t->disabled ||
-		    (t->forwarded && s->ops.living(s->arg) > 1) ||
-		    t->naddrs == 0 || has_living_member(s, t))
+		    (t->forwarded && !alone) || t->naddrs == 0 ||
+		    has_living_member(s, t))
 			continue;
 		restart_target(t, now);
 		t->lost = now;

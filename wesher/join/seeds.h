@@ -59,7 +59,8 @@ enum join_outcome {
 void seeds_tried(struct seeds *s, int64_t now, uint32_t id,
     enum join_outcome how, const char *why);
 
-void seeds_members_changed(struct seeds *s, int64_t now);
+/* alone: no living member is left that this host can join. */
+void seeds_members_changed(struct seeds *s, int64_t now, bool alone);
 /* Count the hosts of --join, without this host. */
 unsigned seeds_count_join_hosts(const struct seeds *s);
 /* Count the members of the last run that are still tried. */

@@ -189,6 +189,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 		return 0;
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
+	nat_detect_stream(&m->nat, &from->ip);
 	portcheck_request(&m->nat, now, type, body, len);
 	if (!recv_tcp_request(m, type, body, len, reply, replylen) &&
 	    !nat_detect_request(

@@ -8,10 +8,10 @@
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
 
-static uint8_t
+static uint32_t
 own_caps(const struct mesh *m)
 {
-	uint8_t caps = META_DIGEST | (m->nat.relaying.n > 0 ? META_RELAYS : 0);
+	uint32_t caps = META_DIGEST | (m->nat.relaying.n > 0 ? META_RELAYS : 0);
 
 	if (tcp_path_offered(&m->nat))
 		caps |= META_CARRIES;
@@ -22,6 +22,8 @@ own_caps(const struct mesh *m)
 		caps |= META_SEES_INSIDE | META_PATHS;
 	if (m->self.behind_nat && !m->self.inside)
 		caps |= META_SHIELDED;
+	if (m->self.has4 && m->self.has6 && m->conf->advertise_addr.len != 0)
+		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)
 		caps |= META_ADMITS;
 	return caps;
@@ -40,13 +42,12 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	    .has_wgport = m->self.wgport != DEF_WIREGUARD_PORT,
 	    .wgport = m->self.wgport,
 	    .other = underlay_other_addr(&m->addrs),
+	    .lan = underlay_lan_addr(&m->addrs),
 	    .outer = m->nat.mapping.mapped,
 	    .link = m->self.link,
 	    .caps = own_caps(m)};
 	ssize_t n;
 
-	if (m->self.inside)
-		meta.lan = m->addrs.underlay.announced;
 	key_rotation_fill_meta(&m->trust, &meta);
 	meta.admission = m->state.admission;
 	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);

@@ -234,6 +234,7 @@ start_peers(struct mesh *m)
 	    .self_name = m->self.name,
 	    .wgport = m->conf->wireguard_port,
 	    .adopted = m->self.adopted.tunnels > 0 || m->nat.recall.n > 0,
+	    .recalled = m->nat.recall.n > 0,
 	    .has_paths = m->conf->bind_iface[0] == '\0',
 	    .bound_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,

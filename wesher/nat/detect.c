@@ -25,6 +25,9 @@
 #define TCP_DIAL_BACK_TIMEOUT (250 * US_PER_MS)
 #define UDP_DIAL_BACKS	      2
 
+/* While no answer comes, so many other members are asked at this interval. */
+#define QUICK_ASKS_MAX	      3
+#define QUICK_ASK_INTERVAL    (2 * US_PER_S)
 #define OTHER_ANSWERS_TIMEOUT (1 * US_PER_S)
 #define NETWORK_SETTLE_DELAY  (1 * US_PER_S)
 /* Dial-backs get lost, a port gets forwarded, a router gets a new address. */
@@ -36,7 +39,7 @@ nat_detect_init(struct nat *nat)
 {
 	struct nat_detect *r = &nat->detect;
 
-	r->patience = r->ask_at = NEVER;
+	r->patience = r->ask_at = r->quick_at = NEVER;
 	r->asked_at = INT64_MIN / 2;
 	r->fixed = nat->conf->advertise_addr.len != 0 ||
 		   nat->conf->bind_addr.len != 0;
@@ -44,6 +47,7 @@ nat_detect_init(struct nat *nat)
 		return;
 	r->state = REACH_REACHABLE;
 	r->vantage = r->asked = VANTAGE_IPV4;
+	r->proven = true;
 }
 
 static void
@@ -69,6 +73,8 @@ nat_detect_restore(struct nat *nat, int64_t now)
 		return;
 	if (same)
 		u->observed = s->observed;
+	nat->detect.proven = s->reach == SAVED_REACH_OPEN &&
+			     s->observed.len != 16;
 	u->was_inside = s->reach == SAVED_REACH_INSIDE;
 	if (same)
 		mapping_note_source(nat, &s->observed);
@@ -82,7 +88,8 @@ nat_detect_save(struct nat *nat)
 
 	s->observed = nat->addrs->underlay.observed;
 	s->reach = nat->self->inside ? SAVED_REACH_INSIDE : SAVED_REACH_OPEN;
-	if (nat->detect.state == REACH_UNKNOWN)
+	if (!nat->self->behind_nat && !nat->detect.proven &&
+	    nat->detect.vantage <= VANTAGE_LAN)
 		s->reach = SAVED_REACH_UNKNOWN;
 }
 
@@ -157,6 +164,14 @@ ask_later(struct nat *nat, int64_t now)
 	ask_by(nat, now + r->pause);
 }
 
+static void
+forget_silence(struct nat_detect *r)
+{
+	r->silent.len = 0;
+	r->unanswered = 0;
+	r->quick_at = NEVER;
+}
+
 void
 nat_detect_again(struct nat *nat, int64_t now)
 {
@@ -168,8 +183,10 @@ nat_detect_again(struct nat *nat, int64_t now)
 	if (r->state != REACH_UNKNOWN)
 		memset(r->tests, 0, sizeof(r->tests));
 	r->vantage = r->asked = VANTAGE_NONE;
+	r->proven = false;
 	r->pause = 0;
 	r->ask_at = NEVER;
+	forget_silence(r);
 	ask_by(nat, now + NETWORK_SETTLE_DELAY);
 }
 
@@ -184,22 +201,29 @@ is_forwarded(const struct nat *nat)
 }
 
 void
-nat_detect_doubt(struct nat *nat, int64_t now)
+nat_detect_soon(struct nat *nat, int64_t now)
 {
 	const int64_t soonest = nat->detect.asked_at + RETEST_INTERVAL_MIN / 2;
 
-	if (is_forwarded(nat))
-		ask_by(nat, soonest > now ? soonest : now);
+	ask_by(nat, soonest > now ? soonest : now);
 }
 
 void
-nat_detect_reached(struct nat *nat, int64_t now)
+nat_detect_doubt(struct nat *nat, int64_t now)
 {
-	const int64_t soonest = nat->detect.asked_at + RETEST_INTERVAL_MIN / 2;
+	if (is_forwarded(nat) || mapping_is_guessed(nat))
+		nat_detect_soon(nat, now);
+}
 
-	if (nat->detect.vantage < VANTAGE_IPV6)
-		nat->detect.vantage = VANTAGE_IPV6;
-	ask_by(nat, soonest > now ? soonest : now);
+void
+nat_detect_stream(struct nat *nat, const struct ipaddr *from)
+{
+	if (nat->detect.proven || from->len != 4 || is_neighbour(nat, from) ||
+	    ipnet_contains(&nat->conf->overlay, from))
+		return;
+	nat->detect.proven = true;
+	mapping_publish(nat);
+	self_save(nat->self, SAVE_SOON);
 }
 
 void
@@ -207,7 +231,7 @@ nat_detect_hidden(struct nat *nat, int64_t now)
 {
 	struct nat_detect *r = &nat->detect;
 
-	if (r->vantage > VANTAGE_LAN || nat->self->behind_nat ||
+	if (r->vantage > VANTAGE_LAN || r->proven || nat->self->behind_nat ||
 	    nat->mapping.neighbour.len == 0)
 		return;
 	r->vantage = VANTAGE_IPV6;
@@ -216,16 +240,38 @@ nat_detect_hidden(struct nat *nat, int64_t now)
 	ask_later(nat, now);
 }
 
+/*
+ * A host behind NAT has to learn its router's IPv4 address. So it also asks at a
+ * member's second address, and at the router of a neighbour, which may be a
+ * different one.
+ */
+static bool
+use_public_ipv4(
+    const struct nat *nat, const struct member *by, struct ipport *at)
+{
+	struct meta meta;
+	const struct ipaddr *ip = &meta.outer.at.ip;
+
+	if (!nat->self->behind_nat || !nat->self->has4 || !by->answered ||
+	    !meta_decode_ext(member_meta(by), by->metalen, &meta))
+		return false;
+	if (ip->len != 4)
+		ip = &meta.other;
+	if (ip->len != 4 || is_neighbour(nat, ip))
+		return false;
+	at->ip = *ip;
+	return true;
+}
+
 /* From where a member sees this host, and at which address it is asked. */
 static enum vantage
 vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 {
-	struct ipport joined, local;
+	const struct ipport joined = peers_joined_addr(by);
 
 	if (!by->sees || by->inside || by->is_self || by->state != MEMBER_ALIVE)
 		return VANTAGE_NONE;
 	*at = by->at;
-	peers_other_addrs(by, &joined, &local);
 	if (joined.ip.len != 0 && ipaddr_is_private(&at->ip))
 		*at = joined;
 	else
@@ -233,7 +279,10 @@ vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 	if (!self_reaches(nat->self, &at->ip))
 		return VANTAGE_NONE;
 	if (is_neighbour(nat, &at->ip))
-		return VANTAGE_LAN;
+		return use_public_ipv4(nat, by, at) ? VANTAGE_IPV6
+						    : VANTAGE_LAN;
+	if (at->ip.len == 16 && mapping_is_guessed(nat))
+		(void)use_public_ipv4(nat, by, at);
 	/* A neighbour's outer address needs a hairpin: a different member is better. */
 	if (joined.ip.len != 0 && is_neighbour(nat, &joined.ip))
 		return VANTAGE_IPV6;
@@ -279,12 +328,28 @@ nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 		ask_by(nat, now + NETWORK_SETTLE_DELAY);
 }
 
-/* Only a hairpin leads to the address of this host's own router. */
-static bool
-may_not_answer(
-    const struct nat *nat, const struct member *by, const struct ipport *at)
+/* What a request to a member promises, from least to most. */
+enum promise {
+	PROMISE_NONE,
+	PROMISE_LAN,
+	PROMISE_SILENT, /* the last request went there */
+	PROMISE_DOUBTFUL,
+	PROMISE_IPV6,
+	PROMISE_IPV4
+};
+
+static enum promise
+promise_of(const struct nat *nat, const struct member *by,
+    const struct ipport *at, enum vantage v)
 {
-	return ipaddr_eq(&at->ip, &nat->mapping.neighbour) || !by->answered;
+	if (v <= VANTAGE_LAN)
+		return v == VANTAGE_LAN ? PROMISE_LAN : PROMISE_NONE;
+	if (ipaddr_eq(&at->ip, &nat->detect.silent))
+		return PROMISE_SILENT;
+	/* Only a hairpin leads to the address of this host's own router. */
+	if (ipaddr_eq(&at->ip, &nat->mapping.neighbour) || !by->answered)
+		return PROMISE_DOUBTFUL;
+	return v == VANTAGE_IPV4 ? PROMISE_IPV4 : PROMISE_IPV6;
 }
 
 static void
@@ -293,28 +358,36 @@ ask_farthest(struct nat *nat, int64_t now)
 	const struct member_table *t = swim_members(nat->self->swim);
 	struct nat_detect *r = &nat->detect;
 	enum vantage v, best = VANTAGE_NONE;
+	enum promise promise, most = PROMISE_NONE;
 	unsigned i, from = random_u32();
 	struct ipport at, to;
 	const struct member *by;
-	bool doubtful = false;
 
-	for (i = 0; i < t->n && (best != VANTAGE_IPV4 || doubtful); i++) {
+	for (i = 0; i < t->n && most != PROMISE_IPV4; i++) {
 		by = t->list[(from + i) % t->n];
 		v = vantage_of(nat, by, &at);
-		if (v > best || (v > VANTAGE_LAN && doubtful &&
-				    !may_not_answer(nat, by, &at))) {
+		if ((promise = promise_of(nat, by, &at, v)) > most) {
 			best = v;
 			to = at;
-			doubtful = may_not_answer(nat, by, &at);
+			most = promise;
 		}
 	}
+	r->quick_at = NEVER;
+	/* The last request is still under way, and nobody else can be asked. */
+	if (r->ask_at > now && most <= PROMISE_SILENT)
+		return;
 	r->ask_at = NEVER;
 	if (best > r->asked)
 		r->asked = best;
-	if (best != VANTAGE_NONE)
-		(void)start_test(nat, now, &to, false);
-	else if (nat->self->behind_nat || is_forwarded(nat))
-		ask_later(nat, now);
+	if (best == VANTAGE_NONE) {
+		if (nat->self->behind_nat || is_forwarded(nat))
+			ask_later(nat, now);
+		return;
+	}
+	if (r->unanswered++ < QUICK_ASKS_MAX)
+		r->quick_at = now + QUICK_ASK_INTERVAL;
+	r->silent = to.ip;
+	(void)start_test(nat, now, &to, false);
 }
 
 enum dial_back_answer
@@ -344,7 +417,7 @@ is_reached(const struct nat *nat, const struct nat_test *t)
 {
 	if (!is_translated(nat, t))
 		return t->udp || t->tcp;
-	return t->tcp && (t->udp || is_forwarded(nat));
+	return t->tcp && (t->udp || nat->detect.state == REACH_REACHABLE);
 }
 
 static enum vantage
@@ -393,6 +466,8 @@ conclude(struct nat *nat, int64_t now, struct nat_test *t)
 	}
 	r->doubts = 0;
 	r->vantage = v;
+	if (v == VANTAGE_IPV4)
+		r->proven = reached;
 	nat->addrs->underlay.observed = t->observed;
 	apply_result(nat, now, reached);
 	kept_addr_tested(nat->addrs, now, reached);
@@ -411,7 +486,7 @@ review(struct nat *nat, int64_t now, struct nat_test *t, bool waits)
 	if (is_reached(nat, t))
 		conclude(nat, now, t);
 	else if (waits && is_translated(nat, t) && !t->udp &&
-		 !is_forwarded(nat))
+		 nat->detect.state != REACH_REACHABLE)
 		t->until = now + UDP_DIAL_BACK_TIMEOUT + trip / 16;
 	else if (waits)
 		t->until = now + TCP_DIAL_BACK_TIMEOUT + trip;
@@ -444,6 +519,8 @@ nat_detect_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
 		nat->detect.patience = now + OTHER_ANSWERS_TIMEOUT;
 	if (t == NULL)
 		return answer;
+	if (why == NULL && !t->joins)
+		forget_silence(&nat->detect);
 	if (answer == DIAL_BACK_SENT) {
 		t->observed = observed;
 		mapping_note_source(nat, &observed);
@@ -536,7 +613,7 @@ nat_detect_tick(struct nat *nat, int64_t now)
 	for (; t < nat->detect.tests + NAT_TESTS_MAX; t++)
 		if (t->id != 0 && t->until <= now)
 			conclude(nat, now, t);
-	if (nat->detect.ask_at <= now)
+	if (earlier(nat->detect.ask_at, nat->detect.quick_at) <= now)
 		ask_farthest(nat, now);
 }
 
@@ -544,7 +621,7 @@ int64_t
 nat_detect_deadline(const struct nat *nat)
 {
 	const struct nat_detect *r = &nat->detect;
-	int64_t d = r->ask_at;
+	int64_t d = earlier(r->ask_at, r->quick_at);
 	unsigned i;
 
 	for (i = 0; i < NAT_TESTS_MAX; i++)

@@ -48,6 +48,7 @@ struct nat_detect {
 	enum vantage
 	    asked; /* the farthest that was asked since the last move */
 	bool fixed; /* reachable by --advertise-addr or --bind-addr */
+	bool proven; /* a host beyond the LAN has reached this one by IPv4 */
 	struct nat_test tests[NAT_TESTS_MAX];
 	unsigned ntests; /* started so far */
 	/* Tests in a row that failed although this host was reachable. */
@@ -57,6 +58,9 @@ struct nat_detect {
 	int64_t patience;
 	int64_t ask_at; /* when the next request is sent; or NEVER */
 	int64_t asked_at; /* when the last one was */
+	struct ipaddr silent; /* it was asked last, and has not answered */
+	unsigned unanswered; /* requests in a row */
+	int64_t quick_at; /* a different member is asked then; or NEVER */
 	int64_t pause; /* the interval between requests; it grows */
 };
 
@@ -86,10 +90,12 @@ bool nat_detect_waits(const struct nat *nat);
 bool nat_detect_has_tester(const struct nat *nat);
 /* This host's network has changed: test again soon. */
 void nat_detect_again(struct nat *nat, int64_t now);
-/* The router before this reachable host may have a new address. */
+/* Test again, as soon as the last test is a few seconds old. */
+void nat_detect_soon(struct nat *nat, int64_t now);
+/* The router may have a new address, which no member would report. */
 void nat_detect_doubt(struct nat *nat, int64_t now);
-/* A member has reached this host at a public address that is not its own. */
-void nat_detect_reached(struct nat *nat, int64_t now);
+/* A member has opened a stream to this host from that address. */
+void nat_detect_stream(struct nat *nat, const struct ipaddr *from);
 /* A member outside finds no way to this host, which only its LAN has tested. */
 void nat_detect_hidden(struct nat *nat, int64_t now);
 /* A member has changed: test again if it can give a better result. */

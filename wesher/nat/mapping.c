@@ -53,35 +53,20 @@ add_endpoint(const struct nat *nat, struct endpoints *list,
 		list->e[list->n++] = (struct endpoint){at, observed};
 }
 
-static bool
-has_outer(const struct endpoints *list, uint8_t len)
-{
-	unsigned i;
-
-	for (i = 0; i < list->n; i++)
-		if (list->e[i].at.ip.len == len &&
-		    !ipaddr_is_private(&list->e[i].at.ip))
-			return true;
-	return false;
-}
-
 static void
 list_outer(const struct nat *nat, struct endpoints *list)
 {
 	const struct mapping *s = &nat->mapping;
 	const struct ipaddr *guesses[] = {&nat->conf->advertise_addr,
 	    &s->source[0], &s->source[1], &s->neighbour};
-	struct endpoints seen;
 	unsigned i;
 
 	for (i = 0; i < s->nseen; i++)
 		add_endpoint(
 		    nat, list, &s->seen[i].at.ip, s->seen[i].at.port, true);
-	/* One guess may be outdated, so it does not exclude the next. */
-	seen = *list;
+	/* A tunnel may stay on a former uplink, so a report excludes no guess. */
 	for (i = 0; i < sizeof(guesses) / sizeof(guesses[0]); i++)
-		if (!has_outer(&seen, guesses[i]->len) &&
-		    list->n < ENDPOINTS_MAX - LOCAL_ADDRS_MAX)
+		if (list->n < ENDPOINTS_MAX - LOCAL_ADDRS_MAX)
 			add_endpoint(
 			    nat, list, guesses[i], nat->self->wgport, true);
 }
@@ -138,8 +123,8 @@ announce_best(struct nat *nat)
 	char buf[IPPORT_STRLEN];
 
 	if (!self->behind_nat &&
-	    (best.ip.len == 0 || ipaddr_is_private(&best.ip) ||
-		is_own(nat, &best.ip) ||
+	    (!nat->detect.proven || best.ip.len == 0 ||
+		ipaddr_is_private(&best.ip) || is_own(nat, &best.ip) ||
 		(announced->len == best.ip.len &&
 		    !ipaddr_is_private(announced))))
 		best = (struct ipport){.port = 0};
@@ -209,6 +194,9 @@ drop_outdated(
 					ipaddr_is_private(&o->at.ip) !=
 					    ipaddr_is_private(ip))))
 			s->seen[s->nseen++] = *o;
+		else if (!ipaddr_is_private(ip) &&
+			 ipaddr_eq(&o->at.ip, &s->source[ip->len == 16]))
+			s->source[ip->len == 16].len = 0;
 	}
 	return s->nseen != had;
 }
@@ -269,7 +257,7 @@ mapping_recv_observed(
 		mapping_publish(nat);
 	if (changed && !self->behind_nat && !is_own(nat, &at->ip) &&
 	    !ipaddr_is_private(&at->ip))
-		nat_detect_reached(nat, self->now);
+		nat_detect_soon(nat, self->now);
 }
 
 void
@@ -292,37 +280,47 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 	mapping_publish(nat);
 }
 
-/* This host has the address `own` in its LAN. */
+/* Is it in the private network of one of this host's links? */
 static bool
-is_behind_same_router(const struct nat *nat, const struct member *m,
-    const struct ipaddr *own, const struct ipaddr *joined, bool has_router)
+is_on_link(const struct nat *nat, const struct ipaddr *ip)
+{
+	const struct priv_net *net = &nat->addrs->underlay.net;
+	struct ipaddr own;
+	unsigned i;
+
+	for (i = 0; i < net->naddr && i < PRIV_NET_ADDRS; i++)
+		if (priv_ip_from(&own, &net->addr[i]) &&
+		    ipaddr_is_private(&own) && ipaddr_same_lan(&own, ip))
+			return true;
+	return false;
+}
+
+static bool
+is_behind_same_router(
+    const struct nat *nat, const struct member *m, const struct ipaddr *joined)
 {
 	struct peer_view v;
 
-	if (ipaddr_same_lan(own, joined) ||
+	if (is_on_link(nat, joined) ||
 	    (m->at.ip.len == 16 &&
 		ipaddr_same_lan(&nat->addrs->underlay.announced, &m->at.ip)))
 		return true;
 	if ((joined->len == 0 || ipaddr_is_private(joined)) &&
-	    ipaddr_same_lan(own, &m->at.ip))
+	    is_on_link(nat, &m->at.ip))
 		return true;
 	/* A router with a loopback shows this host at its own inner address. */
-	if (ipaddr_same_lan(own, &nat->mapping.source[0]))
+	if (is_on_link(nat, &nat->mapping.source[0]))
 		return true;
-	/* A public address on a second link of the member is no router's. */
-	if (!peers_connected(m) ||
-	    (m->at.ip.len == own->len && !ipaddr_is_private(&m->at.ip) &&
-		!has_router))
+	if (!peers_connected(m))
 		return false;
 	peers_view(nat->self->peers, m, &v);
-	return ipaddr_same_lan(own, &v.endpoint.ip);
+	return is_on_link(nat, &v.endpoint.ip);
 }
 
 static bool
-is_router_of(
-    const struct nat *nat, const struct ipaddr *own, const struct ipaddr *outer)
+is_router(const struct nat *nat, const struct ipaddr *outer)
 {
-	return outer->len == own->len && local_addr_is_public(nat->conf, outer);
+	return outer->len == 4 && local_addr_is_public(nat->conf, outer);
 }
 
 void
@@ -333,24 +331,40 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	const struct ipaddr *own =
 	    ipaddr_is_private(&u->announced) ? &u->announced : &u->other;
 	const struct ipaddr *outer = &m->at.ip;
-	struct ipport joined, local;
+	struct ipport joined;
 	struct meta meta;
 
 	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
 		return;
-	peers_other_addrs(m, &joined, &local);
-	if (!is_behind_same_router(nat, m, own, &joined.ip, local.ip.len != 0))
+	joined = peers_joined_addr(m);
+	if (!is_behind_same_router(nat, m, &joined.ip) ||
+	    !meta_decode_ext(member_meta(m), m->metalen, &meta))
 		return;
-	if (!is_router_of(nat, own, outer) &&
-	    meta_decode_ext(member_meta(m), m->metalen, &meta))
+	/* A public address on a second link of the member is no router's. */
+	if (!is_router(nat, outer) ||
+	    ((meta.caps & META_PATHS) && meta.lan.len == 0))
 		outer = &meta.outer.at.ip;
-	if (!is_router_of(nat, own, outer))
+	if (!is_router(nat, outer))
 		outer = &joined.ip;
-	if (!is_router_of(nat, own, outer) ||
-	    ipaddr_eq(outer, &nat->mapping.neighbour))
+	if (!is_router(nat, outer) || ipaddr_eq(outer, &nat->mapping.neighbour))
 		return;
 	nat->mapping.neighbour = *outer;
 	nat->found_router = true;
+}
+
+bool
+mapping_is_guessed(const struct nat *nat)
+{
+	const struct mapping *s = &nat->mapping;
+	const struct observation *o;
+
+	for (o = s->seen; o < s->seen + s->nseen; o++)
+		if (o->at.ip.len == 4 && !ipaddr_is_private(&o->at.ip) &&
+		    nat->self->now - o->heard_at < OBSERVATION_LIFETIME &&
+		    (s->source[0].len == 0 ||
+			ipaddr_eq(&o->at.ip, &s->source[0])))
+			return false;
+	return nat->self->behind_nat && s->nseen > 0 && nat->self->has4;
 }
 
 void

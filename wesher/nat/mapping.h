@@ -49,6 +49,8 @@ void mapping_recv_observed(
 void mapping_note_source(struct nat *nat, const struct ipaddr *ip);
 /* Learn the router's address from a member, if it is in this host's LAN. */
 void mapping_note_member(struct nat *nat, const struct member *m);
+/* Does no member keep confirming the IPv4 address of this host's router? */
+bool mapping_is_guessed(const struct nat *nat);
 /* This host is in a different network. */
 void mapping_forget(struct nat *nat);
 /* Pass this host's endpoints to peers/ and into its metadata. */

@@ -62,7 +62,7 @@ void
 nat_member_silent(
     struct nat *nat, const struct member *m, const struct slice *ping)
 {
-	struct ipport to[3] = {m->at, m->at}, local;
+	struct ipport to[3] = {m->at, m->at, peers_joined_addr(m)};
 	struct self *self = nat->self;
 	struct meta meta;
 	unsigned i;
@@ -71,7 +71,6 @@ nat_member_silent(
 	if (!m->inside && meta_decode_ext(member_meta(m), m->metalen, &meta) &&
 	    (meta.caps & META_PATHS)) {
 		to[1].ip = meta.other;
-		peers_other_addrs(m, &to[2], &local);
 		for (i = peers_gossip_addr(m) == NULL; i < 3; i++)
 			if (to[i].ip.len != 0 && self_reaches(self, &to[i].ip))
 				self->ops.send(&to[i], ping->p, ping->len);
@@ -101,12 +100,12 @@ void
 nat_path_lost(struct nat *nat, const struct member *m, bool first)
 {
 	struct self *self = nat->self;
-	struct ipport to, local;
 
 	nat_detect_doubt(nat, self->now);
 	nat->saw_inside |= m->inside;
-	peers_other_addrs(m, &to, &local);
-	if (m->inside || self->leaving || (to.ip.len == 0 && !m->answered))
+	nat->needs_observer |= m->inside && mapping_is_guessed(nat);
+	if (m->inside || self->leaving ||
+	    (peers_joined_addr(m).ip.len == 0 && !m->answered))
 		return;
 	/* A member that stays out of reach must not delay the join after a new loss. */
 	if (first) {
@@ -128,16 +127,22 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
  * brings it, or makes it refute. Anybody can forge one, so this is rare.
  */
 static void
-ask_about(struct nat *nat, const uint8_t key[WG_KEY_LEN])
+ask_about(
+    struct nat *nat, const struct ipport *from, const uint8_t key[WG_KEY_LEN])
 {
 	struct self *self = nat->self;
 	const struct member *m = peers_with_key(self->peers, key);
+	const struct member *sender = tunnel_addr_member(self, from);
 
 	if ((m != NULL && m->state < MEMBER_DEAD) ||
 	    self->now < nat->exchange_at)
 		return;
 	nat->exchange_at = self->now + EXCHANGE_INTERVAL;
-	swim_exchange(self->swim, self->now);
+	/* A random member may be out of reach. */
+	if (sender != NULL && !sender->is_self && sender->state == MEMBER_ALIVE)
+		swim_exchange_with(self->swim, self->now, sender);
+	else
+		swim_exchange(self->swim, self->now);
 }
 
 void
@@ -149,9 +154,9 @@ nat_recv_path(
 	const bool own = memcmp(m->to, self->id.wireguard, WG_KEY_LEN) == 0;
 
 	if (own && m->kind == PATH_RELAY_NOTICE)
-		ask_about(nat, m->about);
+		ask_about(nat, from, m->about);
 	else if (own && m->kind == PATH_OFFER)
-		ask_about(nat, m->from);
+		ask_about(nat, from, m->from);
 	if (by == NULL || self->leaving)
 		return;
 	peers_recv_path(self->peers, self->now, from, by, m);
@@ -186,7 +191,8 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 {
 	nat_detect_member_event(nat, nat->self->now, ev->m);
 	mapping_note_member(nat, ev->m);
-	if (ev->type == SWIM_EV_LEFT)
+	/* A relay that changes its address can say so only by its connection. */
+	if (ev->type == SWIM_EV_LEFT && !peers_gossip_detours(ev->m))
 		tcp_path_forget(nat, ev->m);
 }
 
@@ -201,7 +207,9 @@ nat_tick(struct nat *nat, int64_t now)
 		nat_detect_hidden(nat, now);
 	if (nat->rejoin.ip.len != 0 && self_connects(nat->self, &nat->rejoin))
 		(void)swim_join(nat->self->swim, now, &nat->rejoin, 0);
-	nat->saw_inside = nat->found_router = false;
+	if (nat->needs_observer)
+		peers_seek_ipv4_observer(nat->self->peers, now);
+	nat->saw_inside = nat->found_router = nat->needs_observer = false;
 	nat->rejoin.ip.len = 0;
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
@@ -214,7 +222,8 @@ nat_deadline(const struct nat *nat)
 {
 	int64_t d = nat_detect_deadline(nat);
 
-	if (nat->saw_inside || nat->found_router || nat->rejoin.ip.len != 0)
+	if (nat->saw_inside || nat->found_router || nat->needs_observer ||
+	    nat->rejoin.ip.len != 0)
 		return nat->self->now;
 	d = earlier(d, portcheck_deadline(nat));
 	d = earlier(d, tcp_path_deadline(nat));

@@ -23,6 +23,7 @@ struct nat {
 	struct portchecks portchecks;
 	/* What nat_path_lost() leaves to the next tick, since peers/ is busy. */
 	bool saw_inside; /* the path to an inside member is new or lost */
+	bool needs_observer; /* a punch with a guessed port has failed */
 	bool found_router; /* mapping.neighbour has changed */
 	struct ipport rejoin; /* ip.len 0: no join */
 	/* A lost path starts a join no earlier than this. The interval grows. */

@@ -73,13 +73,13 @@ request_dial_back(struct nat *nat, struct portcheck_host *h)
 struct ipport
 portcheck_member_addr(const struct nat *nat, const struct member *mb)
 {
-	struct ipport joined, local;
+	struct ipport joined;
 	struct peer_view v;
 
 	if (mb->is_self || mb->inside)
 		return mb->at;
 	peers_view(nat->self->peers, mb, &v);
-	peers_other_addrs(mb, &joined, &local);
+	joined = peers_joined_addr(mb);
 	if (v.path != PEERS_PATH_DIRECT && v.path != PEERS_PATH_LAN)
 		return joined.ip.len != 0 ? joined : mb->at;
 	/* A router may forward a different port. */

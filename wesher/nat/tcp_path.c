@@ -28,6 +28,7 @@ struct tcp_conn {
 	const struct member *m; /* the other end */
 	enum tcp_state state;
 	uint32_t stream; /* CONN_CONNECTING: its id */
+	struct ipport at; /* and where it goes */
 	uint32_t
 	    conn; /* the carrier's number; 0: the carrier does not have it */
 	int64_t since;
@@ -130,6 +131,7 @@ tcp_path_open(
 	memcpy(r.client, self->id.wireguard, WG_KEY_LEN);
 	memcpy(r.relay, meta.pubkey, WG_KEY_LEN);
 	c->state = CONN_CONNECTING;
+	c->at = *at;
 	c->stream = self_stream_id(self, STREAM_TCP_PATH);
 	self->ops.stream(c->stream, at, b, tcp_request_put(&r, b));
 }
@@ -180,6 +182,9 @@ tcp_path_reply(struct nat *nat, uint32_t id, uint8_t answer, const char *why)
 			break;
 	if (c == NULL)
 		return;
+	/* After a restart, the member has no other way to hear of this host. */
+	if (why == NULL && answer == TCP_NO_MEMBER)
+		nat->rejoin = c->at;
 	if (why == NULL && answer != TCP_ACCEPTED)
 		why = refusal_str(answer);
 	if (why == NULL && !hand_over(nat, c))

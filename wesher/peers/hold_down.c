@@ -19,6 +19,8 @@
  * When the name is alive again, a new key or endpoint is accepted only if
  * - the member itself had announced its leave, or
  * - the announcement comes from the member's known address, or
+ * - the key is the same, and path.c chooses the endpoint, since it never leaves
+ *   one that works, or
  * - the key is the same, and WireGuard has roamed to the new endpoint, or
  * - the key is the same, the member had left, and its tunnel is silent.
  *
@@ -107,10 +109,15 @@ may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
 	if ((news == PEERS_DIRECT || news == PEERS_JOIN_REQUEST) &&
 	    ipaddr_eq(&want.endpoint.ip, &p->have.endpoint.ip))
 		return true;
-	if (memcmp(want.key, p->have.key, WG_KEY_LEN) != 0 || !h->has_rx)
+	if (memcmp(want.key, p->have.key, WG_KEY_LEN) != 0)
 		return false;
-	return ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
-	       (h->left && !h->rx_rose && ps->now - h->since >= MOVE_TIMEOUT);
+	if (p->have.has_paths && want.has_paths &&
+	    ipaddr_eq(&want.addr, &p->have.addr) &&
+	    (path_is_on(p->path) || want.behind_nat))
+		return true;
+	return h->has_rx && (ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
+				(h->left && !h->rx_rose &&
+				    ps->now - h->since >= MOVE_TIMEOUT));
 }
 
 enum peer_why

@@ -26,7 +26,7 @@ static const struct peers_advice causes[PEERS_CAUSES] = {
 	"there is no direct path, and nothing passes the relays",
 	"open the UDP ports of --relay in the firewall of the relay"},
     [PEERS_CAUSE_NO_UDP] = {"no_udp",
-	"this network seems to let no UDP out, and no member relays",
+	"this network seems to let no UDP out, and no relay answers",
 	"allow outgoing UDP, or start a reachable member with --relay to use "
 	"TCP"},
     [PEERS_CAUSE_NO_HELPER] = {"no_helper",

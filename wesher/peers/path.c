@@ -11,6 +11,8 @@
  *
  * A tunnel that is relayed searches in the same way for a direct path.
  */
+#include <sys/param.h>
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -20,17 +22,20 @@
 #define RTT_GUESS (200 * US_PER_MS)
 /* The time that both hosts may need beside the round trips. */
 #define ANSWER_SLACK (100 * US_PER_MS)
-/* After failed searches, timeouts grow up to this. The link may be slow. */
+/* After failed searches, timeouts grow up to this: the link may be slow. They grow
+ * less once its round trip is known. */
 #define TIMEOUT_MAX (4 * US_PER_S)
 /* The other end has this long for its search. */
 #define YIELD_TIME (3 * US_PER_S)
 /* If both ends have yielded, both begin again at once, and one has to yield. */
 #define YIELDS_MAX 2
 /* Of two hosts behind NAT that have only heard of each other, one begins then. */
-#define SECOND_START_DELAY  (800 * US_PER_MS)
-#define SEARCH_INTERVAL_MIN (1 * US_PER_S)
-#define SEARCH_INTERVAL_MAX (15 * US_PER_S)
-#define HURRY_INTERVAL	    (1 * US_PER_S)
+#define SECOND_START_DELAY	(800 * US_PER_MS)
+#define SEARCH_INTERVAL_MIN	(1 * US_PER_S)
+#define SEARCH_INTERVAL_MAX	(15 * US_PER_S)
+#define SEARCHES_BEFORE_SILENCE 2
+#define WARY_SEARCHES_MAX	3
+#define HURRY_INTERVAL		(1 * US_PER_S)
 /* A silent session is kept this long, since the outage may pass. */
 #define SESSION_KEEP_TIME (60 * US_PER_S)
 /* A member that has never answered is greeted in so many searches. */
@@ -74,9 +79,11 @@ path_rtt(const struct peer *p)
 int64_t
 path_timeout(const struct path *t, int64_t rtt, unsigned trips)
 {
-	const int64_t once = rtt * trips + ANSWER_SLACK;
+	/* The last round trip may be that of a much shorter path. */
+	const int64_t trip = t->searches > 0 ? MAX(rtt, RTT_GUESS) : rtt;
+	const int64_t once = trip * trips + ANSWER_SLACK;
 
-	return earlier(once << (t->searches < 4 ? t->searches : 4),
+	return earlier(once << MIN(t->searches, t->rtt != 0 ? 2u : 4u),
 	    once > TIMEOUT_MAX ? once : TIMEOUT_MAX);
 }
 
@@ -260,13 +267,12 @@ step_connecting(struct peers *ps, struct peer *p)
 		return 0;
 	if (!ps->cfg.ops->tcp_endpoint(
 		ps->cfg.arg, p->m, p->want.endpoint.port, &at)) {
-		/* The next search may use a different address. */
-		if (t->steps > 0 && !improves)
+		if (t->steps > 0)
 			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
-		if (t->steps > 0 || !(improves || path_candidates_may_dial(p) ||
-					t->searches < GREETINGS_MAX))
+		if (!(improves || path_candidates_may_dial(p) ||
+			t->punch.takes_part || t->searches < GREETINGS_MAX) ||
+		    !path_signal_nth_addr(p, t->steps, &at))
 			return 0;
-		path_signal_addr(p, &at);
 		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
 		return timeout;
 	}
@@ -281,6 +287,16 @@ step_connecting(struct peers *ps, struct peer *p)
 }
 
 /*
+ * A reachable member answers offers, but no packet. A host behind its router may
+ * have used the forwarded port towards this one, and each packet keeps it so.
+ */
+static bool
+needs_silence(const struct path *t)
+{
+	return t->punch.answered && t->searches >= SEARCHES_BEFORE_SILENCE;
+}
+
+/*
  * Choose the endpoint for the time between two searches. WireGuard goes on
  * sending there. Towards a router that would spoil the next punch.
  */
@@ -290,7 +306,8 @@ rest(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 	struct ipport at = {.port = 0};
 
-	if (!p->want.behind_nat && path_candidates_may_dial(p)) {
+	if (!p->want.behind_nat && path_candidates_may_dial(p) &&
+	    !needs_silence(t)) {
 		path_signal_addr(p, &at);
 		at.port = p->want.endpoint.port;
 	} else if (path_has_session(ps, p) && !t->punch.answered &&
@@ -314,31 +331,52 @@ step_failed(struct peers *ps, struct peer *p)
 	if (t->route != PEERS_PATH_NONE) {
 		if (t->punch.at <= ps->now)
 			path_punch_postpone(ps, p);
+		/* This host may have offered an outdated endpoint. */
+		if (p->m->inside)
+			ps->cfg.ops->lost(ps->cfg.arg, p->m, false);
 		return_home(ps, p);
 		path_up(ps, p);
+		/* A trial that passed only one way has roamed the other end. */
+		if (!t->pointing)
+			path_signal_echo(ps, p, 0);
 		return 0;
 	}
 	rest(ps, p);
 	tunnel_report_outage(ps, p);
-	t->searches++;
-	t->yields = 0;
-	t->punch.answered = false;
 	/* The jitter keeps the searches of both ends apart. */
 	t->search_at = ps->now + wait / 2 +
 		       ps->cfg.ops->random(ps->cfg.arg) % wait;
 	if (t->punch.at > ps->now)
-		t->search_at = earlier(t->search_at, t->punch.at);
+		t->search_at = needs_silence(t) && !p->want.behind_nat
+				   ? t->punch.at
+				   : earlier(t->search_at, t->punch.at);
+	t->searches++;
+	t->yields = 0;
+	/* A firewall in the overlay may have begun to drop echoes. */
+	t->wary &= t->searches < WARY_SEARCHES_MAX;
+	t->punch.takes_part = t->punch.answered;
+	t->punch.answered = false;
 	return 0;
 }
 
-/* Without traffic both ends have roamed after this time, and lose nothing. */
+/*
+ * Without traffic both ends have roamed after this time, and lose nothing. A packet
+ * through the relay may have taken the first echo that way, so a second one counts.
+ */
 static int64_t
 step_settling(struct peers *ps, struct peer *p)
 {
-	if (p->path->steps > 0)
-		return 0;
-	return path_point(ps, p, &p->path->candidates.chosen, 0,
-	    path_timeout(p->path, path_rtt(p), 1));
+	struct path *t = p->path;
+
+	if (t->steps == 0) {
+		t->confirmed = false;
+		return path_point(ps, p, &t->candidates.chosen,
+		    path_candidates_try(&t->candidates, &t->candidates.chosen),
+		    path_timeout(t, path_rtt(p), 1));
+	}
+	if (!t->confirmed && t->tag != 0)
+		path_enter(ps, p, PATH_FAILED);
+	return 0;
 }
 
 static int64_t
@@ -506,6 +544,15 @@ path_up(struct peers *ps, struct peer *p)
 }
 
 void
+path_heard(struct peers *ps, struct peer *p)
+{
+	if (p->path->wary)
+		path_signal_echo(ps, p, 0);
+	else
+		path_up(ps, p);
+}
+
+void
 path_switch(struct peers *ps, struct peer *p, const struct ipport *to)
 {
 	p->path->candidates.chosen = *to;
@@ -655,16 +702,29 @@ path_is_detour(const struct peer *p)
 		   ipaddr_eq(&t->home.ip, &p->want.endpoint.ip));
 }
 
-/* A relay's firewall may shield its ports at an address that only punching opens. */
 bool
 path_seeks_better(const struct peer *p)
 {
 	const struct path *t = p->path;
 
-	if (t->route == PEERS_PATH_DIRECT)
-		return p->want.relays && !p->want.behind_nat &&
-		       !path_candidates_is_open(p, &t->home.ip);
 	return t->route == PEERS_PATH_RELAYED || t->route == PEERS_PATH_TCP;
+}
+
+/*
+ * Does a tunnel between two reachable hosts depend on a router's mapping? One that
+ * forwards the ports may still change those of outgoing packets, and WireGuard at
+ * the other end roams there. And no test has shown that a member's second address
+ * is open. A large mesh of hosts behind one-to-one NAT is spared these packets.
+ */
+static bool
+may_need_mapping(const struct peers *ps, const struct peer *p)
+{
+	if (ps->n > SPREAD_THRESHOLD || !p->want.has_paths || p->m == NULL)
+		return false;
+	if (p->handshake != 0 && p->want.endpoint.ip.len != p->m->at.ip.len)
+		return true;
+	return ps->paths.own.n > 0 && ps->paths.own.e[0].observed &&
+	       (p->m->answered || p->req.keepalive || ps->cfg.adopted);
 }
 
 bool
@@ -672,6 +732,9 @@ path_is_needed(const struct peers *ps, const struct peer *p)
 {
 	if (p->want.behind_nat ||
 	    !ps->cfg.ops->reaches(ps->cfg.arg, &p->want.endpoint.ip))
+		return true;
+	/* Probes must take the tunnel, which may depend on a router's mapping. */
+	if (p->handshake != 0 && may_need_mapping(ps, p))
 		return true;
 	return ps->cfg.inside || (ps->cfg.behind_nat && p->want.has_paths);
 }
@@ -686,6 +749,9 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 	}
 	if (p->want.relays && !old->want.relays)
 		paths_hurry(ps);
+	if (p->want.relays &&
+	    (news == PEERS_DIRECT || news == PEERS_JOIN_REQUEST))
+		path_relay_restarted(ps, p);
 	if (!path_is_on(p->path)) {
 		if (path_is_needed(ps, p))
 			(void)path_start(ps, p, news == PEERS_JOIN_REPLY);
@@ -699,22 +765,10 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 		path_doubt(ps, p);
 		path_hurry(ps, p);
 	} else if (ipport_cmp(&p->want.endpoint, &old->want.endpoint) != 0) {
+		path_punch_reset(ps, p);
 		path_doubt(ps, p);
 		path_hurry(ps, p);
 	}
-}
-
-/*
- * A router that forwards the ports may still change those of outgoing packets.
- * WireGuard at the other end roams there, so that mapping has to last. A large
- * mesh of hosts behind one-to-one NAT is spared these packets.
- */
-static bool
-is_forwarded(const struct peers *ps, const struct peer *p)
-{
-	return ps->paths.own.n > 0 && ps->paths.own.e[0].observed &&
-	       ps->n <= SPREAD_THRESHOLD && p->want.has_paths && p->m != NULL &&
-	       (p->m->answered || p->req.keepalive || ps->cfg.adopted);
 }
 
 bool
@@ -722,7 +776,7 @@ path_keeps_alive(const struct peers *ps, const struct peer *p)
 {
 	return ps->cfg.behind_nat ||
 	       (!p->want.behind_nat &&
-		   (path_is_detour(p) || is_forwarded(ps, p)));
+		   (path_is_detour(p) || may_need_mapping(ps, p)));
 }
 
 void

@@ -43,10 +43,14 @@ struct path {
 	enum peers_path route; /* the way that works */
 	struct ipport home; /* its endpoint, or that of the last one */
 	int64_t lost_at; /* since when the route is PEERS_PATH_NONE */
+	int64_t route_at; /* when the route or its endpoint last changed */
 	int64_t warned_at; /* when an outage was last logged */
 	int64_t rtt; /* of the last answer; 0: unknown */
 	bool stale; /* the other end has probably lost the session */
 	bool echoed; /* an echo was answered: no firewall drops them */
+	bool replied; /* one was, since the last loss */
+	bool wary; /* only a reply to an echo ends this search */
+	bool confirmed; /* the better path has answered again */
 	bool patient; /* this check waits for WireGuard's keepalive */
 
 	struct ipport endpoint; /* as requested last; ip.len 0: none */
@@ -139,6 +143,8 @@ void path_enter(struct peers *ps, struct peer *p, enum path_state state);
 void path_schedule(struct peers *ps, struct peer *p, int64_t wait);
 /* The tunnel works. */
 void path_up(struct peers *ps, struct peer *p);
+/* Bytes have come through the tunnel during a search. */
+void path_heard(struct peers *ps, struct peer *p);
 /* A better endpoint than that of the working tunnel is known. */
 void path_switch(struct peers *ps, struct peer *p, const struct ipport *to);
 /* The tunnel may be broken: check it if it is up. */

@@ -11,7 +11,7 @@
 
 #define PORTS_PER_ADDR_MAX 2
 #define FAILURES_MAX	   3
-/* A second announced address has its turns only in so many searches. */
+/* Other addresses than the announced one have turns only in so many searches. */
 #define TURNS_MAX 8
 
 enum rank {
@@ -74,6 +74,19 @@ path_candidates_share_router(const struct peers *ps, const struct peer *p)
 	return false;
 }
 
+/* Is it in the network between this host's router and an outer one? */
+static bool
+is_next_door(const struct peers *ps, const struct ipaddr *ip)
+{
+	const struct endpoints *own = &ps->paths.own;
+	const struct endpoint *e;
+
+	for (e = own->e; e < own->e + own->n; e++)
+		if (e->observed && ipaddr_same_lan(&e->at.ip, ip))
+			return true;
+	return false;
+}
+
 static enum rank
 rank_of(const struct peers *ps, const struct path_candidate *c, bool neighbour)
 {
@@ -85,7 +98,7 @@ rank_of(const struct peers *ps, const struct path_candidate *c, bool neighbour)
 		return c->at.ip.len == 16 ? RANK_IPV6 : RANK_IPV4;
 	if (is_near(ps, &c->at.ip))
 		return neighbour ? RANK_LAN : RANK_NEAR;
-	return neighbour ? RANK_NEAR : RANK_FAR;
+	return neighbour || is_next_door(ps, &c->at.ip) ? RANK_NEAR : RANK_FAR;
 }
 
 struct path_candidate *
@@ -95,6 +108,29 @@ path_candidates_find(struct path_candidates *all, const struct ipport *at)
 
 	for (c = all->c; c < all->c + all->n; c++)
 		if (ipport_cmp(&c->at, at) == 0)
+			return c;
+	return NULL;
+}
+
+bool
+path_candidates_have(const struct path_candidates *all, const struct ipaddr *ip)
+{
+	unsigned i;
+
+	for (i = 0; i < all->n; i++)
+		if (ipaddr_eq(&all->c[i].at.ip, ip))
+			return true;
+	return false;
+}
+
+const struct path_candidate *
+path_candidates_public_ipv4(const struct path_candidates *all)
+{
+	const struct path_candidate *c;
+
+	for (c = all->c; c < all->c + all->n; c++)
+		if (c->at.ip.len == 4 && !ipaddr_is_private(&c->at.ip) &&
+		    c->failures < FAILURES_MAX)
 			return c;
 	return NULL;
 }
@@ -151,8 +187,9 @@ add_all(const struct peers *ps, const struct peer *p, const struct meta *meta)
 		return;
 	add(ps, all, &meta->outer.at.ip, meta->outer.at.port,
 	    PEERS_ORIGIN_OBSERVED);
-	add(ps, all, p->m->inside ? &meta->lan : &p->m->at.ip, port,
-	    PEERS_ORIGIN_LOCAL);
+	add(ps, all,
+	    p->m->inside || meta->lan.len != 0 ? &meta->lan : &p->m->at.ip,
+	    port, PEERS_ORIGIN_LOCAL);
 }
 
 void
@@ -180,9 +217,12 @@ path_candidates_update(struct peers *ps, struct peer *p)
 			c->tag = all->last_tag = all->last_tag % UINT16_MAX + 1;
 		}
 		c->rank = (uint8_t)rank_of(ps, c, neighbour);
-		/* Others see the member there, so that network is routed. */
+		/* Others see the member there, so that network is routed. A member
+		 * lists an own address first only if they see it at no other. */
 		if (c->rank == RANK_FAR &&
-		    ipaddr_eq(&c->at.ip, &meta.outer.at.ip))
+		    (ipaddr_eq(&c->at.ip, &meta.outer.at.ip) ||
+			(all->told.n > 0 &&
+			    ipaddr_eq(&c->at.ip, &all->told.e[0].at.ip))))
 			c->rank = RANK_NEAR;
 	}
 }
@@ -194,33 +234,36 @@ path_candidates_may_dial(const struct peer *p)
 	       (p->path != NULL && p->path->candidates.contact.ip.len != 0);
 }
 
-/* A host that has not been tested may announce an IPv6 address that is shielded. */
-bool
-path_candidates_is_open(const struct peer *p, const struct ipaddr *ip)
+/* Any holder of the key can name an address, so most have only a few turns. */
+static bool
+has_turn(const struct peer *p, const struct path_candidate *c)
 {
-	const struct ipaddr *contact = &p->path->candidates.contact.ip;
-
-	return ipaddr_eq(ip, contact) ||
-	       (ipaddr_eq(ip, &p->want.endpoint.ip) &&
-		   (ip->len == 4 || contact->len == 0));
+	if (c->origin == PEERS_ORIGIN_JOINED ||
+	    ipaddr_eq(&c->at.ip, &p->want.endpoint.ip) ||
+	    ipport_cmp(&c->at, &p->path->home) == 0)
+		return true;
+	if (c->origin != PEERS_ORIGIN_LOCAL && p->path->punch.takes_part)
+		return true;
+	return p->path->searches <= TURNS_MAX &&
+	       (c->origin == PEERS_ORIGIN_ANNOUNCED ||
+		   path_candidates_may_dial(p));
 }
 
-void
-path_candidates_take_turns(const struct peer *p, struct ipaddr *ip)
+unsigned
+path_candidates_turns(
+    const struct peer *p, struct ipaddr ip[PEERS_CANDIDATES_MAX])
 {
 	const struct path_candidates *all = &p->path->candidates;
-	const struct path_candidate *c, *known[PEERS_CANDIDATES_MAX];
-	unsigned n = 0;
+	const struct path_candidate *c;
+	unsigned i, n = 0;
 
-	for (c = all->c; c < all->c + all->n; c++)
-		if (c->origin == PEERS_ORIGIN_JOINED ||
-		    (c->origin == PEERS_ORIGIN_ANNOUNCED &&
-			(p->path->searches <= TURNS_MAX ||
-			    ipaddr_eq(&c->at.ip, &p->want.endpoint.ip))) ||
-		    ipport_cmp(&c->at, &p->path->home) == 0)
-			known[n++] = c;
-	if (n > 0)
-		*ip = known[(p->path->searches - 1) % n]->at.ip;
+	for (c = all->c; c < all->c + all->n; c++) {
+		for (i = 0; i < n && !ipaddr_eq(&ip[i], &c->at.ip); i++)
+			;
+		if (i == n && has_turn(p, c))
+			ip[n++] = c->at.ip;
+	}
+	return n;
 }
 
 static bool
@@ -229,8 +272,6 @@ may_be_open(const struct peers *ps, const struct peer *p,
 {
 	const bool session = path_has_session(ps, p);
 
-	if (p->path->route == PEERS_PATH_DIRECT)
-		return path_candidates_is_open(p, &c->at.ip);
 	if (c->origin == PEERS_ORIGIN_JOINED)
 		return true;
 	/* The member has answered at one address. The other may be a victim's. */

@@ -48,6 +48,12 @@ struct path_candidate *
 path_candidates_by_tag(struct path_candidates *all, uint16_t tag);
 struct path_candidate *
 path_candidates_find(struct path_candidates *all, const struct ipport *at);
+/* The first with a public IPv4 address that is still worth a trial, or NULL. */
+const struct path_candidate *
+path_candidates_public_ipv4(const struct path_candidates *all);
+/* Is there one at this address, with any port? */
+bool path_candidates_have(
+    const struct path_candidates *all, const struct ipaddr *ip);
 /* The tunnel works at this endpoint; wesher-priv does not allow it. */
 void
 path_candidates_worked(struct path_candidates *all, const struct ipport *at);
@@ -59,11 +65,10 @@ void path_candidates_forgive(struct path_candidates *all);
 bool path_candidates_may_dial(const struct peer *p);
 /* Is the member seen at one of this host's outer addresses? */
 bool path_candidates_share_router(const struct peers *ps, const struct peer *p);
-/* Is it an address of a reachable member that needs no punching? */
-bool path_candidates_is_open(const struct peer *p, const struct ipaddr *ip);
-/* After a failed search, the next of the addresses that the member was joined
- * at, announces, or last had. *ip stays if there is none. */
-void path_candidates_take_turns(const struct peer *p, struct ipaddr *ip);
+/* List the addresses at which a reachable member may take streams and messages.
+ * Returns their number. */
+unsigned path_candidates_turns(
+    const struct peer *p, struct ipaddr ip[PEERS_CANDIDATES_MAX]);
 /* Is it an address of the member in a local network of this host? */
 bool path_candidates_is_local(
     const struct peers *ps, const struct peer *p, const struct ipaddr *ip);

@@ -26,6 +26,8 @@ path_self_moved(struct peers *ps, struct peer *p, bool surely)
 	path_candidates_forgive(&t->candidates);
 	path_punch_reset(ps, p);
 	path_lost(ps, p);
+	/* The member's packets may go on arriving by the former uplink. */
+	t->wary = t->echoed;
 }
 
 /* Does the new list lack an outer endpoint of the old one? */
@@ -99,6 +101,7 @@ peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
 	    path_of(p) == NULL)
 		return;
 	p->path->candidates.contact = *at;
+	path_candidates_update(ps, p);
 	/* From outside, the private address of a home server leads nowhere. */
 	if (p->want.has_paths && ipaddr_is_private(&p->want.endpoint.ip) &&
 	    !ipaddr_is_private(&at->ip))
@@ -154,6 +157,32 @@ peers_member_detoured(struct peers *ps, int64_t now, const struct member *m)
 	    p->hold.state == HOLD_ACTIVE)
 		return;
 	(void)path_start(ps, p, true);
+}
+
+static bool
+has_observer_by_ipv6(const struct peer *p)
+{
+	const struct path *t = p->path;
+
+	return path_is_on(t) && t->state == PATH_UP &&
+	       t->route == PEERS_PATH_DIRECT && t->home.ip.len == 16 &&
+	       t->echoed && !p->want.behind_nat;
+}
+
+void
+peers_seek_ipv4_observer(struct peers *ps, int64_t now)
+{
+	const struct path_candidate *c;
+	struct peer *p;
+
+	ps->now = now;
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (has_observer_by_ipv6(p) &&
+		    (c = path_candidates_public_ipv4(&p->path->candidates)) !=
+			NULL) {
+			path_switch(ps, p, &c->at);
+			return;
+		}
 }
 
 void

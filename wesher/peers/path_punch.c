@@ -11,6 +11,9 @@
  * The other end then has a turn of its own: behind a symmetric router only the
  * end that dials can show its port.
  */
+#include <sys/param.h>
+
+#include "wesher/net/local_addr.h"
 #include "wesher/peers/peers_int.h"
 
 #define OFFERS_MAX    3
@@ -21,6 +24,8 @@
 /* The other end's wesher-priv needs a moment, so it gets a head start. */
 #define SYNC_MARGIN	  (5 * US_PER_MS)
 #define SECOND_TURN_DELAY (3 * US_PER_S)
+/* Only the end that answers has the head start, so the other begins next time. */
+#define ALTERNATION_DELAY (1 * US_PER_S)
 #define SILENCE_MIN	  (38 * US_PER_S)
 #define SILENCE_DOUBLINGS 3
 /* Trying UDP beside TCP spoils nothing. */
@@ -102,6 +107,9 @@ silence(const struct peer *p)
 
 	if (p->path->route == PEERS_PATH_TCP && !p->want.behind_nat)
 		return UDP_RETRY_INTERVAL;
+	/* Without a tunnel, a trial loses no packets. */
+	if (p->path->route == PEERS_PATH_NONE)
+		return SILENCE_MIN;
 	return SILENCE_MIN << (n < SILENCE_DOUBLINGS ? n : SILENCE_DOUBLINGS);
 }
 
@@ -124,13 +132,26 @@ knows_outer_addr(const struct peers *ps)
 	       (own->n > 0 && own->e[0].observed);
 }
 
-/* Where even the relay is reached by TCP, only a neighbour is worth a punch. */
+static bool
+has_public_ipv6(const struct peers *ps)
+{
+	const struct endpoints *own = &ps->paths.own;
+	const struct endpoint *e;
+
+	for (e = own->e; e < own->e + own->n; e++)
+		if (e->at.ip.len == 16 && !ipaddr_is_private(&e->at.ip))
+			return true;
+	return false;
+}
+
+/* Where even the relay is reached by TCP, only a neighbour or a second family is
+ * worth a punch. */
 static bool
 lacks_udp(const struct peers *ps, const struct peer *p)
 {
 	return p->path->route == PEERS_PATH_RELAYED &&
 	       ipaddr_is_loopback(&p->path->home.ip) &&
-	       !path_candidates_share_router(ps, p);
+	       !path_candidates_share_router(ps, p) && !has_public_ipv6(ps);
 }
 
 /* Returns false if no way leads to the member. m may be NULL, only to ask. */
@@ -236,7 +257,7 @@ recv_answer(struct peers *ps, struct peer *p, const struct ipport *from,
 		return;
 	t->rtt = path_signal_rtt(ps, m);
 	t->punch.delay = t->rtt / 2 + SYNC_MARGIN;
-	t->punch.answered = t->punch.ever_answered = true;
+	t->punch.answered = t->punch.takes_part = t->punch.ever_answered = true;
 	if (t->route == PEERS_PATH_NONE && (m->flags & PATH_F_NO_SESSION))
 		t->stale = true;
 	path_signal_fill(ps, p, PATH_SYNC, &sync);
@@ -261,8 +282,9 @@ recv_sync(struct peers *ps, struct peer *p, const struct path_message *m)
 	k->second = !(m->flags & PATH_F_SECOND);
 	if (k->second)
 		k->at = ps->now + SECOND_TURN_DELAY;
-	else if (k->at < ps->now + SILENCE_MIN)
-		k->at = ps->now + SILENCE_MIN;
+	else
+		k->at = MAX(k->at + SECOND_TURN_DELAY, ps->now + SILENCE_MIN) +
+			ALTERNATION_DELAY;
 	if (k->second && p->path->state == PATH_WAITING)
 		p->path->search_at = k->at;
 	if (p->path->state == PATH_WAITING || p->path->state == PATH_UP)

@@ -9,6 +9,7 @@ struct path_punch {
 	unsigned rounds; /* that have failed since the last change */
 	bool second; /* the next turn follows one of the other end */
 	bool answered; /* the member has answered an offer of this search */
+	bool takes_part; /* it has in this search or in the last */
 	bool ever_answered;
 	bool repeated; /* the candidates are being tried for the second time */
 	unsigned offers; /* sent in this state */

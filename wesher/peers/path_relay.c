@@ -60,7 +60,7 @@ path_relay_exists(const struct peers *ps, const struct peer *p)
 const struct peer *
 path_relay_of(const struct peers *ps, const struct peer *p)
 {
-	const struct peer *q = peer_by_key(ps, p->path->relay.key);
+	const struct peer *q = peer_by_key(ps, p->path->relay.port.key);
 
 	return q != NULL && q->m != NULL && q->wanted ? q : NULL;
 }
@@ -136,9 +136,9 @@ path_relay_dial(struct peers *ps, struct peer *p)
 	const bool session = path_has_session(ps, p);
 	const int64_t rtt = 2 * t->relay.rtt;
 
-	if (t->steps == (session ? DIALS_MAX : 1))
+	if (t->steps >= (session ? DIALS_MAX : 1))
 		return 0;
-	return path_point(ps, p, &t->relay.at, 0,
+	return path_point(ps, p, &t->relay.port.at, 0,
 	    path_timeout(
 		t, rtt > path_rtt(p) ? rtt : path_rtt(p), 2 - session));
 }
@@ -154,7 +154,10 @@ path_relay_pause(struct peers *ps, struct peer *p)
 	    !relay->want.has_paths)
 		return 0;
 	fill(ps, p, relay, PATH_RELAY_PAUSE, &m);
-	m.number = (uint16_t)(path_timeout(t, path_rtt(p), 1) / US_PER_MS);
+	/* It lasts until the other end's last packet to the relay has arrived. */
+	m.number =
+	    (uint16_t)(path_timeout(t, path_rtt(p) + 2 * path_rtt(relay), 1) /
+		       US_PER_MS);
 	path_signal_send(ps, relay, &m);
 	return path_timeout(t, path_rtt(relay), 1);
 }
@@ -167,6 +170,10 @@ port_at(const struct peers *ps, const struct peer *relay, uint16_t port,
 	if (ps->cfg.ops->tcp_endpoint(ps->cfg.arg, relay->m, port, at))
 		return true;
 	path_signal_addr(relay, at);
+	/* WireGuard may have roamed to the relay's other family. */
+	if (!path_is_on(relay->path) && peers_connected(relay->m) &&
+	    relay->endpoint.ip.len != at->ip.len)
+		at->ip = relay->endpoint.ip;
 	at->port = port;
 	return check_endpoint(at);
 }
@@ -179,8 +186,10 @@ take_port(const struct peers *ps, struct peer *p, const struct peer *relay,
 
 	if (port == 0 || !port_at(ps, relay, port, &at))
 		return false;
-	p->path->relay.at = at;
-	memcpy(p->path->relay.key, relay->want.key, WG_KEY_LEN);
+	if (ipport_cmp(&p->path->relay.port.at, &at) != 0)
+		p->path->relay.former = p->path->relay.port;
+	p->path->relay.port.at = at;
+	memcpy(p->path->relay.port.key, relay->want.key, WG_KEY_LEN);
 	return true;
 }
 
@@ -201,7 +210,7 @@ recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
 
 static void
 recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
-    const struct path_message *m)
+    const struct ipport *from, const struct path_message *m)
 {
 	const uint16_t port = m->number;
 	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
@@ -215,10 +224,16 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	path_mistrust(p, was);
 	/* This end's own request came first, and it is dialing. */
 	if (t->state == PATH_RELAYING &&
-	    memcmp(t->relay.key, relay->want.key, WG_KEY_LEN) == 0)
+	    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) == 0)
 		return;
-	t->relay.noticed_at = at;
-	memcpy(t->relay.noticed_key, relay->want.key, WG_KEY_LEN);
+	t->relay.noticed.at = at;
+	memcpy(t->relay.noticed.key, relay->want.key, WG_KEY_LEN);
+	/* After a restart, the relay may give this pair's port to a different one. */
+	if (t->route == PEERS_PATH_RELAYED &&
+	    t->relay.port.at.port != at.port && (m->flags & PATH_F_RENEW) &&
+	    ipaddr_eq(&from->ip, &relay->want.addr) &&
+	    path_relay_of(ps, p) == relay)
+		path_lost(ps, p);
 	/* It only replaces a notice that may have been lost. */
 	if (m->flags & PATH_F_RENEW)
 		return;
@@ -226,12 +241,16 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	if ((path_candidates_may_dial(relay) || peers_connected(relay->m)) &&
 	    bucket_take(&ps->paths.replies, ps->now / US_PER_MS))
 		ps->cfg.ops->punch(ps->cfg.arg, &at);
-	path_yield(ps, p);
+	/* Both ends have asked at once, and only one must yield. */
+	if (t->state != PATH_REQUESTING || t->steps == 0 ||
+	    !peer_goes_first(ps, p) ||
+	    memcmp(t->relay.asked, relay->want.key, WG_KEY_LEN) != 0)
+		path_yield(ps, p);
 }
 
 void
-path_relay_recv(
-    struct peers *ps, const struct peer *relay, const struct path_message *m)
+path_relay_recv(struct peers *ps, const struct peer *relay,
+    const struct ipport *from, const struct path_message *m)
 {
 	struct peer *p = peer_by_key(ps, m->about);
 
@@ -239,7 +258,7 @@ path_relay_recv(
 	    !relay->want.relays)
 		return;
 	if (m->kind == PATH_RELAY_NOTICE) {
-		recv_notice(ps, p, relay, m);
+		recv_notice(ps, p, relay, from, m);
 		peer_enqueue(ps, p);
 	}
 	if (!path_is_on(p->path) || m->nonce != p->path->nonce)
@@ -262,6 +281,13 @@ peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
 		recv_reply(ps, p, relay, port, path_rtt(relay));
 }
 
+/* Has an earlier run chosen the endpoint? */
+static bool
+is_inherited(const struct peers *ps, const struct peer *p)
+{
+	return ps->cfg.adopted && !ps->cfg.recalled && p->path->route_at == 0;
+}
+
 /* After a restart, only the address tells which member it is. */
 bool
 path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
@@ -270,22 +296,34 @@ path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
 	struct path_relay *r = &p->path->relay;
 	struct ipport port;
 
-	if (r->noticed_at.ip.len != 0 && ipport_cmp(at, &r->noticed_at) == 0) {
-		r->at = *at;
-		memcpy(r->key, r->noticed_key, WG_KEY_LEN);
-	}
-	if (ipport_cmp(at, &r->at) == 0)
+	if (ipport_cmp(at, &r->noticed.at) == 0)
+		r->port = r->noticed;
+	else if (ipport_cmp(at, &r->former.at) == 0)
+		r->port = r->former;
+	if (ipport_cmp(at, &r->port.at) == 0)
 		return true;
-	if (!ps->cfg.adopted || !ps->cfg.seen_relay || p->want.relays ||
+	if (!is_inherited(ps, p) || !ps->cfg.seen_relay ||
 	    at->port == p->want.endpoint.port ||
-	    path_candidates_find(&p->path->candidates, at) != NULL)
+	    path_candidates_have(&p->path->candidates, &at->ip))
 		return false;
 	TAILQ_FOREACH (q, &ps->all, all)
-		if (q->m != NULL && q->wanted && q->want.relays &&
+		if (q != p && q->m != NULL && q->wanted && q->want.relays &&
 		    port_at(ps, q, at->port, &port) &&
 		    ipport_cmp(&port, at) == 0)
 			return take_port(ps, p, q, at->port);
 	return false;
+}
+
+void
+path_relay_restarted(struct peers *ps, const struct peer *relay)
+{
+	struct peer *p;
+
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (path_is_on(p->path) &&
+		    p->path->route == PEERS_PATH_RELAYED &&
+		    path_relay_of(ps, p) == relay)
+			path_doubt(ps, p);
 }
 
 void

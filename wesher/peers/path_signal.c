@@ -23,22 +23,43 @@ tunnel_addr(const struct peer *p)
 	return (struct ipport){p->want.addr, p->m->at.port};
 }
 
+static void
+use_contact_port(const struct path *t, struct ipport *at)
+{
+	if (ipaddr_eq(&at->ip, &t->candidates.contact.ip))
+		at->port = t->candidates.contact.port;
+}
+
+bool
+path_signal_nth_addr(const struct peer *p, unsigned i, struct ipport *at)
+{
+	struct ipaddr ip[PEERS_CANDIDATES_MAX];
+
+	if (i >= path_candidates_turns(p, ip))
+		return false;
+	*at = (struct ipport){ip[i], p->m->at.port};
+	use_contact_port(p->path, at);
+	return true;
+}
+
 void
 path_signal_addr(const struct peer *p, struct ipport *at)
 {
 	const struct path *t = p->path;
+	struct ipaddr ip[PEERS_CANDIDATES_MAX];
+	unsigned n;
 
 	*at = (struct ipport){p->want.endpoint.ip, p->m->at.port};
 	if (!path_is_on(t))
 		return;
 	if (path_is_direct(t))
 		at->ip = t->home.ip;
-	else if (t->searches > 0)
-		path_candidates_take_turns(p, &at->ip);
+	else if (t->searches > 0 && (n = path_candidates_turns(p, ip)) > 0)
+		at->ip = ip[(t->searches - 1) % n];
 	else if (t->candidates.contact.ip.len != 0)
 		at->ip = t->candidates.contact.ip;
-	if (!path_is_direct(t) && ipaddr_eq(&at->ip, &t->candidates.contact.ip))
-		at->port = t->candidates.contact.port;
+	if (!path_is_direct(t))
+		use_contact_port(t, at);
 }
 
 void
@@ -176,6 +197,16 @@ path_signal_echo(struct peers *ps, struct peer *p, uint16_t tag)
 	path_signal_send_at(ps, &at, &m);
 }
 
+/* The other end's trial has arrived, and trials of this end would undo its switch. */
+static bool
+is_overtaken(const struct peer *p, const struct path_message *echo)
+{
+	const enum path_state s = p->path->state;
+
+	return echo->number != 0 && path_seeks_better(p) &&
+	       (s == PATH_UP || s == PATH_OFFERING);
+}
+
 static void
 recv_echo(struct peers *ps, struct peer *p, const struct path_message *m)
 {
@@ -189,7 +220,10 @@ recv_echo(struct peers *ps, struct peer *p, const struct path_message *m)
 	path_signal_send_at(ps, &at, &reply);
 	if (m->flags & PATH_F_OBSERVE)
 		p->path->watch.reported.port = 0;
-	if (!path_is_searching(p->path))
+	if (!path_is_searching(p->path) && !is_overtaken(p, m))
+		return;
+	/* Two wary ends must not answer each other's echoes with echoes. */
+	if (p->path->wary)
 		return;
 	/* The packet has set the endpoint, and the other end is searching. */
 	path_up(ps, p);
@@ -205,6 +239,8 @@ recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 
 	if (m->nonce != t->nonce)
 		return;
+	t->replied = true;
+	t->wary = false;
 	/* An echo that has waited for a handshake took two round trips. */
 	t->rtt = path_signal_rtt(ps, m);
 	if (t->route == PEERS_PATH_NONE && !path_has_session(ps, p))
@@ -216,6 +252,8 @@ recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 		if (c != NULL && ipport_cmp(&c->at, &t->endpoint) != 0)
 			(void)path_point(ps, p, &c->at, 0, 0);
 		path_up(ps, p);
+	} else if (c != NULL && t->state == PATH_SETTLING) {
+		t->confirmed |= c->tag == t->tag;
 	} else if (c != NULL && t->state < PATH_FAILED &&
 		   path_seeks_better(p)) {
 		path_switch(ps, p, &c->at);
@@ -227,13 +265,22 @@ forward(struct peers *ps, const struct path_message *m)
 {
 	const struct peer *to = peer_by_key(ps, m->to);
 	struct path_message copy = *m;
+	struct ipport at;
 
 	if (to == NULL || to->m == NULL || !to->wanted ||
 	    (m->flags & PATH_F_FORWARDED) || m->kind < PATH_OFFER ||
-	    m->kind > PATH_SYNC || !(to->want.behind_nat || to->m->heard))
+	    m->kind > PATH_SYNC)
 		return;
 	copy.flags |= PATH_F_FORWARDED;
-	path_signal_send(ps, to, &copy);
+	if (to->want.behind_nat || to->m->heard)
+		path_signal_send(ps, to, &copy);
+	/* A host behind the member's router may have taken its cluster port. */
+	if (!to->want.behind_nat && peers_connected(to->m) &&
+	    path_signal_echoes(ps, to) &&
+	    (!to->m->heard || peers_gossip_addr(to->m) == NULL)) {
+		at = tunnel_addr(to);
+		path_signal_send_at(ps, &at, &copy);
+	}
 }
 
 static void
@@ -243,14 +290,17 @@ dispatch(struct peers *ps, struct peer *p, const struct ipport *from,
 	const enum path_state was = p->path != NULL ? p->path->state : PATH_OFF;
 
 	if (m->kind >= PATH_RELAY_REQUEST) {
-		path_relay_recv(ps, p, m);
+		path_relay_recv(ps, p, from, m);
 		return;
 	}
 	if (m->kind == PATH_OBSERVED ||
 	    (m->kind <= PATH_ECHO_REPLY &&
 		!ipaddr_eq(&from->ip, &p->want.addr)))
 		return;
-	if (!path_start(ps, p, false))
+	/* A check that a late reply began would cause the next one. */
+	if (m->kind == PATH_ECHO || m->kind == PATH_OFFER
+		? !path_start(ps, p, false)
+		: !path_is_on(p->path))
 		return;
 	if (m->kind != PATH_SYNC) {
 		p->path->candidates.told = m->endpoints;

@@ -9,6 +9,8 @@ bool path_signal_echoes(const struct peers *ps, const struct peer *p);
 void path_signal_echo(struct peers *ps, struct peer *p, uint16_t tag);
 /* The gossip address at which packets reach the member outside its tunnel. */
 void path_signal_addr(const struct peer *p, struct ipport *at);
+/* All such addresses, from i = 0 on. Returns false after the last. */
+bool path_signal_nth_addr(const struct peer *p, unsigned i, struct ipport *at);
 /* Begin a message to p's member, with the nonce of p's search. */
 void path_signal_fill(const struct peers *ps, const struct peer *p,
     enum path_kind kind, struct path_message *m);

@@ -16,6 +16,7 @@
 #define INTERVAL_PER_PEER (5 * US_PER_MS)
 /* wesher-priv answers from counters that are up to 20 ms old. */
 #define COUNTERS_AGE_MAX (25 * US_PER_MS)
+#define SETTLE_TIME	 (3 * US_PER_S)
 #define KEEPALIVE_BYTES	 32
 /* Two routers keep their mappings by keepalives, which have to arrive. */
 #define KEEPALIVE_TIMEOUT (40 * US_PER_S)
@@ -65,6 +66,13 @@ path_watch_doubt(struct peers *ps, struct peer *p)
 	poll_in(ps, 0);
 }
 
+/* A trial of the other end may move the endpoint for a moment, and only one way. */
+static bool
+is_settled(const struct peers *ps, const struct path *t)
+{
+	return path_is_direct(t) && ps->now - t->route_at >= SETTLE_TIME;
+}
+
 void
 path_watch_route(struct peers *ps, struct peer *p, enum peers_path route)
 {
@@ -76,11 +84,16 @@ path_watch_route(struct peers *ps, struct peer *p, enum peers_path route)
 		peer_schedule(ps, p, &t->relay.renew_at, ps->now);
 	if (route == PEERS_PATH_RELAYED && path_is_direct(t))
 		t->rtt = 0;
-	t->route = route;
-	if (path_is_direct(t)) {
+	if (is_settled(ps, t)) {
 		t->punch.rounds = 0;
 		t->punch.at = ps->now;
 	}
+	/* It came up by packets that pass only one way. */
+	if (route == PEERS_PATH_NONE)
+		t->wary = t->echoed && !t->replied && t->state == PATH_CHECKING;
+	t->replied &= route != PEERS_PATH_NONE;
+	t->route = route;
+	t->route_at = ps->now;
 	tunnel_report_path(ps, p);
 }
 
@@ -134,7 +147,7 @@ follow_relay(struct peers *ps, const struct peer *relay)
 		    t->state != PATH_RELAYING && t->state != PATH_CONNECTING)
 			path_lost(ps, p);
 		if (t->route != PEERS_PATH_RELAYED ||
-		    memcmp(t->relay.key, relay->want.key, WG_KEY_LEN) != 0)
+		    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) != 0)
 			continue;
 		if (!tcp && ipaddr_is_loopback(&t->home.ip))
 			path_lost(ps, p);
@@ -157,12 +170,15 @@ follow_endpoint(struct peers *ps, struct peer *p)
 	t->home = p->endpoint;
 	t->watch.located = true;
 	path_candidates_worked(&t->candidates, &t->home);
-	if (!ipaddr_is_loopback(&t->home.ip) && p->want.carries)
+	if (!ipaddr_is_loopback(&t->home.ip) && p->want.carries && !changed &&
+	    ps->now - t->route_at >= SETTLE_TIME)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 	if (!path_is_needed(ps, p) &&
 	    ipport_cmp(&t->home, &p->want.endpoint) == 0) {
 		if (t->route != PEERS_PATH_DIRECT)
 			path_watch_route(ps, p, PEERS_PATH_DIRECT);
+		if (p->want.carries)
+			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 		path_stop(p);
 	} else if (changed) {
 		path_watch_route(ps, p, route);
@@ -255,7 +271,7 @@ read_path(struct peers *ps, struct peer *p)
 	}
 	busy = count(ps, p);
 	if (heard && path_is_searching(t))
-		path_up(ps, p);
+		path_heard(ps, p);
 	else if (t->state != PATH_UP)
 		return t->state != PATH_WAITING;
 	else if (is_silent(ps, p))
@@ -265,6 +281,17 @@ read_path(struct peers *ps, struct peer *p)
 	else
 		follow_endpoint(ps, p);
 	return busy;
+}
+
+/* Could the tunnel break while probes of the announced address still pass? */
+static bool
+escapes_probes(const struct peers *ps, const struct peer *p)
+{
+	return p->wanted && p->applied && p->has_stat && p->handshake != 0 &&
+	       p->m != NULL && p->hold.state == HOLD_NONE &&
+	       path_signal_echoes(ps, p) &&
+	       (path_is_needed(ps, p) ||
+		   p->endpoint.ip.len != p->want.endpoint.ip.len);
 }
 
 void
@@ -280,6 +307,8 @@ path_watch_stats_done(struct peers *ps)
 		if (path_is_on(p->path))
 			wait = earlier(wait,
 			    read_path(ps, p) ? BUSY_INTERVAL : IDLE_INTERVAL);
+		else if (escapes_probes(ps, p))
+			(void)path_start(ps, p, false);
 	if (wait != NEVER)
 		poll_in(ps, wait > least ? wait : least);
 }

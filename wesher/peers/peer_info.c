@@ -41,31 +41,15 @@ peers_gossip_detours(const struct member *m)
 	return peers_gossip_addr(m) != NULL && path_is_detour(m->udata);
 }
 
-void
-peers_other_addrs(
-    const struct member *m, struct ipport *joined, struct ipport *local)
+struct ipport
+peers_joined_addr(const struct member *m)
 {
 	const struct peer *p = m->udata;
-	const struct endpoints *told;
-	unsigned i;
 
-	*joined = *local = (struct ipport){.port = 0};
-	if (p == NULL || p->path == NULL || p->want.behind_nat)
-		return;
-	if (ipport_cmp(&p->path->candidates.contact, &m->at) != 0)
-		*joined = p->path->candidates.contact;
-	told = &p->path->candidates.told;
-	/* Only a member behind a router is out of reach from its own LAN. */
-	for (i = told->n; i-- > 0;) {
-		if (told->e[i].observed)
-			continue;
-		if (ipaddr_eq(&told->e[i].at.ip, &m->at.ip)) {
-			local->ip.len = 0;
-			return;
-		}
-		if (ipaddr_is_private(&told->e[i].at.ip))
-			*local = (struct ipport){told->e[i].at.ip, m->at.port};
-	}
+	if (p == NULL || p->path == NULL || p->want.behind_nat ||
+	    ipport_cmp(&p->path->candidates.contact, &m->at) == 0)
+		return (struct ipport){.port = 0};
+	return p->path->candidates.contact;
 }
 
 bool

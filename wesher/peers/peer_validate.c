@@ -110,7 +110,8 @@ peer_validate(
 	if (!check_endpoint(&want->endpoint))
 		return PEER_BAD_ENDPOINT;
 	if (!cfg->ops->reaches(cfg->arg, &want->endpoint.ip) &&
-	    !(want->has_paths && cfg->seen_relay))
+	    !(want->has_paths &&
+		(cfg->seen_relay || (meta.caps & META_DUAL_STACK))))
 		return PEER_NO_FAMILY;
 	return PEER_PENDING;
 }

@@ -118,6 +118,7 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
+	bool recalled; /* they came from the state file, and are direct */
 	bool behind_nat; /* no member can reach this host */
 	bool inside; /* and so it announces its overlay address */
 	bool has_paths; /* it can send gossip into tunnels */
@@ -220,12 +221,12 @@ bool peers_connected(const struct member *m);
 const struct ipaddr *peers_gossip_addr(const struct member *m);
 /* Is the tunnel the only known way to the member, so that streams take it too? */
 bool peers_gossip_detours(const struct member *m);
-/*
- * Get further addresses for a member that is not behind NAT: where a join has
- * reached it, and one in its local network. Either may have ip.len 0.
- */
-void peers_other_addrs(
-    const struct member *m, struct ipport *joined, struct ipport *local);
+/* Move one tunnel to a reachable member from IPv6 to IPv4, if that works. The member
+ * then reports the port that this host's router gives WireGuard. */
+void peers_seek_ipv4_observer(struct peers *ps, int64_t now);
+/* Where a join has reached a member that is not behind NAT, if it announces a
+ * different address; otherwise ip.len is 0. */
+struct ipport peers_joined_addr(const struct member *m);
 /* The cluster address of a reachable member that its present search uses. */
 void peers_search_addr(const struct member *m, struct ipport *at);
 /* List the member's candidates. Returns their number. */

@@ -30,6 +30,7 @@ enum meta_dialect {
 #define META_SHIELDED	 0x40 /* no member reaches its address */
 #define META_CARRIES	 0x20 /* it accepts the connections of TCP paths */
 #define META_DIGEST	 0x80 /* it answers digests of the table of members */
+#define META_DUAL_STACK	 0x100 /* it has both families, whichever it announces */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {

@@ -4,6 +4,16 @@
  */
 #include "wesher/self/self.h"
 
+/* A member that was joined at a different address may not be at the announced one. */
+static void
+direct_addr_to(struct self *self, const struct member *mb, struct ipport *to)
+{
+	other_family_to(self, to);
+	if (mb != NULL && !mb->is_self && !peers_connected(mb) &&
+	    peers_joined_addr(mb).ip.len != 0)
+		peers_search_addr(mb, to);
+}
+
 void
 tunnel_addr_to(struct self *self, struct ipport *to)
 {
@@ -17,7 +27,7 @@ tunnel_addr_to(struct self *self, struct ipport *to)
 	if (tunnel != NULL)
 		to->ip = *tunnel;
 	else
-		other_family_to(self, to);
+		direct_addr_to(self, mb, to);
 }
 
 /* A stream is how a member is found again, so it avoids the tunnel if it can. */

@@ -42,6 +42,17 @@ add_outer_addr(struct state_node *n, const struct ipaddr *outer)
 	also[0] = (struct ipport){*outer, n->addr.port};
 }
 
+/* The announced family may be filtered when this host starts again. */
+static void
+add_other_family(struct state_node *n, const struct ipaddr *other)
+{
+	struct ipport *also = n->also + (n->also[0].ip.len != 0);
+
+	if (also->ip.len == 0 && other->len != 0 && !ipaddr_is_private(other) &&
+	    !ipaddr_eq(&n->also[0].ip, other))
+		*also = (struct ipport){*other, n->addr.port};
+}
+
 void
 tunnel_to_node(const struct self *self, const struct member *mb,
     struct peer_view *v, struct state_node *n)
@@ -59,10 +70,14 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 	}
 	n->since = v->since;
 	n->answered = mb->answered;
-	peers_other_addrs(mb, &n->also[0], &n->also[1]);
+	n->also[0] = peers_joined_addr(mb);
+	if (v->decoded && !mb->inside && v->meta.lan.len != 0)
+		n->also[1] = (struct ipport){v->meta.lan, n->addr.port};
 	if (v->decoded && !mb->inside && (v->meta.caps & META_PATHS) &&
-	    !(v->meta.caps & META_SHIELDED) && mb->answered)
+	    !(v->meta.caps & META_SHIELDED) && mb->answered) {
 		add_outer_addr(n, &v->meta.outer.at.ip);
+		add_other_family(n, &v->meta.other);
+	}
 	if (mb->inside && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)
 		n->endpoint = v->endpoint;
 }

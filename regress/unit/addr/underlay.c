@@ -275,7 +275,7 @@ test_warns_once_when_older_members_lose_it(void **state)
 	(void)state;
 	move_beside_an_older_member();
 	tell(question(0), 0, "198.51.100.1");
-	run_for(US_PER_S / 2, true);
+	run_for(2 * US_PER_S, true);
 	assert_int_equal(w.matches, 1);
 	live_for(3 * US_PER_S);
 	assert_true(is_inside());

@@ -336,6 +336,10 @@ test_guesses_until_a_member_reports(void **state)
 	assert_no_outer();
 	reports(2, "198.51.100.9", 40001);
 	assert_int_equal(listed_port("198.51.100.9"), 40001);
+	/* That tunnel may have stayed on a former uplink. */
+	assert_int_equal(listed_port("198.51.100.1"), meta.wgport);
+	reports(2, "198.51.100.1", 40002);
+	reports(2, "198.51.100.9", 40001);
 	assert_int_equal(listed_port("198.51.100.1"), 0);
 }
 
@@ -442,6 +446,9 @@ test_a_home_server_announces_its_router(void **state)
 	alive_inside(&two[0]);
 	live_for(US_PER_S);
 	reports(2, "198.51.100.1", 51820);
+	/* Its neighbours are seen there too, but nobody joins them from outside. */
+	assert_no_outer();
+	call_tcp("203.0.113.2", 1);
 	assert_outer("198.51.100.1", 51820);
 	assert_announced("192.168.1.1");
 }
@@ -456,6 +463,7 @@ test_a_home_server_with_ipv6_announces_its_router(void **state)
 	net("192.168.1.1", "2001:db8::1");
 	live_for(5 * US_PER_S);
 	assert_announced("2001:db8::1");
+	call_tcp("203.0.113.2", 1);
 	w.caps[2] = SEES | META_PATHS;
 	alive_inside(&two[0]);
 	live_for(US_PER_S);

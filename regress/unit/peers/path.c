@@ -41,6 +41,64 @@ test_reachable_hosts_exchange_no_message(void **state)
 	assert_null(peers_gossip_addr(r->m));
 }
 
+/* Each end would answer the other's reply with a check, for ever. */
+static void
+test_a_late_reply_begins_no_check(void **state)
+{
+	struct path_message m;
+	struct remote *r;
+
+	(void)state;
+	start_host(false, false);
+	r = joined_remote(2, HELPER);
+	run(10 * S);
+	m = message_of(r, PATH_ECHO_REPLY);
+	deliver(&r->meta.overlay, &m);
+	run(10 * S);
+	assert_int_equal(r->received[PATH_ECHO], 0);
+}
+
+/* Behind a firewall without NAT, the member lists no other address. Its packet
+ * would take the port of a router that this host has not opened. */
+static void
+test_punches_towards_a_routed_private_address(void **state)
+{
+	struct path_message m;
+	struct remote *r;
+
+	(void)state;
+	(void)joined_remote(2, RELAY);
+	r = connected_remote(GREATER, META_PATHS, PEERS_PATH_RELAYED);
+	run(10 * S);
+	m = message_of(r, PATH_OFFER);
+	m.endpoints = (struct endpoints){
+	    1, {{{{4, {172, 31, 0, 2}}, 5000}, false}}};
+	deliver(&r->meta.overlay, &m);
+	net.punches = 0;
+	m.kind = PATH_SYNC;
+	deliver(&r->meta.overlay, &m);
+	assert_int_equal(net.punches, 1);
+}
+
+static void
+test_a_relay_that_restarts_names_a_different_port(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = connected_remote(
+	    GREATER, META_PATHS, PEERS_PATH_RELAYED);
+	struct path_message m = message_of(relay, PATH_RELAY_NOTICE);
+
+	(void)state;
+	run(10 * S);
+	memcpy(m.about, r->meta.pubkey, WG_KEY_LEN);
+	m.number = RELAY_PORT + 1;
+	m.flags = PATH_F_RENEW;
+	deliver(&relay->at.ip, &m);
+	assert_int_equal(route(r), PEERS_PATH_RELAYED);
+	deliver(&relay->meta.overlay, &m);
+	assert_int_equal(route(r), PEERS_PATH_NONE);
+}
+
 /* The private address of a home server leads nowhere from outside. */
 static void
 test_dials_where_the_join_worked(void **state)
@@ -151,11 +209,11 @@ test_is_silent_between_punches(void **state)
 			assert_true(rounds++ == 0 || w.now - used_at > 30 * S);
 		used_at = w.now;
 	}
-	assert_in_range(rounds, 4, 15);
+	assert_in_range(rounds, 30, 1800 / 30);
 	assert_int_equal(route(r), PEERS_PATH_NONE);
 	assert_int_equal(peers_cause(w.peers, r->m), PEERS_CAUSE_NO_RELAY);
 	r->punches = true;
-	assert_true(works_within(600 * S, r, PEERS_PATH_DIRECT));
+	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
 }
 
 static void
@@ -342,6 +400,9 @@ test_takes_tcp_while_no_udp_passes(void **state)
 	run(100 * S);
 	net.no_udp = false;
 	assert_true(works_within(60 * S, r, PEERS_PATH_DIRECT));
+	/* The packet that has moved the endpoint may have passed only one way. */
+	assert_true(r->connected);
+	run(10 * S);
 	assert_false(r->connected);
 	assert_int_equal(r->resets, 0);
 }
@@ -563,6 +624,24 @@ test_this_host_moves(void **state)
 	assert_int_equal(r->resets, 0);
 }
 
+/* The member's packets still come by the former uplink, but get no answer. */
+static void
+test_packets_one_way_end_no_search_after_a_move(void **state)
+{
+	struct path_message m;
+	struct remote *r;
+
+	(void)state;
+	r = direct_beside_relay();
+	m = message_of(r, PATH_ECHO);
+	deliver(&r->meta.overlay, &m);
+	r->down = true;
+	peers_self_moved(w.peers, w.now, true);
+	run(100 * MS);
+	deliver(&r->meta.overlay, &m);
+	assert_false(peers_connected(r->m));
+}
+
 /* The daemon starts again, and the kernel still has the sessions. */
 static void
 test_adopted_sessions_are_kept(void **state)
@@ -660,8 +739,9 @@ test_forwards_only_what_punching_needs(void **state)
 		deliver(&a->at.ip, &m);
 		m.flags = PATH_F_FORWARDED;
 		deliver(&a->at.ip, &m);
-		assert_int_equal(
-		    b->received[kind], kind >= PATH_OFFER && kind <= PATH_SYNC);
+		/* One copy takes the tunnel. */
+		assert_int_equal(b->received[kind],
+		    kind >= PATH_OFFER && kind <= PATH_SYNC ? 2 : 0);
 	}
 	assert_true(b->last.flags & PATH_F_FORWARDED);
 }
@@ -817,6 +897,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(test_dials_a_reachable_member_at_once),
 	    TEST(test_reachable_hosts_exchange_no_message),
+	    TEST(test_a_late_reply_begins_no_check),
+	    TEST(test_punches_towards_a_routed_private_address),
+	    TEST(test_a_relay_that_restarts_names_a_different_port),
 	    TEST(test_dials_where_the_join_worked),
 	    TEST(test_punches_through_a_helper),
 	    TEST(test_neighbours_meet_in_their_lan),
@@ -845,6 +928,7 @@ main(void)
 	    TEST(test_follows_a_member_that_roams),
 	    TEST(test_the_first_search_reports_a_suspect),
 	    TEST(test_this_host_moves),
+	    TEST(test_packets_one_way_end_no_search_after_a_move),
 	    TEST(test_adopted_sessions_are_kept),
 	    TEST(test_a_dead_adopted_session_is_replaced),
 	    TEST(test_punches_for_an_older_member),

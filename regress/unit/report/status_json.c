@@ -135,6 +135,7 @@ test_outer_address(void **state)
 	(void)state;
 	up_at("192.168.1.1", 0);
 	alive(&two[0]);
+	call_tcp("203.0.113.2", 1);
 	mapping_recv_observed(&w.mesh->nat, member_named("node2"), &outer);
 	(void)first_of(report_status(w.mesh, w.now), "members");
 	assert_true(
