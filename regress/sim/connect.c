@@ -55,6 +55,16 @@ unused(struct underlay *u)
 	return i;
 }
 
+/* A connection keeps its source address, even if the host loses it. */
+static bool
+has_addr(const struct cluster *c, unsigned i, const struct ipaddr *a)
+{
+	const struct link *l = c->underlay->link[i];
+
+	return a->len == 0 || ipaddr_eq(&l[0].addr[family_of(a)], a) ||
+	       ipaddr_eq(&l[1].addr[family_of(a)], a);
+}
+
 static void
 send_syn(struct cluster *c, uint32_t i)
 {
@@ -74,8 +84,10 @@ send_syn(struct cluster *c, uint32_t i)
 		p->head.inner = INNER_SYN;
 		p->head.syn = i;
 		tunnel_send(n, &k->to.ip, what);
-	} else {
+	} else if (has_addr(c, k->node, &k->from.ip)) {
 		underlay_send(n, what);
+	} else {
+		parcel_free(&c->q, what);
 	}
 }
 

@@ -316,6 +316,11 @@ main(int argc, char **argv)
 {
 	static const unsigned seeds[] = {
 	    [SIM_SHORT] = 200, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
+	/* These networks have set-ups that are too rare for the short run. */
+	static const unsigned rare[] = {223, 251, 327, 367, 522, 641, 877, 1003,
+	    1168, 1182, 1326, 1378, 1462, 1477, 1487, 1503, 1517, 1773, 1930,
+	    2171, 2197, 2329, 2397, 2525, 2547, 2782, 3037, 3107, 3120, 3305,
+	    3442, 3737, 4127, 4684, 5353, 5827, 6837, 8139, 8392, 9982};
 	struct totals t = {.seeds = 0};
 	struct sim_options o;
 	unsigned k;
@@ -323,6 +328,9 @@ main(int argc, char **argv)
 	sim_options(argc, argv, &o);
 	for (k = 0; k < (o.verbose > 0 ? 1 : seeds[o.length]); k++)
 		run_seed(&t, o.seed + k, o.verbose);
+	if (o.verbose == 0 && o.length == SIM_SHORT)
+		for (k = 0; k < sizeof(rare) / sizeof(rare[0]); k++)
+			run_seed(&t, rare[k], 0);
 	report(&t);
 	return 0;
 }
