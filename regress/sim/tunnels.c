@@ -478,8 +478,8 @@ tunnel_send(struct node *n, const struct ipaddr *to, uint32_t what)
 }
 
 /*
- * A peer whose key belongs to no host sends one initiation when its keepalive is
- * set. That opens routers, and no kernel can read it.
+ * Send a packet that opens routers, and that no kernel can read. A relay does that,
+ * and so does a peer whose key belongs to no host when its keepalive is set.
  */
 void
 tunnels_send_unreadable(struct node *n, uint16_t port, const struct ipport *to)

@@ -136,7 +136,7 @@ tell_process(struct nat *nat, const struct relayed_pair *p,
 }
 
 static bool
-observe(struct nat *nat, const struct member *m, struct ipport *at)
+read_endpoint(struct nat *nat, const struct member *m, struct ipport *at)
 {
 	struct ipport end;
 
@@ -160,9 +160,9 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 	enum relay_verb verb = reopen ? RELAY_REOPEN : RELAY_MOVE;
 
 	is.at[e->side].ip = *source;
-	(void)observe(nat, e->m[0], &is.at[e->side]);
+	(void)read_endpoint(nat, e->m[0], &is.at[e->side]);
 	if (is.at[e->side].ip.len == 0 ||
-	    !observe(nat, e->m[1], &is.at[!e->side]))
+	    !read_endpoint(nat, e->m[1], &is.at[!e->side]))
 		return 0;
 	is.end[e->side] = e->m[0]->name_hash;
 	is.end[!e->side] = e->m[1]->name_hash;
@@ -230,7 +230,7 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	    !read_ends(&e, by, peers_with_key(nat->self->peers, m->about)))
 		return;
 	/* Anybody can use the member's name, and so must not disturb its pair. */
-	authentic = !observe(nat, by, &observed) ||
+	authentic = !read_endpoint(nat, by, &observed) ||
 		    ipaddr_eq(&observed.ip, &source);
 	if (peers_with_addr(nat->self->peers, &source) == by) {
 		authentic = true;
@@ -247,7 +247,7 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 		return;
 	}
 	/* The member's endpoint is being read, and it repeats its request. */
-	if (source.len == 0 && !observe(nat, by, &observed))
+	if (source.len == 0 && !read_endpoint(nat, by, &observed))
 		return;
 	reply.kind = PATH_RELAY_REPLY;
 	reply.number = allocate(nat, &e, &source, authentic && !renews);
@@ -280,7 +280,7 @@ relay_server_roamed(struct nat *nat, const struct member *m)
 	struct ipport at;
 	unsigned side;
 
-	if (r->n == 0 || !observe(nat, m, &at))
+	if (r->n == 0 || !read_endpoint(nat, m, &at))
 		return;
 	for (p = r->pair; p < r->pair + r->n; p++)
 		for (side = 0; side < 2; side++)

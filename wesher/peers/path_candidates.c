@@ -24,14 +24,16 @@ enum rank {
 	RANK_FAR /* a private address that no route may lead to */
 };
 
+/* Is it in the network of an own address, or of an observed one? Behind two routers,
+ * the latter lies between them. */
 static bool
-is_near(const struct peers *ps, const struct ipaddr *ip)
+is_near(const struct peers *ps, const struct ipaddr *ip, bool observed)
 {
 	const struct endpoints *own = &ps->paths.own;
 	const struct endpoint *e;
 
 	for (e = own->e; e < own->e + own->n; e++)
-		if (!e->observed && ipaddr_same_lan(&e->at.ip, ip))
+		if (e->observed == observed && ipaddr_same_lan(&e->at.ip, ip))
 			return true;
 	return false;
 }
@@ -46,7 +48,7 @@ path_candidates_is_local(
 	for (c = all->c; c < all->c + all->n; c++)
 		if (ipaddr_eq(&c->at.ip, ip))
 			return c->origin != PEERS_ORIGIN_OBSERVED &&
-			       is_near(ps, ip);
+			       is_near(ps, ip, false);
 	return false;
 }
 
@@ -74,19 +76,6 @@ path_candidates_share_router(const struct peers *ps, const struct peer *p)
 	return false;
 }
 
-/* Is it in the network between this host's router and an outer one? */
-static bool
-is_next_door(const struct peers *ps, const struct ipaddr *ip)
-{
-	const struct endpoints *own = &ps->paths.own;
-	const struct endpoint *e;
-
-	for (e = own->e; e < own->e + own->n; e++)
-		if (e->observed && ipaddr_same_lan(&e->at.ip, ip))
-			return true;
-	return false;
-}
-
 static enum rank
 rank_of(const struct peers *ps, const struct path_candidate *c, bool neighbour)
 {
@@ -96,9 +85,9 @@ rank_of(const struct peers *ps, const struct path_candidate *c, bool neighbour)
 		return RANK_ANNOUNCED;
 	if (c->origin == PEERS_ORIGIN_OBSERVED || !ipaddr_is_private(&c->at.ip))
 		return c->at.ip.len == 16 ? RANK_IPV6 : RANK_IPV4;
-	if (is_near(ps, &c->at.ip))
+	if (is_near(ps, &c->at.ip, false))
 		return neighbour ? RANK_LAN : RANK_NEAR;
-	return neighbour || is_next_door(ps, &c->at.ip) ? RANK_NEAR : RANK_FAR;
+	return neighbour || is_near(ps, &c->at.ip, true) ? RANK_NEAR : RANK_FAR;
 }
 
 struct path_candidate *
@@ -283,7 +272,7 @@ may_be_open(const struct peers *ps, const struct peer *p,
 	/* Without a session each trial takes long, and a relay is faster. A host
 	 * may enter the member's LAN and keep its address. */
 	if (session && c->origin == PEERS_ORIGIN_LOCAL &&
-	    is_near(ps, &c->at.ip))
+	    is_near(ps, &c->at.ip, false))
 		return true;
 	/* A relayed tunnel goes on asking whether UDP passes. */
 	if (c->failures >= FAILURES_MAX && !(session && !p->want.behind_nat))

@@ -4,7 +4,7 @@
 #include "wesher/swim/swim_int.h"
 
 /* About so many open members tell an inside one that it is suspected. */
-#define WARNERS 8
+#define SUSPICION_SENDERS_MEAN 8
 
 /* "wX" and capabilities, of which this is the first. */
 static const uint8_t mark_[INSIDE_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
@@ -65,7 +65,7 @@ void
 inside_warn(struct swim *s, const struct member *m)
 {
 	if (m->inside && !s->self->inside && inside_linked(s, m) &&
-	    swim_random(s, s->t.n - s->ninside) < WARNERS)
+	    swim_random(s, s->t.n - s->ninside) < SUSPICION_SENDERS_MEAN)
 		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
 }
 

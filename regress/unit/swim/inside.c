@@ -384,36 +384,36 @@ test_an_outdated_suspicion_is_corrected(void **state)
 	assert_int_equal(sent_to(MSG_ALIVE, "10.1.0.1"), 1);
 }
 
-/* sees1 has become an inside member, and its leave was lost. */
+/* This sender says that sees1 has become an inside member. Its leave was lost. */
+static void
+feed_move(const char *sender)
+{
+	const struct ipport from = ip(sender, PORT);
+	struct ipport is = ip("100.64.0.9", PORT);
+	struct msg_alive m = alive_of("sees1", &is, 5, "XI");
+
+	inside_ops.same_key = same_key;
+	feed_alive_w(r, &from, &m);
+}
+
 static void
 test_a_member_says_itself_where_it_has_moved(void **state)
 {
-	const struct ipport was = ip("10.1.0.1", PORT);
-	const struct ipport other = ip("10.1.0.2", PORT);
-	struct ipport is = ip("100.64.0.9", PORT);
-	struct msg_alive m = alive_of("sees1", &is, 5, "XI");
-
 	(void)state;
-	inside_ops.same_key = same_key;
 	populate();
-	feed_alive_w(r, &other, &m);
+	feed_move("10.1.0.2");
 	assert_false(rig_member(r, "sees1")->inside);
-	feed_alive_w(r, &was, &m);
+	feed_move("10.1.0.1");
 	assert_true(rig_member(r, "sees1")->inside);
 }
 
-/* Its leave has not come, and at the old address nobody refutes one. */
+/* At the old address nobody refutes the leave. */
 static void
 test_others_say_where_a_member_has_moved(void **state)
 {
-	const struct ipport other = ip("10.1.0.2", PORT);
-	struct ipport is = ip("100.64.0.9", PORT);
-	struct msg_alive m = alive_of("sees1", &is, 5, "XI");
-
 	(void)state;
-	inside_ops.same_key = same_key;
 	populate();
-	feed_alive_w(r, &other, &m);
+	feed_move("10.1.0.2");
 	rig_run(r, UNCONFIRMED_WAIT / 2);
 	assert_false(rig_member(r, "sees1")->inside);
 	rig_run(r, UNCONFIRMED_WAIT + SEC);
