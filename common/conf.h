@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "common/addr.h"
-#include "common/admission.h"
+#include "common/record.h"
 
 /*
  * The operator's options. `wesher` writes them into a sealed memfd for the gossip
@@ -60,10 +60,15 @@ enum conf_admission {
 #define INVITED_MAC 32
 struct conf_invitation {
 	bool is_set;
+	bool is_new; /* no earlier start had this invitation */
 	uint8_t secret[CONF_SECRET]; /* the gossip process gets zeros */
 	uint8_t seed[32]; /* of the signing key that this host asks with */
 	uint8_t proof[INVITED_MAC]; /* for its name and both of its keys */
-	char by[256]; /* the member that waits for it */
+	char by[256]; /* the member that waits for it; "": it is a ticket */
+	char name[256]; /* of the invited host; "": not known */
+	/* The administrator's record of a ticket, and what root has signed with the
+	 * ticket's key. Both are RECORD_NONE for an invitation of one host. */
+	struct record ticket, admission;
 };
 
 struct conf {
@@ -90,7 +95,11 @@ struct conf {
 	uint16_t saved_ports[CONF_SAVED_PORTS]; /* 0: none */
 	struct conf_relay relay;
 	uint32_t admission; /* enum conf_admission */
+	bool admission_is_given; /* by --admission */
 	struct admins admins;
+	/* Of root's ledger, or of the invitation. The id is zeros if neither has one. */
+	uint8_t mesh[MESH_ID_LEN];
+	bool old_format_ended;
 	struct conf_invitation invitation;
 	uint32_t mtu; /* 0: auto */
 	uint32_t keepalive;

@@ -14,7 +14,7 @@
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 2
+#define HANDOVER_VERSION 3
 
 /* The options that wesher-priv needs. They never change. */
 struct policy {
@@ -32,6 +32,7 @@ struct policy {
 	struct ipaddr advertise_addr; /* len 0: a found one */
 	char bind_iface[IFNAMSIZ];
 	struct admins admins; /* who admits peers; n 0: nobody has to */
+	bool only_warn; /* only expelled names need an admission */
 	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
 	bool keep_interface, no_etc_hosts, foreground, allow_static;
 	bool init; /* make a new WireGuard key */

@@ -3,15 +3,15 @@
 
 #include <stdint.h>
 
-#include "common/admission.h"
 #include "common/check.h"
+#include "common/record.h"
 
 /*
  * The records between wesher-priv and the gossip process. Each is one of these
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 14
+#define PRIV_VERSION 15
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -21,7 +21,7 @@
 #define PRIV_RECORDS(R)               \
 	R(READY, 1, 8, bare)          \
 	R(SELF, 2, 12, self)          \
-	R(PEER_SET, 3, 476, peer_set) \
+	R(PEER_SET, 3, 696, peer_set) \
 	R(PEER_DEL, 4, 40, peer_del)  \
 	R(SYNC, 5, 8, bare)           \
 	R(ALIVE, 6, 20, alive)        \
@@ -30,6 +30,7 @@
 	R(REKEY, 9, 8, bare)          \
 	R(EXPEL, 10, 336, expel)      \
 	R(PUNCH, 11, 32, punch)       \
+	R(RECORD, 12, 520, record)    \
 	R(HELLO, 65, 316, hello)      \
 	R(NET, 66, 708, net)          \
 	R(RESULT, 67, 68, result)     \
@@ -105,8 +106,8 @@ struct priv_peer_set {
 	 * session */
 	uint8_t oldkey[WG_KEY_LEN];
 	struct priv_ep endpoint;
-	struct admission admission; /* of name and both keys, or zeros */
 	uint8_t signing_key[SIGNING_KEY_LEN];
+	struct chain chain; /* that admits the name and both keys; or zeros */
 };
 
 struct priv_peer_del {
@@ -131,6 +132,11 @@ struct priv_expel {
 	uint8_t namelen;
 	uint8_t pad[3];
 	char name[256]; /* namelen bytes, then zeros */
+};
+
+struct priv_record {
+	struct priv_hdr h;
+	struct record record;
 };
 
 struct priv_punch {
@@ -214,6 +220,7 @@ union priv_msg {
 	struct priv_vacant vacant;
 	struct priv_expel expel;
 	struct priv_punch punch;
+	struct priv_record record;
 	struct priv_hello hello;
 	struct priv_net net;
 	struct priv_result result;

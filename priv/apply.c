@@ -187,7 +187,10 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	if (q == NULL)
 		return -ENOMEM;
 	q->hosts = w->hosts;
-	q->admitted = w->admission.time;
+	q->admitted = w->chain.admission.time;
+	q->number = w->chain.admission.kind == RECORD_ADMISSION
+			? w->chain.admission.number
+			: 0;
 	q->passive = w->passive;
 	if (w->renew) /* the next STAT must not have the former endpoint */
 		p->dumped = 0;

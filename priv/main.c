@@ -126,7 +126,7 @@ run(struct priv *p, const struct policy *pol)
 	int status;
 
 	setup_key(pol, PRIV_DIR, &wgkey, pol->init);
-	setup_expelled(pol, PRIV_DIR, &p->env.expelled);
+	setup_trust(pol, PRIV_DIR, &p->env);
 	hup_prepare(&given);
 	if (gethostname(p->name, sizeof(p->name) - 1) == -1 ||
 	    !check_name(p->name, strlen(p->name)))

@@ -193,11 +193,7 @@ policy_peer(struct policy_env *e, struct want *w)
 	if (memcmp(w->w.key, e->pubkey, WG_KEY_LEN) == 0 ||
 	    !wgkey_usable(w->w.key))
 		return -EKEYREJECTED;
-	if (e->pol->admins.n > 0 &&
-	    (!admission_valid(
-		 &e->pol->admins, &w->admission, &w->id, w->name, w->namelen) ||
-		w->admission.time <=
-		    expelled_since(&e->expelled, w->name, w->namelen)))
+	if (!trust_admits(e, w))
 		return -EACCES;
 	if ((err = check_addr(e, w)) != 0 ||
 	    (err = policy_endpoint(e, w)) != 0 ||

@@ -3,6 +3,7 @@
 
 #include <sys/tree.h>
 
+#include "common/ledger.h"
 #include "common/privmsg.h"
 #include "common/handover.h"
 #include "priv/expelled.h"
@@ -25,6 +26,7 @@ struct peer {
 	struct hosts_line line;
 	bool hosts, adopted, pending, unsure; /* unsure: a change failed */
 	uint32_t admitted; /* the time of its admission */
+	uint64_t number; /* of the record that admits it; or 0 */
 	bool passive; /* as it was asked for */
 	bool seen; /* by the running repair */
 	int64_t until; /* ms; a former peer's address waits until then */
@@ -86,6 +88,7 @@ struct policy_env {
 	struct vacants vacants;
 	struct expelled expelled;
 	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
+	struct ledger ledger; /* last, since most of it is never touched */
 };
 
 /* A well-formed PEER_SET. */
@@ -96,7 +99,7 @@ struct want {
 	bool hosts, passive, renew;
 	struct wg_peer w; /* addr: a static address, or derived here */
 	const uint8_t *oldkey; /* NULL if it replaces none */
-	struct admission admission;
+	struct chain chain;
 	struct identity id;
 	bool reset; /* end its session */
 	struct peer *old; /* set here: the peer with oldkey */
@@ -114,5 +117,13 @@ int policy_vacant(struct policy_env *e, const struct ipaddr *a);
 /* A network of this host that equals or contains the overlay network, or NULL.
  * Its ip is the address of the host. */
 const struct ipnet *policy_wide_lan(const struct policy_env *e);
+
+/* trust.c: the administrators' keys, after all successions. */
+struct admins trust_admins(const struct policy_env *e);
+/* May that name have a tunnel with those keys? */
+bool trust_admits(struct policy_env *e, const struct want *w);
+/* Check a record and keep what it ends. 0 or -errno. */
+int
+trust_note(struct policy_env *e, const struct record *r, const char *own_name);
 
 #endif

@@ -115,7 +115,7 @@ do_peer_set(struct priv *p, struct request *q)
 	struct want w = {.name = s->name,
 	    .namelen = s->namelen,
 	    .attempt = s->attempt,
-	    .admission = s->admission,
+	    .chain = s->chain,
 	    .w = {.keepalive = (uint16_t)p->env.pol->keepalive}};
 	int err = -EBUSY;
 
@@ -227,31 +227,54 @@ do_rekey(struct priv *p, struct request *q)
 	return 0;
 }
 
-/* Remove the peers of a name, and keep it away. */
-static int
-do_expel(struct priv *p, struct request *q)
+/* Remove the peers of a name whose admission has at most this time and number. */
+static void
+drop_expelled(struct priv *p, const char *name, uint32_t time, uint64_t number)
 {
-	const struct priv_expel *x = &q->m->expel;
 	struct peer *f, *next;
-	int err;
 
-	if (!bucket_take(&p->changes, p->env.now))
-		return -EBUSY;
-	if (!admission_valid(&p->env.pol->admins, &x->by, &identity_none,
-		x->name, x->namelen))
-		return -EACCES;
-	err = expelled_add(&p->env.expelled, x->name, x->namelen, x->by.time);
-	if (err != 0 && err != -ENOSPC)
-		return err;
 	apply_flush(p);
 	for (f = peers_from(&p->env.peers, NULL); f != NULL; f = next) {
 		next = peers_next(f);
-		if (f->name == NULL || strcmp(f->name, x->name) != 0 ||
-		    f->admitted > x->by.time)
+		if (f->name == NULL || strcmp(f->name, name) != 0 ||
+		    f->admitted > time || f->number > number)
 			continue;
 		apply_room(p);
 		apply_drop(p, f, NULL);
 	}
+}
+
+static int
+do_expel(struct priv *p, struct request *q)
+{
+	const struct priv_expel *x = &q->m->expel;
+	const struct admins by = trust_admins(&p->env);
+	int err;
+
+	if (!bucket_take(&p->changes, p->env.now))
+		return -EBUSY;
+	if (p->env.ledger.head.old_format_ended ||
+	    !admission_valid(&by, &x->by, &identity_none, x->name, x->namelen))
+		return -EACCES;
+	err = expelled_add(&p->env.expelled, x->name, x->namelen, x->by.time);
+	if (err == 0 || err == -ENOSPC)
+		drop_expelled(p, x->name, x->by.time, UINT64_MAX);
+	return err;
+}
+
+/* An expulsion removes the tunnel even if it cannot be saved. */
+static int
+do_record(struct priv *p, struct request *q)
+{
+	const struct record *r = &q->m->record.record;
+	int err;
+
+	if (!bucket_take(&p->changes, p->env.now))
+		return -EBUSY;
+	err = trust_note(&p->env, r, p->name);
+	if (r->sig.kind == RECORD_EXPULSION && err != -EACCES && err != -EXDEV)
+		drop_expelled(p, r->name,
+		    r->sig.has_twin ? r->sig.time : UINT32_MAX, r->sig.number);
 	return err;
 }
 
@@ -296,7 +319,14 @@ static const struct {
     {PRIV_REKEY, IN(UP) | IN(SYNCED), do_rekey},
     {PRIV_EXPEL, IN(UP) | IN(SYNCED), do_expel},
     {PRIV_PUNCH, IN(UP) | IN(SYNCED), do_punch},
+    {PRIV_RECORD, IN(UP) | IN(SYNCED), do_record},
 };
+
+static bool
+sane_signature(const struct signature *s)
+{
+	return check_is_zero(s->pad, sizeof(s->pad));
+}
 
 static bool
 sane_peer_set(const struct priv_peer_set *s)
@@ -304,7 +334,8 @@ sane_peer_set(const struct priv_peer_set *s)
 	struct ipaddr a;
 	struct ipport e;
 
-	return s->pad == 0 &&
+	return s->pad == 0 && sane_signature(&s->chain.admission) &&
+	       sane_signature(&s->chain.ticket) &&
 	       (s->flags & ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE |
 			       PRIV_PEER_KEEPALIVE | PRIV_PEER_RENEW)) == 0 &&
 	       check_is_zero(
@@ -332,6 +363,9 @@ sane(const union priv_msg *m)
 	if (m->h.type == PRIV_EXPEL)
 		return check_is_zero(m->expel.pad, sizeof(m->expel.pad)) &&
 		       m->expel.name[m->expel.namelen] == '\0';
+	if (m->h.type == PRIV_RECORD)
+		return sane_signature(&m->record.record.sig) &&
+		       m->record.record.name[NAME_MAX_LEN] == '\0';
 	return m->h.type != PRIV_PEER_SET || sane_peer_set(&m->peer_set);
 }
 
@@ -349,8 +383,11 @@ reason(const union priv_msg *m, int err)
 {
 	if (m->h.type == PRIV_EXPEL && err == EEXIST)
 		return "the name is already expelled";
-	if (m->h.type == PRIV_EXPEL && err == ENOSPC)
+	if ((m->h.type == PRIV_EXPEL || m->h.type == PRIV_RECORD) &&
+	    err == ENOSPC)
 		return "the list of expelled names is full";
+	if (m->h.type == PRIV_RECORD && err == EXDEV)
+		return "it is signed for a different mesh";
 	return priv_reason(err);
 }
 

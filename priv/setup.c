@@ -51,7 +51,7 @@ setup_key(
 }
 
 void
-setup_expelled(const struct policy *pol, const char *keydir, struct expelled *x)
+setup_trust(const struct policy *pol, const char *keydir, struct policy_env *e)
 {
 	char name[IFNAMSIZ + 16];
 	int err, dir;
@@ -60,7 +60,12 @@ setup_expelled(const struct policy *pol, const char *keydir, struct expelled *x)
 		return;
 	dir = owned_dir(keydir, 0700);
 	snprintf(name, sizeof(name), "%s.expelled", pol->interface);
-	if ((err = expelled_open(x, dir, name)) != 0)
+	if ((err = expelled_open(&e->expelled, dir, name)) == 0) {
+		snprintf(
+		    name, sizeof(name), "%s" LEDGER_SUFFIX, pol->interface);
+		err = ledger_open(&e->ledger, dir, name, true);
+	}
+	if (err != 0)
 		fatalx("%s/%s: %s", keydir, name, strerror(-err));
 	close(dir);
 }

@@ -20,9 +20,9 @@ struct wgkey {
 
 /* The steps of a start. Those without an error in their result end the process
  * with a message. Descriptors are close-on-exec. */
-/* Who was expelled, if somebody can be. */
-void setup_expelled(
-    const struct policy *pol, const char *keydir, struct expelled *x);
+/* Open the expelled names and the ledger, if there is an --admin-key. */
+void
+setup_trust(const struct policy *pol, const char *keydir, struct policy_env *e);
 /*
  * Read the key of the interface. Make a new one if there is none, or if fresh.
  */

@@ -3,10 +3,16 @@
 complete -c wesher -f
 
 # BEGIN of the part that `make completions` generates
-set -g __wesher_names agent leave status monitor check join forget log-level key admin invite expel request admit admitted help
+set -g __wesher_names agent leave status members monitor check join forget log-level key admin invite expel request admit admitted help
 set -g __wesher_valued \
+    --ticket \
+    --expires \
+    --expel \
+    --end-ticket \
     --admin-file \
     --passphrase-file \
+    --new-admin-file \
+    --new-passphrase-file \
     --cluster-key \
     --cluster-key-file \
     --invitation-file \
@@ -36,6 +42,7 @@ complete -c wesher -n __wesher_after -a agent -d 'start the daemon (the default 
 complete -c wesher -n __wesher_after -a leave -d 'leave the mesh and end the daemon'
 complete -c wesher -n __wesher_after -a status -d 'show the members and their tunnels'
 complete -c wesher -n '__wesher_after status' -a '(__wesher_members)'
+complete -c wesher -n __wesher_after -a members -d 'list who is admitted and who is expelled'
 complete -c wesher -n __wesher_after -a monitor -d 'print events as they happen'
 complete -c wesher -n __wesher_after -a check -d 'test the ports between this host and another'
 complete -c wesher -n '__wesher_after check' -a '(__wesher_hosts)'
@@ -46,30 +53,40 @@ complete -c wesher -n '__wesher_after forget' -a '(__wesher_members)'
 complete -c wesher -n __wesher_after -a log-level -d 'change the daemon'\''s log level'
 complete -c wesher -n '__wesher_after log-level' -a 'debug info warn error'
 complete -c wesher -n __wesher_after -a key -d 'print, generate or replace the cluster key'
-complete -c wesher -n __wesher_after -a admin -d 'make an administrator'\''s key'
-complete -c wesher -n '__wesher_after admin' -a 'new'
-complete -c wesher -n __wesher_after -a invite -d 'invite and admit a new host'
-complete -c wesher -n __wesher_after -a expel -d 'end the admission of a member'
+complete -c wesher -n __wesher_after -a admin -d 'make or replace the administrator'\''s key'
+complete -c wesher -n '__wesher_after admin' -a 'new show passphrase replace upgrade'
+complete -c wesher -n __wesher_after -a invite -d 'invite and admit a new host, or make a ticket'
+complete -c wesher -n __wesher_after -a expel -d 'end the admission of a member, or a ticket'
 complete -c wesher -n '__wesher_after expel' -a '(__wesher_members)'
 complete -c wesher -n __wesher_after -a request -d 'print this host'\''s request for admission'
-complete -c wesher -n __wesher_after -a admit -d 'sign requests for admission'
-complete -c wesher -n __wesher_after -a admitted -d 'install this host'\''s signed admission'
+complete -c wesher -n __wesher_after -a admit -d 'sign requests on any machine'
+complete -c wesher -n __wesher_after -a admitted -d 'install what wesher admit has signed'
 complete -c wesher -n __wesher_after -a help -d 'explain a command and its options'
 complete -c wesher -n '__wesher_after help' -a '(__wesher_commands)'
 complete -c wesher -n '__wesher_is status' -l graph -d 'print a graph for Graphviz'
-complete -c wesher -n '__wesher_is status monitor check' -l json -d 'print JSON, for scripts'
+complete -c wesher -n '__wesher_is status members monitor check' -l json -d 'print JSON, for scripts'
 complete -c wesher -n '__wesher_is status' -l verbose -d 'also show this host'\''s keys, sandbox and counters'
 complete -c wesher -n '__wesher_is status' -l watch -d 'refresh every two seconds'
 complete -c wesher -n '__wesher_is key' -l generate -d 'print a new random key, and change nothing'
 complete -c wesher -n '__wesher_is key' -l rotate -d 'replace the cluster key on all members'
 complete -c wesher -n '__wesher_is key' -l now -d 'with --rotate, refuse the old keys after about 30 seconds'
 complete -c wesher -n '__wesher_is key' -l new-wireguard -d 'create a new WireGuard key for the next start'
+complete -c wesher -n '__wesher_is request' -l records -d 'print all records of the mesh, for the options of wesher admit'
+complete -c wesher -n '__wesher_is invite admitted' -l replace -d 'replace a living member of that name'
+complete -c wesher -n '__wesher_is invite expel admit' -l ticket -x -d 'the ticket for hosts of these names, like '\''web-*'\''; expel also takes its id'
+complete -c wesher -n '__wesher_is invite admit' -l expires -x -d 'how long the ticket takes new hosts (24h)'
+complete -c wesher -n '__wesher_is admit' -l expel -x -a '(__wesher_members)' -d 'sign the expulsion of a member'
+complete -c wesher -n '__wesher_is admit' -l end-ticket -x -d 'sign the end of a ticket'
+complete -c wesher -n '__wesher_is expel admit' -l keep -d 'keep the hosts that came by the ticket as members'
+complete -c wesher -n '__wesher_is admit' -l upgrade -d 'sign the end of the old format'
 complete -c wesher -n '__wesher_is admin invite expel admit' -l admin-file -r -F -d 'the administrator'\''s key (/etc/wesher/admin.key)'
 complete -c wesher -n '__wesher_is admin invite expel admit' -l passphrase-file -r -F -d 'read the key'\''s passphrase from a file (ask on the terminal)'
+complete -c wesher -n '__wesher_is admin admit' -l new-admin-file -r -F -d 'the key that replaces the administrator'\''s; it is made if it is missing'
+complete -c wesher -n '__wesher_is admin admit' -l new-passphrase-file -r -F -d 'read the new passphrase from a file'
 complete -c wesher -n '__wesher_is agent' -l cluster-key -x -d 'cluster key, 32 bytes in base64 (the saved key)'
 complete -c wesher -n '__wesher_is agent' -l cluster-key-file -r -F -d 'read the cluster key from a file, or standard input (-)'
 complete -c wesher -n '__wesher_is agent' -l invitation-file -r -F -d 'start with the invitation from wesher invite'
-complete -c wesher -n '__wesher_is agent' -l join -x -a '(__wesher_hosts)' -d 'members to join: HOST, HOST:PORT or [V6]:PORT'
+complete -c wesher -n '__wesher_is agent invite admit' -l join -x -a '(__wesher_hosts)' -d 'members to join: HOST, HOST:PORT or [V6]:PORT'
 complete -c wesher -n '__wesher_is agent' -l init -d 'discard the saved members and keys'
 complete -c wesher -n '__wesher_is agent' -l bind-addr -x -d 'address for gossip (all)'
 complete -c wesher -n '__wesher_is agent' -l bind-iface -x -a '(__wesher_devices)' -d 'network interface for gossip (all)'
@@ -79,7 +96,7 @@ complete -c wesher -n '__wesher_is agent' -l wireguard-port -x -d 'port for the 
 complete -c wesher -n '__wesher_is agent' -l overlay-net -x -d 'network of the overlay addresses (10.0.0.0/8)'
 complete -c wesher -n '__wesher_is agent' -l exclusive-net -d 'make the overlay network unreachable outside of the tunnels'
 complete -c wesher -n '__wesher_is agent' -l overlay-addr -x -d 'fixed overlay address (derived from the host name)'
-complete -c wesher -n '__wesher_is agent leave status monitor check join forget log-level key invite expel request admitted' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
+complete -c wesher -n '__wesher_is agent leave status members monitor check join forget log-level key admin invite expel request admitted' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
 complete -c wesher -n '__wesher_is agent' -l mtu -x -a 'auto' -d 'MTU of the interface (auto: as the default route allows)'
 complete -c wesher -n '__wesher_is agent' -l keepalive -x -d 'interval of WireGuard'\''s keepalives (0: off)'
 complete -c wesher -n '__wesher_is agent' -l hold-down -x -d 'how long to keep the working tunnel of a member that failed or left (10m)'
@@ -88,17 +105,17 @@ complete -c wesher -n '__wesher_is agent' -l keep-interface -d 'on SIGTERM, keep
 complete -c wesher -n '__wesher_is agent leave' -l no-etc-hosts -d 'do not change /etc/hosts'
 complete -c wesher -n '__wesher_is agent' -l hosts-domain -x -d 'more domains that members'\'' names in /etc/hosts may have (this host'\''s domain)'
 complete -c wesher -n '__wesher_is agent' -l allow-static -d 'accept members that have a fixed overlay address'
-complete -c wesher -n '__wesher_is agent' -l admin-key -x -d 'public keys of the administrators'
+complete -c wesher -n '__wesher_is agent admit' -l admin-key -x -d 'public keys of the administrators'
 complete -c wesher -n '__wesher_is agent' -l admission -x -a 'off warn require' -d 'off, warn or require: how to treat hosts that are not admitted (require with --admin-key, else off)'
 complete -c wesher -n '__wesher_is agent' -l relay -x -d 'UDP ports at which to relay tunnels that find no direct path, like 51900-51949 (off)'
 complete -c wesher -n '__wesher_is agent' -l relay-rate -x -d 'limit of all relayed tunnels, in Mbit/s (100)'
 complete -c wesher -n '__wesher_is agent' -l metrics -x -a '127.0.0.1:9946 unix:' -d 'serve metrics at ADDR:PORT or unix:PATH (off)'
 complete -c wesher -n '__wesher_is agent' -l log-level -x -a 'debug info warn error' -d 'debug, info, warn or error (warn)'
 complete -c wesher -n '__wesher_is agent' -l debug -s d -d 'stay in the foreground, log at level debug'
-complete -c wesher -n '__wesher_is agent status monitor check join forget log-level key invite expel request admitted' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
+complete -c wesher -n '__wesher_is agent status members monitor check join forget log-level key admin invite expel request admitted' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
 complete -c wesher -n '__wesher_is agent leave key' -l priv -r -F -d 'wesher-priv to run, for developers'
 complete -c wesher -n '__wesher_is agent' -l version -d 'print the version'
-complete -c wesher -n '__wesher_is agent leave status monitor check join forget log-level key admin invite expel request admit admitted help' -l help -s h -d 'print the help'
+complete -c wesher -n '__wesher_is agent leave status members monitor check join forget log-level key admin invite expel request admit admitted help' -l help -s h -d 'print the help'
 # END
 
 # The command and its operands so far. The value of an option may read like a

@@ -1,10 +1,11 @@
 /*
  * What administrators carry from host to host as text, one byte chooses which:
- * their public keys, signatures, invitations; an invitation's JSON also without the
+ * their public keys, key files, passphrases, signatures, invitations; an invitation's JSON also without the
  * base64 around it, which the fuzzer would seldom get right by itself.
  */
 #include <sodium.h>
 
+#include "wesher/cli/admin_key.h"
 #include "wesher/cli/invitation.h"
 #include "wesher/trust/admit.h"
 #include "regress/fuzz/fuzz.h"
@@ -42,10 +43,9 @@ check_invitation(char *s)
 	char text[INVITATION_MAX];
 	uint32_t i;
 
-	c.njoin = back.njoin = 0;
 	if (strlen(s) >= INVITATION_MAX || invitation_read(s, &c) == -1)
 		return;
-	must(c.nkeys == 1 && c.admins.n >= 1 && c.invitation.is_set);
+	must(c.admins.n >= 1 && c.invitation.is_set);
 	must(c.njoin >= 1 && c.njoin <= CONF_JOIN);
 	if (invitation_write(&c, text) == 0)
 		return; /* too long with its base64 */
@@ -54,6 +54,7 @@ check_invitation(char *s)
 	must(memcmp(c.invitation.secret, back.invitation.secret, CONF_SECRET) ==
 	     0);
 	must(strcmp(c.invitation.by, back.invitation.by) == 0);
+	must(c.nkeys == back.nkeys && c.cluster_port == back.cluster_port);
 	must(c.admins.n == back.admins.n && c.njoin == back.njoin);
 	for (i = 0; i < c.njoin; i++)
 		must(strcmp(c.join[i], back.join[i]) == 0);
@@ -74,6 +75,16 @@ check_json(const uint8_t *p, size_t len)
 	check_invitation(text);
 }
 
+static void
+check_passphrase(const uint8_t *bytes, size_t len)
+{
+	struct passphrase p;
+	const char *why = passphrase_parse((const char *)bytes, len, &p);
+
+	must(p.n >= 1 && p.n <= PASS_FORMS);
+	must(why != NULL || strlen(p.form[0]) >= PASS_MIN);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -88,6 +99,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	s = fz_string(f.p, f.len);
 	if (how == 'a')
 		check_admins(s);
+	else if (how == 'p')
+		check_passphrase(f.p, f.len);
+	else if (how == 'k')
+		(void)admin_key_parse(s, &(struct admin_key){0});
 	else if (how == 's')
 		check_signature(s);
 	else

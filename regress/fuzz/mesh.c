@@ -16,6 +16,7 @@
 #define MODE_LONG	0x02
 #define MODE_PATHS	0x04
 #define MODE_BEHIND_NAT 0x08
+#define MODE_STREAM	0x10 /* the whole input is one request on a stream */
 
 #define BEFORE_TIME    0x07 /* so many steps pass, each longer than the last */
 #define BEFORE_TRAFFIC 0x08 /* the tunnels receive meanwhile */
@@ -28,7 +29,8 @@ static uint64_t received;
 static void
 on_new_key(const struct state *s)
 {
-	must(s->old.n > 0 && w.conf.admission != ADMISSION_REQUIRE);
+	must(check_is_zero(s->key, sizeof(s->key)) ||
+	     w.conf.admission != ADMISSION_REQUIRE);
 }
 
 static void
@@ -105,6 +107,23 @@ prepare(uint8_t before, struct ipport *from, uint8_t *b, size_t len)
 	(void)path_message_put(&m, b);
 }
 
+static void
+send_request(struct fz *f)
+{
+	const struct ipport from = {{4, {192, 0, 2, 2}}, 7946};
+	uint8_t *b = malloc(1 + f->len), *reply;
+	size_t len;
+
+	must(b != NULL);
+	b[0] = 'w';
+	memcpy(b + 1, f->p, f->len);
+	(void)mesh_request(
+	    w.mesh, w.now, &from, MSG_USER, b, 1 + f->len, &reply, &len);
+	f->len = 0;
+	free(reply);
+	free(b);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -117,6 +136,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t len;
 
 	start(how);
+	if (how & MODE_STREAM)
+		send_request(&f);
 	while (f.len > 0) {
 		from = (struct ipport){{4, {192, 0, 2, 2}}, 7946};
 		before = how & MODE_PATHS ? fz_u8(&f) : 0;
@@ -131,6 +152,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	run_for(US_PER_S, true);
 	free(mesh_invited(w.mesh));
-	must(members() == 3 && count(PRIV_EXPEL) == 0);
+	must(members() == 3 && count(PRIV_EXPEL) + count(PRIV_RECORD) == 0);
 	return teardown(NULL);
 }

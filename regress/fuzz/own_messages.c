@@ -94,7 +94,7 @@ check_trust(const uint8_t *data, size_t size)
 	if (invite_reply_get(data, size, &a))
 		must(is_written(invite_reply_put(&a, out), data, size));
 	if (key_message_get(data, size, &k))
-		must(key_message_put(&k, out) == size);
+		must(key_message_put(&k, out) <= size);
 	if (key_box_sender(data, size, &sender))
 		must(sender.len > 0 && sender.p + sender.len == data + size);
 }

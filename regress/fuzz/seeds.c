@@ -13,6 +13,8 @@
 #include "wesher/proto/message.h"
 #include "wesher/proto/node_meta.h"
 #include "wesher/proto/path_message.h"
+#include "wesher/proto/sync_message.h"
+#include "wesher/proto/trust_message.h"
 #include "regress/fuzz/fuzz.h"
 
 static const char *root;
@@ -139,6 +141,9 @@ texts(void)
 	    "j{\"key\":\"" KEY "\",\"admins\":\"" KEY "=\",\"join\":[\"vps1\","
 	    "\"[2001:db8::1]:7946\"],\"secret\":\"AAECAwQFBgcICQoLDA0ODw\","
 	    "\"by\":\"vps1\"}");
+	TEXT("admission", "p\xef\xbb\xbf# a comment\r\n \"a passphrase\"\r\n");
+	TEXT("admission",
+	    "k# a comment\n> wesher-admin-key-1 " KEY "=\n> " KEY KEY KEY KEY);
 	TEXT("text", "a1420");
 	TEXT("uapi",
 	    "g\xff"
@@ -263,6 +268,71 @@ user_messages(void)
 	TEXT("own_messages", "wE\xca\x6c\xc0\0\2\1");
 }
 
+/* One record in each form that carries it. */
+static void
+record_messages(enum record_kind kind, const char *name)
+{
+	struct summary s = {.has_record = true,
+	    .record = {
+		.sig = {.kind = (uint8_t)kind, .number = 1}, .mesh = {1}}};
+	struct sync_message m = {.sender.name = "node2"};
+	uint8_t b[SUMMARY_MAX + GUEST_REQUEST_MAX], *msg;
+	char line[RECORD_BASE64], text[4 * RECORD_BASE64];
+	size_t len;
+
+	s.record.sig.has_twin = kind >= RECORD_OLD_ADMISSION;
+	strlcpy(s.record.name, name, sizeof(s.record.name));
+	len = summary_put(&s, b);
+	seed("records", "m", 1, b, len);
+	seed("mesh", (char[]){1, (char)(len - 2)}, 2, b + 2, len - 2);
+	seed("records", "m", 1, b, guest_reply_put(&s.record, b));
+	seed("records", "m", 1, b,
+	    guest_request_put(&(struct invite_request){.name = "a"}, "b", b));
+	m.records = (struct slice){b, record_put(&s.record, b)};
+	m.ids = (struct slice){b, RECORD_ID_LEN};
+	seed("records", "r", 1, b, m.records.len);
+	seed("records", "b", 1, b, m.records.len);
+	m.sender.subject.signing[0] = 1;
+	if ((msg = sync_message_put(&m, NULL, NULL, &len)) == NULL)
+		errx(1, "an exchange");
+	seed("records", "m", 1, msg, len);
+	seed("mesh", "\20", 1, msg + 2, len - 2);
+	free(msg);
+	(void)record_str(&s.record, line);
+	seed("records", "q", 1, text,
+	    (size_t)snprintf(text, sizeof(text),
+		"d2VzaGVyIHJlcXVlc3QAAAEAAAAAAAAAAAAAAAAAAAABAQEBAQEBAQEBAQEBAQ"
+		"EBAQEBAQEBAQEBAQEBAQEBAQ== (mesh)\n"
+		"wesher-settings-1 10.0.0.0/8 1 2 0 192.0.2.1:7946\n"
+		"wesher-record-1 %s\nwesher-host-1 away %s\n",
+		line, line));
+	seed("records", "j", 1, text,
+	    (size_t)snprintf(text, sizeof(text),
+		"{\"mesh\":\"AQAAAAAAAAAAAAAAAAAAAA==\",\"old_format\":true,"
+		"\"records\":[\"%s\"],\"hosts\":[{\"claim\":\"%s\"}],\"doors\":"
+		"[\"192.0.2.1:1\"]}",
+		line, line));
+	seed("state", "", 0, text,
+	    (size_t)snprintf(text, sizeof(text),
+		"{\"Nodes\":[],\"Mesh\":{\"Id\":\"AQAAAAAAAAAAAAAAAAAAAA==\","
+		"\"Own\":\"%s\","
+		"\"Records\":[\"%s\"]}}",
+		line, line));
+}
+
+static void
+records(void)
+{
+	static const uint8_t ledger[2200] = "wesher ledger 1\0"
+					    "0123456789abcdef\1\1\0\2";
+
+	record_messages(RECORD_ADMISSION, "db");
+	record_messages(RECORD_TICKET, "web-*");
+	record_messages(RECORD_SUCCESSION, "");
+	record_messages(RECORD_OLD_EXPULSION, "db");
+	seed("records", "l", 1, ledger, sizeof(ledger));
+}
+
 /* Append a message between the members of mesh.c. Returns the new end. */
 static uint8_t *
 put_path(uint8_t *p, uint8_t before, enum path_kind kind, uint8_t to)
@@ -348,6 +418,7 @@ main(int argc, char **argv)
 	TEXT("meta", "X\1\1\1\5\2\2\xca\x6c\3\0\4\4\0\0\0\1");
 	inside_member();
 	user_messages();
+	records();
 	path_messages();
 	tcp_paths();
 	texts();

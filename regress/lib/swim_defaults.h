@@ -14,7 +14,7 @@
 	.same_key = default_same_key, .is_local = default_is_local, \
 	.sign = default_sign, .confides = default_allowed,          \
 	.linked = default_linked, .sight = default_sight,           \
-	.sighted = default_sighted
+	.sighted = default_sighted, .digest = default_digest
 
 /* For the initializer of a struct swim_config. */
 #define SWIM_DEFAULT_CONFIG \
@@ -66,6 +66,13 @@ static inline void
 default_seen(void *arg, const struct swim_seen *e)
 {
 	(void)arg, (void)e;
+}
+
+static inline uint64_t
+default_digest(void *arg, const struct member *m)
+{
+	(void)arg, (void)m;
+	return 0;
 }
 
 static inline bool

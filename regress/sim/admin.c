@@ -1,8 +1,12 @@
 /* The administrator of a simulated mesh, with real signatures. */
+#include <stdlib.h>
 #include <string.h>
 
-#include "common/base64.h"
+#include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
+#include "regress/sim/peek.h"
+#include "wesher/cli/plan.h"
+#include "wesher/report/report.h"
 
 #define REMEMBERED 65536
 
@@ -27,81 +31,352 @@ crypto_sign_verify_detached(const uint8_t *sig, const uint8_t *text,
 	return 0;
 }
 
-static struct admission
-sign(struct node *n, const struct identity *id)
-{
-	static const uint8_t seed[crypto_sign_SEEDBYTES] = {1};
-	uint8_t secret[crypto_sign_SECRETKEYBYTES], text[ADMISSION_TEXT];
-	struct admission a = {.time = (uint32_t)host_wall(n)};
+struct key {
+	uint8_t pub[ADMIN_KEY_LEN], secret[ADMIN_SECRET_LEN];
+};
 
-	crypto_sign_seed_keypair(n->host->conf.admins.key[0], secret, seed);
-	crypto_sign_detached(a.sig, NULL, text,
-	    admission_text(text, a.time, id, n->name, strlen(n->name)), secret);
-	return a;
+/* The administrator's key after so many replacements. */
+static struct key
+admin_key(unsigned nth)
+{
+	const uint8_t seed[crypto_sign_SEEDBYTES] = {(uint8_t)(1 + nth)};
+	struct key k;
+
+	crypto_sign_seed_keypair(k.pub, k.secret, seed);
+	return k;
 }
 
-/* Its WireGuard key is the seed of its signing key. */
 static struct identity
-identity_of(const struct node *n)
+identity_of(const struct node *n, const uint8_t *seed)
 {
 	uint8_t secret[crypto_sign_SECRETKEYBYTES];
 	struct identity id;
 
 	memcpy(id.wireguard, n->host->pubkey, WG_KEY_LEN);
-	crypto_sign_seed_keypair(id.signing, secret, n->host->pubkey);
+	crypto_sign_seed_keypair(id.signing, secret, seed);
 	return id;
 }
 
-void
-admin_enrol(struct node *n, struct policy *pol)
+static struct record
+old_admission(const struct node *n, const struct identity *id, int64_t time)
 {
-	const struct identity id = identity_of(n);
-	struct state st = {.admission = sign(n, &id)};
+	struct record r;
+
+	record_from_old(&r, &(struct admission){.time = (uint32_t)time}, id,
+	    n->name, strlen(n->name));
+	record_sign(&r, admin_key(0).secret);
+	return r;
+}
+
+/* Its WireGuard key is the seed of its signing key. */
+void
+admin_enrol(struct node *n, struct policy *pol, bool admitted)
+{
 	struct host *h = n->host;
+	const struct identity id = identity_of(n, h->pubkey);
+	const struct record r = old_admission(n, &id, host_wall(n));
+	struct state st = {.admission = record_twin(&r)};
 
 	h->conf.admission = ADMISSION_REQUIRE;
 	h->conf.admins.n = 1;
+	memcpy(h->conf.admins.key[0], admin_key(0).pub, ADMIN_KEY_LEN);
 	pol->admins = h->conf.admins;
+	if (!admitted)
+		return;
 	memcpy(st.signing_seed, h->pubkey, sizeof(st.signing_seed));
 	h->text = state_format(&st, &h->textlen);
 	sim_assert(h->text != NULL);
 }
 
-static const char *
-signed_text(struct node *n, const struct identity *id)
+static struct mesh *
+mesh_of(struct cluster *c, unsigned i)
 {
-	const struct admission a = sign(n, id);
-	char sig[BASE64_SIZE(ADMIN_SIG_LEN)];
-
-	return sim_fmt("%u %s", a.time,
-	    sodium_bin2base64(sig, sizeof(sig), a.sig, sizeof(a.sig), BASE64));
+	host_current = cluster_node(c, i);
+	sim_assert(host_current->host->mesh != NULL);
+	return host_current->host->mesh;
 }
 
-void
-host_expel(struct cluster *c, unsigned by, unsigned i)
+bool
+host_admit_old(struct cluster *c, unsigned i, int64_t time)
 {
-	struct node *n = cluster_node(c, by), *out = cluster_node(c, i);
-	const char *line = sim_fmt(
-	    "%s %s", signed_text(out, &identity_none), out->name);
-	char words[256];
+	struct mesh *m = mesh_of(c, i);
+	struct node *n = cluster_node(c, i);
+	const struct record r = old_admission(n, peek_identity(m), time);
+	char reply[512], id[BASE64_SIZE(sizeof(r.subject))], twin[TWIN_TEXT];
+	bool ok;
 
-	host_current = n;
-	sim_assert(
-	    mesh_expel(n->host->mesh, host_now(n), line, words, sizeof(words)));
+	sodium_bin2base64(id, sizeof(id), (const uint8_t *)&r.subject,
+	    sizeof(r.subject), BASE64);
+	ok = mesh_admitted(m, host_now(n),
+	    sim_fmt("%s %s", id, twin_str(&r, twin)), reply, sizeof(reply));
 	sim_rearm(n);
+	return ok;
 }
 
-void
+/* Returns false if that host does not take the administrator's present key. */
+static bool
+begin_plan(struct cluster *c, unsigned by, const char *name, struct plan *p)
+{
+	static struct roster *roster;
+	struct mesh *m = mesh_of(c, by);
+	char *text = report_records(m, name);
+	json_t *doc = json_loads(text, 0, NULL);
+
+	if (roster == NULL)
+		roster = roster_new();
+	roster_parse(doc, roster);
+	json_decref(doc);
+	free(text);
+	*p = (struct plan){.roster = roster,
+	    .trusted = *peek_admins(m),
+	    .ledger = kernel_ledger(host_current->host->k),
+	    .now = (uint32_t)host_wall(host_current)};
+	memcpy(p->signer, admin_key(c->admin_keys).pub, ADMIN_KEY_LEN);
+	return roster_has_mesh(roster) && admins_have(&p->trusted, p->signer);
+}
+
+static bool
+publish(struct cluster *c, unsigned by, struct plan *p)
+{
+	struct mesh *m = mesh_of(c, by);
+	struct node *n = cluster_node(c, by);
+	char text[RECORD_BASE64], reply[768];
+	size_t i;
+	bool ok;
+
+	plan_sign(p, admin_key(c->admin_keys).secret);
+	for (i = 0; i + 1 < p->n; i++)
+		sim_assert(mesh_stage(m, host_now(n),
+		    record_str(&p->v[i], text), reply, sizeof(reply)));
+	n->host->answer[0] = '\0';
+	ok = mesh_publish(m, host_now(n), record_str(&p->v[i], text), reply,
+		 sizeof(reply)) != 0;
+	if (!ok)
+		strlcpy(n->host->answer, reply, sizeof(n->host->answer));
+	plan_clear(p);
+	sim_rearm(n);
+	return ok;
+}
+
+bool
 host_admit(struct cluster *c, unsigned i)
 {
-	struct node *n = cluster_node(c, i);
-	const struct identity id = identity_of(n);
-	char words[256], id64[BASE64_SIZE(sizeof(id))];
+	const char *name = cluster_node(c, i)->name;
+	struct plan p;
 
+	return begin_plan(c, i, name, &p) &&
+	       plan_admit(&p, name, peek_identity(mesh_of(c, i))) == 0 &&
+	       publish(c, i, &p);
+}
+
+bool
+host_expel_name(struct cluster *c, unsigned by, const char *name)
+{
+	struct plan p;
+
+	return begin_plan(c, by, name, &p) && plan_expel(&p, name) == 0 &&
+	       publish(c, by, &p);
+}
+
+bool
+host_expel(struct cluster *c, unsigned by, unsigned i)
+{
+	return host_expel_name(c, by, cluster_node(c, i)->name);
+}
+
+static void
+random_bytes(struct cluster *c, uint8_t *p, size_t len)
+{
+	while (len-- > 0)
+		*p++ = (uint8_t)cluster_random(c);
+}
+
+/* As the command wesher does before a start with a new invitation. */
+static struct conf_invitation *
+give_invitation(
+    struct cluster *c, unsigned i, const uint8_t *mesh, const struct admins *by)
+{
+	struct host *h = cluster_node(c, i)->host;
+
+	sim_assert(h->mesh == NULL);
+	h->conf.invitation = (struct conf_invitation){
+	    .is_set = true, .is_new = true};
+	random_bytes(
+	    c, h->conf.invitation.seed, sizeof(h->conf.invitation.seed));
+	memcpy(h->conf.mesh, mesh, MESH_ID_LEN);
+	h->conf.admins = *by;
+	h->conf.nkeys = 0;
+	return &h->conf.invitation;
+}
+
+struct guest {
+	unsigned by;
+	char key[BASE64_SIZE(sizeof(struct identity))];
+};
+
+static bool
+has_asked(struct cluster *c, void *arg)
+{
+	const struct guest *g = arg;
+	char *text = mesh_invited(mesh_of(c, g->by));
+	const bool found = strstr(text, g->key) != NULL;
+
+	free(text);
+	return found;
+}
+
+bool
+host_invite(struct cluster *c, unsigned by, unsigned i)
+{
+	struct node *n = cluster_node(c, i);
+	struct conf *conf = &n->host->conf;
+	struct conf_invitation *inv;
+	struct guest g = {.by = by};
+	struct identity id;
+	struct plan p;
+
+	if (!begin_plan(c, by, n->name, &p) ||
+	    (!p.roster->has_id &&
+		(!host_admit(c, by) || !begin_plan(c, by, n->name, &p))))
+		return false;
+	inv = give_invitation(c, i, p.roster->mesh, &p.trusted);
+	strlcpy(inv->by, cluster_node(c, by)->name, sizeof(inv->by));
+	conf->nkeys = p.roster->old_format;
+	conf->old_format_ended |= !p.roster->old_format;
+	memcpy(conf->keys[0], peek_state(mesh_of(c, by))->key, CLUSTER_KEY_LEN);
+	id = identity_of(n, inv->seed);
 	sodium_bin2base64(
-	    id64, sizeof(id64), (const uint8_t *)&id, sizeof(id), BASE64);
-	host_current = n;
-	sim_assert(mesh_admitted(n->host->mesh, host_now(n),
-	    sim_fmt("%s %s", id64, signed_text(n, &id)), words, sizeof(words)));
-	sim_rearm(n);
+	    g.key, sizeof(g.key), (const uint8_t *)&id, sizeof(id), BASE64);
+	start_member(c, i);
+	if (run_until(c, SEC / 4, 10 * SEC, has_asked, &g) != -1 &&
+	    begin_plan(c, by, n->name, &p) &&
+	    plan_admit(&p, n->name, &id) == 0 && publish(c, by, &p))
+		return true;
+	crash_member(c, i);
+	return false;
+}
+
+bool
+host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t)
+{
+	uint8_t seed[crypto_sign_SEEDBYTES], pub[SIGNING_KEY_LEN];
+	struct plan p;
+
+	random_bytes(c, seed, sizeof(seed));
+	crypto_sign_seed_keypair(pub, t->secret, seed);
+	if (!begin_plan(c, by, "", &p) ||
+	    plan_ticket(&p, "*", seconds, pub) == -1)
+		return false;
+	plan_sign(&p, admin_key(c->admin_keys).secret);
+	t->record = p.v[0];
+	t->admins = p.trusted;
+	return publish(c, by, &p);
+}
+
+void
+host_use_ticket(struct cluster *c, unsigned i, const struct ticket *t)
+{
+	struct node *n = cluster_node(c, i);
+	struct conf_invitation *inv = give_invitation(
+	    c, i, t->record.mesh, &t->admins);
+	struct record *r = &inv->admission;
+
+	n->host->conf.old_format_ended = true;
+	inv->ticket = t->record;
+	*r = (struct record){
+	    .sig = {.kind = RECORD_BY_TICKET,
+		.number = ticket_id(t->record.subject.signing)},
+	    .subject = identity_of(n, inv->seed)};
+	memcpy(r->sig.signer, t->record.subject.signing, SIGNING_KEY_LEN);
+	memcpy(r->mesh, t->record.mesh, MESH_ID_LEN);
+	strlcpy(r->name, n->name, sizeof(r->name));
+	record_sign(r, t->secret);
+}
+
+bool
+host_end_ticket(
+    struct cluster *c, unsigned by, const struct ticket *t, bool keep)
+{
+	char id[TICKET_ID_TEXT];
+	struct plan p;
+
+	return begin_plan(c, by, NULL, &p) &&
+	       plan_end_ticket(&p,
+		   ticket_id_str(ticket_id(t->record.subject.signing), id),
+		   keep) == 0 &&
+	       publish(c, by, &p);
+}
+
+bool
+host_upgrade(struct cluster *c, unsigned by)
+{
+	struct plan p;
+
+	return begin_plan(c, by, NULL, &p) && plan_upgrade(&p, NULL) == 0 &&
+	       publish(c, by, &p);
+}
+
+bool
+host_replace_admin(struct cluster *c, unsigned by)
+{
+	const struct key next = admin_key(c->admin_keys + 1);
+	struct plan p;
+
+	if (!begin_plan(c, by, NULL, &p) || plan_upgrade(&p, next.pub) == -1)
+		return false;
+	plan_sign(&p, next.secret);
+	(void)publish(c, by, &p);
+	if (!admins_have(peek_admins(mesh_of(c, by)), next.pub))
+		return false;
+	c->admin_keys++;
+	return true;
+}
+
+const struct record *
+host_record_of(struct cluster *c, unsigned by, unsigned i)
+{
+	return record_set_name(&peek_state(mesh_of(c, by))->mesh.records,
+	    cluster_node(c, i)->name);
+}
+
+const struct record *
+host_ticket_record(struct cluster *c, unsigned by, const struct ticket *t)
+{
+	return record_set_rival(
+	    &peek_state(mesh_of(c, by))->mesh.records, &t->record);
+}
+
+uint64_t
+host_records_digest(struct cluster *c, unsigned i)
+{
+	uint64_t digest;
+
+	memcpy(&digest,
+	    record_set_digest(&peek_state(mesh_of(c, i))->mesh.records),
+	    sizeof(digest));
+	return digest;
+}
+
+bool
+host_has_cluster_key(struct cluster *c, unsigned i)
+{
+	return peek_state(mesh_of(c, i))->has_key;
+}
+
+bool
+host_had_key(struct cluster *c, unsigned i, uint32_t key)
+{
+	const struct host *h = cluster_node(c, i)->host;
+	size_t k;
+
+	for (k = 0; k < h->nhad; k++)
+		if (h->had[k] == key)
+			return true;
+	return false;
+}
+
+const char *
+host_answer(struct cluster *c, unsigned i)
+{
+	return cluster_node(c, i)->host->answer;
 }

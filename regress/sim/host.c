@@ -12,6 +12,7 @@
 #include "wesher/proto/node_meta.h"
 #include "wesher/lib/random.h"
 #include "regress/sim/underlay.h"
+#include "wesher/state/start_state.h"
 
 #define EPOCH	  1790000000 /* the start, in seconds since 1970 */
 #define CLOCK_OFF (20 * US_PER_MS)
@@ -184,6 +185,9 @@ on_use_keys(const struct state *s)
 	h->nkeys = old_keys_all(s, all);
 	for (i = 0; i < h->nkeys; i++)
 		h->cluster_key[i] = seal_key_id(all[i]);
+	sim_assert((h->had = reallocarray(
+			h->had, h->nhad + 1, sizeof(*h->had))) != NULL);
+	h->had[h->nhad++] = h->cluster_key[0];
 }
 
 static uint32_t
@@ -220,7 +224,8 @@ static void
 on_checked(uint32_t id, const char *doc)
 {
 	(void)id;
-	(void)doc;
+	strlcpy(host_current->host->answer, doc,
+	    sizeof(host_current->host->answer));
 }
 
 static void
@@ -337,6 +342,30 @@ follow(struct node *n)
 	kernel_wipe(n->host->k);
 }
 
+/* As the command wesher and start_state_load() do. All hosts have one first key. */
+static void
+choose_keys(struct host *h, struct state *st)
+{
+	const struct ledger *l = kernel_ledger(h->k);
+	struct conf *conf = &h->conf;
+
+	if (l != NULL && !check_is_zero(l->head.mesh, MESH_ID_LEN)) {
+		ledger_follow(l, &conf->admins);
+		memcpy(conf->mesh, l->head.mesh, MESH_ID_LEN);
+		conf->old_format_ended |= l->head.old_format_ended;
+	}
+	if (start_state_choose_mesh(
+		conf, conf->nkeys > 0 ? conf->keys[0] : NULL, st))
+		host_key(
+		    h->n->c, h->n->i, UINT32_MAX, st->key); /* from the seed */
+	else if (conf->nkeys > 0)
+		(void)old_keys_apply_options(st, conf->keys, 1);
+	else if (!st->has_key) {
+		st->has_key = true;
+		memset(st->key, 1, sizeof(st->key));
+	}
+}
+
 void
 host_start(struct node *n)
 {
@@ -349,10 +378,7 @@ host_start(struct node *n)
 	if (h->text != NULL)
 		sim_assert(state_parse(h->text, h->textlen, &st, why,
 			       sizeof(why)) == 0);
-	if (!st.has_key) {
-		st.has_key = true;
-		memset(st.key, 1, sizeof(st.key));
-	}
+	choose_keys(h, &st);
 	on_use_keys(&st);
 	h->slept = 0;
 	h->off = h->filter.ready = false;
@@ -366,6 +392,7 @@ host_stop(struct node *n)
 {
 	host_current = n;
 	mesh_free(n->host->mesh);
+	n->host->conf.invitation.is_new = false;
 	if (n->c->underlay != NULL) {
 		carrier_close(n, 0);
 		relay_end(n);
@@ -531,6 +558,7 @@ host_take(struct node *n, struct parcel *p)
 		    p->small, p->len);
 		break;
 	case P_REPLY:
+		n->host->heard = p->key;
 		n->host->stream = p;
 		mesh_reply(m, now, p->id, p->big[0], p->big + 1, p->len - 1);
 		n->host->stream = NULL;
@@ -583,6 +611,7 @@ host_free(struct host *h)
 	kernel_free(h->k);
 	free(h->text);
 	free(h->aside);
+	free(h->had);
 	free(h);
 }
 
@@ -623,12 +652,14 @@ host_new(struct cluster *c, unsigned i)
 	strlcpy(h->conf.interface, "wg", sizeof(h->conf.interface));
 	h->conf.hold_down = cfg->hold_down != 0 ? cfg->hold_down
 						: DEF_HOLD_DOWN;
-	h->conf.forget_after = DEF_FORGET;
+	h->conf.forget_after = cfg->forget_after != 0 ? cfg->forget_after
+						      : DEF_FORGET;
 	h->change = cfg->change;
 	h->counters = cfg->counters;
 	host_key(c, i, 0, h->pubkey);
 	if (cfg->admission)
-		admin_enrol(n, &pol);
+		admin_enrol(
+		    n, &pol, !cfg->has_unadmitted || i < cfg->unadmitted_from);
 	h->k = kernel_new(h, &pol);
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/clock.h"
 #include "common/handover.h"
+#include "common/ledger.h"
 /* The membership code has a STATE_NONE, too. */
 #define STATE_NONE STATE_NO_FILE
 #include "wesher/mesh/mesh.h"
@@ -34,6 +35,9 @@ struct host {
 	 * is being handled. */
 	uint32_t cluster_key[SEAL_KEYS], heard;
 	unsigned nkeys;
+	uint32_t *had; /* all that it ever used */
+	size_t nhad;
+	char answer[512]; /* to its last command */
 	int64_t clock; /* seconds that its wall clock is off */
 	/* us; its own time stands still while it is paused */
 	int64_t slept, paused_at;
@@ -81,14 +85,16 @@ unsigned host_in_key(const uint8_t key[WG_KEY_LEN]);
 
 struct ipaddr host_go_overlay(const struct node *n);
 
-/* admin.c: give a new host --admin-key, and a state file with its admission. */
-void admin_enrol(struct node *n, struct policy *pol);
+/* admin.c: give a new host --admin-key, and perhaps a state file with an admission. */
+void admin_enrol(struct node *n, struct policy *pol, bool admitted);
 
 /* kernel.c */
 /* A new parcel that stays within the present run of this host. */
 uint32_t local_parcel(struct node *n, enum parcel_kind kind);
 struct kernel *kernel_new(struct host *h, const struct policy *pol);
 void kernel_free(struct kernel *k);
+/* Root's ledger, which outlasts a reboot; NULL if the host never ran with admission. */
+const struct ledger *kernel_ledger(const struct kernel *k);
 /* Start wesher-priv. It adopts the tunnels in the kernel and sends HELLO. */
 void kernel_start(struct node *n);
 /* The host's address has changed: send NET. */

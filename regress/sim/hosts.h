@@ -32,6 +32,11 @@ struct hosts_config {
 	 * unless it is cut. */
 	bool lean;
 	bool admission; /* all require it, and have it from the start */
+	/* With admission: the hosts from this one on have none. The others have one in
+	 * the old format. */
+	bool has_unadmitted;
+	unsigned unadmitted_from;
+	uint32_t forget_after; /* seconds, 0: the default */
 	uint32_t hold_down; /* seconds, 0: the default */
 	enum log_level level; /* the least severe level that is logged */
 	/* Hooks; NULL: none. They may look and must not call the simulator,
@@ -86,9 +91,6 @@ void host_move(struct cluster *c, unsigned i);
 /* A running host replaces the cluster key; at_once: refuse the old ones soon.
  * False: it does not do that. */
 bool host_rotate(struct cluster *c, unsigned i, bool at_once);
-/* With cfg.admission: host `by` expels host i; a running host is admitted again. */
-void host_expel(struct cluster *c, unsigned by, unsigned i);
-void host_admit(struct cluster *c, unsigned i);
 /* The cluster key that a running host uses, by its name. */
 uint32_t host_cluster_key(struct cluster *c, unsigned i);
 /* Set the host's wall clock off by this many seconds. */

@@ -23,6 +23,7 @@
 #define REKEY	 120 /* seconds after which a used session is renewed */
 
 struct kernel {
+	struct ledger *ledger; /* as wesher-priv has left it; or NULL */
 	struct host *h;
 	struct policy pol;
 	struct priv *p;
@@ -342,10 +343,32 @@ kernel_new(struct host *h, const struct policy *pol)
 }
 
 static void
+copy_ledger(struct ledger *to, const struct ledger *from)
+{
+	const size_t n = (size_t)from->head.nentries[0] << 8 |
+			 from->head.nentries[1];
+
+	memcpy(to, from,
+	    offsetof(struct ledger, entry) + n * sizeof(from->entry[0]));
+}
+
+const struct ledger *
+kernel_ledger(const struct kernel *k)
+{
+	return k->p != NULL ? &k->p->env.ledger : k->ledger;
+}
+
+static void
 kernel_drop(struct kernel *k)
 {
 	if (k->p == NULL)
 		return;
+	if (k->pol.admins.n > 0) {
+		if (k->ledger == NULL)
+			sim_assert((k->ledger = calloc(
+					1, sizeof(*k->ledger))) != NULL);
+		copy_ledger(k->ledger, &k->p->env.ledger);
+	}
 	tables_clear(&k->p->env);
 	(void)munmap(k->p, sizeof(*k->p));
 	k->p = NULL;
@@ -365,6 +388,7 @@ void
 kernel_free(struct kernel *k)
 {
 	kernel_wipe(k);
+	free(k->ledger);
 	free(k->in);
 	free(k->out);
 	free(k);
@@ -457,12 +481,12 @@ kernel_links_changed(struct node *n)
 static int
 scratch_file(void)
 {
-	static FILE *f;
+	static int fd = -1;
 
-	if (f == NULL)
-		f = tmpfile();
-	sim_assert(f != NULL);
-	return fileno(f);
+	if (fd == -1)
+		fd = memfd_create("sim", MFD_CLOEXEC);
+	sim_assert(fd != -1);
+	return fd;
 }
 
 void
@@ -476,7 +500,11 @@ kernel_start(struct node *n)
 
 	sim_assert(p != MAP_FAILED);
 	p->boundary = -1;
-	p->env.expelled.fd = scratch_file();
+	if (h->conf.admins.n > 0 && kernel_ledger(k) != NULL)
+		copy_ledger(&p->env.ledger, kernel_ledger(k));
+	p->env.expelled.fd = p->env.ledger.fd = scratch_file();
+	k->pol.admins = h->conf.admins;
+	k->pol.only_warn = h->conf.admission == ADMISSION_WARN;
 	p->wgkey = &k->key;
 	k->pol.carrier_port = n->c->underlay != NULL ? CARRIER_PORT : 0;
 	p->env.pol = &k->pol;

@@ -14,6 +14,8 @@
 #define SIM_NET_END 60
 
 struct cluster {
+	unsigned
+	    admin_keys; /* how often the administrator's key was replaced */
 	bool lean; /* see hosts.h */
 	int64_t now;
 	unsigned n;

@@ -10,159 +10,178 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
-
-#include <sodium.h>
 
 #include "common/base64.h"
 #include "common/fileio.h"
+#include "common/log.h"
 #include "wesher/cli/admin_key.h"
+#include "wesher/cli/saved_text.h"
 
-#define HEAD "wesher-admin-key-1 "
+#define HEAD "wesher-admin-key-1"
 
-/* Of version 1. */
+/* Argon2id parameters of key file version 1. */
 #define OPS    3
 #define MEMORY (64u << 20)
 
-struct sealed {
-	uint8_t salt[crypto_pwhash_SALTBYTES];
-	uint8_t nonce[crypto_secretbox_NONCEBYTES];
-	uint8_t box[crypto_secretbox_MACBYTES + ADMIN_SECRET_LEN];
-};
-
 #define PUB_TEXT    BASE64_SIZE(ADMIN_KEY_LEN)
-#define SEALED_TEXT BASE64_SIZE(sizeof(struct sealed))
-#define FILE_MAX    4096
+#define SEALED_TEXT BASE64_SIZE(sizeof(struct admin_sealed))
+#define FILE_MAX    8192
 
 static int
-derive(const char *passphrase, const struct sealed *s,
-    uint8_t key[crypto_secretbox_KEYBYTES], char *err, size_t errlen)
+derive(const char *passphrase, const struct admin_sealed *s,
+    uint8_t key[crypto_secretbox_KEYBYTES])
 {
 	if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, passphrase,
 		strlen(passphrase), s->salt, OPS, MEMORY,
 		crypto_pwhash_ALG_ARGON2ID13) == 0)
 		return 0;
-	snprintf(err, errlen, "out of memory: the passphrase takes 64 MB");
+	log_errorx("out of memory: the passphrase takes 64 MB");
 	return -1;
 }
 
-int
-admin_key_new(const char *file, const char *passphrase,
-    uint8_t pub[ADMIN_KEY_LEN], char *err, size_t errlen)
+/* Write an open key to a new file, and leave none after an error. */
+static int
+write_key(struct admin_key *k, const char *file, const char *passphrase)
 {
-	uint8_t secret[ADMIN_SECRET_LEN], key[crypto_secretbox_KEYBYTES];
-	char line[sizeof(HEAD) + PUB_TEXT + SEALED_TEXT + 2], text[PUB_TEXT],
+	struct admin_sealed *s = &k->sealed;
+	uint8_t key[crypto_secretbox_KEYBYTES];
+	char line[sizeof(HEAD) + PUB_TEXT + SEALED_TEXT + 2], pub[PUB_TEXT],
 	    sealed[SEALED_TEXT];
-	struct sealed s;
 	int len, fd, r;
 
-	crypto_sign_keypair(pub, secret);
-	randombytes_buf(&s, sizeof(s));
-	if (derive(passphrase, &s, key, err, errlen) == -1)
+	randombytes_buf(s, sizeof(*s));
+	if (derive(passphrase, s, key) == -1)
 		return -1;
-	crypto_secretbox_easy(s.box, secret, sizeof(secret), s.nonce, key);
-	sodium_memzero(secret, sizeof(secret));
+	crypto_secretbox_easy(
+	    s->box, k->secret, sizeof(k->secret), s->nonce, key);
 	sodium_memzero(key, sizeof(key));
-	sodium_bin2base64(text, sizeof(text), pub, ADMIN_KEY_LEN, BASE64);
+	sodium_bin2base64(pub, sizeof(pub), k->pub, ADMIN_KEY_LEN, BASE64);
 	sodium_bin2base64(
-	    sealed, sizeof(sealed), (uint8_t *)&s, sizeof(s), BASE64);
-	len = snprintf(line, sizeof(line), HEAD "%s %s\n", text, sealed);
+	    sealed, sizeof(sealed), (uint8_t *)s, sizeof(*s), BASE64);
+	len = snprintf(line, sizeof(line), HEAD " %s %s\n", pub, sealed);
 	fd = open(file, FILE_O_NEW, 0600);
 	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
 	if (fd != -1)
 		close(fd);
 	if (r == 0)
 		return 0;
-	snprintf(err, errlen, "%s: %s%s", file, strerror(-r),
+	if (fd != -1)
+		(void)unlink(file);
+	log_errorx("%s: %s%s", file, strerror(-r),
 	    r == -EEXIST ? "; it may be the only copy of a key: move it away"
 			 : "");
 	return -1;
 }
 
-/* The fields of the line. */
-static int
-parse(const char *text, uint8_t pub[ADMIN_KEY_LEN], struct sealed *s)
+int
+admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
 {
-	if (strncmp(text, HEAD, strlen(HEAD)) != 0 ||
-	    (text = base64_take(pub, ADMIN_KEY_LEN, text + strlen(HEAD))) ==
-		NULL ||
-	    *text++ != ' ' || (text = base64_take(s, sizeof(*s), text)) == NULL)
-		return -1;
-	return text[strspn(text, " \r\n")] == '\0' ? 0 : -1;
+	*k = (struct admin_key){.file = file, .is_open = true};
+	crypto_sign_keypair(k->pub, k->secret);
+	return write_key(k, file, passphrase);
+}
+
+/* Take n bytes in base64 that other letters may follow. */
+static const char *
+take(void *out, size_t n, const char *text)
+{
+	const size_t len = BASE64_SIZE(n) - 1;
+
+	if (text == NULL || strnlen(text, len) < len ||
+	    base64_decode(out, n, text, len, BASE64) != (ssize_t)n)
+		return NULL;
+	return text + len;
+}
+
+bool
+admin_key_parse(char *text, struct admin_key *k)
+{
+	return take(&k->sealed, sizeof(k->sealed),
+		   take(k->pub, ADMIN_KEY_LEN, saved_text_after(text, HEAD))) !=
+	       NULL;
 }
 
 int
-admin_key_open(const char *file, const char *passphrase,
-    uint8_t secret[ADMIN_SECRET_LEN], char *err, size_t errlen)
+admin_key_read(struct admin_key *k, const char *file)
 {
-	uint8_t pub[ADMIN_KEY_LEN], key[crypto_secretbox_KEYBYTES];
-	struct sealed s;
-	struct stat st;
-	size_t len;
-	char *text = file_read(AT_FDCWD, file, FILE_MAX, &len, &st);
-	int r;
+	char text[SAVED_TEXT_SIZE(FILE_MAX)];
 
-	if (text == NULL) {
-		snprintf(err, errlen, "%s: %s%s", file, strerror(errno),
+	*k = (struct admin_key){.file = file};
+	if (saved_text_read(file, text, FILE_MAX, NULL) == -1)
+		log_errorx("%s: %s%s", file, saved_text_error(errno),
 		    errno == ENOENT ? "; `wesher admin new` makes a key" : "");
+	else if (!admin_key_parse(text, k))
+		log_errorx("%s: not a key of `wesher admin new`", file);
+	else
+		return 0;
+	return -1;
+}
+
+int
+admin_key_open(struct admin_key *k, const struct passphrase *p)
+{
+	const struct admin_sealed *s = &k->sealed;
+	uint8_t key[crypto_secretbox_KEYBYTES], pub[ADMIN_KEY_LEN];
+	unsigned i;
+
+	for (i = 0; i < p->n && !k->is_open; i++) {
+		if (derive(p->form[i], s, key) == -1)
+			return -1;
+		k->is_open = crypto_secretbox_open_easy(k->secret, s->box,
+				 sizeof(s->box), s->nonce, key) == 0;
+		sodium_memzero(key, sizeof(key));
+	}
+	if (!k->is_open) {
+		log_errorx("%s: wrong passphrase", k->file);
 		return -1;
 	}
-	text[len] = '\0'; /* there is room for it */
-	r = parse(text, pub, &s);
-	free(text);
-	if (r == -1) {
-		snprintf(
-		    err, errlen, "%s: not a key of `wesher admin new`", file);
+	crypto_sign_ed25519_sk_to_pk(pub, k->secret);
+	if (memcmp(pub, k->pub, sizeof(pub)) == 0)
+		return 0;
+	log_errorx(
+	    "%s: damaged: its public key is a different one; use a backup",
+	    k->file);
+	return -1;
+}
+
+int
+admin_key_unlock(struct admin_key *k, const char *option, const char *pass_file)
+{
+	struct passphrase p;
+	int ret;
+
+	if (k->is_open)
+		return 0;
+	if ((ret = passphrase_get(option, pass_file, &p)) == 0)
+		ret = admin_key_open(k, &p);
+	sodium_memzero(&p, sizeof(p));
+	return ret;
+}
+
+/* A link keeps pointing to the key, and root does not take a user's file over. */
+int
+admin_key_protect(struct admin_key *k, const char *passphrase)
+{
+	char path[PATH_MAX], next[PATH_MAX + 8];
+	struct stat st;
+
+	if (realpath(k->file, path) == NULL || stat(path, &st) == -1) {
+		log_error("%s", k->file);
 		return -1;
 	}
-	if (derive(passphrase, &s, key, err, errlen) == -1)
+	snprintf(next, sizeof(next), "%s.tmp", path);
+	if (write_key(k, next, passphrase) == -1)
 		return -1;
-	r = crypto_secretbox_open_easy(
-	    secret, s.box, sizeof(s.box), s.nonce, key);
-	sodium_memzero(key, sizeof(key));
-	if (r != 0)
-		snprintf(err, errlen, "%s: wrong passphrase", file);
-	return r;
-}
-
-static void
-sign(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
-    const char *name, char text[ADMIN_SIGNED])
-{
-	uint8_t what[ADMISSION_TEXT], sig[ADMIN_SIG_LEN];
-	char sig64[BASE64_SIZE(ADMIN_SIG_LEN)];
-	uint32_t now = (uint32_t)time(NULL);
-
-	crypto_sign_detached(sig, NULL, what,
-	    admission_text(what, now, id, name, strlen(name)), secret);
-	sodium_bin2base64(sig64, sizeof(sig64), sig, sizeof(sig), BASE64);
-	snprintf(text, ADMIN_SIGNED, "%u %s", now, sig64);
-}
-
-bool
-admin_may_admit(const struct identity *id)
-{
-	return !check_is_zero(id->wireguard, sizeof(id->wireguard)) &&
-	       !check_is_zero(id->signing, sizeof(id->signing));
-}
-
-bool
-admin_admit(const uint8_t secret[ADMIN_SECRET_LEN], const struct identity *id,
-    const char *name, char text[ADMIN_SIGNED])
-{
-	if (!admin_may_admit(id))
-		return false;
-	sign(secret, id, name, text);
-	return true;
-}
-
-void
-admin_expel(const uint8_t secret[ADMIN_SECRET_LEN], const char *name,
-    char text[ADMIN_SIGNED])
-{
-	sign(secret, &identity_none, name, text);
+	if ((st.st_uid == geteuid() ||
+		lchown(next, st.st_uid, st.st_gid) == 0) &&
+	    rename(next, path) == 0)
+		return 0;
+	log_error("cannot replace %s", path);
+	(void)unlink(next);
+	return -1;
 }

@@ -3,7 +3,6 @@
 
 #include "common/conf.h"
 #include "common/paths.h"
-#include "wesher/cli/admin_key.h"
 #include "wesher/cli/options.h"
 
 /* The commands of command_table.c. Each logs its errors and returns the exit status. */
@@ -13,6 +12,7 @@ int status_main(struct conf *c, const struct options *o);
 int monitor_main(struct conf *c, const struct options *o);
 int check_main(struct conf *c, const struct options *o);
 int key_main(struct conf *c, const struct options *o);
+int members_main(struct conf *c, const struct options *o);
 int admin_main(struct conf *c, const struct options *o);
 int invite_main(struct conf *c, const struct options *o);
 int expel_main(struct conf *c, const struct options *o);
@@ -26,9 +26,21 @@ int control_main(struct conf *c, const struct options *o);
 /* The same with any line for the daemon (gossip/control.h). */
 int
 control_line(const struct conf *c, const struct options *o, const char *line);
-/* Ask for the passphrase and read the administrator's key: 0, or -1: logged. The
- * caller wipes the secret. */
-int admin_open(const struct options *o, uint8_t secret[ADMIN_SECRET_LEN]);
+/* These return 0, or -1: logged. `wesher admit` shares them with admin and invite. */
+struct admin_key;
+struct plan;
+struct roster;
+/* Open the key that replaces the administrator's, or make it if the file is missing. */
+int
+admin_successor(struct admin_key *k, const char *file, const struct options *o);
+/* Fill an invitation with the roster's settings, the hosts of --join and a secret. */
+int
+invitation_fill(const struct conf *c, const struct roster *r, struct conf *t);
+/* Plan the ticket that --ticket and --expires describe, for that invitation. */
+int invitation_plan_ticket(
+    struct plan *p, const struct options *o, const struct conf *t);
+int invitation_print(const struct conf *t);
+
 /* Print the cluster key of the saved state, as the daemon's user. */
 int key_print(const struct conf *c);
 

@@ -1,235 +1,198 @@
-/*
- * The operator's commands about who is a member: admin new, request, admit,
- * admitted, expel. No daemon reads the administrator's key, and a process that has
- * read it never reads the daemon's answers: see proxy.c.
- */
+/* The operator's command: wesher admin, which looks after the administrator's key. */
 #include <sys/stat.h>
 
+#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <readpassphrase.h>
-#include <sodium.h>
-
-#include "common/base64.h"
 #include "common/log.h"
-#include "wesher/cli/admin_key.h"
 #include "wesher/cli/cli.h"
-#include "wesher/cli/proxy.h"
-#include "wesher/cli/this_host.h"
-#include "wesher/gossip/control.h"
+#include "wesher/cli/session.h"
 
-#define KEY_TEXT BASE64_SIZE(WG_KEY_LEN)
-#define PASS_MAX 1024
-#define PASS_MIN 8
-#define LINE	 1024
-
-/* The first line of a file. */
 static int
-pass_from_file(const char *file, char pass[PASS_MAX])
+print_public(const struct admin_key *k)
 {
-	FILE *in = strcmp(file, "-") == 0 ? stdin : fopen(file, "re");
-	char *s = NULL;
+	char text[BASE64_SIZE(ADMIN_KEY_LEN)];
 
-	if (in != NULL) {
-		setvbuf(in, NULL, _IONBF, 0); /* no copy stays behind */
-		s = fgets(pass, PASS_MAX, in);
-		if (in != stdin)
-			fclose(in);
+	printf("%s\n", sodium_bin2base64(
+			   text, sizeof(text), k->pub, sizeof(k->pub), BASE64));
+	return fflush(stdout) == EOF;
+}
+
+static void
+advise_backup(const char *file)
+{
+	fprintf(stderr,
+	    "the administrator's key is in %s: keep a backup of this file and "
+	    "of its passphrase, or no host can be admitted or expelled after a "
+	    "loss\n",
+	    file);
+}
+
+static int
+make_key(struct admin_key *k, const char *file, const char *option,
+    const char *pass_file)
+{
+	struct passphrase p;
+	int ret;
+
+	if ((ret = passphrase_get_new(option, pass_file, &p)) == 0)
+		ret = admin_key_new(k, file, p.form[0]);
+	sodium_memzero(&p, sizeof(p));
+	return ret;
+}
+
+static int
+admin_new(struct admin_key *k, const struct options *o)
+{
+	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0)
+		(void)mkdir(DEF_ADMIN_DIR, 0755);
+	if (make_key(k, o->admin_file, "passphrase-file", o->pass_file) == -1)
+		return 1;
+	advise_backup(o->admin_file);
+	return print_public(k);
+}
+
+static int
+admin_passphrase(struct admin_key *k, const struct options *o)
+{
+	struct passphrase p;
+	const bool ok =
+	    admin_key_read(k, o->admin_file) == 0 &&
+	    admin_key_unlock(k, "passphrase-file", o->pass_file) == 0 &&
+	    passphrase_get_new("new-passphrase-file", o->new_pass_file, &p) ==
+		0 &&
+	    admin_key_protect(k, p.form[0]) == 0;
+
+	sodium_memzero(&p, sizeof(p));
+	if (ok)
+		fprintf(stderr,
+		    "%s has the new passphrase; its backups still have the old "
+		    "one\n",
+		    o->admin_file);
+	return !ok;
+}
+
+int
+admin_successor(struct admin_key *k, const char *file, const struct options *o)
+{
+	const char *pass_file = o->new_pass_file != NULL ? o->new_pass_file
+							 : o->pass_file;
+
+	if (access(file, F_OK) == -1)
+		return make_key(k, file, "new-passphrase-file", pass_file);
+	if (pass_file == NULL)
+		fprintf(stderr, "the new key is that of %s\n", file);
+	return admin_key_read(k, file) == -1
+		   ? -1
+		   : admin_key_unlock(k, "new-passphrase-file", pass_file);
+}
+
+/* successor may be NULL. */
+static int
+sign_again(struct session *s, const struct admin_key *successor)
+{
+	int ret;
+
+	if ((ret = session_ask(s, NULL)) != 0)
+		return ret;
+	if (plan_upgrade(&s->plan, successor != NULL ? successor->pub : NULL) ==
+	    -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	if (successor != NULL)
+		plan_sign(&s->plan, successor->secret);
+	ret = session_publish(s, stdout);
+	/* A run that repeats the command has no succession for the daemon to report. */
+	if (ret == 0 && successor != NULL &&
+	    s->plan.v[s->plan.n - 1].sig.kind != RECORD_SUCCESSION)
+
+		puts("the administrator's key is replaced");
+	return ret;
+}
+
+/* The retired key stays, since a different mesh may still need it. */
+static int
+swap_files(const char *file, const char *next)
+{
+	char old[PATH_MAX];
+	unsigned n = 0;
+
+	snprintf(old, sizeof(old), "%s.old", file);
+	while (access(old, F_OK) == 0)
+		snprintf(old, sizeof(old), "%s.old%u", file, ++n);
+	if (rename(file, old) == -1 || rename(next, file) == -1) {
+		log_error("cannot rename %s, which has the new key, to %s",
+		    next, file);
+		return 1;
 	}
-	if (s == NULL) {
-		log_errorx("--passphrase-file %s: cannot read a line", file);
-		return -1;
-	}
-	pass[strcspn(pass, "\r\n")] = '\0';
+	fprintf(stderr, "the retired key is in %s\n", old);
+	advise_backup(file);
 	return 0;
 }
 
-/* Ask for it on the terminal; twice for a new key. */
 static int
-ask_pass(const struct options *o, bool again, char pass[PASS_MAX])
+admin_replace(struct session *s, struct admin_key *next)
 {
-	char second[PASS_MAX];
-	int r = 0;
+	const struct options *o = s->o;
+	char beside[PATH_MAX];
+	const char *file = o->new_admin_file != NULL ? o->new_admin_file
+						     : beside;
+	int ret;
 
-	if (o->pass_file != NULL)
-		r = pass_from_file(o->pass_file, pass);
-	else if (readpassphrase("passphrase of the administrator's key: ", pass,
-		     PASS_MAX, RPP_REQUIRE_TTY) == NULL) {
-		log_errorx("there is no terminal to ask for the passphrase; "
-			   "try --passphrase-file");
-		r = -1;
-	} else if (again) {
-		if (readpassphrase("again: ", second, sizeof(second),
-			RPP_REQUIRE_TTY) == NULL ||
-		    strcmp(pass, second) != 0) {
-			log_errorx("the passphrases differ");
-			r = -1;
-		}
-		sodium_memzero(second, sizeof(second));
-	}
-	if (r == 0 && again && strlen(pass) < PASS_MIN) {
-		log_errorx("expected a passphrase of at least %d characters",
-		    PASS_MIN);
-		r = -1;
-	}
-	return r;
+	snprintf(beside, sizeof(beside), "%s.new", o->admin_file);
+	/* If the file is there, an earlier run may have retired the key already. */
+	if ((access(file, F_OK) == -1 && session_check_key(s) != 0) ||
+	    admin_successor(next, file, o) == -1 ||
+	    (!admins_have(&s->plan.trusted, next->pub) &&
+		session_check_key(s) != 0))
+		return 1;
+	if ((ret = sign_again(s, next)) != 0 && s->plan.n > 0)
+		fprintf(stderr,
+		    "the new key is in %s: keep it, and repeat the command\n",
+		    file);
+	if (ret != 0)
+		return ret;
+	if (file == beside)
+		return swap_files(o->admin_file, beside);
+	advise_backup(file);
+	return 0;
+}
+
+static int
+on_member(struct conf *c, const struct options *o, struct admin_key *next)
+{
+	struct session s;
+	int ret;
+
+	if (need_root("admin") == -1)
+		return 1;
+	if ((ret = session_start(&s, c, o)) == 0 &&
+	    strcmp(o->operand, "replace") == 0)
+		ret = admin_replace(&s, next);
+	else if (ret == 0 && (ret = session_check_key(&s)) == 0)
+		ret = sign_again(&s, NULL);
+	session_end(&s);
+	return ret;
 }
 
 int
 admin_main(struct conf *c, const struct options *o)
 {
-	uint8_t pub[ADMIN_KEY_LEN];
-	char pass[PASS_MAX], err[OPT_LINE], text[KEY_TEXT];
-	int r = ask_pass(o, true, pass);
-
-	(void)c;
-	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0)
-		(void)mkdir(DEF_ADMIN_DIR, 0755);
-	if (r == 0 && (r = admin_key_new(
-			   o->admin_file, pass, pub, err, sizeof(err))) == -1)
-		log_errorx("%s", err);
-	sodium_memzero(pass, sizeof(pass));
-	if (r == -1)
-		return 1;
-	sodium_bin2base64(text, sizeof(text), pub, sizeof(pub), BASE64);
-	printf("%s\n", text);
-	return fflush(stdout) == EOF;
-}
-
-/* IDENTITY NAME, for `wesher admit`. */
-int
-request_main(struct conf *c, const struct options *o)
-{
-	char name[NAME_MAX_LEN + 1], id64[BASE64_SIZE(sizeof(struct identity))];
-	struct host_report r;
-	struct identity id;
-	struct proxy p;
+	struct admin_key k;
 	int ret;
 
-	if (proxy_start(&p, c, o, true) == -1)
-		return 2;
-	ret = proxy_host(&p, &r);
-	proxy_stop(&p);
-	if (ret != 0)
-		return ret;
-	if (this_host_name(&r, name) == -1 ||
-	    this_host_identity(&r, p.interface, &id) == -1)
-		return 1;
-	sodium_bin2base64(
-	    id64, sizeof(id64), (const uint8_t *)&id, sizeof(id), BASE64);
-	printf("%s %s\n", id64, name);
-	return fflush(stdout) == EOF;
-}
-
-/* Sign a line IDENTITY NAME, and print IDENTITY TIME SIGNATURE NAME. False: it is none. */
-static bool
-admit(const uint8_t secret[ADMIN_SECRET_LEN], const char *line)
-{
-	struct identity id;
-	char by[ADMIN_SIGNED];
-	const char *name = base64_take(&id, sizeof(id), line);
-
-	if (name == NULL || *name++ != ' ' || !check_name(name, strlen(name)) ||
-	    !admin_admit(secret, &id, name, by))
-		return false;
-	printf("%.*s %s %s\n", (int)(name - 1 - line), line, by, name);
-	fprintf(stderr, "admitted %s\n", name);
-	return true;
-}
-
-static int
-admit_lines(const uint8_t secret[ADMIN_SECRET_LEN])
-{
-	char line[LINE];
-	unsigned n = 0;
-
-	while (fgets(line, sizeof(line), stdin) != NULL) {
-		line[strcspn(line, "\r\n")] = '\0';
-		if (line[0] != '\0' && !admit(secret, line)) {
-			n = 0;
-			break;
-		}
-		n += line[0] != '\0';
-	}
-	if (n > 0)
-		return fflush(stdout) == EOF;
-	log_errorx(
-	    "expected lines of `wesher request` on standard input: IDENTITY "
-	    "NAME");
-	return 1;
-}
-
-int
-admin_open(const struct options *o, uint8_t secret[ADMIN_SECRET_LEN])
-{
-	char pass[PASS_MAX], err[OPT_LINE];
-	int r = ask_pass(o, false, pass);
-
-	if (r == 0 && (r = admin_key_open(o->admin_file, pass, secret, err,
-			   sizeof(err))) == -1)
-		log_errorx("%s", err);
-	sodium_memzero(pass, sizeof(pass));
-	return r;
-}
-
-int
-admit_main(struct conf *c, const struct options *o)
-{
-	uint8_t secret[ADMIN_SECRET_LEN];
-	int r = admin_open(o, secret);
-
-	(void)c;
-	if (r == 0)
-		r = admit_lines(secret);
-	sodium_memzero(secret, sizeof(secret));
-	return r == 0 ? 0 : 1;
-}
-
-int
-expel_main(struct conf *c, const struct options *o)
-{
-	uint8_t secret[ADMIN_SECRET_LEN];
-	char by[ADMIN_SIGNED], command[CONTROL_LINE_MAX];
-	struct proxy p;
-	int ret = 1;
-
-	if (proxy_start(&p, c, o, false) == -1)
-		return 2;
-	if (admin_open(o, secret) == 0) {
-		admin_expel(secret, o->operand, by);
-		sodium_memzero(secret, sizeof(secret));
-		snprintf(
-		    command, sizeof(command), "expel %s %s", by, o->operand);
-		ret = proxy_command(&p, command, stdout);
-	}
-	proxy_stop(&p);
+	if (strcmp(o->operand, "new") == 0)
+		ret = admin_new(&k, o);
+	else if (strcmp(o->operand, "show") == 0)
+		ret = admin_key_read(&k, o->admin_file) == -1
+			  ? 1
+			  : print_public(&k);
+	else if (strcmp(o->operand, "passphrase") == 0)
+		ret = admin_passphrase(&k, o);
+	else
+		ret = on_member(c, o, &k);
+	sodium_memzero(&k, sizeof(k));
 	return ret;
-}
-
-/* Pass on the line for this host: IDENTITY TIME SIGNATURE NAME. */
-int
-admitted_main(struct conf *c, const struct options *o)
-{
-	char host[NAME_MAX_LEN + 1] = "", line[LINE], command[LINE + 16];
-	size_t len, at;
-
-	(void)gethostname(host, sizeof(host) - 1);
-	while (fgets(line, sizeof(line), stdin) != NULL) {
-		len = strcspn(line, "\r\n");
-		line[len] = '\0';
-		at = strlen(host);
-		if (len < at + 2 || line[len - at - 1] != ' ' ||
-		    strcmp(line + len - at, host) != 0)
-			continue;
-		line[len - at - 1] = '\0';
-		snprintf(command, sizeof(command), "admitted %s", line);
-		return control_line(c, o, command);
-	}
-	log_errorx("expected the line of `wesher admit` for %s on standard "
-		   "input",
-	    host);
-	return 1;
 }

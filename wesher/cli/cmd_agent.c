@@ -9,6 +9,7 @@
 #include "wesher/cli/cli.h"
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/saved_admins.h"
+#include "wesher/cli/saved_invitation.h"
 #include "wesher/cli/saved_ports.h"
 #include "wesher/cli/service.h"
 #include "wesher/cli/this_host.h"
@@ -25,6 +26,8 @@ agent_main(struct conf *c, const struct options *o)
 		log_errorx("%s", err);
 		return 1;
 	}
+	if (c->invitation.is_set && this_host_check_invited(c) == -1)
+		return 1;
 	saved_admins(c, o);
 	log_level_set((enum log_level)c->log_level);
 	for (i = 0; i < o->nwarn; i++)
@@ -37,6 +40,7 @@ agent_main(struct conf *c, const struct options *o)
 	}
 	if (c->invitation.is_set && this_host_prove(c, o, environ) == -1)
 		return 1;
+	saved_invitation(c, o);
 	saved_ports(c);
 	service_place(&at);
 	c->foreground = c->debug || service_foreground(environ, &at);

@@ -1,175 +1,236 @@
 /*
  * The operator's command: wesher invite. It prints an invitation, waits until the new
- * host has come, and signs it. It holds the administrator's key and the invitation's
- * secret, so it asks the daemon only through the proxy.
+ * host has come, and signs it. With --ticket it prints a ticket and ends.
  *
  * The daemon cannot choose what is signed: this host is checked by this_host.c, the
- * new one by its proof. The daemon does choose the cluster key and the addresses in the
+ * new one by its proof. The daemon does choose the settings and the addresses in the
  * invitation, but the new host gives tunnels only to members that the administrators of
  * root's file have signed.
  */
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#include <sodium.h>
-
-#include "common/base64.h"
 #include "common/log.h"
-#include "wesher/cli/admin_key.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/invitation.h"
-#include "wesher/cli/proxy.h"
-#include "wesher/cli/saved_admins.h"
+#include "wesher/cli/option_value.h"
+#include "wesher/cli/session.h"
 #include "wesher/cli/this_host.h"
-#include "wesher/gossip/control.h"
 
-/* The first host of a mesh has no admission yet. 0, or -1: logged. */
-static int
-admit_self(const struct proxy *p, const uint8_t secret[ADMIN_SECRET_LEN],
-    const struct host_report *r, const char *name)
+#define ADDRESSES_MAX 6
+#define POLL_INTERVAL 250 /* ms */
+
+static void
+add_address(const struct priv_ep *ep, struct conf *t, uint32_t most)
 {
-	char by[ADMIN_SIGNED], line[CONTROL_LINE_MAX];
-	char id64[BASE64_SIZE(sizeof(struct identity))];
-	struct identity id;
-
-	if (this_host_identity(r, p->interface, &id) == -1 ||
-	    !admin_admit(secret, &id, name, by))
-		return -1;
-	fprintf(stderr, "admitting this host, %s, first\n", name);
-	sodium_bin2base64(
-	    id64, sizeof(id64), (const uint8_t *)&id, sizeof(id), BASE64);
-	snprintf(line, sizeof(line), "admitted %s %s", id64, by);
-	return proxy_command(p, line, NULL) == 0 ? 0 : -1;
-}
-
-/* Copy the addresses at which a new host can join. 0, or -1: logged. */
-static int
-take_addresses(const struct host_report *r, struct conf *t)
-{
+	char text[IPPORT_STRLEN];
 	struct ipport at;
-	unsigned i;
 
-	if (r->behind_nat) {
-		log_errorx("this host is behind NAT, where a new one cannot "
-			   "reach it: invite from another member");
-		return -1;
-	}
-	for (i = 0; i < PROXY_JOINS; i++)
-		if (priv_ep_from(&at, &r->join[i]) && at.ip.len != 0)
-			(void)ipport_str(&at, t->join[t->njoin++]);
-	if (t->njoin > 0)
-		return 0;
-	log_errorx("cannot invite: this host announces no address yet; see "
-		   "`wesher status`");
-	return -1;
+	if (t->njoin < most && priv_ep_from(&at, ep) && at.ip.len != 0)
+		(void)value_join(ipport_str(&at, text), t);
 }
 
-/* Fill the invitation, and admit this host if it is the first. 0, or -1: logged. */
-static int
-prepare(const struct proxy *p, const uint8_t secret[ADMIN_SECRET_LEN],
-    struct conf *t)
+int
+invitation_fill(const struct conf *c, const struct roster *r, struct conf *t)
 {
-	struct host_report r;
+	uint32_t i;
 
-	if (!saved_admins_read(p->interface, &t->admins)) {
+	for (i = 0; i < c->njoin && i < CONF_JOIN - ADDRESSES_MAX; i++)
+		(void)value_join(c->join[i], t);
+	for (i = 0; i < ROSTER_DOORS; i++)
+		add_address(&r->doors[i], t, c->njoin + ADDRESSES_MAX);
+	if (t->njoin == 0) {
 		log_errorx(
-		    "this host runs without --admin-key (--admission "
-		    "off): start it with the key that `wesher admin new` "
-		    "printed");
+		    "cannot invite: no member is known that a new host can "
+		    "reach; see `wesher status`, or name one with --join");
 		return -1;
 	}
-	if (proxy_host(p, &r) != 0 ||
-	    this_host_name(&r, t->invitation.by) == -1 ||
-	    take_addresses(&r, t) == -1 ||
-	    (!r.admitted &&
-		admit_self(p, secret, &r, t->invitation.by) == -1) ||
-	    proxy_cluster_key(p, t->keys[0]) != 0)
-		return -1;
+	memcpy(t->mesh, r->mesh, MESH_ID_LEN);
+	if (value_overlay(r->overlay, &t->overlay) == -1)
+		t->overlay.ip.len = 0;
+	t->cluster_port = r->cluster_port;
+	t->wireguard_port = r->wireguard_port;
+	t->allow_static = r->allow_static != 0;
 	randombytes_buf(t->invitation.secret, CONF_SECRET);
 	return 0;
 }
 
-static int
-print_invitation(const struct conf *t, const char *name)
+int
+invitation_plan_ticket(
+    struct plan *p, const struct options *o, const struct conf *t)
+{
+	uint8_t pub[SIGNING_KEY_LEN], key[TICKET_SECRET_LEN];
+
+	ticket_keys(t->invitation.secret, pub, key);
+	sodium_memzero(key, sizeof(key));
+	return plan_ticket(p, o->ticket, o->expires, pub);
+}
+
+int
+invitation_print(const struct conf *t)
 {
 	char text[INVITATION_MAX];
 
 	if (invitation_write(t, text) == 0) {
-		log_errorx("cannot invite: the name of this host is not valid "
-			   "UTF-8; see hostname(1)");
+		log_errorx("cannot invite: a name is not valid UTF-8, or "
+			   "--join has too many hosts");
 		return -1;
 	}
 	printf("%s\n", text);
 	sodium_memzero(text, sizeof(text));
-	fprintf(stderr,
-	    "give this to `wesher --invitation-file -` on %s; waiting for it\n",
-	    name);
-	return fflush(stdout) == EOF ? -1 : 0;
+	if (fflush(stdout) != EOF)
+		return 0;
+	log_error("cannot write to standard output");
+	return -1;
 }
 
-/* Wait for a host of that name that has the secret. 0, or -1: logged. */
+/* Get the roster and fill the invitation. The first record fixes the mesh id. */
 static int
-wait_for_proof(const struct proxy *p, const uint8_t secret[CONF_SECRET],
-    const char *name, struct identity *id)
+prepare(
+    struct session *s, const struct conf *c, const char *name, struct conf *t)
 {
-	struct invited_report r;
+	int ret;
+
+	if (this_host_name(&s->host, t->invitation.by) == -1)
+		return 1;
+	if ((ret = session_ask(s, name)) != 0)
+		return ret;
+	if ((!s->host.admitted ||
+		(s->host.has_records && !s->roster->has_id)) &&
+	    ((ret = session_admit_self(s)) != 0 ||
+		(ret = session_ask(s, name)) != 0))
+		return ret;
+	host_report_doors(&s->host, s->roster);
+	t->admins = s->plan.trusted;
+	return invitation_fill(c, s->roster, t) == -1;
+}
+
+static int
+make_ticket(struct session *s, struct conf *t)
+{
+	int ret;
+
+	if (invitation_plan_ticket(&s->plan, s->o, t) == -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	if ((ret = session_publish(s, NULL)) != 0)
+		return ret;
+	t->invitation.by[0] = '\0';
+	t->invitation.ticket = s->plan.v[0];
+	return invitation_print(t) == -1;
+}
+
+/* With --admission warn, a member without an admission may be invited. */
+static bool
+is_living_member(const struct roster *r)
+{
+	uint32_t i;
+
+	for (i = 0; i < r->n; i++)
+		if (r->entry[i].is_alive &&
+		    r->entry[i].record.sig.kind != RECORD_NONE)
+			return true;
+	return false;
+}
+
+/* Returns true if that host has the secret, under the name that it gives. */
+static bool
+has_proof(const struct invited_entry *h, const uint8_t secret[CONF_SECRET])
+{
 	uint8_t want[INVITED_MAC];
-	unsigned i;
+
+	invite_mac(secret, &h->id, h->name, want);
+	return sodium_memcmp(h->proof, want, INVITED_MAC) == 0;
+}
+
+/* Wait for a host of that name that has the secret. */
+static int
+wait_for_proof(const struct proxy *p, const struct conf_invitation *inv,
+    struct identity *id)
+{
+	char told[NAME_MAX_LEN + 1] = "";
+	const struct invited_entry *h;
+	struct invited_report r;
 
 	for (;;) {
-		sleep(1);
-		if (proxy_invited(p, name, &r) != 0)
+		(void)poll(NULL, 0, POLL_INTERVAL);
+		if (proxy_invited(p, &r) != 0)
 			return -1;
-		for (i = 0; i < INVITED_HOSTS_MAX; i++) {
-			*id = r.host[i].id;
-			invite_mac(secret, id, name, want);
-			if (sodium_memcmp(r.host[i].proof, want, INVITED_MAC) ==
-			    0)
+		for (h = r.host; h < r.host + INVITED_HOSTS_MAX; h++) {
+			if (!has_proof(h, inv->secret))
+				continue;
+			*id = h->id;
+			if (strcmp(h->name, inv->name) == 0)
 				return 0;
+			if (told[0] != '\0')
+				continue;
+			strlcpy(told, h->name, sizeof(told));
+			log_warnx("the host with the invitation for %s calls "
+				  "itself %s: rename it and restart wesher "
+				  "there, or invite that name",
+			    inv->name, told);
 		}
 	}
 }
 
-/* Returns the exit status. */
 static int
-invite(const struct proxy *p, const uint8_t secret[ADMIN_SECRET_LEN],
-    struct conf *t, const char *name)
+invite_host(struct session *s, struct conf *t, const char *name)
 {
-	char by[ADMIN_SIGNED], line[CONTROL_LINE_MAX];
 	struct identity id;
 	int ret;
 
-	if (prepare(p, secret, t) == -1 || print_invitation(t, name) == -1 ||
-	    wait_for_proof(p, t->invitation.secret, name, &id) == -1)
-		return 1;
-	if (!admin_admit(secret, &id, name, by)) {
+	if (strcmp(name, t->invitation.by) == 0) {
 		log_errorx(
-		    "cannot admit %s: the host with the invitation sent a "
-		    "key of zeros; check that host, and invite it again",
+		    "%s is this host: give the name of the new one", name);
+		return 1;
+	}
+	if (strpbrk(name, "*, \t") != NULL) {
+		log_errorx("expected the name of one host; for several, make a "
+			   "ticket with --ticket");
+		return 1;
+	}
+	if (is_living_member(s->roster) && !s->o->replace) {
+		log_errorx(
+		    "%s is a living member: give the new host a different "
+		    "name, or replace the member with --replace",
 		    name);
 		return 1;
 	}
-	snprintf(line, sizeof(line), "invite %s %s", by, name);
-	if ((ret = proxy_command(p, line, NULL)) == 0)
-		fprintf(stderr, "%s is admitted\n", name);
-	return ret;
+	/* An older release takes no invitation without the cluster key. */
+	t->nkeys = s->roster->old_format || !s->host.has_records;
+	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));
+	if ((t->nkeys > 0 && proxy_cluster_key(&s->proxy, t->keys[0]) != 0) ||
+	    invitation_print(t) == -1)
+		return 1;
+	fprintf(stderr,
+	    "give this to `wesher --invitation-file -` on %s; waiting for it\n",
+	    name);
+	if (wait_for_proof(&s->proxy, &t->invitation, &id) == -1)
+		return 1;
+	if ((ret = session_ask(s, name)) != 0)
+		return ret;
+	return plan_admit(&s->plan, name, &id) == -1
+		   ? 1
+		   : session_publish(s, stderr);
 }
 
 int
 invite_main(struct conf *c, const struct options *o)
 {
 	static struct conf token;
-	uint8_t secret[ADMIN_SECRET_LEN];
-	struct proxy p;
-	int ret = 1;
+	struct session s;
+	int ret;
 
-	if (proxy_start(&p, c, o, true) == -1)
-		return 1;
-	if (admin_open(o, secret) == 0)
-		ret = invite(&p, secret, &token, o->operand);
-	sodium_memzero(secret, sizeof(secret));
+	if (session_start(&s, c, o) != 0 || session_check_key(&s) != 0 ||
+	    session_unlock(&s) != 0)
+		ret = 1;
+	else if ((ret = prepare(&s, c,
+		      o->operand != NULL ? o->operand : s.host.name, &token)) ==
+		 0)
+		ret = o->operand == NULL ? make_ticket(&s, &token)
+					 : invite_host(&s, &token, o->operand);
 	sodium_memzero(&token, sizeof(token));
-	proxy_stop(&p);
+	session_end(&s);
 	return ret;
 }

@@ -52,10 +52,20 @@ operand_level(const char *s)
 	return log_level_name((enum log_level)level);
 }
 
+#define ADMIN_TASKS "new show passphrase replace upgrade"
+
 static const char *
-operand_new(const char *s)
+operand_task(const char *s)
 {
-	return strcmp(s, "new") == 0 ? s : NULL;
+	const size_t len = strlen(s);
+	const char *task;
+
+	for (task = ADMIN_TASKS; *task != '\0'; task += strspn(task, " ")) {
+		if (strcspn(task, " ") == len && strncmp(task, s, len) == 0)
+			return s;
+		task += strcspn(task, " ");
+	}
+	return NULL;
 }
 
 static const char *
@@ -94,6 +104,12 @@ const struct command commands[] = {
 	    "every alive member has a tunnel that had a handshake, 1 if not, and "
 	    "2 if no daemon answers.",
 	.example = "wesher status host2"},
+    {.name = "members", .group = "Inspect", .run = members_main,
+	.options = CLIENT_OPTIONS | OPT(JSON),
+	.summary = "list who is admitted and who is expelled",
+	.description = "List the admitted hosts, since when and by which key or "
+	    "ticket, and their modes. Then list the tickets and the expelled names.",
+	.example = "wesher members --json"},
     {.name = "monitor", .group = "Inspect", .run = monitor_main,
 	.options = CLIENT_OPTIONS | OPT(JSON),
 	.summary = "print events as they happen",
@@ -144,47 +160,59 @@ const struct command commands[] = {
 	.example = "wesher key --rotate"},
 
     {.name = "admin", .group = "Admit", .run = admin_main,
-	.operand = {"new", false, operand_new, "new", "new"},
-	.options = ADMIN_OPTIONS,
-	.summary = "make an administrator's key",
-	.description = "Make a key that admits members, protect it with a "
-	    "passphrase, and print its public key. Start the daemon with that "
-	    "public key as --admin-key. An existing file is not overwritten.",
+	.operand = {"TASK", false, operand_task,
+	    "new, show, passphrase, replace or upgrade", ADMIN_TASKS},
+	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(NEW_ADMIN_FILE) |
+	    OPT(NEW_PASSPHRASE_FILE),
+	.summary = "make or replace the administrator's key",
+	.description = "The TASK new makes a key that admits members, and prints "
+	    "its public key for --admin-key. show prints that again, and "
+	    "passphrase changes the passphrase. On a member, replace gives the "
+	    "running mesh a new key, and upgrade ends the old format of "
+	    "signatures.",
 	.example = "wesher admin new --admin-file admin.key"},
     {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a host name", NULL},
-	.options = CLIENT_OPTIONS | ADMIN_OPTIONS,
-	.summary = "invite and admit a new host",
+	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(REPLACE) | OPT(TICKET) |
+	    OPT(EXPIRES) | OPT(JOIN),
+	.summary = "invite and admit a new host, or make a ticket",
 	.description = "Print an invitation for the host NAME, wait until that "
 	    "host starts with it (wesher --invitation-file -), and admit it. The "
-	    "invitation is valid once, while this command runs.",
+	    "invitation is valid once, while this command runs. With --ticket in "
+	    "place of NAME, print an invitation for many hosts, and end.",
 	.example = "wesher invite host2"},
     {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a member's name",
 	    VALUES_MEMBERS},
-	.options = CLIENT_OPTIONS | ADMIN_OPTIONS,
-	.summary = "end the admission of a member",
-	.description = "End the admission of a member. All members that "
-	    "require admission remove their tunnels to it, and the cluster key "
-	    "is replaced.",
+	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(TICKET) | OPT(KEEP),
+	.summary = "end the admission of a member, or a ticket",
+	.description = "End the admission of a member, and wait until the others "
+	    "have removed their tunnels to it and have a new cluster key. With "
+	    "--ticket in place of NAME, end a ticket and the admissions of its "
+	    "hosts.",
 	.example = "wesher expel host3"},
     {.name = "request", .group = "Admit", .run = request_main,
-	.options = CLIENT_OPTIONS,
+	.options = CLIENT_OPTIONS | OPT(RECORDS),
 	.summary = "print this host's request for admission",
-	.description = "Print a line with the public keys and the name of this "
-	    "host. The administrator signs it with wesher admit.",
+	.description = "Print the public keys and the name of this host, and its "
+	    "mesh. The administrator signs that with wesher admit.",
 	.example = "wesher request > host2.request"},
     {.name = "admit", .group = "Admit", .run = admit_main,
-	.options = ADMIN_OPTIONS,
-	.summary = "sign requests for admission",
-	.description = "Sign the lines of wesher request on standard input, "
-	    "and print them for wesher admitted. This needs no daemon.",
+	.options = ADMIN_OPTIONS | OPT(TICKET) | OPT(EXPIRES) | OPT(EXPEL) |
+	    OPT(END_TICKET) | OPT(KEEP) | OPT(UPGRADE) | OPT(NEW_ADMIN_FILE) |
+	    OPT(NEW_PASSPHRASE_FILE) | OPT(JOIN) | OPT(ADMIN_KEY),
+	.summary = "sign requests on any machine",
+	.description = "Show and sign the lines of wesher request on standard "
+	    "input, and print them for wesher admitted. This needs no daemon. "
+	    "The options sign what invite, expel and admin do on a member, and "
+	    "need the lines of wesher request --records.",
 	.example = "wesher admit < host2.request > host2.admission"},
     {.name = "admitted", .group = "Admit", .run = admitted_main, .root = true,
-	.options = CLIENT_OPTIONS,
-	.summary = "install this host's signed admission",
+	.options = CLIENT_OPTIONS | OPT(REPLACE),
+	.summary = "install what wesher admit has signed",
 	.description = "Read the lines of wesher admit from standard input, and "
-	    "give the line for this host to the daemon.",
+	    "give them to the daemon. Of several admissions it takes that of this "
+	    "host.",
 	.example = "wesher admitted < host2.admission"},
 
     {.name = "help", .group = "Help", .run = help_main,

@@ -264,6 +264,7 @@ reply_load(const char *json, size_t len, char *err, size_t errlen)
 	json_error_t e;
 	json_t *doc = json_loadb(json, len, JSON_REJECT_DUPLICATES, &e);
 	char buf[1024];
+	const char *why;
 
 	if (doc == NULL) {
 		snprintf(err, errlen,
@@ -274,8 +275,11 @@ reply_load(const char *json, size_t len, char *err, size_t errlen)
 	}
 	if (!json_is_string(json_object_get(doc, "error")))
 		return doc;
-	snprintf(err, errlen, "the daemon says: %s",
-	    reply_text(doc, "error", buf, sizeof(buf)));
+	why = reply_text(doc, "error", buf, sizeof(buf));
+	snprintf(err, errlen, "the daemon says: %s%s", why,
+	    strcmp(why, "unknown command") == 0
+		? "; it is of an older release: restart it"
+		: "");
 	json_decref(doc);
 	return NULL;
 }

@@ -1,27 +1,35 @@
 /*
- * Invitations, see invitation.h. The text comes by mail or from a terminal, so blanks
- * and line ends may be anywhere in it.
+ * Invitations, see invitation.h and wesher-protocol(7), Invitation. The text comes by
+ * mail or from a terminal, so anything may be around it.
  */
-#include <ctype.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <jansson.h>
 #include <sodium.h>
 
-#include "common/base64.h"
 #include "wesher/cli/invitation.h"
-#include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
-#include "wesher/lib/host_port.h"
+#include "wesher/cli/saved_text.h"
 #include "wesher/lib/admins_str.h"
+#include "wesher/lib/host_port.h"
+#include "wesher/proto/record_bytes.h"
 
-#define HEAD  "wesher-invitation-1"
 #define URL64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
+#define URL64_LETTERS \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+
+void
+ticket_keys(const uint8_t secret[CONF_SECRET], uint8_t pub[SIGNING_KEY_LEN],
+    uint8_t key[TICKET_SECRET_LEN])
+{
+	static const char purpose[] = "wesher ticket";
+	uint8_t seed[crypto_sign_SEEDBYTES];
+
+	(void)crypto_generichash(seed, sizeof(seed), (const uint8_t *)purpose,
+	    sizeof(purpose), secret, CONF_SECRET);
+	(void)crypto_sign_seed_keypair(pub, key, seed);
+	sodium_memzero(seed, sizeof(seed));
+}
 
 static json_t *
 put(const uint8_t *p, size_t len)
@@ -32,38 +40,90 @@ put(const uint8_t *p, size_t len)
 	return json_string(text);
 }
 
-size_t
-invitation_write(const struct conf *c, char text[INVITATION_MAX])
+static json_t *
+put_port(uint16_t port)
 {
-	char admins[ADMINS_TEXT], json[INVITATION_MAX / 2];
-	json_t *join = json_array(), *doc;
-	size_t len;
+	return port == 0 ? NULL : json_integer(port);
+}
+
+static json_t *
+put_all(const struct conf *c)
+{
+	const struct conf_invitation *inv = &c->invitation;
+	const bool is_ticket = inv->ticket.sig.kind == RECORD_TICKET;
+	char admins[ADMINS_TEXT], net[IPNET_STRLEN], ticket[RECORD_BASE64];
+	json_t *join = json_array();
 	uint32_t i;
 
 	for (i = 0; i < c->njoin; i++)
 		json_array_append_new(join, json_string(c->join[i]));
-	doc = json_pack("{s:o, s:s, s:o, s:o, s:s}", "key",
-	    put(c->keys[0], CLUSTER_KEY_LEN), "admins",
-	    admins_str(&c->admins, admins), "join", join, "secret",
-	    put(c->invitation.secret, CONF_SECRET), "by", c->invitation.by);
-	len = json_dumpb(doc, json, sizeof(json), JSON_COMPACT);
+	/* clang-format off */
+	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*}",
+	    "key", c->nkeys > 0 ? put(c->keys[0], CLUSTER_KEY_LEN) : NULL,
+	    "admins", admins_str(&c->admins, admins),
+	    "join", join,
+	    "secret", put(inv->secret, CONF_SECRET),
+	    "by", inv->by,
+	    "name", inv->name[0] != '\0' ? inv->name : NULL,
+	    "mesh", check_is_zero(c->mesh, MESH_ID_LEN) ? NULL :
+		put(c->mesh, MESH_ID_LEN),
+	    "ticket", is_ticket ? record_str(&inv->ticket, ticket) : NULL,
+	    "net", c->overlay.ip.len != 0 ? ipnet_str(&c->overlay, net) : NULL,
+	    "port", put_port(c->cluster_port),
+	    "wgport", put_port(c->wireguard_port),
+	    "static", c->allow_static ? json_true() : NULL);
+	/* clang-format on */
+}
+
+size_t
+invitation_write(const struct conf *c, char text[INVITATION_MAX])
+{
+	const size_t at = strlcpy(text, INVITATION_HEAD, INVITATION_MAX);
+	char json[INVITATION_MAX / 2];
+	json_t *doc = put_all(c);
+	const size_t len = json_dumpb(doc, json, sizeof(json), JSON_COMPACT);
+	const bool fits = len > 0 && len <= sizeof(json);
+
 	json_decref(doc);
-	if (len == 0 || len > sizeof(json))
-		return 0;
-	strlcpy(text, HEAD "-", INVITATION_MAX);
-	sodium_bin2base64(text + sizeof(HEAD), INVITATION_MAX - sizeof(HEAD),
-	    (const uint8_t *)json, len, URL64);
+	if (fits)
+		sodium_bin2base64(text + at, INVITATION_MAX - at,
+		    (const uint8_t *)json, len, URL64);
 	sodium_memzero(json, sizeof(json));
-	return strlen(text);
+	return fits ? strlen(text) : 0;
+}
+
+static const char *
+get_string(const json_t *doc, const char *name)
+{
+	return json_string_value(json_object_get(doc, name));
 }
 
 static bool
 get(const json_t *doc, const char *name, uint8_t *out, size_t want)
 {
-	const char *s = json_string_value(json_object_get(doc, name));
+	const char *s = get_string(doc, name);
 
-	return s != NULL &&
-	       base64_decode(out, want, s, strlen(s), URL64) == (ssize_t)want;
+	if (s != NULL &&
+	    base64_decode(out, want, s, strlen(s), URL64) == (ssize_t)want)
+		return true;
+	sodium_memzero(out, want);
+	return false;
+}
+
+static bool
+get_name(const json_t *doc, const char *key, char name[NAME_MAX_LEN + 1])
+{
+	const char *s = get_string(doc, key);
+
+	return s != NULL && strlcpy(name, s, NAME_MAX_LEN + 1) <= NAME_MAX_LEN;
+}
+
+static uint16_t
+get_port(const json_t *doc, const char *name)
+{
+	const json_int_t port = json_integer_value(json_object_get(doc, name));
+
+	return port > 0 && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
 static bool
@@ -85,83 +145,82 @@ get_join(const json_t *list, struct conf *c)
 	return i > 0;
 }
 
-int
-invitation_read(char *text, struct conf *c)
+/* A letter that was changed on the way must not give a host that waits for ever. */
+static bool
+get_ticket(const json_t *doc, struct conf *c)
 {
-	uint8_t json[INVITATION_MAX];
-	size_t len = 0, i, n = strlen(text);
-	const char *admins, *by;
-	json_t *doc = NULL;
-	json_error_t e;
-	ssize_t size;
-	int r = -1;
+	struct record *r = &c->invitation.ticket;
+	uint8_t pub[SIGNING_KEY_LEN], key[TICKET_SECRET_LEN];
 
-	for (i = 0; text[i] != '\0'; i++)
-		if (!isspace((unsigned char)text[i]))
-			text[len++] = text[i];
-	text[len] = '\0';
-	if (strncmp(text, HEAD "-", sizeof(HEAD)) == 0 &&
-	    (size = base64_decode(json, sizeof(json), text + sizeof(HEAD),
-		 len - sizeof(HEAD), URL64)) != -1)
-		doc = json_loadb((char *)json, (size_t)size, 0, &e);
-	admins = json_string_value(json_object_get(doc, "admins"));
-	by = json_string_value(json_object_get(doc, "by"));
-	if (admins != NULL && admins_parse(admins, &c->admins) && by != NULL &&
-	    strlcpy(c->invitation.by, by, sizeof(c->invitation.by)) <
-		sizeof(c->invitation.by) &&
-	    get(doc, "key", c->keys[0], CLUSTER_KEY_LEN) &&
-	    get(doc, "secret", c->invitation.secret, CONF_SECRET) &&
-	    get_join(json_object_get(doc, "join"), c)) {
-		c->nkeys = 1;
-		c->invitation.is_set = true;
-		c->admission = ADMISSION_REQUIRE;
-		r = 0;
-	}
-	json_decref(doc);
+	if (json_object_get(doc, "ticket") == NULL)
+		return c->invitation.by[0] != '\0';
+	ticket_keys(c->invitation.secret, pub, key);
+	sodium_memzero(key, sizeof(key));
+	return record_parse(get_string(doc, "ticket"), r) &&
+	       r->sig.kind == RECORD_TICKET &&
+	       memcmp(r->subject.signing, pub, sizeof(pub)) == 0 &&
+	       memcmp(r->mesh, c->mesh, MESH_ID_LEN) == 0 &&
+	       record_valid(&c->admins, r);
+}
+
+/* A mesh that has ended the old format gives its cluster key only to admitted hosts. */
+static bool
+get_all(const json_t *doc, struct conf *c)
+{
+	struct conf_invitation *inv = &c->invitation;
+	const char *admins = get_string(doc, "admins"),
+		   *net = get_string(doc, "net");
+	const bool has_mesh = get(doc, "mesh", c->mesh, MESH_ID_LEN);
+
+	c->nkeys = get(doc, "key", c->keys[0], CLUSTER_KEY_LEN);
+	c->old_format_ended = c->nkeys == 0;
+	c->cluster_port = get_port(doc, "port");
+	c->wireguard_port = get_port(doc, "wgport");
+	c->allow_static = json_is_true(json_object_get(doc, "static"));
+	(void)get_name(doc, "name", inv->name);
+	inv->is_set = true;
+	return (has_mesh || c->nkeys > 0) && admins != NULL &&
+	       admins_parse(admins, &c->admins) &&
+	       get_name(doc, "by", inv->by) &&
+	       get(doc, "secret", inv->secret, CONF_SECRET) &&
+	       (net == NULL || value_overlay(net, &c->overlay) == 0) &&
+	       get_join(json_object_get(doc, "join"), c) && get_ticket(doc, c);
+}
+
+/* Words behind the invitation look like more base64, so the JSON says where it ends. */
+static json_t *
+decode(const char *text)
+{
+	char letters[INVITATION_MAX];
+	uint8_t json[INVITATION_MAX];
+	size_t len = strspn(text, URL64_LETTERS);
+	json_t *doc = NULL;
+	ssize_t size;
+
+	len = len < sizeof(letters) ? len : sizeof(letters);
+	memset(letters, 'A', sizeof(letters));
+	memcpy(letters, text, len);
+	size = base64_decode(
+	    json, sizeof(json), letters, (len + 3) / 4 * 4, URL64);
+	if (size != -1)
+		doc = json_loadb(
+		    (char *)json, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
+	sodium_memzero(letters, sizeof(letters));
 	sodium_memzero(json, sizeof(json));
-	sodium_memzero(text, n);
-	return r;
+	return doc;
 }
 
 int
-invitation_option(
-    struct conf *c, const struct options *o, char *err, size_t errlen)
+invitation_read(char *text, struct conf *c)
 {
-	const char *file = o->invitation_file;
-	char text[INVITATION_MAX], shown[80];
-	bool input = strcmp(file, "-") == 0;
-	int fd = input ? STDIN_FILENO : open(file, O_RDONLY | O_CLOEXEC);
-	size_t len = 0;
-	ssize_t n;
+	const size_t len = strlen(text);
+	const char *body = saved_text_after(text, INVITATION_HEAD);
+	json_t *doc = body == NULL ? NULL : decode(body);
+	bool ok;
 
-	/* On a terminal a line is enough. */
-	while (fd != -1 && len < sizeof(text) - 1 &&
-	       (n = read(fd, text + len, sizeof(text) - 1 - len)) > 0) {
-		len += (size_t)n;
-		if (input && isatty(fd) && text[len - 1] == '\n')
-			break;
-	}
-	text[len] = '\0';
-	value_shown(file, shown, sizeof(shown));
-	if (fd == -1)
-		snprintf(err, errlen, "--invitation-file %s: %s", shown,
-		    strerror(errno));
-	else if (!input)
-		close(fd);
-	if (fd == -1)
-		return -1;
-	if (invitation_read(text, c) == 0)
-		return 0;
-	if (c->njoin == CONF_JOIN)
-		snprintf(err, errlen,
-		    "--invitation-file %s: more than %d hosts to join: give "
-		    "fewer with --join",
-		    shown, CONF_JOIN);
-	else
-		snprintf(err, errlen,
-		    "--invitation-file %s: expected the line that `wesher "
-		    "invite` "
-		    "printed",
-		    shown);
-	return -1;
+	memset(c, 0, sizeof(*c));
+	ok = get_all(doc, c);
+	json_decref(doc);
+	sodium_memzero(text, len);
+	return ok ? 0 : -1;
 }

@@ -6,16 +6,21 @@
 #include "common/conf.h"
 
 /*
- * An invitation as text: "wesher-invitation-1 " and JSON in base64, with all that a
- * new host needs. It fills the conf of a host that starts with it.
+ * An invitation or a ticket as text: "wesher-invitation-1-" and JSON in base64, with all
+ * that a new host needs. Both functions hold it in a struct conf of its own, in which
+ * zeros mean that the text has no such setting.
  */
-#define INVITATION_MAX 8192
+#define INVITATION_HEAD "wesher-invitation-1-"
+#define INVITATION_MAX	8192
 
-/* From c: the first key, join, admins, and invitation. Returns its length, or 0: too
- * long. */
+/* Returns its length, or 0 if it is too long or has a name that is not UTF-8. */
 size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
-/* Its addresses are added to those of --join. 0, or -1: it is none, or they do not
- * fit. Wipes the text. */
+/* Find one in a text as people paste it. 0, or -1: there is none. Wipes the text. */
 int invitation_read(char *text, struct conf *c);
+
+/* The key pair with which the hosts of a ticket sign their admissions. */
+#define TICKET_SECRET_LEN 64
+void ticket_keys(const uint8_t secret[CONF_SECRET],
+    uint8_t pub[SIGNING_KEY_LEN], uint8_t key[TICKET_SECRET_LEN]);
 
 #endif

@@ -18,55 +18,10 @@
 
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
+#include "wesher/cli/saved_text.h"
 #include "wesher/cli/service.h"
-#include "wesher/lib/text_encoding.h"
 
 #define FILE_MAX 4096
-
-/* The whole file into buf; its length, or -1 (EFBIG: it does not fit). */
-static ssize_t
-slurp(int fd, char *buf, size_t cap)
-{
-	size_t len = 0;
-	ssize_t n;
-
-	while ((n = read(fd, buf + len, cap - len)) != 0) {
-		if (n == -1 && errno == EINTR)
-			continue;
-		if (n == -1)
-			return -1;
-		if ((len += (size_t)n) == cap) {
-			errno = EFBIG;
-			return -1;
-		}
-	}
-	return (ssize_t)len;
-}
-
-/* Cut blanks and quotes, those of word processors too, and what ends a value. */
-static char *
-strip(char *s)
-{
-	static const char *const around[] = {" ", "\t", "\"", "'", "`", ",",
-	    ";", "\342\200\230", "\342\200\231", "\342\200\234", "\342\200\235",
-	    "\302\240", "\342\200\213"};
-	size_t i = 0, n, len = strlen(s);
-
-	while (i < sizeof(around) / sizeof(around[0])) {
-		n = strlen(around[i++]);
-		if (len < n)
-			continue;
-		if (strncmp(s, around[i - 1], n) == 0)
-			s += n;
-		else if (strcmp(s + len - n, around[i - 1]) == 0)
-			s[len - n] = '\0';
-		else
-			continue;
-		len -= n;
-		i = 0;
-	}
-	return s;
-}
 
 /* Is this the name of a cluster key? A WireGuard key looks like one, too. */
 static bool
@@ -94,7 +49,8 @@ key_text(char *s)
 	size_t n;
 
 	if (p != NULL) {
-		s = strip(p + strcspn(p, ":") + (strchr(p, ':') != NULL));
+		s = saved_text_strip(
+		    p + strcspn(p, ":") + (strchr(p, ':') != NULL));
 		s[strcspn(s, "\"")] = '\0';
 		return s;
 	}
@@ -109,7 +65,7 @@ key_text(char *s)
 	/* The "=" of a key is at its end, or before a comma. */
 	if (s[n] != '\0' && s[n + 1] != '\0' && names_key(s, n))
 		s += n + 1;
-	return strip(s);
+	return saved_text_strip(s);
 }
 
 /* On -1 *why says what is wrong. */
@@ -150,26 +106,22 @@ find_keys(char *text, struct conf *c, char *why, size_t whylen)
 static int
 read_keys(int fd, struct conf *c, char *why, size_t whylen)
 {
-	char buf[FILE_MAX * 2];
-	ssize_t n = slurp(fd, buf, FILE_MAX);
-	size_t len;
+	char buf[SAVED_TEXT_SIZE(FILE_MAX)];
+	const ssize_t n = saved_bytes_read(fd, buf, FILE_MAX, NULL);
 	int ret = -1;
 
-	if (n == -1 && errno == EFBIG)
+	if (n == FILE_MAX)
 		snprintf(why, whylen, "larger than %d bytes", FILE_MAX);
 	else if (n == -1)
 		snprintf(why, whylen, "cannot read it: %s", strerror(errno));
-	else {
-		len = text_to_utf8(buf, (size_t)n, sizeof(buf) - 1);
-		buf[len] = '\0';
-		if (n == CLUSTER_KEY_LEN || strlen(buf) != len)
-			strlcpy(why,
-			    "expected a key in base64, found other bytes; try "
-			    "base64(1)",
-			    whylen);
-		else
-			ret = find_keys(buf, c, why, whylen);
-	}
+	else if (n == CLUSTER_KEY_LEN ||
+		 !saved_text_decode(buf, (size_t)n, FILE_MAX))
+		strlcpy(why,
+		    "expected a key in base64, found other bytes; try "
+		    "base64(1)",
+		    whylen);
+	else
+		ret = find_keys(buf, c, why, whylen);
 	sodium_memzero(buf, sizeof(buf));
 	return ret;
 }

@@ -30,6 +30,31 @@ const struct opt opts[NOPTS] = {
 	"with --rotate, refuse the old keys after about 30 seconds"},
     [O_NEW_WIREGUARD] = {"new-wireguard", NULL, F_BOOL | F_NOENV, NULL,
 	"true or false", "create a new WireGuard key for the next start"},
+    [O_RECORDS] = {"records", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"print all records of the mesh, for the options of wesher admit"},
+    [O_REPLACE] = {"replace", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"replace a living member of that name"},
+    [O_TICKET] = {"ticket", "NAMES", F_NOENV, NULL,
+	"up to 63 characters of host names, with * for any, like 'web-*'",
+	"the ticket for hosts of these names, like 'web-*'; expel also takes "
+	"its id"},
+    [O_EXPIRES] = {"expires", "TIME", F_NOENV, NULL,
+	"a time from 1s to 3650d, like 90m, 12h or 30d",
+	"how long the ticket takes new hosts (24h)"},
+    [O_EXPEL] = {"expel", "NAME", F_NOENV, VALUES_MEMBERS, "a member's name",
+	"sign the expulsion of a member"},
+    [O_END_TICKET] = {"end-ticket", "ID", F_NOENV, NULL,
+	"the id or the names of a ticket", "sign the end of a ticket"},
+    [O_KEEP] = {"keep", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"keep the hosts that came by the ticket as members"},
+    [O_UPGRADE] = {"upgrade", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"sign the end of the old format"},
+    [O_NEW_ADMIN_FILE] = {"new-admin-file", "FILE", F_NOENV, VALUES_FILES,
+	"the name of a file",
+	"the key that replaces the administrator's; it is made if it is "
+	"missing"},
+    [O_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", 0, VALUES_FILES,
+	"the name of a file", "read the new passphrase from a file"},
     [O_ADMIN_FILE] = {"admin-file", "FILE", 0, VALUES_FILES,
 	"the name of a file", "the administrator's key (" DEF_ADMIN_FILE ")"},
     [O_PASSPHRASE_FILE] = {"passphrase-file", "FILE", 0, VALUES_FILES,
@@ -138,6 +163,13 @@ opt_letter(enum opt_id id)
 }
 
 bool
+opt_is_action(enum opt_id id)
+{
+	return id == O_TICKET || id == O_EXPEL || id == O_END_TICKET ||
+	       id == O_UPGRADE || id == O_NEW_ADMIN_FILE;
+}
+
+bool
 opt_excludes(enum opt_id a, enum opt_id b)
 {
 	static const enum opt_id excluded[][2] = {
@@ -149,6 +181,8 @@ opt_excludes(enum opt_id a, enum opt_id b)
 	    {O_GRAPH, O_JSON}, {O_GRAPH, O_VERBOSE}, {O_GRAPH, O_WATCH}};
 	size_t i;
 
+	if (a != b && opt_is_action(a) && opt_is_action(b))
+		return true;
 	for (i = 0; i < sizeof(excluded) / sizeof(excluded[0]); i++)
 		if ((excluded[i][0] == a && excluded[i][1] == b) ||
 		    (excluded[i][0] == b && excluded[i][1] == a))
@@ -217,6 +251,15 @@ set_path(const char *v, const char **out)
 }
 
 static int
+set_ticket(const char *v, const char **out)
+{
+	const size_t len = strspn(v, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO"
+				     "PQRSTUVWXYZ0123456789-_.*");
+
+	return v[len] == '\0' && len < TICKET_NAMES ? set_path(v, out) : -1;
+}
+
+static int
 set_admission(const char *v, uint32_t *out)
 {
 	static const char *const modes[] = {[ADMISSION_OFF] = "off",
@@ -261,8 +304,48 @@ boolean(enum opt_id id, struct conf *c, struct options *o)
 		return &o->now;
 	case O_NEW_WIREGUARD:
 		return &o->new_wireguard;
+	case O_RECORDS:
+		return &o->records;
+	case O_REPLACE:
+		return &o->replace;
+	case O_KEEP:
+		return &o->keep;
+	case O_UPGRADE:
+		return &o->upgrade;
 	default:
 		return NULL;
+	}
+}
+
+/* The options of the commands that sign. */
+static int
+set_signing(enum opt_id id, const char *v, struct options *o)
+{
+	switch (id) {
+	case O_TICKET:
+		return set_ticket(v, &o->ticket);
+	case O_END_TICKET:
+		return set_ticket(v, &o->end_ticket);
+	case O_EXPIRES:
+		/* A bare 30 more likely means days than seconds. */
+		return strpbrk(v, "smhd") != NULL &&
+			       value_seconds(v, 3650 * 86400, &o->expires) ==
+				   0 &&
+			       o->expires > 0
+			   ? 0
+			   : -1;
+	case O_EXPEL:
+		return check_name(v, strlen(v)) ? set_path(v, &o->expel) : -1;
+	case O_ADMIN_FILE:
+		return set_path(v, &o->admin_file);
+	case O_PASSPHRASE_FILE:
+		return set_path(v, &o->pass_file);
+	case O_NEW_ADMIN_FILE:
+		return set_path(v, &o->new_admin_file);
+	case O_NEW_PASSPHRASE_FILE:
+		return set_path(v, &o->new_pass_file);
+	default:
+		return -1;
 	}
 }
 
@@ -307,10 +390,6 @@ opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o)
 		return set_admission(v, &c->admission);
 	case O_INVITATION_FILE:
 		return set_path(v, &o->invitation_file);
-	case O_ADMIN_FILE:
-		return set_path(v, &o->admin_file);
-	case O_PASSPHRASE_FILE:
-		return set_path(v, &o->pass_file);
 	case O_RELAY:
 		return value_ports(v, &c->relay.first, &c->relay.last);
 	case O_RELAY_RATE:
@@ -328,7 +407,9 @@ opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o)
 	case O_PRIV:
 		return set_path(v, &o->priv);
 	default:
-		return value_bool(v, boolean(id, c, o));
+		return opts[id].flags & F_BOOL
+			   ? value_bool(v, boolean(id, c, o))
+			   : set_signing(id, v, o);
 	}
 }
 

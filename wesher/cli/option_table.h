@@ -36,8 +36,18 @@ enum opt_id {
 	O_ROTATE,
 	O_NOW,
 	O_NEW_WIREGUARD,
+	O_RECORDS,
+	O_REPLACE,
+	O_TICKET,
+	O_EXPIRES,
+	O_EXPEL,
+	O_END_TICKET,
+	O_KEEP,
+	O_UPGRADE,
 	O_ADMIN_FILE,
 	O_PASSPHRASE_FILE,
+	O_NEW_ADMIN_FILE,
+	O_NEW_PASSPHRASE_FILE,
 	O_CLUSTER_KEY, /* this one and all below are the daemon's */
 	O_CLUSTER_KEY_FILE,
 	O_INVITATION_FILE,
@@ -85,8 +95,16 @@ struct opt {
 };
 extern const struct opt opts[NOPTS];
 
+static inline bool
+opt_is_given(const struct options *o, enum opt_id id)
+{
+	return (o->given >> id & 1) != 0;
+}
+
 /* The letter of an option's short form, or 0. */
 char opt_letter(enum opt_id id);
+/* Does it say what is signed? Only one of these can be given, and only once. */
+bool opt_is_action(enum opt_id id);
 /* Is it an error to give both? */
 bool opt_excludes(enum opt_id a, enum opt_id b);
 
@@ -108,8 +126,5 @@ int opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o);
  */
 int keyfile_option(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
-/* Read the invitation of o->invitation_file; likewise. */
-int invitation_option(
-    struct conf *c, const struct options *o, char *err, size_t errlen);
 
 #endif

@@ -16,6 +16,7 @@
 #include "wesher/cli/command_table.h"
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
+#include "wesher/cli/saved_invitation.h"
 
 #define SHOWN_LEN 80
 #define LABEL_LEN (SHOWN_LEN + 40)
@@ -89,8 +90,8 @@ take(struct parse *p, enum opt_id id, const char *as, const char *value,
 	char lbl[LABEL_LEN], why[160];
 
 	label(id, as, value, env, lbl);
-	if (env && p->value[id] != NULL && !(opts[id].flags & F_REPEAT) &&
-	    !same(id, p->value[id], value))
+	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
+	    !(opts[id].flags & F_REPEAT) && !same(id, p->value[id], value))
 		return fail(p, "%s: given twice with different values", lbl);
 	p->value[id] = value;
 	if (value[0] == '\0' && (opts[id].flags & F_EMPTY)) {
@@ -124,12 +125,12 @@ unknown(struct parse *p, const char *what, const char *arg)
 static bool
 continues_topic(const struct options *o, const char *arg)
 {
-	const char *word;
+	const struct command *topic;
 
 	if (o->command->run != help_main)
 		return false;
-	word = command_topic(o->operand)->operand.name;
-	return word != NULL && strcmp(word, arg) == 0;
+	topic = command_topic(o->operand);
+	return topic->run == admin_main && topic->operand.check(arg) != NULL;
 }
 
 static int
@@ -238,7 +239,7 @@ applicable(struct parse *p)
 	enum opt_id id;
 
 	if (cmd->operand.name != NULL && !cmd->operand.optional &&
-	    p->o->operand == NULL)
+	    p->o->operand == NULL && p->o->ticket == NULL)
 		return fail(p, "%s: missing %s", cmd->name, cmd->operand.name);
 	for (id = 0; id < NOPTS; id++)
 		if (p->value[id] != NULL && !command_accepts(cmd, id))
@@ -297,6 +298,10 @@ variable(struct parse *p, char *var)
 	if (value[0] == '\0' || silenced(p, id) ||
 	    !command_accepts(p->o->command, id))
 		return 0;
+	/* These variables are the daemon's, and must not change what is signed. */
+	if ((id == O_JOIN || id == O_ADMIN_KEY) &&
+	    p->o->command->run != agent_main)
+		return 0;
 	snprintf(as, sizeof(as), "%.*s", (int)n, var);
 	if (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)
 		return fail(p, "%s: write the comment on a line of its own",
@@ -323,6 +328,7 @@ defaults(struct conf *c, struct options *o)
 	strlcpy(c->user, DEF_USER, sizeof(c->user));
 	o->command = command_find("agent");
 	o->admin_file = DEF_ADMIN_FILE;
+	o->expires = DEF_EXPIRES;
 }
 
 static void
@@ -362,11 +368,14 @@ is_relayed(const struct conf *c, uint16_t port)
 
 /* Options that contradict each other. */
 static int
-together(struct parse *p)
+contradict(struct parse *p)
 {
-	struct conf *c = p->c;
+	struct options *o = p->o;
 	enum opt_id a, b;
 
+	for (a = 0; a < NOPTS; a++)
+		o->given |= (uint64_t)(p->value[a] != NULL) << a;
+	o->has_admission = opt_is_given(o, O_ADMISSION);
 	for (a = 0; a < NOPTS; a++)
 		for (b = a + 1; p->value[a] != NULL && b < NOPTS; b++)
 			if (p->value[b] != NULL && opt_excludes(a, b))
@@ -376,7 +385,23 @@ together(struct parse *p)
 		return fail(p, "--graph cannot be used with a NAME");
 	if (p->o->now && !p->o->rotate)
 		return fail(p, "--now can only be used with key --rotate");
-	p->o->has_admission = p->value[O_ADMISSION] != NULL;
+	if (o->ticket != NULL && o->operand != NULL)
+		return fail(p,
+		    "--ticket cannot be used with a NAME; put a * in quotes");
+	if (opt_is_given(o, O_EXPIRES) && o->ticket == NULL)
+		return fail(p, "--expires can only be used with --ticket");
+	if (o->keep &&
+	    (o->command->run == expel_main ? o->ticket : o->end_ticket) == NULL)
+		return fail(p, "--keep can only be used to end a ticket");
+	return 0;
+}
+
+/* Values that do not fit together. Some may be those of an invitation. */
+static int
+together(struct parse *p)
+{
+	struct conf *c = p->c;
+
 	if (!p->o->has_admission && c->admins.n > 0)
 		c->admission = ADMISSION_REQUIRE;
 	if (c->cluster_port == c->wireguard_port)
@@ -431,10 +456,10 @@ options_parse(int argc, char **argv, char **envp, struct conf *c,
 	for (i = 0; envp != NULL && envp[i] != NULL; i++)
 		if (variable(&p, envp[i]) == -1)
 			return -1;
-	if (together(&p) == -1)
-		return -1;
-	if (o->invitation_file != NULL &&
-	    invitation_option(c, o, err, errlen) == -1)
+	if (contradict(&p) == -1 ||
+	    (o->command->run == agent_main &&
+		invitation_option(c, o, envp, err, errlen) == -1) ||
+	    together(&p) == -1)
 		return -1;
 	return o->key_file == NULL ? 0
 				   : keyfile_option(c, o, envp, err, errlen);

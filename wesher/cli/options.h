@@ -19,6 +19,16 @@ struct command; /* command_table.h */
 #define OPT_WARN_MAX 4
 #define OPT_LINE     320 /* an error or warning */
 
+/* What an invitation says about its mesh. Zeros: nothing. */
+struct settings {
+	struct ipnet overlay;
+	uint16_t cluster_port, wireguard_port;
+	bool allow_static;
+};
+#define FINGERPRINT_TEXT 33
+
+#define DEF_EXPIRES (24 * 3600)
+
 /* What does not travel in struct conf. Pointers go into argv or envp. */
 struct options {
 	const struct command *command; /* agent if none was given */
@@ -27,9 +37,17 @@ struct options {
 	const char *key_file; /* NULL: none; already read */
 	const char *priv; /* --priv, or NULL */
 	const char *invitation_file; /* NULL: none; already read */
+	struct settings invited; /* of that invitation, or of an earlier one */
+	char fingerprint[FINGERPRINT_TEXT]; /* of that invitation */
+	bool is_clone; /* a different host may have the same WireGuard key */
+	uint64_t given; /* a bit for each opt_id, by flag or variable */
 	bool has_admission; /* --admission was given */
 	const char *admin_file; /* with the administrator's key */
 	const char *pass_file; /* with its passphrase, or NULL: ask */
+	const char *new_admin_file, *new_pass_file; /* or NULL */
+	const char *ticket, *expel, *end_ticket; /* or NULL */
+	uint32_t expires; /* seconds; of a ticket */
+	bool replace, keep, records, upgrade;
 	bool has_interface; /* --interface was given */
 	const char *operand; /* of the command, checked; or NULL */
 	bool json; /* status, monitor, check */

@@ -1,5 +1,5 @@
 /*
- * The operator's commands invite, expel and request never read what the gossip
+ * The operator's commands that sign, or prepare that, never read what the gossip
  * process wrote, since that process may be taken over.
  *
  *	command		root; has the passphrase and the administrator's key
@@ -34,11 +34,17 @@
 #define PROXY_FD   (STDERR_FILENO + 1)
 #define OUTPUT_MAX 4096
 
-enum topic { TOPIC_HOST, TOPIC_INVITED, TOPIC_CLUSTER_KEY, TOPIC_COMMAND };
+enum topic {
+	TOPIC_HOST,
+	TOPIC_INVITED,
+	TOPIC_ROSTER,
+	TOPIC_CLUSTER_KEY,
+	TOPIC_COMMAND
+};
 
 struct question {
 	enum topic topic;
-	char text[CONTROL_LINE_MAX]; /* a name, or a line for the daemon */
+	char text[CONTROL_LINE_MAX]; /* a line for the daemon */
 };
 
 union report {
@@ -123,40 +129,50 @@ parse_host(const json_t *doc, struct host_report *r)
 {
 	const json_t *admission = json_object_get(doc, "admission"),
 		     *members = json_object_get(doc, "members"), *m;
-	size_t i, n = get_addr(doc, &r->join[0]);
+	size_t i, n = 0;
 
-	n += get_observed(doc, &r->join[n]);
+	if (!reply_is(json_object_get(doc, "reach"), "state", "inside")) {
+		n += get_addr(doc, &r->join[n]);
+		n += get_observed(doc, &r->join[n]);
+	}
 	strlcpy(r->name, string_of(doc, "name"), sizeof(r->name));
 	r->has_identity = get_bytes(
 	    admission, "identity", &r->id, sizeof(r->id));
 	r->admitted = json_is_true(json_object_get(admission, "admitted"));
-	r->behind_nat = reply_is(
-	    json_object_get(doc, "reach"), "state", "inside");
-	for (i = 0; i < json_array_size(members) && n < PROXY_JOINS; i++) {
+	r->has_records = json_is_string(json_object_get(admission, "mesh"));
+	r->is_alone = reply_number(json_object_get(doc, "mesh"), "members") <=
+		      1;
+	for (i = 0;
+	     !r->has_records && i < json_array_size(members) && n < PROXY_JOINS;
+	     i++) {
 		m = json_array_get(members, i);
-		n += reply_is(m, "state", "alive") && get_addr(m, &r->join[n]);
+		n += reply_is(m, "state", "alive") &&
+		     !json_is_true(json_object_get(m, "behind_nat")) &&
+		     get_addr(m, &r->join[n]);
 	}
 }
 
 static void
-parse_invited(const json_t *doc, const char *name, struct invited_report *r)
+parse_invited(const json_t *doc, struct invited_report *r)
 {
 	const json_t *list = json_object_get(doc, "invited"), *h;
-	size_t i, n = 0;
+	struct invited_entry *e = r->host;
+	size_t i;
 
-	for (i = 0; i < json_array_size(list) && n < INVITED_HOSTS_MAX; i++) {
+	for (i = 0;
+	     i < json_array_size(list) && e < r->host + INVITED_HOSTS_MAX;
+	     i++) {
 		h = json_array_get(list, i);
-		n += reply_is(h, "name", name) &&
-		     get_bytes(
-			 h, "key", &r->host[n].id, sizeof(r->host[n].id)) &&
-		     get_bytes(h, "proof", r->host[n].proof, INVITED_MAC);
+		strlcpy(e->name, string_of(h, "name"), sizeof(e->name));
+		e += get_bytes(h, "key", &e->id, sizeof(e->id)) &&
+		     get_bytes(h, "proof", e->proof, INVITED_MAC);
 	}
 }
 
 /* Each of these gives up root before it reads. Returns the exit status. */
 static int
 work(const struct conf *c, const struct options *o, const struct question *q,
-    union report *r)
+    union report *r, struct roster *roster)
 {
 	json_t *doc = NULL;
 	int status = 2;
@@ -168,7 +184,11 @@ work(const struct conf *c, const struct options *o, const struct question *q,
 		break;
 	case TOPIC_INVITED:
 		if ((status = load(c, o, "invited", &doc)) == 0)
-			parse_invited(doc, q->text, &r->invited);
+			parse_invited(doc, &r->invited);
+		break;
+	case TOPIC_ROSTER:
+		if ((status = load(c, o, q->text, &doc)) == 0)
+			roster_parse(doc, roster);
 		break;
 	case TOPIC_CLUSTER_KEY:
 		return key_print(c);
@@ -184,7 +204,7 @@ work(const struct conf *c, const struct options *o, const struct question *q,
 /* Have a worker answer one question. 0, or -1. */
 static int
 run_worker(const struct conf *c, const struct options *o,
-    const struct question *q, struct answer *a)
+    const struct question *q, struct answer *a, struct roster *roster)
 {
 	union report *shared = mmap(NULL, sizeof(*shared),
 	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -200,7 +220,7 @@ run_worker(const struct conf *c, const struct options *o,
 		    dup2(out[1], STDERR_FILENO) == -1)
 			_exit(2);
 		closefrom(STDERR_FILENO + 1);
-		_exit(work(c, o, q, shared));
+		_exit(work(c, o, q, shared, roster));
 	}
 	close(out[1]);
 	while (len < OUTPUT_MAX &&
@@ -233,7 +253,7 @@ detach(int sock)
 
 /* Answer questions until the command ends. Returns the exit status. */
 static int
-serve(const struct conf *c, const struct options *o)
+serve(const struct conf *c, const struct options *o, struct roster *roster)
 {
 	struct answer a = {0};
 	struct question q;
@@ -241,7 +261,7 @@ serve(const struct conf *c, const struct options *o)
 	/* If SIGCHLD was ignored, waitpid(2) would give no status. */
 	(void)signal(SIGCHLD, SIG_DFL);
 	while (recv(PROXY_FD, &q, sizeof(q), 0) == sizeof(q)) {
-		if (run_worker(c, o, &q, &a) == -1 ||
+		if (run_worker(c, o, &q, &a, roster) == -1 ||
 		    send(PROXY_FD, &a, sizeof(a), MSG_NOSIGNAL) == -1)
 			return 1;
 		sodium_memzero(&a, sizeof(a));
@@ -260,7 +280,10 @@ proxy_start(
 	strlcpy(p->interface, c->interface, sizeof(p->interface));
 	if (find && daemon_interface(c, o, p->interface) == -1)
 		return -1;
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, sv) == -1 ||
+	p->shared = mmap(NULL, sizeof(*p->shared), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (p->shared == MAP_FAILED ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET, 0, sv) == -1 ||
 	    (p->pid = fork()) == -1) {
 		log_error("fork");
 		return -1;
@@ -272,7 +295,8 @@ proxy_start(
 		/* Root's files and all answers must be of the same mesh. */
 		strlcpy(mesh.interface, p->interface, sizeof(mesh.interface));
 		fixed.has_interface |= find;
-		_exit(detach(sv[1]) == -1 ? 1 : serve(&mesh, &fixed));
+		_exit(
+		    detach(sv[1]) == -1 ? 1 : serve(&mesh, &fixed, p->shared));
 	}
 	close(sv[1]);
 	p->fd = sv[0];
@@ -284,6 +308,7 @@ proxy_stop(struct proxy *p)
 {
 	close(p->fd);
 	(void)waitpid(p->pid, NULL, 0);
+	(void)munmap(p->shared, sizeof(*p->shared));
 }
 
 /* A worker that was taken over would not escape its output itself. */
@@ -331,14 +356,44 @@ proxy_host(const struct proxy *p, struct host_report *out)
 	return status;
 }
 
+void
+host_report_doors(const struct host_report *r, struct roster *roster)
+{
+	size_t n = PROXY_JOINS;
+
+	while (n-- > 0) {
+		if (r->join[n].ip.len == 0)
+			continue;
+		memmove(&roster->doors[1], &roster->doors[0],
+		    (ROSTER_DOORS - 1) * sizeof(roster->doors[0]));
+		roster->doors[0] = r->join[n];
+	}
+}
+
 int
-proxy_invited(
-    const struct proxy *p, const char *name, struct invited_report *out)
+proxy_invited(const struct proxy *p, struct invited_report *out)
 {
 	struct answer a;
-	int status = ask(p, TOPIC_INVITED, name, &a);
+	int status = ask(p, TOPIC_INVITED, "", &a);
+	unsigned i;
 
 	*out = a.report.invited;
+	for (i = 0; i < INVITED_HOSTS_MAX; i++)
+		out->host[i].name[NAME_MAX_LEN] = '\0';
+	return status;
+}
+
+int
+proxy_roster(const struct proxy *p, const char *name, struct roster *out)
+{
+	char line[CONTROL_LINE_MAX] = "records";
+	struct answer a;
+	int status;
+
+	if (name != NULL)
+		snprintf(line, sizeof(line), "records %s", name);
+	if ((status = ask(p, TOPIC_ROSTER, line, &a)) == 0)
+		roster_copy(out, p->shared);
 	return status;
 }
 

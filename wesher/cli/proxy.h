@@ -9,6 +9,7 @@
 #include "common/conf.h"
 #include "common/privmsg.h"
 #include "wesher/cli/options.h"
+#include "wesher/cli/roster.h"
 #include "wesher/trust/invite.h"
 
 /*
@@ -19,6 +20,7 @@ struct proxy {
 	char interface[IFNAMSIZ]; /* of the daemon that it asks */
 	int fd;
 	pid_t pid;
+	struct roster *shared; /* with the workers */
 };
 
 #define PROXY_JOINS 5
@@ -29,14 +31,20 @@ struct host_report {
 	struct identity id;
 	uint8_t has_identity; /* it runs with --admin-key */
 	uint8_t admitted;
-	uint8_t behind_nat;
-	/* This host as it is announced and observed, then living members. */
+	uint8_t has_records; /* it answers `records` */
+	uint8_t is_alone;
+	/* This host as it is announced and observed, unless it is behind NAT. Without
+	 * has_records, living members follow. */
 	struct priv_ep join[PROXY_JOINS];
 };
 
-/* The hosts that ask for an admission under one name; unused entries are zeros. */
+/* Put those addresses before the doors of a roster. */
+void host_report_doors(const struct host_report *r, struct roster *roster);
+
+/* The hosts that ask for an admission; unused entries are zeros. */
 struct invited_report {
-	struct {
+	struct invited_entry {
+		char name[NAME_MAX_LEN + 1];
 		struct identity id;
 		uint8_t proof[INVITED_MAC];
 	} host[INVITED_HOSTS_MAX];
@@ -53,8 +61,9 @@ void proxy_stop(struct proxy *p);
 
 /* These return an exit status: 0, 1 (refused) or 2 (no answer). Errors are logged. */
 int proxy_host(const struct proxy *p, struct host_report *out);
-int proxy_invited(
-    const struct proxy *p, const char *name, struct invited_report *out);
+int proxy_invited(const struct proxy *p, struct invited_report *out);
+/* Get the roster for a name, or the whole one if it is NULL. */
+int proxy_roster(const struct proxy *p, const char *name, struct roster *out);
 /* Read the cluster key from the saved state. The caller wipes it. */
 int proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN]);
 /* Send a line of gossip/control.h. The daemon's "ok" goes to out, unless that is NULL. */

@@ -2,14 +2,17 @@
 #define WESHER_CLI_SAVED_ADMINS_H
 
 #include "common/conf.h"
+#include "common/ledger.h"
 #include "wesher/cli/options.h"
 
-/* The file beside the WireGuard key that has --admin-key and --admission of the last
- * start. Without these options they are taken from it; else it is written. */
+/* Before a start: complete the mode, the administrators and the mesh id from root's
+ * files, and save them there. Ends the process after an error. */
 void saved_admins(struct conf *c, const struct options *o);
-/* Read the keys of the last start. False: it had none. A damaged file is fatal. */
+/* Get the keys of the last start, after all successions. False: there are none. */
 bool saved_admins_read(const char *interface, struct admins *out);
-/* Did the last start have --admin-key? */
+/* Did the last start have admission? */
 bool saved_admins_exist(const char *interface);
+/* Returns root's ledger until the next call, or NULL if it cannot be read. */
+const struct ledger *saved_ledger(const char *interface);
 
 #endif

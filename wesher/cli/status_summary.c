@@ -176,7 +176,9 @@ static void
 print_warnings(FILE *out, const json_t *doc)
 {
 	const json_t *admission = json_object_get(doc, "admission");
+	const json_t *why = json_object_get(admission, "why");
 	const json_t *mesh = json_object_get(doc, "mesh");
+	char buf[STATUS_CELL];
 	/* Without a member that answers, the score says nothing about this host. */
 	bool answered = reply_number(mesh, "alive") > 1;
 
@@ -186,9 +188,13 @@ print_warnings(FILE *out, const json_t *doc)
 		    "network\n",
 		    out);
 	if (json_is_false(json_object_get(admission, "admitted")))
-		fputs("warning: NOT ADMITTED: members with --admission require "
-		      "ignore this host;\n  see `wesher help request`\n",
-		    out);
+		fprintf(out,
+		    "warning: NOT ADMITTED: members with --admission require "
+		    "ignore this host;\n  %s%sget a new invitation, or see "
+		    "`wesher help request`\n",
+		    json_is_string(why) ? reply_string(why, buf, sizeof(buf))
+					: "",
+		    json_is_string(why) ? "; " : "");
 	warn_conflict(out, json_object_get(doc, "conflict"));
 	warn_key(out, json_object_get(doc, "cluster_key"));
 	status_warn_outages(out, json_object_get(doc, "members"));
@@ -235,6 +241,8 @@ print_keys(FILE *out, const json_t *doc)
 		    "admission %s, %zu administrator%s, %lld expelled\n",
 		    reply_text(admission, "mode", buf, sizeof(buf)), keys,
 		    keys == 1 ? "" : "s", reply_number(admission, "expelled"));
+	if (json_is_true(json_object_get(admission, "old_format")))
+		fputs(STATUS_OLD_FORMAT "\n", out);
 }
 
 static void

@@ -12,6 +12,10 @@
 
 #define STATUS_CELL 1100 /* 255 hostile bytes, each four characters */
 
+#define STATUS_OLD_FORMAT                                                    \
+	"signatures of the old format count, and name no mesh; see `wesher " \
+	"help admin`"
+
 /* Exit status of wesher status. */
 enum status_exit {
 	STATUS_WHOLE = 0, /* every alive member has a tunnel that worked */

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <sodium.h>
@@ -20,7 +21,9 @@
 #include "common/log.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/exec_priv.h"
+#include "wesher/cli/invitation.h"
 #include "wesher/cli/pidfile.h"
+#include "wesher/cli/plan.h"
 #include "wesher/cli/this_host.h"
 
 #define KEY_FILE      PRIV_DIR "/%s.key"
@@ -104,7 +107,7 @@ this_host_identity(
 	sodium_memzero(priv, sizeof(priv));
 	if (ret == -1)
 		return -1;
-	if (memcmp(id, &r->id, sizeof(*id)) == 0 && admin_may_admit(id))
+	if (memcmp(id, &r->id, sizeof(*id)) == 0 && plan_may_admit(id))
 		return 0;
 	log_errorx(
 	    "the daemon reports keys that are not the saved keys of this "
@@ -112,8 +115,9 @@ this_host_identity(
 	return -1;
 }
 
+/* An image that was started once has given its key to all hosts made from it. */
 static bool
-needs_new_key(const struct conf *c)
+needs_new_key(const struct conf *c, const struct options *o)
 {
 	char path[KEY_FILE_SIZE];
 
@@ -121,7 +125,11 @@ needs_new_key(const struct conf *c)
 	if (pidfile_is_held(c->interface))
 		return false;
 	snprintf(path, sizeof(path), KEY_FILE, c->interface);
-	return c->init || (access(path, F_OK) == -1 && errno == ENOENT);
+	return c->init ||
+	       (o->is_clone &&
+		   (c->invitation.is_new ||
+		       c->invitation.ticket.sig.kind == RECORD_TICKET)) ||
+	       (access(path, F_OK) == -1 && errno == ENOENT);
 }
 
 /* As `wesher key --new-wireguard` does, but in a child. */
@@ -146,7 +154,8 @@ make_key(const struct conf *c, const struct options *o, char *const *envp)
 
 /*
  * The seed is derived, so that a restart with the same invitation asks for the same
- * identity: the first one may have been signed already.
+ * identity: the first one may have been signed already. It is the same for all tickets,
+ * so that a host with a renewed one stays the holder of its name.
  */
 static void
 derive_seed(struct conf_invitation *i, const uint8_t priv[WG_KEY_LEN])
@@ -155,7 +164,57 @@ derive_seed(struct conf_invitation *i, const uint8_t priv[WG_KEY_LEN])
 	    "wesher invited";
 
 	(void)crypto_generichash_blake2b_salt_personal(i->seed, sizeof(i->seed),
-	    i->secret, sizeof(i->secret), priv, WG_KEY_LEN, NULL, purpose);
+	    i->secret,
+	    i->ticket.sig.kind == RECORD_TICKET ? 0 : sizeof(i->secret), priv,
+	    WG_KEY_LEN, NULL, purpose);
+}
+
+int
+this_host_check_invited(struct conf *c)
+{
+	struct conf_invitation *i = &c->invitation;
+	char name[NAME_MAX_LEN + 1];
+
+	if (kernel_name(name) == -1)
+		return -1;
+	if (i->name[0] != '\0' && strcmp(i->name, name) != 0)
+		log_warnx(
+		    "the invitation is for %s, but this host is %s: rename it "
+		    "and restart wesher, or get an invitation for that name",
+		    i->name, name);
+	if (i->ticket.sig.kind != RECORD_TICKET ||
+	    ticket_covers(i->ticket.name, name))
+		return 0;
+	if (i->is_new) {
+		log_errorx("the ticket is for %s, but this host is %s: rename "
+			   "it, or get an invitation for that name",
+		    i->ticket.name, name);
+		return -1;
+	}
+	log_warnx(
+	    "the ticket is for %s, but this host is %s: starting without it",
+	    i->ticket.name, name);
+	sodium_memzero(i, sizeof(*i));
+	return 0;
+}
+
+/* Root signs, so that a captured gossip process cannot admit further hosts. */
+static void
+sign_with_ticket(
+    struct conf_invitation *i, const struct identity *id, const char *name)
+{
+	struct record *r = &i->admission;
+	uint8_t key[TICKET_SECRET_LEN];
+
+	*r = (struct record){
+	    .sig = {.kind = RECORD_BY_TICKET, .time = (uint32_t)time(NULL)},
+	    .subject = *id};
+	ticket_keys(i->secret, r->sig.signer, key);
+	r->sig.number = ticket_id(r->sig.signer);
+	memcpy(r->mesh, i->ticket.mesh, MESH_ID_LEN);
+	strlcpy(r->name, name, sizeof(r->name));
+	record_sign(r, key);
+	sodium_memzero(key, sizeof(key));
 }
 
 int
@@ -168,12 +227,14 @@ this_host_prove(struct conf *c, const struct options *o, char *const *envp)
 	int ret;
 
 	if (kernel_name(name) == -1 ||
-	    (needs_new_key(c) && make_key(c, o, envp) == -1))
+	    (needs_new_key(c, o) && make_key(c, o, envp) == -1))
 		return -1;
 	if ((ret = wireguard_keys(c->interface, priv, id.wireguard)) == 0) {
 		derive_seed(i, priv);
 		invite_signing_key(i, id.signing);
 		invite_mac(i->secret, &id, name, i->proof);
+		if (i->ticket.sig.kind == RECORD_TICKET)
+			sign_with_ticket(i, &id, name);
 	}
 	sodium_memzero(priv, sizeof(priv));
 	sodium_memzero(i->secret, sizeof(i->secret));

@@ -21,8 +21,11 @@ int this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1]);
 int this_host_identity(
     const struct host_report *r, const char *interface, struct identity *id);
 
+/* Say if the invitation is for a different name. A new ticket is refused then. */
+int this_host_check_invited(struct conf *c);
+
 /*
- * Before a start with an invitation: fill in the seed and the proof of
+ * Before a start with an invitation: fill in the seed and the proof or the admission of
  * c->invitation, and wipe its secret. Makes the WireGuard key if the start would.
  */
 int this_host_prove(struct conf *c, const struct options *o, char *const *envp);

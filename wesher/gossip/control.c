@@ -263,7 +263,7 @@ command(struct client *c, const char *line)
 	} else if (cmd->root && !c->root) {
 		snprintf(words, sizeof(words),
 		    "`%s` requires root; group wesher may only use status, "
-		    "monitor and check",
+		    "members, monitor and check",
 		    cmd->word);
 		say_words(c, false, words);
 	} else if (cmd->operand != NULL && cmd->operand[0] != '[' &&

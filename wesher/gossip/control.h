@@ -3,7 +3,7 @@
 
 /*
  * The control socket, /run/wesher/<interface>.sock (SOCK_STREAM). The client
- * writes a command, one line of at most 512 bytes; the daemon answers with one
+ * writes a command, one line of at most 1,024 bytes; the daemon answers with one
  * JSON object of at most 16 MiB, and closes. All but `monitor` must end within
  * 10 s. Further lines are ignored: older commands send `rows`.
  *
@@ -21,25 +21,28 @@
  *	      256 names each.
  *   invited  {"invited": [{"name", "key", "proof"}]}: hosts that ask for their
  *	      admission
+ *   members  see JSON in wesher(8).
+ *   records [NAME]
+ *	      what a command needs to sign; see report/records_json.c.
  *   check [HOST[:PORT]]
  *	      see JSON in wesher(8); the answer takes up to 8 s.
  *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],
  *   admitted KEY TIME SIGNATURE, expel TIME SIGNATURE NAME,
- *   invite TIME SIGNATURE NAME
+ *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD
  *	      {"ok": sentence} or {"error": sentence}; see wesher(8).
  *
  * Root can connect, and the group `wesher` if there is one (priv/sockets.h).
  * control_ops.c says which commands are only for root. The uid that the kernel noted at
  * connect(2) counts, so a client may give up root before it reads.
  */
-#define CONTROL_LINE_MAX   512
+#define CONTROL_LINE_MAX   1024
 #define CONTROL_ANSWER_MAX (16u << 20)
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define CONTROL_WORDS 512 /* room for a sentence */
+#define CONTROL_WORDS 768 /* room for a sentence */
 
 struct mesh;
 

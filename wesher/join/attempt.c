@@ -99,6 +99,8 @@ fail_attempt(
 {
 	uint32_t id = o->id;
 
+	if (join->door.unanswered != NULL)
+		join->door.unanswered(join->door.arg, &o->to);
 	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
 		join->addrs->overlay.hidden_until = now;

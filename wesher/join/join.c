@@ -32,6 +32,9 @@ on_attempt(void *arg, const struct ipport *to)
 	if (self->leaving)
 		return 0;
 	log_debug("joining through %s", ipport_str(to, buf));
+	if (join->door.knock != NULL && join->state->mesh.needs_key &&
+	    !join->state->has_key)
+		return join->door.knock(join->door.arg, to);
 	if (kept_addr_needs_query(join->addrs))
 		return swim_join(self->swim, self->now, to, SWIM_JOIN_QUERY);
 	return join_attempt_start(join, self->now, to);
@@ -172,6 +175,15 @@ join_done(struct join *join, const struct swim_join_result *res)
 	}
 	if (!failed_tried(join->failed, id, how == JOIN_SELF))
 		seeds_tried(join->seeds, join->self->now, id, how, why);
+}
+
+void
+join_knock_done(struct join *join, int64_t now, uint32_t id, const char *why)
+{
+	if (why == NULL)
+		seeds_try_again(join->seeds, now, id);
+	else
+		seeds_tried(join->seeds, now, id, JOIN_FAILED, why);
 }
 
 void

@@ -10,6 +10,16 @@
 #include "wesher/join/seeds.h"
 #include "wesher/nat/nat.h"
 
+/* How a host with admission gets the members' cluster key. Both are NULL without it. */
+struct join_door {
+	/* A host without a key calls this in place of a join. It returns the id for
+	 * join_knock_done(), or 0. */
+	uint32_t (*knock)(void *arg, const struct ipport *to);
+	/* A join has failed before its push/pull, perhaps for lack of that key. */
+	void (*unanswered)(void *arg, const struct ipport *to);
+	void *arg;
+};
+
 /* How this host finds members, and finds them again. */
 struct join {
 	struct self *self;
@@ -28,6 +38,7 @@ struct join {
 	struct key_conflict key_conflict;
 	struct ipport inviter_at; /* where it answered a join; ip.len 0: none */
 	bool joined; /* a join that this host began has succeeded */
+	struct join_door door;
 };
 
 void join_init(struct join *join, struct nat *nat);
@@ -42,6 +53,9 @@ int64_t join_deadline(const struct join *join);
 
 /* A join or a query of swim/ has ended. */
 void join_done(struct join *join, const struct swim_join_result *res);
+/* A knock has ended. why is NULL if this host has a cluster key now. */
+void
+join_knock_done(struct join *join, int64_t now, uint32_t id, const char *why);
 /* Try all hosts that are not reached yet, without waiting for their
  * back-off. */
 void join_hurry(struct join *join, int64_t now);

@@ -324,6 +324,20 @@ restart_target(struct target *t, int64_t now)
 	t->reached = t->warned = false;
 }
 
+void
+seeds_try_again(struct seeds *s, int64_t now, uint32_t id)
+{
+	struct target *t;
+	unsigned k;
+
+	for (t = s->targets; t != targets_end(s); t++)
+		for (k = 0; k < TARGET_JOINS_MAX; k++)
+			if (t->ids[k] == id) {
+				memset(t->ids, 0, sizeof(t->ids));
+				restart_target(t, now);
+			}
+}
+
 static unsigned
 count_busy_saved(const struct seeds *s)
 {

@@ -58,6 +58,8 @@ enum join_outcome {
 };
 void seeds_tried(struct seeds *s, int64_t now, uint32_t id,
     enum join_outcome how, const char *why);
+/* That attempt has only prepared a join: begin again with its target. */
+void seeds_try_again(struct seeds *s, int64_t now, uint32_t id);
 
 /* alone: no living member is left that this host can join. */
 void seeds_members_changed(struct seeds *s, int64_t now, bool alone);

@@ -54,8 +54,9 @@ launch_policy(const struct conf *c, struct policy *out)
 	strlcpy(
 	    out->hosts_domains, c->hosts_domains, sizeof(out->hosts_domains));
 	conf_ports(c, &out->connect);
-	if (c->admission == ADMISSION_REQUIRE)
+	if (c->admission != ADMISSION_OFF)
 		out->admins = c->admins;
+	out->only_warn = c->admission == ADMISSION_WARN;
 }
 
 static void __attribute__((format(printf, 3, 4)))

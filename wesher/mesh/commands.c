@@ -153,12 +153,30 @@ mesh_admitted(
 	       admit_command(&m->trust, now, text, reply, len);
 }
 
-bool
+uint32_t
 mesh_expel(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
 {
+	if (!begin_command(m, now, reply, len))
+		return 0;
+	return publish_old_expulsion(&m->trust, now, text, reply, len);
+}
+
+bool
+mesh_stage(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
+{
 	return begin_command(m, now, reply, len) &&
-	       expel_command(&m->trust, now, text, reply, len);
+	       publish_stage(&m->trust, now, text, reply, len);
+}
+
+uint32_t
+mesh_publish(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
+{
+	if (!begin_command(m, now, reply, len))
+		return 0;
+	return publish_command(&m->trust, now, text, reply, len);
 }
 
 char *

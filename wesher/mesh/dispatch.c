@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <sodium.h>
 
@@ -70,10 +71,24 @@ recv_expulsion(struct mesh *m, int64_t now, const struct packet *p)
 {
 	char name[NAME_MAX_LEN + 1];
 	struct admission by;
+	struct record r;
 
 	if (!expulsion_get(p->b, p->len, name, &by))
 		return false;
-	expel_recv(&m->trust, now, name, &by);
+	record_from_old(&r, &by, &identity_none, name, strlen(name));
+	(void)records_learn(&m->trust, &r, false);
+	records_settle(&m->trust, now);
+	return true;
+}
+
+static bool
+recv_summary(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct summary s;
+
+	if (!summary_get(p->b, p->len, &s))
+		return false;
+	spread_recv(&m->trust, now, &p->sender, &s);
 	return true;
 }
 
@@ -110,6 +125,8 @@ static const struct {
     {USER_RELAY_REPLY, recv_relay_message},
     {USER_CLUSTER_KEY, recv_cluster_key},
     {USER_BOXED_KEY, recv_boxed_key},
+    {USER_BOXED_LONG_KEY, recv_boxed_key},
+    {USER_SUMMARY, recv_summary},
     {USER_EXPULSION, recv_expulsion},
     {USER_INVITE_REQUEST, recv_invite_request},
     {USER_INVITE_REPLY, recv_invite_reply},
@@ -134,7 +151,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	struct packet p = {from, *from, plain, len};
 	int err = 0;
 
-	if (m->self.swim == NULL)
+	if (m->self.swim == NULL || keyring_by_door(&m->trust))
 		return 0;
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
@@ -175,6 +192,55 @@ recv_tcp_reply(struct mesh *m, uint32_t id, uint8_t type, const uint8_t *body,
 	tcp_path_reply(&m->nat, id, answer, why);
 }
 
+/* The only requests that the door key opens. Returns false for any other. */
+static bool
+recv_door_request(struct mesh *m, int64_t now, const struct ipport *from,
+    uint8_t type, const struct slice *body, uint8_t **reply, size_t *replylen)
+{
+	const enum user_type what = user_stream_type(type, body->p, body->len);
+	char by[NAME_MAX_LEN + 1];
+	struct invite_request guest;
+	struct sync_message sync;
+	uint8_t *owned;
+
+	if (what != USER_SYNC_REQUEST && what != USER_GUEST_REQUEST)
+		return false;
+	if (m->self.leaving || !exchange_has_room(&m->trust, now))
+		return true;
+	if (sync_message_get(type, body->p, body->len, m->self.signing_secret,
+		&sync, &owned)) {
+		*reply = exchange_answer(&m->trust, now, from, &sync, replylen);
+		sodium_memzero(&sync, sizeof(sync));
+		free(owned);
+	} else if (guest_request_get(type, body->p, body->len, &guest, by) &&
+		   (*reply = malloc(GUEST_REPLY_MAX)) != NULL)
+		*replylen = guest_reply_put(
+		    invite_recv_guest(&m->trust, from, &guest, by), *reply);
+	return true;
+}
+
+static void
+recv_door_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
+    const struct slice *body, const char *why)
+{
+	struct sync_message sync;
+	struct record admission;
+	uint8_t *owned = NULL;
+
+	if (why != NULL || m->self.leaving)
+		door_failed(&m->trust, now, id, why != NULL ? why : "leaving");
+	else if (guest_reply_get(type, body->p, body->len, &admission))
+		door_recv_guest(&m->trust, now, id, &admission);
+	else if (sync_message_get(type, body->p, body->len,
+		     m->self.signing_secret, &sync, &owned) &&
+		 sync.is_reply && sync.boxed)
+		door_recv_sync(&m->trust, now, id, &sync);
+	else
+		door_failed(&m->trust, now, id, "its answer is malformed");
+	sodium_memzero(&sync, sizeof(sync));
+	free(owned);
+}
+
 int
 mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
@@ -188,6 +254,12 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	if (m->self.swim == NULL)
 		return 0;
 	m->self.now = now;
+	if (recv_door_request(m, now, from, type, &(struct slice){body, len},
+		reply, replylen) ||
+	    keyring_by_door(&m->trust)) {
+		mesh_follow_up(m, now);
+		return 0;
+	}
 	keyring_note_sender(&m->trust, from);
 	nat_detect_stream(&m->nat, &from->ip);
 	portcheck_request(&m->nat, now, type, body, len);
@@ -208,11 +280,20 @@ static void
 stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const uint8_t *body, size_t len, const char *why)
 {
+	const enum stream_owner owner = self_stream_owner(id);
 	enum dial_back_answer answer;
 
 	m->self.now = now;
-	keyring_stream_done(&m->trust, why == NULL);
-	switch (self_stream_owner(id)) {
+	if (owner != STREAM_DOOR) {
+		if (why == NULL && keyring_by_door(&m->trust))
+			why = "its answer is not sealed with a cluster key";
+		keyring_stream_done(&m->trust, why == NULL);
+	}
+	switch (owner) {
+	case STREAM_DOOR:
+		recv_door_reply(
+		    m, now, id, type, &(struct slice){body, len}, why);
+		break;
 	case STREAM_SWIM:
 		if (why == NULL)
 			swim_stream_reply(

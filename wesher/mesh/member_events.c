@@ -26,7 +26,8 @@ on_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 	struct mesh *m = arg;
 	struct ipport at = *to;
 
-	(void)kind;
+	if (kind == SWIM_STREAM_PUSHPULL)
+		spread_compare(&m->trust, to);
 	tunnel_addr_stream_to(&m->self, &at);
 	m->self.ops.stream(id, &at, msg, len);
 }
@@ -156,6 +157,15 @@ on_join_done(void *arg, const struct swim_join_result *res)
 	struct mesh *m = arg;
 
 	join_done(&m->join, res);
+	door_join_done(&m->trust, res);
+}
+
+static uint64_t
+on_digest(void *arg, const struct member *mb)
+{
+	struct mesh *m = arg;
+
+	return spread_digest_for(&m->trust, mb);
 }
 
 static void
@@ -271,6 +281,7 @@ const struct swim_ops member_events_ops = {
     .is_local = on_is_local,
     .sign = on_sign,
     .confides = on_confides,
+    .digest = on_digest,
     .linked = on_linked,
     .sight = put_observed,
     .sighted = on_observed,

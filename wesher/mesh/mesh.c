@@ -53,6 +53,7 @@ mesh_free(struct mesh *m)
 {
 	if (m == NULL)
 		return;
+	trust_free(&m->trust);
 	join_free(&m->join);
 	nat_free(&m->nat);
 	addrs_free(&m->addrs);

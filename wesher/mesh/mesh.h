@@ -96,11 +96,19 @@ bool mesh_join_now(
  */
 uint32_t
 mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *reply, size_t len);
-/* Save and announce this host's admission: "IDENTITY TIME SIGNATURE". */
+/* Keep a record in base64 for the next mesh_publish(). */
+bool mesh_stage(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Take "[replace] RECORD" with the staged records, and pass them to the members. Returns
+ * as mesh_rotate(); the answer follows within 9 s. */
+uint32_t mesh_publish(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Save and announce this host's admission in the old format:
+ * "[replace] IDENTITY TIME SIGNATURE". */
 bool mesh_admitted(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Expel a member: "TIME SIGNATURE NAME". */
-bool mesh_expel(
+/* As mesh_publish(), for an expulsion in the old format: "TIME SIGNATURE NAME". */
+uint32_t mesh_expel(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 /* Returns the hosts that request their admission (gossip/control.h), malloc'ed,
  * or NULL when out of memory. */

@@ -11,7 +11,8 @@
 static uint32_t
 own_caps(const struct mesh *m)
 {
-	uint32_t caps = META_DIGEST | (m->nat.relaying.n > 0 ? META_RELAYS : 0);
+	uint32_t caps = META_DIGEST | META_RECORDS |
+			(m->nat.relaying.n > 0 ? META_RELAYS : 0);
 
 	if (tcp_path_offered(&m->nat))
 		caps |= META_CARRIES;
@@ -26,6 +27,8 @@ own_caps(const struct mesh *m)
 		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)
 		caps |= META_ADMITS;
+	if (m->conf->admission == ADMISSION_REQUIRE)
+		caps |= META_REQUIRES;
 	return caps;
 }
 
@@ -50,6 +53,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 
 	key_rotation_fill_meta(&m->trust, &meta);
 	meta.admission = m->state.admission;
+	meta.record = m->state.mesh.own.sig;
 	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);
 	meta.expelled = expelled_sum(&m->state.expelled);
 	memcpy(meta.pubkey, m->self.id.wireguard, sizeof(meta.pubkey));

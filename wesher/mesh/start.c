@@ -15,8 +15,11 @@
 static uint32_t
 on_peer_set(void *arg, const struct priv_peer_set *p)
 {
-	(void)arg;
-	return priv_peer_set(p);
+	const struct mesh *m = arg;
+	struct priv_peer_set signed_set = *p;
+
+	standing_fill_chain(&m->trust, &signed_set);
+	return priv_peer_set(&signed_set);
 }
 
 static uint32_t
@@ -147,12 +150,12 @@ on_connects(void *arg, const struct ipport *to)
 	return self_connects(&m->self, to);
 }
 
-static bool
-on_admits_saved(void *arg, const struct state_node *n)
+static uint32_t
+on_recall(void *arg, const struct state_node *n, const struct priv_peer_set *p)
 {
 	const struct mesh *m = arg;
 
-	return admit_saved_is_signed(&m->trust, n);
+	return admit_saved_may_stay(&m->trust, n) ? on_peer_set(arg, p) : 0;
 }
 
 static uint32_t
@@ -284,7 +287,6 @@ log_start(const struct mesh *m)
 	    overlay, addr);
 	warn_addr_in_overlay(m);
 	log_families(m);
-	admit_warn_unadmitted(&m->trust);
 }
 
 void
@@ -293,7 +295,8 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	if (m->self.swim != NULL || m->addrs.overlay.addr.len == 0 ||
 	    m->addrs.underlay.announced.len == 0)
 		return;
-	recall_start(&m->nat, now, on_admits_saved, m);
+	trust_prepare(&m->trust);
+	recall_start(&m->nat, now, on_recall, m);
 	m->self.peers = start_peers(m);
 	m->self.swim = start_swim(m, now);
 	if (m->self.peers == NULL || m->self.swim == NULL)

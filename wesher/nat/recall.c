@@ -29,13 +29,13 @@ is_recallable(const struct nat *nat, const struct state_node *n, struct meta *m)
 }
 
 static void
-request_tunnel(
-    struct nat *nat, const struct state_node *n, const struct meta *meta)
+request_tunnel(struct nat *nat, const struct state_node *n,
+    const struct meta *meta, recall_request *request, void *arg)
 {
 	struct recalled *t = &nat->recall.v[nat->recall.n];
 	struct priv_peer_set m = {.namelen = (uint8_t)strlen(n->name),
 	    .attempt = meta->attempt,
-	    .admission = meta->admission};
+	    .chain.admission = meta_admission(meta)};
 	char buf[IPPORT_STRLEN];
 
 	memcpy(m.name, n->name, m.namelen);
@@ -44,7 +44,7 @@ request_tunnel(
 	if (meta->is_static)
 		priv_ip_to(&m.addr, &meta->overlay);
 	priv_ep_to(&m.endpoint, &n->endpoint);
-	if ((t->seq = priv_peer_set(&m)) == 0)
+	if ((t->seq = request(arg, n, &m)) == 0)
 		return;
 	memcpy(t->key, m.key, WG_KEY_LEN);
 	t->addr = n->addr;
@@ -56,8 +56,7 @@ request_tunnel(
 }
 
 void
-recall_start(struct nat *nat, int64_t now,
-    bool (*admits)(void *arg, const struct state_node *n), void *arg)
+recall_start(struct nat *nat, int64_t now, recall_request *request, void *arg)
 {
 	const struct state *state = nat->state;
 	const struct state_node *n = state->nodes;
@@ -71,12 +70,12 @@ recall_start(struct nat *nat, int64_t now,
 	    self_wall(nat->self) - state->saved > nat->conf->forget_after)
 		return;
 	for (i = 0; i < state->nnodes && r->n < RECALL_MAX; i++, n++) {
-		if (!is_recallable(nat, n, &meta) || !admits(arg, n))
+		if (!is_recallable(nat, n, &meta))
 			continue;
 		if (r->v == NULL &&
 		    (r->v = calloc(RECALL_MAX, sizeof(*r->v))) == NULL)
 			return;
-		request_tunnel(nat, n, &meta);
+		request_tunnel(nat, n, &meta, request, arg);
 	}
 	r->until = now + RECALL_TIMEOUT;
 	if (r->n > 0)

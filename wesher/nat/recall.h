@@ -24,9 +24,13 @@ struct recall {
 	int64_t until; /* when the remaining tunnels are removed */
 };
 
-/* Request the tunnels of the saved members behind NAT that admits() accepts. */
-void recall_start(struct nat *nat, int64_t now,
-    bool (*admits)(void *arg, const struct state_node *n), void *arg);
+/* Sends the request to wesher-priv if the member may have a tunnel. Returns its number,
+ * or 0. */
+typedef uint32_t recall_request(
+    void *arg, const struct state_node *n, const struct priv_peer_set *p);
+/* Request the tunnels of the saved members behind NAT. */
+void
+recall_start(struct nat *nat, int64_t now, recall_request *request, void *arg);
 /* Pass each answer to a PEER_SET. Returns the address at which a member can be
  * joined if the answer says that its recalled tunnel exists, or else NULL. */
 const struct ipport *

@@ -113,4 +113,13 @@ priv_expel(const struct admission *by, const char *name)
 	return priv_request(&m, PRIV_EXPEL);
 }
 
+/* The administrator has signed that record. */
+static inline uint32_t
+priv_record(const struct record *r)
+{
+	union priv_msg m = {.record = {.record = *r}};
+
+	return priv_request(&m, PRIV_RECORD);
+}
+
 #endif

@@ -81,6 +81,13 @@ end_hold(struct peer *p, int state)
 		p->m->connected = false;
 }
 
+void
+peers_skip_hold_down(const struct member *m)
+{
+	if (m->udata != NULL)
+		end_hold(m->udata, HOLD_EXPIRED);
+}
+
 /* Do other members report a new key for this living member? */
 static bool
 is_rekeyed(const struct peers *ps, const struct peer *p, enum peers_news news)

@@ -114,7 +114,7 @@ send_set(struct peers *ps, struct peer *p)
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);
 	if (p->m != NULL &&
 	    meta_decode(member_meta(p->m), p->m->metalen, &meta) == 0) {
-		m.admission = meta.admission;
+		m.chain.admission = meta_admission(&meta);
 		memcpy(m.signing_key, meta.signing_key, SIGNING_KEY_LEN);
 	}
 	*p->req.sent = p->want;
@@ -201,6 +201,19 @@ peer_retry(struct peers *ps, struct peer *p)
 	p->req.retry_at = NEVER;
 	p->req.handover = false;
 	peer_enqueue(ps, p);
+}
+
+void
+peers_set_again(struct peers *ps, int64_t now, const struct member *m)
+{
+	struct peer *p = m->udata;
+
+	if (p == NULL)
+		return;
+	ps->now = now;
+	p->req.renew = true;
+	peer_enqueue(ps, p);
+	peer_send_requests(ps);
 }
 
 void

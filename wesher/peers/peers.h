@@ -258,6 +258,11 @@ void peers_set_self_key(
     struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
 /* Repeat refused requests at once, since wesher-priv may accept them now. */
 void peers_retry(struct peers *ps, int64_t now);
+/* The key that m has at present has lost its admission: do not hold its tunnel down when
+ * m is forgotten or announces a different key. */
+void peers_skip_hold_down(const struct member *m);
+/* Request m's tunnel again, since wesher-priv may have removed it. */
+void peers_set_again(struct peers *ps, int64_t now, const struct member *m);
 /* m is about to be freed. for_good is true if `wesher forget` removed it. */
 void
 peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good);

@@ -190,6 +190,18 @@ read_keys(struct meta *m, const uint8_t *p, size_t len)
 		m->key_id[m->nkeys++] = be(p += 4, 4);
 }
 
+static void
+read_record(struct signature *s, const uint8_t *p, size_t len)
+{
+	if (len != X_RECORD_LEN ||
+	    (p[0] != RECORD_ADMISSION && p[0] != RECORD_BY_TICKET))
+		return;
+	s->kind = p[0];
+	s->number = (uint64_t)be(p + 1, 4) << 32 | be(p + 5, 4);
+	s->time = be(p + 9, 4);
+	memcpy(s->bytes, p + 13, ADMIN_SIG_LEN);
+}
+
 /* Read one item of the extension, in metadata that begin at `start`. Returns 0, or -1. */
 static int
 x_item(struct meta *m, const uint8_t *start, uint8_t type, const uint8_t *p,
@@ -243,6 +255,9 @@ x_item(struct meta *m, const uint8_t *start, uint8_t type, const uint8_t *p,
 		memcpy(m->signing_key, p, SIGNING_KEY_LEN);
 		m->serial = be(p + SIGNING_KEY_LEN, 4);
 		m->serial_at = (size_t)(p - start) + SIGNING_KEY_LEN;
+		return 0;
+	case X_RECORD:
+		read_record(&m->record, p, len);
 		return 0;
 	case X_ADMISSION:
 		if (len == ADMISSION_BYTES && be(p, 4) != 0)
@@ -333,6 +348,16 @@ meta_decode(const void *buf, size_t len, struct meta *out)
 bad:
 	memset(out, 0, sizeof(*out));
 	return -1;
+}
+
+struct signature
+meta_admission(const struct meta *m)
+{
+	struct signature old = {
+	    .kind = RECORD_OLD_ADMISSION, .time = m->admission.time};
+
+	memcpy(old.bytes, m->admission.sig, sizeof(old.bytes));
+	return m->record.kind != RECORD_NONE || old.time == 0 ? m->record : old;
 }
 
 /* Does the field name X, after its length, occur at all? */

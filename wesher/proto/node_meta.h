@@ -7,7 +7,7 @@
 #include <sys/types.h>
 
 #include "common/addr.h"
-#include "common/admission.h"
+#include "common/record.h"
 
 /*
  * Node metadata: Go's gob encoding of one struct, in two dialects, with the
@@ -31,6 +31,8 @@ enum meta_dialect {
 #define META_CARRIES	 0x20 /* it accepts the connections of TCP paths */
 #define META_DIGEST	 0x80 /* it answers digests of the table of members */
 #define META_DUAL_STACK	 0x100 /* it has both families, whichever it announces */
+#define META_RECORDS	 0x200 /* its release knows records */
+#define META_REQUIRES	 0x400 /* it runs with --admission require */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {
@@ -63,16 +65,19 @@ struct meta {
 	struct outer outer;
 	struct ipaddr lan;
 	/* Type 9: its cluster keys by seal_key_id(), the one in use first, and
-	 * when that was made (s since 1970; 0: by hand). */
+	 * the number of that key (0: it was given by hand). */
 	uint32_t key_since, key_id[META_KEYS];
 	unsigned nkeys; /* 0: it cannot replace them */
 	struct admission admission; /* type 10; time 0: none */
 	uint32_t expelled; /* type 11: the sum of its expulsions */
-	/* Type 12, written with type 10. Serial and signature are zeros until
+	/* Type 12, written with type 10 or 13. Serial and signature are zeros until
 	 * announcement_sign() fills them in. */
 	uint8_t signing_key[SIGNING_KEY_LEN];
 	uint32_t serial;
 	size_t serial_at; /* decoded: its offset; 0: there is no such item */
+	/* Type 13: the signature of its admission's record, without the signer; or
+	 * RECORD_NONE. */
+	struct signature record;
 };
 
 /*
@@ -87,6 +92,9 @@ int meta_key_parse(const char *s, size_t len, uint8_t key[32]);
  * -1 when the buffer is unusable; *out is zero then.
  */
 int meta_decode(const void *buf, size_t len, struct meta *out);
+
+/* The admission in either format, as struct chain has it; or zeros. */
+struct signature meta_admission(const struct meta *m);
 
 /* Decode metadata with a valid extension. Returns false for other metadata,
  * usually without decoding them. */

@@ -9,6 +9,8 @@
 #define X_VERSION     1
 #define OUTER_HEAD    6 /* from and port, before the address */
 #define SIGNATURE_LEN (SIGNING_KEY_LEN + 4 + ADMIN_SIG_LEN)
+#define X_RECORD_LEN \
+	(1 + 8 + 4 + ADMIN_SIG_LEN) /* kind, number, time, signature */
 enum x_type {
 	X_ATTEMPT = 1,
 	X_WGPORT,
@@ -21,7 +23,8 @@ enum x_type {
 	X_KEYS,
 	X_ADMISSION,
 	X_EXPELLED,
-	X_SIGNATURE
+	X_SIGNATURE,
+	X_RECORD
 };
 
 #endif

@@ -126,6 +126,20 @@ put_keys(struct out *o, const struct meta *m)
 }
 
 static void
+put_record(struct out *o, const struct signature *s)
+{
+	const uint64_t number = htobe64(s->number);
+	const uint32_t time = htobe32(s->time);
+	uint8_t b[X_RECORD_LEN] = {s->kind};
+
+	memcpy(b + 1, &number, 8);
+	memcpy(b + 9, &time, 4);
+	memcpy(b + 13, s->bytes, ADMIN_SIG_LEN);
+	if (s->kind != RECORD_NONE)
+		put_item(o, X_RECORD, b, sizeof(b));
+}
+
+static void
 put_x(struct out *o, const struct meta *m, unsigned delta)
 {
 	struct out x = {.len = 0};
@@ -164,12 +178,14 @@ put_x(struct out *o, const struct meta *m, unsigned delta)
 	}
 	if (m->expelled != 0)
 		put_item(&x, X_EXPELLED, &expelled, sizeof(expelled));
-	if (m->admission.time != 0) {
+	if (m->admission.time != 0 || m->record.kind != RECORD_NONE) {
 		uint8_t b[SIGNATURE_LEN] = {0};
 
 		memcpy(b, m->signing_key, SIGNING_KEY_LEN);
 		put_item(&x, X_SIGNATURE, b, sizeof(b));
 	}
+	if (m->admission.time == 0) /* there is no room for both */
+		put_record(&x, &m->record);
 	put_field(o, delta, x.b, x.len);
 }
 

@@ -30,7 +30,7 @@ enum seal_backend { SEAL_SODIUM, SEAL_LIBCRYPTO };
 int seal_init(bool force_libcrypto, const char **why);
 enum seal_backend seal_backend(void);
 
-#define SEAL_KEYS 8
+#define SEAL_KEYS 9
 
 /* 1 to SEAL_KEYS keys, each of which can open. NULL when out of memory. */
 struct seal *seal_new(const uint8_t keys[][CLUSTER_KEY_LEN], unsigned nkeys);

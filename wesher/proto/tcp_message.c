@@ -6,16 +6,12 @@
 
 #include "wesher/proto/tcp_message.h"
 
-/* The body of a stream's message lacks the first byte of the header. */
-#define BODY_HEADER_LEN (USER_HEADER_LEN - 1)
-
 /* Bytes after the known ones are ignored: a later release may add some. */
 static bool
 is_message(uint8_t type, const uint8_t *body, size_t len, enum user_type want,
     size_t want_len)
 {
-	return type == MSG_USER && len >= want_len - 1 && body[0] == 'w' &&
-	       body[1] == want;
+	return user_stream_type(type, body, len) == want && len >= want_len - 1;
 }
 
 size_t
@@ -34,8 +30,8 @@ tcp_request_get(
 {
 	if (!is_message(type, body, len, USER_TCP_REQUEST, TCP_REQUEST_LEN))
 		return false;
-	memcpy(r->client, body + BODY_HEADER_LEN, WG_KEY_LEN);
-	memcpy(r->relay, body + BODY_HEADER_LEN + WG_KEY_LEN, WG_KEY_LEN);
+	memcpy(r->client, body + USER_BODY_HEADER_LEN, WG_KEY_LEN);
+	memcpy(r->relay, body + USER_BODY_HEADER_LEN + WG_KEY_LEN, WG_KEY_LEN);
 	return true;
 }
 
@@ -51,6 +47,6 @@ tcp_reply_get(uint8_t type, const uint8_t *body, size_t len, uint8_t *answer)
 {
 	if (!is_message(type, body, len, USER_TCP_REPLY, TCP_REPLY_LEN))
 		return false;
-	*answer = body[BODY_HEADER_LEN];
+	*answer = body[USER_BODY_HEADER_LEN];
 	return true;
 }

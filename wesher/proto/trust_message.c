@@ -86,3 +86,48 @@ invite_reply_get(const uint8_t *b, size_t len, struct admission *a)
 	admission_get(b + USER_HEADER_LEN, a);
 	return true;
 }
+
+size_t
+guest_request_put(const struct invite_request *r, const char *by,
+    uint8_t b[GUEST_REQUEST_MAX])
+{
+	const size_t at = put_name(b, USER_HEADER_LEN + 1, by);
+
+	*user_header_put(b, USER_GUEST_REQUEST) =
+	    (uint8_t)(at - USER_HEADER_LEN - 1);
+	return at + invite_request_put(r, b + at);
+}
+
+bool
+guest_request_get(uint8_t type, const uint8_t *body, size_t len,
+    struct invite_request *r, char by[NAME_MAX_LEN + 1])
+{
+	const size_t by_at = USER_BODY_HEADER_LEN + 1;
+	size_t at;
+
+	if (user_stream_type(type, body, len) != USER_GUEST_REQUEST ||
+	    len < by_at)
+		return false;
+	at = by_at + body[by_at - 1];
+	return at <= len && get_name(body, at, by_at, by) &&
+	       invite_request_get(body + at, len - at, r);
+}
+
+size_t
+guest_reply_put(const struct record *r, uint8_t b[GUEST_REPLY_MAX])
+{
+	uint8_t *p = user_header_put(b, USER_GUEST_REPLY);
+
+	return USER_HEADER_LEN + (r == NULL ? 0 : record_put(r, p));
+}
+
+bool
+guest_reply_get(uint8_t type, const uint8_t *body, size_t len, struct record *r)
+{
+	if (user_stream_type(type, body, len) != USER_GUEST_REPLY)
+		return false;
+	if (record_get(body + USER_BODY_HEADER_LEN, len - USER_BODY_HEADER_LEN,
+		r) == 0)
+		r->sig.kind = RECORD_NONE;
+	return true;
+}

@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "common/conf.h"
 #include "wesher/proto/admission_bytes.h"
+#include "wesher/proto/record_bytes.h"
 #include "wesher/proto/user_message.h"
 
 /*
@@ -35,5 +36,19 @@ bool invite_request_get(const uint8_t *b, size_t len, struct invite_request *r);
 /* The reply has the admission. */
 size_t invite_reply_put(const struct admission *a, uint8_t b[INVITE_REPLY_LEN]);
 bool invite_reply_get(const uint8_t *b, size_t len, struct admission *a);
+
+/* The same on a stream, to any member. That member passes the request on to `by`. */
+#define GUEST_REQUEST_MAX \
+	(USER_HEADER_LEN + 1 + NAME_MAX_LEN + INVITE_REQUEST_MAX)
+size_t guest_request_put(const struct invite_request *r, const char *by,
+    uint8_t b[GUEST_REQUEST_MAX]);
+bool guest_request_get(uint8_t type, const uint8_t *body, size_t len,
+    struct invite_request *r, char by[NAME_MAX_LEN + 1]);
+
+/* The reply has the admission. Without one, r is NULL or gets RECORD_NONE. */
+#define GUEST_REPLY_MAX (USER_HEADER_LEN + RECORD_BYTES_MAX)
+size_t guest_reply_put(const struct record *r, uint8_t b[GUEST_REPLY_MAX]);
+bool guest_reply_get(
+    uint8_t type, const uint8_t *body, size_t len, struct record *r);
 
 #endif

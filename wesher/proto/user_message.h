@@ -19,9 +19,15 @@ enum user_type {
 	USER_DIGEST = 'D',
 	USER_CLUSTER_KEY = 'K',
 	USER_BOXED_KEY = 'k',
+	USER_BOXED_LONG_KEY = 'L',
+	USER_SUMMARY = 'H',
 	USER_EXPULSION = 'X',
 	USER_INVITE_REQUEST = 'I',
-	USER_INVITE_REPLY = 'i'
+	USER_INVITE_REPLY = 'i',
+	USER_SYNC_REQUEST = 'S', /* these four only on streams */
+	USER_SYNC_REPLY = 's',
+	USER_GUEST_REQUEST = 'G',
+	USER_GUEST_REPLY = 'g'
 };
 
 /* The type of a decrypted packet. A later release may send types not listed. */
@@ -31,6 +37,16 @@ user_type(const uint8_t *b, size_t len)
 	if (len < USER_HEADER_LEN || b[0] != MSG_USER || b[1] != 'w')
 		return USER_NONE;
 	return (enum user_type)b[2];
+}
+
+/* The same for a message on a stream, whose body lacks the first byte. */
+#define USER_BODY_HEADER_LEN (USER_HEADER_LEN - 1)
+static inline enum user_type
+user_stream_type(uint8_t type, const uint8_t *body, size_t len)
+{
+	if (type != MSG_USER || len < USER_BODY_HEADER_LEN || body[0] != 'w')
+		return USER_NONE;
+	return (enum user_type)body[1];
 }
 
 /* Write the header. Returns where the body begins. */

@@ -20,5 +20,12 @@ char *report_metrics(struct mesh *m, size_t *len);
  * every reason. */
 void report_refusals(const struct mesh *m,
     void (*each)(void *arg, const char *reason, uint64_t n), void *arg);
+/* The answers to `members` and `records [NAME]`, likewise. */
+char *report_members(struct mesh *m, int64_t now);
+char *report_records(struct mesh *m, const char *name);
+#define REPORT_STARTING \
+	"{\"error\": \"this host is starting: try again in a second\"}"
+/* The object "admission" of the status. */
+struct json_t *report_admission(const struct mesh *m);
 
 #endif

@@ -11,7 +11,6 @@
 #include <sodium.h>
 
 #include "common/base64.h"
-#include "wesher/lib/admins_str.h"
 #include "wesher/lib/json_text.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/report/report.h"
@@ -287,29 +286,8 @@ key_doc(const struct mesh *m)
 			json_array_append_new(lacking, json_text(mb->name));
 	}
 	return json_pack("{s:o, s:i, s:o}", "replaced",
-	    old->since == 0 ? json_null() : json_integer(old->since), "old",
-	    (int)old->n, "lacking", lacking);
-}
-
-static json_t *
-admission_doc(const struct mesh *m)
-{
-	static const char *const modes[] = {[ADMISSION_OFF] = "off",
-	    [ADMISSION_WARN] = "warn",
-	    [ADMISSION_REQUIRE] = "require"};
-	json_t *keys = json_array();
-	char text[ADMINS_TEXT], *at, *key, id[BASE64_SIZE(sizeof(m->self.id))];
-
-	(void)admins_str(&m->conf->admins, text);
-	for (at = text; (key = strsep(&at, ",")) != NULL && *key != '\0';)
-		json_array_append_new(keys, json_string(key));
-	sodium_bin2base64(id, sizeof(id), (const uint8_t *)&m->self.id,
-	    sizeof(m->self.id), BASE64);
-	return json_pack("{s:s, s:b, s:o, s:i, s:s?}", "mode",
-	    modes[m->conf->admission], "admitted",
-	    admit_self_is_signed(&m->trust), "keys", keys, "expelled",
-	    (int)m->state.expelled.n, "identity",
-	    m->conf->admins.n > 0 ? id : NULL);
+	    old->replaced == 0 ? json_null() : json_integer(old->replaced),
+	    "old", (int)old->n, "lacking", lacking);
 }
 
 static json_t *
@@ -345,7 +323,7 @@ write_host(FILE *out, struct mesh *m)
 	json_t *doc = head_doc(m);
 	bool ok = json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
 		  json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
-		  json_object_set_new(doc, "admission", admission_doc(m)) ==
+		  json_object_set_new(doc, "admission", report_admission(m)) ==
 		      0 &&
 		  json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
 		  json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&

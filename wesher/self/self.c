@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "wesher/lib/json_text.h"
 #include "wesher/self/self.h"
 
 #define RESEND_INTERVAL_MIN (200 * US_PER_MS)
 #define RESEND_INTERVAL_MAX (10 * US_PER_S)
-#define STREAM_OWNER_SHIFT  29 /* the owner is in the top bits of an id */
+#define STREAM_OWNER_SHIFT  28 /* the owner is in the top bits of an id */
 
 void
 self_init(struct self *self, const struct conf *conf,
@@ -41,6 +42,17 @@ void
 self_save(struct self *self, enum save_when when)
 {
 	self->hooks.save(self->hooks.arg, when);
+}
+
+void
+self_command_done(struct self *self, uint32_t id, bool ok, const char *text)
+{
+	json_t *doc = json_pack("{s:o}", ok ? "ok" : "error", json_text(text));
+	char *line = json_dumps(doc, 0);
+
+	self->ops.command_done(id, line);
+	free(line);
+	json_decref(doc);
 }
 
 int64_t

@@ -85,6 +85,10 @@ void self_announce(struct self *self);
 /* Write the state file, after a change. */
 void self_save(struct self *self, enum save_when when);
 
+/* Answer the command with this id by a sentence. */
+void
+self_command_done(struct self *self, uint32_t id, bool ok, const char *text);
+
 /* Seconds and microseconds since 1970. */
 int64_t self_wall(const struct self *self);
 int64_t self_wall_us(const struct self *self);
@@ -110,10 +114,11 @@ void self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
 enum stream_owner {
 	/* The ids of swim/ and join/seeds.c are their own, below 2^31. */
 	STREAM_SWIM,
-	STREAM_NAT_DETECT = 4,
+	STREAM_NAT_DETECT = 8,
 	STREAM_PORTCHECK,
 	STREAM_DIAL_BACK,
-	STREAM_TCP_PATH
+	STREAM_TCP_PATH,
+	STREAM_DOOR
 };
 uint32_t self_stream_id(struct self *self, enum stream_owner owner);
 enum stream_owner self_stream_owner(uint32_t id);

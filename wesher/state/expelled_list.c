@@ -37,9 +37,10 @@ expelled_put(
 	struct expelled_host *e = expelled_find(x, name, strlen(name)), *v;
 
 	if (e != NULL) {
-		if (e->by.time >= by->time)
+		if (!e->is_foreign && e->by.time >= by->time)
 			return 0;
 		e->by = *by;
+		e->is_foreign = false;
 		return 1;
 	}
 	if (x->n == EXPELLED_MAX ||
@@ -57,18 +58,22 @@ expelled_at(const struct expelled_hosts *x, const char *name, size_t len)
 {
 	const struct expelled_host *e = expelled_find(x, name, len);
 
-	return e == NULL ? 0 : e->by.time;
+	return e == NULL || e->is_foreign ? 0 : e->by.time;
 }
 
 uint32_t
 expelled_sum(const struct expelled_hosts *x)
 {
 	uint32_t sum = 0, word;
+	bool any = false;
 	size_t i;
 
 	for (i = 0; i < x->n; i++) {
+		if (x->v[i].is_foreign)
+			continue;
+		any = true;
 		memcpy(&word, x->v[i].by.sig, sizeof(word));
 		sum += ntohl(word);
 	}
-	return x->n > 0 && sum == 0 ? 1 : sum;
+	return any && sum == 0 ? 1 : sum;
 }

@@ -12,6 +12,8 @@
 struct expelled_host {
 	char *name; /* malloc'ed */
 	struct admission by;
+	bool
+	    is_foreign; /* no present administrator has signed it: it has no effect */
 };
 
 struct expelled_hosts {
@@ -30,8 +32,8 @@ expelled_find(const struct expelled_hosts *x, const char *name, size_t len);
 /* Returns the time of the name's expulsion, or 0 if there is none. */
 uint32_t
 expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
-/* Returns the checksum by which members compare their lists. Only an empty list
- * has the checksum 0. */
+/* Returns the checksum by which members compare their lists. Only a list without
+ * effect has the checksum 0. */
 uint32_t expelled_sum(const struct expelled_hosts *x);
 
 #endif

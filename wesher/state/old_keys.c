@@ -62,12 +62,16 @@ old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
 }
 
 bool
-old_keys_expire(struct state *s, int64_t wall)
+old_keys_expire(struct state *s, int64_t wall, int64_t most)
 {
 	struct old_keys *o = &s->old;
-	unsigned i = 0, had = o->n;
+	unsigned i, had = o->n;
 
-	while (i < o->n)
+	/* The clock may have been ahead at the rotation. */
+	for (i = 0; i < o->n; i++)
+		if (o->k[i].until > wall + most)
+			o->k[i].until = wall + most;
+	for (i = 0; i < o->n;)
 		if (o->k[i].until != 0 && o->k[i].until <= wall)
 			remove_key(o, i);
 		else
@@ -101,6 +105,13 @@ old_keys_apply_options(
 	return true;
 }
 
+bool
+old_keys_know(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN])
+{
+	return memcmp(s->key, key, CLUSTER_KEY_LEN) == 0 ||
+	       find_key(&s->old, key) < s->old.n || was_replaced(&s->old, key);
+}
+
 unsigned
 old_keys_all(const struct state *s, uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN])
 {
@@ -109,5 +120,5 @@ old_keys_all(const struct state *s, uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN])
 	memcpy(all[0], s->key, CLUSTER_KEY_LEN);
 	for (i = 0; i < s->old.n; i++)
 		memcpy(all[i + 1], s->old.k[i].key, CLUSTER_KEY_LEN);
-	return i + 1;
+	return i + 1 + membership_door_key(&s->mesh, all[i + 1]);
 }

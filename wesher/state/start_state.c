@@ -132,7 +132,8 @@ load_saved_state(const struct conf *conf, int root, struct state *st,
 	int err = state_load(root, STATE_FILE, st, why, whylen);
 
 	snprintf(path, 160, STATE_DIR "/%s/" STATE_FILE, conf->interface);
-	if ((err == STATE_BAD || err == STATE_IO) && conf->nkeys > 0)
+	if ((err == STATE_BAD || err == STATE_IO) &&
+	    (conf->nkeys > 0 || conf->invitation.is_set))
 		state_put_aside(root, STATE_FILE, why, whylen);
 	if (err == STATE_NONE) {
 		strlcpy(path, go_state, 160);
@@ -189,23 +190,73 @@ make_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
 			 "it");
 }
 
+/* An invitation of the old format names no mesh, so its cluster key has to tell. */
+static bool
+is_other_mesh(
+    const struct conf *conf, const uint8_t *key, const struct state *st)
+{
+	const struct conf_invitation *i = &conf->invitation;
+
+	if (st->mesh.has_id && !check_is_zero(conf->mesh, MESH_ID_LEN))
+		return memcmp(st->mesh.id, conf->mesh, MESH_ID_LEN) != 0;
+	return i->is_new && key != NULL && st->has_key &&
+	       !old_keys_know(st, key) &&
+	       memcmp(st->signing_seed, i->seed, sizeof(i->seed)) != 0;
+}
+
+bool
+start_state_choose_mesh(
+    const struct conf *conf, const uint8_t *key, struct state *st)
+{
+	struct membership *m = &st->mesh;
+
+	if (is_other_mesh(conf, key, st)) {
+		log_info("the saved members and records are of a different "
+			 "mesh: starting without them");
+		membership_free(m);
+		expelled_free(&st->expelled);
+		state_free_nodes(st);
+		sodium_memzero(&st->old, sizeof(st->old));
+		st->admission.time = 0;
+		st->has_key = false;
+	}
+	/* An id that is not fixed must not travel to a different mesh. */
+	if (!m->has_id && key != NULL && !old_keys_know(st, key))
+		membership_free(m);
+	if (!check_is_zero(conf->mesh, MESH_ID_LEN)) {
+		m->needs_key |= conf->invitation.is_set &&
+				(!st->has_key || !m->has_id);
+		memcpy(m->id, conf->mesh, MESH_ID_LEN);
+		m->has_id = true;
+		m->old_format_ended |= conf->old_format_ended;
+	}
+	m->needs_key &= key == NULL && conf->admins.n > 0;
+	if (st->has_key || !m->needs_key)
+		return false;
+	randombytes_buf(st->key, sizeof(st->key)); /* it opens nothing */
+	return true;
+}
+
 void
 start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
     struct state *st)
 {
 	char path[160], why[STATE_WHY_SIZE + 96] = "";
 	int err = STATE_NONE;
+	bool waits;
 
 	memset(st, 0, sizeof(*st));
 	if (!conf->init)
 		err = load_saved_state(conf, root, st, path, why, sizeof(why));
-	if (conf->nkeys == 0 && !st->has_key && err != STATE_NONE)
+	waits = start_state_choose_mesh(
+	    conf, conf->nkeys > 0 ? keys[0] : NULL, st);
+	if (conf->nkeys == 0 && !st->has_key && !waits && err != STATE_NONE)
 		fatalx("%s: %s: repair the file, give the key of the mesh with "
 		       "--cluster-key-file, or remove it to begin a new mesh",
 		    path, why);
 	if (err == STATE_BAD || err == STATE_IO)
 		log_warnx("%s: %s: starting without it", path, why);
-	if (conf->nkeys == 0 && st->has_key)
+	if (conf->nkeys == 0 && (st->has_key || waits))
 		return;
 	if (conf->nkeys == 0) {
 		make_key(conf, keys[0]);

@@ -15,5 +15,9 @@ void start_state_prepare(const struct conf *conf);
  */
 void start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN],
     int root, struct state *st);
+/* A step of that: make st the state of the mesh that conf names. key is the first one of
+ * the options, or NULL. Returns true if this host waits for a cluster key from a member. */
+bool start_state_choose_mesh(
+    const struct conf *conf, const uint8_t *key, struct state *st);
 
 #endif

@@ -26,8 +26,8 @@
 
 /* A real state file is nested 4 levels deep. */
 #define JSON_DEPTH_MAX 32
-/* A real state file has up to 14 values for each member. */
-#define JSON_VALUES_MAX (16 * MAX_PEERS)
+/* A real state file has up to 14 values for each member, and one for each record. */
+#define JSON_VALUES_MAX (16 * MAX_PEERS + 2 * RECORDS_MAX)
 
 void
 state_free_nodes(struct state *s)
@@ -46,6 +46,7 @@ state_clear(struct state *s)
 	state_free_nodes(s);
 	unreachable_free(&s->unreachable);
 	expelled_free(&s->expelled);
+	membership_free(&s->mesh);
 	sodium_memzero(s, sizeof(*s));
 }
 
@@ -119,6 +120,15 @@ get_bytes(const json_t *j, uint8_t *out, size_t cap)
 		return -1;
 	return base64_decode(
 	    out, cap, json_string_value(j), json_string_length(j), BASE64);
+}
+
+bool
+state_get_exactly(const json_t *o, const char *key, uint8_t *out, size_t len)
+{
+	if (get_bytes(json_object_get(o, key), out, len) == (ssize_t)len)
+		return true;
+	sodium_memzero(out, len);
+	return false;
 }
 
 /* Read an address from a string, or from the {"IP": string, "Mask": ...} of Go
@@ -280,6 +290,13 @@ get_old_keys(const json_t *j, struct old_keys *o)
 	size_t i;
 
 	o->since = (uint32_t)get_number(j, "KeySince", UINT32_MAX);
+	/* An older release has numbered its keys by their times. */
+	o->replaced = json_object_get(j, "KeyReplaced") == NULL
+			  ? o->since
+			  : get_number(j, "KeyReplaced", INT64_MAX);
+	o->has_basis = state_get_exactly(
+	    j, "KeyDigest", o->basis.digest, sizeof(o->basis.digest));
+	o->basis.old_sum = (uint32_t)get_number(j, "KeySum", UINT32_MAX);
 	for (i = 0; i < json_array_size(keys) && o->n < OLD_KEYS_MAX; i++) {
 		const json_t *old = json_array_get(keys, i);
 
@@ -364,9 +381,9 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	if (s->has_key)
 		get_old_keys(j, &s->old);
-	if (get_bytes(json_object_get(j, "SigningKey"), s->signing_seed,
-		sizeof(s->signing_seed)) != sizeof(s->signing_seed))
-		sodium_memzero(s->signing_seed, sizeof(s->signing_seed));
+	(void)state_get_exactly(
+	    j, "SigningKey", s->signing_seed, sizeof(s->signing_seed));
+	membership_get(json_object_get(j, "Mesh"), &s->mesh);
 	s->serial = (uint32_t)get_number(j, "Serial", UINT32_MAX);
 	get_expelled(json_object_get(j, "Expelled"), &s->expelled);
 	if (get_bytes(json_object_get(j, "Admission"), s->admission.sig,

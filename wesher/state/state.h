@@ -9,6 +9,7 @@
 #include "common/conf.h"
 #include "wesher/state/expelled_list.h"
 #include "wesher/state/key_usage.h"
+#include "wesher/state/membership.h"
 #include "wesher/state/old_keys.h"
 #include "wesher/state/unreachable_list.h"
 
@@ -30,7 +31,8 @@
  * and "FormerKeys", their ids; "Admitted" (a time) and "Admission" (the
  * signature); "Expelled", a list with "Name", "Time" and "Signature";
  * "SigningKey" and "Serial"; "Announced", this host's address, and "Kept", the
- * one from before an upgrade.
+ * one from before an upgrade; "KeyReplaced", "KeySum" and "KeyDigest" of struct
+ * old_keys; "Mesh", with the fields of struct membership.
  */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
@@ -58,10 +60,11 @@ struct state {
 	bool has_key;
 	uint8_t key[CLUSTER_KEY_LEN];
 	struct old_keys old;
-	struct admission admission; /* of this host */
+	struct membership mesh;
+	struct admission admission; /* of this host, in the old format */
 	uint8_t signing_seed[32]; /* secret; zeros: none */
 	uint32_t serial; /* of the last announcement that this host signed */
-	struct expelled_hosts expelled;
+	struct expelled_hosts expelled; /* in the old format */
 	uint32_t incarnation; /* 0: none saved */
 	struct ipaddr announced, kept; /* see addr/kept_addr.c; len 0: none */
 	enum saved_reach reach;

@@ -14,4 +14,10 @@ void state_wipe_free(void *p);
 /* Make jansson wipe what it frees, and clear state_alloc_failed. */
 void state_set_allocator(void);
 
+/* Decode the base64 of exactly len bytes. Returns false, with zeros in out, for any
+ * other value. */
+bool
+state_get_exactly(const json_t *o, const char *key, uint8_t *out, size_t len);
+json_t *state_put_bytes(const uint8_t *p, size_t len);
+
 #endif

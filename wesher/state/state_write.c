@@ -13,8 +13,8 @@
 
 #define DUMP_FLAGS JSON_INDENT(2)
 
-static json_t *
-put_bytes(const uint8_t *p, size_t len)
+json_t *
+state_put_bytes(const uint8_t *p, size_t len)
 {
 	char text[BASE64_SIZE(META_MAX)];
 	json_t *j;
@@ -83,9 +83,9 @@ put_node(const struct state_node *n)
 	    "{s:s, s:o, s:o*, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}",
 	    "Name", n->name, "Addr", put_ip(&n->addr.ip), "Port",
 	    put_number(n->addr.port), "Meta",
-	    put_bytes(n->meta, n->meta == NULL ? 0 : n->metalen), "OverlayAddr",
-	    put_ip(&n->overlay), "PubKey",
-	    put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
+	    state_put_bytes(n->meta, n->meta == NULL ? 0 : n->metalen),
+	    "OverlayAddr", put_ip(&n->overlay), "PubKey",
+	    state_put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
 	    "Since", put_time(n->since), "FailedAt", put_time(n->failed),
 	    "Answered", n->answered ? json_true() : NULL, "Endpoint",
 	    put_ipport(&n->endpoint), "Also", put_also(n->also));
@@ -125,10 +125,11 @@ put_old_keys(const struct old_keys *o)
 
 	for (i = 0; i < o->n; i++)
 		if (o->k[i].until != 0)
-			(void)json_array_append_new(list,
-			    json_pack("{s:o, s:I}", "Key",
-				put_bytes(o->k[i].key, sizeof(o->k[i].key)),
-				"Until", (json_int_t)o->k[i].until));
+			(void)json_array_append_new(
+			    list, json_pack("{s:o, s:I}", "Key",
+				      state_put_bytes(
+					  o->k[i].key, sizeof(o->k[i].key)),
+				      "Until", (json_int_t)o->k[i].until));
 	return list;
 }
 
@@ -151,11 +152,12 @@ put_expelled(const struct expelled_hosts *x)
 
 	for (i = 0; i < x->n; i++)
 		if (is_utf8(x->v[i].name))
-			(void)json_array_append_new(list,
-			    json_pack("{s:s, s:I, s:o}", "Name", x->v[i].name,
-				"Time", (json_int_t)x->v[i].by.time,
-				"Signature",
-				put_bytes(x->v[i].by.sig, ADMIN_SIG_LEN)));
+			(void)json_array_append_new(
+			    list, json_pack("{s:s, s:I, s:o}", "Name",
+				      x->v[i].name, "Time",
+				      (json_int_t)x->v[i].by.time, "Signature",
+				      state_put_bytes(
+					  x->v[i].by.sig, ADMIN_SIG_LEN)));
 	return list;
 }
 
@@ -252,23 +254,33 @@ format_rest(const struct state *s)
 	if (s->old.since != 0) {
 		(void)json_object_set_new(
 		    j, "KeySince", json_integer(s->old.since));
+		(void)json_object_set_new(
+		    j, "KeyReplaced", json_integer(s->old.replaced));
 		(void)json_object_set_new(j, "OldKeys", put_old_keys(&s->old));
 		(void)json_object_set_new(
 		    j, "FormerKeys", put_former_keys(&s->old));
 	}
+	if (s->old.has_basis) {
+		(void)json_object_set_new(
+		    j, "KeySum", put_number(s->old.basis.old_sum));
+		(void)json_object_set_new(j, "KeyDigest",
+		    state_put_bytes(
+			s->old.basis.digest, sizeof(s->old.basis.digest)));
+	}
+	(void)json_object_set_new(j, "Mesh", membership_put(&s->mesh));
 	if (s->expelled.n > 0)
 		(void)json_object_set_new(
 		    j, "Expelled", put_expelled(&s->expelled));
 	if (!check_is_zero(s->signing_seed, sizeof(s->signing_seed))) {
 		(void)json_object_set_new(j, "SigningKey",
-		    put_bytes(s->signing_seed, sizeof(s->signing_seed)));
+		    state_put_bytes(s->signing_seed, sizeof(s->signing_seed)));
 		(void)json_object_set_new(j, "Serial", json_integer(s->serial));
 	}
 	if (s->admission.time != 0) {
 		(void)json_object_set_new(
 		    j, "Admitted", json_integer(s->admission.time));
-		(void)json_object_set_new(
-		    j, "Admission", put_bytes(s->admission.sig, ADMIN_SIG_LEN));
+		(void)json_object_set_new(j, "Admission",
+		    state_put_bytes(s->admission.sig, ADMIN_SIG_LEN));
 	}
 	text = json_dumps(j, DUMP_FLAGS);
 	json_decref(j);

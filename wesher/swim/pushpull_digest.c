@@ -51,10 +51,11 @@ hash_member(const struct member *m, const uint8_t *key)
  * unconfirmed reports.
  */
 static bool
-hash_table(const struct swim *s, struct digest_message *d)
+hash_table(
+    const struct swim *s, const struct member *with, struct digest_message *d)
 {
 	uint8_t key[crypto_shorthash_KEYBYTES] = {0};
-	uint64_t all = 0;
+	uint64_t all = s->ops->digest(s->arg, with);
 	unsigned i;
 
 	if (s->mode != SWIM_RUN || unconfirmed_deadline(s) != NEVER)
@@ -92,7 +93,7 @@ digest_start(struct swim *s, const struct member *m)
 		return false;
 	nonce = s->ops->random(s->arg);
 	memcpy(d->sent.nonce, &nonce, sizeof(d->sent.nonce));
-	if (!hash_table(s, &d->sent))
+	if (!hash_table(s, m, &d->sent))
 		return false;
 	d->to = m->at;
 	d->until = s->now + s->prof->probe_timeout;
@@ -121,7 +122,7 @@ recv_request(
 	struct digest_message reply = {.is_reply = true};
 
 	memcpy(reply.nonce, d->nonce, sizeof(reply.nonce));
-	if (s->ops->confides(s->arg, &m->at) && hash_table(s, &reply) &&
+	if (s->ops->confides(s->arg, &m->at) && hash_table(s, m, &reply) &&
 	    memcmp(reply.digest, d->digest, DIGEST_LEN) == 0)
 		tables_are_equal(s, m);
 	send_message(s, &m->at, &reply);

@@ -164,6 +164,8 @@ struct swim_ops {
 	    void *arg, const struct ipport *at, uint8_t *meta, size_t len);
 	/* May a push/pull with that host list other members? */
 	bool (*confides)(void *arg, const struct ipport *to);
+	/* What else must be equal here and at m, or their digests differ; or 0. */
+	uint64_t (*digest)(void *arg, const struct member *m);
 	/* 32 random bits. */
 	uint32_t (*random)(void *arg);
 	/* Each entry of the answer to a query, before join_done. */

@@ -1,252 +1,218 @@
 /*
- * Admission, in the gossip process. With --admission require, this host ignores
- * all announcements of a host that is not admitted. No host can then announce
- * the name of a different one. wesher-priv checks the same signature before it
- * sets a tunnel.
+ * Admission of other hosts, in the gossip process. With --admission require, this host
+ * ignores all announcements of a host that is not admitted. No host can then announce
+ * the name of a different one. With warn it ignores those of hosts that were removed.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <sodium.h>
-
-#include "common/base64.h"
 #include "common/log.h"
 #include "wesher/lib/event.h"
 #include "wesher/net/priv_client.h"
 #include "wesher/trust/trust.h"
 
-void
-admit_use_seed(struct trust *trust, const uint8_t *seed)
+/* Of two hosts with one name, the one with the later admission counts. A ticket gives
+ * way to any other admission. */
+static int64_t
+admission_rank(const struct trust *trust, struct record *claim)
 {
-	memcpy(trust->state->signing_seed, seed,
-	    sizeof(trust->state->signing_seed));
-	crypto_sign_seed_keypair(
-	    trust->self->id.signing, trust->self->signing_secret, seed);
-}
-
-void
-admit_init(struct trust *trust)
-{
-	struct state *s = trust->state;
-
-	if (check_is_zero(s->signing_seed, sizeof(s->signing_seed))) {
-		s->admission.time = 0;
-		if (trust->conf->admins.n == 0)
-			return;
-		self_random_key(s->signing_seed, sizeof(s->signing_seed));
-	}
-	crypto_sign_seed_keypair(trust->self->id.signing,
-	    trust->self->signing_secret, s->signing_seed);
-}
-
-/* The serial follows the clock, so that it grows even after an old state file
- * was restored. */
-void
-admit_sign(
-    struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len)
-{
-	uint32_t serial = trust->state->serial + 1;
-
-	if (self_wall(trust->self) > serial)
-		serial = (uint32_t)self_wall(trust->self);
-	if (announcement_sign(
-		trust->self->signing_secret, serial, at, meta, len))
-		trust->state->serial = serial;
-}
-
-static uint64_t
-announcement_rank(const uint8_t *meta, size_t len)
-{
-	struct meta x;
-
-	(void)meta_decode(meta, len, &x);
-	return (uint64_t)x.admission.time << 32 | x.serial;
+	if (standing_of(trust, claim) != STANDING_ADMITTED)
+		return -1;
+	return claim->sig.kind == RECORD_BY_TICKET ? 0 : claim->sig.time;
 }
 
 int
 admit_order(
     struct trust *trust, const struct member *mb, const struct slice *meta)
 {
-	uint64_t known, received;
+	struct record known, received;
+	struct meta has, got;
+	int64_t a, b;
 
 	if (trust->conf->admission != ADMISSION_REQUIRE)
 		return 0; /* unverified numbers may be invented */
-	known = announcement_rank(member_meta(mb), mb->metalen);
-	received = announcement_rank(meta->p, meta->len);
-	if (known == 0) /* the entry of this host, not yet admitted */
+	claim_of_member(mb, &known);
+	if (known.sig.kind == RECORD_NONE) /* this host, not yet admitted */
 		return -1;
-	return (received > known) - (received < known);
-}
-
-static bool
-is_signed(const struct trust *trust, const char *name, size_t namelen,
-    const uint8_t *meta, size_t len)
-{
-	struct identity id;
-	struct meta x;
-
-	if (meta_decode(meta, len, &x) == -1 || !x.has_pubkey ||
-	    x.admission.time <=
-		expelled_at(&trust->state->expelled, name, namelen))
-		return false;
-	memcpy(id.wireguard, x.pubkey, WG_KEY_LEN);
-	memcpy(id.signing, x.signing_key, SIGNING_KEY_LEN);
-	return admission_valid(
-	    &trust->conf->admins, &x.admission, &id, name, namelen);
-}
-
-bool
-admit_saved_is_signed(const struct trust *trust, const struct state_node *n)
-{
-	return trust->conf->admins.n == 0 ||
-	       is_signed(trust, n->name, strlen(n->name), n->meta, n->metalen);
-}
-
-void
-admit_prune_tunnels(struct trust *trust, const char *name)
-{
-	size_t i;
-
-	if (trust->conf->admission != ADMISSION_REQUIRE ||
-	    trust->self->synced || trust->self->adopted.tunnels == 0)
-		return;
-	for (i = 0; i < trust->state->nnodes; i++) {
-		const struct state_node *n = &trust->state->nodes[i];
-
-		if ((name == NULL || strcmp(name, n->name) == 0) &&
-		    n->has_pubkey && n->failed == 0 &&
-		    peers_with_key(trust->self->peers, n->pubkey) == NULL &&
-		    !is_signed(
-			trust, n->name, strlen(n->name), n->meta, n->metalen))
-			(void)priv_peer_del(n->pubkey);
+	claim_of_meta(mb->name, mb->namelen, meta->p, meta->len, &received);
+	if (memcmp(&known.subject, &received.subject, sizeof(known.subject)) ==
+	    0) {
+		(void)meta_decode(member_meta(mb), mb->metalen, &has);
+		(void)meta_decode(meta->p, meta->len, &got);
+		return (got.serial > has.serial) - (got.serial < has.serial);
 	}
+	a = admission_rank(trust, &known);
+	b = admission_rank(trust, &received);
+	return b == -1 ? -1 : (b > a) - (b < a);
 }
 
 bool
 admit_is_signed(const struct trust *trust, const struct member *mb)
 {
-	return trust->conf->admins.n == 0 ||
-	       is_signed(
-		   trust, mb->name, mb->namelen, member_meta(mb), mb->metalen);
+	struct record claim;
+
+	if (trust->admins.n == 0)
+		return true;
+	claim_of_member(mb, &claim);
+	return standing_of(trust, &claim) == STANDING_ADMITTED;
+}
+
+bool
+admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
+{
+	struct record claim;
+
+	if (trust->admins.n == 0)
+		return true;
+	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
+	return standing_is_enough(trust, standing_of(trust, &claim));
+}
+
+/* Remove a tunnel of the last run that no member has claimed yet. */
+static void
+drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+{
+	if (!trust->self->synced && trust->self->adopted.tunnels > 0 &&
+	    peers_with_key(trust->self->peers, key) == NULL)
+		(void)priv_peer_del(key);
+}
+
+static void
+prune_adopted(const struct trust *trust)
+{
+	const struct state_node *n = trust->state->nodes;
+	size_t i;
+
+	for (i = 0; !trust->self->synced && i < trust->state->nnodes; i++, n++)
+		if (n->has_pubkey && n->failed == 0 &&
+		    !admit_saved_may_stay(trust, n))
+			drop_adopted(trust, n->pubkey);
+}
+
+struct doomed {
+	const struct trust *trust;
+	char **names;
+	size_t n;
+};
+
+/* A host that is away shows no admission, so only its expulsion removes it. */
+static void
+note_doomed(void *arg, const struct known_host *h)
+{
+	struct doomed *d = arg;
+	struct record claim = h->claim;
+	const struct record *r = record_set_name(
+	    &d->trust->mesh->records, claim.name);
+	enum standing s;
+	char **more;
+
+	if (h->is_self ||
+	    standing_is_enough(d->trust, s = standing_of(d->trust, &claim)))
+		return;
+	if (h->member == NULL &&
+	    (s != STANDING_EXPELLED ||
+		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
+		return;
+	if (h->member == NULL)
+		drop_adopted(d->trust, claim.subject.wireguard);
+	if ((more = reallocarray(d->names, d->n + 1, sizeof(*more))) == NULL ||
+	    (more[d->n] = strdup(claim.name)) == NULL)
+		fatalx("cannot remove %s: out of memory", claim.name);
+	d->names = more;
+	d->n++;
+}
+
+/* Its overlay address stays unreachable, so nothing leaves in clear text. */
+static void
+remove_host(struct trust *trust, int64_t now, const char *name)
+{
+	struct member *mb = member_find(
+	    swim_members(trust->self->swim), name, strlen(name));
+
+	if (trust->join->failed != NULL)
+		(void)reconnect_forget(trust->join, name);
+	if (mb != NULL) {
+		spread_farewell(trust, mb);
+		peers_skip_hold_down(mb);
+		swim_expel(trust->self->swim, now, mb);
+	}
+	trust->self->members_changed = true;
+}
+
+void
+admit_prune(struct trust *trust, int64_t now)
+{
+	struct doomed d = {.trust = trust};
+	bool removes;
+
+	if (trust->admins.n == 0)
+		return;
+	standing_each_host(trust, note_doomed, &d);
+	removes = d.n > 0;
+	while (d.n > 0) {
+		remove_host(trust, now, d.names[--d.n]);
+		free(d.names[d.n]);
+	}
+	free(d.names);
+	prune_adopted(trust);
+	/* A join through a host that was expelled has reached no member. */
+	if (removes && trust->join->seeds != NULL &&
+	    swim_living(trust->self->swim) < 2)
+		seeds_restart(trust->join->seeds, now, true);
+}
+
+/* The announcement may take the place of an earlier holder before admit_prune() runs. */
+static void
+note_admission(struct trust *trust, const struct record *claim)
+{
+	const struct member *mb;
+
+	/* It has no signer if a record of this host admitted it. */
+	if (claim->sig.kind != RECORD_ADMISSION ||
+	    !admins_have(&trust->admins, claim->sig.signer))
+		return;
+	records_keep_announced(trust, claim);
+	mb = member_find(
+	    swim_members(trust->self->swim), claim->name, strlen(claim->name));
+	if (mb == NULL || admit_is_signed(trust, mb))
+		return;
+	spread_farewell(trust, mb);
+	peers_skip_hold_down(mb);
 }
 
 bool
 admit_announcement(struct trust *trust, const struct slice *name,
     const struct ipport *at, const struct slice *meta)
 {
-	struct event_news news = {.kind = EVENT_REFUSED,
-	    .level = LOG_L_WARN,
-	    .why = "the administrator has not signed its name and WireGuard "
-		   "key"};
-	char text[NAME_MAX_LEN + 1];
+	struct event_news news = {.kind = EVENT_REFUSED, .level = LOG_L_WARN};
+	struct record claim;
+	enum standing s;
 
 	if (trust->conf->admission == ADMISSION_OFF)
 		return true;
-	if (is_signed(
-		trust, (const char *)name->p, name->len, meta->p, meta->len)) {
+	claim_of_meta(
+	    (const char *)name->p, name->len, meta->p, meta->len, &claim);
+	s = standing_of_newcomer(trust, &claim);
+	news.member = claim.name;
+	news.why = standing_reason(s);
+	if (s == STANDING_ADMITTED) {
+		note_admission(trust, &claim);
 		if (announcement_valid(at, meta->p, meta->len))
 			return true;
 		news.why = "it has not signed this announcement";
+		s = STANDING_UNSIGNED;
 	}
-	snprintf(text, sizeof(text), "%.*s", (int)name->len, name->p);
-	news.member = text;
-	if (trust->conf->admission == ADMISSION_REQUIRE)
-		event_sayf(&news, "%s refused: %s", text, news.why);
-	else
+	if (standing_is_enough(trust, s)) {
 		log_warnx("%s is a member, although %s (--admission warn)"
 			  "\tevent=unadmitted member=%s",
-		    text, news.why, text);
-	return trust->conf->admission == ADMISSION_WARN;
-}
-
-bool
-admit_self_is_signed(const struct trust *trust)
-{
-	return trust->conf->admins.n == 0 ||
-	       admission_valid(&trust->conf->admins, &trust->state->admission,
-		   &trust->self->id, trust->self->name,
-		   strlen(trust->self->name));
-}
-
-void
-admit_warn_unadmitted(const struct trust *trust)
-{
-	if (!admit_self_is_signed(trust) && !trust->conf->invitation.is_set)
-		log_warnx("this host is not admitted, so members with "
-			  "--admission require ignore it: pass the line of "
-			  "`wesher request` to `wesher admit`"
-			  "\tevent=unadmitted member=%s",
-		    trust->self->name);
-}
-
-const char *
-admission_read(const char *text, struct admission *a)
-{
-	char *end;
-	unsigned long t = strtoul(text, &end, 10);
-
-	a->time = (uint32_t)t;
-	if (t == 0 || t > UINT32_MAX || *end != ' ' ||
-	    (text = base64_take(a->sig, sizeof(a->sig), end + 1)) == NULL)
-		return NULL;
-	return *text == ' ' ? text + 1 : text;
-}
-
-/* Parse "IDENTITY TIME SIGNATURE", as `wesher admit` prints it. */
-static bool
-parse_own_admission(const char *text, struct identity *id, struct admission *a)
-{
-	return (text = base64_take(id, sizeof(*id), text)) != NULL &&
-	       *text == ' ' && (text = admission_read(text + 1, a)) != NULL &&
-	       *text == '\0';
-}
-
-/* Returns NULL, or why this host refuses the admission. */
-static const char *
-check_own_admission(
-    const struct trust *trust, const char *text, struct admission *a)
-{
-	struct identity id;
-
-	if (!parse_own_admission(text, &id, a))
-		return "expected a line of `wesher admit`";
-	if (memcmp(&id, &trust->self->id, sizeof(id)) != 0)
-		return "this host has other keys: begin again with "
-		       "`wesher request`";
-	if (trust->conf->admins.n > 0 &&
-	    !admission_valid(&trust->conf->admins, a, &id, trust->self->name,
-		strlen(trust->self->name)))
-		return "no key of --admin-key has signed it";
-	return NULL;
-}
-
-void
-admit_accept(struct trust *trust, int64_t now, const struct admission *a)
-{
-	trust->state->admission = *a;
-	self_save(trust->self, SAVE_NOW);
-	self_announce(trust->self);
-	swim_announce_all(trust->self->swim, now);
-	/* Join again: members ignored this host while it was not admitted. */
-	seeds_restart(
-	    trust->join->seeds, now, swim_members(trust->self->swim)->n < 2);
-	log_info("this host is admitted\tevent=admitted member=%s",
-	    trust->self->name);
-}
-
-bool
-admit_command(
-    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
-{
-	const char *why;
-	struct admission a;
-
-	if ((why = check_own_admission(trust, text, &a)) != NULL) {
-		strlcpy(reply, why, len);
-		return false;
+		    claim.name, news.why, claim.name);
+		return true;
 	}
-	admit_accept(trust, now, &a);
-	snprintf(reply, len, "%s is admitted", trust->self->name);
-	return true;
+	/* Until its first exchange a new host may lack the id of the mesh. */
+	if (s == STANDING_UNSIGNED && claim.sig.kind != RECORD_NONE &&
+	    claim.sig.kind != RECORD_OLD_ADMISSION && !trust->mesh->has_id)
+		news.level = LOG_L_INFO;
+	trust->admit.has_refused = true;
+	event_sayf(&news, "%s refused: %s", claim.name, news.why);
+	return false;
 }

@@ -1,9 +1,8 @@
 /*
- * Expulsions, in the gossip process. Any member can withhold an expulsion. So
+ * Expulsions of the old format, in the gossip process. Any member can withhold an expulsion. So
  * every member sends its expulsions to a random member now and then, as long as
  * the checksums of their lists differ.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "common/log.h"
@@ -13,16 +12,32 @@
 
 #define BURST 16 /* expulsions that a member is told at a time */
 
+/* What a former administrator's key has signed stays in the list without effect. */
 void
-expel_start(struct trust *trust)
+expel_init(struct trust *trust)
+{
+	struct expelled_hosts *x = &trust->state->expelled;
+	struct expelled_host *e;
+
+	if (trust->mesh->old_format_ended)
+		expelled_free(x);
+	for (e = x->v; x->n > 0 && e < x->v + x->n; e++)
+		e->is_foreign = trust->admins.n > 0 &&
+				!admission_valid(&trust->admins, &e->by,
+				    &identity_none, e->name, strlen(e->name));
+	trust->expel = (struct expel){
+	    .announced = expelled_sum(x), .send_at = NEVER};
+}
+
+void
+expel_tell_root(const struct trust *trust)
 {
 	const struct expelled_hosts *x = &trust->state->expelled;
 	size_t i;
 
-	trust->expel.send_at = NEVER;
-	for (i = 0; i < x->n && trust->conf->admission == ADMISSION_REQUIRE;
-	     i++)
-		(void)priv_expel(&x->v[i].by, x->v[i].name);
+	for (i = 0; i < x->n && trust->admins.n > 0; i++)
+		if (!x->v[i].is_foreign)
+			(void)priv_expel(&x->v[i].by, x->v[i].name);
 }
 
 /* Does this member know other expulsions? */
@@ -31,7 +46,7 @@ differs(const struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
-	return !mb->is_self && mb->state <= MEMBER_SUSPECT &&
+	return is_other_living_member(mb) &&
 	       meta_decode(member_meta(mb), mb->metalen, &meta) == 0 &&
 	       (meta.caps & META_ADMITS) &&
 	       meta.expelled != expelled_sum(&trust->state->expelled);
@@ -43,7 +58,9 @@ tell(
 {
 	uint8_t b[EXPULSION_MAX];
 
-	self_send(trust->self, &mb->at, b, expulsion_put(e->name, &e->by, b));
+	if (!e->is_foreign)
+		self_send(
+		    trust->self, &mb->at, b, expulsion_put(e->name, &e->by, b));
 }
 
 /* A member that was away lacks the newest, a new member all. */
@@ -79,7 +96,7 @@ expel_members_changed(struct trust *trust, int64_t now)
 {
 	struct expel *x = &trust->expel;
 
-	if (trust->state->expelled.n == 0 || all_agree(trust))
+	if (x->announced == 0 || all_agree(trust))
 		x->send_at = NEVER;
 	else if (x->send_at == NEVER)
 		x->since = x->send_at = now;
@@ -97,117 +114,63 @@ expel_tick(struct trust *trust, int64_t now)
 	x->send_at = self_resend_at(now, x->since);
 }
 
-/* Its overlay address stays unreachable, so nothing leaves in clear text. */
-static void
-remove_member(struct trust *trust, int64_t now, const char *name)
+int
+expel_keep(struct trust *trust, const struct record *r)
 {
-	struct member *mb = member_find(
-	    swim_members(trust->self->swim), name, strlen(name));
+	const struct admission by = record_twin(r);
+	int added;
 
-	if (mb != NULL && (mb->is_self || admit_is_signed(trust, mb)))
-		return;
-	admit_prune_tunnels(trust, name);
-	(void)reconnect_forget(trust->join, name);
-	if (mb != NULL)
-		swim_expel(trust->self->swim, now, mb);
-	trust->self->members_changed = true;
+	if (trust->mesh->old_format_ended)
+		return 0;
+	if ((added = expelled_put(&trust->state->expelled, r->name, &by)) <= 0)
+		return added;
+	(void)priv_expel(&by, r->name);
+	records_old_expulsion_added(trust);
+	return added;
 }
 
-/* Returns as expelled_put(). */
-static int
-expel(struct trust *trust, int64_t now, const char *name,
-    const struct admission *by)
+enum learned
+expel_learn(struct trust *trust, const struct record *r)
 {
-	int r = expelled_put(&trust->state->expelled, name, by);
-
-	if (r <= 0)
-		return r;
-	if (trust->conf->admission == ADMISSION_REQUIRE)
-		(void)priv_expel(by, name);
-	remove_member(trust, now, name);
+	if (trust->mesh->old_format_ended ||
+	    expelled_at(&trust->state->expelled, r->name, strlen(r->name)) >=
+		r->sig.time)
+		return LEARNED_KNOWN;
+	if (!record_twin_valid(&trust->admins, r))
+		return LEARNED_FORGED;
+	if (expel_keep(trust, r) == -1)
+		return LEARNED_NO_ROOM;
 	/* This host may have been admitted again. */
-	if (strcmp(name, trust->self->name) != 0 ||
-	    trust->state->admission.time <= by->time)
+	if (strcmp(r->name, trust->self->name) != 0 ||
+	    !admit_self_is_signed(trust))
 		log_warnx("%s was expelled by the administrator"
 			  "\tevent=expelled member=%s",
-		    name, name);
-	self_save(trust->self, SAVE_NOW);
-	self_announce(trust->self);
-	expel_members_changed(trust, now);
-	return r;
+		    r->name, r->name);
+	return LEARNED_NEW;
+}
+
+/* wesher-priv judges a peer by the admission that it had when its tunnel was set. */
+static void
+keep_readmitted(struct trust *trust, int64_t now)
+{
+	const struct member_table *t = swim_members(trust->self->swim);
+	unsigned i;
+
+	for (i = 0; i < t->n; i++)
+		if (expelled_at(&trust->state->expelled, t->list[i]->name,
+			t->list[i]->namelen) != 0)
+			peers_set_again(trust->self->peers, now, t->list[i]);
 }
 
 void
-expel_recv(struct trust *trust, int64_t now, const char *name,
-    const struct admission *by)
+expel_follow_records(struct trust *trust, int64_t now)
 {
-	const size_t len = strlen(name);
+	const uint32_t sum = expelled_sum(&trust->state->expelled);
 
-	if (expelled_at(&trust->state->expelled, name, len) < by->time &&
-	    admission_valid(
-		&trust->conf->admins, by, &identity_none, name, len))
-		(void)expel(trust, now, name, by);
-}
-
-/* NULL, or why this expulsion would have no effect. */
-static const char *
-refuses(const struct trust *trust, const char *name, const struct admission *by)
-{
-	const struct member *mb;
-	struct meta meta;
-
-	if (trust->conf->admins.n == 0)
-		return "this host has no --admin-key";
-	if (name == NULL || !admission_valid(&trust->conf->admins, by,
-				&identity_none, name, strlen(name)))
-		return "no key of --admin-key has signed it";
-	/* It would make the next cluster key itself. */
-	if (strcmp(name, trust->self->name) == 0)
-		return "that is this host: expel it on another member";
-	mb = member_find(swim_members(trust->self->swim), name, strlen(name));
-	if (mb != NULL &&
-	    meta_decode(member_meta(mb), mb->metalen, &meta) == 0 &&
-	    meta.admission.time > by->time)
-		return "its admission has a time in the future: check the "
-		       "clock of this host";
-	return NULL;
-}
-
-bool
-expel_command(
-    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
-{
-	const struct member_table *t;
-	const char *name, *why;
-	struct admission by;
-	bool known;
-	unsigned i;
-	int r;
-
-	name = admission_read(text, &by);
-	if ((why = refuses(trust, name, &by)) != NULL) {
-		strlcpy(reply, why, len);
-		return false;
-	}
-	t = swim_members(trust->self->swim);
-	known = member_find(t, name, strlen(name)) != NULL;
-	r = expel(trust, now, name, &by);
-	for (i = 0; r == 1 && i < t->n; i++)
-		if (differs(trust, t->list[i]))
-			tell(trust, t->list[i],
-			    expelled_find(
-				&trust->state->expelled, name, strlen(name)));
-	if (r == 1)
-		key_rotation_expelled(trust, now);
-	if (r == -1) {
-		snprintf(reply, len,
-		    "cannot expel %s: the limit of 1,024 expelled names is "
-		    "reached",
-		    name);
-		return false;
-	}
-	snprintf(reply, len, "%s %s%s", name,
-	    r == 1 ? "is expelled" : "was expelled before",
-	    r == 1 && !known ? "; no member has that name" : "");
-	return true;
+	if (sum == trust->expel.announced)
+		return;
+	trust->expel.announced = sum;
+	keep_readmitted(trust, now);
+	self_announce(trust->self);
+	expel_members_changed(trust, now);
 }

@@ -16,8 +16,9 @@
 
 /* A host that has an admission still requests a new one for this long after its
  * start, because it may have been expelled. */
-#define READMISSION_PERIOD (60 * US_PER_S)
-#define REQUEST_INTERVAL   (1 * US_PER_S)
+#define READMISSION_PERIOD    (60 * US_PER_S)
+#define REQUEST_INTERVAL      (1 * US_PER_S)
+#define REQUEST_INTERVAL_LATE (10 * US_PER_S)
 
 void
 invite_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
@@ -53,43 +54,122 @@ invited_identity(const struct trust *trust)
 	return id;
 }
 
-void
-invite_start(struct trust *trust, int64_t now)
+static struct invite_request
+own_request(const struct trust *trust)
 {
-	trust->invite.request_at = trust->conf->invitation.is_set ? now : NEVER;
+	struct invite_request r = {.id = invited_identity(trust)};
+
+	memcpy(r.proof, trust->conf->invitation.proof, sizeof(r.proof));
+	strlcpy(r.name, trust->self->name, sizeof(r.name));
+	return r;
+}
+
+/* A new ticket takes the place of an earlier one, which may have expired or end soon. */
+static bool
+renews_ticket(const struct trust *trust)
+{
+	const struct conf_invitation *i = &trust->conf->invitation;
+	const struct record *ticket = record_set_ticket(
+	    &trust->mesh->records, i->admission.sig.number);
+
+	return i->is_new && trust->mesh->own.sig.kind == RECORD_BY_TICKET &&
+	       ticket != NULL && ticket->sig.kind == RECORD_TICKET;
+}
+
+/* A ticket that stays in the options must not end an admission that came later. */
+static void
+take_ticket(struct trust *trust)
+{
+	const struct conf_invitation *i = &trust->conf->invitation;
+	struct record *own = &trust->mesh->own;
+
+	(void)records_learn(trust, &i->ticket, false);
+	if ((admit_self_is_signed(trust) && !renews_ticket(trust)) ||
+	    (!i->is_new && strcmp(own->name, i->admission.name) == 0 &&
+		memcmp(own->subject.wireguard, i->admission.subject.wireguard,
+		    WG_KEY_LEN) == 0))
+		return;
+	admit_use_seed(trust, i->seed);
+	*own = i->admission;
+	trust->state->admission.time = 0;
 }
 
 void
-invite_tick(struct trust *trust, int64_t now)
+invite_prepare(struct trust *trust)
 {
-	struct self *self = trust->self;
 	const struct conf_invitation *i = &trust->conf->invitation;
-	const struct ipport *joined_at = &trust->join->inviter_at;
-	uint8_t b[INVITE_REQUEST_MAX];
-	const struct member *mb;
-	struct invite_request request;
-	struct ipport at;
+	struct identity id;
 
-	if (trust->invite.request_at > now)
+	if (!i->is_set)
 		return;
-	/* The proof covers the former WireGuard key, which a clone shared. */
-	if (trust->join->key_conflict.rekey_requested) {
-		trust->invite.request_at = NEVER;
-		log_warnx(
-		    "cannot use the invitation with the new WireGuard key; "
-		    "restart wesher with the same invitation");
+	if (i->ticket.sig.kind == RECORD_TICKET) {
+		take_ticket(trust);
 		return;
 	}
-	trust->invite.request_at = now - self->started > READMISSION_PERIOD &&
-					   admit_self_is_signed(trust)
-				       ? NEVER
-				       : now + REQUEST_INTERVAL;
-	mb = member_find(swim_members(self->swim), i->by, strlen(i->by));
-	if (mb == NULL || trust->invite.request_at == NEVER)
+	id = invited_identity(trust);
+	trust->invite.is_pending = memcmp(&id, &trust->self->id, sizeof(id)) !=
+				       0 ||
+				   !admit_self_signs(trust);
+}
+
+bool
+invite_is_pending(const struct trust *trust)
+{
+	return trust->invite.is_pending;
+}
+
+bool
+invite_asks_at_door(const struct trust *trust)
+{
+	return trust->invite.is_pending && trust->mesh->has_id;
+}
+
+size_t
+invite_guest_request(const struct trust *trust, uint8_t b[GUEST_REQUEST_MAX])
+{
+	const struct invite_request r = own_request(trust);
+
+	return guest_request_put(&r, trust->conf->invitation.by, b);
+}
+
+bool
+invite_take_identity(struct trust *trust, const struct identity *id)
+{
+	struct identity invited;
+
+	if (trust->conf->invitation.by[0] == '\0' ||
+	    memcmp(id, &trust->self->id, sizeof(*id)) == 0)
+		return false;
+	invited = invited_identity(trust);
+	if (memcmp(id, &invited, sizeof(invited)) != 0)
+		return false;
+	trust->invite.is_pending = false;
+	trust->invite.request_at = NEVER;
+	admit_use_seed(trust, trust->conf->invitation.seed);
+	return true;
+}
+
+void
+invite_start(struct trust *trust, int64_t now)
+{
+	trust->invite.request_at = trust->invite.is_pending ? now : NEVER;
+}
+
+/* An inviter of an older release takes requests only by UDP, and only directly. */
+static void
+send_request(struct trust *trust)
+{
+	struct self *self = trust->self;
+	const char *by = trust->conf->invitation.by;
+	const struct member *mb = member_find(
+	    swim_members(self->swim), by, strlen(by));
+	const struct ipport *joined_at = &trust->join->inviter_at;
+	const struct invite_request request = own_request(trust);
+	uint8_t b[INVITE_REQUEST_MAX];
+	struct ipport at;
+
+	if (mb == NULL)
 		return;
-	request.id = invited_identity(trust);
-	memcpy(request.proof, i->proof, sizeof(request.proof));
-	strlcpy(request.name, self->name, sizeof(request.name));
 	member_ipport(mb, &at);
 	other_family_to(self, &at);
 	self->ops.send(&at, b, invite_request_put(&request, b));
@@ -97,6 +177,29 @@ invite_tick(struct trust *trust, int64_t now)
 	 * that of its router. */
 	if (joined_at->ip.len != 0 && ipport_cmp(joined_at, &at) != 0)
 		self->ops.send(joined_at, b, invite_request_put(&request, b));
+}
+
+void
+invite_tick(struct trust *trust, int64_t now)
+{
+	struct invite *i = &trust->invite;
+	const int64_t waited = now - trust->self->started;
+
+	if (i->request_at > now)
+		return;
+	i->request_at = now + (waited > READMISSION_PERIOD
+				      ? REQUEST_INTERVAL_LATE
+				      : REQUEST_INTERVAL);
+	/* The proof covers the former WireGuard key, which a clone shared. */
+	if (trust->join->key_conflict.rekey_requested)
+		log_warnx("cannot use the invitation with the new WireGuard "
+			  "key; restart wesher with the same invitation");
+	else if (waited <= READMISSION_PERIOD || !admit_self_is_signed(trust)) {
+		send_request(trust);
+		return;
+	}
+	i->is_pending = false;
+	i->request_at = NEVER;
 }
 
 static void
@@ -135,22 +238,55 @@ invite_recv_request(struct trust *trust, const struct ipport *from,
 	h[0] = is;
 }
 
+const struct record *
+invite_recv_guest(struct trust *trust, const struct ipport *from,
+    const struct invite_request *r, const char *by)
+{
+	const struct record *admission = record_set_name(
+	    &trust->mesh->records, r->name);
+	const struct member *mb = member_find(
+	    swim_members(trust->self->swim), by, strlen(by));
+	uint8_t b[INVITE_REQUEST_MAX];
+
+	if (admission != NULL && admission->sig.kind == RECORD_ADMISSION &&
+	    memcmp(&admission->subject, &r->id, sizeof(r->id)) == 0)
+		return admission;
+	if (mb != NULL && mb->is_self)
+		invite_recv_request(trust, from, r);
+	else if (mb != NULL && mb->state <= MEMBER_SUSPECT)
+		self_send(trust->self, &mb->at, b, invite_request_put(r, b));
+	return NULL;
+}
+
 void
 invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a)
 {
 	struct identity id;
 
-	if (trust->invite.request_at == NEVER ||
-	    (a->time <= trust->state->admission.time &&
-		admit_self_is_signed(trust)))
+	if (!trust->invite.is_pending || trust->mesh->old_format_ended)
 		return;
 	id = invited_identity(trust);
-	if (!admission_valid(&trust->conf->admins, a, &id, trust->self->name,
-		strlen(trust->self->name)))
+	if (admission_valid(&trust->admins, a, &id, trust->self->name,
+		strlen(trust->self->name)) &&
+	    invite_take_identity(trust, &id))
+		admit_accept_old(trust, now, a);
+}
+
+void
+invite_deliver(struct trust *trust, const struct record *r)
+{
+	struct invited_host *h;
+
+	if (r->sig.kind != RECORD_ADMISSION || !r->sig.has_twin)
 		return;
-	trust->invite.request_at = NEVER;
-	admit_use_seed(trust, trust->conf->invitation.seed);
-	admit_accept(trust, now, a);
+	for (h = trust->invite.host; h < trust->invite.host + INVITED_HOSTS_MAX;
+	     h++)
+		if (strcmp(h->request.name, r->name) == 0 &&
+		    memcmp(&h->request.id, &r->subject, sizeof(r->subject)) ==
+			0) {
+			h->admission = record_twin(r);
+			send_admission(trust, h);
+		}
 }
 
 char *
@@ -187,7 +323,7 @@ invite_command(struct trust *trust, const char *text, char *reply, size_t len)
 	const char *name = admission_read(text, &a);
 
 	while (name != NULL && h < trust->invite.host + INVITED_HOSTS_MAX &&
-	       !admission_valid(&trust->conf->admins, &a, &h->request.id,
+	       !admission_valid(&trust->admins, &a, &h->request.id,
 		   h->request.name, strlen(h->request.name)))
 		h++;
 	if (name == NULL || h == trust->invite.host + INVITED_HOSTS_MAX) {

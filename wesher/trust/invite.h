@@ -19,6 +19,10 @@
 /* The requests of this many hosts are kept. */
 #define INVITED_HOSTS_MAX 8
 
+#define INVITE_UNANSWERED                                                \
+	"the invitation is not answered: `wesher invite` must still be " \
+	"running, for the name of this host"
+
 struct invited_host {
 	struct invite_request request; /* the name of a free entry is "" */
 	struct admission admission; /* time 0: not signed yet */
@@ -26,11 +30,27 @@ struct invited_host {
 };
 
 struct invite {
-	int64_t request_at; /* when to send the next request; or NEVER */
+	bool
+	    is_pending; /* this host asks for the admission of its invitation */
+	int64_t request_at; /* when to send the next request by UDP; or NEVER */
 	struct invited_host host[INVITED_HOSTS_MAX]; /* the newest first */
 };
 
 struct trust;
+/* Take the admission that root has made of a ticket, if this host needs it. */
+void invite_prepare(struct trust *trust);
+bool invite_is_pending(const struct trust *trust);
+/* Does this host ask any member for its admission, by a stream? */
+bool invite_asks_at_door(const struct trust *trust);
+size_t
+invite_guest_request(const struct trust *trust, uint8_t b[GUEST_REQUEST_MAX]);
+/* Such a request has come. Returns the admission, or NULL: the request is passed on. */
+const struct record *invite_recv_guest(struct trust *trust,
+    const struct ipport *from, const struct invite_request *r, const char *by);
+/* If this is the identity that this host asks with, use its signing key. */
+bool invite_take_identity(struct trust *trust, const struct identity *id);
+/* Send the twin of an admission to the host that asks for it. */
+void invite_deliver(struct trust *trust, const struct record *r);
 void invite_start(struct trust *trust, int64_t now);
 void invite_tick(struct trust *trust, int64_t now);
 void invite_recv_request(struct trust *trust, const struct ipport *from,

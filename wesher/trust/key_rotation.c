@@ -6,32 +6,38 @@
  * the key at once.
  *
  * Any member can change the key, since the old key is all that it needs.
+ *
+ * A key has a basis: the expulsions that its maker knew. A host takes a key only with
+ * its own basis, and only from a member. So no host ever had the key that one of those
+ * expulsions concerns. A host whose key has a different basis replaces it. That is a
+ * rule about saved state, so a restart or a partition does not lose it.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include <jansson.h>
 #include <sodium.h>
 
 #include "common/log.h"
 #include "wesher/lib/event.h"
-#include "wesher/lib/json_text.h"
 #include "wesher/trust/trust.h"
 
 /* With --now, old keys stay valid this long, so that all living members can get
  * the new one. */
 #define OLD_KEY_GRACE_S 30
-/* The clock of a different member may be this far ahead. */
-#define CLOCK_SKEW_MAX_S 86400
-/* Most members know of an expulsion after this time. */
-#define EXPULSION_SPREAD_DELAY (2 * US_PER_S)
-#define COMMAND_TIMEOUT	       (8 * US_PER_S)
+/* The member that expels replaces the key. The others follow one after the other, in
+ * case that key does not come. */
+#define TAKE_OVER_DELAY	       (5 * US_PER_S)
+#define TAKE_OVER_STEP	       (2 * US_PER_S)
+#define TAKE_OVER_RANK_MAX     15
+#define BLOCKED_RETRY_INTERVAL (10 * US_PER_S)
+/* A new host learns the mesh's earlier expulsions within this time. */
+#define FIRST_BASIS_DELAY (10 * US_PER_S)
+#define COMMAND_TIMEOUT	  (8 * US_PER_S)
 
 void
 key_rotation_init(struct key_rotation *r)
 {
-	r->send_at = r->reply_at = r->rotate_at = NEVER;
+	r->send_at = r->reply_at = r->rotate_at = r->basis_at = NEVER;
 }
 
 int64_t
@@ -41,7 +47,7 @@ key_rotation_deadline(const struct trust *trust)
 
 	int64_t d = earlier(r->send_at, r->reply_at);
 
-	return earlier(d, r->rotate_at);
+	return earlier(d, earlier(r->rotate_at, r->basis_at));
 }
 
 void
@@ -56,12 +62,6 @@ key_rotation_fill_meta(const struct trust *trust, struct meta *meta)
 		meta->key_id[meta->nkeys++] = keyring_id(trust, i++);
 }
 
-static bool
-is_other_living_member(const struct member *mb)
-{
-	return !mb->is_self && mb->state <= MEMBER_SUSPECT;
-}
-
 bool
 key_rotation_lacks(const struct trust *trust, const struct member *mb)
 {
@@ -74,11 +74,51 @@ key_rotation_lacks(const struct trust *trust, const struct member *mb)
 	return !keyring_meta_has(&meta, keyring_id(trust, 0));
 }
 
+/* The numbers of keys are compared as in RFC 1982, so that no member can use them up. */
+static bool
+is_later(uint32_t since, uint32_t than)
+{
+	return since != 0 && (than == 0 || (int32_t)(since - than) > 0);
+}
+
 /* Do members prefer the first key to the second? */
 static bool
 is_newer_key(uint32_t since, uint32_t id, uint32_t than, uint32_t its)
 {
-	return since > than || (since == than && since != 0 && id > its);
+	return is_later(since, than) ||
+	       (since == than && since != 0 && id > its);
+}
+
+static bool
+is_present_basis(struct trust *trust, const struct key_basis *basis)
+{
+	return trust->admins.n == 0 ||
+	       memcmp(basis, records_basis(trust), sizeof(*basis)) == 0;
+}
+
+bool
+key_rotation_is_exposed(struct trust *trust)
+{
+	const struct old_keys *o = &trust->state->old;
+
+	return o->has_basis && !is_present_basis(trust, &o->basis);
+}
+
+static void
+set_basis(struct trust *trust)
+{
+	if ((trust->state->old.has_basis = trust->admins.n > 0))
+		trust->state->old.basis = *records_basis(trust);
+	trust->rotation.basis_at = trust->rotation.rotate_at = NEVER;
+	trust->rotation.warned = false;
+}
+
+/* A host that is no member must neither make keys nor pass them on. */
+static bool
+may_give_keys(const struct trust *trust)
+{
+	return trust->state->has_key && !trust->mesh->needs_key &&
+	       standing_is_enough(trust, admit_own_standing(trust));
 }
 
 /* Did the last rotation end the former keys, as --now does? */
@@ -92,18 +132,47 @@ is_at_once(const struct trust *trust)
 }
 
 static void
+describe_key(const struct trust *trust, struct key_message *k)
+{
+	const struct state *state = trust->state;
+
+	*k = (struct key_message){
+	    .since = state->old.since, .at_once = is_at_once(trust)};
+	if (state->old.has_basis)
+		k->basis = state->old.basis;
+	memcpy(k->key, state->key, CLUSTER_KEY_LEN);
+}
+
+bool
+key_rotation_offer(struct trust *trust, struct key_message *k)
+{
+	if (!may_give_keys(trust))
+		return false;
+	describe_key(trust, k);
+	return true;
+}
+
+bool
+key_rotation_differs(struct trust *trust, const struct key_message *k)
+{
+	return may_give_keys(trust) &&
+	       (k == NULL ||
+		   memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) != 0);
+}
+
+static void
 send_cluster_key(
     struct trust *trust, const struct member *mb, const struct meta *its)
 {
-	struct state *state = trust->state;
-	struct key_message k = {.since = state->old.since,
-	    .at_once = is_at_once(trust),
-	    .expelled = expelled_sum(&state->expelled)};
+	struct key_message k;
 	uint8_t b[KEY_BOX_MAX];
 	size_t len = 0;
 
-	memcpy(k.key, state->key, CLUSTER_KEY_LEN);
-	if (state->admission.time != 0 && its->serial_at != 0)
+	if (key_rotation_is_exposed(trust) || !key_rotation_offer(trust, &k))
+		return;
+	if (!spread_reaches(mb))
+		memset(k.basis.digest, 0, sizeof(k.basis.digest));
+	if (admit_self_signs(trust) && its->serial_at != 0)
 		len = key_box_put(&k, trust->self->name,
 		    trust->self->signing_secret, its->signing_key, b);
 	else if (trust->conf->admission != ADMISSION_REQUIRE)
@@ -114,6 +183,19 @@ send_cluster_key(
 	sodium_memzero(&k, sizeof(k));
 }
 
+/* A member with records may have a later key that an expelled host knows. */
+void
+key_rotation_send(struct trust *trust, const struct member *mb)
+{
+	struct meta meta;
+
+	if (key_rotation_lacks(trust, mb) && keyring_read_meta(mb, &meta) &&
+	    (spread_reaches(mb) ||
+		is_newer_key(trust->state->old.since, keyring_id(trust, 0),
+		    meta.key_since, meta.key_id[0])))
+		send_cluster_key(trust, mb, &meta);
+}
+
 /* Every member with the key does this, so one receiver each time is enough. */
 static void
 send_key_to_one(struct trust *trust, int64_t now)
@@ -122,14 +204,10 @@ send_key_to_one(struct trust *trust, int64_t now)
 	struct key_rotation *r = &trust->rotation;
 	const struct member *mb = member_find_addr(
 	    t, &trust->keyring.outdated_sender);
-	struct meta meta;
 
 	if (mb == NULL || !key_rotation_lacks(trust, mb))
 		mb = t->list[random_u32() % t->n];
-	if (key_rotation_lacks(trust, mb) && keyring_read_meta(mb, &meta) &&
-	    is_newer_key(trust->state->old.since, keyring_id(trust, 0),
-		meta.key_since, meta.key_id[0]))
-		send_cluster_key(trust, mb, &meta);
+	key_rotation_send(trust, mb);
 	r->send_at = self_resend_at(now, r->since);
 }
 
@@ -160,8 +238,6 @@ reply_to_command(struct trust *trust)
 	const struct member *mb;
 	struct key_rotation *r = &trust->rotation;
 	char reply[NAME_MAX_LEN + 128], more[32] = "";
-	json_t *doc;
-	char *text;
 
 	if (r->reply_at == NEVER)
 		return;
@@ -177,11 +253,7 @@ reply_to_command(struct trust *trust)
 		    "there is a new cluster key, but not yet at %s%s: see "
 		    "`wesher status`",
 		    mb->name, more);
-	doc = json_pack("{s:o}", "ok", json_text(reply));
-	text = json_dumps(doc, 0);
-	trust->self->ops.command_done(r->command_id, text);
-	free(text);
-	json_decref(doc);
+	self_command_done(trust->self, r->waiting_id, true, reply);
 }
 
 /* Count the members that lack the key in use. */
@@ -193,6 +265,9 @@ key_rotation_members_changed(struct trust *trust, int64_t now)
 	struct key_rotation *r = &trust->rotation;
 	unsigned i, had = r->lacking;
 
+	if (trust->admins.n > 0 && !trust->state->old.has_basis &&
+	    r->basis_at == NEVER && swim_living(trust->self->swim) > 1)
+		r->basis_at = now + FIRST_BASIS_DELAY;
 	r->lacking = 0;
 	for (i = 0; trust->state->old.n > 0 && i < t->n; i++)
 		r->lacking += key_rotation_lacks(trust, t->list[i]);
@@ -235,6 +310,8 @@ replace_key(struct trust *trust, int64_t now,
 	    trust->state, key, since, wall + trust->conf->forget_after);
 	for (i = 0; at_once && i < o->n; i++)
 		o->k[i].until = wall + OLD_KEY_GRACE_S;
+	o->replaced = wall;
+	set_basis(trust);
 	trust->self->ops.use_keys(trust->state);
 	trust->rotation.spreading = trust->rotation.unsaved = true;
 	trust->rotation.lacking = 0;
@@ -242,38 +319,93 @@ replace_key(struct trust *trust, int64_t now,
 	key_rotation_members_changed(trust, now);
 }
 
+/* k has this host's basis. A key of the options replaces none: it may be an old one. */
+static void
+take_key(struct trust *trust, int64_t now, const char *by,
+    const struct key_message *k)
+{
+	const struct state *state = trust->state;
+	struct event_news news = key_event(by);
+
+	if (!state->has_key || k->since == 0 ||
+	    memcmp(k->key, state->key, CLUSTER_KEY_LEN) == 0 ||
+	    !(key_rotation_is_exposed(trust) ||
+		is_newer_key(k->since, seal_key_id(k->key), state->old.since,
+		    keyring_id(trust, 0))))
+		return;
+	event_sayf(&news, "received a new cluster key from %s", by);
+	replace_key(trust, now, k->key, k->since, k->at_once);
+	swim_exchange(trust->self->swim, now);
+}
+
 static void
 recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
     const struct key_message *k)
 {
-	struct state *state = trust->state;
-	struct event_news news = key_event(by->name);
-
-	/* Refuse the key of a member whose list of expulsions differs: it could
-	 * pass the key on to an expelled host. */
-	if (!is_other_living_member(by) || !state->has_key ||
-	    k->since > self_wall(trust->self) + CLOCK_SKEW_MAX_S ||
-	    (trust->conf->admins.n > 0 &&
-		k->expelled != expelled_sum(&state->expelled)) ||
-	    !is_newer_key(k->since, seal_key_id(k->key), state->old.since,
-		keyring_id(trust, 0)) ||
-	    memcmp(k->key, state->key, CLUSTER_KEY_LEN) == 0)
+	if (!is_other_living_member(by))
 		return;
-	event_sayf(&news, "received a new cluster key from %s", by->name);
-	replace_key(trust, now, k->key, k->since, k->at_once);
-	swim_exchange(trust->self->swim, now);
+	if (is_present_basis(trust, &k->basis))
+		take_key(trust, now, by->name, k);
+	else if (spread_reaches(by))
+		spread_differs(trust, now, by, NULL);
+}
+
+/* Any earlier key of this host is that of a different mesh, or was never used. */
+static void
+take_first_key(struct trust *trust, int64_t now, const struct key_message *k)
+{
+	struct state *state = trust->state;
+
+	if (!state->has_key ||
+	    memcmp(state->key, k->key, CLUSTER_KEY_LEN) != 0) {
+		sodium_memzero(&state->old, sizeof(state->old));
+		state->usage = (struct key_usage){
+		    .counted = state->usage.counted};
+	}
+	memcpy(state->key, k->key, CLUSTER_KEY_LEN);
+	state->has_key = state->old.has_basis = true;
+	state->old.since = k->since;
+	state->old.basis = k->basis;
+	trust->mesh->needs_key = false;
+	trust->self->ops.use_keys(state);
+	self_save(trust->self, SAVE_NOW);
+	self_announce(trust->self);
+	key_rotation_follow_records(trust, now);
+}
+
+void
+key_rotation_recv_exchanged(struct trust *trust, int64_t now, const char *by,
+    const struct key_message *k)
+{
+	struct old_keys *o = &trust->state->old;
+
+	if (trust->mesh->needs_key)
+		take_first_key(trust, now, k);
+	else if (!is_present_basis(trust, &k->basis))
+		return;
+	else if (memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) != 0)
+		take_key(trust, now, by, k);
+	else if (!o->has_basis || key_rotation_is_exposed(trust) ||
+		 is_later(k->since, o->since)) {
+		/* This host got the key from its options or an invitation. */
+		o->since = is_later(k->since, o->since) ? k->since : o->since;
+		set_basis(trust);
+		self_save(trust->self, SAVE_SOON);
+	}
 }
 
 void
 key_rotation_recv_box(struct trust *trust, int64_t now,
     const struct slice *sender, const uint8_t *box)
 {
-	const struct member *by = member_find(swim_members(trust->self->swim),
-	    (const char *)sender->p, sender->len);
+	const struct member *by;
 	struct key_message k;
 	struct meta its;
 
-	if (trust->state->admission.time != 0 && by != NULL &&
+	records_settle(trust, now); /* which may remove the sender */
+	by = member_find(swim_members(trust->self->swim),
+	    (const char *)sender->p, sender->len);
+	if (admit_self_signs(trust) && by != NULL &&
 	    keyring_read_meta(by, &its) &&
 	    key_box_get(box, trust->self->signing_secret, its.signing_key, &k))
 		recv_cluster_key(trust, now, by, &k);
@@ -284,8 +416,10 @@ void
 key_rotation_recv(struct trust *trust, int64_t now, const struct ipport *from,
     const struct key_message *k)
 {
-	const struct member *by = tunnel_addr_member(trust->self, from);
+	const struct member *by;
 
+	records_settle(trust, now);
+	by = tunnel_addr_member(trust->self, from);
 	if (by != NULL && trust->conf->admission != ADMISSION_REQUIRE)
 		recv_cluster_key(trust, now, by, k);
 }
@@ -293,7 +427,10 @@ key_rotation_recv(struct trust *trust, int64_t now, const struct ipport *from,
 void
 key_rotation_expire(struct trust *trust)
 {
-	if (!old_keys_expire(trust->state, self_wall(trust->self)))
+	const int64_t most = trust->conf->forget_after;
+
+	if (!old_keys_expire(trust->state, self_wall(trust->self),
+		most > OLD_KEY_GRACE_S ? most : OLD_KEY_GRACE_S))
 		return;
 	log_info("a former cluster key is not accepted any more");
 	trust->self->ops.use_keys(trust->state);
@@ -304,7 +441,8 @@ key_rotation_expire(struct trust *trust)
 /*
  * Returns true if the key cannot be replaced now, and puts the reason into
  * reply. An urgent rotation, after an expulsion, does not wait for members that
- * lack the last key: they can take the next one directly.
+ * lack the last key: they can take the next one directly. It also ends the oldest
+ * key if there is no room for it.
  */
 static bool
 is_rotation_blocked(
@@ -335,7 +473,7 @@ is_rotation_blocked(
 			return true;
 		}
 	}
-	if (trust->state->old.n < OLD_KEYS_MAX)
+	if (urgent || trust->state->old.n < OLD_KEYS_MAX)
 		return false;
 	snprintf(reply, len,
 	    "%d former keys are still accepted; --now ends that", OLD_KEYS_MAX);
@@ -355,12 +493,9 @@ rotate_key(struct trust *trust, int64_t now, bool at_once)
 
 	for (i = 0; i < t->n; i++)
 		if (keyring_read_meta(t->list[i], &meta) &&
-		    meta.key_since > since &&
-		    meta.key_since <= self_wall(trust->self) + CLOCK_SKEW_MAX_S)
+		    is_later(meta.key_since, since))
 			since = meta.key_since;
-	since = self_wall(trust->self) > since
-		    ? (uint32_t)self_wall(trust->self)
-		    : since + 1;
+	since = since == UINT32_MAX ? 1 : since + 1;
 	self_random_key(key, sizeof(key));
 	event_sayf(&news, "this host has made a new cluster key");
 	replace_key(trust, now, key, since, at_once);
@@ -373,42 +508,111 @@ key_rotation_command(
 {
 	struct key_rotation *r = &trust->rotation;
 
+	if (trust->mesh->needs_key ||
+	    admit_own_standing(trust) == STANDING_EXPELLED) {
+		strlcpy(
+		    reply, "this host is no member: see `wesher status`", len);
+		return 0;
+	}
 	if (!at_once && is_rotation_blocked(trust, false, reply, len))
 		return 0;
 	reply_to_command(trust); /* to an earlier command */
 	rotate_key(trust, now, at_once);
 	r->reply_at = r->lacking == 0 ? now : now + COMMAND_TIMEOUT;
-	return ++r->command_id;
+	return r->waiting_id = ++r->command_id;
+}
+
+/* The number of members that take over before this host. */
+static unsigned
+own_rank(const struct trust *trust)
+{
+	const struct member_table *t = swim_members(trust->self->swim);
+	unsigned i, rank = 0;
+
+	for (i = 0; i < t->n && rank < TAKE_OVER_RANK_MAX; i++)
+		rank += is_other_living_member(t->list[i]) &&
+			strcmp(t->list[i]->name, trust->self->name) < 0 &&
+			spread_reaches(t->list[i]);
+	return rank;
 }
 
 void
-key_rotation_expelled(struct trust *trust, int64_t now)
+key_rotation_follow_records(struct trust *trust, int64_t now)
 {
-	trust->rotation.rotate_at = now + EXPULSION_SPREAD_DELAY;
+	struct key_rotation *r = &trust->rotation;
+
+	if (!key_rotation_is_exposed(trust))
+		r->rotate_at = NEVER;
+	else if (trust->publish.nwaiting > 0) /* two commands have met */
+		r->rotate_at = now;
+	else if (r->rotate_at == NEVER)
+		r->rotate_at = now + TAKE_OVER_DELAY +
+			       own_rank(trust) * TAKE_OVER_STEP;
 }
 
-/* Replace the key, so that the expelled host has only an old one. */
-static void
-rotate_after_expulsion(struct trust *trust, int64_t now)
+/* An older release has replaced its key after each expulsion, but saved no basis. */
+void
+key_rotation_start(struct trust *trust, int64_t now)
 {
-	char why[256];
+	if (!trust->state->old.has_basis && trust->state->old.since != 0)
+		set_basis(trust);
+	key_rotation_follow_records(trust, now);
+}
 
-	trust->rotation.rotate_at = NEVER;
-	if (is_rotation_blocked(trust, true, why, sizeof(why)))
+/* Returns false, with the reason in why, if the key stays. */
+static bool
+replace_exposed_key(struct trust *trust, int64_t now, char *why, size_t len)
+{
+	struct key_rotation *r = &trust->rotation;
+
+	r->rotate_at = now + BLOCKED_RETRY_INTERVAL;
+	if (!may_give_keys(trust)) {
+		strlcpy(why, "this host is no member", len);
+		return false;
+	}
+	if (!is_rotation_blocked(trust, true, why, len)) {
+		rotate_key(trust, now, false);
+		return true;
+	}
+	if (!r->warned)
 		log_warnx("cannot replace the cluster key, which the expelled "
 			  "host still has: %s\tevent=key-stays",
 		    why);
-	else
-		rotate_key(trust, now, false);
+	r->warned = true;
+	return false;
+}
+
+bool
+key_rotation_after_removal(
+    struct trust *trust, int64_t now, char *reply, size_t len)
+{
+	char why[NAME_MAX_LEN + 128];
+
+	/* Without a basis the key is from the options, and any host may have it. */
+	trust->state->old.has_basis = true;
+	if (!key_rotation_is_exposed(trust) ||
+	    replace_exposed_key(trust, now, why, sizeof(why)))
+		return true;
+	snprintf(reply, len,
+	    "the tunnels are removed, but the cluster key stays: %s", why);
+	return false;
 }
 
 void
 key_rotation_tick(struct trust *trust, int64_t now)
 {
+	char why[NAME_MAX_LEN + 128];
+
+	if (trust->rotation.basis_at <= now) {
+		trust->rotation.basis_at = NEVER;
+		if (!trust->state->old.has_basis)
+			set_basis(trust);
+		self_save(trust->self, SAVE_SOON);
+	}
 	if (trust->rotation.send_at <= now)
 		send_key_to_one(trust, now);
 	if (trust->rotation.reply_at <= now)
 		reply_to_command(trust);
 	if (trust->rotation.rotate_at <= now)
-		rotate_after_expulsion(trust, now);
+		(void)replace_exposed_key(trust, now, why, sizeof(why));
 }

@@ -23,18 +23,33 @@ struct key_rotation {
 	bool spreading;
 	/* The last `wesher key --rotate` waits for all members until reply_at.
 	 * NEVER: no command waits. */
-	uint32_t command_id;
+	uint32_t command_id; /* the last one that a command of trust/ got */
+	uint32_t waiting_id;
 	int64_t reply_at;
-	int64_t rotate_at; /* when to rotate after an expulsion; or NEVER */
+	/* When this host replaces a key that an expelled host may have; or NEVER. */
+	int64_t rotate_at;
+	bool warned; /* that it cannot */
+	/* From when on a key of the options has a basis; NEVER: no member was met. */
+	int64_t basis_at;
 };
 
 void key_rotation_init(struct key_rotation *r);
+void key_rotation_start(struct trust *trust, int64_t now);
 /* A new cluster key has arrived: in a plain message, or in a box that
  * key_box_sender() has accepted. */
 void key_rotation_recv(struct trust *trust, int64_t now,
     const struct ipport *from, const struct key_message *k);
 void key_rotation_recv_box(struct trust *trust, int64_t now,
     const struct slice *sender, const uint8_t *box);
+/* Send the key in use to a member that lacks it. */
+void key_rotation_send(struct trust *trust, const struct member *mb);
+/* Get the key for an admitted host in an exchange. Returns false if there is none. */
+bool key_rotation_offer(struct trust *trust, struct key_message *k);
+/* Would this host offer something else than k, which may be NULL? */
+bool key_rotation_differs(struct trust *trust, const struct key_message *k);
+/* An admitted host has offered its key. */
+void key_rotation_recv_exchanged(struct trust *trust, int64_t now,
+    const char *by, const struct key_message *k);
 /* As mesh_rotate(). */
 uint32_t key_rotation_command(
     struct trust *trust, int64_t now, bool at_once, char *reply, size_t len);
@@ -46,8 +61,13 @@ int64_t key_rotation_deadline(const struct trust *trust);
 /* Stop accepting the former keys that have expired. */
 void key_rotation_expire(struct trust *trust);
 
-/* A member was expelled: replace the key once most members know that. */
-void key_rotation_expelled(struct trust *trust, int64_t now);
+/* Could a host that this host knows to be expelled have the key in use? */
+bool key_rotation_is_exposed(struct trust *trust);
+/* Plan to replace such a key, unless a different member does so first. */
+void key_rotation_follow_records(struct trust *trust, int64_t now);
+/* Replace such a key at once. Returns false, with the reason in reply, if it stays. */
+bool key_rotation_after_removal(
+    struct trust *trust, int64_t now, char *reply, size_t len);
 
 /* Put the ids of this host's keys into its metadata. */
 void key_rotation_fill_meta(const struct trust *trust, struct meta *meta);

@@ -41,24 +41,38 @@ common_key(const struct trust *trust, const struct meta *meta)
 	return 0;
 }
 
+static bool
+read_saved_meta(
+    const struct state *s, const struct ipport *at, struct meta *meta)
+{
+	const struct state_node *n = s->nodes;
+	size_t i;
+
+	for (i = 0; i < s->nnodes; i++, n++)
+		if (ipaddr_eq(&n->addr.ip, &at->ip) &&
+		    meta_decode(n->meta, n->metalen, meta) == 0)
+			return true;
+	return false;
+}
+
 /* Choose the key for a host that is not a member. It may be a member of the
  * last run. */
 static uint32_t
 key_for_non_member(const struct trust *trust, const struct ipport *to)
 {
-	const struct state_node *n = trust->state->nodes;
 	struct meta meta;
-	size_t i;
+	const bool is_saved = read_saved_meta(trust->state, to, &meta);
 
+	/* One that lacks the key in use gets it at the door. */
+	if (trust->admins.n > 0 && trust->mesh->has_id &&
+	    (trust->mesh->old_format_ended ||
+		(is_saved && (meta.caps & META_RECORDS))))
+		return 0;
 	/* The host may have been away for long: try a random key. */
 	if (trust->keyring.stream_failed)
 		return keyring_id(
 		    trust, trust->keyring.guess % (trust->state->old.n + 1));
-	for (i = 0; i < trust->state->nnodes; i++, n++)
-		if (ipaddr_eq(&n->addr.ip, &to->ip) &&
-		    meta_decode(n->meta, n->metalen, &meta) == 0)
-			return common_key(trust, &meta);
-	return 0;
+	return is_saved ? common_key(trust, &meta) : 0;
 }
 
 uint32_t
@@ -68,6 +82,8 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 	const struct member *mb;
 	struct meta meta;
 
+	if (r->seals_for_door)
+		return r->door_key;
 	if (trust->state->old.n == 0)
 		return 0;
 	if (ipport_cmp(&r->last_sender, to) == 0)
@@ -79,6 +95,19 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 	return ipaddr_eq(&r->last_sender.ip, &to->ip)
 		   ? r->last_key_id
 		   : key_for_non_member(trust, to);
+}
+
+bool
+keyring_by_door(const struct trust *trust)
+{
+	return trust->keyring.door_key != 0 &&
+	       trust->self->ops.opened_by() == trust->keyring.door_key;
+}
+
+bool
+keyring_by_present_key(const struct trust *trust)
+{
+	return trust->self->ops.opened_by() == keyring_id(trust, 0);
 }
 
 void

@@ -15,6 +15,8 @@ struct keyring {
 	struct ipport outdated_sender;
 	bool stream_failed; /* the last outgoing stream has failed */
 	uint32_t guess; /* random; selects the key to try after a failure */
+	uint32_t door_key; /* its id; 0: there is none */
+	bool seals_for_door; /* the stream that is being opened gets that key */
 };
 
 /* Returns the id of this host's key number i. Key 0 is the one in use. */
@@ -24,6 +26,9 @@ uint32_t keyring_id(const struct trust *trust, unsigned i);
 bool keyring_read_meta(const struct member *mb, struct meta *meta);
 bool keyring_meta_has(const struct meta *meta, uint32_t id);
 
+/* Did the door key, or the cluster key in use, seal the current message? */
+bool keyring_by_door(const struct trust *trust);
+bool keyring_by_present_key(const struct trust *trust);
 /* Note the source of the current message, and the key that sealed it. */
 void keyring_note_sender(struct trust *trust, const struct ipport *from);
 /* May a push/pull with this host list the other members? */

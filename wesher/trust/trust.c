@@ -7,17 +7,40 @@ trust_init(struct trust *trust, struct join *join)
 	*trust = (struct trust){.self = join->self,
 	    .conf = join->conf,
 	    .state = join->state,
-	    .join = join};
+	    .mesh = &join->state->mesh,
+	    .join = join,
+	    .admins = join->conf->admins};
+	records_init(trust);
+	expel_init(trust);
 	admit_init(trust);
+	spread_init(&trust->spread);
+	door_init(trust);
+	exchange_init(&trust->exchange);
 	key_rotation_init(&trust->rotation);
+}
+
+void
+trust_free(struct trust *trust)
+{
+	publish_free(&trust->publish);
+}
+
+void
+trust_prepare(struct trust *trust)
+{
+	invite_prepare(trust);
+	records_tell_root(trust);
+	expel_tell_root(trust);
+	admit_prepare(trust);
 }
 
 void
 trust_start(struct trust *trust, int64_t now)
 {
-	expel_start(trust);
 	invite_start(trust, now);
-	admit_prune_tunnels(trust, NULL);
+	door_start(trust, now);
+	admit_prune(trust, now);
+	key_rotation_start(trust, now);
 }
 
 void
@@ -30,21 +53,36 @@ trust_member_event(struct trust *trust, const struct swim_event *ev)
 void
 trust_members_changed(struct trust *trust, int64_t now)
 {
+	/* A new WireGuard key ends the admission. */
+	if (trust->join->key_conflict.rekey_requested)
+		admit_follow_standing(trust, now);
 	key_rotation_members_changed(trust, now);
 	expel_members_changed(trust, now);
+	publish_follow_up(trust, now);
 }
 
 void
 trust_tick(struct trust *trust, int64_t now)
 {
+	/* First, so that nothing goes to a member that a record has removed. */
+	records_settle(trust, now);
 	key_rotation_tick(trust, now);
+	spread_tick(trust, now);
+	door_tick(trust, now);
 	expel_tick(trust, now);
 	invite_tick(trust, now);
+	publish_follow_up(trust, now);
 }
 
 int64_t
 trust_deadline(const struct trust *trust)
 {
-	return earlier(key_rotation_deadline(trust),
-	    earlier(trust->expel.send_at, trust->invite.request_at));
+	int64_t d = trust->records.changed ? trust->self->now : NEVER;
+
+	d = earlier(d, key_rotation_deadline(trust));
+	d = earlier(d, spread_deadline(&trust->spread));
+	d = earlier(d, door_deadline(&trust->door));
+	d = earlier(d, publish_deadline(&trust->publish));
+	return earlier(
+	    d, earlier(trust->expel.send_at, trust->invite.request_at));
 }

@@ -645,7 +645,7 @@ static void
 test_client(void **state)
 {
 	struct server s = {.len = 300000};
-	char *answer, big[600];
+	char *answer, big[1100];
 	size_t len;
 
 	(void)state;

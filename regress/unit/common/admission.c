@@ -1,5 +1,5 @@
 /*
- * The administrator's signatures, his key's file, and invitations: what is changed,
+ * The administrator's signatures of the old format, and invitations: what is changed,
  * cut or somebody else's has to be refused.
  */
 #include <setjmp.h>
@@ -141,47 +141,6 @@ no_admission_without_a_time(void **state)
 	assert_true(check_is_zero(&m.admission, sizeof(m.admission)));
 }
 
-static void
-key_file(void **state)
-{
-	char path[] = "/tmp/wesher-admin.XXXXXX", err[200], line[600] = "";
-	uint8_t pub[ADMIN_KEY_LEN], got[ADMIN_SECRET_LEN], want[ADMIN_KEY_LEN];
-	size_t len, i;
-	FILE *f;
-
-	(void)state;
-	close(mkstemp(path));
-	assert_int_equal(
-	    admin_key_new(path, "a passphrase", pub, err, sizeof(err)), -1);
-	assert_non_null(strstr(err, "only copy"));
-	unlink(path);
-	assert_int_equal(
-	    admin_key_new(path, "a passphrase", pub, err, sizeof(err)), 0);
-	assert_int_equal(
-	    admin_key_open(path, "a passphrase", got, err, sizeof(err)), 0);
-	crypto_sign_ed25519_sk_to_pk(want, got);
-	assert_memory_equal(pub, want, sizeof(pub));
-	assert_int_equal(
-	    admin_key_open(path, "a passphrasf", got, err, sizeof(err)), -1);
-	assert_non_null(strstr(err, "wrong passphrase"));
-	f = fopen(path, "r");
-	len = fread(line, 1, sizeof(line) - 1, f);
-	fclose(f);
-	for (i = 0; i < len - 1; i += 7) {
-		f = fopen(path, "w");
-		fwrite(line, 1, i, f);
-		fclose(f);
-		assert_int_equal(
-		    admin_key_open(path, "a passphrase", got, err, sizeof(err)),
-		    -1);
-		assert_non_null(strstr(err, "not a key"));
-	}
-	unlink(path);
-	assert_int_equal(
-	    admin_key_open(path, "a passphrase", got, err, sizeof(err)), -1);
-	assert_non_null(strstr(err, "wesher admin new"));
-}
-
 /* As it comes from a terminal or a mail: with line ends and blanks. */
 static void
 invitations(void **state)
@@ -198,6 +157,7 @@ invitations(void **state)
 	strcpy(c.join[0], "192.0.2.1:7946");
 	strcpy(c.join[1], "[2001:db8::1]:7946");
 	c.njoin = 2;
+	c.nkeys = 1;
 	c.admins = admins;
 	len = invitation_write(&c, text);
 	assert_in_range(len, 100, 1000);
@@ -214,7 +174,6 @@ invitations(void **state)
 	assert_string_equal(got.invitation.by, "host1");
 	assert_int_equal(got.njoin, 2);
 	assert_string_equal(got.join[1], "[2001:db8::1]:7946");
-	assert_int_equal(got.admission, ADMISSION_REQUIRE);
 	for (i = 0; i < len; i++) {
 		memcpy(cut, text, i);
 		cut[i] = '\0';
@@ -231,7 +190,6 @@ main(void)
 	    cmocka_unit_test(admin_keys_as_text),
 	    cmocka_unit_test(garbled_keys),
 	    cmocka_unit_test(no_admission_without_a_time),
-	    cmocka_unit_test(key_file),
 	    cmocka_unit_test(invitations),
 	};
 

@@ -37,6 +37,7 @@ test_types(void **state)
 	    {PRIV_VACANT, "VACANT", 32},
 	    {PRIV_REKEY, "REKEY", 8},
 	    {PRIV_EXPEL, "EXPEL", sizeof(struct priv_expel)},
+	    {PRIV_RECORD, "RECORD", sizeof(struct priv_record)},
 	    {PRIV_PUNCH, "PUNCH", 32},
 	    {PRIV_HELLO, "HELLO", sizeof(struct priv_hello)},
 	    {PRIV_NET, "NET", sizeof(struct priv_net)},

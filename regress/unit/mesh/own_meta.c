@@ -22,13 +22,17 @@ test_all_items_fit(void **state)
 			     .key_since = UINT32_MAX,
 			     .key_id = {1, 2, 3, 4},
 			     .nkeys = META_KEYS,
-			     .admission.time = UINT32_MAX,
+			     .record.kind = RECORD_ADMISSION,
 			     .expelled = UINT32_MAX};
 	uint8_t buf[META_MAX];
 	ssize_t len;
+	unsigned i;
 
 	(void)state;
-	for (m.dialect = META_V03; m.dialect <= META_V02; m.dialect++) {
+	for (i = 0; i < 4; i++) {
+		m.dialect = i % 2 == 0 ? META_V03 : META_V02;
+		m.admission.time = i < 2 ? UINT32_MAX
+					 : 0; /* it excludes the record */
 		len = meta_encode(&m, buf, sizeof(buf));
 		print_message("# %zd of %d bytes\n", len, META_MAX);
 		assert_in_range(len, 1, META_MAX);
@@ -37,6 +41,8 @@ test_all_items_fit(void **state)
 		assert_true(ipaddr_eq(&got.lan, &far.ip));
 		assert_int_equal(ipport_cmp(&got.outer.at, &far), 0);
 		assert_int_not_equal(got.serial_at, 0);
+		assert_int_equal(
+		    got.record.kind, i < 2 ? RECORD_NONE : RECORD_ADMISSION);
 	}
 }
 

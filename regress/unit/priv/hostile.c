@@ -107,6 +107,14 @@ teardown(void **state)
 }
 
 static void
+shows(struct priv_peer_set *s, const struct admission *a)
+{
+	s->chain.admission = (struct signature){
+	    .kind = RECORD_OLD_ADMISSION, .time = a->time};
+	memcpy(s->chain.admission.bytes, a->sig, sizeof(a->sig));
+}
+
+static void
 check_peer(const struct wg_peer *q)
 {
 	const char *bad;
@@ -418,10 +426,11 @@ test_unsigned(void **state)
 		(void)hostile_request(&h, &m);
 		if (m.h.type != PRIV_PEER_SET)
 			continue;
-		m.peer_set.admission = a;
+		shows(&m.peer_set, &a);
 		if (hostile_below(&h, 4) == 0)
-			((uint8_t *)&m.peer_set.admission)[hostile_below(
-			    &h, sizeof(a))] ^= 1 << hostile_below(&h, 8);
+			m.peer_set.chain.admission
+			    .bytes[hostile_below(&h, sizeof(a.sig))] ^=
+			    1 << hostile_below(&h, 8);
 		assert_true(say(&m, sizeof(m.peer_set)));
 		p->env.now += 2;
 		apply_flush(p);
@@ -456,7 +465,7 @@ test_unsigned(void **state)
 		(void)hostile_request(&h, &m);
 		if (m.h.type != PRIV_PEER_SET)
 			continue;
-		m.peer_set.admission = a;
+		shows(&m.peer_set, &a);
 		assert_true(say(&m, sizeof(m.peer_set)));
 		p->env.now += 2;
 		apply_flush(p);

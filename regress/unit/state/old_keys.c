@@ -66,12 +66,16 @@ former_keys_end(void **state)
 	old_keys_replace(&s, key(2), NOW, NOW + 100);
 	old_keys_replace(&s, key(3), NOW + 50, NOW + 150);
 	assert_string_equal(keys_of(&s), "321");
-	assert_false(old_keys_expire(&s, NOW + 99));
-	assert_true(old_keys_expire(&s, NOW + 100));
+	assert_false(old_keys_expire(&s, NOW + 99, 1000));
+	assert_true(old_keys_expire(&s, NOW + 100, 1000));
 	assert_string_equal(keys_of(&s), "32");
-	assert_true(old_keys_expire(&s, NOW + 1000));
+	assert_true(old_keys_expire(&s, NOW + 1000, 1000));
 	assert_string_equal(keys_of(&s), "3");
 	assert_int_equal(s.old.since, NOW + 50);
+	/* The clock was a year ahead at this rotation. */
+	old_keys_replace(&s, key(4), NOW + 51, NOW + 365 * 86400);
+	assert_false(old_keys_expire(&s, NOW, 1000));
+	assert_true(old_keys_expire(&s, NOW + 1000, 1000));
 }
 
 /* The oldest gives way; the names of the last 64 stay. */
@@ -100,7 +104,7 @@ options_are_older(void **state)
 	old_keys_replace(&s, key(2), NOW, NOW + 100);
 	assert_false(options(&s, "1"));
 	assert_string_equal(keys_of(&s), "21");
-	old_keys_expire(&s, NOW + 1000);
+	old_keys_expire(&s, NOW + 1000, 1000);
 	assert_false(options(&s, "1"));
 	assert_string_equal(keys_of(&s), "2");
 	assert_true(options(&s, "2"));

@@ -266,9 +266,13 @@ answers_the_invited_host_again(void **state)
 static void
 expulsions_without_effect(void **state)
 {
+	const struct identity self = identity_of(SELF);
 	char words[256];
 
 	(void)state;
+	w.st.admission = signed_by_admin("self", &self, 1);
+	up(0);
+	alive(&second);
 	assert_false(mesh_expel(w.mesh, w.now,
 	    signed_line("node2", &identity_none, 999), words, sizeof(words)));
 	assert_non_null(strstr(words, "check the clock"));
@@ -397,7 +401,8 @@ main(void)
 	    TEST(expelled_until_admitted_again),
 	    TEST(an_invited_host_asks),
 	    TEST(answers_the_invited_host_again),
-	    TEST(expulsions_without_effect),
+	    cmocka_unit_test_setup_teardown(
+		expulsions_without_effect, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
 		adopted_tunnels_need_admission, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(

@@ -118,7 +118,7 @@ takes_a_newer_key(void **state)
 	assert_int_equal(key_for(3), id_of(7));
 }
 
-/* A replay, a truncated or longer one, a stranger's, one of tomorrow's. */
+/* A replay, a truncated or longer one, a stranger's. */
 static void
 refuses_others(void **state)
 {
@@ -128,10 +128,26 @@ refuses_others(void **state)
 	told(2, 8, w.wall + 1, LEN - 1);
 	told(2, 8, w.wall + 1, LEN + 1);
 	told(9, 8, w.wall + 1, LEN);
-	told(2, 8, w.wall + 86401, LEN);
 	told(2, 7, w.wall + 1, LEN);
 	assert_int_equal(k.id[0], id_of(7));
 	assert_int_equal(k.n, 2);
+}
+
+/* No number, however high, keeps this host from making a later key. */
+static void
+numbers_do_not_run_out(void **state)
+{
+	char words[256];
+
+	(void)state;
+	told(2, 7, UINT32_MAX, LEN);
+	assert_int_equal(k.id[0], id_of(7));
+	assert_int_not_equal(
+	    mesh_rotate(w.mesh, w.now, true, words, sizeof(words)), 0);
+	told(2, 8, UINT32_MAX, LEN);
+	assert_int_not_equal(k.id[0], id_of(8));
+	told(2, 8, 2, LEN);
+	assert_int_equal(k.id[0], id_of(8));
 }
 
 /* Two members change it within a second: one result, whoever is heard first. */
@@ -280,6 +296,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(takes_a_newer_key),
 	    TEST(refuses_others),
+	    TEST(numbers_do_not_run_out),
 	    TEST(the_greater_name_wins),
 	    TEST(answers_with_the_key_of_the_question),
 	    TEST(saves_before_it_announces),

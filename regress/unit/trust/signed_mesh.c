@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
 
 #define HOSTS 6
@@ -149,7 +150,7 @@ expelled_while_another_is_away(void **state)
 
 	(void)state;
 	crash_member(c, 1);
-	host_expel(c, 0, MOUSE);
+	assert_true(host_expel(c, 0, MOUSE));
 	run_for(c, SEC);
 	assert_false(host_has(c, 0, MOUSE) || host_has(c, 2, MOUSE));
 	run_for(c, 3600 * SEC);
@@ -167,7 +168,7 @@ static void
 expelled_seed_reads_no_table(void **state)
 {
 	(void)state;
-	host_expel(c, 1, 0);
+	assert_true(host_expel(c, 1, 0));
 	run_for(c, 20 * SEC);
 	streams = most_listed = 0;
 	run_for(c, 3600 * SEC);
@@ -180,9 +181,9 @@ static void
 admitted_again(void **state)
 {
 	(void)state;
-	host_expel(c, 0, MOUSE);
+	assert_true(host_expel(c, 0, MOUSE));
 	run_for(c, 600 * SEC);
-	host_admit(c, MOUSE);
+	assert_true(host_admit(c, MOUSE));
 	assert_true(wait_whole(c, 60 * SEC) != -1);
 	host_join(c, THIEF, cluster_node(c, MOUSE)->name);
 	start_member(c, THIEF);
@@ -217,7 +218,7 @@ behind_routers(void **state)
 	for (i = 1; i < 4; i++)
 		host_behind(c, i, (int)router_new(c, NAT_RESTRICTED, INTERNET));
 	hosts_settle(c, 4);
-	host_expel(c, 1, 3);
+	assert_true(host_expel(c, 1, 3));
 	run_for(c, 15 * SEC);
 	assert_false(host_has(c, 0, 3) || host_has(c, 2, 3));
 	assert_int_equal(host_cluster_key(c, 1), host_cluster_key(c, 2));

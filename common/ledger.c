@@ -1,0 +1,202 @@
+/*
+ * Root's file of what it has seen, see ledger.h. The caller has checked each signature.
+ * An entry counts only while its signer is an administrator, so that a stolen key does
+ * no harm beyond its replacement.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/ledger.h"
+
+#define MAGIC "wesher ledger 1"
+#define FILE_SIZE \
+	(sizeof(struct ledger_head) + RECORDS_MAX * sizeof(struct ledger_entry))
+
+static size_t
+count(const struct ledger *l)
+{
+	return (size_t)l->head.nentries[0] << 8 | l->head.nentries[1];
+}
+
+static int
+write_at(const struct ledger *l, const void *p, size_t len, size_t offset)
+{
+	const ssize_t n = pwrite(l->fd, p, len, (off_t)offset);
+
+	if (n == -1)
+		return -errno;
+	return (size_t)n == len ? 0 : -ENOSPC;
+}
+
+int
+ledger_save_head(const struct ledger *l)
+{
+	struct ledger_head head = l->head;
+	int err;
+
+	memcpy(head.magic, MAGIC, sizeof(MAGIC));
+	if ((err = write_at(l, &head, sizeof(head), 0)) != 0)
+		return err;
+	return fsync(l->fd) == -1 ? -errno : 0;
+}
+
+/* Only the entries in use are read, so that the others take no memory. */
+static int
+load(struct ledger *l)
+{
+	size_t len;
+
+	memset(&l->head, 0, sizeof(l->head));
+	if (pread(l->fd, &l->head, sizeof(l->head), 0) == -1)
+		return -errno;
+	if (check_is_zero(&l->head, sizeof(l->head)))
+		return 0;
+	len = count(l) * sizeof(l->entry[0]);
+	if (memcmp(l->head.magic, MAGIC, sizeof(MAGIC)) != 0 ||
+	    l->head.nretired > SUCCESSIONS_MAX || count(l) > RECORDS_MAX ||
+	    pread(l->fd, l->entry, len, sizeof(l->head)) != (ssize_t)len)
+		return -EBADMSG;
+	return 0;
+}
+
+int
+ledger_open(struct ledger *l, int dir, const char *file, bool writable)
+{
+	const int how = writable ? O_RDWR | O_CREAT : O_RDONLY;
+	int err;
+
+	l->fd = openat(dir, file, how | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (l->fd == -1)
+		return -errno;
+	/* A disk that is full already must not keep the daemon from starting. */
+	if ((err = load(l)) == 0 && writable)
+		(void)posix_fallocate(l->fd, 0, FILE_SIZE);
+	else
+		close(l->fd);
+	return err;
+}
+
+void
+ledger_follow(const struct ledger *l, struct admins *a)
+{
+	unsigned i;
+
+	for (i = 0; i < l->head.nretired; i++)
+		(void)admins_replace(
+		    a, l->head.retired[i].key, l->head.retired[i].successor);
+}
+
+bool
+ledger_is_retired(const struct ledger *l, const uint8_t key[ADMIN_KEY_LEN])
+{
+	unsigned i;
+
+	for (i = 0; i < l->head.nretired; i++)
+		if (memcmp(l->head.retired[i].key, key, ADMIN_KEY_LEN) == 0)
+			return true;
+	return false;
+}
+
+static struct ledger_entry
+entry_for(const void *text, size_t len)
+{
+	struct ledger_entry e = {0};
+
+	(void)crypto_generichash(e.hash, sizeof(e.hash), text, len, NULL, 0);
+	return e;
+}
+
+/* The key is hashed with a NUL byte in front, so it equals no name. */
+static struct ledger_entry
+entry_for_ticket(const uint8_t key[SIGNING_KEY_LEN])
+{
+	uint8_t text[1 + SIGNING_KEY_LEN] = {0};
+
+	memcpy(text + 1, key, SIGNING_KEY_LEN);
+	return entry_for(text, sizeof(text));
+}
+
+static bool
+counts(const struct ledger_entry *e, const struct admins *by)
+{
+	uint32_t i;
+
+	for (i = 0; i < by->n; i++)
+		if (memcmp(e->signer, by->key[i], sizeof(e->signer)) == 0)
+			return true;
+	return false;
+}
+
+static uint64_t
+greatest(
+    const struct ledger *l, const struct admins *by, struct ledger_entry of)
+{
+	const struct ledger_entry *e;
+	uint64_t number = 0;
+
+	for (e = l->entry; e < l->entry + count(l); e++)
+		if (memcmp(e->hash, of.hash, sizeof(of.hash)) == 0 &&
+		    counts(e, by) && be64toh(e->number) > number)
+			number = be64toh(e->number);
+	return number;
+}
+
+uint64_t
+ledger_number(const struct ledger *l, const struct admins *by, const char *name)
+{
+	return greatest(l, by, entry_for(name, strlen(name)));
+}
+
+bool
+ledger_ticket_ended(const struct ledger *l, const struct admins *by,
+    const uint8_t key[SIGNING_KEY_LEN])
+{
+	return greatest(l, by, entry_for_ticket(key)) != 0;
+}
+
+/* Returns the index for this entry, or RECORDS_MAX if there is no room. */
+static size_t
+place_for(const struct ledger *l, const struct admins *by,
+    const struct ledger_entry *e)
+{
+	size_t i;
+
+	for (i = 0; i < count(l); i++)
+		if (memcmp(&l->entry[i], e,
+			offsetof(struct ledger_entry, number)) == 0)
+			return i;
+	if (i == RECORDS_MAX)
+		for (i = 0; i < RECORDS_MAX && counts(&l->entry[i], by); i++)
+			;
+	return i;
+}
+
+int
+ledger_note(struct ledger *l, const struct admins *by, const struct record *r)
+{
+	const bool ticket = r->sig.kind == RECORD_TICKET_END;
+	const uint64_t number = ticket ? 1 : r->sig.number;
+	struct ledger_entry e = ticket ? entry_for_ticket(r->subject.signing)
+				       : entry_for(r->name, strlen(r->name));
+	size_t i;
+	int err;
+
+	memcpy(e.signer, r->sig.signer, sizeof(e.signer));
+	e.number = htobe64(number);
+	if ((i = place_for(l, by, &e)) == RECORDS_MAX)
+		return -ENOSPC;
+	if (i == count(l)) {
+		l->head.nentries[0] = (uint8_t)((i + 1) >> 8);
+		l->head.nentries[1] = (uint8_t)(i + 1);
+	} else if (counts(&l->entry[i], by) &&
+		   be64toh(l->entry[i].number) >= number)
+		return 0;
+	l->entry[i] = e;
+	err = write_at(l, &e, sizeof(e), sizeof(l->head) + i * sizeof(e));
+	return err != 0 ? err : ledger_save_head(l);
+}

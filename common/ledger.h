@@ -1,0 +1,60 @@
+#ifndef COMMON_LEDGER_H
+#define COMMON_LEDGER_H
+
+#include "common/record.h"
+
+/*
+ * What root has seen of the records, so that the gossip process cannot undo it. The
+ * file has a constant size, so a full disk loses nothing: wesher-priv(8), FILES.
+ * wesher-priv writes it while it runs, and root's commands read it.
+ */
+#define LEDGER_SUFFIX ".ledger"
+
+struct ledger_head {
+	char magic[16];
+	uint8_t mesh[MESH_ID_LEN]; /* zeros: not known yet */
+	uint8_t old_format_ended;
+	uint8_t nretired;
+	uint8_t nentries[2]; /* big-endian */
+	uint8_t pad[28];
+	struct {
+		uint8_t key[ADMIN_KEY_LEN], successor[ADMIN_KEY_LEN];
+	} retired[SUCCESSIONS_MAX]; /* the oldest first */
+};
+
+/* The greatest number that one key has signed for a name or an ended ticket. */
+struct ledger_entry {
+	uint8_t hash[16];
+	uint8_t signer[8]; /* the first bytes of that key */
+	uint64_t number; /* big-endian */
+};
+
+struct ledger {
+	int fd;
+	struct ledger_head head;
+	struct ledger_entry entry[RECORDS_MAX];
+};
+
+/* Read the file. With `writable` it is made if it is missing, and stays open. 0, or
+ * -errno: EBADMSG if it is damaged. */
+int ledger_open(struct ledger *l, int dir, const char *file, bool writable);
+/* Write l->head after a change. 0, or -errno. */
+int ledger_save_head(const struct ledger *l);
+
+/* Replace each retired key of a by its successor. */
+void ledger_follow(const struct ledger *l, struct admins *a);
+bool
+ledger_is_retired(const struct ledger *l, const uint8_t key[ADMIN_KEY_LEN]);
+
+/* The greatest number that one of these keys has signed for the name; 0: none. */
+uint64_t ledger_number(
+    const struct ledger *l, const struct admins *by, const char *name);
+/* Has one of these keys ended the ticket? */
+bool ledger_ticket_ended(const struct ledger *l, const struct admins *by,
+    const uint8_t key[SIGNING_KEY_LEN]);
+/* Note a valid admission, expulsion or end of a ticket. If the file is full, an entry
+ * of a different key than these gives way. 0, or -errno. */
+int
+ledger_note(struct ledger *l, const struct admins *by, const struct record *r);
+
+#endif

@@ -1,0 +1,116 @@
+/*
+ * Who may have a tunnel: wesher-priv(8), Admission. The gossip process may be hostile.
+ * It can withhold a record, but it cannot forge one or undo one that it has passed on.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "priv/policy.h"
+
+struct admins
+trust_admins(const struct policy_env *e)
+{
+	struct admins a = e->pol->admins;
+
+	ledger_follow(&e->ledger, &a);
+	return a;
+}
+
+static struct record
+record_of(const struct policy_env *e, const struct signature *sig,
+    const char *name, size_t len)
+{
+	struct record r = {.sig = *sig};
+
+	memcpy(r.mesh, e->ledger.head.mesh, MESH_ID_LEN);
+	memcpy(r.name, name, len);
+	return r;
+}
+
+static bool
+is_by_ticket(const struct policy_env *e, const struct admins *by,
+    const struct chain *c, const struct record *admission)
+{
+	struct record ticket = record_of(
+	    e, &c->ticket, c->names, strnlen(c->names, sizeof(c->names)));
+
+	memcpy(ticket.subject.signing, c->admission.signer, SIGNING_KEY_LEN);
+	return ticket.sig.kind == RECORD_TICKET &&
+	       ticket_covers(ticket.name, admission->name) &&
+	       !ledger_ticket_ended(&e->ledger, by, ticket.subject.signing) &&
+	       record_valid(by, &ticket) && record_is_signed(admission);
+}
+
+bool
+trust_admits(struct policy_env *e, const struct want *w)
+{
+	const bool old_format = !e->ledger.head.old_format_ended;
+	const struct admins by = trust_admins(e);
+	struct record r = record_of(
+	    e, &w->chain.admission, w->name, w->namelen);
+	struct admission old = {.time = r.sig.time};
+	uint32_t expelled_at;
+	uint64_t least;
+
+	if (by.n == 0)
+		return true;
+	r.subject = w->id;
+	least = ledger_number(&e->ledger, &by, r.name);
+	expelled_at =
+	    old_format ? expelled_since(&e->expelled, w->name, w->namelen) : 0;
+	if (e->pol->only_warn && RECORD_EXPULSIONS(least) == 0 &&
+	    expelled_at == 0)
+		return true;
+	if (r.sig.kind == RECORD_ADMISSION)
+		return r.sig.number >= least &&
+		       (expelled_at == 0 || r.sig.time > expelled_at) &&
+		       record_valid(&by, &r);
+	if (r.sig.kind == RECORD_BY_TICKET)
+		return least == 0 && is_by_ticket(e, &by, &w->chain, &r);
+	memcpy(old.sig, r.sig.bytes, sizeof(old.sig));
+	return old_format && old.time > expelled_at &&
+	       admission_valid(&by, &old, &w->id, w->name, w->namelen);
+}
+
+/* A key that was retired never returns, so successions form no circle. */
+static int
+retire(struct ledger *l, const struct record *r)
+{
+	struct ledger_head *h = &l->head;
+
+	if (ledger_is_retired(l, r->subject.signing) ||
+	    memcmp(r->sig.signer, r->subject.signing, ADMIN_KEY_LEN) == 0)
+		return -EACCES;
+	if (h->nretired == SUCCESSIONS_MAX)
+		return -ENOSPC;
+	memcpy(h->retired[h->nretired].key, r->sig.signer, ADMIN_KEY_LEN);
+	memcpy(h->retired[h->nretired++].successor, r->subject.signing,
+	    ADMIN_KEY_LEN);
+	return 0;
+}
+
+int
+trust_note(struct policy_env *e, const struct record *r, const char *own_name)
+{
+	struct ledger *l = &e->ledger;
+	const struct ledger_head before = l->head;
+	const struct admins by = trust_admins(e);
+	const uint8_t kind = r->sig.kind;
+	int err = 0;
+
+	if (kind == RECORD_NONE || kind > RECORD_UPGRADE ||
+	    !record_valid(&by, r))
+		return -EACCES;
+	if (check_is_zero(before.mesh, MESH_ID_LEN))
+		memcpy(l->head.mesh, r->mesh, MESH_ID_LEN);
+	if (memcmp(l->head.mesh, r->mesh, MESH_ID_LEN) != 0)
+		return -EXDEV;
+	l->head.old_format_ended |= record_ends_old_format(r, own_name);
+	if (kind == RECORD_SUCCESSION)
+		err = retire(l, r);
+	else if (kind != RECORD_TICKET && kind != RECORD_UPGRADE)
+		err = ledger_note(l, &by, r);
+	if (err == 0 && memcmp(&before, &l->head, sizeof(before)) != 0)
+		err = ledger_save_head(l);
+	return err;
+}

@@ -1,0 +1,166 @@
+/*
+ * Records, and the messages and files that carry them. One byte chooses which. What a
+ * parser accepts must be written again as the same bytes.
+ */
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "common/ledger.h"
+#include "common/log.h"
+#include "regress/fuzz/fuzz.h"
+#include "wesher/cli/plan.h"
+#include "wesher/cli/request.h"
+#include "wesher/proto/trust_message.h"
+
+static struct roster *roster, *copy;
+static uint8_t pub[SIGNING_KEY_LEN], secret[SIGNING_SECRET_LEN];
+
+int
+LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+	(void)argc;
+	(void)argv;
+	must(sodium_init() != -1);
+	log_init(LOG_D_SINK, LOG_L_ERROR, "fuzz", -1);
+	crypto_sign_seed_keypair(
+	    pub, secret, (uint8_t[crypto_sign_SEEDBYTES]){1});
+	roster = roster_new();
+	copy = roster_new();
+	return 0;
+}
+
+static void
+check_record(const uint8_t *data, size_t size)
+{
+	uint8_t b[RECORD_BYTES_MAX];
+	char text[RECORD_BASE64];
+	struct record r, back;
+	const size_t n = record_get(data, size, &r);
+
+	if (n == 0)
+		return;
+	must(record_put(&r, b) == n && memcmp(b, data, n) == 0);
+	must(record_parse(record_str(&r, text), &back) &&
+	     memcmp(&r, &back, sizeof(r)) == 0);
+	(void)ticket_covers(r.name, "web-1.example.org");
+}
+
+static void
+check_messages(const uint8_t *data, size_t size)
+{
+	uint8_t out[GUEST_REQUEST_MAX + GUEST_REPLY_MAX], *owned;
+	char by[NAME_MAX_LEN + 1];
+	struct invite_request guest;
+	struct sync_message m;
+	struct summary s;
+	struct record r;
+
+	if (summary_get(data, size, &s))
+		must(summary_put(&s, out) <= size);
+	if (size == 0)
+		return;
+	if (guest_request_get(data[0], data + 1, size - 1, &guest, by))
+		must(guest_request_put(&guest, by, out) == size &&
+		     memcmp(out, data, size) == 0);
+	if (guest_reply_get(data[0], data + 1, size - 1, &r) &&
+	    r.sig.kind != RECORD_NONE)
+		must(memcmp(out, data, guest_reply_put(&r, out)) == 0);
+	if (!sync_message_get(data[0], data + 1, size - 1, secret, &m, &owned))
+		return;
+	must(!m.boxed && !m.has_key && m.ids.len + m.records.len < size);
+	check_record(m.records.p, m.records.len);
+	free(owned);
+}
+
+/* The fuzzer cannot make a box, so its bytes are put into one. */
+static void
+check_box(const uint8_t *data, size_t size)
+{
+	struct sync_message m = {.boxed = true, .sender.name = "a"};
+	uint8_t *head, *b, *owned;
+	size_t len;
+
+	memcpy(m.sender.subject.signing, pub, sizeof(pub));
+	must((head = sync_message_put(&m, secret, pub, &len)) != NULL);
+	len -= MESH_PASS_LEN + 1 + KEY_MESSAGE_MAX + 4; /* the content */
+	must((b = realloc(head, len + size)) != NULL);
+	memcpy(b + len, data, size);
+	must(box_close(b + len - BOX_OVERHEAD, size, secret, pub));
+	if (sync_message_get(b[0], b + 1, len + size - 1, secret, &m, &owned)) {
+		must(m.ids.len + m.records.len < size);
+		free(owned);
+	}
+	free(b);
+}
+
+/* Nothing in a roster has a valid signature, so no host may be signed again. */
+static void
+check_plans(void)
+{
+	struct plan p = {.roster = copy, .now = 1};
+	size_t i;
+
+	roster_copy(copy, roster);
+	must(copy->n == roster->n);
+	if (plan_expel(&p, "db") == 0)
+		must(RECORD_EXPULSIONS(p.v[0].sig.number) <= 1);
+	must(plan_end_ticket(&p, "web-*", true) == -1);
+	(void)plan_upgrade(&p, pub);
+	for (i = 0; i < p.n; i++)
+		must(p.v[i].sig.kind != RECORD_ADMISSION);
+	plan_clear(&p);
+}
+
+static void
+check_text(uint8_t how, char *text)
+{
+	struct request q = {.roster = roster};
+	json_t *doc;
+
+	while (how == 'q' && request_read(&text, &q) == 1)
+		check_plans();
+	if (how == 'j' && (doc = json_loads(text, 0, NULL)) != NULL) {
+		roster_parse(doc, roster);
+		check_plans();
+		json_decref(doc);
+	}
+}
+
+static void
+check_ledger(const uint8_t *data, size_t size)
+{
+	static struct ledger l;
+	char path[] = "/tmp/wesher-fuzz.XXXXXX";
+	struct admins a = {.n = 1};
+	const int fd = mkstemp(path);
+
+	must(fd != -1 && write(fd, data, size) == (ssize_t)size);
+	if (ledger_open(&l, AT_FDCWD, path, false) == 0) {
+		ledger_follow(&l, &a);
+		must(a.n == 1);
+		(void)ledger_number(&l, &a, "db");
+	}
+	close(fd);
+	unlink(path);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct fz f = {data, size};
+	const uint8_t how = fz_u8(&f);
+	char *s;
+
+	if (how == 'r')
+		check_record(f.p, f.len);
+	else if (how == 'b' && f.len > 0)
+		check_box(f.p, f.len);
+	else if (how == 'l')
+		check_ledger(f.p, f.len);
+	else if (how == 'q' || how == 'j') {
+		check_text(how, s = fz_string(f.p, f.len));
+		free(s);
+	} else
+		check_messages(f.p, f.len);
+	return 0;
+}

@@ -1,0 +1,48 @@
+#ifndef REGRESS_SIM_ADMIN_H
+#define REGRESS_SIM_ADMIN_H
+
+#include "common/conf.h"
+#include "regress/sim/hosts.h"
+
+/*
+ * The administrator of a simulated mesh. Its commands run on the host `by`, with that
+ * host's clock, and sign by the production code. Each returns false if the command or the
+ * daemon refuses it. None waits for the members' confirmation.
+ */
+struct ticket {
+	struct record record;
+	uint8_t secret[64];
+	struct admins admins;
+};
+
+/* Sign in the old format, as `wesher admit` of an older release does. */
+bool host_admit_old(struct cluster *c, unsigned i, int64_t time);
+/* `request | admit | admitted` for a running host. */
+bool host_admit(struct cluster *c, unsigned i);
+bool host_expel(struct cluster *c, unsigned by, unsigned i);
+bool host_expel_name(struct cluster *c, unsigned by, const char *name);
+/* Start host i with an invitation, and sign when its request has reached `by`. If that
+ * does not happen within some seconds, host i is stopped again. */
+bool host_invite(struct cluster *c, unsigned by, unsigned i);
+/* Make a ticket for all names. A host uses it from its next start on. */
+bool
+host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t);
+void host_use_ticket(struct cluster *c, unsigned i, const struct ticket *t);
+bool host_end_ticket(
+    struct cluster *c, unsigned by, const struct ticket *t, bool keep);
+/* `wesher admin upgrade` and `wesher admin replace`. */
+bool host_upgrade(struct cluster *c, unsigned by);
+bool host_replace_admin(struct cluster *c, unsigned by);
+
+/* Of a running host: its record for host i, or NULL; and what all records add up to. */
+const struct record *host_record_of(struct cluster *c, unsigned by, unsigned i);
+const struct record *
+host_ticket_record(struct cluster *c, unsigned by, const struct ticket *t);
+uint64_t host_records_digest(struct cluster *c, unsigned i);
+bool host_has_cluster_key(struct cluster *c, unsigned i);
+/* Has the host ever had that cluster key? */
+bool host_had_key(struct cluster *c, unsigned i, uint32_t key);
+/* The daemon's last answer to a command of this host, as JSON; or "". */
+const char *host_answer(struct cluster *c, unsigned i);
+
+#endif

@@ -1,0 +1,143 @@
+/*
+ * Admission under random histories, and what its records cost. With -v a single history
+ * is told, with -vv its logs too.
+ */
+#include <string.h>
+
+#include "regress/sim/history.h"
+
+#define TITLE "admission"
+#define STEPS 30
+
+static bool
+run_history(uint64_t seed, unsigned verbose, unsigned *commands)
+{
+	static struct history h;
+	const char *wrong;
+	unsigned i;
+
+	history_begin(&h, seed, verbose);
+	for (i = 0; i < STEPS; i++)
+		history_step(&h);
+	history_end(&h);
+	if ((wrong = history_verdict(&h)) != NULL)
+		fprintf(stderr, "# trust: -s %llu: %s\n",
+		    (unsigned long long)seed, wrong);
+	*commands += h.commands;
+	cluster_free(h.c);
+	return wrong == NULL;
+}
+
+static void
+histories(const struct sim_options *o, unsigned n)
+{
+	unsigned k, failed = 0, commands = 0;
+
+	for (k = 0; k < n; k++)
+		failed += !run_history(o->seed + k, o->verbose, &commands);
+	sim_row(TITLE,
+	    sim_fmt("%u histories of %d hosts, %u commands", n, HISTORY_HOSTS,
+		commands),
+	    "-", sim_fmt("%u break a rule", failed), "none", failed == 0);
+}
+
+static bool
+all_have_record(struct cluster *c, void *arg)
+{
+	unsigned i;
+
+	(void)arg;
+	for (i = 1; i < cluster_size(c); i++)
+		if (host_records_digest(c, i) != host_records_digest(c, 0))
+			return false;
+	return true;
+}
+
+static bool
+has_answered(struct cluster *c, void *arg)
+{
+	(void)arg;
+	return host_answer(c, 0)[0] != '\0';
+}
+
+static struct cluster *
+old_mesh(unsigned n, uint64_t seed)
+{
+	const struct hosts_config cfg = {
+	    .seed = seed, .admission = true, .lean = n >= 1000};
+	struct cluster *c = hosts_new(n, &cfg);
+
+	hosts_settle(c, n);
+	return c;
+}
+
+static void
+spreading(unsigned n, uint64_t seed)
+{
+	struct cluster *c = old_mesh(n, seed);
+	int64_t reached, confirmed;
+
+	set_drop(c, 0.05);
+	sim_assert(host_expel_name(c, 0, "nobody"));
+	reached = run_until(c, SEC / 100, 60 * SEC, all_have_record, NULL);
+	confirmed = reached +
+		    run_until(c, SEC / 100, 60 * SEC, has_answered, NULL);
+	sim_row(TITLE, sim_fmt("an expulsion among %u hosts, 5 %% loss", n),
+	    "-",
+	    sim_fmt("all have it after %.2f s; the command ends after %.1f s",
+		(double)reached / SEC, (double)confirmed / SEC),
+	    "5 s",
+	    reached != -1 && reached <= 5 * SEC &&
+		strstr(host_answer(c, 0), "\"ok\"") != NULL);
+	cluster_free(c);
+}
+
+static double
+bytes_at_rest(struct cluster *c)
+{
+	uint64_t bytes = 0;
+	unsigned i;
+
+	run_for(c, 300 * SEC);
+	for (i = 0; i < cluster_size(c); i++)
+		bytes -= cluster_node(c, i)->bytes +
+			 cluster_node(c, i)->stream_bytes;
+	run_for(c, 3600 * SEC);
+	for (i = 0; i < cluster_size(c); i++)
+		bytes += cluster_node(c, i)->bytes +
+			 cluster_node(c, i)->stream_bytes;
+	return (double)bytes / cluster_size(c) / 3600;
+}
+
+/* Chance moves the figure by less than a hundredth. */
+static void
+at_rest(uint64_t seed)
+{
+	struct cluster *c = old_mesh(30, seed);
+	const double without = bytes_at_rest(c);
+	double with;
+
+	sim_assert(host_upgrade(c, 0) && host_expel_name(c, 0, "nobody"));
+	with = bytes_at_rest(c);
+	sim_row(TITLE, "30 hosts at rest, with 32 records",
+	    sim_fmt("without records: %.1f bytes a second", without),
+	    sim_fmt("%.1f bytes a second", with), "no more",
+	    with <= 1.01 * without && all_have_record(c, NULL));
+	cluster_free(c);
+}
+
+int
+main(int argc, char **argv)
+{
+	static const unsigned seeds[] = {
+	    [SIM_SHORT] = 200, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
+	struct sim_options o;
+
+	sim_options(argc, argv, &o);
+	histories(&o, o.verbose > 0 ? 1 : seeds[o.length]);
+	if (o.verbose > 0)
+		return 0;
+	at_rest(o.seed);
+	spreading(o.length == SIM_LONG ? 1000 : 100, o.seed);
+	return 0;
+}

@@ -1,0 +1,433 @@
+/* The events of a history, see history.h. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "regress/sim/history.h"
+#include "regress/sim/host_int.h"
+
+#define FIRST_MEMBERS 5
+#define YEAR	      (365 * 86400)
+#define WEEK	      (7 * 86400)
+
+static void __attribute__((format(printf, 2, 3)))
+note(const struct history *h, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (h->verbose == 0)
+		return;
+	printf("%9.3f ==== ", (double)cluster_now(h->c) / SEC);
+	va_start(ap, fmt);
+	vprintf(fmt, ap);
+	va_end(ap);
+	putchar('\n');
+}
+
+static void
+on_log(struct cluster *c, unsigned i, enum log_level level, const char *line)
+{
+	const struct history *h = cluster_arg(c);
+
+	(void)level;
+	if (h->verbose > 1)
+		printf("%9.3f %u: %.*s\n", (double)cluster_now(c) / SEC, i,
+		    (int)strcspn(line, "\t"), line);
+}
+
+static unsigned
+pick(struct history *h, unsigned n)
+{
+	return cluster_random_of(h->c, n);
+}
+
+static void
+pass(struct history *h, int64_t us)
+{
+	run_for(h->c, us);
+	history_watch(h);
+}
+
+/* A running host that the administrator has good reason to take for a member; or -1. */
+static int
+pick_member(struct history *h)
+{
+	const unsigned i = pick(h, HISTORY_HOSTS);
+
+	return history_runs(h, i) && h->host[i].fate == FATE_MEMBER &&
+		       host_has_cluster_key(h->c, i)
+		   ? (int)i
+		   : -1;
+}
+
+/* Has the last command about host i reached that host? */
+static bool
+knows(struct history *h, unsigned by, unsigned i)
+{
+	const struct record *r = host_record_of(h->c, by, i);
+	const struct signature *last = &h->host[i].last;
+
+	return last->kind == RECORD_NONE ||
+	       (r != NULL && memcmp(&r->sig, last, sizeof(*last)) == 0);
+}
+
+static void
+signed_for(struct history *h, unsigned by, unsigned i, enum fate fate)
+{
+	const struct record *r = host_record_of(h->c, by, i);
+
+	h->host[i].fate = fate;
+	if (r != NULL)
+		h->host[i].last = r->sig;
+}
+
+static void
+stop(struct history *h, unsigned i)
+{
+	if (cluster_node(h->c, i)->host->mesh != NULL)
+		crash_member(h->c, i);
+}
+
+static bool
+invite(struct history *h, unsigned by, unsigned i)
+{
+	struct history_host *x = &h->host[i];
+	const bool sure = x->fate != FATE_EITHER && knows(h, by, i);
+
+	if (x->fate == FATE_MEMBER || x->fate == FATE_EITHER)
+		return false;
+	stop(h, i);
+	x->has_backup = false;
+	if (!host_invite(h->c, by, i)) {
+		/* The invitation of the old format has given it the cluster key. */
+		if (h->old_format)
+			x->fate = x->fate == FATE_UNUSED ? FATE_UNUSED
+							 : FATE_EITHER;
+		return false;
+	}
+	x->ticket = -1;
+	signed_for(h, by, i, sure ? FATE_MEMBER : FATE_EITHER);
+	return true;
+}
+
+/* An admission that was made without knowing of it does not outlive an expulsion. */
+static bool
+expel(struct history *h, unsigned by, unsigned i)
+{
+	const struct history_host *x = &h->host[i];
+	const bool sure = x->fate != FATE_EITHER && knows(h, by, i);
+
+	if (i < HISTORY_ANCHORS || i == by || x->fate == FATE_UNUSED ||
+	    !host_expel(h->c, by, i))
+		return false;
+	signed_for(h, by, i, sure ? FATE_OUT : FATE_EITHER);
+	return true;
+}
+
+static bool
+use_ticket(struct history *h, unsigned by, unsigned i)
+{
+	const unsigned t = pick(h, HISTORY_TICKETS);
+
+	if (h->host[i].fate != FATE_UNUSED || h->host[by].is_off_clock)
+		return false;
+	if (h->ticket_fate[t] == FATE_UNUSED) {
+		if (!host_ticket(h->c, by, YEAR / 2, &h->ticket[t]))
+			return false;
+		h->ticket_fate[t] = FATE_MEMBER;
+	}
+	host_use_ticket(h->c, i, &h->ticket[t]);
+	start_member(h->c, i);
+	h->host[i].ticket = (int)t;
+	h->host[i].fate = h->ticket_fate[t];
+	return true;
+}
+
+/* --keep admits the hosts that `by` knows. */
+static bool
+end_ticket(struct history *h, unsigned by, unsigned other)
+{
+	const unsigned t = other % HISTORY_TICKETS;
+	const bool keep = pick(h, 2) == 0;
+	unsigned i;
+
+	if (h->ticket_fate[t] != FATE_MEMBER ||
+	    !host_end_ticket(h->c, by, &h->ticket[t], keep))
+		return false;
+	h->ticket_fate[t] = FATE_OUT;
+	for (i = 0; i < HISTORY_HOSTS; i++) {
+		struct history_host *x = &h->host[i];
+
+		if (x->ticket != (int)t || x->fate != FATE_MEMBER)
+			continue;
+		signed_for(h, by, i,
+		    host_record_of(h->c, by, i) != NULL ? FATE_MEMBER
+							: FATE_OUT);
+	}
+	return true;
+}
+
+/* What the host of the command does not know is not signed again. */
+static bool
+sign_again(struct history *h, unsigned by, unsigned other)
+{
+	const bool replace = !h->old_format || other % 2 == 0;
+	bool known[HISTORY_HOSTS], ticket_known[HISTORY_TICKETS];
+	const struct record *r;
+	unsigned i;
+
+	for (i = 0; i < HISTORY_HOSTS; i++)
+		known[i] = knows(h, by, i) &&
+			   (h->host[i].last.kind != RECORD_NONE ||
+			       h->host[i].ticket != -1 ||
+			       member_status(h->c, by, i) == MEMBER_ALIVE);
+	for (i = 0; i < HISTORY_TICKETS; i++)
+		ticket_known[i] = h->ticket_fate[i] == FATE_UNUSED ||
+				  ((r = host_ticket_record(
+					h->c, by, &h->ticket[i])) != NULL &&
+				      (r->sig.kind == RECORD_TICKET) ==
+					  (h->ticket_fate[i] == FATE_MEMBER));
+	if (!known[0] || !known[1] ||
+	    !(replace ? host_replace_admin(h->c, by) : host_upgrade(h->c, by)))
+		return false;
+	h->old_format = false;
+	for (i = 0; i < HISTORY_TICKETS; i++)
+		if (!ticket_known[i])
+			h->ticket_fate[i] = FATE_EITHER;
+	for (i = 0; i < HISTORY_HOSTS; i++) {
+		const struct history_host *x = &h->host[i];
+
+		if (x->fate != FATE_UNUSED)
+			signed_for(h, by, i,
+			    known[i] &&
+				    (x->ticket == -1 || ticket_known[x->ticket])
+				? x->fate
+				: FATE_EITHER);
+	}
+	return true;
+}
+
+static void
+command(struct history *h)
+{
+	static const struct {
+		const char *name;
+		bool (*run)(struct history *h, unsigned by, unsigned i);
+	} commands[] = {{"invites", invite}, {"invites", invite},
+	    {"expels", expel}, {"expels", expel},
+	    {"gives a ticket to", use_ticket},
+	    {"gives a ticket to", use_ticket}, {"ends a ticket,", end_ticket},
+	    {"signs again,", sign_again}};
+	const unsigned what = pick(h, sizeof(commands) / sizeof(commands[0]));
+	const unsigned i = pick(h, HISTORY_HOSTS);
+	const int by = pick_member(h);
+
+	if (by == -1 || !commands[what].run(h, (unsigned)by, i))
+		return;
+	h->commands++;
+	note(h, "%d %s %u, whose fate is %d", by, commands[what].name, i,
+	    h->host[i].fate);
+}
+
+/* An expelled host tries that, too. */
+static void
+rotate(struct history *h, unsigned i)
+{
+	if (history_runs(h, i) && host_rotate(h->c, i, pick(h, 4) == 0))
+		note(h, "%u replaces the cluster key", i);
+}
+
+static void
+cut(struct history *h, unsigned i)
+{
+	unsigned k;
+
+	heal(h->c);
+	h->is_cut = !h->is_cut;
+	for (k = 0; h->is_cut && k < HISTORY_HOSTS; k++)
+		if (k == i || pick(h, 3) == 0) {
+			set_partition(h->c, k, k + 1, 1);
+			note(h, "%u is cut off", k);
+		}
+	if (!h->is_cut)
+		note(h, "the network is whole");
+}
+
+static void
+switch_power(struct history *h, unsigned i)
+{
+	if (!history_runs(h, i)) {
+		note(h, "%u starts", i);
+		start_member(h->c, i);
+		return;
+	}
+	note(h, "%u stops", i);
+	crash_member(h->c, i);
+	if (pick(h, 2) == 0)
+		host_reboot(h->c, i);
+}
+
+static void
+restart(struct history *h, unsigned i)
+{
+	note(h, "%u restarts", i);
+	stop(h, i);
+	start_member(h->c, i);
+}
+
+/* A record that only this host has would be lost with its state. */
+static bool
+has_copy(struct history *h, unsigned i)
+{
+	unsigned k;
+
+	for (k = 0; k < HISTORY_ANCHORS; k++)
+		if (k != i && history_runs(h, k) &&
+		    host_records_digest(h->c, k) ==
+			host_records_digest(h->c, i))
+			return true;
+	return false;
+}
+
+static void
+back_up(struct history *h, unsigned i)
+{
+	if (!history_runs(h, i) || !has_copy(h, i))
+		return;
+	note(
+	    h, h->host[i].has_backup ? "%u is restored" : "%u is backed up", i);
+	crash_member(h->c, i);
+	if (h->host[i].has_backup)
+		host_restore(h->c, i);
+	else
+		host_snapshot(h->c, i);
+	h->host[i].has_backup = true;
+	start_member(h->c, i);
+}
+
+static void
+set_clock(struct history *h, unsigned i)
+{
+	struct node *n = cluster_node(h->c, i);
+	const int64_t right = cluster_node(h->c, 0)->host->clock;
+
+	if (i == 0)
+		return;
+	if ((h->host[i].is_off_clock = !h->host[i].is_off_clock))
+		n->host->clock += pick(h, 2) == 0 ? YEAR : 1000 - host_wall(n);
+	else
+		n->host->clock = right;
+	note(h, "the clock of %u is off by %lld s", i,
+	    (long long)(n->host->clock - right));
+}
+
+/* The hosts that are off stay away for longer than --forget-after, and a week passes. */
+static void
+stay_away(struct history *h, unsigned i)
+{
+	unsigned k;
+
+	note(h, "%u stays away", i);
+	stop(h, i);
+	host_reboot(h->c, i);
+	pass(h, 20 * SEC);
+	for (k = 0; k < 4; k++)
+		command(h);
+	pass(h, (HISTORY_FORGET_AFTER + 60) * SEC);
+	for (k = 0; k < HISTORY_HOSTS; k++)
+		cluster_node(h->c, k)->host->clock += WEEK;
+}
+
+void
+history_step(struct history *h)
+{
+	static void (*const events[])(struct history *, unsigned) = {rotate,
+	    rotate, cut, cut, switch_power, switch_power, restart, back_up,
+	    back_up, set_clock, stay_away};
+	static const int64_t pauses[] = {
+	    SEC / 100, SEC / 2, 3 * SEC, 20 * SEC, 90 * SEC};
+	const unsigned i = pick(h, HISTORY_HOSTS);
+	unsigned k;
+
+	if (pick(h, 2) == 0)
+		for (k = 0; k < 3; k++)
+			command(h);
+	else if (h->host[i].fate != FATE_UNUSED)
+		events[pick(h, sizeof(events) / sizeof(events[0]))](h, i);
+	pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
+}
+
+static void
+first_members(struct history *h)
+{
+	unsigned i;
+
+	start_member(h->c, 0);
+	run_for(h->c, SEC);
+	if (!h->old_format) {
+		sim_assert(host_admit(h->c, 0));
+		signed_for(h, 0, 0, FATE_MEMBER);
+	}
+	h->host[0].fate = FATE_MEMBER;
+	for (i = 1; i < FIRST_MEMBERS; i++) {
+		if (h->old_format)
+			start_member(h->c, i);
+		else
+			sim_assert(invite(h, 0, i));
+		h->host[i].fate = FATE_MEMBER;
+	}
+	sim_assert(wait_whole(h->c, 120 * SEC) != -1);
+}
+
+void
+history_begin(struct history *h, uint64_t seed, unsigned verbose)
+{
+	const struct hosts_config cfg = {.seed = seed,
+	    .admission = true,
+	    .unadmitted_from = seed % 3 == 0 ? FIRST_MEMBERS : 0,
+	    .has_unadmitted = true,
+	    .forget_after = HISTORY_FORGET_AFTER,
+	    .level = verbose > 2   ? LOG_L_DEBUG
+		     : verbose > 1 ? LOG_L_INFO
+				   : LOG_L_ERROR,
+	    .log = on_log,
+	    .arg = h};
+	unsigned i, k;
+
+	*h = (struct history){.verbose = verbose, .old_format = seed % 3 == 0};
+	h->c = hosts_new(HISTORY_HOSTS, &cfg);
+	for (i = 0; i < HISTORY_HOSTS; i++) {
+		h->host[i].ticket = -1;
+		for (k = 0; k < HISTORY_ANCHORS; k++)
+			if (k != i)
+				host_join(h->c, i, cluster_node(h->c, k)->name);
+	}
+	first_members(h);
+	run_for(h->c, 15 * SEC);
+}
+
+static bool
+has_settled(struct cluster *c, void *arg)
+{
+	(void)c;
+	return history_verdict(arg) == NULL;
+}
+
+void
+history_end(struct history *h)
+{
+	unsigned i;
+
+	note(h, "the end");
+	heal(h->c);
+	for (i = 0; i < HISTORY_HOSTS; i++) {
+		if (h->host[i].is_off_clock)
+			set_clock(h, i);
+		if (h->host[i].fate != FATE_UNUSED && !history_runs(h, i))
+			start_member(h->c, i);
+	}
+	/* The first time that all is well may be before the last record has arrived. */
+	pass(h, 120 * SEC);
+	(void)run_until(h->c, 5 * SEC, 900 * SEC, has_settled, h);
+	history_watch(h);
+}

@@ -1,0 +1,60 @@
+#ifndef REGRESS_SIM_HISTORY_H
+#define REGRESS_SIM_HISTORY_H
+
+#include "regress/sim/admin.h"
+
+/*
+ * A random history of a mesh with admission: what its administrator does, and what
+ * happens to its hosts. The history keeps its own account of who must be a member in the
+ * end, without the daemon's rules for records.
+ */
+#define HISTORY_HOSTS	9
+#define HISTORY_ANCHORS 2 /* the hosts of --join, which are never expelled */
+#define HISTORY_TICKETS 2
+/* --forget-after is short, so that an absence can be longer. */
+#define HISTORY_FORGET_AFTER 300
+
+enum fate {
+	FATE_UNUSED, /* it was never started */
+	FATE_MEMBER,
+	FATE_OUT,
+	/* Two commands have met that did not know of each other. The members must only
+	 * agree. */
+	FATE_EITHER
+};
+
+struct history {
+	struct cluster *c;
+	unsigned verbose;
+	struct history_host {
+		enum fate fate;
+		struct signature
+		    last; /* that the administrator has made for its name */
+		int ticket; /* by which it came; or -1 */
+		bool has_backup, is_off_clock;
+	} host[HISTORY_HOSTS];
+	struct ticket ticket[HISTORY_TICKETS];
+	enum fate ticket_fate[HISTORY_TICKETS];
+	bool old_format, is_cut;
+	unsigned commands; /* that were accepted */
+	const char *broken; /* the first rule that did not hold; or NULL */
+};
+
+/* Make a settled mesh, in the old format for one seed in three. */
+void history_begin(struct history *h, uint64_t seed, unsigned verbose);
+/* One random event, and some time. */
+void history_step(struct history *h);
+/* Mend the network and the clocks, start all hosts, and let the mesh settle. */
+void history_end(struct history *h);
+/* history_rules.c: check what must hold at any moment. */
+void history_watch(struct history *h);
+/* Returns NULL if the mesh has settled as it must, or else what is wrong. */
+const char *history_verdict(struct history *h);
+
+static inline bool
+history_runs(const struct history *h, unsigned i)
+{
+	return cluster_node(h->c, i)->s != NULL;
+}
+
+#endif

@@ -1,0 +1,362 @@
+/*
+ * A hostile gossip process against wesher-priv's rules for records. It has everything
+ * that was ever signed, in any mesh. It must get no key into the kernel without a valid
+ * chain, and must undo nothing that wesher-priv has seen, also over a restart.
+ */
+#include "regress/unit/rig/records.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "regress/unit/rig/fake_kernel.h"
+
+#include "common/log.h"
+#include "priv/priv.h"
+
+enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
+
+static struct policy pol;
+static struct wgkey wgkey = {.fd = -1};
+static struct priv *p;
+static char dir_path[32];
+static int dir;
+
+static int
+request(union priv_msg m, enum priv_type type)
+{
+	m.h.type = (uint16_t)type;
+	p->nout = 0;
+	p->env.now += 10;
+	assert_int_equal(dispatch_one(p, &m, priv_type_size(type)), 0);
+	apply_flush(p);
+	return p->nout == 0 ? 0 : p->out[p->outhead].result.error;
+}
+
+static void
+begin(void)
+{
+	const char *why;
+	bool created;
+
+	memset(&fk, 0, sizeof(fk));
+	assert_non_null(p = calloc(1, sizeof(*p)));
+	p->boundary = -1;
+	p->env.pol = &pol;
+	p->env.now = 1000000;
+	p->wgkey = &wgkey;
+	p->changes = p->said = (struct bucket){
+	    .rate = 1000, .burst = MAX_PEERS};
+	strcpy(p->name, "me");
+	assert_int_equal(expelled_open(&p->env.expelled, dir, "expelled"), 0);
+	assert_int_equal(ledger_open(&p->env.ledger, dir, "ledger", true), 0);
+	assert_int_equal(
+	    setup_link(&pol, &wgkey, &p->env.ifindex, &created, &why), 0);
+	assert_int_equal(request((union priv_msg){0}, PRIV_READY), 0);
+	assert_int_equal(
+	    request((union priv_msg){.self.attempt = 0}, PRIV_SELF), 0);
+}
+
+static void
+end(void)
+{
+	close(p->env.expelled.fd);
+	close(p->env.ledger.fd);
+	tables_clear(&p->env);
+	free(p);
+}
+
+static void
+restart(void)
+{
+	end();
+	begin();
+}
+
+static int
+passes(struct record r)
+{
+	return request((union priv_msg){.record.record = r}, PRIV_RECORD);
+}
+
+static int
+setup(void **state)
+{
+	(void)state;
+	strcpy(dir_path, "/tmp/wesher-trust.XXXXXX");
+	assert_non_null(mkdtemp(dir_path));
+	dir = open(dir_path, O_RDONLY | O_DIRECTORY);
+	pol = (struct policy){.interface = "wgtest",
+	    .wireguard_port = 51820,
+	    .mtu = 1420,
+	    .no_etc_hosts = true,
+	    .admins = admins_of(ADMIN)};
+	assert_int_equal(ipnet_parse("10.0.0.0/8", &pol.overlay), 0);
+	wgkey.priv = sodium_malloc(WG_KEY_LEN);
+	memset(wgkey.priv, 0x40, WG_KEY_LEN);
+	crypto_scalarmult_base(wgkey.pub, wgkey.priv);
+	begin();
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "me", OTHER, 1)), 0);
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	(void)state;
+	end();
+	unlinkat(dir, "expelled", 0);
+	unlinkat(dir, "ledger", 0);
+	close(dir);
+	sodium_free(wgkey.priv);
+	return rmdir(dir_path);
+}
+
+/* ticket may be NULL. */
+static union priv_msg
+peer_set(const struct record *r, const struct record *ticket)
+{
+	union priv_msg m = {.peer_set = {.namelen = (uint8_t)strlen(r->name),
+				.flags = PRIV_PEER_PASSIVE,
+				.chain.admission = r->sig}};
+	struct priv_peer_set *s = &m.peer_set;
+
+	memcpy(s->name, r->name, s->namelen);
+	memcpy(s->key, r->subject.wireguard, WG_KEY_LEN);
+	memcpy(s->signing_key, r->subject.signing, SIGNING_KEY_LEN);
+	if (r->sig.kind == RECORD_OLD_ADMISSION)
+		memcpy(s->chain.admission.bytes, r->twin, sizeof(r->twin));
+	if (ticket != NULL) {
+		s->chain.ticket = ticket->sig;
+		strlcpy(s->chain.names, ticket->name, sizeof(s->chain.names));
+	}
+	return m;
+}
+
+static bool
+reaches_kernel(union priv_msg m)
+{
+	union priv_msg del = {.peer_del.key = {0}};
+	const int err = request(m, PRIV_PEER_SET);
+
+	assert_int_equal(fk.npeers, err == 0);
+	memcpy(del.peer_del.key, m.peer_set.key, WG_KEY_LEN);
+	if (err == 0)
+		assert_int_equal(request(del, PRIV_PEER_DEL), 0);
+	return err == 0;
+}
+
+static bool
+gets_tunnel(struct record r, const struct record *ticket)
+{
+	return reaches_kernel(peer_set(&r, ticket));
+}
+
+static void
+only_admissions_of_this_mesh(void **state)
+{
+	struct record r = record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	assert_true(gets_tunnel(r, NULL));
+	assert_false(gets_tunnel(signed_by(THIEF, r), NULL));
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1)),
+	    NULL));
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_OLD_ADMISSION, "db", HOST, 0), NULL));
+	r.mesh[0] = 2;
+	r = signed_by(ADMIN, r);
+	assert_int_equal(passes(r), EXDEV);
+	restart();
+	assert_int_equal(passes(r), EXDEV);
+	assert_false(gets_tunnel(r, NULL));
+}
+
+static void
+flip_each_byte(const union priv_msg *good, size_t first, size_t len)
+{
+	union priv_msg m;
+	size_t i;
+
+	for (i = first; i < first + len; i++) {
+		m = *good;
+		((uint8_t *)&m)[i] ^= 1;
+		assert_false(reaches_kernel(m));
+	}
+}
+
+#define SET(field) offsetof(struct priv_peer_set, field)
+#define FLIP(m, field) \
+	flip_each_byte(m, SET(field), sizeof((m)->peer_set.field))
+
+static void
+every_byte_of_a_chain_counts(void **state)
+{
+	const struct record ticket = record_by(
+	    ADMIN, RECORD_TICKET, "web-*", TICKET, 5);
+	const struct record r = record_by(
+	    TICKET, RECORD_BY_TICKET, "web-1", HOST, 7);
+	const union priv_msg m = peer_set(&r, &ticket);
+
+	(void)state;
+	assert_true(reaches_kernel(m));
+	FLIP(&m, key);
+	FLIP(&m, signing_key);
+	flip_each_byte(&m, SET(name), strlen(r.name));
+	flip_each_byte(&m, SET(chain.names), strlen(ticket.name));
+	flip_each_byte(
+	    &m, SET(chain.admission), offsetof(struct signature, pad));
+	flip_each_byte(&m, SET(chain.ticket), offsetof(struct signature, pad));
+	FLIP(&m, chain.admission.signer);
+	FLIP(&m, chain.admission.bytes);
+	FLIP(&m, chain.ticket.signer);
+	FLIP(&m, chain.ticket.bytes);
+}
+
+static void
+tickets(void **state)
+{
+	const struct record ticket = record_by(
+				ADMIN, RECORD_TICKET, "web-*", TICKET, 5),
+			    own = signed_by(TICKET, ticket),
+			    ended = record_by(
+				ADMIN, RECORD_TICKET_END, "web-*", TICKET, 5);
+	const struct record web1 = record_by(
+				TICKET, RECORD_BY_TICKET, "web-1", HOST, 7),
+			    web2 = record_by(
+				TICKET, RECORD_BY_TICKET, "web-2", HOST, 7);
+
+	(void)state;
+	assert_false(gets_tunnel(
+	    record_by(TICKET, RECORD_BY_TICKET, "db", HOST, 7), &ticket));
+	assert_false(gets_tunnel(
+	    record_by(TICKET, RECORD_ADMISSION, "web-1", HOST, 1), &ticket));
+	assert_false(gets_tunnel(web1, &own));
+	assert_false(gets_tunnel(web1, &ended));
+	assert_int_equal(passes(record_by(ADMIN, RECORD_EXPULSION, "web-1",
+			     HOST, EXPULSION(1))),
+	    0);
+	assert_false(gets_tunnel(web1, &ticket));
+	assert_true(gets_tunnel(web2, &ticket));
+	assert_int_equal(passes(ended), 0);
+	restart();
+	assert_int_equal(passes(ticket), 0);
+	assert_false(gets_tunnel(web2, &ticket));
+}
+
+static void
+nothing_rolls_back(void **state)
+{
+	const struct record first = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST, 1),
+			    second = record_by(
+				ADMIN, RECORD_ADMISSION, "db", OTHER, 2),
+			    expulsion = record_by(ADMIN, RECORD_EXPULSION, "db",
+				OTHER, EXPULSION(1));
+
+	(void)state;
+	assert_int_equal(passes(second), 0);
+	assert_false(gets_tunnel(first, NULL));
+	assert_int_equal(request(peer_set(&second, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(passes(expulsion), 0);
+	assert_int_equal(fk.npeers, 0);
+	restart();
+	assert_int_equal(passes(second), 0);
+	assert_false(gets_tunnel(second, NULL));
+	/* Its signer did not know of the expulsion. */
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 9), NULL));
+	assert_true(gets_tunnel(
+	    record_by(ADMIN, RECORD_ADMISSION, "db", HOST, EXPULSION(1) + 1),
+	    NULL));
+}
+
+static void
+a_retired_key_has_no_effect(void **state)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_EXPULSION, "db", HOST, UINT64_MAX)),
+	    0);
+	assert_int_equal(
+	    passes(record_by(THIEF, RECORD_SUCCESSION, "", THIEF, 0)), EACCES);
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", NEXT_ADMIN, 0)), 0);
+	restart();
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", THIEF, 0)), EACCES);
+	assert_int_equal(
+	    passes(record_by(NEXT_ADMIN, RECORD_SUCCESSION, "", ADMIN, 0)),
+	    EACCES);
+	assert_false(gets_tunnel(r, NULL));
+	assert_false(gets_tunnel(signed_by(THIEF, r), NULL));
+	assert_true(gets_tunnel(signed_by(NEXT_ADMIN, r), NULL));
+}
+
+static void
+warn_keeps_expelled_names_out(void **state)
+{
+	const struct record r = record_by(ADMIN, RECORD_NONE, "db", HOST, 0);
+
+	(void)state;
+	pol.only_warn = true;
+	assert_true(gets_tunnel(r, NULL));
+	assert_int_equal(passes(record_by(ADMIN, RECORD_EXPULSION, "db", HOST,
+			     EXPULSION(1))),
+	    0);
+	assert_false(gets_tunnel(r, NULL));
+}
+
+/* A thief of the key may fill the file. That must end with the key's replacement. */
+static void
+a_full_ledger(void **state)
+{
+	struct ledger *l = &p->env.ledger;
+	const struct record expulsion = record_by(
+	    ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1));
+	size_t i;
+
+	(void)state;
+	for (i = 1; i < RECORDS_MAX; i++)
+		l->entry[i] = l->entry[0];
+	l->head.nentries[0] = RECORDS_MAX >> 8;
+	l->head.nentries[1] = RECORDS_MAX & 0xff;
+	assert_int_equal(passes(expulsion), ENOSPC);
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", NEXT_ADMIN, 0)), 0);
+	assert_int_equal(passes(signed_by(NEXT_ADMIN, expulsion)), 0);
+	restart();
+	assert_false(gets_tunnel(
+	    record_by(NEXT_ADMIN, RECORD_ADMISSION, "db", HOST, 1), NULL));
+}
+
+static void
+a_damaged_ledger_is_refused(void **state)
+{
+	static struct ledger l;
+
+	(void)state;
+	assert_int_equal(pwrite(p->env.ledger.fd, "x", 1, 0), 1);
+	assert_int_equal(ledger_open(&l, dir, "ledger", false), -EBADMSG);
+}
+
+#define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {T(only_admissions_of_this_mesh),
+	    T(every_byte_of_a_chain_counts), T(tickets), T(nothing_rolls_back),
+	    T(a_retired_key_has_no_effect), T(warn_keeps_expelled_names_out),
+	    T(a_full_ledger), T(a_damaged_ledger_is_refused)};
+
+	if (sodium_init() == -1)
+		return 1;
+	log_init(LOG_D_SINK, LOG_L_DEBUG, "test", -1);
+	return cmocka_run_group_tests_name("priv_trust", tests, NULL, NULL);
+}

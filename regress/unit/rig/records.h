@@ -1,0 +1,77 @@
+#ifndef REGRESS_UNIT_RIG_RECORDS_H
+#define REGRESS_UNIT_RIG_RECORDS_H
+
+/* Keys and signed records for tests. Each is named by a byte. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "wesher/cli/plan.h"
+
+#define EXPULSION(n) ((uint64_t)(n) << 32)
+
+struct test_key {
+	uint8_t pub[ADMIN_KEY_LEN], secret[ADMIN_SECRET_LEN];
+};
+
+static inline struct test_key
+key_of(uint8_t k)
+{
+	const uint8_t seed[crypto_sign_SEEDBYTES] = {k};
+	struct test_key key;
+
+	crypto_sign_seed_keypair(key.pub, key.secret, seed);
+	return key;
+}
+
+static inline struct admins
+admins_of(uint8_t k)
+{
+	struct admins a = {.n = 1};
+
+	memcpy(a.key[0], key_of(k).pub, ADMIN_KEY_LEN);
+	return a;
+}
+
+static inline struct identity
+host_of(uint8_t k)
+{
+	struct identity id;
+
+	memset(id.wireguard, k, WG_KEY_LEN);
+	memcpy(id.signing, key_of(k).pub, SIGNING_KEY_LEN);
+	return id;
+}
+
+static inline struct record
+signed_by(uint8_t k, struct record r)
+{
+	const struct test_key key = key_of(k);
+
+	memcpy(r.sig.signer, key.pub, ADMIN_KEY_LEN);
+	record_sign(&r, key.secret);
+	return r;
+}
+
+/* For mesh 1. A ticket or a succession has only the subject's signing key. */
+static inline struct record
+record_by(uint8_t k, enum record_kind kind, const char *name, uint8_t subject,
+    uint64_t number)
+{
+	struct record r = {
+	    .sig = {.kind = (uint8_t)kind, .number = number, .time = 1000},
+	    .mesh = {1},
+	    .subject = host_of(subject)};
+
+	if (kind >= RECORD_TICKET && kind <= RECORD_UPGRADE)
+		memset(r.subject.wireguard, 0, WG_KEY_LEN);
+	r.sig.has_twin = kind >= RECORD_OLD_ADMISSION;
+	strlcpy(r.name, name, sizeof(r.name));
+	return signed_by(k, r);
+}
+
+#endif

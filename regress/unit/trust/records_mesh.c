@@ -1,0 +1,385 @@
+/*
+ * Whole daemons in a mesh that has only the new format, in the simulator: tickets, the
+ * door, and what the commands answer. Host 0 is the administrator's.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "regress/sim/admin.h"
+#include "regress/sim/host_int.h"
+#include "regress/sim/peek.h"
+
+enum { MEMBERS = 3, GUEST = MEMBERS, TWIN, LATE, HOSTS };
+#define FORGET_AFTER 120
+
+static const char *const names[] = {
+    "admin", "db", "app", "web-1", "web-1", "web-2"};
+static struct cluster *c;
+static struct ticket ticket;
+static char said[HOSTS][4096]; /* the warnings of each host */
+
+static void
+on_log(struct cluster *in, unsigned i, enum log_level level, const char *line)
+{
+	(void)in;
+	(void)level;
+	if (strstr(said[i], line) == NULL)
+		strlcat(said[i], line, sizeof(said[i]));
+}
+
+static void
+begin(unsigned seed)
+{
+	const struct hosts_config cfg = {.seed = seed,
+	    .names = names,
+	    .admission = true,
+	    .has_unadmitted = true,
+	    .forget_after = FORGET_AFTER,
+	    .level = LOG_L_WARN,
+	    .log = on_log};
+	unsigned i;
+
+	memset(said, 0, sizeof(said));
+	c = hosts_new(HOSTS, &cfg);
+	for (i = 1; i < HOSTS; i++)
+		host_join(c, i, names[0]);
+	start_member(c, 0);
+	run_for(c, SEC);
+	assert_true(host_admit(c, 0));
+	for (i = 1; i < MEMBERS; i++)
+		assert_true(host_invite(c, 0, i));
+	assert_true(wait_whole(c, 10 * SEC) != -1);
+	assert_true(host_ticket(c, 0, 600, &ticket));
+}
+
+static int
+setup(void **state)
+{
+	(void)state;
+	begin(1);
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	(void)state;
+	cluster_free(c);
+	return 0;
+}
+
+static void
+comes_by_ticket(unsigned i)
+{
+	host_use_ticket(c, i, &ticket);
+	start_member(c, i);
+	run_for(c, 5 * SEC);
+}
+
+static bool
+is_member(unsigned i)
+{
+	return host_reaches(c, 1, i) &&
+	       host_cluster_key(c, i) == host_cluster_key(c, 1);
+}
+
+static void
+a_ticket_leaves_nothing_behind(void **state)
+{
+	const uint64_t records = host_records_digest(c, 0);
+
+	(void)state;
+	assert_true(host_rotate(c, 0, true));
+	run_for(c, 60 * SEC);
+	comes_by_ticket(GUEST);
+	assert_true(is_member(GUEST));
+	assert_string_equal(said[GUEST], "");
+	leave(c, GUEST);
+	run_for(c, 600 * SEC);
+	assert_int_equal(host_records_digest(c, 0), records);
+	assert_null(strstr(host_state(c, 0), "web-1"));
+}
+
+static void
+a_ticket_takes_no_name_in_use(void **state)
+{
+	(void)state;
+	comes_by_ticket(GUEST);
+	comes_by_ticket(TWIN);
+	assert_false(host_has_cluster_key(c, TWIN));
+	assert_non_null(strstr(said[TWIN], "its name is in use"));
+	crash_member(c, GUEST);
+	host_reboot(c, GUEST);
+	run_for(c, FORGET_AFTER * SEC);
+	assert_false(host_has_cluster_key(c, TWIN));
+	run_for(c, 300 * SEC);
+	assert_true(is_member(TWIN));
+}
+
+static void
+an_expired_ticket_takes_only_former_members(void **state)
+{
+	(void)state;
+	comes_by_ticket(GUEST);
+	crash_member(c, GUEST);
+	assert_true(host_rotate(c, 0, true));
+	run_for(c, 700 * SEC);
+	comes_by_ticket(LATE);
+	assert_false(host_has_cluster_key(c, LATE));
+	assert_non_null(strstr(said[LATE], "its ticket has expired"));
+	host_clock(c, 0, 1000 - host_wall(cluster_node(c, 0)));
+	run_for(c, 120 * SEC);
+	assert_false(host_has_cluster_key(c, LATE));
+	start_member(c, GUEST);
+	run_for(c, 5 * SEC);
+	assert_true(is_member(GUEST));
+}
+
+/* Hold-down keeps the tunnel of a member that has failed while it carries traffic. */
+static void
+an_ended_ticket_loses_its_tunnels_at_once(void **state)
+{
+	(void)state;
+	comes_by_ticket(GUEST);
+	assert_true(host_end_ticket(c, 0, &ticket, false));
+	run_for(c, SEC);
+	assert_false(host_has(c, 0, GUEST) || host_has(c, 1, GUEST));
+	assert_non_null(strstr(host_answer(c, 0), "{\"ok\": \"the ticket"));
+	run_for(c, 120 * SEC);
+	assert_non_null(strstr(said[GUEST], "has ended its ticket"));
+	assert_false(host_had_key(c, GUEST, host_cluster_key(c, 0)));
+}
+
+static void
+expel_names_the_way_back(void **state)
+{
+	(void)state;
+	comes_by_ticket(GUEST);
+	assert_true(host_expel(c, 0, GUEST));
+	run_for(c, SEC);
+	assert_non_null(strstr(
+	    host_answer(c, 0), "under a different name with its ticket"));
+	assert_non_null(
+	    strstr(said[GUEST], "this host is not admitted: it was expelled"));
+}
+
+/* Only the expelled host still answers a join with the old key. */
+static void
+a_host_returns_past_an_expelled_one(void **state)
+{
+	unsigned seed;
+
+	for (seed = 1; seed <= 30; seed++) {
+		teardown(state);
+		begin(seed);
+		comes_by_ticket(GUEST);
+		leave(c, 2);
+		assert_true(host_expel_name(c, 0, names[GUEST]));
+		run_for(c, 2 * FORGET_AFTER * SEC);
+		start_member(c, 2);
+		run_for(c, 3 * SEC);
+		assert_true(is_member(2));
+	}
+}
+
+static void
+a_host_that_missed_its_expulsion_is_told(void **state)
+{
+	(void)state;
+	set_partition(c, 2, 3, 1);
+	assert_true(host_expel(c, 0, 2));
+	run_for(c, 3 * SEC);
+	heal(c);
+	run_for(c, 90 * SEC);
+	assert_non_null(strstr(said[2], "it was expelled"));
+}
+
+static void
+expel_names_who_lacks_it(void **state)
+{
+	(void)state;
+	set_partition(c, 2, 3, 1);
+	assert_true(host_expel_name(c, 0, "nobody"));
+	run_for(c, 10 * SEC);
+	assert_non_null(strstr(host_answer(c, 0),
+	    "{\"ok\": \"nobody is expelled; no member has that name; still "
+	    "without that or the new cluster key: app;"));
+	set_partition(c, 1, 2, 1);
+	assert_true(host_expel_name(c, 0, "nobody"));
+	run_for(c, 10 * SEC);
+	assert_non_null(strstr(host_answer(c, 0),
+	    "{\"error\": \"nobody is expelled only on this host"));
+}
+
+static void
+expel_refuses_a_similar_name(void **state)
+{
+	(void)state;
+	assert_false(host_expel_name(c, 0, "DB"));
+	assert_false(host_expel_name(c, 0, "db.example.org"));
+	assert_non_null(strstr(host_answer(c, 0), "one is named db:"));
+	assert_true(host_expel_name(c, 0, "db2"));
+}
+
+/* The record gets through, but the host that made the new key is gone for good. */
+static void
+a_member_takes_over_the_rotation(void **state)
+{
+	const uint32_t exposed = host_cluster_key(c, 2);
+
+	(void)state;
+	assert_true(host_expel(c, 0, 2));
+	crash_member(c, 0);
+	run_for(c, SEC);
+	restart_member(c, 1);
+	assert_int_equal(host_cluster_key(c, 1), exposed);
+	run_for(c, 10 * SEC);
+	assert_int_not_equal(host_cluster_key(c, 1), exposed);
+}
+
+static void
+a_mistyped_admin_key_loses_nothing(void **state)
+{
+	struct admins *admins = &cluster_node(c, 1)->host->conf.admins;
+
+	(void)state;
+	assert_true(host_expel(c, 0, 2));
+	run_for(c, SEC);
+	set_partition(c, 1, 2, 1);
+	admins->key[0][0] ^= 1;
+	restart_member(c, 1);
+	run_for(c, 10 * SEC);
+	assert_null(host_record_of(c, 1, 2));
+	admins->key[0][0] ^= 1;
+	restart_member(c, 1);
+	assert_int_equal(host_record_of(c, 1, 2)->sig.kind, RECORD_EXPULSION);
+}
+
+static void
+a_new_admin_key_changes_no_tunnel(void **state)
+{
+	const uint32_t key = host_cluster_key(c, 0);
+	unsigned changes;
+
+	(void)state;
+	comes_by_ticket(GUEST);
+	run_for(c, 60 * SEC);
+	changes = host_changes(c, 1) + host_changes(c, GUEST);
+	assert_true(host_replace_admin(c, 0));
+	run_for(c, 60 * SEC);
+	assert_true(hosts_whole(c));
+	assert_int_equal(host_changes(c, 1) + host_changes(c, GUEST), changes);
+	assert_int_not_equal(host_cluster_key(c, 1), key);
+	comes_by_ticket(LATE);
+	assert_true(is_member(LATE));
+}
+
+/* Expelled hosts and holders of a ticket have the door key. */
+static void
+the_door_key_opens_nothing_else(void **state)
+{
+	struct node *n = cluster_node(c, 0), *from = cluster_node(c, LATE);
+	const struct msg_ping ping = {.seqno = 1, .node = swim_str(n->name)};
+	uint8_t b[MESSAGE_MAX], door[CLUSTER_KEY_LEN], *reply;
+	const size_t len = (size_t)msg_put_ping(b, sizeof(b), &ping);
+	struct mesh *m = n->host->mesh;
+	uint64_t packets = n->packets;
+	size_t replylen;
+
+	(void)state;
+	host_current = n;
+	assert_true(membership_door_key(&peek_state(m)->mesh, door));
+	n->host->heard = seal_key_id(door);
+	(void)mesh_packet(m, host_now(n), &from->addr, b, len);
+	(void)mesh_request(m, host_now(n), &from->addr, b[0], b + 1, len - 1,
+	    &reply, &replylen);
+	assert_true(reply == NULL && n->packets == packets);
+	n->host->heard = host_cluster_key(c, 0);
+	(void)mesh_request(m, host_now(n), &from->addr, b[0], b + 1, len - 1,
+	    &reply, &replylen);
+	assert_non_null(reply);
+	free(reply);
+}
+
+/* What host 0 answers to a host that has this secret and shows that record. */
+static bool
+knocks(const struct record *shown, unsigned secret_of, struct sync_message *got,
+    uint8_t **owned)
+{
+	struct node *n = cluster_node(c, 0);
+	const struct state *its = peek_state(
+	    cluster_node(c, secret_of)->host->mesh);
+	uint8_t pub[SIGNING_KEY_LEN], secret[SIGNING_SECRET_LEN],
+	    door[CLUSTER_KEY_LEN], *b, *reply;
+	struct sync_message m = {.sender = *shown};
+	size_t len;
+	bool opened;
+
+	host_current = n;
+	crypto_sign_seed_keypair(pub, secret, its->signing_seed);
+	assert_true(membership_door_key(&its->mesh, door));
+	n->host->heard = seal_key_id(door);
+	b = sync_message_put(&m, NULL, NULL, &len);
+	(void)mesh_request(n->host->mesh, host_now(n),
+	    &cluster_node(c, secret_of)->addr, b[0], b + 1, len - 1, &reply,
+	    &len);
+	opened = sync_message_get(
+	    reply[0], reply + 1, len - 1, secret, got, owned);
+	free(b);
+	free(reply);
+	return opened;
+}
+
+static void
+an_expelled_host_gets_only_its_expulsion(void **state)
+{
+	const struct record own = *host_record_of(c, 0, 2),
+			    stolen = *host_record_of(c, 0, 1);
+	struct sync_message got;
+	struct record r;
+	uint8_t *owned;
+
+	(void)state;
+	assert_true(host_expel(c, 0, 2));
+	assert_false(knocks(&stolen, 2, &got, &owned));
+	assert_true(knocks(&own, 2, &got, &owned));
+	assert_int_equal(got.standing, STANDING_EXPELLED);
+	assert_false(got.has_key);
+	assert_int_equal(
+	    record_get(got.records.p, got.records.len, &r), got.records.len);
+	assert_int_equal(r.sig.kind, RECORD_EXPULSION);
+	free(owned);
+	assert_true(knocks(&stolen, 1, &got, &owned) && got.has_key);
+	free(owned);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(a_ticket_leaves_nothing_behind),
+	    TEST(a_ticket_takes_no_name_in_use),
+	    TEST(an_expired_ticket_takes_only_former_members),
+	    TEST(an_ended_ticket_loses_its_tunnels_at_once),
+	    TEST(expel_names_the_way_back),
+	    TEST(a_host_returns_past_an_expelled_one),
+	    TEST(a_host_that_missed_its_expulsion_is_told),
+	    TEST(expel_names_who_lacks_it),
+	    TEST(expel_refuses_a_similar_name),
+	    TEST(a_member_takes_over_the_rotation),
+	    TEST(a_mistyped_admin_key_loses_nothing),
+	    TEST(a_new_admin_key_changes_no_tunnel),
+	    TEST(the_door_key_opens_nothing_else),
+	    TEST(an_expelled_host_gets_only_its_expulsion),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

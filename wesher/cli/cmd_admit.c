@@ -1,0 +1,176 @@
+/*
+ * The operator's command: wesher admit, which signs without a daemon. A request can only
+ * ask for an admission. Anything else is signed only if an option says so.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/plan.h"
+#include "wesher/cli/request.h"
+#include "wesher/cli/saved_admins.h"
+
+struct signing {
+	const struct conf *c;
+	const struct options *o;
+	struct admin_key key, successor;
+	struct request request;
+	struct plan plan;
+	struct conf ticket;
+};
+
+static bool
+needs_records(const struct options *o)
+{
+	return o->expel != NULL || o->ticket != NULL || o->end_ticket != NULL ||
+	       o->upgrade || o->new_admin_file != NULL;
+}
+
+static void
+add_admins(struct admins *to, const struct admins *more)
+{
+	uint32_t i;
+
+	for (i = 0; i < more->n && to->n < ADMIN_KEYS; i++)
+		if (!admins_have(to, more->key[i]))
+			memcpy(to->key[to->n++], more->key[i], ADMIN_KEY_LEN);
+}
+
+/* A request cannot name an administrator. Root's file can, if it is of the same mesh. */
+static void
+choose_trusted(struct signing *s)
+{
+	const struct ledger *l = saved_ledger(s->c->interface);
+	struct plan *p = &s->plan;
+	struct admins saved;
+
+	p->trusted = (struct admins){.n = 1};
+	memcpy(p->trusted.key[0], s->key.pub, ADMIN_KEY_LEN);
+	add_admins(&p->trusted, &s->c->admins);
+	if (l != NULL &&
+	    memcmp(l->head.mesh, p->roster->mesh, MESH_ID_LEN) == 0 &&
+	    saved_admins_read(s->c->interface, &saved))
+		add_admins(&p->trusted, &saved);
+}
+
+static int
+plan_with_records(struct signing *s)
+{
+	const struct options *o = s->o;
+	struct plan *p = &s->plan;
+
+	if (o->expel != NULL)
+		return plan_expel(p, o->expel);
+	if (o->end_ticket != NULL)
+		return plan_end_ticket(p, o->end_ticket, o->keep);
+	if (o->upgrade)
+		return plan_upgrade(p, NULL);
+	if (o->new_admin_file != NULL)
+		return admin_successor(&s->successor, o->new_admin_file, o) ==
+			       -1
+			   ? -1
+			   : plan_upgrade(p, s->successor.pub);
+	s->ticket.admins = p->trusted;
+	return invitation_fill(s->c, p->roster, &s->ticket) == -1
+		   ? -1
+		   : invitation_plan_ticket(p, o, &s->ticket);
+}
+
+static int
+plan_requests(struct signing *s, char *text)
+{
+	const bool whole = needs_records(s->o);
+	struct request *q = &s->request;
+	int got;
+
+	while ((got = request_read(&text, q)) == 1) {
+		if (q->has_host == whole ||
+		    (whole && (s->plan.n > 0 || !q->roster->informed)))
+			break;
+		choose_trusted(s);
+		if ((whole ? plan_with_records(s)
+			   : plan_admit(&s->plan, q->name, &q->id)) == -1)
+			return -1;
+	}
+	if (got == 0 && s->plan.n > 0)
+		return 0;
+	if (whole)
+		log_errorx("expected the lines of one `wesher request "
+			   "--records` on standard input");
+	else
+		log_errorx("expected lines of `wesher request` on standard "
+			   "input: IDENTITY NAME");
+	return -1;
+}
+
+static void
+print_record(const struct record *r)
+{
+	char text[RECORD_BASE64], twin[TWIN_TEXT], name[4 * NAME_MAX_LEN + 1];
+
+	if (r->sig.kind == RECORD_OLD_ADMISSION)
+		printf("%s %s %s\n",
+		    sodium_bin2base64(text, sizeof(text),
+			(const uint8_t *)&r->subject, sizeof(r->subject),
+			BASE64),
+		    twin_str(r, twin), r->name);
+	else
+		printf(RECORD_LINE_HEAD "%s\n", record_str(r, text));
+	if (r->sig.kind == RECORD_OLD_ADMISSION ||
+	    r->sig.kind == RECORD_ADMISSION)
+		fprintf(stderr, "admitted %s\n",
+		    log_vis(name, sizeof(name), r->name, strlen(r->name)));
+}
+
+/* On a terminal the operator sees the plan before the passphrase is asked for. */
+static int
+sign(struct signing *s)
+{
+	const char *pass_file = s->o->pass_file;
+	char *text;
+	size_t i;
+	int ret;
+
+	if (admin_key_read(&s->key, s->o->admin_file) == -1 ||
+	    (pass_file != NULL && admin_key_unlock(&s->key, "passphrase-file",
+				      pass_file) == -1) ||
+	    (text = request_input()) == NULL)
+		return -1;
+	memcpy(s->plan.signer, s->key.pub, ADMIN_KEY_LEN);
+	ret = plan_requests(s, text);
+	free(text);
+	if (ret == -1)
+		return -1;
+	plan_show(&s->plan, stderr);
+	if (admin_key_unlock(&s->key, "passphrase-file", NULL) == -1)
+		return -1;
+	plan_sign(&s->plan, s->key.secret);
+	if (s->successor.is_open)
+		plan_sign(&s->plan, s->successor.secret);
+	if (s->o->ticket != NULL) {
+		s->ticket.invitation.ticket = s->plan.v[0];
+		return invitation_print(&s->ticket);
+	}
+	for (i = 0; i < s->plan.n; i++)
+		print_record(&s->plan.v[i]);
+	return fflush(stdout) == EOF ? -1 : 0;
+}
+
+int
+admit_main(struct conf *c, const struct options *o)
+{
+	static struct signing s;
+	int ret;
+
+	s.c = c;
+	s.o = o;
+	s.plan.roster = s.request.roster = roster_new();
+	s.plan.now = (uint32_t)time(NULL);
+	ret = sign(&s);
+	plan_clear(&s.plan);
+	free(s.request.roster);
+	sodium_memzero(&s, sizeof(s));
+	return ret == -1;
+}

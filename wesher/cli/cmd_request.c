@@ -1,0 +1,184 @@
+/*
+ * The operator's commands on a member whose administrator's key is elsewhere: wesher
+ * request and wesher admitted. Neither reads the daemon's answers itself: see proxy.c.
+ */
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/invitation.h"
+#include "wesher/cli/request.h"
+#include "wesher/cli/saved_admins.h"
+#include "wesher/cli/session.h"
+#include "wesher/cli/this_host.h"
+#include "wesher/gossip/control.h"
+
+/* A daemon that has just started learns the mesh id from its first member. */
+#define INFORMED_INTERVAL 100 /* ms */
+#define INFORMED_TRIES	  40
+
+static int
+ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
+    struct roster *r)
+{
+	unsigned tries = 0;
+	int ret;
+
+	while ((ret = proxy_roster(p, name, r)) == 0 && !r->informed &&
+	       ++tries < INFORMED_TRIES)
+		(void)poll(NULL, 0, INFORMED_INTERVAL);
+	if (ret != 0)
+		return ret;
+	if (r->informed && !r->has_id && h->is_alone && name != NULL)
+		log_warnx(
+		    "this host is alone, so its admission begins a new mesh; "
+		    "to enter an existing one, start it with --join first");
+	if (r->informed || r->has_id || name == NULL)
+		return roster_check(r, saved_ledger(p->interface));
+	log_warnx("this host has reached no member, so the request names no "
+		  "mesh: its admission will have the old format, which only a "
+		  "mesh of 0.1.3 or earlier takes; check --join");
+	roster_clear(r);
+	return 0;
+}
+
+static int
+make_request(const struct proxy *p, const struct options *o, struct request *q)
+{
+	struct host_report r;
+	int ret;
+
+	if ((ret = proxy_host(p, &r)) != 0)
+		return ret;
+	if (this_host_name(&r, q->name) == -1 ||
+	    this_host_identity(&r, p->interface, &q->id) == -1)
+		return 1;
+	if (o->records && !r.has_records) {
+		log_errorx("the daemon is of an older release: restart it");
+		return 1;
+	}
+	if (r.has_records && (ret = ask_roster(p, &r,
+				  o->records ? NULL : q->name, q->roster)) != 0)
+		return ret;
+	q->has_host = !o->records;
+	host_report_doors(&r, q->roster);
+	request_write(q, o->records, stdout);
+	return fflush(stdout) == EOF;
+}
+
+int
+request_main(struct conf *c, const struct options *o)
+{
+	struct request q = {0};
+	struct proxy p;
+	int ret;
+
+	if (proxy_start(&p, c, o, true) == -1)
+		return 2;
+	q.roster = roster_new();
+	ret = make_request(&p, o, &q);
+	free(q.roster);
+	proxy_stop(&p);
+	return ret;
+}
+
+/* What `wesher admit` has printed. */
+struct signed_lines {
+	char host[NAME_MAX_LEN + 1];
+	struct plan all; /* only its records are used */
+	bool only_admissions;
+	const char *old; /* IDENTITY TIME SIGNATURE for this host; or NULL */
+};
+
+static void
+add_record(struct signed_lines *s, const struct record *r)
+{
+	struct plan *p = &s->all;
+
+	if ((p->v = reallocarray(p->v, p->n + 1, sizeof(*r))) == NULL)
+		fatalx("out of memory");
+	p->v[p->n++] = *r;
+	s->only_admissions &= r->sig.kind == RECORD_ADMISSION;
+}
+
+/* Returns false for a record that is damaged. Other lines are for other hosts. */
+static bool
+read_line(char *line, struct signed_lines *s)
+{
+	static struct conf ticket;
+	const size_t len = strlen(line), at = strlen(s->host);
+	struct record r;
+
+	if (strncmp(line, RECORD_LINE_HEAD, strlen(RECORD_LINE_HEAD)) == 0) {
+		if (!record_parse(line + strlen(RECORD_LINE_HEAD), &r))
+			return false;
+		add_record(s, &r);
+	} else if (strstr(line, INVITATION_HEAD) != NULL) {
+		if (invitation_read(line, &ticket) == 0 &&
+		    ticket.invitation.ticket.sig.kind == RECORD_TICKET)
+			add_record(s, &ticket.invitation.ticket);
+		sodium_memzero(&ticket, sizeof(ticket));
+	} else if (s->old == NULL && len >= at + 2 &&
+		   line[len - at - 1] == ' ' &&
+		   strcmp(line + len - at, s->host) == 0) {
+		line[len - at - 1] = '\0';
+		s->old = line;
+	}
+	return true;
+}
+
+/* One file may have the admissions of many hosts, and each takes its own. */
+static int
+pass_on(const struct proxy *p, const struct options *o,
+    const struct signed_lines *s)
+{
+	char command[CONTROL_LINE_MAX];
+	size_t i;
+
+	if (!s->only_admissions)
+		return records_publish(
+		    p, s->all.v, s->all.n, o->replace, stdout);
+	for (i = s->all.n; i-- > 0;)
+		if (strcmp(s->all.v[i].name, s->host) == 0)
+			return records_publish(
+			    p, &s->all.v[i], 1, o->replace, stdout);
+	if (s->old == NULL) {
+		log_errorx("expected the line of `wesher admit` for %s on "
+			   "standard input",
+		    s->host);
+		return 1;
+	}
+	snprintf(command, sizeof(command), "admitted %s%s",
+	    o->replace ? "replace " : "", s->old);
+	return proxy_command(p, command, stdout);
+}
+
+int
+admitted_main(struct conf *c, const struct options *o)
+{
+	struct signed_lines s = {.only_admissions = true};
+	char *text, *rest, *line;
+	struct proxy p;
+	int ret = 1;
+
+	if (proxy_start(&p, c, o, false) == -1)
+		return 2;
+	(void)gethostname(s.host, sizeof(s.host) - 1);
+	if ((rest = text = request_input()) != NULL) {
+		while ((line = request_next_line(&rest)) != NULL &&
+		       read_line(line, &s))
+			;
+		if (line == NULL)
+			ret = pass_on(&p, o, &s);
+		else
+			log_errorx("a line of `wesher admit` is cut or "
+				   "wrapped: pass it on unchanged");
+	}
+	plan_clear(&s.all);
+	free(text);
+	proxy_stop(&p);
+	return ret;
+}

@@ -1,0 +1,133 @@
+/*
+ * What an administrator's command needs to sign a record or to write an invitation. The
+ * command checks every signature in it: cli/roster.h.
+ *
+ *	mesh		the id, in base64
+ *	has_id		a record has fixed the id
+ *	old_format	signatures must have a twin
+ *	informed	this host has met its mesh, so the above are right
+ *	records		in base64; with a NAME only that name's
+ *	hosts		{"claim", "alive"} of each known host; likewise
+ *	doors		ADDRESS:PORT of members that a new host can reach
+ *	overlay_net, cluster_port, wireguard_port, allow_static
+ */
+#include <string.h>
+
+#include <jansson.h>
+#include <sodium.h>
+
+#include "wesher/mesh/mesh_int.h"
+#include "wesher/report/report.h"
+
+#define DOORS_MAX 8
+
+struct gathering {
+	const char *name; /* NULL: all */
+	json_t *hosts;
+	/* Hosts that came by a ticket may be gone before an invitation is used. */
+	json_t *doors, *ticket_doors;
+};
+
+static bool
+is_wanted(const struct gathering *g, const struct record *r)
+{
+	return g->name == NULL || strcmp(r->name, g->name) == 0;
+}
+
+static json_t *
+record_json(const struct record *r)
+{
+	char text[RECORD_BASE64];
+
+	return json_string(record_str(r, text));
+}
+
+static void
+add_door(json_t *doors, const struct ipport *at)
+{
+	char text[IPPORT_STRLEN];
+
+	if (at->ip.len != 0 && json_array_size(doors) < DOORS_MAX)
+		json_array_append_new(doors, json_string(ipport_str(at, text)));
+}
+
+static void
+gather_host(void *arg, const struct known_host *h)
+{
+	struct gathering *g = arg;
+	const struct member *mb = h->member;
+	json_t *doors = h->claim.sig.kind == RECORD_BY_TICKET ? g->ticket_doors
+							      : g->doors;
+	struct ipport joined;
+
+	if (is_wanted(g, &h->claim) &&
+	    (mb == NULL || mb->state != MEMBER_LEFT ||
+		h->claim.sig.kind != RECORD_BY_TICKET))
+		json_array_append_new(g->hosts,
+		    json_pack("{s:o, s:b}", "claim", record_json(&h->claim),
+			"alive", h->is_alive));
+	if (mb == NULL || !is_other_living_member(mb) || mb->inside ||
+	    !(h->caps & META_ADMITS))
+		return;
+	joined = peers_joined_addr(mb);
+	add_door(doors, &joined);
+	if (!(h->caps & META_SHIELDED))
+		add_door(doors, &mb->at);
+}
+
+static json_t *
+gather_records(const struct trust *trust, const struct gathering *g)
+{
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_hosts *old = &trust->state->expelled;
+	json_t *list = json_array();
+	struct record r;
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (is_wanted(g, s->v[i]) &&
+		    s->v[i]->sig.kind != RECORD_SUCCESSION)
+			json_array_append_new(list, record_json(s->v[i]));
+	for (i = 0; i < old->n; i++) {
+		record_from_old(&r, &old->v[i].by, &identity_none,
+		    old->v[i].name, strlen(old->v[i].name));
+		if (is_wanted(g, &r) && !old->v[i].is_foreign)
+			json_array_append_new(list, record_json(&r));
+	}
+	return list;
+}
+
+char *
+report_records(struct mesh *m, const char *name)
+{
+	const struct trust *trust = &m->trust;
+	struct gathering g;
+	char id[BASE64_SIZE(MESH_ID_LEN)], net[IPNET_STRLEN], *text;
+	json_t *doc;
+
+	if (trust->admins.n == 0)
+		return strdup("{\"error\": \"this host has no --admin-key\"}");
+	if (m->self.swim == NULL)
+		return strdup(REPORT_STARTING);
+	g = (struct gathering){name, json_array(), json_array(), json_array()};
+	standing_each_host(trust, gather_host, &g);
+	json_array_extend(g.doors, g.ticket_doors);
+	json_decref(g.ticket_doors);
+	/* clang-format off */
+	doc = json_pack("{s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:s, s:i, s:i, s:b}",
+	    "mesh", sodium_bin2base64(id, sizeof(id), trust->mesh->id, MESH_ID_LEN, BASE64),
+	    "has_id", trust->mesh->has_id,
+	    "old_format", records_need_old_format(trust),
+	    "informed", trust->door.is_informed,
+	    "records", gather_records(trust, &g),
+	    "hosts", g.hosts,
+	    "doors", g.doors,
+	    "overlay_net", ipnet_str(&m->conf->overlay, net),
+	    "cluster_port", m->conf->cluster_port,
+	    "wireguard_port", m->conf->wireguard_port,
+	    "allow_static", m->conf->allow_static || m->conf->overlay_addr.len != 0);
+	/* clang-format on */
+	text = json_dumps(doc, JSON_COMPACT);
+	json_decref(doc);
+	return text;
+}

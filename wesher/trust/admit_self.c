@@ -1,0 +1,289 @@
+/* The admission of this host, in the gossip process. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "common/base64.h"
+#include "common/log.h"
+#include "wesher/trust/trust.h"
+
+/* An admission of the old format with a later time could not be expelled. */
+#define CLOCK_SKEW_MAX_S 86400
+
+void
+admit_use_seed(struct trust *trust, const uint8_t *seed)
+{
+	memcpy(trust->state->signing_seed, seed,
+	    sizeof(trust->state->signing_seed));
+	crypto_sign_seed_keypair(
+	    trust->self->id.signing, trust->self->signing_secret, seed);
+}
+
+void
+admit_init(struct trust *trust)
+{
+	struct state *s = trust->state;
+
+	if (check_is_zero(s->signing_seed, sizeof(s->signing_seed))) {
+		s->admission.time = 0;
+		memset(&s->mesh.own, 0, sizeof(s->mesh.own));
+		if (trust->admins.n == 0)
+			return;
+		self_random_key(s->signing_seed, sizeof(s->signing_seed));
+	}
+	crypto_sign_seed_keypair(trust->self->id.signing,
+	    trust->self->signing_secret, s->signing_seed);
+}
+
+/* The serial follows the clock, so that it grows even after an old state file
+ * was restored. */
+void
+admit_sign(
+    struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len)
+{
+	uint32_t serial = trust->state->serial + 1;
+
+	if (self_wall(trust->self) > serial)
+		serial = (uint32_t)self_wall(trust->self);
+	if (announcement_sign(
+		trust->self->signing_secret, serial, at, meta, len))
+		trust->state->serial = serial;
+}
+
+enum standing
+admit_own_standing(const struct trust *trust)
+{
+	struct record claim;
+	enum standing s;
+
+	if (trust->admins.n == 0)
+		return STANDING_ADMITTED;
+	claim_of_self(trust, &claim);
+	s = standing_of(trust, &claim);
+	return s == STANDING_ADMITTED || s == STANDING_UNSIGNED
+		   ? (trust->admit.refused != STANDING_ADMITTED
+			     ? trust->admit.refused
+			     : s)
+		   : s;
+}
+
+bool
+admit_self_is_signed(const struct trust *trust)
+{
+	struct record claim;
+
+	claim_of_self(trust, &claim);
+	return trust->admins.n == 0 ||
+	       standing_of(trust, &claim) == STANDING_ADMITTED;
+}
+
+bool
+admit_self_signs(const struct trust *trust)
+{
+	return trust->state->admission.time != 0 ||
+	       trust->mesh->own.sig.kind != RECORD_NONE;
+}
+
+static void
+log_standing(const struct trust *trust, enum standing s)
+{
+	const char *name = trust->self->name;
+
+	if (s == STANDING_ADMITTED)
+		log_info(
+		    "this host is admitted\tevent=admitted member=%s", name);
+	else if (s == STANDING_UNSIGNED)
+		log_warnx("this host is not admitted, so members with "
+			  "--admission require ignore it: pass the line of "
+			  "`wesher request` to `wesher admit`"
+			  "\tevent=unadmitted member=%s",
+		    name);
+	else
+		log_warnx(
+		    "this host is not admitted: %s; it needs a new invitation"
+		    "\tevent=unadmitted member=%s",
+		    standing_reason(s), name);
+}
+
+void
+admit_prepare(struct trust *trust)
+{
+	const enum standing s = admit_own_standing(trust);
+
+	trust->admit.standing = s;
+	if (trust->admins.n == 0 && admit_self_signs(trust) &&
+	    !trust->conf->admission_is_given)
+		log_warnx("this host was admitted to a mesh, but runs without "
+			  "admission: any host with the cluster key gets a "
+			  "tunnel; give --admin-key, or --admission off");
+	if (s != STANDING_ADMITTED && !invite_is_pending(trust))
+		log_standing(trust, s);
+}
+
+void
+admit_follow_standing(struct trust *trust, int64_t now)
+{
+	const enum standing s = admit_own_standing(trust);
+
+	if (s == trust->admit.standing)
+		return;
+	trust->admit.standing = s;
+	if (s == STANDING_ADMITTED || !invite_is_pending(trust))
+		log_standing(trust, s);
+	if (s != STANDING_ADMITTED || trust->mesh->needs_key)
+		return;
+	swim_announce_all(trust->self->swim, now);
+	/* Join again: members ignored this host while it was not admitted. */
+	seeds_restart(
+	    trust->join->seeds, now, swim_members(trust->self->swim)->n < 2);
+}
+
+/* The admission is saved before it is announced, since it may come with a new seed. */
+static void
+announce_admission(struct trust *trust)
+{
+	self_save(trust->self, SAVE_NOW);
+	self_announce(trust->self);
+}
+
+void
+admit_follow_records(struct trust *trust, int64_t now)
+{
+	struct membership *m = trust->mesh;
+	const struct record *r = record_set_name(
+	    &m->records, trust->self->name);
+	struct admission *old = &trust->state->admission;
+
+	if (r != NULL && r->sig.kind == RECORD_ADMISSION &&
+	    memcmp(&r->sig, &m->own.sig, sizeof(r->sig)) != 0) {
+		/* Members know a new identity only by a new join. */
+		if (invite_take_identity(trust, &r->subject))
+			trust->admit.standing = STANDING_UNSIGNED;
+		if (memcmp(&r->subject, &trust->self->id, sizeof(r->subject)) ==
+		    0) {
+			m->own = *r;
+			*old = record_twin(r);
+			announce_admission(trust);
+		}
+	}
+	admit_follow_standing(trust, now);
+	if (trust->admit.has_refused && trust->mesh->has_id) {
+		trust->admit.has_refused = false;
+		door_rejoin(trust, now);
+	}
+}
+
+void
+admit_recv_standing(struct trust *trust, const struct sync_message *reply)
+{
+	const enum standing s = reply->standing;
+
+	trust->admit.name_alive = reply->name_alive;
+	/* A member of a different mesh says nothing about one that works. */
+	if (swim_living(trust->self->swim) > 1 && s != STANDING_ADMITTED)
+		return;
+	trust->admit.refused = s == STANDING_TICKET_EXPIRED ||
+				       s == STANDING_NAME_IN_USE ||
+				       s == STANDING_OTHER_MESH
+				   ? s
+				   : STANDING_ADMITTED;
+	admit_follow_standing(trust, trust->self->now);
+}
+
+void
+admit_accept_old(struct trust *trust, int64_t now, const struct admission *a)
+{
+	trust->state->admission = *a;
+	trust->admit.standing = STANDING_UNSIGNED;
+	announce_admission(trust);
+	admit_follow_standing(trust, now);
+}
+
+const char *
+admission_read(const char *text, struct admission *a)
+{
+	char *end;
+	unsigned long t = strtoul(text, &end, 10);
+
+	a->time = (uint32_t)t;
+	if (t == 0 || t > UINT32_MAX || *end != ' ' ||
+	    (text = base64_take(a->sig, sizeof(a->sig), end + 1)) == NULL)
+		return NULL;
+	return *text == ' ' ? text + 1 : text;
+}
+
+bool
+admit_name_is_free(struct trust *trust, char *reply, size_t len)
+{
+	if (!trust->admit.name_alive)
+		return true;
+	/* The next try should see the present state. */
+	door_ask_again(trust);
+	snprintf(reply, len,
+	    "a different host is a living member as %s: rename this host, or "
+	    "replace that one with --replace",
+	    trust->self->name);
+	return false;
+}
+
+/* Parse "IDENTITY TIME SIGNATURE", as `wesher admit` prints it. */
+static bool
+parse_own_admission(const char *text, struct identity *id, struct admission *a)
+{
+	return (text = base64_take(id, sizeof(*id), text)) != NULL &&
+	       *text == ' ' && (text = admission_read(text + 1, a)) != NULL &&
+	       *text == '\0';
+}
+
+/* Returns NULL, or why this host refuses the admission. */
+static const char *
+check_own_admission(
+    const struct trust *trust, const char *text, struct admission *a)
+{
+	const char *name = trust->self->name;
+	struct identity id;
+	struct record claim;
+
+	if (!parse_own_admission(text, &id, a))
+		return "expected a line of `wesher admit`";
+	if (memcmp(&id, &trust->self->id, sizeof(id)) != 0)
+		return "this host has other keys: begin again with `wesher "
+		       "request`";
+	if (trust->admins.n == 0)
+		return NULL;
+	if (!admission_valid(&trust->admins, a, &id, name, strlen(name)))
+		return "no key of --admin-key has signed it";
+	if (trust->mesh->old_format_ended)
+		return "it has the old format, which this mesh has ended: "
+		       "upgrade wesher where `wesher admit` runs, and give it "
+		       "the whole request";
+	if (a->time > self_wall(trust->self) + CLOCK_SKEW_MAX_S)
+		return "its time is more than a day ahead: check the clock "
+		       "here and where `wesher admit` runs";
+	record_from_old(&claim, a, &id, name, strlen(name));
+	if (standing_of(trust, &claim) != STANDING_ADMITTED)
+		return "a later expulsion or admission has ended it: begin "
+		       "again with `wesher request`";
+	return NULL;
+}
+
+bool
+admit_command(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	const bool replace = publish_take_replace(&text);
+	const char *why;
+	struct admission a;
+
+	if ((why = check_own_admission(trust, text, &a)) != NULL) {
+		strlcpy(reply, why, len);
+		return false;
+	}
+	if (!replace && !admit_name_is_free(trust, reply, len))
+		return false;
+	admit_accept_old(trust, now, &a);
+	snprintf(reply, len, "%s is admitted", trust->self->name);
+	return true;
+}

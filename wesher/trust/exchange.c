@@ -1,0 +1,358 @@
+/*
+ * Exchanges of records, in the gossip process. The other side may be anybody who knows
+ * the mesh id, and may show the admission of a different host. So what it gets is in a
+ * box for the signing key of that admission.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include <sodium.h>
+
+#include "wesher/trust/trust.h"
+
+/* A ticket that was made later than this shows that a clock is wrong. */
+#define CLOCK_SKEW_MAX_S 86400
+
+/* The other side of an exchange. */
+struct partner {
+	struct record claim;
+	enum standing standing;
+	bool may_read; /* all records, not only those about itself */
+};
+
+void
+exchange_init(struct exchange *x)
+{
+	x->by_members = (struct bucket){.rate = 100, .burst = 200};
+	x->by_door = (struct bucket){.rate = 20, .burst = 200};
+}
+
+bool
+exchange_has_room(struct trust *trust, int64_t now)
+{
+	struct exchange *x = &trust->exchange;
+
+	return trust->admins.n > 0 &&
+	       bucket_take(
+		   keyring_by_present_key(trust) ? &x->by_members : &x->by_door,
+		   now / US_PER_MS);
+}
+
+/* The records that this host offers: its set, then the expulsions of the old format. */
+static size_t
+offered(const struct trust *trust)
+{
+	return trust->mesh->records.n + trust->state->expelled.n;
+}
+
+static const struct record *
+offer(const struct trust *trust, size_t i, struct record *buf)
+{
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_host *e;
+
+	if (i < s->n)
+		return s->v[i];
+	e = &trust->state->expelled.v[i - s->n];
+	record_from_old(buf, &e->by, &identity_none, e->name, strlen(e->name));
+	return e->is_foreign ? NULL : buf;
+}
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	return memcmp(a, b, RECORD_ID_LEN);
+}
+
+static bool
+has_id(const struct slice *sorted, const uint8_t *id)
+{
+	return bsearch(id, sorted->p, sorted->len / RECORD_ID_LEN,
+		   RECORD_ID_LEN, compare_ids) != NULL;
+}
+
+/* The functions that fill a slice return its memory, or NULL if there is none. */
+static uint8_t *
+sort_ids(uint8_t *b, size_t len, struct slice *out)
+{
+	if (b != NULL)
+		qsort(b, len / RECORD_ID_LEN, RECORD_ID_LEN, compare_ids);
+	*out = (struct slice){b, len};
+	return b;
+}
+
+static uint8_t *
+own_ids(const struct trust *trust, struct slice *out)
+{
+	uint8_t *b = calloc(offered(trust) + 1, RECORD_ID_LEN);
+	const struct record *r;
+	struct record buf;
+	size_t i, n = 0;
+
+	for (i = 0; b != NULL && i < offered(trust); i++)
+		if ((r = offer(trust, i, &buf)) != NULL)
+			memcpy(b + RECORD_ID_LEN * n++, record_id(r),
+			    RECORD_ID_LEN);
+	return sort_ids(b, n * RECORD_ID_LEN, out);
+}
+
+/* Copy the ids that are not in `without`, which may be NULL. */
+static uint8_t *
+copy_ids(
+    const struct slice *ids, const struct slice *without, struct slice *out)
+{
+	uint8_t *b = malloc(ids->len + 1);
+	size_t i, len = 0;
+
+	for (i = 0; b != NULL && i < ids->len; i += RECORD_ID_LEN)
+		if (without == NULL || !has_id(without, ids->p + i)) {
+			memcpy(b + len, ids->p + i, RECORD_ID_LEN);
+			len += RECORD_ID_LEN;
+		}
+	return sort_ids(b, len, out);
+}
+
+/* A host that is refused learns why, and nothing about the others. */
+static bool
+may_give(const struct partner *to, const struct record *r)
+{
+	if (to->may_read || r->sig.kind == RECORD_SUCCESSION)
+		return true;
+	if (r->sig.kind == RECORD_UPGRADE)
+		return to->standing == STANDING_OLD_FORMAT;
+	if (r->sig.kind == RECORD_TICKET || r->sig.kind == RECORD_TICKET_END)
+		return to->claim.sig.kind == RECORD_BY_TICKET &&
+		       to->claim.sig.number == ticket_id(r->subject.signing);
+	return strcmp(r->name, to->claim.name) == 0;
+}
+
+/* The records for a partner that are among these ids, or that are not. */
+static uint8_t *
+pick_records(const struct trust *trust, const struct partner *to,
+    const struct slice *ids, bool among, struct slice *out)
+{
+	uint8_t *b = reallocarray(NULL, offered(trust) + 1, RECORD_BYTES_MAX);
+	const struct record *r;
+	struct record buf;
+	size_t i, len = 0;
+
+	for (i = 0; b != NULL && to->standing != STANDING_OTHER_MESH &&
+		    i < offered(trust);
+	     i++)
+		if ((r = offer(trust, i, &buf)) != NULL && may_give(to, r) &&
+		    has_id(ids, record_id(r)) == among)
+			len += record_put(r, b + len);
+	*out = (struct slice){b, len};
+	return b;
+}
+
+static void
+prove_pass(const uint8_t pass[MESH_PASS_LEN], const struct identity *id,
+    uint8_t proof[MESH_PASS_LEN])
+{
+	(void)crypto_generichash(proof, MESH_PASS_LEN, (const uint8_t *)id,
+	    sizeof(*id), pass, MESH_PASS_LEN);
+}
+
+/* Fill in who this host is, and make the message. to is NULL for a first request. */
+static uint8_t *
+finish(struct trust *trust, struct sync_message *m, const struct partner *to,
+    size_t *len)
+{
+	const struct membership *mesh = trust->mesh;
+	uint8_t *b;
+
+	m->has_mesh = mesh->has_id;
+	m->boxed = to != NULL;
+	memcpy(m->mesh, mesh->id, MESH_ID_LEN);
+	claim_of_self(trust, &m->sender);
+	prove_pass(mesh->pass, &m->sender.subject, m->pass_proof);
+	if (to != NULL && to->may_read)
+		memcpy(m->pass, mesh->pass, MESH_PASS_LEN);
+	if (to != NULL && to->standing == STANDING_ADMITTED)
+		m->has_key = key_rotation_offer(trust, &m->key);
+	b = sync_message_put(m, trust->self->signing_secret,
+	    to != NULL ? to->claim.subject.signing : NULL, len);
+	sodium_memzero(m, sizeof(*m));
+	return b;
+}
+
+/* A ticket may have been made on a machine that is no member, so its host brings it. */
+uint8_t *
+exchange_begin(struct trust *trust, size_t *len)
+{
+	const struct signature *own = &trust->mesh->own.sig;
+	const struct record *ticket = NULL;
+	struct sync_message m = {0};
+	uint8_t b[RECORD_BYTES_MAX], *ids = own_ids(trust, &m.ids), *msg = NULL;
+
+	if (own->kind == RECORD_BY_TICKET)
+		ticket = record_set_ticket(&trust->mesh->records, own->number);
+	if (ticket != NULL)
+		m.records = (struct slice){b, record_put(ticket, b)};
+	if (ids != NULL)
+		msg = finish(trust, &m, NULL, len);
+	free(ids);
+	return msg;
+}
+
+/* Returns how many were new. It gives up at a forged one, since checks are slow. */
+static unsigned
+learn_records(struct trust *trust, const struct slice *list, bool successions)
+{
+	const bool may_name_mesh = keyring_by_present_key(trust);
+	enum learned how = LEARNED_KNOWN;
+	struct record r;
+	unsigned news = 0;
+	size_t at = 0, n;
+
+	while (how != LEARNED_FORGED &&
+	       (n = record_get(list->p + at, list->len - at, &r)) != 0) {
+		at += n;
+		if ((r.sig.kind == RECORD_SUCCESSION) != successions)
+			continue;
+		how = records_learn(trust, &r, may_name_mesh);
+		news += how == LEARNED_NEW;
+	}
+	return news;
+}
+
+/* A host that was a member before may return with a ticket that has expired. */
+static bool
+has_expired_ticket(
+    struct trust *trust, const struct partner *p, const struct sync_message *m)
+{
+	const struct membership *mesh = trust->mesh;
+	const int64_t wall = self_wall(trust->self);
+	const struct record *ticket;
+	uint8_t proof[MESH_PASS_LEN];
+
+	if (p->claim.sig.kind != RECORD_BY_TICKET ||
+	    record_set_name(&mesh->records, p->claim.name) != NULL ||
+	    keyring_by_present_key(trust))
+		return false;
+	ticket = record_set_ticket(&mesh->records, p->claim.sig.number);
+	if ((uint64_t)wall <= ticket->sig.number &&
+	    wall + CLOCK_SKEW_MAX_S >= ticket->sig.time)
+		return false;
+	prove_pass(mesh->pass, &p->claim.subject, proof);
+	return !membership_is_pass(mesh->pass, mesh->id) ||
+	       sodium_memcmp(proof, m->pass_proof, sizeof(proof)) != 0;
+}
+
+/* Take the records of a message, judge its sender by them, and then take its key. */
+static void
+take(struct trust *trust, int64_t now, const struct sync_message *m,
+    struct partner *p)
+{
+	struct membership *mesh = trust->mesh;
+	const bool by_present_key = keyring_by_present_key(trust);
+
+	*p = (struct partner){
+	    .claim = m->sender, .standing = STANDING_OTHER_MESH};
+	if (m->has_mesh && mesh->has_id &&
+	    memcmp(m->mesh, mesh->id, MESH_ID_LEN) != 0)
+		return;
+	/* One succession may be signed by the successor in a different one. */
+	while (learn_records(trust, &m->records, true) > 0)
+		;
+	(void)learn_records(trust, &m->records, false);
+	records_settle(trust, now);
+	p->standing = standing_of_newcomer(trust, &p->claim);
+	if (p->standing == STANDING_ADMITTED && has_expired_ticket(trust, p, m))
+		p->standing = STANDING_TICKET_EXPIRED;
+	p->may_read = p->standing == STANDING_ADMITTED ||
+		      (by_present_key && p->standing != STANDING_EXPELLED &&
+			  p->standing != STANDING_TICKET_ENDED);
+	if (!p->may_read || !m->boxed)
+		return;
+	if (!m->has_mesh)
+		records_agree_on_id(trust, m->mesh, m->pass);
+	if (!membership_is_pass(mesh->pass, mesh->id) &&
+	    membership_is_pass(m->pass, mesh->id)) {
+		memcpy(mesh->pass, m->pass, MESH_PASS_LEN);
+		self_save(trust->self, SAVE_SOON);
+	}
+	if (m->has_key && p->standing == STANDING_ADMITTED)
+		key_rotation_recv_exchanged(trust, now, p->claim.name, &m->key);
+}
+
+/* An earlier run of the asker at the same address is not a different member. */
+static bool
+is_name_alive(const struct trust *trust, const struct partner *p,
+    const struct ipport *from)
+{
+	const struct member *mb = member_find(swim_members(trust->self->swim),
+	    p->claim.name, strlen(p->claim.name));
+	struct record holder;
+
+	if (mb == NULL || mb->state > MEMBER_SUSPECT ||
+	    ipaddr_eq(&mb->at.ip, &from->ip))
+		return false;
+	claim_of_member(mb, &holder);
+	return memcmp(&holder.subject, &p->claim.subject,
+		   sizeof(holder.subject)) != 0 &&
+	       standing_of(trust, &holder) == STANDING_ADMITTED;
+}
+
+uint8_t *
+exchange_answer(struct trust *trust, int64_t now, const struct ipport *from,
+    const struct sync_message *request, size_t *len)
+{
+	struct sync_message m = {.is_reply = true};
+	uint8_t *own, *its, *lacked = NULL, *records = NULL, *msg = NULL;
+	struct slice own_list, its_list;
+	struct partner p;
+
+	take(trust, now, request, &p);
+	trust->door.is_informed |= request->boxed;
+	m.standing = (uint8_t)p.standing;
+	m.name_alive = p.may_read && is_name_alive(trust, &p, from);
+	own = own_ids(trust, &own_list);
+	its = copy_ids(&request->ids, NULL, &its_list);
+	if (own != NULL && its != NULL &&
+	    (lacked = copy_ids(&its_list, &own_list, &m.ids)) != NULL &&
+	    (records = pick_records(trust, &p, &its_list, false, &m.records)) !=
+		NULL)
+		msg = finish(trust, &m, &p, len);
+	free(own);
+	free(its);
+	free(lacked);
+	free(records);
+	return msg;
+}
+
+/* Might the partner take this host's id or cluster key? */
+static bool
+lacks_secrets(struct trust *trust, const struct partner *p,
+    const struct sync_message *reply)
+{
+	if (p->may_read && !reply->has_mesh &&
+	    memcmp(reply->mesh, trust->mesh->id, MESH_ID_LEN) != 0)
+		return true;
+	return p->standing == STANDING_ADMITTED &&
+	       key_rotation_differs(trust, reply->has_key ? &reply->key : NULL);
+}
+
+uint8_t *
+exchange_continue(struct trust *trust, int64_t now,
+    const struct sync_message *reply, size_t *len)
+{
+	struct sync_message m = {0};
+	uint8_t *lacked, *records = NULL, *own = NULL, *msg = NULL;
+	struct slice lacked_list;
+	struct partner p;
+
+	take(trust, now, reply, &p);
+	admit_recv_standing(trust, reply);
+	if ((lacked = copy_ids(&reply->ids, NULL, &lacked_list)) != NULL &&
+	    (records = pick_records(
+		 trust, &p, &lacked_list, true, &m.records)) != NULL &&
+	    (m.records.len > 0 || lacks_secrets(trust, &p, reply)) &&
+	    (own = own_ids(trust, &m.ids)) != NULL)
+		msg = finish(trust, &m, &p, len);
+	free(lacked);
+	free(records);
+	free(own);
+	return msg;
+}

@@ -1,0 +1,504 @@
+/*
+ * The administrator's commands, in the gossip process. Their records come from root, but
+ * may have been signed on a different machine or long ago. Everything is checked before
+ * anything changes.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "wesher/trust/trust.h"
+
+/* The control socket closes after ten seconds. */
+#define CONFIRM_TIMEOUT (9 * US_PER_S)
+/* Records that wait longer are from a command that was interrupted. */
+#define STAGED_TIMEOUT (10 * US_PER_S)
+#define STAGED_MAX     (RECORDS_MAX + 2)
+
+struct check {
+	struct trust *trust;
+	struct admins admins; /* after the succession among the records */
+	bool replace;
+	bool signs_again; /* the records restate what the mesh has */
+	const struct record *r; /* the one that is checked */
+	struct waiting w;
+	bool
+	    too_early; /* r has only the old format, and the admission is later */
+	char similar[NAME_MAX_LEN + 1]; /* a name like that of r */
+	char *reply;
+	size_t len;
+};
+
+static void
+clear_staged(struct publish *p)
+{
+	free(p->staged);
+	p->staged = NULL;
+	p->nstaged = 0;
+}
+
+void
+publish_free(struct publish *p)
+{
+	clear_staged(p);
+	free(p->waiting);
+}
+
+bool
+publish_take_replace(const char **text)
+{
+	static const char word[] = "replace ";
+
+	if (strncmp(*text, word, sizeof(word) - 1) != 0)
+		return false;
+	*text += sizeof(word) - 1;
+	return true;
+}
+
+static bool
+stage(struct publish *p, int64_t now, const struct record *r)
+{
+	struct record *more;
+
+	if (now - p->staged_at > STAGED_TIMEOUT)
+		clear_staged(p);
+	p->staged_at = now;
+	if (p->nstaged == STAGED_MAX ||
+	    (more = reallocarray(p->staged, p->nstaged + 1, sizeof(*r))) ==
+		NULL)
+		return false;
+	p->staged = more;
+	more[p->nstaged++] = *r;
+	return true;
+}
+
+bool
+publish_stage(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	const char *why = NULL;
+	struct record r;
+
+	if (!record_parse(text, &r) || r.sig.kind == RECORD_NONE ||
+	    r.sig.kind > RECORD_UPGRADE)
+		why = "expected a line of `wesher admit`";
+	else if (!stage(&trust->publish, now, &r))
+		why = "out of memory, or more than 16,384 records";
+	if (why != NULL)
+		clear_staged(&trust->publish);
+	strlcpy(reply, why != NULL ? why : "staged", len);
+	return why == NULL;
+}
+
+#define REFUSE(c, ...) (snprintf((c)->reply, (c)->len, __VA_ARGS__), false)
+
+/* Do the names differ only by case, or because one has a domain? */
+static bool
+is_similar(const char *a, const char *b)
+{
+	const size_t n = strcspn(a, ".");
+
+	return strncasecmp(a, b, n) == 0 && (b[n] == '\0' || b[n] == '.');
+}
+
+static void
+note_name(struct check *c, const char *name)
+{
+	if (strcmp(name, c->r->name) == 0)
+		c->w.was_known = true;
+	else if (is_similar(name, c->r->name))
+		strlcpy(c->similar, name, sizeof(c->similar));
+}
+
+static void
+note_host(void *arg, const struct known_host *h)
+{
+	struct check *c = arg;
+
+	note_name(c, h->claim.name);
+	if (strcmp(h->claim.name, c->r->name) != 0)
+		return;
+	if (h->claim.sig.kind == RECORD_BY_TICKET)
+		c->w.ticket = h->claim.sig.number;
+	c->too_early |= c->r->sig.kind == RECORD_OLD_EXPULSION &&
+			h->claim.sig.time > c->r->sig.time;
+}
+
+/* An address, a list, a pattern or a ticket's id is no name of a host to come. */
+static bool
+may_be_host(const struct record_set *s, const char *name)
+{
+	char id[TICKET_ID_TEXT];
+	struct ipaddr ip;
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_TICKET &&
+		    strcmp(
+			name, ticket_id_str(ticket_id(s->v[i]->subject.signing),
+				  id)) == 0)
+			return false;
+	return strpbrk(name, "*, /") == NULL && ipaddr_parse(name, &ip) == -1;
+}
+
+/* A host that has stopped is forgotten, but may still have its ticket. */
+static uint64_t
+ticket_for(const struct trust *trust, const char *name)
+{
+	const struct record_set *s = &trust->mesh->records;
+	size_t i;
+
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_TICKET &&
+		    ticket_covers(s->v[i]->name, name))
+			return ticket_id(s->v[i]->subject.signing);
+	return 0;
+}
+
+static bool
+check_expulsion(struct check *c)
+{
+	const struct trust *trust = c->trust;
+	const struct record_set *s = &trust->mesh->records;
+	const struct expelled_hosts *old = &trust->state->expelled;
+	const char *name = c->r->name;
+	size_t i;
+
+	/* It would make the next cluster key itself. */
+	if (strcmp(name, trust->self->name) == 0)
+		return REFUSE(
+		    c, "that is this host: expel it on another member");
+	c->w.was_known = false;
+	c->w.ticket = 0;
+	c->similar[0] = '\0';
+	standing_each_host(trust, note_host, c);
+
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind == RECORD_ADMISSION ||
+		    (s->v[i]->sig.kind == RECORD_EXPULSION &&
+			strcmp(s->v[i]->name, name) == 0 &&
+			!check_is_zero(
+			    &s->v[i]->subject, sizeof(struct identity))))
+			note_name(c, s->v[i]->name);
+	if (!c->w.was_known && c->similar[0] != '\0')
+		return REFUSE(c,
+		    "no member is named %s, but one is named %s: give its "
+		    "exact name",
+		    name, c->similar);
+	if (!c->w.was_known && !may_be_host(s, name))
+		return REFUSE(c,
+		    "no member is named \"%s\": give one name that `wesher "
+		    "members` lists, or end a ticket with --ticket",
+		    name);
+	if (!c->w.was_known)
+		c->w.ticket = ticket_for(trust, name);
+	if (c->too_early)
+
+		return REFUSE(c, "its admission has a time in the future: "
+				 "check the clock of this host");
+	if (c->r->sig.has_twin && old->n == EXPELLED_MAX &&
+	    expelled_find(old, name, strlen(name)) == NULL)
+		return REFUSE(c,
+		    "cannot expel %s: the limit of 1,024 expelled names is "
+		    "reached; `wesher admin upgrade` raises it",
+		    name);
+	return true;
+}
+
+static const struct member *
+living_with_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+{
+	const struct member *mb = peers_with_key(trust->self->peers, key);
+
+	if (memcmp(key, trust->self->id.wireguard, WG_KEY_LEN) == 0)
+		return member_find(swim_members(trust->self->swim),
+		    trust->self->name, strlen(trust->self->name));
+	return mb != NULL && mb->state <= MEMBER_SUSPECT ? mb : NULL;
+}
+
+static bool
+check_admission(struct check *c)
+{
+	struct trust *trust = c->trust;
+	const struct record *r = c->r;
+	const struct member *mb = member_find(
+	    swim_members(trust->self->swim), r->name, strlen(r->name));
+	const struct member *twin;
+	struct record holder;
+
+	if (mb != NULL && mb->is_self) {
+		if (memcmp(&r->subject, &trust->self->id, sizeof(r->subject)) !=
+		    0)
+			return REFUSE(c, "this host has other keys: begin "
+					 "again with `wesher request`");
+		return c->replace ||
+		       admit_name_is_free(trust, c->reply, c->len);
+	}
+	if (!c->replace &&
+	    (twin = living_with_key(trust, r->subject.wireguard)) != NULL &&
+	    twin != mb)
+		return REFUSE(c,
+		    "%s has the WireGuard key of %s, as a copy of a disk has: "
+		    "start it with --init and a new invitation",
+		    r->name, twin->name);
+	if (mb == NULL || mb->state > MEMBER_SUSPECT || c->replace)
+		return true;
+	claim_of_member(mb, &holder);
+	if (memcmp(holder.subject.wireguard, r->subject.wireguard,
+		WG_KEY_LEN) != 0 &&
+	    standing_of(trust, &holder) == STANDING_ADMITTED)
+		return REFUSE(c,
+		    "a different host is a living member as %s: rename the new "
+		    "host, or replace that one with --replace",
+		    r->name);
+	return true;
+}
+
+static bool
+check_ticket_end(struct check *c)
+{
+	const struct publish *p = &c->trust->publish;
+	const struct signature *own = &c->trust->mesh->own.sig;
+	size_t i;
+
+	for (i = 0; i < p->nstaged; i++)
+		if (p->staged[i].sig.kind == RECORD_ADMISSION &&
+		    strcmp(p->staged[i].name, c->trust->self->name) == 0)
+			return true;
+	if (own->kind == RECORD_BY_TICKET &&
+	    own->number == ticket_id(c->r->subject.signing))
+		return REFUSE(c, "this host came by that ticket: end it on a "
+				 "different member, or give --keep");
+	return true;
+}
+
+static void
+note_older(void *arg, const struct known_host *h)
+{
+	struct check *c = arg;
+
+	if (h->is_alive && h->is_older_release && (h->caps & META_ADMITS))
+		strlcpy(c->similar, h->claim.name, sizeof(c->similar));
+}
+
+static bool
+check_upgrade(struct check *c)
+{
+	standing_each_host(c->trust, note_older, c);
+	if (c->similar[0] != '\0')
+		return REFUSE(c,
+		    "%s has a release that knows only the old format: upgrade "
+		    "wesher there first, or expel it",
+		    c->similar);
+	return true;
+}
+
+static bool
+check_signature(struct check *c)
+{
+	const struct membership *m = c->trust->mesh;
+	const struct record *r = c->r, *rival;
+
+	if (r->sig.kind == RECORD_OLD_EXPULSION) {
+		if (m->old_format_ended)
+			return REFUSE(c,
+			    "it has the old format, which this mesh has "
+			    "ended: upgrade the command wesher");
+		return record_twin_valid(&c->admins, r) ||
+		       REFUSE(c, "no key of --admin-key has signed it");
+	}
+	if (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0)
+		return REFUSE(c, "it is signed for a different mesh: sign a "
+				 "new request; a host changes its mesh only by "
+				 "an invitation, or with --init");
+	rival = record_set_rival(&m->records, r);
+	if (rival != NULL && memcmp(&rival->sig, &r->sig, sizeof(r->sig)) == 0)
+		return true;
+	if (!record_valid(r->sig.kind == RECORD_SUCCESSION ? &c->trust->admins
+							   : &c->admins,
+		r) ||
+	    (r->sig.has_twin && !record_twin_valid(&c->admins, r)))
+		return REFUSE(c, "no key of --admin-key has signed it, or that "
+				 "key was replaced");
+	/* What is signed again may equal what is there, but must not be older. */
+	if (rival != NULL &&
+	    (c->signs_again ? rival->sig.number > r->sig.number ||
+				  (rival->sig.number == r->sig.number &&
+				      rival->sig.kind > r->sig.kind)
+			    : !record_beats(r, rival)))
+		return REFUSE(c,
+		    "the mesh has a later record%s%s: sign a new request",
+		    r->name[0] != '\0' ? " for " : "", r->name);
+	if (rival == NULL && m->records.n == RECORDS_MAX)
+		return REFUSE(c, "the limit of 16,384 records is reached");
+	return true;
+}
+
+static bool
+check_record(struct check *c)
+{
+	if (!check_signature(c))
+		return false;
+	if (c->r->sig.kind == RECORD_UPGRADE)
+		return check_upgrade(c);
+	if (c->signs_again)
+		return true;
+	switch (c->r->sig.kind) {
+	case RECORD_ADMISSION:
+		return check_admission(c);
+	case RECORD_EXPULSION:
+	case RECORD_OLD_EXPULSION:
+		c->w.expulsions++;
+		return check_expulsion(c);
+	case RECORD_TICKET_END:
+		return check_ticket_end(c);
+	case RECORD_TICKET:
+		return !records_need_old_format(c->trust) ||
+		       REFUSE(c, "tickets need the new format: see `wesher "
+				 "admin upgrade`");
+	default:
+		return REFUSE(c, "the records are incomplete: give all lines "
+				 "of `wesher admit`");
+	}
+}
+
+/* The answer is about the last record that removes, since that must be confirmed. */
+static const struct record *
+main_record(const struct publish *p)
+{
+	size_t i;
+
+	for (i = p->nstaged; i-- > 0;)
+		if (publish_removes(&p->staged[i]))
+			return &p->staged[i];
+	return &p->staged[p->nstaged - 1];
+}
+
+static bool
+check_all(struct check *c)
+{
+	const struct publish *p = &c->trust->publish;
+	const struct record *end = p->staged + p->nstaged;
+	const enum standing own = admit_own_standing(c->trust);
+
+	if (c->admins.n == 0)
+		return REFUSE(c, "this host has no --admin-key");
+	for (c->r = p->staged; c->r < end; c->r++) {
+		c->signs_again |= c->r->sig.kind == RECORD_UPGRADE;
+		if (c->r->sig.kind == RECORD_SUCCESSION)
+			(void)admins_replace(&c->admins, c->r->sig.signer,
+			    c->r->subject.signing);
+	}
+	if (publish_removes(main_record(p)) &&
+	    !standing_is_enough(c->trust, own))
+		return REFUSE(c,
+		    "the members ignore this host, since %s: run the command "
+		    "on a member, or see `wesher help request`",
+		    standing_reason(own));
+	for (c->r = p->staged; c->r < end; c->r++)
+		if (!check_record(c))
+			return false;
+	return true;
+}
+
+/* The successor signs all the rest, and the end of the old format decides what counts. */
+static bool
+learn_all(struct trust *trust)
+{
+	const struct publish *p = &trust->publish;
+	static const uint8_t first[] = {RECORD_SUCCESSION, RECORD_UPGRADE};
+	bool ok = true;
+	size_t i, pass;
+
+	for (pass = 0; pass <= sizeof(first); pass++)
+		for (i = 0; i < p->nstaged; i++)
+			if (pass == sizeof(first) ||
+			    p->staged[i].sig.kind == first[pass])
+				ok &= records_learn(trust, &p->staged[i],
+					  false) != LEARNED_NO_ROOM;
+	return ok;
+}
+
+static bool
+take_effect(struct check *c, int64_t now)
+{
+	struct trust *trust = c->trust;
+	struct publish *p = &trust->publish;
+	const struct member_table *t = swim_members(trust->self->swim);
+	const bool learned = learn_all(trust);
+	unsigned i;
+
+	records_settle(trust, now);
+	self_save(trust->self, SAVE_NOW);
+	if (!learned)
+		return REFUSE(c, "out of memory, or the limit of 32 keys is "
+				 "reached, or the new key was retired before");
+	c->w.about = *main_record(p);
+	for (i = 0; i < t->n; i++) {
+		spread_to(trust, t->list[i], false);
+		expel_send_missing(trust, t->list[i]);
+	}
+	invite_deliver(trust, &c->w.about);
+	return !publish_removes(&c->w.about) ||
+	       key_rotation_after_removal(trust, now, c->reply, c->len);
+}
+
+static uint32_t
+publish_staged(
+    struct trust *trust, int64_t now, bool replace, char *reply, size_t len)
+{
+	struct publish *p = &trust->publish;
+	struct check c = {.trust = trust,
+	    .admins = trust->admins,
+	    .replace = replace,
+	    .reply = reply,
+	    .len = len};
+	bool ok;
+
+	if (p->waiting == NULL)
+		p->waiting = calloc(PUBLISH_WAITING_MAX, sizeof(*p->waiting));
+	if (p->waiting == NULL || p->nwaiting == PUBLISH_WAITING_MAX)
+		ok = REFUSE(&c, "too many commands are waiting; try again");
+	else
+		ok = check_all(&c) && take_effect(&c, now);
+	clear_staged(p);
+	if (!ok)
+		return 0;
+	c.w.id = ++trust->rotation.command_id;
+	c.w.until = now + CONFIRM_TIMEOUT;
+	c.w.resend_at = now;
+	p->waiting[p->nwaiting++] = c.w;
+	return c.w.id;
+}
+
+uint32_t
+publish_command(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	const bool replace = publish_take_replace(&text);
+
+	if (!publish_stage(trust, now, text, reply, len))
+		return 0;
+	return publish_staged(trust, now, replace, reply, len);
+}
+
+uint32_t
+publish_old_expulsion(
+    struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
+{
+	struct admission by;
+	struct record r;
+	const char *name = admission_read(text, &by);
+
+	clear_staged(&trust->publish);
+	if (name == NULL || !check_name(name, strlen(name))) {
+		strlcpy(reply, "expected a time, a signature and a name", len);
+		return 0;
+	}
+	record_from_old(&r, &by, &identity_none, name, strlen(name));
+	if (stage(&trust->publish, now, &r))
+		return publish_staged(trust, now, false, reply, len);
+	strlcpy(reply, "out of memory", len);
+	return 0;
+}

@@ -1,0 +1,353 @@
+/*
+ * Learning records, in the gossip process. Anybody may send one: its signature counts,
+ * not its sender.
+ */
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/net/priv_client.h"
+#include "wesher/trust/trust.h"
+
+/* Follow the successions from these keys on. With `tell`, pass each to wesher-priv. */
+static void
+follow_successions(const struct record_set *s, struct admins *a, bool tell)
+{
+	const struct record *r;
+	unsigned steps = 0;
+	uint32_t i = 0;
+
+	while (i < a->n && steps < SUCCESSIONS_MAX) {
+		if ((r = record_set_succession(s, a->key[i++])) == NULL)
+			continue;
+		(void)admins_replace(a, r->sig.signer, r->subject.signing);
+		if (tell)
+			(void)priv_record(r);
+		steps++;
+		i = 0;
+	}
+}
+
+/* A succession stays, because a host that was away needs it. */
+static bool
+counts(const struct trust *trust, const struct record *r)
+{
+	return r->sig.kind == RECORD_SUCCESSION ||
+	       admins_have(&trust->admins, r->sig.signer);
+}
+
+/* Move the records that count, or those that do not. `to` may be NULL. */
+static void
+move_records(const struct trust *trust, struct record_set *from,
+    struct record_set *to, bool counting)
+{
+	size_t i = from->n;
+
+	while (i-- > 0)
+		if (counts(trust, from->v[i]) == counting) {
+			if (to != NULL)
+				(void)record_set_put(to, from->v[i]);
+			record_set_remove(from, i);
+		}
+}
+
+static void
+use_door_key(struct trust *trust)
+{
+	uint8_t door[CLUSTER_KEY_LEN];
+
+	if (!membership_door_key(trust->mesh, door))
+		return;
+	trust->keyring.door_key = seal_key_id(door);
+	trust->self->ops.use_keys(trust->state);
+}
+
+/* The signatures of the saved records were checked when they came. */
+void
+records_init(struct trust *trust)
+{
+	struct membership *m = trust->mesh;
+
+	if (trust->admins.n > 0 && check_is_zero(m->id, MESH_ID_LEN))
+		membership_derive(m, trust->state->key);
+	use_door_key(trust);
+	if (trust->admins.n == 0)
+		return;
+	follow_successions(&m->records, &trust->admins, false);
+	move_records(trust, &m->records, &m->aside, false);
+	move_records(trust, &m->aside, &m->records, true);
+}
+
+/* The first admission of a different host ends nothing, and would only cost a write. */
+static bool
+root_needs(const struct trust *trust, const struct record *r)
+{
+	return r->sig.kind != RECORD_ADMISSION || r->sig.number > 1 ||
+	       strcmp(r->name, trust->self->name) == 0;
+}
+
+void
+records_tell_root(struct trust *trust)
+{
+	const struct record_set *s = &trust->mesh->records;
+	struct admins given = trust->conf->admins;
+	bool first = true; /* any record tells the mesh id */
+	size_t i;
+
+	if (trust->admins.n == 0)
+		return;
+	trust->records.root_listens = true;
+	follow_successions(s, &given, true);
+	for (i = 0; i < s->n; i++)
+		if (s->v[i]->sig.kind != RECORD_SUCCESSION &&
+		    (first || root_needs(trust, s->v[i]))) {
+			(void)priv_record(s->v[i]);
+			first = false;
+		}
+}
+
+void
+records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
+    const uint8_t pass[MESH_PASS_LEN])
+{
+	struct membership *m = trust->mesh;
+
+	if (m->has_id || memcmp(id, m->id, MESH_ID_LEN) >= 0 ||
+	    !membership_is_pass(pass, id))
+		return;
+	memcpy(m->id, id, MESH_ID_LEN);
+	memcpy(m->pass, pass, MESH_PASS_LEN);
+	use_door_key(trust);
+	self_save(trust->self, SAVE_SOON);
+	spread_news(trust, trust->self->now, NULL);
+}
+
+void
+records_digest(struct trust *trust, uint8_t digest[RECORDS_DIGEST_LEN])
+{
+	const uint8_t *of_set = record_set_digest(&trust->mesh->records);
+	size_t i;
+
+	for (i = 0; i < RECORDS_DIGEST_LEN; i++)
+		digest[i] = of_set[i] ^ trust->mesh->id[i];
+}
+
+static bool
+may_succeed(const struct trust *trust, const struct record *r)
+{
+	const struct record_set *s = &trust->mesh->records;
+
+	return memcmp(r->sig.signer, r->subject.signing, ADMIN_KEY_LEN) != 0 &&
+	       record_set_succession(s, r->subject.signing) == NULL &&
+	       (s->n < SUCCESSIONS_MAX ||
+		   s->v[SUCCESSIONS_MAX - 1]->sig.kind != RECORD_SUCCESSION);
+}
+
+static void
+retire_key(struct trust *trust, const struct record *r)
+{
+	char key[BASE64_SIZE(ADMIN_KEY_LEN)];
+
+	(void)admins_replace(&trust->admins, r->sig.signer, r->subject.signing);
+	move_records(trust, &trust->mesh->records, NULL, false);
+	sodium_bin2base64(
+	    key, sizeof(key), r->subject.signing, ADMIN_KEY_LEN, BASE64);
+	key[8] = '\0'; /* as `wesher members` abbreviates it */
+	log_warnx("the administrator's key was replaced by one that begins "
+		  "with %s: see `wesher members`"
+		  "\tevent=admin-key key=%s",
+	    key, key);
+}
+
+static void
+log_news(const struct trust *trust, const struct record *r,
+    const struct record *rival)
+{
+	char id[TICKET_ID_TEXT];
+
+	if (trust->records.signed_again)
+		return;
+	if (r->sig.kind == RECORD_EXPULSION)
+		log_warnx("%s was expelled by the administrator"
+			  "\tevent=expelled member=%s",
+		    r->name, r->name);
+	else if (r->sig.kind == RECORD_TICKET_END)
+		log_warnx("the administrator has ended the ticket for %s"
+			  "\tevent=ticket-ended ticket=%s",
+		    r->name, ticket_id_str(ticket_id(r->subject.signing), id));
+	else if (r->sig.kind == RECORD_ADMISSION && rival != NULL &&
+		 rival->sig.number == r->sig.number &&
+		 memcmp(&rival->subject, &r->subject, sizeof(r->subject)) != 0)
+		log_warnx("two hosts were admitted as %s at once, and the "
+			  "later one stays; see `wesher members`"
+			  "\tevent=admission-tie member=%s",
+		    r->name, r->name);
+}
+
+/* Most admissions are the first of their name, and need no look at all members. */
+static bool
+may_remove(const struct trust *trust, const struct record *r,
+    const struct record *rival)
+{
+	const struct member *mb;
+	struct record claim;
+
+	if (r->sig.kind != RECORD_ADMISSION)
+		return r->sig.kind != RECORD_TICKET;
+	if (rival != NULL || r->sig.number > 1)
+		return true;
+	if (trust->self->swim == NULL ||
+	    (mb = member_find(swim_members(trust->self->swim), r->name,
+		 strlen(r->name))) == NULL)
+		return false;
+	claim_of_member(mb, &claim);
+	return memcmp(&claim.subject, &r->subject, sizeof(r->subject)) != 0;
+}
+
+/* r is valid, and beats its rival. */
+static bool
+keep(struct trust *trust, const struct record *r)
+{
+	struct membership *m = trust->mesh;
+	struct records *rs = &trust->records;
+	const struct record *rival = record_set_rival(&m->records, r);
+	const bool first = m->records.n == 0;
+
+	if (rival == NULL && m->records.n == RECORDS_MAX)
+		return false;
+	rs->signed_again |= r->sig.kind == RECORD_SUCCESSION ||
+			    r->sig.kind == RECORD_UPGRADE;
+	rs->may_remove |= may_remove(trust, r, rival);
+	log_news(trust, r, rival);
+	if (record_set_put(&m->records, r) != 1)
+		return false;
+	rs->changed = true;
+	rs->has_basis = false;
+	if (!m->has_id) {
+		m->has_id = true;
+		memcpy(m->id, r->mesh, MESH_ID_LEN);
+		use_door_key(trust);
+	}
+	if (rs->root_listens && (first || root_needs(trust, r)))
+		(void)priv_record(r);
+	if (!m->old_format_ended &&
+	    record_ends_old_format(r, trust->self->name)) {
+		m->old_format_ended = rs->may_remove = true;
+		expelled_free(&trust->state->expelled);
+	}
+	if (r->sig.kind == RECORD_SUCCESSION)
+		retire_key(trust, r);
+	else if (r->sig.kind == RECORD_EXPULSION && r->sig.has_twin)
+		(void)expel_keep(trust, r);
+	return true;
+}
+
+enum learned
+records_learn(struct trust *trust, const struct record *r, bool may_name_mesh)
+{
+	const struct membership *m = trust->mesh;
+
+	if (r->sig.kind == RECORD_OLD_EXPULSION)
+		return expel_learn(trust, r);
+	if (r->sig.kind == RECORD_NONE || r->sig.kind > RECORD_UPGRADE ||
+	    !admins_have(&trust->admins, r->sig.signer) ||
+	    (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0 &&
+		(m->has_id || !may_name_mesh)))
+		return LEARNED_FOREIGN;
+	if (!record_beats(r, record_set_rival(&m->records, r)))
+		return LEARNED_KNOWN;
+	if (!record_is_signed(r) ||
+	    (r->sig.has_twin && !record_twin_valid(&trust->admins, r)))
+		return LEARNED_FORGED;
+	if ((r->sig.kind == RECORD_SUCCESSION && !may_succeed(trust, r)) ||
+	    !keep(trust, r))
+		return LEARNED_NO_ROOM;
+	trust->records.news++;
+	trust->records.last = *r;
+	return LEARNED_NEW;
+}
+
+void
+records_keep_announced(struct trust *trust, const struct record *r)
+{
+	if (record_beats(r, record_set_rival(&trust->mesh->records, r)))
+		(void)keep(trust, r);
+}
+
+void
+records_old_expulsion_added(struct trust *trust)
+{
+	trust->records.changed = trust->records.may_remove = true;
+	trust->records.has_basis = false;
+}
+
+void
+records_settle(struct trust *trust, int64_t now)
+{
+	struct records *rs = &trust->records;
+	const bool removes = rs->may_remove;
+	const unsigned news = rs->news;
+
+	if (!rs->changed)
+		return;
+	rs->changed = rs->may_remove = rs->signed_again = false;
+	rs->news = 0;
+	if (news > 0)
+		spread_news(trust, now, news == 1 ? &rs->last : NULL);
+	if (removes)
+		admit_prune(trust, now);
+	admit_follow_records(trust, now);
+	self_save(trust->self, removes ? SAVE_NOW : SAVE_SOON);
+	expel_follow_records(trust, now);
+	key_rotation_follow_records(trust, now);
+}
+
+const struct key_basis *
+records_basis(struct trust *trust)
+{
+	struct records *rs = &trust->records;
+
+	if (!rs->has_basis) {
+		rs->basis.old_sum = expelled_sum(&trust->state->expelled);
+		record_set_removals(&trust->mesh->records,
+		    trust->mesh->old_format_ended, rs->basis.digest);
+		rs->has_basis = true;
+	}
+	return &rs->basis;
+}
+
+struct formats {
+	const struct trust *trust;
+	bool old, new; /* a different host shows that format */
+};
+
+static void
+note_format(void *arg, const struct known_host *h)
+{
+	struct formats *f = arg;
+	struct record claim = h->claim;
+
+	if (h->is_self)
+		return;
+	f->old |= h->is_older_release;
+	if (claim.sig.kind == RECORD_NONE || (f->old && f->new) ||
+	    standing_of(f->trust, &claim) != STANDING_ADMITTED)
+		return;
+	if (claim.sig.kind == RECORD_OLD_ADMISSION)
+		f->old = true;
+	else
+		f->new = true;
+}
+
+/* The others decide, since this host may have come to a new mesh with an old admission. */
+bool
+records_need_old_format(const struct trust *trust)
+{
+	struct formats f = {.trust = trust};
+
+	if (trust->mesh->old_format_ended)
+		return false;
+	standing_each_host(trust, note_format, &f);
+	return f.old ||
+	       (!f.new && (admit_self_is_signed(trust) ||
+			      expelled_sum(&trust->state->expelled) != 0));
+}
