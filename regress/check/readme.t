@@ -22,7 +22,7 @@ done <"$OUT/blocks"
 # file of the tree that a page names.
 is_heading() { # PAGE ANCHOR
 	sed -n 's/^##* //p' "$1" | tr '[:upper:] ' '[:lower:]-' |
-	    tr -d '?,.:`()/' | grep -qxF -- "$2"
+	    tr -d "'"'?,.:`()/' | grep -qxF -- "$2"
 }
 for page in $pages; do
 	grep -oE '\]\([^)]*\)' "$page" | sed 's/^](//; s/)$//' | sort -u \
