@@ -31,7 +31,12 @@ run_history(uint64_t seed, unsigned verbose, unsigned *commands)
 static void
 histories(const struct sim_options *o, unsigned n)
 {
-	unsigned k, failed = 0, commands = 0;
+	/* A restart finds a tunnel to an expelled host that the state lacks. */
+	static const uint64_t rare[] = {4449, 4604, 5669};
+	unsigned k, failed = 0, commands = 0, others = 0;
+
+	for (k = 0; o->verbose == 0 && k < sizeof(rare) / sizeof(rare[0]); k++)
+		failed += !run_history(rare[k], 0, &others);
 
 	for (k = 0; k < n; k++)
 		failed += !run_history(o->seed + k, o->verbose, &commands);

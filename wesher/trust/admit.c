@@ -68,9 +68,8 @@ admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
 	return standing_is_enough(trust, standing_of(trust, &claim));
 }
 
-/* Remove a tunnel of the last run that no member has claimed yet. */
-static void
-drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+void
+admit_drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
 {
 	if (!trust->self->synced && trust->self->adopted.tunnels > 0 &&
 	    peers_with_key(trust->self->peers, key) == NULL)
@@ -86,7 +85,7 @@ prune_adopted(const struct trust *trust)
 	for (i = 0; !trust->self->synced && i < trust->state->nnodes; i++, n++)
 		if (n->has_pubkey && n->failed == 0 &&
 		    !admit_saved_may_stay(trust, n))
-			drop_adopted(trust, n->pubkey);
+			admit_drop_adopted(trust, n->pubkey);
 }
 
 struct doomed {
@@ -114,7 +113,7 @@ note_doomed(void *arg, const struct known_host *h)
 		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
 		return;
 	if (h->member == NULL)
-		drop_adopted(d->trust, claim.subject.wireguard);
+		admit_drop_adopted(d->trust, claim.subject.wireguard);
 	if ((more = reallocarray(d->names, d->n + 1, sizeof(*more))) == NULL ||
 	    (more[d->n] = strdup(claim.name)) == NULL)
 		fatalx("cannot remove %s: out of memory", claim.name);

@@ -229,6 +229,10 @@ keep(struct trust *trust, const struct record *r)
 	}
 	if (rs->root_listens && (first || root_needs(trust, r)))
 		(void)priv_record(r);
+	/* The saved state may lack a host whose tunnel the kernel has kept. */
+	if (r->sig.kind == RECORD_EXPULSION &&
+	    !check_is_zero(r->subject.wireguard, WG_KEY_LEN))
+		admit_drop_adopted(trust, r->subject.wireguard);
 	if (!m->old_format_ended &&
 	    record_ends_old_format(r, trust->self->name)) {
 		m->old_format_ended = rs->may_remove = true;
