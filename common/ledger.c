@@ -13,7 +13,7 @@
 
 #include "common/ledger.h"
 
-#define MAGIC "wesher ledger 1"
+#define LEDGER_MAGIC "wesher ledger 1"
 #define FILE_SIZE \
 	(sizeof(struct ledger_head) + RECORDS_MAX * sizeof(struct ledger_entry))
 
@@ -39,7 +39,7 @@ ledger_save_head(const struct ledger *l)
 	struct ledger_head head = l->head;
 	int err;
 
-	memcpy(head.magic, MAGIC, sizeof(MAGIC));
+	memcpy(head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC));
 	if ((err = write_at(l, &head, sizeof(head), 0)) != 0)
 		return err;
 	return fsync(l->fd) == -1 ? -errno : 0;
@@ -57,7 +57,7 @@ load(struct ledger *l)
 	if (check_is_zero(&l->head, sizeof(l->head)))
 		return 0;
 	len = count(l) * sizeof(l->entry[0]);
-	if (memcmp(l->head.magic, MAGIC, sizeof(MAGIC)) != 0 ||
+	if (memcmp(l->head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC)) != 0 ||
 	    l->head.nretired > SUCCESSIONS_MAX || count(l) > RECORDS_MAX ||
 	    pread(l->fd, l->entry, len, sizeof(l->head)) != (ssize_t)len)
 		return -EBADMSG;

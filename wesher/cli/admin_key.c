@@ -22,7 +22,7 @@
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/saved_text.h"
 
-#define HEAD "wesher-admin-key-1"
+#define KEY_FILE_HEAD "wesher-admin-key-1"
 
 /* Argon2id parameters of key file version 1. */
 #define OPS    3
@@ -50,8 +50,8 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 {
 	struct admin_sealed *s = &k->sealed;
 	uint8_t key[crypto_secretbox_KEYBYTES];
-	char line[sizeof(HEAD) + PUB_TEXT + SEALED_TEXT + 2], pub[PUB_TEXT],
-	    sealed[SEALED_TEXT];
+	char line[sizeof(KEY_FILE_HEAD) + PUB_TEXT + SEALED_TEXT + 2],
+	    pub[PUB_TEXT], sealed[SEALED_TEXT];
 	int len, fd, r;
 
 	randombytes_buf(s, sizeof(*s));
@@ -63,7 +63,8 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 	sodium_bin2base64(pub, sizeof(pub), k->pub, ADMIN_KEY_LEN, BASE64);
 	sodium_bin2base64(
 	    sealed, sizeof(sealed), (uint8_t *)s, sizeof(*s), BASE64);
-	len = snprintf(line, sizeof(line), HEAD " %s %s\n", pub, sealed);
+	len = snprintf(
+	    line, sizeof(line), KEY_FILE_HEAD " %s %s\n", pub, sealed);
 	fd = open(file, FILE_O_NEW, 0600);
 	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
 	if (fd != -1)
@@ -102,8 +103,8 @@ bool
 admin_key_parse(char *text, struct admin_key *k)
 {
 	return take(&k->sealed, sizeof(k->sealed),
-		   take(k->pub, ADMIN_KEY_LEN, saved_text_after(text, HEAD))) !=
-	       NULL;
+		   take(k->pub, ADMIN_KEY_LEN,
+		       saved_text_after(text, KEY_FILE_HEAD))) != NULL;
 }
 
 int

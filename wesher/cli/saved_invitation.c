@@ -30,8 +30,8 @@
 #include "wesher/cli/saved_text.h"
 #include "wesher/cli/service.h"
 
-#define SUFFIX	  ".invited"
-#define TEXT_SIZE 512
+#define INVITED_SUFFIX ".invited"
+#define TEXT_SIZE      512
 /* A mail or a ticket system may have a long text around the invitation. */
 #define FILE_MAX ((size_t)8 * INVITATION_MAX)
 
@@ -70,7 +70,7 @@ load(const char *interface, struct saved *s)
 	size_t len;
 	bool ok;
 
-	snprintf(path, sizeof(path), PRIV_DIR "/%s" SUFFIX, interface);
+	snprintf(path, sizeof(path), PRIV_DIR "/%s" INVITED_SUFFIX, interface);
 	if ((text = file_read(AT_FDCWD, path, TEXT_SIZE, &len, &st)) == NULL)
 		return false;
 	text[len] = '\0'; /* there is room for it */
@@ -92,7 +92,7 @@ saved_invitation(const struct conf *c, const struct options *o)
 	    pidfile_is_held(c->interface) ||
 	    (dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
 		return;
-	snprintf(name, sizeof(name), "%s" SUFFIX, c->interface);
+	snprintf(name, sizeof(name), "%s" INVITED_SUFFIX, c->interface);
 	snprintf(tmp, sizeof(tmp), "%s~", name);
 	(void)gethostname(host, sizeof(host) - 1);
 	if (s->overlay.ip.len != 0)
