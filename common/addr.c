@@ -176,6 +176,31 @@ ipnet_contains(const struct ipnet *n, const struct ipaddr *a)
 	return rest == 0 || ((n->ip.b[whole] ^ a->b[whole]) & mask) == 0;
 }
 
+bool
+ipnet_covers(const struct ipnet *outer, const struct ipnet *inner)
+{
+	return outer->bits <= inner->bits && ipnet_contains(outer, &inner->ip);
+}
+
+bool
+ipnet_is_valid(const struct ipnet *n)
+{
+	unsigned i;
+
+	for (i = n->bits; i < 8 * sizeof(n->ip.b); i++)
+		if (n->ip.b[i / 8] & 0x80 >> i % 8)
+			return false;
+	return (n->ip.len == 4 || n->ip.len == 16) && n->bits <= n->ip.len * 8;
+}
+
+int
+ipnet_cmp(const struct ipnet *a, const struct ipnet *b)
+{
+	const int c = ipaddr_cmp(&a->ip, &b->ip);
+
+	return c != 0 ? c : a->bits - b->bits;
+}
+
 socklen_t
 ipport_to_sockaddr(const struct ipport *a, struct sockaddr_storage *ss)
 {

@@ -65,6 +65,19 @@ bool ipaddr_is_multicast(const struct ipaddr *a); /* and 255.255.255.255 */
 int ipnet_parse(const char *s, struct ipnet *out);
 /* False if the families differ. */
 bool ipnet_contains(const struct ipnet *n, const struct ipaddr *a);
+/* Is inner equal to outer, or a part of it? */
+bool ipnet_covers(const struct ipnet *outer, const struct ipnet *inner);
+/* Has it a family, a length within that, and no host bits? */
+bool ipnet_is_valid(const struct ipnet *n);
+/* Compare by address, then by length. */
+int ipnet_cmp(const struct ipnet *a, const struct ipnet *b);
+
+/* The network of one address. */
+static inline struct ipnet
+ipnet_host(const struct ipaddr *a)
+{
+	return (struct ipnet){*a, (uint8_t)(a->len * 8)};
+}
 
 /* to_ returns the length. from_ returns 0, or -1 for another family, and makes
  * IPv4 of ::ffff:a.b.c.d. */

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "common/addr.h"
+#include "common/ranges.h"
 #include "common/record.h"
 
 /*
@@ -109,7 +110,9 @@ struct conf {
 	char key_file[CONF_KEYFILE]; /* for a warning; "": no file */
 	char hosts_domains[CONF_DOMAINS]; /* D[,D]..., no other's get lines */
 	char metrics[CONF_METRICS]; /* as check_metrics() wants it; "": none */
-	/* HOST, HOST:PORT, [v6]:PORT. The last field: see conf_take(). */
+	/* These two are large and last: see conf_take(). */
+	struct ranges ranges;
+	/* HOST, HOST:PORT, [v6]:PORT. */
 	char join[CONF_JOIN][CONF_JOINLEN];
 };
 #define CONF_MAGIC 0x77736831 /* "wsh1" */

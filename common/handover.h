@@ -14,7 +14,7 @@
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 3
+#define HANDOVER_VERSION 4
 
 /* The options that wesher-priv needs. They never change. */
 struct policy {
@@ -38,11 +38,12 @@ struct policy {
 	bool init; /* make a new WireGuard key */
 	bool exclusive_net; /* only members have addresses in overlay */
 	int log_level; /* enum log_level */
+	struct ranges ranges;
 };
 
 /* All of these are open. Those that a start does not need are /dev/null. */
 enum handover_fd {
-	HANDOVER_FD_STRUCT = 3, /* a file with struct handover */
+	HANDOVER_FD_STRUCT = 3, /* a file: struct handover, then the chains */
 	HANDOVER_FD_BOUNDARY,
 	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
 	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
@@ -85,6 +86,7 @@ struct handover {
 	char hosts_name[NAME_MAX + 1]; /* in HANDOVER_FD_HOSTS */
 	struct handover_watched watched[HANDOVER_WATCHED];
 	struct handover_sandbox sandbox;
+	uint32_t chains; /* bytes of netlink messages for the nftables table */
 };
 
 /* The descriptor, or -1 if this start does not have it. */

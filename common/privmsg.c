@@ -67,6 +67,7 @@ priv_reason(int err)
 	    {ENOSPC, "too many peers"},
 	    {EBUSY, "too many changes"},
 	    {ENOENT, "no such peer"},
+	    {ERANGE, "the options of this host do not allow it"},
 	};
 	size_t i;
 
@@ -110,4 +111,12 @@ priv_ep_from(struct ipport *out, const struct priv_ep *in)
 {
 	out->port = in->port;
 	return in->pad == 0 && priv_ip_from(&out->ip, &in->ip);
+}
+
+bool
+priv_route_net(struct ipnet *out, const struct priv_route *in)
+{
+	out->bits = (uint8_t)in->bits;
+	return priv_ip_from(&out->ip, &in->addr) && out->bits == in->bits &&
+	       ipnet_is_valid(out);
 }

@@ -4,6 +4,7 @@
 #include <stdint.h>
 
 #include "common/check.h"
+#include "common/ranges.h"
 #include "common/record.h"
 
 /*
@@ -11,7 +12,7 @@
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 15
+#define PRIV_VERSION 16
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -31,12 +32,14 @@
 	R(EXPEL, 10, 336, expel)      \
 	R(PUNCH, 11, 32, punch)       \
 	R(RECORD, 12, 520, record)    \
+	R(ROUTE, 13, 64, route)       \
 	R(HELLO, 65, 316, hello)      \
-	R(NET, 66, 708, net)          \
+	R(NET, 66, 776, net)          \
 	R(RESULT, 67, 68, result)     \
 	R(STAT, 68, 112, stat)        \
 	R(LEAVE, 69, 8, bare)         \
-	R(STOP, 70, 8, bare)
+	R(STOP, 70, 8, bare)          \
+	R(KEPT, 71, 64, route)
 #define PRIV_REQUEST_MAX (PRIV_HELLO - 1)
 
 #define PRIV_NUMBER(name, number, size, member) PRIV_##name = number,
@@ -90,6 +93,8 @@ priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
 #define PRIV_PEER_PASSIVE   0x02 /* the other end begins the handshake */
 #define PRIV_PEER_KEEPALIVE 0x04 /* keep the mapping of a router */
 #define PRIV_PEER_RENEW	    0x08 /* set the endpoint, even if it is the same */
+/* It has no wesher, and signing_key is the WireGuard key of its gateway. */
+#define PRIV_PEER_DEVICE 0x10
 /* Some routers forget a mapping after 20 s. */
 #define PRIV_KEEPALIVE 15
 
@@ -144,6 +149,14 @@ struct priv_punch {
 	struct priv_ep endpoint;
 };
 
+/* ROUTE gives a prefix to a peer. KEPT tells one that an adopted peer has. */
+struct priv_route {
+	struct priv_hdr h;
+	struct priv_ip addr;
+	uint32_t bits;
+	uint8_t key[WG_KEY_LEN]; /* zeros: remove the prefix */
+};
+
 #define PRIV_HELLO_USERSPACE 0x01 /* WireGuard is not the kernel's */
 
 struct priv_hello {
@@ -184,6 +197,9 @@ struct priv_net {
 	uint32_t bind_ifindex; /* of --bind-iface; 0: it does not exist */
 	struct priv_ip addr[PRIV_NET_ADDRS];
 	struct priv_ip def4, def6; /* source addresses of the default routes */
+	uint32_t forwards; /* 1: forwarding is on in the overlay's family */
+	uint8_t is_local
+	    [RANGES_MAX]; /* a LAN of this host 1: is that range, 2: is wider */
 };
 
 struct priv_result {
@@ -221,6 +237,7 @@ union priv_msg {
 	struct priv_expel expel;
 	struct priv_punch punch;
 	struct priv_record record;
+	struct priv_route route;
 	struct priv_hello hello;
 	struct priv_net net;
 	struct priv_result result;
@@ -251,6 +268,7 @@ void priv_ip_to(struct priv_ip *out, const struct ipaddr *in);
 bool priv_ip_from(struct ipaddr *out, const struct priv_ip *in);
 void priv_ep_to(struct priv_ep *out, const struct ipport *in);
 bool priv_ep_from(struct ipport *out, const struct priv_ep *in);
+bool priv_route_net(struct ipnet *out, const struct priv_route *in);
 
 /* "PEER_SET"; "?" for an unknown type. */
 const char *priv_type_name(unsigned type);

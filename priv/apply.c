@@ -16,7 +16,7 @@ apply_room(struct priv *p)
 {
 	struct batch *b = &p->batch;
 
-	if (b->nwg + 3 > BATCH || b->ndel + 3 > BATCH ||
+	if (b->nwg + 6 > BATCH || b->ndel + 3 > BATCH ||
 	    b->nadd + b->npend + 3 > BATCH)
 		apply_flush(p);
 }
@@ -109,6 +109,7 @@ vacate(struct priv *p, struct peer *q)
 
 	if (v != NULL)
 		v->had_peer = true;
+	prefixes_forget(&p->env.peers, q);
 	peers_remove(&p->env.peers, q, p->env.now, p->env.wall);
 }
 
@@ -125,6 +126,8 @@ pend_new(struct priv *p, struct peer *q, const struct priv_result *r)
 void
 apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 {
+	const struct ipnet host = ipnet_host(&q->w.addr);
+
 	if (p->env.peers.n <= DUMP_FEW)
 		repair_dump(p);
 	else if (p->env.now - p->dumped >= DUMP_AGE(p))
@@ -132,7 +135,10 @@ apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 	if (keep == NULL || !ipaddr_eq(&q->w.addr, keep))
 		apply_route(
 		    p, &(struct rtnl_change){true, false, 0, q->w.addr});
-	apply_wg(p, WG_DEL, &q->w);
+	if (q->remote)
+		prefix_remove(p, &host);
+	else
+		apply_wg(p, WG_DEL, &q->w);
 	vacate(p, q);
 	duty_hosts_changed(p);
 }
@@ -152,29 +158,62 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 	ep = ep || w->renew;
 	if (!ep)
 		memset(&out->endpoint, 0, sizeof(out->endpoint));
+	if (q->nprefixes > 0) /* they stay */
+		memset(&out->addr, 0, sizeof(out->addr));
 	if (q->w.keepalive != w->w.keepalive)
 		return WG_ADD;
 	return ep ? WG_ENDPOINT : -1;
 }
 
+/* Add the peer to the table, or change it there. NULL when out of memory. */
+static struct peer *
+remember(struct priv *p, struct peer *q, const struct want *w)
+{
+	struct peers *ps = &p->env.peers;
+
+	q = q == NULL ? peers_add(ps, &w->w, w->name, w->namelen)
+		      : peers_set(ps, q, &w->w, w->name, w->namelen);
+	if (q == NULL)
+		return NULL;
+	q->hosts = w->hosts;
+	q->admitted = w->chain.admission.time;
+	q->number = w->chain.admission.kind == RECORD_ADMISSION
+			? w->chain.admission.number
+			: 0;
+	q->passive = w->passive;
+	q->device = w->device;
+	q->remote = w->gateway != NULL;
+	q->pending = true;
+	if (w->renew) /* the next STAT must not have the former endpoint */
+		p->dumped = 0;
+	duty_hosts_changed(p);
+	return q;
+}
+
 int
 apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 {
-	struct peers *ps = &p->env.peers;
-	struct peer *q = peers_by_key(ps, w->w.key);
+	const struct ipnet host = ipnet_host(&w->w.addr);
+	const bool remote = w->gateway != NULL;
+	struct peer *q = peers_by_key(&p->env.peers, w->w.key);
 	struct wg_peer diff = w->w;
 	struct pend *pd;
 	bool fresh, route;
-	int op = WG_ADD;
+	int err, op = WG_ADD;
 
 	if (w->old != NULL && w->old != q)
 		apply_drop(p, w->old, &w->w.addr);
-	if (q != NULL && !ipaddr_eq(&q->w.addr, &w->w.addr)) {
+	if (q != NULL &&
+	    (!ipaddr_eq(&q->w.addr, &w->w.addr) || q->remote != remote)) {
 		apply_drop(p, q, NULL);
 		q = NULL;
 	}
 	fresh = q == NULL;
 	route = fresh || q->adopted;
+	if (!remote)
+		prefix_remove(p, &host);
+	else if ((err = prefix_give(p, &host, w->gateway)) != 0)
+		return err;
 	if (fresh)
 		cover(p, &w->w.addr);
 	else
@@ -182,22 +221,10 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	/* The kernel learns it from the first handshake. */
 	if (w->passive && (fresh || w->reset))
 		memset(&diff.endpoint, 0, sizeof(diff.endpoint));
-	q = fresh ? peers_add(ps, &w->w, w->name, w->namelen)
-		  : peers_set(ps, q, &w->w, w->name, w->namelen);
-	if (q == NULL)
+	if ((q = remember(p, q, w)) == NULL)
 		return -ENOMEM;
-	q->hosts = w->hosts;
-	q->admitted = w->chain.admission.time;
-	q->number = w->chain.admission.kind == RECORD_ADMISSION
-			? w->chain.admission.number
-			: 0;
-	q->passive = w->passive;
-	if (w->renew) /* the next STAT must not have the former endpoint */
-		p->dumped = 0;
-	duty_hosts_changed(p);
-	q->pending = true;
 	pd = pend_new(p, q, r);
-	pd->fresh = fresh;
+	pd->fresh = fresh && !remote;
 	pd->route = route;
 	/* Deleting and adding in one message ends the session and leaves no
 	 * gap. */
@@ -205,17 +232,34 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 		memset(&q->k, 0, sizeof(q->k)); /* of the old session */
 		apply_wg(p, WG_DEL, &w->w);
 	}
-	if (op != -1) {
+	if (op != -1 && !remote) {
 		pd->wg = (int)p->batch.nwg;
 		apply_wg(p, (enum wg_op)op, &diff);
 	}
+	if (!fresh && (route || diff.addr.len != 0))
+		prefixes_restore(p, q);
+	return 0;
+}
+
+int
+apply_prefix(struct priv *p, const struct ipnet *net, struct peer *q,
+    struct priv_result *r)
+{
+	const size_t first = p->batch.nwg;
+	int err = 0;
+
+	if (q == NULL)
+		prefix_remove(p, net);
+	else if ((err = prefix_give(p, net, q)) != 0)
+		return err;
+	pend_new(p, NULL, r)->wg = p->batch.nwg > first ? (int)first : -1;
 	return 0;
 }
 
 void
 apply_del(struct priv *p, struct peer *q, struct priv_result *r)
 {
-	pend_new(p, NULL, r)->wg = (int)p->batch.nwg;
+	pend_new(p, NULL, r)->wg = q->remote ? -1 : (int)p->batch.nwg;
 	apply_drop(p, q, NULL);
 }
 

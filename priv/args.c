@@ -82,6 +82,25 @@ are_ports(const struct policy *p)
 	       p->relay.first <= p->relay.last;
 }
 
+static bool
+are_ranges(const struct ranges *r, const struct ipnet *overlay)
+{
+	const struct ipnet all = {.ip.len = 4};
+	size_t i;
+
+	if (r->n > RANGES_MAX || r->nadvertised > ADVERTISED_MAX)
+		return false;
+	for (i = 0; i < r->n; i++)
+		if (!IS_STRING(r->v[i].from) ||
+		    (!ranges_is_routable(&r->v[i].net, overlay) &&
+			ipnet_cmp(&r->v[i].net, &all) != 0))
+			return false;
+	for (i = 0; i < r->nadvertised; i++)
+		if (!ranges_is_routable(&r->advertised[i], overlay))
+			return false;
+	return is_addr(&r->dns);
+}
+
 const char *
 args_policy_error(const struct policy *p)
 {
@@ -97,6 +116,8 @@ args_policy_error(const struct policy *p)
 	    (p->overlay_addr.len != 0 &&
 		!check_overlay_host(&p->overlay, &p->overlay_addr)))
 		return "address";
+	if (!are_ranges(&p->ranges, &p->overlay))
+		return "route";
 	if (!are_ports(p))
 		return "port";
 	if ((p->mtu != 0 && p->mtu < 576) || p->mtu > 65535 ||

@@ -142,10 +142,12 @@ duty_net(struct priv *p)
 		e->host = host;
 		(void)repair_unreachable(p);
 		apply_flush(p);
+		(void)subnets_set(p);
 		routing = routing_set(p);
 	}
 	routing_report(p, routing);
 	warn_wide_lan(p, &n);
+	subnets_fill_net(p, &n);
 	follow_mtu(e);
 	net_addrs(p, &n);
 	if (e->pol->bind_iface[0] == '\0') {

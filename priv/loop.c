@@ -14,11 +14,12 @@
 #include "common/clock.h"
 #include "priv/daemon.h"
 #include "common/log.h"
+#include "priv/kernel/nftables.h"
 #include "priv/logfwd.h"
 #include "priv/logsock.h"
 #include "priv/priv.h"
 
-enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_WG, P_MAX };
+enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_TABLE, P_WG, P_MAX };
 
 static struct logfwd logfwd;
 static struct awake awake;
@@ -138,6 +139,8 @@ serve(struct loop *l, struct pollfd *pf)
 		pf[P_LOG].fd = -1;
 	if (pf[P_SIGNAL].revents)
 		on_signal(l);
+	if (pf[P_TABLE].revents)
+		table_notices(p);
 	if (pf[P_RTNL].revents)
 		on_notices(p);
 	if (!closed &&
@@ -166,6 +169,7 @@ loop_run(struct loop *l)
 	    [P_LOG] = {.fd = l->logfd, .events = POLLIN},
 	    [P_SIGNAL] = {.fd = l->sigfd, .events = POLLIN},
 	    [P_RTNL] = {.fd = rtnl_event_fd(), .events = POLLIN},
+	    [P_TABLE] = {.fd = nftables_event_fd(), .events = POLLIN},
 	    [P_WG] = {.fd = wg_event_fd(), .events = POLLIN},
 	};
 	const bool chatty = log_level_get() == LOG_L_DEBUG;

@@ -4,6 +4,7 @@
  * reads no packet from the network, but it checks the names, keys and signatures
  * of members in records of fixed size. It never has the cluster key.
  */
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -20,6 +21,7 @@
 #include "common/runas.h"
 #include "priv/args.h"
 #include "priv/daemon.h"
+#include "priv/kernel/nftables.h"
 #include "priv/kernel/uapi.h"
 #include "priv/logsock.h"
 #include "priv/priv.h"
@@ -43,6 +45,7 @@ remove_all(const struct policy *pol)
 		fatalx(OWNED_IN_USE, pol->interface, pid, pol->interface);
 	if ((err = rtnl_open(pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
+	(void)nftables_open(pol->interface, false);
 	if (!pol->no_etc_hosts)
 		hosts = setup_hosts(pol, owned_hosts_dir(ETC_DIR, name), name);
 	return setup_unlink(pol, hosts) == 0 ? 0 : 1;
@@ -62,6 +65,7 @@ take_over(const char *interface)
 {
 	const char *bad = args_handover(HANDOVER_FD_STRUCT, &given);
 	const struct policy *pol = &given.pol;
+	const uint8_t *file;
 	int fd;
 
 	if (bad == NULL && strcmp(interface, pol->interface) != 0)
@@ -71,6 +75,12 @@ take_over(const char *interface)
 			bad = "descriptor";
 	if (bad != NULL)
 		fatalx("--start: invalid %s; " ARGS_ADVICE, bad);
+	file = mmap(NULL, sizeof(given) + given.chains, PROT_READ, MAP_PRIVATE,
+	    HANDOVER_FD_STRUCT, 0);
+	if (file == MAP_FAILED)
+		fatal("--start");
+	priv.table = (struct table){
+	    file + sizeof(given), .nfixed = given.chains};
 	close(HANDOVER_FD_STRUCT);
 	closefrom(HANDOVER_FD_END);
 	(void)atexit(end_waiting_child);
@@ -84,7 +94,31 @@ take_over(const char *interface)
 	resolv_use(handover_fd(&given, HANDOVER_FD_RESOLV));
 }
 
-/* Prepare the table and the interface. Returns whether the interface is new. */
+/* Routes and rules of an earlier run are replaced without a gap. Returns whether that
+ * run has left ranges, which a failed start must not open. */
+static bool
+start_ranges(struct priv *p)
+{
+	const struct policy *pol = p->env.pol;
+	const bool has_table = p->table.nfixed > 0;
+	int n, err = nftables_open(pol->interface, has_table);
+
+	if (pol->ranges.n > 0) {
+		p->env.adopted_self = rtnl_addr_get(p->env.ifindex);
+		(void)rtnl_host_get(p->env.ifindex, &p->env.host);
+	}
+	if (!has_table)
+		(void)nftables_delete();
+	else if (err != 0 || (err = table_set(p)) != 0)
+		fatalx("cannot load the nftables table: %s; the options need "
+		       "the kernel's modules that wesher(8) lists in ROUTES",
+		    strerror(-err));
+	if ((n = subnets_set(p)) < 0)
+		exit(1);
+	return n > 0;
+}
+
+/* Prepare the peers and the interface. Returns whether all of it is new. */
 static bool
 start_priv(struct priv *p, const struct policy *pol)
 {
@@ -108,6 +142,7 @@ start_priv(struct priv *p, const struct policy *pol)
 		fatalx("netlink: %s", strerror(-err));
 	if (setup_link(pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
 		fatalx("%s: %s", pol->interface, why);
+	created &= !start_ranges(p);
 	/* The filter knows the socket of a userspace WireGuard by its number. */
 	if ((err = uapi_move(HANDOVER_FD_UAPI)) != 0 ||
 	    (err = repair_adopt(p)) != 0)

@@ -81,6 +81,7 @@ int
 policy_self(struct policy_env *e, const char *name, size_t len,
     unsigned attempt, struct ipaddr *out)
 {
+	struct ipnet host;
 	int err;
 
 	*out = e->pol->overlay_addr;
@@ -93,6 +94,11 @@ policy_self(struct policy_env *e, const char *name, size_t len,
 	if (ipaddr_eq(out, &e->self))
 		return 0;
 	err = check_host(e, out);
+	host = ipnet_host(out);
+	/* Members would lose a host of that range to this one. */
+	if (err == 0 && e->pol->overlay_addr.len == 0 &&
+	    ranges_find(&e->pol->ranges, &host, NULL) != NULL)
+		err = -EXDEV;
 	return err == -EXDEV && rtnl_addr_has(e->ifindex, out) == 1 ? 0 : err;
 }
 
@@ -139,7 +145,7 @@ check_holder(struct policy_env *e, struct want *w)
 	if (h != NULL)
 		return h == w->old ? 0 : -EADDRINUSE;
 	f = peers_former(&e->peers, &w->w.addr);
-	if (f == NULL || f->until <= e->now ||
+	if (f == NULL || f->until <= e->now || f->device ||
 	    memcmp(f->w.key, w->w.key, WG_KEY_LEN) == 0)
 		return 0;
 	if (w->oldkey != NULL && same_name(f, w) &&
@@ -165,7 +171,7 @@ policy_endpoint(struct policy_env *e, const struct want *w)
 	if (ipaddr_eq(ip, &e->self) || ipaddr_eq(ip, &w->w.addr) ||
 	    peers_by_addr(&e->peers, ip) != NULL ||
 	    vacant_find(&e->vacants, ip) != NULL ||
-	    rtnl_route_lookup(ip) == (int)e->ifindex)
+	    rtnl_route_lookup(ip, e->wgport) == (int)e->ifindex)
 		return -ELOOP;
 	return 0;
 }
@@ -183,6 +189,44 @@ check_room(struct policy_env *e, const struct want *w)
 		   : 0;
 }
 
+/* A gateway chooses the keys of its devices, so none may displace a member. */
+static int
+check_device(struct policy_env *e, struct want *w)
+{
+	const struct peer *q = peers_by_key(&e->peers, w->w.key);
+	const bool own = memcmp(w->id.signing, e->pubkey, WG_KEY_LEN) == 0;
+
+	if (q != NULL && !q->device && !(own && q->adopted))
+		return -EKEYREJECTED;
+	if (own)
+		return e->pol->ranges.is_gateway ? 0 : -ERANGE;
+	w->gateway = peers_by_key(&e->peers, w->id.signing);
+	return w->gateway == NULL || w->gateway->device ? -ENOENT : 0;
+}
+
+int
+policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q)
+{
+	if (q == NULL || q->adopted || q->device)
+		return -ENOENT;
+	if (ranges_find(&e->pol->ranges, net, q->name) == NULL)
+		return -ERANGE;
+	return net->bits == net->ip.len * 8 && (ipaddr_eq(&net->ip, &e->self) ||
+						   is_granted(e, &net->ip))
+		   ? -EADDRINUSE
+		   : 0;
+}
+
+/* A single overlay address is that of a device. */
+bool
+policy_keeps(
+    const struct policy_env *e, const struct ipnet *net, const char *name)
+{
+	return ranges_find(&e->pol->ranges, net, name) != NULL ||
+	       (net->bits == net->ip.len * 8 &&
+		   ipnet_contains(&e->pol->overlay, &net->ip));
+}
+
 int
 policy_peer(struct policy_env *e, struct want *w)
 {
@@ -195,7 +239,8 @@ policy_peer(struct policy_env *e, struct want *w)
 		return -EKEYREJECTED;
 	if (!trust_admits(e, w))
 		return -EACCES;
-	if ((err = check_addr(e, w)) != 0 ||
+	if ((w->device && (err = check_device(e, w)) != 0) ||
+	    (err = check_addr(e, w)) != 0 ||
 	    (err = policy_endpoint(e, w)) != 0 ||
 	    (err = check_holder(e, w)) != 0)
 		return err;

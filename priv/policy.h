@@ -29,18 +29,31 @@ struct peer {
 	uint64_t number; /* of the record that admits it; or 0 */
 	bool passive; /* as it was asked for */
 	bool seen; /* by the running repair */
+	bool device;
+	bool
+	    remote; /* a device of a different member: WireGuard has only its address */
+	unsigned nprefixes, nseen; /* nseen: by the running repair */
 	int64_t until; /* ms; a former peer's address waits until then */
 };
 RB_HEAD(tree_key, peer);
 RB_HEAD(tree_addr, peer);
 RB_HEAD(tree_ep, peer);
 
+/* An allowed IP of a peer beside its own address. */
+struct prefix {
+	RB_ENTRY(prefix) entry;
+	struct ipnet net;
+	struct peer *peer;
+};
+RB_HEAD(tree_net, prefix);
+
 struct peers {
 	struct tree_key bykey;
 	struct tree_addr byaddr;
 	struct tree_ep byep;
 	struct tree_addr former; /* addresses that wait for a new peer */
-	size_t n, nformer, nadopted;
+	struct tree_net prefixes;
+	size_t n, nformer, nadopted, nprefixes;
 	bool inside; /* the kernel has shown an endpoint in the overlay
 		      * network */
 };
@@ -75,12 +88,21 @@ void peers_expire(struct peers *ps, int64_t now);
 /* Is the last known handshake younger than PEER_FRESH? */
 bool peers_fresh(const struct peer *p, int64_t wall);
 
+struct prefix *prefix_find(struct peers *ps, const struct ipnet *net);
+/* The next prefix behind net, or NULL. A net of zeros is before all. */
+struct prefix *prefix_behind(struct peers *ps, const struct ipnet *net);
+/* These change only the table. 0 or -errno. */
+int prefix_keep(struct peers *ps, const struct ipnet *net, struct peer *q);
+void prefixes_forget(struct peers *ps, struct peer *q);
+
 /* What requests are checked against. */
 struct policy_env {
 	const struct policy *pol;
 	unsigned ifindex;
 	uint8_t pubkey[WG_KEY_LEN];
 	struct ipaddr self; /* len 0 before SELF */
+	struct ipaddr adopted_self; /* that the interface had at the start */
+	uint16_t wgport;
 	struct rtnl_host host;
 	struct ipaddr dns[RESOLV_MAX];
 	size_t ndns;
@@ -96,13 +118,14 @@ struct want {
 	const char *name;
 	size_t namelen;
 	unsigned attempt;
-	bool hosts, passive, renew;
+	bool hosts, passive, renew, device;
 	struct wg_peer w; /* addr: a static address, or derived here */
 	const uint8_t *oldkey; /* NULL if it replaces none */
 	struct chain chain;
 	struct identity id;
 	bool reset; /* end its session */
 	struct peer *old; /* set here: the peer with oldkey */
+	struct peer *gateway; /* set here, for a device of a different member */
 };
 
 /* Check a PEER_SET or SELF by the rules of wesher-priv(8), Refused requests.
@@ -110,6 +133,18 @@ struct want {
 int policy_peer(struct policy_env *e, struct want *w);
 int policy_self(struct policy_env *e, const char *name, size_t len,
     unsigned attempt, struct ipaddr *out);
+/* Check a ROUTE to a peer, which may be NULL. 0 or -errno. */
+int
+policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q);
+/* May an adopted peer keep this allowed IP? name is NULL until it has one. */
+bool policy_keeps(
+    const struct policy_env *e, const struct ipnet *net, const char *name);
+/* Connections from the address of an earlier run go on before SELF. */
+static inline const struct ipaddr *
+policy_own_addr(const struct policy_env *e)
+{
+	return e->self.len != 0 ? &e->self : &e->adopted_self;
+}
 /* Check only the endpoint. 0 or -errno. */
 int policy_endpoint(struct policy_env *e, const struct want *w);
 /* Check whether an address may have an unreachable route. 0 or -errno. */

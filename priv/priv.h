@@ -14,7 +14,7 @@ enum priv_state { PS_START, PS_READY, PS_UP, PS_SYNCED, PS_LEAVING };
  * peers, adds routes, and then answers each request. */
 struct pend {
 	struct priv_result res;
-	struct peer *p; /* NULL for PEER_DEL */
+	struct peer *p; /* NULL for PEER_DEL and ROUTE */
 	int wg, rt; /* index of its last change, or -1 */
 	bool fresh, route;
 };
@@ -26,6 +26,19 @@ struct batch {
 	struct wg_change wg[BATCH];
 	struct rtnl_change del[BATCH], add[BATCH];
 	struct pend pend[BATCH];
+};
+
+/* The nftables table. */
+struct table {
+	const void *fixed; /* the chains that the command has written */
+	size_t nfixed;
+	struct table_input {
+		uint16_t ports[2]; /* WireGuard's next and present one */
+		struct ipaddr self;
+		uint8_t pad;
+	} input; /* of the last load */
+	bool is_loaded;
+	int error; /* the last one, which is logged once; or 0 */
 };
 
 #define OUTQ_MAX       4352
@@ -63,13 +76,14 @@ struct priv {
 	bool bypassing; /* the mesh goes past a VPN */
 	int routing_error; /* the last one, which is logged once; or 0 */
 	struct hosts *hosts; /* NULL with --no-etc-hosts */
+	struct table table;
 
 	/* Last, since most of their pages are never touched. */
 	struct batch batch;
 	union priv_msg out[OUTQ_MAX];
 };
 
-/* Queue HELLO and a STAT for each adopted peer. */
+/* Queue HELLO, a KEPT for each adopted prefix, and a STAT for each adopted peer. */
 void dispatch_hello(struct priv *p);
 /* Read records. 0, or -1 (logged): kill the gossip process. */
 int dispatch_read(struct priv *p);
@@ -88,6 +102,9 @@ void dispatch_end(struct priv *p, enum priv_type how);
  * kernel changes in apply_flush(), which also answers. 0, or -ENOMEM. */
 int apply_set(struct priv *p, const struct want *w, struct priv_result *r);
 void apply_del(struct priv *p, struct peer *q, struct priv_result *r);
+/* Give a prefix to q, or remove it if q is NULL. 0 or -errno. */
+int apply_prefix(struct priv *p, const struct ipnet *net, struct peer *q,
+    struct priv_result *r);
 /* Keep a vacant address unreachable for some seconds; 0: no longer. */
 int apply_vacant(struct priv *p, const struct ipaddr *a, uint32_t seconds);
 /* Remove a peer from table and kernel. keep, unless NULL, is an address that
@@ -103,6 +120,13 @@ uint8_t apply_bits(const struct policy_env *e, const struct ipaddr *a);
 /* Add or delete an unreachable route. */
 void apply_unreachable(struct priv *p, bool del, const struct ipaddr *a);
 void apply_flush(struct priv *p);
+
+/* These queue changes of allowed IPs. prefix_revoke() is for one that the table lacks. */
+int prefix_give(struct priv *p, const struct ipnet *net, struct peer *q);
+void prefix_remove(struct priv *p, const struct ipnet *net);
+void prefix_revoke(struct priv *p, const struct ipnet *net);
+/* Add all prefixes of a peer again, and remove those that its name does not allow. */
+void prefixes_restore(struct priv *p, const struct peer *q);
 
 /* What is done by time. */
 #define HOSTS_DELAY  200 /* ms; changes are collected */
@@ -135,8 +159,8 @@ int duties_wait(const struct priv *p);
 
 /*
  * At the start, put the peers of an adopted interface into the table. Remove
- * those that do not have exactly one allowed IP, inside the overlay. 0 or
- * -errno.
+ * those whose first allowed IP is no address in the overlay, and the further allowed
+ * IPs that the options do not allow. 0 or -errno.
  */
 int repair_adopt(struct priv *p);
 /* Repair the unreachable routes, without a flush. Returns how many were
@@ -154,8 +178,20 @@ int routing_set(struct priv *p);
 void routing_report(struct priv *p, int result);
 /* Both, between two readings of the host's network. */
 void routing_repair(struct priv *p);
-/* Remove them. */
+/* Remove them, the routes of the ranges, and the nftables table. */
 void routing_clear(void);
+
+/* Does this range have routes to the interface at present? */
+bool subnets_has_route(const struct policy_env *e, const struct ipnet *range);
+/* Make the routes of the ranges. Returns how many there were, or -errno (logged). */
+int subnets_set(struct priv *p);
+/* Say in a NET whether this host forwards, and which ranges are its own networks. */
+void subnets_fill_net(struct priv *p, struct priv_net *n);
+
+/* Load the nftables table, unless it is up to date or not needed. 0 or -errno. */
+int table_set(struct priv *p);
+/* Load it again if a different program has changed it. */
+void table_notices(struct priv *p);
 
 struct loop {
 	struct priv *p;

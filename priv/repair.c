@@ -54,6 +54,23 @@ repair_dump(struct priv *p)
 		wg_device_free(&d);
 }
 
+static void
+adopt_prefixes(struct priv *p, const struct wg_device *d)
+{
+	const struct wg_prefix *x;
+	struct peer *q;
+
+	for (x = d->prefixes; x != NULL && x < d->prefixes + d->nprefixes;
+	     x++) {
+		apply_room(p);
+		q = peers_by_key(&p->env.peers, d->peers[x->peer].key);
+		if (q != NULL &&
+		    (!policy_keeps(&p->env, &x->net, NULL) ||
+			prefix_keep(&p->env.peers, &x->net, q) != 0))
+			prefix_revoke(p, &x->net);
+	}
+}
+
 int
 repair_adopt(struct priv *p)
 {
@@ -68,8 +85,7 @@ repair_adopt(struct priv *p)
 
 		apply_room(p);
 		q = NULL;
-		if (k->nallowed == 1 && ipnet_contains(net, &k->addr) &&
-		    p->env.peers.n < MAX_PEERS)
+		if (ipnet_contains(net, &k->addr) && p->env.peers.n < MAX_PEERS)
 			q = peers_add(&p->env.peers, k, NULL, 0);
 		if (q != NULL)
 			note(p, q, k);
@@ -78,6 +94,7 @@ repair_adopt(struct priv *p)
 	}
 	if (err != 0)
 		return err;
+	adopt_prefixes(p, &d);
 	if (p->env.pol->exclusive_net)
 		(void)vacant_put(&p->env.vacants, &net->ip, INT64_MAX);
 	(void)repair_unreachable(p);
@@ -95,28 +112,40 @@ repair_adopt(struct priv *p)
 static size_t
 repair_peers(struct priv *p, const struct wg_device *d)
 {
+	const struct prefix *x;
 	struct wg_peer w;
 	struct peer *q;
 	size_t i, n = 0;
 
 	for (i = 0; i < d->npeers; i++)
-		if (!peers_by_key(&p->env.peers, d->peers[i].key)) {
+		if (!(q = peers_by_key(&p->env.peers, d->peers[i].key)) ||
+		    q->remote) {
 			apply_room(p);
 			apply_wg(p, WG_DEL, &d->peers[i]);
 			n++;
 		}
+	for (i = 0; i < d->nprefixes; i++)
+		if ((x = prefix_find(&p->env.peers, &d->prefixes[i].net)))
+			x->peer->nseen += memcmp(x->peer->w.key,
+					      d->peers[d->prefixes[i].peer].key,
+					      WG_KEY_LEN) == 0;
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q)) {
-		bool ep = q->seen && q->k.endpoint.ip.len != 0;
+		const bool ep = q->seen && q->k.endpoint.ip.len != 0;
+		const bool allowed = q->nseen == q->nprefixes &&
+				     q->k.nallowed == 1 + q->nprefixes &&
+				     ipaddr_eq(&q->k.addr, &q->w.addr);
 
-		if (q->seen &&
-		    (ep || q->passive || q->w.endpoint.ip.len == 0) &&
-		    q->k.nallowed == 1 && ipaddr_eq(&q->k.addr, &q->w.addr))
+		q->nseen = 0;
+		if (q->remote ||
+		    (q->seen && allowed &&
+			(ep || q->passive || q->w.endpoint.ip.len == 0)))
 			continue;
 		w = q->w;
 		apply_room(p);
 		if (ep) /* keep it, the peer may have roamed */
 			memset(&w.endpoint, 0, sizeof(w.endpoint));
 		apply_wg(p, WG_ADD, &w);
+		prefixes_restore(p, q);
 		n++;
 	}
 	return n;
@@ -196,10 +225,13 @@ repair_routes(struct priv *p)
 		return 0;
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q))
 		q->seen = false;
+	/* A device that was adopted has only its prefix until it is named. */
 	for (i = 0; i < nr; i++)
 		if ((q = peers_by_addr(&p->env.peers, &r[i].dst)) != NULL)
 			q->seen = true;
 		else if (ipnet_contains(&p->env.pol->overlay, &r[i].dst) &&
+			 !prefix_find(&p->env.peers,
+			     &(struct ipnet){r[i].dst, r[i].bits}) &&
 			 !ipaddr_eq(&r[i].dst, &p->env.self)) {
 			apply_room(p);
 			apply_route(p, &r[i]);
@@ -225,7 +257,11 @@ repair_greet(struct priv *p)
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q)) {
 		struct wg_peer w = q->w;
 
+		if (q->remote)
+			continue;
 		memset(&w.endpoint, 0, sizeof(w.endpoint));
+		if (q->nprefixes > 0) /* they stay */
+			memset(&w.addr, 0, sizeof(w.addr));
 		w.keepalive = 1;
 		apply_room(p);
 		apply_wg(p, WG_ADD, &w);
@@ -282,6 +318,7 @@ repair(struct priv *p)
 		    e->pol->interface);
 		(void)rtnl_addr_set(e->ifindex, &e->self);
 	}
+	(void)subnets_set(p);
 	if (dump(p, &d) != 0)
 		return;
 	np = repair_peers(p, &d);

@@ -128,6 +128,7 @@ do_peer_set(struct priv *p, struct request *q)
 		      p->env.pol->hosts_domains) == NULL;
 	w.passive = s->flags & PRIV_PEER_PASSIVE;
 	w.renew = s->flags & PRIV_PEER_RENEW;
+	w.device = s->flags & PRIV_PEER_DEVICE;
 	if ((s->flags & PRIV_PEER_KEEPALIVE) && w.w.keepalive == 0)
 		w.w.keepalive = PRIV_KEEPALIVE;
 	w.reset = memcmp(s->oldkey, s->key, WG_KEY_LEN) == 0;
@@ -297,6 +298,24 @@ do_punch(struct priv *p, struct request *q)
 	return 0;
 }
 
+static int
+do_route(struct priv *p, struct request *q)
+{
+	const struct priv_route *r = &q->m->route;
+	struct peer *to = settled(p, r->key);
+	struct ipnet net;
+	int err;
+
+	q->r.addr = r->addr;
+	(void)priv_route_net(&net, r);
+	if (!bucket_take(&p->changes, p->env.now))
+		return -EBUSY;
+	if (!check_is_zero(r->key, WG_KEY_LEN) &&
+	    (err = policy_prefix(&p->env, &net, to)) != 0)
+		return err;
+	return apply_prefix(p, &net, to, &q->r);
+}
+
 #define IN(s) (1u << PS_##s)
 /*
  * The requests, and the states that allow them. A handler returns 0 or -errno,
@@ -320,6 +339,7 @@ static const struct {
     {PRIV_EXPEL, IN(UP) | IN(SYNCED), do_expel},
     {PRIV_PUNCH, IN(UP) | IN(SYNCED), do_punch},
     {PRIV_RECORD, IN(UP) | IN(SYNCED), do_record},
+    {PRIV_ROUTE, IN(UP) | IN(SYNCED), do_route},
 };
 
 static bool
@@ -336,8 +356,11 @@ sane_peer_set(const struct priv_peer_set *s)
 
 	return s->pad == 0 && sane_signature(&s->chain.admission) &&
 	       sane_signature(&s->chain.ticket) &&
-	       (s->flags & ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE |
-			       PRIV_PEER_KEEPALIVE | PRIV_PEER_RENEW)) == 0 &&
+	       (s->flags &
+		   ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE | PRIV_PEER_KEEPALIVE |
+		       PRIV_PEER_RENEW | PRIV_PEER_DEVICE)) == 0 &&
+	       (!(s->flags & PRIV_PEER_DEVICE) ||
+		   check_is_zero(s->oldkey, WG_KEY_LEN)) &&
 	       check_is_zero(
 		   s->name + s->namelen, sizeof(s->name) - s->namelen) &&
 	       priv_ip_from(&a, &s->addr) && priv_ep_from(&e, &s->endpoint);
@@ -349,9 +372,12 @@ sane(const union priv_msg *m)
 {
 	struct ipaddr a;
 	struct ipport e;
+	struct ipnet net;
 
 	if (m->h.pad != 0)
 		return false;
+	if (m->h.type == PRIV_ROUTE)
+		return priv_route_net(&net, &m->route);
 	if (m->h.type == PRIV_PUNCH)
 		return priv_ep_from(&e, &m->punch.endpoint);
 	if (m->h.type == PRIV_SELF)
@@ -485,10 +511,20 @@ dispatch_hello(struct priv *p)
 	    .wgport = p->wgkey->port,
 	    .flags = wg_event_fd() == -1 ? 0 : PRIV_HELLO_USERSPACE,
 	    .namelen = (uint8_t)strlen(p->name)};
+	struct priv_route kept = {.h = {.type = PRIV_KEPT}};
+	struct ipnet net = {0};
+	const struct prefix *x;
 
 	memcpy(h.key, p->env.pubkey, WG_KEY_LEN);
 	memcpy(h.name, p->name, h.namelen);
 	dispatch_put(p, &h);
+	while ((x = prefix_behind(&p->env.peers, &net)) != NULL) {
+		net = x->net;
+		priv_ip_to(&kept.addr, &net.ip);
+		kept.bits = net.bits;
+		memcpy(kept.key, x->peer->w.key, WG_KEY_LEN);
+		dispatch_put(p, &kept);
+	}
 	p->adopting = p->stats = h.adopted > 0;
 }
 

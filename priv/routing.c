@@ -6,6 +6,8 @@
  * Packets for members must not go into that VPN. The packets of gossip, WireGuard
  * and the relay must not either, since members would see a different source
  * address. No packet of a different program may go past the VPN.
+ *
+ * The same holds beside the ranges of this mesh, which may contain an endpoint.
  */
 #include <sys/socket.h>
 
@@ -16,9 +18,11 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "priv/kernel/nftables.h"
 #include "priv/priv.h"
 
-_Static_assert(RTNL_RULES_MAX >= 15 + 4 * CONF_PORTS, "repair_family()");
+_Static_assert(
+    RTNL_RULES_MAX >= 24 + 4 * CONF_PORTS + 2 * RANGES_MAX, "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
 static bool
@@ -52,9 +56,11 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 	r.local = true;
 	r.table = RT_TABLE_MAIN;
 	r.min_bits = RTNL_NETWORK_BITS;
+	r.past_tunnels = w->has_ranges;
 	w->rule[w->n++] = r;
 	r.table = rtnl_owner;
 	r.min_bits = 0;
+	r.past_tunnels = false;
 	w->rule[w->n++] = r;
 }
 
@@ -62,8 +68,21 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 static void
 add_wireguard(struct rtnl_rules *w, uint16_t port)
 {
-	add_bypass(
-	    w, (struct rtnl_rule){.proto = IPPROTO_UDP, .sport = {port, port}});
+	struct rtnl_rule r = {
+	    .proto = IPPROTO_UDP, .sport = {port, port}, .local = true};
+
+	add_bypass(w, r);
+	if (!w->has_ranges || port == UINT16_MAX)
+		return;
+	/* The copy of the uplink's route goes with its link. WireGuard must not send
+	 * into its own interface then. */
+	r.table = RT_TABLE_MAIN;
+	r.past_tunnels = true;
+	w->rule[w->n++] = r;
+	r.table = 0;
+	r.past_tunnels = false;
+	r.refuse = true;
+	w->rule[w->n++] = r;
 }
 
 /* The user tells wesher's packets from others while its ports are free. Root
@@ -143,19 +162,66 @@ want_members(const struct policy_env *e, struct rtnl_rules *w)
 	    .min_bits = apply_bits(e, &e->pol->overlay.ip)};
 }
 
+/* Without these a different VPN, or the exit node, would take the ranges. */
+static void
+want_ranges(const struct policy_env *e, struct rtnl_rules *w)
+{
+	const struct ranges *r = &e->pol->ranges;
+	const struct range *g;
+
+	for (g = r->v; g < r->v + r->n; g++)
+		if (subnets_has_route(e, &g->net))
+			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,
+			    .table = RT_TABLE_MAIN,
+			    .min_bits = g->net.bits};
+	for (g = r->v; g < r->v + r->n; g++)
+		if (subnets_has_route(e, &g->net))
+			w->rule[w->n++] = (struct rtnl_rule){
+			    .to = g->net, .refuse = true};
+}
+
+/* The exit node gets new connections, those from the overlay address, and forwarded
+ * packets. An answer from a different address of this host matches none of these. */
+static void
+want_exit(const struct priv *p, struct rtnl_rules *w)
+{
+	const struct ipaddr *dns = &p->env.pol->ranges.dns;
+	const uint32_t table = RTNL_EXIT_TABLE;
+
+	w->rule[w->n++] = (struct rtnl_rule){.table = RT_TABLE_MAIN,
+	    .local = true,
+	    .has_uid = true,
+	    .uid = p->user};
+	if (dns->len != 0)
+		w->rule[w->n++] = (struct rtnl_rule){
+		    .table = table, .to = ipnet_host(dns), .dport = {53, 53}};
+	w->rule[w->n++] = (struct rtnl_rule){
+	    .table = table, .local = true, .from = {.len = 4}};
+	if (w->self.len != 0)
+		w->rule[w->n++] = (struct rtnl_rule){
+		    .table = table, .from = w->self};
+	w->rule[w->n++] = (struct rtnl_rule){
+	    .table = table, .local = true, .invert = true};
+}
+
 /* 0 or -errno. */
 static int
-repair_family(struct priv *p, bool v6, bool bypass)
+repair_family(struct priv *p, bool v6, bool by_uplink)
 {
 	const struct policy_env *e = &p->env;
 	const struct rtnl_uplink *up = &e->host.up[v6];
 	const bool members = (e->pol->overlay.ip.len == 16) == v6;
+	const bool has_ranges = members && e->pol->ranges.n > 0;
+	const bool has_exit = members && e->pol->ranges.uses_exit_node;
+	const bool bypass = has_exit ||
+			    (by_uplink && (up->taken || has_ranges));
 	/* Static and not cleared, so that the pages of unused rules stay untouched. */
 	static struct rtnl_rules w;
 	int n;
 
 	w.family = v6 ? AF_INET6 : AF_INET;
-	w.self = e->self;
+	w.self = *policy_own_addr(e);
+	w.has_ranges = has_ranges;
 	w.without_rival = bypass;
 	/* The uplink is found in the main table, whatever the VPN's table has. */
 	w.rule[0] = (struct rtnl_rule){.table = RT_TABLE_MAIN, .marked = true};
@@ -164,26 +230,35 @@ repair_family(struct priv *p, bool v6, bool bypass)
 		want_members(e, &w);
 	if (bypass)
 		want_bypass(p, up, &w);
+	if (has_ranges)
+		want_ranges(e, &w);
+	if (has_exit)
+		want_exit(p, &w);
 	n = rtnl_rules_set(&w); /* after an error some rules may be there */
 	if (members && !e->pol->exclusive_net)
 		rtnl_mirror_set(e->ifindex, n != 0);
-	if (!bypass)
+	if (!bypass || up->far.len == 0) {
 		rtnl_default_clear(w.family);
-	if (n < 0)
-		return n;
-	return bypass ? rtnl_default_set(up, p->wgkey->port) : 0;
+		return n < 0 ? n : 0;
+	}
+	return n < 0 ? n : rtnl_default_set(up, p->wgkey->port);
 }
 
 int
 routing_set(struct priv *p)
 {
+	const struct ranges *r = &p->env.pol->ranges;
 	const struct rtnl_uplink *up = p->env.host.up;
-	const bool bypass = (up[0].taken || up[1].taken) &&
-			    !is_elsewhere(&p->env);
-	const int v4 = repair_family(p, false, bypass && up[0].taken);
-	const int v6 = repair_family(p, true, bypass && up[1].taken);
+	const bool taken = up[0].taken || up[1].taken;
+	const bool by_uplink = (taken || r->n > 0) && !is_elsewhere(&p->env);
+	const int v4 = repair_family(p, false, by_uplink);
+	const int v6 = repair_family(p, true, by_uplink);
 
-	return v4 != 0 ? v4 : v6 != 0 ? v6 : bypass;
+	p->env.wgport = p->wgkey->port;
+	(void)table_set(p);
+	if (v4 != 0 || v6 != 0)
+		return v4 != 0 ? v4 : v6;
+	return taken && by_uplink && !r->uses_exit_node;
 }
 
 void
@@ -222,4 +297,6 @@ routing_clear(void)
 	rtnl_mirror_repair(0); /* an earlier run may have left copies */
 	rtnl_default_clear(AF_INET);
 	rtnl_default_clear(AF_INET6);
+	(void)rtnl_fixed_set(0, NULL, 0);
+	(void)nftables_delete();
 }

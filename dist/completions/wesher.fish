@@ -3,12 +3,13 @@
 complete -c wesher -f
 
 # BEGIN of the part that `make completions` generates
-set -g __wesher_names agent leave status members monitor check join forget log-level key admin invite expel request admit admitted help
+set -g __wesher_names agent leave status members monitor check join forget device log-level key admin invite expel request admit admitted help
 set -g __wesher_valued \
     --ticket \
     --expires \
     --expel \
     --end-ticket \
+    --endpoint \
     --admin-file \
     --passphrase-file \
     --new-admin-file \
@@ -34,6 +35,10 @@ set -g __wesher_valued \
     --admission \
     --relay \
     --relay-rate \
+    --advertise-routes \
+    --accept-routes \
+    --exit-node \
+    --dns \
     --metrics \
     --log-level \
     --user \
@@ -50,6 +55,8 @@ complete -c wesher -n __wesher_after -a join -d 'join one more host'
 complete -c wesher -n '__wesher_after join' -a '(__wesher_hosts)'
 complete -c wesher -n __wesher_after -a forget -d 'remove a member that failed or left'
 complete -c wesher -n '__wesher_after forget' -a '(__wesher_members)'
+complete -c wesher -n __wesher_after -a device -d 'add or remove a phone with plain WireGuard'
+complete -c wesher -n '__wesher_after device' -a 'add remove'
 complete -c wesher -n __wesher_after -a log-level -d 'change the daemon'\''s log level'
 complete -c wesher -n '__wesher_after log-level' -a 'debug info warn error'
 complete -c wesher -n __wesher_after -a key -d 'print, generate or replace the cluster key'
@@ -79,8 +86,10 @@ complete -c wesher -n '__wesher_is admit' -l expel -x -a '(__wesher_members)' -d
 complete -c wesher -n '__wesher_is admit' -l end-ticket -x -d 'sign the end of a ticket'
 complete -c wesher -n '__wesher_is expel admit' -l keep -d 'keep the hosts that came by the ticket as members'
 complete -c wesher -n '__wesher_is admit' -l upgrade -d 'sign the end of the old format'
-complete -c wesher -n '__wesher_is admin invite expel admit' -l admin-file -r -F -d 'the administrator'\''s key (/etc/wesher/admin.key)'
-complete -c wesher -n '__wesher_is admin invite expel admit' -l passphrase-file -r -F -d 'read the key'\''s passphrase from a file (ask on the terminal)'
+complete -c wesher -n '__wesher_is device' -l full-tunnel -d 'send all traffic of the device through this host'
+complete -c wesher -n '__wesher_is device' -l endpoint -x -a '(__wesher_hosts)' -d 'where the device reaches this host (its address and WireGuard port)'
+complete -c wesher -n '__wesher_is device admin invite expel admit' -l admin-file -r -F -d 'the administrator'\''s key (/etc/wesher/admin.key)'
+complete -c wesher -n '__wesher_is device admin invite expel admit' -l passphrase-file -r -F -d 'read the key'\''s passphrase from a file (ask on the terminal)'
 complete -c wesher -n '__wesher_is admin admit' -l new-admin-file -r -F -d 'the key that replaces the administrator'\''s; it is made if it is missing'
 complete -c wesher -n '__wesher_is admin admit' -l new-passphrase-file -r -F -d 'read the new passphrase from a file'
 complete -c wesher -n '__wesher_is agent' -l cluster-key -x -d 'cluster key, 32 bytes in base64 (the saved key)'
@@ -96,7 +105,7 @@ complete -c wesher -n '__wesher_is agent' -l wireguard-port -x -d 'port for the 
 complete -c wesher -n '__wesher_is agent' -l overlay-net -x -d 'network of the overlay addresses (10.0.0.0/8)'
 complete -c wesher -n '__wesher_is agent' -l exclusive-net -d 'make the overlay network unreachable outside of the tunnels'
 complete -c wesher -n '__wesher_is agent' -l overlay-addr -x -d 'fixed overlay address (derived from the host name)'
-complete -c wesher -n '__wesher_is agent leave status members monitor check join forget log-level key admin invite expel request admitted' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
+complete -c wesher -n '__wesher_is agent leave status members monitor check join forget device log-level key admin invite expel request admitted' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
 complete -c wesher -n '__wesher_is agent' -l mtu -x -a 'auto' -d 'MTU of the interface (auto: as the default route allows)'
 complete -c wesher -n '__wesher_is agent' -l keepalive -x -d 'interval of WireGuard'\''s keepalives (0: off)'
 complete -c wesher -n '__wesher_is agent' -l hold-down -x -d 'how long to keep the working tunnel of a member that failed or left (10m)'
@@ -109,13 +118,20 @@ complete -c wesher -n '__wesher_is agent admit' -l admin-key -x -d 'public keys 
 complete -c wesher -n '__wesher_is agent' -l admission -x -a 'off warn require' -d 'off, warn or require: how to treat hosts that are not admitted (require with --admin-key, else off)'
 complete -c wesher -n '__wesher_is agent' -l relay -x -d 'UDP ports at which to relay tunnels that find no direct path, like 51900-51949 (off)'
 complete -c wesher -n '__wesher_is agent' -l relay-rate -x -d 'limit of all relayed tunnels, in Mbit/s (100)'
+complete -c wesher -n '__wesher_is agent' -l advertise-routes -x -d 'networks to which this host forwards the packets of members'
+complete -c wesher -n '__wesher_is agent' -l no-snat -d 'do not masquerade, and let those networks open connections'
+complete -c wesher -n '__wesher_is agent' -l accept-routes -x -d 'accept the routes within NAME=CIDR from that member, or within CIDR from any'
+complete -c wesher -n '__wesher_is agent' -l advertise-exit-node -d 'forward the packets of members to the internet'
+complete -c wesher -n '__wesher_is agent' -l exit-node -x -a '(__wesher_members)' -d 'reach the internet through one of these members, or not at all'
+complete -c wesher -n '__wesher_is agent' -l dns -x -d 'nameserver for --exit-node, and for the devices of --gateway'
+complete -c wesher -n '__wesher_is agent' -l gateway -d 'carry the traffic of devices without wesher (wesher device)'
 complete -c wesher -n '__wesher_is agent' -l metrics -x -a '127.0.0.1:9946 unix:' -d 'serve metrics at ADDR:PORT or unix:PATH (off)'
 complete -c wesher -n '__wesher_is agent' -l log-level -x -a 'debug info warn error' -d 'debug, info, warn or error (warn)'
 complete -c wesher -n '__wesher_is agent' -l debug -s d -d 'stay in the foreground, log at level debug'
-complete -c wesher -n '__wesher_is agent status members monitor check join forget log-level key admin invite expel request admitted' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
+complete -c wesher -n '__wesher_is agent status members monitor check join forget device log-level key admin invite expel request admitted' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
 complete -c wesher -n '__wesher_is agent leave key' -l priv -r -F -d 'wesher-priv to run, for developers'
 complete -c wesher -n '__wesher_is agent' -l version -d 'print the version'
-complete -c wesher -n '__wesher_is agent leave status members monitor check join forget log-level key admin invite expel request admit admitted help' -l help -s h -d 'print the help'
+complete -c wesher -n '__wesher_is agent leave status members monitor check join forget device log-level key admin invite expel request admit admitted help' -l help -s h -d 'print the help'
 # END
 
 # The command and its operands so far. The value of an option may read like a

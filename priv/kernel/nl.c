@@ -230,6 +230,15 @@ nl_batch(struct nl *nl, size_t len, size_t n, int *err)
 }
 
 int
+nl_send(struct nl *nl, const void *buf, size_t len)
+{
+	int err;
+
+	(void)exchange(nl, buf, len, &(struct waiting){.n = 1, .err = &err});
+	return err;
+}
+
+int
 nl_ack(struct nl *nl, struct nlmsghdr *nlh)
 {
 	int err;

@@ -21,7 +21,7 @@ struct nl {
 	size_t used; /* bytes that were used since nl_wipe() */
 };
 
-/* bus is NETLINK_ROUTE or NETLINK_GENERIC. 0, or -1 (errno). */
+/* bus is one of NETLINK_*. 0, or -1 (errno). */
 int nl_open(struct nl *nl, int bus);
 void nl_close(struct nl *nl);
 /* Erase what passed through the buffer. */
@@ -36,6 +36,10 @@ nl_request_at(struct nl *nl, size_t off, uint16_t type, uint16_t flags);
 
 /* Send and wait for the acknowledgement. 0 or -errno. */
 int nl_ack(struct nl *nl, struct nlmsghdr *nlh);
+
+/* Send messages with sequence number 0 from any buffer, and wait for the first
+ * acknowledgement or error. 0 or -errno. */
+int nl_send(struct nl *nl, const void *buf, size_t len);
 
 /*
  * Send the n messages in the first len bytes of nl->buf, made by

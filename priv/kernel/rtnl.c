@@ -28,7 +28,8 @@ rtnl_open(const char *interface)
 {
 	static const int groups[] = {RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,
 	    RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE,
-	    RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE};
+	    RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE, RTNLGRP_IPV4_NETCONF,
+	    RTNLGRP_IPV6_NETCONF};
 	size_t i, n = sizeof(groups) / sizeof(groups[0]);
 	int g, saved;
 
@@ -104,12 +105,13 @@ link_cb(const struct nlmsghdr *nlh, void *arg)
 {
 	const struct ifinfomsg *ifi = mnl_nlmsg_get_payload(nlh);
 	struct rtnl_link *out = arg;
-	struct nlattr *tb[IFLA_LINKINFO + 1], *a;
+	struct nlattr *tb[IFLA_GROUP + 1], *a;
 
-	rtnl_attrs(nlh, sizeof(*ifi), tb, IFLA_LINKINFO + 1);
+	rtnl_attrs(nlh, sizeof(*ifi), tb, IFLA_GROUP + 1);
 	out->ifindex = (unsigned)ifi->ifi_index;
 	out->up = (ifi->ifi_flags & IFF_UP) != 0;
 	out->mtu = rtnl_u32(tb[IFLA_MTU]);
+	out->group = rtnl_u32(tb[IFLA_GROUP]);
 	if (tb[IFLA_LINKINFO] == NULL)
 		return MNL_CB_OK;
 	mnl_attr_for_each_nested(a, tb[IFLA_LINKINFO])
@@ -272,6 +274,15 @@ rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr)
 	int r = addr_dump(&s);
 
 	return r != 0 ? r : s.found;
+}
+
+struct ipaddr
+rtnl_addr_get(unsigned ifindex)
+{
+	const struct ipaddr none = {0};
+	struct addr_scan s = {.ifindex = ifindex, .want = &none};
+
+	return addr_dump(&s) == 0 ? s.other[0].local : none;
 }
 
 int

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/addr.h"
+#include "common/ranges.h"
 
 /* Link, address and routes of the interface, and the network of the host, by
  * rtnetlink. Functions return 0 or -errno unless stated otherwise. */
@@ -21,7 +21,7 @@ extern uint32_t rtnl_owner;
 struct rtnl_link {
 	unsigned ifindex;
 	bool up;
-	uint32_t mtu;
+	uint32_t mtu, group;
 	char kind[16]; /* "wireguard"; "" if it has none */
 };
 /* -ENODEV: there is no such interface. */
@@ -39,6 +39,8 @@ int rtnl_link_up(unsigned ifindex, uint32_t mtu);
 int rtnl_addr_set(unsigned ifindex, const struct ipaddr *addr);
 /* 1 if the interface has addr, 0 if not, or -errno. */
 int rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr);
+/* Get an address of the interface; len 0: it has none. */
+struct ipaddr rtnl_addr_get(unsigned ifindex);
 
 /* Unreachable routes, see wesher-priv(8). The protocol number marks them as
  * wesher's. */
@@ -72,6 +74,24 @@ void rtnl_mirror_set(unsigned ifindex, bool on);
 void rtnl_mirror_repair(unsigned ifindex);
 /* Delete all unreachable routes. */
 int rtnl_unreachable_clear(void);
+
+/* A route for a range, which stays as long as the options do. It has no padding. */
+struct rtnl_fixed {
+	struct ipnet dst;
+	uint8_t type; /* RTN_UNICAST to the interface, or a different RTN_* */
+	bool for_exit; /* in RTNL_EXIT_TABLE, not in the main table */
+};
+#define RTNL_EXIT_TABLE (rtnl_owner - 1)
+#define RTNL_FIXED_MAX	(2 * RANGES_MAX + PRIVATE_NETS + ADVERTISED_MAX + 2)
+/* Make these the only such routes. Returns how many there were, or -errno. */
+int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);
+
+/* The group of the interfaces that ranges lead to. */
+#define RTNL_GROUP RTNL_PROTOCOL
+/* Set the group of the interface, and whether IPv4 from it is forwarded. */
+int rtnl_link_route(unsigned ifindex, uint32_t group, bool forwards);
+/* Is forwarding on for the interface, or for the host if ifindex is 0? */
+bool rtnl_forwards(uint8_t addrlen, unsigned ifindex);
 
 /* The network of the host, as the policy needs it. */
 #define RTNL_OWN_MAX 128
@@ -142,15 +162,19 @@ struct rtnl_rule {
 	bool local; /* this host sends the packet, or checks a reverse path */
 	bool has_uid;
 	bool marked; /* it is a lookup of rtnl_host_get() */
-	uint8_t pad;
+	bool past_tunnels; /* ignore a route to an interface of RTNL_GROUP */
+	bool refuse; /* with table 0: the destination is unreachable */
+	bool invert; /* it matches the packets that the fields above do not */
+	uint8_t pad[2];
 };
 
-#define RTNL_RULES_MAX 280
+#define RTNL_RULES_MAX 420
 
 struct rtnl_rules {
 	uint8_t family;
 	struct ipaddr self; /* the source address of packets for members */
 	bool without_rival; /* they are needed even if there is no rival */
+	bool has_ranges; /* more than members is routed to the interface */
 	size_t n;
 	struct rtnl_rule rule[RTNL_RULES_MAX];
 };
@@ -168,8 +192,9 @@ int rtnl_rules_set(const struct rtnl_rules *want);
 int rtnl_default_set(const struct rtnl_uplink *up, uint16_t port);
 void rtnl_default_clear(uint8_t family);
 
-/* The index of the interface that packets to dst would leave by, or -errno. */
-int rtnl_route_lookup(const struct ipaddr *dst);
+/* The index of the interface that packets from that UDP port (0: any) to dst would
+ * leave by, or -errno. */
+int rtnl_route_lookup(const struct ipaddr *dst, uint16_t port);
 /* The prefix length of the route to dst; 0 if there is none, if it leads to
  * interface skip, or if the kernel does not tell (before Linux 4.13). */
 unsigned rtnl_route_bits(const struct ipaddr *dst, unsigned skip);

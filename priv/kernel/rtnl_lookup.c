@@ -80,10 +80,11 @@ rtnl_route_get(const struct rtnl_query *q, struct rtnl_route *l)
 }
 
 int
-rtnl_route_lookup(const struct ipaddr *dst)
+rtnl_route_lookup(const struct ipaddr *dst, uint16_t port)
 {
 	struct rtnl_route l;
-	int r = rtnl_route_get(&(struct rtnl_query){.dst = *dst}, &l);
+	int r = rtnl_route_get(
+	    &(struct rtnl_query){.dst = *dst, .port = port}, &l);
 
 	return r != 0 ? r : l.oif != 0 ? (int)l.oif : -ENETUNREACH;
 }

@@ -36,6 +36,9 @@ struct rtnl_via {
 	uint8_t addr[16];
 };
 
+/* Of the fixed routes that count when those to the interface have gone with it. */
+#define RTNL_BACKSTOP_METRIC (rtnl_owner - 1)
+
 /* Derive rtnl_owner from the name of the interface. */
 void rtnl_route_owner(const char *interface);
 /* Is this a route to the interface, or another one of this mesh? */

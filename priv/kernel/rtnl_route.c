@@ -48,6 +48,7 @@ rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex)
 	rtnl_attrs(nlh, sizeof(*rtm), tb, RTA_TABLE + 1);
 	return rtnl_u32(tb[RTA_OIF]) == ifindex ||
 	       rtnl_u32(tb[RTA_TABLE]) == rtnl_owner ||
+	       rtnl_u32(tb[RTA_PRIORITY]) == RTNL_BACKSTOP_METRIC ||
 	       is_unreachable_of_ours(rtm, tb);
 }
 
@@ -147,6 +148,7 @@ is_listed(const struct route_list *l, const struct rtmsg *rtm,
 		return is_unreachable_of_ours(rtm, tb);
 	return rtm->rtm_type == RTN_UNICAST &&
 	       rtm->rtm_protocol != RTPROT_KERNEL &&
+	       rtm->rtm_protocol != RTNL_PROTOCOL &&
 	       rtnl_u32(tb[RTA_OIF]) == l->ifindex &&
 	       rtm->rtm_dst_len == dst->len * 8;
 }

@@ -94,6 +94,9 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	if (get(tb[FRA_SUPPRESS_PREFIXLEN], &r.min_bits, 4))
 		r.min_bits++;
 	r.marked = rtnl_u32(tb[FRA_FWMASK]) != 0;
+	r.past_tunnels = rtnl_u32(tb[FRA_SUPPRESS_IFGROUP]) == RTNL_GROUP;
+	r.refuse = h->action == FR_ACT_UNREACHABLE;
+	r.invert = (h->flags & FIB_RULE_INVERT) != 0;
 	r.has_uid = get(tb[FRA_UID_RANGE], &r.uid, sizeof(r.uid));
 	(void)get(tb[FRA_IP_PROTO], &r.proto, 1);
 	(void)get(tb[FRA_SPORT_RANGE], &r.sport, sizeof(r.sport));
@@ -144,12 +147,17 @@ add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 	    rtnl_owner, r->marked ? UINT32_MAX : 0);
 	struct fib_rule_hdr *h = mnl_nlmsg_get_payload(nlh);
 
-	h->action = r->table != 0 ? FR_ACT_TO_TBL : FR_ACT_NOP;
+	h->action = r->table != 0 ? FR_ACT_TO_TBL
+		    : r->refuse	  ? FR_ACT_UNREACHABLE
+				  : FR_ACT_NOP;
+	h->flags = r->invert ? FIB_RULE_INVERT : 0;
 	h->src_len = (uint8_t)(r->from.len * 8);
 	h->dst_len = r->to.bits;
 	mnl_attr_put_u32(nlh, FRA_TABLE, r->table);
 	mnl_attr_put_u32(nlh, FRA_SUPPRESS_PREFIXLEN, r->min_bits - 1);
 	mnl_attr_put_u8(nlh, FRA_IP_PROTO, r->proto);
+	if (r->past_tunnels)
+		mnl_attr_put_u32(nlh, FRA_SUPPRESS_IFGROUP, RTNL_GROUP);
 	if (r->local)
 		mnl_attr_put_strz(nlh, FRA_IIFNAME, "lo");
 	if (r->has_uid)
@@ -244,13 +252,16 @@ add_default(const struct rtnl_uplink *up)
 	return nl_ack(&rtnl_req, nlh);
 }
 
-/* Does the kernel send from this UDP port as it does by the uplink? */
+/* Does the kernel send from this UDP port by a copy of the uplink's route? */
 static bool
 takes_uplink(const struct rtnl_uplink *up, uint16_t port)
 {
-	const struct rtnl_query q = {.dst = up->far, .port = port};
+	struct rtnl_query q = {.dst = up->far, .port = port, .entry = true};
 	struct rtnl_route l;
 
+	if (rtnl_route_get(&q, &l) != 0 || l.table != rtnl_owner)
+		return false;
+	q.entry = false;
 	return rtnl_route_get(&q, &l) == 0 && l.oif == up->path.oif &&
 	       l.mtu == up->path.mtu && ipaddr_eq(&l.gw, &up->path.gw) &&
 	       (up->path.src.len == 0 || ipaddr_eq(&l.src, &up->path.src));

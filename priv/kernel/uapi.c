@@ -348,11 +348,13 @@ put_peer(const struct wg_change *c)
 		put("endpoint=%s\n", ipport_str(&p->endpoint, text));
 	if (c->op == WG_ENDPOINT)
 		return;
-	put("replace_allowed_ips=true\npersistent_keepalive_interval=%u\n",
-	    p->keepalive);
+	if (c->op == WG_ADD)
+		put("%spersistent_keepalive_interval=%u\n",
+		    p->addr.len != 0 ? "replace_allowed_ips=true\n" : "",
+		    p->keepalive);
 	if (p->addr.len != 0)
 		put("allowed_ip=%s/%u\n", ipaddr_str(&p->addr, text),
-		    p->addr.len * 8U);
+		    c->op == WG_ALLOW ? p->bits : p->addr.len * 8U);
 }
 
 static int

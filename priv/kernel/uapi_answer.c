@@ -37,25 +37,17 @@ parse_endpoint(const char *s, struct ipport *out)
 	return strchr(s, '%') != NULL || ipport_parse(s, out) == 0;
 }
 
-/* Only a single host address counts as the peer's address. */
-static bool
-parse_allowed(char *s, struct wg_peer *p)
+static int
+parse_allowed(char *value, struct wg_dump *s)
 {
-	struct ipaddr ip;
-	char *slash = strchr(s, '/');
+	struct ipnet net;
 	uint64_t bits;
 
-	if (slash == NULL || !number(slash + 1, 128, &bits))
-		return false;
-	*slash = '\0';
-	if (ipaddr_parse(s, &ip) == -1)
-		return false;
-	memset(&p->addr, 0, sizeof(p->addr));
-	if (p->nallowed == 0 && bits == (uint64_t)ip.len * 8)
-		p->addr = ip;
-	if (p->nallowed < UINT16_MAX)
-		p->nallowed++;
-	return true;
+	if (ipaddr_parse(strsep(&value, "/"), &net.ip) == -1 || value == NULL ||
+	    !number(value, 128, &bits))
+		return -EPROTO;
+	net.bits = (uint8_t)bits;
+	return wg_dump_allowed(s, &net) ? 0 : -ENOMEM;
 }
 
 /* Read a line about a peer. Unknown keys are ignored. */
@@ -66,8 +58,6 @@ peer_line(struct wg_peer *p, const char *key, char *value)
 
 	if (strcmp(key, "endpoint") == 0)
 		return parse_endpoint(value, &p->endpoint);
-	if (strcmp(key, "allowed_ip") == 0)
-		return parse_allowed(value, p);
 	if (strcmp(key, "rx_bytes") == 0)
 		return number(value, UINT64_MAX, &p->rx);
 	if (strcmp(key, "tx_bytes") == 0)
@@ -128,6 +118,8 @@ uapi_answer_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
 		if ((ok = parse_key(value, key)) &&
 		    (*p = wg_dump_peer(s, key)) == NULL)
 			return -ENOMEM;
+	} else if (*p != NULL && strcmp(line, "allowed_ip") == 0) {
+		return parse_allowed(value, s);
 	} else if (*p != NULL) {
 		ok = peer_line(*p, line, value);
 	} else {

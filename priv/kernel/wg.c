@@ -68,6 +68,15 @@ wg_device_set(
 	return ops->set(ifindex, privkey, port);
 }
 
+/* Make room for element n. Returns the array, or NULL when out of memory. */
+static void *
+grown(void *v, size_t n, size_t *cap, size_t size)
+{
+	if (n == *cap && (v = reallocarray(v, n * 2 + 64, size)) != NULL)
+		*cap = n * 2 + 64;
+	return v;
+}
+
 struct wg_peer *
 wg_dump_peer(struct wg_dump *s, const uint8_t *key)
 {
@@ -77,17 +86,34 @@ wg_dump_peer(struct wg_dump *s, const uint8_t *key)
 	if (d->npeers > 0 &&
 	    memcmp(d->peers[d->npeers - 1].key, key, WG_KEY_LEN) == 0)
 		return &d->peers[d->npeers - 1];
-	if (d->npeers == s->cap) {
-		v = reallocarray(d->peers, s->cap * 2 + 64, sizeof(*v));
-		if (v == NULL)
-			return NULL;
-		d->peers = v;
-		s->cap = s->cap * 2 + 64;
-	}
+	if ((v = grown(d->peers, d->npeers, &s->cap, sizeof(*v))) == NULL)
+		return NULL;
+	d->peers = v;
 	v = &d->peers[d->npeers++];
 	memset(v, 0, sizeof(*v));
 	memcpy(v->key, key, WG_KEY_LEN);
 	return v;
+}
+
+/* WireGuard lists them in the order in which they were added. */
+bool
+wg_dump_allowed(struct wg_dump *s, const struct ipnet *net)
+{
+	struct wg_device *d = s->d;
+	struct wg_peer *p = &d->peers[d->npeers - 1];
+	struct wg_prefix *v;
+
+	p->nallowed += p->nallowed < UINT16_MAX;
+	if (p->nallowed == 1 && net->bits == net->ip.len * 8)
+		p->addr = net->ip;
+	if (p->nallowed == 1 || !ipnet_is_valid(net))
+		return true;
+	v = grown(d->prefixes, d->nprefixes, &s->prefixes_cap, sizeof(*v));
+	if (v == NULL)
+		return false;
+	d->prefixes = v;
+	v[d->nprefixes++] = (struct wg_prefix){*net, d->npeers - 1};
+	return true;
 }
 
 int
@@ -107,6 +133,7 @@ void
 wg_device_free(struct wg_device *d)
 {
 	free(d->peers);
+	free(d->prefixes);
 	memset(d, 0, sizeof(*d));
 }
 

@@ -13,12 +13,19 @@
 struct wg_peer {
 	uint8_t key[WG_KEY_LEN];
 	struct ipport endpoint; /* ip.len 0: unknown, or keep it */
-	struct ipaddr addr; /* the allowed IP; len 0: none, several or a
-			     * network */
+	struct ipaddr
+	    addr; /* its first allowed IP; len 0: none, or a network */
+	uint8_t bits; /* only for WG_ALLOW: the length of the network addr */
 	uint16_t nallowed; /* read only: number of allowed IPs */
 	int64_t handshake; /* read only: seconds since 1970, or 0 */
 	uint64_t rx, tx; /* read only */
 	uint16_t keepalive;
+};
+
+/* An allowed IP that is not the first of its peer. */
+struct wg_prefix {
+	struct ipnet net;
+	size_t peer; /* its index */
 };
 
 struct wg_device {
@@ -27,6 +34,8 @@ struct wg_device {
 	uint16_t port;
 	struct wg_peer *peers; /* npeers of them, from malloc(3) */
 	size_t npeers;
+	struct wg_prefix *prefixes; /* likewise */
+	size_t nprefixes;
 };
 
 /* Start a userspace WireGuard, which makes the interface, and wait for it. Only
@@ -54,9 +63,12 @@ int wg_device_get(unsigned ifindex, struct wg_device *out);
 void wg_device_free(struct wg_device *d);
 
 enum wg_op {
-	WG_ADD, /* add or change: endpoint if set, allowed IP, keepalive */
+	/* Add or change: the keepalive, the endpoint if it is set, and the only allowed IP
+	 * if addr is set. */
+	WG_ADD,
 	WG_DEL,
-	WG_ENDPOINT /* set the endpoint of an existing peer */
+	WG_ENDPOINT, /* set the endpoint of an existing peer */
+	WG_ALLOW /* add one more allowed IP; a missing peer is made */
 };
 
 struct wg_change {

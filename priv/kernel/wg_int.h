@@ -8,12 +8,14 @@
 /* A device while it is read. */
 struct wg_dump {
 	struct wg_device *d;
-	size_t cap;
+	size_t cap, prefixes_cap;
 };
 
 /* The peer with that key: the last one again if its allowed IPs continue in
  * another message, else a new one. NULL when out of memory. */
 struct wg_peer *wg_dump_peer(struct wg_dump *s, const uint8_t *key);
+/* Note an allowed IP of the last peer. False when out of memory. */
+bool wg_dump_allowed(struct wg_dump *s, const struct ipnet *net);
 
 /* One kind of device. Functions return 0 or -errno, as in wg.h. */
 struct wg_ops {

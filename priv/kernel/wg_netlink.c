@@ -109,34 +109,33 @@ get(const struct nlattr *a, void *out, size_t len)
 		memcpy(out, mnl_attr_get_payload(a), len);
 }
 
-/* Only a single host address counts as the peer's address. */
-static void
-parse_allowed(const struct nlattr *nest, struct wg_peer *p)
+static bool
+parse_allowed(const struct nlattr *list, struct wg_dump *s)
 {
-	struct ipaddr ip = {0};
-	struct nlattr *a;
-	uint8_t bits = 0;
+	struct nlattr *nest, *a;
 
-	mnl_attr_for_each_nested(a, nest)
+	mnl_attr_for_each_nested(nest, list)
 	{
-		if (mnl_attr_get_type(a) == WGALLOWEDIP_A_IPADDR)
-			(void)ipaddr_from_bytes(mnl_attr_get_payload(a),
-			    mnl_attr_get_payload_len(a), &ip);
-		else if (mnl_attr_get_type(a) == WGALLOWEDIP_A_CIDR_MASK)
-			get(a, &bits, sizeof(bits));
+		struct ipnet net = {0};
+
+		mnl_attr_for_each_nested(a, nest)
+		{
+			if (mnl_attr_get_type(a) == WGALLOWEDIP_A_IPADDR)
+				(void)ipaddr_from_bytes(mnl_attr_get_payload(a),
+				    mnl_attr_get_payload_len(a), &net.ip);
+			else if (mnl_attr_get_type(a) ==
+				 WGALLOWEDIP_A_CIDR_MASK)
+				get(a, &net.bits, sizeof(net.bits));
+		}
+		if (!wg_dump_allowed(s, &net))
+			return false;
 	}
-	memset(&p->addr, 0, sizeof(p->addr));
-	if (p->nallowed == 0 && bits == ip.len * 8)
-		p->addr = ip;
-	if (p->nallowed < UINT16_MAX)
-		p->nallowed++;
+	return true;
 }
 
 static void
 parse_attr(const struct nlattr *a, struct wg_peer *p)
 {
-	struct nlattr *ip;
-
 	switch (mnl_attr_get_type(a)) {
 	case WGPEER_A_ENDPOINT:
 		(void)ipport_from_sockaddr(mnl_attr_get_payload(a),
@@ -153,9 +152,6 @@ parse_attr(const struct nlattr *a, struct wg_peer *p)
 		break;
 	case WGPEER_A_TX_BYTES:
 		get(a, &p->tx, sizeof(p->tx));
-		break;
-	case WGPEER_A_ALLOWEDIPS:
-		mnl_attr_for_each_nested(ip, a) parse_allowed(ip, p);
 		break;
 	}
 }
@@ -175,7 +171,13 @@ parse_peer(const struct nlattr *nest, struct wg_dump *s)
 		return MNL_CB_OK;
 	if ((p = wg_dump_peer(s, mnl_attr_get_payload(key))) == NULL)
 		return MNL_CB_ERROR;
-	mnl_attr_for_each_nested(a, nest) parse_attr(a, p);
+	mnl_attr_for_each_nested(a, nest)
+	{
+		if (mnl_attr_get_type(a) != WGPEER_A_ALLOWEDIPS)
+			parse_attr(a, p);
+		else if (!parse_allowed(a, s))
+			return MNL_CB_ERROR;
+	}
 	return MNL_CB_OK;
 }
 
@@ -211,7 +213,7 @@ device_restart(void *arg)
 {
 	struct wg_dump *s = arg;
 
-	s->d->npeers = 0;
+	s->d->npeers = s->d->nprefixes = 0;
 }
 
 static int
@@ -226,7 +228,7 @@ netlink_get(unsigned ifindex, struct wg_dump *s)
 }
 
 static void
-put_allowed(struct nlmsghdr *nlh, const struct ipaddr *addr)
+put_allowed(struct nlmsghdr *nlh, const struct ipaddr *addr, unsigned bits)
 {
 	struct nlattr *list = mnl_attr_nest_start(nlh, WGPEER_A_ALLOWEDIPS);
 	struct nlattr *ip = mnl_attr_nest_start(nlh, 0);
@@ -234,7 +236,7 @@ put_allowed(struct nlmsghdr *nlh, const struct ipaddr *addr)
 	mnl_attr_put_u16(
 	    nlh, WGALLOWEDIP_A_FAMILY, addr->len == 4 ? AF_INET : AF_INET6);
 	mnl_attr_put(nlh, WGALLOWEDIP_A_IPADDR, addr->len, addr->b);
-	mnl_attr_put_u8(nlh, WGALLOWEDIP_A_CIDR_MASK, (uint8_t)(addr->len * 8));
+	mnl_attr_put_u8(nlh, WGALLOWEDIP_A_CIDR_MASK, (uint8_t)bits);
 	mnl_attr_nest_end(nlh, ip);
 	mnl_attr_nest_end(nlh, list);
 }
@@ -242,12 +244,13 @@ put_allowed(struct nlmsghdr *nlh, const struct ipaddr *addr)
 static void
 put_peer(struct nlmsghdr *nlh, const struct wg_change *c)
 {
-	static const uint32_t flags[] = {
-	    [WG_ADD] = WGPEER_F_REPLACE_ALLOWEDIPS,
+	const struct wg_peer *p = &c->peer;
+	const uint32_t flags[] = {
+	    [WG_ADD] = p->addr.len != 0 ? WGPEER_F_REPLACE_ALLOWEDIPS : 0,
 	    [WG_DEL] = WGPEER_F_REMOVE_ME,
 	    [WG_ENDPOINT] = WGPEER_F_UPDATE_ONLY,
+	    [WG_ALLOW] = 0,
 	};
-	const struct wg_peer *p = &c->peer;
 	struct nlattr *nest = mnl_attr_nest_start(nlh, 0);
 	struct sockaddr_storage ss;
 	socklen_t len;
@@ -258,12 +261,12 @@ put_peer(struct nlmsghdr *nlh, const struct wg_change *c)
 		len = ipport_to_sockaddr(&p->endpoint, &ss);
 		mnl_attr_put(nlh, WGPEER_A_ENDPOINT, len, &ss);
 	}
-	if (c->op == WG_ADD) {
+	if (c->op == WG_ADD)
 		mnl_attr_put_u16(
 		    nlh, WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL, p->keepalive);
-		if (p->addr.len != 0)
-			put_allowed(nlh, &p->addr);
-	}
+	if (c->op == WG_ALLOW || (c->op == WG_ADD && p->addr.len != 0))
+		put_allowed(nlh, &p->addr,
+		    c->op == WG_ALLOW ? p->bits : p->addr.len * 8U);
 	mnl_attr_nest_end(nlh, nest);
 }
 

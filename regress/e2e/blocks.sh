@@ -18,7 +18,7 @@ block_lines() { # NAME
 			$on = 0;
 		}
 		next unless $on && s/^    //;
-		print s/^(host\d)# // ? "$1 $_" : "> $_" if /\S/;' "$PAGE"
+		print s/^([a-z]+\d?)# // ? "$1 $_" : "> $_" if /\S/;' "$PAGE"
 }
 
 # Numbers, and the room around them, are this run's own.

@@ -238,7 +238,9 @@ check_wireguard(void)
 	if (wg_device_get(7, &d) == 0) {
 		for (i = 0; i < d.npeers; i++)
 			must(d.peers[i].addr.len == 0 ||
-			     d.peers[i].nallowed == 1);
+			     d.peers[i].nallowed >= 1);
+		for (i = 0; i < d.nprefixes; i++)
+			must(d.prefixes[i].peer < d.npeers);
 		wg_device_free(&d);
 	}
 	(void)wg_apply(7, ch, 2, err);
@@ -276,7 +278,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (what & 8)
 			check_rules();
 		else
-			(void)rtnl_route_lookup(&a);
+			(void)rtnl_route_lookup(&a, 0);
 		break;
 	case 5:
 		(void)rtnl_event_drain(7);

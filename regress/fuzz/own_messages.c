@@ -6,6 +6,7 @@
 #include "wesher/proto/digest_message.h"
 #include "wesher/proto/key_message.h"
 #include "wesher/proto/nat_message.h"
+#include "wesher/proto/offer.h"
 #include "wesher/proto/path_message.h"
 #include "wesher/proto/tcp_message.h"
 #include "wesher/proto/trust_message.h"
@@ -108,6 +109,34 @@ check_digest(const uint8_t *data, size_t size)
 		must(is_written(digest_message_put(&d, out), data, size));
 }
 
+/* Any bytes are an offer, whose valid items survive being written again. */
+static void
+check_offer(const uint8_t *data, size_t size)
+{
+	static uint8_t again[OFFER_BYTES_MAX];
+	struct offer_message m;
+	struct offer o, o2;
+	uint8_t *p = again;
+	size_t i;
+
+	if (offer_message_get(data, size, &m))
+		must(is_written(offer_message_put(&m, out), data, size));
+	must(offer_get(data, size, &o));
+	for (i = 0; i < o.nnets; i++) {
+		must(ipnet_is_valid(&o.nets[i]));
+		p = offer_put_net(p, &o.nets[i]);
+	}
+	for (i = 0; i < o.ndevices; i++) {
+		must(check_hostname(
+		    o.devices[i].name, strlen(o.devices[i].name)));
+		p = offer_put_device(p, &o.devices[i]);
+	}
+	must(offer_get(again, (size_t)(p - again), &o2));
+	must(o.nnets == o2.nnets && o.ndevices == o2.ndevices);
+	offer_free(&o);
+	offer_free(&o2);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -116,5 +145,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_tcp(data, size);
 	check_trust(data, size);
 	check_digest(data, size);
+	check_offer(data, size);
 	return 0;
 }

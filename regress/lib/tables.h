@@ -17,8 +17,10 @@ tables_clear(struct policy_env *e)
 {
 	struct peer *p;
 
-	while ((p = peers_from(&e->peers, NULL)) != NULL)
+	while ((p = peers_from(&e->peers, NULL)) != NULL) {
+		prefixes_forget(&e->peers, p);
 		peers_remove(&e->peers, p, 0, 0);
+	}
 	peers_expire(&e->peers, INT64_MAX);
 	vacants_clear(&e->vacants);
 }

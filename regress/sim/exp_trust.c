@@ -32,7 +32,7 @@ static void
 histories(const struct sim_options *o, unsigned n)
 {
 	/* A restart finds a tunnel to an expelled host that the state lacks. */
-	static const uint64_t rare[] = {4449, 4604, 5669};
+	static const uint64_t rare[] = {4449, 4604, 5669, 9057};
 	unsigned k, failed = 0, commands = 0, others = 0;
 
 	for (k = 0; o->verbose == 0 && k < sizeof(rare) / sizeof(rare[0]); k++)

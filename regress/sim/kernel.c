@@ -140,8 +140,9 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 }
 
 int
-rtnl_route_lookup(const struct ipaddr *dst)
+rtnl_route_lookup(const struct ipaddr *dst, uint16_t port)
 {
+	(void)port;
 	(void)dst;
 	return -ENETUNREACH;
 }

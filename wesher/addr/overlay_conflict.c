@@ -72,6 +72,7 @@ overlay_claim_read(const struct addrs *addrs, const char *name, size_t namelen,
 	if (len == 0 || meta_decode(meta, len, &md) == -1)
 		return false;
 	c->addr = md.overlay;
+	c->is_device = false;
 	c->is_static = md.has_ext && md.is_static;
 	c->by = (struct addr_claim){.name = name,
 	    .namelen = namelen,
@@ -299,11 +300,14 @@ yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	}
 	candidates_init(all, &addrs->conf->overlay, addrs->self->name);
 	overlay_claims_mark(addrs, all);
+	if (c->is_device)
+		candidates_mark(all, &c->addr, CANDIDATE_NEVER);
 	next = candidates_pick(all, overlay_addr_first_attempt(addrs));
 	if (next == -1) {
 		/* If the rival's claim is worse, the rival is the host that
 		 * lacks an address, so this host logs nothing. */
-		if (conflict->full || beats_own_claim(addrs, c))
+		if (!c->is_device &&
+		    (conflict->full || beats_own_claim(addrs, c)))
 			overlay_conflict_full(addrs, now, all);
 		free(all);
 		return;
@@ -316,6 +320,17 @@ yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	addrs->overlay.candidates = all;
 	conflict->moves++;
 	overlay_addr_request(addrs, now, (unsigned)next);
+}
+
+void
+overlay_conflict_device(struct addrs *addrs, int64_t now, const char *name)
+{
+	if (!overlay_addr_is_static(addrs) && !addrs->overlay.moving &&
+	    is_claim_young(&addrs->conflict, now) &&
+	    strcmp(name, addrs->self->name) != 0)
+		yield_addr(addrs, now,
+		    &(struct overlay_claim){addrs->overlay.addr, {.name = name},
+			.is_device = true});
 }
 
 /* A partition has healed: this host's claim counts as young again. */

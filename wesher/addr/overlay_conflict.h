@@ -36,6 +36,7 @@ struct overlay_claim {
 	struct ipaddr addr;
 	struct addr_claim by; /* by.since is always 0 */
 	bool is_static;
+	bool is_device; /* by has only its name */
 };
 
 void overlay_conflict_init(struct overlay_conflict *c);
@@ -68,6 +69,9 @@ void overlay_conflict_listed(
 /* Change the address if a rival has the better claim. A callback of swim/ must
  * not call this. */
 void overlay_conflict_follow_up(struct addrs *addrs, int64_t now);
+/* A device has this host's address. Change it if this host is new. */
+void
+overlay_conflict_device(struct addrs *addrs, int64_t now, const char *name);
 /* Note that no candidate is free, and log it at most once an hour. */
 void overlay_conflict_full(
     struct addrs *addrs, int64_t now, const struct candidates *all);

@@ -57,6 +57,7 @@ print_commands(void)
 		    strcmp(group, cmd->group) == 0 ? "" : cmd->group,
 		    cmd->name);
 		column += print_operand(&cmd->operand);
+		column += print_operand(&cmd->second);
 		print_wrapped(column, SUMMARY_COLUMN, cmd->summary);
 	}
 }
@@ -101,6 +102,7 @@ print_command(const struct command *cmd)
 {
 	printf("usage: wesher %s", cmd->name);
 	print_operand(&cmd->operand);
+	print_operand(&cmd->second);
 	printf(" [OPTIONS]\n");
 	print_details(cmd);
 }

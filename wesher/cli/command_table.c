@@ -12,6 +12,7 @@
 #include "wesher/cli/command_table.h"
 #include "wesher/cli/option_value.h"
 #include "wesher/lib/host_port.h"
+#include "wesher/proto/offer.h"
 
 _Static_assert(NOPTS <= 64, "struct command has one bit for each option");
 
@@ -52,20 +53,39 @@ operand_level(const char *s)
 	return log_level_name((enum log_level)level);
 }
 
-#define ADMIN_TASKS "new show passphrase replace upgrade"
+#define ADMIN_TASKS  "new show passphrase replace upgrade"
+#define DEVICE_TASKS "add remove"
 
+/* Returns s if it is one of the words. */
 static const char *
-operand_task(const char *s)
+one_of(const char *s, const char *words)
 {
 	const size_t len = strlen(s);
-	const char *task;
 
-	for (task = ADMIN_TASKS; *task != '\0'; task += strspn(task, " ")) {
-		if (strcspn(task, " ") == len && strncmp(task, s, len) == 0)
+	for (; *words != '\0'; words += strspn(words, " ")) {
+		if (strcspn(words, " ") == len && strncmp(words, s, len) == 0)
 			return s;
-		task += strcspn(task, " ");
+		words += strcspn(words, " ");
 	}
 	return NULL;
+}
+
+static const char *
+operand_admin_task(const char *s)
+{
+	return one_of(s, ADMIN_TASKS);
+}
+
+static const char *
+operand_device_task(const char *s)
+{
+	return one_of(s, DEVICE_TASKS);
+}
+
+static const char *
+operand_device(const char *s)
+{
+	return device_name_is_valid(s, strlen(s)) ? s : NULL;
 }
 
 static const char *
@@ -143,6 +163,20 @@ const struct command commands[] = {
 	    "list. This host stops retrying it, and its overlay address "
 	    "becomes free.",
 	.example = "wesher forget host3"},
+    {.name = "device", .group = "Change", .run = device_main, .root = true,
+	.has_tasks = true,
+	.operand = {"TASK", false, operand_device_task, "add or remove",
+	    DEVICE_TASKS},
+	.second = {"NAME", false, operand_device,
+	    "a host name of up to 64 letters, digits and hyphens", NULL},
+	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(FULL_TUNNEL) |
+	    OPT(ENDPOINT),
+	.summary = "add or remove a phone with plain WireGuard",
+	.description = "The TASK add prints a configuration for wg-quick or the "
+	    "WireGuard app, and on a terminal its QR code. The device then reaches "
+	    "the mesh through this host, which must run with --gateway. remove "
+	    "ends that.",
+	.example = "wesher device add phone"},
     {.name = "log-level", .group = "Change", .run = control_main, .root = true,
 	.operand = {"LEVEL", false, operand_level, VALUE_LEVEL, VALUES_LEVELS},
 	.options = CLIENT_OPTIONS,
@@ -159,8 +193,8 @@ const struct command commands[] = {
 	    "--generate.",
 	.example = "wesher key --rotate"},
 
-    {.name = "admin", .group = "Admit", .run = admin_main,
-	.operand = {"TASK", false, operand_task,
+    {.name = "admin", .group = "Admit", .run = admin_main, .has_tasks = true,
+	.operand = {"TASK", false, operand_admin_task,
 	    "new, show, passphrase, replace or upgrade", ADMIN_TASKS},
 	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(NEW_ADMIN_FILE) |
 	    OPT(NEW_PASSPHRASE_FILE),

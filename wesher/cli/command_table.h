@@ -20,7 +20,8 @@ struct command {
 	const char *group; /* its heading in the list of commands */
 	const char *summary; /* its line there */
 	const char *description, *example; /* for its own help */
-	struct operand operand;
+	struct operand operand, second;
+	bool has_tasks; /* its operand is a word that says what to do */
 	uint64_t options; /* those that concern it: a bit for each opt_id */
 	bool root; /* it always requires root */
 	int (*run)(struct conf *c, const struct options *o);

@@ -12,6 +12,7 @@
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
 #include "wesher/cli/options.h"
+#include "wesher/lib/host_port.h"
 
 const struct opt opts[NOPTS] = {
     [O_GRAPH] = {"graph", NULL, F_BOOL | F_NOENV, NULL, "true or false",
@@ -49,6 +50,11 @@ const struct opt opts[NOPTS] = {
 	"keep the hosts that came by the ticket as members"},
     [O_UPGRADE] = {"upgrade", NULL, F_BOOL | F_NOENV, NULL, "true or false",
 	"sign the end of the old format"},
+    [O_FULL_TUNNEL] = {"full-tunnel", NULL, F_BOOL | F_NOENV, NULL,
+	"true or false", "send all traffic of the device through this host"},
+    [O_ENDPOINT] = {"endpoint", "HOST[:PORT]", F_NOENV, VALUES_HOSTS,
+	"a name or address, optionally with a port, like vpn.example.org:51820",
+	"where the device reaches this host (its address and WireGuard port)"},
     [O_NEW_ADMIN_FILE] = {"new-admin-file", "FILE", F_NOENV, VALUES_FILES,
 	"the name of a file",
 	"the key that replaces the administrator's; it is made if it is "
@@ -133,6 +139,21 @@ const struct opt opts[NOPTS] = {
     [O_RELAY_RATE] = {"relay-rate", "MBIT", 0, NULL,
 	"a number of Mbit/s from 1 to 10000",
 	"limit of all relayed tunnels, in Mbit/s (100)"},
+    [O_ADVERTISE_ROUTES] = {"advertise-routes", "CIDR[,CIDR]", F_REPEAT, NULL,
+	"", "networks to which this host forwards the packets of members"},
+    [O_NO_SNAT] = {"no-snat", NULL, F_BOOL, NULL, "true or false",
+	"do not masquerade, and let those networks open connections"},
+    [O_ACCEPT_ROUTES] = {"accept-routes", "RANGE[,RANGE]", F_REPEAT, NULL, "",
+	"accept the routes within NAME=CIDR from that member, or within CIDR "
+	"from any"},
+    [O_ADVERTISE_EXIT_NODE] = {"advertise-exit-node", NULL, F_BOOL, NULL,
+	"true or false", "forward the packets of members to the internet"},
+    [O_EXIT_NODE] = {"exit-node", "NAME[,NAME]", F_REPEAT, VALUES_MEMBERS, "",
+	"reach the internet through one of these members, or not at all"},
+    [O_DNS] = {"dns", "ADDR", 0, NULL, "the unicast address of one nameserver",
+	"nameserver for --exit-node, and for the devices of --gateway"},
+    [O_GATEWAY] = {"gateway", NULL, F_BOOL, NULL, "true or false",
+	"carry the traffic of devices without wesher (wesher device)"},
     [O_METRICS] = {"metrics", "WHERE", 0, "127.0.0.1:9946 unix:",
 	"an address of this host with a port, like 127.0.0.1:9946 or "
 	"[::1]:9946, or unix: and the path of a socket",
@@ -260,6 +281,16 @@ set_ticket(const char *v, const char **out)
 }
 
 static int
+set_endpoint(const char *v, const char **out)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+
+	return host_port_parse(v, host, sizeof(host), &port) ? set_path(v, out)
+							     : -1;
+}
+
+static int
 set_admission(const char *v, uint32_t *out)
 {
 	static const char *const modes[] = {[ADMISSION_OFF] = "off",
@@ -286,6 +317,14 @@ boolean(enum opt_id id, struct conf *c, struct options *o)
 		return &c->exclusive_net;
 	case O_ALLOW_STATIC:
 		return &c->allow_static;
+	case O_NO_SNAT:
+		return &c->ranges.no_snat;
+	case O_ADVERTISE_EXIT_NODE:
+		return &c->ranges.is_exit_node;
+	case O_GATEWAY:
+		return &c->ranges.is_gateway;
+	case O_FULL_TUNNEL:
+		return &o->full_tunnel;
 	case O_DEBUG:
 		return &c->debug;
 	case O_JSON:
@@ -394,6 +433,10 @@ opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o)
 		return value_ports(v, &c->relay.first, &c->relay.last);
 	case O_RELAY_RATE:
 		return check_number(v, 1, 10000, &c->relay.rate) ? 0 : -1;
+	case O_DNS:
+		return value_advertise_addr(v, &c->ranges.dns);
+	case O_ENDPOINT:
+		return set_endpoint(v, &o->endpoint);
 	case O_METRICS:
 		return value_metrics(v, c->metrics);
 	case O_HOLD_DOWN:

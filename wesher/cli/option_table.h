@@ -44,6 +44,8 @@ enum opt_id {
 	O_END_TICKET,
 	O_KEEP,
 	O_UPGRADE,
+	O_FULL_TUNNEL,
+	O_ENDPOINT,
 	O_ADMIN_FILE,
 	O_PASSPHRASE_FILE,
 	O_NEW_ADMIN_FILE,
@@ -74,6 +76,13 @@ enum opt_id {
 	O_ADMISSION,
 	O_RELAY,
 	O_RELAY_RATE,
+	O_ADVERTISE_ROUTES,
+	O_NO_SNAT,
+	O_ACCEPT_ROUTES,
+	O_ADVERTISE_EXIT_NODE,
+	O_EXIT_NODE,
+	O_DNS,
+	O_GATEWAY,
 	O_METRICS,
 	O_LOG_LEVEL,
 	O_DEBUG,
@@ -115,7 +124,7 @@ enum opt_id opt_find_env(const char *var, size_t n);
 
 /*
  * Set the field of an option. 0, or -1: v is not what opts[id].expect says. Not
- * for O_CLUSTER_KEY, which has several errors.
+ * for O_CLUSTER_KEY and the lists of option_ranges.h, which have several errors.
  */
 int opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o);
 

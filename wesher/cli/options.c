@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/command_table.h"
+#include "wesher/cli/option_ranges.h"
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/option_value.h"
 #include "wesher/cli/saved_invitation.h"
@@ -82,12 +83,32 @@ same(enum opt_id id, const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
+/* Returns 1 if the option is no list of routes. */
+static int
+take_ranges(struct parse *p, enum opt_id id, const char *as, const char *value,
+    bool env)
+{
+	int (*const add)(const char *, struct ranges *, char *, size_t) =
+	    id == O_ADVERTISE_ROUTES ? ranges_advertise
+	    : id == O_ACCEPT_ROUTES  ? ranges_accept
+	    : id == O_EXIT_NODE	     ? ranges_exit_nodes
+				     : NULL;
+	char why[OPT_LINE];
+
+	if (add == NULL)
+		return 1;
+	if (add(value, &p->c->ranges, why, sizeof(why)) == 0)
+		return 0;
+	return fail(p, "%s%s%s", as, env ? "=" : " ", why);
+}
+
 /* Take one option; `as` is how it was spelled: "--mtu", "WESHER_MTU". */
 static int
 take(struct parse *p, enum opt_id id, const char *as, const char *value,
     bool env)
 {
 	char lbl[LABEL_LEN], why[160];
+	int ret;
 
 	label(id, as, value, env, lbl);
 	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
@@ -104,6 +125,8 @@ take(struct parse *p, enum opt_id id, const char *as, const char *value,
 			return 0;
 		return fail(p, "%s: %s", lbl, why);
 	}
+	if ((ret = take_ranges(p, id, as, value, env)) != 1)
+		return ret;
 	if (opt_set(id, value, p->c, p->o) == 0)
 		return 0;
 	return fail(p, "%s: expected %s", lbl, opts[id].expect);
@@ -130,7 +153,7 @@ continues_topic(const struct options *o, const char *arg)
 	if (o->command->run != help_main)
 		return false;
 	topic = command_topic(o->operand);
-	return topic->run == admin_main && topic->operand.check(arg) != NULL;
+	return topic->has_tasks && topic->operand.check(arg) != NULL;
 }
 
 static int
@@ -138,6 +161,8 @@ positional(struct parse *p, const char *arg)
 {
 	struct options *o = p->o;
 	const struct command *cmd = o->command;
+	const struct operand *op;
+	const char **to;
 	char shown[SHOWN_LEN];
 
 	if (!o->has_command) {
@@ -149,12 +174,14 @@ positional(struct parse *p, const char *arg)
 	}
 	if (o->operand != NULL && continues_topic(o, arg))
 		return 0;
-	if (o->operand != NULL || cmd->operand.name == NULL)
+	op = o->operand == NULL ? &cmd->operand : &cmd->second;
+	to = o->operand == NULL ? &o->operand : &o->name;
+	if (*to != NULL || op->name == NULL)
 		return unknown(p, "unexpected argument", arg);
-	if ((o->operand = cmd->operand.check(arg)) != NULL)
+	if ((*to = op->check(arg)) != NULL)
 		return 0;
 	return fail(p, "%s %s: expected %s", cmd->name,
-	    value_shown(arg, shown, sizeof(shown)), cmd->operand.expect);
+	    value_shown(arg, shown, sizeof(shown)), op->expect);
 }
 
 /* A command may also follow --help. */
@@ -241,6 +268,10 @@ applicable(struct parse *p)
 	if (cmd->operand.name != NULL && !cmd->operand.optional &&
 	    p->o->operand == NULL && p->o->ticket == NULL)
 		return fail(p, "%s: missing %s", cmd->name, cmd->operand.name);
+	if (cmd->second.name != NULL && !cmd->second.optional &&
+	    p->o->name == NULL)
+		return fail(p, "%s %s: missing %s", cmd->name, p->o->operand,
+		    cmd->second.name);
 	for (id = 0; id < NOPTS; id++)
 		if (p->value[id] != NULL && !command_accepts(cmd, id))
 			return fail(p, "--%s: not an option of wesher %s",
@@ -418,7 +449,7 @@ together(struct parse *p)
 		return fail(p,
 		    "--mtu %u: expected at least 1280 for an IPv6 overlay",
 		    c->mtu);
-	if (inside(p) == -1)
+	if (inside(p) == -1 || ranges_check(c, p->err, p->errlen) == -1)
 		return -1;
 	if (strcmp(c->bind_iface, c->interface) == 0)
 		return fail(p,
@@ -433,6 +464,9 @@ together(struct parse *p)
 		    "--bind-addr %s: a name, so gossip uses all addresses; try "
 		    "an address",
 		    p->value[O_BIND_ADDR]);
+	if (c->ranges.uses_exit_node && c->ranges.dns.len == 0)
+		warn(p, "--exit-node: nameservers outside of the tunnels are "
+			"refused; if names do not resolve, give --dns");
 	warn_overlay(p, O_BIND_ADDR, &c->bind_addr);
 	warn_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
 	return 0;

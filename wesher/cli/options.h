@@ -50,6 +50,10 @@ struct options {
 	bool replace, keep, records, upgrade;
 	bool has_interface; /* --interface was given */
 	const char *operand; /* of the command, checked; or NULL */
+	const char
+	    *name; /* the second operand, of a command with tasks; or NULL */
+	const char *endpoint; /* device; or NULL */
+	bool full_tunnel; /* device */
 	bool json; /* status, monitor, check */
 	bool verbose, watch, graph; /* status */
 	bool generate, rotate, now, new_wireguard; /* key */

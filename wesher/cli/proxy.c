@@ -37,6 +37,7 @@
 enum topic {
 	TOPIC_HOST,
 	TOPIC_INVITED,
+	TOPIC_DEVICE,
 	TOPIC_ROSTER,
 	TOPIC_CLUSTER_KEY,
 	TOPIC_COMMAND
@@ -50,6 +51,7 @@ struct question {
 union report {
 	struct host_report host;
 	struct invited_report invited;
+	struct device_report device;
 };
 
 struct answer {
@@ -169,6 +171,25 @@ parse_invited(const json_t *doc, struct invited_report *r)
 	}
 }
 
+static void
+parse_device(const json_t *doc, struct device_report *r)
+{
+	const json_t *nets = json_object_get(doc, "nets");
+	struct ipaddr a;
+	const char *s;
+	size_t i;
+
+	if (ipaddr_parse(string_of(doc, "address"), &a) == 0)
+		r->addr = ipnet_host(&a);
+	if (ipaddr_parse(string_of(doc, "dns"), &a) == 0)
+		r->dns = ipnet_host(&a);
+	r->port = (uint16_t)reply_number(doc, "port");
+	for (i = 0; i < json_array_size(nets) && r->nnets < DEVICE_NETS_MAX;
+	     i++)
+		if ((s = json_string_value(json_array_get(nets, i))) != NULL)
+			r->nnets += ipnet_parse(s, &r->nets[r->nnets]) == 0;
+}
+
 /* Each of these gives up root before it reads. Returns the exit status. */
 static int
 work(const struct conf *c, const struct options *o, const struct question *q,
@@ -185,6 +206,10 @@ work(const struct conf *c, const struct options *o, const struct question *q,
 	case TOPIC_INVITED:
 		if ((status = load(c, o, "invited", &doc)) == 0)
 			parse_invited(doc, &r->invited);
+		break;
+	case TOPIC_DEVICE:
+		if ((status = load(c, o, q->text, &doc)) == 0)
+			parse_device(doc, &r->device);
 		break;
 	case TOPIC_ROSTER:
 		if ((status = load(c, o, q->text, &doc)) == 0)
@@ -381,6 +406,26 @@ proxy_invited(const struct proxy *p, struct invited_report *out)
 	for (i = 0; i < INVITED_HOSTS_MAX; i++)
 		out->host[i].name[NAME_MAX_LEN] = '\0';
 	return status;
+}
+
+int
+proxy_device(const struct proxy *p, const char *line, struct device_report *out)
+{
+	struct answer a;
+	const int status = ask(p, TOPIC_DEVICE, line, &a);
+	bool valid;
+	size_t i;
+
+	*out = a.report.device;
+	valid = ipnet_is_valid(&out->addr) && out->nnets <= DEVICE_NETS_MAX &&
+		(out->dns.ip.len == 0 || ipnet_is_valid(&out->dns));
+	for (i = 0; valid && i < out->nnets; i++)
+		valid = ipnet_is_valid(&out->nets[i]);
+	if (status != 0 || valid)
+		return status;
+	log_errorx("the daemon's answer has no address for the device; restart "
+		   "the daemon");
+	return 2;
 }
 
 int

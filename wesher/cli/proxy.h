@@ -50,6 +50,14 @@ struct invited_report {
 	} host[INVITED_HOSTS_MAX];
 };
 
+/* What the configuration of a new device needs. */
+#define DEVICE_NETS_MAX (1 + RANGES_MAX + ADVERTISED_MAX)
+struct device_report {
+	struct ipnet addr, dns; /* dns.ip.len 0: none */
+	uint16_t port, nnets;
+	struct ipnet nets[DEVICE_NETS_MAX];
+};
+
 /*
  * Start the proxy. Call it before any secret is read, since the proxy is a copy of
  * this process. find: the caller needs p->interface, so the daemon is found now and not
@@ -62,6 +70,9 @@ void proxy_stop(struct proxy *p);
 /* These return an exit status: 0, 1 (refused) or 2 (no answer). Errors are logged. */
 int proxy_host(const struct proxy *p, struct host_report *out);
 int proxy_invited(const struct proxy *p, struct invited_report *out);
+/* Send the line that adds a device. */
+int proxy_device(
+    const struct proxy *p, const char *line, struct device_report *out);
 /* Get the roster for a name, or the whole one if it is NULL. */
 int proxy_roster(const struct proxy *p, const char *name, struct roster *out);
 /* Read the cluster key from the saved state. The caller wipes it. */

@@ -280,6 +280,7 @@ print_table(const char *json, size_t len, bool verbose, FILE *out, char *err,
 		make_row(doc, json_array_get(members, i), &r);
 		print_row(out, &r, w);
 	}
+	status_routes(out, doc);
 	json_decref(doc);
 	return ret;
 }

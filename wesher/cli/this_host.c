@@ -71,6 +71,16 @@ wireguard_keys(
 }
 
 int
+this_host_key(const char *interface, uint8_t key[WG_KEY_LEN])
+{
+	uint8_t priv[WG_KEY_LEN];
+	const int ret = wireguard_keys(interface, priv, key);
+
+	sodium_memzero(priv, sizeof(priv));
+	return ret;
+}
+
+int
 this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1])
 {
 	char shown[NAME_MAX_LEN + 1];
@@ -89,7 +99,6 @@ int
 this_host_identity(
     const struct host_report *r, const char *interface, struct identity *id)
 {
-	uint8_t priv[WG_KEY_LEN];
 	int ret = 0;
 
 	if (!r->has_identity) {
@@ -103,8 +112,7 @@ this_host_identity(
 		log_warnx("cannot compare the reported key with the saved one: "
 			  "run this command as root for that");
 	else
-		ret = wireguard_keys(interface, priv, id->wireguard);
-	sodium_memzero(priv, sizeof(priv));
+		ret = this_host_key(interface, id->wireguard);
 	if (ret == -1)
 		return -1;
 	if (memcmp(id, &r->id, sizeof(*id)) == 0 && plan_may_admit(id))

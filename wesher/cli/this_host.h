@@ -21,6 +21,9 @@ int this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1]);
 int this_host_identity(
     const struct host_report *r, const char *interface, struct identity *id);
 
+/* Get the public WireGuard key from that file. */
+int this_host_key(const char *interface, uint8_t key[WG_KEY_LEN]);
+
 /* Say if the invitation is for a different name. A new ticket is refused then. */
 int this_host_check_invited(struct conf *c);
 

@@ -44,18 +44,25 @@ conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
 	const size_t at = offsetof(struct conf, keys);
 	const size_t behind = at + sizeof(conf->keys);
 	const size_t join = offsetof(struct conf, join);
+	const size_t nets = offsetof(struct conf, ranges.advertised);
 	const struct iovec iov[] = {
 	    {conf, at},
 	    {keys, sizeof(conf->keys)},
-	    {(uint8_t *)conf + behind, join - behind},
+	    {(uint8_t *)conf + behind, nets - behind},
 	};
 	size_t used;
 
-	if (preadv(fd, iov, 3, 0) != (ssize_t)join ||
+	if (preadv(fd, iov, 3, 0) != (ssize_t)nets ||
 	    conf->magic != CONF_MAGIC || conf->size != sizeof(*conf) ||
-	    conf->nkeys > CONF_KEYS || conf->njoin > CONF_JOIN)
+	    conf->nkeys > CONF_KEYS || conf->njoin > CONF_JOIN ||
+	    conf->ranges.n > RANGES_MAX ||
+	    conf->ranges.nadvertised > ADVERTISED_MAX)
 		return false;
 	/* Untouched pages take no memory. */
+	used = conf->ranges.nadvertised * sizeof(conf->ranges.advertised[0]);
+	if (pread(fd, conf->ranges.advertised, used, (off_t)nets) !=
+	    (ssize_t)used)
+		return false;
 	used = conf->njoin * sizeof(conf->join[0]);
 	return pread(fd, conf->join, used, (off_t)join) == (ssize_t)used;
 }

@@ -28,8 +28,11 @@
  *	      see JSON in wesher(8); the answer takes up to 8 s.
  *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],
  *   admitted KEY TIME SIGNATURE, expel TIME SIGNATURE NAME,
- *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD
+ *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD,
+ *   device-check full|split NAME, device-remove NAME
  *	      {"ok": sentence} or {"error": sentence}; see wesher(8).
+ *   device-add KEY NAME
+ *	      {"address", "port", "dns", "nets": [prefix, ...]}, or an error.
  *
  * Root can connect, and the group `wesher` if there is one (priv/sockets.h).
  * control_ops.c says which commands are only for root. The uid that the kernel noted at

@@ -60,12 +60,13 @@ on_event(const struct event_news *ev, void *arg)
 {
 	char at[IPPORT_STRLEN], overlay[IPADDR_STRLEN];
 	char *line = event_line(json_pack(
-	    "{s:s, s:f, s:o, s:s?, s:s?, s:o, s:o}", "event",
+	    "{s:s, s:f, s:o, s:s?, s:s?, s:o, s:o, s:s*}", "event",
 	    event_name(ev->kind), "time", (double)wall_ms() / 1000, "member",
 	    json_text_or_null(ev->member), "addr",
 	    ev->addr.ip.len == 0 ? NULL : ipport_str(&ev->addr, at), "overlay",
 	    ev->overlay.len == 0 ? NULL : ipaddr_str(&ev->overlay, overlay),
-	    "text", json_text(ev->text), "why", json_text_or_null(ev->why)));
+	    "text", json_text(ev->text), "why", json_text_or_null(ev->why),
+	    "prefix", ev->prefix));
 
 	(void)arg;
 	if (line != NULL)
@@ -139,6 +140,9 @@ const struct control_command control_commands[] = {
     {"publish", "RECORD", true, .start = mesh_publish},
     {"invite", "TIME SIGNATURE NAME", true, .change = mesh_invite},
     {"invited", NULL, true, .document = invited},
+    {"device-check", "full|split NAME", true, .change = mesh_device_check},
+    {"device-add", "KEY NAME", true, .start = mesh_device_add},
+    {"device-remove", "NAME", true, .change = mesh_device_remove},
     {.word = NULL},
 };
 

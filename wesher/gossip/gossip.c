@@ -283,6 +283,12 @@ on_stat(const struct priv_stat *s)
 }
 
 static void
+on_kept(const struct priv_route *r)
+{
+	mesh_kept(g.mesh, r);
+}
+
+static void
 on_leave(void)
 {
 	mesh_leave(g.mesh, now());
@@ -419,8 +425,8 @@ start_outside(void)
 static void
 start_inside(void)
 {
-	static const struct priv_client_handler ph = {
-	    on_hello, on_net, on_result, on_stat, on_leave, on_stop, on_gone};
+	static const struct priv_client_handler ph = {on_hello, on_net,
+	    on_result, on_stat, on_leave, on_stop, on_gone, on_kept};
 	const struct metrics_config mc = {.base = g.base,
 	    .fd = PRIV_FD_METRICS,
 	    .page = metrics_page,

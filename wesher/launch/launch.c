@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@
 #include "wesher/launch/background.h"
 #include "wesher/launch/child.h"
 #include "wesher/launch/dirs.h"
+#include "wesher/launch/forwarding.h"
 #include "wesher/launch/launch.h"
 #include "wesher/launch/listeners.h"
 #include "wesher/launch/priv_rules.h"
@@ -48,6 +50,7 @@ launch_policy(const struct conf *c, struct policy *out)
 	    .init = c->init && !c->invitation.is_set,
 	    .exclusive_net = c->exclusive_net,
 	    .log_level = c->log_level,
+	    .ranges = c->ranges,
 	};
 	strlcpy(out->interface, c->interface, sizeof(out->interface));
 	strlcpy(out->bind_iface, c->bind_iface, sizeof(out->bind_iface));
@@ -173,8 +176,19 @@ static void
 write_handover(struct handover *h)
 {
 	const int fd = memfd_create("wesher-handover", MFD_CLOEXEC);
-	const int err = fd == -1 ? -errno : file_overwrite(fd, h, sizeof(*h));
+	int err = fd == -1 ? -errno : 0;
+	struct nft file;
 
+	nft_init(&file, h->pol.interface);
+	nft_append(&file, h, sizeof(*h));
+	forwarding_rules(&file, &h->pol, h->user);
+	if (file.failed)
+		fatalx("out of memory");
+	h->chains = (uint32_t)(file.len - sizeof(*h));
+	memcpy(file.b, h, sizeof(*h));
+	if (err == 0)
+		err = file_overwrite(fd, file.b, file.len);
+	free(file.b);
 	if (err != 0)
 		fatalx("cannot pass on the options: %s", strerror(-err));
 	give(h, HANDOVER_FD_STRUCT, fd);

@@ -27,6 +27,8 @@ static const char *const names[EVENT_KINDS] = {
     [EVENT_TUNNEL_PATH] = "tunnel-path",
     [EVENT_REACH] = "reach",
     [EVENT_KEY] = "cluster-key",
+    [EVENT_ROUTE] = "route",
+    [EVENT_DEVICE] = "device",
 };
 
 const char *
@@ -36,7 +38,7 @@ event_name(enum event_kind kind)
 }
 
 /* The reason is left out where the sentence has it. */
-#define LINE "%s\tevent=%s member=%s addr=%s overlay=%s why=%s"
+#define LINE "%s\tevent=%s member=%s addr=%s overlay=%s prefix=%s why=%s"
 
 static void
 line(const void *site, const struct event_news *ev)
@@ -51,7 +53,8 @@ line(const void *site, const struct event_news *ev)
 	if (why == NULL || strstr(ev->text, why) != NULL)
 		why = "";
 	log_from(site, ev->level, LINE, ev->text, names[ev->kind],
-	    ev->member != NULL ? ev->member : "", addr, overlay, why);
+	    ev->member != NULL ? ev->member : "", addr, overlay,
+	    ev->prefix != NULL ? ev->prefix : "", why);
 }
 
 bool

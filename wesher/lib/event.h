@@ -23,6 +23,8 @@ enum event_kind {
 	EVENT_TUNNEL_PATH, /* a tunnel takes a different way, or none */
 	EVENT_REACH, /* others reach this host, or do not */
 	EVENT_KEY, /* the cluster key was replaced, or all have the new one */
+	EVENT_ROUTE, /* a prefix has a different router, or none and why */
+	EVENT_DEVICE, /* member is a device that can be reached, or not and why */
 	EVENT_KINDS
 };
 
@@ -35,10 +37,11 @@ struct event_news {
 	struct ipaddr overlay; /* len 0: not known */
 	const char *text; /* a plain sentence, without key=value */
 	const char *why; /* NULL: no reason is needed */
+	const char *prefix; /* of a route; else NULL */
 	bool unlogged; /* only for monitors */
 };
 
-/* "joined", "updated", ... "reach", "cluster-key". */
+/* "joined", "updated", ... "route", "device". */
 const char *event_name(enum event_kind kind);
 
 /* False: it is not logged, and there is no monitor. */

@@ -192,3 +192,28 @@ mesh_invite(
 	m->self.now = now;
 	return invite_command(&m->trust, text, reply, len);
 }
+
+bool
+mesh_device_check(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
+{
+	return begin_command(m, now, reply, len) &&
+	       gateway_check(&m->routes, text, reply, len);
+}
+
+uint32_t
+mesh_device_add(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
+{
+	if (!begin_command(m, now, reply, len))
+		return 0;
+	return gateway_add(&m->routes, text, reply, len);
+}
+
+bool
+mesh_device_remove(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len)
+{
+	return begin_command(m, now, reply, len) &&
+	       gateway_remove(&m->routes, name, reply, len);
+}

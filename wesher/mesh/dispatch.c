@@ -115,6 +115,21 @@ recv_invite_reply(struct mesh *m, int64_t now, const struct packet *p)
 	return true;
 }
 
+static bool
+recv_offer_message(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct offer_message o;
+
+	(void)now;
+	if (!offer_message_get(p->b, p->len, &o))
+		return false;
+	if (o.type == USER_OFFER_REQUEST)
+		own_offer_recv_request(&m->routes, p->from, &o);
+	else
+		routers_recv_reply(&m->routes, p->from, &o);
+	return true;
+}
+
 /* A handler returns false if the message is malformed. */
 static const struct {
 	enum user_type type;
@@ -128,6 +143,8 @@ static const struct {
     {USER_BOXED_LONG_KEY, recv_boxed_key},
     {USER_SUMMARY, recv_summary},
     {USER_EXPULSION, recv_expulsion},
+    {USER_OFFER_REQUEST, recv_offer_message},
+    {USER_OFFER_REPLY, recv_offer_message},
     {USER_INVITE_REQUEST, recv_invite_request},
     {USER_INVITE_REPLY, recv_invite_reply},
 };

@@ -93,6 +93,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);
 	trust_member_event(&m->trust, ev);
 	nat_member_event(&m->nat, ev);
+	routers_member_event(&m->routes, ev);
 }
 
 static void
@@ -129,6 +130,7 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_REAPED:
 		name_conflict_forget(&m->join, ev->m);
 		member_view_forget(m, ev->m);
+		routers_member_event(&m->routes, ev);
 		peers_forget(m->self.peers, m->self.now, ev->m, m->forgetting);
 		tcp_path_forget(&m->nat, ev->m);
 		break;

@@ -42,7 +42,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	}
 	join_init(&m->join, &m->nat);
 	trust_init(&m->trust, &m->join);
-	routes_init(&m->routes, &m->self);
+	routes_init(&m->routes, &m->addrs, &m->trust);
 	m->alive_at = m->sync_latest = m->save.at = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
@@ -53,6 +53,7 @@ mesh_free(struct mesh *m)
 {
 	if (m == NULL)
 		return;
+	routes_free(&m->routes);
 	trust_free(&m->trust);
 	join_free(&m->join);
 	nat_free(&m->nat);
@@ -76,6 +77,7 @@ notify_members_changed(struct mesh *m, int64_t now)
 		peers_members_changed(m->self.peers, now);
 	m->go_changed = false;
 	trust_members_changed(&m->trust, now);
+	routes_members_changed(&m->routes);
 	self_save(&m->self, SAVE_SOON);
 }
 
@@ -86,8 +88,8 @@ sync_tunnels(struct mesh *m, int64_t now)
 	if (m->self.synced)
 		return;
 	if (m->self.met && now >= m->sync_latest)
-		m->sync_anyway = true;
-	if (!(m->sync_anyway ||
+		m->self.sync_anyway = true;
+	if (!(m->self.sync_anyway ||
 		(m->join.joined && reconnect_all_back(&m->join))) ||
 	    !peers_settled(m->self.peers))
 		return;
@@ -95,6 +97,8 @@ sync_tunnels(struct mesh *m, int64_t now)
 	/* A removed tunnel may have had the address of another member. */
 	if (m->self.synced)
 		peers_retry(m->self.peers, now);
+	if (m->routes.choice.nadopted > 0)
+		routes_changed(&m->routes);
 }
 
 /* Pass the requests of addr/ on to the subjects above it. */
@@ -147,6 +151,7 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 		return;
 	underlay_update(&m->addrs, now, net);
 	forward_underlay_requests(m, now);
+	own_offer_update(&m->routes);
 	mesh_start_if_ready(m, now);
 }
 
@@ -162,8 +167,11 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 	if (r->error != 0)
 		m->errors[r->error > 0 && r->error < MESH_ERRNO_SLOTS ? r->error
 								      : 0]++;
+	if (routes_result(&m->routes, r))
+		return;
 	if (r->request == PRIV_SELF) {
 		overlay_addr_result(&m->addrs, now, r);
+		routes_members_changed(&m->routes);
 		mesh_start_if_ready(m, now);
 	} else if (r->request == PRIV_REKEY)
 		key_conflict_result(&m->join, now, r);
@@ -183,12 +191,20 @@ mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s)
 	struct ipport end;
 
 	m->self.now = now;
-	if (m->self.peers != NULL)
+	if (m->self.peers != NULL) {
 		peers_stat(m->self.peers, now, s);
-	else if ((s->flags & PRIV_STAT_ADOPTED) &&
-		 a->nends < sizeof(a->ends) / sizeof(a->ends[0]) &&
-		 priv_ep_from(&end, &s->endpoint) && check_endpoint(&end))
+		routes_stat(&m->routes, s);
+	} else if ((s->flags & PRIV_STAT_ADOPTED) &&
+		   !device_list_has_key(&m->state.devices, s->key) &&
+		   a->nends < sizeof(a->ends) / sizeof(a->ends[0]) &&
+		   priv_ep_from(&end, &s->endpoint) && check_endpoint(&end))
 		a->ends[a->nends++] = end.ip;
+}
+
+void
+mesh_kept(struct mesh *m, const struct priv_route *r)
+{
+	choice_adopt(&m->routes, r);
 }
 
 void
@@ -316,6 +332,7 @@ mesh_tick(struct mesh *m, int64_t now)
 	swim_tick(m->self.swim, now);
 	peers_tick(m->self.peers, now);
 	join_tick(&m->join, now);
+	routes_tick(&m->routes, now);
 	mesh_follow_up(m, now);
 	if (now >= m->save.at)
 		self_save(&m->self, SAVE_NOW);
@@ -350,6 +367,7 @@ mesh_deadline(const struct mesh *m)
 	d = earlier(d, swim_deadline(m->self.swim));
 	d = earlier(d, peers_deadline(m->self.peers));
 	d = earlier(d, join_deadline(&m->join));
+	d = earlier(d, routes_deadline(&m->routes));
 	if (!m->self.leaving) {
 		d = earlier(d, m->self.announce_at);
 		if (m->self.members_changed)

@@ -31,6 +31,7 @@ void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
 void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
 void mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s);
+void mesh_kept(struct mesh *m, const struct priv_route *r);
 void mesh_leave(struct mesh *m, int64_t now);
 void mesh_stop(struct mesh *m, int64_t now);
 
@@ -120,6 +121,14 @@ bool mesh_invite(
  * is NULL. Returns as mesh_rotate(). */
 uint32_t mesh_check(
     struct mesh *m, int64_t now, const char *host, char *reply, size_t len);
+/* Could a device be added? text is "full NAME" or "split NAME", for its tunnel. */
+bool mesh_device_check(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Add the device "KEY NAME" to this gateway. Returns as mesh_rotate(). */
+uint32_t mesh_device_add(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+bool mesh_device_remove(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
 /* `wesher monitor` has started or ended. While it runs, the tunnels are polled
  * for its events. */
 void mesh_watch(struct mesh *m, int64_t now, bool on);

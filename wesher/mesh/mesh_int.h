@@ -60,7 +60,6 @@ struct mesh {
 	/* Go members learn of the change too, and will replace their peers. */
 	bool go_changed;
 	bool peer_missing; /* a member's peer could not be allocated */
-	bool sync_anyway; /* SYNC does not wait for the saved members */
 	int64_t sync_latest;
 	bool finished;
 	bool watched; /* `wesher monitor` follows events */

@@ -57,6 +57,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);
 	meta.expelled = expelled_sum(&m->state.expelled);
 	memcpy(meta.pubkey, m->self.id.wireguard, sizeof(meta.pubkey));
+	memcpy(meta.offer, m->routes.own.digest, sizeof(meta.offer));
 	n = meta_encode(&meta, buf, META_MAX);
 	return n > 0 ? (size_t)n : 0;
 }

@@ -169,6 +169,7 @@ save_now(struct mesh *m, int64_t now)
 			log_info("the state can be saved again\tevent=saved");
 		m->state.usage.saved = m->state.usage.own;
 		m->save = (struct save){.at = NEVER, .done_at = now};
+		m->state.devices.unsaved = false;
 		key_rotation_saved(&m->trust);
 		return;
 	}

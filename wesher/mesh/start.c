@@ -121,6 +121,7 @@ on_addr(void *arg, const char *name, const struct ipaddr *addr,
 	struct mesh *m = arg;
 
 	unreachable_changed(&m->routes, name, addr, what);
+	routers_tunnel_changed(&m->routes, name);
 }
 
 static const struct peers_ops peers_ops = {
@@ -303,11 +304,12 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 		fatalx("cannot start the mesh: out of memory");
 	trust_start(&m->trust, now);
 	restore_addr_owners(m, now);
+	routes_start(&m->routes);
 	if (m->watched)
 		peers_watch_tunnels(m->self.peers, now, true);
 	log_start(m);
 	underlay_update_filter(&m->addrs);
-	m->sync_anyway = m->self.adopted.tunnels == 0;
+	m->self.sync_anyway |= m->self.adopted.tunnels == 0;
 	m->sync_latest = now + SYNC_TIMEOUT;
 	self_save(&m->self, SAVE_NEXT_TICK);
 	mapping_publish(&m->nat);

@@ -49,6 +49,9 @@ dispatch(const union priv_msg *m)
 	case PRIV_STAT:
 		pc.h.stat(&m->stat);
 		break;
+	case PRIV_KEPT:
+		pc.h.kept(&m->route);
+		break;
 	case PRIV_LEAVE:
 		pc.h.leave();
 		break;

@@ -22,6 +22,7 @@ struct priv_client_handler {
 	void (*leave)(void);
 	void (*stop)(void);
 	void (*gone)(const char *why); /* wesher-priv ended, or a bad record */
+	void (*kept)(const struct priv_route *m);
 };
 
 /* 0, or -1 with errno. */
@@ -100,6 +101,18 @@ priv_punch(const struct ipport *to)
 
 	priv_ep_to(&m.punch.endpoint, to);
 	return priv_request(&m, PRIV_PUNCH);
+}
+
+/* Give a prefix to the peer with that key, or remove it if key is NULL. */
+static inline uint32_t
+priv_route(const struct ipnet *net, const uint8_t *key)
+{
+	union priv_msg m = {.route = {.bits = net->bits}};
+
+	priv_ip_to(&m.route.addr, &net->ip);
+	if (key != NULL)
+		memcpy(m.route.key, key, WG_KEY_LEN);
+	return priv_request(&m, PRIV_ROUTE);
 }
 
 /* The administrator has expelled that name. */

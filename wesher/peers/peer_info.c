@@ -115,6 +115,35 @@ peers_with_addr(const struct peers *ps, const struct ipaddr *a)
 }
 
 bool
+peers_want_addr(const struct peers *ps, const struct ipaddr *a)
+{
+	const struct peer *p = peer_by_addr(ps, a);
+
+	return p != NULL && p->wanted;
+}
+
+bool
+peers_offers(const struct member *m)
+{
+	const struct peer *p = m->udata;
+
+	return p != NULL && p->want.offers;
+}
+
+struct peers_tunnel
+peers_tunnel(const struct member *m)
+{
+	const struct peer *p = m->udata;
+	struct peers_tunnel t = {0};
+
+	if (p == NULL || !p->applied)
+		return t;
+	t = (struct peers_tunnel){true, .addr = p->have.addr, .rx = p->rx};
+	memcpy(t.key, p->have.key, WG_KEY_LEN);
+	return t;
+}
+
+bool
 peers_has_self_key(const struct member *m)
 {
 	const struct peer *p = m->udata;

@@ -414,6 +414,13 @@ peer_stats_fresh(struct peers *ps, int64_t since)
 }
 
 void
+peers_read_counters(struct peers *ps, int64_t now)
+{
+	ps->now = now;
+	(void)peer_stats_fresh(ps, now);
+}
+
+void
 peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 {
 	bool last = (s->flags & PRIV_STAT_LAST) &&

@@ -70,6 +70,7 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	want->relays = !want->behind_nat && (meta->caps & META_RELAYS);
 	want->carries = want->relays && want->has_paths &&
 			(meta->caps & META_CARRIES);
+	want->offers = !check_is_zero(meta->offer, sizeof(meta->offer));
 	want->punch_at = meta->outer.from;
 	if (want->behind_nat)
 		want->endpoint = (struct ipport){.port = 0};

@@ -15,6 +15,7 @@ struct tunnel {
 	bool bound_gossip; /* it takes no gossip through tunnels */
 	bool has_paths; /* both ends understand path messages */
 	bool relays, carries; /* for others; and also over TCP */
+	bool offers; /* it routes networks or devices */
 	bool is_go; /* a Go wesher: it announces no extension */
 	bool is_static; /* addr does not derive from its name */
 };

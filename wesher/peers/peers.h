@@ -241,6 +241,20 @@ bool peers_observed_endpoint(
 /* The member whose tunnel has that overlay address, or NULL. */
 const struct member *
 peers_with_addr(const struct peers *ps, const struct ipaddr *a);
+/* Does a member own that overlay address, whether or not it has its tunnel yet? */
+bool peers_want_addr(const struct peers *ps, const struct ipaddr *a);
+/* Do the member's metadata have the digest of an offer? */
+bool peers_offers(const struct member *m);
+/* A member's tunnel, as wesher-priv has confirmed it. */
+struct peers_tunnel {
+	bool is_set; /* if not, the rest is zeros */
+	uint8_t key[WG_KEY_LEN];
+	struct ipaddr addr;
+	uint64_t rx; /* as last read */
+};
+struct peers_tunnel peers_tunnel(const struct member *m);
+/* Request the counters, unless that was done a moment ago. */
+void peers_read_counters(struct peers *ps, int64_t now);
 /* This host's overlay address has changed. */
 void
 peers_set_self_addr(struct peers *ps, int64_t now, const struct ipaddr *self);

@@ -259,6 +259,10 @@ x_item(struct meta *m, const uint8_t *start, uint8_t type, const uint8_t *p,
 	case X_RECORD:
 		read_record(&m->record, p, len);
 		return 0;
+	case X_OFFER:
+		if (len == sizeof(m->offer))
+			memcpy(m->offer, p, len);
+		return 0;
 	case X_ADMISSION:
 		if (len == ADMISSION_BYTES && be(p, 4) != 0)
 			admission_get(p, &m->admission);

@@ -8,6 +8,7 @@
 
 #include "common/addr.h"
 #include "common/record.h"
+#include "wesher/proto/offer.h"
 
 /*
  * Node metadata: Go's gob encoding of one struct, in two dialects, with the
@@ -78,6 +79,8 @@ struct meta {
 	/* Type 13: the signature of its admission's record, without the signer; or
 	 * RECORD_NONE. */
 	struct signature record;
+	uint8_t offer
+	    [OFFER_DIGEST_LEN]; /* type 14: its digest; zeros: it has none */
 };
 
 /*

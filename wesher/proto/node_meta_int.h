@@ -24,7 +24,8 @@ enum x_type {
 	X_ADMISSION,
 	X_EXPELLED,
 	X_SIGNATURE,
-	X_RECORD
+	X_RECORD,
+	X_OFFER
 };
 
 #endif

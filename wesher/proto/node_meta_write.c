@@ -186,6 +186,8 @@ put_x(struct out *o, const struct meta *m, unsigned delta)
 	}
 	if (m->admission.time == 0) /* there is no room for both */
 		put_record(&x, &m->record);
+	if (!check_is_zero(m->offer, sizeof(m->offer)))
+		put_item(&x, X_OFFER, m->offer, sizeof(m->offer));
 	put_field(o, delta, x.b, x.len);
 }
 

@@ -22,6 +22,8 @@ enum user_type {
 	USER_BOXED_LONG_KEY = 'L',
 	USER_SUMMARY = 'H',
 	USER_EXPULSION = 'X',
+	USER_OFFER_REQUEST = 'O',
+	USER_OFFER_REPLY = 'o',
 	USER_INVITE_REQUEST = 'I',
 	USER_INVITE_REPLY = 'i',
 	USER_SYNC_REQUEST = 'S', /* these four only on streams */

@@ -363,6 +363,57 @@ put_members(const struct mesh *m, FILE *out)
 	return 0;
 }
 
+/* Has one of the first n rows this prefix, and no router? */
+static bool
+has_row(const json_t *routes, size_t n, const char *prefix)
+{
+	const char *other;
+
+	while (n-- > 0)
+		if (json_unpack(json_array_get(routes, n), "{ss sn}", "prefix",
+			&other, "router") == 0 &&
+		    strcmp(other, prefix) == 0)
+			return true;
+	return false;
+}
+
+static void
+put_routes(struct mesh *m, FILE *out)
+{
+	static const char up[] = "wesher_route_up";
+	json_t *routes = report_routes(m), *row;
+	const char *prefix, *state;
+	const struct device *d;
+	size_t i, devices = 0;
+
+	prom_family(out, up, "gauge",
+	    "1 if a prefix that this host accepts or advertises is routed.");
+	json_array_foreach(routes, i, row)
+	{
+		const json_t *router = json_object_get(row, "router");
+
+		/* A range that is given for two routers has two rows. */
+		if (json_unpack(row, "{ss ss}", "prefix", &prefix, "state",
+			&state) != 0 ||
+		    strcmp(state, "offered") == 0 ||
+		    (json_is_null(router) && has_row(routes, i, prefix)))
+			continue;
+		prom_count(out, up,
+		    PROM_LABELS("prefix", prefix, "router",
+			json_is_string(router) ? json_string_value(router)
+					       : ""),
+		    strcmp(state, "none") != 0);
+	}
+	json_decref(routes);
+	put_metric(out, "wesher_route_changes_total", "counter",
+	    "Prefixes that went from one router to a different one.",
+	    m->routes.choice.changes);
+	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
+		devices += d->request.is_granted;
+	put_metric(out, "wesher_devices", "gauge",
+	    "Devices that this host has a route to.", devices);
+}
+
 char *
 report_metrics(struct mesh *m, size_t *len)
 {
@@ -382,6 +433,7 @@ report_metrics(struct mesh *m, size_t *len)
 		    "1 if this host is behind NAT or a firewall.",
 		    m->self.behind_nat);
 		put_relay_counters(&m->nat.relaying, out);
+		put_routes(m, out);
 		bad = put_members(m, out);
 	}
 	put_socket_counters(m->self.ops.net(), out);

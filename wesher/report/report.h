@@ -27,5 +27,8 @@ char *report_records(struct mesh *m, const char *name);
 	"{\"error\": \"this host is starting: try again in a second\"}"
 /* The object "admission" of the status. */
 struct json_t *report_admission(const struct mesh *m);
+/* Its lists "routes" and "devices". */
+struct json_t *report_routes(struct mesh *m);
+struct json_t *report_devices(const struct mesh *m);
 
 #endif

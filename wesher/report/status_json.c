@@ -327,6 +327,8 @@ write_host(FILE *out, struct mesh *m)
 		      0 &&
 		  json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
 		  json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
+		  json_object_set_new(doc, "routes", report_routes(m)) == 0 &&
+		  json_object_set_new(doc, "devices", report_devices(m)) == 0 &&
 		  json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
 		  json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 

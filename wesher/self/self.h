@@ -68,6 +68,7 @@ struct self {
 	 * the members. NEVER: no announcement is pending. */
 	int64_t announce_at;
 	bool synced; /* the unclaimed tunnels of an earlier run are removed */
+	bool sync_anyway; /* that does not wait for the saved members */
 	bool members_changed; /* the subjects have not yet been notified */
 	bool leaving;
 

@@ -215,6 +215,7 @@ start_state_choose_mesh(
 			 "mesh: starting without them");
 		membership_free(m);
 		expelled_free(&st->expelled);
+		device_list_free(&st->devices);
 		state_free_nodes(st);
 		sodium_memzero(&st->old, sizeof(st->old));
 		st->admission.time = 0;

@@ -45,6 +45,7 @@ state_clear(struct state *s)
 {
 	state_free_nodes(s);
 	unreachable_free(&s->unreachable);
+	device_list_free(&s->devices);
 	expelled_free(&s->expelled);
 	membership_free(&s->mesh);
 	sodium_memzero(s, sizeof(*s));
@@ -379,6 +380,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);
 	get_node_lists(nodes, json_object_get(j, "Failed"), s);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
+	device_list_get(json_object_get(j, "Devices"), &s->devices);
 	if (s->has_key)
 		get_old_keys(j, &s->old);
 	(void)state_get_exactly(

@@ -7,6 +7,7 @@
 
 #include "common/addr.h"
 #include "common/conf.h"
+#include "wesher/state/device_list.h"
 #include "wesher/state/expelled_list.h"
 #include "wesher/state/key_usage.h"
 #include "wesher/state/membership.h"
@@ -32,7 +33,8 @@
  * signature); "Expelled", a list with "Name", "Time" and "Signature";
  * "SigningKey" and "Serial"; "Announced", this host's address, and "Kept", the
  * one from before an upgrade; "KeyReplaced", "KeySum" and "KeyDigest" of struct
- * old_keys; "Mesh", with the fields of struct membership.
+ * old_keys; "Mesh", with the fields of struct membership; "Devices", a list with
+ * "Name", "Attempt" and "PubKey".
  */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
@@ -81,6 +83,7 @@ struct state {
 	struct state_node *nodes;
 	size_t nnodes;
 	struct unreachable unreachable;
+	struct device_list devices;
 };
 
 /* At most this many failed members are remembered. */

@@ -268,6 +268,7 @@ format_rest(const struct state *s)
 			s->old.basis.digest, sizeof(s->old.basis.digest)));
 	}
 	(void)json_object_set_new(j, "Mesh", membership_put(&s->mesh));
+	(void)json_object_set_new(j, "Devices", device_list_put(&s->devices));
 	if (s->expelled.n > 0)
 		(void)json_object_set_new(
 		    j, "Expelled", put_expelled(&s->expelled));

@@ -68,12 +68,23 @@ admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
 	return standing_is_enough(trust, standing_of(trust, &claim));
 }
 
-void
-admit_drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+static void
+drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
 {
 	if (!trust->self->synced && trust->self->adopted.tunnels > 0 &&
 	    peers_with_key(trust->self->peers, key) == NULL)
 		(void)priv_peer_del(key);
+}
+
+/* The saved state may lack a host whose tunnel the kernel has kept. If the expulsion has no
+ * key, that may be any tunnel which no member has claimed yet. */
+void
+admit_drop_expelled(const struct trust *trust, const struct record *r)
+{
+	if (check_is_zero(r->subject.wireguard, WG_KEY_LEN))
+		trust->self->sync_anyway = true;
+	else
+		drop_adopted(trust, r->subject.wireguard);
 }
 
 static void
@@ -85,7 +96,7 @@ prune_adopted(const struct trust *trust)
 	for (i = 0; !trust->self->synced && i < trust->state->nnodes; i++, n++)
 		if (n->has_pubkey && n->failed == 0 &&
 		    !admit_saved_may_stay(trust, n))
-			admit_drop_adopted(trust, n->pubkey);
+			drop_adopted(trust, n->pubkey);
 }
 
 struct doomed {
@@ -113,7 +124,7 @@ note_doomed(void *arg, const struct known_host *h)
 		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
 		return;
 	if (h->member == NULL)
-		admit_drop_adopted(d->trust, claim.subject.wireguard);
+		drop_adopted(d->trust, claim.subject.wireguard);
 	if ((more = reallocarray(d->names, d->n + 1, sizeof(*more))) == NULL ||
 	    (more[d->n] = strdup(claim.name)) == NULL)
 		fatalx("cannot remove %s: out of memory", claim.name);

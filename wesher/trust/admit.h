@@ -38,9 +38,8 @@ void admit_sign(
     struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len);
 /* Remove the members and the tunnels of the last run that may not stay. */
 void admit_prune(struct trust *trust, int64_t now);
-/* Remove a tunnel of the last run that no member has claimed yet. */
-void
-admit_drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN]);
+/* Remove the tunnel that the host of an expulsion has kept from the last run. */
+void admit_drop_expelled(const struct trust *trust, const struct record *r);
 /* Is the member admitted? Without --admin-key, every member is. */
 bool admit_is_signed(const struct trust *trust, const struct member *mb);
 /* May a member of the last run have a tunnel? */

@@ -195,7 +195,8 @@ answer_removal(struct trust *trust, int64_t now, const struct waiting *w)
 	return true;
 }
 
-/* A host that was invited confirms its admission by becoming a member. */
+/* A host that was invited confirms its admission by becoming a member. A device of this
+ * gateway has nothing to confirm. */
 static bool
 answer_admission(struct trust *trust, int64_t now, const struct waiting *w)
 {
@@ -210,6 +211,8 @@ answer_admission(struct trust *trust, int64_t now, const struct waiting *w)
 		claim_of_member(mb, &claim);
 	has_come = r->sig.kind == RECORD_TICKET ||
 		   (mb != NULL && mb->is_self) ||
+		   memcmp(r->subject.signing, trust->self->id.wireguard,
+		       WG_KEY_LEN) == 0 ||
 		   memcmp(&claim.subject, &r->subject, sizeof(r->subject)) == 0;
 	if (!has_come && now < w->until)
 		return false;

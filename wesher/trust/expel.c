@@ -140,6 +140,7 @@ expel_learn(struct trust *trust, const struct record *r)
 		return LEARNED_FORGED;
 	if (expel_keep(trust, r) == -1)
 		return LEARNED_NO_ROOM;
+	admit_drop_expelled(trust, r);
 	/* This host may have been admitted again. */
 	if (strcmp(r->name, trust->self->name) != 0 ||
 	    !admit_self_is_signed(trust))

@@ -229,10 +229,8 @@ keep(struct trust *trust, const struct record *r)
 	}
 	if (rs->root_listens && (first || root_needs(trust, r)))
 		(void)priv_record(r);
-	/* The saved state may lack a host whose tunnel the kernel has kept. */
-	if (r->sig.kind == RECORD_EXPULSION &&
-	    !check_is_zero(r->subject.wireguard, WG_KEY_LEN))
-		admit_drop_adopted(trust, r->subject.wireguard);
+	if (r->sig.kind == RECORD_EXPULSION)
+		admit_drop_expelled(trust, r);
 	if (!m->old_format_ended &&
 	    record_ends_old_format(r, trust->self->name)) {
 		m->old_format_ended = rs->may_remove = true;
@@ -295,6 +293,7 @@ records_settle(struct trust *trust, int64_t now)
 		return;
 	rs->changed = rs->may_remove = rs->signed_again = false;
 	rs->news = 0;
+	rs->changes++;
 	if (news > 0)
 		spread_news(trust, now, news == 1 ? &rs->last : NULL);
 	if (removes)

@@ -12,6 +12,7 @@ struct trust;
 
 struct records {
 	bool root_listens; /* wesher-priv gets each new record */
+	unsigned changes; /* of the set, for those that follow it */
 	/* Since the last records_settle(). */
 	bool changed;
 	bool may_remove; /* a member may have lost its admission */

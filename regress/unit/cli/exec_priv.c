@@ -226,7 +226,14 @@ test_conf_take(void **state)
 	in.size = sizeof(in);
 	in.nkeys = CONF_KEYS;
 	in.njoin = CONF_JOIN;
+	in.ranges.n = RANGES_MAX;
+	in.ranges.nadvertised = ADVERTISED_MAX;
 	fd = exec_priv_memfd(&in);
+	memset(&out, 0x5a, sizeof(out)); /* for its padding */
+	memset(&out, 0,
+	    offsetof(struct conf, ranges.advertised) +
+		sizeof(out.ranges.advertised));
+	memset(out.join, 0, sizeof(out.join));
 	assert_true(conf_take(fd, &out, keys));
 	assert_memory_equal(keys, in.keys, sizeof(keys));
 	memset(in.keys, 0, sizeof(in.keys));

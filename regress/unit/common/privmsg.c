@@ -39,6 +39,8 @@ test_types(void **state)
 	    {PRIV_EXPEL, "EXPEL", sizeof(struct priv_expel)},
 	    {PRIV_RECORD, "RECORD", sizeof(struct priv_record)},
 	    {PRIV_PUNCH, "PUNCH", 32},
+	    {PRIV_ROUTE, "ROUTE", 64},
+	    {PRIV_KEPT, "KEPT", 64},
 	    {PRIV_HELLO, "HELLO", sizeof(struct priv_hello)},
 	    {PRIV_NET, "NET", sizeof(struct priv_net)},
 	    {PRIV_RESULT, "RESULT", sizeof(struct priv_result)},

@@ -77,8 +77,8 @@ on_gone(const char *why)
 static int
 setup(void **state)
 {
-	static const struct priv_client_handler h = {
-	    on_hello, on_net, on_result, on_stat, on_leave, on_stop, on_gone};
+	static const struct priv_client_handler h = {on_hello, on_net,
+	    on_result, on_stat, on_leave, on_stop, on_gone, NULL};
 
 	(void)state;
 	memset(&w, 0, sizeof(w));

@@ -324,7 +324,7 @@ test_reserved(void **state)
 		assert_int_equal(say(&m, sizeof(m.peer_set)), -1); \
 	} while (0)
 	BAD(pad, 1);
-	for (j = 4; j < 8; j++)
+	for (j = 5; j < 8; j++)
 		BAD(flags, (uint8_t)(1 << j));
 	for (j = strlen("other"); j < sizeof(m.peer_set.name); j++)
 		BAD(name[j], 'x');
@@ -940,9 +940,8 @@ leftover(void)
 	c.peer.addr = ip("172.16.0.1");
 	fk_change(&c);
 	memcpy(c.peer.key, key(4), WG_KEY_LEN);
-	c.peer.addr = addr_of("d");
+	c.peer.addr.len = 0; /* nor is one without an address */
 	fk_change(&c);
-	fk_peer(key(4))->nallowed = 2;
 	rc.dst = addr_of("a");
 	rtnl_routes(1, NULL, &rc, 1, &err);
 	rc.dst = addr_of("b");
@@ -1568,6 +1567,7 @@ test_bypass(void **state)
 	begin(PS_READY);
 	fk.host.own[0].net.ip = lan;
 	fk.host.own[0].ifindex = fk.host.up[0].path.oif = fk.ifindex + 1;
+	fk.host.up[0].far = ip("33.1.2.3");
 	fk.host.up[0].taken = true;
 	fk.host.own[1].net.ip = vpn;
 	fk.host.own[1].ifindex = fk.ifindex + 2;

@@ -267,21 +267,21 @@ unreachable(const char *src, const char *dst, const char *net, uint8_t bits)
 	sh("ip route add default via 192.168.7.254");
 	sh("ip route add default via fd00:7::fe");
 	assert_int_equal(rtnl_addr_set(t0, &s), 0);
-	assert_int_equal(rtnl_route_lookup(&d), (int)lan0);
+	assert_int_equal(rtnl_route_lookup(&d, 0), (int)lan0);
 	assert_int_equal(rtnl_routes(t0, &s, ch, 2, err), 0);
 	assert_int_equal(err[0] | err[1], 0);
 	/* adding it again succeeds */
 	assert_int_equal(rtnl_routes(t0, &s, ch, 2, err), 0);
 	assert_int_equal(err[0] | err[1], 0);
-	assert_int_equal(rtnl_route_lookup(&d), (int)t0);
+	assert_int_equal(rtnl_route_lookup(&d, 0), (int)t0);
 	snprintf(cmd, sizeof(cmd), "ip %s route flush dev t0",
 	    d.len == 16 ? "-6" : "-4");
 	sh(cmd);
-	assert_int_equal(rtnl_route_lookup(&d), -EHOSTUNREACH);
+	assert_int_equal(rtnl_route_lookup(&d, 0), -EHOSTUNREACH);
 	assert_int_equal(rtnl_routes(t0, &s, &ch[1], 1, err), 0);
 	ch[1].del = true;
 	assert_int_equal(rtnl_routes(t0, &s, &ch[1], 1, err), 0);
-	assert_int_equal(rtnl_route_lookup(&d), -EHOSTUNREACH);
+	assert_int_equal(rtnl_route_lookup(&d, 0), -EHOSTUNREACH);
 	assert_int_equal(rtnl_routes(t0, &s, &ch[2], 1, err), 0);
 	assert_int_equal(err[0], 0);
 	assert_int_equal(rtnl_routes_get(0, &v, &n), 0);
@@ -299,11 +299,11 @@ unreachable(const char *src, const char *dst, const char *net, uint8_t bits)
 	free(v);
 	assert_int_equal(rtnl_unreachable_clear(), 0);
 	assert_int_equal(rtnl_unreachable_clear(), 0);
-	assert_int_equal(rtnl_route_lookup(&d), -EHOSTUNREACH);
+	assert_int_equal(rtnl_route_lookup(&d, 0), -EHOSTUNREACH);
 	rtnl_close();
 	assert_int_equal(rtnl_open("t0"), 0);
 	assert_int_equal(rtnl_unreachable_clear(), 0);
-	assert_int_equal(rtnl_route_lookup(&d), (int)lan0);
+	assert_int_equal(rtnl_route_lookup(&d, 0), (int)lan0);
 }
 
 static void
@@ -513,14 +513,14 @@ test_lookup(void **state)
 
 	(void)state;
 	assert_int_equal(rtnl_addr_set(t0, &s), 0);
-	assert_int_equal(rtnl_route_lookup(&far), -ENETUNREACH);
-	assert_int_equal(rtnl_route_lookup(&far6), -ENETUNREACH);
+	assert_int_equal(rtnl_route_lookup(&far, 0), -ENETUNREACH);
+	assert_int_equal(rtnl_route_lookup(&far6, 0), -ENETUNREACH);
 	assert_int_equal(rtnl_routes(t0, &s, &ch, 1, &err), 0);
-	assert_int_equal(rtnl_route_lookup(&d), (int)t0);
-	assert_int_equal(rtnl_route_lookup(&lo), 1);
+	assert_int_equal(rtnl_route_lookup(&d, 0), (int)t0);
+	assert_int_equal(rtnl_route_lookup(&lo, 0), 1);
 	sh("ip addr add 192.168.7.1/24 dev lan0");
 	sh("ip route add default via 192.168.7.254");
-	assert_int_equal(rtnl_route_lookup(&far), (int)lan0);
+	assert_int_equal(rtnl_route_lookup(&far, 0), (int)lan0);
 }
 
 static bool meddled;

@@ -283,7 +283,8 @@ test_batch(void **state)
 static void
 check_dump(void)
 {
-	static const char *const addr[] = {"10.0.0.1", "none", "none", "none"};
+	static const char *const addr[] = {
+	    "10.0.0.1", "none", "fd00::3", "none"};
 	static const char *const ep[] = {
 	    "192.0.2.1:51820", "[2001:db8::2]:1", NULL, NULL};
 	static const uint16_t nallowed[] = {1, 1, 2, 0};

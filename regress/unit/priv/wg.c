@@ -443,7 +443,7 @@ test_dump(void **state)
 {
 	static const uint16_t nallowed[] = {1, 1, 5, 1, 0};
 	static const char *const addr[] = {
-	    "10.0.0.1", "none", "none", "fd00::4", "none"};
+	    "10.0.0.1", "none", "10.0.0.3", "fd00::4", "none"};
 	struct wg_device d;
 	uint8_t key[WG_KEY_LEN];
 	char buf[IPPORT_STRLEN];
@@ -459,6 +459,8 @@ test_dump(void **state)
 	assert_int_equal(d.port, 51820);
 	assert_int_equal(d.ifindex, IFINDEX);
 	assert_int_equal(d.npeers, 5);
+	assert_int_equal(d.nprefixes, 4);
+	assert_int_equal(d.prefixes[3].peer, 2);
 	for (i = 0; i < 5; i++) {
 		const struct wg_peer *p = &d.peers[i];
 

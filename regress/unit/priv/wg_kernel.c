@@ -145,7 +145,7 @@ test_spanning(void **state)
 			break;
 	assert_true(i <= PEERS);
 	assert_int_equal(d.peers[i].nallowed, 4000);
-	assert_int_equal(d.peers[i].addr.len, 0);
+	assert_int_equal(d.nprefixes, 3999);
 	ch[0].op = WG_DEL;
 	ch[0].peer = d.peers[i];
 	wg_device_free(&d);

@@ -32,6 +32,11 @@ static struct {
 	uint16_t port;
 	struct wg_peer peers[FK_MAX];
 	size_t npeers;
+	struct fk_prefix { /* the further allowed IPs */
+		struct ipnet net;
+		uint8_t key[WG_KEY_LEN];
+	} prefixes[FK_MAX];
+	size_t nprefixes;
 	size_t with_link; /* peers that went with the interface */
 	struct ipaddr routes[FK_MAX], unreachable[FK_MAX];
 	size_t nroutes, nunreachable;
@@ -101,6 +106,17 @@ static struct wg_peer *__attribute__((unused)) fk_peer(const uint8_t *key)
 	for (i = 0; i < fk.npeers; i++)
 		if (memcmp(fk.peers[i].key, key, WG_KEY_LEN) == 0)
 			return &fk.peers[i];
+	return NULL;
+}
+
+static struct fk_prefix *__attribute__((unused))
+fk_prefix(const struct ipnet *net)
+{
+	size_t i;
+
+	for (i = 0; i < fk.nprefixes; i++)
+		if (ipnet_cmp(&fk.prefixes[i].net, net) == 0)
+			return &fk.prefixes[i];
 	return NULL;
 }
 
@@ -308,8 +324,9 @@ rtnl_host_get(unsigned skip, struct rtnl_host *out)
 }
 
 int
-rtnl_route_lookup(const struct ipaddr *dst)
+rtnl_route_lookup(const struct ipaddr *dst, uint16_t port)
 {
+	(void)port;
 	if (fk_fails())
 		return fk.fault;
 	return ipaddr_eq(dst, &fk.inside) ? (int)fk.ifindex : 2;
@@ -364,6 +381,40 @@ rtnl_route_bits(const struct ipaddr *dst, unsigned skip)
 		if (fk.lan[i].bits > bits && ipnet_contains(&fk.lan[i], dst))
 			bits = fk.lan[i].bits;
 	return bits;
+}
+
+struct ipaddr
+rtnl_addr_get(unsigned ifindex)
+{
+	(void)ifindex;
+	return fk.addr;
+}
+
+/* The scenarios of regress/e2e/routes try the next three on real kernels. */
+int
+rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
+{
+	(void)ifindex;
+	(void)want;
+	(void)n;
+	return 0;
+}
+
+int
+rtnl_link_route(unsigned ifindex, uint32_t group, bool forwards)
+{
+	(void)ifindex;
+	(void)group;
+	(void)forwards;
+	return 0;
+}
+
+bool
+rtnl_forwards(uint8_t addrlen, unsigned ifindex)
+{
+	(void)addrlen;
+	(void)ifindex;
+	return true;
 }
 
 int
@@ -437,6 +488,8 @@ wg_device_set(
 int
 wg_device_get(unsigned ifindex, struct wg_device *out)
 {
+	size_t i;
+
 	if (fk_fails())
 		return fk.fault;
 	fk.dumps++;
@@ -447,6 +500,11 @@ wg_device_get(unsigned ifindex, struct wg_device *out)
 	memcpy(out->pubkey, fk.pubkey, WG_KEY_LEN);
 	out->peers = malloc((fk.npeers + 1) * sizeof(*out->peers));
 	memcpy(out->peers, fk.peers, fk.npeers * sizeof(*out->peers));
+	out->prefixes = calloc(fk.nprefixes + 1, sizeof(*out->prefixes));
+	for (i = 0; i < fk.nprefixes; i++)
+		out->prefixes[out->nprefixes++] = (struct wg_prefix){
+		    fk.prefixes[i].net,
+		    (size_t)(fk_peer(fk.prefixes[i].key) - fk.peers)};
 	return 0;
 }
 
@@ -454,14 +512,49 @@ void
 wg_device_free(struct wg_device *d)
 {
 	free(d->peers);
+	free(d->prefixes);
 	d->peers = NULL;
+	d->prefixes = NULL;
+}
+
+/* Remove a further allowed IP, which may be NULL. */
+static void
+fk_disallow(struct fk_prefix *x)
+{
+	if (x == NULL)
+		return;
+	fk_peer(x->key)->nallowed--;
+	*x = fk.prefixes[--fk.nprefixes];
+}
+
+/* An allowed IP moves to its new peer, as in the kernel. */
+static void
+fk_take_away(const struct ipnet *net)
+{
+	size_t i;
+
+	fk_disallow(fk_prefix(net));
+	for (i = 0; fk.npeers < 1000 && i < fk.npeers; i++)
+		if (net->bits == net->ip.len * 8 &&
+		    ipaddr_eq(&fk.peers[i].addr, &net->ip)) {
+			fk.peers[i].addr.len = 0;
+			fk.peers[i].nallowed--;
+		}
 }
 
 static void __attribute__((unused)) fk_change(const struct wg_change *c)
 {
+	const bool replaces = c->op == WG_ADD && c->peer.addr.len != 0;
+	const struct ipnet net =
+	    c->op == WG_ALLOW ? (struct ipnet){c->peer.addr, c->peer.bits}
+			      : ipnet_host(&c->peer.addr);
 	struct wg_peer *q = fk_peer(c->peer.key);
 	size_t i;
 
+	for (i = fk.nprefixes; i > 0 && (c->op == WG_DEL || replaces); i--)
+		if (memcmp(fk.prefixes[i - 1].key, c->peer.key, WG_KEY_LEN) ==
+		    0)
+			fk_disallow(&fk.prefixes[i - 1]);
 	if (c->op == WG_DEL) {
 		if (q != NULL)
 			*q = fk.peers[--fk.npeers];
@@ -478,14 +571,18 @@ static void __attribute__((unused)) fk_change(const struct wg_change *c)
 		q->endpoint = c->peer.endpoint;
 	if (c->op == WG_ENDPOINT)
 		return;
-	/* An allowed IP moves to its new peer, as in the kernel. */
-	for (i = 0; fk.npeers < 1000 && i < fk.npeers; i++)
-		if (ipaddr_eq(&fk.peers[i].addr, &c->peer.addr)) {
-			fk.peers[i].addr.len = 0;
-			fk.peers[i].nallowed = 0;
-		}
-	q->addr = c->peer.addr;
-	q->nallowed = 1;
+	if (net.ip.len != 0)
+		fk_take_away(&net);
+	if (c->op == WG_ALLOW) {
+		fk.prefixes[fk.nprefixes].net = net;
+		memcpy(fk.prefixes[fk.nprefixes++].key, q->key, WG_KEY_LEN);
+		q->nallowed++;
+		return;
+	}
+	if (replaces) {
+		q->addr = c->peer.addr;
+		q->nallowed = 1;
+	}
 	fk.greetings += q->keepalive == 0 && c->peer.keepalive != 0;
 	q->keepalive = c->peer.keepalive;
 }

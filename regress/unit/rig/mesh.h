@@ -117,6 +117,7 @@ static struct {
 	uint32_t caps[256]; /* their capabilities */
 	uint32_t keys[256]; /* their cluster keys, by name; 0: they tell none */
 	struct admission admissions[256];
+	uint8_t offers[256][OFFER_DIGEST_LEN];
 	struct outer outer[256]; /* of inside ones */
 	struct ipaddr lan[256], other[256];
 	struct relay_request relayed; /* the last call of ops.relay */
@@ -683,6 +684,7 @@ node_meta(const struct node *n, uint8_t buf[META_MAX])
 	m.key_id[0] = w.keys[n->k];
 	m.nkeys = m.key_id[0] != 0;
 	m.admission = w.admissions[n->k];
+	memcpy(m.offer, w.offers[n->k], sizeof(m.offer));
 	overlay_addr(
 	    &w.conf.overlay, n->name, strlen(n->name), m.attempt, &m.overlay);
 	if (w.chosen[n->k].len != 0) {

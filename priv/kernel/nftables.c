@@ -1,0 +1,124 @@
+/*
+ * The nftables table of this mesh, by netlink. No other table is read or changed. The
+ * table has no owner, so it outlives this process.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "priv/kernel/nftables.h"
+#include "priv/kernel/nl.h"
+
+#include <linux/filter.h>
+#include <linux/netfilter/nfnetlink.h>
+
+#define BATCH_BYTES_MAX (32 << 20) /* a batch has to be one write */
+
+static struct nl requests, events;
+static struct nft empty; /* only the name of the table */
+
+/* The notices of its own changes would overflow the socket, and so look foreign. */
+static int
+watch_others(void)
+{
+	struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+					 offsetof(struct nlmsghdr, nlmsg_pid)),
+	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(requests.portid), 0, 1),
+	    BPF_STMT(BPF_RET | BPF_K, 0),
+	    BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
+	const struct sock_fprog filter = {sizeof(code) / sizeof(code[0]), code};
+
+	(void)setsockopt(nl_fd(&requests), SOL_SOCKET, SO_SNDBUFFORCE,
+	    &(int){BATCH_BYTES_MAX}, sizeof(int));
+	if (nl_open(&events, NETLINK_NETFILTER) == -1 ||
+	    setsockopt(nl_fd(&events), SOL_SOCKET, SO_ATTACH_FILTER, &filter,
+		sizeof(filter)) == -1 ||
+	    mnl_socket_setsockopt(events.sock, NETLINK_ADD_MEMBERSHIP,
+		&(int){NFNLGRP_NFTABLES}, sizeof(int)) == -1)
+		return -errno;
+	return 0;
+}
+
+int
+nftables_open(const char *interface, bool watch)
+{
+	nft_init(&empty, interface);
+	if (nl_open(&requests, NETLINK_NETFILTER) == -1)
+		return -errno;
+	return watch ? watch_others() : 0;
+}
+
+static int
+send_and_free(struct nft *n)
+{
+	const int err = requests.sock == NULL ? -EPROTONOSUPPORT
+			: n->failed	      ? -ENOMEM
+				    : nl_send(&requests, n->b, n->len);
+
+	free(n->b);
+	return err;
+}
+
+/* The kernel answers only failures, and the last message. */
+static int
+commit(bool anew, void (*write)(struct nft *, void *), void *arg)
+{
+	struct nft n = empty;
+
+	nft_message(&n, NFNL_MSG_BATCH_BEGIN, 0);
+	if (anew)
+		nft_message(
+		    &n, NFT_MSG_DELTABLE, write == NULL ? NLM_F_ACK : 0);
+	if (write != NULL) {
+		nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+		nft_u32(&n, NFTA_TABLE_FLAGS, 0); /* it may be dormant */
+		nft_message(&n, NFT_MSG_DELRULE, 0);
+		write(&n, arg);
+		nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_ACK);
+	}
+	nft_message(&n, NFNL_MSG_BATCH_END, 0);
+	return send_and_free(&n);
+}
+
+/* A batch that fails makes the kernel wait, so ask before. */
+static bool
+table_exists(void)
+{
+	struct nft n = empty;
+
+	nft_message(&n, NFT_MSG_GETTABLE, NLM_F_ACK);
+	return send_and_free(&n) == 0;
+}
+
+/* The chains stay if they can: a packet could miss both the old and the new hook. */
+int
+nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
+{
+	const int err = commit(false, write, arg);
+
+	return err != 0 && table_exists() ? commit(true, write, arg) : err;
+}
+
+int
+nftables_delete(void)
+{
+	return table_exists() ? commit(true, NULL, NULL) : 0;
+}
+
+int
+nftables_event_fd(void)
+{
+	return events.sock == NULL ? -1 : nl_fd(&events);
+}
+
+bool
+nftables_event_drain(void)
+{
+	bool changed = false;
+	ssize_t n;
+
+	while ((n = nl_receive(&events, 0)) >= 0 || n == -ENOBUFS)
+		changed |= n < 0 || memmem(events.buf, (size_t)n, empty.table,
+					strlen(empty.table) + 1) != NULL;
+	return changed || n != -EAGAIN;
+}

@@ -1,0 +1,145 @@
+/*
+ * The fixed routes of the ranges that this host accepts, and the forwarding of a router.
+ * The routes are known by wesher's protocol number and two metrics of this mesh, so a
+ * later run finds them whatever its options are.
+ */
+#include <sys/socket.h>
+
+#include <linux/if_link.h>
+#include <linux/ip.h>
+#include <linux/netconf.h>
+#include <linux/rtnetlink.h>
+
+#include <errno.h>
+#include <string.h>
+
+#include "priv/kernel/rtnl.h"
+#include "priv/kernel/rtnl_priv.h"
+
+#define METRIC(type) (RTNL_BACKSTOP_METRIC - ((type) == RTN_UNICAST))
+
+static struct rtnl_fixed found[RTNL_FIXED_MAX];
+static size_t nfound;
+
+static int
+fixed_cb(const struct nlmsghdr *nlh, void *arg)
+{
+	const struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
+	struct rtnl_fixed f = {.dst = {{.len = 4}, rtm->rtm_dst_len},
+	    .type = rtm->rtm_type,
+	    .for_exit = rtm->rtm_table != RT_TABLE_MAIN};
+	struct nlattr *tb[RTA_PRIORITY + 1];
+
+	(void)arg;
+	rtnl_attrs(nlh, sizeof(*rtm), tb, RTA_PRIORITY + 1);
+	(void)rtnl_addr(tb[RTA_DST], &f.dst.ip);
+	if (rtm->rtm_protocol == RTNL_PROTOCOL && nfound < RTNL_FIXED_MAX &&
+	    !(rtm->rtm_flags & RTM_F_CLONED) &&
+	    rtnl_u32(tb[RTA_PRIORITY]) == METRIC(f.type))
+		found[nfound++] = f;
+	return MNL_CB_OK;
+}
+
+static struct nlmsghdr *
+route_request(uint16_t type, uint16_t flags, uint8_t family)
+{
+	struct nlmsghdr *nlh = nl_request(&rtnl_req, type, flags);
+	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
+
+	rtm->rtm_family = family;
+	rtm->rtm_protocol = RTNL_PROTOCOL;
+	return nlh;
+}
+
+/* With the scope of a link, the kernel would look for gateways in the tunnel. */
+static int
+change(uint16_t type, unsigned ifindex, const struct rtnl_fixed *f)
+{
+	struct nlmsghdr *nlh = route_request(type,
+	    type == RTM_NEWROUTE ? NLM_F_CREATE : 0, rtnl_family(&f->dst.ip));
+	struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
+
+	rtm->rtm_type = f->type;
+	rtm->rtm_dst_len = f->dst.bits;
+	mnl_attr_put_u32(
+	    nlh, RTA_TABLE, f->for_exit ? RTNL_EXIT_TABLE : RT_TABLE_MAIN);
+	mnl_attr_put(nlh, RTA_DST, f->dst.ip.len, f->dst.ip.b);
+	mnl_attr_put_u32(nlh, RTA_PRIORITY, METRIC(f->type));
+	if (f->type == RTN_UNICAST && type == RTM_NEWROUTE)
+		mnl_attr_put_u32(nlh, RTA_OIF, ifindex);
+	return nl_ack(&rtnl_req, nlh);
+}
+
+static bool
+is_among(const struct rtnl_fixed *f, const struct rtnl_fixed *v, size_t n)
+{
+	while (n > 0 && memcmp(f, &v[n - 1], sizeof(*f)) != 0)
+		n--;
+	return n > 0;
+}
+
+int
+rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
+{
+	size_t i;
+	int r, err = 0;
+
+	/* Routes that are not listed because of an error are added again. */
+	for (nfound = i = 0; i < 2; i++)
+		(void)nl_dump(&rtnl_req,
+		    route_request(
+			RTM_GETROUTE, NLM_F_DUMP, i ? AF_INET6 : AF_INET),
+		    fixed_cb, NULL, NULL);
+	for (i = 0; i < n; i++)
+		if (!is_among(&want[i], found, nfound) &&
+		    (r = change(RTM_NEWROUTE, ifindex, &want[i])) != 0 &&
+		    r != -EEXIST && r != -ENETDOWN)
+			err = r;
+	for (i = 0; i < nfound; i++)
+		if (!is_among(&found[i], want, n))
+			(void)change(RTM_DELROUTE, ifindex, &found[i]);
+	return err != 0 ? err : (int)nfound;
+}
+
+static int
+netconf_cb(const struct nlmsghdr *nlh, void *on)
+{
+	struct nlattr *tb[NETCONFA_FORWARDING + 1];
+
+	rtnl_attrs(nlh, sizeof(struct netconfmsg), tb, NETCONFA_FORWARDING + 1);
+	*(bool *)on = rtnl_u32(tb[NETCONFA_FORWARDING]) != 0;
+	return MNL_CB_OK;
+}
+
+bool
+rtnl_forwards(uint8_t addrlen, unsigned ifindex)
+{
+	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETNETCONF, NLM_F_ACK);
+	struct netconfmsg *ncm = mnl_nlmsg_put_extra_header(nlh, sizeof(*ncm));
+	bool on = false;
+
+	ncm->ncm_family = addrlen == 4 ? AF_INET : AF_INET6;
+	mnl_attr_put_u32(nlh, NETCONFA_IFINDEX,
+	    ifindex != 0 ? ifindex : (uint32_t)NETCONFA_IFINDEX_ALL);
+	(void)nl_dump(&rtnl_req, nlh, netconf_cb, NULL, &on);
+	return on;
+}
+
+int
+rtnl_link_route(unsigned ifindex, uint32_t group, bool forwards)
+{
+	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_NEWLINK, 0);
+	struct ifinfomsg *ifi = mnl_nlmsg_put_extra_header(nlh, sizeof(*ifi));
+	struct nlattr *nest[3];
+	size_t i;
+
+	ifi->ifi_index = (int)ifindex;
+	mnl_attr_put_u32(nlh, IFLA_GROUP, group);
+	nest[0] = mnl_attr_nest_start(nlh, IFLA_AF_SPEC);
+	nest[1] = mnl_attr_nest_start(nlh, AF_INET);
+	nest[2] = mnl_attr_nest_start(nlh, IFLA_INET_CONF);
+	mnl_attr_put_u32(nlh, IPV4_DEVCONF_FORWARDING, forwards);
+	for (i = 0; i < 3; i++)
+		mnl_attr_nest_end(nlh, nest[i]);
+	return nl_ack(&rtnl_req, nlh);
+}

@@ -1,0 +1,127 @@
+/*
+ * The routes of the ranges that this host accepts: wesher-priv(8), Ranges. They follow
+ * from the options and the host's own networks, and lead to the interface whether or not
+ * a member routes them. So no packet for a range leaves by the default route.
+ */
+#include <sys/socket.h>
+
+#include <linux/rtnetlink.h>
+
+#include <string.h>
+
+#include "common/log.h"
+#include "priv/priv.h"
+
+/* The widest network of this host that contains the range, or NULL. */
+static const struct ipnet *
+own_net(const struct policy_env *e, const struct ipnet *range)
+{
+	const struct ipnet *widest = NULL;
+	const struct rtnl_own *o;
+
+	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
+		if (!o->hidden && !o->tunnel && o->net.bits >= RANGE_BITS_MIN &&
+		    ipnet_covers(&o->net, range) &&
+		    (widest == NULL || o->net.bits < widest->bits))
+			widest = &o->net;
+	return widest;
+}
+
+/* An equal or smaller network of this host wins by itself. A wider one would not. */
+bool
+subnets_has_route(const struct policy_env *e, const struct ipnet *range)
+{
+	const struct ranges *r = &e->pol->ranges;
+	const struct ipnet *own = own_net(e, range);
+	size_t i;
+
+	for (i = 0; i < r->nadvertised; i++)
+		if (ipnet_covers(&r->advertised[i], range))
+			return false;
+	return range->bits != 0 && (own == NULL || own->bits == range->bits);
+}
+
+/* An unreachable route would also refuse the lookups that name an interface. */
+static size_t
+want_routes(const struct policy_env *e, struct rtnl_fixed *v)
+{
+	const struct ranges *r = &e->pol->ranges;
+	const struct ipnet all = {.ip.len = 4};
+	size_t i, n = 0;
+
+	for (i = 0; i < r->n; i++)
+		if (subnets_has_route(e, &r->v[i].net)) {
+			v[n++] = (struct rtnl_fixed){r->v[i].net, RTN_THROW, 0};
+			v[n++] = (struct rtnl_fixed){
+			    r->v[i].net, RTN_UNICAST, 0};
+		}
+	if (!r->uses_exit_node)
+		return n;
+	for (i = 0; i < PRIVATE_NETS; i++)
+		v[n++] = (struct rtnl_fixed){private_nets[i], RTN_THROW, true};
+	for (i = 0; i < r->nadvertised; i++)
+		v[n++] = (struct rtnl_fixed){r->advertised[i], RTN_THROW, true};
+	v[n++] = (struct rtnl_fixed){all, RTN_UNREACHABLE, true};
+	v[n++] = (struct rtnl_fixed){all, RTN_UNICAST, true};
+	return n;
+}
+
+/* The group also tells a later run that this one may have turned forwarding on. */
+static void
+set_link(struct priv *p)
+{
+	const struct ranges *r = &p->env.pol->ranges;
+	const uint32_t group = r->n > 0 || r->is_gateway ? RTNL_GROUP : 0;
+	struct rtnl_link l;
+
+	if (rtnl_link_get(p->env.pol->interface, &l) != 0 ||
+	    (group == 0 && l.group != RTNL_GROUP))
+		return;
+	if (l.group != group || p->state == PS_START ||
+	    (r->is_gateway && !rtnl_forwards(4, l.ifindex)))
+		(void)rtnl_link_route(
+		    l.ifindex, group, r->is_gateway || rtnl_forwards(4, 0));
+}
+
+int
+subnets_set(struct priv *p)
+{
+	static struct rtnl_fixed want[RTNL_FIXED_MAX];
+	int n;
+
+	set_link(p);
+	n = rtnl_fixed_set(p->env.ifindex, want, want_routes(&p->env, want));
+	if (n < 0 && bucket_take(&p->said, p->env.now))
+		log_warnx("cannot add the routes of --accept-routes and "
+			  "--exit-node: %s\tevent=kernel-error",
+		    strerror(-n));
+	return n;
+}
+
+void
+subnets_fill_net(struct priv *p, struct priv_net *n)
+{
+	const struct policy_env *e = &p->env;
+	const struct ranges *r = &e->pol->ranges;
+	char own[IPNET_STRLEN], range[IPNET_STRLEN];
+	const struct ipnet *net;
+	size_t i;
+
+	if (r->is_gateway)
+		set_link(
+		    p); /* turning the sysctl off has reset the interface */
+	n->forwards = ranges_forward(r) &&
+		      rtnl_forwards(e->pol->overlay.ip.len, 0);
+	for (i = 0; i < r->n; i++) {
+		if ((net = own_net(e, &r->v[i].net)) == NULL)
+			continue;
+		n->is_local[i] = 1 + (net->bits < r->v[i].net.bits);
+		if (n->is_local[i] == 2 && p->net.is_local[i] != 2)
+			log_warnx(
+			    "the local network of %s contains %s of "
+			    "--accept-routes: its packets stay outside of "
+			    "the tunnels\tevent=overlap",
+			    ipnet_str(net, own),
+			    ipnet_str(&r->v[i].net, range));
+	}
+}

@@ -1,0 +1,135 @@
+# Networks behind hosts, and what their packets do; sourced behind lib.sh.
+#
+#	wire_add BRIDGE                  a network in sw that sw does not route
+#	plug NAME IFACE BRIDGE ADDR/LEN  a further link of a host
+#	machine_add NAME BRIDGE ADDR/LEN [GATEWAY]  a host with one link
+#	container_add NAME HOST          as Docker makes it: 172.17.0.2, port 22 at 2222
+#	forwarding NAME 0|1
+#	listens NAME [PORT...]           a TCP server (22) that tells clients their address
+#	source_is FROM ADDR WANTED [PORT]  that server sees this address
+#	connects FROM ADDR [PORT]
+#	transfers FROM ADDR              200 kB each way, in full segments
+#	connection_begin FROM ADDR, connection_end  false if it broke in between
+#	sniffer_add NAME MATCH           count the marked echoes that arrive there
+#	sniffed AT FROM ADDR [OPTION...] how many of three echoes that counts
+#	route_is NAME PREFIX KEY WANTED  a value of `wesher status --json`
+
+command -v nft >/dev/null || skip_all "nft is missing, try make deps"
+TCP=$O/e2e/tcp
+
+wire_add() { # BRIDGE
+	on sw ip link add "$1" up type bridge forward_delay 0
+}
+
+plug() { # NAME IFACE BRIDGE ADDR/LEN
+	link_add "$1" "$2" "$3"
+	addr_add "$1" "$2" "$4"
+}
+
+machine_add() { # NAME BRIDGE ADDR/LEN [GATEWAY]
+	ns_add "$1"
+	plug "$1" eth0 "$2" "$3"
+	[ $# -lt 4 ] || on "$1" ip route add default via "$4"
+}
+
+forwarding() { # NAME 0|1
+	on "$1" sh -c "echo $2 >/proc/sys/net/ipv4/ip_forward"
+}
+
+container_add() { # NAME HOST
+	wire_add "c-$2"
+	plug "$2" eth9 "c-$2" 172.17.0.1/16
+	machine_add "$1" "c-$2" 172.17.0.2/16 172.17.0.1
+	forwarding "$2" 1
+	on "$2" nft 'add table ip docker
+	    add chain ip docker in { type nat hook prerouting priority -100; }
+	    add chain ip docker out { type nat hook postrouting priority 100; }
+	    add rule ip docker in iifname != eth9 tcp dport 2222 dnat to 172.17.0.2:22
+	    add rule ip docker out iifname eth9 oifname != eth9 masquerade'
+}
+
+listens() { # NAME [PORT...]
+	l_name=$1
+	shift
+	[ $# -gt 0 ] || set -- 22
+	on_exec "$l_name" "$TCP" serve "$@" &
+	PIDS="$PIDS $!"
+	for l_port; do
+		wait_until 20 on "$l_name" grep -q "$(printf ':%04X ' "$l_port")" \
+		    /proc/net/tcp6
+	done
+}
+
+source_is() { # FROM ADDR WANTED [PORT]
+	[ "$(on "$1" "$TCP" ask "$2" "${4:-22}" 2>/dev/null)" = "$3" ]
+}
+
+connects() { # FROM ADDR [PORT]
+	on "$1" "$TCP" ask "$2" "${3:-22}" >/dev/null 2>&1
+}
+
+transfers() { # FROM ADDR
+	on "$1" "$TCP" bulk "$2" 22 >/dev/null
+}
+
+connection_begin() { # FROM ADDR [PORT]
+	rm -f "$DIR/$1/run/hang-up" "$DIR/connection"
+	on_exec "$1" "$TCP" hold "$2" "${3:-22}" /run/hang-up >"$DIR/connection" &
+	CONNECTION=$! CONNECTION_FROM=$1
+	PIDS="$PIDS $!"
+	wait_until 20 test -s "$DIR/connection"
+}
+
+connection_end() {
+	: >"$DIR/$CONNECTION_FROM/run/hang-up"
+	wait "$CONNECTION"
+}
+
+# The mark is the pattern in the echo's data, which a tunnel hides.
+sniffer_add() { # NAME MATCH
+	on "$1" nft "add table inet sniffer
+	    add chain inet sniffer in { type filter hook prerouting priority -300; }
+	    add rule inet sniffer in $2 @th,256,64 0x7777777777777777 counter"
+}
+
+sniffer_count() { # NAME
+	on "$1" nft list table inet sniffer | sed -n 's/.*packets \([0-9]*\).*/\1/p'
+}
+
+sniffed() { # AT FROM ADDR [OPTION...]
+	s_at=$1 s_from=$2 s_before=$(sniffer_count "$1")
+	shift 2
+	on "$s_from" ping -n -q -c 3 -i 0.1 -W 0.3 -p 77 "$@" >/dev/null 2>&1
+	echo $(($(sniffer_count "$s_at") - s_before))
+}
+
+route_is() { # NAME PREFIX KEY WANTED
+	status_json "$1" | grep -F "\"prefix\":\"$2\"" | grep -qF "\"$3\":\"$4"
+}
+
+allowed_ips() { # NAME OTHER: how many that peer has
+	on "$1" wg show $IF allowed-ips |
+	    grep -F "$(on "$2" wg show $IF public-key)" | cut -f 2 | wc -w
+}
+
+has_allowed_ips() { # NAME OTHER N
+	[ "$(allowed_ips "$1" "$2")" = "$3" ]
+}
+
+# What wesher may change outside of its interface.
+routing_of() { # NAME
+	on "$1" sh -c 'ip -4 rule; ip -6 rule; ip -4 route show table all
+	    ip -6 route show table all proto 119; nft list tables'
+}
+
+has_routing() { # NAME TEXT
+	[ "$(routing_of "$1")" = "$2" ]
+}
+
+has_table() { # NAME
+	on "$1" nft list table inet wesher-$IF | grep -q 'accept$'
+}
+
+fails() { # COMMAND...
+	! "$@" >/dev/null 2>&1
+}

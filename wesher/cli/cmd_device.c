@@ -1,0 +1,231 @@
+/*
+ * The operator's command: wesher device. It makes the device's key and keeps no copy.
+ * wg-quick(8) runs the commands of a configuration, so no text of the daemon gets into
+ * one: the proxy turns the daemon's answer into addresses.
+ */
+#include <sys/wait.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/control_client.h"
+#include "wesher/cli/saved_admins.h"
+#include "wesher/cli/session.h"
+#include "wesher/cli/this_host.h"
+#include "wesher/gossip/control.h"
+#include "wesher/lib/host_port.h"
+#include "wesher/net/local_addr.h"
+
+/* The least of IPv6, which mobile networks and a second tunnel both carry. */
+#define DEVICE_MTU	 1280
+#define DEVICE_KEEPALIVE 25
+
+struct new_device {
+	uint8_t secret[WG_KEY_LEN];
+	struct identity id; /* its key, and that of this gateway */
+	char host[CONF_JOINLEN];
+	uint16_t port; /* 0: that of WireGuard */
+	struct device_report report;
+};
+
+/* The first public address at which members reach this host, or else the first one. */
+static int
+find_endpoint(const struct session *s, struct new_device *d)
+{
+	struct ipaddr best = {0}, a;
+	size_t i;
+
+	if (s->o->endpoint != NULL)
+		return !host_port_parse(
+		    s->o->endpoint, d->host, sizeof(d->host), &d->port);
+	for (i = 0; i < 2; i++)
+		if (priv_ip_from(&a, &s->host.join[i].ip) && a.len != 0 &&
+		    (best.len == 0 ||
+			(ipaddr_is_private(&best) && !ipaddr_is_private(&a))))
+			best = a;
+	if (best.len == 0) {
+		log_errorx(
+		    "this host is behind NAT, so a device cannot reach it: "
+		    "forward its ports, or use a different gateway, or "
+		    "give --endpoint HOST:PORT");
+		return 1;
+	}
+	(void)ipaddr_str(&best, d->host);
+	if (ipaddr_is_private(&best))
+		log_warnx("the device reaches %s only from the local network; "
+			  "for a different address give --endpoint",
+		    d->host);
+	return 0;
+}
+
+static int
+sign_admission(struct session *s, const struct new_device *d)
+{
+	int ret;
+
+	if (!s->host.admitted && s->host.is_alone &&
+	    (ret = session_admit_self(s)) != 0)
+		return ret;
+	if ((ret = session_ask(s, s->o->name)) != 0)
+		return ret;
+	if (plan_admit(&s->plan, s->o->name, &d->id) == -1)
+		return 1;
+	plan_show(&s->plan, stderr);
+	return session_publish(s, NULL);
+}
+
+static void
+print_allowed(FILE *out, const struct device_report *r)
+{
+	char buf[IPNET_STRLEN];
+	size_t i, k, n = 0;
+
+	for (i = 0; i < r->nnets; i++) {
+		for (k = 0; k < i && !ipnet_covers(&r->nets[k], &r->nets[i]);
+		     k++)
+			continue;
+		if (k == i)
+			fprintf(out, "%s%s", n++ > 0 ? ", " : "",
+			    ipnet_str(&r->nets[i], buf));
+	}
+}
+
+static bool
+print_configuration(FILE *out, const struct new_device *d, bool full_tunnel)
+{
+	const struct device_report *r = &d->report;
+	const bool is_v6 = strchr(d->host, ':') != NULL;
+	char key[BASE64_SIZE(WG_KEY_LEN)], buf[IPNET_STRLEN];
+
+	fprintf(out, "[Interface]\nPrivateKey = %s\nAddress = %s\nMTU = %d\n",
+	    sodium_bin2base64(key, sizeof(key), d->secret, WG_KEY_LEN, BASE64),
+	    ipnet_str(&r->addr, buf), DEVICE_MTU);
+	if (r->dns.ip.len != 0)
+		fprintf(out, "DNS = %s\n", ipaddr_str(&r->dns.ip, buf));
+	fprintf(out,
+	    "\n[Peer]\nPublicKey = %s\nEndpoint = %s%s%s:%u\nAllowedIPs = ",
+	    sodium_bin2base64(
+		key, sizeof(key), d->id.signing, WG_KEY_LEN, BASE64),
+	    is_v6 ? "[" : "", d->host, is_v6 ? "]" : "",
+	    d->port != 0 ? d->port : r->port);
+	/* IPv6 goes nowhere then, rather than past the tunnel. */
+	if (full_tunnel)
+		fputs("0.0.0.0/0, ::/0", out);
+	else
+		print_allowed(out, r);
+	fprintf(out, "\nPersistentKeepalive = %d\n", DEVICE_KEEPALIVE);
+	return fflush(out) != EOF && !ferror(out);
+}
+
+/* The key goes through a pipe, since every user can read arguments. */
+static bool
+show_qr_code(const struct new_device *d, bool full_tunnel)
+{
+	int fds[2], status;
+	FILE *out;
+	pid_t pid;
+
+	if (pipe2(fds, O_CLOEXEC) == -1 || (pid = fork()) == -1)
+		return false;
+	if (pid == 0) {
+		if (dup2(fds[0], STDIN_FILENO) != -1) {
+			closefrom(STDERR_FILENO + 1);
+			execlp("qrencode", "qrencode", "-t", "ansiutf8", NULL);
+		}
+		_exit(127);
+	}
+	close(fds[0]);
+	if ((out = fdopen(fds[1], "w")) != NULL) {
+		(void)print_configuration(out, d, full_tunnel);
+		(void)fclose(out);
+	} else
+		close(fds[1]);
+	return waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+/* Without its configuration nobody has the key, so the name must become free again. */
+static int
+deliver(const struct session *s, const struct new_device *d)
+{
+	const struct options *o = s->o;
+	char line[CONTROL_LINE_MAX];
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	if (!print_configuration(stdout, d, o->full_tunnel)) {
+		log_error("cannot write to standard output");
+		snprintf(line, sizeof(line), "device-remove %s", o->name);
+		(void)proxy_command(&s->proxy, line, stderr);
+		return 1;
+	}
+	if (o->full_tunnel && d->report.dns.ip.len == 0)
+		log_warnx(
+		    "the device may not reach its nameserver through the "
+		    "tunnel: add a line DNS, or start the gateway with --dns");
+	if (isatty(STDOUT_FILENO) == 1 && !show_qr_code(d, o->full_tunnel))
+		log_warnx("cannot show the QR code: install qrencode");
+	return 0;
+}
+
+static int
+add(struct session *s, struct new_device *d, bool signs)
+{
+	const struct options *o = s->o;
+	char line[CONTROL_LINE_MAX], key[BASE64_SIZE(WG_KEY_LEN)];
+	int ret;
+
+	snprintf(line, sizeof(line), "device-check %s %s",
+	    o->full_tunnel ? "full" : "split", o->name);
+	if ((ret = proxy_command(&s->proxy, line, NULL)) != 0 ||
+	    (ret = find_endpoint(s, d)) != 0)
+		return ret;
+	if (this_host_key(s->proxy.interface, d->id.signing) == -1)
+		return 1;
+	randombytes_buf(d->secret, WG_KEY_LEN);
+	/* As wg-genkey(8) does. */
+	d->secret[0] &= 248;
+	d->secret[WG_KEY_LEN - 1] = (d->secret[WG_KEY_LEN - 1] & 127) | 64;
+	(void)crypto_scalarmult_base(d->id.wireguard, d->secret);
+	if (signs && ((ret = session_check_key(s)) != 0 ||
+			 (ret = sign_admission(s, d)) != 0))
+		return ret;
+	snprintf(line, sizeof(line), "device-add %s %s",
+	    sodium_bin2base64(
+		key, sizeof(key), d->id.wireguard, WG_KEY_LEN, BASE64),
+	    o->name);
+	ret = proxy_device(&s->proxy, line, &d->report);
+	return ret != 0 ? ret : deliver(s, d);
+}
+
+int
+device_main(struct conf *c, const struct options *o)
+{
+	static struct new_device d;
+	struct session s = {.o = o, .proxy.fd = -1};
+	char line[CONTROL_LINE_MAX], interface[IFNAMSIZ];
+	bool signs;
+	int ret;
+
+	if (strcmp(o->operand, "remove") == 0) {
+		snprintf(line, sizeof(line), "device-remove %s", o->name);
+		return control_line(c, o, line);
+	}
+	if (daemon_interface(c, o, interface) == -1)
+		return 2;
+	if ((signs = saved_admins_exist(interface)))
+		ret = session_start(&s, c, o);
+	else if (proxy_start(&s.proxy, c, o, true) == -1)
+		ret = 2;
+	else
+		ret = proxy_host(&s.proxy, &s.host);
+	if (ret == 0)
+		ret = add(&s, &d, signs);
+	session_end(&s);
+	sodium_memzero(&d, sizeof(d));
+	return ret;
+}

@@ -1,0 +1,219 @@
+/*
+ * The routes and devices of the status and the metrics, in the gossip process. Each range
+ * of the options gets a row, also if nobody offers it.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "wesher/lib/json_text.h"
+#include "wesher/mesh/mesh_int.h"
+#include "wesher/report/report.h"
+
+#define WHY_SIZE 400
+/* Of the offers that this host does not accept. */
+#define UNACCEPTED_MAX 64
+
+static json_t *
+add_row(json_t *list, const struct ipnet *net, const char *state,
+    const char *router, const char *why)
+{
+	char prefix[IPNET_STRLEN];
+	json_t *row = json_pack("{s:s, s:s, s:o, s:o, s:o}", "prefix",
+	    ipnet_str(net, prefix), "state", state, "router",
+	    json_text_or_null(router), "standby", json_null(), "why",
+	    json_text_or_null(why));
+
+	return json_array_append_new(list, row) == 0 ? row : NULL;
+}
+
+static void
+add_advertised(json_t *list, const struct routes *routes)
+{
+	const struct ranges *r = &routes->conf->ranges;
+	const char *sysctl = own_offer_missing_sysctl(routes);
+	const struct ipnet all = {.ip.len = 4};
+	char why[WHY_SIZE];
+	size_t i;
+
+	if (sysctl != NULL)
+		snprintf(why, sizeof(why),
+		    "this host does not forward packets: set %s to 1", sysctl);
+	for (i = 0; i < (size_t)r->nadvertised + r->is_exit_node; i++)
+		add_row(list, i < r->nadvertised ? &r->advertised[i] : &all,
+		    sysctl == NULL ? "advertised" : "none", routes->self->name,
+		    sysctl == NULL ? NULL : why);
+}
+
+static bool
+is_local(const struct routes *routes, const struct range *g)
+{
+	return g != NULL &&
+	       routes->addrs->underlay.net.is_local[g - routes->conf->ranges.v];
+}
+
+#define WHY_LOCAL "this host is in that network"
+
+static void
+add_route(json_t *list, const struct routes *routes, const struct route *rt)
+{
+	const struct router *r = rt->router;
+	const struct router *standby = r == rt->holder ? rt->next : rt->holder;
+	const char *state = "none", *why = NULL;
+	json_t *row;
+
+	if (is_local(routes, rt->range)) {
+		state = "local";
+		why = WHY_LOCAL;
+	} else if (rt->overlaps) {
+		why = "it overlaps a prefix that a different member offered "
+		      "first";
+	} else if (rt->request.error != 0) {
+		why = route_refusal(rt->request.error);
+	} else if (r == NULL) {
+		why =
+		    "it is kept from an earlier run, until its router answers";
+	} else if (r->member->state > MEMBER_SUSPECT ||
+		   standby_is_silent(&r->health)) {
+		why = "its router has failed or left, or does not answer";
+	} else
+		state = "active";
+	row = add_row(
+	    list, &rt->net, state, r != NULL ? r->member->name : NULL, why);
+	if (r != NULL && standby != NULL)
+		json_object_set_new(
+		    row, "standby", json_text(standby->member->name));
+}
+
+static bool
+has_route(struct routes *routes, const struct range *g)
+{
+	struct route *rt;
+
+	for (rt = choice_first(&routes->choice); rt; rt = choice_next(rt))
+		if (ipnet_covers(&g->net, &rt->net) &&
+		    (g->net.bits != 0 || rt->net.bits == 0))
+			return true;
+	return false;
+}
+
+static const char *
+why_empty(const struct routes *routes, const struct range *g, char *why)
+{
+	const struct member *mb = member_find(
+	    swim_members(routes->self->swim), g->from, strlen(g->from));
+	const struct router *r = routers_find(routes, mb);
+	const char *cause = g->net.bits == 0
+				? "is no exit node, or does not forward packets"
+				: "does not advertise it, or does not forward "
+				  "packets";
+
+	if (g->from[0] == '\0')
+		return "no member with a tunnel advertises a part of it";
+	if (mb == NULL)
+		cause = "is not a member";
+	else if (mb->state > MEMBER_SUSPECT)
+		cause = "has failed or left";
+	else if (r != NULL && r->fetch.ask_at != NEVER)
+		cause = "has not sent its routes yet";
+	else if (!peers_tunnel(mb).is_set)
+		cause = "has no tunnel to this host";
+	else if (r != NULL &&
+		 ranges_find(&routes->conf->ranges, &g->net, NULL) == NULL)
+		cause = "offers nothing beside the networks of this host";
+	snprintf(why, WHY_SIZE, "%s %s", g->from, cause);
+	return why;
+}
+
+static bool
+is_advertised(const struct ranges *r, const struct ipnet *net)
+{
+	size_t i;
+
+	for (i = 0; i < r->nadvertised; i++)
+		if (ipnet_covers(&r->advertised[i], net))
+			return true;
+	return false;
+}
+
+static void
+add_empty_ranges(json_t *list, struct routes *routes)
+{
+	const struct ranges *r = &routes->conf->ranges;
+	const struct range *g;
+	char why[WHY_SIZE];
+
+	for (g = r->v; g < r->v + r->n; g++)
+		if (has_route(routes, g) || is_advertised(r, &g->net))
+			continue;
+		else if (is_local(routes, g))
+			add_row(list, &g->net, "local", NULL, WHY_LOCAL);
+		else
+			add_row(list, &g->net, "none", NULL,
+			    why_empty(routes, g, why));
+}
+
+static void
+add_unaccepted(json_t *list, const struct routes *routes)
+{
+	const struct ranges *ranges = &routes->conf->ranges;
+	const struct ipnet *net;
+	const struct router *r;
+	struct ipnet taken[RANGES_MAX];
+	size_t i, n = 0;
+
+	TAILQ_FOREACH (r, &routes->routers.all, entry)
+		for (i = 0; i < r->offer.nnets && n < UNACCEPTED_MAX; i++) {
+			net = &r->offer.nets[i];
+			if (!is_other_living_member(r->member) ||
+			    is_advertised(ranges, net) ||
+			    choice_accepts(
+				ranges, net, r->member->name, taken) > 0)
+				continue;
+			add_row(list, net, "offered", r->member->name,
+			    net->bits == 0
+				? "--exit-node of this host does not name it"
+				: "--accept-routes of this host does not allow "
+				  "it");
+			n++;
+		}
+}
+
+json_t *
+report_routes(struct mesh *m)
+{
+	struct routes *routes = &m->routes;
+	json_t *list = json_array();
+	struct route *rt;
+
+	if (m->self.swim == NULL)
+		return list;
+	for (rt = choice_first(&routes->choice); rt; rt = choice_next(rt))
+		add_route(list, routes, rt);
+	add_empty_ranges(list, routes);
+	add_advertised(list, routes);
+	add_unaccepted(list, routes);
+	return list;
+}
+
+json_t *
+report_devices(const struct mesh *m)
+{
+	const int64_t wall = self_wall(&m->self);
+	char addr[IPADDR_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
+	json_t *list = json_array();
+	const struct device *d;
+
+	/* clang-format off */
+	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
+		json_array_append_new(list, json_pack("{ss ss so ss so ss?}",
+		    "name", d->id.name,
+		    "overlay", ipaddr_str(&d->addr, addr),
+		    "gateway", json_text_or_null(device_gateway_name(&m->routes, d)),
+		    "pubkey", sodium_bin2base64(key, sizeof(key), d->id.key,
+			WG_KEY_LEN, BASE64),
+		    "handshake", d->handshake == 0 ? json_null() :
+			json_integer(wall > d->handshake ? wall - d->handshake : 0),
+		    "why", device_why(d)));
+	/* clang-format on */
+	return list;
+}

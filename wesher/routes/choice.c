@@ -1,0 +1,358 @@
+/*
+ * Chooses a router for each prefix, in the gossip process, and asks wesher-priv for the
+ * differences. Offers may be hostile: wesher-priv checks each request against the options.
+ * A router keeps its prefix as long as it works, also over a restart of this host.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/lib/event.h"
+#include "wesher/net/priv_client.h"
+#include "wesher/routes/routes.h"
+
+/* Prefixes beyond the limit of wesher-priv are listed with their reason. */
+#define ROUTES_KNOWN_MAX (2 * PREFIXES_MAX)
+/* After a start, a standby waits this long for the router of the earlier run. */
+#define ADOPTED_TIMEOUT (10 * US_PER_S)
+
+static int
+cmp_route(struct route *a, struct route *b)
+{
+	return ipnet_cmp(&a->net, &b->net);
+}
+
+RB_PROTOTYPE(route_tree, route, entry, cmp_route)
+RB_GENERATE(route_tree, route, entry, cmp_route)
+
+struct route *
+choice_first(struct choice *c)
+{
+	return RB_MIN(route_tree, &c->tree);
+}
+
+struct route *
+choice_next(struct route *rt)
+{
+	return RB_NEXT(route_tree, NULL, rt);
+}
+
+static struct route *
+find(struct choice *c, const struct ipnet *net)
+{
+	return RB_FIND(route_tree, &c->tree, &(struct route){.net = *net});
+}
+
+/* Returns NULL if there is no room. */
+static struct route *
+find_or_add(struct choice *c, const struct ipnet *net)
+{
+	struct route *rt = find(c, net);
+
+	if (rt != NULL || c->n == ROUTES_KNOWN_MAX ||
+	    (rt = calloc(1, sizeof(*rt))) == NULL)
+		return rt;
+	rt->net = *net;
+	RB_INSERT(route_tree, &c->tree, rt);
+	c->n++;
+	return rt;
+}
+
+static void
+route_free(struct choice *c, struct route *rt)
+{
+	RB_REMOVE(route_tree, &c->tree, rt);
+	c->n--;
+	free(rt);
+}
+
+void
+choice_free(struct choice *c)
+{
+	while (c->n > 0)
+		route_free(c, RB_ROOT(&c->tree));
+}
+
+void
+choice_adopt(struct routes *routes, const struct priv_route *kept)
+{
+	struct route *rt;
+	struct ipnet net;
+
+	if (!priv_route_net(&net, kept) ||
+	    (rt = find_or_add(&routes->choice, &net)) == NULL)
+		return;
+	memcpy(rt->key, kept->key, WG_KEY_LEN);
+	rt->is_adopted = true;
+	routes->choice.nadopted++;
+}
+
+void
+choice_router_gone(struct routes *routes, const struct router *r)
+{
+	struct route *rt;
+
+	RB_FOREACH (rt, route_tree, &routes->choice.tree) {
+		rt->router = rt->router == r ? NULL : rt->router;
+		rt->holder = rt->holder == r ? NULL : rt->holder;
+		rt->next = rt->next == r ? NULL : rt->next;
+	}
+}
+
+/* A range may be a part of the offered network, such as one host of a LAN. */
+size_t
+choice_accepts(const struct ranges *r, const struct ipnet *offered,
+    const char *name, struct ipnet out[RANGES_MAX])
+{
+	size_t i, n = 0;
+
+	if (ranges_find(r, offered, name) != NULL) {
+		out[0] = *offered;
+		return 1;
+	}
+	for (i = 0; i < r->n && offered->bits != 0; i++)
+		if (ipnet_covers(offered, &r->v[i].net) &&
+		    ranges_find(r, &r->v[i].net, name) == &r->v[i])
+			out[n++] = r->v[i].net;
+	return n;
+}
+
+/* The higher the better. A member that has failed may still have a working tunnel. */
+static int
+rank(const struct router *r)
+{
+	if (r->member->state == MEMBER_LEFT)
+		return 0;
+	if (standby_is_silent(&r->health))
+		return 1;
+	if (standby_is_proven(&r->health))
+		return 4;
+	return r->member->state == MEMBER_ALIVE ? 3 : 2;
+}
+
+/* Among equal routers, the order of the options decides. */
+static void
+note_offer(struct routes *routes, struct router *r, const struct ipnet *net)
+{
+	struct route *rt = find_or_add(&routes->choice, net);
+	const struct range *g;
+
+	if (rt == NULL || rt->holder == r || rt->next == r)
+		return;
+	rt->noffers++;
+	g = ranges_find(&routes->conf->ranges, net, r->member->name);
+	if (memcmp(rt->key, r->tunnel.key, WG_KEY_LEN) == 0) {
+		rt->holder = r;
+		rt->range = rt->next == NULL ? g : rt->range;
+	} else if (rt->next == NULL || rank(r) > rank(rt->next) ||
+		   (rank(r) == rank(rt->next) && g < rt->range)) {
+		rt->next = r;
+		rt->range = g;
+	}
+}
+
+/* Call visit() for each prefix that this host accepts from a router with a tunnel. */
+static void
+each_offer(struct routes *routes,
+    void (*visit)(struct routes *, struct router *, const struct ipnet *))
+{
+	struct ipnet nets[RANGES_MAX];
+	struct router *r;
+	size_t i, n;
+
+	TAILQ_FOREACH (r, &routes->routers.all, entry)
+		for (i = 0; r->tunnel.is_set && i < r->offer.nnets; i++)
+			for (n = choice_accepts(&routes->conf->ranges,
+				 &r->offer.nets[i], r->member->name, nets);
+			     n > 0; n--)
+				visit(routes, r, &nets[n - 1]);
+}
+
+static bool
+collides(const struct route *rt, const struct route *other)
+{
+	return other != NULL && other != rt && other->router != NULL &&
+	       other->router != rt->next &&
+	       ipnet_cmp(&other->range->net, &rt->range->net) == 0;
+}
+
+/* Within one range a longer prefix must not take a part of a different router's. Ranges
+ * within ranges are the operator's own choice. */
+static bool
+overlaps_earlier(struct choice *c, struct route *rt)
+{
+	struct ipnet wider = rt->net;
+	struct route *o;
+
+	for (o = choice_next(rt); o != NULL && ipnet_covers(&rt->net, &o->net);
+	     o = choice_next(o))
+		if (collides(rt, o))
+			return true;
+	while (wider.bits > rt->range->net.bits) {
+		wider.bits--;
+		wider.ip.b[wider.bits / 8] &= (uint8_t) ~(
+		    0x80 >> wider.bits % 8);
+		if (collides(rt, find(c, &wider)))
+			return true;
+	}
+	return false;
+}
+
+/* May the router of an earlier run still turn out to offer the prefix? */
+static bool
+awaits_holder(struct routes *routes, const struct route *rt)
+{
+	const struct member *mb = peers_with_key(routes->self->peers, rt->key);
+	const int64_t until = routes->self->started + ADOPTED_TIMEOUT;
+	const struct router *r;
+
+	if (rt->next != NULL && routes->self->now >= until)
+		return false;
+	if (rt->next != NULL)
+		routes_update_at(routes, until);
+	if (mb == NULL)
+		return !routes->self->synced;
+	r = routers_find(routes, mb);
+	return r != NULL && (r->offer_len == 0 || !r->tunnel.is_set);
+}
+
+static struct router *
+choose(struct choice *c, struct route *rt)
+{
+	struct router *holder = rt->holder, *next = rt->next;
+
+	rt->overlaps = holder == NULL && next != NULL &&
+		       overlaps_earlier(c, rt);
+	if (holder == NULL || next == NULL)
+		return rt->overlaps ? NULL : holder != NULL ? holder : next;
+	if (holder->member->state == MEMBER_LEFT)
+		return next->member->state != MEMBER_LEFT ? next : holder;
+	return standby_is_silent(&holder->health) &&
+		       standby_is_proven(&next->health)
+		   ? next
+		   : holder;
+}
+
+static void
+report(const struct route *rt, enum log_level level, const char *why)
+{
+	char prefix[IPNET_STRLEN];
+	struct event_news news = {.kind = EVENT_ROUTE,
+	    .level = level,
+	    .prefix = ipnet_str(&rt->net, prefix),
+	    .why = why};
+
+	if (why != NULL) {
+		event_sayf(&news, "%s has no router: %s", prefix, why);
+		return;
+	}
+	news.member = rt->router->member->name;
+	event_sayf(&news, "%s is routed by %s", prefix, news.member);
+}
+
+/* The prefix that an earlier run has left for a device belongs to devices.c. */
+static void
+release(struct routes *routes, struct route *rt)
+{
+	if (rt->is_reported)
+		report(rt, LOG_L_INFO, "no member with a tunnel offers it");
+	if (!check_is_zero(rt->key, WG_KEY_LEN) &&
+	    !devices_have_addr(routes, &rt->net))
+		(void)priv_route(&rt->net, NULL);
+	memset(rt->key, 0, WG_KEY_LEN);
+	rt->request = (struct route_request){0};
+	rt->is_reported = false;
+}
+
+static void
+request(struct routes *routes, struct route *rt)
+{
+	const struct router *r = rt->router;
+	const int64_t now = routes->self->now;
+
+	if (memcmp(rt->key, r->tunnel.key, WG_KEY_LEN) != 0) {
+		routes->choice.changes += rt->is_reported;
+		memcpy(rt->key, r->tunnel.key, WG_KEY_LEN);
+		rt->is_reported = false;
+		rt->request = (struct route_request){0};
+	} else if (r->is_renewed)
+		rt->request = (struct route_request){0};
+	if (route_request_is_due(&rt->request, now))
+		route_request_sent(
+		    &rt->request, now, priv_route(&rt->net, rt->key));
+	if (!rt->request.is_granted && rt->request.seq == 0)
+		routes_update_at(routes, rt->request.retry_at);
+}
+
+static void
+update_route(struct routes *routes, struct route *rt)
+{
+	struct choice *c = &routes->choice;
+
+	if (rt->is_adopted && rt->holder == NULL && awaits_holder(routes, rt))
+		return;
+	c->nadopted -= rt->is_adopted;
+	rt->is_adopted = false;
+	if ((rt->router = choose(c, rt)) != NULL) {
+		request(routes, rt);
+		return;
+	}
+	release(routes, rt);
+	if (rt->noffers == 0)
+		route_free(c, rt);
+}
+
+static void
+note_standby(struct routes *routes, struct router *r, const struct ipnet *net)
+{
+	const struct route *rt = find(&routes->choice, net);
+
+	if (rt == NULL || rt->router == NULL || rt->noffers < 2)
+		return;
+	r->health.is_watched |= rt->router == r;
+	r->health.is_standby |= rt->router != r;
+}
+
+void
+choice_update(struct routes *routes)
+{
+	struct choice *c = &routes->choice;
+	struct route *rt, *next;
+	struct router *r;
+
+	RB_FOREACH (rt, route_tree, &c->tree) {
+		rt->noffers = 0;
+		rt->holder = rt->next = NULL;
+	}
+	each_offer(routes, note_offer);
+	/* The routers that stay come first, since new prefixes must not overlap theirs. */
+	RB_FOREACH (rt, route_tree, &c->tree)
+		rt->router = rt->holder;
+	RB_FOREACH_SAFE (rt, route_tree, &c->tree, next)
+		update_route(routes, rt);
+	TAILQ_FOREACH (r, &routes->routers.all, entry)
+		r->is_renewed = r->health.is_watched = r->health.is_standby =
+		    false;
+	each_offer(routes, note_standby);
+}
+
+void
+choice_result(struct routes *routes, const struct priv_result *r)
+{
+	struct route at = {0}, *rt;
+
+	if (!priv_ip_from(&at.net.ip, &r->addr))
+		return;
+	rt = RB_NFIND(route_tree, &routes->choice.tree, &at);
+	while (rt != NULL && ipaddr_eq(&rt->net.ip, &at.net.ip) &&
+	       rt->request.seq != r->h.seq)
+		rt = choice_next(rt);
+	if (rt == NULL || rt->request.seq != r->h.seq)
+		return;
+	if (route_request_answered(&rt->request, r) && r->error != 0)
+		report(rt, LOG_L_WARN, route_refusal(r->error));
+	if (r->error != 0)
+		routes_update_at(routes, rt->request.retry_at);
+	else if (!rt->is_reported && rt->router != NULL)
+		report(rt, LOG_L_INFO, NULL);
+	rt->is_reported = r->error == 0;
+}

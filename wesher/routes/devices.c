@@ -1,0 +1,291 @@
+/*
+ * Turns the devices of the offers into requests to wesher-priv, in the gossip process. A
+ * gateway chooses their names and keys, and may be hostile. So a device gives way to every
+ * member, and to each device that this host knew before.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/overlay.h"
+#include "wesher/lib/event.h"
+#include "wesher/net/priv_client.h"
+#include "wesher/routes/routes.h"
+
+static void
+device_free(struct devices *ds, struct device *d)
+{
+	TAILQ_REMOVE(&ds->all, d, entry);
+	ds->n--;
+	free(d);
+}
+
+void
+devices_free(struct devices *ds)
+{
+	while (ds->n > 0)
+		device_free(ds, TAILQ_FIRST(&ds->all));
+}
+
+struct device *
+devices_find(const struct routes *routes, const char *name)
+{
+	struct device *d;
+
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (strcasecmp(d->id.name, name) == 0)
+			break;
+	return d;
+}
+
+bool
+devices_have_addr(const struct routes *routes, const struct ipnet *net)
+{
+	const struct device *d;
+
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (d->is_wanted && net->bits == d->addr.len * 8 &&
+		    ipaddr_eq(&d->addr, &net->ip))
+			return true;
+	return false;
+}
+
+const char *
+device_why(const struct device *d)
+{
+	return d->why != NULL || d->request.error == 0
+		   ? d->why
+		   : route_refusal(d->request.error);
+}
+
+const char *
+device_gateway_name(const struct routes *routes, const struct device *d)
+{
+	if (d->is_own)
+		return routes->self->name;
+	return d->gateway != NULL ? d->gateway->member->name : NULL;
+}
+
+static const uint8_t *
+gateway_key(const struct routes *routes, const struct device *d)
+{
+	return d->is_own ? routes->self->id.wireguard : d->gateway->tunnel.key;
+}
+
+enum standing
+device_standing(const struct routes *routes, const struct offered_device *id,
+    const uint8_t gateway[WG_KEY_LEN])
+{
+	struct record claim = {0};
+
+	if (routes->trust->admins.n == 0)
+		return STANDING_ADMITTED;
+	strlcpy(claim.name, id->name, sizeof(claim.name));
+	memcpy(claim.subject.wireguard, id->key, WG_KEY_LEN);
+	memcpy(claim.subject.signing, gateway, SIGNING_KEY_LEN);
+	return standing_of(routes->trust, &claim);
+}
+
+void
+devices_router_gone(struct routes *routes, const struct router *r)
+{
+	struct device *d;
+
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (d->gateway == r)
+			d->gateway = NULL;
+}
+
+/* gateway is NULL for this host. */
+static void
+note_offered(struct routes *routes, const struct router *gateway,
+    const struct offered_device *id)
+{
+	struct devices *ds = &routes->devices;
+	struct device *d;
+
+	TAILQ_FOREACH (d, &ds->all, entry)
+		if (d->gateway == gateway && d->is_own == (gateway == NULL) &&
+		    memcmp(&d->id, id, sizeof(*id)) == 0)
+			break;
+	if (d == NULL) {
+		if ((gateway != NULL && ds->n >= DEVICES_MAX) ||
+		    (d = calloc(1, sizeof(*d))) == NULL)
+			return;
+		*d = (struct device){
+		    .id = *id, .is_own = gateway == NULL, .gateway = gateway};
+		overlay_addr(&routes->conf->overlay, id->name, strlen(id->name),
+		    id->attempt, &d->addr);
+		TAILQ_INSERT_TAIL(&ds->all, d, entry);
+		ds->n++;
+	}
+	d->is_offered = true;
+}
+
+static bool
+meets_member(const struct routes *routes, const struct device *d)
+{
+	const struct self *self = routes->self;
+	const struct member *mb = member_find(
+	    swim_members(self->swim), d->id.name, strlen(d->id.name));
+
+	return (mb != NULL && mb->state != MEMBER_LEFT) ||
+	       peers_with_key(self->peers, d->id.key) != NULL ||
+	       peers_want_addr(self->peers, &d->addr) ||
+	       ipaddr_eq(&d->addr, &routes->addrs->overlay.addr);
+}
+
+static bool
+meets_device(const struct routes *routes, const struct device *d)
+{
+	const struct device *o;
+
+	TAILQ_FOREACH (o, &routes->devices.all, entry)
+		if (o->is_wanted &&
+		    (ipaddr_eq(&o->addr, &d->addr) ||
+			memcmp(o->id.key, d->id.key, WG_KEY_LEN) == 0 ||
+			strcasecmp(o->id.name, d->id.name) == 0))
+			return true;
+	return false;
+}
+
+static const char *
+why_unwanted(struct routes *routes, const struct device *d)
+{
+	enum standing s;
+
+	if (!d->is_offered)
+		return "its gateway has removed it, or has gone";
+	if (!d->is_own && !d->gateway->tunnel.is_set)
+		return "this host has no tunnel to its gateway";
+	s = device_standing(routes, &d->id, gateway_key(routes, d));
+	if (!standing_is_enough(routes->trust, s))
+		return standing_reason(s);
+	return meets_member(routes, d) ? "a member has its name, key or address"
+				       : NULL;
+}
+
+static void
+report(
+    const struct routes *routes, const struct device *d, enum log_level level)
+{
+	struct event_news news = {.kind = EVENT_DEVICE,
+	    .level = level,
+	    .member = d->id.name,
+	    .overlay = d->addr,
+	    .why = device_why(d)};
+
+	if (news.why != NULL)
+		event_sayf(&news, "the device %s cannot be reached: %s",
+		    d->id.name, news.why);
+	else
+		event_sayf(&news, "the device %s is reached through %s",
+		    d->id.name, device_gateway_name(routes, d));
+}
+
+/* If a member has taken the key, wesher-priv replaces the device by itself. */
+static void
+release(struct routes *routes, struct device *d)
+{
+	struct peers *peers = routes->self->peers;
+
+	if (d->is_reported)
+		report(routes, d, LOG_L_INFO);
+	if (peers_with_key(peers, d->id.key) == NULL)
+		(void)priv_peer_del(d->id.key);
+	d->is_wanted = d->is_reported = false;
+	d->request = (struct route_request){0};
+	peers_retry(peers, routes->self->now);
+}
+
+static void
+request(struct routes *routes, struct device *d)
+{
+	struct priv_peer_set p = {.namelen = (uint8_t)strlen(d->id.name),
+	    .attempt = d->id.attempt,
+	    .flags = PRIV_PEER_DEVICE | PRIV_PEER_PASSIVE |
+		     (routes->conf->no_etc_hosts ? 0 : PRIV_PEER_HOSTS)};
+	const int64_t now = routes->self->now;
+
+	d->is_wanted = true;
+	if (!d->is_own && d->gateway->is_renewed)
+		d->request = (struct route_request){0};
+	if (route_request_is_due(&d->request, now)) {
+		memcpy(p.name, d->id.name, p.namelen);
+		memcpy(p.key, d->id.key, WG_KEY_LEN);
+		memcpy(p.signing_key, gateway_key(routes, d), SIGNING_KEY_LEN);
+		standing_fill_chain(routes->trust, &p);
+		route_request_sent(&d->request, now, priv_peer_set(&p));
+	}
+	if (!d->request.is_granted && d->request.seq == 0)
+		routes_update_at(routes, d->request.retry_at);
+}
+
+static void
+note_offers(struct routes *routes)
+{
+	const struct device_list *own = &routes->state->devices;
+	struct router *r;
+	struct device *d;
+	size_t i;
+
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		d->is_offered = false;
+	for (i = 0; routes->conf->ranges.is_gateway && i < own->n; i++)
+		note_offered(routes, NULL, &own->v[i]);
+	TAILQ_FOREACH (r, &routes->routers.all, entry)
+		for (i = 0; i < r->offer.ndevices; i++)
+			note_offered(routes, r, &r->offer.devices[i]);
+}
+
+void
+devices_update(struct routes *routes)
+{
+	struct devices *ds = &routes->devices;
+	struct device *d, *next;
+
+	note_offers(routes);
+	TAILQ_FOREACH_SAFE (d, &ds->all, entry, next) {
+		/* A device cannot change its address, but a new member can. */
+		if (d->is_offered && !d->is_own &&
+		    ipaddr_eq(&d->addr, &routes->addrs->overlay.addr))
+			overlay_conflict_device(
+			    routes->addrs, routes->self->now, d->id.name);
+		if ((d->why = why_unwanted(routes, d)) != NULL && d->is_wanted)
+			release(routes, d);
+		if (!d->is_offered)
+			device_free(ds, d);
+	}
+	TAILQ_FOREACH (d, &ds->all, entry) {
+		if (d->why == NULL && !d->is_wanted && meets_device(routes, d))
+			d->why =
+			    "a different device has its name, key or address";
+		if (d->why == NULL)
+			request(routes, d);
+	}
+}
+
+bool
+devices_result(struct routes *routes, const struct priv_result *r)
+{
+	struct device *d;
+	bool is_news;
+
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (d->request.seq == r->h.seq)
+			break;
+	if (d == NULL)
+		return false;
+	is_news = route_request_answered(&d->request, r);
+	if (r->error != 0)
+		routes_update_at(routes, d->request.retry_at);
+	else /* after a reboot its packets must not wait for the gateway's offer */
+		unreachable_changed(
+		    routes, d->id.name, &d->addr, PEERS_ADDR_VACANT);
+	if (gateway_result(routes, d) || (!d->is_own && d->gateway == NULL))
+		return true;
+	if (r->error != 0 ? is_news : !d->is_reported)
+		report(routes, d, r->error != 0 ? LOG_L_WARN : LOG_L_INFO);
+	d->is_reported = r->error == 0;
+	return true;
+}

@@ -1,0 +1,318 @@
+/*
+ * The daemon's part of `wesher device`, in the gossip process. The command makes the
+ * device's key, and only the public key comes here.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/hostname.h"
+#include "common/log.h"
+#include "common/overlay.h"
+#include "wesher/routes/routes.h"
+
+#define REFUSE(...) (snprintf(reply, len, __VA_ARGS__), false)
+
+/* Returns false if the list could not be saved. */
+static bool
+list_changed(struct routes *routes)
+{
+	self_save(routes->self, SAVE_NOW);
+	own_offer_update(routes);
+	routes_changed(routes);
+	return !routes->state->devices.unsaved;
+}
+
+struct host_search {
+	const char *name;
+	bool found;
+};
+
+static void
+note_host(void *arg, const struct known_host *h)
+{
+	struct host_search *s = arg;
+
+	s->found |= strcasecmp(h->claim.name, s->name) == 0;
+}
+
+/* The admission of a device would end that of a host which is away. */
+static bool
+is_host_name(const struct routes *routes, const char *name)
+{
+	const struct record *r = record_set_name(
+	    &routes->state->mesh.records, name);
+	struct host_search s = {name, false};
+
+	standing_each_host(routes->trust, note_host, &s);
+	return s.found || (r != NULL && r->sig.kind == RECORD_ADMISSION &&
+			      memcmp(r->subject.signing,
+				  routes->self->id.wireguard, WG_KEY_LEN) != 0);
+}
+
+static bool
+check_name_is_free(
+    const struct routes *routes, const char *name, char *reply, size_t len)
+{
+	const struct device *d = devices_find(routes, name);
+	const char *why = hostname_error(name, strlen(name), routes->self->name,
+	    routes->conf->hosts_domains);
+
+	if (!routes->conf->ranges.is_gateway)
+		return REFUSE("this host is no gateway: start wesher with "
+			      "--gateway");
+	if (!device_name_is_valid(name, strlen(name)) || why != NULL)
+		return REFUSE("cannot add %s: %s", name,
+		    why != NULL ? why : "its name has more than 64 characters");
+	if (d != NULL)
+		return REFUSE(
+		    "%s is a device already: choose a different name, "
+		    "or run `wesher device remove %s` on its gateway",
+		    name, d->id.name);
+	if (is_host_name(routes, name))
+		return REFUSE(
+		    "a member has the name %s, or an admission for it: "
+		    "choose a different name",
+		    name);
+	if (routes->state->devices.n == GATEWAY_DEVICES_MAX)
+		return REFUSE(
+		    "this gateway has the limit of 250 devices: remove "
+		    "one");
+	return true;
+}
+
+bool
+gateway_check(struct routes *routes, const char *text, char *reply, size_t len)
+{
+	const char *sysctl = own_offer_missing_sysctl(routes);
+	const char *name = strchr(text, ' ');
+	const bool full_tunnel = strncmp(text, "full ", 5) == 0;
+
+	if (name == NULL)
+		return REFUSE("expected full or split, and a name");
+	if (!check_name_is_free(routes, name + 1, reply, len))
+		return false;
+	if (full_tunnel && !routes->conf->ranges.is_exit_node)
+		return REFUSE("--full-tunnel needs an exit node: start wesher "
+			      "with --advertise-exit-node");
+	if (sysctl != NULL &&
+	    (full_tunnel || routes->conf->overlay.ip.len == 16))
+		return REFUSE(
+		    "this host does not forward packets: set %s to 1", sysctl);
+	strlcpy(reply, "the name is free", len);
+	return true;
+}
+
+static bool
+is_addr_free(const struct routes *routes, const struct offered_device *id)
+{
+	const struct unreachable *vacant = &routes->state->unreachable;
+	const struct ranges *r = &routes->conf->ranges;
+	struct ipaddr a;
+	struct ipnet host;
+	size_t i;
+
+	overlay_addr(&routes->conf->overlay, id->name, strlen(id->name),
+	    id->attempt, &a);
+	host = ipnet_host(&a);
+	for (i = 0; i < vacant->n; i++)
+		if (ipaddr_eq(&vacant->v[i].addr, &a) &&
+		    strcmp(vacant->v[i].name, id->name) != 0)
+			return false;
+	for (i = 0; i < r->nadvertised; i++)
+		if (ipnet_contains(&r->advertised[i], &a))
+			return false;
+	return check_overlay_host(&routes->conf->overlay, &a) &&
+	       ranges_find(r, &host, NULL) == NULL &&
+	       !ipaddr_eq(&a, &routes->addrs->overlay.addr) &&
+	       !peers_want_addr(routes->self->peers, &a) &&
+	       !devices_have_addr(routes, &host);
+}
+
+/* List the device with its first free address from that attempt on. NULL, or why not. */
+static const char *
+try_from(struct routes *routes, unsigned attempt)
+{
+	struct offered_device *id = &routes->gateway.adding;
+
+	for (; attempt < CANDIDATES_MAX; attempt++) {
+		id->attempt = (uint8_t)attempt;
+		if (!is_addr_free(routes, id))
+			continue;
+		routes_changed(routes);
+		return device_list_add(&routes->state->devices, id)
+			   ? NULL
+			   : "out of memory";
+	}
+	return "all overlay addresses of that name are taken: choose a "
+	       "different "
+	       "name";
+}
+
+uint32_t
+gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
+{
+	struct gateway *g = &routes->gateway;
+	struct offered_device id = {0};
+	const char *why, *name = base64_take(id.key, WG_KEY_LEN, text);
+	enum standing s;
+
+	if (name == NULL || *name++ != ' ')
+		return REFUSE("expected a public key and a name");
+	if (g->command != 0)
+		return REFUSE("a different device is being added: try again");
+	if (!check_name_is_free(routes, name, reply, len))
+		return 0;
+	strlcpy(id.name, name, sizeof(id.name));
+	s = device_standing(routes, &id, routes->self->id.wireguard);
+	if (!standing_is_enough(routes->trust, s))
+		return REFUSE("cannot add %s: %s", name, standing_reason(s));
+	if (peers_with_key(routes->self->peers, id.key) != NULL)
+		return REFUSE("cannot add %s: a member has its key", name);
+	g->adding = id;
+	if ((why = try_from(routes, 0)) != NULL)
+		return REFUSE("%s", why);
+	return g->command = ++routes->trust->rotation.command_id;
+}
+
+/* The overlay network, and the networks that this host routes or accepts. */
+static json_t *
+reachable_nets(const struct conf *c)
+{
+	const struct ranges *r = &c->ranges;
+	json_t *list = json_array();
+	char buf[IPNET_STRLEN];
+	const struct ipnet *net;
+	size_t i;
+
+	json_array_append_new(list, json_string(ipnet_str(&c->overlay, buf)));
+	for (i = 0; i < (size_t)r->n + r->nadvertised; i++) {
+		net = i < r->n ? &r->v[i].net : &r->advertised[i - r->n];
+		if (net->bits != 0)
+			json_array_append_new(
+			    list, json_string(ipnet_str(net, buf)));
+	}
+	return list;
+}
+
+static void
+answer_added(struct routes *routes, const struct device *d)
+{
+	const struct ipaddr *dns = &routes->conf->ranges.dns;
+	char addr[IPADDR_STRLEN], server[IPADDR_STRLEN];
+	json_t *doc = json_pack("{s:s, s:i, s:s?, s:o}", "address",
+	    ipaddr_str(&d->addr, addr), "port", routes->self->wgport, "dns",
+	    dns->len != 0 ? ipaddr_str(dns, server) : NULL, "nets",
+	    reachable_nets(routes->conf));
+	char *line = json_dumps(doc, 0);
+
+	routes->self->ops.command_done(routes->gateway.command, line);
+	free(line);
+	json_decref(doc);
+}
+
+static void
+abandon(struct routes *routes, const char *why)
+{
+	struct gateway *g = &routes->gateway;
+
+	(void)device_list_remove(&routes->state->devices, g->adding.name);
+	(void)list_changed(routes);
+	self_command_done(routes->self, g->command, false, why);
+	g->command = 0;
+}
+
+bool
+gateway_result(struct routes *routes, const struct device *d)
+{
+	struct gateway *g = &routes->gateway;
+	const int error = d->request.error;
+	const char *why = device_why(d);
+
+	if (g->command == 0 || !d->is_own ||
+	    memcmp(&d->id, &g->adding, sizeof(d->id)) != 0)
+		return false;
+	if (error == ENOTUNIQ || error == EXDEV || error == EADDRINUSE ||
+	    error == EAGAIN) {
+		(void)device_list_remove(&routes->state->devices, d->id.name);
+		if ((why = try_from(routes, d->id.attempt + 1u)) == NULL)
+			return true;
+	}
+	if (why == NULL && !list_changed(routes))
+		why = "cannot save the device: see the log of this host";
+	if (why != NULL) {
+		abandon(routes, why);
+		return true;
+	}
+	answer_added(routes, d);
+	g->command = 0;
+	return false;
+}
+
+/* wesher-priv is not asked for such a device, so no answer would come. */
+void
+gateway_follow_up(struct routes *routes)
+{
+	const struct gateway *g = &routes->gateway;
+	const struct device *d;
+
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (g->command != 0 && d->is_own && d->why != NULL &&
+		    memcmp(&d->id, &g->adding, sizeof(d->id)) == 0)
+			abandon(routes, d->why);
+}
+
+bool
+gateway_remove(struct routes *routes, const char *name, char *reply, size_t len)
+{
+	const struct device *d = devices_find(routes, name);
+	bool saved;
+
+	if (device_list_remove(&routes->state->devices, name)) {
+		saved = list_changed(routes);
+		routes_update(routes); /* the next command may take the name */
+		snprintf(reply, len, "%s is removed", name);
+		return saved ||
+		       REFUSE("%s is removed until the next start, since the "
+			      "state cannot be saved: see the log of this host",
+			   name);
+	}
+	if (d == NULL || device_gateway_name(routes, d) == NULL)
+		return REFUSE(
+		    "no device has that name: `wesher status` lists them");
+	return REFUSE(
+	    "%s is a device of %s: run `wesher device remove %s` there",
+	    d->id.name, device_gateway_name(routes, d), d->id.name);
+}
+
+void
+gateway_stat(struct routes *routes, const struct priv_stat *s)
+{
+	struct device *d;
+
+	if (routes->state->devices.n == 0)
+		return;
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (d->is_own && memcmp(d->id.key, s->key, WG_KEY_LEN) == 0)
+			d->handshake = s->handshake;
+}
+
+void
+gateway_drop_ended(struct routes *routes)
+{
+	struct device_list *l = &routes->state->devices;
+	const size_t before = l->n;
+	size_t i;
+
+	for (i = l->n; i > 0; i--) {
+		const struct offered_device id = l->v[i - 1];
+
+		if (device_standing(routes, &id, routes->self->id.wireguard) ==
+		    STANDING_EXPELLED)
+			(void)device_list_remove(l, id.name);
+	}
+	if (l->n != before)
+		(void)list_changed(routes);
+}

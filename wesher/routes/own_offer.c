@@ -1,0 +1,96 @@
+/*
+ * This host's offer, in the gossip process. A router that does not forward offers no
+ * prefix, so that the members take its standby.
+ */
+#include <sys/param.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/routes/routes.h"
+
+void
+own_offer_free(struct own_offer *o)
+{
+	free(o->b);
+}
+
+/* wesher-priv can turn on IPv4 for one interface, which is enough for a gateway. */
+const char *
+own_offer_missing_sysctl(const struct routes *routes)
+{
+	const struct ranges *r = &routes->conf->ranges;
+
+	if (!ranges_forward(r) || routes->addrs->underlay.net.forwards)
+		return NULL;
+	if (routes->conf->overlay.ip.len == 16)
+		return "net.ipv6.conf.all.forwarding";
+	return r->nadvertised > 0 || r->is_exit_node ? "net.ipv4.ip_forward"
+						     : NULL;
+}
+
+static size_t
+write_offer(const struct routes *routes, uint8_t *b)
+{
+	const struct ranges *r = &routes->conf->ranges;
+	const struct device_list *devices = &routes->state->devices;
+	const bool forwards = own_offer_missing_sysctl(routes) == NULL;
+	uint8_t *p = b;
+	size_t i;
+
+	if (forwards && r->is_exit_node)
+		p = offer_put_net(p, &(struct ipnet){.ip.len = 4});
+	for (i = 0; forwards && i < r->nadvertised; i++)
+		p = offer_put_net(p, &r->advertised[i]);
+	for (i = 0; r->is_gateway && i < devices->n; i++)
+		p = offer_put_device(p, &devices->v[i]);
+	return (size_t)(p - b);
+}
+
+void
+own_offer_update(struct routes *routes)
+{
+	struct own_offer *o = &routes->own;
+	const char *sysctl = own_offer_missing_sysctl(routes);
+	uint8_t digest[OFFER_DIGEST_LEN] = {0};
+
+	if (!ranges_forward(&routes->conf->ranges))
+		return;
+	if (sysctl != NULL && !o->warned)
+		log_warnx("this host routes nothing for the members, since it "
+			  "does not forward packets: set %s to 1"
+			  "\tevent=no-forwarding",
+		    sysctl);
+	o->warned = sysctl != NULL;
+	if (o->b == NULL && (o->b = malloc(OFFER_BYTES_MAX)) == NULL)
+		fatalx("out of memory");
+	if ((o->len = write_offer(routes, o->b)) > 0)
+		offer_digest(o->b, o->len, digest);
+	if (memcmp(digest, o->digest, sizeof(digest)) == 0)
+		return;
+	memcpy(o->digest, digest, sizeof(digest));
+	if (routes->self->swim != NULL)
+		self_announce(routes->self);
+}
+
+/* The reply takes the way of the request, since a probe tests the tunnel. */
+void
+own_offer_recv_request(struct routes *routes, const struct ipport *from,
+    const struct offer_message *request)
+{
+	const struct own_offer *o = &routes->own;
+	struct offer_message m = *request;
+	uint8_t b[OFFER_MESSAGE_MAX];
+
+	m.type = USER_OFFER_REPLY;
+	m.total = (uint16_t)o->len;
+	m.part = (struct slice){0};
+	if (m.offset < o->len &&
+	    memcmp(m.digest, o->digest, OFFER_DIGEST_LEN) == 0)
+		m.part = (struct slice){
+		    o->b + m.offset, MIN(o->len - m.offset, OFFER_PART_MAX)};
+	else if (m.offset != OFFER_PROBE)
+		return;
+	routes->self->ops.send(from, b, offer_message_put(&m, b));
+}

@@ -1,0 +1,89 @@
+/* The saved devices of a gateway. Their private keys are never here. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/state/state_int.h"
+
+void
+device_list_free(struct device_list *l)
+{
+	free(l->v);
+	*l = (struct device_list){0};
+}
+
+bool
+device_list_add(struct device_list *l, const struct offered_device *d)
+{
+	struct offered_device *v;
+
+	if (l->n == GATEWAY_DEVICES_MAX ||
+	    (v = state_check_alloc(reallocarray(l->v, l->n + 1, sizeof(*v)))) ==
+		NULL)
+		return false;
+	l->v = v;
+	v[l->n++] = *d;
+	l->unsaved = true;
+	return true;
+}
+
+bool
+device_list_remove(struct device_list *l, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < l->n && strcmp(l->v[i].name, name) != 0; i++)
+		continue;
+	if (i == l->n)
+		return false;
+	memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof(*l->v));
+	l->unsaved = true;
+	return true;
+}
+
+bool
+device_list_has_key(const struct device_list *l, const uint8_t key[WG_KEY_LEN])
+{
+	size_t i;
+
+	for (i = 0; i < l->n; i++)
+		if (memcmp(l->v[i].key, key, WG_KEY_LEN) == 0)
+			return true;
+	return false;
+}
+
+void
+device_list_get(const json_t *list, struct device_list *l)
+{
+	size_t i;
+
+	for (i = 0; i < json_array_size(list); i++) {
+		const json_t *j = json_array_get(list, i);
+		const json_t *name = json_object_get(j, "Name");
+		struct offered_device d = {
+		    .attempt = (uint8_t)json_integer_value(
+			json_object_get(j, "Attempt"))};
+
+		if (!json_is_string(name) ||
+		    !device_name_is_valid(
+			json_string_value(name), json_string_length(name)) ||
+		    !state_get_exactly(j, "PubKey", d.key, WG_KEY_LEN))
+			continue;
+		strlcpy(d.name, json_string_value(name), sizeof(d.name));
+		(void)device_list_add(l, &d);
+	}
+	l->unsaved = false;
+}
+
+json_t *
+device_list_put(const struct device_list *l)
+{
+	json_t *list = l->n == 0 ? NULL : json_array();
+	size_t i;
+
+	for (i = 0; i < l->n; i++)
+		(void)json_array_append_new(
+		    list, json_pack("{s:s, s:i, s:o}", "Name", l->v[i].name,
+			      "Attempt", l->v[i].attempt, "PubKey",
+			      state_put_bytes(l->v[i].key, WG_KEY_LEN)));
+	return list;
+}
