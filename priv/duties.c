@@ -144,7 +144,8 @@ duty_net(struct priv *p)
 		apply_flush(p);
 		(void)subnets_set(p);
 		routing = routing_set(p);
-	}
+	} else if (e->pol->ranges.n > 0)
+		(void)subnets_set(p);
 	routing_report(p, routing);
 	warn_wide_lan(p, &n);
 	subnets_fill_net(p, &n);

@@ -22,7 +22,7 @@
 #include "priv/priv.h"
 
 _Static_assert(
-    RTNL_RULES_MAX >= 24 + 4 * CONF_PORTS + 2 * RANGES_MAX, "repair_family()");
+    RTNL_RULES_MAX >= 24 + 4 * CONF_PORTS + 3 * RANGES_MAX, "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
 static bool
@@ -170,10 +170,13 @@ want_ranges(const struct policy_env *e, struct rtnl_rules *w)
 	const struct range *g;
 
 	for (g = r->v; g < r->v + r->n; g++)
-		if (subnets_has_route(e, &g->net))
+		if (subnets_has_route(e, &g->net)) {
 			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,
-			    .table = RT_TABLE_MAIN,
+			    .table = RTNL_EXIT_TABLE,
 			    .min_bits = g->net.bits};
+			w->rule[w->n] = w->rule[w->n - 1];
+			w->rule[w->n++].table = RT_TABLE_MAIN;
+		}
 	for (g = r->v; g < r->v + r->n; g++)
 		if (subnets_has_route(e, &g->net))
 			w->rule[w->n++] = (struct rtnl_rule){

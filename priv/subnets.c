@@ -41,13 +41,33 @@ subnets_has_route(const struct policy_env *e, const struct ipnet *range)
 	return range->bits != 0 && (own == NULL || own->bits == range->bits);
 }
 
+/* Within a range, a route by a gateway would win in the main table. */
+static size_t
+want_rivals(const struct policy_env *e, struct rtnl_fixed *v)
+{
+	size_t i, k, count, n = 0;
+	const struct rtnl_fixed *f = rtnl_gateway_routes(
+	    e->pol->overlay.ip.len == 4 ? AF_INET : AF_INET6, &count);
+
+	for (i = 0; i < count && n < RTNL_RIVALS_MAX; i++, f++) {
+		for (k = 0; k < e->host.nown &&
+			    !ipnet_contains(&f->dst, &e->host.own[k].net.ip);
+		     k++)
+			continue;
+		if (k == e->host.nown && f->dst.bits != 0 &&
+		    ranges_find(&e->pol->ranges, &f->dst, NULL) != NULL)
+			v[n++] = (struct rtnl_fixed){f->dst, RTN_UNICAST, true};
+	}
+	return n;
+}
+
 /* An unreachable route would also refuse the lookups that name an interface. */
 static size_t
 want_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
 	const struct ranges *r = &e->pol->ranges;
 	const struct ipnet all = {.ip.len = 4};
-	size_t i, n = 0;
+	size_t i, n = r->n > 0 ? want_rivals(e, v) : 0;
 
 	for (i = 0; i < r->n; i++)
 		if (subnets_has_route(e, &r->v[i].net)) {

@@ -82,9 +82,14 @@ struct rtnl_fixed {
 	bool for_exit; /* in RTNL_EXIT_TABLE, not in the main table */
 };
 #define RTNL_EXIT_TABLE (rtnl_owner - 1)
-#define RTNL_FIXED_MAX	(2 * RANGES_MAX + PRIVATE_NETS + ADVERTISED_MAX + 2)
+#define RTNL_RIVALS_MAX 256
+#define RTNL_FIXED_MAX \
+	(2 * RANGES_MAX + RTNL_RIVALS_MAX + PRIVATE_NETS + ADVERTISED_MAX + 2)
 /* Make these the only such routes. Returns how many there were, or -errno. */
 int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);
+/* The routes by a gateway that DHCP, routers and the operator have put into the main
+ * table. They are valid until the next call of either function. */
+const struct rtnl_fixed *rtnl_gateway_routes(uint8_t family, size_t *n);
 
 /* The group of the interfaces that ranges lead to. */
 #define RTNL_GROUP RTNL_PROTOCOL
@@ -168,7 +173,7 @@ struct rtnl_rule {
 	uint8_t pad[2];
 };
 
-#define RTNL_RULES_MAX 420
+#define RTNL_RULES_MAX 480
 
 struct rtnl_rules {
 	uint8_t family;

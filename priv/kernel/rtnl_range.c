@@ -22,7 +22,7 @@ static struct rtnl_fixed found[RTNL_FIXED_MAX];
 static size_t nfound;
 
 static int
-fixed_cb(const struct nlmsghdr *nlh, void *arg)
+fixed_cb(const struct nlmsghdr *nlh, void *protocol)
 {
 	const struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
 	struct rtnl_fixed f = {.dst = {{.len = 4}, rtm->rtm_dst_len},
@@ -30,25 +30,48 @@ fixed_cb(const struct nlmsghdr *nlh, void *arg)
 	    .for_exit = rtm->rtm_table != RT_TABLE_MAIN};
 	struct nlattr *tb[RTA_PRIORITY + 1];
 
-	(void)arg;
 	rtnl_attrs(nlh, sizeof(*rtm), tb, RTA_PRIORITY + 1);
 	(void)rtnl_addr(tb[RTA_DST], &f.dst.ip);
-	if (rtm->rtm_protocol == RTNL_PROTOCOL && nfound < RTNL_FIXED_MAX &&
-	    !(rtm->rtm_flags & RTM_F_CLONED) &&
-	    rtnl_u32(tb[RTA_PRIORITY]) == METRIC(f.type))
+	if (rtm->rtm_protocol == *(uint8_t *)protocol &&
+	    nfound < RTNL_FIXED_MAX && !(rtm->rtm_flags & RTM_F_CLONED) &&
+	    (rtm->rtm_protocol == RTNL_PROTOCOL
+		    ? rtnl_u32(tb[RTA_PRIORITY]) == METRIC(f.type)
+		    : !f.for_exit && tb[RTA_GATEWAY] != NULL))
 		found[nfound++] = f;
 	return MNL_CB_OK;
 }
 
 static struct nlmsghdr *
-route_request(uint16_t type, uint16_t flags, uint8_t family)
+route_request(uint16_t type, uint16_t flags, uint8_t family, uint8_t protocol)
 {
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, type, flags);
 	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
 
 	rtm->rtm_family = family;
-	rtm->rtm_protocol = RTNL_PROTOCOL;
+	rtm->rtm_protocol = protocol;
 	return nlh;
+}
+
+static void
+find(uint8_t family, uint8_t protocol)
+{
+	(void)nl_dump(&rtnl_req,
+	    route_request(RTM_GETROUTE, NLM_F_DUMP, family, protocol), fixed_cb,
+	    NULL, &protocol);
+}
+
+/* A routing daemon may have a million routes, so its protocols are left out. */
+const struct rtnl_fixed *
+rtnl_gateway_routes(uint8_t family, size_t *n)
+{
+	static const uint8_t protocols[] = {
+	    RTPROT_DHCP, RTPROT_RA, RTPROT_BOOT, RTPROT_STATIC};
+	size_t i;
+
+	for (nfound = i = 0; i < sizeof(protocols); i++)
+		find(family, protocols[i]);
+	*n = nfound;
+	return found;
 }
 
 /* With the scope of a link, the kernel would look for gateways in the tunnel. */
@@ -56,7 +79,8 @@ static int
 change(uint16_t type, unsigned ifindex, const struct rtnl_fixed *f)
 {
 	struct nlmsghdr *nlh = route_request(type,
-	    type == RTM_NEWROUTE ? NLM_F_CREATE : 0, rtnl_family(&f->dst.ip));
+	    type == RTM_NEWROUTE ? NLM_F_CREATE : 0, rtnl_family(&f->dst.ip),
+	    RTNL_PROTOCOL);
 	struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
 
 	rtm->rtm_type = f->type;
@@ -85,11 +109,9 @@ rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 	int r, err = 0;
 
 	/* Routes that are not listed because of an error are added again. */
-	for (nfound = i = 0; i < 2; i++)
-		(void)nl_dump(&rtnl_req,
-		    route_request(
-			RTM_GETROUTE, NLM_F_DUMP, i ? AF_INET6 : AF_INET),
-		    fixed_cb, NULL, NULL);
+	nfound = 0;
+	find(AF_INET, RTNL_PROTOCOL);
+	find(AF_INET6, RTNL_PROTOCOL);
 	for (i = 0; i < n; i++)
 		if (!is_among(&want[i], found, nfound) &&
 		    (r = change(RTM_NEWROUTE, ifindex, &want[i])) != 0 &&

@@ -149,6 +149,18 @@ show_qr_code(const struct new_device *d, bool full_tunnel)
 	return waitpid(pid, &status, 0) == pid && status == 0;
 }
 
+static bool
+routes_endpoint(const struct new_device *d)
+{
+	struct ipaddr a;
+	size_t i;
+
+	for (i = 0; i < d->report.nnets && ipaddr_parse(d->host, &a) == 0; i++)
+		if (ipnet_contains(&d->report.nets[i], &a))
+			return true;
+	return false;
+}
+
 /* Without its configuration nobody has the key, so the name must become free again. */
 static int
 deliver(const struct session *s, const struct new_device *d)
@@ -167,6 +179,11 @@ deliver(const struct session *s, const struct new_device *d)
 		log_warnx(
 		    "the device may not reach its nameserver through the "
 		    "tunnel: add a line DNS, or start the gateway with --dns");
+	if (!o->full_tunnel && routes_endpoint(d))
+		log_warnx(
+		    "AllowedIPs contains the endpoint %s, so wg-quick would "
+		    "send the tunnel into itself: narrow that line",
+		    d->host);
 	if (isatty(STDOUT_FILENO) == 1 && !show_qr_code(d, o->full_tunnel))
 		log_warnx("cannot show the QR code: install qrencode");
 	return 0;

@@ -168,7 +168,8 @@ const struct command commands[] = {
 	.operand = {"TASK", false, operand_device_task, "add or remove",
 	    DEVICE_TASKS},
 	.second = {"NAME", false, operand_device,
-	    "a host name of up to 64 letters, digits and hyphens", NULL},
+	    "a host name of up to 64 letters, digits and hyphens that is not "
+	    "reserved, as localhost is", NULL},
 	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(FULL_TUNNEL) |
 	    OPT(ENDPOINT),
 	.summary = "add or remove a phone with plain WireGuard",

@@ -2,6 +2,7 @@
  * names the part that is wrong. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/check.h"
 #include "wesher/cli/option_ranges.h"
@@ -15,14 +16,15 @@
 static int
 parse_net(const char *s, struct ipnet *out, char *why, size_t len)
 {
+	const bool has_bits = strchr(s, '/') != NULL;
 	char addr[PART_SIZE], buf[IPNET_STRLEN];
 	struct ipaddr written;
 
 	snprintf(addr, sizeof(addr), "%.*s", (int)strcspn(s, "/"), s);
 	if (ipaddr_parse(addr, &written) == -1 ||
-	    (strchr(s, '/') != NULL && ipnet_parse(s, out) == -1))
+	    (has_bits && ipnet_parse(s, out) == -1))
 		return FAIL("expected a network like 192.168.75.0/24");
-	if (strchr(s, '/') == NULL)
+	if (!has_bits)
 		*out = ipnet_host(&written);
 	if (out->bits == 0)
 		return FAIL("for all traffic use --advertise-exit-node and "
@@ -187,12 +189,21 @@ int
 ranges_check(const struct conf *c, char *err, size_t len)
 {
 	const struct ranges *r = &c->ranges;
+	char host[NAME_MAX_LEN + 1] = "";
 	size_t i;
 
+	(void)gethostname(host, sizeof(host) - 1);
 	for (i = 0; i < r->n; i++)
-		if (r->v[i].net.bits != 0 &&
-		    check_net(c, "accept-routes", r->v[i].from, &r->v[i].net,
-			err, len) == -1)
+		if (r->v[i].net.bits == 0 && strcmp(r->v[i].from, host) == 0) {
+			snprintf(err, len,
+			    "--exit-node %s: that is this host; name a "
+			    "different "
+			    "member",
+			    host);
+			return -1;
+		} else if (r->v[i].net.bits != 0 &&
+			   check_net(c, "accept-routes", r->v[i].from,
+			       &r->v[i].net, err, len) == -1)
 			return -1;
 	for (i = 0; i < r->nadvertised; i++)
 		if (check_net(c, "advertise-routes", "", &r->advertised[i], err,

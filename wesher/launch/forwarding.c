@@ -259,6 +259,29 @@ to_mesh(struct nft *n, const char *interface, const struct ranges *r)
 	drop_the_rest(n, c);
 }
 
+/* The exit node takes only this host's address, not those of a LAN behind it. */
+static void
+masquerade_for_exit(struct nft *n, const struct policy *pol)
+{
+	struct ipnet kept[PRIVATE_NETS + 1 + RANGES_MAX] = {pol->overlay};
+	const char *const c = "exit_source";
+	size_t i, count = 1 + PRIVATE_NETS;
+
+	memcpy(kept + 1, private_nets, sizeof(private_nets));
+	for (i = 0; i < pol->ranges.n; i++)
+		if (pol->ranges.v[i].net.bits != 0)
+			kept[count++] = pol->ranges.v[i].net;
+	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
+	rule_for_nets(n, c, true, kept, count);
+	pass(n);
+	nft_rule(n, c);
+	match_local(n);
+	pass(n);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	nft_match_iface(n, IIF, NFT_CMP_NEQ, pol->interface);
+	nft_expr(n, "masq");
+}
+
 /* A program that is refused at once tries its next address. */
 static void
 refuse(struct nft *n)
@@ -275,16 +298,29 @@ refuse(struct nft *n)
 	    &(uint8_t){NFT_REJECT_ICMPX_ADMIN_PROHIBITED}, 1);
 }
 
+static bool
+is_private(const struct ipaddr *a)
+{
+	size_t i;
+
+	for (i = 0; i < PRIVATE_NETS; i++)
+		if (ipnet_contains(&private_nets[i], a))
+			return true;
+	return false;
+}
+
 static void
 guard_dns(struct nft *n, const char *c, const struct ipaddr *dns)
 {
 	size_t i;
 
-	/* The output hook still has the interface from before the redirection. */
+	/* The output hook still has the interface from before the redirection. A query
+	 * that is meant for a private nameserver anyway is not redirected. */
 	if (dns->len != 0) {
 		nft_rule(n, c);
 		match_destination(n, dns);
-		match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+		if (!is_private(dns))
+			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
 		pass(n);
 	}
 	for (i = 0; i < 2 * sizeof(transports); i++) {
@@ -440,8 +476,10 @@ forwarding_rules(struct nft *n, const struct policy *pol, uid_t user)
 	}
 	if (r->is_exit_node || (r->nadvertised > 0 && !r->no_snat))
 		masquerade(n, pol->interface, r);
-	if (r->uses_exit_node)
-		kill_switch(n, pol, user);
-	if (r->uses_exit_node && r->dns.len != 0)
+	if (!r->uses_exit_node)
+		return;
+	masquerade_for_exit(n, pol);
+	kill_switch(n, pol, user);
+	if (r->dns.len != 0)
 		redirect_dns(n, pol, user);
 }

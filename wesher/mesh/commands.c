@@ -79,6 +79,10 @@ mesh_forget(
 	if (!begin_command(m, now, reply, len))
 		return false;
 	mb = member_find(swim_members(m->self.swim), name, strlen(name));
+	if (mb == NULL && devices_find(&m->routes, name) != NULL)
+		return set_reply(false, reply, len,
+		    "that is a device: run `wesher device remove` on its "
+		    "gateway");
 	if (mb != NULL && (why = why_not_forgettable(m, mb)) != NULL)
 		return set_reply(false, reply, len, why);
 	known = reconnect_forget(&m->join, name);

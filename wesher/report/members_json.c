@@ -105,6 +105,7 @@ report_admission(const struct mesh *m)
 
 struct listing {
 	const struct trust *trust;
+	const struct routes *routes;
 	json_t *members; /* an object, by name */
 };
 
@@ -119,10 +120,12 @@ mode_of(const struct known_host *h)
 }
 
 static const char *
-state_of(const struct known_host *h)
+state_of(const struct listing *l, const struct known_host *h)
 {
 	if (h->is_alive)
 		return "alive";
+	if (devices_find(l->routes, h->claim.name) != NULL)
+		return "device";
 	return h->member != NULL && h->member->state == MEMBER_LEFT ? "left"
 								    : "away";
 }
@@ -155,7 +158,7 @@ list_member(
 	json_object_set_new_nocheck(l->members, h->claim.name, json_pack(
 	    "{s:o, s:s, s:s?, s:b, s:o, s:o, s:o, s:b, s:o}",
 	    "name", json_text(h->claim.name),
-	    "state", state_of(h),
+	    "state", state_of(l, h),
 	    "mode", mode_of(h),
 	    "admitted", r != NULL,
 	    "since", r != NULL ? json_integer(r->sig.time) : json_null(),
@@ -182,7 +185,7 @@ list_host(void *arg, const struct known_host *h)
 		   memcmp(&r->subject, &claim.subject, sizeof(r->subject)) == 0)
 		list_member(l, h, r);
 	else if (claim.sig.kind != RECORD_BY_TICKET ||
-		 strcmp(state_of(h), "left") != 0)
+		 strcmp(state_of(l, h), "left") != 0)
 		list_member(l, h, &claim);
 }
 
@@ -253,11 +256,11 @@ list_absent(struct listing *l, const struct record *r)
 }
 
 static json_t *
-members_doc(const struct trust *trust)
+members_doc(const struct trust *trust, const struct routes *routes)
 {
 	const struct record_set *s = &trust->mesh->records;
 	const struct expelled_hosts *old = &trust->state->expelled;
-	struct listing l = {trust, json_object()};
+	struct listing l = {trust, routes, json_object()};
 	json_t *expelled = json_object(), *tickets = json_array();
 	struct record r;
 	size_t i;
@@ -296,7 +299,7 @@ report_members(struct mesh *m, int64_t now)
 			      "is a member: see `wesher status`\"}");
 	if (m->self.swim == NULL)
 		return strdup(REPORT_STARTING);
-	doc = members_doc(&m->trust);
+	doc = members_doc(&m->trust, &m->routes);
 	text = json_dumps(doc, JSON_COMPACT);
 	json_decref(doc);
 	return text;

@@ -75,6 +75,16 @@ gather_host(void *arg, const struct known_host *h)
 		add_door(doors, &mb->at);
 }
 
+/* An invitation for its name would end it, as it would a living member. */
+static void
+gather_device(struct gathering *g, const struct record *r)
+{
+	if (r != NULL && r->sig.kind == RECORD_ADMISSION)
+		json_array_append_new(
+		    g->hosts, json_pack("{s:o, s:b}", "claim", record_json(r),
+				  "alive", true));
+}
+
 static json_t *
 gather_records(const struct trust *trust, const struct gathering *g)
 {
@@ -111,6 +121,8 @@ report_records(struct mesh *m, const char *name)
 		return strdup(REPORT_STARTING);
 	g = (struct gathering){name, json_array(), json_array(), json_array()};
 	standing_each_host(trust, gather_host, &g);
+	if (name != NULL && devices_find(&m->routes, name) != NULL)
+		gather_device(&g, record_set_name(&trust->mesh->records, name));
 	json_array_extend(g.doors, g.ticket_doors);
 	json_decref(g.ticket_doors);
 	/* clang-format off */

@@ -38,10 +38,15 @@ add_advertised(json_t *list, const struct routes *routes)
 	if (sysctl != NULL)
 		snprintf(why, sizeof(why),
 		    "this host does not forward packets: set %s to 1", sysctl);
-	for (i = 0; i < (size_t)r->nadvertised + r->is_exit_node; i++)
+	for (i = 0; i < (size_t)r->nadvertised + r->is_exit_node; i++) {
+		const char *cause = sysctl == NULL ? NULL : why;
+
+		if (i < r->nadvertised && routes->own.link[i] == LINK_LOST)
+			cause = OWN_OFFER_LINK_LOST;
 		add_row(list, i < r->nadvertised ? &r->advertised[i] : &all,
-		    sysctl == NULL ? "advertised" : "none", routes->self->name,
-		    sysctl == NULL ? NULL : why);
+		    cause == NULL ? "advertised" : "none", routes->self->name,
+		    cause);
+	}
 }
 
 static bool
@@ -72,9 +77,8 @@ add_route(json_t *list, const struct routes *routes, const struct route *rt)
 	} else if (r == NULL) {
 		why =
 		    "it is kept from an earlier run, until its router answers";
-	} else if (r->member->state > MEMBER_SUSPECT ||
-		   standby_is_silent(&r->health)) {
-		why = "its router has failed or left, or does not answer";
+	} else if (rt->is_down) {
+		why = ROUTE_DOWN;
 	} else
 		state = "active";
 	row = add_row(

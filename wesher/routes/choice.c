@@ -284,6 +284,18 @@ request(struct routes *routes, struct route *rt)
 }
 
 static void
+note_health(struct route *rt)
+{
+	const struct router *r = rt->router;
+	const bool is_down = r->member->state > MEMBER_SUSPECT ||
+			     standby_is_silent(&r->health);
+
+	if (is_down != rt->is_down && rt->is_reported)
+		report(rt, LOG_L_INFO, is_down ? ROUTE_DOWN : NULL);
+	rt->is_down = is_down;
+}
+
+static void
 update_route(struct routes *routes, struct route *rt)
 {
 	struct choice *c = &routes->choice;
@@ -294,6 +306,7 @@ update_route(struct routes *routes, struct route *rt)
 	rt->is_adopted = false;
 	if ((rt->router = choose(c, rt)) != NULL) {
 		request(routes, rt);
+		note_health(rt);
 		return;
 	}
 	release(routes, rt);

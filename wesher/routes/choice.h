@@ -9,6 +9,8 @@
 struct routes;
 struct router;
 
+#define ROUTE_DOWN "its router has failed or left, or does not answer"
+
 struct route {
 	RB_ENTRY(route) entry;
 	struct ipnet net;
@@ -19,6 +21,7 @@ struct route {
 	    is_adopted; /* key is from an earlier run, and its offer is not known yet */
 	struct route_request request;
 	bool is_reported; /* the log has its present router */
+	bool is_down; /* that router is gone, and no other takes over */
 	bool
 	    overlaps; /* with a prefix of a different router, which came first */
 

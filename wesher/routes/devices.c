@@ -12,6 +12,9 @@
 #include "wesher/net/priv_client.h"
 #include "wesher/routes/routes.h"
 
+/* A new member learns of the device within this time, and takes its next address. */
+#define NEWCOMER_TIMEOUT (15 * US_PER_S)
+
 static void
 device_free(struct devices *ds, struct device *d)
 {
@@ -123,7 +126,24 @@ note_offered(struct routes *routes, const struct router *gateway,
 }
 
 static bool
-meets_member(const struct routes *routes, const struct device *d)
+loses_addr(struct routes *routes, struct device *d)
+{
+	const int64_t now = routes->self->now;
+
+	if (!peers_want_addr(routes->self->peers, &d->addr)) {
+		d->yields_at = 0;
+		return false;
+	}
+	if (d->yields_at == 0)
+		d->yields_at = now + NEWCOMER_TIMEOUT;
+	if (!d->request.is_granted || now >= d->yields_at)
+		return true;
+	routes_update_at(routes, d->yields_at);
+	return false;
+}
+
+static bool
+meets_member(struct routes *routes, struct device *d)
 {
 	const struct self *self = routes->self;
 	const struct member *mb = member_find(
@@ -131,7 +151,7 @@ meets_member(const struct routes *routes, const struct device *d)
 
 	return (mb != NULL && mb->state != MEMBER_LEFT) ||
 	       peers_with_key(self->peers, d->id.key) != NULL ||
-	       peers_want_addr(self->peers, &d->addr) ||
+	       loses_addr(routes, d) ||
 	       ipaddr_eq(&d->addr, &routes->addrs->overlay.addr);
 }
 
@@ -150,7 +170,7 @@ meets_device(const struct routes *routes, const struct device *d)
 }
 
 static const char *
-why_unwanted(struct routes *routes, const struct device *d)
+why_unwanted(struct routes *routes, struct device *d)
 {
 	enum standing s;
 

@@ -23,6 +23,8 @@ struct device {
 	bool is_wanted; /* wesher-priv was asked for it */
 	const char *why; /* it is not wanted; else NULL */
 	struct route_request request;
+	int64_t
+	    yields_at; /* to the member that claims its address; 0: none does */
 	bool is_reported; /* the log says that it is there */
 	int64_t handshake; /* of an own one, in s since 1970; 0: none */
 };

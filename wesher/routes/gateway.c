@@ -74,8 +74,8 @@ check_name_is_free(
 	if (is_host_name(routes, name))
 		return REFUSE(
 		    "a member has the name %s, or an admission for it: "
-		    "choose a different name",
-		    name);
+		    "choose a different name, or run `wesher expel %s`",
+		    name, name);
 	if (routes->state->devices.n == GATEWAY_DEVICES_MAX)
 		return REFUSE(
 		    "this gateway has the limit of 250 devices: remove "
@@ -234,8 +234,7 @@ gateway_result(struct routes *routes, const struct device *d)
 	if (g->command == 0 || !d->is_own ||
 	    memcmp(&d->id, &g->adding, sizeof(d->id)) != 0)
 		return false;
-	if (error == ENOTUNIQ || error == EXDEV || error == EADDRINUSE ||
-	    error == EAGAIN) {
+	if (error == ENOTUNIQ || error == EXDEV || error == EADDRINUSE) {
 		(void)device_list_remove(&routes->state->devices, d->id.name);
 		if ((why = try_from(routes, d->id.attempt + 1u)) == NULL)
 			return true;

@@ -1,6 +1,6 @@
 /*
  * This host's offer, in the gossip process. A router that does not forward offers no
- * prefix, so that the members take its standby.
+ * prefix, and none whose link it has lost, so that the members take its standby.
  */
 #include <sys/param.h>
 
@@ -30,6 +30,33 @@ own_offer_missing_sysctl(const struct routes *routes)
 						     : NULL;
 }
 
+/* A network that never had an address of this host lies behind a gateway. */
+static void
+note_links(struct routes *routes)
+{
+	const struct priv_net *net = &routes->addrs->underlay.net;
+	const struct ranges *r = &routes->conf->ranges;
+	uint8_t *link = routes->own.link;
+	char buf[IPNET_STRLEN];
+	struct ipaddr a;
+	size_t i, k;
+	bool is_up;
+
+	for (i = 0; i < r->nadvertised; i++) {
+		/* A full list may lack the address. */
+		is_up = link[i] == LINK_UP && net->naddr == PRIV_NET_ADDRS;
+		for (k = 0; k < net->naddr && !is_up; k++)
+			is_up = priv_ip_from(&a, &net->addr[k]) &&
+				ipnet_contains(&r->advertised[i], &a);
+		if (!is_up && link[i] == LINK_UP)
+			log_warnx("%s is not offered: " OWN_OFFER_LINK_LOST
+				  "\tevent=no-forwarding",
+			    ipnet_str(&r->advertised[i], buf));
+		if (is_up || link[i] != LINK_NEVER)
+			link[i] = is_up ? LINK_UP : LINK_LOST;
+	}
+}
+
 static size_t
 write_offer(const struct routes *routes, uint8_t *b)
 {
@@ -42,7 +69,8 @@ write_offer(const struct routes *routes, uint8_t *b)
 	if (forwards && r->is_exit_node)
 		p = offer_put_net(p, &(struct ipnet){.ip.len = 4});
 	for (i = 0; forwards && i < r->nadvertised; i++)
-		p = offer_put_net(p, &r->advertised[i]);
+		if (routes->own.link[i] != LINK_LOST)
+			p = offer_put_net(p, &r->advertised[i]);
 	for (i = 0; r->is_gateway && i < devices->n; i++)
 		p = offer_put_device(p, &devices->v[i]);
 	return (size_t)(p - b);
@@ -63,6 +91,7 @@ own_offer_update(struct routes *routes)
 			  "\tevent=no-forwarding",
 		    sysctl);
 	o->warned = sysctl != NULL;
+	note_links(routes);
 	if (o->b == NULL && (o->b = malloc(OFFER_BYTES_MAX)) == NULL)
 		fatalx("out of memory");
 	if ((o->len = write_offer(routes, o->b)) > 0)

@@ -1,12 +1,18 @@
 #ifndef WESHER_ROUTES_OWN_OFFER_H
 #define WESHER_ROUTES_OWN_OFFER_H
 
+#include "common/ranges.h"
 #include "wesher/proto/offer.h"
 
 /* What this host routes for the members. */
 struct routes;
 
+/* Does this host have an address in a network that it advertises? */
+enum own_link { LINK_NEVER, LINK_UP, LINK_LOST };
+#define OWN_OFFER_LINK_LOST "this host has lost its link or its address there"
+
 struct own_offer {
+	uint8_t link[ADVERTISED_MAX]; /* enum own_link */
 	uint8_t *b; /* malloc'ed */
 	size_t len; /* 0: it offers nothing */
 	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros then */

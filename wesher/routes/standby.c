@@ -105,9 +105,11 @@ standby_counters_read(struct routes *routes)
 		return;
 	routes->standby.is_reading = false;
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
-		count(h = &r->health, peers_tunnel(r->member).rx);
+		const bool was_silent = standby_is_silent(h = &r->health);
+
+		count(h, peers_tunnel(r->member).rx);
 		in_doubt |= h->is_watched && h->unanswered > 0;
-		if (h->is_watched && standby_is_silent(h))
+		if (h->is_watched && (was_silent || standby_is_silent(h)))
 			routes_changed(routes);
 	}
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {

@@ -1,6 +1,7 @@
 /* The saved devices of a gateway. Their private keys are never here. */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "wesher/state/state_int.h"
 
@@ -31,7 +32,7 @@ device_list_remove(struct device_list *l, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < l->n && strcmp(l->v[i].name, name) != 0; i++)
+	for (i = 0; i < l->n && strcasecmp(l->v[i].name, name) != 0; i++)
 		continue;
 	if (i == l->n)
 		return false;

@@ -391,6 +391,14 @@ rtnl_addr_get(unsigned ifindex)
 }
 
 /* The scenarios of regress/e2e/routes try the next three on real kernels. */
+const struct rtnl_fixed *
+rtnl_gateway_routes(uint8_t family, size_t *n)
+{
+	(void)family;
+	*n = 0;
+	return NULL;
+}
+
 int
 rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 {
