@@ -159,7 +159,7 @@ $(filter $(T_OOM),$(T_HOSTS)): $(O)/unit/%: $(O)/obj/regress/unit/%.o \
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER) $(LD_PRIV) $(LD_TEST)
 
 $(F_PRIV): $(O)/fuzz/%: $(O)/obj/regress/fuzz/%.o $(filter %.o,$(F_MAIN)) \
-    $(A_PRIV) $(A_COMMON)
+    $(A_PRIV) $(A_WESHER) $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) $(filter -f%,$(F_MAIN)) -o $@ $^ $(LD_PRIV)
 

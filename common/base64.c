@@ -18,13 +18,3 @@ base64_decode(void *out, size_t cap, const char *text, size_t len, int variant)
 		return -1;
 	return (ssize_t)n;
 }
-
-const char *
-base64_take(void *out, size_t n, const char *text)
-{
-	size_t len = strnlen(text, BASE64_SIZE(n) - 1);
-
-	return base64_decode(out, n, text, len, BASE64) == (ssize_t)n
-		   ? text + len
-		   : NULL;
-}

@@ -68,8 +68,7 @@ check_reserved(const char *name, size_t len)
 		   sizeof(suffix) - 1) == 0;
 }
 
-/* Labels between dots. *digits: there are only digits and dots. */
-static bool
+bool
 check_labels(const char *name, size_t len, bool *digits)
 {
 	size_t i, start = 0;
@@ -98,21 +97,6 @@ check_hostname(const char *name, size_t len)
 	/* Only digits and dots could be read as an address. */
 	return check_labels(name, len, &digits) && !digits &&
 	       !check_reserved(name, len);
-}
-
-bool
-check_domains(const char *s)
-{
-	bool digits;
-	size_t n;
-
-	for (;; s += n + 1) {
-		n = strcspn(s, ",");
-		if (!check_labels(s, n, &digits) || digits)
-			return false;
-		if (s[n] == '\0')
-			return true;
-	}
 }
 
 bool

@@ -29,6 +29,8 @@ bool check_reserved(const char *name, size_t len);
 
 /* DOMAIN[,DOMAIN]..., each of labels as above. */
 bool check_domains(const char *s);
+/* Labels between dots. *digits: there are only digits and dots. */
+bool check_labels(const char *name, size_t len, bool *digits);
 /* Is domain one of domains, ignoring case? */
 bool check_listed(const char *domain, size_t len, const char *domains);
 

@@ -22,6 +22,8 @@
 #define CONF_KEYFILE	 128
 #define CONF_DOMAINS	 512 /* their text */
 #define CONF_RELAY_PORTS 1000
+#define CONF_TRUSTED	 16
+#define PSK_LEN		 32
 #define CONF_METRICS	 113 /* unix: and the path of a socket, NUL */
 
 #define DEF_CLUSTER_PORT   7946
@@ -110,6 +112,13 @@ struct conf {
 	char key_file[CONF_KEYFILE]; /* for a warning; "": no file */
 	char hosts_domains[CONF_DOMAINS]; /* D[,D]..., no other's get lines */
 	char metrics[CONF_METRICS]; /* as check_metrics() wants it; "": none */
+	uint32_t required_rules; /* the least version; 0: none */
+	uint32_t
+	    rules_len; /* of the signed document that follows this struct */
+	bool has_local_rules;
+	char trusted[CONF_TRUSTED][IFNAMSIZ]; /* of --trust-iface; "": unused */
+	uint32_t psk_id; /* names the secret of --psk-file; 0: none */
+	bool requires_psk;
 	/* These two are large and last: see conf_take(). */
 	struct ranges ranges;
 	/* HOST, HOST:PORT, [v6]:PORT. */

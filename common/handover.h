@@ -14,7 +14,7 @@
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 4
+#define HANDOVER_VERSION 5
 
 /* The options that wesher-priv needs. They never change. */
 struct policy {
@@ -38,12 +38,14 @@ struct policy {
 	bool init; /* make a new WireGuard key */
 	bool exclusive_net; /* only members have addresses in overlay */
 	int log_level; /* enum log_level */
+	uint32_t required_rules; /* closed until they have this version; or 0 */
+	bool requires_psk;
 	struct ranges ranges;
 };
 
 /* All of these are open. Those that a start does not need are /dev/null. */
 enum handover_fd {
-	HANDOVER_FD_STRUCT = 3, /* a file: struct handover, then the chains */
+	HANDOVER_FD_STRUCT = 3, /* a file: struct handover, then its parts */
 	HANDOVER_FD_BOUNDARY,
 	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
 	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
@@ -55,7 +57,8 @@ enum handover_fd {
 	HANDOVER_FD_HOSTS, /* the directory of the hosts file */
 	HANDOVER_FD_RESOLV, /* the directory of resolv.conf */
 	HANDOVER_FD_LANDLOCK, /* the ruleset */
-	HANDOVER_FD_UAPI, /* reserved for the socket of a userspace WireGuard */
+	HANDOVER_FD_UAPI, /* connected to a userspace WireGuard */
+	HANDOVER_FD_RULES, /* the file of the signed access rules */
 	HANDOVER_FD_END
 };
 
@@ -77,6 +80,16 @@ struct handover_watched {
 	bool rekeys;
 };
 
+/* What follows the struct. Each length is a multiple of 4. */
+enum handover_part {
+	HANDOVER_SIGNED_RULES,
+	HANDOVER_LOCAL_RULES,
+	/* Netlink messages for the nftables table. */
+	HANDOVER_ROUTE_CHAINS,
+	HANDOVER_RULE_CHAINS,
+	HANDOVER_PARTS
+};
+
 struct handover {
 	uint32_t version, size; /* HANDOVER_VERSION, sizeof(struct handover) */
 	struct policy pol;
@@ -86,7 +99,11 @@ struct handover {
 	char hosts_name[NAME_MAX + 1]; /* in HANDOVER_FD_HOSTS */
 	struct handover_watched watched[HANDOVER_WATCHED];
 	struct handover_sandbox sandbox;
-	uint32_t chains; /* bytes of netlink messages for the nftables table */
+	bool made_link; /* the command has started a userspace WireGuard */
+	uint8_t psk[PSK_LEN]; /* the secret of --psk-file, or zeros */
+	bool free_slot; /* in HANDOVER_FD_RULES */
+	uint32_t
+	    at[HANDOVER_PARTS + 1]; /* the offsets of the parts, and the end */
 };
 
 /* The descriptor, or -1 if this start does not have it. */

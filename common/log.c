@@ -76,17 +76,6 @@ log_level_set(enum log_level level)
 	maxlevel = level;
 }
 
-int
-log_level_parse(const char *s)
-{
-	size_t i;
-
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(s, names[i]) == 0)
-			return (int)i;
-	return -1;
-}
-
 const char *
 log_level_name(enum log_level level)
 {

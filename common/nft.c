@@ -228,16 +228,6 @@ nft_match(struct nft *n, const char *from, uint32_t key, uint8_t value)
 }
 
 void
-nft_match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name)
-{
-	char padded[IFNAMSIZ] = "";
-
-	strlcpy(padded, name, sizeof(padded));
-	nft_load(n, "meta", key);
-	nft_cmp(n, op, padded, sizeof(padded));
-}
-
-void
 nft_match_port(
     struct nft *n, uint8_t proto, bool destination, struct port_range ports)
 {

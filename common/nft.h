@@ -20,6 +20,12 @@
 #define NFT_TABLE_PREFIX "wesher-"
 /* wesher-priv fills this chain, since only it knows this host's port and address. */
 #define NFT_OWN_CHAIN "own"
+/* The command writes these for the access rules: see launch/filter_chains.c. */
+#define NFT_SELF_CHAIN	  "self"
+#define NFT_EXEMPT_CHAIN  "exempt"
+#define NFT_PING_CHAIN	  "ping"
+#define NFT_TRANSIT_CHAIN "transit"
+#define NFT_BLOCKED	  "blocked" /* a chain, and its counter */
 
 #define NFT_DEPTH_MAX 6
 struct nft {
@@ -64,9 +70,6 @@ void nft_cmp(struct nft *n, uint32_t op, const void *p, size_t len);
 void nft_lookup(struct nft *n, uint32_t flags);
 /* Match a key of one byte. */
 void nft_match(struct nft *n, const char *from, uint32_t key, uint8_t value);
-/* key is NFT_META_IIFNAME or NFT_META_OIFNAME. */
-void
-nft_match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name);
 void nft_match_port(
     struct nft *n, uint8_t proto, bool destination, struct port_range ports);
 /* chain is NULL unless code is NFT_JUMP or NFT_GOTO. */

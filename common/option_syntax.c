@@ -1,5 +1,5 @@
 /*
- * The parsers of addr.h, admission.h and check.h that only options need. They are in a
+ * The parsers of the headers here that only options need. They are in a
  * file of their own so that wesher-priv, which gets parsed values, does not link them.
  */
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "common/base64.h"
 #include "common/check.h"
 #include "common/conf.h"
+#include "common/log.h"
 
 int
 ipnet_parse(const char *s, struct ipnet *out)
@@ -70,4 +71,49 @@ admins_parse(const char *text, struct admins *out)
 			return *text == '\0';
 	}
 	return false;
+}
+
+const char *
+base64_take(void *out, size_t n, const char *text)
+{
+	size_t len = strnlen(text, BASE64_SIZE(n) - 1);
+
+	return base64_decode(out, n, text, len, BASE64) == (ssize_t)n
+		   ? text + len
+		   : NULL;
+}
+
+bool
+ranges_is_routable(const struct ipnet *net, const struct ipnet *overlay)
+{
+	return net->ip.len == overlay->ip.len && ipnet_is_valid(net) &&
+	       net->bits >= RANGE_BITS_MIN && !ipnet_covers(net, overlay) &&
+	       !ipaddr_is_any(&net->ip) && !ipaddr_is_loopback(&net->ip) &&
+	       !ipaddr_is_multicast(&net->ip);
+}
+
+int
+log_level_parse(const char *s)
+{
+	int level;
+
+	for (level = LOG_L_ERROR; level <= LOG_L_DEBUG; level++)
+		if (strcmp(s, log_level_name((enum log_level)level)) == 0)
+			return level;
+	return -1;
+}
+
+bool
+check_domains(const char *s)
+{
+	bool digits;
+	size_t n;
+
+	for (;; s += n + 1) {
+		n = strcspn(s, ",");
+		if (!check_labels(s, n, &digits) || digits)
+			return false;
+		if (s[n] == '\0')
+			return true;
+	}
 }

@@ -67,7 +67,8 @@ priv_reason(int err)
 	    {ENOSPC, "too many peers"},
 	    {EBUSY, "too many changes"},
 	    {ENOENT, "no such peer"},
-	    {ERANGE, "the options of this host do not allow it"},
+	    {ERANGE, "the options or the rules of this host do not allow it"},
+	    {EALREADY, "this host has these rules, or later ones"},
 	};
 	size_t i;
 

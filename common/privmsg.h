@@ -12,7 +12,7 @@
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 16
+#define PRIV_VERSION 17
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -33,10 +33,11 @@
 	R(PUNCH, 11, 32, punch)       \
 	R(RECORD, 12, 520, record)    \
 	R(ROUTE, 13, 64, route)       \
+	R(RULES, 14, 776, rules)      \
 	R(HELLO, 65, 316, hello)      \
 	R(NET, 66, 776, net)          \
 	R(RESULT, 67, 68, result)     \
-	R(STAT, 68, 112, stat)        \
+	R(STAT, 68, 120, stat)        \
 	R(LEAVE, 69, 8, bare)         \
 	R(STOP, 70, 8, bare)          \
 	R(KEPT, 71, 64, route)
@@ -95,6 +96,7 @@ priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
 #define PRIV_PEER_RENEW	    0x08 /* set the endpoint, even if it is the same */
 /* It has no wesher, and signing_key is the WireGuard key of its gateway. */
 #define PRIV_PEER_DEVICE 0x10
+#define PRIV_PEER_PSK	 0x20 /* it has the same --psk-file */
 /* Some routers forget a mapping after 20 s. */
 #define PRIV_KEEPALIVE 15
 
@@ -157,6 +159,13 @@ struct priv_route {
 	uint8_t key[WG_KEY_LEN]; /* zeros: remove the prefix */
 };
 
+/* A part of a document of access rules. The last one is not full. */
+struct priv_rules_part {
+	struct priv_hdr h;
+	uint32_t offset, len;
+	uint8_t b[760];
+};
+
 #define PRIV_HELLO_USERSPACE 0x01 /* WireGuard is not the kernel's */
 
 struct priv_hello {
@@ -215,6 +224,7 @@ struct priv_result {
 #define PRIV_STAT_LAST \
 	0x02 /* the last one; with a zero key: there is no
 			        * peer */
+#define PRIV_STAT_PSK 0x04 /* WireGuard has the preshared key */
 
 struct priv_stat {
 	struct priv_hdr h; /* seq of the STATS, or 0 for an adopted peer */
@@ -224,6 +234,8 @@ struct priv_stat {
 	uint32_t flags; /* here, so that there is no padding */
 	int64_t handshake; /* seconds since 1970, or 0 */
 	uint64_t rx, tx; /* bytes */
+	uint64_t
+	    blocked; /* the packets that the access rules have dropped in all */
 };
 
 union priv_msg {
@@ -238,6 +250,7 @@ union priv_msg {
 	struct priv_punch punch;
 	struct priv_record record;
 	struct priv_route route;
+	struct priv_rules_part rules;
 	struct priv_hello hello;
 	struct priv_net net;
 	struct priv_result result;

@@ -7,15 +7,6 @@ const struct ipnet private_nets[PRIVATE_NETS] = {{{4, {10}}, 8},
     {{4, {100, 64}}, 10}, {{4, {169, 254}}, 16}, {{4, {172, 16}}, 12},
     {{4, {192, 168}}, 16}, {{4, {224}}, 3}};
 
-bool
-ranges_is_routable(const struct ipnet *net, const struct ipnet *overlay)
-{
-	return net->ip.len == overlay->ip.len && ipnet_is_valid(net) &&
-	       net->bits >= RANGE_BITS_MIN && !ipnet_covers(net, overlay) &&
-	       !ipaddr_is_any(&net->ip) && !ipaddr_is_loopback(&net->ip) &&
-	       !ipaddr_is_multicast(&net->ip);
-}
-
 const struct range *
 ranges_find(const struct ranges *r, const struct ipnet *net, const char *name)
 {

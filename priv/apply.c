@@ -109,6 +109,7 @@ vacate(struct priv *p, struct peer *q)
 
 	if (v != NULL)
 		v->had_peer = true;
+	p->table.is_loaded &= !policy_filters(&p->env);
 	prefixes_forget(&p->env.peers, q);
 	peers_remove(&p->env.peers, q, p->env.now, p->env.wall);
 }
@@ -139,6 +140,12 @@ apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 		prefix_remove(p, &host);
 	else
 		apply_wg(p, WG_DEL, &q->w);
+	/* The key must be gone before the table gives its address new rights. */
+	if (policy_filters(&p->env)) {
+		(void)wg_apply(p->env.ifindex,
+		    &(struct wg_change){WG_DEL, q->w}, 1, &(int){0});
+		p->table.held = p->table.at = 0;
+	}
 	vacate(p, q);
 	duty_hosts_changed(p);
 }
@@ -150,6 +157,7 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 {
 	bool ep = ipport_cmp(&q->w.endpoint, &w->w.endpoint) != 0;
 
+	out->psk = wg_psk_change(q->w.psk, w->w.psk);
 	if (w->reset || q->unsure)
 		return WG_ADD;
 	if (q->adopted && peers_fresh(q, p->env.wall) &&
@@ -160,7 +168,7 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 		memset(&out->endpoint, 0, sizeof(out->endpoint));
 	if (q->nprefixes > 0) /* they stay */
 		memset(&out->addr, 0, sizeof(out->addr));
-	if (q->w.keepalive != w->w.keepalive)
+	if (q->w.keepalive != w->w.keepalive || q->w.psk != w->w.psk)
 		return WG_ADD;
 	return ep ? WG_ENDPOINT : -1;
 }
@@ -171,6 +179,9 @@ remember(struct priv *p, struct peer *q, const struct want *w)
 {
 	struct peers *ps = &p->env.peers;
 
+	if (q == NULL || q->adopted || strcmp(q->name, w->name) != 0 ||
+	    q->device != w->device || q->remote != (w->gateway != NULL))
+		p->table.is_loaded &= !policy_filters(&p->env);
 	q = q == NULL ? peers_add(ps, &w->w, w->name, w->namelen)
 		      : peers_set(ps, q, &w->w, w->name, w->namelen);
 	if (q == NULL)
@@ -297,12 +308,14 @@ apply_flush(struct priv *p)
 	static const struct ipaddr none;
 	struct batch *b = &p->batch;
 	unsigned ifi = p->env.ifindex;
+	/* A peer that came before its table might have the rights of a different one. */
+	int err = policy_filters(&p->env) ? table_set(p) : 0;
 	size_t i;
-	int err;
 
 	if (b->ndel > 0)
 		(void)rtnl_routes(ifi, &none, b->del, b->ndel, b->delerr);
-	if (b->nwg > 0 && (err = wg_apply(ifi, b->wg, b->nwg, b->wgerr)) != 0)
+	if (b->nwg > 0 &&
+	    (err != 0 || (err = wg_apply(ifi, b->wg, b->nwg, b->wgerr)) != 0))
 		for (i = 0; i < b->nwg; i++)
 			b->wgerr[i] = err;
 	for (i = 0; i < b->npend; i++) {

@@ -16,9 +16,6 @@ enum args_task { ARGS_NONE, ARGS_START, ARGS_REMOVE, ARGS_NEW_KEY };
 enum args_task
 args_decode(char *const argv[], struct policy *out, char *err, size_t errlen);
 
-/* The name of the first invalid field, or NULL. */
-const char *args_policy_error(const struct policy *p);
-
 /* Read and check the struct in fd. NULL, or the name of the first invalid field. */
 const char *args_handover(int fd, struct handover *out);
 

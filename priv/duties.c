@@ -222,6 +222,8 @@ duties_run(struct priv *p)
 		duty_net(p);
 	if (due(p, p->repair_at))
 		repair(p);
+	if (due(p, p->table.at))
+		(void)table_set(p);
 	if (due(p, p->hosts_at))
 		duty_hosts(p);
 	return 0;
@@ -231,7 +233,7 @@ int
 duties_wait(const struct priv *p)
 {
 	const int64_t silence = PRIV_SILENCE_MAX * 1000 + 1;
-	const int64_t at[] = {p->net_at, p->repair_at, p->hosts_at,
+	const int64_t at[] = {p->net_at, p->repair_at, p->hosts_at, p->table.at,
 	    p->heard + silence, p->nout > 0 ? p->sent + silence : 0};
 	int64_t wait = WAIT_MAX;
 	size_t i;

@@ -53,10 +53,12 @@ remove_all(const struct policy *pol)
 
 /* After a failed start the ports must be free when this process has ended. */
 static void
-end_waiting_child(void)
+undo_start(void)
 {
 	if (!serving && kill(given.child, SIGKILL) == 0)
 		(void)waitpid(given.child, NULL, 0);
+	if (!serving && given.made_link && rtnl_open(given.pol.interface) == 0)
+		(void)rtnl_link_delete(given.pol.interface);
 }
 
 /* Take what the command has prepared for this interface. */
@@ -65,8 +67,9 @@ take_over(const char *interface)
 {
 	const char *bad = args_handover(HANDOVER_FD_STRUCT, &given);
 	const struct policy *pol = &given.pol;
+	const uint32_t *at = given.at;
 	const uint8_t *file;
-	int fd;
+	int fd, i;
 
 	if (bad == NULL && strcmp(interface, pol->interface) != 0)
 		bad = "interface";
@@ -75,15 +78,23 @@ take_over(const char *interface)
 			bad = "descriptor";
 	if (bad != NULL)
 		fatalx("--start: invalid %s; " ARGS_ADVICE, bad);
-	file = mmap(NULL, sizeof(given) + given.chains, PROT_READ, MAP_PRIVATE,
+	file = mmap(NULL, at[HANDOVER_PARTS], PROT_READ, MAP_PRIVATE,
 	    HANDOVER_FD_STRUCT, 0);
 	if (file == MAP_FAILED)
 		fatal("--start");
-	priv.table = (struct table){
-	    file + sizeof(given), .nfixed = given.chains};
+	for (i = HANDOVER_SIGNED_RULES; i <= HANDOVER_LOCAL_RULES; i++)
+		(void)rules_parse(
+		    &priv.env.rules[i], file + at[i], at[i + 1] - at[i]);
+	priv.table = (struct table){file + at[i], file + at[i + 1],
+	    at[i + 1] - at[i], .nrules = at[i + 2] - at[i + 1]};
+	priv.access.fd = HANDOVER_FD_RULES;
+	priv.access.slot = given.free_slot;
+	wg_psk_secret = check_is_zero(given.psk, PSK_LEN) ? NULL : given.psk;
+	wg_own_key = wgkey.pub;
+	uapi_use(handover_fd(&given, HANDOVER_FD_UAPI));
 	close(HANDOVER_FD_STRUCT);
 	closefrom(HANDOVER_FD_END);
-	(void)atexit(end_waiting_child);
+	(void)atexit(undo_start);
 	log_init(pol->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
 	    (enum log_level)pol->log_level,
 	    pol->foreground ? "wesher-priv" : "wesher", -1);
@@ -97,21 +108,26 @@ take_over(const char *interface)
 /* Routes and rules of an earlier run are replaced without a gap. Returns whether that
  * run has left ranges, which a failed start must not open. */
 static bool
-start_ranges(struct priv *p)
+start_ranges(struct priv *p, bool created)
 {
 	const struct policy *pol = p->env.pol;
-	const bool has_table = p->table.nfixed > 0;
-	int n, err = nftables_open(pol->interface, has_table);
+	const bool filters = policy_filters(&p->env);
+	const bool has_table = filters || p->table.nroutes > 0;
+	int n,
+	    err = nftables_open(pol->interface, has_table || pol->admins.n > 0);
+	const bool filtered = nftables_blocked(&p->table.blocked);
 
-	if (pol->ranges.n > 0) {
+	if (pol->ranges.n > 0 || filters) {
 		p->env.adopted_self = rtnl_addr_get(p->env.ifindex);
 		(void)rtnl_host_get(p->env.ifindex, &p->env.host);
 	}
-	if (!has_table)
+	if (!has_table || (filtered && !filters))
 		(void)nftables_delete();
-	else if (err != 0 || (err = table_set(p)) != 0)
+	else if (filtered && !created)
+		p->table.held = p->env.now;
+	if (has_table && (err != 0 || (err = table_set(p)) != 0))
 		fatalx("cannot load the nftables table: %s; the options need "
-		       "the kernel's modules that wesher(8) lists in ROUTES",
+		       "the kernel's modules that wesher(8) lists in NFTABLES",
 		    strerror(-err));
 	if ((n = subnets_set(p)) < 0)
 		exit(1);
@@ -142,10 +158,9 @@ start_priv(struct priv *p, const struct policy *pol)
 		fatalx("netlink: %s", strerror(-err));
 	if (setup_link(pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
 		fatalx("%s: %s", pol->interface, why);
-	created &= !start_ranges(p);
-	/* The filter knows the socket of a userspace WireGuard by its number. */
-	if ((err = uapi_move(HANDOVER_FD_UAPI)) != 0 ||
-	    (err = repair_adopt(p)) != 0)
+	created |= given.made_link;
+	created &= !start_ranges(p, created);
+	if ((err = repair_adopt(p)) != 0)
 		fatalx("%s: %s", pol->interface, strerror(-err));
 	return created;
 }

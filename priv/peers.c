@@ -125,6 +125,7 @@ peers_set(struct peers *ps, struct peer *p, const struct wg_peer *w,
 	ps->nadopted -= p->adopted;
 	p->adopted = false;
 	p->w.keepalive = w->keepalive;
+	p->w.psk = w->psk;
 	RB_REMOVE(tree_ep, &ps->byep, p);
 	p->w.endpoint = w->endpoint;
 	if (w->endpoint.ip.len != 0)

@@ -204,12 +204,23 @@ check_device(struct policy_env *e, struct want *w)
 	return w->gateway == NULL || w->gateway->device ? -ENOENT : 0;
 }
 
+static bool
+may_route(
+    const struct policy_env *e, const struct ipnet *net, const struct peer *q)
+{
+	return ranges_find(&e->pol->ranges, net, q->name) != NULL &&
+	       (q->adopted || (rules_allow_route(&e->rules[RULES_SIGNED], net,
+				   q->name, q->w.key) &&
+				  rules_allow_route(&e->rules[RULES_LOCAL], net,
+				      q->name, q->w.key)));
+}
+
 int
 policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q)
 {
 	if (q == NULL || q->adopted || q->device)
 		return -ENOENT;
-	if (ranges_find(&e->pol->ranges, net, q->name) == NULL)
+	if (!may_route(e, net, q))
 		return -ERANGE;
 	return net->bits == net->ip.len * 8 && (ipaddr_eq(&net->ip, &e->self) ||
 						   is_granted(e, &net->ip))
@@ -220,9 +231,9 @@ policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q)
 /* A single overlay address is that of a device. */
 bool
 policy_keeps(
-    const struct policy_env *e, const struct ipnet *net, const char *name)
+    const struct policy_env *e, const struct ipnet *net, const struct peer *q)
 {
-	return ranges_find(&e->pol->ranges, net, name) != NULL ||
+	return may_route(e, net, q) ||
 	       (net->bits == net->ip.len * 8 &&
 		   ipnet_contains(&e->pol->overlay, &net->ip));
 }

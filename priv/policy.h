@@ -5,6 +5,7 @@
 
 #include "common/ledger.h"
 #include "common/privmsg.h"
+#include "common/rules.h"
 #include "common/handover.h"
 #include "priv/expelled.h"
 #include "priv/hosts_text.h"
@@ -95,6 +96,8 @@ struct prefix *prefix_behind(struct peers *ps, const struct ipnet *net);
 int prefix_keep(struct peers *ps, const struct ipnet *net, struct peer *q);
 void prefixes_forget(struct peers *ps, struct peer *q);
 
+enum { RULES_SIGNED, RULES_LOCAL };
+
 /* What requests are checked against. */
 struct policy_env {
 	const struct policy *pol;
@@ -109,6 +112,7 @@ struct policy_env {
 	struct peers peers;
 	struct vacants vacants;
 	struct expelled expelled;
+	struct rules rules[2]; /* signed, and of --rules-file */
 	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
 	struct ledger ledger; /* last, since most of it is never touched */
 };
@@ -136,9 +140,17 @@ int policy_self(struct policy_env *e, const char *name, size_t len,
 /* Check a ROUTE to a peer, which may be NULL. 0 or -errno. */
 int
 policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q);
-/* May an adopted peer keep this allowed IP? name is NULL until it has one. */
+/* May a peer keep this allowed IP? */
 bool policy_keeps(
-    const struct policy_env *e, const struct ipnet *net, const char *name);
+    const struct policy_env *e, const struct ipnet *net, const struct peer *q);
+/* Does this host have access rules, or wait for them? */
+static inline bool
+policy_filters(const struct policy_env *e)
+{
+	return e->rules[RULES_SIGNED].head != NULL ||
+	       e->rules[RULES_LOCAL].head != NULL ||
+	       e->pol->required_rules != 0;
+}
 /* Connections from the address of an earlier run go on before SELF. */
 static inline const struct ipaddr *
 policy_own_addr(const struct policy_env *e)

@@ -122,7 +122,7 @@ prefixes_restore(struct priv *p, const struct peer *q)
 		if (x->peer != q)
 			continue;
 		apply_room(p);
-		if (q->adopted || policy_keeps(&p->env, &net, q->name))
+		if (policy_keeps(&p->env, &net, q))
 			allow(p, &q->w, &net);
 		else
 			prefix_remove(p, &net);

@@ -30,8 +30,12 @@ struct batch {
 
 /* The nftables table. */
 struct table {
-	const void *fixed; /* the chains that the command has written */
-	size_t nfixed;
+	/* The chains that the command has written, for routes and for access rules. */
+	const void *routes, *rules;
+	size_t nroutes, nrules;
+	int64_t held; /* ms; since when that of an earlier run is kept, or 0 */
+	int64_t at; /* when that ends */
+	uint64_t blocked; /* its counter, as read last */
 	struct table_input {
 		uint16_t ports[2]; /* WireGuard's next and present one */
 		struct ipaddr self;
@@ -39,6 +43,13 @@ struct table {
 	} input; /* of the last load */
 	bool is_loaded;
 	int error; /* the last one, which is logged once; or 0 */
+};
+
+/* Signed access rules on their way, and their file. */
+struct access {
+	int fd;
+	bool slot; /* for the next document, in the file and here */
+	_Alignas(struct rules_head) uint8_t document[2][RULES_BYTES_MAX];
 };
 
 #define OUTQ_MAX       4352
@@ -79,6 +90,7 @@ struct priv {
 	struct table table;
 
 	/* Last, since most of their pages are never touched. */
+	struct access access;
 	struct batch batch;
 	union priv_msg out[OUTQ_MAX];
 };
@@ -188,10 +200,19 @@ int subnets_set(struct priv *p);
 /* Say in a NET whether this host forwards, and which ranges are its own networks. */
 void subnets_fill_net(struct priv *p, struct priv_net *n);
 
-/* Load the nftables table, unless it is up to date or not needed. 0 or -errno. */
+/* Load the nftables table, unless it is not needed. 0 or -errno. */
+int table_load(struct priv *p);
+/* The same, unless it is up to date or that of an earlier run has to stay. */
 int table_set(struct priv *p);
 /* Load it again if a different program has changed it. */
 void table_notices(struct priv *p);
+
+/* Write the chains of one document, behind a base chain of that name. */
+struct nft;
+void filter_write(
+    struct nft *n, struct priv *p, const struct rules *r, const char *base);
+/* Take a part of a document. 1: more must follow; 0: it is enforced; or -errno. */
+int access_take(struct priv *p, const struct priv_rules_part *m);
 
 struct loop {
 	struct priv *p;

@@ -65,7 +65,7 @@ adopt_prefixes(struct priv *p, const struct wg_device *d)
 		apply_room(p);
 		q = peers_by_key(&p->env.peers, d->peers[x->peer].key);
 		if (q != NULL &&
-		    (!policy_keeps(&p->env, &x->net, NULL) ||
+		    (!policy_keeps(&p->env, &x->net, q) ||
 			prefix_keep(&p->env.peers, &x->net, q) != 0))
 			prefix_revoke(p, &x->net);
 	}
@@ -138,9 +138,11 @@ repair_peers(struct priv *p, const struct wg_device *d)
 		q->nseen = 0;
 		if (q->remote ||
 		    (q->seen && allowed &&
+			(q->adopted || q->k.psk == q->w.psk) &&
 			(ep || q->passive || q->w.endpoint.ip.len == 0)))
 			continue;
 		w = q->w;
+		w.psk = wg_psk_change(q->k.psk, w.psk);
 		apply_room(p);
 		if (ep) /* keep it, the peer may have roamed */
 			memset(&w.endpoint, 0, sizeof(w.endpoint));
@@ -262,6 +264,7 @@ repair_greet(struct priv *p)
 		memset(&w.endpoint, 0, sizeof(w.endpoint));
 		if (q->nprefixes > 0) /* they stay */
 			memset(&w.addr, 0, sizeof(w.addr));
+		w.psk = WG_PSK_NONE;
 		w.keepalive = 1;
 		apply_room(p);
 		apply_wg(p, WG_ADD, &w);

@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "priv/logsock.h"
 #include "common/seqpacket.h"
+#include "priv/kernel/nftables.h"
 #include "priv/priv.h"
 
 /* A request, and its answer. */
@@ -129,6 +130,9 @@ do_peer_set(struct priv *p, struct request *q)
 	w.passive = s->flags & PRIV_PEER_PASSIVE;
 	w.renew = s->flags & PRIV_PEER_RENEW;
 	w.device = s->flags & PRIV_PEER_DEVICE;
+	if (!w.device &&
+	    ((s->flags & PRIV_PEER_PSK) || p->env.pol->requires_psk))
+		w.w.psk = WG_PSK_OURS;
 	if ((s->flags & PRIV_PEER_KEEPALIVE) && w.w.keepalive == 0)
 		w.w.keepalive = PRIV_KEEPALIVE;
 	w.reset = memcmp(s->oldkey, s->key, WG_KEY_LEN) == 0;
@@ -195,6 +199,8 @@ do_stats(struct priv *p, struct request *q)
 		return -EBUSY;
 	apply_flush(p);
 	repair_dump(p);
+	if (policy_filters(&p->env))
+		(void)nftables_blocked(&p->table.blocked);
 	p->stats = true;
 	p->stats_seq = q->m->h.seq;
 	memset(p->stats_at, 0, sizeof(p->stats_at));
@@ -223,6 +229,9 @@ do_rekey(struct priv *p, struct request *q)
 	if (err != 0)
 		return err;
 	memcpy(p->env.pubkey, p->wgkey->pub, WG_KEY_LEN);
+	/* Access rules and preshared keys follow from this key. */
+	p->table.is_loaded = false;
+	p->repair_at = p->env.now;
 	memcpy(q->r.key, p->wgkey->pub, WG_KEY_LEN);
 	dispatch_put(p, &q->r);
 	return 0;
@@ -316,6 +325,16 @@ do_route(struct priv *p, struct request *q)
 	return apply_prefix(p, &net, to, &q->r);
 }
 
+static int
+do_rules(struct priv *p, struct request *q)
+{
+	const int err = access_take(p, &q->m->rules);
+
+	if (err == 0)
+		dispatch_put(p, &q->r);
+	return err < 0 ? err : 0;
+}
+
 #define IN(s) (1u << PS_##s)
 /*
  * The requests, and the states that allow them. A handler returns 0 or -errno,
@@ -340,6 +359,7 @@ static const struct {
     {PRIV_PUNCH, IN(UP) | IN(SYNCED), do_punch},
     {PRIV_RECORD, IN(UP) | IN(SYNCED), do_record},
     {PRIV_ROUTE, IN(UP) | IN(SYNCED), do_route},
+    {PRIV_RULES, IN(UP) | IN(SYNCED), do_rules},
 };
 
 static bool
@@ -356,9 +376,9 @@ sane_peer_set(const struct priv_peer_set *s)
 
 	return s->pad == 0 && sane_signature(&s->chain.admission) &&
 	       sane_signature(&s->chain.ticket) &&
-	       (s->flags &
-		   ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE | PRIV_PEER_KEEPALIVE |
-		       PRIV_PEER_RENEW | PRIV_PEER_DEVICE)) == 0 &&
+	       (s->flags & ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE |
+			       PRIV_PEER_KEEPALIVE | PRIV_PEER_RENEW |
+			       PRIV_PEER_DEVICE | PRIV_PEER_PSK)) == 0 &&
 	       (!(s->flags & PRIV_PEER_DEVICE) ||
 		   check_is_zero(s->oldkey, WG_KEY_LEN)) &&
 	       check_is_zero(
@@ -533,7 +553,8 @@ static void
 put_stat(struct priv *p)
 {
 	struct priv_stat st = {
-	    .h = {.type = PRIV_STAT, .seq = p->adopting ? 0 : p->stats_seq}};
+	    .h = {.type = PRIV_STAT, .seq = p->adopting ? 0 : p->stats_seq},
+	    .blocked = p->table.blocked};
 	struct peer *q = peers_from(&p->env.peers, p->stats_at), *next = NULL;
 
 	if (q != NULL) {
@@ -543,7 +564,8 @@ put_stat(struct priv *p)
 		st.handshake = q->k.handshake;
 		st.rx = q->k.rx;
 		st.tx = q->k.tx;
-		st.flags = q->adopted ? PRIV_STAT_ADOPTED : 0;
+		st.flags = (q->adopted ? PRIV_STAT_ADOPTED : 0) |
+			   (q->k.psk == WG_PSK_OURS ? PRIV_STAT_PSK : 0);
 		next = peers_next(q);
 	}
 	if (next != NULL)

@@ -157,8 +157,7 @@ link_up(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l)
 }
 
 static int
-link_start(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l,
-    bool created)
+link_start(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l)
 {
 	struct wg_device d;
 	bool same_key;
@@ -173,7 +172,7 @@ link_start(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l,
 	wanted = k->port;
 	same_key = memcmp(d.pubkey, k->pub, WG_KEY_LEN) == 0;
 	k->was_set = !same_key || d.port != wanted;
-	if (!created &&
+	if (!check_is_zero(d.pubkey, WG_KEY_LEN) &&
 	    (!same_key || (d.port != wanted && d.port != k->listening)))
 		log_warnx("%s: had another private key or listen port: "
 			  "changed",
@@ -201,16 +200,14 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 	int err = rtnl_link_get(pol->interface, &l);
 
 	*created = err == -ENODEV;
-	if (*created && (err = rtnl_link_create(pol->interface)) == -EOPNOTSUPP)
-		err = wg_start(pol->interface);
-	if (*created && err == 0)
+	if (*created && (err = rtnl_link_create(pol->interface)) == 0)
 		err = rtnl_link_get(pol->interface, &l);
 	if (err == 0 && !wg_is_device(pol->interface, l.kind))
 		err = -EEXIST;
 	if (err == 0 && !opened)
 		opened = (err = wg_open(pol->interface, l.kind)) == 0;
 	if (err == 0)
-		err = link_start(pol, k, &l, *created);
+		err = link_start(pol, k, &l);
 	if (err != 0 && *created)
 		(void)rtnl_link_delete(pol->interface);
 	*why = strerror(-err);

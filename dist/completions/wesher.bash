@@ -2,7 +2,7 @@
 
 # BEGIN of the part that `make completions` generates
 declare -gA _wesher_options=(
-	[agent]=' --cluster-key --cluster-key-file --invitation-file --join --init --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --metrics --log-level --debug --user --priv --version --help'
+	[agent]=' --cluster-key --cluster-key-file --invitation-file --join --init --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --rules-file --require-rules --trust-iface --psk-file --require-psk --metrics --log-level --debug --user --priv --version --help'
 	[leave]=' --interface --no-etc-hosts --priv --help'
 	[status]=' --graph --json --verbose --watch --interface --user --help'
 	[members]=' --json --interface --user --help'
@@ -19,6 +19,7 @@ declare -gA _wesher_options=(
 	[request]=' --records --interface --user --help'
 	[admit]=' --ticket --expires --expel --end-ticket --keep --upgrade --admin-file --passphrase-file --new-admin-file --new-passphrase-file --join --admin-key --help'
 	[admitted]=' --replace --interface --user --help'
+	[rules]=' --mesh --admin-file --passphrase-file --interface --user --help'
 	[help]=' --help'
 )
 declare -gA _wesher_values=(
@@ -30,12 +31,14 @@ declare -gA _wesher_values=(
 	[log-level]='debug info warn error'
 	[admin]='new show passphrase replace upgrade'
 	[expel]='@members'
+	[rules]='check apply sign load show explain'
 	[help]='@commands'
 	[--ticket]=''
 	[--expires]=''
 	[--expel]='@members'
 	[--end-ticket]=''
 	[--endpoint]='@hosts'
+	[--mesh]=''
 	[--admin-file]='@files'
 	[--passphrase-file]='@files'
 	[--new-admin-file]='@files'
@@ -65,6 +68,10 @@ declare -gA _wesher_values=(
 	[--accept-routes]=''
 	[--exit-node]='@members'
 	[--dns]=''
+	[--rules-file]='@files'
+	[--require-rules]=''
+	[--trust-iface]='@devices'
+	[--psk-file]='@files'
 	[--metrics]='127.0.0.1:9946 unix:'
 	[--log-level]='debug info warn error'
 	[--user]='@users'

@@ -3,13 +3,14 @@
 complete -c wesher -f
 
 # BEGIN of the part that `make completions` generates
-set -g __wesher_names agent leave status members monitor check join forget device log-level key admin invite expel request admit admitted help
+set -g __wesher_names agent leave status members monitor check join forget device log-level key admin invite expel request admit admitted rules help
 set -g __wesher_valued \
     --ticket \
     --expires \
     --expel \
     --end-ticket \
     --endpoint \
+    --mesh \
     --admin-file \
     --passphrase-file \
     --new-admin-file \
@@ -39,6 +40,10 @@ set -g __wesher_valued \
     --accept-routes \
     --exit-node \
     --dns \
+    --rules-file \
+    --require-rules \
+    --trust-iface \
+    --psk-file \
     --metrics \
     --log-level \
     --user \
@@ -68,6 +73,8 @@ complete -c wesher -n '__wesher_after expel' -a '(__wesher_members)'
 complete -c wesher -n __wesher_after -a request -d 'print this host'\''s request for admission'
 complete -c wesher -n __wesher_after -a admit -d 'sign requests on any machine'
 complete -c wesher -n __wesher_after -a admitted -d 'install what wesher admit has signed'
+complete -c wesher -n __wesher_after -a rules -d 'say who may reach which ports'
+complete -c wesher -n '__wesher_after rules' -a 'check apply sign load show explain'
 complete -c wesher -n __wesher_after -a help -d 'explain a command and its options'
 complete -c wesher -n '__wesher_after help' -a '(__wesher_commands)'
 complete -c wesher -n '__wesher_is status' -l graph -d 'print a graph for Graphviz'
@@ -88,8 +95,9 @@ complete -c wesher -n '__wesher_is expel admit' -l keep -d 'keep the hosts that 
 complete -c wesher -n '__wesher_is admit' -l upgrade -d 'sign the end of the old format'
 complete -c wesher -n '__wesher_is device' -l full-tunnel -d 'send all traffic of the device through this host'
 complete -c wesher -n '__wesher_is device' -l endpoint -x -a '(__wesher_hosts)' -d 'where the device reaches this host (its address and WireGuard port)'
-complete -c wesher -n '__wesher_is device admin invite expel admit' -l admin-file -r -F -d 'the administrator'\''s key (/etc/wesher/admin.key)'
-complete -c wesher -n '__wesher_is device admin invite expel admit' -l passphrase-file -r -F -d 'read the key'\''s passphrase from a file (ask on the terminal)'
+complete -c wesher -n '__wesher_is rules' -l mesh -x -d 'the mesh for which sign signs: mesh_id in wesher status --json'
+complete -c wesher -n '__wesher_is device admin invite expel admit rules' -l admin-file -r -F -d 'the administrator'\''s key (/etc/wesher/admin.key)'
+complete -c wesher -n '__wesher_is device admin invite expel admit rules' -l passphrase-file -r -F -d 'read the key'\''s passphrase from a file (ask on the terminal)'
 complete -c wesher -n '__wesher_is admin admit' -l new-admin-file -r -F -d 'the key that replaces the administrator'\''s; it is made if it is missing'
 complete -c wesher -n '__wesher_is admin admit' -l new-passphrase-file -r -F -d 'read the new passphrase from a file'
 complete -c wesher -n '__wesher_is agent' -l cluster-key -x -d 'cluster key, 32 bytes in base64 (the saved key)'
@@ -105,7 +113,7 @@ complete -c wesher -n '__wesher_is agent' -l wireguard-port -x -d 'port for the 
 complete -c wesher -n '__wesher_is agent' -l overlay-net -x -d 'network of the overlay addresses (10.0.0.0/8)'
 complete -c wesher -n '__wesher_is agent' -l exclusive-net -d 'make the overlay network unreachable outside of the tunnels'
 complete -c wesher -n '__wesher_is agent' -l overlay-addr -x -d 'fixed overlay address (derived from the host name)'
-complete -c wesher -n '__wesher_is agent leave status members monitor check join forget device log-level key admin invite expel request admitted' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
+complete -c wesher -n '__wesher_is agent leave status members monitor check join forget device log-level key admin invite expel request admitted rules' -l interface -x -a '(__wesher_meshes)' -d 'name of the WireGuard interface (wgoverlay)'
 complete -c wesher -n '__wesher_is agent' -l mtu -x -a 'auto' -d 'MTU of the interface (auto: as the default route allows)'
 complete -c wesher -n '__wesher_is agent' -l keepalive -x -d 'interval of WireGuard'\''s keepalives (0: off)'
 complete -c wesher -n '__wesher_is agent' -l hold-down -x -d 'how long to keep the working tunnel of a member that failed or left (10m)'
@@ -125,13 +133,18 @@ complete -c wesher -n '__wesher_is agent' -l advertise-exit-node -d 'forward the
 complete -c wesher -n '__wesher_is agent' -l exit-node -x -a '(__wesher_members)' -d 'reach the internet through one of these members, or not at all'
 complete -c wesher -n '__wesher_is agent' -l dns -x -d 'nameserver for --exit-node, and for the devices of --gateway'
 complete -c wesher -n '__wesher_is agent' -l gateway -d 'carry the traffic of devices without wesher (wesher device)'
+complete -c wesher -n '__wesher_is agent' -l rules-file -r -F -d 'access rules for this host alone, without a signature'
+complete -c wesher -n '__wesher_is agent' -l require-rules -x -d 'stay closed until this host has signed rules of version N or later'
+complete -c wesher -n '__wesher_is agent' -l trust-iface -x -a '(__wesher_devices)' -d 'with access rules, let these interfaces reach the overlay address'
+complete -c wesher -n '__wesher_is agent' -l psk-file -r -F -d 'a secret for preshared keys with the members that have the same'
+complete -c wesher -n '__wesher_is agent' -l require-psk -d 'have no tunnel without a preshared key'
 complete -c wesher -n '__wesher_is agent' -l metrics -x -a '127.0.0.1:9946 unix:' -d 'serve metrics at ADDR:PORT or unix:PATH (off)'
 complete -c wesher -n '__wesher_is agent' -l log-level -x -a 'debug info warn error' -d 'debug, info, warn or error (warn)'
 complete -c wesher -n '__wesher_is agent' -l debug -s d -d 'stay in the foreground, log at level debug'
-complete -c wesher -n '__wesher_is agent status members monitor check join forget device log-level key admin invite expel request admitted' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
+complete -c wesher -n '__wesher_is agent status members monitor check join forget device log-level key admin invite expel request admitted rules' -l user -x -a '(__wesher_users)' -d 'unprivileged user, by name or number (_wesher)'
 complete -c wesher -n '__wesher_is agent leave key' -l priv -r -F -d 'wesher-priv to run, for developers'
 complete -c wesher -n '__wesher_is agent' -l version -d 'print the version'
-complete -c wesher -n '__wesher_is agent leave status members monitor check join forget device log-level key admin invite expel request admit admitted help' -l help -s h -d 'print the help'
+complete -c wesher -n '__wesher_is agent leave status members monitor check join forget device log-level key admin invite expel request admit admitted rules help' -l help -s h -d 'print the help'
 # END
 
 # The command and its operands so far. The value of an option may read like a

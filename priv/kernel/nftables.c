@@ -2,6 +2,7 @@
  * The nftables table of this mesh, by netlink. No other table is read or changed. The
  * table has no owner, so it outlives this process.
  */
+#include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -103,6 +104,35 @@ int
 nftables_delete(void)
 {
 	return table_exists() ? commit(true, NULL, NULL) : 0;
+}
+
+static int
+counter_cb(const struct nlmsghdr *nlh, void *packets)
+{
+	struct nlattr *nest, *a;
+
+	mnl_attr_for_each(
+	    nest, nlh, sizeof(struct nfgenmsg)) if (mnl_attr_get_type(nest) ==
+						    NFTA_OBJ_DATA)
+		mnl_attr_for_each_nested(
+		    a, nest) if (mnl_attr_get_type(a) == NFTA_COUNTER_PACKETS) *
+	    (uint64_t *)packets = be64toh(mnl_attr_get_u64(a));
+	return MNL_CB_OK;
+}
+
+bool
+nftables_blocked(uint64_t *packets)
+{
+	struct nft n = empty;
+	bool found;
+
+	nft_message(&n, NFT_MSG_GETOBJ, NLM_F_ACK);
+	nft_str(&n, NFTA_OBJ_NAME, NFT_BLOCKED);
+	nft_u32(&n, NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER);
+	found = requests.sock != NULL && !n.failed &&
+		nl_dump(&requests, (void *)n.b, counter_cb, NULL, packets) == 0;
+	free(n.b);
+	return found;
 }
 
 int

@@ -11,6 +11,8 @@ int nftables_open(const char *interface, bool watch);
 int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 /* Delete the table, if there is one. */
 int nftables_delete(void);
+/* Read the counter of the access rules. False: the table has none. */
+bool nftables_blocked(uint64_t *packets);
 /* The socket for notices, or -1. */
 int nftables_event_fd(void);
 /* Read the notices. May a different program have changed the table? */

@@ -2,19 +2,16 @@
  * Configures a userspace WireGuard over its socket. Its listener runs as root,
  * but its answers are treated as hostile: lines of at most 512 bytes, numbers
  * within bounds, at most 64 MiB, and progress within 5 s. After a violation the
- * rest of an answer cannot be understood, so the connection is shut down. It is
- * opened before the sandbox and never again.
+ * rest of an answer cannot be understood, so the connection is shut down. The
+ * command has opened it, and it is never opened again.
  *
  * Never replace all peers: that ends every session. Requests and answers
  * contain the private key and preshared keys, so both buffers are wiped after
  * each exchange.
  */
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -30,9 +27,8 @@
 #define LINE_LEN   512 /* the longest known line has 80 bytes */
 #define ANSWER_MAX (64 << 20)
 #define PATIENCE   5000 /* ms */
-#define RETRY	   1
-/* A peer has at most 267 bytes, see put_peer(), so 15 fit into SET_MAX. */
-#define PEERS_BATCH 15
+/* A peer has at most 346 bytes, see put_peer(), so 11 fit into SET_MAX. */
+#define PEERS_BATCH 11
 
 static int sock = -1;
 
@@ -50,109 +46,19 @@ static struct {
 	char line[LINE_LEN]; /* the present one */
 } in;
 
-static bool
-roots(const struct stat *st)
+void
+uapi_use(int fd)
 {
-	return st->st_uid == geteuid() && !(st->st_mode & (S_IWGRP | S_IWOTH));
-}
-
-/* Find the socket; it and its directory must belong to root. 0 or -errno. */
-static int
-find(const char *dir, const char *name, struct sockaddr_un *sun)
-{
-	struct stat st;
-	int n = snprintf(
-	    sun->sun_path, sizeof(sun->sun_path), "%s/%s.sock", dir, name);
-
-	sun->sun_family = AF_UNIX;
-	if (n < 0 || (size_t)n >= sizeof(sun->sun_path))
-		return -ENAMETOOLONG;
-	if (stat(dir, &st) == -1)
-		return -errno;
-	if (!roots(&st))
-		return -EPERM;
-	if (lstat(sun->sun_path, &st) == -1)
-		return -errno;
-	return S_ISSOCK(st.st_mode) && roots(&st) ? 0 : -EPERM;
-}
-
-bool
-uapi_exists(const char *dir, const char *name)
-{
-	struct sockaddr_un sun = {0};
-
-	return find(dir, name, &sun) == 0;
-}
-
-static int
-try_connect(const char *dir, const char *name)
-{
-	const int flags = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
-	struct sockaddr_un sun = {0};
-	struct ucred peer;
-	socklen_t len = sizeof(peer);
-	int r = find(dir, name, &sun);
-
-	if (r != 0)
-		return r;
-	if ((sock = socket(AF_UNIX, flags, 0)) == -1)
-		return -errno;
-	if (connect(sock, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
-	    getsockopt(sock, SOL_SOCKET, SO_PEERCRED, &peer, &len) == -1)
-		r = -errno;
-	else if (peer.uid != geteuid())
-		r = -EPERM;
-	if (r != 0) {
-		close(sock);
-		sock = -1;
-	}
-	return r;
-}
-
-static void
-uapi_close(void)
-{
-	if (sock != -1)
-		close(sock);
-	sock = -1;
-}
-
-int
-uapi_connect(const char *dir, const char *name, int wait)
-{
-	const int64_t end = clock_now() + wait * US_PER_MS;
-	int r;
-
-	uapi_close();
+	sock = fd;
 	/* Keep the keys out of the swap, if possible. */
 	(void)sodium_mlock(&req, sizeof(req));
 	(void)sodium_mlock(&in, sizeof(in));
-	for (;;) {
-		r = try_connect(dir, name);
-		if (r != -ENOENT && r != -ECONNREFUSED && r != -EAGAIN)
-			return r;
-		if (clock_now() >= end)
-			return r;
-		(void)poll(NULL, 0, RETRY);
-	}
 }
 
 int
 uapi_fd(void)
 {
 	return sock;
-}
-
-int
-uapi_move(int fd)
-{
-	if (sock == -1)
-		return 0;
-	if (dup3(sock, fd, O_CLOEXEC) == -1)
-		return -errno;
-	close(sock);
-	sock = fd;
-	return 0;
 }
 
 bool
@@ -330,12 +236,13 @@ uapi_get(unsigned ifindex, struct wg_dump *s)
 	return exchange(s);
 }
 
-/* At most 76 + 17 + 60 + 25 + 36 + 53 bytes. */
+/* At most 76 + 17 + 60 + 79 + 25 + 36 + 53 bytes. */
 static void
 put_peer(const struct wg_change *c)
 {
 	const struct wg_peer *p = &c->peer;
 	char text[IPPORT_STRLEN];
+	uint8_t psk[WG_KEY_LEN];
 
 	put_key("public_key", p->key);
 	if (c->op == WG_DEL) {
@@ -348,6 +255,10 @@ put_peer(const struct wg_change *c)
 		put("endpoint=%s\n", ipport_str(&p->endpoint, text));
 	if (c->op == WG_ENDPOINT)
 		return;
+	if (c->op == WG_ADD && p->psk != WG_PSK_NONE) {
+		wg_psk(p->key, p->psk == WG_PSK_OURS, psk);
+		put_key("preshared_key", psk);
+	}
 	if (c->op == WG_ADD)
 		put("%spersistent_keepalive_interval=%u\n",
 		    p->addr.len != 0 ? "replace_allowed_ips=true\n" : "",
@@ -370,16 +281,8 @@ uapi_change(unsigned ifindex, const struct wg_change *ch, size_t n)
 	return exchange(NULL);
 }
 
-static int
-uapi_open(const char *name)
-{
-	return uapi_connect(UAPI_DIR, name, PATIENCE);
-}
-
 const struct wg_ops wg_uapi = {
     .batch = PEERS_BATCH,
-    .open = uapi_open,
-    .close = uapi_close,
     .set = uapi_set,
     .get = uapi_get,
     .change = uapi_change,

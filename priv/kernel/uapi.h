@@ -11,21 +11,10 @@
  * or -errno.
  */
 
-/* The directory of the sockets, which must belong to root. */
-#define UAPI_DIR "/var/run/wireguard"
-
-/*
- * Connect to the socket of the interface in dir, waiting up to `wait` ms for a
- * listener. -ENOENT, -ECONNREFUSED: there is none; -EPERM: socket, directory or
- * listener do not belong to root.
- */
-int uapi_connect(const char *dir, const char *name, int wait);
-/* Does the interface have a socket that belongs to root? */
-bool uapi_exists(const char *dir, const char *name);
+/* Take the connection that the command has made, or -1. */
+void uapi_use(int fd);
 /* The connection, or -1. It becomes readable when it is closed. */
 int uapi_fd(void);
-/* Give the connection, if there is one, the number fd. */
-int uapi_move(int fd);
 /* Is it still open? */
 bool uapi_alive(void);
 

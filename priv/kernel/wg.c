@@ -7,58 +7,44 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sodium.h>
+
+#include "common/uapi_socket.h"
 #include "priv/kernel/uapi.h"
-#include "priv/kernel/userspace.h"
 #include "priv/kernel/wg_int.h"
 
 static const struct wg_ops *ops = &wg_netlink;
 static bool opened;
-
-int
-wg_start(const char *name)
-{
-	/* The interface was deleted after the start: no program can be started
-	 * now. */
-	if (opened)
-		return ops == &wg_uapi ? -ENODEV : -EOPNOTSUPP;
-	return userspace_start(name);
-}
+const uint8_t *wg_psk_secret, *wg_own_key;
 
 bool
 wg_is_device(const char *name, const char *kind)
 {
-	if (strcmp(kind, "tun") == 0)
-		return opened ? ops == &wg_uapi && uapi_alive()
-			      : uapi_exists(UAPI_DIR, name);
-	return strcmp(kind, "wireguard") == 0;
+	if (strcmp(kind, "tun") != 0)
+		return strcmp(kind, "wireguard") == 0;
+	return opened
+		   ? ops == &wg_uapi && uapi_alive()
+		   : uapi_socket(UAPI_DIR, name, &(struct sockaddr_un){0}) == 0;
 }
 
 int
 wg_open(const char *name, const char *kind)
 {
+	const bool is_tun = strcmp(kind, "tun") == 0;
 	int r;
 
-	if (!wg_is_device(name, kind))
+	if (!wg_is_device(name, kind) || (is_tun && uapi_fd() == -1))
 		return -EEXIST;
-	ops = strcmp(kind, "tun") == 0 ? &wg_uapi : &wg_netlink;
-	r = ops->open(name);
+	ops = is_tun ? &wg_uapi : &wg_netlink;
+	r = is_tun ? 0 : wg_netlink_open();
 	opened = r == 0;
-	if (ops == &wg_uapi && (r == -ECONNREFUSED || r == -ENOENT))
-		return -EEXIST; /* an abandoned socket */
 	return r;
 }
 
 int
 wg_event_fd(void)
 {
-	return uapi_fd();
-}
-
-void
-wg_close(void)
-{
-	ops->close();
-	opened = false;
+	return ops == &wg_uapi ? uapi_fd() : -1;
 }
 
 int
@@ -66,6 +52,34 @@ wg_device_set(
     unsigned ifindex, const uint8_t privkey[WG_KEY_LEN], uint16_t port)
 {
 	return ops->set(ifindex, privkey, port);
+}
+
+void
+wg_psk(const uint8_t key[WG_KEY_LEN], bool ours, uint8_t psk[WG_KEY_LEN])
+{
+	uint8_t text[3][WG_KEY_LEN] = {"wesher psk 1"};
+	bool is_less;
+
+	memset(psk, 0, WG_KEY_LEN);
+	if (!ours || wg_psk_secret == NULL)
+		return;
+	is_less = memcmp(key, wg_own_key, WG_KEY_LEN) < 0;
+	memcpy(text[2 - is_less], key, WG_KEY_LEN);
+	memcpy(text[1 + is_less], wg_own_key, WG_KEY_LEN);
+	(void)crypto_generichash(psk, WG_KEY_LEN, (const uint8_t *)text,
+	    sizeof(text), wg_psk_secret, WG_KEY_LEN);
+}
+
+void
+wg_dump_psk(struct wg_peer *p, const uint8_t psk[WG_KEY_LEN])
+{
+	uint8_t ours[WG_KEY_LEN];
+
+	if (check_is_zero(psk, WG_KEY_LEN))
+		return;
+	wg_psk(p->key, true, ours);
+	p->psk = sodium_memcmp(psk, ours, WG_KEY_LEN) == 0 ? WG_PSK_OURS
+							   : WG_PSK_OTHER;
 }
 
 /* Make room for element n. Returns the array, or NULL when out of memory. */

@@ -8,6 +8,15 @@
 #include "common/addr.h"
 #include "common/check.h"
 
+/* The preshared key of a peer. In a change, NONE leaves it and OTHER removes it. */
+enum wg_psk { WG_PSK_NONE, WG_PSK_OURS, WG_PSK_OTHER };
+
+static inline uint8_t
+wg_psk_change(uint8_t from, uint8_t to)
+{
+	return to == WG_PSK_NONE && from != WG_PSK_NONE ? WG_PSK_OTHER : to;
+}
+
 /* The WireGuard device. Functions return 0 or -errno. All peers are never
  * replaced at once, because that ends their sessions. */
 struct wg_peer {
@@ -20,6 +29,7 @@ struct wg_peer {
 	int64_t handshake; /* read only: seconds since 1970, or 0 */
 	uint64_t rx, tx; /* read only */
 	uint16_t keepalive;
+	uint8_t psk; /* enum wg_psk */
 };
 
 /* An allowed IP that is not the first of its peer. */
@@ -38,9 +48,9 @@ struct wg_device {
 	size_t nprefixes;
 };
 
-/* Start a userspace WireGuard, which makes the interface, and wait for it. Only
- * before wg_open() and the sandbox. -EOPNOTSUPP: there is none. */
-int wg_start(const char *name);
+/* What preshared keys are derived from: a secret, or NULL, and this host's public key. */
+extern const uint8_t *wg_psk_secret, *wg_own_key;
+
 /*
  * Is a link of that name and kind a WireGuard interface: the kernel's, or a
  * "tun" whose configuration socket belongs to root? After wg_open() only the
@@ -53,7 +63,6 @@ int wg_open(const char *name, const char *kind);
 /* The connection to a userspace WireGuard, or -1. When it becomes readable the
  * program has ended, and all functions return -ENODEV. */
 int wg_event_fd(void);
-void wg_close(void);
 
 /* Set private key and listen port. The caller wipes the key. */
 int wg_device_set(
@@ -63,7 +72,7 @@ int wg_device_get(unsigned ifindex, struct wg_device *out);
 void wg_device_free(struct wg_device *d);
 
 enum wg_op {
-	/* Add or change: the keepalive, the endpoint if it is set, and the only allowed IP
+	/* Add or change: the keepalive, the preshared key, the endpoint if it is set, and the only allowed IP
 	 * if addr is set. */
 	WG_ADD,
 	WG_DEL,

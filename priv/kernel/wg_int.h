@@ -20,8 +20,6 @@ bool wg_dump_allowed(struct wg_dump *s, const struct ipnet *net);
 /* One kind of device. Functions return 0 or -errno, as in wg.h. */
 struct wg_ops {
 	size_t batch; /* changes in one message */
-	int (*open)(const char *name);
-	void (*close)(void);
 	int (*set)(
 	    unsigned ifindex, const uint8_t privkey[WG_KEY_LEN], uint16_t port);
 	/* s->d is empty; the caller frees it */
@@ -31,5 +29,12 @@ struct wg_ops {
 };
 
 extern const struct wg_ops wg_netlink;
+/* -EOPNOTSUPP: the kernel has no WireGuard. */
+int wg_netlink_open(void);
+
+/* The preshared key for the peer with that key; zeros unless `ours`. */
+void wg_psk(const uint8_t key[WG_KEY_LEN], bool ours, uint8_t psk[WG_KEY_LEN]);
+/* The device has reported this preshared key. */
+void wg_dump_psk(struct wg_peer *p, const uint8_t psk[WG_KEY_LEN]);
 
 #endif

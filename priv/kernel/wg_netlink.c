@@ -19,7 +19,7 @@
 #include "priv/kernel/nl.h"
 #include "priv/kernel/wg_int.h"
 
-/* A peer has at most 132 bytes, so a message stays below 24 KiB. */
+/* A peer has at most 168 bytes, so a message stays below 30 KiB. */
 #define PEERS_BATCH 180
 #define RESENDS	    3
 
@@ -61,30 +61,20 @@ device_request(uint8_t cmd, uint16_t flags, unsigned ifindex)
 	return nlh;
 }
 
-static void
-netlink_close(void)
-{
-	nl_close(&genl);
-}
-
-static int
-netlink_open(const char *name)
+int
+wg_netlink_open(void)
 {
 	struct nlmsghdr *nlh;
 	int r;
 
-	(void)name; /* requests name the interface */
+	nl_close(&genl);
 	if (nl_open(&genl, NETLINK_GENERIC) == -1)
 		return -errno;
 	family = 0;
 	nlh = request(GENL_ID_CTRL, NLM_F_ACK, CTRL_CMD_GETFAMILY, 1);
 	mnl_attr_put_strz(nlh, CTRL_ATTR_FAMILY_NAME, WG_GENL_NAME);
 	r = nl_dump(&genl, nlh, family_cb, NULL, NULL);
-	if (r == -ENOENT || (r == 0 && family == 0))
-		r = -EOPNOTSUPP;
-	if (r != 0)
-		netlink_close();
-	return r;
+	return r == -ENOENT || (r == 0 && family == 0) ? -EOPNOTSUPP : r;
 }
 
 static int
@@ -146,6 +136,10 @@ parse_attr(const struct nlattr *a, struct wg_peer *p)
 		break;
 	case WGPEER_A_LAST_HANDSHAKE_TIME: /* tv_sec comes first */
 		get(a, &p->handshake, sizeof(p->handshake));
+		break;
+	case WGPEER_A_PRESHARED_KEY:
+		if (mnl_attr_get_payload_len(a) == WG_KEY_LEN)
+			wg_dump_psk(p, mnl_attr_get_payload(a));
 		break;
 	case WGPEER_A_RX_BYTES:
 		get(a, &p->rx, sizeof(p->rx));
@@ -253,6 +247,7 @@ put_peer(struct nlmsghdr *nlh, const struct wg_change *c)
 	};
 	struct nlattr *nest = mnl_attr_nest_start(nlh, 0);
 	struct sockaddr_storage ss;
+	uint8_t psk[WG_KEY_LEN];
 	socklen_t len;
 
 	mnl_attr_put(nlh, WGPEER_A_PUBLIC_KEY, WG_KEY_LEN, p->key);
@@ -264,6 +259,10 @@ put_peer(struct nlmsghdr *nlh, const struct wg_change *c)
 	if (c->op == WG_ADD)
 		mnl_attr_put_u16(
 		    nlh, WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL, p->keepalive);
+	if (c->op == WG_ADD && p->psk != WG_PSK_NONE) {
+		wg_psk(p->key, p->psk == WG_PSK_OURS, psk);
+		mnl_attr_put(nlh, WGPEER_A_PRESHARED_KEY, sizeof(psk), psk);
+	}
 	if (c->op == WG_ALLOW || (c->op == WG_ADD && p->addr.len != 0))
 		put_allowed(nlh, &p->addr,
 		    c->op == WG_ALLOW ? p->bits : p->addr.len * 8U);
@@ -293,8 +292,6 @@ netlink_change(unsigned ifindex, const struct wg_change *ch, size_t n)
 
 const struct wg_ops wg_netlink = {
     .batch = PEERS_BATCH,
-    .open = netlink_open,
-    .close = netlink_close,
     .set = netlink_set,
     .get = netlink_get,
     .change = netlink_change,

@@ -244,7 +244,6 @@ check_wireguard(void)
 		wg_device_free(&d);
 	}
 	(void)wg_apply(7, ch, 2, err);
-	wg_close();
 }
 
 int

@@ -80,7 +80,7 @@ check_launch(const struct conf *c)
 		must(c->join[i][0] != '\0' &&
 		     memchr(c->join[i], '\0', CONF_JOINLEN) != NULL);
 	launch_policy(c, &pol);
-	must(args_policy_error(&pol) == NULL);
+	must(launch_policy_error(&pol) == NULL);
 	must(strcmp(pol.interface, c->interface) == 0 && pol.mtu == c->mtu);
 	must(ipaddr_eq(&pol.overlay.ip, &c->overlay.ip) &&
 	     pol.overlay.bits == c->overlay.bits);

@@ -15,6 +15,7 @@
 #include "wesher/proto/path_message.h"
 #include "wesher/proto/sync_message.h"
 #include "wesher/proto/trust_message.h"
+#include "wesher/rules/compile.h"
 #include "regress/fuzz/fuzz.h"
 
 static const char *root;
@@ -90,6 +91,23 @@ hexes(const char *file, const char *key, const char *harness, const char *head,
 }
 
 static void
+rules_seeds(void)
+{
+	static const char text[] =
+	    "version 7\ngroup web web-* any\n"
+	    "network lan 192.168.75.0/24 internet via office, r2\n"
+	    "pass from @web to db tcp 22,80-90\npass from @lan to @lan\n"
+	    "test pass from web-1 to db tcp 22\n";
+	struct words w;
+	struct rules r;
+	uint8_t *b = rules_compile(text, &r, &w);
+
+	seed("rules", "", 0, text, strlen(text));
+	seed("rules", "", 0, b, r.len);
+	free(b);
+}
+
+static void
 texts(void)
 {
 	TEXT("state",
@@ -125,6 +143,7 @@ texts(void)
 	    "7946\n--mtu\n1420\n--user\n_wesher\n--log-level\nwarn\n"
 	    "--bind-addr\n192.0.2.1\n--keep-interface\n--join\na:22\n"
 	    "--relay\n1-5");
+	rules_seeds();
 	TEXT("options", "\3--remove\n--interface=wg0\n--no-etc-hosts");
 	TEXT("text", "rnameserver 192.0.2.53\nnameserver\tfd00::53\noptions a");
 	TEXT("text", "l\7<4>a warning\n<7>x\x1b[2Jy\nno level\n");

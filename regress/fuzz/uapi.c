@@ -12,7 +12,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "priv/kernel/uapi.h"
+#include "regress/lib/uapi.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct fz answer;
@@ -81,7 +81,7 @@ LLVMFuzzerInitialize(int *argc, char ***argv)
 	snprintf(sun.sun_path, sizeof(sun.sun_path), "%s/wgt.sock", dir);
 	must(bind(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0);
 	must(chmod(sun.sun_path, 0700) == 0 && listen(fd, 4) == 0);
-	must(uapi_connect(dir, "wgt", 0) == 0);
+	must(connect_to(dir, "wgt", 0) == 0);
 	remove_dir();
 	scripted = true;
 	return 0;

@@ -11,6 +11,7 @@
 
 #include "common/log.h"
 #include "wesher/cli/exec_priv.h"
+#include "wesher/cli/saved_rules.h"
 
 int
 main(int argc, char **argv)
@@ -30,6 +31,8 @@ main(int argc, char **argv)
 	    0) {
 		c.foreground = exec_priv_variable(environ, "FOREGROUND") !=
 			       NULL;
+		if (o.rules_file != NULL || c.admins.n > 0)
+			saved_rules_start(&c, &o, &l.access);
 		exec_priv_with(EXEC_START, &c, &l, environ, err, sizeof(err));
 	}
 	fatalx("%s", err);

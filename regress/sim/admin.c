@@ -7,6 +7,7 @@
 #include "regress/sim/peek.h"
 #include "wesher/cli/plan.h"
 #include "wesher/report/report.h"
+#include "wesher/rules/compile.h"
 
 #define REMEMBERED 65536
 
@@ -379,4 +380,40 @@ const char *
 host_answer(struct cluster *c, unsigned i)
 {
 	return cluster_node(c, i)->host->answer;
+}
+
+bool
+host_apply_rules(struct cluster *c, unsigned by, const char *text)
+{
+	enum { PART = 720 };
+	struct mesh *m = mesh_of(c, by);
+	struct node *n = cluster_node(c, by);
+	char line[1024], letters[BASE64_SIZE(PART)], reply[768];
+	struct words w;
+	struct rules r;
+	uint8_t *b = rules_compile(text, &r, &w);
+	size_t at;
+	bool ok;
+
+	sim_assert(b != NULL);
+	rules_sign(b, &r, kernel_ledger(n->host->k)->head.mesh,
+	    admin_key(c->admin_keys).secret);
+	for (at = 0; at < r.len; at += PART) {
+		snprintf(line, sizeof(line), "%zu %s", at,
+		    sodium_bin2base64(letters, sizeof(letters), b + at,
+			r.len - at < PART ? r.len - at : PART, BASE64));
+		sim_assert(mesh_rules_part(
+		    m, host_now(n), line, reply, sizeof(reply)));
+	}
+	free(b);
+	n->host->answer[0] = '\0';
+	ok = mesh_rules_load(m, host_now(n), NULL, reply, sizeof(reply)) != 0;
+	sim_rearm(n);
+	return ok;
+}
+
+const struct rules *
+host_rules(struct cluster *c, unsigned i)
+{
+	return kernel_rules(cluster_node(c, i)->host->k);
 }

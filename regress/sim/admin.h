@@ -2,6 +2,7 @@
 #define REGRESS_SIM_ADMIN_H
 
 #include "common/conf.h"
+#include "common/rules.h"
 #include "regress/sim/hosts.h"
 
 /*
@@ -33,6 +34,10 @@ bool host_end_ticket(
 /* `wesher admin upgrade` and `wesher admin replace`. */
 bool host_upgrade(struct cluster *c, unsigned by);
 bool host_replace_admin(struct cluster *c, unsigned by);
+/* `wesher rules apply`. */
+bool host_apply_rules(struct cluster *c, unsigned by, const char *text);
+/* The signed rules that wesher-priv of a running host enforces. */
+const struct rules *host_rules(struct cluster *c, unsigned i);
 
 /* Of a running host: its record for host i, or NULL; and what all records add up to. */
 const struct record *host_record_of(struct cluster *c, unsigned by, unsigned i);

@@ -76,6 +76,51 @@ old_mesh(unsigned n, uint64_t seed)
 	return c;
 }
 
+static bool
+all_have_rules(struct cluster *c, void *version)
+{
+	const struct rules *first = host_rules(c, 0), *r;
+	unsigned i;
+
+	for (i = 0; i < cluster_size(c); i++)
+		if ((r = host_rules(c, i))->version != *(unsigned *)version ||
+		    memcmp(rules_signature(r), rules_signature(first),
+			ADMIN_SIG_LEN) != 0)
+			return false;
+	return true;
+}
+
+/* Afterwards two administrators sign the same version at once. */
+static void
+spreading_rules(struct cluster *c)
+{
+	static char text[40000] = "version 1\n";
+	const unsigned n = cluster_size(c);
+	size_t len = strlen("version 1\n");
+	unsigned i, version = 1;
+	int64_t reached;
+
+	for (i = 0; i < 1200; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len,
+		    i < 1000 ? "group g%u member-%u\n"
+			     : "pass from @g%u to any tcp %u\n",
+		    i % 50, i);
+	sim_assert(host_apply_rules(c, 0, text));
+	reached = run_until(c, SEC / 100, 60 * SEC, all_have_rules, &version);
+	(void)run_until(c, SEC / 100, 60 * SEC, has_answered, NULL);
+	sim_row(TITLE, sim_fmt("200 access rules among %u hosts, 5 %% loss", n),
+	    "-",
+	    sim_fmt("all enforce them after %.2f s", (double)reached / SEC),
+	    "10 s",
+	    reached != -1 && reached <= 10 * SEC &&
+		strstr(host_answer(c, 0), "\"ok\"") != NULL);
+	sim_assert(host_apply_rules(c, 1, "version 2") &&
+		   host_apply_rules(c, n - 1, "version 2 #"));
+	version = 2;
+	sim_assert(
+	    run_until(c, SEC / 10, 120 * SEC, all_have_rules, &version) != -1);
+}
+
 static void
 spreading(unsigned n, uint64_t seed)
 {
@@ -94,6 +139,7 @@ spreading(unsigned n, uint64_t seed)
 	    "5 s",
 	    reached != -1 && reached <= 5 * SEC &&
 		strstr(host_answer(c, 0), "\"ok\"") != NULL);
+	spreading_rules(c);
 	cluster_free(c);
 }
 

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "common/seqpacket.h"
+#include "priv/kernel/nftables.h"
 #include "priv/wgkey.h"
 #include "priv/priv.h"
 #include "wesher/net/priv_client.h"
@@ -198,6 +199,34 @@ duty_hosts_changed(struct priv *p)
 	(void)p;
 }
 
+void
+duty_net_changed(struct priv *p)
+{
+	(void)p;
+}
+
+/* Access rules are checked and kept, but filter nothing. */
+int
+nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
+{
+	(void)write;
+	(void)arg;
+	return 0;
+}
+
+bool
+nftables_blocked(uint64_t *packets)
+{
+	(void)packets;
+	return false;
+}
+
+bool
+nftables_event_drain(void)
+{
+	return false;
+}
+
 /* The keys here are random bytes, not points of the curve. */
 bool
 wgkey_usable(const uint8_t key[WG_KEY_LEN])
@@ -359,6 +388,12 @@ kernel_ledger(const struct kernel *k)
 	return k->p != NULL ? &k->p->env.ledger : k->ledger;
 }
 
+const struct rules *
+kernel_rules(const struct kernel *k)
+{
+	return &k->p->env.rules[RULES_SIGNED];
+}
+
 static void
 kernel_drop(struct kernel *k)
 {
@@ -503,7 +538,7 @@ kernel_start(struct node *n)
 	p->boundary = -1;
 	if (h->conf.admins.n > 0 && kernel_ledger(k) != NULL)
 		copy_ledger(&p->env.ledger, kernel_ledger(k));
-	p->env.expelled.fd = p->env.ledger.fd = scratch_file();
+	p->env.expelled.fd = p->env.ledger.fd = p->access.fd = scratch_file();
 	k->pol.admins = h->conf.admins;
 	k->pol.only_warn = h->conf.admission == ADMISSION_WARN;
 	p->wgkey = &k->key;

@@ -20,6 +20,8 @@ int request_main(struct conf *c, const struct options *o);
 int admit_main(struct conf *c, const struct options *o);
 int admitted_main(struct conf *c, const struct options *o);
 int device_main(struct conf *c, const struct options *o);
+int rules_main(struct conf *c, const struct options *o);
+int rules_explain(struct conf *c, const struct options *o);
 int help_main(struct conf *c, const struct options *o);
 /* Send the command's name and operand to the daemon, and print its answer. */
 int control_main(struct conf *c, const struct options *o);

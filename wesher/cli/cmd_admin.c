@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli.h"
+#include "wesher/cli/saved_rules.h"
 #include "wesher/cli/session.h"
 
 static int
@@ -107,7 +108,6 @@ sign_again(struct session *s, const struct admin_key *successor)
 	/* A run that repeats the command has no succession for the daemon to report. */
 	if (ret == 0 && successor != NULL &&
 	    s->plan.v[s->plan.n - 1].sig.kind != RECORD_SUCCESSION)
-
 		puts("the administrator's key is replaced");
 	return ret;
 }
@@ -136,6 +136,7 @@ static int
 admin_replace(struct session *s, struct admin_key *next)
 {
 	const struct options *o = s->o;
+	struct saved_rules rules;
 	char beside[PATH_MAX];
 	const char *file = o->new_admin_file != NULL ? o->new_admin_file
 						     : beside;
@@ -154,6 +155,11 @@ admin_replace(struct session *s, struct admin_key *next)
 		    file);
 	if (ret != 0)
 		return ret;
+	saved_rules_read(s->proxy.interface, &rules);
+	if (rules.signed_rules.head != NULL)
+		log_warnx(
+		    "new hosts take no access rules of the retired key: check "
+		    "`wesher rules show`, and run `wesher rules apply`");
 	if (file == beside)
 		return swap_files(o->admin_file, beside);
 	advise_backup(file);

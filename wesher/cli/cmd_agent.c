@@ -11,6 +11,7 @@
 #include "wesher/cli/saved_admins.h"
 #include "wesher/cli/saved_invitation.h"
 #include "wesher/cli/saved_ports.h"
+#include "wesher/cli/saved_rules.h"
 #include "wesher/cli/service.h"
 #include "wesher/cli/this_host.h"
 
@@ -20,6 +21,8 @@ agent_main(struct conf *c, const struct options *o)
 	struct runas as;
 	char err[OPT_LINE + 512];
 	struct service_place at;
+	struct launch_access access;
+	struct options with_access = *o;
 	unsigned i;
 
 	if (runas_find(c->user, &as, err, sizeof(err)) == -1) {
@@ -40,12 +43,14 @@ agent_main(struct conf *c, const struct options *o)
 	}
 	if (c->invitation.is_set && this_host_prove(c, o, environ) == -1)
 		return 1;
+	saved_rules_start(c, o, &access);
+	with_access.access = &access;
 	saved_invitation(c, o);
 	saved_ports(c);
 	service_place(&at);
 	c->foreground = c->debug || service_foreground(environ, &at);
 	c->show_key = isatty(STDOUT_FILENO) == 1;
-	exec_priv(EXEC_START, c, o, environ, err, sizeof(err));
+	exec_priv(EXEC_START, c, &with_access, environ, err, sizeof(err));
 	log_errorx("%s", err);
 	return 1;
 }

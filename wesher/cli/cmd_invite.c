@@ -15,6 +15,7 @@
 #include "wesher/cli/cli.h"
 #include "wesher/cli/invitation.h"
 #include "wesher/cli/option_value.h"
+#include "wesher/cli/saved_rules.h"
 #include "wesher/cli/session.h"
 #include "wesher/cli/this_host.h"
 
@@ -90,6 +91,7 @@ static int
 prepare(
     struct session *s, const struct conf *c, const char *name, struct conf *t)
 {
+	struct saved_rules rules;
 	int ret;
 
 	if (this_host_name(&s->host, t->invitation.by) == -1)
@@ -103,6 +105,8 @@ prepare(
 		return ret;
 	host_report_doors(&s->host, s->roster);
 	t->admins = s->plan.trusted;
+	saved_rules_read(s->proxy.interface, &rules);
+	t->required_rules = rules.signed_rules.version;
 	return invitation_fill(c, s->roster, t) == -1;
 }
 

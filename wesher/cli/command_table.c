@@ -14,13 +14,9 @@
 #include "wesher/lib/host_port.h"
 #include "wesher/proto/offer.h"
 
-_Static_assert(NOPTS <= 64, "struct command has one bit for each option");
-
-#define OPT(name)	(UINT64_C(1) << O_##name)
-#define DAEMON_OPTIONS	(~(OPT(CLUSTER_KEY) - 1))
-#define CLIENT_OPTIONS	(OPT(INTERFACE) | OPT(USER))
-#define ADMIN_OPTIONS	(OPT(ADMIN_FILE) | OPT(PASSPHRASE_FILE))
-#define ALWAYS_ACCEPTED (CLIENT_OPTIONS | OPT(LOG_LEVEL) | OPT(DEBUG))
+#define OPTIONS(...)   ((const enum opt_id[]){__VA_ARGS__, NOPTS})
+#define CLIENT_OPTIONS O_INTERFACE, O_USER
+#define ADMIN_OPTIONS  O_ADMIN_FILE, O_PASSPHRASE_FILE
 
 /* A member's name need not be a legal host name. */
 static const char *
@@ -55,6 +51,7 @@ operand_level(const char *s)
 
 #define ADMIN_TASKS  "new show passphrase replace upgrade"
 #define DEVICE_TASKS "add remove"
+#define RULES_TASKS  "check apply sign load show explain"
 
 /* Returns s if it is one of the words. */
 static const char *
@@ -83,6 +80,12 @@ operand_device_task(const char *s)
 }
 
 static const char *
+operand_rules_task(const char *s)
+{
+	return one_of(s, RULES_TASKS);
+}
+
+static const char *
 operand_device(const char *s)
 {
 	return device_name_is_valid(s, strlen(s)) ? s : NULL;
@@ -97,7 +100,6 @@ operand_topic(const char *s)
 /* clang-format off */
 const struct command commands[] = {
     {.name = "agent", .group = "Run", .run = agent_main, .root = true,
-	.options = DAEMON_OPTIONS,
 	.summary = "start the daemon (the default command)",
 	.description = "Start the daemon in the background. It builds a tunnel "
 	    "to each host that has the same cluster key. Defaults are in "
@@ -106,7 +108,7 @@ const struct command commands[] = {
 	.example = "wesher --cluster-key-file /etc/wesher/cluster-key --join "
 	    "host1"},
     {.name = "leave", .group = "Run", .run = leave_main, .root = true,
-	.options = OPT(INTERFACE) | OPT(NO_ETC_HOSTS) | OPT(PRIV),
+	.options = OPTIONS(O_INTERFACE, O_NO_ETC_HOSTS, O_PRIV),
 	.summary = "leave the mesh and end the daemon",
 	.description = "Leave the mesh, end the daemon, and remove its "
 	    "interface, routes and lines in /etc/hosts. If no daemon runs, "
@@ -116,8 +118,8 @@ const struct command commands[] = {
     {.name = "status", .group = "Inspect", .run = status_main,
 	.operand = {"NAME", true, operand_name, "a member's name",
 	    VALUES_MEMBERS},
-	.options = CLIENT_OPTIONS | OPT(GRAPH) | OPT(JSON) | OPT(VERBOSE) |
-	    OPT(WATCH),
+	.options = OPTIONS(CLIENT_OPTIONS, O_GRAPH, O_JSON, O_VERBOSE,
+	    O_WATCH),
 	.summary = "show the members and their tunnels",
 	.description = "Show this host, and a line for each other member. With "
 	    "NAME, show everything about that member. The exit status is 0 if "
@@ -125,13 +127,13 @@ const struct command commands[] = {
 	    "2 if no daemon answers.",
 	.example = "wesher status host2"},
     {.name = "members", .group = "Inspect", .run = members_main,
-	.options = CLIENT_OPTIONS | OPT(JSON),
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
 	.summary = "list who is admitted and who is expelled",
 	.description = "List the admitted hosts, since when and by which key or "
 	    "ticket, and their modes. Then list the tickets and the expelled names.",
 	.example = "wesher members --json"},
     {.name = "monitor", .group = "Inspect", .run = monitor_main,
-	.options = CLIENT_OPTIONS | OPT(JSON),
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
 	.summary = "print events as they happen",
 	.description = "Print a line when a member joins, fails or leaves, or "
 	    "when a tunnel changes, until interrupted.",
@@ -139,7 +141,7 @@ const struct command commands[] = {
     {.name = "check", .group = "Inspect", .run = check_main,
 	.operand = {"HOST[:PORT]", true, operand_name,
 	    "a member's name or " HOST_PORT_FORMS, VALUES_HOSTS},
-	.options = CLIENT_OPTIONS | OPT(JSON),
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
 	.summary = "test the ports between this host and another",
 	.description = "Test the ports between this host and HOST in both "
 	    "directions, and say what to do about a closed port. Without HOST, "
@@ -149,7 +151,7 @@ const struct command commands[] = {
     {.name = "join", .group = "Change", .run = control_main, .root = true,
 	.operand = {"HOST[:PORT]", false, operand_host, HOST_PORT_FORMS,
 	    VALUES_HOSTS},
-	.options = CLIENT_OPTIONS,
+	.options = OPTIONS(CLIENT_OPTIONS),
 	.summary = "join one more host",
 	.description = "Make the running daemon join HOST, until its next "
 	    "start. HOST needs the same cluster key.",
@@ -157,7 +159,7 @@ const struct command commands[] = {
     {.name = "forget", .group = "Change", .run = control_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a member's name",
 	    VALUES_MEMBERS},
-	.options = CLIENT_OPTIONS,
+	.options = OPTIONS(CLIENT_OPTIONS),
 	.summary = "remove a member that failed or left",
 	.description = "Remove a member that failed or left from this host's "
 	    "list. This host stops retrying it, and its overlay address "
@@ -170,8 +172,8 @@ const struct command commands[] = {
 	.second = {"NAME", false, operand_device,
 	    "a host name of up to 64 letters, digits and hyphens that is not "
 	    "reserved, as localhost is", NULL},
-	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(FULL_TUNNEL) |
-	    OPT(ENDPOINT),
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_FULL_TUNNEL,
+	    O_ENDPOINT),
 	.summary = "add or remove a phone with plain WireGuard",
 	.description = "The TASK add prints a configuration for wg-quick or the "
 	    "WireGuard app, and on a terminal its QR code. The device then reaches "
@@ -180,14 +182,14 @@ const struct command commands[] = {
 	.example = "wesher device add phone"},
     {.name = "log-level", .group = "Change", .run = control_main, .root = true,
 	.operand = {"LEVEL", false, operand_level, VALUE_LEVEL, VALUES_LEVELS},
-	.options = CLIENT_OPTIONS,
+	.options = OPTIONS(CLIENT_OPTIONS),
 	.summary = "change the daemon's log level",
 	.description = "Change the log level of the running daemon until its "
 	    "next start. LEVEL is " VALUE_LEVEL ".",
 	.example = "wesher log-level debug"},
     {.name = "key", .group = "Change", .run = key_main,
-	.options = CLIENT_OPTIONS | OPT(GENERATE) | OPT(ROTATE) | OPT(NOW) |
-	    OPT(NEW_WIREGUARD) | OPT(PRIV),
+	.options = OPTIONS(CLIENT_OPTIONS, O_GENERATE, O_ROTATE, O_NOW,
+	    O_NEW_WIREGUARD, O_PRIV),
 	.summary = "print, generate or replace the cluster key",
 	.description = "Print the cluster key, which a new host needs to join. "
 	    "The options make new keys instead. Requires root, except with "
@@ -197,8 +199,8 @@ const struct command commands[] = {
     {.name = "admin", .group = "Admit", .run = admin_main, .has_tasks = true,
 	.operand = {"TASK", false, operand_admin_task,
 	    "new, show, passphrase, replace or upgrade", ADMIN_TASKS},
-	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(NEW_ADMIN_FILE) |
-	    OPT(NEW_PASSPHRASE_FILE),
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_NEW_ADMIN_FILE,
+	    O_NEW_PASSPHRASE_FILE),
 	.summary = "make or replace the administrator's key",
 	.description = "The TASK new makes a key that admits members, and prints "
 	    "its public key for --admin-key. show prints that again, and "
@@ -208,8 +210,8 @@ const struct command commands[] = {
 	.example = "wesher admin new --admin-file admin.key"},
     {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a host name", NULL},
-	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(REPLACE) | OPT(TICKET) |
-	    OPT(EXPIRES) | OPT(JOIN),
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_REPLACE, O_TICKET,
+	    O_EXPIRES, O_JOIN),
 	.summary = "invite and admit a new host, or make a ticket",
 	.description = "Print an invitation for the host NAME, wait until that "
 	    "host starts with it (wesher --invitation-file -), and admit it. The "
@@ -219,7 +221,7 @@ const struct command commands[] = {
     {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a member's name",
 	    VALUES_MEMBERS},
-	.options = CLIENT_OPTIONS | ADMIN_OPTIONS | OPT(TICKET) | OPT(KEEP),
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_TICKET, O_KEEP),
 	.summary = "end the admission of a member, or a ticket",
 	.description = "End the admission of a member, and wait until the others "
 	    "have removed their tunnels to it and have a new cluster key. With "
@@ -227,15 +229,15 @@ const struct command commands[] = {
 	    "hosts.",
 	.example = "wesher expel host3"},
     {.name = "request", .group = "Admit", .run = request_main,
-	.options = CLIENT_OPTIONS | OPT(RECORDS),
+	.options = OPTIONS(CLIENT_OPTIONS, O_RECORDS),
 	.summary = "print this host's request for admission",
 	.description = "Print the public keys and the name of this host, and its "
 	    "mesh. The administrator signs that with wesher admit.",
 	.example = "wesher request > host2.request"},
     {.name = "admit", .group = "Admit", .run = admit_main,
-	.options = ADMIN_OPTIONS | OPT(TICKET) | OPT(EXPIRES) | OPT(EXPEL) |
-	    OPT(END_TICKET) | OPT(KEEP) | OPT(UPGRADE) | OPT(NEW_ADMIN_FILE) |
-	    OPT(NEW_PASSPHRASE_FILE) | OPT(JOIN) | OPT(ADMIN_KEY),
+	.options = OPTIONS(ADMIN_OPTIONS, O_TICKET, O_EXPIRES, O_EXPEL,
+	    O_END_TICKET, O_KEEP, O_UPGRADE, O_NEW_ADMIN_FILE,
+	    O_NEW_PASSPHRASE_FILE, O_JOIN, O_ADMIN_KEY),
 	.summary = "sign requests on any machine",
 	.description = "Show and sign the lines of wesher request on standard "
 	    "input, and print them for wesher admitted. This needs no daemon. "
@@ -243,16 +245,30 @@ const struct command commands[] = {
 	    "need the lines of wesher request --records.",
 	.example = "wesher admit < host2.request > host2.admission"},
     {.name = "admitted", .group = "Admit", .run = admitted_main, .root = true,
-	.options = CLIENT_OPTIONS | OPT(REPLACE),
+	.options = OPTIONS(CLIENT_OPTIONS, O_REPLACE),
 	.summary = "install what wesher admit has signed",
 	.description = "Read the lines of wesher admit from standard input, and "
 	    "give them to the daemon. Of several admissions it takes that of this "
 	    "host.",
 	.example = "wesher admitted < host2.admission"},
+    {.name = "rules", .group = "Admit", .run = rules_main, .has_tasks = true,
+	.has_words = true,
+	.operand = {"TASK", false, operand_rules_task,
+	    "check, apply, sign, load, show or explain", RULES_TASKS},
+	.second = {"FILE", true, NULL, NULL, VALUES_FILES},
+	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_MESH),
+	.summary = "say who may reach which ports",
+	.description = "The TASK check compiles FILE and runs its tests; see "
+	    "wesher-rules(7). apply also signs it and gives it to all members. sign "
+	    "prints it for load, which reads standard input on any member. show "
+	    "prints the rules in force, and explain from A to B tcp|udp PORT says "
+	    "which line lets a packet pass.",
+	.example = "wesher rules apply mesh.rules"},
 
     {.name = "help", .group = "Help", .run = help_main,
 	.operand = {"COMMAND", true, operand_topic,
 	    "daemon, or a command that wesher help lists", VALUES_COMMANDS},
+	.options = OPTIONS(O_HELP),
 	.summary = "explain a command and its options",
 	.description = "List the commands, or explain one of them. The topic "
 	    "daemon has the options of the daemon.",
@@ -277,16 +293,27 @@ command_topic(const char *name)
 	return command_find(strcmp(name, "daemon") == 0 ? "agent" : name);
 }
 
+static bool
+is_listed(const enum opt_id *list, enum opt_id id)
+{
+	if (list == NULL)
+		return id >= O_CLUSTER_KEY;
+	while (*list != NOPTS && *list != id)
+		list++;
+	return *list == id;
+}
+
 bool
 command_shows(const struct command *cmd, enum opt_id id)
 {
-	return ((cmd->options | OPT(HELP)) >> id & 1) != 0;
+	return id == O_HELP || is_listed(cmd->options, id);
 }
 
 bool
 command_accepts(const struct command *cmd, enum opt_id id)
 {
-	return ((cmd->options | ALWAYS_ACCEPTED) >> id & 1) != 0;
+	return is_listed(cmd->options, id) ||
+	       is_listed(OPTIONS(CLIENT_OPTIONS, O_LOG_LEVEL, O_DEBUG), id);
 }
 
 int

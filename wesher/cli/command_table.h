@@ -22,7 +22,9 @@ struct command {
 	const char *description, *example; /* for its own help */
 	struct operand operand, second;
 	bool has_tasks; /* its operand is a word that says what to do */
-	uint64_t options; /* those that concern it: a bit for each opt_id */
+	bool has_words; /* the task reads the further operands itself */
+	/* Those that concern it, up to NOPTS. NULL: all of the daemon. */
+	const enum opt_id *options;
 	bool root; /* it always requires root */
 	int (*run)(struct conf *c, const struct options *o);
 };

@@ -74,7 +74,7 @@ exec_priv_environ(char *const *envp, struct argvec *out)
 {
 	static const char *const pass[] = {"TZ", "NOTIFY_SOCKET",
 	    "SYSTEMD_EXEC_PID", "JOURNAL_STREAM", "WATCHDOG_USEC",
-	    "WATCHDOG_PID", "WG_QUICK_USERSPACE_IMPLEMENTATION"};
+	    "WATCHDOG_PID"};
 	size_t i;
 
 	memset(out, 0, sizeof(*out));
@@ -91,7 +91,7 @@ exec_priv_environ(char *const *envp, struct argvec *out)
 }
 
 int
-exec_priv_memfd(const struct conf *c)
+exec_priv_memfd(const struct conf *c, const struct rules *r)
 {
 	const int seals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE |
 			  F_SEAL_SEAL;
@@ -101,7 +101,9 @@ exec_priv_memfd(const struct conf *c)
 	if (fd == -1)
 		return -1;
 	if ((saved = -file_overwrite(fd, c, sizeof(*c))) == 0 &&
-	    fcntl(fd, F_ADD_SEALS, seals) == -1)
+	    ((r->len > 0 &&
+		 pwrite(fd, r->head, r->len, sizeof(*c)) != (ssize_t)r->len) ||
+		fcntl(fd, F_ADD_SEALS, seals) == -1))
 		saved = errno;
 	if (saved == 0)
 		return fd;
@@ -137,8 +139,10 @@ exec_priv(enum exec_priv what, const struct conf *c, const struct options *o,
     char *const *envp, char *err, size_t errlen)
 {
 	char path[PATH_MAX];
-	struct launch l = {
-	    .priv = path, .notify = exec_priv_variable(envp, "NOTIFY_SOCKET")};
+	struct launch l = {.priv = path,
+	    .notify = exec_priv_variable(envp, "NOTIFY_SOCKET"),
+	    .userspace = exec_priv_variable(
+		envp, "WG_QUICK_USERSPACE_IMPLEMENTATION")};
 
 	/*
 	 * wesher-priv inherits no descriptor of others, like make's job pipes.
@@ -154,7 +158,10 @@ exec_priv(enum exec_priv what, const struct conf *c, const struct options *o,
 	}
 	if (find_priv(o->priv, l.gossip_fd, path, err, errlen) == -1)
 		return -1;
-	if (what == EXEC_START && (l.conf_fd = exec_priv_memfd(c)) == -1) {
+	if (o->access != NULL)
+		l.access = *o->access;
+	if (what == EXEC_START &&
+	    (l.conf_fd = exec_priv_memfd(c, &l.access.signed_rules)) == -1) {
 		snprintf(err, errlen,
 		    "cannot pass on the options: %s; memfd_create(2) requires "
 		    "Linux 3.17 and some free memory",

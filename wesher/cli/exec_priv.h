@@ -49,6 +49,6 @@ exec_priv_argv(enum exec_priv what, const struct conf *c, struct argvec *out);
  * among them. 0, or -1: it does not fit. */
 int exec_priv_environ(char *const *envp, struct argvec *out);
 /* c in a sealed memfd, close-on-exec; its descriptor, or -1 (errno). */
-int exec_priv_memfd(const struct conf *c);
+int exec_priv_memfd(const struct conf *c, const struct rules *r);
 
 #endif

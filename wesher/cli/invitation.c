@@ -58,7 +58,7 @@ put_all(const struct conf *c)
 	for (i = 0; i < c->njoin; i++)
 		json_array_append_new(join, json_string(c->join[i]));
 	/* clang-format off */
-	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*}",
+	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*}",
 	    "key", c->nkeys > 0 ? put(c->keys[0], CLUSTER_KEY_LEN) : NULL,
 	    "admins", admins_str(&c->admins, admins),
 	    "join", join,
@@ -71,6 +71,7 @@ put_all(const struct conf *c)
 	    "net", c->overlay.ip.len != 0 ? ipnet_str(&c->overlay, net) : NULL,
 	    "port", put_port(c->cluster_port),
 	    "wgport", put_port(c->wireguard_port),
+	    "rules", c->required_rules != 0 ? json_integer(c->required_rules) : NULL,
 	    "static", c->allow_static ? json_true() : NULL);
 	/* clang-format on */
 }
@@ -177,6 +178,8 @@ get_all(const json_t *doc, struct conf *c)
 	c->cluster_port = get_port(doc, "port");
 	c->wireguard_port = get_port(doc, "wgport");
 	c->allow_static = json_is_true(json_object_get(doc, "static"));
+	c->required_rules = (uint32_t)json_integer_value(
+	    json_object_get(doc, "rules"));
 	(void)get_name(doc, "name", inv->name);
 	inv->is_set = true;
 	return (has_mesh || c->nkeys > 0) && admins != NULL &&

@@ -1,10 +1,12 @@
 /*
- * The operator's command reads the cluster key from a file. That may be anything
+ * The operator's command reads the cluster key, or the secret of --psk-file. That may be anything
  * (a pipe, a directory, gigabytes), and an editor, a shell or PowerShell wrote
  * it. One key in it is found whatever is around it; else the error names the
  * line. The text is never shown, and is wiped.
  */
 #include <sys/stat.h>
+
+#include <arpa/inet.h>
 
 #include <ctype.h>
 #include <errno.h>
@@ -103,8 +105,9 @@ find_keys(char *text, struct conf *c, char *why, size_t whylen)
 	return has == 0 || c->nkeys == 0 ? -1 : 0;
 }
 
+/* With raw, the file may have the 32 bytes themselves. */
 static int
-read_keys(int fd, struct conf *c, char *why, size_t whylen)
+read_keys(int fd, struct conf *c, bool raw, char *why, size_t whylen)
 {
 	char buf[SAVED_TEXT_SIZE(FILE_MAX)];
 	const ssize_t n = saved_bytes_read(fd, buf, FILE_MAX, NULL);
@@ -114,8 +117,12 @@ read_keys(int fd, struct conf *c, char *why, size_t whylen)
 		snprintf(why, whylen, "larger than %d bytes", FILE_MAX);
 	else if (n == -1)
 		snprintf(why, whylen, "cannot read it: %s", strerror(errno));
-	else if (n == CLUSTER_KEY_LEN ||
-		 !saved_text_decode(buf, (size_t)n, FILE_MAX))
+	else if (n == CLUSTER_KEY_LEN && raw) {
+		memcpy(c->keys[0], buf, CLUSTER_KEY_LEN);
+		c->nkeys = 1;
+		ret = 0;
+	} else if (n == CLUSTER_KEY_LEN ||
+		   !saved_text_decode(buf, (size_t)n, FILE_MAX))
 		strlcpy(why,
 		    "expected a key in base64, found other bytes; try "
 		    "base64(1)",
@@ -126,12 +133,12 @@ read_keys(int fd, struct conf *c, char *why, size_t whylen)
 	return ret;
 }
 
-int
-keyfile_option(struct conf *c, struct options *o, char *const *envp, char *err,
-    size_t errlen)
+static int
+read_file(enum opt_id id, struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen)
 {
 	char why[200], shown[80];
-	const char *file = o->key_file;
+	const char *file = id == O_PSK_FILE ? o->psk_file : o->key_file;
 	struct stat st;
 	int fd = STDIN_FILENO, ret = -1;
 
@@ -142,17 +149,59 @@ keyfile_option(struct conf *c, struct options *o, char *const *envp, char *err,
 	if (fd == -1)
 		service_file_error(file, errno, envp, why, sizeof(why));
 	else
-		ret = read_keys(fd, c, why, sizeof(why));
+		ret = read_keys(fd, c, id == O_PSK_FILE, why, sizeof(why));
 	if (ret == -1)
-		snprintf(err, errlen, "--cluster-key-file %s: %s", shown, why);
+		snprintf(err, errlen, "--%s %s: %s", opts[id].name, shown, why);
 	else if (fd != STDIN_FILENO && fstat(fd, &st) == 0 &&
 		 (st.st_mode & S_IROTH) && o->nwarn < OPT_WARN_MAX)
 		snprintf(o->warn[o->nwarn++], OPT_LINE,
-		    "--cluster-key-file %s: readable by everybody; try chmod "
-		    "go-r",
-		    shown);
+		    "--%s %s: readable by everybody; try chmod go-r",
+		    opts[id].name, shown);
 	if (fd != STDIN_FILENO && fd != -1)
 		close(fd);
+	return ret;
+}
+
+int
+keyfile_option(struct conf *c, struct options *o, char *const *envp, char *err,
+    size_t errlen)
+{
+	return read_file(O_CLUSTER_KEY_FILE, c, o, envp, err, errlen);
+}
+
+/* Members compare these four bytes, which tell nothing of a random secret. */
+static uint32_t
+psk_id(const uint8_t psk[PSK_LEN])
+{
+	static const char purpose[] = "wesher psk id 1";
+	uint8_t hash[crypto_generichash_BYTES];
+	uint32_t id;
+
+	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)purpose,
+	    sizeof(purpose) - 1, psk, PSK_LEN);
+	memcpy(&id, hash, sizeof(id));
+	return ntohl(id) | 1;
+}
+
+/* The gossip process has the cluster key, so that must not be the secret. */
+int
+psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
+    size_t errlen)
+{
+	static struct conf file;
+	int ret = read_file(O_PSK_FILE, &file, o, envp, err, errlen);
+
+	memcpy(o->psk, file.keys[0], PSK_LEN);
+	if (ret == 0 && (file.nkeys != 1 || check_is_zero(o->psk, PSK_LEN) ||
+			    sodium_memcmp(o->psk, c->keys[0], PSK_LEN) == 0)) {
+		snprintf(err, errlen,
+		    "--psk-file %s: expected one random key that is not the "
+		    "cluster key; try `wesher key --generate`",
+		    file.key_file);
+		ret = -1;
+	}
+	sodium_memzero(&file, sizeof(file));
+	c->psk_id = psk_id(o->psk);
 	return ret;
 }
 

@@ -5,7 +5,10 @@
  * in wesher(8), and `make completions`.
  */
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
+
+#include <sodium.h>
 
 #include "common/check.h"
 #include "common/log.h"
@@ -55,6 +58,9 @@ const struct opt opts[NOPTS] = {
     [O_ENDPOINT] = {"endpoint", "HOST[:PORT]", F_NOENV, VALUES_HOSTS,
 	"a name or address, optionally with a port, like vpn.example.org:51820",
 	"where the device reaches this host (its address and WireGuard port)"},
+    [O_MESH] = {"mesh", "ID", F_NOENV, NULL,
+	"the 32 digits of mesh_id in `wesher status --json`",
+	"the mesh for which sign signs: mesh_id in wesher status --json"},
     [O_NEW_ADMIN_FILE] = {"new-admin-file", "FILE", F_NOENV, VALUES_FILES,
 	"the name of a file",
 	"the key that replaces the administrator's; it is made if it is "
@@ -154,6 +160,19 @@ const struct opt opts[NOPTS] = {
 	"nameserver for --exit-node, and for the devices of --gateway"},
     [O_GATEWAY] = {"gateway", NULL, F_BOOL, NULL, "true or false",
 	"carry the traffic of devices without wesher (wesher device)"},
+    [O_RULES_FILE] = {"rules-file", "FILE", 0, VALUES_FILES,
+	"the name of a file",
+	"access rules for this host alone, without a signature"},
+    [O_REQUIRE_RULES] = {"require-rules", "N", 0, NULL,
+	"a version from 1 to 4294967295",
+	"stay closed until this host has signed rules of version N or later"},
+    [O_TRUST_IFACE] = {"trust-iface", "IFACE[,IFACE]", F_REPEAT, VALUES_DEVICES,
+	"up to 16 names of network interfaces",
+	"with access rules, let these interfaces reach the overlay address"},
+    [O_PSK_FILE] = {"psk-file", "FILE", 0, VALUES_FILES, "the name of a file",
+	"a secret for preshared keys with the members that have the same"},
+    [O_REQUIRE_PSK] = {"require-psk", NULL, F_BOOL, NULL, "true or false",
+	"have no tunnel without a preshared key"},
     [O_METRICS] = {"metrics", "WHERE", 0, "127.0.0.1:9946 unix:",
 	"an address of this host with a port, like 127.0.0.1:9946 or "
 	"[::1]:9946, or unix: and the path of a socket",
@@ -291,6 +310,37 @@ set_endpoint(const char *v, const char **out)
 }
 
 static int
+set_trusted(const char *v, struct conf *c)
+{
+	char name[IFNAMSIZ];
+	const char *part;
+	size_t i, len;
+
+	while ((part = value_part(&v, &len)) != NULL) {
+		snprintf(name, sizeof(name), "%.*s", (int)len, part);
+		for (i = 0; i < CONF_TRUSTED && c->trusted[i][0] != '\0'; i++)
+			continue;
+		if (i == CONF_TRUSTED || len >= sizeof(name) ||
+		    strchr(name, '*') != NULL ||
+		    set_ifname(name, c->trusted[i]) == -1)
+			return -1;
+	}
+	return 0;
+}
+
+static int
+set_mesh(const char *v, uint8_t id[MESH_ID_LEN])
+{
+	size_t len;
+
+	return sodium_hex2bin(
+		   id, MESH_ID_LEN, v, strlen(v), NULL, &len, NULL) == 0 &&
+		       len == MESH_ID_LEN
+		   ? 0
+		   : -1;
+}
+
+static int
 set_admission(const char *v, uint32_t *out)
 {
 	static const char *const modes[] = {[ADMISSION_OFF] = "off",
@@ -323,6 +373,8 @@ boolean(enum opt_id id, struct conf *c, struct options *o)
 		return &c->ranges.is_exit_node;
 	case O_GATEWAY:
 		return &c->ranges.is_gateway;
+	case O_REQUIRE_PSK:
+		return &c->requires_psk;
 	case O_FULL_TUNNEL:
 		return &o->full_tunnel;
 	case O_DEBUG:
@@ -375,6 +427,8 @@ set_signing(enum opt_id id, const char *v, struct options *o)
 			   : -1;
 	case O_EXPEL:
 		return check_name(v, strlen(v)) ? set_path(v, &o->expel) : -1;
+	case O_MESH:
+		return set_mesh(v, o->mesh);
 	case O_ADMIN_FILE:
 		return set_path(v, &o->admin_file);
 	case O_PASSPHRASE_FILE:
@@ -437,6 +491,15 @@ opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o)
 		return value_advertise_addr(v, &c->ranges.dns);
 	case O_ENDPOINT:
 		return set_endpoint(v, &o->endpoint);
+	case O_RULES_FILE:
+		return set_path(v, &o->rules_file);
+	case O_REQUIRE_RULES:
+		return check_number(v, 1, UINT32_MAX, &c->required_rules) ? 0
+									  : -1;
+	case O_TRUST_IFACE:
+		return set_trusted(v, c);
+	case O_PSK_FILE:
+		return set_path(v, &o->psk_file);
 	case O_METRICS:
 		return value_metrics(v, c->metrics);
 	case O_HOLD_DOWN:

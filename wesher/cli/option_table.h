@@ -46,6 +46,7 @@ enum opt_id {
 	O_UPGRADE,
 	O_FULL_TUNNEL,
 	O_ENDPOINT,
+	O_MESH,
 	O_ADMIN_FILE,
 	O_PASSPHRASE_FILE,
 	O_NEW_ADMIN_FILE,
@@ -83,6 +84,11 @@ enum opt_id {
 	O_EXIT_NODE,
 	O_DNS,
 	O_GATEWAY,
+	O_RULES_FILE,
+	O_REQUIRE_RULES,
+	O_TRUST_IFACE,
+	O_PSK_FILE,
+	O_REQUIRE_PSK,
 	O_METRICS,
 	O_LOG_LEVEL,
 	O_DEBUG,
@@ -103,11 +109,12 @@ struct opt {
 	const char *help;
 };
 extern const struct opt opts[NOPTS];
+_Static_assert(NOPTS <= OPT_IDS_MAX, "struct options notes each option");
 
 static inline bool
 opt_is_given(const struct options *o, enum opt_id id)
 {
-	return (o->given >> id & 1) != 0;
+	return o->given[id];
 }
 
 /* The letter of an option's short form, or 0. */
@@ -135,5 +142,8 @@ int opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o);
  */
 int keyfile_option(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
+/* The same for the secret in o->psk_file. */
+int psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
+    size_t errlen);
 
 #endif

@@ -174,9 +174,13 @@ positional(struct parse *p, const char *arg)
 	}
 	if (o->operand != NULL && continues_topic(o, arg))
 		return 0;
+	if (o->operand != NULL && cmd->has_words && o->nwords < OPT_WORDS_MAX) {
+		o->words[o->nwords++] = arg;
+		return 0;
+	}
 	op = o->operand == NULL ? &cmd->operand : &cmd->second;
 	to = o->operand == NULL ? &o->operand : &o->name;
-	if (*to != NULL || op->name == NULL)
+	if (*to != NULL || op->check == NULL)
 		return unknown(p, "unexpected argument", arg);
 	if ((*to = op->check(arg)) != NULL)
 		return 0;
@@ -240,7 +244,8 @@ flags(struct parse *p, int argc, char **argv)
 	int i, r;
 
 	for (i = 1; i < argc; i++) {
-		if (only_args || argv[i][0] != '-')
+		if (only_args || argv[i][0] != '-' ||
+		    (argv[i][1] == '\0' && p->o->command->has_words))
 			r = positional(p, argv[i]);
 		else if (strcmp(argv[i], "--") == 0)
 			only_args = true, r = 0;
@@ -405,7 +410,7 @@ contradict(struct parse *p)
 	enum opt_id a, b;
 
 	for (a = 0; a < NOPTS; a++)
-		o->given |= (uint64_t)(p->value[a] != NULL) << a;
+		o->given[a] = p->value[a] != NULL;
 	o->has_admission = opt_is_given(o, O_ADMISSION);
 	for (a = 0; a < NOPTS; a++)
 		for (b = a + 1; p->value[a] != NULL && b < NOPTS; b++)
@@ -414,6 +419,9 @@ contradict(struct parse *p)
 				    opts[a].name, opts[b].name);
 	if (p->o->graph && p->o->operand != NULL)
 		return fail(p, "--graph cannot be used with a NAME");
+	if (p->c->requires_psk && o->psk_file == NULL)
+		return fail(
+		    p, "--require-psk can only be used with --psk-file");
 	if (p->o->now && !p->o->rotate)
 		return fail(p, "--now can only be used with key --rotate");
 	if (o->ticket != NULL && o->operand != NULL)
@@ -495,6 +503,8 @@ options_parse(int argc, char **argv, char **envp, struct conf *c,
 		invitation_option(c, o, envp, err, errlen) == -1) ||
 	    together(&p) == -1)
 		return -1;
-	return o->key_file == NULL ? 0
-				   : keyfile_option(c, o, envp, err, errlen);
+	if (o->key_file != NULL &&
+	    keyfile_option(c, o, envp, err, errlen) == -1)
+		return -1;
+	return o->psk_file == NULL ? 0 : psk_option(c, o, envp, err, errlen);
 }

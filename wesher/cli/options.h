@@ -16,8 +16,10 @@
  */
 struct command; /* command_table.h */
 
-#define OPT_WARN_MAX 4
-#define OPT_LINE     320 /* an error or warning */
+#define OPT_IDS_MAX   96
+#define OPT_WORDS_MAX 8
+#define OPT_WARN_MAX  4
+#define OPT_LINE      320 /* an error or warning */
 
 /* What an invitation says about its mesh. Zeros: nothing. */
 struct settings {
@@ -40,7 +42,7 @@ struct options {
 	struct settings invited; /* of that invitation, or of an earlier one */
 	char fingerprint[FINGERPRINT_TEXT]; /* of that invitation */
 	bool is_clone; /* a different host may have the same WireGuard key */
-	uint64_t given; /* a bit for each opt_id, by flag or variable */
+	bool given[OPT_IDS_MAX]; /* by opt_id: as a flag or a variable */
 	bool has_admission; /* --admission was given */
 	const char *admin_file; /* with the administrator's key */
 	const char *pass_file; /* with its passphrase, or NULL: ask */
@@ -52,6 +54,14 @@ struct options {
 	const char *operand; /* of the command, checked; or NULL */
 	const char
 	    *name; /* the second operand, of a command with tasks; or NULL */
+	const char *words[OPT_WORDS_MAX]; /* rules: what follows the task */
+	unsigned nwords;
+	uint8_t mesh[MESH_ID_LEN]; /* rules sign; or zeros */
+	const char *rules_file,
+	    *psk_file; /* or NULL; the second is already read */
+	uint8_t psk[PSK_LEN];
+	uint32_t invited_rules; /* the version that the invitation requires */
+	const struct launch_access *access; /* of a start */
 	const char *endpoint; /* device; or NULL */
 	bool full_tunnel; /* device */
 	bool json; /* status, monitor, check */

@@ -14,6 +14,7 @@
 
 #include "common/fileio.h"
 #include "common/log.h"
+#include "common/rules.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/option_table.h"
 #include "wesher/cli/pidfile.h"
@@ -142,6 +143,15 @@ loses_admin(const struct conf *c, struct saved *s)
 	return false;
 }
 
+static void
+forget_mesh(int dir, const char *interface)
+{
+	char name[NAME_SIZE];
+
+	(void)unlinkat(dir, file_name(interface, LEDGER_SUFFIX, name), 0);
+	(void)unlinkat(dir, file_name(interface, RULES_SUFFIX, name), 0);
+}
+
 /* Expulsions of the old format name neither signer nor mesh. The gossip process passes
  * on again those that still count. */
 static void
@@ -154,8 +164,7 @@ update_files(const struct conf *c, int dir, struct saved *s, bool fresh)
 		(void)unlinkat(
 		    dir, file_name(c->interface, ".expelled", name), 0);
 	if (fresh)
-		(void)unlinkat(
-		    dir, file_name(c->interface, LEDGER_SUFFIX, name), 0);
+		forget_mesh(dir, c->interface);
 	if (!c->invitation.is_set || check_is_zero(c->mesh, MESH_ID_LEN) ||
 	    open_ledger(dir, c->interface, true) != 0)
 		return;
@@ -229,8 +238,7 @@ saved_admins(struct conf *c, const struct options *o)
 		(void)unlinkat(
 		    dir, file_name(c->interface, ".admins", name), 0);
 		if (c->init)
-			(void)unlinkat(dir,
-			    file_name(c->interface, LEDGER_SUFFIX, name), 0);
+			forget_mesh(dir, c->interface);
 	}
 	close(dir);
 }

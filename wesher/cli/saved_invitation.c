@@ -193,6 +193,7 @@ take_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	if (c->admins.n == 0 &&
 	    (c->invitation.is_new || !saved_admins_exist(c->interface)))
 		c->admins = inv->admins;
+	o->invited_rules = inv->required_rules;
 	o->invited = (struct settings){inv->overlay, inv->cluster_port,
 	    inv->wireguard_port, inv->allow_static};
 	return NULL;

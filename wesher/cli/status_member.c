@@ -136,6 +136,11 @@ print_member(FILE *out, const json_t *doc, const json_t *m)
 	print_key(out, "admitted", m, "admitted");
 	print_key(out, "behind NAT", m, "behind_nat");
 	print_key(out, "offers a relay", m, "offers_relay");
+	if (!reply_is(doc, "psk_mode", "off"))
+		print_key(out, "preshared key", m, "psk");
+	if (reply_number(m, "rules_version") != 0)
+		fprintf(out, "  %-14s  version %lld\n", "access rules",
+		    reply_number(m, "rules_version"));
 	print_program(out, m);
 	print_problems(out, doc, m);
 	print_outage(out, status_outage(m));

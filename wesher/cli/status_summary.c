@@ -197,6 +197,7 @@ print_warnings(FILE *out, const json_t *doc)
 		    json_is_string(why) ? "; " : "");
 	warn_conflict(out, json_object_get(doc, "conflict"));
 	warn_key(out, json_object_get(doc, "cluster_key"));
+	status_warn_access(out, doc);
 	status_warn_outages(out, json_object_get(doc, "members"));
 	if (answered && reply_number(doc, "health") > 0)
 		fprintf(out,
@@ -300,6 +301,7 @@ void
 status_head(FILE *out, const json_t *doc, bool verbose)
 {
 	print_host(out, doc);
+	status_access(out, doc);
 	print_warnings(out, doc);
 	if (verbose)
 		print_details(out, doc);

@@ -78,4 +78,8 @@ const char *status_rtt(const json_t *member, char *buf, size_t buflen);
 /* Of a member: "direct", "LAN", "by NAME", "TCP", "TCP by NAME", "none", "-". */
 const char *status_path(const json_t *member, char *buf, size_t buflen);
 
+/* status_access.c: the lines about access rules and preshared keys, and their warnings. */
+void status_access(FILE *out, const json_t *doc);
+void status_warn_access(FILE *out, const json_t *doc);
+
 #endif

@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -68,7 +69,7 @@ conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
 }
 
 void *
-conf_read(struct conf *conf)
+conf_read(struct conf *conf, uint8_t **rules)
 {
 	const int seals = F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW;
 	struct stat st;
@@ -82,11 +83,17 @@ conf_read(struct conf *conf)
 	have = fcntl(PRIV_FD_CONF, F_GET_SEALS);
 	if (have == -1 || (have & seals) != seals ||
 	    fstat(PRIV_FD_CONF, &st) == -1 ||
-	    st.st_size != (off_t)sizeof(*conf) ||
-	    !conf_take(PRIV_FD_CONF, conf, keys))
+	    !conf_take(PRIV_FD_CONF, conf, keys) ||
+	    st.st_size - conf->rules_len != (off_t)sizeof(*conf))
 		fatalx("--gossip: only the daemon may use this option: "
 		       "nothing valid on descriptor %d",
 		    PRIV_FD_CONF);
+	*rules = NULL;
+	if (conf->rules_len > 0 &&
+	    ((*rules = malloc(conf->rules_len)) == NULL ||
+		pread(PRIV_FD_CONF, *rules, conf->rules_len, sizeof(*conf)) ==
+		    -1))
+		fatalx("out of memory");
 	close(PRIV_FD_CONF);
 	return keys;
 }

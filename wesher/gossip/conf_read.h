@@ -16,7 +16,8 @@ void *secret_new(size_t size);
 bool conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN]);
 
 /* The same from PRIV_FD_CONF, or fatal. Returns the keys, from secret_new(). */
-void *conf_read(struct conf *conf);
+/* *rules gets the signed access rules behind them, malloc'ed; or NULL. */
+void *conf_read(struct conf *conf, uint8_t **rules);
 
 /* Collect the ports for the gossip sandbox and for the rules that bypass a VPN. */
 void conf_ports(const struct conf *conf, struct conf_ports *out);

@@ -29,7 +29,8 @@
  *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],
  *   admitted KEY TIME SIGNATURE, expel TIME SIGNATURE NAME,
  *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD,
- *   device-check full|split NAME, device-remove NAME
+ *   device-check full|split NAME, device-remove NAME,
+ *   rules-part OFFSET BASE64, rules-load
  *	      {"ok": sentence} or {"error": sentence}; see wesher(8).
  *   device-add KEY NAME
  *	      {"address", "port", "dns", "nets": [prefix, ...]}, or an error.

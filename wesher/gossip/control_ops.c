@@ -143,6 +143,8 @@ const struct control_command control_commands[] = {
     {"device-check", "full|split NAME", true, .change = mesh_device_check},
     {"device-add", "KEY NAME", true, .start = mesh_device_add},
     {"device-remove", "NAME", true, .change = mesh_device_remove},
+    {"rules-part", "OFFSET BASE64", true, .change = mesh_rules_part},
+    {"rules-load", NULL, true, .start = mesh_rules_load},
     {.word = NULL},
 };
 

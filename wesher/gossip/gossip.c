@@ -48,6 +48,7 @@
 static struct {
 	struct conf conf; /* without the keys */
 	uint8_t (*keys)[CLUSTER_KEY_LEN]; /* sodium_malloc */
+	uint8_t *rules; /* until the mesh has them; or NULL */
 	struct gossip_sandbox confine;
 	struct event_base *base;
 	struct timer tick;
@@ -449,6 +450,9 @@ start_inside(void)
 	sodium_free(st);
 	if (g.mesh == NULL)
 		fatalx("out of memory");
+	if (g.rules != NULL)
+		mesh_rules(g.mesh, g.rules, g.conf.rules_len);
+	free(g.rules);
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||
 	    resolver_start(g.base, g.resolver, on_resolved) == -1 ||
 	    (g.relay != -1 && relay_start(g.base, g.relay, on_relay) == -1) ||
@@ -472,7 +476,7 @@ gossip_main(void)
 	signal(SIGPIPE, SIG_IGN);
 	gossip_sandbox_check();
 	start_subprocesses();
-	g.keys = conf_read(&g.conf);
+	g.keys = conf_read(&g.conf, &g.rules);
 	log_level_set((enum log_level)g.conf.log_level);
 	log_limit();
 	g.status = 1;

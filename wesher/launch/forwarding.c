@@ -9,14 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/launch/forwarding.h"
+#include "wesher/launch/chains.h"
 
-#include <linux/netfilter/nf_conntrack_common.h>
-#include <linux/netfilter/nf_conntrack_tuple_common.h>
 #include <linux/rtnetlink.h>
-
-#define IIF NFT_META_IIFNAME
-#define OIF NFT_META_OIFNAME
 
 /* The priorities that nft(8) calls mangle, dstnat, filter and srcnat. */
 enum { MANGLE = -150, DSTNAT = -100, FILTER = 0, SRCNAT = 100 };
@@ -81,41 +76,13 @@ rule_for_nets(struct nft *n, const char *chain, bool destination,
 	nft_lookup(n, 0);
 }
 
-static void
-rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
-    const char *name)
-{
-	nft_rule(n, chain);
-	nft_match_iface(n, key, op, name);
-}
-
-static void
-mask(struct nft *n, const void *bits, size_t len)
-{
-	nft_expr(n, "bitwise");
-	nft_u32(n, NFTA_BITWISE_SREG, NFT_REG_1);
-	nft_u32(n, NFTA_BITWISE_DREG, NFT_REG_1);
-	nft_u32(n, NFTA_BITWISE_LEN, (uint32_t)len);
-	nft_data(n, NFTA_BITWISE_MASK, bits, len);
-	nft_data(n, NFTA_BITWISE_XOR, &(uint32_t){0}, len);
-}
-
-/* key is NFT_CT_STATE or NFT_CT_STATUS. */
-static void
-match_ct_bit(struct nft *n, uint32_t key, uint32_t bit)
-{
-	nft_load(n, "ct", key);
-	mask(n, &bit, sizeof(bit));
-	nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(bit));
-}
-
 /* Compare the flags among `of` with SYN alone. */
 static void
 match_syn(struct nft *n, uint32_t op, uint8_t of)
 {
 	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_TCP);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFFSET, 1);
-	mask(n, &of, 1);
+	mask_bits(n, &of, 1);
 	nft_cmp(n, op, &(uint8_t){TH_SYN}, 1);
 }
 
@@ -139,28 +106,6 @@ match_local(struct nft *n)
 {
 	nft_load(n, "meta", NFT_META_IIF);
 	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
-}
-
-static void
-pass(struct nft *n)
-{
-	nft_verdict(n, NF_ACCEPT, NULL);
-}
-
-static void
-pass_replies(struct nft *n, const char *chain)
-{
-	nft_rule(n, chain);
-	nft_match(n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_REPLY);
-	pass(n);
-}
-
-static void
-pass_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit)
-{
-	nft_rule(n, chain);
-	match_ct_bit(n, key, bit);
-	pass(n);
 }
 
 static void
@@ -231,7 +176,7 @@ masquerade(struct nft *n, const char *interface, const struct ranges *r)
 	}
 	pass_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, interface);
-	nft_match_iface(n, OIF, NFT_CMP_NEQ, interface);
+	match_iface(n, OIF, NFT_CMP_NEQ, interface);
 	nft_expr(n, "masq");
 }
 
@@ -278,7 +223,7 @@ masquerade_for_exit(struct nft *n, const struct policy *pol)
 	match_local(n);
 	pass(n);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
-	nft_match_iface(n, IIF, NFT_CMP_NEQ, pol->interface);
+	match_iface(n, IIF, NFT_CMP_NEQ, pol->interface);
 	nft_expr(n, "masq");
 }
 
@@ -428,7 +373,7 @@ redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 	match_user(n, user);
 	pass(n);
 	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
-	nft_match_iface(n, OIF, NFT_CMP_EQ, pol->interface);
+	match_iface(n, OIF, NFT_CMP_EQ, pol->interface);
 	pass(n);
 	redirect_queries(n, c, dns);
 
@@ -437,10 +382,7 @@ redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
 	pass(n);
 	nft_rule(n, c);
-	nft_expr(n, "fib");
-	nft_u32(n, NFTA_FIB_DREG, NFT_REG_1);
-	nft_u32(n, NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE);
-	nft_u32(n, NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR);
+	load_route(n, NFT_FIB_RESULT_ADDRTYPE);
 	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){RTN_LOCAL}, sizeof(uint32_t));
 	pass(n);
 	redirect_queries(n, c, dns);
@@ -461,7 +403,7 @@ redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 }
 
 void
-forwarding_rules(struct nft *n, const struct policy *pol, uid_t user)
+forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
 	const struct ranges *r = &pol->ranges;
 

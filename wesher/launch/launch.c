@@ -1,5 +1,5 @@
 /*
- * The order of a start, as far as it needs neither netlink nor WireGuard: see
+ * The order of a start, as far as it needs no WireGuard interface: see
  * wesher-priv(8), The start. The command does this as root, so that the code is
  * gone after its exec. It reads nothing from the network, and nothing that the
  * gossip process can write.
@@ -20,12 +20,13 @@
 #include "common/seqpacket.h"
 #include "wesher/gossip/conf_read.h"
 #include "wesher/launch/background.h"
+#include "wesher/launch/chains.h"
 #include "wesher/launch/child.h"
 #include "wesher/launch/dirs.h"
-#include "wesher/launch/forwarding.h"
 #include "wesher/launch/launch.h"
 #include "wesher/launch/listeners.h"
 #include "wesher/launch/priv_rules.h"
+#include "wesher/launch/userspace.h"
 #include "wesher/state/state.h"
 
 void
@@ -50,6 +51,8 @@ launch_policy(const struct conf *c, struct policy *out)
 	    .init = c->init && !c->invitation.is_set,
 	    .exclusive_net = c->exclusive_net,
 	    .log_level = c->log_level,
+	    .required_rules = c->required_rules,
+	    .requires_psk = c->requires_psk,
 	    .ranges = c->ranges,
 	};
 	strlcpy(out->interface, c->interface, sizeof(out->interface));
@@ -172,19 +175,53 @@ make_sandbox(struct handover *h)
 	give(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
 }
 
+/* The file has a constant size, so that a full disk does not keep new rules from it. */
+static int
+open_rules(const char *interface)
+{
+	const int dir = owned_dir(PRIV_DIR, 0700);
+	char name[IFNAMSIZ + sizeof(RULES_SUFFIX)];
+	int fd;
+
+	snprintf(name, sizeof(name), "%s" RULES_SUFFIX, interface);
+	if ((fd = openat(dir, name, FILE_O_WRITE | O_CREAT, 0600)) == -1)
+		fatal(PRIV_DIR "/%s", name);
+	(void)posix_fallocate(fd, 0, RULES_SLOT(2));
+	close(dir);
+	return fd;
+}
+
 static void
-write_handover(struct handover *h)
+append_rules(struct nft *file, const struct rules *r)
+{
+	if (r->head != NULL)
+		nft_append(file, r->head, r->len);
+}
+
+static void
+write_handover(
+    struct handover *h, const struct conf *c, const struct launch_access *a)
 {
 	const int fd = memfd_create("wesher-handover", MFD_CLOEXEC);
 	int err = fd == -1 ? -errno : 0;
 	struct nft file;
 
+	h->free_slot = a->free_slot;
+	if (a->psk != NULL)
+		memcpy(h->psk, a->psk, PSK_LEN);
 	nft_init(&file, h->pol.interface);
 	nft_append(&file, h, sizeof(*h));
-	forwarding_rules(&file, &h->pol, h->user);
+	h->at[HANDOVER_SIGNED_RULES] = (uint32_t)file.len;
+	append_rules(&file, &a->signed_rules);
+	h->at[HANDOVER_LOCAL_RULES] = (uint32_t)file.len;
+	append_rules(&file, &a->local);
+	h->at[HANDOVER_ROUTE_CHAINS] = (uint32_t)file.len;
+	forwarding_chains(&file, &h->pol, h->user);
+	h->at[HANDOVER_RULE_CHAINS] = (uint32_t)file.len;
+	filter_chains(&file, c);
+	h->at[HANDOVER_PARTS] = (uint32_t)file.len;
 	if (file.failed)
 		fatalx("out of memory");
-	h->chains = (uint32_t)(file.len - sizeof(*h));
 	memcpy(file.b, h, sizeof(*h));
 	if (err == 0)
 		err = file_overwrite(fd, file.b, file.len);
@@ -199,6 +236,7 @@ launch_prepare(const struct conf *c, const struct launch *from)
 {
 	struct handover h = {.version = HANDOVER_VERSION, .size = sizeof(h)};
 	struct launch l = *from;
+	const char *bad;
 
 	log_init(c->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
 	    (enum log_level)c->log_level, "wesher", -1);
@@ -209,6 +247,8 @@ launch_prepare(const struct conf *c, const struct launch *from)
 	if (chdir("/") == -1)
 		fatal("/");
 	launch_policy(c, &h.pol);
+	if ((bad = launch_policy_error(&h.pol)) != NULL)
+		fatalx("cannot pass on the options: invalid %s", bad);
 	launch_watch(&h, &l, ETC_DIR, PRIV_DIR);
 	if (!c->foreground) {
 		give(&h, HANDOVER_FD_FRONT, background_fork());
@@ -222,7 +262,11 @@ launch_prepare(const struct conf *c, const struct launch *from)
 		give(&h, HANDOVER_FD_HOSTS,
 		    owned_hosts_dir(ETC_DIR, h.hosts_name));
 	start_gossip(&h, c, &l);
+	if (h.pol.admins.n > 0)
+		give(&h, HANDOVER_FD_RULES, open_rules(c->interface));
 	make_sandbox(&h);
-	write_handover(&h);
+	give(&h, HANDOVER_FD_UAPI,
+	    userspace_prepare(c->interface, l.userspace, &h.made_link));
+	write_handover(&h, c, &l.access);
 	closefrom(HANDOVER_FD_END);
 }

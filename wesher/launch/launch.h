@@ -2,6 +2,14 @@
 #define WESHER_LAUNCH_LAUNCH_H
 
 #include "common/handover.h"
+#include "common/rules.h"
+
+/* Access rules and the secret of --psk-file. Zeros: there are none. */
+struct launch_access {
+	struct rules signed_rules, local;
+	bool free_slot; /* of the file for the signed ones */
+	const uint8_t *psk;
+};
 
 /* What a start needs besides the options. */
 struct launch {
@@ -9,6 +17,8 @@ struct launch {
 	int gossip_fd; /* the program that becomes the gossip process */
 	int conf_fd; /* what that process gets as PRIV_FD_CONF */
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
+	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
+	struct launch_access access;
 };
 
 /*
@@ -21,6 +31,8 @@ void launch_prepare(const struct conf *c, const struct launch *l);
 
 /* Its parts, for tests: wesher-priv's options, and the files that SIGHUP compares. */
 void launch_policy(const struct conf *c, struct policy *out);
+/* The name of the first invalid field, or NULL. */
+const char *launch_policy_error(const struct policy *p);
 void launch_watch(struct handover *h, const struct launch *l,
     const char *etcdir, const char *keydir);
 

@@ -29,6 +29,7 @@ static const char *const names[EVENT_KINDS] = {
     [EVENT_KEY] = "cluster-key",
     [EVENT_ROUTE] = "route",
     [EVENT_DEVICE] = "device",
+    [EVENT_RULES] = "rules",
 };
 
 const char *

@@ -25,6 +25,7 @@ enum event_kind {
 	EVENT_KEY, /* the cluster key was replaced, or all have the new one */
 	EVENT_ROUTE, /* a prefix has a different router, or none and why */
 	EVENT_DEVICE, /* member is a device that can be reached, or not and why */
+	EVENT_RULES, /* this host enforces new access rules */
 	EVENT_KINDS
 };
 
@@ -41,7 +42,7 @@ struct event_news {
 	bool unlogged; /* only for monitors */
 };
 
-/* "joined", "updated", ... "route", "device". */
+/* "joined", "updated", ... "device", "rules". */
 const char *event_name(enum event_kind kind);
 
 /* False: it is not logged, and there is no monitor. */

@@ -221,3 +221,21 @@ mesh_device_remove(
 	return begin_command(m, now, reply, len) &&
 	       gateway_remove(&m->routes, name, reply, len);
 }
+
+bool
+mesh_rules_part(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
+{
+	return begin_command(m, now, reply, len) &&
+	       rules_load_part(&m->ruleset, text, reply, len);
+}
+
+uint32_t
+mesh_rules_load(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len)
+{
+	(void)none;
+	return begin_command(m, now, reply, len)
+		   ? rules_load(&m->ruleset, reply, len)
+		   : 0;
+}

@@ -130,6 +130,18 @@ recv_offer_message(struct mesh *m, int64_t now, const struct packet *p)
 	return true;
 }
 
+static bool
+recv_rules_notice(struct mesh *m, int64_t now, const struct packet *p)
+{
+	struct rules_notice n;
+
+	(void)now;
+	if (!rules_notice_get(p->b, p->len, &n))
+		return false;
+	rules_recv_notice(&m->ruleset, &p->sender, &n);
+	return true;
+}
+
 /* A handler returns false if the message is malformed. */
 static const struct {
 	enum user_type type;
@@ -145,6 +157,7 @@ static const struct {
     {USER_EXPULSION, recv_expulsion},
     {USER_OFFER_REQUEST, recv_offer_message},
     {USER_OFFER_REPLY, recv_offer_message},
+    {USER_RULES_NOTICE, recv_rules_notice},
     {USER_INVITE_REQUEST, recv_invite_request},
     {USER_INVITE_REPLY, recv_invite_reply},
 };
@@ -280,10 +293,12 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	keyring_note_sender(&m->trust, from);
 	nat_detect_stream(&m->nat, &from->ip);
 	portcheck_request(&m->nat, now, type, body, len);
-	if (!recv_tcp_request(m, type, body, len, reply, replylen) &&
-	    !nat_detect_request(
-		&m->nat, now, from, type, body, len, reply, replylen) &&
-	    !overlay_probe_hides(&m->addrs, now)) {
+	if (user_stream_type(type, body, len) == USER_RULES_REQUEST)
+		*reply = rules_recv_request(&m->ruleset, replylen);
+	else if (!recv_tcp_request(m, type, body, len, reply, replylen) &&
+		 !nat_detect_request(
+		     &m->nat, now, from, type, body, len, reply, replylen) &&
+		 !overlay_probe_hides(&m->addrs, now)) {
 		tunnel_addr_from(&m->self, &sender);
 		err = swim_stream_request(m->self.swim, now, &sender, type,
 		    body, len, reply, replylen);
@@ -327,6 +342,13 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 		break;
 	case STREAM_TCP_PATH:
 		recv_tcp_reply(m, id, type, body, len, why);
+		break;
+	case STREAM_RULES:
+		if (why == NULL &&
+		    user_stream_type(type, body, len) == USER_RULES_REPLY)
+			rules_recv_reply(&m->ruleset,
+			    body + USER_BODY_HEADER_LEN,
+			    len - USER_BODY_HEADER_LEN);
 		break;
 	case STREAM_DIAL_BACK: /* only its arrival matters */
 		break;

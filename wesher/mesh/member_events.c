@@ -93,6 +93,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);
 	trust_member_event(&m->trust, ev);
 	nat_member_event(&m->nat, ev);
+	rules_fetch_member_event(&m->ruleset, ev->m);
 	routers_member_event(&m->routes, ev);
 }
 

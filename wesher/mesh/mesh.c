@@ -1,6 +1,6 @@
 /*
  * The mesh, in the gossip process: it owns the subjects (self/, addr/, nat/,
- * join/, trust/, routes/) and decides in which order they run.
+ * join/, trust/, rules/, routes/) and decides in which order they run.
  *
  * The order of a join: learn the members, request their tunnels, wait for
  * wesher-priv's answers, and only then announce this host to them. A member
@@ -42,7 +42,8 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	}
 	join_init(&m->join, &m->nat);
 	trust_init(&m->trust, &m->join);
-	routes_init(&m->routes, &m->addrs, &m->trust);
+	ruleset_init(&m->ruleset, &m->trust);
+	routes_init(&m->routes, &m->addrs, &m->ruleset);
 	m->alive_at = m->sync_latest = m->save.at = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
@@ -54,6 +55,7 @@ mesh_free(struct mesh *m)
 	if (m == NULL)
 		return;
 	routes_free(&m->routes);
+	ruleset_free(&m->ruleset);
 	trust_free(&m->trust);
 	join_free(&m->join);
 	nat_free(&m->nat);
@@ -175,8 +177,11 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 		mesh_start_if_ready(m, now);
 	} else if (r->request == PRIV_REKEY)
 		key_conflict_result(&m->join, now, r);
-	else if (m->self.peers != NULL &&
-		 (r->request == PRIV_PEER_SET || r->request == PRIV_PEER_DEL))
+	else if (r->request == PRIV_RULES) {
+		ruleset_result(&m->ruleset, r);
+		routes_changed(&m->routes);
+	} else if (m->self.peers != NULL &&
+		   (r->request == PRIV_PEER_SET || r->request == PRIV_PEER_DEL))
 		peers_result(m->self.peers, now, r);
 	else if (r->error != 0)
 		log_debug("wesher-priv: %s: %s", priv_type_name(r->request),
@@ -191,6 +196,7 @@ mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s)
 	struct ipport end;
 
 	m->self.now = now;
+	m->ruleset.blocked = s->blocked;
 	if (m->self.peers != NULL) {
 		peers_stat(m->self.peers, now, s);
 		routes_stat(&m->routes, s);
@@ -205,6 +211,12 @@ void
 mesh_kept(struct mesh *m, const struct priv_route *r)
 {
 	choice_adopt(&m->routes, r);
+}
+
+void
+mesh_rules(struct mesh *m, const uint8_t *b, size_t len)
+{
+	ruleset_restore(&m->ruleset, b, len);
 }
 
 void
@@ -332,6 +344,7 @@ mesh_tick(struct mesh *m, int64_t now)
 	swim_tick(m->self.swim, now);
 	peers_tick(m->self.peers, now);
 	join_tick(&m->join, now);
+	ruleset_tick(&m->ruleset, now);
 	routes_tick(&m->routes, now);
 	mesh_follow_up(m, now);
 	if (now >= m->save.at)
@@ -367,6 +380,7 @@ mesh_deadline(const struct mesh *m)
 	d = earlier(d, swim_deadline(m->self.swim));
 	d = earlier(d, peers_deadline(m->self.peers));
 	d = earlier(d, join_deadline(&m->join));
+	d = earlier(d, ruleset_deadline(&m->ruleset));
 	d = earlier(d, routes_deadline(&m->routes));
 	if (!m->self.leaving) {
 		d = earlier(d, m->self.announce_at);

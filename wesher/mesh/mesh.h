@@ -26,6 +26,8 @@ struct mesh *
 mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
 void mesh_free(struct mesh *m);
 
+/* Before any message: the signed access rules with which wesher-priv has started. */
+void mesh_rules(struct mesh *m, const uint8_t *b, size_t len);
 /* Messages of wesher-priv. */
 void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
@@ -129,6 +131,12 @@ uint32_t mesh_device_add(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 bool mesh_device_remove(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
+/* Keep "OFFSET BASE64" of signed access rules, and load those. The second returns as
+ * mesh_rotate(); its answer follows within 9 s. */
+bool mesh_rules_part(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+uint32_t mesh_rules_load(
+    struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
 /* `wesher monitor` has started or ended. While it runs, the tunnels are polled
  * for its events. */
 void mesh_watch(struct mesh *m, int64_t now, bool on);

@@ -46,6 +46,7 @@ struct mesh {
 	struct nat nat;
 	struct join join;
 	struct trust trust;
+	struct ruleset ruleset;
 	struct routes routes;
 
 	struct own_meta meta;

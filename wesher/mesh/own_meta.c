@@ -26,7 +26,9 @@ own_caps(const struct mesh *m)
 	if (m->self.has4 && m->self.has6 && m->conf->advertise_addr.len != 0)
 		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)
-		caps |= META_ADMITS;
+		caps |= META_ADMITS | META_RULES;
+	if (m->conf->has_local_rules)
+		caps |= META_LOCAL_RULES;
 	if (m->conf->admission == ADMISSION_REQUIRE)
 		caps |= META_REQUIRES;
 	return caps;
@@ -48,6 +50,8 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	    .lan = underlay_lan_addr(&m->addrs),
 	    .outer = m->nat.mapping.mapped,
 	    .link = m->self.link,
+	    .rules = m->ruleset.own.stamp,
+	    .psk_id = m->conf->psk_id,
 	    .caps = own_caps(m)};
 	ssize_t n;
 

@@ -242,6 +242,7 @@ start_peers(struct mesh *m)
 	    .has_paths = m->conf->bind_iface[0] == '\0',
 	    .bound_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,
+	    .psk_id = m->conf->psk_id,
 	    .hosts = !m->conf->no_etc_hosts,
 	    .hosts_domains = m->conf->hosts_domains,
 	    .hold_down = m->conf->hold_down * US_PER_S,

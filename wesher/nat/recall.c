@@ -41,6 +41,8 @@ request_tunnel(struct nat *nat, const struct state_node *n,
 	memcpy(m.name, n->name, m.namelen);
 	memcpy(m.key, meta->pubkey, WG_KEY_LEN);
 	memcpy(m.signing_key, meta->signing_key, SIGNING_KEY_LEN);
+	if (meta->psk_id != 0 && meta->psk_id == nat->conf->psk_id)
+		m.flags |= PRIV_PEER_PSK;
 	if (meta->is_static)
 		priv_ip_to(&m.addr, &meta->overlay);
 	priv_ep_to(&m.endpoint, &n->endpoint);

@@ -197,6 +197,7 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 		v->endpoint = p->endpoint;
 	if (path_is_on(p->path))
 		view_path(ps, p, v);
+	v->has_psk = p->has_stat && p->has_psk;
 	v->handshake = p->handshake;
 	v->rx = p->rx;
 	v->tx = p->tx;

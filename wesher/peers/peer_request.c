@@ -100,6 +100,8 @@ send_set(struct peers *ps, struct peer *p)
 	m.attempt = p->want.attempt;
 	if (ps->cfg.hosts && peer_no_hosts_line(&ps->cfg, p) == NULL)
 		m.flags |= PRIV_PEER_HOSTS;
+	if (p->want.shares_psk)
+		m.flags |= PRIV_PEER_PSK;
 	fill_endpoint(ps, p, &m);
 	if (p->want.is_static)
 		priv_ip_to(&m.addr, &p->want.addr);
@@ -434,6 +436,7 @@ peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 
 		tunnel_events_stat(ps, p, s);
 		p->has_stat = priv_ep_from(&p->endpoint, &s->endpoint);
+		p->has_psk = s->flags & PRIV_STAT_PSK;
 		p->handshake = s->handshake;
 		p->rx = s->rx;
 		p->tx = s->tx;

@@ -71,6 +71,7 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	want->carries = want->relays && want->has_paths &&
 			(meta->caps & META_CARRIES);
 	want->offers = !check_is_zero(meta->offer, sizeof(meta->offer));
+	want->shares_psk = cfg->psk_id != 0 && meta->psk_id == cfg->psk_id;
 	want->punch_at = meta->outer.from;
 	if (want->behind_nat)
 		want->endpoint = (struct ipport){.port = 0};
@@ -123,7 +124,7 @@ tunnel_eq(const struct tunnel *a, const struct tunnel *b)
 	return memcmp(a->key, b->key, WG_KEY_LEN) == 0 &&
 	       ipport_cmp(&a->endpoint, &b->endpoint) == 0 &&
 	       ipaddr_eq(&a->addr, &b->addr) && a->attempt == b->attempt &&
-	       a->is_go == b->is_go;
+	       a->is_go == b->is_go && a->shares_psk == b->shares_psk;
 }
 
 bool

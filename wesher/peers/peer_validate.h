@@ -16,6 +16,7 @@ struct tunnel {
 	bool has_paths; /* both ends understand path messages */
 	bool relays, carries; /* for others; and also over TCP */
 	bool offers; /* it routes networks or devices */
+	bool shares_psk; /* it has the same --psk-file */
 	bool is_go; /* a Go wesher: it announces no extension */
 	bool is_static; /* addr does not derive from its name */
 };

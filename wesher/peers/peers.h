@@ -125,6 +125,7 @@ struct peers_config {
 	bool bound_gossip; /* it takes none from them */
 	bool seen_relay; /* set here: a member has offered to relay */
 	bool allow_static; /* accept --overlay-addr of others */
+	uint32_t psk_id; /* of --psk-file; 0: none */
 	bool hosts; /* write /etc/hosts */
 	const char *self_name, *hosts_domains; /* as for hostname_error() */
 	int64_t hold_down; /* us */
@@ -325,6 +326,7 @@ struct peer_view {
 	bool has_stat; /* the following counters are valid */
 	int64_t handshake; /* s since 1970; 0: none */
 	uint64_t rx, tx;
+	bool has_psk; /* in the kernel */
 };
 /* The living member with this WireGuard key, or NULL. */
 const struct member *

@@ -35,6 +35,7 @@ struct peer {
 	bool was_applied; /* the kernel had have.key at some time */
 
 	/* The kernel's counters, valid if has_stat. */
+	bool has_psk; /* as the kernel has reported */
 	bool has_stat;
 	struct ipport endpoint;
 	int64_t handshake; /* s since 1970; 0: none */

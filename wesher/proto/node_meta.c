@@ -263,6 +263,13 @@ x_item(struct meta *m, const uint8_t *start, uint8_t type, const uint8_t *p,
 		if (len == sizeof(m->offer))
 			memcpy(m->offer, p, len);
 		return 0;
+	case X_RULES:
+		if (len == RULES_STAMP_LEN)
+			m->rules = rules_stamp_get(p);
+		return 0;
+	case X_PSK:
+		m->psk_id = len == 4 ? be(p, 4) : 0;
+		return 0;
 	case X_ADMISSION:
 		if (len == ADMISSION_BYTES && be(p, 4) != 0)
 			admission_get(p, &m->admission);

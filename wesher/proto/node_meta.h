@@ -9,6 +9,7 @@
 #include "common/addr.h"
 #include "common/record.h"
 #include "wesher/proto/offer.h"
+#include "wesher/proto/rules_message.h"
 
 /*
  * Node metadata: Go's gob encoding of one struct, in two dialects, with the
@@ -34,6 +35,8 @@ enum meta_dialect {
 #define META_DUAL_STACK	 0x100 /* it has both families, whichever it announces */
 #define META_RECORDS	 0x200 /* its release knows records */
 #define META_REQUIRES	 0x400 /* it runs with --admission require */
+#define META_RULES	 0x800 /* it takes signed access rules */
+#define META_LOCAL_RULES 0x1000 /* it has a --rules-file */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {
@@ -81,6 +84,8 @@ struct meta {
 	struct signature record;
 	uint8_t offer
 	    [OFFER_DIGEST_LEN]; /* type 14: its digest; zeros: it has none */
+	struct rules_stamp rules; /* type 15: those that it enforces */
+	uint32_t psk_id; /* type 16: names its --psk-file; 0: it has none */
 };
 
 /*

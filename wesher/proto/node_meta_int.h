@@ -25,7 +25,9 @@ enum x_type {
 	X_EXPELLED,
 	X_SIGNATURE,
 	X_RECORD,
-	X_OFFER
+	X_OFFER,
+	X_RULES,
+	X_PSK
 };
 
 #endif

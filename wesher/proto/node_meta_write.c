@@ -140,6 +140,18 @@ put_record(struct out *o, const struct signature *s)
 }
 
 static void
+put_access(struct out *o, const struct meta *m)
+{
+	uint8_t b[RULES_STAMP_LEN];
+
+	rules_stamp_put(&m->rules, b);
+	if (m->rules.version != 0)
+		put_item(o, X_RULES, b, sizeof(b));
+	if (m->psk_id != 0)
+		put_item(o, X_PSK, &(uint32_t){htonl(m->psk_id)}, 4);
+}
+
+static void
 put_x(struct out *o, const struct meta *m, unsigned delta)
 {
 	struct out x = {.len = 0};
@@ -188,6 +200,7 @@ put_x(struct out *o, const struct meta *m, unsigned delta)
 		put_record(&x, &m->record);
 	if (!check_is_zero(m->offer, sizeof(m->offer)))
 		put_item(&x, X_OFFER, m->offer, sizeof(m->offer));
+	put_access(&x, m);
 	put_field(o, delta, x.b, x.len);
 }
 

@@ -24,12 +24,15 @@ enum user_type {
 	USER_EXPULSION = 'X',
 	USER_OFFER_REQUEST = 'O',
 	USER_OFFER_REPLY = 'o',
+	USER_RULES_NOTICE = 'R',
 	USER_INVITE_REQUEST = 'I',
 	USER_INVITE_REPLY = 'i',
-	USER_SYNC_REQUEST = 'S', /* these four only on streams */
+	USER_SYNC_REQUEST = 'S', /* these six only on streams */
 	USER_SYNC_REPLY = 's',
 	USER_GUEST_REQUEST = 'G',
-	USER_GUEST_REPLY = 'g'
+	USER_GUEST_REPLY = 'g',
+	USER_RULES_REQUEST = 'F',
+	USER_RULES_REPLY = 'f'
 };
 
 /* The type of a decrypted packet. A later release may send types not listed. */

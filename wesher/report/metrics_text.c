@@ -14,7 +14,15 @@
 #include "wesher/proto/message.h"
 #include "wesher/report/report.h"
 
-enum column { COL_TUNNEL, COL_AGE, COL_RX, COL_TX, COL_RTT, COLUMN_COUNT };
+enum column {
+	COL_TUNNEL,
+	COL_AGE,
+	COL_RX,
+	COL_TX,
+	COL_RTT,
+	COL_PSK,
+	COLUMN_COUNT
+};
 
 /* One member's values. They are collected first, because the page lists all
  * members under each metric. */
@@ -303,7 +311,8 @@ member_row(const struct mesh *m, const struct member *mb)
 		[COL_AGE] = stat ? tunnel_handshake_age(&m->self, &v) : -1,
 		[COL_RX] = stat ? (int64_t)v.rx : -1,
 		[COL_TX] = stat ? (int64_t)v.tx : -1,
-		[COL_RTT] = member_rtt(mb)}};
+		[COL_RTT] = member_rtt(mb),
+		[COL_PSK] = stat && m->conf->psk_id != 0 ? v.has_psk : -1}};
 }
 
 static void
@@ -334,6 +343,8 @@ put_columns(FILE *out, const struct row *rows, unsigned n)
 		"Bytes sent into the tunnel."},
 	    [COL_RTT] = {"wesher_peer_rtt_seconds", "gauge",
 		"Smoothed round-trip time of pings to the member."},
+	    [COL_PSK] = {"wesher_peer_psk", "gauge",
+		"1 if the tunnel has a preshared key."},
 	};
 	unsigned c, i;
 
@@ -434,6 +445,12 @@ report_metrics(struct mesh *m, size_t *len)
 		    m->self.behind_nat);
 		put_relay_counters(&m->nat.relaying, out);
 		put_routes(m, out);
+		put_metric(out, "wesher_rules_version", "gauge",
+		    "Version of the signed access rules, 0 without any.",
+		    m->ruleset.own.stamp.version);
+		put_metric(out, "wesher_rules_dropped_packets_total", "counter",
+		    "Packets that the access rules have dropped.",
+		    m->ruleset.blocked);
 		bad = put_members(m, out);
 	}
 	put_socket_counters(m->self.ops.net(), out);

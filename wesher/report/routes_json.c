@@ -121,6 +121,8 @@ why_empty(const struct routes *routes, const struct range *g, char *why)
 		cause = "has not sent its routes yet";
 	else if (!peers_tunnel(mb).is_set)
 		cause = "has no tunnel to this host";
+	else if (r != NULL && !choice_rules_allow(routes, r, &g->net))
+		cause = "is not among its routers in the access rules";
 	else if (r != NULL &&
 		 ranges_find(&routes->conf->ranges, &g->net, NULL) == NULL)
 		cause = "offers nothing beside the networks of this host";

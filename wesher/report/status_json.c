@@ -73,6 +73,9 @@ format_note(const struct mesh *m, const struct member *mb,
 		    buf, NOTE_SIZE, "gone, but its tunnel is kept for a while");
 	else if (v->why == PEER_OK && v->path == PEERS_PATH_NONE)
 		snprintf(buf, NOTE_SIZE, "a path is being searched for");
+	else if (m->conf->requires_psk && mb->state < MEMBER_DEAD &&
+		 v->meta.psk_id != m->conf->psk_id)
+		snprintf(buf, NOTE_SIZE, "it lacks the secret of --psk-file");
 	else if (line != NULL)
 		snprintf(buf, NOTE_SIZE, "no hosts line: %s", line);
 	if (c != NULL)
@@ -137,7 +140,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
 	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "
-	    "so so sb sb so}",
+	    "so so sb sb so so sb sb}",
 	    "name", json_text(mb->name),
 	    "state", member_state_name(mb->state),
 	    "since", (json_int_t)((m->self.now - mb->since) / US_PER_S),
@@ -159,7 +162,11 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "admitted", admitted_or_null(m, mb),
 	    "behind_nat", mb->inside,
 	    "offers_relay", v.decoded && (v.meta.caps & META_RELAYS) != 0,
-	    "outage", outage_or_null(m, mb));
+	    "outage", outage_or_null(m, mb),
+	    "rules_version",
+		v.meta.caps & META_RULES ? json_integer(v.meta.rules.version) : json_null(),
+	    "rules_file", (v.meta.caps & META_LOCAL_RULES) != 0,
+	    "psk", v.why == PEER_OK && v.has_psk);
 	/* clang-format on */
 }
 
@@ -291,6 +298,38 @@ key_doc(const struct mesh *m)
 }
 
 static json_t *
+mesh_id_or_null(const struct mesh *m)
+{
+	char text[2 * MESH_ID_LEN + 1];
+
+	if (m->trust.admins.n == 0 || !m->trust.mesh->has_id)
+		return json_null();
+	return json_string(
+	    sodium_bin2hex(text, sizeof(text), m->trust.mesh->id, MESH_ID_LEN));
+}
+
+static json_t *
+rules_doc(const struct mesh *m)
+{
+	const struct ruleset *rs = &m->ruleset;
+
+	return json_pack("{s:I, s:I, s:b, s:b, s:I}", "enforced",
+	    (json_int_t)rs->own.stamp.version, "required",
+	    (json_int_t)m->conf->required_rules, "file",
+	    m->conf->has_local_rules, "signer_retired",
+	    m->self.swim != NULL && ruleset_is_orphan(rs), "dropped",
+	    (json_int_t)rs->blocked);
+}
+
+static json_t *
+psk_mode(const struct conf *c)
+{
+	return json_string(c->requires_psk  ? "require"
+			   : c->psk_id != 0 ? "on"
+					    : "off");
+}
+
+static json_t *
 head_doc(struct mesh *m)
 {
 	char net[IPNET_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
@@ -321,16 +360,19 @@ static bool
 write_host(FILE *out, struct mesh *m)
 {
 	json_t *doc = head_doc(m);
-	bool ok = json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
-		  json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
-		  json_object_set_new(doc, "admission", report_admission(m)) ==
-		      0 &&
-		  json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
-		  json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
-		  json_object_set_new(doc, "routes", report_routes(m)) == 0 &&
-		  json_object_set_new(doc, "devices", report_devices(m)) == 0 &&
-		  json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
-		  json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
+	bool ok =
+	    json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
+	    json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
+	    json_object_set_new(doc, "admission", report_admission(m)) == 0 &&
+	    json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
+	    json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
+	    json_object_set_new(doc, "routes", report_routes(m)) == 0 &&
+	    json_object_set_new(doc, "devices", report_devices(m)) == 0 &&
+	    json_object_set_new(doc, "mesh_id", mesh_id_or_null(m)) == 0 &&
+	    json_object_set_new(doc, "rules", rules_doc(m)) == 0 &&
+	    json_object_set_new(doc, "psk_mode", psk_mode(m->conf)) == 0 &&
+	    json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
+	    json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 
 	json_decref(doc);
 	return ok;

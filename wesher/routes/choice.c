@@ -116,6 +116,14 @@ choice_accepts(const struct ranges *r, const struct ipnet *offered,
 	return n;
 }
 
+bool
+choice_rules_allow(const struct routes *routes, const struct router *r,
+    const struct ipnet *net)
+{
+	return rules_allow_route(
+	    &routes->ruleset->own.rules, net, r->member->name, r->tunnel.key);
+}
+
 /* The higher the better. A member that has failed may still have a working tunnel. */
 static int
 rank(const struct router *r)
@@ -164,7 +172,8 @@ each_offer(struct routes *routes,
 			for (n = choice_accepts(&routes->conf->ranges,
 				 &r->offer.nets[i], r->member->name, nets);
 			     n > 0; n--)
-				visit(routes, r, &nets[n - 1]);
+				if (choice_rules_allow(routes, r, &nets[n - 1]))
+					visit(routes, r, &nets[n - 1]);
 }
 
 static bool

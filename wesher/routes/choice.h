@@ -46,6 +46,10 @@ struct route *choice_next(struct route *rt);
 size_t choice_accepts(const struct ranges *r, const struct ipnet *offered,
     const char *name, struct ipnet out[RANGES_MAX]);
 
+/* Do the signed access rules let it route the prefix? */
+bool choice_rules_allow(const struct routes *routes, const struct router *r,
+    const struct ipnet *net);
+
 /* wesher-priv has found this prefix at a tunnel of an earlier run. */
 void choice_adopt(struct routes *routes, const struct priv_route *kept);
 void choice_router_gone(struct routes *routes, const struct router *r);

@@ -10,13 +10,16 @@
 #define UPDATE_INTERVAL_MIN (50 * US_PER_MS)
 
 void
-routes_init(struct routes *routes, struct addrs *addrs, struct trust *trust)
+routes_init(struct routes *routes, struct addrs *addrs, struct ruleset *ruleset)
 {
+	struct trust *trust = ruleset->trust;
+
 	*routes = (struct routes){.self = trust->self,
 	    .conf = trust->conf,
 	    .state = trust->state,
 	    .addrs = addrs,
 	    .trust = trust,
+	    .ruleset = ruleset,
 	    .routers.fetch_at = NEVER,
 	    .standby.round_at = NEVER,
 	    .update_at = NEVER,

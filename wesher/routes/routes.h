@@ -8,7 +8,7 @@
 #include "wesher/routes/routers.h"
 #include "wesher/routes/standby.h"
 #include "wesher/routes/unreachable.h"
-#include "wesher/trust/trust.h"
+#include "wesher/rules/ruleset.h"
 
 /* Which destinations lead where. */
 struct routes {
@@ -17,6 +17,7 @@ struct routes {
 	struct state *state;
 	struct addrs *addrs;
 	struct trust *trust;
+	const struct ruleset *ruleset;
 
 	struct own_offer own;
 	struct routers routers;
@@ -31,8 +32,8 @@ struct routes {
 	unsigned records_seen; /* the count of changes in trust/ */
 };
 
-void
-routes_init(struct routes *routes, struct addrs *addrs, struct trust *trust);
+void routes_init(
+    struct routes *routes, struct addrs *addrs, struct ruleset *ruleset);
 void routes_free(struct routes *routes);
 /* The mesh has started, and wesher-priv takes requests. */
 void routes_start(struct routes *routes);

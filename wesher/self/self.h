@@ -119,7 +119,8 @@ enum stream_owner {
 	STREAM_PORTCHECK,
 	STREAM_DIAL_BACK,
 	STREAM_TCP_PATH,
-	STREAM_DOOR
+	STREAM_DOOR,
+	STREAM_RULES
 };
 uint32_t self_stream_id(struct self *self, enum stream_owner owner);
 enum stream_owner self_stream_owner(uint32_t id);

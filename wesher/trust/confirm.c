@@ -7,34 +7,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "wesher/lib/name_list.h"
 #include "wesher/trust/trust.h"
 
 #define RESEND_INTERVAL (500 * US_PER_MS)
-#define NAMES_SHOWN_MAX 8
 #define ANSWER_MAX	1800
-
-struct names {
-	unsigned n;
-	char text[400];
-};
 
 /* The other living members. */
 struct tally {
 	unsigned confirmed;
-	struct names lacking;
-	struct names lenient; /* with --admission warn */
-	struct names open; /* without admission, so they never confirm */
+	struct name_list lacking;
+	struct name_list lenient; /* with --admission warn */
+	struct name_list open; /* without admission, so they never confirm */
 };
-
-static void
-add_name(struct names *list, const char *name)
-{
-	if (list->n++ >= NAMES_SHOWN_MAX)
-		return;
-	if (list->n > 1)
-		strlcat(list->text, ", ", sizeof(list->text));
-	strlcat(list->text, name, sizeof(list->text));
-}
 
 static void __attribute__((format(printf, 2, 3)))
 say(char text[ANSWER_MAX], const char *fmt, ...)
@@ -45,15 +30,6 @@ say(char text[ANSWER_MAX], const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text + len, ANSWER_MAX - len, fmt, ap);
 	va_end(ap);
-}
-
-static void
-say_names(char text[ANSWER_MAX], const char *what, const struct names *list)
-{
-	if (list->n > 0)
-		say(text, "; %s: %s", what, list->text);
-	if (list->n > NAMES_SHOWN_MAX)
-		say(text, " and %u more", list->n - NAMES_SHOWN_MAX);
 }
 
 bool
@@ -74,7 +50,7 @@ count_members(struct trust *trust, struct tally *y, bool resend)
 
 	memset(y, 0, sizeof(*y));
 	if (trust->conf->admission != ADMISSION_REQUIRE)
-		add_name(&y->lenient, trust->self->name);
+		name_list_add(&y->lenient, trust->self->name);
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
@@ -82,16 +58,16 @@ count_members(struct trust *trust, struct tally *y, bool resend)
 			continue;
 		(void)meta_decode(member_meta(mb), mb->metalen, &meta);
 		if (!(meta.caps & META_ADMITS)) {
-			add_name(&y->open, mb->name);
+			name_list_add(&y->open, mb->name);
 			continue;
 		}
 		if ((meta.caps & META_RECORDS) && !(meta.caps & META_REQUIRES))
-			add_name(&y->lenient, mb->name);
+			name_list_add(&y->lenient, mb->name);
 		if (!exposed && !key_rotation_lacks(trust, mb)) {
 			y->confirmed++;
 			continue;
 		}
-		add_name(&y->lacking, mb->name);
+		name_list_add(&y->lacking, mb->name);
 		if (!resend)
 			continue;
 		key_rotation_send(trust, mb);
@@ -108,7 +84,7 @@ say_ways_back(struct trust *trust, const struct waiting *w,
 	char id[TICKET_ID_TEXT];
 
 	if (w->was_known || ticket != NULL)
-		say_names(text,
+		name_list_append(text, ANSWER_MAX,
 		    "it can return under a different name at the members with "
 		    "--admission warn",
 		    &y->lenient);
@@ -179,9 +155,10 @@ answer_removal(struct trust *trust, int64_t now, const struct waiting *w)
 		say(text, "; this host cannot save that: see its log");
 	if (is_host && !w->was_known)
 		say(text, "; no member has that name");
-	say_names(
-	    text, "still without that or the new cluster key", &y.lacking);
-	say_names(text, "these run without admission and ignore that", &y.open);
+	name_list_append(text, ANSWER_MAX,
+	    "still without that or the new cluster key", &y.lacking);
+	name_list_append(text, ANSWER_MAX,
+	    "these run without admission and ignore that", &y.open);
 	if (!alone && y.confirmed == 0)
 		say(text, "; no other member is alive: each learns it when it "
 			  "reaches this host");

@@ -123,7 +123,7 @@ test_arrives(void **state)
 		memcpy(c.hosts_domains + i, "a,", 2);
 	strcpy(c.hosts_domains + i, "b");
 	launch_policy(&c, &p);
-	assert_null(args_policy_error(&p));
+	assert_null(launch_policy_error(&p));
 	assert_string_equal(p.interface, c.interface);
 	assert_memory_equal(&p.overlay, &c.overlay, sizeof(p.overlay));
 	assert_true(ipaddr_eq(&p.overlay_addr, &c.overlay_addr));
@@ -177,7 +177,7 @@ test_environ(void **state)
 	    "PATH=/usr/sbin:/usr/bin:/sbin:/bin TZ=Europe/Berlin "
 	    "NOTIFY_SOCKET=/run/n SYSTEMD_EXEC_PID=7 JOURNAL_STREAM=8:9 "
 	    "WATCHDOG_USEC=5 "
-	    "WATCHDOG_PID=6 WG_QUICK_USERSPACE_IMPLEMENTATION=/x");
+	    "WATCHDOG_PID=6");
 	assert_int_equal(exec_priv_environ(NULL, &v), 0);
 	assert_int_equal(v.n, 1);
 	memset(big, 'z', sizeof(big) - 1);
@@ -194,7 +194,7 @@ test_memfd(void **state)
 
 	(void)state;
 	conf_of(4, argv);
-	fd = exec_priv_memfd(&c);
+	fd = exec_priv_memfd(&c, &(struct rules){0});
 	assert_true(fd != -1);
 	assert_int_equal(fcntl(fd, F_GETFD) & FD_CLOEXEC, FD_CLOEXEC);
 	map = mmap(NULL, sizeof(c), PROT_READ, MAP_SHARED, fd, 0);
@@ -228,7 +228,7 @@ test_conf_take(void **state)
 	in.njoin = CONF_JOIN;
 	in.ranges.n = RANGES_MAX;
 	in.ranges.nadvertised = ADVERTISED_MAX;
-	fd = exec_priv_memfd(&in);
+	fd = exec_priv_memfd(&in, &(struct rules){0});
 	memset(&out, 0x5a, sizeof(out)); /* for its padding */
 	memset(&out, 0,
 	    offsetof(struct conf, ranges.advertised) +
@@ -242,7 +242,7 @@ test_conf_take(void **state)
 	assert_memory_equal(out.join, in.join, sizeof(in.join));
 	close(fd);
 	in.size--;
-	fd = exec_priv_memfd(&in);
+	fd = exec_priv_memfd(&in, &(struct rules){0});
 	assert_false(conf_take(fd, &out, keys));
 	close(fd);
 }

@@ -40,6 +40,7 @@ test_types(void **state)
 	    {PRIV_RECORD, "RECORD", sizeof(struct priv_record)},
 	    {PRIV_PUNCH, "PUNCH", 32},
 	    {PRIV_ROUTE, "ROUTE", 64},
+	    {PRIV_RULES, "RULES", 776},
 	    {PRIV_KEPT, "KEPT", 64},
 	    {PRIV_HELLO, "HELLO", sizeof(struct priv_hello)},
 	    {PRIV_NET, "NET", sizeof(struct priv_net)},
@@ -80,7 +81,7 @@ test_layout(void **state)
 	assert_int_equal(offsetof(struct priv_hello, name), 60);
 	assert_int_equal(offsetof(struct priv_stat, flags), 84);
 	assert_int_equal(offsetof(struct priv_stat, handshake), 88);
-	assert_int_equal(sizeof(struct priv_stat), 112);
+	assert_int_equal(sizeof(struct priv_stat), 120);
 }
 
 static void

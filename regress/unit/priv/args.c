@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "priv/args.h"
+#include "wesher/launch/launch.h"
 
 static char err[256];
 
@@ -94,7 +95,7 @@ static const struct handover valid = {.version = HANDOVER_VERSION,
     .hosts_name = "hosts"};
 static struct handover h;
 
-/* What wesher-priv says about the first len bytes of h, which then becomes valid. */
+/* What either program says about the first len bytes of h, which then becomes valid. */
 static const char *
 verdict(size_t len)
 {
@@ -103,7 +104,8 @@ verdict(size_t len)
 	const char *bad;
 
 	assert_int_equal(write(fd, &h, len), len);
-	bad = args_handover(fd, &got);
+	if ((bad = args_handover(fd, &got)) == NULL)
+		bad = launch_policy_error(&got.pol);
 	close(fd);
 	h = valid;
 	return bad == NULL ? "valid" : bad;

@@ -324,7 +324,7 @@ test_reserved(void **state)
 		assert_int_equal(say(&m, sizeof(m.peer_set)), -1); \
 	} while (0)
 	BAD(pad, 1);
-	for (j = 5; j < 8; j++)
+	for (j = 6; j < 8; j++)
 		BAD(flags, (uint8_t)(1 << j));
 	for (j = strlen("other"); j < sizeof(m.peer_set.name); j++)
 		BAD(name[j], 'x');

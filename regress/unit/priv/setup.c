@@ -93,7 +93,7 @@ test_link(void **state)
 	(void)state;
 	ROOT();
 	setup_key(&pol, key_dir, &k, false);
-	fk.create_error = fk.start_error = -EOPNOTSUPP;
+	fk.create_error = -EOPNOTSUPP;
 	assert_int_equal(
 	    setup_link(&pol, &k, &ifi, &created, &why), -EOPNOTSUPP);
 	assert_non_null(strstr(why, "modprobe"));
@@ -140,9 +140,11 @@ test_userspace(void **state)
 	(void)state;
 	ROOT();
 	setup_key(&pol, key_dir, &k, false);
-	fk.create_error = -EOPNOTSUPP;
+	assert_int_equal(rtnl_link_create("wgt"), 0);
+	strcpy(fk.kind, "tun");
+	fk.userspace = true;
 	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), 0);
-	assert_true(created && fk.userspace && fk.up);
+	assert_true(fk.up);
 	assert_int_equal(ifi, fk.ifindex);
 	assert_memory_equal(fk.pubkey, k.pub, WG_KEY_LEN);
 	fk.create_error = -EOPNOTSUPP;

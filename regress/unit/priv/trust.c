@@ -5,6 +5,8 @@
  */
 #include "regress/unit/rig/records.h"
 
+#include <sys/param.h>
+
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -13,6 +15,7 @@
 
 #include "common/log.h"
 #include "priv/priv.h"
+#include "wesher/rules/compile.h"
 
 enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
 
@@ -345,6 +348,134 @@ a_damaged_ledger_is_refused(void **state)
 	assert_int_equal(ledger_open(&l, dir, "ledger", false), -EBADMSG);
 }
 
+/* Signed rules of several parts. */
+struct document {
+	uint8_t b[2000];
+	size_t len;
+};
+
+static struct document
+rules_by(uint8_t signer, unsigned version, const char *more)
+{
+	struct document d;
+	char text[1200];
+	struct words w;
+	struct rules r;
+	uint8_t *b;
+
+	snprintf(text, sizeof(text), "version %u\npass from db to me\n#%900s",
+	    version, more);
+	assert_non_null(b = rules_compile(text, &r, &w));
+	rules_sign(b, &r, p->env.ledger.head.mesh, key_of(signer).secret);
+	memcpy(d.b, b, d.len = r.len);
+	free(b);
+	return d;
+}
+
+static int
+loads(struct document d)
+{
+	union priv_msg m = {.rules = {.len = 0}};
+	struct priv_rules_part *part = &m.rules;
+	int err;
+
+	p->access.fd = -1; /* the scenarios restart real hosts */
+	do {
+		part->offset += part->len;
+		part->len = (uint32_t)MIN(
+		    sizeof(part->b), d.len - part->offset);
+		memcpy(part->b, d.b + part->offset, part->len);
+	} while ((err = request(m, PRIV_RULES)) == 0 &&
+		 part->len == sizeof(part->b));
+	return err;
+}
+
+static void
+only_later_rules_of_this_mesh(void **state)
+{
+	const struct document first = rules_by(ADMIN, 5, ""),
+			      twin = rules_by(ADMIN, 5, "b");
+	struct document d = rules_by(ADMIN, 6, "");
+	size_t i;
+
+	(void)state;
+	assert_int_equal(loads(first), 0);
+	assert_int_equal(loads(first), EALREADY);
+	assert_int_equal(loads(rules_by(ADMIN, 4, "")), EALREADY);
+	assert_int_equal(loads(rules_by(THIEF, 6, "")), EACCES);
+	(void)loads(twin);
+	assert_true(loads(first) == EALREADY && loads(twin) == EALREADY);
+	for (i = 0; i < d.len; i += 7) {
+		struct document cut = d, changed = d;
+
+		cut.len = i;
+		changed.b[i] ^= 1;
+		assert_true(loads(cut) == EACCES && loads(changed) == EACCES);
+	}
+	p->env.ledger.head.mesh[0] ^= 1;
+	assert_int_equal(loads(d), EACCES);
+	p->env.ledger.head.mesh[0] ^= 1;
+	assert_int_equal(
+	    request((union priv_msg){.rules = {.offset = UINT32_MAX, .len = 2}},
+		PRIV_RULES),
+	    EINVAL);
+	assert_int_equal(p->env.rules[RULES_SIGNED].version, 5);
+	assert_true(rules_is_signed(&p->env.rules[RULES_SIGNED]));
+}
+
+static void
+a_successor_ends_the_rules_of_a_thief(void **state)
+{
+	struct record r = record_by(ADMIN, RECORD_SUCCESSION, "", HOST, 1);
+
+	(void)state;
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), 0);
+	memcpy(r.subject.signing, key_of(NEXT_ADMIN).pub, ADMIN_KEY_LEN);
+	assert_int_equal(passes(signed_by(ADMIN, r)), 0);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 2, "")), 0);
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), EACCES);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), EALREADY);
+}
+
+/* No key has the rights of the one that had its address before. */
+static void
+the_table_comes_between_two_keys(void **state)
+{
+	const struct record old = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST, 1),
+			    next = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST + 2, 2);
+	union priv_msg m = peer_set(&next, NULL);
+
+	(void)state;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	fk.table_error = -ENOMEM;
+	assert_int_equal(request(peer_set(&old, NULL), PRIV_PEER_SET), ENOMEM);
+	assert_int_equal(loads(rules_by(ADMIN, 2, "")), ENOMEM);
+	assert_true(fk.npeers == 0 && p->env.rules[RULES_SIGNED].version == 1);
+	fk.table_error = 0;
+	assert_int_equal(request(peer_set(&old, NULL), PRIV_PEER_SET), 0);
+	memcpy(m.peer_set.oldkey, old.subject.wireguard, WG_KEY_LEN);
+	memset(fk.log, 0, sizeof(fk.log));
+	assert_int_equal(request(m, PRIV_PEER_SET), 0);
+	assert_string_equal(fk.log, "wtwa");
+}
+
+static void
+a_required_psk_stays(void **state)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	pol.requires_psk = true;
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(fk.peers[0].psk, WG_PSK_OURS);
+	fk.peers[0].psk = WG_PSK_OTHER;
+	repair(p);
+	assert_int_equal(fk.peers[0].psk, WG_PSK_OURS);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -353,7 +484,10 @@ main(void)
 	const struct CMUnitTest tests[] = {T(only_admissions_of_this_mesh),
 	    T(every_byte_of_a_chain_counts), T(tickets), T(nothing_rolls_back),
 	    T(a_retired_key_has_no_effect), T(warn_keeps_expelled_names_out),
-	    T(a_full_ledger), T(a_damaged_ledger_is_refused)};
+	    T(a_full_ledger), T(a_damaged_ledger_is_refused),
+	    T(only_later_rules_of_this_mesh),
+	    T(a_successor_ends_the_rules_of_a_thief),
+	    T(the_table_comes_between_two_keys), T(a_required_psk_stays)};
 
 	if (sodium_init() == -1)
 		return 1;

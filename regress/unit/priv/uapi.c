@@ -24,7 +24,7 @@
 
 #include <sodium.h>
 
-#include "priv/kernel/uapi.h"
+#include "regress/lib/uapi.h"
 
 /* 64 digits */
 #define K(c)  X4(X4(c c c c))
@@ -115,7 +115,7 @@ play(const struct step *s, size_t n, bool stay)
 	if ((server = fork()) == 0)
 		serve(fd, s, n, stay);
 	close(fd);
-	assert_int_equal(uapi_connect(dir, "wgt", 0), 0);
+	assert_int_equal(connect_to(dir, "wgt", 0), 0);
 }
 
 #define PLAY(s, stay) play(s, sizeof(s) / sizeof(*(s)), stay)
@@ -126,11 +126,17 @@ over(void)
 {
 	int status;
 
-	wg_uapi.close();
+	disconnect();
 	assert_int_equal(waitpid(server, &status, 0), server);
 	server = -1;
 	assert_int_equal(status, 0);
 	unlink(sockpath);
+}
+
+static bool
+wg_socket_exists(void)
+{
+	return uapi_socket(dir, "wgt", &(struct sockaddr_un){0}) == 0;
 }
 
 static bool
@@ -155,7 +161,7 @@ static int
 teardown(void **state)
 {
 	(void)state;
-	wg_uapi.close();
+	disconnect();
 	if (server != -1) {
 		kill(server, SIGKILL);
 		waitpid(server, NULL, 0);
@@ -462,30 +468,30 @@ test_owner_of_the_socket(void **state)
 	int fd;
 
 	(void)state;
-	assert_int_equal(uapi_connect(dir, "wgt", 0), -ENOENT);
-	assert_false(uapi_exists(dir, "wgt"));
-	assert_int_equal(uapi_connect("/tmp", "wgt", 0), -EPERM);
+	assert_int_equal(connect_to(dir, "wgt", 0), -ENOENT);
+	assert_false(wg_socket_exists());
+	assert_int_equal(connect_to("/tmp", "wgt", 0), -EPERM);
 	fd = listener();
-	assert_true(uapi_exists(dir, "wgt"));
+	assert_true(wg_socket_exists());
 	assert_int_equal(chmod(sockpath, 0722), 0);
-	assert_int_equal(uapi_connect(dir, "wgt", 0), -EPERM);
+	assert_int_equal(connect_to(dir, "wgt", 0), -EPERM);
 	assert_int_equal(chmod(sockpath, 0700), 0);
 	assert_int_equal(chmod(dir, 0770), 0);
-	assert_int_equal(uapi_connect(dir, "wgt", 0), -EPERM);
-	assert_false(uapi_exists(dir, "wgt"));
+	assert_int_equal(connect_to(dir, "wgt", 0), -EPERM);
+	assert_false(wg_socket_exists());
 	assert_int_equal(chmod(dir, 0700), 0);
 	if (geteuid() == 0) {
 		assert_int_equal(chown(sockpath, 12345, 12345), 0);
-		assert_int_equal(uapi_connect(dir, "wgt", 0), -EPERM);
+		assert_int_equal(connect_to(dir, "wgt", 0), -EPERM);
 		assert_int_equal(chown(sockpath, 0, 0), 0);
 	}
-	assert_int_equal(uapi_connect(dir, "wgt", 0), 0);
+	assert_int_equal(connect_to(dir, "wgt", 0), 0);
 	close(fd); /* nobody listens any more */
-	assert_int_equal(uapi_connect(dir, "wgt", 0), -ECONNREFUSED);
+	assert_int_equal(connect_to(dir, "wgt", 0), -ECONNREFUSED);
 	assert_int_equal(uapi_fd(), -1);
 	unlink(sockpath);
 	assert_int_equal(symlink("/dev/null", sockpath), 0);
-	assert_int_equal(uapi_connect(dir, "wgt", 0), -EPERM);
+	assert_int_equal(connect_to(dir, "wgt", 0), -EPERM);
 }
 
 /* The socket belongs to root, but another user's program listens on it. */
@@ -511,7 +517,7 @@ test_listener(void **state)
 	close(up[0]);
 	assert_int_equal(chmod(dir, 0700), 0);
 	assert_int_equal(chown(sockpath, 0, 0), 0);
-	assert_int_equal(uapi_connect(dir, "wgt", 0), -EPERM);
+	assert_int_equal(connect_to(dir, "wgt", 0), -EPERM);
 	assert_int_equal(waitpid(server, &status, WNOHANG), 0);
 }
 
@@ -526,7 +532,7 @@ test_late(void **state)
 		(void)poll(NULL, 0, 300);
 		serve(listener(), s, 1, false);
 	}
-	assert_int_equal(uapi_connect(dir, "wgt", 20000), 0);
+	assert_int_equal(connect_to(dir, "wgt", 20000), 0);
 	assert_int_equal(wg_uapi.change(1, &c, 1), 0);
 	over();
 }

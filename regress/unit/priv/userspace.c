@@ -28,12 +28,10 @@
 
 #include "common/log.h"
 #include "priv/kernel/rtnl.h"
-#include "priv/kernel/uapi.h"
-#include "priv/kernel/userspace.h"
+#include "regress/lib/uapi.h"
 
 #define NAME  "wgu0"
 #define PEERS 500
-#define VAR   "WG_QUICK_USERSPACE_IMPLEMENTATION"
 
 static struct rtnl_link l;
 static struct wg_change ch[PEERS];
@@ -88,7 +86,7 @@ script(const char *path, mode_t mode, const char *text)
 	close(fd);
 }
 
-/* Would wesher-priv start this program? */
+/* Would the command start this program? */
 static bool
 believed(const char *wanted)
 {
@@ -150,11 +148,11 @@ test_failing(void **state)
 	log_init(LOG_D_SINK, LOG_L_INFO, "test", -1);
 	log_sink(keep_line);
 	script("/run/fails", 0755, "#!/bin/sh\nexit 3\n");
-	setenv(VAR, "/run/fails", 1);
-	assert_int_equal(wg_start(NAME), -EIO);
+	setenv("WG_SECRET", "1", 1);
+	assert_int_equal(userspace_start("/run/fails", NAME), -EIO);
 	/* The program exits with 0, but nothing listens before the time-out. */
 	script("/run/fails", 0755, "#!/bin/sh\nexit 0\n");
-	assert_int_equal(wg_start(NAME), -ENOENT);
+	assert_int_equal(userspace_start("/run/fails", NAME), -ENOENT);
 	assert_non_null(
 	    strstr(last, "what does \"/run/fails -f " NAME "\" say?"));
 	/* The program gets no descriptor and no environment variable of
@@ -164,12 +162,19 @@ test_failing(void **state)
 	    "readlink /proc/$$/fd/* >>/run/seen\nexit 3\n");
 	assert_int_not_equal(open("/run/impl", O_RDONLY), -1);
 	setenv("NOTIFY_SOCKET", "/run/secret", 1);
-	assert_int_equal(wg_start(NAME), -EIO);
+	assert_int_equal(userspace_start("/run/fails", NAME), -EIO);
 	assert_int_equal(system("! grep -E 'impl|secret|WG_' /run/seen"), 0);
 	assert_int_equal(system("grep -q /dev/null /run/seen"), 0);
-	unsetenv(VAR);
 	log_sink(NULL);
 	log_init(LOG_D_PLAIN, LOG_L_WARN, "test", -1);
+}
+
+static int
+start(void)
+{
+	char path[PATH_MAX];
+
+	return userspace_start(userspace_find(NULL, path, sizeof(path)), NAME);
 }
 
 static void
@@ -180,17 +185,16 @@ test_start(void **state)
 
 	(void)state;
 	assert_int_equal(wg_event_fd(), -1);
-	assert_int_equal(wg_start(NAME), 0);
+	assert_int_equal(use_connection(start()), 0);
 	assert_int_equal(rtnl_link_get(NAME, &l), 0);
 	assert_string_equal(l.kind, "tun");
 	assert_true(wg_is_device(NAME, l.kind));
 	assert_false(wg_is_device(NAME, "bridge"));
 	assert_false(wg_is_device("other0", "tun"));
 	/* It is served: a second one is not started. */
-	assert_int_equal(wg_start(NAME), -EBUSY);
+	assert_int_equal(start(), -EBUSY);
 	assert_int_equal(wg_open(NAME, l.kind), 0);
 	assert_int_not_equal(wg_event_fd(), -1);
-	assert_int_equal(wg_start(NAME), -ENODEV);
 	assert_int_equal(wg_device_get(l.ifindex, &d), 0);
 	assert_int_equal(d.npeers, 0);
 	randombytes_buf(key, sizeof(key));
@@ -248,11 +252,15 @@ test_change(void **state)
 static void
 test_adopt(void **state)
 {
+	bool started = false;
 	struct wg_device d;
 
 	(void)state;
-	wg_close();
+	disconnect();
 	assert_int_equal(wg_event_fd(), -1);
+	assert_int_equal(
+	    use_connection(userspace_prepare(NAME, NULL, &started)), 0);
+	assert_false(started);
 	assert_int_equal(wg_open(NAME, "tun"), 0);
 	assert_int_equal(wg_device_get(l.ifindex, &d), 0);
 	assert_int_equal(d.npeers, PEERS);
@@ -289,17 +297,16 @@ test_gone(void **state)
 	assert_int_equal(wg_device_get(l.ifindex, &d), -ENODEV);
 	assert_int_equal(wg_apply(l.ifindex, ch, 20, err), -ENODEV);
 	assert_int_equal(err[19], -ENODEV);
-	assert_int_equal(wg_start(NAME), -ENODEV);
-	wg_close();
+	disconnect();
 	/* The next start works at once. */
-	assert_int_equal(wg_start(NAME), 0);
+	assert_int_equal(use_connection(start()), 0);
 	assert_int_equal(rtnl_link_get(NAME, &l), 0);
 	assert_int_equal(wg_open(NAME, l.kind), 0);
 	pf.fd = wg_event_fd();
 	port_in_use();
 	assert_int_equal(rtnl_link_delete(NAME), 0);
 	assert_int_equal(poll(&pf, 1, 20000), 1);
-	wg_close();
+	disconnect();
 }
 
 /* Where it cannot run the test is skipped, and fails in CI. */

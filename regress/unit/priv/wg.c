@@ -399,7 +399,6 @@ teardown(void **state)
 	(void)state;
 	while (ndumped > 0)
 		free(dumped[--ndumped]);
-	wg_close();
 	return 0;
 }
 
@@ -407,7 +406,6 @@ static void
 test_no_wireguard(void **state)
 {
 	(void)state;
-	wg_close();
 	no_family = 1;
 	assert_int_equal(wg_open("wgt", "wireguard"), -EOPNOTSUPP);
 	no_family = 0;

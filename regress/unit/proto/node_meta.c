@@ -416,6 +416,14 @@ longest_extension(void **state)
 	assert_true(ipaddr_eq(&out.lan, &in.lan));
 	assert_true(out.key_since == in.key_since && out.nkeys == in.nkeys);
 	assert_memory_equal(out.key_id, in.key_id, sizeof(in.key_id));
+
+	in.record.kind = RECORD_ADMISSION;
+	in.expelled = in.offer[0] = in.rules.version = 1;
+	in.rules.id = in.psk_id = UINT32_MAX;
+	len = meta_encode(&in, buf, sizeof(buf));
+	assert_in_range(len, 1, META_MAX);
+	assert_int_equal(meta_decode(buf, (size_t)len, &out), 0);
+	assert_true(out.rules.id == in.rules.id && out.psk_id == in.psk_id);
 }
 
 /* Items 7 and 8 of an inside member, as Go writes them in a field X. The value's

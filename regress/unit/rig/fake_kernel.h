@@ -2,8 +2,8 @@
 #define FAKE_KERNEL_H
 
 /*
- * A kernel for tests of wesher-priv. It defines every function of rtnl.h, wg.h
- * and hosts.h, so the linker leaves out the real ones. Peers, routes and the
+ * A kernel for tests of wesher-priv. It defines every function of rtnl.h, wg.h,
+ * nftables.h and hosts.h, so the linker leaves out the real ones. Peers, routes and the
  * interface's address are arrays that a test reads and changes.
  */
 #include <sys/socket.h>
@@ -17,6 +17,7 @@
 
 #include "priv/setup.h"
 #include "priv/policy.h"
+#include "priv/kernel/nftables.h"
 #include "priv/kernel/rtnl.h"
 #include "priv/kernel/wg.h"
 #include "regress/lib/tables.h"
@@ -55,13 +56,13 @@ static struct {
 	unsigned rulesets; /* calls of rtnl_rules_set() */
 	struct wg_change last[512];
 	size_t nlast;
-	int create_error, up_error, start_error;
+	int create_error, up_error, table_error;
 	/* errno of reading the host's addresses and routes, or 0 */
 	int host_error;
 	/* errno of starting the interface, and of looking it up */
 	bool userspace;
 	int wg_error; /* errno of every change */
-	/* the order of the calls: d(el route) w(g) a(dd route) */
+	/* the order of the calls: t(able) d(el route) w(g) a(dd route) */
 	char log[256];
 
 	char hosts[64][64];
@@ -439,15 +440,42 @@ rtnl_event_drain(unsigned ifindex)
 }
 
 int
-wg_start(const char *name)
+nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
 {
-	if (fk.start_error != 0)
-		return fk.start_error;
-	fk.create_error = 0;
-	(void)rtnl_link_create(name);
-	strcpy(fk.kind, "tun");
-	fk.userspace = true;
+	struct nft n;
+
+	if (fk.table_error != 0)
+		return fk.table_error;
+	fk_log('t');
+	nft_init(&n, "test");
+	write(&n, arg);
+	free(n.b);
 	return 0;
+}
+
+int
+nftables_delete(void)
+{
+	return 0;
+}
+
+bool
+nftables_blocked(uint64_t *packets)
+{
+	(void)packets;
+	return false;
+}
+
+int
+nftables_event_fd(void)
+{
+	return -1;
+}
+
+bool
+nftables_event_drain(void)
+{
+	return false;
 }
 
 bool
@@ -467,11 +495,6 @@ int
 wg_open(const char *name, const char *kind)
 {
 	return wg_is_device(name, kind) ? 0 : -EEXIST;
-}
-
-void
-wg_close(void)
-{
 }
 
 int
@@ -593,6 +616,8 @@ static void __attribute__((unused)) fk_change(const struct wg_change *c)
 	}
 	fk.greetings += q->keepalive == 0 && c->peer.keepalive != 0;
 	q->keepalive = c->peer.keepalive;
+	if (c->peer.psk != WG_PSK_NONE)
+		q->psk = c->peer.psk == WG_PSK_OURS ? WG_PSK_OURS : WG_PSK_NONE;
 }
 
 int

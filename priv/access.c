@@ -1,0 +1,81 @@
+/*
+ * Takes signed access rules from the gossip process: wesher-priv(8), Access rules. That
+ * process can withhold a document, but it cannot forge one or bring an earlier one back.
+ */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "priv/priv.h"
+
+/* The earlier document ends only when the new one is on the disk. */
+static void
+store(struct access *a, const struct rules *r)
+{
+	if (pwrite(a->fd, r->head, r->len, RULES_SLOT(a->slot)) !=
+		(ssize_t)r->len ||
+	    fsync(a->fd) == -1 ||
+	    pwrite(a->fd, "", 1, RULES_SLOT(!a->slot)) != 1)
+		log_warn("cannot save the access rules\tevent=rules");
+	a->slot = !a->slot;
+}
+
+static int
+enforce(struct priv *p, const struct rules *r)
+{
+	struct rules *present = &p->env.rules[RULES_SIGNED];
+	const struct rules before = *present;
+	struct peer *q;
+	int err;
+
+	apply_flush(p);
+	*present = *r;
+	if ((err = table_load(p)) != 0) {
+		*present = before;
+		return err;
+	}
+	store(&p->access, r);
+	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q))
+		prefixes_restore(p, q);
+	return 0;
+}
+
+/* The thief of a key may have signed the last version, so its successor may sign any. */
+static bool
+is_later(
+    const struct policy_env *e, const struct rules *r, const struct admins *by)
+{
+	const struct rules *present = &e->rules[RULES_SIGNED];
+	struct admins heir = {.n = 1};
+
+	if (rules_replace(r, present, by))
+		return true;
+	memcpy(heir.key[0], present->head->signer, ADMIN_KEY_LEN);
+	ledger_follow(&e->ledger, &heir);
+	return !admins_have(by, present->head->signer) &&
+	       admins_have(&heir, r->head->signer);
+}
+
+int
+access_take(struct priv *p, const struct priv_rules_part *m)
+{
+	const struct admins by = trust_admins(&p->env);
+	const size_t len = (size_t)m->offset + m->len;
+	uint8_t *b = p->access.document[p->access.slot];
+	struct rules r;
+
+	if (m->offset > RULES_BYTES_MAX || m->len > sizeof(m->b) ||
+	    len > RULES_BYTES_MAX)
+		return -EINVAL;
+	memcpy(b + m->offset, m->b, m->len);
+	if (m->len == sizeof(m->b))
+		return 1;
+	if (!bucket_take(&p->changes, p->env.now))
+		return -EBUSY;
+	if (!rules_parse(&r, b, len) || !admins_have(&by, r.head->signer) ||
+	    memcmp(r.head->mesh, p->env.ledger.head.mesh, MESH_ID_LEN) != 0 ||
+	    !rules_is_signed(&r))
+		return -EACCES;
+	return is_later(&p->env, &r, &by) ? enforce(p, &r) : -EALREADY;
+}

@@ -1,0 +1,152 @@
+/*
+ * The nftables chains for one document of access rules: wesher-priv(8), Access rules. Only
+ * the groups that lead to this host get chains. The command has written the fixed ones.
+ */
+#include <stdio.h>
+
+#include "common/nft.h"
+#include "priv/priv.h"
+
+/* After reassembly and conntrack, and before DNAT. */
+#define PRIORITY   (-150)
+#define CHAIN_SIZE 32
+
+struct writer {
+	struct nft *n;
+	struct priv *p;
+	const struct rules *r;
+	const char *base;
+	bool is_written[2][RULES_RECORDS_MAX]; /* from, and to a group */
+};
+
+static void
+chain_for(struct writer *w, bool to, unsigned group, char name[CHAIN_SIZE])
+{
+	snprintf(
+	    name, CHAIN_SIZE, "%s_%s_%u", w->base, to ? "to" : "from", group);
+	nft_chain(w->n, name, NULL, 0, 0);
+}
+
+/* Make a set of the members of a group, and return false if there are none. As
+ * destinations count this host and its devices, among which an adopted peer may be. */
+static bool
+set_of_members(struct writer *w, bool to, unsigned group)
+{
+	struct policy_env *e = &w->p->env;
+	const struct ipaddr *self = policy_own_addr(e);
+	const uint32_t before = w->n->set;
+	struct peer *q;
+
+	if (to && self->len != 0 &&
+	    rules_group_has(w->r, group, w->p->name, e->pubkey)) {
+		nft_set(w->n, self->len, 0);
+		nft_element(w->n, self, 0);
+	}
+	for (q = peers_from(&e->peers, NULL); q; q = peers_next(q)) {
+		if ((to && !q->adopted && (!q->device || q->remote)) ||
+		    !rules_group_has(w->r, group, q->name, q->w.key))
+			continue;
+		if (w->n->set == before)
+			nft_set(w->n, q->w.addr.len, 0);
+		nft_element(w->n, &q->w.addr, 0);
+	}
+	return w->n->set != before;
+}
+
+/* Begin a rule for a network, or for the last set if that is NULL. */
+static void
+rule_for(struct writer *w, const char *chain, bool to, const struct ipnet *net)
+{
+	struct ipaddr last = net ? net->ip : w->p->env.pol->overlay.ip;
+	unsigned i;
+
+	nft_rule(w->n, chain);
+	nft_load_addr(w->n, last.len, to);
+	if (net == NULL) {
+		nft_lookup(w->n, 0);
+		return;
+	}
+	for (i = net->bits; i < last.len * 8U; i++)
+		last.b[i / 8] |= 0x80 >> i % 8;
+	nft_cmp(w->n, NFT_CMP_GTE, net->ip.b, last.len);
+	nft_cmp(w->n, NFT_CMP_LTE, last.b, last.len);
+}
+
+/* Fill the chain that accepts the sources of a group, or that has the ways to it. */
+static void
+fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
+{
+	const struct rule *x = &w->r->v[group];
+	char from[CHAIN_SIZE];
+
+	if (w->is_written[to][group])
+		return;
+	w->is_written[to][group] = true;
+	if (!to && set_of_members(w, false, group)) {
+		rule_for(w, chain, false, NULL);
+		nft_verdict(w->n, NF_ACCEPT, NULL);
+	}
+	for (; x < w->r->v + w->r->n && ntohs(x->group) == group; x++)
+		if (!to && x->kind == RULE_NETWORK) {
+			rule_for(w, chain, false, &x->net);
+			nft_verdict(w->n, NF_ACCEPT, NULL);
+		} else if (to && x->kind == RULE_PASS) {
+			chain_for(w, false, ntohs(x->other), from);
+			fill_chain(w, false, ntohs(x->other), from);
+			nft_rule(w->n, chain);
+			if (x->proto != 0)
+				nft_match_port(w->n, x->proto, true,
+				    (struct port_range){
+					ntohs(x->pass.ports.first),
+					ntohs(x->pass.ports.last)});
+			nft_verdict(w->n, NFT_JUMP, from);
+		}
+}
+
+static void
+lead_to(struct writer *w, unsigned group, const struct ipnet *net)
+{
+	char chain[CHAIN_SIZE];
+
+	chain_for(w, true, group, chain);
+	rule_for(w, w->base, true, net);
+	nft_verdict(w->n, NFT_JUMP, chain);
+	fill_chain(w, true, group, chain);
+}
+
+static void
+jump(struct writer *w, const char *chain)
+{
+	nft_rule(w->n, w->base);
+	nft_verdict(w->n, NFT_JUMP, chain);
+}
+
+void
+filter_write(
+    struct nft *n, struct priv *p, const struct rules *r, const char *base)
+{
+	const struct ipnet self = ipnet_host(policy_own_addr(&p->env));
+	struct writer w = {n, p, r, .base = base};
+	unsigned i;
+
+	nft_chain(n, base, "filter", NF_INET_PRE_ROUTING, PRIORITY);
+	if (self.ip.len != 0) {
+		rule_for(&w, base, true, &self);
+		nft_verdict(n, NFT_JUMP, NFT_SELF_CHAIN);
+	}
+	jump(&w, NFT_EXEMPT_CHAIN);
+	for (i = 0; i < r->n; i++)
+		if (ntohs(r->v[i].group) == i && set_of_members(&w, true, i))
+			lead_to(&w, i, NULL);
+	if (set_of_members(&w, true, RULES_EVERYBODY)) {
+		rule_for(&w, base, true, NULL);
+		nft_verdict(n, NFT_JUMP, NFT_PING_CHAIN);
+	}
+	jump(&w, NFT_TRANSIT_CHAIN);
+	for (i = 0; i < r->n && ranges_forward(&p->env.pol->ranges); i++)
+		if (r->v[i].kind == RULE_NETWORK &&
+		    rules_group_has(
+			r, ntohs(r->v[i].other), p->name, p->env.pubkey))
+			lead_to(&w, ntohs(r->v[i].group), &r->v[i].net);
+	jump(&w, NFT_BLOCKED);
+}

@@ -1,0 +1,146 @@
+/* The text of access rules: what it means, and which line is wrong. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/rules/compile.h"
+#include "wesher/rules/verdict.h"
+
+static struct words w;
+static struct rules r;
+static uint8_t *doc;
+
+static bool
+compiles(const char *text)
+{
+	free(doc);
+	return (doc = rules_compile(text, &r, &w)) != NULL;
+}
+
+static unsigned
+line_for(const char *query)
+{
+	char text[100];
+	struct query q;
+
+	strlcpy(w.rest = text, query, sizeof(text));
+	assert_true(words_query(&w, &q));
+	return rules_verdict(&r, &q);
+}
+
+static void
+meaning(void **state)
+{
+	(void)state;
+	assert_true(
+	    compiles("PASS From @Web to DB TCP 5432, 8000-8010 # late\r\n"
+		     "\r\n"
+		     "group\tweb web-*,\302\240ci\r"
+		     "group nobody\n"
+		     "network lan 192.168.75.0/24\n"
+		     "network out internet\n"
+		     "pass from any to any udp\n"
+		     "pass from @lan to @out\n"
+		     "pass from @nobody to any"));
+	assert_int_equal(line_for("from WEB-7 to db tcp 8010"), 1);
+	assert_int_equal(line_for("from ci to db tcp 5432"), 1);
+	assert_int_equal(line_for("from ci2 to db tcp 5432"), 0);
+	assert_int_equal(line_for("from web to db tcp 5432"), 0);
+	assert_int_equal(line_for("from ci to db tcp 8011"), 0);
+	assert_int_equal(line_for("from db to ci tcp 5432"), 0);
+	assert_int_equal(line_for("from db to ci udp 1"), 7);
+	assert_int_equal(line_for("from db to 192.168.75.1 udp 1"), 0);
+	assert_int_equal(
+	    line_for("from 192.168.75.255 to 172.32.0.0 tcp 1"), 8);
+	assert_int_equal(
+	    line_for("from 192.168.75.255 to 172.31.0.0 tcp 1"), 0);
+	assert_int_equal(line_for("from 192.168.76.0 to 192.0.2.1 tcp 1"), 0);
+}
+
+static void
+errors_name_their_line(void **state)
+{
+	static const char *const wrong[][2] = {
+	    {"pass from @wep to db", "unknown group"},
+	    {"pass from a,b to db", "one source"},
+	    {"pass from a to 10.0.0.1", "an address"},
+	    {"pass from a to db 22", "tcp or udp"},
+	    {"pass from a to db tcp 9-8", "a port"},
+	    {"pass from a to db tcp 65536", "a port"},
+	    {"pass from *a to db", "at its end"},
+	    {"pass from key:AAAA to db", "public key"},
+	    {"pass from a", "end of the line"},
+	    {"block from a to b", "no block rules"},
+	    {"version 2", "second version"}, {"group x @g", "cannot contain"},
+	    {"network g 10.1.0.0/16", "rename"},
+	    {"network n 10.1.0.1/16", "host bits"},
+	    {"network n 10.1.0.0/16 via", "a name"},
+	    {"test pass from a to b tcp 1", "no rule"},
+	    {"permit all", "\"permit\""}};
+	char text[200];
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+		snprintf(text, sizeof(text), "version 1\r\ngroup g a\r\n%s\r\n",
+		    wrong[i][0]);
+		assert_false(compiles(text));
+		assert_int_equal(w.line, 3);
+		assert_non_null(strstr(w.error, wrong[i][1]));
+	}
+}
+
+static bool
+routes(const char *name, const char *prefix)
+{
+	struct ipnet net;
+
+	assert_int_equal(ipnet_parse(prefix, &net), 0);
+	return rules_allow_route(&r, &net, name, NULL);
+}
+
+static void
+routers(void **state)
+{
+	(void)state;
+	assert_true(compiles("network site 10.1.0.0/16 via a\n"
+			     "network site 10.1.5.0/24 via b, c\n"
+			     "network all 0.0.0.0/0 via vps\n"));
+	assert_true(routes("a", "10.1.0.0/16") && routes("c", "10.1.5.0/25"));
+	assert_false(routes("b", "10.1.0.0/16") || routes("d", "10.1.5.7/32"));
+	assert_false(routes("a", "10.0.0.0/8") || routes("a", "0.0.0.0/0"));
+	assert_true(routes("d", "10.2.0.0/16") && routes("vps", "0.0.0.0/0"));
+}
+
+static void
+limit(void **state)
+{
+	static char text[RULES_RECORDS_MAX * 16];
+	size_t i, len = 0;
+
+	(void)state;
+	for (i = 0; i < RULES_RECORDS_MAX; i++)
+		len += (size_t)snprintf(
+		    text + len, sizeof(text) - len, "group g m%zu\n", i);
+	assert_true(compiles(text));
+	strlcat(text, "group g last\n", sizeof(text));
+	assert_false(compiles(text));
+	assert_int_equal(w.line, RULES_RECORDS_MAX + 1);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(meaning),
+	    cmocka_unit_test(errors_name_their_line), cmocka_unit_test(routers),
+	    cmocka_unit_test(limit)};
+
+	return cmocka_run_group_tests_name("rules_compile", tests, NULL, NULL);
+}

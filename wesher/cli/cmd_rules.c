@@ -1,0 +1,278 @@
+/*
+ * The operator's command: wesher rules. What it shows, and whether a load has worked, it
+ * reads from root's files and not from the gossip process.
+ */
+#include <sys/param.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/control_client.h"
+#include "wesher/cli/saved_admins.h"
+#include "wesher/cli/saved_rules.h"
+#include "wesher/cli/saved_text.h"
+#include "wesher/cli/session.h"
+#include "wesher/gossip/control.h"
+#include "wesher/rules/compile.h"
+#include "wesher/rules/verdict.h"
+
+#define SIGNED_HEAD "wesher-rules-1:"
+#define SIGNED_END  '.'
+#define LINE_BYTES  57 /* 76 letters */
+#define PART_BYTES  720
+/* A mail may have wrapped and quoted the letters. */
+#define SIGNED_TEXT_MAX ((size_t)2 * RULES_BYTES_MAX)
+
+static int
+check(struct conf *c, const struct options *o)
+{
+	struct rules r;
+	uint8_t *b = rules_file_compile(o->words[0], &r);
+
+	(void)c;
+	free(b);
+	return b == NULL;
+}
+
+static uint8_t *
+compile_for_signing(const char *file, struct rules *r)
+{
+	uint8_t *b = rules_file_compile(file, r);
+
+	if (b == NULL || r->version != 0)
+		return b;
+	log_errorx(
+	    "%s:1: signed rules need a version: add a line like \"version 1\"",
+	    file);
+	free(b);
+	return NULL;
+}
+
+static int
+print_signed(const uint8_t *b, size_t len)
+{
+	char line[BASE64_SIZE(LINE_BYTES)];
+	size_t at;
+
+	puts(SIGNED_HEAD);
+	for (at = 0; at < len; at += LINE_BYTES)
+		puts(sodium_bin2base64(line, sizeof(line), b + at,
+		    MIN(LINE_BYTES, len - at), BASE64));
+	printf("%c\n", SIGNED_END);
+	if (fflush(stdout) != EOF && !ferror(stdout))
+		return 0;
+	log_error("cannot write to standard output");
+	return 1;
+}
+
+static int
+sign(struct conf *c, const struct options *o)
+{
+	struct admin_key key;
+	struct rules r;
+	uint8_t *b;
+	int ret = 1;
+
+	(void)c;
+	if (check_is_zero(o->mesh, MESH_ID_LEN)) {
+		log_errorx("rules sign: missing --mesh ID, which is mesh_id in "
+			   "`wesher status --json` on a member");
+		return 1;
+	}
+	if ((b = compile_for_signing(o->words[0], &r)) != NULL &&
+	    admin_key_read(&key, o->admin_file) == 0 &&
+	    admin_key_unlock(&key, "passphrase-file", o->pass_file) == 0) {
+		rules_sign(b, &r, o->mesh, key.secret);
+		ret = print_signed(b, r.len);
+	}
+	sodium_memzero(&key, sizeof(key));
+	free(b);
+	return ret;
+}
+
+static int
+give_to_daemon(const struct proxy *p, const uint8_t *b, size_t len)
+{
+	char line[CONTROL_LINE_MAX], letters[BASE64_SIZE(PART_BYTES)];
+	struct saved_rules s;
+	size_t at;
+	int ret = 0;
+
+	for (at = 0; at < len && ret == 0; at += PART_BYTES) {
+		snprintf(line, sizeof(line), "rules-part %zu %s", at,
+		    sodium_bin2base64(letters, sizeof(letters), b + at,
+			MIN(PART_BYTES, len - at), BASE64));
+		ret = proxy_command(p, line, NULL);
+	}
+	if (ret != 0 || (ret = proxy_command(p, "rules-load", stdout)) != 0)
+		return ret;
+	saved_rules_read(p->interface, &s);
+	if (s.signed_rules.len == len &&
+	    memcmp(s.signed_rules.head, b, len) == 0)
+		return 0;
+	log_errorx("this host has not saved these rules: see its log, and "
+		   "`wesher rules show`");
+	return 1;
+}
+
+/* A second administrator may apply the same text, and then signs nothing. */
+static bool
+is_in_force(
+    const struct session *s, const struct rules *present, const struct rules *r)
+{
+	size_t len, present_len;
+	const char *text = rules_text(r, &len), *present_text;
+
+	if (present->head == NULL ||
+	    !admins_have(&s->plan.trusted, present->head->signer))
+		return false;
+	present_text = rules_text(present, &present_len);
+	return len == present_len && memcmp(text, present_text, len) == 0;
+}
+
+static int
+sign_and_give(struct session *s, uint8_t *b, const struct rules *r)
+{
+	const struct ledger *l = s->plan.ledger;
+	struct saved_rules saved;
+
+	if (l == NULL || check_is_zero(l->head.mesh, MESH_ID_LEN)) {
+		log_errorx(
+		    "this mesh has no id yet: invite a host first, or in a "
+		    "mesh of an earlier release run `wesher admin upgrade`");
+		return 1;
+	}
+	saved_rules_read(s->proxy.interface, &saved);
+	if (is_in_force(s, &saved.signed_rules, r) &&
+	    saved.signed_rules.len == r->len)
+		memcpy(b, saved.signed_rules.head, r->len);
+	else if (session_unlock(s) == 0)
+		rules_sign(b, r, l->head.mesh, s->key.secret);
+	else
+		return 1;
+	sodium_memzero(s->key.secret, sizeof(s->key.secret));
+	return give_to_daemon(&s->proxy, b, r->len);
+}
+
+static int
+apply(struct conf *c, const struct options *o)
+{
+	struct session s;
+	struct rules r;
+	uint8_t *b = compile_for_signing(o->words[0], &r);
+	int ret;
+
+	if (b == NULL)
+		return 1;
+	if ((ret = session_start(&s, c, o)) == 0 &&
+	    (ret = session_check_key(&s)) == 0)
+		ret = sign_and_give(&s, b, &r);
+	session_end(&s);
+	free(b);
+	return ret;
+}
+
+static bool
+is_cut(const char *text)
+{
+	return strchr(text, SIGNED_END) == NULL;
+}
+
+/* Returns the length of the document, or -1. */
+static ssize_t
+read_signed(const char *file, uint8_t b[RULES_BYTES_MAX])
+{
+	static char text[SAVED_TEXT_SIZE(SIGNED_TEXT_MAX)];
+	const char *letters, *end;
+	ssize_t len;
+
+	if (saved_text_read(file, text, SIGNED_TEXT_MAX, is_cut) == -1) {
+		log_errorx("cannot read the signed rules: %s",
+		    saved_text_error(errno));
+		return -1;
+	}
+	if ((letters = saved_text_after(text, SIGNED_HEAD)) != NULL &&
+	    (end = strchr(letters, SIGNED_END)) != NULL &&
+	    (len = base64_decode(b, RULES_BYTES_MAX, letters,
+		 (size_t)(end - letters), BASE64)) > 0)
+		return len;
+	log_errorx(
+	    "expected all that `wesher rules sign` has printed; for a text "
+	    "of rules use `wesher rules apply`");
+	return -1;
+}
+
+static int
+load(struct conf *c, const struct options *o)
+{
+	static uint8_t b[RULES_BYTES_MAX];
+	const ssize_t len = read_signed(o->nwords > 0 ? o->words[0] : "-", b);
+	struct proxy p;
+	int ret;
+
+	if (len == -1)
+		return 1;
+	if (proxy_start(&p, c, o, true) == -1)
+		return 2;
+	ret = give_to_daemon(&p, b, (size_t)len);
+	proxy_stop(&p);
+	return ret;
+}
+
+static int
+show(struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ];
+	const struct rules *r;
+	struct saved_rules s;
+	const char *text;
+	size_t len;
+
+	if (daemon_interface(c, o, interface) == -1)
+		return 2;
+	saved_rules_read(interface, &s);
+	if (!saved_admins_exist(interface))
+		s.signed_rules.head = NULL;
+	r = s.signed_rules.head != NULL ? &s.signed_rules : &s.local;
+	if (r->head == NULL) {
+		log_errorx("this host has no access rules");
+		return 1;
+	}
+	if (r != &s.local && s.local.head != NULL)
+		log_warnx("the rules of --rules-file apply to this host, too");
+	text = rules_text(r, &len);
+	return fwrite(text, 1, len, stdout) != len || fflush(stdout) == EOF;
+}
+
+int
+rules_main(struct conf *c, const struct options *o)
+{
+	static const struct {
+		const char *name;
+		int (*run)(struct conf *, const struct options *);
+		unsigned least, most; /* operands */
+		bool root;
+	} tasks[] = {{"check", check, 1, 1, false}, {"sign", sign, 1, 1, false},
+	    {"apply", apply, 1, 1, true}, {"load", load, 0, 1, true},
+	    {"show", show, 0, 0, true},
+	    {"explain", rules_explain, 0, OPT_WORDS_MAX, true}};
+	size_t i = 0;
+
+	while (strcmp(tasks[i].name, o->operand) != 0)
+		i++;
+	if (o->nwords < tasks[i].least || o->nwords > tasks[i].most) {
+		log_errorx("rules %s: expected %s; see wesher help rules",
+		    o->operand,
+		    tasks[i].most == 0 ? "no further argument" : "one FILE");
+		return 1;
+	}
+	if (tasks[i].run != sign && !check_is_zero(o->mesh, MESH_ID_LEN)) {
+		log_errorx("--mesh can only be used with rules sign");
+		return 1;
+	}
+	return tasks[i].root && need_root("rules") == -1 ? 1
+							 : tasks[i].run(c, o);
+}

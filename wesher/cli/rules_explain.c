@@ -1,0 +1,223 @@
+/*
+ * The operator's command: wesher rules explain. The rules are those of root's files. The
+ * daemon only says which name, key and address belong together, and who filters.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base64.h"
+#include "common/log.h"
+#include "wesher/cli/cli.h"
+#include "wesher/cli/control_client.h"
+#include "wesher/cli/saved_admins.h"
+#include "wesher/cli/saved_rules.h"
+#include "wesher/rules/verdict.h"
+
+#define SHOWN_MAX 400
+
+static const char *
+string_of(const json_t *obj, const char *key)
+{
+	const char *s = json_string_value(json_object_get(obj, key));
+
+	return s == NULL ? "" : s;
+}
+
+/* If the party is this host of the status, complete it. */
+static bool
+identify(struct party *p, const json_t *host, const char *addr_key)
+{
+	uint8_t key[WG_KEY_LEN];
+	const bool has_key =
+	    base64_take(key, WG_KEY_LEN, string_of(host, "pubkey")) != NULL;
+	struct ipaddr addr;
+
+	if (p->name != NULL ? !word_is(p->name, string_of(host, "name"))
+	    : p->has_key
+		? !has_key || memcmp(key, p->key, WG_KEY_LEN) != 0
+		: ipaddr_parse(string_of(host, addr_key), &addr) == -1 ||
+		      !ipaddr_eq(&addr, &p->addr))
+		return false;
+	*p = (struct party){string_of(host, "name"), .has_key = has_key};
+	if (has_key)
+		memcpy(p->key, key, WG_KEY_LEN);
+	return true;
+}
+
+/* Returns this host, a member or a device of the status; or NULL. */
+static const json_t *
+find_party(const json_t *doc, struct party *p)
+{
+	static const char *const lists[] = {"members", "devices"};
+	const json_t *host;
+	size_t i, k;
+
+	if (identify(p, doc, "overlay_addr"))
+		return doc;
+	for (k = 0; k < 2; k++)
+		json_array_foreach(json_object_get(doc, lists[k]), i,
+		    host) if (identify(p, host, "overlay")) return host;
+	if (p->name != NULL)
+		log_warnx("no member has the name %s at present", p->name);
+	return NULL;
+}
+
+/* The name of the router with the longest prefix for an address; "": there is none. */
+static const char *
+router_of(const json_t *doc, const struct ipaddr *a)
+{
+	const char *router = "";
+	const json_t *route;
+	struct ipnet net;
+	int bits = -1;
+	size_t i;
+
+	json_array_foreach(json_object_get(doc, "routes"), i,
+	    route) if (ipnet_parse(string_of(route, "prefix"), &net) == 0 &&
+		       ipnet_contains(&net, a) && net.bits > bits)
+	{
+		bits = net.bits;
+		router = string_of(route, "router");
+	}
+	return router;
+}
+
+/* The host whose kernel decides: the destination, its gateway or its router. */
+static const json_t *
+find_enforcer(const json_t *doc, const json_t *to, struct query *q)
+{
+	struct party by = {.name = string_of(to, "gateway")};
+
+	if (q->to.addr.len != 0)
+		by.name = router_of(doc, &q->to.addr);
+	if (by.name[0] == '\0')
+		return to;
+	to = find_party(doc, &by);
+	q->router = by;
+	return to;
+}
+
+static int
+say(bool passes, const char *why)
+{
+	printf("%s: %s\n", passes ? "pass" : "block", why);
+	return fflush(stdout) == EOF ? 2 : !passes;
+}
+
+static int
+say_line(const struct rules *r, unsigned line)
+{
+	char why[SHOWN_MAX + 32], shown[SHOWN_MAX];
+	size_t len, n = 0, next = 0;
+	const char *text = rules_text(r, &len);
+	unsigned i;
+
+	for (i = 0; i < line; i++) {
+		text += next;
+		len -= next;
+		n = rules_line(text, len, &next);
+	}
+	snprintf(shown, sizeof(shown), "%.*s", (int)n, text);
+	for (n = strcspn(shown, "#");
+	     n > 0 && strchr(" \t", shown[n - 1]) != NULL; n--)
+		continue;
+	shown[n] = '\0';
+	snprintf(why, sizeof(why), "line %u: %s", line,
+	    shown + strspn(shown, " \t"));
+	return say(true, why);
+}
+
+static bool
+is_gossip(const json_t *to, const struct query *q)
+{
+	struct ipport at;
+
+	return ipport_parse(string_of(to, "addr"), &at) == 0 &&
+	       at.port == q->port;
+}
+
+/* A member says which version it has, but only this host knows its own --rules-file. */
+static void
+warn_unknown(const json_t *member, uint32_t version)
+{
+	const long long has = reply_number(member, "rules_version");
+
+	if (has != 0 && has != version)
+		log_warnx("%s enforces version %lld, and this host version %u",
+		    string_of(member, "name"), has, version);
+	if (json_is_true(json_object_get(member, "rules_file")))
+		log_warnx(
+		    "%s also has a --rules-file, which may block it: ask there",
+		    string_of(member, "name"));
+}
+
+static int
+explain(const json_t *doc, const struct saved_rules *s, struct query *q)
+{
+	const json_t *from = find_party(doc, &q->from),
+		     *to = find_party(doc, &q->to);
+	const json_t *by = find_enforcer(doc, to, q);
+	const struct rules *r = &s->signed_rules;
+	unsigned line = 0;
+
+	if (to != NULL && to == from)
+		return say(true, "a host always reaches itself");
+	if (is_gossip(to, q))
+		return say(true, "the cluster port is always open");
+	if (by == doc && reply_number(json_object_get(doc, "rules"),
+			     "required") > r->version)
+		return say(false,
+		    "this host is closed until it has the required version");
+	if (by == doc && s->local.head != NULL &&
+	    (line = rules_verdict(&s->local, q)) == 0)
+		return say(false, "no line of --rules-file lets it pass");
+	if (by != NULL && by != doc)
+		warn_unknown(by, r->version);
+	if (r->head == NULL)
+		return line != 0 ? say_line(&s->local, line)
+				 : say(true, "this host has no rules for it");
+	if (by != NULL && by != doc && reply_number(by, "rules_version") == 0)
+		return say(true, "the host that receives it does not enforce "
+				 "the signed rules");
+	line = rules_verdict(r, q);
+	return line != 0 ? say_line(r, line)
+			 : say(false, "no line lets it pass");
+}
+
+int
+rules_explain(struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ], line[OPT_LINE] = "", err[OPT_LINE], *text;
+	struct words w = {.rest = line};
+	struct saved_rules s;
+	struct query q;
+	json_t *doc;
+	size_t i, len;
+	int ret;
+
+	for (i = 0; i < o->nwords; i++) {
+		strlcat(line, o->words[i], sizeof(line));
+		strlcat(line, " ", sizeof(line));
+	}
+	if (!words_query(&w, &q)) {
+		log_errorx("rules explain: %s; write: from A to B tcp|udp PORT",
+		    w.error);
+		return 2;
+	}
+	if (daemon_interface(c, o, interface) == -1)
+		return 2;
+	saved_rules_read(interface, &s);
+	if (!saved_admins_exist(interface))
+		s.signed_rules = (struct rules){0};
+	if (daemon_ask(c, o, "status", &text, &len) == -1)
+		return 2;
+	doc = reply_load(text, len, err, sizeof(err));
+	free(text);
+	if (doc == NULL) {
+		log_errorx("%s", err);
+		return 2;
+	}
+	ret = explain(doc, &s, &q);
+	json_decref(doc);
+	return ret;
+}

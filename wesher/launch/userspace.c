@@ -1,0 +1,234 @@
+/*
+ * Starts a userspace WireGuard if the kernel has none, and connects to it for wesher-priv.
+ * The program runs as root and stays. So it inherits no descriptor (one leads to the
+ * cluster key), variable or terminal.
+ */
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <net/if.h>
+
+#include <linux/genetlink.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/paths.h"
+#include "common/uapi_socket.h"
+#include "wesher/launch/userspace.h"
+
+#define PATIENCE 5000 /* ms, for each step */
+#define STEP	 1 /* ms; each start waits for these */
+
+static int
+try_connect(const char *dir, const char *name)
+{
+	const int flags = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
+	struct sockaddr_un sun = {0};
+	struct ucred peer;
+	socklen_t len = sizeof(peer);
+	int fd, r = uapi_socket(dir, name, &sun);
+
+	if (r != 0)
+		return r;
+	if ((fd = socket(AF_UNIX, flags, 0)) == -1)
+		return -errno;
+	if (connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == -1)
+		r = -errno;
+	else if (peer.uid != geteuid())
+		r = -EPERM;
+	if (r != 0)
+		close(fd);
+	return r != 0 ? r : fd;
+}
+
+int
+userspace_connect(const char *dir, const char *name, int wait)
+{
+	const int64_t end = clock_now() + wait * US_PER_MS;
+	int r;
+
+	while (((r = try_connect(dir, name)) == -ENOENT || r == -ECONNREFUSED ||
+		   r == -EAGAIN) &&
+	       clock_now() < end)
+		(void)poll(NULL, 0, STEP);
+	return r;
+}
+
+static _Noreturn void
+become(const char *path, const char *name)
+{
+	char *argv[] = {strdup(path), strdup(name), NULL};
+	char *envp[] = {strdup("PATH=" PROGRAM_DIRS), NULL};
+	sigset_t none;
+	int fd = open("/dev/null", O_RDWR);
+
+	sigemptyset(&none);
+	(void)signal(SIGPIPE, SIG_DFL);
+	(void)prctl(PR_SET_THP_DISABLE, 0, 0, 0, 0); /* undo wesher's setting */
+	if (fd == -1 || dup2(fd, 0) == -1 || dup2(fd, 1) == -1 ||
+	    dup2(fd, 2) == -1 || setsid() == -1 ||
+	    sigprocmask(SIG_SETMASK, &none, NULL) == -1)
+		_exit(126);
+	closefrom(3);
+	execve(path, argv, envp);
+	_exit(127);
+}
+
+/* Returns the exit status, or -errno. Kills a program that takes too long. */
+static int
+run(const char *path, const char *name)
+{
+	const int64_t end = clock_now() + PATIENCE * US_PER_MS;
+	int status = 0;
+	pid_t pid = fork(), r;
+
+	if (pid == -1)
+		return -errno;
+	if (pid == 0)
+		become(path, name);
+	while ((r = waitpid(pid, &status, WNOHANG)) == 0) {
+		if (clock_now() >= end) {
+			(void)kill(pid, SIGKILL);
+			(void)waitpid(pid, &status, 0);
+			return -ETIMEDOUT;
+		}
+		(void)poll(NULL, 0, STEP);
+	}
+	if (r == -1)
+		return -errno;
+	return WIFEXITED(status) ? WEXITSTATUS(status) : 128;
+}
+
+/* Wait until the program of an interface that was just deleted has ended. */
+static int
+wait_for_former(const char *name)
+{
+	const int64_t end = clock_now() + PATIENCE * US_PER_MS;
+	int fd;
+
+	while ((fd = try_connect(UAPI_DIR, name)) >= 0) {
+		close(fd);
+		if (clock_now() >= end)
+			return -EBUSY;
+		(void)poll(NULL, 0, STEP);
+	}
+	return 0;
+}
+
+/* A new device has no key, so its answer is short and comes in one piece. */
+static bool
+has_port(const char *name)
+{
+	static const char get[] = "get=1\n\n";
+	struct pollfd pf = {
+	    .fd = try_connect(UAPI_DIR, name), .events = POLLIN};
+	char answer[256] = "";
+
+	if (pf.fd < 0)
+		return false;
+	if (send(pf.fd, get, strlen(get), MSG_NOSIGNAL) != -1 &&
+	    poll(&pf, 1, PATIENCE) == 1)
+		(void)recv(pf.fd, answer, sizeof(answer) - 1, 0);
+	close(pf.fd);
+	return strstr(answer, "listen_port=") != NULL;
+}
+
+/* Only when it is up and has a port does wireguard-go report that the right one is in use.
+ * After a second go on without. */
+static void
+bring_up(const char *name)
+{
+	const int64_t end = clock_now() + US_PER_S;
+	const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ifreq ifr = {0};
+
+	strlcpy(ifr.ifr_name, name, sizeof(ifr.ifr_name));
+	if (ioctl(fd, SIOCGIFFLAGS, &ifr) == 0) {
+		ifr.ifr_flags |= IFF_UP;
+		if (ioctl(fd, SIOCSIFFLAGS, &ifr) == 0)
+			while (!has_port(name) && clock_now() < end)
+				(void)poll(NULL, 0, STEP);
+	}
+	close(fd);
+}
+
+int
+userspace_start(const char *path, const char *name)
+{
+	int r;
+
+	if ((r = wait_for_former(name)) != 0) {
+		log_warnx("%s/%s.sock serves an interface of that name in "
+			  "another network namespace",
+		    UAPI_DIR, name);
+		return r;
+	}
+	if ((r = run(path, name)) != 0) {
+		log_warnx("%s %s: %s %d (is there a /dev/net/tun?)", path, name,
+		    r < 0 ? "error" : "ended with status", abs(r));
+		return r < 0 ? r : -EIO;
+	}
+	if ((r = userspace_connect(UAPI_DIR, name, PATIENCE)) < 0) {
+		/* Its message went to /dev/null. */
+		log_warnx("%s/%s.sock: %s: what does \"%s -f %s\" say? (a "
+			  "limit of fs.inotify, /dev/net/tun)",
+		    UAPI_DIR, name, strerror(-r), path, name);
+		return r;
+	}
+	bring_up(name);
+	log_info("%s: the kernel has no WireGuard, started %s", name, path);
+	return r;
+}
+
+/* The question loads the module, if there is one. */
+static bool
+kernel_lacks_wireguard(void)
+{
+	const struct {
+		struct nlmsghdr h;
+		struct genlmsghdr g;
+		struct nlattr a;
+		char name[12];
+	} ask = {{sizeof(ask), GENL_ID_CTRL, .nlmsg_flags = NLM_F_REQUEST},
+	    {CTRL_CMD_GETFAMILY, .version = 1},
+	    {NLA_HDRLEN + sizeof("wireguard"), CTRL_ATTR_FAMILY_NAME},
+	    "wireguard"};
+	const int fd = socket(
+	    AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC);
+	struct nlmsghdr answer = {0};
+
+	if (fd == -1)
+		return true;
+	if (send(fd, &ask, sizeof(ask), 0) != -1)
+		(void)recv(fd, &answer, sizeof(answer), MSG_DONTWAIT);
+	close(fd);
+	return answer.nlmsg_type != GENL_ID_CTRL;
+}
+
+int
+userspace_prepare(const char *name, const char *wanted, bool *started)
+{
+	char path[PATH_MAX];
+	int fd = -1;
+
+	if (if_nametoindex(name) != 0)
+		fd = try_connect(UAPI_DIR, name);
+	else if (kernel_lacks_wireguard() &&
+		 userspace_find(wanted, path, sizeof(path)) != NULL) {
+		fd = userspace_start(path, name);
+		*started = if_nametoindex(name) != 0;
+	}
+	return fd < 0 ? -1 : fd;
+}

@@ -1,0 +1,148 @@
+/*
+ * Spreads signed access rules, in the gossip process. While members announce a different
+ * document, this host sends them notices and fetches a later one. Announcements and notices
+ * may lie, so the sources are chosen at random and the rounds slow down.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/rules/ruleset.h"
+
+#define NOTICES_PER_ROUND 3
+/* So many quick rounds reach all but one in 150,000 members. */
+#define NEWS_INTERVAL	 (200 * US_PER_MS)
+#define NEWS_TIME	 (4 * NEWS_INTERVAL)
+#define REQUEST_INTERVAL US_PER_S
+
+void
+rules_fetch_begin(struct ruleset *rs)
+{
+	rs->fetch.at = rs->fetch.since = rs->self->now;
+}
+
+void
+rules_fetch_member_event(struct ruleset *rs, const struct member *mb)
+{
+	const int64_t now = rs->self->now;
+	struct rules_stamp s;
+
+	if (rs->trust->admins.n == 0 || !is_other_living_member(mb) ||
+	    !rules_of_member(mb, &s) ||
+	    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
+		return;
+	if (rs->fetch.at == NEVER)
+		rs->fetch.since = now - NEWS_TIME;
+	rs->fetch.at = earlier(rs->fetch.at, rs->fetch.request_at > now
+						 ? rs->fetch.request_at
+						 : now + NEWS_INTERVAL);
+}
+
+void
+rules_notify(struct ruleset *rs, const struct member *mb, bool asks)
+{
+	uint8_t b[RULES_NOTICE_LEN];
+
+	self_send(rs->self, &mb->at, b,
+	    rules_notice_put(&(struct rules_notice){rs->own.stamp, asks}, b));
+}
+
+/* Any reply counts by its signature, so a stream that hangs delays no other. */
+static void
+request(struct ruleset *rs)
+{
+	struct self *self = rs->self;
+	struct ipport at = rs->fetch.source;
+	uint8_t b[USER_HEADER_LEN];
+
+	if (at.ip.len == 0 || self->now < rs->fetch.request_at)
+		return;
+	rs->fetch.request_at = self->now + REQUEST_INTERVAL;
+	rs->fetch.source.ip.len = rs->fetch.nsources = 0;
+	(void)user_header_put(b, USER_RULES_REQUEST);
+	tunnel_addr_stream_to(self, &at);
+	self->ops.stream(self_stream_id(self, STREAM_RULES), &at, b, sizeof(b));
+}
+
+static void
+note_source(struct ruleset *rs, const struct member *mb)
+{
+	if (random_u32() % ++rs->fetch.nsources == 0)
+		rs->fetch.source = mb->at;
+}
+
+void
+rules_fetch_round(struct ruleset *rs)
+{
+	const struct member_table *t = swim_members(rs->self->swim);
+	const int64_t now = rs->self->now;
+	const unsigned first = random_u32() % t->n;
+	const struct member *mb;
+	struct rules_stamp s;
+	unsigned i, n = 0;
+
+	for (i = 0; i < t->n && n < NOTICES_PER_ROUND; i++) {
+		mb = t->list[(first + i) % t->n];
+		if (!is_other_living_member(mb) || !rules_of_member(mb, &s) ||
+		    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
+			continue;
+		n++;
+		if (ruleset_wants(rs, &s))
+			note_source(rs, mb);
+		if (rs->own.b != NULL)
+			rules_notify(rs, mb, false);
+	}
+	request(rs);
+	if (n == 0)
+		rs->fetch.at = NEVER;
+	else
+		rs->fetch.at = now - rs->fetch.since < NEWS_TIME
+				   ? now + NEWS_INTERVAL
+				   : self_resend_at(now, rs->fetch.since);
+}
+
+void
+rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
+    const struct rules_notice *n)
+{
+	const struct member *mb = member_find_addr(
+	    swim_members(rs->self->swim), sender);
+
+	if (rs->trust->admins.n == 0 || mb == NULL || mb->is_self ||
+	    rs->self->leaving)
+		return;
+	if (ruleset_wants(rs, &n->stamp)) {
+		note_source(rs, mb);
+		request(rs);
+	} else if (n->asks)
+		swim_announce_to(rs->self->swim, rs->self->now, mb);
+}
+
+/* An expelled host may still have an earlier cluster key. */
+uint8_t *
+rules_recv_request(struct ruleset *rs, size_t *len)
+{
+	const size_t size = rs->own.rules.len;
+	uint8_t *b;
+
+	if (rs->own.b == NULL || !keyring_by_present_key(rs->trust) ||
+	    !bucket_take(&rs->fetch.answers, rs->self->now / US_PER_MS) ||
+	    (b = malloc(USER_HEADER_LEN + size)) == NULL)
+		return NULL;
+	memcpy(user_header_put(b, USER_RULES_REPLY), rs->own.b, size);
+	*len = USER_HEADER_LEN + size;
+	return b;
+}
+
+void
+rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len)
+{
+	const char *why = rs->self->leaving ? NULL : ruleset_offer(rs, b, len);
+
+	if (why != NULL && rs->own.b == NULL && rs->pending.b == NULL)
+		log_warnx(
+		    "cannot take the access rules of a member: %s\tevent=rules",
+		    why);
+	else if (why != NULL)
+		log_debug("cannot take the access rules of a member: %s", why);
+}

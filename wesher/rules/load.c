@@ -1,0 +1,174 @@
+/*
+ * The daemon's part of `wesher rules apply` and `load`, in the gossip process. The document
+ * comes in parts, and the answer waits until the members announce it.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/lib/name_list.h"
+#include "wesher/rules/ruleset.h"
+
+#define REFUSE(...) (snprintf(reply, len, __VA_ARGS__), false)
+
+/* A slip of the finger must not use up the numbers. */
+#define VERSION_STEP_MAX 1000
+#define CONFIRM_TIMEOUT	 (9 * US_PER_S)
+#define CONFIRM_INTERVAL (250 * US_PER_MS)
+/* In a large mesh the members fetch from each other before this host asks them. */
+#define CONFIRM_DELAY_PER_MEMBER (3 * US_PER_MS)
+
+bool
+rules_load_part(struct ruleset *rs, const char *text, char *reply, size_t len)
+{
+	struct rules_command *c = &rs->command;
+	char *data;
+	const unsigned long offset = strtoul(text, &data, 10);
+	ssize_t n;
+
+	if (c->staged == NULL && (c->staged = malloc(RULES_BYTES_MAX)) == NULL)
+		return REFUSE("out of memory");
+	if (offset == 0)
+		c->nstaged = 0;
+	if (offset != c->nstaged)
+		return REFUSE("different rules are being loaded: try again");
+	if (*data++ != ' ' ||
+	    (n = base64_decode(c->staged + offset, RULES_BYTES_MAX - offset,
+		 data, strlen(data), BASE64)) == -1)
+		return REFUSE("expected an offset and base64");
+	c->nstaged += (size_t)n;
+	strlcpy(reply, "taken", len);
+	return true;
+}
+
+static bool
+check_version(
+    const struct ruleset *rs, uint32_t version, char *reply, size_t len)
+{
+	const uint32_t present = rs->own.stamp.version;
+
+	if (version <= present && !ruleset_is_orphan(rs))
+		return REFUSE(
+		    "the mesh has version %u, with different rules: "
+		    "compare with `wesher rules show`, and write version %llu",
+		    present, present + 1ULL);
+	if (present != 0 && version > present &&
+	    version - present > VERSION_STEP_MAX)
+		return REFUSE(
+		    "version %u is more than 1,000 above version %u of "
+		    "the mesh: write a lower one",
+		    version, present);
+	return true;
+}
+
+static bool
+take_staged(struct ruleset *rs, char *reply, size_t len)
+{
+	struct rules_command *c = &rs->command;
+	const char *why;
+	struct rules r;
+
+	if (rs->trust->conf->admission != ADMISSION_REQUIRE)
+		return REFUSE(
+		    "signed rules need --admission require, since names "
+		    "can be stolen without it; or use --rules-file");
+	if (c->id != 0)
+		return REFUSE("different rules are being loaded: try again");
+	if (!rules_parse(&r, c->staged, c->nstaged) || r.version == 0)
+		return REFUSE("the signed rules are damaged: sign them again");
+	c->stamp = rules_stamp_of(&r);
+	if (c->nstaged == rs->own.rules.len &&
+	    memcmp(c->staged, rs->own.b, c->nstaged) == 0)
+		return true;
+	if (!check_version(rs, r.version, reply, len))
+		return false;
+	why = ruleset_offer(rs, c->staged, c->nstaged);
+	return why == NULL || REFUSE("cannot load the rules: %s", why);
+}
+
+uint32_t
+rules_load(struct ruleset *rs, char *reply, size_t len)
+{
+	struct rules_command *c = &rs->command;
+	const bool ok = take_staged(rs, reply, len);
+	const int64_t now = rs->self->now;
+
+	free(c->staged);
+	c->staged = NULL;
+	c->nstaged = 0;
+	if (!ok)
+		return 0;
+	c->until = now + CONFIRM_TIMEOUT;
+	c->ask_at = earlier(c->until,
+	    now + swim_living(rs->self->swim) * CONFIRM_DELAY_PER_MEMBER);
+	return c->id = ++rs->trust->rotation.command_id;
+}
+
+static void
+finish(struct ruleset *rs, bool ok, const char *text)
+{
+	if (rs->command.id != 0)
+		self_command_done(rs->self, rs->command.id, ok, text);
+	rs->command.id = 0;
+}
+
+void
+rules_load_failed(struct ruleset *rs, const char *why)
+{
+	char text[200];
+
+	snprintf(text, sizeof(text), "cannot load the rules: %s", why);
+	finish(rs, false, text);
+}
+
+static void
+ask_members(
+    struct ruleset *rs, struct name_list *lacking, struct name_list *open)
+{
+	const struct member_table *t = swim_members(rs->self->swim);
+	struct rules_stamp s;
+	unsigned i;
+
+	for (i = 0; i < t->n; i++) {
+		const struct member *mb = t->list[i];
+
+		if (!is_other_living_member(mb))
+			continue;
+		if (!rules_of_member(mb, &s))
+			name_list_add(open, mb->name);
+		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
+			name_list_add(lacking, mb->name);
+			rules_notify(rs, mb, true);
+		}
+	}
+}
+
+void
+rules_load_follow_up(struct ruleset *rs)
+{
+	struct rules_command *c = &rs->command;
+	const int64_t now = rs->self->now;
+	struct name_list lacking = {0}, open = {0};
+	char text[1200];
+
+	c->ask_at = now + CONFIRM_INTERVAL;
+	if (rs->pending.b != NULL && now < c->until)
+		return;
+	if (rules_stamp_cmp(&c->stamp, &rs->own.stamp) != 0) {
+		rules_load_failed(rs,
+		    "a member has had different ones of that or a "
+		    "later version: see `wesher rules show`");
+		return;
+	}
+	ask_members(rs, &lacking, &open);
+	if (lacking.n > 0 && now < c->until)
+		return;
+	snprintf(text, sizeof(text), "%s version %u",
+	    lacking.n + open.n == 0 ? "all living members enforce"
+				    : "this host enforces",
+	    c->stamp.version);
+	name_list_append(text, sizeof(text), "still without it", &lacking);
+	name_list_append(text, sizeof(text),
+	    "these take no signed rules, and do not filter", &open);
+	finish(rs, true, text);
+}

@@ -1,0 +1,205 @@
+/*
+ * Keeps the signed access rules, in the gossip process. wesher-priv decides about a
+ * document; this host announces it and passes it on only after that.
+ */
+#include <sys/param.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/lib/event.h"
+#include "wesher/net/priv_client.h"
+#include "wesher/rules/ruleset.h"
+
+void
+ruleset_init(struct ruleset *rs, struct trust *trust)
+{
+	*rs = (struct ruleset){.self = trust->self,
+	    .trust = trust,
+	    .fetch = {.at = NEVER,
+		.request_at = INT64_MIN,
+		.answers = {.rate = 20, .burst = 100}}};
+}
+
+static void
+document_free(struct document *d)
+{
+	free(d->b);
+	*d = (struct document){0};
+}
+
+void
+ruleset_free(struct ruleset *rs)
+{
+	document_free(&rs->own);
+	document_free(&rs->pending);
+	free(rs->command.staged);
+}
+
+struct rules_stamp
+rules_stamp_of(const struct rules *r)
+{
+	uint32_t id;
+
+	memcpy(&id, rules_signature(r), sizeof(id));
+	return (struct rules_stamp){r->version, ntohl(id)};
+}
+
+bool
+rules_of_member(const struct member *mb, struct rules_stamp *s)
+{
+	struct meta meta;
+
+	if (!meta_decode_ext(member_meta(mb), mb->metalen, &meta) ||
+	    !(meta.caps & META_RULES))
+		return false;
+	*s = meta.rules;
+	return true;
+}
+
+static bool
+document_copy(struct document *d, const uint8_t *b, size_t len)
+{
+	if (len == 0 || len > RULES_BYTES_MAX || (d->b = malloc(len)) == NULL)
+		return false;
+	memcpy(d->b, b, len);
+	if (!rules_parse(&d->rules, d->b, len) || d->rules.len != len) {
+		document_free(d);
+		return false;
+	}
+	d->stamp = rules_stamp_of(&d->rules);
+	return true;
+}
+
+void
+ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len)
+{
+	if (!document_copy(&rs->own, b, len))
+		fatalx("cannot keep the access rules: out of memory");
+}
+
+bool
+ruleset_is_orphan(const struct ruleset *rs)
+{
+	return rs->own.b != NULL &&
+	       !admins_have(&rs->trust->admins, rs->own.rules.head->signer);
+}
+
+bool
+ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s)
+{
+	const int order = rules_stamp_cmp(s, &rs->own.stamp);
+
+	return order > 0 ||
+	       (order < 0 && s->version != 0 && ruleset_is_orphan(rs));
+}
+
+static const char *
+why_refused(const struct ruleset *rs, const struct document *d)
+{
+	const struct rules_head *h = d->rules.head;
+
+	if (memcmp(h->mesh, rs->trust->mesh->id, MESH_ID_LEN) != 0)
+		return "they are signed for a different mesh: see mesh_id in "
+		       "`wesher status --json`";
+	if (!admins_have(&rs->trust->admins, h->signer))
+		return "their signer is no administrator: run `wesher rules "
+		       "apply` with a key that `wesher members` lists";
+	if (!rules_is_signed(&d->rules))
+		return "their signature is wrong: sign them again";
+	return ruleset_wants(rs, &d->stamp) ? NULL : priv_reason(EALREADY);
+}
+
+/* Returns the number of the last request, or 0. */
+static uint32_t
+send_parts(const struct document *d)
+{
+	union priv_msg m = {.rules = {.len = 0}};
+	struct priv_rules_part *part = &m.rules;
+	uint32_t seq;
+
+	do {
+		part->offset += part->len;
+		part->len = (uint32_t)MIN(
+		    sizeof(part->b), d->rules.len - part->offset);
+		memcpy(part->b, d->b + part->offset, part->len);
+	} while ((seq = priv_request(&m, PRIV_RULES)) != 0 &&
+		 part->len == sizeof(part->b));
+	return seq;
+}
+
+const char *
+ruleset_offer(struct ruleset *rs, const uint8_t *b, size_t len)
+{
+	const char *why;
+
+	if (rs->pending.b != NULL)
+		return "different rules are being loaded: try again";
+	if (!document_copy(&rs->pending, b, len))
+		return "they are damaged, or of a later release";
+	if ((why = why_refused(rs, &rs->pending)) == NULL &&
+	    (rs->seq = send_parts(&rs->pending)) == 0)
+		why = "out of memory";
+	if (why != NULL)
+		document_free(&rs->pending);
+	return why;
+}
+
+static void
+take_pending(struct ruleset *rs)
+{
+	const uint32_t version = rs->pending.stamp.version;
+	struct event_news news = {.kind = EVENT_RULES, .level = LOG_L_INFO};
+
+	if (version == rs->own.stamp.version && !ruleset_is_orphan(rs))
+		log_warnx("two different rules were signed as version %u, and "
+			  "the other ones have won: see `wesher rules show`"
+			  "\tevent=rules_conflict version=%u",
+		    version, version);
+	document_free(&rs->own);
+	rs->own = rs->pending;
+	rs->pending = (struct document){0};
+	event_sayf(&news, "this host enforces version %u of the access rules",
+	    version);
+	self_announce(rs->self);
+	rules_fetch_begin(rs);
+}
+
+void
+ruleset_result(struct ruleset *rs, const struct priv_result *r)
+{
+	const char *why = r->error == EACCES || r->error == EALREADY ||
+				  r->error == EBUSY
+			      ? priv_reason(r->error)
+			      : "the kernel refuses their nftables table: see "
+				"NFTABLES in wesher(8)";
+
+	if (rs->pending.b == NULL || r->h.seq != rs->seq)
+		return;
+	if (r->error == 0) {
+		take_pending(rs);
+		return;
+	}
+	log_warnx(
+	    "cannot enforce version %u of the access rules: %s\tevent=rules",
+	    rs->pending.stamp.version, why);
+	document_free(&rs->pending);
+	rules_load_failed(rs, why);
+}
+
+void
+ruleset_tick(struct ruleset *rs, int64_t now)
+{
+	if (!rs->self->leaving && now >= rs->fetch.at)
+		rules_fetch_round(rs);
+	if (rs->command.id != 0 && now >= rs->command.ask_at)
+		rules_load_follow_up(rs);
+}
+
+int64_t
+ruleset_deadline(const struct ruleset *rs)
+{
+	return earlier(rs->self->leaving ? NEVER : rs->fetch.at,
+	    rs->command.id != 0 ? rs->command.ask_at : NEVER);
+}

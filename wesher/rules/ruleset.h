@@ -1,0 +1,80 @@
+#ifndef WESHER_RULES_RULESET_H
+#define WESHER_RULES_RULESET_H
+
+#include "common/rules.h"
+#include "wesher/proto/rules_message.h"
+#include "wesher/trust/trust.h"
+
+/* The signed access rules of this host, in the gossip process. */
+struct document {
+	uint8_t *b; /* malloc'ed; NULL: there is none */
+	struct rules rules;
+	struct rules_stamp stamp;
+};
+
+/* A command that waits for the members. */
+struct rules_command {
+	uint32_t id; /* 0: there is none */
+	struct rules_stamp stamp;
+	int64_t ask_at, until;
+	uint8_t *staged; /* malloc'ed: the parts of the next one */
+	size_t nstaged;
+};
+
+struct ruleset {
+	struct self *self;
+	struct trust *trust;
+	struct document own; /* as wesher-priv enforces it */
+	struct document pending; /* wesher-priv has not answered yet */
+	uint32_t seq; /* of the last part of that */
+	uint64_t blocked; /* packets */
+
+	struct {
+		int64_t at, since; /* at NEVER: all members have the same */
+		int64_t request_at; /* the earliest next request */
+		struct ipport
+		    source; /* has sent a notice since; ip.len 0: nobody */
+		unsigned nsources;
+		struct bucket answers;
+	} fetch;
+	struct rules_command command;
+};
+
+/* ruleset.c */
+void ruleset_init(struct ruleset *rs, struct trust *trust);
+void ruleset_free(struct ruleset *rs);
+/* wesher-priv has started with this document. */
+void ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len);
+/* Check a document, and pass it to wesher-priv. Returns NULL, or why not. */
+const char *ruleset_offer(struct ruleset *rs, const uint8_t *b, size_t len);
+/* Might a document with that stamp replace the own one? */
+bool ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s);
+/* Is the signer of the own document no administrator at present? */
+bool ruleset_is_orphan(const struct ruleset *rs);
+void ruleset_result(struct ruleset *rs, const struct priv_result *r);
+void ruleset_tick(struct ruleset *rs, int64_t now);
+int64_t ruleset_deadline(const struct ruleset *rs);
+struct rules_stamp rules_stamp_of(const struct rules *r);
+/* What a member announces. False: it takes no signed rules. */
+bool rules_of_member(const struct member *mb, struct rules_stamp *s);
+
+/* fetch.c */
+void rules_fetch_begin(struct ruleset *rs);
+void rules_fetch_member_event(struct ruleset *rs, const struct member *mb);
+void rules_fetch_round(struct ruleset *rs);
+void rules_notify(struct ruleset *rs, const struct member *mb, bool asks);
+void rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
+    const struct rules_notice *n);
+/* Returns the malloc'ed reply, or NULL. */
+uint8_t *rules_recv_request(struct ruleset *rs, size_t *len);
+void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
+
+/* load.c: the commands of the control socket, as in mesh.h. */
+bool
+rules_load_part(struct ruleset *rs, const char *text, char *reply, size_t len);
+uint32_t rules_load(struct ruleset *rs, char *reply, size_t len);
+/* wesher-priv has refused the document. */
+void rules_load_failed(struct ruleset *rs, const char *why);
+void rules_load_follow_up(struct ruleset *rs);
+
+#endif

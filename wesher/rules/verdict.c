@@ -1,0 +1,72 @@
+/* What the kernel would do with a packet, for the lines `test` and `wesher rules explain`. */
+#include "wesher/rules/verdict.h"
+
+static bool
+is_among(const struct rule *x, const struct party *p)
+{
+	if (p->addr.len != 0)
+		return x->kind == RULE_NETWORK &&
+		       ipnet_contains(&x->net, &p->addr);
+	return rule_names(x, p->name, p->has_key ? p->key : NULL);
+}
+
+static bool
+is_routed(const struct rules *r, const struct rule *x, const struct party *by)
+{
+	return x->kind != RULE_NETWORK || by->name == NULL ||
+	       rules_group_has(
+		   r, ntohs(x->other), by->name, by->has_key ? by->key : NULL);
+}
+
+static bool
+has_port(const struct rule *x, const struct query *q)
+{
+	return x->proto == 0 ||
+	       (x->proto == q->proto && q->port >= ntohs(x->pass.ports.first) &&
+		   q->port <= ntohs(x->pass.ports.last));
+}
+
+unsigned
+rules_verdict(const struct rules *r, const struct query *q)
+{
+	bool is_source[RULES_RECORDS_MAX] = {0},
+	     is_target[RULES_RECORDS_MAX] = {0};
+	const struct rule *x;
+	unsigned line, first = 0;
+
+	for (x = r->v; x < r->v + r->n; x++) {
+		is_source[ntohs(x->group)] |= is_among(x, &q->from);
+		is_target[ntohs(x->group)] |= is_among(x, &q->to) &&
+					      is_routed(r, x, &q->router);
+	}
+	for (x = r->v; x < r->v + r->n; x++) {
+		if (x->kind != RULE_PASS || !is_target[ntohs(x->group)] ||
+		    !is_source[ntohs(x->other)] || !has_port(x, q))
+			continue;
+		line = (unsigned)ntohs(x->pass.line[0]) << 16 |
+		       ntohs(x->pass.line[1]);
+		if (first == 0 || line < first)
+			first = line;
+	}
+	return first;
+}
+
+const char *
+rules_text(const struct rules *r, size_t *len)
+{
+	*len = ntohl(r->head->textlen);
+	return (const char *)(r->v + r->n);
+}
+
+size_t
+rules_line(const char *text, size_t len, size_t *next)
+{
+	size_t n = 0;
+
+	while (n < len && text[n] != '\r' && text[n] != '\n')
+		n++;
+	*next = n + (n < len);
+	if (*next < len && text[n] == '\r' && text[*next] == '\n')
+		(*next)++;
+	return n;
+}
