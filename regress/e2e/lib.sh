@@ -211,6 +211,7 @@ private_programs() {
 		cp "$WESHER" "$WESHER-priv" "$DIR/bin/"
 		chown -R 0:0 "$DIR/bin"
 		WESHER=/var/lib/programs/wesher
+		on sw cp -R "$DIR/bin/." /var/lib/programs # it is older than the copy
 		;;
 	esac
 }

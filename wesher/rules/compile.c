@@ -337,9 +337,11 @@ read_text(struct compiler *c, enum stage stage)
 {
 	const size_t len = strlen(c->text);
 	char *copy = strdup(c->text), *line;
-	bool ok = copy != NULL || words_fail(c->w, "out of memory");
 	size_t at, next = 0;
+	bool ok = true;
 
+	if (copy == NULL)
+		return words_fail(c->w, "out of memory");
 	for (at = 0, c->w->line = 0; ok && at < len; at += next) {
 		c->w->line++;
 		c->w->rest = line = copy + at;
