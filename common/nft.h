@@ -27,6 +27,9 @@
 #define NFT_TRANSIT_CHAIN "transit"
 #define NFT_BLOCKED	  "blocked" /* a chain, and its counter */
 
+/* The sets of one batch need different ids, and the command has used some up to this. */
+#define NFT_FIXED_SETS_MAX 1000
+
 #define NFT_DEPTH_MAX 6
 struct nft {
 	char table[sizeof(NFT_TABLE_PREFIX) + IFNAMSIZ];

@@ -46,6 +46,7 @@ write_table(struct nft *n, void *arg)
 		write_own(n, &p->table.input);
 	}
 	nft_append(n, p->table.routes, p->table.nroutes);
+	n->set = NFT_FIXED_SETS_MAX;
 	if (policy_filters(&p->env))
 		nft_append(n, p->table.rules, p->table.nrules);
 	if (r[RULES_SIGNED].version < p->env.pol->required_rules)

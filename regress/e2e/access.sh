@@ -1,19 +1,11 @@
 # Access rules in scenarios; sourced behind lib.sh.
 #
-#	admin NAME COMMAND...         with the administrator's key; errors in $DIR/said
 #	applies NAME                  apply the rules on standard input there
 #	enforce VERSION NAME...       each of them does
 #	passes FROM TO PORT           a test of TCP; TO is a host or an address
 #	blocked FROM TO PORT          likewise
-#	refuses TEXT COMMAND...       it ends with 1, and $DIR/said has the text
+. "$E2E/admin.sh"
 . "$E2E/networks.sh"
-
-admin() { # NAME COMMAND...
-	admin_at=$1
-	shift
-	on "$admin_at" "$WESHER" "$@" --admin-file "$DIR/admin.key" \
-	    --passphrase-file "$DIR/pass" 2>"$DIR/said"
-}
 
 applies() { # NAME
 	cat >"$DIR/mesh.rules"
@@ -43,11 +35,4 @@ passes() { # FROM TO PORT
 blocked() { # FROM TO PORT
 	b_addr=$(address_of "$2")
 	check "$1 does not reach $2 at port $3" fails connects "$1" "${b_addr:?}" "$3"
-}
-
-refuses() { # TEXT COMMAND...
-	r_text=$1
-	shift
-	"$@" >/dev/null
-	[ $? = 1 ] && grep -qF -- "$r_text" "$DIR/said"
 }
