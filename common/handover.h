@@ -73,7 +73,7 @@ struct handover_sandbox {
 };
 
 /* A file whose change SIGHUP reports. */
-#define HANDOVER_WATCHED 7
+#define HANDOVER_WATCHED 8
 struct handover_watched {
 	char path[256]; /* "": none */
 	/* A restart waits for members to learn a new name or key. */

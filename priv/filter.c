@@ -77,14 +77,16 @@ static void
 fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
 {
 	const struct rule *x = &w->r->v[group];
+	const bool is_net = x->kind == RULE_NETWORK;
 	char from[CHAIN_SIZE];
 
 	if (w->is_written[to][group])
 		return;
 	w->is_written[to][group] = true;
-	if (!to && set_of_members(w, false, group)) {
+	/* A network may overlap the overlay network, but no member is in it. */
+	if (!to && set_of_members(w, false, is_net ? RULES_EVERYBODY : group)) {
 		rule_for(w, chain, false, NULL);
-		nft_verdict(w->n, NF_ACCEPT, NULL);
+		nft_verdict(w->n, is_net ? NFT_RETURN : NF_ACCEPT, NULL);
 	}
 	for (; x < w->r->v + w->r->n && ntohs(x->group) == group; x++)
 		if (!to && x->kind == RULE_NETWORK) {

@@ -162,6 +162,11 @@ explain(const json_t *doc, const struct saved_rules *s, struct query *q)
 
 	if (to != NULL && to == from)
 		return say(true, "a host always reaches itself");
+	if (to != NULL && q->from.addr.len != 0 &&
+	    (r->head != NULL || s->local.head != NULL) &&
+	    word_is(router_of(doc, &q->from.addr), string_of(to, "name")))
+		return say(false, "a LAN reaches its router's overlay address "
+				  "only with --trust-iface");
 	if (is_gossip(to, q))
 		return say(true, "the cluster port is always open");
 	if (by == doc && reply_number(json_object_get(doc, "rules"),

@@ -179,6 +179,9 @@ saved_rules_start(
 	if (c->has_local_rules &&
 	    rules_file_compile(o->rules_file, &a->local) == NULL)
 		exit(1);
+	if (c->has_local_rules &&
+	    realpath(o->rules_file, a->local_file) == NULL)
+		a->local_file[0] = '\0';
 	take_signed(c, o, a);
 	if (!pidfile_is_held(c->interface))
 		save_local(c->interface, &a->local);

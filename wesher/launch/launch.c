@@ -93,7 +93,8 @@ launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
 	watch(w++, false, "%s/wesher/%s.env", etcdir, h->pol.interface);
 	watch(w++, false, "%s/conf.d/wesher", etcdir);
 	watch(w++, true, "%s/hostname", etcdir);
-	watch(w, true, "%s/%s.key", keydir, h->pol.interface);
+	watch(w++, true, "%s/%s.key", keydir, h->pol.interface);
+	watch(w, false, "%s", l->access.local_file);
 }
 
 /* A copy of fd above the numbers that wesher-priv expects. */

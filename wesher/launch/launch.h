@@ -8,6 +8,7 @@
 struct launch_access {
 	struct rules signed_rules, local;
 	bool free_slot; /* of the file for the signed ones */
+	char local_file[PATH_MAX]; /* absolute */
 	const uint8_t *psk;
 };
 

@@ -27,6 +27,8 @@ own_caps(const struct mesh *m)
 		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)
 		caps |= META_ADMITS | META_RULES;
+	if (m->ruleset.own.stamp.version < m->conf->required_rules)
+		caps |= META_CLOSED;
 	if (m->conf->has_local_rules)
 		caps |= META_LOCAL_RULES;
 	if (m->conf->admission == ADMISSION_REQUIRE)

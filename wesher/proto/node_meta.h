@@ -37,6 +37,7 @@ enum meta_dialect {
 #define META_REQUIRES	 0x400 /* it runs with --admission require */
 #define META_RULES	 0x800 /* it takes signed access rules */
 #define META_LOCAL_RULES 0x1000 /* it has a --rules-file */
+#define META_CLOSED	 0x2000 /* it waits for a later version of the rules */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {

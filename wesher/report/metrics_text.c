@@ -312,7 +312,9 @@ member_row(const struct mesh *m, const struct member *mb)
 		[COL_RX] = stat ? (int64_t)v.rx : -1,
 		[COL_TX] = stat ? (int64_t)v.tx : -1,
 		[COL_RTT] = member_rtt(mb),
-		[COL_PSK] = stat && m->conf->psk_id != 0 ? v.has_psk : -1}};
+		[COL_PSK] = stat && m->conf->psk_id != 0
+				? v.has_psk && v.meta.psk_id == m->conf->psk_id
+				: -1}};
 }
 
 static void

@@ -76,6 +76,9 @@ format_note(const struct mesh *m, const struct member *mb,
 	else if (m->conf->requires_psk && mb->state < MEMBER_DEAD &&
 		 v->meta.psk_id != m->conf->psk_id)
 		snprintf(buf, NOTE_SIZE, "it lacks the secret of --psk-file");
+	else if (mb->state < MEMBER_DEAD && (v->meta.caps & META_CLOSED))
+		snprintf(
+		    buf, NOTE_SIZE, "closed until it has later access rules");
 	else if (line != NULL)
 		snprintf(buf, NOTE_SIZE, "no hosts line: %s", line);
 	if (c != NULL)
@@ -166,7 +169,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "rules_version",
 		v.meta.caps & META_RULES ? json_integer(v.meta.rules.version) : json_null(),
 	    "rules_file", (v.meta.caps & META_LOCAL_RULES) != 0,
-	    "psk", v.why == PEER_OK && v.has_psk);
+	    "psk", v.why == PEER_OK && v.has_psk && v.meta.psk_id == m->conf->psk_id);
 	/* clang-format on */
 }
 

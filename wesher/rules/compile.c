@@ -101,6 +101,17 @@ group_define(struct compiler *c, bool is_network)
 	return NO_GROUP;
 }
 
+static bool
+group_names(const struct compiler *c, uint16_t group, const char *name)
+{
+	uint16_t i;
+
+	for (i = 0; i < c->n; i++)
+		if (c->v[i].group == group && rule_names(&c->v[i], name, NULL))
+			return true;
+	return false;
+}
+
 /* The group for one side of a rule. */
 static uint16_t
 group_of(struct compiler *c, const char *word)
@@ -118,6 +129,14 @@ group_of(struct compiler *c, const char *word)
 	}
 	if (!word_member(c->w, word, &x))
 		return NO_GROUP;
+	if (x.kind == RULE_NAME && (i = group_find(c, word)) != NO_GROUP &&
+	    !group_names(c, i, word)) {
+		(void)words_fail(c->w,
+		    "%s names a group or a network: write @%s, "
+		    "or rename that",
+		    word, word);
+		return NO_GROUP;
+	}
 	for (x.group = 0; x.group < c->ngroups; x.group++)
 		if (c->groups[x.group].name[0] == '\0' &&
 		    memcmp(&c->v[c->groups[x.group].first], &x, sizeof(x)) == 0)

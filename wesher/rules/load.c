@@ -121,9 +121,18 @@ rules_load_failed(struct ruleset *rs, const char *why)
 	finish(rs, false, text);
 }
 
+static bool
+is_closed(const struct member *mb)
+{
+	struct meta meta;
+
+	return meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
+	       (meta.caps & META_CLOSED);
+}
+
 static void
-ask_members(
-    struct ruleset *rs, struct name_list *lacking, struct name_list *open)
+ask_members(struct ruleset *rs, struct name_list *lacking,
+    struct name_list *open, struct name_list *closed)
 {
 	const struct member_table *t = swim_members(rs->self->swim);
 	struct rules_stamp s;
@@ -139,7 +148,8 @@ ask_members(
 		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
 			name_list_add(lacking, mb->name);
 			rules_notify(rs, mb, true);
-		}
+		} else if (is_closed(mb))
+			name_list_add(closed, mb->name);
 	}
 }
 
@@ -148,8 +158,8 @@ rules_load_follow_up(struct ruleset *rs)
 {
 	struct rules_command *c = &rs->command;
 	const int64_t now = rs->self->now;
-	struct name_list lacking = {0}, open = {0};
-	char text[1200];
+	struct name_list lacking = {0}, open = {0}, closed = {0};
+	char text[1600];
 
 	c->ask_at = now + CONFIRM_INTERVAL;
 	if (rs->pending.b != NULL && now < c->until)
@@ -160,15 +170,17 @@ rules_load_follow_up(struct ruleset *rs)
 		    "later version: see `wesher rules show`");
 		return;
 	}
-	ask_members(rs, &lacking, &open);
+	ask_members(rs, &lacking, &open, &closed);
 	if (lacking.n > 0 && now < c->until)
 		return;
 	snprintf(text, sizeof(text), "%s version %u",
-	    lacking.n + open.n == 0 ? "all living members enforce"
-				    : "this host enforces",
+	    lacking.n + open.n + closed.n == 0 ? "all living members enforce"
+					       : "this host enforces",
 	    c->stamp.version);
 	name_list_append(text, sizeof(text), "still without it", &lacking);
 	name_list_append(text, sizeof(text),
 	    "these take no signed rules, and do not filter", &open);
+	name_list_append(text, sizeof(text),
+	    "closed, since they require a later one", &closed);
 	finish(rs, true, text);
 }

@@ -77,6 +77,7 @@ errors_name_their_line(void **state)
 	    {"pass from *a to db", "at its end"},
 	    {"pass from key:AAAA to db", "public key"},
 	    {"pass from a", "end of the line"},
+	    {"pass from g to db", "write @g"},
 	    {"block from a to b", "no block rules"},
 	    {"version 2", "second version"}, {"group x @g", "cannot contain"},
 	    {"network g 10.1.0.0/16", "rename"},
