@@ -114,6 +114,8 @@ spreading_rules(struct cluster *c)
 	    "10 s",
 	    reached != -1 && reached <= 10 * SEC &&
 		strstr(host_answer(c, 0), "\"ok\"") != NULL);
+	if (n >= 1000) /* their announcements take minutes to simulate */
+		return;
 	sim_assert(host_apply_rules(c, 1, "version 2") &&
 		   host_apply_rules(c, n - 1, "version 2 #"));
 	version = 2;

@@ -294,7 +294,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	nat_detect_stream(&m->nat, &from->ip);
 	portcheck_request(&m->nat, now, type, body, len);
 	if (user_stream_type(type, body, len) == USER_RULES_REQUEST)
-		*reply = rules_recv_request(&m->ruleset, replylen);
+		*reply = rules_recv_request(&m->ruleset, &from->ip, replylen);
 	else if (!recv_tcp_request(m, type, body, len, reply, replylen) &&
 		 !nat_detect_request(
 		     &m->nat, now, from, type, body, len, reply, replylen) &&

@@ -64,10 +64,13 @@ request(struct ruleset *rs)
 	self->ops.stream(self_stream_id(self, STREAM_RULES), &at, b, sizeof(b));
 }
 
+/* All members learn at once of the host with the command, and it cannot serve them all.
+ * So a source that has not come by a plain notice is the last resort. */
 static void
-note_source(struct ruleset *rs, const struct member *mb)
+note_source(struct ruleset *rs, const struct member *mb, bool last_resort)
 {
-	if (random_u32() % ++rs->fetch.nsources == 0)
+	if (last_resort ? rs->fetch.nsources == 0
+			: random_u32() % ++rs->fetch.nsources == 0)
 		rs->fetch.source = mb->at;
 }
 
@@ -88,7 +91,7 @@ rules_fetch_round(struct ruleset *rs)
 			continue;
 		n++;
 		if (ruleset_wants(rs, &s))
-			note_source(rs, mb);
+			note_source(rs, mb, true);
 		if (rs->own.b != NULL)
 			rules_notify(rs, mb, false);
 	}
@@ -112,20 +115,31 @@ rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
 	    rs->self->leaving)
 		return;
 	if (ruleset_wants(rs, &n->stamp)) {
-		note_source(rs, mb);
+		note_source(rs, mb, n->asks);
 		request(rs);
 	} else if (n->asks)
 		swim_announce_to(rs->self->swim, rs->self->now, mb);
 }
 
-/* An expelled host may still have an earlier cluster key. */
+/* An expelled host may still have an earlier cluster key, but after a rotation the members
+ * seal with that one, too. */
+static bool
+may_read(struct ruleset *rs, const struct ipaddr *from)
+{
+	const struct member *mb = tunnel_addr_member(
+	    rs->self, &(struct ipport){*from, rs->self->conf->cluster_port});
+
+	return keyring_by_present_key(rs->trust) ||
+	       (mb != NULL && is_other_living_member(mb));
+}
+
 uint8_t *
-rules_recv_request(struct ruleset *rs, size_t *len)
+rules_recv_request(struct ruleset *rs, const struct ipaddr *from, size_t *len)
 {
 	const size_t size = rs->own.rules.len;
 	uint8_t *b;
 
-	if (rs->own.b == NULL || !keyring_by_present_key(rs->trust) ||
+	if (rs->own.b == NULL || !may_read(rs, from) ||
 	    !bucket_take(&rs->fetch.answers, rs->self->now / US_PER_MS) ||
 	    (b = malloc(USER_HEADER_LEN + size)) == NULL)
 		return NULL;

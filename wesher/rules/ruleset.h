@@ -66,7 +66,8 @@ void rules_notify(struct ruleset *rs, const struct member *mb, bool asks);
 void rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
     const struct rules_notice *n);
 /* Returns the malloc'ed reply, or NULL. */
-uint8_t *rules_recv_request(struct ruleset *rs, size_t *len);
+uint8_t *
+rules_recv_request(struct ruleset *rs, const struct ipaddr *from, size_t *len);
 void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
 
 /* load.c: the commands of the control socket, as in mesh.h. */
