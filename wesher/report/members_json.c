@@ -93,7 +93,8 @@ report_admission(const struct mesh *m)
 	    "mode", modes[m->conf->admission],
 	    "admitted", s == STANDING_ADMITTED,
 	    "why", s == STANDING_ADMITTED ? NULL :
-		invite_is_pending(trust) ? INVITE_UNANSWERED : standing_reason(s),
+		invite_is_pending(trust) && s != STANDING_OLD_FORMAT ?
+		INVITE_UNANSWERED : standing_reason(s),
 	    "keys", admin_keys(trust),
 	    "expelled", (json_int_t)count_expelled(trust),
 	    "identity", trust->admins.n > 0 ?
