@@ -8,8 +8,8 @@
 #include "priv/priv.h"
 
 /* After reassembly and conntrack, and before DNAT. */
-#define PRIORITY   (-150)
-#define CHAIN_SIZE 32
+#define HOOK_PRIORITY (-150)
+#define CHAIN_SIZE    32
 
 struct writer {
 	struct nft *n;
@@ -131,7 +131,7 @@ filter_write(
 	struct writer w = {n, p, r, .base = base};
 	unsigned i;
 
-	nft_chain(n, base, "filter", NF_INET_PRE_ROUTING, PRIORITY);
+	nft_chain(n, base, "filter", NF_INET_PRE_ROUTING, HOOK_PRIORITY);
 	if (self.ip.len != 0) {
 		rule_for(&w, base, true, &self);
 		nft_verdict(n, NFT_JUMP, NFT_SELF_CHAIN);

@@ -7,12 +7,12 @@
 #include "wesher/cli/control_client.h"
 #include "wesher/cli/status_table.h"
 
-#define COLUMNS		 3
+#define COLUMN_COUNT	 3
 #define COLUMN_WIDTH_MAX 43 /* an IPv6 prefix */
 
 struct listing {
 	const char *list;
-	const char *heads[COLUMNS], *keys[COLUMNS];
+	const char *heads[COLUMN_COUNT], *keys[COLUMN_COUNT];
 	/* Print the end of a row that has no "why". */
 	void (*remark)(FILE *out, const json_t *row);
 };
@@ -41,19 +41,19 @@ remark_handshake(FILE *out, const json_t *row)
 /* Without a row, print the heads. */
 static void
 print_cells(FILE *out, const struct listing *l, const json_t *row,
-    const size_t width[COLUMNS])
+    const size_t width[COLUMN_COUNT])
 {
 	char buf[STATUS_CELL];
 	const char *cell;
 	size_t col, n;
 
-	for (col = 0; col < COLUMNS; col++) {
+	for (col = 0; col < COLUMN_COUNT; col++) {
 		cell = row == NULL
 			   ? l->heads[col]
 			   : reply_text(row, l->keys[col], buf, sizeof(buf));
 		n = status_width(cell);
 		fputs(cell, out);
-		if (col + 1 < COLUMNS)
+		if (col + 1 < COLUMN_COUNT)
 			fprintf(out, "%*s",
 			    (int)(n < width[col] ? width[col] - n : 0) + 2, "");
 	}
@@ -69,12 +69,12 @@ print_listing(FILE *out, const json_t *doc, const struct listing *l)
 {
 	const json_t *list = json_object_get(doc, l->list);
 	const size_t rows = json_array_size(list);
-	size_t width[COLUMNS], i, col, n;
+	size_t width[COLUMN_COUNT], i, col, n;
 	char buf[STATUS_CELL];
 
 	if (rows == 0)
 		return;
-	for (col = 0; col < COLUMNS; col++) {
+	for (col = 0; col < COLUMN_COUNT; col++) {
 		width[col] = strlen(l->heads[col]);
 		for (i = 0; i < rows; i++) {
 			n = status_width(reply_text(json_array_get(list, i),

@@ -27,8 +27,8 @@
 #include "common/uapi_socket.h"
 #include "wesher/launch/userspace.h"
 
-#define PATIENCE 5000 /* ms, for each step */
-#define STEP	 1 /* ms; each start waits for these */
+#define START_TIMEOUT 5000 /* ms, for each step */
+#define POLL_INTERVAL 1 /* ms; each start waits for these */
 
 static int
 try_connect(const char *dir, const char *name)
@@ -62,7 +62,7 @@ userspace_connect(const char *dir, const char *name, int wait)
 	while (((r = try_connect(dir, name)) == -ENOENT || r == -ECONNREFUSED ||
 		   r == -EAGAIN) &&
 	       clock_now() < end)
-		(void)poll(NULL, 0, STEP);
+		(void)poll(NULL, 0, POLL_INTERVAL);
 	return r;
 }
 
@@ -90,7 +90,7 @@ become(const char *path, const char *name)
 static int
 run(const char *path, const char *name)
 {
-	const int64_t end = clock_now() + PATIENCE * US_PER_MS;
+	const int64_t end = clock_now() + START_TIMEOUT * US_PER_MS;
 	int status = 0;
 	pid_t pid = fork(), r;
 
@@ -104,7 +104,7 @@ run(const char *path, const char *name)
 			(void)waitpid(pid, &status, 0);
 			return -ETIMEDOUT;
 		}
-		(void)poll(NULL, 0, STEP);
+		(void)poll(NULL, 0, POLL_INTERVAL);
 	}
 	if (r == -1)
 		return -errno;
@@ -115,14 +115,14 @@ run(const char *path, const char *name)
 static int
 wait_for_former(const char *name)
 {
-	const int64_t end = clock_now() + PATIENCE * US_PER_MS;
+	const int64_t end = clock_now() + START_TIMEOUT * US_PER_MS;
 	int fd;
 
 	while ((fd = try_connect(UAPI_DIR, name)) >= 0) {
 		close(fd);
 		if (clock_now() >= end)
 			return -EBUSY;
-		(void)poll(NULL, 0, STEP);
+		(void)poll(NULL, 0, POLL_INTERVAL);
 	}
 	return 0;
 }
@@ -139,7 +139,7 @@ has_port(const char *name)
 	if (pf.fd < 0)
 		return false;
 	if (send(pf.fd, get, strlen(get), MSG_NOSIGNAL) != -1 &&
-	    poll(&pf, 1, PATIENCE) == 1)
+	    poll(&pf, 1, START_TIMEOUT) == 1)
 		(void)recv(pf.fd, answer, sizeof(answer) - 1, 0);
 	close(pf.fd);
 	return strstr(answer, "listen_port=") != NULL;
@@ -159,7 +159,7 @@ bring_up(const char *name)
 		ifr.ifr_flags |= IFF_UP;
 		if (ioctl(fd, SIOCSIFFLAGS, &ifr) == 0)
 			while (!has_port(name) && clock_now() < end)
-				(void)poll(NULL, 0, STEP);
+				(void)poll(NULL, 0, POLL_INTERVAL);
 	}
 	close(fd);
 }
@@ -180,7 +180,7 @@ userspace_start(const char *path, const char *name)
 		    r < 0 ? "error" : "ended with status", abs(r));
 		return r < 0 ? r : -EIO;
 	}
-	if ((r = userspace_connect(UAPI_DIR, name, PATIENCE)) < 0) {
+	if ((r = userspace_connect(UAPI_DIR, name, START_TIMEOUT)) < 0) {
 		/* Its message went to /dev/null. */
 		log_warnx("%s/%s.sock: %s: what does \"%s -f %s\" say? (a "
 			  "limit of fs.inotify, /dev/net/tun)",

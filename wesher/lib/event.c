@@ -39,7 +39,8 @@ event_name(enum event_kind kind)
 }
 
 /* The reason is left out where the sentence has it. */
-#define LINE "%s\tevent=%s member=%s addr=%s overlay=%s prefix=%s why=%s"
+#define EVENT_FORMAT \
+	"%s\tevent=%s member=%s addr=%s overlay=%s prefix=%s why=%s"
 
 static void
 line(const void *site, const struct event_news *ev)
@@ -53,7 +54,7 @@ line(const void *site, const struct event_news *ev)
 		(void)ipaddr_str(&ev->overlay, overlay);
 	if (why == NULL || strstr(ev->text, why) != NULL)
 		why = "";
-	log_from(site, ev->level, LINE, ev->text, names[ev->kind],
+	log_from(site, ev->level, EVENT_FORMAT, ev->text, names[ev->kind],
 	    ev->member != NULL ? ev->member : "", addr, overlay,
 	    ev->prefix != NULL ? ev->prefix : "", why);
 }
