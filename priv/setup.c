@@ -93,6 +93,7 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 	}
 	sodium_memzero(key, sizeof(key));
 	sodium_memzero(text, sizeof(text));
+	sodium_stackzero(WG_STACK_WIPED);
 	return err;
 }
 

@@ -94,6 +94,7 @@ device_line(struct wg_device *d, const char *key, const char *value)
 		if (ok && !check_is_zero(priv, sizeof(priv)))
 			ok = crypto_scalarmult_base(d->pubkey, priv) == 0;
 		sodium_memzero(priv, sizeof(priv));
+		sodium_stackzero(WG_STACK_WIPED);
 	} else if (strcmp(key, "listen_port") == 0) {
 		ok = number(value, UINT16_MAX, &n);
 		d->port = (uint16_t)n;

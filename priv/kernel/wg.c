@@ -68,6 +68,7 @@ wg_psk(const uint8_t key[WG_KEY_LEN], bool ours, uint8_t psk[WG_KEY_LEN])
 	memcpy(text[1 + is_less], wg_own_key, WG_KEY_LEN);
 	(void)crypto_generichash(psk, WG_KEY_LEN, (const uint8_t *)text,
 	    sizeof(text), wg_psk_secret, WG_KEY_LEN);
+	sodium_stackzero(WG_STACK_WIPED);
 }
 
 void

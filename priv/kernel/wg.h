@@ -48,6 +48,9 @@ struct wg_device {
 	size_t nprefixes;
 };
 
+/* libsodium leaves copies of keys within so many bytes of the stack. */
+#define WG_STACK_WIPED 4096
+
 /* What preshared keys are derived from: a secret, or NULL, and this host's public key. */
 extern const uint8_t *wg_psk_secret, *wg_own_key;
 

@@ -8,17 +8,19 @@
 #include <linux/wireguard.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "priv/kernel/nl.h"
-#include "priv/kernel/wg.h"
+#include "priv/kernel/wg_int.h"
 
 #define FAMILY	0x1d
 #define MAXSENT 16384
@@ -810,6 +812,34 @@ test_lost_answers(void **state)
 	assert_int_equal(err, -ENOBUFS);
 }
 
+/* The kernel copies the stack below this frame, which sanitizers forbid to read. */
+static void
+test_no_key_stays_on_the_stack(void **state)
+{
+	static uint8_t secret[WG_KEY_LEN], own[WG_KEY_LEN], psk[WG_KEY_LEN];
+	static uint8_t stack[8192];
+	const uintptr_t frame = (uintptr_t)__builtin_frame_address(0);
+	const int fd = open("/proc/self/mem", O_RDONLY);
+	ssize_t n;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < WG_KEY_LEN; i++)
+		secret[i] = (uint8_t)(i * 37 + 11);
+	wg_psk_secret = secret;
+	wg_own_key = own;
+	wg_psk(own, true, psk);
+	n = pread(fd, stack, sizeof(stack), (off_t)(frame - sizeof(stack)));
+	close(fd);
+	wg_psk_secret = wg_own_key = NULL;
+	if (n != sizeof(stack)) /* an emulator has the stack elsewhere */
+		skip();
+	for (i = 0; i < WG_KEY_LEN; i += 8) {
+		assert_null(memmem(stack, sizeof(stack), secret + i, 8));
+		assert_null(memmem(stack, sizeof(stack), psk + i, 8));
+	}
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -818,9 +848,9 @@ main(void)
 	const struct CMUnitTest tests[] = {T(test_no_wireguard),
 	    T(test_device_set), T(test_dump), T(test_dump_many),
 	    T(test_dump_short), T(test_forms), T(test_psk_is_wiped),
-	    T(test_split), T(test_pairs), T(test_blame), T(test_blame_pair),
-	    T(test_device_gone), T(test_gone_while_searching),
-	    T(test_lost_answers)};
+	    T(test_no_key_stays_on_the_stack), T(test_split), T(test_pairs),
+	    T(test_blame), T(test_blame_pair), T(test_device_gone),
+	    T(test_gone_while_searching), T(test_lost_answers)};
 
 	return cmocka_run_group_tests_name("priv_wg", tests, NULL, NULL);
 }
