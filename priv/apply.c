@@ -14,11 +14,21 @@
 void
 apply_room(struct priv *p)
 {
-	struct batch *b = &p->batch;
+	const struct batch *b = &p->batch;
+	const size_t most = BATCH - b->withheld - BATCH_STEP_MAX;
 
-	if (b->nwg + 6 > BATCH || b->ndel + 3 > BATCH ||
-	    b->nadd + b->npend + 3 > BATCH)
+	if (b->nwg > most || b->ndel > most || b->nadd + b->npend > most)
 		apply_flush(p);
+}
+
+/* Take the next entry of a queue. A flush in the middle of a step could free the
+ * peer that the step works on, so a full queue ends the process. */
+static size_t
+next_entry(const struct batch *b, size_t *used)
+{
+	if (*used >= BATCH - b->withheld)
+		fatalx("the queue for the kernel is full");
+	return (*used)++;
 }
 
 void
@@ -26,7 +36,7 @@ apply_wg(struct priv *p, enum wg_op op, const struct wg_peer *w)
 {
 	struct batch *b = &p->batch;
 
-	b->wg[b->nwg++] = (struct wg_change){.op = op, .peer = *w};
+	b->wg[next_entry(b, &b->nwg)] = (struct wg_change){op, *w};
 }
 
 void
@@ -34,7 +44,10 @@ apply_route(struct priv *p, const struct rtnl_change *c)
 {
 	struct batch *b = &p->batch;
 
-	*(c->del ? &b->del[b->ndel++] : &b->add[b->nadd++]) = *c;
+	if (c->del)
+		b->del[next_entry(b, &b->ndel)] = *c;
+	else
+		b->add[next_entry(b, &b->nadd)] = *c;
 }
 
 uint8_t
@@ -117,7 +130,8 @@ vacate(struct priv *p, struct peer *q)
 static struct pend *
 pend_new(struct priv *p, struct peer *q, const struct priv_result *r)
 {
-	struct pend *pd = &p->batch.pend[p->batch.npend++];
+	struct batch *b = &p->batch;
+	struct pend *pd = &b->pend[next_entry(b, &b->npend)];
 
 	*pd = (struct pend){.res = *r, .p = q, .wg = -1, .rt = -1};
 	return pd;
@@ -324,7 +338,7 @@ apply_flush(struct priv *p)
 		if (!pd->route || (pd->wg != -1 && b->wgerr[pd->wg] != 0))
 			continue;
 		pd->rt = (int)b->nadd;
-		b->add[b->nadd++] = (struct rtnl_change){.dst = pd->p->w.addr};
+		apply_route(p, &(struct rtnl_change){.dst = pd->p->w.addr});
 	}
 	if (b->nadd > 0 && (err = rtnl_routes(ifi, &p->env.self, b->add,
 				b->nadd, b->adderr)) != 0)

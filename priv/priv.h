@@ -19,7 +19,11 @@ struct pend {
 };
 
 #define BATCH 512
+/* Free entries in each queue before a step. The largest step is a PEER_SET that
+ * replaces two devices of other members and takes over a prefix. */
+#define BATCH_STEP_MAX 8
 struct batch {
+	size_t withheld; /* entries; the fuzzer shortens the queues by these */
 	int wgerr[BATCH], delerr[BATCH], adderr[BATCH];
 	size_t nwg, ndel, nadd, npend;
 	struct wg_change wg[BATCH];

@@ -4,7 +4,8 @@
  * what policy allows: one address of the overlay network for each peer, the
  * one that its name derives (or a free one with --allow-static), none that the
  * host needs, no route but to a peer, no endpoint inside of the overlay; an
- * address changes hands late, or with its owner's old key.
+ * address changes hands late, or with its owner's old key. The queues for the
+ * kernel are so short that every step meets their end.
  */
 #include <poll.h>
 
@@ -84,13 +85,16 @@ static void
 clear(void)
 {
 	int boundary = p->boundary;
-	size_t mid = offsetof(struct priv, out), end = mid + sizeof(p->out);
+	const size_t behind_env = offsetof(struct priv, state);
 
-	memset(p, 0, mid);
-	memset((char *)p + end, 0, sizeof(*p) - end);
+	memset(&p->env, 0, offsetof(struct policy_env, ledger.entry));
+	memset((char *)p + behind_env, 0,
+	    offsetof(struct priv, access.document) - behind_env);
+	p->batch.nwg = p->batch.ndel = p->batch.nadd = p->batch.npend = 0;
 	p->boundary = boundary;
 	memset(&fk, 0, offsetof(__typeof__(fk), peers));
 	fk.npeers = fk.nroutes = fk.nunreachable = fk.nlast = 0;
+	fk.nprefixes = 0;
 	fk.net.bits = 0;
 	memset(&fk.addr, 0, sizeof(fk) - offsetof(__typeof__(fk), addr));
 }
@@ -149,6 +153,10 @@ begin(uint8_t how)
 	strcpy(pol.interface, "wgtest");
 	must(ipnet_parse(nets[how % 3], &pol.overlay) == 0);
 	pol.allow_static = how & 16;
+	pol.ranges.v[pol.ranges.n++].net = pol.overlay;
+	pol.ranges.is_gateway = true;
+	/* With the shortest queues, a step has no more room than it has reserved. */
+	p->batch.withheld = BATCH - BATCH_STEP_MAX - (size_t)(how % 5) * 2;
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->env.wall = WALL + 1000;
@@ -225,6 +233,10 @@ put_set(struct priv_peer_set *s)
 	if (where / ADDRS >= 12)
 		s->flags |= where / ADDRS % 4 *
 			    PRIV_PEER_KEEPALIVE; /* or RENEW */
+	if (where / ADDRS == 8 || where / ADDRS == 9) {
+		s->flags |= PRIV_PEER_DEVICE;
+		memcpy(s->signing_key, a_key(), WG_KEY_LEN);
+	}
 	if (where / ADDRS == 11)
 		ep = (struct ipport){0};
 	priv_ep_to(&s->endpoint, &ep);
@@ -258,6 +270,24 @@ put_punch(struct priv_punch *m)
 	priv_ep_to(&m->endpoint, &to);
 }
 
+/* An address that some name derives, or a network around it. */
+static void
+put_route(struct priv_route *r)
+{
+	uint8_t how = fz_u8(&in);
+	const char *name = names[how % NAMES];
+	struct ipaddr a;
+
+	overlay_addr(&pol.overlay, name, strlen(name), fz_u8(&in) % 4, &a);
+	r->bits = a.len * 8U;
+	if (how >= 192) {
+		a.b[a.len - 1] &= 0xfc;
+		r->bits -= 2;
+	}
+	priv_ip_to(&r->addr, &a);
+	memcpy(r->key, a_key(), WG_KEY_LEN);
+}
+
 /* Whoever has a key's session ended could as well replace the key at once. */
 static void
 forget_session(const uint8_t *key)
@@ -281,6 +311,8 @@ a_record(union priv_msg *m)
 
 	memset(m, 0, sizeof(*m));
 	m->h.type = types[how % (sizeof(types) / sizeof(types[0]))];
+	if (m->h.type == PRIV_ALIVE && how >= 96)
+		m->h.type = PRIV_ROUTE;
 	m->h.seq = fz_u8(&in);
 	len = priv_type_size(m->h.type);
 	if (m->h.type == PRIV_PEER_SET)
@@ -293,6 +325,8 @@ a_record(union priv_msg *m)
 		put_vacant(&m->vacant);
 	else if (m->h.type == PRIV_PUNCH)
 		put_punch(&m->punch);
+	else if (m->h.type == PRIV_ROUTE)
+		put_route(&m->route);
 	if (how >= 240) {
 		at = fz_u16(&in) % sizeof(*m);
 		((uint8_t *)m)[at] = fz_u8(&in);
@@ -399,6 +433,7 @@ check_peer(const struct wg_peer *k, bool thorough)
 static void
 check_kernel(bool thorough)
 {
+	struct ipnet host;
 	size_t i, k;
 
 	must(fk.link && fk.ifindex == p->env.ifindex && fk.creates == 1);
@@ -411,7 +446,8 @@ check_kernel(bool thorough)
 		for (k = 0; k < fk.npeers && !faults; k++)
 			if (ipaddr_eq(&fk.peers[k].addr, &fk.routes[i]))
 				break;
-		must(faults || k < fk.npeers);
+		host = ipnet_host(&fk.routes[i]);
+		must(faults || k < fk.npeers || fk_prefix(&host) != NULL);
 	}
 	must(fk.nunreachable <= MAX_PEERS);
 	for (i = 0; i < fk.nunreachable; i++)

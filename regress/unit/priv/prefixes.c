@@ -261,6 +261,60 @@ test_signed_device(void **state)
 	assert_int_equal(request(&m, PRIV_PEER_SET), 0);
 }
 
+/* Without a flush, as within one round of dispatch_read(). */
+static void
+queue(union priv_msg *m, enum priv_type type)
+{
+	m->h.type = (uint16_t)type;
+	assert_int_equal(dispatch_one(p, m, priv_type_size(type)), 0);
+}
+
+static void
+set_remote_device(unsigned k, unsigned attempt)
+{
+	union priv_msg m = peer(PHONE);
+
+	memcpy(m.peer_set.key, h.keys[k], WG_KEY_LEN);
+	m.peer_set.attempt = (uint8_t)attempt;
+	m.peer_set.flags |= PRIV_PEER_DEVICE;
+	memcpy(m.peer_set.signing_key, h.keys[OFFICE], WG_KEY_LEN);
+	assert_int_equal(request(&m, PRIV_PEER_SET), 0);
+}
+
+/* One PEER_SET replaces two devices and takes an address that was a prefix, behind
+ * any number of queued changes. */
+static void
+test_largest_request_fits(void **state)
+{
+	const struct ipport far = {{4, {192, 0, 2, 1}}, 9};
+	union priv_msg m;
+	struct ipaddr a;
+	unsigned i, punches;
+
+	(void)state;
+	pol.ranges.v[3].net = pol.overlay;
+	for (punches = BATCH / 2 - 8; punches < BATCH / 2; punches++) {
+		set_remote_device(3, 0);
+		set_remote_device(4, 1);
+		overlay_addr(&pol.overlay, "n3", 2, 2 + punches % 8, &a);
+		assert_int_equal(route_net(ipnet_host(&a), OFFICE), 0);
+		m = (union priv_msg){0};
+		priv_ep_to(&m.punch.endpoint, &far);
+		for (i = 0; i < punches; i++)
+			queue(&m, PRIV_PUNCH);
+		m = peer(PHONE);
+		m.peer_set.attempt = (uint8_t)(2 + punches % 8);
+		memcpy(m.peer_set.oldkey, h.keys[4], WG_KEY_LEN);
+		queue(&m, PRIV_PEER_SET);
+		assert_in_range(p->batch.nwg, 7, BATCH);
+		apply_flush(p);
+		assert_true(ipaddr_eq(&fk_peer(h.keys[PHONE])->addr, &a));
+		m = (union priv_msg){0};
+		memcpy(m.peer_del.key, h.keys[PHONE], WG_KEY_LEN);
+		assert_int_equal(request(&m, PRIV_PEER_DEL), 0);
+	}
+}
+
 static void
 test_restart(void **state)
 {
@@ -394,8 +448,9 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_options_decide),
 	    T(test_one_change_among_many), T(test_changes_of_the_peer),
-	    T(test_devices), T(test_signed_device), T(test_restart),
-	    T(test_repair), T(test_hostile)};
+	    T(test_devices), T(test_signed_device),
+	    T(test_largest_request_fits), T(test_restart), T(test_repair),
+	    T(test_hostile)};
 
 	if (sodium_init() == -1)
 		return 1;
