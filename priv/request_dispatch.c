@@ -330,7 +330,7 @@ static const struct {
     {PRIV_SYNC, IN(UP), do_sync},
     {PRIV_ALIVE, IN(START) | IN(READY) | IN(UP) | IN(SYNCED), do_alive},
     {PRIV_STATS, IN(UP) | IN(SYNCED), do_stats},
-    {PRIV_VACANT, IN(READY) | IN(UP) | IN(SYNCED), do_vacant},
+    {PRIV_VACANT, IN(START) | IN(READY) | IN(UP) | IN(SYNCED), do_vacant},
     {PRIV_REKEY, IN(UP) | IN(SYNCED), do_rekey},
     {PRIV_EXPEL, IN(UP) | IN(SYNCED), do_expel},
     {PRIV_PUNCH, IN(UP) | IN(SYNCED), do_punch},

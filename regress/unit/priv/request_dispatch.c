@@ -236,7 +236,7 @@ test_states(void **state)
 	    {false, false, true, false, true},
 	    {true, true, true, true, true},
 	    {false, false, true, true, true},
-	    {false, true, true, true, true},
+	    {true, true, true, true, true},
 	    {false, false, true, true, true},
 	    {false, false, true, true, true},
 	};
