@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
+#include <strings.h>
 
 #include "common/addr.h"
 
@@ -62,5 +64,12 @@ bool check_overlay_host(const struct ipnet *net, const struct ipaddr *a);
 
 /* Does this array of characters contain a NUL? */
 #define IS_STRING(field) (memchr(field, '\0', sizeof(field)) != NULL)
+
+/* Do two names differ, but only in letter case? */
+static inline bool
+check_differ_in_case(const char *a, const char *b)
+{
+	return strcasecmp(a, b) == 0 && strcmp(a, b) != 0;
+}
 
 #endif

@@ -3,6 +3,7 @@
  * An entry counts only while its signer is an administrator, so that a stolen key does
  * no harm beyond its replacement.
  */
+#include <ctype.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -111,6 +112,17 @@ entry_for(const void *text, size_t len)
 	return e;
 }
 
+static struct ledger_entry
+entry_for_lower_case(const char *name)
+{
+	char lower[NAME_MAX_LEN];
+	size_t i;
+
+	for (i = 0; i < sizeof(lower) && name[i] != '\0'; i++)
+		lower[i] = (char)tolower((unsigned char)name[i]);
+	return entry_for(lower, i);
+}
+
 /* The key is hashed with a NUL byte in front, so it equals no name. */
 static struct ledger_entry
 entry_for_ticket(const uint8_t key[SIGNING_KEY_LEN])
@@ -153,6 +165,19 @@ ledger_number(const struct ledger *l, const struct admins *by, const char *name)
 }
 
 bool
+ledger_has_name(
+    const struct ledger *l, const struct admins *by, const char *name)
+{
+	const struct ledger_entry of = entry_for_lower_case(name), *e;
+
+	for (e = l->entry; e < l->entry + count(l); e++)
+		if (memcmp(e->hash, of.hash, sizeof(of.hash)) == 0 &&
+		    counts(e, by))
+			return true;
+	return false;
+}
+
+bool
 ledger_ticket_ended(const struct ledger *l, const struct admins *by,
     const uint8_t key[SIGNING_KEY_LEN])
 {
@@ -170,23 +195,22 @@ place_for(const struct ledger *l, const struct admins *by,
 		if (memcmp(&l->entry[i], e,
 			offsetof(struct ledger_entry, number)) == 0)
 			return i;
-	if (i == RECORDS_MAX)
-		for (i = 0; i < RECORDS_MAX && counts(&l->entry[i], by); i++)
+	if (i == RECORDS_MAX && e->number != 0)
+		for (i = 0; i < RECORDS_MAX && counts(&l->entry[i], by) &&
+			    l->entry[i].number != 0;
+		     i++)
 			;
 	return i;
 }
 
-int
-ledger_note(struct ledger *l, const struct admins *by, const struct record *r)
+static int
+note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
+    const struct signature *sig, uint64_t number)
 {
-	const bool ticket = r->sig.kind == RECORD_TICKET_END;
-	const uint64_t number = ticket ? 1 : r->sig.number;
-	struct ledger_entry e = ticket ? entry_for_ticket(r->subject.signing)
-				       : entry_for(r->name, strlen(r->name));
 	size_t i;
 	int err;
 
-	memcpy(e.signer, r->sig.signer, sizeof(e.signer));
+	memcpy(e.signer, sig->signer, sizeof(e.signer));
 	e.number = htobe64(number);
 	if ((i = place_for(l, by, &e)) == RECORDS_MAX)
 		return -ENOSPC;
@@ -199,4 +223,20 @@ ledger_note(struct ledger *l, const struct admins *by, const struct record *r)
 	l->entry[i] = e;
 	err = write_at(l, &e, sizeof(e), sizeof(l->head) + i * sizeof(e));
 	return err != 0 ? err : ledger_save_head(l);
+}
+
+int
+ledger_note(struct ledger *l, const struct admins *by, const struct record *r)
+{
+	const struct ledger_entry exact = entry_for(r->name, strlen(r->name)),
+				  lower = entry_for_lower_case(r->name);
+	int err;
+
+	if (r->sig.kind == RECORD_TICKET_END)
+		return note_entry(
+		    l, by, entry_for_ticket(r->subject.signing), &r->sig, 1);
+	err = note_entry(l, by, exact, &r->sig, r->sig.number);
+	if (memcmp(&exact, &lower, sizeof(exact)) != 0)
+		(void)note_entry(l, by, lower, &r->sig, 0);
+	return err;
 }

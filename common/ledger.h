@@ -22,7 +22,11 @@ struct ledger_head {
 	} retired[SUCCESSIONS_MAX]; /* the oldest first */
 };
 
-/* The greatest number that one key has signed for a name or an ended ticket. */
+/*
+ * The greatest number that one key has signed for a name or an ended ticket. A name with
+ * capital letters has a second entry, in lower case and with the number 0, while there is
+ * room for that.
+ */
 struct ledger_entry {
 	uint8_t hash[16];
 	uint8_t signer[8]; /* the first bytes of that key */
@@ -48,6 +52,9 @@ ledger_is_retired(const struct ledger *l, const uint8_t key[ADMIN_KEY_LEN]);
 
 /* The greatest number that one of these keys has signed for the name; 0: none. */
 uint64_t ledger_number(
+    const struct ledger *l, const struct admins *by, const char *name);
+/* Has one of these keys signed for the name, in any letter case? */
+bool ledger_has_name(
     const struct ledger *l, const struct admins *by, const char *name);
 /* Has one of these keys ended the ticket? */
 bool ledger_ticket_ended(const struct ledger *l, const struct admins *by,

@@ -191,10 +191,13 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 static struct peer *
 remember(struct priv *p, struct peer *q, const struct want *w)
 {
+	const uint8_t kind = w->chain.admission.kind;
 	struct peers *ps = &p->env.peers;
 
 	if (q == NULL || q->adopted || strcmp(q->name, w->name) != 0 ||
-	    q->device != w->device || q->remote != (w->gateway != NULL))
+	    q->is_admitted != w->is_admitted ||
+	    q->name_is_taken != w->name_is_taken || q->device != w->device ||
+	    q->remote != (w->gateway != NULL))
 		p->table.is_loaded &= !policy_filters(&p->env);
 	q = q == NULL ? peers_add(ps, &w->w, w->name, w->namelen)
 		      : peers_set(ps, q, &w->w, w->name, w->namelen);
@@ -202,9 +205,10 @@ remember(struct priv *p, struct peer *q, const struct want *w)
 		return NULL;
 	q->hosts = w->hosts;
 	q->admitted = w->chain.admission.time;
-	q->number = w->chain.admission.kind == RECORD_ADMISSION
-			? w->chain.admission.number
-			: 0;
+	q->number = kind == RECORD_ADMISSION ? w->chain.admission.number : 0;
+	q->is_admitted = w->is_admitted;
+	q->by_ticket = kind == RECORD_BY_TICKET;
+	q->name_is_taken = w->name_is_taken;
 	q->passive = w->passive;
 	q->device = w->device;
 	q->remote = w->gateway != NULL;
@@ -223,7 +227,7 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	struct peer *q = peers_by_key(&p->env.peers, w->w.key);
 	struct wg_peer diff = w->w;
 	struct pend *pd;
-	bool fresh, route;
+	bool fresh, route, loses_name;
 	int err, op = WG_ADD;
 
 	if (w->old != NULL && w->old != q)
@@ -235,6 +239,8 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	}
 	fresh = q == NULL;
 	route = fresh || q->adopted;
+	loses_name = !fresh && (q->is_admitted > w->is_admitted ||
+				   q->name_is_taken < w->name_is_taken);
 	if (!remote)
 		prefix_remove(p, &host);
 	else if ((err = prefix_give(p, &host, w->gateway)) != 0)
@@ -261,7 +267,7 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 		pd->wg = (int)p->batch.nwg;
 		apply_wg(p, (enum wg_op)op, &diff);
 	}
-	if (!fresh && (route || diff.addr.len != 0))
+	if (!fresh && (route || loses_name || diff.addr.len != 0))
 		prefixes_restore(p, q);
 	return 0;
 }

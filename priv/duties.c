@@ -178,7 +178,7 @@ duty_hosts(struct priv *p)
 		return;
 	e = calloc(p->env.peers.n + 1, sizeof(*e));
 	for (q = peers_from(&p->env.peers, NULL); e && q; q = peers_next(q))
-		if (q->hosts)
+		if (q->hosts && !q->name_is_taken)
 			e[n++] = (struct hosts_entry){
 			    q->w.addr, q->name, &q->line};
 	err = e == NULL ? -ENOMEM : hosts_write(p->hosts, e, n);

@@ -61,7 +61,8 @@ set_of_members(struct writer *w, enum side side, unsigned group)
 	}
 	for (q = peers_from(&e->peers, NULL); q; q = peers_next(q)) {
 		if (!side_has_peer(q, side) ||
-		    !rules_group_has(w->r, group, q->name, q->w.key))
+		    !rules_group_has(w->r, group,
+			policy_proven_name(e, w->r, q), policy_proven_key(q)))
 			continue;
 		if (w->n->set == before)
 			nft_set(w->n, q->w.addr.len, 0);

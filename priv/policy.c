@@ -204,15 +204,34 @@ check_device(struct policy_env *e, struct want *w)
 	return w->gateway == NULL || w->gateway->device ? -ENOENT : 0;
 }
 
+/* Anybody with the cluster key can choose a name, unless an admission proves it. */
+const char *
+policy_proven_name(
+    const struct policy_env *e, const struct rules *r, const struct peer *q)
+{
+	if (r == &e->rules[RULES_SIGNED] && !q->is_admitted)
+		return NULL;
+	return q->name_is_taken ? NULL : q->name;
+}
+
+/* The device of a different member makes no handshake with this host. */
+const uint8_t *
+policy_proven_key(const struct peer *q)
+{
+	return q->remote && !q->is_admitted ? NULL : q->w.key;
+}
+
 static bool
 may_route(
     const struct policy_env *e, const struct ipnet *net, const struct peer *q)
 {
-	return ranges_find(&e->pol->ranges, net, q->name) != NULL &&
-	       (q->adopted || (rules_allow_route(&e->rules[RULES_SIGNED], net,
-				   q->name, q->w.key) &&
-				  rules_allow_route(&e->rules[RULES_LOCAL], net,
-				      q->name, q->w.key)));
+	const struct rules *r;
+
+	for (r = e->rules; !q->adopted && r <= &e->rules[RULES_LOCAL]; r++)
+		if (!rules_allow_route(
+			r, net, policy_proven_name(e, r, q), q->w.key))
+			return false;
+	return ranges_find(&e->pol->ranges, net, q->name) != NULL;
 }
 
 int

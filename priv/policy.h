@@ -26,6 +26,8 @@ struct peer {
 	char *name; /* NULL for an adopted peer */
 	struct hosts_line line;
 	bool hosts, adopted, pending, unsure; /* unsure: a change failed */
+	bool is_admitted, by_ticket;
+	bool name_is_taken; /* see trust_name_is_taken() */
 	uint32_t admitted; /* the time of its admission */
 	uint64_t number; /* of the record that admits it; or 0 */
 	bool passive; /* as it was asked for */
@@ -128,6 +130,8 @@ struct want {
 	struct chain chain;
 	struct identity id;
 	bool reset; /* end its session */
+	bool is_admitted; /* set here: the chain is valid */
+	bool name_is_taken;
 	struct peer *old; /* set here: the peer with oldkey */
 	struct peer *gateway; /* set here, for a device of a different member */
 };
@@ -143,6 +147,11 @@ policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q);
 /* May a peer keep this allowed IP? */
 bool policy_keeps(
     const struct policy_env *e, const struct ipnet *net, const struct peer *q);
+/* The name and the key by which a document grants rights to a peer. NULL: it has not
+ * proven that one. */
+const char *policy_proven_name(
+    const struct policy_env *e, const struct rules *r, const struct peer *q);
+const uint8_t *policy_proven_key(const struct peer *q);
 /* Does this host have access rules, or wait for them? */
 static inline bool
 policy_filters(const struct policy_env *e)
@@ -168,7 +177,14 @@ const struct ipnet *policy_wide_lan(const struct policy_env *e);
 /* trust.c: the administrators' keys, after all successions. */
 struct admins trust_admins(const struct policy_env *e);
 /* May that name have a tunnel with those keys? */
-bool trust_admits(struct policy_env *e, const struct want *w);
+bool trust_admits(struct policy_env *e, struct want *w);
+/*
+ * Has a host chosen, by a ticket, a name that differs only in letter case from one
+ * that is taken? Rules and /etc/hosts ignore case, so they must not know that host by
+ * its name. It keeps its tunnel, which a free name would have given it, too.
+ */
+bool trust_name_is_taken(
+    struct policy_env *e, const struct want *w, const char *own_name);
 /* Check a record and keep what it ends. 0 or -errno. */
 int
 trust_note(struct policy_env *e, const struct record *r, const char *own_name);

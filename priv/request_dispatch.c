@@ -122,7 +122,10 @@ do_peer_set(struct priv *p, struct request *q)
 	    priv_ep_from(&w.w.endpoint, &s->endpoint))
 		err = policy_peer(&p->env, &w);
 	priv_ip_to(&q->r.addr, &w.w.addr);
-	return err != 0 ? err : apply_set(p, &w, &q->r);
+	if (err != 0)
+		return err;
+	w.name_is_taken = trust_name_is_taken(&p->env, &w, p->name);
+	return apply_set(p, &w, &q->r);
 }
 
 static int
@@ -249,6 +252,22 @@ do_expel(struct priv *p, struct request *q)
 	return err;
 }
 
+/* The record of a name may arrive after a host that has spelled it differently. */
+static void
+take_name(struct priv *p, const char *name)
+{
+	struct peer *q;
+
+	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q))
+		if (q->by_ticket && !q->name_is_taken &&
+		    check_differ_in_case(q->name, name)) {
+			q->name_is_taken = true;
+			p->table.is_loaded &= !policy_filters(&p->env);
+			duty_hosts_changed(p);
+			prefixes_restore(p, q);
+		}
+}
+
 /* An expulsion removes the tunnel even if it cannot be saved. */
 static int
 do_record(struct priv *p, struct request *q)
@@ -262,6 +281,8 @@ do_record(struct priv *p, struct request *q)
 	if (r->sig.kind == RECORD_EXPULSION && err != -EACCES && err != -EXDEV)
 		drop_expelled(p, r->name,
 		    r->sig.has_twin ? r->sig.time : UINT32_MAX, r->sig.number);
+	if (r->sig.kind <= RECORD_EXPULSION && err == 0)
+		take_name(p, r->name);
 	return err;
 }
 

@@ -41,35 +41,59 @@ is_by_ticket(const struct policy_env *e, const struct admins *by,
 	       record_valid(by, &ticket) && record_is_signed(admission);
 }
 
-bool
-trust_admits(struct policy_env *e, const struct want *w)
+static bool
+is_admitted(const struct policy_env *e, const struct admins *by,
+    const struct want *w, uint64_t least, uint32_t expelled_at)
 {
-	const bool old_format = !e->ledger.head.old_format_ended;
-	const struct admins by = trust_admins(e);
 	struct record r = record_of(
 	    e, &w->chain.admission, w->name, w->namelen);
 	struct admission old = {.time = r.sig.time};
-	uint32_t expelled_at;
+
+	r.subject = w->id;
+	if (r.sig.kind == RECORD_ADMISSION)
+		return r.sig.number >= least &&
+		       (expelled_at == 0 || r.sig.time > expelled_at) &&
+		       record_valid(by, &r);
+	if (r.sig.kind == RECORD_BY_TICKET)
+		return least == 0 && is_by_ticket(e, by, &w->chain, &r);
+	memcpy(old.sig, r.sig.bytes, sizeof(old.sig));
+	return !e->ledger.head.old_format_ended && old.time > expelled_at &&
+	       admission_valid(by, &old, &w->id, w->name, w->namelen);
+}
+
+bool
+trust_admits(struct policy_env *e, struct want *w)
+{
+	const struct admins by = trust_admins(e);
+	uint32_t expelled_at = 0;
 	uint64_t least;
 
 	if (by.n == 0)
 		return true;
-	r.subject = w->id;
-	least = ledger_number(&e->ledger, &by, r.name);
-	expelled_at =
-	    old_format ? expelled_since(&e->expelled, w->name, w->namelen) : 0;
-	if (e->pol->only_warn && RECORD_EXPULSIONS(least) == 0 &&
-	    expelled_at == 0)
-		return true;
-	if (r.sig.kind == RECORD_ADMISSION)
-		return r.sig.number >= least &&
-		       (expelled_at == 0 || r.sig.time > expelled_at) &&
-		       record_valid(&by, &r);
-	if (r.sig.kind == RECORD_BY_TICKET)
-		return least == 0 && is_by_ticket(e, &by, &w->chain, &r);
-	memcpy(old.sig, r.sig.bytes, sizeof(old.sig));
-	return old_format && old.time > expelled_at &&
-	       admission_valid(&by, &old, &w->id, w->name, w->namelen);
+	least = ledger_number(&e->ledger, &by, w->name);
+	if (!e->ledger.head.old_format_ended)
+		expelled_at = expelled_since(&e->expelled, w->name, w->namelen);
+	w->is_admitted = is_admitted(e, &by, w, least, expelled_at);
+	return w->is_admitted ||
+	       (e->pol->only_warn && RECORD_EXPULSIONS(least) == 0 &&
+		   expelled_at == 0);
+}
+
+bool
+trust_name_is_taken(
+    struct policy_env *e, const struct want *w, const char *own_name)
+{
+	const struct admins by = trust_admins(e);
+	struct peer *q;
+
+	if (!w->is_admitted || w->chain.admission.kind != RECORD_BY_TICKET)
+		return false;
+	for (q = peers_from(&e->peers, NULL); q; q = peers_next(q))
+		if (q->is_admitted && !q->name_is_taken &&
+		    check_differ_in_case(q->name, w->name))
+			return true;
+	return check_differ_in_case(own_name, w->name) ||
+	       ledger_has_name(&e->ledger, &by, w->name);
 }
 
 /* A key that was retired never returns, so successions form no circle. */

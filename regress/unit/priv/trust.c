@@ -498,6 +498,84 @@ the_table_comes_between_two_keys(void **state)
 	assert_string_equal(fk.log, "wtwa");
 }
 
+/* Does a document grant the host with that record rights by its name? */
+static bool
+has_name_for(int document, const struct record *r)
+{
+	const struct peer *q = peers_by_key(
+	    &p->env.peers, r->subject.wireguard);
+
+	assert_non_null(q);
+	return policy_proven_name(&p->env, &p->env.rules[document], q) != NULL;
+}
+
+static struct record
+comes_by_ticket(const char *name, uint8_t host)
+{
+	const struct record ticket = record_by(
+				ADMIN, RECORD_TICKET, "*", TICKET, 5),
+			    r = record_by(
+				TICKET, RECORD_BY_TICKET, name, host, 7);
+
+	assert_int_equal(request(peer_set(&r, &ticket), PRIV_PEER_SET), 0);
+	return r;
+}
+
+static void
+a_name_is_taken_in_any_case(void **state)
+{
+	static const char *const taken[] = {
+	    "DB", "web-admin", "WEB-ADMIN", "ME", "Mail"};
+	const struct record mail = comes_by_ticket("mail", HOST + 2),
+			    early = comes_by_ticket("LATE", HOST + 3);
+	struct record r;
+	uint8_t i;
+
+	(void)state;
+	assert_true(has_name_for(RULES_SIGNED, &early));
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "late", HOST, 1)), 0);
+	assert_false(has_name_for(RULES_SIGNED, &early));
+	assert_true(has_name_for(RULES_SIGNED, &mail));
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1)), 0);
+	assert_int_equal(
+	    passes(record_by(ADMIN, RECORD_ADMISSION, "Web-Admin", HOST, 1)),
+	    0);
+	restart();
+	(void)comes_by_ticket("mail", HOST + 2);
+	for (i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
+		r = comes_by_ticket(taken[i], (uint8_t)(HOST + 4 + i));
+		assert_false(has_name_for(RULES_SIGNED, &r) ||
+			     has_name_for(RULES_LOCAL, &r));
+	}
+	(void)comes_by_ticket("mail", HOST + 2);
+	assert_true(has_name_for(RULES_SIGNED, &mail));
+	/* The administrator may sign both spellings. */
+	r = record_by(ADMIN, RECORD_ADMISSION, "Db", HOST + 9, 1);
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_true(has_name_for(RULES_SIGNED, &r));
+}
+
+static void
+signed_rules_know_only_admitted_names(void **state)
+{
+	const struct record claim = record_by(
+				ADMIN, RECORD_NONE, "db", HOST, 0),
+			    r = record_by(
+				ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	pol.only_warn = true;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	assert_int_equal(request(peer_set(&claim, NULL), PRIV_PEER_SET), 0);
+	assert_true(
+	    !has_name_for(RULES_SIGNED, &r) && has_name_for(RULES_LOCAL, &r));
+	memset(fk.log, 0, sizeof(fk.log));
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_true(has_name_for(RULES_SIGNED, &r) && fk.log[0] == 't');
+}
+
 static void
 a_required_psk_stays(void **state)
 {
@@ -525,7 +603,8 @@ main(void)
 	    T(only_later_rules_of_this_mesh),
 	    T(a_successor_ends_the_rules_of_a_thief),
 	    T(rules_are_saved_when_the_disk_works_again),
-	    T(the_table_comes_between_two_keys), T(a_required_psk_stays)};
+	    T(the_table_comes_between_two_keys), T(a_name_is_taken_in_any_case),
+	    T(signed_rules_know_only_admitted_names), T(a_required_psk_stays)};
 
 	if (sodium_init() == -1)
 		return 1;
