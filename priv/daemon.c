@@ -43,6 +43,8 @@ daemon_ready(void)
 	rv = write(readyfd, "", 1) == 1 ? 1 : -1;
 	close(readyfd);
 	readyfd = -1;
+	if (nullfd == -1)
+		return 0;
 	(void)setsid();
 	for (fd = 0; fd <= 2; fd++)
 		(void)dup2(nullfd, fd);

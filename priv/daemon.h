@@ -3,11 +3,12 @@
 
 #include "common/handover.h"
 
-/* Take the pipe of the front process, -1 in the foreground, and /dev/null. */
+/* Take the pipe of the process that waits for the start, or -1; and /dev/null, or -1 in
+ * the foreground. */
 void daemon_use(int front, int null);
 
 /* Let the front process exit, and leave its session and terminal. 1: done; 0:
- * there is none; -1: done, but it had been interrupted. */
+ * the daemon is in the foreground; -1: done, but it had been interrupted. */
 int daemon_ready(void);
 
 /* Log how the gossip process ended. wanted: it was told to end. explained: it

@@ -99,7 +99,8 @@ take_over(const char *interface)
 	    (enum log_level)pol->log_level,
 	    pol->foreground ? "wesher-priv" : "wesher", -1);
 	log_limit();
-	daemon_use(handover_fd(&given, HANDOVER_FD_FRONT), HANDOVER_FD_NULL);
+	daemon_use(handover_fd(&given, HANDOVER_FD_FRONT),
+	    pol->foreground ? -1 : HANDOVER_FD_NULL);
 	syslog_use(handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET);
 	notify_use(handover_fd(&given, HANDOVER_FD_NOTIFY));
 	resolv_use(handover_fd(&given, HANDOVER_FD_RESOLV));

@@ -139,6 +139,7 @@ exec_priv(enum exec_priv what, const struct conf *c, const struct options *o,
 {
 	char path[PATH_MAX];
 	struct launch l = {.priv = path,
+	    .on_ready = o->on_ready,
 	    .notify = exec_priv_variable(envp, "NOTIFY_SOCKET"),
 	    .userspace = exec_priv_variable(
 		envp, "WG_QUICK_USERSPACE_IMPLEMENTATION")};

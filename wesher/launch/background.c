@@ -6,6 +6,7 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 
 #include <fcntl.h>
 #include <signal.h>
@@ -16,24 +17,49 @@
 #include "common/sockets.h"
 #include "wesher/launch/background.h"
 
-int
-background_fork(void)
+static _Noreturn void
+await_ready(const int pfd[2], ready_hook *hook, const struct conf *c)
 {
-	int pfd[2];
 	char byte;
 
-	if (pipe2(pfd, O_CLOEXEC) == -1)
-		fatal("pipe");
-	switch (fork()) {
-	case -1:
+	close(pfd[1]);
+	if (read(pfd[0], &byte, 1) != 1)
+		_exit(1);
+	if (hook != NULL)
+		hook(c);
+	_exit(0);
+}
+
+int
+background_fork(ready_hook *hook, const struct conf *c)
+{
+	int pfd[2];
+	pid_t pid;
+
+	if (pipe2(pfd, O_CLOEXEC) == -1 || (pid = fork()) == -1)
+		fatal("cannot go into the background");
+	if (pid != 0)
+		await_ready(pfd, hook, c);
+	close(pfd[0]);
+	return pfd[1];
+}
+
+/* The waiting process is a grandchild, because wesher-priv would not reap a child. */
+int
+background_when_ready(ready_hook *hook, const struct conf *c)
+{
+	int pfd[2];
+	pid_t pid;
+
+	if (pipe2(pfd, O_CLOEXEC) == -1 || (pid = fork()) == -1)
 		fatal("fork");
-	case 0:
-		close(pfd[0]);
-		return pfd[1];
-	default:
-		close(pfd[1]);
-		_exit(read(pfd[0], &byte, 1) == 1 ? 0 : 1);
-	}
+	if (pid == 0 && fork() == 0)
+		await_ready(pfd, hook, c);
+	if (pid == 0)
+		_exit(0);
+	(void)waitpid(pid, NULL, 0);
+	close(pfd[0]);
+	return pfd[1];
 }
 
 int

@@ -252,9 +252,11 @@ launch_prepare(const struct conf *c, const struct launch *from)
 		fatalx("cannot pass on the options: invalid %s", bad);
 	launch_watch(&h, &l, ETC_DIR, PRIV_DIR);
 	if (!c->foreground) {
-		give(&h, HANDOVER_FD_FRONT, background_fork());
+		give(&h, HANDOVER_FD_FRONT, background_fork(l.on_ready, c));
 		give(&h, HANDOVER_FD_SYSLOG, background_syslog());
-	}
+	} else if (l.on_ready != NULL)
+		give(&h, HANDOVER_FD_FRONT,
+		    background_when_ready(l.on_ready, c));
 	give(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
 	give(&h, HANDOVER_FD_SIGNALS, background_signals());
 	give(&h, HANDOVER_FD_RESOLV,

@@ -3,6 +3,7 @@
 
 #include "common/handover.h"
 #include "common/rules.h"
+#include "wesher/launch/background.h"
 
 /* Access rules and the secret of --psk-file. Zeros: there are none. */
 struct launch_access {
@@ -20,6 +21,7 @@ struct launch {
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
 	struct launch_access access;
+	ready_hook *on_ready; /* or NULL */
 };
 
 /*

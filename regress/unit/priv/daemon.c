@@ -35,7 +35,8 @@ front(void (*f)(void))
 	pid_t pid = fork();
 
 	if (pid == 0) {
-		daemon_use(background_fork(), open("/dev/null", O_RDWR));
+		daemon_use(
+		    background_fork(NULL, NULL), open("/dev/null", O_RDWR));
 		f();
 		_exit(0);
 	}
@@ -77,6 +78,44 @@ test_status(void **state)
 	assert_int_equal(front(becomes_ready), 0);
 	assert_int_equal(read(said[0], &c, 1), 1);
 	assert_int_equal(c, 'y');
+}
+
+static void
+tell_ready(const struct conf *c)
+{
+	(void)!write(said[1], c->interface, 1);
+}
+
+/* What the hook has written after a start, once all processes have ended. */
+static char
+hook_after(bool foreground, bool succeeds)
+{
+	static const struct conf c = {.interface = "w"};
+	char byte = '-';
+	pid_t pid;
+
+	assert_int_equal(pipe(said), 0);
+	if ((pid = fork()) == 0) {
+		daemon_use(foreground ? background_when_ready(tell_ready, &c)
+				      : background_fork(tell_ready, &c),
+		    -1);
+		_exit(succeeds ? daemon_ready() : 1);
+	}
+	close(said[1]);
+	assert_int_not_equal(read(said[0], &byte, 1), -1);
+	close(said[0]);
+	assert_int_equal(waitpid(pid, NULL, 0), pid);
+	return byte;
+}
+
+static void
+test_hook_runs_only_when_ready(void **state)
+{
+	(void)state;
+	assert_true(
+	    hook_after(false, true) == 'w' && hook_after(true, true) == 'w');
+	assert_true(
+	    hook_after(false, false) == '-' && hook_after(true, false) == '-');
 }
 
 static char top[] = "/tmp/hup.XXXXXX", line[1024];
@@ -166,8 +205,9 @@ test_hup(void **state)
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_status), cmocka_unit_test(test_hup)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_status),
+	    cmocka_unit_test(test_hook_runs_only_when_ready),
+	    cmocka_unit_test(test_hup)};
 
 	return cmocka_run_group_tests_name("daemon", tests, NULL, NULL);
 }
