@@ -4,13 +4,12 @@
  * A start runs the same file again with --gossip, as the unprivileged half of
  * the daemon (gossip.c).
  */
-#include <sys/mman.h>
-
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include <jansson.h>
 #include <sodium.h>
 
 #include "common/log.h"
@@ -18,9 +17,10 @@
 #include "wesher/cli/command_table.h"
 #include "wesher/cli/options.h"
 #include "wesher/gossip/gossip.h"
+#include "wesher/lib/secret.h"
 
-/* Static: one call locks it in memory, one wipes it. */
-static struct conf conf;
+/* The deepest frames with a secret are those that read an invitation. */
+#define STACK_LOCKED ((size_t)512 * 1024)
 
 /* No file that is opened later may become standard output. */
 static int
@@ -37,9 +37,22 @@ standard_fds(void)
 	return 0;
 }
 
+static void
+protect_secrets(void)
+{
+	if (secret_forbid_dumps() == -1)
+		fatal("cannot keep keys out of core files: PR_SET_DUMPABLE");
+	(void)secret_raise_limit();
+	secret_lock_stack(STACK_LOCKED);
+	secret_lock_children();
+	/* An invitation is JSON, and has a secret. */
+	json_set_alloc_funcs(malloc, secret_free);
+}
+
 int
 main(int argc, char **argv)
 {
+	struct conf conf;
 	struct options o;
 	char err[OPT_LINE];
 	int ret;
@@ -49,6 +62,7 @@ main(int argc, char **argv)
 		return gossip_main();
 	}
 	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
+	protect_secrets();
 	if (standard_fds() == -1)
 		return 1;
 	if (runas_elevated())
@@ -56,13 +70,12 @@ main(int argc, char **argv)
 		       "remove them from the file and use sudo");
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
-	/* It may fail: there is a limit on locked memory. */
-	mlock(&conf, sizeof(conf));
 	ret = options_parse(argc, argv, environ, &conf, &o, err, sizeof(err));
 	options_wipe(argc, argv, environ);
 	if (ret == -1)
 		log_errorx("%s", err);
 	ret = ret == -1 ? 1 : command_run(&conf, &o);
 	sodium_memzero(&conf, sizeof(conf));
+	sodium_memzero(o.psk, sizeof(o.psk));
 	return ret;
 }

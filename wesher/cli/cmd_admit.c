@@ -161,11 +161,9 @@ sign(struct signing *s)
 int
 admit_main(struct conf *c, const struct options *o)
 {
-	static struct signing s;
+	struct signing s = {.c = c, .o = o};
 	int ret;
 
-	s.c = c;
-	s.o = o;
 	s.plan.roster = s.request.roster = roster_new();
 	s.plan.now = (uint32_t)time(NULL);
 	ret = sign(&s);

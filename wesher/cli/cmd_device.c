@@ -103,6 +103,8 @@ print_configuration(FILE *out, const struct new_device *d, bool full_tunnel)
 	const bool is_v6 = strchr(d->host, ':') != NULL;
 	char key[BASE64_SIZE(WG_KEY_LEN)], buf[IPNET_STRLEN];
 
+	/* The buffer of stdio is neither locked nor wiped. */
+	(void)setvbuf(out, NULL, _IONBF, 0);
 	fprintf(out, "[Interface]\nPrivateKey = %s\nAddress = %s\nMTU = %d\n",
 	    sodium_bin2base64(key, sizeof(key), d->secret, WG_KEY_LEN, BASE64),
 	    ipnet_str(&r->addr, buf), DEVICE_MTU);
@@ -227,7 +229,7 @@ add(struct session *s, struct new_device *d, bool signs)
 int
 device_main(struct conf *c, const struct options *o)
 {
-	static struct new_device d;
+	struct new_device d = {0};
 	struct session s = {.o = o, .proxy.fd = -1};
 	char line[CONTROL_LINE_MAX], interface[IFNAMSIZ];
 	bool signs;

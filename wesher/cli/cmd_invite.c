@@ -71,16 +71,20 @@ invitation_plan_ticket(
 int
 invitation_print(const struct conf *t)
 {
-	char text[INVITATION_MAX];
+	char text[INVITATION_MAX + 1];
+	int ret;
 
 	if (invitation_write(t, text) == 0) {
 		log_errorx("cannot invite: a name is not valid UTF-8, or "
 			   "--join has too many hosts");
 		return -1;
 	}
-	printf("%s\n", text);
+	/* The buffer of stdio is neither locked nor wiped. */
+	(void)setvbuf(stdout, NULL, _IONBF, 0);
+	(void)strlcat(text, "\n", sizeof(text));
+	ret = fputs(text, stdout);
 	sodium_memzero(text, sizeof(text));
-	if (fflush(stdout) != EOF)
+	if (ret != EOF)
 		return 0;
 	log_error("cannot write to standard output");
 	return -1;
@@ -222,7 +226,7 @@ invite_host(struct session *s, struct conf *t, const char *name)
 int
 invite_main(struct conf *c, const struct options *o)
 {
-	static struct conf token;
+	struct conf token = {0};
 	struct session s;
 	int ret;
 

@@ -108,7 +108,6 @@ add_record(struct signed_lines *s, const struct record *r)
 static bool
 read_line(char *line, struct signed_lines *s)
 {
-	static struct conf ticket;
 	const size_t len = strlen(line), at = strlen(s->host);
 	struct record r;
 
@@ -117,6 +116,8 @@ read_line(char *line, struct signed_lines *s)
 			return false;
 		add_record(s, &r);
 	} else if (strstr(line, INVITATION_HEAD) != NULL) {
+		struct conf ticket = {0};
+
 		if (invitation_read(line, &ticket) == 0 &&
 		    ticket.invitation.ticket.sig.kind == RECORD_TICKET)
 			add_record(s, &ticket.invitation.ticket);

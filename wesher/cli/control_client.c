@@ -25,6 +25,7 @@
 #include "wesher/cli/cli.h"
 #include "wesher/cli/control_client.h"
 #include "wesher/gossip/control.h"
+#include "wesher/lib/secret.h"
 
 int
 client_connect(const char *path)
@@ -350,7 +351,7 @@ runas_become(const struct runas *as)
 		errno = EINVAL;
 		return -1;
 	}
-	if (runas_ids(as) == -1)
+	if (runas_ids(as) == -1 || secret_forbid_dumps() == -1)
 		return -1;
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }

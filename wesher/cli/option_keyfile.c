@@ -188,7 +188,7 @@ int
 psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
     size_t errlen)
 {
-	static struct conf file;
+	struct conf file = {0};
 	int ret = read_file(O_PSK_FILE, &file, o, envp, err, errlen);
 
 	memcpy(o->psk, file.keys[0], PSK_LEN);

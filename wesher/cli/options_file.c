@@ -34,7 +34,7 @@ variable_of(char *line, bool *exported)
 void
 options_file_check(const char *path, char *const *envp)
 {
-	static char buf[2 * FILE_MAX];
+	char buf[2 * FILE_MAX];
 	char *line, *name, *rest = buf;
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	bool exported, encoded;

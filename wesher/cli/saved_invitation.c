@@ -129,14 +129,15 @@ apply_settings(
 static bool
 is_cut(const char *text)
 {
-	static char copy[FILE_MAX + 1];
-	static struct conf scratch;
+	char copy[FILE_MAX + 1];
+	struct conf scratch = {0};
 	bool cut;
 
 	strlcpy(copy, text, sizeof(copy));
 	cut = invitation_read(copy, &scratch) == -1 &&
 	      strstr(text, INVITATION_HEAD) != NULL;
 	sodium_memzero(&scratch, sizeof(scratch));
+	sodium_memzero(copy, sizeof(copy));
 	return cut;
 }
 
@@ -144,7 +145,7 @@ is_cut(const char *text)
 static int
 read_invitation(const char *file, struct conf *inv)
 {
-	static char text[SAVED_TEXT_SIZE(FILE_MAX)];
+	char text[SAVED_TEXT_SIZE(FILE_MAX)];
 	int error = 0;
 
 	if (saved_text_read(file, text, FILE_MAX, is_cut) == -1)
@@ -204,7 +205,7 @@ static const char *
 use_file(struct conf *c, struct options *o, char *const *envp,
     const struct saved *s, char why[200])
 {
-	static struct conf inv;
+	struct conf inv = {0};
 	const int error = read_invitation(o->invitation_file, &inv);
 	const char *failed = error == 0 ? take_invitation(c, o, &inv, s) : NULL;
 

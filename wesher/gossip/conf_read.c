@@ -1,5 +1,5 @@
 /* The operator's options reach the gossip process in a sealed memfd. */
-#include <sys/resource.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 
@@ -15,17 +15,18 @@
 #include "common/privmsg.h"
 #include "wesher/gossip/conf_read.h"
 #include "wesher/lib/host_port.h"
+#include "wesher/lib/secret.h"
 
-/* Lock as much memory for keys as the limit allows. */
+#define STACK_LOCKED ((size_t)128 * 1024)
+
+/* Keys pass through the stack, but a small limit is left to the memory that keeps them. */
 static void
-allow_mlock(void)
+lock_memory(struct conf *conf)
 {
-	struct rlimit r;
-
-	if (getrlimit(RLIMIT_MEMLOCK, &r) == 0 && r.rlim_cur < r.rlim_max) {
-		r.rlim_cur = r.rlim_max;
-		(void)setrlimit(RLIMIT_MEMLOCK, &r);
-	}
+	if (secret_raise_limit() >= 8 * STACK_LOCKED)
+		secret_lock_stack(STACK_LOCKED);
+	/* An invitation has the seed of this host's signing key. */
+	(void)mlock(&conf->invitation, sizeof(conf->invitation));
 }
 
 void *
@@ -76,7 +77,7 @@ conf_read(struct conf *conf, uint8_t **rules)
 	void *keys;
 	int have;
 
-	allow_mlock();
+	lock_memory(conf);
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
 	keys = secret_new(sizeof(conf->keys));
