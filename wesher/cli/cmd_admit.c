@@ -2,6 +2,7 @@
  * The operator's command: wesher admit, which signs without a daemon. A request can only
  * ask for an admission. Anything else is signed only if an option says so.
  */
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -11,12 +12,15 @@
 #include "wesher/cli/plan.h"
 #include "wesher/cli/request.h"
 #include "wesher/cli/saved_admins.h"
+#include "wesher/cli/session.h"
 
 struct signing {
 	const struct conf *c;
 	const struct options *o;
 	struct admin_key key, successor;
 	struct request request;
+	char
+	    interface[IFNAMSIZ]; /* of the request's mesh on this machine; or "" */
 	struct plan plan;
 	struct conf ticket;
 };
@@ -38,21 +42,91 @@ add_admins(struct admins *to, const struct admins *more)
 			memcpy(to->key[to->n++], more->key[i], ADMIN_KEY_LEN);
 }
 
-/* A request cannot name an administrator. Root's file can, if it is of the same mesh. */
-static void
-choose_trusted(struct signing *s)
+/*
+ * Is the request for the mesh of that interface? A request without an id may be for each
+ * mesh that trusts the key.
+ */
+static bool
+is_for_mesh(const struct signing *s, const char *interface)
 {
-	const struct ledger *l = saved_ledger(s->c->interface);
+	const struct ledger *l;
+	struct admins saved;
+	const bool has_admins = saved_admins_read(interface, &saved);
+
+	if ((l = saved_ledger(interface)) == NULL)
+		return false;
+	if (roster_has_mesh(s->plan.roster))
+		return memcmp(l->head.mesh, s->plan.roster->mesh,
+			   MESH_ID_LEN) == 0;
+	return (has_admins && admins_have(&saved, s->key.pub)) ||
+	       ledger_is_retired(l, s->key.pub);
+}
+
+/* Sets s->interface, which stays empty if this machine is no member of that mesh. */
+static void
+find_interface(struct signing *s)
+{
+	char pattern[sizeof(PRIV_DIR "/" LEDGER_SUFFIX) + IFNAMSIZ];
+	glob_t g = {0};
+	size_t i;
+
+	s->interface[0] = '\0';
+	snprintf(pattern, sizeof(pattern), PRIV_DIR "/%s" LEDGER_SUFFIX,
+	    s->o->has_interface && !roster_has_mesh(s->plan.roster) ? s->c->interface : "*");
+	(void)glob(pattern, 0, NULL, &g);
+	for (i = 0; i < g.gl_pathc && s->interface[0] == '\0'; i++) {
+		char *name = strrchr(g.gl_pathv[i], '/') + 1;
+
+		*strrchr(name, '.') = '\0';
+		if (is_for_mesh(s, name))
+			strlcpy(s->interface, name, sizeof(s->interface));
+	}
+	globfree(&g);
+}
+
+/* A request cannot name an administrator. Root's files can, if they are of its mesh. */
+static int
+consult_root(struct signing *s)
+{
 	struct plan *p = &s->plan;
 	struct admins saved;
 
 	p->trusted = (struct admins){.n = 1};
 	memcpy(p->trusted.key[0], s->key.pub, ADMIN_KEY_LEN);
-	add_admins(&p->trusted, &s->c->admins);
-	if (l != NULL &&
-	    memcmp(l->head.mesh, p->roster->mesh, MESH_ID_LEN) == 0 &&
-	    saved_admins_read(s->c->interface, &saved))
+	find_interface(s);
+	if (s->interface[0] != '\0' && saved_admins_read(s->interface, &saved))
 		add_admins(&p->trusted, &saved);
+	add_admins(&p->trusted, &s->c->admins);
+	p->ledger = s->interface[0] != '\0' ? saved_ledger(s->interface) : NULL;
+	if (p->ledger == NULL)
+		return 0;
+	ledger_follow(p->ledger, &p->trusted);
+	if (p->ledger->head.old_format_ended && !roster_has_mesh(p->roster)) {
+		log_errorx("the request names no mesh, but the mesh of %s has "
+			   "ended the old format: make a new request when the "
+			   "host has "
+			   "reached a member, or give the --interface of a "
+			   "different mesh",
+		    s->interface);
+		return -1;
+	}
+	return -roster_check(s->request.roster, p->ledger);
+}
+
+/* A replacement that no member has confirmed may be repeated with the retired key. */
+static int
+check_key(const struct signing *s)
+{
+	const struct plan *p = &s->plan;
+
+	if (admins_have(&p->trusted, s->key.pub) ||
+	    (s->successor.is_open &&
+		admins_have(&p->trusted, s->successor.pub)))
+		return 0;
+	log_errorx("%s: this key was replaced: give the file of a key that "
+		   "`wesher members` lists with --admin-file",
+	    s->key.file);
+	return -1;
 }
 
 static int
@@ -89,9 +163,10 @@ plan_requests(struct signing *s, char *text)
 		if (q->has_host == whole ||
 		    (whole && (s->plan.n > 0 || !q->roster->informed)))
 			break;
-		choose_trusted(s);
-		if ((whole ? plan_with_records(s)
-			   : plan_admit(&s->plan, q->name, &q->id)) == -1)
+		if (consult_root(s) == -1 ||
+		    (whole ? plan_with_records(s)
+			   : plan_admit(&s->plan, q->name, &q->id)) == -1 ||
+		    check_key(s) == -1)
 			return -1;
 	}
 	if (got == 0 && s->plan.n > 0)

@@ -216,7 +216,8 @@ invite_host(struct session *s, struct conf *t, const char *name)
 	    name);
 	if (wait_for_proof(&s->proxy, &t->invitation, &id) == -1)
 		return 1;
-	if ((ret = session_ask(s, name)) != 0)
+	if ((ret = session_ask(s, name)) != 0 ||
+	    (ret = session_check_key(s)) != 0)
 		return ret;
 	return plan_admit(&s->plan, name, &id) == -1
 		   ? 1

@@ -37,7 +37,7 @@ ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
 		    "this host is alone, so its admission begins a new mesh; "
 		    "to enter an existing one, start it with --join first");
 	if (r->informed || r->has_id || name == NULL)
-		return roster_check(r, saved_ledger(p->interface));
+		return 0;
 	log_warnx("this host has reached no member, so the request names no "
 		  "mesh: its admission will have the old format, which only a "
 		  "mesh of 0.1.3 or earlier takes; check --join");
@@ -48,9 +48,14 @@ ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
 static int
 make_request(const struct proxy *p, const struct options *o, struct request *q)
 {
+	const char *name = o->records ? NULL : q->name;
+	struct plan plan = {.roster = q->roster};
 	struct host_report r;
 	int ret;
 
+	/* Read before the roster, the ledger has nothing that an honest daemon lacks. */
+	(void)saved_admins_read(p->interface, &plan.trusted);
+	plan.ledger = saved_ledger(p->interface);
 	if ((ret = proxy_host(p, &r)) != 0)
 		return ret;
 	if (this_host_name(&r, q->name) == -1 ||
@@ -60,9 +65,12 @@ make_request(const struct proxy *p, const struct options *o, struct request *q)
 		log_errorx("the daemon is of an older release: restart it");
 		return 1;
 	}
-	if (r.has_records && (ret = ask_roster(p, &r,
-				  o->records ? NULL : q->name, q->roster)) != 0)
+	if (r.has_records && (ret = ask_roster(p, &r, name, q->roster)) != 0)
 		return ret;
+	if (roster_check(q->roster, plan.ledger) != 0 ||
+	    (roster_has_mesh(q->roster) &&
+		plan_check_roster(&plan, name) == -1))
+		return 1;
 	q->has_host = !o->records;
 	host_report_doors(&r, q->roster);
 	request_write(q, o->records, stdout);

@@ -1,7 +1,8 @@
 /*
  * What the administrator's key signs. No clock orders records: a new one gets the next
  * number after the last valid record of its name. A roster that withholds records only
- * gets a signature without effect.
+ * gets a signature without effect. Root's ledger has the last word: nothing is signed again
+ * that the ledger knows to be ended.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -102,6 +103,27 @@ root_number(const struct plan *p, const char *name)
 {
 	return p->ledger == NULL ? 0
 				 : ledger_number(p->ledger, &p->trusted, name);
+}
+
+/* The lower half of a number counts the admissions since the last expulsion. */
+static bool
+is_expulsion(uint64_t number)
+{
+	return number != 0 && (uint32_t)number == 0;
+}
+
+static uint64_t
+listed_number(const struct history *h)
+{
+	return h->last != NULL ? h->last->sig.number : 0;
+}
+
+static bool
+root_has_ended(const struct plan *p, const struct record *ticket)
+{
+	return ticket->sig.kind == RECORD_TICKET && p->ledger != NULL &&
+	       ledger_ticket_ended(
+		   p->ledger, &p->trusted, ticket->subject.signing);
 }
 
 static uint64_t
@@ -232,8 +254,7 @@ plan_is_expelled(const struct plan *p, const char *name)
 
 	if (h.last != NULL && h.last->sig.number >= root)
 		return h.last->sig.kind == RECORD_EXPULSION;
-	/* The lower half counts the admissions since the last expulsion. */
-	return root != 0 && (uint32_t)root == 0;
+	return is_expulsion(root);
 }
 
 int
@@ -310,7 +331,8 @@ keep_host(
 	struct record claim = e->record;
 	const struct history h = history_of(p, claim.name);
 
-	if (h.last != NULL || h.unchecked != NULL)
+	if (h.last != NULL || h.unchecked != NULL ||
+	    root_number(p, claim.name) != 0)
 		return 0;
 	if (claim.sig.kind == RECORD_NONE && !e->is_alive)
 		warn_not_signed(claim.name);
@@ -330,7 +352,8 @@ plan_end_ticket(struct plan *p, const char *which, bool keep)
 
 	if (ticket == NULL)
 		return -1;
-	if (keep && ticket->sig.kind == RECORD_TICKET_END) {
+	if (keep && (ticket->sig.kind == RECORD_TICKET_END ||
+			root_has_ended(p, ticket))) {
 		log_errorx("--keep: the ticket is already ended, so its hosts "
 			   "need an invitation or a new ticket; without --keep "
 			   "its end is sent again");
@@ -372,9 +395,11 @@ restate(struct plan *p, const struct record *r, enum record_kind kind,
 static void
 sign_again(struct plan *p, const struct record *r, const uint8_t *retired)
 {
-	if (r->sig.has_twin ||
-	    (retired != NULL &&
-		memcmp(r->sig.signer, retired, ADMIN_KEY_LEN) == 0))
+	if (root_has_ended(p, r))
+		restate(p, r, RECORD_TICKET_END, r->sig.number);
+	else if (r->sig.has_twin ||
+		 (retired != NULL &&
+		     memcmp(r->sig.signer, retired, ADMIN_KEY_LEN) == 0))
 		restate(p, r, r->sig.kind, r->sig.number);
 }
 
@@ -387,21 +412,27 @@ upgrade_name(struct plan *p, const char *name, const struct history *h,
 	const uint32_t expelled =
 	    h->old_expulsion != NULL ? h->old_expulsion->sig.time : 0;
 	const uint64_t number = last_number(p, h, name);
+	const bool is_outdated = number > listed_number(h);
 
 	if (h->unchecked != NULL)
 		return refuse_unchecked(h->unchecked);
-	if (old != NULL && old->sig.time > expelled &&
-	    (last == NULL || (old->sig.time > last->sig.time &&
-				 plan_may_admit(&last->subject))))
+	if (is_outdated && is_expulsion(number)) {
+		struct record *r = add(p, RECORD_EXPULSION, name);
+
+		r->subject = last_identity(h);
+		r->sig.number = number;
+	} else if (!is_outdated && old != NULL && old->sig.time > expelled &&
+		   (last == NULL || (old->sig.time > last->sig.time &&
+					plan_may_admit(&last->subject))))
 		restate(p, old, RECORD_ADMISSION, number + 1);
-	else if (last != NULL && last->sig.number == number &&
+	else if (last != NULL && !is_outdated &&
 		 (last->sig.kind == RECORD_EXPULSION || expelled == 0 ||
 		     last->sig.time > expelled))
 		sign_again(p, last, retired);
 	else if (expelled != 0)
 		restate(p, h->old_expulsion, RECORD_EXPULSION,
 		    next_number(number, RECORD_EXPULSION));
-	else if (last != NULL ||
+	else if (last != NULL || is_outdated ||
 		 (p->roster->old_format && h->claim != NULL && !h->is_alive))
 		warn_not_signed(name);
 	return 0;
@@ -414,8 +445,11 @@ compare_entries(const void *a, const void *b)
 	    (*(const struct roster_entry *const *)b)->record.name);
 }
 
+/* Call `visit` with the history of each name, until it returns -1. */
 static int
-upgrade_names(struct plan *p, const uint8_t *retired)
+each_name(struct plan *p, const uint8_t *retired,
+    int (*visit)(struct plan *, const char *name, const struct history *,
+	const uint8_t *retired))
 {
 	const uint32_t n = p->roster->n;
 	const struct roster_entry **v = calloc(
@@ -433,7 +467,7 @@ upgrade_names(struct plan *p, const uint8_t *retired)
 		note_entry(p, v[i], &h);
 		if (i + 1 < n && compare_entries(&v[i], &v[i + 1]) == 0)
 			continue;
-		ret = upgrade_name(p, v[i]->record.name, &h, retired);
+		ret = visit(p, v[i]->record.name, &h, retired);
 		h = (struct history){0};
 	}
 	free(v);
@@ -464,7 +498,7 @@ plan_upgrade(struct plan *p, const uint8_t *successor)
 	memcpy(signer, p->signer, sizeof(signer));
 	if (successor != NULL)
 		memcpy(p->signer, successor, ADMIN_KEY_LEN);
-	if (upgrade_names(p, retired) == -1)
+	if (each_name(p, retired, upgrade_name) == -1)
 		return -1;
 	for (i = 0; i < p->roster->n; i++) {
 		const struct roster_entry *e = &p->roster->entry[i];
@@ -485,4 +519,49 @@ plan_upgrade(struct plan *p, const uint8_t *successor)
 		memcpy(add(p, RECORD_SUCCESSION, "")->subject.signing,
 		    successor, ADMIN_KEY_LEN);
 	return 0;
+}
+
+static int
+refuse_outdated(const char *name)
+{
+	char buf[NAME_SHOWN];
+
+	log_errorx("the daemon's records are outdated: this host has seen a "
+		   "later one for %s; try again when the daemon has reached a "
+		   "member that is up to date",
+	    shown(name, buf));
+	return -1;
+}
+
+/* Only an admission that the roster lists can be signed again. */
+static int
+check_name_is_current(struct plan *p, const char *name, const struct history *h,
+    const uint8_t *retired)
+{
+	const bool is_listed =
+	    h->last != NULL || h->old_admission != NULL ||
+	    (h->claim != NULL && h->claim->sig.kind == RECORD_BY_TICKET);
+
+	(void)retired;
+	return is_listed && root_number(p, name) > listed_number(h)
+		   ? refuse_outdated(name)
+		   : 0;
+}
+
+int
+plan_check_roster(struct plan *p, const char *name)
+{
+	uint32_t i;
+
+	if (name != NULL) {
+		const struct history h = history_of(p, name);
+
+		return root_number(p, name) > listed_number(&h) + 1
+			   ? refuse_outdated(name)
+			   : 0;
+	}
+	for (i = 0; i < p->roster->n; i++)
+		if (root_has_ended(p, &p->roster->entry[i].record))
+			return refuse_outdated(p->roster->entry[i].record.name);
+	return each_name(p, NULL, check_name_is_current);
 }

@@ -36,6 +36,12 @@ int plan_end_ticket(struct plan *p, const char *which, bool keep);
 /* End the old format. With a successor, that key signs all that the signer has signed. */
 int plan_upgrade(struct plan *p, const uint8_t *successor);
 
+/*
+ * Would a machine without this ledger sign something from the roster that the ledger
+ * contradicts? With a name, only the admission of that host is in question. Returns 0, or
+ * -1: logged.
+ */
+int plan_check_roster(struct plan *p, const char *name);
 /* Is the last valid record of the name, in the roster or the ledger, an expulsion? */
 bool plan_is_expelled(const struct plan *p, const char *name);
 /* False if a key of the identity is zeros: in the old format that is an expulsion. */

@@ -89,6 +89,9 @@ session_ask(struct session *s, const char *name)
 
 	plan_clear(&s->plan);
 	s->plan.now = (uint32_t)time(NULL);
+	/* `wesher invite` may have waited for hours. */
+	if ((s->plan.ledger = saved_ledger(s->proxy.interface)) != NULL)
+		ledger_follow(s->plan.ledger, &s->plan.trusted);
 	if (!s->host.has_records)
 		roster_clear(s->roster);
 	else if ((ret = proxy_roster(&s->proxy, name, s->roster)) != 0)

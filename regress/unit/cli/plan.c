@@ -13,15 +13,23 @@ enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
 
 static struct roster *roster;
 static struct plan p;
+static struct ledger ledger;
 
 static int
 setup(void **state)
 {
+	char file[] = "/tmp/wesher-ledger.XXXXXX";
+
 	(void)state;
+	close(mkstemp(file));
+	assert_int_equal(ledger_open(&ledger, AT_FDCWD, file, true), 0);
+	unlink(file);
 	roster = roster_new();
 	roster->mesh[0] = 1;
-	p = (struct plan){
-	    .roster = roster, .trusted = admins_of(ADMIN), .now = 2000};
+	p = (struct plan){.roster = roster,
+	    .ledger = &ledger,
+	    .trusted = admins_of(ADMIN),
+	    .now = 2000};
 	memcpy(p.signer, key_of(ADMIN).pub, ADMIN_KEY_LEN);
 	return 0;
 }
@@ -32,6 +40,7 @@ teardown(void **state)
 	(void)state;
 	plan_clear(&p);
 	free(roster);
+	close(ledger.fd);
 	return 0;
 }
 
@@ -42,6 +51,12 @@ lists(struct record r)
 			     r.sig.kind == RECORD_BY_TICKET;
 
 	assert_true(roster_add(roster, &r, is_host, is_host));
+}
+
+static void
+root_saw(struct record r)
+{
+	assert_int_equal(ledger_note(&ledger, &p.trusted, &r), 0);
 }
 
 static int
@@ -87,24 +102,65 @@ invented_expulsions_are_refused(void **state)
 static void
 a_withheld_expulsion_counts(void **state)
 {
-	static struct ledger l;
-	char file[] = "/tmp/wesher-ledger.XXXXXX";
-	struct record r = record_by(
-	    ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1));
-
 	(void)state;
-	close(mkstemp(file));
-	unlink(file);
-	assert_int_equal(ledger_open(&l, AT_FDCWD, file, true), 0);
-	unlink(file);
-	p.ledger = &l;
 	assert_false(plan_is_expelled(&p, "db"));
 	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, 1));
-	assert_int_equal(ledger_note(&l, &p.trusted, &r), 0);
+	root_saw(record_by(ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1)));
 	assert_true(plan_is_expelled(&p, "db"));
 	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, EXPULSION(1) + 1));
 	assert_false(plan_is_expelled(&p, "db"));
-	close(l.fd);
+}
+
+static void
+an_ended_ticket_is_not_revived(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_TICKET, "web-*", TICKET, 5));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
+	root_saw(record_by(ADMIN, RECORD_TICKET_END, "web-*", TICKET, 5));
+	assert_int_equal(plan_end_ticket(&p, "web-*", true), -1);
+	assert_int_equal(p.n, 0);
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	assert_int_equal(p.n, 3);
+	assert_int_equal(p.v[0].sig.kind, RECORD_TICKET_END);
+	assert_int_equal(p.v[0].sig.number, 5);
+	assert_memory_equal(
+	    p.v[0].subject.signing, key_of(TICKET).pub, SIGNING_KEY_LEN);
+}
+
+static void
+an_expelled_host_is_not_kept(void **state)
+{
+	(void)state;
+	lists(record_by(ADMIN, RECORD_TICKET, "web-*", TICKET, 5));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
+	root_saw(
+	    record_by(ADMIN, RECORD_EXPULSION, "web-1", HOST, EXPULSION(1)));
+	assert_int_equal(plan_end_ticket(&p, "web-*", true), 0);
+	assert_int_equal(p.n, 1);
+	assert_int_equal(p.v[0].sig.kind, RECORD_TICKET_END);
+}
+
+/* The expulsions end with the retired key, and a ticket or the old format would count. */
+static void
+a_successor_signs_withheld_expulsions(void **state)
+{
+	size_t i;
+
+	(void)state;
+	roster->old_format = true;
+	lists(record_by(ADMIN, RECORD_OLD_ADMISSION, "a", HOST, 0));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "b", HOST, 0));
+	lists(record_by(ADMIN, RECORD_OLD_ADMISSION, "c", HOST, 0));
+	root_saw(record_by(ADMIN, RECORD_EXPULSION, "a", HOST, EXPULSION(2)));
+	root_saw(record_by(ADMIN, RECORD_EXPULSION, "b", HOST, EXPULSION(2)));
+	root_saw(record_by(ADMIN, RECORD_ADMISSION, "c", OTHER, 2));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(p.v[i].sig.kind, RECORD_EXPULSION);
+		assert_int_equal(p.v[i].sig.number, EXPULSION(2));
+	}
+	assert_int_equal(p.v[2].sig.kind, RECORD_UPGRADE);
 }
 
 /* The old format names no mesh, so its signatures count in a different one. */
@@ -228,6 +284,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(numbers_follow_the_last_record),
 	    T(invented_expulsions_are_refused), T(a_withheld_expulsion_counts),
+	    T(an_ended_ticket_is_not_revived), T(an_expelled_host_is_not_kept),
+	    T(a_successor_signs_withheld_expulsions),
 	    T(a_withheld_id_is_refused), T(a_different_key_admits_again),
 	    T(a_twin_is_later_than_a_clock_that_was_ahead),
 	    T(an_upgrade_restates_what_counts),
