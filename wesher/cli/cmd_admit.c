@@ -152,6 +152,20 @@ plan_with_records(struct signing *s)
 		   : invitation_plan_ticket(p, o, &s->ticket);
 }
 
+/* The requester chooses the name in a request, and nobody may be watching. */
+static bool
+is_other_name(const struct signing *s)
+{
+	const char *name = s->request.name, *wanted = s->o->operand;
+	char shown[4 * NAME_MAX_LEN + 1];
+
+	if (wanted == NULL || strcmp(name, wanted) == 0)
+		return false;
+	log_warnx("not signing the request of %s",
+	    log_vis(shown, sizeof(shown), name, strlen(name)));
+	return true;
+}
+
 static int
 plan_requests(struct signing *s, char *text)
 {
@@ -163,11 +177,20 @@ plan_requests(struct signing *s, char *text)
 		if (q->has_host == whole ||
 		    (whole && (s->plan.n > 0 || !q->roster->informed)))
 			break;
+		if (is_other_name(s))
+			continue;
 		if (consult_root(s) == -1 ||
 		    (whole ? plan_with_records(s)
 			   : plan_admit(&s->plan, q->name, &q->id)) == -1 ||
 		    check_key(s) == -1)
 			return -1;
+	}
+	if (got == 0 && s->o->operand != NULL && s->plan.n != 1) {
+		log_errorx(
+		    "expected one request of %s on standard input, found %zu: "
+		    "check the name of that host",
+		    s->o->operand, s->plan.n);
+		return -1;
 	}
 	if (got == 0 && s->plan.n > 0)
 		return 0;
@@ -239,6 +262,11 @@ admit_main(struct conf *c, const struct options *o)
 	struct signing s = {.c = c, .o = o};
 	int ret;
 
+	if (o->operand != NULL && needs_records(o)) {
+		log_errorx("admit: a NAME is only for an admission; see wesher "
+			   "help admit");
+		return 1;
+	}
 	s.plan.roster = s.request.roster = roster_new();
 	s.plan.now = (uint32_t)time(NULL);
 	ret = sign(&s);

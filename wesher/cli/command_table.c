@@ -235,15 +235,17 @@ const struct command commands[] = {
 	    "mesh. The administrator signs that with wesher admit.",
 	.example = "wesher request > host2.request"},
     {.name = "admit", .group = "Admit", .run = admit_main,
+	.operand = {"NAME", true, operand_name, "a host name", NULL},
 	.options = OPTIONS(ADMIN_OPTIONS, O_TICKET, O_EXPIRES, O_EXPEL,
 	    O_END_TICKET, O_KEEP, O_UPGRADE, O_NEW_ADMIN_FILE,
 	    O_NEW_PASSPHRASE_FILE, O_JOIN, O_ADMIN_KEY),
 	.summary = "sign requests on any machine",
 	.description = "Show and sign the lines of wesher request on standard "
-	    "input, and print them for wesher admitted. This needs no daemon. "
-	    "The options sign what invite, expel and admin do on a member, and "
-	    "need the lines of wesher request --records.",
-	.example = "wesher admit < host2.request > host2.admission"},
+	    "input, and print them for wesher admitted. With NAME, sign only the "
+	    "request of that host; without it, each host chooses its own name. "
+	    "This needs no daemon. The options sign what invite, expel and admin "
+	    "do on a member, and need the lines of wesher request --records.",
+	.example = "wesher admit host2 < host2.request > host2.admission"},
     {.name = "admitted", .group = "Admit", .run = admitted_main, .root = true,
 	.options = OPTIONS(CLIENT_OPTIONS, O_REPLACE),
 	.summary = "install what wesher admit has signed",
