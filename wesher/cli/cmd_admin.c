@@ -9,8 +9,9 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli.h"
-#include "wesher/cli/saved_rules.h"
 #include "wesher/cli/session.h"
+#include "wesher/cli/signed_rules.h"
+#include "wesher/rules/compile.h"
 
 static int
 print_public(const struct admin_key *k)
@@ -95,6 +96,7 @@ admin_successor(struct admin_key *k, const char *file, const struct options *o)
 static int
 sign_again(struct session *s, const struct admin_key *successor)
 {
+	struct renewal rules = {0};
 	int ret;
 
 	if ((ret = session_ask(s, NULL)) != 0)
@@ -103,13 +105,22 @@ sign_again(struct session *s, const struct admin_key *successor)
 	    -1)
 		return 1;
 	plan_show(&s->plan, stderr);
-	if (successor != NULL)
+	if (successor != NULL) {
+		renewal_plan(
+		    &rules, &s->plan, successor->pub, s->proxy.interface, NULL);
 		plan_sign(&s->plan, successor->secret);
+	}
 	ret = session_publish(s, stdout);
 	/* A run that repeats the command has no succession for the daemon to report. */
 	if (ret == 0 && successor != NULL &&
 	    s->plan.v[s->plan.n - 1].sig.kind != RECORD_SUCCESSION)
 		puts("the administrator's key is replaced");
+	if (ret == 0 && rules.b != NULL) {
+		rules_sign(
+		    rules.b, &rules.rules, s->roster->mesh, successor->secret);
+		renewal_load(&s->proxy, &rules.rules);
+	}
+	free(rules.b);
 	return ret;
 }
 
@@ -137,7 +148,6 @@ static int
 admin_replace(struct session *s, struct admin_key *next)
 {
 	const struct options *o = s->o;
-	struct saved_rules rules;
 	char path[PATH_MAX], beside[PATH_MAX + 8];
 	const char *file = o->new_admin_file != NULL ? o->new_admin_file
 						     : beside;
@@ -159,11 +169,6 @@ admin_replace(struct session *s, struct admin_key *next)
 		    file);
 	if (ret != 0)
 		return ret;
-	saved_rules_read(s->proxy.interface, &rules);
-	if (rules.signed_rules.head != NULL)
-		log_warnx(
-		    "new hosts take no access rules of the retired key: check "
-		    "`wesher rules show`, and run `wesher rules apply`");
 	if (file == beside)
 		return swap_files(path, beside);
 	advise_backup(file);

@@ -13,6 +13,8 @@
 #include "wesher/cli/request.h"
 #include "wesher/cli/saved_admins.h"
 #include "wesher/cli/session.h"
+#include "wesher/cli/signed_rules.h"
+#include "wesher/rules/compile.h"
 
 struct signing {
 	const struct conf *c;
@@ -23,6 +25,7 @@ struct signing {
 	    interface[IFNAMSIZ]; /* of the request's mesh on this machine; or "" */
 	struct plan plan;
 	struct conf ticket;
+	struct renewal renewal;
 };
 
 static bool
@@ -222,13 +225,29 @@ print_record(const struct record *r)
 		    log_vis(name, sizeof(name), r->name, strlen(r->name)));
 }
 
+static int
+print_signed(struct signing *s)
+{
+	size_t i;
+
+	if (s->o->ticket != NULL) {
+		s->ticket.invitation.ticket = s->plan.v[0];
+		return invitation_print(&s->ticket);
+	}
+	for (i = 0; i < s->plan.n; i++)
+		print_record(&s->plan.v[i]);
+	if (s->renewal.b != NULL)
+		signed_rules_print(&s->renewal.rules, "", stdout);
+	return fflush(stdout) == EOF ? -1 : 0;
+}
+
 /* On a terminal the operator sees the plan before the passphrase is asked for. */
 static int
 sign(struct signing *s)
 {
 	const char *pass_file = s->o->pass_file;
+	struct rules rules = {0};
 	char *text;
-	size_t i;
 	int ret;
 
 	if (admin_key_read(&s->key, s->o->admin_file) == -1 ||
@@ -237,23 +256,26 @@ sign(struct signing *s)
 	    (text = request_input()) == NULL)
 		return -1;
 	memcpy(s->plan.signer, s->key.pub, ADMIN_KEY_LEN);
-	ret = plan_requests(s, text);
+	ret = s->o->new_admin_file != NULL &&
+		      signed_rules_find(text, &rules) == -1
+		  ? -1
+		  : plan_requests(s, text);
 	free(text);
 	if (ret == -1)
 		return -1;
 	plan_show(&s->plan, stderr);
+	if (s->successor.is_open)
+		renewal_plan(&s->renewal, &s->plan, s->successor.pub,
+		    s->interface[0] != '\0' ? s->interface : NULL, &rules);
 	if (admin_key_unlock(&s->key, "passphrase-file", NULL) == -1)
 		return -1;
 	plan_sign(&s->plan, s->key.secret);
 	if (s->successor.is_open)
 		plan_sign(&s->plan, s->successor.secret);
-	if (s->o->ticket != NULL) {
-		s->ticket.invitation.ticket = s->plan.v[0];
-		return invitation_print(&s->ticket);
-	}
-	for (i = 0; i < s->plan.n; i++)
-		print_record(&s->plan.v[i]);
-	return fflush(stdout) == EOF ? -1 : 0;
+	if (s->renewal.b != NULL)
+		rules_sign(s->renewal.b, &s->renewal.rules, s->plan.v[0].mesh,
+		    s->successor.secret);
+	return print_signed(s);
 }
 
 int
@@ -272,6 +294,7 @@ admit_main(struct conf *c, const struct options *o)
 	ret = sign(&s);
 	plan_clear(&s.plan);
 	free(s.request.roster);
+	free(s.renewal.b);
 	sodium_memzero(&s, sizeof(s));
 	return ret == -1;
 }

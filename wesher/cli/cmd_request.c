@@ -9,10 +9,13 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli.h"
+#include "wesher/cli/control_client.h"
 #include "wesher/cli/invitation.h"
 #include "wesher/cli/request.h"
 #include "wesher/cli/saved_admins.h"
+#include "wesher/cli/saved_rules.h"
 #include "wesher/cli/session.h"
+#include "wesher/cli/signed_rules.h"
 #include "wesher/cli/this_host.h"
 #include "wesher/gossip/control.h"
 
@@ -45,6 +48,23 @@ ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
 	return 0;
 }
 
+/* They are comments, which `wesher admit` of 1.0.0 passes over. */
+static void
+print_rules(const char *interface)
+{
+	struct saved_rules saved;
+
+	saved_rules_read(interface, &saved);
+	if (geteuid() != 0)
+		log_warnx(
+		    "cannot read the access rules, which a new "
+		    "administrator's key must sign again: run this command "
+		    "as root for that");
+	else if (saved.signed_rules.head != NULL &&
+		 saved.signed_rules.version >= saved.required)
+		signed_rules_print(&saved.signed_rules, "# ", stdout);
+}
+
 static int
 make_request(const struct proxy *p, const struct options *o, struct request *q)
 {
@@ -74,6 +94,8 @@ make_request(const struct proxy *p, const struct options *o, struct request *q)
 	q->has_host = !o->records;
 	host_report_doors(&r, q->roster);
 	request_write(q, o->records, stdout);
+	if (o->records)
+		print_rules(p->interface);
 	return fflush(stdout) == EOF;
 }
 
@@ -170,13 +192,15 @@ admitted_main(struct conf *c, const struct options *o)
 {
 	struct signed_lines s = {.only_admissions = true};
 	char *text, *rest, *line;
+	struct rules rules;
 	struct proxy p;
 	int ret = 1;
 
 	if (proxy_start(&p, c, o, false) == -1)
 		return 2;
 	(void)gethostname(s.host, sizeof(s.host) - 1);
-	if ((rest = text = request_input()) != NULL) {
+	if ((rest = text = request_input()) != NULL &&
+	    signed_rules_find(text, &rules) == 0) {
 		while ((line = request_next_line(&rest)) != NULL &&
 		       read_line(line, &s))
 			;
@@ -185,6 +209,9 @@ admitted_main(struct conf *c, const struct options *o)
 		else
 			log_errorx("a line of `wesher admit` is cut or "
 				   "wrapped: pass it on unchanged");
+		if (ret == 0 && rules.head != NULL &&
+		    daemon_interface(c, o, p.interface) == 0)
+			renewal_load(&p, &rules);
 	}
 	plan_clear(&s.all);
 	free(text);

@@ -2,8 +2,6 @@
  * The operator's command: wesher rules. What it shows, and whether a load has worked, it
  * reads from root's files and not from the gossip process.
  */
-#include <sys/param.h>
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,14 +13,10 @@
 #include "wesher/cli/saved_rules.h"
 #include "wesher/cli/saved_text.h"
 #include "wesher/cli/session.h"
-#include "wesher/gossip/control.h"
+#include "wesher/cli/signed_rules.h"
 #include "wesher/rules/compile.h"
 #include "wesher/rules/verdict.h"
 
-#define SIGNED_HEAD "wesher-rules-1:"
-#define SIGNED_END  '.'
-#define LINE_BYTES  57 /* 76 letters */
-#define PART_BYTES  720
 /* A mail may have wrapped and quoted the letters. */
 #define SIGNED_TEXT_MAX ((size_t)2 * RULES_BYTES_MAX)
 
@@ -52,16 +46,9 @@ compile_for_signing(const char *file, struct rules *r)
 }
 
 static int
-print_signed(const uint8_t *b, size_t len)
+print_signed(const struct rules *r)
 {
-	char line[BASE64_SIZE(LINE_BYTES)];
-	size_t at;
-
-	puts(SIGNED_HEAD);
-	for (at = 0; at < len; at += LINE_BYTES)
-		puts(sodium_bin2base64(line, sizeof(line), b + at,
-		    MIN(LINE_BYTES, len - at), BASE64));
-	printf("%c\n", SIGNED_END);
+	signed_rules_print(r, "", stdout);
 	if (fflush(stdout) != EOF && !ferror(stdout))
 		return 0;
 	log_error("cannot write to standard output");
@@ -86,36 +73,11 @@ sign(struct conf *c, const struct options *o)
 	    admin_key_read(&key, o->admin_file) == 0 &&
 	    admin_key_unlock(&key, "passphrase-file", o->pass_file) == 0) {
 		rules_sign(b, &r, o->mesh, key.secret);
-		ret = print_signed(b, r.len);
+		ret = print_signed(&r);
 	}
 	sodium_memzero(&key, sizeof(key));
 	free(b);
 	return ret;
-}
-
-static int
-give_to_daemon(const struct proxy *p, const uint8_t *b, size_t len)
-{
-	char line[CONTROL_LINE_MAX], letters[BASE64_SIZE(PART_BYTES)];
-	struct saved_rules s;
-	size_t at;
-	int ret = 0;
-
-	for (at = 0; at < len && ret == 0; at += PART_BYTES) {
-		snprintf(line, sizeof(line), "rules-part %zu %s", at,
-		    sodium_bin2base64(letters, sizeof(letters), b + at,
-			MIN(PART_BYTES, len - at), BASE64));
-		ret = proxy_command(p, line, NULL);
-	}
-	if (ret != 0 || (ret = proxy_command(p, "rules-load", stdout)) != 0)
-		return ret;
-	saved_rules_read(p->interface, &s);
-	if (s.signed_rules.len == len &&
-	    memcmp(s.signed_rules.head, b, len) == 0)
-		return 0;
-	log_errorx("this host has not saved these rules: see its log, and "
-		   "`wesher rules show`");
-	return 1;
 }
 
 /* A second administrator may apply the same text, and then signs nothing. */
@@ -154,7 +116,7 @@ sign_and_give(struct session *s, uint8_t *b, const struct rules *r)
 	else
 		return 1;
 	sodium_memzero(s->key.secret, sizeof(s->key.secret));
-	return give_to_daemon(&s->proxy, b, r->len);
+	return signed_rules_give(&s->proxy, b, r->len, stdout);
 }
 
 static int
@@ -178,7 +140,7 @@ apply(struct conf *c, const struct options *o)
 static bool
 is_cut(const char *text)
 {
-	return strchr(text, SIGNED_END) == NULL;
+	return strchr(text, SIGNED_RULES_END) == NULL;
 }
 
 /* Returns the length of the document, or -1. */
@@ -194,8 +156,8 @@ read_signed(const char *file, uint8_t b[RULES_BYTES_MAX])
 		    saved_text_error(errno));
 		return -1;
 	}
-	if ((letters = saved_text_after(text, SIGNED_HEAD)) != NULL &&
-	    (end = strchr(letters, SIGNED_END)) != NULL &&
+	if ((letters = saved_text_after(text, SIGNED_RULES_HEAD)) != NULL &&
+	    (end = strchr(letters, SIGNED_RULES_END)) != NULL &&
 	    (len = base64_decode(b, RULES_BYTES_MAX, letters,
 		 (size_t)(end - letters), BASE64)) > 0)
 		return len;
@@ -217,7 +179,7 @@ load(struct conf *c, const struct options *o)
 		return 1;
 	if (proxy_start(&p, c, o, true) == -1)
 		return 2;
-	ret = give_to_daemon(&p, b, (size_t)len);
+	ret = signed_rules_give(&p, b, (size_t)len, stdout);
 	proxy_stop(&p);
 	return ret;
 }
