@@ -118,6 +118,15 @@ listed_number(const struct history *h)
 	return h->last != NULL ? h->last->sig.number : 0;
 }
 
+/* A ticket admits no host under a name that has a record, in any letter case. */
+static bool
+root_has_name(const struct plan *p, const char *name)
+{
+	return root_number(p, name) != 0 ||
+	       (p->ledger != NULL &&
+		   ledger_has_name(p->ledger, &p->trusted, name));
+}
+
 static bool
 root_has_ended(const struct plan *p, const struct record *ticket)
 {
@@ -332,7 +341,7 @@ keep_host(
 	const struct history h = history_of(p, claim.name);
 
 	if (h.last != NULL || h.unchecked != NULL ||
-	    root_number(p, claim.name) != 0)
+	    root_has_name(p, claim.name))
 		return 0;
 	if (claim.sig.kind == RECORD_NONE && !e->is_alive)
 		warn_not_signed(claim.name);

@@ -134,6 +134,8 @@ an_expelled_host_is_not_kept(void **state)
 	(void)state;
 	lists(record_by(ADMIN, RECORD_TICKET, "web-*", TICKET, 5));
 	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
+	lists(record_by(TICKET, RECORD_BY_TICKET, "web-DB", HOST, 0));
+	root_saw(record_by(ADMIN, RECORD_ADMISSION, "web-db", OTHER, 1));
 	root_saw(
 	    record_by(ADMIN, RECORD_EXPULSION, "web-1", HOST, EXPULSION(1)));
 	assert_int_equal(plan_end_ticket(&p, "web-*", true), 0);
