@@ -13,7 +13,23 @@
 #include "wesher/cli/saved_ports.h"
 #include "wesher/cli/saved_rules.h"
 #include "wesher/cli/service.h"
+#include "wesher/cli/start_undo.h"
 #include "wesher/cli/this_host.h"
+
+static bool
+ends_admission(const struct conf *c)
+{
+	return c->admission == ADMISSION_OFF &&
+	       saved_admins_exist(c->interface);
+}
+
+static void
+on_ready(const struct conf *c)
+{
+	start_undo_commit();
+	if (ends_admission(c))
+		saved_admins_remove(c->interface);
+}
 
 int
 agent_main(struct conf *c, const struct options *o)
@@ -31,6 +47,7 @@ agent_main(struct conf *c, const struct options *o)
 	}
 	if (c->invitation.is_set && this_host_check_invited(c) == -1)
 		return 1;
+	start_undo_begin(c->interface);
 	saved_admins(c, o);
 	log_level_set((enum log_level)c->log_level);
 	for (i = 0; i < o->nwarn; i++)
@@ -47,6 +64,11 @@ agent_main(struct conf *c, const struct options *o)
 	with_access.access = &access;
 	saved_invitation(c, o);
 	saved_ports(c);
+	/* Most starts discard nothing. With --init the key is replaced later. */
+	if (c->init || ends_admission(c) || start_undo_is_needed())
+		with_access.on_ready = on_ready;
+	else
+		start_undo_commit();
 	service_place(&at);
 	c->foreground = c->debug || service_foreground(environ, &at);
 	c->show_key = isatty(STDOUT_FILENO) == 1;

@@ -20,6 +20,7 @@
 #include "wesher/cli/exec_priv.h"
 #include "wesher/cli/pidfile.h"
 #include "wesher/cli/saved_admins.h"
+#include "wesher/cli/start_undo.h"
 #include "wesher/state/state.h"
 
 /* Without stdio, whose buffer would keep the key. */
@@ -92,6 +93,8 @@ new_wireguard(const struct conf *c, const struct options *o)
 {
 	char err[OPT_LINE];
 
+	/* The next start would otherwise bring the present key back. */
+	start_undo_recover(c->interface);
 	if (pidfile_is_held(c->interface))
 		log_warnx("%s: the running daemon keeps its WireGuard key; "
 			  "restart it to use the new one",

@@ -219,7 +219,6 @@ void
 saved_admins(struct conf *c, const struct options *o)
 {
 	const bool off = o->has_admission && c->admission == ADMISSION_OFF;
-	char name[NAME_SIZE];
 	struct saved s;
 	int dir;
 
@@ -234,12 +233,22 @@ saved_admins(struct conf *c, const struct options *o)
 		fatalx("--admission: give --admin-key, too");
 	if (c->admission != ADMISSION_OFF)
 		start_with_admission(c, o, dir, &s);
-	else if (!pidfile_is_held(c->interface)) {
-		(void)unlinkat(
-		    dir, file_name(c->interface, ".admins", name), 0);
-		if (c->init)
-			forget_mesh(dir, c->interface);
-	}
+	else if (c->init && !pidfile_is_held(c->interface))
+		forget_mesh(dir, c->interface);
+	close(dir);
+}
+
+void
+saved_admins_remove(const char *interface)
+{
+	char name[NAME_SIZE];
+	const int dir = open_dir();
+
+	if (unlinkat(dir, file_name(interface, ".admins", name), 0) == -1 &&
+	    errno != ENOENT)
+		log_warn("cannot remove " PRIV_DIR
+			 "/%s (the next start needs --admission off, too)",
+		    name);
 	close(dir);
 }
 

@@ -8,6 +8,8 @@
 /* Before a start: complete the mode, the administrators and the mesh id from root's
  * files, and save them there. Ends the process after an error. */
 void saved_admins(struct conf *c, const struct options *o);
+/* After a start with --admission off has succeeded: forget the administrators. */
+void saved_admins_remove(const char *interface);
 /* Get the keys of the last start, after all successions. False: there are none. */
 bool saved_admins_read(const char *interface, struct admins *out);
 /* Did the last start have admission? */

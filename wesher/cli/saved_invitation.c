@@ -29,6 +29,7 @@
 #include "wesher/cli/saved_invitation.h"
 #include "wesher/cli/saved_text.h"
 #include "wesher/cli/service.h"
+#include "wesher/cli/start_undo.h"
 
 #define INVITED_SUFFIX ".invited"
 #define TEXT_SIZE      512
@@ -237,6 +238,8 @@ invitation_option(struct conf *c, struct options *o, char *const *envp,
 	const char *error = NULL;
 	struct saved s = {0};
 
+	/* No step of a start reads root's files before this one. */
+	start_undo_recover(c->interface);
 	if (c->init || !load(c->interface, &s))
 		memset(&s, 0, sizeof(s));
 	o->invited = s.settings;
