@@ -143,6 +143,21 @@ peers_tunnel(const struct member *m)
 	return t;
 }
 
+void
+peers_each_tunnel(const struct peers *ps,
+    void (*visit)(void *arg, const char *name, const struct ipaddr *addr,
+	bool is_announced),
+    void *arg)
+{
+	const struct peer *p;
+
+	TAILQ_FOREACH (p, &ps->all, all)
+		if (p->applied && !p->for_good)
+			visit(arg, p->name, &p->have.addr,
+			    p->why == PEER_OK && p->hold.state == HOLD_NONE &&
+				p->owner.since != 0);
+}
+
 bool
 peers_has_self_key(const struct member *m)
 {

@@ -254,6 +254,14 @@ struct peers_tunnel {
 	uint64_t rx; /* as last read */
 };
 struct peers_tunnel peers_tunnel(const struct member *m);
+/*
+ * Visit the overlay address of each tunnel, except those that `wesher forget` is
+ * removing. is_announced means that a living member announces it, and owns it.
+ */
+void peers_each_tunnel(const struct peers *ps,
+    void (*visit)(void *arg, const char *name, const struct ipaddr *addr,
+	bool is_announced),
+    void *arg);
 /* Request the counters, unless that was done a moment ago. */
 void peers_read_counters(struct peers *ps, int64_t now);
 /* This host's overlay address has changed. */

@@ -209,8 +209,10 @@ release(struct routes *routes, struct device *d)
 {
 	struct peers *peers = routes->self->peers;
 
-	if (d->is_reported)
+	if (d->is_reported) {
 		report(routes, d, LOG_L_INFO);
+		unreachable_list_device(routes, d);
+	}
 	if (peers_with_key(peers, d->id.key) == NULL)
 		(void)priv_peer_del(d->id.key);
 	d->is_wanted = d->is_reported = false;
@@ -299,9 +301,8 @@ devices_result(struct routes *routes, const struct priv_result *r)
 	is_news = route_request_answered(&d->request, r);
 	if (r->error != 0)
 		routes_update_at(routes, d->request.retry_at);
-	else /* after a reboot its packets must not wait for the gateway's offer */
-		unreachable_changed(
-		    routes, d->id.name, &d->addr, PEERS_ADDR_VACANT);
+	else
+		unreachable_list_device(routes, d);
 	if (gateway_result(routes, d) || (!d->is_own && d->gateway == NULL))
 		return true;
 	if (r->error != 0 ? is_news : !d->is_reported)

@@ -22,6 +22,7 @@ routes_init(struct routes *routes, struct addrs *addrs, struct ruleset *ruleset)
 	    .ruleset = ruleset,
 	    .routers.fetch_at = NEVER,
 	    .standby.round_at = NEVER,
+	    .prompt_saves = {.rate = 2, .burst = 16},
 	    .update_at = NEVER,
 	    .updated_at = INT64_MIN / 2};
 	TAILQ_INIT(&routes->routers.all);

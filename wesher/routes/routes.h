@@ -1,6 +1,7 @@
 #ifndef WESHER_ROUTES_ROUTES_H
 #define WESHER_ROUTES_ROUTES_H
 
+#include "common/bucket.h"
 #include "wesher/routes/choice.h"
 #include "wesher/routes/devices.h"
 #include "wesher/routes/gateway.h"
@@ -25,6 +26,8 @@ struct routes {
 	struct standby standby;
 	struct devices devices;
 	struct gateway gateway;
+	struct bucket
+	    prompt_saves; /* for addresses that get their first tunnel */
 
 	/* When routes and devices are next derived from the offers; or NEVER. */
 	int64_t update_at;

@@ -10,6 +10,8 @@
 #include "wesher/net/priv_client.h"
 #include "wesher/routes/routes.h"
 
+#define PROMPT_SAVE_MEMBERS_MAX 64
+
 /* A claim is valid if the member held the address, or if its name derives it.
  * An invented address would cut this host off from a real host. */
 static bool
@@ -37,41 +39,117 @@ request_unreachable(
 		(void)priv_vacant(addr, (uint32_t)(left < most ? left : most));
 }
 
+/* The tunnel of a member that failed may have lasted longer than the member. */
+static void
+list_saved_member(struct routes *routes, const struct state_node *n)
+{
+	struct unreachable *u = &routes->state->unreachable;
+	const struct unreachable_addr *e = unreachable_find(u, &n->overlay);
+	const int64_t since = n->failed != 0 ? n->failed
+					     : self_wall(routes->self);
+
+	if (e == NULL || e->since < since)
+		(void)unreachable_add(u, n->name, &n->overlay, since);
+}
+
+/* Each address is requested once, since wesher-priv limits these requests. */
 void
 unreachable_start(struct routes *routes)
 {
 	const int64_t wall = self_wall(routes->self);
 	struct unreachable *u = &routes->state->unreachable;
 	const struct state_node *n = routes->state->nodes;
-	int64_t since;
 	size_t i;
 
 	for (i = 0; i < u->n; i++)
+		if (u->v[i].had_tunnel)
+			u->v[i].since = wall;
+	for (i = 0; i < routes->state->nnodes; i++, n++)
+		if (is_valid_claim(routes, n) &&
+		    strcmp(n->name, routes->self->name) != 0)
+			list_saved_member(routes, n);
+	for (i = 0; i < u->n; i++)
 		request_unreachable(routes, &u->v[i].addr, u->v[i].since);
 	unreachable_expire(u, wall - routes->conf->forget_after);
-	for (i = 0; i < routes->state->nnodes; i++, n++) {
-		since = n->failed != 0 ? n->failed : wall;
-		if (!is_valid_claim(routes, n) ||
-		    strcmp(n->name, routes->self->name) == 0)
-			continue;
-		request_unreachable(routes, &n->overlay, since);
-		/* Do not displace members that left: no other list has them. */
-		if (u->n < UNREACHABLE_MAX)
-			(void)unreachable_add(u, n->name, &n->overlay, since);
-	}
+}
+
+/*
+ * The host may lose power at any moment, so a new address is saved at once. That would
+ * cost too much in a large mesh, or if a hostile member invents names.
+ */
+static void
+save_new_addr(struct routes *routes)
+{
+	struct self *self = routes->self;
+	const bool is_prompt =
+	    swim_members(self->swim)->n < PROMPT_SAVE_MEMBERS_MAX &&
+	    bucket_take(&routes->prompt_saves, self->now / US_PER_MS);
+
+	self_save(self, is_prompt ? SAVE_NEXT_TICK : SAVE_SOON);
 }
 
 void
 unreachable_changed(struct routes *routes, const char *name,
     const struct ipaddr *addr, enum peers_addr what)
 {
+	struct unreachable *u = &routes->state->unreachable;
+
 	if (what == PEERS_ADDR_VACANT)
-		(void)unreachable_add(&routes->state->unreachable, name, addr,
-		    self_wall(routes->self));
-	else
-		unreachable_drop(&routes->state->unreachable, addr);
+		(void)unreachable_add(u, name, addr, self_wall(routes->self));
+	else if (!unreachable_drop(u, addr) && what == PEERS_ADDR_USED)
+		save_new_addr(routes);
 	if (what == PEERS_ADDR_FREE)
 		(void)priv_vacant(addr, 0);
+}
+
+void
+unreachable_list_device(struct routes *routes, const struct device *d)
+{
+	if (unreachable_find(&routes->state->unreachable, &d->addr) == NULL)
+		save_new_addr(routes);
+	unreachable_changed(routes, d->id.name, &d->addr, PEERS_ADDR_VACANT);
+}
+
+static void
+list_tunnel(struct routes *routes, const char *name, const struct ipaddr *addr)
+{
+	struct unreachable *u = &routes->state->unreachable;
+
+	if (unreachable_add(u, name, addr, self_wall(routes->self)) == 0)
+		u->v[u->n - 1].had_tunnel = true;
+}
+
+struct listing {
+	struct routes *routes;
+	bool saves_living;
+};
+
+/* The state leaves out a member whose name JSON cannot hold, which no host name is. */
+static void
+visit_tunnel(
+    void *arg, const char *name, const struct ipaddr *addr, bool is_announced)
+{
+	const struct listing *l = arg;
+
+	if (!l->saves_living || !is_announced ||
+	    !check_hostname(name, strlen(name)))
+		list_tunnel(l->routes, name, addr);
+}
+
+void
+unreachable_list_tunnels(struct routes *routes, bool saves_living)
+{
+	struct unreachable *u = &routes->state->unreachable;
+	struct listing l = {routes, saves_living};
+	const struct device *d;
+	size_t i;
+
+	for (i = 0; i < u->n; i++)
+		u->v[i].had_tunnel = false;
+	peers_each_tunnel(routes->self->peers, visit_tunnel, &l);
+	TAILQ_FOREACH (d, &routes->devices.all, entry)
+		if (d->is_reported)
+			list_tunnel(routes, d->id.name, &d->addr);
 }
 
 bool

@@ -272,12 +272,16 @@ get_unreachable(const json_t *list, struct unreachable *u)
 		struct ipaddr addr = {0};
 
 		get_overlay(json_object_get(j, "OverlayAddr"), &addr);
-		if (json_is_string(name) && addr.len != 0 &&
-		    check_name(
-			json_string_value(name), json_string_length(name)) &&
-		    unreachable_add(u, json_string_value(name), &addr,
+		if (!json_is_string(name) || addr.len == 0 ||
+		    !check_name(
+			json_string_value(name), json_string_length(name)))
+			continue;
+		if (unreachable_add(u, json_string_value(name), &addr,
 			get_number(j, "Since", INT64_MAX)) == -1)
 			state_alloc_failed = true;
+		else
+			u->v[u->n - 1].had_tunnel = json_is_true(
+			    json_object_get(j, "HadTunnel"));
 	}
 }
 

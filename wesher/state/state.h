@@ -28,7 +28,8 @@
  * "Answered", "Endpoint" and "Also" (ADDRESS:PORT, and a list of them); "Reach"
  * ("open" or "inside") and "Observed"; "Failed", a list of nodes with
  * "FailedAt"; "Vacant", a list of addresses without a tunnel ("Name",
- * "OverlayAddr", "Since"); "KeySince", "OldKeys" (a list of "Key" and "Until"),
+ * "OverlayAddr", "Since", "HadTunnel");
+ * "KeySince", "OldKeys" (a list of "Key" and "Until"),
  * and "FormerKeys", their ids; "Admitted" (a time) and "Admission" (the
  * signature); "Expelled", a list with "Name", "Time" and "Signature";
  * "SigningKey" and "Serial"; "Announced", this host's address, and "Kept", the

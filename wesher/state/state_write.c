@@ -11,7 +11,8 @@
 #include "wesher/proto/node_meta.h"
 #include "wesher/state/state_int.h"
 
-#define DUMP_FLAGS JSON_INDENT(2)
+#define DUMP_FLAGS	      JSON_INDENT(2)
+#define UNREACHABLE_SAVED_MIN 1024
 
 json_t *
 state_put_bytes(const uint8_t *p, size_t len)
@@ -101,19 +102,32 @@ is_utf8(const char *name)
 	return j != NULL;
 }
 
-/* Returns NULL if the list is empty. */
+/* The address matters even if JSON cannot hold the name. */
 static json_t *
-put_unreachable(const struct unreachable *u)
+put_unreachable_addr(const struct unreachable_addr *e)
 {
+	return json_pack("{s:s, s:o, s:o*, s:o*}", "Name",
+	    is_utf8(e->name) ? e->name : "?", "OverlayAddr", put_ip(&e->addr),
+	    "Since", put_time(e->since), "HadTunnel",
+	    e->had_tunnel ? json_true() : NULL);
+}
+
+/*
+ * Returns NULL if the list is empty. The reader limits the size of the file, so the
+ * oldest entries give way to the members of a very large mesh.
+ */
+static json_t *
+put_unreachable(const struct state *s)
+{
+	const struct unreachable *u = &s->unreachable;
+	const size_t room = UNREACHABLE_SAVED_MIN +
+			    (s->nnodes < MAX_PEERS ? MAX_PEERS - s->nnodes : 0);
 	json_t *list = u->n == 0 ? NULL : json_array();
 	size_t i;
 
-	for (i = 0; i < u->n; i++)
-		if (is_utf8(u->v[i].name))
-			(void)json_array_append_new(list,
-			    json_pack("{s:s, s:o, s:o*}", "Name", u->v[i].name,
-				"OverlayAddr", put_ip(&u->v[i].addr), "Since",
-				put_time(u->v[i].since)));
+	for (i = u->n > room ? u->n - room : 0; i < u->n; i++)
+		(void)json_array_append_new(
+		    list, put_unreachable_addr(&u->v[i]));
 	return list;
 }
 
@@ -235,8 +249,8 @@ format_rest(const struct state *s)
 	json_t *j = json_pack("{s:I, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 	    "Incarnation", (json_int_t)s->incarnation, "Attempt",
 	    s->has_attempt ? json_integer(s->attempt) : NULL, "Vacant",
-	    put_unreachable(&s->unreachable), "Moved", put_time(s->moved),
-	    "Saved", put_time(s->saved), "Sealed", put_number(s->usage.own),
+	    put_unreachable(s), "Moved", put_time(s->moved), "Saved",
+	    put_time(s->saved), "Sealed", put_number(s->usage.own),
 	    "SealedByAll", put_number(s->usage.all));
 	char *text;
 

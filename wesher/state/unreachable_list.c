@@ -27,9 +27,9 @@ int
 unreachable_add(struct unreachable *u, const char *name,
     const struct ipaddr *addr, int64_t since)
 {
-	struct unreachable_addr new = {strdup(name), *addr, since}, *v;
+	struct unreachable_addr new = {strdup(name), *addr, since, false}, *v;
 
-	unreachable_drop(u, addr);
+	(void)unreachable_drop(u, addr);
 	if (u->n == UNREACHABLE_MAX)
 		remove_entry(u, 0);
 	v = reallocarray(u->v, u->n + 1, sizeof(*v));
@@ -43,16 +43,25 @@ unreachable_add(struct unreachable *u, const char *name,
 	return 0;
 }
 
-void
-unreachable_drop(struct unreachable *u, const struct ipaddr *addr)
+struct unreachable_addr *
+unreachable_find(const struct unreachable *u, const struct ipaddr *addr)
 {
 	size_t i;
 
 	for (i = 0; i < u->n; i++)
-		if (ipaddr_eq(&u->v[i].addr, addr)) {
-			remove_entry(u, i);
-			return;
-		}
+		if (ipaddr_eq(&u->v[i].addr, addr))
+			return &u->v[i];
+	return NULL;
+}
+
+bool
+unreachable_drop(struct unreachable *u, const struct ipaddr *addr)
+{
+	const struct unreachable_addr *e = unreachable_find(u, addr);
+
+	if (e != NULL)
+		remove_entry(u, (size_t)(e - u->v));
+	return e != NULL;
 }
 
 bool

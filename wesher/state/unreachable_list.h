@@ -6,17 +6,21 @@
 #include <stdint.h>
 
 #include "common/addr.h"
+#include "common/check.h"
 
 /*
  * Overlay addresses of members that no tunnel leads to. wesher-priv makes them
- * unreachable; the list is saved, so that it does so after a reboot too.
+ * unreachable; the list is saved, so that it does so after a reboot too. A reboot
+ * ends all tunnels, so the list also has those that no saved member stands for.
  */
-#define UNREACHABLE_MAX 1024 /* the oldest are dropped first */
+#define UNREACHABLE_MAX MAX_PEERS /* the oldest are dropped first */
 
 struct unreachable_addr {
 	char *name; /* the member's; malloc'ed */
 	struct ipaddr addr;
 	int64_t since; /* wall s */
+	bool
+	    had_tunnel; /* at the last save, so its time begins at the next start */
 };
 
 struct unreachable {
@@ -29,7 +33,11 @@ void unreachable_free(struct unreachable *u);
  * out of memory. */
 int unreachable_add(struct unreachable *u, const char *name,
     const struct ipaddr *addr, int64_t since);
-void unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
+/* Returns the entry of an address, or NULL. */
+struct unreachable_addr *
+unreachable_find(const struct unreachable *u, const struct ipaddr *addr);
+/* Returns false if the address has no entry. */
+bool unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
 /* Remove one entry of a member and store its address in *addr. Returns false if
  * the member has none. */
 bool

@@ -100,26 +100,72 @@ test_clock_behind(void **state)
 	assert_int_equal(told("left"), 3 * DAY);
 }
 
-/* Members that left are in no other list of the state. */
-static void
-test_many_saved(void **state)
+static char *disk; /* the text of the state file */
+
+static int
+save_to_disk(const struct state *s)
 {
-	struct ipaddr a = addr_of("left");
-	char name[16];
+	size_t len;
+
+	free(disk);
+	assert_non_null(disk = state_format(s, &len));
+	return 0;
+}
+
+/* The host loses power, and boots so many seconds later. */
+static void
+reboot(int64_t later)
+{
+	char why[STATE_WHY_SIZE];
+
+	mesh_free(w.mesh);
+	assert_int_equal(
+	    state_parse(disk, strlen(disk), &w.st, why, sizeof(why)), 0);
+	w.wall += later;
+	w.nvacant = 0;
+	begin();
+	hello(0);
+}
+
+static void
+join_two(void)
+{
+	seed("seed");
+	up(0);
+	resolved("192.0.2.2");
+	join_answer(two, 2);
+}
+
+/* A host that was cut off from a large mesh has lost all its tunnels. */
+static void
+test_many_lost(void **state)
+{
+	struct ipaddr a = addr_of("first");
 	unsigned i;
 
 	(void)state;
-	w.st.nodes = calloc(UNREACHABLE_MAX + 5, sizeof(*w.st.nodes));
-	for (i = 0; i < UNREACHABLE_MAX + 5; i++) {
-		snprintf(name, sizeof(name), "n%u", i);
-		(void)node(i, name);
+	up(0);
+	unreachable_changed(&w.mesh->routes, "first", &a, PEERS_ADDR_VACANT);
+	for (i = 0; i < 3000; i++) {
+		a = (struct ipaddr){4, {10, 0, (uint8_t)(i >> 8), (uint8_t)i}};
+		unreachable_changed(
+		    &w.mesh->routes, "other", &a, PEERS_ADDR_VACANT);
 	}
-	assert_int_equal(
-	    unreachable_add(&w.st.unreachable, "left", &a, w.wall), 0);
-	begin();
-	hello(0);
-	assert_int_equal(list()->n, UNREACHABLE_MAX);
-	assert_true(unreachable_take(list(), "left", &a));
+	mesh_stop(w.mesh, w.now);
+	reboot(0);
+	assert_int_equal(told("first"), 3 * DAY);
+	assert_int_equal(list()->n, 3001);
+}
+
+static void
+test_killed_after_a_join(void **state)
+{
+	(void)state;
+	join_two();
+	run_for(US_PER_MS, true);
+	reboot(0);
+	assert_int_equal(told("node2"), 3 * DAY);
+	assert_int_equal(told("node3"), 3 * DAY);
 }
 
 /* A living member has an address and gets no tunnel. Root forgets a member
@@ -130,10 +176,7 @@ test_without_tunnel(void **state)
 	struct peer_view v = {.why = PEER_NO_FAMILY, .decoded = true};
 
 	(void)state;
-	seed("seed");
-	up(0);
-	resolved("192.0.2.2");
-	join_answer(two, 2);
+	join_two();
 	run_for(2 * US_PER_S, true);
 	v.meta.overlay = addr_of("node9");
 	unreachable_renew(&w.mesh->routes, &v);
@@ -158,10 +201,7 @@ test_comes_and_goes(void **state)
 	struct ipaddr a = addr_of("node2");
 
 	(void)state;
-	seed("seed");
-	up(0);
-	resolved("192.0.2.2");
-	join_answer(two, 2);
+	join_two();
 	run_for(5 * US_PER_S, true);
 	assert_int_equal(list()->n, 0);
 	leaves(&two[0]);
@@ -171,7 +211,7 @@ test_comes_and_goes(void **state)
 	assert_true(ipaddr_eq(&list()->v[0].addr, &a));
 	alive(&back);
 	run_for(5 * US_PER_S, true);
-	assert_int_equal(list()->n, 0);
+	assert_null(unreachable_find(list(), &a));
 	leaves(&back);
 	run_for(30 * US_PER_S, true);
 	assert_true(mesh_forget(w.mesh, w.now, "node2", w.line, 256));
@@ -216,8 +256,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_start), T(test_clock_behind),
-	    T(test_many_saved), T(test_without_tunnel), T(test_comes_and_goes),
-	    T(test_list)};
+	    T(test_many_lost), T(test_killed_after_a_join),
+	    T(test_without_tunnel), T(test_comes_and_goes), T(test_list)};
 
+	ops.save = save_to_disk;
 	return cmocka_run_group_tests_name("vacant", tests, NULL, NULL);
 }
