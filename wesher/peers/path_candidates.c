@@ -11,6 +11,7 @@
 
 #define PORTS_PER_ADDR_MAX 2
 #define FAILURES_MAX	   3
+#define IPV4_TRIALS_MAX	   (PORTS_PER_ADDR_MAX * FAILURES_MAX)
 /* Other addresses than the announced one have turns only in so many searches. */
 #define TURNS_MAX 8
 
@@ -112,15 +113,30 @@ path_candidates_have(const struct path_candidates *all, const struct ipaddr *ip)
 	return false;
 }
 
+/* Anybody can forge a path message that does not come through the tunnel. */
+static bool
+is_named_by_member(
+    const struct path_candidates *all, const struct path_candidate *c)
+{
+	return c->origin == PEERS_ORIGIN_JOINED ||
+	       c->origin == PEERS_ORIGIN_ANNOUNCED || all->told.n == 0 ||
+	       all->told_by_tunnel;
+}
+
+/* A forged list displaces candidates with their failures, so the trials are counted too. */
 const struct path_candidate *
-path_candidates_public_ipv4(const struct path_candidates *all)
+path_candidates_next_ipv4(struct path_candidates *all)
 {
 	const struct path_candidate *c;
 
+	if (all->ipv4_trials == IPV4_TRIALS_MAX)
+		return NULL;
 	for (c = all->c; c < all->c + all->n; c++)
 		if (c->at.ip.len == 4 && !ipaddr_is_private(&c->at.ip) &&
-		    c->failures < FAILURES_MAX)
+		    c->failures < FAILURES_MAX && is_named_by_member(all, c)) {
+			all->ipv4_trials++;
 			return c;
+		}
 	return NULL;
 }
 
@@ -345,6 +361,8 @@ path_candidates_worked(struct path_candidates *all, const struct ipport *at)
 		return;
 	c->outcome = PEERS_OUTCOME_ANSWERED;
 	c->failures = 0;
+	if (at->ip.len == 4)
+		all->ipv4_trials = 0;
 }
 
 void
@@ -361,6 +379,7 @@ path_candidates_forgive(struct path_candidates *all)
 {
 	struct path_candidate *c;
 
+	all->ipv4_trials = 0;
 	for (c = all->c; c < all->c + all->n; c++) {
 		c->outcome = PEERS_OUTCOME_UNTRIED;
 		c->failures = 0;

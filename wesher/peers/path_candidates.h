@@ -21,7 +21,10 @@ struct path_candidate {
 /* The endpoints at which a member may be reached. */
 struct path_candidates {
 	struct ipport contact; /* where a join has reached its gossip port */
-	struct endpoints told; /* by the member itself */
+	struct endpoints told; /* in the member's name */
+	bool told_by_tunnel; /* and so surely by the member itself */
+	uint8_t
+	    ipv4_trials; /* of a working IPv6 tunnel, since the last success */
 	struct ipport chosen; /* the one to switch to */
 	uint16_t last_tag;
 	unsigned n;
@@ -46,9 +49,10 @@ path_candidates_try(struct path_candidates *all, const struct ipport *at);
 /* The candidate with that tag or endpoint, or NULL. */
 struct path_candidate *
 path_candidates_by_tag(struct path_candidates *all, uint16_t tag);
-/* The first with a public IPv4 address that is still worth a trial, or NULL. */
+/* Take a public IPv4 endpoint for which a working tunnel may be interrupted, or
+ * return NULL. */
 const struct path_candidate *
-path_candidates_public_ipv4(const struct path_candidates *all);
+path_candidates_next_ipv4(struct path_candidates *all);
 /* Is there one at this address, with any port? */
 bool path_candidates_have(
     const struct path_candidates *all, const struct ipaddr *ip);

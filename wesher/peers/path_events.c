@@ -178,7 +178,7 @@ peers_seek_ipv4_observer(struct peers *ps, int64_t now)
 	ps->now = now;
 	TAILQ_FOREACH (p, &ps->all, all)
 		if (has_observer_by_ipv6(p) &&
-		    (c = path_candidates_public_ipv4(&p->path->candidates)) !=
+		    (c = path_candidates_next_ipv4(&p->path->candidates)) !=
 			NULL) {
 			path_switch(ps, p, &c->at);
 			return;

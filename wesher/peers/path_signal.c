@@ -304,6 +304,8 @@ dispatch(struct peers *ps, struct peer *p, const struct ipport *from,
 		return;
 	if (m->kind != PATH_SYNC) {
 		p->path->candidates.told = m->endpoints;
+		p->path->candidates.told_by_tunnel = ipaddr_eq(
+		    &from->ip, &p->want.addr);
 		path_candidates_update(ps, p);
 	}
 	p->path->echoed |= m->kind <= PATH_ECHO_REPLY;

@@ -294,6 +294,59 @@ test_a_direct_tunnel_stays(void **state)
 	}
 }
 
+/* A member whose tunnel works by IPv6. */
+static struct remote *
+ipv6_remote(void)
+{
+	struct remote *r = open_remote(2, META_PATHS);
+
+	r->at.ip = r->m->at.ip = (struct ipaddr){
+	    16, {0x20, 1, 0x0d, 0xb8, [15] = 2}};
+	publish(r, PEERS_JOIN_REPLY);
+	run(10 * S);
+	assert_true(works(r, PEERS_PATH_DIRECT));
+	r->moves = 0;
+	return r;
+}
+
+/* This host seeks its outer IPv4 port after each forged message. */
+static void
+test_an_ipv6_tunnel_stays(void **state)
+{
+	struct remote *r = ipv6_remote();
+	unsigned t;
+
+	(void)state;
+	for (t = 0; t < DURATION; t++) {
+		(void)forge(r, PATH_ECHO + t % PATH_SYNC, 0, NULL);
+		peers_seek_ipv4_observer(w.peers, w.now);
+		run(S);
+	}
+	assert_int_equal(r->moves, 0);
+	assert_true(works(r, PEERS_PATH_DIRECT));
+}
+
+/* The member's own IPv4 endpoint is silent, and forged lists make it look new. */
+static void
+test_an_ipv4_endpoint_has_few_trials(void **state)
+{
+	struct remote *r = ipv6_remote();
+	struct path_message m = message_of(r, PATH_ECHO);
+	unsigned t;
+
+	(void)state;
+	m.endpoints = (struct endpoints){
+	    1, {{{{4, {203, 0, 113, 2}}, 51820}, true}}};
+	for (t = 0; t < DURATION; t++) {
+		(void)forge(r, PATH_ANSWER, 0, NULL);
+		deliver(&r->meta.overlay, &m);
+		peers_seek_ipv4_observer(w.peers, w.now);
+		run(S);
+	}
+	assert_in_range(r->moves, 2, 12); /* there and back */
+	assert_true(works(r, PEERS_PATH_DIRECT));
+}
+
 /* Only WireGuard's keepalive shows that it works. */
 static void
 test_a_filtered_tunnel_stays(void **state)
@@ -389,6 +442,8 @@ main(void)
 	    TEST(test_notices_cause_few_punches),
 	    TEST(test_forwards_nothing_to_an_invented_member),
 	    TEST(test_a_direct_tunnel_stays),
+	    TEST(test_an_ipv6_tunnel_stays),
+	    TEST(test_an_ipv4_endpoint_has_few_trials),
 	    TEST(test_a_filtered_tunnel_stays),
 	    TEST(test_a_tunnel_stays_in_a_flood),
 	    TEST(test_a_flood_does_not_stop_renewals),
