@@ -93,6 +93,45 @@ find_enforcer(const json_t *doc, const json_t *to, struct query *q)
 	return to;
 }
 
+/*
+ * Remove what the host that filters does not believe of a different host. Signed rules
+ * need an admission for a name. So does a key, if it is that of a device elsewhere.
+ */
+static void
+drop_unproven(
+    struct party *p, const json_t *host, const json_t *by, bool is_signed)
+{
+	const json_t *admission = json_object_get(host, "admission");
+	const char *gateway = reply_raw(host, "gateway");
+
+	if (host == NULL || host == by ||
+	    !json_is_false(json_object_get(
+		admission != NULL ? admission : host, "admitted")))
+		return;
+	if (is_signed)
+		p->name =
+		    ""; /* no rule has it, and NULL stands for any router */
+	if (gateway[0] != '\0' && strcmp(gateway, reply_raw(by, "name")) != 0)
+		p->has_key = false;
+}
+
+/* The hosts of the status that a query is about; NULL: it has none. */
+struct hosts {
+	const json_t *doc, *from, *to, *by;
+};
+
+static unsigned
+verdict(const struct hosts *h, const struct rules *r, struct query q,
+    bool is_signed)
+{
+	drop_unproven(&q.from, h->from, h->by, is_signed);
+	drop_unproven(&q.to, h->to, h->by, is_signed);
+	/* The sender gives the route only to a router that `via` names. */
+	if (is_signed && q.to.addr.len != 0)
+		drop_unproven(&q.router, h->by, h->from, true);
+	return rules_verdict(r, &q);
+}
+
 static int
 say(bool passes, const char *why)
 {
@@ -121,6 +160,21 @@ say_line(const struct rules *r, unsigned line)
 	snprintf(why, sizeof(why), "line %u: %s", line,
 	    shown + strspn(shown, " \t"));
 	return say(true, why);
+}
+
+static int
+say_blocked(const struct rules *r, const struct query *q, const char *why)
+{
+	const unsigned line = rules_verdict(r, q);
+	char text[SHOWN_MAX];
+
+	if (line == 0)
+		return say(false, why);
+	snprintf(text, sizeof(text),
+	    "%s; line %u needs an admission for the name or the key: see "
+	    "`wesher members`",
+	    why, line);
+	return say(false, text);
 }
 
 static bool
@@ -153,6 +207,7 @@ explain(const json_t *doc, const struct saved_rules *s, struct query *q)
 	const json_t *from = find_party(doc, &q->from),
 		     *to = find_party(doc, &q->to);
 	const json_t *by = find_enforcer(doc, to, q);
+	const struct hosts h = {doc, from, to, by};
 	const struct rules *r = &s->signed_rules;
 	unsigned line = 0;
 
@@ -170,8 +225,9 @@ explain(const json_t *doc, const struct saved_rules *s, struct query *q)
 		return say(false,
 		    "this host is closed until it has the required version");
 	if (by == doc && s->local.head != NULL &&
-	    (line = rules_verdict(&s->local, q)) == 0)
-		return say(false, "no line of --rules-file lets it pass");
+	    (line = verdict(&h, &s->local, *q, false)) == 0)
+		return say_blocked(
+		    &s->local, q, "no line of --rules-file lets it pass");
 	if (by != NULL && by != doc)
 		warn_unknown(by, r->version);
 	if (r->head == NULL)
@@ -180,9 +236,9 @@ explain(const json_t *doc, const struct saved_rules *s, struct query *q)
 	if (by != NULL && by != doc && reply_number(by, "rules_version") == 0)
 		return say(true, "the host that receives it does not enforce "
 				 "the signed rules");
-	line = rules_verdict(r, q);
+	line = verdict(&h, r, *q, true);
 	return line != 0 ? say_line(r, line)
-			 : say(false, "no line lets it pass");
+			 : say_blocked(r, q, "no line lets it pass");
 }
 
 int

@@ -44,6 +44,9 @@ is_in_sync(const struct peers *ps, const struct peer *p)
 {
 	if (!p->wanted)
 		return !p->applied;
+	/* The metadata of a held tunnel may be for a different key. */
+	if (p->req.resend && p->hold.state != HOLD_ACTIVE)
+		return false;
 	return p->applied && !p->req.reset && !p->req.renew &&
 	       p->req.keepalive == path_keeps_alive(ps, p) &&
 	       tunnel_eq(&p->want, &p->have) && !has_lost_session(p);
@@ -95,6 +98,7 @@ send_set(struct peers *ps, struct peer *p)
 
 	if ((p->req.sent = malloc(sizeof(*p->req.sent))) == NULL)
 		return 0;
+	p->req.resend = p->req.resend && p->hold.state == HOLD_ACTIVE;
 	m.namelen = p->namelen;
 	memcpy(m.name, p->name, p->namelen);
 	m.attempt = p->want.attempt;
@@ -219,6 +223,19 @@ peers_set_again(struct peers *ps, int64_t now, const struct member *m)
 }
 
 void
+peers_resend(struct peers *ps, int64_t now, const struct member *m)
+{
+	struct peer *p = m->udata;
+
+	if (p == NULL)
+		return;
+	ps->now = now;
+	p->req.resend = true;
+	peer_enqueue(ps, p);
+	peer_send_requests(ps);
+}
+
+void
 peer_reset(struct peers *ps, struct peer *p)
 {
 	p->req.reset = true;
@@ -233,6 +250,7 @@ set_failed(
 	bool is_new_error = p->why != PEER_REFUSED || p->req.refused != error;
 
 	p->req.reset = false;
+	p->req.resend |= error == EBUSY;
 	if (path_refused(ps, p, error))
 		return;
 	if (error == ESTALE)

@@ -19,6 +19,7 @@ struct peer_request {
 	int16_t refused; /* the errno of the last refusal */
 	bool reset; /* remove the peer and add it, for a new handshake */
 	bool renew; /* set the endpoint of its path, even if it is the same */
+	bool resend; /* the same tunnel, with different signatures or flags */
 	bool keepalive; /* as requested last */
 	bool handover; /* it waits for the former owner's request */
 };

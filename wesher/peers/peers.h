@@ -286,6 +286,9 @@ void peers_retry(struct peers *ps, int64_t now);
 void peers_skip_hold_down(const struct member *m);
 /* Request m's tunnel again, since wesher-priv may have removed it. */
 void peers_set_again(struct peers *ps, int64_t now, const struct member *m);
+/* The same without any effect on a working tunnel: m's signatures or its claim to its
+ * name have changed. */
+void peers_resend(struct peers *ps, int64_t now, const struct member *m);
 /* m is about to be freed. for_good is true if `wesher forget` removed it. */
 void
 peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good);

@@ -211,7 +211,7 @@ report_devices(const struct mesh *m)
 
 	/* clang-format off */
 	TAILQ_FOREACH (d, &m->routes.devices.all, entry)
-		json_array_append_new(list, json_pack("{ss ss so ss so ss?}",
+		json_array_append_new(list, json_pack("{ss ss so ss so ss? sb}",
 		    "name", d->id.name,
 		    "overlay", ipaddr_str(&d->addr, addr),
 		    "gateway", json_text_or_null(device_gateway_name(&m->routes, d)),
@@ -219,7 +219,8 @@ report_devices(const struct mesh *m)
 			WG_KEY_LEN, BASE64),
 		    "handshake", d->handshake == 0 ? json_null() :
 			json_integer(wall > d->handshake ? wall - d->handshake : 0),
-		    "why", device_why(d)));
+		    "why", device_why(d),
+		    "admitted", device_is_signed(&m->routes, d)));
 	/* clang-format on */
 	return list;
 }

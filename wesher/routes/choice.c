@@ -120,8 +120,12 @@ bool
 choice_rules_allow(const struct routes *routes, const struct router *r,
     const struct ipnet *net)
 {
-	return rules_allow_route(
-	    &routes->ruleset->own.rules, net, r->member->name, r->tunnel.key);
+	const struct rules *rules = &routes->ruleset->own.rules;
+
+	/* Checking a signature is slow, so the name comes last. */
+	return rules_allow_route(rules, net, NULL, r->tunnel.key) ||
+	       (rules_allow_route(rules, net, r->member->name, r->tunnel.key) &&
+		   admit_proves_name(routes->trust, r->member));
 }
 
 /* The higher the better. A member that has failed may still have a working tunnel. */

@@ -75,18 +75,36 @@ gateway_key(const struct routes *routes, const struct device *d)
 	return d->is_own ? routes->self->id.wireguard : d->gateway->tunnel.key;
 }
 
+static struct record
+claim_of_device(
+    const struct offered_device *id, const uint8_t gateway[WG_KEY_LEN])
+{
+	struct record claim = {0};
+
+	strlcpy(claim.name, id->name, sizeof(claim.name));
+	memcpy(claim.subject.wireguard, id->key, WG_KEY_LEN);
+	memcpy(claim.subject.signing, gateway, SIGNING_KEY_LEN);
+	return claim;
+}
+
 enum standing
 device_standing(const struct routes *routes, const struct offered_device *id,
     const uint8_t gateway[WG_KEY_LEN])
 {
-	struct record claim = {0};
+	struct record claim = claim_of_device(id, gateway);
 
-	if (routes->trust->admins.n == 0)
-		return STANDING_ADMITTED;
-	strlcpy(claim.name, id->name, sizeof(claim.name));
-	memcpy(claim.subject.wireguard, id->key, WG_KEY_LEN);
-	memcpy(claim.subject.signing, gateway, SIGNING_KEY_LEN);
-	return standing_of(routes->trust, &claim);
+	return routes->trust->admins.n == 0
+		   ? STANDING_ADMITTED
+		   : standing_of(routes->trust, &claim);
+}
+
+bool
+device_is_signed(const struct routes *routes, const struct device *d)
+{
+	return routes->trust->admins.n > 0 &&
+	       (d->is_own || d->gateway != NULL) &&
+	       device_standing(routes, &d->id, gateway_key(routes, d)) ==
+		   STANDING_ADMITTED;
 }
 
 void
@@ -228,10 +246,15 @@ request(struct routes *routes, struct device *d)
 	    .flags = PRIV_PEER_DEVICE | PRIV_PEER_PASSIVE |
 		     (routes->conf->no_etc_hosts ? 0 : PRIV_PEER_HOSTS)};
 	const int64_t now = routes->self->now;
+	const struct record claim = claim_of_device(
+	    &d->id, gateway_key(routes, d));
+	const uint32_t chain = standing_chain_digest(routes->trust, &claim);
 
 	d->is_wanted = true;
-	if (!d->is_own && d->gateway->is_renewed)
+	/* wesher-priv grants rights by the signatures of the last request. */
+	if (chain != d->chain || (!d->is_own && d->gateway->is_renewed))
 		d->request = (struct route_request){0};
+	d->chain = chain;
 	if (route_request_is_due(&d->request, now)) {
 		memcpy(p.name, d->id.name, p.namelen);
 		memcpy(p.key, d->id.key, WG_KEY_LEN);

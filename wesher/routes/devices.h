@@ -23,6 +23,7 @@ struct device {
 	bool is_wanted; /* wesher-priv was asked for it */
 	const char *why; /* it is not wanted; else NULL */
 	struct route_request request;
+	uint32_t chain; /* the digest of the signatures in that request */
 	int64_t
 	    yields_at; /* to the member that claims its address; 0: none does */
 	bool is_reported; /* the log says that it is there */
@@ -46,6 +47,8 @@ device_gateway_name(const struct routes *routes, const struct device *d);
 /* Judge its admission, which has the gateway's key in place of a signing key. */
 enum standing device_standing(const struct routes *routes,
     const struct offered_device *id, const uint8_t gateway[WG_KEY_LEN]);
+/* Has an administrator admitted it? Without --admin-key none has. */
+bool device_is_signed(const struct routes *routes, const struct device *d);
 
 void devices_router_gone(struct routes *routes, const struct router *r);
 void devices_update(struct routes *routes);

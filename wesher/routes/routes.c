@@ -112,7 +112,7 @@ routes_stat(struct routes *routes, const struct priv_stat *s)
 static bool
 has_new_records(const struct routes *routes)
 {
-	return routes->devices.n > 0 &&
+	return (routes->devices.n > 0 || !TAILQ_EMPTY(&routes->routers.all)) &&
 	       routes->records_seen != routes->trust->records.changes;
 }
 

@@ -56,6 +56,7 @@ struct member {
 	uint32_t direct_inc; /* the last incarnation in a packet of its own */
 	uint32_t spoken_inc; /* the same or in its push/pull, or its first */
 	uint32_t key; /* the mesh's: the cluster key that it used last, or 0 */
+	uint32_t chain; /* the mesh's: a digest of its signatures, or 0 */
 	LIST_ENTRY(member) by_addr;
 	TAILQ_ENTRY(member) evict;
 	struct suspicion *suspicion;

@@ -58,6 +58,28 @@ admit_is_signed(const struct trust *trust, const struct member *mb)
 }
 
 bool
+admit_proves_name(const struct trust *trust, const struct member *mb)
+{
+	/* With require, each member's signature was checked on arrival. */
+	return trust->conf->admission == ADMISSION_REQUIRE ||
+	       admit_is_signed(trust, mb);
+}
+
+void
+admit_follow_chain(struct trust *trust, struct member *mb)
+{
+	const uint32_t before = mb->chain;
+	struct record claim;
+
+	if (trust->admins.n == 0 || mb->is_self)
+		return;
+	claim_of_member(mb, &claim);
+	mb->chain = standing_chain_digest(trust, &claim);
+	if (before != 0 && before != mb->chain)
+		peers_resend(trust->self->peers, trust->self->now, mb);
+}
+
+bool
 admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
 {
 	struct record claim;

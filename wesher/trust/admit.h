@@ -42,8 +42,13 @@ void admit_sign(
 void admit_prune(struct trust *trust, int64_t now);
 /* Remove the tunnel that the host of an expulsion has kept from the last run. */
 void admit_drop_expelled(const struct trust *trust, const struct record *r);
+/* wesher-priv grants rights by the signatures that came with a tunnel. Request the
+ * tunnel again if these have changed. */
+void admit_follow_chain(struct trust *trust, struct member *mb);
 /* Is the member admitted? Without --admin-key, every member is. */
 bool admit_is_signed(const struct trust *trust, const struct member *mb);
+/* Do signed access rules know the member by its name? */
+bool admit_proves_name(const struct trust *trust, const struct member *mb);
 /* May a member of the last run have a tunnel? */
 bool
 admit_saved_may_stay(const struct trust *trust, const struct state_node *n);

@@ -243,6 +243,24 @@ standing_fill_chain(const struct trust *trust, struct priv_peer_set *p)
 	}
 }
 
+uint32_t
+standing_chain_digest(const struct trust *trust, const struct record *claim)
+{
+	const struct member_table *t = swim_members(trust->self->swim);
+	struct priv_peer_set p = {.chain.admission = claim->sig};
+	uint64_t digest;
+
+	strlcpy(p.name, claim->name, sizeof(p.name));
+	memcpy(p.key, claim->subject.wireguard, WG_KEY_LEN);
+	memcpy(p.signing_key, claim->subject.signing, SIGNING_KEY_LEN);
+	standing_fill_chain(trust, &p);
+	p.flags = trust->mesh->has_id | trust->mesh->old_format_ended << 1;
+	digest = member_hash(t, &p, sizeof(p)) ^
+		 member_hash(t, trust->admins.key,
+		     trust->admins.n * sizeof(trust->admins.key[0]));
+	return (uint32_t)digest | 1;
+}
+
 static void
 describe(
     const char *name, const uint8_t *meta, size_t len, struct known_host *h)

@@ -32,6 +32,10 @@ const char *standing_reason(enum standing s);
 /* Add the signatures that wesher-priv needs to a request with those of the metadata. */
 void standing_fill_chain(const struct trust *trust, struct priv_peer_set *p);
 
+/* A digest of those signatures and of what else wesher-priv judges them by; never 0. */
+uint32_t
+standing_chain_digest(const struct trust *trust, const struct record *claim);
+
 struct known_host {
 	struct record
 	    claim; /* of a member that failed, only the WireGuard key */

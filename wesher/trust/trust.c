@@ -46,6 +46,7 @@ trust_start(struct trust *trust, int64_t now)
 void
 trust_member_event(struct trust *trust, const struct swim_event *ev)
 {
+	admit_follow_chain(trust, ev->m);
 	if (ev->direct && ev->pushpull)
 		expel_send_missing(trust, ev->m);
 }
@@ -61,11 +62,25 @@ trust_members_changed(struct trust *trust, int64_t now)
 	publish_follow_up(trust, now);
 }
 
+static void
+follow_records(struct trust *trust)
+{
+	const struct member_table *t = swim_members(trust->self->swim);
+	unsigned i;
+
+	if (trust->records_seen == trust->records.changes)
+		return;
+	trust->records_seen = trust->records.changes;
+	for (i = 0; i < t->n; i++)
+		admit_follow_chain(trust, t->list[i]);
+}
+
 void
 trust_tick(struct trust *trust, int64_t now)
 {
 	/* First, so that nothing goes to a member that a record has removed. */
 	records_settle(trust, now);
+	follow_records(trust);
 	key_rotation_tick(trust, now);
 	spread_tick(trust, now);
 	door_tick(trust, now);
@@ -77,7 +92,9 @@ trust_tick(struct trust *trust, int64_t now)
 int64_t
 trust_deadline(const struct trust *trust)
 {
-	int64_t d = trust->records.changed ? trust->self->now : NEVER;
+	const bool has_news = trust->records.changed ||
+			      trust->records_seen != trust->records.changes;
+	int64_t d = has_news ? trust->self->now : NEVER;
 
 	d = earlier(d, key_rotation_deadline(trust));
 	d = earlier(d, spread_deadline(&trust->spread));

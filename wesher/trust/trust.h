@@ -26,6 +26,8 @@ struct trust {
 	struct admins admins;
 
 	struct records records;
+	unsigned
+	    records_seen; /* the count of changes that the tunnels have followed */
 	struct admit admit;
 	struct spread spread;
 	struct door door;
