@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/base64.h"
 #include "common/log.h"
@@ -17,14 +18,15 @@
 
 /* If the party is this host of the status, complete it. */
 static bool
-identify(struct party *p, const json_t *host, const char *addr_key)
+identify(struct party *p, const json_t *host, const char *addr_key,
+    int (*compare)(const char *, const char *))
 {
 	uint8_t key[WG_KEY_LEN];
 	const bool has_key =
 	    base64_take(key, WG_KEY_LEN, reply_raw(host, "pubkey")) != NULL;
 	struct ipaddr addr;
 
-	if (p->name != NULL ? !word_is(p->name, reply_raw(host, "name"))
+	if (p->name != NULL ? compare(p->name, reply_raw(host, "name")) != 0
 	    : p->has_key
 		? !has_key || memcmp(key, p->key, WG_KEY_LEN) != 0
 		: ipaddr_parse(reply_raw(host, addr_key), &addr) == -1 ||
@@ -36,25 +38,35 @@ identify(struct party *p, const json_t *host, const char *addr_key)
 	return true;
 }
 
-/* Returns this host, a member or a device of the status; or NULL. */
 static const json_t *
-find_party(const json_t *doc, struct party *p)
+search_hosts(const json_t *doc, struct party *p,
+    int (*compare)(const char *, const char *))
 {
 	static const char *const lists[] = {"members", "devices"};
 	const json_t *host;
 	size_t i, k;
 
-	if (identify(p, doc, "overlay_addr"))
+	if (identify(p, doc, "overlay_addr", compare))
 		return doc;
 	for (k = 0; k < 2; k++)
 		json_array_foreach(json_object_get(doc, lists[k]), i, host)
 		{
-			if (identify(p, host, "overlay"))
+			if (identify(p, host, "overlay", compare))
 				return host;
 		}
-	if (p->name != NULL)
-		log_warnx("no member has the name %s at present", p->name);
 	return NULL;
+}
+
+/* Returns this host, a member or a device of the status; or NULL. */
+static const json_t *
+find_party(const json_t *doc, struct party *p)
+{
+	const json_t *host = search_hosts(doc, p, strcmp);
+
+	if (host == NULL && (host = search_hosts(doc, p, strcasecmp)) == NULL &&
+	    p->name != NULL)
+		log_warnx("no member has the name %s at present", p->name);
+	return host;
 }
 
 /* The name of the router with the longest prefix for an address; "": there is none. */
@@ -93,42 +105,66 @@ find_enforcer(const json_t *doc, const json_t *to, struct query *q)
 	return to;
 }
 
-/*
- * Remove what the host that filters does not believe of a different host. Signed rules
- * need an admission for a name. So does a key, if it is that of a device elsewhere.
- */
-static void
-drop_unproven(
-    struct party *p, const json_t *host, const json_t *by, bool is_signed)
-{
-	const json_t *admission = json_object_get(host, "admission");
-	const char *gateway = reply_raw(host, "gateway");
-
-	if (host == NULL || host == by ||
-	    !json_is_false(json_object_get(
-		admission != NULL ? admission : host, "admitted")))
-		return;
-	if (is_signed)
-		p->name =
-		    ""; /* no rule has it, and NULL stands for any router */
-	if (gateway[0] != '\0' && strcmp(gateway, reply_raw(by, "name")) != 0)
-		p->has_key = false;
-}
-
 /* The hosts of the status that a query is about; NULL: it has none. */
 struct hosts {
 	const json_t *doc, *from, *to, *by;
 };
 
+static bool
+lacks_admission(const json_t *host)
+{
+	const json_t *own = json_object_get(host, "admission");
+
+	return json_is_false(
+	    json_object_get(own != NULL ? own : host, "admitted"));
+}
+
+/* Has it come by a ticket, with a name that is taken in a different letter case? */
+static bool
+has_taken_name(const json_t *doc, const json_t *host)
+{
+	const json_t *name;
+	size_t i;
+
+	json_array_foreach(
+	    json_object_get(json_object_get(doc, "admission"), "name_taken"), i,
+	    name)
+	{
+		if (json_equal(name, json_object_get(host, "name")))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Remove what the host `by` does not believe of a different host. Signed rules need an
+ * admission for a name. So does a key, if it is that of a device elsewhere.
+ */
+static void
+drop_unproven(struct party *p, const json_t *doc, const json_t *host,
+    const json_t *by, bool is_signed)
+{
+	const char *gateway = reply_raw(host, "gateway");
+
+	if (host == NULL || host == by)
+		return;
+	if ((is_signed && lacks_admission(host)) || has_taken_name(doc, host))
+		p->name =
+		    ""; /* no rule has it, and NULL stands for any router */
+	if (lacks_admission(host) && gateway[0] != '\0' &&
+	    strcmp(gateway, reply_raw(by, "name")) != 0)
+		p->has_key = false;
+}
+
 static unsigned
 verdict(const struct hosts *h, const struct rules *r, struct query q,
     bool is_signed)
 {
-	drop_unproven(&q.from, h->from, h->by, is_signed);
-	drop_unproven(&q.to, h->to, h->by, is_signed);
+	drop_unproven(&q.from, h->doc, h->from, h->by, is_signed);
+	drop_unproven(&q.to, h->doc, h->to, h->by, is_signed);
 	/* The sender gives the route only to a router that `via` names. */
 	if (is_signed && q.to.addr.len != 0)
-		drop_unproven(&q.router, h->by, h->from, true);
+		drop_unproven(&q.router, h->doc, h->by, h->from, true);
 	return rules_verdict(r, &q);
 }
 
@@ -171,8 +207,8 @@ say_blocked(const struct rules *r, const struct query *q, const char *why)
 	if (line == 0)
 		return say(false, why);
 	snprintf(text, sizeof(text),
-	    "%s; line %u needs an admission for the name or the key: see "
-	    "`wesher members`",
+	    "%s; line %u needs a name or key that is proven: see `wesher "
+	    "status` and `wesher members`",
 	    why, line);
 	return say(false, text);
 }

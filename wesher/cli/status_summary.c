@@ -200,6 +200,7 @@ print_warnings(FILE *out, const json_t *doc)
 			  "invitation"
 			: "get a new invitation");
 	warn_conflict(out, json_object_get(doc, "conflict"));
+	status_warn_names(out, doc);
 	warn_key(out, json_object_get(doc, "cluster_key"));
 	status_warn_access(out, doc);
 	status_warn_outages(out, json_object_get(doc, "members"));

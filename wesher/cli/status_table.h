@@ -64,6 +64,8 @@ void status_head(FILE *out, const json_t *doc, bool verbose);
 const json_t *status_outage(const json_t *member);
 /* Print the warnings about such members. */
 void status_warn_outages(FILE *out, const json_t *members);
+/* Print the warnings about names that differ only in letter case. */
+void status_warn_names(FILE *out, const json_t *doc);
 /* Print the routes and the devices, if there are any. */
 void status_routes(FILE *out, const json_t *doc);
 /* Columns on a terminal: characters, not bytes. */

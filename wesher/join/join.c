@@ -163,7 +163,8 @@ join_done(struct join *join, const struct swim_join_result *res)
 		why = "it was only asked for this host's address";
 	} else if (res->refused_name) {
 		name_conflict_record(join, NULL, &res->to, true);
-		why = "a member there has the name of this host";
+		if (!res->other_case)
+			why = "a member there has the name of this host";
 	} else if (res->ok) {
 		handle_joined(join, res, at);
 		/* It may be the only member that this host can reach. */

@@ -137,9 +137,12 @@ tunnel_is_lost(const struct tunnel *want, const struct tunnel *have)
 const char *
 peer_no_hosts_line(const struct peers_config *cfg, const struct peer *p)
 {
-	return cfg->hosts ? hostname_error(p->name, p->namelen, cfg->self_name,
-				cfg->hosts_domains)
-			  : NULL;
+	if (!cfg->hosts)
+		return NULL;
+	if (p->m != NULL && p->m->yields_name)
+		return "its name is taken, in a different letter case";
+	return hostname_error(
+	    p->name, p->namelen, cfg->self_name, cfg->hosts_domains);
 }
 
 static const char *const reasons[] = {

@@ -76,6 +76,23 @@ count_expelled(const struct trust *trust)
 	return n;
 }
 
+/* The hosts that came by a ticket, and to which wesher-priv grants no rights by name. */
+static json_t *
+taken_names(const struct trust *trust)
+{
+	json_t *names = json_array();
+	const struct member *mb;
+	unsigned i;
+
+	for (i = 0; trust->self->swim != NULL &&
+		    i < swim_members(trust->self->swim)->n;
+	     i++)
+		if (names_lacks_rights(
+			trust, mb = swim_members(trust->self->swim)->list[i]))
+			json_array_append_new(names, json_text(mb->name));
+	return names;
+}
+
 json_t *
 report_admission(const struct mesh *m)
 {
@@ -86,7 +103,7 @@ report_admission(const struct mesh *m)
 	const enum standing s = admit_own_standing(trust);
 
 	/* clang-format off */
-	return json_pack("{s:s, s:b, s:s?, s:o, s:I, s:o, s:o, s:b}",
+	return json_pack("{s:s, s:b, s:s?, s:o, s:I, s:o, s:o, s:b, s:o}",
 	    "mode", modes[m->conf->admission],
 	    "admitted", s == STANDING_ADMITTED,
 	    "why", s == STANDING_ADMITTED ? NULL :
@@ -97,7 +114,8 @@ report_admission(const struct mesh *m)
 	    "identity", trust->admins.n > 0 ?
 		base64_of(&m->self.id, sizeof(m->self.id)) : json_null(),
 	    "mesh", mesh_id(trust),
-	    "old_format", has_old_format(trust));
+	    "old_format", has_old_format(trust),
+	    "name_taken", taken_names(trust));
 	/* clang-format on */
 }
 

@@ -199,6 +199,9 @@ why_unwanted(struct routes *routes, struct device *d)
 	s = device_standing(routes, &d->id, gateway_key(routes, d));
 	if (!standing_is_enough(routes->trust, s))
 		return standing_reason(s);
+	if (!d->is_own && !d->is_wanted &&
+	    names_taken_by(routes->trust, d->id.name) != NULL)
+		return "its name is taken, in a different letter case";
 	return meets_member(routes, d) ? "a member has its name, key or address"
 				       : NULL;
 }

@@ -69,6 +69,13 @@ check_name_is_free(
 		    "%s is a device already: choose a different name, "
 		    "or run `wesher device remove %s` on its gateway",
 		    name, d->id.name);
+	if ((why = names_taken_by(routes->trust, name)) != NULL)
+		return REFUSE(reply, len,
+		    "%s differs only in letter case from %s: choose a "
+		    "different "
+		    "name, or free that one with `wesher forget` or `wesher "
+		    "expel`",
+		    name, why);
 	if (is_host_name(routes, name))
 		return REFUSE(reply, len,
 		    "a member has the name %s, or an admission for it: "

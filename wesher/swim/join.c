@@ -5,6 +5,7 @@
  * where another member has its name, is recognised before anything is merged.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "wesher/swim/swim_int.h"
 
@@ -45,6 +46,19 @@ join_failed(struct swim *s, const struct stream *st, const char *why)
 		s->ops->join_done(s->arg, &res);
 }
 
+static void
+join_name_taken(struct swim *s, const struct stream *st)
+{
+	const struct swim_join_result res = {.id = st->id,
+	    .to = st->to,
+	    .refused_name = true,
+	    .other_case = true,
+	    .why = NEW_NAME_REFUSAL};
+
+	s->count.started_failed++;
+	s->ops->join_done(s->arg, &res);
+}
+
 void
 join_refused(
     struct swim *s, const struct stream *st, const uint8_t *body, size_t len)
@@ -54,6 +68,11 @@ join_refused(
 
 	if (msg_get_err(body, len, &text) == -1) {
 		join_failed(s, st, "the answer is malformed");
+		return;
+	}
+	if (st->use == USE_JOIN && text.len == strlen(NEW_NAME_REFUSAL) &&
+	    memcmp(text.p, NEW_NAME_REFUSAL, text.len) == 0) {
+		join_name_taken(s, st);
 		return;
 	}
 	snprintf(why, sizeof(why), "the other side says: %.*s",

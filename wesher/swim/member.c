@@ -8,6 +8,7 @@
 
 #include <sodium.h>
 
+#include "common/check.h"
 #include "wesher/swim/member.h"
 
 #define HASH_MIN 16 /* chains of an empty table */
@@ -39,10 +40,18 @@ hash_addr(const struct member_table *t, const struct ipport *a)
 	return (uint32_t)member_hash(t, b, sizeof(b));
 }
 
+/* Names that differ only in letter case share a chain. */
 static struct member **
-name_chain(const struct member_table *t, uint32_t hash)
+name_chain(const struct member_table *t, const char *name, size_t len)
 {
-	return &t->by_name[hash & (t->hashsize - 1)];
+	char lower[NAME_MAX_LEN];
+	size_t i;
+
+	for (i = 0; i < len && i < sizeof(lower); i++)
+		lower[i] = (char)(name[i] >= 'A' && name[i] <= 'Z'
+				      ? name[i] - 'A' + 'a'
+				      : name[i]);
+	return &t->by_name[member_hash(t, lower, i) & (t->hashsize - 1)];
 }
 
 static struct member_chain *
@@ -54,14 +63,24 @@ addr_chain(const struct member_table *t, uint32_t hash)
 struct member *
 member_find(const struct member_table *t, const char *name, size_t len)
 {
-	uint32_t h = (uint32_t)member_hash(t, name, len);
 	struct member *m;
 
-	for (m = *name_chain(t, h); m != NULL; m = m->name_next)
-		if (m->name_hash == h && m->namelen == len &&
-		    memcmp(m->name, name, len) == 0)
+	for (m = *name_chain(t, name, len); m != NULL; m = m->name_next)
+		if (m->namelen == len && memcmp(m->name, name, len) == 0)
 			return m;
 	return NULL;
+}
+
+struct member *
+member_next_spelling(
+    const struct member_table *t, const char *name, const struct member *after)
+{
+	struct member *m = after != NULL ? after->name_next
+					 : *name_chain(t, name, strlen(name));
+
+	while (m != NULL && !check_differ_in_case(m->name, name))
+		m = m->name_next;
+	return m;
 }
 
 struct member *
@@ -101,7 +120,7 @@ member_state_name(unsigned state)
 static void
 link_member(struct member_table *t, struct member *m)
 {
-	struct member **chain = name_chain(t, m->name_hash);
+	struct member **chain = name_chain(t, m->name, m->namelen);
 
 	m->name_next = *chain;
 	*chain = m;
@@ -237,7 +256,7 @@ member_add(struct member_table *t, const char *name, size_t len,
 void
 member_remove(struct member_table *t, struct member *m)
 {
-	struct member **at = name_chain(t, m->name_hash);
+	struct member **at = name_chain(t, m->name, m->namelen);
 
 	member_swap(t, m->slot, t->n - 1);
 	t->n--;

@@ -42,6 +42,7 @@ struct member {
 
 	bool is_self : 1;
 	bool connected : 1; /* for the mesh: it ended, and its tunnel works */
+	bool yields_name : 1; /* to a different spelling: see enum swim_name */
 	bool heard : 1; /* a packet or stream came from its address */
 	bool answered : 1; /* an ack or a push/pull did */
 	uint16_t rtt; /* see member_rtt() */
@@ -78,6 +79,10 @@ struct member_table {
 /* NULL when there is none. */
 struct member *
 member_find(const struct member_table *t, const char *name, size_t len);
+/* The next member whose name differs from this one only in letter case, or NULL. The
+ * search begins with after = NULL. */
+struct member *member_next_spelling(
+    const struct member_table *t, const char *name, const struct member *after);
 /* A member that announced this address and port, or NULL. */
 struct member *
 member_find_addr(const struct member_table *t, const struct ipport *a);

@@ -328,6 +328,22 @@ merge_admits(struct swim *s, const struct member *m, const struct msg_alive *a,
 	return false;
 }
 
+static void
+alive_new(struct swim *s, const struct msg_alive *a, const struct ipport *addr,
+    const struct via *v)
+{
+	const bool is_vouched = v->stream && !v->request && !v->first &&
+				!merge_direct(v, addr);
+	const enum swim_name verdict = new_name_judge(
+	    s, &a->node, addr, &a->meta, is_vouched);
+	struct member *m;
+
+	if (verdict == SWIM_NAME_TAKEN || (m = merge_insert(s, a)) == NULL)
+		return;
+	m->yields_name = verdict == SWIM_NAME_YIELDS;
+	alive_apply(s, m, a, addr, v);
+}
+
 void
 merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 {
@@ -349,8 +365,7 @@ merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 		return;
 	}
 	if (m == NULL) {
-		if ((m = merge_insert(s, a)) != NULL)
-			alive_apply(s, m, a, &addr, v);
+		alive_new(s, a, &addr, v);
 		return;
 	}
 	if (ipport_cmp(&m->at, &addr) != 0)

@@ -13,6 +13,7 @@ struct via {
 	bool stream; /* in a push/pull */
 	bool joining; /* in the answer to this host's join */
 	bool query; /* in the answer to this host's query */
+	bool first; /* the first entry of a state, which is its sender's own */
 	bool settled; /* it waited, and the member did not refute it */
 	bool quiet; /* no broadcast: this host knows no other member */
 	struct ipport sender; /* where a refutation goes; ip.len 0: nowhere */

@@ -81,6 +81,12 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		refuse_namesake(s, from, &scan, reply, replylen);
 		return 0;
 	}
+	if (new_name_refuses_join(s, body, len)) {
+		s->count.asked_failed++;
+		state_unmark(s);
+		*reply = error_message(NEW_NAME_REFUSAL, replylen);
+		return 0;
+	}
 	part = s->ops->confides(s->arg, from) ? answer_with(s, &scan)
 					      : STATE_SELF;
 	s->pushpull.asker = member_find_addr(&s->t, &scan.sender);

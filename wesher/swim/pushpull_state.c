@@ -336,6 +336,7 @@ state_merge(
 	struct ipport known[NEWCOMERS_FEW];
 	unsigned nknown = newcomers_known(s, known), before = s->joined;
 	uint8_t alive[MEMBER_IDS / 8] = {0};
+	struct via of_entry = *v;
 	struct member *sender;
 	struct msg_node n;
 	struct mp_in in;
@@ -347,7 +348,8 @@ state_merge(
 	member_table_expect(
 	    &s->t, nodes < s->max_members ? nodes : s->max_members);
 	for (i = 0; i < nodes && msg_get_node(&in, &n) == 0; i++) {
-		merge_node(s, &n, v);
+		of_entry.first = i == 0;
+		merge_node(s, &n, &of_entry);
 		if (i < VIEWED_MAX)
 			note_view(s, &n, alive);
 	}

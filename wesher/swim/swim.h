@@ -102,6 +102,7 @@ struct swim_join_result {
 	bool ok; /* a valid answer was merged, or reported for a query */
 	bool only_self; /* this host reached itself */
 	bool refused_name; /* another member there has this host's name */
+	bool other_case; /* it has that name in a different letter case */
 	bool former; /* it may list an earlier run of this host; try again */
 	bool query; /* of SWIM_JOIN_QUERY */
 	bool moving; /* the member there has left, perhaps to move */
@@ -209,6 +210,24 @@ struct swim;
 /* NULL when out of memory or the configuration is invalid. */
 struct swim *swim_new(const struct swim_config *cfg, int64_t now);
 void swim_free(struct swim *s);
+
+/* A host whose name is not in the table. The pointers are valid during the call. */
+struct swim_new_name {
+	const char *name;
+	struct ipport at;
+	const uint8_t *meta;
+	size_t metalen;
+	bool is_vouched; /* a different member has listed it in an answer */
+};
+enum swim_name {
+	SWIM_NAME_FREE,
+	SWIM_NAME_YIELDS, /* it becomes a member, with yields_name */
+	SWIM_NAME_TAKEN /* it is ignored, and its join is refused */
+};
+/* Ask this callback about each such host. Without one, all names are free. */
+void swim_judge_names(struct swim *s,
+    enum swim_name (*judge)(void *arg, const struct swim_new_name *n),
+    void *arg);
 
 /* Do what is due at now. */
 void swim_tick(struct swim *s, int64_t now);

@@ -23,6 +23,7 @@
 #include "wesher/swim/leave.h"
 #include "wesher/swim/member.h"
 #include "wesher/swim/merge.h"
+#include "wesher/swim/new_name.h"
 #include "wesher/swim/pick.h"
 #include "wesher/swim/probe.h"
 #include "wesher/swim/pushpull.h"
@@ -49,6 +50,8 @@ struct swim {
 	bool (*connects)(void *arg, const struct ipport *to);
 	void (*reported)(void *arg, const struct member *from,
 	    const uint8_t alive[MEMBER_IDS / 8]);
+	enum swim_name (*judge_name)(void *arg, const struct swim_new_name *n);
+	void *judge_arg;
 	unsigned max_members;
 	struct ipnet inside;
 	unsigned ninside; /* members, with this host */

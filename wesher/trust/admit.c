@@ -60,6 +60,8 @@ admit_is_signed(const struct trust *trust, const struct member *mb)
 bool
 admit_proves_name(const struct trust *trust, const struct member *mb)
 {
+	if (names_lacks_rights(trust, mb))
+		return false;
 	/* With require, each member's signature was checked on arrival. */
 	return trust->conf->admission == ADMISSION_REQUIRE ||
 	       admit_is_signed(trust, mb);
@@ -224,7 +226,7 @@ admit_announcement(struct trust *trust, const struct slice *name,
 		return true;
 	claim_of_meta(
 	    (const char *)name->p, name->len, meta->p, meta->len, &claim);
-	s = standing_of_newcomer(trust, &claim);
+	s = standing_of_announcer(trust, &claim);
 	news.member = claim.name;
 	news.why = standing_reason(s);
 	if (s == STANDING_ADMITTED) {

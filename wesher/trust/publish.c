@@ -224,8 +224,15 @@ check_admission(struct check *c)
 	const struct member *mb = member_find(
 	    swim_members(trust->self->swim), r->name, strlen(r->name));
 	const struct member *twin;
+	const char *taken = names_refuse_admission(trust, r);
 	struct record holder;
 
+	if (taken != NULL)
+		return REFUSE(c->reply, c->len,
+		    "%s differs only in letter case from %s: choose a "
+		    "different "
+		    "name, or run `wesher expel %s` first",
+		    r->name, taken, taken);
 	if (mb != NULL && mb->is_self) {
 		if (memcmp(&r->subject, &trust->self->id, sizeof(r->subject)) !=
 		    0)

@@ -179,16 +179,35 @@ is_name_in_use(const struct trust *trust, const struct record *claim)
 		   0;
 }
 
+static bool
+needs_ticket(
+    const struct trust *trust, const struct record *claim, enum standing s)
+{
+	return s == STANDING_ADMITTED && claim->sig.kind == RECORD_BY_TICKET &&
+	       record_set_name(&trust->mesh->records, claim->name) == NULL;
+}
+
 enum standing
-standing_of_newcomer(const struct trust *trust, struct record *claim)
+standing_of_announcer(const struct trust *trust, struct record *claim)
 {
 	const enum standing s = standing_of(trust, claim);
 
-	if (s == STANDING_ADMITTED && claim->sig.kind == RECORD_BY_TICKET &&
-	    record_set_name(&trust->mesh->records, claim->name) == NULL &&
-	    is_name_in_use(trust, claim))
-		return STANDING_NAME_IN_USE;
-	return s;
+	return needs_ticket(trust, claim, s) && is_name_in_use(trust, claim)
+		   ? STANDING_NAME_IN_USE
+		   : s;
+}
+
+/* A host with the cluster key may be a member already, so names.c judges its join. */
+enum standing
+standing_of_newcomer(const struct trust *trust, struct record *claim)
+{
+	const enum standing s = standing_of_announcer(trust, claim);
+
+	return needs_ticket(trust, claim, s) &&
+		       !keyring_by_present_key(trust) &&
+		       names_refuse_ticket(trust, claim)
+		   ? STANDING_NAME_IN_USE
+		   : s;
 }
 
 bool

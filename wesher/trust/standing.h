@@ -23,6 +23,10 @@ enum standing standing_of(const struct trust *trust, struct record *claim);
 /* The same for a host that wants to become a member: a ticket takes no name that is in
  * use. */
 enum standing
+standing_of_announcer(const struct trust *trust, struct record *claim);
+/* The same in an exchange of records, where a host without the cluster key also gets no
+ * name that is in use in a different letter case. */
+enum standing
 standing_of_newcomer(const struct trust *trust, struct record *claim);
 /* May such a host be a member here, with the present --admission? */
 bool standing_is_enough(const struct trust *trust, enum standing s);

@@ -37,6 +37,7 @@ trust_prepare(struct trust *trust)
 void
 trust_start(struct trust *trust, int64_t now)
 {
+	names_start(trust);
 	invite_start(trust, now);
 	door_start(trust, now);
 	admit_prune(trust, now);
@@ -47,6 +48,8 @@ void
 trust_member_event(struct trust *trust, const struct swim_event *ev)
 {
 	admit_follow_chain(trust, ev->m);
+	if (ev->type == SWIM_EV_JOIN)
+		names_follow_records(trust, ev->m);
 	if (ev->direct && ev->pushpull)
 		expel_send_missing(trust, ev->m);
 }
@@ -57,6 +60,7 @@ trust_members_changed(struct trust *trust, int64_t now)
 	/* A new WireGuard key ends the admission. */
 	if (trust->join->key_conflict.rekey_requested)
 		admit_follow_standing(trust, now);
+	names_members_changed(trust);
 	key_rotation_members_changed(trust, now);
 	expel_members_changed(trust, now);
 	publish_follow_up(trust, now);
@@ -71,8 +75,10 @@ follow_records(struct trust *trust)
 	if (trust->records_seen == trust->records.changes)
 		return;
 	trust->records_seen = trust->records.changes;
-	for (i = 0; i < t->n; i++)
+	for (i = 0; i < t->n; i++) {
 		admit_follow_chain(trust, t->list[i]);
+		names_follow_records(trust, t->list[i]);
+	}
 }
 
 void

@@ -9,6 +9,7 @@
 #include "wesher/trust/invite.h"
 #include "wesher/trust/key_rotation.h"
 #include "wesher/trust/keyring.h"
+#include "wesher/trust/names.h"
 #include "wesher/trust/publish.h"
 #include "wesher/trust/records.h"
 #include "wesher/trust/spread.h"

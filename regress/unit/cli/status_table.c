@@ -197,6 +197,10 @@ test_warnings(void **state)
 	    {"\"cluster_key\":{\"old\":1,\"replaced\":9,\"lacking\":["
 	     "\"a\\u001b\",7,\"b\"]}",
 		"\nwarning: the new cluster key is missing at a\\033, -, b\n"},
+	    {"\"devices\":[{\"name\":\"a\\u001b\"},{\"name\":\"B\"},{\"name\":"
+	     "\"A\\u001b\"}]",
+		"\nwarning: the names A\\033 and a\\033 differ only in letter "
+		"case"},
 	    {"\"cluster_key\":{\"old\":1,\"replaced\":9,\"lacking\":[]}",
 		"on -\n\n"},
 	    {"\"health\":2,\"mesh\":{\"alive\":2}",

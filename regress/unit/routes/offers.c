@@ -231,6 +231,28 @@ test_devices_give_way(void **state)
 }
 
 static void
+test_devices_take_no_name_in_other_case(void **state)
+{
+	const struct node phone = {"PHONE", 4, 1, 1, MSG_S_ALIVE};
+
+	(void)state;
+	up(0);
+	alive(&b);
+	add_device("B", 100);
+	add_device("SELF", 101);
+	add_device("phone", 102);
+	offers(&a);
+	assert_false(is_reached("B") || is_reached("SELF"));
+	alive(&phone);
+	run_for(US_PER_S, true);
+	assert_true(is_reached("phone"));
+	assert_int_equal(members(), 3);
+	leaves(&b);
+	run_for(10 * US_PER_S, true);
+	assert_false(is_reached("B"));
+}
+
+static void
 test_new_member_moves(void **state)
 {
 	struct mesh_view v;
@@ -301,6 +323,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_ranges), T(test_forged_part),
 	    T(test_one_change), T(test_kept_router), T(test_devices_give_way),
+	    T(test_devices_take_no_name_in_other_case),
 	    T(test_new_member_moves), T(test_device_removed_while_added)};
 
 	return cmocka_run_group_tests_name("offers", tests, NULL, NULL);

@@ -1,0 +1,281 @@
+/*
+ * Names that differ only in letter case, in the gossip process. Access rules and
+ * /etc/hosts ignore case, while records, tickets and addresses do not. So a name is
+ * taken while this host knows a different spelling of it: that of a member, of an
+ * admission, or of a member or device whose address is still unreachable.
+ *
+ * A newcomer with a taken name is refused. But an earlier release may have let it in
+ * already. Such a member keeps its tunnels and yields the name: it gets no /etc/hosts
+ * entry. A hostile member can pose as one, and gains no more than that.
+ */
+#include <string.h>
+
+#include "wesher/lib/event.h"
+#include "wesher/net/priv_client.h"
+#include "wesher/trust/trust.h"
+
+/* Each check reads all names, and a hostile member can make many members yield. */
+#define CHECKS_PER_CHANGE_MAX 16
+
+static struct member *
+find_member(const struct trust *trust, const char *name)
+{
+	return member_find(swim_members(trust->self->swim), name, strlen(name));
+}
+
+static struct member *
+next_spelling(
+    const struct trust *trust, const char *name, const struct member *after)
+{
+	return member_next_spelling(
+	    swim_members(trust->self->swim), name, after);
+}
+
+/* A ticket cannot take a name that was expelled either. */
+static const struct record *
+find_record(const struct trust *trust, const char *name, bool by_ticket)
+{
+	const struct record_set *s = &trust->mesh->records;
+	size_t i;
+
+	for (i = 0; trust->admins.n > 0 && i < s->n; i++)
+		if ((s->v[i]->sig.kind == RECORD_ADMISSION ||
+			(by_ticket && s->v[i]->sig.kind == RECORD_EXPULSION)) &&
+		    check_differ_in_case(s->v[i]->name, name))
+			return s->v[i];
+	return NULL;
+}
+
+static bool
+has_record(const struct trust *trust, const char *name, enum record_kind kind)
+{
+	const struct record *r = record_set_name(&trust->mesh->records, name);
+
+	return r != NULL && r->sig.kind == kind;
+}
+
+static bool
+is_expelled(const struct trust *trust, const char *name)
+{
+	return has_record(trust, name, RECORD_EXPULSION) ||
+	       expelled_at(&trust->state->expelled, name, strlen(name)) != 0;
+}
+
+static const char *
+other_spelling(const struct trust *trust, const char *name)
+{
+	const struct unreachable *u = &trust->state->unreachable;
+	const struct member *mb = next_spelling(trust, name, NULL);
+	const struct record *r;
+	size_t i;
+
+	if (mb != NULL)
+		return mb->name;
+	for (i = 0; i < u->n; i++)
+		if (check_differ_in_case(u->v[i].name, name) &&
+		    !is_expelled(trust, u->v[i].name))
+			return u->v[i].name;
+	r = find_record(trust, name, false);
+	return r != NULL ? r->name : NULL;
+}
+
+static bool
+is_known(const struct trust *trust, const char *name)
+{
+	const struct unreachable *u = &trust->state->unreachable;
+	size_t i;
+
+	for (i = 0; i < u->n; i++)
+		if (strcmp(u->v[i].name, name) == 0)
+			return true;
+	return find_member(trust, name) != NULL ||
+	       has_record(trust, name, RECORD_ADMISSION);
+}
+
+const char *
+names_taken_by(const struct trust *trust, const char *name)
+{
+	const char *holder = other_spelling(trust, name);
+
+	return holder == NULL || is_known(trust, name) ? NULL : holder;
+}
+
+bool
+names_refuse_ticket(const struct trust *trust, const struct record *claim)
+{
+	return (other_spelling(trust, claim->name) != NULL ||
+		   find_record(trust, claim->name, true) != NULL) &&
+	       !is_known(trust, claim->name);
+}
+
+/* Has the holder itself changed the spelling? A clone would live at a different address. */
+static bool
+is_renamed(const struct trust *trust, const char *holder,
+    const uint8_t key[WG_KEY_LEN], const struct ipport *at)
+{
+	const struct member *mb = find_member(trust, holder);
+	struct record claim;
+
+	if (mb == NULL || mb->is_self)
+		return false;
+	claim_of_member(mb, &claim);
+	return memcmp(claim.subject.wireguard, key, WG_KEY_LEN) == 0 &&
+	       (mb->state > MEMBER_SUSPECT || ipport_cmp(&mb->at, at) == 0);
+}
+
+const char *
+names_refuse_admission(const struct trust *trust, const struct record *r)
+{
+	const struct record *rival = find_record(trust, r->name, false);
+	const struct member *mb = find_member(trust, r->name);
+
+	if (has_record(trust, r->name, RECORD_ADMISSION))
+		return NULL;
+	/* With the same key, the holder itself changes the spelling. */
+	if (rival != NULL)
+		return memcmp(rival->subject.wireguard, r->subject.wireguard,
+			   WG_KEY_LEN) == 0
+			   ? NULL
+			   : rival->name;
+	return mb != NULL && mb->yields_name ? other_spelling(trust, r->name)
+					     : names_taken_by(trust, r->name);
+}
+
+static bool
+is_by_ticket(const struct trust *trust, const struct record *claim)
+{
+	return trust->admins.n > 0 && claim->sig.kind == RECORD_BY_TICKET &&
+	       !has_record(trust, claim->name, RECORD_ADMISSION);
+}
+
+/* Of two hosts that came by tickets, wesher-priv knows only the first by its name. */
+static bool
+has_earlier_holder(const struct trust *trust, const char *name)
+{
+	const struct member *mb = NULL;
+
+	while ((mb = next_spelling(trust, name, mb)) != NULL)
+		if (!mb->yields_name && mb->state <= MEMBER_SUSPECT)
+			return true;
+	return false;
+}
+
+static void
+report_refusal(struct trust *trust, const char *name, const char *holder,
+    const struct ipport *at)
+{
+	const struct member *mb = find_member(trust, holder);
+	struct event_news news = {.kind = EVENT_REFUSED,
+	    .level = LOG_L_WARN,
+	    .member = name,
+	    .why = "its name is taken, in a different letter case"};
+
+	if (mb != NULL)
+		name_conflict_record(
+		    trust->join, mb->is_self ? NULL : mb, at, false);
+	else
+		event_sayf(&news,
+		    "%s refused: its name differs only in letter case from %s, "
+		    "which is offline; rename it with hostname(1), or run "
+		    "`wesher forget %s`",
+		    name, holder, holder);
+}
+
+static enum swim_name
+judge_name(void *arg, const struct swim_new_name *n)
+{
+	struct trust *trust = arg;
+	const char *holder;
+	struct record claim;
+	enum standing s;
+
+	if ((holder = other_spelling(trust, n->name)) == NULL)
+		return SWIM_NAME_FREE;
+	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
+	if (trust->admins.n > 0) {
+		s = standing_of(trust, &claim);
+		/* admit.c refuses the one, and the administrator chose the other. */
+		if (!standing_is_enough(trust, s) ||
+		    (s == STANDING_ADMITTED && !is_by_ticket(trust, &claim)))
+			return SWIM_NAME_FREE;
+	}
+	if (is_known(trust, n->name))
+		return find_record(trust, n->name, false) != NULL ||
+			       (is_by_ticket(trust, &claim) &&
+				   has_earlier_holder(trust, n->name))
+			   ? SWIM_NAME_YIELDS
+			   : SWIM_NAME_FREE;
+	if (find_record(trust, n->name, false) == NULL &&
+	    is_renamed(trust, holder, claim.subject.wireguard, &n->at))
+		return SWIM_NAME_FREE;
+	if (n->is_vouched)
+		return SWIM_NAME_YIELDS;
+	report_refusal(trust, n->name, holder, &n->at);
+	return SWIM_NAME_TAKEN;
+}
+
+void
+names_start(struct trust *trust)
+{
+	swim_judge_names(trust->self->swim, judge_name, trust);
+}
+
+bool
+names_lacks_rights(const struct trust *trust, const struct member *mb)
+{
+	struct record claim;
+
+	if (!mb->yields_name && !mb->is_self)
+		return false;
+	if (mb->is_self)
+		claim_of_self(trust, &claim);
+	else
+		claim_of_member(mb, &claim);
+	return is_by_ticket(trust, &claim) &&
+	       (!mb->is_self || find_record(trust, mb->name, true) != NULL);
+}
+
+static void
+set_yields(struct trust *trust, struct member *mb, bool yields)
+{
+	if (mb->yields_name == yields)
+		return;
+	mb->yields_name = yields;
+	peers_resend(trust->self->peers, trust->self->now, mb);
+}
+
+void
+names_follow_records(struct trust *trust, struct member *mb)
+{
+	const struct record *r;
+	struct record claim;
+
+	if (trust->admins.n == 0 || mb->is_self ||
+	    has_record(trust, mb->name, RECORD_ADMISSION))
+		return;
+	claim_of_member(mb, &claim);
+	if ((r = find_record(trust, mb->name, is_by_ticket(trust, &claim))) ==
+	    NULL)
+		return;
+	/* wesher-priv is not told of most admissions, but it needs this one. */
+	(void)priv_record(r);
+	set_yields(trust, mb, true);
+}
+
+void
+names_members_changed(struct trust *trust)
+{
+	const struct member_table *t = swim_members(trust->self->swim);
+	unsigned i, checks = 0;
+	struct member *mb;
+
+	for (i = 0; i < t->n && checks < CHECKS_PER_CHANGE_MAX; i++) {
+		if (!(mb = t->list[i])->yields_name)
+			continue;
+		checks++;
+		if (other_spelling(trust, mb->name) == NULL &&
+		    (!names_lacks_rights(trust, mb) ||
+			find_record(trust, mb->name, true) == NULL))
+			set_yields(trust, mb, false);
+	}
+}
