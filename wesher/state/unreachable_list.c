@@ -2,6 +2,7 @@
  * The list of overlay addresses without a tunnel, in the gossip process. The
  * callers have checked names and addresses.
  */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,11 +24,25 @@ remove_entry(struct unreachable *u, size_t i)
 	memmove(&u->v[i], &u->v[i + 1], (--u->n - i) * sizeof(*u->v));
 }
 
+static uint32_t
+sum_of_name(const char *name)
+{
+	uint32_t sum = 0;
+
+	for (; *name != '\0'; name++)
+		sum = sum * 131 + (uint32_t)tolower((unsigned char)*name);
+	return sum;
+}
+
 int
 unreachable_add(struct unreachable *u, const char *name,
     const struct ipaddr *addr, int64_t since)
 {
-	struct unreachable_addr new = {strdup(name), *addr, since, false}, *v;
+	struct unreachable_addr new = {.name = strdup(name),
+	    .since = since,
+	    .addr = *addr,
+	    .name_sum = sum_of_name(name)};
+	struct unreachable_addr *v;
 
 	(void)unreachable_drop(u, addr);
 	if (u->n == UNREACHABLE_MAX)
@@ -48,8 +63,23 @@ unreachable_find(const struct unreachable *u, const struct ipaddr *addr)
 {
 	size_t i;
 
+	/* The list can be long, and the compiler inlines this comparison. */
 	for (i = 0; i < u->n; i++)
-		if (ipaddr_eq(&u->v[i].addr, addr))
+		if (memcmp(&u->v[i].addr, addr, sizeof(*addr)) == 0)
+			return &u->v[i];
+	return NULL;
+}
+
+const struct unreachable_addr *
+unreachable_next_named(const struct unreachable *u, const char *name,
+    const struct unreachable_addr *after)
+{
+	const uint32_t sum = sum_of_name(name);
+	size_t i = after == NULL ? 0 : (size_t)(after - u->v) + 1;
+
+	for (; i < u->n; i++)
+		if (u->v[i].name_sum == sum &&
+		    strcasecmp(u->v[i].name, name) == 0)
 			return &u->v[i];
 	return NULL;
 }

@@ -17,10 +17,12 @@
 
 struct unreachable_addr {
 	char *name; /* the member's; malloc'ed */
-	struct ipaddr addr;
 	int64_t since; /* wall s */
-	bool
-	    had_tunnel; /* at the last save, so its time begins at the next start */
+	struct ipaddr addr;
+	/* It had a tunnel at the last save, so its time begins at the next start. */
+	bool had_tunnel;
+	uint32_t
+	    name_sum; /* ignores case, and spares a search most comparisons */
 };
 
 struct unreachable {
@@ -36,6 +38,11 @@ int unreachable_add(struct unreachable *u, const char *name,
 /* Returns the entry of an address, or NULL. */
 struct unreachable_addr *
 unreachable_find(const struct unreachable *u, const struct ipaddr *addr);
+/* The next entry with this name in any letter case, or NULL. The search begins with
+ * after = NULL. */
+const struct unreachable_addr *
+unreachable_next_named(const struct unreachable *u, const char *name,
+    const struct unreachable_addr *after);
 /* Returns false if the address has no entry. */
 bool unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
 /* Remove one entry of a member and store its address in *addr. Returns false if

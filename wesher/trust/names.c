@@ -66,15 +66,14 @@ other_spelling(const struct trust *trust, const char *name)
 {
 	const struct unreachable *u = &trust->state->unreachable;
 	const struct member *mb = next_spelling(trust, name, NULL);
+	const struct unreachable_addr *e = NULL;
 	const struct record *r;
-	size_t i;
 
 	if (mb != NULL)
 		return mb->name;
-	for (i = 0; i < u->n; i++)
-		if (check_differ_in_case(u->v[i].name, name) &&
-		    !is_expelled(trust, u->v[i].name))
-			return u->v[i].name;
+	while ((e = unreachable_next_named(u, name, e)) != NULL)
+		if (strcmp(e->name, name) != 0 && !is_expelled(trust, e->name))
+			return e->name;
 	r = find_record(trust, name, false);
 	return r != NULL ? r->name : NULL;
 }
@@ -83,10 +82,10 @@ static bool
 is_known(const struct trust *trust, const char *name)
 {
 	const struct unreachable *u = &trust->state->unreachable;
-	size_t i;
+	const struct unreachable_addr *e = NULL;
 
-	for (i = 0; i < u->n; i++)
-		if (strcmp(u->v[i].name, name) == 0)
+	while ((e = unreachable_next_named(u, name, e)) != NULL)
+		if (strcmp(e->name, name) == 0)
 			return true;
 	return find_member(trust, name) != NULL ||
 	       has_record(trust, name, RECORD_ADMISSION);
