@@ -16,7 +16,9 @@ struct ledger_head {
 	uint8_t old_format_ended;
 	uint8_t nretired;
 	uint8_t nentries[2]; /* big-endian */
-	uint8_t pad[28];
+	/* The mesh has signed access rules. Their own file may be lost. */
+	uint8_t has_rules;
+	uint8_t pad[27];
 	struct {
 		uint8_t key[ADMIN_KEY_LEN], successor[ADMIN_KEY_LEN];
 	} retired[SUCCESSIONS_MAX]; /* the oldest first */

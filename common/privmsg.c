@@ -69,6 +69,8 @@ priv_reason(int err)
 	    {ENOENT, "no such peer"},
 	    {ERANGE, "the options or the rules of this host do not allow it"},
 	    {EALREADY, "this host has these rules, or later ones"},
+	    {EKEYREVOKED, "a retired key has signed them"},
+	    {ENOLINK, "this host cannot load its nftables table"},
 	};
 	size_t i;
 

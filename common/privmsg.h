@@ -12,7 +12,7 @@
  * structs, whole, in the machine's byte order; bytes called pad are zero. THE
  * BOUNDARY in wesher-priv(8) says what each record does.
  */
-#define PRIV_VERSION 17
+#define PRIV_VERSION 18
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -34,6 +34,7 @@
 	R(RECORD, 12, 520, record)    \
 	R(ROUTE, 13, 64, route)       \
 	R(RULES, 14, 776, rules)      \
+	R(FILTER, 15, 12, filter)     \
 	R(HELLO, 65, 316, hello)      \
 	R(NET, 66, 776, net)          \
 	R(RESULT, 67, 68, result)     \
@@ -166,6 +167,18 @@ struct priv_rules_part {
 	uint8_t b[760];
 };
 
+struct priv_filter {
+	struct priv_hdr h;
+	uint32_t
+	    denies; /* 1: default deny while this host has no signed rules */
+};
+
+/* The state of the filter. Each change is reported by a RESULT of FILTER with seq 0,
+ * whose error is that of the nftables table. */
+#define PRIV_FILTER_KNOWS  0x01 /* this host knows that signed rules exist */
+#define PRIV_FILTER_DENIES 0x02 /* only replies, ping and gossip come in */
+#define PRIV_FILTER_CUT	   0x04 /* there is no table, and so no tunnel */
+
 #define PRIV_HELLO_USERSPACE 0x01 /* WireGuard is not the kernel's */
 
 struct priv_hello {
@@ -214,7 +227,7 @@ struct priv_net {
 struct priv_result {
 	struct priv_hdr h; /* seq of the request */
 	uint16_t request; /* its type */
-	uint16_t pad;
+	uint16_t filter; /* FILTER: PRIV_FILTER_* */
 	int32_t error; /* 0 or an errno */
 	uint8_t key[WG_KEY_LEN]; /* PEER_SET, PEER_DEL, REKEY */
 	struct priv_ip addr; /* SELF, PEER_SET */
@@ -251,6 +264,7 @@ union priv_msg {
 	struct priv_record record;
 	struct priv_route route;
 	struct priv_rules_part rules;
+	struct priv_filter filter;
 	struct priv_hello hello;
 	struct priv_net net;
 	struct priv_result result;

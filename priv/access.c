@@ -11,25 +11,35 @@
 #include "priv/priv.h"
 
 /* The earlier document ends only when the new one is on the disk. */
+static bool
+save_document(struct access *a, const struct rules *r)
+{
+	if (pwrite(a->fd, r->head, r->len, RULES_SLOT(a->file_slot)) !=
+		(ssize_t)r->len ||
+	    fsync(a->fd) == -1 ||
+	    pwrite(a->fd, "", 1, RULES_SLOT(!a->file_slot)) != 1)
+		return false;
+	a->file_slot = !a->file_slot;
+	return true;
+}
+
 void
 access_save(struct priv *p)
 {
 	const struct rules *r = &p->env.rules[RULES_SIGNED];
 	struct access *a = &p->access;
 
+	p->env.ledger.head.has_rules = 1;
 	errno = ENOSPC; /* a short write does not set it */
-	a->is_unsaved = pwrite(a->fd, r->head, r->len,
-			    RULES_SLOT(a->file_slot)) != (ssize_t)r->len ||
-			fsync(a->fd) == -1 ||
-			pwrite(a->fd, "", 1, RULES_SLOT(!a->file_slot)) != 1;
+	a->is_unsaved = ledger_save_head(&p->env.ledger) != 0;
+	if (r->head != NULL && !save_document(a, r))
+		a->is_unsaved = true;
 	if (a->is_unsaved)
 		log_warnx(
 		    "cannot save the access rules: %s; earlier ones may apply "
 		    "after a restart; check the disk of " PRIV_DIR
 		    "\tevent=rules",
 		    strerror(errno));
-	else
-		a->file_slot = !a->file_slot;
 }
 
 static int
@@ -42,7 +52,7 @@ enforce(struct priv *p, const struct rules *r)
 
 	apply_flush(p);
 	*present = *r;
-	if ((err = table_load(p)) != 0) {
+	if ((err = table_try(p, false)) != 0) {
 		*present = before;
 		return err;
 	}
@@ -76,6 +86,7 @@ access_take(struct priv *p, const struct priv_rules_part *m)
 	const size_t len = (size_t)m->offset + m->len;
 	uint8_t *b = p->access.document[p->access.slot];
 	struct rules r;
+	int err;
 
 	if (m->offset > RULES_BYTES_MAX || m->len > sizeof(m->b) ||
 	    len > RULES_BYTES_MAX)
@@ -85,9 +96,17 @@ access_take(struct priv *p, const struct priv_rules_part *m)
 		return 1;
 	if (!bucket_take(&p->changes, p->env.now))
 		return -EBUSY;
-	if (!rules_parse(&r, b, len) || !admins_have(&by, r.head->signer) ||
+	if (!rules_parse(&r, b, len) ||
+	    !(admins_have(&by, r.head->signer) ||
+		ledger_is_retired(&p->env.ledger, r.head->signer)) ||
 	    memcmp(r.head->mesh, p->env.ledger.head.mesh, MESH_ID_LEN) != 0 ||
 	    !rules_is_signed(&r))
 		return -EACCES;
-	return is_later(&p->env, &r, &by) ? enforce(p, &r) : -EALREADY;
+	err = !admins_have(&by, r.head->signer) ? -EKEYREVOKED
+	      : is_later(&p->env, &r, &by)	? enforce(p, &r)
+						: -EALREADY;
+	/* Rules that this host cannot enforce still prove that the mesh has some. */
+	if (!p->env.ledger.head.has_rules && table_deny(p, true))
+		access_save(p);
+	return err;
 }

@@ -310,7 +310,7 @@ answer(struct priv *p, struct pend *pd)
 		pd->p->unsure = err != 0; /* repeat all with the next change */
 	}
 	if (err != 0) {
-		if (bucket_take(&p->said, p->env.now))
+		if (err != -ENOLINK && bucket_take(&p->said, p->env.now))
 			log_warnx(
 			    "%s: the kernel refused it: %s\tevent=kernel-error",
 			    priv_type_name(pd->res.request), strerror(-err));
@@ -329,7 +329,7 @@ apply_flush(struct priv *p)
 	struct batch *b = &p->batch;
 	unsigned ifi = p->env.ifindex;
 	/* A peer that came before its table might have the rights of a different one. */
-	int err = policy_filters(&p->env) ? table_set(p) : 0;
+	int err = policy_filters(&p->env) && table_set(p) != 0 ? -ENOLINK : 0;
 	size_t i;
 
 	if (b->ndel > 0)

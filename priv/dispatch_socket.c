@@ -120,6 +120,8 @@ dispatch_write(struct priv *p)
 {
 	const union priv_msg *m;
 
+	if (p->state == PS_UP || p->state == PS_SYNCED)
+		table_report(p);
 	if (!(dispatch_events(p) & POLLOUT))
 		p->sent = p->env.now;
 	while (dispatch_events(p) & POLLOUT) {

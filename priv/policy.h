@@ -115,6 +115,7 @@ struct policy_env {
 	struct vacants vacants;
 	struct expelled expelled;
 	struct rules rules[2]; /* signed, and of --rules-file */
+	bool denies; /* as the last FILTER has asked */
 	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
 	struct ledger ledger; /* last, since most of it is never touched */
 };
@@ -152,13 +153,21 @@ bool policy_keeps(
 const char *policy_proven_name(
     const struct policy_env *e, const struct rules *r, const struct peer *q);
 const uint8_t *policy_proven_key(const struct peer *q);
+/* Does this host wait for signed rules? It is default deny meanwhile. */
+static inline bool
+policy_awaits_rules(const struct policy_env *e)
+{
+	const struct rules *r = &e->rules[RULES_SIGNED];
+
+	return r->version < e->pol->required_rules ||
+	       (r->head == NULL && (e->ledger.head.has_rules || e->denies));
+}
 /* Does this host have access rules, or wait for them? */
 static inline bool
 policy_filters(const struct policy_env *e)
 {
 	return e->rules[RULES_SIGNED].head != NULL ||
-	       e->rules[RULES_LOCAL].head != NULL ||
-	       e->pol->required_rules != 0;
+	       e->rules[RULES_LOCAL].head != NULL || policy_awaits_rules(e);
 }
 /* Connections from the address of an earlier run go on before SELF. */
 static inline const struct ipaddr *

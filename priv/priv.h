@@ -37,7 +37,7 @@ struct table {
 	const void *routes, *rules;
 	size_t nroutes, nrules;
 	int64_t held; /* ms; since when that of an earlier run is kept, or 0 */
-	int64_t at; /* when that ends */
+	int64_t at; /* when that ends, or when a failed load is repeated */
 	uint64_t blocked; /* its counter, as read last */
 	struct table_input {
 		uint16_t ports[2]; /* WireGuard's next and present one */
@@ -45,6 +45,11 @@ struct table {
 		uint8_t pad;
 	} input; /* of the last load */
 	bool is_loaded;
+	bool has_filter; /* the kernel has taken the chains of access rules */
+	bool falls_back; /* to default deny, in the present load */
+	bool is_cut; /* even that has failed, so the peers are removed */
+	bool lost_peers; /* those wait for the next repair */
+	struct priv_result told; /* the last report of its state */
 	int error; /* the last one, which is logged once; or 0 */
 };
 
@@ -183,6 +188,8 @@ int repair_adopt(struct priv *p);
 size_t repair_unreachable(struct priv *p);
 /* Read the counters of the peers unless they are younger than DUMP_AGE. */
 void repair_dump(struct priv *p);
+/* Remove all peers from the kernel, but not from the table. */
+void repair_cut(struct priv *p);
 /* Compare the kernel with the table and repair it. */
 void repair(struct priv *p);
 
@@ -203,10 +210,18 @@ int subnets_set(struct priv *p);
 /* Say in a NET whether this host forwards, and which ranges are its own networks. */
 void subnets_fill_net(struct priv *p, struct priv_net *n);
 
-/* Load the nftables table, unless it is not needed. 0 or -errno. */
+/* Load the nftables table, unless it is not needed. 0, or -errno and no change. */
+int table_try(struct priv *p, bool falls_back);
+/* The same, but a host with access rules falls back to default deny, which counts as
+ * a success, and then to having no tunnels. */
 int table_load(struct priv *p);
 /* The same, unless it is up to date or that of an earlier run has to stay. */
 int table_set(struct priv *p);
+/* Begin or end default deny for a host without signed rules. False: it has ended, or
+ * this kernel cannot filter. */
+bool table_deny(struct priv *p, bool on);
+/* Queue the state of the filter for the gossip process, if it has changed. */
+void table_report(struct priv *p);
 /* Load it again if a different program has changed it. */
 void table_notices(struct priv *p);
 
@@ -214,7 +229,8 @@ void table_notices(struct priv *p);
 struct nft;
 void filter_write(
     struct nft *n, struct priv *p, const struct rules *r, const char *base);
-/* Write the enforced document to its file. After a failure repair() tries again. */
+/* Save that signed rules exist, and the enforced document if there is one. After a
+ * failure repair() tries again. */
 void access_save(struct priv *p);
 /* Take a part of a document. 1: more must follow; 0: it is enforced; or -errno. */
 int access_take(struct priv *p, const struct priv_rules_part *m);

@@ -54,6 +54,22 @@ repair_dump(struct priv *p)
 		wg_device_free(&d);
 }
 
+/* The routes stay, so the packets for members are dropped and none leaves unencrypted. */
+void
+repair_cut(struct priv *p)
+{
+	struct wg_device d;
+	size_t i;
+
+	p->table.is_cut = p->table.lost_peers = true;
+	if (wg_device_get(p->env.ifindex, &d) != 0)
+		return;
+	for (i = 0; i < d.npeers; i++)
+		(void)wg_apply(p->env.ifindex,
+		    &(struct wg_change){WG_DEL, d.peers[i]}, 1, &(int){0});
+	wg_device_free(&d);
+}
+
 static void
 adopt_prefixes(struct priv *p, const struct wg_device *d)
 {
@@ -249,8 +265,8 @@ repair_routes(struct priv *p)
 	return n;
 }
 
-/* After a change of port, send a packet to each peer, so that they learn the
- * new one. WireGuard sends a keepalive when that option is switched on. */
+/* Send a packet to each peer, so that they learn a new port or replace a lost
+ * session. WireGuard sends a keepalive when that option is switched on. */
 static void
 repair_greet(struct priv *p)
 {
@@ -282,7 +298,7 @@ repair(struct priv *p)
 	struct wg_device d;
 	const char *why;
 	unsigned was = e->ifindex;
-	bool created;
+	bool created, is_cut;
 	size_t np, nr;
 
 	p->repair_at = e->now + REPAIR_EVERY;
@@ -326,10 +342,12 @@ repair(struct priv *p)
 	(void)subnets_set(p);
 	if (dump(p, &d) != 0)
 		return;
-	np = repair_peers(p, &d);
+	is_cut = p->table.is_cut; /* a flush may end that */
+	np = is_cut ? 0 : repair_peers(p, &d);
 	wg_device_free(&d);
 	apply_flush(p);
-	if (p->wgkey->was_set) {
+	if (!is_cut && (p->wgkey->was_set || p->table.lost_peers)) {
+		p->table.lost_peers = false;
 		routing_repair(p);
 		repair_greet(p);
 	}

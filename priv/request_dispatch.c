@@ -333,6 +333,18 @@ do_rules(struct priv *p, struct request *q)
 	return err < 0 ? err : 0;
 }
 
+/* Without admission nothing would watch the table, and no rules can come. */
+static int
+do_filter(struct priv *p, struct request *q)
+{
+	if (p->env.pol->admins.n == 0)
+		return -EACCES;
+	if (!bucket_take(&p->changes, p->env.now))
+		return -EBUSY;
+	(void)table_deny(p, q->m->filter.denies != 0);
+	return 0;
+}
+
 #define IN(s) (1u << PS_##s)
 /*
  * The requests, and the states that allow them. A handler returns 0 or -errno,
@@ -358,6 +370,7 @@ static const struct {
     {PRIV_RECORD, IN(UP) | IN(SYNCED), do_record},
     {PRIV_ROUTE, IN(UP) | IN(SYNCED), do_route},
     {PRIV_RULES, IN(UP) | IN(SYNCED), do_rules},
+    {PRIV_FILTER, IN(UP) | IN(SYNCED), do_filter},
 };
 
 static bool

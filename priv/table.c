@@ -2,6 +2,9 @@
  * What the nftables table of this mesh contains: wesher-priv(8), The table. The command
  * has written the chains that follow from the options. Nothing of the gossip process
  * reaches the table but what wesher-priv has checked: addresses, a port and signed rules.
+ *
+ * A host that has access rules, or knows of them, is never left unfiltered: it enforces
+ * them, or else it is default deny, or else it has no tunnels.
  */
 #include <errno.h>
 #include <string.h>
@@ -37,10 +40,16 @@ write_own(struct nft *n, const struct table_input *in)
 static void
 write_table(struct nft *n, void *arg)
 {
-	static const struct rules closed;
+	static const struct rules none;
 	struct priv *p = arg;
 	const struct rules *r = p->env.rules;
+	const bool denies = p->table.falls_back || policy_awaits_rules(&p->env);
 
+	/* The next start would take a remaining counter for access rules. */
+	if (p->table.has_filter && !policy_filters(&p->env)) {
+		nft_message(n, NFT_MSG_DELTABLE, 0);
+		nft_message(n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+	}
 	if (p->env.pol->ranges.uses_exit_node) {
 		nft_chain(n, NFT_OWN_CHAIN, NULL, 0, 0);
 		write_own(n, &p->table.input);
@@ -49,12 +58,19 @@ write_table(struct nft *n, void *arg)
 	n->set = NFT_FIXED_SETS_MAX;
 	if (policy_filters(&p->env))
 		nft_append(n, p->table.rules, p->table.nrules);
-	if (r[RULES_SIGNED].version < p->env.pol->required_rules)
-		filter_write(n, p, &closed, "signed");
-	else if (r[RULES_SIGNED].head != NULL)
-		filter_write(n, p, &r[RULES_SIGNED], "signed");
-	if (r[RULES_LOCAL].head != NULL)
+	if (denies || r[RULES_SIGNED].head != NULL)
+		filter_write(n, p, denies ? &none : &r[RULES_SIGNED], "signed");
+	if (!denies && r[RULES_LOCAL].head != NULL)
 		filter_write(n, p, &r[RULES_LOCAL], "local");
+}
+
+/* Other errors may pass, such as EPERM for a table that a different program owns. */
+static bool
+never_filters(const struct table *t, int err)
+{
+	return !t->has_filter &&
+	       (err == -EPROTONOSUPPORT || err == -EAFNOSUPPORT ||
+		   err == -EOPNOTSUPP || err == -ENOENT || err == -EINVAL);
 }
 
 int
@@ -69,25 +85,92 @@ table_set(struct priv *p)
 	if (t->held != 0)
 		t->at = t->held +
 			(p->env.peers.nadopted > 0 ? HOLD_UNNAMED : HOLD_NAMED);
-	return t->is_loaded || p->env.now < t->at ? 0 : table_load(p);
+	return t->is_loaded || (t->held != 0 && p->env.now < t->at)
+		   ? 0
+		   : table_load(p);
+}
+
+int
+table_try(struct priv *p, bool falls_back)
+{
+	struct table *t = &p->table;
+	const bool filters = policy_filters(&p->env);
+	int err = 0;
+
+	t->falls_back = falls_back;
+	if (t->nroutes > 0 || filters)
+		err = nftables_load(write_table, p);
+	else if (t->has_filter && (err = nftables_delete()) == -EPERM)
+		err = 0; /* the table is that of a different program */
+	if (err != 0)
+		return err;
+	if (t->is_cut)
+		p->repair_at = p->env.now;
+	t->held = t->at = t->error = 0;
+	t->is_cut = false;
+	t->is_loaded = true;
+	t->has_filter = filters;
+	return 0;
 }
 
 int
 table_load(struct priv *p)
 {
 	struct table *t = &p->table;
-	int err = 0;
+	const bool filters = policy_filters(&p->env);
+	const int err = table_try(p, false);
 
-	t->held = t->at = 0;
-	if (t->nroutes > 0 || policy_filters(&p->env))
-		err = nftables_load(write_table, p);
-	if (err != 0 && err != t->error && p->state != PS_START)
+	if (err == 0)
+		return 0;
+	if (err != t->error && p->state != PS_START)
 		log_warnx(
 		    "cannot load the nftables table: %s; tried again until "
 		    "it works\tevent=kernel-error",
 		    strerror(-err));
-	t->is_loaded = err == 0;
-	return t->error = err;
+	if (filters && table_try(p, true) != 0 &&
+	    (p->state != PS_START || !never_filters(t, err)))
+		repair_cut(p);
+	t->is_cut &= filters;
+	t->error = err;
+	t->is_loaded = false;
+	t->held = 0;
+	/* The kernel sends no notice when the owner of a table ends. */
+	t->at = p->env.now + REPAIR_RETRY;
+	return filters && t->has_filter && !t->is_cut ? 0 : err;
+}
+
+bool
+table_deny(struct priv *p, bool on)
+{
+	const bool filtered = policy_filters(&p->env);
+	int err;
+
+	apply_flush(p);
+	p->env.denies = on;
+	if ((err = table_try(p, false)) != 0 && !filtered &&
+	    never_filters(&p->table, err))
+		p->env.denies = false;
+	else if (err != 0)
+		(void)table_load(p);
+	return p->env.denies;
+}
+
+void
+table_report(struct priv *p)
+{
+	struct table *t = &p->table;
+	struct priv_result r = {.h.type = PRIV_RESULT,
+	    .request = PRIV_FILTER,
+	    .error = policy_filters(&p->env) ? -t->error : 0};
+
+	if (p->env.ledger.head.has_rules)
+		r.filter |= PRIV_FILTER_KNOWS;
+	if (r.error != 0 || policy_awaits_rules(&p->env))
+		r.filter |= PRIV_FILTER_DENIES |
+			    (t->is_cut ? PRIV_FILTER_CUT : 0);
+	if (r.filter != t->told.filter || r.error != t->told.error)
+		dispatch_put(p, &r);
+	t->told = r;
 }
 
 /* The limit is for a program that answers each change with its own. */
@@ -100,7 +183,7 @@ table_notices(struct priv *p)
 	p->table.is_loaded = false;
 	if (!bucket_take(&p->rule_notices, p->env.now) || table_load(p) != 0)
 		duty_net_changed(p);
-	else if (bucket_take(&p->said, p->env.now))
+	else if (p->table.error == 0 && bucket_take(&p->said, p->env.now))
 		log_warnx("a different program changed the nftables table: "
 			  "loaded again\tevent=repaired");
 }

@@ -95,6 +95,7 @@ struct kernel *kernel_new(struct host *h, const struct policy *pol);
 void kernel_free(struct kernel *k);
 /* Root's ledger, which outlasts a reboot; NULL if the host never ran with admission. */
 const struct ledger *kernel_ledger(const struct kernel *k);
+bool kernel_filters(const struct kernel *k);
 const struct rules *kernel_rules(const struct kernel *k);
 /* Start wesher-priv. It adopts the tunnels in the kernel and sends HELLO. */
 void kernel_start(struct node *n);

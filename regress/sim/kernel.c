@@ -214,6 +214,19 @@ nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
 	return 0;
 }
 
+int
+nftables_delete(void)
+{
+	return 0;
+}
+
+void
+repair_cut(struct priv *p)
+{
+	(void)p;
+	sim_assert(!"the table of this kernel always loads");
+}
+
 bool
 nftables_blocked(uint64_t *packets)
 {
@@ -392,6 +405,12 @@ const struct rules *
 kernel_rules(const struct kernel *k)
 {
 	return &k->p->env.rules[RULES_SIGNED];
+}
+
+bool
+kernel_filters(const struct kernel *k)
+{
+	return k->p->table.has_filter;
 }
 
 static void

@@ -12,7 +12,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "priv/kernel/nftables.h"
+/* This program has a kernel that can refuse some tables and take others. */
+#define nftables_load fk_nftables_load
+static int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 #include "regress/unit/rig/fake_kernel.h"
+#undef nftables_load
 
 #include "common/log.h"
 #include "priv/priv.h"
@@ -25,6 +30,21 @@ static struct wgkey wgkey = {.fd = -1};
 static struct priv *p;
 static char dir_path[32];
 static int dir;
+static bool refuses_rules; /* the kernel takes only a table without any */
+
+int
+nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
+{
+	struct nft n;
+	bool has_rules;
+
+	nft_init(&n, "test");
+	write(&n, arg);
+	has_rules = memmem(n.b, n.len, "signed_to_", 10) != NULL;
+	free(n.b);
+	return refuses_rules && has_rules ? -ENOMEM
+					  : fk_nftables_load(write, arg);
+}
 
 static int
 request(union priv_msg m, enum priv_type type)
@@ -44,6 +64,7 @@ begin(void)
 	bool created;
 
 	memset(&fk, 0, sizeof(fk));
+	refuses_rules = false;
 	assert_non_null(p = calloc(1, sizeof(*p)));
 	p->boundary = p->access.fd = -1;
 	p->env.pol = &pol;
@@ -424,16 +445,22 @@ only_later_rules_of_this_mesh(void **state)
 }
 
 static void
-a_successor_ends_the_rules_of_a_thief(void **state)
+retire_admin(void)
 {
 	struct record r = record_by(ADMIN, RECORD_SUCCESSION, "", HOST, 1);
 
-	(void)state;
-	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), 0);
 	memcpy(r.subject.signing, key_of(NEXT_ADMIN).pub, ADMIN_KEY_LEN);
 	assert_int_equal(passes(signed_by(ADMIN, r)), 0);
+}
+
+static void
+a_successor_ends_the_rules_of_a_thief(void **state)
+{
+	(void)state;
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), 0);
+	retire_admin();
 	assert_int_equal(loads(rules_by(NEXT_ADMIN, 2, "")), 0);
-	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), EACCES);
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), EKEYREVOKED);
 	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), EALREADY);
 }
 
@@ -487,7 +514,7 @@ the_table_comes_between_two_keys(void **state)
 	(void)state;
 	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
 	fk.table_error = -ENOMEM;
-	assert_int_equal(request(peer_set(&old, NULL), PRIV_PEER_SET), ENOMEM);
+	assert_int_equal(request(peer_set(&old, NULL), PRIV_PEER_SET), ENOLINK);
 	assert_int_equal(loads(rules_by(ADMIN, 2, "")), ENOMEM);
 	assert_true(fk.npeers == 0 && p->env.rules[RULES_SIGNED].version == 1);
 	fk.table_error = 0;
@@ -577,6 +604,142 @@ signed_rules_know_only_admitted_names(void **state)
 }
 
 static void
+has_tunnel_to_db(void)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(fk.npeers, 1);
+}
+
+/* What the gossip process is told. */
+static unsigned
+filter_state(void)
+{
+	table_report(p);
+	return p->table.told.filter;
+}
+
+static int
+denies(bool on)
+{
+	return request((union priv_msg){.filter.denies = on}, PRIV_FILTER);
+}
+
+#define AWAITS_RULES (PRIV_FILTER_KNOWS | PRIV_FILTER_DENIES)
+
+static void
+no_tunnels_without_the_table(void **state)
+{
+	(void)state;
+	has_tunnel_to_db();
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	/* A kernel that has filtered gets no credit for a missing module. */
+	fk.table_error = -ENOENT;
+	assert_int_equal(table_load(p), -ENOENT);
+	repair(p);
+	assert_int_equal(fk.npeers, 0);
+	assert_int_equal(fk.nroutes, 1);
+	assert_int_equal(filter_state(), AWAITS_RULES | PRIV_FILTER_CUT);
+
+	fk.table_error = 0;
+	p->env.now += REPAIR_RETRY;
+	assert_true(p->table.at != 0 && p->table.at <= p->env.now);
+	assert_int_equal(table_set(p), 0);
+	assert_true(p->repair_at <= p->env.now);
+	repair(p);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(fk.greetings, 1);
+	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+}
+
+static void
+default_deny_while_the_kernel_refuses_the_rules(void **state)
+{
+	(void)state;
+	assert_int_equal(table_set(p), 0);
+	refuses_rules = true;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), ENOMEM);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+	refuses_rules = false;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
+	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+
+	refuses_rules = true;
+	has_tunnel_to_db();
+	assert_int_equal(filter_state(), AWAITS_RULES);
+	assert_int_equal(p->table.told.error, ENOMEM);
+	refuses_rules = false;
+	assert_int_equal(table_set(p), 0);
+	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+}
+
+static void
+first_rules_that_cannot_be_loaded(void **state)
+{
+	(void)state;
+	has_tunnel_to_db();
+	fk.table_error = -EPERM;
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), EPERM);
+	assert_int_equal(fk.npeers, 0);
+	fk.table_error = 0;
+	repair(p);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+}
+
+static void
+a_kernel_that_never_filters_keeps_its_tunnels(void **state)
+{
+	(void)state;
+	has_tunnel_to_db();
+	fk.table_error = -EOPNOTSUPP;
+	assert_int_equal(denies(true), 0);
+	assert_int_equal(loads(rules_by(ADMIN, 1, "")), EOPNOTSUPP);
+	assert_int_equal(fk.npeers, 1);
+	assert_int_equal(filter_state(), 0);
+	restart();
+	assert_false(policy_filters(&p->env));
+}
+
+static void
+rules_of_a_retired_key_prove_that_rules_exist(void **state)
+{
+	(void)state;
+	retire_admin();
+	assert_int_equal(loads(rules_by(THIEF, 1, "")), EACCES);
+	assert_int_equal(filter_state(), 0);
+	assert_int_equal(loads(rules_by(ADMIN, 7, "")), EKEYREVOKED);
+	assert_null(p->env.rules[RULES_SIGNED].head);
+	assert_true(p->table.has_filter);
+	restart();
+	assert_int_equal(denies(false), 0);
+	assert_int_equal(filter_state(), AWAITS_RULES);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), 0);
+	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+}
+
+static void
+default_deny_on_request_is_not_saved(void **state)
+{
+	const struct record r = record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, 1);
+
+	(void)state;
+	memset(fk.log, 0, sizeof(fk.log));
+	assert_int_equal(denies(true), 0);
+	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
+	assert_int_equal(fk.log[0], 't');
+	assert_int_equal(filter_state(), PRIV_FILTER_DENIES);
+	assert_int_equal(denies(false), 0);
+	assert_false(p->table.has_filter);
+	assert_int_equal(denies(true), 0);
+	restart();
+	assert_int_equal(filter_state(), 0);
+}
+
+static void
 a_required_psk_stays(void **state)
 {
 	const struct record r = record_by(
@@ -603,7 +766,14 @@ main(void)
 	    T(only_later_rules_of_this_mesh),
 	    T(a_successor_ends_the_rules_of_a_thief),
 	    T(rules_are_saved_when_the_disk_works_again),
-	    T(the_table_comes_between_two_keys), T(a_name_is_taken_in_any_case),
+	    T(the_table_comes_between_two_keys),
+	    T(no_tunnels_without_the_table),
+	    T(default_deny_while_the_kernel_refuses_the_rules),
+	    T(first_rules_that_cannot_be_loaded),
+	    T(a_kernel_that_never_filters_keeps_its_tunnels),
+	    T(rules_of_a_retired_key_prove_that_rules_exist),
+	    T(default_deny_on_request_is_not_saved),
+	    T(a_name_is_taken_in_any_case),
 	    T(signed_rules_know_only_admitted_names), T(a_required_psk_stays)};
 
 	if (sodium_init() == -1)
