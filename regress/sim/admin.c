@@ -417,3 +417,9 @@ host_rules(struct cluster *c, unsigned i)
 {
 	return kernel_rules(cluster_node(c, i)->host->k);
 }
+
+bool
+host_filters(struct cluster *c, unsigned i)
+{
+	return kernel_filters(cluster_node(c, i)->host->k);
+}

@@ -38,6 +38,8 @@ bool host_replace_admin(struct cluster *c, unsigned by);
 bool host_apply_rules(struct cluster *c, unsigned by, const char *text);
 /* The signed rules that wesher-priv of a running host enforces. */
 const struct rules *host_rules(struct cluster *c, unsigned i);
+/* Has its kernel a table that filters, by rules or by default deny? */
+bool host_filters(struct cluster *c, unsigned i);
 
 /* Of a running host: its record for host i, or NULL; and what all records add up to. */
 const struct record *host_record_of(struct cluster *c, unsigned by, unsigned i);

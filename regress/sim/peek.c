@@ -30,3 +30,10 @@ peek_knock(struct mesh *m, const struct ipport *to)
 			return k->stream;
 	return 0;
 }
+
+void
+peek_claim_rules(struct mesh *m, uint32_t version)
+{
+	m->ruleset.own.stamp.version = version;
+	self_announce(&m->self);
+}

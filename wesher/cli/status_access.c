@@ -65,6 +65,35 @@ status_access(FILE *out, const json_t *doc)
 	print_psk(out, doc);
 }
 
+/* Returns false if this host is not closed. A daemon of 1.0.0 gives no reason. */
+static bool
+warn_closed(FILE *out, const json_t *rules)
+{
+	const long long required = reply_number(rules, "required");
+	char why[STATUS_CELL];
+
+	reply_text(rules, "reason", why, sizeof(why));
+	if (reply_is(rules, "filter", "no_tunnels"))
+		fprintf(out,
+		    "warning: NO TUNNELS, because this host cannot filter "
+		    "them:\n"
+		    "  %s\n",
+		    why);
+	else if (reply_is(rules, "filter", "default_deny"))
+		fprintf(out,
+		    "warning: CLOSED (default deny), only replies, ping and "
+		    "gossip come in:\n  %s\n",
+		    why);
+	else if (required > reply_number(rules, "enforced"))
+		fprintf(out,
+		    "warning: CLOSED until this host has version %lld of the "
+		    "access rules\n",
+		    required);
+	else
+		return false;
+	return true;
+}
+
 void
 status_warn_access(FILE *out, const json_t *doc)
 {
@@ -75,11 +104,8 @@ status_warn_access(FILE *out, const json_t *doc)
 	long long has;
 	size_t i;
 
-	if (reply_number(rules, "required") > version)
-		fprintf(out,
-		    "warning: CLOSED until this host has version %lld of the "
-		    "access rules\n",
-		    reply_number(rules, "required"));
+	if (warn_closed(out, rules) && version == 0)
+		return;
 	if (reply_is_true(rules, "signer_retired"))
 		fputs("warning: a retired key has signed the access rules, so "
 		      "new hosts "
@@ -92,8 +118,10 @@ status_warn_access(FILE *out, const json_t *doc)
 			continue;
 		snprintf(entry, sizeof(entry), "%s (%lld)",
 		    reply_text(m, "name", name, sizeof(name)), has);
-		name_list_add(
-		    has == 0 ? &open : &other, has == 0 ? name : entry);
+		if (has == 0 && !reply_is_true(m, "rules_closed"))
+			name_list_add(&open, name);
+		else
+			name_list_add(&other, entry);
 	}
 	if (open.n > 0)
 		print_list(out, "warning: members lack the signed rules",

@@ -300,6 +300,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 		     &m->nat, now, from, type, body, len, reply, replylen) &&
 		 !overlay_probe_hides(&m->addrs, now)) {
 		tunnel_addr_from(&m->self, &sender);
+		precaution_stream(&m->ruleset, type, body, len);
 		err = swim_stream_request(m->self.swim, now, &sender, type,
 		    body, len, reply, replylen);
 	}
@@ -327,10 +328,11 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 		    m, now, id, type, &(struct slice){body, len}, why);
 		break;
 	case STREAM_SWIM:
-		if (why == NULL)
+		if (why == NULL) {
+			precaution_stream(&m->ruleset, type, body, len);
 			swim_stream_reply(
 			    m->self.swim, now, id, type, body, len);
-		else
+		} else
 			swim_stream_failed(m->self.swim, now, id, why);
 		break;
 	case STREAM_NAT_DETECT:

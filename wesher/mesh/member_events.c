@@ -85,6 +85,8 @@ on_change(struct mesh *m, const struct swim_event *ev)
 		m->self.met = true;
 	m->self.members_changed = true;
 	m->go_changed = m->go_changed || !ev->m->inside;
+	if (ev->type == SWIM_EV_JOIN)
+		precaution_member_joined(&m->ruleset, ev->m);
 	back = join_member_event(&m->join, ev);
 	addrs_member_event(&m->addrs, ev, back);
 	recall_make_way(&m->nat, ev->m);

@@ -139,6 +139,7 @@ mesh_follow_up(struct mesh *m, int64_t now)
 		swim_announce(m->self.swim, now);
 	}
 	sync_tunnels(m, now);
+	precaution_follow_up(&m->ruleset);
 	underlay_follow_up(&m->addrs, now);
 	forward_underlay_requests(m, now);
 	if (m->self.members_changed && now >= m->changed_at)
@@ -163,6 +164,11 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 	const struct ipport *recalled;
 
 	m->self.now = now;
+	if (r->request == PRIV_FILTER && r->h.seq == 0) {
+		ruleset_filter_changed(&m->ruleset, r);
+		mesh_follow_up(m, now);
+		return;
+	}
 	if (r->request == PRIV_PEER_SET &&
 	    (recalled = recall_result(&m->nat, r)) != NULL)
 		seeds_try_now(m->join.seeds, recalled, now);

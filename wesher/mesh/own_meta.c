@@ -27,7 +27,7 @@ own_caps(const struct mesh *m)
 		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)
 		caps |= META_ADMITS | META_RULES;
-	if (m->ruleset.own.stamp.version < m->conf->required_rules)
+	if (ruleset_is_closed(&m->ruleset))
 		caps |= META_CLOSED;
 	if (m->conf->has_local_rules)
 		caps |= META_LOCAL_RULES;

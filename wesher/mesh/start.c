@@ -154,9 +154,12 @@ on_connects(void *arg, const struct ipport *to)
 static uint32_t
 on_recall(void *arg, const struct state_node *n, const struct priv_peer_set *p)
 {
-	const struct mesh *m = arg;
+	struct mesh *m = arg;
 
-	return admit_saved_may_stay(&m->trust, n) ? on_peer_set(arg, p) : 0;
+	if (!admit_saved_may_stay(&m->trust, n))
+		return 0;
+	precaution_saved_tunnel(&m->ruleset);
+	return on_peer_set(arg, p);
 }
 
 static uint32_t

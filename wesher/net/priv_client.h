@@ -115,6 +115,15 @@ priv_route(const struct ipnet *net, const uint8_t *key)
 	return priv_request(&m, PRIV_ROUTE);
 }
 
+/* Begin or end default deny, which applies while this host has no signed rules. */
+static inline uint32_t
+priv_filter(bool denies)
+{
+	union priv_msg m = {.filter = {.denies = denies}};
+
+	return priv_request(&m, PRIV_FILTER);
+}
+
 /* The administrator has expelled that name. */
 static inline uint32_t
 priv_expel(const struct admission *by, const char *name)

@@ -3,6 +3,7 @@
  * member chooses its name: json_text() makes it valid JSON, and the client
  * escapes it for the terminal.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -129,6 +130,15 @@ outage_or_null(const struct mesh *m, const struct member *mb)
 	    o.advice.help);
 }
 
+static const char *
+why_no_tunnel(const struct mesh *m, const struct peer_view *v)
+{
+	if (v->why != PEER_OK)
+		return v->detail;
+	return m->ruleset.filter & PRIV_FILTER_CUT ? priv_reason(ENOLINK)
+						   : NULL;
+}
+
 static json_t *
 member_doc(const struct mesh *m, const struct member *mb)
 {
@@ -143,7 +153,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
 	return json_pack("{so ss sI so so so so sI sI so ss so so so ss? so "
-	    "so so sb sb so so sb sb}",
+	    "so so sb sb so so sb sb sb}",
 	    "name", json_text(mb->name),
 	    "state", member_state_name(mb->state),
 	    "since", (json_int_t)((m->self.now - mb->since) / US_PER_S),
@@ -156,7 +166,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "tx", (json_int_t)v.tx,
 	    "rtt", rtt < 0 ? json_null() : json_real((double)rtt / US_PER_MS),
 	    "dialect", dialect_name(&v),
-	    "why", json_text_or_null(v.why == PEER_OK ? NULL : v.detail),
+	    "why", json_text_or_null(why_no_tunnel(m, &v)),
 	    "conflict", conflict_or_null(m, mb),
 	    "note", json_text_or_null(format_note(m, mb, &mb->at, &v, buf)),
 	    "path", tunnel_path_name(&v),
@@ -169,6 +179,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "rules_version",
 		v.meta.caps & META_RULES ? json_integer(v.meta.rules.version) : json_null(),
 	    "rules_file", (v.meta.caps & META_LOCAL_RULES) != 0,
+	    "rules_closed", (v.meta.caps & META_CLOSED) != 0,
 	    "psk", v.why == PEER_OK && v.has_psk && v.meta.psk_id == m->conf->psk_id);
 	/* clang-format on */
 }
@@ -311,17 +322,67 @@ mesh_id_or_null(const struct mesh *m)
 	    sodium_bin2hex(text, sizeof(text), m->trust.mesh->id, MESH_ID_LEN));
 }
 
+static const char *
+filter_state_name(const struct ruleset *rs)
+{
+	if (rs->filter & PRIV_FILTER_CUT)
+		return "no_tunnels";
+	if (rs->filter & PRIV_FILTER_DENIES)
+		return "default_deny";
+	return rs->own.b != NULL || rs->self->conf->has_local_rules
+		   ? "enforcing"
+		   : "unfiltered";
+}
+
+/* Returns why this host is default deny or has no tunnels; or NULL. */
+static const char *
+why_closed(const struct ruleset *rs, char buf[NOTE_SIZE])
+{
+	if (!(rs->filter & PRIV_FILTER_DENIES))
+		return NULL;
+	if (rs->filter_error == EPERM)
+		return "a different program owns wesher's nftables table: find "
+		       "it with `nft list ruleset`, and stop it";
+	if (rs->filter_error != 0)
+		snprintf(buf, NOTE_SIZE,
+		    "the kernel refuses the nftables table: %s; see NFTABLES "
+		    "in wesher(8)",
+		    strerror(rs->filter_error));
+	else if (!ruleset_knows(rs))
+		return "the mesh may have access rules, which this host has "
+		       "not "
+		       "verified yet; if this lasts, run `wesher rules apply`";
+	else if (rs->own.b == NULL && rs->retired.version != 0)
+		return "a retired key has signed the access rules: run `wesher "
+		       "rules apply`";
+	else if (rs->is_refused)
+		return "the kernel refuses the signed access rules: see "
+		       "NFTABLES "
+		       "in wesher(8)";
+	else
+		snprintf(buf, NOTE_SIZE,
+		    "this host has no intact copy of the signed access rules, "
+		    "version %u or later, and waits for a member to send one",
+		    ruleset_required(rs));
+	return buf;
+}
+
 static json_t *
 rules_doc(const struct mesh *m)
 {
 	const struct ruleset *rs = &m->ruleset;
+	char buf[NOTE_SIZE];
 
-	return json_pack("{s:I, s:I, s:b, s:b, s:I}", "enforced",
-	    (json_int_t)rs->own.stamp.version, "required",
-	    (json_int_t)m->conf->required_rules, "file",
-	    m->conf->has_local_rules, "signer_retired",
-	    m->self.swim != NULL && ruleset_is_orphan(rs), "dropped",
-	    (json_int_t)rs->blocked);
+	/* clang-format off */
+	return json_pack("{sI sI sb sb sI ss ss?}",
+	    "enforced", (json_int_t)(rs->filter_error != 0 ? 0 : rs->own.stamp.version),
+	    "required", (json_int_t)ruleset_required(rs),
+	    "file", m->conf->has_local_rules,
+	    "signer_retired", m->self.swim != NULL && ruleset_is_orphan(rs),
+	    "dropped", (json_int_t)rs->blocked,
+	    "filter", filter_state_name(rs),
+	    "reason", why_closed(rs, buf));
+	/* clang-format on */
 }
 
 static json_t *

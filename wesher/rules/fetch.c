@@ -22,6 +22,15 @@ rules_fetch_begin(struct ruleset *rs)
 }
 
 void
+rules_fetch_soon(struct ruleset *rs)
+{
+	const int64_t now = rs->self->now;
+
+	rs->fetch.since = now;
+	rs->fetch.at = rs->fetch.request_at > now ? rs->fetch.request_at : now;
+}
+
+void
 rules_fetch_member_event(struct ruleset *rs, const struct member *mb)
 {
 	const int64_t now = rs->self->now;

@@ -183,6 +183,7 @@ rules_load_follow_up(struct ruleset *rs)
 	name_list_append(text, sizeof(text),
 	    "these take no signed rules, and do not filter", &open);
 	name_list_append(text, sizeof(text),
-	    "closed, since they require a later one", &closed);
+	    "closed, since they require a later one or cannot load it",
+	    &closed);
 	finish(rs, true, text);
 }

@@ -17,6 +17,7 @@ ruleset_init(struct ruleset *rs, struct trust *trust)
 {
 	*rs = (struct ruleset){.self = trust->self,
 	    .trust = trust,
+	    .precaution.until = NEVER,
 	    .fetch = {.at = NEVER,
 		.request_at = INT64_MIN,
 		.answers = {.rate = 20, .burst = 100}}};
@@ -87,12 +88,46 @@ ruleset_is_orphan(const struct ruleset *rs)
 }
 
 bool
+ruleset_knows(const struct ruleset *rs)
+{
+	return rs->own.b != NULL || rs->self->conf->required_rules != 0 ||
+	       (rs->filter & PRIV_FILTER_KNOWS);
+}
+
+uint32_t
+ruleset_required(const struct ruleset *rs)
+{
+	const bool awaits = rs->own.b == NULL &&
+			    (rs->filter & PRIV_FILTER_KNOWS);
+
+	return MAX(rs->self->conf->required_rules, awaits ? 1U : 0U);
+}
+
+bool
+ruleset_is_closed(const struct ruleset *rs)
+{
+	return rs->own.stamp.version < ruleset_required(rs) ||
+	       (rs->filter_error != 0 && ruleset_knows(rs));
+}
+
+bool
 ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s)
 {
 	const int order = rules_stamp_cmp(s, &rs->own.stamp);
 
+	if (rules_stamp_cmp(s, &rs->retired) == 0)
+		return false;
 	return order > 0 ||
 	       (order < 0 && s->version != 0 && ruleset_is_orphan(rs));
+}
+
+/* wesher-priv does not enforce such a document, but learns from it that rules exist. */
+static bool
+is_only_proof(const struct ruleset *rs, const struct document *d)
+{
+	return rs->own.b == NULL &&
+	       record_set_succession(
+		   &rs->trust->mesh->records, d->rules.head->signer) != NULL;
 }
 
 static const char *
@@ -103,7 +138,8 @@ why_refused(const struct ruleset *rs, const struct document *d)
 	if (memcmp(h->mesh, rs->trust->mesh->id, MESH_ID_LEN) != 0)
 		return "they are signed for a different mesh: see mesh_id in "
 		       "`wesher status --json`";
-	if (!admins_have(&rs->trust->admins, h->signer))
+	if (!admins_have(&rs->trust->admins, h->signer) &&
+	    !is_only_proof(rs, d))
 		return "their signer is no administrator: run `wesher rules "
 		       "apply` with a key that `wesher members` lists";
 	if (!rules_is_signed(&d->rules))
@@ -169,14 +205,16 @@ take_pending(struct ruleset *rs)
 void
 ruleset_result(struct ruleset *rs, const struct priv_result *r)
 {
-	const char *why = r->error == EACCES || r->error == EALREADY ||
-				  r->error == EBUSY
+	const bool by_policy = r->error == EACCES || r->error == EALREADY ||
+			       r->error == EBUSY || r->error == EKEYREVOKED;
+	const char *why = by_policy
 			      ? priv_reason(r->error)
 			      : "the kernel refuses their nftables table: see "
 				"NFTABLES in wesher(8)";
 
 	if (rs->pending.b == NULL || r->h.seq != rs->seq)
 		return;
+	rs->is_refused = r->error != 0 && !by_policy;
 	if (r->error == 0) {
 		take_pending(rs);
 		return;
@@ -184,8 +222,50 @@ ruleset_result(struct ruleset *rs, const struct priv_result *r)
 	log_warnx(
 	    "cannot enforce version %u of the access rules: %s\tevent=rules",
 	    rs->pending.stamp.version, why);
+	if (r->error == EKEYREVOKED)
+		rs->retired = rs->pending.stamp;
 	document_free(&rs->pending);
 	rules_load_failed(rs, why);
+}
+
+static void
+log_filter(const struct ruleset *rs, unsigned before)
+{
+	const unsigned gained = rs->filter & ~before;
+
+	if (gained & PRIV_FILTER_CUT)
+		log_warnx(
+		    "this host has removed its tunnels: it cannot load the "
+		    "nftables table for its access rules; see `wesher "
+		    "status`\tevent=rules");
+	else if (before & ~rs->filter & PRIV_FILTER_CUT)
+		log_warnx("this host restores its tunnels\tevent=rules");
+	else if ((gained & PRIV_FILTER_KNOWS) && rs->own.b == NULL &&
+		 rs->self->conf->required_rules == 0)
+		log_warnx("this host is default deny until it can enforce the "
+			  "signed access rules; see `wesher status`"
+			  "\tevent=rules");
+}
+
+void
+ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
+{
+	const unsigned before = rs->filter;
+	const bool was_closed = ruleset_is_closed(rs);
+	struct self *self = rs->self;
+
+	rs->filter = r->filter;
+	rs->filter_error = r->error;
+	log_filter(rs, before);
+	if (self->swim == NULL || self->leaving)
+		return;
+	if (was_closed != ruleset_is_closed(rs))
+		self_announce(self);
+	/* The sessions are lost, and requests were refused meanwhile. */
+	if (before & ~rs->filter & PRIV_FILTER_CUT) {
+		peers_retry(self->peers, self->now);
+		peers_woke(self->peers, self->now);
+	}
 }
 
 void
@@ -200,6 +280,8 @@ ruleset_tick(struct ruleset *rs, int64_t now)
 int64_t
 ruleset_deadline(const struct ruleset *rs)
 {
-	return earlier(rs->self->leaving ? NEVER : rs->fetch.at,
+	return earlier(rs->self->leaving
+			   ? NEVER
+			   : earlier(rs->fetch.at, rs->precaution.until),
 	    rs->command.id != 0 ? rs->command.ask_at : NEVER);
 }

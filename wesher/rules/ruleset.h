@@ -28,6 +28,19 @@ struct ruleset {
 	struct document pending; /* wesher-priv has not answered yet */
 	uint32_t seq; /* of the last part of that */
 	uint64_t blocked; /* packets */
+	struct rules_stamp
+	    retired; /* of the last one that a retired key has signed */
+	bool is_refused; /* the kernel has refused the last one */
+	unsigned filter; /* PRIV_FILTER_*, as wesher-priv has reported */
+	int filter_error; /* why it cannot load the nftables table; or 0 */
+
+	/* Default deny before a signature has shown that rules exist. */
+	struct {
+		bool is_on; /* as requested from wesher-priv */
+		bool has_saved_tunnels; /* and no member has answered yet */
+		bool was_needless; /* a claim has remained without proof */
+		int64_t until; /* the end of the time for a proof; or NEVER */
+	} precaution;
 
 	struct {
 		int64_t at, since; /* at NEVER: all members have the same */
@@ -51,6 +64,14 @@ const char *ruleset_offer(struct ruleset *rs, const uint8_t *b, size_t len);
 bool ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s);
 /* Is the signer of the own document no administrator at present? */
 bool ruleset_is_orphan(const struct ruleset *rs);
+/* Does this host know that signed rules exist? */
+bool ruleset_knows(const struct ruleset *rs);
+/* The least version with which this host is not default deny; 0: it needs none. */
+uint32_t ruleset_required(const struct ruleset *rs);
+/* Does it know of signed rules that it does not enforce? */
+bool ruleset_is_closed(const struct ruleset *rs);
+/* wesher-priv reports the state of its filter. */
+void ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r);
 void ruleset_result(struct ruleset *rs, const struct priv_result *r);
 void ruleset_tick(struct ruleset *rs, int64_t now);
 int64_t ruleset_deadline(const struct ruleset *rs);
@@ -60,6 +81,8 @@ bool rules_of_member(const struct member *mb, struct rules_stamp *s);
 
 /* fetch.c */
 void rules_fetch_begin(struct ruleset *rs);
+/* The next round comes as soon as a request is allowed. */
+void rules_fetch_soon(struct ruleset *rs);
 void rules_fetch_member_event(struct ruleset *rs, const struct member *mb);
 void rules_fetch_round(struct ruleset *rs);
 void rules_notify(struct ruleset *rs, const struct member *mb, bool asks);
@@ -69,6 +92,15 @@ void rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
 uint8_t *
 rules_recv_request(struct ruleset *rs, const struct ipaddr *from, size_t *len);
 void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
+
+/* precaution.c: each of the first three precedes the requests for those tunnels. */
+void precaution_saved_tunnel(struct ruleset *rs);
+/* A stream has brought this message, which may be a list of members. */
+void precaution_stream(
+    struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len);
+void precaution_member_joined(struct ruleset *rs, const struct member *mb);
+/* End default deny if its reasons are gone. */
+void precaution_follow_up(struct ruleset *rs);
 
 /* load.c: the commands of the control socket, as in mesh.h. */
 bool

@@ -1,0 +1,156 @@
+/*
+ * Default deny before a signature has shown that access rules exist, in the gossip process.
+ * A new host, or one that was offline, first hears of rules in the members' metadata.
+ * It cannot wait with its tunnels until it has fetched the rules, because members behind
+ * NAT answer only through a tunnel. So it asks wesher-priv for default deny first.
+ *
+ * Metadata may lie. Without a signature nothing is saved, and no single member can keep
+ * this host default deny. A mesh in which nobody announces rules pays only when a host
+ * sets tunnels to saved endpoints.
+ */
+#include "common/log.h"
+#include "wesher/net/priv_client.h"
+#include "wesher/rules/ruleset.h"
+
+#define RULES_PROOF_TIMEOUT (10 * US_PER_S)
+
+static bool
+may_lack_rules(const struct ruleset *rs)
+{
+	return rs->trust->admins.n > 0 && !rs->self->leaving &&
+	       !ruleset_knows(rs);
+}
+
+static void
+request(struct ruleset *rs, bool on)
+{
+	if (on == rs->precaution.is_on)
+		return;
+	/* A tunnel that follows a lost request would be unfiltered. */
+	if (priv_filter(on) == 0)
+		fatalx("cannot set the access rules: out of memory");
+	rs->precaution.is_on = on;
+}
+
+static bool
+claims_rules(const struct meta *meta)
+{
+	return (meta->caps & META_RULES) && meta->rules.version != 0;
+}
+
+static bool
+meta_claims_rules(const uint8_t *b, size_t len)
+{
+	struct meta meta;
+
+	return meta_decode_ext(b, len, &meta) && claims_rules(&meta);
+}
+
+static void
+await_proof(struct ruleset *rs)
+{
+	rs->precaution.until = rs->self->now + RULES_PROOF_TIMEOUT;
+	request(rs, true);
+}
+
+void
+precaution_saved_tunnel(struct ruleset *rs)
+{
+	if (!may_lack_rules(rs))
+		return;
+	rs->precaution.has_saved_tunnels = true;
+	request(rs, true);
+}
+
+/* A member without rules may come first in the list, and would get an unfiltered tunnel. */
+void
+precaution_stream(
+    struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len)
+{
+	struct msg_pushpull head;
+	struct msg_node n;
+	struct mp_in in;
+
+	if (type != MSG_PUSHPULL || !may_lack_rules(rs) ||
+	    swim_living(rs->self->swim) > 1)
+		return;
+	mp_in_init(&in, body, len);
+	if (msg_get_pushpull(&in, &head) == -1)
+		return;
+	for (; head.nodes > 0 && msg_get_node(&in, &n) == 0; head.nodes--)
+		if (n.state < MSG_S_DEAD &&
+		    meta_claims_rules(n.meta.p, n.meta.len)) {
+			await_proof(rs);
+			return;
+		}
+}
+
+/* A liar could join again and again. So after one false claim, or during the time for a
+ * proof, a claim counts only while no other member can be cut off by it. */
+void
+precaution_member_joined(struct ruleset *rs, const struct member *mb)
+{
+	if (!may_lack_rules(rs) ||
+	    !meta_claims_rules(member_meta(mb), mb->metalen))
+		return;
+	if (swim_living(rs->self->swim) <= 2 ||
+	    (!rs->precaution.was_needless && rs->precaution.until == NEVER))
+		await_proof(rs);
+	if (rs->precaution.is_on)
+		rules_fetch_soon(rs);
+}
+
+/* A host that was given only the new administrator's key cannot verify what the retired
+ * key has signed. It believes several members if none of the others contradicts them. */
+static bool
+members_agree(const struct ruleset *rs)
+{
+	const struct member_table *t = swim_members(rs->self->swim);
+	unsigned i, claims = 0;
+	struct meta meta;
+
+	for (i = 0; i < t->n; i++) {
+		const struct member *mb = t->list[i];
+
+		if (!is_other_living_member(mb) ||
+		    !meta_decode_ext(member_meta(mb), mb->metalen, &meta))
+			continue;
+		if (claims_rules(&meta))
+			claims++;
+		else if ((meta.caps & (META_RULES | META_CLOSED)) == META_RULES)
+			return false;
+	}
+	return claims >= 2;
+}
+
+static void
+end_wait(struct ruleset *rs)
+{
+	if (members_agree(rs)) {
+		await_proof(rs);
+		return;
+	}
+	rs->precaution.until = NEVER;
+	if (swim_living(rs->self->swim) < 2 ||
+	    !(rs->filter & PRIV_FILTER_DENIES))
+		return;
+	rs->precaution.was_needless = true;
+	log_warnx("a member has announced access rules, but none with a valid "
+		  "signature have come: this host does not filter; see "
+		  "`wesher status`\tevent=rules");
+}
+
+void
+precaution_follow_up(struct ruleset *rs)
+{
+	if (!rs->precaution.is_on)
+		return;
+	if (ruleset_knows(rs))
+		rs->precaution.until = NEVER;
+	else if (rs->self->now >= rs->precaution.until)
+		end_wait(rs);
+	if (rs->self->met || rs->trust->join->nat->recall.n == 0)
+		rs->precaution.has_saved_tunnels = false;
+	request(rs,
+	    rs->precaution.has_saved_tunnels || rs->precaution.until != NEVER);
+}
