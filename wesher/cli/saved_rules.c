@@ -1,7 +1,10 @@
 /*
  * The access rules that a start hands to wesher-priv: wesher-priv(8), FILES. A host that
- * had rules and cannot read them is closed until a member gives it some.
+ * had rules and cannot read them is default deny until a member gives it some. The ledger
+ * remembers that it had rules, since their own file may be empty or gone.
  */
+#include <sys/param.h>
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +15,7 @@
 #include "common/log.h"
 #include "common/paths.h"
 #include "wesher/cli/pidfile.h"
+#include "wesher/cli/saved_admins.h"
 #include "wesher/cli/saved_rules.h"
 #include "wesher/cli/saved_text.h"
 #include "wesher/cli/service.h"
@@ -75,9 +79,20 @@ read_slots(const char *file, size_t len, struct saved_rules *s)
 		}
 	}
 	s->is_damaged &= s->signed_rules.head == NULL;
-	if (len >= sizeof(s->required))
-		memcpy(&s->required, file, sizeof(s->required));
+}
+
+/* Garbage in place of the number would require a version that never comes. */
+static void
+read_required(const char *file, size_t len, struct saved_rules *s)
+{
+	const size_t size = sizeof(s->required);
+
+	if (len < size)
+		return;
+	memcpy(&s->required, file, size);
 	s->required = ntohl(s->required);
+	if (!check_is_zero(file + size, MIN(len, RULES_SLOT(0)) - size))
+		s->required = 1;
 }
 
 void
@@ -93,9 +108,10 @@ saved_rules_read(const char *interface, struct saved_rules *s)
 	*s = (struct saved_rules){0};
 	slots = file_read(AT_FDCWD, path_of(interface, RULES_SUFFIX, path),
 	    RULES_SLOT(2), &len, &st);
-	if (slots != NULL)
+	if (slots != NULL) {
 		read_slots(slots, len, s);
-	else
+		read_required(slots, len, s);
+	} else
 		s->is_damaged = errno != ENOENT;
 	local = file_read(AT_FDCWD, path_of(interface, LOCAL_SUFFIX, path),
 	    RULES_BYTES_MAX, &len, &st);
@@ -107,16 +123,45 @@ saved_rules_read(const char *interface, struct saved_rules *s)
 static void
 save_required(const char *interface, uint32_t version)
 {
+	const uint32_t head[RULES_SLOT(0) / sizeof(version)] = {htonl(version)};
 	char path[PATH_SIZE];
 	const int fd = open(path_of(interface, RULES_SUFFIX, path),
 	    FILE_O_WRITE | O_CREAT, 0600);
 
-	if (pwrite(fd, &(uint32_t){htonl(version)}, sizeof(version), 0) == -1 ||
-	    fsync(fd) == -1)
+	if (pwrite(fd, head, sizeof(head), 0) == -1 || fsync(fd) == -1)
 		log_warn("cannot write %s, so the next start needs the "
 			 "invitation, too",
 		    path);
 	close(fd);
+}
+
+static bool
+ledger_has_rules(const char *interface)
+{
+	const struct ledger *l = saved_ledger(interface);
+
+	return l != NULL && l->head.has_rules;
+}
+
+/* wesher-priv does this for the rules that it gets. An invitation, the file of an earlier
+ * release, and a ledger that was removed need it here. */
+static void
+note_in_ledger(const char *interface)
+{
+	static struct ledger l;
+	char path[PATH_SIZE];
+	int err = ledger_open(
+	    &l, AT_FDCWD, path_of(interface, LEDGER_SUFFIX, path), true);
+
+	if (err == 0) {
+		l.head.has_rules = 1;
+		err = ledger_save_head(&l);
+		close(l.fd);
+	}
+	if (err != 0)
+		log_warnx(
+		    "cannot note the access rules in %s: %s; check the disk",
+		    path, strerror(-err));
 }
 
 /* Only `wesher rules` reads this copy. */
@@ -133,6 +178,7 @@ save_local(const char *interface, const struct rules *r)
 static void
 take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 {
+	const bool is_noted = ledger_has_rules(c->interface);
 	struct saved_rules s;
 
 	saved_rules_read(c->interface, &s);
@@ -141,15 +187,18 @@ take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 			fatalx(
 			    "--require-rules: signed rules need --admin-key; "
 			    "without it use --rules-file");
-		if (s.signed_rules.head != NULL)
+		if (s.signed_rules.head != NULL || is_noted)
 			log_warnx(
 			    "without admission this host does not enforce "
 			    "the signed access rules");
 		return;
 	}
+	s.is_damaged |= is_noted && s.signed_rules.head == NULL &&
+			s.required == 0;
 	if (s.is_damaged)
 		log_warnx(PRIV_DIR "/%s" RULES_SUFFIX
-				   ": damaged: this host is closed "
+				   ": damaged, or without the mesh's rules: "
+				   "this host is default deny "
 				   "until a member gives it the rules",
 		    c->interface);
 	if (c->invitation.is_new && o->invited_rules > s.required) {
@@ -161,6 +210,9 @@ take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 	if (s.signed_rules.version >= s.required && s.required != 0 &&
 	    !pidfile_is_held(c->interface))
 		save_required(c->interface, s.required = 0);
+	if (!is_noted && !pidfile_is_held(c->interface) &&
+	    (s.signed_rules.head != NULL || s.required != 0 || s.is_damaged))
+		note_in_ledger(c->interface);
 	if (c->required_rules < s.required)
 		c->required_rules = s.required;
 	if (c->required_rules == 0)
