@@ -71,11 +71,11 @@ check_name_is_free(
 		    name, d->id.name);
 	if ((why = names_taken_by(routes->trust, name)) != NULL)
 		return REFUSE(reply, len,
-		    "%s differs only in letter case from %s: choose a "
-		    "different "
-		    "name, or free that one with `wesher forget` or `wesher "
-		    "expel`",
-		    name, why);
+		    "a member has the name %s, or a member or device had it, "
+		    "and letter case "
+		    "is ignored: choose a different name, or free that one "
+		    "with `wesher forget` or `wesher expel`",
+		    why);
 	if (is_host_name(routes, name))
 		return REFUSE(reply, len,
 		    "a member has the name %s, or an admission for it: "
