@@ -153,10 +153,9 @@ begin(uint8_t how)
 	strcpy(pol.interface, "wgtest");
 	must(ipnet_parse(nets[how % 3], &pol.overlay) == 0);
 	pol.allow_static = how & 16;
-	pol.ranges.v[pol.ranges.n++].net = pol.overlay;
 	pol.ranges.is_gateway = true;
 	/* With the shortest queues, a step has no more room than it has reserved. */
-	p->batch.withheld = BATCH - BATCH_STEP_MAX - (size_t)(how % 5) * 2;
+	p->batch.withheld = BATCH - BATCH_STEP_MAX - (how % 5 < 3 ? 0U : how % 16U);
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->env.wall = WALL + 1000;
@@ -242,6 +241,21 @@ put_set(struct priv_peer_set *s)
 	priv_ep_to(&s->endpoint, &ep);
 }
 
+/* A request that the policy is likely to allow: a peer changes its key or address. */
+static void
+put_replacement(struct priv_peer_set *s)
+{
+	const struct peer *q = peers_from(&p->env.peers, a_key());
+
+	if (q == NULL || q->adopted)
+		return;
+	s->namelen = (uint8_t)strlcpy(s->name, q->name, sizeof(s->name));
+	s->flags = PRIV_PEER_PASSIVE;
+	s->attempt = fz_u8(&in) % 2;
+	memcpy(s->key, a_key(), WG_KEY_LEN);
+	memcpy(s->oldkey, q->w.key, WG_KEY_LEN);
+}
+
 /* An address that some name derives, or any. */
 static void
 put_vacant(struct priv_vacant *v)
@@ -315,7 +329,9 @@ a_record(union priv_msg *m)
 		m->h.type = PRIV_ROUTE;
 	m->h.seq = fz_u8(&in);
 	len = priv_type_size(m->h.type);
-	if (m->h.type == PRIV_PEER_SET)
+	if (m->h.type == PRIV_PEER_SET && how >= 144 && how < 228)
+		put_replacement(&m->peer_set);
+	else if (m->h.type == PRIV_PEER_SET)
 		put_set(&m->peer_set);
 	else if (m->h.type == PRIV_PEER_DEL)
 		memcpy(m->peer_del.key, a_key(), WG_KEY_LEN);
@@ -433,7 +449,7 @@ check_peer(const struct wg_peer *k, bool thorough)
 static void
 check_kernel(bool thorough)
 {
-	struct ipnet host;
+	const struct peer *q;
 	size_t i, k;
 
 	must(fk.link && fk.ifindex == p->env.ifindex && fk.creates == 1);
@@ -446,8 +462,8 @@ check_kernel(bool thorough)
 		for (k = 0; k < fk.npeers && !faults; k++)
 			if (ipaddr_eq(&fk.peers[k].addr, &fk.routes[i]))
 				break;
-		host = ipnet_host(&fk.routes[i]);
-		must(faults || k < fk.npeers || fk_prefix(&host) != NULL);
+		q = peers_by_addr(&p->env.peers, &fk.routes[i]);
+		must(faults || k < fk.npeers || (q != NULL && q->remote));
 	}
 	must(fk.nunreachable <= MAX_PEERS);
 	for (i = 0; i < fk.nunreachable; i++)
@@ -498,8 +514,8 @@ outside(void)
 		 * are lost as well */
 		nholders = 0;
 		if (fk.npeers > 0)
-			fk.peers[i % fk.npeers] = fk.peers[fk.npeers - 1];
-		fk.npeers -= fk.npeers > 0;
+			fk_change(&(struct wg_change){
+			    WG_DEL, fk.peers[i % fk.npeers]});
 		fk.nroutes -= fk.nroutes > 0;
 		faults = true;
 		break;
@@ -531,6 +547,41 @@ check_batch(void)
 	}
 }
 
+static void
+ask(union priv_msg *m, enum priv_type type)
+{
+	m->h.type = (uint16_t)type;
+	must(dispatch_one(p, m, priv_type_size(type)) == 0);
+}
+
+/* A gateway with devices and prefixes, which random requests seldom build. */
+static void
+a_gateway(void)
+{
+	union priv_msg m;
+	struct ipaddr a;
+	unsigned i;
+
+	/* Not from the start, because SELF avoids the addresses of a range. */
+	pol.ranges.n = 1;
+	pol.ranges.v[0].net = pol.overlay;
+	for (i = 0; i < 5; i++) {
+		m = (union priv_msg){.peer_set.flags = PRIV_PEER_PASSIVE};
+		m.peer_set.namelen = (uint8_t)strlcpy(
+		    m.peer_set.name, names[i], sizeof(m.peer_set.name));
+		m.peer_set.flags |= i > 0 ? PRIV_PEER_DEVICE : 0;
+		memcpy(m.peer_set.key, keys[i], WG_KEY_LEN);
+		memcpy(m.peer_set.signing_key, keys[0], WG_KEY_LEN);
+		ask(&m, PRIV_PEER_SET);
+		overlay_addr(&pol.overlay, names[i], strlen(names[i]), 1, &a);
+		m = (union priv_msg){.route.bits = a.len * 8U};
+		priv_ip_to(&m.route.addr, &a);
+		memcpy(m.route.key, keys[0], WG_KEY_LEN);
+		ask(&m, PRIV_ROUTE);
+	}
+	batched = true;
+}
+
 /* 0, or -1: the child must die. */
 static int
 event(void)
@@ -556,6 +607,10 @@ event(void)
 	if (op == 255) {
 		if (p->state != PS_LEAVING)
 			dispatch_end(p, PRIV_LEAVE);
+		return 0;
+	}
+	if (op >= 250 && op < 255 && p->state >= PS_UP) {
+		a_gateway();
 		return 0;
 	}
 	n = a_record(&m);
