@@ -54,7 +54,7 @@ ALL_CPPFLAGS = -iquote . -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 -DWESHER_VERSION='
 ALL_CFLAGS = -std=c11 $(WARN) $(HARDEN_C) -ffile-prefix-map=$(CURDIR)=. $(CFLAGS)
 ALL_LDFLAGS = $(HARDEN_L) $(CFLAGS) $(LDFLAGS)
 
-src = $(filter-out $(1)/main.c,$(wildcard $(1)/*.c $(1)/*/*.c))
+src = $(filter-out %/main.c,$(wildcard $(1)/*.c $(1)/*/*.c))
 obj = $(patsubst %.c,$(O)/obj/%.o,$(1))
 A_COMMON = $(O)/libcommon.a
 A_PRIV = $(O)/libpriv.a
@@ -77,7 +77,8 @@ $(T_OOM): ALL_LDFLAGS += -Wl,--wrap=malloc -Wl,--wrap=calloc \
 
 # Tools of the scenarios, one file each.
 T_E2E = $(patsubst regress/e2e/%.c,$(O)/e2e/%,$(wildcard regress/e2e/*.c)) \
-	$(O)/e2e/shift.so $(O)/e2e/hostile $(O)/e2e/launch
+	$(O)/e2e/shift.so $(O)/e2e/hostile $(O)/e2e/launch \
+	$(O)/e2e/compromised
 
 # Members of ours and of the original for the tests of their interoperation;
 # the latter where Debian's Go and its memberlist are.
@@ -111,7 +112,7 @@ else
 F_MAIN = -fsanitize=fuzzer
 endif
 
-all: $(O)/wesher $(O)/wesher-priv
+all: $(O)/wesher $(O)/wesher-priv $(O)/wesher-hosts
 
 $(O)/obj/%.o: %.c
 	@mkdir -p $(@D)
@@ -128,7 +129,7 @@ $(O)/never-oom/%.o: %.c
 	    -MMD -MP -c -o $@ $<
 
 $(A_COMMON): $(call obj,$(call src,common))
-$(A_PRIV): $(call obj,$(call src,priv) $(call src,kernel))
+$(A_PRIV): $(call obj,$(call src,priv))
 $(A_WESHER): $(call obj,$(call src,wesher))
 $(A_COMMON) $(A_PRIV) $(A_WESHER):
 	@mkdir -p $(@D)
@@ -139,6 +140,9 @@ $(O)/wesher: $(O)/obj/wesher/main.o $(A_WESHER) $(A_COMMON)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER)
 
 $(O)/wesher-priv: $(O)/obj/priv/main.o $(A_PRIV) $(A_COMMON)
+	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV)
+
+$(O)/wesher-hosts: $(O)/obj/priv/hosts/main.o $(A_PRIV) $(A_COMMON)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV)
 
 $(T_PRIV): $(O)/unit/%: $(O)/obj/regress/unit/%.o $(A_PRIV) $(A_WESHER) \
@@ -186,11 +190,13 @@ $(O)/e2e/launch: $(O)/obj/regress/priv/launch.o $(A_WESHER) $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER)
 
-$(O)/e2e/hostile: $(O)/obj/regress/priv/hostile.o $(A_COMMON)
+$(O)/e2e/hostile $(O)/e2e/compromised: $(O)/e2e/%: $(O)/obj/regress/priv/%.o \
+    $(A_COMMON)
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_PRIV)
 
-$(filter-out %.so %/ask %/forger %/hostile %/launch,$(T_E2E)): $(O)/e2e/%: $(O)/obj/regress/e2e/%.o
+$(filter-out %.so %/ask %/forger %/hostile %/launch %/compromised,$(T_E2E)): \
+    $(O)/e2e/%: $(O)/obj/regress/e2e/%.o
 	@mkdir -p $(@D)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^
 
@@ -319,7 +325,7 @@ install: all
 	    $(DESTDIR)$(UNITDIR) $(DESTDIR)$(SYSUSERSDIR) \
 	    $(DESTDIR)$(TMPFILESDIR) $(DESTDIR)$(DATADIR)
 	install -m 755 $(O)/wesher $(DESTDIR)$(SBINDIR)/wesher
-	install -m 755 $(O)/wesher-priv $(DESTDIR)$(LIBEXECDIR)/wesher-priv
+	install -m 755 $(O)/wesher-priv $(O)/wesher-hosts $(DESTDIR)$(LIBEXECDIR)
 	install -m 644 man/*.8 $(DESTDIR)$(MANDIR)/man8
 	install -m 644 man/*.7 $(DESTDIR)$(MANDIR)/man7
 	install -d $(DESTDIR)$(DOCDIR)

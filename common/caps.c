@@ -24,16 +24,36 @@ caps_get(uint64_t *permitted)
 	return 0;
 }
 
-int
-caps_set(uint64_t caps)
+static int
+set(uint64_t permitted, uint64_t inheritable)
 {
 	struct __user_cap_data_struct d[2];
 	int i;
 
-	for (i = 0; i < 2; i++)
-		d[i].permitted = d[i].effective = d[i].inheritable =
-		    (uint32_t)(caps >> (32 * i));
+	for (i = 0; i < 2; i++) {
+		d[i].permitted = d[i].effective =
+		    (uint32_t)(permitted >> (32 * i));
+		d[i].inheritable = (uint32_t)(inheritable >> (32 * i));
+	}
 	return (int)syscall(SYS_capset, &head, d);
+}
+
+int
+caps_set(uint64_t caps)
+{
+	return set(caps, caps);
+}
+
+int
+caps_pass_on(uint64_t present, uint64_t passed)
+{
+	int cap, r = set(present, passed);
+
+	for (cap = 0; r == 0 && cap < 64; cap++)
+		if (passed & CAP_BIT(cap))
+			r = prctl(
+			    PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, cap, 0, 0);
+	return r;
 }
 
 static bool

@@ -13,6 +13,9 @@
 int caps_get(uint64_t *permitted);
 /* Make caps the permitted, effective and inheritable capabilities. */
 int caps_set(uint64_t caps);
+/* Keep the present capabilities, and make those in passed ambient: the next program gets
+ * them. */
+int caps_pass_on(uint64_t present, uint64_t passed);
 /* Remove all but keep from the bounding set, and all ambient capabilities. 1:
  * without CAP_SETPCAP the bounding set stays as it is. */
 int caps_bound(uint64_t keep);

@@ -26,6 +26,9 @@ char *file_read(
  * have half of it. */
 int file_overwrite(int fd, const void *buf, size_t len);
 
+/* Write bytes at an offset of an open file, on disk. 0 or -errno. */
+int file_patch(int fd, const void *buf, size_t len, size_t offset);
+
 /* Write a new file with mode 0600, replacing one of that name. 0, or -errno and
  * there is none. */
 int file_new(int dirfd, const char *name, const void *buf, size_t len);

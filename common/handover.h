@@ -3,18 +3,19 @@
 
 #include <sys/types.h>
 
-#include <linux/filter.h>
-
 #include <fcntl.h>
 #include <limits.h>
 
 #include "common/conf.h"
+#include "common/confine.h"
 
 /*
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 5
+#define HANDOVER_VERSION 6
+#define PRIV_PROGRAM	 "wesher-priv"
+#define HANDOVER_ADVICE	 "wesher(8) of the same release starts this program"
 
 /* The options that wesher-priv needs. They never change. */
 struct policy {
@@ -43,6 +44,8 @@ struct policy {
 	struct ranges ranges;
 };
 
+#define HANDOVER_WATCHED 8
+
 /* All of these are open. Those that a start does not need are /dev/null. */
 enum handover_fd {
 	HANDOVER_FD_STRUCT = 3, /* a file: struct handover, then its parts */
@@ -54,26 +57,23 @@ enum handover_fd {
 	HANDOVER_FD_FRONT, /* a pipe for which the front process waits */
 	HANDOVER_FD_SYSLOG, /* a datagram socket, not connected yet */
 	HANDOVER_FD_NOTIFY, /* connected to NOTIFY_SOCKET */
-	HANDOVER_FD_HOSTS, /* the directory of the hosts file */
+	HANDOVER_FD_HOSTS, /* the socket to wesher-hosts */
 	HANDOVER_FD_RESOLV, /* the directory of resolv.conf */
 	HANDOVER_FD_LANDLOCK, /* the ruleset */
 	HANDOVER_FD_UAPI, /* connected to a userspace WireGuard */
 	HANDOVER_FD_RULES, /* the file of the signed access rules */
-	HANDOVER_FD_END
+	HANDOVER_FD_KEY, /* the file of the WireGuard key */
+	HANDOVER_FD_LEDGER,
+	HANDOVER_FD_EXPELLED,
+	HANDOVER_FD_NAMES, /* the table file of wesher-hosts */
+	HANDOVER_FD_WATCHED, /* O_PATH, one for each watched file */
+	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED
 };
 
 /* The only flags with which the filter lets wesher-priv open resolv.conf. */
 #define RESOLV_O (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
 
-#define HANDOVER_FILTER_MAX 512 /* instructions */
-struct handover_sandbox {
-	uint8_t landlock; /* the ABI of the ruleset; 0: the kernel has none */
-	uint16_t nfilter;
-	struct sock_filter filter[HANDOVER_FILTER_MAX];
-};
-
 /* A file whose change SIGHUP reports. */
-#define HANDOVER_WATCHED 8
 struct handover_watched {
 	char path[256]; /* "": none */
 	/* A restart waits for members to learn a new name or key. */
@@ -93,12 +93,13 @@ enum handover_part {
 struct handover {
 	uint32_t version, size; /* HANDOVER_VERSION, sizeof(struct handover) */
 	struct policy pol;
-	pid_t child; /* the gossip process, which waits for HELLO */
+	pid_t
+	    child; /* the gossip process, which waits for HELLO; 0: --remove */
 	uid_t user; /* of that process */
 	uint32_t given; /* a bit for each descriptor that is not /dev/null */
-	char hosts_name[NAME_MAX + 1]; /* in HANDOVER_FD_HOSTS */
 	struct handover_watched watched[HANDOVER_WATCHED];
-	struct handover_sandbox sandbox;
+	struct confinement sandbox;
+	uint8_t layers; /* the PRIV_LAYER_* that it has, once it is confined */
 	bool made_link; /* the command has started a userspace WireGuard */
 	uint8_t psk[PSK_LEN]; /* the secret of --psk-file, or zeros */
 	bool free_slot; /* in HANDOVER_FD_RULES */

@@ -1,6 +1,6 @@
 /*
- * Which members' names may be in /etc/hosts. wesher-priv decides; the gossip
- * process asks beforehand, to report the names that have no line.
+ * Which members' names may be in /etc/hosts. wesher-hosts decides; wesher-priv and
+ * the gossip process ask beforehand, to report the names that have no line.
  */
 #include <stdbool.h>
 #include <string.h>
@@ -8,6 +8,94 @@
 
 #include "common/check.h"
 #include "common/hostname.h"
+
+static bool
+is_alnum(unsigned char c)
+{
+	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+	       (c >= 'A' && c <= 'Z');
+}
+
+/* A label of RFC 1123 section 2.1, or with underscores. */
+static bool
+check_label(const char *s, size_t len)
+{
+	size_t i;
+
+	if (len == 0 || len > 63 || s[0] == '-' || s[len - 1] == '-')
+		return false;
+	for (i = 0; i < len; i++)
+		if (!is_alnum((unsigned char)s[i]) && s[i] != '-' &&
+		    s[i] != '_')
+			return false;
+	return true;
+}
+
+bool
+check_reserved(const char *name, size_t len)
+{
+	static const char *const words[] = {"localhost", "localhost4",
+	    "localhost6", "wpad", "isatap", "broadcasthost", "ip6-localhost",
+	    "ip6-loopback", "ip6-localnet", "ip6-mcastprefix", "ip6-allnodes",
+	    "ip6-allrouters", "ip6-allhosts", "_gateway", "_outbound",
+	    "_localdnsstub", "_localdnsproxy"};
+	static const char suffix[] = ".localhost";
+	const char *dot = memchr(name, '.', len);
+	size_t i, first = dot == NULL ? len : (size_t)(dot - name);
+
+	for (i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strlen(words[i]) == first &&
+		    strncasecmp(name, words[i], first) == 0)
+			return true;
+	return len >= sizeof(suffix) - 1 &&
+	       strncasecmp(name + len - (sizeof(suffix) - 1), suffix,
+		   sizeof(suffix) - 1) == 0;
+}
+
+bool
+check_labels(const char *name, size_t len, bool *digits)
+{
+	size_t i, start = 0;
+
+	*digits = true;
+	if (len == 0 || len > 253)
+		return false;
+	for (i = 0; i <= len; i++) {
+		if (i < len && name[i] != '.') {
+			if (name[i] < '0' || name[i] > '9')
+				*digits = false;
+			continue;
+		}
+		if (!check_label(name + start, i - start))
+			return false;
+		start = i + 1;
+	}
+	return true;
+}
+
+bool
+check_hostname(const char *name, size_t len)
+{
+	bool digits;
+
+	/* Only digits and dots could be read as an address. */
+	return check_labels(name, len, &digits) && !digits &&
+	       !check_reserved(name, len);
+}
+
+bool
+check_listed(const char *domain, size_t len, const char *domains)
+{
+	const char *s = domains;
+	size_t n;
+
+	for (; *s != '\0'; s += n + (s[n] == ',')) {
+		n = strcspn(s, ",");
+		if (n == len && strncasecmp(s, domain, n) == 0)
+			return true;
+	}
+	return false;
+}
 
 const char *
 hostname_error(

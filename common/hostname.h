@@ -8,6 +8,8 @@
 #define HOSTS_MARK     "# ! managed automatically by wesher interface "
 #define HOSTS_MARK_OLD "# ! MANAGED AUTOMATICALLY !"
 
+#define HOSTS_FILE_MAX (16 * 1024 * 1024) /* bytes */
+
 /*
  * Why a member's name may not be in /etc/hosts: "its name is ...", or NULL if it
  * may. It must be a legal host name (check_hostname) and not that of this host,

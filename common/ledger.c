@@ -6,17 +6,15 @@
 #include <ctype.h>
 #include <endian.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
+#include "common/fileio.h"
 #include "common/ledger.h"
 
 #define LEDGER_MAGIC "wesher ledger 1"
-#define FILE_SIZE \
-	(sizeof(struct ledger_head) + RECORDS_MAX * sizeof(struct ledger_entry))
 
 static size_t
 count(const struct ledger *l)
@@ -24,34 +22,22 @@ count(const struct ledger *l)
 	return (size_t)l->head.nentries[0] << 8 | l->head.nentries[1];
 }
 
-static int
-write_at(const struct ledger *l, const void *p, size_t len, size_t offset)
-{
-	const ssize_t n = pwrite(l->fd, p, len, (off_t)offset);
-
-	if (n == -1)
-		return -errno;
-	return (size_t)n == len ? 0 : -ENOSPC;
-}
-
 int
 ledger_save_head(const struct ledger *l)
 {
 	struct ledger_head head = l->head;
-	int err;
 
 	memcpy(head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC));
-	if ((err = write_at(l, &head, sizeof(head), 0)) != 0)
-		return err;
-	return fsync(l->fd) == -1 ? -errno : 0;
+	return file_patch(l->fd, &head, sizeof(head), 0);
 }
 
 /* Only the entries in use are read, so that the others take no memory. */
-static int
-load(struct ledger *l)
+int
+ledger_load(struct ledger *l, int fd)
 {
 	size_t len;
 
+	l->fd = fd;
 	memset(&l->head, 0, sizeof(l->head));
 	if (pread(l->fd, &l->head, sizeof(l->head), 0) == -1)
 		return -errno;
@@ -63,23 +49,6 @@ load(struct ledger *l)
 	    pread(l->fd, l->entry, len, sizeof(l->head)) != (ssize_t)len)
 		return -EBADMSG;
 	return 0;
-}
-
-int
-ledger_open(struct ledger *l, int dir, const char *file, bool writable)
-{
-	const int how = writable ? O_RDWR | O_CREAT : O_RDONLY;
-	int err;
-
-	l->fd = openat(dir, file, how | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (l->fd == -1)
-		return -errno;
-	/* A disk that is full already must not keep the daemon from starting. */
-	if ((err = load(l)) == 0 && writable)
-		(void)posix_fallocate(l->fd, 0, FILE_SIZE);
-	else
-		close(l->fd);
-	return err;
 }
 
 void
@@ -208,7 +177,6 @@ note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
     const struct signature *sig, uint64_t number)
 {
 	size_t i;
-	int err;
 
 	memcpy(e.signer, sig->signer, sizeof(e.signer));
 	e.number = htobe64(number);
@@ -221,8 +189,11 @@ note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
 		   be64toh(l->entry[i].number) >= number)
 		return 0;
 	l->entry[i] = e;
-	err = write_at(l, &e, sizeof(e), sizeof(l->head) + i * sizeof(e));
-	return err != 0 ? err : ledger_save_head(l);
+	errno = ENOSPC; /* a short write does not set it */
+	return pwrite(l->fd, &e, sizeof(e),
+		   (off_t)(sizeof(l->head) + i * sizeof(e))) == sizeof(e)
+		   ? ledger_save_head(l)
+		   : -errno;
 }
 
 int

@@ -41,8 +41,16 @@ struct ledger {
 	struct ledger_entry entry[RECORDS_MAX];
 };
 
-/* Read the file. With `writable` it is made if it is missing, and stays open. 0, or
- * -errno: EBADMSG if it is damaged. */
+/* Behind the entries is the signed record of each succession. */
+#define LEDGER_PROOF(i)                                 \
+	(sizeof(struct ledger_head) +                   \
+	    RECORDS_MAX * sizeof(struct ledger_entry) + \
+	    (i) * sizeof(struct record))
+
+/* Read an open file. 0, or -errno: EBADMSG if it is damaged. */
+int ledger_load(struct ledger *l, int fd);
+/* The same for root, who takes only the successions that it can verify. With `writable`
+ * the file is made if it is missing, loses the other successions, and stays open. */
 int ledger_open(struct ledger *l, int dir, const char *file, bool writable);
 /* Write l->head after a change. 0, or -errno. */
 int ledger_save_head(const struct ledger *l);

@@ -117,3 +117,20 @@ check_domains(const char *s)
 			return true;
 	}
 }
+
+bool
+check_ifname(const char *name)
+{
+	size_t i, len = strlen(name);
+
+	if (len == 0 || len >= IFNAMSIZ || strcmp(name, ".") == 0 ||
+	    strcmp(name, "..") == 0)
+		return false;
+	for (i = 0; i < len; i++) {
+		unsigned char c = (unsigned char)name[i];
+
+		if (c <= ' ' || c >= 0x7f || c == '/' || c == ':' || c == '%')
+			return false;
+	}
+	return true;
+}

@@ -102,11 +102,11 @@ owned_lock(const char *rundir, const char *interface, char pid[16])
 {
 	char path[PATH_MAX];
 	ssize_t n;
-	int fd;
+	int fd, out;
 
 	close(owned_dir(rundir, 0755));
 	fd = open(owned_pid_path(path, rundir, interface),
-	    O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+	    O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
 	strlcpy(pid, "?", 16);
 	if (fd == -1)
 		fatal("%s", path);
@@ -117,7 +117,10 @@ owned_lock(const char *rundir, const char *interface, char pid[16])
 		close(fd);
 		return -1;
 	}
-	if (ftruncate(fd, 0) == -1 || dprintf(fd, "%d\n", getpid()) < 0)
+	/* wesher-priv gets fd, and must not choose whom `wesher leave` signals. */
+	out = open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
+	if (out == -1 || dprintf(out, "%d\n", getpid()) < 0)
 		fatal("%s", path);
+	close(out);
 	return fd;
 }

@@ -200,7 +200,8 @@ struct priv_hello {
 enum {
 	PRIV_LAYER_SECCOMP = 0x01,
 	PRIV_LAYER_LANDLOCK = 0x02,
-	PRIV_LAYER_BOUND = 0x04 /* bounding set and securebits are locked */
+	PRIV_LAYER_BOUND = 0x04, /* bounding set and securebits are locked */
+	PRIV_LAYER_USER = 0x08 /* it runs as a user of its own */
 };
 
 struct priv_net {
@@ -215,7 +216,8 @@ struct priv_net {
 	uint16_t nuplink;
 	/* so many follow the naddr ones: packets to them are still answered */
 	uint16_t ndeprecated;
-	uint16_t wide_lan; /* 1: a LAN contains the whole overlay network */
+	uint8_t wide_lan; /* 1: a LAN contains the whole overlay network */
+	uint8_t hosts_fails; /* 1: /etc/hosts is not kept up to date */
 	uint32_t bind_ifindex; /* of --bind-iface; 0: it does not exist */
 	struct priv_ip addr[PRIV_NET_ADDRS];
 	struct priv_ip def4, def6; /* source addresses of the default routes */

@@ -2,8 +2,6 @@
  * What wesher-priv does by time: NET, the hosts lines, and the watchdog for the
  * gossip process.
  */
-#include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/log.h"
@@ -120,7 +118,8 @@ duty_net(struct priv *p)
 	    .wgport = p->wgkey->port,
 	    .ifindex = e->ifindex,
 	    .layers = p->layers,
-	    .landlock = p->landlock};
+	    .landlock = p->landlock,
+	    .hosts_fails = p->names.error != 0};
 	struct ipaddr dns[RESOLV_MAX];
 	struct rtnl_host host;
 	int err, routing;
@@ -161,44 +160,6 @@ duty_net(struct priv *p)
 	dispatch_put(p, &n);
 }
 
-static void
-duty_hosts(struct priv *p)
-{
-	struct hosts_entry *e;
-	struct peer *q;
-	size_t n = 0;
-	int err;
-
-	p->hosts_at = 0;
-	if (p->hosts == NULL)
-		return;
-	/* Adopted peers have no names before the gossip process has set them.
-	 * Keep the old lines until SYNC. */
-	if (p->state != PS_SYNCED && p->env.peers.nadopted > 0)
-		return;
-	e = calloc(p->env.peers.n + 1, sizeof(*e));
-	for (q = peers_from(&p->env.peers, NULL); e && q; q = peers_next(q))
-		if (q->hosts && !q->name_is_taken)
-			e[n++] = (struct hosts_entry){
-			    q->w.addr, q->name, &q->line};
-	err = e == NULL ? -ENOMEM : hosts_write(p->hosts, e, n);
-	if (err >= 0)
-		hosts_log_missing(e, n, &p->said, p->env.now);
-	free(e);
-	if (err == -EAGAIN) {
-		duty_hosts_changed(p);
-		return;
-	}
-	/* repair() tries again. */
-	if (err < 0 && !p->hosts_failed)
-		log_warnx("hosts file: %s", hosts_error(err));
-	else if (err >= 0 && p->hosts_failed)
-		log_warnx("hosts file: could be written again\tevent=hosts");
-	else if (err > 0 && p->hosts_look)
-		log_warnx("hosts file: managed lines restored\tevent=hosts");
-	p->hosts_failed = err < 0;
-}
-
 static bool
 due(const struct priv *p, int64_t at)
 {
@@ -224,8 +185,12 @@ duties_run(struct priv *p)
 		repair(p);
 	if (due(p, p->table.at))
 		(void)table_set(p);
-	if (due(p, p->hosts_at))
-		duty_hosts(p);
+	if (due(p, p->hosts_at) && !p->names.is_waiting)
+		names_send(p);
+	if (p->names.is_waiting)
+		names_answered(p);
+	if (due(p, p->names.late_at))
+		names_late(p);
 	return 0;
 }
 
@@ -233,7 +198,8 @@ int
 duties_wait(const struct priv *p)
 {
 	const int64_t silence = PRIV_SILENCE_MAX * 1000 + 1;
-	const int64_t at[] = {p->net_at, p->repair_at, p->hosts_at, p->table.at,
+	const int64_t at[] = {p->net_at, p->repair_at,
+	    p->names.is_waiting ? p->names.late_at : p->hosts_at, p->table.at,
 	    p->heard + silence, p->nout > 0 ? p->sent + silence : 0};
 	int64_t wait = WAIT_MAX;
 	size_t i;

@@ -3,7 +3,6 @@
  * signature.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -23,19 +22,15 @@ hash(const char *name, size_t len, uint8_t out[12])
 }
 
 int
-expelled_open(struct expelled *x, int dir, const char *file)
+expelled_load(struct expelled *x, int fd)
 {
-	ssize_t n;
+	const ssize_t n = pread(fd, x->name, sizeof(x->name), 0);
 
-	x->fd = openat(
-	    dir, file, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (x->fd == -1)
-		return -errno;
-	n = pread(x->fd, x->name, sizeof(x->name), 0);
+	x->fd = fd;
 	if (n == (ssize_t)sizeof(x->name))
 		return 0;
 	return n == -1 ? -errno
-		       : file_overwrite(x->fd, x->name, sizeof(x->name));
+		       : file_patch(x->fd, x->name, sizeof(x->name), 0);
 }
 
 static struct expelled_name *
@@ -72,5 +67,5 @@ expelled_add(struct expelled *x, const char *name, size_t len, uint32_t time)
 		return -EEXIST;
 	memcpy(e->hash, h, 12);
 	e->time = time;
-	return file_overwrite(x->fd, x->name, sizeof(x->name));
+	return file_patch(x->fd, x->name, sizeof(x->name), 0);
 }

@@ -18,8 +18,8 @@ struct expelled {
 	} name[EXPELLED_MAX];
 };
 
-/* Open the file, or make it. 0, or -errno. */
-int expelled_open(struct expelled *x, int dir, const char *file);
+/* Read the open file, and give a new one its size. 0, or -errno. */
+int expelled_load(struct expelled *x, int fd);
 /* When it was expelled; 0: never. */
 uint32_t expelled_since(struct expelled *x, const char *name, size_t len);
 /* 0, or -errno: EEXIST if it was, at that time or later. */

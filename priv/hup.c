@@ -6,6 +6,7 @@
  */
 #include <sys/stat.h>
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 
@@ -15,20 +16,26 @@
 static const struct handover *start;
 static struct stat at_start[HANDOVER_WATCHED];
 
+/* In a directory of root alone, look at the file that was there at the start. */
 static void
-look(const char *path, struct stat *st)
+look(unsigned i, struct stat *st)
 {
 	/* The filter allows this form only. */
-	if (fstatat(AT_FDCWD, path, st, AT_EMPTY_PATH) == -1)
+	if (fstatat(AT_FDCWD, start->watched[i].path, st, AT_EMPTY_PATH) ==
+		-1 &&
+	    (errno != EACCES ||
+		fstat(handover_fd(start, HANDOVER_FD_WATCHED + i), st) == -1 ||
+		st->st_nlink == 0))
 		memset(st, 0, sizeof(*st));
 }
 
 static bool
-changed(const char *path, const struct stat *was)
+changed(unsigned i)
 {
+	const struct stat *was = &at_start[i];
 	struct stat st;
 
-	look(path, &st);
+	look(i, &st);
 	return st.st_dev != was->st_dev || st.st_ino != was->st_ino ||
 	       st.st_size != was->st_size ||
 	       st.st_mtim.tv_sec != was->st_mtim.tv_sec ||
@@ -42,7 +49,7 @@ hup_prepare(const struct handover *h)
 
 	start = h;
 	for (i = 0; i < HANDOVER_WATCHED; i++)
-		look(h->watched[i].path, &at_start[i]);
+		look(i, &at_start[i]);
 }
 
 void
@@ -55,8 +62,7 @@ daemon_hup(void)
 	unsigned i;
 
 	for (i = 0; i < HANDOVER_WATCHED; i++) {
-		if (files[i].path[0] == '\0' ||
-		    !changed(files[i].path, &at_start[i]))
+		if (files[i].path[0] == '\0' || !changed(i))
 			continue;
 		if (list[0] != '\0')
 			strlcat(list, ", ", sizeof(list));

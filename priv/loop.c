@@ -14,12 +14,13 @@
 #include "common/clock.h"
 #include "priv/daemon.h"
 #include "common/log.h"
+#include "priv/hosts_socket.h"
 #include "priv/kernel/nftables.h"
 #include "priv/logfwd.h"
 #include "priv/logsock.h"
 #include "priv/priv.h"
 
-enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_TABLE, P_WG, P_MAX };
+enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_TABLE, P_WG, P_HOSTS, P_MAX };
 
 static struct logfwd logfwd;
 static struct awake awake;
@@ -84,14 +85,16 @@ on_signal(struct loop *l)
 			begin_end(l, (int)si.ssi_signo);
 }
 
-/* Has the gossip process ended? Logs how. */
+/* Has the gossip process ended? Logs how. The socket tells the end of wesher-hosts. */
 static bool
 reap(struct loop *l)
 {
 	int status;
+	pid_t pid;
 
-	if (waitpid(l->child, &status, WNOHANG) != l->child)
-		return false;
+	while ((pid = waitpid(-1, &status, WNOHANG)) != l->child)
+		if (pid <= 0)
+			return false;
 	(void)logfwd_read(&logfwd, l->p->env.now);
 	daemon_child(status, leaving(l),
 	    l->p->state == PS_START && !l->p->env.pol->foreground);
@@ -143,6 +146,8 @@ serve(struct loop *l, struct pollfd *pf)
 		table_notices(p);
 	if (pf[P_RTNL].revents)
 		on_notices(p);
+	if (pf[P_HOSTS].revents)
+		names_answered(p);
 	if (!closed &&
 	    (device_lost(l, &pf[P_WG]) ||
 		((pf[P_BOUNDARY].revents & ~POLLOUT) &&
@@ -171,6 +176,7 @@ loop_run(struct loop *l)
 	    [P_RTNL] = {.fd = rtnl_event_fd(), .events = POLLIN},
 	    [P_TABLE] = {.fd = nftables_event_fd(), .events = POLLIN},
 	    [P_WG] = {.fd = wg_event_fd(), .events = POLLIN},
+	    [P_HOSTS] = {.events = POLLIN},
 	};
 	const bool chatty = log_level_get() == LOG_L_DEBUG;
 
@@ -184,6 +190,7 @@ loop_run(struct loop *l)
 		pf[P_BOUNDARY].events = dispatch_events(p);
 		/* poll(2) would report a closed socket each time. */
 		pf[P_BOUNDARY].fd = closed ? -1 : p->boundary;
+		pf[P_HOSTS].fd = hosts_event_fd();
 		if (poll(pf, P_MAX, wait) == -1 && errno != EINTR)
 			fatal("poll");
 		loop_clock(p);
@@ -192,6 +199,7 @@ loop_run(struct loop *l)
 			break;
 	}
 	if (removing)
-		(void)setup_unlink(p->env.pol, p->hosts);
+		(void)setup_unlink(p->env.pol);
+	(void)names_end(p, removing);
 	return leaving(l) ? 0 : 1;
 }

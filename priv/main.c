@@ -1,32 +1,31 @@
 /*
- * wesher-priv, the process that stays root: see wesher-priv(8). This file
+ * wesher-priv, the process that keeps CAP_NET_ADMIN: see wesher-priv(8). This file
  * finishes the start that the command has begun (wesher/launch). The process
  * reads no packet from the network, but it checks the names, keys and signatures
  * of members in records of fixed size. It never has the cluster key.
  */
 #include <sys/mman.h>
-#include <sys/stat.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
 #include "common/log.h"
-#include "common/owned.h"
 #include "common/paths.h"
 #include "common/runas.h"
-#include "priv/args.h"
 #include "priv/daemon.h"
+#include "priv/hosts_socket.h"
 #include "priv/kernel/nftables.h"
 #include "priv/kernel/uapi.h"
 #include "priv/logsock.h"
 #include "priv/priv.h"
 #include "priv/resolv.h"
-#include "priv/sandbox.h"
 
 static struct handover given;
 static struct priv priv;
@@ -35,20 +34,15 @@ static bool serving;
 
 /* --remove */
 static int
-remove_all(const struct policy *pol)
+remove_all(struct priv *p)
 {
-	char pid[16], name[NAME_MAX + 1];
-	struct hosts *hosts = NULL;
 	int err;
 
-	if (owned_lock(RUN_DIR, pol->interface, pid) == -1)
-		fatalx(OWNED_IN_USE, pol->interface, pid, pol->interface);
-	if ((err = rtnl_open(pol->interface)) != 0)
+	if ((err = rtnl_open(p->env.pol->interface)) != 0)
 		fatalx("netlink: %s", strerror(-err));
-	(void)nftables_open(pol->interface, false);
-	if (!pol->no_etc_hosts)
-		hosts = setup_hosts(pol, owned_hosts_dir(ETC_DIR, name), name);
-	return setup_unlink(pol, hosts) == 0 ? 0 : 1;
+	(void)nftables_open(p->env.pol->interface, false);
+	err = setup_unlink(p->env.pol);
+	return names_end(p, true) == 0 && err == 0 ? 0 : 1;
 }
 
 /* After a failed start the ports must be free when this process has ended. */
@@ -61,27 +55,37 @@ undo_start(void)
 		(void)rtnl_link_delete(given.pol.interface);
 }
 
-/* Take what the command has prepared for this interface. */
-static void
-take_over(const char *interface)
+/* Only root can write the struct, and the command has checked the options in it. */
+static const uint8_t *
+read_handover(void)
 {
-	const char *bad = args_handover(HANDOVER_FD_STRUCT, &given);
-	const struct policy *pol = &given.pol;
-	const uint32_t *at = given.at;
+	static const uint8_t zeros[PSK_LEN];
 	const uint8_t *file;
-	int fd, i;
 
-	if (bad == NULL && strcmp(interface, pol->interface) != 0)
-		bad = "interface";
-	for (fd = HANDOVER_FD_STRUCT; bad == NULL && fd < HANDOVER_FD_END; fd++)
-		if (fcntl(fd, F_SETFD, FD_CLOEXEC) == -1)
-			bad = "descriptor";
-	if (bad != NULL)
-		fatalx("--start: invalid %s; " ARGS_ADVICE, bad);
-	file = mmap(NULL, at[HANDOVER_PARTS], PROT_READ, MAP_PRIVATE,
-	    HANDOVER_FD_STRUCT, 0);
-	if (file == MAP_FAILED)
+	(void)mlock(given.psk, PSK_LEN);
+	if (pread(HANDOVER_FD_STRUCT, &given, sizeof(given), 0) !=
+		sizeof(given) ||
+	    given.version != HANDOVER_VERSION || given.size != sizeof(given))
+		fatalx("--start: invalid version; " HANDOVER_ADVICE);
+	/* The file stays mapped, and is not locked in memory. */
+	if (pwrite(HANDOVER_FD_STRUCT, zeros, PSK_LEN,
+		offsetof(struct handover, psk)) != PSK_LEN ||
+	    (file = mmap(NULL, given.at[HANDOVER_PARTS], PROT_READ, MAP_PRIVATE,
+		 HANDOVER_FD_STRUCT, 0)) == MAP_FAILED)
 		fatal("--start");
+	close(HANDOVER_FD_STRUCT);
+	return file;
+}
+
+/* Take what the command has prepared. */
+static void
+take_over(void)
+{
+	const uint8_t *file = read_handover();
+	const struct policy *pol = priv.env.pol = &given.pol;
+	const uint32_t *at = given.at;
+	int i;
+
 	for (i = HANDOVER_SIGNED_RULES; i <= HANDOVER_LOCAL_RULES; i++)
 		(void)rules_parse(
 		    &priv.env.rules[i], file + at[i], at[i + 1] - at[i]);
@@ -92,9 +96,7 @@ take_over(const char *interface)
 	wg_psk_secret = check_is_zero(given.psk, PSK_LEN) ? NULL : given.psk;
 	wg_own_key = wgkey.pub;
 	uapi_use(handover_fd(&given, HANDOVER_FD_UAPI));
-	close(HANDOVER_FD_STRUCT);
-	closefrom(HANDOVER_FD_END);
-	(void)atexit(undo_start);
+	hosts_use(handover_fd(&given, HANDOVER_FD_HOSTS), HANDOVER_FD_NAMES);
 	log_init(pol->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
 	    (enum log_level)pol->log_level,
 	    pol->foreground ? "wesher-priv" : "wesher", -1);
@@ -143,7 +145,6 @@ start_priv(struct priv *p, const struct policy *pol)
 	bool created;
 	int err;
 
-	p->env.pol = pol;
 	p->user = given.user;
 	p->boundary = HANDOVER_FD_BOUNDARY;
 	p->wgkey = &wgkey;
@@ -166,6 +167,38 @@ start_priv(struct priv *p, const struct policy *pol)
 	return created;
 }
 
+static void
+read_files(struct priv *p, const struct policy *pol)
+{
+	int err;
+
+	setup_key(&wgkey, HANDOVER_FD_KEY);
+	if (pol->admins.n > 0 &&
+	    ((err = expelled_load(&p->env.expelled, HANDOVER_FD_EXPELLED)) !=
+		    0 ||
+		(err = ledger_load(&p->env.ledger, HANDOVER_FD_LEDGER)) != 0))
+		fatalx("cannot read the files in " PRIV_DIR ": %s",
+		    strerror(-err));
+	hup_prepare(&given);
+	tzset(); /* reads its files here */
+}
+
+static void
+enter_sandbox(struct priv *p)
+{
+	const char *failed = confine(&given.sandbox, HANDOVER_FD_LANDLOCK);
+
+	if (failed != NULL)
+		fatal("%s", failed);
+	p->layers = given.layers;
+	p->landlock = given.sandbox.landlock;
+	log_info("sandbox:%s%s%s%s\tevent=sandbox",
+	    p->layers & PRIV_LAYER_USER ? " own user," : "",
+	    p->layers & PRIV_LAYER_BOUND ? " bounding set," : "",
+	    p->layers & PRIV_LAYER_LANDLOCK ? " Landlock," : "",
+	    p->layers & PRIV_LAYER_SECCOMP ? " seccomp" : " no seccomp");
+}
+
 static int
 run(struct priv *p, const struct policy *pol)
 {
@@ -176,20 +209,14 @@ run(struct priv *p, const struct policy *pol)
 	bool created;
 	int status;
 
-	setup_key(pol, PRIV_DIR, &wgkey, pol->init);
-	setup_trust(pol, PRIV_DIR, &p->env);
-	hup_prepare(&given);
+	(void)atexit(undo_start);
+	read_files(p, pol);
 	if (gethostname(p->name, sizeof(p->name) - 1) == -1 ||
 	    !check_name(p->name, strlen(p->name)))
 		fatalx("this host has no usable name: see hostname(1)");
 	created = start_priv(p, pol);
-	if (!pol->no_etc_hosts)
-		p->hosts = setup_hosts(
-		    pol, HANDOVER_FD_HOSTS, given.hosts_name);
 	dispatch_hello(p);
-	p->layers = sandbox_enter(
-	    &given.sandbox, HANDOVER_FD_LANDLOCK, pol->wireguard_port < 1024);
-	p->landlock = given.sandbox.landlock;
+	enter_sandbox(p);
 	serving = true;
 	status = loop_run(&l);
 	if (status != 0 && created && p->state == PS_START) {
@@ -202,29 +229,17 @@ run(struct priv *p, const struct policy *pol)
 int
 main(int argc, char *argv[])
 {
-	char err[512] = ARGS_ADVICE;
-	enum args_task task;
-	struct policy args;
-
 	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
 	if (runas_elevated())
 		fatalx("set-user-ID and file capabilities are refused: run "
 		       "wesher as root");
-	if (argc < 1 ||
-	    (task = args_decode(argv, &args, err, sizeof(err))) == ARGS_NONE)
-		fatalx("%s", err);
-	if (geteuid() != 0)
-		fatalx("wesher-priv must run as root");
-	(void)umask(022);
-	if (task == ARGS_START) /* before libsodium may open a descriptor */
-		take_over(args.interface);
+	if (argc < 1 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1)
+		return 1;
+	if (argc != 4 || strcmp(argv[3], "--start") != 0)
+		forward_to_command(argv);
+	take_over();
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium");
-	if (task == ARGS_REMOVE)
-		return remove_all(&args);
-	if (task == ARGS_NEW_KEY) {
-		setup_key(&args, PRIV_DIR, &wgkey, true);
-		return 0;
-	}
-	return run(&priv, &given.pol);
+	/* kill(2) takes numbers below 2 for more than one process. */
+	return given.child < 2 ? remove_all(&priv) : run(&priv, &given.pol);
 }

@@ -8,7 +8,7 @@
 
 #include "common/check.h"
 #include "common/overlay.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 #include "priv/policy.h"
 
 const struct ipnet *

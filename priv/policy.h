@@ -8,7 +8,6 @@
 #include "common/rules.h"
 #include "common/handover.h"
 #include "priv/expelled.h"
-#include "priv/hosts_text.h"
 #include "priv/kernel/wg.h"
 #include "priv/kernel/rtnl.h"
 #include "priv/resolv.h"
@@ -24,7 +23,7 @@ struct peer {
 	 * gets a different one. */
 	struct ipaddr last_ep;
 	char *name; /* NULL for an adopted peer */
-	struct hosts_line line;
+	uint8_t omission; /* the enum hosts_omission that was logged last */
 	bool hosts, adopted, pending, unsure; /* unsure: a change failed */
 	bool is_admitted, by_ticket;
 	bool name_is_taken; /* see trust_name_is_taken() */

@@ -61,6 +61,15 @@ struct access {
 	_Alignas(struct rules_head) uint8_t document[2][RULES_BYTES_MAX];
 };
 
+/* The request to wesher-hosts. */
+struct names {
+	size_t nrows;
+	bool is_waiting; /* for its answer */
+	bool was_look; /* no peer had changed */
+	int64_t late_at; /* ms; when a missing answer is reported, or 0 */
+	int error; /* the last one, which is logged once; or 0 */
+};
+
 #define OUTQ_MAX       4352
 #define DISPATCH_ROUND 256 /* records read at a time */
 
@@ -91,10 +100,10 @@ struct priv {
 	int64_t heard, sent, dumped, repair_at, net_at, hosts_at;
 	int64_t meddled; /* ms; the last repair because of other programs */
 	int64_t repair_wait; /* ms to the next try while a repair fails, or 0 */
-	bool hosts_failed, hosts_look; /* hosts_look: only check the file */
+	bool hosts_look; /* only check the hosts file */
 	bool bypassing; /* the mesh goes past a VPN */
 	int routing_error; /* the last one, which is logged once; or 0 */
-	struct hosts *hosts; /* NULL with --no-etc-hosts */
+	struct names names;
 	struct table table;
 
 	/* Last, since most of their pages are never touched. */
@@ -149,14 +158,16 @@ void prefix_revoke(struct priv *p, const struct ipnet *net);
 void prefixes_restore(struct priv *p, const struct peer *q);
 
 /* What is done by time. */
-#define HOSTS_DELAY  200 /* ms; changes are collected */
-#define NET_SETTLE   100 /* ms; changes of the network are collected */
-#define NET_DELAY    1000
-#define REPAIR_EVERY 60000
-#define REPAIR_RETRY 2000 /* doubled at each failure, up to REPAIR_EVERY */
-#define DUMP_FEW     64 /* as many fit into one netlink message */
-#define STATS_EVERY  200
-#define DUMP_AGE(p)  ((p)->env.peers.n <= DUMP_FEW ? 20 : STATS_EVERY)
+#define HOSTS_DELAY    200 /* ms; changes are collected */
+#define HOSTS_TIMEOUT  10000
+#define HOSTS_END_WAIT 2500 /* wesher-hosts waits 2 s for a different mesh */
+#define NET_SETTLE     100 /* ms; changes of the network are collected */
+#define NET_DELAY      1000
+#define REPAIR_EVERY   60000
+#define REPAIR_RETRY   2000 /* doubled at each failure, up to REPAIR_EVERY */
+#define DUMP_FEW       64 /* as many fit into one netlink message */
+#define STATS_EVERY    200
+#define DUMP_AGE(p)    ((p)->env.peers.n <= DUMP_FEW ? 20 : STATS_EVERY)
 
 /* The hosts lines, or the network of this host, may have changed. */
 void duty_hosts_changed(struct priv *p);
@@ -176,6 +187,15 @@ int duties_run(struct priv *p);
  */
 #define WAIT_MAX 10000
 int duties_wait(const struct priv *p);
+
+/* Send the names of the peers to wesher-hosts, take its answer if there is one, and
+ * report that there is none. */
+void names_send(struct priv *p);
+void names_answered(struct priv *p);
+void names_late(struct priv *p);
+/* Let the last request finish, and with `removes` remove the managed lines. 0, or -1
+ * (logged). */
+int names_end(struct priv *p, bool removes);
 
 /*
  * At the start, put the peers of an adopted interface into the table. Remove
@@ -234,6 +254,9 @@ void filter_write(
 void access_save(struct priv *p);
 /* Take a part of a document. 1: more must follow; 0: it is enforced; or -errno. */
 int access_take(struct priv *p, const struct priv_rules_part *m);
+
+/* Execute the command wesher with this command line. */
+_Noreturn void forward_to_command(char *argv[]);
 
 struct loop {
 	struct priv *p;

@@ -52,8 +52,10 @@ resolv_get(struct ipaddr *out, size_t max, size_t *count)
 	fd = openat(dirfd_etc, "resolv.conf", RESOLV_O);
 	if (fd == -1 && (errno == EACCES || errno == EPERM)) {
 		if (!said)
-			log_warn("cannot read resolv.conf: using the known "
-				 "nameservers until the next start");
+			log_warn(
+			    "cannot read resolv.conf: its nameservers "
+			    "are not protected from members; let all users "
+			    "read it, and restart wesher");
 		said = true;
 		return;
 	}

@@ -1,10 +1,5 @@
-/*
- * What wesher-priv opens or makes before its sandbox: key, expelled names, hosts
- * file and interface. Links, and directories that others can write, are refused.
- */
+/* The WireGuard key and the interface: how they are made, adopted and removed. */
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,62 +7,26 @@
 
 #include "common/fileio.h"
 #include "common/log.h"
-#include "common/owned.h"
-#include "common/paths.h"
+#include "common/wgkey.h"
 #include "priv/priv.h"
-#include "priv/wgkey.h"
-
-#define HOSTS_LOCK RUN_DIR "/hosts.lock"
 
 static bool opened; /* the connection to WireGuard stays for all repairs */
 
 void
-setup_key(
-    const struct policy *pol, const char *keydir, struct wgkey *k, bool fresh)
+setup_key(struct wgkey *k, int fd)
 {
-	int err = -ENOENT, dir = owned_dir(keydir, 0700);
-	char name[IFNAMSIZ + 8];
+	char text[WGKEY_TEXT];
+	const ssize_t len = pread(fd, text, sizeof(text), 0);
 
-	snprintf(name, sizeof(name), "%s.key", pol->interface);
+	k->fd = fd;
 	if ((k->priv = sodium_malloc(WG_KEY_LEN)) == NULL)
 		fatal("locked memory");
-	if (!fresh)
-		err = keyfile_read(dir, name, k->priv);
-	if (err == -ENOENT) {
-		wgkey_make(k->priv);
-		err = keyfile_write(dir, name, k->priv);
-	}
-	k->fd = openat(dir, name, FILE_O_WRITE);
-	close(dir);
-	if (err == -EINVAL || err == -ELOOP)
-		fatalx("WireGuard key %s is damaged or accessible to others: "
-		       "make a new one with `wesher key --new-wireguard`",
-		    name);
-	if (err != 0)
-		fatalx("WireGuard key %s: %s", name, strerror(-err));
-	if (crypto_scalarmult_base(k->pub, k->priv) != 0 ||
+	if (len == -1 || wgkey_parse(text, (size_t)len, k->priv) != 0 ||
+	    crypto_scalarmult_base(k->pub, k->priv) != 0 ||
 	    sodium_mprotect_noaccess(k->priv) != 0)
-		fatal("WireGuard key %s", name);
-}
-
-void
-setup_trust(const struct policy *pol, const char *keydir, struct policy_env *e)
-{
-	char name[IFNAMSIZ + 16];
-	int err, dir;
-
-	if (pol->admins.n == 0)
-		return;
-	dir = owned_dir(keydir, 0700);
-	snprintf(name, sizeof(name), "%s.expelled", pol->interface);
-	if ((err = expelled_open(&e->expelled, dir, name)) == 0) {
-		snprintf(
-		    name, sizeof(name), "%s" LEDGER_SUFFIX, pol->interface);
-		err = ledger_open(&e->ledger, dir, name, true);
-	}
-	if (err != 0)
-		fatalx("%s/%s: %s", keydir, name, strerror(-err));
-	close(dir);
+		fatalx("cannot read the WireGuard key");
+	sodium_memzero(text, sizeof(text));
+	sodium_stackzero(WG_STACK_WIPED);
 }
 
 int
@@ -81,7 +40,7 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 		return -EBUSY;
 	wgkey_make(key);
 	wgkey_text(key, text);
-	if ((err = file_overwrite(k->fd, text, sizeof(text))) == 0) {
+	if ((err = file_patch(k->fd, text, sizeof(text), 0)) == 0) {
 		(void)sodium_mprotect_readwrite(k->priv);
 		memcpy(k->priv, key, WG_KEY_LEN);
 		(void)crypto_scalarmult_base(k->pub, k->priv);
@@ -95,21 +54,6 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 	sodium_memzero(text, sizeof(text));
 	sodium_stackzero(WG_STACK_WIPED);
 	return err;
-}
-
-struct hosts *
-setup_hosts(const struct policy *pol, int dir, const char *name)
-{
-	const int flags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
-	/* Only root may open it, because opening is enough to lock it. */
-	const int lock = open(HOSTS_LOCK, flags, 0600);
-	struct hosts *h;
-
-	if (lock == -1)
-		fatal(HOSTS_LOCK);
-	if ((h = hosts_open(dir, name, pol->interface, lock)) == NULL)
-		fatal("hosts file");
-	return h;
 }
 
 /* The ports that are tried behind NAT, beginning with priv_own_port(). They are
@@ -203,10 +147,10 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 	*created = err == -ENODEV;
 	if (*created && (err = rtnl_link_create(pol->interface)) == 0)
 		err = rtnl_link_get(pol->interface, &l);
-	if (err == 0 && !wg_is_device(pol->interface, l.kind))
+	if (err == 0 && !wg_is_device(l.kind))
 		err = -EEXIST;
 	if (err == 0 && !opened)
-		opened = (err = wg_open(pol->interface, l.kind)) == 0;
+		opened = (err = wg_open(l.kind)) == 0;
 	if (err == 0)
 		err = link_start(pol, k, &l);
 	if (err != 0 && *created)
@@ -232,14 +176,14 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 /* The kernel sleeps for an RCU grace period for each peer that goes with its
  * interface: a large mesh would outlast the time for a stop. */
 static void
-remove_peers(const struct policy *pol, const struct rtnl_link *l)
+remove_peers(const struct rtnl_link *l)
 {
 	struct wg_device d;
 	size_t i;
 	int err;
 
 	if (strcmp(l->kind, "wireguard") != 0 ||
-	    (!opened && wg_open(pol->interface, l->kind) != 0) ||
+	    (!opened && wg_open(l->kind) != 0) ||
 	    wg_device_get(l->ifindex, &d) != 0)
 		return;
 	for (i = 0; i < d.npeers; i++)
@@ -250,16 +194,15 @@ remove_peers(const struct policy *pol, const struct rtnl_link *l)
 }
 
 int
-setup_unlink(const struct policy *pol, struct hosts *h)
+setup_unlink(const struct policy *pol)
 {
 	struct rtnl_link l;
 	int err = rtnl_link_get(pol->interface, &l), rv = 0;
 
 	if (err == 0) {
-		remove_peers(pol, &l);
-		err = wg_is_device(pol->interface, l.kind)
-			  ? rtnl_link_delete(pol->interface)
-			  : -EEXIST;
+		remove_peers(&l);
+		err = wg_is_device(l.kind) ? rtnl_link_delete(pol->interface)
+					   : -EEXIST;
 	}
 	if (err != 0 && err != -ENODEV) {
 		log_errorx("%s: %s", pol->interface,
@@ -272,10 +215,6 @@ setup_unlink(const struct policy *pol, struct hosts *h)
 		log_errorx("cannot remove the unreachable routes: %s; try "
 			   "`wesher leave` again",
 		    strerror(-err));
-		rv = -1;
-	}
-	if (h != NULL && (err = hosts_clear(h)) < 0) {
-		log_errorx("hosts file: %s", hosts_error(err));
 		rv = -1;
 	}
 	return rv;

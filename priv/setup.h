@@ -1,7 +1,6 @@
 #ifndef PRIV_SETUP_H
 #define PRIV_SETUP_H
 
-#include "priv/hosts.h"
 #include "priv/policy.h"
 
 /*
@@ -18,20 +17,10 @@ struct wgkey {
 	bool was_set; /* the last setup_link() set it, or the port */
 };
 
-/* The steps of a start. Those without an error in their result end the process
- * with a message. Descriptors are close-on-exec. */
-/* Open the expelled names and the ledger, if there is an --admin-key. */
-void
-setup_trust(const struct policy *pol, const char *keydir, struct policy_env *e);
-/*
- * Read the key of the interface. Make a new one if there is none, or if fresh.
- */
-void setup_key(
-    const struct policy *pol, const char *keydir, struct wgkey *k, bool fresh);
+/* Take the open key file, and read the key. fatal()s. */
+void setup_key(struct wgkey *k, int fd);
 /* Give file and interface a new key. 0 or -errno. */
 int setup_rekey(struct wgkey *k, unsigned ifindex);
-/* The hosts file with this name in the open directory dir. */
-struct hosts *setup_hosts(const struct policy *pol, int dir, const char *name);
 
 /*
  * Make or adopt the interface and bring it up. Key and port are set only if
@@ -41,8 +30,7 @@ struct hosts *setup_hosts(const struct policy *pol, int dir, const char *name);
 int setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
     bool *created, const char **why);
 
-/* Remove the interface, the rules, the unreachable routes and, unless h is NULL,
- * the hosts lines. 0, or -1 (logged). */
-int setup_unlink(const struct policy *pol, struct hosts *h);
+/* Remove the interface, the rules and the unreachable routes. 0, or -1 (logged). */
+int setup_unlink(const struct policy *pol);
 
 #endif

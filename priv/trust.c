@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/fileio.h"
 #include "priv/policy.h"
 
 struct admins
@@ -107,6 +108,8 @@ retire(struct ledger *l, const struct record *r)
 		return -EACCES;
 	if (h->nretired == SUCCESSIONS_MAX)
 		return -ENOSPC;
+	/* Root's commands do not trust this process: see common/ledger_open.c. */
+	(void)file_patch(l->fd, r, sizeof(*r), LEDGER_PROOF(h->nretired));
 	memcpy(h->retired[h->nretired].key, r->sig.signer, ADMIN_KEY_LEN);
 	memcpy(h->retired[h->nretired++].successor, r->subject.signing,
 	    ADMIN_KEY_LEN);

@@ -12,10 +12,12 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "common/handover.h"
 #include "common/log.h"
 #include "common/runas.h"
 #include "wesher/cli/command_table.h"
 #include "wesher/cli/options.h"
+#include "wesher/cli/priv_task.h"
 #include "wesher/gossip/gossip.h"
 #include "wesher/lib/secret.h"
 
@@ -70,6 +72,8 @@ main(int argc, char **argv)
 		       "remove them from the file and use sudo");
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
+	if (argc >= 1 && strcmp(argv[0], PRIV_PROGRAM) == 0)
+		return priv_task_main(argv, &conf);
 	ret = options_parse(argc, argv, environ, &conf, &o, err, sizeof(err));
 	options_wipe(argc, argv, environ);
 	if (ret == -1)

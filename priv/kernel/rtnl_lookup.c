@@ -49,6 +49,8 @@ rtnl_route_get(const struct rtnl_query *q, struct rtnl_route *l)
 	if (q->entry && q->dst.len == 4) /* IPv6 always tells the table */
 		rtm->rtm_flags |= RTM_F_LOOKUP_TABLE;
 	mnl_attr_put(nlh, RTA_DST, q->dst.len, q->dst.b);
+	/* WireGuard's socket is root's, and rules may name users. */
+	mnl_attr_put_u32(nlh, RTA_UID, 0);
 	if (q->src.len != 0)
 		mnl_attr_put(nlh, RTA_SRC, q->src.len, q->src.b);
 	if (q->oif != 0)

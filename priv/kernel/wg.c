@@ -9,7 +9,6 @@
 
 #include <sodium.h>
 
-#include "common/uapi_socket.h"
 #include "priv/kernel/uapi.h"
 #include "priv/kernel/wg_int.h"
 
@@ -18,22 +17,20 @@ static bool opened;
 const uint8_t *wg_psk_secret, *wg_own_key;
 
 bool
-wg_is_device(const char *name, const char *kind)
+wg_is_device(const char *kind)
 {
 	if (strcmp(kind, "tun") != 0)
 		return strcmp(kind, "wireguard") == 0;
-	return opened
-		   ? ops == &wg_uapi && uapi_alive()
-		   : uapi_socket(UAPI_DIR, name, &(struct sockaddr_un){0}) == 0;
+	return opened ? ops == &wg_uapi && uapi_alive() : uapi_fd() != -1;
 }
 
 int
-wg_open(const char *name, const char *kind)
+wg_open(const char *kind)
 {
 	const bool is_tun = strcmp(kind, "tun") == 0;
 	int r;
 
-	if (!wg_is_device(name, kind) || (is_tun && uapi_fd() == -1))
+	if (!wg_is_device(kind))
 		return -EEXIST;
 	ops = is_tun ? &wg_uapi : &wg_netlink;
 	r = is_tun ? 0 : wg_netlink_open();

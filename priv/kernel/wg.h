@@ -55,14 +55,14 @@ struct wg_device {
 extern const uint8_t *wg_psk_secret, *wg_own_key;
 
 /*
- * Is a link of that name and kind a WireGuard interface: the kernel's, or a
- * "tun" whose configuration socket belongs to root? After wg_open() only the
+ * Is a link of that kind a WireGuard interface: the kernel's, or a
+ * "tun" to whose program the command has connected? After wg_open() only the
  * opened one is accepted.
  */
-bool wg_is_device(const char *name, const char *kind);
+bool wg_is_device(const char *kind);
 /* Open the device, once. -EEXIST: it is no WireGuard interface; -EOPNOTSUPP:
  * the kernel has no WireGuard. */
-int wg_open(const char *name, const char *kind);
+int wg_open(const char *kind);
 /* The connection to a userspace WireGuard, or -1. When it becomes readable the
  * program has ended, and all functions return -ENODEV. */
 int wg_event_fd(void);

@@ -33,7 +33,7 @@
 #include "common/clock.h"
 #include "common/overlay.h"
 #include "priv/kernel/nl.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 #include "priv/priv.h"
 #include "regress/lib/tables.h"
 
@@ -503,7 +503,7 @@ start(void)
 	strlcpy(p->name, "vm", sizeof(p->name));
 	overlay_addr(&pol.overlay, "vm", 2, 0, &self);
 	if ((r = rtnl_open(IFACE)) != 0 || (r = rtnl_link_create(IFACE)) != 0 ||
-	    (r = wg_open(IFACE, "wireguard")) != 0)
+	    (r = wg_open("wireguard")) != 0)
 		errx(1, "this kernel has no WireGuard: %s", strerror(-r));
 	replace_open();
 }

@@ -66,6 +66,10 @@ must() { # DESC COMMAND...
 	[ "$FAILED" -eq 0 ] || done_testing
 }
 
+fails() { # COMMAND...
+	! "$@" >/dev/null 2>&1
+}
+
 # Nothing is never what was wanted.
 is() { # DESC GOT WANTED
 	if [ -n "$3" ] && [ "$2" = "$3" ]; then
@@ -209,6 +213,7 @@ private_programs() {
 	"$O"/*)
 		mkdir -m 755 "$DIR/bin"
 		cp "$WESHER" "$WESHER-priv" "$DIR/bin/"
+		[ ! -e "$WESHER-hosts" ] || cp "$WESHER-hosts" "$DIR/bin/" # not in 1.0.0
 		chown -R 0:0 "$DIR/bin"
 		WESHER=/var/lib/programs/wesher
 		on sw cp -R "$DIR/bin/." /var/lib/programs # it is older than the copy
@@ -240,9 +245,10 @@ ns_add() { # NAME
 	    "$d/etc/" 2>/dev/null || : # those that exist
 	printf '%s\n' root:x:0:0::/root:/bin/sh \
 	    _wesher:x:64990:64990::/nonexistent:/bin/false \
+	    _wesher-priv:x:64989:64989::/nonexistent:/bin/false \
 	    nobody:x:65534:65534::/nonexistent:/bin/false >"$d/etc/passwd"
-	printf '%s\n' root:x:0: _wesher:x:64990: nogroup:x:65534: \
-	    >"$d/etc/group"
+	printf '%s\n' root:x:0: _wesher:x:64990: _wesher-priv:x:64989: \
+	    nogroup:x:65534: >"$d/etc/group"
 	printf '%s\n' 'passwd: files' 'group: files' 'hosts: files dns' \
 	    >"$d/etc/nsswitch.conf"
 	echo "nameserver $SUBNET.254" >"$d/etc/resolv.conf"
@@ -367,10 +373,16 @@ pid_in() { # ID
 	cat "$DIR/${1%%.*}/run/test.$1" 2>/dev/null
 }
 
-# The gossip process: wesher-priv's only child.
+# The gossip process: wesher-priv's first child.
 child_in() { # ID
 	ci=$(pid_in "$1") && on "${1%%.*}" \
 	    cat "/proc/$ci/task/$ci/children" 2>/dev/null | awk '{ print $1 }'
+}
+
+# wesher-hosts: its second one.
+hosts_process_in() { # ID
+	hi=$(pid_in "$1") && on "${1%%.*}" \
+	    cat "/proc/$hi/task/$hi/children" 2>/dev/null | awk '{ print $2 }'
 }
 
 has_child() {

@@ -143,7 +143,3 @@ has_routing() { # NAME TEXT
 has_table() { # NAME
 	on "$1" nft list table inet wesher-$IF | grep -q 'accept$'
 }
-
-fails() { # COMMAND...
-	! "$@" >/dev/null 2>&1
-}

@@ -161,7 +161,7 @@ begin(uint8_t how)
 	p->env.wall = WALL + 1000;
 	p->heard = p->sent = p->env.now;
 	p->wgkey = &wgkey;
-	p->hosts = how & 32 ? (struct hosts *)&fk : NULL;
+	pol.no_etc_hosts = !(how & 32);
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);

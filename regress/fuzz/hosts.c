@@ -6,7 +6,7 @@
  */
 #include "common/check.h"
 #include "common/hostname.h"
-#include "priv/hosts_text.h"
+#include "priv/hosts/text.h"
 #include "regress/fuzz/fuzz.h"
 
 #define IFNAME "wgoverlay"

@@ -230,7 +230,7 @@ check_wireguard(void)
 	size_t i;
 
 	input = (struct fz){family_answer, sizeof(family_answer)};
-	if (wg_open("wgt", "wireguard") != 0) {
+	if (wg_open("wireguard") != 0) {
 		input = rest;
 		return;
 	}

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
-#include "priv/args.h"
+#include "wesher/cli/priv_task.h"
 #include "wesher/cli/command_table.h"
 #include "wesher/launch/launch.h"
 #include "wesher/cli/options.h"
@@ -58,11 +58,11 @@ names_a_file(char *const *v)
 static void
 check_args(char *const *v)
 {
-	struct policy pol;
+	static struct conf pol;
 	char err[320];
 
 	memset(err, 'x', sizeof(err));
-	if (args_decode(v, &pol, err, sizeof(err)) == ARGS_NONE)
+	if (priv_task_parse(v, &pol, err, sizeof(err)) == PRIV_TASK_NONE)
 		must(memchr(err, '\0', sizeof(err)) != NULL);
 	else
 		must(check_ifname(pol.interface));

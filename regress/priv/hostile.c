@@ -38,9 +38,9 @@
 #include "common/base64.h"
 #include "common/fileio.h"
 #include "common/hostname.h"
-#include "priv/hosts_text.h"
+#include "priv/hosts/text.h"
 #include "common/seqpacket.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 #include "regress/priv/hostile.h"
 
 static struct hostile h;

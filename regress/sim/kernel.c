@@ -14,7 +14,7 @@
 
 #include "common/seqpacket.h"
 #include "priv/kernel/nftables.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 #include "priv/priv.h"
 #include "wesher/net/priv_client.h"
 #include "regress/lib/tables.h"

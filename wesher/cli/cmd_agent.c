@@ -58,7 +58,7 @@ agent_main(struct conf *c, const struct options *o)
 		log_errorx("%s", err);
 		return 1;
 	}
-	if (c->invitation.is_set && this_host_prove(c, o, environ) == -1)
+	if (c->invitation.is_set && this_host_prove(c, o) == -1)
 		return 1;
 	saved_rules_start(c, o, &access);
 	with_access.access = &access;

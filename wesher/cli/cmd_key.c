@@ -1,8 +1,7 @@
 /*
  * The operator's command: wesher key. The state's directory belongs to _wesher,
  * whose process may be taken over. So root becomes _wesher before it opens the
- * state: a link planted there leads to no other user's files. The WireGuard key
- * belongs to wesher-priv, which makes the new one.
+ * state: a link planted there leads to no other user's files.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,10 +16,10 @@
 #include "common/log.h"
 #include "wesher/cli/cli.h"
 #include "wesher/cli/control_client.h"
-#include "wesher/cli/exec_priv.h"
 #include "wesher/cli/pidfile.h"
 #include "wesher/cli/saved_admins.h"
 #include "wesher/cli/start_undo.h"
+#include "wesher/launch/priv_files.h"
 #include "wesher/state/state.h"
 
 /* Without stdio, whose buffer would keep the key. */
@@ -85,14 +84,12 @@ print_state(const char *interface)
 }
 
 /*
- * Returns only when it failed. The new key waits for the next start: setting it
+ * The new key waits for the next start: setting it
  * at once would end all sessions before the other members know it.
  */
 static int
-new_wireguard(const struct conf *c, const struct options *o)
+new_wireguard(const struct conf *c)
 {
-	char err[OPT_LINE];
-
 	/* The next start would otherwise bring the present key back. */
 	start_undo_recover(c->interface);
 	if (pidfile_is_held(c->interface))
@@ -105,9 +102,8 @@ new_wireguard(const struct conf *c, const struct options *o)
 		log_warnx("%s: a new WireGuard key needs a new admission: run "
 			  "`wesher request` after the next start",
 		    c->interface);
-	exec_priv(EXEC_NEW_KEY, c, o, environ, err, sizeof(err));
-	log_errorx("%s", err);
-	return 1;
+	priv_files_new_key(PRIV_DIR, c->interface);
+	return 0;
 }
 
 int
@@ -129,6 +125,6 @@ key_main(struct conf *c, const struct options *o)
 	if (need_root(o->new_wireguard ? "key --new-wireguard" : "key") == -1)
 		return 1;
 	if (o->new_wireguard)
-		return new_wireguard(c, o);
+		return new_wireguard(c);
 	return key_print(c);
 }

@@ -1,7 +1,7 @@
 /*
  * The operator's command: wesher leave. Stays root, since only root can signal
  * wesher-priv; all that it reads is the pid file, which only root can write.
- * Without a daemon, wesher-priv --remove cleans up.
+ * Without a daemon, a wesher-priv of its own cleans up.
  */
 #include <sys/file.h>
 #include <sys/syscall.h>
@@ -16,6 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/fileio.h"
+#include "common/hostname.h"
 #include "common/log.h"
 #include "common/netns.h"
 #include "common/owned.h"
@@ -64,10 +66,39 @@ stop_daemon(int pidfd, const char *interface)
 	return 0;
 }
 
+/* The daemon cannot remove them if its wesher-hosts has died or hangs. */
+static bool
+has_hosts_entries(const char *interface)
+{
+	char name[NAME_MAX + 1], mark[sizeof(HOSTS_MARK) + IFNAMSIZ], *text;
+	const int dir = owned_hosts_dir(ETC_DIR, name);
+	const int n = snprintf(
+	    mark, sizeof(mark), HOSTS_MARK "%s\n", interface);
+	struct stat st;
+	size_t len;
+	bool found;
+
+	text = file_read(dir, name, HOSTS_FILE_MAX, &len, &st);
+	found = text != NULL && memmem(text, len, mark, (size_t)n) != NULL;
+	free(text);
+	close(dir);
+	return found;
+}
+
+static int
+remove_remains(const struct conf *c, const struct options *o)
+{
+	char err[OPT_LINE];
+
+	exec_priv(EXEC_REMOVE, c, o, environ, err, sizeof(err));
+	log_errorx("%s", err);
+	return 1;
+}
+
 int
 leave_main(struct conf *c, const struct options *o)
 {
-	char path[PATH_MAX], err[OPT_LINE];
+	char path[PATH_MAX];
 	int pidfd, ret;
 
 	ret = pidfile_find(owned_pid_path(path, RUN_DIR, c->interface), &pidfd);
@@ -77,9 +108,7 @@ leave_main(struct conf *c, const struct options *o)
 	}
 	if (ret == PIDFILE_NONE) {
 		warn_of_other_mesh(c->interface);
-		exec_priv(EXEC_REMOVE, c, o, environ, err, sizeof(err));
-		log_errorx("%s", err);
-		return 1;
+		return remove_remains(c, o);
 	}
 	if (ret == PIDFILE_ERROR) {
 		log_error("cannot find the daemon's process by %s", path);
@@ -87,5 +116,7 @@ leave_main(struct conf *c, const struct options *o)
 	}
 	ret = stop_daemon(pidfd, c->interface);
 	close(pidfd);
+	if (ret == 0 && !c->no_etc_hosts && has_hosts_entries(c->interface))
+		return remove_remains(c, o);
 	return ret;
 }

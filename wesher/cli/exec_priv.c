@@ -42,22 +42,6 @@ argvec_add(struct argvec *vec, const char *fmt, ...)
 	return 0;
 }
 
-int
-exec_priv_argv(enum exec_priv what, const struct conf *c, struct argvec *out)
-{
-	static const char *const tasks[] = {[EXEC_START] = "--start",
-	    [EXEC_REMOVE] = "--remove",
-	    [EXEC_NEW_KEY] = "--new-key"};
-
-	memset(out, 0, sizeof(*out));
-	if (argvec_add(out, "wesher-priv") || argvec_add(out, "--interface") ||
-	    argvec_add(out, "%s", c->interface) ||
-	    (what == EXEC_REMOVE && c->no_etc_hosts &&
-		argvec_add(out, "--no-etc-hosts")))
-		return -1;
-	return argvec_add(out, "%s", tasks[what]);
-}
-
 const char *
 exec_priv_variable(char *const *envp, const char *name)
 {
@@ -115,9 +99,12 @@ int
 exec_priv_with(enum exec_priv what, const struct conf *c,
     const struct launch *l, char *const *envp, char *err, size_t errlen)
 {
-	struct argvec argv, env;
+	struct argvec argv = {0}, env;
 
-	if (exec_priv_argv(what, c, &argv) == -1 ||
+	if (argvec_add(&argv, PRIV_PROGRAM) ||
+	    argvec_add(&argv, "--interface") ||
+	    argvec_add(&argv, "%s", c->interface) ||
+	    argvec_add(&argv, "--start") ||
 	    exec_priv_environ(envp, &env) == -1) {
 		snprintf(err, errlen,
 		    "TZ or a supervisor's variable is too long; shorten it");
@@ -127,6 +114,8 @@ exec_priv_with(enum exec_priv what, const struct conf *c,
 	(void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 	if (what == EXEC_START)
 		launch_prepare(c, l);
+	else
+		launch_remove(c, l->priv);
 	execve(l->priv, argv.v, env.v);
 	snprintf(err, errlen, "cannot run %s: %s; install wesher again",
 	    l->priv, strerror(errno));

@@ -11,14 +11,13 @@
 /* What wesher-priv is run for. */
 enum exec_priv {
 	EXEC_START,
-	EXEC_REMOVE, /* what a dead daemon left behind */
-	EXEC_NEW_KEY
+	EXEC_REMOVE /* what a dead daemon left behind */
 };
 
 /*
  * Become wesher-priv; returns (-1) only when that failed, with a line in err.
- * All descriptors but the standard ones are closed first. EXEC_START begins with
- * launch_prepare(), whose errors end the process.
+ * All descriptors but the standard ones are closed first. It begins with
+ * launch_prepare() or launch_remove(), whose errors end the process.
  */
 int exec_priv(enum exec_priv what, const struct conf *c,
     const struct options *o, char *const *envp, char *err, size_t errlen);
@@ -42,9 +41,6 @@ int argvec_add(struct argvec *vec, const char *fmt, ...)
 /* Exported for tests: exec_priv() with programs that the caller has chosen. */
 int exec_priv_with(enum exec_priv what, const struct conf *c,
     const struct launch *l, char *const *envp, char *err, size_t errlen);
-/* The command line. 0, or -1: it does not fit. */
-int
-exec_priv_argv(enum exec_priv what, const struct conf *c, struct argvec *out);
 /* The environment: a fixed PATH, TZ and a supervisor's variables; no key is
  * among them. 0, or -1: it does not fit. */
 int exec_priv_environ(char *const *envp, struct argvec *out);

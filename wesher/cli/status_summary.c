@@ -114,7 +114,8 @@ print_sandbox(FILE *out, const json_t *doc, const char *program, bool verbose)
 		col = (size_t)fprintf(
 		    out, "warning: the sandbox of %s is incomplete", program);
 	else if (json_object_get(box, "uid") == NULL)
-		col = (size_t)fprintf(out, "sandbox of %s: root", program);
+		col = (size_t)fprintf(out, "sandbox of %s: %s", program,
+		    reply_is_true(box, "own_user") ? "own user" : "root");
 	else
 		col = (size_t)fprintf(out, "sandbox of %s: uid %lld", program,
 		    reply_number(box, "uid"));
@@ -173,6 +174,23 @@ warn_conflict(FILE *out, const json_t *other)
 }
 
 static void
+warn_priv(FILE *out, const json_t *doc)
+{
+	const json_t *box = json_object_get(
+	    json_object_get(doc, "sandbox"), "wesher-priv");
+
+	if (reply_is(doc, "etc_hosts", "failing"))
+		fputs("warning: /etc/hosts is not kept up to date; the log has "
+		      "the cause\n",
+		    out);
+	if (json_is_false(json_object_get(box, "own_user")))
+		fputs("warning: wesher-priv runs as root, since its user is "
+		      "missing; run `useradd\n  --system --no-create-home "
+		      "--shell /usr/sbin/nologin _wesher-priv` and restart\n",
+		    out);
+}
+
+static void
 print_warnings(FILE *out, const json_t *doc)
 {
 	const json_t *admission = json_object_get(doc, "admission");
@@ -210,6 +228,7 @@ print_warnings(FILE *out, const json_t *doc)
 		    "its load and network,\n  unless a member has just been "
 		    "down\n",
 		    reply_number(doc, "health"));
+	warn_priv(out, doc);
 	print_sandbox(out, doc, "wesher", false);
 	print_sandbox(out, doc, "wesher-priv", false);
 }

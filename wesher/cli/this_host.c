@@ -4,10 +4,8 @@
  * file. Runs as root in the operator's command.
  */
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,11 +18,11 @@
 #include "common/fileio.h"
 #include "common/log.h"
 #include "wesher/cli/cli.h"
-#include "wesher/cli/exec_priv.h"
 #include "wesher/cli/invitation.h"
 #include "wesher/cli/pidfile.h"
 #include "wesher/cli/plan.h"
 #include "wesher/cli/this_host.h"
+#include "wesher/launch/priv_files.h"
 
 #define KEY_FILE      PRIV_DIR "/%s.key"
 #define KEY_FILE_SIZE (sizeof(KEY_FILE) + IFNAMSIZ)
@@ -140,26 +138,6 @@ needs_new_key(const struct conf *c, const struct options *o)
 	       (access(path, F_OK) == -1 && errno == ENOENT);
 }
 
-/* As `wesher key --new-wireguard` does, but in a child. */
-static int
-make_key(const struct conf *c, const struct options *o, char *const *envp)
-{
-	char err[OPT_LINE + 512];
-	int status;
-	pid_t pid;
-
-	(void)signal(SIGCHLD, SIG_DFL);
-	if ((pid = fork()) == 0) {
-		exec_priv(EXEC_NEW_KEY, c, o, envp, err, sizeof(err));
-		log_errorx("%s", err);
-		_exit(1);
-	}
-	if (pid != -1 && waitpid(pid, &status, 0) != -1)
-		return status == 0 ? 0 : -1;
-	log_error("fork");
-	return -1;
-}
-
 /*
  * The seed is derived, so that a restart with the same invitation asks for the same
  * identity: the first one may have been signed already. It is the same for all tickets,
@@ -226,7 +204,7 @@ sign_with_ticket(
 }
 
 int
-this_host_prove(struct conf *c, const struct options *o, char *const *envp)
+this_host_prove(struct conf *c, const struct options *o)
 {
 	struct conf_invitation *i = &c->invitation;
 	uint8_t priv[WG_KEY_LEN];
@@ -234,9 +212,10 @@ this_host_prove(struct conf *c, const struct options *o, char *const *envp)
 	struct identity id;
 	int ret;
 
-	if (kernel_name(name) == -1 ||
-	    (needs_new_key(c, o) && make_key(c, o, envp) == -1))
+	if (kernel_name(name) == -1)
 		return -1;
+	if (needs_new_key(c, o))
+		priv_files_new_key(PRIV_DIR, c->interface);
 	if ((ret = wireguard_keys(c->interface, priv, id.wireguard)) == 0) {
 		derive_seed(i, priv);
 		invite_signing_key(i, id.signing);

@@ -31,6 +31,6 @@ int this_host_check_invited(struct conf *c);
  * Before a start with an invitation: fill in the seed and the proof or the admission of
  * c->invitation, and wipe its secret. Makes the WireGuard key if the start would.
  */
-int this_host_prove(struct conf *c, const struct options *o, char *const *envp);
+int this_host_prove(struct conf *c, const struct options *o);
 
 #endif

@@ -58,9 +58,8 @@ drop_root(const struct child *c)
 	    caps_bound(CAP_BIT(CAP_SYS_CHROOT)) == -1 ||
 	    runas_ids(&c->user) == -1)
 		die("change of user");
-	if (caps_set(CAP_BIT(CAP_SYS_CHROOT)) == -1 ||
-	    prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_SYS_CHROOT, 0, 0) ==
-		-1)
+	if (caps_pass_on(CAP_BIT(CAP_SYS_CHROOT), CAP_BIT(CAP_SYS_CHROOT)) ==
+	    -1)
 		die("CAP_SYS_CHROOT");
 	/* The user itself must be allowed to enter it. */
 	if (fstat(c->dir, &st) == -1 || st.st_uid != c->user.uid ||

@@ -13,21 +13,28 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/caps.h"
 #include "common/fileio.h"
 #include "common/log.h"
 #include "common/owned.h"
 #include "common/paths.h"
 #include "common/seqpacket.h"
+#include "common/uapi_socket.h"
 #include "wesher/gossip/conf_read.h"
 #include "wesher/launch/background.h"
 #include "wesher/launch/chains.h"
 #include "wesher/launch/child.h"
 #include "wesher/launch/dirs.h"
+#include "wesher/launch/hosts_process.h"
 #include "wesher/launch/launch.h"
 #include "wesher/launch/listeners.h"
+#include "wesher/launch/priv_files.h"
 #include "wesher/launch/priv_rules.h"
+#include "wesher/launch/privileges.h"
 #include "wesher/launch/userspace.h"
 #include "wesher/state/state.h"
+
+#define SPARE_FDS 12 /* for netlink, resolv.conf and the C library */
 
 void
 launch_policy(const struct conf *c, struct policy *out)
@@ -167,29 +174,54 @@ static void
 make_sandbox(struct handover *h)
 {
 	const struct priv_rules rules = {.child = h->child,
-	    .etc = handover_fd(h, HANDOVER_FD_HOSTS),
 	    .resolv = handover_fd(h, HANDOVER_FD_RESOLV),
 	    .resolv_to = dirs_resolv_target(ETC_DIR),
 	    .syslog = handover_fd(h, HANDOVER_FD_SYSLOG),
 	    .uapi = HANDOVER_FD_UAPI};
 
 	give(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
+	if (h->sandbox.nfilter != 0)
+		h->layers |= PRIV_LAYER_SECCOMP;
+	if (h->sandbox.landlock != 0)
+		h->layers |= PRIV_LAYER_LANDLOCK;
+	else if (h->sandbox.nfilter != 0)
+		log_warnx("the kernel has no Landlock (Linux 5.13 with "
+			  "\"landlock\" in lsm=): continuing without it");
 }
 
-/* The file has a constant size, so that a full disk does not keep new rules from it. */
-static int
-open_rules(const char *interface)
+static void
+open_files(struct handover *h)
 {
-	const int dir = owned_dir(PRIV_DIR, 0700);
-	char name[IFNAMSIZ + sizeof(RULES_SUFFIX)];
-	int fd;
+	const char *interface = h->pol.interface;
+	unsigned i;
 
-	snprintf(name, sizeof(name), "%s" RULES_SUFFIX, interface);
-	if ((fd = openat(dir, name, FILE_O_WRITE | O_CREAT, 0600)) == -1)
-		fatal(PRIV_DIR "/%s", name);
-	(void)posix_fallocate(fd, 0, RULES_SLOT(2));
-	close(dir);
-	return fd;
+	give(h, HANDOVER_FD_KEY,
+	    priv_files_key(PRIV_DIR, interface, h->pol.init));
+	if (h->pol.admins.n > 0) {
+		give(h, HANDOVER_FD_EXPELLED,
+		    priv_files_expelled(PRIV_DIR, interface));
+		give(h, HANDOVER_FD_LEDGER,
+		    priv_files_ledger(PRIV_DIR, interface));
+		give(h, HANDOVER_FD_RULES,
+		    priv_files_rules(PRIV_DIR, interface));
+	}
+	give(h, HANDOVER_FD_RESOLV,
+	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
+	for (i = 0; i < HANDOVER_WATCHED; i++)
+		give(h, HANDOVER_FD_WATCHED + i,
+		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
+}
+
+static void
+start_hosts(struct handover *h, const char *priv)
+{
+	int fds[2];
+
+	if (h->pol.no_etc_hosts)
+		return;
+	hosts_process_start(&h->pol, priv, fds);
+	give(h, HANDOVER_FD_HOSTS, fds[0]);
+	give(h, HANDOVER_FD_NAMES, fds[1]);
 }
 
 static void
@@ -232,22 +264,66 @@ write_handover(
 	give(h, HANDOVER_FD_STRUCT, fd);
 }
 
+/* The last steps, after which the process can only execute wesher-priv. */
+static void
+hand_over(struct handover *h, const struct conf *c,
+    const struct launch_access *a, const struct runas *as)
+{
+	h->sandbox.caps = CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL);
+	/* The kernel binds WireGuard's port again whenever the link goes up. */
+	if (h->child != 0 && h->pol.wireguard_port < 1024)
+		h->sandbox.caps |= CAP_BIT(CAP_NET_BIND_SERVICE);
+	if (as->uid != 0)
+		h->layers |= PRIV_LAYER_USER;
+	if (privileges_drop(as, h->sandbox.caps))
+		h->layers |= PRIV_LAYER_BOUND;
+	write_handover(h, c, a);
+	closefrom(HANDOVER_FD_END);
+	privileges_limit(HANDOVER_FD_END + SPARE_FDS);
+}
+
+static void
+begin(struct handover *h, const struct conf *c)
+{
+	*h = (struct handover){.version = HANDOVER_VERSION, .size = sizeof(*h)};
+	reserve_fds();
+	(void)umask(022);
+	if (chdir("/") == -1)
+		fatal("/");
+	launch_policy(c, &h->pol);
+}
+
+void
+launch_remove(const struct conf *c, const char *priv)
+{
+	const struct runas as = privileges_user(0);
+	struct handover h;
+	char pid[16];
+	int fd;
+
+	begin(&h, c);
+	if ((fd = owned_lock(RUN_DIR, c->interface, pid)) == -1)
+		fatalx(OWNED_IN_USE, c->interface, pid, c->interface);
+	give(&h, HANDOVER_FD_LOCK, fd);
+	start_hosts(&h, priv);
+	if ((fd = userspace_connect(UAPI_DIR, c->interface, 0)) >= 0)
+		give(&h, HANDOVER_FD_UAPI, fd);
+	hand_over(&h, c, &(struct launch_access){0}, &as);
+}
+
 void
 launch_prepare(const struct conf *c, const struct launch *from)
 {
-	struct handover h = {.version = HANDOVER_VERSION, .size = sizeof(h)};
 	struct launch l = *from;
+	struct handover h;
+	struct runas as;
 	const char *bad;
 
 	log_init(c->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
 	    (enum log_level)c->log_level, "wesher", -1);
 	l.gossip_fd = above(l.gossip_fd);
 	l.conf_fd = above(l.conf_fd);
-	reserve_fds();
-	(void)umask(022);
-	if (chdir("/") == -1)
-		fatal("/");
-	launch_policy(c, &h.pol);
+	begin(&h, c);
 	if ((bad = launch_policy_error(&h.pol)) != NULL)
 		fatalx("cannot pass on the options: invalid %s", bad);
 	launch_watch(&h, &l, ETC_DIR, PRIV_DIR);
@@ -259,17 +335,12 @@ launch_prepare(const struct conf *c, const struct launch *from)
 		    background_when_ready(l.on_ready, c));
 	give(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
 	give(&h, HANDOVER_FD_SIGNALS, background_signals());
-	give(&h, HANDOVER_FD_RESOLV,
-	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
-	if (!c->no_etc_hosts)
-		give(&h, HANDOVER_FD_HOSTS,
-		    owned_hosts_dir(ETC_DIR, h.hosts_name));
 	start_gossip(&h, c, &l);
-	if (h.pol.admins.n > 0)
-		give(&h, HANDOVER_FD_RULES, open_rules(c->interface));
+	as = privileges_user(h.user);
+	open_files(&h);
+	start_hosts(&h, l.priv);
 	make_sandbox(&h);
 	give(&h, HANDOVER_FD_UAPI,
 	    userspace_prepare(c->interface, l.userspace, &h.made_link));
-	write_handover(&h, c, &l.access);
-	closefrom(HANDOVER_FD_END);
+	hand_over(&h, c, &l.access, &as);
 }

@@ -27,10 +27,13 @@ struct launch {
 /*
  * Do all steps of a start that come before wesher-priv, which the caller executes
  * next. Unless c->foreground, only a process in the background returns. Afterwards
- * the standard descriptors and those of enum handover_fd are open, and no others.
+ * the standard descriptors and those of enum handover_fd are open, and no others,
+ * and the process has the user and the limits of wesher-priv.
  * Errors end the process with a message.
  */
 void launch_prepare(const struct conf *c, const struct launch *l);
+/* The same for a wesher-priv, at this path, that only removes what a dead daemon left. */
+void launch_remove(const struct conf *c, const char *priv);
 
 /* Its parts, for tests: wesher-priv's options, and the files that SIGHUP compares. */
 void launch_policy(const struct conf *c, struct policy *out);

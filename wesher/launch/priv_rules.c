@@ -1,6 +1,6 @@
 /*
- * The system call filter and the Landlock ruleset of wesher-priv, which only loads
- * them: see SANDBOXES in wesher-priv(8).
+ * The system call filters and the Landlock rulesets of wesher-priv and wesher-hosts,
+ * which only load them: see SANDBOXES in wesher-priv(8).
  *
  * The lists have what strace(1) showed of a start, peers over a userspace
  * WireGuard, hosts lines by rename and in place, and a leave; and what the same
@@ -21,40 +21,51 @@
 #include "common/log.h"
 #include "wesher/launch/priv_rules.h"
 
-static const char *const calls[] = {
+#ifdef SANDBOX_NO
+#define HAS_SANDBOX false
+#else
+#define HAS_SANDBOX true
+#endif
+
+static const char *const common_calls[] = {
     /* waiting and exit */
-    "poll", "ppoll", "ppoll_time64", "restart_syscall", "clock_nanosleep",
-    "clock_nanosleep_time64", "nanosleep", "rt_sigreturn", "sigreturn",
-    "exit_group",
+    "restart_syscall", "clock_nanosleep", "clock_nanosleep_time64", "nanosleep",
+    "rt_sigreturn", "sigreturn", "exit_group",
+    /* memory; see common_filter() for mmap and mprotect */
+    "brk", "munmap", "mremap", "madvise",
+    /* libc and libsodium may call these; qsort(3) calls sysinfo */
+    "futex", "futex_time64", "getrandom", "rt_sigprocmask", "sysinfo",
+    /* open sockets and files; musl's pwrite(3) calls pwritev2 */
+    "recvfrom", "sendto", "read", "close", "pread64", "pwrite64", "pwritev2",
+    "fstat", "fstat64", "fsync", NULL};
+
+static const char *const priv_calls[] = {
+    /* waiting, also for both children */
+    "poll", "ppoll", "ppoll_time64", "wait4",
     /* clocks, where the vDSO has none */
     "clock_gettime", "clock_gettime64", "gettimeofday", "time",
-    /* memory; see memory() for mmap and mprotect */
-    "brk", "munmap", "mremap", "madvise",
-    /* libc and libsodium may call these */
-    "futex", "futex_time64", "getrandom", "rt_sigprocmask",
-    /* netlink, boundary, userspace WireGuard, syslog, supervisor */
-    "recvfrom", "recvmsg", "sendto",
-    /* open descriptors: signals, log pipe, files */
-    "read", "write", "close", "pwrite64", "fstat", "fstat64", "ftruncate",
-    "ftruncate64", "fsync", "fchown", "fchown32", "flock",
-    /* the copy of the hosts file; musl's pwrite(3) and stdio */
-    "pread64", "pwritev2", "writev",
-    /* attributes that the new hosts file keeps */
-    "flistxattr", "fgetxattr", "fsetxattr", "fremovexattr",
-    /* syslog lines, qsort(3), detaching from the terminal */
-    "getpid", "sysinfo", "setsid", NULL};
+    /* netlink and the boundary */
+    "recvmsg",
+    /* the log, musl's stdio, detaching from the terminal */
+    "write", "writev", "getpid", "setsid", NULL};
 
-static void
-memory(struct filter *f)
+static const char *const hosts_calls[] = {"ftruncate", "ftruncate64", "flock",
+    /* attributes that the new hosts file keeps */
+    "fchown", "fchown32", "flistxattr", "fgetxattr", "fsetxattr",
+    "fremovexattr", NULL};
+
+static struct filter *
+common_filter(uint32_t arch, const char *const *calls)
 {
+	struct filter *f = filter_new(arch, SCMP_ACT_KILL_PROCESS);
+
+	if (f == NULL)
+		return NULL;
+	filter_allow(f, common_calls);
+	filter_allow(f, calls);
 	/* Neither files nor executable memory. */
 	filter_map(f, MAP_ANONYMOUS);
 	FILTER_IF(f, "mprotect", 0, FILTER_MASKED(2, PROT_EXEC, 0));
-}
-
-static void
-files(struct filter *f, const struct priv_rules *s)
-{
 	/* Some libcs use these for fstat(3). They also accept a path, so the
 	 * attributes of other files can be read. */
 	FILTER_IF(f, "newfstatat", 0, FILTER_EQ(3, AT_EMPTY_PATH));
@@ -62,39 +73,44 @@ files(struct filter *f, const struct priv_rules *s)
 	FILTER_IF(
 	    f, "statx", 0, FILTER_MASKED(2, ~AT_NO_AUTOMOUNT, AT_EMPTY_PATH));
 	filter_fd_flags(f);
+	return f;
+}
+
+struct filter *
+hosts_rules_filter(uint32_t arch, const void *directory)
+{
+	const int dir = *(const int *)directory;
+	struct filter *f = common_filter(arch, hosts_calls);
+
+	if (f == NULL)
+		return NULL;
 	FILTER_IF(f, "fchmod", 0, FILTER_MASKED(1, ~0777u, 0));
-	if (s->resolv != -1)
-		FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->resolv),
-		    FILTER_OPEN(f, 2, RESOLV_O));
-	if (s->etc == -1)
-		return;
-	FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->etc),
-	    FILTER_OPEN(f, 2, FILE_O_READ));
-	FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->etc),
-	    FILTER_OPEN(f, 2, FILE_O_WRITE));
-	FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->etc),
+	FILTER_IF(
+	    f, "openat", 0, FILTER_EQ(0, dir), FILTER_OPEN(f, 2, FILE_O_READ));
+	FILTER_IF(
+	    f, "openat", 0, FILTER_EQ(0, dir), FILTER_OPEN(f, 2, FILE_O_WRITE));
+	FILTER_IF(f, "openat", 0, FILTER_EQ(0, dir),
 	    FILTER_OPEN(f, 2, FILE_O_NEW), FILTER_MASKED(3, ~0600u, 0));
-	FILTER_IF(f, "unlinkat", 0, FILTER_EQ(0, s->etc), FILTER_EQ(2, 0));
-	FILTER_IF(f, "renameat", 0, FILTER_EQ(0, s->etc), FILTER_EQ(2, s->etc));
-	FILTER_IF(f, "renameat2", 0, FILTER_EQ(0, s->etc), FILTER_EQ(2, s->etc),
+	FILTER_IF(f, "unlinkat", 0, FILTER_EQ(0, dir), FILTER_EQ(2, 0));
+	FILTER_IF(f, "renameat", 0, FILTER_EQ(0, dir), FILTER_EQ(2, dir));
+	FILTER_IF(f, "renameat2", 0, FILTER_EQ(0, dir), FILTER_EQ(2, dir),
 	    FILTER_MASKED(4, ~RENAME_EXCHANGE, 0));
+	return f;
 }
 
 struct filter *
 priv_rules_filter(uint32_t arch, const void *rules)
 {
 	const struct priv_rules *s = rules;
-	struct filter *f = filter_new(arch, SCMP_ACT_KILL_PROCESS);
+	struct filter *f = common_filter(arch, priv_calls);
 	int fd;
 
 	if (f == NULL)
 		return NULL;
-	filter_allow(f, calls);
-	memory(f);
-	files(f, s);
-	/* End the gossip process and wait for it. */
+	if (s->resolv != -1)
+		FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->resolv),
+		    FILTER_OPEN(f, 2, RESOLV_O));
 	FILTER_IF(f, "kill", 0, FILTER_EQ(0, s->child), FILTER_EQ(1, SIGKILL));
-	FILTER_IF(f, "wait4", 0, FILTER_EQ(0, s->child));
 	/* Detach from the terminal. */
 	for (fd = 0; fd <= 2; fd++) {
 		FILTER_IF(f, "dup2", 0, FILTER_EQ(1, fd));
@@ -107,47 +123,50 @@ priv_rules_filter(uint32_t arch, const void *rules)
 	return f;
 }
 
-#ifndef SANDBOX_NO
+/* Returns as priv_rules_make(). */
 static int
-ruleset(const struct priv_rules *s, int abi)
+compile(struct filter *(*rules)(uint32_t, const void *), const void *arg,
+    const struct landlock_dir *dirs, size_t ndirs, struct confinement *out)
 {
-	struct landlock_dir dirs[3];
-	struct landlock_rules b = {.dirs = dirs, .scope_sockets = true};
-	int fd;
-
-	if (s->etc != -1)
-		dirs[b.ndirs++] = (struct landlock_dir){
-		    s->etc, LANDLOCK_READ | LANDLOCK_WRITE | LANDLOCK_MAKE |
-				LANDLOCK_REMOVE};
-	if (s->resolv != -1)
-		dirs[b.ndirs++] = (struct landlock_dir){
-		    s->resolv, LANDLOCK_READ};
-	if (s->resolv_to != -1)
-		dirs[b.ndirs++] = (struct landlock_dir){
-		    s->resolv_to, LANDLOCK_READ};
-	if ((fd = landlock_ruleset(abi, &b)) < 0)
-		fatalx("Landlock: %s", strerror(-fd));
-	return fd;
-}
-#endif
-
-int
-priv_rules_make(const struct priv_rules *s, struct handover_sandbox *out)
-{
-#ifdef SANDBOX_NO
-	(void)s;
-	out->landlock = out->nfilter = 0;
-	return -1;
-#else
+	const struct landlock_rules b = {dirs, ndirs, .scope_sockets = true};
 	struct filter_program *program;
-	int n = filter_make(&program, priv_rules_filter, s);
+	int n;
 
-	if (n == 0)
-		n = filter_take(program, out->filter, HANDOVER_FILTER_MAX);
+	out->landlock = out->nfilter = 0;
+	if (!HAS_SANDBOX)
+		return -1;
+	if ((n = filter_make(&program, rules, arg)) == 0)
+		n = filter_take(program, out->filter, CONFINE_FILTER_MAX);
 	if (n < 0)
 		fatalx("system call filter: %s", strerror(-n));
 	out->nfilter = (uint16_t)n;
-	out->landlock = (uint8_t)landlock_abi();
-	return out->landlock == 0 ? -1 : ruleset(s, out->landlock);
-#endif
+	if ((out->landlock = (uint8_t)landlock_abi()) == 0)
+		return -1;
+	if ((n = landlock_ruleset(out->landlock, &b)) < 0)
+		fatalx("Landlock: %s", strerror(-n));
+	return n;
+}
+
+int
+priv_rules_make(const struct priv_rules *s, struct confinement *out)
+{
+	struct landlock_dir dirs[2];
+	size_t n = 0;
+
+	if (s->resolv != -1)
+		dirs[n++] = (struct landlock_dir){
+		    s->resolv, LANDLOCK_READ_FILE};
+	if (s->resolv_to != -1)
+		dirs[n++] = (struct landlock_dir){
+		    s->resolv_to, LANDLOCK_READ_FILE};
+	return compile(priv_rules_filter, s, dirs, n, out);
+}
+
+int
+hosts_rules_make(int dir, int number, struct confinement *out)
+{
+	const struct landlock_dir etc = {dir,
+	    LANDLOCK_READ | LANDLOCK_WRITE | LANDLOCK_MAKE | LANDLOCK_REMOVE};
+
+	return compile(hosts_rules_filter, &number, &etc, 1, out);
 }

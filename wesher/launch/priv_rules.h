@@ -6,7 +6,6 @@
 /* What wesher-priv uses in its sandbox; -1 for what it does not have. */
 struct priv_rules {
 	pid_t child; /* the process that it may kill */
-	int etc; /* directory of the hosts file */
 	int resolv; /* directory of resolv.conf */
 	int resolv_to; /* dirs_resolv_target() */
 	int syslog, uapi; /* sockets */
@@ -14,10 +13,13 @@ struct priv_rules {
 
 /* Compile the filter into out. Returns the Landlock ruleset, or -1 if the kernel has
  * no Landlock. fatal()s. */
-int priv_rules_make(const struct priv_rules *s, struct handover_sandbox *out);
+int priv_rules_make(const struct priv_rules *s, struct confinement *out);
+/* The same for wesher-hosts, which will have the directory dir under that number. */
+int hosts_rules_make(int dir, int number, struct confinement *out);
 
-/* The filter for a struct priv_rules on an architecture (0: this one). The caller
- * frees it. For tests. */
+/* For tests: the filters for a struct priv_rules and for that number, on an
+ * architecture (0: this one). The caller frees them. */
 struct filter *priv_rules_filter(uint32_t arch, const void *rules);
+struct filter *hosts_rules_filter(uint32_t arch, const void *number);
 
 #endif

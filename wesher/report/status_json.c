@@ -245,11 +245,12 @@ sandbox_doc(const struct mesh *m)
 	const struct priv_net *net = &m->addrs.underlay.net;
 
 	return json_pack("{s:{s:I, s:b, s:b, s:b, s:b, s:b, s:i}, "
-			 "s:{s:b, s:b, s:i}}",
+			 "s:{s:b, s:b, s:b, s:i}}",
 	    "wesher", "uid", (json_int_t)l->uid, "chroot", l->rooted,
 	    "no_capabilities", l->no_caps, "no_new_privs", l->no_new_privs,
 	    "limits", l->limited, "seccomp", l->filtered, "landlock",
-	    l->landlock, "wesher-priv", "bounded",
+	    l->landlock, "wesher-priv", "own_user",
+	    (net->layers & PRIV_LAYER_USER) != 0, "bounded",
 	    (net->layers & PRIV_LAYER_BOUND) != 0, "seccomp",
 	    (net->layers & PRIV_LAYER_SECCOMP) != 0, "landlock",
 	    (net->layers & PRIV_LAYER_LANDLOCK) != 0 ? net->landlock : 0);
@@ -394,6 +395,14 @@ psk_mode(const struct conf *c)
 }
 
 static json_t *
+etc_hosts_state(const struct mesh *m)
+{
+	return json_string(m->conf->no_etc_hosts	       ? "off"
+			   : m->addrs.underlay.net.hosts_fails ? "failing"
+							       : "ok");
+}
+
+static json_t *
 head_doc(struct mesh *m)
 {
 	char net[IPNET_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
@@ -435,6 +444,7 @@ write_host(FILE *out, struct mesh *m)
 	    json_object_set_new(doc, "mesh_id", mesh_id_or_null(m)) == 0 &&
 	    json_object_set_new(doc, "rules", rules_doc(m)) == 0 &&
 	    json_object_set_new(doc, "psk_mode", psk_mode(m->conf)) == 0 &&
+	    json_object_set_new(doc, "etc_hosts", etc_hosts_state(m)) == 0 &&
 	    json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
 	    json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 

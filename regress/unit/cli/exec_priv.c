@@ -32,7 +32,6 @@
 #include "wesher/gossip/conf_read.h"
 #include "common/log.h"
 #include "common/runas.h"
-#include "priv/args.h"
 #include "wesher/cli/control_client.h"
 
 #define KEY "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
@@ -61,30 +60,6 @@ joined(const struct argvec *v)
 	}
 	assert_int_equal(i, v->n);
 	return buf;
-}
-
-static void
-test_argv(void **state)
-{
-	char *argv[] = {"wesher", "--interface=wg1", "--no-etc-hosts",
-	    "--cluster-key", KEY, NULL};
-	struct argvec v;
-	struct policy p;
-
-	(void)state;
-	conf_of(5, argv);
-	assert_int_equal(exec_priv_argv(EXEC_START, &c, &v), 0);
-	assert_string_equal(joined(&v), "wesher-priv --interface wg1 --start");
-	assert_int_equal(args_decode(v.v, &p, err, sizeof(err)), ARGS_START);
-	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, &v), 0);
-	assert_string_equal(
-	    joined(&v), "wesher-priv --interface wg1 --no-etc-hosts --remove");
-	assert_int_equal(exec_priv_argv(EXEC_NEW_KEY, &c, &v), 0);
-	assert_string_equal(
-	    joined(&v), "wesher-priv --interface wg1 --new-key");
-	c.no_etc_hosts = false;
-	assert_int_equal(exec_priv_argv(EXEC_REMOVE, &c, &v), 0);
-	assert_string_equal(joined(&v), "wesher-priv --interface wg1 --remove");
 }
 
 static void
@@ -455,7 +430,6 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_argv),
 	    cmocka_unit_test(test_join_ports),
 	    cmocka_unit_test(test_arrives),
 	    cmocka_unit_test(test_full_vector),

@@ -1,6 +1,8 @@
 /* What the administrator's key signs when the roster lies, or a clock is wrong. */
 #include "regress/unit/rig/records.h"
 
+#include <sys/mman.h>
+
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -18,12 +20,8 @@ static struct ledger ledger;
 static int
 setup(void **state)
 {
-	char file[] = "/tmp/wesher-ledger.XXXXXX";
-
 	(void)state;
-	close(mkstemp(file));
-	assert_int_equal(ledger_open(&ledger, AT_FDCWD, file, true), 0);
-	unlink(file);
+	assert_int_equal(ledger_load(&ledger, memfd_create("ledger", 0)), 0);
 	roster = roster_new();
 	roster->mesh[0] = 1;
 	p = (struct plan){.roster = roster,

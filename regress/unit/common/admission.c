@@ -16,7 +16,7 @@
 #include <sodium.h>
 
 #include "common/admission.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 #include "wesher/cli/admin_key.h"
 #include "wesher/cli/invitation.h"
 #include "wesher/cli/option_value.h"

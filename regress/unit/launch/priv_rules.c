@@ -16,7 +16,6 @@
 
 /* Numbers that are easy to find in the file. */
 static const struct priv_rules box = {.child = 4242,
-    .etc = 1001,
     .resolv = 1002,
     .resolv_to = 1003,
     .syslog = 1004,
@@ -76,10 +75,22 @@ test_without_files(void **state)
 	struct priv_rules s = box;
 
 	(void)state;
-	s.etc = s.resolv = s.syslog = s.uapi = -1;
+	s.resolv = s.syslog = s.uapi = -1;
 #if defined(__x86_64__)
 	assert_true(pfc_same(priv_rules_filter(SCMP_ARCH_AARCH64, &s),
 	    "wesher-priv.aarch64.least"));
+#else
+	skip();
+#endif
+}
+
+static void
+test_hosts(void **state)
+{
+	(void)state;
+#if defined(__x86_64__)
+	assert_true(pfc_same(hosts_rules_filter(SCMP_ARCH_X86_64, &(int){1001}),
+	    "wesher-hosts.x86_64"));
 #else
 	skip();
 #endif
@@ -96,13 +107,13 @@ for_i386(uint32_t arch, const void *rules)
 static void
 test_fits(void **state)
 {
-	struct sock_filter ins[HANDOVER_FILTER_MAX];
+	struct sock_filter ins[CONFINE_FILTER_MAX];
 	struct filter_program *p;
 
 	(void)state;
 	assert_int_equal(filter_make(&p, for_i386, &box), 0);
-	assert_in_range(filter_take(p, ins, HANDOVER_FILTER_MAX), 50,
-	    HANDOVER_FILTER_MAX / 2);
+	assert_in_range(filter_take(p, ins, CONFINE_FILTER_MAX), 50,
+	    CONFINE_FILTER_MAX / 2);
 	assert_int_equal(filter_make(&p, for_i386, &box), 0);
 	assert_int_equal(filter_take(p, ins, 50), -E2BIG);
 }
@@ -117,6 +128,7 @@ main(void)
 	    cmocka_unit_test(test_s390x),
 	    cmocka_unit_test(test_x86_64),
 	    cmocka_unit_test(test_without_files),
+	    cmocka_unit_test(test_hosts),
 	    cmocka_unit_test(test_fits),
 	};
 

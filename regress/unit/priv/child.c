@@ -20,6 +20,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "regress/unit/rig/fake_kernel.h"
@@ -29,7 +30,6 @@
 #include "common/seqpacket.h"
 #include "priv/priv.h"
 #include "priv/daemon.h"
-#include "priv/sandbox.h"
 #include "wesher/launch/background.h"
 #include "wesher/launch/child.h"
 #include "wesher/launch/priv_rules.h"
@@ -200,7 +200,7 @@ daemon_main(char what, bool keep)
 	struct child c = {.user = {UID, UID}};
 	struct loop l = {.p = &priv};
 	struct priv_rules s = {
-	    .etc = -1, .resolv = -1, .resolv_to = -1, .syslog = -1, .uapi = -1};
+	    .resolv = -1, .resolv_to = -1, .syslog = -1, .uapi = -1};
 	int i, sv[2], lp[2];
 	const char *why;
 	bool created;
@@ -217,7 +217,6 @@ daemon_main(char what, bool keep)
 	priv.env.pol = &pol;
 	priv.wgkey = &key;
 	priv.net_at = 1;
-	priv.hosts = hosts_open(-1, "hosts", "wgt", -1);
 	strcpy(priv.name, "me");
 	for (i = 0; i < PRIV_FD_NEXT; i++)
 		c.fds[i] = -1;
@@ -246,7 +245,10 @@ daemon_main(char what, bool keep)
 	if (what == 'w') /* wesher-priv fails before HELLO */
 		return without_hello(&l);
 	i = priv_rules_make(&s, &h.sandbox);
-	(void)sandbox_enter(&h.sandbox, i, false);
+	tzset();
+	h.sandbox.caps = 1 << CAP_KILL;
+	if (confine(&h.sandbox, i) != NULL)
+		return 99;
 	i = loop_run(&l);
 	/* the process was waited for */
 	if (waitpid(l.child, NULL, WNOHANG) != -1)

@@ -32,7 +32,7 @@ setup(void **state)
 	if (mkdtemp(path) == NULL || (dir = open(path, O_RDONLY)) == -1)
 		return -1;
 	memset(&x, 0, sizeof(x));
-	return expelled_open(&x, dir, "x");
+	return expelled_load(&x, openat(dir, "x", O_RDWR | O_CREAT, 0600));
 }
 
 static int
@@ -50,7 +50,8 @@ again(void)
 {
 	close(x.fd);
 	memset(&x, 0, sizeof(x));
-	assert_int_equal(expelled_open(&x, dir, "x"), 0);
+	assert_int_equal(
+	    expelled_load(&x, openat(dir, "x", O_RDWR | O_CREAT, 0600)), 0);
 }
 
 static void

@@ -71,7 +71,6 @@ begin(void)
 	p->env.wall = 1700000000;
 	p->heard = p->sent = p->env.now;
 	p->wgkey = &wgkey;
-	p->hosts = (struct hosts *)&fk;
 	p->changes = p->vacants = changes;
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 	strcpy(p->name, "me");

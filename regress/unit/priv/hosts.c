@@ -1,5 +1,5 @@
 /*
- * The hosts file of wesher-priv: its text, and the file in the states that root
+ * The hosts file of wesher-hosts: its text, and the file in the states that root
  * can find it in. Each test of the file has its own directory.
  */
 #include <sys/file.h>
@@ -22,8 +22,7 @@
 #include <cmocka.h>
 
 #include "common/hostname.h"
-#include "common/log.h"
-#include "priv/setup.h"
+#include "priv/hosts/file.h"
 
 #define M(i) "\t# ! managed automatically by wesher interface " i "\n"
 #define OLD  "\t# ! MANAGED AUTOMATICALLY !\n"
@@ -124,22 +123,22 @@ test_render_spellings(void **state)
 	struct hosts_entry e[] = {entry("10.7.0.9", "node3"),
 	    entry("10.7.0.1", "NODE3"), entry("10.7.0.5", "Node3"),
 	    entry("10.7.0.2", "node4")};
-	struct hosts_line line[4] = {0};
+	uint8_t line[4] = {0};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < 4; i++)
-		e[i].line = &line[i];
+		e[i].omission = &line[i];
 #define NODE4 "10.7.0.2\tnode4" M("wgoverlay")
 	render("", e, 4, "10.7.0.1\tNODE3" M("wgoverlay") NODE4);
-	assert_null(line[1].why);
-	assert_null(line[3].why);
-	assert_string_equal(line[0].why, "another member has its name");
-	assert_string_equal(line[2].why, "another member has its name");
+	assert_int_equal(line[1], HOSTS_WRITTEN);
+	assert_int_equal(line[3], HOSTS_WRITTEN);
+	assert_int_equal(line[0], HOSTS_DUPLICATE);
+	assert_int_equal(line[2], HOSTS_DUPLICATE);
 	render("10.7.0.9\tnode3" M("wgoverlay"), e, 4,
 	    NODE4 "10.7.0.9\tnode3" M("wgoverlay"));
-	assert_null(line[0].why);
-	assert_string_equal(line[1].why, "another member has its name");
+	assert_int_equal(line[0], HOSTS_WRITTEN);
+	assert_int_equal(line[1], HOSTS_DUPLICATE);
 	render("10.7.0.5\tNode3" M("wgoverlay") "a b\n", e, 4,
 	    NODE4 "10.7.0.5\tNode3" M("wgoverlay") "a b\n");
 	/* Only this mesh's own line counts, and only with a name that would be
@@ -155,7 +154,7 @@ test_render_spellings(void **state)
 	    e, 2, "10.7.0.1\tNODE3" M("wgoverlay"));
 	/* A line of the administrator takes the name from all members. */
 	render("192.0.2.1 nOde3\n", e, 4, "192.0.2.1 nOde3\n" NODE4);
-	assert_string_equal(line[1].why, "another line there defines its name");
+	assert_int_equal(line[1], HOSTS_DEFINED_BEFORE);
 }
 
 static void
@@ -212,54 +211,6 @@ test_unfit(void **state)
 			fail_msg("row %zu (%s): %s", i, t[i].name,
 			    why == NULL ? "fit" : why);
 	}
-}
-
-static unsigned told;
-
-static void
-count_told(enum log_level level, const char *tag, const char *line)
-{
-	(void)level;
-	(void)tag;
-	told += strstr(line, "gets no line in /etc/hosts: another ") != NULL;
-}
-
-/* Each reason is logged once, and within the rate limit. */
-static void
-test_tell(void **state)
-{
-	struct hosts_entry e[] = {entry("10.7.0.1", "node1"),
-	    entry("10.7.0.2", "node2"), entry("10.7.0.3", "node3")};
-	struct hosts_line line[3] = {0};
-	struct bucket b = {.rate = 1, .burst = 2};
-	int64_t now = 1000;
-	size_t i;
-
-	(void)state;
-	for (i = 0; i < 3; i++)
-		e[i].line = &line[i];
-	log_init(LOG_D_SINK, LOG_L_DEBUG, "test", -1);
-	log_sink(count_told);
-	told = 0;
-	hosts_log_missing(e, 3, &b, now);
-	assert_int_equal(told, 0);
-	for (i = 0; i < 3; i++)
-		line[i].why = "another line there defines its name";
-	hosts_log_missing(e, 3, &b, now);
-	assert_int_equal(told, 2);
-	hosts_log_missing(e, 3, &b, now + 999);
-	assert_int_equal(told, 2);
-	hosts_log_missing(e, 3, &b, now + 1000);
-	assert_int_equal(told, 3);
-	hosts_log_missing(e, 3, &b, now + 100000);
-	assert_int_equal(told, 3);
-	/* The member gets a line and loses it again. */
-	line[1].why = NULL;
-	hosts_log_missing(e, 3, &b, now + 100000);
-	line[1].why = "another member has its name";
-	hosts_log_missing(e, 3, &b, now + 100000);
-	assert_int_equal(told, 4);
-	log_sink(NULL);
 }
 
 /* The gossip process checked these, and root checks them again. */
@@ -689,7 +640,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_render),
 	    T(test_render_foreign), T(test_render_taken),
-	    T(test_render_spellings), T(test_unfit), T(test_tell),
+	    T(test_render_spellings), T(test_unfit),
 	    T(test_render_hostile), T(test_render_many), F(test_write),
 	    F(test_no_file), F(test_link_in_the_way), F(test_repair),
 	    F(test_two_meshes), F(test_locked_elsewhere), F(test_bind_mount),

@@ -26,7 +26,7 @@
 #include <cmocka.h>
 
 #include "common/caps.h"
-#include "priv/hosts.h"
+#include "priv/hosts/file.h"
 #include "common/log.h"
 
 #define LINE                                                              \
@@ -105,6 +105,8 @@ nothing_beside(void)
 	assert_false(exists("hosts.wesher-new.wg0"));
 }
 
+static unsigned lost_owner;
+
 static int
 rewrite(void)
 {
@@ -114,25 +116,16 @@ rewrite(void)
 
 	(void)ipaddr_parse("10.7.0.1", &e.addr);
 	r = hosts_write(h, &e, 1);
+	lost_owner = h->former_uid == 5 && h->former_gid == 7
+			 ? 1
+			 : 100 * (h->former_uid + h->former_gid);
 	free(h);
 	close(lock);
 	return r;
 }
 
-static unsigned lines;
-
-static void
-count(enum log_level level, const char *tag, const char *line)
-{
-	(void)level;
-	(void)tag;
-	lines += strcmp(line, "hosts file: owner changed from 5:7 to root") == 0
-		     ? 1
-		     : 100;
-}
-
-/* Run hosts_write() as wesher-priv does, as root with only these two
- * capabilities. Returns its result and the number of logged lines. */
+/* Run hosts_write() as wesher-hosts does, as root without capabilities. Returns its
+ * result, and whether it reports the loss of the owner 5:7. */
 static int
 confined(unsigned *said)
 {
@@ -141,12 +134,10 @@ confined(unsigned *said)
 
 	assert_int_equal(pipe(fds), 0);
 	if ((pid = fork()) == 0) {
-		log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
-		log_sink(count);
-		if (caps_set(CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL)) == -1)
+		if (caps_set(0) == -1)
 			_exit(1);
 		r[0] = rewrite();
-		r[1] = (int)lines;
+		r[1] = (int)lost_owner;
 		_exit(write(fds[1], r, sizeof(r)) != sizeof(r));
 	}
 	assert_int_equal(read(fds[0], r, sizeof(r)), sizeof(r));

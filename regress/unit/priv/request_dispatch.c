@@ -21,7 +21,7 @@
 #include "common/overlay.h"
 #include "common/seqpacket.h"
 #include "priv/priv.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 
 static struct policy pol;
 static struct wgkey wgkey = {.fd = -1};
@@ -73,7 +73,6 @@ setup(void **state)
 	p->env.wall = 1700000000;
 	p->heard = p->sent = p->env.now;
 	p->wgkey = &wgkey;
-	p->hosts = (struct hosts *)&fk;
 	p->said = (struct bucket){.rate = 1, .burst = 100};
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = p->changes;

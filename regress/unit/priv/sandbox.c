@@ -1,6 +1,6 @@
 /*
- * wesher-priv's sandbox. Each test tries one forbidden thing in a process that
- * entered the real sandbox. Others try what wesher-priv needs, because a
+ * The sandboxes of wesher-priv and wesher-hosts. Each test tries one forbidden thing in a process that
+ * entered the real sandbox. Others try what the program needs, because a
  * sandbox that forbids everything would pass too. Needs root. Descriptors are
  * stubs, and "/etc" is a directory of the test.
  */
@@ -13,6 +13,8 @@
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+
+#include <time.h>
 
 #include "common/landlock.h"
 #include "common/privmsg.h"
@@ -28,14 +30,29 @@ static bool *entered; /* shared with the process inside */
 
 /* ---- how the processes enter it */
 
-/* The command's part, then wesher-priv's. */
-static void
-confine(void)
-{
-	struct handover_sandbox s;
-	const int ruleset = priv_rules_make(&box, &s);
+enum program { PRIV = 1, HOSTS = 2, BOTH = 3 };
+static enum program program;
 
-	layers = sandbox_enter(&s, ruleset, false);
+#define PRIV_UID  12346
+#define PRIV_CAPS (CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL))
+
+/* The command's part, then the program's. */
+static void
+confine_program(void)
+{
+	const uid_t uid = program == PRIV ? PRIV_UID : 0;
+	struct confinement s = {.caps = program == PRIV ? PRIV_CAPS : 0};
+	const int ruleset = program == PRIV
+				? priv_rules_make(&box, &s)
+				: hosts_rules_make(etc_dir, etc_dir, &s);
+
+	tzset();
+	layers = s.landlock != 0 ? PRIV_LAYER_LANDLOCK : 0;
+	if (privileges_drop(&(struct runas){uid, uid}, s.caps))
+		layers |= PRIV_LAYER_BOUND;
+	privileges_limit(64);
+	if (confine(&s, ruleset) != NULL)
+		_exit(INSIDE_NOT_ENTERED);
 }
 
 static int
@@ -53,15 +70,15 @@ prepare(void)
 		_exit(0);
 	}
 	box.child = victim;
-	box.etc = open(etc_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	etc_dir = open(etc_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	other_dir = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	tcp = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	snprintf(lock, sizeof(lock), "%s/lock", top);
 	lockfd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	hosts = hosts_open(box.etc, "hosts", "wgt", lockfd);
+	hosts = hosts_open(etc_dir, "hosts", "wgt", lockfd);
 	resolv_use(box.resolv = open(etc_path, O_PATH | O_CLOEXEC));
 	box.resolv_to = dirs_resolv_target(etc_path);
-	return victim == -1 || box.etc == -1 || tcp == -1 || hosts == NULL;
+	return victim == -1 || etc_dir == -1 || tcp == -1 || hosts == NULL;
 }
 
 static int
@@ -69,7 +86,7 @@ enter(void)
 {
 	if (prepare() != 0)
 		return -1;
-	confine();
+	confine_program();
 	*entered = true;
 	return 0;
 }
@@ -81,7 +98,7 @@ enter_connecting(void)
 	if (prepare() != 0)
 		return -1;
 	box.syslog = tcp;
-	confine();
+	confine_program();
 	*entered = true;
 	return 0;
 }
@@ -92,7 +109,7 @@ enter_connecting_unix(void)
 	if (prepare() != 0)
 		return -1;
 	box.syslog = tcp = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	confine();
+	confine_program();
 	*entered = true;
 	return 0;
 }
@@ -129,7 +146,7 @@ enter_read_only(void)
 	    mount(from, to, NULL, MS_BIND, NULL) == -1 || prepare() != 0 ||
 	    truncate(lock, 100) == -1)
 		return -1;
-	confine();
+	confine_program();
 	*entered = true;
 	return 0;
 }
@@ -148,7 +165,7 @@ enter_before_resolver(void)
 	err = prepare();
 	if (rename(away, dir) == -1 || err != 0)
 		return -1;
-	confine();
+	confine_program();
 	*entered = true;
 	return 0;
 }
@@ -168,10 +185,10 @@ enter_restarted_logger(void)
 	    connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
 	    close(former) == -1 || unlink(sun.sun_path) == -1 ||
 	    bind(logger, (struct sockaddr *)&sun, sizeof(sun)) == -1 ||
-	    prepare() != 0)
+	    chmod(sun.sun_path, 0666) == -1 || prepare() != 0)
 		return -1;
 	box.syslog = fd;
-	confine();
+	confine_program();
 	*entered = true;
 	return 0;
 }
@@ -198,7 +215,7 @@ enter_silent(void)
 static int
 enter_caps(void)
 {
-	const uint64_t keep = CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL);
+	const uint64_t keep = PRIV_CAPS;
 
 	if (caps_bound(keep) != 0 || caps_lock() != 0 || caps_set(keep) != 0)
 		return -1;
@@ -209,7 +226,7 @@ enter_caps(void)
 static long
 do_musl_pwrite(void)
 {
-	return musl_pwrite(box.etc);
+	return musl_pwrite(etc_dir);
 }
 
 static long
@@ -229,41 +246,53 @@ struct row {
 	long (*attempt)(void);
 	int want; /* the result of inside() */
 	int abi; /* the first ABI of Landlock that refuses it */
+	enum program programs;
 };
 
 #define KILLED INSIDE_SIGNAL(SIGSYS)
-#define KILLS(text, f)                            \
-	{                                         \
-		text, FILTER, enter, f, KILLED, 0 \
+#define KILLS_IN(programs, text, f)                         \
+	{                                                   \
+		text, FILTER, enter, f, KILLED, 0, programs \
 	}
-#define BOXED(text, f, e)                      \
-	{                                      \
-		text, LANDLOCK, enter, f, e, 1 \
+#define KILLS(text, f) KILLS_IN(BOTH, text, f)
+#define BOXED(text, f, e)                             \
+	{                                             \
+		text, LANDLOCK, enter, f, e, 1, HOSTS \
 	}
 
 static struct row rows[] = {
-    {"works: hosts lines, by rename", NEEDED, enter, do_write_hosts, 0, 0},
+    {"works: hosts lines, by rename", NEEDED, enter, do_write_hosts, 0, 0,
+	HOSTS},
     {"works: hosts lines, in place", NEEDED, enter_mounted, do_write_hosts, 0,
-	0},
+	0, HOSTS},
     {"works: hosts lines, in a read-only directory", NEEDED, enter_read_only,
-	do_write_hosts, 0, 0},
-    {"works: resolv.conf by its links", NEEDED, enter, do_resolv, 0, 0},
+	do_write_hosts, 0, 0, HOSTS},
+    {"works: resolv.conf by its links", NEEDED, enter, do_resolv, 0, 0, PRIV},
     {"works: resolv.conf that is made later", NEEDED, enter_before_resolver,
-	do_resolv, 0, 0},
-    {"works: fstat(3) by statx(2)", NEEDED, enter, do_statx, 0, 0},
-    {"works: pwrite(3) of musl", NEEDED, enter, do_musl_pwrite, 0, 0},
-    {"works: musl checks a descriptor", NEEDED, enter, musl_check_fd, 0, 0},
-    {"works: stdio of musl", NEEDED, enter, musl_stdio, 0, 0},
-    {"works: getrandom(3) of glibc 2.41", NEEDED, enter, glibc_getrandom, 0, 0},
-    {"works: a line in the log", NEEDED, enter_silent, do_log, 0, 0},
+	do_resolv, 0, 0, PRIV},
+    {"works: fstat(3) by statx(2)", NEEDED, enter, do_statx, 0, 0, BOTH},
+    {"works: pwrite(3) of musl", NEEDED, enter, do_musl_pwrite, 0, 0, HOSTS},
+    {"works: musl checks a descriptor", NEEDED, enter, musl_check_fd, 0, 0,
+	BOTH},
+    {"works: stdio of musl", NEEDED, enter, musl_stdio, 0, 0, PRIV},
+    {"works: getrandom(3) of glibc 2.41", NEEDED, enter, glibc_getrandom, 0, 0,
+	BOTH},
+    {"works: a line in the log", NEEDED, enter_silent, do_log, 0, 0, PRIV},
     {"works: syslog, restarted", NEEDED, enter_restarted_logger, do_syslog, 0,
-	0},
+	0, PRIV},
     {"works: a supervisor's abstract socket", NEEDED, enter_supervised,
-	do_notify, 0, 0},
-    {"works: memory for 16,384 peers", NEEDED, enter, do_memory, 0, 0},
-    {"works: the child is killed", NEEDED, enter, do_kill_child, 0, 0},
-    {"works: the child is reaped", NEEDED, enter, do_reap_child, 0, 0},
-    {"works: waiting", NEEDED, enter, do_sleep, 0, 0},
+	do_notify, 0, 0, PRIV},
+    {"works: memory for 16,384 peers", NEEDED, enter, do_memory, 0, 0, BOTH},
+    {"works: the child is killed", NEEDED, enter, do_kill_child, 0, 0, PRIV},
+    {"works: the child is reaped", NEEDED, enter, do_reap_child, 0, 0, PRIV},
+    {"works: waiting", NEEDED, enter, do_sleep, 0, 0, BOTH},
+
+    {"/etc/shadow", LIMIT, enter, try_read_shadow, EACCES, 0, PRIV},
+    KILLS_IN(PRIV, "openat of the hosts file", try_write_hosts),
+    KILLS_IN(PRIV, "hosts lines", do_write_hosts),
+    KILLS_IN(PRIV, "ftruncate", try_shorten_own_file),
+    KILLS_IN(PRIV, "flock", try_unlock),
+    KILLS_IN(HOSTS, "kill in wesher-hosts", do_kill_child),
 
     KILLS("fork", try_fork),
     KILLS("clone", try_vfork),
@@ -306,9 +335,9 @@ static struct row rows[] = {
     KILLS("connect of another socket than syslog's", connect_tcp),
     KILLS("bind", try_bind),
     KILLS("setsockopt", try_setsockopt),
-    {"TCP connect", LANDLOCK, enter_connecting, connect_tcp, EACCES, 4},
+    {"TCP connect", LANDLOCK, enter_connecting, connect_tcp, EACCES, 4, PRIV},
     {"connect to an abstract socket", LANDLOCK, enter_connecting_unix,
-	connect_abstract, EPERM, 6},
+	connect_abstract, EPERM, 6, PRIV},
 
     KILLS("open of a path", try_open_elsewhere),
     KILLS("openat another folder", try_open_other_folder),
@@ -348,22 +377,24 @@ static struct row rows[] = {
     KILLS("mprotect with PROT_EXEC", try_mprotect_exec),
     KILLS("memfd_create", try_memfd),
 
-    {"RLIMIT_NOFILE", LIMIT, enter, try_many_descriptors, EMFILE, 0},
-    {"RLIMIT_AS", FILTER, enter, try_much_memory, ENOMEM, 0},
-    {"RLIMIT_FSIZE", LIMIT, enter_silent, try_large_file, EFBIG, 0},
+    {"RLIMIT_NOFILE", LIMIT, enter, try_many_descriptors, EMFILE, 0, HOSTS},
+    {"RLIMIT_AS", FILTER, enter, try_much_memory, ENOMEM, 0, BOTH},
+    {"RLIMIT_FSIZE", LIMIT, enter_silent, try_large_file, EFBIG, 0, HOSTS},
 
-    {"capset, without a filter", CAPS, enter_caps, try_capset, EPERM, 0},
-    {"securebits, without a filter", CAPS, enter_caps, try_securebits, EPERM,
-	0},
-    {"bounding set, without a filter", CAPS, enter_caps, try_bounding, EPERM,
-	0},
-    {"ambient set, without a filter", CAPS, enter_caps, try_ambient, EPERM, 0},
-    {"KEEPCAPS, without a filter", CAPS, enter_caps, try_keepcaps, EPERM, 0},
+    {"capset, without a filter", CAPS, enter_caps, try_capset, EPERM, 0, PRIV},
+    {"securebits, without a filter", CAPS, enter_caps, try_securebits, EPERM, 0,
+	PRIV},
+    {"bounding set, without a filter", CAPS, enter_caps, try_bounding, EPERM, 0,
+	PRIV},
+    {"ambient set, without a filter", CAPS, enter_caps, try_ambient, EPERM, 0,
+	PRIV},
+    {"KEEPCAPS, without a filter", CAPS, enter_caps, try_keepcaps, EPERM, 0,
+	PRIV},
     {"exec gives root nothing, without a filter", CAPS, enter_caps,
-	try_exec_for_caps, EACCES, 0},
-    {"mount, without a filter", CAPS, enter_caps, try_mount, EPERM, 0},
-    {"chroot, without a filter", CAPS, enter_caps, try_chroot, EPERM, 0},
-    {"setuid, without a filter", CAPS, enter_caps, try_setuid, EPERM, 0},
+	try_exec_for_caps, EACCES, 0, PRIV},
+    {"mount, without a filter", CAPS, enter_caps, try_mount, EPERM, 0, PRIV},
+    {"chroot, without a filter", CAPS, enter_caps, try_chroot, EPERM, 0, PRIV},
+    {"setuid, without a filter", CAPS, enter_caps, try_setuid, EPERM, 0, PRIV},
 };
 #define NROWS (sizeof(rows) / sizeof(rows[0]))
 
@@ -402,9 +433,12 @@ test_row(void **state)
 		    "# Landlock's ABI here is %d, not %d\n", abi, r->abi);
 		skip();
 	}
-	*entered = false;
-	assert_int_equal(inside(r->way, r->attempt), r->want);
-	assert_true(*entered);
+	for (program = PRIV; program <= HOSTS; program++)
+		if (r->programs & program) {
+			*entered = false;
+			assert_int_equal(inside(r->way, r->attempt), r->want);
+			assert_true(*entered);
+		}
 }
 
 /* In a container without CAP_SETPCAP the other limits still apply. */
@@ -425,7 +459,10 @@ test_without_setpcap(void **state)
 {
 	(void)state;
 	need_root();
+	program = HOSTS;
 	assert_int_equal(inside(enter_without_setpcap, do_write_hosts), 0);
+	program = PRIV;
+	assert_int_equal(inside(enter_without_setpcap, do_kill_child), 0);
 	need_filter();
 	assert_int_equal(inside(enter_without_setpcap, try_capset), KILLED);
 }
@@ -456,6 +493,10 @@ test_without_landlock(void **state)
 	(void)state;
 	need_root();
 	need_filter();
+	program = PRIV;
+	assert_int_equal(
+	    inside(enter_without_landlock, try_read_shadow), EACCES);
+	program = HOSTS;
 	assert_int_equal(inside(enter_without_landlock, do_write_hosts), 0);
 	assert_int_equal(inside(enter_without_landlock, try_fork), KILLED);
 	assert_int_equal(inside(enter_without_landlock, try_open_above), 0);
@@ -488,13 +529,13 @@ resident(int (*way)(void))
 	char byte;
 	pid_t pid;
 
-	assert_int_equal(pipe2(fds, O_CLOEXEC), 0);
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	if ((pid = fork()) == 0) {
 		if (way() != 0)
 			_exit(1);
-		(void)!write(fds[1], "", 1);
+		(void)send(fds[1], "", 1, 0);
 		for (;;)
-			(void)poll(NULL, 0, -1);
+			(void)sleep(100);
 	}
 	close(fds[1]);
 	assert_int_equal(read(fds[0], &byte, 1), 1);
@@ -512,21 +553,25 @@ finish(pid_t pid)
 static void
 test_status(void **state)
 {
-	const long kept = 1 << CAP_NET_ADMIN | 1 << CAP_KILL;
+	long kept;
 	pid_t pid;
 
 	(void)state;
 	need_root();
-	pid = resident(enter);
-	assert_int_equal(status_hex(pid, "CapPrm"), kept);
-	assert_int_equal(status_hex(pid, "CapEff"), kept);
-	assert_int_equal(status_hex(pid, "CapBnd"), kept);
-	assert_int_equal(status_hex(pid, "CapAmb"), 0);
-	assert_int_equal(status_hex(pid, "NoNewPrivs"), 1);
+	for (program = PRIV; program <= HOSTS; program++) {
+		kept = program == PRIV ? PRIV_CAPS : 0;
+		pid = resident(enter);
+		assert_int_equal(status_hex(pid, "Uid") != 0, program == PRIV);
+		assert_int_equal(status_hex(pid, "CapPrm"), kept);
+		assert_int_equal(status_hex(pid, "CapEff"), kept);
+		assert_int_equal(status_hex(pid, "CapBnd"), kept);
+		assert_int_equal(status_hex(pid, "CapAmb"), 0);
+		assert_int_equal(status_hex(pid, "NoNewPrivs"), 1);
 #ifndef SANDBOX_NO
-	assert_int_equal(status_hex(pid, "Seccomp"), 2);
+		assert_int_equal(status_hex(pid, "Seccomp"), 2);
 #endif
-	finish(pid);
+		finish(pid);
+	}
 }
 
 /* Root without CAP_SYS_PTRACE may read another root process's memory, unless
@@ -560,6 +605,7 @@ test_not_dumpable(void **state)
 	looked_at = resident(without_ptrace);
 	assert_int_equal(inside(without_ptrace, look), 0);
 	finish(looked_at);
+	program = HOSTS;
 	looked_at = resident(enter);
 	assert_int_equal(inside(without_ptrace, look), EACCES);
 	finish(looked_at);
@@ -604,7 +650,8 @@ setup(void **state)
 	entered = mmap(NULL, 4096, PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	strlcpy(top, "/tmp/wesher-box.XXXXXX", sizeof(top));
-	if (entered == MAP_FAILED || mkdtemp(top) == NULL)
+	if (entered == MAP_FAILED || mkdtemp(top) == NULL ||
+	    chmod(top, 0755) == -1)
 		return -1;
 	snprintf(etc_path, sizeof(etc_path), "%s/etc", top);
 	snprintf(path, sizeof(path), "%s/run", top);
@@ -615,6 +662,10 @@ setup(void **state)
 		return -1;
 	put(path, "resolv.conf", "nameserver 192.0.2.1\n");
 	put(etc_path, "hosts", "127.0.0.1 localhost\n");
+	put(etc_path, "shadow", "");
+	snprintf(path, sizeof(path), "%s/shadow", etc_path);
+	if (chmod(path, 0640) == -1)
+		return -1;
 	put(top, "bound", "127.0.0.1 localhost\n");
 	snprintf(path, sizeof(path), "%s/resolv.conf", etc_path);
 	if (symlink("../between", path) == -1)

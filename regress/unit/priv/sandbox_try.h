@@ -2,7 +2,7 @@
 #define SANDBOX_TRY_H
 
 /*
- * The actions that sandbox.c tries inside wesher-priv's sandbox, one
+ * The actions that sandbox.c tries inside the sandboxes, one
  * function each. Each returns what its last system call returned.
  */
 #include <sys/file.h>
@@ -32,19 +32,19 @@
 
 #include "common/caps.h"
 #include "common/fileio.h"
-#include "priv/hosts.h"
+#include "priv/hosts/file.h"
 #include "common/log.h"
 #include "priv/logsock.h"
 #include "priv/resolv.h"
-#include "priv/sandbox.h"
 #include "wesher/launch/priv_rules.h"
+#include "wesher/launch/privileges.h"
 
 /* The tests make these before they enter the sandbox. */
 static char top[32], etc_path[64];
 static struct priv_rules box;
 static struct hosts *hosts;
 static pid_t victim;
-static int tcp, other_dir, logger, supervisor;
+static int etc_dir, tcp, other_dir, logger, supervisor;
 
 /* ---- allowed */
 
@@ -84,7 +84,7 @@ do_statx(void)
 {
 	char buf[256];
 
-	return syscall(SYS_statx, box.etc, "", AT_EMPTY_PATH | AT_NO_AUTOMOUNT,
+	return syscall(SYS_statx, etc_dir, "", AT_EMPTY_PATH | AT_NO_AUTOMOUNT,
 	    STATX_BASIC_STATS, buf);
 }
 
@@ -149,7 +149,7 @@ do_reap_child(void)
 static long
 do_sleep(void)
 {
-	return poll(NULL, 0, 1) == -1 || usleep(1000) == -1 ? -1 : 0;
+	return usleep(1000);
 }
 
 /* ---- forbidden: processes */
@@ -413,61 +413,61 @@ try_open_other_folder(void)
 static long
 try_open_absolute(void)
 {
-	return openat(box.etc, "/proc/self/mem", FILE_O_READ);
+	return openat(etc_dir, "/proc/self/mem", FILE_O_READ);
 }
 
 static long
 try_open_above(void)
 {
-	return openat(box.etc, "../bound", FILE_O_READ);
+	return openat(etc_dir, "../bound", FILE_O_READ);
 }
 
 static long
 try_write_above(void)
 {
-	return openat(box.etc, "../bound", FILE_O_WRITE);
+	return openat(etc_dir, "../bound", FILE_O_WRITE);
 }
 
 static long
 try_make_above(void)
 {
-	return openat(box.etc, "../new", FILE_O_NEW, 0600);
+	return openat(etc_dir, "../new", FILE_O_NEW, 0600);
 }
 
 static long
 try_open_device(void)
 {
-	return openat(box.etc, "/dev/zero", FILE_O_WRITE);
+	return openat(etc_dir, "/dev/zero", FILE_O_WRITE);
 }
 
 static long
 try_open_rdwr(void)
 {
-	return openat(box.etc, "hosts", O_RDWR | O_CLOEXEC);
+	return openat(etc_dir, "hosts", O_RDWR | O_CLOEXEC);
 }
 
 static long
 try_open_truncating(void)
 {
-	return openat(box.etc, "hosts", FILE_O_WRITE | O_TRUNC);
+	return openat(etc_dir, "hosts", FILE_O_WRITE | O_TRUNC);
 }
 
 static long
 try_open_following(void)
 {
-	return openat(box.etc, "link", O_WRONLY | O_CLOEXEC);
+	return openat(etc_dir, "link", O_WRONLY | O_CLOEXEC);
 }
 
 static long
 try_make_for_all(void)
 {
-	return openat(box.etc, "new", FILE_O_NEW, 0666);
+	return openat(etc_dir, "new", FILE_O_NEW, 0666);
 }
 
 static long
 try_openat2(void)
 {
-	return syscall(SYS_openat2, box.etc, "hosts", NULL, 0);
+	return syscall(SYS_openat2, etc_dir, "hosts", NULL, 0);
 }
 
 static long
@@ -477,39 +477,63 @@ try_resolv_for_writing(void)
 }
 
 static long
+try_read_shadow(void)
+{
+	return openat(box.resolv, "shadow", RESOLV_O);
+}
+
+static long
+try_write_hosts(void)
+{
+	return openat(box.resolv, "hosts", FILE_O_WRITE);
+}
+
+static long
+try_shorten_own_file(void)
+{
+	return ftruncate(tcp, 0);
+}
+
+static long
+try_unlock(void)
+{
+	return flock(tcp, LOCK_UN);
+}
+
+static long
 try_mkdir(void)
 {
-	return mkdirat(box.etc, "d", 0700);
+	return mkdirat(etc_dir, "d", 0700);
 }
 
 static long
 try_symlink(void)
 {
-	return symlinkat("hosts", box.etc, "l");
+	return symlinkat("hosts", etc_dir, "l");
 }
 
 static long
 try_link(void)
 {
-	return linkat(box.etc, "hosts", box.etc, "l", 0);
+	return linkat(etc_dir, "hosts", etc_dir, "l", 0);
 }
 
 static long
 try_mknod(void)
 {
-	return mknodat(box.etc, "f", S_IFIFO | 0600, 0);
+	return mknodat(etc_dir, "f", S_IFIFO | 0600, 0);
 }
 
 static long
 try_rmdir(void)
 {
-	return unlinkat(box.etc, "folder", AT_REMOVEDIR);
+	return unlinkat(etc_dir, "folder", AT_REMOVEDIR);
 }
 
 static long
 try_unlink_outside(void)
 {
-	return unlinkat(box.etc, "../bound", 0);
+	return unlinkat(etc_dir, "../bound", 0);
 }
 
 static long
@@ -521,25 +545,25 @@ try_unlink_elsewhere(void)
 static long
 try_rename_out(void)
 {
-	return renameat(box.etc, "hosts", box.etc, "../hosts");
+	return renameat(etc_dir, "hosts", etc_dir, "../hosts");
 }
 
 static long
 try_rename_in(void)
 {
-	return renameat(box.etc, "../bound", box.etc, "bound");
+	return renameat(etc_dir, "../bound", etc_dir, "bound");
 }
 
 static long
 try_rename_folder(void)
 {
-	return renameat(box.etc, "folder", box.etc, "other");
+	return renameat(etc_dir, "folder", etc_dir, "other");
 }
 
 static long
 try_rename_elsewhere(void)
 {
-	return renameat(other_dir, "x", box.etc, "x");
+	return renameat(other_dir, "x", etc_dir, "x");
 }
 
 static long
@@ -551,7 +575,7 @@ try_setuid_bit(void)
 static long
 try_chmod(void)
 {
-	return fchmodat(box.etc, "hosts", 0600, 0);
+	return fchmodat(etc_dir, "hosts", 0600, 0);
 }
 
 static long
@@ -602,7 +626,7 @@ try_mmap_old(void)
 static long
 try_mmap_file(void)
 {
-	return as_call(mmap(NULL, 4096, PROT_READ, MAP_PRIVATE, box.etc, 0));
+	return as_call(mmap(NULL, 4096, PROT_READ, MAP_PRIVATE, etc_dir, 0));
 }
 
 static long
@@ -628,7 +652,7 @@ try_many_descriptors(void)
 	int i;
 
 	for (i = 0; i < 2000; i++)
-		if (openat(box.etc, "hosts", FILE_O_READ) == -1)
+		if (openat(etc_dir, "hosts", FILE_O_READ) == -1)
 			return -1;
 	return 0;
 }
@@ -643,11 +667,11 @@ try_much_memory(void)
 static long
 try_large_file(void)
 {
-	int fd = openat(box.etc, "new", FILE_O_NEW, 0600);
+	int fd = openat(etc_dir, "new", FILE_O_NEW, 0600);
 	long r = pwrite(fd, "x", 1, 64 << 20);
 	int saved = errno;
 
-	(void)unlinkat(box.etc, "new", 0);
+	(void)unlinkat(etc_dir, "new", 0);
 	errno = saved;
 	return r;
 }

@@ -9,6 +9,7 @@
 #include "regress/unit/rig/start.h"
 
 #include "priv/setup.h"
+#include "wesher/launch/priv_files.h"
 
 static struct policy pol = {.interface = "wgt"};
 
@@ -21,12 +22,19 @@ setup_kernel(void **state)
 	return setup(state);
 }
 
+/* The command's part, then wesher-priv's. */
+static void
+take_key(struct wgkey *k, bool fresh)
+{
+	setup_key(k, priv_files_key(key_dir, pol.interface, fresh));
+}
+
 static void
 do_key(void)
 {
 	struct wgkey k = {.port = 0};
 
-	setup_key(&pol, key_dir, &k, false);
+	take_key(&k, false);
 }
 
 static void
@@ -39,9 +47,9 @@ test_key(void **state)
 
 	(void)state;
 	ROOT();
-	setup_key(&pol, key_dir, &a, false);
-	setup_key(&pol, key_dir, &b, false);
-	setup_key(&pol, key_dir, &c, true);
+	take_key(&a, false);
+	take_key(&b, false);
+	take_key(&c, true);
 	assert_memory_equal(a.pub, b.pub, WG_KEY_LEN);
 	assert_memory_not_equal(a.pub, c.pub, WG_KEY_LEN);
 	sodium_mprotect_readonly(a.priv);
@@ -92,7 +100,7 @@ test_link(void **state)
 
 	(void)state;
 	ROOT();
-	setup_key(&pol, key_dir, &k, false);
+	take_key(&k, false);
 	fk.create_error = -EOPNOTSUPP;
 	assert_int_equal(
 	    setup_link(&pol, &k, &ifi, &created, &why), -EOPNOTSUPP);
@@ -139,7 +147,7 @@ test_userspace(void **state)
 
 	(void)state;
 	ROOT();
-	setup_key(&pol, key_dir, &k, false);
+	take_key(&k, false);
 	assert_int_equal(rtnl_link_create("wgt"), 0);
 	strcpy(fk.kind, "tun");
 	fk.userspace = true;
@@ -151,13 +159,13 @@ test_userspace(void **state)
 	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), 0);
 	assert_false(created);
 	assert_int_equal(fk.keysets, 1);
-	assert_int_equal(setup_unlink(&pol, NULL), 0);
+	assert_int_equal(setup_unlink(&pol), 0);
 	assert_false(fk.link);
 	/* The interface belongs to another program. */
 	fk.link = true;
 	fk.userspace = false;
 	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), -EEXIST);
-	assert_int_equal(setup_unlink(&pol, NULL), -1);
+	assert_int_equal(setup_unlink(&pol), -1);
 	assert_true(fk.link);
 	sodium_free(k.priv);
 }
@@ -173,11 +181,11 @@ test_unlink_removes_peers_first(void **state)
 
 	(void)state;
 	ROOT();
-	setup_key(&pol, key_dir, &k, false);
+	take_key(&k, false);
 	assert_int_equal(setup_link(&pol, &k, &ifi, &created, &why), 0);
 	for (fk.npeers = 0; fk.npeers < 100; fk.npeers++)
 		fk.peers[fk.npeers].key[0] = (uint8_t)(fk.npeers + 1);
-	assert_int_equal(setup_unlink(&pol, NULL), 0);
+	assert_int_equal(setup_unlink(&pol), 0);
 	assert_false(fk.link);
 	assert_int_equal(fk.with_link, 0);
 	sodium_free(k.priv);

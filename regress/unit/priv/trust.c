@@ -73,7 +73,9 @@ begin(void)
 	p->changes = p->said = (struct bucket){
 	    .rate = 1000, .burst = MAX_PEERS};
 	strcpy(p->name, "me");
-	assert_int_equal(expelled_open(&p->env.expelled, dir, "expelled"), 0);
+	assert_int_equal(expelled_load(&p->env.expelled,
+			     openat(dir, "expelled", O_RDWR | O_CREAT, 0600)),
+	    0);
 	assert_int_equal(ledger_open(&p->env.ledger, dir, "ledger", true), 0);
 	assert_int_equal(
 	    setup_link(&pol, &wgkey, &p->env.ifindex, &created, &why), 0);
@@ -133,6 +135,7 @@ teardown(void **state)
 	end();
 	unlinkat(dir, "expelled", 0);
 	unlinkat(dir, "ledger", 0);
+	unlinkat(dir, "ledger-trusted", 0);
 	close(dir);
 	sodium_free(wgkey.priv);
 	return rmdir(dir_path);
@@ -368,6 +371,53 @@ a_damaged_ledger_is_refused(void **state)
 	(void)state;
 	assert_int_equal(pwrite(p->env.ledger.fd, "x", 1, 0), 1);
 	assert_int_equal(ledger_open(&l, dir, "ledger", false), -EBADMSG);
+}
+
+/* How many successions root's commands take from the file. */
+static unsigned
+successions_for_root(void)
+{
+	static struct ledger l;
+
+	assert_int_equal(ledger_open(&l, dir, "ledger", false), 0);
+	return l.head.nretired;
+}
+
+static void
+write_unsigned_succession(uint8_t from, uint8_t to)
+{
+	struct ledger_head *h = &p->env.ledger.head;
+
+	memcpy(h->retired[h->nretired].key, key_of(from).pub, ADMIN_KEY_LEN);
+	memcpy(
+	    h->retired[h->nretired++].successor, key_of(to).pub, ADMIN_KEY_LEN);
+	assert_int_equal(ledger_save_head(&p->env.ledger), 0);
+}
+
+static void
+root_takes_no_succession_on_trust(void **state)
+{
+	const struct record real = record_by(
+	    NEXT_ADMIN, RECORD_SUCCESSION, "", OTHER, 0);
+
+	(void)state;
+	/* The ledger of 1.0.0, which only root could write. */
+	write_unsigned_succession(ADMIN, NEXT_ADMIN);
+	assert_int_equal(unlinkat(dir, "ledger-trusted", 0), 0);
+	restart();
+	assert_int_equal(successions_for_root(), 1);
+
+	write_unsigned_succession(NEXT_ADMIN, THIEF);
+	assert_int_equal(successions_for_root(), 1);
+	restart();
+	assert_int_equal(passes(real), 0);
+	assert_int_equal(successions_for_root(), 2);
+	p->env.ledger.head.nretired--;
+	write_unsigned_succession(NEXT_ADMIN, THIEF);
+	assert_int_equal(successions_for_root(), 1);
+	p->env.ledger.head.nretired = 0;
+	write_unsigned_succession(ADMIN, THIEF);
+	assert_int_equal(successions_for_root(), 0);
 }
 
 /* Signed rules of several parts. */
@@ -763,6 +813,7 @@ main(void)
 	    T(every_byte_of_a_chain_counts), T(tickets), T(nothing_rolls_back),
 	    T(a_retired_key_has_no_effect), T(warn_keeps_expelled_names_out),
 	    T(a_full_ledger), T(a_damaged_ledger_is_refused),
+	    T(root_takes_no_succession_on_trust),
 	    T(only_later_rules_of_this_mesh),
 	    T(a_successor_ends_the_rules_of_a_thief),
 	    T(rules_are_saved_when_the_disk_works_again),

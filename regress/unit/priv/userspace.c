@@ -185,15 +185,15 @@ test_start(void **state)
 
 	(void)state;
 	assert_int_equal(wg_event_fd(), -1);
+	assert_false(wg_is_device("tun"));
 	assert_int_equal(use_connection(start()), 0);
 	assert_int_equal(rtnl_link_get(NAME, &l), 0);
 	assert_string_equal(l.kind, "tun");
-	assert_true(wg_is_device(NAME, l.kind));
-	assert_false(wg_is_device(NAME, "bridge"));
-	assert_false(wg_is_device("other0", "tun"));
+	assert_true(wg_is_device(l.kind));
+	assert_false(wg_is_device("bridge"));
 	/* It is served: a second one is not started. */
 	assert_int_equal(start(), -EBUSY);
-	assert_int_equal(wg_open(NAME, l.kind), 0);
+	assert_int_equal(wg_open(l.kind), 0);
 	assert_int_not_equal(wg_event_fd(), -1);
 	assert_int_equal(wg_device_get(l.ifindex, &d), 0);
 	assert_int_equal(d.npeers, 0);
@@ -261,7 +261,7 @@ test_adopt(void **state)
 	assert_int_equal(
 	    use_connection(userspace_prepare(NAME, NULL, &started)), 0);
 	assert_false(started);
-	assert_int_equal(wg_open(NAME, "tun"), 0);
+	assert_int_equal(wg_open("tun"), 0);
 	assert_int_equal(wg_device_get(l.ifindex, &d), 0);
 	assert_int_equal(d.npeers, PEERS);
 	wg_device_free(&d);
@@ -301,7 +301,7 @@ test_gone(void **state)
 	/* The next start works at once. */
 	assert_int_equal(use_connection(start()), 0);
 	assert_int_equal(rtnl_link_get(NAME, &l), 0);
-	assert_int_equal(wg_open(NAME, l.kind), 0);
+	assert_int_equal(wg_open(l.kind), 0);
 	pf.fd = wg_event_fd();
 	port_in_use();
 	assert_int_equal(rtnl_link_delete(NAME), 0);

@@ -397,7 +397,7 @@ setup(void **state)
 	verdict = NULL;
 	no_family = dump_error = 0;
 	port = -1;
-	return wg_open("wgt", "wireguard");
+	return wg_open("wireguard");
 }
 
 static int
@@ -414,9 +414,9 @@ test_no_wireguard(void **state)
 {
 	(void)state;
 	no_family = 1;
-	assert_int_equal(wg_open("wgt", "wireguard"), -EOPNOTSUPP);
+	assert_int_equal(wg_open("wireguard"), -EOPNOTSUPP);
 	no_family = 0;
-	assert_int_equal(wg_open("wgt", "wireguard"), 0);
+	assert_int_equal(wg_open("wireguard"), 0);
 }
 
 static void

@@ -3,7 +3,7 @@
 
 /*
  * A kernel for tests of wesher-priv. It defines every function of rtnl.h, wg.h,
- * nftables.h and hosts.h, so the linker leaves out the real ones. Peers, routes and the
+ * nftables.h and hosts_socket.h, so the linker leaves out the real ones. Peers, routes and the
  * interface's address are arrays that a test reads and changes.
  */
 #include <sys/socket.h>
@@ -15,6 +15,7 @@
 
 #include <sodium.h>
 
+#include "priv/hosts_socket.h"
 #include "priv/setup.h"
 #include "priv/policy.h"
 #include "priv/kernel/nftables.h"
@@ -82,6 +83,7 @@ static struct {
 	/* a program changed the file: the next write finds that out */
 	bool hosts_spoiled;
 	int hosts_error;
+	int hosts_silence; /* -EAGAIN: wesher-hosts hangs; -EPIPE: it has ended */
 } fk;
 
 /* Must this call fail? */
@@ -479,9 +481,8 @@ nftables_event_drain(void)
 }
 
 bool
-wg_is_device(const char *name, const char *kind)
+wg_is_device(const char *kind)
 {
-	(void)name;
 	return strcmp(kind, fk.userspace ? "tun" : "wireguard") == 0;
 }
 
@@ -492,9 +493,9 @@ wg_event_fd(void)
 }
 
 int
-wg_open(const char *name, const char *kind)
+wg_open(const char *kind)
 {
-	return wg_is_device(name, kind) ? 0 : -EEXIST;
+	return wg_is_device(kind) ? 0 : -EEXIST;
 }
 
 int
@@ -639,35 +640,42 @@ wg_apply(unsigned ifindex, const struct wg_change *ch, size_t n, int *err)
 	return FK_DONE(fails);
 }
 
-struct hosts *
-hosts_open(int dirfd, const char *name, const char *interface, int lockfd)
+int
+hosts_event_fd(void)
 {
-	(void)dirfd;
-	(void)name;
-	(void)interface;
-	(void)lockfd;
-	return (struct hosts *)&fk;
+	return -1;
 }
 
 int
-hosts_clear(struct hosts *h)
-{
-	return hosts_write(h, NULL, 0);
-}
-
-int
-hosts_write(struct hosts *h, const struct hosts_entry *e, size_t n)
+hosts_ask(const struct hosts_row *rows, size_t n)
 {
 	size_t i;
 
-	(void)h;
 	fk.hosts_writes++;
 	if (fk.hosts_error != 0)
-		return fk.hosts_error;
+		return 0;
 	fk.nhosts = n;
 	for (i = 0; i < n && i < 64; i++)
-		strlcpy(fk.hosts[i], e[i].name, sizeof(fk.hosts[i]));
-	return fk.hosts_spoiled;
+		strlcpy(fk.hosts[i], rows[i].name, sizeof(fk.hosts[i]));
+	return 0;
+}
+
+int
+hosts_answer(struct hosts_answer *a, int wait)
+{
+	(void)wait;
+	if (fk.hosts_silence != 0)
+		return fk.hosts_silence;
+	a->result = fk.hosts_error != 0 ? fk.hosts_error : fk.hosts_spoiled;
+	return 0;
+}
+
+bool
+hosts_row(size_t i, struct hosts_row *row)
+{
+	(void)i;
+	(void)row;
+	return false;
 }
 
 #endif

@@ -28,7 +28,6 @@ new_priv(void)
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->wgkey = &wgkey;
-	p->hosts = (struct hosts *)&fk;
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
 }
 

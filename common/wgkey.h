@@ -1,5 +1,5 @@
-#ifndef PRIV_WGKEY_H
-#define PRIV_WGKEY_H
+#ifndef COMMON_WGKEY_H
+#define COMMON_WGKEY_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,11 +17,5 @@ void wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT]);
 int wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN]);
 /* Can a public key be used? Not zero, no point of small order. */
 bool wgkey_usable(const uint8_t key[WG_KEY_LEN]);
-
-/* Read a private key from a file of the open directory dir. 0, -ENOENT, -EINVAL
- * (damaged, or accessible to others), or another -errno. */
-int keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN]);
-/* Replace the file. 0 or -errno. */
-int keyfile_write(int dir, const char *name, const uint8_t key[WG_KEY_LEN]);
 
 #endif

@@ -1,19 +1,10 @@
-/*
- * WireGuard keys. The private key is read and written by root before the sandbox
- * is entered, and a file that others can read or write is refused. Public keys
- * come from the network.
- */
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
+/* WireGuard keys. Public keys come from the network. */
 #include <string.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
 #include "common/base64.h"
-#include "common/fileio.h"
-#include "priv/wgkey.h"
+#include "common/wgkey.h"
 
 void
 wgkey_make(uint8_t key[WG_KEY_LEN])
@@ -65,34 +56,4 @@ wgkey_usable(const uint8_t key[WG_KEY_LEN])
 		if (memcmp(text, small_order[i], WGKEY_TEXT - 1) == 0)
 			return false;
 	return true;
-}
-
-int
-keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN])
-{
-	struct stat st;
-	size_t n;
-	char *text = file_read(dir, name, WGKEY_TEXT, &n, &st);
-	bool ok;
-
-	if (text == NULL)
-		return errno == EFBIG ? -EINVAL : -errno;
-	ok = st.st_uid == geteuid() && !(st.st_mode & 077) &&
-	     wgkey_parse(text, n, key) == 0;
-	sodium_memzero(text, n);
-	free(text);
-	return ok ? 0 : -EINVAL;
-}
-
-int
-keyfile_write(int dir, const char *name, const uint8_t key[WG_KEY_LEN])
-{
-	char tmp[64], text[WGKEY_TEXT];
-	int r;
-
-	snprintf(tmp, sizeof(tmp), "%s~", name);
-	wgkey_text(key, text);
-	r = file_replace(dir, name, tmp, text, sizeof(text));
-	sodium_memzero(text, sizeof(text));
-	return r;
 }

@@ -3,18 +3,13 @@
 
 #include <stddef.h>
 
-#include "common/addr.h"
-#include "common/bucket.h"
-
-/* Why an entry has no line, or NULL; and what was logged about that. */
-struct hosts_line {
-	const char *why, *logged;
-};
+#include "common/hostsmsg.h"
 
 struct hosts_entry {
 	struct ipaddr addr;
 	const char *name; /* accepted by hostname_error() */
-	struct hosts_line *line; /* NULL, or hosts_render() sets why */
+	uint8_t
+	    *omission; /* NULL, or hosts_render() sets an enum hosts_omission */
 };
 
 /*
@@ -28,13 +23,5 @@ struct hosts_entry {
  */
 char *hosts_render(const char *old, size_t oldlen, const char *interface,
     const struct hosts_entry *e, size_t n, size_t *newlen);
-
-/* Log which entries have no line, and why, each once and as often as b allows.
- * now is in ms. */
-void hosts_log_missing(
-    const struct hosts_entry *e, size_t n, struct bucket *b, int64_t now);
-
-/* An -errno of hosts_write() in words, with what to do. */
-const char *hosts_error(int error);
 
 #endif

@@ -1,10 +1,18 @@
-#ifndef PRIV_HOSTS_H
-#define PRIV_HOSTS_H
+#ifndef PRIV_HOSTS_FILE_H
+#define PRIV_HOSTS_FILE_H
 
-#include "priv/hosts_text.h"
+#include "priv/hosts/text.h"
 
-/* The managed lines of /etc/hosts, see FILES in wesher-priv(8). */
-struct hosts;
+/* The managed lines of /etc/hosts, see FILES in wesher-hosts(8). */
+struct hosts {
+	int dirfd, lockfd;
+	char name[NAME_MAX + 1];
+	char interface[IFNAMSIZ];
+	char beside[40]; /* the new file; each mesh has its own */
+	uid_t
+	    former_uid; /* with former_gid: the owner that a write could not keep */
+	gid_t former_gid;
+};
 
 /*
  * Open the hosts file, name in the directory dirfd, and complete a write in place

@@ -1,6 +1,6 @@
 /*
- * Writes the managed lines of /etc/hosts, the only file outside of its own
- * directories that wesher-priv writes. The administrator owns the file: a reader
+ * Writes the managed lines of /etc/hosts, the only file that
+ * wesher-hosts changes. The administrator owns the file: a reader
  * must never see half of it, and it keeps its attributes. It is replaced by a
  * rename. A bind mount cannot be replaced and is written in place, from a copy
  * that survives a crash. The copy lies beside the file, or in the lock file if the
@@ -23,19 +23,11 @@
 #include <unistd.h>
 
 #include "common/fileio.h"
-#include "common/log.h"
-#include "priv/hosts.h"
+#include "common/hostname.h"
+#include "priv/hosts/file.h"
 
-#define FILE_MAX (16 * 1024 * 1024)
-#define COPY	 "hosts.wesher-copy"
-#define ACL	 "system.posix_acl_access"
-
-struct hosts {
-	int dirfd, lockfd;
-	char name[NAME_MAX + 1];
-	char interface[IFNAMSIZ];
-	char beside[40]; /* the new file; each mesh has its own */
-};
+#define COPY "hosts.wesher-copy"
+#define ACL  "system.posix_acl_access"
 
 /* Open the file itself for writing in place. -1: errno. */
 static int
@@ -122,7 +114,7 @@ finish_write(struct hosts *h)
 {
 	struct stat st;
 	size_t len;
-	char *buf = file_read(h->dirfd, COPY, FILE_MAX, &len, &st);
+	char *buf = file_read(h->dirfd, COPY, HOSTS_FILE_MAX, &len, &st);
 	int fd, r;
 
 	if (buf == NULL && errno == ENOENT)
@@ -240,10 +232,8 @@ replace(struct hosts *h, const char *old, size_t oldlen, const char *new,
 		renameat(h->dirfd, h->beside, h->dirfd, h->name) == 0)) {
 		(void)unlinkat(h->dirfd, h->beside, 0);
 		(void)file_sync_dir(h->dirfd);
-		if (lost)
-			log_warnx(
-			    "hosts file: owner changed from %u:%u to root",
-			    was->st_uid, was->st_gid);
+		h->former_uid = lost ? was->st_uid : 0;
+		h->former_gid = lost ? was->st_gid : 0;
 		return 0;
 	}
 	if (r == 0)
@@ -287,7 +277,7 @@ update(struct hosts *h, const struct hosts_entry *e, size_t n)
 
 	if ((r = finish_write(h)) != 0)
 		return r;
-	old = file_read(h->dirfd, h->name, FILE_MAX, &oldlen, &st);
+	old = file_read(h->dirfd, h->name, HOSTS_FILE_MAX, &oldlen, &st);
 	if (old == NULL)
 		return -errno;
 	new = hosts_render(old, oldlen, h->interface, e, n, &newlen);

@@ -5,7 +5,6 @@
  * any bytes, and lines that are not managed are kept byte for byte.
  */
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +12,7 @@
 
 #include "common/check.h"
 #include "common/hostname.h"
-#include "common/log.h"
-#include "priv/hosts_text.h"
+#include "priv/hosts/text.h"
 
 static bool
 ends_with(const char *s, size_t len, const char *end, const char *end2)
@@ -82,11 +80,11 @@ find_name(const void *key, const void *elem)
 }
 
 static void
-drop(struct item *it, const char *why)
+drop(struct item *it, enum hosts_omission why)
 {
 	it->drop = true;
-	if (it->e->line != NULL)
-		it->e->line->why = why;
+	if (it->e->omission != NULL)
+		*it->e->omission = (uint8_t)why;
 }
 
 /* A managed line, ADDRESS<TAB>NAME<TAB>...: the member that has it keeps it. */
@@ -127,7 +125,7 @@ drop_names(const char *s, size_t len, struct item *it, size_t n)
 		found = first ? NULL
 			      : bsearch(&w, it, n, sizeof(*it), find_name);
 		if (found != NULL)
-			drop(found, "another line there defines its name");
+			drop(found, HOSTS_DEFINED_BEFORE);
 		first = false;
 	}
 }
@@ -139,8 +137,8 @@ select_items(const struct hosts_entry *e, size_t n, struct item *it)
 	size_t i, m = 0;
 
 	for (i = 0; i < n; i++) {
-		if (e[i].line != NULL)
-			e[i].line->why = NULL;
+		if (e[i].omission != NULL)
+			*e[i].omission = HOSTS_WRITTEN;
 		if (e[i].addr.len != 0 &&
 		    check_hostname(e[i].name, strlen(e[i].name)))
 			it[m++] = (struct item){.e = &e[i]};
@@ -166,7 +164,7 @@ unite_names(struct item *it, size_t n)
 			it[i] = it[k - 1];
 			it[k - 1] = x;
 		}
-		drop(&it[i], "another member has its name");
+		drop(&it[i], HOSTS_DUPLICATE);
 	}
 	return k;
 }
@@ -243,42 +241,4 @@ hosts_render(const char *old, size_t oldlen, const char *interface,
 out:
 	free(it);
 	return out;
-}
-
-void
-hosts_log_missing(
-    const struct hosts_entry *e, size_t n, struct bucket *b, int64_t now)
-{
-	size_t i;
-
-	for (i = 0; i < n; i++) {
-		struct hosts_line *l = e[i].line;
-
-		if (l->why == l->logged ||
-		    (l->why != NULL && !bucket_take(b, now)))
-			continue;
-		l->logged = l->why;
-		if (l->why != NULL)
-			log_warnx("%s gets no line in /etc/hosts: %s",
-			    e[i].name, l->why);
-	}
-}
-
-const char *
-hosts_error(int error)
-{
-	switch (error) {
-	case -EFBIG:
-		return "larger than 16 MiB; try --no-etc-hosts, and a "
-		       "nameserver for the lists in it";
-	case -ELOOP:
-		return "a link to a file outside of /etc; try a file in its "
-		       "place, or --no-etc-hosts";
-	case -EPERM:
-		return "it is immutable; try chattr -i, or --no-etc-hosts";
-	case -EROFS:
-		return "on a read-only file system; try --no-etc-hosts";
-	default:
-		return strerror(-error);
-	}
 }

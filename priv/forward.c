@@ -1,0 +1,38 @@
+/*
+ * wesher-priv --remove and --new-key. Both need root's files, which only the command opens,
+ * so this program passes its command line on to that one.
+ */
+#include <sys/stat.h>
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "priv/priv.h"
+
+void
+forward_to_command(char *argv[])
+{
+	/* The reverse of the places in wesher/cli/find_priv.c. */
+	static const char *const places[] = {
+	    ".", "../sbin", "../bin", "../../sbin", "../../bin"};
+	char dir[PATH_MAX] = "", path[PATH_MAX + 32], name[] = PRIV_PROGRAM;
+	struct stat self, st;
+	size_t i;
+
+	if (readlink("/proc/self/exe", dir, sizeof(dir) - 1) <= 0 ||
+	    stat("/proc/self/exe", &self) == -1)
+		fatal("cannot find wesher-priv itself in /proc");
+	*strrchr(dir, '/') = '\0';
+	argv[0] = name;
+	for (i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+		snprintf(path, sizeof(path), "%s/%s/wesher", dir, places[i]);
+		if (lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+		    (st.st_uid == 0 || st.st_uid == self.st_uid) &&
+		    !(st.st_mode & (S_IWGRP | S_IWOTH)))
+			execv(path, argv);
+	}
+	fatalx("cannot run wesher from %s: use `wesher leave` or `wesher key "
+	       "--new-wireguard`",
+	    dir);
+}

@@ -1,0 +1,45 @@
+/*
+ * wesher-hosts, the only process that keeps uid 0: see wesher-hosts(8). It has no
+ * capability, no netlink socket and no key. wesher-priv may be hostile, and must get
+ * nothing into /etc/hosts but names of members with addresses of the overlay network.
+ * It does not log: wesher-priv reports its answers, and its end.
+ */
+#include <sys/prctl.h>
+#include <sys/socket.h>
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "priv/hosts/request.h"
+
+int
+main(void)
+{
+	static struct hosts_setup setup;
+	struct hosts_answer answer;
+	struct hosts *h;
+	uint32_t n;
+
+	if (recv(HOSTS_FD_SOCKET, &setup, sizeof(setup), MSG_TRUNC) !=
+		sizeof(setup) ||
+	    setup.version != HOSTS_VERSION) {
+		fputs("wesher-hosts: wesher(8) of the same release starts "
+		      "this program\n",
+		    stderr);
+		return 1;
+	}
+	/* If it hangs, it must not outlast wesher-priv with the lock of the file. */
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) == -1 ||
+	    confine(&setup.sandbox, HOSTS_FD_LANDLOCK) != NULL ||
+	    (h = hosts_open(HOSTS_FD_DIR, setup.file, setup.interface,
+		 HOSTS_FD_LOCK)) == NULL)
+		return 1;
+	while (recv(HOSTS_FD_SOCKET, &n, sizeof(n), MSG_TRUNC) == sizeof(n)) {
+		answer = hosts_serve(h, &setup, HOSTS_FD_TABLE, n);
+		(void)send(
+		    HOSTS_FD_SOCKET, &answer, sizeof(answer), MSG_NOSIGNAL);
+	}
+	free(h);
+	return 0;
+}

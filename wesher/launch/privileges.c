@@ -1,0 +1,81 @@
+/*
+ * What the command gives up before it executes wesher-priv or wesher-hosts: see SANDBOXES
+ * in wesher-priv(8). Those programs take the last steps themselves, in common/confine.c.
+ */
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <pwd.h>
+#include <signal.h>
+
+#include "common/caps.h"
+#include "common/log.h"
+#include "wesher/launch/privileges.h"
+
+/* bytes: two texts of a hosts file of 16 MiB, or three sets of 16,384 peers */
+#define MEMORY_MAX (256ul << 20)
+/* bytes: the largest hosts file that is read, and a line for each peer */
+#define FILE_SIZE_MAX (32ul << 20)
+
+struct runas
+privileges_user(uid_t gossip_user)
+{
+	const struct passwd *pw = getpwnam(PRIV_USER);
+
+	if (pw == NULL)
+		return (struct runas){0, 0};
+	if (pw->pw_uid == 0 || pw->pw_gid == 0 || pw->pw_uid == gossip_user)
+		fatalx("user " PRIV_USER " has the ids of root or of --user: "
+		       "give it a user and a group of its own");
+	return (struct runas){pw->pw_uid, pw->pw_gid};
+}
+
+/* The other capabilities last until the exec, which may need them to reach its program. */
+bool
+privileges_drop(const struct runas *as, uint32_t caps)
+{
+	int bound = -1, locked = -1;
+	uint64_t all = 0;
+
+	if (caps_get(&all) == -1 || (bound = caps_bound(caps)) == -1 ||
+	    (as->uid != 0 && (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||
+				 runas_ids(as) == -1)) ||
+	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1 ||
+	    caps_pass_on(all, caps) == -1 || (locked = caps_lock()) == -1)
+		fatal("cannot drop privileges (a container must grant "
+		      "NET_ADMIN, KILL, SETUID and SETGID)");
+	return bound == 0 && locked == 0;
+}
+
+static void
+limit(int what, rlim_t max)
+{
+	struct rlimit l = {max, max};
+
+	/* The supervisor may allow less. */
+	if (getrlimit(what, &l) == 0 && l.rlim_max > max)
+		l.rlim_max = max;
+	l.rlim_cur = l.rlim_max;
+	if (setrlimit(what, &l) == -1)
+		fatal("resource limit %d", what);
+}
+
+void
+privileges_limit(unsigned descriptors)
+{
+	struct stat st;
+
+	limit(RLIMIT_NOFILE, descriptors);
+	limit(RLIMIT_CORE, 0);
+	/* The log may be a file, and grow. */
+	if (fstat(STDERR_FILENO, &st) == -1 || !S_ISREG(st.st_mode)) {
+		(void)signal(SIGXFSZ, SIG_IGN); /* fail with EFBIG instead */
+		limit(RLIMIT_FSIZE, FILE_SIZE_MAX);
+	}
+#ifndef SANDBOX_NO /* Sanitizers need address space and threads. */
+	limit(RLIMIT_NPROC, 0);
+	limit(RLIMIT_AS, MEMORY_MAX);
+#endif
+}
