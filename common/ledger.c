@@ -19,7 +19,10 @@
 static size_t
 count(const struct ledger *l)
 {
-	return (size_t)l->head.nentries[0] << 8 | l->head.nentries[1];
+	const struct ledger_head *h = &l->head;
+
+	return (size_t)(h->nentries[0] + h->nreserve[0]) * 256 +
+	       h->nentries[1] + h->nreserve[1];
 }
 
 int
@@ -45,7 +48,7 @@ ledger_load(struct ledger *l, int fd)
 		return 0;
 	len = count(l) * sizeof(l->entry[0]);
 	if (memcmp(l->head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC)) != 0 ||
-	    l->head.nretired > SUCCESSIONS_MAX || count(l) > RECORDS_MAX ||
+	    l->head.nretired > SUCCESSIONS_MAX || count(l) > LEDGER_ENTRIES ||
 	    pread(l->fd, l->entry, len, sizeof(l->head)) != (ssize_t)len)
 		return -EBADMSG;
 	return 0;
@@ -153,7 +156,7 @@ ledger_ticket_ended(const struct ledger *l, const struct admins *by,
 	return greatest(l, by, entry_for_ticket(key)) != 0;
 }
 
-/* Returns the index for this entry, or RECORDS_MAX if there is no room. */
+/* Returns the index for this entry, or LEDGER_ENTRIES if there is no room. */
 static size_t
 place_for(const struct ledger *l, const struct admins *by,
     const struct ledger_entry *e)
@@ -164,8 +167,8 @@ place_for(const struct ledger *l, const struct admins *by,
 		if (memcmp(&l->entry[i], e,
 			offsetof(struct ledger_entry, number)) == 0)
 			return i;
-	if (i == RECORDS_MAX && e->number != 0)
-		for (i = 0; i < RECORDS_MAX && counts(&l->entry[i], by) &&
+	if (i == LEDGER_ENTRIES && e->number != 0)
+		for (i = 0; i < LEDGER_ENTRIES && counts(&l->entry[i], by) &&
 			    l->entry[i].number != 0;
 		     i++)
 			;
@@ -180,11 +183,13 @@ note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
 
 	memcpy(e.signer, sig->signer, sizeof(e.signer));
 	e.number = htobe64(number);
-	if ((i = place_for(l, by, &e)) == RECORDS_MAX)
+	if ((i = place_for(l, by, &e)) == LEDGER_ENTRIES)
 		return -ENOSPC;
 	if (i == count(l)) {
-		l->head.nentries[0] = (uint8_t)((i + 1) >> 8);
-		l->head.nentries[1] = (uint8_t)(i + 1);
+		uint8_t *n = i < RECORDS_MAX ? l->head.nentries
+					     : l->head.nreserve;
+
+		n[0] += ++n[1] == 0;
 	} else if (counts(&l->entry[i], by) &&
 		   be64toh(l->entry[i].number) >= number)
 		return 0;

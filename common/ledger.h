@@ -8,7 +8,8 @@
  * file has a constant size, so a full disk loses nothing: wesher-priv(8), FILES.
  * wesher-priv writes it while it runs, and root's commands read it.
  */
-#define LEDGER_SUFFIX ".ledger"
+#define LEDGER_SUFFIX  ".ledger"
+#define LEDGER_ENTRIES (RECORDS_MAX + RECORDS_RESERVE)
 
 struct ledger_head {
 	char magic[16];
@@ -18,7 +19,9 @@ struct ledger_head {
 	uint8_t nentries[2]; /* big-endian */
 	/* The mesh has signed access rules. Their own file may be lost. */
 	uint8_t has_rules;
-	uint8_t pad[27];
+	uint8_t pad[25];
+	/* Entries beyond RECORDS_MAX, big-endian. Release 1.0.0 ignores them. */
+	uint8_t nreserve[2];
 	struct {
 		uint8_t key[ADMIN_KEY_LEN], successor[ADMIN_KEY_LEN];
 	} retired[SUCCESSIONS_MAX]; /* the oldest first */
@@ -38,13 +41,13 @@ struct ledger_entry {
 struct ledger {
 	int fd;
 	struct ledger_head head;
-	struct ledger_entry entry[RECORDS_MAX];
+	struct ledger_entry entry[LEDGER_ENTRIES];
 };
 
 /* Behind the entries is the signed record of each succession. */
-#define LEDGER_PROOF(i)                                 \
-	(sizeof(struct ledger_head) +                   \
-	    RECORDS_MAX * sizeof(struct ledger_entry) + \
+#define LEDGER_PROOF(i)                                    \
+	(sizeof(struct ledger_head) +                      \
+	    LEDGER_ENTRIES * sizeof(struct ledger_entry) + \
 	    (i) * sizeof(struct record))
 
 /* Read an open file. 0, or -errno: EBADMSG if it is damaged. */

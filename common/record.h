@@ -13,7 +13,11 @@
 #define MESH_ID_SHOWN	4
 #define RECORDS_MAX	16384
 #define SUCCESSIONS_MAX 32
-#define TICKET_NAMES	64 /* the size of a pattern, with its NUL */
+/* Places beyond RECORDS_MAX, so that a full mesh can still expel a host or end a ticket. */
+#define RECORDS_RESERVE 1024
+/* Each succession, and the end of the old format, has a place in any case. */
+#define RECORDS_TOTAL_MAX (RECORDS_MAX + RECORDS_RESERVE + SUCCESSIONS_MAX + 1)
+#define TICKET_NAMES	  64 /* the size of a pattern, with its NUL */
 
 enum record_kind {
 	RECORD_NONE, /* a name and an identity without a signature */

@@ -12,7 +12,7 @@
  * process or from a request, so every byte may be a lie. plan.c uses only what has a
  * valid signature.
  */
-#define ROSTER_MAX   (RECORDS_MAX + EXPELLED_MAX + MAX_PEERS + FAILED_MAX)
+#define ROSTER_MAX   (RECORDS_TOTAL_MAX + EXPELLED_MAX + MAX_PEERS + FAILED_MAX)
 #define ROSTER_DOORS 8
 
 struct roster_entry {

@@ -60,7 +60,7 @@ get_records(const json_t *list, struct record_set *s)
 			json_string_value(json_array_get(list, i)), &r) &&
 		    r.sig.kind != RECORD_NONE && r.sig.kind <= RECORD_UPGRADE &&
 		    record_set_put(s, &r) == -1)
-			state_alloc_failed |= s->n < RECORDS_MAX;
+			state_alloc_failed |= record_set_has_room(s, &r);
 }
 
 void

@@ -109,13 +109,34 @@ record_beats(const struct record *r, const struct record *rival)
 	return memcmp(r->sig.bytes, rival->sig.bytes, ADMIN_SIG_LEN) > 0;
 }
 
+static bool
+is_grant(const struct record *r)
+{
+	return r->sig.kind == RECORD_TICKET ||
+	       (r->sig.kind == RECORD_ADMISSION &&
+		   RECORD_EXPULSIONS(r->sig.number) == 0);
+}
+
+bool
+record_set_has_room(const struct record_set *s, const struct record *r)
+{
+	size_t first_ticket;
+
+	if (record_set_rival(s, r) != NULL)
+		return true;
+	(void)search(s, (struct place){SHELF_TICKET, "", 0}, &first_ticket);
+	if (place_of(r).shelf < SHELF_TICKET)
+		return first_ticket <= SUCCESSIONS_MAX;
+	return s->n - first_ticket < RECORDS_MAX + RECORDS_RESERVE &&
+	       (!is_grant(r) || s->ngrants < RECORDS_MAX);
+}
+
 static struct record *
 insert(struct record_set *s, size_t at)
 {
 	struct record **v, *r;
 
-	if (s->n == RECORDS_MAX ||
-	    (v = reallocarray(s->v, s->n + 1, sizeof(struct record *))) == NULL)
+	if ((v = reallocarray(s->v, s->n + 1, sizeof(struct record *))) == NULL)
 		return NULL;
 	s->v = v;
 	if ((r = malloc(sizeof(*r))) == NULL)
@@ -132,8 +153,11 @@ record_set_put(struct record_set *s, const struct record *r)
 
 	if (!record_beats(r, slot))
 		return 0;
-	if (slot == NULL && (slot = insert(s, at)) == NULL)
+	if (slot != NULL)
+		s->ngrants -= is_grant(slot);
+	else if (!record_set_has_room(s, r) || (slot = insert(s, at)) == NULL)
 		return -1;
+	s->ngrants += is_grant(r);
 	*slot = *r;
 	s->has_digest = false;
 	return 1;
@@ -142,6 +166,7 @@ record_set_put(struct record_set *s, const struct record *r)
 void
 record_set_remove(struct record_set *s, size_t i)
 {
+	s->ngrants -= is_grant(s->v[i]);
 	free(s->v[i]);
 	memmove(&s->v[i], &s->v[i + 1], (--s->n - i) * sizeof(struct record *));
 	s->has_digest = false;

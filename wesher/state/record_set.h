@@ -11,6 +11,8 @@
 struct record_set {
 	struct record **v; /* malloc'ed, sorted by place */
 	size_t n;
+	size_t
+	    ngrants; /* admissions and tickets in whose place nothing was ever ended */
 	bool has_digest; /* of the present records */
 	uint8_t digest[RECORDS_DIGEST_LEN];
 };
@@ -19,6 +21,8 @@ void record_set_free(struct record_set *s);
 /* Returns the record in the place of r, or NULL. */
 const struct record *
 record_set_rival(const struct record_set *s, const struct record *r);
+/* Is there a place for r? The limits do not depend on the order in which records come. */
+bool record_set_has_room(const struct record_set *s, const struct record *r);
 /* Would r take the place of its rival, which may be NULL? */
 bool record_beats(const struct record *r, const struct record *rival);
 /* Store a copy, if it beats its rival. Returns 1 then, 0 if not, and -1 if the set is

@@ -27,7 +27,7 @@
 /* A real state file is nested 4 levels deep. */
 #define JSON_DEPTH_MAX 32
 /* A real state file has up to 14 values for each member, and one for each record. */
-#define JSON_VALUES_MAX (16 * MAX_PEERS + 2 * RECORDS_MAX)
+#define JSON_VALUES_MAX (16 * MAX_PEERS + 2 * RECORDS_TOTAL_MAX)
 
 void
 state_free_nodes(struct state *s)

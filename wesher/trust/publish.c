@@ -14,7 +14,6 @@
 #define CONFIRM_TIMEOUT (9 * US_PER_S)
 /* Records that wait longer are from a command that was interrupted. */
 #define STAGED_TIMEOUT (10 * US_PER_S)
-#define STAGED_MAX     (RECORDS_MAX + 2)
 
 struct check {
 	struct trust *trust;
@@ -64,7 +63,7 @@ stage(struct publish *p, int64_t now, const struct record *r)
 	if (now - p->staged_at > STAGED_TIMEOUT)
 		clear_staged(p);
 	p->staged_at = now;
-	if (p->nstaged == STAGED_MAX ||
+	if (p->nstaged == RECORDS_TOTAL_MAX ||
 	    (more = reallocarray(p->staged, p->nstaged + 1, sizeof(*r))) ==
 		NULL)
 		return false;
@@ -84,7 +83,7 @@ publish_stage(
 	    r.sig.kind > RECORD_UPGRADE)
 		why = "expected a line of `wesher admit`";
 	else if (!stage(&trust->publish, now, &r))
-		why = "out of memory, or more than 16,384 records";
+		why = "out of memory, or more records than a mesh can have";
 	if (why != NULL)
 		clear_staged(&trust->publish);
 	strlcpy(reply, why != NULL ? why : "staged", len);
@@ -341,9 +340,15 @@ check_signature(struct check *c)
 		return REFUSE(c->reply, c->len,
 		    "the mesh has a later record%s%s: sign a new request",
 		    r->name[0] != '\0' ? " for " : "", r->name);
-	if (rival == NULL && m->records.n == RECORDS_MAX)
+	/* The reserve is for removals, whatever has filled the other places. */
+	if (rival == NULL && m->records.n >= RECORDS_MAX &&
+	    (r->sig.kind == RECORD_ADMISSION || r->sig.kind == RECORD_TICKET))
 		return REFUSE(
 		    c->reply, c->len, "the limit of 16,384 records is reached");
+	if (!record_set_has_room(&m->records, r))
+		return REFUSE(c->reply, c->len,
+		    "the limit of 16,384 records is reached, and so is that of "
+		    "1,024 further removals: end the host's ticket instead");
 	return true;
 }
 

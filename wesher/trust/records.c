@@ -212,7 +212,7 @@ keep(struct trust *trust, const struct record *r)
 	const struct record *rival = record_set_rival(&m->records, r);
 	const bool first = m->records.n == 0;
 
-	if (rival == NULL && m->records.n == RECORDS_MAX)
+	if (!record_set_has_room(&m->records, r))
 		return false;
 	rs->signed_again |= r->sig.kind == RECORD_SUCCESSION ||
 			    r->sig.kind == RECORD_UPGRADE;

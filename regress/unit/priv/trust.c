@@ -350,10 +350,21 @@ a_full_ledger(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 1; i < RECORDS_MAX; i++)
-		l->entry[i] = l->entry[0];
 	l->head.nentries[0] = RECORDS_MAX >> 8;
 	l->head.nentries[1] = RECORDS_MAX & 0xff;
+	l->head.nreserve[0] = (RECORDS_RESERVE - 1) >> 8;
+	l->head.nreserve[1] = (RECORDS_RESERVE - 1) & 0xff;
+	assert_int_equal(passes(record_by(ADMIN, RECORD_EXPULSION, "app", HOST,
+			     EXPULSION(1))),
+	    0);
+	restart();
+	assert_false(gets_tunnel(
+	    record_by(ADMIN, RECORD_ADMISSION, "app", HOST, 1), NULL));
+	/* Release 1.0.0 takes a greater number for damage. */
+	assert_int_equal(
+	    l->head.nentries[0] << 8 | l->head.nentries[1], RECORDS_MAX);
+	for (i = 1; i < LEDGER_ENTRIES; i++)
+		l->entry[i] = l->entry[0];
 	assert_int_equal(passes(expulsion), ENOSPC);
 	assert_int_equal(
 	    passes(record_by(ADMIN, RECORD_SUCCESSION, "", NEXT_ADMIN, 0)), 0);

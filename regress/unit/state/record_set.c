@@ -117,6 +117,42 @@ the_state_keeps_them(void **state)
 	state_clear(&got);
 }
 
+/* The thief of a key may fill the set with either kind. */
+static void
+a_full_set_takes_a_succession(void **state)
+{
+	struct record grant = record_by(1, RECORD_ADMISSION, "", 2, 1);
+	struct record removal = record_by(
+	    1, RECORD_EXPULSION, "", 2, EXPULSION(1));
+	struct record_set s = {0};
+	unsigned i;
+
+	(void)state;
+	/* A new host gets them by name, so removals may come first. */
+	for (i = 0; i < RECORDS_RESERVE - 1; i++) {
+		snprintf(removal.name, sizeof(removal.name), "a%05u", i);
+		assert_int_equal(record_set_put(&s, &removal), 1);
+	}
+	for (i = 0; i <= RECORDS_MAX; i++) {
+		snprintf(grant.name, sizeof(grant.name), "b%05u", i);
+		assert_int_equal(
+		    record_set_put(&s, &grant), i < RECORDS_MAX ? 1 : -1);
+	}
+	for (i = 0; i < 2; i++) {
+		removal.name[0]++;
+		removal.name[1] = 'x';
+		assert_int_equal(record_set_put(&s, &removal), i == 0 ? 1 : -1);
+	}
+	for (i = 0; i <= SUCCESSIONS_MAX; i++) {
+		const struct record r = record_by((uint8_t)i,
+		    i == 0 ? RECORD_UPGRADE : RECORD_SUCCESSION, "", 99, 0);
+
+		assert_int_equal(record_set_put(&s, &r), 1);
+	}
+	assert_int_equal(s.n, RECORDS_TOTAL_MAX);
+	record_set_free(&s);
+}
+
 static void
 patterns_of_tickets(void **state)
 {
@@ -137,6 +173,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(any_order_gives_one_set),
+	    cmocka_unit_test(a_full_set_takes_a_succession),
 	    cmocka_unit_test(a_new_admission_hides_no_expulsion),
 	    cmocka_unit_test(the_state_keeps_them),
 	    cmocka_unit_test(patterns_of_tickets)};

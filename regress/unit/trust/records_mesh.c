@@ -14,6 +14,7 @@
 #include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
 #include "regress/sim/peek.h"
+#include "regress/unit/rig/records.h"
 #include "wesher/proto/trust_message.h"
 
 enum { MEMBERS = 3, GUEST = MEMBERS, TWIN, LATE, HOSTS };
@@ -281,6 +282,63 @@ a_new_admin_key_changes_no_tunnel(void **state)
 	assert_true(is_member(LATE));
 }
 
+/* Restart the host with as many admissions as a mesh can have. */
+static void
+fill_records(unsigned i)
+{
+	struct node *n = cluster_node(c, i);
+	struct record r = *host_record_of(c, i, 0);
+	struct state st = {0};
+	char why[STATE_WHY_SIZE];
+	unsigned k = 0;
+
+	crash_member(c, i);
+	assert_int_equal(
+	    state_parse(n->host->text, n->host->textlen, &st, why, sizeof(why)),
+	    0);
+	while (st.mesh.records.n < RECORDS_MAX) {
+		snprintf(r.name, sizeof(r.name), "a%05u", k++);
+		record_sign(&r, key_of(1).secret);
+		assert_int_equal(record_set_put(&st.mesh.records, &r), 1);
+	}
+	free(n->host->text);
+	n->host->text = state_format(&st, &n->host->textlen);
+	state_clear(&st);
+	start_member(c, i);
+}
+
+static void
+a_full_mesh_can_remove(void **state)
+{
+	const char *preload = getenv("LD_PRELOAD");
+	struct ticket second;
+
+	(void)state;
+	/* So many signatures take a quarter of an hour under valgrind. */
+	if (preload != NULL && strstr(preload, "vgpreload") != NULL)
+		skip();
+	comes_by_ticket(GUEST);
+	run_for(c, 60 * SEC);
+	fill_records(0);
+	run_for(c, 60 * SEC);
+	assert_false(host_ticket(c, 0, 600, &second));
+	assert_non_null(strstr(host_answer(c, 0), "limit of 16,384"));
+	assert_true(host_expel(c, 0, GUEST));
+	run_for(c, 10 * SEC);
+	assert_false(host_has(c, 0, GUEST) || host_has(c, 1, GUEST));
+	assert_true(host_replace_admin(c, 0));
+	run_for(c, 60 * SEC);
+	restart_member(c, 1);
+	assert_int_equal(host_records_digest(c, 1), host_records_digest(c, 0));
+	assert_int_equal(
+	    host_record_of(c, 1, GUEST)->sig.kind, RECORD_EXPULSION);
+	comes_by_ticket(LATE);
+	run_for(c, 60 * SEC);
+	assert_true(is_member(LATE));
+	assert_int_equal(
+	    host_records_digest(c, LATE), host_records_digest(c, 0));
+}
+
 /* Expelled hosts and holders of a ticket have the door key. */
 static void
 the_door_key_opens_nothing_else(void **state)
@@ -400,6 +458,7 @@ main(void)
 	    TEST(a_member_takes_over_the_rotation),
 	    TEST(a_mistyped_admin_key_loses_nothing),
 	    TEST(a_new_admin_key_changes_no_tunnel),
+	    TEST(a_full_mesh_can_remove),
 	    TEST(the_door_key_opens_nothing_else),
 	    TEST(a_guest_reply_ends_an_exchange),
 	    TEST(an_expelled_host_gets_only_its_expulsion),
