@@ -10,6 +10,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -23,8 +24,9 @@ await_ready(const int pfd[2], ready_hook *hook, const struct conf *c)
 	char byte;
 
 	close(pfd[1]);
+	/* The handlers of atexit(3) undo what the command has prepared. */
 	if (read(pfd[0], &byte, 1) != 1)
-		_exit(1);
+		exit(1);
 	if (hook != NULL)
 		hook(c);
 	_exit(0);
