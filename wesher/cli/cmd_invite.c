@@ -111,6 +111,9 @@ prepare(
 	t->admins = s->plan.trusted;
 	saved_rules_read(s->proxy.interface, &rules);
 	t->required_rules = rules.signed_rules.version;
+	/* This host may know of rules without having them. */
+	if (t->required_rules == 0 && s->plan.ledger != NULL)
+		t->required_rules = s->plan.ledger->head.has_rules;
 	return invitation_fill(c, s->roster, t) == -1;
 }
 

@@ -41,6 +41,7 @@ test_types(void **state)
 	    {PRIV_PUNCH, "PUNCH", 32},
 	    {PRIV_ROUTE, "ROUTE", 64},
 	    {PRIV_RULES, "RULES", 776},
+	    {PRIV_FILTER, "FILTER", 12},
 	    {PRIV_KEPT, "KEPT", 64},
 	    {PRIV_HELLO, "HELLO", sizeof(struct priv_hello)},
 	    {PRIV_NET, "NET", sizeof(struct priv_net)},
