@@ -124,7 +124,9 @@ start_ranges(struct priv *p, bool created)
 		p->env.adopted_self = rtnl_addr_get(p->env.ifindex);
 		(void)rtnl_host_get(p->env.ifindex, &p->env.host);
 	}
-	if (!has_table || (filtered && !filters))
+	if (!has_table)
+		p->table.is_unneeded = true;
+	else if (filtered && !filters)
 		(void)nftables_delete();
 	else if (filtered && !created)
 		p->table.held = p->env.now;

@@ -36,6 +36,8 @@ do_ready(struct priv *p, struct request *q)
 {
 	(void)q;
 	transition(p, PS_READY);
+	if (p->table.is_unneeded)
+		(void)nftables_delete();
 	p->repair_at = p->env.now + REPAIR_EVERY;
 	return 0;
 }

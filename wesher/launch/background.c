@@ -46,7 +46,7 @@ background_fork(ready_hook *hook, const struct conf *c)
 	return pfd[1];
 }
 
-/* The waiting process is a grandchild, because wesher-priv would not reap a child. */
+/* The waiting process is a grandchild, so that the gossip process is the first child. */
 int
 background_when_ready(ready_hook *hook, const struct conf *c)
 {
