@@ -3,12 +3,13 @@
 . "$(dirname "$0")/lib.sh"
 root=$OUT/root
 check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
-for f in sbin/wesher libexec/wesher-priv; do
+for f in sbin/wesher libexec/wesher-priv libexec/wesher-hosts; do
 	check "$f is executable" test -x "$root/usr/$f"
 	check "$f has no special bits" not test -u "$root/usr/$f" -o \
 	    -g "$root/usr/$f"
 done
 for f in share/man/man8/wesher.8 share/man/man8/wesher-priv.8 \
+    share/man/man8/wesher-hosts.8 \
     share/man/man7/wesher-protocol.7 share/man/man7/wesher-messages.7 \
     lib/systemd/system/wesher.service \
     lib/systemd/system/wesher@.service lib/sysusers.d/wesher.conf \

@@ -17,6 +17,7 @@ clean() {
 check "lintian has no error and no warning" clean
 dpkg-deb -c "$deb" | awk '{ print $1, $6 }' >"$OUT/list"
 for f in usr/sbin/wesher usr/libexec/wesher-priv etc/default/wesher \
+    usr/libexec/wesher-hosts usr/share/man/man8/wesher-hosts.8.gz \
     lib/systemd/system/wesher.service lib/systemd/system/wesher@.service \
     usr/lib/sysusers.d/wesher.conf usr/lib/tmpfiles.d/wesher.conf \
     usr/share/man/man8/wesher.8.gz; do
@@ -26,6 +27,11 @@ check "nothing has special bits" not grep -q '^-[^ ]*[sStT]' "$OUT/list"
 check "options are the administrator's" sh -c \
     'dpkg-deb --ctrl-tarfile "$1" | tar -xO ./conffiles |
     grep -qx /etc/default/wesher' sh "$deb"
+users_come_first() {
+	dpkg-deb --ctrl-tarfile "$deb" | tar -xO ./postinst |
+	    sed '/deb-systemd-invoke restart/,$d' | grep -q '^[^#]*systemd-sysusers'
+}
+check "an upgrade creates the users before the restart" users_come_first
 no_default() {
 	mkdir -p "$OUT/x"
 	dpkg-deb -x "$deb" "$OUT/x" && ! grep -qv '^#' "$OUT/x/etc/default/wesher"

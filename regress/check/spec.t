@@ -29,7 +29,7 @@ check "shellcheck accepts PKGBUILD" \
     shellcheck -s bash -e SC2034,SC2154 "$spec/PKGBUILD"
 check "shellcheck accepts APKBUILD" \
     shellcheck -s sh -e SC2034,SC2154 "$spec/APKBUILD"
-for f in wesher.install wesher.pre-install wesher.pre-deinstall; do
+for f in wesher.install wesher.pre-install wesher.pre-upgrade wesher.pre-deinstall; do
 	check "shellcheck accepts $f" shellcheck -s sh "$spec/$f"
 done
 
@@ -38,7 +38,8 @@ done
 mkdir -p "$OUT/run" "$OUT/init.d" "$OUT/stubs"
 touch "$OUT/run/wgoverlay.pid" "$OUT/run/b.pid" "$OUT/init.d/wesher" \
     "$OUT/init.d/wesher.b"
-for f in wesher rc-service systemctl; do
+for f in wesher rc-service systemctl systemd-sysusers adduser addgroup useradd \
+    groupadd; do
 	printf '#!/bin/sh\necho %s "$@"\n' $f >"$OUT/stubs/$f"
 	chmod +x "$OUT/stubs/$f"
 done
@@ -73,6 +74,25 @@ check "rpm: it spares Go wesher" removal_calls rpm "systemctl stop wesher@*.serv
 check "a daemon that runs beside Go wesher leaves" eval \
     '(flock 9 && removal_calls arch "$leave b") 9<"$OUT/run/b.pid"'
 
+# On a host that lacks all users.
+printf '#!/bin/sh\nexit 2\n' >"$OUT/stubs/getent"
+chmod +x "$OUT/stubs/getent"
+creates_users() { # SCRIPT: which is called as for an upgrade
+	PATH=$OUT/stubs:$PATH sh "$1" 2 >"$OUT/calls"
+	for user in _wesher _wesher-priv; do
+		grep -qE "^(adduser|useradd) .* -[gG] $user( .*)? $user\$" "$OUT/calls" &&
+		    grep -qE "^(addgroup -S|groupadd -r) $user\$" "$OUT/calls" || return 1
+	done
+}
+for f in pre-install pre-upgrade; do
+	check "Alpine: $f creates the users" creates_users "$spec/wesher.$f"
+	check "and is in the package" grep -q "^install=.*pkgname\.$f" "$spec/APKBUILD"
+done
+{ cat "$spec/wesher.install" && echo post_upgrade; } >"$OUT/upgrade-arch"
+check "Arch: an upgrade creates the users before the restart" test \
+    "$(PATH=$OUT/stubs:$PATH sh "$OUT/upgrade-arch" | cut -d ' ' -f 1,2 | paste -sd ,)" = \
+    "systemd-sysusers wesher.conf,systemctl try-restart"
+
 tarball=$OUT/o/wesher-$version.tar.gz
 sum=$(sha512sum <"$tarball" | cut -d ' ' -f 1)
 for f in APKBUILD PKGBUILD; do
@@ -98,8 +118,8 @@ build_rpm() {
 	return 1
 }
 packs() { # LIST: what every package has
-	for f in bin/wesher /wesher-priv systemd/system/wesher.service \
-	    man8/wesher.8 completions/wesher; do
+	for f in bin/wesher '/wesher-priv$' '/wesher-hosts$' man8/wesher.8 \
+	    man8/wesher-hosts.8 systemd/system/wesher.service completions/wesher; do
 		grep -q "$f" "$1" || ! echo "no $f" || return 1
 	done
 }
@@ -113,8 +133,8 @@ script() { # NAME: of the package
 	rpm -qp --scripts "$OUT"/rpm/RPMS/*/wesher-*.rpm 2>/dev/null |
 	    sed -n "/^$1 scriptlet/,/scriptlet/p"
 }
-script preinstall >"$OUT/pre"
-check "before it the user is made" grep -q "useradd .* _wesher\$" "$OUT/pre"
+script preinstall | grep -v scriptlet >"$OUT/pre"
+check "before it the users are made" creates_users "$OUT/pre"
 check "and the group" grep -q "groupadd -r wesher\$" "$OUT/pre"
 script postuninstall >"$OUT/postun"
 check "an upgrade restarts the meshes that run, each" \
@@ -138,6 +158,7 @@ run() { # SHELL FILE FUNCTION...
 check "APKBUILD builds and packs" run sh APKBUILD build package
 check "with OpenRC's service" grep -q '^./etc/init.d/wesher$' \
     "$OUT/APKBUILD.list"
+check "and wesher-hosts" grep -q '^./usr/libexec/wesher-hosts$' "$OUT/APKBUILD.list"
 check "and nothing of systemd's" not grep -q /systemd/ "$OUT/APKBUILD.list"
 # Of the same build.
 check "PKGBUILD packs" run bash PKGBUILD package

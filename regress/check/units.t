@@ -50,6 +50,13 @@ users() {
 	! grep -qiE 'fail|ignor|invalid' "$OUT/users"
 }
 check "users and groups are understood" users
+own_ids() {
+	mkdir -p "$OUT/u/etc"
+	systemd-sysusers --root="$OUT/u" "$PWD/dist/systemd/sysusers.conf" &&
+	    [ "$(grep -E '^_wesher(-priv)?:' "$OUT/u/etc/passwd" | cut -d : -f 3 |
+		sort -u | wc -l)" = 2 ]
+}
+[ "$(id -u)" != 0 ] || check "_wesher and _wesher-priv are two users" own_ids
 folders() {
 	mkdir -p "$OUT/t"
 	echo root:x:0:0:root:/root:/bin/sh >"$OUT/t/passwd"
