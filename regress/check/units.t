@@ -90,6 +90,12 @@ for profile in wesher wesher-priv; do
 	check "AppArmor: $profile is accepted" apparmor_parser -Q -K \
 	    "$root/usr/share/wesher/apparmor/$profile"
 done
+priv_rules() {
+	sed -n '/^profile wesher-priv /,/^}/p' "$root/usr/share/wesher/apparmor/wesher-priv"
+}
+check "wesher-priv may read in /etc" eval 'priv_rules | grep -q "^ */etc/.* r,"'
+check "but neither write there nor execute" \
+    not eval 'priv_rules | grep -E "^ *(/etc/.* [a-z]*w|[/@].* [a-zA-Z]*x)"'
 check "no transition scrubs the environment of ours" not grep -E \
 	    'wesher.* r?Px' "$root"/usr/share/wesher/apparmor/wesher*
 
