@@ -12,7 +12,8 @@ same() { # WHAT PAGE'S SOURCES' SOURCE...
 	check "the page has the same $what" diff "$OUT/source" "$OUT/page"
 }
 same options 's/^\.(Op )?Fl -([a-z-]+).*/\2/p' \
-    's/.*strcmp\([*a-z]+, "--([a-z-]+)"\).*/\1/p' priv/args.c
+    's/.*strcmp\([][*a-z0-9]+, "--([a-z-]+)"\).*/\1/p' \
+    "priv/main.c wesher/cli/priv_task.c"
 same descriptors 's/^\.It Dv HANDOVER_FD_([A-Z]+) Ta.*/\1/p' \
     '/_END/d;s/^	HANDOVER_FD_([A-Z]+).*/\1/p' common/handover.h
 same records 's/^\.It Sy ([A-Z_]+)( Pq .*)?$/\1/p' \

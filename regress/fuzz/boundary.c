@@ -155,7 +155,8 @@ begin(uint8_t how)
 	pol.allow_static = how & 16;
 	pol.ranges.is_gateway = true;
 	/* With the shortest queues, a step has no more room than it has reserved. */
-	p->batch.withheld = BATCH - BATCH_STEP_MAX - (how % 5 < 3 ? 0U : how % 16U);
+	p->batch.withheld = BATCH - BATCH_STEP_MAX -
+			    (how % 5 < 3 ? 0U : how % 16U);
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->env.wall = WALL + 1000;

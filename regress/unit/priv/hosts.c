@@ -640,10 +640,10 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_render),
 	    T(test_render_foreign), T(test_render_taken),
-	    T(test_render_spellings), T(test_unfit),
-	    T(test_render_hostile), T(test_render_many), F(test_write),
-	    F(test_no_file), F(test_link_in_the_way), F(test_repair),
-	    F(test_two_meshes), F(test_locked_elsewhere), F(test_bind_mount),
+	    T(test_render_spellings), T(test_unfit), T(test_render_hostile),
+	    T(test_render_many), F(test_write), F(test_no_file),
+	    F(test_link_in_the_way), F(test_repair), F(test_two_meshes),
+	    F(test_locked_elsewhere), F(test_bind_mount),
 	    F(test_bind_mount_full), F(test_disk_full), F(test_read_only)};
 
 	return cmocka_run_group_tests_name("priv_hosts", tests, NULL, NULL);
