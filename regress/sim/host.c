@@ -385,6 +385,7 @@ host_start(struct node *n)
 	h->mesh = mesh_new(&h->conf, &host_ops, &st);
 	sim_assert(h->mesh != NULL);
 	kernel_start(n);
+	mesh_prepare(h->mesh);
 }
 
 void

@@ -462,6 +462,8 @@ start_inside(void)
 	if (g.conf.metrics[0] != '\0' && metrics_start(&mc) == -1)
 		fatal("cannot start the HTTP server of --metrics");
 	start_net();
+	/* Requests leave in order, even if the socket cannot take all at once. */
+	mesh_prepare(g.mesh);
 	if (priv_ready() == 0)
 		fatalx("out of memory");
 }

@@ -28,6 +28,8 @@ void mesh_free(struct mesh *m);
 
 /* Before any message: the signed access rules with which wesher-priv has started. */
 void mesh_rules(struct mesh *m, const uint8_t *b, size_t len);
+/* Before READY: request the unreachable routes for the addresses of earlier runs. */
+void mesh_prepare(struct mesh *m);
 /* Messages of wesher-priv. */
 void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);

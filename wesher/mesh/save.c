@@ -80,6 +80,7 @@ write_state(struct mesh *m)
 {
 	struct state_node *nodes, *had;
 	size_t n, nhad;
+	bool saves_living;
 	int rc;
 
 	unreachable_expire(
@@ -89,10 +90,13 @@ write_state(struct mesh *m)
 	kept_addr_save(&m->addrs);
 	nat_detect_save(&m->nat);
 	m->state.incarnation = swim_incarnation(m->self.swim);
-	if ((nodes = list_living_members(m, &n)) == NULL)
+	nodes = list_living_members(m, &n);
+	saves_living = n > 0 && (m->join.reconnect.missing_failed ||
+				    reconnect_all_back(&m->join));
+	unreachable_list_tunnels(&m->routes, saves_living);
+	if (nodes == NULL)
 		return m->self.ops.save(&m->state);
-	if (n > 0 && (m->join.reconnect.missing_failed ||
-			 reconnect_all_back(&m->join))) {
+	if (saves_living) {
 		if (!m->join.reconnect.missing_failed)
 			reconnect_fail_missing(&m->join);
 		keep_nodes(m, nodes, n);

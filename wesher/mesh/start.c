@@ -322,6 +322,12 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 }
 
 void
+mesh_prepare(struct mesh *m)
+{
+	unreachable_start(&m->routes);
+}
+
+void
 mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 {
 	if (h->version != PRIV_VERSION)
@@ -347,6 +353,7 @@ mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 		    h->adopted, h->adopted);
 	/* wesher-priv expects ALIVE even before the mesh starts. */
 	m->alive_at = now;
+	/* The saved members may include one with this host's name. */
+	(void)unreachable_forget(&m->routes, m->self.name);
 	overlay_addr_start(&m->addrs, now);
-	unreachable_start(&m->routes);
 }

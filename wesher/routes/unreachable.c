@@ -65,8 +65,7 @@ unreachable_start(struct routes *routes)
 		if (u->v[i].had_tunnel)
 			u->v[i].since = wall;
 	for (i = 0; i < routes->state->nnodes; i++, n++)
-		if (is_valid_claim(routes, n) &&
-		    strcmp(n->name, routes->self->name) != 0)
+		if (is_valid_claim(routes, n))
 			list_saved_member(routes, n);
 	for (i = 0; i < u->n; i++)
 		request_unreachable(routes, &u->v[i].addr, u->v[i].since);

@@ -485,6 +485,7 @@ begin(void)
 		w.st.has_attempt = true;
 	w.mesh = mesh_new(&w.conf, &ops, &w.st);
 	assert_non_null(w.mesh);
+	mesh_prepare(w.mesh);
 }
 
 static inline void

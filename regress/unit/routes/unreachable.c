@@ -75,14 +75,15 @@ test_start(void **state)
 	    unreachable_add(&w.st.unreachable, "left", &left, w.wall - 2 * DAY),
 	    0);
 	begin();
-	hello(0);
 	assert_int_equal(told("alive"), 3 * DAY);
 	assert_int_equal(told("failed"), 2 * DAY);
 	assert_int_equal(told("left"), DAY);
 	assert_int_equal(told("old"), 0); /* the kernel may still have it */
-	assert_int_equal(told("forged") + told("self"), -2);
-	assert_int_equal(w.nvacant, 5); /* the last is 10.4.5.6 */
-	assert_int_equal(w.vacant[4].addr.b[1], 4);
+	assert_int_equal(told("forged"), -1);
+	assert_int_equal(w.nvacant, 6);
+	assert_int_equal(w.vacant[4].addr.b[1], 4); /* 10.4.5.6 */
+	hello(0);
+	assert_int_equal(told("self"), 0);
 }
 
 /* At boot the clock may be years behind. */
@@ -166,6 +167,61 @@ test_killed_after_a_join(void **state)
 	reboot(0);
 	assert_int_equal(told("node2"), 3 * DAY);
 	assert_int_equal(told("node3"), 3 * DAY);
+}
+
+/* The tunnel of a member that has left is held down, so no list of members has it. */
+static void
+test_killed_while_held(void **state)
+{
+	(void)state;
+	join_two();
+	run_for(2 * US_PER_S, true);
+	leaves(&two[0]);
+	run_for(2 * US_PER_S, true);
+	assert_int_equal(count(PRIV_PEER_DEL), 0);
+	reboot(0);
+	assert_int_equal(told("node2"), 3 * DAY);
+}
+
+/* The state keeps the members of the last run until all of them are back. */
+static void
+test_killed_while_others_are_missing(void **state)
+{
+	(void)state;
+	saved_two();
+	up(0);
+	alive(&(struct node){"node4", 4, 1, 5, MSG_S_ALIVE});
+	run_for(2 * US_PER_S, true);
+	reboot(0);
+	assert_int_equal(told("node4"), 3 * DAY);
+}
+
+static void
+test_name_outside_utf8(void **state)
+{
+	(void)state;
+	up(0);
+	alive(&(struct node){"caf\xe9", 4, 1, 5, MSG_S_ALIVE});
+	run_for(2 * US_PER_S, true);
+	reboot(0);
+	assert_int_equal(told("caf\xe9"), 3 * DAY);
+}
+
+/* Neither the age of a device nor the time without power counts. */
+static void
+test_old_device(void **state)
+{
+	const struct offered_device phone = {.name = "phone", .key = {7}};
+
+	(void)state;
+	w.conf.ranges.is_gateway = true;
+	assert_true(device_list_add(&w.st.devices, &phone));
+	up(0);
+	run_for(2 * US_PER_S, true);
+	w.wall += 4 * DAY;
+	mesh_stop(w.mesh, w.now);
+	reboot(4 * DAY);
+	assert_int_equal(told("phone"), 3 * DAY);
 }
 
 /* A living member has an address and gets no tunnel. Root forgets a member
@@ -257,6 +313,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_start), T(test_clock_behind),
 	    T(test_many_lost), T(test_killed_after_a_join),
+	    T(test_killed_while_held), T(test_killed_while_others_are_missing),
+	    T(test_name_outside_utf8), T(test_old_device),
 	    T(test_without_tunnel), T(test_comes_and_goes), T(test_list)};
 
 	ops.save = save_to_disk;
