@@ -33,6 +33,8 @@ own_caps(const struct mesh *m)
 		caps |= META_LOCAL_RULES;
 	if (m->conf->admission == ADMISSION_REQUIRE)
 		caps |= META_REQUIRES;
+	if (strcmp(m->state.upgraded_as, m->self.name) == 0)
+		caps |= META_UPGRADED;
 	return caps;
 }
 

@@ -38,6 +38,8 @@ enum meta_dialect {
 #define META_RULES	 0x800 /* it takes signed access rules */
 #define META_LOCAL_RULES 0x1000 /* it has a --rules-file */
 #define META_CLOSED	 0x2000 /* it waits for a later version of the rules */
+#define META_UPGRADED \
+	0x4000 /* it had its name under a release that ignored case */
 
 /* Where members see the WireGuard of an inside member. */
 struct outer {

@@ -341,6 +341,15 @@ get_expelled(const json_t *list, struct expelled_hosts *x)
 	}
 }
 
+static void
+get_upgraded_as(const json_t *j, struct state *s)
+{
+	s->needs_upgraded_as = j == NULL && s->nnodes > 0;
+	if (json_is_string(j))
+		strlcpy(s->upgraded_as, json_string_value(j),
+		    sizeof(s->upgraded_as));
+}
+
 static int
 bad_state(char *why, size_t whylen, const char *what)
 {
@@ -383,6 +392,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->usage.own = (uint64_t)get_number(j, "Sealed", INT64_MAX);
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);
 	get_node_lists(nodes, json_object_get(j, "Failed"), s);
+	get_upgraded_as(json_object_get(j, "UpgradedAs"), s);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	device_list_get(json_object_get(j, "Devices"), &s->devices);
 	if (s->has_key)

@@ -35,7 +35,7 @@
  * "SigningKey" and "Serial"; "Announced", this host's address, and "Kept", the
  * one from before an upgrade; "KeyReplaced", "KeySum" and "KeyDigest" of struct
  * old_keys; "Mesh", with the fields of struct membership; "Devices", a list with
- * "Name", "Attempt" and "PubKey".
+ * "Name", "Attempt" and "PubKey"; "UpgradedAs".
  */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
@@ -73,6 +73,10 @@ struct state {
 	enum saved_reach reach;
 	struct ipaddr observed; /* where members saw this host; len 0: none */
 	bool from_go; /* the state was read from Go wesher's file */
+	/* A release that let in names in any letter case has saved these members. */
+	bool needs_upgraded_as;
+	char upgraded_as[NAME_MAX_LEN +
+			 1]; /* this host's name after that; or "" */
 	bool has_attempt; /* this host chose its overlay address */
 	uint8_t attempt;
 	/* When this host last changed its overlay address after a partition

@@ -257,6 +257,9 @@ format_rest(const struct state *s)
 	if (s->announced.len != 0)
 		(void)json_object_set_new(
 		    j, "Announced", put_ip(&s->announced));
+	if (!s->needs_upgraded_as)
+		(void)json_object_set_new(j, "UpgradedAs",
+		    json_string(is_utf8(s->upgraded_as) ? s->upgraded_as : ""));
 	if (s->kept.len != 0)
 		(void)json_object_set_new(j, "Kept", put_ip(&s->kept));
 	if (s->reach != SAVED_REACH_UNKNOWN)

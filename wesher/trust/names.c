@@ -159,6 +159,16 @@ has_earlier_holder(const struct trust *trust, const char *name)
 	return false;
 }
 
+/* If all hosts were stopped for the upgrade, no other may remember this one. */
+static bool
+is_upgraded(const struct swim_new_name *n)
+{
+	struct meta meta;
+
+	return meta_decode_ext(n->meta, n->metalen, &meta) &&
+	       (meta.caps & META_UPGRADED);
+}
+
 static void
 report_refusal(struct trust *trust, const char *name, const char *holder,
     const struct ipport *at)
@@ -207,10 +217,21 @@ judge_name(void *arg, const struct swim_new_name *n)
 	if (find_record(trust, n->name, false) == NULL &&
 	    is_renamed(trust, holder, claim.subject.wireguard, &n->at))
 		return SWIM_NAME_FREE;
-	if (n->is_vouched)
+	if (n->is_vouched || is_upgraded(n))
 		return SWIM_NAME_YIELDS;
 	report_refusal(trust, n->name, holder, &n->at);
 	return SWIM_NAME_TAKEN;
+}
+
+void
+names_prepare(struct trust *trust)
+{
+	struct state *s = trust->state;
+
+	if (s->needs_upgraded_as)
+		strlcpy(
+		    s->upgraded_as, trust->self->name, sizeof(s->upgraded_as));
+	s->needs_upgraded_as = false;
 }
 
 void

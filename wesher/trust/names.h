@@ -16,6 +16,8 @@ bool names_refuse_ticket(const struct trust *trust, const struct record *claim);
 const char *
 names_refuse_admission(const struct trust *trust, const struct record *r);
 
+/* At the first start after an upgrade, note the name under which this host is a member. */
+void names_prepare(struct trust *trust);
 /* Make swim/ ask about each name that is new to it. */
 void names_start(struct trust *trust);
 /* Does wesher-priv refuse the member all rights by name? */

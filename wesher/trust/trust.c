@@ -28,6 +28,7 @@ trust_free(struct trust *trust)
 void
 trust_prepare(struct trust *trust)
 {
+	names_prepare(trust);
 	invite_prepare(trust);
 	records_tell_root(trust);
 	expel_tell_root(trust);

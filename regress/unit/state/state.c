@@ -456,7 +456,8 @@ own_form(void **state)
 	    "      \"Meta\": \"Mv+B\",\n      \"OverlayAddr\": \"\",\n"
 	    "      \"PubKey\": \"" PUB64 "\"\n    }\n  ],\n"
 	    "  \"Incarnation\": 1700000000,\n  \"Attempt\": 3,\n"
-	    "  \"Moved\": 1700000001,\n  \"Saved\": 1700000002\n}\n";
+	    "  \"Moved\": 1700000001,\n  \"Saved\": 1700000002,\n"
+	    "  \"UpgradedAs\": \"\"\n}\n";
 	struct state s = sample(2);
 	size_t len;
 	char *text;
@@ -486,7 +487,7 @@ failed_form(void **state)
 	    "      \"Name\": \"a\",\n      \"Addr\": \"192.0.2.1\",\n"
 	    "      \"Meta\": \"\",\n      \"OverlayAddr\": \"\",\n"
 	    "      \"PubKey\": \"\",\n      \"FailedAt\": 9\n    }\n  ],\n"
-	    "  \"Incarnation\": 0\n}\n";
+	    "  \"Incarnation\": 0,\n  \"UpgradedAs\": \"\"\n}\n";
 	struct state_node n[2] = {{.name = (char[]){"a"}, .failed = 9},
 	    {.name = (char[]){"b"}, .since = 7, .answered = true}};
 	struct state s = {.nodes = n, .nnodes = 2};
