@@ -208,6 +208,12 @@ invite_host(struct session *s, struct conf *t, const char *name)
 		    name);
 		return 1;
 	}
+	if (s->roster->name_is_taken && !s->o->replace) {
+		log_errorx("%s differs only in letter case from a name that is "
+			   "taken: give the new host a different name",
+		    name);
+		return 1;
+	}
 	/* An older release takes no invitation without the cluster key. */
 	t->nkeys = s->roster->old_format || !s->host.has_records;
 	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));

@@ -49,6 +49,7 @@ parse_settings(const json_t *doc, struct roster *r)
 	struct ipport at;
 	size_t i;
 
+	r->name_is_taken = reply_is_true(doc, "name_taken");
 	r->allow_static = reply_is_true(doc, "allow_static");
 	r->cluster_port = (uint16_t)reply_number(doc, "cluster_port");
 	r->wireguard_port = (uint16_t)reply_number(doc, "wireguard_port");

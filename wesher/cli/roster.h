@@ -29,6 +29,7 @@ struct roster {
 	uint8_t has_id; /* a record has fixed the id */
 	uint8_t old_format, informed;
 	/* For an invitation. */
+	uint8_t name_is_taken; /* in a different letter case */
 	uint8_t allow_static;
 	uint16_t cluster_port, wireguard_port;
 	char overlay[IPNET_STRLEN];

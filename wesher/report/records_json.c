@@ -8,6 +8,7 @@
  *	informed	this host has met its mesh, so the above are right
  *	records		in base64; with a NAME only that name's
  *	hosts		{"claim", "alive"} of each known host; likewise
+ *	name_taken	the NAME is new, and differs only in letter case from a taken one
  *	doors		ADDRESS:PORT of members that a new host can reach
  *	overlay_net, cluster_port, wireguard_port, allow_static
  */
@@ -126,13 +127,14 @@ report_records(struct mesh *m, const char *name)
 	json_array_extend(g.doors, g.ticket_doors);
 	json_decref(g.ticket_doors);
 	/* clang-format off */
-	doc = json_pack("{s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:s, s:i, s:i, s:b}",
+	doc = json_pack("{s:s, s:b, s:b, s:b, s:o, s:o, s:b, s:o, s:s, s:i, s:i, s:b}",
 	    "mesh", sodium_bin2base64(id, sizeof(id), trust->mesh->id, MESH_ID_LEN, BASE64),
 	    "has_id", trust->mesh->has_id,
 	    "old_format", records_need_old_format(trust),
 	    "informed", trust->door.is_informed,
 	    "records", gather_records(trust, &g),
 	    "hosts", g.hosts,
+	    "name_taken", name != NULL && names_taken_by(trust, name) != NULL,
 	    "doors", g.doors,
 	    "overlay_net", ipnet_str(&m->conf->overlay, net),
 	    "cluster_port", m->conf->cluster_port,
