@@ -2,9 +2,11 @@
 # The Debian package on three hosts with systemd, in one VM: see systemd.
 # Two packages go in: the one of `make deb` (or $WESHER_DEB), and the same
 # with a greater version. One that regress/check/package.t has just made of the
-# same commit is taken as it is.
+# same commit is taken as it is. The stories also get the package of the last release
+# (or $RELEASED_DEB).
 set -u
 cd "$(dirname "$0")/../.." || exit 1
+PATH=$PATH:/usr/sbin:/sbin
 
 failed() {
 	printf '1..1\nnot ok 1 - %s\n' "$1"
@@ -57,6 +59,32 @@ newer() {
 	    dpkg-deb --root-owner-group -b "$tmp/new" "$tmp/x/w/deb/new.deb"
 }
 newer >"$tmp/log" || failed "the package cannot be taken apart"
+
+# Git must not take the unpacked release for a part of this repository.
+release_deb() { # COMMIT DIRECTORY
+	rm -rf "$2" && mkdir -p "$2" && release_git archive "$1" | tar -x -C "$2" &&
+	    env -u MAKEFLAGS -u MFLAGS GIT_CEILING_DIRECTORIES="${2%/*}" \
+		DEB_BUILD_OPTIONS=noopt make -s -C "$2" O=build deb
+}
+TOP=$PWD
+. regress/e2e/release.sh
+if [ -n "${RELEASED_DEB:-}" ]; then
+	cp "$RELEASED_DEB" "$tmp/x/w/deb/released.deb" || failed "no such package"
+elif [ "${LENGTH:-}" = long ] && release_git cat-file -e "$LAST_RELEASE" 2>/dev/null; then
+	release_deb "$LAST_RELEASE" "$tmp/release" >"$tmp/log" 2>&1 ||
+	    failed "the package of the last release cannot be built"
+	cp "$tmp"/release/build/deb/wesher_*.deb "$tmp/x/w/deb/released.deb"
+fi
+
+# The VM has no parser, so the profiles go in compiled.
+if command -v apparmor_parser >/dev/null; then
+	dpkg-deb -x "$deb" "$tmp/files"
+	for profile in wesher wesher-priv; do
+		apparmor_parser -Q -K -S -M /etc/apparmor.d/abi/kernel-5.4-vanilla \
+		    "$tmp/files/usr/share/wesher/apparmor/$profile" \
+		    >"$tmp/x/w/deb/$profile.policy" || failed "AppArmor refuses $profile"
+	done
+fi
 (cd "$tmp/x" && find w/deb -print0 |
     cpio -0 -o -H newc -R 0:0 --quiet) >"$tmp/deb.cpio"
 cat build/vm/root/root.cpio "$tmp/deb.cpio" >"$tmp/add.cpio"
