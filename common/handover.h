@@ -36,7 +36,7 @@ struct policy {
 	bool only_warn; /* only expelled names need an admission */
 	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
 	bool keep_interface, no_etc_hosts, foreground, allow_static;
-	bool init; /* make a new WireGuard key */
+	bool init; /* the start has made a new WireGuard key */
 	bool exclusive_net; /* only members have addresses in overlay */
 	int log_level; /* enum log_level */
 	uint32_t required_rules; /* closed until they have this version; or 0 */
@@ -93,8 +93,8 @@ enum handover_part {
 struct handover {
 	uint32_t version, size; /* HANDOVER_VERSION, sizeof(struct handover) */
 	struct policy pol;
-	pid_t
-	    child; /* the gossip process, which waits for HELLO; 0: --remove */
+	/* The gossip process, which waits for HELLO, or 0 for --remove. */
+	pid_t child;
 	uid_t user; /* of that process */
 	uint32_t given; /* a bit for each descriptor that is not /dev/null */
 	struct handover_watched watched[HANDOVER_WATCHED];

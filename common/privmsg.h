@@ -169,8 +169,8 @@ struct priv_rules_part {
 
 struct priv_filter {
 	struct priv_hdr h;
-	uint32_t
-	    denies; /* 1: default deny while this host has no signed rules */
+	/* 1 asks for default deny while this host has no signed rules. */
+	uint32_t denies;
 };
 
 /* The state of the filter. Each change is reported by a RESULT of FILTER with seq 0,

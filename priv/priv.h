@@ -45,8 +45,8 @@ struct table {
 		uint8_t pad;
 	} input; /* of the last load */
 	bool is_loaded;
-	bool
-	    is_unneeded; /* that of an earlier run goes when the start has succeeded */
+	/* The table of an earlier run goes when the start has succeeded. */
+	bool is_unneeded;
 	bool has_filter; /* the kernel has taken the chains of access rules */
 	bool falls_back; /* to default deny, in the present load */
 	bool is_cut; /* even that has failed, so the peers are removed */

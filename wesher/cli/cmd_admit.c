@@ -21,8 +21,8 @@ struct signing {
 	const struct options *o;
 	struct admin_key key, successor;
 	struct request request;
-	char
-	    interface[IFNAMSIZ]; /* of the request's mesh on this machine; or "" */
+	/* The interface of the request's mesh on this machine, or "". */
+	char interface[IFNAMSIZ];
 	struct plan plan;
 	struct conf ticket;
 	struct renewal renewal;

@@ -1,6 +1,6 @@
 /*
  * The operator's command: wesher leave. Stays root, since only root can signal
- * wesher-priv; all that it reads is the pid file, which only root can write.
+ * wesher-priv. It reads the pid file and /etc/hosts, which only root can write.
  * Without a daemon, a wesher-priv of its own cleans up.
  */
 #include <sys/file.h>

@@ -62,8 +62,7 @@ struct options {
 	uint8_t psk[PSK_LEN];
 	uint32_t invited_rules; /* the version that the invitation requires */
 	const struct launch_access *access; /* of a start */
-	void (*on_ready)(
-	    const struct conf *c); /* likewise: see struct launch */
+	void (*on_ready)(const struct conf *c); /* likewise */
 	const char *endpoint; /* device; or NULL */
 	bool full_tunnel; /* device */
 	bool json; /* status, monitor, check */

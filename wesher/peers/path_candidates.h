@@ -23,8 +23,8 @@ struct path_candidates {
 	struct ipport contact; /* where a join has reached its gossip port */
 	struct endpoints told; /* in the member's name */
 	bool told_by_tunnel; /* and so surely by the member itself */
-	uint8_t
-	    ipv4_trials; /* of a working IPv6 tunnel, since the last success */
+	/* Counted for a working IPv6 tunnel, since the last success. */
+	uint8_t ipv4_trials;
 	struct ipport chosen; /* the one to switch to */
 	uint16_t last_tag;
 	unsigned n;

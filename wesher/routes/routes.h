@@ -26,8 +26,8 @@ struct routes {
 	struct standby standby;
 	struct devices devices;
 	struct gateway gateway;
-	struct bucket
-	    prompt_saves; /* for addresses that get their first tunnel */
+	/* An address that gets its first tunnel is saved at once. */
+	struct bucket prompt_saves;
 
 	/* When routes and devices are next derived from the offers; or NEVER. */
 	int64_t update_at;

@@ -28,8 +28,8 @@ struct ruleset {
 	struct document pending; /* wesher-priv has not answered yet */
 	uint32_t seq; /* of the last part of that */
 	uint64_t blocked; /* packets */
-	struct rules_stamp
-	    retired; /* of the last one that a retired key has signed */
+	/* The last rules that a retired key has signed. */
+	struct rules_stamp retired;
 	bool is_refused; /* the kernel has refused the last one */
 	unsigned filter; /* PRIV_FILTER_*, as wesher-priv has reported */
 	int filter_error; /* why it cannot load the nftables table; or 0 */

@@ -11,8 +11,8 @@
 struct record_set {
 	struct record **v; /* malloc'ed, sorted by place */
 	size_t n;
-	size_t
-	    ngrants; /* admissions and tickets in whose place nothing was ever ended */
+	/* Admissions and tickets in whose place nothing was ever ended. */
+	size_t ngrants;
 	bool has_digest; /* of the present records */
 	uint8_t digest[RECORDS_DIGEST_LEN];
 };

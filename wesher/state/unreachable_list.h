@@ -21,8 +21,8 @@ struct unreachable_addr {
 	struct ipaddr addr;
 	/* It had a tunnel at the last save, so its time begins at the next start. */
 	bool had_tunnel;
-	uint32_t
-	    name_sum; /* ignores case, and spares a search most comparisons */
+	/* The sum ignores case, and spares a search most comparisons. */
+	uint32_t name_sum;
 };
 
 struct unreachable {

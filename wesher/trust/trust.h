@@ -27,8 +27,8 @@ struct trust {
 	struct admins admins;
 
 	struct records records;
-	unsigned
-	    records_seen; /* the count of changes that the tunnels have followed */
+	/* The count of changes that the tunnels have followed. */
+	unsigned records_seen;
 	struct admit admit;
 	struct spread spread;
 	struct door door;
