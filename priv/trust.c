@@ -90,7 +90,8 @@ trust_name_is_taken(
 	if (!w->is_admitted || w->chain.admission.kind != RECORD_BY_TICKET)
 		return false;
 	for (q = peers_from(&e->peers, NULL); q; q = peers_next(q))
-		if (q->is_admitted && !q->name_is_taken &&
+		if (q->is_admitted && !q->name_is_taken && q != w->old &&
+		    memcmp(q->w.key, w->w.key, WG_KEY_LEN) != 0 &&
 		    check_differ_in_case(q->name, w->name))
 			return true;
 	return check_differ_in_case(own_name, w->name) ||

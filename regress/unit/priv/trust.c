@@ -639,6 +639,9 @@ a_name_is_taken_in_any_case(void **state)
 	}
 	(void)comes_by_ticket("mail", HOST + 2);
 	assert_true(has_name_for(RULES_SIGNED, &mail));
+	/* A host that changes only its spelling is not in its own way. */
+	r = comes_by_ticket("MAIL", HOST + 2);
+	assert_true(has_name_for(RULES_SIGNED, &r));
 	/* The administrator may sign both spellings. */
 	r = record_by(ADMIN, RECORD_ADMISSION, "Db", HOST + 9, 1);
 	assert_int_equal(request(peer_set(&r, NULL), PRIV_PEER_SET), 0);
