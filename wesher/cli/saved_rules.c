@@ -150,9 +150,11 @@ note_in_ledger(const char *interface)
 {
 	static struct ledger l;
 	char path[PATH_SIZE];
+	const int dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int err = ledger_open(
-	    &l, AT_FDCWD, path_of(interface, LEDGER_SUFFIX, path), true);
+	    &l, dir, path_of(interface, LEDGER_SUFFIX, path), true);
 
+	close(dir);
 	if (err == 0) {
 		l.head.has_rules = 1;
 		err = ledger_save_head(&l);
