@@ -159,7 +159,9 @@ update_files(const struct conf *c, int dir, struct saved *s, bool fresh)
 {
 	char name[NAME_SIZE];
 
-	save(c, dir);
+	if (s->admission != c->admission ||
+	    memcmp(&s->admins, &c->admins, sizeof(s->admins)) != 0)
+		save(c, dir);
 	if (leaves_mesh(c) || loses_admin(c, s))
 		(void)unlinkat(
 		    dir, file_name(c->interface, ".expelled", name), 0);
