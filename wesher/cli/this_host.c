@@ -14,7 +14,6 @@
 
 #include <sodium.h>
 
-#include "common/base64.h"
 #include "common/fileio.h"
 #include "common/log.h"
 #include "wesher/cli/cli.h"
@@ -43,24 +42,17 @@ static int
 wireguard_keys(
     const char *interface, uint8_t priv[WG_KEY_LEN], uint8_t pub[WG_KEY_LEN])
 {
-	char path[KEY_FILE_SIZE], *text;
-	struct stat st;
-	size_t len;
-	bool ok;
+	char path[KEY_FILE_SIZE];
+	int err;
 
 	snprintf(path, sizeof(path), KEY_FILE, interface);
-	text = file_read(AT_FDCWD, path, BASE64_SIZE(WG_KEY_LEN), &len, &st);
-	if (text == NULL) {
-		log_error("cannot read the WireGuard key %s", path);
+	err = keyfile_read(AT_FDCWD, path, priv);
+	if (err != 0 && err != -EINVAL) {
+		log_errorx("cannot read the WireGuard key %s: %s", path,
+		    strerror(-err));
 		return -1;
 	}
-	text[len] = '\0'; /* there is room for it */
-	ok = st.st_uid == 0 && !(st.st_mode & 077) &&
-	     base64_take(priv, WG_KEY_LEN, text) != NULL &&
-	     crypto_scalarmult_base(pub, priv) == 0;
-	sodium_memzero(text, len);
-	free(text);
-	if (ok)
+	if (err == 0 && crypto_scalarmult_base(pub, priv) == 0)
 		return 0;
 	log_errorx("WireGuard key %s is damaged or accessible to others: "
 		   "make a new one with `wesher key --new-wireguard`",
