@@ -22,6 +22,9 @@ error_text(int error)
 		       "place, or --no-etc-hosts";
 	case -EPERM:
 		return "it is immutable; try chattr -i, or --no-etc-hosts";
+	case -EACCES:
+		return "its mode or owner, or that of /etc, forbids the write; "
+		       "try chown root and chmod u+w, or --no-etc-hosts";
 	case -EROFS:
 		return "on a read-only file system; try --no-etc-hosts";
 	case -EPIPE:

@@ -206,13 +206,13 @@ swap(struct hosts *h)
  * new file takes its place only until the old one has the new text.
  */
 static bool
-exchange(struct hosts *h, const char *new, size_t newlen)
+exchange(struct hosts *h, const char *new, size_t newlen, bool *lost)
 {
 	int fd = open_place(h);
 	bool done = fd != -1 && swap(h) == 0;
 
-	if (done && file_overwrite(fd, new, newlen) == 0)
-		(void)swap(h);
+	if (done && file_overwrite(fd, new, newlen) == 0 && swap(h) == 0)
+		*lost = false;
 	close(fd);
 	return done;
 }
@@ -228,7 +228,7 @@ replace(struct hosts *h, const char *old, size_t oldlen, const char *new,
 	if (r == 0)
 		r = copy_attributes(h, was, &lost);
 	if (r == 0 &&
-	    (exchange(h, new, newlen) ||
+	    (exchange(h, new, newlen, &lost) ||
 		renameat(h->dirfd, h->beside, h->dirfd, h->name) == 0)) {
 		(void)unlinkat(h->dirfd, h->beside, 0);
 		(void)file_sync_dir(h->dirfd);

@@ -206,6 +206,12 @@ test_other_owner(void **state)
 	assert_int_equal(fstatat(dirfd_, "hosts", &st, 0), 0);
 	assert_int_equal(st.st_mode & 07777, 0644);
 	assert_int_equal(st.st_uid, 0);
+	/* Root's own file is written in place, and keeps its group. */
+	put("hosts", OLD_TEXT, 0644);
+	assert_int_equal(fchownat(dirfd_, "hosts", 0, 7, 0), 0);
+	assert_int_equal(confined(&said), 1);
+	assert_int_equal(fstatat(dirfd_, "hosts", &st, 0), 0);
+	assert_int_equal(said != 0, st.st_gid != 7);
 	put("hosts", OLD_TEXT, 0600);
 	assert_int_equal(fchownat(dirfd_, "hosts", 5, 7, 0), 0);
 	assert_int_equal(confined(&said), -EACCES);
