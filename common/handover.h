@@ -66,6 +66,7 @@ enum handover_fd {
 	HANDOVER_FD_LEDGER,
 	HANDOVER_FD_EXPELLED,
 	HANDOVER_FD_NAMES, /* the table file of wesher-hosts */
+	HANDOVER_FD_RESOLV_FILE, /* in case only root may open it */
 	HANDOVER_FD_WATCHED, /* O_PATH, one for each watched file */
 	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED
 };

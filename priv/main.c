@@ -105,7 +105,8 @@ take_over(void)
 	    pol->foreground ? -1 : HANDOVER_FD_NULL);
 	syslog_use(handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET);
 	notify_use(handover_fd(&given, HANDOVER_FD_NOTIFY));
-	resolv_use(handover_fd(&given, HANDOVER_FD_RESOLV));
+	resolv_use(handover_fd(&given, HANDOVER_FD_RESOLV),
+	    handover_fd(&given, HANDOVER_FD_RESOLV_FILE));
 }
 
 /* Routes and rules of an earlier run are replaced without a gap. Returns whether that

@@ -10,12 +10,13 @@
 #include "common/log.h"
 #include "priv/resolv.h"
 
-static int dirfd_etc = -1;
+static int dirfd_etc = -1, opened_by_root = -1;
 
 void
-resolv_use(int dir)
+resolv_use(int dir, int file)
 {
 	dirfd_etc = dir;
+	opened_by_root = file;
 }
 
 size_t
@@ -39,12 +40,19 @@ resolv_parse(const char *text, size_t len, struct ipaddr *out, size_t max)
 	return n;
 }
 
+static size_t
+read_nameservers(int fd, struct ipaddr *out, size_t max)
+{
+	char buf[16384];
+	const ssize_t n = pread(fd, buf, sizeof(buf), 0);
+
+	return n > 0 ? resolv_parse(buf, (size_t)n, out, max) : 0;
+}
+
 void
 resolv_get(struct ipaddr *out, size_t max, size_t *count)
 {
 	static bool said;
-	char buf[16384];
-	ssize_t n;
 	int fd;
 
 	if (dirfd_etc == -1) /* the sandbox would kill the call */
@@ -53,16 +61,18 @@ resolv_get(struct ipaddr *out, size_t max, size_t *count)
 	if (fd == -1 && (errno == EACCES || errno == EPERM)) {
 		if (!said)
 			log_warn(
-			    "cannot read resolv.conf: its nameservers "
+			    "cannot open resolv.conf: new nameservers in it "
 			    "are not protected from members; let all users "
 			    "read it, and restart wesher");
 		said = true;
+		if (opened_by_root != -1)
+			*count = read_nameservers(opened_by_root, out, max);
 		return;
 	}
+	opened_by_root = -1;
 	*count = 0;
 	if (fd == -1)
 		return;
-	if ((n = read(fd, buf, sizeof(buf))) > 0)
-		*count = resolv_parse(buf, (size_t)n, out, max);
+	*count = read_nameservers(fd, out, max);
 	close(fd);
 }

@@ -5,8 +5,9 @@
 
 #include "common/addr.h"
 
-/* Read resolv.conf in this open directory from now on; -1: there is none. */
-void resolv_use(int dir);
+/* Read resolv.conf in this open directory; -1: there is none. The open file, or -1,
+ * stands in for it as long as it cannot be opened. */
+void resolv_use(int dir, int file);
 #define RESOLV_MAX 8 /* nameservers */
 
 /*

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -117,7 +118,8 @@ child_main(const struct child *c, pid_t parent)
 	wait_for_hello();
 	/* Not every libc has execveat(). */
 	(void)syscall(SYS_execveat, PRIV_FD_NEXT, "", argv, env, AT_EMPTY_PATH);
-	die("exec");
+	die(errno == EACCES ? "--user may not run wesher (try chmod 755)"
+			    : "exec");
 }
 
 pid_t

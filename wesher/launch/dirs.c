@@ -36,7 +36,10 @@ dirs_state(const char *statedir, const struct conf *c, const struct runas *as)
 	    /* repair a mode that locks the user out */
 	    (st.st_uid == as->uid && (st.st_mode & 0700) != 0700 &&
 		fchmodat(state, c->interface, st.st_mode | 0700, 0) == -1))
-		fatal("%s/%s", statedir, c->interface);
+		fatal("%s/%s%s", statedir, c->interface,
+		    errno == EINVAL ? ": this user namespace does not map the "
+				      "ids of --user"
+				    : "");
 	if (st.st_uid != as->uid || (st.st_mode & 077))
 		fatalx("%s/%s: must belong to %s, mode 0700: chown -R %s it",
 		    statedir, c->interface, c->user, c->user);

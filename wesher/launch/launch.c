@@ -207,6 +207,8 @@ open_files(struct handover *h)
 	}
 	give(h, HANDOVER_FD_RESOLV,
 	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
+	give(
+	    h, HANDOVER_FD_RESOLV_FILE, open(ETC_DIR "/resolv.conf", RESOLV_O));
 	for (i = 0; i < HANDOVER_WATCHED; i++)
 		give(h, HANDOVER_FD_WATCHED + i,
 		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
@@ -340,6 +342,8 @@ launch_prepare(const struct conf *c, const struct launch *from)
 	open_files(&h);
 	start_hosts(&h, l.priv);
 	make_sandbox(&h);
+	/* Nothing but wesher-priv would remove the interface again. */
+	privileges_check();
 	give(&h, HANDOVER_FD_UAPI,
 	    userspace_prepare(c->interface, l.userspace, &h.made_link));
 	hand_over(&h, c, &l.access, &as);

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <pwd.h>
 #include <signal.h>
+#include <string.h>
 
 #include "common/caps.h"
 #include "common/log.h"
@@ -18,6 +19,9 @@
 #define MEMORY_MAX (256ul << 20)
 /* bytes: the largest hosts file that is read, and a line for each peer */
 #define FILE_SIZE_MAX (32ul << 20)
+#define CANNOT_DROP                                                        \
+	"cannot drop privileges (a container must grant NET_ADMIN, KILL, " \
+	"SETUID and SETGID)"
 
 struct runas
 privileges_user(uid_t gossip_user)
@@ -32,6 +36,17 @@ privileges_user(uid_t gossip_user)
 	return (struct runas){pw->pw_uid, pw->pw_gid};
 }
 
+void
+privileges_check(void)
+{
+	const uint64_t needed = CAP_BIT(CAP_KILL) | CAP_BIT(CAP_SETUID) |
+				CAP_BIT(CAP_SETGID);
+	uint64_t all = 0;
+
+	if (caps_get(&all) == 0 && (all & needed) != needed)
+		fatalx(CANNOT_DROP ": %s", strerror(EPERM));
+}
+
 /* The other capabilities last until the exec, which may need them to reach its program. */
 bool
 privileges_drop(const struct runas *as, uint32_t caps)
@@ -44,8 +59,7 @@ privileges_drop(const struct runas *as, uint32_t caps)
 				 runas_ids(as) == -1)) ||
 	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1 ||
 	    caps_pass_on(all, caps) == -1 || (locked = caps_lock()) == -1)
-		fatal("cannot drop privileges (a container must grant "
-		      "NET_ADMIN, KILL, SETUID and SETGID)");
+		fatal(CANNOT_DROP);
 	return bound == 0 && locked == 0;
 }
 

@@ -12,6 +12,9 @@
  * root, or is that of the gossip process. */
 struct runas privileges_user(uid_t gossip_user);
 
+/* fatal()s if privileges_drop() will lack a capability. */
+void privileges_check(void);
+
 /*
  * Become the user, unless its uid is 0, so that the next program has only the capabilities
  * in caps. Returns whether the bounding set and the securebits are locked, which takes

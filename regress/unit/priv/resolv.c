@@ -94,7 +94,7 @@ test_follows_its_link(void **state)
 	assert_int_equal(mkdir(run, 0755), 0);
 	write_file(file, "nameserver 192.0.2.1\n");
 	assert_int_equal(symlink("../run/stub.conf", link), 0);
-	resolv_use(open(etc, O_PATH | O_CLOEXEC));
+	resolv_use(open(etc, O_PATH | O_CLOEXEC), -1);
 	resolv_get(a, 8, &n);
 	assert_int_equal(n, 1);
 	write_file(tmp, "nameserver 192.0.2.1\nnameserver 192.0.2.2\n");
