@@ -90,6 +90,6 @@ fi
 cat build/vm/root/root.cpio "$tmp/deb.cpio" >"$tmp/add.cpio"
 
 stories='' each=600 all=900
-[ "${LENGTH:-}" != long ] || stories=regress/vm/stories each=1500 all=2400
+[ "${LENGTH:-}" != long ] || stories=regress/vm/stories each=3000 all=3900
 [ $# -gt 0 ] || set -- regress/vm/systemd - regress/vm/options ${stories:+- "$stories"}
 LIMIT=$each regress/vm/run -a "$tmp/add.cpio" -m 2048 -t $all "$@"
