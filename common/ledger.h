@@ -20,7 +20,7 @@ struct ledger_head {
 	/* The mesh has signed access rules. Their own file may be lost. */
 	uint8_t has_rules;
 	uint8_t pad[25];
-	/* Entries beyond RECORDS_MAX, big-endian. Release 1.0.0 ignores them. */
+	/* Entries beyond RECORDS_MAX, big-endian. Release 1.0 ignores them. */
 	uint8_t nreserve[2];
 	struct {
 		uint8_t key[ADMIN_KEY_LEN], successor[ADMIN_KEY_LEN];

@@ -13,7 +13,7 @@
 #include "common/ledger.h"
 
 /*
- * Release 1.0.0 saved no signatures, and only root wrote its ledger. Root copies the
+ * Release 1.0 saved no signatures, and only root wrote its ledger. Root copies the
  * successions of such a ledger to this file before wesher-priv first gets the ledger.
  */
 #define TRUSTED_SUFFIX "-trusted"

@@ -48,7 +48,7 @@ ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
 	return 0;
 }
 
-/* They are comments, which `wesher admit` of 1.0.0 passes over. */
+/* They are comments, which `wesher admit` of 1.0 passes over. */
 static void
 print_rules(const char *interface)
 {

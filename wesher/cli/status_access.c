@@ -65,7 +65,7 @@ status_access(FILE *out, const json_t *doc)
 	print_psk(out, doc);
 }
 
-/* Returns false if this host is not closed. A daemon of 1.0.0 gives no reason. */
+/* Returns false if this host is not closed. A daemon of 1.0 gives no reason. */
 static bool
 warn_closed(FILE *out, const json_t *rules)
 {
