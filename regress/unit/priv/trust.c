@@ -360,6 +360,7 @@ a_full_ledger(void **state)
 	restart();
 	assert_false(gets_tunnel(
 	    record_by(ADMIN, RECORD_ADMISSION, "app", HOST, 1), NULL));
+	l = &p->env.ledger; /* The restart has moved it. */
 	/* Release 1.0.0 takes a greater number for damage. */
 	assert_int_equal(
 	    l->head.nentries[0] << 8 | l->head.nentries[1], RECORDS_MAX);
