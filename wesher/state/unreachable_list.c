@@ -15,6 +15,7 @@ unreachable_free(struct unreachable *u)
 		free(u->v[--u->n].name);
 	free(u->v);
 	u->v = NULL;
+	u->room = 0;
 }
 
 static void
@@ -34,6 +35,21 @@ sum_of_name(const char *name)
 	return sum;
 }
 
+static bool
+make_room(struct unreachable *u)
+{
+	const size_t room = 2 * u->n + 8;
+	struct unreachable_addr *v;
+
+	if (u->n < u->room)
+		return true;
+	if ((v = reallocarray(u->v, room, sizeof(*v))) == NULL)
+		return false;
+	u->v = v;
+	u->room = room;
+	return true;
+}
+
 int
 unreachable_add(struct unreachable *u, const char *name,
     const struct ipaddr *addr, int64_t since)
@@ -42,15 +58,11 @@ unreachable_add(struct unreachable *u, const char *name,
 	    .since = since,
 	    .addr = *addr,
 	    .name_sum = sum_of_name(name)};
-	struct unreachable_addr *v;
 
 	(void)unreachable_drop(u, addr);
 	if (u->n == UNREACHABLE_MAX)
 		remove_entry(u, 0);
-	v = reallocarray(u->v, u->n + 1, sizeof(*v));
-	if (v != NULL)
-		u->v = v;
-	if (v == NULL || new.name == NULL) {
+	if (new.name == NULL || !make_room(u)) {
 		free(new.name);
 		return -1;
 	}
@@ -61,11 +73,13 @@ unreachable_add(struct unreachable *u, const char *name,
 struct unreachable_addr *
 unreachable_find(const struct unreachable *u, const struct ipaddr *addr)
 {
+	const size_t last = addr->len > 0 ? addr->len - 1U : 0;
 	size_t i;
 
-	/* The list can be long, and the compiler inlines this comparison. */
+	/* The list can be long, and most addresses differ in their last byte. */
 	for (i = 0; i < u->n; i++)
-		if (memcmp(&u->v[i].addr, addr, sizeof(*addr)) == 0)
+		if (u->v[i].addr.b[last] == addr->b[last] &&
+		    ipaddr_eq(&u->v[i].addr, addr))
 			return &u->v[i];
 	return NULL;
 }

@@ -27,7 +27,7 @@ struct unreachable_addr {
 
 struct unreachable {
 	struct unreachable_addr *v; /* the oldest first */
-	size_t n;
+	size_t n, room;
 };
 
 void unreachable_free(struct unreachable *u);

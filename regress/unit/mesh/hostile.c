@@ -381,6 +381,7 @@ hostile_14_tunnels(void **state)
 	unsigned i, k;
 	char name[16];
 	struct meta m;
+	const time_t began = time(NULL);
 	ssize_t len;
 	int64_t ms;
 
@@ -415,7 +416,8 @@ hostile_14_tunnels(void **state)
 	    (long long)ms, w.nasked, w.most_open, w.lines);
 	assert_int_equal(members(), MAX_PEERS);
 	assert_in_range(w.most_open, 1, 256);
-	assert_in_range(w.lines, 0, 200);
+	/* The limit of the log goes by the real clock. */
+	assert_in_range(w.lines, 0, 200 + 2 * (time(NULL) - began));
 	/* The honest members keep their tunnels, and a newcomer gets one. */
 	good("joiner", 8);
 	run_for(30 * US_PER_S, true);
