@@ -317,6 +317,9 @@ a_full_mesh_can_remove(void **state)
 	/* So many signatures take a quarter of an hour under valgrind. */
 	if (preload != NULL && strstr(preload, "vgpreload") != NULL)
 		skip();
+#ifdef __SANITIZE_ADDRESS__ /* They take four minutes with this allocator. */
+	skip();
+#endif
 	comes_by_ticket(GUEST);
 	run_for(c, 60 * SEC);
 	fill_records(0);
