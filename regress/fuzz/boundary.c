@@ -442,7 +442,9 @@ check_peer(const struct wg_peer *k, bool thorough)
 	if (k->endpoint.ip.len != 0 && ipaddr_eq(&k->endpoint.ip, &fk.addr))
 		must(refused &&
 		     (q == NULL || !ipaddr_eq(&q->last_ep, &fk.addr)));
-	if (thorough && !pol.allow_static && q != NULL && q->name != NULL)
+	/* Until the repair it also keeps a peer whose key has gone to a remote device. */
+	if (thorough && !pol.allow_static && q != NULL && q->name != NULL &&
+	    !(refused && q->remote))
 		must(derived(&k->addr, q->name));
 	check_holder(k, q);
 }
@@ -533,19 +535,20 @@ outside(void)
 	}
 }
 
-/* A punch adds a peer without an allowed IP, and the same batch removes it. */
+/* A punch adds a peer without an allowed IP, and the same batch removes it. The change of
+ * a peer with prefixes has no address either, so only the new entries count. */
 static void
-check_batch(void)
+check_punch(size_t queued_before)
 {
-	const struct wg_change *c, *end = p->batch.wg + p->batch.nwg;
+	const struct wg_change *c = p->batch.wg + queued_before;
 
-	for (c = p->batch.wg; c < end; c++) {
-		if (c->op != WG_ADD || c->peer.addr.len != 0)
-			continue;
-		must(check_endpoint(&c->peer.endpoint));
-		must(c + 1 < end && c[1].op == WG_DEL &&
-		     memcmp(c[1].peer.key, c->peer.key, WG_KEY_LEN) == 0);
-	}
+	if (p->batch.nwg == queued_before)
+		return;
+	must(p->batch.nwg == queued_before + 2);
+	must(c->op == WG_ADD && c->peer.addr.len == 0 &&
+	     check_endpoint(&c->peer.endpoint));
+	must(c[1].op == WG_DEL &&
+	     memcmp(c[1].peer.key, c->peer.key, WG_KEY_LEN) == 0);
 }
 
 static void
@@ -590,7 +593,7 @@ event(void)
 	static const int64_t steps[] = {1, 100, 250, 1000, 5000, 61000, 181000};
 	uint8_t op = fz_u8(&in);
 	union priv_msg m, copy;
-	size_t n;
+	size_t n, queued;
 	int r;
 
 	if (op < 40) {
@@ -601,6 +604,7 @@ event(void)
 	}
 	if (op < 70) {
 		apply_flush(p);
+		check_kernel(false);
 		batched = false;
 		outside();
 		return 0;
@@ -621,9 +625,13 @@ event(void)
 	trace("%lld %s name %s attempt %u key %02x old %02x\n",
 	    (long long)p->env.wall, priv_type_name(m.h.type), asked.name,
 	    asked.attempt, asked.key[0], asked.oldkey[0]);
+	if (m.h.type == PRIV_PUNCH)
+		apply_room(p); /* The request must not flush the batch. */
+	queued = p->batch.nwg;
 	r = dispatch_one(p, &m, n);
 	must(memcmp(&m, &copy, sizeof(m)) == 0);
-	check_batch();
+	if (m.h.type == PRIV_PUNCH)
+		check_punch(queued);
 	if (m.h.type == PRIV_PEER_SET &&
 	    memcmp(asked.key, asked.oldkey, WG_KEY_LEN) == 0)
 		forget_session(asked.key);
