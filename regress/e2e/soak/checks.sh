@@ -114,13 +114,20 @@ usage_of() { # NAME
 	done
 }
 
+# Sets FIRST_USAGE to the file with a host's first measurement. Releases differ in their
+# processes, so the host that changes its release has one file for each.
+first_usage_of() { # NAME
+	FIRST_USAGE=$DIR/$1.usage
+	[ "$1" != old ] || [ "$OLD_RUNS" != "$WESHER" ] || FIRST_USAGE=$DIR/$1.upgraded.usage
+}
+
 usage_is_steady() {
 	: >"$DIR/wrong"
 	for us_host in $MEMBERS; do
 		usage_of "$us_host"
-		[ -e "$DIR/$us_host.usage" ] ||
-		    echo "$MEMORY $DESCRIPTORS" >"$DIR/$us_host.usage"
-		read -r us_memory us_descriptors <"$DIR/$us_host.usage"
+		first_usage_of "$us_host"
+		[ -e "$FIRST_USAGE" ] || echo "$MEMORY $DESCRIPTORS" >"$FIRST_USAGE"
+		read -r us_memory us_descriptors <"$FIRST_USAGE"
 		[ "$MEMORY" -gt 0 ] && [ "$MEMORY" -le $((us_memory + MEMORY_SLACK)) ] &&
 		    [ "$DESCRIPTORS" -le $((us_descriptors + DESCRIPTOR_SLACK)) ] ||
 		    echo "$us_host has $MEMORY kB and $DESCRIPTORS descriptors," \
@@ -132,7 +139,8 @@ usage_is_steady() {
 note_usage() {
 	for nu_host in $MEMBERS; do
 		usage_of "$nu_host"
-		note "$nu_host: kB and descriptors: $(cat "$DIR/$nu_host.usage")," \
+		first_usage_of "$nu_host"
+		note "$nu_host: kB and descriptors: $(cat "$FIRST_USAGE")," \
 		    "at the end $MEMORY $DESCRIPTORS"
 	done
 }
