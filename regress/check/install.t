@@ -44,7 +44,7 @@ check "no file names another prefix" not grep -rI --exclude-dir=doc \
 # A stand-in for wesher-priv tells from where it was started.
 finds() { # WESHER PRIV
 	rm "$2" && printf '#!/bin/sh\necho "$0"\n' >"$2" && chmod 755 "$2"
-	found=$("$1" leave --interface wgnone)
+	found=$(with_private_run "$1" leave --interface wgnone)
 	echo "found: $found"
 	test "$found" = "$2"
 }

@@ -26,6 +26,16 @@ not() {
 	! "$@"
 }
 
+# Run a command that writes to /run if it may. Only root may, and root gets an empty /run
+# where mount namespaces are allowed.
+with_private_run() { # COMMAND...
+	if unshare -m true 2>/dev/null; then
+		unshare -m sh -c 'mount -n -t tmpfs -o mode=755 none /run && exec "$@"' sh "$@"
+	else
+		"$@"
+	fi
+}
+
 # A missing tool fails in CI and is a reason to skip elsewhere.
 need() { # COMMAND
 	command -v "$1" >/dev/null && return

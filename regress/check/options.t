@@ -7,6 +7,8 @@ need bash
 need zsh
 need fish
 dir=dist/completions
+# fish makes its directories even with --no-config.
+export XDG_CONFIG_HOME="$OUT/xdg" XDG_DATA_HOME="$OUT/xdg" XDG_CACHE_HOME="$OUT/xdg"
 
 # ---- the help
 

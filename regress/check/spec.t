@@ -11,6 +11,8 @@ need shellcheck
 version=$(sed -n 's/^VERSION = //p' Makefile)
 "$MAKE" -s spec O="$OUT/o" >"$OUT/said" 2>&1
 spec=$OUT/o/spec
+# Debian's rpm makes its database in ~/.rpmdb.
+export HOME="$OUT"
 for f in wesher.spec APKBUILD PKGBUILD; do
 	check "make spec writes $f, of this version" \
 	    grep -Eq "^(Version: +|pkgver=)$version\$" "$spec/$f"

@@ -12,7 +12,7 @@ for unit in wesher.service wesher@.service; do
 	check "$unit: nothing in it is left open" not grep -q '@[A-Z]*@' \
 	    "$units/$unit"
 	# In tenths; what remains is explained in the unit.
-	check "$unit: rated 2.4 or better" systemd-analyze security \
+	check "$unit: rated 2.4 or better" with_private_run systemd-analyze security \
 	    --offline=true --no-pager --threshold=24 "$units/$unit"
 	check "$unit: the six capabilities, no more" grep -qx \
 	    'CapabilityBoundingSet=CAP_NET_ADMIN CAP_KILL CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_SETPCAP' \
@@ -38,7 +38,7 @@ verify() {
 		chmod 755 "$root/$v_program"
 	done
 	for v_unit in wesher.service wesher@wg1.service; do
-		systemd-analyze verify --man=no --recursive-errors=no \
+		with_private_run systemd-analyze verify --man=no --recursive-errors=no \
 		    --root="$root" "$v_unit" 2>&1 || return 1
 	done | grep -E 'wesher' | grep -v 'Failed to prepare' && return 1
 	return 0

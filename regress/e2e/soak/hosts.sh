@@ -81,7 +81,7 @@ END
 # /etc and /var/lib are on one small disk.
 machine_new() { # NAME
 	mkdir -p "$DIR/$1/disk"
-	mount -t tmpfs -o size=16m,mode=755 disk "$DIR/$1/disk"
+	mount -n -t tmpfs -o size=16m,mode=755 disk "$DIR/$1/disk"
 	mkdir "$DIR/$1/disk/etc" "$DIR/$1/disk/lib"
 	ln -s disk/etc disk/lib "$DIR/$1"
 	ns_add "$1"
