@@ -299,8 +299,8 @@ cross: deps
 	@+PERL5LIB=regress/lib prove --formatter Totals --timer --failures \
 	    --comments --exec "sh regress/cross/run" $(ARCH)
 
-demo: deps
-	@$(MAKE) --no-print-directory -s O=$(O) all $(O)/e2e/names
+# It installs its own packages, which are few of those of deps.
+demo:
 	@O=$(O) sh regress/demo
 
 SUBST_PATHS = sed -e 's|@SBINDIR@|$(SBINDIR)|g' \

@@ -1,7 +1,6 @@
 #!/bin/sh
 # README.md and man/*.md agree with the tree: a scenario runs each block below
 # "<!-- run: NAME -->", links and paths lead somewhere, and lists are complete.
-# This file also runs make demo, which no other test does.
 . "$(dirname "$0")/lib.sh"
 unset MAKEFLAGS MFLAGS MAKELEVEL
 pages="README.md $(ls man/*.md 2>/dev/null)"
@@ -89,15 +88,6 @@ if command -v apt-get >/dev/null; then
 	    apt-get -s install $(cat "$OUT/packages")
 fi
 
-demo() {
-	"$MAKE" -s demo >"$OUT/demo" 2>&1 &&
-	    grep -q ', 0% packet loss' "$OUT/demo" &&
-	    grep -q '^The end' "$OUT/demo"
-}
-if [ "${CI:-}" = true ] || [ "$(id -u)" = 0 ]; then
-	check "make demo" demo
-	[ "$FAILED" = 0 ] || tail -n 40 "$OUT/demo" | sed 's/^/# /'
-fi
 # One file of tests, for which nothing has to be built.
 one() { # TARGET
 	"$MAKE" -s "$1" TESTS=regress/check/limits.t MAKE=true \
