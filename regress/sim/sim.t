@@ -1,9 +1,9 @@
 #!/bin/sh
-# The simulator: its own tests, that a seed repeats a run of a whole program,
-# then the experiments in their short form (LENGTH=long: all of them at full
-# length, and those that take long). Time is virtual: a figure of it is the
-# same on every machine.
+# sim.t [check|more]: the experiments of that place in their short form, or with
+# LENGTH=long in their long one. check is the default, and first tests the simulator
+# itself. Time is virtual, so a figure is the same on every machine.
 cd "$(dirname "$0")/../.." || exit 1
+place=${1:-check}
 export O="${O:-build}"
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
@@ -20,29 +20,48 @@ say() { # OK TEXT
 	fi
 }
 
-for self in self self_hosts self_nat; do
-	"$O/sim/$self" >"$tmp/self" 2>&1
-	ended=$?
-	grep '^not ok' "$tmp/self" | sed 's/^not /# not /'
-	grep -q '^1\.\.[1-9]' "$tmp/self"
-	say $((ended | $?)) "the simulator's own tests ($self): $(grep -c '^ok' \
-	    "$tmp/self")"
-done
-
-run() { # SEED
+digest() { # SEED
 	"$O/sim/restart" -s "$1" short 2>&1 | sed -n 's/^# digest //p'
 }
-one=$(run 11)
-[ -n "$one" ] && [ "$one" = "$(run 11)" ]
-say $? "-s repeats a run"
-[ "$one" != "$(run 12)" ]
-say $? "another seed is another run"
 
+test_simulator() {
+	for self in self self_hosts self_nat; do
+		"$O/sim/$self" >"$tmp/self" 2>&1
+		ended=$?
+		grep '^not ok' "$tmp/self" | sed 's/^not /# not /'
+		grep -q '^1\.\.[1-9]' "$tmp/self"
+		say $((ended | $?)) \
+		    "the simulator's own tests ($self): $(grep -c '^ok' "$tmp/self")"
+	done
+	one=$(digest 11)
+	[ -n "$one" ] && [ "$one" = "$(digest 11)" ]
+	say $? "-s repeats a run"
+	[ "$one" != "$(digest 12)" ]
+	say $? "another seed is another run"
+}
+
+# Print the experiments of this place. A new one runs in make check.
+experiments() {
+	for c in regress/sim/exp_*.c; do
+		name=${c#*/exp_}
+		name=${name%.c}
+		case $name:$LENGTH in
+		crash:* | lifeguard:* | spread:*) where=sim ;; # they reproduce papers
+		address:short) where=long ;; # minutes; e2e/overlay has its cases
+		address:* | chaos:* | heal:*) where="more" ;;
+		*) where=check ;;
+		esac
+		[ "$where" != "$place" ] || echo "$name"
+	done
+}
+
+[ "$place" != check ] || test_simulator
 case ${LENGTH:=short} in
 short) set -- "" ;;
 *) set -- "at full length" ;;
 esac
-regress/sim/run "$LENGTH" >"$tmp/table" 2>"$tmp/log"
+# shellcheck disable=SC2046
+regress/sim/run "$LENGTH" $(experiments) >"$tmp/table" 2>"$tmp/log"
 ended=$?
 sed 's/^/# /' "$tmp/log"
 perl regress/sim/report -t "$O/sim.tsv" >"$tmp/tap" || ended=1
