@@ -9,4 +9,4 @@ if ! has_kernel_wireguard; then
 fi
 scenarios=$(regress/lib/scenarios check) || exit 1
 # shellcheck disable=SC2086
-exec regress/lib/together -j 6 $scenarios
+exec regress/lib/together -j 8 $scenarios
