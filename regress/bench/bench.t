@@ -49,5 +49,7 @@ against() {
 	regress/bench/against HEAD loss |
 	    grep -E '^lost .* packets +[0-9]+ +[0-9]+ '
 }
-[ ! -e .git ] || check "a comparison with a commit" against
+if [ "${LENGTH:-}" = long ] && [ -e .git ]; then
+	check "a comparison with a commit" against
+fi
 done_testing

@@ -5,9 +5,10 @@ need nm
 
 # make keeps an object that was compiled with different flags.
 uninstrumented() {
-	for object in $(find common priv wesher -name '*.c' | sed 's/c$/o/'); do
-		nm "build-asan/obj/$object" | grep -q __asan_init || echo "$object"
-	done | grep .
+	find common priv wesher -name '*.c' | sed 's,.*,build-asan/obj/&,; s/c$/o/' |
+	    sort >"$OUT/objects"
+	xargs nm -A <"$OUT/objects" | sed -n 's/:.* __asan_init$//p' >"$OUT/instrumented"
+	grep -vxFf "$OUT/instrumented" "$OUT/objects"
 }
 check "each object of the programs has ASan" not uninstrumented
 check "the build says that it has no sandbox" sh -c \

@@ -101,11 +101,11 @@ for f in APKBUILD PKGBUILD; do
 	check "$f has the tarball's checksum" grep -q "$sum" "$spec/$f"
 done
 
-# Both builds are without optimization, which takes a quarter of the time.
-# package.t builds with a distribution's flags.
+# The build is without optimization, which is quicker. package.t builds with a
+# distribution's flags.
 build_rpm() {
 	mkdir -p "$OUT/rpm/SOURCES" && cp "$tarball" "$OUT/rpm/SOURCES/" &&
-	    env -u MAKEFLAGS -u MFLAGS -u CI -u O rpmbuild -bb --nodeps --quiet \
+	    env -u MAKEFLAGS -u MFLAGS -u CI -u O rpmbuild -bb --nodeps --noclean --quiet \
 		--define "_topdir $OUT/rpm" \
 		--define "_unitdir /usr/lib/systemd/system" \
 		--define "_sysusersdir /usr/lib/sysusers.d" \
@@ -142,7 +142,10 @@ script postuninstall >"$OUT/postun"
 check "an upgrade restarts the meshes that run, each" \
     grep -q "try-restart .*wesher@" "$OUT/postun"
 
+# The other packages link the objects that rpmbuild has compiled from the same tarball.
 tar -xzf "$tarball" -C "$OUT"
+mkdir "$OUT/wesher-$version/build"
+find "$OUT/rpm/BUILD" -path '*/build/obj' -exec cp -R {} "$OUT/wesher-$version/build" ';'
 run() { # SHELL FILE FUNCTION...
 	sh=$1 file=$2
 	shift 2
