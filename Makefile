@@ -253,8 +253,10 @@ e2e-programs: $(T_E2E)
 
 unit-programs: $(T_PRIV) $(T_WESHER)
 
-test-programs: unit-programs fuzz-programs bench-programs sim-programs \
-	$(T_E2E) $(T_INTEROP) $(O)/completions
+# What `make check` runs.
+core-programs: unit-programs sim-programs e2e-programs $(O)/completions
+
+test-programs: core-programs fuzz-programs bench-programs $(T_INTEROP)
 
 # What a fresh Debian lacks; quick and offline when nothing is missing.
 deps:
@@ -399,6 +401,6 @@ clean:
 -include $(shell find $(O)/obj $(O)/never-oom -name "*.d" 2>/dev/null)
 
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
-	sim-programs deps check check-more check-long fuzz cov memcheck bench sim cross demo \
-	completions install dist spec deb format format-check tidy clean
+	sim-programs core-programs deps check check-more check-long fuzz cov memcheck bench sim \
+	cross demo completions install dist spec deb format format-check tidy clean
 .SECONDARY:

@@ -8,6 +8,10 @@ need dh
 need lintian
 need git
 version=$(sed -n 's/^VERSION = //p' Makefile)
+# regress/vm/systemd.t may want the package at the same time.
+mkdir -p "$O"
+exec 9>"$O/deb.lock"
+flock 9
 check "make deb" "$MAKE" -s deb
 deb=$(ls "$O"/deb/wesher_"$version"-1_*.deb 2>/dev/null)
 check "of this version" [ -n "$deb" ]

@@ -1,5 +1,5 @@
 # The formatter of make check. It says which test starts, n of m, and prints the
-# result of each when it ends (two may run at once). At the end stand the tests
+# result of each when it ends (several may run at once). At the end stand the tests
 # that failed, each with its last lines, and the line "N passed, N failed, N
 # skipped". A file that did not end well although none of its tests failed (no
 # plan, a crash, an odd exit status) counts as one failure.

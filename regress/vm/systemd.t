@@ -39,6 +39,9 @@ made() {
 	    grep -qF "$(LC_ALL=C date -u -R -d "@$date")"
 }
 
+# regress/check/package.t may be making the package at the same time.
+exec 9>build/deb.lock
+flock 9
 if [ -n "${WESHER_DEB:-}" ]; then
 	deb=$WESHER_DEB
 elif ! made; then
@@ -52,6 +55,8 @@ fi
 
 mkdir -p "$tmp/x/w/deb"
 cp "$deb" "$tmp/x/w/deb/old.deb"
+deb=$tmp/x/w/deb/old.deb
+exec 9>&-
 cp dist/debian/tests/smoke "$tmp/x/w/deb/smoke"
 newer() {
 	dpkg-deb -R "$deb" "$tmp/new" &&
