@@ -58,7 +58,7 @@ static void
 test_x86_64(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_X86_64, &usual, "wesher.x86_64");
+	compare(SCMP_ARCH_X86_64, &usual, "wesher");
 }
 
 /* The calls that --bind-addr and --bind-iface need. */
@@ -69,18 +69,18 @@ test_bound(void **state)
 
 	(void)state;
 	c.binds = c.to_device = true;
-	compare(SCMP_ARCH_AARCH64, &c, "wesher.aarch64.bound");
+	compare(SCMP_ARCH_X86_64, &c, "wesher.bound");
 }
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_x86_64),
 	    cmocka_unit_test(test_aarch64),
 	    cmocka_unit_test(test_i386),
 	    cmocka_unit_test(test_arm),
 	    cmocka_unit_test(test_s390x),
-	    cmocka_unit_test(test_x86_64),
 	    cmocka_unit_test(test_bound),
 	};
 

@@ -1,7 +1,6 @@
 /*
- * wesher-priv's system call filters for other architectures, in readable form,
- * compared with the reviewed files. gossip/sandbox_syscalls.c does the same for
- * the gossip process.
+ * wesher-priv's system call filters for each architecture, compared with the
+ * reviewed files. gossip/sandbox_syscalls.c does the same for the gossip process.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -65,7 +64,7 @@ static void
 test_x86_64(void **state)
 {
 	(void)state;
-	compare(SCMP_ARCH_X86_64, "wesher-priv.x86_64");
+	compare(SCMP_ARCH_X86_64, "wesher-priv");
 }
 
 /* A wesher-priv with fewer duties gets fewer system calls. */
@@ -77,8 +76,8 @@ test_without_files(void **state)
 	(void)state;
 	s.resolv = s.syslog = s.uapi = -1;
 #if defined(__x86_64__)
-	assert_true(pfc_same(priv_rules_filter(SCMP_ARCH_AARCH64, &s),
-	    "wesher-priv.aarch64.least"));
+	assert_true(pfc_same(
+	    priv_rules_filter(SCMP_ARCH_X86_64, &s), "wesher-priv.least"));
 #else
 	skip();
 #endif
@@ -90,7 +89,7 @@ test_hosts(void **state)
 	(void)state;
 #if defined(__x86_64__)
 	assert_true(pfc_same(hosts_rules_filter(SCMP_ARCH_X86_64, &(int){1001}),
-	    "wesher-hosts.x86_64"));
+	    "wesher-hosts"));
 #else
 	skip();
 #endif
@@ -122,11 +121,11 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_x86_64),
 	    cmocka_unit_test(test_aarch64),
 	    cmocka_unit_test(test_i386),
 	    cmocka_unit_test(test_arm),
 	    cmocka_unit_test(test_s390x),
-	    cmocka_unit_test(test_x86_64),
 	    cmocka_unit_test(test_without_files),
 	    cmocka_unit_test(test_hosts),
 	    cmocka_unit_test(test_fits),
