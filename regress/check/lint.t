@@ -8,8 +8,8 @@ export NODES=20000
 [ "${LENGTH:-}" != long ] || NODES=225000
 
 tidy() {
-	find common priv wesher regress dist -name '*.c' |
-	    xargs -n 8 -P "$(nproc)" sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
+	find common priv wesher regress dist -name '*.c' -print0 |
+	    xargs -0 -n 8 -P "$(nproc)" sh -c '"$0" -s tidy FILES="$*"' "$MAKE"
 }
 check "clang-tidy has nothing to say" tidy
 

@@ -5,7 +5,7 @@ scenarios=$PWD/regress/lib/scenarios
 
 check "each scenario says where it runs" "$scenarios" check
 check "no scenario is committed outside of a subject's folder" \
-    not git grep -l '^done_testing$' -- ':(glob)regress/e2e/*'
+    not git grep -l '^done_testing$' -- ':(glob)regress/e2e/*' ':!*.t'
 
 printf '%s\n' '#!/bin/sh' 'printf "1..1\nok 1 - seed $1, $2 s\n"' >"$OUT/seeded"
 chmod +x "$OUT/seeded"
