@@ -15,10 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/logline.h"
-#include "common/repeat.h"
+#include "common/log_int.h"
+#include "common/sys/sys.h"
 
 static enum log_dest dest = LOG_D_PLAIN;
 static enum log_level maxlevel = LOG_L_WARN;

@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#include "common/repeat.h"
+#include "common/log_int.h"
 
 void
 repeat_init(struct repeat *r)

@@ -6,8 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/paths.h"
 #include "priv/priv.h"
 
 /* The earlier document ends only when the new one is on the disk. */

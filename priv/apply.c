@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "common/log.h"
 #include "priv/priv.h"
 
 void

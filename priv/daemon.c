@@ -3,8 +3,7 @@
 
 #include <unistd.h>
 
-#include "priv/daemon.h"
-#include "common/log.h"
+#include "priv/priv.h"
 
 static int readyfd = -1, nullfd = -1;
 

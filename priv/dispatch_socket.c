@@ -7,8 +7,6 @@
 #include <poll.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/seqpacket.h"
 #include "priv/priv.h"
 
 /* A gossip process that refuses to start closes the socket, and logs why. */

@@ -4,8 +4,6 @@
  */
 #include <string.h>
 
-#include "common/log.h"
-#include "priv/resolv.h"
 #include "priv/priv.h"
 
 void

@@ -8,8 +8,7 @@
 
 #include <sodium.h>
 
-#include "common/fileio.h"
-#include "priv/expelled.h"
+#include "priv/priv.h"
 
 static void
 hash(const char *name, size_t len, uint8_t out[12])

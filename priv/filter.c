@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 
-#include "common/nft.h"
+#include "common/nft/nft.h"
 #include "priv/priv.h"
 
 /* After reassembly and conntrack, and before DNAT. */

@@ -7,13 +7,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "common/log.h"
 #include "priv/priv.h"
 
 void
 forward_to_command(char *argv[])
 {
-	/* The reverse of the places in wesher/cli/find_priv.c. */
+	/* The reverse of the places in wesher/launch/exec_priv.c. */
 	static const char *const places[] = {
 	    ".", "../sbin", "../bin", "../../sbin", "../../bin"};
 	char dir[PATH_MAX] = "", path[PATH_MAX + 32], name[] = PRIV_PROGRAM;

@@ -3,8 +3,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "common/seqpacket.h"
-#include "priv/hosts_socket.h"
+#include "priv/priv.h"
 
 static int sock = -1, table = -1;
 

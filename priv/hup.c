@@ -10,8 +10,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "priv/daemon.h"
+#include "priv/priv.h"
 
 static const struct handover *start;
 static struct stat at_start[HANDOVER_WATCHED];

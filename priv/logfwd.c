@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "priv/logfwd.h"
+#include "priv/priv.h"
 
 #define TELL_EVERY 60000 /* ms between two reports of dropped lines */
 

@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "priv/logsock.h"
+#include "priv/priv.h"
 
 static struct sockaddr_un syslog_addr = {.sun_family = AF_UNIX};
 static int syslogfd = -1, notifyfd = -1;

@@ -11,13 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "priv/daemon.h"
-#include "common/log.h"
-#include "priv/hosts_socket.h"
-#include "priv/kernel/nftables.h"
-#include "priv/logfwd.h"
-#include "priv/logsock.h"
 #include "priv/priv.h"
 
 enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_TABLE, P_WG, P_HOSTS, P_MAX };

@@ -16,16 +16,8 @@
 
 #include <sodium.h>
 
-#include "common/log.h"
-#include "common/paths.h"
-#include "common/runas.h"
-#include "priv/daemon.h"
-#include "priv/hosts_socket.h"
-#include "priv/kernel/nftables.h"
-#include "priv/kernel/uapi.h"
-#include "priv/logsock.h"
+#include "common/sandbox/sandbox.h"
 #include "priv/priv.h"
-#include "priv/resolv.h"
 
 static struct handover given;
 static struct priv priv;

@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "priv/hosts_socket.h"
 #include "priv/priv.h"
 
 static const char *

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "priv/policy.h"
+#include "priv/priv.h"
 
 static int
 cmp_key(struct peer *a, struct peer *b)

@@ -6,10 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "common/check.h"
-#include "common/overlay.h"
-#include "common/wgkey.h"
-#include "priv/policy.h"
+#include "priv/priv.h"
 
 const struct ipnet *
 policy_wide_lan(const struct policy_env *e)
@@ -163,8 +160,8 @@ policy_endpoint(struct policy_env *e, const struct want *w)
 		return 0;
 	/* Other ports on loopback belong to services that trust local senders. */
 	if (ip->len == 4 && ipaddr_is_loopback(ip) &&
-	    e->pol->carrier_port != 0 &&
-	    w->w.endpoint.port == e->pol->carrier_port)
+	    e->pol->fallback_port != 0 &&
+	    w->w.endpoint.port == e->pol->fallback_port)
 		return 0;
 	if (!check_endpoint(&w->w.endpoint))
 		return -EDESTADDRREQ;

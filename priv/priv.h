@@ -1,8 +1,382 @@
 #ifndef PRIV_PRIV_H
 #define PRIV_PRIV_H
 
-#include "common/bucket.h"
-#include "priv/setup.h"
+#include <sys/tree.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/log.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "priv/kernel/kernel.h"
+
+struct nft;
+
+/* daemon.c */
+
+/* Take the pipe of the process that waits for the start, or -1; and /dev/null, or -1 in
+ * the foreground. */
+void daemon_use(int front, int null);
+
+/* Let the front process exit, and leave its session and terminal. 1: done; 0:
+ * the daemon is in the foreground; -1: done, but it had been interrupted. */
+int daemon_ready(void);
+
+/* Log how the gossip process ended. wanted: it was told to end. explained: it
+ * has printed its own reason for status 1 on the terminal. */
+void daemon_child(int status, bool wanted, bool explained);
+
+/* Note the state of the watched files. h must stay valid. */
+void hup_prepare(const struct handover *h);
+/* Log the answer to SIGHUP. */
+void daemon_hup(void);
+
+/* expelled.c */
+
+/*
+ * Names that the administrator has expelled, in a file of constant size: neither a
+ * restart nor a full disk brings one back.
+ */
+#define EXPELLED_MAX 1024
+
+struct expelled {
+	int fd; /* open if there is an --admin-key */
+	struct expelled_name {
+		uint32_t time; /* s since 1970; 0: free */
+		uint8_t hash[12];
+	} name[EXPELLED_MAX];
+};
+
+/* Read the open file, and give a new one its size. 0, or -errno. */
+int expelled_load(struct expelled *x, int fd);
+/* When it was expelled; 0: never. */
+uint32_t expelled_since(struct expelled *x, const char *name, size_t len);
+/* 0, or -errno: EEXIST if it was, at that time or later. */
+int
+expelled_add(struct expelled *x, const char *name, size_t len, uint32_t time);
+
+/* hosts_socket.c */
+
+/* wesher-priv's connection to wesher-hosts. Functions return 0 or -errno, and -EPIPE once
+ * that process has ended. */
+
+/* Take the socket and the table file. */
+void hosts_use(int socket, int table);
+/* The socket, which is readable when there is an answer; or -1. */
+int hosts_event_fd(void);
+/* Send a request, without blocking. The earlier one must have been answered. */
+int hosts_ask(const struct hosts_row *rows, size_t n);
+/* Wait up to so many ms for the answer; -EAGAIN if there is none. */
+int hosts_answer(struct hosts_answer *a, int wait);
+/* Read row i as wesher-hosts has left it. Returns false if that fails. */
+bool hosts_row(size_t i, struct hosts_row *row);
+
+/* logfwd.c */
+
+#define LOGFWD_LINE 1023 /* printable bytes of a forwarded line */
+
+/* The log pipe of the gossip process. */
+struct logfwd {
+	int fd;
+	struct bucket bucket, extra; /* extra: for lines above the level of
+				      * wesher-priv */
+	unsigned long dropped; /* lines since the last report */
+	int64_t logged; /* ms of that report, or 0 */
+	size_t len;
+	bool skip; /* the rest of a long line */
+	char buf[LOGFWD_LINE + 8];
+};
+
+/* rate is in lines per second. fd is non-blocking. */
+void logfwd_init(struct logfwd *l, int fd, unsigned rate, unsigned burst);
+/* Forward what the pipe holds, at most 64 KiB. False at its end. */
+bool logfwd_read(struct logfwd *l, int64_t now);
+/* Take n bytes of the stream. For tests. */
+void logfwd_bytes(struct logfwd *l, const char *p, size_t n, int64_t now);
+
+/* logsock.c */
+
+/* Take a datagram socket for the syslogd(8) at path. log_sink() takes
+ * syslog_send(). */
+void syslog_use(int fd, const char *path);
+void syslog_send(enum log_level level, const char *tag, const char *line);
+
+/* Take the socket that is connected to the supervisor; -1: there is none. */
+void notify_use(int fd);
+void notify_send(const char *text);
+/* Feed the watchdog, and set the status line to these counts. */
+void notify_alive(unsigned members, unsigned alive, unsigned failed);
+
+/* resolv.c */
+
+/* Read resolv.conf in this open directory; -1: there is none. The open file, or -1,
+ * stands in for it as long as it cannot be opened. */
+void resolv_use(int dir, int file);
+#define RESOLV_MAX 8 /* nameservers */
+
+/*
+ * Read at most max addresses into out and their number into *n. If the sandbox
+ * forbids it, because the link leads to another directory than at the start,
+ * keep both and log that once.
+ */
+void resolv_get(struct ipaddr *out, size_t max, size_t *n);
+
+/*
+ * Parse the "nameserver ADDRESS" lines of text. Returns how many went to out.
+ */
+size_t
+resolv_parse(const char *text, size_t len, struct ipaddr *out, size_t max);
+
+/* vacant.c */
+
+/* Vacant addresses: a member had them, no peer has them now, and they have an
+ * unreachable route. */
+struct vacant {
+	RB_ENTRY(vacant) byaddr, byend;
+	struct ipaddr addr;
+	int64_t end; /* ms; its route is deleted then */
+	bool had_peer; /* in this run; else only VACANT has named it */
+	bool seen; /* by the running repair */
+};
+RB_HEAD(tree_vacant, vacant);
+RB_HEAD(tree_end, vacant);
+
+struct vacants {
+	struct tree_vacant byaddr;
+	struct tree_end byend;
+	size_t n;
+};
+
+struct vacant *vacant_find(struct vacants *vs, const struct ipaddr *a);
+/* In the order of their ends; NULL at the end. */
+struct vacant *vacant_first(struct vacants *vs);
+struct vacant *vacant_next(struct vacant *v);
+/* Insert an address or change its end. NULL when out of memory. */
+struct vacant *
+vacant_put(struct vacants *vs, const struct ipaddr *a, int64_t end);
+void vacant_drop(struct vacants *vs, struct vacant *v);
+
+/* policy.c */
+
+/* The table of peers. It holds values only; apply.c and repair.c change the
+ * kernel. */
+struct peer {
+	RB_ENTRY(peer) byep, byaddr, bykey; /* bykey next to the key */
+	struct wg_peer w; /* wanted; for an adopted peer, as found */
+	struct wg_peer k; /* as read from the kernel last */
+	/* The last endpoint that w had. The kernel keeps an endpoint until it
+	 * gets a different one. */
+	struct ipaddr last_ep;
+	char *name; /* NULL for an adopted peer */
+	uint8_t omission; /* the enum hosts_omission that was logged last */
+	bool hosts, adopted, pending, unsure; /* unsure: a change failed */
+	bool is_admitted, by_ticket;
+	bool name_is_taken; /* see trust_name_is_taken() */
+	uint32_t admitted; /* the time of its admission */
+	uint64_t number; /* of the record that admits it; or 0 */
+	bool passive; /* as it was asked for */
+	bool seen; /* by the running repair */
+	bool device;
+	bool
+	    remote; /* a device of a different member: WireGuard has only its address */
+	unsigned nprefixes, nseen; /* nseen: by the running repair */
+	int64_t until; /* ms; a former peer's address waits until then */
+};
+RB_HEAD(tree_key, peer);
+RB_HEAD(tree_addr, peer);
+RB_HEAD(tree_ep, peer);
+
+/* An allowed IP of a peer beside its own address. */
+struct prefix {
+	RB_ENTRY(prefix) entry;
+	struct ipnet net;
+	struct peer *peer;
+};
+RB_HEAD(tree_net, prefix);
+
+struct peers {
+	struct tree_key bykey;
+	struct tree_addr byaddr;
+	struct tree_ep byep;
+	struct tree_addr former; /* addresses that wait for a new peer */
+	struct tree_net prefixes;
+	size_t n, nformer, nadopted, nprefixes;
+	bool inside; /* the kernel has shown an endpoint in the overlay
+		      * network */
+};
+
+#define PEER_FRESH 180 /* seconds; the lifetime of a WireGuard session */
+
+struct peer *peers_by_key(struct peers *ps, const uint8_t key[WG_KEY_LEN]);
+struct peer *peers_by_addr(struct peers *ps, const struct ipaddr *a);
+/* A peer with that address as endpoint, configured or learned; or NULL. */
+struct peer *peers_by_endpoint(struct peers *ps, const struct ipaddr *a);
+/* The former peer for which an address still waits; or NULL. */
+struct peer *peers_former(struct peers *ps, const struct ipaddr *a);
+/*
+ * The first peer with a key >= key (NULL: the first of all), and the next one.
+ */
+struct peer *peers_from(struct peers *ps, const uint8_t *key);
+struct peer *peers_next(struct peer *p);
+
+/* Insert a peer. Nobody may have its key or address. A peer without a name is
+ * adopted. NULL when out of memory. */
+struct peer *peers_add(
+    struct peers *ps, const struct wg_peer *w, const char *name, size_t len);
+/* Change name, endpoint and keepalive of a peer. Returns p, or NULL when out of
+ * memory, with nothing changed. */
+struct peer *peers_set(struct peers *ps, struct peer *p,
+    const struct wg_peer *w, const char *name, size_t len);
+/* Remove a peer. If its last handshake is younger than PEER_FRESH, its address
+ * waits. now is in ms, wall in seconds. */
+void peers_remove(struct peers *ps, struct peer *p, int64_t now, int64_t wall);
+/* Remove former peers whose address waits no longer. */
+void peers_expire(struct peers *ps, int64_t now);
+/* Is the last known handshake younger than PEER_FRESH? */
+bool peers_fresh(const struct peer *p, int64_t wall);
+
+struct prefix *prefix_find(struct peers *ps, const struct ipnet *net);
+/* The next prefix behind net, or NULL. A net of zeros is before all. */
+struct prefix *prefix_behind(struct peers *ps, const struct ipnet *net);
+/* These change only the table. 0 or -errno. */
+int prefix_keep(struct peers *ps, const struct ipnet *net, struct peer *q);
+void prefixes_forget(struct peers *ps, struct peer *q);
+
+enum { RULES_SIGNED, RULES_LOCAL };
+
+/* What requests are checked against. */
+struct policy_env {
+	const struct policy *pol;
+	unsigned ifindex;
+	uint8_t pubkey[WG_KEY_LEN];
+	struct ipaddr self; /* len 0 before SELF */
+	struct ipaddr adopted_self; /* that the interface had at the start */
+	uint16_t wgport;
+	struct rtnl_host host;
+	struct ipaddr dns[RESOLV_MAX];
+	size_t ndns;
+	struct peers peers;
+	struct vacants vacants;
+	struct expelled expelled;
+	struct rules rules[2]; /* signed, and of --rules-file */
+	bool denies; /* as the last FILTER has asked */
+	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
+	struct ledger ledger; /* last, since most of it is never touched */
+};
+
+/* A well-formed PEER_SET. */
+struct want {
+	const char *name;
+	size_t namelen;
+	unsigned attempt;
+	bool hosts, passive, renew, device;
+	struct wg_peer w; /* addr: a static address, or derived here */
+	const uint8_t *oldkey; /* NULL if it replaces none */
+	struct chain chain;
+	struct identity id;
+	bool reset; /* end its session */
+	bool is_admitted; /* set here: the chain is valid */
+	bool name_is_taken;
+	struct peer *old; /* set here: the peer with oldkey */
+	struct peer *gateway; /* set here, for a device of a different member */
+};
+
+/* Check a PEER_SET or SELF by the rules of wesher-priv(8), Refused requests.
+ * Return 0 with the address in w->w.addr or *out, or -errno. */
+int policy_peer(struct policy_env *e, struct want *w);
+int policy_self(struct policy_env *e, const char *name, size_t len,
+    unsigned attempt, struct ipaddr *out);
+/* Check a ROUTE to a peer, which may be NULL. 0 or -errno. */
+int
+policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q);
+/* May a peer keep this allowed IP? */
+bool policy_keeps(
+    const struct policy_env *e, const struct ipnet *net, const struct peer *q);
+/* The name and the key by which a document grants rights to a peer. NULL: it has not
+ * proven that one. */
+const char *policy_proven_name(
+    const struct policy_env *e, const struct rules *r, const struct peer *q);
+const uint8_t *policy_proven_key(const struct peer *q);
+/* Does this host wait for signed rules? It is default deny meanwhile. */
+static inline bool
+policy_awaits_rules(const struct policy_env *e)
+{
+	const struct rules *r = &e->rules[RULES_SIGNED];
+
+	return r->version < e->pol->required_rules ||
+	       (r->head == NULL && (e->ledger.head.has_rules || e->denies));
+}
+/* Does this host have access rules, or wait for them? */
+static inline bool
+policy_filters(const struct policy_env *e)
+{
+	return e->rules[RULES_SIGNED].head != NULL ||
+	       e->rules[RULES_LOCAL].head != NULL || policy_awaits_rules(e);
+}
+/* Connections from the address of an earlier run go on before SELF. */
+static inline const struct ipaddr *
+policy_own_addr(const struct policy_env *e)
+{
+	return e->self.len != 0 ? &e->self : &e->adopted_self;
+}
+/* Check only the endpoint. 0 or -errno. */
+int policy_endpoint(struct policy_env *e, const struct want *w);
+/* Check whether an address may have an unreachable route. 0 or -errno. */
+int policy_vacant(struct policy_env *e, const struct ipaddr *a);
+/* A network of this host that equals or contains the overlay network, or NULL.
+ * Its ip is the address of the host. */
+const struct ipnet *policy_wide_lan(const struct policy_env *e);
+
+/* trust.c: the administrators' keys, after all successions. */
+struct admins trust_admins(const struct policy_env *e);
+/* May that name have a tunnel with those keys? */
+bool trust_admits(struct policy_env *e, struct want *w);
+/*
+ * Has a host chosen, by a ticket, a name that differs only in letter case from one
+ * that is taken? Rules and /etc/hosts ignore case, so they must not know that host by
+ * its name. It keeps its tunnel, which a free name would have given it, too.
+ */
+bool trust_name_is_taken(
+    struct policy_env *e, const struct want *w, const char *own_name);
+/* Check a record and keep what it ends. 0 or -errno. */
+int
+trust_note(struct policy_env *e, const struct record *r, const char *own_name);
+
+/* setup.c */
+
+/*
+ * The WireGuard key. Its locked memory is readable only while the key is set.
+ */
+struct wgkey {
+	uint8_t *priv;
+	uint8_t pub[WG_KEY_LEN];
+	uint16_t port; /* that WireGuard has to have; 0: not known yet */
+	uint16_t asked; /* the same, unless that one was in use */
+	uint16_t listening; /* the last port that it got, or 0 */
+	bool movable; /* this host was behind NAT: members expect any port */
+	int fd; /* its file, open for one change; -1: after that */
+	bool was_set; /* the last setup_link() set it, or the port */
+};
+
+/* Take the open key file, and read the key. fatal()s. */
+void setup_key(struct wgkey *k, int fd);
+/* Give file and interface a new key. 0 or -errno. */
+int setup_rekey(struct wgkey *k, unsigned ifindex);
+
+/*
+ * Make or adopt the interface and bring it up. Key and port are set only if
+ * they differ; a movable port that is in use is replaced. Each repair repeats this. 0, or -errno and *why; then a new
+ * interface has been deleted.
+ */
+int setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
+    bool *created, const char **why);
+
+/* Remove the interface, the rules and the unreachable routes. 0, or -1 (logged). */
+int setup_unlink(const struct policy *pol);
 
 /* What the files of the running wesher-priv share. */
 
@@ -248,7 +622,6 @@ void table_report(struct priv *p);
 void table_notices(struct priv *p);
 
 /* Write the chains of one document, behind a base chain of that name. */
-struct nft;
 void filter_write(
     struct nft *n, struct priv *p, const struct rules *r, const char *base);
 /* Save that signed rules exist, and the enforced document if there is one. After a

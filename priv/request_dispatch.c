@@ -9,10 +9,6 @@
 
 #include <sodium.h>
 
-#include "common/hostname.h"
-#include "common/log.h"
-#include "priv/kernel/nftables.h"
-#include "priv/logsock.h"
 #include "priv/priv.h"
 
 /* A request, and its answer. */
@@ -245,7 +241,7 @@ do_expel(struct priv *p, struct request *q)
 
 	if (!bucket_take(&p->changes, p->env.now))
 		return -EBUSY;
-	if (p->env.ledger.head.old_format_ended ||
+	if (p->env.ledger.head.v1_ended ||
 	    !admission_valid(&by, &x->by, &identity_none, x->name, x->namelen))
 		return -EACCES;
 	err = expelled_add(&p->env.expelled, x->name, x->namelen, x->by.time);
@@ -282,7 +278,8 @@ do_record(struct priv *p, struct request *q)
 	err = trust_note(&p->env, r, p->name);
 	if (r->sig.kind == RECORD_EXPULSION && err != -EACCES && err != -EXDEV)
 		drop_expelled(p, r->name,
-		    r->sig.has_twin ? r->sig.time : UINT32_MAX, r->sig.number);
+		    r->sig.has_v1_sig ? r->sig.time : UINT32_MAX,
+		    r->sig.number);
 	if (r->sig.kind <= RECORD_EXPULSION && err == 0)
 		take_name(p, r->name);
 	return err;

@@ -6,9 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/handover.h"
-#include "common/log.h"
-#include "priv/resolv.h"
+#include "priv/priv.h"
 
 static int dirfd_etc = -1, opened_by_root = -1;
 

@@ -17,8 +17,6 @@
 #include <netinet/in.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "priv/kernel/nftables.h"
 #include "priv/priv.h"
 
 _Static_assert(

@@ -5,9 +5,6 @@
 
 #include <sodium.h>
 
-#include "common/fileio.h"
-#include "common/log.h"
-#include "common/wgkey.h"
 #include "priv/priv.h"
 
 static bool opened; /* the connection to WireGuard stays for all repairs */

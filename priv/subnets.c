@@ -9,7 +9,6 @@
 
 #include <string.h>
 
-#include "common/log.h"
 #include "priv/priv.h"
 
 /* The widest network of this host that contains the range, or NULL. */

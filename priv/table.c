@@ -9,8 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "priv/kernel/nftables.h"
+#include "common/nft/nft.h"
 #include "priv/priv.h"
 
 /* After a restart, access rules need the names of the adopted peers. Those of devices

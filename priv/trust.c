@@ -5,8 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "common/fileio.h"
-#include "priv/policy.h"
+#include "priv/priv.h"
 
 struct admins
 trust_admins(const struct policy_env *e)
@@ -58,7 +57,7 @@ is_admitted(const struct policy_env *e, const struct admins *by,
 	if (r.sig.kind == RECORD_BY_TICKET)
 		return least == 0 && is_by_ticket(e, by, &w->chain, &r);
 	memcpy(old.sig, r.sig.bytes, sizeof(old.sig));
-	return !e->ledger.head.old_format_ended && old.time > expelled_at &&
+	return !e->ledger.head.v1_ended && old.time > expelled_at &&
 	       admission_valid(by, &old, &w->id, w->name, w->namelen);
 }
 
@@ -72,7 +71,7 @@ trust_admits(struct policy_env *e, struct want *w)
 	if (by.n == 0)
 		return true;
 	least = ledger_number(&e->ledger, &by, w->name);
-	if (!e->ledger.head.old_format_ended)
+	if (!e->ledger.head.v1_ended)
 		expelled_at = expelled_since(&e->expelled, w->name, w->namelen);
 	w->is_admitted = is_admitted(e, &by, w, least, expelled_at);
 	return w->is_admitted ||
@@ -109,7 +108,7 @@ retire(struct ledger *l, const struct record *r)
 		return -EACCES;
 	if (h->nretired == SUCCESSIONS_MAX)
 		return -ENOSPC;
-	/* Root's commands do not trust this process: see common/ledger_open.c. */
+	/* Root's commands do not trust this process: see common/signed/ledger_open.c. */
 	(void)file_patch(l->fd, r, sizeof(*r), LEDGER_PROOF(h->nretired));
 	memcpy(h->retired[h->nretired].key, r->sig.signer, ADMIN_KEY_LEN);
 	memcpy(h->retired[h->nretired++].successor, r->subject.signing,
@@ -133,7 +132,7 @@ trust_note(struct policy_env *e, const struct record *r, const char *own_name)
 		memcpy(l->head.mesh, r->mesh, MESH_ID_LEN);
 	if (memcmp(l->head.mesh, r->mesh, MESH_ID_LEN) != 0)
 		return -EXDEV;
-	l->head.old_format_ended |= record_ends_old_format(r, own_name);
+	l->head.v1_ended |= record_ends_v1(r, own_name);
 	if (kind == RECORD_SUCCESSION)
 		err = retire(l, r);
 	else if (kind != RECORD_TICKET && kind != RECORD_UPGRADE)

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "priv/vacant.h"
+#include "priv/priv.h"
 
 static int
 cmp_addr(struct vacant *a, struct vacant *b)

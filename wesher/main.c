@@ -12,14 +12,14 @@
 #include <jansson.h>
 #include <sodium.h>
 
-#include "common/handover.h"
+#include "common/boundary/boundary.h"
 #include "common/log.h"
-#include "common/runas.h"
-#include "wesher/cli/command_table.h"
-#include "wesher/cli/options.h"
-#include "wesher/cli/priv_task.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/cli/cli.h"
 #include "wesher/gossip/gossip.h"
-#include "wesher/lib/secret.h"
+#include "wesher/launch/launch.h"
+#include "wesher/lib/lib.h"
+#include "wesher/options/options.h"
 
 /* The deepest frames with a secret are those that read an invitation. */
 #define STACK_LOCKED ((size_t)512 * 1024)

@@ -22,9 +22,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/fileio.h"
-#include "common/hostname.h"
-#include "priv/hosts/file.h"
+#include "common/sys/sys.h"
+#include "priv/hosts/hosts.h"
 
 #define COPY "hosts.wesher-copy"
 #define ACL  "system.posix_acl_access"

@@ -11,7 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "priv/hosts/request.h"
+#include "common/sandbox/sandbox.h"
+#include "priv/hosts/hosts.h"
 
 int
 main(void)

@@ -7,8 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/hostname.h"
-#include "priv/hosts/request.h"
+#include "priv/hosts/hosts.h"
 
 static bool
 is_allowed(const struct hosts_setup *s, const struct hosts_row *r)

@@ -10,9 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/check.h"
-#include "common/hostname.h"
-#include "priv/hosts/text.h"
+#include "priv/hosts/hosts.h"
 
 static bool
 ends_with(const char *s, size_t len, const char *end, const char *end2)

@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "priv/kernel/nftables.h"
-#include "priv/kernel/nl.h"
+#include "priv/kernel/kernel_int.h"
 
 #include <linux/filter.h>
 #include <linux/netfilter/nfnetlink.h>

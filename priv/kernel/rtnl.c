@@ -6,6 +6,7 @@
  */
 #include <sys/socket.h>
 
+#include <net/if.h> /* before <linux/if.h>, which then omits its names */
 #include <linux/if.h>
 #include <linux/if_addr.h>
 #include <linux/if_link.h>
@@ -15,8 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/rtnl_priv.h"
+#include "priv/kernel/kernel_int.h"
 
 #define ADDRS_BATCH 32 /* addresses removed at a time */
 

@@ -13,8 +13,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/rtnl_priv.h"
+#include "priv/kernel/kernel_int.h"
 
 #define METRIC(type) (RTNL_BACKSTOP_METRIC - ((type) == RTN_UNICAST))
 

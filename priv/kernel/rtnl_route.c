@@ -12,8 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/rtnl_priv.h"
+#include "priv/kernel/kernel_int.h"
 
 #define ROUTES_BATCH 64 /* changes in one write */
 

@@ -15,8 +15,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/rtnl_priv.h"
+#include "priv/kernel/kernel_int.h"
 
 #define MAIN_PRIORITY 32766 /* of the kernel's rule for the main table */
 /* An interrupted change leaves the old rules and the new ones. */

@@ -9,8 +9,7 @@
 
 #include <sodium.h>
 
-#include "priv/kernel/uapi.h"
-#include "priv/kernel/wg_int.h"
+#include "priv/kernel/kernel_int.h"
 
 static const struct wg_ops *ops = &wg_netlink;
 static bool opened;

@@ -14,8 +14,7 @@
 
 #include <sodium.h>
 
-#include "priv/kernel/nl.h"
-#include "priv/kernel/wg_int.h"
+#include "priv/kernel/kernel_int.h"
 
 /* A peer has at most 168 bytes, so a message stays below 30 KiB. */
 #define PEERS_BATCH 180

@@ -18,11 +18,9 @@
 
 #include <sodium.h>
 
-#include "common/overlay.h"
-#include "common/privmsg.h"
-#include "wesher/proto/stream_frame.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/proto/message.h"
+#include "common/boundary/boundary.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
 
 #define PORT	   7946
 #define META_LEN   124
@@ -59,15 +57,15 @@ bound(uint32_t ip, uint16_t port, int type)
 	return fd;
 }
 
-static struct seal *
-seal_make(void)
+static struct cipher *
+cipher_make(void)
 {
-	struct seal *s;
+	struct cipher *s;
 	const char *why;
 
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		errx(1, "%s", why);
-	if ((s = seal_new(key, 1)) == NULL)
+	if ((s = cipher_new(key, 1)) == NULL)
 		errx(1, "no seal");
 	return s;
 }
@@ -94,7 +92,7 @@ struct block {
 	size_t len;
 };
 
-static struct seal *seal;
+static struct cipher *cipher;
 static struct lzw_encoder lzw;
 
 /* The sender itself is the first of n members. */
@@ -173,8 +171,8 @@ open_state(struct received *r)
 	uint8_t *plain, type;
 	const uint8_t *body;
 	size_t len;
-	ssize_t n = seal_open_here(
-	    seal, r->block, frame_length(r->head), r->head, FRAME_HEAD, &plain);
+	ssize_t n = cipher_decrypt_in_place(cipher, r->block,
+	    frame_length(r->head), r->head, FRAME_HEAD, &plain);
 
 	if (n == -1 || msg_stream_unwrap(plain, (size_t)n, MSG_INFLATE_STREAM,
 			   &type, &body, &len, &r->inflated) != 0)
@@ -203,7 +201,8 @@ exchange(const struct block *state, unsigned want)
 	struct sockaddr_storage ss;
 	socklen_t sslen = ipport_to_sockaddr(&to, &ss);
 	size_t len;
-	uint8_t *frame = frame_seal(seal, &lzw, state->p, state->len, &len);
+	uint8_t *frame = frame_encrypt(
+	    cipher, &lzw, state->p, state->len, &len);
 	int fd = bound(SENDER, 0, SOCK_STREAM);
 	unsigned got;
 	char c;

@@ -30,10 +30,9 @@
 
 #include <sodium.h>
 
-#include "common/clock.h"
-#include "common/overlay.h"
-#include "priv/kernel/nl.h"
-#include "common/wgkey.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "priv/kernel/kernel_int.h"
 #include "priv/priv.h"
 #include "regress/lib/tables.h"
 

@@ -16,13 +16,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/boundary/boundary.h"
 #include "common/log.h"
-#include "common/overlay.h"
-#include "common/privmsg.h"
-#include "common/sockets.h"
-#include "wesher/cli/exec_priv.h"
-#include "wesher/launch/child.h"
-#include "wesher/launch/listeners.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/launch/launch_int.h"
 #include "regress/bench/member.h"
 
 #define NOBODY	   65534
@@ -135,7 +133,7 @@ member_start(struct member_stub *m, int exe, const char *dir, int log)
 	c.fds[PRIV_FD_TCP] = bound(&m->conf, SOCK_STREAM);
 	c.fds[PRIV_FD_CONTROL] = listen_unix(path, LISTEN_GROUP);
 	c.fds[PRIV_FD_METRICS] = c.fds[PRIV_FD_GO_STATE] = -1;
-	c.fds[PRIV_FD_CARRIER] = -1;
+	c.fds[PRIV_FD_FALLBACK] = -1;
 	c.fds[PRIV_FD_LOG] = log;
 	if ((m->pid = child_start(&c)) == -1)
 		err(1, "fork");

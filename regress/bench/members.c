@@ -11,7 +11,7 @@
  */
 #include <signal.h>
 
-#include "common/conf.h"
+#include "common/boundary/boundary.h"
 
 #define TARGET 0xac140001u /* 172.20.0.1 */
 #define SENDER \
@@ -33,7 +33,7 @@ main(int argc, char **argv)
 	    n > 16000)
 		errx(1, "usage: members N [known]");
 	signal(SIGPIPE, SIG_IGN);
-	seal = seal_make();
+	cipher = cipher_make();
 	state = state_make(argc == 3 ? 0 : n);
 	exchange(&state, argc == 3 ? n + 1 : 0);
 	return 0;

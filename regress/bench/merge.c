@@ -36,14 +36,12 @@
 #include <event2/event.h>
 #include <sodium.h>
 
-#include "common/clock.h"
 #include "common/log.h"
-#include "wesher/proto/stream_frame.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/net/udp.h"
-#include "wesher/lib/random.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/proto/proto.h"
 #include "wesher/swim/swim.h"
-#include "wesher/proto/message.h"
 #include "regress/lib/swim_defaults.h"
 
 #define TARGET	 0x7f000001u /* 127.0.0.1: the process that is measured */
@@ -200,7 +198,7 @@ member_start(void)
 	struct net_config net = {.base = base,
 	    .udp = bound(TARGET, PORT, SOCK_DGRAM | SOCK_NONBLOCK),
 	    .tcp = bound(TARGET, PORT, SOCK_STREAM | SOCK_NONBLOCK),
-	    .seal = seal_make(),
+	    .cipher = cipher_make(),
 	    .bind_addr = at.ip,
 	    .handler = {.packet = on_packet,
 		.request = on_request,
@@ -427,7 +425,7 @@ main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	n = number(argv[1], 16000);
 	runs = number(argv[2], RUNS_MAX);
-	seal = seal_make();
+	cipher = cipher_make();
 	state = state_make(n);
 	nobody = state_make(0);
 	for (i = 0; i < 2 * runs; i++) {

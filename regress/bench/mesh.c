@@ -32,8 +32,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/clock.h"
 #include "common/log.h"
+#include "common/sys/sys.h"
 #include "regress/bench/member.h"
 
 #define NET   0xac100000u /* 172.16.0.0/16 */

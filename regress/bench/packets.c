@@ -30,10 +30,8 @@
 
 #include <sodium.h>
 
-#include "common/clock.h"
-#include "wesher/proto/crc32.h"
-#include "wesher/proto/seal.h"
-#include "wesher/proto/message.h"
+#include "common/sys/sys.h"
+#include "wesher/proto/proto_int.h"
 
 #define SOURCES 4
 #define BATCHES \
@@ -49,7 +47,7 @@ struct batch {
 };
 
 static struct batch batches[BATCHES];
-static struct seal *seal, *stranger;
+static struct cipher *cipher, *stranger;
 static struct ipport member;
 static int source[SOURCES];
 static uint64_t acks;
@@ -57,9 +55,10 @@ static uint64_t acks;
 /* ---- what is sent */
 
 static size_t
-sealed(struct seal *with, const void *plain, size_t len, uint8_t *out)
+sealed(struct cipher *with, const void *plain, size_t len, uint8_t *out)
 {
-	ssize_t n = seal_close(with, plain, len, NULL, 0, out, MSG_PACKET_MAX);
+	ssize_t n = cipher_encrypt(
+	    with, plain, len, NULL, 0, out, MSG_PACKET_MAX);
 
 	if (n == -1)
 		errx(1, "seal");
@@ -87,7 +86,7 @@ text(const char *s)
 }
 
 static size_t
-ping(struct seal *with, unsigned from, const char *to, uint8_t *out)
+ping(struct cipher *with, unsigned from, const char *to, uint8_t *out)
 {
 	static uint32_t seqno = 1u << 20; /* of one width in MessagePack */
 	uint8_t plain[MSG_PLAIN_MAX], ip[4] = {127, 0, 1, 0};
@@ -109,7 +108,7 @@ static size_t
 junk(unsigned kind, const char *to, uint8_t *out)
 {
 	uint8_t plain[MSG_PLAIN_MAX] = {0};
-	size_t n = ping(seal, 0, to, out);
+	size_t n = ping(cipher, 0, to, out);
 
 	switch (kind) {
 	case 0: /* noise */
@@ -122,7 +121,7 @@ junk(unsigned kind, const char *to, uint8_t *out)
 	case 3: /* ours, cut off */
 		return n - 10;
 	default: /* the same, before its tag even begins */
-		return SEAL_OVERHEAD - 1;
+		return CIPHER_OVERHEAD - 1;
 	}
 }
 
@@ -136,7 +135,7 @@ prepare(bool pings, const char *to)
 		struct batch *b = &batches[i];
 
 		for (k = 0; k < EACH; k++) {
-			b->len = pings ? ping(seal, i % SOURCES, to, buf)
+			b->len = pings ? ping(cipher, i % SOURCES, to, buf)
 				       : junk(i % 5, to, buf);
 			if (b->packets == NULL &&
 			    (b->packets = malloc(EACH * b->len)) == NULL)
@@ -225,8 +224,8 @@ receive(int fd)
 	}
 	got = recvmmsg(fd, m, 64, MSG_DONTWAIT, NULL);
 	for (i = 0; i < got; i++) {
-		n = seal_open(
-		    seal, in[i], m[i].msg_len, NULL, 0, plain, sizeof(plain));
+		n = cipher_decrypt(
+		    cipher, in[i], m[i].msg_len, NULL, 0, plain, sizeof(plain));
 		if (n != -1)
 			(void)msg_packet(
 			    &scratch, plain, (size_t)n, on_message, NULL);
@@ -322,7 +321,7 @@ become_members(void)
 		a.addr = (struct slice){ip, 4};
 		a.vsn = (struct slice){vsn, sizeof(vsn)};
 		a.meta = (struct slice){vsn, 0};
-		n = sealed(seal, plain,
+		n = sealed(cipher, plain,
 		    checked(
 			plain, msg_put_alive(plain + 5, sizeof(plain) - 5, &a)),
 		    out);
@@ -418,13 +417,13 @@ main(int argc, char **argv)
 	if (ipaddr_parse(argv[4], &member.ip) == -1)
 		errx(1, "not an address: %s", argv[4]);
 	member.port = (uint16_t)atoi(argv[5]);
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		errx(1, "%s", why);
 	/* The test's key, as in gossip.c and peer/packets.go. */
 	memset(keys[0], 'k', sizeof(keys[0]));
 	memset(keys[1], 's', sizeof(keys[1]));
-	seal = seal_new(&keys[0], 1);
-	stranger = seal_new(&keys[1], 1);
+	cipher = cipher_new(&keys[0], 1);
+	stranger = cipher_new(&keys[1], 1);
 	open_sources();
 	prepare(pings, argv[2]);
 	if (pings) {

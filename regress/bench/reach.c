@@ -26,7 +26,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/clock.h"
+#include "common/sys/sys.h"
 
 #define TARGETS 64
 

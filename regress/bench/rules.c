@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
 #include "common/log.h"
-#include "priv/kernel/nftables.h"
+#include "common/sys/sys.h"
+#include "priv/kernel/kernel.h"
 #include "priv/priv.h"
-#include "wesher/launch/chains.h"
-#include "wesher/rules/compile.h"
+#include "wesher/launch/launch_int.h"
+#include "wesher/rules/rules.h"
 
 #define MEMBERS 1000
 #define GROUPS	50

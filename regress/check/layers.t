@@ -10,14 +10,14 @@ broken() { # FILE INCLUDE
 }
 check "a lower layer may not include a higher one" \
     broken wesher/proto/gob.c '"wesher/mesh/mesh.h"'
-check "nor swim/ net/" broken wesher/swim/swim.c '"wesher/net/udp.h"'
+check "nor swim/ net/" broken wesher/swim/swim.c '"wesher/net/net.h"'
 check "nor relay/ what handles keys" \
-    broken wesher/relay/relay_process.c '"wesher/proto/seal.h"'
+    broken wesher/relay/relay_process.c '"wesher/proto/proto.h"'
 check "nor the gossip process the root process" \
-    broken wesher/cli/key.c '"priv/policy.h"'
-check "nor common/ one of the programs" broken common/log.c '"priv/policy.h"'
+    broken wesher/cli/key.c '"priv/priv.h"'
+check "nor common/ one of the programs" broken common/log.c '"priv/priv.h"'
 check "nor priv/kernel/ the boundary" \
-    broken priv/kernel/nl.c '"common/privmsg.h"'
+    broken priv/kernel/nl.c '"common/boundary/boundary.h"'
 check "nor another folder a private header" \
     broken wesher/mesh/save.c '"wesher/swim/swim_int.h"'
 check "nor swim/ libevent" broken wesher/swim/swim.c '<event2/event.h>'
@@ -25,6 +25,23 @@ check "nor a subject a later one" \
     broken wesher/addr/underlay.c '"wesher/nat/nat.h"'
 check "nor the gossip process the inside of the mesh" \
     broken wesher/gossip/gossip.c '"wesher/mesh/mesh_int.h"'
+
+has_files() { # NAME...: is a folder with these files accepted?
+	rm -rf "$OUT/tree"
+	mkdir -p "$OUT/tree/common" "$OUT/tree/priv" "$OUT/tree/wesher/lib"
+	(cd "$OUT/tree/wesher/lib" && touch "$@")
+	regress/lib/layers "$OUT/tree"
+}
+refuses_files() { # REASON NAME...
+	reason=$1
+	shift
+	has_files "$@" | grep "$reason"
+}
+check "a folder may have a public and a private header" \
+    has_files lib.h lib_int.h
+check "but no second public one" refuses_files "public header" lib.h event.h
+# shellcheck disable=SC2046
+check "nor 36 files" refuses_files "35 files" $(seq -f %g.c 36)
 
 calls() { # CALLER CALLEE: a call without an include
 	rm -rf "$OUT/tree"

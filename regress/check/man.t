@@ -11,7 +11,7 @@ section() { # TITLE: the page's, its markup in it
 	sed -n "/^\.Sh $1\$/,/^\.Sh /p" man/wesher.8
 }
 no_variable() {
-	grep F_NOENV wesher/cli/option_table.c | sed 's/.*{"\([a-z-]*\)".*/\1/' |
+	grep F_NOENV wesher/options/option_table.c | sed 's/.*{"\([a-z-]*\)".*/\1/' |
 	    sort
 }
 said_so() {
@@ -23,7 +23,7 @@ said_so >"$OUT/said"
 check "some options have no variable" test -s "$OUT/source"
 check "wesher(8) says which" diff "$OUT/source" "$OUT/said"
 passed_on() {
-	sed -n '/pass\[\] = {/,/}/p' wesher/cli/exec_priv.c | grep -o '"[A-Z_]*"' |
+	sed -n '/pass\[\] = {/,/}/p' wesher/launch/exec_priv.c | grep -o '"[A-Z_]*"' |
 	    tr -d '"' | sort
 }
 passed_on >"$OUT/source"

@@ -7,7 +7,7 @@
 
 #include <event2/event.h>
 
-#include "wesher/net/timer.h"
+#include "wesher/net/net.h"
 
 int
 main(void)

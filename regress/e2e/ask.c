@@ -25,14 +25,13 @@
 
 #include <sodium.h>
 
-#include "common/addr.h"
-#include "wesher/proto/seal.h"
-#include "wesher/proto/message.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
 
 #define PINGS	  10
 #define LISTEN_MS 300 /* after each */
 
-static struct seal *seal;
+static struct cipher *cipher;
 
 static int
 open_to(const char *addr, int type, struct addrinfo **ai)
@@ -54,12 +53,12 @@ static void
 send_ping(int s, const struct addrinfo *ai, uint32_t seqno)
 {
 	const struct msg_ping p = {.seqno = seqno};
-	uint8_t plain[64], block[64 + SEAL_OVERHEAD];
+	uint8_t plain[64], block[64 + CIPHER_OVERHEAD];
 	ssize_t n = msg_put_ping(plain, sizeof(plain), &p);
 
 	if (n != -1)
-		n = seal_close(
-		    seal, plain, (size_t)n, NULL, 0, block, sizeof(block));
+		n = cipher_encrypt(
+		    cipher, plain, (size_t)n, NULL, 0, block, sizeof(block));
 	if (n == -1)
 		errx(1, "cannot make a ping");
 	/* Some addresses refuse it by themselves: nobody answers there. */
@@ -72,8 +71,8 @@ is_ack(const uint8_t *block, size_t len, uint32_t seqno)
 	uint8_t plain[2048];
 	struct msg_ack a;
 	ssize_t n = len > sizeof(plain) ? -1
-					: seal_open(seal, block, len, NULL, 0,
-					      plain, sizeof(plain));
+					: cipher_decrypt(cipher, block, len,
+					      NULL, 0, plain, sizeof(plain));
 
 	return n > 1 && plain[0] == MSG_ACK &&
 	       msg_get_ack(plain + 1, (size_t)n - 1, &a) == 0 &&
@@ -130,11 +129,11 @@ ask_udp(const char *key64, char **addr)
 	const char *why;
 	size_t len;
 
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		errx(1, "%s", why);
 	if (sodium_base642bin(key[0], sizeof(key[0]), key64, strlen(key64),
 		NULL, &len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
-	    len != sizeof(key[0]) || (seal = seal_new(key, 1)) == NULL)
+	    len != sizeof(key[0]) || (cipher = cipher_new(key, 1)) == NULL)
 		errx(1, "no cluster key");
 	for (; *addr != NULL; addr++)
 		ask(*addr);

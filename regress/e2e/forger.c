@@ -25,9 +25,7 @@
 
 #include <sodium.h>
 
-#include "wesher/proto/node_meta.h"
-#include "wesher/proto/seal.h"
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto.h"
 
 #define PORT	  7946
 #define HOSTS_MAX 8
@@ -41,7 +39,7 @@ struct host {
 	uint8_t name[255], addr[16], meta[512], forged[512], vsn[6];
 };
 
-static struct seal *seal;
+static struct cipher *cipher;
 static struct host hosts[HOSTS_MAX];
 static unsigned nhosts, told, packets, asked, answered;
 static const char *accuser;
@@ -173,7 +171,8 @@ tell(struct host *about)
 
 	if (n == -1)
 		errx(1, "a lie too long");
-	n = seal_close(seal, msg, (size_t)n, NULL, 0, block, sizeof(block));
+	n = cipher_encrypt(
+	    cipher, msg, (size_t)n, NULL, 0, block, sizeof(block));
 	for (i = 0; n != -1 && i < nhosts; i++)
 		packets += sendto(udp, block, (size_t)n, 0,
 			       (struct sockaddr *)&hosts[i].at,
@@ -249,12 +248,12 @@ exchange_on(int s, struct host *h, bool lie)
 	static uint8_t plain[STATE_MAX], block[STATE_MAX + 64];
 	size_t len = put_state(plain, sizeof(plain), lie);
 	uint8_t head[5] = {MSG_ENCRYPT}, type, *owned;
-	uint32_t n = htonl((uint32_t)(len + SEAL_OVERHEAD));
+	uint32_t n = htonl((uint32_t)(len + CIPHER_OVERHEAD));
 	const uint8_t *body;
 	ssize_t k;
 
 	memcpy(head + 1, &n, 4);
-	k = seal_close(seal, plain, len, head, 5, block, sizeof(block));
+	k = cipher_encrypt(cipher, plain, len, head, 5, block, sizeof(block));
 	if (k == -1 || write(s, head, 5) != 5 ||
 	    write(s, block, (size_t)k) != k)
 		return false;
@@ -264,7 +263,7 @@ exchange_on(int s, struct host *h, bool lie)
 	len = ntohl(n);
 	if (len > sizeof(block) || !read_all(s, block, len))
 		return false;
-	k = seal_open(seal, block, len, head, 5, plain, sizeof(plain));
+	k = cipher_decrypt(cipher, block, len, head, 5, plain, sizeof(plain));
 	if (k == -1 || msg_stream_unwrap(plain, (size_t)k, STATE_MAX, &type,
 			   &body, &len, &owned) != 0)
 		return false;
@@ -302,11 +301,11 @@ set_up(const char *key64)
 	size_t n;
 	int s;
 
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		errx(1, "%s", why);
 	if (sodium_base642bin(key[0], sizeof(key[0]), key64, strlen(key64),
 		NULL, &n, NULL, sodium_base64_VARIANT_ORIGINAL) == -1 ||
-	    n != sizeof(key[0]) || (seal = seal_new(key, 1)) == NULL)
+	    n != sizeof(key[0]) || (cipher = cipher_new(key, 1)) == NULL)
 		errx(1, "key");
 	/* Where we sit, by a socket that sends nothing. */
 	s = socket(AF_INET, SOCK_DGRAM, 0);

@@ -5,11 +5,11 @@
  */
 #include <sodium.h>
 
-#include "wesher/cli/admin_key.h"
-#include "wesher/cli/invitation.h"
-#include "wesher/trust/admit.h"
+#include "wesher/lib/lib.h"
+#include "wesher/options/options.h"
+#include "wesher/sign/sign_int.h"
+#include "wesher/trust/trust_int.h"
 #include "regress/fuzz/fuzz.h"
-#include "wesher/lib/admins_str.h"
 
 static struct conf c, back;
 

@@ -3,8 +3,8 @@
  * WireGuard and the relay get datagrams, and each can be answered with the same frame.
  */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/carrier/link.h"
-#include "wesher/relay/pair.h"
+#include "wesher/fallback/fallback_int.h"
+#include "wesher/relay/relay.h"
 
 static const struct link_ports ports = {51820, {7001, 7003}};
 static struct link l;
@@ -19,7 +19,7 @@ check_datagram(const struct link_datagram *d)
 	must(relay_is_wireguard(d->data, d->len));
 	must(d->port == 51820 ||
 	     (l.accepted && d->port >= 7001 && d->port <= 7003));
-	must(carrier_slot_of(&d->addr) == CARRIER_SLOT(l.conn));
+	must(fallback_slot_of(&d->addr) == FALLBACK_SLOT(l.conn));
 	must(link_put(&l, &ports, d) && l.out_len == framelen);
 	must(memcmp(l.out, d->data - LINK_HEADER_LEN, framelen) == 0);
 	link_sent(&l, framelen);
@@ -35,7 +35,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const uint8_t *p;
 	size_t room, n;
 
-	l.conn = CARRIER_CONN(9, 0x1234);
+	l.conn = FALLBACK_CONN(9, 0x1234);
 	l.accepted = how & 1;
 	l.in_at = l.in_len = 0;
 	while (f.len > 0) {

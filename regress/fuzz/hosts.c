@@ -4,9 +4,8 @@
  * ours are exactly those of legal names; a second run changes nothing; without
  * entries nothing of ours remains.
  */
-#include "common/check.h"
-#include "common/hostname.h"
-#include "priv/hosts/text.h"
+#include "common/values/values.h"
+#include "priv/hosts/hosts.h"
 #include "regress/fuzz/fuzz.h"
 
 #define IFNAME "wgoverlay"

@@ -3,7 +3,7 @@
  * how they are split into reads, nor on what follows the head. A full buffer
  * always gets an answer, and only a GET that names the path gets the page.
  */
-#include "wesher/net/http_request.h"
+#include "wesher/net/net.h"
 #include "regress/fuzz/fuzz.h"
 
 #define PATH "/metrics"

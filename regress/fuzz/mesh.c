@@ -46,8 +46,8 @@ start(uint8_t how)
 	w.conf.relay = (struct conf_relay){.first = 51900, .last = 51901};
 	received = 0;
 	if (how & MODE_PATHS) {
-		w.caps[2] = META_SEES_INSIDE | META_PATHS | META_RELAYS;
-		w.caps[3] = META_SEES_INSIDE | META_PATHS | META_SHIELDED;
+		w.caps[2] = META_SUPPORTS_NAT | META_PATHS | META_RELAYS;
+		w.caps[3] = META_SUPPORTS_NAT | META_PATHS | META_SHIELDED;
 	}
 	up(0);
 	alive(&two[0]);

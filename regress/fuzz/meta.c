@@ -4,9 +4,7 @@
  * byte may put the rest into the extension field of a right struct, since the
  * fuzzer would seldom get there by itself.
  */
-#include "wesher/proto/announcement.h"
-#include "wesher/proto/gob.h"
-#include "wesher/proto/node_meta.h"
+#include "wesher/proto/proto_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct gob g;

@@ -82,7 +82,7 @@ check_own_state(const uint8_t *body, size_t len)
 
 	mp_in_init(&in, body, len);
 	must(msg_get_pushpull(&in, &head) == 0);
-	must(head.nodes <= core.max && head.user_len == INSIDE_MARK_LEN);
+	must(head.nodes <= core.max && head.user_len == NAT_MARK_LEN);
 	for (i = 0; i < head.nodes; i++) {
 		must(msg_get_node(&in, &n) == 0);
 		/* Odd versions would make a real peer refuse everybody. */

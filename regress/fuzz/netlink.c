@@ -15,9 +15,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/rtnl_priv.h"
-#include "priv/kernel/wg.h"
+#include "priv/kernel/kernel_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static struct fz input;

@@ -7,11 +7,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/check.h"
-#include "wesher/cli/priv_task.h"
-#include "wesher/cli/command_table.h"
-#include "wesher/launch/launch.h"
-#include "wesher/cli/options.h"
+#include "common/values/values.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/launch/launch_int.h"
+#include "wesher/options/options.h"
 #include "regress/fuzz/fuzz.h"
 
 #define WORDS 24

@@ -3,13 +3,7 @@
  * written again as the same bytes, apart from unknown flags and mapped addresses.
  */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/proto/digest_message.h"
-#include "wesher/proto/key_message.h"
-#include "wesher/proto/nat_message.h"
-#include "wesher/proto/offer.h"
-#include "wesher/proto/path_message.h"
-#include "wesher/proto/tcp_message.h"
-#include "wesher/proto/trust_message.h"
+#include "wesher/proto/proto.h"
 
 static uint8_t out[1024];
 

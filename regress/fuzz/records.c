@@ -5,14 +5,13 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/ledger.h"
 #include "common/log.h"
+#include "common/signed/signed.h"
+#include "wesher/proto/proto_int.h"
+#include "wesher/sign/sign_int.h"
 #include "regress/fuzz/fuzz.h"
-#include "wesher/cli/plan.h"
-#include "wesher/cli/request.h"
-#include "wesher/proto/trust_message.h"
 
-static struct roster *roster, *copy;
+static struct snapshot *snapshot, *copy;
 static uint8_t pub[SIGNING_KEY_LEN], secret[SIGNING_SECRET_LEN];
 
 int
@@ -24,8 +23,8 @@ LLVMFuzzerInitialize(int *argc, char ***argv)
 	log_init(LOG_D_SINK, LOG_L_ERROR, "fuzz", -1);
 	crypto_sign_seed_keypair(
 	    pub, secret, (uint8_t[crypto_sign_SEEDBYTES]){1});
-	roster = roster_new();
-	copy = roster_new();
+	snapshot = snapshot_new();
+	copy = snapshot_new();
 	return 0;
 }
 
@@ -48,9 +47,9 @@ check_record(const uint8_t *data, size_t size)
 static void
 check_messages(const uint8_t *data, size_t size)
 {
-	uint8_t out[GUEST_REQUEST_MAX + GUEST_REPLY_MAX], *owned;
+	uint8_t out[INVITEE_REQUEST_MAX + INVITEE_REPLY_MAX], *owned;
 	char by[NAME_MAX_LEN + 1];
-	struct invite_request guest;
+	struct invite_request invitee;
 	struct sync_message m;
 	struct summary s;
 	struct record r;
@@ -59,12 +58,12 @@ check_messages(const uint8_t *data, size_t size)
 		must(summary_put(&s, out) <= size);
 	if (size == 0)
 		return;
-	if (guest_request_get(data[0], data + 1, size - 1, &guest, by))
-		must(guest_request_put(&guest, by, out) == size &&
+	if (invitee_request_get(data[0], data + 1, size - 1, &invitee, by))
+		must(invitee_request_put(&invitee, by, out) == size &&
 		     memcmp(out, data, size) == 0);
-	if (guest_reply_get(data[0], data + 1, size - 1, &r) &&
+	if (invitee_reply_get(data[0], data + 1, size - 1, &r) &&
 	    r.sig.kind != RECORD_NONE)
-		must(memcmp(out, data, guest_reply_put(&r, out)) == 0);
+		must(memcmp(out, data, invitee_reply_put(&r, out)) == 0);
 	if (!sync_message_get(data[0], data + 1, size - 1, secret, &m, &owned))
 		return;
 	must(!m.boxed && !m.has_key && m.ids.len + m.records.len < size);
@@ -97,11 +96,11 @@ check_box(const uint8_t *data, size_t size)
 static void
 check_plans(void)
 {
-	struct plan p = {.roster = copy, .now = 1};
+	struct plan p = {.snapshot = copy, .now = 1};
 	size_t i;
 
-	roster_copy(copy, roster);
-	must(copy->n == roster->n);
+	snapshot_copy(copy, snapshot);
+	must(copy->n == snapshot->n);
 	if (plan_expel(&p, "db") == 0)
 		must(RECORD_EXPULSIONS(p.v[0].sig.number) <= 1);
 	must(plan_end_ticket(&p, "web-*", true) == -1);
@@ -114,13 +113,13 @@ check_plans(void)
 static void
 check_text(uint8_t how, char *text)
 {
-	struct request q = {.roster = roster};
+	struct request q = {.snapshot = snapshot};
 	json_t *doc;
 
 	while (how == 'q' && request_read(&text, &q) == 1)
 		check_plans();
 	if (how == 'j' && (doc = json_loads(text, 0, NULL)) != NULL) {
-		roster_parse(doc, roster);
+		snapshot_parse(doc, snapshot);
 		check_plans();
 		json_decref(doc);
 	}

@@ -1,8 +1,7 @@
 /* Access rules: any bytes as a text, and as a document that both programs use. */
 #include "regress/fuzz/fuzz.h"
-#include "wesher/proto/rules_message.h"
-#include "wesher/rules/compile.h"
-#include "wesher/rules/verdict.h"
+#include "wesher/proto/proto.h"
+#include "wesher/rules/rules.h"
 
 static void
 use(const struct rules *r, size_t size)

@@ -5,12 +5,12 @@
  * changed, bytes cut off or the authenticated data exchanged. Only what was
  * sealed with a known key, whole, opens, and as what it was.
  */
-#include "wesher/proto/seal.h"
+#include "wesher/proto/proto.h"
 #include "regress/fuzz/messages.h"
 
 #define CAP 8192
 
-static struct seal *ours, *second, *foreign;
+static struct cipher *ours, *second, *foreign;
 static struct msg_scratch scratch;
 
 int
@@ -21,11 +21,11 @@ LLVMFuzzerInitialize(int *argc, char ***argv)
 
 	(void)argc;
 	(void)argv;
-	if (seal_init(getenv("FUZZ_LIBCRYPTO") != NULL, &why) == -1)
+	if (cipher_init(getenv("FUZZ_LIBCRYPTO") != NULL, &why) == -1)
 		return 1;
-	ours = seal_new(keys, 2);
-	second = seal_new(keys + 1, 1);
-	foreign = seal_new(keys + 2, 1);
+	ours = cipher_new(keys, 2);
+	second = cipher_new(keys + 1, 1);
+	foreign = cipher_new(keys + 2, 1);
 	return 0;
 }
 
@@ -33,9 +33,9 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct fz f = {data, size};
-	uint8_t how = fz_u8(&f), ad[5], block[CAP + SEAL_OVERHEAD], *exact,
+	uint8_t how = fz_u8(&f), ad[5], block[CAP + CIPHER_OVERHEAD], *exact,
 		*out;
-	struct seal *by = how & 4 ? second : how & 8 ? foreign : ours;
+	struct cipher *by = how & 4 ? second : how & 8 ? foreign : ours;
 	unsigned i, count = 0;
 	size_t len, at;
 	ssize_t n;
@@ -49,9 +49,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		n = (ssize_t)len;
 		changed = true;
 	} else {
-		n = seal_close(by, f.p, len, ad, how & 1 ? sizeof(ad) : 0,
+		n = cipher_encrypt(by, f.p, len, ad, how & 1 ? sizeof(ad) : 0,
 		    block, sizeof(block));
-		must(n == (ssize_t)(len + SEAL_OVERHEAD));
+		must(n == (ssize_t)(len + CIPHER_OVERHEAD));
 	}
 	if (how & 16 && n > 0 && len > 1) {
 		at = (f.p[0] * 256u + f.p[1]) % (size_t)n;
@@ -66,8 +66,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	exact = fz_copy(block, (size_t)n);
 	out = malloc((size_t)n + 1);
-	n = seal_open(ours, exact, (size_t)n, ad, how & 1 ? sizeof(ad) : 0, out,
-	    (size_t)n);
+	n = cipher_decrypt(ours, exact, (size_t)n, ad, how & 1 ? sizeof(ad) : 0,
+	    out, (size_t)n);
 	must(changed ? n == -1 : n == (ssize_t)len);
 	if (n != -1) {
 		must(len == 0 || memcmp(out, f.p, len) == 0);

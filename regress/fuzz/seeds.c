@@ -9,13 +9,8 @@
 
 #include "regress/unit/rig/vec.h"
 
-#include "wesher/proto/message.h"
-#include "wesher/proto/message.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/proto/path_message.h"
-#include "wesher/proto/sync_message.h"
-#include "wesher/proto/trust_message.h"
-#include "wesher/rules/compile.h"
+#include "wesher/proto/proto.h"
+#include "wesher/rules/rules.h"
 #include "regress/fuzz/fuzz.h"
 
 static const char *root;
@@ -240,14 +235,14 @@ events(void)
 
 /* Metadata with all items. */
 static void
-inside_member(void)
+behind_nat_member(void)
 {
 	struct meta m = {.has_pubkey = true,
 	    .has_ext = true,
 	    .attempt = 3,
 	    .has_wgport = true,
 	    .wgport = 7,
-	    .caps = META_SEES_INSIDE,
+	    .caps = META_SUPPORTS_NAT,
 	    .link = 9,
 	    .outer = {{{0}, 51000}, 1000},
 	    .nkeys = 2,
@@ -295,18 +290,18 @@ record_messages(enum record_kind kind, const char *name)
 	    .record = {
 		.sig = {.kind = (uint8_t)kind, .number = 1}, .mesh = {1}}};
 	struct sync_message m = {.sender.name = "node2"};
-	uint8_t b[SUMMARY_MAX + GUEST_REQUEST_MAX], *msg;
+	uint8_t b[SUMMARY_MAX + INVITEE_REQUEST_MAX], *msg;
 	char line[RECORD_BASE64], text[4 * RECORD_BASE64];
 	size_t len;
 
-	s.record.sig.has_twin = kind >= RECORD_OLD_ADMISSION;
+	s.record.sig.has_v1_sig = kind >= RECORD_V1_ADMISSION;
 	strlcpy(s.record.name, name, sizeof(s.record.name));
 	len = summary_put(&s, b);
 	seed("records", "m", 1, b, len);
 	seed("mesh", (char[]){1, (char)(len - 2)}, 2, b + 2, len - 2);
-	seed("records", "m", 1, b, guest_reply_put(&s.record, b));
+	seed("records", "m", 1, b, invitee_reply_put(&s.record, b));
 	seed("records", "m", 1, b,
-	    guest_request_put(&(struct invite_request){.name = "a"}, "b", b));
+	    invitee_request_put(&(struct invite_request){.name = "a"}, "b", b));
 	m.records = (struct slice){b, record_put(&s.record, b)};
 	m.ids = (struct slice){b, RECORD_ID_LEN};
 	seed("records", "r", 1, b, m.records.len);
@@ -348,7 +343,7 @@ records(void)
 	record_messages(RECORD_ADMISSION, "db");
 	record_messages(RECORD_TICKET, "web-*");
 	record_messages(RECORD_SUCCESSION, "");
-	record_messages(RECORD_OLD_EXPULSION, "db");
+	record_messages(RECORD_V1_EXPULSION, "db");
 	seed("records", "l", 1, ledger, sizeof(ledger));
 }
 
@@ -435,7 +430,7 @@ main(int argc, char **argv)
 	hexes("gob-accepted.json", "hex", "meta", "m", 1);
 	hexes("gob-handmade.json", "hex", "meta", "m", 1);
 	TEXT("meta", "X\1\1\1\5\2\2\xca\x6c\3\0\4\4\0\0\0\1");
-	inside_member();
+	behind_nat_member();
 	user_messages();
 	records();
 	path_messages();

@@ -2,9 +2,9 @@
  * The state file: any bytes, as a former gossip process could have left them.
  * What is taken is legal, and written and read again it is the same.
  */
-#include "common/check.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/state/state.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state_int.h"
 #include "regress/fuzz/fuzz.h"
 
 static void

@@ -4,11 +4,8 @@
  */
 #include <ctype.h>
 
-#include "common/addr.h"
-#include "common/check.h"
-#include "priv/logfwd.h"
-#include "common/overlay.h"
-#include "priv/resolv.h"
+#include "common/values/values.h"
+#include "priv/priv.h"
 #include "regress/fuzz/fuzz.h"
 
 /* Nothing of what a terminal or a log would obey. */

@@ -28,12 +28,12 @@
 #include <event2/event.h>
 #include <sodium.h>
 
-#include "common/clock.h"
 #include "common/log.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/net/udp.h"
-#include "wesher/lib/random.h"
-#include "wesher/swim/swim.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/proto/proto.h"
+#include "wesher/swim/swim_int.h"
 #include "regress/lib/swim_defaults.h"
 
 struct options {
@@ -400,23 +400,23 @@ bound(const struct options *o, int type)
 	return fd;
 }
 
-static struct seal *
+static struct cipher *
 sealed_by(const char *key)
 {
 	uint8_t keys[1][CLUSTER_KEY_LEN];
-	struct seal *seal;
+	struct cipher *cipher;
 	const char *why;
 	size_t len;
 
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		errx(1, "%s", why);
 	if (sodium_base642bin(keys[0], sizeof(keys[0]), key, strlen(key), NULL,
 		&len, NULL, sodium_base64_VARIANT_ORIGINAL) == -1 ||
 	    len != sizeof(keys[0]))
 		errx(1, "not a cluster key");
-	if ((seal = seal_new(keys, 1)) == NULL)
+	if ((cipher = cipher_new(keys, 1)) == NULL)
 		errx(1, "no seal");
-	return seal;
+	return cipher;
 }
 
 static size_t
@@ -462,7 +462,7 @@ start(const struct options *o)
 	    .max_members = 16384,
 	    SWIM_DEFAULT_CONFIG};
 
-	net.seal = sealed_by(o->key);
+	net.cipher = sealed_by(o->key);
 	net.udp = bound(o, SOCK_DGRAM);
 	net.tcp = bound(o, SOCK_STREAM);
 	cfg.metalen = metadata(o, meta);

@@ -2,7 +2,7 @@
 #define REGRESS_TABLES_H
 
 /* Empty the tables of wesher-priv, which never does so itself. */
-#include "priv/policy.h"
+#include "priv/priv.h"
 
 static inline void
 vacants_clear(struct vacants *vs)

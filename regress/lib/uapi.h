@@ -3,9 +3,9 @@
 
 #include <unistd.h>
 
-#include "common/uapi_socket.h"
-#include "priv/kernel/uapi.h"
-#include "wesher/launch/userspace.h"
+#include "common/sys/sys.h"
+#include "priv/kernel/kernel_int.h"
+#include "wesher/launch/launch_int.h"
 
 /* The command's connection to a userspace WireGuard, as wesher-priv gets it. */
 static inline void

@@ -11,10 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/handover.h"
-#include "common/hostsmsg.h"
-#include "common/ledger.h"
-#include "common/paths.h"
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
 
 static void
 tried(const char *what, bool succeeded)

@@ -35,12 +35,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "common/base64.h"
-#include "common/fileio.h"
-#include "common/hostname.h"
-#include "priv/hosts/text.h"
-#include "common/seqpacket.h"
-#include "common/wgkey.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "priv/hosts/hosts.h"
 #include "regress/priv/hostile.h"
 
 static struct hostile h;

@@ -17,8 +17,8 @@
 
 #include <sodium.h>
 
-#include "common/overlay.h"
-#include "common/privmsg.h"
+#include "common/boundary/boundary.h"
+#include "common/values/values.h"
 
 #define HOSTILE_KEYS	40
 #define HOSTILE_KNOWN	8

@@ -10,8 +10,9 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "wesher/cli/exec_priv.h"
-#include "wesher/cli/saved_rules.h"
+#include "wesher/cli/cli.h"
+#include "wesher/launch/launch_int.h"
+#include "wesher/options/options.h"
 
 int
 main(int argc, char **argv)

@@ -5,9 +5,10 @@
 #include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
 #include "regress/sim/peek.h"
-#include "wesher/cli/plan.h"
 #include "wesher/report/report.h"
-#include "wesher/rules/compile.h"
+#include "wesher/rules/rules.h"
+#include "wesher/sign/sign_int.h"
+#include "wesher/state/state_int.h"
 
 #define REMEMBERED 65536
 
@@ -59,11 +60,11 @@ identity_of(const struct node *n, const uint8_t *seed)
 }
 
 static struct record
-old_admission(const struct node *n, const struct identity *id, int64_t time)
+v1_admission(const struct node *n, const struct identity *id, int64_t time)
 {
 	struct record r;
 
-	record_from_old(&r, &(struct admission){.time = (uint32_t)time}, id,
+	record_from_v1(&r, &(struct admission){.time = (uint32_t)time}, id,
 	    n->name, strlen(n->name));
 	record_sign(&r, admin_key(0).secret);
 	return r;
@@ -75,8 +76,8 @@ admin_enrol(struct node *n, struct policy *pol, bool admitted)
 {
 	struct host *h = n->host;
 	const struct identity id = identity_of(n, h->pubkey);
-	const struct record r = old_admission(n, &id, host_wall(n));
-	struct state st = {.admission = record_twin(&r)};
+	const struct record r = v1_admission(n, &id, host_wall(n));
+	struct state st = {.admission = record_v1_admission(&r)};
 
 	h->conf.admission = ADMISSION_REQUIRE;
 	h->conf.admins.n = 1;
@@ -102,14 +103,15 @@ host_admit_old(struct cluster *c, unsigned i, int64_t time)
 {
 	struct mesh *m = mesh_of(c, i);
 	struct node *n = cluster_node(c, i);
-	const struct record r = old_admission(n, peek_identity(m), time);
-	char reply[512], id[BASE64_SIZE(sizeof(r.subject))], twin[TWIN_TEXT];
+	const struct record r = v1_admission(n, peek_identity(m), time);
+	char reply[512], id[BASE64_SIZE(sizeof(r.subject))],
+	    v1_sig[V1_SIG_TEXT];
 	bool ok;
 
 	sodium_bin2base64(id, sizeof(id), (const uint8_t *)&r.subject,
 	    sizeof(r.subject), BASE64);
 	ok = mesh_admitted(m, host_now(n),
-	    sim_fmt("%s %s", id, twin_str(&r, twin)), reply, sizeof(reply));
+	    sim_fmt("%s %s", id, v1_sig_str(&r, v1_sig)), reply, sizeof(reply));
 	sim_rearm(n);
 	return ok;
 }
@@ -118,22 +120,23 @@ host_admit_old(struct cluster *c, unsigned i, int64_t time)
 static bool
 begin_plan(struct cluster *c, unsigned by, const char *name, struct plan *p)
 {
-	static struct roster *roster;
+	static struct snapshot *snapshot;
 	struct mesh *m = mesh_of(c, by);
 	char *text = report_records(m, name);
 	json_t *doc = json_loads(text, 0, NULL);
 
-	if (roster == NULL)
-		roster = roster_new();
-	roster_parse(doc, roster);
+	if (snapshot == NULL)
+		snapshot = snapshot_new();
+	snapshot_parse(doc, snapshot);
 	json_decref(doc);
 	free(text);
-	*p = (struct plan){.roster = roster,
+	*p = (struct plan){.snapshot = snapshot,
 	    .trusted = *peek_admins(m),
 	    .ledger = kernel_ledger(host_current->host->k),
 	    .now = (uint32_t)host_wall(host_current)};
 	memcpy(p->signer, admin_key(c->admin_keys).pub, ADMIN_KEY_LEN);
-	return roster_has_mesh(roster) && admins_have(&p->trusted, p->signer);
+	return snapshot_has_mesh(snapshot) &&
+	       admins_have(&p->trusted, p->signer);
 }
 
 static bool
@@ -210,7 +213,7 @@ give_invitation(
 	return &h->conf.invitation;
 }
 
-struct guest {
+struct invitee {
 	unsigned by;
 	char key[BASE64_SIZE(sizeof(struct identity))];
 };
@@ -218,7 +221,7 @@ struct guest {
 static bool
 has_asked(struct cluster *c, void *arg)
 {
-	const struct guest *g = arg;
+	const struct invitee *g = arg;
 	char *text = mesh_invited(mesh_of(c, g->by));
 	const bool found = strstr(text, g->key) != NULL;
 
@@ -232,18 +235,18 @@ host_invite(struct cluster *c, unsigned by, unsigned i)
 	struct node *n = cluster_node(c, i);
 	struct conf *conf = &n->host->conf;
 	struct conf_invitation *inv;
-	struct guest g = {.by = by};
+	struct invitee g = {.by = by};
 	struct identity id;
 	struct plan p;
 
 	if (!begin_plan(c, by, n->name, &p) ||
-	    (!p.roster->has_id &&
+	    (!p.snapshot->has_id &&
 		(!host_admit(c, by) || !begin_plan(c, by, n->name, &p))))
 		return false;
-	inv = give_invitation(c, i, p.roster->mesh, &p.trusted);
+	inv = give_invitation(c, i, p.snapshot->mesh, &p.trusted);
 	strlcpy(inv->by, cluster_node(c, by)->name, sizeof(inv->by));
-	conf->nkeys = p.roster->old_format;
-	conf->old_format_ended |= !p.roster->old_format;
+	conf->nkeys = p.snapshot->uses_v1;
+	conf->v1_ended |= !p.snapshot->uses_v1;
 	memcpy(conf->keys[0], peek_state(mesh_of(c, by))->key, CLUSTER_KEY_LEN);
 	id = identity_of(n, inv->seed);
 	sodium_bin2base64(
@@ -282,7 +285,7 @@ host_use_ticket(struct cluster *c, unsigned i, const struct ticket *t)
 	    c, i, t->record.mesh, &t->admins);
 	struct record *r = &inv->admission;
 
-	n->host->conf.old_format_ended = true;
+	n->host->conf.v1_ended = true;
 	inv->ticket = t->record;
 	*r = (struct record){
 	    .sig = {.kind = RECORD_BY_TICKET,

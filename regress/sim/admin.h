@@ -1,8 +1,8 @@
 #ifndef REGRESS_SIM_ADMIN_H
 #define REGRESS_SIM_ADMIN_H
 
-#include "common/conf.h"
-#include "common/rules.h"
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
 #include "regress/sim/hosts.h"
 
 /*

@@ -32,7 +32,7 @@ end(struct connection *k)
 }
 
 void
-connections_free(struct underlay *u)
+connections_free(struct sim_underlay *u)
 {
 	uint32_t i;
 
@@ -42,7 +42,7 @@ connections_free(struct underlay *u)
 }
 
 static uint32_t
-unused(struct underlay *u)
+unused(struct sim_underlay *u)
 {
 	uint32_t i;
 
@@ -59,7 +59,7 @@ unused(struct underlay *u)
 static bool
 has_addr(const struct cluster *c, unsigned i, const struct ipaddr *a)
 {
-	const struct link *l = c->underlay->link[i];
+	const struct sim_link *l = c->underlay->link[i];
 
 	return a->len == 0 || ipaddr_eq(&l[0].addr[family_of(a)], a) ||
 	       ipaddr_eq(&l[1].addr[family_of(a)], a);
@@ -126,10 +126,10 @@ void
 underlay_stream(struct node *n, uint32_t id, const struct ipport *to,
     const uint8_t *msg, size_t len)
 {
-	struct underlay *u = n->c->underlay;
+	struct sim_underlay *u = n->c->underlay;
 	uint32_t i = unused(u);
 	struct connection *k = &u->conn[i];
-	const struct link *l = link_towards(u, n->i, &to->ip);
+	const struct sim_link *l = link_towards(u, n->i, &to->ip);
 
 	k->used = true;
 	k->node = n->i;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/overlay.h"
+#include "common/values/values.h"
 #include "regress/sim/hosts.h"
 
 /* wesher-priv gives an address to another key only this long after the last

@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/check.h"
-#include "common/overlay.h"
+#include "common/values/values.h"
 #include "regress/sim/hosts.h"
 
 #define NET   "172.16.0.0/20"

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "wesher/proto/stream_frame.h"
+#include "wesher/proto/proto.h"
 #include "regress/sim/sim.h"
 
 #define REPEAT 20
@@ -25,7 +25,7 @@ cpu_now(void)
 }
 
 static void
-unseal(struct seal *s, const uint8_t *frame, size_t n)
+unseal(struct cipher *s, const uint8_t *frame, size_t n)
 {
 	size_t len = frame_length(frame), bodylen;
 	uint8_t *plain = malloc(len), type, *owned = NULL;
@@ -33,7 +33,7 @@ unseal(struct seal *s, const uint8_t *frame, size_t n)
 	ssize_t got;
 
 	sim_assert(plain != NULL && len + FRAME_HEAD == n);
-	got = seal_open(
+	got = cipher_decrypt(
 	    s, frame + FRAME_HEAD, len, frame, FRAME_HEAD, plain, len);
 	sim_assert(got > 0 && msg_stream_unwrap(plain, (size_t)got, 40u << 20,
 				  &type, &body, &bodylen, &owned) == 0);
@@ -47,26 +47,26 @@ codec_cost(struct swim *s, size_t *plain, size_t *sealed)
 {
 	static struct lzw_encoder lzw;
 	static const uint8_t key[1][CLUSTER_KEY_LEN] = {{1}};
-	struct seal *seal;
+	struct cipher *cipher;
 	const char *why;
 	uint8_t *state, *frame;
 	double start;
 	int i;
 
-	sim_assert(seal_init(false, &why) == 0);
-	seal = seal_new(key, 1);
+	sim_assert(cipher_init(false, &why) == 0);
+	cipher = cipher_new(key, 1);
 	state = state_build(s, STATE_ALL, false, plain);
-	sim_assert(seal != NULL && state != NULL);
+	sim_assert(cipher != NULL && state != NULL);
 	start = cpu_now();
 	for (i = 0; i < REPEAT; i++) {
-		frame = frame_seal(seal, &lzw, state, *plain, sealed);
+		frame = frame_encrypt(cipher, &lzw, state, *plain, sealed);
 		sim_assert(frame != NULL);
-		unseal(seal, frame, *sealed);
+		unseal(cipher, frame, *sealed);
 		free(frame);
 	}
 	start = cpu_now() - start;
 	free(state);
-	seal_free(seal);
+	cipher_free(cipher);
 	return start / REPEAT;
 }
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/overlay.h"
-#include "wesher/proto/node_meta.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
 #include "regress/sim/host_int.h"
 
 #define HOSTS  10
@@ -69,7 +69,7 @@ say(struct rage *r, const uint8_t *msg, ssize_t len)
 	sim_assert(len > 0);
 	for (i = 0; i < FORGER; i++)
 		if (all || cluster_random_of(r->c, 2))
-			net_send(cluster_node(r->c, FORGER),
+			node_send(cluster_node(r->c, FORGER),
 			    &cluster_node(r->c, i)->addr, msg, (size_t)len);
 	r->said++;
 }

@@ -23,10 +23,10 @@ on_line(struct cluster *c, unsigned i, enum log_level level, const char *line)
 }
 
 static void
-day(const struct sim_options *o, enum place where, unsigned inside,
+day(const struct sim_options *o, enum place where, unsigned behind_nat,
     unsigned hours)
 {
-	unsigned suspected = 0, n = PUBLIC + inside, i, h, slow = 0;
+	unsigned suspected = 0, n = PUBLIC + behind_nat, i, h, slow = 0;
 	struct hosts_config cfg = {.seed = o->seed,
 	    .level = LOG_L_INFO,
 	    .log = on_line,
@@ -57,7 +57,7 @@ day(const struct sim_options *o, enum place where, unsigned inside,
 	}
 	sim_row("nat_day",
 	    sim_fmt("%u public members, %u behind routers (%s), %lld h", PUBLIC,
-		inside, place_names[where], (long long)hours),
+		behind_nat, place_names[where], (long long)hours),
 	    "-",
 	    sim_fmt("all alive everywhere %s after the last join, %u "
 		    "suspicions, %u not alive everywhere at the end; gossip "
@@ -74,9 +74,9 @@ day(const struct sim_options *o, enum place where, unsigned inside,
 
 /* What a member costs while nothing happens. */
 static void
-idle(const struct sim_options *o, unsigned inside)
+idle(const struct sim_options *o, unsigned behind_nat)
 {
-	const unsigned n = PUBLIC + inside, minutes = 10;
+	const unsigned n = PUBLIC + behind_nat, minutes = 10;
 	unsigned suspected = 0, i, k;
 	struct hosts_config cfg = {.seed = o->seed,
 	    .level = LOG_L_INFO,
@@ -104,7 +104,8 @@ idle(const struct sim_options *o, unsigned inside)
 	    sim_fmt("public: %.0f packets", (double)sent[0] / PUBLIC / minutes),
 	    sim_fmt("inside: %.0f packets, %.1f ms of processor time with the "
 		    "simulator's",
-		(double)sent[1] / inside / minutes, cpu * 1000 / n / minutes),
+		(double)sent[1] / behind_nat / minutes,
+		cpu * 1000 / n / minutes),
 	    "-", SIM_TOLD);
 	cluster_free(c);
 }

@@ -64,7 +64,7 @@ send_numbered(struct cluster *c, unsigned n, int64_t gap)
 
 	for (i = 1; i <= n; i++) {
 		len = msg_put_nack(msg, sizeof(msg), i);
-		net_send(&c->node[0], &c->node[1].addr, msg, (size_t)len);
+		node_send(&c->node[0], &c->node[1].addr, msg, (size_t)len);
 		if (gap > 0)
 			run_for(c, gap);
 	}
@@ -190,9 +190,9 @@ test_mtu(void)
 	struct cluster *c = strangers(2, &seen, NULL);
 
 	set_mtu(c, 1000);
-	net_send(&c->node[0], &c->node[1].addr, msg, 1000 - 57 + 1);
+	node_send(&c->node[0], &c->node[1].addr, msg, 1000 - 57 + 1);
 	ok(queue_next(&c->q) == NEVER, "a packet above the MTU is lost");
-	net_send(&c->node[0], &c->node[1].addr, msg, 1000 - 57);
+	node_send(&c->node[0], &c->node[1].addr, msg, 1000 - 57);
 	ok(queue_next(&c->q) != NEVER, "one of just that size is not");
 	cluster_free(c);
 }

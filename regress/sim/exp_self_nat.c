@@ -4,11 +4,11 @@
  */
 #include <string.h>
 
-#include "priv/kernel/wg.h"
+#include "priv/kernel/kernel.h"
+#include "wesher/fallback/fallback.h"
 #include "regress/sim/places.h"
 #include "regress/sim/underlay.h"
 #include "regress/sim/world.h"
-#include "wesher/carrier/carrier.h"
 
 #define WG 51820
 
@@ -30,10 +30,10 @@ at(const char *text)
 	return a;
 }
 
-static struct nat
+static struct nat_table
 router(enum nat_kind kind)
 {
-	struct nat r = {.kind = kind,
+	struct nat_table r = {.kind = kind,
 	    .outer = at("80.0.0.1:1").ip,
 	    .life = NAT_LIFE,
 	    .seed = 1};
@@ -45,7 +45,7 @@ router(enum nat_kind kind)
 
 /* The outer port of a packet from this inner end, or 0. */
 static uint16_t
-out(struct nat *r, int64_t now, const char *from, const char *to)
+out(struct nat_table *r, int64_t now, const char *from, const char *to)
 {
 	struct nat_packet p = {.src = at(from), .dst = at(to)};
 
@@ -56,7 +56,7 @@ out(struct nat *r, int64_t now, const char *from, const char *to)
 
 /* Does a packet to this outer port reach that inner end? */
 static bool
-in(struct nat *r, int64_t now, const char *from, uint16_t port,
+in(struct nat_table *r, int64_t now, const char *from, uint16_t port,
     const char *inner)
 {
 	struct nat_packet p = {.src = at(from), .dst = {r->outer, port}};
@@ -73,7 +73,7 @@ in(struct nat *r, int64_t now, const char *from, uint16_t port,
 static void
 test_restricted(void)
 {
-	struct nat r = router(NAT_RESTRICTED);
+	struct nat_table r = router(NAT_RESTRICTED);
 	uint16_t other;
 
 	ok(!in(&r, 0, X, WG, A), "a packet that nobody asked for is dropped");
@@ -95,7 +95,7 @@ test_restricted(void)
 static void
 test_open_input(void)
 {
-	struct nat r = router(NAT_OPEN_INPUT);
+	struct nat_table r = router(NAT_OPEN_INPUT);
 	uint16_t port;
 
 	ok(!in(&r, 0, X, WG, A), "open input: the packet ends at the router");
@@ -111,8 +111,8 @@ test_open_input(void)
 static void
 test_others(void)
 {
-	struct nat s = router(NAT_SYMMETRIC), c = router(NAT_FULL_CONE);
-	struct nat f = router(NAT_FORWARD), w = router(NAT_FIREWALL);
+	struct nat_table s = router(NAT_SYMMETRIC), c = router(NAT_FULL_CONE);
+	struct nat_table f = router(NAT_FORWARD), w = router(NAT_FIREWALL);
 	uint16_t x = out(&s, 0, A, X), y = out(&s, 0, A, Y);
 	struct nat_packet p = {.src = at(X), .dst = at(Y)}, back = p;
 
@@ -139,7 +139,7 @@ test_others(void)
 static void
 test_look(void)
 {
-	struct nat r = router(NAT_OPEN_INPUT);
+	struct nat_table r = router(NAT_OPEN_INPUT);
 	struct nat_packet p = {.src = at(X), .dst = {r.outer, WG}};
 
 	ok(!nat_in(&r, 0, &p, true) && out(&r, 0, A, X) == WG,
@@ -189,7 +189,7 @@ test_throw_away(void)
 	struct hosts_config cfg = {.seed = 1, .level = LOG_L_ERROR};
 	struct cluster *c = hosts_new(2, &cfg);
 	struct wg_change ch = {.op = WG_ADD, .peer.keepalive = 1};
-	struct nat *r;
+	struct nat_table *r;
 
 	place_host(c, 1, AT_RESTRICTED);
 	r = &c->underlay->router[0].nat[V4];
@@ -210,19 +210,19 @@ static bool
 carried(struct cluster *c, uint32_t conn)
 {
 	struct nat_packet p = {
-	    .dst = {carrier_remote_addr(conn, WG), CARRIER_PORT}};
+	    .dst = {fallback_remote_addr(conn, WG), FALLBACK_PORT}};
 	int64_t us;
 
-	if (carrier_send(c, 1, &p, false, &us) != 0 || p.dst.port != WG)
+	if (fallback_send(c, 1, &p, false, &us) != 0 || p.dst.port != WG)
 		return false;
 	p = (struct nat_packet){false, p.dst, p.src};
-	return carrier_send(c, 0, &p, false, &us) == 1;
+	return fallback_send(c, 0, &p, false, &us) == 1;
 }
 
 static void
-test_carrier(void)
+test_fallback(void)
 {
-	const uint32_t conn = CARRIER_CONN(3, 1);
+	const uint32_t conn = FALLBACK_CONN(3, 1);
 	struct hosts_config cfg = {.seed = 1, .level = LOG_L_ERROR};
 	struct cluster *c = hosts_new(2, &cfg);
 	const int r = place_host(c, 1, AT_RESTRICTED);
@@ -234,9 +234,9 @@ test_carrier(void)
 	    .dst = at(X)};
 
 	router_config(c, r)->no_udp = true;
-	carrier_take(&c->node[0], &stream, CARRIER_CONN(7, 9));
+	fallback_take(&c->node[0], &stream, FALLBACK_CONN(7, 9));
 	stream.kind = P_REPLY;
-	carrier_take(&c->node[1], &stream, conn);
+	fallback_take(&c->node[1], &stream, conn);
 	run_for(c, 600 * SEC);
 	ok(carried(c, conn), "TCP carries datagrams where UDP is dropped");
 	router_config(c, r)->dead[V4] = true;
@@ -340,7 +340,7 @@ main(void)
 	test_look();
 	test_tunnels();
 	test_throw_away();
-	test_carrier();
+	test_fallback();
 	test_model();
 	test_seed();
 	printf("1..%u\n", tests);

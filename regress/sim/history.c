@@ -100,7 +100,7 @@ invite(struct history *h, unsigned by, unsigned i)
 	x->has_backup = false;
 	if (!host_invite(h->c, by, i)) {
 		/* The invitation of the old format has given it the cluster key. */
-		if (h->old_format)
+		if (h->uses_v1)
 			x->fate = x->fate == FATE_UNUSED ? FATE_UNUSED
 							 : FATE_EITHER;
 		return false;
@@ -171,7 +171,7 @@ end_ticket(struct history *h, unsigned by, unsigned other)
 static bool
 sign_again(struct history *h, unsigned by, unsigned other)
 {
-	const bool replace = !h->old_format || other % 2 == 0;
+	const bool replace = !h->uses_v1 || other % 2 == 0;
 	bool known[HISTORY_HOSTS], ticket_known[HISTORY_TICKETS];
 	const struct record *r;
 	unsigned i;
@@ -190,7 +190,7 @@ sign_again(struct history *h, unsigned by, unsigned other)
 	if (!known[0] || !known[1] ||
 	    !(replace ? host_replace_admin(h->c, by) : host_upgrade(h->c, by)))
 		return false;
-	h->old_format = false;
+	h->uses_v1 = false;
 	for (i = 0; i < HISTORY_TICKETS; i++)
 		if (!ticket_known[i])
 			h->ticket_fate[i] = FATE_EITHER;
@@ -364,13 +364,13 @@ first_members(struct history *h)
 
 	start_member(h->c, 0);
 	run_for(h->c, SEC);
-	if (!h->old_format) {
+	if (!h->uses_v1) {
 		sim_assert(host_admit(h->c, 0));
 		signed_for(h, 0, 0, FATE_MEMBER);
 	}
 	h->host[0].fate = FATE_MEMBER;
 	for (i = 1; i < FIRST_MEMBERS; i++) {
-		if (h->old_format)
+		if (h->uses_v1)
 			start_member(h->c, i);
 		else
 			sim_assert(invite(h, 0, i));
@@ -394,7 +394,7 @@ history_begin(struct history *h, uint64_t seed, unsigned verbose)
 	    .arg = h};
 	unsigned i, k;
 
-	*h = (struct history){.verbose = verbose, .old_format = seed % 3 == 0};
+	*h = (struct history){.verbose = verbose, .uses_v1 = seed % 3 == 0};
 	h->c = hosts_new(HISTORY_HOSTS, &cfg);
 	for (i = 0; i < HISTORY_HOSTS; i++) {
 		h->host[i].ticket = -1;

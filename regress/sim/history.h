@@ -35,7 +35,7 @@ struct history {
 	} host[HISTORY_HOSTS];
 	struct ticket ticket[HISTORY_TICKETS];
 	enum fate ticket_fate[HISTORY_TICKETS];
-	bool old_format, is_cut;
+	bool uses_v1, is_cut;
 	unsigned commands; /* that were accepted */
 	const char *broken; /* the first rule that did not hold; or NULL */
 };

@@ -8,11 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/overlay.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/lib/random.h"
+#include "common/values/values.h"
+#include "wesher/lib/lib.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state_int.h"
+#include "wesher/net/net_int.h"
 #include "regress/sim/underlay.h"
-#include "wesher/state/start_state.h"
 
 #define EPOCH	  1790000000 /* the start, in seconds since 1970 */
 #define CLOCK_OFF (20 * US_PER_MS)
@@ -78,7 +79,7 @@ on_wall(void)
 static void
 on_send(const struct ipport *to, const uint8_t *plain, size_t len)
 {
-	net_send(host_current, to, plain, len);
+	node_send(host_current, to, plain, len);
 }
 
 static void
@@ -87,7 +88,7 @@ on_call(const struct ipport *to, const uint8_t *plain, size_t len)
 	if (host_current->c->underlay != NULL)
 		underlay_call(host_current, to, plain, len);
 	else
-		net_send(host_current, to, plain, len);
+		node_send(host_current, to, plain, len);
 }
 
 static int
@@ -99,9 +100,9 @@ on_relay(const struct relay_request *r)
 }
 
 static uint16_t
-on_carrier_port(void)
+on_fallback_port(void)
 {
-	return host_current->c->underlay != NULL ? CARRIER_PORT : 0;
+	return host_current->c->underlay != NULL ? FALLBACK_PORT : 0;
 }
 
 static int
@@ -110,13 +111,13 @@ on_carry(uint32_t conn, bool accepted)
 	const struct parcel *stream = host_current->host->stream;
 
 	sim_assert(stream != NULL && accepted == (stream->kind == P_REQUEST));
-	return carrier_take(host_current, stream, conn);
+	return fallback_take(host_current, stream, conn);
 }
 
 static void
 on_carry_end(uint32_t conn)
 {
-	carrier_close(host_current, conn);
+	fallback_close(host_current, conn);
 }
 
 /* The simulated carrier asks the kernel for the port. */
@@ -129,7 +130,7 @@ on_carry_to(uint16_t wgport)
 static void
 on_stream(uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len)
 {
-	net_stream(host_current, id, SWIM_STREAM_PUSHPULL, to, msg, len);
+	node_stream(host_current, id, SWIM_STREAM_PUSHPULL, to, msg, len);
 }
 
 static void
@@ -178,13 +179,13 @@ on_reaches(const struct ipaddr *ip)
 static void
 on_use_keys(const struct state *s)
 {
-	uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN];
+	uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN];
 	struct host *h = host_current->host;
 	unsigned i;
 
 	h->nkeys = old_keys_all(s, all);
 	for (i = 0; i < h->nkeys; i++)
-		h->cluster_key[i] = seal_key_id(all[i]);
+		h->cluster_key[i] = cipher_key_id(all[i]);
 	sim_assert((h->had = reallocarray(
 			h->had, h->nhad + 1, sizeof(*h->had))) != NULL);
 	h->had[h->nhad++] = h->cluster_key[0];
@@ -269,7 +270,7 @@ static const struct self_ops host_ops = {
     .send = on_send,
     .dial_back = on_call,
     .relay = on_relay,
-    .carrier_port = on_carrier_port,
+    .fallback_port = on_fallback_port,
     .carry = on_carry,
     .carry_end = on_carry_end,
     .carry_to = on_carry_to,
@@ -352,7 +353,7 @@ choose_keys(struct host *h, struct state *st)
 	if (l != NULL && !check_is_zero(l->head.mesh, MESH_ID_LEN)) {
 		ledger_follow(l, &conf->admins);
 		memcpy(conf->mesh, l->head.mesh, MESH_ID_LEN);
-		conf->old_format_ended |= l->head.old_format_ended;
+		conf->v1_ended |= l->head.v1_ended;
 	}
 	if (start_state_choose_mesh(
 		conf, conf->nkeys > 0 ? conf->keys[0] : NULL, st))
@@ -395,7 +396,7 @@ host_stop(struct node *n)
 	mesh_free(n->host->mesh);
 	n->host->conf.invitation.is_new = false;
 	if (n->c->underlay != NULL) {
-		carrier_close(n, 0);
+		fallback_close(n, 0);
 		relay_end(n);
 	}
 	n->host->mesh = NULL;

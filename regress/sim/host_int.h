@@ -1,12 +1,12 @@
 #ifndef REGRESS_SIM_HOST_INT_H
 #define REGRESS_SIM_HOST_INT_H
 
-#include "common/clock.h"
-#include "common/handover.h"
-#include "common/ledger.h"
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+#include "wesher/mesh/mesh_int.h"
 /* The membership code has a STATE_NONE, too. */
 #define STATE_NONE STATE_NO_FILE
-#include "wesher/mesh/mesh.h"
 #undef STATE_NONE
 #include "regress/sim/hosts.h"
 #include "regress/sim/sim_int.h"
@@ -33,7 +33,7 @@ struct host {
 	unsigned lines[LOG_L_DEBUG + 1], changes;
 	/* Its cluster keys by name, the first seals; and the one that opened what
 	 * is being handled. */
-	uint32_t cluster_key[SEAL_KEYS], heard;
+	uint32_t cluster_key[CIPHER_KEYS_MAX], heard;
 	unsigned nkeys;
 	uint32_t *had; /* all that it ever used */
 	size_t nhad;

@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/seqpacket.h"
-#include "priv/kernel/nftables.h"
-#include "common/wgkey.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "priv/kernel/kernel.h"
 #include "priv/priv.h"
-#include "wesher/net/priv_client.h"
+#include "wesher/net/net.h"
 #include "regress/lib/tables.h"
 #include "regress/sim/underlay.h"
 
@@ -92,7 +92,7 @@ priv_request(union priv_msg *m, enum priv_type type)
 	return k->seq;
 }
 
-/* These replace common/seqpacket.c. */
+/* These replace common/sys/seqpacket.c. */
 ssize_t
 seqpacket_recv(int fd, void *buf, size_t cap)
 {
@@ -478,10 +478,10 @@ adopt(const struct node *n, struct priv *p, struct priv *old)
 static void
 list_links(const struct node *n, struct priv_net *net)
 {
-	const struct underlay *u = n->c->underlay;
-	const struct link *up[FAMILIES] = {
+	const struct sim_underlay *u = n->c->underlay;
+	const struct sim_link *up[FAMILIES] = {
 	    link_default(u, n->i, V4), link_default(u, n->i, V6)};
-	const struct link *l;
+	const struct sim_link *l;
 	unsigned f;
 
 	for (l = u->link[n->i]; l < u->link[n->i] + LINKS; l++) {
@@ -561,7 +561,7 @@ kernel_start(struct node *n)
 	k->pol.admins = h->conf.admins;
 	k->pol.only_warn = h->conf.admission == ADMISSION_WARN;
 	p->wgkey = &k->key;
-	k->pol.carrier_port = n->c->underlay != NULL ? CARRIER_PORT : 0;
+	k->pol.fallback_port = n->c->underlay != NULL ? FALLBACK_PORT : 0;
 	p->env.pol = &k->pol;
 	p->env.ifindex = SIM_IFINDEX;
 	p->said = (struct bucket){.rate = 1, .burst = 100};

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/conf.h"
+#include "common/boundary/boundary.h"
 #include "regress/sim/nat.h"
 #include "regress/sim/sim_int.h"
 
@@ -22,7 +22,7 @@ struct nat_entry {
 static const struct ipport any;
 
 static struct nat_entry **
-bucket(struct nat *r, const struct ipport *remote)
+bucket(struct nat_table *r, const struct ipport *remote)
 {
 	unsigned h = remote->port, i;
 
@@ -47,7 +47,7 @@ expire(struct nat_entry **at, int64_t now)
 
 /* Find by remote end and, unless NULL, the inner end or (0: any) outer port. */
 static struct nat_entry *
-find(struct nat *r, int64_t now, bool tcp, const struct ipport *remote,
+find(struct nat_table *r, int64_t now, bool tcp, const struct ipport *remote,
     const struct ipport *inner, uint16_t port)
 {
 	struct nat_entry *e;
@@ -63,13 +63,13 @@ find(struct nat *r, int64_t now, bool tcp, const struct ipport *remote,
 }
 
 static void
-renew(const struct nat *r, int64_t now, struct nat_entry *e)
+renew(const struct nat_table *r, int64_t now, struct nat_entry *e)
 {
 	e->until = now + (e->tcp ? TCP_LIFE : r->life);
 }
 
 static void
-add(struct nat *r, int64_t now, const struct nat_entry *what)
+add(struct nat_table *r, int64_t now, const struct nat_entry *what)
 {
 	struct nat_entry **at = bucket(r, &what->remote);
 	struct nat_entry *e = malloc(sizeof(*e));
@@ -83,7 +83,7 @@ add(struct nat *r, int64_t now, const struct nat_entry *what)
 }
 
 static uint16_t
-free_port(struct nat *r, int64_t now, const struct nat_packet *p,
+free_port(struct nat_table *r, int64_t now, const struct nat_packet *p,
     const struct ipport *to)
 {
 	uint16_t port = p->src.port;
@@ -100,7 +100,7 @@ free_port(struct nat *r, int64_t now, const struct nat_packet *p,
 }
 
 bool
-nat_out(struct nat *r, int64_t now, struct nat_packet *p, bool look)
+nat_out(struct nat_table *r, int64_t now, struct nat_packet *p, bool look)
 {
 	const struct ipport *to = r->kind == NAT_FULL_CONE ? &any : &p->dst;
 	struct nat_entry *e, new;
@@ -127,7 +127,7 @@ nat_out(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 }
 
 static bool
-is_forwarded(const struct nat *r, const struct nat_packet *p)
+is_forwarded(const struct nat_table *r, const struct nat_packet *p)
 {
 	const uint16_t port = p->dst.port;
 
@@ -141,7 +141,7 @@ is_forwarded(const struct nat *r, const struct nat_packet *p)
 
 /* A packet that belongs to no entry. */
 static bool
-unsolicited(struct nat *r, int64_t now, struct nat_packet *p, bool look)
+unsolicited(struct nat_table *r, int64_t now, struct nat_packet *p, bool look)
 {
 	struct nat_entry e = {
 	    .tcp = p->tcp, .port = p->dst.port, .remote = p->src};
@@ -159,7 +159,7 @@ unsolicited(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 }
 
 bool
-nat_in(struct nat *r, int64_t now, struct nat_packet *p, bool look)
+nat_in(struct nat_table *r, int64_t now, struct nat_packet *p, bool look)
 {
 	const struct ipport *from = r->kind == NAT_FULL_CONE ? &any : &p->src;
 	const struct ipport *to = r->kind == NAT_FIREWALL ? &p->dst : NULL;
@@ -176,7 +176,7 @@ nat_in(struct nat *r, int64_t now, struct nat_packet *p, bool look)
 }
 
 void
-nat_clear(struct nat *r)
+nat_clear(struct nat_table *r)
 {
 	unsigned i;
 

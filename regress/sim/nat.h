@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/addr.h"
+#include "common/values/values.h"
 
 /*
  * A router as a function of its table, the time (us) and a packet. Ports are
@@ -33,7 +33,7 @@ struct nat_packet {
 #define NAT_BUCKETS 64
 #define NAT_LIFE    30000000 /* us; common routers forget UDP after that */
 
-struct nat {
+struct nat_table {
 	enum nat_kind kind;
 	struct ipaddr outer; /* if it translates */
 	/* The inner host that gets all ports (NAT_FORWARD) or wesher's; len 0:
@@ -59,9 +59,9 @@ nat_translates(enum nat_kind kind)
  * to the router itself. `look` asks what would happen and changes nothing; a
  * random port that does not exist yet counts as a drop then.
  */
-bool nat_out(struct nat *r, int64_t now, struct nat_packet *p, bool look);
-bool nat_in(struct nat *r, int64_t now, struct nat_packet *p, bool look);
+bool nat_out(struct nat_table *r, int64_t now, struct nat_packet *p, bool look);
+bool nat_in(struct nat_table *r, int64_t now, struct nat_packet *p, bool look);
 /* The table is lost. */
-void nat_clear(struct nat *r);
+void nat_clear(struct nat_table *r);
 
 #endif

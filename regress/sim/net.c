@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/seal.h"
+#include "wesher/proto/proto.h"
 #include "regress/sim/host_int.h"
 
 #define UDP_HEADERS    28 /* IPv4 and UDP */
@@ -135,7 +135,8 @@ packet_put(struct cluster *c, struct node *from, struct node *to, uint32_t key,
 }
 
 void
-net_send(void *arg, const struct ipport *addr, const uint8_t *plain, size_t len)
+node_send(
+    void *arg, const struct ipport *addr, const uint8_t *plain, size_t len)
 {
 	struct node *n = arg, *to;
 	struct cluster *c = n->c;
@@ -144,7 +145,7 @@ net_send(void *arg, const struct ipport *addr, const uint8_t *plain, size_t len)
 
 	sim_assert(len <= MSG_PLAIN_MAX);
 	n->packets++;
-	n->bytes += len + SEAL_OVERHEAD + UDP_HEADERS;
+	n->bytes += len + CIPHER_OVERHEAD + UDP_HEADERS;
 	if (c->underlay != NULL) {
 		underlay_gossip(n, addr, plain, len);
 		return;
@@ -156,7 +157,7 @@ net_send(void *arg, const struct ipport *addr, const uint8_t *plain, size_t len)
 	sim_digest(c, len);
 	if (c->cfg.packet != NULL)
 		c->cfg.packet(c, n->i, to->i, plain, len);
-	if (len + SEAL_OVERHEAD + UDP_HEADERS > c->net.mtu ||
+	if (len + CIPHER_OVERHEAD + UDP_HEADERS > c->net.mtu ||
 	    net_is_cut(c, n, to) || net_loses(c, n, to))
 		return;
 	packet_put(c, n, to, key, plain, len);
@@ -279,7 +280,7 @@ stream_open(struct cluster *c, struct node *n, struct node *to, uint32_t id,
 }
 
 void
-net_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
+node_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
     const struct ipport *addr, const uint8_t *msg, size_t len)
 {
 	struct node *n = arg;
@@ -292,7 +293,7 @@ net_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 		return;
 	}
 	n->streams++;
-	n->stream_bytes += len + SEAL_OVERHEAD + STREAM_HEADERS;
+	n->stream_bytes += len + CIPHER_OVERHEAD + STREAM_HEADERS;
 	sim_digest(c, (uint64_t)c->now ^ (uint64_t)n->i << 40);
 	sim_digest(c, len);
 	if (c->underlay != NULL) {
@@ -340,7 +341,7 @@ take_request(struct cluster *c, struct node *n, struct parcel *p)
 		closed(c, n, p);
 		return;
 	}
-	n->stream_bytes += len + SEAL_OVERHEAD + STREAM_HEADERS;
+	n->stream_bytes += len + CIPHER_OVERHEAD + STREAM_HEADERS;
 	us = segment(c, n, asker);
 	if (net_is_cut(c, n, asker) || us == NEVER) {
 		free(reply);

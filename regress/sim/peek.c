@@ -23,10 +23,10 @@ peek_identity(const struct mesh *m)
 uint32_t
 peek_knock(struct mesh *m, const struct ipport *to)
 {
-	const struct knock *k = m->trust.door.knock;
+	const struct enrol_request *k = m->trust.enrolment.request;
 
-	for (; k < m->trust.door.knock + KNOCKS_MAX; k++)
-		if (k->step != KNOCK_FREE && ipport_cmp(&k->to, to) == 0)
+	for (; k < m->trust.enrolment.request + ENROL_REQUESTS_MAX; k++)
+		if (k->step != ENROL_FREE && ipport_cmp(&k->to, to) == 0)
 			return k->stream;
 	return 0;
 }

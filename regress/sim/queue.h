@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/addr.h"
-#include "wesher/proto/message.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
 
 /*
  * Events to come: a heap of parcels (packets and streams under way) by time and

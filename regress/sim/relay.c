@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "regress/sim/underlay.h"
-#include "wesher/relay/pair.h"
+#include "wesher/relay/relay_int.h"
 
 /* A message has its parcel's head after the indexes. */
 #define HEAD_OFFSET 12
@@ -23,7 +23,7 @@ struct relay {
 static struct relay *
 find(const struct node *n, uint16_t port)
 {
-	const struct underlay *u = n->c->underlay;
+	const struct sim_underlay *u = n->c->underlay;
 	unsigned k;
 
 	for (k = 0; k < u->nrelays; k++)
@@ -35,7 +35,7 @@ find(const struct node *n, uint16_t port)
 void
 relay_set(struct node *n, const struct relay_request *req)
 {
-	struct underlay *u = n->c->underlay;
+	struct sim_underlay *u = n->c->underlay;
 	struct relay *r = find(n, req->port);
 	unsigned k;
 
@@ -48,15 +48,15 @@ relay_set(struct node *n, const struct relay_request *req)
 	}
 	relay_pair_apply(&r->pair, req, n->c->now);
 	for (k = 0; k < 2; k++)
-		if (req->knock[k] != 0 && req->side[k].len == 16)
+		if (req->punch[k] != 0 && req->side[k].len == 16)
 			tunnels_send_unreadable(n, req->port,
-			    &(struct ipport){req->side[k], req->knock[k]});
+			    &(struct ipport){req->side[k], req->punch[k]});
 }
 
 void
 relay_end(struct node *n)
 {
-	struct underlay *u = n->c->underlay;
+	struct sim_underlay *u = n->c->underlay;
 	unsigned k;
 
 	for (k = u->nrelays; k-- > 0;)

@@ -51,9 +51,9 @@ ipv6(bool global, unsigned site, unsigned subnet, unsigned host)
 
 /* The address with this last byte in the router's LAN. */
 static struct ipaddr
-lan_addr(const struct underlay *u, unsigned r, enum family f, unsigned last)
+lan_addr(const struct sim_underlay *u, unsigned r, enum family f, unsigned last)
 {
-	const struct router *at = &u->router[r];
+	const struct sim_router *at = &u->router[r];
 	const bool translates = nat_translates(at->cfg.kind[f]);
 
 	if (at->cfg.kind[f] == NAT_ABSENT)
@@ -67,9 +67,9 @@ lan_addr(const struct underlay *u, unsigned r, enum family f, unsigned last)
 }
 
 static void
-set_addresses(struct underlay *u, unsigned r)
+set_addresses(struct sim_underlay *u, unsigned r)
 {
-	struct router *at = &u->router[r];
+	struct sim_router *at = &u->router[r];
 	const int out = at->cfg.outside;
 	unsigned f, last;
 
@@ -87,10 +87,10 @@ set_addresses(struct underlay *u, unsigned r)
 		at->nat[f].outer = lan_addr(u, (unsigned)out, f, last);
 }
 
-static struct underlay *
+static struct sim_underlay *
 underlay(struct cluster *c)
 {
-	struct underlay *u = c->underlay;
+	struct sim_underlay *u = c->underlay;
 	unsigned i;
 
 	if (u != NULL)
@@ -111,7 +111,7 @@ underlay(struct cluster *c)
 void
 underlay_free(struct cluster *c)
 {
-	struct underlay *u = c->underlay;
+	struct sim_underlay *u = c->underlay;
 	unsigned i;
 
 	if (u == NULL)
@@ -142,14 +142,14 @@ router_plain(enum nat_kind kind, int outside)
 unsigned
 router_add(struct cluster *c, const struct router_config *cfg)
 {
-	struct underlay *u = underlay(c);
+	struct sim_underlay *u = underlay(c);
 	unsigned r = u->nrouters++, f;
 
 	u->router = reallocarray(u->router, u->nrouters, sizeof(*u->router));
 	sim_assert(u->router != NULL && cfg->outside < (int)r && r < INT16_MAX);
-	u->router[r] = (struct router){.cfg = *cfg};
+	u->router[r] = (struct sim_router){.cfg = *cfg};
 	for (f = 0; f < FAMILIES; f++)
-		u->router[r].nat[f] = (struct nat){.kind = cfg->kind[f],
+		u->router[r].nat[f] = (struct nat_table){.kind = cfg->kind[f],
 		    .life = cfg->life,
 		    .seed = c->seed ^ (r + f * INT16_MAX)};
 	set_addresses(u, r);
@@ -190,9 +190,9 @@ router_reboot(struct cluster *c, unsigned r)
 static void
 configure(struct cluster *c, unsigned i)
 {
-	struct underlay *u = c->underlay;
+	struct sim_underlay *u = c->underlay;
 	struct node *n = &c->node[i];
-	struct link *l;
+	struct sim_link *l;
 	unsigned f;
 
 	for (l = u->link[i]; l < u->link[i] + LINKS; l++) {
@@ -211,7 +211,7 @@ configure(struct cluster *c, unsigned i)
 }
 
 static bool
-is_linked(const struct underlay *u, unsigned i, int r)
+is_linked(const struct sim_underlay *u, unsigned i, int r)
 {
 	return u->link[i][0].router == r || u->link[i][1].router == r;
 }
@@ -219,7 +219,7 @@ is_linked(const struct underlay *u, unsigned i, int r)
 void
 router_readdress(struct cluster *c, unsigned r)
 {
-	struct underlay *u = c->underlay;
+	struct sim_underlay *u = c->underlay;
 	unsigned i;
 
 	router_reboot(c, r);
@@ -233,7 +233,7 @@ router_readdress(struct cluster *c, unsigned r)
 static bool
 is_leased(const struct cluster *c, int r, unsigned lease)
 {
-	const struct link *l;
+	const struct sim_link *l;
 	unsigned i, k;
 
 	for (i = 0; i < c->n; i++)
@@ -246,11 +246,11 @@ is_leased(const struct cluster *c, int r, unsigned lease)
 }
 
 /* A host keeps its address on a link that it has, else it gets the lowest. */
-static struct link
+static struct sim_link
 link_to(const struct cluster *c, unsigned i, int r)
 {
-	const struct link *had = c->underlay->link[i];
-	struct link l = {.router = r, .lease = FIRST_HOST};
+	const struct sim_link *had = c->underlay->link[i];
+	struct sim_link l = {.router = r, .lease = FIRST_HOST};
 	unsigned k;
 
 	sim_assert(r < (int)routers_count(c));
@@ -266,8 +266,8 @@ link_to(const struct cluster *c, unsigned i, int r)
 void
 host_connect(struct cluster *c, unsigned i, int first, int second)
 {
-	struct underlay *u = underlay(c);
-	const struct link l[LINKS] = {
+	struct sim_underlay *u = underlay(c);
+	const struct sim_link l[LINKS] = {
 	    link_to(c, i, first), link_to(c, i, second)};
 
 	sim_assert(first != NO_LINK && first != second);
@@ -294,10 +294,10 @@ host_link_addr(
 	return c->underlay->link[i][link].addr[f];
 }
 
-const struct link *
-link_default(const struct underlay *u, unsigned i, enum family f)
+const struct sim_link *
+link_default(const struct sim_underlay *u, unsigned i, enum family f)
 {
-	const struct link *l;
+	const struct sim_link *l;
 
 	for (l = u->link[i]; l < u->link[i] + LINKS; l++)
 		if (l->addr[f].len != 0)
@@ -305,11 +305,11 @@ link_default(const struct underlay *u, unsigned i, enum family f)
 	return NULL;
 }
 
-const struct link *
-link_towards(const struct underlay *u, unsigned i, const struct ipaddr *to)
+const struct sim_link *
+link_towards(const struct sim_underlay *u, unsigned i, const struct ipaddr *to)
 {
 	const enum family f = family_of(to);
-	const struct link *l;
+	const struct sim_link *l;
 
 	for (l = u->link[i]; l < u->link[i] + LINKS; l++)
 		if (l->router >= 0 &&
@@ -321,8 +321,8 @@ link_towards(const struct underlay *u, unsigned i, const struct ipaddr *to)
 struct ipaddr
 host_outer_addr(const struct cluster *c, unsigned i, enum family f)
 {
-	const struct underlay *u = c->underlay;
-	const struct link *l = link_default(u, i, f);
+	const struct sim_underlay *u = c->underlay;
+	const struct sim_link *l = link_default(u, i, f);
 	struct ipaddr a = {0};
 	int r;
 
@@ -337,7 +337,7 @@ host_outer_addr(const struct cluster *c, unsigned i, enum family f)
 
 /* The slot of the address in the hash table, or the free one that it gets. */
 static struct owner *
-slot(const struct underlay *u, int scope, const struct ipaddr *a)
+slot(const struct sim_underlay *u, int scope, const struct ipaddr *a)
 {
 	unsigned h = (unsigned)scope, k;
 	struct owner *o;
@@ -354,11 +354,11 @@ slot(const struct underlay *u, int scope, const struct ipaddr *a)
 
 /* Enter the way to a host's address into each network outside of it. */
 static void
-enter(struct underlay *u, unsigned i, int r, struct ipaddr a)
+enter(struct sim_underlay *u, unsigned i, int r, struct ipaddr a)
 {
 	const enum family f = family_of(&a);
 	struct hop hop = {.host = (int)i, .router = NOBODY};
-	struct router *at;
+	struct sim_router *at;
 
 	for (; a.len != 0; r = at->cfg.outside) {
 		*slot(u, r, &a) = (struct owner){a, r, hop};
@@ -378,7 +378,7 @@ enter(struct underlay *u, unsigned i, int r, struct ipaddr a)
 static void
 index_owners(const struct cluster *c)
 {
-	struct underlay *u = c->underlay;
+	struct sim_underlay *u = c->underlay;
 	unsigned i, k, f;
 
 	free(u->owner);

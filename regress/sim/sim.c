@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/node_meta.h"
+#include "wesher/proto/proto.h"
+#include "wesher/join/join_int.h"
 #include "regress/lib/swim_defaults.h"
 #include "regress/sim/host_int.h"
 
@@ -68,8 +69,8 @@ node_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 }
 
 static const struct swim_ops node_ops = {
-    .send = net_send,
-    .stream = net_stream,
+    .send = node_send,
+    .stream = node_stream,
     .event = node_event,
     .join_done = node_join_done,
     .traits = node_traits,

@@ -1,7 +1,7 @@
 #ifndef REGRESS_SIM_INT_H
 #define REGRESS_SIM_INT_H
 
-#include "wesher/join/seeds.h"
+#include "wesher/join/join.h"
 #include "regress/sim/queue.h"
 #include "regress/sim/sim.h"
 
@@ -34,7 +34,7 @@ struct cluster {
 	unsigned hint; /* the member that was not done when last asked */
 	unsigned dark_hint; /* the same for tunnels */
 	struct hosts *hosts; /* NULL: members have no daemon */
-	struct underlay *underlay; /* NULL: no routers */
+	struct sim_underlay *underlay; /* NULL: no routers */
 	FILE *trace; /* of its packets, or NULL */
 };
 
@@ -74,8 +74,8 @@ void sim_rearm(struct node *n);
 
 /* net.c: the core's callbacks. */
 void
-net_send(void *arg, const struct ipport *to, const uint8_t *plain, size_t len);
-void net_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
+node_send(void *arg, const struct ipport *to, const uint8_t *plain, size_t len);
+void node_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
     const struct ipport *to, const uint8_t *msg, size_t len);
 bool net_is_cut(
     const struct cluster *c, const struct node *from, const struct node *to);

@@ -1,6 +1,6 @@
 /* One line for each packet of a cluster with routers, when it arrives or is lost. */
 #include "regress/sim/underlay.h"
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto.h"
 
 static const char *
 gossip_name(const struct parcel *p)

@@ -7,12 +7,12 @@
 
 #include "regress/sim/underlay.h"
 
-#define LAN_US	   300
-#define CARRIER_US 5000 /* between LANs behind one router */
-#define CALL_PORT  40000
+#define LAN_US	    300
+#define FALLBACK_US 5000 /* between LANs behind one router */
+#define CALL_PORT   40000
 
 static bool
-is_filtered(const struct router *r, const struct nat_packet *p)
+is_filtered(const struct sim_router *r, const struct nat_packet *p)
 {
 	return r->cfg.dead[family_of(&p->dst.ip)] || (r->cfg.no_udp && !p->tcp);
 }
@@ -33,9 +33,9 @@ static bool
 go_out(
     struct cluster *c, unsigned i, struct nat_packet *p, int *scope, bool look)
 {
-	const struct link *l = link_towards(c->underlay, i, &p->dst.ip);
+	const struct sim_link *l = link_towards(c->underlay, i, &p->dst.ip);
 	const enum family f = family_of(&p->dst.ip);
-	struct router *r;
+	struct sim_router *r;
 
 	*scope = NO_LINK;
 	if (l == NULL || c->node[i].host->off)
@@ -64,7 +64,7 @@ static int
 go_in(struct cluster *c, int *scope, struct nat_packet *p, bool look)
 {
 	const enum family f = family_of(&p->dst.ip);
-	struct router *r;
+	struct sim_router *r;
 	struct hop hop;
 
 	while ((hop = next_hop(c, *scope, &p->dst.ip)).router != NOBODY) {
@@ -91,7 +91,7 @@ place(const struct cluster *c, unsigned i, int r)
 static int64_t
 latency_between(struct cluster *c, unsigned a, unsigned b)
 {
-	return a == b ? CARRIER_US : net_latency(c, a, b);
+	return a == b ? FALLBACK_US : net_latency(c, a, b);
 }
 
 int64_t
@@ -114,7 +114,7 @@ latency(struct cluster *c, unsigned i, int scope, const struct ipaddr *to)
 	const struct hop hop = next_hop(c, scope, to);
 
 	if (scope != INTERNET)
-		return scope == from ? LAN_US : CARRIER_US;
+		return scope == from ? LAN_US : FALLBACK_US;
 	if (hop.host == NOBODY && hop.router == NOBODY)
 		return LAN_US;
 	return latency_between(
@@ -129,7 +129,7 @@ send_carried(struct node *n, uint32_t what)
 	struct parcel *p = parcel(&c->q, what);
 	struct nat_packet np = {false, p->src, p->dst};
 	int64_t us;
-	const int to = carrier_send(c, n->i, &np, false, &us);
+	const int to = fallback_send(c, n->i, &np, false, &us);
 
 	trace_packet(c, p, to, NO_LINK);
 	if (to == NOBODY) {
@@ -187,7 +187,7 @@ look(struct cluster *c, unsigned i, struct nat_packet *p, enum way *way)
 	if (!ipaddr_is_loopback(&p->dst.ip))
 		return underlay_carry(c, i, p, true);
 	*way = WAY_TCP;
-	return carrier_send(c, i, p, true, &us);
+	return fallback_send(c, i, p, true, &us);
 }
 
 enum way
@@ -239,7 +239,7 @@ arrived(struct cluster *c, uint32_t what)
 static bool
 has_way_back(const struct cluster *c, unsigned i, const struct nat_packet *p)
 {
-	const struct link *l = link_towards(c->underlay, i, &p->src.ip);
+	const struct sim_link *l = link_towards(c->underlay, i, &p->src.ip);
 
 	return ipaddr_eq(&l->addr[family_of(&p->dst.ip)], &p->dst.ip);
 }
@@ -255,7 +255,7 @@ underlay_arrive(struct cluster *c, uint32_t what)
 		if (p->kind == P_SYN_AGAIN)
 			connection_again(c, p->id, p->life);
 		else
-			carrier_check(c, p->id);
+			fallback_check(c, p->id);
 		parcel_free(&c->q, what);
 		return false;
 	}

@@ -7,28 +7,28 @@
 /*
  * The network of a cluster with routers: routers.c has them and their addresses,
  * underlay.c the ways through them, tunnels.c the kernels' WireGuard, connect.c
- * the opening of streams, carrier.c the TCP paths.
+ * the opening of streams, fallback.c the TCP paths.
  */
 #define TRAFFIC_BYTES 96 /* of a program's packet in a tunnel */
 
-struct router {
+struct sim_router {
 	struct router_config cfg;
-	struct nat nat[FAMILIES];
+	struct nat_table nat[FAMILIES];
 	struct ipnet lan[FAMILIES];
 	unsigned moves; /* how often it got new addresses */
 	unsigned leases; /* addresses given to routers behind it */
 };
 
-struct link {
+struct sim_link {
 	int router;
 	unsigned lease; /* the last byte of its addresses */
 	struct ipaddr addr[FAMILIES];
 };
 
-struct underlay {
-	struct router *router;
+struct sim_underlay {
+	struct sim_router *router;
 	unsigned nrouters;
-	struct link (*link)[LINKS]; /* of each host */
+	struct sim_link (*link)[LINKS]; /* of each host */
 	struct owner *owner; /* hash table of all addresses */
 	unsigned nowners;
 	bool stale; /* that table must be made again */
@@ -55,10 +55,10 @@ struct hop
 next_hop(const struct cluster *c, int scope, const struct ipaddr *to);
 /* The link of host i with the default route, or with the route to an address;
  * NULL: none. */
-const struct link *
-link_default(const struct underlay *u, unsigned i, enum family f);
-const struct link *
-link_towards(const struct underlay *u, unsigned i, const struct ipaddr *to);
+const struct sim_link *
+link_default(const struct sim_underlay *u, unsigned i, enum family f);
+const struct sim_link *
+link_towards(const struct sim_underlay *u, unsigned i, const struct ipaddr *to);
 
 /* Send the parcel from n, whose src, dst and tcp are set. Without a source
  * address it gets that of the route. */
@@ -115,18 +115,18 @@ enum way tunnel_way(struct cluster *c, unsigned i, unsigned j);
 /* A packet of WireGuard has arrived. True: it became one of gossip. */
 bool tunnel_arrive(struct cluster *c, uint32_t what);
 
-/* carrier.c: host n keeps the stream of this request or reply. 0 or -1. */
-#define CARRIER_PORT 40001
-int carrier_take(struct node *n, const struct parcel *stream, uint32_t conn);
+/* fallback.c: host n keeps the stream of this request or reply. 0 or -1. */
+#define FALLBACK_PORT 40001
+int fallback_take(struct node *n, const struct parcel *stream, uint32_t conn);
 /* Close a connection of n, or (0) all. */
-void carrier_close(struct node *n, uint32_t conn);
+void fallback_close(struct node *n, uint32_t conn);
 /* As underlay_carry(), for a datagram to a loopback address. */
-int carrier_send(struct cluster *c, unsigned host, struct nat_packet *p,
+int fallback_send(struct cluster *c, unsigned host, struct nat_packet *p,
     bool look, int64_t *latency);
 /* Handle a P_CARRY_CHECK. */
-void carrier_check(struct cluster *c, uint32_t index);
+void fallback_check(struct cluster *c, uint32_t index);
 
-void connections_free(struct underlay *u);
+void connections_free(struct sim_underlay *u);
 /* A SYN has arrived at host j. */
 void connection_arrive(struct cluster *c, unsigned j, const struct parcel *p);
 void connection_again(struct cluster *c, uint32_t id, uint32_t life);

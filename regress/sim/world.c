@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "common/conf.h"
+#include "common/boundary/boundary.h"
 #include "regress/sim/world.h"
 
 #define SHORT_LIFE (20 * SEC)
@@ -81,7 +81,7 @@ any_kind(struct world *w)
 
 /* There is one carrier with NAT, so that homes share it. */
 static int
-carrier(struct world *w)
+fallback(struct world *w)
 {
 	struct router_config r = router_plain(NAT_RESTRICTED, INTERNET);
 	unsigned i;
@@ -114,7 +114,7 @@ any_outside(struct world *w, const struct router_config *inner)
 	if (!nat_translates(inner->kind[V4]))
 		return INTERNET;
 	if (world_chance(w, 25))
-		return carrier(w);
+		return fallback(w);
 	if (w->nlans == 0 || !world_chance(w, 15))
 		return INTERNET;
 	outer = router_config(w->c, r = any_lan(w));

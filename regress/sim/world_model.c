@@ -16,7 +16,7 @@
 #define DEPTH 3
 
 /* The routers that a host's packets pass, from the inside. */
-struct chain {
+struct model_chain {
 	int router[DEPTH];
 	unsigned n;
 };
@@ -31,10 +31,10 @@ struct side {
 	bool trap; /* its port may be taken for a while */
 };
 
-static struct chain
+static struct model_chain
 uplink(const struct world *w, unsigned i, enum family f)
 {
-	struct chain ch = {.n = 0};
+	struct model_chain ch = {.n = 0};
 	int r = host_link(w->c, i, 0);
 
 	if (router_config(w->c, r)->kind[f] == NAT_ABSENT)
@@ -47,7 +47,7 @@ uplink(const struct world *w, unsigned i, enum family f)
 }
 
 static struct side
-side(const struct world *w, unsigned i, const struct chain *ch, enum family f,
+side(const struct world *w, unsigned i, const struct model_chain *ch, enum family f,
     bool tcp)
 {
 	struct side s = {.passes = true, .open = true, .cone = true};
@@ -80,7 +80,7 @@ static bool
 sides(const struct world *w, unsigned a, unsigned b, enum family f, bool tcp,
     struct side s[2])
 {
-	struct chain x = uplink(w, a, f), y = uplink(w, b, f);
+	struct model_chain x = uplink(w, a, f), y = uplink(w, b, f);
 	const struct router_config *top;
 
 	if (x.n == 0 || y.n == 0)
@@ -112,7 +112,7 @@ world_passes(
 
 /* Does a router of the chain have the LAN range of router r? */
 static bool
-hides(const struct world *w, const struct chain *ch, int r, enum family f)
+hides(const struct world *w, const struct model_chain *ch, int r, enum family f)
 {
 	unsigned k;
 
@@ -127,8 +127,8 @@ int
 world_near(
     const struct world *w, unsigned a, unsigned b, enum family f, bool tcp)
 {
-	const struct chain all = uplink(w, a, f);
-	struct chain ch = all;
+	const struct model_chain all = uplink(w, a, f);
+	struct model_chain ch = all;
 	unsigned link;
 	int r;
 
@@ -158,7 +158,7 @@ is_server(const struct world *w, unsigned i)
 static int
 outermost(const struct world *w, unsigned i, enum family f)
 {
-	const struct chain ch = uplink(w, i, f);
+	const struct model_chain ch = uplink(w, i, f);
 
 	return ch.n == 0 ? NO_LINK : ch.router[ch.n - 1];
 }
@@ -180,7 +180,7 @@ joins_by_name(const struct world *w, unsigned a, unsigned b)
 static bool
 is_evident(const struct world *w, unsigned i, enum family f)
 {
-	const struct chain ch = uplink(w, i, f);
+	const struct model_chain ch = uplink(w, i, f);
 
 	return offers(w, i, f) &&
 	       (w->host[i].advertises || !side(w, i, &ch, f, false).translates);

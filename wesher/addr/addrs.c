@@ -1,7 +1,8 @@
 /* The entry points of addr/, in the gossip process. */
 #include <stdlib.h>
 
-#include "wesher/addr/addrs.h"
+#include "common/sys/sys.h"
+#include "wesher/addr/addr_int.h"
 
 void
 addrs_init(struct addrs *addrs, struct self *self)
@@ -26,7 +27,7 @@ addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back)
 {
 	const int64_t now = addrs->self->now;
 
-	if (ev->m->inside)
+	if (ev->m->tunnel_only)
 		underlay_accept_tunnels(addrs);
 	if (ev->type == SWIM_EV_FAILED && !ev->m->sees)
 		addrs->underlay.older_failed = true;

@@ -9,8 +9,8 @@
  * reach this host directly, and a later run keeps it only if a private address
  * would be announced otherwise.
  */
-#include "wesher/addr/addrs.h"
-#include "wesher/net/local_addr.h"
+#include "wesher/addr/addr_int.h"
+#include "wesher/net/net.h"
 
 static bool
 has_public_members(const struct addrs *addrs)
@@ -128,7 +128,8 @@ query_member(struct addrs *addrs, int64_t now)
 	addrs->kept.needs_query = kept_addr_needs_query(addrs);
 	for (i = 0; addrs->kept.needs_query && i < t->n; i++) {
 		mb = t->list[i];
-		if (!mb->is_self && !mb->inside && mb->state == MEMBER_ALIVE &&
+		if (!mb->is_self && !mb->tunnel_only &&
+		    mb->state == MEMBER_ALIVE &&
 		    self_connects(addrs->self, &mb->at)) {
 			(void)swim_join(
 			    addrs->self->swim, now, &mb->at, SWIM_JOIN_QUERY);
@@ -141,7 +142,7 @@ void
 kept_addr_follow_up(struct addrs *addrs, int64_t now)
 {
 	if (addrs->kept.needs_query && !addrs->kept.queried &&
-	    swim_living(addrs->self->swim) > 1)
+	    swim_online(addrs->self->swim) > 1)
 		query_member(addrs, now);
 	if (!addrs->kept.move_pending)
 		return;

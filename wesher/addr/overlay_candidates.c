@@ -5,9 +5,7 @@
  */
 #include <string.h>
 
-#include "common/check.h"
-#include "common/overlay.h"
-#include "wesher/addr/overlay_candidates.h"
+#include "wesher/addr/addr_int.h"
 
 void
 candidates_init(struct candidates *c, const struct ipnet *net, const char *name)

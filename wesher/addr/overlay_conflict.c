@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/check.h"
 #include "common/log.h"
-#include "common/overlay.h"
-#include "wesher/addr/addrs.h"
-#include "wesher/lib/event.h"
+#include "common/sys/sys.h"
+#include "wesher/addr/addr_int.h"
+#include "wesher/lib/lib.h"
+#include "wesher/proto/proto.h"
 
 /* See wait_until in struct overlay_conflict. */
 #define LISTING_TIMEOUT (30 * US_PER_S)

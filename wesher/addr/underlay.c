@@ -12,8 +12,9 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/addr/addrs.h"
-#include "wesher/net/local_addr.h"
+#include "common/sys/sys.h"
+#include "wesher/addr/addr_int.h"
+#include "wesher/net/net.h"
 
 #define FORMER_ADDR_LIFETIME  (60 * US_PER_S)
 #define DEFAULT_ROUTE_TIMEOUT (10 * US_PER_S)

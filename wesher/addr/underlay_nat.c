@@ -6,9 +6,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/addr/addrs.h"
-#include "wesher/lib/event.h"
-#include "wesher/net/local_addr.h"
+#include "wesher/addr/addr_int.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/proto/proto.h"
 
 /* Behind a router that forwards the ports, members reach this host at the
  * observed address. A public address or --advertise-addr is used as it is. */
@@ -33,7 +34,7 @@ underlay_lan_addr(const struct addrs *addrs)
 	const struct ipaddr *announced = underlay_reachable_addr(addrs);
 	struct ipaddr own;
 
-	if (addrs->self->inside)
+	if (addrs->self->tunnel_only)
 		return u->announced;
 	if (announced->len == 4 && !local_addr_is_own(&u->net, announced) &&
 	    priv_ip_from(&own, &u->net.def4) && ipaddr_is_private(&own))
@@ -47,7 +48,7 @@ underlay_other_addr(const struct addrs *addrs)
 	const struct underlay *u = &addrs->underlay;
 	const struct ipaddr *announced = underlay_reachable_addr(addrs);
 
-	if (addrs->self->inside)
+	if (addrs->self->tunnel_only)
 		return (struct ipaddr){.len = 0};
 	if (u->other.len == announced->len)
 		return u->announced;
@@ -62,8 +63,8 @@ void
 underlay_announce(struct addrs *addrs, int64_t now)
 {
 	swim_set_addr(addrs->self->swim, now,
-	    addrs->self->inside ? &addrs->overlay.addr
-				: underlay_reachable_addr(addrs),
+	    addrs->self->tunnel_only ? &addrs->overlay.addr
+				     : underlay_reachable_addr(addrs),
 	    addrs->conf->cluster_port);
 }
 
@@ -97,7 +98,7 @@ underlay_knows_older(const struct addrs *addrs)
 		if (n[i].failed == 0 &&
 		    strcmp(n[i].name, addrs->self->name) != 0 &&
 		    !(meta_decode_ext(n[i].meta, n[i].metalen, &meta) &&
-			(meta.caps & META_SEES_INSIDE)))
+			(meta.caps & META_SUPPORTS_NAT)))
 			return true;
 	return false;
 }
@@ -112,7 +113,7 @@ stays_visible(const struct addrs *addrs)
 {
 	const struct underlay *u = &addrs->underlay;
 
-	return !addrs->self->inside && !u->was_inside &&
+	return !addrs->self->tunnel_only && !u->was_tunnel_only &&
 	       local_addr_is_own(&u->net, &u->observed) &&
 	       (underlay_knows_older(addrs) ||
 		   (addrs->self->behind_nat && u->older_failed));
@@ -167,7 +168,7 @@ choose_port(struct addrs *addrs, int64_t now)
 	struct self *self = addrs->self;
 	uint16_t port = addrs->conf->wireguard_port;
 
-	if (self->inside && port == DEF_WIREGUARD_PORT)
+	if (self->tunnel_only && port == DEF_WIREGUARD_PORT)
 		port = priv_own_port(self->id.wireguard);
 	if (port == self->wgport_requested)
 		return;
@@ -183,17 +184,17 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 {
 	struct self *self = addrs->self;
 	struct underlay *u = &addrs->underlay;
-	const bool inside = behind_nat && !stays_visible(addrs);
+	const bool tunnel_only = behind_nat && !stays_visible(addrs);
 	const bool changed = behind_nat != self->behind_nat ||
-			     inside != self->inside;
+			     tunnel_only != self->tunnel_only;
 	const struct ipaddr other = u->announced_other;
 	const struct ipaddr lan = u->announced_lan;
 
-	if (inside && !self->inside)
+	if (tunnel_only && !self->tunnel_only)
 		warn_older(addrs);
 	self->behind_nat = behind_nat;
-	self->inside = inside;
-	u->was_inside = false;
+	self->tunnel_only = tunnel_only;
+	u->was_tunnel_only = false;
 	u->prefers_ipv4 = !behind_nat && u->announced.len == 16 &&
 			  u->observed.len == 4 && !u->reached_by_ipv6 &&
 			  (u->prefers_ipv4 || !underlay_knows_older(addrs));
@@ -202,11 +203,11 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	choose_port(addrs, now);
 	u->announced_other = underlay_other_addr(addrs);
 	u->announced_lan = underlay_lan_addr(addrs);
-	if (changed || (!inside && !ipaddr_eq(&lan, &u->announced_lan)) ||
+	if (changed || (!tunnel_only && !ipaddr_eq(&lan, &u->announced_lan)) ||
 	    (!ipaddr_eq(&other, &u->announced_other) &&
 		!ipaddr_eq(&u->other, &u->announced_other)))
 		self_announce(self);
-	peers_set_behind_nat(self->peers, now, behind_nat, inside);
+	peers_set_behind_nat(self->peers, now, behind_nat, tunnel_only);
 	if (changed) {
 		log_reach(addrs);
 		self_save(self, SAVE_SOON);

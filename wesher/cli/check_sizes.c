@@ -4,9 +4,8 @@
  */
 #include <stdio.h>
 
-#include "wesher/cli/cmd_check.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/nat/portcheck.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/nat/nat.h"
 
 static json_t *
 size_or_null(unsigned size)

@@ -1,53 +1,57 @@
 #ifndef WESHER_CLI_CLI_H
 #define WESHER_CLI_CLI_H
 
-#include "common/conf.h"
-#include "common/paths.h"
-#include "wesher/cli/options.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
-/* The commands of command_table.c. Each logs its errors and returns the exit status. */
-int agent_main(struct conf *c, const struct options *o);
-int leave_main(struct conf *c, const struct options *o);
-int status_main(struct conf *c, const struct options *o);
-int monitor_main(struct conf *c, const struct options *o);
-int check_main(struct conf *c, const struct options *o);
-int key_main(struct conf *c, const struct options *o);
-int members_main(struct conf *c, const struct options *o);
-int admin_main(struct conf *c, const struct options *o);
-int invite_main(struct conf *c, const struct options *o);
-int expel_main(struct conf *c, const struct options *o);
-int request_main(struct conf *c, const struct options *o);
-int admit_main(struct conf *c, const struct options *o);
-int admitted_main(struct conf *c, const struct options *o);
-int device_main(struct conf *c, const struct options *o);
-int rules_main(struct conf *c, const struct options *o);
-int rules_explain(struct conf *c, const struct options *o);
-int help_main(struct conf *c, const struct options *o);
-/* Send the command's name and operand to the daemon, and print its answer. */
-int control_main(struct conf *c, const struct options *o);
+#include "common/boundary/boundary.h"
+#include "wesher/options/options.h"
 
-/* The same with any line for the daemon (gossip/control.h). */
-int
-control_line(const struct conf *c, const struct options *o, const char *line);
-/* These return 0, or -1: logged. `wesher admit` shares them with admin and invite. */
-struct admin_key;
-struct plan;
-struct roster;
-/* Open the key that replaces the administrator's, or make it if the file is missing. */
-int
-admin_successor(struct admin_key *k, const char *file, const struct options *o);
-/* Fill an invitation with the roster's settings, the hosts of --join and a secret. */
-int
-invitation_fill(const struct conf *c, const struct roster *r, struct conf *t);
-/* Plan the ticket that --ticket and --expires describe, for that invitation. */
-int invitation_plan_ticket(
-    struct plan *p, const struct options *o, const struct conf *t);
-int invitation_print(const struct conf *t);
+/* command_table.c */
 
-/* Print the cluster key of the saved state, as the daemon's user. */
-int key_print(const struct conf *c);
+struct operand {
+	const char *name; /* as in the usage; NULL: the command has none */
+	bool optional;
+	/* Returns the operand as the command gets it, or NULL if it is invalid. */
+	const char *(*check)(const char *s);
+	const char *expect; /* what it must be, for the error */
+	const char *values; /* as in struct opt */
+};
 
-/* 0 for root, else -1: logged. */
-int need_root(const char *command);
+struct command {
+	const char *name;
+	const char *group; /* its heading in the list of commands */
+	const char *summary; /* its line there */
+	const char *description, *example; /* for its own help */
+	struct operand operand, second;
+	bool has_tasks; /* its operand is a word that says what to do */
+	bool has_words; /* the task reads the further operands itself */
+	/* Those that concern it, up to NOPTS. NULL: all of the daemon. */
+	const enum opt_id *options;
+	bool root; /* it always requires root */
+	int (*run)(struct conf *c, const struct options *o);
+};
+
+/* In the order of the help. The last one has no name. */
+extern const struct command commands[];
+
+/* Do its help and the shells show that option? */
+bool command_shows(const struct command *cmd, enum opt_id id);
+/* Every command also accepts a few options that may have no effect on it. */
+bool command_accepts(const struct command *cmd, enum opt_id id);
+
+/* Do what options_parse() has read. Returns the exit status. */
+int command_run(struct conf *c, const struct options *o);
+
+/* command_line.c */
+
+/*
+ * Fill c, except foreground and show_key, and o. The key file is read last.
+ * 0, or -1 with one line in err that names the option, what is expected, and the
+ * value unless that may be secret. The caller wipes *c.
+ */
+int options_parse(int argc, char **argv, char **envp, struct conf *c,
+    struct options *o, char *err, size_t errlen);
 
 #endif

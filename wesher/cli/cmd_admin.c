@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/session.h"
-#include "wesher/cli/signed_rules.h"
-#include "wesher/rules/compile.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/rules/rules.h"
+#include "wesher/sign/sign.h"
 
 static int
 print_public(const struct admin_key *k)
@@ -116,8 +116,8 @@ sign_again(struct session *s, const struct admin_key *successor)
 	    s->plan.v[s->plan.n - 1].sig.kind != RECORD_SUCCESSION)
 		puts("the administrator's key is replaced");
 	if (ret == 0 && rules.b != NULL) {
-		rules_sign(
-		    rules.b, &rules.rules, s->roster->mesh, successor->secret);
+		rules_sign(rules.b, &rules.rules, s->snapshot->mesh,
+		    successor->secret);
 		renewal_load(&s->proxy, &rules.rules);
 	}
 	free(rules.b);

@@ -8,13 +8,11 @@
 #include <time.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/plan.h"
-#include "wesher/cli/request.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/session.h"
-#include "wesher/cli/signed_rules.h"
-#include "wesher/rules/compile.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/proto/proto.h"
+#include "wesher/rules/rules.h"
+#include "wesher/sign/sign.h"
 
 struct signing {
 	const struct conf *c;
@@ -58,8 +56,8 @@ is_for_mesh(const struct signing *s, const char *interface)
 
 	if ((l = saved_ledger(interface)) == NULL)
 		return false;
-	if (roster_has_mesh(s->plan.roster))
-		return memcmp(l->head.mesh, s->plan.roster->mesh,
+	if (snapshot_has_mesh(s->plan.snapshot))
+		return memcmp(l->head.mesh, s->plan.snapshot->mesh,
 			   MESH_ID_LEN) == 0;
 	return (has_admins && admins_have(&saved, s->key.pub)) ||
 	       ledger_is_retired(l, s->key.pub);
@@ -75,7 +73,7 @@ find_interface(struct signing *s)
 
 	s->interface[0] = '\0';
 	snprintf(pattern, sizeof(pattern), PRIV_DIR "/%s" LEDGER_SUFFIX,
-	    s->o->has_interface && !roster_has_mesh(s->plan.roster) ? s->c->interface : "*");
+	    s->o->has_interface && !snapshot_has_mesh(s->plan.snapshot) ? s->c->interface : "*");
 	(void)glob(pattern, 0, NULL, &g);
 	for (i = 0; i < g.gl_pathc && s->interface[0] == '\0'; i++) {
 		char *name = strrchr(g.gl_pathv[i], '/') + 1;
@@ -104,7 +102,7 @@ consult_root(struct signing *s)
 	if (p->ledger == NULL)
 		return 0;
 	ledger_follow(p->ledger, &p->trusted);
-	if (p->ledger->head.old_format_ended && !roster_has_mesh(p->roster)) {
+	if (p->ledger->head.v1_ended && !snapshot_has_mesh(p->snapshot)) {
 		log_errorx("the request names no mesh, but the mesh of %s has "
 			   "ended the old format: make a new request when the "
 			   "host has "
@@ -113,7 +111,7 @@ consult_root(struct signing *s)
 		    s->interface);
 		return -1;
 	}
-	return -roster_check(s->request.roster, p->ledger);
+	return -snapshot_check(s->request.snapshot, p->ledger);
 }
 
 /* A replacement that no member has confirmed may be repeated with the retired key. */
@@ -150,7 +148,7 @@ plan_with_records(struct signing *s)
 			   ? -1
 			   : plan_upgrade(p, s->successor.pub);
 	s->ticket.admins = p->trusted;
-	return invitation_fill(s->c, p->roster, &s->ticket) == -1
+	return invitation_fill(s->c, p->snapshot, &s->ticket) == -1
 		   ? -1
 		   : invitation_plan_ticket(p, o, &s->ticket);
 }
@@ -178,7 +176,7 @@ plan_requests(struct signing *s, char *text)
 
 	while ((got = request_read(&text, q)) == 1) {
 		if (q->has_host == whole ||
-		    (whole && (s->plan.n > 0 || !q->roster->informed)))
+		    (whole && (s->plan.n > 0 || !q->snapshot->informed)))
 			break;
 		if (is_other_name(s))
 			continue;
@@ -209,17 +207,18 @@ plan_requests(struct signing *s, char *text)
 static void
 print_record(const struct record *r)
 {
-	char text[RECORD_BASE64], twin[TWIN_TEXT], name[4 * NAME_MAX_LEN + 1];
+	char text[RECORD_BASE64], v1_sig[V1_SIG_TEXT],
+	    name[4 * NAME_MAX_LEN + 1];
 
-	if (r->sig.kind == RECORD_OLD_ADMISSION)
+	if (r->sig.kind == RECORD_V1_ADMISSION)
 		printf("%s %s %s\n",
 		    sodium_bin2base64(text, sizeof(text),
 			(const uint8_t *)&r->subject, sizeof(r->subject),
 			BASE64),
-		    twin_str(r, twin), r->name);
+		    v1_sig_str(r, v1_sig), r->name);
 	else
 		printf(RECORD_LINE_HEAD "%s\n", record_str(r, text));
-	if (r->sig.kind == RECORD_OLD_ADMISSION ||
+	if (r->sig.kind == RECORD_V1_ADMISSION ||
 	    r->sig.kind == RECORD_ADMISSION)
 		fprintf(stderr, "admitted %s\n",
 		    log_vis(name, sizeof(name), r->name, strlen(r->name)));
@@ -289,11 +288,11 @@ admit_main(struct conf *c, const struct options *o)
 			   "help admit");
 		return 1;
 	}
-	s.plan.roster = s.request.roster = roster_new();
+	s.plan.snapshot = s.request.snapshot = snapshot_new();
 	s.plan.now = (uint32_t)time(NULL);
 	ret = sign(&s);
 	plan_clear(&s.plan);
-	free(s.request.roster);
+	free(s.request.snapshot);
 	free(s.renewal.b);
 	sodium_memzero(&s, sizeof(s));
 	return ret == -1;

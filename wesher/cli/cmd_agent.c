@@ -5,16 +5,10 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "common/runas.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/exec_priv.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/saved_invitation.h"
-#include "wesher/cli/saved_ports.h"
-#include "wesher/cli/saved_rules.h"
-#include "wesher/cli/service.h"
-#include "wesher/cli/start_undo.h"
-#include "wesher/cli/this_host.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/launch/launch.h"
+#include "wesher/sign/sign.h"
 
 static bool
 ends_admission(const struct conf *c)
@@ -38,7 +32,7 @@ agent_main(struct conf *c, const struct options *o)
 	char err[OPT_LINE + 512];
 	struct service_place at;
 	struct launch_access access;
-	struct options with_access = *o;
+	struct exec_params params = {.priv = o->priv, .access = &access};
 	unsigned i;
 
 	if (runas_find(c->user, &as, err, sizeof(err)) == -1) {
@@ -61,18 +55,17 @@ agent_main(struct conf *c, const struct options *o)
 	if (c->invitation.is_set && this_host_prove(c, o) == -1)
 		return 1;
 	saved_rules_start(c, o, &access);
-	with_access.access = &access;
 	saved_invitation(c, o);
 	saved_ports(c);
 	/* Most starts discard nothing. With --init the key is replaced later. */
 	if (c->init || ends_admission(c) || start_undo_is_needed())
-		with_access.on_ready = on_ready;
+		params.on_ready = on_ready;
 	else
 		start_undo_commit();
 	service_place(&at);
 	c->foreground = c->debug || service_foreground(environ, &at);
 	c->show_key = isatty(STDOUT_FILENO) == 1;
-	exec_priv(EXEC_START, c, &with_access, environ, err, sizeof(err));
+	exec_priv(EXEC_START, c, &params, environ, err, sizeof(err));
 	log_errorx("%s", err);
 	return 1;
 }

@@ -8,10 +8,9 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/cmd_check.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/gossip/control.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/gossip/gossip.h"
 
 #define TEXT  4096 /* a name and a sentence, each byte four characters */
 #define LABEL 28

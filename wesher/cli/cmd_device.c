@@ -13,14 +13,13 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/session.h"
-#include "wesher/cli/this_host.h"
-#include "wesher/gossip/control.h"
-#include "wesher/lib/host_port.h"
-#include "wesher/net/local_addr.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/sign/sign.h"
 
 /* The least of IPv6, which mobile networks and a second tunnel both carry. */
 #define DEVICE_MTU	 1280

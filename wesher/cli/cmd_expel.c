@@ -1,6 +1,6 @@
 /* The operator's command: wesher expel. */
-#include "wesher/cli/cli.h"
-#include "wesher/cli/session.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/sign/sign.h"
 
 static int
 expel(struct session *s)

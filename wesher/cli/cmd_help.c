@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/command_table.h"
+#include "wesher/cli/cli_int.h"
 
 #define HELP_COLUMNS_MAX 79
 #define GROUP_COLUMNS	 9

@@ -12,12 +12,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/invitation.h"
-#include "wesher/cli/option_value.h"
-#include "wesher/cli/saved_rules.h"
-#include "wesher/cli/session.h"
-#include "wesher/cli/this_host.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/sign/sign.h"
+#include "wesher/trust/trust.h"
 
 #define ADDRESSES_MAX 6
 #define POLL_INTERVAL 250 /* ms */
@@ -33,13 +31,13 @@ add_address(const struct priv_ep *ep, struct conf *t, uint32_t most)
 }
 
 int
-invitation_fill(const struct conf *c, const struct roster *r, struct conf *t)
+invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t)
 {
 	uint32_t i;
 
 	for (i = 0; i < c->njoin && i < CONF_JOIN - ADDRESSES_MAX; i++)
 		(void)value_join(c->join[i], t);
-	for (i = 0; i < ROSTER_DOORS; i++)
+	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
 		add_address(&r->doors[i], t, c->njoin + ADDRESSES_MAX);
 	if (t->njoin == 0) {
 		log_errorx(
@@ -103,18 +101,18 @@ prepare(
 	if ((ret = session_ask(s, name)) != 0)
 		return ret;
 	if ((!s->host.admitted ||
-		(s->host.has_records && !s->roster->has_id)) &&
+		(s->host.has_records && !s->snapshot->has_id)) &&
 	    ((ret = session_admit_self(s)) != 0 ||
 		(ret = session_ask(s, name)) != 0))
 		return ret;
-	host_report_doors(&s->host, s->roster);
+	host_report_doors(&s->host, s->snapshot);
 	t->admins = s->plan.trusted;
 	saved_rules_read(s->proxy.interface, &rules);
 	t->required_rules = rules.signed_rules.version;
 	/* This host may know of rules without having them. */
 	if (t->required_rules == 0 && s->plan.ledger != NULL)
 		t->required_rules = s->plan.ledger->head.has_rules;
-	return invitation_fill(c, s->roster, t) == -1;
+	return invitation_fill(c, s->snapshot, t) == -1;
 }
 
 static int
@@ -134,7 +132,7 @@ make_ticket(struct session *s, struct conf *t)
 
 /* With --admission warn, a member without an admission may be invited. */
 static bool
-is_living_member(const struct roster *r)
+is_online_member(const struct snapshot *r)
 {
 	uint32_t i;
 
@@ -201,21 +199,21 @@ invite_host(struct session *s, struct conf *t, const char *name)
 			   "ticket with --ticket");
 		return 1;
 	}
-	if (is_living_member(s->roster) && !s->o->replace) {
+	if (is_online_member(s->snapshot) && !s->o->replace) {
 		log_errorx(
 		    "%s is a living member: give the new host a different "
 		    "name, or replace the member with --replace",
 		    name);
 		return 1;
 	}
-	if (s->roster->name_is_taken && !s->o->replace) {
+	if (s->snapshot->name_is_taken && !s->o->replace) {
 		log_errorx("%s differs only in letter case from a name that is "
 			   "taken: give the new host a different name",
 		    name);
 		return 1;
 	}
 	/* An older release takes no invitation without the cluster key. */
-	t->nkeys = s->roster->old_format || !s->host.has_records;
+	t->nkeys = s->snapshot->uses_v1 || !s->host.has_records;
 	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));
 	if ((t->nkeys > 0 && proxy_cluster_key(&s->proxy, t->keys[0]) != 0) ||
 	    invitation_print(t) == -1)

@@ -1,8 +1,4 @@
-/*
- * The operator's command: wesher key. The state's directory belongs to _wesher,
- * whose process may be taken over. So root becomes _wesher before it opens the
- * state: a link planted there leads to no other user's files.
- */
+/* The operator's command: wesher key. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,33 +8,10 @@
 
 #include <sodium.h>
 
-#include "common/base64.h"
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/pidfile.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/start_undo.h"
-#include "wesher/launch/priv_files.h"
-#include "wesher/state/state.h"
-
-/* Without stdio, whose buffer would keep the key. */
-static int
-print_key(const uint8_t key[CLUSTER_KEY_LEN])
-{
-	char line[BASE64_SIZE(CLUSTER_KEY_LEN) + 1];
-	size_t len;
-	ssize_t n;
-
-	sodium_bin2base64(line, sizeof(line) - 1, key, CLUSTER_KEY_LEN, BASE64);
-	len = strlcat(line, "\n", sizeof(line));
-	n = write(STDOUT_FILENO, line, len);
-	sodium_memzero(line, sizeof(line));
-	if (n == (ssize_t)len)
-		return 0;
-	log_errorx("cannot write to standard output");
-	return 1;
-}
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/launch/launch.h"
 
 static int
 generate(void)
@@ -47,39 +20,8 @@ generate(void)
 	int ret;
 
 	randombytes_buf(key, sizeof(key));
-	ret = print_key(key);
+	ret = key_print_bytes(key);
 	sodium_memzero(key, sizeof(key));
-	return ret;
-}
-
-/* The key in the state of that interface's mesh. Runs as _wesher. */
-static int
-print_state(const char *interface)
-{
-	char path[PATH_MAX], why[256] = "";
-	struct state s;
-	int fd, ret = 1, r;
-
-	memset(&s, 0, sizeof(s));
-	snprintf(path, sizeof(path), STATE_DIR "/%s/" STATE_FILE, interface);
-	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd == -1) {
-		log_errorx("cannot open %s: %s; was wesher started with this "
-			   "--interface and --user?",
-		    path, strerror(errno));
-		return 1;
-	}
-	r = state_load_fd(fd, &s, why, sizeof(why));
-	if (r == STATE_BAD)
-		log_errorx("%s: damaged (%s)", path, why);
-	else if (r == STATE_IO)
-		log_errorx("%s: %s", path, why);
-	else if (r != STATE_OK || !s.has_key)
-		log_errorx("%s has no key yet; start wesher first", path);
-	else
-		ret = print_key(s.key);
-	state_clear(&s);
-	close(fd);
 	return ret;
 }
 
@@ -104,12 +46,6 @@ new_wireguard(const struct conf *c)
 		    c->interface);
 	priv_files_new_key(PRIV_DIR, c->interface);
 	return 0;
-}
-
-int
-key_print(const struct conf *c)
-{
-	return become_user(c->user) == -1 ? 1 : print_state(c->interface);
 }
 
 int

@@ -16,15 +16,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/fileio.h"
-#include "common/hostname.h"
 #include "common/log.h"
-#include "common/netns.h"
-#include "common/owned.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/exec_priv.h"
-#include "wesher/cli/pidfile.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/launch/launch.h"
 
 #define LEAVE_WAIT 15 /* seconds; wesher-priv gives up after 10 */
 
@@ -90,7 +85,8 @@ remove_remains(const struct conf *c, const struct options *o)
 {
 	char err[OPT_LINE];
 
-	exec_priv(EXEC_REMOVE, c, o, environ, err, sizeof(err));
+	exec_priv(EXEC_REMOVE, c, &(struct exec_params){.priv = o->priv},
+	    environ, err, sizeof(err));
 	log_errorx("%s", err);
 	return 1;
 }

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/plan.h"
-#include "wesher/cli/status_table.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/show/show.h"
+#include "wesher/sign/sign.h"
 
 #define KEY_SHOWN   8 /* letters */
 #define COLUMNS_MAX 5
@@ -120,7 +120,7 @@ print_members(const json_t *doc)
 		printf("administrator's key %s\n",
 		    reply_string(json_array_get(keys, i), text, sizeof(text)));
 	if (json_is_true(json_object_get(doc, "old_format")))
-		puts(STATUS_OLD_FORMAT);
+		puts(STATUS_V1_SIGNATURE);
 	print_table(json_object_get(doc, "members"),
 	    (const char *const[]){"NAME", "STATE", "MODE", "SINCE", "BY", NULL},
 	    member_row);

@@ -12,10 +12,17 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/cli.h"
-#include "wesher/lib/event.h"
-#include "wesher/cli/cmd_monitor.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/lib/lib.h"
+
+/* How following the daemon's events ended. */
+enum monitor_exit {
+	MONITOR_DONE = 0, /* interrupted, or the reader is gone */
+	MONITOR_REFUSED = 1,
+	MONITOR_NONE = 2 /* no daemon, it ended, or a line cannot be read or
+			    written */
+};
 
 #define LINE	16384 /* bytes of one event */
 #define TEXT	4096 /* one string of it, escaped */

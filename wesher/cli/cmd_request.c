@@ -8,29 +8,25 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/invitation.h"
-#include "wesher/cli/request.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/saved_rules.h"
-#include "wesher/cli/session.h"
-#include "wesher/cli/signed_rules.h"
-#include "wesher/cli/this_host.h"
-#include "wesher/gossip/control.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/proto/proto.h"
+#include "wesher/sign/sign.h"
 
 /* A daemon that has just started learns the mesh id from its first member. */
 #define INFORMED_INTERVAL 100 /* ms */
 #define INFORMED_TRIES	  40
 
 static int
-ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
-    struct roster *r)
+ask_snapshot(const struct proxy *p, const struct host_report *h,
+    const char *name, struct snapshot *r)
 {
 	unsigned tries = 0;
 	int ret;
 
-	while ((ret = proxy_roster(p, name, r)) == 0 && !r->informed &&
+	while ((ret = proxy_snapshot(p, name, r)) == 0 && !r->informed &&
 	       ++tries < INFORMED_TRIES)
 		(void)poll(NULL, 0, INFORMED_INTERVAL);
 	if (ret != 0)
@@ -44,7 +40,7 @@ ask_roster(const struct proxy *p, const struct host_report *h, const char *name,
 	log_warnx("this host has reached no member, so the request names no "
 		  "mesh: its admission will have the old format, which only a "
 		  "mesh of 0.1.3 or earlier takes; check --join");
-	roster_clear(r);
+	snapshot_clear(r);
 	return 0;
 }
 
@@ -69,7 +65,7 @@ static int
 make_request(const struct proxy *p, const struct options *o, struct request *q)
 {
 	const char *name = o->records ? NULL : q->name;
-	struct plan plan = {.roster = q->roster};
+	struct plan plan = {.snapshot = q->snapshot};
 	struct host_report r;
 	int ret;
 
@@ -85,14 +81,15 @@ make_request(const struct proxy *p, const struct options *o, struct request *q)
 		log_errorx("the daemon is of an older release: restart it");
 		return 1;
 	}
-	if (r.has_records && (ret = ask_roster(p, &r, name, q->roster)) != 0)
+	if (r.has_records &&
+	    (ret = ask_snapshot(p, &r, name, q->snapshot)) != 0)
 		return ret;
-	if (roster_check(q->roster, plan.ledger) != 0 ||
-	    (roster_has_mesh(q->roster) &&
-		plan_check_roster(&plan, name) == -1))
+	if (snapshot_check(q->snapshot, plan.ledger) != 0 ||
+	    (snapshot_has_mesh(q->snapshot) &&
+		plan_check_snapshot(&plan, name) == -1))
 		return 1;
 	q->has_host = !o->records;
-	host_report_doors(&r, q->roster);
+	host_report_doors(&r, q->snapshot);
 	request_write(q, o->records, stdout);
 	if (o->records)
 		print_rules(p->interface);
@@ -108,9 +105,9 @@ request_main(struct conf *c, const struct options *o)
 
 	if (proxy_start(&p, c, o, true) == -1)
 		return 2;
-	q.roster = roster_new();
+	q.snapshot = snapshot_new();
 	ret = make_request(&p, o, &q);
-	free(q.roster);
+	free(q.snapshot);
 	proxy_stop(&p);
 	return ret;
 }

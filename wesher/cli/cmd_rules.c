@@ -7,15 +7,11 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/saved_rules.h"
-#include "wesher/cli/saved_text.h"
-#include "wesher/cli/session.h"
-#include "wesher/cli/signed_rules.h"
-#include "wesher/rules/compile.h"
-#include "wesher/rules/verdict.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/rules/rules.h"
+#include "wesher/sign/sign.h"
 
 /* A mail may have wrapped and quoted the letters. */
 #define SIGNED_TEXT_MAX ((size_t)2 * RULES_BYTES_MAX)

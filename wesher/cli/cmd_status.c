@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/status_table.h"
-#include "wesher/gossip/control.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/show/show.h"
 
 #define WATCH_EVERY 2 /* seconds */
 

@@ -8,11 +8,9 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/command_table.h"
-#include "wesher/cli/option_value.h"
-#include "wesher/lib/host_port.h"
-#include "wesher/proto/offer.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/lib/lib.h"
+#include "wesher/proto/proto.h"
 
 #define OPTIONS(...)   ((const enum opt_id[]){__VA_ARGS__, NOPTS})
 #define CLIENT_OPTIONS O_INTERFACE, O_USER

@@ -6,13 +6,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/base64.h"
 #include "common/log.h"
-#include "wesher/cli/cli.h"
-#include "wesher/cli/control_client.h"
-#include "wesher/cli/saved_admins.h"
-#include "wesher/cli/saved_rules.h"
-#include "wesher/rules/verdict.h"
+#include "common/signed/signed.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/rules/rules.h"
 
 #define SHOWN_MAX 400
 

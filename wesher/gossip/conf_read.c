@@ -12,10 +12,8 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "common/privmsg.h"
-#include "wesher/gossip/conf_read.h"
-#include "wesher/lib/host_port.h"
-#include "wesher/lib/secret.h"
+#include "wesher/gossip/gossip_int.h"
+#include "wesher/lib/lib.h"
 
 #define STACK_LOCKED ((size_t)128 * 1024)
 

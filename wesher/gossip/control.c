@@ -18,10 +18,10 @@
 #include <event2/event_struct.h>
 #include <jansson.h>
 
-#include "common/clock.h"
-#include "wesher/gossip/control.h"
-#include "wesher/lib/json_text.h"
-#include "wesher/net/listener.h"
+#include "common/sys/sys.h"
+#include "wesher/gossip/gossip_int.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
 
 #define CLIENTS_MAX    16
 #define CLIENTS_ROOT   4 /* more, for root only */

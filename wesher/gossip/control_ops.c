@@ -7,14 +7,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "common/privmsg.h"
-#include "wesher/gossip/control.h"
-#include "wesher/gossip/control_ops.h"
-#include "wesher/lib/event.h"
-#include "wesher/lib/json_text.h"
-#include "wesher/lib/wall_clock.h"
-#include "wesher/mesh/mesh.h"
-#include "wesher/net/priv_client.h"
+#include "common/sys/sys.h"
+#include "wesher/gossip/gossip_int.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
 #include "wesher/report/report.h"
 
 static struct control_ops op;

@@ -21,27 +21,16 @@
 #include <event2/event.h>
 #include <sodium.h>
 
-#include "common/conf.h"
 #include "common/log.h"
-#include "common/privmsg.h"
-#include "common/clock.h"
-#include "wesher/carrier/carrier.h"
-#include "wesher/gossip/conf_read.h"
-#include "wesher/gossip/control.h"
-#include "wesher/gossip/control_ops.h"
-#include "wesher/gossip/gossip.h"
-#include "wesher/gossip/metrics_http.h"
-#include "wesher/gossip/sandbox.h"
-#include "wesher/lib/wall_clock.h"
-#include "wesher/mesh/mesh.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/net/resolver.h"
-#include "wesher/net/timer.h"
-#include "wesher/net/udp.h"
-#include "wesher/proto/seal.h"
+#include "common/sys/sys.h"
+#include "wesher/fallback/fallback.h"
+#include "wesher/gossip/gossip_int.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/proto/proto.h"
 #include "wesher/relay/relay.h"
 #include "wesher/report/report.h"
-#include "wesher/state/start_state.h"
+#include "wesher/state/state.h"
 
 #define OFF INT64_MIN
 
@@ -56,7 +45,7 @@ static struct {
 	struct awake clock;
 	int64_t packet_at; /* the time of those that came together, or 0 */
 	struct mesh *mesh;
-	struct seal *seal;
+	struct cipher *cipher;
 	int null; /* /dev/null, opened outside */
 	int resolver; /* the socket to that process */
 	int relay; /* the same; -1: there is none */
@@ -177,20 +166,20 @@ connects(const struct ipport *to)
 static void
 use_keys(const struct state *s)
 {
-	uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN];
+	uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN];
 	unsigned n = old_keys_all(s, all);
 
-	if (g.seal == NULL)
-		g.seal = seal_new(all, n);
+	if (g.cipher == NULL)
+		g.cipher = cipher_new(all, n);
 	else
-		seal_set_keys(g.seal, all, n);
+		cipher_set_keys(g.cipher, all, n);
 	sodium_memzero(all, sizeof(all));
 }
 
 static uint32_t
 opened_by(void)
 {
-	return seal_opened_by(g.seal);
+	return cipher_decrypted_by(g.cipher);
 }
 
 static uint32_t
@@ -202,13 +191,13 @@ key_for(const struct ipport *to)
 static uint64_t
 sealed(void)
 {
-	return seal_count(g.seal);
+	return cipher_count(g.cipher);
 }
 
 static int
 carry(uint32_t conn, bool accepted)
 {
-	return carrier_add(conn, accepted, net_share_stream());
+	return fallback_add(conn, accepted, net_share_stream());
 }
 
 static const struct self_ops mesh_ops = {
@@ -220,10 +209,10 @@ static const struct self_ops mesh_ops = {
     .send = net_send,
     .dial_back = net_call,
     .relay = relay_send_request,
-    .carrier_port = carrier_port,
+    .fallback_port = fallback_port,
     .carry = carry,
-    .carry_end = carrier_remove,
-    .carry_to = carrier_set_wireguard,
+    .carry_end = fallback_remove,
+    .carry_to = fallback_set_wireguard,
     .stream = net_stream,
     .resolve = resolver_ask,
     .trigger = net_trigger,
@@ -355,7 +344,7 @@ start_subprocesses(void)
 		relay = (struct conf_relay){0};
 	start_relay(&relay);
 	/* ENOTSOCK: the command has logged why there is no socket. */
-	if (carrier_fork(PRIV_FD_CARRIER,
+	if (fallback_fork(PRIV_FD_FALLBACK,
 		(struct port_range){relay.first, relay.last}) == -1 &&
 	    errno != ENOTSOCK)
 		log_warn("no tunnel of this host can use TCP: cannot start the "
@@ -383,7 +372,7 @@ start_net(void)
 	    .base = g.base,
 	    .udp = PRIV_FD_UDP,
 	    .tcp = PRIV_FD_TCP,
-	    .seal = g.seal,
+	    .cipher = g.cipher,
 	    .bind_addr = g.conf.bind_addr,
 	    .overlay = g.conf.overlay,
 	    .connects = connects,
@@ -404,7 +393,7 @@ start_outside(void)
 	struct event_config *ec = event_config_new();
 	const char *why;
 
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		fatalx("%s", why);
 	gossip_sandbox_warm_up();
 	start_state_prepare(&g.conf);
@@ -424,7 +413,7 @@ start_outside(void)
 }
 
 static void
-start_inside(void)
+start_behind_nat(void)
 {
 	static const struct priv_client_handler ph = {on_hello, on_net,
 	    on_result, on_stat, on_leave, on_stop, on_gone, on_kept};
@@ -441,7 +430,7 @@ start_inside(void)
 	close(g.null);
 	sodium_free(g.keys);
 	use_keys(st);
-	if (g.seal == NULL)
+	if (g.cipher == NULL)
 		fatalx("cannot keep the cluster key in guarded memory");
 	/* `wesher key` and the next start need it. */
 	if (save(st) == -1)
@@ -456,7 +445,7 @@ start_inside(void)
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||
 	    resolver_start(g.base, g.resolver, on_resolved) == -1 ||
 	    (g.relay != -1 && relay_start(g.base, g.relay, on_relay) == -1) ||
-	    carrier_start(g.base, on_carry_ended) == -1 ||
+	    fallback_start(g.base, on_carry_ended) == -1 ||
 	    control_ops_start(g.base, g.mesh, now, rearm) == -1)
 		fatal("cannot start the event loop");
 	if (g.conf.metrics[0] != '\0' && metrics_start(&mc) == -1)
@@ -485,16 +474,16 @@ gossip_main(void)
 	start_outside();
 	gossip_sandbox_plan(&g.confine, &g.conf);
 	gossip_sandbox_enter(&g.confine);
-	start_inside();
+	start_behind_nat();
 	event_base_dispatch(g.base);
 	net_stop();
 	control_stop();
 	metrics_stop();
 	resolver_stop();
 	relay_stop();
-	carrier_stop();
+	fallback_stop();
 	mesh_free(g.mesh);
-	seal_free(g.seal);
+	cipher_free(g.cipher);
 	timer_stop(&g.tick);
 	event_base_free(g.base);
 	return g.status;

@@ -15,10 +15,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "wesher/gossip/metrics_http.h"
-#include "wesher/net/http_request.h"
-#include "wesher/net/listener.h"
+#include "common/sys/sys.h"
+#include "wesher/gossip/gossip_int.h"
+#include "wesher/net/net.h"
+
+#define METRICS_TIME 10 /* seconds for a whole connection */
+
+#define METRICS_FRESH 5 /* seconds between reads of the kernel's counters */
 
 #define REFRESH_TIMEOUT 1 /* second to wait for the kernel's counters */
 #define PAGE_LIFETIME	1 /* second in which all clients get the same page */

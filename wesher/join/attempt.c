@@ -1,12 +1,25 @@
 /*
  * The steps of one join, in the gossip process. This host learns whether members
  * reach it (nat/detect.c), and meanwhile probes for a free overlay address
- * (addr/overlay_probe.c). Then it exchanges states. A host that returns knows both
+ * (addr/overlay_addr.c). Then it exchanges states. A host that returns knows both
  * from its last run, and does not wait.
  */
 #include <stdlib.h>
 
-#include "wesher/join/join.h"
+#include "wesher/join/join_int.h"
+
+struct join_attempt {
+	TAILQ_ENTRY(join_attempt) entry;
+	struct ipport to;
+	uint32_t id; /* of the first stream; seeds.c uses it for all */
+	/* The ids of the streams under way; 0: none. */
+	uint32_t test; /* can members reach this host? */
+	uint32_t probe; /* which overlay addresses are free? */
+	uint32_t exchange; /* the join proper, after both */
+	bool awaits_test; /* the exchange needs its result */
+	enum dial_back_answer answer;
+	bool refused; /* a living member there has this host's name */
+};
 
 void
 join_attempts_init(struct join_attempts *p)
@@ -51,7 +64,7 @@ needs_test(const struct join *join, const struct ipport *to)
 	return (detect->state != REACH_REACHABLE ||
 		   detect->vantage == VANTAGE_NONE) &&
 	       self_connects(join->self, to) &&
-	       !reconnect_is_inside_at(join, to);
+	       !reconnect_is_behind_nat_at(join, to);
 }
 
 /* An inside host must not show itself to a member that does not support that. */
@@ -59,8 +72,9 @@ static bool
 needs_test_first(const struct join *join)
 {
 	return join->nat->detect.state == REACH_UNKNOWN ||
-	       (join->self->inside && (join->state->nnodes == 0 ||
-					  underlay_knows_older(join->addrs)));
+	       (join->self->tunnel_only &&
+		   (join->state->nnodes == 0 ||
+		       underlay_knows_older(join->addrs)));
 }
 
 uint32_t
@@ -99,8 +113,8 @@ fail_attempt(
 {
 	uint32_t id = o->id;
 
-	if (join->door.unanswered != NULL)
-		join->door.unanswered(join->door.arg, &o->to);
+	if (join->enrolment.unanswered != NULL)
+		join->enrolment.unanswered(join->enrolment.arg, &o->to);
 	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
 		join->addrs->overlay.hidden_until = now;
@@ -198,7 +212,7 @@ join_attempts_follow_up(struct join *join, int64_t now)
 		    o->test == 0 && join->nat->detect.state != REACH_REACHABLE)
 			fail_attempt(join, now, o, "no answer");
 		else if (o->answer == DIAL_BACK_UNSUPPORTED &&
-			 join->self->inside)
+			 join->self->tunnel_only)
 			fail_attempt(join, now, o,
 			    "the member there does not see hosts behind NAT: "
 			    "upgrade wesher there, or join another member");

@@ -14,10 +14,9 @@
 
 #include <sodium.h>
 
-#include "common/check.h"
-#include "common/clock.h"
 #include "common/log.h"
-#include "wesher/join/failed_members.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
 
 #define BACKOFF_MIN	(5 * US_PER_S)
 #define BACKOFF_PLATEAU (45 * US_PER_S)

@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/join/join.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 /* The saved members are tried this long after the hosts of --join. */
 #define SAVED_MEMBERS_DELAY (5 * US_PER_S)
@@ -32,9 +35,9 @@ on_attempt(void *arg, const struct ipport *to)
 	if (self->leaving)
 		return 0;
 	log_debug("joining through %s", ipport_str(to, buf));
-	if (join->door.knock != NULL && join->state->mesh.needs_key &&
+	if (join->enrolment.request != NULL && join->state->mesh.needs_key &&
 	    !join->state->has_key)
-		return join->door.knock(join->door.arg, to);
+		return join->enrolment.request(join->enrolment.arg, to);
 	if (kept_addr_needs_query(join->addrs))
 		return swim_join(self->swim, self->now, to, SWIM_JOIN_QUERY);
 	return join_attempt_start(join, self->now, to);
@@ -51,14 +54,14 @@ on_living(void *arg)
 {
 	const struct join *join = arg;
 
-	return swim_living(join->self->swim);
+	return swim_online(join->self->swim);
 }
 
 static const struct seeds_ops seeds_ops = {
     .resolve = on_resolve,
     .attempt = on_attempt,
     .known = on_known,
-    .living = on_living,
+    .online = on_living,
     .random = self_random,
 };
 
@@ -179,7 +182,8 @@ join_done(struct join *join, const struct swim_join_result *res)
 }
 
 void
-join_knock_done(struct join *join, int64_t now, uint32_t id, const char *why)
+join_enrolment_done(
+    struct join *join, int64_t now, uint32_t id, const char *why)
 {
 	if (why == NULL)
 		seeds_try_again(join->seeds, now, id);

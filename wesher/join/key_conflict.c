@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/join/join.h"
-#include "wesher/net/priv_client.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 #define LEAVE_INTERVAL_MIN (10 * US_PER_S)
 

@@ -3,8 +3,10 @@
  * gossip process. Any holder of the key can make such claims, so only the last
  * few are kept, for ten minutes, and nothing depends on them.
  */
-#include "wesher/join/join.h"
-#include "wesher/lib/event.h"
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
+#include "wesher/lib/lib.h"
 
 #define CONFLICT_LIFETIME (600 * US_PER_S)
 /* A member that has restarted is back within this time. */

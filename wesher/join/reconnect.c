@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/join/join.h"
-#include "wesher/net/local_addr.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 /* At most this many saved members are tried. */
 #define SAVED_SEEDS_MAX 1024
@@ -64,13 +66,13 @@ is_cut_off(const struct join *join)
 	const struct member *mb;
 	unsigned i;
 
-	for (i = 0; join->self->inside && i < t->n; i++) {
+	for (i = 0; join->self->tunnel_only && i < t->n; i++) {
 		mb = t->list[i];
-		if (!mb->is_self && !mb->inside && mb->sees &&
+		if (!mb->is_self && !mb->tunnel_only && mb->sees &&
 		    mb->state <= MEMBER_SUSPECT && peers_connected(mb))
 			return false;
 	}
-	return join->self->inside;
+	return join->self->tunnel_only;
 }
 
 /*
@@ -116,7 +118,7 @@ reconnect_is_member_at(const struct join *join, const struct ipport *to)
 }
 
 bool
-reconnect_is_inside_at(const struct join *join, const struct ipport *to)
+reconnect_is_behind_nat_at(const struct join *join, const struct ipport *to)
 {
 	const struct state_node *n = join->state->nodes;
 	size_t i;
@@ -325,13 +327,13 @@ reconnect_member_event(struct join *join, const struct swim_event *ev)
 	const bool gone = ev->type == SWIM_EV_LEFT ||
 			  ev->type == SWIM_EV_FAILED;
 	/* Such a member cannot join this host when it returns, even after a leave. */
-	const bool was_last = gone && !ev->m->inside && ev->m->answered &&
+	const bool was_last = gone && !ev->m->tunnel_only && ev->m->answered &&
 			      is_cut_off(join);
 	struct reconnect *r = &join->reconnect;
 
 	if (was_last)
 		r->cut_off_at = r->call_at = join->self->now;
-	else if (ev->type == SWIM_EV_JOIN && !ev->m->inside)
+	else if (ev->type == SWIM_EV_JOIN && !ev->m->tunnel_only)
 		r->cut_off_at = r->call_at = NEVER;
 	if (ev->type == SWIM_EV_LEFT)
 		member_left(join, ev->m->name);
@@ -344,13 +346,14 @@ reconnect_member_event(struct join *join, const struct swim_event *ev)
 }
 
 static bool
-knows_only_inside(const struct join *join)
+knows_only_nat_members(const struct join *join)
 {
 	const struct member_table *t = swim_members(join->self->swim);
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (!t->list[i]->inside && t->list[i]->state <= MEMBER_SUSPECT)
+		if (!t->list[i]->tunnel_only &&
+		    t->list[i]->state <= MEMBER_SUSPECT)
 			return false;
 	return true;
 }
@@ -359,10 +362,10 @@ void
 reconnect_members_changed(struct join *join, int64_t now)
 {
 	struct reconnect *r = &join->reconnect;
-	const unsigned alive = swim_living(join->self->swim);
+	const unsigned alive = swim_online(join->self->swim);
 
 	seeds_members_changed(
-	    join->seeds, now, alive < 2 || knows_only_inside(join));
+	    join->seeds, now, alive < 2 || knows_only_nat_members(join));
 	if (alive > 1) {
 		if (!r->missing_failed && r->fail_missing_at == NEVER)
 			r->fail_missing_at = now + SAVED_RETURN_TIMEOUT;
@@ -382,7 +385,7 @@ reconnect_members_changed(struct join *join, int64_t now)
 void
 reconnect_all(struct join *join, int64_t now)
 {
-	const unsigned alive = swim_living(join->self->swim);
+	const unsigned alive = swim_online(join->self->swim);
 
 	seeds_restart(join->seeds, now, alive < 2);
 	failed_hurry(join->failed, now);
@@ -422,7 +425,7 @@ call_failed(struct join *join, int64_t now)
 
 	failed_call(join->failed, now);
 	r->call_at = now + CALL_INTERVAL +
-		     swim_living(join->self->swim) * CALL_INTERVAL_PER_MEMBER;
+		     swim_online(join->self->swim) * CALL_INTERVAL_PER_MEMBER;
 	if (r->call_at - r->cut_off_at > CALL_DURATION ||
 	    failed_count(join->failed) == 0)
 		r->cut_off_at = r->call_at = NEVER;

@@ -4,7 +4,8 @@
  * skip the back-off. A hostile member can cause them, so their number is
  * limited.
  */
-#include "wesher/join/join.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
 
 #define REJOINS_MAX	    15 /* after each change of address */
 #define SWAP_RETRY_INTERVAL (2 * US_PER_S)

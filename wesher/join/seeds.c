@@ -10,12 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/conf.h"
 #include "common/log.h"
-#include "wesher/join/failed_members.h"
-#include "wesher/join/seeds.h"
-#include "wesher/lib/host_port.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
+#include "wesher/lib/lib.h"
 
 #define BACKOFF_MIN (1 * US_PER_S)
 #define BACKOFF_MAX (60 * US_PER_S)
@@ -176,7 +174,7 @@ log_failure(struct target *t, int64_t now)
 
 /* Is a living member at one of the target's last addresses? */
 static bool
-has_living_member(const struct seeds *s, const struct target *t)
+has_online_member(const struct seeds *s, const struct target *t)
 {
 	struct ipport to = {.port = t->port};
 	size_t i;
@@ -193,7 +191,7 @@ has_living_member(const struct seeds *s, const struct target *t)
 static int64_t
 scale_interval(const struct seeds *s, int64_t t)
 {
-	int64_t all = (int64_t)s->ops.living(s->arg) * US_PER_S;
+	int64_t all = (int64_t)s->ops.online(s->arg) * US_PER_S;
 	unsigned i, n = 0;
 
 	for (i = 0; i < s->n; i++)
@@ -231,7 +229,7 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 		    t->host, t->port, t->host, t->port);
 	t->warned = false;
 	/* The member table does not show the loss of a forwarded address. */
-	t->forwarded = !t->disabled && !t->saved && !has_living_member(s, t);
+	t->forwarded = !t->disabled && !t->saved && !has_online_member(s, t);
 	if (t->forwarded)
 		t->next = now + scale_interval(s, FORWARDED_RETRY_INTERVAL);
 }
@@ -395,7 +393,7 @@ run_target(struct seeds *s, struct target *t, int64_t now)
 		resolve_target(s, t, now);
 		break;
 	case TARGET_WAITING:
-		if (t->lost != 0 && has_living_member(s, t))
+		if (t->lost != 0 && has_online_member(s, t))
 			finish_target(s, t, now);
 		else
 			resolve_target(s, t, now);
@@ -431,11 +429,11 @@ seeds_members_changed(struct seeds *s, int64_t now, bool alone)
 
 	for (t = s->targets; t != targets_end(s); t++) {
 		if (t->lost != 0 && t->state == TARGET_WAITING &&
-		    has_living_member(s, t))
+		    has_online_member(s, t))
 			finish_target(s, t, now);
 		if (t->state != TARGET_DONE || t->saved || t->disabled ||
 		    (t->forwarded && !alone) || t->naddrs == 0 ||
-		    has_living_member(s, t))
+		    has_online_member(s, t))
 			continue;
 		restart_target(t, now);
 		t->lost = now;

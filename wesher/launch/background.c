@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "common/sockets.h"
-#include "wesher/launch/background.h"
+#include "common/sys/sys.h"
+#include "wesher/launch/launch_int.h"
 
 static _Noreturn void
 await_ready(const int pfd[2], ready_hook *hook, const struct conf *c)

@@ -1,7 +1,7 @@
 /* Parts of nftables rules, for the chains that the command writes. */
 #include <string.h>
 
-#include "wesher/launch/chains.h"
+#include "wesher/launch/launch_int.h"
 
 #include <linux/netfilter/nf_conntrack_tuple_common.h>
 

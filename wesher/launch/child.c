@@ -15,9 +15,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/caps.h"
 #include "common/log.h"
-#include "wesher/launch/child.h"
+#include "wesher/launch/launch_int.h"
 
 static void __attribute__((noreturn)) die(const char *what)
 {

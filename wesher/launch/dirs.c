@@ -14,9 +14,8 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "common/netns.h"
-#include "common/owned.h"
-#include "wesher/launch/dirs.h"
+#include "common/sys/sys.h"
+#include "wesher/launch/launch_int.h"
 
 #define LINKS_MAX 40 /* the limit of the kernel */
 

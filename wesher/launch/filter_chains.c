@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "wesher/launch/chains.h"
-#include "wesher/net/udp.h"
+#include "wesher/launch/launch_int.h"
+#include "wesher/net/net.h"
 
 #include <linux/rtnetlink.h>
 

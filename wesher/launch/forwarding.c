@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/launch/chains.h"
+#include "wesher/launch/launch_int.h"
 
 #include <linux/rtnetlink.h>
 

@@ -1,6 +1,6 @@
 /*
  * Starts wesher-hosts, see wesher-hosts(8). It keeps uid 0, so it inherits no capability,
- * variable or terminal, and no descriptor but those of common/hostsmsg.h.
+ * variable or terminal, and no descriptor but those of common/boundary/hostsmsg.h.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -11,13 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/hostsmsg.h"
 #include "common/log.h"
-#include "common/owned.h"
-#include "common/paths.h"
-#include "wesher/launch/hosts_process.h"
-#include "wesher/launch/priv_rules.h"
-#include "wesher/launch/privileges.h"
+#include "common/sys/sys.h"
+#include "wesher/launch/launch_int.h"
 
 #define PROGRAM	   "wesher-hosts"
 #define HOSTS_LOCK RUN_DIR "/hosts.lock"

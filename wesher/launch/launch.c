@@ -13,25 +13,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/caps.h"
-#include "common/fileio.h"
 #include "common/log.h"
-#include "common/owned.h"
-#include "common/paths.h"
-#include "common/seqpacket.h"
-#include "common/uapi_socket.h"
-#include "wesher/gossip/conf_read.h"
-#include "wesher/launch/background.h"
-#include "wesher/launch/chains.h"
-#include "wesher/launch/child.h"
-#include "wesher/launch/dirs.h"
-#include "wesher/launch/hosts_process.h"
-#include "wesher/launch/launch.h"
-#include "wesher/launch/listeners.h"
-#include "wesher/launch/priv_files.h"
-#include "wesher/launch/priv_rules.h"
-#include "wesher/launch/privileges.h"
-#include "wesher/launch/userspace.h"
+#include "common/sys/sys.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/launch/launch_int.h"
 #include "wesher/state/state.h"
 
 #define SPARE_FDS 12 /* for netlink, resolv.conf and the C library */
@@ -156,7 +141,7 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
 	(void)gethostname(name, sizeof(name) - 1); /* wesher-priv checks it */
 	child.fds[PRIV_FD_METRICS] = listen_metrics(c, name);
-	child.fds[PRIV_FD_CARRIER] = listen_carrier(c, &h->pol.carrier_port);
+	child.fds[PRIV_FD_FALLBACK] = listen_fallback(c, &h->pol.fallback_port);
 	/* A full log pipe must not block the gossip process either. */
 	if (seqpacket_pair(sv) == -1 ||
 	    pipe2(logpipe, O_CLOEXEC | O_NONBLOCK) == -1)

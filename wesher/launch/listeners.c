@@ -12,15 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/check.h"
 #include "common/log.h"
-#include "common/overlay.h"
-#include "common/owned.h"
-#include "common/privmsg.h"
-#include "common/sockets.h"
-#include "wesher/launch/listeners.h"
+#include "common/sys/sys.h"
+#include "wesher/launch/launch_int.h"
 
-#define CARRIER_BIND_TRIES 16
+#define FALLBACK_BIND_TRIES 16
 
 /* The socket gets its group when it is made. Changing it later needs CAP_CHOWN,
  * which a container may lack. */
@@ -114,14 +110,14 @@ is_needed_later(const struct conf *c, uint16_t port)
 }
 
 int
-listen_carrier(const struct conf *c, uint16_t *port)
+listen_fallback(const struct conf *c, uint16_t *port)
 {
 	struct ipport at = {.ip.len = 4};
 	struct sockaddr_in sin = {0};
 	socklen_t len = sizeof(sin);
 	int fd, i;
 
-	for (i = 0; i < CARRIER_BIND_TRIES; i++) {
+	for (i = 0; i < FALLBACK_BIND_TRIES; i++) {
 		if ((fd = sockets_open(&at.ip, SOCK_DGRAM, "lo")) == -1 ||
 		    sockets_bind(fd, &at, SOCK_DGRAM) == -1)
 			break;

@@ -4,9 +4,8 @@
  */
 #include <string.h>
 
-#include "common/check.h"
 #include "common/log.h"
-#include "wesher/launch/launch.h"
+#include "wesher/launch/launch_int.h"
 
 /* An address, or none. */
 static bool

@@ -11,12 +11,9 @@
 
 #include <sodium.h>
 
-#include "common/fileio.h"
 #include "common/log.h"
-#include "common/owned.h"
-#include "common/rules.h"
-#include "common/wgkey.h"
-#include "wesher/launch/priv_files.h"
+#include "common/sys/sys.h"
+#include "wesher/launch/launch_int.h"
 
 #define NAME_SIZE  64
 #define KEY_SUFFIX ".key"
@@ -38,7 +35,8 @@ keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN])
 	return ok ? 0 : -EINVAL;
 }
 
-int
+/* Replace the file. 0 or -errno. */
+static int
 keyfile_write(int dir, const char *name, const uint8_t key[WG_KEY_LEN])
 {
 	char tmp[64], text[WGKEY_TEXT];

@@ -15,11 +15,9 @@
 #include <signal.h>
 #include <string.h>
 
-#include "common/fileio.h"
-#include "common/filter.h"
-#include "common/landlock.h"
 #include "common/log.h"
-#include "wesher/launch/priv_rules.h"
+#include "common/sys/sys.h"
+#include "wesher/launch/launch_int.h"
 
 #ifdef SANDBOX_NO
 #define HAS_SANDBOX false

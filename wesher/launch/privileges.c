@@ -1,6 +1,6 @@
 /*
  * What the command gives up before it executes wesher-priv or wesher-hosts: see SANDBOXES
- * in wesher-priv(8). Those programs take the last steps themselves, in common/confine.c.
+ * in wesher-priv(8). Those programs take the last steps themselves, in common/sandbox/confine.c.
  */
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -11,9 +11,10 @@
 #include <signal.h>
 #include <string.h>
 
-#include "common/caps.h"
 #include "common/log.h"
-#include "wesher/launch/privileges.h"
+#include "wesher/launch/launch_int.h"
+
+#define PRIV_USER "_wesher-priv"
 
 /* bytes: two texts of a hosts file of 16 MiB, or three sets of 16,384 peers */
 #define MEMORY_MAX (256ul << 20)

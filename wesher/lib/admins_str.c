@@ -1,6 +1,5 @@
 /* The administrators' public keys as text. */
-#include "common/base64.h"
-#include "wesher/lib/admins_str.h"
+#include "wesher/lib/lib.h"
 
 const char *
 admins_str(const struct admins *a, char text[ADMINS_TEXT])

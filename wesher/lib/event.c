@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wesher/lib/event.h"
+#include "wesher/lib/lib.h"
 
 #define TEXT 768 /* room for a sentence with a member's name */
 

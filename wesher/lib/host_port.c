@@ -3,9 +3,7 @@
  */
 #include <string.h>
 
-#include "common/addr.h"
-#include "common/check.h"
-#include "wesher/lib/host_port.h"
+#include "wesher/lib/lib.h"
 
 /* Looser than what may stand in /etc/hosts. */
 static bool

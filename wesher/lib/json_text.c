@@ -1,8 +1,7 @@
 /* Strings of other hosts, which may be any bytes, in JSON. */
 #include <string.h>
 
-#include "common/log.h"
-#include "wesher/lib/json_text.h"
+#include "wesher/lib/lib.h"
 
 json_t *
 json_text(const char *s)

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wesher/lib/name_list.h"
+#include "wesher/lib/lib.h"
 
 #define NAMES_SHOWN_MAX 8
 

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "wesher/lib/prometheus.h"
+#include "wesher/lib/lib.h"
 
 void
 prom_family(FILE *out, const char *name, const char *type, const char *help)

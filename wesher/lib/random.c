@@ -7,7 +7,7 @@
 
 #include <sodium.h>
 
-#include "wesher/lib/random.h"
+#include "wesher/lib/lib.h"
 
 #define POOL_WORDS 64
 

@@ -1,4 +1,4 @@
-#include "wesher/lib/rlimit.h"
+#include "wesher/lib/lib.h"
 
 int
 rlimit_set(int what, rlim_t max)

@@ -11,8 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "wesher/lib/rlimit.h"
-#include "wesher/lib/secret.h"
+#include "wesher/lib/lib.h"
 
 static char *locked;
 static size_t nlocked;

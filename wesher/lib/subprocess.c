@@ -5,11 +5,8 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "common/caps.h"
-#include "common/filter.h"
-#include "common/landlock.h"
-#include "wesher/lib/rlimit.h"
-#include "wesher/lib/subprocess.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/lib/lib.h"
 
 void
 subprocess_detach(const char *title, pid_t parent, int sock, int extra)

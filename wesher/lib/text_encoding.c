@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "wesher/lib/text_encoding.h"
+#include "wesher/lib/lib.h"
 
 /* Surrogates stay two characters: no text that is looked for here has one. */
 static size_t

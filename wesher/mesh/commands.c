@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/lib/host_port.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
 
 /* Returns why no command can be carried out, or NULL if the mesh is ready. */
@@ -163,7 +163,7 @@ mesh_expel(
 {
 	if (!begin_command(m, now, reply, len))
 		return 0;
-	return publish_old_expulsion(&m->trust, now, text, reply, len);
+	return publish_v1_expulsion(&m->trust, now, text, reply, len);
 }
 
 bool

@@ -10,6 +10,7 @@
 
 #include <sodium.h>
 
+#include "common/signed/signed.h"
 #include "wesher/mesh/mesh_int.h"
 
 struct packet {
@@ -75,7 +76,7 @@ recv_expulsion(struct mesh *m, int64_t now, const struct packet *p)
 
 	if (!expulsion_get(p->b, p->len, name, &by))
 		return false;
-	record_from_old(&r, &by, &identity_none, name, strlen(name));
+	record_from_v1(&r, &by, &identity_none, name, strlen(name));
 	(void)records_learn(&m->trust, &r, false);
 	records_settle(&m->trust, now);
 	return true;
@@ -181,7 +182,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	struct packet p = {from, *from, plain, len};
 	int err = 0;
 
-	if (m->self.swim == NULL || keyring_by_door(&m->trust))
+	if (m->self.swim == NULL || keyring_is_enrolment_key(&m->trust))
 		return 0;
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
@@ -224,16 +225,16 @@ recv_tcp_reply(struct mesh *m, uint32_t id, uint8_t type, const uint8_t *body,
 
 /* The only requests that the door key opens. Returns false for any other. */
 static bool
-recv_door_request(struct mesh *m, int64_t now, const struct ipport *from,
+recv_enrolment_request(struct mesh *m, int64_t now, const struct ipport *from,
     uint8_t type, const struct slice *body, uint8_t **reply, size_t *replylen)
 {
 	const enum user_type what = user_stream_type(type, body->p, body->len);
 	char by[NAME_MAX_LEN + 1];
-	struct invite_request guest;
+	struct invite_request invitee;
 	struct sync_message sync;
 	uint8_t *owned;
 
-	if (what != USER_SYNC_REQUEST && what != USER_GUEST_REQUEST)
+	if (what != USER_SYNC_REQUEST && what != USER_INVITEE_REQUEST)
 		return false;
 	if (m->self.leaving || !exchange_has_room(&m->trust, now))
 		return true;
@@ -242,15 +243,16 @@ recv_door_request(struct mesh *m, int64_t now, const struct ipport *from,
 		*reply = exchange_answer(&m->trust, now, from, &sync, replylen);
 		sodium_memzero(&sync, sizeof(sync));
 		free(owned);
-	} else if (guest_request_get(type, body->p, body->len, &guest, by) &&
-		   (*reply = malloc(GUEST_REPLY_MAX)) != NULL)
-		*replylen = guest_reply_put(
-		    invite_recv_guest(&m->trust, from, &guest, by), *reply);
+	} else if (invitee_request_get(
+		       type, body->p, body->len, &invitee, by) &&
+		   (*reply = malloc(INVITEE_REPLY_MAX)) != NULL)
+		*replylen = invitee_reply_put(
+		    invite_recv_invitee(&m->trust, from, &invitee, by), *reply);
 	return true;
 }
 
 static void
-recv_door_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
+recv_enrolment_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
     const struct slice *body, const char *why)
 {
 	struct sync_message sync;
@@ -258,15 +260,16 @@ recv_door_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 	uint8_t *owned = NULL;
 
 	if (why != NULL || m->self.leaving)
-		door_failed(&m->trust, now, id, why != NULL ? why : "leaving");
-	else if (guest_reply_get(type, body->p, body->len, &admission))
-		door_recv_guest(&m->trust, now, id, &admission);
+		enrolment_failed(
+		    &m->trust, now, id, why != NULL ? why : "leaving");
+	else if (invitee_reply_get(type, body->p, body->len, &admission))
+		enrolment_recv_admission(&m->trust, now, id, &admission);
 	else if (sync_message_get(type, body->p, body->len,
 		     m->self.signing_secret, &sync, &owned) &&
 		 sync.is_reply && sync.boxed)
-		door_recv_sync(&m->trust, now, id, &sync);
+		enrolment_recv_sync(&m->trust, now, id, &sync);
 	else
-		door_failed(&m->trust, now, id, "its answer is malformed");
+		enrolment_failed(&m->trust, now, id, "its answer is malformed");
 	sodium_memzero(&sync, sizeof(sync));
 	free(owned);
 }
@@ -284,9 +287,9 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	if (m->self.swim == NULL)
 		return 0;
 	m->self.now = now;
-	if (recv_door_request(m, now, from, type, &(struct slice){body, len},
-		reply, replylen) ||
-	    keyring_by_door(&m->trust)) {
+	if (recv_enrolment_request(m, now, from, type,
+		&(struct slice){body, len}, reply, replylen) ||
+	    keyring_is_enrolment_key(&m->trust)) {
 		mesh_follow_up(m, now);
 		return 0;
 	}
@@ -317,14 +320,14 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 	enum dial_back_answer answer;
 
 	m->self.now = now;
-	if (owner != STREAM_DOOR) {
-		if (why == NULL && keyring_by_door(&m->trust))
+	if (owner != STREAM_ENROLMENT) {
+		if (why == NULL && keyring_is_enrolment_key(&m->trust))
 			why = "its answer is not sealed with a cluster key";
 		keyring_stream_done(&m->trust, why == NULL);
 	}
 	switch (owner) {
-	case STREAM_DOOR:
-		recv_door_reply(
+	case STREAM_ENROLMENT:
+		recv_enrolment_reply(
 		    m, now, id, type, &(struct slice){body, len}, why);
 		break;
 	case STREAM_SWIM:

@@ -7,9 +7,51 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/lib/event.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/net/local_addr.h"
+
+/*
+ * Which members each member sees alive, by its last push/pull or equal digest,
+ * in the gossip process. Only `wesher status --graph` reads it. A member may
+ * report anything, so the number of views is limited.
+ */
+
+void
+member_view_store(
+    void *arg, const struct member *from, const uint8_t alive[MEMBER_IDS / 8])
+{
+	struct mesh *m = arg;
+	struct member_view *r = &m->views[0];
+	unsigned i;
+
+	/* Use the member's entry, or else the oldest. A free one has time 0. */
+	for (i = 0; i < MEMBER_VIEWS_MAX; i++) {
+		if (m->views[i].from == from) {
+			r = &m->views[i];
+			break;
+		}
+		if (m->views[i].at < r->at)
+			r = &m->views[i];
+	}
+	r->from = from;
+	r->at = m->self.now;
+	memcpy(r->alive, alive, sizeof(r->alive));
+}
+
+/* Remove a member that is about to be freed from all views. */
+static void
+member_view_forget(struct mesh *m, const struct member *mb)
+{
+	struct member_view *r;
+
+	for (r = m->views; r < m->views + MEMBER_VIEWS_MAX; r++) {
+		if (r->from == mb)
+			memset(r, 0, sizeof(*r));
+		if (mb->id <= MEMBER_IDS)
+			r->alive[(mb->id - 1) / 8] &= (uint8_t) ~(
+			    1u << (mb->id - 1) % 8);
+	}
+}
 
 static void
 on_send(void *arg, const struct ipport *to, const uint8_t *plain, size_t len)
@@ -84,12 +126,12 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	if (ev->type == SWIM_EV_JOIN && ev->direct)
 		m->self.met = true;
 	m->self.members_changed = true;
-	m->go_changed = m->go_changed || !ev->m->inside;
+	m->go_changed = m->go_changed || !ev->m->tunnel_only;
 	if (ev->type == SWIM_EV_JOIN)
 		precaution_member_joined(&m->ruleset, ev->m);
 	back = join_member_event(&m->join, ev);
 	addrs_member_event(&m->addrs, ev, back);
-	recall_make_way(&m->nat, ev->m);
+	saved_endpoints_make_way(&m->nat, ev->m);
 	peers_update(m->self.peers, m->self.now, ev->m, event_source(ev));
 	m->peer_missing |= ev->m->udata == NULL;
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);
@@ -162,7 +204,7 @@ on_join_done(void *arg, const struct swim_join_result *res)
 	struct mesh *m = arg;
 
 	join_done(&m->join, res);
-	door_join_done(&m->trust, res);
+	enrolment_join_done(&m->trust, res);
 }
 
 static uint64_t
@@ -240,9 +282,10 @@ on_traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 	(void)arg;
 	if (!meta_decode_ext(meta, len, &md))
 		return 0;
-	return SWIM_HAS_EXT | (ipaddr_eq(&md.overlay, at) ? SWIM_INSIDE : 0) |
+	return SWIM_HAS_EXT |
+	       (ipaddr_eq(&md.overlay, at) ? SWIM_TUNNEL_ONLY : 0) |
 	       (md.caps & META_DIGEST ? SWIM_DIGESTS : 0) |
-	       (md.caps & META_SEES_INSIDE ? SWIM_SEES_INSIDE : 0);
+	       (md.caps & META_SUPPORTS_NAT ? SWIM_SUPPORTS_NAT : 0);
 }
 
 static bool

@@ -12,7 +12,7 @@
 
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/net/priv_client.h"
+#include "wesher/relay/relay.h"
 
 #define ALIVE_INTERVAL (PRIV_ALIVE_INTERVAL * US_PER_S)
 /* Send ALIVE up to this much early when a probe wakes the process anyway. */
@@ -161,7 +161,7 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 void
 mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 {
-	const struct ipport *recalled;
+	const struct ipport *has_saved_endpoint;
 
 	m->self.now = now;
 	if (r->request == PRIV_FILTER && r->h.seq == 0) {
@@ -170,8 +170,8 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 		return;
 	}
 	if (r->request == PRIV_PEER_SET &&
-	    (recalled = recall_result(&m->nat, r)) != NULL)
-		seeds_try_now(m->join.seeds, recalled, now);
+	    (has_saved_endpoint = saved_endpoints_result(&m->nat, r)) != NULL)
+		seeds_try_now(m->join.seeds, has_saved_endpoint, now);
 	if (r->error != 0)
 		m->errors[r->error > 0 && r->error < MESH_ERRNO_SLOTS ? r->error
 								      : 0]++;
@@ -329,7 +329,7 @@ send_alive(struct mesh *m, int64_t now)
 	save_update_usage(m, now);
 	if (m->self.swim != NULL) {
 		n = swim_members(m->self.swim)->n;
-		alive = swim_living(m->self.swim);
+		alive = swim_online(m->self.swim);
 		failed = swim_failed(m->self.swim);
 		add_missing_peers(m);
 		key_rotation_expire(&m->trust);

@@ -4,21 +4,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/conf.h"
-#include "common/privmsg.h"
-#include "wesher/net/local_addr.h"
-#include "wesher/peers/peers.h"
-#include "wesher/self/self_ops.h"
+#include "common/boundary/boundary.h"
+#include "common/values/values.h"
+#include "wesher/self/self.h"
 #include "wesher/state/state.h"
-#include "wesher/swim/swim.h"
+
+struct mesh;
+struct peers;
+struct relay_counters;
+struct swim;
 
 /*
  * The mesh as the gossip process drives it: time is passed in, and output goes
  * through callbacks. The mesh starts when wesher-priv has sent this host's key
  * and overlay address, and the host has an address to announce.
  */
-struct mesh;
-struct relay_counters;
 
 /* Create the mesh. It takes over what st owns, and clears st. conf must outlive
  * the mesh; its keys are not used. Returns NULL when out of memory. */
@@ -42,7 +42,7 @@ void mesh_stop(struct mesh *m, int64_t now);
 /* Is a member, in any state, at this address and the cluster port? */
 bool mesh_knows(const struct mesh *m, const struct ipaddr *ip);
 
-/* Returns the seal_key_id() of the cluster key for messages to this address, or
+/* Returns the cipher_key_id() of the cluster key for messages to this address, or
  * 0 for the key in use. */
 uint32_t mesh_key_for(const struct mesh *m, const struct ipport *to);
 

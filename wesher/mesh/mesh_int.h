@@ -1,8 +1,17 @@
 #ifndef WESHER_MESH_MESH_INT_H
 #define WESHER_MESH_MESH_INT_H
 
+#include "common/sys/sys.h"
+#include "wesher/addr/addr.h"
+#include "wesher/join/join.h"
 #include "wesher/mesh/mesh.h"
+#include "wesher/nat/nat.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
+#include "wesher/proto/proto.h"
 #include "wesher/routes/routes.h"
+#include "wesher/rules/rules.h"
+#include "wesher/swim/swim.h"
 #include "wesher/trust/trust.h"
 
 /* The definition of struct mesh. mesh/ changes it, and report/ reads it. */
@@ -77,11 +86,9 @@ void mesh_start_if_ready(struct mesh *m, int64_t now);
 /* member_events.c */
 extern const struct swim_ops member_events_ops;
 
-/* member_views.c: the callback `reported` of struct swim_config. */
+/* member_events.c: the callback `reported` of struct swim_config. */
 void member_view_store(
     void *arg, const struct member *from, const uint8_t alive[MEMBER_IDS / 8]);
-/* Remove a member that is about to be freed from all views. */
-void member_view_forget(struct mesh *m, const struct member *mb);
 
 /* own_meta.c: encode this host's metadata, and return the length. */
 size_t own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX]);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/signed/signed.h"
 #include "wesher/mesh/mesh_int.h"
 
 static uint32_t
@@ -20,15 +21,15 @@ own_caps(const struct mesh *m)
 		caps |= META_BOUND;
 	/* Packets from a bound interface cannot go into tunnels. */
 	if (m->conf->bind_iface[0] == '\0')
-		caps |= META_SEES_INSIDE | META_PATHS;
-	if (m->self.behind_nat && !m->self.inside)
+		caps |= META_SUPPORTS_NAT | META_PATHS;
+	if (m->self.behind_nat && !m->self.tunnel_only)
 		caps |= META_SHIELDED;
 	if (m->self.has4 && m->self.has6 && m->conf->advertise_addr.len != 0)
 		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)
 		caps |= META_ADMITS | META_RULES;
-	if (ruleset_is_closed(&m->ruleset))
-		caps |= META_CLOSED;
+	if (ruleset_denies_by_default(&m->ruleset))
+		caps |= META_DEFAULT_DENY;
 	if (m->conf->has_local_rules)
 		caps |= META_LOCAL_RULES;
 	if (m->conf->admission == ADMISSION_REQUIRE)

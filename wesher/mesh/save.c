@@ -26,7 +26,7 @@
 /* Returns the living members, or NULL when out of memory. The array has room
  * for the former list and for the members that failed. */
 static struct state_node *
-list_living_members(const struct mesh *m, size_t *n)
+list_online_members(const struct mesh *m, size_t *n)
 {
 	const struct member_table *t = swim_members(m->self.swim);
 	struct state_node *nodes = calloc(
@@ -80,7 +80,7 @@ write_state(struct mesh *m)
 {
 	struct state_node *nodes, *had;
 	size_t n, nhad;
-	bool saves_living;
+	bool saves_online;
 	int rc;
 
 	unreachable_expire(
@@ -90,13 +90,13 @@ write_state(struct mesh *m)
 	kept_addr_save(&m->addrs);
 	nat_detect_save(&m->nat);
 	m->state.incarnation = swim_incarnation(m->self.swim);
-	nodes = list_living_members(m, &n);
-	saves_living = n > 0 && (m->join.reconnect.missing_failed ||
+	nodes = list_online_members(m, &n);
+	saves_online = n > 0 && (m->join.reconnect.missing_failed ||
 				    reconnect_all_back(&m->join));
-	unreachable_list_tunnels(&m->routes, saves_living);
+	unreachable_list_tunnels(&m->routes, saves_online);
 	if (nodes == NULL)
 		return m->self.ops.save(&m->state);
-	if (saves_living) {
+	if (saves_online) {
 		if (!m->join.reconnect.missing_failed)
 			reconnect_fail_missing(&m->join);
 		keep_nodes(m, nodes, n);
@@ -154,7 +154,7 @@ save_update_usage(struct mesh *m, int64_t now)
 {
 	struct key_usage *u = &m->state.usage;
 	uint64_t n = m->self.ops.sealed();
-	unsigned alive = m->self.swim == NULL ? 0 : swim_living(m->self.swim);
+	unsigned alive = m->self.swim == NULL ? 0 : swim_online(m->self.swim);
 
 	key_usage_add(u, n - u->counted, alive);
 	u->counted = n;

@@ -6,11 +6,9 @@
  */
 #include <string.h>
 
-#include "common/check.h"
 #include "common/log.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/peers/saved_owners.h"
 
 static uint32_t
 on_peer_set(void *arg, const struct priv_peer_set *p)
@@ -18,7 +16,7 @@ on_peer_set(void *arg, const struct priv_peer_set *p)
 	const struct mesh *m = arg;
 	struct priv_peer_set signed_set = *p;
 
-	standing_fill_chain(&m->trust, &signed_set);
+	admission_fill_chain(&m->trust, &signed_set);
 	return priv_peer_set(&signed_set);
 }
 
@@ -152,7 +150,8 @@ on_connects(void *arg, const struct ipport *to)
 }
 
 static uint32_t
-on_recall(void *arg, const struct state_node *n, const struct priv_peer_set *p)
+on_saved_endpoint(
+    void *arg, const struct state_node *n, const struct priv_peer_set *p)
 {
 	struct mesh *m = arg;
 
@@ -240,8 +239,9 @@ start_peers(struct mesh *m)
 	    .self_addr = m->addrs.overlay.addr,
 	    .self_name = m->self.name,
 	    .wgport = m->conf->wireguard_port,
-	    .adopted = m->self.adopted.tunnels > 0 || m->nat.recall.n > 0,
-	    .recalled = m->nat.recall.n > 0,
+	    .adopted = m->self.adopted.tunnels > 0 ||
+		       m->nat.saved_endpoints.n > 0,
+	    .has_saved_endpoint = m->nat.saved_endpoints.n > 0,
 	    .has_paths = m->conf->bind_iface[0] == '\0',
 	    .bound_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,
@@ -269,7 +269,7 @@ start_swim(struct mesh *m, int64_t now)
 	    .metalen = own_meta_encode(m, meta),
 	    .incarnation = first_incarnation(m),
 	    .max_members = MAX_PEERS,
-	    .inside = m->conf->overlay,
+	    .overlay = m->conf->overlay,
 	    .connects = on_connects,
 	    .reported = member_view_store};
 
@@ -301,7 +301,7 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	    m->addrs.underlay.announced.len == 0)
 		return;
 	trust_prepare(&m->trust);
-	recall_start(&m->nat, now, on_recall, m);
+	saved_endpoints_start(&m->nat, now, on_saved_endpoint, m);
 	m->self.peers = start_peers(m);
 	m->self.swim = start_swim(m, now);
 	if (m->self.peers == NULL || m->self.swim == NULL)

@@ -16,9 +16,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/nat/nat.h"
-#include "wesher/net/local_addr.h"
-#include "wesher/proto/nat_message.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 /* The dial-backs by UDP leave before the answer, the one by TCP a round trip later. */
 #define UDP_DIAL_BACK_TIMEOUT (20 * US_PER_MS)
@@ -68,14 +70,14 @@ nat_detect_restore(struct nat *nat, int64_t now)
 
 	if (nat->detect.fixed || nat->conf->init || s->nnodes == 0 ||
 	    s->reach == SAVED_REACH_UNKNOWN ||
-	    !(same || (s->reach == SAVED_REACH_INSIDE &&
+	    !(same || (s->reach == SAVED_REACH_BEHIND_NAT &&
 			  ipaddr_is_private(&u->announced))))
 		return;
 	if (same)
 		u->observed = s->observed;
 	nat->detect.proven = s->reach == SAVED_REACH_OPEN &&
 			     s->observed.len != 16;
-	u->was_inside = s->reach == SAVED_REACH_INSIDE;
+	u->was_tunnel_only = s->reach == SAVED_REACH_BEHIND_NAT;
 	if (same)
 		mapping_note_source(nat, &s->observed);
 	apply_result(nat, now, s->reach == SAVED_REACH_OPEN);
@@ -87,7 +89,8 @@ nat_detect_save(struct nat *nat)
 	struct state *s = nat->state;
 
 	s->observed = nat->addrs->underlay.observed;
-	s->reach = nat->self->inside ? SAVED_REACH_INSIDE : SAVED_REACH_OPEN;
+	s->reach = nat->self->tunnel_only ? SAVED_REACH_BEHIND_NAT
+					  : SAVED_REACH_OPEN;
 	if (!nat->self->behind_nat && !nat->detect.proven &&
 	    nat->detect.vantage <= VANTAGE_LAN)
 		s->reach = SAVED_REACH_UNKNOWN;
@@ -269,7 +272,8 @@ vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 {
 	const struct ipport joined = peers_joined_addr(by);
 
-	if (!by->sees || by->inside || by->is_self || by->state != MEMBER_ALIVE)
+	if (!by->sees || by->tunnel_only || by->is_self ||
+	    by->state != MEMBER_ALIVE)
 		return VANTAGE_NONE;
 	*at = by->at;
 	if (joined.ip.len != 0 && ipaddr_is_private(&at->ip))

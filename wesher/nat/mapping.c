@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/nat/nat.h"
-#include "wesher/proto/nat_message.h"
+#include "common/sys/sys.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 #define CHANGE_INTERVAL (5 * US_PER_S)
 #define CHANGE_BURST	4
@@ -248,7 +250,7 @@ mapping_recv_observed(
 	struct ipport best;
 	bool changed;
 
-	if (!check_endpoint(at) || (self->behind_nat && by->inside))
+	if (!check_endpoint(at) || (self->behind_nat && by->tunnel_only))
 		return;
 	changed = observe(s, self->now, by->name_hash, at);
 	best = best_observation(nat);
@@ -334,7 +336,8 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	struct ipport joined;
 	struct meta meta;
 
-	if (m->inside || m->state != MEMBER_ALIVE || !ipaddr_is_private(own))
+	if (m->tunnel_only || m->state != MEMBER_ALIVE ||
+	    !ipaddr_is_private(own))
 		return;
 	joined = peers_joined_addr(m);
 	if (!is_behind_same_router(nat, m, &joined.ip) ||

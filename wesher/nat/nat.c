@@ -2,7 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/nat/nat.h"
+#include "common/sys/sys.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/peers/peers.h"
 
 #define REJOIN_INTERVAL_MIN (1 * US_PER_S)
 #define REJOIN_INTERVAL_MAX (30 * US_PER_S)
@@ -25,7 +27,7 @@ nat_free(struct nat *nat)
 {
 	portcheck_free(&nat->portchecks);
 	tcp_path_free(nat);
-	free(nat->recall.v);
+	free(nat->saved_endpoints.v);
 	free(nat->relaying.pair);
 }
 
@@ -68,7 +70,8 @@ nat_member_silent(
 	unsigned i;
 
 	nat_detect_doubt(nat, self->now);
-	if (!m->inside && meta_decode_ext(member_meta(m), m->metalen, &meta) &&
+	if (!m->tunnel_only &&
+	    meta_decode_ext(member_meta(m), m->metalen, &meta) &&
 	    (meta.caps & META_PATHS)) {
 		to[1].ip = meta.other;
 		for (i = peers_gossip_addr(m) == NULL; i < 3; i++)
@@ -83,13 +86,13 @@ nat_roamed(struct nat *nat, const struct member *m)
 {
 	relay_server_roamed(nat, m);
 	mapping_note_member(nat, m);
-	nat->saw_inside |= m->inside;
+	nat->nat_path_changed |= m->tunnel_only;
 	/* Without UDP, this host has missed all gossip since its join. */
-	if (!m->inside && nat->self->inside && nat->mapping.nseen == 0 &&
-	    peers_gossip_detours(m))
+	if (!m->tunnel_only && nat->self->tunnel_only &&
+	    nat->mapping.nseen == 0 && peers_gossip_detours(m))
 		swim_exchange(nat->self->swim, nat->self->now);
 	swim_way_found(nat->self->swim, m);
-	if (m->inside || peers_gossip_detours(m)) {
+	if (m->tunnel_only || peers_gossip_detours(m)) {
 		underlay_accept_tunnels(nat->addrs);
 		self_save(nat->self, SAVE_SOON);
 	}
@@ -102,9 +105,9 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 	struct self *self = nat->self;
 
 	nat_detect_doubt(nat, self->now);
-	nat->saw_inside |= m->inside;
-	nat->needs_observer |= m->inside && mapping_is_guessed(nat);
-	if (m->inside || self->leaving ||
+	nat->nat_path_changed |= m->tunnel_only;
+	nat->needs_observer |= m->tunnel_only && mapping_is_guessed(nat);
+	if (m->tunnel_only || self->leaving ||
 	    (peers_joined_addr(m).ip.len == 0 && !m->answered))
 		return;
 	/* A member that stays out of reach must not delay the join after a new loss. */
@@ -201,7 +204,7 @@ nat_tick(struct nat *nat, int64_t now)
 {
 	if (nat->found_router)
 		mapping_publish(nat);
-	if (nat->saw_inside ||
+	if (nat->nat_path_changed ||
 	    (nat->found_router && !nat_detect_has_tester(nat) &&
 		!underlay_knows_older(nat->addrs)))
 		nat_detect_hidden(nat, now);
@@ -209,12 +212,12 @@ nat_tick(struct nat *nat, int64_t now)
 		(void)swim_join(nat->self->swim, now, &nat->rejoin, 0);
 	if (nat->needs_observer)
 		peers_seek_ipv4_observer(nat->self->peers, now);
-	nat->saw_inside = nat->found_router = nat->needs_observer = false;
+	nat->nat_path_changed = nat->found_router = nat->needs_observer = false;
 	nat->rejoin.ip.len = 0;
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
 	tcp_path_tick(nat);
-	recall_tick(nat, now);
+	saved_endpoints_tick(nat, now);
 }
 
 int64_t
@@ -222,10 +225,10 @@ nat_deadline(const struct nat *nat)
 {
 	int64_t d = nat_detect_deadline(nat);
 
-	if (nat->saw_inside || nat->found_router || nat->needs_observer ||
+	if (nat->nat_path_changed || nat->found_router || nat->needs_observer ||
 	    nat->rejoin.ip.len != 0)
 		return nat->self->now;
 	d = earlier(d, portcheck_deadline(nat));
 	d = earlier(d, tcp_path_deadline(nat));
-	return earlier(d, recall_deadline(nat));
+	return earlier(d, saved_endpoints_deadline(nat));
 }

@@ -1,13 +1,279 @@
 #ifndef WESHER_NAT_NAT_H
 #define WESHER_NAT_NAT_H
 
-#include "wesher/addr/addrs.h"
-#include "wesher/nat/detect.h"
-#include "wesher/nat/mapping.h"
-#include "wesher/nat/portcheck.h"
-#include "wesher/nat/recall.h"
-#include "wesher/nat/relay_server.h"
-#include "wesher/nat/tcp_path.h"
+#include <sys/queue.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/values/values.h"
+#include "wesher/addr/addr.h"
+#include "wesher/proto/proto.h"
+#include "wesher/relay/relay.h"
+#include "wesher/self/self.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
+
+struct nat;
+struct relayed_pair;
+
+/* detect.c */
+
+/* NAT detection: can other members reach this host? See wesher-protocol(7),
+ * INSIDE MEMBERS. */
+
+enum reach_state {
+	REACH_UNKNOWN,
+	REACH_REACHABLE, /* unsolicited packets arrive */
+	REACH_BEHIND_NAT /* NAT or a firewall drops them */
+};
+
+/* Where a result comes from. It gives way only to one from as far or farther. */
+enum vantage {
+	VANTAGE_NONE, /* the last run, or a former network */
+	VANTAGE_LAN,
+	VANTAGE_IPV6,
+	VANTAGE_IPV4 /* this family counts most: more members have it */
+};
+
+/* One dial-back request. */
+struct nat_test {
+	uint32_t id; /* of its stream; 0: a free entry */
+	uint32_t seqno; /* the dial-backs repeat it */
+	int64_t asked_at;
+	int64_t until; /* when the wait for dial-backs ends; or NEVER */
+	struct ipaddr observed; /* by the member; len 0: no answer yet */
+	bool udp, tcp; /* a dial-back has arrived by that protocol */
+	bool joins; /* a join has sent it, to whatever address it has */
+	bool near; /* the member is in the same IPv6 network */
+};
+
+/* A start joins at eight saved members and eight addresses of each name. */
+#define NAT_TESTS_MAX 32
+
+struct nat_detect {
+	enum reach_state state;
+	enum vantage vantage; /* of that result */
+	enum vantage
+	    asked; /* the farthest that was asked since the last move */
+	bool fixed; /* reachable by --advertise-addr or --bind-addr */
+	bool proven; /* a host beyond the LAN has reached this one by IPv4 */
+	struct nat_test tests[NAT_TESTS_MAX];
+	unsigned ntests; /* started so far */
+	/* Tests in a row that failed although this host was reachable. */
+	unsigned doubts;
+	/* After an answer without a dial-back, a join waits until this time for
+	 * the answers of other members. */
+	int64_t patience;
+	int64_t ask_at; /* when the next request is sent; or NEVER */
+	int64_t asked_at; /* when the last one was */
+	struct ipaddr silent; /* it was asked last, and has not answered */
+	unsigned unanswered; /* requests in a row */
+	int64_t quick_at; /* a different member is asked then; or NEVER */
+	int64_t pause; /* the interval between requests; it grows */
+};
+
+/* How a member has answered a dial-back request. */
+enum dial_back_answer {
+	DIAL_BACK_NO_ANSWER,
+	DIAL_BACK_UNSUPPORTED, /* it runs Go wesher or an older release */
+	/* It is behind NAT itself, and cannot test this host. */
+	DIAL_BACK_BEHIND_NAT,
+	DIAL_BACK_SENT
+};
+
+/* Begin with the result of the last run, if it may still hold. */
+void nat_detect_restore(struct nat *nat, int64_t now);
+void nat_detect_save(struct nat *nat);
+/* Start a test with the member at `to`, for a join. Returns the id for
+ * nat_detect_reply(), or 0 if the sandbox allows no connection there. */
+uint32_t
+nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to);
+/* Is a test waiting for dial-backs? */
+bool nat_detect_waits(const struct nat *nat);
+/* This host's network has changed: test again soon. */
+void nat_detect_again(struct nat *nat, int64_t now);
+/* A member has opened a stream to this host from that address. */
+void nat_detect_stream(struct nat *nat, const struct ipaddr *from);
+/* The stream `id` has ended. why is NULL if it was answered. */
+enum dial_back_answer nat_detect_reply(struct nat *nat, int64_t now,
+    uint32_t id, const uint8_t *body, size_t len, const char *why);
+/* Handle a dial-back by UDP. Returns false if the packet is not one. */
+bool nat_detect_packet(
+    struct nat *nat, int64_t now, const uint8_t *plain, size_t len);
+/* Answer a dial-back request, or note a dial-back by TCP. Returns false if
+ * swim/ must answer the stream. */
+bool nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
+    uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
+    size_t *replylen);
+
+/* mapping.c */
+
+/*
+ * The endpoints of this host. It cannot know those to which a router maps its
+ * WireGuard port, so members report what they observe: see wesher-protocol(7),
+ * PATHS.
+ */
+
+/* One address at which members see this host's WireGuard. */
+struct observation {
+	struct ipport at;
+	uint32_t by; /* the name hash of the member that reported the port */
+	int64_t heard_at; /* the last report of the address, by any member */
+	int64_t port_at; /* the last report of the port */
+	bool varies; /* other members see other ports: a symmetric router */
+};
+
+#define OBSERVATIONS_MAX 4
+
+struct mapping {
+	struct observation seen[OBSERVATIONS_MAX]; /* the newest first */
+	unsigned nseen;
+	uint16_t wgport; /* this host's own, when they were made */
+	int64_t limited_until; /* limits how often reports change them */
+	/* Until there is an observation, a router is assumed to keep the port. */
+	struct ipaddr source[2]; /* of this host's streams, for IPv4 and IPv6 */
+	struct ipaddr neighbour; /* the outer address of a member in the LAN */
+	struct outer mapped; /* the endpoint in this host's metadata */
+	int64_t changed_at; /* when `mapped` last changed */
+};
+
+/* Encode the endpoint that this host observes for a member behind NAT. Returns
+ * the length, or 0 if there is nothing to report. */
+size_t
+mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf);
+/* A member reports the endpoint that it observes for this host. */
+void mapping_recv_observed(
+    struct nat *nat, const struct member *by, const struct ipport *at);
+/* Pass this host's endpoints to peers/ and into its metadata. */
+void mapping_publish(struct nat *nat);
+
+/* portcheck.c */
+
+/* `wesher check`: are the ports between this host and others open? */
+
+/* One command tests at most this many hosts, a member at up to two addresses. */
+#define PORTCHECK_HOSTS_MAX 8
+
+struct portchecks {
+	TAILQ_HEAD(, portcheck) list;
+	unsigned n;
+};
+
+/* As mesh_check(). */
+uint32_t portcheck_start(
+    struct nat *nat, int64_t now, const char *host, char *reply, size_t len);
+
+/* The name of HOST has resolved to these addresses: test each. If n is 0, why
+ * is the reason. */
+void portcheck_resolved(struct nat *nat, int64_t now, uint32_t id,
+    const struct ipaddr *addrs, size_t n, const char *why);
+/* Look for answers to a check in a packet or a stream. Other handlers still get
+ * the message. */
+void portcheck_packet(struct nat *nat, const uint8_t *plain, size_t len);
+void portcheck_request(struct nat *nat, int64_t now, uint8_t type,
+    const uint8_t *body, size_t len);
+/* The stream `id` has ended. why is NULL if it was answered. */
+void portcheck_reply(struct nat *nat, int64_t now, uint32_t id,
+    const uint8_t *body, size_t len, const char *why);
+void portcheck_tick(struct nat *nat, int64_t now);
+int64_t portcheck_deadline(const struct nat *nat);
+
+/* relay_server.c */
+
+/*
+ * This host relays the tunnels of other members: wesher-protocol(7), Relays. Their
+ * requests are answered here, and the process of relay/ forwards the packets.
+ */
+
+/* The pairs for which this host relays. */
+struct relaying {
+	struct relayed_pair *pair; /* by port; NULL: this host relays nothing */
+	unsigned n;
+	/* As the relay process last reported them. */
+	uint64_t bytes, packets, dropped, refused;
+};
+
+/* The relay process has sent its counters. c is NULL if it has ended. */
+void relay_server_report(struct nat *nat, const struct relay_counters *c);
+
+/* saved_endpoints.c */
+
+/* A tunnel of the last run that peers/ has not set yet. */
+struct has_saved_endpoint {
+	uint8_t key[WG_KEY_LEN];
+	struct ipport
+	    addr; /* where the member is joined: its overlay address */
+	uint32_t seq; /* of the request to wesher-priv */
+};
+
+struct saved_endpoints {
+	struct has_saved_endpoint *v;
+	unsigned n;
+	int64_t until; /* when the remaining tunnels are removed */
+};
+
+/* Sends the request to wesher-priv if the member may have a tunnel. Returns its number,
+ * or 0. */
+typedef uint32_t saved_endpoint_request(
+    void *arg, const struct state_node *n, const struct priv_peer_set *p);
+/* Request the tunnels of the saved members behind NAT. */
+void saved_endpoints_start(
+    struct nat *nat, int64_t now, saved_endpoint_request *request, void *arg);
+/* Pass each answer to a PEER_SET. Returns the address at which a member can be
+ * joined if the answer says that its recalled tunnel exists, or else NULL. */
+const struct ipport *
+saved_endpoints_result(struct nat *nat, const struct priv_result *r);
+/* Remove a tunnel that has the member's overlay address and a different key.
+ * Call it before peers/ learns of the member. */
+void saved_endpoints_make_way(struct nat *nat, const struct member *mb);
+void saved_endpoints_tick(struct nat *nat, int64_t now);
+int64_t saved_endpoints_deadline(const struct nat *nat);
+
+/* tcp_path.c */
+
+/*
+ * The TCP connections that carry WireGuard's packets between a client and a member
+ * that relays: wesher-protocol(7), TCP. They are opened and accepted here, and the
+ * process of carrier/ moves the packets. peers/ decides when a tunnel uses one.
+ */
+
+struct tcp_paths {
+	LIST_HEAD(, tcp_conn) list; /* the newest first */
+	unsigned last_slot;
+	uint16_t serial;
+	uint16_t wgport; /* as the carrier knows it */
+};
+
+/*
+ * Start to connect to the relay at this address, unless this host is connected or
+ * connecting. peers_tcp_changed() is called when the connection is up, has failed
+ * or is lost, but never from within these three functions.
+ */
+void tcp_path_open(
+    struct nat *nat, const struct member *relay, const struct ipport *at);
+/* Get the WireGuard endpoint that stands for a UDP port of the relay. Returns false
+ * unless this host is connected. */
+bool tcp_path_endpoint(const struct nat *nat, const struct member *relay,
+    uint16_t port, struct ipport *out);
+/* Close the connection that this host has opened, or give up connecting. */
+void tcp_path_close(struct nat *nat, const struct member *relay);
+
+/* Does this host accept connections? */
+bool tcp_path_offered(const struct nat *nat);
+/* Answer the request of a client, while its stream is handled. */
+enum tcp_answer tcp_path_accept(struct nat *nat, const struct tcp_request *r);
+/* The stream of tcp_path_open() has ended. why is NULL if it was answered. */
+void
+tcp_path_reply(struct nat *nat, uint32_t id, uint8_t answer, const char *why);
+/* The carrier reports the end of a connection, or with 0 its own. */
+void tcp_path_ended(struct nat *nat, uint32_t conn);
+/* Close the connections to and from a member that has left or is forgotten. */
+void tcp_path_forget(struct nat *nat, const struct member *m);
+
+/* nat.c */
 
 /* By which path this host and a member reach each other. */
 struct nat {
@@ -22,14 +288,14 @@ struct nat {
 	struct tcp_paths tcp;
 	struct portchecks portchecks;
 	/* What nat_path_lost() leaves to the next tick, since peers/ is busy. */
-	bool saw_inside; /* the path to an inside member is new or lost */
+	bool nat_path_changed; /* the path to an inside member is new or lost */
 	bool needs_observer; /* a punch with a guessed port has failed */
 	bool found_router; /* mapping.neighbour has changed */
 	struct ipport rejoin; /* ip.len 0: no join */
 	/* A lost path starts a join no earlier than this. The interval grows. */
 	int64_t rejoin_at, rejoin_interval;
 	int64_t exchange_at; /* an unknown member causes none earlier */
-	struct recall recall;
+	struct saved_endpoints saved_endpoints;
 };
 
 /* Returns false when out of memory. */

@@ -11,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/lib/host_port.h"
-#include "wesher/nat/nat.h"
-#include "wesher/net/priv_client.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 /* At most this many checks run at a time. */
 #define CHECKS_MAX 8
@@ -76,7 +78,7 @@ portcheck_member_addr(const struct nat *nat, const struct member *mb)
 	struct ipport joined;
 	struct peer_view v;
 
-	if (mb->is_self || mb->inside)
+	if (mb->is_self || mb->tunnel_only)
 		return mb->at;
 	peers_view(nat->self->peers, mb, &v);
 	joined = peers_joined_addr(mb);
@@ -135,13 +137,13 @@ test_host(
 			c->earliest = now + HANDSHAKE_DELAY;
 		}
 	}
-	if (mb != NULL && mb->inside) {
+	if (mb != NULL && mb->tunnel_only) {
 		strlcpy(h->note,
 		    "it is behind NAT, and reached only through its tunnel",
 		    sizeof(h->note));
 		return;
 	}
-	if (h->twin == NULL) {
+	if (h->other_family == NULL) {
 		other_family_to(nat->self, &h->at);
 	} else if (!self_reaches(nat->self, &h->at.ip)) {
 		snprintf(h->note, sizeof(h->note), "this host has no IPv%d",
@@ -169,7 +171,7 @@ second_addr(const struct nat *nat, const struct member *mb, struct ipport *at)
 {
 	struct meta meta;
 
-	if (mb->is_self || mb->inside ||
+	if (mb->is_self || mb->tunnel_only ||
 	    meta_decode(member_meta(mb), mb->metalen, &meta) == -1)
 		return false;
 	*at = (struct ipport){meta.other, mb->at.port};
@@ -196,12 +198,12 @@ add_member(const struct nat *nat, struct portcheck *c, const struct member *mb)
 	second = add_host(c, mb->name, &at);
 	(works.ip.len == at.ip.len ? second : first)->at = works;
 	second->is_member = true;
-	second->twin = first;
-	first->twin = second;
+	second->other_family = first;
+	first->other_family = second;
 }
 
 static void
-add_some(struct nat *nat, struct portcheck *c, bool inside)
+add_some(struct nat *nat, struct portcheck *c, bool tunnel_only)
 {
 	const struct member_table *t = swim_members(nat->self->swim);
 	unsigned i, n = 0, from = random_u32();
@@ -209,7 +211,7 @@ add_some(struct nat *nat, struct portcheck *c, bool inside)
 	for (i = 0; i < t->n && n < PORTCHECK_HOSTS_MAX; i++) {
 		const struct member *mb = t->list[(from + i) % t->n];
 
-		if (!mb->is_self && mb->inside == inside &&
+		if (!mb->is_self && mb->tunnel_only == tunnel_only &&
 		    mb->state <= MEMBER_SUSPECT) {
 			add_member(nat, c, mb);
 			n++;

@@ -10,8 +10,10 @@
 
 #include <jansson.h>
 
-#include "wesher/lib/json_text.h"
-#include "wesher/nat/nat.h"
+#include "wesher/lib/lib.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
 
 /* Add a port to the list. */
 static void __attribute__((format(printf, 6, 7)))
@@ -159,8 +161,8 @@ add_tcp_tunnel(const struct nat *nat, json_t *ports,
 	const struct member *end = v->relay != NULL ? v->relay : mb;
 
 	add_port(ports, "tcp",
-	    end->inside ? nat->conf->cluster_port
-			: portcheck_member_addr(nat, end).port,
+	    end->tunnel_only ? nat->conf->cluster_port
+			     : portcheck_member_addr(nat, end).port,
 	    "tunnel", "open",
 	    "last handshake %llds ago; no UDP passes%s, so the tunnel goes by "
 	    "TCP%s%s",
@@ -214,10 +216,10 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
 static bool
 has_tunnel(const struct portcheck_host *h, const struct peer_view *v)
 {
-	if (h->twin == NULL)
+	if (h->other_family == NULL)
 		return true;
 	if (v->endpoint.ip.len == 0 || ipaddr_is_loopback(&v->endpoint.ip))
-		return h < h->twin;
+		return h < h->other_family;
 	return v->endpoint.ip.len == h->at.ip.len;
 }
 
@@ -232,12 +234,13 @@ static bool
 is_needed(const struct nat *nat, const struct portcheck_host *h,
     const struct peer_view *v)
 {
-	if (h->twin == NULL)
+	if (h->other_family == NULL)
 		return true;
 	if (!has_tunnel(h, v))
 		return !tunnel_works(nat, v) && h->note[0] == '\0';
 	/* Gossip needs no second address if the announced one is open. */
-	return !tunnel_works(nat, v) || h < h->twin || !all_open(h->twin);
+	return !tunnel_works(nat, v) || h < h->other_family ||
+	       !all_open(h->other_family);
 }
 
 /*

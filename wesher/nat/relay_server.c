@@ -8,8 +8,9 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/nat/nat.h"
-#include "wesher/relay/relay.h"
+#include "common/sys/sys.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/peers/peers.h"
 
 /* The ends repeat their request every 20 s. */
 #define PAIR_LIFETIME (65 * US_PER_S)
@@ -130,7 +131,7 @@ tell_process(struct nat *nat, const struct relayed_pair *p,
 	    .verb = verb,
 	    .side = {p->at[0].ip, p->at[1].ip},
 	    .pause_ms = pause_ms,
-	    .knock = {p->at[0].port, p->at[1].port}};
+	    .punch = {p->at[0].port, p->at[1].port}};
 
 	return nat->self->ops.relay(&r) == 0;
 }

@@ -10,8 +10,10 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/carrier/carrier.h"
-#include "wesher/nat/nat.h"
+#include "common/sys/sys.h"
+#include "wesher/fallback/fallback.h"
+#include "wesher/nat/nat_int.h"
+#include "wesher/peers/peers.h"
 
 /* A client has this long for its handshake, even if others wait for a slot. */
 #define PROOF_TIMEOUT (30 * US_PER_S)
@@ -74,14 +76,14 @@ find_own(const struct nat *nat, const struct member *relay)
 static unsigned
 next_slot(struct tcp_paths *t)
 {
-	bool taken[CARRIER_SLOTS + 1] = {false};
+	bool taken[FALLBACK_SLOTS + 1] = {false};
 	const struct tcp_conn *c;
 	unsigned i;
 
 	LIST_FOREACH (c, &t->list, entry)
-		taken[CARRIER_SLOT(c->conn)] = true;
-	for (i = 0; i < CARRIER_SLOTS; i++) {
-		t->last_slot = t->last_slot % CARRIER_SLOTS + 1;
+		taken[FALLBACK_SLOT(c->conn)] = true;
+	for (i = 0; i < FALLBACK_SLOTS; i++) {
+		t->last_slot = t->last_slot % FALLBACK_SLOTS + 1;
 		if (!taken[t->last_slot])
 			return t->last_slot;
 	}
@@ -94,7 +96,7 @@ update_wgport(struct nat *nat)
 	if (nat->tcp.wgport == nat->self->wgport)
 		return;
 	nat->tcp.wgport = nat->self->wgport;
-	if (nat->self->ops.carrier_port() != 0)
+	if (nat->self->ops.fallback_port() != 0)
 		nat->self->ops.carry_to(nat->tcp.wgport);
 }
 
@@ -103,10 +105,10 @@ static bool
 hand_over(struct nat *nat, struct tcp_conn *c)
 {
 	const unsigned slot = next_slot(&nat->tcp);
-	const uint32_t conn = CARRIER_CONN(slot, ++nat->tcp.serial);
+	const uint32_t conn = FALLBACK_CONN(slot, ++nat->tcp.serial);
 
 	update_wgport(nat);
-	if (slot == 0 || nat->self->ops.carrier_port() == 0 ||
+	if (slot == 0 || nat->self->ops.fallback_port() == 0 ||
 	    nat->self->ops.carry(conn, c->state == CONN_ACCEPTED) == -1)
 		return false;
 	c->conn = conn;
@@ -125,7 +127,7 @@ tcp_path_open(
 
 	if (find_own(nat, relay) != NULL ||
 	    (c = add_conn(nat, relay, CONN_LOST)) == NULL ||
-	    self->ops.carrier_port() == 0 ||
+	    self->ops.fallback_port() == 0 ||
 	    meta_decode(member_meta(relay), relay->metalen, &meta) == -1)
 		return;
 	memcpy(r.client, self->id.wireguard, WG_KEY_LEN);
@@ -144,8 +146,8 @@ tcp_path_endpoint(const struct nat *nat, const struct member *relay,
 
 	if (c == NULL || c->state != CONN_DIALLED)
 		return false;
-	out->ip = carrier_remote_addr(c->conn, port);
-	out->port = nat->self->ops.carrier_port();
+	out->ip = fallback_remote_addr(c->conn, port);
+	out->port = nat->self->ops.fallback_port();
 	return true;
 }
 
@@ -202,14 +204,14 @@ tcp_path_reply(struct nat *nat, uint32_t id, uint8_t answer, const char *why)
 bool
 tcp_path_offered(const struct nat *nat)
 {
-	return nat->relaying.n > 0 && nat->self->ops.carrier_port() != 0;
+	return nat->relaying.n > 0 && nat->self->ops.fallback_port() != 0;
 }
 
 /* Does the member's tunnel use this accepted connection? */
 static bool
 is_proven(const struct nat *nat, const struct tcp_conn *c)
 {
-	const struct ipaddr addr = carrier_client_addr(c->conn);
+	const struct ipaddr addr = fallback_client_addr(c->conn);
 	struct ipport end;
 
 	return peers_observed_endpoint(

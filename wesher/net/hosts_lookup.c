@@ -4,8 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/hostname.h"
-#include "wesher/net/hosts_lookup.h"
+#include "wesher/net/net_int.h"
 
 static bool
 is_managed(const char *line)

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "wesher/net/http_request.h"
+#include "wesher/net/net_int.h"
 
 struct span {
 	const char *p;

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/net/listener.h"
+#include "wesher/net/net_int.h"
+
+#define LISTENER_REST 100 /* ms without accepting after an error */
 
 static void
 on_resume(evutil_socket_t fd, short what, void *arg)

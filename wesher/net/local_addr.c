@@ -7,7 +7,7 @@
  */
 #include <string.h>
 
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net_int.h"
 
 static void
 add(struct local_filter *a, const struct ipaddr *ip)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "wesher/net/pktinfo.h"
+#include "wesher/net/net_int.h"
 
 void
 pktinfo_read(struct msghdr *m, struct net_local *at)

@@ -13,8 +13,8 @@
 #include <event2/event_struct.h>
 
 #include "common/log.h"
-#include "common/seqpacket.h"
-#include "wesher/net/priv_client.h"
+#include "common/sys/sys.h"
+#include "wesher/net/net_int.h"
 
 #define RECORDS_PER_WAKE 256
 

@@ -15,7 +15,7 @@
 
 #include <jansson.h>
 
-#include "wesher/net/resolved.h"
+#include "wesher/net/net_int.h"
 
 #define NO_SYNTHESIZE (1 << 11) /* see org.freedesktop.resolve1(5) */
 

@@ -10,8 +10,7 @@
 #include <event2/event_struct.h>
 
 #include "common/log.h"
-#include "wesher/net/resolver.h"
-#include "wesher/net/resolver_int.h"
+#include "wesher/net/net_int.h"
 
 static struct {
 	struct event_base *base;

@@ -24,14 +24,9 @@
 #include <nss.h>
 #endif
 
-#include "common/caps.h"
-#include "common/filter.h"
-#include "common/landlock.h"
-#include "wesher/lib/rlimit.h"
-#include "wesher/lib/subprocess.h"
-#include "wesher/net/resolved.h"
-#include "wesher/net/resolver.h"
-#include "wesher/net/resolver_int.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net_int.h"
 
 #define COUNT(a)  (sizeof(a) / sizeof((a)[0]))
 #define PATIENCE  100 /* seconds for a name */
@@ -91,7 +86,7 @@ confine_files(const struct readable *paths, size_t n)
  * read for its children, since a link in /etc may lead anywhere later. 0 or -errno.
  */
 static int
-confine(void)
+confine_resolver(void)
 {
 #ifndef SANDBOX_NO
 	static const struct readable all = {"/", LANDLOCK_READ};
@@ -304,7 +299,7 @@ static void
 serve(int sock)
 {
 	struct resolver_question q;
-	int err = confine();
+	int err = confine_resolver();
 	pid_t pid;
 
 	if (send(sock, &err, sizeof(err), MSG_NOSIGNAL) == -1 || err != 0)

@@ -8,8 +8,7 @@
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
 
-#include "wesher/net/stream_block.h"
-#include "wesher/proto/stream_frame.h"
+#include "wesher/net/net_int.h"
 
 #define READ_PIECE 4096 /* libevent's */
 #define READ_MOST  65536
@@ -79,13 +78,13 @@ sent_free(const void *p, size_t len, void *block)
 }
 
 int
-stream_block_write(
-    struct bufferevent *bev, struct seal *seal, const uint8_t *msg, size_t len)
+stream_block_write(struct bufferevent *bev, struct cipher *cipher,
+    const uint8_t *msg, size_t len)
 {
 	static struct lzw_encoder lzw;
 	struct evbuffer *out = bufferevent_get_output(bev);
 	size_t n;
-	uint8_t *block = frame_seal(seal, &lzw, msg, len, &n);
+	uint8_t *block = frame_encrypt(cipher, &lzw, msg, len, &n);
 
 	if (block == NULL)
 		return -1;

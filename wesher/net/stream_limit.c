@@ -11,7 +11,7 @@
  */
 #include <string.h>
 
-#include "wesher/net/stream_limit.h"
+#include "wesher/net/net_int.h"
 
 void
 stream_limit_init(struct stream_limit *l)

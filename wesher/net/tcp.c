@@ -20,15 +20,12 @@
 #include <event2/event.h>
 #include <event2/event_struct.h>
 
-#include "common/clock.h"
 #include "common/log.h"
-#include "wesher/proto/stream_frame.h"
-#include "wesher/net/listener.h"
-#include "wesher/net/stream_block.h"
-#include "wesher/net/stream_limit.h"
-#include "wesher/proto/replay.h"
-#include "wesher/net/tcp.h"
-#include "wesher/proto/message.h"
+#include "common/sys/sys.h"
+#include "wesher/net/net_int.h"
+
+/* The TCP part of udp.h, for udp.c only. */
+#define STREAM_TIMEOUT 30000 /* ms for each phase; half more for all */
 
 struct conn {
 	struct limited_stream use; /* first: see conn_of */
@@ -128,8 +125,8 @@ keep_limits(struct conn *c, const char *why)
 static int
 put_block(struct conn *c, uint32_t key, const uint8_t *msg, size_t len)
 {
-	seal_with(st.cfg.seal, key);
-	return stream_block_write(c->bev, st.cfg.seal, msg, len);
+	cipher_use_key(st.cfg.cipher, key);
+	return stream_block_write(c->bev, st.cfg.cipher, msg, len);
 }
 
 static void
@@ -224,17 +221,17 @@ open_block(struct conn *c)
 	uint8_t *wire = c->block.data, *plain;
 	ssize_t n;
 
-	n = seal_open_here(st.cfg.seal, wire + FRAME_HEAD, c->block.need, wire,
-	    FRAME_HEAD, &plain);
+	n = cipher_decrypt_in_place(st.cfg.cipher, wire + FRAME_HEAD,
+	    c->block.need, wire, FRAME_HEAD, &plain);
 	if (n == -1) {
-		conn_fail(c, NET_NOT_SEALED,
+		conn_fail(c, NET_NOT_ENCRYPTED,
 		    "no cluster key opens it (another mesh, or a member with "
 		    "another --cluster-key)");
 	} else if (replay_seen(
-		       &st.heard, wire + FRAME_HEAD + SEAL_NONCE_OFFSET)) {
+		       &st.heard, wire + FRAME_HEAD + CIPHER_NONCE_OFFSET)) {
 		conn_fail(c, NET_REPLAY, "received before (a replay)");
 	} else {
-		c->key = seal_opened_by(st.cfg.seal);
+		c->key = cipher_decrypted_by(st.cfg.cipher);
 		opened(c, plain, (size_t)n);
 	}
 }
@@ -247,11 +244,11 @@ read_header(struct conn *c, struct evbuffer *in)
 
 	evbuffer_copyout(in, head, sizeof(head));
 	if (head[0] != MSG_ENCRYPT) {
-		conn_fail(c, NET_NOT_SEALED, "not encrypted");
+		conn_fail(c, NET_NOT_ENCRYPTED, "not encrypted");
 		return -1;
 	}
 	c->block.need = frame_length(head);
-	if (c->block.need <= SEAL_OVERHEAD ||
+	if (c->block.need <= CIPHER_OVERHEAD ||
 	    c->block.need > HELD_MAX - FRAME_HEAD) {
 		conn_fail(c, NET_LENGTH, "its length is out of range");
 		return -1;

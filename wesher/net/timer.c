@@ -9,8 +9,8 @@
 
 #include <event2/event.h>
 
-#include "common/clock.h"
-#include "wesher/net/timer.h"
+#include "common/sys/sys.h"
+#include "wesher/net/net_int.h"
 
 static void
 on_time(evutil_socket_t fd, short what, void *arg)

@@ -19,14 +19,9 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "common/clock.h"
-#include "common/sockets.h"
-#include "wesher/lib/event.h"
-#include "wesher/net/udp.h"
-#include "wesher/net/udp_send.h"
-#include "wesher/proto/replay.h"
-#include "wesher/net/tcp.h"
-#include "wesher/proto/message.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net_int.h"
 
 #define PACKET_MAX	 65536 /* whole pages */
 #define SLOTS		 16 /* packets for one recvmmsg() */
@@ -115,20 +110,21 @@ one_packet(const struct ipport *from, uint8_t *block, size_t len)
 
 	net.count.rx_packets++;
 	net.count.rx_bytes += len;
-	if (seal_opens_here(net.cfg.seal))
-		plain = block + SEAL_TEXT_OFFSET;
-	n = seal_open(net.cfg.seal, block, len, NULL, 0, plain, PACKET_MAX);
+	if (cipher_can_decrypt_in_place(net.cfg.cipher))
+		plain = block + CIPHER_TEXT_OFFSET;
+	n = cipher_decrypt(
+	    net.cfg.cipher, block, len, NULL, 0, plain, PACKET_MAX);
 	if (n == -1) {
-		if (len < SEAL_OVERHEAD)
+		if (len < CIPHER_OVERHEAD)
 			refuse_packet(from, NET_LENGTH, "too short");
 		else
-			refuse_packet(from, NET_NOT_SEALED,
+			refuse_packet(from, NET_NOT_ENCRYPTED,
 			    "no cluster key opens it (another mesh, or a "
 			    "member with another --cluster-key)");
 		return;
 	}
 	/* The network may duplicate packets: do not log it. */
-	if (replay_seen(&net.heard, block + SEAL_NONCE_OFFSET)) {
+	if (replay_seen(&net.heard, block + CIPHER_NONCE_OFFSET)) {
 		net.count.refused[NET_REPLAY]++;
 		return;
 	}
@@ -263,11 +259,12 @@ source(const struct ipaddr *to)
 }
 
 /* The seal with the receiver's key. */
-static struct seal *
-seal_for(const struct ipport *to)
+static struct cipher *
+use_key_for(const struct ipport *to)
 {
-	seal_with(net.cfg.seal, net.cfg.key == NULL ? 0 : net.cfg.key(to));
-	return net.cfg.seal;
+	cipher_use_key(
+	    net.cfg.cipher, net.cfg.key == NULL ? 0 : net.cfg.key(to));
+	return net.cfg.cipher;
 }
 
 void
@@ -276,7 +273,7 @@ net_send(const struct ipport *to, const uint8_t *plain, size_t len)
 	ssize_t n = -1;
 
 	if (net_reaches(&to->ip))
-		n = seal_close(seal_for(to), plain, len, NULL, 0,
+		n = cipher_encrypt(use_key_for(to), plain, len, NULL, 0,
 		    udp_send_room(), MSG_PACKET_MAX);
 	if (n == -1)
 		net.count.send_errors++;
@@ -324,8 +321,8 @@ net_call(const struct ipport *to, const uint8_t *plain, size_t len)
 	socklen_t slen = ipport_to_sockaddr(to, &ss);
 	int fd = to->ip.len == 4 ? net.trigger4 : net.trigger6;
 	uint8_t packet[MSG_PACKET_MAX];
-	ssize_t n = seal_close(
-	    seal_for(to), plain, len, NULL, 0, packet, sizeof(packet));
+	ssize_t n = cipher_encrypt(
+	    use_key_for(to), plain, len, NULL, 0, packet, sizeof(packet));
 
 	if (n == -1 || fd == -1 ||
 	    sendto(fd, packet, (size_t)n, MSG_DONTWAIT, (struct sockaddr *)&ss,

@@ -12,8 +12,7 @@
 #include <event2/event.h>
 #include <event2/event_struct.h>
 
-#include "wesher/net/udp_send.h"
-#include "wesher/proto/message.h"
+#include "wesher/net/net_int.h"
 
 #define SLOTS 16
 
@@ -33,6 +32,8 @@ static struct {
 	struct slot slot[SLOTS];
 	uint8_t data[SLOTS][MSG_PACKET_MAX];
 } box;
+
+static void udp_send_flush(void);
 
 static void
 on_flush(evutil_socket_t fd, short what, void *arg)
@@ -152,7 +153,8 @@ leave(unsigned from, unsigned to, bool ok)
 		    &box.slot[from].to, box.slot[from].iov.iov_len, ok);
 }
 
-void
+/* Send what is queued. */
+static void
 udp_send_flush(void)
 {
 	unsigned i, sent;

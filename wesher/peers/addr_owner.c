@@ -6,7 +6,7 @@
  * (hold_down.c).
  *
  * Gossip brings claims to different members in different orders. So an owner
- * can lose its address during the first half minute: addr_tiebreak.c decides
+ * can lose its address during the first half minute: addr_owner.c decides
  * between claims that arrived within that time of each other. All members that
  * received both claims decide alike. A claim begins when a name is first
  * announced with an address. It ends when the member claims a different
@@ -18,12 +18,157 @@
  * lost only to the member that had it in an earlier run: keys are random, so
  * two members never have the same one by chance.
  */
+#include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include <sodium.h>
+
 #include "common/log.h"
-#include "wesher/lib/event.h"
-#include "wesher/peers/addr_tiebreak.h"
+#include "wesher/lib/lib.h"
 #include "wesher/peers/peers_int.h"
+
+/*
+ * The order of two claims to one overlay address, in the gossip process. This
+ * host applies it to the claims of other members and to its own
+ * (addr/overlay_conflict.c).
+ *
+ * Members choose their names and whether they can move. With this order alone
+ * any member could take an address by choosing a name that sorts first. So the
+ * order decides only between claims that arrived in the same half minute or in
+ * one push/pull. The saved time counts first, because a restarted host learns
+ * of all members at once. That time comes from this host's clock, never from a
+ * different member.
+ */
+
+static int64_t
+age_rank(const struct addr_claim *c)
+{
+	return c->since > 0 ? c->since : INT64_MAX;
+}
+
+static int
+name_cmp(const struct addr_claim *a, const struct addr_claim *b)
+{
+	size_t n = a->namelen < b->namelen ? a->namelen : b->namelen;
+	int d = n == 0 ? 0 : memcmp(a->name, b->name, n);
+
+	if (d != 0)
+		return d;
+	return (a->namelen > b->namelen) - (a->namelen < b->namelen);
+}
+
+bool
+addr_claim_wins(const struct addr_claim *a, const struct addr_claim *b)
+{
+	if (age_rank(a) != age_rank(b))
+		return age_rank(a) < age_rank(b);
+	if (a->movable != b->movable)
+		return !a->movable;
+	return name_cmp(a, b) < 0;
+}
+
+/*
+ * The saved owners of overlay addresses, in the gossip process. The table is
+ * filled once at the start, and searched when a member claims an address.
+ * Members choose what is searched for but do not know the hash key. So they
+ * cannot find a name, key and address with the hash of a different owner.
+ */
+
+struct entry {
+	uint64_t hash;
+	int64_t since; /* 0: the entry was used */
+};
+
+struct saved_owners {
+	uint8_t key[crypto_shorthash_KEYBYTES];
+	size_t n, max, left;
+	bool sorted;
+	struct entry v[];
+};
+
+struct saved_owners *
+saved_owners_new(const uint32_t hashkey[4], size_t max)
+{
+	struct saved_owners *so;
+
+	if (max > 2 * MAX_PEERS)
+		max = 2 * MAX_PEERS;
+	so = calloc(1, sizeof(*so) + max * sizeof(so->v[0]));
+	if (so == NULL)
+		return NULL;
+	memcpy(so->key, hashkey, sizeof(so->key));
+	so->max = max;
+	return so;
+}
+
+void
+saved_owners_free(struct saved_owners *so)
+{
+	free(so);
+}
+
+static uint64_t
+hash_of(const struct saved_owners *so, const struct saved_owner *o)
+{
+	uint8_t b[WG_KEY_LEN + sizeof(*o->addr) + NAME_MAX_LEN], *name;
+	uint8_t out[crypto_shorthash_BYTES];
+	size_t len = o->namelen < NAME_MAX_LEN ? o->namelen : NAME_MAX_LEN;
+	uint64_t hash;
+
+	memcpy(b, o->key, WG_KEY_LEN);
+	memcpy(b + WG_KEY_LEN, o->addr, sizeof(*o->addr));
+	name = b + WG_KEY_LEN + sizeof(*o->addr);
+	memcpy(name, o->name, len);
+	crypto_shorthash(out, b, (size_t)(name - b) + len, so->key);
+	memcpy(&hash, out, sizeof(hash));
+	return hash;
+}
+
+/* Add an owner, unless the table is full. since is in s since 1970, above 0. */
+static void
+saved_owners_add(
+    struct saved_owners *so, const struct saved_owner *o, int64_t since)
+{
+	if (so->n == so->max || since <= 0)
+		return;
+	so->v[so->n++] = (struct entry){hash_of(so, o), since};
+	so->left++;
+	so->sorted = false;
+}
+
+static int
+entry_cmp(const void *a, const void *b)
+{
+	const struct entry *x = a, *y = b;
+
+	return (x->hash > y->hash) - (x->hash < y->hash);
+}
+
+/* Remove o and return its time, or 0 if the table does not have o. */
+static int64_t
+saved_owners_take(struct saved_owners *so, const struct saved_owner *o)
+{
+	struct entry want = {.hash = hash_of(so, o)}, *e;
+	int64_t since;
+
+	if (!so->sorted)
+		qsort(so->v, so->n, sizeof(so->v[0]), entry_cmp);
+	so->sorted = true;
+	e = bsearch(&want, so->v, so->n, sizeof(so->v[0]), entry_cmp);
+	if (e == NULL || e->since == 0)
+		return 0;
+	since = e->since;
+	e->since = 0;
+	so->left--;
+	return since;
+}
+
+size_t
+saved_owners_left(const struct saved_owners *so)
+{
+	return so->left;
+}
 
 static bool
 is_claim(const struct peers *ps, const struct peer *p, enum peer_why why)

@@ -20,6 +20,9 @@
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
+/* The longest time that an answer through a tunnel is expected to take. */
+#define ANSWER_TIMEOUT (1 * US_PER_S)
+
 /* The other end has this long to initiate or answer before this end acts. */
 #define TURN_TIMEOUT (2 * US_PER_S)
 #define TURN_JITTER  (1 * US_PER_S)
@@ -36,13 +39,16 @@
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define KEEPALIVE_TIMEOUT (12 * US_PER_S)
 
+static void go_session_check(struct peers *ps, struct peer *p);
+
 static int64_t
 jitter(const struct peers *ps, int64_t span)
 {
 	return (int64_t)(ps->cfg.ops->random(ps->cfg.arg) % 1024) * span / 1024;
 }
 
-void
+/* Send one datagram into the tunnel. */
+static void
 handshake_trigger(const struct peers *ps, const struct peer *p)
 {
 	log_debug("triggering a handshake with %s", p->name);
@@ -254,7 +260,8 @@ peers_self_moved(struct peers *ps, int64_t now, bool surely)
 	peer_send_requests(ps);
 }
 
-void
+/* Reset the peer if nothing was received since the last trigger. */
+static void
 handshake_reset_if_silent(struct peers *ps, struct peer *p)
 {
 	if (p->rx != p->hs.rx)
@@ -411,4 +418,77 @@ handshake_tick(struct peers *ps, struct peer *p)
 		run_next_step(ps, p);
 	if (p->hs.check_at <= ps->now)
 		go_session_check(ps, p);
+}
+
+/*
+ * Sessions with Go members, in the gossip process. Go wesher replaces all its
+ * peers shortly after any change of the membership, which ends the sessions at
+ * its end only. So after each change this host sends into these tunnels, and
+ * resets those that do not answer.
+ */
+
+#define ANSWER_TIMEOUT_MIN (250 * US_PER_MS)
+/* The tunnels are checked for this long after a change of the membership. */
+#define CHECK_DURATION (4 * US_PER_S)
+
+/* How long an answer from the member may take. */
+static int64_t
+answer_timeout(const struct peer *p)
+{
+	int64_t rtt = member_rtt(p->m);
+
+	if (rtt == -1 || 4 * rtt > ANSWER_TIMEOUT)
+		return ANSWER_TIMEOUT;
+	return 4 * rtt > ANSWER_TIMEOUT_MIN ? 4 * rtt : ANSWER_TIMEOUT_MIN;
+}
+
+void
+peers_members_changed(struct peers *ps, int64_t now)
+{
+	struct peer *p;
+
+	ps->now = now;
+	if (!ps->seen_go_member)
+		return;
+	TAILQ_FOREACH (p, &ps->all, all) {
+		if (!p->applied || !p->wanted || !p->have.is_go ||
+		    p->hold.state == HOLD_ACTIVE)
+			continue;
+		p->hs.check_until = now + CHECK_DURATION;
+		if (p->hs.check_at != NEVER)
+			continue;
+		p->hs.checking = false;
+		p->hs.check_due = now + answer_timeout(p);
+		peer_schedule(ps, p, &p->hs.check_at, p->hs.check_due);
+	}
+}
+
+/* Run the check that is due at check_at (handshake.c). */
+static void
+go_session_check(struct peers *ps, struct peer *p)
+{
+	struct handshake *h = &p->hs;
+
+	h->check_at = NEVER;
+	if (!p->applied)
+		return;
+	if (!peer_stats_fresh(ps, h->check_due)) {
+		h->check_at = peer_stats_due(ps);
+		return;
+	}
+	if (!h->checking && !p->m->answered && p->handshake == 0) {
+		h->check_at = h->check_due = ps->now + ANSWER_TIMEOUT;
+		h->check_until = ps->now + CHECK_DURATION;
+		return;
+	}
+	if (h->checking)
+		handshake_reset_if_silent(ps, p);
+	h->checking = ps->now < h->check_until;
+	if (!h->checking)
+		return;
+	/* A peer that is reset gets its trigger from handshake.c. */
+	h->rx = p->req.reset ? 0 : p->rx;
+	if (!p->req.reset)
+		handshake_trigger(ps, p);
+	h->check_at = h->check_due = ps->now + answer_timeout(p);
 }

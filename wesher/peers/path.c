@@ -106,7 +106,7 @@ path_enter(struct peers *ps, struct peer *p, enum path_state state)
 	t->state = state;
 	t->steps = 0;
 	t->pause = 0;
-	t->reads = t->patient = false;
+	t->reads = t->waits_for_keepalive = false;
 	peer_schedule(ps, p, &t->at, ps->now);
 }
 
@@ -218,7 +218,7 @@ path_up(struct peers *ps, struct peer *p)
 void
 path_heard(struct peers *ps, struct peer *p)
 {
-	if (p->path->wary)
+	if (p->path->needs_ping_reply)
 		path_signal_echo(ps, p, 0);
 	else
 		path_up(ps, p);
@@ -248,7 +248,7 @@ void
 path_mistrust(struct peer *p, enum path_state was)
 {
 	if (p->path->state == PATH_CHECKING && was != PATH_CHECKING)
-		p->path->patient = !p->path->echoed;
+		p->path->waits_for_keepalive = !p->path->echoed;
 }
 
 void
@@ -408,7 +408,7 @@ path_is_needed(const struct peers *ps, const struct peer *p)
 	/* Probes must take the tunnel, which may depend on a router's mapping. */
 	if (p->handshake != 0 && may_need_mapping(ps, p))
 		return true;
-	return ps->cfg.inside || (ps->cfg.behind_nat && p->want.has_paths);
+	return ps->cfg.tunnel_only || (ps->cfg.behind_nat && p->want.has_paths);
 }
 
 void

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
 #define PORTS_PER_ADDR_MAX 2
@@ -193,7 +193,7 @@ add_all(const struct peers *ps, const struct peer *p, const struct meta *meta)
 	add(ps, all, &meta->outer.at.ip, meta->outer.at.port,
 	    PEERS_ORIGIN_OBSERVED);
 	add(ps, all,
-	    p->m->inside || meta->lan.len != 0 ? &meta->lan : &p->m->at.ip,
+	    p->m->tunnel_only || meta->lan.len != 0 ? &meta->lan : &p->m->at.ip,
 	    port, PEERS_ORIGIN_LOCAL);
 }
 

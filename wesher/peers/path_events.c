@@ -2,7 +2,7 @@
  * What other events mean for the paths, in the gossip process: changes of this
  * host's network, joins, and the results of probes.
  */
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
 void
@@ -27,7 +27,7 @@ path_self_moved(struct peers *ps, struct peer *p, bool surely)
 	path_punch_reset(ps, p);
 	path_lost(ps, p);
 	/* The member's packets may go on arriving by the former uplink. */
-	t->wary = t->echoed;
+	t->needs_ping_reply = t->echoed;
 }
 
 /* Does the new list lack an outer endpoint of the old one? */

@@ -13,7 +13,7 @@
  */
 #include <sys/param.h>
 
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
 #define OFFERS_MAX    3

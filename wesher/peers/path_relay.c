@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "wesher/peers/peers_int.h"
-#include "wesher/proto/nat_message.h"
 
 #define RELAYS_MAX   4 /* in one search */
 #define REQUESTS_MAX 3 /* to each of them */
@@ -115,7 +114,8 @@ path_relay_request(struct peers *ps, struct peer *p)
 	struct path_relay *r = &t->relay;
 	const struct peer *relay;
 
-	if (t->route != PEERS_PATH_NONE || !(p->m->inside || p->want.has_paths))
+	if (t->route != PEERS_PATH_NONE ||
+	    !(p->m->tunnel_only || p->want.has_paths))
 		return 0;
 	if (t->steps > 0 && t->steps % REQUESTS_MAX == 0) {
 		doubt_relay(ps, peer_by_key(ps, r->asked));
@@ -285,7 +285,8 @@ peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
 static bool
 is_inherited(const struct peers *ps, const struct peer *p)
 {
-	return ps->cfg.adopted && !ps->cfg.recalled && p->path->route_at == 0;
+	return ps->cfg.adopted && !ps->cfg.has_saved_endpoint &&
+	       p->path->route_at == 0;
 }
 
 /* After a restart, only the address tells which member it is. */

@@ -223,7 +223,7 @@ recv_echo(struct peers *ps, struct peer *p, const struct path_message *m)
 	if (!path_is_searching(p->path) && !is_overtaken(p, m))
 		return;
 	/* Two wary ends must not answer each other's echoes with echoes. */
-	if (p->path->wary)
+	if (p->path->needs_ping_reply)
 		return;
 	/* The packet has set the endpoint, and the other end is searching. */
 	path_up(ps, p);
@@ -240,7 +240,7 @@ recv_echo_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 	if (m->nonce != t->nonce)
 		return;
 	t->replied = true;
-	t->wary = false;
+	t->needs_ping_reply = false;
 	/* An echo that has waited for a handshake took two round trips. */
 	t->rtt = path_signal_rtt(ps, m);
 	if (t->route == PEERS_PATH_NONE && !path_has_session(ps, p))

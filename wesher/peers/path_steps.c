@@ -8,10 +8,13 @@
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-#define SEARCH_INTERVAL_MIN	(1 * US_PER_S)
-#define SEARCH_INTERVAL_MAX	(15 * US_PER_S)
-#define SEARCHES_BEFORE_SILENCE 2
-#define WARY_SEARCHES_MAX	3
+/* With a session, the endpoint points at a candidate for this long. */
+#define TRIAL_TIME (10 * US_PER_MS)
+
+#define SEARCH_INTERVAL_MIN	 (1 * US_PER_S)
+#define SEARCH_INTERVAL_MAX	 (15 * US_PER_S)
+#define SEARCHES_BEFORE_SILENCE	 2
+#define UNCONFIRMED_SEARCHES_MAX 3
 /* A silent session is kept this long, since the outage may pass. */
 #define SESSION_KEEP_TIME (60 * US_PER_S)
 /* A member that has never answered is greeted in so many searches. */
@@ -20,7 +23,7 @@
 #define READ_TIMEOUT (100 * US_PER_MS)
 #define CHECK_ECHOES 4
 /* WireGuard answers received packets after 10 s (passive keepalive). */
-#define PATIENT_CHECK_ECHOES 12
+#define KEEPALIVE_WAIT_PINGS 12
 #define QUERIES_MAX	     8
 
 static int64_t
@@ -55,8 +58,8 @@ step_checking(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 	const int64_t rtt = path_rtt(p);
 
-	if (p->handshake != 0 && t->patient &&
-	    t->steps < PATIENT_CHECK_ECHOES) {
+	if (p->handshake != 0 && t->waits_for_keepalive &&
+	    t->steps < KEEPALIVE_WAIT_PINGS) {
 		path_signal_echo(ps, p, 0);
 		return US_PER_S;
 	}
@@ -234,7 +237,7 @@ step_failed(struct peers *ps, struct peer *p)
 		if (t->punch.at <= ps->now)
 			path_punch_postpone(ps, p);
 		/* This host may have offered an outdated endpoint. */
-		if (p->m->inside)
+		if (p->m->tunnel_only)
 			ps->cfg.ops->lost(ps->cfg.arg, p->m, false);
 		path_return_home(ps, p);
 		path_up(ps, p);
@@ -255,7 +258,7 @@ step_failed(struct peers *ps, struct peer *p)
 	t->searches++;
 	t->yields = 0;
 	/* A firewall in the overlay may have begun to drop echoes. */
-	t->wary &= t->searches < WARY_SEARCHES_MAX;
+	t->needs_ping_reply &= t->searches < UNCONFIRMED_SEARCHES_MAX;
 	t->punch.takes_part = t->punch.answered;
 	t->punch.answered = false;
 	return 0;

@@ -7,7 +7,7 @@
  */
 #include <string.h>
 
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
 #define BUSY_INTERVAL (1 * US_PER_S)
@@ -90,7 +90,8 @@ path_watch_route(struct peers *ps, struct peer *p, enum peers_path route)
 	}
 	/* It came up by packets that pass only one way. */
 	if (route == PEERS_PATH_NONE)
-		t->wary = t->echoed && !t->replied && t->state == PATH_CHECKING;
+		t->needs_ping_reply = t->echoed && !t->replied &&
+				      t->state == PATH_CHECKING;
 	t->replied &= route != PEERS_PATH_NONE;
 	t->route = route;
 	t->route_at = ps->now;
@@ -224,7 +225,7 @@ static void
 check_silence(struct peers *ps, struct peer *p)
 {
 	path_enter(ps, p, PATH_CHECKING);
-	p->path->patient = !p->path->echoed;
+	p->path->waits_for_keepalive = !p->path->echoed;
 }
 
 /* Compare the counters with the last ones. Returns true if there is traffic. */

@@ -1,7 +1,7 @@
 /* Queries about peers for the rest of the gossip process. */
 #include <string.h>
 
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
 /*

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/signed/signed.h"
 #include "wesher/peers/peers_int.h"
 
 #define IN_FLIGHT_MAX	256

@@ -7,10 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/check.h"
-#include "common/conf.h"
-#include "common/hostname.h"
-#include "common/overlay.h"
 #include "wesher/peers/peers_int.h"
 
 static enum peer_why
@@ -64,7 +60,7 @@ set_want(const struct peers_config *cfg, const struct member *m,
 			      : meta->has_wgport ? meta->wgport
 						 : DEF_WIREGUARD_PORT;
 	want->has_paths = cfg->has_paths && (meta->caps & META_PATHS);
-	want->behind_nat = m->inside ||
+	want->behind_nat = m->tunnel_only ||
 			   (want->has_paths && (meta->caps & META_SHIELDED));
 	want->bound_gossip = meta->caps & META_BOUND;
 	want->relays = !want->behind_nat && (meta->caps & META_RELAYS);
@@ -105,7 +101,7 @@ peer_validate(
 		return PEER_SELF_ADDR;
 	if (why != PEER_PENDING)
 		return why;
-	if (cfg->inside && !m->inside && !m->sees)
+	if (cfg->tunnel_only && !m->tunnel_only && !m->sees)
 		return PEER_NO_NAT_SUPPORT;
 	if (want->behind_nat)
 		return PEER_PENDING;

@@ -283,12 +283,13 @@ peers_recheck(struct peers *ps, int64_t now)
 
 void
 peers_set_behind_nat(
-    struct peers *ps, int64_t now, bool behind_nat, bool inside)
+    struct peers *ps, int64_t now, bool behind_nat, bool tunnel_only)
 {
-	if (behind_nat == ps->cfg.behind_nat && inside == ps->cfg.inside)
+	if (behind_nat == ps->cfg.behind_nat &&
+	    tunnel_only == ps->cfg.tunnel_only)
 		return;
 	ps->cfg.behind_nat = behind_nat;
-	ps->cfg.inside = inside;
+	ps->cfg.tunnel_only = tunnel_only;
 	peers_recheck(ps, now);
 }
 

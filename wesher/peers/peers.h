@@ -5,10 +5,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/privmsg.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/proto/path_message.h"
-#include "wesher/swim/member.h"
+#include "common/boundary/boundary.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
+#include "wesher/swim/swim.h"
+
+struct peers;
+struct saved_owner;
+
+/* peers.c */
 
 /*
  * Turns members into WireGuard peers. This module tracks which tunnels are
@@ -16,8 +22,6 @@
  * does no I/O: the caller passes the time, and requests and datagrams leave
  * through callbacks.
  */
-struct peers;
-struct peer; /* the udata of a struct member */
 
 /* The longest life of a WireGuard session in s (Reject-After-Time). */
 #define PEER_SESSION_LIFETIME 180
@@ -118,9 +122,10 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
-	bool recalled; /* they came from the state file, and are direct */
+	bool
+	    has_saved_endpoint; /* they came from the state file, and are direct */
 	bool behind_nat; /* no member can reach this host */
-	bool inside; /* and so it announces its overlay address */
+	bool tunnel_only; /* and so it announces its overlay address */
 	bool has_paths; /* it can send gossip into tunnels */
 	bool bound_gossip; /* it takes none from them */
 	bool seen_relay; /* set here: a member has offered to relay */
@@ -162,7 +167,6 @@ void peers_free(struct peers *ps);
  * is known. Pass their number first, then each owner with the time of its claim
  * (s since 1970). If memory runs out, the owners are ignored.
  */
-struct saved_owner;
 void peers_reserve_owners(struct peers *ps, int64_t now, size_t n);
 void peers_restore_owner(
     struct peers *ps, const struct saved_owner *o, int64_t since);
@@ -188,7 +192,7 @@ void peers_members_changed(struct peers *ps, int64_t now);
  * without support for NAT get no tunnel.
  */
 void peers_set_behind_nat(
-    struct peers *ps, int64_t now, bool behind_nat, bool inside);
+    struct peers *ps, int64_t now, bool behind_nat, bool tunnel_only);
 /*
  * Set this host's endpoints, whether a member has seen its WireGuard packets, and
  * what it announces for older members.
@@ -369,5 +373,41 @@ struct peers_dialects {
 	unsigned v03, v02;
 };
 void peers_dialects(const struct peers *ps, struct peers_dialects *d);
+
+/* addr_owner.c */
+
+/*
+ * An owner can lose its overlay address for this long after its claim arrived.
+ * A member changes its own address only during that time.
+ */
+#define CLAIM_CONTEST_WINDOW (30 * US_PER_S)
+
+/* A member's claim to an overlay address. */
+struct addr_claim {
+	const char *name; /* need not be terminated */
+	size_t namelen;
+	bool movable; /* it has the extension and no static address */
+	int64_t since; /* s since 1970, from an earlier run; 0: unknown */
+};
+
+/*
+ * Is a the better claim? The older saved time wins, then the member that cannot
+ * move, then the smaller name (by memcmp; a prefix is smaller). For different
+ * names the order is strict and total.
+ */
+bool addr_claim_wins(const struct addr_claim *a, const struct addr_claim *b);
+
+/*
+ * The owners of overlay addresses in an earlier run, from the state file: which
+ * name owned which address with which key, and since when. Only a keyed hash
+ * and the time are kept of each.
+ */
+
+struct saved_owner {
+	const char *name;
+	size_t namelen; /* at most NAME_MAX_LEN */
+	const uint8_t *key; /* WG_KEY_LEN bytes */
+	const struct ipaddr *addr;
+};
 
 #endif

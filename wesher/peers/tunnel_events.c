@@ -10,7 +10,8 @@
  */
 #include <stdio.h>
 
-#include "wesher/lib/event.h"
+#include "common/log.h"
+#include "wesher/lib/lib.h"
 #include "wesher/peers/peers_int.h"
 
 #define WARN_INTERVAL (60 * US_PER_S) /* between warnings about one member */

@@ -8,7 +8,7 @@
 
 #include <sodium.h>
 
-#include "wesher/proto/announcement.h"
+#include "wesher/proto/proto_int.h"
 
 struct text {
 	char what[20];

@@ -4,7 +4,7 @@
  */
 #include <sodium.h>
 
-#include "wesher/proto/box.h"
+#include "wesher/proto/proto_int.h"
 
 #define TAG_OFFSET crypto_box_NONCEBYTES
 

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "wesher/proto/digest_message.h"
+#include "wesher/proto/proto_int.h"
 
 size_t
 digest_message_put(

@@ -13,7 +13,7 @@
  */
 #include <string.h>
 
-#include "wesher/proto/gob.h"
+#include "wesher/proto/proto_int.h"
 
 #define GOB_WIRE_FIELDS 7 /* one for each kind of definition */
 

@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "wesher/proto/lzw.h"
+#include "wesher/proto/proto_int.h"
 
 #define CLEAR	   256u
 #define END	   257u

@@ -13,7 +13,31 @@
  */
 #include <string.h>
 
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto_int.h"
+
+#define MP_KEY_ROOM 16
+
+/*
+ * Take the next value if it is this key, in the shortest form and not near the end
+ * of the input. Keys are frequent, so they are compared a word at a time.
+ */
+static inline bool
+mp_take_key(struct mp_in *in, const char name[MP_KEY_ROOM], size_t len)
+{
+	static const uint64_t ones_zeros[4] = {UINT64_MAX, UINT64_MAX};
+	uint64_t have[2], want[2], mask[2];
+
+	if (in->err || in->end - in->p <= MP_KEY_ROOM ||
+	    in->p[0] != (0xa0 | len))
+		return false;
+	memcpy(have, in->p + 1, MP_KEY_ROOM);
+	memcpy(want, name, MP_KEY_ROOM);
+	memcpy(mask, (const char *)ones_zeros + MP_KEY_ROOM - len, MP_KEY_ROOM);
+	if ((have[0] & mask[0]) != want[0] || (have[1] & mask[1]) != want[1])
+		return false;
+	in->p += 1 + len;
+	return true;
+}
 
 #define NELEM(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -10,7 +10,7 @@
  */
 #include <string.h>
 
-#include "wesher/proto/msgpack.h"
+#include "wesher/proto/proto_int.h"
 
 enum {
 	MP_MAP_FIX = 0x80,

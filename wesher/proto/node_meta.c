@@ -13,9 +13,7 @@
  */
 #include <string.h>
 
-#include "common/base64.h"
-#include "wesher/proto/gob.h"
-#include "wesher/proto/node_meta_int.h"
+#include "wesher/proto/proto_int.h"
 
 /* The fields of the announced struct. */
 enum field { F_OTHER, F_OVERLAY_V03, F_OVERLAY_V02, F_PUBKEY, F_X, F_BAD };
@@ -365,7 +363,7 @@ struct signature
 meta_admission(const struct meta *m)
 {
 	struct signature old = {
-	    .kind = RECORD_OLD_ADMISSION, .time = m->admission.time};
+	    .kind = RECORD_V1_ADMISSION, .time = m->admission.time};
 
 	memcpy(old.bytes, m->admission.sig, sizeof(old.bytes));
 	return m->record.kind != RECORD_NONE || old.time == 0 ? m->record : old;

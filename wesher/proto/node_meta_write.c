@@ -5,8 +5,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#include "common/base64.h"
-#include "wesher/proto/node_meta_int.h"
+#include "wesher/proto/proto_int.h"
 
 /* One gob message. */
 struct out {

@@ -4,7 +4,7 @@
 
 #include <sodium.h>
 
-#include "wesher/proto/offer.h"
+#include "wesher/proto/proto_int.h"
 
 enum { ITEM_NET = 1, ITEM_DEVICE };
 #define ITEM_HEAD   2 /* type and length */

@@ -14,8 +14,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/proto/crc32.h"
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto_int.h"
+
+/*
+ * CRC-32 of IEEE 802.3, in the gossip process: Go members put it before the
+ * messages of a packet. It is linear, so each half of a byte has a small table.
+ */
+
+uint32_t
+crc32_ieee(const uint8_t *p, size_t len)
+{
+	static const uint32_t low[16] = {0x00000000, 0x77073096, 0xee0e612c,
+	    0x990951ba, 0x076dc419, 0x706af48f, 0xe963a535, 0x9e6495a3,
+	    0x0edb8832, 0x79dcb8a4, 0xe0d5e91e, 0x97d2d988, 0x09b64c2b,
+	    0x7eb17cbd, 0xe7b82d07, 0x90bf1d91};
+	static const uint32_t high[16] = {0x00000000, 0x1db71064, 0x3b6e20c8,
+	    0x26d930ac, 0x76dc4190, 0x6b6b51f4, 0x4db26158, 0x5005713c,
+	    0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c, 0x9b64c2b0,
+	    0x86d3d2d4, 0xa00ae278, 0xbdbdf21c};
+	uint32_t c = UINT32_MAX;
+
+	for (; len > 0; len--) {
+		c ^= *p++;
+		c = c >> 8 ^ low[c & 15] ^ high[c >> 4 & 15];
+	}
+	return ~c;
+}
 
 #define INFLATE_FIRST 16384 /* a stream's first buffer */
 
@@ -273,4 +297,62 @@ msg_put_compress(
 	mp_out_init(&out, text, room);
 	mp_put_raw(&out, text + header, (size_t)n);
 	return out.err ? -1 : out.p - (uint8_t *)b;
+}
+
+/*
+ * Builds a compound, [7][count][lengths][parts], in the gossip process.
+ * packet.c takes one apart.
+ */
+
+void
+msg_compound_init(struct msg_compound *c, void *buf, size_t cap)
+{
+	c->buf = buf;
+	c->cap = cap;
+	c->len = 0;
+	c->n = 0;
+}
+
+size_t
+msg_compound_room(const struct msg_compound *c)
+{
+	size_t used = c->len, room;
+
+	if (c->n == MSG_COMPOUND_MAX)
+		return 0;
+	/* A single message needs no header. */
+	if (c->n > 0)
+		used += 2 + 2 * (c->n + 1);
+	room = used < c->cap ? c->cap - used : 0;
+	return room < UINT16_MAX ? room : UINT16_MAX;
+}
+
+int
+msg_compound_add(struct msg_compound *c, const void *msg, size_t len)
+{
+	if (len == 0 || len > msg_compound_room(c))
+		return -1;
+	memcpy(c->buf + c->len, msg, len);
+	c->len += len;
+	c->lens[c->n++] = (uint16_t)len;
+	return 0;
+}
+
+size_t
+msg_compound_finish(struct msg_compound *c, uint8_t **out)
+{
+	size_t header = 2 + 2 * c->n;
+	unsigned i;
+
+	*out = c->buf;
+	if (c->n < 2)
+		return c->len;
+	memmove(c->buf + header, c->buf, c->len);
+	c->buf[0] = MSG_COMPOUND;
+	c->buf[1] = (uint8_t)c->n;
+	for (i = 0; i < c->n; i++) {
+		c->buf[2 + 2 * i] = (uint8_t)(c->lens[i] >> 8);
+		c->buf[3 + 2 * i] = (uint8_t)c->lens[i];
+	}
+	return header + c->len;
 }

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wesher/proto/record_bytes.h"
+#include "wesher/proto/proto_int.h"
 
 /* The fields before the name, with its length. */
 #define FIXED_LEN (RECORD_TEXT - RECORD_TEXT_HEAD - NAME_MAX_LEN)
@@ -22,9 +22,9 @@ record_put(const struct record *r, uint8_t b[RECORD_BYTES_MAX])
 	memcpy(b, text + RECORD_TEXT_HEAD, len);
 	memcpy(b + len, r->sig.bytes, ADMIN_SIG_LEN);
 	len += ADMIN_SIG_LEN;
-	if (!r->sig.has_twin)
+	if (!r->sig.has_v1_sig)
 		return len;
-	memcpy(b + len, r->twin, ADMIN_SIG_LEN);
+	memcpy(b + len, r->v1_sig, ADMIN_SIG_LEN);
 	return len + ADMIN_SIG_LEN;
 }
 
@@ -39,10 +39,10 @@ static bool
 is_well_formed(const struct record *r, size_t namelen)
 {
 	const uint8_t kind = r->sig.kind;
-	const bool is_old = kind >= RECORD_OLD_ADMISSION;
+	const bool is_old = kind >= RECORD_V1_ADMISSION;
 
 	if (kind >= RECORD_KINDS ||
-	    (r->sig.has_twin != is_old && kind != RECORD_ADMISSION &&
+	    (r->sig.has_v1_sig != is_old && kind != RECORD_ADMISSION &&
 		kind != RECORD_EXPULSION))
 		return false;
 	if (kind == RECORD_SUCCESSION || kind == RECORD_UPGRADE)
@@ -66,7 +66,7 @@ record_get(const uint8_t *b, size_t len, struct record *r)
 	if (len < FIXED_LEN + namelen + (size_t)ADMIN_SIG_LEN * (1 + b[1]))
 		return 0;
 	r->sig.kind = b[0];
-	r->sig.has_twin = b[1];
+	r->sig.has_v1_sig = b[1];
 	p = get(p, &r->sig.number, sizeof(r->sig.number));
 	p = get(p, &r->sig.time, sizeof(r->sig.time));
 	r->sig.number = be64toh(r->sig.number);
@@ -76,8 +76,8 @@ record_get(const uint8_t *b, size_t len, struct record *r)
 	p = get(p, &r->subject, sizeof(r->subject));
 	p = get(p + 1, r->name, namelen);
 	p = get(p, r->sig.bytes, ADMIN_SIG_LEN);
-	if (r->sig.has_twin)
-		p = get(p, r->twin, ADMIN_SIG_LEN);
+	if (r->sig.has_v1_sig)
+		p = get(p, r->v1_sig, ADMIN_SIG_LEN);
 	return is_well_formed(r, namelen) ? (size_t)(p - b) : 0;
 }
 
@@ -105,27 +105,27 @@ record_parse(const char *text, struct record *r)
 const uint8_t *
 record_id(const struct record *r)
 {
-	return r->sig.kind >= RECORD_OLD_ADMISSION ? r->twin : r->sig.bytes;
+	return r->sig.kind >= RECORD_V1_ADMISSION ? r->v1_sig : r->sig.bytes;
 }
 
 struct admission
-record_twin(const struct record *r)
+record_v1_admission(const struct record *r)
 {
 	struct admission a = {0};
 
-	if (r->sig.has_twin) {
+	if (r->sig.has_v1_sig) {
 		a.time = r->sig.time;
-		memcpy(a.sig, r->twin, ADMIN_SIG_LEN);
+		memcpy(a.sig, r->v1_sig, ADMIN_SIG_LEN);
 	}
 	return a;
 }
 
 bool
-record_twin_valid(const struct admins *by, const struct record *r)
+record_v1_sig_is_valid(const struct admins *by, const struct record *r)
 {
-	const struct admission a = record_twin(r);
+	const struct admission a = record_v1_admission(r);
 	const bool expels = r->sig.kind == RECORD_EXPULSION ||
-			    r->sig.kind == RECORD_OLD_EXPULSION;
+			    r->sig.kind == RECORD_V1_EXPULSION;
 
 	/* In the old format an admission of zeros would be an expulsion. */
 	if (!expels && check_is_zero(&r->subject, sizeof(r->subject)))
@@ -135,18 +135,18 @@ record_twin_valid(const struct admins *by, const struct record *r)
 }
 
 void
-record_from_old(struct record *r, const struct admission *a,
+record_from_v1(struct record *r, const struct admission *a,
     const struct identity *id, const char *name, size_t len)
 {
 	*r = (struct record){.subject = *id};
 	memcpy(r->name, name, len < NAME_MAX_LEN ? len : NAME_MAX_LEN);
 	if (a->time == 0)
 		return;
-	r->sig.kind = check_is_zero(id, sizeof(*id)) ? RECORD_OLD_EXPULSION
-						     : RECORD_OLD_ADMISSION;
-	r->sig.has_twin = true;
+	r->sig.kind = check_is_zero(id, sizeof(*id)) ? RECORD_V1_EXPULSION
+						     : RECORD_V1_ADMISSION;
+	r->sig.has_v1_sig = true;
 	r->sig.time = a->time;
-	memcpy(r->twin, a->sig, ADMIN_SIG_LEN);
+	memcpy(r->v1_sig, a->sig, ADMIN_SIG_LEN);
 }
 
 uint64_t

@@ -8,7 +8,7 @@
  */
 #include <string.h>
 
-#include "wesher/proto/replay.h"
+#include "wesher/proto/proto_int.h"
 
 void
 replay_init(struct replay *r)
@@ -24,7 +24,7 @@ chain(struct replay *r, const uint8_t *nonce)
 {
 	uint8_t h[crypto_shorthash_BYTES];
 
-	crypto_shorthash(h, nonce, SEAL_NONCE_LEN, r->key);
+	crypto_shorthash(h, nonce, CIPHER_NONCE_LEN, r->key);
 	return &r->head[(h[0] | (unsigned)h[1] << 8) % REPLAY_CHAINS];
 }
 
@@ -40,18 +40,18 @@ age(const struct replay *r, unsigned i)
  * order and ends the chain, so no entry has to be unlinked.
  */
 bool
-replay_seen(struct replay *r, const uint8_t nonce[SEAL_NONCE_LEN])
+replay_seen(struct replay *r, const uint8_t nonce[CIPHER_NONCE_LEN])
 {
 	uint16_t *head = chain(r, nonce);
 	unsigned i, last = 0;
 
 	for (i = *head; i != 0 && age(r, i) > last; i = r->ring[i - 1].next) {
-		if (memcmp(r->ring[i - 1].nonce, nonce, SEAL_NONCE_LEN) == 0)
+		if (memcmp(r->ring[i - 1].nonce, nonce, CIPHER_NONCE_LEN) == 0)
 			return true;
 		last = age(r, i);
 	}
 	r->used = true;
-	memcpy(r->ring[r->at].nonce, nonce, SEAL_NONCE_LEN);
+	memcpy(r->ring[r->at].nonce, nonce, CIPHER_NONCE_LEN);
 	r->ring[r->at].next = *head;
 	*head = (uint16_t)(r->at + 1);
 	r->at = (r->at + 1) % REPLAY_NONCES;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "wesher/proto/rules_message.h"
+#include "wesher/proto/proto_int.h"
 
 void
 rules_stamp_put(const struct rules_stamp *s, uint8_t b[RULES_STAMP_LEN])

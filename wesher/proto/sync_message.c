@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "wesher/proto/sync_message.h"
+#include "wesher/proto/proto_int.h"
 
 #define SUMMARY_ASKS  0x01
 #define SUMMARY_REPLY 0x02
@@ -68,7 +68,7 @@ put_head(const struct sync_message *m, uint8_t *b)
 
 	*p++ = (m->boxed ? F_BOXED : 0) | (m->has_mesh ? F_HAS_MESH : 0) |
 	       (m->name_alive ? F_NAME_ALIVE : 0);
-	*p++ = m->standing;
+	*p++ = m->status;
 	p = put(p, m->mesh, MESH_ID_LEN);
 	p = put(p, m->pass_proof, MESH_PASS_LEN);
 	return p + record_put(&m->sender, p);
@@ -152,7 +152,7 @@ get_head(const uint8_t *p, size_t len, struct sync_message *m)
 	m->boxed = p[0] & F_BOXED;
 	m->has_mesh = p[0] & F_HAS_MESH;
 	m->name_alive = p[0] & F_NAME_ALIVE;
-	m->standing = p[1] < STANDINGS ? p[1] : STANDING_UNSIGNED;
+	m->status = p[1] < STANDINGS ? p[1] : HOST_UNSIGNED;
 	memcpy(m->mesh, p + 2, MESH_ID_LEN);
 	memcpy(m->pass_proof, p + 2 + MESH_ID_LEN, MESH_PASS_LEN);
 	return HEAD_LEN + n;

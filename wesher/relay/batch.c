@@ -5,8 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/addr.h"
-#include "wesher/relay/batch.h"
+#include "wesher/relay/relay_int.h"
 
 #ifndef UDP_SEGMENT
 #define UDP_SEGMENT 103

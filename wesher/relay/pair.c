@@ -23,8 +23,10 @@
 
 #include <string.h>
 
-#include "common/clock.h"
-#include "wesher/relay/pair.h"
+#include "common/sys/sys.h"
+#include "wesher/relay/relay_int.h"
+
+#define RELAY_PAUSE_MAX_MS 1000
 
 /* WireGuard answers data within 10 s, so a side in use is idle for less. */
 #define IDLE_TIMEOUT (15 * US_PER_S)

@@ -9,7 +9,7 @@
 #include <event2/event.h>
 #include <event2/event_struct.h>
 
-#include "common/seqpacket.h"
+#include "common/sys/sys.h"
 #include "wesher/relay/relay_int.h"
 
 static struct {
@@ -71,6 +71,6 @@ relay_send_request(const struct relay_request *req)
 	copy.side[0] = req->side[0];
 	copy.side[1] = req->side[1];
 	copy.pause_ms = req->pause_ms;
-	memcpy(copy.knock, req->knock, sizeof(copy.knock));
+	memcpy(copy.punch, req->punch, sizeof(copy.punch));
 	return seqpacket_send(r.sock, &copy, sizeof(copy));
 }

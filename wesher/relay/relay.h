@@ -1,7 +1,50 @@
 #ifndef WESHER_RELAY_RELAY_H
 #define WESHER_RELAY_RELAY_H
 
-#include "common/addr.h"
+#include <sys/socket.h>
+
+#include <netinet/in.h>
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/values/values.h"
+
+struct event_base;
+
+/* batch.c */
+
+#define BATCH_MAX 16 /* buffers in one system call */
+
+/*
+ * UDP with many datagrams in one system call. With UDP_GRO and UDP_SEGMENT,
+ * consecutive datagrams of one source are received and sent as one GSO buffer.
+ * All its datagrams but the last are segment_len bytes long.
+ */
+
+/* A remote address, and the address of this host to which it sends. */
+struct udp_end {
+	struct sockaddr_in6 name; /* or a sockaddr_in */
+	socklen_t namelen;
+	uint8_t local[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+	size_t locallen;
+};
+
+struct gso_buffer {
+	const struct udp_end *end; /* where it came from, or goes to */
+	const uint8_t *data;
+	size_t len, segment_len;
+};
+
+/*
+ * Receive up to BATCH_MAX buffers without waiting, and return their number.
+ * They are valid until the next call.
+ */
+unsigned batch_receive(int fd, struct gso_buffer in[BATCH_MAX]);
+/* Send up to BATCH_MAX buffers. Those that the kernel refuses are dropped. */
+void batch_send(int fd, const struct gso_buffer *out, unsigned n);
+
+/* relay.c */
 
 /*
  * The relay forwards WireGuard traffic between pairs of members that have no
@@ -9,7 +52,6 @@
  * UDP port of this host, and both members use that port as the other's
  * endpoint.
  */
-struct event_base;
 
 #define RELAY_PORTS_MAX 1000
 
@@ -84,8 +126,6 @@ enum relay_verb {
 	RELAY_NEW_NO_HOLD
 };
 
-#define RELAY_PAUSE_MAX_MS 1000
-
 /* The two addresses may be equal, and may be of different families. */
 struct relay_request {
 	uint16_t port;
@@ -94,10 +134,20 @@ struct relay_request {
 	uint16_t pause_ms;
 	/* An empty datagram to this port of a side with IPv6 opens a firewall
 	 * before the relay for it. 0: none is sent. */
-	uint16_t knock[2];
+	uint16_t punch[2];
 };
 
 /* Returns 0, or -1 and sets errno if the relay process is busy or has ended. */
 int relay_send_request(const struct relay_request *r);
+
+/* pair.c */
+
+/*
+ * Decides which packets a port of the relay forwards, without sockets or a
+ * clock. `now` is CLOCK_MONOTONIC in us, rates are in bytes per second.
+ */
+
+/* Does msg have the form of a WireGuard message? */
+bool relay_is_wireguard(const uint8_t *msg, size_t len);
 
 #endif

@@ -3,6 +3,85 @@
 
 #include "wesher/relay/relay.h"
 
+/* batch.c */
+
+/*
+ * Bind a socket for both families, or for IPv4 if the host has no IPv6. Returns
+ * the socket, or -1 and sets errno.
+ */
+int batch_socket(uint16_t port);
+
+/* pair.c */
+
+/* A token bucket. A byte costs US_PER_S tokens; `at` is the last refill. */
+struct relay_bucket {
+	int64_t tokens, at;
+};
+
+#define RELAY_INITIATION_LEN 148
+#define RELAY_ANSWERED_MAX   2
+#define RELAY_INITIATED_MAX  4
+
+struct relay_side {
+	struct ipaddr ip;
+	struct ipaddr
+	    other; /* its last address of the other family; len 0: none */
+	uint16_t port; /* of its last message; 0: none came */
+	bool moved; /* its last message has set or changed the port */
+	bool reopened; /* it counts as idle */
+	bool guessed; /* the port may be that of the other host */
+	int64_t heard_at; /* its last message, or when it got its address */
+	/*
+	 * Its indexes in the last answered handshakes and in its last
+	 * initiations, newest first. They are kept apart because an initiation
+	 * that only opens a router is never answered.
+	 */
+	uint32_t answered[RELAY_ANSWERED_MAX], initiated[RELAY_INITIATED_MAX];
+	uint8_t held[RELAY_INITIATION_LEN]; /* its last initiation */
+	int64_t held_until;
+};
+
+/* A port without a pair is all zeros. */
+struct relay_pair {
+	struct relay_side side[2];
+	bool holds; /* initiations */
+	int64_t reopened_at, paused_until;
+	struct relay_bucket own, share;
+};
+
+/* What all pairs have in common. */
+struct relay_limits {
+	uint32_t pair_rate, total_rate;
+	unsigned pairs;
+	struct relay_bucket total;
+};
+
+void relay_pair_apply(
+    struct relay_pair *p, const struct relay_request *r, int64_t now);
+
+/*
+ * Return the side (0 or 1) that sent this message, and record its source port.
+ * Returns -1 if the message is not WireGuard's or comes from neither side.
+ */
+int relay_sender(struct relay_pair *p, const struct ipport *from,
+    const uint8_t *msg, size_t len, int64_t now);
+
+/* Is the port of side `to` known, and the pair not paused? */
+bool relay_can_forward(const struct relay_pair *p, int to, int64_t now);
+
+/*
+ * Call this after relay_sender() has returned `sender`. Returns the initiation
+ * of the other side that is to be sent to the sender's new port, or NULL.
+ */
+const uint8_t *
+relay_held_initiation(const struct relay_pair *p, int sender, int64_t now);
+
+/* May the pair send len more bytes? If so, they are charged to the buckets. */
+bool relay_within_limits(
+    struct relay_limits *l, struct relay_pair *p, size_t len, int64_t now);
+
+/* relay_process.c */
+
 /* Enter the sandbox of the relay process. Returns 0, or -1. */
 int relay_confine(void);
 

@@ -12,13 +12,36 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/seqpacket.h"
-#include "wesher/lib/rlimit.h"
-#include "wesher/lib/subprocess.h"
-#include "wesher/relay/batch.h"
-#include "wesher/relay/pair.h"
+#include "common/sandbox/sandbox.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
 #include "wesher/relay/relay_int.h"
+
+/*
+ * The sandbox of the relay process. The process may read and write the sockets
+ * that it has; any other system call kills it.
+ */
+
+static struct filter *
+make_filter(uint32_t arch, const void *unused)
+{
+	static const char *const calls[] = {"epoll_wait", "epoll_pwait",
+	    "recvmmsg", "recvmmsg_time64", "sendmmsg", "recvmsg", "sendmsg",
+	    "sendto", "munmap", "clock_gettime", "clock_gettime64",
+	    "rt_sigreturn", "sigreturn", "restart_syscall", "exit_group", NULL};
+	struct filter *f = filter_new(arch, SCMP_ACT_KILL_PROCESS);
+
+	(void)unused;
+	if (f != NULL)
+		filter_allow(f, calls);
+	return f;
+}
+
+int
+relay_confine(void)
+{
+	return subprocess_confine(make_filter, 0);
+}
 
 #define PARENT_FD	SUBPROCESS_PARENT_FD
 #define REPORT_INTERVAL (10 * US_PER_S)
@@ -141,7 +164,7 @@ has_pair(const struct port *p)
 }
 
 static void
-knock(const struct port *p, const struct ipaddr *ip, uint16_t port)
+punch(const struct port *p, const struct ipaddr *ip, uint16_t port)
 {
 	struct udp_end to = {
 	    .name = {.sin6_family = AF_INET6, .sin6_port = htons(port)},
@@ -173,8 +196,8 @@ on_request(void)
 	r.limits.pairs -= has_pair(p);
 	relay_pair_apply(&p->pair, &req, clock_now());
 	r.limits.pairs += has_pair(p);
-	knock(p, &req.side[0], req.knock[0]);
-	knock(p, &req.side[1], req.knock[1]);
+	punch(p, &req.side[0], req.punch[0]);
+	punch(p, &req.side[1], req.punch[1]);
 	r.changed = true;
 }
 

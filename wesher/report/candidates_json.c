@@ -6,8 +6,11 @@
 
 #include <jansson.h>
 
+#include "common/values/values.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/peers/peers.h"
 #include "wesher/report/report.h"
+#include "wesher/swim/swim.h"
 
 static const char *const kinds[] = {
     [PEERS_ORIGIN_ANNOUNCED] = "announced",

@@ -5,9 +5,13 @@
  * reports are bounded in number and size.
  */
 
-#include "wesher/lib/json_text.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/peers/peers.h"
 #include "wesher/report/report.h"
+#include "wesher/self/self.h"
+#include "wesher/swim/swim.h"
 
 #define REPORT_NAME_BYTES_MAX (4u << 20)
 

@@ -8,9 +8,18 @@
 #include <jansson.h>
 #include <sodium.h>
 
-#include "wesher/lib/json_text.h"
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/proto/proto.h"
 #include "wesher/report/report.h"
+#include "wesher/routes/routes.h"
+#include "wesher/self/self.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
+#include "wesher/trust/trust.h"
 
 static json_t *
 base64_of(const void *p, size_t len)
@@ -54,9 +63,9 @@ mesh_id(const struct trust *trust)
 
 /* Are signatures accepted that name no mesh? A new mesh has none yet. */
 static bool
-has_old_format(const struct trust *trust)
+has_v1_signatures(const struct trust *trust)
 {
-	return trust->admins.n > 0 && !trust->mesh->old_format_ended &&
+	return trust->admins.n > 0 && !trust->mesh->v1_ended &&
 	       trust->state->admission.time != 0;
 }
 
@@ -100,21 +109,21 @@ report_admission(const struct mesh *m)
 	    [ADMISSION_WARN] = "warn",
 	    [ADMISSION_REQUIRE] = "require"};
 	const struct trust *trust = &m->trust;
-	const enum standing s = admit_own_standing(trust);
+	const enum admission_status s = admit_own_status(trust);
 
 	/* clang-format off */
 	return json_pack("{s:s, s:b, s:s?, s:o, s:I, s:o, s:o, s:b, s:o}",
 	    "mode", modes[m->conf->admission],
-	    "admitted", s == STANDING_ADMITTED,
-	    "why", s == STANDING_ADMITTED ? NULL :
-		invite_is_pending(trust) && s != STANDING_OLD_FORMAT ?
-		INVITE_UNANSWERED : standing_reason(s),
+	    "admitted", s == HOST_ADMITTED,
+	    "why", s == HOST_ADMITTED ? NULL :
+		invite_is_pending(trust) && s != HOST_HAS_V1_SIGNATURE ?
+		INVITE_UNANSWERED : admission_status_reason(s),
 	    "keys", admin_keys(trust),
 	    "expelled", (json_int_t)count_expelled(trust),
 	    "identity", trust->admins.n > 0 ?
 		base64_of(&m->self.id, sizeof(m->self.id)) : json_null(),
 	    "mesh", mesh_id(trust),
-	    "old_format", has_old_format(trust),
+	    "old_format", has_v1_signatures(trust),
 	    "name_taken", taken_names(trust));
 	/* clang-format on */
 }
@@ -152,12 +161,12 @@ signer_of(const struct trust *trust, const struct record *r)
 	struct admins one = {.n = 1};
 	uint32_t i;
 
-	if (r->sig.kind < RECORD_OLD_ADMISSION)
+	if (r->sig.kind < RECORD_V1_ADMISSION)
 		return base64_of(r->sig.signer, ADMIN_KEY_LEN);
 	/* The last key needs no check, since one of them has signed. */
 	for (i = 0; i + 1 < trust->admins.n; i++) {
 		memcpy(one.key[0], trust->admins.key[i], ADMIN_KEY_LEN);
-		if (record_twin_valid(&one, r))
+		if (record_v1_sig_is_valid(&one, r))
 			break;
 	}
 	return base64_of(trust->admins.key[i], ADMIN_KEY_LEN);
@@ -180,7 +189,7 @@ list_member(
 	    "since", r != NULL ? json_integer(r->sig.time) : json_null(),
 	    "key", r != NULL && !by_ticket ? signer_of(l->trust, r) : json_null(),
 	    "ticket", by_ticket ? ticket_json(r->sig.number) : json_null(),
-	    "old_format", r != NULL && r->sig.has_twin,
+	    "old_format", r != NULL && r->sig.has_v1_sig,
 	    "pubkey", base64_of(h->claim.subject.wireguard, WG_KEY_LEN)));
 	/* clang-format on */
 }
@@ -194,7 +203,7 @@ list_host(void *arg, const struct known_host *h)
 	const struct record *r = record_set_name(
 	    &l->trust->mesh->records, claim.name);
 
-	if (standing_of(l->trust, &claim) != STANDING_ADMITTED) {
+	if (admission_status_of(l->trust, &claim) != HOST_ADMITTED) {
 		if (h->is_alive)
 			list_member(l, h, NULL);
 	} else if (r != NULL && r->sig.kind == RECORD_ADMISSION &&
@@ -270,7 +279,7 @@ list_absent(struct listing *l, const struct record *r)
 	struct record claim = *r;
 
 	if (json_object_get(l->members, r->name) == NULL &&
-	    standing_of(l->trust, &claim) == STANDING_ADMITTED)
+	    admission_status_of(l->trust, &claim) == HOST_ADMITTED)
 		list_member(l, &h, r);
 }
 
@@ -284,7 +293,7 @@ members_doc(const struct trust *trust, const struct routes *routes)
 	struct record r;
 	size_t i;
 
-	standing_each_host(trust, list_host, &l);
+	admission_each_host(trust, list_host, &l);
 	for (i = 0; i < s->n; i++)
 		if (s->v[i]->sig.kind == RECORD_ADMISSION)
 			list_absent(&l, s->v[i]);
@@ -294,13 +303,13 @@ members_doc(const struct trust *trust, const struct routes *routes)
 			json_array_append_new(
 			    tickets, ticket_doc(trust, s->v[i]));
 	for (i = 0; i < old->n; i++) {
-		record_from_old(&r, &old->v[i].by, &identity_none,
+		record_from_v1(&r, &old->v[i].by, &identity_none,
 		    old->v[i].name, strlen(old->v[i].name));
 		if (!old->v[i].is_foreign)
 			list_expelled(&l, expelled, &r);
 	}
 	return json_pack("{s:o, s:b, s:o, s:o, s:o, s:o}", "mesh",
-	    mesh_id(trust), "old_format", has_old_format(trust), "keys",
+	    mesh_id(trust), "old_format", has_v1_signatures(trust), "keys",
 	    admin_keys(trust), "members", sorted_values(l.members), "expelled",
 	    sorted_values(expelled), "tickets", tickets);
 }

@@ -8,11 +8,18 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/lib/prometheus.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
-#include "wesher/net/udp.h"
-#include "wesher/proto/message.h"
+#include "wesher/nat/nat.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
+#include "wesher/proto/proto.h"
 #include "wesher/report/report.h"
+#include "wesher/routes/routes.h"
+#include "wesher/self/self.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
 
 enum column {
 	COL_TUNNEL,
@@ -78,7 +85,7 @@ report_refusals(const struct mesh *m,
     void (*each)(void *, const char *, uint64_t), void *arg)
 {
 	static const char *const reasons[NET_REASONS] = {
-	    [NET_NOT_SEALED] = "not_sealed",
+	    [NET_NOT_ENCRYPTED] = "not_sealed",
 	    [NET_MALFORMED] = "malformed",
 	    [NET_LENGTH] = "length",
 	    [NET_REPLAY] = "replay",

@@ -4,7 +4,7 @@
  *
  *	mesh		the id, in base64
  *	has_id		a record has fixed the id
- *	old_format	signatures must have a twin
+ *	uses_v1	signatures must have a twin
  *	informed	this host has met its mesh, so the above are right
  *	records		in base64; with a NAME only that name's
  *	hosts		{"claim", "alive"} of each known host; likewise
@@ -17,8 +17,16 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "common/signed/signed.h"
+#include "common/values/values.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/peers/peers.h"
+#include "wesher/proto/proto.h"
 #include "wesher/report/report.h"
+#include "wesher/routes/routes.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
+#include "wesher/trust/trust.h"
 
 #define DOORS_MAX 8
 
@@ -44,7 +52,7 @@ record_json(const struct record *r)
 }
 
 static void
-add_door(json_t *doors, const struct ipport *at)
+add_enrolment_addr(json_t *doors, const struct ipport *at)
 {
 	char text[IPPORT_STRLEN];
 
@@ -67,13 +75,13 @@ gather_host(void *arg, const struct known_host *h)
 		json_array_append_new(g->hosts,
 		    json_pack("{s:o, s:b}", "claim", record_json(&h->claim),
 			"alive", h->is_alive));
-	if (mb == NULL || !is_other_living_member(mb) || mb->inside ||
+	if (mb == NULL || !is_other_online_member(mb) || mb->tunnel_only ||
 	    !(h->caps & META_ADMITS))
 		return;
 	joined = peers_joined_addr(mb);
-	add_door(doors, &joined);
+	add_enrolment_addr(doors, &joined);
 	if (!(h->caps & META_SHIELDED))
-		add_door(doors, &mb->at);
+		add_enrolment_addr(doors, &mb->at);
 }
 
 /* An invitation for its name would end it, as it would a living member. */
@@ -100,7 +108,7 @@ gather_records(const struct trust *trust, const struct gathering *g)
 		    s->v[i]->sig.kind != RECORD_SUCCESSION)
 			json_array_append_new(list, record_json(s->v[i]));
 	for (i = 0; i < old->n; i++) {
-		record_from_old(&r, &old->v[i].by, &identity_none,
+		record_from_v1(&r, &old->v[i].by, &identity_none,
 		    old->v[i].name, strlen(old->v[i].name));
 		if (is_wanted(g, &r) && !old->v[i].is_foreign)
 			json_array_append_new(list, record_json(&r));
@@ -121,7 +129,7 @@ report_records(struct mesh *m, const char *name)
 	if (m->self.swim == NULL)
 		return strdup(REPORT_STARTING);
 	g = (struct gathering){name, json_array(), json_array(), json_array()};
-	standing_each_host(trust, gather_host, &g);
+	admission_each_host(trust, gather_host, &g);
 	if (name != NULL && devices_find(&m->routes, name) != NULL)
 		gather_device(&g, record_set_name(&trust->mesh->records, name));
 	json_array_extend(g.doors, g.ticket_doors);
@@ -130,8 +138,8 @@ report_records(struct mesh *m, const char *name)
 	doc = json_pack("{s:s, s:b, s:b, s:b, s:o, s:o, s:b, s:o, s:s, s:i, s:i, s:b}",
 	    "mesh", sodium_bin2base64(id, sizeof(id), trust->mesh->id, MESH_ID_LEN, BASE64),
 	    "has_id", trust->mesh->has_id,
-	    "old_format", records_need_old_format(trust),
-	    "informed", trust->door.is_informed,
+	    "old_format", records_need_v1(trust),
+	    "informed", trust->enrolment.is_informed,
 	    "records", gather_records(trust, &g),
 	    "hosts", g.hosts,
 	    "name_taken", name != NULL && names_taken_by(trust, name) != NULL,

@@ -4,9 +4,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct mesh;
+
 /* The reports for the operator. Each function returns a malloc'ed text, or NULL
  * when out of memory. */
-struct mesh;
 
 /* The JSON of `wesher status` and of its --graph (gossip/control.h). */
 char *report_status(struct mesh *m, int64_t now);

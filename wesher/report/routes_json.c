@@ -5,9 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wesher/lib/json_text.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/peers/peers.h"
 #include "wesher/report/report.h"
+#include "wesher/routes/routes.h"
+#include "wesher/self/self.h"
+#include "wesher/swim/swim.h"
+#include "wesher/trust/trust.h"
 
 #define WHY_SIZE 400
 /* Of the offers that this host does not accept. */
@@ -170,7 +177,7 @@ add_unaccepted(json_t *list, const struct routes *routes)
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		for (i = 0; i < r->offer.nnets && n < UNACCEPTED_MAX; i++) {
 			net = &r->offer.nets[i];
-			if (!is_other_living_member(r->member) ||
+			if (!is_other_online_member(r->member) ||
 			    is_advertised(ranges, net) ||
 			    choice_accepts(
 				ranges, net, r->member->name, taken) > 0)

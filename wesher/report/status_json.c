@@ -11,10 +11,22 @@
 #include <jansson.h>
 #include <sodium.h>
 
-#include "common/base64.h"
-#include "wesher/lib/json_text.h"
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/join/join.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/nat/nat.h"
+#include "wesher/peers/peers.h"
+#include "wesher/proto/proto.h"
 #include "wesher/report/report.h"
+#include "wesher/rules/rules.h"
+#include "wesher/self/self.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
+#include "wesher/trust/trust.h"
 
 #define NOTE_SIZE 256
 
@@ -77,7 +89,7 @@ format_note(const struct mesh *m, const struct member *mb,
 	else if (m->conf->requires_psk && mb->state < MEMBER_DEAD &&
 		 v->meta.psk_id != m->conf->psk_id)
 		snprintf(buf, NOTE_SIZE, "it lacks the secret of --psk-file");
-	else if (mb->state < MEMBER_DEAD && (v->meta.caps & META_CLOSED))
+	else if (mb->state < MEMBER_DEAD && (v->meta.caps & META_DEFAULT_DENY))
 		snprintf(
 		    buf, NOTE_SIZE, "closed until it has later access rules");
 	else if (line != NULL)
@@ -173,13 +185,13 @@ member_doc(const struct mesh *m, const struct member *mb)
 	    "relay", json_text_or_null(relay != NULL ? relay->name : NULL),
 	    "pubkey", pubkey_or_null(&v),
 	    "admitted", admitted_or_null(m, mb),
-	    "behind_nat", mb->inside,
+	    "behind_nat", mb->tunnel_only,
 	    "offers_relay", v.decoded && (v.meta.caps & META_RELAYS) != 0,
 	    "outage", outage_or_null(m, mb),
 	    "rules_version",
 		v.meta.caps & META_RULES ? json_integer(v.meta.rules.version) : json_null(),
 	    "rules_file", (v.meta.caps & META_LOCAL_RULES) != 0,
-	    "rules_closed", (v.meta.caps & META_CLOSED) != 0,
+	    "rules_closed", (v.meta.caps & META_DEFAULT_DENY) != 0,
 	    "psk", v.why == PEER_OK && v.has_psk && v.meta.psk_id == m->conf->psk_id);
 	/* clang-format on */
 }

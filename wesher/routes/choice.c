@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/lib/event.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/routes/routes.h"
+#include "common/log.h"
+#include "common/signed/signed.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/routes/routes_int.h"
 
 /* Prefixes beyond the limit of wesher-priv are listed with their reason. */
 #define ROUTES_KNOWN_MAX (2 * PREFIXES_MAX)

@@ -7,10 +7,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/overlay.h"
-#include "wesher/lib/event.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/routes/routes.h"
+#include "common/log.h"
+#include "common/signed/signed.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/routes/routes_int.h"
+
+#define DEVICES_MAX 1024
 
 /* A new member learns of the device within this time, and takes its next address. */
 #define NEWCOMER_TIMEOUT (15 * US_PER_S)
@@ -87,15 +90,15 @@ claim_of_device(
 	return claim;
 }
 
-enum standing
-device_standing(const struct routes *routes, const struct offered_device *id,
-    const uint8_t gateway[WG_KEY_LEN])
+enum admission_status
+device_admission_status(const struct routes *routes,
+    const struct offered_device *id, const uint8_t gateway[WG_KEY_LEN])
 {
 	struct record claim = claim_of_device(id, gateway);
 
 	return routes->trust->admins.n == 0
-		   ? STANDING_ADMITTED
-		   : standing_of(routes->trust, &claim);
+		   ? HOST_ADMITTED
+		   : admission_status_of(routes->trust, &claim);
 }
 
 bool
@@ -103,8 +106,8 @@ device_is_signed(const struct routes *routes, const struct device *d)
 {
 	return routes->trust->admins.n > 0 &&
 	       (d->is_own || d->gateway != NULL) &&
-	       device_standing(routes, &d->id, gateway_key(routes, d)) ==
-		   STANDING_ADMITTED;
+	       device_admission_status(
+		   routes, &d->id, gateway_key(routes, d)) == HOST_ADMITTED;
 }
 
 void
@@ -190,15 +193,15 @@ meets_device(const struct routes *routes, const struct device *d)
 static const char *
 why_unwanted(struct routes *routes, struct device *d)
 {
-	enum standing s;
+	enum admission_status s;
 
 	if (!d->is_offered)
 		return "its gateway has removed it, or has gone";
 	if (!d->is_own && !d->gateway->tunnel.is_set)
 		return "this host has no tunnel to its gateway";
-	s = device_standing(routes, &d->id, gateway_key(routes, d));
-	if (!standing_is_enough(routes->trust, s))
-		return standing_reason(s);
+	s = device_admission_status(routes, &d->id, gateway_key(routes, d));
+	if (!admission_is_enough(routes->trust, s))
+		return admission_status_reason(s);
 	if (!d->is_own && !d->is_wanted &&
 	    names_taken_by(routes->trust, d->id.name) != NULL)
 		return "its name is taken, in a different letter case";
@@ -251,7 +254,7 @@ request(struct routes *routes, struct device *d)
 	const int64_t now = routes->self->now;
 	const struct record claim = claim_of_device(
 	    &d->id, gateway_key(routes, d));
-	const uint32_t chain = standing_chain_digest(routes->trust, &claim);
+	const uint32_t chain = admission_chain_digest(routes->trust, &claim);
 
 	d->is_wanted = true;
 	/* wesher-priv grants rights by the signatures of the last request. */
@@ -262,7 +265,7 @@ request(struct routes *routes, struct device *d)
 		memcpy(p.name, d->id.name, p.namelen);
 		memcpy(p.key, d->id.key, WG_KEY_LEN);
 		memcpy(p.signing_key, gateway_key(routes, d), SIGNING_KEY_LEN);
-		standing_fill_chain(routes->trust, &p);
+		admission_fill_chain(routes->trust, &p);
 		route_request_sent(&d->request, now, priv_peer_set(&p));
 	}
 	if (!d->request.is_granted && d->request.seq == 0)

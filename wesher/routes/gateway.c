@@ -8,9 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/hostname.h"
-#include "common/overlay.h"
-#include "wesher/routes/routes.h"
+#include "common/signed/signed.h"
+#include "wesher/routes/routes_int.h"
 
 /* Returns false if the list could not be saved. */
 static bool
@@ -43,7 +42,7 @@ is_host_name(const struct routes *routes, const char *name)
 	    &routes->state->mesh.records, name);
 	struct host_search s = {name, false};
 
-	standing_each_host(routes->trust, note_host, &s);
+	admission_each_host(routes->trust, note_host, &s);
 	return s.found || (r != NULL && r->sig.kind == RECORD_ADMISSION &&
 			      memcmp(r->subject.signing,
 				  routes->self->id.wireguard, WG_KEY_LEN) != 0);
@@ -163,7 +162,7 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 	struct gateway *g = &routes->gateway;
 	struct offered_device id = {0};
 	const char *why, *name = base64_take(id.key, WG_KEY_LEN, text);
-	enum standing s;
+	enum admission_status s;
 
 	if (name == NULL || *name++ != ' ')
 		return REFUSE(reply, len, "expected a public key and a name");
@@ -173,10 +172,10 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 	if (!check_name_is_free(routes, name, reply, len))
 		return 0;
 	strlcpy(id.name, name, sizeof(id.name));
-	s = device_standing(routes, &id, routes->self->id.wireguard);
-	if (!standing_is_enough(routes->trust, s))
-		return REFUSE(
-		    reply, len, "cannot add %s: %s", name, standing_reason(s));
+	s = device_admission_status(routes, &id, routes->self->id.wireguard);
+	if (!admission_is_enough(routes->trust, s))
+		return REFUSE(reply, len, "cannot add %s: %s", name,
+		    admission_status_reason(s));
 	if (peers_with_key(routes->self->peers, id.key) != NULL)
 		return REFUSE(
 		    reply, len, "cannot add %s: a member has its key", name);
@@ -326,8 +325,8 @@ gateway_drop_ended(struct routes *routes)
 	for (i = l->n; i > 0; i--) {
 		const struct offered_device id = l->v[i - 1];
 
-		if (device_standing(routes, &id, routes->self->id.wireguard) ==
-		    STANDING_EXPELLED)
+		if (device_admission_status(routes, &id,
+			routes->self->id.wireguard) == HOST_EXPELLED)
 			(void)device_list_remove(l, id.name);
 	}
 	if (l->n != before)

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/routes/routes.h"
+#include "wesher/routes/routes_int.h"
 
 void
 own_offer_free(struct own_offer *o)

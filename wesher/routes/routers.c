@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/routes/routes.h"
+#include "wesher/routes/routes_int.h"
 
 /* A malicious member can invent routers by the thousand. */
 #define OFFERS_BYTES_MAX (2u << 20)
@@ -132,7 +132,7 @@ routers_fetch(struct routes *routes)
 
 	rs->fetch_at = NEVER;
 	TAILQ_FOREACH (r, &rs->all, entry) {
-		if (!is_other_living_member(r->member))
+		if (!is_other_online_member(r->member))
 			continue;
 		if (r->fetch.ask_at <= routes->self->now)
 			ask(routes, r);

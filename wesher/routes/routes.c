@@ -4,7 +4,7 @@
  */
 #include <errno.h>
 
-#include "wesher/routes/routes.h"
+#include "wesher/routes/routes_int.h"
 
 /* An update visits all routes, so changes that follow each other are collected. */
 #define UPDATE_INTERVAL_MIN (50 * US_PER_MS)

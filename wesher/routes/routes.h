@@ -1,15 +1,241 @@
 #ifndef WESHER_ROUTES_ROUTES_H
 #define WESHER_ROUTES_ROUTES_H
 
-#include "common/bucket.h"
-#include "wesher/routes/choice.h"
-#include "wesher/routes/devices.h"
-#include "wesher/routes/gateway.h"
-#include "wesher/routes/own_offer.h"
-#include "wesher/routes/routers.h"
-#include "wesher/routes/standby.h"
-#include "wesher/routes/unreachable.h"
-#include "wesher/rules/ruleset.h"
+#include <sys/queue.h>
+#include <sys/tree.h>
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/addr/addr.h"
+#include "wesher/peers/peers.h"
+#include "wesher/proto/proto.h"
+#include "wesher/rules/rules.h"
+#include "wesher/self/self.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
+#include "wesher/trust/trust.h"
+
+struct router;
+struct routes;
+
+/* routes.c */
+
+/* The last request to wesher-priv about a route or a device. Zeros: there was none. */
+struct route_request {
+	uint32_t seq; /* 0: it is answered */
+	int error;
+	int64_t retry_at; /* after an error */
+	bool is_granted;
+};
+
+/* An error of such a request in words. */
+const char *route_refusal(int error);
+
+/* choice.c */
+
+/* Which member routes each prefix that this host accepts: wesher-protocol(7), OFFERS. */
+
+#define ROUTE_DOWN "its router has failed or left, or does not answer"
+
+struct route {
+	RB_ENTRY(route) entry;
+	struct ipnet net;
+	struct router *router; /* NULL: it has none */
+	const struct range *range; /* that allows that router, or the next */
+	uint8_t key[WG_KEY_LEN]; /* as last requested; zeros: none */
+	bool
+	    is_adopted; /* key is from an earlier run, and its offer is not known yet */
+	struct route_request request;
+	bool is_reported; /* the log has its present router */
+	bool is_down; /* that router is gone, and no other takes over */
+	bool
+	    overlaps; /* with a prefix of a different router, which came first */
+
+	/* These are of the last update. */
+	unsigned noffers;
+	struct router *holder; /* it offers the prefix, and has that key */
+	struct router *next; /* the best of the others */
+};
+
+struct choice {
+	RB_HEAD(route_tree, route) tree;
+	size_t n, nadopted;
+	uint64_t changes; /* from one router to a different one */
+};
+
+/* The first route and the next one, by address; or NULL. */
+struct route *choice_first(struct choice *c);
+struct route *choice_next(struct route *rt);
+
+/* The prefixes that this host takes of an offered network. Returns their number. */
+size_t choice_accepts(const struct ranges *r, const struct ipnet *offered,
+    const char *name, struct ipnet out[RANGES_MAX]);
+
+/* Do the signed access rules let it route the prefix? */
+bool choice_rules_allow(const struct routes *routes, const struct router *r,
+    const struct ipnet *net);
+
+/* wesher-priv has found this prefix at a tunnel of an earlier run. */
+void choice_adopt(struct routes *routes, const struct priv_route *kept);
+void choice_router_gone(struct routes *routes, const struct router *r);
+void choice_update(struct routes *routes);
+void choice_result(struct routes *routes, const struct priv_result *r);
+
+/* devices.c */
+
+/* The devices of all gateways, this host among them: wesher-protocol(7), Devices. */
+
+struct device {
+	TAILQ_ENTRY(device) entry;
+	struct offered_device id;
+	struct ipaddr addr;
+	bool is_own; /* this host is its gateway */
+	const struct router *gateway; /* else; NULL: it has gone */
+	bool is_offered; /* in the last update */
+	bool is_wanted; /* wesher-priv was asked for it */
+	const char *why; /* it is not wanted; else NULL */
+	struct route_request request;
+	uint32_t chain; /* the digest of the signatures in that request */
+	int64_t
+	    yields_at; /* to the member that claims its address; 0: none does */
+	bool is_reported; /* the log says that it is there */
+	int64_t handshake; /* of an own one, in s since 1970; 0: none */
+};
+
+struct devices {
+	TAILQ_HEAD(, device) all; /* the oldest first */
+	size_t n;
+};
+
+/* The first device of that name, in any case; or NULL. */
+struct device *devices_find(const struct routes *routes, const char *name);
+/* Why the device cannot be reached; NULL if it can. */
+const char *device_why(const struct device *d);
+const char *
+device_gateway_name(const struct routes *routes, const struct device *d);
+/* Has an administrator admitted it? Without --admin-key none has. */
+bool device_is_signed(const struct routes *routes, const struct device *d);
+
+/* gateway.c */
+
+/* This host's own devices, and the commands that change them. */
+
+/* The one command that waits for wesher-priv. */
+struct gateway {
+	uint32_t command; /* 0: none */
+	struct offered_device adding;
+};
+
+/* As mesh_device_check(), mesh_device_add() and mesh_device_remove(). */
+bool
+gateway_check(struct routes *routes, const char *text, char *reply, size_t len);
+uint32_t
+gateway_add(struct routes *routes, const char *text, char *reply, size_t len);
+bool gateway_remove(
+    struct routes *routes, const char *name, char *reply, size_t len);
+
+/* own_offer.c */
+
+/* What this host routes for the members. */
+
+/* Does this host have an address in a network that it advertises? */
+enum own_link { LINK_NEVER, LINK_UP, LINK_LOST };
+#define OWN_OFFER_LINK_LOST "this host has lost its link or its address there"
+
+struct own_offer {
+	uint8_t link[ADVERTISED_MAX]; /* enum own_link */
+	uint8_t *b; /* malloc'ed */
+	size_t len; /* 0: it offers nothing */
+	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros then */
+	bool warned; /* that forwarding is off */
+};
+
+/* Write the offer again, and announce it if it has changed. */
+void own_offer_update(struct routes *routes);
+/* The name of the sysctl that a router needs, if it is off; else NULL. */
+const char *own_offer_missing_sysctl(const struct routes *routes);
+void own_offer_recv_request(struct routes *routes, const struct ipport *from,
+    const struct offer_message *request);
+
+/* standby.c */
+
+/* Whether the tunnel to a router answers. Only prefixes with several routers need that. */
+
+struct router_health {
+	bool is_watched; /* it carries a prefix that has a standby */
+	bool is_standby;
+	bool is_greeted; /* it had its first probe */
+	bool echoes; /* its wesher has answered a probe through the tunnel */
+	bool is_probed; /* since the last reading of its counters */
+	uint64_t rx;
+	unsigned unanswered, answered; /* probes in a row */
+};
+
+struct standby {
+	int64_t round_at; /* NEVER: no prefix has a standby */
+	bool is_reading; /* the counters were requested */
+};
+
+/* routers.c */
+
+/* The members that have an offer, and how their offers are fetched. */
+
+struct router {
+	TAILQ_ENTRY(router) entry;
+	const struct member *member;
+	/* The former offer applies until the one of the metadata is complete. */
+	struct offer offer;
+	size_t offer_len; /* 0: there is none yet */
+	uint8_t digest[OFFER_DIGEST_LEN];
+	struct fetch {
+		uint8_t *b; /* malloc'ed, or NULL */
+		size_t have, total;
+		int64_t since, ask_at; /* ask_at NEVER: the offer is complete */
+	} fetch;
+	struct peers_tunnel tunnel; /* as of the last update */
+	bool is_renewed; /* wesher-priv has made its tunnel anew since then */
+	struct router_health health;
+};
+
+struct routers {
+	TAILQ_HEAD(, router) all; /* the oldest first */
+	size_t bytes; /* of all offers and their parts */
+	int64_t fetch_at;
+};
+
+struct router *
+routers_find(const struct routes *routes, const struct member *mb);
+void routers_member_event(struct routes *routes, const struct swim_event *ev);
+/* The member of that name has gained or lost its tunnel. */
+void routers_tunnel_changed(struct routes *routes, const char *name);
+/* Send the requests that are due. */
+void routers_fetch(struct routes *routes);
+void routers_recv_reply(struct routes *routes, const struct ipport *from,
+    const struct offer_message *m);
+
+/* unreachable.c */
+
+/* The overlay addresses without a tunnel, which wesher-priv makes unreachable:
+ * wesher-priv(8), Unreachable routes. */
+
+/* Make the addresses that members had in earlier runs unreachable. */
+void unreachable_start(struct routes *routes);
+/* peers/ reports that an address has gained or lost its tunnel, or is free. */
+void unreachable_changed(struct routes *routes, const char *name,
+    const struct ipaddr *addr, enum peers_addr what);
+/* Before each save: list the tunnels and devices, which a reboot would end. With
+ * saves_online, the state has all living members, and these need no entry. */
+void unreachable_list_tunnels(struct routes *routes, bool saves_online);
+/* Renew the route of a living member that gets no tunnel. */
+void unreachable_renew(const struct routes *routes, const struct peer_view *v);
+/* Free all addresses of a member. Returns false if it has none. */
+bool unreachable_forget(struct routes *routes, const char *name);
+
+/* routes.c */
 
 /* Which destinations lead where. */
 struct routes {
@@ -40,10 +266,6 @@ void routes_init(
 void routes_free(struct routes *routes);
 /* The mesh has started, and wesher-priv takes requests. */
 void routes_start(struct routes *routes);
-/* Derive routes and devices from the offers. */
-void routes_update(struct routes *routes);
-/* The same at that time, or earlier. */
-void routes_update_at(struct routes *routes, int64_t at);
 /* The same as soon as possible. */
 void routes_changed(struct routes *routes);
 void routes_members_changed(struct routes *routes);

@@ -6,7 +6,7 @@
  * A change of the router resets masqueraded connections. It therefore also needs a standby
  * that answers meanwhile: if this host has lost its own network, none does.
  */
-#include "wesher/routes/routes.h"
+#include "wesher/routes/routes_int.h"
 
 #define ROUND_INTERVAL (2 * US_PER_S)
 /* Where wesher gets no probes, WireGuard answers by a keepalive within 10 s. */

@@ -6,9 +6,8 @@
  */
 #include <string.h>
 
-#include "common/overlay.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/routes/routes.h"
+#include "wesher/net/net.h"
+#include "wesher/routes/routes_int.h"
 
 #define PROMPT_SAVE_MEMBERS_MAX 64
 
@@ -120,7 +119,7 @@ list_tunnel(struct routes *routes, const char *name, const struct ipaddr *addr)
 
 struct listing {
 	struct routes *routes;
-	bool saves_living;
+	bool saves_online;
 };
 
 /* The state leaves out a member whose name JSON cannot hold, which no host name is. */
@@ -130,16 +129,16 @@ visit_tunnel(
 {
 	const struct listing *l = arg;
 
-	if (!l->saves_living || !is_announced ||
+	if (!l->saves_online || !is_announced ||
 	    !check_hostname(name, strlen(name)))
 		list_tunnel(l->routes, name, addr);
 }
 
 void
-unreachable_list_tunnels(struct routes *routes, bool saves_living)
+unreachable_list_tunnels(struct routes *routes, bool saves_online)
 {
 	struct unreachable *u = &routes->state->unreachable;
-	struct listing l = {routes, saves_living};
+	struct listing l = {routes, saves_online};
 	const struct device *d;
 	size_t i;
 

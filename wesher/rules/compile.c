@@ -8,9 +8,7 @@
 
 #include <sodium.h>
 
-#include "common/ranges.h"
-#include "wesher/rules/compile.h"
-#include "wesher/rules/verdict.h"
+#include "wesher/rules/rules_int.h"
 
 #define NO_GROUP RULES_EVERYBODY
 

@@ -7,7 +7,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/rules/ruleset.h"
+#include "wesher/lib/lib.h"
+#include "wesher/rules/rules_int.h"
 
 #define NOTICES_PER_ROUND 3
 /* So many quick rounds reach all but one in 150,000 members. */
@@ -36,7 +37,7 @@ rules_fetch_member_event(struct ruleset *rs, const struct member *mb)
 	const int64_t now = rs->self->now;
 	struct rules_stamp s;
 
-	if (rs->trust->admins.n == 0 || !is_other_living_member(mb) ||
+	if (rs->trust->admins.n == 0 || !is_other_online_member(mb) ||
 	    !rules_of_member(mb, &s) ||
 	    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
 		return;
@@ -95,7 +96,7 @@ rules_fetch_round(struct ruleset *rs)
 
 	for (i = 0; i < t->n && n < NOTICES_PER_ROUND; i++) {
 		mb = t->list[(first + i) % t->n];
-		if (!is_other_living_member(mb) || !rules_of_member(mb, &s) ||
+		if (!is_other_online_member(mb) || !rules_of_member(mb, &s) ||
 		    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
 			continue;
 		n++;
@@ -139,7 +140,7 @@ may_read(struct ruleset *rs, const struct ipaddr *from)
 	    rs->self, &(struct ipport){*from, rs->self->conf->cluster_port});
 
 	return keyring_by_present_key(rs->trust) ||
-	       (mb != NULL && is_other_living_member(mb));
+	       (mb != NULL && is_other_online_member(mb));
 }
 
 uint8_t *

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/lib/name_list.h"
-#include "wesher/rules/ruleset.h"
+#include "wesher/lib/lib.h"
+#include "wesher/rules/rules_int.h"
 
 /* A slip of the finger must not use up the numbers. */
 #define VERSION_STEP_MAX 1000
@@ -102,7 +102,7 @@ rules_load(struct ruleset *rs, char *reply, size_t len)
 		return 0;
 	c->until = now + CONFIRM_TIMEOUT;
 	c->ask_at = earlier(c->until,
-	    now + swim_living(rs->self->swim) * CONFIRM_DELAY_PER_MEMBER);
+	    now + swim_online(rs->self->swim) * CONFIRM_DELAY_PER_MEMBER);
 	return c->id = self_command_id(rs->self);
 }
 
@@ -129,7 +129,7 @@ is_closed(const struct member *mb)
 	struct meta meta;
 
 	return meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
-	       (meta.caps & META_CLOSED);
+	       (meta.caps & META_DEFAULT_DENY);
 }
 
 static void
@@ -143,7 +143,7 @@ ask_members(struct ruleset *rs, struct name_list *lacking,
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
-		if (!is_other_living_member(mb))
+		if (!is_other_online_member(mb))
 			continue;
 		if (!rules_of_member(mb, &s))
 			name_list_add(open, mb->name);

@@ -9,8 +9,8 @@
  * sets tunnels to saved endpoints.
  */
 #include "common/log.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/rules/ruleset.h"
+#include "wesher/net/net.h"
+#include "wesher/rules/rules_int.h"
 
 #define RULES_PROOF_TIMEOUT (10 * US_PER_S)
 
@@ -72,7 +72,7 @@ precaution_stream(
 	struct mp_in in;
 
 	if (type != MSG_PUSHPULL || !may_lack_rules(rs) ||
-	    swim_living(rs->self->swim) > 1)
+	    swim_online(rs->self->swim) > 1)
 		return;
 	mp_in_init(&in, body, len);
 	if (msg_get_pushpull(&in, &head) == -1)
@@ -93,7 +93,7 @@ precaution_member_joined(struct ruleset *rs, const struct member *mb)
 	if (!may_lack_rules(rs) ||
 	    !meta_claims_rules(member_meta(mb), mb->metalen))
 		return;
-	if (swim_living(rs->self->swim) <= 2 ||
+	if (swim_online(rs->self->swim) <= 2 ||
 	    (!rs->precaution.was_needless && rs->precaution.until == NEVER))
 		await_proof(rs);
 	if (rs->precaution.is_on)
@@ -112,12 +112,13 @@ members_agree(const struct ruleset *rs)
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
-		if (!is_other_living_member(mb) ||
+		if (!is_other_online_member(mb) ||
 		    !meta_decode_ext(member_meta(mb), mb->metalen, &meta))
 			continue;
 		if (claims_rules(&meta))
 			claims++;
-		else if ((meta.caps & (META_RULES | META_CLOSED)) == META_RULES)
+		else if ((meta.caps & (META_RULES | META_DEFAULT_DENY)) ==
+			 META_RULES)
 			return false;
 	}
 	return claims >= 2;
@@ -131,7 +132,7 @@ end_wait(struct ruleset *rs)
 		return;
 	}
 	rs->precaution.until = NEVER;
-	if (swim_living(rs->self->swim) < 2 ||
+	if (swim_online(rs->self->swim) < 2 ||
 	    !(rs->filter & PRIV_FILTER_DENIES))
 		return;
 	rs->precaution.was_needless = true;
@@ -149,7 +150,7 @@ precaution_follow_up(struct ruleset *rs)
 		rs->precaution.until = NEVER;
 	else if (rs->self->now >= rs->precaution.until)
 		end_wait(rs);
-	if (rs->self->met || rs->trust->join->nat->recall.n == 0)
+	if (rs->self->met || rs->trust->join->nat->saved_endpoints.n == 0)
 		rs->precaution.has_saved_tunnels = false;
 	request(rs,
 	    rs->precaution.has_saved_tunnels || rs->precaution.until != NEVER);

@@ -8,9 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/lib/event.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/rules/ruleset.h"
+#include "common/log.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
+#include "wesher/rules/rules_int.h"
+#include "wesher/state/state.h"
 
 void
 ruleset_init(struct ruleset *rs, struct trust *trust)
@@ -104,7 +107,7 @@ ruleset_required(const struct ruleset *rs)
 }
 
 bool
-ruleset_is_closed(const struct ruleset *rs)
+ruleset_denies_by_default(const struct ruleset *rs)
 {
 	return rs->own.stamp.version < ruleset_required(rs) ||
 	       (rs->filter_error != 0 && ruleset_knows(rs));
@@ -251,7 +254,7 @@ void
 ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
 {
 	const unsigned before = rs->filter;
-	const bool was_closed = ruleset_is_closed(rs);
+	const bool was_closed = ruleset_denies_by_default(rs);
 	struct self *self = rs->self;
 
 	rs->filter = r->filter;
@@ -259,7 +262,7 @@ ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
 	log_filter(rs, before);
 	if (self->swim == NULL || self->leaving)
 		return;
-	if (was_closed != ruleset_is_closed(rs))
+	if (was_closed != ruleset_denies_by_default(rs))
 		self_announce(self);
 	/* The sessions are lost, and requests were refused meanwhile. */
 	if (before & ~rs->filter & PRIV_FILTER_CUT) {

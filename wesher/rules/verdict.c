@@ -1,5 +1,5 @@
 /* What the kernel would do with a packet, for the lines `test` and `wesher rules explain`. */
-#include "wesher/rules/verdict.h"
+#include "wesher/rules/rules_int.h"
 
 static bool
 is_among(const struct rule *x, const struct party *p)

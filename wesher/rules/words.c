@@ -4,8 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/base64.h"
-#include "wesher/rules/words.h"
+#include "wesher/rules/rules_int.h"
 
 #define NAME_LETTERS \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."

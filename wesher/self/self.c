@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/lib/json_text.h"
+#include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
 #include "wesher/self/self.h"
 
 #define RESEND_INTERVAL_MIN (200 * US_PER_MS)

@@ -1,22 +1,139 @@
 #ifndef WESHER_SELF_SELF_H
 #define WESHER_SELF_SELF_H
 
+#include <sys/types.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
-#include "common/check.h"
-#include "common/clock.h"
-#include "common/conf.h"
-#include "wesher/lib/random.h"
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+#include "wesher/net/net.h"
 #include "wesher/peers/peers.h"
-#include "wesher/proto/announcement.h"
-#include "wesher/self/other_family.h"
-#include "wesher/self/self_ops.h"
-#include "wesher/self/tunnel_addr.h"
-#include "wesher/self/tunnel_info.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state.h"
 #include "wesher/swim/swim.h"
+
+struct peers;
+struct relay_request;
+struct self;
+struct swim;
+
+/* member_addr.c */
+
+/*
+ * A member announces one address. Its metadata may hold a second address, of
+ * the other family (IPv4 or IPv6). A host that lacks the first family uses the
+ * second address. swim/ knows only the announced address, so destinations and
+ * sources are translated here.
+ */
+
+/* A translation in use. The last byte of `other` selects its slot. */
+struct other_family {
+	struct ipaddr other, announced;
+};
+
+/* Replace an announced address with the member's second address, if this host
+ * can reach only that one. */
+void other_family_to(struct self *self, struct ipport *to);
+
+/* The layers of the sandbox, each true when no call for it failed. */
+struct layers {
+	uid_t uid;
+	bool rooted; /* the state directory is "/" */
+	bool no_caps, no_new_privs, filtered, limited;
+	int landlock; /* the ABI, 0: none */
+};
+
+/* The input and output that the process performs for the mesh. The simulator
+ * and the tests have their own implementations. */
+struct self_ops {
+	void (*send)(const struct ipport *to, const uint8_t *plain, size_t len);
+	/* Send a packet from a separate port, so that no router takes it for
+	 * the reply to an earlier packet. */
+	void (*dial_back)(
+	    const struct ipport *to, const uint8_t *plain, size_t len);
+	/* Send msg by TCP. mesh_reply() or mesh_failed() gets the result. */
+	void (*stream)(uint32_t id, const struct ipport *to, const uint8_t *msg,
+	    size_t len);
+	/* Send a request to the relay process. Returns 0, or -1. */
+	int (*relay)(const struct relay_request *r);
+	/* The UDP port of the carrier (carrier/carrier.h). If it is 0 there is
+	 * no carrier, and the next three are not called. */
+	uint16_t (*fallback_port)(void);
+	/* Within mesh_request() or mesh_reply(): keep that stream open, as this
+	 * connection of the carrier. mesh_carry_ended() gets its end. Returns 0,
+	 * or -1. */
+	int (*carry)(uint32_t conn, bool accepted);
+	/* Close a connection of the carrier. */
+	void (*carry_end)(uint32_t conn);
+	/* Tell the carrier the port of this host's WireGuard. */
+	void (*carry_to)(uint16_t wgport);
+	/* Look up a name. mesh_resolved() gets the result. */
+	void (*resolve)(unsigned target, const char *name);
+	/* Send a datagram into a tunnel, which starts a handshake. */
+	void (*trigger)(const struct ipaddr *overlay);
+	/* Seal and open messages with the cluster keys of this state. */
+	void (*use_keys)(const struct state *s);
+	/* The cipher_key_id() of the key that decrypted the current message. */
+	uint32_t (*opened_by)(void);
+	/* Write the state file. Returns 0, or -1 with errno. */
+	int (*save)(const struct state *s);
+	/* Can the sockets send to this address family? */
+	bool (*reaches)(const struct ipaddr *ip);
+	/* Accept packets only at these addresses. */
+	void (*accept)(const struct local_filter *a);
+	/* Does the sandbox allow a TCP connection to this address? */
+	bool (*connects)(const struct ipport *to);
+	/* Deliver the result of a command that returned an id, as mesh_rotate()
+	 * does. doc is NULL if memory was short. */
+	void (*command_done)(uint32_t id, const char *doc);
+	/* The layers of the sandbox that are in effect. */
+	const struct layers *(*layers)(void);
+	/* The number of messages sealed since the start. */
+	uint64_t (*sealed)(void);
+	/* The counters of the sockets. */
+	const struct net_counters *(*net)(void);
+	/* The wall clock, in microseconds since 1970. */
+	int64_t (*wall)(void);
+};
+
+/* member_addr.c */
+
+/*
+ * A host behind NAT sends its gossip through its tunnels as soon as they work.
+ * Members then see it come from the overlay address, which that host announces.
+ * Gossip also takes a tunnel that does not end at the member's announced address.
+ * All other gossip goes to a member's announced address, or to its second
+ * address (other_family.h).
+ */
+
+/* Replace an announced address with the address to send to. */
+void tunnel_addr_to(struct self *self, struct ipport *to);
+/* The same for a stream. */
+void tunnel_addr_stream_to(struct self *self, struct ipport *to);
+/* Replace a packet's source with the address that its sender announces. */
+void tunnel_addr_from(const struct self *self, struct ipport *from);
+/* Returns the member with this underlay or overlay address, or NULL. */
+const struct member *
+tunnel_addr_member(const struct self *self, const struct ipport *a);
+
+/* tunnel_info.c */
+
+extern const char *const tunnel_path_names[PEERS_PATH_NONE + 1];
+/* Returns the word for the path of a tunnel; NULL if there is no tunnel. */
+const char *tunnel_path_name(const struct peer_view *v);
+/* Returns the seconds since the last handshake, or -1 if there was none. */
+int64_t
+tunnel_handshake_age(const struct self *self, const struct peer_view *v);
+/* Fill v and n for a member. Name and metadata in n point into the member. */
+void tunnel_to_node(const struct self *self, const struct member *mb,
+    struct peer_view *v, struct state_node *n);
+
+/* self.c */
 
 /* What all subjects share: who this host is, what time it is, who the members
  * are, and how a packet reaches one of them. */
@@ -62,7 +179,7 @@ struct self {
 	struct adopted adopted;
 	bool has4, has6; /* this host has had an address of that family */
 	bool behind_nat; /* members reach this host only through tunnels */
-	bool inside; /* and so it announces its overlay address */
+	bool tunnel_only; /* and so it announces its overlay address */
 
 	bool met; /* a member has answered or joined this host */
 	/* After a join, the latest time at which this host announces itself to
@@ -125,7 +242,7 @@ enum stream_owner {
 	STREAM_PORTCHECK,
 	STREAM_DIAL_BACK,
 	STREAM_TCP_PATH,
-	STREAM_DOOR,
+	STREAM_ENROLMENT,
 	STREAM_RULES
 };
 uint32_t self_stream_id(struct self *self, enum stream_owner owner);

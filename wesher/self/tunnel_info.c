@@ -71,13 +71,13 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 	n->since = v->since;
 	n->answered = mb->answered;
 	n->also[0] = peers_joined_addr(mb);
-	if (v->decoded && !mb->inside && v->meta.lan.len != 0)
+	if (v->decoded && !mb->tunnel_only && v->meta.lan.len != 0)
 		n->also[1] = (struct ipport){v->meta.lan, n->addr.port};
-	if (v->decoded && !mb->inside && (v->meta.caps & META_PATHS) &&
+	if (v->decoded && !mb->tunnel_only && (v->meta.caps & META_PATHS) &&
 	    !(v->meta.caps & META_SHIELDED) && mb->answered) {
 		add_outer_addr(n, &v->meta.outer.at.ip);
 		add_other_family(n, &v->meta.other);
 	}
-	if (mb->inside && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)
+	if (mb->tunnel_only && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)
 		n->endpoint = v->endpoint;
 }

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/state/expelled_list.h"
+#include "wesher/state/state_int.h"
 
 void
 expelled_free(struct expelled_hosts *x)

@@ -43,7 +43,8 @@ membership_is_pass(
 }
 
 bool
-membership_door_key(const struct membership *m, uint8_t key[CLUSTER_KEY_LEN])
+membership_enrolment_key(
+    const struct membership *m, uint8_t key[CLUSTER_KEY_LEN])
 {
 	derive(key, CLUSTER_KEY_LEN, m->id, MESH_ID_LEN, "wesher door key");
 	return !check_is_zero(m->id, MESH_ID_LEN);
@@ -70,8 +71,7 @@ membership_get(const json_t *j, struct membership *m)
 		return;
 	m->has_id = json_is_true(json_object_get(j, "Fixed"));
 	(void)state_get_exactly(j, "Pass", m->pass, MESH_PASS_LEN);
-	m->old_format_ended = json_is_true(
-	    json_object_get(j, "OldFormatEnded"));
+	m->v1_ended = json_is_true(json_object_get(j, "OldFormatEnded"));
 	m->needs_key = json_is_true(json_object_get(j, "NeedsKey"));
 	if (!record_parse(
 		json_string_value(json_object_get(j, "Own")), &m->own))
@@ -108,7 +108,7 @@ membership_put(const struct membership *m)
 	return json_pack("{s:o, s:b, s:o, s:b, s:b, s:o*, s:o*, s:o*}", "Id",
 	    state_put_bytes(m->id, MESH_ID_LEN), "Fixed", m->has_id, "Pass",
 	    state_put_bytes(m->pass, MESH_PASS_LEN), "OldFormatEnded",
-	    m->old_format_ended, "NeedsKey", m->needs_key, "Own",
-	    put_record(&m->own), "Records", put_records(&m->records), "Aside",
+	    m->v1_ended, "NeedsKey", m->needs_key, "Own", put_record(&m->own),
+	    "Records", put_records(&m->records), "Aside",
 	    put_records(&m->aside));
 }

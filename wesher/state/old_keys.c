@@ -3,7 +3,8 @@
 
 #include <sodium.h>
 
-#include "wesher/state/state.h"
+#include "common/log.h"
+#include "wesher/state/state_int.h"
 
 static void
 remove_key(struct old_keys *o, unsigned i)
@@ -27,7 +28,7 @@ find_key(const struct old_keys *o, const uint8_t key[CLUSTER_KEY_LEN])
 static bool
 was_replaced(const struct old_keys *o, const uint8_t key[CLUSTER_KEY_LEN])
 {
-	uint32_t id = seal_key_id(key);
+	uint32_t id = cipher_key_id(key);
 	unsigned i;
 
 	for (i = 0; i < o->nformer; i++)
@@ -54,7 +55,7 @@ old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
 		o->nformer++;
 	memmove(&o->former[1], &o->former[0],
 	    (o->nformer - 1) * sizeof(o->former[0]));
-	o->former[0] = seal_key_id(s->key);
+	o->former[0] = cipher_key_id(s->key);
 	o->since = since;
 	memcpy(s->key, key, CLUSTER_KEY_LEN);
 	s->has_key = true;
@@ -113,12 +114,39 @@ old_keys_know(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN])
 }
 
 unsigned
-old_keys_all(const struct state *s, uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN])
+old_keys_all(
+    const struct state *s, uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN])
 {
 	unsigned i;
 
 	memcpy(all[0], s->key, CLUSTER_KEY_LEN);
 	for (i = 0; i < s->old.n; i++)
 		memcpy(all[i + 1], s->old.k[i].key, CLUSTER_KEY_LEN);
-	return i + 1 + membership_door_key(&s->mesh, all[i + 1]);
+	return i + 1 + membership_enrolment_key(&s->mesh, all[i + 1]);
+}
+
+/*
+ * Warn the operator before random nonces are likely to repeat, in the gossip
+ * process. A malicious member can raise the number of members; the warning then
+ * comes early, which is harmless.
+ */
+
+void
+key_usage_add(struct key_usage *u, uint64_t n, unsigned members)
+{
+	unsigned level;
+
+	if (members == 0)
+		members = 1;
+	u->own = n > UINT64_MAX - u->own ? UINT64_MAX : u->own + n;
+	u->all = n > (UINT64_MAX - u->all) / members ? UINT64_MAX
+						     : u->all + n * members;
+	level = (u->all >= KEY_USAGE_MAX / 2) + (u->all >= KEY_USAGE_MAX);
+	if (level <= u->warned)
+		return;
+	u->warned = level;
+	log_warnx("the cluster key has sealed about %llu of at most 2^32 "
+		  "messages (%llu of this host): replace it with `wesher key "
+		  "--rotate`\tevent=key-worn",
+	    (unsigned long long)u->all, (unsigned long long)u->own);
 }

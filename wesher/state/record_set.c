@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-#include "wesher/state/record_set.h"
+#include "wesher/state/state_int.h"
 
 /* In the order in which a host must learn them. */
 enum shelf { SHELF_SUCCESSION, SHELF_UPGRADE, SHELF_TICKET, SHELF_NAME };
@@ -102,8 +102,8 @@ record_beats(const struct record *r, const struct record *rival)
 	if (r->sig.kind != rival->sig.kind)
 		return r->sig.kind > rival->sig.kind;
 	/* `wesher admin upgrade` signs the same again without a twin. */
-	if (r->sig.has_twin != rival->sig.has_twin)
-		return !r->sig.has_twin;
+	if (r->sig.has_v1_sig != rival->sig.has_v1_sig)
+		return !r->sig.has_v1_sig;
 	if (r->sig.time != rival->sig.time)
 		return r->sig.time > rival->sig.time;
 	return memcmp(r->sig.bytes, rival->sig.bytes, ADMIN_SIG_LEN) > 0;
@@ -227,8 +227,8 @@ removals_of(const struct record *r)
 }
 
 void
-record_set_removals(
-    const struct record_set *s, bool twins, uint8_t digest[RECORDS_DIGEST_LEN])
+record_set_removals(const struct record_set *s, bool with_v1_sigs,
+    uint8_t digest[RECORDS_DIGEST_LEN])
 {
 	crypto_generichash_state h;
 	bool any = false;
@@ -239,7 +239,7 @@ record_set_removals(
 		const uint32_t n = htobe32(removals_of(s->v[i]));
 		struct place p;
 
-		if (n == 0 || (s->v[i]->sig.has_twin && !twins))
+		if (n == 0 || (s->v[i]->sig.has_v1_sig && !with_v1_sigs))
 			continue;
 		any = true;
 		p = place_of(s->v[i]);

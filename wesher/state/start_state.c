@@ -16,13 +16,10 @@
 
 #include <sodium.h>
 
-#include "common/base64.h"
-#include "common/check.h"
 #include "common/log.h"
-#include "common/privmsg.h"
-#include "wesher/lib/host_port.h"
-#include "wesher/net/hosts_lookup.h"
-#include "wesher/state/start_state.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/state/state_int.h"
 
 #define KEY_TEXT_SIZE BASE64_SIZE(CLUSTER_KEY_LEN)
 
@@ -229,7 +226,7 @@ start_state_choose_mesh(
 				(!st->has_key || !m->has_id);
 		memcpy(m->id, conf->mesh, MESH_ID_LEN);
 		m->has_id = true;
-		m->old_format_ended |= conf->old_format_ended;
+		m->v1_ended |= conf->v1_ended;
 	}
 	m->needs_key &= key == NULL && conf->admins.n > 0;
 	if (st->has_key || !m->needs_key)

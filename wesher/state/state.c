@@ -19,9 +19,6 @@
 #include <jansson.h>
 #include <sodium.h>
 
-#include "common/base64.h"
-#include "common/check.h"
-#include "wesher/proto/node_meta.h"
 #include "wesher/state/state_int.h"
 
 /* A real state file is nested 4 levels deep. */
@@ -184,7 +181,7 @@ get_reach(const json_t *j)
 	if (text != NULL && strcmp(text, "open") == 0)
 		return SAVED_REACH_OPEN;
 	if (text != NULL && strcmp(text, "inside") == 0)
-		return SAVED_REACH_INSIDE;
+		return SAVED_REACH_BEHIND_NAT;
 	return SAVED_REACH_UNKNOWN;
 }
 

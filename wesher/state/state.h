@@ -5,14 +5,238 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/addr.h"
-#include "common/conf.h"
-#include "wesher/state/device_list.h"
-#include "wesher/state/expelled_list.h"
-#include "wesher/state/key_usage.h"
-#include "wesher/state/membership.h"
-#include "wesher/state/old_keys.h"
-#include "wesher/state/unreachable_list.h"
+#include <jansson.h>
+
+#include "common/boundary/boundary.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
+
+struct state;
+
+/* device_list.c */
+
+/* The devices that `wesher device add` has given to this gateway. */
+struct device_list {
+	struct offered_device *v; /* malloc'ed */
+	size_t n;
+	bool unsaved; /* it has changed since the state was last written */
+};
+
+/* Returns false if the list is full, or memory is short. */
+bool device_list_add(struct device_list *l, const struct offered_device *d);
+/* Returns false if no device has that name. */
+bool device_list_remove(struct device_list *l, const char *name);
+bool
+device_list_has_key(const struct device_list *l, const uint8_t key[WG_KEY_LEN]);
+
+/* expelled_list.c */
+
+/* The names that the administrator has expelled, with the signatures. */
+#define EXPELLED_MAX 1024
+
+struct expelled_host {
+	char *name; /* malloc'ed */
+	struct admission by;
+	bool
+	    is_foreign; /* no present administrator has signed it: it has no effect */
+};
+
+struct expelled_hosts {
+	struct expelled_host *v;
+	size_t n;
+};
+
+void expelled_free(struct expelled_hosts *x);
+/* Add an expulsion, or replace an older one of that name. Returns 1 if it is
+ * new, 0 if it was known, and -1 if the list is full or memory is short. */
+int expelled_put(
+    struct expelled_hosts *x, const char *name, const struct admission *by);
+/* Returns NULL if the name is not expelled. */
+struct expelled_host *
+expelled_find(const struct expelled_hosts *x, const char *name, size_t len);
+/* Returns the time of the name's expulsion, or 0 if there is none. */
+uint32_t
+expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
+/* Returns the checksum by which members compare their lists. Only a list without
+ * effect has the checksum 0. */
+uint32_t expelled_sum(const struct expelled_hosts *x);
+
+/* old_keys.c */
+
+/* The count is saved when this host has sealed this many more messages. */
+#define KEY_USAGE_UNSAVED_MAX 65536
+
+struct key_usage {
+	uint64_t own, all; /* by this host and by all members; both are saved */
+	uint64_t counted; /* messages of this run that were added so far */
+	uint64_t saved; /* the value of `own` at the last save */
+	unsigned warned; /* 1: at half of the maximum, 2: at the maximum */
+};
+
+/* Count n more messages that this host sealed. `members` is the number of
+ * living members, including this host. */
+void key_usage_add(struct key_usage *u, uint64_t n, unsigned members);
+
+/* record_set.c */
+
+/*
+ * The records that this host keeps. Each has a place: a name, a ticket, a retired key,
+ * or the one place for the end of the old format. A place holds the record that beats
+ * all others. So two sets merge to the same result in any order.
+ */
+struct record_set {
+	struct record **v; /* malloc'ed, sorted by place */
+	size_t n;
+	/* Admissions and tickets in whose place nothing was ever ended. */
+	size_t ngrants;
+	bool has_digest; /* of the present records */
+	uint8_t digest[RECORDS_DIGEST_LEN];
+};
+
+/* Returns the record in the place of r, or NULL. */
+const struct record *
+record_set_rival(const struct record_set *s, const struct record *r);
+/* Is there a place for r? The limits do not depend on the order in which records come. */
+bool record_set_has_room(const struct record_set *s, const struct record *r);
+/* Would r take the place of its rival, which may be NULL? */
+bool record_beats(const struct record *r, const struct record *rival);
+/* Store a copy, if it beats its rival. Returns 1 then, 0 if not, and -1 if the set is
+ * full or memory is short. */
+int record_set_put(struct record_set *s, const struct record *r);
+void record_set_remove(struct record_set *s, size_t i);
+
+/* These return NULL if there is none: the admission or expulsion of a name, a ticket
+ * or its end, and the succession of a key. */
+const struct record *
+record_set_name(const struct record_set *s, const char *name);
+const struct record *record_set_ticket(const struct record_set *s, uint64_t id);
+const struct record *record_set_succession(
+    const struct record_set *s, const uint8_t key[ADMIN_KEY_LEN]);
+
+/* The digest of all records. Successions are left out, since a host that was given
+ * only the new key does not get them. */
+const uint8_t *record_set_digest(struct record_set *s);
+/* The digest of what has ended memberships, or zeros if nothing has. Records with a twin
+ * count only with `twins`. */
+void record_set_removals(const struct record_set *s, bool with_v1_sigs,
+    uint8_t digest[RECORDS_DIGEST_LEN]);
+
+/* membership.c */
+
+/* The part of the state that says to which mesh with admission this host belongs. */
+struct membership {
+	/* A record of this mesh was accepted, or an invitation named the mesh. Until
+	 * then the members agree on the least of the ids that they have derived. */
+	bool has_id;
+	uint8_t id[MESH_ID_LEN]; /* zeros: this host has no --admin-key */
+	/* The id is its hash. Only hosts that were members know it; zeros: unknown. */
+	uint8_t pass[MESH_PASS_LEN];
+	bool v1_ended;
+	/* The saved cluster key is not known to be this mesh's: take any member's. */
+	bool needs_key;
+	struct record own; /* this host's admission; or RECORD_NONE */
+	struct record_set records;
+	/* Records of keys that are not among --admin-key. They have no effect, but a
+	 * start with a mistyped option must not lose them. */
+	struct record_set aside;
+};
+
+/* Set pass and id as they follow from this cluster key. */
+void
+membership_derive(struct membership *m, const uint8_t key[CLUSTER_KEY_LEN]);
+/* Does this pass belong to that id? */
+bool membership_is_pass(
+    const uint8_t pass[MESH_PASS_LEN], const uint8_t id[MESH_ID_LEN]);
+/* The key that opens only exchanges of records. Returns false if there is none. */
+bool membership_enrolment_key(
+    const struct membership *m, uint8_t key[CLUSTER_KEY_LEN]);
+
+/* old_keys.c */
+
+/*
+ * The cluster keys that were replaced, as the state file keeps them. Each is
+ * accepted for --forget-after, so that members that were away can return. Its
+ * id is kept longer, because an options file may still contain the key.
+ */
+#define OLD_KEYS_MAX \
+	(CIPHER_KEYS_MAX - 2) /* without the key in use and the door key */
+#define FORMER_KEYS_MAX 64
+
+struct old_key {
+	uint8_t key[CLUSTER_KEY_LEN];
+	/* The key is accepted until this time (wall s). 0: it comes from the
+	 * options, and does not expire. */
+	int64_t until;
+};
+
+struct old_keys {
+	/* The number of the key in use, which rises with each rotation. 0: the key
+	 * does not come from one. */
+	uint32_t since;
+	int64_t replaced; /* when this host got it (wall s), for display */
+	/* The expelled hosts that cannot have it. Without has_basis, the key is from
+	 * the options or from an older release. */
+	bool has_basis;
+	struct key_basis basis;
+	unsigned n, nformer;
+	struct old_key k[OLD_KEYS_MAX]; /* the newest first */
+	/* The cipher_key_id() of each replaced key, the newest first. */
+	uint32_t former[FORMER_KEYS_MAX];
+};
+
+/* Switch to the key with the number `since`. The previous key is
+ * accepted until `until`. */
+void old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
+    uint32_t since, int64_t until);
+/* Drop the keys that have expired, and let none last longer than `most` seconds from
+ * now. Returns true if any were dropped. */
+bool old_keys_expire(struct state *s, int64_t wall, int64_t most);
+
+/* Copy all keys that this host accepts, the one in use first and the door key last.
+ * Returns their number. */
+unsigned old_keys_all(
+    const struct state *s, uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN]);
+
+/* unreachable_list.c */
+
+struct unreachable_addr {
+	char *name; /* the member's; malloc'ed */
+	int64_t since; /* wall s */
+	struct ipaddr addr;
+	/* It had a tunnel at the last save, so its time begins at the next start. */
+	bool had_tunnel;
+	/* The sum ignores case, and spares a search most comparisons. */
+	uint32_t name_sum;
+};
+
+struct unreachable {
+	struct unreachable_addr *v; /* the oldest first */
+	size_t n, room;
+};
+
+/* Add an entry, which replaces any of the same address. Returns 0, or -1 when
+ * out of memory. */
+int unreachable_add(struct unreachable *u, const char *name,
+    const struct ipaddr *addr, int64_t since);
+/* Returns the entry of an address, or NULL. */
+struct unreachable_addr *
+unreachable_find(const struct unreachable *u, const struct ipaddr *addr);
+/* The next entry with this name in any letter case, or NULL. The search begins with
+ * after = NULL. */
+const struct unreachable_addr *
+unreachable_next_named(const struct unreachable *u, const char *name,
+    const struct unreachable_addr *after);
+/* Returns false if the address has no entry. */
+bool unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
+/* Remove one entry of a member and store its address in *addr. Returns false if
+ * the member has none. */
+bool
+unreachable_take(struct unreachable *u, const char *name, struct ipaddr *addr);
+/* Remove the entries that were added before the time `oldest`. */
+void unreachable_expire(struct unreachable *u, int64_t oldest);
+
+/* state.c */
 
 #define STATE_DIR  "/var/lib/wesher"
 #define STATE_FILE "state.json" /* in STATE_DIR/INTERFACE */
@@ -57,7 +281,11 @@ struct state_node {
 };
 
 /* The last result of NAT detection. */
-enum saved_reach { SAVED_REACH_UNKNOWN, SAVED_REACH_OPEN, SAVED_REACH_INSIDE };
+enum saved_reach {
+	SAVED_REACH_UNKNOWN,
+	SAVED_REACH_OPEN,
+	SAVED_REACH_BEHIND_NAT
+};
 
 struct state {
 	bool has_key;
@@ -94,8 +322,6 @@ struct state {
 /* At most this many failed members are remembered. */
 #define FAILED_MAX 1024
 #define STATE_MAX  (32u << 20) /* larger files are refused */
-/* The size of a buffer for the reason of an error. */
-#define STATE_WHY_SIZE 160
 
 enum state_error {
 	STATE_OK = 0,
@@ -108,35 +334,27 @@ enum state_error {
 void state_clear(struct state *s);
 void state_free_nodes(struct state *s);
 
-/*
- * Parse the text. Unusable nodes are skipped, and unusable details of a node
- * are left out; at most MAX_PEERS nodes are read, then those that failed.
- * Returns 0; or STATE_BAD; or STATE_IO with ENOMEM. On an error *s is empty and
- * why holds the reason.
- */
-int state_parse(
-    const char *text, size_t len, struct state *s, char *why, size_t whylen);
-/*
- * Returns the text, malloc'ed and terminated, or NULL when out of memory. Wipe
- * it before freeing it: it holds the key. Names that are not UTF-8 are left
- * out.
- */
-char *state_format(const struct state *s, size_t *len);
-
-/* Read a file in the directory dirfd. Returns an enum state_error; on an error,
- * why holds the reason. */
-int state_load(
-    int dirfd, const char *name, struct state *s, char *why, size_t whylen);
 /* As state_load(), but read from an open descriptor. */
 int state_load_fd(int fd, struct state *s, char *why, size_t whylen);
-/* Rename a file that is STATE_BAD to NAME.bad, so that the next start does not
- * read it again. Appends the result to why. */
-void state_put_aside(int dirfd, const char *name, char *why, size_t whylen);
 /*
  * Replace the file. dirfd is open for reading. Returns 0, or -1 with errno; the
  * old file is then intact, or replaced by the whole new one if only the sync of
  * the directory failed.
  */
 int state_save(int dirfd, const char *name, const struct state *s);
+
+/* start_state.c */
+
+/* Read the files and addresses that the sandbox will hide. */
+void start_state_prepare(const struct conf *conf);
+
+/*
+ * Load the saved state into *st. Call it inside the sandbox; root is a
+ * descriptor of the state directory. If neither the options nor the state have
+ * a cluster key, it makes one and sets keys[0] and conf->nkeys. It ends the
+ * process instead if there is a mesh to return to or to join.
+ */
+void start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN],
+    int root, struct state *st);
 
 #endif

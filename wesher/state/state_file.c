@@ -20,9 +20,9 @@
 
 #include <sodium.h>
 
-#include "common/fileio.h"
 #include "common/log.h"
-#include "wesher/state/state.h"
+#include "common/sys/sys.h"
+#include "wesher/state/state_int.h"
 
 static int
 fail_with(char *why, size_t whylen, int error, const char *what)

@@ -6,9 +6,6 @@
 #include <jansson.h>
 #include <sodium.h>
 
-#include "common/base64.h"
-#include "common/check.h"
-#include "wesher/proto/node_meta.h"
 #include "wesher/state/state_int.h"
 
 #define DUMP_FLAGS	      JSON_INDENT(2)

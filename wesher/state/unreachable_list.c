@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/state/unreachable_list.h"
+#include "wesher/state/state_int.h"
 
 void
 unreachable_free(struct unreachable *u)

@@ -5,7 +5,6 @@
  */
 #include <string.h>
 
-#include "common/check.h"
 #include "wesher/swim/swim_int.h"
 
 static bool
@@ -75,7 +74,7 @@ suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
 	s->count.suspicions++;
 	swim_set_state(s, m, MEMBER_SUSPECT);
 	gossip_accuse(s, m, MSG_SUSPECT, a->incarnation, a->from);
-	inside_warn(s, m);
+	behind_nat_warn(s, m);
 }
 
 /* A host with two links may send from an address that it does not announce. */
@@ -154,7 +153,7 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
 	unconfirmed_settle(s, m);
 	/* Gossip may not bring its return at a different address to this host. */
-	if (leave && s->self->inside && s->mode == SWIM_RUN)
+	if (leave && s->self->tunnel_only && s->mode == SWIM_RUN)
 		join_exchange_soon(s);
 	swim_emit(s, leave ? SWIM_EV_LEFT : SWIM_EV_FAILED, m, v,
 	    merge_direct(v, &m->at));

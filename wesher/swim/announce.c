@@ -6,6 +6,8 @@
 
 #include "wesher/swim/swim_int.h"
 
+#define EXT_GAP (SEC / 4)
+
 /*
  * At the ceiling the incarnation stays: members with the extension then believe
  * what a member says directly.
@@ -30,7 +32,7 @@ announce_changed(struct swim *s)
 
 	s->ops->sign(
 	    s->arg, &m->at, (uint8_t *)m->name + m->namelen + 1, m->metalen);
-	inside_learn(s, m);
+	behind_nat_learn(s, m);
 }
 
 void
@@ -108,8 +110,8 @@ burst_run(struct swim *s)
 		    left++ >= budget)
 			continue;
 		m->announce = ANNOUNCE_NO;
-		if (s->self->inside)
-			inside_hello(s, m);
+		if (s->self->tunnel_only)
+			behind_nat_hello(s, m);
 		else
 			gossip_send_alive(s, &m->at, s->self);
 	}
@@ -161,8 +163,8 @@ swim_announce_to(struct swim *s, int64_t now, const struct member *m)
 	swim_set_now(s, now);
 	if (s->mode != SWIM_RUN)
 		return;
-	if (s->self->inside)
-		inside_hello(s, m);
+	if (s->self->tunnel_only)
+		behind_nat_hello(s, m);
 	else
 		gossip_send_alive(s, &m->at, s->self);
 }

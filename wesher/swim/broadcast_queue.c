@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/swim/broadcast_queue.h"
-#include "wesher/swim/member.h"
+#include "wesher/swim/swim_int.h"
 
 static int
 bcast_cmp(const struct bcast *a, const struct bcast *b)
@@ -192,7 +191,7 @@ bcast_fill(
 
 	while ((b = bcast_next(q, sent, msg_compound_room(c))) != NULL) {
 		sent = b->sent;
-		if (!sees && b->m->inside) {
+		if (!sees && b->m->tunnel_only) {
 			take_out(q, b, &kept);
 			continue;
 		}

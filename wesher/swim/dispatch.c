@@ -32,8 +32,8 @@ dispatch_probe(struct swim *s, const struct via *v, uint8_t type,
 		indirect_ack(s, ack.seqno);
 		conflict_ack(s, ack.seqno);
 		earlier_run_ack(s, ack.seqno);
-		twin_ack(s, ack.seqno);
-		inside_ack(s, &v->src, &ack);
+		duplicate_name_ack(s, ack.seqno);
+		behind_nat_ack(s, &v->src, &ack);
 		return 0;
 	case MSG_NACK:
 		if (msg_get_nack(body, len, &seqno) == -1)

@@ -5,7 +5,7 @@
  * A host that ends without a leave stays alive in the members' tables. If it
  * starts at a different address, they refuse it there. The entry may never fail,
  * because this host can still answer probes at the old address. So this host
- * sends the leave that the earlier run did not send (former_addr.c). Members of
+ * sends the leave that the earlier run did not send (addr_conflict.c). Members of
  * every release understand that.
  *
  * A clone has the WireGuard key of a living member, and Go members believe a
@@ -31,7 +31,8 @@ probe(struct swim *s, const struct ipport *at, const struct slice *meta)
 	e->taken = false;
 	/* A namesake has this host's overlay address, so only the members can
 	 * ask an inside one. They do when the leave comes. */
-	if (s->ops->traits(s->arg, meta->p, meta->len, &at->ip) & SWIM_INSIDE) {
+	if (s->ops->traits(s->arg, meta->p, meta->len, &at->ip) &
+	    SWIM_TUNNEL_ONLY) {
 		e->until = s->now;
 		return;
 	}

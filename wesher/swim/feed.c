@@ -9,6 +9,14 @@
 
 #include "wesher/swim/swim_int.h"
 
+/* A Go member that lacks more than one burst. */
+struct feed {
+	TAILQ_ENTRY(feed) entry;
+	struct ipport to;
+	int64_t at;
+	unsigned lacked; /* as the last answer showed; 0: unknown */
+};
+
 bool
 feed_is_needed(const struct swim *s)
 {
@@ -58,7 +66,7 @@ feed_run(struct swim *s)
 	while ((f = TAILQ_FIRST(&s->feeds.list)) != NULL && f->at <= s->now) {
 		if (s->mode == SWIM_RUN &&
 		    (st = pushpull_send(
-			 s, &f->to, USE_FEED, STATE_NONE, false)) != NULL)
+			 s, &f->to, USE_FEED, STATE_EMPTY, false)) != NULL)
 			st->lacked = f->lacked;
 		feed_remove(s, f);
 	}

@@ -22,7 +22,7 @@ gossip_heard(struct swim *s, const struct ipport *from)
 static bool
 wants_gossip(const struct swim *s, const struct member *m)
 {
-	return m->heard && inside_linked(s, m) &&
+	return m->heard && behind_nat_linked(s, m) &&
 	       (m->state < MEMBER_DEAD ||
 		   (m->state == MEMBER_DEAD &&
 		       s->now - m->since <= s->prof->gossip_to_dead));
@@ -52,7 +52,7 @@ send_filled(struct swim *s, const struct ipport *to, struct msg_compound *c)
 
 	(void)bcast_fill(&s->queue,
 	    bcast_limit(s->prof->retransmit_mult, s->t.n),
-	    s->ninside == 0 || inside_seen(s, to), c);
+	    s->ninside == 0 || behind_nat_seen(s, to), c);
 	swim_count_all(&s->count.out, c);
 	len = msg_compound_finish(c, &out);
 	if (len > 0)
@@ -108,7 +108,7 @@ gossip_send_alive(
 	uint8_t msg[MESSAGE_MAX];
 	ssize_t n = gossip_encode_alive(m, msg, sizeof(msg));
 
-	if (n != -1 && inside_tells(s, to, m))
+	if (n != -1 && behind_nat_tells(s, to, m))
 		gossip_send(s, to, msg, (size_t)n);
 }
 
@@ -122,7 +122,7 @@ gossip_send_accuse(struct swim *s, const struct ipport *to,
 	uint8_t msg[MESSAGE_MAX];
 	ssize_t n = msg_put_accuse(msg, sizeof(msg), type, &a);
 
-	if (n != -1 && inside_tells(s, to, m))
+	if (n != -1 && behind_nat_tells(s, to, m))
 		gossip_send(s, to, msg, (size_t)n);
 }
 

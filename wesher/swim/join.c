@@ -27,8 +27,8 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags)
 
 	swim_set_now(s, now);
 	/* Members would give this host the twin's entry if the twin were briefly away. */
-	if (query || s->twin.state == TWIN_ALIVE)
-		part = STATE_NONE;
+	if (query || s->duplicate_name.state == DUPLICATE_ALIVE)
+		part = STATE_EMPTY;
 	else if (feed_is_needed(s))
 		part = STATE_NEWS;
 	st = pushpull_send(s, to, query ? USE_QUERY : USE_JOIN, part, !query);
@@ -95,9 +95,9 @@ join_judge(
 	res->self_inc = scan->self_inc;
 	res->self_at = scan->self_at;
 	res->listed = scan->self_here && scan->self_state < MSG_S_DEAD;
-	/* Only the join can judge an inside entry: see twin.c. */
+	/* Only the join can judge an inside entry: see duplicate_name.c. */
 	res->refused_name = !scan->self_here && scan->self_state < MSG_S_DEAD &&
-			    !(res->query && scan->self_inside);
+			    !(res->query && scan->self_tunnel_only);
 	if (scan->self_here && scan->self_state != MSG_S_LEFT)
 		announce_adopt(s, &scan->self_addr);
 }
@@ -157,7 +157,7 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 	s->joins.learned = 0;
 	state_merge(s, body, len, &v);
 	res->learned = s->joins.learned;
-	if (scan->sees_inside && scan->entries > 0 &&
+	if (scan->supports_nat && scan->entries > 0 &&
 	    !swim_is_self(s, &scan->first)) {
 		res->by = member_find(
 		    &s->t, (const char *)scan->first.p, scan->first.len);
@@ -196,7 +196,7 @@ join_reply(
 	res.query = v.query;
 	join_judge(s, &scan, &res);
 	if (!res.query && !res.only_self)
-		owner = twin_judge(s, &st->to, &scan);
+		owner = duplicate_name_judge(s, &st->to, &scan);
 	/* The leave or the entry of an earlier run must be older than this run. */
 	if ((scan.self_former || owner == OWNER_UNKNOWN) &&
 	    scan.self_inc >= s->inc && s->mode == SWIM_RUN)

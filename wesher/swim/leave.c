@@ -5,6 +5,10 @@
  */
 #include "wesher/swim/swim_int.h"
 
+#define LEAVE_MAX (5 * SEC) /* a leave ends then in any case */
+
+#define MOVE_LEAVE (SWIM_MOVE_MAX - MOVE_SILENCE)
+
 /* Every member heard the leave, or time is up. */
 static void
 leave_end(struct swim *s)

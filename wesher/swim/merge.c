@@ -5,8 +5,64 @@
  */
 #include <string.h>
 
-#include "common/check.h"
 #include "wesher/swim/swim_int.h"
+
+/*
+ * Names that are new to the table, in the gossip process. The caller of swim/ decides
+ * whether a different spelling has taken them: wesher-protocol(7), Letter case.
+ */
+
+/* All spellings of a name share one chain of the hash table, which must stay short. */
+#define SPELLINGS_MAX 8
+
+void
+swim_judge_names(struct swim *s,
+    enum swim_name (*judge)(void *arg, const struct swim_new_name *n),
+    void *arg)
+{
+	s->judge_name = judge;
+	s->judge_arg = arg;
+}
+
+/* Judge the valid name of a host that is not in the table. */
+static enum swim_name
+new_name_judge(struct swim *s, const struct slice *name,
+    const struct ipport *at, const struct slice *meta, bool is_vouched)
+{
+	char text[NAME_MAX_LEN + 1] = "";
+	const struct swim_new_name n = {
+	    text, *at, meta->p, meta->len, is_vouched};
+	const struct member *m = NULL;
+	unsigned spellings = 0;
+
+	memcpy(text, name->p, name->len);
+	while ((m = member_next_spelling(&s->t, text, m)) != NULL)
+		if (++spellings == SPELLINGS_MAX)
+			return SWIM_NAME_TAKEN;
+	return s->judge_name == NULL ? SWIM_NAME_FREE
+				     : s->judge_name(s->judge_arg, &n);
+}
+
+/* A newcomer lists only itself. */
+bool
+new_name_refuses_join(struct swim *s, const uint8_t *body, size_t len)
+{
+	struct msg_pushpull head;
+	struct msg_node n;
+	struct ipport at;
+	struct mp_in in;
+
+	mp_in_init(&in, body, len);
+	if (msg_get_pushpull(&in, &head) == -1 || !head.join ||
+	    head.nodes != 1 || msg_get_node(&in, &n) != 0 ||
+	    !check_name((const char *)n.name.p, n.name.len) ||
+	    ipaddr_from_bytes(n.addr.p, n.addr.len, &at.ip) == -1 ||
+	    member_find(&s->t, (const char *)n.name.p, n.name.len) != NULL)
+		return false;
+	at.port = swim_port(s, n.port);
+	return new_name_judge(s, &n.name, &at, &n.meta, false) ==
+	       SWIM_NAME_TAKEN;
+}
 
 bool
 merge_vsn_ok(const struct slice *vsn)
@@ -191,7 +247,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	member_set_addr(&s->t, m, a->addr.p, a->addr.len, a->port, addr->port);
 	memcpy(m->vsn, a->vsn.p, sizeof(m->vsn));
 	evict_sort(s, m);
-	inside_learn(s, m);
+	behind_nat_learn(s, m);
 	m->incarnation = a->incarnation;
 	if (direct || old >= MEMBER_DEAD)
 		m->spoken_inc = a->incarnation;
@@ -201,8 +257,8 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	if (!v->quiet)
 		gossip_alive(s, m, old >= MEMBER_DEAD);
 	if ((changed || old >= MEMBER_DEAD) &&
-	    ((direct && !v->stream) || inside_is_first_hand(s, m, v)))
-		inside_spread(s, m);
+	    ((direct && !v->stream) || behind_nat_is_first_hand(s, m, v)))
+		behind_nat_spread(s, m);
 	unconfirmed_settle(s, m);
 	if (old == MEMBER_SUSPECT)
 		swim_emit(s, SWIM_EV_REFUTED, m, v, direct);
@@ -301,7 +357,7 @@ alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
 		   !(m->state == MEMBER_DEAD && conflict_failed(s, m, a))) {
 		if (is_successor(s, m, a))
 			assume_leave(s, m, a);
-		conflict_living(s, m, a, addr, v);
+		conflict_with_online(s, m, a, addr, v);
 	}
 }
 

@@ -67,7 +67,7 @@ pick_members(struct swim *s, unsigned k,
 static bool
 is_open_heard(const struct swim *s, const struct member *m)
 {
-	return pick_is_heard(s, m) && !m->inside;
+	return pick_is_heard(s, m) && !m->tunnel_only;
 }
 
 /* Inside members reach few others of their kind: they are asked last. */

@@ -8,6 +8,33 @@
 
 #include "wesher/swim/swim_int.h"
 
+#define SWIM_SIGHT_MAX 32
+
+/*
+ * Local health, in the gossip process. The score stays in its range, so that a
+ * probe always ends.
+ */
+
+void
+aware_apply(struct aware *a, int delta)
+{
+	int64_t score = (int64_t)a->score + delta;
+
+	if (a->max == 0)
+		return;
+	if (score < 0)
+		score = 0;
+	if (score > (int64_t)a->max - 1)
+		score = (int64_t)a->max - 1;
+	a->score = (unsigned)score;
+}
+
+int64_t
+aware_scale(const struct aware *a, int64_t interval)
+{
+	return interval * ((int64_t)a->score + 1);
+}
+
 /* memberlist: the protocol that a member must understand (vsn[1]). */
 #define PMAX_TCP_PING 3
 #define PMAX_NACK     4
@@ -69,7 +96,7 @@ probe_encode_ping(const struct swim *s, uint32_t seqno, const struct member *m,
 	ssize_t n;
 
 	/* Answers go to where the packet came from. */
-	if (s->self->inside) {
+	if (s->self->tunnel_only) {
 		p.src_addr.len = 0;
 		p.src_port = 0;
 	}
@@ -141,7 +168,7 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	    .src_node = swim_str(s->self->name)};
 	ssize_t n;
 
-	if (s->self->inside) {
+	if (s->self->tunnel_only) {
 		r.src_addr.len = 0;
 		r.src_port = 0;
 	}
@@ -154,7 +181,7 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	s->count.indirect++;
 	if (r.nack)
 		s->probe.asked++;
-	s->probe.by_open |= r.nack && !via->inside;
+	s->probe.by_open |= r.nack && !via->tunnel_only;
 	gossip_send_full(s, &via->at, msg, (size_t)n);
 }
 
@@ -217,8 +244,8 @@ probe_failed(struct swim *s)
 	    .node = swim_str(p->m->name),
 	    .from = swim_str(s->self->name)};
 	/* Without UDP and tunnels, this host can judge only by TCP. */
-	const bool blind = s->self->inside && p->m->inside && p->by_open &&
-			   p->nacks == 0;
+	const bool blind = s->self->tunnel_only && p->m->tunnel_only &&
+			   p->by_open && p->nacks == 0;
 	struct via v = {.stream = false};
 
 	p->m = NULL;
@@ -320,7 +347,7 @@ probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno)
 	ssize_t n;
 
 	if (s->ninside > 0 && (m = member_find_addr(&s->t, to)) != NULL &&
-	    m->inside) {
+	    m->tunnel_only) {
 		ack.payload.p = sight;
 		ack.payload.len = s->ops->sight(s->arg, m, sight);
 	}
@@ -338,7 +365,7 @@ probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p)
 		if (!swim_is_self(s, &p->node) || earlier_run_ping(s, p->seqno))
 			return;
 		announce_listed(s);
-		twin_pinged(s);
+		duplicate_name_pinged(s);
 	}
 	probe_reply_to(s, &p->src_addr, p->src_port, from, &to);
 	if (limit_answer(s, from, &to))

@@ -7,6 +7,68 @@
 
 #include "wesher/swim/swim_int.h"
 
+/*
+ * Two groups of members meet, in the gossip process. Gossip can miss the
+ * members of a small group, because most packets go to members that know the
+ * news; so each of the few gets a push/pull. This happens at most once in two
+ * seconds, since any holder of the key can make up names.
+ */
+
+unsigned
+newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW])
+{
+	unsigned i, n = 0;
+
+	for (i = 0; i < s->t.n; i++) {
+		const struct member *m = s->t.list[i];
+
+		if (m->is_self || m->state != MEMBER_ALIVE)
+			continue;
+		if (n == NEWCOMERS_FEW)
+			return 0;
+		known[n++] = m->at;
+	}
+	return n;
+}
+
+void
+newcomers_came(struct swim *s, const struct ipport *known, unsigned n,
+    const struct ipport *sender)
+{
+	struct newcomers *c = &s->newcomers;
+	unsigned i;
+
+	/* Members that wait already will be told of these too. */
+	if (s->mode != SWIM_RUN || c->n > 0)
+		return;
+	for (i = 0; i < n; i++)
+		if (ipport_cmp(&known[i], sender) != 0)
+			c->known[c->n++] = known[i];
+	newcomers_run(s);
+}
+
+void
+newcomers_run(struct swim *s)
+{
+	struct newcomers *c = &s->newcomers;
+	const struct member *m;
+
+	if (c->n == 0 || s->now < c->at)
+		return;
+	c->at = s->now + BURST_GAP;
+	while (c->n > 0) {
+		m = member_find_addr(&s->t, &c->known[--c->n]);
+		if (m != NULL && m->state == MEMBER_ALIVE && m->heard)
+			pushpull_start(s, m, false);
+	}
+}
+
+int64_t
+newcomers_deadline(const struct swim *s)
+{
+	return s->newcomers.n > 0 ? s->newcomers.at : NEVER;
+}
+
 static uint8_t *
 error_message(const char *text, size_t *len)
 {
@@ -76,7 +138,7 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		*reply = error_message("malformed state", replylen);
 		return -1;
 	}
-	s->pushpull.hides = !scan.sees_inside;
+	s->pushpull.hides = !scan.supports_nat;
 	if (is_namesakes(s, &scan)) {
 		refuse_namesake(s, from, &scan, reply, replylen);
 		return 0;
@@ -111,9 +173,9 @@ pushpull_send(struct swim *s, const struct ipport *to, enum stream_use use,
 	size_t len;
 
 	/* An inside host joins only where it is seen. */
-	s->pushpull.hides = !(use == USE_JOIN && s->self->inside) &&
-			    !inside_seen(s, to);
-	if (part != STATE_NONE && !s->ops->confides(s->arg, to))
+	s->pushpull.hides = !(use == USE_JOIN && s->self->tunnel_only) &&
+			    !behind_nat_seen(s, to);
+	if (part != STATE_EMPTY && !s->ops->confides(s->arg, to))
 		part = STATE_SELF;
 	if ((msg = state_build(s, part, join, &len)) == NULL)
 		return NULL;
@@ -134,7 +196,7 @@ pushpull_start(struct swim *s, const struct member *m, bool query)
 	/* The next query of a member that is being fed comes soon anyway. */
 	if (stream_allowed(s, &m->at) && !(feed && feed_has(s, &m->at)))
 		(void)pushpull_send(s, &m->at, feed ? USE_FEED : USE_PERIODIC,
-		    feed ? STATE_NONE : STATE_ALL, false);
+		    feed ? STATE_EMPTY : STATE_ALL, false);
 }
 
 void
@@ -187,7 +249,7 @@ static bool
 is_reachable(const struct swim *s, const struct member *m)
 {
 	return pick_is_alive(s, m) && stream_allowed(s, &m->at) &&
-	       inside_linked(s, m) && (m->sees || !s->self->inside);
+	       behind_nat_linked(s, m) && (m->sees || !s->self->tunnel_only);
 }
 
 static bool

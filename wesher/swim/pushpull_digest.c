@@ -8,7 +8,6 @@
 
 #include <sodium.h>
 
-#include "common/check.h"
 #include "wesher/swim/swim_int.h"
 
 /* State, name and address with their lengths, port, incarnation, metadata. */

@@ -7,8 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/check.h"
 #include "wesher/swim/swim_int.h"
+
+/* member.mark while one push/pull is handled: what the other side lists. */
+enum state_mark { MARK_NONE, MARK_NEWS, MARK_KNOWN };
 
 #define HEAD_ROOM 64 /* the header, encoded */
 #define NODE_ROOM 96 /* keys and integers of an entry */
@@ -50,7 +52,7 @@ state_unmark(struct swim *s)
 static size_t
 state_bound(const struct swim *s)
 {
-	size_t n = HEAD_ROOM + INSIDE_MARK_LEN;
+	size_t n = HEAD_ROOM + NAT_MARK_LEN;
 	unsigned i;
 
 	for (i = 0; i < s->t.n; i++)
@@ -114,7 +116,7 @@ put_members(struct swim *s, enum state_part part, uint8_t *buf, size_t cap,
 			if (m->is_self || !is_wanted(part, m, &budget))
 				continue;
 		}
-		if (s->pushpull.hides && m->inside)
+		if (s->pushpull.hides && m->tunnel_only)
 			continue;
 		if ((n = put_member(s, buf + len, cap - len, m)) == -1)
 			break;
@@ -127,24 +129,24 @@ put_members(struct swim *s, enum state_part part, uint8_t *buf, size_t cap,
 uint8_t *
 state_build(struct swim *s, enum state_part part, bool join, size_t *len)
 {
-	struct msg_pushpull head = {.join = join, .user_len = INSIDE_MARK_LEN};
-	size_t cap = part == STATE_NONE ? HEAD_ROOM + INSIDE_MARK_LEN
-					: state_bound(s);
+	struct msg_pushpull head = {.join = join, .user_len = NAT_MARK_LEN};
+	size_t cap = part == STATE_EMPTY ? HEAD_ROOM + NAT_MARK_LEN
+					 : state_bound(s);
 	size_t end = HEAD_ROOM;
 	uint8_t *buf = malloc(cap);
 	ssize_t n;
 
 	if (buf == NULL)
 		return NULL;
-	if (part != STATE_NONE)
+	if (part != STATE_EMPTY)
 		end = put_members(s, part, buf, cap, &head.nodes);
 	n = msg_put_pushpull(buf, HEAD_ROOM, &head);
 	if (n == -1) {
 		free(buf);
 		return NULL;
 	}
-	inside_put_mark(buf + end);
-	end += INSIDE_MARK_LEN;
+	behind_nat_put_mark(buf + end);
+	end += NAT_MARK_LEN;
 	memmove(buf + n, buf + HEAD_ROOM, end - HEAD_ROOM);
 	*len = (size_t)n + end - HEAD_ROOM;
 	return buf;
@@ -184,9 +186,9 @@ scan_self(const struct swim *s, const struct msg_node *n,
 	    s->ops->order(s->arg, s->self, &n->meta) < 0)
 		return;
 	scan->self = true;
-	scan->self_inside = s->ops->traits(
-				s->arg, n->meta.p, n->meta.len, &addr->ip) &
-			    SWIM_INSIDE;
+	scan->self_tunnel_only =
+	    s->ops->traits(s->arg, n->meta.p, n->meta.len, &addr->ip) &
+	    SWIM_TUNNEL_ONLY;
 	scan->self_here = ipport_cmp(&s->self->at, addr) == 0;
 	scan->self_addr = n->addr;
 	scan->self_meta = n->meta;
@@ -263,13 +265,13 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 		state_unmark(s);
 		return -1;
 	}
-	scan->sees_inside = inside_has_mark(in.p, scan->head.user_len);
+	scan->supports_nat = behind_nat_has_mark(in.p, scan->head.user_len);
 	if (scan->alive > 0 && !scan->go_seen)
 		scan->has_ext = true;
 	if (scan->self_here && scan->self_state < MSG_S_DEAD)
 		announce_listed(s);
 	/* A query may precede the NAT test, which gives this host that address. */
-	if (v->query && scan->self_inside)
+	if (v->query && scan->self_tunnel_only)
 		return 0;
 	if (scan->self && !scan->self_here && scan->self_state != MSG_S_LEFT)
 		scan_elsewhere(s, *v, scan);
@@ -361,7 +363,7 @@ state_merge(
 		return;
 	evict_answered(s, sender);
 	if (v->request && s->joined - before == 1)
-		inside_spread(s, sender);
+		behind_nat_spread(s, sender);
 	if (nodes > 0)
 		s->reported(s->arg, sender, alive);
 }

@@ -6,8 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "wesher/swim/member.h"
-#include "wesher/swim/suspicion.h"
+#include "wesher/swim/swim_int.h"
 
 static int
 suspicion_cmp(const struct suspicion *a, const struct suspicion *b)

@@ -14,7 +14,7 @@
  * acks, and each member repeats it 4 * ceil(log10(n + 1)) times.
  *
  * Lifeguard (Dadgar, Phillips, Currey 2017) keeps slow members from accusing
- * healthy ones. A member that misses acks and nacks waits longer (awareness.c).
+ * healthy ones. A member that misses acks and nacks waits longer (probe.c).
  * A suspicion starts long and shrinks as others confirm it (suspicion.c). A
  * suspect hears of the suspicion in the packet that probes it (probe.c).
  *
@@ -36,13 +36,12 @@
  * - Equal digests replace a periodic push/pull (pushpull_digest.c).
  * - Go members get large states in bursts (feed.c).
  * - What others can make this host send is limited (ratelimit.c).
- * - A full table gives up members that never answered (evict.c).
+ * - A full table gives up members that never answered (member.c).
  * - Timers run only while there is something to time.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/check.h"
 #include "wesher/swim/swim_int.h"
 
 #define NELEM(a) (sizeof(a) / sizeof((a)[0]))
@@ -201,7 +200,7 @@ swim_forget(struct swim *s, struct member *m)
 	former_addr_forget(s, m);
 	conflict_forget(s, m);
 	unconfirmed_forget(s, m);
-	s->ninside -= m->inside;
+	s->ninside -= m->tunnel_only;
 	member_remove(&s->t, m);
 }
 
@@ -278,7 +277,7 @@ swim_new(const struct swim_config *cfg, int64_t now)
 	s->reported = cfg->reported;
 	s->now = now;
 	s->max_members = cfg->max_members;
-	s->inside = cfg->inside;
+	s->overlay = cfg->overlay;
 	s->inc = cfg->incarnation > INCARNATION_MAX ? INCARNATION_MAX
 						    : cfg->incarnation;
 	for (i = 0; i < 2; i++) {
@@ -418,7 +417,7 @@ swim_members(struct swim *s)
 }
 
 unsigned
-swim_living(const struct swim *s)
+swim_online(const struct swim *s)
 {
 	return s->others_alive + (s->self->state < MEMBER_DEAD);
 }
@@ -426,7 +425,7 @@ swim_living(const struct swim *s)
 unsigned
 swim_failed(const struct swim *s)
 {
-	return s->t.n - swim_living(s) - s->nleft;
+	return s->t.n - swim_online(s) - s->nleft;
 }
 
 unsigned

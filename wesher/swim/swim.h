@@ -1,12 +1,134 @@
 #ifndef WESHER_SWIM_SWIM_H
 #define WESHER_SWIM_SWIM_H
 
+#include <sys/queue.h>
+#include <sys/tree.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/addr.h"
-#include "wesher/swim/member.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
+
+struct bcast;
+struct suspicion;
+struct swim;
+struct unconfirmed;
+struct waiting;
+
+/* member.c */
+
+/*
+ * The table of members. The core owns and changes it; others read it.
+ */
+enum member_state { MEMBER_ALIVE, MEMBER_SUSPECT, MEMBER_DEAD, MEMBER_LEFT };
+
+#define MEMBER_IDS 256
+
+struct member {
+	/* What a search by name reads, in one cache line. */
+	struct member *name_next;
+	uint32_t name_hash, addr_hash;
+	char *name; /* valid by check_name; the metadata stands behind it */
+	void *udata; /* of the mesh; NULL at first */
+	int64_t since; /* us: last change of state */
+
+	/* What it announced. */
+	struct ipport at; /* canonical; ip.len 0 before the first address */
+	uint16_t wire_port; /* as received: 0 is the cluster port */
+	uint8_t vsn[6];
+	uint32_t incarnation;
+	uint16_t metalen; /* 512 at most */
+	uint8_t namelen;
+	bool mapped : 1; /* the address was received as ::ffff:a.b.c.d */
+	bool has_ext : 1; /* the metadata has the extension field */
+	bool tunnel_only : 1; /* its address is reached through tunnels only */
+	bool sees : 1; /* it knows inside members */
+
+	bool is_self : 1;
+	bool connected : 1; /* for the mesh: it ended, and its tunnel works */
+	bool yields_name : 1; /* to a different spelling: see enum swim_name */
+	bool heard : 1; /* a packet or stream came from its address */
+	bool answered : 1; /* an ack or a push/pull did */
+	uint16_t rtt; /* see member_rtt() */
+	uint8_t state; /* enum member_state */
+
+	/* The core's own. */
+	uint8_t mark : 2; /* enum state_mark */
+	uint8_t announce : 2; /* enum announce_state */
+	uint8_t evict_class : 4; /* enum evict_class */
+	unsigned id : 10; /* 1 to MEMBER_IDS, unique; greater: none was free */
+	unsigned slot : 22; /* in the table's list */
+	uint32_t direct_inc; /* the last incarnation in a packet of its own */
+	uint32_t spoken_inc; /* the same or in its push/pull, or its first */
+	uint32_t key; /* the mesh's: the cluster key that it used last, or 0 */
+	uint32_t chain; /* the mesh's: a digest of its signatures, or 0 */
+	LIST_ENTRY(member) by_addr;
+	TAILQ_ENTRY(member) evict;
+	struct suspicion *suspicion;
+	struct unconfirmed *unconfirmed;
+	struct bcast *bcast; /* its entry in the broadcast queue */
+};
+
+struct member_table {
+	struct member **list; /* n members in probe order */
+	unsigned n, cap;
+	/* Two hash tables with hashsize chains each. */
+	struct member **by_name;
+	LIST_HEAD(member_chain, member) * by_addr;
+	unsigned hashsize; /* a power of two */
+	uint64_t hashkey[2];
+	bool id_taken[MEMBER_IDS];
+};
+
+/* NULL when there is none. */
+struct member *
+member_find(const struct member_table *t, const char *name, size_t len);
+/* The next member whose name differs from this one only in letter case, or NULL. The
+ * search begins with after = NULL. */
+struct member *member_next_spelling(
+    const struct member_table *t, const char *name, const struct member *after);
+/* A member that announced this address and port, or NULL. */
+struct member *
+member_find_addr(const struct member_table *t, const struct ipport *a);
+
+/* Its metadata, metalen bytes; NULL when there is none. */
+static inline const uint8_t *
+member_meta(const struct member *m)
+{
+	return m->metalen == 0 ? NULL
+			       : (const uint8_t *)m->name + m->namelen + 1;
+}
+
+/* Its canonical address and port. */
+static inline void
+member_ipport(const struct member *m, struct ipport *out)
+{
+	*out = m->at;
+}
+
+/*
+ * Its smoothed round-trip time in us, from direct pings over UDP. -1 before
+ * the first, and after it has failed or left.
+ */
+#define MEMBER_RTT_UNIT 100 /* us; up to 6.5 s */
+static inline int64_t
+member_rtt(const struct member *m)
+{
+	return m->rtt == 0 ? -1 : (int64_t)m->rtt * MEMBER_RTT_UNIT;
+}
+
+/* "alive", "suspect", "failed", "left". */
+const char *member_state_name(unsigned state);
+
+/* The table is about to have n members: grow it in one step. */
+void member_table_expect(struct member_table *t, unsigned n);
+void member_table_free(struct member_table *t);
+uint64_t
+member_hash(const struct member_table *t, const void *data, size_t len);
+
+/* swim.c */
 
 /*
  * The membership core: SWIM with Lifeguard, as memberlist speaks it. It does no
@@ -36,6 +158,7 @@ struct swim_profile {
 	 */
 	bool no_awareness, no_suspicion_scaling, no_buddy, no_unconfirmed;
 };
+
 extern const struct swim_profile swim_wan, swim_lan;
 
 enum swim_event_type {
@@ -55,8 +178,6 @@ enum swim_event_type {
 	SWIM_EV_RETURNED, /* this host has its new address; m is NULL */
 	SWIM_EV_LEAVE_DONE /* the leave was sent often enough; m is NULL */
 };
-
-struct slice;
 
 struct swim_event {
 	enum swim_event_type type;
@@ -123,12 +244,10 @@ struct swim_join_result {
 };
 
 /* Traits of a member. */
-#define SWIM_INSIDE	 0x1 /* only tunnels reach the member */
-#define SWIM_SEES_INSIDE 0x2 /* it knows such members */
-#define SWIM_HAS_EXT	 0x4 /* it has a valid extension field */
-#define SWIM_DIGESTS	 0x8 /* it answers digests */
-
-#define SWIM_SIGHT_MAX 32
+#define SWIM_TUNNEL_ONLY  0x1 /* only tunnels reach the member */
+#define SWIM_SUPPORTS_NAT 0x2 /* it knows such members */
+#define SWIM_HAS_EXT	  0x4 /* it has a valid extension field */
+#define SWIM_DIGESTS	  0x8 /* it answers digests */
 
 /* All callbacks are required, as are those of struct swim_config. */
 struct swim_ops {
@@ -194,7 +313,7 @@ struct swim_config {
 	unsigned max_members; /* in the table, with this host */
 	/* The addresses of inside members are in this network. ip.len 0: there
 	 * are none. */
-	struct ipnet inside;
+	struct ipnet overlay;
 	/*
 	 * A push/pull was merged, or a digest was equal: which members its
 	 * sender has as alive, a bit for each id up to MEMBER_IDS.
@@ -204,8 +323,6 @@ struct swim_config {
 	/* May this host open a stream to `to`? */
 	bool (*connects)(void *arg, const struct ipport *to);
 };
-
-struct swim;
 
 /* NULL when out of memory or the configuration is invalid. */
 struct swim *swim_new(const struct swim_config *cfg, int64_t now);
@@ -318,7 +435,7 @@ unsigned swim_health(const struct swim *s);
 /* The table, with this host. Reentrant. */
 struct member_table *swim_members(struct swim *s);
 /* Members that are alive or suspect, with this host; that failed. Reentrant. */
-unsigned swim_living(const struct swim *s);
+unsigned swim_online(const struct swim *s);
 unsigned swim_failed(const struct swim *s);
 /* How many broadcasts are queued. Reentrant. */
 unsigned swim_queued(const struct swim *s);
@@ -346,5 +463,54 @@ struct swim_counters {
 const struct swim_counters *swim_counters(const struct swim *s);
 /* A conflict with same_key counts only when the caller says so. Reentrant. */
 void swim_count_conflict(struct swim *s);
+
+/* broadcast_queue.c */
+
+struct bcast {
+	RB_ENTRY(bcast) entry;
+	struct member *m;
+	uint32_t id;
+	uint16_t len;
+	uint8_t sent;
+	bool alive; /* no msg: encode m */
+	bool newcomer;
+	uint8_t most; /* transmissions, if less than the limit; or 0 */
+	uint8_t msg[];
+};
+
+/* pushpull.c */
+
+/* The interval for the present size of the table. */
+int64_t pushpull_interval(const struct swim *s);
+void pushpull_run(struct swim *s);
+
+/* suspicion.c */
+
+/* A suspicion and its deadline: Lifeguard, section IV-B. */
+struct suspicion {
+	RB_ENTRY(suspicion) entry;
+	uint64_t id;
+	struct member *m;
+	int64_t start, min, max, deadline; /* us */
+	unsigned k, c; /* confirmations wanted and seen */
+	uint64_t from[]; /* hashes of the accusers, c + 1 of them */
+};
+
+/* unconfirmed.c */
+
+/*
+ * Unconfirmed reports about a member, and when it was last sent a message
+ * because of others. Most members have no such record; it is freed when no
+ * report waits and both times are past.
+ */
+struct unconfirmed {
+	TAILQ_ENTRY(unconfirmed) entry; /* the longest unused first */
+	struct member *m;
+	struct waiting *first; /* applied when due; NULL: it was refuted */
+	struct waiting *next; /* the strongest that came meanwhile */
+	int64_t due, show_at; /* NEVER: nothing waits */
+	int64_t shown_at; /* a report about it, to it */
+	int64_t told_at; /* this host's alive */
+};
 
 #endif

@@ -1,40 +1,873 @@
 #ifndef WESHER_SWIM_SWIM_INT_H
 #define WESHER_SWIM_SWIM_INT_H
 
-#define SEC   1000000LL /* us */
+#include "common/sys/sys.h"
+#include "wesher/swim/swim.h"
+
 #define NEVER INT64_MAX
 
 #define MESSAGE_MAX 1024 /* bytes of any message but a push/pull */
 
-#include "common/bucket.h"
-#include "wesher/proto/message.h"
-#include "wesher/swim/addr_conflict.h"
-#include "wesher/swim/announce.h"
-#include "wesher/swim/awareness.h"
-#include "wesher/swim/broadcast_queue.h"
-#include "wesher/swim/earlier_run.h"
-#include "wesher/swim/evict.h"
-#include "wesher/swim/feed.h"
-#include "wesher/swim/former_addr.h"
-#include "wesher/swim/gossip.h"
-#include "wesher/swim/indirect_probe.h"
-#include "wesher/swim/inside.h"
-#include "wesher/swim/join.h"
-#include "wesher/swim/leave.h"
-#include "wesher/swim/member.h"
-#include "wesher/swim/merge.h"
-#include "wesher/swim/new_name.h"
-#include "wesher/swim/pick.h"
-#include "wesher/swim/probe.h"
-#include "wesher/swim/pushpull.h"
-#include "wesher/swim/pushpull_newcomers.h"
-#include "wesher/swim/ratelimit.h"
-#include "wesher/swim/refute.h"
-#include "wesher/swim/streams.h"
-#include "wesher/swim/suspicion.h"
-#include "wesher/swim/swim.h"
-#include "wesher/swim/twin.h"
-#include "wesher/swim/unconfirmed.h"
+/* member.c */
+
+/* Its address as it was received, 4 or 16 bytes into b. Returns how many. */
+size_t member_raw_addr(const struct member *m, uint8_t b[16]);
+
+/*
+ * For the core alone. The hash is keyed, so that nobody can choose names or
+ * addresses that collide. 0, or -1 when out of memory.
+ */
+int member_table_init(struct member_table *t, const uint64_t hashkey[2]);
+
+/*
+ * Add a name that is not in the table, at probe position pos % (n + 1); the
+ * member that had this position becomes the last. NULL when out of memory.
+ */
+struct member *member_add(struct member_table *t, const char *name, size_t len,
+    const void *meta, size_t metalen, uint32_t pos);
+/* Free m; the last of the list takes its position. */
+void member_remove(struct member_table *t, struct member *m);
+/* Exchange two probe positions. */
+void member_swap(struct member_table *t, unsigned a, unsigned b);
+
+/* Set an address of 4 or 16 bytes. port is what a wire_port of 0 means. */
+void member_set_addr(struct member_table *t, struct member *m, const void *addr,
+    size_t len, uint16_t wire_port, uint16_t port);
+/* 0, or -1 when out of memory (the old metadata stays). */
+int member_set_meta(struct member *m, const void *meta, size_t len);
+/* Another round-trip time was measured. */
+void member_measured(struct member *m, int64_t us);
+
+/* merge.c */
+
+/* Where a message about a member came from. */
+struct via {
+	struct ipport src; /* ip.len 0: this host */
+	bool request; /* on an accepted stream: src.port means nothing */
+	bool stream; /* in a push/pull */
+	bool joining; /* in the answer to this host's join */
+	bool query; /* in the answer to this host's query */
+	bool first; /* the first entry of a state, which is its sender's own */
+	bool settled; /* it waited, and the member did not refute it */
+	bool quiet; /* no broadcast: this host knows no other member */
+	struct ipport sender; /* where a refutation goes; ip.len 0: nowhere */
+};
+
+void
+merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v);
+void
+merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v);
+void
+merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v);
+/* One entry of a push/pull. */
+void merge_node(struct swim *s, const struct msg_node *n, const struct via *v);
+/* Is the entry valid? If so, *addr is its canonical address. */
+bool
+merge_node_ok(struct swim *s, const struct msg_node *n, struct ipport *addr);
+bool merge_vsn_ok(const struct slice *vsn);
+/* Did the message come from the address that it is about? */
+bool merge_direct(const struct via *v, const struct ipport *about);
+/* Did another member say it about a living one, so that it has to wait? */
+bool merge_unconfirmed(const struct member *m, const struct via *v);
+bool merge_same_meta(const struct member *m, const struct slice *meta);
+/* Do the metadata of a member at that address have the extension? */
+bool merge_has_ext(
+    const struct swim *s, const struct slice *meta, const struct ipport *at);
+/* Accept the new address of a member that failed. */
+void merge_moved(struct swim *s, struct member *m, const struct msg_alive *a);
+/* Declare the suspects dead whose time is over. */
+void merge_suspects_run(struct swim *s);
+/* The highest incarnation that others are believed about m (or NULL). */
+uint32_t merge_ceiling(const struct member *m);
+
+/* addr_conflict.c */
+
+#define TAKEOVERS_MAX 64 /* that wait for a probe */
+#define TAKEOVER_RATE 8 /* probes a second */
+
+struct conflicts {
+	TAILQ_HEAD(takeover_list, takeover) list;
+	unsigned n;
+	unsigned nprobed; /* since `since` */
+	int64_t since;
+	int64_t
+	    claimant_at; /* the next answer to a claimant, at the earliest */
+};
+
+/*
+ * An alive gives a failed member another address. It is accepted once the old
+ * address has not answered a probe. False: the alive is not newer.
+ */
+bool
+conflict_failed(struct swim *s, struct member *m, const struct msg_alive *a);
+/* An alive gives a living member another address, or is not newer. */
+void conflict_with_online(struct swim *s, struct member *m,
+    const struct msg_alive *a, const struct ipport *addr, const struct via *v);
+void conflict_ack(struct swim *s, uint32_t seqno);
+/* m is back, has left or is about to be freed: end its probe. */
+void conflict_forget(struct swim *s, const struct member *m);
+void conflict_run(struct swim *s);
+int64_t conflict_deadline(const struct swim *s);
+void conflict_free(struct swim *s);
+
+/* announce.c */
+
+#define EXT_BURST    256 /* unicast alives at a time */
+#define LISTED_CHECK (15 * SEC)
+
+struct announce {
+	int64_t at; /* of the next burst of unicast alives, or NEVER */
+	/* Until another member shows that it knows this host: when to exchange
+	 * states with one (or NEVER), and the gap after that. */
+	int64_t listed_at, listed_gap;
+	bool again; /* a member listed this host as gone: announce it to all */
+};
+
+/* member.announce: learned by a join, then handed over by swim_announce. */
+enum announce_state { ANNOUNCE_NO, ANNOUNCE_LEARNED, ANNOUNCE_DUE };
+
+/* The incarnation after inc; it stays at the ceiling. */
+uint32_t announce_above(uint32_t inc);
+/* Broadcast this host's alive with a new incarnation. */
+void announce_renew(struct swim *s, uint32_t inc);
+/* Send this host's alive to every living member, in bursts. */
+void announce_to_all(struct swim *s);
+/* Another member knows this host. */
+void announce_listed(struct swim *s);
+/* Announce again in `in` us unless another member shows that by then. */
+void announce_check(struct swim *s, int64_t in);
+/* Announce the address in the form under which others list it. */
+void announce_adopt(struct swim *s, const struct slice *addr);
+void announce_run(struct swim *s);
+/* This host's entry has another address or other metadata. */
+void announce_changed(struct swim *s);
+
+/* probe.c */
+
+/*
+ * Lifeguard's local health: the score grows while this host seems to be the
+ * slow one, and makes its probes longer.
+ */
+struct aware {
+	unsigned score; /* 0 (healthy) .. max - 1 */
+	unsigned max; /* 0: switched off */
+};
+
+/* Add delta (may be negative) and keep the score in its range. */
+void aware_apply(struct aware *a, int delta);
+/* The interval times score + 1. */
+int64_t aware_scale(const struct aware *a, int64_t interval);
+
+/* pushpull_state.c */
+
+#define PUSHPULL_MAX (7u << 20) /* bytes of a state that this host sends */
+
+/* Which entries a state has. The marks tell what the other side lacks. */
+enum state_part {
+	STATE_ALL,
+	STATE_EMPTY, /* Nodes = 0 */
+	STATE_SELF, /* this host alone */
+	STATE_RATIONED, /* at most one burst of what is lacking */
+	STATE_KNOWN, /* nothing that is lacking */
+	STATE_NEWS /* one burst of what is lacking, and nothing else */
+};
+
+/* Encode a state. malloc'ed, or NULL when out of memory. */
+uint8_t *
+state_build(struct swim *s, enum state_part part, bool join, size_t *len);
+
+/* What a state says, before anything of it is merged. */
+struct scan {
+	struct msg_pushpull head;
+	unsigned entries;
+	unsigned alive; /* without this host */
+	bool go_seen; /* among the entries that were decoded */
+	bool has_ext; /* the sender has the extension, or every member has */
+	struct ipport sender; /* its announced address; ip.len 0: unclear */
+	bool supports_nat; /* the sender does */
+	struct slice first; /* the first name: its own, if it sees them */
+	uint8_t first_state;
+	bool self; /* an entry has this host's name, */
+	bool self_here; /* and its address, */
+	bool self_former; /* or one that is, or may be, a former one */
+	bool self_tunnel_only; /* that entry is an inside member's */
+	struct slice self_addr; /* as it was written */
+	struct slice self_meta;
+	struct ipport self_at;
+	uint32_t self_inc;
+	uint8_t self_state;
+};
+
+/* Check the framing of a whole state and mark the members. 0, or -1. */
+int state_scan(struct swim *s, const uint8_t *body, size_t len,
+    const struct via *v, struct scan *scan);
+/* How many members the other side lacks or has with other content. */
+unsigned state_news(const struct swim *s);
+void state_unmark(struct swim *s);
+/* Merge a state that was scanned. */
+void state_merge(
+    struct swim *s, const uint8_t *body, size_t len, const struct via *v);
+/* Set the bit of m in a view for swim_config.reported. */
+void state_view_add(uint8_t alive[MEMBER_IDS / 8], const struct member *m);
+/* Pass the entries of a state that was scanned to ops->seen. */
+void state_report(struct swim *s, const uint8_t *body, size_t len);
+
+/* swim.c */
+
+/* behind_nat.c */
+
+/*
+ * Inside members have an address that only tunnels reach: wesher-protocol(7),
+ * INSIDE MEMBERS. Those that do not know such members would call them dead, so
+ * they hear nothing of them.
+ */
+
+/* Read has_ext and inside from the metadata and address of m. */
+void behind_nat_learn(struct swim *s, struct member *m);
+/* May the member at `to` hear of m? */
+bool behind_nat_tells(
+    const struct swim *s, const struct ipport *to, const struct member *m);
+/* Can this host send to m? */
+bool behind_nat_linked(const struct swim *s, const struct member *m);
+/* This host has news of m from itself. Tell the inside members, which reach few
+ * others: gossip alone would miss some. */
+void behind_nat_spread(struct swim *s, const struct member *m);
+/* m has become a suspect. Gossip alone may not tell it, if it is inside. */
+void behind_nat_warn(struct swim *s, const struct member *m);
+/* Is this news of an inside member from itself, before its tunnel works? */
+bool behind_nat_is_first_hand(
+    const struct swim *s, const struct member *m, const struct via *v);
+/* Does the member at `to` see inside members? */
+bool behind_nat_seen(const struct swim *s, const struct ipport *to);
+
+/* The user state of a push/pull says whether its sender sees inside members. */
+#define NAT_MARK_LEN 6
+void behind_nat_put_mark(uint8_t mark[NAT_MARK_LEN]);
+bool behind_nat_has_mark(const uint8_t *user, size_t len);
+
+/* This host is inside: announce it to m, with a ping that m answers to where the
+ * packet came from. */
+void behind_nat_hello(struct swim *s, const struct member *m);
+/* An ack came from that address. */
+void behind_nat_ack(
+    struct swim *s, const struct ipport *from, const struct msg_ack *ack);
+
+/* broadcast_queue.c */
+
+/*
+ * The queue of broadcasts: at most one about each member, a newer one replaces
+ * it. Of an alive only the member is kept, and it is encoded when it is sent,
+ * since ten thousand members may be new at once.
+ */
+#define BCAST_MANY \
+	64 /* with more in the queue newcomers are sent less often, */
+#define BCAST_LEAST 2 /* but at least so often */
+
+struct bcast_queue {
+	RB_HEAD(bcast_tree, bcast) tree; /* least sent, longest, newest first */
+	unsigned n;
+	uint32_t next_id;
+	/* Encode the alive of m. Returns the length, or -1. */
+	ssize_t (*encode)(const struct member *m, uint8_t *buf, size_t cap);
+};
+
+void bcast_init(struct bcast_queue *q);
+void bcast_clear(struct bcast_queue *q);
+
+/*
+ * Queue a copy of an encoded message about m. Returns 0, or -1 when out of
+ * memory; the old message is outdated and gone in any case.
+ */
+int
+bcast_put(struct bcast_queue *q, struct member *m, const void *msg, size_t len);
+/* Queue the alive of m. */
+int bcast_put_alive(struct bcast_queue *q, struct member *m, bool newcomer);
+/* Drop the message about m, if any. */
+void bcast_drop(struct bcast_queue *q, struct member *m);
+
+/*
+ * Fill c: the least sent message first, of these the longest that fits. After
+ * `limit` transmissions a message is gone. Inside members are left out unless
+ * the receiver sees them. Returns how many were added.
+ */
+unsigned bcast_fill(
+    struct bcast_queue *q, unsigned limit, bool sees, struct msg_compound *c);
+
+/*
+ * Another member has sent the message about m. In a long queue this counts as
+ * a transmission.
+ */
+void bcast_heard(struct bcast_queue *q, struct member *m, unsigned limit);
+
+/* mult * ceil(log10(n + 1)). */
+unsigned bcast_limit(unsigned mult, unsigned n);
+
+/* earlier_run.c */
+
+#define EARLIER_PROBES_MAX 8 /* in one run of this host */
+
+struct earlier_run {
+	struct ipport at; /* the address that was probed last */
+	struct ipport told_by; /* the member that lists this host there */
+	uint32_t inc, seqno;
+	int64_t until; /* the end of the probe; NEVER: none is under way */
+	unsigned nprobes;
+	bool taken; /* a different host lives at that address */
+};
+
+/* Whose is an entry with this host's name and a different address? */
+enum entry_owner {
+	OWNER_OTHER, /* a different host has the name */
+	OWNER_SELF, /* this host had that address */
+	OWNER_UNKNOWN /* the address is being probed */
+};
+
+/* Judge such an entry, and probe its address if necessary. */
+enum entry_owner earlier_run_owner(struct swim *s, const struct ipport *at,
+    uint32_t inc, const struct slice *meta, const struct via *v);
+/* A ping for this host came. True: it is that probe, which gets no answer. */
+bool earlier_run_ping(struct swim *s, uint32_t seqno);
+void earlier_run_ack(struct swim *s, uint32_t seqno);
+/* A different host lives at that address: never send its leave again. */
+void earlier_run_taken(struct swim *s, const struct ipport *at);
+void earlier_run_tick(struct swim *s);
+
+/* duplicate_name.c */
+
+enum duplicate_name_state {
+	DUPLICATE_NONE, /* the last answer had no such entry */
+	DUPLICATE_ASKED, /* the entry's host has shown no sign of life */
+	DUPLICATE_ALIVE
+};
+
+struct duplicate_name {
+	enum duplicate_name_state state;
+	uint32_t seqno; /* of the indirect pings */
+	uint32_t inc; /* only a running host raises the entry above this */
+	int64_t until; /* silence until then makes the entry this host's own */
+};
+
+/*
+ * Judge the answer to a join at `via`. Returns OWNER_SELF if no twin is in the
+ * way, and OWNER_UNKNOWN if the join has to be repeated.
+ */
+enum entry_owner duplicate_name_judge(
+    struct swim *s, const struct ipport *via, const struct scan *scan);
+void duplicate_name_ack(struct swim *s, uint32_t seqno);
+/* A ping with this host's name has arrived. */
+void duplicate_name_pinged(struct swim *s);
+
+/* member.c */
+
+/* member.evict_class: a full table gives up lower ones first. */
+enum evict_class {
+	EVICT_NEVER,
+	EVICT_DEAD_UNSEEN,
+	EVICT_UNSEEN,
+	EVICT_DEAD,
+	EVICT_HEARD, /* but never answered: a source can be forged */
+	EVICT_CLASSES
+};
+
+TAILQ_HEAD(evict_list, member);
+
+void evict_init(struct swim *s);
+/* Move m to the list of its class, after its state has changed. */
+void evict_sort(struct swim *s, struct member *m);
+void evict_remove(struct swim *s, struct member *m);
+/* m answered, or sent a push/pull from its own address. */
+void evict_answered(struct swim *s, struct member *m);
+/* Forget one member, found without a search. False: none can be given up. */
+bool evict_one(struct swim *s);
+
+/* feed.c */
+
+/* wesher-protocol(7), Go members: 100 events at once are too many. */
+#define GO_BURST  64
+#define BURST_GAP (2 * SEC)
+#define FEEDS_MAX 256
+
+struct feeds {
+	TAILQ_HEAD(feed_list, feed) list;
+	unsigned n;
+};
+
+/* Does a state of this table need bursts for a Go member? */
+bool feed_is_needed(const struct swim *s);
+/* Ask `to` in two seconds what it still lacks. */
+void feed_add(struct swim *s, const struct ipport *to, unsigned lacked);
+bool feed_has(const struct swim *s, const struct ipport *to);
+void feed_run(struct swim *s);
+int64_t feed_deadline(const struct swim *s);
+void feed_free(struct swim *s);
+
+/* addr_conflict.c */
+
+#define FORMERS	    4 /* of this host */
+#define MOVED_MAX   64 /* other members */
+#define FORMER_TIME (300 * SEC) /* others may list an old address so long */
+
+struct former_addrs {
+	struct former {
+		struct ipport at;
+		int64_t until;
+		uint32_t inc; /* its highest known one there */
+		unsigned refuted; /* how often a higher one was listed */
+	} own[FORMERS];
+	unsigned nown;
+	int64_t tell_at; /* the next leave of an own address, at the earliest */
+	struct moved {
+		struct member *m; /* NULL: free */
+		struct ipport from;
+		uint32_t inc; /* with which it left there */
+		int64_t until;
+		int64_t retell_at; /* when to gossip its alive, or NEVER */
+	} moved[MOVED_MAX];
+	unsigned nmoved;
+};
+
+/* This host has left an address, with that incarnation. */
+void former_addr_add(struct swim *s, const struct ipport *at, uint32_t inc);
+bool former_addr_is(struct swim *s, const struct ipport *at);
+/* `to` still lists this host at `at`, with incarnation inc: send the leave. */
+void former_addr_tell(struct swim *s, const struct ipport *at, uint32_t inc,
+    const struct ipport *to);
+
+/* m left `from` with incarnation inc, and has another address. */
+void former_addr_moved(
+    struct swim *s, struct member *m, const struct ipport *from, uint32_t inc);
+/*
+ * Another member lists m at `at`. True when m moved from there; the sender is
+ * then told, if it can be without ending m at its new address.
+ */
+bool former_addr_stale(struct swim *s, const struct member *m,
+    const struct ipport *at, uint32_t inc, const struct via *v);
+void former_addr_forget(struct swim *s, const struct member *m);
+void former_addr_run(struct swim *s);
+int64_t former_addr_deadline(const struct swim *s);
+
+/* gossip.c */
+
+struct gossip {
+	int64_t phase; /* of this host's gossip interval */
+	int64_t next_at;
+};
+
+/* Send one message. */
+void gossip_send(
+    struct swim *s, const struct ipport *to, const void *msg, size_t len);
+/* Add broadcasts if `to` is the address of a member that was heard. */
+void gossip_send_full(
+    struct swim *s, const struct ipport *to, const void *msg, size_t len);
+/* The same for an answer: broadcasts are added at a limited rate. */
+void gossip_answer(
+    struct swim *s, const struct ipport *to, const void *msg, size_t len);
+
+/* Send m's alive, as it stands in the table. */
+void gossip_send_alive(
+    struct swim *s, const struct ipport *to, const struct member *m);
+/*
+ * Send an accusation of m: a suspicion by this host, which m refutes when it
+ * gets it, or (MSG_DEAD) the leave of m.
+ */
+void gossip_send_accuse(struct swim *s, const struct ipport *to,
+    const struct member *m, enum msg_type type, uint32_t inc);
+
+/* Queue an encoded message about m. */
+void gossip_message(
+    struct swim *s, struct member *m, const uint8_t *msg, size_t len);
+/* Queue m's alive. newcomer: m is new, or was dead or left. */
+void gossip_alive(struct swim *s, struct member *m, bool newcomer);
+/* Queue a suspect or dead message about m; dead from m itself is a leave. */
+void gossip_accuse(struct swim *s, struct member *m, enum msg_type type,
+    uint32_t inc, struct slice from);
+ssize_t gossip_encode_alive(const struct member *m, uint8_t *buf, size_t cap);
+/* Another member gossiped what this host has queued about m. */
+void gossip_known(struct swim *s, struct member *m);
+
+/* A packet came from this address. */
+void gossip_heard(struct swim *s, const struct ipport *from);
+/* Start the timer if something is queued. */
+void gossip_arm(struct swim *s);
+/* Send one round at once. */
+void gossip_now(struct swim *s);
+void gossip_run(struct swim *s);
+int64_t gossip_deadline(const struct swim *s);
+
+/* indirect_probe.c */
+
+#define INDIRECT_MAX 1024
+
+/* A probe that this host makes for another member. */
+struct indirect_probe {
+	TAILQ_ENTRY(indirect_probe) fifo; /* oldest first; nack_at, end rise */
+	RB_ENTRY(indirect_probe) entry;
+	uint32_t seqno; /* of this host's ping */
+	uint32_t wanted; /* of the request */
+	struct ipport to; /* where the answer goes */
+	bool nack; /* asked for and not sent yet */
+	int64_t nack_at, end;
+};
+TAILQ_HEAD(indirect_fifo, indirect_probe);
+RB_HEAD(indirect_tree, indirect_probe);
+
+struct indirect {
+	struct indirect_fifo list;
+	struct indirect_tree by_seqno;
+	struct indirect_probe *next_nack; /* the first that may owe a nack */
+	unsigned n;
+};
+
+void indirect_request(
+    struct swim *s, const struct ipport *from, const struct msg_indirect *r);
+void indirect_ack(struct swim *s, uint32_t seqno);
+void indirect_run(struct swim *s);
+int64_t indirect_deadline(const struct swim *s);
+void indirect_free(struct swim *s);
+
+/* streams.c */
+
+enum stream_use {
+	USE_PERIODIC,
+	USE_JOIN,
+	USE_QUERY, /* Nodes = 0, on behalf of the caller */
+	USE_FEED, /* Nodes = 0, to learn what a Go member lacks */
+	USE_PING
+};
+
+/* A stream that this host has opened. */
+struct stream {
+	TAILQ_ENTRY(stream) entry;
+	uint32_t id;
+	enum stream_use use;
+	struct ipport to;
+	uint32_t seqno; /* USE_PING */
+	unsigned lacked; /* USE_FEED: as in struct feed */
+};
+
+struct streams {
+	TAILQ_HEAD(stream_list, stream) list;
+	uint32_t next_id;
+};
+
+struct stream *
+stream_new(struct swim *s, enum stream_use use, const struct ipport *to);
+/* May this host open a stream to `to`? */
+bool stream_allowed(const struct swim *s, const struct ipport *to);
+/* Ping m over TCP, if that is allowed. */
+void stream_ping(struct swim *s, const struct member *m, uint32_t seqno);
+void stream_free_all(struct swim *s);
+
+/* join.c */
+
+struct joins {
+	int64_t until; /* push/pulls that bring newcomers are repeated soon */
+	unsigned learned; /* members, by the join that is being merged */
+	struct {
+		unsigned n; /* since `since` */
+		int64_t since, end, next_at;
+	} returns;
+};
+
+/* The answer to a join or query. */
+void join_reply(
+    struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
+/* An error message instead. */
+void join_refused(
+    struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
+/* A stream failed, or its answer is unusable; why is a short clause. */
+void join_failed(struct swim *s, const struct stream *st, const char *why);
+/* Have the next push/pull when the news of other joining members has spread. */
+void join_exchange_soon(struct swim *s);
+/* A member is new or back: when many are, the next push/pull comes soon. */
+void join_returned(struct swim *s);
+
+/* leave.c */
+
+#define MOVE_SILENCE SEC /* between a leave and the return elsewhere */
+#define RETURN_ASKED 3 /* push/pulls after a return */
+
+struct leave {
+	bool returns; /* under another address */
+	int64_t end, return_at;
+	struct ipaddr new_addr; /* len 0: none */
+	uint16_t new_port;
+	int64_t catch_up_at; /* push/pulls once more, or NEVER */
+};
+
+/* The leave was broadcast often enough. */
+void leave_sent(struct swim *s);
+void leave_run(struct swim *s);
+
+/* merge.c */
+
+/* The error with which a member answers the join of a host whose name is taken. */
+#define NEW_NAME_REFUSAL \
+	"the name of this host is taken, in a different letter case"
+
+/* Is this state, which is well formed, the join of a host whose name is taken? */
+bool new_name_refuses_join(struct swim *s, const uint8_t *body, size_t len);
+
+/* pick.c */
+
+#define PICK_MAX 16 /* gossip_fanout and indirect_checks at most */
+
+/*
+ * Up to k different random members for which want() holds, never this host
+ * and not `except`. Returns how many.
+ */
+unsigned pick_members(struct swim *s, unsigned k,
+    bool (*want)(const struct swim *, const struct member *),
+    const struct member *except, struct member **out);
+/*
+ * The same of alive members that were heard; if there are none, one alive
+ * member that was not.
+ */
+unsigned pick_alive(struct swim *s, unsigned k, const struct member *except,
+    struct member **out);
+bool pick_is_alive(const struct swim *s, const struct member *m);
+/* Alive and heard: wesher-protocol(7) says why other members get few packets. */
+bool pick_is_heard(const struct swim *s, const struct member *m);
+
+/* probe.c */
+
+/* This host's probes: one at a time. */
+struct probe {
+	struct member *m; /* NULL: no probe is under way */
+	uint32_t seqno, incarnation;
+	int64_t sent_at, indirect_at, end;
+	bool indirect; /* other members were asked to probe it */
+	bool rerouted; /* its path has changed, so its time means nothing */
+	bool by_open; /* one of them is no inside member */
+	unsigned asked, nacks; /* nacks expected and received */
+	unsigned index; /* of the next target, in the table's order */
+	int64_t next_at;
+};
+
+void probe_run(struct swim *s);
+int64_t probe_deadline(const struct swim *s);
+/* told: what came with it. */
+void probe_ack(struct swim *s, uint32_t seqno, const struct slice *told);
+void probe_nack(struct swim *s, uint32_t seqno);
+/* The member is about to be freed. */
+void probe_forget(struct swim *s, struct member *m);
+/* Answer a ping. */
+void
+probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p);
+void probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno);
+/* Encode a ping for m. Returns its length. */
+size_t probe_encode_ping(const struct swim *s, uint32_t seqno,
+    const struct member *m, uint8_t buf[MESSAGE_MAX]);
+/* Where to answer a ping that names a source address and came from `from`. */
+void probe_reply_to(const struct swim *s, const struct slice *addr,
+    uint16_t port, const struct ipport *from, struct ipport *out);
+
+/* pushpull_digest.c */
+
+/* The request that waits for its reply. */
+struct digest {
+	int64_t until; /* NEVER: there is none */
+	struct ipport to;
+	struct digest_message sent;
+};
+
+/* Send m a digest. A push/pull follows unless m answers with an equal one.
+ * Returns false if only a push/pull will do. */
+bool digest_start(struct swim *s, const struct member *m);
+void digest_recv(
+    struct swim *s, const struct ipport *from, const struct digest_message *d);
+void digest_run(struct swim *s);
+
+/* pushpull.c */
+
+struct pushpull {
+	int64_t next_at;
+	bool
+	    urgent; /* swim_exchange() has asked for it: send no digest first */
+	struct digest digest;
+	const struct member *asker; /* who gets the state that is being built */
+	bool hides; /* the other side does not see inside members */
+};
+
+/*
+ * Exchange states with m. A query comes first, and then only what m lacks, if
+ * the table is large and m is a Go member or `query` is set.
+ */
+void pushpull_start(struct swim *s, const struct member *m, bool query);
+/* The same with up to k random members (PICK_MAX at most). */
+void pushpull_start_some(struct swim *s, unsigned k, bool query);
+/* Send a state to `to`. NULL when out of memory. */
+struct stream *pushpull_send(struct swim *s, const struct ipport *to,
+    enum stream_use use, enum state_part part, bool join);
+/* The answer to a push/pull that is no join. */
+void pushpull_reply(
+    struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
+/* The request of another member. Returns 0, or -1 when it is malformed. */
+int pushpull_request(struct swim *s, const struct ipport *from,
+    const uint8_t *body, size_t len, uint8_t **reply, size_t *replylen);
+
+#define NEWCOMERS_FEW 8
+
+struct newcomers {
+	struct ipport known[NEWCOMERS_FEW]; /* members to be told */
+	unsigned n;
+	int64_t at; /* not before */
+};
+
+/* The other alive members, if they are few; else 0. */
+unsigned
+newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW]);
+/* A push/pull of `sender` brought several members: tell those n. */
+void newcomers_came(struct swim *s, const struct ipport *known, unsigned n,
+    const struct ipport *sender);
+void newcomers_run(struct swim *s);
+int64_t newcomers_deadline(const struct swim *s);
+
+/* ratelimit.c */
+
+/*
+ * In an idle mesh of any size a member gets about five pings a minute, and is
+ * asked to probe another one only when a probe failed. All limits are far
+ * above that. Rates are per second.
+ */
+#define LIMIT_SLOTS	    256 /* shared by addresses, by a keyed hash */
+#define LIMIT_STRANGER	    50 /* acks to addresses of no member */
+#define LIMIT_CLAIMED	    8 /* acks to an address that sent no ping */
+#define LIMIT_FILLED	    16 /* answers that carry broadcasts */
+#define LIMIT_INDIRECT	    64 /* probes for other members, */
+#define LIMIT_ASKER	    4 /* and for one of them */
+#define LIMIT_UNHEARD	    1 /* gossip packets to members never heard */
+#define LIMIT_UNHEARD_BYTES 400
+#define LIMIT_DIGESTS	    4 /* answers to digests: each hashes the table */
+#define LIMIT_CORRECTIONS   16 /* answers to outdated accusations */
+
+struct limits {
+	struct bucket stranger, filled, relays, unheard, digests, corrections;
+	struct bucket *claimed, *asker; /* LIMIT_SLOTS each, once needed */
+};
+
+void limit_init(struct limits *l);
+void limit_free(struct limits *l);
+/* May a ping seen from `from` be answered to `to`? */
+bool limit_answer(
+    struct swim *s, const struct ipport *from, const struct ipport *to);
+/* May the answer carry broadcasts? */
+bool limit_filled(struct swim *s);
+/* May this host probe a member for `from`? */
+bool limit_indirect(struct swim *s, const struct ipport *from);
+/* May a member that was never heard get gossip? */
+bool limit_unheard(struct swim *s);
+/* May a digest be answered? */
+bool limit_digest(struct swim *s);
+/* May an outdated accusation be answered? */
+bool limit_correction(struct swim *s);
+
+/* refute.c */
+
+/* The ceiling of incarnations: wesher-protocol(7), Incarnations. */
+#define INCARNATION_MAX 0xF0000000u
+/*
+ * A running member raises its incarnation by at most one a second, so other
+ * members are not believed about a leap of more than this.
+ */
+#define INCARNATION_JUMP 4096u
+#define REFUTE_GAP	 SEC /* between two bursts of refutations */
+#define REFUTE_AGAIN	 (10 * SEC) /* sooner: unicast to many members */
+#define REFUTE_TOLD	 64
+#define REFUTE_ASK	 (10 * SEC) /* between two questions about a leap */
+
+struct refute {
+	int64_t last_at; /* the last burst */
+	int64_t at; /* a burst that was put off, or NEVER */
+	uint32_t inc; /* what it refutes */
+	struct ipport to;
+	int64_t ask_at; /* the next question about a leap, at the earliest */
+	bool blamed; /* refuting has cost health since the last probe */
+};
+
+/* An alive with this host's name. */
+void refute_alive(struct swim *s, const struct msg_alive *a,
+    const struct ipport *addr, const struct via *v);
+/* A suspicion, death or leave of this host, or a newer alive. */
+void refute_accusation(struct swim *s, uint32_t inc, const struct via *v);
+void refute_run(struct swim *s);
+
+/* suspicion.c */
+
+struct suspicions {
+	RB_HEAD(suspicion_tree, suspicion) tree; /* by deadline */
+	struct suspicion *first; /* asked for after each packet */
+	uint64_t next_id;
+	unsigned n;
+};
+
+/* mult * max(1, log10 n) * interval, in us. */
+int64_t suspect_min(unsigned mult, unsigned n, int64_t interval);
+/* max - (max - min) * log(c + 1) / log(k + 1), never below min; min if !k. */
+int64_t suspect_timeout(unsigned c, unsigned k, int64_t min, int64_t max);
+
+/*
+ * Set m->suspicion. from is the hash of the first accuser, which cannot confirm
+ * it. Returns 0, or -1 when out of memory.
+ */
+int suspect_start(struct suspicions *s, struct member *m, uint64_t from,
+    unsigned k, int64_t min, int64_t max, int64_t now);
+/* True when a new accuser brought the deadline nearer. */
+bool suspect_confirm(struct suspicions *s, struct suspicion *sp, uint64_t from);
+/* End m's suspicion, if any. */
+void suspect_stop(struct suspicions *s, struct member *m);
+
+/* The first deadline, INT64_MAX when there is none. */
+int64_t suspect_deadline(const struct suspicions *s);
+/* The suspect whose time is over at now, or NULL. */
+struct member *suspect_due(const struct suspicions *s, int64_t now);
+void suspect_free(struct suspicions *s);
+
+/* unconfirmed.c */
+
+#define UNCONFIRMED_WAIT (2 * SEC) /* for a refutation */
+#define UNCONFIRMED_GAP	 SEC /* between two reports shown to one member */
+#define TELL_GAP	 (SEC / 4) /* between two answers to one member */
+
+struct unconfirmed_list {
+	TAILQ_HEAD(unconfirmed_tailq, unconfirmed) list;
+	int64_t at; /* when the first is due, or to be shown */
+};
+
+/* Others say that m has new metadata, or that it died or left. */
+void
+unconfirmed_alive(struct swim *s, struct member *m, const struct msg_alive *a);
+void unconfirmed_dead(
+    struct swim *s, struct member *m, uint32_t inc, const struct slice *from);
+/*
+ * Others say that m has another address. True when m is also said to have
+ * died or left, so that this may be its return.
+ */
+bool unconfirmed_elsewhere(
+    struct swim *s, struct member *m, const struct msg_alive *a);
+/* Send the waiting end of m to a member that still has m as alive. */
+void
+unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v);
+/*
+ * Ask m for its incarnation: others name one that is too far ahead to be
+ * believed, but a liar may have driven m there.
+ */
+void unconfirmed_ask(struct swim *s, struct member *m);
+/* m has changed: drop the reports that are outdated. */
+void unconfirmed_settle(struct swim *s, struct member *m);
+/* May m be sent a report about itself? Counts it as sent. */
+bool unconfirmed_may_show(struct swim *s, struct member *m);
+/* The record of m, made if there is none; NULL when out of memory. */
+struct unconfirmed *unconfirmed_of(struct swim *s, struct member *m);
+
+void unconfirmed_forget(struct swim *s, struct member *m);
+void unconfirmed_run(struct swim *s);
+int64_t unconfirmed_deadline(const struct swim *s);
+void unconfirmed_free(struct swim *s);
+
+/* swim.c */
+
+#define SEC 1000000LL /* us */
 
 enum swim_mode {
 	SWIM_RUN,
@@ -53,10 +886,10 @@ struct swim {
 	enum swim_name (*judge_name)(void *arg, const struct swim_new_name *n);
 	void *judge_arg;
 	unsigned max_members;
-	struct ipnet inside;
+	struct ipnet overlay;
 	unsigned ninside; /* members, with this host */
-	uint32_t hello; /* random: see inside.c */
-	struct bucket spread; /* the limit of inside_spread() */
+	uint32_t hello; /* random: see behind_nat.c */
+	struct bucket spread; /* the limit of behind_nat_spread() */
 	struct msg_scratch *scratch;
 
 	int64_t now;
@@ -88,7 +921,7 @@ struct swim {
 	struct refute refute;
 	struct streams streams;
 	struct suspicions suspects;
-	struct twin twin;
+	struct duplicate_name duplicate_name;
 	struct unconfirmed_list unconfirmed;
 };
 

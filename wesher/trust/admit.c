@@ -7,16 +7,17 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/lib/event.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/trust/trust.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
+#include "wesher/trust/trust_int.h"
 
 /* Of two hosts with one name, the one with the later admission counts. A ticket gives
  * way to any other admission. */
 static int64_t
 admission_rank(const struct trust *trust, struct record *claim)
 {
-	if (standing_of(trust, claim) != STANDING_ADMITTED)
+	if (admission_status_of(trust, claim) != HOST_ADMITTED)
 		return -1;
 	return claim->sig.kind == RECORD_BY_TICKET ? 0 : claim->sig.time;
 }
@@ -54,7 +55,7 @@ admit_is_signed(const struct trust *trust, const struct member *mb)
 	if (trust->admins.n == 0)
 		return true;
 	claim_of_member(mb, &claim);
-	return standing_of(trust, &claim) == STANDING_ADMITTED;
+	return admission_status_of(trust, &claim) == HOST_ADMITTED;
 }
 
 bool
@@ -76,7 +77,7 @@ admit_follow_chain(struct trust *trust, struct member *mb)
 	if (trust->admins.n == 0 || mb->is_self)
 		return;
 	claim_of_member(mb, &claim);
-	mb->chain = standing_chain_digest(trust, &claim);
+	mb->chain = admission_chain_digest(trust, &claim);
 	if (before != 0 && before != mb->chain)
 		peers_resend(trust->self->peers, trust->self->now, mb);
 }
@@ -89,7 +90,7 @@ admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
 	if (trust->admins.n == 0)
 		return true;
 	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
-	return standing_is_enough(trust, standing_of(trust, &claim));
+	return admission_is_enough(trust, admission_status_of(trust, &claim));
 }
 
 static void
@@ -137,14 +138,14 @@ note_doomed(void *arg, const struct known_host *h)
 	struct record claim = h->claim;
 	const struct record *r = record_set_name(
 	    &d->trust->mesh->records, claim.name);
-	enum standing s;
+	enum admission_status s;
 	char **more;
 
-	if (h->is_self ||
-	    standing_is_enough(d->trust, s = standing_of(d->trust, &claim)))
+	if (h->is_self || admission_is_enough(d->trust,
+			      s = admission_status_of(d->trust, &claim)))
 		return;
 	if (h->member == NULL &&
-	    (s != STANDING_EXPELLED ||
+	    (s != HOST_EXPELLED ||
 		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
 		return;
 	if (h->member == NULL)
@@ -181,7 +182,7 @@ admit_prune(struct trust *trust, int64_t now)
 
 	if (trust->admins.n == 0)
 		return;
-	standing_each_host(trust, note_doomed, &d);
+	admission_each_host(trust, note_doomed, &d);
 	removes = d.n > 0;
 	while (d.n > 0) {
 		remove_host(trust, now, d.names[--d.n]);
@@ -191,7 +192,7 @@ admit_prune(struct trust *trust, int64_t now)
 	prune_adopted(trust);
 	/* A join through a host that was expelled has reached no member. */
 	if (removes && trust->join->seeds != NULL &&
-	    swim_living(trust->self->swim) < 2)
+	    swim_online(trust->self->swim) < 2)
 		seeds_restart(trust->join->seeds, now, true);
 }
 
@@ -220,31 +221,31 @@ admit_announcement(struct trust *trust, const struct slice *name,
 {
 	struct event_news news = {.kind = EVENT_REFUSED, .level = LOG_L_WARN};
 	struct record claim;
-	enum standing s;
+	enum admission_status s;
 
 	if (trust->conf->admission == ADMISSION_OFF)
 		return true;
 	claim_of_meta(
 	    (const char *)name->p, name->len, meta->p, meta->len, &claim);
-	s = standing_of_announcer(trust, &claim);
+	s = admission_status_of_announcer(trust, &claim);
 	news.member = claim.name;
-	news.why = standing_reason(s);
-	if (s == STANDING_ADMITTED) {
+	news.why = admission_status_reason(s);
+	if (s == HOST_ADMITTED) {
 		note_admission(trust, &claim);
 		if (announcement_valid(at, meta->p, meta->len))
 			return true;
 		news.why = "it has not signed this announcement";
-		s = STANDING_UNSIGNED;
+		s = HOST_UNSIGNED;
 	}
-	if (standing_is_enough(trust, s)) {
+	if (admission_is_enough(trust, s)) {
 		log_warnx("%s is a member, although %s (--admission warn)"
 			  "\tevent=unadmitted member=%s",
 		    claim.name, news.why, claim.name);
 		return true;
 	}
 	/* Until its first exchange a new host may lack the id of the mesh. */
-	if (s == STANDING_UNSIGNED && claim.sig.kind != RECORD_NONE &&
-	    claim.sig.kind != RECORD_OLD_ADMISSION && !trust->mesh->has_id)
+	if (s == HOST_UNSIGNED && claim.sig.kind != RECORD_NONE &&
+	    claim.sig.kind != RECORD_V1_ADMISSION && !trust->mesh->has_id)
 		news.level = LOG_L_INFO;
 	trust->admit.has_refused = true;
 	event_sayf(&news, "%s refused: %s", claim.name, news.why);

@@ -5,9 +5,8 @@
 
 #include <sodium.h>
 
-#include "common/base64.h"
 #include "common/log.h"
-#include "wesher/trust/trust.h"
+#include "wesher/trust/trust_int.h"
 
 /* An admission of the old format with a later time could not be expelled. */
 #define CLOCK_SKEW_MAX_S 86400
@@ -52,18 +51,18 @@ admit_sign(
 		trust->state->serial = serial;
 }
 
-enum standing
-admit_own_standing(const struct trust *trust)
+enum admission_status
+admit_own_status(const struct trust *trust)
 {
 	struct record claim;
-	enum standing s;
+	enum admission_status s;
 
 	if (trust->admins.n == 0)
-		return STANDING_ADMITTED;
+		return HOST_ADMITTED;
 	claim_of_self(trust, &claim);
-	s = standing_of(trust, &claim);
-	return s == STANDING_ADMITTED || s == STANDING_UNSIGNED
-		   ? (trust->admit.refused != STANDING_ADMITTED
+	s = admission_status_of(trust, &claim);
+	return s == HOST_ADMITTED || s == HOST_UNSIGNED
+		   ? (trust->admit.refused != HOST_ADMITTED
 			     ? trust->admit.refused
 			     : s)
 		   : s;
@@ -76,7 +75,7 @@ admit_self_is_signed(const struct trust *trust)
 
 	claim_of_self(trust, &claim);
 	return trust->admins.n == 0 ||
-	       standing_of(trust, &claim) == STANDING_ADMITTED;
+	       admission_status_of(trust, &claim) == HOST_ADMITTED;
 }
 
 bool
@@ -87,14 +86,14 @@ admit_self_signs(const struct trust *trust)
 }
 
 static void
-log_standing(const struct trust *trust, enum standing s)
+log_admission_status(const struct trust *trust, enum admission_status s)
 {
 	const char *name = trust->self->name;
 
-	if (s == STANDING_ADMITTED)
+	if (s == HOST_ADMITTED)
 		log_info(
 		    "this host is admitted\tevent=admitted member=%s", name);
-	else if (s == STANDING_UNSIGNED)
+	else if (s == HOST_UNSIGNED)
 		log_warnx("this host is not admitted, so members with "
 			  "--admission require ignore it: pass the line of "
 			  "`wesher request` to `wesher admit`"
@@ -104,35 +103,35 @@ log_standing(const struct trust *trust, enum standing s)
 		log_warnx(
 		    "this host is not admitted: %s; it needs a new invitation"
 		    "\tevent=unadmitted member=%s",
-		    standing_reason(s), name);
+		    admission_status_reason(s), name);
 }
 
 void
 admit_prepare(struct trust *trust)
 {
-	const enum standing s = admit_own_standing(trust);
+	const enum admission_status s = admit_own_status(trust);
 
-	trust->admit.standing = s;
+	trust->admit.status = s;
 	if (trust->admins.n == 0 && admit_self_signs(trust) &&
 	    !trust->conf->admission_is_given)
 		log_warnx("this host was admitted to a mesh, but runs without "
 			  "admission: any host with the cluster key gets a "
 			  "tunnel; give --admin-key, or --admission off");
-	if (s != STANDING_ADMITTED && !invite_is_pending(trust))
-		log_standing(trust, s);
+	if (s != HOST_ADMITTED && !invite_is_pending(trust))
+		log_admission_status(trust, s);
 }
 
 void
-admit_follow_standing(struct trust *trust, int64_t now)
+admit_follow_status(struct trust *trust, int64_t now)
 {
-	const enum standing s = admit_own_standing(trust);
+	const enum admission_status s = admit_own_status(trust);
 
-	if (s == trust->admit.standing)
+	if (s == trust->admit.status)
 		return;
-	trust->admit.standing = s;
-	if (s == STANDING_ADMITTED || !invite_is_pending(trust))
-		log_standing(trust, s);
-	if (s != STANDING_ADMITTED || trust->mesh->needs_key)
+	trust->admit.status = s;
+	if (s == HOST_ADMITTED || !invite_is_pending(trust))
+		log_admission_status(trust, s);
+	if (s != HOST_ADMITTED || trust->mesh->needs_key)
 		return;
 	swim_announce_all(trust->self->swim, now);
 	/* Join again: members ignored this host while it was not admitted. */
@@ -145,8 +144,8 @@ static void
 announce_admission(struct trust *trust)
 {
 	/* Unlike a ticket, an admission takes a name that is in use. */
-	if (trust->admit.refused == STANDING_NAME_IN_USE)
-		trust->admit.refused = STANDING_ADMITTED;
+	if (trust->admit.refused == HOST_NAME_IN_USE)
+		trust->admit.refused = HOST_ADMITTED;
 	self_save(trust->self, SAVE_NOW);
 	self_announce(trust->self);
 }
@@ -163,48 +162,48 @@ admit_follow_records(struct trust *trust, int64_t now)
 	    memcmp(&r->sig, &m->own.sig, sizeof(r->sig)) != 0) {
 		/* Members know a new identity only by a new join. */
 		if (invite_take_identity(trust, &r->subject))
-			trust->admit.standing = STANDING_UNSIGNED;
+			trust->admit.status = HOST_UNSIGNED;
 		if (memcmp(&r->subject, &trust->self->id, sizeof(r->subject)) ==
 		    0) {
 			m->own = *r;
-			*old = record_twin(r);
+			*old = record_v1_admission(r);
 			announce_admission(trust);
 		}
 	}
-	admit_follow_standing(trust, now);
+	admit_follow_status(trust, now);
 	if (trust->admit.has_refused && trust->mesh->has_id) {
 		trust->admit.has_refused = false;
-		door_rejoin(trust, now);
+		enrolment_rejoin(trust, now);
 	}
 }
 
 void
-admit_recv_standing(struct trust *trust, const struct sync_message *reply)
+admit_recv_status(struct trust *trust, const struct sync_message *reply)
 {
-	const enum standing s = reply->standing;
+	const enum admission_status s = reply->status;
 
 	trust->admit.name_alive = reply->name_alive;
-	trust->admit.was_accepted |= s == STANDING_ADMITTED;
+	trust->admit.was_accepted |= s == HOST_ADMITTED;
 	/* A host with living members ignores a refusal, which may come from a different mesh.
 	 * But a host with new keys has living members although they refuse its name. */
-	if (swim_living(trust->self->swim) > 1 && s != STANDING_ADMITTED &&
-	    (s != STANDING_NAME_IN_USE || trust->admit.was_accepted))
+	if (swim_online(trust->self->swim) > 1 && s != HOST_ADMITTED &&
+	    (s != HOST_NAME_IN_USE || trust->admit.was_accepted))
 		return;
-	trust->admit.refused = s == STANDING_TICKET_EXPIRED ||
-				       s == STANDING_NAME_IN_USE ||
-				       s == STANDING_OTHER_MESH
+	trust->admit.refused = s == HOST_TICKET_EXPIRED ||
+				       s == HOST_NAME_IN_USE ||
+				       s == HOST_OF_OTHER_MESH
 				   ? s
-				   : STANDING_ADMITTED;
-	admit_follow_standing(trust, trust->self->now);
+				   : HOST_ADMITTED;
+	admit_follow_status(trust, trust->self->now);
 }
 
 void
-admit_accept_old(struct trust *trust, int64_t now, const struct admission *a)
+admit_accept_v1(struct trust *trust, int64_t now, const struct admission *a)
 {
 	trust->state->admission = *a;
-	trust->admit.standing = STANDING_UNSIGNED;
+	trust->admit.status = HOST_UNSIGNED;
 	announce_admission(trust);
-	admit_follow_standing(trust, now);
+	admit_follow_status(trust, now);
 }
 
 const char *
@@ -226,7 +225,7 @@ admit_name_is_free(struct trust *trust, char *reply, size_t len)
 	if (!trust->admit.name_alive)
 		return true;
 	/* The next try should see the present state. */
-	door_ask_again(trust);
+	enrolment_ask_again(trust);
 	snprintf(reply, len,
 	    "a different host is a living member as %s: rename this host, or "
 	    "replace that one with --replace",
@@ -261,15 +260,15 @@ check_own_admission(
 		return NULL;
 	if (!admission_valid(&trust->admins, a, &id, name, strlen(name)))
 		return "no key of --admin-key has signed it";
-	if (trust->mesh->old_format_ended)
+	if (trust->mesh->v1_ended)
 		return "it has the old format, which this mesh has ended: "
 		       "upgrade wesher where `wesher admit` runs, and give it "
 		       "the whole request";
 	if (a->time > self_wall(trust->self) + CLOCK_SKEW_MAX_S)
 		return "its time is more than a day ahead: check the clock "
 		       "here and where `wesher admit` runs";
-	record_from_old(&claim, a, &id, name, strlen(name));
-	if (standing_of(trust, &claim) != STANDING_ADMITTED)
+	record_from_v1(&claim, a, &id, name, strlen(name));
+	if (admission_status_of(trust, &claim) != HOST_ADMITTED)
 		return "a later expulsion or admission has ended it: begin "
 		       "again with `wesher request`";
 	return NULL;
@@ -289,7 +288,7 @@ admit_command(
 	}
 	if (!replace && !admit_name_is_free(trust, reply, len))
 		return false;
-	admit_accept_old(trust, now, &a);
+	admit_accept_v1(trust, now, &a);
 	snprintf(reply, len, "%s is admitted", trust->self->name);
 	return true;
 }

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "wesher/lib/name_list.h"
-#include "wesher/trust/trust.h"
+#include "wesher/lib/lib.h"
+#include "wesher/trust/trust_int.h"
 
 #define RESEND_INTERVAL (500 * US_PER_MS)
 #define ANSWER_MAX	1800
@@ -54,7 +54,7 @@ count_members(struct trust *trust, struct tally *y, bool resend)
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
-		if (!is_other_living_member(mb))
+		if (!is_other_online_member(mb))
 			continue;
 		(void)meta_decode(member_meta(mb), mb->metalen, &meta);
 		if (!(meta.caps & META_ADMITS)) {
@@ -138,7 +138,7 @@ static bool
 answer_removal(struct trust *trust, int64_t now, const struct waiting *w)
 {
 	const bool is_host = w->about.sig.kind == RECORD_EXPULSION ||
-			     w->about.sig.kind == RECORD_OLD_EXPULSION;
+			     w->about.sig.kind == RECORD_V1_EXPULSION;
 	char text[ANSWER_MAX] = "";
 	struct tally y;
 	bool alone;
@@ -194,7 +194,7 @@ answer_admission(struct trust *trust, int64_t now, const struct waiting *w)
 	if (!has_come && now < w->until)
 		return false;
 	if (mb != NULL && mb->is_self &&
-	    trust->admit.refused == STANDING_OTHER_MESH) {
+	    trust->admit.refused == HOST_OF_OTHER_MESH) {
 		self_command_done(trust->self, w->id, false,
 		    "the members refuse this host, since it has the records of "
 		    "a different mesh: start it with --init and begin again, "

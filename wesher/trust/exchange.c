@@ -8,7 +8,7 @@
 
 #include <sodium.h>
 
-#include "wesher/trust/trust.h"
+#include "wesher/trust/trust_int.h"
 
 /* A ticket that was made later than this shows that a clock is wrong. */
 #define CLOCK_SKEW_MAX_S 86400
@@ -16,7 +16,7 @@
 /* The other side of an exchange. */
 struct partner {
 	struct record claim;
-	enum standing standing;
+	enum admission_status status;
 	bool may_read; /* all records, not only those about itself */
 };
 
@@ -24,7 +24,7 @@ void
 exchange_init(struct exchange *x)
 {
 	x->by_members = (struct bucket){.rate = 100, .burst = 200};
-	x->by_door = (struct bucket){.rate = 20, .burst = 200};
+	x->uses_enrolment_key = (struct bucket){.rate = 20, .burst = 200};
 }
 
 bool
@@ -32,10 +32,10 @@ exchange_has_room(struct trust *trust, int64_t now)
 {
 	struct exchange *x = &trust->exchange;
 
-	return trust->admins.n > 0 &&
-	       bucket_take(
-		   keyring_by_present_key(trust) ? &x->by_members : &x->by_door,
-		   now / US_PER_MS);
+	return trust->admins.n > 0 && bucket_take(keyring_by_present_key(trust)
+						      ? &x->by_members
+						      : &x->uses_enrolment_key,
+					  now / US_PER_MS);
 }
 
 /* The records that this host offers: its set, then the expulsions of the old format. */
@@ -54,7 +54,7 @@ offer(const struct trust *trust, size_t i, struct record *buf)
 	if (i < s->n)
 		return s->v[i];
 	e = &trust->state->expelled.v[i - s->n];
-	record_from_old(buf, &e->by, &identity_none, e->name, strlen(e->name));
+	record_from_v1(buf, &e->by, &identity_none, e->name, strlen(e->name));
 	return e->is_foreign ? NULL : buf;
 }
 
@@ -119,7 +119,7 @@ may_give(const struct partner *to, const struct record *r)
 	if (to->may_read || r->sig.kind == RECORD_SUCCESSION)
 		return true;
 	if (r->sig.kind == RECORD_UPGRADE)
-		return to->standing == STANDING_OLD_FORMAT;
+		return to->status == HOST_HAS_V1_SIGNATURE;
 	if (r->sig.kind == RECORD_TICKET || r->sig.kind == RECORD_TICKET_END)
 		return to->claim.sig.kind == RECORD_BY_TICKET &&
 		       to->claim.sig.number == ticket_id(r->subject.signing);
@@ -136,7 +136,7 @@ pick_records(const struct trust *trust, const struct partner *to,
 	struct record buf;
 	size_t i, len = 0;
 
-	for (i = 0; b != NULL && to->standing != STANDING_OTHER_MESH &&
+	for (i = 0; b != NULL && to->status != HOST_OF_OTHER_MESH &&
 		    i < offered(trust);
 	     i++)
 		if ((r = offer(trust, i, &buf)) != NULL && may_give(to, r) &&
@@ -169,7 +169,7 @@ finish(struct trust *trust, struct sync_message *m, const struct partner *to,
 	prove_pass(mesh->pass, &m->sender.subject, m->pass_proof);
 	if (to != NULL && to->may_read)
 		memcpy(m->pass, mesh->pass, MESH_PASS_LEN);
-	if (to != NULL && to->standing == STANDING_ADMITTED)
+	if (to != NULL && to->status == HOST_ADMITTED)
 		m->has_key = key_rotation_offer(trust, &m->key);
 	b = sync_message_put(m, trust->self->signing_secret,
 	    to != NULL ? to->claim.subject.signing : NULL, len);
@@ -248,8 +248,7 @@ take(struct trust *trust, int64_t now, const struct sync_message *m,
 	struct membership *mesh = trust->mesh;
 	const bool by_present_key = keyring_by_present_key(trust);
 
-	*p = (struct partner){
-	    .claim = m->sender, .standing = STANDING_OTHER_MESH};
+	*p = (struct partner){.claim = m->sender, .status = HOST_OF_OTHER_MESH};
 	if (m->has_mesh && mesh->has_id &&
 	    memcmp(m->mesh, mesh->id, MESH_ID_LEN) != 0)
 		return;
@@ -258,12 +257,12 @@ take(struct trust *trust, int64_t now, const struct sync_message *m,
 		;
 	(void)learn_records(trust, &m->records, false);
 	records_settle(trust, now);
-	p->standing = standing_of_newcomer(trust, &p->claim);
-	if (p->standing == STANDING_ADMITTED && has_expired_ticket(trust, p, m))
-		p->standing = STANDING_TICKET_EXPIRED;
-	p->may_read = p->standing == STANDING_ADMITTED ||
-		      (by_present_key && p->standing != STANDING_EXPELLED &&
-			  p->standing != STANDING_TICKET_ENDED);
+	p->status = admission_status_of_newcomer(trust, &p->claim);
+	if (p->status == HOST_ADMITTED && has_expired_ticket(trust, p, m))
+		p->status = HOST_TICKET_EXPIRED;
+	p->may_read = p->status == HOST_ADMITTED ||
+		      (by_present_key && p->status != HOST_EXPELLED &&
+			  p->status != HOST_TICKET_ENDED);
 	if (!p->may_read || !m->boxed)
 		return;
 	if (!m->has_mesh)
@@ -273,7 +272,7 @@ take(struct trust *trust, int64_t now, const struct sync_message *m,
 		memcpy(mesh->pass, m->pass, MESH_PASS_LEN);
 		self_save(trust->self, SAVE_SOON);
 	}
-	if (m->has_key && p->standing == STANDING_ADMITTED)
+	if (m->has_key && p->status == HOST_ADMITTED)
 		key_rotation_recv_exchanged(trust, now, p->claim.name, &m->key);
 }
 
@@ -292,7 +291,7 @@ is_name_alive(const struct trust *trust, const struct partner *p,
 	claim_of_member(mb, &holder);
 	return memcmp(&holder.subject, &p->claim.subject,
 		   sizeof(holder.subject)) != 0 &&
-	       standing_of(trust, &holder) == STANDING_ADMITTED;
+	       admission_status_of(trust, &holder) == HOST_ADMITTED;
 }
 
 uint8_t *
@@ -305,8 +304,8 @@ exchange_answer(struct trust *trust, int64_t now, const struct ipport *from,
 	struct partner p;
 
 	take(trust, now, request, &p);
-	trust->door.is_informed |= request->boxed;
-	m.standing = (uint8_t)p.standing;
+	trust->enrolment.is_informed |= request->boxed;
+	m.status = (uint8_t)p.status;
 	m.name_alive = p.may_read && is_name_alive(trust, &p, from);
 	own = own_ids(trust, &own_list);
 	its = copy_ids(&request->ids, NULL, &its_list);
@@ -330,7 +329,7 @@ lacks_secrets(struct trust *trust, const struct partner *p,
 	if (p->may_read && !reply->has_mesh &&
 	    memcmp(reply->mesh, trust->mesh->id, MESH_ID_LEN) != 0)
 		return true;
-	return p->standing == STANDING_ADMITTED &&
+	return p->status == HOST_ADMITTED &&
 	       key_rotation_differs(trust, reply->has_key ? &reply->key : NULL);
 }
 
@@ -344,7 +343,7 @@ exchange_continue(struct trust *trust, int64_t now,
 	struct partner p;
 
 	take(trust, now, reply, &p);
-	admit_recv_standing(trust, reply);
+	admit_recv_status(trust, reply);
 	if ((lacked = copy_ids(&reply->ids, NULL, &lacked_list)) != NULL &&
 	    (records = pick_records(
 		 trust, &p, &lacked_list, true, &m.records)) != NULL &&

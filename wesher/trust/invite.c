@@ -9,10 +9,9 @@
 #include <jansson.h>
 #include <sodium.h>
 
-#include "common/base64.h"
 #include "common/log.h"
-#include "wesher/lib/json_text.h"
-#include "wesher/trust/trust.h"
+#include "wesher/lib/lib.h"
+#include "wesher/trust/trust_int.h"
 
 /* A host that has an admission still requests a new one for this long after its
  * start, because it may have been expelled. */
@@ -119,17 +118,18 @@ invite_is_pending(const struct trust *trust)
 }
 
 bool
-invite_asks_at_door(const struct trust *trust)
+invite_uses_enrolment(const struct trust *trust)
 {
 	return trust->invite.is_pending && trust->mesh->has_id;
 }
 
 size_t
-invite_guest_request(const struct trust *trust, uint8_t b[GUEST_REQUEST_MAX])
+invite_invitee_request(
+    const struct trust *trust, uint8_t b[INVITEE_REQUEST_MAX])
 {
 	const struct invite_request r = own_request(trust);
 
-	return guest_request_put(&r, trust->conf->invitation.by, b);
+	return invitee_request_put(&r, trust->conf->invitation.by, b);
 }
 
 bool
@@ -239,7 +239,7 @@ invite_recv_request(struct trust *trust, const struct ipport *from,
 }
 
 const struct record *
-invite_recv_guest(struct trust *trust, const struct ipport *from,
+invite_recv_invitee(struct trust *trust, const struct ipport *from,
     const struct invite_request *r, const char *by)
 {
 	const struct record *admission = record_set_name(
@@ -263,13 +263,13 @@ invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a)
 {
 	struct identity id;
 
-	if (!trust->invite.is_pending || trust->mesh->old_format_ended)
+	if (!trust->invite.is_pending || trust->mesh->v1_ended)
 		return;
 	id = invited_identity(trust);
 	if (admission_valid(&trust->admins, a, &id, trust->self->name,
 		strlen(trust->self->name)) &&
 	    invite_take_identity(trust, &id))
-		admit_accept_old(trust, now, a);
+		admit_accept_v1(trust, now, a);
 }
 
 void
@@ -277,14 +277,14 @@ invite_deliver(struct trust *trust, const struct record *r)
 {
 	struct invited_host *h;
 
-	if (r->sig.kind != RECORD_ADMISSION || !r->sig.has_twin)
+	if (r->sig.kind != RECORD_ADMISSION || !r->sig.has_v1_sig)
 		return;
 	for (h = trust->invite.host; h < trust->invite.host + INVITED_HOSTS_MAX;
 	     h++)
 		if (strcmp(h->request.name, r->name) == 0 &&
 		    memcmp(&h->request.id, &r->subject, sizeof(r->subject)) ==
 			0) {
-			h->admission = record_twin(r);
+			h->admission = record_v1_admission(r);
 			send_admission(trust, h);
 		}
 }

@@ -18,8 +18,8 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "wesher/lib/event.h"
-#include "wesher/trust/trust.h"
+#include "wesher/lib/lib.h"
+#include "wesher/trust/trust_int.h"
 
 /* With --now, old keys stay valid this long, so that all living members can get
  * the new one. */
@@ -69,7 +69,7 @@ key_rotation_lacks(const struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
-	if (!is_other_living_member(mb) || trust->state->old.n == 0)
+	if (!is_other_online_member(mb) || trust->state->old.n == 0)
 		return false;
 	if (!keyring_read_meta(mb, &meta))
 		return mb->key != 0 && mb->key != keyring_id(trust, 0);
@@ -120,7 +120,7 @@ static bool
 may_give_keys(const struct trust *trust)
 {
 	return trust->state->has_key && !trust->mesh->needs_key &&
-	       standing_is_enough(trust, admit_own_standing(trust));
+	       admission_is_enough(trust, admit_own_status(trust));
 }
 
 /* Did the last rotation end the former keys, as --now does? */
@@ -273,7 +273,7 @@ key_rotation_members_changed(struct trust *trust, int64_t now)
 	unsigned i, had = r->lacking;
 
 	if (trust->admins.n > 0 && !trust->state->old.has_basis &&
-	    r->basis_at == NEVER && swim_living(trust->self->swim) > 1)
+	    r->basis_at == NEVER && swim_online(trust->self->swim) > 1)
 		r->basis_at = now + FIRST_BASIS_DELAY;
 	r->lacking = 0;
 	for (i = 0; trust->state->old.n > 0 && i < t->n; i++)
@@ -337,7 +337,7 @@ take_key(struct trust *trust, int64_t now, const char *by,
 	if (!state->has_key || k->since == 0 ||
 	    memcmp(k->key, state->key, CLUSTER_KEY_LEN) == 0 ||
 	    !(key_rotation_is_exposed(trust) ||
-		is_newer_key(k->since, seal_key_id(k->key), state->old.since,
+		is_newer_key(k->since, cipher_key_id(k->key), state->old.since,
 		    keyring_id(trust, 0))))
 		return;
 	event_sayf(&news, "received a new cluster key from %s", by);
@@ -349,7 +349,7 @@ static void
 recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
     const struct key_message *k)
 {
-	if (!is_other_living_member(by))
+	if (!is_other_online_member(by))
 		return;
 	if (is_present_basis(trust, &k->basis))
 		take_key(trust, now, by->name, k);
@@ -462,7 +462,7 @@ is_rotation_blocked(
 
 	for (i = 0; i < t->n; i++) {
 		mb = t->list[i];
-		if (!is_other_living_member(mb))
+		if (!is_other_online_member(mb))
 			continue;
 		if (!keyring_read_meta(mb, &meta)) {
 			snprintf(reply, len,
@@ -516,7 +516,7 @@ key_rotation_command(
 	struct key_rotation *r = &trust->rotation;
 
 	if (trust->mesh->needs_key ||
-	    admit_own_standing(trust) == STANDING_EXPELLED) {
+	    admit_own_status(trust) == HOST_EXPELLED) {
 		strlcpy(
 		    reply, "this host is no member: see `wesher status`", len);
 		return 0;
@@ -544,7 +544,7 @@ own_rank(const struct trust *trust)
 	unsigned i, rank = 0;
 
 	for (i = 0; i < t->n && rank < TAKE_OVER_RANK_MAX; i++)
-		rank += is_other_living_member(t->list[i]) &&
+		rank += is_other_online_member(t->list[i]) &&
 			strcmp(t->list[i]->name, trust->self->name) < 0 &&
 			spread_reaches(t->list[i]);
 	return rank;

@@ -2,12 +2,13 @@
  * Which cluster key seals a message, in the gossip process. It is the newest
  * key that the receiver has. A reply uses the key of its request.
  */
-#include "wesher/trust/trust.h"
+#include "wesher/lib/lib.h"
+#include "wesher/trust/trust_int.h"
 
 uint32_t
 keyring_id(const struct trust *trust, unsigned i)
 {
-	return seal_key_id(
+	return cipher_key_id(
 	    i == 0 ? trust->state->key : trust->state->old.k[i - 1].key);
 }
 
@@ -65,8 +66,7 @@ key_for_non_member(const struct trust *trust, const struct ipport *to)
 
 	/* One that lacks the key in use gets it at the door. */
 	if (trust->admins.n > 0 && trust->mesh->has_id &&
-	    (trust->mesh->old_format_ended ||
-		(is_saved && (meta.caps & META_RECORDS))))
+	    (trust->mesh->v1_ended || (is_saved && (meta.caps & META_RECORDS))))
 		return 0;
 	/* The host may have been away for long: try a random key. */
 	if (trust->keyring.stream_failed)
@@ -82,8 +82,8 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 	const struct member *mb;
 	struct meta meta;
 
-	if (r->seals_for_door)
-		return r->door_key;
+	if (r->needs_enrolment_key)
+		return r->enrolment_key;
 	if (trust->state->old.n == 0)
 		return 0;
 	if (ipport_cmp(&r->last_sender, to) == 0)
@@ -98,10 +98,10 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 }
 
 bool
-keyring_by_door(const struct trust *trust)
+keyring_is_enrolment_key(const struct trust *trust)
 {
-	return trust->keyring.door_key != 0 &&
-	       trust->self->ops.opened_by() == trust->keyring.door_key;
+	return trust->keyring.enrolment_key != 0 &&
+	       trust->self->ops.opened_by() == trust->keyring.enrolment_key;
 }
 
 bool

@@ -10,9 +10,11 @@
  */
 #include <string.h>
 
-#include "wesher/lib/event.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/trust/trust.h"
+#include "common/log.h"
+#include "wesher/lib/lib.h"
+#include "wesher/net/net.h"
+#include "wesher/peers/peers.h"
+#include "wesher/trust/trust_int.h"
 
 /* Each check reads all names, and a hostile member can make many members yield. */
 #define CHECKS_PER_CHANGE_MAX 16
@@ -196,16 +198,16 @@ judge_name(void *arg, const struct swim_new_name *n)
 	struct trust *trust = arg;
 	const char *holder;
 	struct record claim;
-	enum standing s;
+	enum admission_status s;
 
 	if ((holder = other_spelling(trust, n->name)) == NULL)
 		return SWIM_NAME_FREE;
 	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
 	if (trust->admins.n > 0) {
-		s = standing_of(trust, &claim);
+		s = admission_status_of(trust, &claim);
 		/* admit.c refuses the one, and the administrator chose the other. */
-		if (!standing_is_enough(trust, s) ||
-		    (s == STANDING_ADMITTED && !is_by_ticket(trust, &claim)))
+		if (!admission_is_enough(trust, s) ||
+		    (s == HOST_ADMITTED && !is_by_ticket(trust, &claim)))
 			return SWIM_NAME_FREE;
 	}
 	if (is_known(trust, n->name))

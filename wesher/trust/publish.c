@@ -8,7 +8,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "wesher/trust/trust.h"
+#include "wesher/peers/peers.h"
+#include "wesher/trust/trust_int.h"
+
+#define PUBLISH_WAITING_MAX 20 /* as many clients of root can connect */
 
 /* The control socket closes after ten seconds. */
 #define CONFIRM_TIMEOUT (9 * US_PER_S)
@@ -118,7 +121,7 @@ note_host(void *arg, const struct known_host *h)
 		return;
 	if (h->claim.sig.kind == RECORD_BY_TICKET)
 		c->w.ticket = h->claim.sig.number;
-	c->too_early |= c->r->sig.kind == RECORD_OLD_EXPULSION &&
+	c->too_early |= c->r->sig.kind == RECORD_V1_EXPULSION &&
 			h->claim.sig.time > c->r->sig.time;
 }
 
@@ -169,7 +172,7 @@ check_expulsion(struct check *c)
 	c->w.was_known = false;
 	c->w.ticket = 0;
 	c->similar[0] = '\0';
-	standing_each_host(trust, note_host, c);
+	admission_each_host(trust, note_host, c);
 
 	for (i = 0; i < s->n; i++)
 		if (s->v[i]->sig.kind == RECORD_ADMISSION ||
@@ -195,7 +198,7 @@ check_expulsion(struct check *c)
 		return REFUSE(c->reply, c->len,
 		    "its admission has a time in the future: "
 		    "check the clock of this host");
-	if (c->r->sig.has_twin && old->n == EXPELLED_MAX &&
+	if (c->r->sig.has_v1_sig && old->n == EXPELLED_MAX &&
 	    expelled_find(old, name, strlen(name)) == NULL)
 		return REFUSE(c->reply, c->len,
 		    "cannot expel %s: the limit of 1,024 expelled names is "
@@ -205,7 +208,7 @@ check_expulsion(struct check *c)
 }
 
 static const struct member *
-living_with_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+online_with_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
 {
 	const struct member *mb = peers_with_key(trust->self->peers, key);
 
@@ -222,7 +225,7 @@ check_admission(struct check *c)
 	const struct record *r = c->r;
 	const struct member *mb = member_find(
 	    swim_members(trust->self->swim), r->name, strlen(r->name));
-	const struct member *twin;
+	const struct member *v1_sig;
 	const char *taken = names_refuse_admission(trust, r);
 	struct record holder;
 
@@ -242,18 +245,18 @@ check_admission(struct check *c)
 		       admit_name_is_free(trust, c->reply, c->len);
 	}
 	if (!c->replace &&
-	    (twin = living_with_key(trust, r->subject.wireguard)) != NULL &&
-	    twin != mb)
+	    (v1_sig = online_with_key(trust, r->subject.wireguard)) != NULL &&
+	    v1_sig != mb)
 		return REFUSE(c->reply, c->len,
 		    "%s has the WireGuard key of %s, as a copy of a disk has: "
 		    "start it with --init and a new invitation",
-		    r->name, twin->name);
+		    r->name, v1_sig->name);
 	if (mb == NULL || mb->state > MEMBER_SUSPECT || c->replace)
 		return true;
 	claim_of_member(mb, &holder);
 	if (memcmp(holder.subject.wireguard, r->subject.wireguard,
 		WG_KEY_LEN) != 0 &&
-	    standing_of(trust, &holder) == STANDING_ADMITTED)
+	    admission_status_of(trust, &holder) == HOST_ADMITTED)
 		return REFUSE(c->reply, c->len,
 		    "a different host is a living member as %s: rename the new "
 		    "host, or replace that one with --replace",
@@ -292,7 +295,7 @@ note_older(void *arg, const struct known_host *h)
 static bool
 check_upgrade(struct check *c)
 {
-	standing_each_host(c->trust, note_older, c);
+	admission_each_host(c->trust, note_older, c);
 	if (c->similar[0] != '\0')
 		return REFUSE(c->reply, c->len,
 		    "%s has 0.1.3 or earlier, which knows only the old format: "
@@ -307,12 +310,12 @@ check_signature(struct check *c)
 	const struct membership *m = c->trust->mesh;
 	const struct record *r = c->r, *rival;
 
-	if (r->sig.kind == RECORD_OLD_EXPULSION) {
-		if (m->old_format_ended)
+	if (r->sig.kind == RECORD_V1_EXPULSION) {
+		if (m->v1_ended)
 			return REFUSE(c->reply, c->len,
 			    "it has the old format, which this mesh has "
 			    "ended: upgrade the command wesher");
-		return record_twin_valid(&c->admins, r) ||
+		return record_v1_sig_is_valid(&c->admins, r) ||
 		       REFUSE(c->reply, c->len,
 			   "no key of --admin-key has signed it");
 	}
@@ -327,7 +330,7 @@ check_signature(struct check *c)
 	if (!record_valid(r->sig.kind == RECORD_SUCCESSION ? &c->trust->admins
 							   : &c->admins,
 		r) ||
-	    (r->sig.has_twin && !record_twin_valid(&c->admins, r)))
+	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&c->admins, r)))
 		return REFUSE(c->reply, c->len,
 		    "no key of --admin-key has signed it, or that "
 		    "key was replaced");
@@ -365,13 +368,13 @@ check_record(struct check *c)
 	case RECORD_ADMISSION:
 		return check_admission(c);
 	case RECORD_EXPULSION:
-	case RECORD_OLD_EXPULSION:
+	case RECORD_V1_EXPULSION:
 		c->w.expulsions++;
 		return check_expulsion(c);
 	case RECORD_TICKET_END:
 		return check_ticket_end(c);
 	case RECORD_TICKET:
-		return !records_need_old_format(c->trust) ||
+		return !records_need_v1(c->trust) ||
 		       REFUSE(c->reply, c->len,
 			   "tickets need the new format: see `wesher "
 			   "admin upgrade`");
@@ -399,7 +402,7 @@ check_all(struct check *c)
 {
 	const struct publish *p = &c->trust->publish;
 	const struct record *end = p->staged + p->nstaged;
-	const enum standing own = admit_own_standing(c->trust);
+	const enum admission_status own = admit_own_status(c->trust);
 
 	if (c->admins.n == 0)
 		return REFUSE(c->reply, c->len, "this host has no --admin-key");
@@ -410,11 +413,11 @@ check_all(struct check *c)
 			    c->r->subject.signing);
 	}
 	if (publish_removes(main_record(p)) &&
-	    !standing_is_enough(c->trust, own))
+	    !admission_is_enough(c->trust, own))
 		return REFUSE(c->reply, c->len,
 		    "the members ignore this host, since %s: run the command "
 		    "on a member, or see `wesher help request`",
-		    standing_reason(own));
+		    admission_status_reason(own));
 	for (c->r = p->staged; c->r < end; c->r++)
 		if (!check_record(c))
 			return false;
@@ -505,7 +508,7 @@ publish_command(
 }
 
 uint32_t
-publish_old_expulsion(
+publish_v1_expulsion(
     struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
 	struct admission by;
@@ -517,7 +520,7 @@ publish_old_expulsion(
 		strlcpy(reply, "expected a time, a signature and a name", len);
 		return 0;
 	}
-	record_from_old(&r, &by, &identity_none, name, strlen(name));
+	record_from_v1(&r, &by, &identity_none, name, strlen(name));
 	if (stage(&trust->publish, now, &r))
 		return publish_staged(trust, now, false, reply, len);
 	strlcpy(reply, "out of memory", len);

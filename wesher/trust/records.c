@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/trust/trust.h"
+#include "wesher/net/net.h"
+#include "wesher/trust/trust_int.h"
 
 /* Follow the successions from these keys on. With `tell`, pass each to wesher-priv. */
 static void
@@ -51,13 +51,13 @@ move_records(const struct trust *trust, struct record_set *from,
 }
 
 static void
-use_door_key(struct trust *trust)
+use_enrolment_key(struct trust *trust)
 {
-	uint8_t door[CLUSTER_KEY_LEN];
+	uint8_t enrolment[CLUSTER_KEY_LEN];
 
-	if (!membership_door_key(trust->mesh, door))
+	if (!membership_enrolment_key(trust->mesh, enrolment))
 		return;
-	trust->keyring.door_key = seal_key_id(door);
+	trust->keyring.enrolment_key = cipher_key_id(enrolment);
 	trust->self->ops.use_keys(trust->state);
 }
 
@@ -69,7 +69,7 @@ records_init(struct trust *trust)
 
 	if (trust->admins.n > 0 && check_is_zero(m->id, MESH_ID_LEN))
 		membership_derive(m, trust->state->key);
-	use_door_key(trust);
+	use_enrolment_key(trust);
 	if (trust->admins.n == 0)
 		return;
 	follow_successions(&m->records, &trust->admins, false);
@@ -116,7 +116,7 @@ records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
 		return;
 	memcpy(m->id, id, MESH_ID_LEN);
 	memcpy(m->pass, pass, MESH_PASS_LEN);
-	use_door_key(trust);
+	use_enrolment_key(trust);
 	self_save(trust->self, SAVE_SOON);
 	spread_news(trust, trust->self->now, NULL);
 }
@@ -225,20 +225,19 @@ keep(struct trust *trust, const struct record *r)
 	if (!m->has_id) {
 		m->has_id = true;
 		memcpy(m->id, r->mesh, MESH_ID_LEN);
-		use_door_key(trust);
+		use_enrolment_key(trust);
 	}
 	if (rs->root_listens && (first || root_needs(trust, r)))
 		(void)priv_record(r);
 	if (r->sig.kind == RECORD_EXPULSION)
 		admit_drop_expelled(trust, r);
-	if (!m->old_format_ended &&
-	    record_ends_old_format(r, trust->self->name)) {
-		m->old_format_ended = rs->may_remove = true;
+	if (!m->v1_ended && record_ends_v1(r, trust->self->name)) {
+		m->v1_ended = rs->may_remove = true;
 		expelled_free(&trust->state->expelled);
 	}
 	if (r->sig.kind == RECORD_SUCCESSION)
 		retire_key(trust, r);
-	else if (r->sig.kind == RECORD_EXPULSION && r->sig.has_twin)
+	else if (r->sig.kind == RECORD_EXPULSION && r->sig.has_v1_sig)
 		(void)expel_keep(trust, r);
 	return true;
 }
@@ -248,7 +247,7 @@ records_learn(struct trust *trust, const struct record *r, bool may_name_mesh)
 {
 	const struct membership *m = trust->mesh;
 
-	if (r->sig.kind == RECORD_OLD_EXPULSION)
+	if (r->sig.kind == RECORD_V1_EXPULSION)
 		return expel_learn(trust, r);
 	if (r->sig.kind == RECORD_NONE || r->sig.kind > RECORD_UPGRADE ||
 	    !admins_have(&trust->admins, r->sig.signer) ||
@@ -258,7 +257,7 @@ records_learn(struct trust *trust, const struct record *r, bool may_name_mesh)
 	if (!record_beats(r, record_set_rival(&m->records, r)))
 		return LEARNED_KNOWN;
 	if (!record_is_signed(r) ||
-	    (r->sig.has_twin && !record_twin_valid(&trust->admins, r)))
+	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&trust->admins, r)))
 		return LEARNED_FORGED;
 	if ((r->sig.kind == RECORD_SUCCESSION && !may_succeed(trust, r)) ||
 	    !keep(trust, r))
@@ -276,7 +275,7 @@ records_keep_announced(struct trust *trust, const struct record *r)
 }
 
 void
-records_old_expulsion_added(struct trust *trust)
+records_v1_expulsion_added(struct trust *trust)
 {
 	trust->records.changed = trust->records.may_remove = true;
 	trust->records.has_basis = false;
@@ -312,7 +311,7 @@ records_basis(struct trust *trust)
 	if (!rs->has_basis) {
 		rs->basis.old_sum = expelled_sum(&trust->state->expelled);
 		record_set_removals(&trust->mesh->records,
-		    trust->mesh->old_format_ended, rs->basis.digest);
+		    trust->mesh->v1_ended, rs->basis.digest);
 		rs->has_basis = true;
 	}
 	return &rs->basis;
@@ -333,9 +332,9 @@ note_format(void *arg, const struct known_host *h)
 		return;
 	f->old |= h->is_older_release;
 	if (claim.sig.kind == RECORD_NONE || (f->old && f->new) ||
-	    standing_of(f->trust, &claim) != STANDING_ADMITTED)
+	    admission_status_of(f->trust, &claim) != HOST_ADMITTED)
 		return;
-	if (claim.sig.kind == RECORD_OLD_ADMISSION)
+	if (claim.sig.kind == RECORD_V1_ADMISSION)
 		f->old = true;
 	else
 		f->new = true;
@@ -343,13 +342,13 @@ note_format(void *arg, const struct known_host *h)
 
 /* The others decide, since this host may have come to a new mesh with an old admission. */
 bool
-records_need_old_format(const struct trust *trust)
+records_need_v1(const struct trust *trust)
 {
 	struct formats f = {.trust = trust};
 
-	if (trust->mesh->old_format_ended)
+	if (trust->mesh->v1_ended)
 		return false;
-	standing_each_host(trust, note_format, &f);
+	admission_each_host(trust, note_format, &f);
 	return f.old ||
 	       (!f.new && (admit_self_is_signed(trust) ||
 			      expelled_sum(&trust->state->expelled) != 0));

@@ -1,5 +1,5 @@
 /* The entry points of trust/, in the gossip process. */
-#include "wesher/trust/trust.h"
+#include "wesher/trust/trust_int.h"
 
 void
 trust_init(struct trust *trust, struct join *join)
@@ -14,7 +14,7 @@ trust_init(struct trust *trust, struct join *join)
 	expel_init(trust);
 	admit_init(trust);
 	spread_init(&trust->spread);
-	door_init(trust);
+	enrolment_init(trust);
 	exchange_init(&trust->exchange);
 	key_rotation_init(&trust->rotation);
 }
@@ -40,7 +40,7 @@ trust_start(struct trust *trust, int64_t now)
 {
 	names_start(trust);
 	invite_start(trust, now);
-	door_start(trust, now);
+	enrolment_start(trust, now);
 	admit_prune(trust, now);
 	key_rotation_start(trust, now);
 }
@@ -60,7 +60,7 @@ trust_members_changed(struct trust *trust, int64_t now)
 {
 	/* A new WireGuard key ends the admission. */
 	if (trust->join->key_conflict.rekey_requested)
-		admit_follow_standing(trust, now);
+		admit_follow_status(trust, now);
 	names_members_changed(trust);
 	key_rotation_members_changed(trust, now);
 	expel_members_changed(trust, now);
@@ -90,7 +90,7 @@ trust_tick(struct trust *trust, int64_t now)
 	follow_records(trust);
 	key_rotation_tick(trust, now);
 	spread_tick(trust, now);
-	door_tick(trust, now);
+	enrolment_tick(trust, now);
 	expel_tick(trust, now);
 	invite_tick(trust, now);
 	publish_follow_up(trust, now);
@@ -105,7 +105,7 @@ trust_deadline(const struct trust *trust)
 
 	d = earlier(d, key_rotation_deadline(trust));
 	d = earlier(d, spread_deadline(&trust->spread));
-	d = earlier(d, door_deadline(&trust->door));
+	d = earlier(d, enrolment_deadline(&trust->enrolment));
 	d = earlier(d, publish_deadline(&trust->publish));
 	return earlier(
 	    d, earlier(trust->expel.send_at, trust->invite.request_at));

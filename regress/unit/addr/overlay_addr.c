@@ -4,7 +4,7 @@
  */
 #include "regress/unit/rig/mesh.h"
 
-#include "wesher/addr/overlay_candidates.h"
+#include "wesher/addr/addr_int.h"
 #include "wesher/mesh/mesh_int.h"
 #include "regress/unit/rig/oom.h"
 

@@ -3,6 +3,7 @@
  * which members it reaches.
  */
 #include "regress/unit/rig/nat.h"
+#include "wesher/net/net_int.h"
 
 static void
 assert_other(const char *ip)
@@ -304,7 +305,7 @@ test_a_saved_inside_host_stays_inside(void **state)
 {
 	(void)state;
 	w.caps[2] = SEES;
-	saved_run(SAVED_REACH_INSIDE, "192.0.2.1", "192.0.2.1");
+	saved_run(SAVED_REACH_BEHIND_NAT, "192.0.2.1", "192.0.2.1");
 	up(0);
 	resolve_both();
 	miss("192.0.2.1");

@@ -19,7 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "wesher/cli/cmd_monitor.h"
+#include "wesher/cli/cli_int.h"
 
 #define HELLO                                                          \
 	"{\"event\":\"hello\",\"time\":1700000000.123,\"name\":\"a\"," \

@@ -13,7 +13,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/cli/options.h"
+#include "wesher/cli/cli.h"
+#include "wesher/options/options.h"
 
 #define KEY "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/cli/cmd_check.h"
-#include "wesher/cli/control_client.h"
+#include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
 
 #define DELAY_MAX 8
 

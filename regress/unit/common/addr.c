@@ -13,8 +13,8 @@
 #include <string.h>
 #include <sys/un.h>
 
-#include "common/addr.h"
-#include "wesher/net/local_addr.h"
+#include "common/values/values.h"
+#include "wesher/net/net.h"
 
 static struct ipaddr
 ip(const char *s)

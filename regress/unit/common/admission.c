@@ -15,13 +15,12 @@
 
 #include <sodium.h>
 
-#include "common/admission.h"
-#include "common/wgkey.h"
-#include "wesher/cli/admin_key.h"
-#include "wesher/cli/invitation.h"
-#include "wesher/cli/option_value.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/lib/admins_str.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+#include "wesher/lib/lib.h"
+#include "wesher/options/options.h"
+#include "wesher/proto/proto.h"
+#include "wesher/sign/sign.h"
 
 static struct admins admins;
 static uint8_t secret[2][ADMIN_SECRET_LEN];

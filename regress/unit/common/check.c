@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "common/check.h"
+#include "common/values/values.h"
 
 /* n times c, and then tail. */
 static const char *

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "common/clock.h"
+#include "common/sys/sys.h"
 
 #define S US_PER_S
 

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/fileio.h"
+#include "common/sys/sys.h"
 
 static char top[64];
 static int dir;

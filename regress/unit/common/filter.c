@@ -24,9 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/filter.h"
-#include "common/landlock.h"
-#include "common/runas.h"
+#include "common/sandbox/sandbox.h"
 #include "regress/unit/rig/inside.h"
 
 static char top[64];

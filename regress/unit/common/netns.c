@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "common/netns.h"
+#include "common/sys/sys.h"
 
 static void
 test_other(void **state)

@@ -16,9 +16,8 @@
 
 #include <jansson.h>
 
-#include "common/check.h"
-#include "common/overlay.h"
-#include "wesher/addr/overlay_candidates.h"
+#include "common/values/values.h"
+#include "wesher/addr/addr_int.h"
 
 static const char *
 str(const json_t *o, const char *key)

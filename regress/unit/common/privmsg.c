@@ -16,8 +16,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/privmsg.h"
-#include "common/seqpacket.h"
+#include "common/boundary/boundary.h"
+#include "common/sys/sys.h"
 
 static void
 test_types(void **state)

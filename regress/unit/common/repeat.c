@@ -12,10 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/logline.h"
-#include "common/repeat.h"
-#include "wesher/lib/event.h"
+#include "common/log_int.h"
+#include "wesher/lib/lib.h"
 
 static struct repeat r;
 static struct {

@@ -26,7 +26,7 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 
-#include "wesher/gossip/control_ops.h"
+#include "wesher/gossip/gossip_int.h"
 #include "regress/unit/rig/served.h"
 
 static struct {

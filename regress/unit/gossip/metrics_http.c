@@ -26,7 +26,7 @@
 
 #include <event2/event.h>
 
-#include "wesher/gossip/metrics_http.h"
+#include "wesher/gossip/gossip_int.h"
 #include "regress/unit/rig/served.h"
 
 #define GET	    "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n"

@@ -33,14 +33,12 @@
 
 #include <sodium.h>
 
-#include "common/caps.h"
-#include "common/fileio.h"
-#include "common/landlock.h"
 #include "common/log.h"
-#include "common/runas.h"
-#include "wesher/gossip/sandbox.h"
-#include "wesher/proto/seal.h"
-#include "wesher/state/state.h"
+#include "common/sandbox/sandbox.h"
+#include "common/sys/sys.h"
+#include "wesher/gossip/gossip_int.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state_int.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/other_libc.h"
 
@@ -767,7 +765,7 @@ static long
 try_libraries(void)
 {
 	const uint8_t key[1][CLUSTER_KEY_LEN] = {{0}};
-	struct seal *s = seal_new(key, 1);
+	struct cipher *s = cipher_new(key, 1);
 	size_t n = 1 << 20;
 	int *p = calloc(n, sizeof(*p));
 
@@ -778,7 +776,7 @@ try_libraries(void)
 	if ((p = realloc(p, 4 * n * sizeof(*p))) == NULL)
 		return -1;
 	free(p);
-	seal_free(s);
+	cipher_free(s);
 	return clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}) == -1 ||
 		       syscall(SYS_clock_gettime, CLOCK_MONOTONIC,
 			   &(struct timespec){0}) == -1
@@ -1157,7 +1155,7 @@ main(void)
 #endif
 	if (geteuid() != 0)
 		return unable("a sandbox that begins as root", true);
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		return unable(why, true);
 	for (i = 0; i < ATTEMPTS; i++)
 		tests[i] = (struct CMUnitTest){.name = attempts[i].name,

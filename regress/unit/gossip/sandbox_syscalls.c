@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "wesher/gossip/sandbox.h"
+#include "wesher/gossip/gossip_int.h"
 #include "regress/unit/rig/pfc.h"
 
 /* Numbers that are easy to find in the file. */

@@ -96,7 +96,7 @@ static void
 test_an_inside_host_returns_without_waiting(void **state)
 {
 	(void)state;
-	restart(SAVED_REACH_INSIDE, SEES);
+	restart(SAVED_REACH_BEHIND_NAT, SEES);
 	assert_true(w.joining);
 }
 
@@ -116,7 +116,7 @@ test_an_inside_host_waits_if_it_knew_an_older_member(void **state)
 	unsigned i;
 
 	(void)state;
-	restart(SAVED_REACH_INSIDE, 0);
+	restart(SAVED_REACH_BEHIND_NAT, 0);
 	assert_false(has_shown_itself());
 	for (i = 0; i < 2; i++)
 		if ((q = question(i))->to.ip.b[3] == 3)

@@ -14,8 +14,8 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "common/clock.h"
-#include "wesher/join/failed_members.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
 
 #define WALL  1700000000
 #define HOUR  (3600 * US_PER_S)

@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "common/clock.h"
 #include "common/log.h"
-#include "wesher/join/seeds.h"
+#include "common/sys/sys.h"
+#include "wesher/join/join_int.h"
 
 static struct {
 	unsigned resolves, attempts;
@@ -24,7 +24,7 @@ static struct {
 	bool known, poor;
 	uint8_t nknown; /* the members at .1 to .nknown */
 	unsigned lines;
-	unsigned living;
+	unsigned online;
 } w;
 
 static void
@@ -57,7 +57,7 @@ static unsigned
 on_living(void *arg)
 {
 	(void)arg;
-	return w.living;
+	return w.online;
 }
 
 static uint32_t
@@ -74,7 +74,7 @@ static int
 setup(void **state)
 {
 	memset(&w, 0, sizeof(w));
-	w.living = 1;
+	w.online = 1;
 	*state = seeds_new(&ops, NULL, 7946);
 	return *state == NULL;
 }
@@ -532,10 +532,10 @@ test_lost_is_tried_again(void **state)
 	unsigned n;
 
 	reach(j, t0, "192.0.2.9");
-	seeds_members_changed(j, t0, w.living < 2);
+	seeds_members_changed(j, t0, w.online < 2);
 	assert_true(seeds_deadline(j) == NEVER);
 	w.known = false;
-	seeds_members_changed(j, t0, w.living < 2);
+	seeds_members_changed(j, t0, w.online < 2);
 	assert_int_equal(seeds_pending(j), 1);
 	assert_true(
 	    seeds_deadline(j) > t0 && seeds_deadline(j) <= t0 + 5000000);
@@ -565,8 +565,8 @@ test_many_members_share_a_lost_target(void **state)
 
 	reach(j, t0, "192.0.2.9");
 	w.known = false;
-	w.living = 1000;
-	seeds_members_changed(j, t0, w.living < 2);
+	w.online = 1000;
+	seeds_members_changed(j, t0, w.online < 2);
 	n = rounds(j, t0 + 100000 * US_PER_S);
 	assert_true(n >= 90 && n <= 125);
 }
@@ -581,16 +581,16 @@ test_lost_and_found_by_itself(void **state)
 	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
 	log_sink(on_line);
 	w.known = false;
-	seeds_members_changed(j, t0, w.living < 2);
+	seeds_members_changed(j, t0, w.online < 2);
 	assert_true(rounds(j, t0 + 600 * US_PER_S) > 2);
 	assert_int_equal(w.lines, 1);
 	w.known = true;
-	seeds_members_changed(j, t0 + 600 * US_PER_S, w.living < 2);
+	seeds_members_changed(j, t0 + 600 * US_PER_S, w.online < 2);
 	assert_int_equal(w.lines, 2);
 	assert_true(seeds_deadline(j) == NEVER);
 	/* A short absence without a try is not logged. */
 	w.known = false;
-	seeds_members_changed(j, t0 + 700 * US_PER_S, w.living < 2);
+	seeds_members_changed(j, t0 + 700 * US_PER_S, w.online < 2);
 	w.known = true;
 	w.resolves = 0;
 	seeds_tick(j, t0 + 710 * US_PER_S);
@@ -607,14 +607,14 @@ test_translated(void **state)
 	struct seeds *j = *state;
 	struct ipaddr a;
 
-	w.living = 2;
+	w.online = 2;
 	addr("192.0.2.9", &a);
 	seeds_add(j, "seed", t0);
 	seeds_tick(j, t0);
 	seeds_resolved(j, t0, 0, &a, 1, NULL);
 	seeds_tried(j, t0, w.id, JOIN_REACHED, NULL);
 	assert_int_equal(seeds_pending(j), 0);
-	seeds_members_changed(j, t0, w.living < 2);
+	seeds_members_changed(j, t0, w.online < 2);
 	assert_int_equal(seeds_pending(j), 0);
 	assert_true(seeds_deadline(j) == t0 + 300 * US_PER_S);
 	seeds_tick(j, t0 + 300 * US_PER_S);
@@ -623,8 +623,8 @@ test_translated(void **state)
 	/* A host that is alone has lost that member, too. */
 	seeds_resolved(j, t0 + 300 * US_PER_S, 0, &a, 1, NULL);
 	seeds_tried(j, t0 + 300 * US_PER_S, w.id, JOIN_REACHED, NULL);
-	w.living = 1;
-	seeds_members_changed(j, t0 + 310 * US_PER_S, w.living < 2);
+	w.online = 1;
+	seeds_members_changed(j, t0 + 310 * US_PER_S, w.online < 2);
 	assert_true(seeds_deadline(j) < t0 + 330 * US_PER_S);
 }
 
@@ -648,7 +648,7 @@ test_only_names_of_join_can_be_lost(void **state)
 	seeds_resolved(j, t0, 1, &a, 1, NULL);
 	seeds_tried(j, t0, w.id, JOIN_SELF, NULL);
 	assert_int_equal(seeds_count_join_hosts(j), 0);
-	seeds_members_changed(j, t0, w.living < 2);
+	seeds_members_changed(j, t0, w.online < 2);
 	assert_int_equal(seeds_pending(j), 0);
 	assert_true(seeds_deadline(j) == NEVER);
 }

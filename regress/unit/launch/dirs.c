@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "regress/unit/rig/start.h"
-#include "wesher/launch/dirs.h"
+#include "wesher/launch/launch_int.h"
 
 static const struct runas user = {UID, UID};
 

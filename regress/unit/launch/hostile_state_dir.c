@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/launch/dirs.h"
+#include "wesher/launch/launch_int.h"
 
 #define UID 12345
 

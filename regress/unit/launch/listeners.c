@@ -10,8 +10,7 @@
 #include <netinet/in.h>
 
 #include "regress/unit/rig/start.h"
-#include "wesher/launch/dirs.h"
-#include "wesher/launch/listeners.h"
+#include "wesher/launch/launch_int.h"
 
 static void
 do_tcp(void)
@@ -206,12 +205,12 @@ test_control_group(void **state)
 }
 
 static void
-test_carrier(void **state)
+test_fallback(void **state)
 {
 	char device[IFNAMSIZ] = "";
 	socklen_t len = sizeof(device);
 	uint16_t port = 0;
-	int fd = listen_carrier(&conf, &port);
+	int fd = listen_fallback(&conf, &port);
 
 	(void)state;
 	assert_int_not_equal(port, 0);
@@ -226,7 +225,7 @@ test_carrier(void **state)
 	conf.relay.first = 1;
 	conf.relay.last = UINT16_MAX;
 	port = 0;
-	assert_int_equal(listen_carrier(&conf, &port), -1);
+	assert_int_equal(listen_fallback(&conf, &port), -1);
 	assert_int_equal(port, 0);
 }
 
@@ -240,7 +239,7 @@ main(void)
 	    T(test_control),
 	    T(test_control_group),
 	    T(test_metrics),
-	    T(test_carrier),
+	    T(test_fallback),
 	    T(hostile_16_metrics_socket),
 	};
 

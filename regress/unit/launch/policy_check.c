@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "wesher/launch/launch.h"
+#include "wesher/launch/launch_int.h"
 
 static const struct policy valid = {.interface = "wg0",
     .overlay = {{4, {10, 2}}, 16},

@@ -10,7 +10,7 @@
 
 #include <errno.h>
 
-#include "wesher/launch/priv_rules.h"
+#include "wesher/launch/launch_int.h"
 #include "regress/unit/rig/pfc.h"
 
 /* Numbers that are easy to find in the file. */

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/lib/host_port.h"
+#include "wesher/lib/lib.h"
 
 static void
 test_forms(void **state)

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "wesher/lib/event.h"
+#include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
 
 static struct {

@@ -4,6 +4,7 @@
  * their names are about one attack; see man/security.md.
  */
 #include "regress/unit/rig/mesh.h"
+#include "wesher/state/state_int.h"
 
 static const uint8_t liar[4] = {192, 0, 2, 66};
 

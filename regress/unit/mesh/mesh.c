@@ -3,7 +3,9 @@
  * reactions.
  */
 #include "regress/unit/rig/mesh.h"
-#include "wesher/cli/status_table.h"
+#include "wesher/show/show.h"
+#include "wesher/net/net_int.h"
+#include "wesher/state/state_int.h"
 
 #include <jansson.h>
 
@@ -1177,7 +1179,7 @@ conflict_is(const json_t *of, const char *addr, int age)
 static void
 test_status_of_conflicts(void **state)
 {
-	struct node twin = two[0], ours = {"self", 66, 1, 9, MSG_S_ALIVE};
+	struct node v1_sig = two[0], ours = {"self", 66, 1, 9, MSG_S_ALIVE};
 	const json_t *list;
 	json_t *doc;
 
@@ -1186,8 +1188,8 @@ test_status_of_conflicts(void **state)
 	alive(&two[0]);
 	alive(&two[1]);
 	answer(0);
-	twin.k = 66;
-	alive(&twin);
+	v1_sig.k = 66;
+	alive(&v1_sig);
 	w.now += 5 * US_PER_S;
 	doc = status_doc();
 	list = json_object_get(doc, "members");

@@ -367,7 +367,7 @@ test_an_inside_host_without_answers_joins_again(void **state)
 	for (i = 0; i < 600 && !w.joining; i++)
 		run_for(US_PER_S / 10, true);
 	assert_true(w.joining);
-	assert_int_equal(swim_living(w.mesh->self.swim), 3);
+	assert_int_equal(swim_online(w.mesh->self.swim), 3);
 }
 
 /* None of these calls counts, nor changes where this host is announced. */
@@ -712,7 +712,7 @@ test_the_result_is_saved(void **state)
 	(void)state;
 	be_inside();
 	live_for(15 * US_PER_S);
-	assert_int_equal(w.kept.reach, SAVED_REACH_INSIDE);
+	assert_int_equal(w.kept.reach, SAVED_REACH_BEHIND_NAT);
 	assert_true(ipaddr_eq(&w.kept.observed, &router));
 	reach("192.0.2.1");
 	live_for(15 * US_PER_S);
@@ -754,7 +754,7 @@ static void
 test_stays_inside_in_a_different_lan(void **state)
 {
 	(void)state;
-	restart_at("192.168.7.1", SAVED_REACH_INSIDE);
+	restart_at("192.168.7.1", SAVED_REACH_BEHIND_NAT);
 	assert_true(is_inside());
 }
 
@@ -762,7 +762,7 @@ static void
 test_forgets_the_result_at_a_public_address(void **state)
 {
 	(void)state;
-	restart_at("192.0.2.1", SAVED_REACH_INSIDE);
+	restart_at("192.0.2.1", SAVED_REACH_BEHIND_NAT);
 	assert_announced("192.0.2.1");
 }
 

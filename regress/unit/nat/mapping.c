@@ -185,7 +185,7 @@ test_an_inside_member_is_not_believed(void **state)
 	w.caps[4] = SEES;
 	be_inside();
 	alive_inside(&in);
-	assert_true(member_named("node4")->inside);
+	assert_true(member_named("node4")->tunnel_only);
 	w.hellos[from.ip.b[3]] = 0;
 	swim_announce_all(w.mesh->self.swim, w.now);
 	run_for(US_PER_S, true);

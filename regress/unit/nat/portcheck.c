@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "wesher/cli/cmd_check.h"
+#include "wesher/cli/cli_int.h"
 #include "wesher/mesh/mesh_int.h"
 
 static struct {

@@ -3,7 +3,8 @@
  * the members, the kernel and the carrier.
  */
 #include "regress/unit/rig/nat.h"
-#include "wesher/carrier/carrier.h"
+#include "wesher/fallback/fallback.h"
+#include "wesher/nat/nat_int.h"
 
 #define PORT 40000
 
@@ -11,46 +12,46 @@ static struct {
 	uint16_t port, wgport;
 	bool refuses, accepted;
 	uint32_t last; /* the connection that it got last */
-	uint32_t slot[CARRIER_SLOTS + 1];
+	uint32_t slot[FALLBACK_SLOTS + 1];
 	struct sent request; /* the last one of this host */
 	unsigned nrequests;
-} carrier;
+} fallback;
 
 static uint16_t
-on_carrier_port(void)
+on_fallback_port(void)
 {
-	return carrier.port;
+	return fallback.port;
 }
 
 static int
 on_carry(uint32_t conn, bool accepted)
 {
-	if (carrier.refuses)
+	if (fallback.refuses)
 		return -1;
-	assert_in_range(CARRIER_SLOT(conn), 1, CARRIER_SLOTS);
-	assert_int_equal(carrier.slot[CARRIER_SLOT(conn)], 0);
-	carrier.slot[CARRIER_SLOT(conn)] = carrier.last = conn;
-	carrier.accepted = accepted;
+	assert_in_range(FALLBACK_SLOT(conn), 1, FALLBACK_SLOTS);
+	assert_int_equal(fallback.slot[FALLBACK_SLOT(conn)], 0);
+	fallback.slot[FALLBACK_SLOT(conn)] = fallback.last = conn;
+	fallback.accepted = accepted;
 	return 0;
 }
 
 static bool
 is_open(uint32_t conn)
 {
-	return carrier.slot[CARRIER_SLOT(conn)] == conn;
+	return fallback.slot[FALLBACK_SLOT(conn)] == conn;
 }
 
 static void
 on_carry_end(uint32_t conn)
 {
 	assert_true(is_open(conn));
-	carrier.slot[CARRIER_SLOT(conn)] = 0;
+	fallback.slot[FALLBACK_SLOT(conn)] = 0;
 }
 
 static void
 on_carry_to(uint16_t wgport)
 {
-	carrier.wgport = wgport;
+	fallback.wgport = wgport;
 }
 
 static void
@@ -61,9 +62,9 @@ on_any_stream(
 		on_stream(id, to, msg, len);
 		return;
 	}
-	keep(&carrier.request, to, msg, len);
-	carrier.request.id = id;
-	carrier.nrequests++;
+	keep(&fallback.request, to, msg, len);
+	fallback.request.id = id;
+	fallback.nrequests++;
 }
 
 /* This host relays, and knows node2 and node3. */
@@ -71,9 +72,9 @@ static int
 setup_relay(void **state)
 {
 	(void)setup(state);
-	memset(&carrier, 0, sizeof(carrier));
-	carrier.port = PORT;
-	ops.carrier_port = on_carrier_port;
+	memset(&fallback, 0, sizeof(fallback));
+	fallback.port = PORT;
+	ops.fallback_port = on_fallback_port;
 	ops.carry = on_carry;
 	ops.carry_end = on_carry_end;
 	ops.carry_to = on_carry_to;
@@ -122,15 +123,15 @@ static uint32_t
 connect_as(uint8_t k)
 {
 	assert_int_equal(request_as(k), TCP_ACCEPTED);
-	assert_true(carrier.accepted);
-	return carrier.last;
+	assert_true(fallback.accepted);
+	return fallback.last;
 }
 
 /* The member with key k makes a handshake through the connection. */
 static void
 prove(uint8_t k, uint32_t conn)
 {
-	stat_at(k, &(struct ipport){carrier_client_addr(conn), PORT});
+	stat_at(k, &(struct ipport){fallback_client_addr(conn), PORT});
 }
 
 static void
@@ -152,9 +153,9 @@ static uint32_t
 connect_to_node2(void)
 {
 	open_to_node2();
-	reply_with(carrier.request.id, TCP_ACCEPTED);
-	assert_false(carrier.accepted);
-	return carrier.last;
+	reply_with(fallback.request.id, TCP_ACCEPTED);
+	assert_false(fallback.accepted);
+	return fallback.last;
 }
 
 static const char *
@@ -170,9 +171,9 @@ endpoint_at_node2(void)
 }
 
 static void
-carrier_reports(uint32_t conn)
+fallback_reports(uint32_t conn)
 {
-	carrier.slot[CARRIER_SLOT(conn)] = 0;
+	fallback.slot[FALLBACK_SLOT(conn)] = 0;
 	mesh_carry_ended(w.mesh, w.now, conn);
 }
 
@@ -182,18 +183,18 @@ test_open_and_close(void **state)
 	(void)state;
 	open_to_node2();
 	open_to_node2();
-	assert_int_equal(carrier.nrequests, 1);
-	assert_int_equal(carrier.request.to.port, 443);
-	assert_int_equal(carrier.request.len, TCP_REQUEST_LEN);
+	assert_int_equal(fallback.nrequests, 1);
+	assert_int_equal(fallback.request.to.port, 443);
+	assert_int_equal(fallback.request.len, TCP_REQUEST_LEN);
 	assert_memory_equal(
-	    carrier.request.msg + 3, w.mesh->self.id.wireguard, WG_KEY_LEN);
-	assert_int_equal(carrier.request.msg[3 + WG_KEY_LEN], 2);
+	    fallback.request.msg + 3, w.mesh->self.id.wireguard, WG_KEY_LEN);
+	assert_int_equal(fallback.request.msg[3 + WG_KEY_LEN], 2);
 	assert_string_equal(endpoint_at_node2(), "none");
-	reply_with(carrier.request.id, TCP_ACCEPTED);
+	reply_with(fallback.request.id, TCP_ACCEPTED);
 	assert_string_equal(endpoint_at_node2(), "127.1.202.108:40000");
-	assert_int_equal(carrier.wgport, w.mesh->self.wgport);
+	assert_int_equal(fallback.wgport, w.mesh->self.wgport);
 	tcp_path_close(&w.mesh->nat, member_named("node2"));
-	assert_false(is_open(carrier.last));
+	assert_false(is_open(fallback.last));
 	assert_string_equal(endpoint_at_node2(), "none");
 	(void)connect_to_node2();
 	assert_string_equal(endpoint_at_node2(), "127.2.202.108:40000");
@@ -206,11 +207,11 @@ test_late_reply_is_ignored(void **state)
 
 	(void)state;
 	open_to_node2();
-	first = carrier.request.id;
+	first = fallback.request.id;
 	tcp_path_close(&w.mesh->nat, member_named("node2"));
 	open_to_node2();
 	reply_with(first, TCP_ACCEPTED);
-	assert_int_equal(carrier.last, 0);
+	assert_int_equal(fallback.last, 0);
 }
 
 /* After each kind of failure, a new attempt is possible. */
@@ -222,18 +223,19 @@ test_failures(void **state)
 	(void)state;
 	for (i = 0; i < 5; i++) {
 		open_to_node2();
-		assert_int_equal(carrier.nrequests, i + 1);
-		carrier.refuses = i == 3;
+		assert_int_equal(fallback.nrequests, i + 1);
+		fallback.refuses = i == 3;
 		if (i == 0)
-			mesh_failed(w.mesh, w.now, carrier.request.id, "reset");
+			mesh_failed(
+			    w.mesh, w.now, fallback.request.id, "reset");
 		else if (i == 1)
-			mesh_reply(w.mesh, w.now, carrier.request.id, MSG_USER,
+			mesh_reply(w.mesh, w.now, fallback.request.id, MSG_USER,
 			    (const uint8_t *)"wt", 2);
 		else
-			reply_with(carrier.request.id,
+			reply_with(fallback.request.id,
 			    i == 2 ? TCP_FULL : TCP_ACCEPTED);
 		if (i == 4)
-			carrier_reports(carrier.last);
+			fallback_reports(fallback.last);
 		assert_string_equal(endpoint_at_node2(), "none");
 		assert_true(mesh_deadline(w.mesh) <= w.now);
 		mesh_tick(w.mesh, w.now);
@@ -256,7 +258,7 @@ test_carrier_follows_the_port_of_wireguard(void **state)
 	w.mesh->self.wgport = 61234;
 	assert_true(mesh_deadline(w.mesh) <= w.now);
 	mesh_tick(w.mesh, w.now);
-	assert_int_equal(carrier.wgport, 61234);
+	assert_int_equal(fallback.wgport, 61234);
 }
 
 static void
@@ -268,14 +270,14 @@ test_refusals(void **state)
 	    request_from(2, (uint8_t[WG_KEY_LEN]){3}), TCP_NOT_OFFERED);
 	leaves(&two[1]);
 	assert_int_equal(request_as(3), TCP_NO_MEMBER);
-	carrier.refuses = true;
+	fallback.refuses = true;
 	assert_int_equal(request_as(2), TCP_FULL);
-	carrier.refuses = false;
+	fallback.refuses = false;
 	assert_true(offers());
 	mesh_relayed(w.mesh, w.now, NULL);
 	assert_false(offers());
 	assert_int_equal(request_as(2), TCP_NOT_OFFERED);
-	assert_int_equal(carrier.last, 0);
+	assert_int_equal(fallback.last, 0);
 }
 
 static void
@@ -285,7 +287,7 @@ hostile_requests_leave_a_working_connection(void **state)
 	unsigned i;
 
 	(void)state;
-	for (i = 0; i < 2 * CARRIER_SLOTS; i++, forged = next) {
+	for (i = 0; i < 2 * FALLBACK_SLOTS; i++, forged = next) {
 		next = connect_as(2);
 		assert_true(is_open(first) && !is_open(forged));
 	}
@@ -344,19 +346,19 @@ test_member_fails_and_is_forgotten(void **state)
 }
 
 static void
-test_carrier_ends(void **state)
+test_fallback_ends(void **state)
 {
 	(void)state;
 	(void)connect_to_node2();
 	(void)connect_as(3);
-	carrier.port = 0;
+	fallback.port = 0;
 	mesh_carry_ended(w.mesh, w.now, 0);
 	assert_non_null(strstr(w.line, "the carrier process has ended"));
 	assert_false(offers());
 	assert_string_equal(endpoint_at_node2(), "none");
 	mesh_tick(w.mesh, w.now);
 	open_to_node2();
-	assert_int_equal(carrier.nrequests, 1);
+	assert_int_equal(fallback.nrequests, 1);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_relay, teardown)
@@ -375,7 +377,7 @@ main(void)
 	    T(hostile_unproven_connections_give_way),
 	    T(test_member_leaves),
 	    T(test_member_fails_and_is_forgotten),
-	    T(test_carrier_ends),
+	    T(test_fallback_ends),
 	};
 
 	return cmocka_run_group_tests_name("tcp_path", tests, NULL, NULL);

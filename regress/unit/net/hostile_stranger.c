@@ -15,7 +15,7 @@
 #include <poll.h>
 #include <time.h>
 
-#include "wesher/proto/stream_frame.h"
+#include "wesher/proto/proto_int.h"
 
 #define MIB	 ((size_t)1 << 20)
 #define FLOOD_MS 3000
@@ -156,15 +156,15 @@ static void
 assert_member_is_answered(void)
 {
 	uint8_t plain[64], out[128], in[256], back[256];
-	size_t n = block(w.seal, plain, ping(plain, 64, 77), out);
+	size_t n = block(w.cipher, plain, ping(plain, 64, 77), out);
 	struct msg_ack ack;
 	int fd = tcp_to_us();
 
 	assert_int_equal(send(fd, out, n, 0), n);
 	n = read_all(fd, in, sizeof(in));
 	assert_true(n > FRAME_HEAD);
-	n = (size_t)seal_open(w.seal, in + FRAME_HEAD, n - FRAME_HEAD, in,
-	    FRAME_HEAD, back, sizeof(back));
+	n = (size_t)cipher_decrypt(w.cipher, in + FRAME_HEAD, n - FRAME_HEAD,
+	    in, FRAME_HEAD, back, sizeof(back));
 	assert_int_equal(back[0], MSG_ACK);
 	assert_int_equal(msg_get_ack(back + 1, n - 1, &ack), 0);
 	assert_int_equal(ack.seqno, 77);
@@ -183,12 +183,13 @@ hostile_01_version_byte(void **state)
 
 	(void)state;
 	for (v = 0; v < 256; v++) {
-		if (v == SEAL_VERSION)
+		if (v == CIPHER_VERSION)
 			continue;
-		n = seal_close(w.seal, plain, len, NULL, 0, out, sizeof(out));
+		n = cipher_encrypt(
+		    w.cipher, plain, len, NULL, 0, out, sizeof(out));
 		out[0] = (uint8_t)v;
 		refused_packet(fd, out, (size_t)n);
-		n = (ssize_t)block(w.seal, plain, len, out);
+		n = (ssize_t)block(w.cipher, plain, len, out);
 		out[FRAME_HEAD] = (uint8_t)v;
 		if (v < 8)
 			refused_stream(out, (size_t)n);
@@ -245,10 +246,10 @@ hostile_01_labels(void **state)
 	for (label = 0; label < 256; label += 51) {
 		out[1] = (uint8_t)label;
 		memset(out + 2, 'l', label);
-		n = seal_close(w.seal, plain, len, NULL, 0, out + 2 + label,
-		    sizeof(out) - 2 - label);
+		n = cipher_encrypt(w.cipher, plain, len, NULL, 0,
+		    out + 2 + label, sizeof(out) - 2 - label);
 		refused_packet(fd, out, (size_t)n + 2 + label);
-		n = (ssize_t)block(w.seal, plain, len, out + 2 + label);
+		n = (ssize_t)block(w.cipher, plain, len, out + 2 + label);
 		refused_stream(out, (size_t)n + 2 + label);
 	}
 	assert_silence(fd);
@@ -286,7 +287,8 @@ static void
 sealed_and_refused(int fd, const void *plain, size_t len)
 {
 	uint8_t out[70000];
-	ssize_t n = seal_close(w.seal, plain, len, NULL, 0, out, sizeof(out));
+	ssize_t n = cipher_encrypt(
+	    w.cipher, plain, len, NULL, 0, out, sizeof(out));
 
 	assert_true(n > 0);
 	refused_packet(fd, out, (size_t)n);
@@ -297,10 +299,10 @@ sealed_and_refused(int fd, const void *plain, size_t len)
 static void
 sealed_stream_and_refused(const void *plain, size_t len)
 {
-	uint8_t *out = malloc(len + SEAL_OVERHEAD + FRAME_HEAD);
+	uint8_t *out = malloc(len + CIPHER_OVERHEAD + FRAME_HEAD);
 
 	assert_non_null(out);
-	refused_stream(out, block(w.seal, plain, len, out));
+	refused_stream(out, block(w.cipher, plain, len, out));
 	free(out);
 	assert_untouched();
 }
@@ -507,15 +509,16 @@ static void
 bad_state(const void *plain, size_t len)
 {
 	uint8_t out[1024], in[1024], back[1024];
-	size_t n = block(w.seal, plain, len, out);
+	size_t n = block(w.cipher, plain, len, out);
 	int fd = tcp_to_us();
 
 	assert_int_equal(send(fd, out, n, 0), n);
 	n = read_all(fd, in, sizeof(in));
 	close(fd);
 	if (n > 0) {
-		assert_true(seal_open(w.seal, in + FRAME_HEAD, n - FRAME_HEAD,
-				in, FRAME_HEAD, back, sizeof(back)) > 0);
+		assert_true(
+		    cipher_decrypt(w.cipher, in + FRAME_HEAD, n - FRAME_HEAD,
+			in, FRAME_HEAD, back, sizeof(back)) > 0);
 		assert_int_equal(back[0], MSG_ERR);
 	}
 	assert_untouched();
@@ -558,7 +561,7 @@ hostile_04_user_message(void **state)
 	mp_put_map(&o, 1);
 	mp_put_raw(&o, "UserMsgLen", 10);
 	mp_put_uint(&o, 512 * MIB);
-	n = block(w.seal, out, (size_t)(o.p - out) + 100, sealed);
+	n = block(w.cipher, out, (size_t)(o.p - out) + 100, sealed);
 	fd = tcp_to_us();
 	assert_int_equal(send(fd, sealed, n, 0), n);
 	assert_int_equal(read_all(fd, in, sizeof(in)), 0);
@@ -589,9 +592,9 @@ flood(void)
 		return pid;
 	fd = udp_stranger();
 	randombytes_buf(junk, sizeof(junk));
-	junk[0] = SEAL_VERSION;
+	junk[0] = CIPHER_VERSION;
 	for (i = 0; i < BATCH; i++) {
-		iov[i] = (struct iovec){junk, SEAL_OVERHEAD + (size_t)i * 21};
+		iov[i] = (struct iovec){junk, CIPHER_OVERHEAD + (size_t)i * 21};
 		m[i].msg_hdr.msg_iov = &iov[i];
 		m[i].msg_hdr.msg_iovlen = 1;
 	}
@@ -624,7 +627,8 @@ is_answered(int fd, uint32_t seqno)
 	uint8_t plain[64], out[128];
 	size_t len = ping(plain, sizeof(plain), seqno);
 	int64_t end = now_ms() + swim_wan.probe_timeout / 1000;
-	ssize_t n = seal_close(w.seal, plain, len, NULL, 0, out, sizeof(out));
+	ssize_t n = cipher_encrypt(
+	    w.cipher, plain, len, NULL, 0, out, sizeof(out));
 
 	assert_int_equal(send(fd, out, (size_t)n, 0), n);
 	while (now_ms() < end) {

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/net/http_request.h"
+#include "wesher/net/net.h"
 
 #define GET "GET /metrics HTTP/1.1\r\n"
 

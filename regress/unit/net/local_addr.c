@@ -12,7 +12,7 @@
 
 #include <stdio.h>
 
-#include "wesher/net/local_addr.h"
+#include "wesher/net/net_int.h"
 
 #define OURS 7 /* index of the WireGuard interface */
 #define LAN  2

@@ -17,8 +17,8 @@
 
 #include <event2/event.h>
 
-#include "common/seqpacket.h"
-#include "wesher/net/priv_client.h"
+#include "common/sys/sys.h"
+#include "wesher/net/net.h"
 
 static struct {
 	struct event_base *base;

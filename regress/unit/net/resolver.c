@@ -17,10 +17,8 @@
 
 #include <event2/event.h>
 
-#include "wesher/net/hosts_lookup.h"
-#include "wesher/net/resolver.h"
-#include "wesher/net/local_addr.h"
 #include "wesher/mesh/mesh.h"
+#include "wesher/net/net.h"
 
 static const char hosts[] =
     "127.0.0.1 localhost\n"

@@ -17,10 +17,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/landlock.h"
-#include "wesher/net/resolved.h"
-#include "wesher/net/resolver.h"
-#include "wesher/net/resolver_int.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/net/net_int.h"
 
 /* Replaces that of the C library. It opens the name as a file, and reports how
  * that went. */

@@ -2,7 +2,7 @@
  * The sockets of the gossip process on loopback. Messages that open with the
  * key are delivered. All others are dropped and counted, and never answered.
  */
-#include "wesher/net/tcp.h"
+#include "wesher/net/net_int.h"
 #include "regress/unit/rig/net.h"
 
 static void
@@ -12,7 +12,7 @@ test_packet(void **state)
 	ssize_t n;
 
 	(void)state;
-	n = seal_close(w.seal, "hello", 5, NULL, 0, out, sizeof(out));
+	n = cipher_encrypt(w.cipher, "hello", 5, NULL, 0, out, sizeof(out));
 	udp_to_us(out, (size_t)n);
 	until(&w.packets, 1);
 	assert_int_equal(w.lastlen, 5);
@@ -27,20 +27,20 @@ test_packets_of_strangers(void **state)
 	int i;
 
 	(void)state;
-	n = seal_close(w.stranger, "hello", 5, NULL, 0, out, sizeof(out));
+	n = cipher_encrypt(w.stranger, "hello", 5, NULL, 0, out, sizeof(out));
 	udp_to_us(out, (size_t)n);
 	udp_to_us("", 0);
 	udp_to_us("x", 1);
 	for (i = 0; i < 100; i++)
 		udp_to_us(out, 28);
-	n = seal_close(w.seal, "hello", 5, NULL, 0, out, sizeof(out));
+	n = cipher_encrypt(w.cipher, "hello", 5, NULL, 0, out, sizeof(out));
 	out[n - 1] ^= 1;
 	udp_to_us(out, (size_t)n);
 	turn(50);
 	assert_int_equal(w.packets, 0);
 	assert_int_equal(net_counters()->refused_packets, 104);
 	assert_int_equal(net_counters()->refused[NET_LENGTH], 102);
-	assert_int_equal(net_counters()->refused[NET_NOT_SEALED], 2);
+	assert_int_equal(net_counters()->refused[NET_NOT_ENCRYPTED], 2);
 	/* One log line a minute for each source. */
 	assert_int_equal(w.lines, 1);
 }
@@ -73,14 +73,15 @@ test_request_and_answer(void **state)
 
 	(void)state;
 	w.replysize = 100;
-	n = block(w.seal, "\000ping", 5, out);
+	n = block(w.cipher, "\000ping", 5, out);
 	assert_int_equal(write(fd, out, n), n);
 	n = read_all(fd, in, sizeof(in));
 	assert_int_equal(w.requests, 1);
-	assert_int_equal(n, 5 + 100 + SEAL_OVERHEAD);
+	assert_int_equal(n, 5 + 100 + CIPHER_OVERHEAD);
 	assert_int_equal(in[0], MSG_ENCRYPT);
-	assert_int_equal(
-	    seal_open(w.seal, in + 5, n - 5, in, 5, plain, sizeof(plain)), 100);
+	assert_int_equal(cipher_decrypt(w.cipher, in + 5, n - 5, in, 5, plain,
+			     sizeof(plain)),
+	    100);
 	close(fd);
 }
 
@@ -92,7 +93,7 @@ test_request_byte_by_byte(void **state)
 	int fd = tcp_to_us();
 
 	(void)state;
-	n = block(w.seal, "\000ping", 5, out);
+	n = block(w.cipher, "\000ping", 5, out);
 	for (i = 0; i < n; i++) {
 		assert_int_equal(write(fd, out + i, 1), 1);
 		turn(1);
@@ -142,7 +143,7 @@ test_strangers_get_no_byte(void **state)
 	static const uint8_t heads[][5] = {
 	    {MSG_ENCRYPT, 0xff, 0xff, 0xff, 0xff},
 	    {MSG_ENCRYPT, 0, 0, 0, 0},
-	    {MSG_ENCRYPT, 0, 0, 0, SEAL_OVERHEAD},
+	    {MSG_ENCRYPT, 0, 0, 0, CIPHER_OVERHEAD},
 	    {MSG_PUSHPULL, 1, 2, 3, 4},
 	    {MSG_LABEL, 3, 'a', 'b', 'c'},
 	    {'G', 'E', 'T', ' ', '/'},
@@ -166,7 +167,7 @@ test_strangers_get_no_byte(void **state)
 	close(fd);
 	/* The length differs from the authenticated one. */
 	fd = tcp_to_us();
-	n = block(w.seal, "\000ping", 5, out);
+	n = block(w.cipher, "\000ping", 5, out);
 	out[4]++;
 	assert_int_equal(write(fd, out, n), n);
 	assert_int_equal(write(fd, "x", 1), 1);
@@ -289,7 +290,7 @@ test_half_closed_peer_is_answered(void **state)
 	(void)state;
 	w.replysize = 6500000; /* more than the sockets' buffers hold */
 	w.noise = true;
-	n = block(w.seal, "\000ping", 5, out);
+	n = block(w.cipher, "\000ping", 5, out);
 	assert_int_equal(write(fd, out, n), n);
 	shutdown(fd, SHUT_WR);
 	turn(50); /* end of file comes before the answer is read */
@@ -338,7 +339,7 @@ test_budget_leaves_room_for_members(void **state)
 	}
 	turn(50);
 	fd = tcp_to_us();
-	n = block(w.seal, big, sizeof(big), out);
+	n = block(w.cipher, big, sizeof(big), out);
 	for (sent = 0, round = 0; round < 5000 && sent < n; round++) {
 		if ((r = write(fd, out + sent, n - sent)) > 0)
 			sent += (size_t)r;
@@ -366,10 +367,10 @@ test_full_of_strangers(void **state)
 	turn(20);
 	w.replysize = 100;
 	fd = tcp_to_us();
-	n = block(w.seal, "\000ping", 5, out);
+	n = block(w.cipher, "\000ping", 5, out);
 	assert_int_equal(write(fd, out, n), n);
 	n = read_all(fd, in, sizeof(in));
-	assert_int_equal(n, 5 + 100 + SEAL_OVERHEAD);
+	assert_int_equal(n, 5 + 100 + CIPHER_OVERHEAD);
 	close(fd);
 	for (i = 0; i < STREAMS_MAX + 10; i++)
 		close(fds[i]);
@@ -416,7 +417,7 @@ answer_from(const char *addr, bool expected)
 	uint8_t out[256];
 	ssize_t n, r = -1;
 
-	n = seal_close(w.seal, "hello", 5, NULL, 0, out, sizeof(out));
+	n = cipher_encrypt(w.cipher, "hello", 5, NULL, 0, out, sizeof(out));
 	assert_int_equal(
 	    sendto(fd, out, (size_t)n, 0, (struct sockaddr *)&ss, len), n);
 	for (i = 0; i < (expected ? WAIT_MS : 100) && r == -1; i++) {

@@ -10,9 +10,8 @@
 
 #include <malloc.h>
 
-#include "wesher/proto/stream_frame.h"
-#include "wesher/proto/replay.h"
-#include "wesher/net/tcp.h"
+#include "wesher/net/net_int.h"
+#include "wesher/proto/proto.h"
 
 #define MIB	((size_t)1 << 20)
 #define STRANGE 0x7f020000u /* 127.2.0.0: no member's address */
@@ -184,14 +183,14 @@ static bool
 is_served(uint32_t from)
 {
 	uint8_t out[256], in[1024];
-	size_t n = block(w.seal, "\000ping", 5, out), size = w.replysize;
+	size_t n = block(w.cipher, "\000ping", 5, out), size = w.replysize;
 	int fd = tcp_from(from);
 
 	w.replysize = 100;
 	n = push(fd, out, n) ? read_all(fd, in, sizeof(in)) : 0;
 	w.replysize = size;
 	close(fd);
-	return n == FRAME_HEAD + 100 + SEAL_OVERHEAD;
+	return n == FRAME_HEAD + 100 + CIPHER_OVERHEAD;
 }
 
 static void
@@ -367,7 +366,7 @@ hostile_09_128_push_pulls(void **state)
 	for (i = 0; i < n; i++) {
 		fd[i] = tcp_from(STRANGE + (uint32_t)i);
 		setsockopt(fd[i], SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
-		len = block(w.seal, "\006state", 6, out);
+		len = block(w.cipher, "\006state", 6, out);
 		assert_true(push(fd[i], out, len));
 		turn(1);
 		assert_true(
@@ -426,24 +425,25 @@ hostile_10_recorded_packets(void **state)
 	int i, fd;
 
 	(void)state;
-	len = seal_close(w.seal, "first", 5, NULL, 0, first, sizeof(first));
+	len = cipher_encrypt(
+	    w.cipher, "first", 5, NULL, 0, first, sizeof(first));
 	udp_to_us(first, (size_t)len);
 	until(&w.packets, 1);
 	for (i = 0; i < 10; i++)
 		udp_to_us(first, (size_t)len);
-	n = seal_close(w.seal, "first", 5, NULL, 0, out, sizeof(out));
+	n = cipher_encrypt(w.cipher, "first", 5, NULL, 0, out, sizeof(out));
 	udp_to_us(out, (size_t)n);
 	until(&w.packets, 2);
 	assert_int_equal(net_counters()->refused[NET_REPLAY], replays + 10);
 	/* The same with a stream: it has an effect once, then it is closed
 	 * without an answer. */
 	w.replysize = 10;
-	n = (ssize_t)block(w.seal, "\000ping", 5, out);
+	n = (ssize_t)block(w.cipher, "\000ping", 5, out);
 	for (i = 0; i < 3; i++) {
 		fd = tcp_to_us();
 		assert_true(push(fd, out, (size_t)n));
 		assert_int_equal(read_all(fd, in, sizeof(in)),
-		    i == 0 ? FRAME_HEAD + 10 + SEAL_OVERHEAD : 0);
+		    i == 0 ? FRAME_HEAD + 10 + CIPHER_OVERHEAD : 0);
 		close(fd);
 	}
 	assert_int_equal(w.requests, 1);
@@ -454,7 +454,7 @@ static void
 hostile_10_cache_of_4096(void **state)
 {
 	static struct replay r;
-	uint8_t nonce[SEAL_NONCE_LEN] = {0};
+	uint8_t nonce[CIPHER_NONCE_LEN] = {0};
 	uint32_t i, oldest;
 
 	(void)state;

@@ -11,8 +11,8 @@
 
 #include <event2/event.h>
 
-#include "common/clock.h"
-#include "wesher/net/timer.h"
+#include "common/sys/sys.h"
+#include "wesher/net/net.h"
 
 #define PACKETS 1000
 

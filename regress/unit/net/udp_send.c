@@ -61,7 +61,7 @@ test_send_and_stop(void **state)
 	net_send(&to, (const uint8_t *)"bye", 3);
 	assert_int_equal(recv(fd, in, sizeof(in), 0), -1);
 	net_stop();
-	assert_int_equal(recv(fd, in, sizeof(in), 0), 3 + SEAL_OVERHEAD);
+	assert_int_equal(recv(fd, in, sizeof(in), 0), 3 + CIPHER_OVERHEAD);
 	close(fd);
 }
 
@@ -77,12 +77,12 @@ test_packets_of_any_length(void **state)
 	randombytes_buf(big, sizeof(big));
 	for (k = 0; k < 20; k++)
 		for (i = 0; i < sizeof(len) / sizeof(len[0]); i++) {
-			size_t n = len[i] < SEAL_OVERHEAD
+			size_t n = len[i] < CIPHER_OVERHEAD
 				       ? len[i]
-				       : len[i] - SEAL_OVERHEAD;
+				       : len[i] - CIPHER_OVERHEAD;
 
-			udp_to_us(out, (size_t)seal_close(w.seal, big, n, NULL,
-					   0, out, sizeof(out)));
+			udp_to_us(out, (size_t)cipher_encrypt(w.cipher, big, n,
+					   NULL, 0, out, sizeof(out)));
 			/* Several messages wait, up to the size of the
 			 * buffer. */
 			if (i % 2 == 1)
@@ -110,17 +110,18 @@ test_answers_do_not_mix(void **state)
 	w.echo = true;
 	for (i = 0; i < ASKERS; i++) {
 		fd[i] = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
-		seal_close(w.seal, &i, 1, NULL, 0, out, sizeof(out));
-		assert_int_equal(sendto(fd[i], out, 1 + SEAL_OVERHEAD, 0,
+		cipher_encrypt(w.cipher, &i, 1, NULL, 0, out, sizeof(out));
+		assert_int_equal(sendto(fd[i], out, 1 + CIPHER_OVERHEAD, 0,
 				     (struct sockaddr *)&ss, len),
-		    1 + SEAL_OVERHEAD);
+		    1 + CIPHER_OVERHEAD);
 	}
 	until(&w.packets, ASKERS);
 	for (i = 0; i < ASKERS; i++) {
 		assert_int_equal(
-		    recv(fd[i], in, sizeof(in), 0), 1 + SEAL_OVERHEAD);
-		assert_int_equal(seal_open(w.seal, in, 1 + SEAL_OVERHEAD, NULL,
-				     0, plain, sizeof(plain)),
+		    recv(fd[i], in, sizeof(in), 0), 1 + CIPHER_OVERHEAD);
+		assert_int_equal(
+		    cipher_decrypt(w.cipher, in, 1 + CIPHER_OVERHEAD, NULL, 0,
+			plain, sizeof(plain)),
 		    1);
 		assert_int_equal(plain[0], i);
 		close(fd[i]);
@@ -132,11 +133,12 @@ static void
 test_both_keys_are_accepted(void **state)
 {
 	static const uint8_t keys[2][CLUSTER_KEY_LEN] = {{2}, {1}};
-	struct seal *both = seal_new(keys, 2), *with[] = {w.seal, w.stranger};
+	struct cipher *both = cipher_new(keys, 2),
+		      *with[] = {w.cipher, w.stranger};
 	struct net_config nc = {.base = w.base,
 	    .udp = w.udp,
 	    .tcp = w.tcp,
-	    .seal = both,
+	    .cipher = both,
 	    .handler.packet = on_packet};
 	uint8_t out[200], plain[100] = "text";
 	unsigned i;
@@ -145,14 +147,14 @@ test_both_keys_are_accepted(void **state)
 	net_stop();
 	assert_int_equal(net_start(&nc), 0);
 	for (i = 0; i < 20; i++) {
-		seal_close(with[i % 2], plain, sizeof(plain), NULL, 0, out,
+		cipher_encrypt(with[i % 2], plain, sizeof(plain), NULL, 0, out,
 		    sizeof(out));
-		udp_to_us(out, sizeof(plain) + SEAL_OVERHEAD);
+		udp_to_us(out, sizeof(plain) + CIPHER_OVERHEAD);
 	}
 	until(&w.packets, 20);
 	assert_memory_equal(w.last, plain, sizeof(plain));
 	net_stop();
-	seal_free(both);
+	cipher_free(both);
 }
 
 int

@@ -6,7 +6,7 @@
  */
 #include "regress/unit/rig/peers.h"
 
-#include "wesher/peers/addr_tiebreak.h"
+#include "wesher/peers/peers_int.h"
 
 #define YOUNG CLAIM_CONTEST_WINDOW
 #define HOST  "10.1.1.0/28" /* so that names collide */
@@ -17,7 +17,7 @@ static struct ipaddr at; /* all names below derive this */
 static char names[4000][10];
 static unsigned nnames;
 
-/* Names that derive one address, in the order of addr_tiebreak.c. */
+/* Names that derive one address, in the order of addr_owner.c. */
 static void
 collide(unsigned want)
 {

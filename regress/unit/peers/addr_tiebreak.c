@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/peers/addr_tiebreak.h"
+#include "wesher/peers/peers.h"
 
 static struct addr_claim
 claim(const char *name, bool movable, int64_t since)

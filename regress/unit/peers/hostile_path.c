@@ -19,17 +19,17 @@ announce_victim(struct remote *r, uint16_t port)
 	r->meta.lan = victim.ip;
 	r->meta.has_wgport = true;
 	r->meta.wgport = port;
-	if (!r->m->inside)
+	if (!r->m->tunnel_only)
 		r->m->at.ip = victim.ip;
 	publish(r, PEERS_GOSSIP);
 }
 
 /* A member that exists only in gossip. */
 static struct remote *
-invented(bool inside, uint32_t caps)
+invented(bool tunnel_only, uint32_t caps)
 {
-	struct remote *r = inside ? inside_remote(0x90, caps)
-				  : open_remote(0x90, caps);
+	struct remote *r = tunnel_only ? behind_nat_remote(0x90, caps)
+				       : open_remote(0x90, caps);
 
 	r->m->answered = r->m->heard = false;
 	r->down = true;
@@ -232,13 +232,13 @@ test_forwards_nothing_to_an_invented_member(void **state)
 {
 	struct remote *from, *to;
 	struct path_message m;
-	unsigned inside, t;
+	unsigned tunnel_only, t;
 
-	for (inside = 0; inside < 2; inside++) {
+	for (tunnel_only = 0; tunnel_only < 2; tunnel_only++) {
 		start_again(state);
 		start_host(false, false);
 		from = joined_remote(2, META_PATHS);
-		to = invented(inside, META_PATHS);
+		to = invented(tunnel_only, META_PATHS);
 		run(DURATION * S);
 		net.victim_packets = net.victim_bytes = 0;
 		for (t = 0; t < DURATION; t++) {

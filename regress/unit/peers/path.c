@@ -117,7 +117,7 @@ test_dials_where_the_join_worked(void **state)
 static void
 test_punches_through_a_helper(void **state)
 {
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 	struct peer_candidate c[PEERS_CANDIDATES_MAX];
 
 	(void)state;
@@ -135,7 +135,7 @@ test_punches_through_a_helper(void **state)
 static void
 test_neighbours_meet_in_their_lan(void **state)
 {
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 
 	(void)state;
 	(void)joined_remote(2, HELPER);
@@ -161,7 +161,7 @@ static void
 test_answers_an_offer_and_follows(void **state)
 {
 	struct remote *helper = joined_remote(2, HELPER);
-	struct remote *r = inside_remote(SMALLER, META_PATHS);
+	struct remote *r = behind_nat_remote(SMALLER, META_PATHS);
 	struct path_message m = message_of(r, PATH_OFFER);
 
 	(void)state;
@@ -194,7 +194,7 @@ test_answers_an_offer_and_follows(void **state)
 static void
 test_is_silent_between_punches(void **state)
 {
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 	int64_t used_at = 0;
 	unsigned rounds = 0;
 
@@ -220,7 +220,7 @@ static void
 test_takes_a_relay_first_and_leaves_it(void **state)
 {
 	struct remote *relay = joined_remote(2, RELAY);
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 	struct peer_view v;
 
 	(void)state;
@@ -241,7 +241,7 @@ static void
 test_follows_the_notice_of_a_relay(void **state)
 {
 	struct remote *relay = joined_remote(2, RELAY);
-	struct remote *r = inside_remote(SMALLER, META_PATHS);
+	struct remote *r = behind_nat_remote(SMALLER, META_PATHS);
 	struct path_message m = message_of(relay, PATH_RELAY_NOTICE);
 
 	(void)state;
@@ -266,7 +266,7 @@ static void
 test_an_offer_does_not_cancel_a_request(void **state)
 {
 	struct remote *relay = joined_remote(2, RELAY);
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 	const struct path_message m = message_of(r, PATH_OFFER);
 
 	(void)state;
@@ -280,7 +280,7 @@ static void
 test_a_lost_notice_is_replaced(void **state)
 {
 	struct remote *relay = joined_remote(2, RELAY);
-	struct remote *r = inside_remote(SMALLER, META_PATHS);
+	struct remote *r = behind_nat_remote(SMALLER, META_PATHS);
 	struct path_message m = message_of(r, PATH_ECHO);
 
 	(void)state;
@@ -360,7 +360,7 @@ static void
 test_shows_that_relays_refuse(void **state)
 {
 	struct remote *relay = joined_remote(2, RELAY);
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 
 	(void)state;
 	relay->refuses = true;
@@ -423,7 +423,7 @@ static void
 test_an_echo_from_before_the_session_proves_nothing(void **state)
 {
 	struct remote *relay = joined_remote(2, RELAY);
-	struct remote *r = inside_remote(GREATER, META_PATHS);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
 	struct path_message m = message_of(r, PATH_ECHO);
 	struct path_message notice = message_of(relay, PATH_RELAY_NOTICE);
 	int i;
@@ -686,7 +686,7 @@ test_a_dead_adopted_session_is_replaced(void **state)
 static void
 test_punches_for_an_older_member(void **state)
 {
-	struct remote *r = inside_remote(GREATER, OLDER);
+	struct remote *r = behind_nat_remote(GREATER, OLDER);
 
 	(void)state;
 	r->meta.outer.from = WALL + 6;

@@ -25,14 +25,10 @@
 
 #include "regress/unit/rig/fake_kernel.h"
 
-#include "common/clock.h"
 #include "common/log.h"
-#include "common/seqpacket.h"
+#include "common/sys/sys.h"
 #include "priv/priv.h"
-#include "priv/daemon.h"
-#include "wesher/launch/background.h"
-#include "wesher/launch/child.h"
-#include "wesher/launch/priv_rules.h"
+#include "wesher/launch/launch_int.h"
 
 #define UID 12345
 

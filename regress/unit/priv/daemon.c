@@ -20,10 +20,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "priv/daemon.h"
 #include "common/log.h"
-#include "wesher/launch/background.h"
-#include "wesher/launch/launch.h"
+#include "priv/priv.h"
+#include "wesher/launch/launch_int.h"
 
 static int said[2];
 

@@ -18,7 +18,7 @@
 
 #include <sodium.h>
 
-#include "priv/expelled.h"
+#include "priv/priv.h"
 
 static char path[] = "/tmp/wesher-expelled.XXXXXX";
 static int dir;

@@ -20,8 +20,8 @@
 #include "regress/unit/rig/fake_kernel.h"
 
 #include "common/log.h"
-#include "common/overlay.h"
-#include "common/seqpacket.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
 #include "priv/priv.h"
 
 #define TRIES 16

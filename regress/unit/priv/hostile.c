@@ -18,7 +18,7 @@
 #include "regress/unit/rig/fake_priv.h"
 
 #include "common/log.h"
-#include "common/seqpacket.h"
+#include "common/sys/sys.h"
 #include "regress/priv/hostile.h"
 
 static struct hostile h;
@@ -76,7 +76,7 @@ static void
 shows(struct priv_peer_set *s, const struct admission *a)
 {
 	s->chain.admission = (struct signature){
-	    .kind = RECORD_OLD_ADMISSION, .time = a->time};
+	    .kind = RECORD_V1_ADMISSION, .time = a->time};
 	memcpy(s->chain.admission.bytes, a->sig, sizeof(a->sig));
 }
 

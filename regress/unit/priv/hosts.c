@@ -21,8 +21,8 @@
 
 #include <cmocka.h>
 
-#include "common/hostname.h"
-#include "priv/hosts/file.h"
+#include "common/values/values.h"
+#include "priv/hosts/hosts.h"
 
 #define M(i) "\t# ! managed automatically by wesher interface " i "\n"
 #define OLD  "\t# ! MANAGED AUTOMATICALLY !\n"

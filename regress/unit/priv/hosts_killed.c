@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-#include "priv/hosts/file.h"
+#include "priv/hosts/hosts.h"
 #include "regress/unit/rig/tracer.h"
 
 #define LINE(addr, name) \

@@ -25,9 +25,9 @@
 
 #include <cmocka.h>
 
-#include "common/caps.h"
-#include "priv/hosts/file.h"
 #include "common/log.h"
+#include "common/sandbox/sandbox.h"
+#include "priv/hosts/hosts.h"
 
 #define LINE                                                              \
 	"10.7.0.1\tnode1\t# ! managed automatically by wesher interface " \

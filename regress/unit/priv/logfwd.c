@@ -18,9 +18,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "priv/logfwd.h"
-#include "priv/logsock.h"
-#include "wesher/launch/background.h"
+#include "priv/priv.h"
+#include "wesher/launch/launch_int.h"
 
 static struct {
 	enum log_level level;

@@ -18,8 +18,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "priv/logsock.h"
-#include "wesher/launch/background.h"
+#include "priv/priv.h"
+#include "wesher/launch/launch_int.h"
 
 static char dir[] = "/tmp/testlogsock.XXXXXX", path[64];
 

@@ -16,11 +16,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/fileio.h"
 #include "common/log.h"
-#include "common/seqpacket.h"
-#include "priv/hosts/request.h"
-#include "priv/hosts_socket.h"
+#include "common/sys/sys.h"
+#include "priv/hosts/hosts.h"
 #include "priv/priv.h"
 #include "regress/lib/tables.h"
 

@@ -20,7 +20,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "priv/kernel/nl.h"
+#include "priv/kernel/kernel_int.h"
 
 struct step {
 	int error; /* errno of recvmsg, or 0 */

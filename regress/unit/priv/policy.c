@@ -10,8 +10,8 @@
 
 #include "regress/unit/rig/fake_kernel.h"
 
-#include "common/overlay.h"
-#include "priv/policy.h"
+#include "common/values/values.h"
+#include "priv/priv.h"
 
 static struct policy pol;
 static struct policy_env e;
@@ -473,12 +473,12 @@ test_endpoint_of_the_carrier(void **state)
 {
 	(void)state;
 	assert_int_equal(try_endpoint("127.1.202.108", 0), -EDESTADDRREQ);
-	pol.carrier_port = 40000;
+	pol.fallback_port = 40000;
 	assert_int_equal(try_endpoint("127.1.202.108", 40000), 0);
 	assert_int_equal(try_endpoint("127.1.202.108", 40001), -EDESTADDRREQ);
 	assert_int_equal(try_endpoint("::1", 40000), -EDESTADDRREQ);
 	assert_int_equal(try_endpoint("224.0.0.1", 40000), -EDESTADDRREQ);
-	pol.carrier_port = 0;
+	pol.fallback_port = 0;
 }
 
 static void

@@ -18,10 +18,9 @@
 #include "regress/unit/rig/fake_kernel.h"
 
 #include "common/log.h"
-#include "common/overlay.h"
-#include "common/seqpacket.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
 #include "priv/priv.h"
-#include "common/wgkey.h"
 
 static struct policy pol;
 static struct wgkey wgkey = {.fd = -1};

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "priv/resolv.h"
+#include "priv/priv.h"
 
 static size_t
 parse(const char *s, struct ipaddr *out, size_t max)

@@ -17,7 +17,7 @@
 
 #include <cmocka.h>
 
-#include "priv/kernel/nl.h"
+#include "priv/kernel/kernel_int.h"
 #include "priv/priv.h"
 #include "regress/lib/tables.h"
 #include "regress/unit/rig/shell.h"

@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#include "priv/kernel/rtnl.h"
+#include "priv/kernel/kernel.h"
 #include "regress/unit/rig/shell.h"
 
 #define ROUTES 1500

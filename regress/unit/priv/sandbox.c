@@ -16,13 +16,12 @@
 
 #include <time.h>
 
-#include "common/landlock.h"
-#include "common/privmsg.h"
+#include "common/boundary/boundary.h"
+#include "common/sandbox/sandbox.h"
+#include "wesher/launch/launch_int.h"
 #include "regress/unit/priv/sandbox_try.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/other_libc.h"
-#include "wesher/launch/background.h"
-#include "wesher/launch/dirs.h"
 
 static int abi;
 static uint8_t layers;

@@ -30,14 +30,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/caps.h"
-#include "common/fileio.h"
-#include "priv/hosts/file.h"
 #include "common/log.h"
-#include "priv/logsock.h"
-#include "priv/resolv.h"
-#include "wesher/launch/priv_rules.h"
-#include "wesher/launch/privileges.h"
+#include "common/sandbox/sandbox.h"
+#include "common/sys/sys.h"
+#include "priv/hosts/hosts.h"
+#include "priv/priv.h"
+#include "wesher/launch/launch_int.h"
 
 /* The tests make these before they enter the sandbox. */
 static char top[32], etc_path[64];

@@ -8,8 +8,8 @@
 #include "regress/unit/rig/fake_kernel.h"
 #include "regress/unit/rig/start.h"
 
-#include "priv/setup.h"
-#include "wesher/launch/priv_files.h"
+#include "priv/priv.h"
+#include "wesher/launch/launch_int.h"
 
 static struct policy pol = {.interface = "wgt"};
 

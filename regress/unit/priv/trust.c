@@ -12,16 +12,15 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "priv/kernel/nftables.h"
+#include "common/log.h"
+#include "priv/kernel/kernel.h"
+#include "priv/priv.h"
+#include "wesher/rules/rules.h"
 /* This program has a kernel that can refuse some tables and take others. */
 #define nftables_load fk_nftables_load
 static int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 #include "regress/unit/rig/fake_kernel.h"
 #undef nftables_load
-
-#include "common/log.h"
-#include "priv/priv.h"
-#include "wesher/rules/compile.h"
 
 enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
 
@@ -153,8 +152,8 @@ peer_set(const struct record *r, const struct record *ticket)
 	memcpy(s->name, r->name, s->namelen);
 	memcpy(s->key, r->subject.wireguard, WG_KEY_LEN);
 	memcpy(s->signing_key, r->subject.signing, SIGNING_KEY_LEN);
-	if (r->sig.kind == RECORD_OLD_ADMISSION)
-		memcpy(s->chain.admission.bytes, r->twin, sizeof(r->twin));
+	if (r->sig.kind == RECORD_V1_ADMISSION)
+		memcpy(s->chain.admission.bytes, r->v1_sig, sizeof(r->v1_sig));
 	if (ticket != NULL) {
 		s->chain.ticket = ticket->sig;
 		strlcpy(s->chain.names, ticket->name, sizeof(s->chain.names));
@@ -193,7 +192,7 @@ only_admissions_of_this_mesh(void **state)
 	    record_by(ADMIN, RECORD_EXPULSION, "db", HOST, EXPULSION(1)),
 	    NULL));
 	assert_false(gets_tunnel(
-	    record_by(ADMIN, RECORD_OLD_ADMISSION, "db", HOST, 0), NULL));
+	    record_by(ADMIN, RECORD_V1_ADMISSION, "db", HOST, 0), NULL));
 	r.mesh[0] = 2;
 	r = signed_by(ADMIN, r);
 	assert_int_equal(passes(r), EXDEV);
@@ -477,7 +476,7 @@ static void
 only_later_rules_of_this_mesh(void **state)
 {
 	const struct document first = rules_by(ADMIN, 5, ""),
-			      twin = rules_by(ADMIN, 5, "b");
+			      v1_sig = rules_by(ADMIN, 5, "b");
 	struct document d = rules_by(ADMIN, 6, "");
 	size_t i;
 
@@ -486,8 +485,8 @@ only_later_rules_of_this_mesh(void **state)
 	assert_int_equal(loads(first), EALREADY);
 	assert_int_equal(loads(rules_by(ADMIN, 4, "")), EALREADY);
 	assert_int_equal(loads(rules_by(THIEF, 6, "")), EACCES);
-	(void)loads(twin);
-	assert_true(loads(first) == EALREADY && loads(twin) == EALREADY);
+	(void)loads(v1_sig);
+	assert_true(loads(first) == EALREADY && loads(v1_sig) == EALREADY);
 	for (i = 0; i < d.len; i += 7) {
 		struct document cut = d, changed = d;
 

@@ -27,7 +27,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "priv/kernel/rtnl.h"
+#include "priv/kernel/kernel.h"
 #include "regress/lib/uapi.h"
 
 #define NAME  "wgu0"

@@ -19,8 +19,7 @@
 
 #include <cmocka.h>
 
-#include "priv/kernel/nl.h"
-#include "priv/kernel/wg_int.h"
+#include "priv/kernel/kernel_int.h"
 
 #define FAMILY	0x1d
 #define MAXSENT 16384

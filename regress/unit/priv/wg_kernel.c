@@ -18,8 +18,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/wg.h"
+#include "priv/kernel/kernel.h"
 
 #define NAME  "wgreal0"
 #define PEERS 3000

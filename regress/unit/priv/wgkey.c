@@ -14,7 +14,7 @@
 
 #include <sodium.h>
 
-#include "common/wgkey.h"
+#include "common/values/values.h"
 
 static const char text[] = "dwdtCnMYpX08FsFyUbJmRd9ML4frwJkqsXf7pR25LCo=\n";
 static const uint8_t first[] = {0x77, 0x07, 0x6d, 0x0a};

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/proto/seal.h"
+#include "wesher/proto/proto.h"
 
 static const char *only;
 static unsigned tries;
@@ -43,7 +43,7 @@ starts_with(const char *name)
 
 	if (pid == 0) {
 		only = name;
-		_exit(seal_init(true, &why) == 0 ? 0 : 3);
+		_exit(cipher_init(true, &why) == 0 ? 0 : 3);
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_true(WIFEXITED(status));

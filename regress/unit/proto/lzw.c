@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "wesher/proto/lzw.h"
+#include "wesher/proto/proto_int.h"
 #include "regress/unit/rig/vec.h"
 
 #define BIG (1u << 20)

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto.h"
 #include "regress/unit/rig/vec.h"
 
 #define RECORDS (2 * 76) /* of both memberlists */

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/proto/msgpack.h"
+#include "wesher/proto/proto_int.h"
 #include "regress/unit/rig/vec.h"
 
 /* A cursor over an exact copy of hex, which lives until the next call. */

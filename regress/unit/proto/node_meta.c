@@ -13,7 +13,7 @@
 
 #include "regress/unit/rig/vec.h"
 
-#include "wesher/proto/node_meta.h"
+#include "wesher/proto/proto.h"
 
 #define KEY_TEXT "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s="
 #define KEY_HEX                                                                \
@@ -429,7 +429,7 @@ longest_extension(void **state)
 /* Items 7 and 8 of an inside member, as Go writes them in a field X. The value's
  * message has more than 127 bytes. */
 static void
-inside_member(void **state)
+behind_nat_member(void **state)
 {
 	static const char hex[] = DEF3(X_FIELD) ADDR VALUE(
 	    "013201010103040400000001050420010203060204d2"
@@ -892,7 +892,7 @@ main(void)
 	    cmocka_unit_test(round_trip),
 	    cmocka_unit_test(extension_accepted),
 	    cmocka_unit_test(longest_extension),
-	    cmocka_unit_test(inside_member),
+	    cmocka_unit_test(behind_nat_member),
 	    cmocka_unit_test(inside_member_of_a_later_version),
 	    cmocka_unit_test(later_items_are_skipped),
 	    cmocka_unit_test(extension_dropped),

@@ -6,11 +6,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/proto/digest_message.h"
-#include "wesher/proto/nat_message.h"
-#include "wesher/proto/path_message.h"
-#include "wesher/proto/tcp_message.h"
-#include "wesher/proto/trust_message.h"
+#include "wesher/proto/proto.h"
 
 static uint8_t b[1024];
 

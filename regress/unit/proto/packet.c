@@ -7,8 +7,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/proto/crc32.h"
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto_int.h"
 #include "regress/unit/rig/vec.h"
 
 static struct msg_scratch scratch;

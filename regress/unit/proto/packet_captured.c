@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/proto/message.h"
+#include "wesher/proto/proto_int.h"
 #include "regress/unit/rig/vec.h"
 
 #define RECORDS	 (2 * 76) /* of both memberlists */

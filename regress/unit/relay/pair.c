@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "common/clock.h"
-#include "wesher/relay/pair.h"
+#include "common/sys/sys.h"
+#include "wesher/relay/relay_int.h"
 #include "regress/unit/rig/wireguard_msg.h"
 
 static struct relay_pair p;

@@ -25,7 +25,7 @@
 
 #include <event2/event.h>
 
-#include "common/clock.h"
+#include "common/sys/sys.h"
 #include "wesher/relay/relay_int.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/wireguard_msg.h"
@@ -220,7 +220,7 @@ test_opens_its_firewall_for_ipv6(void **state)
 	start(UINT32_MAX);
 	request(&(struct relay_request){.port = conf.first,
 	    .side = {addr("127.0.0.1"), addr("::1")},
-	    .knock = {port_of(a), port_of(b)}});
+	    .punch = {port_of(a), port_of(b)}});
 	assert_int_equal(poll(&(struct pollfd){b, POLLIN, 0}, 1, 30000), 1);
 	assert_int_equal(
 	    recvfrom(b, &byte, 1, 0, (struct sockaddr *)&from, &len), 0);

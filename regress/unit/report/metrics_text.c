@@ -6,7 +6,7 @@
 
 #include "regress/unit/rig/mesh.h"
 
-#include "wesher/lib/prometheus.h"
+#include "wesher/lib/lib.h"
 
 #define FAMILIES 64
 

@@ -6,7 +6,7 @@
 
 #include "regress/unit/rig/nat.h"
 
-#include "wesher/cli/control_client.h"
+#include "wesher/client/client.h"
 #include "wesher/mesh/mesh_int.h"
 
 static json_t *doc;
@@ -94,7 +94,7 @@ test_logged(void **state)
 	(void)state;
 	up(0);
 	w.stats = true;
-	w.caps[two[0].k] = META_PATHS | META_SEES_INSIDE;
+	w.caps[two[0].k] = META_PATHS | META_SUPPORTS_NAT;
 	alive(&two[0]);
 	pass(1);
 	peers_member_detoured(w.mesh->self.peers, w.now,

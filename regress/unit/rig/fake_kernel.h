@@ -15,12 +15,8 @@
 
 #include <sodium.h>
 
-#include "priv/hosts_socket.h"
-#include "priv/setup.h"
-#include "priv/policy.h"
-#include "priv/kernel/nftables.h"
-#include "priv/kernel/rtnl.h"
-#include "priv/kernel/wg.h"
+#include "priv/kernel/kernel.h"
+#include "priv/priv.h"
 #include "regress/lib/tables.h"
 
 #define FK_MAX 17000

@@ -16,9 +16,9 @@
 
 #include <cmocka.h>
 
-#include "common/overlay.h"
-#include "wesher/proto/node_meta.h"
-#include "priv/policy.h"
+#include "common/values/values.h"
+#include "priv/priv.h"
+#include "wesher/proto/proto.h"
 #include "regress/sim/host_int.h"
 
 #define ACTORS	  8
@@ -76,7 +76,7 @@ static inline void
 post(unsigned from, const uint8_t *m, ssize_t len)
 {
 	assert_true(len > 0);
-	net_send(cluster_node(b.c, from), &cluster_node(b.c, SELF)->addr, m,
+	node_send(cluster_node(b.c, from), &cluster_node(b.c, SELF)->addr, m,
 	    (size_t)len);
 }
 
@@ -464,7 +464,7 @@ push(unsigned n, const struct actor *const *a)
 {
 	static uint8_t buf[STATE_CAP];
 
-	net_stream(cluster_node(b.c, CAT), 1, SWIM_STREAM_PUSHPULL,
+	node_stream(cluster_node(b.c, CAT), 1, SWIM_STREAM_PUSHPULL,
 	    &cluster_node(b.c, SELF)->addr, buf, state_of(buf, n, a));
 }
 

@@ -23,19 +23,17 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "common/overlay.h"
-#include "common/clock.h"
-#include "wesher/gossip/sandbox.h"
-#include "wesher/lib/random.h"
-#include "wesher/mesh/mesh.h"
-#include "wesher/report/report.h"
-#include "wesher/net/priv_client.h"
-#include "wesher/net/udp.h"
-#include "wesher/proto/announcement.h"
-#include "wesher/proto/message.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/lib/lib.h"
+#include "wesher/mesh/mesh_int.h"
+#include "wesher/net/net.h"
+#include "wesher/proto/proto.h"
 #include "wesher/relay/relay.h"
-#include "wesher/state/key_usage.h"
-#include "wesher/trust/invite.h"
+#include "wesher/report/report.h"
+#include "wesher/state/state.h"
+#include "wesher/trust/trust.h"
 
 #define ASKED_MAX 262144
 
@@ -402,7 +400,7 @@ static struct self_ops ops = {
     .send = on_send,
     .dial_back = on_call,
     .relay = on_relay,
-    .carrier_port = no_carrier,
+    .fallback_port = no_carrier,
     .stream = on_stream,
     .resolve = on_resolve,
     .trigger = on_trigger,

@@ -9,7 +9,7 @@
 #include "wesher/mesh/mesh_int.h"
 
 #define INSIDE 0x01 /* the flag of members that are inside themselves */
-#define SEES   META_SEES_INSIDE
+#define SEES   META_SUPPORTS_NAT
 
 static inline struct ipport
 at(const char *ip, uint16_t port)
@@ -33,7 +33,7 @@ member_named(const char *name)
 static inline bool
 is_inside(void)
 {
-	return member_named("self")->inside;
+	return member_named("self")->tunnel_only;
 }
 
 static inline void

@@ -29,16 +29,14 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "wesher/net/local_addr.h"
-#include "wesher/net/stream_limit.h"
-#include "wesher/net/udp.h"
-#include "wesher/proto/message.h"
+#include "wesher/net/net.h"
+#include "wesher/proto/proto.h"
 
 #define WAIT_MS 5000
 
 static struct {
 	struct event_base *base;
-	struct seal *seal, *stranger;
+	struct cipher *cipher, *stranger;
 	struct ipport at;
 	int udp, tcp;
 	unsigned packets, requests, replies, failures;
@@ -172,10 +170,10 @@ setup(void **state)
 	signal(SIGPIPE, SIG_IGN);
 	log_init(LOG_D_SINK, LOG_L_WARN, "test", -1);
 	log_sink(on_line);
-	if (seal_init(false, &why) == -1)
+	if (cipher_init(false, &why) == -1)
 		return -1;
-	w.seal = seal_new(keys, 1);
-	w.stranger = seal_new(keys + 1, 1);
+	w.cipher = cipher_new(keys, 1);
+	w.stranger = cipher_new(keys + 1, 1);
 	w.base = event_base_new();
 	ipaddr_parse("127.0.0.1", &w.at.ip);
 	nc.udp = w.udp = bound(SOCK_DGRAM);
@@ -183,7 +181,7 @@ setup(void **state)
 	listen(w.tcp, 16);
 	nc.stream_ms = *state != NULL ? *(unsigned *)*state : 0;
 	nc.base = w.base;
-	nc.seal = w.seal;
+	nc.cipher = w.cipher;
 	nc.known = is_known;
 	nc.connects = connects;
 	nc.handler = (struct net_handler){
@@ -203,8 +201,8 @@ teardown(void **state)
 	close(w.tcp);
 	w.any = 0;
 	event_base_free(w.base);
-	seal_free(w.seal);
-	seal_free(w.stranger);
+	cipher_free(w.cipher);
+	cipher_free(w.stranger);
 	return 0;
 }
 
@@ -270,9 +268,9 @@ tcp_to_us(void)
 
 /* Write a framed block of plain, sealed with a key. Returns its length. */
 static inline size_t
-block(struct seal *s, const void *plain, size_t len, uint8_t *out)
+block(struct cipher *s, const void *plain, size_t len, uint8_t *out)
 {
-	size_t total = len + SEAL_OVERHEAD;
+	size_t total = len + CIPHER_OVERHEAD;
 
 	out[0] = MSG_ENCRYPT;
 	out[1] = (uint8_t)(total >> 24);
@@ -280,7 +278,7 @@ block(struct seal *s, const void *plain, size_t len, uint8_t *out)
 	out[3] = (uint8_t)(total >> 8);
 	out[4] = (uint8_t)total;
 	assert_int_equal(
-	    seal_close(s, plain, len, out, 5, out + 5, total), total);
+	    cipher_encrypt(s, plain, len, out, 5, out + 5, total), total);
 	return total + 5;
 }
 

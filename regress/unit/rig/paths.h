@@ -7,7 +7,7 @@
  * test says where a member can be reached, and reads what was sent and shown.
  */
 #include "regress/unit/rig/peers.h"
-#include "wesher/proto/nat_message.h"
+#include "wesher/proto/proto.h"
 
 #define MS	       US_PER_MS
 #define S	       US_PER_S
@@ -17,7 +17,7 @@
 #define KEEPALIVE_LEN  32
 #define DATA_LEN       128
 #define RELAY_PORT     7001
-#define CARRIER_PORT   9999
+#define FALLBACK_PORT  9999
 #define REMOTES_MAX    4
 #define ARRIVALS_MAX   4096
 
@@ -125,7 +125,7 @@ leads_to(const struct ipport *at, const struct remote *r)
 
 	if (r->down || at->ip.len == 0)
 		return false;
-	if (at->port == CARRIER_PORT)
+	if (at->port == FALLBACK_PORT)
 		return r->connected;
 	if (net.no_udp)
 		return false;
@@ -270,7 +270,7 @@ net_punch(void *arg, const struct ipport *to)
 }
 
 static inline void
-net_send(void *arg, const struct ipport *to, const uint8_t *b, size_t len)
+rig_send(void *arg, const struct ipport *to, const uint8_t *b, size_t len)
 {
 	struct remote *r = remote_at(&to->ip);
 	const bool tunnel = r != NULL && ipaddr_eq(&to->ip, &r->meta.overlay);
@@ -285,7 +285,7 @@ net_send(void *arg, const struct ipport *to, const uint8_t *b, size_t len)
 		r->k.has_staged = true;
 	}
 	if (r == NULL || (tunnel ? !transmit(r, len + KEEPALIVE_LEN)
-				 : r->down || r->m->inside || net.no_udp))
+				 : r->down || r->m->tunnel_only || net.no_udp))
 		return;
 	if (is_path) {
 		remote_recv(r, &m, tunnel ? &r->via : NULL);
@@ -322,7 +322,7 @@ net_tcp_endpoint(
 
 	(void)arg;
 	(void)port;
-	*out = (struct ipport){{4, {127, 0, 0, 1}}, CARRIER_PORT};
+	*out = (struct ipport){{4, {127, 0, 0, 1}}, FALLBACK_PORT};
 	return r != NULL && r->connected;
 }
 
@@ -490,7 +490,7 @@ run_timers(struct remote *r)
 	if (k->retry_until > w.now)
 		initiate(r);
 	if ((r->keepalive_at != 0 && r->keepalive_at <= w.now) ||
-	    (r->m->inside && w.now - r->sent_at >= PRIV_KEEPALIVE * S))
+	    (r->m->tunnel_only && w.now - r->sent_at >= PRIV_KEEPALIVE * S))
 		(void)receive(r, &r->via, KEEPALIVE_LEN);
 }
 
@@ -587,19 +587,19 @@ open_remote(uint8_t k, uint32_t caps)
 	r->m = member(name, k, true);
 	r->m->sees = r->m->heard = r->open = true;
 	decode(r->m, &r->meta);
-	r->meta.caps = caps | META_SEES_INSIDE;
+	r->meta.caps = caps | META_SUPPORTS_NAT;
 	r->at = (struct ipport){r->m->at.ip, w.cfg.wgport};
 	return r;
 }
 
 /* The same behind a router at 203.0.113.k, which lets nothing in. */
 static inline struct remote *
-inside_remote(uint8_t k, uint32_t caps)
+behind_nat_remote(uint8_t k, uint32_t caps)
 {
 	struct remote *r = open_remote(k, caps);
 
 	r->m->at.ip = r->meta.overlay;
-	r->m->inside = true;
+	r->m->tunnel_only = true;
 	r->m->answered = r->m->heard = r->open = false;
 	r->meta.outer.at = r->at = (struct ipport){{4, {203, 0, 113, k}}, 5000};
 	return r;
@@ -621,7 +621,7 @@ joined_remote(uint8_t k, uint32_t caps)
 static inline struct remote *
 connected_remote(uint8_t k, uint32_t caps, enum peers_path path)
 {
-	struct remote *r = inside_remote(k, caps);
+	struct remote *r = behind_nat_remote(k, caps);
 
 	r->punches = path == PEERS_PATH_DIRECT;
 	publish(r, PEERS_JOIN_REPLY);
@@ -639,7 +639,7 @@ start_host(bool behind_nat, bool adopted)
 	    2, {{outer.at, true}, {{{4, {192, 168, 1, 2}}, 61000}, false}}};
 
 	peers_free(w.peers);
-	w.cfg.behind_nat = w.cfg.inside = behind_nat;
+	w.cfg.behind_nat = w.cfg.tunnel_only = behind_nat;
 	w.cfg.adopted = adopted;
 	assert_non_null(w.peers = peers_new(&w.cfg));
 	if (behind_nat)
@@ -655,7 +655,7 @@ setup_paths(void **state)
 	net.ops = ops;
 	net.ops.trigger = net_trigger;
 	net.ops.punch = net_punch;
-	net.ops.send = net_send;
+	net.ops.send = rig_send;
 	net.ops.announce = net_announce;
 	net.ops.random = net_random;
 	net.ops.tcp_open = net_tcp_open;

@@ -17,8 +17,8 @@
 #include <errno.h>
 
 #include "common/log.h"
-#include "common/overlay.h"
-#include "common/clock.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
 #include "wesher/peers/peers_int.h"
 #include "wesher/swim/swim.h"
 
@@ -224,7 +224,7 @@ setup_inside(void **state)
 
 	peers_free(w.peers);
 	outer = (struct outer){{{4, {198, 51, 100, 1}}, 40001}, WALL};
-	w.cfg.behind_nat = w.cfg.inside = true;
+	w.cfg.behind_nat = w.cfg.tunnel_only = true;
 	w.peers = peers_new(&w.cfg);
 	return r || w.peers == NULL;
 }

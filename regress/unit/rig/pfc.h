@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/filter.h"
+#include "common/sandbox/sandbox.h"
 
 /*
  * Compare a filter with its reviewed file in regress/vectors/filters, so that no

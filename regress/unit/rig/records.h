@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/cli/plan.h"
+#include "wesher/sign/sign_int.h"
 
 #define EXPULSION(n) ((uint64_t)(n) << 32)
 
@@ -69,7 +69,7 @@ record_by(uint8_t k, enum record_kind kind, const char *name, uint8_t subject,
 
 	if (kind >= RECORD_TICKET && kind <= RECORD_UPGRADE)
 		memset(r.subject.wireguard, 0, WG_KEY_LEN);
-	r.sig.has_twin = kind >= RECORD_OLD_ADMISSION;
+	r.sig.has_v1_sig = kind >= RECORD_V1_ADMISSION;
 	strlcpy(r.name, name, sizeof(r.name));
 	return signed_by(k, r);
 }

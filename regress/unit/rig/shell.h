@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/addr.h"
+#include "common/values/values.h"
 
 static void
 sh(const char *cmd)

@@ -225,7 +225,7 @@ rig_start(const struct swim_profile *prof, const struct swim_ops *with,
 	assert_non_null(r);
 	r->seed = 42;
 	r->now = 1000 * SEC;
-	assert_int_equal(ipnet_parse("100.64.0.0/10", &cfg.inside), 0);
+	assert_int_equal(ipnet_parse("100.64.0.0/10", &cfg.overlay), 0);
 	r->s = swim_new(&cfg, r->now);
 	assert_non_null(r->s);
 	return r;

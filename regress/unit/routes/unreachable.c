@@ -6,6 +6,7 @@
 #include "regress/unit/rig/mesh.h"
 
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/state/state_int.h"
 
 #define DAY (24 * 3600)
 

@@ -10,8 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/rules/compile.h"
-#include "wesher/rules/verdict.h"
+#include "wesher/rules/rules.h"
 
 static struct words w;
 static struct rules r;

@@ -13,9 +13,8 @@
 #include <cmocka.h>
 
 #include "common/log.h"
-#include "wesher/proto/seal.h"
-#include "wesher/state/key_usage.h"
-#include "wesher/state/state.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state_int.h"
 
 static unsigned lines;
 static char said[512];
@@ -106,20 +105,20 @@ each_seal_counts(void **state)
 	static const uint8_t key[1][CLUSTER_KEY_LEN] = {{1}};
 	uint8_t out[64];
 	const char *why;
-	struct seal *s;
+	struct cipher *s;
 	int i;
 
 	(void)state;
-	assert_int_equal(seal_init(false, &why), 0);
-	s = seal_new(key, 1);
+	assert_int_equal(cipher_init(false, &why), 0);
+	s = cipher_new(key, 1);
 	for (i = 0; i < 10; i++)
 		assert_true(
-		    seal_close(s, "x", 1, NULL, 0, out, sizeof(out)) > 0);
+		    cipher_encrypt(s, "x", 1, NULL, 0, out, sizeof(out)) > 0);
 	/* Messages that were not sealed or were only opened do not count. */
-	assert_int_equal(seal_close(s, "x", 1, NULL, 0, out, 5), -1);
-	assert_int_equal(seal_open(s, out, 30, NULL, 0, out + 32, 32), 1);
-	assert_int_equal(seal_count(s), 10);
-	seal_free(s);
+	assert_int_equal(cipher_encrypt(s, "x", 1, NULL, 0, out, 5), -1);
+	assert_int_equal(cipher_decrypt(s, out, 30, NULL, 0, out + 32, 32), 1);
+	assert_int_equal(cipher_count(s), 10);
+	cipher_free(s);
 }
 
 int

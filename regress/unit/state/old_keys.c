@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/state/state.h"
+#include "wesher/state/state_int.h"
 
 #define NOW 1790000000
 
@@ -33,8 +33,8 @@ state_with(uint8_t k)
 static const char *
 keys_of(const struct state *s)
 {
-	static char text[SEAL_KEYS + 1];
-	uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN];
+	static char text[CIPHER_KEYS_MAX + 1];
+	uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN];
 	unsigned i, n = old_keys_all(s, all);
 
 	for (i = 0; i < n; i++) {
@@ -90,7 +90,7 @@ many_changes(void **state)
 		old_keys_replace(&s, key((uint8_t)i), NOW + i, NOW + 10000);
 	assert_int_equal(s.old.n, OLD_KEYS_MAX);
 	assert_int_equal(s.old.nformer, FORMER_KEYS_MAX);
-	assert_int_equal(s.old.former[0], seal_key_id(key(198)));
+	assert_int_equal(s.old.former[0], cipher_key_id(key(198)));
 	assert_int_equal(s.old.k[0].key[0], 198);
 }
 

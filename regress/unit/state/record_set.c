@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "wesher/state/state.h"
+#include "wesher/state/state_int.h"
 
 #define NRECORDS 60
 
@@ -90,7 +90,7 @@ static void
 the_state_keeps_them(void **state)
 {
 	struct state s = {.has_key = true,
-			 .mesh = {.has_id = true, .old_format_ended = true}},
+			 .mesh = {.has_id = true, .v1_ended = true}},
 		     got;
 	char why[STATE_WHY_SIZE], *text;
 	size_t len;
@@ -104,8 +104,7 @@ the_state_keeps_them(void **state)
 	assert_int_equal(record_set_put(&s.mesh.aside, &all[1]), 1);
 	assert_non_null(text = state_format(&s, &len));
 	assert_int_equal(state_parse(text, len, &got, why, sizeof(why)), 0);
-	assert_true(
-	    got.mesh.has_id && got.mesh.old_format_ended && got.old.has_basis);
+	assert_true(got.mesh.has_id && got.mesh.v1_ended && got.old.has_basis);
 	assert_true(membership_is_pass(got.mesh.pass, s.mesh.id));
 	assert_memory_equal(&got.mesh.own, &all[0], sizeof(all[0]));
 	assert_memory_equal(&got.old.basis, &s.old.basis, sizeof(s.old.basis));

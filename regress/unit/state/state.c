@@ -24,9 +24,9 @@
 
 #include "regress/unit/rig/vec.h"
 
-#include "common/check.h"
-#include "wesher/proto/node_meta.h"
-#include "wesher/state/state.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state_int.h"
 
 #define KEY64	"AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="
 #define PUB64	"q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s="
@@ -525,7 +525,7 @@ nat_keys_round_trip(void **state)
 	ipport_parse("[2001:db8::5]:7946", &s.nodes[1].also[0]);
 	ipport_parse("203.0.113.5:7000", &s.nodes[1].also[1]);
 	s.nodes[1].failed = 9;
-	for (s.reach = 0; s.reach <= SAVED_REACH_INSIDE; s.reach++) {
+	for (s.reach = 0; s.reach <= SAVED_REACH_BEHIND_NAT; s.reach++) {
 		assert_non_null(text = state_format(&s, &len));
 		assert_int_equal(parse(text, &got), STATE_OK);
 		assert_same(&s, &got);

@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "wesher/state/state.h"
+#include "wesher/state/state_int.h"
 
 #define NAME "state.json"
 

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "wesher/state/state.h"
+#include "wesher/state/state_int.h"
 #include "regress/unit/rig/tracer.h"
 
 #define NAME  "state.json"

@@ -17,7 +17,7 @@
 
 #include "regress/unit/rig/oom.h"
 
-#include "wesher/state/state.h"
+#include "wesher/state/state_int.h"
 
 static struct state
 sample(void)

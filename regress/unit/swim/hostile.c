@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "common/check.h"
+#include "common/values/values.h"
 #include "regress/sim/sim_int.h"
 #include "regress/unit/rig/each.h"
 

@@ -4,9 +4,9 @@
  */
 #include <sodium.h>
 
-#include "common/base64.h"
+#include "common/values/values.h"
+#include "wesher/proto/proto.h"
 #include "regress/unit/rig/mesh.h"
-#include "wesher/proto/key_message.h"
 
 static uint8_t secret[crypto_sign_SECRETKEYBYTES];
 
@@ -341,7 +341,7 @@ keys_come_in_boxes(void **state)
 	(void)state;
 	w.st.has_key = true;
 	w.st.admission = signed_by_admin("self", &self, 1);
-	w.keys[2] = seal_key_id(w.st.key);
+	w.keys[2] = cipher_key_id(w.st.key);
 	up(0);
 	alive(&second);
 	log_level_set(LOG_L_INFO);

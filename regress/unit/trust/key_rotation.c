@@ -9,7 +9,7 @@
 
 static struct {
 	unsigned n;
-	uint32_t id[SEAL_KEYS]; /* the keys in use */
+	uint32_t id[CIPHER_KEYS_MAX]; /* the keys in use */
 	uint32_t opened_by;
 	uint32_t answered; /* the last command */
 	char answer[512];
@@ -22,12 +22,12 @@ static const struct node second = {"node2", 2, 1, 1, MSG_S_ALIVE},
 static void
 use_keys(const struct state *s)
 {
-	uint8_t all[SEAL_KEYS][CLUSTER_KEY_LEN];
+	uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN];
 	unsigned i;
 
 	k.n = old_keys_all(s, all);
 	for (i = 0; i < k.n; i++)
-		k.id[i] = seal_key_id(all[i]);
+		k.id[i] = cipher_key_id(all[i]);
 }
 
 static uint32_t
@@ -49,7 +49,7 @@ id_of(uint8_t of)
 	uint8_t key[CLUSTER_KEY_LEN];
 
 	memset(key, of, sizeof(key));
-	return seal_key_id(key);
+	return cipher_key_id(key);
 }
 
 static int

@@ -15,9 +15,10 @@
 #include "regress/sim/host_int.h"
 #include "regress/sim/peek.h"
 #include "regress/unit/rig/records.h"
-#include "wesher/proto/trust_message.h"
+#include "wesher/proto/proto.h"
+#include "wesher/state/state_int.h"
 
-enum { MEMBERS = 3, GUEST = MEMBERS, TWIN, LATE, HOSTS };
+enum { MEMBERS = 3, INVITEE = MEMBERS, TWIN, LATE, HOSTS };
 #define FORGET_AFTER 120
 
 static const char *const names[] = {
@@ -99,10 +100,10 @@ a_ticket_leaves_nothing_behind(void **state)
 	(void)state;
 	assert_true(host_rotate(c, 0, true));
 	run_for(c, 60 * SEC);
-	comes_by_ticket(GUEST);
-	assert_true(is_member(GUEST));
-	assert_string_equal(said[GUEST], "");
-	leave(c, GUEST);
+	comes_by_ticket(INVITEE);
+	assert_true(is_member(INVITEE));
+	assert_string_equal(said[INVITEE], "");
+	leave(c, INVITEE);
 	run_for(c, 600 * SEC);
 	assert_int_equal(host_records_digest(c, 0), records);
 	assert_null(strstr(host_state(c, 0), "web-1"));
@@ -112,12 +113,12 @@ static void
 a_ticket_takes_no_name_in_use(void **state)
 {
 	(void)state;
-	comes_by_ticket(GUEST);
+	comes_by_ticket(INVITEE);
 	comes_by_ticket(TWIN);
 	assert_false(host_has_cluster_key(c, TWIN));
 	assert_non_null(strstr(said[TWIN], "its name is in use"));
-	crash_member(c, GUEST);
-	host_reboot(c, GUEST);
+	crash_member(c, INVITEE);
+	host_reboot(c, INVITEE);
 	run_for(c, FORGET_AFTER * SEC);
 	assert_false(host_has_cluster_key(c, TWIN));
 	run_for(c, 300 * SEC);
@@ -128,8 +129,8 @@ static void
 an_expired_ticket_takes_only_former_members(void **state)
 {
 	(void)state;
-	comes_by_ticket(GUEST);
-	crash_member(c, GUEST);
+	comes_by_ticket(INVITEE);
+	crash_member(c, INVITEE);
 	assert_true(host_rotate(c, 0, true));
 	run_for(c, 700 * SEC);
 	comes_by_ticket(LATE);
@@ -138,9 +139,9 @@ an_expired_ticket_takes_only_former_members(void **state)
 	host_clock(c, 0, 1000 - host_wall(cluster_node(c, 0)));
 	run_for(c, 120 * SEC);
 	assert_false(host_has_cluster_key(c, LATE));
-	start_member(c, GUEST);
+	start_member(c, INVITEE);
 	run_for(c, 5 * SEC);
-	assert_true(is_member(GUEST));
+	assert_true(is_member(INVITEE));
 }
 
 /* Hold-down keeps the tunnel of a member that has failed while it carries traffic. */
@@ -148,27 +149,27 @@ static void
 an_ended_ticket_loses_its_tunnels_at_once(void **state)
 {
 	(void)state;
-	comes_by_ticket(GUEST);
+	comes_by_ticket(INVITEE);
 	assert_true(host_end_ticket(c, 0, &ticket, false));
 	run_for(c, SEC);
-	assert_false(host_has(c, 0, GUEST) || host_has(c, 1, GUEST));
+	assert_false(host_has(c, 0, INVITEE) || host_has(c, 1, INVITEE));
 	assert_non_null(strstr(host_answer(c, 0), "{\"ok\": \"the ticket"));
 	run_for(c, 120 * SEC);
-	assert_non_null(strstr(said[GUEST], "has ended its ticket"));
-	assert_false(host_had_key(c, GUEST, host_cluster_key(c, 0)));
+	assert_non_null(strstr(said[INVITEE], "has ended its ticket"));
+	assert_false(host_had_key(c, INVITEE, host_cluster_key(c, 0)));
 }
 
 static void
 expel_names_the_way_back(void **state)
 {
 	(void)state;
-	comes_by_ticket(GUEST);
-	assert_true(host_expel(c, 0, GUEST));
+	comes_by_ticket(INVITEE);
+	assert_true(host_expel(c, 0, INVITEE));
 	run_for(c, SEC);
 	assert_non_null(strstr(
 	    host_answer(c, 0), "under a different name with its ticket"));
-	assert_non_null(
-	    strstr(said[GUEST], "this host is not admitted: it was expelled"));
+	assert_non_null(strstr(
+	    said[INVITEE], "this host is not admitted: it was expelled"));
 }
 
 /* Only the expelled host still answers a join with the old key. */
@@ -180,9 +181,9 @@ a_host_returns_past_an_expelled_one(void **state)
 	for (seed = 1; seed <= 30; seed++) {
 		teardown(state);
 		begin(seed);
-		comes_by_ticket(GUEST);
+		comes_by_ticket(INVITEE);
 		leave(c, 2);
-		assert_true(host_expel_name(c, 0, names[GUEST]));
+		assert_true(host_expel_name(c, 0, names[INVITEE]));
 		run_for(c, 2 * FORGET_AFTER * SEC);
 		start_member(c, 2);
 		run_for(c, 3 * SEC);
@@ -270,13 +271,14 @@ a_new_admin_key_changes_no_tunnel(void **state)
 	unsigned changes;
 
 	(void)state;
-	comes_by_ticket(GUEST);
+	comes_by_ticket(INVITEE);
 	run_for(c, 60 * SEC);
-	changes = host_changes(c, 1) + host_changes(c, GUEST);
+	changes = host_changes(c, 1) + host_changes(c, INVITEE);
 	assert_true(host_replace_admin(c, 0));
 	run_for(c, 60 * SEC);
 	assert_true(hosts_whole(c));
-	assert_int_equal(host_changes(c, 1) + host_changes(c, GUEST), changes);
+	assert_int_equal(
+	    host_changes(c, 1) + host_changes(c, INVITEE), changes);
 	assert_int_not_equal(host_cluster_key(c, 1), key);
 	comes_by_ticket(LATE);
 	assert_true(is_member(LATE));
@@ -320,21 +322,21 @@ a_full_mesh_can_remove(void **state)
 #ifdef __SANITIZE_ADDRESS__ /* They take four minutes with this allocator. */
 	skip();
 #endif
-	comes_by_ticket(GUEST);
+	comes_by_ticket(INVITEE);
 	run_for(c, 60 * SEC);
 	fill_records(0);
 	run_for(c, 60 * SEC);
 	assert_false(host_ticket(c, 0, 600, &second));
 	assert_non_null(strstr(host_answer(c, 0), "limit of 16,384"));
-	assert_true(host_expel(c, 0, GUEST));
+	assert_true(host_expel(c, 0, INVITEE));
 	run_for(c, 10 * SEC);
-	assert_false(host_has(c, 0, GUEST) || host_has(c, 1, GUEST));
+	assert_false(host_has(c, 0, INVITEE) || host_has(c, 1, INVITEE));
 	assert_true(host_replace_admin(c, 0));
 	run_for(c, 60 * SEC);
 	restart_member(c, 1);
 	assert_int_equal(host_records_digest(c, 1), host_records_digest(c, 0));
 	assert_int_equal(
-	    host_record_of(c, 1, GUEST)->sig.kind, RECORD_EXPULSION);
+	    host_record_of(c, 1, INVITEE)->sig.kind, RECORD_EXPULSION);
 	comes_by_ticket(LATE);
 	run_for(c, 60 * SEC);
 	assert_true(is_member(LATE));
@@ -348,7 +350,7 @@ the_door_key_opens_nothing_else(void **state)
 {
 	struct node *n = cluster_node(c, 0), *from = cluster_node(c, LATE);
 	const struct msg_ping ping = {.seqno = 1, .node = swim_str(n->name)};
-	uint8_t b[MESSAGE_MAX], door[CLUSTER_KEY_LEN], *reply;
+	uint8_t b[MESSAGE_MAX], enrolment[CLUSTER_KEY_LEN], *reply;
 	const size_t len = (size_t)msg_put_ping(b, sizeof(b), &ping);
 	struct mesh *m = n->host->mesh;
 	uint64_t packets = n->packets;
@@ -356,8 +358,8 @@ the_door_key_opens_nothing_else(void **state)
 
 	(void)state;
 	host_current = n;
-	assert_true(membership_door_key(&peek_state(m)->mesh, door));
-	n->host->heard = seal_key_id(door);
+	assert_true(membership_enrolment_key(&peek_state(m)->mesh, enrolment));
+	n->host->heard = cipher_key_id(enrolment);
 	(void)mesh_packet(m, host_now(n), &from->addr, b, len);
 	(void)mesh_request(m, host_now(n), &from->addr, b[0], b + 1, len - 1,
 	    &reply, &replylen);
@@ -373,16 +375,16 @@ the_door_key_opens_nothing_else(void **state)
 static void
 a_guest_reply_ends_an_exchange(void **state)
 {
-	struct node *n = cluster_node(c, GUEST);
+	struct node *n = cluster_node(c, INVITEE);
 	const struct ipport *to = &cluster_node(c, 0)->addr;
-	uint8_t b[GUEST_REPLY_MAX];
-	const size_t len = guest_reply_put(NULL, b);
+	uint8_t b[INVITEE_REPLY_MAX];
+	const size_t len = invitee_reply_put(NULL, b);
 	uint32_t stream;
 
 	(void)state;
 	crash_member(c, 0);
-	host_use_ticket(c, GUEST, &ticket);
-	start_member(c, GUEST);
+	host_use_ticket(c, INVITEE, &ticket);
+	start_member(c, INVITEE);
 	run_for(c, SEC / 10);
 	host_current = n;
 	stream = peek_knock(n->host->mesh, to);
@@ -400,15 +402,15 @@ knocks(const struct record *shown, unsigned secret_of, struct sync_message *got,
 	const struct state *its = peek_state(
 	    cluster_node(c, secret_of)->host->mesh);
 	uint8_t pub[SIGNING_KEY_LEN], secret[SIGNING_SECRET_LEN],
-	    door[CLUSTER_KEY_LEN], *b, *reply;
+	    enrolment[CLUSTER_KEY_LEN], *b, *reply;
 	struct sync_message m = {.sender = *shown};
 	size_t len;
 	bool opened;
 
 	host_current = n;
 	crypto_sign_seed_keypair(pub, secret, its->signing_seed);
-	assert_true(membership_door_key(&its->mesh, door));
-	n->host->heard = seal_key_id(door);
+	assert_true(membership_enrolment_key(&its->mesh, enrolment));
+	n->host->heard = cipher_key_id(enrolment);
 	b = sync_message_put(&m, NULL, NULL, &len);
 	(void)mesh_request(n->host->mesh, host_now(n),
 	    &cluster_node(c, secret_of)->addr, b[0], b + 1, len - 1, &reply,
@@ -433,7 +435,7 @@ an_expelled_host_gets_only_its_expulsion(void **state)
 	assert_true(host_expel(c, 0, 2));
 	assert_false(knocks(&stolen, 2, &got, &owned));
 	assert_true(knocks(&own, 2, &got, &owned));
-	assert_int_equal(got.standing, STANDING_EXPELLED);
+	assert_int_equal(got.status, HOST_EXPELLED);
 	assert_false(got.has_key);
 	assert_int_equal(
 	    record_get(got.records.p, got.records.len, &r), got.records.len);

@@ -80,7 +80,7 @@ replay(struct ipport at, unsigned seconds)
 	for (; seconds > 0; seconds--) {
 		a.incarnation = (uint32_t)host_wall(thief) + 1000;
 		for (i = 0; i < THIEF; i++)
-			net_send(thief, &cluster_node(c, i)->addr, b,
+			node_send(thief, &cluster_node(c, i)->addr, b,
 			    (size_t)msg_put_alive(b, sizeof(b), &a));
 		run_for(c, SEC);
 	}

@@ -1,0 +1,585 @@
+#ifndef COMMON_BOUNDARY_BOUNDARY_H
+#define COMMON_BOUNDARY_BOUNDARY_H
+
+#include <sys/types.h>
+
+#include <net/if.h>
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/sandbox/sandbox.h"
+#include "common/signed/signed.h"
+#include "common/values/values.h"
+
+/*
+ * The operator's options. `wesher` writes them into a sealed memfd for the gossip
+ * process; wesher-priv gets its part, without the key, in struct policy.
+ */
+#define CLUSTER_KEY_LEN	 32
+#define CONF_KEYS	 4
+#define CONF_JOIN	 64
+#define CONF_JOINLEN	 270 /* 253 of a name, brackets, :65535, NUL */
+#define CONF_USERLEN	 64
+#define CONF_KEYFILE	 128
+#define CONF_DOMAINS	 512 /* their text */
+#define CONF_RELAY_PORTS 1000
+#define CONF_TRUSTED	 16
+#define PSK_LEN		 32
+#define CONF_METRICS	 113 /* unix: and the path of a socket, NUL */
+
+#define DEF_CLUSTER_PORT   7946
+#define DEF_WIREGUARD_PORT 51820
+#define DEF_OVERLAY_NET	   "10.0.0.0/8"
+#define DEF_INTERFACE	   "wgoverlay"
+#define MTU_MAX		   1420 /* that the route decides */
+#define DEF_RELAY_RATE	   100 /* Mbit/s */
+#define DEF_HOLD_DOWN	   600
+#define DEF_FORGET	   (72 * 3600)
+#define DEF_USER	   "_wesher"
+#define DEF_ADMIN_DIR	   "/etc/wesher"
+#define DEF_ADMIN_FILE	   DEF_ADMIN_DIR "/admin.key"
+
+struct conf_relay {
+	uint16_t first, last; /* its ports; 0: relay nothing */
+	uint32_t rate; /* Mbit/s of all pairs */
+};
+
+/* The TCP ports that the gossip process connects to, each once: the cluster port,
+ * those of --join, then the saved ones of earlier starts while there is room. */
+#define CONF_PORTS	 (CONF_JOIN + 1)
+#define CONF_SAVED_PORTS 8
+struct conf_ports {
+	uint16_t n, port[CONF_PORTS];
+};
+
+/* What a host needs to be a member, besides the cluster key. */
+enum conf_admission {
+	ADMISSION_OFF, /* nothing */
+	ADMISSION_WARN, /* the same, but tell who lacks a signature */
+	ADMISSION_REQUIRE /* the administrator's signature */
+};
+
+/* What a new host has to prove that it was invited: wesher-protocol(7). */
+#define CONF_SECRET 16
+#define INVITED_MAC 32
+struct conf_invitation {
+	bool is_set;
+	bool is_new; /* no earlier start had this invitation */
+	uint8_t secret[CONF_SECRET]; /* the gossip process gets zeros */
+	uint8_t seed[32]; /* of the signing key that this host asks with */
+	uint8_t proof[INVITED_MAC]; /* for its name and both of its keys */
+	char by[256]; /* the member that waits for it; "": it is a ticket */
+	char name[256]; /* of the invited host; "": not known */
+	/* The administrator's record of a ticket, and what root has signed with the
+	 * ticket's key. Both are RECORD_NONE for an invitation of one host. */
+	struct record ticket, admission;
+};
+
+struct conf {
+	uint32_t magic, size; /* CONF_MAGIC, sizeof(struct conf) */
+	uint8_t keys[CONF_KEYS][CLUSTER_KEY_LEN];
+	uint32_t nkeys;
+	uint32_t njoin;
+	bool init;
+	bool keep_interface;
+	bool no_etc_hosts;
+	bool allow_static;
+	bool exclusive_net; /* only members are in overlay */
+	bool debug; /* -d */
+	bool foreground; /* -d or a supervisor */
+	bool show_key; /* stdout is a terminal: print a generated key */
+	int log_level; /* enum log_level */
+	struct ipaddr bind_addr; /* len 0: wildcard */
+	struct ipaddr advertise_addr;
+	char bind_iface[IFNAMSIZ];
+	char interface[IFNAMSIZ];
+	struct ipnet overlay;
+	struct ipaddr overlay_addr; /* len 0: derived from the host's name */
+	uint16_t cluster_port, wireguard_port;
+	uint16_t saved_ports[CONF_SAVED_PORTS]; /* 0: none */
+	struct conf_relay relay;
+	uint32_t admission; /* enum conf_admission */
+	bool admission_is_given; /* by --admission */
+	struct admins admins;
+	/* Of root's ledger, or of the invitation. The id is zeros if neither has one. */
+	uint8_t mesh[MESH_ID_LEN];
+	bool v1_ended;
+	struct conf_invitation invitation;
+	uint32_t mtu; /* 0: auto */
+	uint32_t keepalive;
+	uint32_t hold_down; /* seconds */
+	uint32_t forget_after; /* seconds */
+	char user[CONF_USERLEN];
+	char key_file[CONF_KEYFILE]; /* for a warning; "": no file */
+	char hosts_domains[CONF_DOMAINS]; /* D[,D]..., no other's get lines */
+	char metrics[CONF_METRICS]; /* as check_metrics() wants it; "": none */
+	uint32_t required_rules; /* the least version; 0: none */
+	uint32_t
+	    rules_len; /* of the signed document that follows this struct */
+	bool has_local_rules;
+	char trusted[CONF_TRUSTED][IFNAMSIZ]; /* of --trust-iface; "": unused */
+	uint32_t psk_id; /* names the secret of --psk-file; 0: none */
+	bool requires_psk;
+	/* These two are large and last: see conf_take(). */
+	struct ranges ranges;
+	/* HOST, HOST:PORT, [v6]:PORT. */
+	char join[CONF_JOIN][CONF_JOINLEN];
+};
+#define CONF_MAGIC 0x77736831 /* "wsh1" */
+
+/*
+ * What the command wesher prepares for wesher-priv before it executes that
+ * program: some descriptors and one struct. See wesher-priv(8), The start.
+ */
+#define HANDOVER_VERSION 6
+#define PRIV_PROGRAM	 "wesher-priv"
+#define HANDOVER_ADVICE	 "wesher(8) of the same release starts this program"
+
+/* The options that wesher-priv needs. They never change. */
+struct policy {
+	char interface[IFNAMSIZ];
+	struct ipnet overlay;
+	struct ipaddr overlay_addr; /* len 0: derived from the host name */
+	uint16_t cluster_port, wireguard_port;
+	struct port_range relay; /* the ports of the relay process */
+	uint16_t fallback_port; /* of the carrier process; 0: there is none */
+	struct conf_ports connect;
+	uint32_t mtu; /* 0: follow the default route */
+	uint32_t keepalive;
+	uint32_t forget_after; /* s; how long a vacant address is unreachable */
+	struct ipaddr bind_addr; /* len 0: wildcard */
+	struct ipaddr advertise_addr; /* len 0: a found one */
+	char bind_iface[IFNAMSIZ];
+	struct admins admins; /* who admits peers; n 0: nobody has to */
+	bool only_warn; /* only expelled names need an admission */
+	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
+	bool keep_interface, no_etc_hosts, foreground, allow_static;
+	bool init; /* the start has made a new WireGuard key */
+	bool exclusive_net; /* only members have addresses in overlay */
+	int log_level; /* enum log_level */
+	uint32_t required_rules; /* closed until they have this version; or 0 */
+	bool requires_psk;
+	struct ranges ranges;
+};
+
+#define HANDOVER_WATCHED 8
+
+/* All of these are open. Those that a start does not need are /dev/null. */
+enum handover_fd {
+	HANDOVER_FD_STRUCT = 3, /* a file: struct handover, then its parts */
+	HANDOVER_FD_BOUNDARY,
+	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
+	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
+	HANDOVER_FD_LOCK, /* the locked pid file */
+	HANDOVER_FD_NULL, /* always /dev/null */
+	HANDOVER_FD_FRONT, /* a pipe for which the front process waits */
+	HANDOVER_FD_SYSLOG, /* a datagram socket, not connected yet */
+	HANDOVER_FD_NOTIFY, /* connected to NOTIFY_SOCKET */
+	HANDOVER_FD_HOSTS, /* the socket to wesher-hosts */
+	HANDOVER_FD_RESOLV, /* the directory of resolv.conf */
+	HANDOVER_FD_LANDLOCK, /* the ruleset */
+	HANDOVER_FD_UAPI, /* connected to a userspace WireGuard */
+	HANDOVER_FD_RULES, /* the file of the signed access rules */
+	HANDOVER_FD_KEY, /* the file of the WireGuard key */
+	HANDOVER_FD_LEDGER,
+	HANDOVER_FD_EXPELLED,
+	HANDOVER_FD_NAMES, /* the table file of wesher-hosts */
+	HANDOVER_FD_RESOLV_FILE, /* in case only root may open it */
+	HANDOVER_FD_WATCHED, /* O_PATH, one for each watched file */
+	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED
+};
+
+/* The only flags with which the filter lets wesher-priv open resolv.conf. */
+#define RESOLV_O (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+
+/* A file whose change SIGHUP reports. */
+struct handover_watched {
+	char path[256]; /* "": none */
+	/* A restart waits for members to learn a new name or key. */
+	bool rekeys;
+};
+
+/* What follows the struct. Each length is a multiple of 4. */
+enum handover_part {
+	HANDOVER_SIGNED_RULES,
+	HANDOVER_LOCAL_RULES,
+	/* Netlink messages for the nftables table. */
+	HANDOVER_ROUTE_CHAINS,
+	HANDOVER_RULE_CHAINS,
+	HANDOVER_PARTS
+};
+
+struct handover {
+	uint32_t version, size; /* HANDOVER_VERSION, sizeof(struct handover) */
+	struct policy pol;
+	/* The gossip process, which waits for HELLO, or 0 for --remove. */
+	pid_t child;
+	uid_t user; /* of that process */
+	uint32_t given; /* a bit for each descriptor that is not /dev/null */
+	struct handover_watched watched[HANDOVER_WATCHED];
+	struct confinement sandbox;
+	uint8_t layers; /* the PRIV_LAYER_* that it has, once it is confined */
+	bool made_link; /* the command has started a userspace WireGuard */
+	uint8_t psk[PSK_LEN]; /* the secret of --psk-file, or zeros */
+	bool free_slot; /* in HANDOVER_FD_RULES */
+	uint32_t
+	    at[HANDOVER_PARTS + 1]; /* the offsets of the parts, and the end */
+};
+
+/* The descriptor, or -1 if this start does not have it. */
+static inline int
+handover_fd(const struct handover *h, enum handover_fd fd)
+{
+	return h->given & 1u << fd ? (int)fd : -1;
+}
+
+/*
+ * What wesher-hosts gets, see wesher-hosts(8). The first record on its socket is the
+ * command's struct hosts_setup. Each later one is wesher-priv's: a uint32_t, the number
+ * of rows in the table file. A struct hosts_answer follows it.
+ */
+enum hosts_fd {
+	HOSTS_FD_SOCKET = 3,
+	HOSTS_FD_TABLE, /* a file in memory, so that no request can block */
+	HOSTS_FD_DIR, /* the directory of the hosts file */
+	HOSTS_FD_LOCK,
+	HOSTS_FD_LANDLOCK, /* the ruleset */
+	HOSTS_FD_END
+};
+
+#define HOSTS_VERSION 1
+struct hosts_setup {
+	uint32_t version;
+	char file[NAME_MAX + 1]; /* in HOSTS_FD_DIR */
+	char interface[IFNAMSIZ];
+	char own_name[NAME_MAX_LEN + 1];
+	char domains[CONF_DOMAINS]; /* of --hosts-domain */
+	struct ipnet overlay;
+	struct confinement sandbox;
+};
+
+/* Why a member has no entry in /etc/hosts. */
+enum hosts_omission { HOSTS_WRITTEN, HOSTS_DEFINED_BEFORE, HOSTS_DUPLICATE };
+
+struct hosts_row {
+	struct ipaddr addr;
+	uint8_t omission; /* enum hosts_omission; wesher-hosts sets it */
+	char name[NAME_MAX_LEN + 1];
+};
+
+struct hosts_answer {
+	/* 1: written; 0: nothing had to change; or -errno with the file intact. -EAGAIN:
+	 * a different mesh is writing; -EBADMSG: a row is not allowed. */
+	int32_t result;
+	uint32_t former_uid,
+	    former_gid; /* not both 0: the file became root's */
+};
+
+/* privmsg.c */
+
+/*
+ * The records between wesher-priv and the gossip process. Each is one of these
+ * structs, whole, in the machine's byte order; bytes called pad are zero. THE
+ * BOUNDARY in wesher-priv(8) says what each record does.
+ */
+#define PRIV_VERSION 18
+
+/*
+ * Every record: its name, its number, its size in bytes, and its member of
+ * union priv_msg. Up to PRIV_REQUEST_MAX they go to wesher-priv, the others to
+ * the gossip process.
+ */
+#define PRIV_RECORDS(R)               \
+	R(READY, 1, 8, bare)          \
+	R(SELF, 2, 12, self)          \
+	R(PEER_SET, 3, 696, peer_set) \
+	R(PEER_DEL, 4, 40, peer_del)  \
+	R(SYNC, 5, 8, bare)           \
+	R(ALIVE, 6, 20, alive)        \
+	R(STATS, 7, 8, bare)          \
+	R(VACANT, 8, 32, vacant)      \
+	R(REKEY, 9, 8, bare)          \
+	R(EXPEL, 10, 336, expel)      \
+	R(PUNCH, 11, 32, punch)       \
+	R(RECORD, 12, 520, record)    \
+	R(ROUTE, 13, 64, route)       \
+	R(RULES, 14, 776, rules)      \
+	R(FILTER, 15, 12, filter)     \
+	R(HELLO, 65, 316, hello)      \
+	R(NET, 66, 776, net)          \
+	R(RESULT, 67, 68, result)     \
+	R(STAT, 68, 120, stat)        \
+	R(LEAVE, 69, 8, bare)         \
+	R(STOP, 70, 8, bare)          \
+	R(KEPT, 71, 64, route)
+#define PRIV_REQUEST_MAX (PRIV_HELLO - 1)
+
+#define PRIV_NUMBER(name, number, size, member) PRIV_##name = number,
+enum priv_type { PRIV_RECORDS(PRIV_NUMBER) };
+
+struct priv_hdr {
+	uint16_t type;
+	uint16_t pad;
+	uint32_t seq; /* number of the request, also in its answer */
+};
+
+struct priv_ip {
+	uint8_t len; /* 0, 4 or 16 */
+	uint8_t pad[3];
+	uint8_t b[16]; /* bytes beyond len are zero */
+};
+
+struct priv_ep {
+	struct priv_ip ip;
+	uint16_t port;
+	uint16_t pad;
+};
+
+/* READY, SYNC, STATS, REKEY, LEAVE, STOP: the header alone. */
+struct priv_bare {
+	struct priv_hdr h;
+};
+
+struct priv_self {
+	struct priv_hdr h;
+	uint8_t attempt;
+	uint8_t own_port; /* 1: WireGuard gets priv_own_port(), 0: no */
+	uint8_t pad[2];
+};
+
+/*
+ * Two hosts behind one router need different ports, or it changes one of them.
+ * The ports are above those that Linux gives to other sockets.
+ */
+#define PRIV_OWN_PORT_FIRST 61000
+#define PRIV_OWN_PORT_COUNT 4500
+
+static inline uint16_t
+priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
+{
+	return (uint16_t)(PRIV_OWN_PORT_FIRST +
+			  (pubkey[0] << 8 | pubkey[1]) % PRIV_OWN_PORT_COUNT);
+}
+
+#define PRIV_PEER_HOSTS	    0x01 /* a hosts line is wanted */
+#define PRIV_PEER_PASSIVE   0x02 /* the other end begins the handshake */
+#define PRIV_PEER_KEEPALIVE 0x04 /* keep the mapping of a router */
+#define PRIV_PEER_RENEW	    0x08 /* set the endpoint, even if it is the same */
+/* It has no wesher, and signing_key is the WireGuard key of its gateway. */
+#define PRIV_PEER_DEVICE 0x10
+#define PRIV_PEER_PSK	 0x20 /* it has the same --psk-file */
+/* Some routers forget a mapping after 20 s. */
+#define PRIV_KEEPALIVE 15
+
+struct priv_peer_set {
+	struct priv_hdr h;
+	uint8_t namelen;
+	uint8_t attempt; /* 0 without an extension: wesher-protocol(7) */
+	uint8_t flags;
+	uint8_t pad;
+	char name[256]; /* namelen bytes, then zeros */
+	struct priv_ip addr; /* static address, or zeros */
+	uint8_t key[WG_KEY_LEN];
+	/* the key that this one replaces, or zeros; the key itself: end its
+	 * session */
+	uint8_t oldkey[WG_KEY_LEN];
+	struct priv_ep endpoint;
+	uint8_t signing_key[SIGNING_KEY_LEN];
+	struct chain chain; /* that admits the name and both keys; or zeros */
+};
+
+struct priv_peer_del {
+	struct priv_hdr h;
+	uint8_t key[WG_KEY_LEN];
+};
+
+struct priv_alive {
+	struct priv_hdr h;
+	uint32_t members, alive, failed;
+};
+
+struct priv_vacant {
+	struct priv_hdr h;
+	uint32_t seconds; /* that its route stays; 0: remove it */
+	struct priv_ip addr; /* an overlay address that a member had */
+};
+
+struct priv_expel {
+	struct priv_hdr h;
+	struct admission by; /* of the name, with identity_none */
+	uint8_t namelen;
+	uint8_t pad[3];
+	char name[256]; /* namelen bytes, then zeros */
+};
+
+struct priv_record {
+	struct priv_hdr h;
+	struct record record;
+};
+
+struct priv_punch {
+	struct priv_hdr h;
+	struct priv_ep endpoint;
+};
+
+/* ROUTE gives a prefix to a peer. KEPT tells one that an adopted peer has. */
+struct priv_route {
+	struct priv_hdr h;
+	struct priv_ip addr;
+	uint32_t bits;
+	uint8_t key[WG_KEY_LEN]; /* zeros: remove the prefix */
+};
+
+/* A part of a document of access rules. The last one is not full. */
+struct priv_rules_part {
+	struct priv_hdr h;
+	uint32_t offset, len;
+	uint8_t b[760];
+};
+
+struct priv_filter {
+	struct priv_hdr h;
+	/* 1 asks for default deny while this host has no signed rules. */
+	uint32_t denies;
+};
+
+/* The state of the filter. Each change is reported by a RESULT of FILTER with seq 0,
+ * whose error is that of the nftables table. */
+#define PRIV_FILTER_KNOWS  0x01 /* this host knows that signed rules exist */
+#define PRIV_FILTER_DENIES 0x02 /* only replies, ping and gossip come in */
+#define PRIV_FILTER_CUT	   0x04 /* there is no table, and so no tunnel */
+
+#define PRIV_HELLO_USERSPACE 0x01 /* WireGuard is not the kernel's */
+
+struct priv_hello {
+	struct priv_hdr h;
+	uint32_t version;
+	uint32_t ifindex;
+	uint32_t mtu;
+	uint32_t adopted; /* number of STATs that follow */
+	uint8_t key[WG_KEY_LEN]; /* public key of this host */
+	uint16_t wgport;
+	uint8_t flags;
+	uint8_t namelen; /* name of this host */
+	char name[256];
+};
+
+#define PRIV_NET_ADDRS 32
+
+/* Layers of wesher-priv's sandbox. */
+enum {
+	PRIV_LAYER_SECCOMP = 0x01,
+	PRIV_LAYER_LANDLOCK = 0x02,
+	PRIV_LAYER_BOUND = 0x04, /* bounding set and securebits are locked */
+	PRIV_LAYER_USER = 0x08 /* it runs as a user of its own */
+};
+
+struct priv_net {
+	struct priv_hdr h;
+	uint16_t naddr; /* addresses of this host, without loopback and
+			 * overlay */
+	uint16_t wgport; /* that WireGuard has, or is about to get */
+	uint32_t ifindex; /* of the interface, which may be a new one */
+	uint8_t layers; /* PRIV_LAYER_* */
+	uint8_t landlock; /* its ABI, or 0 */
+	/* so many of addr are on the interfaces of the default routes */
+	uint16_t nuplink;
+	/* so many follow the naddr ones: packets to them are still answered */
+	uint16_t ndeprecated;
+	uint8_t wide_lan; /* 1: a LAN contains the whole overlay network */
+	uint8_t hosts_fails; /* 1: /etc/hosts is not kept up to date */
+	uint32_t bind_ifindex; /* of --bind-iface; 0: it does not exist */
+	struct priv_ip addr[PRIV_NET_ADDRS];
+	struct priv_ip def4, def6; /* source addresses of the default routes */
+	uint32_t forwards; /* 1: forwarding is on in the overlay's family */
+	uint8_t is_local
+	    [RANGES_MAX]; /* a LAN of this host 1: is that range, 2: is wider */
+};
+
+struct priv_result {
+	struct priv_hdr h; /* seq of the request */
+	uint16_t request; /* its type */
+	uint16_t filter; /* FILTER: PRIV_FILTER_* */
+	int32_t error; /* 0 or an errno */
+	uint8_t key[WG_KEY_LEN]; /* PEER_SET, PEER_DEL, REKEY */
+	struct priv_ip addr; /* SELF, PEER_SET */
+};
+
+#define PRIV_STAT_ADOPTED 0x01 /* not set since the start */
+#define PRIV_STAT_LAST \
+	0x02 /* the last one; with a zero key: there is no
+			        * peer */
+#define PRIV_STAT_PSK 0x04 /* WireGuard has the preshared key */
+
+struct priv_stat {
+	struct priv_hdr h; /* seq of the STATS, or 0 for an adopted peer */
+	uint8_t key[WG_KEY_LEN];
+	struct priv_ep endpoint;
+	struct priv_ip addr; /* its allowed IP, or none */
+	uint32_t flags; /* here, so that there is no padding */
+	int64_t handshake; /* seconds since 1970, or 0 */
+	uint64_t rx, tx; /* bytes */
+	uint64_t
+	    blocked; /* the packets that the access rules have dropped in all */
+};
+
+union priv_msg {
+	struct priv_hdr h;
+	struct priv_bare bare;
+	struct priv_self self;
+	struct priv_peer_set peer_set;
+	struct priv_peer_del peer_del;
+	struct priv_alive alive;
+	struct priv_vacant vacant;
+	struct priv_expel expel;
+	struct priv_punch punch;
+	struct priv_record record;
+	struct priv_route route;
+	struct priv_rules_part rules;
+	struct priv_filter filter;
+	struct priv_hello hello;
+	struct priv_net net;
+	struct priv_result result;
+	struct priv_stat stat;
+};
+
+/* Descriptors of the gossip process; /dev/null where there is nothing. */
+enum priv_fd {
+	PRIV_FD_BOUNDARY = 3,
+	PRIV_FD_CONF = 4,
+	PRIV_FD_UDP = 5,
+	PRIV_FD_TCP = 6,
+	PRIV_FD_CONTROL = 7,
+	PRIV_FD_METRICS = 8,
+	PRIV_FD_LOG = 9,
+	PRIV_FD_GO_STATE = 10,
+	PRIV_FD_FALLBACK = 11, /* UDP on loopback, for the carrier process */
+	PRIV_FD_NEXT
+};
+
+/* Seconds, see Limits in wesher-priv(8). */
+#define PRIV_ALIVE_INTERVAL 11 /* two probes fit in */
+#define PRIV_SILENCE_MAX    30
+#define PRIV_LEAVE_MAX	    10
+
+/* from_ returns false if the form is wrong. */
+void priv_ip_to(struct priv_ip *out, const struct ipaddr *in);
+bool priv_ip_from(struct ipaddr *out, const struct priv_ip *in);
+void priv_ep_to(struct priv_ep *out, const struct ipport *in);
+bool priv_ep_from(struct ipport *out, const struct priv_ep *in);
+bool priv_route_net(struct ipnet *out, const struct priv_route *in);
+
+/* "PEER_SET"; "?" for an unknown type. */
+const char *priv_type_name(unsigned type);
+/* 0 for an unknown type. */
+size_t priv_type_size(unsigned type);
+/*
+ * The error of a RESULT in words, for the log and `wesher status`.
+ * wesher-priv(8) lists them in Refused requests; others are from strerror(3).
+ */
+const char *priv_reason(int error);
+
+#endif

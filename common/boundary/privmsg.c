@@ -1,0 +1,125 @@
+/* Names, sizes and conversions of the records in privmsg.h. */
+#include <errno.h>
+#include <string.h>
+
+#include "common/boundary/boundary.h"
+
+static const struct {
+	unsigned type;
+	size_t size;
+	const char *name;
+} types[] = {
+#define TYPE(name, number, size, member) {(number), (size), #name},
+    PRIV_RECORDS(TYPE){0, 0, "?"}};
+
+/* No hidden padding: wesher-priv checks every byte of a record. */
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): a member takes none */
+#define SIZE(name, number, size, member)                                \
+	_Static_assert(sizeof(((union priv_msg *)0)->member) == (size), \
+	    "size of " #name);
+PRIV_RECORDS(SIZE)
+_Static_assert(sizeof(struct priv_ip) == 20, "priv_ip");
+_Static_assert(sizeof(struct priv_ep) == 24, "priv_ep");
+
+/* The index of a type; that of the last entry if it is unknown. */
+static size_t
+find(unsigned type)
+{
+	size_t i;
+
+	for (i = 0; types[i].size != 0 && types[i].type != type; i++)
+		;
+	return i;
+}
+
+const char *
+priv_type_name(unsigned type)
+{
+	return types[find(type)].name;
+}
+
+size_t
+priv_type_size(unsigned type)
+{
+	return types[find(type)].size;
+}
+
+const char *
+priv_reason(int err)
+{
+	static const struct {
+		int err;
+		const char *why;
+	} reasons[] = {
+	    {EINVAL, "not a member name, or invalid for the kernel"},
+	    {EACCES, "the administrator has not signed it"},
+	    {EPERM, "static addresses are not allowed"},
+	    {EADDRNOTAVAIL, "not a host address of the overlay network"},
+	    {EEXIST, "the overlay address of this host"},
+	    {EADDRINUSE, "another key holds the address"},
+	    {ESTALE, "the key to be replaced is another name's"},
+	    {EAGAIN, "the address changed hands less than 180 s ago"},
+	    {ENOTUNIQ, "this host uses the address itself"},
+	    {EXDEV, "this host reaches the address by another interface"},
+	    {EKEYREJECTED, "the key is zero, invalid or that of this host"},
+	    {EDESTADDRREQ, "the endpoint is not a usable address"},
+	    {ELOOP, "the endpoint is inside the overlay"},
+	    {ENOSPC, "too many peers"},
+	    {EBUSY, "too many changes"},
+	    {ENOENT, "no such peer"},
+	    {ERANGE, "the options or the rules of this host do not allow it"},
+	    {EALREADY, "this host has these rules, or later ones"},
+	    {EKEYREVOKED, "a retired key has signed them"},
+	    {ENOLINK, "this host cannot load its nftables table"},
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+		if (reasons[i].err == err)
+			return reasons[i].why;
+	return strerror(err);
+}
+
+void
+priv_ip_to(struct priv_ip *out, const struct ipaddr *in)
+{
+	memset(out, 0, sizeof(*out));
+	out->len = in->len;
+	memcpy(out->b, in->b, in->len);
+}
+
+bool
+priv_ip_from(struct ipaddr *out, const struct priv_ip *in)
+{
+	memset(out, 0, sizeof(*out));
+	if ((in->len != 0 && in->len != 4 && in->len != 16) ||
+	    !check_is_zero(in->pad, sizeof(in->pad)) ||
+	    !check_is_zero(in->b + in->len, sizeof(in->b) - in->len))
+		return false;
+	/* IPv4 in the form of IPv6 would evade the checks. */
+	return in->len == 0 || (ipaddr_from_bytes(in->b, in->len, out) == 0 &&
+				   out->len == in->len);
+}
+
+void
+priv_ep_to(struct priv_ep *out, const struct ipport *in)
+{
+	memset(out, 0, sizeof(*out));
+	priv_ip_to(&out->ip, &in->ip);
+	out->port = in->port;
+}
+
+bool
+priv_ep_from(struct ipport *out, const struct priv_ep *in)
+{
+	out->port = in->port;
+	return in->pad == 0 && priv_ip_from(&out->ip, &in->ip);
+}
+
+bool
+priv_route_net(struct ipnet *out, const struct priv_route *in)
+{
+	out->bits = (uint8_t)in->bits;
+	return priv_ip_from(&out->ip, &in->addr) && out->bits == in->bits &&
+	       ipnet_is_valid(out);
+}

@@ -1,0 +1,39 @@
+/*
+ * The last steps into a sandbox, which would have kept the command from executing the
+ * program: see SANDBOXES in wesher-priv(8). wesher/launch/privileges.c has the others.
+ */
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include <linux/capability.h>
+#include <linux/seccomp.h>
+
+#include <unistd.h>
+
+#include "common/sandbox/sandbox.h"
+
+#ifndef SYS_landlock_restrict_self
+#define SYS_landlock_restrict_self 446
+#endif
+
+const char *
+confine(struct confinement *c, int ruleset)
+{
+	struct __user_cap_header_struct head = {_LINUX_CAPABILITY_VERSION_3, 0};
+	struct __user_cap_data_struct caps[2] = {{c->caps, c->caps, 0}};
+	const struct sock_fprog filter = {c->nfilter, c->filter};
+
+	/* Without CAP_SETPCAP in the command, uid 0 has regained all capabilities. */
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 ||
+	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1 ||
+	    syscall(SYS_capset, &head, caps) == -1)
+		return "cannot drop privileges";
+	if (c->landlock != 0 &&
+	    syscall(SYS_landlock_restrict_self, ruleset, 0) == -1)
+		return "Landlock";
+	close(ruleset);
+	if (c->nfilter != 0 &&
+	    syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &filter) == -1)
+		return "system call filter";
+	return NULL;
+}

@@ -1,0 +1,218 @@
+/*
+ * Root's file of what it has seen, see ledger.h. The caller has checked each signature.
+ * An entry counts only while its signer is an administrator, so that a stolen key does
+ * no harm beyond its replacement.
+ */
+#include <ctype.h>
+#include <endian.h>
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+
+#define LEDGER_MAGIC "wesher ledger 1"
+
+static size_t
+count(const struct ledger *l)
+{
+	const struct ledger_head *h = &l->head;
+
+	return (size_t)(h->nentries[0] + h->nreserve[0]) * 256 +
+	       h->nentries[1] + h->nreserve[1];
+}
+
+int
+ledger_save_head(const struct ledger *l)
+{
+	struct ledger_head head = l->head;
+
+	memcpy(head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC));
+	return file_patch(l->fd, &head, sizeof(head), 0);
+}
+
+/* Only the entries in use are read, so that the others take no memory. */
+int
+ledger_load(struct ledger *l, int fd)
+{
+	size_t len;
+
+	l->fd = fd;
+	memset(&l->head, 0, sizeof(l->head));
+	if (pread(l->fd, &l->head, sizeof(l->head), 0) == -1)
+		return -errno;
+	if (check_is_zero(&l->head, sizeof(l->head)))
+		return 0;
+	len = count(l) * sizeof(l->entry[0]);
+	if (memcmp(l->head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC)) != 0 ||
+	    l->head.nretired > SUCCESSIONS_MAX || count(l) > LEDGER_ENTRIES ||
+	    pread(l->fd, l->entry, len, sizeof(l->head)) != (ssize_t)len)
+		return -EBADMSG;
+	return 0;
+}
+
+void
+ledger_follow(const struct ledger *l, struct admins *a)
+{
+	unsigned i;
+
+	for (i = 0; i < l->head.nretired; i++)
+		(void)admins_replace(
+		    a, l->head.retired[i].key, l->head.retired[i].successor);
+}
+
+bool
+ledger_is_retired(const struct ledger *l, const uint8_t key[ADMIN_KEY_LEN])
+{
+	unsigned i;
+
+	for (i = 0; i < l->head.nretired; i++)
+		if (memcmp(l->head.retired[i].key, key, ADMIN_KEY_LEN) == 0)
+			return true;
+	return false;
+}
+
+static struct ledger_entry
+entry_for(const void *text, size_t len)
+{
+	struct ledger_entry e = {0};
+
+	(void)crypto_generichash(e.hash, sizeof(e.hash), text, len, NULL, 0);
+	return e;
+}
+
+static struct ledger_entry
+entry_for_lower_case(const char *name)
+{
+	char lower[NAME_MAX_LEN];
+	size_t i;
+
+	for (i = 0; i < sizeof(lower) && name[i] != '\0'; i++)
+		lower[i] = (char)tolower((unsigned char)name[i]);
+	return entry_for(lower, i);
+}
+
+/* The key is hashed with a NUL byte in front, so it equals no name. */
+static struct ledger_entry
+entry_for_ticket(const uint8_t key[SIGNING_KEY_LEN])
+{
+	uint8_t text[1 + SIGNING_KEY_LEN] = {0};
+
+	memcpy(text + 1, key, SIGNING_KEY_LEN);
+	return entry_for(text, sizeof(text));
+}
+
+static bool
+counts(const struct ledger_entry *e, const struct admins *by)
+{
+	uint32_t i;
+
+	for (i = 0; i < by->n; i++)
+		if (memcmp(e->signer, by->key[i], sizeof(e->signer)) == 0)
+			return true;
+	return false;
+}
+
+static uint64_t
+greatest(
+    const struct ledger *l, const struct admins *by, struct ledger_entry of)
+{
+	const struct ledger_entry *e;
+	uint64_t number = 0;
+
+	for (e = l->entry; e < l->entry + count(l); e++)
+		if (memcmp(e->hash, of.hash, sizeof(of.hash)) == 0 &&
+		    counts(e, by) && be64toh(e->number) > number)
+			number = be64toh(e->number);
+	return number;
+}
+
+uint64_t
+ledger_number(const struct ledger *l, const struct admins *by, const char *name)
+{
+	return greatest(l, by, entry_for(name, strlen(name)));
+}
+
+bool
+ledger_has_name(
+    const struct ledger *l, const struct admins *by, const char *name)
+{
+	const struct ledger_entry of = entry_for_lower_case(name), *e;
+
+	for (e = l->entry; e < l->entry + count(l); e++)
+		if (memcmp(e->hash, of.hash, sizeof(of.hash)) == 0 &&
+		    counts(e, by))
+			return true;
+	return false;
+}
+
+bool
+ledger_ticket_ended(const struct ledger *l, const struct admins *by,
+    const uint8_t key[SIGNING_KEY_LEN])
+{
+	return greatest(l, by, entry_for_ticket(key)) != 0;
+}
+
+/* Returns the index for this entry, or LEDGER_ENTRIES if there is no room. */
+static size_t
+place_for(const struct ledger *l, const struct admins *by,
+    const struct ledger_entry *e)
+{
+	size_t i;
+
+	for (i = 0; i < count(l); i++)
+		if (memcmp(&l->entry[i], e,
+			offsetof(struct ledger_entry, number)) == 0)
+			return i;
+	if (i == LEDGER_ENTRIES && e->number != 0)
+		for (i = 0; i < LEDGER_ENTRIES && counts(&l->entry[i], by) &&
+			    l->entry[i].number != 0;
+		     i++)
+			;
+	return i;
+}
+
+static int
+note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
+    const struct signature *sig, uint64_t number)
+{
+	size_t i;
+
+	memcpy(e.signer, sig->signer, sizeof(e.signer));
+	e.number = htobe64(number);
+	if ((i = place_for(l, by, &e)) == LEDGER_ENTRIES)
+		return -ENOSPC;
+	if (i == count(l)) {
+		uint8_t *n = i < RECORDS_MAX ? l->head.nentries
+					     : l->head.nreserve;
+
+		n[0] += ++n[1] == 0;
+	} else if (counts(&l->entry[i], by) &&
+		   be64toh(l->entry[i].number) >= number)
+		return 0;
+	l->entry[i] = e;
+	errno = ENOSPC; /* a short write does not set it */
+	return pwrite(l->fd, &e, sizeof(e),
+		   (off_t)(sizeof(l->head) + i * sizeof(e))) == sizeof(e)
+		   ? ledger_save_head(l)
+		   : -errno;
+}
+
+int
+ledger_note(struct ledger *l, const struct admins *by, const struct record *r)
+{
+	const struct ledger_entry exact = entry_for(r->name, strlen(r->name)),
+				  lower = entry_for_lower_case(r->name);
+	int err;
+
+	if (r->sig.kind == RECORD_TICKET_END)
+		return note_entry(
+		    l, by, entry_for_ticket(r->subject.signing), &r->sig, 1);
+	err = note_entry(l, by, exact, &r->sig, r->sig.number);
+	if (memcmp(&exact, &lower, sizeof(exact)) != 0)
+		(void)note_entry(l, by, lower, &r->sig, 0);
+	return err;
+}

@@ -1,0 +1,80 @@
+/* The IP sockets at which the gossip process listens. The command makes them at the
+ * start, and the gossip process again if their interface is replaced. */
+#include <sys/socket.h>
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/sys/sys.h"
+
+int
+sockets_fail(int fd)
+{
+	int saved = errno;
+
+	close(fd);
+	errno = saved;
+	return -1;
+}
+
+static int
+set(int fd, int level, int option, int value)
+{
+	return setsockopt(fd, level, option, &value, sizeof(value));
+}
+
+/* Set the options that bind(2) needs. 0, or -1 (errno). */
+static int
+prepare(int fd, int af, int type, const char *iface)
+{
+	int rv = 0;
+
+	if (af == AF_INET6)
+		rv |= set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+	if (type == SOCK_STREAM)
+		rv |= set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+	/* Report the destination address. Accepted streams inherit this. */
+	if (af == AF_INET6)
+		rv |= set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+	else
+		rv |= set(fd, IPPROTO_IP, IP_PKTINFO, 1);
+	if (type == SOCK_DGRAM) /* a smaller buffer works too */
+		(void)set(fd, SOL_SOCKET, SO_RCVBUFFORCE, 4 << 20);
+	if (iface[0] != '\0')
+		rv |= setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, iface,
+		    (socklen_t)strlen(iface));
+	return rv;
+}
+
+int
+sockets_open(struct ipaddr *ip, int type, const char *iface)
+{
+	const int flags = type | SOCK_NONBLOCK | SOCK_CLOEXEC;
+	bool any = ip->len == 0;
+	int fd, af;
+
+	if (any)
+		ip->len = 16;
+	fd = socket(af = ip->len == 16 ? AF_INET6 : AF_INET, flags, 0);
+	if (fd == -1 && errno == EAFNOSUPPORT && any) {
+		ip->len = 4;
+		fd = socket(af = AF_INET, flags, 0);
+	}
+	if (fd != -1 && prepare(fd, af, type, iface) != 0)
+		return sockets_fail(fd);
+	return fd;
+}
+
+int
+sockets_bind(int fd, const struct ipport *at, int type)
+{
+	struct sockaddr_storage ss;
+	socklen_t len = ipport_to_sockaddr(at, &ss);
+
+	if (bind(fd, (struct sockaddr *)&ss, len) == -1 ||
+	    (type == SOCK_STREAM && listen(fd, 256) == -1))
+		return sockets_fail(fd);
+	return 0;
+}

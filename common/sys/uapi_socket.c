@@ -1,0 +1,35 @@
+/* Whoever listens at the socket of a userspace WireGuard gets the private key. */
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/sys/sys.h"
+
+static bool
+roots(const struct stat *st)
+{
+	return st->st_uid == geteuid() && !(st->st_mode & (S_IWGRP | S_IWOTH));
+}
+
+int
+uapi_socket(const char *dir, const char *name, struct sockaddr_un *sun)
+{
+	struct stat st;
+	int n = snprintf(
+	    sun->sun_path, sizeof(sun->sun_path), "%s/%s.sock", dir, name);
+
+	sun->sun_family = AF_UNIX;
+	if (n < 0 || (size_t)n >= sizeof(sun->sun_path))
+		return -ENAMETOOLONG;
+	if (stat(dir, &st) == -1)
+		return -errno;
+	if (!roots(&st))
+		return -EPERM;
+	if (lstat(sun->sun_path, &st) == -1)
+		return -errno;
+	return S_ISSOCK(st.st_mode) && roots(&st) ? 0 : -EPERM;
+}

@@ -1,0 +1,20 @@
+/*
+ * Keys and signatures in base64, for both programs. libsodium 1.0.18 takes any
+ * byte above 127 for a digit, so a garbled key would read as another one.
+ */
+#include <string.h>
+
+#include "common/values/values.h"
+
+ssize_t
+base64_decode(void *out, size_t cap, const char *text, size_t len, int variant)
+{
+	size_t n;
+
+	for (n = 0; n < len; n++)
+		if (text[n] & 0x80)
+			return -1;
+	if (sodium_base642bin(out, cap, text, len, NULL, &n, NULL, variant))
+		return -1;
+	return (ssize_t)n;
+}

@@ -1,0 +1,28 @@
+/* Which prefixes the options allow. wesher-priv decides; the gossip process asks first. */
+#include <string.h>
+
+#include "common/values/values.h"
+
+const struct ipnet private_nets[PRIVATE_NETS] = {{{4, {10}}, 8},
+    {{4, {100, 64}}, 10}, {{4, {169, 254}}, 16}, {{4, {172, 16}}, 12},
+    {{4, {192, 168}}, 16}, {{4, {224}}, 3}};
+
+const struct range *
+ranges_find(const struct ranges *r, const struct ipnet *net, const char *name)
+{
+	const struct range *g, *best = NULL;
+	size_t i;
+
+	for (i = 0; i < r->nadvertised && net->bits != 0; i++)
+		if (ipnet_covers(net, &r->advertised[i]) ||
+		    ipnet_covers(&r->advertised[i], net))
+			return NULL;
+	for (g = r->v; g < r->v + r->n; g++)
+		if (ipnet_covers(&g->net, net) &&
+		    (g->net.bits != 0 || net->bits == 0) &&
+		    (name == NULL || g->from[0] == '\0' ||
+			strcmp(g->from, name) == 0) &&
+		    (best == NULL || g->net.bits > best->net.bits))
+			best = g;
+	return best;
+}

@@ -1,0 +1,254 @@
+#ifndef COMMON_VALUES_VALUES_H
+#define COMMON_VALUES_VALUES_H
+
+#include <sys/socket.h>
+#include <sys/types.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <strings.h>
+
+#include <sodium.h>
+
+/* addr.c */
+
+/* An IP address. len is 0 (none), 4 or 16, and bytes beyond it are zero. Ports
+ * are in host order. */
+struct ipaddr {
+	uint8_t len;
+	uint8_t b[16];
+};
+
+struct ipport {
+	struct ipaddr ip;
+	uint16_t port;
+};
+
+/* Both ends belong to it. Zeros: none. */
+struct port_range {
+	uint16_t first, last;
+};
+
+/* The host bits of ip are zero. */
+struct ipnet {
+	struct ipaddr ip;
+	uint8_t bits;
+};
+
+#define IPADDR_STRLEN 46 /* INET6_ADDRSTRLEN */
+#define IPPORT_STRLEN 56 /* "[v6]:65535" */
+#define IPNET_STRLEN  50 /* "v6/128" */
+
+/* Parse an address without port or zone. 0 or -1. */
+int ipaddr_parse(const char *s, struct ipaddr *out);
+/* Parse ADDR:PORT or [V6]:PORT. 0 or -1. */
+int ipport_parse(const char *s, struct ipport *out);
+
+/* Make an address from 4 or 16 bytes in network order. ::ffff:a.b.c.d becomes
+ * IPv4. 0, or -1 for another length. */
+int ipaddr_from_bytes(const void *b, size_t len, struct ipaddr *out);
+
+/* Write the text into buf and return it; "none" for len 0. */
+const char *ipaddr_str(const struct ipaddr *a, char buf[IPADDR_STRLEN]);
+const char *ipport_str(const struct ipport *a, char buf[IPPORT_STRLEN]);
+const char *ipnet_str(const struct ipnet *n, char buf[IPNET_STRLEN]);
+
+/* Compare: IPv4 first, then by bytes. */
+int ipaddr_cmp(const struct ipaddr *a, const struct ipaddr *b);
+int ipport_cmp(const struct ipport *a, const struct ipport *b);
+bool ipaddr_eq(const struct ipaddr *a, const struct ipaddr *b);
+/* Is a in the list? */
+bool ipaddr_in(const struct ipaddr *a, const struct ipaddr *list, size_t n);
+
+/* False for len 0. */
+bool ipaddr_is_any(const struct ipaddr *a);
+bool ipaddr_is_loopback(const struct ipaddr *a);
+bool ipaddr_is_linklocal(const struct ipaddr *a);
+bool ipaddr_is_multicast(const struct ipaddr *a); /* and 255.255.255.255 */
+
+/* Parse ADDR/BITS and zero the host bits. 0 or -1. */
+int ipnet_parse(const char *s, struct ipnet *out);
+/* False if the families differ. */
+bool ipnet_contains(const struct ipnet *n, const struct ipaddr *a);
+/* Is inner equal to outer, or a part of it? */
+bool ipnet_covers(const struct ipnet *outer, const struct ipnet *inner);
+/* Has it a family, a length within that, and no host bits? */
+bool ipnet_is_valid(const struct ipnet *n);
+/* Compare by address, then by length. */
+int ipnet_cmp(const struct ipnet *a, const struct ipnet *b);
+
+/* The network of one address. */
+static inline struct ipnet
+ipnet_host(const struct ipaddr *a)
+{
+	return (struct ipnet){*a, (uint8_t)(a->len * 8)};
+}
+
+/* to_ returns the length. from_ returns 0, or -1 for another family, and makes
+ * IPv4 of ::ffff:a.b.c.d. */
+socklen_t
+ipport_to_sockaddr(const struct ipport *a, struct sockaddr_storage *ss);
+int ipport_from_sockaddr(
+    const struct sockaddr *sa, socklen_t len, struct ipport *out);
+
+/* base64.c */
+
+/* The usual variant of libsodium, and the room for n bytes in it with a NUL. */
+#define BASE64	       sodium_base64_VARIANT_ORIGINAL
+#define BASE64_SIZE(n) sodium_base64_ENCODED_LEN(n, BASE64)
+
+/* Decode all of a text into at most cap bytes. Returns their number, or -1. */
+ssize_t
+base64_decode(void *out, size_t cap, const char *text, size_t len, int variant);
+/* Decode exactly n bytes at the start of a string. Returns the rest, or NULL. */
+const char *base64_take(void *out, size_t n, const char *text);
+
+/* check.c */
+
+/* Checks for both programs. None of them allocates, logs or changes errno. */
+
+#define NAME_MAX_LEN 255 /* bytes of a member name */
+#define WG_KEY_LEN   32
+#define MAX_PEERS    16384
+
+/* A member name: 1 to 255 bytes without control characters. */
+bool check_name(const char *name, size_t len);
+
+/*
+ * A name for /etc/hosts: at most 253 bytes in labels of 1 to 63 letters,
+ * digits, underscores and inner hyphens; not only digits and dots, and not
+ * reserved.
+ */
+bool check_hostname(const char *name, size_t len);
+
+/* DOMAIN[,DOMAIN]..., each of labels as above. */
+bool check_domains(const char *s);
+/* Labels between dots. *digits: there are only digits and dots. */
+bool check_labels(const char *name, size_t len, bool *digits);
+/* Is domain one of domains, ignoring case? */
+bool check_listed(const char *domain, size_t len, const char *domains);
+
+/*
+ * The address of the metrics: ADDR:PORT or [V6]:PORT, in *at, but neither
+ * multicast nor IPv6 link-local; or unix:PATH with an absolute path, which
+ * leaves at->ip.len 0.
+ */
+bool check_metrics(const char *s, struct ipport *at);
+
+/*
+ * An interface name: 1 to 15 printable bytes without '/', ':', '%' and blanks.
+ */
+bool check_ifname(const char *name);
+
+/* Parse decimal digits, without sign or blanks. False, and *out is unchanged,
+ * unless min <= n <= max. */
+bool check_number(const char *s, uint32_t min, uint32_t max, uint32_t *out);
+
+/* Are all bytes zero? Takes constant time. */
+bool check_is_zero(const void *p, size_t len);
+
+/* Can a WireGuard endpoint have this address? It must be unicast with a port,
+ * and neither loopback nor link-local. */
+bool check_endpoint(const struct ipport *ep);
+
+/* Is a in net, and neither the network nor the IPv4 broadcast address? */
+bool check_overlay_host(const struct ipnet *net, const struct ipaddr *a);
+
+/* Does this array of characters contain a NUL? */
+#define IS_STRING(field) (memchr(field, '\0', sizeof(field)) != NULL)
+
+/* Do two names differ, but only in letter case? */
+static inline bool
+check_differ_in_case(const char *a, const char *b)
+{
+	return strcasecmp(a, b) == 0 && strcmp(a, b) != 0;
+}
+
+/* hostname.c */
+
+/* How the managed lines of /etc/hosts end, before the name of the interface; and
+ * those of Go wesher before 0.3. */
+#define HOSTS_MARK     "# ! managed automatically by wesher interface "
+#define HOSTS_MARK_OLD "# ! MANAGED AUTOMATICALLY !"
+
+#define HOSTS_FILE_MAX (16 * 1024 * 1024) /* bytes */
+
+/*
+ * Why a member's name may not be in /etc/hosts: "its name is ...", or NULL if it
+ * may. It must be a legal host name (check_hostname) and not that of this host,
+ * self, in its short or long form. What follows its first dot must be the domain
+ * of this host or one of domains (D[,D]...).
+ */
+const char *hostname_error(
+    const char *name, size_t len, const char *self, const char *domains);
+
+/* overlay.c */
+
+/*
+ * The overlay address of a name and attempt, see Candidates in
+ * wesher-protocol(7): the host bits of net are the last bits of an FNV-1a hash.
+ * It may be the network or broadcast address, see check_overlay_host().
+ */
+void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
+    unsigned attempt, struct ipaddr *out);
+
+/* ranges.c */
+
+/*
+ * The options about networks beyond the members: wesher(8), ROUTES. A range is
+ * what this host accepts; a prefix is what a member routes within a range.
+ */
+#define RANGES_MAX     64
+#define ADVERTISED_MAX 1024
+/* The prefixes of this host, with the devices behind other members. */
+#define PREFIXES_MAX   4096
+#define RANGE_BITS_MIN 8
+#define RANGE_NAME_MAX 64 /* as a host name of Linux */
+
+struct range {
+	struct ipnet net; /* 0.0.0.0/0 stands for --exit-node */
+	char from[RANGE_NAME_MAX + 1]; /* a member; "": any */
+};
+
+struct ranges {
+	uint16_t n, nadvertised;
+	bool uses_exit_node, is_exit_node, is_gateway, no_snat;
+	struct ipaddr dns; /* len 0: none */
+	struct range v[RANGES_MAX];
+	struct ipnet advertised[ADVERTISED_MAX];
+};
+
+/* The IPv4 destinations that are not reached through an exit node. */
+#define PRIVATE_NETS 6
+extern const struct ipnet private_nets[PRIVATE_NETS];
+
+/* Does this host forward packets that come from the mesh? */
+static inline bool
+ranges_forward(const struct ranges *r)
+{
+	return r->nadvertised > 0 || r->is_exit_node || r->is_gateway;
+}
+
+/* Can members route this network, or accept it? */
+bool ranges_is_routable(const struct ipnet *net, const struct ipnet *overlay);
+/* The narrowest range that allows this prefix from that member; NULL: there is none.
+ * A name of NULL matches every range. */
+const struct range *
+ranges_find(const struct ranges *r, const struct ipnet *net, const char *name);
+
+/* wgkey.c */
+
+/* WireGuard keys: Curve25519, written as `wg genkey` does. */
+#define WGKEY_TEXT 45 /* bytes of base64 and a newline; no NUL */
+
+/* A new private key. */
+void wgkey_make(uint8_t key[WG_KEY_LEN]);
+void wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT]);
+/* 0, or -1: not exactly one key. */
+int wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN]);
+/* Can a public key be used? Not zero, no point of small order. */
+bool wgkey_usable(const uint8_t key[WG_KEY_LEN]);
+
+#endif

@@ -1,0 +1,220 @@
+#ifndef WESHER_ADDR_ADDR_H
+#define WESHER_ADDR_ADDR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/boundary/boundary.h"
+#include "common/values/values.h"
+#include "wesher/self/self.h"
+#include "wesher/state/state.h"
+#include "wesher/swim/swim.h"
+
+struct addrs;
+
+/* kept_addr.c */
+
+/* The address that this host announced before an upgrade. */
+
+struct kept_addr {
+	/* This is the first run after an upgrade, and no member has answered
+	 * yet. */
+	bool needs_query;
+	bool queried; /* this host has queried a member that joined it */
+	bool move_pending; /* addr is yet to be announced */
+	struct ipaddr addr; /* len 0: none */
+};
+
+/* Must a join first query the member for this host's former address? */
+bool kept_addr_needs_query(const struct addrs *addrs);
+/* Learn the former address from the result of a join or a query. */
+void
+kept_addr_recv_answer(struct addrs *addrs, const struct swim_join_result *res);
+/* Send the query, or move to the former address. A callback of swim/ must not
+ * do either. */
+void kept_addr_follow_up(struct addrs *addrs, int64_t now);
+/* A member has tested whether it reaches this host. Give up the kept address
+ * unless it is reached directly. */
+void kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable);
+/* Put into the state what the next run needs. */
+void kept_addr_save(struct addrs *addrs);
+
+/* overlay_candidates.c */
+
+/* The candidate addresses of one name (wesher-protocol(7), Candidates), and
+ * which of them members claim. */
+/* There is one candidate for each attempt. */
+#define CANDIDATES_MAX 256
+
+struct candidates {
+	struct ipaddr at[CANDIDATES_MAX];
+	uint8_t use[CANDIDATES_MAX]; /* enum candidate_use */
+};
+
+void candidates_init(
+    struct candidates *c, const struct ipnet *net, const char *name);
+
+/* overlay_addr.c */
+
+/* This host's overlay address: wesher-protocol(7), OVERLAY ADDRESSES. */
+
+struct overlay_addr {
+	struct ipaddr addr; /* len 0: none yet */
+	uint8_t attempt; /* the attempt from which addr is derived */
+	uint8_t requested; /* the attempt last requested from wesher-priv */
+	bool moving; /* a request for a different address is pending */
+	/* The first address that wesher-priv refused, and its error. */
+	struct ipaddr skipped;
+	int skipped_error;
+	bool refusal_logged; /* a refusal by wesher-priv was logged */
+	int64_t retry_at; /* when to repeat the request; or NEVER */
+	bool chosen; /* the address is chosen, so joins need no probe */
+	bool probed; /* a member has answered a probe, and a choice is due */
+	int64_t hidden_until; /* this host answers no member until then */
+	int listed; /* The attempt under which members list this host, or -1. */
+	struct candidates *candidates; /* NULL unless a choice is under way */
+};
+
+/* Request the first address from wesher-priv, after its HELLO. */
+void overlay_addr_start(struct addrs *addrs, int64_t now);
+void overlay_addr_result(
+    struct addrs *addrs, int64_t now, const struct priv_result *r);
+/* Settle on the present address: save its attempt, and answer members. */
+void overlay_addr_chosen(struct addrs *addrs, int64_t now);
+
+/* overlay_conflict.c */
+
+/* Rivals: other members that claim this host's overlay address. See
+ * wesher-protocol(7), When a member changes its address. */
+
+struct overlay_conflict {
+	uint32_t first_inc; /* the incarnation that this run began with */
+	/* After a restart, settling does not begin before this time unless a
+	 * member answers. The mesh may still list this host at its address. */
+	int64_t wait_until;
+	bool settled; /* members already knew this host at its address */
+	bool contested; /* the members must be searched for a rival */
+	bool full; /* all candidates are taken, this host's address too */
+	unsigned moves; /* changes of address since settle_at */
+	int64_t claimed_at; /* when this host took its address */
+	int64_t settle_at; /* when this host met its first member; or NEVER */
+	int64_t rival_at; /* when a rival first appeared; NEVER: none */
+	/* The next search for a rival. NEVER: when a member changes. */
+	int64_t check_at;
+	/* A partition has healed, and this host may move until this time. */
+	int64_t healed_until;
+	int64_t logged_at; /* when a recurring error was last logged */
+};
+
+/* Check whether a new, changed or revived member is a rival. */
+void overlay_conflict_check_member(
+    struct addrs *addrs, int64_t now, const struct member *mb);
+/* Learn from the answer to a join whether the mesh already lists this host. */
+void overlay_conflict_listed(
+    struct addrs *addrs, const struct swim_join_result *res);
+/* Change the address if a rival has the better claim. A callback of swim/ must
+ * not call this. */
+void overlay_conflict_follow_up(struct addrs *addrs, int64_t now);
+/* A device has this host's address. Change it if this host is new. */
+void
+overlay_conflict_device(struct addrs *addrs, int64_t now, const char *name);
+
+/* overlay_addr.c */
+
+/* The choice of a free overlay address before a join: wesher-protocol(7),
+ * Choosing an address. */
+
+/* Decide whether this host probes before it joins. */
+void overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds);
+/* Is this host still choosing, so that it must not answer members? */
+bool overlay_probe_hides(const struct addrs *addrs, int64_t now);
+/* Mark the claim of a member in the answer to a probe. */
+void overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e);
+/* Choose an address if an answer has come. */
+void overlay_probe_follow_up(struct addrs *addrs, int64_t now);
+
+/* underlay.c */
+
+/* This host's underlay addresses: which one it announces, and what follows when
+ * they change. */
+
+struct underlay {
+	struct priv_net net; /* the last NET of wesher-priv */
+	struct ipaddr announced; /* len 0: none yet */
+	struct ipaddr observed; /* as members see this host; len 0: unknown */
+	struct ipaddr other; /* an address of the other family; len 0: none */
+	struct ipaddr announced_other; /* in its place, after the last test */
+	struct ipaddr announced_lan; /* underlay_lan_addr() at that time */
+	/* The address that was announced before. Packets to it are accepted
+	 * until former_until. len 0: none. */
+	struct ipaddr former;
+	int64_t former_until;
+	/* The same for the former value of `other`. */
+	struct ipaddr former_other;
+	int64_t former_other_until;
+	/* When the wait for a default route ends. NEVER: this host is not
+	 * waiting. */
+	int64_t route_at;
+	/* Streams may come through tunnels, because this host or a member is not
+	 * reached otherwise. */
+	bool tunnels;
+	/* The address differs from that of the last run, and the adopted
+	 * tunnels are not tested yet. */
+	bool renumbered;
+	bool offline; /* this host has lost its address and has no new one */
+	/* Most routers that forward ports for IPv4 shield IPv6. So their address is
+	 * announced, unless a dial-back has come by IPv6. */
+	bool prefers_ipv4, reached_by_ipv6;
+	bool older_failed; /* an older member has, in this run */
+	bool was_tunnel_only; /* when the last run ended */
+	/* Requests to higher subjects. mesh/ passes them on and clears them. */
+	bool changed, moved, retest_nat, reconnect;
+};
+
+/* wesher-priv has read this host's addresses: choose the one to announce. */
+void
+underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net);
+/* Set the addresses at which the sockets accept packets. */
+void underlay_update_filter(struct addrs *addrs);
+/* Accept gossip through tunnels, which members behind NAT need. */
+void underlay_accept_tunnels(struct addrs *addrs);
+/* Apply the result of NAT detection. */
+void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
+/* Is a member known, or saved, that does not support hosts behind NAT? */
+bool underlay_knows_older(const struct addrs *addrs);
+/* Returns the address for members that lack the announced family, or len 0. */
+struct ipaddr underlay_other_addr(const struct addrs *addrs);
+/* Returns the address at which members reach this host, if they can. */
+const struct ipaddr *underlay_reachable_addr(const struct addrs *addrs);
+/* Returns this host's own address if it announces a different one, or len 0. */
+struct ipaddr underlay_lan_addr(const struct addrs *addrs);
+/* If the address differs from the last run's, test the adopted tunnels once
+ * they are all set. */
+void underlay_follow_up(struct addrs *addrs, int64_t now);
+void underlay_tick(struct addrs *addrs, int64_t now);
+int64_t underlay_deadline(const struct addrs *addrs);
+
+/* addrs.c */
+
+/* Which underlay and overlay addresses this host has. */
+struct addrs {
+	struct self *self;
+	const struct conf *conf;
+	struct state *state;
+
+	struct underlay underlay;
+	struct kept_addr kept;
+	struct overlay_addr overlay;
+	struct overlay_conflict conflict;
+};
+
+void addrs_init(struct addrs *addrs, struct self *self);
+void addrs_free(struct addrs *addrs);
+/* back is true if the member had failed and has returned. */
+void
+addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back);
+/* These two also run before the mesh starts, unlike in other subjects. */
+void addrs_tick(struct addrs *addrs, int64_t now);
+int64_t addrs_deadline(const struct addrs *addrs);
+
+#endif

@@ -1,0 +1,138 @@
+#ifndef WESHER_CLI_CLI_INT_H
+#define WESHER_CLI_CLI_INT_H
+
+#include <stdio.h>
+
+#include <jansson.h>
+
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+#include "wesher/cli/cli.h"
+
+struct admin_key;
+struct plan;
+struct snapshot;
+
+/* icmp_echo.c */
+
+/*
+ * The search for the largest packet that passes a tunnel. The caller sends
+ * echoes in rounds and reports the answers. Sizes are those of IP packets
+ * inside the tunnel. All functions are pure.
+ */
+#define SIZE_ROUND_MAX 16 /* echoes in one round, for any MTU below 65536 */
+
+struct size_search {
+	unsigned mtu; /* of the interface */
+	unsigned largest; /* that was answered; 0: none */
+	unsigned repeats; /* further answers of that size */
+	unsigned rounds;
+};
+
+enum size_result {
+	SIZE_SEARCHING,
+	SIZE_PASSES, /* packets of the full MTU pass */
+	SIZE_LIMITED, /* packets above `largest` are dropped */
+	SIZE_SILENT, /* no echo was answered */
+	SIZE_LOSSY /* too few echoes were answered to tell */
+};
+
+/* Start a round. Returns the number of sizes, to be sent in this order. */
+size_t size_search_round(struct size_search *s, unsigned sizes[SIZE_ROUND_MAX]);
+void size_search_answered(struct size_search *s, unsigned size);
+enum size_result size_search_result(const struct size_search *s);
+
+/* ICMP sockets that are bound to the WireGuard interface. */
+struct icmp_echo {
+	int fd[2]; /* IPv4 and IPv6; -1: this user may not send echoes */
+	unsigned mtu; /* of the interface */
+};
+
+struct icmp_target {
+	struct ipaddr overlay;
+	struct size_search search;
+};
+
+/* Call this before root is given up. */
+void icmp_echo_open(struct icmp_echo *e, const char *interface);
+void icmp_echo_close(struct icmp_echo *e);
+/* Can it send to this address? */
+bool icmp_echo_reaches(const struct icmp_echo *e, const struct ipaddr *to);
+/* Run the searches side by side until each has a result, for at most 6 s. */
+void icmp_echo_search(
+    const struct icmp_echo *e, struct icmp_target *targets, size_t n);
+
+/* cmd_check.c */
+
+/*
+ * Test the size of packets, and print the result with the daemon's answer
+ * (control.h). Returns 0 if all needed ports are open and no packets are too
+ * large; 1 if not, or if the answer is an error; 2 if it has no result, or out
+ * cannot be written.
+ */
+int check_print(const char *answer, size_t len, const struct icmp_echo *echo,
+    bool json, FILE *out);
+
+/* check_sizes.c: add the key "packets" to each of the checks, or to one. */
+void check_sizes(json_t *checks, const struct icmp_echo *echo);
+void check_size_result(json_t *check, const struct icmp_target *t);
+
+/* cmd_monitor.c */
+
+/* Exit with MONITOR_DONE on SIGINT, unless that is ignored; ignore SIGPIPE. */
+void monitor_signals(void);
+
+/*
+ * Print the events (control.h) that come from the non-blocking fd, one a line,
+ * until either end is closed. Returns an enum monitor_exit; unless it is 0 with
+ * a line in err.
+ */
+int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
+
+/* Print one event, len bytes without the newline. -1: with err. */
+int monitor_line(const char *line, size_t len, bool json, FILE *out, char *err,
+    size_t errlen);
+
+/* command_table.c */
+
+/* NULL when there is none. */
+const struct command *command_find(const char *name);
+/* The same for `wesher help`, where "daemon" means agent. */
+const struct command *command_topic(const char *name);
+
+/* The commands of command_table.c. Each logs its errors and returns the exit status. */
+int agent_main(struct conf *c, const struct options *o);
+int leave_main(struct conf *c, const struct options *o);
+int status_main(struct conf *c, const struct options *o);
+int monitor_main(struct conf *c, const struct options *o);
+int check_main(struct conf *c, const struct options *o);
+int key_main(struct conf *c, const struct options *o);
+int members_main(struct conf *c, const struct options *o);
+int admin_main(struct conf *c, const struct options *o);
+int invite_main(struct conf *c, const struct options *o);
+int expel_main(struct conf *c, const struct options *o);
+int request_main(struct conf *c, const struct options *o);
+int admit_main(struct conf *c, const struct options *o);
+int admitted_main(struct conf *c, const struct options *o);
+int device_main(struct conf *c, const struct options *o);
+int rules_main(struct conf *c, const struct options *o);
+int rules_explain(struct conf *c, const struct options *o);
+int help_main(struct conf *c, const struct options *o);
+/* Send the command's name and operand to the daemon, and print its answer. */
+int control_main(struct conf *c, const struct options *o);
+/* These return 0, or -1: logged. `wesher admit` shares them with admin and invite. */
+/* Open the key that replaces the administrator's, or make it if the file is missing. */
+int
+admin_successor(struct admin_key *k, const char *file, const struct options *o);
+/* Fill an invitation with the roster's settings, the hosts of --join and a secret. */
+int
+invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t);
+/* Plan the ticket that --ticket and --expires describe, for that invitation. */
+int invitation_plan_ticket(
+    struct plan *p, const struct options *o, const struct conf *t);
+int invitation_print(const struct conf *t);
+
+/* 0 for root, else -1: logged. */
+int need_root(const char *command);
+
+#endif

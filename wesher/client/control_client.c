@@ -1,0 +1,391 @@
+/*
+ * The operator's command talks to the daemon over its control socket. Root
+ * connects, for the socket's directory is root's, and becomes _wesher before it
+ * reads a byte: the gossip process at the other end may be taken over. Its
+ * answer is bounded in size and time, a field of it may be missing or of another
+ * type, and every string is escaped before it comes near a terminal.
+ */
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <errno.h>
+#include <glob.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sandbox/sandbox.h"
+#include "common/sys/sys.h"
+#include "wesher/client/client.h"
+#include "wesher/gossip/gossip.h"
+#include "wesher/lib/lib.h"
+
+int
+client_connect(const char *path)
+{
+	struct sockaddr_un sun = {.sun_family = AF_UNIX};
+	int fd, saved;
+
+	if (strlcpy(sun.sun_path, path, sizeof(sun.sun_path)) >=
+	    sizeof(sun.sun_path)) {
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (fd == -1)
+		return -1;
+	/* On a unix socket this succeeds, fails, or the backlog is full. */
+	if (connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0)
+		return fd;
+	saved = errno;
+	close(fd);
+	errno = saved;
+	return -1;
+}
+
+int
+client_send(int fd, const char *command)
+{
+	char line[CONTROL_LINE_MAX];
+	int len = snprintf(line, sizeof(line), "%s\n", command);
+
+	if (len < 0 || (size_t)len >= sizeof(line)) {
+		errno = EMSGSIZE;
+		return -1;
+	}
+	/* A new connection has room for all of it. */
+	return send(fd, line, (size_t)len, MSG_NOSIGNAL) == len ? 0 : -1;
+}
+
+/* Read some more. Like read(2), but it waits until the deadline. */
+static ssize_t
+read_more(int fd, char *buf, size_t len, int64_t deadline)
+{
+	struct pollfd pfd = {.fd = fd, .events = POLLIN};
+	int64_t left;
+	ssize_t n;
+
+	do {
+		left = deadline - clock_now();
+		n = poll(&pfd, 1, left > 0 ? (int)(left / US_PER_MS) : 0);
+		if (n == 0) {
+			errno = ETIMEDOUT;
+			return -1;
+		}
+		if (n == 1)
+			n = read(fd, buf, len);
+	} while (n == -1 && (errno == EINTR || errno == EAGAIN));
+	return n;
+}
+
+int
+client_ask(int fd, const char *command, size_t max, int timeout, char **answer,
+    size_t *len)
+{
+	int64_t deadline = clock_now() + timeout * US_PER_S;
+	/* Memory that nothing is read into costs nothing. */
+	char *buf = malloc(max + 1);
+	ssize_t n = buf == NULL ? -1 : client_send(fd, command);
+	int saved;
+
+	*len = 0;
+	while (n != -1 && *len <= max) {
+		n = read_more(fd, buf + *len, max + 1 - *len, deadline);
+		if (n == 0) {
+			*answer = buf;
+			return 0;
+		}
+		*len += n > 0 ? (size_t)n : 0;
+	}
+	saved = n == -1 ? errno : EMSGSIZE;
+	free(buf);
+	*answer = NULL;
+	errno = saved;
+	return -1;
+}
+
+static int
+connect_to(const char *interface)
+{
+	char path[128];
+	int fd;
+
+	snprintf(path, sizeof(path), RUN_DIR "/%s.sock", interface);
+	fd = client_connect(path);
+	if (fd == -1 || !netns_is_other(RUN_DIR, interface))
+		return fd;
+	close(fd);
+	errno = EXDEV;
+	return -1;
+}
+
+/* How many daemons run on this host; the first one's interface into found. */
+static unsigned
+count_daemons(char found[IFNAMSIZ])
+{
+	char interface[IFNAMSIZ];
+	glob_t g;
+	unsigned n = 0;
+	size_t i;
+	int fd;
+
+	if (glob(RUN_DIR "/*.sock", 0, NULL, &g) != 0)
+		return 0;
+	for (i = 0; i < g.gl_pathc; i++) {
+		const char *name = g.gl_pathv[i] + sizeof(RUN_DIR);
+		size_t len = strlen(name) - strlen(".sock");
+
+		if (len >= IFNAMSIZ)
+			continue;
+		snprintf(interface, sizeof(interface), "%.*s", (int)len, name);
+		if ((fd = connect_to(interface)) == -1)
+			continue;
+		close(fd);
+		if (n++ == 0)
+			strlcpy(found, interface, IFNAMSIZ);
+	}
+	globfree(&g);
+	return n;
+}
+
+const char *
+elsewhere(const char *interface)
+{
+	static char why[OPT_LINE];
+
+	snprintf(why, sizeof(why),
+	    "the daemon for interface %s runs in another network namespace, "
+	    "which shares " RUN_DIR ": run the command there",
+	    interface);
+	return why;
+}
+
+/* Connect to the daemon, whose interface goes into found. A descriptor, or -1: logged. */
+static int
+find_daemon(const struct conf *c, const struct options *o, char found[IFNAMSIZ])
+{
+	int fd = connect_to(c->interface);
+	unsigned n;
+
+	strlcpy(found, c->interface, IFNAMSIZ);
+	if (fd != -1)
+		return fd;
+	if (errno == EXDEV)
+		log_errorx("%s", elsewhere(c->interface));
+	else if (errno == EACCES)
+		log_errorx(RUN_DIR "/%s.sock: permission denied; try sudo, or "
+				   "join the group wesher",
+		    c->interface);
+	else if (errno != ENOENT && errno != ECONNREFUSED)
+		log_error(RUN_DIR "/%s.sock", c->interface);
+	else if (o->has_interface || (n = count_daemons(found)) == 0)
+		log_errorx(
+		    "wesher is not running for interface %s", c->interface);
+	else if (n == 1)
+		return connect_to(found);
+	else
+		log_errorx("this host has %u meshes; choose one with "
+			   "--interface, see " RUN_DIR "/*.sock",
+		    n);
+	return -1;
+}
+
+int
+daemon_interface(
+    const struct conf *c, const struct options *o, char interface[IFNAMSIZ])
+{
+	int fd = find_daemon(c, o, interface);
+
+	if (fd == -1)
+		return -1;
+	close(fd);
+	return 0;
+}
+
+void
+warn_of_other_mesh(const char *interface)
+{
+	char found[IFNAMSIZ];
+
+	if (if_nametoindex(interface) == 0 && count_daemons(found) > 0)
+		log_warnx(
+		    "wesher is not running for interface %s; for the mesh "
+		    "that runs, give --interface %s",
+		    interface, found);
+}
+
+int
+become_user(const char *user)
+{
+	struct runas as;
+	char err[OPT_LINE];
+
+	if (runas_find(user, &as, err, sizeof(err)) == -1)
+		log_errorx("%s", err);
+	else if (runas_become(&as) == -1)
+		log_error("cannot become user %s", user);
+	else
+		return 0;
+	return -1;
+}
+
+int
+daemon_connect_first(const struct conf *c, const struct options *o)
+{
+	char interface[IFNAMSIZ];
+
+	return find_daemon(c, o, interface);
+}
+
+int
+daemon_connect(const struct conf *c, const struct options *o)
+{
+	int fd = daemon_connect_first(c, o);
+
+	if (fd == -1 || geteuid() != 0 || become_user(c->user) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+int
+daemon_ask(const struct conf *c, const struct options *o, const char *command,
+    char **answer, size_t *len)
+{
+	int fd = daemon_connect(c, o), ret;
+
+	if (fd == -1)
+		return -1;
+	ret = client_ask(
+	    fd, command, CONTROL_ANSWER_MAX, CLIENT_TIMEOUT, answer, len);
+	if (ret == -1)
+		log_error("no answer from the daemon");
+	close(fd);
+	return ret;
+}
+
+json_t *
+reply_load(const char *json, size_t len, char *err, size_t errlen)
+{
+	json_error_t e;
+	json_t *doc = json_loadb(json, len, JSON_REJECT_DUPLICATES, &e);
+	char buf[1024];
+	const char *why;
+
+	if (doc == NULL) {
+		snprintf(err, errlen,
+		    "the daemon's answer is not JSON (byte %d); restart the "
+		    "daemon if wesher was upgraded",
+		    e.position);
+		return NULL;
+	}
+	if (!json_is_string(json_object_get(doc, "error")))
+		return doc;
+	why = reply_text(doc, "error", buf, sizeof(buf));
+	snprintf(err, errlen, "the daemon says: %s%s", why,
+	    strcmp(why, "unknown command") == 0
+		? "; it is of an older release: restart it"
+		: "");
+	json_decref(doc);
+	return NULL;
+}
+
+const char *
+reply_string(const json_t *s, char *buf, size_t buflen)
+{
+	if (json_string_length(s) == 0)
+		strlcpy(buf, "-", buflen);
+	else
+		log_vis(
+		    buf, buflen, json_string_value(s), json_string_length(s));
+	return buf;
+}
+
+const char *
+reply_text(const json_t *obj, const char *key, char *buf, size_t buflen)
+{
+	return reply_string(json_object_get(obj, key), buf, buflen);
+}
+
+const char *
+reply_raw(const json_t *obj, const char *key)
+{
+	const char *s = json_string_value(json_object_get(obj, key));
+
+	return s == NULL ? "" : s;
+}
+
+bool
+reply_is_true(const json_t *obj, const char *key)
+{
+	return json_is_true(json_object_get(obj, key));
+}
+
+long long
+reply_number(const json_t *obj, const char *key)
+{
+	return json_integer_value(json_object_get(obj, key));
+}
+
+bool
+reply_is(const json_t *obj, const char *key, const char *want)
+{
+	const char *s = json_string_value(json_object_get(obj, key));
+
+	return s != NULL && strcmp(s, want) == 0;
+}
+
+int
+runas_become(const struct runas *as)
+{
+	if (geteuid() != 0)
+		return 0;
+	if (as->uid == 0 || as->gid == 0) {
+		errno = EINVAL;
+		return -1;
+	}
+	if (runas_ids(as) == -1 || secret_forbid_dumps() == -1)
+		return -1;
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+}
+
+/* 0: done, 1: refused, 2: no valid answer. */
+static int
+print_reply(const char *answer, size_t len)
+{
+	char err[CONTROL_WORDS * 4 + 32], words[CONTROL_WORDS * 4];
+	json_t *doc = reply_load(answer, len, err, sizeof(err));
+
+	if (doc == NULL) {
+		log_errorx("%s", err);
+		return 1;
+	}
+	if (!json_is_string(json_object_get(doc, "ok"))) {
+		log_errorx("the daemon's answer is neither yes nor no; restart "
+			   "the daemon if wesher was upgraded");
+		json_decref(doc);
+		return 2;
+	}
+	printf("%s\n", reply_text(doc, "ok", words, sizeof(words)));
+	json_decref(doc);
+	return fflush(stdout) == EOF ? 2 : 0;
+}
+
+int
+control_line(const struct conf *c, const struct options *o, const char *line)
+{
+	char *answer;
+	size_t len;
+	int ret;
+
+	if (daemon_ask(c, o, line, &answer, &len) == -1)
+		return 2;
+	ret = print_reply(answer, len);
+	free(answer);
+	return ret;
+}

@@ -1,0 +1,97 @@
+#ifndef WESHER_FALLBACK_FALLBACK_INT_H
+#define WESHER_FALLBACK_FALLBACK_INT_H
+
+#include "wesher/fallback/fallback.h"
+
+/* fallback.c */
+
+/* The slot of either kind of address, or 0 for any other address. */
+static inline unsigned
+fallback_slot_of(const struct ipaddr *a)
+{
+	return a->len == 4 && a->b[0] == 127 && a->b[1] <= FALLBACK_SLOTS
+		   ? a->b[1]
+		   : 0;
+}
+
+/* link.c */
+
+/*
+ * One connection of the carrier, without sockets: its frames, and which datagrams
+ * pass. A frame is the length of a datagram, a UDP port of the member that
+ * relays, and the datagram.
+ */
+#define LINK_HEADER_LEN 4
+#define LINK_BUFFER_LEN (LINK_HEADER_LEN + UINT16_MAX) /* the longest frame */
+
+/* The UDP ports of this host that the carrier serves. */
+struct link_ports {
+	uint16_t wireguard;
+	struct port_range relay;
+};
+
+/* A datagram between the carrier and WireGuard or the relay of this host. */
+struct link_datagram {
+	struct ipaddr addr; /* the carrier's loopback address */
+	uint16_t port; /* WireGuard's or the relay's */
+	const uint8_t *data;
+	size_t len;
+};
+
+/* A new one is all zeros but for conn and accepted. */
+struct link {
+	uint32_t conn;
+	bool accepted; /* this host relays, and the other end is its client */
+	size_t in_at, in_len; /* in[in_at] to in[in_len] is not parsed yet */
+	size_t out_len;
+	uint8_t in[LINK_BUFFER_LEN]; /* received from the stream */
+	uint8_t out[LINK_BUFFER_LEN]; /* not yet taken by the stream */
+};
+
+/* Append the frame of a datagram to l->out. Returns false if it is dropped: it may
+ * not pass, or the stream is too far behind. */
+bool link_put(struct link *l, const struct link_ports *ports,
+    const struct link_datagram *d);
+/* The stream has taken n bytes of l->out. */
+void link_sent(struct link *l, size_t n);
+
+/*
+ * Get the next datagram of l->in that may pass. Returns false if no whole frame is
+ * left. The datagram is valid until link_make_room().
+ */
+bool link_get(
+    struct link *l, const struct link_ports *ports, struct link_datagram *d);
+/* Discard the parsed frames. Returns how many bytes fit at l->in + l->in_len, at
+ * least one after link_get() has returned false. */
+size_t link_make_room(struct link *l);
+
+/* fallback_process.c */
+
+/*
+ * The gossip process sends requests. The carrier sends only the number of each
+ * connection that has ended, as a uint32_t.
+ */
+enum fallback_op {
+	FALLBACK_DIALLED, /* these two come with a descriptor */
+	FALLBACK_ACCEPTED,
+	FALLBACK_REMOVE,
+	FALLBACK_WIREGUARD
+};
+
+struct fallback_request {
+	uint32_t op; /* enum fallback_op */
+	uint32_t value; /* a connection, or the port of FALLBACK_WIREGUARD */
+};
+
+/* Room for the control message with one descriptor. */
+union fallback_control {
+	struct cmsghdr align;
+	uint8_t b[CMSG_SPACE(sizeof(int))];
+};
+
+/* The carrier process, with the descriptors of lib/subprocess.h. */
+_Noreturn void fallback_main(struct port_range relay);
+/* Enter its sandbox. Returns 0, or -1. */
+int fallback_confine(void);
+
+#endif

@@ -1,0 +1,218 @@
+#ifndef WESHER_LIB_LIB_H
+#define WESHER_LIB_LIB_H
+
+#include <sys/resource.h>
+#include <sys/types.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
+#include "common/log.h"
+#include "common/signed/signed.h"
+#include "common/sys/sys.h"
+#include "common/values/values.h"
+
+struct filter;
+
+/* admins_str.c */
+
+/* What admins_parse() reads. Returns text. */
+const char *admins_str(const struct admins *a, char text[ADMINS_TEXT]);
+
+/* event.c */
+
+/*
+ * Events of the mesh. Each is a line of the log (wesher(8), LOG), and is sent to
+ * `wesher monitor`.
+ */
+enum event_kind {
+	EVENT_JOINED,
+	EVENT_UPDATED, /* other metadata or another address */
+	EVENT_FAILED,
+	EVENT_LEFT,
+	EVENT_CONFLICT, /* of a name or an overlay address */
+	EVENT_REFUSED, /* a tunnel, a member or a message; why is set */
+	EVENT_TUNNEL_UP, /* the first handshake, or one after it was stale */
+	EVENT_TUNNEL_STALE, /* the member is alive, but has no new handshake */
+	EVENT_TUNNEL_PATH, /* a tunnel takes a different way, or none */
+	EVENT_REACH, /* others reach this host, or do not */
+	EVENT_KEY, /* the cluster key was replaced, or all have the new one */
+	EVENT_ROUTE, /* a prefix has a different router, or none and why */
+	EVENT_DEVICE, /* member is a device that can be reached, or not and why */
+	EVENT_RULES, /* this host enforces new access rules */
+	EVENT_KINDS
+};
+
+/* Strings may be hostile: they are escaped where they leave. */
+struct event_news {
+	enum event_kind kind;
+	enum log_level level;
+	const char *member; /* NULL: none in particular */
+	struct ipport addr; /* of the member; ip.len 0: not known */
+	struct ipaddr overlay; /* len 0: not known */
+	const char *text; /* a plain sentence, without key=value */
+	const char *why; /* NULL: no reason is needed */
+	const char *prefix; /* of a route; else NULL */
+	bool unlogged; /* only for monitors */
+};
+
+/* "joined", "updated", ... "device", "rules". */
+const char *event_name(enum event_kind kind);
+
+/* False: it is not logged, and there is no monitor. */
+bool event_heard(const struct event_news *ev);
+/* Log it at its level, and tell who follows; ev->text is set here. */
+void event_sayf(struct event_news *ev, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Call fn for each event; NULL: none. */
+void
+event_follow(void (*fn)(const struct event_news *ev, void *arg), void *arg);
+
+/* How events are written as JSON: the time has milliseconds. */
+#define EVENT_JSON_FLAGS JSON_REAL_PRECISION(13)
+
+/* host_port.c */
+
+/* What is accepted, for errors. */
+#define HOST_PORT_FORMS                                          \
+	"a name or address, optionally with a port (host:7946, " \
+	"[2001:db8::1]:7946)"
+
+/*
+ * Split HOST, HOST:PORT, [IPV6]:PORT or a bare IPv6 address. HOST is an address
+ * or a name that a resolver may be asked for. host holds cap bytes; *port is 0
+ * when none is given. False: malformed, host and port are undefined.
+ */
+bool host_port_parse(const char *s, char *host, size_t cap, uint16_t *port);
+
+/* json_text.c */
+
+/*
+ * A hostile string as a JSON string: JSON must be valid UTF-8, so what is not
+ * becomes vis(3) text. NULL when out of memory.
+ */
+json_t *json_text(const char *s);
+
+/* The same, and null for NULL. */
+json_t *json_text_or_null(const char *s);
+
+/* name_list.c */
+
+/* Names for a sentence: the first few, and the number of all. */
+struct name_list {
+	unsigned n;
+	char text[400];
+};
+
+void name_list_add(struct name_list *list, const char *name);
+/* Append "; WHAT: NAMES" to a text, unless the list is empty. */
+void name_list_append(
+    char *text, size_t size, const char *what, const struct name_list *list);
+
+/* prometheus.c */
+
+/*
+ * Prometheus' text format, version 0.0.4. Names, types, help and labels' names
+ * are the caller's and in form; labels' values may be hostile. Errors are those
+ * of the stream.
+ */
+
+/* A family: its samples follow at once. type: "counter" or "gauge". */
+void
+prom_family(FILE *out, const char *name, const char *type, const char *help);
+
+/*
+ * One sample. labels: names and values in turn, then NULL; or NULL. What is no
+ * UTF-8 in a value, and a backslash, is written as \xNN there: Prometheus
+ * refuses the whole page for the former, and no two values become one.
+ */
+void prom_count(
+    FILE *out, const char *name, const char *const *labels, uint64_t value);
+void
+prom_real(FILE *out, const char *name, const char *const *labels, double value);
+
+#define PROM_LABELS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* random.c */
+
+/*
+ * 32 random bits; not for keys or nonces. A forked child would get the same ones
+ * as its parent, so the gossip process must not fork.
+ */
+uint32_t random_u32(void);
+
+/* rlimit.c */
+
+/* Set a resource limit to max, or to the hard limit if that is lower: a supervisor
+ * may allow less. 0, or -1 (errno). */
+int rlimit_set(int what, rlim_t max);
+
+/* secret.c */
+
+/*
+ * Keeps secrets out of core files and swap space. The command holds its secrets in
+ * automatic variables, never in static ones, so that locking the stack covers them all.
+ */
+
+/* Make this process undumpable. Call it again after a change of uid, which resets that.
+ * 0, or -1 (errno). */
+int secret_forbid_dumps(void);
+
+/* Raise RLIMIT_MEMLOCK as far as possible. Returns the limit in bytes. */
+size_t secret_raise_limit(void);
+/* Lock the top `size` bytes of the stack, or as many of them as the limit allows. */
+void secret_lock_stack(size_t size);
+/* Lock the same part of the stack in each child, since fork(2) drops all locks. */
+void secret_lock_children(void);
+
+/* Wipe and free memory of malloc(3), or NULL. */
+void secret_free(void *p);
+
+/* subprocess.c */
+
+/* What the children of the gossip process do after their fork. */
+
+#define SUBPROCESS_PARENT_FD (STDERR_FILENO + 1) /* the socket to the parent */
+#define SUBPROCESS_EXTRA_FD  (STDERR_FILENO + 2)
+
+/*
+ * Set the title, end with the parent, and close all descriptors but sock and
+ * extra (-1: none), which get the numbers above. Ends the process on an error.
+ */
+void subprocess_detach(const char *title, pid_t parent, int sock, int extra);
+
+/*
+ * Give up all capabilities, files and system calls that rules() does not allow.
+ * A new descriptor must have a number below `files`. Returns 0, or -1.
+ */
+int subprocess_confine(
+    struct filter *(*rules)(uint32_t arch, const void *arg), unsigned files);
+
+/* text_encoding.c */
+
+/*
+ * Make UTF-8 without a byte-order mark of what an editor saved: UTF-8 or UTF-16,
+ * which is known by its mark or by the NUL bytes of its first character. The
+ * text grows to at most 3/2 of len. Returns the new length; other text stays as
+ * it is.
+ */
+size_t text_to_utf8(char *buf, size_t len, size_t cap);
+
+/* Microseconds since 1970. This clock may jump; timers use clock_now(). */
+static inline int64_t
+wall_clock_us(void)
+{
+	struct timespec ts;
+
+	clock_gettime(CLOCK_REALTIME, &ts);
+	return ts.tv_sec * US_PER_S + ts.tv_nsec / 1000;
+}
+
+#endif

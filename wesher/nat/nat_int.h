@@ -1,0 +1,114 @@
+#ifndef WESHER_NAT_NAT_INT_H
+#define WESHER_NAT_NAT_INT_H
+
+#include "wesher/nat/nat.h"
+
+/* detect.c */
+
+void nat_detect_init(struct nat *nat);
+/* Send a dial-back request with this seqno to `to`, on the stream `id`. */
+void nat_detect_send_request(
+    struct nat *nat, uint32_t id, const struct ipport *to, uint32_t seqno);
+/* Can a member test this host from outside of its LAN? */
+bool nat_detect_has_tester(const struct nat *nat);
+/* Test again, as soon as the last test is a few seconds old. */
+void nat_detect_soon(struct nat *nat, int64_t now);
+/* The router may have a new address, which no member would report. */
+void nat_detect_doubt(struct nat *nat, int64_t now);
+/* A member outside finds no way to this host, which only its LAN has tested. */
+void nat_detect_hidden(struct nat *nat, int64_t now);
+/* A member has changed: test again if it can give a better result. */
+void
+nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by);
+/* Read an answer or a dial-back, and the address that the member observed for
+ * this host. */
+enum dial_back_answer
+nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *observed);
+void nat_detect_tick(struct nat *nat, int64_t now);
+int64_t nat_detect_deadline(const struct nat *nat);
+
+/* mapping.c */
+
+/* A member has seen a stream of this host come from that address. */
+void mapping_note_source(struct nat *nat, const struct ipaddr *ip);
+/* Learn the router's address from a member, if it is in this host's LAN. */
+void mapping_note_member(struct nat *nat, const struct member *m);
+/* Does no member keep confirming the IPv4 address of this host's router? */
+bool mapping_is_guessed(const struct nat *nat);
+/* This host is in a different network. */
+void mapping_forget(struct nat *nat);
+
+/* portcheck.c */
+
+struct portcheck_host {
+	char name[NAME_MAX_LEN + 1]; /* as given, or the member's name */
+	struct ipport at; /* ip.len 0: not resolved */
+	bool is_member; /* name is that of a member */
+	/* The member's address of the other family, or NULL. Its announced
+	 * address comes first in the list. */
+	const struct portcheck_host *other_family;
+	char note[224]; /* why the ports are not tested; "": they are */
+	uint32_t id; /* of the stream */
+	/* An even number for the dial-back request. The UDP pings use seqno +
+	 * 1. */
+	uint32_t seqno;
+	enum dial_back_answer answer; /* to the dial-back request */
+	char why[160]; /* why the request failed; "": it has not */
+	/* This host's address, as the other host sees it. */
+	struct ipaddr observed;
+	bool acked; /* the host has answered a UDP ping */
+	bool udp, tcp; /* its dial-back has arrived by that protocol */
+};
+
+struct portcheck {
+	TAILQ_ENTRY(portcheck) entry;
+	uint32_t id;
+	int64_t ping_at, end_at;
+	/* The check does not end before this time, so that a handshake can
+	 * finish. */
+	int64_t earliest;
+	bool awaits_counters; /* the check ends once the counters are read */
+	unsigned n;
+	struct portcheck_host host[2 * PORTCHECK_HOSTS_MAX];
+	struct msg_scratch scratch;
+};
+
+void portcheck_init(struct portchecks *c);
+void portcheck_free(struct portchecks *c);
+/* The cluster address at which this host reaches a member: that of the path in use,
+ * the one that a join has reached, or the announced one. */
+struct ipport
+portcheck_member_addr(const struct nat *nat, const struct member *mb);
+
+/* portcheck_json.c: returns the result (gossip/control.h), malloc'ed, or NULL
+ * when out of memory. */
+char *portcheck_json(const struct nat *nat, const struct portcheck *c);
+
+/* relay_server.c */
+
+/* Returns false when out of memory. */
+bool relay_server_init(struct nat *nat);
+/* Handle a request or a pause in the name of `by`, which came from `from`. */
+void relay_server_recv(struct nat *nat, const struct ipport *from,
+    const struct member *by, const struct path_message *m);
+/* Handle the request of an older member for its tunnel to `other`. */
+void relay_server_recv_old(struct nat *nat, const struct member *by,
+    const struct member *other, const struct relay_message *r);
+/* The member's packets come from a different endpoint. */
+void relay_server_roamed(struct nat *nat, const struct member *m);
+
+/* saved_endpoints.c */
+
+/* At most this many tunnels are recalled. */
+#define SAVED_ENDPOINTS_MAX 256
+
+/* tcp_path.c */
+
+/* The other slots of the carrier are for connections that this host opens. */
+#define TCP_CLIENTS_MAX 240
+
+void tcp_path_tick(struct nat *nat);
+int64_t tcp_path_deadline(const struct nat *nat);
+void tcp_path_free(struct nat *nat);
+
+#endif

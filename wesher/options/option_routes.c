@@ -1,0 +1,211 @@
+/* The operator's command: the options about routes. A list may be long, so an error
+ * names the part that is wrong. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "wesher/options/options_int.h"
+
+#define PART_SIZE (RANGE_NAME_MAX + 1 + IPNET_STRLEN)
+#define WHY_SIZE  160
+#define FAIL(...) (snprintf(why, len, __VA_ARGS__), -1)
+
+/* A bare address is the network of one host. */
+static int
+parse_net(const char *s, struct ipnet *out, char *why, size_t len)
+{
+	const bool has_bits = strchr(s, '/') != NULL;
+	char addr[PART_SIZE], buf[IPNET_STRLEN];
+	struct ipaddr written;
+
+	snprintf(addr, sizeof(addr), "%.*s", (int)strcspn(s, "/"), s);
+	if (ipaddr_parse(addr, &written) == -1 ||
+	    (has_bits && ipnet_parse(s, out) == -1))
+		return FAIL("expected a network like 192.168.75.0/24");
+	if (!has_bits)
+		*out = ipnet_host(&written);
+	if (out->bits == 0)
+		return FAIL("for all traffic use --advertise-exit-node and "
+			    "--exit-node");
+	if (!ipaddr_eq(&written, &out->ip))
+		return FAIL(
+		    "it has host bits; its network is %s", ipnet_str(out, buf));
+	return 0;
+}
+
+static int
+add_advertised(const char *s, struct ranges *r, char *why, size_t len)
+{
+	struct ipnet net;
+	size_t i;
+
+	if (parse_net(s, &net, why, len) == -1)
+		return -1;
+	for (i = 0; i < r->nadvertised; i++)
+		if (ipnet_cmp(&r->advertised[i], &net) == 0)
+			return 0;
+	if (r->nadvertised == ADVERTISED_MAX)
+		return FAIL("more than 1,024 networks; join some of them");
+	r->advertised[r->nadvertised++] = net;
+	return 0;
+}
+
+static int
+add_range(struct ranges *r, const struct range *g, char *why, size_t len)
+{
+	size_t i;
+
+	for (i = 0; i < r->n; i++)
+		if (memcmp(&r->v[i], g, sizeof(*g)) == 0)
+			return 0;
+	if (r->n == RANGES_MAX)
+		return FAIL("more than 64 ranges and exit nodes; one range "
+			    "accepts all networks within it");
+	r->v[r->n++] = *g;
+	return 0;
+}
+
+/* Tailscale takes an address here. */
+static int
+set_name(struct range *g, const char *s, size_t n, char *why, size_t len)
+{
+	struct ipaddr a;
+
+	if (n <= RANGE_NAME_MAX)
+		memcpy(g->from, s, n);
+	if (n > RANGE_NAME_MAX || !check_name(s, n) ||
+	    strpbrk(g->from, " /=") != NULL || ipaddr_parse(g->from, &a) == 0)
+		return FAIL("expected a member's name, as `wesher status` "
+			    "lists it");
+	return 0;
+}
+
+static int
+add_accepted(const char *s, struct ranges *r, char *why, size_t len)
+{
+	const char *net = strchr(s, '=');
+	struct range g = {0};
+
+	if ((net != NULL &&
+		set_name(&g, s, (size_t)(net - s), why, len) == -1) ||
+	    parse_net(net != NULL ? net + 1 : s, &g.net, why, len) == -1)
+		return -1;
+	return add_range(r, &g, why, len);
+}
+
+static int
+add_exit_node(const char *s, struct ranges *r, char *why, size_t len)
+{
+	struct range g = {.net.ip.len = 4};
+
+	r->uses_exit_node = true;
+	return set_name(&g, s, strlen(s), why, len) == -1
+		   ? -1
+		   : add_range(r, &g, why, len);
+}
+
+static int
+add_each(const char *s, struct ranges *r, char *why, size_t len,
+    int (*add)(const char *, struct ranges *, char *, size_t))
+{
+	char part[PART_SIZE], shown[PART_SIZE], fault[WHY_SIZE];
+	const char *p;
+	size_t n;
+
+	while ((p = value_part(&s, &n)) != NULL) {
+		snprintf(part, sizeof(part), "%.*s", (int)n, p);
+		if (add(part, r, fault, sizeof(fault)) == -1)
+			return FAIL("%s: %s",
+			    value_shown(part, shown, sizeof(shown)), fault);
+	}
+	return 0;
+}
+
+int
+ranges_advertise(const char *s, struct ranges *r, char *why, size_t len)
+{
+	return add_each(s, r, why, len, add_advertised);
+}
+
+int
+ranges_accept(const char *s, struct ranges *r, char *why, size_t len)
+{
+	return add_each(s, r, why, len, add_accepted);
+}
+
+int
+ranges_exit_nodes(const char *s, struct ranges *r, char *why, size_t len)
+{
+	return add_each(s, r, why, len, add_exit_node);
+}
+
+static int
+check_net(const struct conf *c, const char *option, const char *from,
+    const struct ipnet *net, char *why, size_t len)
+{
+	char text[IPNET_STRLEN], overlay[IPNET_STRLEN];
+	const char *fault = "it is shorter than /8, or not unicast; give a "
+			    "network beside";
+
+	if (ranges_is_routable(net, &c->overlay))
+		return 0;
+	if (net->ip.len != c->overlay.ip.len)
+		fault = "a tunnel carries only the address family of";
+	else if (ipnet_covers(net, &c->overlay))
+		fault = "give a network that does not contain";
+	return FAIL("--%s %s%s%s: %s the overlay network %s", option, from,
+	    from[0] != '\0' ? "=" : "", ipnet_str(net, text), fault,
+	    ipnet_str(&c->overlay, overlay));
+}
+
+static int
+check_together(const struct conf *c, char *why, size_t len)
+{
+	const struct ranges *r = &c->ranges;
+	char dns[IPADDR_STRLEN];
+
+	if ((r->uses_exit_node || r->is_exit_node) && c->overlay.ip.len != 4)
+		return FAIL("--%s needs an IPv4 --overlay-net",
+		    r->is_exit_node ? "advertise-exit-node" : "exit-node");
+	if (r->uses_exit_node && r->is_exit_node)
+		return FAIL(
+		    "--exit-node cannot be used with --advertise-exit-node");
+	if (r->no_snat && r->nadvertised == 0)
+		return FAIL(
+		    "--no-snat can only be used with --advertise-routes");
+	if (r->dns.len != 0 && !r->uses_exit_node && !r->is_gateway)
+		return FAIL("--dns %s: it can only be used with --exit-node or "
+			    "--gateway",
+		    ipaddr_str(&r->dns, dns));
+	if (r->dns.len == 16 && r->uses_exit_node)
+		return FAIL("--dns %s: an exit node carries only IPv4",
+		    ipaddr_str(&r->dns, dns));
+	return 0;
+}
+
+int
+ranges_check(const struct conf *c, char *err, size_t len)
+{
+	const struct ranges *r = &c->ranges;
+	char host[NAME_MAX_LEN + 1] = "";
+	size_t i;
+
+	(void)gethostname(host, sizeof(host) - 1);
+	for (i = 0; i < r->n; i++)
+		if (r->v[i].net.bits == 0 && strcmp(r->v[i].from, host) == 0) {
+			snprintf(err, len,
+			    "--exit-node %s: that is this host; name a "
+			    "different "
+			    "member",
+			    host);
+			return -1;
+		} else if (r->v[i].net.bits != 0 &&
+			   check_net(c, "accept-routes", r->v[i].from,
+			       &r->v[i].net, err, len) == -1)
+			return -1;
+	for (i = 0; i < r->nadvertised; i++)
+		if (check_net(c, "advertise-routes", "", &r->advertised[i], err,
+			len) == -1)
+			return -1;
+	return check_together(c, err, len);
+}

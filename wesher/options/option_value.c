@@ -1,0 +1,293 @@
+/*
+ * The operator's command: values of options, from text to binary. Only the form
+ * of a value is checked, without files or the resolver, so that every mistake is
+ * found before anything changes.
+ */
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/log.h"
+#include "wesher/lib/lib.h"
+#include "wesher/options/options_int.h"
+
+int
+value_bool(const char *s, bool *out)
+{
+	static const char *const yes[] = {"1", "true", "yes", "on", "t"};
+	static const char *const no[] = {"0", "false", "no", "off", "f"};
+	size_t i;
+
+	for (i = 0; i < sizeof(yes) / sizeof(yes[0]); i++) {
+		if (strcasecmp(s, yes[i]) == 0) {
+			*out = true;
+			return 0;
+		}
+		if (strcasecmp(s, no[i]) == 0) {
+			*out = false;
+			return 0;
+		}
+	}
+	return -1;
+}
+
+int
+value_level(const char *s, int *out)
+{
+	static const struct {
+		const char *name;
+		enum log_level level;
+	} go[] = {{"trace", LOG_L_DEBUG}, {"warning", LOG_L_WARN},
+	    {"fatal", LOG_L_ERROR}, {"panic", LOG_L_ERROR}};
+	int level;
+	size_t i;
+
+	for (i = 0; i < sizeof(go) / sizeof(go[0]); i++)
+		if (strcasecmp(s, go[i].name) == 0)
+			s = log_level_name(go[i].level);
+	for (level = LOG_L_ERROR; level <= LOG_L_DEBUG; level++)
+		if (strcasecmp(s, log_level_name((enum log_level)level)) == 0) {
+			*out = level;
+			return 0;
+		}
+	return -1;
+}
+
+int
+value_bind_addr(const char *s, struct ipaddr *out)
+{
+	struct ipaddr a;
+
+	if (ipaddr_parse(s, &a) == -1 || ipaddr_is_multicast(&a) ||
+	    (a.len == 16 && ipaddr_is_linklocal(&a)))
+		return -1;
+	*out = a;
+	return 0;
+}
+
+bool
+value_is_name(const char *s)
+{
+	char host[CONF_JOINLEN];
+	struct ipaddr ip;
+	uint16_t port;
+
+	return host_port_parse(s, host, sizeof(host), &port) && port == 0 &&
+	       ipaddr_parse(s, &ip) == -1;
+}
+
+int
+value_advertise_addr(const char *s, struct ipaddr *out)
+{
+	struct ipport ep = {.port = 1};
+
+	if (ipaddr_parse(s, &ep.ip) == -1 || !check_endpoint(&ep))
+		return -1;
+	*out = ep.ip;
+	return 0;
+}
+
+int
+value_overlay(const char *s, struct ipnet *out)
+{
+	struct ipnet net;
+
+	if (ipnet_parse(s, &net) == -1 || net.bits + 2 > net.ip.len * 8 ||
+	    ipaddr_is_loopback(&net.ip) || ipaddr_is_multicast(&net.ip))
+		return -1;
+	*out = net;
+	return 0;
+}
+
+int
+value_ports(const char *s, uint16_t *first, uint16_t *last)
+{
+	size_t len = strcspn(s, "-");
+	char from[8] = "";
+	uint32_t a, b;
+
+	if (len >= sizeof(from))
+		return -1;
+	memcpy(from, s, len);
+	if (!check_number(from, 1024, 65535, &a) ||
+	    !check_number(s[len] == '\0' ? from : s + len + 1, a, 65535, &b) ||
+	    b - a >= CONF_RELAY_PORTS)
+		return -1;
+	*first = (uint16_t)a;
+	*last = (uint16_t)b;
+	return 0;
+}
+
+int
+value_seconds(const char *s, uint32_t max, uint32_t *out)
+{
+	static const struct {
+		char suffix;
+		uint32_t seconds;
+	} units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
+	uint32_t each = 1, n;
+	size_t i, len = strlen(s);
+	char digits[16];
+
+	for (i = 0; i < sizeof(units) / sizeof(units[0]) && len > 0; i++)
+		if (s[len - 1] == units[i].suffix) {
+			each = units[i].seconds;
+			len--;
+			break;
+		}
+	if (len >= sizeof(digits))
+		return -1;
+	memcpy(digits, s, len);
+	digits[len] = '\0';
+	if (!check_number(digits, 0, max / each, &n))
+		return -1;
+	*out = n * each;
+	return 0;
+}
+
+int
+value_user(const char *s, char out[CONF_USERLEN])
+{
+	size_t i, len = strlen(s);
+
+	if (len == 0 || len >= CONF_USERLEN || s[0] == '-')
+		return -1;
+	for (i = 0; i < len; i++)
+		if (!isgraph((unsigned char)s[i]) || s[i] == ':' || s[i] == '/')
+			return -1;
+	memcpy(out, s, len + 1);
+	return 0;
+}
+
+int
+value_metrics(const char *s, char out[CONF_METRICS])
+{
+	struct ipport at;
+
+	if (!check_metrics(s, &at))
+		return -1;
+	strlcpy(out, s, CONF_METRICS);
+	return 0;
+}
+
+const char *
+value_part(const char **s, size_t *len)
+{
+	const char *p, *end;
+
+	do {
+		if ((p = *s) == NULL)
+			return NULL;
+		end = p + strcspn(p, ",");
+		*s = *end == ',' ? end + 1 : NULL;
+		while (p < end && isspace((unsigned char)*p))
+			p++;
+		while (end > p && isspace((unsigned char)end[-1]))
+			end--;
+	} while (p == end);
+	*len = (size_t)(end - p);
+	return p;
+}
+
+static int
+join_add(const char *part, size_t len, struct conf *c)
+{
+	const char *name = memchr(part, '/', len);
+	char text[CONF_JOINLEN], host[CONF_JOINLEN];
+	uint16_t port;
+	uint32_t i;
+
+	/* Go wesher also takes NAME/HOST, with the name of the member there. */
+	if (name != NULL && name != part) {
+		len -= (size_t)(name + 1 - part);
+		part = name + 1;
+	}
+	if (len >= sizeof(text))
+		return -1;
+	memcpy(text, part, len);
+	text[len] = '\0';
+	if (!host_port_parse(text, host, sizeof(host), &port))
+		return -1;
+	for (i = 0; i < c->njoin; i++)
+		if (strlen(c->join[i]) == len &&
+		    memcmp(c->join[i], part, len) == 0)
+			return 0;
+	if (c->njoin == CONF_JOIN)
+		return -1;
+	memcpy(c->join[c->njoin], part, len);
+	c->njoin++;
+	return 0;
+}
+
+int
+value_join(const char *s, struct conf *c)
+{
+	const char *part;
+	size_t len;
+
+	while ((part = value_part(&s, &len)) != NULL)
+		if (join_add(part, len, c) == -1)
+			return -1;
+	return 0;
+}
+
+static int
+domain_add(const char *part, size_t len, struct conf *c)
+{
+	size_t used = strlen(c->hosts_domains);
+	char domain[CONF_DOMAINS];
+
+	if (len >= sizeof(domain))
+		return -1;
+	memcpy(domain, part, len);
+	domain[len] = '\0';
+	if (!check_domains(domain))
+		return -1;
+	if (check_listed(domain, len, c->hosts_domains))
+		return 0;
+	if (used + len + 1 >= sizeof(c->hosts_domains))
+		return -1;
+	if (used > 0)
+		c->hosts_domains[used++] = ',';
+	memcpy(c->hosts_domains + used, domain, len + 1);
+	return 0;
+}
+
+int
+value_domains(const char *s, struct conf *c)
+{
+	const char *part;
+	size_t len;
+
+	while ((part = value_part(&s, &len)) != NULL)
+		if (domain_add(part, len, c) == -1)
+			return -1;
+	return 0;
+}
+
+/* 32 bytes make 43 characters and a "="; a mistyped key has a few less. */
+#define KEYLIKE 40
+
+const char *
+value_shown(const char *s, char *buf, size_t buflen)
+{
+	const char *p;
+	size_t run = 0, len = strlen(s);
+
+	for (p = s; *p != '\0'; p++) {
+		bool b64 = isalnum((unsigned char)*p) ||
+			   strchr("+/=-_", *p) != NULL;
+
+		run = b64 ? run + 1 : 0;
+		if (run >= KEYLIKE) {
+			strlcpy(buf, "(not shown)", buflen);
+			return buf;
+		}
+	}
+	strlcpy(buf, s, buflen);
+	if (len >= buflen && buflen > 4)
+		memcpy(buf + buflen - 4, "...", 4);
+	return buf;
+}

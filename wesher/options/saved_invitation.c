@@ -1,0 +1,247 @@
+/*
+ * The operator's command starts with an invitation. Only root reads and writes the file
+ * that keeps its settings. It has one line:
+ *
+ *	FINGERPRINT OVERLAY-NET CLUSTER-PORT WIREGUARD-PORT ALLOW-STATIC HOST-NAME
+ *
+ * The fingerprint is a hash of the secret, and tells a new invitation from one that
+ * stays in the options.
+ */
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/options/options_int.h"
+
+#define INVITED_SUFFIX ".invited"
+#define TEXT_SIZE      512
+/* A mail or a ticket system may have a long text around the invitation. */
+#define FILE_MAX ((size_t)8 * INVITATION_MAX)
+
+struct saved {
+	char fingerprint[FINGERPRINT_TEXT];
+	char name[NAME_MAX_LEN + 1];
+	struct settings settings;
+};
+
+static bool
+parse(char *text, struct saved *s)
+{
+	const char *field[5];
+	size_t i;
+
+	text[strcspn(text, "\n")] = '\0';
+	for (i = 0; i < 5; i++)
+		if ((field[i] = strsep(&text, " ")) == NULL || text == NULL)
+			return false;
+	strlcpy(s->fingerprint, field[0], sizeof(s->fingerprint));
+	(void)value_overlay(field[1], &s->settings.overlay);
+	s->settings.cluster_port = (uint16_t)strtonum(
+	    field[2], 1, UINT16_MAX, NULL);
+	s->settings.wireguard_port = (uint16_t)strtonum(
+	    field[3], 1, UINT16_MAX, NULL);
+	s->settings.allow_static = strcmp(field[4], "1") == 0;
+	strlcpy(s->name, text, sizeof(s->name));
+	return true;
+}
+
+static bool
+load(const char *interface, struct saved *s)
+{
+	char path[sizeof(PRIV_DIR) + 64], *text;
+	struct stat st;
+	size_t len;
+	bool ok;
+
+	snprintf(path, sizeof(path), PRIV_DIR "/%s" INVITED_SUFFIX, interface);
+	if ((text = file_read(AT_FDCWD, path, TEXT_SIZE, &len, &st)) == NULL)
+		return false;
+	text[len] = '\0'; /* there is room for it */
+	ok = st.st_uid == 0 && !(st.st_mode & 022) && parse(text, s);
+	free(text);
+	return ok;
+}
+
+void
+saved_invitation(const struct conf *c, const struct options *o)
+{
+	const struct settings *s = &o->invited;
+	char name[64], tmp[70], text[TEXT_SIZE], net[IPNET_STRLEN] = "-",
+						 host[NAME_MAX_LEN + 1] = "";
+	int dir, len, r = 0;
+
+	/* Beside a running daemon this start will fail, and must change nothing. */
+	if ((!c->invitation.is_set && !c->init) ||
+	    pidfile_is_held(c->interface) ||
+	    (dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+		return;
+	snprintf(name, sizeof(name), "%s" INVITED_SUFFIX, c->interface);
+	snprintf(tmp, sizeof(tmp), "%s~", name);
+	(void)gethostname(host, sizeof(host) - 1);
+	if (s->overlay.ip.len != 0)
+		(void)ipnet_str(&s->overlay, net);
+	len = snprintf(text, sizeof(text), "%s %s %u %u %d %s\n",
+	    o->fingerprint, net, s->cluster_port, s->wireguard_port,
+	    s->allow_static, host);
+	if (c->invitation.is_set)
+		r = file_replace(dir, name, tmp, text, (size_t)len);
+	else
+		(void)unlinkat(dir, name, 0);
+	if (r != 0)
+		log_warnx(PRIV_DIR
+		    "/%s: %s: the next start needs the invitation, too",
+		    name, strerror(-r));
+	close(dir);
+}
+
+static void
+apply_settings(
+    struct conf *c, const struct options *o, const struct settings *s)
+{
+	if (s->overlay.ip.len != 0 && !opt_is_given(o, O_OVERLAY_NET))
+		c->overlay = s->overlay;
+	if (s->cluster_port != 0 && !opt_is_given(o, O_CLUSTER_PORT))
+		c->cluster_port = s->cluster_port;
+	if (s->wireguard_port != 0 && !opt_is_given(o, O_WIREGUARD_PORT))
+		c->wireguard_port = s->wireguard_port;
+	if (!opt_is_given(o, O_ALLOW_STATIC))
+		c->allow_static = s->allow_static;
+}
+
+/* On a terminal, the lines of a wrapped invitation may be pasted one by one. */
+static bool
+is_cut(const char *text)
+{
+	char copy[FILE_MAX + 1];
+	struct conf scratch = {0};
+	bool cut;
+
+	strlcpy(copy, text, sizeof(copy));
+	cut = invitation_read(copy, &scratch) == -1 &&
+	      strstr(text, INVITATION_HEAD) != NULL;
+	sodium_memzero(&scratch, sizeof(scratch));
+	sodium_memzero(copy, sizeof(copy));
+	return cut;
+}
+
+/* Returns 0, or an errno: ENODATA for an empty file, and EINVAL for a different text. */
+static int
+read_invitation(const char *file, struct conf *inv)
+{
+	char text[SAVED_TEXT_SIZE(FILE_MAX)];
+	int error = 0;
+
+	if (saved_text_read(file, text, FILE_MAX, is_cut) == -1)
+		error = errno;
+	else if (text[strspn(text, " \t\r\n")] == '\0' &&
+		 strcmp(file, "-") != 0)
+		error = ENODATA;
+	else if (invitation_read(text, inv) == -1)
+		error = EINVAL;
+	sodium_memzero(text, sizeof(text));
+	return error;
+}
+
+/* Returns NULL, or why this host cannot start with it. */
+static const char *
+take_invitation(struct conf *c, struct options *o, const struct conf *inv,
+    const struct saved *s)
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	char host[NAME_MAX_LEN + 1] = "";
+	uint32_t i;
+
+	for (i = 0; i < inv->njoin; i++)
+		if (value_join(inv->join[i], c) == -1)
+			return "more than 64 hosts to join: give fewer with "
+			       "--join";
+	(void)crypto_generichash(
+	    hash, sizeof(hash), inv->invitation.secret, CONF_SECRET, NULL, 0);
+	sodium_bin2hex(
+	    o->fingerprint, sizeof(o->fingerprint), hash, sizeof(hash));
+	(void)gethostname(host, sizeof(host) - 1);
+	c->invitation = inv->invitation;
+	c->invitation.is_new = strcmp(s->fingerprint, o->fingerprint) != 0;
+	/* An image may have been started once, when the package was installed. */
+	o->is_clone = s->name[0] != '\0'
+			  ? strcmp(s->name, host) != 0
+			  : inv->invitation.ticket.sig.kind == RECORD_TICKET &&
+				!saved_admins_exist(c->interface);
+	if (c->invitation.is_new && inv->nkeys == 0 && o->has_admission &&
+	    c->admission == ADMISSION_OFF)
+		return "it cannot be used with --admission off";
+	memcpy(c->keys[0], inv->keys[0], CLUSTER_KEY_LEN);
+	c->nkeys = inv->nkeys;
+	memcpy(c->mesh, inv->mesh, MESH_ID_LEN);
+	c->v1_ended = inv->v1_ended;
+	if (c->admins.n == 0 &&
+	    (c->invitation.is_new || !saved_admins_exist(c->interface)))
+		c->admins = inv->admins;
+	o->invited_rules = inv->required_rules;
+	o->invited = (struct settings){inv->overlay, inv->cluster_port,
+	    inv->wireguard_port, inv->allow_static};
+	return NULL;
+}
+
+/* Returns NULL, or the error. */
+static const char *
+use_file(struct conf *c, struct options *o, char *const *envp,
+    const struct saved *s, char why[200])
+{
+	struct conf inv = {0};
+	const int error = read_invitation(o->invitation_file, &inv);
+	const char *failed = error == 0 ? take_invitation(c, o, &inv, s) : NULL;
+
+	sodium_memzero(&inv, sizeof(inv));
+	if (error == 0)
+		return failed;
+	/* A secret that was used may be deleted. */
+	if ((error == ENOENT || error == ENODATA) && !c->init &&
+	    saved_admins_exist(c->interface)) {
+		if (o->nwarn < OPT_WARN_MAX)
+			snprintf(o->warn[o->nwarn++], OPT_LINE,
+			    "--invitation-file %s: there is no invitation, so "
+			    "this host starts with what it has saved",
+			    value_shown(o->invitation_file, why, 80));
+		return NULL;
+	}
+	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
+	    error == EFBIG)
+		return "expected the line that `wesher invite` printed";
+	service_file_error(o->invitation_file, error, envp, why, 200);
+	return why;
+}
+
+int
+invitation_option(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen)
+{
+	char why[200], shown[80];
+	const char *error = NULL;
+	struct saved s = {0};
+
+	/* No step of a start reads root's files before this one. */
+	start_undo_recover(c->interface);
+	if (c->init || !load(c->interface, &s))
+		memset(&s, 0, sizeof(s));
+	o->invited = s.settings;
+	if (o->invitation_file != NULL)
+		error = use_file(c, o, envp, &s, why);
+	if (error != NULL) {
+		snprintf(err, errlen, "--invitation-file %s: %s",
+		    value_shown(o->invitation_file, shown, sizeof(shown)),
+		    error);
+		return -1;
+	}
+	apply_settings(c, o, &o->invited);
+	return 0;
+}

@@ -1,0 +1,237 @@
+/*
+ * The access rules that a start hands to wesher-priv: wesher-priv(8), FILES. A host that
+ * had rules and cannot read them is default deny until a member gives it some. The ledger
+ * remembers that it had rules, since their own file may be empty or gone.
+ */
+#include <sys/param.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/options/options_int.h"
+#include "wesher/rules/rules.h"
+
+#define LOCAL_SUFFIX ".local-rules"
+#define PATH_SIZE    (sizeof(PRIV_DIR) + 64)
+
+uint8_t *
+rules_file_compile(const char *file, struct rules *r)
+{
+	static char text[SAVED_TEXT_SIZE(RULES_BYTES_MAX)];
+	struct words w;
+	char why[200];
+	uint8_t *b;
+
+	if (saved_text_read(file, text, RULES_BYTES_MAX, NULL) == -1) {
+		if (errno == EFBIG || errno == EILSEQ)
+			strlcpy(why,
+			    errno == EFBIG
+				? "larger than 512 KiB: shorten it"
+				: "expected the text of wesher-rules(7)",
+			    sizeof(why));
+		else
+			service_file_error(
+			    file, errno, environ, why, sizeof(why));
+		log_errorx("%s: %s", file, why);
+		return NULL;
+	}
+	if ((b = rules_compile(text, r, &w)) == NULL && w.line == 0)
+		log_errorx("%s: %s", file, w.error);
+	else if (b == NULL)
+		log_errorx("%s:%u: %s", file, w.line, w.error);
+	return b;
+}
+
+static const char *
+path_of(const char *interface, const char *suffix, char path[PATH_SIZE])
+{
+	snprintf(path, PATH_SIZE, PRIV_DIR "/%s%s", interface, suffix);
+	return path;
+}
+
+/* After a crash both slots may be in use, or one may be half written. */
+static void
+read_slots(const char *file, size_t len, struct saved_rules *s)
+{
+	struct rules r;
+	size_t at;
+	int slot;
+
+	for (slot = 0; slot < 2; slot++) {
+		if ((at = RULES_SLOT((size_t)slot)) >= len || file[at] == '\0')
+			continue;
+		s->is_damaged = true;
+		if (rules_parse(&r, file + at, len - at) &&
+		    rules_is_signed(&r) &&
+		    r.version >= s->signed_rules.version) {
+			s->signed_rules = r;
+			s->free_slot = !slot;
+		}
+	}
+	s->is_damaged &= s->signed_rules.head == NULL;
+}
+
+/* Garbage in place of the number would require a version that never comes. */
+static void
+read_required(const char *file, size_t len, struct saved_rules *s)
+{
+	const size_t size = sizeof(s->required);
+
+	if (len < size)
+		return;
+	memcpy(&s->required, file, size);
+	s->required = ntohl(s->required);
+	if (!check_is_zero(file + size, MIN(len, RULES_SLOT(0)) - size))
+		s->required = 1;
+}
+
+void
+saved_rules_read(const char *interface, struct saved_rules *s)
+{
+	static char *slots, *local;
+	char path[PATH_SIZE];
+	struct stat st;
+	size_t len;
+
+	free(slots);
+	free(local);
+	*s = (struct saved_rules){0};
+	slots = file_read(AT_FDCWD, path_of(interface, RULES_SUFFIX, path),
+	    RULES_SLOT(2), &len, &st);
+	if (slots != NULL) {
+		read_slots(slots, len, s);
+		read_required(slots, len, s);
+	} else
+		s->is_damaged = errno != ENOENT;
+	local = file_read(AT_FDCWD, path_of(interface, LOCAL_SUFFIX, path),
+	    RULES_BYTES_MAX, &len, &st);
+	if (local != NULL && !rules_parse(&s->local, local, len))
+		s->local = (struct rules){0};
+}
+
+/* The invitation may be deleted before a member was reached. */
+static void
+save_required(const char *interface, uint32_t version)
+{
+	const uint32_t head[RULES_SLOT(0) / sizeof(version)] = {htonl(version)};
+	char path[PATH_SIZE];
+	const int fd = open(path_of(interface, RULES_SUFFIX, path),
+	    FILE_O_WRITE | O_CREAT, 0600);
+
+	if (pwrite(fd, head, sizeof(head), 0) == -1 || fsync(fd) == -1)
+		log_warn("cannot write %s, so the next start needs the "
+			 "invitation, too",
+		    path);
+	close(fd);
+}
+
+static bool
+ledger_has_rules(const char *interface)
+{
+	const struct ledger *l = saved_ledger(interface);
+
+	return l != NULL && l->head.has_rules;
+}
+
+/* wesher-priv does this for the rules that it gets. An invitation, the file of an earlier
+ * release, and a ledger that was removed need it here. */
+static void
+note_in_ledger(const char *interface)
+{
+	static struct ledger l;
+	char path[PATH_SIZE];
+	const int dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int err = ledger_open(
+	    &l, dir, path_of(interface, LEDGER_SUFFIX, path), true);
+
+	close(dir);
+	if (err == 0) {
+		l.head.has_rules = 1;
+		err = ledger_save_head(&l);
+		close(l.fd);
+	}
+	if (err != 0)
+		log_warnx(
+		    "cannot note the access rules in %s: %s; check the disk",
+		    path, strerror(-err));
+}
+
+/* Only `wesher rules` reads this copy. */
+static void
+save_local(const char *interface, const struct rules *r)
+{
+	char path[PATH_SIZE];
+
+	(void)unlink(path_of(interface, LOCAL_SUFFIX, path));
+	if (r->head != NULL)
+		(void)file_new(AT_FDCWD, path, r->head, r->len);
+}
+
+static void
+take_signed(struct conf *c, const struct options *o, struct launch_access *a)
+{
+	const bool is_noted = ledger_has_rules(c->interface);
+	struct saved_rules s;
+
+	saved_rules_read(c->interface, &s);
+	if (c->admission == ADMISSION_OFF) {
+		if (c->required_rules != 0)
+			fatalx(
+			    "--require-rules: signed rules need --admin-key; "
+			    "without it use --rules-file");
+		if (s.signed_rules.head != NULL || is_noted)
+			log_warnx(
+			    "without admission this host does not enforce "
+			    "the signed access rules");
+		return;
+	}
+	s.is_damaged |= is_noted && s.signed_rules.head == NULL &&
+			s.required == 0;
+	if (s.is_damaged)
+		log_warnx(PRIV_DIR "/%s" RULES_SUFFIX
+				   ": damaged, or without the mesh's rules: "
+				   "this host is default deny "
+				   "until a member gives it the rules",
+		    c->interface);
+	if (c->invitation.is_new && o->invited_rules > s.required) {
+		s.required = o->invited_rules;
+		if (!pidfile_is_held(c->interface))
+			save_required(c->interface, s.required);
+	}
+	/* Once this host has had such rules, wesher-priv takes no earlier ones anyway. */
+	if (s.signed_rules.version >= s.required && s.required != 0 &&
+	    !pidfile_is_held(c->interface))
+		save_required(c->interface, s.required = 0);
+	if (!is_noted && !pidfile_is_held(c->interface) &&
+	    (s.signed_rules.head != NULL || s.required != 0 || s.is_damaged))
+		note_in_ledger(c->interface);
+	if (c->required_rules < s.required)
+		c->required_rules = s.required;
+	if (c->required_rules == 0)
+		c->required_rules = s.is_damaged;
+	a->signed_rules = s.signed_rules;
+	a->free_slot = s.free_slot;
+	c->rules_len = (uint32_t)s.signed_rules.len;
+}
+
+void
+saved_rules_start(
+    struct conf *c, const struct options *o, struct launch_access *a)
+{
+	*a = (struct launch_access){.psk = o->psk};
+	c->has_local_rules = o->rules_file != NULL;
+	if (c->has_local_rules &&
+	    rules_file_compile(o->rules_file, &a->local) == NULL)
+		exit(1);
+	if (c->has_local_rules &&
+	    realpath(o->rules_file, a->local_file) == NULL)
+		a->local_file[0] = '\0';
+	take_signed(c, o, a);
+	if (!pidfile_is_held(c->interface))
+		save_local(c->interface, &a->local);
+}

@@ -1,0 +1,91 @@
+/*
+ * The operator's command: wesher status, the warnings about living members that
+ * have had no tunnel for a minute. Members with the same cause share a warning,
+ * since one fault can cut off a thousand of them. Every string is escaped.
+ */
+#include "wesher/client/client.h"
+#include "wesher/show/show_int.h"
+
+#define WARNINGS_MAX 5
+#define NAMES_MAX    3 /* in one warning */
+
+struct warning {
+	const json_t *outage; /* the shortest one */
+	const json_t *member[NAMES_MAX];
+	size_t n; /* members, also those beyond NAMES_MAX */
+};
+
+const json_t *
+status_outage(const json_t *member)
+{
+	const json_t *outage = json_object_get(member, "outage");
+
+	return json_is_object(outage) ? outage : NULL;
+}
+
+static bool
+same_cause(const json_t *a, const json_t *b)
+{
+	return json_equal(
+		   json_object_get(a, "why"), json_object_get(b, "why")) &&
+	       json_equal(
+		   json_object_get(a, "help"), json_object_get(b, "help"));
+}
+
+/* Returns false if there is no room for the member's warning. */
+static bool
+add_member(struct warning all[WARNINGS_MAX], const json_t *member)
+{
+	const json_t *outage = status_outage(member);
+	struct warning *w = all;
+
+	while (w->n > 0 && !same_cause(w->outage, outage))
+		if (++w == all + WARNINGS_MAX)
+			return false;
+	if (w->n == 0 ||
+	    reply_number(outage, "age") < reply_number(w->outage, "age"))
+		w->outage = outage;
+	if (w->n < NAMES_MAX)
+		w->member[w->n] = member;
+	w->n++;
+	return true;
+}
+
+static void
+print_warning(FILE *out, const struct warning *w)
+{
+	char buf[STATUS_CELL];
+	size_t i;
+
+	fprintf(out, "warning: no tunnel for %s with",
+	    status_age(reply_number(w->outage, "age"), buf, sizeof(buf)));
+	for (i = 0; i < w->n && i < NAMES_MAX; i++)
+		fprintf(out, "%s %s", i > 0 ? "," : "",
+		    reply_text(w->member[i], "name", buf, sizeof(buf)));
+	if (w->n > NAMES_MAX)
+		fprintf(out, " and %zu more", w->n - NAMES_MAX);
+	fprintf(
+	    out, ":\n  %s;\n", reply_text(w->outage, "why", buf, sizeof(buf)));
+	fprintf(out, "  %s\n", reply_text(w->outage, "help", buf, sizeof(buf)));
+}
+
+void
+status_warn_outages(FILE *out, const json_t *members)
+{
+	struct warning all[WARNINGS_MAX] = {{.n = 0}};
+	const json_t *member;
+	size_t i, others = 0;
+
+	json_array_foreach(members, i, member)
+	{
+		if (status_outage(member) != NULL && !add_member(all, member))
+			others++;
+	}
+	for (i = 0; i < WARNINGS_MAX && all[i].n > 0; i++)
+		print_warning(out, &all[i]);
+	if (others > 0)
+		fprintf(out,
+		    "warning: no tunnel with %zu more for other causes; see "
+		    "`wesher status NAME`\n",
+		    others);
+}

@@ -1,0 +1,424 @@
+/*
+ * The operator's command: wesher status, the table. Runs unprivileged, even if
+ * root started it. Other hosts choose names and reasons, so every string is
+ * escaped; a field that is missing or of another type is "-".
+ */
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "wesher/client/client.h"
+#include "wesher/show/show_int.h"
+
+/*
+ * The routes and devices below the table of `wesher status`. The daemon's answer may be
+ * hostile, so each text is escaped.
+ */
+
+#define COLUMN_COUNT	 3
+#define COLUMN_WIDTH_MAX 43 /* an IPv6 prefix */
+
+struct listing {
+	const char *list;
+	const char *heads[COLUMN_COUNT], *keys[COLUMN_COUNT];
+	/* Print the end of a row that has no "why". */
+	void (*remark)(FILE *out, const json_t *row);
+};
+
+static void
+remark_standby(FILE *out, const json_t *row)
+{
+	char buf[STATUS_CELL];
+
+	if (json_is_string(json_object_get(row, "standby")))
+		fprintf(out, ", standby %s",
+		    reply_text(row, "standby", buf, sizeof(buf)));
+}
+
+static void
+remark_handshake(FILE *out, const json_t *row)
+{
+	char buf[32];
+
+	if (json_is_integer(json_object_get(row, "handshake")))
+		fprintf(out, ", handshake %s ago",
+		    status_age(
+			reply_number(row, "handshake"), buf, sizeof(buf)));
+}
+
+/* Without a row, print the heads. */
+static void
+print_cells(FILE *out, const struct listing *l, const json_t *row,
+    const size_t width[COLUMN_COUNT])
+{
+	char buf[STATUS_CELL];
+	const char *cell;
+	size_t col, n;
+
+	for (col = 0; col < COLUMN_COUNT; col++) {
+		cell = row == NULL
+			   ? l->heads[col]
+			   : reply_text(row, l->keys[col], buf, sizeof(buf));
+		n = status_width(cell);
+		fputs(cell, out);
+		if (col + 1 < COLUMN_COUNT)
+			fprintf(out, "%*s",
+			    (int)(n < width[col] ? width[col] - n : 0) + 2, "");
+	}
+	if (json_is_string(json_object_get(row, "why")))
+		fprintf(out, ": %s", reply_text(row, "why", buf, sizeof(buf)));
+	else if (row != NULL)
+		l->remark(out, row);
+	fputc('\n', out);
+}
+
+static void
+print_listing(FILE *out, const json_t *doc, const struct listing *l)
+{
+	const json_t *list = json_object_get(doc, l->list);
+	const size_t rows = json_array_size(list);
+	size_t width[COLUMN_COUNT], i, col, n;
+	char buf[STATUS_CELL];
+
+	if (rows == 0)
+		return;
+	for (col = 0; col < COLUMN_COUNT; col++) {
+		width[col] = strlen(l->heads[col]);
+		for (i = 0; i < rows; i++) {
+			n = status_width(reply_text(json_array_get(list, i),
+			    l->keys[col], buf, sizeof(buf)));
+			if (n > width[col] && n <= COLUMN_WIDTH_MAX)
+				width[col] = n;
+		}
+	}
+	fputc('\n', out);
+	print_cells(out, l, NULL, width);
+	for (i = 0; i < rows; i++)
+		print_cells(out, l, json_array_get(list, i), width);
+}
+
+/* Print the routes and the devices, if there are any. */
+static void
+status_routes(FILE *out, const json_t *doc)
+{
+	static const struct listing routes = {"routes",
+	    {"ROUTE", "ROUTER", "STATE"}, {"prefix", "router", "state"},
+	    remark_standby};
+	static const struct listing devices = {"devices",
+	    {"DEVICE", "OVERLAY", "GATEWAY"}, {"name", "overlay", "gateway"},
+	    remark_handshake};
+
+	print_listing(out, doc, &routes);
+	print_listing(out, doc, &devices);
+}
+
+#define NCOL	  9
+#define COL_STATE 1
+#define COL_END	  3 /* the endpoint, or why there is no tunnel */
+#define COL_PATH  8 /* hidden (width 0) while no member has a path */
+
+static const char *const heads[NCOL] = {"NAME", "STATE", "OVERLAY", "ENDPOINT",
+    "HANDSHAKE", "RX", "TX", "RTT", "PATH"};
+/* A longer cell does not widen its column. */
+static const size_t widest[NCOL] = {24, 8, 39, 47, 6, 6, 6, 6, 24};
+
+struct row {
+	char cell[NCOL][STATUS_CELL];
+	char note[STATUS_CELL]; /* behind it; "": none */
+	bool whole; /* the endpoint's cell takes the rest of the line */
+	bool lacks; /* it should have a tunnel, and has none that works */
+};
+
+static bool colours;
+
+const char *
+status_age(long long s, char *buf, size_t buflen)
+{
+	if (s < 0)
+		s = 0;
+	if (s < 120)
+		snprintf(buf, buflen, "%llds", s);
+	else if (s < 120 * 60)
+		snprintf(buf, buflen, "%lldm", s / 60);
+	else if (s < 48 * 3600)
+		snprintf(buf, buflen, "%lldh", s / 3600);
+	else
+		snprintf(buf, buflen, "%lldd", s / 86400);
+	return buf;
+}
+
+const char *
+status_bytes(long long n, char *buf, size_t buflen)
+{
+	static const char units[] = "KMGTPE";
+	double v = n < 0 ? 0 : (double)n;
+	size_t i;
+
+	if (v < 1000) {
+		snprintf(buf, buflen, "%d", (int)v);
+		return buf;
+	}
+	for (i = 0, v /= 1024; v >= 999.5 && i + 2 < sizeof(units); i++)
+		v /= 1024;
+	snprintf(buf, buflen, v < 9.95 ? "%.1f%c" : "%.0f%c", v, units[i]);
+	return buf;
+}
+
+const char *
+status_rtt(const json_t *m, char *buf, size_t buflen)
+{
+	const json_t *ms = json_object_get(m, "rtt");
+	double v = json_number_value(ms);
+
+	if (!json_is_number(ms))
+		strlcpy(buf, "-", buflen);
+	else if (v < 999.5)
+		snprintf(buf, buflen, v < 9.95 ? "%.1fms" : "%.0fms", v);
+	else
+		snprintf(buf, buflen, "%.1fs", v / 1000);
+	return buf;
+}
+
+/* The endpoint of a tunnel over TCP is a loopback port. */
+static bool
+uses_fallback(const json_t *m)
+{
+	const char *at = json_string_value(json_object_get(m, "endpoint"));
+
+	return at != NULL && strncmp(at, "127.", 4) == 0;
+}
+
+const char *
+status_path(const json_t *m, char *buf, size_t buflen)
+{
+	char by[STATUS_CELL - sizeof("TCP by")];
+
+	if (reply_is(m, "path", "relayed"))
+		snprintf(buf, buflen, "%sby %s", uses_fallback(m) ? "TCP " : "",
+		    reply_text(m, "relay", by, sizeof(by)));
+	else if (reply_is(m, "path", "lan"))
+		strlcpy(buf, "LAN", buflen);
+	else if (reply_is(m, "path", "tcp"))
+		strlcpy(buf, "TCP", buflen);
+	else
+		reply_text(m, "path", buf, buflen);
+	return buf;
+}
+
+bool
+status_lacks_tunnel(const json_t *m)
+{
+	return reply_is(m, "state", "alive") &&
+	       (json_is_string(json_object_get(m, "why")) ||
+		   !json_is_integer(json_object_get(m, "handshake")));
+}
+
+static void
+make_counters(const json_t *m, struct row *r)
+{
+	const json_t *age = json_object_get(m, "handshake");
+	size_t i = COL_END + 1;
+
+	if (json_is_integer(age))
+		status_age(json_integer_value(age), r->cell[i++], STATUS_CELL);
+	else
+		strlcpy(r->cell[i++], "never", STATUS_CELL);
+	status_bytes(reply_number(m, "rx"), r->cell[i++], STATUS_CELL);
+	status_bytes(reply_number(m, "tx"), r->cell[i++], STATUS_CELL);
+	status_rtt(m, r->cell[i++], STATUS_CELL);
+	status_path(m, r->cell[i], STATUS_CELL);
+}
+
+static void
+make_row(const json_t *doc, const json_t *m, struct row *r)
+{
+	const char *self = json_string_value(json_object_get(doc, "name"));
+	bool local = self != NULL && reply_is(m, "name", self);
+	bool why = json_is_string(json_object_get(m, "why"));
+	char buf[STATUS_CELL];
+	size_t i;
+
+	for (i = NCOL; i > 0; i--)
+		r->cell[i - 1][0] = '\0';
+	r->note[0] = '\0';
+	r->whole = false;
+	r->lacks = !local && status_lacks_tunnel(m);
+	reply_text(m, "name", r->cell[i++], STATUS_CELL);
+	reply_text(m, "state", r->cell[i++], STATUS_CELL);
+	reply_text(m, "overlay", r->cell[i++], STATUS_CELL);
+	if (local) {
+		r->whole = true;
+		snprintf(r->cell[i], STATUS_CELL, "%s (this host)",
+		    reply_text(m, "addr", buf, sizeof(buf)));
+	} else if (why) {
+		r->whole = true;
+		snprintf(r->cell[i], STATUS_CELL, "no tunnel: %s",
+		    reply_text(m, "why", buf, sizeof(buf)));
+	} else {
+		reply_text(m, "endpoint", r->cell[i], STATUS_CELL);
+		make_counters(m, r);
+		if (json_string_length(json_object_get(m, "note")) > 0)
+			reply_text(m, "note", r->note, STATUS_CELL);
+	}
+}
+
+/* Of a state, or of what it lacks. */
+static const char *
+colour(const struct row *r, size_t col)
+{
+	const char *state = r->cell[COL_STATE];
+
+	if (!colours || (col != COL_STATE && !(col == COL_END && r->lacks)))
+		return "";
+	if (col == COL_END || strcmp(state, "suspect") == 0)
+		return "\033[33m";
+	if (strcmp(state, "alive") == 0)
+		return "\033[32m";
+	if (strcmp(state, "failed") == 0)
+		return "\033[31m";
+	return strcmp(state, "left") == 0 ? "\033[2m" : "";
+}
+
+static void
+print_row(FILE *out, const struct row *r, const size_t w[NCOL])
+{
+	const char *on;
+	size_t i, n;
+
+	for (i = 0; i < NCOL; i++) {
+		on = colour(r, i);
+		if (on[0] == '\0')
+			fputs_unlocked(r->cell[i], out);
+		else
+			fprintf(out, "%s%s\033[0m", on, r->cell[i]);
+		if (i == NCOL - 1 || w[i + 1] == 0 ||
+		    (i == COL_END && r->whole))
+			break;
+		for (n = status_width(r->cell[i]); n < w[i]; n++)
+			fputc_unlocked(' ', out);
+		fputs_unlocked("  ", out);
+	}
+	fprintf(out, "%s%s\n", r->note[0] != '\0' ? "  " : "", r->note);
+}
+
+static void
+print_heads(FILE *out, const size_t w[NCOL])
+{
+	struct row r = {.note = ""};
+	size_t i;
+
+	for (i = 0; i < NCOL; i++)
+		strlcpy(r.cell[i], heads[i], STATUS_CELL);
+	print_row(out, &r, w);
+}
+
+json_t *
+status_load(const char *json, size_t len, char *err, size_t errlen)
+{
+	json_t *doc = reply_load(json, len, err, errlen);
+
+	if (doc == NULL || json_is_array(json_object_get(doc, "members")))
+		return doc;
+	snprintf(err, errlen,
+	    "the daemon's answer lists no members; restart the daemon if "
+	    "wesher was upgraded");
+	json_decref(doc);
+	return NULL;
+}
+
+/* Column widths over all rows; returns the exit status. */
+static int
+measure(const json_t *doc, const json_t *members, size_t w[NCOL])
+{
+	struct row r;
+	int ret = STATUS_WHOLE;
+	size_t i, col, n;
+
+	for (col = 0; col < NCOL; col++)
+		w[col] = strlen(heads[col]);
+	w[COL_PATH] = 0;
+	for (i = 0; i < json_array_size(members); i++) {
+		make_row(doc, json_array_get(members, i), &r);
+		if (r.lacks)
+			ret = STATUS_PARTIAL;
+		if (w[COL_PATH] == 0 && r.cell[COL_PATH][0] != '\0' &&
+		    strcmp(r.cell[COL_PATH], "-") != 0)
+			w[COL_PATH] = strlen(heads[COL_PATH]);
+		for (col = 0; col < (r.whole ? COL_END : NCOL); col++) {
+			n = status_width(r.cell[col]);
+			if (n > w[col] && n <= widest[col] && col != COL_PATH)
+				w[col] = n;
+		}
+	}
+	return ret;
+}
+
+void
+status_colours(bool on)
+{
+	colours = on;
+}
+
+static int
+print_table(const char *json, size_t len, bool verbose, FILE *out, char *err,
+    size_t errlen)
+{
+	json_t *doc = status_load(json, len, err, errlen);
+	const json_t *members = json_object_get(doc, "members");
+	size_t w[NCOL], i;
+	struct row r;
+	int ret;
+
+	if (doc == NULL)
+		return STATUS_NONE;
+	ret = measure(doc, members, w);
+	status_head(out, doc, verbose);
+	fputc('\n', out);
+	print_heads(out, w);
+	for (i = 0; i < json_array_size(members); i++) {
+		make_row(doc, json_array_get(members, i), &r);
+		print_row(out, &r, w);
+	}
+	status_routes(out, doc);
+	json_decref(doc);
+	return ret;
+}
+
+int
+status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen)
+{
+	return print_table(json, len, false, out, err, errlen);
+}
+
+int
+status_verbose(
+    const char *json, size_t len, FILE *out, char *err, size_t errlen)
+{
+	return print_table(json, len, true, out, err, errlen);
+}
+
+void
+status_dump(FILE *out, const json_t *doc)
+{
+	/* ENSURE_ASCII: no control or direction character gets through. */
+	json_dumpf(doc, out,
+	    JSON_INDENT(2) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(9));
+	fputc('\n', out);
+}
+
+int
+status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen)
+{
+	json_t *doc = status_load(json, len, err, errlen);
+	size_t w[NCOL];
+	int ret;
+
+	if (doc == NULL)
+		return STATUS_NONE;
+	ret = measure(doc, json_object_get(doc, "members"), w);
+	status_dump(out, doc);
+	json_decref(doc);
+	return ret;
+}

@@ -1,0 +1,190 @@
+/*
+ * The administrator's key, an Ed25519 key that Argon2id and a passphrase protect.
+ * Its file is a line of text:
+ *
+ *	wesher-admin-key-1 PUBLIC SEALED
+ *
+ * both in base64. SEALED is the salt, the nonce, and the secret key in a secretbox.
+ */
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/sys/sys.h"
+#include "wesher/sign/sign_int.h"
+
+#define KEY_FILE_HEAD "wesher-admin-key-1"
+
+/* Argon2id parameters of key file version 1. */
+#define OPS    3
+#define MEMORY (64u << 20)
+
+#define PUB_TEXT    BASE64_SIZE(ADMIN_KEY_LEN)
+#define SEALED_TEXT BASE64_SIZE(sizeof(struct admin_sealed))
+#define FILE_MAX    8192
+
+static int
+derive(const char *passphrase, const struct admin_sealed *s,
+    uint8_t key[crypto_secretbox_KEYBYTES])
+{
+	if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, passphrase,
+		strlen(passphrase), s->salt, OPS, MEMORY,
+		crypto_pwhash_ALG_ARGON2ID13) == 0)
+		return 0;
+	log_errorx("out of memory: the passphrase takes 64 MB");
+	return -1;
+}
+
+/* Write an open key to a new file, and leave none after an error. */
+static int
+write_key(struct admin_key *k, const char *file, const char *passphrase)
+{
+	struct admin_sealed *s = &k->sealed;
+	uint8_t key[crypto_secretbox_KEYBYTES];
+	char line[sizeof(KEY_FILE_HEAD) + PUB_TEXT + SEALED_TEXT + 2],
+	    pub[PUB_TEXT], sealed[SEALED_TEXT];
+	int len, fd, r;
+
+	randombytes_buf(s, sizeof(*s));
+	if (derive(passphrase, s, key) == -1)
+		return -1;
+	crypto_secretbox_easy(
+	    s->box, k->secret, sizeof(k->secret), s->nonce, key);
+	sodium_memzero(key, sizeof(key));
+	sodium_bin2base64(pub, sizeof(pub), k->pub, ADMIN_KEY_LEN, BASE64);
+	sodium_bin2base64(
+	    sealed, sizeof(sealed), (uint8_t *)s, sizeof(*s), BASE64);
+	len = snprintf(
+	    line, sizeof(line), KEY_FILE_HEAD " %s %s\n", pub, sealed);
+	fd = open(file, FILE_O_NEW, 0600);
+	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
+	if (fd != -1)
+		close(fd);
+	if (r == 0)
+		return 0;
+	if (fd != -1)
+		(void)unlink(file);
+	log_errorx("%s: %s%s", file, strerror(-r),
+	    r == -EEXIST ? "; it may be the only copy of a key: move it away"
+			 : "");
+	return -1;
+}
+
+int
+admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
+{
+	*k = (struct admin_key){.file = file, .is_open = true};
+	crypto_sign_keypair(k->pub, k->secret);
+	return write_key(k, file, passphrase);
+}
+
+/* Take n bytes in base64 that other letters may follow. */
+static const char *
+take(void *out, size_t n, const char *text)
+{
+	const size_t len = BASE64_SIZE(n) - 1;
+
+	if (text == NULL || strnlen(text, len) < len ||
+	    base64_decode(out, n, text, len, BASE64) != (ssize_t)n)
+		return NULL;
+	return text + len;
+}
+
+bool
+admin_key_parse(char *text, struct admin_key *k)
+{
+	return take(&k->sealed, sizeof(k->sealed),
+		   take(k->pub, ADMIN_KEY_LEN,
+		       saved_text_after(text, KEY_FILE_HEAD))) != NULL;
+}
+
+#define ADVICE_NO_FILE                                                      \
+	"; run this on the host that has the administrator's key, or give " \
+	"--admin-file (`wesher admin new` makes the first key)"
+
+int
+admin_key_read(struct admin_key *k, const char *file)
+{
+	char text[SAVED_TEXT_SIZE(FILE_MAX)];
+
+	*k = (struct admin_key){.file = file};
+	if (saved_text_read(file, text, FILE_MAX, NULL) == -1)
+		log_errorx("%s: %s%s", file, saved_text_error(errno),
+		    errno == ENOENT ? ADVICE_NO_FILE : "");
+	else if (!admin_key_parse(text, k))
+		log_errorx("%s: not a key of `wesher admin new`", file);
+	else
+		return 0;
+	return -1;
+}
+
+int
+admin_key_open(struct admin_key *k, const struct passphrase *p)
+{
+	const struct admin_sealed *s = &k->sealed;
+	uint8_t key[crypto_secretbox_KEYBYTES], pub[ADMIN_KEY_LEN];
+	unsigned i;
+
+	for (i = 0; i < p->n && !k->is_open; i++) {
+		if (derive(p->form[i], s, key) == -1)
+			return -1;
+		k->is_open = crypto_secretbox_open_easy(k->secret, s->box,
+				 sizeof(s->box), s->nonce, key) == 0;
+		sodium_memzero(key, sizeof(key));
+	}
+	if (!k->is_open) {
+		log_errorx("%s: wrong passphrase", k->file);
+		return -1;
+	}
+	crypto_sign_ed25519_sk_to_pk(pub, k->secret);
+	if (memcmp(pub, k->pub, sizeof(pub)) == 0)
+		return 0;
+	log_errorx(
+	    "%s: damaged: its public key is a different one; use a backup",
+	    k->file);
+	return -1;
+}
+
+int
+admin_key_unlock(struct admin_key *k, const char *option, const char *pass_file)
+{
+	struct passphrase p;
+	int ret;
+
+	if (k->is_open)
+		return 0;
+	if ((ret = passphrase_get(option, pass_file, &p)) == 0)
+		ret = admin_key_open(k, &p);
+	sodium_memzero(&p, sizeof(p));
+	return ret;
+}
+
+/* A link keeps pointing to the key, and root does not take a user's file over. */
+int
+admin_key_protect(struct admin_key *k, const char *passphrase)
+{
+	char path[PATH_MAX], next[PATH_MAX + 8];
+	struct stat st;
+
+	if (realpath(k->file, path) == NULL || stat(path, &st) == -1) {
+		log_error("%s", k->file);
+		return -1;
+	}
+	snprintf(next, sizeof(next), "%s.tmp", path);
+	if (write_key(k, next, passphrase) == -1)
+		return -1;
+	if ((st.st_uid == geteuid() ||
+		lchown(next, st.st_uid, st.st_gid) == 0) &&
+	    rename(next, path) == 0)
+		return 0;
+	log_error("cannot replace %s", path);
+	(void)unlink(next);
+	return -1;
+}

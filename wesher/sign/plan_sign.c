@@ -1,0 +1,113 @@
+/* Showing and signing the records of a plan, see plan.h. Their names may be hostile. */
+#include <string.h>
+#include <time.h>
+
+#include "common/log.h"
+#include "wesher/proto/proto.h"
+#include "wesher/sign/sign_int.h"
+
+const char *
+date_str(int64_t seconds, char text[DATE_TEXT])
+{
+	const time_t t = (time_t)seconds;
+	struct tm tm;
+
+	if (localtime_r(&t, &tm) == NULL ||
+	    strftime(text, DATE_TEXT, "%Y-%m-%d %H:%M", &tm) == 0)
+		strlcpy(text, "-", DATE_TEXT);
+	return text;
+}
+
+static void
+show_subject(const struct record *r, FILE *out)
+{
+	char name[4 * NAME_MAX_LEN + 1], key[BASE64_SIZE(WG_KEY_LEN)],
+	    id[TICKET_ID_TEXT], date[DATE_TEXT];
+
+	(void)log_vis(name, sizeof(name), r->name, strlen(r->name));
+	(void)ticket_id_str(ticket_id(r->subject.signing), id);
+	sodium_bin2base64(key, sizeof(key),
+	    r->sig.kind == RECORD_SUCCESSION ? r->subject.signing
+					     : r->subject.wireguard,
+	    WG_KEY_LEN, BASE64);
+	switch (r->sig.kind) {
+	case RECORD_ADMISSION:
+	case RECORD_V1_ADMISSION:
+		fprintf(out, "the admission of %s with the WireGuard key %s",
+		    name, key);
+		break;
+	case RECORD_TICKET:
+		fprintf(out, "the ticket %s for %s until %s", id, name,
+		    date_str((int64_t)r->sig.number, date));
+		break;
+	case RECORD_TICKET_END:
+		fprintf(out, "the end of the ticket %s for %s", id, name);
+		break;
+	case RECORD_SUCCESSION:
+		fprintf(out, "the new administrator's key %s", key);
+		break;
+	case RECORD_UPGRADE:
+		fputs("that the old format does not count", out);
+		break;
+	default:
+		fprintf(out, "the expulsion of %s", name);
+	}
+}
+
+void
+plan_show(const struct plan *p, FILE *out)
+{
+	char mesh[2 * MESH_ID_SHOWN + 1];
+	size_t i;
+
+	for (i = 0; i < p->n; i++) {
+		fputs("signing ", out);
+		show_subject(&p->v[i], out);
+		if (p->v[i].sig.kind >= RECORD_V1_ADMISSION)
+			fputs(", in the old format\n", out);
+		else
+			fprintf(out, ", for mesh %s\n",
+			    sodium_bin2hex(mesh, sizeof(mesh), p->v[i].mesh,
+				MESH_ID_SHOWN));
+	}
+}
+
+void
+record_sign(struct record *r, const uint8_t secret[ADMIN_SECRET_LEN])
+{
+	const bool expels = r->sig.kind == RECORD_EXPULSION ||
+			    r->sig.kind == RECORD_V1_EXPULSION;
+	uint8_t text[RECORD_TEXT], old[ADMISSION_TEXT];
+
+	if (r->sig.kind < RECORD_V1_ADMISSION)
+		crypto_sign_detached(
+		    r->sig.bytes, NULL, text, record_text(r, text), secret);
+	if (r->sig.has_v1_sig)
+		crypto_sign_detached(r->v1_sig, NULL, old,
+		    admission_text(old, r->sig.time,
+			expels ? &identity_none : &r->subject, r->name,
+			strlen(r->name)),
+		    secret);
+}
+
+void
+plan_sign(struct plan *p, const uint8_t secret[ADMIN_SECRET_LEN])
+{
+	uint8_t pub[ADMIN_KEY_LEN];
+	size_t i;
+
+	crypto_sign_ed25519_sk_to_pk(pub, secret);
+	for (i = 0; i < p->n; i++)
+		if (memcmp(p->v[i].sig.signer, pub, sizeof(pub)) == 0)
+			record_sign(&p->v[i], secret);
+}
+
+const char *
+v1_sig_str(const struct record *r, char text[V1_SIG_TEXT])
+{
+	char sig[BASE64_SIZE(ADMIN_SIG_LEN)];
+
+	sodium_bin2base64(sig, sizeof(sig), r->v1_sig, ADMIN_SIG_LEN, BASE64);
+	snprintf(text, V1_SIG_TEXT, "%u %s", r->sig.time, sig);
+	return text;
+}

@@ -1,0 +1,203 @@
+/*
+ * The operator's command passes signed access rules on, see signed_rules.h. Members take
+ * no rules of a retired key, so its successor signs them again. It may sign any version,
+ * so this file must never choose an earlier one than root has.
+ */
+#include <sys/param.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "wesher/rules/rules.h"
+#include "wesher/sign/sign_int.h"
+
+#define LINE_BYTES 57 /* 76 letters */
+#define PART_BYTES 720
+
+#define ADVICE "check `wesher rules show`, and run `wesher rules apply`"
+
+void
+signed_rules_print(const struct rules *r, const char *prefix, FILE *out)
+{
+	const uint8_t *b = (const uint8_t *)r->head;
+	char line[BASE64_SIZE(LINE_BYTES)];
+	size_t at;
+
+	fprintf(out, "%s" SIGNED_RULES_HEAD "\n", prefix);
+	for (at = 0; at < r->len; at += LINE_BYTES)
+		fprintf(out, "%s%s\n", prefix,
+		    sodium_bin2base64(line, sizeof(line), b + at,
+			MIN(LINE_BYTES, r->len - at), BASE64));
+	fprintf(out, "%s%c\n", prefix, SIGNED_RULES_END);
+}
+
+int
+signed_rules_find(const char *text, struct rules *r)
+{
+	static _Alignas(struct rules_head) uint8_t b[RULES_BYTES_MAX];
+	const char *end;
+	size_t len;
+
+	*r = (struct rules){0};
+	if ((text = strstr(text, SIGNED_RULES_HEAD)) == NULL)
+		return 0;
+	text += strlen(SIGNED_RULES_HEAD);
+	if ((end = strchr(text, SIGNED_RULES_END)) != NULL &&
+	    sodium_base642bin(b, sizeof(b), text, (size_t)(end - text),
+		"# \t\r\n", &len, NULL, BASE64) == 0 &&
+	    rules_parse(r, b, len) && rules_is_signed(r))
+		return 0;
+	log_errorx("the access rules on standard input are cut or damaged: "
+		   "pass all lines on unchanged");
+	return -1;
+}
+
+int
+signed_rules_give(
+    const struct proxy *p, const uint8_t *b, size_t len, FILE *out)
+{
+	char line[CONTROL_LINE_MAX], letters[BASE64_SIZE(PART_BYTES)];
+	struct saved_rules s;
+	size_t at;
+	int ret = 0;
+
+	for (at = 0; at < len && ret == 0; at += PART_BYTES) {
+		snprintf(line, sizeof(line), "rules-part %zu %s", at,
+		    sodium_bin2base64(letters, sizeof(letters), b + at,
+			MIN(PART_BYTES, len - at), BASE64));
+		ret = proxy_command(p, line, NULL);
+	}
+	if (ret != 0 || (ret = proxy_command(p, "rules-load", out)) != 0)
+		return ret;
+	saved_rules_read(p->interface, &s);
+	if (s.signed_rules.len == len &&
+	    memcmp(s.signed_rules.head, b, len) == 0)
+		return 0;
+	log_errorx("this host has not saved these rules: see its log, and "
+		   "`wesher rules show`");
+	return 1;
+}
+
+/* A control character could hide a line from the operator. */
+static void
+show_text(char *text)
+{
+	const size_t size = 4 * strlen(text) + 1;
+	char *line, *tab, *shown = malloc(size);
+
+	if (shown == NULL)
+		fatalx("out of memory");
+	/* A carriage return ends a line, and so a comment, for the compiler too. */
+	while ((line = strsep(&text, "\r\n")) != NULL) {
+		while ((tab = strchr(line, '\t')) != NULL)
+			*tab = ' ';
+		if (*line != '\0')
+			fprintf(stderr, "    %s\n",
+			    log_vis(shown, size, line, strlen(line)));
+	}
+	free(shown);
+}
+
+/*
+ * Hosts enforce the records of a document, and the thief of a key can sign records that
+ * differ from its text. So the successor signs what the text that is shown compiles to.
+ */
+static bool
+compile_again(struct renewal *n, const struct rules *r)
+{
+	struct words w;
+	size_t len;
+	const char *signed_text = rules_text(r, &len);
+	char *text = strndup(signed_text, len);
+
+	if (text == NULL)
+		fatalx("out of memory");
+	n->b = rules_compile(text, &n->rules, &w);
+	if (n->b != NULL && n->rules.version == r->version) {
+		fprintf(stderr,
+		    "signing version %u of the access rules, which `wesher "
+		    "rules apply` can change afterwards:\n",
+		    r->version);
+		show_text(text);
+	} else {
+		free(n->b);
+		n->b = NULL;
+	}
+	free(text);
+	return n->b != NULL;
+}
+
+/* An earlier replacement, or an earlier run of this one, may have retired the signer. */
+static bool
+is_inherited(
+    const struct plan *p, const uint8_t *successor, const struct rules *r)
+{
+	struct admins heir = {.n = 1};
+
+	memcpy(heir.key[0], r->head->signer, ADMIN_KEY_LEN);
+	if (p->ledger != NULL)
+		ledger_follow(p->ledger, &heir);
+	return admins_have(&heir, p->signer) || admins_have(&heir, successor);
+}
+
+/* Returns NULL, or why the rules stay with a retired key. */
+static const char *
+renew(struct renewal *n, const struct plan *p, const uint8_t *successor,
+    const struct rules *r)
+{
+	const uint8_t *signer = r->head->signer;
+
+	if (memcmp(r->head->mesh, p->v[0].mesh, MESH_ID_LEN) != 0)
+		return "they are signed for a different mesh";
+	if (admins_have(&p->trusted, signer) &&
+	    memcmp(signer, p->signer, ADMIN_KEY_LEN) != 0)
+		return NULL; /* their signer stays an administrator */
+	if (!is_inherited(p, successor, r))
+		return "a different key has signed them";
+	return compile_again(n, r) ? NULL : "their text does not compile";
+}
+
+void
+renewal_plan(struct renewal *n, const struct plan *p,
+    const uint8_t successor[ADMIN_KEY_LEN], const char *interface,
+    const struct rules *requested)
+{
+	struct saved_rules saved = {0};
+	const struct rules *r = &saved.signed_rules;
+	const char *why = NULL;
+
+	*n = (struct renewal){0};
+	if (interface != NULL)
+		saved_rules_read(interface, &saved);
+	if (requested != NULL && requested->version > r->version) {
+		r = requested;
+		if (!admins_have(&p->trusted, r->head->signer))
+			why = "a different key has signed them";
+	}
+	if (r->version < saved.required ||
+	    (r->head == NULL && saved.is_damaged))
+		why = "this host does not have their last version";
+	if (why == NULL && r->head != NULL)
+		why = renew(n, p, successor, r);
+	if (why != NULL)
+		log_warnx(
+		    "not signing the access rules again: %s; " ADVICE, why);
+}
+
+void
+renewal_load(const struct proxy *p, const struct rules *r)
+{
+	struct saved_rules saved;
+
+	saved_rules_read(p->interface, &saved);
+	if (saved.signed_rules.version > r->version)
+		log_warnx(
+		    "not loading version %u of the access rules: this host "
+		    "has version %u; " ADVICE,
+		    r->version, saved.signed_rules.version);
+	else if (signed_rules_give(
+		     p, (const uint8_t *)r->head, r->len, stderr) != 0)
+		log_warnx("the access rules still have the signature of the "
+			  "retired key, which new hosts refuse: " ADVICE);
+}

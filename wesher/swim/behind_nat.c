@@ -1,0 +1,132 @@
+/* Who hears of inside members, in the gossip process. */
+#include <string.h>
+
+#include "wesher/swim/swim_int.h"
+
+/* About so many open members tell an inside one that it is suspected. */
+#define SUSPICION_SENDERS_MEAN 8
+
+/* "wX" and capabilities, of which this is the first. */
+static const uint8_t mark_[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
+
+void
+behind_nat_learn(struct swim *s, struct member *m)
+{
+	const unsigned traits = s->ops->traits(
+	    s->arg, member_meta(m), m->metalen, &m->at.ip);
+
+	s->ninside -= m->tunnel_only;
+	m->has_ext = (traits & SWIM_HAS_EXT) != 0;
+	m->sees = (traits & SWIM_SUPPORTS_NAT) != 0;
+	m->tunnel_only = (traits & SWIM_TUNNEL_ONLY) &&
+			 ipnet_contains(&s->overlay, &m->at.ip);
+	s->ninside += m->tunnel_only;
+}
+
+bool
+behind_nat_seen(const struct swim *s, const struct ipport *to)
+{
+	const struct member *m = member_find_addr(&s->t, to);
+
+	return m != NULL && m->sees;
+}
+
+bool
+behind_nat_linked(const struct swim *s, const struct member *m)
+{
+	return !m->tunnel_only || s->ops->linked(s->arg, m);
+}
+
+/* All other senders are known by their addresses. */
+bool
+behind_nat_is_first_hand(
+    const struct swim *s, const struct member *m, const struct via *v)
+{
+	return m->tunnel_only && !v->settled && (v->request || !v->stream) &&
+	       member_find_addr(&s->t, &v->sender) == NULL;
+}
+
+void
+behind_nat_spread(struct swim *s, const struct member *m)
+{
+	unsigned i;
+
+	if (s->ninside == 0 || s->self->tunnel_only ||
+	    !bucket_take(&s->spread, s->now / 1000))
+		return;
+	for (i = 0; i < s->t.n; i++)
+		if (s->t.list[i]->tunnel_only && s->t.list[i] != m &&
+		    s->t.list[i]->state < MEMBER_DEAD &&
+		    behind_nat_linked(s, s->t.list[i]))
+			gossip_send_alive(s, &s->t.list[i]->at, m);
+}
+
+void
+behind_nat_warn(struct swim *s, const struct member *m)
+{
+	if (m->tunnel_only && !s->self->tunnel_only &&
+	    behind_nat_linked(s, m) &&
+	    swim_random(s, s->t.n - s->ninside) < SUSPICION_SENDERS_MEAN)
+		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
+}
+
+bool
+behind_nat_tells(
+    const struct swim *s, const struct ipport *to, const struct member *m)
+{
+	return !m->tunnel_only || behind_nat_seen(s, to);
+}
+
+void
+behind_nat_put_mark(uint8_t mark[NAT_MARK_LEN])
+{
+	memcpy(mark, mark_, NAT_MARK_LEN);
+}
+
+bool
+behind_nat_has_mark(const uint8_t *user, size_t len)
+{
+	return len >= NAT_MARK_LEN && memcmp(user, mark_, 2) == 0 &&
+	       (user[5] & 1);
+}
+
+/* Differs for each member, and none can know that of another. */
+static uint32_t
+hello_seqno(const struct swim *s, const struct member *m)
+{
+	return s->hello ^ m->name_hash;
+}
+
+void
+behind_nat_hello(struct swim *s, const struct member *m)
+{
+	uint8_t pkt[MSG_PLAIN_MAX], msg[MESSAGE_MAX], *out;
+	ssize_t n = gossip_encode_alive(s->self, msg, sizeof(msg));
+	struct msg_compound c;
+	size_t len;
+
+	if (n == -1 || !behind_nat_seen(s, &m->at))
+		return;
+	msg_compound_init(&c, pkt, sizeof(pkt));
+	(void)msg_compound_add(&c, msg, (size_t)n);
+	len = probe_encode_ping(s, hello_seqno(s, m), m, msg);
+	(void)msg_compound_add(&c, msg, len);
+	swim_count_all(&s->count.out, &c);
+	len = msg_compound_finish(&c, &out);
+	s->ops->send(s->arg, &m->at, out, len);
+}
+
+void
+behind_nat_ack(
+    struct swim *s, const struct ipport *from, const struct msg_ack *ack)
+{
+	struct member *m;
+
+	if (!s->self->tunnel_only ||
+	    (m = member_find_addr(&s->t, from)) == NULL ||
+	    ack->seqno != hello_seqno(s, m))
+		return;
+	evict_answered(s, m);
+	if (ack->payload.len > 0)
+		s->ops->sighted(s->arg, m, ack->payload.p, ack->payload.len);
+}
