@@ -6,6 +6,7 @@
  */
 #include <sys/socket.h>
 
+#include <netinet/in.h>
 #include <net/if.h> /* before <linux/if.h>, which then omits its names */
 #include <linux/if.h>
 #include <linux/if_addr.h>
@@ -135,7 +136,7 @@ rtnl_link_up(unsigned ifindex, uint32_t mtu)
 }
 
 /* An address of the interface, in the form that deletes it. */
-struct ifaddr {
+struct link_addr {
 	uint8_t bits;
 	struct ipaddr local, peer;
 };
@@ -145,7 +146,7 @@ struct addr_scan {
 	const struct ipaddr *want;
 	bool found;
 	size_t n;
-	struct ifaddr other[ADDRS_BATCH];
+	struct link_addr other[ADDRS_BATCH];
 };
 
 static int
@@ -154,7 +155,7 @@ addr_cb(const struct nlmsghdr *nlh, void *arg)
 	const struct ifaddrmsg *ifa = mnl_nlmsg_get_payload(nlh);
 	struct addr_scan *s = arg;
 	struct nlattr *tb[IFA_LOCAL + 1];
-	struct ifaddr a = {.bits = ifa->ifa_prefixlen};
+	struct link_addr a = {.bits = ifa->ifa_prefixlen};
 
 	nl_attrs(nlh, sizeof(*ifa), tb, IFA_LOCAL + 1);
 	if (ifa->ifa_index != s->ifindex || ifa->ifa_scope >= RT_SCOPE_LINK ||
@@ -192,7 +193,7 @@ addr_dump(struct addr_scan *s)
 
 static int
 addr_change(
-    uint16_t type, uint16_t flags, unsigned ifindex, const struct ifaddr *a)
+    uint16_t type, uint16_t flags, unsigned ifindex, const struct link_addr *a)
 {
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, type, flags);
 	struct ifaddrmsg *ifa = mnl_nlmsg_put_extra_header(nlh, sizeof(*ifa));
@@ -211,7 +212,7 @@ addr_change(
 int
 rtnl_addr_set(unsigned ifindex, const struct ipaddr *addr)
 {
-	struct ifaddr a = {(uint8_t)(addr->len * 8), *addr, *addr};
+	struct link_addr a = {(uint8_t)(addr->len * 8), *addr, *addr};
 	struct addr_scan s = {.ifindex = ifindex, .want = addr};
 	size_t i;
 	int r;

@@ -39,7 +39,7 @@ keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN])
 static int
 keyfile_write(int dir, const char *name, const uint8_t key[WG_KEY_LEN])
 {
-	char tmp[64], text[WGKEY_TEXT];
+	char tmp[NAME_SIZE + 1], text[WGKEY_TEXT];
 	int r;
 
 	snprintf(tmp, sizeof(tmp), "%s~", name);

@@ -432,15 +432,15 @@ root_takes_no_succession_on_trust(void **state)
 }
 
 /* Signed rules of several parts. */
-struct document {
+struct signed_document {
 	uint8_t b[2000];
 	size_t len;
 };
 
-static struct document
+static struct signed_document
 rules_by(uint8_t signer, unsigned version, const char *more)
 {
-	struct document d;
+	struct signed_document d;
 	char text[1200];
 	struct words w;
 	struct rules r;
@@ -456,7 +456,7 @@ rules_by(uint8_t signer, unsigned version, const char *more)
 }
 
 static int
-loads(struct document d)
+loads(struct signed_document d)
 {
 	union priv_msg m = {.rules = {.len = 0}};
 	struct priv_rules_part *part = &m.rules;
@@ -475,9 +475,9 @@ loads(struct document d)
 static void
 only_later_rules_of_this_mesh(void **state)
 {
-	const struct document first = rules_by(ADMIN, 5, ""),
-			      v1_sig = rules_by(ADMIN, 5, "b");
-	struct document d = rules_by(ADMIN, 6, "");
+	const struct signed_document first = rules_by(ADMIN, 5, ""),
+				     v1_sig = rules_by(ADMIN, 5, "b");
+	struct signed_document d = rules_by(ADMIN, 6, "");
 	size_t i;
 
 	(void)state;
@@ -488,7 +488,7 @@ only_later_rules_of_this_mesh(void **state)
 	(void)loads(v1_sig);
 	assert_true(loads(first) == EALREADY && loads(v1_sig) == EALREADY);
 	for (i = 0; i < d.len; i += 7) {
-		struct document cut = d, changed = d;
+		struct signed_document cut = d, changed = d;
 
 		cut.len = i;
 		changed.b[i] ^= 1;
@@ -526,7 +526,7 @@ a_successor_ends_the_rules_of_a_thief(void **state)
 }
 
 static bool
-slot_has(int fd, int slot, const struct document *d)
+slot_has(int fd, int slot, const struct signed_document *d)
 {
 	uint8_t b[sizeof(d->b)];
 
@@ -538,9 +538,9 @@ slot_has(int fd, int slot, const struct document *d)
 static void
 rules_are_saved_when_the_disk_works_again(void **state)
 {
-	const struct document first = rules_by(ADMIN, 1, ""),
-			      third = rules_by(ADMIN, 3, ""),
-			      fourth = rules_by(ADMIN, 4, "");
+	const struct signed_document first = rules_by(ADMIN, 1, ""),
+				     third = rules_by(ADMIN, 3, ""),
+				     fourth = rules_by(ADMIN, 4, "");
 	const int fd = memfd_create("rules", 0);
 
 	(void)state;
