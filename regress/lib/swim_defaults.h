@@ -12,9 +12,10 @@
 #define SWIM_DEFAULT_OPS                                            \
 	.admits = default_admits, .order = default_order,           \
 	.same_key = default_same_key, .is_local = default_is_local, \
-	.sign = default_sign, .confides = default_allowed,          \
-	.linked = default_linked, .sight = default_sight,           \
-	.sighted = default_sighted, .digest = default_digest
+	.sign = default_sign, .may_list_members = default_allowed,  \
+	.has_tunnel = default_has_tunnel,                           \
+	.put_observation = default_put_observation,                 \
+	.got_observation = default_got_observation, .digest = default_digest
 
 /* For the initializer of a struct swim_config. */
 #define SWIM_DEFAULT_CONFIG \
@@ -76,21 +77,21 @@ default_digest(void *arg, const struct member *m)
 }
 
 static inline bool
-default_linked(void *arg, const struct member *m)
+default_has_tunnel(void *arg, const struct member *m)
 {
 	(void)arg, (void)m;
 	return true;
 }
 
 static inline size_t
-default_sight(void *arg, const struct member *m, uint8_t *buf)
+default_put_observation(void *arg, const struct member *m, uint8_t *buf)
 {
 	(void)arg, (void)m, (void)buf;
 	return 0;
 }
 
 static inline void
-default_sighted(
+default_got_observation(
     void *arg, const struct member *by, const uint8_t *p, size_t len)
 {
 	(void)arg, (void)by, (void)p, (void)len;

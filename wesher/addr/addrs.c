@@ -29,7 +29,7 @@ addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back)
 
 	if (ev->m->tunnel_only)
 		underlay_accept_tunnels(addrs);
-	if (ev->type == SWIM_EV_FAILED && !ev->m->sees)
+	if (ev->type == SWIM_EV_FAILED && !ev->m->supports_nat)
 		addrs->underlay.older_failed = true;
 	if (back)
 		overlay_conflict_healed(addrs, now);

@@ -80,7 +80,7 @@ underlay_accept_tunnels(struct addrs *addrs)
 static bool
 is_older(const struct member *m)
 {
-	return !m->is_self && !m->sees && m->state <= MEMBER_SUSPECT;
+	return !m->is_self && !m->supports_nat && m->state <= MEMBER_SUSPECT;
 }
 
 bool

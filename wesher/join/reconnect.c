@@ -68,7 +68,7 @@ is_cut_off(const struct join *join)
 
 	for (i = 0; join->self->tunnel_only && i < t->n; i++) {
 		mb = t->list[i];
-		if (!mb->is_self && !mb->tunnel_only && mb->sees &&
+		if (!mb->is_self && !mb->tunnel_only && mb->supports_nat &&
 		    mb->state <= MEMBER_SUSPECT && peers_connected(mb))
 			return false;
 	}

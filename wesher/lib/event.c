@@ -60,7 +60,7 @@ line(const void *site, const struct event_news *ev)
 }
 
 bool
-event_heard(const struct event_news *ev)
+event_is_wanted(const struct event_news *ev)
 {
 	return (!ev->unlogged && ev->level <= log_level_get()) ||
 	       follower != NULL;
@@ -72,7 +72,7 @@ event_sayf(struct event_news *ev, const char *fmt, ...)
 	char text[TEXT];
 	va_list ap;
 
-	if (!event_heard(ev))
+	if (!event_is_wanted(ev))
 		return;
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);

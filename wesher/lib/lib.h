@@ -66,7 +66,7 @@ struct event_news {
 const char *event_name(enum event_kind kind);
 
 /* False: it is not logged, and there is no monitor. */
-bool event_heard(const struct event_news *ev);
+bool event_is_wanted(const struct event_news *ev);
 /* Log it at its level, and tell who follows; ev->text is set here. */
 void event_sayf(struct event_news *ev, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

@@ -107,7 +107,7 @@ log_change(const struct swim_event *ev)
 	if (ev->type == SWIM_EV_UPDATE)
 		news.level = LOG_L_DEBUG;
 	/* Thousands may come at once: decode metadata only for a listener. */
-	if (!event_heard(&news))
+	if (!event_is_wanted(&news))
 		return;
 	if (meta_decode(member_meta(ev->m), ev->m->metalen, &meta) == 0)
 		news.overlay = meta.overlay;
@@ -328,10 +328,10 @@ const struct swim_ops member_events_ops = {
     .same_key = on_same_key,
     .is_local = on_is_local,
     .sign = on_sign,
-    .confides = on_confides,
+    .may_list_members = on_confides,
     .digest = on_digest,
-    .linked = on_linked,
-    .sight = put_observed,
-    .sighted = on_observed,
+    .has_tunnel = on_linked,
+    .put_observation = put_observed,
+    .got_observation = on_observed,
     .random = self_random,
 };

@@ -16,9 +16,9 @@ own_caps(const struct mesh *m)
 			(m->nat.relaying.n > 0 ? META_RELAYS : 0);
 
 	if (tcp_path_offered(&m->nat))
-		caps |= META_CARRIES;
+		caps |= META_ACCEPTS_TCP;
 	if (m->conf->bind_addr.len != 0)
-		caps |= META_BOUND;
+		caps |= META_BOUND_GOSSIP;
 	/* Packets from a bound interface cannot go into tunnels. */
 	if (m->conf->bind_iface[0] == '\0')
 		caps |= META_SUPPORTS_NAT | META_PATHS;

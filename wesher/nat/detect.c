@@ -272,7 +272,7 @@ vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
 {
 	const struct ipport joined = peers_joined_addr(by);
 
-	if (!by->sees || by->tunnel_only || by->is_self ||
+	if (!by->supports_nat || by->tunnel_only || by->is_self ||
 	    by->state != MEMBER_ALIVE)
 		return VANTAGE_NONE;
 	*at = by->at;

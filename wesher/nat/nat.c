@@ -91,7 +91,7 @@ nat_roamed(struct nat *nat, const struct member *m)
 	if (!m->tunnel_only && nat->self->tunnel_only &&
 	    nat->mapping.nseen == 0 && peers_gossip_detours(m))
 		swim_exchange(nat->self->swim, nat->self->now);
-	swim_way_found(nat->self->swim, m);
+	swim_path_found(nat->self->swim, m);
 	if (m->tunnel_only || peers_gossip_detours(m)) {
 		underlay_accept_tunnels(nat->addrs);
 		self_save(nat->self, SAVE_SOON);

@@ -62,10 +62,10 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	want->has_paths = cfg->has_paths && (meta->caps & META_PATHS);
 	want->behind_nat = m->tunnel_only ||
 			   (want->has_paths && (meta->caps & META_SHIELDED));
-	want->bound_gossip = meta->caps & META_BOUND;
+	want->bound_gossip = meta->caps & META_BOUND_GOSSIP;
 	want->relays = !want->behind_nat && (meta->caps & META_RELAYS);
 	want->carries = want->relays && want->has_paths &&
-			(meta->caps & META_CARRIES);
+			(meta->caps & META_ACCEPTS_TCP);
 	want->offers = !check_is_zero(meta->offer, sizeof(meta->offer));
 	want->shares_psk = cfg->psk_id != 0 && meta->psk_id == cfg->psk_id;
 	want->punch_at = meta->outer.from;
@@ -101,7 +101,7 @@ peer_validate(
 		return PEER_SELF_ADDR;
 	if (why != PEER_PENDING)
 		return why;
-	if (cfg->tunnel_only && !m->tunnel_only && !m->sees)
+	if (cfg->tunnel_only && !m->tunnel_only && !m->supports_nat)
 		return PEER_NO_NAT_SUPPORT;
 	if (want->behind_nat)
 		return PEER_PENDING;

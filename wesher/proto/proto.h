@@ -405,10 +405,11 @@ enum meta_dialect {
 #define META_SUPPORTS_NAT 0x01 /* it knows inside members */
 #define META_RELAYS	  0x02 /* it relays the tunnels of others */
 #define META_ADMITS	  0x08 /* it knows the administrator's key */
-#define META_BOUND	  0x04 /* its gossip comes to one address, not by tunnels */
+#define META_BOUND_GOSSIP \
+	0x04 /* its gossip comes to one address, not by tunnels */
 #define META_PATHS	  0x10 /* it understands path messages */
 #define META_SHIELDED	  0x40 /* no member reaches its address */
-#define META_CARRIES	  0x20 /* it accepts the connections of TCP paths */
+#define META_ACCEPTS_TCP  0x20 /* it accepts the connections of TCP paths */
 #define META_DIGEST	  0x80 /* it answers digests of the table of members */
 #define META_DUAL_STACK	  0x100 /* it has both families, whichever it announces */
 #define META_RECORDS	  0x200 /* its release knows records */
@@ -617,7 +618,7 @@ bool digest_message_get(const uint8_t *b, size_t len, struct digest_message *d);
 
 /* The expulsions that the maker of a cluster key knew. Zeros: none. */
 struct key_basis {
-	uint32_t old_sum; /* of those in the old format */
+	uint32_t v1_sum; /* of those in the old format */
 	uint8_t digest[16]; /* of the others */
 };
 
@@ -848,7 +849,7 @@ enum admission_status {
 	HOST_NAME_IN_USE,
 	HOST_HAS_V1_SIGNATURE,
 	HOST_OF_OTHER_MESH,
-	STANDINGS
+	ADMISSION_STATUSES
 };
 
 /* A request or a reply on a stream. */

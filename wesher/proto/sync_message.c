@@ -152,7 +152,7 @@ get_head(const uint8_t *p, size_t len, struct sync_message *m)
 	m->boxed = p[0] & F_BOXED;
 	m->has_mesh = p[0] & F_HAS_MESH;
 	m->name_alive = p[0] & F_NAME_ALIVE;
-	m->status = p[1] < STANDINGS ? p[1] : HOST_UNSIGNED;
+	m->status = p[1] < ADMISSION_STATUSES ? p[1] : HOST_UNSIGNED;
 	memcpy(m->mesh, p + 2, MESH_ID_LEN);
 	memcpy(m->pass_proof, p + 2 + MESH_ID_LEN, MESH_PASS_LEN);
 	return HEAD_LEN + n;

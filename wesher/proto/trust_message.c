@@ -144,7 +144,7 @@ invitee_reply_get(
 size_t
 key_message_put(const struct key_message *k, uint8_t b[KEY_MESSAGE_MAX])
 {
-	const uint32_t since = htonl(k->since), sum = htonl(k->basis.old_sum);
+	const uint32_t since = htonl(k->since), sum = htonl(k->basis.v1_sum);
 
 	(void)user_header_put(b, USER_CLUSTER_KEY);
 	memcpy(b + 3, &since, 4);
@@ -167,8 +167,8 @@ key_message_get(const uint8_t *b, size_t len, struct key_message *k)
 	memcpy(&k->since, b + 3, 4);
 	k->since = ntohl(k->since);
 	k->at_once = b[7] & AT_ONCE;
-	memcpy(&k->basis.old_sum, b + 8, 4);
-	k->basis.old_sum = ntohl(k->basis.old_sum);
+	memcpy(&k->basis.v1_sum, b + 8, 4);
+	k->basis.v1_sum = ntohl(k->basis.v1_sum);
 	memcpy(k->key, b + 12, CLUSTER_KEY_LEN);
 	memcpy(k->basis.digest, b + KEY_MESSAGE_LEN, len - KEY_MESSAGE_LEN);
 	return true;

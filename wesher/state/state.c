@@ -298,7 +298,7 @@ get_old_keys(const json_t *j, struct old_keys *o)
 			  : get_number(j, "KeyReplaced", INT64_MAX);
 	o->has_basis = state_get_exactly(
 	    j, "KeyDigest", o->basis.digest, sizeof(o->basis.digest));
-	o->basis.old_sum = (uint32_t)get_number(j, "KeySum", UINT32_MAX);
+	o->basis.v1_sum = (uint32_t)get_number(j, "KeySum", UINT32_MAX);
 	for (i = 0; i < json_array_size(keys) && o->n < OLD_KEYS_MAX; i++) {
 		const json_t *old = json_array_get(keys, i);
 

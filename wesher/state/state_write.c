@@ -276,7 +276,7 @@ format_rest(const struct state *s)
 	}
 	if (s->old.has_basis) {
 		(void)json_object_set_new(
-		    j, "KeySum", put_number(s->old.basis.old_sum));
+		    j, "KeySum", put_number(s->old.basis.v1_sum));
 		(void)json_object_set_new(j, "KeyDigest",
 		    state_put_bytes(
 			s->old.basis.digest, sizeof(s->old.basis.digest)));

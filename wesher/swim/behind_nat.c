@@ -17,7 +17,7 @@ behind_nat_learn(struct swim *s, struct member *m)
 
 	s->ninside -= m->tunnel_only;
 	m->has_ext = (traits & SWIM_HAS_EXT) != 0;
-	m->sees = (traits & SWIM_SUPPORTS_NAT) != 0;
+	m->supports_nat = (traits & SWIM_SUPPORTS_NAT) != 0;
 	m->tunnel_only = (traits & SWIM_TUNNEL_ONLY) &&
 			 ipnet_contains(&s->overlay, &m->at.ip);
 	s->ninside += m->tunnel_only;
@@ -28,13 +28,13 @@ behind_nat_seen(const struct swim *s, const struct ipport *to)
 {
 	const struct member *m = member_find_addr(&s->t, to);
 
-	return m != NULL && m->sees;
+	return m != NULL && m->supports_nat;
 }
 
 bool
 behind_nat_linked(const struct swim *s, const struct member *m)
 {
-	return !m->tunnel_only || s->ops->linked(s->arg, m);
+	return !m->tunnel_only || s->ops->has_tunnel(s->arg, m);
 }
 
 /* All other senders are known by their addresses. */
@@ -128,5 +128,6 @@ behind_nat_ack(
 		return;
 	evict_answered(s, m);
 	if (ack->payload.len > 0)
-		s->ops->sighted(s->arg, m, ack->payload.p, ack->payload.len);
+		s->ops->got_observation(
+		    s->arg, m, ack->payload.p, ack->payload.len);
 }

@@ -312,7 +312,7 @@ member_set_meta(struct member *m, const void *meta, size_t len)
 		free(m->name);
 	m->name = text;
 	m->metalen = (uint16_t)len;
-	m->sees = 0;
+	m->supports_nat = 0;
 	return 0;
 }
 

@@ -8,7 +8,7 @@
 
 #include "wesher/swim/swim_int.h"
 
-#define SWIM_SIGHT_MAX 32
+#define SWIM_OBSERVATION_MAX 32
 
 /*
  * Local health, in the gossip process. The score stays in its range, so that a
@@ -219,7 +219,7 @@ probe_indirect(struct swim *s)
 }
 
 void
-swim_way_found(struct swim *s, const struct member *m)
+swim_path_found(struct swim *s, const struct member *m)
 {
 	struct probe *p = &s->probe;
 	uint8_t msg[MESSAGE_MAX];
@@ -297,7 +297,7 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *told)
 	s->count.acks++;
 	evict_answered(s, p->m);
 	if (told->len > 0)
-		s->ops->sighted(s->arg, p->m, told->p, told->len);
+		s->ops->got_observation(s->arg, p->m, told->p, told->len);
 	/* Later the ack may have come through others, or have waited here. */
 	if (!p->indirect && !p->rerouted && s->now < p->indirect_at)
 		member_measured(p->m, s->now - p->sent_at);
@@ -342,14 +342,15 @@ void
 probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno)
 {
 	struct msg_ack ack = {.seqno = seqno};
-	uint8_t msg[MESSAGE_MAX], sight[SWIM_SIGHT_MAX];
+	uint8_t msg[MESSAGE_MAX], put_observation[SWIM_OBSERVATION_MAX];
 	const struct member *m;
 	ssize_t n;
 
 	if (s->ninside > 0 && (m = member_find_addr(&s->t, to)) != NULL &&
 	    m->tunnel_only) {
-		ack.payload.p = sight;
-		ack.payload.len = s->ops->sight(s->arg, m, sight);
+		ack.payload.p = put_observation;
+		ack.payload.len = s->ops->put_observation(
+		    s->arg, m, put_observation);
 	}
 	n = msg_put_ack(msg, sizeof(msg), &ack);
 	if (n != -1)

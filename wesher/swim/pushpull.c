@@ -149,8 +149,8 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		*reply = error_message(NEW_NAME_REFUSAL, replylen);
 		return 0;
 	}
-	part = s->ops->confides(s->arg, from) ? answer_with(s, &scan)
-					      : STATE_SELF;
+	part = s->ops->may_list_members(s->arg, from) ? answer_with(s, &scan)
+						      : STATE_SELF;
 	s->pushpull.asker = member_find_addr(&s->t, &scan.sender);
 	*reply = state_build(s, part, scan.head.join, replylen);
 	s->pushpull.asker = NULL;
@@ -175,7 +175,7 @@ pushpull_send(struct swim *s, const struct ipport *to, enum stream_use use,
 	/* An inside host joins only where it is seen. */
 	s->pushpull.hides = !(use == USE_JOIN && s->self->tunnel_only) &&
 			    !behind_nat_seen(s, to);
-	if (part != STATE_EMPTY && !s->ops->confides(s->arg, to))
+	if (part != STATE_EMPTY && !s->ops->may_list_members(s->arg, to))
 		part = STATE_SELF;
 	if ((msg = state_build(s, part, join, &len)) == NULL)
 		return NULL;
@@ -249,7 +249,8 @@ static bool
 is_reachable(const struct swim *s, const struct member *m)
 {
 	return pick_is_alive(s, m) && stream_allowed(s, &m->at) &&
-	       behind_nat_linked(s, m) && (m->sees || !s->self->tunnel_only);
+	       behind_nat_linked(s, m) &&
+	       (m->supports_nat || !s->self->tunnel_only);
 }
 
 static bool

@@ -88,7 +88,7 @@ digest_start(struct swim *s, const struct member *m)
 
 	if (!(s->ops->traits(s->arg, member_meta(m), m->metalen, &m->at.ip) &
 		SWIM_DIGESTS) ||
-	    !s->ops->confides(s->arg, &m->at))
+	    !s->ops->may_list_members(s->arg, &m->at))
 		return false;
 	nonce = s->ops->random(s->arg);
 	memcpy(d->sent.nonce, &nonce, sizeof(d->sent.nonce));
@@ -121,7 +121,8 @@ recv_request(
 	struct digest_message reply = {.is_reply = true};
 
 	memcpy(reply.nonce, d->nonce, sizeof(reply.nonce));
-	if (s->ops->confides(s->arg, &m->at) && hash_table(s, m, &reply) &&
+	if (s->ops->may_list_members(s->arg, &m->at) &&
+	    hash_table(s, m, &reply) &&
 	    memcmp(reply.digest, d->digest, DIGEST_LEN) == 0)
 		tables_are_equal(s, m);
 	send_message(s, &m->at, &reply);

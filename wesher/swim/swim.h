@@ -44,7 +44,7 @@ struct member {
 	bool mapped : 1; /* the address was received as ::ffff:a.b.c.d */
 	bool has_ext : 1; /* the metadata has the extension field */
 	bool tunnel_only : 1; /* its address is reached through tunnels only */
-	bool sees : 1; /* it knows inside members */
+	bool supports_nat : 1; /* it knows inside members */
 
 	bool is_self : 1;
 	bool connected : 1; /* for the mesh: it ended, and its tunnel works */
@@ -283,7 +283,7 @@ struct swim_ops {
 	void (*sign)(
 	    void *arg, const struct ipport *at, uint8_t *meta, size_t len);
 	/* May a push/pull with that host list other members? */
-	bool (*confides)(void *arg, const struct ipport *to);
+	bool (*may_list_members)(void *arg, const struct ipport *to);
 	/* What else must be equal here and at m, or their digests differ; or 0. */
 	uint64_t (*digest)(void *arg, const struct member *m);
 	/* 32 random bits. */
@@ -291,12 +291,13 @@ struct swim_ops {
 	/* Each entry of the answer to a query, before join_done. */
 	void (*seen)(void *arg, const struct swim_seen *e);
 	/* Is there a tunnel to this inside member? */
-	bool (*linked)(void *arg, const struct member *m);
+	bool (*has_tunnel)(void *arg, const struct member *m);
 	/* What to tell an inside member with each answer to its probes: at most
-	 * SWIM_SIGHT_MAX bytes. */
-	size_t (*sight)(void *arg, const struct member *m, uint8_t *buf);
+	 * SWIM_OBSERVATION_MAX bytes. */
+	size_t (*put_observation)(
+	    void *arg, const struct member *m, uint8_t *buf);
 	/* That member told this. */
-	void (*sighted)(
+	void (*got_observation)(
 	    void *arg, const struct member *by, const uint8_t *p, size_t len);
 };
 
@@ -390,7 +391,7 @@ void swim_announce(struct swim *s, int64_t now);
 void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
 /* A way to m has opened. A probe that is under way gets to use it, and the
  * round trip is measured anew. */
-void swim_way_found(struct swim *s, const struct member *m);
+void swim_path_found(struct swim *s, const struct member *m);
 /* Exchange states with a member at once. */
 void swim_exchange(struct swim *s, int64_t now);
 /* The same at once, with this member. */

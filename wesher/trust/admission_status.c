@@ -222,7 +222,7 @@ admission_is_enough(const struct trust *trust, enum admission_status s)
 const char *
 admission_status_reason(enum admission_status s)
 {
-	static const char *const reasons[STANDINGS] = {
+	static const char *const reasons[ADMISSION_STATUSES] = {
 	    [HOST_ADMITTED] = "it is admitted",
 	    [HOST_UNSIGNED] =
 		"the administrator has not signed its name and WireGuard key",

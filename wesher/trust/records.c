@@ -309,7 +309,7 @@ records_basis(struct trust *trust)
 	struct records *rs = &trust->records;
 
 	if (!rs->has_basis) {
-		rs->basis.old_sum = expelled_sum(&trust->state->expelled);
+		rs->basis.v1_sum = expelled_sum(&trust->state->expelled);
 		record_set_removals(&trust->mesh->records,
 		    trust->mesh->v1_ended, rs->basis.digest);
 		rs->has_basis = true;

@@ -90,7 +90,7 @@ offers(void)
 	struct meta meta;
 
 	own_meta(&meta);
-	return meta.caps & META_CARRIES;
+	return meta.caps & META_ACCEPTS_TCP;
 }
 
 /* Request a connection for the member with key k, from the relay with that key. */

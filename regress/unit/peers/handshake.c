@@ -11,7 +11,7 @@ new_member(void)
 {
 	struct member *m = member("node2", 2, true);
 
-	m->sees = true;
+	m->supports_nat = true;
 	m->answered = false;
 	update(m, PEERS_JOIN_REPLY);
 	answer(0);
@@ -136,7 +136,7 @@ test_no_tunnel_to_an_old_member(void **state)
 	update(m, PEERS_DIRECT);
 	assert_int_equal(w.nasked, 0);
 	assert_int_equal(why(m), PEER_NO_NAT_SUPPORT);
-	m->sees = true;
+	m->supports_nat = true;
 	update(m, PEERS_DIRECT);
 	assert_int_equal(w.nasked, 1);
 	answer(0);

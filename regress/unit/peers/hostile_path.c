@@ -82,8 +82,8 @@ assert_victim_is_left_alone(void)
 static void
 announce_for_minutes(void **state, unsigned interval, unsigned most)
 {
-	static const uint32_t caps[] = {
-	    0, META_PATHS, META_PATHS | META_SHIELDED, RELAY | META_CARRIES};
+	static const uint32_t caps[] = {0, META_PATHS,
+	    META_PATHS | META_SHIELDED, RELAY | META_ACCEPTS_TCP};
 	unsigned i, t, worst = 0;
 	struct remote *r;
 

@@ -390,7 +390,7 @@ test_leaves_a_relay_that_dies(void **state)
 static void
 test_takes_tcp_while_no_udp_passes(void **state)
 {
-	struct remote *r = open_remote(2, RELAY | META_CARRIES);
+	struct remote *r = open_remote(2, RELAY | META_ACCEPTS_TCP);
 
 	(void)state;
 	net.no_udp = true;
@@ -410,7 +410,7 @@ test_takes_tcp_while_no_udp_passes(void **state)
 static void
 test_goes_on_to_tcp_without_an_offer(void **state)
 {
-	struct remote *r = open_remote(2, RELAY | META_CARRIES);
+	struct remote *r = open_remote(2, RELAY | META_ACCEPTS_TCP);
 
 	(void)state;
 	net.no_udp = true;
@@ -862,7 +862,7 @@ test_recovers_after_random_events(void **state)
 	for (seed = 0; seed < 300; seed++) {
 		start_again(state);
 		net.random = seed;
-		(void)joined_remote(2, RELAY | META_CARRIES);
+		(void)joined_remote(2, RELAY | META_ACCEPTS_TCP);
 		r = connected_remote(seed & 1 ? SMALLER : GREATER, META_PATHS,
 		    PEERS_PATH_RELAYED);
 		r->punches = seed & 2;

@@ -585,7 +585,7 @@ open_remote(uint8_t k, uint32_t caps)
 	assert_true(net.nremotes++ < REMOTES_MAX);
 	snprintf(name, sizeof(name), "node%u", k);
 	r->m = member(name, k, true);
-	r->m->sees = r->m->heard = r->open = true;
+	r->m->supports_nat = r->m->heard = r->open = true;
 	decode(r->m, &r->meta);
 	r->meta.caps = caps | META_SUPPORTS_NAT;
 	r->at = (struct ipport){r->m->at.ip, w.cfg.wgport};

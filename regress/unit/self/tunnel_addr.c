@@ -55,7 +55,7 @@ test_not_to_a_bound_member(void **state)
 	bool outside, in_tunnel;
 
 	(void)state;
-	probe_both(META_BOUND, &outside, &in_tunnel);
+	probe_both(META_BOUND_GOSSIP, &outside, &in_tunnel);
 	assert_false(in_tunnel);
 	assert_true(outside);
 }

@@ -21,7 +21,7 @@ traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 static bool apart; /* there are no tunnels between this host and inside ones */
 
 static bool
-linked(void *arg, const struct member *m)
+has_tunnel(void *arg, const struct member *m)
 {
 	(void)arg;
 	(void)m;
@@ -44,7 +44,7 @@ setup_at(const char *addr, const char *meta)
 {
 	behind_nat_ops = rig_ops;
 	behind_nat_ops.traits = traits;
-	behind_nat_ops.linked = linked;
+	behind_nat_ops.has_tunnel = has_tunnel;
 	apart = false;
 	r = rig_start(&swim_wan, &behind_nat_ops, addr, meta, 16384);
 	return 0;
@@ -89,8 +89,8 @@ populate(void)
 	for (i = 0; i < sizeof(mixed) / sizeof(mixed[0]); i++)
 		announces(mixed[i].name, mixed[i].addr, 1, mixed[i].meta);
 	assert_true(rig_member(r, "inner1")->tunnel_only);
-	assert_true(rig_member(r, "sees1")->sees);
-	assert_false(rig_member(r, "old1")->sees);
+	assert_true(rig_member(r, "sees1")->supports_nat);
+	assert_false(rig_member(r, "old1")->supports_nat);
 }
 
 static bool

@@ -106,7 +106,7 @@ a_new_path_is_timed_anew(void **state)
 	answered_after(700000);
 	seq = rig_next_ping(r, NULL);
 	rig_run(r, 150000);
-	swim_way_found(r->s, rig_member(r, "m1"));
+	swim_path_found(r->s, rig_member(r, "m1"));
 	feed_ack(r, &a, seq);
 	assert_int_equal(rtt_of("m1"), -1);
 	answered_after(400);

@@ -752,7 +752,7 @@ a_new_way_repeats_the_ping(void **state)
 	rig_populate(r, 1);
 	seq = rig_next_ping(r, name);
 	rig_clear(r);
-	swim_way_found(r->s, rig_member(r, name));
+	swim_path_found(r->s, rig_member(r, name));
 	assert_non_null(rig_msg(r, MSG_PING, 0));
 	assert_int_equal(ping_of(rig_msg(r, MSG_PING, 0), name), seq);
 }

@@ -6,7 +6,7 @@
 static struct rig *r;
 static struct ipport peer;
 static struct swim_ops ops;
-static bool confides;
+static bool may_list_members;
 static unsigned reports;
 static uint8_t view[MEMBER_IDS / 8];
 
@@ -22,7 +22,7 @@ static bool
 on_confides(void *arg, const struct ipport *to)
 {
 	(void)arg, (void)to;
-	return confides;
+	return may_list_members;
 }
 
 static void
@@ -52,8 +52,8 @@ setup(void **state)
 	(void)state;
 	ops = rig_ops;
 	ops.traits = traits;
-	ops.confides = on_confides;
-	confides = true;
+	ops.may_list_members = on_confides;
+	may_list_members = true;
 	reports = 0;
 	r = rig_start(&swim_wan, &ops, "10.0.0.1", "XD", 16);
 	r->s->reported = on_reported;
@@ -218,7 +218,7 @@ static void
 replaced_key_gets_no_digest(void **state)
 {
 	(void)state;
-	confides = false;
+	may_list_members = false;
 	assert_exchange_without_digest();
 	assert_true(own_digest() == 0);
 }
