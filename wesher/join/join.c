@@ -228,7 +228,7 @@ join_start(struct join *join, int64_t now)
 bool
 join_member_event(struct join *join, const struct swim_event *ev)
 {
-	if (ev->type == SWIM_EV_JOIN)
+	if (ev->type == SWIM_EV_JOIN || ev->moved)
 		name_conflict_forget(join, ev->m);
 	return reconnect_member_event(join, ev) || ev->back;
 }

@@ -85,14 +85,14 @@ struct name_conflicts {
 void name_conflict_record(struct join *join, const struct member *mb,
     const struct ipport *other, bool joining);
 /* Record a claim that has the member's WireGuard key. It counts only if it
- * lasts, because the member may have restarted at that address. */
+ * is repeated for the same address, because the member may have restarted there. */
 void name_conflict_suspect(
     struct join *join, const struct member *mb, const struct ipport *other);
 /* Returns the last confirmed claim within ten minutes, or NULL. */
 const struct name_conflict *
 name_conflict_find(const struct join *join, const struct member *mb);
-/* Forget the claim, because the member has joined or is about to be freed. mb
- * is NULL if this host has joined. */
+/* Forget the claim, because the member has joined or moved, or is about to be
+ * freed. mb is NULL if this host has joined. */
 void name_conflict_forget(struct join *join, const struct member *mb);
 
 /* reconnect.c */

@@ -11,6 +11,8 @@
 #define CONFLICT_LIFETIME (600 * US_PER_S)
 /* A member that has restarted is back within this time. */
 #define RESTART_GRACE_PERIOD (10 * US_PER_S)
+/* A clone repeats its join within this time, which is twice the longest backoff. */
+#define CLAIM_REPEAT_TIMEOUT (120 * US_PER_S)
 #define LOG_INTERVAL	     (60 * US_PER_S)
 
 void
@@ -80,6 +82,22 @@ name_conflict_record(struct join *join, const struct member *mb,
 	log_conflict(join, mb, other, joining);
 }
 
+static bool
+is_expired(const struct name_conflict *c, int64_t now)
+{
+	return now - c->last_at >=
+	       (c->confirmed ? CONFLICT_LIFETIME : CLAIM_REPEAT_TIMEOUT);
+}
+
+/* Claims for two addresses may be two restarts. The first claim stays, so that
+ * several clones cannot hide each other by claiming in turns. */
+static bool
+has_lasted(const struct name_conflict *c, const struct ipport *at, int64_t now)
+{
+	return ipport_cmp(&c->at, at) == 0 &&
+	       now - c->first_at >= RESTART_GRACE_PERIOD;
+}
+
 void
 name_conflict_suspect(
     struct join *join, const struct member *mb, const struct ipport *other)
@@ -88,14 +106,12 @@ name_conflict_suspect(
 	struct name_conflict *c = find_conflict_slot(
 	    &join->name_conflicts, mb->id);
 
-	if (c->at.ip.len == 0 || c->id != mb->id ||
-	    self->now - c->last_at >= CONFLICT_LIFETIME)
+	if (c->at.ip.len == 0 || c->id != mb->id || is_expired(c, self->now))
 		*c = (struct name_conflict){.id = mb->id,
 		    .at = *other,
 		    .first_at = self->now,
 		    .last_at = self->now};
-	else if (c->confirmed ||
-		 self->now - c->first_at >= RESTART_GRACE_PERIOD) {
+	else if (c->confirmed || has_lasted(c, other, self->now)) {
 		swim_count_conflict(self->swim);
 		name_conflict_record(join, mb, other, false);
 	}

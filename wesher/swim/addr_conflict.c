@@ -317,6 +317,15 @@ conflict_ack(struct swim *s, uint32_t seqno)
 	takeover_free(s, t);
 }
 
+/* A member that has missed several moves of m repeats where m once was. */
+static bool
+is_outdated_gossip(const struct swim *s, const struct member *m,
+    const struct msg_alive *a, const struct ipport *addr, const struct via *v)
+{
+	return a->incarnation < m->incarnation && !merge_direct(v, addr) &&
+	       s->ops->same_key(s->arg, m, &a->meta);
+}
+
 static void
 tell_claimant(struct swim *s, const struct member *m, const struct ipport *to)
 {
@@ -345,7 +354,8 @@ conflict_with_online(struct swim *s, struct member *m,
 		if (!v->stream && merge_direct(v, addr))
 			tell_claimant(s, m, addr);
 	}
-	swim_emit_conflict(s, m, addr, &a->meta);
+	if (!is_outdated_gossip(s, m, a, addr, v))
+		swim_emit_conflict(s, m, addr, &a->meta);
 }
 
 void

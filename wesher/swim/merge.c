@@ -213,17 +213,18 @@ alive_joined(struct swim *s, struct member *m, bool is_new, bool back,
 }
 
 static void
-alive_updated(struct swim *s, struct member *m, bool changed, bool direct,
-    const struct via *v)
+alive_updated(struct swim *s, struct member *m, bool new_meta, bool moved,
+    bool direct, const struct via *v)
 {
 	struct swim_event ev = {.type = SWIM_EV_UPDATE,
 	    .m = m,
 	    .direct = direct,
 	    .pushpull = v->stream,
 	    .joining = v->joining,
-	    .changed = changed};
+	    .changed = new_meta || moved,
+	    .moved = moved};
 
-	if (changed || direct)
+	if (ev.changed || direct)
 		s->ops->event(s->arg, &ev);
 }
 
@@ -263,7 +264,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	if (old == MEMBER_SUSPECT)
 		swim_emit(s, SWIM_EV_REFUTED, m, v, direct);
 	if (old < MEMBER_DEAD)
-		alive_updated(s, m, changed || moved, direct, v);
+		alive_updated(s, m, changed, moved, direct, v);
 	else
 		alive_joined(
 		    s, m, is_new, !is_new && old == MEMBER_DEAD, direct, v);

@@ -194,6 +194,8 @@ struct swim_event {
 	bool is_new;
 	/* SWIM_EV_UPDATE: the metadata or the address changed. */
 	bool changed;
+	/* SWIM_EV_UPDATE: the address changed. */
+	bool moved;
 	/* SWIM_EV_CONFLICT: the claim has the WireGuard key of m. */
 	bool same_key;
 	const struct ipport *addr; /* conflicts: the other address */
