@@ -1,6 +1,6 @@
 /*
  * The rules of policy routing that this mesh needs beside a different VPN, see
- * wesher-priv(8), Beside another VPN. They follow from the options and the
+ * wesher-priv(8), Together with another VPN. They follow from the options and the
  * kernel's state. The gossip process only chooses among the ports of WireGuard.
  *
  * Packets for members must not go into that VPN. The packets of gossip, WireGuard

@@ -1,7 +1,8 @@
 /*
- * The routes of the ranges that this host accepts: wesher-priv(8), Ranges. They follow
- * from the options and the host's own networks, and lead to the interface whether or not
- * a member routes them. So no packet for a range leaves by the default route.
+ * The routes of the ranges that this host accepts: wesher-priv(8), Accepted prefixes.
+ * They follow from the options and the host's own networks, and lead to the interface
+ * whether or not a member routes them. So no packet for a range leaves by the default
+ * route.
  */
 #include <sys/socket.h>
 

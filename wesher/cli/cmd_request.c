@@ -39,7 +39,7 @@ ask_snapshot(const struct proxy *p, const struct host_report *h,
 		return 0;
 	log_warnx("this host has reached no member, so the request names no "
 		  "mesh: its admission will have the old format, which only a "
-		  "mesh of 0.1.3 or earlier takes; check --join");
+		  "mesh of 0.1.0 takes; check --join");
 	snapshot_clear(r);
 	return 0;
 }

@@ -100,7 +100,7 @@ sign_and_give(struct session *s, uint8_t *b, const struct rules *r)
 	if (l == NULL || check_is_zero(l->head.mesh, MESH_ID_LEN)) {
 		log_errorx(
 		    "this mesh has no id yet: invite a host first, or in a "
-		    "mesh of 0.1.3 or earlier run `wesher admin upgrade`");
+		    "mesh of 0.1.0 run `wesher admin upgrade`");
 		return 1;
 	}
 	saved_rules_read(s->proxy.interface, &saved);

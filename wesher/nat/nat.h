@@ -22,7 +22,7 @@ struct relayed_pair;
 /* detect.c */
 
 /* NAT detection: can other members reach this host? See wesher-protocol(7),
- * INSIDE MEMBERS. */
+ * MEMBERS BEHIND NAT. */
 
 enum reach_state {
 	REACH_UNKNOWN,

@@ -34,7 +34,7 @@ static const struct peers_advice causes[PEERS_CAUSES] = {
 	"one of them gets no UDP",
 	"start or upgrade a member that both hosts reach, best with --relay"},
     [PEERS_CAUSE_OLDER_MEMBER] = {"older_release",
-	"the member runs 0.1.1 or earlier, which has found no path",
+	"the member runs 0.1.0 or earlier, which has found no path",
 	"upgrade it, or start a reachable member with --relay"},
     [PEERS_CAUSE_FILTERED] = {"filtered",
 	"gossip passes, but WireGuard gets no answer",

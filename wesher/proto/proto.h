@@ -653,7 +653,7 @@ bool key_box_get(const uint8_t *b, const uint8_t secret[SIGNING_SECRET_LEN],
 /* nat_message.c */
 
 /*
- * The messages for hosts behind NAT: wesher-protocol(7), INSIDE MEMBERS. Each _put
+ * The messages for hosts behind NAT: wesher-protocol(7), MEMBERS BEHIND NAT. Each _put
  * returns the length. Each _get returns false if the bytes are no such message.
  */
 #define DIAL_BACK_MAX	      (3 + 16)

@@ -218,7 +218,7 @@ void state_report(struct swim *s, const uint8_t *body, size_t len);
 
 /*
  * Inside members have an address that only tunnels reach: wesher-protocol(7),
- * INSIDE MEMBERS. Those that do not know such members would call them dead, so
+ * MEMBERS BEHIND NAT. Those that do not know such members would call them dead, so
  * they hear nothing of them.
  */
 

@@ -298,7 +298,7 @@ check_upgrade(struct check *c)
 	admission_each_host(c->trust, note_older, c);
 	if (c->similar[0] != '\0')
 		return REFUSE(c->reply, c->len,
-		    "%s has 0.1.3 or earlier, which knows only the old format: "
+		    "%s has 0.1.0, which knows only the old format: "
 		    "upgrade wesher there first, or expel it",
 		    c->similar);
 	return true;

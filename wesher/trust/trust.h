@@ -97,9 +97,9 @@ bool admit_command(struct trust *trust, int64_t now, const char *text,
 /* enrolment.c */
 
 /*
- * When this host begins an exchange of records: wesher-protocol(7), The door. After a
- * join that failed it seals the exchange with the door key. So an admitted host returns
- * after any absence, and a new host needs no cluster key.
+ * When this host begins an exchange of records: wesher-protocol(7), The enrolment
+ * exchange. After a join that failed it seals the exchange with the door key. So an
+ * admitted host returns after any absence, and a new host needs no cluster key.
  */
 
 #define ENROL_REQUESTS_MAX (CONF_JOIN + 16)
@@ -423,8 +423,8 @@ int64_t spread_deadline(const struct spread *s);
 
 /*
  * Expulsions of the old format, until the mesh ends it. Members pass them on to members
- * whose list differs: wesher-protocol(7), The old format. state/expelled_list.h has the
- * list.
+ * whose list differs: wesher-protocol(7), Version 1 signatures. state/expelled_list.h has
+ * the list.
  */
 
 struct expel {
