@@ -87,7 +87,7 @@ log_level_name(enum log_level level)
 static void __attribute__((format(printf, 2, 3)))
 to_fd(int fd, const char *fmt, ...)
 {
-	char buf[LOG_LINE + 128];
+	char buf[LOG_LINE_MAX + 128];
 	va_list ap;
 	int n;
 
@@ -144,7 +144,7 @@ static void
 say_again(
     int level, const char *text, unsigned held, int64_t seconds, int64_t ago)
 {
-	char line[LOG_LINE];
+	char line[LOG_LINE_MAX];
 
 	snprintf(line, sizeof(line),
 	    "%u more in %lld s, the last %lld s ago: %s", held,
@@ -181,7 +181,7 @@ log_held(void)
 static bool
 passes(const void *site, enum log_level level, const struct logline *l)
 {
-	struct repeat_news news = {.site = site,
+	struct repeat_candidate candidate = {.site = site,
 	    .subject = l->subject,
 	    .nsubject = l->nsubject,
 	    .level = (int)level,
@@ -190,8 +190,8 @@ passes(const void *site, enum log_level level, const struct logline *l)
 
 	if (!limited || maxlevel == LOG_L_DEBUG)
 		return true;
-	news.now = clock_now() / US_PER_MS;
-	return repeat_may(&repeat, &news, say_again);
+	candidate.now = clock_now() / US_PER_MS;
+	return repeat_allows(&repeat, &candidate, say_again);
 }
 
 /* site: the place in the source, NULL: it is not limited. */
@@ -220,11 +220,11 @@ static void __attribute__((format(printf, 4, 0))) vlog(enum log_level level,
 	}
 
 LOGGER(log_error, LOG_L_ERROR, errno)
-LOGGER(log_errorx, LOG_L_ERROR, LOGLINE_OK)
+LOGGER(log_errorx, LOG_L_ERROR, LOGLINE_NO_ERRNO)
 LOGGER(log_warn, LOG_L_WARN, errno)
-LOGGER(log_warnx, LOG_L_WARN, LOGLINE_OK)
-LOGGER(log_info, LOG_L_INFO, LOGLINE_OK)
-LOGGER(log_debug, LOG_L_DEBUG, LOGLINE_OK)
+LOGGER(log_warnx, LOG_L_WARN, LOGLINE_NO_ERRNO)
+LOGGER(log_info, LOG_L_INFO, LOGLINE_NO_ERRNO)
+LOGGER(log_debug, LOG_L_DEBUG, LOGLINE_NO_ERRNO)
 
 void
 log_from(const void *site, enum log_level level, const char *fmt, ...)
@@ -232,7 +232,7 @@ log_from(const void *site, enum log_level level, const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	vlog(level, LOGLINE_OK, site, fmt, ap);
+	vlog(level, LOGLINE_NO_ERRNO, site, fmt, ap);
 	va_end(ap);
 }
 
@@ -253,7 +253,7 @@ fatalx(const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	vlog(LOG_L_ERROR, LOGLINE_OK, NULL, fmt, ap);
+	vlog(LOG_L_ERROR, LOGLINE_NO_ERRNO, NULL, fmt, ap);
 	va_end(ap);
 	exit(1);
 }

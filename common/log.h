@@ -6,11 +6,11 @@
 #include <stdint.h>
 
 /*
- * Logging in the manner of OpenBSD's daemons. One event, one line. Every byte
- * that is not printable ASCII or valid UTF-8 text is escaped with vis(3)
- * before it leaves, so that hostile strings may be passed as %s. What goes to
- * the journal (JOURNAL_STREAM) bears "<priority>" and no time. A tab in a
- * format begins key=value pairs: logline.h has the form.
+ * Logging in the manner of OpenBSD's daemons: one line for each event. Every
+ * byte that is not printable ASCII or valid UTF-8 is escaped with vis(3), so
+ * hostile strings may be passed as %s. Lines for the journal (JOURNAL_STREAM)
+ * start with "<priority>" and have no timestamp. A tab in a format starts
+ * key=value pairs, which log_int.h describes.
  */
 enum log_level { LOG_L_ERROR, LOG_L_WARN, LOG_L_INFO, LOG_L_DEBUG };
 
@@ -28,47 +28,46 @@ log_init(enum log_dest dest, enum log_level level, const char *tag, int fd);
 void log_sink(void (*fn)(enum log_level, const char *tag, const char *line));
 enum log_level log_level_get(void);
 void log_level_set(enum log_level level);
-/* "debug", "info", "warn", "error" -> level, or -1. */
+/* Parse "debug", "info", "warn" or "error". Returns the level, or -1. */
 int log_level_parse(const char *s);
 const char *log_level_name(enum log_level level);
 
-/* The x forms add nothing, the others ": strerror(errno)". errno survives. */
+/* log_error() and log_warn() append ": strerror(errno)". All of these preserve
+ * errno. */
 void log_error(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_errorx(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_warnx(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_info(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void log_debug(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* The same at that level, of a line that belongs to another place in the source
- * than fmt: see log_limit. */
+/* Log at the given level. For rate limiting the line counts as coming from
+ * `site` instead of from fmt: see log_limit(). */
 void log_from(const void *site, enum log_level level, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /*
- * From now on one and the same line (one place in the source, about one
- * subject) is logged once a minute, and so is one of many subjects of a place
- * that has filled the log (repeat.h). Those held back are counted; at level
- * debug, and of fatal(), nothing is. To be called before a sandbox.
+ * Turn on rate limiting. A line with the same call site and subject is then
+ * logged once a minute, and a call site that floods the log with many subjects
+ * is limited as a whole (log_int.h). Suppressed lines are counted. fatal() and
+ * the level debug are never limited. Call this before entering a sandbox.
  */
 void log_limit(void);
-/* Call it every few seconds. It logs the counts of the minutes that are over,
- * and event=held after a flood. */
+/* Log the counts of suppressed lines whose minute is over, and event=held after
+ * a flood. Call this every few seconds. */
 void log_tick(void);
-/* How many lines were held back so far. */
+/* The number of lines that were suppressed so far. */
 uint64_t log_held(void);
-/* Emit an already composed line at a level, under another program's tag
- * (forwarded child lines), whatever our level is. */
+/* Write a finished line under another program's tag, whatever the log level is.
+ * This forwards the lines of a child process. */
 void log_line(enum log_level level, const char *tag, const char *line);
 
-/* Log at error, then exit(1). Process level only, never in a library. */
+/* Log an error and exit(1). Library code must not call these. */
 void
 fatal(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
 void
 fatalx(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
 
-/*
- * Escape n bytes of src into dst (always terminated, cut at dstlen): printable
- * ASCII stays, everything else becomes \xNN-like vis(3) text. Returns dst.
- */
+/* Escape n bytes of src with vis(3) into dst, which is always terminated and is
+ * truncated at dstlen. Printable ASCII is kept. Returns dst. */
 const char *log_vis(char *dst, size_t dstlen, const void *src, size_t n);
 
 #endif

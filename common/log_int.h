@@ -18,91 +18,98 @@
  * daemon's log each "=" of the sentence becomes \075, so that a search for KEY=
  * finds only pairs.
  */
-#define LOG_LINE     1024 /* with its NUL */
-#define LOG_SENTENCE 640 /* its limit if pairs follow */
+#define LOG_LINE_MAX	 1024 /* bytes of a line, including its NUL */
+#define LOG_SENTENCE_MAX 640 /* bytes of the sentence if pairs follow */
 
 struct logline {
-	char text[LOG_LINE]; /* escaped */
-	size_t sentence; /* its length */
-	/* The strings in the sentence, without its numbers. */
-	char subject[LOG_LINE];
+	char text[LOG_LINE_MAX]; /* escaped */
+	size_t sentence; /* length of the sentence in text */
+	/* The string arguments of the sentence, which identify its subject. */
+	char subject[LOG_LINE_MAX];
 	size_t nsubject;
 };
 
-/* err is the errno at the end of the sentence, or LOGLINE_OK. asis, for the
- * operator's command, keeps "=" if no pairs follow. */
-#define LOGLINE_OK (-1)
-void logline_make(struct logline *l, int err, bool asis, const char *fmt,
+/*
+ * Format a line. The text of errno value err is appended unless err is
+ * LOGLINE_NO_ERRNO. With keep_equals, for the operator's command, "=" is not
+ * escaped if no pairs follow.
+ */
+#define LOGLINE_NO_ERRNO (-1)
+void logline_make(struct logline *l, int err, bool keep_equals, const char *fmt,
     va_list ap) __attribute__((format(printf, 4, 0)));
 
-/* Escape one character at src, if necessary. Returns the length in out, without
- * NUL; *took is the length at src. n > 0. */
-#define LOGVIS_MAX 8
-size_t
-logvis_one(char out[LOGVIS_MAX], const void *src, size_t n, size_t *took);
+/* Escape the character at src if necessary; n must not be 0. Returns the bytes
+ * written to out, without NUL, and stores the bytes consumed in *consumed. */
+#define LOG_VIS_CHAR_MAX 8
+size_t log_vis_char(
+    char out[LOG_VIS_CHAR_MAX], const void *src, size_t n, size_t *consumed);
 
 /* repeat.c */
 
 /*
- * Limits lines of the log. Lines are alike if they come from one place in the
- * source and name the same subject. The first one passes. Others like it are
- * counted for a minute, then the last of them passes with the count. Memory is
- * fixed: when made-up subjects have filled it, further lines of that place are
- * counted as if they were alike, and lines of other places still pass.
+ * Rate limiting of the log. Lines are alike if they have the same call site and
+ * subject. The first one is logged. Others like it are suppressed and counted
+ * for a minute, and then the last one is logged with the count. The table has a
+ * fixed size: when made-up subjects have filled it, further lines of that call
+ * site are counted as if they were alike, while other call sites can still log.
  *
- * Those further lines are a flood, and so are lines alike beyond REPEAT_LINES
- * in a minute. A flood has a count of its own, for programs that watch the log.
+ * Those further lines are a flood, and so are more than REPEAT_LINES_MAX alike
+ * lines in a minute. A flood has its own count, for programs that watch the
+ * log.
  */
-#define REPEAT_LINES 64 /* that pass in a minute, more or less */
-#define REPEAT_SITE  8 /* of one place, when all are taken */
-#define REPEAT_TIME  60000 /* ms */
-#define REPEAT_TEXT  320 /* what is kept of a line */
+#define REPEAT_LINES_MAX 64 /* table entries, so about the lines per minute */
+#define REPEAT_SITE_MAX	 8 /* entries of one call site in a full table */
+#define REPEAT_INTERVAL	 60000 /* ms */
+#define REPEAT_TEXT_SIZE 320 /* bytes that are kept of a suppressed line */
 
 struct repeat_line {
 	uint8_t key[8];
-	const void *site; /* NULL: free */
-	int64_t at, last; /* when it passed, and when the last like it came */
-	unsigned held; /* lines counted since then */
+	const void *site; /* call site; NULL: the entry is free */
+	int64_t at, last; /* when it was logged, and last suppressed */
+	unsigned held; /* lines suppressed since `at` */
 	int level;
 };
 
 struct repeat {
 	uint8_t secret[16];
-	uint64_t held; /* ever */
-	unsigned flood; /* lines of a flood that were not reported yet */
-	int flood_level; /* the most severe among them */
+	uint64_t held; /* lines suppressed since the start */
+	unsigned flood; /* flood lines that are not reported yet */
+	int flood_level; /* the most severe level among those lines */
 	int64_t flood_due; /* the earliest time of the next report */
-	unsigned n; /* lines that were ever used */
-	struct repeat_line line[REPEAT_LINES];
-	/* The last one held back of each: no page of it is touched before. */
-	char text[REPEAT_LINES][REPEAT_TEXT];
+	unsigned n; /* entries of `line` that were ever used */
+	struct repeat_line line[REPEAT_LINES_MAX];
+	/* The last suppressed line of each entry. It is kept apart, so that its
+	 * pages are not touched until a line is suppressed. */
+	char text[REPEAT_LINES_MAX][REPEAT_TEXT_SIZE];
 };
 
-/* A line that would be logged, or not. now: monotonic ms. */
-struct repeat_news {
+/* A line that is about to be logged. now is monotonic, in ms. */
+struct repeat_candidate {
 	int64_t now;
 	const void *site;
 	const char *subject;
 	size_t nsubject;
 	int level;
 	const char *text;
-	size_t sentence; /* its length; pairs follow */
+	size_t sentence; /* length of the sentence; pairs follow it */
 };
 
-/* Log the last of `held` lines of the last `seconds`; it came `ago` s ago. */
-typedef void repeat_say(
+/* Log `text`, the last of `held` lines suppressed in the past `seconds`. It
+ * came `ago` seconds ago. */
+typedef void repeat_report_fn(
     int level, const char *text, unsigned held, int64_t seconds, int64_t ago);
 
-/* The hash of a subject has a secret key, so that nobody can make two subjects
- * that look alike. */
+/* Subjects are hashed with a secret key, so that nobody can craft two that
+ * collide. */
 void repeat_init(struct repeat *r);
-/* May it pass? say() is called for counted lines that make room for it. */
-bool
-repeat_may(struct repeat *r, const struct repeat_news *news, repeat_say *say);
-/* Call say() for the lines whose minute is over. */
-void repeat_tick(struct repeat *r, int64_t now, repeat_say *say);
-/* The lines of a flood since the last report: 0 if there are none, or if that
- * report is less than a minute old. r->flood_level is their level. */
+/* May the line be logged? report() reports the count of an entry that is evicted
+ * for it. */
+bool repeat_allows(struct repeat *r, const struct repeat_candidate *candidate,
+    repeat_report_fn *report);
+/* Call report() for the lines whose minute is over. */
+void repeat_tick(struct repeat *r, int64_t now, repeat_report_fn *report);
+/* The number of flood lines since the last report; 0 if there are none, or if
+ * that report is less than a minute old. r->flood_level is their level. */
 unsigned repeat_flood(struct repeat *r, int64_t now);
 
 #endif

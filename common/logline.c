@@ -49,17 +49,18 @@ utf8_len(const unsigned char *p, size_t n)
 }
 
 size_t
-logvis_one(char out[LOGVIS_MAX], const void *src, size_t n, size_t *took)
+log_vis_char(
+    char out[LOG_VIS_CHAR_MAX], const void *src, size_t n, size_t *consumed)
 {
 	const unsigned char *p = src;
 
 	/* vis(3) allocates for each byte. */
-	*took = p[0] >= ' ' && p[0] <= '~' ? 1 : utf8_len(p, n);
-	if (*took != 0) {
-		memcpy(out, p, *took);
-		return *took;
+	*consumed = p[0] >= ' ' && p[0] <= '~' ? 1 : utf8_len(p, n);
+	if (*consumed != 0) {
+		memcpy(out, p, *consumed);
+		return *consumed;
 	}
-	*took = 1;
+	*consumed = 1;
 	return (
 	    size_t)(vis(out, p[0],
 			VIS_CSTYLE | VIS_OCTAL | VIS_NL | VIS_TAB | VIS_NOSLASH,
@@ -71,14 +72,14 @@ const char *
 log_vis(char *dst, size_t dstlen, const void *src, size_t n)
 {
 	const char *p = src;
-	char tmp[LOGVIS_MAX];
-	size_t i, took, put, out = 0;
+	char tmp[LOG_VIS_CHAR_MAX];
+	size_t i, consumed, put, out = 0;
 
 	for (; out < n && out + 1 < dstlen && p[out] >= ' ' && p[out] <= '~';
 	     out++)
 		dst[out] = p[out];
-	for (i = out; i < n; i += took) {
-		put = logvis_one(tmp, p + i, n - i, &took);
+	for (i = out; i < n; i += consumed) {
+		put = log_vis_char(tmp, p + i, n - i, &consumed);
 		if (out + put >= dstlen)
 			break;
 		memcpy(dst + out, tmp, put);
@@ -224,14 +225,14 @@ is_bare(const char *s)
 static size_t
 quoted(char *to, size_t size, const char *s)
 {
-	size_t n = strlen(s), i, took, put, out = 0;
-	char one[LOGVIS_MAX];
+	size_t n = strlen(s), i, consumed, put, out = 0;
+	char one[LOG_VIS_CHAR_MAX];
 
 	if (size < 3)
 		return 0;
 	to[out++] = '"';
-	for (i = 0; i < n; i += took) {
-		put = logvis_one(one, s + i, n - i, &took);
+	for (i = 0; i < n; i += consumed) {
+		put = log_vis_char(one, s + i, n - i, &consumed);
 		if (s[i] == '=')
 			put = (size_t)snprintf(one, sizeof(one), "\\075");
 		else if (s[i] == '"' || s[i] == '\\')
@@ -296,12 +297,13 @@ pairs(struct logline *l, const char *fmt, struct args *a)
 }
 
 void
-logline_make(struct logline *l, int err, bool asis, const char *fmt, va_list ap)
+logline_make(
+    struct logline *l, int err, bool keep_equals, const char *fmt, va_list ap)
 {
-	char raw[LOG_LINE], sentence[FORMAT_MAX];
+	char raw[LOG_LINE_MAX], sentence[FORMAT_MAX];
 	const char *tab = strchr(fmt, '\t');
 	struct args a;
-	size_t n, size = tab == NULL ? sizeof(l->text) : LOG_SENTENCE;
+	size_t n, size = tab == NULL ? sizeof(l->text) : LOG_SENTENCE_MAX;
 
 	if (tab != NULL) {
 		n = (size_t)(tab - fmt);
@@ -314,14 +316,14 @@ logline_make(struct logline *l, int err, bool asis, const char *fmt, va_list ap)
 	if (vsnprintf(raw, sizeof(raw), tab == NULL ? fmt : sentence, ap) < 0)
 		raw[0] = '\0';
 	n = strlen(raw);
-	if (err != LOGLINE_OK)
+	if (err != LOGLINE_NO_ERRNO)
 		snprintf(raw + n, sizeof(raw) - n, ": %s", strerror(err));
 	log_vis(l->text, size, raw, strlen(raw));
 	l->nsubject = 0;
 	pass(l, tab == NULL ? fmt : sentence, &a);
-	if (err != LOGLINE_OK)
+	if (err != LOGLINE_NO_ERRNO)
 		about(l, strerror(err), -1);
-	if (tab != NULL || !asis)
+	if (tab != NULL || !keep_equals)
 		no_pairs(l->text, size);
 	l->sentence = strlen(l->text);
 	if (tab != NULL)

@@ -16,38 +16,39 @@ repeat_init(struct repeat *r)
 }
 
 static void
-keep(char text[REPEAT_TEXT], const struct repeat_news *n)
+keep(char text[REPEAT_TEXT_SIZE], const struct repeat_candidate *n)
 {
 	/* Leave out pairs that do not fit whole. */
-	if (strlcpy(text, n->text, REPEAT_TEXT) >= REPEAT_TEXT &&
-	    n->sentence < REPEAT_TEXT)
+	if (strlcpy(text, n->text, REPEAT_TEXT_SIZE) >= REPEAT_TEXT_SIZE &&
+	    n->sentence < REPEAT_TEXT_SIZE)
 		text[n->sentence] = '\0';
 }
 
 /* Log the count, if any, and start the next minute. */
 static void
-tell(struct repeat *r, struct repeat_line *l, int64_t now, repeat_say *say)
+tell(struct repeat *r, struct repeat_line *l, int64_t now,
+    repeat_report_fn *report)
 {
 	unsigned held = l->held;
-	int64_t took = now - l->at;
+	int64_t elapsed = now - l->at;
 
 	l->at = now;
 	l->held = 0;
 	if (held > 0)
-		say(l->level, r->text[l - r->line], held, took / 1000,
+		report(l->level, r->text[l - r->line], held, elapsed / 1000,
 		    (now - l->last) / 1000);
 }
 
 void
-repeat_tick(struct repeat *r, int64_t now, repeat_say *say)
+repeat_tick(struct repeat *r, int64_t now, repeat_report_fn *report)
 {
 	struct repeat_line *l;
 
 	for (l = r->line; l < r->line + r->n; l++) {
-		if (l->site == NULL || now - l->at < REPEAT_TIME)
+		if (l->site == NULL || now - l->at < REPEAT_INTERVAL)
 			continue;
 		if (l->held > 0)
-			tell(r, l, now, say);
+			tell(r, l, now, report);
 		else
 			l->site = NULL;
 	}
@@ -61,7 +62,7 @@ repeat_flood(struct repeat *r, int64_t now)
 	if (lines == 0 || now < r->flood_due)
 		return 0;
 	r->flood = 0;
-	r->flood_due = now + REPEAT_TIME;
+	r->flood_due = now + REPEAT_INTERVAL;
 	return lines;
 }
 
@@ -86,17 +87,17 @@ victim(struct repeat *r, const void *site, bool *full)
 		if (own == NULL || l->at < own->at)
 			own = l;
 	}
-	if (r->n < REPEAT_LINES) {
+	if (r->n < REPEAT_LINES_MAX) {
 		l->site = NULL;
 		r->n++;
 		return l;
 	}
-	*full = n >= REPEAT_SITE;
+	*full = n >= REPEAT_SITE_MAX;
 	return *full ? own : oldest;
 }
 
 static bool
-hold(struct repeat *r, struct repeat_line *l, const struct repeat_news *n,
+hold(struct repeat *r, struct repeat_line *l, const struct repeat_candidate *n,
     bool flood)
 {
 	if (flood && (r->flood++ == 0 || n->level < r->flood_level))
@@ -109,24 +110,25 @@ hold(struct repeat *r, struct repeat_line *l, const struct repeat_news *n,
 }
 
 bool
-repeat_may(struct repeat *r, const struct repeat_news *n, repeat_say *say)
+repeat_allows(struct repeat *r, const struct repeat_candidate *n,
+    repeat_report_fn *report)
 {
 	uint8_t key[crypto_shorthash_BYTES];
 	struct repeat_line *l;
 	bool full = false;
 
-	repeat_tick(r, n->now, say);
+	repeat_tick(r, n->now, report);
 	crypto_shorthash(
 	    key, (const uint8_t *)n->subject, n->nsubject, r->secret);
 	for (l = r->line; l < r->line + r->n; l++)
 		if (l->site == n->site && l->level == n->level &&
 		    memcmp(l->key, key, sizeof(key)) == 0)
-			return hold(r, l, n, l->held >= REPEAT_LINES);
+			return hold(r, l, n, l->held >= REPEAT_LINES_MAX);
 	l = victim(r, n->site, &full);
 	if (full)
 		return hold(r, l, n, true);
 	if (l->site != NULL)
-		tell(r, l, n->now, say);
+		tell(r, l, n->now, report);
 	memcpy(l->key, key, sizeof(key));
 	l->site = n->site;
 	l->at = l->last = n->now;

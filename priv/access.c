@@ -69,7 +69,7 @@ is_later(
 	const struct rules *present = &e->rules[RULES_SIGNED];
 	struct admins heir = {.n = 1};
 
-	if (rules_replace(r, present, by))
+	if (rules_may_replace(r, present, by))
 		return true;
 	memcpy(heir.key[0], present->head->signer, ADMIN_KEY_LEN);
 	ledger_follow(&e->ledger, &heir);

@@ -55,7 +55,7 @@ resolv_get(struct ipaddr *out, size_t max, size_t *count)
 
 	if (dirfd_etc == -1) /* the sandbox would kill the call */
 		return;
-	fd = openat(dirfd_etc, "resolv.conf", RESOLV_O);
+	fd = openat(dirfd_etc, "resolv.conf", RESOLV_OPEN_FLAGS);
 	if (fd == -1 && (errno == EACCES || errno == EPERM)) {
 		if (!said)
 			log_warn(

@@ -109,7 +109,8 @@ retire(struct ledger *l, const struct record *r)
 	if (h->nretired == SUCCESSIONS_MAX)
 		return -ENOSPC;
 	/* Root's commands do not trust this process: see common/signed/ledger_open.c. */
-	(void)file_patch(l->fd, r, sizeof(*r), LEDGER_PROOF(h->nretired));
+	(void)file_patch(
+	    l->fd, r, sizeof(*r), LEDGER_SUCCESSION_OFFSET(h->nretired));
 	memcpy(h->retired[h->nretired].key, r->sig.signer, ADMIN_KEY_LEN);
 	memcpy(h->retired[h->nretired++].successor, r->subject.signing,
 	    ADMIN_KEY_LEN);
@@ -136,7 +137,7 @@ trust_note(struct policy_env *e, const struct record *r, const char *own_name)
 	if (kind == RECORD_SUCCESSION)
 		err = retire(l, r);
 	else if (kind != RECORD_TICKET && kind != RECORD_UPGRADE)
-		err = ledger_note(l, &by, r);
+		err = ledger_store(l, &by, r);
 	if (err == 0 && memcmp(&before, &l->head, sizeof(before)) != 0)
 		err = ledger_save_head(l);
 	return err;

@@ -1,3 +1,8 @@
+/*
+ * The data that crosses from one process to another, in the order of a start:
+ * the options (struct conf), the handover to wesher-priv, the setup of
+ * wesher-hosts, and the records between wesher-priv and the gossip process.
+ */
 #ifndef COMMON_BOUNDARY_BOUNDARY_H
 #define COMMON_BOUNDARY_BOUNDARY_H
 
@@ -15,40 +20,44 @@
 #include "common/values/values.h"
 
 /*
- * The operator's options. `wesher` writes them into a sealed memfd for the gossip
- * process; wesher-priv gets its part, without the key, in struct policy.
+ * The operator's options. `wesher` writes them into a sealed memfd for the
+ * gossip process. wesher-priv gets its share, without any key, as struct
+ * policy.
  */
-#define CLUSTER_KEY_LEN	 32
-#define CONF_KEYS	 4
-#define CONF_JOIN	 64
-#define CONF_JOINLEN	 270 /* 253 of a name, brackets, :65535, NUL */
-#define CONF_USERLEN	 64
-#define CONF_KEYFILE	 128
-#define CONF_DOMAINS	 512 /* their text */
-#define CONF_RELAY_PORTS 1000
-#define CONF_TRUSTED	 16
-#define PSK_LEN		 32
-#define CONF_METRICS	 113 /* unix: and the path of a socket, NUL */
+#define CLUSTER_KEY_LEN	   32
+#define CONF_KEYS	   4 /* cluster keys that can be given at once */
+#define CONF_JOIN	   64 /* hosts in --join */
+#define CONF_JOINLEN	   270 /* 253 for a name, brackets, :65535, NUL */
+#define CONF_USERLEN	   64
+#define CONF_KEY_FILE_SIZE 128
+#define CONF_DOMAINS	   512 /* bytes of the --hosts-domain list */
+#define CONF_RELAY_PORTS   1000
+#define TRUSTED_IFACES_MAX 16 /* interfaces in --trust-iface */
+#define PSK_LEN		   32
+#define CONF_METRICS	   113 /* "unix:", the path of a socket, NUL */
 
 #define DEF_CLUSTER_PORT   7946
 #define DEF_WIREGUARD_PORT 51820
 #define DEF_OVERLAY_NET	   "10.0.0.0/8"
 #define DEF_INTERFACE	   "wgoverlay"
-#define MTU_MAX		   1420 /* that the route decides */
+#define MTU_MAX		   1420 /* upper bound of an automatic MTU */
 #define DEF_RELAY_RATE	   100 /* Mbit/s */
-#define DEF_HOLD_DOWN	   600
-#define DEF_FORGET	   (72 * 3600)
+#define DEF_HOLD_DOWN	   600 /* seconds */
+#define DEF_FORGET	   (72 * 3600) /* seconds */
 #define DEF_USER	   "_wesher"
 #define DEF_ADMIN_DIR	   "/etc/wesher"
 #define DEF_ADMIN_FILE	   DEF_ADMIN_DIR "/admin.key"
 
 struct conf_relay {
-	uint16_t first, last; /* its ports; 0: relay nothing */
-	uint32_t rate; /* Mbit/s of all pairs */
+	uint16_t first, last; /* port range; 0: this host is no relay */
+	uint32_t rate; /* Mbit/s, for all relayed traffic together */
 };
 
-/* The TCP ports that the gossip process connects to, each once: the cluster port,
- * those of --join, then the saved ones of earlier starts while there is room. */
+/*
+ * The TCP ports that the gossip process may connect to, without duplicates: the
+ * cluster port, the ports of --join, then saved ports of earlier starts while
+ * there is room.
+ */
 #define CONF_PORTS	 (CONF_JOIN + 1)
 #define CONF_SAVED_PORTS 8
 struct conf_ports {
@@ -57,24 +66,28 @@ struct conf_ports {
 
 /* What a host needs to be a member, besides the cluster key. */
 enum conf_admission {
-	ADMISSION_OFF, /* nothing */
-	ADMISSION_WARN, /* the same, but tell who lacks a signature */
+	ADMISSION_OFF, /* no signature */
+	ADMISSION_WARN, /* no signature, but report members without one */
 	ADMISSION_REQUIRE /* the administrator's signature */
 };
 
-/* What a new host has to prove that it was invited: wesher-protocol(7). */
+/* What a new host needs to prove that it was invited: wesher-protocol(7). */
 #define CONF_SECRET 16
 #define INVITED_MAC 32
 struct conf_invitation {
 	bool is_set;
-	bool is_new; /* no earlier start had this invitation */
-	uint8_t secret[CONF_SECRET]; /* the gossip process gets zeros */
-	uint8_t seed[32]; /* of the signing key that this host asks with */
-	uint8_t proof[INVITED_MAC]; /* for its name and both of its keys */
-	char by[256]; /* the member that waits for it; "": it is a ticket */
-	char name[256]; /* of the invited host; "": not known */
-	/* The administrator's record of a ticket, and what root has signed with the
-	 * ticket's key. Both are RECORD_NONE for an invitation of one host. */
+	bool is_new; /* no earlier start has used this invitation */
+	uint8_t secret[CONF_SECRET]; /* zeroed for the gossip process */
+	/* Seed of the signing key for the enrolment request. */
+	uint8_t seed[32];
+	uint8_t proof[INVITED_MAC]; /* MAC of the host's name and public keys */
+	char by[256]; /* name of the inviting member; "" for a ticket */
+	char name[256]; /* name of the invited host; "": unknown */
+	/*
+	 * For a ticket: the administrator's record of the ticket, and the
+	 * admission that root has signed with the ticket's key. Both are
+	 * RECORD_NONE in an invitation for a single host.
+	 */
 	struct record ticket, admission;
 };
 
@@ -87,9 +100,9 @@ struct conf {
 	bool keep_interface;
 	bool no_etc_hosts;
 	bool allow_static;
-	bool exclusive_net; /* only members are in overlay */
+	bool exclusive_net; /* only members have overlay addresses */
 	bool debug; /* -d */
-	bool foreground; /* -d or a supervisor */
+	bool foreground; /* -d was given, or a supervisor started wesher */
 	bool show_key; /* stdout is a terminal: print a generated key */
 	int log_level; /* enum log_level */
 	struct ipaddr bind_addr; /* len 0: wildcard */
@@ -102,28 +115,30 @@ struct conf {
 	uint16_t saved_ports[CONF_SAVED_PORTS]; /* 0: none */
 	struct conf_relay relay;
 	uint32_t admission; /* enum conf_admission */
-	bool admission_is_given; /* by --admission */
+	bool admission_is_given; /* --admission was set explicitly */
 	struct admins admins;
-	/* Of root's ledger, or of the invitation. The id is zeros if neither has one. */
+	/* The mesh id from root's ledger or the invitation; zeros: unknown. */
 	uint8_t mesh[MESH_ID_LEN];
-	bool v1_ended;
+	bool v1_ended; /* version 1 signatures are not accepted */
 	struct conf_invitation invitation;
 	uint32_t mtu; /* 0: auto */
 	uint32_t keepalive;
 	uint32_t hold_down; /* seconds */
 	uint32_t forget_after; /* seconds */
 	char user[CONF_USERLEN];
-	char key_file[CONF_KEYFILE]; /* for a warning; "": no file */
-	char hosts_domains[CONF_DOMAINS]; /* D[,D]..., no other's get lines */
-	char metrics[CONF_METRICS]; /* as check_metrics() wants it; "": none */
-	uint32_t required_rules; /* the least version; 0: none */
-	uint32_t
-	    rules_len; /* of the signed document that follows this struct */
+	char key_file[CONF_KEY_FILE_SIZE]; /* named in a warning; "": no file */
+	/* --hosts-domain: DOMAIN[,DOMAIN]... */
+	char hosts_domains[CONF_DOMAINS];
+	char metrics[CONF_METRICS]; /* see check_metrics(); "": none */
+	uint32_t required_rules; /* minimum version of signed rules; 0: none */
+	uint32_t rules_len; /* bytes of signed rules after this struct */
 	bool has_local_rules;
-	char trusted[CONF_TRUSTED][IFNAMSIZ]; /* of --trust-iface; "": unused */
-	uint32_t psk_id; /* names the secret of --psk-file; 0: none */
+	/* The interfaces of --trust-iface; "": unused. */
+	char trusted[TRUSTED_IFACES_MAX][IFNAMSIZ];
+	uint32_t psk_id; /* identifies the secret of --psk-file; 0: none */
 	bool requires_psk;
-	/* These two are large and last: see conf_take(). */
+	/* The last two fields are large, and the gossip process copies only
+	 * their used part. */
 	struct ranges ranges;
 	/* HOST, HOST:PORT, [v6]:PORT. */
 	char join[CONF_JOIN][CONF_JOINLEN];
@@ -138,98 +153,101 @@ struct conf {
 #define PRIV_PROGRAM	 "wesher-priv"
 #define HANDOVER_ADVICE	 "wesher(8) of the same release starts this program"
 
-/* The options that wesher-priv needs. They never change. */
+/* The options that wesher-priv needs. They do not change while it runs. */
 struct policy {
 	char interface[IFNAMSIZ];
 	struct ipnet overlay;
 	struct ipaddr overlay_addr; /* len 0: derived from the host name */
 	uint16_t cluster_port, wireguard_port;
 	struct port_range relay; /* the ports of the relay process */
-	uint16_t fallback_port; /* of the carrier process; 0: there is none */
+	uint16_t fallback_port; /* UDP port of the TCP fallback; 0: none */
 	struct conf_ports connect;
 	uint32_t mtu; /* 0: follow the default route */
 	uint32_t keepalive;
-	uint32_t forget_after; /* s; how long a vacant address is unreachable */
+	uint32_t forget_after; /* seconds that a vacant address stays blocked */
 	struct ipaddr bind_addr; /* len 0: wildcard */
-	struct ipaddr advertise_addr; /* len 0: a found one */
+	struct ipaddr advertise_addr; /* len 0: detected automatically */
 	char bind_iface[IFNAMSIZ];
-	struct admins admins; /* who admits peers; n 0: nobody has to */
-	bool only_warn; /* only expelled names need an admission */
+	struct admins admins; /* keys that admit peers; n 0: admission is off */
+	bool only_warn; /* --admission warn: only expelled names need one */
 	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
 	bool keep_interface, no_etc_hosts, foreground, allow_static;
-	bool init; /* the start has made a new WireGuard key */
-	bool exclusive_net; /* only members have addresses in overlay */
+	bool init; /* this start has made a new WireGuard key */
+	bool exclusive_net; /* only members have overlay addresses */
 	int log_level; /* enum log_level */
-	uint32_t required_rules; /* closed until they have this version; or 0 */
+	/* Default deny until the signed rules have at least this version; 0: no
+	 * minimum. */
+	uint32_t required_rules;
 	bool requires_psk;
 	struct ranges ranges;
 };
 
 #define HANDOVER_WATCHED 8
 
-/* All of these are open. Those that a start does not need are /dev/null. */
+/* The descriptors that wesher-priv inherits. All are open; those that a start
+ * does not need are /dev/null. */
 enum handover_fd {
-	HANDOVER_FD_STRUCT = 3, /* a file: struct handover, then its parts */
+	HANDOVER_FD_STRUCT = 3, /* file: struct handover, then its parts */
 	HANDOVER_FD_BOUNDARY,
 	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
 	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
 	HANDOVER_FD_LOCK, /* the locked pid file */
 	HANDOVER_FD_NULL, /* always /dev/null */
-	HANDOVER_FD_FRONT, /* a pipe for which the front process waits */
+	HANDOVER_FD_FRONT, /* pipe on which the front process waits */
 	HANDOVER_FD_SYSLOG, /* a datagram socket, not connected yet */
 	HANDOVER_FD_NOTIFY, /* connected to NOTIFY_SOCKET */
 	HANDOVER_FD_HOSTS, /* the socket to wesher-hosts */
 	HANDOVER_FD_RESOLV, /* the directory of resolv.conf */
-	HANDOVER_FD_LANDLOCK, /* the ruleset */
+	HANDOVER_FD_LANDLOCK, /* the Landlock ruleset */
 	HANDOVER_FD_UAPI, /* connected to a userspace WireGuard */
 	HANDOVER_FD_RULES, /* the file of the signed access rules */
 	HANDOVER_FD_KEY, /* the file of the WireGuard key */
 	HANDOVER_FD_LEDGER,
 	HANDOVER_FD_EXPELLED,
 	HANDOVER_FD_NAMES, /* the table file of wesher-hosts */
-	HANDOVER_FD_RESOLV_FILE, /* in case only root may open it */
+	HANDOVER_FD_RESOLV_FILE, /* resolv.conf, if only root can open it */
 	HANDOVER_FD_WATCHED, /* O_PATH, one for each watched file */
 	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED
 };
 
 /* The only flags with which the filter lets wesher-priv open resolv.conf. */
-#define RESOLV_O (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+#define RESOLV_OPEN_FLAGS (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
 
-/* A file whose change SIGHUP reports. */
+/* A file that wesher-priv reports on SIGHUP if it has changed. */
 struct handover_watched {
 	char path[256]; /* "": none */
-	/* A restart waits for members to learn a new name or key. */
+	/* A change of the file gives this host a new name or key, so a restart
+	 * interrupts the tunnels. */
 	bool rekeys;
 };
 
-/* What follows the struct. Each length is a multiple of 4. */
+/* The parts that follow struct handover. Each length is a multiple of 4. */
 enum handover_part {
 	HANDOVER_SIGNED_RULES,
 	HANDOVER_LOCAL_RULES,
 	/* Netlink messages for the nftables table. */
-	HANDOVER_ROUTE_CHAINS,
-	HANDOVER_RULE_CHAINS,
+	HANDOVER_FORWARDING_CHAINS,
+	HANDOVER_FILTER_CHAINS,
 	HANDOVER_PARTS
 };
 
 struct handover {
 	uint32_t version, size; /* HANDOVER_VERSION, sizeof(struct handover) */
 	struct policy pol;
-	/* The gossip process, which waits for HELLO, or 0 for --remove. */
+	/* The gossip process, which is waiting for HELLO; 0 for --remove. */
 	pid_t child;
-	uid_t user; /* of that process */
+	uid_t user; /* user of the gossip process */
 	uint32_t given; /* a bit for each descriptor that is not /dev/null */
 	struct handover_watched watched[HANDOVER_WATCHED];
 	struct confinement sandbox;
-	uint8_t layers; /* the PRIV_LAYER_* that it has, once it is confined */
+	uint8_t layers; /* PRIV_LAYER_* of wesher-priv's sandbox */
 	bool made_link; /* the command has started a userspace WireGuard */
 	uint8_t psk[PSK_LEN]; /* the secret of --psk-file, or zeros */
-	bool free_slot; /* in HANDOVER_FD_RULES */
-	uint32_t
-	    at[HANDOVER_PARTS + 1]; /* the offsets of the parts, and the end */
+	bool free_slot; /* unused slot (0 or 1) of HANDOVER_FD_RULES */
+	uint32_t at[HANDOVER_PARTS + 1]; /* offset of each part, then the end */
 };
 
-/* The descriptor, or -1 if this start does not have it. */
+/* Returns fd, or -1 if this start has only /dev/null there. */
 static inline int
 handover_fd(const struct handover *h, enum handover_fd fd)
 {
@@ -237,26 +255,27 @@ handover_fd(const struct handover *h, enum handover_fd fd)
 }
 
 /*
- * What wesher-hosts gets, see wesher-hosts(8). The first record on its socket is the
- * command's struct hosts_setup. Each later one is wesher-priv's: a uint32_t, the number
- * of rows in the table file. A struct hosts_answer follows it.
+ * The descriptors of wesher-hosts(8). The first record on its socket is the
+ * struct hosts_setup from the command. Each later record comes from wesher-priv
+ * and is a uint32_t, the number of rows in the table file. wesher-hosts replies
+ * with a struct hosts_answer.
  */
 enum hosts_fd {
 	HOSTS_FD_SOCKET = 3,
-	HOSTS_FD_TABLE, /* a file in memory, so that no request can block */
+	HOSTS_FD_TABLE, /* a memfd, so that no request can block */
 	HOSTS_FD_DIR, /* the directory of the hosts file */
 	HOSTS_FD_LOCK,
-	HOSTS_FD_LANDLOCK, /* the ruleset */
+	HOSTS_FD_LANDLOCK, /* the Landlock ruleset */
 	HOSTS_FD_END
 };
 
 #define HOSTS_VERSION 1
 struct hosts_setup {
 	uint32_t version;
-	char file[NAME_MAX + 1]; /* in HOSTS_FD_DIR */
+	char file[NAME_MAX + 1]; /* name of the hosts file in HOSTS_FD_DIR */
 	char interface[IFNAMSIZ];
 	char own_name[NAME_MAX_LEN + 1];
-	char domains[CONF_DOMAINS]; /* of --hosts-domain */
+	char domains[CONF_DOMAINS]; /* the --hosts-domain list */
 	struct ipnet overlay;
 	struct confinement sandbox;
 };
@@ -271,26 +290,26 @@ struct hosts_row {
 };
 
 struct hosts_answer {
-	/* 1: written; 0: nothing had to change; or -errno with the file intact. -EAGAIN:
-	 * a different mesh is writing; -EBADMSG: a row is not allowed. */
+	/* 1: written; 0: no change was needed; or -errno, with the file intact.
+	 * -EAGAIN: a different mesh is writing; -EBADMSG: a row is invalid. */
 	int32_t result;
-	uint32_t former_uid,
-	    former_gid; /* not both 0: the file became root's */
+	/* The previous owner, if the file has become root's; otherwise both are
+	 * 0. */
+	uint32_t former_uid, former_gid;
 };
 
-/* privmsg.c */
-
 /*
- * The records between wesher-priv and the gossip process. Each is one of these
- * structs, whole, in the machine's byte order; bytes called pad are zero. THE
- * BOUNDARY in wesher-priv(8) says what each record does.
+ * The records between wesher-priv and the gossip process (privmsg.c). Each
+ * record is exactly one of these structs, in the machine's byte order, with
+ * zeros in the fields called pad. THE BOUNDARY in wesher-priv(8) says what each
+ * record does.
  */
 #define PRIV_VERSION 18
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
- * union priv_msg. Up to PRIV_REQUEST_MAX they go to wesher-priv, the others to
- * the gossip process.
+ * union priv_msg. Numbers up to PRIV_REQUEST_MAX are requests to wesher-priv;
+ * the others go to the gossip process.
  */
 #define PRIV_RECORDS(R)               \
 	R(READY, 1, 8, bare)          \
@@ -323,7 +342,7 @@ enum priv_type { PRIV_RECORDS(PRIV_NUMBER) };
 struct priv_hdr {
 	uint16_t type;
 	uint16_t pad;
-	uint32_t seq; /* number of the request, also in its answer */
+	uint32_t seq; /* number of the request, repeated in its answer */
 };
 
 struct priv_ip {
@@ -346,14 +365,12 @@ struct priv_bare {
 struct priv_self {
 	struct priv_hdr h;
 	uint8_t attempt;
-	uint8_t own_port; /* 1: WireGuard gets priv_own_port(), 0: no */
+	uint8_t own_port; /* 1: WireGuard listens on priv_own_port() */
 	uint8_t pad[2];
 };
 
-/*
- * Two hosts behind one router need different ports, or it changes one of them.
- * The ports are above those that Linux gives to other sockets.
- */
+/* Two hosts behind one NAT router need different WireGuard ports, or the router
+ * rewrites one of them. The range lies above Linux's ephemeral ports. */
 #define PRIV_OWN_PORT_FIRST 61000
 #define PRIV_OWN_PORT_COUNT 4500
 
@@ -364,31 +381,33 @@ priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
 			  (pubkey[0] << 8 | pubkey[1]) % PRIV_OWN_PORT_COUNT);
 }
 
-#define PRIV_PEER_HOSTS	    0x01 /* a hosts line is wanted */
+#define PRIV_PEER_HOSTS	    0x01 /* add an /etc/hosts entry */
 #define PRIV_PEER_PASSIVE   0x02 /* the other end begins the handshake */
-#define PRIV_PEER_KEEPALIVE 0x04 /* keep the mapping of a router */
-#define PRIV_PEER_RENEW	    0x08 /* set the endpoint, even if it is the same */
-/* It has no wesher, and signing_key is the WireGuard key of its gateway. */
+#define PRIV_PEER_KEEPALIVE 0x04 /* keep the NAT mapping alive */
+#define PRIV_PEER_RENEW	    0x08 /* set the endpoint even if unchanged */
+/* The peer is a device without wesher; signing_key is the WireGuard key of its
+ * gateway. */
 #define PRIV_PEER_DEVICE 0x10
-#define PRIV_PEER_PSK	 0x20 /* it has the same --psk-file */
-/* Some routers forget a mapping after 20 s. */
+#define PRIV_PEER_PSK	 0x20 /* the peer has the same --psk-file */
+/* Keepalive interval in seconds. Some NAT routers drop a mapping after 20 s. */
 #define PRIV_KEEPALIVE 15
 
 struct priv_peer_set {
 	struct priv_hdr h;
 	uint8_t namelen;
-	uint8_t attempt; /* 0 without an extension: wesher-protocol(7) */
+	/* Which candidate overlay address: wesher-protocol(7). */
+	uint8_t attempt;
 	uint8_t flags;
 	uint8_t pad;
 	char name[256]; /* namelen bytes, then zeros */
 	struct priv_ip addr; /* static address, or zeros */
 	uint8_t key[WG_KEY_LEN];
-	/* the key that this one replaces, or zeros; the key itself: end its
-	 * session */
+	/* The key that `key` replaces, or zeros. If it equals `key`, the peer's
+	 * session is ended. */
 	uint8_t oldkey[WG_KEY_LEN];
 	struct priv_ep endpoint;
 	uint8_t signing_key[SIGNING_KEY_LEN];
-	struct chain chain; /* that admits the name and both keys; or zeros */
+	struct chain chain; /* admits the name and both keys; or zeros */
 };
 
 struct priv_peer_del {
@@ -403,13 +422,13 @@ struct priv_alive {
 
 struct priv_vacant {
 	struct priv_hdr h;
-	uint32_t seconds; /* that its route stays; 0: remove it */
-	struct priv_ip addr; /* an overlay address that a member had */
+	uint32_t seconds; /* lifetime of the unreachable route; 0: remove it */
+	struct priv_ip addr; /* overlay address of a former peer */
 };
 
 struct priv_expel {
 	struct priv_hdr h;
-	struct admission by; /* of the name, with identity_none */
+	struct admission by; /* signs the name with identity_none */
 	uint8_t namelen;
 	uint8_t pad[3];
 	char name[256]; /* namelen bytes, then zeros */
@@ -425,7 +444,8 @@ struct priv_punch {
 	struct priv_ep endpoint;
 };
 
-/* ROUTE gives a prefix to a peer. KEPT tells one that an adopted peer has. */
+/* ROUTE assigns a prefix to a peer. KEPT reports a prefix of an adopted
+ * peer. */
 struct priv_route {
 	struct priv_hdr h;
 	struct priv_ip addr;
@@ -433,7 +453,7 @@ struct priv_route {
 	uint8_t key[WG_KEY_LEN]; /* zeros: remove the prefix */
 };
 
-/* A part of a document of access rules. The last one is not full. */
+/* A part of a document of access rules. A part that is not full is the last. */
 struct priv_rules_part {
 	struct priv_hdr h;
 	uint32_t offset, len;
@@ -448,11 +468,11 @@ struct priv_filter {
 
 /* The state of the filter. Each change is reported by a RESULT of FILTER with seq 0,
  * whose error is that of the nftables table. */
-#define PRIV_FILTER_KNOWS  0x01 /* this host knows that signed rules exist */
+#define PRIV_FILTER_KNOWS  0x01 /* signed rules are known to exist */
 #define PRIV_FILTER_DENIES 0x02 /* only replies, ping and gossip come in */
-#define PRIV_FILTER_CUT	   0x04 /* there is no table, and so no tunnel */
+#define PRIV_FILTER_CUT	   0x04 /* no nftables table, so no tunnels */
 
-#define PRIV_HELLO_USERSPACE 0x01 /* WireGuard is not the kernel's */
+#define PRIV_HELLO_USERSPACE 0x01 /* WireGuard runs in user space */
 
 struct priv_hello {
 	struct priv_hdr h;
@@ -463,7 +483,7 @@ struct priv_hello {
 	uint8_t key[WG_KEY_LEN]; /* public key of this host */
 	uint16_t wgport;
 	uint8_t flags;
-	uint8_t namelen; /* name of this host */
+	uint8_t namelen; /* length of this host's name */
 	char name[256];
 };
 
@@ -479,51 +499,52 @@ enum {
 
 struct priv_net {
 	struct priv_hdr h;
-	uint16_t naddr; /* addresses of this host, without loopback and
-			 * overlay */
-	uint16_t wgport; /* that WireGuard has, or is about to get */
-	uint32_t ifindex; /* of the interface, which may be a new one */
+	/* Number of this host's addresses in addr, except loopback and overlay
+	 * addresses. */
+	uint16_t naddr;
+	uint16_t wgport; /* WireGuard's port, or the one it is about to get */
+	uint32_t ifindex; /* changes if the interface is created again */
 	uint8_t layers; /* PRIV_LAYER_* */
-	uint8_t landlock; /* its ABI, or 0 */
-	/* so many of addr are on the interfaces of the default routes */
+	uint8_t landlock; /* the kernel's Landlock ABI, or 0 */
+	/* The first nuplink addresses are on interfaces with a default
+	 * route. */
 	uint16_t nuplink;
-	/* so many follow the naddr ones: packets to them are still answered */
+	/* Number of deprecated addresses, which follow the first naddr. Packets
+	 * to them are still answered. */
 	uint16_t ndeprecated;
 	uint8_t wide_lan; /* 1: a LAN contains the whole overlay network */
 	uint8_t hosts_fails; /* 1: /etc/hosts is not kept up to date */
-	uint32_t bind_ifindex; /* of --bind-iface; 0: it does not exist */
+	uint32_t bind_ifindex; /* index of --bind-iface; 0: it is missing */
 	struct priv_ip addr[PRIV_NET_ADDRS];
 	struct priv_ip def4, def6; /* source addresses of the default routes */
 	uint32_t forwards; /* 1: forwarding is on in the overlay's family */
-	uint8_t is_local
-	    [RANGES_MAX]; /* a LAN of this host 1: is that range, 2: is wider */
+	/* For each accepted prefix: 1 if a LAN of this host equals it, 2 if a
+	 * LAN is wider and contains it. */
+	uint8_t is_local[RANGES_MAX];
 };
 
 struct priv_result {
 	struct priv_hdr h; /* seq of the request */
-	uint16_t request; /* its type */
+	uint16_t request; /* type of the request */
 	uint16_t filter; /* FILTER: PRIV_FILTER_* */
 	int32_t error; /* 0 or an errno */
 	uint8_t key[WG_KEY_LEN]; /* PEER_SET, PEER_DEL, REKEY */
 	struct priv_ip addr; /* SELF, PEER_SET */
 };
 
-#define PRIV_STAT_ADOPTED 0x01 /* not set since the start */
-#define PRIV_STAT_LAST \
-	0x02 /* the last one; with a zero key: there is no
-			        * peer */
-#define PRIV_STAT_PSK 0x04 /* WireGuard has the preshared key */
+#define PRIV_STAT_ADOPTED 0x01 /* no PEER_SET since the start */
+#define PRIV_STAT_LAST	  0x02 /* ends the list; zero key: no peers */
+#define PRIV_STAT_PSK	  0x04 /* WireGuard has the preshared key */
 
 struct priv_stat {
 	struct priv_hdr h; /* seq of the STATS, or 0 for an adopted peer */
 	uint8_t key[WG_KEY_LEN];
 	struct priv_ep endpoint;
-	struct priv_ip addr; /* its allowed IP, or none */
-	uint32_t flags; /* here, so that there is no padding */
+	struct priv_ip addr; /* the peer's allowed IP, or none */
+	uint32_t flags; /* PRIV_STAT_*; placed here to avoid padding */
 	int64_t handshake; /* seconds since 1970, or 0 */
 	uint64_t rx, tx; /* bytes */
-	uint64_t
-	    blocked; /* the packets that the access rules have dropped in all */
+	uint64_t blocked; /* total packets dropped by the access rules */
 };
 
 union priv_msg {
@@ -546,7 +567,7 @@ union priv_msg {
 	struct priv_stat stat;
 };
 
-/* Descriptors of the gossip process; /dev/null where there is nothing. */
+/* The descriptors of the gossip process. Unused ones are /dev/null. */
 enum priv_fd {
 	PRIV_FD_BOUNDARY = 3,
 	PRIV_FD_CONF = 4,
@@ -556,25 +577,26 @@ enum priv_fd {
 	PRIV_FD_METRICS = 8,
 	PRIV_FD_LOG = 9,
 	PRIV_FD_GO_STATE = 10,
-	PRIV_FD_FALLBACK = 11, /* UDP on loopback, for the carrier process */
+	PRIV_FD_FALLBACK = 11, /* loopback UDP socket of the TCP fallback */
 	PRIV_FD_NEXT
 };
 
 /* Seconds, see Limits in wesher-priv(8). */
-#define PRIV_ALIVE_INTERVAL 11 /* two probes fit in */
+#define PRIV_ALIVE_INTERVAL 11 /* long enough for two probes */
 #define PRIV_SILENCE_MAX    30
 #define PRIV_LEAVE_MAX	    10
 
-/* from_ returns false if the form is wrong. */
+/* Convert to and from the form in records. The bool is false for malformed
+ * input. */
 void priv_ip_to(struct priv_ip *out, const struct ipaddr *in);
 bool priv_ip_from(struct ipaddr *out, const struct priv_ip *in);
 void priv_ep_to(struct priv_ep *out, const struct ipport *in);
 bool priv_ep_from(struct ipport *out, const struct priv_ep *in);
 bool priv_route_net(struct ipnet *out, const struct priv_route *in);
 
-/* "PEER_SET"; "?" for an unknown type. */
+/* The name of a record type, such as "PEER_SET"; "?" for an unknown type. */
 const char *priv_type_name(unsigned type);
-/* 0 for an unknown type. */
+/* The size of a record type in bytes; 0 for an unknown type. */
 size_t priv_type_size(unsigned type);
 /*
  * The error of a RESULT in words, for the log and `wesher status`.

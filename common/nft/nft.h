@@ -12,22 +12,24 @@
 #include "common/values/values.h"
 
 /*
- * Writes the netlink messages for one nftables table of the family inet into memory.
- * A part is complete after each call, so a message or a rule needs no end. All
- * expressions work on register 1.
+ * Builds the netlink messages for one nftables table of the family inet in
+ * memory. The lengths are correct after each call, so no function is needed to
+ * end a message or a rule. All expressions work on register 1.
  */
 #define NFT_TABLE_PREFIX "wesher-"
 /* wesher-priv fills this chain, since only it knows this host's port and address. */
 #define NFT_OWN_CHAIN "own"
-/* The command writes these for the access rules: see launch/filter_chains.c. */
+/* The command writes these chains for the access rules: see
+ * wesher/launch/filter_chains.c. */
 #define NFT_SELF_CHAIN	  "self"
 #define NFT_ANSWERS_CHAIN "answers"
 #define NFT_EXEMPT_CHAIN  "exempt"
 #define NFT_PING_CHAIN	  "ping"
 #define NFT_TRANSIT_CHAIN "transit"
-#define NFT_BLOCKED	  "blocked" /* a chain, and its counter */
+#define NFT_BLOCKED	  "blocked" /* both a chain and its counter */
 
-/* The sets of one batch need different ids, and the command has used some up to this. */
+/* The sets of one batch need distinct ids. The command's sets have ids up to
+ * this one, and wesher-priv's start above it. */
 #define NFT_FIXED_SETS_MAX 1000
 
 #define NFT_DEPTH_MAX 6
@@ -36,7 +38,8 @@ struct nft {
 	uint8_t *b; /* malloc'ed */
 	size_t len, cap;
 	bool failed; /* out of memory */
-	size_t open[NFT_DEPTH_MAX]; /* the message, then its open attributes */
+	/* Offsets of the message and its open nests. */
+	size_t open[NFT_DEPTH_MAX];
 	unsigned depth;
 	uint32_t set; /* the id of the last set */
 };
@@ -44,15 +47,16 @@ struct nft {
 void nft_init(struct nft *n, const char *interface);
 /* Append whole messages. */
 void nft_append(struct nft *n, const void *messages, size_t len);
-/* type is NFT_MSG_*, or the beginning or the end of a batch. */
+/* Begin a message. type is NFT_MSG_*, NFNL_MSG_BATCH_BEGIN or _END. */
 void nft_message(struct nft *n, uint16_t type, uint16_t flags);
 void nft_attr(struct nft *n, uint16_t type, const void *p, size_t len);
 void nft_u32(struct nft *n, uint16_t type, uint32_t value);
 void nft_str(struct nft *n, uint16_t type, const char *s);
-/* An attribute that wraps a value. */
+/* Append an attribute that nests an NFTA_DATA_VALUE. */
 void nft_data(struct nft *n, uint16_t type, const void *p, size_t len);
 
-/* type is "filter" or "nat"; or NULL for a chain without a hook. */
+/* Add a chain. type is "filter" or "nat", or NULL for a chain without a
+ * hook. */
 void nft_chain(struct nft *n, const char *name, const char *type, uint32_t hook,
     int32_t priority);
 
@@ -63,15 +67,16 @@ void nft_element(struct nft *n, const struct ipaddr *a, uint32_t flags);
 void nft_rule(struct nft *n, const char *chain);
 /* Begin an expression; its attributes follow. */
 void nft_expr(struct nft *n, const char *name);
-/* Load a key of "meta", "ct" or "rt". */
+/* Load a key of the expression `from`: "meta", "ct" or "rt". */
 void nft_load(struct nft *n, const char *from, uint32_t key);
 void nft_payload(struct nft *n, uint32_t base, uint32_t offset, uint32_t len);
-/* Load the source or the destination, in packets of that family. */
+/* Match the family of addrlen, and load the source or destination address. */
 void nft_load_addr(struct nft *n, uint8_t addrlen, bool destination);
 void nft_cmp(struct nft *n, uint32_t op, const void *p, size_t len);
-/* Is it in the last set? flags is 0 or NFT_LOOKUP_F_INV. */
+/* Match if the register is in the latest set. flags is 0 or
+ * NFT_LOOKUP_F_INV. */
 void nft_lookup(struct nft *n, uint32_t flags);
-/* Match a key of one byte. */
+/* Load a key of one byte as nft_load() does, and match the value. */
 void nft_match(struct nft *n, const char *from, uint32_t key, uint8_t value);
 void nft_match_port(
     struct nft *n, uint8_t proto, bool destination, struct port_range ports);

@@ -45,7 +45,7 @@ caps_set(uint64_t caps)
 }
 
 int
-caps_pass_on(uint64_t present, uint64_t passed)
+caps_set_ambient(uint64_t present, uint64_t passed)
 {
 	int cap, r = set(present, passed);
 
@@ -65,7 +65,7 @@ may_setpcap(void)
 }
 
 int
-caps_bound(uint64_t keep)
+caps_reduce_bounding_set(uint64_t keep)
 {
 	int cap, have;
 
@@ -83,7 +83,7 @@ caps_bound(uint64_t keep)
 }
 
 int
-caps_lock(void)
+caps_lock_securebits(void)
 {
 	const unsigned long lock =
 	    SECBIT_NOROOT | SECBIT_NOROOT_LOCKED | SECBIT_NO_SETUID_FIXUP |

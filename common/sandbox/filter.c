@@ -127,13 +127,13 @@ filter_open_flags(const struct filter *f, int flags)
 }
 
 uint32_t
-filter_open_large(const struct filter *f)
+filter_largefile_flag(const struct filter *f)
 {
 	return is_arm(f) ? 0400000 : 0100000;
 }
 
 void
-filter_map(struct filter *f, int flags)
+filter_allow_mmap(struct filter *f, int flags)
 {
 	static const char *const old[] = {"mmap", NULL};
 
@@ -148,7 +148,7 @@ filter_map(struct filter *f, int flags)
 }
 
 void
-filter_fd_flags(struct filter *f)
+filter_allow_fd_flags(struct filter *f)
 {
 	FILTER_IF(f, "fcntl", 0, FILTER_EQ(1, F_GETFL));
 	FILTER_IF(f, "fcntl", 0, FILTER_EQ(1, F_GETFD));
@@ -300,7 +300,7 @@ filter_load(struct filter_program *p)
 }
 
 int
-filter_take(struct filter_program *p, struct sock_filter *out, size_t max)
+filter_copy_out(struct filter_program *p, struct sock_filter *out, size_t max)
 {
 	const int n = p->len <= max ? p->len : -E2BIG;
 
@@ -311,7 +311,7 @@ filter_take(struct filter_program *p, struct sock_filter *out, size_t max)
 }
 
 int
-filter_pfc(struct filter *f, int fd)
+filter_print(struct filter *f, int fd)
 {
 	return f->err != 0 ? f->err : seccomp_export_pfc(f->ctx, fd);
 }

@@ -50,7 +50,7 @@ runas_find(const char *user, struct runas *out, char *err, size_t errlen)
 }
 
 int
-runas_ids(const struct runas *as)
+runas_set_ids(const struct runas *as)
 {
 	if (setgroups(0, NULL) == -1 ||
 	    setresgid(as->gid, as->gid, as->gid) == -1)

@@ -1,3 +1,8 @@
+/*
+ * The parts of which each process builds its sandbox: capabilities, seccomp
+ * filters, Landlock and an unprivileged user. SANDBOXES in wesher-priv(8)
+ * describes the results.
+ */
 #ifndef COMMON_SANDBOX_SANDBOX_H
 #define COMMON_SANDBOX_SANDBOX_H
 
@@ -16,7 +21,6 @@
 
 struct filter;
 struct filter_program;
-struct sock_filter;
 
 /* caps.c */
 
@@ -24,19 +28,19 @@ struct sock_filter;
  * (errno). */
 #define CAP_BIT(cap) (1ull << (cap))
 
-/* The permitted capabilities. */
+/* Get the permitted capabilities. */
 int caps_get(uint64_t *permitted);
 /* Make caps the permitted, effective and inheritable capabilities. */
 int caps_set(uint64_t caps);
-/* Keep the present capabilities, and make those in passed ambient: the next program gets
- * them. */
-int caps_pass_on(uint64_t present, uint64_t passed);
-/* Remove all but keep from the bounding set, and all ambient capabilities. 1:
- * without CAP_SETPCAP the bounding set stays as it is. */
-int caps_bound(uint64_t keep);
-/* Lock the securebits, so that uid 0 gives no capabilities on exec or a change
- * of ids. 1: not done without CAP_SETPCAP. */
-int caps_lock(void);
+/* Keep the capabilities in `present`, and make those in `passed` ambient, so
+ * that the next program inherits them. */
+int caps_set_ambient(uint64_t present, uint64_t passed);
+/* Reduce the bounding set to `keep`, and clear the ambient capabilities.
+ * Returns 1 if the bounding set is unchanged for lack of CAP_SETPCAP. */
+int caps_reduce_bounding_set(uint64_t keep);
+/* Lock the securebits, so that uid 0 gains no capabilities on exec or on a
+ * change of ids. Returns 1 if that is impossible for lack of CAP_SETPCAP. */
+int caps_lock_securebits(void);
 /* Remove all ambient capabilities. */
 int caps_no_ambient(void);
 
@@ -45,26 +49,29 @@ int caps_no_ambient(void);
 /* The sandbox that the command has compiled for wesher-priv or wesher-hosts. */
 #define CONFINE_FILTER_MAX 512 /* instructions */
 struct confinement {
-	uint32_t caps; /* those that stay, as bits */
+	uint32_t caps; /* the capabilities to keep, as bits */
 	uint8_t landlock; /* the ABI of the ruleset; 0: the kernel has none */
-	uint16_t nfilter; /* 0: a build without sandboxes */
+	uint16_t nfilter; /* instructions; 0 in a build without sandboxes */
 	struct sock_filter filter[CONFINE_FILTER_MAX];
 };
 
-/* Enter it for good, and close ruleset, which is Landlock's. Returns NULL, or the step
- * that failed (errno); then the process must end. */
+/* Enter the sandbox permanently, and close the Landlock ruleset. Returns NULL,
+ * or the name of the step that failed (errno); the process must then exit. */
 const char *confine(struct confinement *c, int ruleset);
 
 /* filter.c */
 
 /*
- * A filter for system calls. Those newer than libseccomp fail with ENOSYS. Errors
- * are kept until filter_make() or filter_pfc() returns them.
+ * A seccomp filter. System calls that are newer than libseccomp fail with
+ * ENOSYS. The first error in building it is kept until filter_make() or
+ * filter_print() returns it.
  */
 
-/* A filter for an architecture (SCMP_ARCH_*; 0: this machine). other (SCMP_ACT_*)
- * is done with calls without a rule. The caller frees it. NULL: out of memory, or
- * an unknown architecture. */
+/*
+ * Create a filter for an architecture (SCMP_ARCH_*; 0: this machine). `other`
+ * (SCMP_ACT_*) is the action for calls without a rule. The caller frees the
+ * filter. Returns NULL if memory runs out or the architecture is unknown.
+ */
 struct filter *filter_new(uint32_t arch, uint32_t other);
 void filter_free(struct filter *f);
 
@@ -82,11 +89,14 @@ void filter_refuse(struct filter *f, const char *const *names, int error);
 	{                                                                \
 		(i), SCMP_CMP_MASKED_EQ, (uint32_t)(mask), (uint32_t)(v) \
 	}
-/* Allow the call (error 0), or let it fail with error, if all n arguments
- * match. A call may have several rules; if none matches, it is as without a rule. */
+/*
+ * Allow the call (error 0), or let it fail with error, if all n arguments
+ * match. A call may have several rules; if none matches, the default action
+ * applies.
+ */
 void filter_if(struct filter *f, const char *name, int error, unsigned n,
     const struct scmp_arg_cmp *args);
-/* The same with the conditions as arguments. */
+/* filter_if() with the conditions as macro arguments. */
 #define FILTER_IF(f, name, error, ...)                                        \
 	do {                                                                  \
 		const struct scmp_arg_cmp if_[] = {__VA_ARGS__};              \
@@ -94,47 +104,47 @@ void filter_if(struct filter *f, const char *name, int error, unsigned n,
 		filter_if(f, name, error, sizeof(if_) / sizeof(if_[0]), if_); \
 	} while (0)
 /*
- * The flags of open(2) on the architecture of f, without O_LARGEFILE; and
- * O_LARGEFILE, which some libcs always add. O_NOFOLLOW is the only flag with
- * different bits that flags may have.
+ * Translate flags of open(2) to the architecture of f, dropping O_LARGEFILE,
+ * which some libcs always add; and get that architecture's O_LARGEFILE. Of the
+ * flags whose bits differ between architectures, only O_NOFOLLOW is translated.
  */
 uint32_t filter_open_flags(const struct filter *f, int flags);
-uint32_t filter_open_large(const struct filter *f);
+uint32_t filter_largefile_flag(const struct filter *f);
 #define FILTER_OPEN(f, i, flags) \
-	FILTER_MASKED(i, ~filter_open_large(f), filter_open_flags(f, flags))
-/* Allow mmap(2) with at least these flags, and not executable. On s390x its
- * arguments are in memory, so it is allowed as a whole. */
-void filter_map(struct filter *f, int flags);
+	FILTER_MASKED(i, ~filter_largefile_flag(f), filter_open_flags(f, flags))
+/* Allow mmap(2) with at least these flags and without PROT_EXEC. On s390x the
+ * arguments are in memory, so every mmap(2) is allowed. */
+void filter_allow_mmap(struct filter *f, int flags);
 /* Allow fcntl(2) to read the flags of a descriptor. musl does that in pwrite(3),
  * and when some other calls fail. */
-void filter_fd_flags(struct filter *f);
+void filter_allow_fd_flags(struct filter *f);
 
 /*
- * Make the filter that rules(0, arg) returns. This runs in a child, because
+ * Compile the filter that rules(0, arg) returns. This runs in a child, because
  * libseccomp needs ten times the memory of the daemon. filter_load() frees
- * *out. 0 or -errno.
+ * *out. Returns 0 or -errno.
  */
 int filter_make(struct filter_program **out,
     struct filter *(*rules)(uint32_t arch, const void *arg), const void *arg);
-/* Load the filter into this process, for good. no_new_privs must be set. 0, or
- * -errno and there is no filter. */
+/* Load the filter into this process permanently. no_new_privs must be set.
+ * Returns 0, or -errno if nothing was loaded. */
 int filter_load(struct filter_program *p);
 /* Copy the instructions for a different program to load, and free p. Returns their
  * number, or -E2BIG. */
-int filter_take(struct filter_program *p, struct sock_filter *out, size_t max);
+int
+filter_copy_out(struct filter_program *p, struct sock_filter *out, size_t max);
 /* Write the filter to fd in libseccomp's readable form. 0 or -errno. */
-int filter_pfc(struct filter *f, int fd);
+int filter_print(struct filter *f, int fd);
 
 /* landlock.c */
 
-/* What is allowed beneath a directory. Elsewhere nothing is. */
-#define LANDLOCK_READ	0x1u /* open files and directories for reading */
-#define LANDLOCK_WRITE	0x2u /* write and truncate files */
-#define LANDLOCK_MAKE	0x4u /* create regular files, or rename them into it */
-#define LANDLOCK_REMOVE 0x8u /* remove files, or rename them out of it */
-#define LANDLOCK_DIRS	0x10u /* create, remove and rename directories */
-#define LANDLOCK_READ_FILE \
-	0x20u /* open files for reading, but no directories */
+/* The rights beneath a directory. Everywhere else, all access is denied. */
+#define LANDLOCK_READ	   0x1u /* open files and directories for reading */
+#define LANDLOCK_WRITE	   0x2u /* write and truncate files */
+#define LANDLOCK_MAKE	   0x4u /* create or move in regular files */
+#define LANDLOCK_REMOVE	   0x8u /* remove or move out files */
+#define LANDLOCK_DIRS	   0x10u /* create, remove and rename directories */
+#define LANDLOCK_READ_FILE 0x20u /* read files, but not directories */
 
 struct landlock_dir {
 	int fd; /* the directory; or a file, with READ_FILE or WRITE */
@@ -147,21 +157,23 @@ struct landlock_rules {
 	/* Since ABI 4: TCP ports that may be connected to. */
 	const uint16_t *ports;
 	size_t nports;
-	bool any_port; /* do not restrict them */
-	bool bind_any_port; /* bind(2) to port 0 */
-	uint16_t bind_port; /* if it is not 0: to this port instead */
-	/*
-	 * Since ABI 6: no signals and abstract sockets outside of the sandbox.
-	 */
+	bool any_port; /* do not restrict TCP ports at all */
+	bool bind_any_port; /* allow bind(2) to port 0 */
+	uint16_t bind_port; /* if not 0: allow bind(2) to this port instead */
+	/* Since ABI 6: block signals and abstract sockets to the outside. */
 	bool scope_signals, scope_sockets;
 };
 
 /* The Landlock ABI of the kernel; 0 if it has none or does not use it. */
 int landlock_abi(void);
-/* Make the rules without applying them; abi > 0. A descriptor, or -errno. */
+/* Create the ruleset without applying it; abi must be positive. Returns a
+ * descriptor or -errno. */
 int landlock_ruleset(int abi, const struct landlock_rules *b);
-/* Restrict this process for good, as far as the ABI can; 0 does nothing.
- * no_new_privs must be set. Open descriptors are not affected. 0 or -errno. */
+/*
+ * Restrict this process permanently, as far as the ABI allows; ABI 0 does
+ * nothing. no_new_privs must be set. Open descriptors are not affected. Returns
+ * 0 or -errno.
+ */
 int landlock_enter(int abi, const struct landlock_rules *b);
 
 /* runas.c */
@@ -173,17 +185,18 @@ struct runas {
 };
 
 /*
- * Find a user by name or number, before any sandbox. A number without an entry
- * is its own group. 0, or -1 with a message in err: there is no such user, or
- * it is root or has root's group.
+ * Look up a user by name or number, before any sandbox. A number without a
+ * passwd entry is also used as the group. Returns 0, or -1 with a message in
+ * err if the user does not exist, is root, or has root's group.
  */
 int runas_find(const char *user, struct runas *out, char *err, size_t errlen);
 
-/* Set the ids and drop all groups, for good. 0, or -1 (errno). */
-int runas_ids(const struct runas *as);
+/* Switch to the user permanently, without supplementary groups. Returns 0, or
+ * -1 (errno). */
+int runas_set_ids(const struct runas *as);
 
-/* Is this process set-user-ID, or has its file capabilities? Then any user
- * could have chosen the options. */
+/* Is this program set-user-ID, or does its file have capabilities? Then any
+ * user could have chosen the options. */
 static inline int
 runas_elevated(void)
 {

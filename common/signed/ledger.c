@@ -202,7 +202,7 @@ note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
 }
 
 int
-ledger_note(struct ledger *l, const struct admins *by, const struct record *r)
+ledger_store(struct ledger *l, const struct admins *by, const struct record *r)
 {
 	const struct ledger_entry exact = entry_for(r->name, strlen(r->name)),
 				  lower = entry_for_lower_case(r->name);

@@ -24,8 +24,8 @@ is_signed(const struct ledger *l, unsigned i)
 	const struct ledger_head *h = &l->head;
 	struct record r;
 
-	return pread(l->fd, &r, sizeof(r), (off_t)LEDGER_PROOF(i)) ==
-		   sizeof(r) &&
+	return pread(l->fd, &r, sizeof(r),
+		   (off_t)LEDGER_SUCCESSION_OFFSET(i)) == sizeof(r) &&
 	       r.sig.kind == RECORD_SUCCESSION &&
 	       memcmp(r.mesh, h->mesh, MESH_ID_LEN) == 0 &&
 	       memcmp(r.sig.signer, h->retired[i].key, ADMIN_KEY_LEN) == 0 &&
@@ -79,7 +79,8 @@ ledger_open(struct ledger *l, int dir, const char *file, bool writable)
 		err = verify_successions(l, dir, file, writable);
 	/* A disk that is full already must not keep the daemon from starting. */
 	if (err == 0 && writable)
-		(void)posix_fallocate(fd, 0, LEDGER_PROOF(SUCCESSIONS_MAX));
+		(void)posix_fallocate(
+		    fd, 0, LEDGER_SUCCESSION_OFFSET(SUCCESSIONS_MAX));
 	else
 		close(fd);
 	return err;

@@ -53,7 +53,7 @@ rules_is_signed(const struct rules *r)
 }
 
 bool
-rules_replace(
+rules_may_replace(
     const struct rules *r, const struct rules *present, const struct admins *by)
 {
 	if (present->head == NULL)
@@ -67,7 +67,7 @@ rules_replace(
 }
 
 bool
-rule_names(const struct rule *x, const char *name, const uint8_t *key)
+rule_matches_member(const struct rule *x, const char *name, const uint8_t *key)
 {
 	if (x->kind == RULE_KEY)
 		return key != NULL && memcmp(x->key, key, WG_KEY_LEN) == 0;
@@ -85,7 +85,7 @@ rules_group_has(
 	size_t i;
 
 	for (i = group; i < r->n && ntohs(r->v[i].group) == group; i++)
-		if (rule_names(&r->v[i], name, key))
+		if (rule_matches_member(&r->v[i], name, key))
 			return true;
 	return group == RULES_EVERYBODY;
 }

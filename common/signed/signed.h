@@ -1,3 +1,5 @@
+/* What the administrator signs, and how both programs verify it: version 1
+ * signatures, records, root's ledger of the records, and access rules. */
 #ifndef COMMON_SIGNED_SIGNED_H
 #define COMMON_SIGNED_SIGNED_H
 
@@ -12,16 +14,16 @@
 /* admission.c */
 
 /*
- * The administrator signs admissions, by name and identity, and expulsions, by
- * name. Both programs check them, with the public keys of
- * --admin-key (wesher-protocol(7), ADMISSION).
+ * Version 1 signatures. The administrator signs admissions, by name and
+ * identity, and expulsions, by name. Both programs verify them with the public
+ * keys of --admin-key: wesher-protocol(7), ADMISSION.
  */
 #define ADMIN_KEYS    4
 #define ADMIN_KEY_LEN 32
 #define ADMIN_SIG_LEN 64
 
 struct admins {
-	uint32_t n; /* 0: nobody has to be admitted */
+	uint32_t n; /* number of keys; 0: admission is off */
 	uint8_t key[ADMIN_KEYS][ADMIN_KEY_LEN];
 };
 
@@ -37,71 +39,72 @@ struct identity {
 	uint8_t signing[SIGNING_KEY_LEN]; /* Ed25519, for its announcements */
 };
 
-/* Of an expulsion, which ends all admissions of that name up to its time. */
+/* The all-zero identity that an expulsion signs. The expulsion revokes every
+ * admission of its name up to its time. */
 extern const struct identity identity_none;
 
-/* What is signed. */
+/* Write the bytes that are signed into text, and return their number. */
 #define ADMISSION_TEXT (16 + 4 + sizeof(struct identity) + NAME_MAX_LEN)
 size_t admission_text(uint8_t text[ADMISSION_TEXT], uint32_t time,
     const struct identity *id, const char *name, size_t len);
 
-/* Has one of them signed this name with this identity? */
+/* Has one of the administrators signed this name with this identity? */
 bool admission_valid(const struct admins *by, const struct admission *a,
     const struct identity *id, const char *name, size_t len);
 
-/* KEY[,KEY] in base64. */
+/* Parse KEY[,KEY]... in base64. ADMINS_TEXT bytes hold the longest list. */
 #define ADMINS_TEXT (ADMIN_KEYS * 45)
 bool admins_parse(const char *text, struct admins *out);
 
 /* record.c */
 
-/*
- * What an administrator signs for one mesh: wesher-protocol(7), RECORDS. Both
- * programs check the signatures. admission.h has the old format, which names no mesh.
- */
+/* A record is what an administrator signs for one mesh: wesher-protocol(7),
+ * RECORDS. Unlike a version 1 signature it names the mesh. */
 #define MESH_ID_LEN 16
-/* Bytes that are shown: the whole id opens the door, and output is pasted into bug
- * reports. */
+/* Only this many bytes of the id are shown: the whole id yields the enrolment
+ * key, and output gets pasted into bug reports. */
 #define MESH_ID_SHOWN	4
 #define RECORDS_MAX	16384
 #define SUCCESSIONS_MAX 32
-/* Places beyond RECORDS_MAX, so that a full mesh can still expel a host or end a ticket. */
+/* Slots beyond RECORDS_MAX, so that a full mesh can still expel a host or
+ * revoke a ticket. */
 #define RECORDS_RESERVE 1024
-/* Each succession, and the end of the old format, has a place in any case. */
+/* Every succession and the RECORD_UPGRADE always have a slot. */
 #define RECORDS_TOTAL_MAX (RECORDS_MAX + RECORDS_RESERVE + SUCCESSIONS_MAX + 1)
-#define TICKET_NAMES	  64 /* the size of a pattern, with its NUL */
+#define TICKET_NAMES	  64 /* bytes of a ticket's name pattern, with NUL */
 
 enum record_kind {
 	RECORD_NONE, /* a name and an identity without a signature */
 	RECORD_ADMISSION,
 	RECORD_EXPULSION, /* the subject is the last known identity, or zeros */
-	/* These two have the ticket's key as subject.signing, its expiry as number
-	 * and its pattern as name. */
+	/* In these two, subject.signing is the ticket's key, the number is its
+	 * expiry and the name is its pattern. */
 	RECORD_TICKET,
 	RECORD_TICKET_END,
 	RECORD_SUCCESSION, /* subject.signing replaces the signer */
-	RECORD_UPGRADE, /* ends the old format; the number counts such records */
+	/* Ends version 1 signatures; the number counts these records. */
+	RECORD_UPGRADE,
 	/* An admission that a ticket's key has signed. The number is the ticket's id. */
 	RECORD_BY_TICKET,
-	/* These two have only a signature of the old format. */
+	/* These two have only a version 1 signature. */
 	RECORD_V1_ADMISSION,
 	RECORD_V1_EXPULSION,
 	RECORD_KINDS
 };
 
 /*
- * Of the admissions and expulsions of a name, the one with the greatest number counts.
- * The upper half counts the expulsions, and the lower half the admissions since the last.
- * So an admission outlives an expulsion only if its signer knew of it.
+ * Among the admissions and expulsions of a name, the highest number wins. Its
+ * upper half counts the expulsions, and its lower half the admissions since the
+ * last expulsion. So an admission overrides an expulsion only if its signer
+ * knew of that expulsion.
  */
 #define RECORD_EXPULSIONS(number) ((uint32_t)((number) >> 32))
 
 struct signature {
 	uint64_t number;
-	uint32_t
-	    time; /* s since 1970; it orders only signatures of the old format */
+	uint32_t time; /* s since 1970; orders only version 1 signatures */
 	uint8_t kind; /* enum record_kind */
-	uint8_t has_v1_sig; /* the same was signed in the old format, too */
+	uint8_t has_v1_sig; /* the record also has a version 1 signature */
 	uint8_t pad[2];
 	uint8_t signer[ADMIN_KEY_LEN];
 	uint8_t bytes[ADMIN_SIG_LEN];
@@ -112,46 +115,50 @@ struct record {
 	uint8_t mesh[MESH_ID_LEN];
 	struct identity subject;
 	char name[NAME_MAX_LEN + 1];
-	uint8_t v1_sig[ADMIN_SIG_LEN]; /* the signature in the old format */
+	uint8_t v1_sig[ADMIN_SIG_LEN]; /* the version 1 signature */
 };
 
 /* The signatures from an administrator to a member. */
 struct chain {
-	/* RECORD_V1_ADMISSION has only a time, and its signature as bytes. */
+	/* A RECORD_V1_ADMISSION uses only the fields time and bytes. */
 	struct signature admission;
-	/* Only for RECORD_BY_TICKET, whose signer is the subject of this one. */
+	/* Only for RECORD_BY_TICKET: the administrator's signature of the
+	 * ticket whose key has signed the admission. */
 	struct signature ticket;
-	char names[TICKET_NAMES];
+	char names[TICKET_NAMES]; /* the ticket's name pattern */
 };
 
-/* What is signed. */
+/* Write the bytes that are signed into text, and return their number. */
 #define RECORD_TEXT_HEAD 16
 #define RECORD_TEXT                                                   \
 	(RECORD_TEXT_HEAD + 2 + 8 + 4 + MESH_ID_LEN + ADMIN_KEY_LEN + \
 	    sizeof(struct identity) + 1 + NAME_MAX_LEN)
 size_t record_text(const struct record *r, uint8_t text[RECORD_TEXT]);
-/* Has its signer signed it? The twin is not checked. */
+/* Is the signature valid for the signer that the record names? v1_sig is not
+ * checked. */
 bool record_is_signed(const struct record *r);
-/* The same, and is the signer one of these? */
+/* Is the signature valid, and is the signer one of these administrators? */
 bool record_valid(const struct admins *by, const struct record *r);
-/* Does this record exist only in meshes that have ended the old format? */
+/* Does this record prove that the mesh has stopped accepting version 1
+ * signatures? */
 bool record_ends_v1(const struct record *r, const char *own_name);
 
 bool admins_have(const struct admins *a, const uint8_t key[ADMIN_KEY_LEN]);
-/* Replace a key by its successor. Returns false if it is none of them. */
+/* Replace a key by its successor. Returns false if `retired` is not in a. */
 bool admins_replace(struct admins *a, const uint8_t retired[ADMIN_KEY_LEN],
     const uint8_t successor[ADMIN_KEY_LEN]);
 
-/* Does a ticket's pattern cover the name? It covers only host names, and a '*'
- * stands for any characters. */
+/* Does a ticket's pattern match the name? Only valid host names match, and a
+ * '*' stands for any characters. */
 bool ticket_covers(const char *pattern, const char *name);
 
-/* ledger.c */
+/* ledger.c, ledger_open.c */
 
 /*
- * What root has seen of the records, so that the gossip process cannot undo it. The
- * file has a constant size, so a full disk loses nothing: wesher-priv(8), FILES.
- * wesher-priv writes it while it runs, and root's commands read it.
+ * The ledger is root's summary of the records seen so far, so that the gossip
+ * process cannot undo them. The file has a constant size, so a full disk loses
+ * nothing: wesher-priv(8), FILES. wesher-priv writes it while it runs, and
+ * root's commands read it.
  */
 #define LEDGER_SUFFIX  ".ledger"
 #define LEDGER_ENTRIES (RECORDS_MAX + RECORDS_RESERVE)
@@ -162,7 +169,7 @@ struct ledger_head {
 	uint8_t v1_ended;
 	uint8_t nretired;
 	uint8_t nentries[2]; /* big-endian */
-	/* The mesh has signed access rules. Their own file may be lost. */
+	/* The mesh has signed access rules, even if their file is lost. */
 	uint8_t has_rules;
 	uint8_t pad[25];
 	/* Entries beyond RECORDS_MAX, big-endian. Release 1.0 ignores them. */
@@ -173,13 +180,13 @@ struct ledger_head {
 };
 
 /*
- * The greatest number that one key has signed for a name or an ended ticket. A name with
- * capital letters has a second entry, in lower case and with the number 0, while there is
- * room for that.
+ * The highest record number that one key has signed for a name or a revoked
+ * ticket. A name with capital letters has a second entry, in lower case and
+ * with the number 0, as long as there is room.
  */
 struct ledger_entry {
 	uint8_t hash[16];
-	uint8_t signer[8]; /* the first bytes of that key */
+	uint8_t signer[8]; /* the first bytes of the signer's key */
 	uint64_t number; /* big-endian */
 };
 
@@ -189,16 +196,19 @@ struct ledger {
 	struct ledger_entry entry[LEDGER_ENTRIES];
 };
 
-/* Behind the entries is the signed record of each succession. */
-#define LEDGER_PROOF(i)                                    \
+/* The file offset of the signed record of succession i, after the entries. */
+#define LEDGER_SUCCESSION_OFFSET(i)                        \
 	(sizeof(struct ledger_head) +                      \
 	    LEDGER_ENTRIES * sizeof(struct ledger_entry) + \
 	    (i) * sizeof(struct record))
 
-/* Read an open file. 0, or -errno: EBADMSG if it is damaged. */
+/* Read an open ledger. Returns 0 or -errno; EBADMSG if it is damaged. */
 int ledger_load(struct ledger *l, int fd);
-/* The same for root, who takes only the successions that it can verify. With `writable`
- * the file is made if it is missing, loses the other successions, and stays open. */
+/*
+ * Read the ledger for root's commands, which accept only successions that they
+ * can verify. With `writable` the file is created if it is missing, loses the
+ * unverified successions, and stays open.
+ */
 int ledger_open(struct ledger *l, int dir, const char *file, bool writable);
 /* Write l->head after a change. 0, or -errno. */
 int ledger_save_head(const struct ledger *l);
@@ -208,31 +218,35 @@ void ledger_follow(const struct ledger *l, struct admins *a);
 bool
 ledger_is_retired(const struct ledger *l, const uint8_t key[ADMIN_KEY_LEN]);
 
-/* The greatest number that one of these keys has signed for the name; 0: none. */
+/* The highest number that one of these keys has signed for the name, or 0. */
 uint64_t ledger_number(
     const struct ledger *l, const struct admins *by, const char *name);
 /* Has one of these keys signed for the name, in any letter case? */
 bool ledger_has_name(
     const struct ledger *l, const struct admins *by, const char *name);
-/* Has one of these keys ended the ticket? */
+/* Has one of these keys revoked the ticket? */
 bool ledger_ticket_ended(const struct ledger *l, const struct admins *by,
     const uint8_t key[SIGNING_KEY_LEN]);
-/* Note a valid admission, expulsion or end of a ticket. If the file is full, an entry
- * of a different key than these gives way. 0, or -errno. */
+/*
+ * Store a verified admission, expulsion or ticket revocation. If the file is
+ * full, an entry whose signer is not in `by` is overwritten. Returns 0 or
+ * -errno.
+ */
 int
-ledger_note(struct ledger *l, const struct admins *by, const struct record *r);
+ledger_store(struct ledger *l, const struct admins *by, const struct record *r);
 
 /* rules.c */
 
 /*
- * Access rules as the command compiles them: wesher-protocol(7), ACCESS RULES. A document
- * is a head, records, the text, and a signature over all three. Numbers are big-endian.
+ * Compiled access rules: wesher-protocol(7), ACCESS RULES. A document consists
+ * of a header, records, the source text, and a signature over all three.
+ * Numbers are big-endian.
  */
 #define RULES_MAGIC	  "wesher rules 1"
 #define RULES_BYTES_MAX	  (512 * 1024)
 #define RULES_RECORDS_MAX 4096
 #define RULE_NAME_MAX	  64
-#define RULES_EVERYBODY	  UINT16_MAX /* in place of a group */
+#define RULES_EVERYBODY	  UINT16_MAX /* a group index that matches everybody */
 
 struct rules_head {
 	char magic[16];
@@ -249,12 +263,14 @@ enum rule_kind {
 	RULE_PASS
 };
 
-/* The records of a group follow each other: its members, then what may reach them. */
+/* The records of a group are adjacent: first its members, then the rules that
+ * allow traffic to them. */
 struct rule {
 	uint8_t kind; /* enum rule_kind */
 	uint8_t proto; /* RULE_PASS; 0: all protocols */
 	uint16_t group; /* the index of the first record of its group */
-	/* RULE_PASS: the group of the sources; RULE_NETWORK: that of its routers */
+	/* RULE_PASS: the group of sources; RULE_NETWORK: the group of its
+	 * subnet routers. */
 	uint16_t other;
 	union {
 		char name[RULE_NAME_MAX + 2];
@@ -262,13 +278,12 @@ struct rule {
 		struct ipnet net;
 		struct {
 			struct port_range ports;
-			uint16_t
-			    line[2]; /* in the text; the upper half first */
+			uint16_t line[2]; /* source line, high half first */
 		} pass;
 	};
 };
 
-/* A document in the memory of the caller. Zeros: there is none. */
+/* A view of a document in the caller's memory. All zeros: no document. */
 struct rules {
 	const struct rules_head *head;
 	const struct rule *v;
@@ -276,7 +291,8 @@ struct rules {
 	uint32_t version;
 };
 
-/* Root's file begins with a number, and has two slots for a document. */
+/* Root's rules file has a block with the required version, then two slots that
+ * each hold a document. */
 #define RULES_SUFFIX	 ".rules"
 #define RULES_SLOT(slot) (4096 + (slot)*RULES_BYTES_MAX)
 
@@ -286,19 +302,21 @@ rules_signature(const struct rules *r)
 	return (const uint8_t *)r->head + r->len - ADMIN_SIG_LEN;
 }
 
-/* Find a well-formed document at the start of b, which is aligned as its head. */
+/* Parse and validate the document at the start of b, which must be aligned for
+ * struct rules_head. */
 bool rules_parse(struct rules *r, const void *b, size_t len);
-/* Has its signer signed it? */
+/* Is the signature valid for the signer that the header names? */
 bool rules_is_signed(const struct rules *r);
-/* May r, which one of these keys has signed, replace the present document? */
-bool rules_replace(const struct rules *r, const struct rules *present,
+/* May r, which one of these keys has signed, replace the current document? */
+bool rules_may_replace(const struct rules *r, const struct rules *present,
     const struct admins *by);
 
-/* Does a record name this member? name or key is NULL if it is not known. */
-bool rule_names(const struct rule *x, const char *name, const uint8_t *key);
+/* Does record x match this member? name or key is NULL if it is unknown. */
+bool
+rule_matches_member(const struct rule *x, const char *name, const uint8_t *key);
 bool rules_group_has(const struct rules *r, unsigned group, const char *name,
     const uint8_t *key);
-/* Do the words `via` let this member route the prefix? */
+/* Do the `via` clauses allow this member to route the prefix? */
 bool rules_allow_route(const struct rules *r, const struct ipnet *prefix,
     const char *name, const uint8_t *key);
 

@@ -21,7 +21,7 @@ read_name(const char *path, char name[NAME_LEN])
 }
 
 int
-netns_note(const char *rundir, const char *interface)
+netns_save(const char *rundir, const char *interface)
 {
 	char path[PATH_MAX], name[NAME_LEN];
 

@@ -48,7 +48,7 @@ is_ours(const char *dir, bool last)
 }
 
 int
-owned_place(const char *path, char real[PATH_MAX])
+owned_check_path(const char *path, char real[PATH_MAX])
 {
 	const char *name = strrchr(path, '/');
 	char dir[PATH_MAX], *p;
@@ -79,7 +79,7 @@ owned_hosts_dir(const char *etcdir, char name[NAME_MAX + 1])
 
 	snprintf(path, sizeof(path), "%s/hosts", etcdir);
 	if (realpath(path, real) != NULL && strstr(real, etcdir) == real &&
-	    owned_place(real, dir) == 0) {
+	    owned_check_path(real, dir) == 0) {
 		strlcpy(name, strrchr(real, '/') + 1, NAME_MAX + 1);
 	} else {
 		strlcpy(name, "hosts", NAME_MAX + 1);
@@ -98,7 +98,7 @@ owned_pid_path(char path[PATH_MAX], const char *rundir, const char *interface)
 }
 
 int
-owned_lock(const char *rundir, const char *interface, char pid[16])
+owned_lock_pidfile(const char *rundir, const char *interface, char pid[16])
 {
 	char path[PATH_MAX];
 	ssize_t n;

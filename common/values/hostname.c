@@ -85,7 +85,7 @@ check_hostname(const char *name, size_t len)
 }
 
 bool
-check_listed(const char *domain, size_t len, const char *domains)
+check_domain_listed(const char *domain, size_t len, const char *domains)
 {
 	const char *s = domains;
 	size_t n;
@@ -119,7 +119,7 @@ hostname_error(
 	    (same_domain || own == NULL || dot == NULL))
 		return "its name is that of this host";
 	if (dot != NULL && !same_domain &&
-	    !check_listed(dot + 1, rest, domains))
+	    !check_domain_listed(dot + 1, rest, domains))
 		return "its domain is neither that of this host nor given by "
 		       "--hosts-domain";
 	return NULL;

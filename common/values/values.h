@@ -1,3 +1,8 @@
+/*
+ * The small values that all programs handle: addresses, prefixes, names and
+ * keys, with their parsers and checks. Parsers that only options need are
+ * defined in option_syntax.c, so that wesher-priv does not link them.
+ */
 #ifndef COMMON_VALUES_VALUES_H
 #define COMMON_VALUES_VALUES_H
 
@@ -12,7 +17,7 @@
 
 #include <sodium.h>
 
-/* addr.c */
+/* addr.c, ipport.c */
 
 /* An IP address. len is 0 (none), 4 or 16, and bytes beyond it are zero. Ports
  * are in host order. */
@@ -26,12 +31,12 @@ struct ipport {
 	uint16_t port;
 };
 
-/* Both ends belong to it. Zeros: none. */
+/* A range of ports, including both ends. Zeros: no range. */
 struct port_range {
 	uint16_t first, last;
 };
 
-/* The host bits of ip are zero. */
+/* A network prefix. The host bits of ip are zero. */
 struct ipnet {
 	struct ipaddr ip;
 	uint8_t bits;
@@ -50,7 +55,7 @@ int ipport_parse(const char *s, struct ipport *out);
  * IPv4. 0, or -1 for another length. */
 int ipaddr_from_bytes(const void *b, size_t len, struct ipaddr *out);
 
-/* Write the text into buf and return it; "none" for len 0. */
+/* Format into buf and return buf. An address of len 0 is "none". */
 const char *ipaddr_str(const struct ipaddr *a, char buf[IPADDR_STRLEN]);
 const char *ipport_str(const struct ipport *a, char buf[IPPORT_STRLEN]);
 const char *ipnet_str(const struct ipnet *n, char buf[IPNET_STRLEN]);
@@ -62,7 +67,7 @@ bool ipaddr_eq(const struct ipaddr *a, const struct ipaddr *b);
 /* Is a in the list? */
 bool ipaddr_in(const struct ipaddr *a, const struct ipaddr *list, size_t n);
 
-/* False for len 0. */
+/* Classify an address. All are false for len 0. */
 bool ipaddr_is_any(const struct ipaddr *a);
 bool ipaddr_is_loopback(const struct ipaddr *a);
 bool ipaddr_is_linklocal(const struct ipaddr *a);
@@ -70,24 +75,24 @@ bool ipaddr_is_multicast(const struct ipaddr *a); /* and 255.255.255.255 */
 
 /* Parse ADDR/BITS and zero the host bits. 0 or -1. */
 int ipnet_parse(const char *s, struct ipnet *out);
-/* False if the families differ. */
+/* Is a in the network? False if the families differ. */
 bool ipnet_contains(const struct ipnet *n, const struct ipaddr *a);
 /* Is inner equal to outer, or a part of it? */
 bool ipnet_covers(const struct ipnet *outer, const struct ipnet *inner);
-/* Has it a family, a length within that, and no host bits? */
+/* Is it an IPv4 or IPv6 prefix with a possible length and no host bits? */
 bool ipnet_is_valid(const struct ipnet *n);
 /* Compare by address, then by length. */
 int ipnet_cmp(const struct ipnet *a, const struct ipnet *b);
 
-/* The network of one address. */
+/* The /32 or /128 prefix of an address. */
 static inline struct ipnet
 ipnet_host(const struct ipaddr *a)
 {
 	return (struct ipnet){*a, (uint8_t)(a->len * 8)};
 }
 
-/* to_ returns the length. from_ returns 0, or -1 for another family, and makes
- * IPv4 of ::ffff:a.b.c.d. */
+/* Convert to a sockaddr, returning its length; and back, returning 0, or -1 for
+ * an unknown family. ::ffff:a.b.c.d becomes IPv4. */
 socklen_t
 ipport_to_sockaddr(const struct ipport *a, struct sockaddr_storage *ss);
 int ipport_from_sockaddr(
@@ -95,11 +100,11 @@ int ipport_from_sockaddr(
 
 /* base64.c */
 
-/* The usual variant of libsodium, and the room for n bytes in it with a NUL. */
+/* libsodium's standard variant, and the text size for n bytes, with its NUL. */
 #define BASE64	       sodium_base64_VARIANT_ORIGINAL
 #define BASE64_SIZE(n) sodium_base64_ENCODED_LEN(n, BASE64)
 
-/* Decode all of a text into at most cap bytes. Returns their number, or -1. */
+/* Decode a whole text into at most cap bytes. Returns their number, or -1. */
 ssize_t
 base64_decode(void *out, size_t cap, const char *text, size_t len, int variant);
 /* Decode exactly n bytes at the start of a string. Returns the rest, or NULL. */
@@ -123,16 +128,17 @@ bool check_name(const char *name, size_t len);
  */
 bool check_hostname(const char *name, size_t len);
 
-/* DOMAIN[,DOMAIN]..., each of labels as above. */
+/* A list DOMAIN[,DOMAIN]..., with labels as in check_hostname(). */
 bool check_domains(const char *s);
-/* Labels between dots. *digits: there are only digits and dots. */
+/* Valid labels, separated by dots. *digits tells whether there are only digits
+ * and dots. */
 bool check_labels(const char *name, size_t len, bool *digits);
-/* Is domain one of domains, ignoring case? */
-bool check_listed(const char *domain, size_t len, const char *domains);
+/* Is domain in the comma-separated list, ignoring case? */
+bool check_domain_listed(const char *domain, size_t len, const char *domains);
 
 /*
- * The address of the metrics: ADDR:PORT or [V6]:PORT, in *at, but neither
- * multicast nor IPv6 link-local; or unix:PATH with an absolute path, which
+ * The argument of --metrics: ADDR:PORT or [V6]:PORT, neither multicast nor IPv6
+ * link-local, which is stored in *at; or unix:PATH with an absolute path, which
  * leaves at->ip.len 0.
  */
 bool check_metrics(const char *s, struct ipport *at);
@@ -168,18 +174,18 @@ check_differ_in_case(const char *a, const char *b)
 
 /* hostname.c */
 
-/* How the managed lines of /etc/hosts end, before the name of the interface; and
- * those of Go wesher before 0.3. */
+/* The comment that ends a managed /etc/hosts entry, followed by the interface
+ * name; and that of Go wesher before 0.3. */
 #define HOSTS_MARK     "# ! managed automatically by wesher interface "
 #define HOSTS_MARK_OLD "# ! MANAGED AUTOMATICALLY !"
 
 #define HOSTS_FILE_MAX (16 * 1024 * 1024) /* bytes */
 
 /*
- * Why a member's name may not be in /etc/hosts: "its name is ...", or NULL if it
- * may. It must be a legal host name (check_hostname) and not that of this host,
- * self, in its short or long form. What follows its first dot must be the domain
- * of this host or one of domains (D[,D]...).
+ * Returns why a member's name cannot be in /etc/hosts ("its name is ..."), or
+ * NULL if it can. The name must pass check_hostname() and differ from this
+ * host's name, self, in its short and long form. Its domain, if any, must be
+ * that of this host or be in the list `domains`.
  */
 const char *hostname_error(
     const char *name, size_t len, const char *self, const char *domains);
@@ -197,19 +203,20 @@ void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
 /* ranges.c */
 
 /*
- * The options about networks beyond the members: wesher(8), ROUTES. A range is
- * what this host accepts; a prefix is what a member routes within a range.
+ * The options for subnet routes and exit nodes: wesher(8), ROUTES. A struct
+ * range is an accepted prefix, from --accept-routes. Members may route any
+ * prefix that lies within one.
  */
-#define RANGES_MAX     64
-#define ADVERTISED_MAX 1024
-/* The prefixes of this host, with the devices behind other members. */
+#define RANGES_MAX     64 /* accepted prefixes */
+#define ADVERTISED_MAX 1024 /* prefixes that one host advertises */
+/* Prefixes that this host routes to members, including their devices. */
 #define PREFIXES_MAX   4096
-#define RANGE_BITS_MIN 8
-#define RANGE_NAME_MAX 64 /* as a host name of Linux */
+#define RANGE_BITS_MIN 8 /* shortest prefix length that can be routed */
+#define RANGE_NAME_MAX 64 /* Linux's limit for a host name */
 
 struct range {
 	struct ipnet net; /* 0.0.0.0/0 stands for --exit-node */
-	char from[RANGE_NAME_MAX + 1]; /* a member; "": any */
+	char from[RANGE_NAME_MAX + 1]; /* the subnet router; "": any member */
 };
 
 struct ranges {
@@ -220,7 +227,7 @@ struct ranges {
 	struct ipnet advertised[ADVERTISED_MAX];
 };
 
-/* The IPv4 destinations that are not reached through an exit node. */
+/* The IPv4 destinations that bypass an exit node. */
 #define PRIVATE_NETS 6
 extern const struct ipnet private_nets[PRIVATE_NETS];
 
@@ -231,10 +238,10 @@ ranges_forward(const struct ranges *r)
 	return r->nadvertised > 0 || r->is_exit_node || r->is_gateway;
 }
 
-/* Can members route this network, or accept it? */
+/* May this network be advertised or accepted? */
 bool ranges_is_routable(const struct ipnet *net, const struct ipnet *overlay);
-/* The narrowest range that allows this prefix from that member; NULL: there is none.
- * A name of NULL matches every range. */
+/* The most specific accepted prefix that lets the named member route net, or
+ * NULL. A name of NULL matches any member. */
 const struct range *
 ranges_find(const struct ranges *r, const struct ipnet *net, const char *name);
 
@@ -243,12 +250,12 @@ ranges_find(const struct ranges *r, const struct ipnet *net, const char *name);
 /* WireGuard keys: Curve25519, written as `wg genkey` does. */
 #define WGKEY_TEXT 45 /* bytes of base64 and a newline; no NUL */
 
-/* A new private key. */
+/* Generate a private key. */
 void wgkey_make(uint8_t key[WG_KEY_LEN]);
 void wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT]);
-/* 0, or -1: not exactly one key. */
+/* Returns 0, or -1 if the text is not exactly one key. */
 int wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN]);
-/* Can a public key be used? Not zero, no point of small order. */
+/* Is a public key usable, that is, neither zero nor a point of small order? */
 bool wgkey_usable(const uint8_t key[WG_KEY_LEN]);
 
 #endif

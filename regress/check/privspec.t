@@ -25,7 +25,13 @@ same states 's/^\.It ([A-Z]+) Ta .*/\1/p' \
     '/^enum priv_state/{s/.*\{ PS_| \}.*//g;s/, PS_/\n/g;p;}' priv/priv.h
 same refusals 's/^\.It Er ([A-Z]+)$/\1/p' 's/^	    \{(E[A-Z]+), ".*/\1/p' \
     common/boundary/privmsg.c
+# The headers also have constants that are no limits of the boundary.
+{
+	sed -n '/^\/\* check\.c/,/^\/\* hostname\.c/p' common/values/values.h
+	sed -n '/^#define PRIV_VERSION/,$p' common/boundary/boundary.h
+	sed '/^#define EXPELLED_MAX/d;/^#define RESOLV_MAX/d' priv/priv.h
+} >"$OUT/limits.h"
 same limits '/HANDOVER/d;/^\.It Dv/{s/,([0-9]{3}) /\1 /;s/.*Dv (.*) Ta ([0-9]+) Ta.*/\1 \2/p;}' \
     's/^(#define |	)([A-Z_]+)[ 	=]+([0-9]+)(,? .*|,)?$/\2 \3/p' \
-    "common/values/values.h common/boundary/boundary.h priv/priv.h priv/priv.h priv/priv.h"
+    "$OUT/limits.h"
 done_testing

@@ -18,7 +18,7 @@
 #define EPOCH	  1790000000 /* the start, in seconds since 1970 */
 #define CLOCK_OFF (20 * US_PER_MS)
 #define DNS_MAX	  16
-#define ASLEEP	  (5 * SEC) /* AWAKE_LATE of the gossip process */
+#define ASLEEP	  (5 * SEC) /* AWAKE_DELAY_MAX of the gossip process */
 #define RESOLVE	  (2 * US_PER_MS)
 
 struct hosts {

@@ -349,7 +349,7 @@ runas_become(const struct runas *as)
 		errno = EINVAL;
 		return -1;
 	}
-	if (runas_ids(as) == -1 || secret_forbid_dumps() == -1)
+	if (runas_set_ids(as) == -1 || secret_forbid_dumps() == -1)
 		return -1;
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }

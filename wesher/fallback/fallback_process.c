@@ -42,7 +42,7 @@ make_filter(uint32_t arch, const void *unused)
 	if (f == NULL)
 		return NULL;
 	filter_allow(f, calls);
-	filter_map(f, MAP_PRIVATE | MAP_ANONYMOUS);
+	filter_allow_mmap(f, MAP_PRIVATE | MAP_ANONYMOUS);
 	/* TCP's fast open could connect a socket whose connection has ended. */
 	FILTER_IF(f, "sendto", ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));
 	FILTER_IF(f, "sendmmsg", ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));

@@ -197,7 +197,7 @@ fcntl_rules(struct filter *f, const char *name)
 static void
 fd_rules(struct filter *f)
 {
-	filter_fd_flags(f);
+	filter_allow_fd_flags(f);
 	fcntl_rules(f, "fcntl");
 	fcntl_rules(f, "fcntl64");
 	FILTER_IF(f, "ioctl", ALLOW, FILTER_EQ(1, FIONREAD));
@@ -214,9 +214,9 @@ map_rules(struct filter *f)
 	    MADV_DODUMP, MADV_HUGEPAGE, MADV_NOHUGEPAGE};
 	unsigned i;
 
-	filter_map(f, MAP_PRIVATE | MAP_ANONYMOUS);
+	filter_allow_mmap(f, MAP_PRIVATE | MAP_ANONYMOUS);
 	/* getrandom(3) of glibc 2.41 keeps its state in such private memory. */
-	filter_map(f, LINUX_MAP_DROPPABLE | MAP_ANONYMOUS);
+	filter_allow_mmap(f, LINUX_MAP_DROPPABLE | MAP_ANONYMOUS);
 	FILTER_IF(f, "mprotect", ALLOW, FILTER_MASKED(2, PROT_EXEC, 0));
 	for (i = 0; i < COUNT(advice); i++)
 		FILTER_IF(f, "madvise", ALLOW, FILTER_EQ(2, advice[i]));

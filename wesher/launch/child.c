@@ -55,11 +55,11 @@ drop_root(const struct child *c)
 	struct stat st;
 
 	if (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||
-	    caps_bound(CAP_BIT(CAP_SYS_CHROOT)) == -1 ||
-	    runas_ids(&c->user) == -1)
+	    caps_reduce_bounding_set(CAP_BIT(CAP_SYS_CHROOT)) == -1 ||
+	    runas_set_ids(&c->user) == -1)
 		die("change of user");
-	if (caps_pass_on(CAP_BIT(CAP_SYS_CHROOT), CAP_BIT(CAP_SYS_CHROOT)) ==
-	    -1)
+	if (caps_set_ambient(
+		CAP_BIT(CAP_SYS_CHROOT), CAP_BIT(CAP_SYS_CHROOT)) == -1)
 		die("CAP_SYS_CHROOT");
 	/* The user itself must be allowed to enter it. */
 	if (fstat(c->dir, &st) == -1 || st.st_uid != c->user.uid ||

@@ -76,7 +76,7 @@ int
 dirs_lock(const char *rundir, const char *interface)
 {
 	char pid[16];
-	int fd = owned_lock(rundir, interface, pid);
+	int fd = owned_lock_pidfile(rundir, interface, pid);
 
 	if (fd == -1 && netns_is_other(rundir, interface))
 		fatalx("interface %s is in use by wesher in another network "
@@ -84,8 +84,8 @@ dirs_lock(const char *rundir, const char *interface)
 		       "--interface",
 		    interface, rundir);
 	if (fd == -1)
-		fatalx(OWNED_IN_USE, interface, pid, interface);
-	if (netns_note(rundir, interface) == -1)
+		fatalx(PIDFILE_LOCKED_MESSAGE, interface, pid, interface);
+	if (netns_save(rundir, interface) == -1)
 		fatal("cannot make a link in %s (is it full or read-only?)",
 		    rundir);
 	return fd;

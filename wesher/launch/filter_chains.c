@@ -73,7 +73,8 @@ to_self(struct nft *n, const struct conf *conf)
 	nft_chain(n, c, NULL, 0, 0);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, "lo");
 	pass(n);
-	for (i = 0; i < CONF_TRUSTED && conf->trusted[i][0] != '\0'; i++) {
+	for (i = 0; i < TRUSTED_IFACES_MAX && conf->trusted[i][0] != '\0';
+	     i++) {
 		rule_for_iface(n, c, IIF, NFT_CMP_EQ, conf->trusted[i]);
 		pass(n);
 	}

@@ -192,8 +192,8 @@ open_files(struct handover *h)
 	}
 	give(h, HANDOVER_FD_RESOLV,
 	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
-	give(
-	    h, HANDOVER_FD_RESOLV_FILE, open(ETC_DIR "/resolv.conf", RESOLV_O));
+	give(h, HANDOVER_FD_RESOLV_FILE,
+	    open(ETC_DIR "/resolv.conf", RESOLV_OPEN_FLAGS));
 	for (i = 0; i < HANDOVER_WATCHED; i++)
 		give(h, HANDOVER_FD_WATCHED + i,
 		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
@@ -235,9 +235,9 @@ write_handover(
 	append_rules(&file, &a->signed_rules);
 	h->at[HANDOVER_LOCAL_RULES] = (uint32_t)file.len;
 	append_rules(&file, &a->local);
-	h->at[HANDOVER_ROUTE_CHAINS] = (uint32_t)file.len;
+	h->at[HANDOVER_FORWARDING_CHAINS] = (uint32_t)file.len;
 	forwarding_chains(&file, &h->pol, h->user);
-	h->at[HANDOVER_RULE_CHAINS] = (uint32_t)file.len;
+	h->at[HANDOVER_FILTER_CHAINS] = (uint32_t)file.len;
 	filter_chains(&file, c);
 	h->at[HANDOVER_PARTS] = (uint32_t)file.len;
 	if (file.failed)
@@ -289,8 +289,8 @@ launch_remove(const struct conf *c, const char *priv)
 	int fd;
 
 	begin(&h, c);
-	if ((fd = owned_lock(RUN_DIR, c->interface, pid)) == -1)
-		fatalx(OWNED_IN_USE, c->interface, pid, c->interface);
+	if ((fd = owned_lock_pidfile(RUN_DIR, c->interface, pid)) == -1)
+		fatalx(PIDFILE_LOCKED_MESSAGE, c->interface, pid, c->interface);
 	give(&h, HANDOVER_FD_LOCK, fd);
 	start_hosts(&h, priv);
 	if ((fd = userspace_connect(UAPI_DIR, c->interface, 0)) >= 0)

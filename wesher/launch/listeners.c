@@ -51,7 +51,7 @@ metrics_unix(const char *path)
 	struct stat st;
 	size_t n;
 
-	if (owned_place(path, real) == -1)
+	if (owned_check_path(path, real) == -1)
 		return -1;
 	n = strlen(real);
 	if (n + strlen(strrchr(path, '/')) >= max) {

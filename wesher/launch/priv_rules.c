@@ -62,7 +62,7 @@ common_filter(uint32_t arch, const char *const *calls)
 	filter_allow(f, common_calls);
 	filter_allow(f, calls);
 	/* Neither files nor executable memory. */
-	filter_map(f, MAP_ANONYMOUS);
+	filter_allow_mmap(f, MAP_ANONYMOUS);
 	FILTER_IF(f, "mprotect", 0, FILTER_MASKED(2, PROT_EXEC, 0));
 	/* Some libcs use these for fstat(3). They also accept a path, so the
 	 * attributes of other files can be read. */
@@ -70,7 +70,7 @@ common_filter(uint32_t arch, const char *const *calls)
 	FILTER_IF(f, "fstatat64", 0, FILTER_EQ(3, AT_EMPTY_PATH));
 	FILTER_IF(
 	    f, "statx", 0, FILTER_MASKED(2, ~AT_NO_AUTOMOUNT, AT_EMPTY_PATH));
-	filter_fd_flags(f);
+	filter_allow_fd_flags(f);
 	return f;
 }
 
@@ -107,7 +107,7 @@ priv_rules_filter(uint32_t arch, const void *rules)
 		return NULL;
 	if (s->resolv != -1)
 		FILTER_IF(f, "openat", 0, FILTER_EQ(0, s->resolv),
-		    FILTER_OPEN(f, 2, RESOLV_O));
+		    FILTER_OPEN(f, 2, RESOLV_OPEN_FLAGS));
 	FILTER_IF(f, "kill", 0, FILTER_EQ(0, s->child), FILTER_EQ(1, SIGKILL));
 	/* Detach from the terminal. */
 	for (fd = 0; fd <= 2; fd++) {
@@ -134,7 +134,7 @@ compile(struct filter *(*rules)(uint32_t, const void *), const void *arg,
 	if (!HAS_SANDBOX)
 		return -1;
 	if ((n = filter_make(&program, rules, arg)) == 0)
-		n = filter_take(program, out->filter, CONFINE_FILTER_MAX);
+		n = filter_copy_out(program, out->filter, CONFINE_FILTER_MAX);
 	if (n < 0)
 		fatalx("system call filter: %s", strerror(-n));
 	out->nfilter = (uint16_t)n;

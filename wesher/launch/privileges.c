@@ -55,11 +55,13 @@ privileges_drop(const struct runas *as, uint32_t caps)
 	int bound = -1, locked = -1;
 	uint64_t all = 0;
 
-	if (caps_get(&all) == -1 || (bound = caps_bound(caps)) == -1 ||
+	if (caps_get(&all) == -1 ||
+	    (bound = caps_reduce_bounding_set(caps)) == -1 ||
 	    (as->uid != 0 && (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||
-				 runas_ids(as) == -1)) ||
+				 runas_set_ids(as) == -1)) ||
 	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1 ||
-	    caps_pass_on(all, caps) == -1 || (locked = caps_lock()) == -1)
+	    caps_set_ambient(all, caps) == -1 ||
+	    (locked = caps_lock_securebits()) == -1)
 		fatal(CANNOT_DROP);
 	return bound == 0 && locked == 0;
 }

@@ -314,9 +314,10 @@ set_trusted(const char *v, struct conf *c)
 
 	while ((part = value_part(&v, &len)) != NULL) {
 		snprintf(name, sizeof(name), "%.*s", (int)len, part);
-		for (i = 0; i < CONF_TRUSTED && c->trusted[i][0] != '\0'; i++)
+		for (i = 0; i < TRUSTED_IFACES_MAX && c->trusted[i][0] != '\0';
+		     i++)
 			continue;
-		if (i == CONF_TRUSTED || len >= sizeof(name) ||
+		if (i == TRUSTED_IFACES_MAX || len >= sizeof(name) ||
 		    strchr(name, '*') != NULL ||
 		    set_ifname(name, c->trusted[i]) == -1)
 			return -1;

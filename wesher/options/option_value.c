@@ -245,7 +245,7 @@ domain_add(const char *part, size_t len, struct conf *c)
 	domain[len] = '\0';
 	if (!check_domains(domain))
 		return -1;
-	if (check_listed(domain, len, c->hosts_domains))
+	if (check_domain_listed(domain, len, c->hosts_domains))
 		return 0;
 	if (used + len + 1 >= sizeof(c->hosts_domains))
 		return -1;

@@ -105,7 +105,8 @@ group_names(const struct compiler *c, uint16_t group, const char *name)
 	uint16_t i;
 
 	for (i = 0; i < c->n; i++)
-		if (c->v[i].group == group && rule_names(&c->v[i], name, NULL))
+		if (c->v[i].group == group &&
+		    rule_matches_member(&c->v[i], name, NULL))
 			return true;
 	return false;
 }

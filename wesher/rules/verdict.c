@@ -7,7 +7,7 @@ is_among(const struct rule *x, const struct party *p)
 	if (p->addr.len != 0)
 		return x->kind == RULE_NETWORK &&
 		       ipnet_contains(&x->net, &p->addr);
-	return rule_names(x, p->name, p->has_key ? p->key : NULL);
+	return rule_matches_member(x, p->name, p->has_key ? p->key : NULL);
 }
 
 static bool

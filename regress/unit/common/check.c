@@ -59,13 +59,13 @@ test_domains(void **state)
 	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		if (check_domains(bad[i]))
 			fail_msg("%s was accepted", bad[i]);
-	assert_true(check_listed("B.c", 3, "a,b.c,d"));
-	assert_true(check_listed("d", 1, "a,b.c,d"));
-	assert_true(check_listed("a", 1, "a"));
-	assert_false(check_listed("b", 1, "a,b.c,d"));
-	assert_false(check_listed("c", 1, "a,b.c,d"));
-	assert_false(check_listed("", 0, "a,b.c,d"));
-	assert_false(check_listed("a", 1, ""));
+	assert_true(check_domain_listed("B.c", 3, "a,b.c,d"));
+	assert_true(check_domain_listed("d", 1, "a,b.c,d"));
+	assert_true(check_domain_listed("a", 1, "a"));
+	assert_false(check_domain_listed("b", 1, "a,b.c,d"));
+	assert_false(check_domain_listed("c", 1, "a,b.c,d"));
+	assert_false(check_domain_listed("", 0, "a,b.c,d"));
+	assert_false(check_domain_listed("a", 1, ""));
 }
 
 static void

@@ -166,7 +166,7 @@ test_filter_unknown_name(void **state)
 	assert_int_equal(filter_make(&p, wrong_rules, NULL), -EINVAL);
 	assert_null(p);
 	assert_non_null(f);
-	assert_int_equal(filter_pfc(f, STDERR_FILENO), -EINVAL);
+	assert_int_equal(filter_print(f, STDERR_FILENO), -EINVAL);
 	filter_free(f);
 }
 
@@ -206,7 +206,7 @@ no_processes(void)
 	const struct rlimit none = {0, 0};
 	const struct runas as = {TEST_UID, TEST_UID};
 
-	if (runas_ids(&as) == -1 || setrlimit(RLIMIT_NPROC, &none) == -1 ||
+	if (runas_set_ids(&as) == -1 || setrlimit(RLIMIT_NPROC, &none) == -1 ||
 	    fork() != -1)
 		return -1;
 	return filtered();
@@ -235,7 +235,7 @@ test_filter_other_architecture(void **state)
 	assert_non_null(tmp);
 	assert_non_null(f);
 	filter_allow(f, some);
-	assert_int_equal(filter_pfc(f, fileno(tmp)), 0);
+	assert_int_equal(filter_print(f, fileno(tmp)), 0);
 	n = pread(fileno(tmp), text, sizeof(text) - 1, 0);
 	assert_true(n > 0);
 	text[n] = '\0';

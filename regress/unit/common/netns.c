@@ -22,11 +22,11 @@ test_other(void **state)
 	assert_false(netns_is_other(dir, "wg0")); /* never noted */
 	assert_int_equal(symlink("net:[1]", path), 0);
 	assert_true(netns_is_other(dir, "wg0"));
-	assert_int_equal(netns_note(dir, "wg0"), 0);
+	assert_int_equal(netns_save(dir, "wg0"), 0);
 	assert_false(netns_is_other(dir, "wg0"));
 	assert_int_equal(unlink(path), 0);
 	assert_int_equal(rmdir(dir), 0);
-	assert_int_equal(netns_note(dir, "wg0"), -1);
+	assert_int_equal(netns_save(dir, "wg0"), -1);
 }
 
 int

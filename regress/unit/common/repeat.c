@@ -17,7 +17,7 @@
 
 static struct repeat r;
 static struct {
-	char text[REPEAT_TEXT];
+	char text[REPEAT_TEXT_SIZE];
 	unsigned held, times;
 	int64_t seconds, ago;
 } said;
@@ -36,7 +36,7 @@ say(int at, const char *text, unsigned held, int64_t seconds, int64_t ago)
 static bool
 may_at(int64_t now, const char *site, const char *subject, const char *text)
 {
-	struct repeat_news n = {.now = now,
+	struct repeat_candidate n = {.now = now,
 	    .site = site,
 	    .subject = subject,
 	    .nsubject = strlen(subject),
@@ -44,7 +44,7 @@ may_at(int64_t now, const char *site, const char *subject, const char *text)
 	    .text = text,
 	    .sentence = strlen(text)};
 
-	return repeat_may(&r, &n, say);
+	return repeat_allows(&r, &n, say);
 }
 
 static int
@@ -122,7 +122,7 @@ test_flood(void **state)
 	(void)state;
 	assert_true(may_at(0, there, "kept", "kept"));
 	assert_false(may_at(1, there, "kept", "kept"));
-	assert_int_equal(many(0, 100000), REPEAT_LINES - 1);
+	assert_int_equal(many(0, 100000), REPEAT_LINES_MAX - 1);
 	assert_false(may_at(3, there, "kept", "kept"));
 	assert_int_equal(said.times, 0);
 	assert_true(may_at(3, there, "other", "other"));
@@ -139,7 +139,7 @@ test_forgotten(void **state)
 	(void)state;
 	assert_true(may_at(0, here, "first", "first"));
 	assert_false(may_at(1, here, "first", "first"));
-	assert_int_equal(many(1, REPEAT_LINES - 1), REPEAT_LINES - 1);
+	assert_int_equal(many(1, REPEAT_LINES_MAX - 1), REPEAT_LINES_MAX - 1);
 	assert_int_equal(said.times, 0);
 	assert_true(may_at(3, there, "one more", "one more"));
 	assert_int_equal(said.times, 1);
@@ -152,8 +152,8 @@ test_forgotten(void **state)
 static void
 test_long(void **state)
 {
-	char text[REPEAT_TEXT + 100];
-	struct repeat_news n = {.site = here,
+	char text[REPEAT_TEXT_SIZE + 100];
+	struct repeat_candidate n = {.site = here,
 	    .subject = "",
 	    .level = LOG_L_WARN,
 	    .text = text,
@@ -162,9 +162,9 @@ test_long(void **state)
 	(void)state;
 	memset(text, 'x', sizeof(text));
 	text[sizeof(text) - 1] = '\0';
-	assert_true(repeat_may(&r, &n, say));
-	assert_false(repeat_may(&r, &n, say));
-	repeat_tick(&r, REPEAT_TIME, say);
+	assert_true(repeat_allows(&r, &n, say));
+	assert_false(repeat_allows(&r, &n, say));
+	repeat_tick(&r, REPEAT_INTERVAL, say);
 	assert_int_equal(strlen(said.text), 50);
 }
 
@@ -175,7 +175,7 @@ test_flood_reports(void **state)
 	unsigned i;
 
 	(void)state;
-	for (i = 0; i < 1 + REPEAT_LINES; i++)
+	for (i = 0; i < 1 + REPEAT_LINES_MAX; i++)
 		may_at(0, there, "same", "same");
 	assert_int_equal(repeat_flood(&r, 1), 0);
 	for (i = 0; i < 3; i++)
@@ -183,12 +183,12 @@ test_flood_reports(void **state)
 	assert_int_equal(repeat_flood(&r, 1), 3);
 	assert_int_equal(r.flood_level, LOG_L_WARN);
 	i = many(0, 1000);
-	assert_int_equal(repeat_flood(&r, REPEAT_TIME), 0);
-	assert_int_equal(repeat_flood(&r, REPEAT_TIME + 1), 1000 - i);
-	assert_int_equal(repeat_flood(&r, 3 * REPEAT_TIME), 0);
+	assert_int_equal(repeat_flood(&r, REPEAT_INTERVAL), 0);
+	assert_int_equal(repeat_flood(&r, REPEAT_INTERVAL + 1), 1000 - i);
+	assert_int_equal(repeat_flood(&r, 3 * REPEAT_INTERVAL), 0);
 }
 
-static char line[LOG_LINE];
+static char line[LOG_LINE_MAX];
 static unsigned lines;
 static enum log_level level;
 
@@ -293,13 +293,13 @@ test_any_length(void **state)
 			name[n] = '\0';
 			log_info("%s joined\tevent=joined member=%s end=1",
 			    name, name);
-			assert_true(strlen(line) < LOG_LINE);
+			assert_true(strlen(line) < LOG_LINE_MAX);
 			assert_non_null(strstr(line, "; event=joined"));
 			if (strstr(line, " member=") != NULL &&
 			    strstr(line, " end=1") == NULL)
-				assert_true(strlen(line) > LOG_LINE - 8);
+				assert_true(strlen(line) > LOG_LINE_MAX - 8);
 			log_info("%s", name);
-			assert_true(strlen(line) < LOG_LINE);
+			assert_true(strlen(line) < LOG_LINE_MAX);
 		}
 }
 
@@ -393,16 +393,16 @@ test_held_event(void **state)
 
 	(void)state;
 	log_limit();
-	for (i = 0; i < REPEAT_LINES + 36; i++) {
+	for (i = 0; i < REPEAT_LINES_MAX + 36; i++) {
 		snprintf(name, sizeof(name), "host%u", i);
 		log_info("%s joined", name);
 	}
-	assert_int_equal(lines, REPEAT_LINES);
+	assert_int_equal(lines, REPEAT_LINES_MAX);
 	log_tick();
 	assert_non_null(strstr(line, "; event=held lines=36"));
 	assert_int_equal(level, LOG_L_INFO);
 	log_tick();
-	assert_int_equal(lines, REPEAT_LINES + 1);
+	assert_int_equal(lines, REPEAT_LINES_MAX + 1);
 }
 
 #define T(f) cmocka_unit_test_setup(f, setup)

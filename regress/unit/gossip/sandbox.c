@@ -69,7 +69,7 @@ become(void)
 	log_init(LOG_D_PIPE, LOG_L_ERROR, "test", null);
 	gossip_sandbox_warm_up();
 	if (chdir(top) == -1 || prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||
-	    runas_ids(&as) == -1 || caps_set(caps) == -1)
+	    runas_set_ids(&as) == -1 || caps_set(caps) == -1)
 		return -1;
 	gossip_sandbox_plan(&plan, &conf);
 	return 0;

@@ -111,10 +111,10 @@ test_fits(void **state)
 
 	(void)state;
 	assert_int_equal(filter_make(&p, for_i386, &box), 0);
-	assert_in_range(filter_take(p, ins, CONFINE_FILTER_MAX), 50,
+	assert_in_range(filter_copy_out(p, ins, CONFINE_FILTER_MAX), 50,
 	    CONFINE_FILTER_MAX / 2);
 	assert_int_equal(filter_make(&p, for_i386, &box), 0);
-	assert_int_equal(filter_take(p, ins, 50), -E2BIG);
+	assert_int_equal(filter_copy_out(p, ins, 50), -E2BIG);
 }
 
 int

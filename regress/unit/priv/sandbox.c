@@ -216,7 +216,8 @@ enter_caps(void)
 {
 	const uint64_t keep = PRIV_CAPS;
 
-	if (caps_bound(keep) != 0 || caps_lock() != 0 || caps_set(keep) != 0)
+	if (caps_reduce_bounding_set(keep) != 0 ||
+	    caps_lock_securebits() != 0 || caps_set(keep) != 0)
 		return -1;
 	*entered = true;
 	return 0;

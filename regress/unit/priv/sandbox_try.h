@@ -477,7 +477,7 @@ try_resolv_for_writing(void)
 static long
 try_read_shadow(void)
 {
-	return openat(box.resolv, "shadow", RESOLV_O);
+	return openat(box.resolv, "shadow", RESOLV_OPEN_FLAGS);
 }
 
 static long

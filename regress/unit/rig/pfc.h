@@ -168,7 +168,7 @@ pfc_rules(struct filter *f, struct pfc_lines *rules)
 {
 	FILE *pfc = tmpfile();
 
-	if (f == NULL || pfc == NULL || filter_pfc(f, fileno(pfc)) != 0)
+	if (f == NULL || pfc == NULL || filter_print(f, fileno(pfc)) != 0)
 		abort();
 	filter_free(f);
 	rewind(pfc);

@@ -53,7 +53,7 @@ lists(struct record r)
 static void
 root_saw(struct record r)
 {
-	assert_int_equal(ledger_note(&ledger, &p.trusted, &r), 0);
+	assert_int_equal(ledger_store(&ledger, &p.trusted, &r), 0);
 }
 
 static int
