@@ -77,7 +77,6 @@ static void
 nobody_without_admission(void **state)
 {
 	struct node again = second;
-	unsigned asked = w.nasked;
 
 	(void)state;
 	assert_int_equal(members(), 2);
@@ -87,7 +86,6 @@ nobody_without_admission(void **state)
 	run_for(US_PER_S, true);
 	assert_int_equal(members(), 2);
 	assert_int_equal(count(PRIV_PEER_SET), 1);
-	assert_true(w.nasked >= asked);
 	/* Nor does a member become another one. */
 	w.wgport[2] = 1234;
 	w.admissions[2].sig[0] ^= 1;
@@ -281,6 +279,47 @@ expulsions_without_effect(void **state)
 	assert_non_null(strstr(words, "another member"));
 }
 
+/* Go wesher takes no new cluster key, so it would be cut off. */
+static void
+a_go_member_blocks_the_new_key(void **state)
+{
+	const struct identity self = identity_of(SELF);
+	char words[512];
+
+	(void)state;
+	w.conf.admission = ADMISSION_WARN;
+	w.st.has_key = true;
+	w.st.admission = signed_by_admin("self", &self, 1);
+	up(0);
+	alive(&second);
+	alive(&(struct node){"node3", 3, 0, 1, MSG_S_ALIVE});
+	w.match = "event=key-stays";
+	assert_false(mesh_expel(w.mesh, w.now,
+	    signed_line("node2", &identity_none, 1000), words, sizeof(words)));
+	assert_non_null(strstr(words, "the cluster key stays: node3 has Go"));
+	assert_int_equal(members(), 2);
+	assert_int_equal(w.matches, 1);
+	assert_int_equal(w.mesh->state.old.n, 0);
+	leaves(&third);
+	run_for(11 * US_PER_S, true);
+	assert_int_equal(w.mesh->state.old.n, 1);
+}
+
+static void
+invite_needs_a_request_and_a_signature(void **state)
+{
+	const struct identity other = identity_of(4);
+	char words[256];
+
+	(void)state;
+	asks_as_node3(3);
+	w.nusers = 0;
+	assert_false(mesh_invite(w.mesh, w.now, signed_line("node3", &other, 9),
+	    words, sizeof(words)));
+	assert_false(mesh_invite(w.mesh, w.now, "9", words, sizeof(words)));
+	assert_int_equal(w.nusers, 0);
+}
+
 static void
 adopted_tunnels_need_admission(void **state)
 {
@@ -304,7 +343,7 @@ adopted_tunnels_need_admission(void **state)
 
 /* node3 was never admitted, and node4 was expelled. */
 static void
-recalled_tunnels_need_admission(void **state)
+restored_tunnels_need_admission(void **state)
 {
 	const struct node all[] = {second, third, {"node4", 4, 1, 1, 0}};
 	const struct admission by = signed_by_admin("node4", &identity_none, 9);
@@ -401,12 +440,15 @@ main(void)
 	    TEST(expelled_until_admitted_again),
 	    TEST(an_invited_host_asks),
 	    TEST(answers_the_invited_host_again),
+	    TEST(invite_needs_a_request_and_a_signature),
+	    cmocka_unit_test_setup_teardown(
+		a_go_member_blocks_the_new_key, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
 		expulsions_without_effect, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
 		adopted_tunnels_need_admission, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
-		recalled_tunnels_need_admission, setup_options, teardown),
+		restored_tunnels_need_admission, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(
 		keys_come_in_boxes, setup_options, teardown),
 	    cmocka_unit_test_setup_teardown(

@@ -1,96 +1,9 @@
 /*
- * Whole daemons in a mesh that has only the new format, in the simulator: tickets, the
- * door, and what the commands answer. Host 0 is the administrator's.
+ * Whole daemons in a mesh without version 1 signatures, in the simulator: tickets, the
+ * enrolment exchange, and what follows an expulsion.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include "regress/sim/admin.h"
-#include "regress/sim/host_int.h"
-#include "regress/sim/peek.h"
-#include "regress/unit/rig/records.h"
-#include "wesher/proto/proto.h"
-#include "wesher/state/state_int.h"
-
-enum { MEMBERS = 3, INVITEE = MEMBERS, TWIN, LATE, HOSTS };
-#define FORGET_AFTER 120
-
-static const char *const names[] = {
-    "admin", "db", "app", "web-1", "web-1", "web-2"};
-static struct cluster *c;
-static struct ticket ticket;
-static char said[HOSTS][4096]; /* the warnings of each host */
-
-static void
-on_log(struct cluster *in, unsigned i, enum log_level level, const char *line)
-{
-	(void)in;
-	(void)level;
-	if (strstr(said[i], line) == NULL)
-		strlcat(said[i], line, sizeof(said[i]));
-}
-
-static void
-begin(unsigned seed)
-{
-	const struct hosts_config cfg = {.seed = seed,
-	    .names = names,
-	    .admission = true,
-	    .has_unadmitted = true,
-	    .forget_after = FORGET_AFTER,
-	    .level = LOG_L_WARN,
-	    .log = on_log};
-	unsigned i;
-
-	memset(said, 0, sizeof(said));
-	c = hosts_new(HOSTS, &cfg);
-	for (i = 1; i < HOSTS; i++)
-		host_join(c, i, names[0]);
-	start_member(c, 0);
-	run_for(c, SEC);
-	assert_true(host_admit(c, 0));
-	for (i = 1; i < MEMBERS; i++)
-		assert_true(host_invite(c, 0, i));
-	assert_true(wait_whole(c, 10 * SEC) != -1);
-	assert_true(host_ticket(c, 0, 600, &ticket));
-}
-
-static int
-setup(void **state)
-{
-	(void)state;
-	begin(1);
-	return 0;
-}
-
-static int
-teardown(void **state)
-{
-	(void)state;
-	cluster_free(c);
-	return 0;
-}
-
-static void
-comes_by_ticket(unsigned i)
-{
-	host_use_ticket(c, i, &ticket);
-	start_member(c, i);
-	run_for(c, 5 * SEC);
-}
-
-static bool
-is_member(unsigned i)
-{
-	return host_reaches(c, 1, i) &&
-	       host_cluster_key(c, i) == host_cluster_key(c, 1);
-}
+#include "regress/unit/rig/admission.h"
 
 static void
 a_ticket_leaves_nothing_behind(void **state)
@@ -100,10 +13,10 @@ a_ticket_leaves_nothing_behind(void **state)
 	(void)state;
 	assert_true(host_rotate(c, 0, true));
 	run_for(c, 60 * SEC);
-	comes_by_ticket(INVITEE);
-	assert_true(is_member(INVITEE));
-	assert_string_equal(said[INVITEE], "");
-	leave(c, INVITEE);
+	joins_by_ticket(WEB);
+	assert_true(is_member(WEB));
+	assert_string_equal(warnings[WEB], "");
+	leave(c, WEB);
 	run_for(c, 600 * SEC);
 	assert_int_equal(host_records_digest(c, 0), records);
 	assert_null(strstr(host_state(c, 0), "web-1"));
@@ -113,35 +26,35 @@ static void
 a_ticket_takes_no_name_in_use(void **state)
 {
 	(void)state;
-	comes_by_ticket(INVITEE);
-	comes_by_ticket(TWIN);
-	assert_false(host_has_cluster_key(c, TWIN));
-	assert_non_null(strstr(said[TWIN], "its name is in use"));
-	crash_member(c, INVITEE);
-	host_reboot(c, INVITEE);
+	joins_by_ticket(WEB);
+	joins_by_ticket(NAMESAKE);
+	assert_false(host_has_cluster_key(c, NAMESAKE));
+	assert_non_null(strstr(warnings[NAMESAKE], "its name is in use"));
+	crash_member(c, WEB);
+	host_reboot(c, WEB);
 	run_for(c, FORGET_AFTER * SEC);
-	assert_false(host_has_cluster_key(c, TWIN));
+	assert_false(host_has_cluster_key(c, NAMESAKE));
 	run_for(c, 300 * SEC);
-	assert_true(is_member(TWIN));
+	assert_true(is_member(NAMESAKE));
 }
 
 static void
 an_expired_ticket_takes_only_former_members(void **state)
 {
 	(void)state;
-	comes_by_ticket(INVITEE);
-	crash_member(c, INVITEE);
+	joins_by_ticket(WEB);
+	crash_member(c, WEB);
 	assert_true(host_rotate(c, 0, true));
 	run_for(c, 700 * SEC);
-	comes_by_ticket(LATE);
+	joins_by_ticket(LATE);
 	assert_false(host_has_cluster_key(c, LATE));
-	assert_non_null(strstr(said[LATE], "its ticket has expired"));
+	assert_non_null(strstr(warnings[LATE], "its ticket has expired"));
 	host_clock(c, 0, 1000 - host_wall(cluster_node(c, 0)));
 	run_for(c, 120 * SEC);
 	assert_false(host_has_cluster_key(c, LATE));
-	start_member(c, INVITEE);
+	start_member(c, WEB);
 	run_for(c, 5 * SEC);
-	assert_true(is_member(INVITEE));
+	assert_true(is_member(WEB));
 }
 
 /* Hold-down keeps the tunnel of a member that has failed while it carries traffic. */
@@ -149,27 +62,27 @@ static void
 an_ended_ticket_loses_its_tunnels_at_once(void **state)
 {
 	(void)state;
-	comes_by_ticket(INVITEE);
+	joins_by_ticket(WEB);
 	assert_true(host_end_ticket(c, 0, &ticket, false));
 	run_for(c, SEC);
-	assert_false(host_has(c, 0, INVITEE) || host_has(c, 1, INVITEE));
+	assert_false(host_has(c, 0, WEB) || host_has(c, 1, WEB));
 	assert_non_null(strstr(host_answer(c, 0), "{\"ok\": \"the ticket"));
 	run_for(c, 120 * SEC);
-	assert_non_null(strstr(said[INVITEE], "has ended its ticket"));
-	assert_false(host_had_key(c, INVITEE, host_cluster_key(c, 0)));
+	assert_non_null(strstr(warnings[WEB], "has ended its ticket"));
+	assert_false(host_had_key(c, WEB, host_cluster_key(c, 0)));
 }
 
 static void
 expel_names_the_way_back(void **state)
 {
 	(void)state;
-	comes_by_ticket(INVITEE);
-	assert_true(host_expel(c, 0, INVITEE));
+	joins_by_ticket(WEB);
+	assert_true(host_expel(c, 0, WEB));
 	run_for(c, SEC);
 	assert_non_null(strstr(
 	    host_answer(c, 0), "under a different name with its ticket"));
 	assert_non_null(strstr(
-	    said[INVITEE], "this host is not admitted: it was expelled"));
+	    warnings[WEB], "this host is not admitted: it was expelled"));
 }
 
 /* Only the expelled host still answers a join with the old key. */
@@ -180,10 +93,10 @@ a_host_returns_past_an_expelled_one(void **state)
 
 	for (seed = 1; seed <= 30; seed++) {
 		teardown(state);
-		begin(seed);
-		comes_by_ticket(INVITEE);
+		start_mesh(seed);
+		joins_by_ticket(WEB);
 		leave(c, 2);
-		assert_true(host_expel_name(c, 0, names[INVITEE]));
+		assert_true(host_expel_name(c, 0, names[WEB]));
 		run_for(c, 2 * FORGET_AFTER * SEC);
 		start_member(c, 2);
 		run_for(c, 3 * SEC);
@@ -200,7 +113,7 @@ a_host_that_missed_its_expulsion_is_told(void **state)
 	run_for(c, 3 * SEC);
 	heal(c);
 	run_for(c, 90 * SEC);
-	assert_non_null(strstr(said[2], "it was expelled"));
+	assert_non_null(strstr(warnings[2], "it was expelled"));
 }
 
 static void
@@ -271,16 +184,15 @@ a_new_admin_key_changes_no_tunnel(void **state)
 	unsigned changes;
 
 	(void)state;
-	comes_by_ticket(INVITEE);
+	joins_by_ticket(WEB);
 	run_for(c, 60 * SEC);
-	changes = host_changes(c, 1) + host_changes(c, INVITEE);
+	changes = host_changes(c, 1) + host_changes(c, WEB);
 	assert_true(host_replace_admin(c, 0));
 	run_for(c, 60 * SEC);
 	assert_true(hosts_whole(c));
-	assert_int_equal(
-	    host_changes(c, 1) + host_changes(c, INVITEE), changes);
+	assert_int_equal(host_changes(c, 1) + host_changes(c, WEB), changes);
 	assert_int_not_equal(host_cluster_key(c, 1), key);
-	comes_by_ticket(LATE);
+	joins_by_ticket(LATE);
 	assert_true(is_member(LATE));
 }
 
@@ -322,31 +234,30 @@ a_full_mesh_can_remove(void **state)
 #ifdef __SANITIZE_ADDRESS__ /* They take four minutes with this allocator. */
 	skip();
 #endif
-	comes_by_ticket(INVITEE);
+	joins_by_ticket(WEB);
 	run_for(c, 60 * SEC);
 	fill_records(0);
 	run_for(c, 60 * SEC);
 	assert_false(host_ticket(c, 0, 600, &second));
 	assert_non_null(strstr(host_answer(c, 0), "limit of 16,384"));
-	assert_true(host_expel(c, 0, INVITEE));
+	assert_true(host_expel(c, 0, WEB));
 	run_for(c, 10 * SEC);
-	assert_false(host_has(c, 0, INVITEE) || host_has(c, 1, INVITEE));
+	assert_false(host_has(c, 0, WEB) || host_has(c, 1, WEB));
 	assert_true(host_replace_admin(c, 0));
 	run_for(c, 60 * SEC);
 	restart_member(c, 1);
 	assert_int_equal(host_records_digest(c, 1), host_records_digest(c, 0));
-	assert_int_equal(
-	    host_record_of(c, 1, INVITEE)->sig.kind, RECORD_EXPULSION);
-	comes_by_ticket(LATE);
+	assert_int_equal(host_record_of(c, 1, WEB)->sig.kind, RECORD_EXPULSION);
+	joins_by_ticket(LATE);
 	run_for(c, 60 * SEC);
 	assert_true(is_member(LATE));
 	assert_int_equal(
 	    host_records_digest(c, LATE), host_records_digest(c, 0));
 }
 
-/* Expelled hosts and holders of a ticket have the door key. */
+/* Expelled hosts and holders of a ticket have the enrolment key. */
 static void
-the_door_key_opens_nothing_else(void **state)
+the_enrolment_key_serves_nothing_else(void **state)
 {
 	struct node *n = cluster_node(c, 0), *from = cluster_node(c, LATE);
 	const struct msg_ping ping = {.seqno = 1, .node = swim_str(n->name)};
@@ -373,9 +284,9 @@ the_door_key_opens_nothing_else(void **state)
 
 /* An expelled host could otherwise keep a member asking for ever. */
 static void
-a_guest_reply_ends_an_exchange(void **state)
+an_invitee_reply_ends_an_exchange(void **state)
 {
-	struct node *n = cluster_node(c, INVITEE);
+	struct node *n = cluster_node(c, WEB);
 	const struct ipport *to = &cluster_node(c, 0)->addr;
 	uint8_t b[INVITEE_REPLY_MAX];
 	const size_t len = invitee_reply_put(NULL, b);
@@ -383,8 +294,8 @@ a_guest_reply_ends_an_exchange(void **state)
 
 	(void)state;
 	crash_member(c, 0);
-	host_use_ticket(c, INVITEE, &ticket);
-	start_member(c, INVITEE);
+	host_use_ticket(c, WEB, &ticket);
+	start_member(c, WEB);
 	run_for(c, SEC / 10);
 	host_current = n;
 	stream = peek_knock(n->host->mesh, to);
@@ -395,8 +306,8 @@ a_guest_reply_ends_an_exchange(void **state)
 
 /* What host 0 answers to a host that has this secret and shows that record. */
 static bool
-knocks(const struct record *shown, unsigned secret_of, struct sync_message *got,
-    uint8_t **owned)
+asks_to_enrol(const struct record *shown, unsigned secret_of,
+    struct sync_message *got, uint8_t **owned)
 {
 	struct node *n = cluster_node(c, 0);
 	const struct state *its = peek_state(
@@ -405,7 +316,7 @@ knocks(const struct record *shown, unsigned secret_of, struct sync_message *got,
 	    enrolment[CLUSTER_KEY_LEN], *b, *reply;
 	struct sync_message m = {.sender = *shown};
 	size_t len;
-	bool opened;
+	bool decrypted;
 
 	host_current = n;
 	crypto_sign_seed_keypair(pub, secret, its->signing_seed);
@@ -415,11 +326,11 @@ knocks(const struct record *shown, unsigned secret_of, struct sync_message *got,
 	(void)mesh_request(n->host->mesh, host_now(n),
 	    &cluster_node(c, secret_of)->addr, b[0], b + 1, len - 1, &reply,
 	    &len);
-	opened = sync_message_get(
+	decrypted = sync_message_get(
 	    reply[0], reply + 1, len - 1, secret, got, owned);
 	free(b);
 	free(reply);
-	return opened;
+	return decrypted;
 }
 
 static void
@@ -433,19 +344,17 @@ an_expelled_host_gets_only_its_expulsion(void **state)
 
 	(void)state;
 	assert_true(host_expel(c, 0, 2));
-	assert_false(knocks(&stolen, 2, &got, &owned));
-	assert_true(knocks(&own, 2, &got, &owned));
+	assert_false(asks_to_enrol(&stolen, 2, &got, &owned));
+	assert_true(asks_to_enrol(&own, 2, &got, &owned));
 	assert_int_equal(got.status, HOST_EXPELLED);
 	assert_false(got.has_key);
 	assert_int_equal(
 	    record_get(got.records.p, got.records.len, &r), got.records.len);
 	assert_int_equal(r.sig.kind, RECORD_EXPULSION);
 	free(owned);
-	assert_true(knocks(&stolen, 1, &got, &owned) && got.has_key);
+	assert_true(asks_to_enrol(&stolen, 1, &got, &owned) && got.has_key);
 	free(owned);
 }
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
 main(void)
@@ -464,8 +373,8 @@ main(void)
 	    TEST(a_mistyped_admin_key_loses_nothing),
 	    TEST(a_new_admin_key_changes_no_tunnel),
 	    TEST(a_full_mesh_can_remove),
-	    TEST(the_door_key_opens_nothing_else),
-	    TEST(a_guest_reply_ends_an_exchange),
+	    TEST(the_enrolment_key_serves_nothing_else),
+	    TEST(an_invitee_reply_ends_an_exchange),
 	    TEST(an_expelled_host_gets_only_its_expulsion),
 	};
 

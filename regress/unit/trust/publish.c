@@ -1,0 +1,244 @@
+/* What the daemon refuses of the administrator's commands, and what it answers. */
+#include "regress/sim/admin.h"
+#include "regress/unit/rig/admission.h"
+
+static struct record
+expulsion_of(const char *name)
+{
+	return new_record(RECORD_EXPULSION, name, 50, EXPULSION(1));
+}
+
+static bool
+stage(struct record r)
+{
+	char text[RECORD_BASE64];
+
+	return mesh_stage(mesh_of(ADMIN), now_of(ADMIN), record_str(&r, text),
+	    refusal, sizeof(refusal));
+}
+
+static const char *
+answer_after(int64_t us)
+{
+	run_for(c, us);
+	return host_answer(c, ADMIN);
+}
+
+static void
+only_valid_signatures_count(void **state)
+{
+	struct record r = expulsion_of("app");
+
+	(void)state;
+	assert_refused(signed_by(OTHER_KEY, r), "no key of --admin-key");
+	r.sig.bytes[0] ^= 1;
+	assert_refused(r, "no key of --admin-key");
+	r.sig.has_v1_sig = true;
+	r = signed_by(ADMIN_KEY, r);
+	r.v1_sig[0] ^= 1;
+	assert_refused(r, "no key of --admin-key");
+	r.mesh[0] ^= 1;
+	assert_refused(signed_by(ADMIN_KEY, r), "for a different mesh");
+	assert_refused(
+	    new_record(RECORD_BY_TICKET, "new", 50, 1), "expected a line");
+	assert_refused(
+	    new_record(RECORD_NONE, "new", 50, 0), "expected a line");
+	assert_refused(
+	    new_record(RECORD_SUCCESSION, "", NEXT_KEY, 0), "are incomplete");
+}
+
+static void
+an_outdated_record_is_refused(void **state)
+{
+	const struct record admission = *host_record_of(c, ADMIN, APP);
+
+	(void)state;
+	assert_true(publish(admission)); /* a repeated command does no harm */
+	assert_true(host_expel(c, ADMIN, APP));
+	assert_refused(admission, "a later record for app");
+	assert_true(host_end_ticket(c, ADMIN, &ticket, false));
+	assert_refused(ticket.record, "a later record");
+	/* Nor can `wesher admin upgrade` revive them. */
+	assert_true(stage(admission));
+	assert_refused(
+	    new_record(RECORD_UPGRADE, "", 0, 1), "later record for");
+	assert_true(stage(ticket.record));
+	assert_refused(
+	    new_record(RECORD_UPGRADE, "", 0, 1), "later record for");
+}
+
+static void
+all_records_take_effect_or_none(void **state)
+{
+	(void)state;
+	assert_true(stage(expulsion_of("app")));
+	assert_refused(signed_by(OTHER_KEY, expulsion_of("db")), "no key");
+	assert_true(stage(expulsion_of("app")));
+	assert_false(mesh_stage(mesh_of(ADMIN), now_of(ADMIN), "garbage",
+	    refusal, sizeof(refusal)));
+	assert_true(publish(expulsion_of("first")));
+	/* The command that staged this record was interrupted. */
+	assert_true(stage(expulsion_of("app")));
+	run_for(c, 11 * SEC);
+	assert_true(publish(expulsion_of("second")));
+	run_for(c, 5 * SEC);
+	assert_true(is_member(APP));
+
+	assert_true(stage(expulsion_of("app")));
+	assert_true(publish(expulsion_of("db")));
+	assert_contains(answer_after(SEC), "no other member is alive");
+	assert_contains(answer_after(0), "further names that are expelled: 1");
+	assert_false(host_has(c, ADMIN, APP) || host_has(c, ADMIN, DB));
+}
+
+static void
+expel_takes_only_the_name_of_a_host(void **state)
+{
+	char id[TICKET_ID_TEXT];
+
+	(void)state;
+	ticket_id_str(ticket_id(ticket.record.subject.signing), id);
+	assert_refused(expulsion_of(id), "end a ticket with --ticket");
+	assert_refused(expulsion_of("web-*"), "no member is named");
+	assert_refused(expulsion_of("100.64.0.7"), "no member is named");
+	assert_refused(expulsion_of("admin"), "that is this host");
+}
+
+/* The expelled host would make the next cluster key. */
+static void
+an_expelled_host_cannot_expel(void **state)
+{
+	(void)state;
+	assert_true(host_expel(c, ADMIN, APP));
+	run_for(c, 5 * SEC);
+	assert_false(publish_on(APP, "", expulsion_of("db")));
+	assert_contains(refusal, "the members ignore this host");
+	assert_false(host_rotate(c, APP, true));
+}
+
+static void
+a_host_without_admin_key_takes_no_record(void **state)
+{
+	(void)state;
+	conf_of(LATE)->admins.n = 0;
+	conf_of(LATE)->admission = ADMISSION_OFF;
+	start_member(c, LATE);
+	run_for(c, 15 * SEC);
+	assert_false(publish_on(LATE, "", expulsion_of("db")));
+	assert_contains(refusal, "has no --admin-key");
+}
+
+static void
+an_online_member_is_replaced_only_on_request(void **state)
+{
+	const struct record r = new_record(RECORD_ADMISSION, "app", 50, 2);
+
+	(void)state;
+	assert_refused(r, "replace that one with --replace");
+	assert_true(publish_on(ADMIN, "replace ", r));
+	assert_contains(answer_after(10 * SEC), "has not joined yet");
+	assert_false(host_has(c, ADMIN, APP) || host_has(c, DB, APP));
+	assert_int_equal(admit_own_status(trust_of(APP)), HOST_REPLACED);
+}
+
+static void
+a_cloned_key_is_refused(void **state)
+{
+	const struct record renamed = new_admission("renamed", APP, 1);
+
+	(void)state;
+	assert_refused(new_admission("clone", DB, 1), "WireGuard key of db");
+	assert_refused(
+	    new_admission("clone", ADMIN, 1), "WireGuard key of admin");
+	assert_refused(
+	    new_admission("admin", DB, 2), "this host has other keys");
+	/* A host that has left may return under a new name. */
+	leave(c, APP);
+	run_for(c, 5 * SEC);
+	assert_true(publish(renamed));
+}
+
+static void
+a_host_cannot_end_its_own_ticket(void **state)
+{
+	(void)state;
+	joins_by_ticket(WEB);
+	assert_false(host_end_ticket(c, WEB, &ticket, false));
+	assert_contains(host_answer(c, WEB), "came by that ticket");
+	assert_true(host_end_ticket(c, WEB, &ticket, true));
+	run_for(c, 10 * SEC);
+	assert_true(is_member(WEB));
+	joins_by_ticket(LATE);
+	assert_false(host_has_cluster_key(c, LATE));
+}
+
+static void
+few_commands_wait(void **state)
+{
+	char name[16];
+	uint8_t i;
+
+	(void)state;
+	run_for(c, SEC);
+	for (i = 0; i < 20; i++) {
+		snprintf(name, sizeof(name), "host%u", i);
+		assert_true(
+		    publish(new_record(RECORD_ADMISSION, name, 100 + i, 1)));
+	}
+	assert_refused(expulsion_of("app"), "too many commands");
+	run_for(c, 10 * SEC);
+	assert_true(publish(expulsion_of("app")));
+}
+
+/* A member had a later record, which the administrator's host did not know. */
+static void
+a_superseded_command_fails(void **state)
+{
+	(void)state;
+	assert_true(publish(new_record(RECORD_ADMISSION, "new", 50, 1)));
+	learn(ADMIN, new_record(RECORD_ADMISSION, "new", 51, 2));
+	assert_contains(answer_after(SEC), "later signature for new");
+	assert_true(publish(new_record(RECORD_ADMISSION, "newer", 52, 1)));
+	learn(ADMIN, expulsion_of("newer"));
+	assert_contains(answer_after(SEC), "later signature for newer");
+	set_partition(c, DB, MEMBERS, 1);
+	assert_true(host_expel(c, ADMIN, APP));
+	learn(ADMIN, new_admission("app", APP, EXPULSION(1) + 1));
+	assert_contains(
+	    answer_after(SEC), "{\"error\": \"the mesh has a later");
+	assert_contains(answer_after(0), "for app");
+}
+
+static void
+expel_names_members_that_only_warn(void **state)
+{
+	(void)state;
+	conf_of(ADMIN)->admission = conf_of(DB)->admission = ADMISSION_WARN;
+	restart_member(c, ADMIN);
+	restart_member(c, DB);
+	run_for(c, 15 * SEC);
+	assert_true(host_expel(c, ADMIN, APP));
+	assert_contains(answer_after(5 * SEC), "--admission warn: admin, db");
+	assert_false(host_has(c, ADMIN, APP) || host_has(c, DB, APP));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(only_valid_signatures_count),
+	    TEST(an_outdated_record_is_refused),
+	    TEST(all_records_take_effect_or_none),
+	    TEST(expel_takes_only_the_name_of_a_host),
+	    TEST(an_expelled_host_cannot_expel),
+	    TEST(a_host_without_admin_key_takes_no_record),
+	    TEST(an_online_member_is_replaced_only_on_request),
+	    TEST(a_cloned_key_is_refused),
+	    TEST(a_host_cannot_end_its_own_ticket),
+	    TEST(few_commands_wait),
+	    TEST(a_superseded_command_fails),
+	    TEST(expel_names_members_that_only_warn),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
