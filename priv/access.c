@@ -8,7 +8,7 @@
 
 #include "priv/priv.h"
 
-/* The earlier document ends only when the new one is on the disk. */
+/* The earlier document is invalidated only after the new one is on the disk. */
 static bool
 save_document(struct access *a, const struct rules *r)
 {
@@ -104,7 +104,10 @@ access_take(struct priv *p, const struct priv_rules_part *m)
 	      : is_later(&p->env, &r, &by)	? enforce(p, &r)
 						: -EALREADY;
 	/* Rules that this host cannot enforce still prove that the mesh has some. */
-	if (!p->env.ledger.head.has_rules && table_deny(p, true))
-		access_save(p);
+	if (!p->env.ledger.head.has_rules) {
+		apply_flush(p);
+		if (table_deny(p, true))
+			access_save(p);
+	}
 	return err;
 }

@@ -1,84 +1,17 @@
 /*
- * Brings allowed changes to the kernel in batches. A route is added after its
- * peer and deleted before it. An unreachable route to the same address is added
- * first and stays when the peer goes, so that no packet leaves unencrypted by
- * the default route. An endpoint is set only if it has changed or is renewed,
- * because that overwrites what WireGuard learned by roaming.
+ * Carries out the requests that the policy has allowed: changes the table of peers, and
+ * queues what the kernel must do. An endpoint is set only if it has changed or is
+ * renewed, because that overwrites what WireGuard learned by roaming.
  */
 #include <errno.h>
 #include <string.h>
 
 #include "priv/priv.h"
 
-void
-apply_room(struct priv *p)
-{
-	const struct batch *b = &p->batch;
-	const size_t most = BATCH - b->withheld - BATCH_STEP_MAX;
-
-	if (b->nwg > most || b->ndel > most || b->nadd + b->npend > most)
-		apply_flush(p);
-}
-
-/* Take the next entry of a queue. A flush in the middle of a step could free the
- * peer that the step works on, so a full queue ends the process. */
-static size_t
-next_entry(const struct batch *b, size_t *used)
-{
-	if (*used >= BATCH - b->withheld)
-		fatalx("the queue for the kernel is full");
-	return (*used)++;
-}
-
-void
-apply_wg(struct priv *p, enum wg_op op, const struct wg_peer *w)
-{
-	struct batch *b = &p->batch;
-
-	b->wg[next_entry(b, &b->nwg)] = (struct wg_change){op, *w};
-}
-
-void
-apply_route(struct priv *p, const struct rtnl_change *c)
-{
-	struct batch *b = &p->batch;
-
-	if (c->del)
-		b->del[next_entry(b, &b->ndel)] = *c;
-	else
-		b->add[next_entry(b, &b->nadd)] = *c;
-}
-
-uint8_t
-apply_bits(const struct policy_env *e, const struct ipaddr *a)
-{
-	const struct ipnet *net = &e->pol->overlay;
-
-	return e->pol->exclusive_net && ipaddr_eq(a, &net->ip)
-		   ? net->bits
-		   : (uint8_t)(a->len * 8);
-}
-
-void
-apply_unreachable(struct priv *p, bool del, const struct ipaddr *a)
-{
-	struct batch *b = &p->batch;
-	size_t i;
-
-	/*
-	 * A flush deletes before it adds, so remove an addition that is queued.
-	 */
-	for (i = 0; del && i < b->nadd; i++)
-		if (b->add[i].unreachable && ipaddr_eq(&b->add[i].dst, a))
-			b->add[i--] = b->add[--b->nadd];
-	apply_route(
-	    p, &(struct rtnl_change){del, true, apply_bits(&p->env, a), *a});
-}
-
 /* Add an unreachable route. At MAX_PEERS, delete that of the vacant address
  * that ends first. */
 static void
-cover(struct priv *p, const struct ipaddr *a)
+add_unreachable(struct priv *p, const struct ipaddr *a)
 {
 	struct vacants *vs = &p->env.vacants;
 	struct vacant *v = vacant_find(vs, a);
@@ -105,46 +38,22 @@ apply_vacant(struct priv *p, const struct ipaddr *a, uint32_t seconds)
 	    p->env.peers.n >= MAX_PEERS)
 		return 0;
 	if (v == NULL)
-		cover(p, a);
+		add_unreachable(p, a);
 	return vacant_put(&p->env.vacants, a,
 		   p->env.now + (seconds < most ? seconds : most) * 1000LL)
 		   ? 0
 		   : -ENOMEM;
 }
 
-/* Remove a peer from the table; its address becomes vacant. */
-static void
-vacate(struct priv *p, struct peer *q)
-{
-	struct vacant *v = vacant_put(&p->env.vacants, &q->w.addr,
-	    p->env.now + p->env.pol->forget_after * 1000LL);
-
-	if (v != NULL)
-		v->had_peer = true;
-	p->table.is_loaded &= !policy_filters(&p->env);
-	prefixes_forget(&p->env.peers, q);
-	peers_remove(&p->env.peers, q, p->env.now, p->env.wall);
-}
-
-static struct pend *
-pend_new(struct priv *p, struct peer *q, const struct priv_result *r)
-{
-	struct batch *b = &p->batch;
-	struct pend *pd = &b->pend[next_entry(b, &b->npend)];
-
-	*pd = (struct pend){.res = *r, .p = q, .wg = -1, .rt = -1};
-	return pd;
-}
-
-/* With many peers the handshake time may be old: assume a recent one. */
+/* With many peers the last dump may be old, so assume a recent handshake. */
 void
 apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 {
 	const struct ipnet host = ipnet_host(&q->w.addr);
 
-	if (p->env.peers.n <= DUMP_FEW)
-		repair_dump(p);
-	else if (p->env.now - p->dumped >= DUMP_AGE(p))
+	if (p->env.peers.n <= DUMP_SMALL_PEERS)
+		device_refresh(p);
+	else if (p->env.now - p->dumped_at >= DUMP_MAX_AGE(p))
 		q->k.handshake = p->env.wall;
 	if (keep == NULL || !ipaddr_eq(&q->w.addr, keep))
 		apply_route(
@@ -157,15 +66,15 @@ apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 	if (policy_filters(&p->env)) {
 		(void)wg_apply(p->env.ifindex,
 		    &(struct wg_change){WG_DEL, q->w}, 1, &(int){0});
-		p->table.held = p->table.at = 0;
+		p->table.held_since = p->table.at = 0;
 	}
-	vacate(p, q);
-	duty_hosts_changed(p);
+	apply_vacate(p, q);
+	schedule_hosts(p);
 }
 
 /* The change that the kernel needs for a peer that it has, or -1. */
 static int
-difference(const struct priv *p, const struct peer *q, const struct want *w,
+kernel_change(const struct priv *p, const struct peer *q, const struct want *w,
     struct wg_peer *out)
 {
 	bool ep = ipport_cmp(&q->w.endpoint, &w->w.endpoint) != 0;
@@ -173,13 +82,13 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 	out->psk = wg_psk_change(q->w.psk, w->w.psk);
 	if (w->reset || q->unsure)
 		return WG_ADD;
-	if (q->adopted && peers_fresh(q, p->env.wall) &&
-	    q->k.handshake <= p->env.wall) /* else the clock was behind */
+	if (q->adopted && peers_has_session(q, p->env.wall) &&
+	    q->k.handshake <= p->env.wall) /* unless the clock was set back */
 		ep = false;
 	ep = ep || w->renew;
 	if (!ep)
 		memset(&out->endpoint, 0, sizeof(out->endpoint));
-	if (q->nprefixes > 0) /* they stay */
+	if (q->nprefixes > 0) /* setting it would replace them */
 		memset(&out->addr, 0, sizeof(out->addr));
 	if (q->w.keepalive != w->w.keepalive || q->w.psk != w->w.psk)
 		return WG_ADD;
@@ -188,7 +97,7 @@ difference(const struct priv *p, const struct peer *q, const struct want *w,
 
 /* Add the peer to the table, or change it there. NULL when out of memory. */
 static struct peer *
-remember(struct priv *p, struct peer *q, const struct want *w)
+update_table(struct priv *p, struct peer *q, const struct want *w)
 {
 	const uint8_t kind = w->chain.admission.kind;
 	struct peers *ps = &p->env.peers;
@@ -213,8 +122,8 @@ remember(struct priv *p, struct peer *q, const struct want *w)
 	q->remote = w->gateway != NULL;
 	q->pending = true;
 	if (w->renew) /* the next STAT must not have the former endpoint */
-		p->dumped = 0;
-	duty_hosts_changed(p);
+		p->dumped_at = 0;
+	schedule_hosts(p);
 	return q;
 }
 
@@ -245,15 +154,15 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	else if ((err = prefix_give(p, &host, w->gateway)) != 0)
 		return err;
 	if (fresh)
-		cover(p, &w->w.addr);
+		add_unreachable(p, &w->w.addr);
 	else
-		op = difference(p, q, w, &diff);
-	/* The kernel learns it from the first handshake. */
+		op = kernel_change(p, q, w, &diff);
+	/* The kernel learns a passive peer's endpoint from the first handshake. */
 	if (w->passive && (fresh || w->reset))
 		memset(&diff.endpoint, 0, sizeof(diff.endpoint));
-	if ((q = remember(p, q, w)) == NULL)
+	if ((q = update_table(p, q, w)) == NULL)
 		return -ENOMEM;
-	pd = pend_new(p, q, r);
+	pd = apply_pending(p, q, r);
 	pd->fresh = fresh && !remote;
 	pd->route = route;
 	/* Deleting and adding in one message ends the session and leaves no
@@ -282,74 +191,13 @@ apply_prefix(struct priv *p, const struct ipnet *net, struct peer *q,
 		prefix_remove(p, net);
 	else if ((err = prefix_give(p, net, q)) != 0)
 		return err;
-	pend_new(p, NULL, r)->wg = p->batch.nwg > first ? (int)first : -1;
+	apply_pending(p, NULL, r)->wg = p->batch.nwg > first ? (int)first : -1;
 	return 0;
 }
 
 void
 apply_del(struct priv *p, struct peer *q, struct priv_result *r)
 {
-	pend_new(p, NULL, r)->wg = q->remote ? -1 : (int)p->batch.nwg;
+	apply_pending(p, NULL, r)->wg = q->remote ? -1 : (int)p->batch.nwg;
 	apply_drop(p, q, NULL);
-}
-
-/* The error is that of the peer, else that of its route. */
-static void
-answer(struct priv *p, struct pend *pd)
-{
-	struct batch *b = &p->batch;
-	int err = pd->wg == -1 ? 0 : b->wgerr[pd->wg];
-
-	if (pd->rt != -1 && err == 0)
-		err = b->adderr[pd->rt];
-	if (pd->p == NULL && err == -ENOENT)
-		err = 0;
-	if (pd->p != NULL) {
-		pd->p->pending = false;
-		pd->p->unsure = err != 0; /* repeat all with the next change */
-	}
-	if (err != 0) {
-		if (err != -ENOLINK && bucket_take(&p->said, p->env.now))
-			log_warnx(
-			    "%s: the kernel refused it: %s\tevent=kernel-error",
-			    priv_type_name(pd->res.request), strerror(-err));
-		p->repair_at = p->env.now;
-		if (pd->fresh)
-			vacate(p, pd->p);
-	}
-	pd->res.error = -err;
-	dispatch_put(p, &pd->res);
-}
-
-void
-apply_flush(struct priv *p)
-{
-	static const struct ipaddr none;
-	struct batch *b = &p->batch;
-	unsigned ifi = p->env.ifindex;
-	/* A peer that came before its table might have the rights of a different one. */
-	int err = policy_filters(&p->env) && table_set(p) != 0 ? -ENOLINK : 0;
-	size_t i;
-
-	if (b->ndel > 0)
-		(void)rtnl_routes(ifi, &none, b->del, b->ndel, b->delerr);
-	if (b->nwg > 0 &&
-	    (err != 0 || (err = wg_apply(ifi, b->wg, b->nwg, b->wgerr)) != 0))
-		for (i = 0; i < b->nwg; i++)
-			b->wgerr[i] = err;
-	for (i = 0; i < b->npend; i++) {
-		struct pend *pd = &b->pend[i];
-
-		if (!pd->route || (pd->wg != -1 && b->wgerr[pd->wg] != 0))
-			continue;
-		pd->rt = (int)b->nadd;
-		apply_route(p, &(struct rtnl_change){.dst = pd->p->w.addr});
-	}
-	if (b->nadd > 0 && (err = rtnl_routes(ifi, &p->env.self, b->add,
-				b->nadd, b->adderr)) != 0)
-		for (i = 0; i < b->nadd; i++)
-			b->adderr[i] = b->adderr[i] ? b->adderr[i] : err;
-	for (i = 0; i < b->npend; i++)
-		answer(p, &b->pend[i]);
-	b->nwg = b->ndel = b->nadd = b->npend = 0;
 }

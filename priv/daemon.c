@@ -15,7 +15,7 @@ daemon_use(int front, int null)
 }
 
 void
-daemon_child(int status, bool wanted, bool explained)
+daemon_log_child_exit(int status, bool wanted, bool explained)
 {
 	if (wanted && WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		log_debug("the gossip process has ended");

@@ -1,6 +1,6 @@
 /*
- * The expelled names, see expelled.h. Whoever asks has checked the administrator's
- * signature.
+ * The names that version 1 signatures have expelled. The caller has checked the
+ * administrator's signature.
  */
 #include <errno.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
  * The nftables chains for one document of access rules: wesher-priv(8), Access rules. Only
- * the groups that lead to this host get chains. The command has written the fixed ones.
+ * the groups that this host is in, or forwards to, get chains. The command has written the fixed ones.
  */
 #include <stdio.h>
 
@@ -90,7 +90,8 @@ rule_for(struct writer *w, const char *chain, bool to, const struct ipnet *net)
 	nft_cmp(w->n, NFT_CMP_LTE, last.b, last.len);
 }
 
-/* Fill the chain that accepts the sources of a group, or that has the ways to it. */
+/* Fill the chain that accepts the members of a group as sources, or with `to` the chain
+ * of the pass rules that have the group as destination. */
 static void
 fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
 {
@@ -125,7 +126,7 @@ fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
 }
 
 static void
-lead_to(struct writer *w, unsigned group, const struct ipnet *net)
+add_destination(struct writer *w, unsigned group, const struct ipnet *net)
 {
 	char chain[CHAIN_SIZE];
 
@@ -178,7 +179,7 @@ filter_write(
 	for (i = 0; i < r->n; i++)
 		if (ntohs(r->v[i].group) == i &&
 		    set_of_members(&w, DESTINATIONS, i))
-			lead_to(&w, i, NULL);
+			add_destination(&w, i, NULL);
 	if (set_of_members(&w, DESTINATIONS, RULES_EVERYBODY)) {
 		rule_for(&w, w.members, true, NULL);
 		nft_verdict(n, NFT_JUMP, NFT_PING_CHAIN);
@@ -188,6 +189,6 @@ filter_write(
 		if (r->v[i].kind == RULE_NETWORK &&
 		    rules_group_has(
 			r, ntohs(r->v[i].other), p->name, p->env.pubkey))
-			lead_to(&w, ntohs(r->v[i].group), &r->v[i].net);
+			add_destination(&w, ntohs(r->v[i].group), &r->v[i].net);
 	jump(&w, base, NFT_BLOCKED);
 }

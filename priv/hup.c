@@ -17,7 +17,7 @@ static struct stat at_start[HANDOVER_WATCHED];
 
 /* In a directory of root alone, look at the file that was there at the start. */
 static void
-look(unsigned i, struct stat *st)
+stat_watched(unsigned i, struct stat *st)
 {
 	/* The filter allows this form only. */
 	if (fstatat(AT_FDCWD, start->watched[i].path, st, AT_EMPTY_PATH) ==
@@ -29,12 +29,12 @@ look(unsigned i, struct stat *st)
 }
 
 static bool
-changed(unsigned i)
+has_changed(unsigned i)
 {
 	const struct stat *was = &at_start[i];
 	struct stat st;
 
-	look(i, &st);
+	stat_watched(i, &st);
 	return st.st_dev != was->st_dev || st.st_ino != was->st_ino ||
 	       st.st_size != was->st_size ||
 	       st.st_mtim.tv_sec != was->st_mtim.tv_sec ||
@@ -48,7 +48,7 @@ hup_prepare(const struct handover *h)
 
 	start = h;
 	for (i = 0; i < HANDOVER_WATCHED; i++)
-		look(i, &at_start[i]);
+		stat_watched(i, &at_start[i]);
 }
 
 void
@@ -61,7 +61,7 @@ daemon_hup(void)
 	unsigned i;
 
 	for (i = 0; i < HANDOVER_WATCHED; i++) {
-		if (files[i].path[0] == '\0' || !changed(i))
+		if (files[i].path[0] == '\0' || !has_changed(i))
 			continue;
 		if (list[0] != '\0')
 			strlcat(list, ", ", sizeof(list));

@@ -9,7 +9,7 @@
 
 #include "priv/priv.h"
 
-#define TELL_EVERY 60000 /* ms between two reports of dropped lines */
+#define DROP_REPORT_INTERVAL 60000 /* ms between two reports of dropped lines */
 
 void
 logfwd_init(struct logfwd *l, int fd, unsigned rate, unsigned burst)
@@ -51,7 +51,7 @@ forward(struct logfwd *l, int64_t now)
 		return;
 	}
 	if (l->dropped > 0 &&
-	    (l->logged == 0 || now - l->logged >= TELL_EVERY)) {
+	    (l->logged == 0 || now - l->logged >= DROP_REPORT_INTERVAL)) {
 		log_warnx(
 		    "%lu lines of the gossip process were dropped", l->dropped);
 		l->dropped = 0;

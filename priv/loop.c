@@ -17,7 +17,7 @@ enum { P_BOUNDARY, P_LOG, P_SIGNAL, P_RTNL, P_TABLE, P_WG, P_HOSTS, P_MAX };
 
 static struct logfwd logfwd;
 static struct awake awake;
-static bool removing, closed;
+static bool removing, boundary_closed;
 static int64_t kill_at;
 
 void
@@ -34,7 +34,7 @@ leaving(const struct loop *l)
 }
 
 static void
-begin_end(struct loop *l, int sig)
+begin_shutdown(struct loop *l, int sig)
 {
 	bool stop = sig == SIGTERM && l->p->env.pol->keep_interface;
 
@@ -62,8 +62,8 @@ detach(struct loop *l)
 		return;
 	log_init(LOG_D_SINK, log_level_get(), "wesher-priv", -1);
 	log_sink(syslog_send);
-	if (r == -1) /* it was interrupted meanwhile */
-		begin_end(l, SIGINT);
+	if (r == -1) /* the waiting command was interrupted */
+		begin_shutdown(l, SIGINT);
 }
 
 static void
@@ -75,10 +75,10 @@ on_signal(struct loop *l)
 		if (si.ssi_signo == SIGHUP)
 			daemon_hup();
 		else if (si.ssi_signo != SIGCHLD)
-			begin_end(l, (int)si.ssi_signo);
+			begin_shutdown(l, (int)si.ssi_signo);
 }
 
-/* Has the gossip process ended? Logs how. The socket tells the end of wesher-hosts. */
+/* Has the gossip process ended? Logs how. The end of wesher-hosts shows at its socket. */
 static bool
 reap(struct loop *l)
 {
@@ -89,7 +89,7 @@ reap(struct loop *l)
 		if (pid <= 0)
 			return false;
 	(void)logfwd_read(&logfwd, l->p->env.now);
-	daemon_child(status, leaving(l),
+	daemon_log_child_exit(status, leaving(l),
 	    l->p->state == PS_START && !l->p->env.pol->foreground);
 	return true;
 }
@@ -115,14 +115,14 @@ on_notices(struct priv *p)
 
 	if (!got.changed)
 		return;
-	duty_net_changed(p);
-	/* A new rule may take the packets for members, so there is no delay. The
-	 * limit is for a program that answers each change with its own. */
+	schedule_net(p);
+	/* A new rule may take the packets for members, so there is no delay. The rate
+	 * limit prevents a fight with a program that reverts each change. */
 	if (got.rules && bucket_take(&p->rule_notices, p->env.now))
 		p->net_at = p->env.now;
 	if (got.meddled || rtnl_link_get(p->env.pol->interface, &link) != 0 ||
 	    link.ifindex != p->env.ifindex || !link.up)
-		duty_meddled(p);
+		schedule_repair(p);
 }
 
 static void
@@ -141,12 +141,12 @@ serve(struct loop *l, struct pollfd *pf)
 		on_notices(p);
 	if (pf[P_HOSTS].revents)
 		names_answered(p);
-	if (!closed &&
+	if (!boundary_closed &&
 	    (device_lost(l, &pf[P_WG]) ||
 		((pf[P_BOUNDARY].revents & ~POLLOUT) &&
 		    (dispatch_events(p) & POLLIN) && dispatch_read(p) == -1) ||
-		dispatch_write(p) == -1 || duties_run(p) == -1)) {
-		closed = true;
+		dispatch_write(p) == -1 || timers_run(p) == -1)) {
+		boundary_closed = true;
 		/* After LEAVE the gossip process closes it. */
 		if (!leaving(l))
 			(void)kill(l->child, SIGKILL);
@@ -175,14 +175,14 @@ loop_run(struct loop *l)
 
 	logfwd_init(&logfwd, l->logfd, chatty ? 1000 : 50, chatty ? 1000 : 200);
 	loop_clock(p);
-	p->heard = p->sent = p->env.now;
+	p->heard_at = p->sent = p->env.now;
 	for (;;) {
-		const int wait = duties_wait(p);
+		const int wait = schedule_wait(p);
 
 		awake.due = (p->env.now + wait) * US_PER_MS;
 		pf[P_BOUNDARY].events = dispatch_events(p);
 		/* poll(2) would report a closed socket each time. */
-		pf[P_BOUNDARY].fd = closed ? -1 : p->boundary;
+		pf[P_BOUNDARY].fd = boundary_closed ? -1 : p->boundary;
 		pf[P_HOSTS].fd = hosts_event_fd();
 		if (poll(pf, P_MAX, wait) == -1 && errno != EINTR)
 			fatal("poll");

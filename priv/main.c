@@ -102,9 +102,9 @@ take_over(void)
 }
 
 /* Routes and rules of an earlier run are replaced without a gap. Returns whether that
- * run has left ranges, which a failed start must not open. */
+ * run has left routes for accepted prefixes, which a failed start must not remove. */
 static bool
-start_ranges(struct priv *p, bool created)
+start_routes_and_table(struct priv *p, bool created)
 {
 	const struct policy *pol = p->env.pol;
 	const bool filters = policy_filters(&p->env);
@@ -122,7 +122,7 @@ start_ranges(struct priv *p, bool created)
 	else if (filtered && !filters)
 		(void)nftables_delete();
 	else if (filtered && !created)
-		p->table.held = p->env.now;
+		p->table.held_since = p->env.now;
 	if (has_table && (err != 0 || (err = table_set(p)) != 0))
 		fatalx("cannot load the nftables table: %s; the options need "
 		       "the kernel's modules that wesher(8) lists in NFTABLES",
@@ -143,7 +143,7 @@ start_priv(struct priv *p, const struct policy *pol)
 	p->user = given.user;
 	p->boundary = HANDOVER_FD_BOUNDARY;
 	p->wgkey = &wgkey;
-	p->said = (struct bucket){.rate = 1, .burst = 100};
+	p->log_limit = (struct bucket){.rate = 1, .burst = 100};
 	p->rule_notices = (struct bucket){.rate = 1, .burst = 30};
 	p->net_notices = p->rule_notices;
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
@@ -156,7 +156,7 @@ start_priv(struct priv *p, const struct policy *pol)
 	if (setup_link(pol, &wgkey, &p->env.ifindex, &created, &why) != 0)
 		fatalx("%s: %s", pol->interface, why);
 	created |= given.made_link;
-	created &= !start_ranges(p, created);
+	created &= !start_routes_and_table(p, created);
 	if ((err = repair_adopt(p)) != 0)
 		fatalx("%s: %s", pol->interface, strerror(-err));
 	return created;

@@ -45,10 +45,10 @@ report(struct priv *p, int result)
 		log_warnx("hosts file: %s", error_text(error));
 	else if (error == 0 && s->error != 0)
 		log_warnx("hosts file: could be written again\tevent=hosts");
-	else if (result > 0 && s->was_look)
+	else if (result > 0 && s->was_check)
 		log_warnx("hosts file: managed lines restored\tevent=hosts");
 	if (error != s->error)
-		duty_net_changed(p); /* for the status */
+		schedule_net(p); /* for the status */
 	s->error = error;
 }
 
@@ -63,7 +63,7 @@ report_omissions(struct priv *p)
 		q = peers_by_addr(&p->env.peers, &row.addr);
 		if (q == NULL || q->adopted || q->omission == row.omission ||
 		    (row.omission != HOSTS_WRITTEN &&
-			!bucket_take(&p->said, p->env.now)))
+			!bucket_take(&p->log_limit, p->env.now)))
 			continue;
 		if ((q->omission = row.omission) != HOSTS_WRITTEN)
 			log_warnx("%s gets no line in /etc/hosts: %s", q->name,
@@ -89,7 +89,7 @@ names_answered(struct priv *p)
 	if (err == 0 && a.result >= 0)
 		report_omissions(p);
 	if (a.result == -EAGAIN)
-		duty_hosts_changed(p);
+		schedule_hosts(p);
 	else
 		report(p, err != 0 ? err : a.result);
 }
@@ -126,7 +126,7 @@ names_send(struct priv *p)
 	if (rows != NULL)
 		err = hosts_ask(rows, s->nrows);
 	free(rows);
-	s->was_look = p->hosts_look;
+	s->was_check = p->hosts_check_only;
 	s->is_waiting = err == 0;
 	if (err != 0)
 		report(p, err);

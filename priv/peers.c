@@ -1,7 +1,8 @@
 /*
- * The table of peers by key, overlay address and endpoint. It does not call the
- * kernel and does not log.
+ * The table of peers by key, overlay address and endpoint, and of their prefixes. It
+ * does not call the kernel and does not log.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -135,9 +136,9 @@ peers_set(struct peers *ps, struct peer *p, const struct wg_peer *w,
 }
 
 bool
-peers_fresh(const struct peer *p, int64_t wall)
+peers_has_session(const struct peer *p, int64_t wall)
 {
-	return p->k.handshake != 0 && wall - p->k.handshake < PEER_FRESH;
+	return p->k.handshake != 0 && wall - p->k.handshake < SESSION_LIFETIME;
 }
 
 static void
@@ -160,15 +161,15 @@ peers_remove(struct peers *ps, struct peer *p, int64_t now, int64_t wall)
 	RB_REMOVE(tree_ep, &ps->byep, p);
 	ps->n--;
 	ps->nadopted -= p->adopted;
-	if (!peers_fresh(p, wall)) {
+	if (!peers_has_session(p, wall)) {
 		free(p->name);
 		free(p);
 		return;
 	}
 	if ((f = peers_former(ps, &p->w.addr)) != NULL)
 		former_free(ps, f);
-	/* If the clock was set back, do not wait longer than PEER_FRESH. */
-	p->until = now + (PEER_FRESH - (age > 0 ? age : 0)) * 1000;
+	/* If the clock was set back, do not wait longer than SESSION_LIFETIME. */
+	p->until = now + (SESSION_LIFETIME - (age > 0 ? age : 0)) * 1000;
 	RB_INSERT(tree_addr, &ps->former, p);
 	ps->nformer++;
 }
@@ -181,4 +182,69 @@ peers_expire(struct peers *ps, int64_t now)
 	RB_FOREACH_SAFE (p, tree_addr, &ps->former, tmp)
 		if (p->until <= now)
 			former_free(ps, p);
+}
+
+static int
+cmp_net(struct prefix *a, struct prefix *b)
+{
+	return ipnet_cmp(&a->net, &b->net);
+}
+
+RB_PROTOTYPE(tree_net, prefix, entry, cmp_net)
+RB_GENERATE(tree_net, prefix, entry, cmp_net)
+
+struct prefix *
+prefix_find(struct peers *ps, const struct ipnet *net)
+{
+	return RB_FIND(tree_net, &ps->prefixes, &(struct prefix){.net = *net});
+}
+
+int
+prefix_keep(struct peers *ps, const struct ipnet *net, struct peer *q)
+{
+	struct prefix *x = prefix_find(ps, net);
+
+	if (x != NULL)
+		x->peer->nprefixes--;
+	else if (ps->nprefixes == PREFIXES_MAX)
+		return -ENOSPC;
+	else if ((x = calloc(1, sizeof(*x))) == NULL)
+		return -ENOMEM;
+	else {
+		x->net = *net;
+		RB_INSERT(tree_net, &ps->prefixes, x);
+		ps->nprefixes++;
+	}
+	x->peer = q;
+	q->nprefixes++;
+	return 0;
+}
+
+void
+prefix_forget(struct peers *ps, struct prefix *x)
+{
+	RB_REMOVE(tree_net, &ps->prefixes, x);
+	ps->nprefixes--;
+	x->peer->nprefixes--;
+	free(x);
+}
+
+void
+prefixes_forget(struct peers *ps, struct peer *q)
+{
+	struct prefix *x, *next;
+
+	for (x = RB_MIN(tree_net, &ps->prefixes); q->nprefixes > 0; x = next) {
+		next = RB_NEXT(tree_net, NULL, x);
+		if (x->peer == q)
+			prefix_forget(ps, x);
+	}
+}
+
+struct prefix *
+prefix_after(struct peers *ps, const struct ipnet *net)
+{
+	struct prefix after = {.net = {net->ip, (uint8_t)(net->bits + 1)}};
+
+	return RB_NFIND(tree_net, &ps->prefixes, &after);
 }

@@ -92,7 +92,7 @@ policy_self(struct policy_env *e, const char *name, size_t len,
 		return 0;
 	err = check_host(e, out);
 	host = ipnet_host(out);
-	/* Members would lose a host of that range to this one. */
+	/* The address would hide a host in an accepted prefix from the members. */
 	if (err == 0 && e->pol->overlay_addr.len == 0 &&
 	    ranges_find(&e->pol->ranges, &host, NULL) != NULL)
 		err = -EXDEV;
@@ -119,7 +119,7 @@ check_addr(struct policy_env *e, struct want *w)
 	return check_host(e, &w->w.addr);
 }
 
-/* An adopted peer has no name yet and matches any. */
+/* An adopted peer has no name yet, so it matches any name. */
 static bool
 same_name(const struct peer *p, const struct want *w)
 {
@@ -130,7 +130,7 @@ same_name(const struct peer *p, const struct want *w)
 
 /* May the address change from one key to another? */
 static int
-check_holder(struct policy_env *e, struct want *w)
+check_key_change(struct policy_env *e, struct want *w)
 {
 	struct peer *h = peers_by_addr(&e->peers, &w->w.addr), *f;
 
@@ -174,7 +174,7 @@ policy_endpoint(struct policy_env *e, const struct want *w)
 }
 
 static int
-check_room(struct policy_env *e, const struct want *w)
+check_peer_limit(struct policy_env *e, const struct want *w)
 {
 	struct peers *ps = &e->peers;
 
@@ -246,7 +246,7 @@ policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q)
 
 /* A single overlay address is that of a device. */
 bool
-policy_keeps(
+policy_keeps_prefix(
     const struct policy_env *e, const struct ipnet *net, const struct peer *q)
 {
 	return may_route(e, net, q) ||
@@ -269,7 +269,17 @@ policy_peer(struct policy_env *e, struct want *w)
 	if ((w->device && (err = check_device(e, w)) != 0) ||
 	    (err = check_addr(e, w)) != 0 ||
 	    (err = policy_endpoint(e, w)) != 0 ||
-	    (err = check_holder(e, w)) != 0)
+	    (err = check_key_change(e, w)) != 0)
 		return err;
-	return check_room(e, w);
+	return check_peer_limit(e, w);
+}
+
+uint8_t
+policy_unreachable_bits(const struct policy_env *e, const struct ipaddr *a)
+{
+	const struct ipnet *net = &e->pol->overlay;
+
+	return e->pol->exclusive_net && ipaddr_eq(a, &net->ip)
+		   ? net->bits
+		   : (uint8_t)(a->len * 8);
 }

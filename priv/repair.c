@@ -10,66 +10,6 @@
 #include "priv/priv.h"
 
 static void
-note(struct priv *p, struct peer *q, const struct wg_peer *k)
-{
-	q->k = *k;
-	if (ipnet_contains(&p->env.pol->overlay, &k->endpoint.ip))
-		p->env.peers.inside = true;
-}
-
-/* Read the device into d, and the state of its peers into the table. 0 or
- * -errno. */
-static int
-dump(struct priv *p, struct wg_device *d)
-{
-	int err = wg_device_get(p->env.ifindex, d);
-	struct peer *q;
-	size_t i;
-
-	if (err != 0) {
-		log_warnx(
-		    "WireGuard peers: %s\tevent=kernel-error", strerror(-err));
-		return err;
-	}
-	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q))
-		q->seen = false;
-	for (i = 0; i < d->npeers; i++)
-		if ((q = peers_by_key(&p->env.peers, d->peers[i].key))) {
-			note(p, q, &d->peers[i]);
-			q->seen = true;
-		}
-	p->dumped = p->env.now;
-	return 0;
-}
-
-void
-repair_dump(struct priv *p)
-{
-	struct wg_device d;
-
-	if (p->dumped != 0 && p->env.now - p->dumped < DUMP_AGE(p))
-		return;
-	if (dump(p, &d) == 0)
-		wg_device_free(&d);
-}
-
-/* The routes stay, so the packets for members are dropped and none leaves unencrypted. */
-void
-repair_cut(struct priv *p)
-{
-	struct wg_device d;
-	size_t i;
-
-	p->table.is_cut = p->table.lost_peers = true;
-	if (wg_device_get(p->env.ifindex, &d) != 0)
-		return;
-	for (i = 0; i < d.npeers; i++)
-		(void)wg_apply(p->env.ifindex,
-		    &(struct wg_change){WG_DEL, d.peers[i]}, 1, &(int){0});
-	wg_device_free(&d);
-}
-
-static void
 adopt_prefixes(struct priv *p, const struct wg_device *d)
 {
 	const struct wg_prefix *x;
@@ -77,10 +17,10 @@ adopt_prefixes(struct priv *p, const struct wg_device *d)
 
 	for (x = d->prefixes; x != NULL && x < d->prefixes + d->nprefixes;
 	     x++) {
-		apply_room(p);
+		apply_reserve(p);
 		q = peers_by_key(&p->env.peers, d->peers[x->peer].key);
 		if (q != NULL &&
-		    (!policy_keeps(&p->env, &x->net, q) ||
+		    (!policy_keeps_prefix(&p->env, &x->net, q) ||
 			prefix_keep(&p->env.peers, &x->net, q) != 0))
 			prefix_revoke(p, &x->net);
 	}
@@ -98,12 +38,12 @@ repair_adopt(struct priv *p)
 	for (i = 0; err == 0 && i < d.npeers; i++) {
 		const struct wg_peer *k = &d.peers[i];
 
-		apply_room(p);
+		apply_reserve(p);
 		q = NULL;
 		if (ipnet_contains(net, &k->addr) && p->env.peers.n < MAX_PEERS)
 			q = peers_add(&p->env.peers, k, NULL, 0);
 		if (q != NULL)
-			note(p, q, k);
+			device_note(p, q, k);
 		else
 			apply_wg(p, WG_DEL, k);
 	}
@@ -135,7 +75,7 @@ repair_peers(struct priv *p, const struct wg_device *d)
 	for (i = 0; i < d->npeers; i++)
 		if (!(q = peers_by_key(&p->env.peers, d->peers[i].key)) ||
 		    q->remote) {
-			apply_room(p);
+			apply_reserve(p);
 			apply_wg(p, WG_DEL, &d->peers[i]);
 			n++;
 		}
@@ -158,7 +98,7 @@ repair_peers(struct priv *p, const struct wg_device *d)
 			continue;
 		w = q->w;
 		w.psk = wg_psk_change(q->k.psk, w.psk);
-		apply_room(p);
+		apply_reserve(p);
 		if (ep) /* keep it, the peer may have roamed */
 			memset(&w.endpoint, 0, sizeof(w.endpoint));
 		apply_wg(p, WG_ADD, &w);
@@ -170,7 +110,7 @@ repair_peers(struct priv *p, const struct wg_device *d)
 
 /* With --exclusive-net the overlay network has an unreachable route too. */
 static bool
-may_cover(struct policy_env *e, const struct ipaddr *a)
+may_be_unreachable(struct policy_env *e, const struct ipaddr *a)
 {
 	return (e->pol->exclusive_net && ipaddr_eq(a, &e->pol->overlay.ip)) ||
 	       policy_vacant(e, a) == 0;
@@ -179,14 +119,15 @@ may_cover(struct policy_env *e, const struct ipaddr *a)
 /* Find the peer or vacant address of an unreachable route and mark it seen. The
  * address of an unknown route becomes vacant. False: delete the route. */
 static bool
-known(struct policy_env *e, const struct rtnl_change *r)
+mark_unreachable_seen(struct policy_env *e, const struct rtnl_change *r)
 {
 	struct peer *q = peers_by_addr(&e->peers, &r->dst);
 	struct vacant *v = vacant_find(&e->vacants, &r->dst);
 
 	if (q != NULL)
 		return q->seen = true;
-	if (r->bits != apply_bits(e, &r->dst) || !may_cover(e, &r->dst))
+	if (r->bits != policy_unreachable_bits(e, &r->dst) ||
+	    !may_be_unreachable(e, &r->dst))
 		return false;
 	if (v == NULL && e->peers.n + e->vacants.n < MAX_PEERS)
 		v = vacant_put(&e->vacants, &r->dst,
@@ -210,21 +151,21 @@ repair_unreachable(struct priv *p)
 	for (v = vacant_first(&e->vacants); v; v = vacant_next(v))
 		v->seen = false;
 	for (i = 0; i < nr; i++)
-		if (!known(e, &r[i])) {
-			apply_room(p);
+		if (!mark_unreachable_seen(e, &r[i])) {
+			apply_reserve(p);
 			apply_route(p, &r[i]);
 		}
 	free(r);
 	for (q = peers_from(&e->peers, NULL); q; q = peers_next(q))
 		if (!q->seen) {
-			apply_room(p);
+			apply_reserve(p);
 			apply_unreachable(p, false, &q->w.addr);
 			n++;
 		}
 	/* The host may need some vacant addresses in its present network. */
 	for (v = vacant_first(&e->vacants); v; v = vacant_next(v))
-		if (!v->seen && may_cover(e, &v->addr)) {
-			apply_room(p);
+		if (!v->seen && may_be_unreachable(e, &v->addr)) {
+			apply_reserve(p);
 			apply_unreachable(p, false, &v->addr);
 			n++;
 		}
@@ -250,13 +191,13 @@ repair_routes(struct priv *p)
 			 !prefix_find(&p->env.peers,
 			     &(struct ipnet){r[i].dst, r[i].bits}) &&
 			 !ipaddr_eq(&r[i].dst, &p->env.self)) {
-			apply_room(p);
+			apply_reserve(p);
 			apply_route(p, &r[i]);
 			n++;
 		}
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q))
 		if (!q->seen) {
-			apply_room(p);
+			apply_reserve(p);
 			apply_route(p, &(struct rtnl_change){.dst = q->w.addr});
 			n++;
 		}
@@ -267,7 +208,7 @@ repair_routes(struct priv *p)
 /* Send a packet to each peer, so that they learn a new port or replace a lost
  * session. WireGuard sends a keepalive when that option is switched on. */
 static void
-repair_greet(struct priv *p)
+send_keepalives(struct priv *p)
 {
 	struct peer *q;
 
@@ -277,11 +218,11 @@ repair_greet(struct priv *p)
 		if (q->remote)
 			continue;
 		memset(&w.endpoint, 0, sizeof(w.endpoint));
-		if (q->nprefixes > 0) /* they stay */
+		if (q->nprefixes > 0) /* setting it would replace them */
 			memset(&w.addr, 0, sizeof(w.addr));
 		w.psk = WG_PSK_NONE;
 		w.keepalive = 1;
-		apply_room(p);
+		apply_reserve(p);
 		apply_wg(p, WG_ADD, &w);
 		w.keepalive = q->w.keepalive;
 		apply_wg(p, WG_ADD, &w);
@@ -300,18 +241,18 @@ repair(struct priv *p)
 	bool created, is_cut;
 	size_t np, nr;
 
-	p->repair_at = e->now + REPAIR_EVERY;
+	p->repair_at = e->now + REPAIR_INTERVAL;
 	resolv_get(e->dns, RESOLV_MAX, &e->ndns);
 	if (p->access.is_unsaved)
 		access_save(p);
 	peers_expire(&e->peers, e->now);
 	while ((v = vacant_first(&e->vacants)) && v->end <= e->now) {
-		apply_room(p);
+		apply_reserve(p);
 		(void)apply_vacant(p, &v->addr, 0);
 	}
 	if (p->hosts_at == 0) { /* write only if another program changed it */
-		duty_hosts_changed(p);
-		p->hosts_look = true;
+		schedule_hosts(p);
+		p->hosts_check_only = true;
 	}
 	routing_repair(p); /* before WireGuard sends from a new port */
 	if (setup_link(e->pol, p->wgkey, &e->ifindex, &created, &why) != 0) {
@@ -319,9 +260,9 @@ repair(struct priv *p)
 			log_warnx("%s: %s; tried again until it works"
 				  "\tevent=kernel-error",
 			    e->pol->interface, why);
-		if (p->repair_wait < REPAIR_EVERY)
+		if (p->repair_wait < REPAIR_INTERVAL)
 			p->repair_wait += p->repair_wait + REPAIR_RETRY;
-		if (p->repair_wait < REPAIR_EVERY)
+		if (p->repair_wait < REPAIR_INTERVAL)
 			p->repair_at = e->now + p->repair_wait;
 		return;
 	}
@@ -331,7 +272,7 @@ repair(struct priv *p)
 	if (was != e->ifindex) {
 		log_warnx("%s was deleted: created again\tevent=repaired",
 		    e->pol->interface);
-		duty_net_changed(p);
+		schedule_net(p);
 	}
 	if (e->self.len != 0 && rtnl_addr_has(e->ifindex, &e->self) == 0) {
 		log_warnx("%s: overlay address restored\tevent=repaired",
@@ -339,7 +280,7 @@ repair(struct priv *p)
 		(void)rtnl_addr_set(e->ifindex, &e->self);
 	}
 	(void)subnets_set(p);
-	if (dump(p, &d) != 0)
+	if (device_read(p, &d) != 0)
 		return;
 	is_cut = p->table.is_cut; /* a flush may end that */
 	np = is_cut ? 0 : repair_peers(p, &d);
@@ -348,12 +289,12 @@ repair(struct priv *p)
 	if (!is_cut && (p->wgkey->was_set || p->table.lost_peers)) {
 		p->table.lost_peers = false;
 		routing_repair(p);
-		repair_greet(p);
+		send_keepalives(p);
 	}
 	nr = repair_unreachable(p) + repair_routes(p);
 	apply_flush(p);
 	rtnl_mirror_repair(e->ifindex);
-	if (np + nr > 0 && bucket_take(&p->said, e->now))
+	if (np + nr > 0 && bucket_take(&p->log_limit, e->now))
 		log_warnx(
 		    "%s: %zu peers and %zu routes repaired\tevent=repaired",
 		    e->pol->interface, np, nr);

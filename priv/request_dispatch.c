@@ -1,5 +1,5 @@
 /*
- * The side of the boundary that is root, see wesher-priv(8), THE BOUNDARY. The
+ * The privileged side of the boundary, see wesher-priv(8), THE BOUNDARY. The
  * gossip process may be hostile. A malformed record ends it; a well-formed
  * request that the policy refuses is answered, counted and logged. No length in
  * a record leads to an allocation, and nothing blocks.
@@ -34,7 +34,7 @@ do_ready(struct priv *p, struct request *q)
 	transition(p, PS_READY);
 	if (p->table.is_unneeded)
 		(void)nftables_delete();
-	p->repair_at = p->env.now + REPAIR_EVERY;
+	p->repair_at = p->env.now + REPAIR_INTERVAL;
 	return 0;
 }
 
@@ -60,7 +60,7 @@ do_self(struct priv *p, struct request *q)
 		p->repair_at = p->env.now;
 	if (port != p->wgkey->asked) {
 		p->wgkey->port = p->wgkey->asked = port;
-		p->wgkey->movable = true;
+		p->wgkey->may_move_port = true;
 		p->repair_at = p->env.now;
 		p->net.wgport = 0; /* a NET tells which port it has become */
 	}
@@ -71,9 +71,9 @@ do_self(struct priv *p, struct request *q)
 	return 0;
 }
 
-/* Wait for an earlier change of the same peer. */
+/* Find a peer, after the kernel has taken any queued change of it. */
 static struct peer *
-settled(struct priv *p, const uint8_t *key)
+peer_after_flush(struct priv *p, const uint8_t *key)
 {
 	struct peer *q = peers_by_key(&p->env.peers, key);
 
@@ -112,9 +112,9 @@ do_peer_set(struct priv *p, struct request *q)
 	w.reset = memcmp(s->oldkey, s->key, WG_KEY_LEN) == 0;
 	if (!w.reset && !check_is_zero(s->oldkey, WG_KEY_LEN)) {
 		w.oldkey = s->oldkey;
-		(void)settled(p, s->oldkey);
+		(void)peer_after_flush(p, s->oldkey);
 	}
-	(void)settled(p, s->key);
+	(void)peer_after_flush(p, s->key);
 	if (bucket_take(&p->changes, p->env.now) &&
 	    priv_ip_from(&w.w.addr, &s->addr) &&
 	    priv_ep_from(&w.w.endpoint, &s->endpoint))
@@ -130,7 +130,7 @@ static int
 do_peer_del(struct priv *p, struct request *q)
 {
 	const uint8_t *key = q->m->peer_del.key;
-	struct peer *old = settled(p, key);
+	struct peer *old = peer_after_flush(p, key);
 
 	memcpy(q->r.key, key, WG_KEY_LEN);
 	if (old == NULL)
@@ -149,15 +149,15 @@ do_sync(struct priv *p, struct request *q)
 	(void)q;
 	transition(p, PS_SYNCED);
 	apply_flush(p);
-	repair_dump(p);
+	device_refresh(p);
 	for (f = peers_from(&p->env.peers, NULL); f != NULL; f = next) {
 		next = peers_next(f);
 		if (!f->adopted)
 			continue;
-		apply_room(p);
+		apply_reserve(p);
 		apply_drop(p, f, NULL);
 	}
-	duty_hosts_changed(p);
+	schedule_hosts(p);
 	return 0;
 }
 
@@ -176,7 +176,7 @@ do_stats(struct priv *p, struct request *q)
 	if (p->stats)
 		return -EBUSY;
 	apply_flush(p);
-	repair_dump(p);
+	device_refresh(p);
 	if (policy_filters(&p->env))
 		(void)nftables_blocked(&p->table.blocked);
 	p->stats = true;
@@ -227,7 +227,7 @@ drop_expelled(struct priv *p, const char *name, uint32_t time, uint64_t number)
 		if (f->name == NULL || strcmp(f->name, name) != 0 ||
 		    f->admitted > time || f->number > number)
 			continue;
-		apply_room(p);
+		apply_reserve(p);
 		apply_drop(p, f, NULL);
 	}
 }
@@ -252,7 +252,7 @@ do_expel(struct priv *p, struct request *q)
 
 /* The record of a name may arrive after a host that has spelled it differently. */
 static void
-take_name(struct priv *p, const char *name)
+mark_case_variants(struct priv *p, const char *name)
 {
 	struct peer *q;
 
@@ -261,7 +261,7 @@ take_name(struct priv *p, const char *name)
 		    check_differ_in_case(q->name, name)) {
 			q->name_is_taken = true;
 			p->table.is_loaded &= !policy_filters(&p->env);
-			duty_hosts_changed(p);
+			schedule_hosts(p);
 			prefixes_restore(p, q);
 		}
 }
@@ -281,7 +281,7 @@ do_record(struct priv *p, struct request *q)
 		    r->sig.has_v1_sig ? r->sig.time : UINT32_MAX,
 		    r->sig.number);
 	if (r->sig.kind <= RECORD_EXPULSION && err == 0)
-		take_name(p, r->name);
+		mark_case_variants(p, r->name);
 	return err;
 }
 
@@ -308,7 +308,7 @@ static int
 do_route(struct priv *p, struct request *q)
 {
 	const struct priv_route *r = &q->m->route;
-	struct peer *to = settled(p, r->key);
+	struct peer *to = peer_after_flush(p, r->key);
 	struct ipnet net;
 	int err;
 
@@ -340,6 +340,7 @@ do_filter(struct priv *p, struct request *q)
 		return -EACCES;
 	if (!bucket_take(&p->changes, p->env.now))
 		return -EBUSY;
+	apply_flush(p);
 	(void)table_deny(p, q->m->filter.denies != 0);
 	return 0;
 }
@@ -373,19 +374,19 @@ static const struct {
 };
 
 static bool
-sane_signature(const struct signature *s)
+signature_is_well_formed(const struct signature *s)
 {
 	return check_is_zero(s->pad, sizeof(s->pad));
 }
 
 static bool
-sane_peer_set(const struct priv_peer_set *s)
+peer_set_is_well_formed(const struct priv_peer_set *s)
 {
 	struct ipaddr a;
 	struct ipport e;
 
-	return s->pad == 0 && sane_signature(&s->chain.admission) &&
-	       sane_signature(&s->chain.ticket) &&
+	return s->pad == 0 && signature_is_well_formed(&s->chain.admission) &&
+	       signature_is_well_formed(&s->chain.ticket) &&
 	       (s->flags & ~(PRIV_PEER_HOSTS | PRIV_PEER_PASSIVE |
 			       PRIV_PEER_KEEPALIVE | PRIV_PEER_RENEW |
 			       PRIV_PEER_DEVICE | PRIV_PEER_PSK)) == 0 &&
@@ -398,7 +399,7 @@ sane_peer_set(const struct priv_peer_set *s)
 
 /* Are reserved bytes zero and addresses well formed? */
 static bool
-sane(const union priv_msg *m)
+is_well_formed(const union priv_msg *m)
 {
 	struct ipaddr a;
 	struct ipport e;
@@ -420,9 +421,10 @@ sane(const union priv_msg *m)
 		return check_is_zero(m->expel.pad, sizeof(m->expel.pad)) &&
 		       m->expel.name[m->expel.namelen] == '\0';
 	if (m->h.type == PRIV_RECORD)
-		return sane_signature(&m->record.record.sig) &&
+		return signature_is_well_formed(&m->record.record.sig) &&
 		       m->record.record.name[NAME_MAX_LEN] == '\0';
-	return m->h.type != PRIV_PEER_SET || sane_peer_set(&m->peer_set);
+	return m->h.type != PRIV_PEER_SET ||
+	       peer_set_is_well_formed(&m->peer_set);
 }
 
 static int
@@ -469,7 +471,7 @@ refuse(struct priv *p, struct request *q, int err)
 {
 	p->refused++;
 	q->r.error = -err;
-	if (bucket_take(&p->said, p->env.now))
+	if (bucket_take(&p->log_limit, p->env.now))
 		log_refusal(q);
 	dispatch_put(p, &q->r);
 }
@@ -487,22 +489,47 @@ dispatch_one(struct priv *p, const union priv_msg *m, size_t n)
 		;
 	if (i == end)
 		return malformed(m, n, "unknown type");
-	/* It may have sent the request before it read LEAVE. */
+	/* The gossip process may have sent the request before it read LEAVE. */
 	if (p->state != PS_LEAVING && !(table[i].states & (1u << p->state)))
 		return malformed(m, n, "not allowed now");
 	if (n != priv_type_size(m->h.type))
 		return malformed(m, n, "wrong size");
-	if (!sane(m))
+	if (!is_well_formed(m))
 		return malformed(m, n, "reserved bytes in use");
-	p->heard = p->env.now;
+	p->heard_at = p->env.now;
 	if (p->state == PS_LEAVING)
 		return 0;
-	apply_room(p);
+	apply_reserve(p);
 	q.r.h.seq = m->h.seq;
 	q.r.request = m->h.type;
 	if ((err = table[i].handler(p, &q)) != 0)
 		refuse(p, &q, err);
 	return 0;
+}
+
+int
+dispatch_read(struct priv *p)
+{
+	union priv_msg m;
+	ssize_t n;
+	int i, rv = 0;
+
+	for (i = 0; i < DISPATCH_ROUND && rv == 0; i++) {
+		memset(&m, 0, sizeof(m));
+		n = seqpacket_recv(p->boundary, &m, sizeof(m));
+		if (n == -1 && errno == EAGAIN)
+			break;
+		rv = n > 0 ? dispatch_one(p, &m, (size_t)n) : -1;
+		/* ECONNRESET: it was closed with records unread. */
+		if (n == -1 && errno == EBADMSG)
+			log_errorx("boundary: a record with a file descriptor");
+		else if (n == -1 && errno != ECONNRESET)
+			log_error("boundary");
+		else if (n <= 0 && dispatch_close_is_error(p))
+			log_errorx("boundary: end of file or empty record");
+	}
+	apply_flush(p);
+	return rv;
 }
 
 void

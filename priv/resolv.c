@@ -50,19 +50,19 @@ read_nameservers(int fd, struct ipaddr *out, size_t max)
 void
 resolv_get(struct ipaddr *out, size_t max, size_t *count)
 {
-	static bool said;
+	static bool has_warned;
 	int fd;
 
 	if (dirfd_etc == -1) /* the sandbox would kill the call */
 		return;
 	fd = openat(dirfd_etc, "resolv.conf", RESOLV_OPEN_FLAGS);
 	if (fd == -1 && (errno == EACCES || errno == EPERM)) {
-		if (!said)
+		if (!has_warned)
 			log_warn(
 			    "cannot open resolv.conf: new nameservers in it "
 			    "are not protected from members; let all users "
 			    "read it, and restart wesher");
-		said = true;
+		has_warned = true;
 		if (opened_by_root != -1)
 			*count = read_nameservers(opened_by_root, out, max);
 		return;

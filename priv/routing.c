@@ -1,5 +1,5 @@
 /*
- * The rules of policy routing that this mesh needs beside a different VPN, see
+ * The rules of policy routing that this mesh needs together with another VPN, see
  * wesher-priv(8), Together with another VPN. They follow from the options and the
  * kernel's state. The gossip process only chooses among the ports of WireGuard.
  *
@@ -7,7 +7,7 @@
  * and the relay must not either, since members would see a different source
  * address. No packet of a different program may go past the VPN.
  *
- * The same holds beside the ranges of this mesh, which may contain an endpoint.
+ * The same holds for the accepted prefixes of this mesh, which may contain an endpoint.
  */
 #include <sys/socket.h>
 
@@ -24,7 +24,7 @@ _Static_assert(
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
 static bool
-is_elsewhere(const struct policy_env *e)
+is_bound_off_uplink(const struct policy_env *e)
 {
 	const struct rtnl_host *h = &e->host;
 	const struct rtnl_own *o;
@@ -41,8 +41,8 @@ is_elsewhere(const struct policy_env *e)
 	return false;
 }
 
-/* Lead what this host sends, if it matches r, by the routes to single networks
- * or else by the uplink. */
+/* Route this host's packets that match r by the routes to specific networks, or else
+ * by the uplink. */
 static void
 add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 {
@@ -62,7 +62,7 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 	w->rule[w->n++] = r;
 }
 
-/* The kernel's WireGuard has no user. */
+/* Packets of the kernel's WireGuard have no uid, so only the port identifies them. */
 static void
 add_wireguard(struct rtnl_rules *w, uint16_t port)
 {
@@ -83,7 +83,8 @@ add_wireguard(struct rtnl_rules *w, uint16_t port)
 	w->rule[w->n++] = r;
 }
 
-/* The user tells wesher's packets from others while its ports are free. Root
+/* The uid tells wesher's packets from those of a program that takes a free port.
+ * Root
  * made the listening sockets, and the kernel checks reverse paths as root. */
 static void
 add_listener(struct rtnl_rules *w, struct rtnl_rule r, uid_t user)
@@ -144,7 +145,7 @@ want_bypass(
 		    p->user);
 	for (i = 0; i < pol->connect.n; i++)
 		add_connect(p, up, pol->connect.port[i], w);
-	/* That filter sees ports only if a rule for all interfaces has one. */
+	/* The reverse path filter sees ports only if a rule for all interfaces names one. */
 	if (has_rp_filter(up))
 		w->rule[w->n++] = (struct rtnl_rule){.sport = {1, 1}};
 }
@@ -157,10 +158,11 @@ want_members(const struct policy_env *e, struct rtnl_rules *w)
 	w->rule[w->n++] = (struct rtnl_rule){
 	    .table = e->pol->exclusive_net ? RT_TABLE_MAIN : rtnl_owner,
 	    .to = e->pol->overlay,
-	    .min_bits = apply_bits(e, &e->pol->overlay.ip)};
+	    .min_bits = policy_unreachable_bits(e, &e->pol->overlay.ip)};
 }
 
-/* Without these a different VPN, or the exit node, would take the ranges. */
+/* Without these rules another VPN, or the exit node, would get the packets for the
+ * accepted prefixes. */
 static void
 want_ranges(const struct policy_env *e, struct rtnl_rules *w)
 {
@@ -251,7 +253,8 @@ routing_set(struct priv *p)
 	const struct ranges *r = &p->env.pol->ranges;
 	const struct rtnl_uplink *up = p->env.host.up;
 	const bool taken = up[0].taken || up[1].taken;
-	const bool by_uplink = (taken || r->n > 0) && !is_elsewhere(&p->env);
+	const bool by_uplink = (taken || r->n > 0) &&
+			       !is_bound_off_uplink(&p->env);
 	const int v4 = repair_family(p, false, by_uplink);
 	const int v6 = repair_family(p, true, by_uplink);
 
@@ -285,7 +288,7 @@ routing_repair(struct priv *p)
 {
 	const int result = routing_set(p);
 
-	if (p->net_at == 0) /* else the uplink that is known may be gone */
+	if (p->net_at == 0) /* otherwise the known uplink may be gone */
 		routing_report(p, result);
 }
 

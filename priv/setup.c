@@ -54,7 +54,7 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 }
 
 /* The ports that are tried behind NAT, beginning with priv_own_port(). They are
- * far apart, because programs take ranges. */
+ * far apart, because other programs take whole ranges of ports. */
 #define OWN_PORT_TRIES 16
 
 static uint16_t
@@ -77,7 +77,7 @@ adopt_port(const struct policy *pol, struct wgkey *k, uint16_t found)
 		if (own_port(k, i) == found) {
 			k->port = found;
 			k->asked = own_port(k, 0);
-			k->movable = true;
+			k->may_move_port = true;
 		}
 }
 
@@ -120,8 +120,8 @@ link_start(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l)
 			  "changed",
 		    pol->interface);
 	wg_device_free(&d);
-	for (i = 0; (err = link_up(pol, k, l)) == -EADDRINUSE && k->movable &&
-		    i < OWN_PORT_TRIES;
+	for (i = 0; (err = link_up(pol, k, l)) == -EADDRINUSE &&
+		    k->may_move_port && i < OWN_PORT_TRIES;
 	     i++) {
 		k->port = own_port(k, i);
 		k->was_set = true;
@@ -175,19 +175,9 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 static void
 remove_peers(const struct rtnl_link *l)
 {
-	struct wg_device d;
-	size_t i;
-	int err;
-
-	if (strcmp(l->kind, "wireguard") != 0 ||
-	    (!opened && wg_open(l->kind) != 0) ||
-	    wg_device_get(l->ifindex, &d) != 0)
-		return;
-	for (i = 0; i < d.npeers; i++)
-		(void)wg_apply(l->ifindex,
-		    &(struct wg_change){.op = WG_DEL, .peer = d.peers[i]}, 1,
-		    &err);
-	wg_device_free(&d);
+	if (strcmp(l->kind, "wireguard") == 0 &&
+	    (opened || wg_open(l->kind) == 0))
+		device_remove_peers(l->ifindex);
 }
 
 int

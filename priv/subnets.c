@@ -1,8 +1,8 @@
 /*
- * The routes of the ranges that this host accepts: wesher-priv(8), Accepted prefixes.
+ * The routes of the prefixes that this host accepts: wesher-priv(8), Accepted prefixes.
  * They follow from the options and the host's own networks, and lead to the interface
- * whether or not a member routes them. So no packet for a range leaves by the default
- * route.
+ * whether or not a member routes them. So no packet for such a prefix leaves by the
+ * default route.
  */
 #include <sys/socket.h>
 
@@ -12,7 +12,7 @@
 
 #include "priv/priv.h"
 
-/* The widest network of this host that contains the range, or NULL. */
+/* The widest network of this host that contains the prefix, or NULL. */
 static const struct ipnet *
 own_net(const struct policy_env *e, const struct ipnet *range)
 {
@@ -27,7 +27,8 @@ own_net(const struct policy_env *e, const struct ipnet *range)
 	return widest;
 }
 
-/* An equal or smaller network of this host wins by itself. A wider one would not. */
+/* The kernel prefers an equal or smaller local network by itself. For a wider local
+ * network to win, the accepted prefix must have no route. */
 bool
 subnets_has_route(const struct policy_env *e, const struct ipnet *range)
 {
@@ -41,9 +42,10 @@ subnets_has_route(const struct policy_env *e, const struct ipnet *range)
 	return range->bits != 0 && (own == NULL || own->bits == range->bits);
 }
 
-/* Within a range, a route by a gateway would win in the main table. */
+/* A more specific route through a gateway would win over an accepted prefix in the
+ * main table, so each such route gets a copy that leads to the interface. */
 static size_t
-want_rivals(const struct policy_env *e, struct rtnl_fixed *v)
+override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
 	size_t i, k, count, n = 0;
 	const struct rtnl_fixed *f = rtnl_gateway_routes(
@@ -67,7 +69,7 @@ want_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
 	const struct ranges *r = &e->pol->ranges;
 	const struct ipnet all = {.ip.len = 4};
-	size_t i, n = r->n > 0 ? want_rivals(e, v) : 0;
+	size_t i, n = r->n > 0 ? override_gateway_routes(e, v) : 0;
 
 	for (i = 0; i < r->n; i++)
 		if (subnets_has_route(e, &r->v[i].net)) {
@@ -111,7 +113,7 @@ subnets_set(struct priv *p)
 
 	set_link(p);
 	n = rtnl_fixed_set(p->env.ifindex, want, want_routes(&p->env, want));
-	if (n < 0 && bucket_take(&p->said, p->env.now))
+	if (n < 0 && bucket_take(&p->log_limit, p->env.now))
 		log_warnx("cannot add the routes of --accept-routes and "
 			  "--exit-node: %s\tevent=kernel-error",
 		    strerror(-n));

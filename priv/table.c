@@ -12,12 +12,12 @@
 #include "common/nft/nft.h"
 #include "priv/priv.h"
 
-/* After a restart, access rules need the names of the adopted peers. Those of devices
- * come last, with the offers of their gateways. */
-#define HOLD_UNNAMED 5000 /* ms */
-#define HOLD_NAMED   1000
+/* After a restart the earlier table stays for so long, since access rules need the names
+ * of the adopted peers. The names of devices come last, with their gateways' offers. */
+#define HOLD_TIME_UNNAMED 5000 /* ms */
+#define HOLD_TIME_NAMED	  1000
 
-/* WireGuard's packets have no user. Packets from the overlay address belong to
+/* WireGuard's packets have no uid. Packets from the overlay address belong to
  * connections through the exit node, and must not leave when its route is lost. */
 static void
 write_own(struct nft *n, const struct table_input *in)
@@ -63,7 +63,8 @@ write_table(struct nft *n, void *arg)
 		filter_write(n, p, &r[RULES_LOCAL], "local");
 }
 
-/* Other errors may pass, such as EPERM for a table that a different program owns. */
+/* Does the kernel lack nftables? Other errors may be temporary, such as
+ * EPERM for a table that a different program owns. */
 static bool
 never_filters(const struct table *t, int err)
 {
@@ -81,10 +82,11 @@ table_set(struct priv *p)
 
 	t->is_loaded &= memcmp(&in, &t->input, sizeof(in)) == 0;
 	t->input = in;
-	if (t->held != 0)
-		t->at = t->held +
-			(p->env.peers.nadopted > 0 ? HOLD_UNNAMED : HOLD_NAMED);
-	return t->is_loaded || (t->held != 0 && p->env.now < t->at)
+	if (t->held_since != 0)
+		t->at = t->held_since + (p->env.peers.nadopted > 0
+						? HOLD_TIME_UNNAMED
+						: HOLD_TIME_NAMED);
+	return t->is_loaded || (t->held_since != 0 && p->env.now < t->at)
 		   ? 0
 		   : table_load(p);
 }
@@ -105,7 +107,7 @@ table_try(struct priv *p, bool falls_back)
 		return err;
 	if (t->is_cut)
 		p->repair_at = p->env.now;
-	t->held = t->at = t->error = 0;
+	t->held_since = t->at = t->error = 0;
 	t->is_cut = false;
 	t->is_loaded = true;
 	t->has_filter = filters;
@@ -126,13 +128,17 @@ table_load(struct priv *p)
 		    "cannot load the nftables table: %s; tried again until "
 		    "it works\tevent=kernel-error",
 		    strerror(-err));
+	/* The routes stay, so packets for members are dropped and none leaves
+	 * unencrypted. */
 	if (filters && table_try(p, true) != 0 &&
-	    (p->state != PS_START || !never_filters(t, err)))
-		repair_cut(p);
+	    (p->state != PS_START || !never_filters(t, err))) {
+		t->is_cut = t->lost_peers = true;
+		device_remove_peers(p->env.ifindex);
+	}
 	t->is_cut &= filters;
 	t->error = err;
 	t->is_loaded = false;
-	t->held = 0;
+	t->held_since = 0;
 	/* The kernel sends no notice when the owner of a table ends. */
 	t->at = p->env.now + REPAIR_RETRY;
 	return filters && t->has_filter && !t->is_cut ? 0 : err;
@@ -144,7 +150,6 @@ table_deny(struct priv *p, bool on)
 	const bool filtered = policy_filters(&p->env);
 	int err;
 
-	apply_flush(p);
 	p->env.denies = on;
 	if ((err = table_try(p, false)) != 0 && !filtered &&
 	    never_filters(&p->table, err))
@@ -154,25 +159,7 @@ table_deny(struct priv *p, bool on)
 	return p->env.denies;
 }
 
-void
-table_report(struct priv *p)
-{
-	struct table *t = &p->table;
-	struct priv_result r = {.h.type = PRIV_RESULT,
-	    .request = PRIV_FILTER,
-	    .error = policy_filters(&p->env) ? -t->error : 0};
-
-	if (p->env.ledger.head.has_rules)
-		r.filter |= PRIV_FILTER_KNOWS;
-	if (r.error != 0 || policy_awaits_rules(&p->env))
-		r.filter |= PRIV_FILTER_DENIES |
-			    (t->is_cut ? PRIV_FILTER_CUT : 0);
-	if (r.filter != t->told.filter || r.error != t->told.error)
-		dispatch_put(p, &r);
-	t->told = r;
-}
-
-/* The limit is for a program that answers each change with its own. */
+/* The rate limit prevents a fight with a program that reverts each change. */
 void
 table_notices(struct priv *p)
 {
@@ -181,8 +168,8 @@ table_notices(struct priv *p)
 		return;
 	p->table.is_loaded = false;
 	if (!bucket_take(&p->rule_notices, p->env.now) || table_load(p) != 0)
-		duty_net_changed(p);
-	else if (p->table.error == 0 && bucket_take(&p->said, p->env.now))
+		schedule_net(p);
+	else if (p->table.error == 0 && bucket_take(&p->log_limit, p->env.now))
 		log_warnx("a different program changed the nftables table: "
 			  "loaded again\tevent=repaired");
 }

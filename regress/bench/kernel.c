@@ -162,7 +162,7 @@ fresh(void)
 	p->env.ifindex = l.ifindex;
 	p->env.self = self;
 	p->state = PS_UP;
-	p->dumped = 0;
+	p->dumped_at = 0;
 }
 
 static void
@@ -238,7 +238,7 @@ by_us(size_t n, enum how how)
 					errx(1, "malformed");
 				continue;
 			}
-			apply_room(p);
+			apply_reserve(p);
 			if (apply_set(p, &o->w, &r) != 0)
 				errx(1, "no memory");
 		}
@@ -407,7 +407,7 @@ join(const struct one *o, bool record)
 
 	if (record)
 		return change(&o->m, sizeof(o->m.peer_set));
-	apply_room(p);
+	apply_reserve(p);
 	if (apply_set(p, &o->w, &r) != 0)
 		errx(1, "no memory");
 	apply_flush(p);
@@ -495,7 +495,7 @@ start(void)
 	p->env.now = 1000;
 	p->env.wall = 1700000000;
 	p->boundary = -1;
-	p->said = (struct bucket){.rate = 1, .burst = 5};
+	p->log_limit = (struct bucket){.rate = 1, .burst = 5};
 	p->changes = (struct bucket){.rate = 1000000, .burst = MAX_PEERS};
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, pub, WG_KEY_LEN);

@@ -60,4 +60,16 @@ calls_upwards() {
 }
 check "mesh/ may call a subject" calls mesh join
 check "a subject may not call mesh/" calls_upwards
+
+calls_in_a_circle() {
+	rm -rf "$OUT/tree"
+	(
+		mkdir -p "$OUT/tree" && cd "$OUT/tree" &&
+		    mkdir common priv wesher && cd priv || exit 2
+		echo "void f(void); void g(void) { f(); }" >g.c
+		echo "void g(void); void f(void) { g(); }" >f.c
+		cc -c f.c g.c
+	) && regress/lib/layers "$OUT/tree" . | grep "f.c priv/g.c: .* circle"
+}
+check "the files of priv/ may not call each other in a circle" calls_in_a_circle
 done_testing

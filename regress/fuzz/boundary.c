@@ -160,7 +160,7 @@ begin(uint8_t how)
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->env.wall = WALL + 1000;
-	p->heard = p->sent = p->env.now;
+	p->heard_at = p->sent = p->env.now;
 	p->wgkey = &wgkey;
 	pol.no_etc_hosts = !(how & 32);
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
@@ -185,7 +185,7 @@ later(int64_t ms)
 {
 	p->env.now += ms;
 	p->env.wall = WALL + p->env.now / 1000;
-	p->heard = p->sent = p->env.now;
+	p->heard_at = p->sent = p->env.now;
 }
 
 static const uint8_t *
@@ -383,7 +383,7 @@ check_addr(const struct ipaddr *a)
 
 /* The rule of 180 s, for requests that were handled one at a time. */
 static void
-check_holder(const struct wg_peer *k, const struct peer *q)
+check_key_change(const struct wg_peer *k, const struct peer *q)
 {
 	struct holder *h;
 	size_t i;
@@ -401,7 +401,7 @@ check_holder(const struct wg_peer *k, const struct peer *q)
 		trace("%02x of %s (handshake %lld) -> %02x\n", h->key[0],
 		    h->name, (long long)h->handshake, k->key[0]);
 		must(batched || faults || h->handshake == 0 ||
-		     p->env.wall - h->handshake >= PEER_FRESH - 1 ||
+		     p->env.wall - h->handshake >= SESSION_LIFETIME - 1 ||
 		     (memcmp(asked.oldkey, h->key, WG_KEY_LEN) == 0 &&
 			 (!h->named || strcmp(h->name, q->name) == 0)));
 		memset(h, 0, sizeof(*h));
@@ -446,7 +446,7 @@ check_peer(const struct wg_peer *k, bool thorough)
 	if (thorough && !pol.allow_static && q != NULL && q->name != NULL &&
 	    !(refused && q->remote))
 		must(derived(&k->addr, q->name));
-	check_holder(k, q);
+	check_key_change(k, q);
 }
 
 static void
@@ -600,7 +600,7 @@ event(void)
 		apply_flush(p);
 		trace("%d ms\n", (int)steps[op % 7]);
 		later(steps[op % 7]);
-		return duties_run(p);
+		return timers_run(p);
 	}
 	if (op < 70) {
 		apply_flush(p);
@@ -626,7 +626,7 @@ event(void)
 	    (long long)p->env.wall, priv_type_name(m.h.type), asked.name,
 	    asked.attempt, asked.key[0], asked.oldkey[0]);
 	if (m.h.type == PRIV_PUNCH)
-		apply_room(p); /* The request must not flush the batch. */
+		apply_reserve(p); /* The request must not flush the batch. */
 	queued = p->batch.nwg;
 	r = dispatch_one(p, &m, n);
 	must(memcmp(&m, &copy, sizeof(m)) == 0);

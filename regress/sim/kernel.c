@@ -194,13 +194,13 @@ wg_event_fd(void)
 }
 
 void
-duty_hosts_changed(struct priv *p)
+schedule_hosts(struct priv *p)
 {
 	(void)p;
 }
 
 void
-duty_net_changed(struct priv *p)
+schedule_net(struct priv *p)
 {
 	(void)p;
 }
@@ -221,9 +221,9 @@ nftables_delete(void)
 }
 
 void
-repair_cut(struct priv *p)
+device_remove_peers(unsigned ifindex)
 {
-	(void)p;
+	(void)ifindex;
 	sim_assert(!"the table of this kernel always loads");
 }
 
@@ -247,7 +247,7 @@ wgkey_usable(const uint8_t key[WG_KEY_LEN])
 	return !check_is_zero(key, WG_KEY_LEN);
 }
 
-/* As note() in priv/repair.c does. */
+/* As device_note() does. */
 static void
 read_tunnel(struct priv *p, const struct node *n, struct peer *q)
 {
@@ -272,14 +272,14 @@ carries(struct node *n, struct peer *q)
 }
 
 void
-repair_dump(struct priv *p)
+device_refresh(struct priv *p)
 {
 	struct node *n = current->h->n;
 	struct peer *q;
 
-	if (p->dumped != 0 && p->env.now - p->dumped < DUMP_AGE(p))
+	if (p->dumped_at != 0 && p->env.now - p->dumped_at < DUMP_MAX_AGE(p))
 		return;
-	p->dumped = p->env.now;
+	p->dumped_at = p->env.now;
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q)) {
 		if (n->c->underlay != NULL) {
 			read_tunnel(p, n, q);
@@ -474,7 +474,7 @@ adopt(const struct node *n, struct priv *p, struct priv *old)
 	}
 }
 
-/* The addresses of the default routes come first, as in duty_net(). */
+/* The addresses of the default routes come first, as in timers_read_net(). */
 static void
 list_links(const struct node *n, struct priv_net *net)
 {
@@ -564,7 +564,7 @@ kernel_start(struct node *n)
 	k->pol.fallback_port = n->c->underlay != NULL ? FALLBACK_PORT : 0;
 	p->env.pol = &k->pol;
 	p->env.ifindex = SIM_IFINDEX;
-	p->said = (struct bucket){.rate = 1, .burst = 100};
+	p->log_limit = (struct bucket){.rate = 1, .burst = 100};
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, h->pubkey, WG_KEY_LEN);

@@ -69,7 +69,7 @@ begin(void)
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->env.wall = 1700000000;
-	p->heard = p->sent = p->env.now;
+	p->heard_at = p->sent = p->env.now;
 	p->wgkey = &wgkey;
 	p->changes = p->vacants = changes;
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
@@ -92,8 +92,8 @@ later(int64_t ms)
 {
 	p->env.now += ms;
 	p->env.wall += ms / 1000;
-	p->heard = p->sent = p->env.now;
-	assert_int_equal(duties_run(p), 0);
+	p->heard_at = p->sent = p->env.now;
+	assert_int_equal(timers_run(p), 0);
 }
 
 /* Send a request. Returns the error in its answer, or -1 if there is none. */
@@ -231,7 +231,7 @@ live(void)
 	set("b", 3, 3, "192.0.2.2"); /* its session is reset */
 	set("c", 4, 0, "192.0.2.4");
 	del(4);
-	later(REPAIR_EVERY);
+	later(REPAIR_INTERVAL);
 	is_set("a", 1, "192.0.2.11");
 	is_set("b", 3, "192.0.2.2");
 	is_set("old", 8, "192.0.2.8");
@@ -271,7 +271,7 @@ one_fault(unsigned n, unsigned memory, unsigned row, int error, bool lost)
 	none = oom_disarm();
 	/* the repair runs without a request */
 	for (i = 0; i < (int)row + 1; i++) {
-		later(REPAIR_EVERY);
+		later(REPAIR_INTERVAL);
 		later(HOSTS_DELAY);
 	}
 	is_set("a", 1, "192.0.2.11");

@@ -34,7 +34,7 @@ begin(void)
 	p->env.wall = 1700000000;
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = p->changes;
-	p->said = (struct bucket){.rate = 1, .burst = 100};
+	p->log_limit = (struct bucket){.rate = 1, .burst = 100};
 	p->env.host = fk.host;
 	p->env.dns[0] = (struct ipaddr){4, {10, 98, 0, 53}};
 	p->env.ndns = 1;
@@ -209,13 +209,13 @@ pass_time(void)
 {
 	p->env.now += hostile_below(&h, 4) == 0 ? 200000 : 300;
 	p->env.wall += 1 + hostile_below(&h, 200);
-	p->heard = p->sent = p->env.now;
+	p->heard_at = p->sent = p->env.now;
 	if (hostile_below(&h, 10) == 0) {
 		fk.wg_error = -ENOMEM;
 		failed = true;
 	}
 	apply_flush(p);
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 	fk.wg_error = 0;
 	if (hostile_below(&h, 4) != 0)
 		return;

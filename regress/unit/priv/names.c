@@ -33,13 +33,13 @@ static char dir_path[32], said[2048];
 static int sv[2], table, dir, lock;
 
 void
-duty_hosts_changed(struct priv *q)
+schedule_hosts(struct priv *q)
 {
 	q->hosts_at = q->env.now;
 }
 
 void
-duty_net_changed(struct priv *q)
+schedule_net(struct priv *q)
 {
 	q->net_at = q->env.now;
 }
@@ -70,7 +70,7 @@ setup(void **state)
 	assert_non_null(p = calloc(1, sizeof(*p)));
 	p->env.pol = &pol;
 	p->env.now = 1000;
-	p->said = (struct bucket){.rate = 1, .burst = 2};
+	p->log_limit = (struct bucket){.rate = 1, .burst = 2};
 	said[0] = '\0';
 	return 0;
 }

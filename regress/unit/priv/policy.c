@@ -532,7 +532,7 @@ test_former_holder(void **state)
 	struct peer *h = hold("test1", k2);
 
 	(void)state;
-	h->k.handshake = e.wall - PEER_FRESH + 2;
+	h->k.handshake = e.wall - SESSION_LIFETIME + 2;
 	peers_remove(&e.peers, h, e.now, e.wall);
 	assert_int_equal(policy_peer(&e, &w), -EAGAIN);
 	good("test1", k1);
@@ -548,7 +548,7 @@ test_former_holder(void **state)
 	assert_int_equal(policy_peer(&e, &w), 0);
 	/* Without a young handshake the address is free at once. */
 	h = hold("test2", k2);
-	h->k.handshake = e.wall - PEER_FRESH;
+	h->k.handshake = e.wall - SESSION_LIFETIME;
 	peers_remove(&e.peers, h, e.now, e.wall);
 	h = hold("test3", k3);
 	peers_remove(&e.peers, h, e.now, e.wall);

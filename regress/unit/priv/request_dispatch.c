@@ -70,9 +70,9 @@ setup(void **state)
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->env.wall = 1700000000;
-	p->heard = p->sent = p->env.now;
+	p->heard_at = p->sent = p->env.now;
 	p->wgkey = &wgkey;
-	p->said = (struct bucket){.rate = 1, .burst = 100};
+	p->log_limit = (struct bucket){.rate = 1, .burst = 100};
 	p->changes = (struct bucket){.rate = 1000, .burst = MAX_PEERS};
 	p->vacants = p->changes;
 	memcpy(p->env.pubkey, wgkey.pub, WG_KEY_LEN);
@@ -478,7 +478,7 @@ test_own_port(void **state)
 static uint16_t
 port_told(void)
 {
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 	return next(PRIV_NET)->net.wgport;
 }
 
@@ -600,8 +600,8 @@ test_renew_undoes_roaming(void **state)
 	begin(PS_UP);
 	assert_int_equal(set(&s), 0);
 	fk_peer(key(1))->endpoint.port = 7;
-	later(STATS_EVERY);
-	repair_dump(p);
+	later(STATS_INTERVAL);
+	device_refresh(p);
 	s.flags |= PRIV_PEER_RENEW;
 	assert_int_equal(set(&s), 0);
 	assert_int_equal(fk.nlast, 1);
@@ -819,7 +819,7 @@ test_handover_in_a_large_mesh(void **state)
 	(void)state;
 	begin(PS_UP);
 	assert_int_equal(set(&s), 0);
-	for (i = 2; i < 2 + DUMP_FEW; i++) {
+	for (i = 2; i < 2 + DUMP_SMALL_PEERS; i++) {
 		snprintf(name, sizeof(name), "n%u", i);
 		t = peer(name, (uint8_t)i, "192.0.2.2");
 		assert_int_equal(set(&t), 0);
@@ -830,7 +830,7 @@ test_handover_in_a_large_mesh(void **state)
 	assert_int_equal(fk.dumps, dumps);
 	memcpy(s.key, key(200), WG_KEY_LEN);
 	assert_int_equal(set(&s), EAGAIN);
-	later((PEER_FRESH - 1) * 1000);
+	later((SESSION_LIFETIME - 1) * 1000);
 	assert_int_equal(set(&s), EAGAIN);
 	later(1000);
 	assert_int_equal(set(&s), 0);
@@ -1028,12 +1028,12 @@ test_vacant_refused(void **state)
 	assert_int_equal(vacant(&a, 999), 0);
 	/* in the network where the host is now */
 	fk.host.gw[fk.host.ngw++] = a;
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(fk.nunreachable, 0);
 	assert_non_null(next(PRIV_NET));
 	assert_int_equal(vacant(&a, 999), ENOTUNIQ);
 	fk.host.ngw = 0;
-	duty_net(p);
+	timers_read_net(p);
 	assert_true(fk_unreachable(&a));
 }
 
@@ -1160,8 +1160,8 @@ test_repair_that_fails(void **state)
 	strcpy(fk.kind, "dummy");
 	for (i = 0; i < 120; i++) {
 		repair(p);
-		assert_in_range(p->repair_at - p->env.now, 1, REPAIR_EVERY);
-		assert_in_range(p->repair_wait, 1, 3 * REPAIR_EVERY);
+		assert_in_range(p->repair_at - p->env.now, 1, REPAIR_INTERVAL);
+		assert_in_range(p->repair_wait, 1, 3 * REPAIR_INTERVAL);
 		later(p->repair_at - p->env.now);
 	}
 	strcpy(fk.kind, "wireguard");
@@ -1176,18 +1176,18 @@ test_route_deleted(void **state)
 {
 	(void)state;
 	begin(PS_START);
-	duty_meddled(p);
+	schedule_repair(p);
 	assert_int_equal(p->repair_at, 0); /* the child is not ready */
 	assert_int_equal(say(&(struct priv_bare){{.type = PRIV_READY}}, 8), 0);
-	duty_meddled(p);
+	schedule_repair(p);
 	assert_int_equal(p->repair_at, p->env.now);
 	repair(p);
-	duty_meddled(p);
+	schedule_repair(p);
 	assert_int_equal(p->repair_at, p->env.now + NET_DELAY);
 	later(NET_DELAY);
 	repair(p);
 	later(5000);
-	duty_meddled(p);
+	schedule_repair(p);
 	assert_int_equal(p->repair_at, p->env.now);
 }
 
@@ -1294,8 +1294,8 @@ test_adopt(void **state)
 	/* A peer with a live session keeps the endpoint that the kernel
 	 * learned. */
 	fk_peer(key(1))->handshake = p->env.wall - 10;
-	p->dumped = 0;
-	repair_dump(p);
+	p->dumped_at = 0;
+	device_refresh(p);
 	fk.applies = 0;
 	assert_int_equal(set(&s), 0);
 	assert_int_equal(fk.applies, 0);
@@ -1322,8 +1322,8 @@ test_adopt_behind_the_clock(void **state)
 	leftover();
 	begin(PS_UP);
 	fk_peer(key(1))->handshake = p->env.wall + 86400;
-	p->dumped = 0;
-	repair_dump(p);
+	p->dumped_at = 0;
+	device_refresh(p);
 	assert_int_equal(set(&s), 0);
 	assert_int_equal(fk_peer(key(1))->endpoint.port, 51820);
 }
@@ -1364,7 +1364,7 @@ test_sync_removes_adopted(void **state)
 	assert_int_equal(set(&s), 0);
 	/* The lines of members that are not set yet stay until SYNC. */
 	later(HOSTS_DELAY);
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 	assert_int_equal(fk.hosts_writes, 0);
 	memset(fk.log, 0, sizeof(fk.log));
 	assert_int_equal(say(&sync, sizeof(sync)), 0);
@@ -1373,7 +1373,7 @@ test_sync_removes_adopted(void **state)
 	assert_false(fk_route(&a));
 	assert_true(fk_route(&b));
 	later(HOSTS_DELAY);
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 	assert_int_equal(fk.nhosts, 1);
 	assert_string_equal(fk.hosts[0], "b");
 }
@@ -1405,22 +1405,22 @@ test_hosts(void **state)
 	assert_int_equal(fk.npeers, 7);
 	fk.hosts_error = -EROFS;
 	later(HOSTS_DELAY - 1);
-	duties_run(p);
+	timers_run(p);
 	/* delayed, so that several changes need one write */
 	assert_int_equal(fk.hosts_writes, 0);
 	later(1);
-	duties_run(p);
+	timers_run(p);
 	assert_int_equal(fk.hosts_writes, 1);
 	/* not until the next repair */
 	fk.hosts_error = 0;
 	later(HOSTS_DELAY + 10000);
-	duties_run(p);
+	timers_run(p);
 	assert_int_equal(fk.hosts_writes, 1);
-	later(REPAIR_EVERY);
-	p->heard = p->sent = p->repair_at = p->env.now;
-	duties_run(p);
+	later(REPAIR_INTERVAL);
+	p->heard_at = p->sent = p->repair_at = p->env.now;
+	timers_run(p);
 	later(HOSTS_DELAY);
-	duties_run(p);
+	timers_run(p);
 	assert_int_equal(fk.hosts_writes, 2);
 	assert_int_equal(fk.nhosts, 2);
 	for (i = 0; i < 2; i++) /* sorted by key */
@@ -1453,7 +1453,7 @@ test_stats(void **state)
 		fk_peer(key(i))->rx = i;
 		fk_peer(key(i))->handshake = 1700000000;
 	}
-	later(STATS_EVERY);
+	later(STATS_INTERVAL);
 	dumps = fk.dumps;
 	assert_int_equal(say(&ask, sizeof(ask)), 0);
 	assert_int_equal(fk.dumps, dumps + 1);
@@ -1487,23 +1487,23 @@ test_net(void **state)
 	fk.host.own[1].net.ip = a;
 	fk.host.nown = 2;
 	fk.host.up[0].path.src = a;
-	duty_net(p);
+	timers_read_net(p);
 	m = next(PRIV_NET);
 	assert_non_null(m);
 	assert_int_equal(m->net.naddr, 1);
 	assert_true(priv_ip_from(&got, &m->net.def4) && ipaddr_eq(&got, &a));
 	assert_int_equal(m->net.ifindex, p->env.ifindex);
-	duty_net(p); /* no message without a change */
+	timers_read_net(p); /* no message without a change */
 	assert_null(next(PRIV_NET));
 	p->env.ifindex++; /* the interface was made again */
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(next(PRIV_NET)->net.ifindex, p->env.ifindex);
 	fk.host.nown = 1;
-	duty_net_changed(p);
-	duties_run(p);
+	schedule_net(p);
+	timers_run(p);
 	assert_null(next(PRIV_NET)); /* delayed by NET_DELAY */
 	later(NET_DELAY);
-	duties_run(p);
+	timers_run(p);
 	assert_int_equal(next(PRIV_NET)->net.naddr, 0);
 }
 
@@ -1520,9 +1520,9 @@ test_net_settles(void **state)
 	fk.host.nown = 1;
 	for (i = 1; i <= 100; i++) {
 		fk.host.own[0].net.ip.b[3] = (uint8_t)i;
-		duty_net_changed(p);
+		schedule_net(p);
 		later(NET_SETTLE);
-		duties_run(p);
+		timers_run(p);
 		notices += next(PRIV_NET) != NULL;
 		assert_true(i > 3 || notices == i);
 	}
@@ -1538,10 +1538,10 @@ test_net_look_that_fails(void **state)
 	begin(PS_READY);
 	fk.host.own[0].net.ip = ip("192.0.2.7");
 	fk.host.nown = 1;
-	duty_net(p);
+	timers_read_net(p);
 	assert_non_null(next(PRIV_NET));
 	fk.host_error = -EINTR;
-	duty_net(p);
+	timers_read_net(p);
 	assert_null(next(PRIV_NET));
 	assert_int_equal(p->env.host.nown, 1);
 	assert_true(
@@ -1549,7 +1549,7 @@ test_net_look_that_fails(void **state)
 	fk.host_error = 0;
 	fk.host.nown = 0;
 	later(NET_DELAY);
-	duties_run(p);
+	timers_run(p);
 	assert_int_equal(next(PRIV_NET)->net.naddr, 0);
 }
 
@@ -1569,17 +1569,17 @@ test_bypass(void **state)
 	fk.host.own[1].net.ip = vpn;
 	fk.host.own[1].ifindex = fk.ifindex + 2;
 	fk.host.nown = 2;
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(fk.bypass, fk.ifindex + 1);
 	pol.advertise_addr = vpn;
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(fk.bypass, 0);
 	pol.advertise_addr = nat;
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(fk.bypass, fk.ifindex + 1);
 	pol.advertise_addr = none;
 	pol.bind_addr = vpn;
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(fk.bypass, 0);
 	pol.bind_addr = none;
 }
@@ -1600,7 +1600,7 @@ test_net_of_one_interface(void **state)
 	fk.host.own[1].ifindex = fk.ifindex;
 	fk.host.nown = 2;
 	fk.host.up[0].path.src = ip("192.0.2.7");
-	duty_net(p);
+	timers_read_net(p);
 	pol.bind_iface[0] = '\0';
 	m = next(PRIV_NET);
 	assert_non_null(m);
@@ -1618,15 +1618,15 @@ test_silence(void **state)
 	begin(PS_UP);
 	later(PRIV_SILENCE_MAX * 1000);
 	p->sent = p->env.now;
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 	assert_int_equal(say(&a, sizeof(a)), 0);
 	later(PRIV_SILENCE_MAX * 1000 + 1);
 	p->sent = p->env.now;
-	assert_int_equal(duties_run(p), -1);
-	p->heard = p->env.now; /* the child sends and does not read */
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), -1);
+	p->heard_at = p->env.now; /* the child sends and does not read */
+	assert_int_equal(timers_run(p), 0);
 	p->sent -= PRIV_SILENCE_MAX * 1000 + 1;
-	assert_int_equal(duties_run(p), -1);
+	assert_int_equal(timers_run(p), -1);
 }
 
 /* wesher-priv sleeps until the next duty. */
@@ -1638,28 +1638,28 @@ test_wait(void **state)
 	(void)state;
 	begin(PS_UP);
 	p->net_at = p->hosts_at = p->repair_at = 0;
-	assert_int_equal(duties_wait(p), WAIT_MAX);
+	assert_int_equal(schedule_wait(p), WAIT_MAX);
 	p->repair_at = p->env.now + 70;
-	assert_int_equal(duties_wait(p), 70);
+	assert_int_equal(schedule_wait(p), 70);
 	p->repair_at = 0;
 	/* the child was silent for too long */
-	p->heard -= PRIV_SILENCE_MAX * 1000 - 5;
-	assert_int_equal(duties_wait(p), 6);
+	p->heard_at -= PRIV_SILENCE_MAX * 1000 - 5;
+	assert_int_equal(schedule_wait(p), 6);
 	later(6);
 	p->sent = p->env.now;
-	assert_int_equal(duties_run(p), -1);
+	assert_int_equal(timers_run(p), -1);
 	/* The child had nothing to read before. */
-	p->heard = p->env.now;
+	p->heard_at = p->env.now;
 	p->sent = p->env.now - PRIV_SILENCE_MAX * 1000;
-	assert_int_equal(duties_wait(p), WAIT_MAX);
+	assert_int_equal(schedule_wait(p), WAIT_MAX);
 	dispatch_put(p, &stop);
 	later(WAIT_MAX);
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 	later(PRIV_SILENCE_MAX * 1000 - WAIT_MAX - 5);
-	p->heard = p->env.now;
-	assert_int_equal(duties_wait(p), 6); /* the child does not read */
+	p->heard_at = p->env.now;
+	assert_int_equal(schedule_wait(p), 6); /* the child does not read */
 	later(6);
-	assert_int_equal(duties_run(p), -1);
+	assert_int_equal(timers_run(p), -1);
 }
 
 /* The queue has room for 3.7 MB. Answers one after the other must use only one
@@ -1717,10 +1717,10 @@ test_results_are_never_lost(void **state)
 static void
 due_repair(void)
 {
-	later(REPAIR_EVERY);
-	p->heard = p->sent = p->env.now;
+	later(REPAIR_INTERVAL);
+	p->heard_at = p->sent = p->env.now;
 	p->repair_at = p->env.now;
-	assert_int_equal(duties_run(p), 0);
+	assert_int_equal(timers_run(p), 0);
 }
 
 /* A peer that the kernel refused to delete has no route. The next repair
@@ -1769,7 +1769,7 @@ test_repair(void **state)
 	fk.hosts_writes = 0;
 	due_repair();
 	later(HOSTS_DELAY);
-	duties_run(p);
+	timers_run(p);
 	assert_true(fk.hosts_writes > 0);
 	/* Add a foreign peer with its route, outside the overlay network. */
 	memcpy(c.peer.key, key(2), WG_KEY_LEN);
@@ -1917,7 +1917,7 @@ told(void)
 	lines = 0;
 	due_repair();
 	later(HOSTS_DELAY);
-	duties_run(p);
+	timers_run(p);
 	return lines;
 }
 
@@ -1930,7 +1930,7 @@ test_repair_is_logged_once(void **state)
 	begin(PS_UP);
 	assert_int_equal(set(&s), 0);
 	later(HOSTS_DELAY);
-	duties_run(p);
+	timers_run(p);
 	log_sink(count_line);
 	fk.hosts_spoiled = true;
 	assert_int_equal(told(), 1);
@@ -2015,9 +2015,9 @@ test_rules_compared_once(void **state)
 {
 	(void)state;
 	begin(PS_UP);
-	duty_net(p);
+	timers_read_net(p);
 	fk.rulesets = 0;
-	duty_net(p);
+	timers_read_net(p);
 	assert_int_equal(fk.rulesets, 2);
 }
 

@@ -100,7 +100,7 @@ default_routes(void)
 static void
 follow(void)
 {
-	duty_net(&priv);
+	timers_read_net(&priv);
 	assert_int_equal(priv.routing_error, 0);
 }
 
@@ -473,9 +473,9 @@ test_priority_zero(void **state)
 	default_routes();
 	sh("ip route add default dev vpn table 52; ip rule add pref 0 table "
 	   "52");
-	duty_net(&priv);
+	timers_read_net(&priv);
 	assert_int_equal(priv.routing_error, -EEXIST);
-	duty_net(&priv);
+	timers_read_net(&priv);
 	assert_int_equal(priv.routing_error, -EEXIST);
 	sh("ip rule del pref 0 table 52; ip rule add table 52");
 	follow();

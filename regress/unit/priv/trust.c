@@ -69,7 +69,7 @@ begin(void)
 	p->env.pol = &pol;
 	p->env.now = 1000000;
 	p->wgkey = &wgkey;
-	p->changes = p->said = (struct bucket){
+	p->changes = p->log_limit = (struct bucket){
 	    .rate = 1000, .burst = MAX_PEERS};
 	strcpy(p->name, "me");
 	assert_int_equal(expelled_load(&p->env.expelled,
@@ -681,8 +681,8 @@ has_tunnel_to_db(void)
 static unsigned
 filter_state(void)
 {
-	table_report(p);
-	return p->table.told.filter;
+	dispatch_filter_state(p);
+	return p->table.reported.filter;
 }
 
 static int
@@ -733,7 +733,7 @@ default_deny_while_the_kernel_refuses_the_rules(void **state)
 	refuses_rules = true;
 	has_tunnel_to_db();
 	assert_int_equal(filter_state(), AWAITS_RULES);
-	assert_int_equal(p->table.told.error, ENOMEM);
+	assert_int_equal(p->table.reported.error, ENOMEM);
 	refuses_rules = false;
 	assert_int_equal(table_set(p), 0);
 	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);

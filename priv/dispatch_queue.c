@@ -1,7 +1,7 @@
 /*
- * wesher-priv's end of the socket to the gossip process: it reads requests, and queues
- * and sends records. That process may be hostile and may stop reading. So nothing
- * blocks, and no request is read while its answer might not fit into the queue.
+ * Queues records for the gossip process, and sends them. That process may be hostile
+ * and may stop reading. So nothing blocks, and no request is read while its answer
+ * might not fit into the queue.
  */
 #include <errno.h>
 #include <poll.h>
@@ -9,9 +9,8 @@
 
 #include "priv/priv.h"
 
-/* A gossip process that refuses to start closes the socket, and logs why. */
-static bool
-end_is_error(const struct priv *p)
+bool
+dispatch_close_is_error(const struct priv *p)
 {
 	return p->state != PS_LEAVING && p->state != PS_START;
 }
@@ -29,31 +28,6 @@ dispatch_put(struct priv *p, const void *rec)
 	}
 	memcpy(&p->out[(p->outhead + p->nout++) % OUTQ_MAX], rec,
 	    priv_type_size(h->type));
-}
-
-int
-dispatch_read(struct priv *p)
-{
-	union priv_msg m;
-	ssize_t n;
-	int i, rv = 0;
-
-	for (i = 0; i < DISPATCH_ROUND && rv == 0; i++) {
-		memset(&m, 0, sizeof(m));
-		n = seqpacket_recv(p->boundary, &m, sizeof(m));
-		if (n == -1 && errno == EAGAIN)
-			break;
-		rv = n > 0 ? dispatch_one(p, &m, (size_t)n) : -1;
-		/* ECONNRESET: it was closed with records unread. */
-		if (n == -1 && errno == EBADMSG)
-			log_errorx("boundary: a record with a file descriptor");
-		else if (n == -1 && errno != ECONNRESET)
-			log_error("boundary");
-		else if (n <= 0 && end_is_error(p))
-			log_errorx("boundary: end of file or empty record");
-	}
-	apply_flush(p);
-	return rv;
 }
 
 void
@@ -74,7 +48,7 @@ dispatch_hello(struct priv *p)
 	memcpy(h.key, p->env.pubkey, WG_KEY_LEN);
 	memcpy(h.name, p->name, h.namelen);
 	dispatch_put(p, &h);
-	while ((x = prefix_behind(&p->env.peers, &net)) != NULL) {
+	while ((x = prefix_after(&p->env.peers, &net)) != NULL) {
 		net = x->net;
 		priv_ip_to(&kept.addr, &net.ip);
 		kept.bits = net.bits;
@@ -113,13 +87,31 @@ put_stat(struct priv *p)
 		p->stats = p->adopting = false;
 }
 
+void
+dispatch_filter_state(struct priv *p)
+{
+	struct table *t = &p->table;
+	struct priv_result r = {.h.type = PRIV_RESULT,
+	    .request = PRIV_FILTER,
+	    .error = policy_filters(&p->env) ? -t->error : 0};
+
+	if (p->env.ledger.head.has_rules)
+		r.filter |= PRIV_FILTER_KNOWS;
+	if (r.error != 0 || policy_awaits_rules(&p->env))
+		r.filter |= PRIV_FILTER_DENIES |
+			    (t->is_cut ? PRIV_FILTER_CUT : 0);
+	if (r.filter != t->reported.filter || r.error != t->reported.error)
+		dispatch_put(p, &r);
+	t->reported = r;
+}
+
 int
 dispatch_write(struct priv *p)
 {
 	const union priv_msg *m;
 
 	if (p->state == PS_UP || p->state == PS_SYNCED)
-		table_report(p);
+		dispatch_filter_state(p);
 	if (!(dispatch_events(p) & POLLOUT))
 		p->sent = p->env.now;
 	while (dispatch_events(p) & POLLOUT) {
@@ -130,7 +122,7 @@ dispatch_write(struct priv *p)
 		    -1) {
 			if (errno == EAGAIN)
 				return 0;
-			if (end_is_error(p))
+			if (dispatch_close_is_error(p))
 				log_error("boundary: cannot be written");
 			return -1;
 		}

@@ -1,45 +1,15 @@
 /*
- * What wesher-priv does by time: NET, the hosts lines, and the watchdog for the
- * gossip process.
+ * The work that wesher-priv does when schedule.c has found it due: reading the network
+ * of the host, repairs, /etc/hosts, and the watchdog for the gossip process.
  */
 #include <string.h>
 
 #include "priv/priv.h"
 
-void
-duty_hosts_changed(struct priv *p)
-{
-	p->hosts_look = false;
-	if (p->hosts_at == 0)
-		p->hosts_at = p->env.now + HOSTS_DELAY;
-}
-
-void
-duty_net_changed(struct priv *p)
-{
-	if (p->net_at == 0)
-		p->net_at = p->env.now +
-			    (bucket_take(&p->net_notices, p->env.now)
-				    ? NET_SETTLE
-				    : NET_DELAY);
-}
-
-void
-duty_meddled(struct priv *p)
-{
-	int64_t at = p->meddled + NET_DELAY;
-
-	if (at < p->env.now)
-		at = p->env.now;
-	/* repair_at is 0 before READY */
-	if (at < p->repair_at && p->repair_wait == 0)
-		p->repair_at = p->meddled = at;
-}
-
 /* The order of addresses in NET: those of the uplinks, others, those of tunnels,
  * deprecated ones. -1: it is left out. */
 static int
-net_round(const struct rtnl_host *h, const struct rtnl_own *o)
+addr_rank(const struct rtnl_host *h, const struct rtnl_own *o)
 {
 	if (o->hidden)
 		return o->deprecated ? 3 : -1;
@@ -62,7 +32,7 @@ net_addrs(const struct priv *p, struct priv_net *n)
 	for (round = 0; round < 4; round++) {
 		for (o = h->own; o < h->own + h->nown; o++) {
 			if (count < PRIV_NET_ADDRS &&
-			    round == net_round(h, o) &&
+			    round == addr_rank(h, o) &&
 			    (iface[0] == '\0' || o->ifindex == link.ifindex))
 				priv_ip_to(&n->addr[count++], &o->net.ip);
 		}
@@ -109,7 +79,7 @@ warn_wide_lan(const struct priv *p, struct priv_net *n)
 }
 
 void
-duty_net(struct priv *p)
+timers_read_net(struct priv *p)
 {
 	struct policy_env *e = &p->env;
 	struct priv_net n = {.h = {.type = PRIV_NET},
@@ -129,7 +99,7 @@ duty_net(struct priv *p)
 	if ((err = rtnl_host_get(e->ifindex, &host)) != 0) {
 		log_warnx("cannot read the addresses of this host: %s",
 		    strerror(-err));
-		duty_net_changed(p);
+		schedule_net(p);
 		return;
 	}
 	memcpy(dns, e->dns, sizeof(dns));
@@ -159,53 +129,35 @@ duty_net(struct priv *p)
 }
 
 static bool
-due(const struct priv *p, int64_t at)
+is_due(const struct priv *p, int64_t at)
 {
 	return at != 0 && p->env.now >= at;
 }
 
 int
-duties_run(struct priv *p)
+timers_run(struct priv *p)
 {
 	const int64_t limit = p->env.now - PRIV_SILENCE_MAX * 1000;
 
 	if (p->state == PS_LEAVING)
 		return 0;
-	if (p->heard < limit || p->sent < limit) {
+	if (p->heard_at < limit || p->sent < limit) {
 		log_errorx("the gossip process %s for %d s\tevent=silent",
-		    p->heard < limit ? "was silent" : "did not read",
+		    p->heard_at < limit ? "was silent" : "did not read",
 		    PRIV_SILENCE_MAX);
 		return -1;
 	}
-	if (due(p, p->net_at) && !p->adopting)
-		duty_net(p);
-	if (due(p, p->repair_at))
+	if (is_due(p, p->net_at) && !p->adopting)
+		timers_read_net(p);
+	if (is_due(p, p->repair_at))
 		repair(p);
-	if (due(p, p->table.at))
+	if (is_due(p, p->table.at))
 		(void)table_set(p);
-	if (due(p, p->hosts_at) && !p->names.is_waiting)
+	if (is_due(p, p->hosts_at) && !p->names.is_waiting)
 		names_send(p);
 	if (p->names.is_waiting)
 		names_answered(p);
-	if (due(p, p->names.late_at))
+	if (is_due(p, p->names.late_at))
 		names_late(p);
 	return 0;
-}
-
-int
-duties_wait(const struct priv *p)
-{
-	const int64_t silence = PRIV_SILENCE_MAX * 1000 + 1;
-	const int64_t at[] = {p->net_at, p->repair_at,
-	    p->names.is_waiting ? p->names.late_at : p->hosts_at, p->table.at,
-	    p->heard + silence, p->nout > 0 ? p->sent + silence : 0};
-	int64_t wait = WAIT_MAX;
-	size_t i;
-
-	if (p->state == PS_LEAVING)
-		return 1000;
-	for (i = 0; i < sizeof(at) / sizeof(at[0]); i++)
-		if (at[i] != 0 && at[i] - p->env.now < wait)
-			wait = at[i] - p->env.now;
-	return wait < 0 ? 0 : (int)wait;
 }
