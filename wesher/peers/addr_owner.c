@@ -6,7 +6,7 @@
  * (hold_down.c).
  *
  * Gossip brings claims to different members in different orders. So an owner
- * can lose its address during the first half minute: addr_owner.c decides
+ * can lose its address during the first half minute: addr_claim_wins() decides
  * between claims that arrived within that time of each other. All members that
  * received both claims decide alike. A claim begins when a name is first
  * announced with an address. It ends when the member claims a different
@@ -18,9 +18,7 @@
  * lost only to the member that had it in an earlier run: keys are random, so
  * two members never have the same one by chance.
  */
-#include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include <sodium.h>
 
@@ -28,9 +26,15 @@
 #include "wesher/lib/lib.h"
 #include "wesher/peers/peers_int.h"
 
+static int64_t
+age_rank(const struct addr_claim *c)
+{
+	return c->since > 0 ? c->since : INT64_MAX;
+}
+
 /*
- * The order of two claims to one overlay address, in the gossip process. This
- * host applies it to the claims of other members and to its own
+ * Is a the better of two claims to one overlay address? This host applies this
+ * order to the claims of other members and to its own
  * (addr/overlay_conflict.c).
  *
  * Members choose their names and whether they can move. With this order alone
@@ -40,42 +44,27 @@
  * of all members at once. That time comes from this host's clock, never from a
  * different member.
  */
-
-static int64_t
-age_rank(const struct addr_claim *c)
-{
-	return c->since > 0 ? c->since : INT64_MAX;
-}
-
-static int
-name_cmp(const struct addr_claim *a, const struct addr_claim *b)
-{
-	size_t n = a->namelen < b->namelen ? a->namelen : b->namelen;
-	int d = n == 0 ? 0 : memcmp(a->name, b->name, n);
-
-	if (d != 0)
-		return d;
-	return (a->namelen > b->namelen) - (a->namelen < b->namelen);
-}
-
 bool
 addr_claim_wins(const struct addr_claim *a, const struct addr_claim *b)
 {
+	const size_t n = MIN(a->namelen, b->namelen);
+	const int order = n == 0 ? 0 : memcmp(a->name, b->name, n);
+
 	if (age_rank(a) != age_rank(b))
 		return age_rank(a) < age_rank(b);
 	if (a->movable != b->movable)
 		return !a->movable;
-	return name_cmp(a, b) < 0;
+	return order != 0 ? order < 0 : a->namelen < b->namelen;
 }
 
 /*
- * The saved owners of overlay addresses, in the gossip process. The table is
- * filled once at the start, and searched when a member claims an address.
- * Members choose what is searched for but do not know the hash key. So they
- * cannot find a name, key and address with the hash of a different owner.
+ * The table of saved owners is filled once at the start, and searched when a
+ * member claims an address. Members choose what is searched for but do not know
+ * the hash key. So they cannot find a name, key and address with the hash of a
+ * different owner.
  */
 
-struct entry {
+struct saved_entry {
 	uint64_t hash;
 	int64_t since; /* 0: the entry was used */
 };
@@ -84,32 +73,11 @@ struct saved_owners {
 	uint8_t key[crypto_shorthash_KEYBYTES];
 	size_t n, max, left;
 	bool sorted;
-	struct entry v[];
+	struct saved_entry v[];
 };
 
-struct saved_owners *
-saved_owners_new(const uint32_t hashkey[4], size_t max)
-{
-	struct saved_owners *so;
-
-	if (max > 2 * MAX_PEERS)
-		max = 2 * MAX_PEERS;
-	so = calloc(1, sizeof(*so) + max * sizeof(so->v[0]));
-	if (so == NULL)
-		return NULL;
-	memcpy(so->key, hashkey, sizeof(so->key));
-	so->max = max;
-	return so;
-}
-
-void
-saved_owners_free(struct saved_owners *so)
-{
-	free(so);
-}
-
 static uint64_t
-hash_of(const struct saved_owners *so, const struct saved_owner *o)
+hash_owner(const struct saved_owners *so, const struct saved_owner *o)
 {
 	uint8_t b[WG_KEY_LEN + sizeof(*o->addr) + NAME_MAX_LEN], *name;
 	uint8_t out[crypto_shorthash_BYTES];
@@ -125,22 +93,10 @@ hash_of(const struct saved_owners *so, const struct saved_owner *o)
 	return hash;
 }
 
-/* Add an owner, unless the table is full. since is in s since 1970, above 0. */
-static void
-saved_owners_add(
-    struct saved_owners *so, const struct saved_owner *o, int64_t since)
-{
-	if (so->n == so->max || since <= 0)
-		return;
-	so->v[so->n++] = (struct entry){hash_of(so, o), since};
-	so->left++;
-	so->sorted = false;
-}
-
 static int
 entry_cmp(const void *a, const void *b)
 {
-	const struct entry *x = a, *y = b;
+	const struct saved_entry *x = a, *y = b;
 
 	return (x->hash > y->hash) - (x->hash < y->hash);
 }
@@ -149,7 +105,7 @@ entry_cmp(const void *a, const void *b)
 static int64_t
 saved_owners_take(struct saved_owners *so, const struct saved_owner *o)
 {
-	struct entry want = {.hash = hash_of(so, o)}, *e;
+	struct saved_entry want = {.hash = hash_owner(so, o)}, *e;
 	int64_t since;
 
 	if (!so->sorted)
@@ -171,7 +127,7 @@ saved_owners_left(const struct saved_owners *so)
 }
 
 static bool
-is_claim(const struct peers *ps, const struct peer *p, enum peer_why why)
+is_valid_claim(const struct peers *ps, const struct peer *p, enum peer_why why)
 {
 	if (why == PEER_SELF_ADDR)
 		return ipaddr_eq(&p->want.addr, &ps->cfg.self_addr);
@@ -195,7 +151,7 @@ take_saved_since(struct peers *ps, const struct peer *p)
 	if (ps->now < ps->saved_until)
 		since = saved_owners_take(ps->saved, &o);
 	if (ps->now >= ps->saved_until || saved_owners_left(ps->saved) == 0) {
-		saved_owners_free(ps->saved);
+		free(ps->saved);
 		ps->saved = NULL;
 	}
 	return since;
@@ -222,10 +178,10 @@ addr_owner_claim(
 	bool same_addr = ipaddr_eq(&old->want.addr, &p->want.addr);
 	bool same_key = memcmp(old->want.key, p->want.key, WG_KEY_LEN) == 0;
 	struct addr_owner *o = &p->owner;
-	bool again = o->claims && same_addr;
+	bool same_claim = o->claims && same_addr;
 	int64_t saved;
 
-	if (!is_claim(ps, p, why)) {
+	if (!is_valid_claim(ps, p, why)) {
 		if (o->claims || why != PEER_GONE)
 			end_claim(p, old, why);
 		return;
@@ -233,12 +189,13 @@ addr_owner_claim(
 	o->claims = true;
 	if (!old->owner.owns_addr || !same_addr)
 		o->owned_at = ps->now;
-	if (again && same_key)
+	if (same_claim && same_key)
 		return;
-	if (!again)
+	if (!same_claim)
 		o->claimed_at = ps->now;
-	o->owned_before = o->owned_before && same_addr && (again || same_key);
-	if (!again && !o->owned_before)
+	o->owned_before = o->owned_before && same_addr &&
+			  (same_claim || same_key);
+	if (!same_claim && !o->owned_before)
 		o->since = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S;
 	saved = take_saved_since(ps, p);
 	if (saved != 0) {
@@ -250,15 +207,13 @@ addr_owner_claim(
 static struct addr_claim
 claim_of(const struct peer *p)
 {
-	struct addr_claim c = {p->name, p->namelen,
+	return (struct addr_claim){p->name, p->namelen,
 	    .movable = !p->want.is_go && !p->want.is_static,
 	    .since = p->owner.owned_before ? p->owner.since : 0};
-
-	return c;
 }
 
 static bool
-may_lose(const struct peers *ps, const struct peer *owner)
+is_contestable(const struct peers *ps, const struct peer *owner)
 {
 	if (owner->m == NULL || owner->hold.state == HOLD_ACTIVE)
 		return false;
@@ -280,7 +235,7 @@ owned_earlier(const struct peer *p, const struct peer *owner)
 
 /* May p take its address from the owner? */
 static bool
-takes_addr(
+may_take_addr(
     const struct peers *ps, const struct peer *p, const struct peer *owner)
 {
 	int64_t later = p->owner.claimed_at - owner->owner.claimed_at;
@@ -293,7 +248,7 @@ takes_addr(
 	 */
 	if (owner->wanted && owned_earlier(p, owner))
 		return true;
-	if (!may_lose(ps, owner) || owned_earlier(owner, p))
+	if (!is_contestable(ps, owner) || owned_earlier(owner, p))
 		return false;
 	if (later >= CLAIM_CONTEST_WINDOW || later <= -CLAIM_CONTEST_WINDOW)
 		return later < 0;
@@ -303,10 +258,10 @@ takes_addr(
 }
 
 static bool
-takes_key(
+may_take_key(
     const struct peers *ps, const struct peer *p, const struct peer *owner)
 {
-	return may_lose(ps, owner) && p->owner.owned_before &&
+	return is_contestable(ps, owner) && p->owner.owned_before &&
 	       (!owner->owner.owned_before ||
 		   p->owner.since < owner->owner.since);
 }
@@ -333,7 +288,7 @@ decide_key(struct peers *ps, struct peer *p, struct peer **lost)
 	struct peer *owner = peer_by_key(ps, p->want.key);
 
 	if (owner != NULL) {
-		if (!takes_key(ps, p, owner))
+		if (!may_take_key(ps, p, owner))
 			return;
 		peer_release_key(ps, owner);
 		*lost = owner;
@@ -347,7 +302,7 @@ decide_addr(struct peers *ps, struct peer *p, struct peer **lost)
 	struct peer *owner = peer_by_addr(ps, &p->want.addr);
 
 	if (owner != NULL) {
-		if (!p->owner.owns_key || !takes_addr(ps, p, owner))
+		if (!p->owner.owns_key || !may_take_addr(ps, p, owner))
 			return;
 		peer_release_addr(ps, owner);
 		p->owner.owned_at = owner->owner.owned_at;
@@ -376,13 +331,21 @@ addr_owner_decide(
 void
 peers_reserve_owners(struct peers *ps, int64_t now, size_t n)
 {
+	const size_t max = MIN(n, 2 * MAX_PEERS);
+	struct saved_owners *so = NULL;
 	uint32_t key[4];
 	unsigned i;
 
 	for (i = 0; i < 4; i++)
 		key[i] = ps->cfg.ops->random(ps->cfg.arg);
-	saved_owners_free(ps->saved);
-	ps->saved = n > 0 ? saved_owners_new(key, n) : NULL;
+	if (n > 0)
+		so = calloc(1, sizeof(*so) + max * sizeof(so->v[0]));
+	if (so != NULL) {
+		memcpy(so->key, key, sizeof(so->key));
+		so->max = max;
+	}
+	free(ps->saved);
+	ps->saved = so;
 	ps->saved_until = now + ps->cfg.forget_after;
 }
 
@@ -390,6 +353,11 @@ void
 peers_restore_owner(
     struct peers *ps, const struct saved_owner *o, int64_t since)
 {
-	if (ps->saved != NULL)
-		saved_owners_add(ps->saved, o, since);
+	struct saved_owners *so = ps->saved;
+
+	if (so == NULL || so->n == so->max || since <= 0)
+		return;
+	so->v[so->n++] = (struct saved_entry){hash_owner(so, o), since};
+	so->left++;
+	so->sorted = false;
 }

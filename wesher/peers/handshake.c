@@ -13,9 +13,6 @@
  * victim. So this host sends nothing to an address before an authenticated
  * packet has come from it.
  */
-#include <sys/param.h>
-
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
@@ -34,12 +31,10 @@
 #define STATS_AGE_MAX	  (1 * US_PER_S)
 #define ATTEMPTS_MAX	  4
 #define TRIGGER_DELAY_MIN (10 * US_PER_S) /* times 4 with each attempt */
-/* Both ends have had their turn by then. */
-#define DOUBT_DELAY (4 * US_PER_S)
+/* path.c takes over after this time, in which both ends have had their turn. */
+#define PATH_SEARCH_DELAY (4 * US_PER_S)
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define KEEPALIVE_TIMEOUT (12 * US_PER_S)
-
-static void go_session_check(struct peers *ps, struct peer *p);
 
 static int64_t
 jitter(const struct peers *ps, int64_t span)
@@ -47,7 +42,7 @@ jitter(const struct peers *ps, int64_t span)
 	return (int64_t)(ps->cfg.ops->random(ps->cfg.arg) % 1024) * span / 1024;
 }
 
-/* Send one datagram into the tunnel. */
+/* Make WireGuard initiate, by sending one datagram into the tunnel. */
 static void
 handshake_trigger(const struct peers *ps, const struct peer *p)
 {
@@ -56,7 +51,7 @@ handshake_trigger(const struct peers *ps, const struct peer *p)
 }
 
 static bool
-is_direct(const struct peer *p)
+news_is_direct(const struct peer *p)
 {
 	return p->hs.news == PEERS_DIRECT;
 }
@@ -70,10 +65,11 @@ next_step_delay(const struct peers *ps, const struct peer *p)
 {
 	int64_t spread = 0;
 
-	if (p->hs.passive ? p->hs.announced : p->have.is_go && !is_direct(p))
+	if (p->hs.passive ? p->hs.announced
+			  : p->have.is_go && !news_is_direct(p))
 		return TURN_TIMEOUT + jitter(ps, TURN_JITTER);
-	if (ps->n >
-	    SPREAD_THRESHOLD) /* all members hear of a new one at once */
+	/* All members hear of a new member at the same time. */
+	if (ps->n > SPREAD_THRESHOLD)
 		spread = jitter(ps, (int64_t)ps->n * SPREAD_PER_PEER);
 	if (!p->hs.passive)
 		return spread;
@@ -88,8 +84,8 @@ schedule_handshake(struct peers *ps, struct peer *p)
 	/* With many peers, rounded times let one wake-up serve several. */
 	if (ps->n > SPREAD_THRESHOLD && at > ps->now)
 		at += TIMER_GRANULARITY - at % TIMER_GRANULARITY;
-	p->hs.sent = 0;
-	peer_schedule(ps, p, &p->hs.at, at);
+	p->hs.attempts = 0;
+	peer_schedule(ps, p, &p->hs.step_at, at);
 }
 
 /* The tunnel that the kernel has once the request in flight is done. */
@@ -105,7 +101,7 @@ keeps_session(const struct peer *p)
 	const struct tunnel *t = latest_tunnel(p);
 
 	return memcmp(t->key, p->want.key, WG_KEY_LEN) == 0 &&
-	       !tunnel_is_lost(&p->want, t);
+	       !tunnel_lost_session(&p->want, t);
 }
 
 static bool
@@ -117,10 +113,10 @@ keeps_endpoint(const struct peer *p)
 
 /* Make this passive end initiate. */
 static void
-take_over(struct peers *ps, struct peer *p)
+become_initiator(struct peers *ps, struct peer *p)
 {
-	p->hs.takes_over = true;
-	peer_schedule(ps, p, &p->hs.at, ps->now);
+	p->hs.will_initiate = true;
+	peer_schedule(ps, p, &p->hs.step_at, ps->now);
 }
 
 /*
@@ -134,10 +130,10 @@ on_peer_ready(struct peers *ps, struct peer *p)
 	struct handshake *h = &p->hs;
 
 	if (!h->announced || peer_goes_first(ps, p)) {
-		take_over(ps, p);
+		become_initiator(ps, p);
 	} else if (p->applied) {
 		h->announced = false;
-		peer_schedule(ps, p, &h->at, ps->now);
+		peer_schedule(ps, p, &h->step_at, ps->now);
 	}
 }
 
@@ -146,7 +142,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 {
 	struct handshake *h = &p->hs;
 
-	if (!p->wanted || path_is_on(p->path)) {
+	if (!p->wanted || path_is_active(p->path)) {
 		handshake_cancel(p);
 		return;
 	}
@@ -164,7 +160,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 		on_peer_ready(ps, p);
 		return;
 	}
-	if (!p->applied || news != PEERS_DIRECT || h->moved != MOVED_NONE)
+	if (!p->applied || news != PEERS_DIRECT || h->move_step != MOVED_NONE)
 		return;
 	/*
 	 * The member may have lost its session. It cannot start a new one if
@@ -173,7 +169,8 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 	 * here.
 	 */
 	h->retrigger = p->handshake != 0;
-	if (h->retrigger || h->sent == 0 || ps->now - h->sent_at > TURN_TIMEOUT)
+	if (h->retrigger || h->attempts == 0 ||
+	    ps->now - h->sent_at > TURN_TIMEOUT)
 		schedule_handshake(ps, p);
 }
 
@@ -181,14 +178,14 @@ void
 handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 {
 	if (fresh)
-		p->hs.fresh_at = ps->now;
-	if (fresh && p->want.has_paths && p->hs.doubt_at == NEVER)
-		peer_schedule(ps, p, &p->hs.doubt_at,
-		    ps->now + DOUBT_DELAY + 2 * ps->n * SPREAD_PER_PEER);
-	p->hs.moved = moved && !fresh ? MOVED_SEND : MOVED_NONE;
-	p->hs.awaits_keepalive = p->hs.checking = false;
-	if (p->hs.passive && p->hs.takes_over) {
-		take_over(ps, p);
+		p->hs.created_at = ps->now;
+	if (fresh && p->want.supports_paths && p->hs.path_search_at == NEVER)
+		peer_schedule(ps, p, &p->hs.path_search_at,
+		    ps->now + PATH_SEARCH_DELAY + 2 * ps->n * SPREAD_PER_PEER);
+	p->hs.move_step = moved && !fresh ? MOVED_SEND : MOVED_NONE;
+	p->hs.awaits_keepalive = p->hs.go_check_sent = false;
+	if (p->hs.passive && p->hs.will_initiate) {
+		become_initiator(ps, p);
 		return;
 	}
 	if (fresh || moved) {
@@ -202,26 +199,26 @@ handshake_restart(struct peer *p, enum peers_news news)
 {
 	p->hs.news = news;
 	p->hs.passive = news != PEERS_DIRECT && p->m->has_ext;
-	p->hs.retrigger = p->hs.takes_over = false;
+	p->hs.retrigger = p->hs.will_initiate = false;
 	p->hs.rx = 0;
-	p->hs.at = NEVER;
+	p->hs.step_at = NEVER;
 }
 
 void
 handshake_verify(struct peers *ps, struct peer *p)
 {
 	p->hs.awaits_keepalive = true;
-	p->hs.moved = MOVED_SEND;
-	p->hs.sent = 0;
-	peer_schedule(ps, p, &p->hs.at, ps->now);
+	p->hs.move_step = MOVED_SEND;
+	p->hs.attempts = 0;
+	peer_schedule(ps, p, &p->hs.step_at, ps->now);
 }
 
 void
 handshake_cancel(struct peer *p)
 {
-	p->hs.at = p->hs.check_at = p->hs.doubt_at = NEVER;
-	p->hs.moved = MOVED_NONE;
-	p->hs.passive = p->hs.announced = p->hs.takes_over = false;
+	p->hs.step_at = p->hs.go_check_at = p->hs.path_search_at = NEVER;
+	p->hs.move_step = MOVED_NONE;
+	p->hs.passive = p->hs.announced = p->hs.will_initiate = false;
 }
 
 void
@@ -230,8 +227,8 @@ handshake_stats_done(struct peers *ps)
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (p->hs.at == p->hs.stats_at)
-			peer_schedule(ps, p, &p->hs.at, ps->now);
+		if (p->hs.step_at == p->hs.stats_at)
+			peer_schedule(ps, p, &p->hs.step_at, ps->now);
 }
 
 void
@@ -244,18 +241,20 @@ peers_self_moved(struct peers *ps, int64_t now, bool surely)
 	TAILQ_FOREACH (p, &ps->all, all) {
 		if (!p->applied || !p->wanted)
 			continue;
-		if (path_is_on(p->path)) {
+		if (path_is_active(p->path)) {
 			path_self_moved(ps, p, surely);
 			continue;
 		}
 		h = &p->hs;
 		h->awaits_keepalive =
-		    !surely && (h->awaits_keepalive || h->moved == MOVED_NONE);
-		h->moved = MOVED_SEND;
-		h->sent = 0;
-		peer_schedule(ps, p, &h->at, now);
+		    !surely &&
+		    (h->awaits_keepalive || h->move_step == MOVED_NONE);
+		h->move_step = MOVED_SEND;
+		h->attempts = 0;
+		peer_schedule(ps, p, &h->step_at, now);
 		if (ps->n > SPREAD_THRESHOLD)
-			h->at += jitter(ps, (int64_t)ps->n * US_PER_MS / 2);
+			h->step_at += jitter(
+			    ps, (int64_t)ps->n * US_PER_MS / 2);
 	}
 	peer_send_requests(ps);
 }
@@ -283,30 +282,30 @@ verify_after_move(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
-	if (h->moved != MOVED_SEND && !peer_stats_fresh(ps, h->sent_at)) {
-		h->at = peer_stats_due(ps);
+	if (h->move_step != MOVED_SEND && !peer_stats_fresh(ps, h->sent_at)) {
+		h->step_at = peer_stats_due(ps);
 		return;
 	}
-	if (h->moved == MOVED_LISTEN) {
-		h->moved = MOVED_NONE;
-		h->at = NEVER;
+	if (h->move_step == MOVED_LISTEN) {
+		h->move_step = MOVED_NONE;
+		h->step_at = NEVER;
 		handshake_reset_if_silent(ps, p);
 		return;
 	}
 	handshake_trigger(ps, p);
 	h->rx = p->rx;
-	if (h->moved == MOVED_SEND) {
-		h->moved = MOVED_COUNT;
-		h->at = ps->now + ANSWER_TIMEOUT;
+	if (h->move_step == MOVED_SEND) {
+		h->move_step = MOVED_COUNT;
+		h->step_at = ps->now + ANSWER_TIMEOUT;
 	} else {
-		h->moved = p->handshake != 0 ? MOVED_LISTEN : MOVED_NONE;
-		h->at =
+		h->move_step = p->handshake != 0 ? MOVED_LISTEN : MOVED_NONE;
+		h->step_at =
 		    ps->now +
 		    (h->awaits_keepalive ? KEEPALIVE_TIMEOUT : TURN_TIMEOUT) +
 		    (peer_goes_first(ps, p) ? 0 : TURN_TIMEOUT);
 	}
-	h->sent_at = h->at; /* the next step needs newer counters */
-	h->sent = 1;
+	h->sent_at = h->step_at; /* the next step needs newer counters */
+	h->attempts = 1;
 }
 
 static void
@@ -314,15 +313,15 @@ trigger_new_tunnel(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
-	if ((!is_direct(p) || h->sent > 0) &&
+	if ((!news_is_direct(p) || h->attempts > 0) &&
 	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
-		h->stats_at = h->at = peer_stats_due(ps);
+		h->stats_at = h->step_at = peer_stats_due(ps);
 		return;
 	}
 	handshake_trigger(ps, p);
 	h->sent_at = ps->now;
 	/* Triggers can be rare, since WireGuard itself retries for 90 s. */
-	h->at = ps->now + (TRIGGER_DELAY_MIN << (2 * h->sent++));
+	h->step_at = ps->now + (TRIGGER_DELAY_MIN << (2 * h->attempts++));
 }
 
 /*
@@ -336,31 +335,31 @@ static void
 on_passive_timeout(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
-	int64_t since = MAX(h->fresh_at, ps->now - STATS_AGE_MAX);
+	int64_t since = MAX(h->created_at, ps->now - STATS_AGE_MAX);
 
 	if (p->req.state == REQ_SET) {
-		h->at = NEVER; /* handshake_applied() continues */
+		h->step_at = NEVER; /* handshake_applied() continues */
 		return;
 	}
-	if (!h->announced && !h->takes_over) {
+	if (!h->announced && !h->will_initiate) {
 		h->announced = true;
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
-		h->at = ps->now + next_step_delay(ps, p);
+		h->step_at = ps->now + next_step_delay(ps, p);
 		return;
 	}
-	if ((ps->cfg.adopted || !h->takes_over) &&
+	if ((ps->cfg.adopted || !h->will_initiate) &&
 	    !peer_stats_fresh(ps, since)) {
-		h->stats_at = h->at = peer_stats_due(ps);
+		h->stats_at = h->step_at = peer_stats_due(ps);
 		return;
 	}
-	if (p->handshake == 0 && !h->takes_over && p->rx != h->rx) {
+	if (p->handshake == 0 && !h->will_initiate && p->rx != h->rx) {
 		/* A handshake is under way on a slow path. */
 		h->rx = p->rx;
-		h->at = ps->now + next_step_delay(ps, p);
+		h->step_at = ps->now + next_step_delay(ps, p);
 		return;
 	}
-	h->passive = h->takes_over = false;
-	h->at = NEVER;
+	h->passive = h->will_initiate = false;
+	h->step_at = NEVER;
 	if (p->handshake == 0)
 		peer_reset(ps, p);
 }
@@ -369,21 +368,21 @@ static void
 run_next_step(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
-	bool moved = h->moved != MOVED_NONE;
+	bool moved = h->move_step != MOVED_NONE;
 
 	if (!p->applied) {
-		h->at = NEVER;
+		h->step_at = NEVER;
 	} else if (h->passive && !moved) {
 		on_passive_timeout(ps, p);
 	} else if (h->retrigger && !moved) {
 		h->retrigger = false;
-		h->at = NEVER;
+		h->step_at = NEVER;
 		handshake_trigger(ps, p);
 	} else if (!moved && ((p->has_stat && p->handshake != 0) ||
-				 h->sent >= ATTEMPTS_MAX)) {
-		h->at = NEVER;
-	} else if (!is_direct(p) && !p->m->answered) {
-		h->at = ps->now + US_PER_S - ps->now % US_PER_S;
+				 h->attempts >= ATTEMPTS_MAX)) {
+		h->step_at = NEVER;
+	} else if (!news_is_direct(p) && !p->m->answered) {
+		h->step_at = ps->now + US_PER_S - ps->now % US_PER_S;
 	} else if (moved) {
 		verify_after_move(ps, p);
 	} else {
@@ -391,45 +390,30 @@ run_next_step(struct peers *ps, struct peer *p)
 	}
 }
 
-/* The announced address may lead nowhere, although the member is alive. */
+/* Without a handshake by this time, let path.c search: the announced address
+ * may lead nowhere although the member is online. */
 static void
-check_doubt(struct peers *ps, struct peer *p)
+start_path_if_silent(struct peers *ps, struct peer *p)
 {
 	if (p->handshake == 0 &&
 	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
-		p->hs.doubt_at = peer_stats_due(ps);
+		p->hs.path_search_at = peer_stats_due(ps);
 		return;
 	}
-	p->hs.doubt_at = NEVER;
+	p->hs.path_search_at = NEVER;
 	if (p->handshake == 0 && p->applied)
 		(void)path_start(ps, p, true);
 }
 
-void
-handshake_tick(struct peers *ps, struct peer *p)
-{
-	if (p->m == NULL || !p->wanted || path_is_on(p->path)) {
-		handshake_cancel(p);
-		return;
-	}
-	if (p->hs.doubt_at <= ps->now)
-		check_doubt(ps, p);
-	if (p->hs.at <= ps->now)
-		run_next_step(ps, p);
-	if (p->hs.check_at <= ps->now)
-		go_session_check(ps, p);
-}
-
 /*
- * Sessions with Go members, in the gossip process. Go wesher replaces all its
- * peers shortly after any change of the membership, which ends the sessions at
- * its end only. So after each change this host sends into these tunnels, and
- * resets those that do not answer.
+ * Go wesher replaces all its peers shortly after any change of the membership,
+ * which ends the sessions at its end only. So after each change this host sends
+ * into the tunnels to Go members, and resets those that do not answer.
  */
 
 #define ANSWER_TIMEOUT_MIN (250 * US_PER_MS)
 /* The tunnels are checked for this long after a change of the membership. */
-#define CHECK_DURATION (4 * US_PER_S)
+#define GO_CHECK_DURATION (4 * US_PER_S)
 
 /* How long an answer from the member may take. */
 static int64_t
@@ -439,7 +423,7 @@ answer_timeout(const struct peer *p)
 
 	if (rtt == -1 || 4 * rtt > ANSWER_TIMEOUT)
 		return ANSWER_TIMEOUT;
-	return 4 * rtt > ANSWER_TIMEOUT_MIN ? 4 * rtt : ANSWER_TIMEOUT_MIN;
+	return MAX(4 * rtt, ANSWER_TIMEOUT_MIN);
 }
 
 void
@@ -454,41 +438,57 @@ peers_members_changed(struct peers *ps, int64_t now)
 		if (!p->applied || !p->wanted || !p->have.is_go ||
 		    p->hold.state == HOLD_ACTIVE)
 			continue;
-		p->hs.check_until = now + CHECK_DURATION;
-		if (p->hs.check_at != NEVER)
+		p->hs.go_check_until = now + GO_CHECK_DURATION;
+		if (p->hs.go_check_at != NEVER)
 			continue;
-		p->hs.checking = false;
-		p->hs.check_due = now + answer_timeout(p);
-		peer_schedule(ps, p, &p->hs.check_at, p->hs.check_due);
+		p->hs.go_check_sent = false;
+		p->hs.go_check_due = now + answer_timeout(p);
+		peer_schedule(ps, p, &p->hs.go_check_at, p->hs.go_check_due);
 	}
 }
 
-/* Run the check that is due at check_at (handshake.c). */
+/* Check whether a Go member has dropped the session, and reset the peer if
+ * so. */
 static void
 go_session_check(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
-	h->check_at = NEVER;
+	h->go_check_at = NEVER;
 	if (!p->applied)
 		return;
-	if (!peer_stats_fresh(ps, h->check_due)) {
-		h->check_at = peer_stats_due(ps);
+	if (!peer_stats_fresh(ps, h->go_check_due)) {
+		h->go_check_at = peer_stats_due(ps);
 		return;
 	}
-	if (!h->checking && !p->m->answered && p->handshake == 0) {
-		h->check_at = h->check_due = ps->now + ANSWER_TIMEOUT;
-		h->check_until = ps->now + CHECK_DURATION;
+	if (!h->go_check_sent && !p->m->answered && p->handshake == 0) {
+		h->go_check_at = h->go_check_due = ps->now + ANSWER_TIMEOUT;
+		h->go_check_until = ps->now + GO_CHECK_DURATION;
 		return;
 	}
-	if (h->checking)
+	if (h->go_check_sent)
 		handshake_reset_if_silent(ps, p);
-	h->checking = ps->now < h->check_until;
-	if (!h->checking)
+	h->go_check_sent = ps->now < h->go_check_until;
+	if (!h->go_check_sent)
 		return;
-	/* A peer that is reset gets its trigger from handshake.c. */
+	/* A peer that is reset gets its trigger as a new tunnel does. */
 	h->rx = p->req.reset ? 0 : p->rx;
 	if (!p->req.reset)
 		handshake_trigger(ps, p);
-	h->check_at = h->check_due = ps->now + answer_timeout(p);
+	h->go_check_at = h->go_check_due = ps->now + answer_timeout(p);
+}
+
+void
+handshake_tick(struct peers *ps, struct peer *p)
+{
+	if (p->m == NULL || !p->wanted || path_is_active(p->path)) {
+		handshake_cancel(p);
+		return;
+	}
+	if (p->hs.path_search_at <= ps->now)
+		start_path_if_silent(ps, p);
+	if (p->hs.step_at <= ps->now)
+		run_next_step(ps, p);
+	if (p->hs.go_check_at <= ps->now)
+		go_session_check(ps, p);
 }

@@ -5,7 +5,7 @@
  * Anyone with the cluster key can report that a member is gone, and the
  * membership may believe it for a while. But only the member itself can send
  * through its tunnel. So the tunnel is held down: it stays, with its route and
- * hosts line, for at most --hold-down.
+ * /etc/hosts entry, for at most --hold-down.
  *
  * - A member that left keeps it for 5 seconds, and longer while bytes are
  *   received, unless its host has returned under a different name.
@@ -17,6 +17,7 @@
  * held down.
  *
  * When the name is alive again, a new key or endpoint is accepted only if
+ *
  * - the member itself had announced its leave, or
  * - the announcement comes from the member's known address, or
  * - the key is the same, and path.c chooses the endpoint, since it never leaves
@@ -24,13 +25,11 @@
  * - the key is the same, and WireGuard has roamed to the new endpoint, or
  * - the key is the same, the member had left, and its tunnel is silent.
  *
- * The same rules protect a living member when others report a new key for it,
+ * The same rules protect an online member when others report a new key for it,
  * since it may be restarting and unable to refute. Go members are exempt: Go
  * wesher has a new key at each start and sends it only to the member that it
  * joins.
  */
-#include <string.h>
-
 #include "wesher/peers/peers_int.h"
 
 /* The hold-down ends when nothing was received for this long. */
@@ -62,21 +61,21 @@ start_hold(struct peers *ps, struct peer *p, enum peers_news news)
 	p->hold = (struct hold_down){.state = HOLD_ACTIVE,
 	    .news = news,
 	    .left = has_left(p),
-	    .own_leave = has_left(p) && news == PEERS_DIRECT,
+	    .announced_leave = has_left(p) && news == PEERS_DIRECT,
 	    .since = ps->now,
-	    .rose_at = ps->now,
-	    .due = ps->now};
+	    .rx_rose_at = ps->now,
+	    .counters_due = ps->now};
 	handshake_cancel(p);
-	if (path_is_on(p->path) && p->path->route == PEERS_PATH_NONE)
-		path_lost(ps, p); /* it waits for the end of the hold-down */
-	peer_schedule(ps, p, &p->hold.at, ps->now);
+	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE)
+		path_lost(ps, p); /* search again after the hold-down */
+	peer_schedule(ps, p, &p->hold.check_at, ps->now);
 }
 
 static void
 end_hold(struct peer *p, int state)
 {
 	p->hold.state = state;
-	p->hold.at = NEVER;
+	p->hold.check_at = NEVER;
 	if (p->m != NULL)
 		p->m->connected = false;
 }
@@ -88,7 +87,7 @@ peers_skip_hold_down(const struct member *m)
 		end_hold(m->udata, HOLD_EXPIRED);
 }
 
-/* Do other members report a new key for this living member? */
+/* Do other members report a new key for this online member? */
 static bool
 is_rekeyed(const struct peers *ps, const struct peer *p, enum peers_news news)
 {
@@ -101,7 +100,8 @@ is_rekeyed(const struct peers *ps, const struct peer *p, enum peers_news news)
 	       memcmp(want.key, p->have.key, WG_KEY_LEN) != 0;
 }
 
-/* The member is alive again: may it have what it announces? */
+/* The member is alive again. May its tunnel take the announced key and
+ * endpoint? */
 static bool
 may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
 {
@@ -109,18 +109,18 @@ may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
 	struct tunnel want;
 
 	if (peer_validate(&ps->cfg, p->m, &want) != PEER_PENDING)
-		return h->own_leave;
-	if (h->own_leave ||
-	    (tunnel_eq(&want, &p->have) && !tunnel_is_lost(&want, &p->have)))
+		return h->announced_leave;
+	if (h->announced_leave || (tunnel_eq(&want, &p->have) &&
+				      !tunnel_lost_session(&want, &p->have)))
 		return true;
 	if ((news == PEERS_DIRECT || news == PEERS_JOIN_REQUEST) &&
 	    ipaddr_eq(&want.endpoint.ip, &p->have.endpoint.ip))
 		return true;
 	if (memcmp(want.key, p->have.key, WG_KEY_LEN) != 0)
 		return false;
-	if (p->have.has_paths && want.has_paths &&
+	if (p->have.supports_paths && want.supports_paths &&
 	    ipaddr_eq(&want.addr, &p->have.addr) &&
-	    (path_is_on(p->path) || want.behind_nat))
+	    (path_is_active(p->path) || want.behind_nat))
 		return true;
 	return h->has_rx && (ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
 				(h->left && !h->rx_rose &&
@@ -144,7 +144,7 @@ hold_down_check(struct peers *ps, struct peer *p, enum peers_news news)
 		start_hold(ps, p, news);
 	} else if (h->state == HOLD_ACTIVE && has_left(p) && !h->left) {
 		h->left = true;
-		h->own_leave = news == PEERS_DIRECT;
+		h->announced_leave = news == PEERS_DIRECT;
 	}
 	return h->state == HOLD_ACTIVE ? PEER_OK : PEER_GONE;
 }
@@ -173,12 +173,12 @@ has_expired(const struct peers *ps, const struct peer *p)
 	int64_t timeout = h->left ? LEFT_IDLE_TIMEOUT : FAILED_IDLE_TIMEOUT;
 	int64_t held = ps->now - h->since;
 
-	if (h->own_leave && p->m != NULL && is_renamed(ps, p))
+	if (h->announced_leave && p->m != NULL && is_renamed(ps, p))
 		return true;
 	if (held >= ps->cfg.hold_down &&
 	    (!h->left || held >= LEFT_IDLE_TIMEOUT))
 		return true;
-	if (ps->now - h->rose_at >= timeout)
+	if (ps->now - h->rx_rose_at >= timeout)
 		return true;
 	return !h->left &&
 	       (p->handshake == 0 ||
@@ -193,15 +193,13 @@ compare_rx(struct peers *ps, struct peer *p)
 	struct hold_down *h = &p->hold;
 
 	if (!h->has_rx) {
-		/*
-		 * Provoke traffic: the other end's kernel answers, usually by
-		 * ICMP.
-		 */
+		/* Provoke an answer, usually ICMP, from the other end's
+		 * kernel. */
 		if (p->handshake != 0)
 			ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 	} else if (p->rx != h->rx) {
 		h->rx_rose = true;
-		h->rose_at = ps->now;
+		h->rx_rose_at = ps->now;
 		if (p->m != NULL)
 			p->m->connected = is_gone(p);
 	}
@@ -214,48 +212,40 @@ hold_down_tick(struct peers *ps, struct peer *p)
 {
 	struct hold_down *h = &p->hold;
 
-	if (h->state != HOLD_ACTIVE || ps->now < h->at)
+	if (h->state != HOLD_ACTIVE || ps->now < h->check_at)
 		return false;
-	if (peer_stats_fresh(ps, h->due)) {
+	if (peer_stats_fresh(ps, h->counters_due)) {
 		compare_rx(ps, p);
-	} else if (ps->now - h->due < STATS_TIMEOUT) {
-		h->at = peer_stats_due(ps);
+	} else if (ps->now - h->counters_due < STATS_TIMEOUT) {
+		h->check_at = peer_stats_due(ps);
 		return false;
 	}
 	if (has_expired(ps, p)) {
 		end_hold(p, HOLD_EXPIRED);
 		return true;
 	}
-	h->at = h->due = ps->now + (ps->n > SPREAD_THRESHOLD
-					   ? CHECK_INTERVAL_LARGE
-					   : CHECK_INTERVAL);
-	/*
-	 * With new counters, the announcement of a living member may be
-	 * accepted.
-	 */
+	h->check_at = h->counters_due = ps->now + (ps->n > SPREAD_THRESHOLD
+							  ? CHECK_INTERVAL_LARGE
+							  : CHECK_INTERVAL);
+	/* The new counters may make an online member's announcement
+	 * acceptable. */
 	return !is_gone(p);
-}
-
-static void
-resume_path(struct peers *ps, struct peer *p, enum peers_news news)
-{
-	if (p->path->route == PEERS_PATH_NONE)
-		path_restart(ps, p, news == PEERS_JOIN_REPLY);
-	else if (p->hold.own_leave || !p->hold.rx_rose)
-		path_doubt(ps, p);
 }
 
 void
 hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news)
 {
-	if (path_is_on(p->path)) {
-		resume_path(ps, p, news);
+	if (path_is_active(p->path)) {
+		if (p->path->type == PEERS_PATH_NONE)
+			path_restart(ps, p, news == PEERS_JOIN_REPLY);
+		else if (p->hold.announced_leave || !p->hold.rx_rose)
+			path_verify(ps, p);
 		return;
 	}
 	if (!p->wanted || !p->applied || !tunnel_eq(&p->want, &p->have) ||
-	    tunnel_is_lost(&p->want, &p->have))
+	    tunnel_lost_session(&p->want, &p->have))
 		return;
-	if (p->hold.own_leave) {
+	if (p->hold.announced_leave) {
 		/* The member was restarted and has no session. */
 		handshake_restart(p, news);
 		peer_reset(ps, p);

@@ -1,7 +1,8 @@
 /*
- * Why a living member has no tunnel, and what would help, in the gossip process.
- * `wesher status`, `wesher check` and the log use the same words. The words name
- * no member, so that members with the same cause can share a warning.
+ * Why an online member has no tunnel, and what would help, in the gossip
+ * process. `wesher status`, `wesher check` and the log use the same words. The
+ * words name no member, so that members with the same cause can share a
+ * warning.
  */
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
@@ -41,7 +42,7 @@ static const struct peers_advice causes[PEERS_CAUSES] = {
 	"open the WireGuard port (UDP) of both hosts; `wesher check` names it"},
 };
 
-/* What helps a member that gets no WireGuard peer. */
+/* The advice for a member that was refused a WireGuard peer. */
 static const char *
 refusal_help(enum peer_why why)
 {
@@ -70,15 +71,15 @@ peers_advice(enum peers_cause cause)
 	return &causes[cause];
 }
 
-/* Since when a living member has had no tunnel; NEVER if it has one. */
+/* Since when an online member has had no tunnel; NEVER if it has one. */
 static int64_t
 down_since(const struct peer *p)
 {
 	if (p->why == PEER_OK && peers_connected(p->m))
 		return NEVER;
-	if (p->why == PEER_OK && path_is_on(p->path))
+	if (p->why == PEER_OK && path_is_active(p->path))
 		return p->path->lost_at;
-	return p->ev.lost_at > p->m->since ? p->ev.lost_at : p->m->since;
+	return MAX(p->ev.lost_at, p->m->since);
 }
 
 bool

@@ -11,26 +11,27 @@ path_self_moved(struct peers *ps, struct peer *p, bool surely)
 	struct path *t = p->path;
 
 	/* This trial is about to set an endpoint, and its search must go on. */
-	if (!surely && !t->stale && t->pause != 0 &&
-	    t->route == PEERS_PATH_NONE)
+	if (!surely && !t->session_is_stale && t->ping_wait != 0 &&
+	    t->type == PEERS_PATH_NONE)
 		return;
 	/* Setting the endpoint makes WireGuard choose its source again. */
-	if (t->home.ip.len != 0)
-		(void)path_point(ps, p, &t->home, 0, 0);
-	if (!surely && !t->stale) {
-		path_doubt(ps, p);
+	if (t->good_endpoint.ip.len != 0)
+		(void)path_set_endpoint(ps, p, &t->good_endpoint, 0, 0);
+	if (!surely && !t->session_is_stale) {
+		path_verify(ps, p);
 		return;
 	}
-	if (p->want.carries)
+	if (p->want.accepts_tcp)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
-	path_candidates_forgive(&t->candidates);
+	path_candidates_clear_failures(&t->candidates);
 	path_punch_reset(ps, p);
 	path_lost(ps, p);
-	/* The member's packets may go on arriving by the former uplink. */
-	t->needs_ping_reply = t->echoed;
+	/* Received bytes prove nothing: they may still come by the former
+	 * uplink. */
+	t->needs_ping_reply = t->pings_pass;
 }
 
-/* Does the new list lack an outer endpoint of the old one? */
+/* Does the new list lack an observed endpoint of the old list? */
 static bool
 has_lost_endpoint(const struct endpoints *was, const struct endpoints *is)
 {
@@ -56,23 +57,23 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 
 	ps->now = now;
 	ps->paths.own = *own;
-	ps->paths.observed = observed;
+	ps->paths.was_observed = observed;
 	ps->paths.outer = *outer;
 	TAILQ_FOREACH (p, &ps->all, all) {
 		peer_enqueue(ps, p); /* the keepalive may have changed */
-		if (!path_is_on(p->path))
+		if (!path_is_active(p->path))
 			continue;
 		path_punch_update(ps, p);
 		if (!changed || !p->want.behind_nat)
 			continue;
 		path_punch_reset(ps, p);
-		if (p->path->route == PEERS_PATH_NONE &&
+		if (p->path->type == PEERS_PATH_NONE &&
 		    p->path->state > PATH_OFFERING)
 			path_lost(ps, p);
 		else if (lost && path_is_direct(p->path))
-			path_doubt(ps, p);
+			path_verify(ps, p);
 		else
-			path_hurry(ps, p);
+			path_skip_backoff(ps, p);
 	}
 	peer_send_requests(ps);
 }
@@ -84,8 +85,8 @@ peers_woke(struct peers *ps, int64_t now)
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_on(p->path))
-			p->path->stale = true;
+		if (path_is_active(p->path))
+			p->path->session_is_stale = true;
 	peers_self_moved(ps, now, false);
 }
 
@@ -98,15 +99,16 @@ peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
 	ps->now = now;
 	if (p == NULL || !p->wanted ||
 	    (p->path == NULL && ipport_cmp(at, &m->at) == 0) ||
-	    path_of(p) == NULL)
+	    path_get_or_alloc(p) == NULL)
 		return;
-	p->path->candidates.contact = *at;
+	p->path->candidates.joined_addr = *at;
 	path_candidates_update(ps, p);
-	/* From outside, the private address of a home server leads nowhere. */
-	if (p->want.has_paths && ipaddr_is_private(&p->want.endpoint.ip) &&
+	/* The member announces a private address, which is useless from outside
+	 * of its LAN. */
+	if (p->want.supports_paths && ipaddr_is_private(&p->want.endpoint.ip) &&
 	    !ipaddr_is_private(&at->ip))
 		(void)path_start(ps, p, true);
-	if (path_is_on(p->path) && p->path->route == PEERS_PATH_NONE &&
+	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE &&
 	    (p->path->state == PATH_WAITING || p->path->state == PATH_GREETING))
 		path_lost(ps, p);
 	peer_enqueue(ps, p);
@@ -123,12 +125,12 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 		return;
 	peer_enqueue(ps, p); /* the keepalive may have changed */
 	peer_send_requests(ps);
-	if (!path_is_on(p->path))
+	if (!path_is_active(p->path))
 		return;
 	if (p->path->state == PATH_GREETING && p->path->steps > 0)
 		path_schedule(ps, p, GREETING_DELAY);
 	else
-		path_hurry(ps, p);
+		path_skip_backoff(ps, p);
 }
 
 void
@@ -137,12 +139,12 @@ peers_member_silent(struct peers *ps, int64_t now, const struct member *m)
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p != NULL && path_is_on(p->path)) {
+	if (p != NULL && path_is_active(p->path)) {
 		const enum path_state was = p->path->state;
 
-		path_doubt(ps, p);
-		/* A firewall on the overlay may drop both probes and echoes. */
-		path_mistrust(p, was);
+		path_verify(ps, p);
+		/* A firewall on the overlay may drop both probes and pings. */
+		path_relax_check(p, was);
 	}
 	peer_send_requests(ps);
 }
@@ -153,20 +155,21 @@ peers_member_detoured(struct peers *ps, int64_t now, const struct member *m)
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p == NULL || !p->wanted || !p->want.has_paths ||
+	if (p == NULL || !p->wanted || !p->want.supports_paths ||
 	    p->hold.state == HOLD_ACTIVE)
 		return;
 	(void)path_start(ps, p, true);
 }
 
+/* Is p's tunnel a working direct IPv6 tunnel to a publicly reachable member? */
 static bool
-has_observer_by_ipv6(const struct peer *p)
+is_direct_ipv6_tunnel(const struct peer *p)
 {
 	const struct path *t = p->path;
 
-	return path_is_on(t) && t->state == PATH_UP &&
-	       t->route == PEERS_PATH_DIRECT && t->home.ip.len == 16 &&
-	       t->echoed && !p->want.behind_nat;
+	return path_is_active(t) && t->state == PATH_UP &&
+	       t->type == PEERS_PATH_DIRECT && t->good_endpoint.ip.len == 16 &&
+	       t->pings_pass && !p->want.behind_nat;
 }
 
 void
@@ -177,7 +180,7 @@ peers_seek_ipv4_observer(struct peers *ps, int64_t now)
 
 	ps->now = now;
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (has_observer_by_ipv6(p) &&
+		if (is_direct_ipv6_tunnel(p) &&
 		    (c = path_candidates_next_ipv4(&p->path->candidates)) !=
 			NULL) {
 			path_switch(ps, p, &c->at);
@@ -191,10 +194,10 @@ peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay)
 	struct peer *p = relay->udata;
 
 	ps->now = now;
-	if (p == NULL || !path_is_on(p->path))
+	if (p == NULL || !path_is_active(p->path))
 		return;
-	if (p->path->state == PATH_CONNECTING && !p->path->pointing)
+	if (p->path->state == PATH_CONNECTING && !p->path->endpoint_pending)
 		path_schedule(ps, p, 0);
-	else if (p->path->route == PEERS_PATH_TCP)
-		path_doubt(ps, p);
+	else if (p->path->type == PEERS_PATH_TCP)
+		path_verify(ps, p);
 }

@@ -1,27 +1,28 @@
 /*
- * The relay of a tunnel, in the gossip process. Both ends prefer the relay whose
- * key is nearest to the exclusive or of their own. So they meet at the same one,
- * and the pairs spread over all. The relay tells the other end, which opens its
- * side. A relay can name only a port, never an address.
+ * The relay of a tunnel, in the gossip process. Both ends prefer the relay
+ * whose key is nearest to the XOR of their own keys. So they choose the same
+ * relay, and the pairs spread over all relays. The relay notifies the other
+ * end, which punches a hole towards it. A relay can name only a port, never an
+ * address.
  */
-#include <string.h>
-
 #include "wesher/peers/peers_int.h"
 
-#define RELAYS_MAX   4 /* in one search */
-#define REQUESTS_MAX 3 /* to each of them */
-#define DIALS_MAX    2
+#define RELAYS_MAX	4 /* in one search */
+#define REQUESTS_MAX	3 /* to each relay */
+#define PORT_TRIALS_MAX 2
 /* A relay keeps a port for 65 s. */
 #define RENEW_INTERVAL (20 * US_PER_S)
 
 static bool
-is_usable(const struct peer *q, const struct peer *p)
+can_relay_for(const struct peer *q, const struct peer *p)
 {
-	return q != p && q->want.relays && path_signal_reaches(q) &&
-	       !(path_is_on(q->path) && q->path->route == PEERS_PATH_RELAYED);
+	return q != p && q->want.relays && peer_is_reachable(q) &&
+	       !(path_is_active(q->path) &&
+		   q->path->type == PEERS_PATH_RELAYED);
 }
 
-/* The relay with `rank` nearer ones, or NULL. */
+/* The nearest relay for rank 0, the second nearest for rank 1, and so on; or
+ * NULL. */
 static const struct peer *
 nearest_relay(const struct peers *ps, const struct peer *p, unsigned rank)
 {
@@ -32,7 +33,7 @@ nearest_relay(const struct peers *ps, const struct peer *p, unsigned rank)
 	for (k = 0; ps->cfg.seen_relay && k <= rank; k++) {
 		found = NULL;
 		TAILQ_FOREACH (q, &ps->all, all) {
-			if (!is_usable(q, p))
+			if (!can_relay_for(q, p))
 				continue;
 			for (i = 0; i < WG_KEY_LEN; i++)
 				d[i] = ps->cfg.self_key[i] ^ p->want.key[i] ^
@@ -65,10 +66,10 @@ path_relay_of(const struct peers *ps, const struct peer *p)
 }
 
 static void
-fill(const struct peers *ps, const struct peer *p, const struct peer *relay,
-    enum path_kind kind, struct path_message *m)
+fill_relay_message(const struct peers *ps, const struct peer *p,
+    const struct peer *relay, enum path_kind kind, struct path_message *m)
 {
-	path_signal_fill(ps, p, kind, m);
+	path_fill_message(ps, p, kind, m);
 	memcpy(m->to, relay->want.key, WG_KEY_LEN);
 	memcpy(m->about, p->want.key, WG_KEY_LEN);
 }
@@ -82,10 +83,10 @@ send_request(struct peers *ps, const struct peer *p, const struct peer *relay,
 	struct ipport at = relay->m->at;
 	struct path_message m;
 
-	if (relay->want.has_paths) {
-		fill(ps, p, relay, PATH_RELAY_REQUEST, &m);
+	if (relay->want.supports_paths) {
+		fill_relay_message(ps, p, relay, PATH_RELAY_REQUEST, &m);
 		m.flags = flags;
-		path_signal_send(ps, relay, &m);
+		path_send(ps, relay, &m);
 		return;
 	}
 	/* An older relay knows the sender only by its address. */
@@ -95,14 +96,14 @@ send_request(struct peers *ps, const struct peer *p, const struct peer *relay,
 	ps->cfg.ops->send(ps->cfg.arg, &at, b, relay_message_put(&old, b));
 }
 
-/* The way to a relay that does not answer may be broken, too. */
+/* A relay does not answer, so the tunnel to the relay itself may be broken. */
 static void
-doubt_relay(struct peers *ps, struct peer *relay)
+verify_relay_tunnel(struct peers *ps, struct peer *relay)
 {
 	if (relay == NULL || relay->m == NULL)
 		return;
-	if (path_is_on(relay->path))
-		path_doubt(ps, relay);
+	if (path_is_active(relay->path))
+		path_verify(ps, relay);
 	else
 		peers_member_detoured(ps, ps->now, relay->m);
 }
@@ -114,33 +115,32 @@ path_relay_request(struct peers *ps, struct peer *p)
 	struct path_relay *r = &t->relay;
 	const struct peer *relay;
 
-	if (t->route != PEERS_PATH_NONE ||
-	    !(p->m->tunnel_only || p->want.has_paths))
+	if (t->type != PEERS_PATH_NONE ||
+	    !(p->m->tunnel_only || p->want.supports_paths))
 		return 0;
 	if (t->steps > 0 && t->steps % REQUESTS_MAX == 0) {
-		doubt_relay(ps, peer_by_key(ps, r->asked));
-		r->rank++;
+		verify_relay_tunnel(ps, peer_by_key(ps, r->asked_key));
+		r->ntried++;
 	}
-	if (r->rank >= RELAYS_MAX ||
-	    (relay = nearest_relay(ps, p, r->rank)) == NULL)
+	if (r->ntried >= RELAYS_MAX ||
+	    (relay = nearest_relay(ps, p, r->ntried)) == NULL)
 		return 0;
-	memcpy(r->asked, relay->want.key, WG_KEY_LEN);
+	memcpy(r->asked_key, relay->want.key, WG_KEY_LEN);
 	send_request(ps, p, relay, 0);
 	return path_timeout(t, path_rtt(relay), 1);
 }
 
 int64_t
-path_relay_dial(struct peers *ps, struct peer *p)
+path_relay_try_port(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 	const bool session = path_has_session(ps, p);
 	const int64_t rtt = 2 * t->relay.rtt;
 
-	if (t->steps >= (session ? DIALS_MAX : 1))
+	if (t->steps >= (session ? PORT_TRIALS_MAX : 1))
 		return 0;
-	return path_point(ps, p, &t->relay.port.at, 0,
-	    path_timeout(
-		t, rtt > path_rtt(p) ? rtt : path_rtt(p), 2 - session));
+	return path_set_endpoint(ps, p, &t->relay.port.at, 0,
+	    path_timeout(t, MAX(rtt, path_rtt(p)), 2 - session));
 }
 
 int64_t
@@ -150,28 +150,30 @@ path_relay_pause(struct peers *ps, struct peer *p)
 	const struct peer *relay = path_relay_of(ps, p);
 	struct path_message m;
 
-	if (t->steps > 0 || t->route != PEERS_PATH_RELAYED || relay == NULL ||
-	    !relay->want.has_paths)
+	if (t->steps > 0 || t->type != PEERS_PATH_RELAYED || relay == NULL ||
+	    !relay->want.supports_paths)
 		return 0;
-	fill(ps, p, relay, PATH_RELAY_PAUSE, &m);
-	/* It lasts until the other end's last packet to the relay has arrived. */
+	fill_relay_message(ps, p, relay, PATH_RELAY_PAUSE, &m);
+	/* The pause lasts until the other end's last packet has reached the
+	 * relay. */
 	m.number =
 	    (uint16_t)(path_timeout(t, path_rtt(p) + 2 * path_rtt(relay), 1) /
 		       US_PER_MS);
-	path_signal_send(ps, relay, &m);
+	path_send(ps, relay, &m);
 	return path_timeout(t, path_rtt(relay), 1);
 }
 
-/* The relay's port is reached the same way as its WireGuard. */
+/* Get the endpoint of a port at the relay. It is reached like the relay's own
+ * WireGuard: at the same address, or by TCP. */
 static bool
-port_at(const struct peers *ps, const struct peer *relay, uint16_t port,
+relay_endpoint(const struct peers *ps, const struct peer *relay, uint16_t port,
     struct ipport *at)
 {
 	if (ps->cfg.ops->tcp_endpoint(ps->cfg.arg, relay->m, port, at))
 		return true;
-	path_signal_addr(relay, at);
+	path_gossip_addr(relay, at);
 	/* WireGuard may have roamed to the relay's other family. */
-	if (!path_is_on(relay->path) && peers_connected(relay->m) &&
+	if (!path_is_active(relay->path) && peers_connected(relay->m) &&
 	    relay->endpoint.ip.len != at->ip.len)
 		at->ip = relay->endpoint.ip;
 	at->port = port;
@@ -179,12 +181,12 @@ port_at(const struct peers *ps, const struct peer *relay, uint16_t port,
 }
 
 static bool
-take_port(const struct peers *ps, struct peer *p, const struct peer *relay,
+use_relay_port(const struct peers *ps, struct peer *p, const struct peer *relay,
     uint16_t port)
 {
 	struct ipport at;
 
-	if (port == 0 || !port_at(ps, relay, port, &at))
+	if (port == 0 || !relay_endpoint(ps, relay, port, &at))
 		return false;
 	if (ipport_cmp(&p->path->relay.port.at, &at) != 0)
 		p->path->relay.former = p->path->relay.port;
@@ -200,11 +202,11 @@ recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
 	struct path_relay *r = &p->path->relay;
 
 	if (p->path->state != PATH_REQUESTING || p->path->steps == 0 ||
-	    memcmp(r->asked, relay->want.key, WG_KEY_LEN) != 0)
+	    memcmp(r->asked_key, relay->want.key, WG_KEY_LEN) != 0)
 		return;
-	r->rank++;
+	r->ntried++;
 	r->rtt = rtt;
-	r->refused = !take_port(ps, p, relay, port);
+	r->refused = !use_relay_port(ps, p, relay, port);
 	path_enter(ps, p, r->refused ? PATH_REQUESTING : PATH_RELAYING);
 }
 
@@ -217,34 +219,35 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	struct ipport at;
 	struct path *t;
 
-	if (port == 0 || !port_at(ps, relay, port, &at) ||
+	if (port == 0 || !relay_endpoint(ps, relay, port, &at) ||
 	    !path_start(ps, p, false))
 		return;
 	t = p->path;
-	path_mistrust(p, was);
-	/* This end's own request came first, and it is dialing. */
+	path_relax_check(p, was);
+	/* This end's own request came first, and its port is being tried. */
 	if (t->state == PATH_RELAYING &&
 	    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) == 0)
 		return;
 	t->relay.noticed.at = at;
 	memcpy(t->relay.noticed.key, relay->want.key, WG_KEY_LEN);
-	/* After a restart, the relay may give this pair's port to a different one. */
-	if (t->route == PEERS_PATH_RELAYED &&
-	    t->relay.port.at.port != at.port && (m->flags & PATH_F_RENEW) &&
+	/* After a restart, the relay may give this pair's port to a different
+	 * one. */
+	if (t->type == PEERS_PATH_RELAYED && t->relay.port.at.port != at.port &&
+	    (m->flags & PATH_F_RENEW) &&
 	    ipaddr_eq(&from->ip, &relay->want.addr) &&
 	    path_relay_of(ps, p) == relay)
 		path_lost(ps, p);
-	/* It only replaces a notice that may have been lost. */
+	/* A renewal only stands in for a notice that may have been lost. */
 	if (m->flags & PATH_F_RENEW)
 		return;
-	/* A relay that has never answered may be a victim's address. */
-	if ((path_candidates_may_dial(relay) || peers_connected(relay->m)) &&
-	    bucket_take(&ps->paths.replies, ps->now / US_PER_MS))
+	/* The address of a relay that has never answered may be a victim's. */
+	if ((peer_addr_is_verified(relay) || peers_connected(relay->m)) &&
+	    bucket_take(&ps->paths.reply_limit, ps->now / US_PER_MS))
 		ps->cfg.ops->punch(ps->cfg.arg, &at);
 	/* Both ends have asked at once, and only one must yield. */
 	if (t->state != PATH_REQUESTING || t->steps == 0 ||
 	    !peer_goes_first(ps, p) ||
-	    memcmp(t->relay.asked, relay->want.key, WG_KEY_LEN) != 0)
+	    memcmp(t->relay.asked_key, relay->want.key, WG_KEY_LEN) != 0)
 		path_yield(ps, p);
 }
 
@@ -261,10 +264,10 @@ path_relay_recv(struct peers *ps, const struct peer *relay,
 		recv_notice(ps, p, relay, from, m);
 		peer_enqueue(ps, p);
 	}
-	if (!path_is_on(p->path) || m->nonce != p->path->nonce)
+	if (!path_is_active(p->path) || m->nonce != p->path->nonce)
 		return;
 	if (m->kind == PATH_RELAY_REPLY)
-		recv_reply(ps, p, relay, m->number, path_signal_rtt(ps, m));
+		recv_reply(ps, p, relay, m->number, path_reply_rtt(ps, m));
 	else if (m->kind == PATH_RELAY_PAUSED && p->path->state == PATH_PAUSING)
 		path_enter(ps, p, PATH_SWITCHING);
 }
@@ -277,21 +280,23 @@ peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
 	struct peer *p = to->udata;
 
 	ps->now = now;
-	if (relay != NULL && !relay->want.has_paths && path_is_on(p->path))
+	if (relay != NULL && !relay->want.supports_paths &&
+	    path_is_active(p->path))
 		recv_reply(ps, p, relay, port, path_rtt(relay));
 }
 
 /* Has an earlier run chosen the endpoint? */
 static bool
-is_inherited(const struct peers *ps, const struct peer *p)
+has_adopted_endpoint(const struct peers *ps, const struct peer *p)
 {
 	return ps->cfg.adopted && !ps->cfg.has_saved_endpoint &&
-	       p->path->route_at == 0;
+	       p->path->changed_at == 0;
 }
 
-/* After a restart, only the address tells which member it is. */
+/* After a restart, only the address shows which member is the relay. */
 bool
-path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
+path_endpoint_is_relay(
+    struct peers *ps, struct peer *p, const struct ipport *at)
 {
 	const struct peer *q;
 	struct path_relay *r = &p->path->relay;
@@ -303,15 +308,15 @@ path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at)
 		r->port = r->former;
 	if (ipport_cmp(at, &r->port.at) == 0)
 		return true;
-	if (!is_inherited(ps, p) || !ps->cfg.seen_relay ||
+	if (!has_adopted_endpoint(ps, p) || !ps->cfg.seen_relay ||
 	    at->port == p->want.endpoint.port ||
-	    path_candidates_have(&p->path->candidates, &at->ip))
+	    path_candidates_have_addr(&p->path->candidates, &at->ip))
 		return false;
 	TAILQ_FOREACH (q, &ps->all, all)
 		if (q != p && q->m != NULL && q->wanted && q->want.relays &&
-		    port_at(ps, q, at->port, &port) &&
+		    relay_endpoint(ps, q, at->port, &port) &&
 		    ipport_cmp(&port, at) == 0)
-			return take_port(ps, p, q, at->port);
+			return use_relay_port(ps, p, q, at->port);
 	return false;
 }
 
@@ -321,10 +326,10 @@ path_relay_restarted(struct peers *ps, const struct peer *relay)
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_on(p->path) &&
-		    p->path->route == PEERS_PATH_RELAYED &&
+		if (path_is_active(p->path) &&
+		    p->path->type == PEERS_PATH_RELAYED &&
 		    path_relay_of(ps, p) == relay)
-			path_doubt(ps, p);
+			path_verify(ps, p);
 }
 
 void
@@ -336,12 +341,12 @@ path_relay_tick(struct peers *ps, struct peer *p)
 	if (r->renew_at > ps->now)
 		return;
 	r->renew_at = NEVER;
-	if (p->path->route != PEERS_PATH_RELAYED)
+	if (p->path->type != PEERS_PATH_RELAYED)
 		return;
 	r->renew_at = ps->now + RENEW_INTERVAL;
 	if ((relay = path_relay_of(ps, p)) != NULL &&
 	    relay->m->state < MEMBER_DEAD)
 		send_request(ps, p, relay, PATH_F_RENEW);
 	else
-		path_doubt(ps, p);
+		path_verify(ps, p);
 }

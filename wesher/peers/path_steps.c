@@ -8,48 +8,54 @@
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
 
-/* With a session, the endpoint points at a candidate for this long. */
-#define TRIAL_TIME (10 * US_PER_MS)
+/* With a session, each candidate is the endpoint for this long. */
+#define TRIAL_DURATION (10 * US_PER_MS)
 
 #define SEARCH_INTERVAL_MIN	 (1 * US_PER_S)
 #define SEARCH_INTERVAL_MAX	 (15 * US_PER_S)
 #define SEARCHES_BEFORE_SILENCE	 2
 #define UNCONFIRMED_SEARCHES_MAX 3
 /* A silent session is kept this long, since the outage may pass. */
-#define SESSION_KEEP_TIME (60 * US_PER_S)
-/* A member that has never answered is greeted in so many searches. */
+#define SILENT_SESSION_TIMEOUT (60 * US_PER_S)
+/* A member that has never answered is contacted in at most this many
+ * searches. */
 #define GREETINGS_MAX 4
 /* The counters are read soon after a tunnel has come up. */
-#define READ_TIMEOUT (100 * US_PER_MS)
-#define CHECK_ECHOES 4
+#define COUNTERS_DELAY (100 * US_PER_MS)
+#define CHECK_PINGS    4
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define KEEPALIVE_WAIT_PINGS 12
-#define QUERIES_MAX	     8
+#define ENDPOINT_QUERIES_MAX 8
 
 static int64_t
 step_up(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
-	if (t->stale && t->route != PEERS_PATH_NONE) {
-		path_doubt(ps, p);
+	if (t->session_is_stale && t->type != PEERS_PATH_NONE) {
+		path_verify(ps, p);
 		return 0;
 	}
-	/* Only a reachable member can tell this host where others see it. */
-	if (ps->cfg.behind_nat && !ps->paths.observed && !p->want.behind_nat &&
-	    t->route != PEERS_PATH_TCP && t->steps < QUERIES_MAX) {
-		if (!path_signal_echoes(ps, p))
+	/* Only a publicly reachable member can report this host's public
+	 * endpoint. */
+	if (ps->cfg.behind_nat && !ps->paths.was_observed &&
+	    !p->want.behind_nat && t->type != PEERS_PATH_TCP &&
+	    t->steps < ENDPOINT_QUERIES_MAX) {
+		if (!path_can_ping(ps, p))
 			ps->cfg.ops->announce(ps->cfg.arg, p->m);
 		else if (t->steps > 0)
-			path_signal_echo(ps, p, 0);
+			path_send_ping(ps, p, 0);
 		return path_timeout(t, path_rtt(p), 1);
 	}
 	if (!path_seeks_better(p))
 		return NEVER;
-	if (t->punch.at > ps->now)
-		return t->punch.at - ps->now;
-	/* The route may be outdated, and a trial without a session would end it. */
-	return t->watch.located && path_has_session(ps, p) ? 0 : READ_TIMEOUT;
+	if (t->punch.offer_at > ps->now)
+		return t->punch.offer_at - ps->now;
+	/* Wait until the endpoint was read, since the type of the path may be
+	 * outdated. A trial without a session would break the working path. */
+	return t->watch.endpoint_was_read && path_has_session(ps, p)
+		   ? 0
+		   : COUNTERS_DELAY;
 }
 
 static int64_t
@@ -60,16 +66,16 @@ step_checking(struct peers *ps, struct peer *p)
 
 	if (p->handshake != 0 && t->waits_for_keepalive &&
 	    t->steps < KEEPALIVE_WAIT_PINGS) {
-		path_signal_echo(ps, p, 0);
+		path_send_ping(ps, p, 0);
 		return US_PER_S;
 	}
-	if (p->handshake != 0 && t->steps < CHECK_ECHOES) {
-		path_signal_echo(ps, p, 0);
+	if (p->handshake != 0 && t->steps < CHECK_PINGS) {
+		path_send_ping(ps, p, 0);
 		return ANSWER_SLACK +
-		       (t->steps + 1 < CHECK_ECHOES ? rtt / 4 : rtt + rtt / 2);
+		       (t->steps + 1 < CHECK_PINGS ? rtt / 4 : rtt + rtt / 2);
 	}
-	if (t->route != PEERS_PATH_NONE)
-		path_watch_route(ps, p, PEERS_PATH_NONE);
+	if (t->type != PEERS_PATH_NONE)
+		path_set_type(ps, p, PEERS_PATH_NONE);
 	return 0;
 }
 
@@ -91,19 +97,21 @@ step_greeting(struct peers *ps, struct peer *p)
 
 	if (t->steps > 0)
 		return 0;
-	t->relay.rank = 0;
-	if (t->route != PEERS_PATH_NONE)
+	t->relay.ntried = 0;
+	if (t->type != PEERS_PATH_NONE)
 		return 0;
-	/* Packets that pass only one way end each search, but no suspicion. */
-	if (t->searches > 0 || t->stale || p->m->state == MEMBER_SUSPECT ||
+	/* A path that works in one direction ends each search, but the member
+	 * stays suspect. */
+	if (t->failed_searches > 0 || t->session_is_stale ||
+	    p->m->state == MEMBER_SUSPECT ||
 	    (p->want.behind_nat && !ps->cfg.behind_nat))
-		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->searches <= 1);
+		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->failed_searches <= 1);
 	if (!ps->cfg.behind_nat || p->want.behind_nat)
 		return 0;
-	if (p->m->answered || t->searches < GREETINGS_MAX)
+	if (p->m->answered || t->failed_searches < GREETINGS_MAX)
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
-	return path_candidates_may_dial(p) ? GREETING_DELAY
-					   : path_timeout(t, path_rtt(p), 1);
+	return peer_addr_is_verified(p) ? GREETING_DELAY
+					: path_timeout(t, path_rtt(p), 1);
 }
 
 /*
@@ -111,28 +119,35 @@ step_greeting(struct peers *ps, struct peer *p)
  * the answers to all of them are awaited together.
  */
 static int64_t
-dial_next(struct peers *ps, struct peer *p, bool awaits)
+try_next_candidate(struct peers *ps, struct peer *p, bool awaits_replies)
 {
 	struct path *t = p->path;
 	const struct path_candidate *c = path_candidates_next(&t->candidates);
 	const bool session = path_has_session(ps, p);
 
 	if (c != NULL)
-		return path_point(ps, p, &c->at, c->tag,
-		    session ? TRIAL_TIME : path_timeout(t, path_rtt(p), 2));
+		return path_set_endpoint(ps, p, &c->at, c->tag,
+		    session ? TRIAL_DURATION : path_timeout(t, path_rtt(p), 2));
 	if (!session || t->tag == 0)
 		return 0;
-	path_return_home(ps, p);
+	path_restore_endpoint(ps, p);
 	t->tag = 0;
-	return awaits ? path_timeout(t, path_rtt(p), 1) : 0;
+	return awaits_replies ? path_timeout(t, path_rtt(p), 1) : 0;
 }
 
 static int64_t
 step_dialing(struct peers *ps, struct peer *p)
 {
 	if (p->path->steps == 0)
-		path_candidates_select(ps, p, SELECT_OPEN);
-	return dial_next(ps, p, !p->want.behind_nat);
+		path_candidates_select(ps, p, SELECT_WITHOUT_PUNCH);
+	return try_next_candidate(ps, p, !p->want.behind_nat);
+}
+
+static int64_t
+step_syncing(struct peers *ps, struct peer *p)
+{
+	(void)ps;
+	return p->path->steps == 0 ? p->path->punch.sync_delay : 0;
 }
 
 static int64_t
@@ -144,39 +159,39 @@ step_punching(struct peers *ps, struct peer *p)
 	if (t->steps == 0) {
 		t->punch.repeated = false;
 		path_candidates_select(ps, p, SELECT_ALL);
-		path_punch_all(ps, p);
+		path_punch_selected(ps, p);
 	}
-	if ((wait = dial_next(ps, p, true)) != 0 || t->punch.repeated)
+	if ((wait = try_next_candidate(ps, p, true)) != 0 || t->punch.repeated)
 		return wait;
-	/* The first packets may have come before the other router was open. */
+	/* Repeat, since the first packets may have come before the other end
+	 * had punched. */
 	t->punch.repeated = true;
 	path_candidates_select(
 	    ps, p, path_has_session(ps, p) ? SELECT_ALL : SELECT_BEST);
-	return dial_next(ps, p, true);
+	return try_next_candidate(ps, p, true);
 }
 
-/*
- * Where no UDP passes, a connection to the member is better than one to a relay:
- * it makes the member's relay usable too.
- */
+/* Try the TCP fallback. If the member is a relay itself, a connection to it is
+ * better than one to a different relay, and makes it usable as a relay too. */
 static int64_t
 step_connecting(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
-	const bool improves = t->route == PEERS_PATH_RELAYED &&
-			      ipaddr_is_loopback(&t->home.ip);
+	const bool improves = t->type == PEERS_PATH_RELAYED &&
+			      ipaddr_is_loopback(&t->good_endpoint.ip);
 	const int64_t timeout = path_timeout(t, path_rtt(p), 3);
 	struct ipport at;
 
-	if (!p->want.carries || (t->route != PEERS_PATH_NONE && !improves))
+	if (!p->want.accepts_tcp || (t->type != PEERS_PATH_NONE && !improves))
 		return 0;
 	if (!ps->cfg.ops->tcp_endpoint(
 		ps->cfg.arg, p->m, p->want.endpoint.port, &at)) {
 		if (t->steps > 0)
 			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
-		if (!(improves || path_candidates_may_dial(p) ||
-			t->punch.takes_part || t->searches < GREETINGS_MAX) ||
-		    !path_signal_nth_addr(p, t->steps, &at))
+		if (!(improves || peer_addr_is_verified(p) ||
+			t->punch.answered_lately ||
+			t->failed_searches < GREETINGS_MAX) ||
+		    !path_nth_gossip_addr(p, t->steps, &at))
 			return 0;
 		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
 		return timeout;
@@ -186,44 +201,45 @@ step_connecting(struct peers *ps, struct peer *p)
 		return 0;
 	}
 	if (t->steps == 0 || ipport_cmp(&t->endpoint, &at) != 0)
-		return path_point(ps, p, &at, 0, timeout);
+		return path_set_endpoint(ps, p, &at, 0, timeout);
 	ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 	return 0;
 }
 
 /*
- * A reachable member answers offers, but no packet. A host behind its router may
- * have used the forwarded port towards this one, and each packet keeps it so.
+ * A publicly reachable member answers offers, but no WireGuard packet. A
+ * different host behind its NAT router may have used the forwarded port towards
+ * this host. Each packet renews that mapping, so only silence ends it.
  */
 static bool
-needs_silence(const struct path *t)
+must_stay_silent(const struct path *t)
 {
-	return t->punch.answered && t->searches >= SEARCHES_BEFORE_SILENCE;
+	return t->punch.answered &&
+	       t->failed_searches >= SEARCHES_BEFORE_SILENCE;
 }
 
-/*
- * Choose the endpoint for the time between two searches. WireGuard goes on
- * sending there. Towards a router that would spoil the next punch.
- */
+/* Choose the endpoint for the time between two searches. WireGuard keeps
+ * sending there, which towards a NAT router would spoil the next punch. */
 static void
-rest(struct peers *ps, struct peer *p)
+set_idle_endpoint(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 	struct ipport at = {.port = 0};
 
-	if (!p->want.behind_nat && path_candidates_may_dial(p) &&
-	    !needs_silence(t)) {
-		path_signal_addr(p, &at);
+	if (!p->want.behind_nat && peer_addr_is_verified(p) &&
+	    !must_stay_silent(t)) {
+		path_gossip_addr(p, &at);
 		at.port = p->want.endpoint.port;
 	} else if (path_has_session(ps, p) && !t->punch.answered &&
-		   ps->now - t->lost_at < SESSION_KEEP_TIME) {
-		at = t->home;
+		   ps->now - t->lost_at < SILENT_SESSION_TIMEOUT) {
+		at = t->good_endpoint;
 	}
 	if (ipport_cmp(&at, &t->endpoint) != 0 ||
-	    (at.ip.len == 0 && (t->home.ip.len != 0 || t->leftover)))
-		(void)path_point(ps, p, &at, 0, 0);
+	    (at.ip.len == 0 &&
+		(t->good_endpoint.ip.len != 0 || t->has_old_endpoint)))
+		(void)path_set_endpoint(ps, p, &at, 0, 0);
 	if (at.ip.len == 0)
-		t->home = at;
+		t->good_endpoint = at;
 }
 
 static int64_t
@@ -231,42 +247,44 @@ step_failed(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 	const int64_t wait = earlier(SEARCH_INTERVAL_MAX,
-	    SEARCH_INTERVAL_MIN << (t->searches < 4 ? t->searches : 4));
+	    SEARCH_INTERVAL_MIN << MIN(t->failed_searches, 4));
 
-	if (t->route != PEERS_PATH_NONE) {
-		if (t->punch.at <= ps->now)
+	if (t->type != PEERS_PATH_NONE) {
+		if (t->punch.offer_at <= ps->now)
 			path_punch_postpone(ps, p);
 		/* This host may have offered an outdated endpoint. */
 		if (p->m->tunnel_only)
 			ps->cfg.ops->lost(ps->cfg.arg, p->m, false);
-		path_return_home(ps, p);
+		path_restore_endpoint(ps, p);
 		path_up(ps, p);
-		/* A trial that passed only one way has roamed the other end. */
-		if (!t->pointing)
-			path_signal_echo(ps, p, 0);
+		/* A trial that passed in one direction may have made the other
+		 * end roam. A ping brings it back. */
+		if (!t->endpoint_pending)
+			path_send_ping(ps, p, 0);
 		return 0;
 	}
-	rest(ps, p);
+	set_idle_endpoint(ps, p);
 	tunnel_report_outage(ps, p);
 	/* The jitter keeps the searches of both ends apart. */
 	t->search_at = ps->now + wait / 2 +
 		       ps->cfg.ops->random(ps->cfg.arg) % wait;
-	if (t->punch.at > ps->now)
-		t->search_at = needs_silence(t) && !p->want.behind_nat
-				   ? t->punch.at
-				   : earlier(t->search_at, t->punch.at);
-	t->searches++;
+	if (t->punch.offer_at > ps->now)
+		t->search_at = must_stay_silent(t) && !p->want.behind_nat
+				   ? t->punch.offer_at
+				   : earlier(t->search_at, t->punch.offer_at);
+	t->failed_searches++;
 	t->yields = 0;
-	/* A firewall in the overlay may have begun to drop echoes. */
-	t->needs_ping_reply &= t->searches < UNCONFIRMED_SEARCHES_MAX;
-	t->punch.takes_part = t->punch.answered;
+	/* A firewall in the overlay may have begun to drop pings. */
+	t->needs_ping_reply &= t->failed_searches < UNCONFIRMED_SEARCHES_MAX;
+	t->punch.answered_lately = t->punch.answered;
 	t->punch.answered = false;
 	return 0;
 }
 
 /*
- * Without traffic both ends have roamed after this time, and lose nothing. A packet
- * through the relay may have taken the first echo that way, so a second one counts.
+ * Confirm a better endpoint. If the tunnel is idle, both ends roam to it in
+ * this step and lose no packet. A packet from the relay may have diverted the
+ * first ping through the relay, so only a second reply counts.
  */
 static int64_t
 step_settling(struct peers *ps, struct peer *p)
@@ -275,8 +293,9 @@ step_settling(struct peers *ps, struct peer *p)
 
 	if (t->steps == 0) {
 		t->confirmed = false;
-		return path_point(ps, p, &t->candidates.chosen,
-		    path_candidates_try(&t->candidates, &t->candidates.chosen),
+		return path_set_endpoint(ps, p, &t->candidates.switch_to,
+		    path_candidates_try(
+			&t->candidates, &t->candidates.switch_to),
 		    path_timeout(t, path_rtt(p), 1));
 	}
 	if (!t->confirmed && t->tag != 0)
@@ -291,8 +310,8 @@ step_switching(struct peers *ps, struct peer *p)
 
 	if (t->steps > 0)
 		return 0;
-	return path_point(ps, p, &t->candidates.chosen,
-	    path_candidates_try(&t->candidates, &t->candidates.chosen),
+	return path_set_endpoint(ps, p, &t->candidates.switch_to,
+	    path_candidates_try(&t->candidates, &t->candidates.switch_to),
 	    path_timeout(t, path_rtt(p), 1));
 }
 
@@ -308,9 +327,9 @@ static const struct {
     [PATH_GREETING] = {"greeting", step_greeting, PATH_DIALING},
     [PATH_DIALING] = {"dialing", step_dialing, PATH_REQUESTING},
     [PATH_REQUESTING] = {"requesting", path_relay_request, PATH_OFFERING},
-    [PATH_RELAYING] = {"relaying", path_relay_dial, PATH_REQUESTING},
+    [PATH_RELAYING] = {"relaying", path_relay_try_port, PATH_REQUESTING},
     [PATH_OFFERING] = {"offering", path_punch_offer, PATH_CONNECTING},
-    [PATH_SYNCING] = {"syncing", path_punch_sync, PATH_PUNCHING},
+    [PATH_SYNCING] = {"syncing", step_syncing, PATH_PUNCHING},
     [PATH_PUNCHING] = {"punching", step_punching, PATH_CONNECTING},
     [PATH_CONNECTING] = {"connecting", step_connecting, PATH_FAILED},
     [PATH_FAILED] = {"failed", step_failed, PATH_WAITING},
@@ -332,10 +351,10 @@ path_run_steps(struct peers *ps, struct peer *p)
 		if (wait == 0 && t->state == was)
 			path_enter(ps, p, states[was].next);
 	} while (wait == 0);
-	if (t->logged != t->state)
+	if (t->logged_state != t->state)
 		log_debug("path to %s: %s -> %s", p->name,
-		    states[t->logged].name, states[t->state].name);
-	t->logged = t->state;
+		    states[t->logged_state].name, states[t->state].name);
+	t->logged_state = t->state;
 	t->steps++;
 	path_schedule(ps, p, wait);
 }

@@ -1,24 +1,22 @@
 /*
- * Watching the tunnels that have a path, in the gossip process. WireGuard has no
- * events, so this file reads its counters: each second while there is traffic,
- * and rarely otherwise. They show that a search has succeeded, which way a tunnel
- * takes, and when it falls silent. One-way traffic is silent too, so silence only
- * starts a check.
+ * Watching the tunnels that have a path, in the gossip process. WireGuard has
+ * no events, so this file reads its counters: each second while there is
+ * traffic, and rarely otherwise. They show that a search has succeeded, which
+ * path a tunnel takes, and when it falls silent. One-way traffic is silent too,
+ * so silence only starts a check.
  */
-#include <string.h>
-
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
-#define BUSY_INTERVAL (1 * US_PER_S)
-#define IDLE_INTERVAL (5 * US_PER_S)
+#define POLL_INTERVAL_BUSY (1 * US_PER_S)
+#define POLL_INTERVAL_IDLE (5 * US_PER_S)
 /* Each reading lists all peers, so a large table is read less often. */
 #define INTERVAL_PER_PEER (5 * US_PER_MS)
 /* wesher-priv answers from counters that are up to 20 ms old. */
-#define COUNTERS_AGE_MAX (25 * US_PER_MS)
-#define SETTLE_TIME	 (3 * US_PER_S)
-#define KEEPALIVE_BYTES	 32
-/* Two routers keep their mappings by keepalives, which have to arrive. */
+#define COUNTERS_AGE_MAX  (25 * US_PER_MS)
+#define PATH_STABLE_AFTER (3 * US_PER_S)
+#define KEEPALIVE_BYTES	  32
+/* Keepalives hold NAT mappings open, so one must arrive within this time. */
 #define KEEPALIVE_TIMEOUT (40 * US_PER_S)
 
 static void
@@ -28,7 +26,7 @@ poll_in(struct peers *ps, int64_t wait)
 }
 
 void
-path_watch_soon(struct peers *ps)
+path_watch_poll_soon(struct peers *ps)
 {
 	poll_in(ps, COUNTERS_AGE_MAX);
 }
@@ -36,14 +34,12 @@ path_watch_soon(struct peers *ps)
 void
 path_watch_tick(struct peers *ps)
 {
-	const int64_t due = ps->paths.poll_at;
-
-	if (due > ps->now)
+	if (ps->paths.poll_at > ps->now)
 		return;
 	ps->paths.poll_at = NEVER;
-	/* The answer plans the next reading. It may also get lost. */
+	/* The answer schedules the next reading, but may get lost. */
 	if (peer_stats_fresh(ps, ps->now))
-		poll_in(ps, BUSY_INTERVAL);
+		poll_in(ps, POLL_INTERVAL_BUSY);
 	else
 		ps->paths.poll_at = peer_stats_due(ps);
 }
@@ -51,57 +47,61 @@ path_watch_tick(struct peers *ps)
 void
 path_watch_reset(struct peers *ps, struct peer *p)
 {
-	p->path->stale = false;
+	p->path->session_is_stale = false;
 	p->path->watch = (struct path_watch){
-	    .counted = !ps->cfg.adopted || p->path->pointing, .since = ps->now};
-	p->path->due = p->path->due > ps->now ? p->path->due : ps->now;
-	poll_in(ps, BUSY_INTERVAL);
+	    .has_baseline = !ps->cfg.adopted || p->path->endpoint_pending,
+	    .since = ps->now};
+	p->path->counters_due = MAX(p->path->counters_due, ps->now);
+	poll_in(ps, POLL_INTERVAL_BUSY);
 }
 
 void
-path_watch_doubt(struct peers *ps, struct peer *p)
+path_watch_new_baseline(struct peers *ps, struct peer *p)
 {
-	p->path->watch.counted = false;
+	p->path->watch.has_baseline = false;
 	p->path->watch.since = ps->now;
 	poll_in(ps, 0);
 }
 
-/* A trial of the other end may move the endpoint for a moment, and only one way. */
+/* Has the direct path lasted? A trial of the other end may move the endpoint
+ * for a moment, and may work in one direction only. */
 static bool
-is_settled(const struct peers *ps, const struct path *t)
+is_stable_direct(const struct peers *ps, const struct path *t)
 {
-	return path_is_direct(t) && ps->now - t->route_at >= SETTLE_TIME;
+	return path_is_direct(t) &&
+	       ps->now - t->changed_at >= PATH_STABLE_AFTER;
 }
 
 void
-path_watch_route(struct peers *ps, struct peer *p, enum peers_path route)
+path_set_type(struct peers *ps, struct peer *p, enum peers_path type)
 {
 	struct path *t = p->path;
 
-	if (route == PEERS_PATH_NONE)
+	if (type == PEERS_PATH_NONE)
 		t->lost_at = ps->now;
-	if (route == PEERS_PATH_RELAYED && t->relay.renew_at == NEVER)
+	if (type == PEERS_PATH_RELAYED && t->relay.renew_at == NEVER)
 		peer_schedule(ps, p, &t->relay.renew_at, ps->now);
-	if (route == PEERS_PATH_RELAYED && path_is_direct(t))
+	if (type == PEERS_PATH_RELAYED && path_is_direct(t))
 		t->rtt = 0;
-	if (is_settled(ps, t)) {
-		t->punch.rounds = 0;
-		t->punch.at = ps->now;
+	if (is_stable_direct(ps, t)) {
+		t->punch.failed_rounds = 0;
+		t->punch.offer_at = ps->now;
 	}
-	/* It came up by packets that pass only one way. */
-	if (route == PEERS_PATH_NONE)
-		t->needs_ping_reply = t->echoed && !t->replied &&
+	/* The path came up without a ping reply, so it worked in one direction
+	 * only. */
+	if (type == PEERS_PATH_NONE)
+		t->needs_ping_reply = t->pings_pass && !t->got_ping_reply &&
 				      t->state == PATH_CHECKING;
-	t->replied &= route != PEERS_PATH_NONE;
-	t->route = route;
-	t->route_at = ps->now;
+	t->got_ping_reply &= type != PEERS_PATH_NONE;
+	t->type = type;
+	t->changed_at = ps->now;
 	tunnel_report_path(ps, p);
 }
 
 static enum peers_path
-route_at(struct peers *ps, struct peer *p, const struct ipport *at)
+path_type_at(struct peers *ps, struct peer *p, const struct ipport *at)
 {
-	if (path_relay_is_at(ps, p, at))
+	if (path_endpoint_is_relay(ps, p, at))
 		return PEERS_PATH_RELAYED;
 	if (ipaddr_is_loopback(&at->ip))
 		return PEERS_PATH_TCP;
@@ -112,7 +112,7 @@ route_at(struct peers *ps, struct peer *p, const struct ipport *at)
 							: PEERS_PATH_DIRECT;
 }
 
-/* The member cannot know where this host sees it. */
+/* Tell the member at which endpoint this host sees it, which it cannot know. */
 static void
 report_endpoint(struct peers *ps, struct peer *p)
 {
@@ -120,40 +120,41 @@ report_endpoint(struct peers *ps, struct peer *p)
 	const struct ipport at = {p->want.addr, p->m->at.port};
 	struct path_message m;
 
-	if (!path_is_direct(t) || !path_signal_echoes(ps, p) ||
-	    ipport_cmp(&t->watch.reported, &t->home) == 0 ||
+	if (!path_is_direct(t) || !path_can_ping(ps, p) ||
+	    ipport_cmp(&t->watch.reported, &t->good_endpoint) == 0 ||
 	    (p->want.behind_nat ? ps->cfg.behind_nat : !path_is_detour(p)))
 		return;
-	t->watch.reported = t->home;
-	path_signal_fill(ps, p, PATH_OBSERVED, &m);
-	m.endpoints = (struct endpoints){1, {{t->home, true}}};
-	path_signal_send_at(ps, &at, &m);
+	t->watch.reported = t->good_endpoint;
+	path_fill_message(ps, p, PATH_OBSERVED, &m);
+	m.endpoints = (struct endpoints){1, {{t->good_endpoint, true}}};
+	path_send_to_addr(ps, &at, &m);
 }
 
 /*
- * The relay's ports are reached the same way as the relay itself. A search that
- * began before the relay was reached by TCP waits for UDP in vain.
+ * The path to a relay has changed, and its ports are reached by that path. So
+ * check the tunnels that it relays. If the relay is reached by TCP, restart the
+ * searches too, since they wait for UDP in vain.
  */
 static void
-follow_relay(struct peers *ps, const struct peer *relay)
+relay_path_changed(struct peers *ps, const struct peer *relay)
 {
 	const bool tcp = ipaddr_is_loopback(&relay->endpoint.ip);
 	const struct path *t;
 	struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all) {
-		if (!path_is_on(t = p->path) || p == relay)
+		if (!path_is_active(t = p->path) || p == relay)
 			continue;
-		if (tcp && t->route == PEERS_PATH_NONE &&
+		if (tcp && t->type == PEERS_PATH_NONE &&
 		    t->state != PATH_RELAYING && t->state != PATH_CONNECTING)
 			path_lost(ps, p);
-		if (t->route != PEERS_PATH_RELAYED ||
+		if (t->type != PEERS_PATH_RELAYED ||
 		    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) != 0)
 			continue;
-		if (!tcp && ipaddr_is_loopback(&t->home.ip))
+		if (!tcp && ipaddr_is_loopback(&t->good_endpoint.ip))
 			path_lost(ps, p);
 		else
-			path_doubt(ps, p);
+			path_verify(ps, p);
 	}
 }
 
@@ -162,34 +163,35 @@ static void
 follow_endpoint(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
-	const enum peers_path route = route_at(ps, p, &p->endpoint);
-	const bool changed = route != t->route ||
-			     ipport_cmp(&t->home, &p->endpoint) != 0;
+	const enum peers_path type = path_type_at(ps, p, &p->endpoint);
+	const bool changed = type != t->type ||
+			     ipport_cmp(&t->good_endpoint, &p->endpoint) != 0;
 
 	if (changed && p->want.relays)
-		follow_relay(ps, p);
-	t->home = p->endpoint;
-	t->watch.located = true;
-	path_candidates_worked(&t->candidates, &t->home);
-	if (!ipaddr_is_loopback(&t->home.ip) && p->want.carries && !changed &&
-	    ps->now - t->route_at >= SETTLE_TIME)
+		relay_path_changed(ps, p);
+	t->good_endpoint = p->endpoint;
+	t->watch.endpoint_was_read = true;
+	path_candidates_worked(&t->candidates, &t->good_endpoint);
+	if (!ipaddr_is_loopback(&t->good_endpoint.ip) && p->want.accepts_tcp &&
+	    !changed && ps->now - t->changed_at >= PATH_STABLE_AFTER)
 		ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 	if (!path_is_needed(ps, p) &&
-	    ipport_cmp(&t->home, &p->want.endpoint) == 0) {
-		if (t->route != PEERS_PATH_DIRECT)
-			path_watch_route(ps, p, PEERS_PATH_DIRECT);
-		if (p->want.carries)
+	    ipport_cmp(&t->good_endpoint, &p->want.endpoint) == 0) {
+		if (t->type != PEERS_PATH_DIRECT)
+			path_set_type(ps, p, PEERS_PATH_DIRECT);
+		if (p->want.accepts_tcp)
 			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 		path_stop(p);
 	} else if (changed) {
-		path_watch_route(ps, p, route);
+		path_set_type(ps, p, type);
 		path_enter(ps, p, PATH_UP);
-		/* Gossip measures anew. Until then timeouts need an estimate. */
+		/* Gossip measures the round trip again. Until then, timeouts
+		 * need an estimate. */
 		if (t->rtt == 0 && member_rtt(p->m) != -1)
 			t->rtt = member_rtt(p->m);
 		ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 	}
-	if (path_is_on(t))
+	if (path_is_active(t))
 		report_endpoint(ps, p);
 	peer_enqueue(ps, p); /* the keepalive may have changed */
 }
@@ -199,10 +201,10 @@ path_watch_up(struct peers *ps, struct peer *p)
 {
 	struct path_watch *w = &p->path->watch;
 
-	w->since = w->heard_at = ps->now;
-	w->flowing = 0;
-	w->unanswered = w->located = false;
-	path_watch_soon(ps);
+	w->since = w->received_at = ps->now;
+	w->busy_readings = 0;
+	w->unanswered = w->endpoint_was_read = false;
+	path_watch_poll_soon(ps);
 }
 
 /* Has traffic stopped, or have the keepalives? */
@@ -210,69 +212,70 @@ static bool
 is_silent(const struct peers *ps, const struct peer *p)
 {
 	const struct path_watch *w = &p->path->watch;
-	const int64_t quiet = ps->now - w->heard_at;
+	const int64_t quiet = ps->now - w->received_at;
 
-	if (w->unanswered || w->flowing > 1 || p->handshake == 0)
-		return quiet > BUSY_INTERVAL * 3 / 4;
+	if (w->unanswered || w->busy_readings > 1 || p->handshake == 0)
+		return quiet > POLL_INTERVAL_BUSY * 3 / 4;
 	return quiet > KEEPALIVE_TIMEOUT &&
 	       (p->want.behind_nat
 		       ? ps->cfg.behind_nat || !path_is_direct(p->path)
-		       : p->path->route == PEERS_PATH_RELAYED);
+		       : p->path->type == PEERS_PATH_RELAYED);
 }
 
-/* Unless echoes are known to pass, only WireGuard's keepalive may answer. */
+/* Unless pings are known to pass, the only answer may be a keepalive. */
 static void
 check_silence(struct peers *ps, struct peer *p)
 {
 	path_enter(ps, p, PATH_CHECKING);
-	p->path->waits_for_keepalive = !p->path->echoed;
+	p->path->waits_for_keepalive = !p->path->pings_pass;
 }
 
 /* Compare the counters with the last ones. Returns true if there is traffic. */
 static bool
-count(struct peers *ps, struct peer *p)
+compare_counters(struct peers *ps, struct peer *p)
 {
 	struct path_watch *w = &p->path->watch;
-	const int64_t quiet = ps->now - w->heard_at;
-	const bool sent = w->counted && p->tx - w->tx > KEEPALIVE_BYTES;
-	const bool received = w->counted && p->rx - w->rx > KEEPALIVE_BYTES;
+	const int64_t quiet = ps->now - w->received_at;
+	const bool sent = w->has_baseline && p->tx - w->tx > KEEPALIVE_BYTES;
+	const bool received = w->has_baseline &&
+			      p->rx - w->rx > KEEPALIVE_BYTES;
 
-	if (w->counted && p->rx != w->rx) {
-		if (!received || quiet > 2 * BUSY_INTERVAL)
-			w->flowing = 0;
-		else if (quiet > BUSY_INTERVAL / 2)
-			w->flowing++;
-		w->heard_at = ps->now;
+	if (w->has_baseline && p->rx != w->rx) {
+		if (!received || quiet > 2 * POLL_INTERVAL_BUSY)
+			w->busy_readings = 0;
+		else if (quiet > POLL_INTERVAL_BUSY / 2)
+			w->busy_readings++;
+		w->received_at = ps->now;
 		w->unanswered = false;
 	} else if (sent) {
 		w->unanswered = true;
 	}
-	w->counted = true;
+	w->has_baseline = true;
 	w->rx = p->rx;
 	w->tx = p->tx;
-	return sent || received || w->unanswered || w->flowing > 1;
+	return sent || received || w->unanswered || w->busy_readings > 1;
 }
 
 /* Returns true if the tunnel needs the next reading soon. */
 static bool
-read_path(struct peers *ps, struct peer *p)
+evaluate_counters(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
-	const bool heard = t->watch.counted && p->rx != t->watch.rx &&
-			   p->handshake != 0;
+	const bool received = t->watch.has_baseline && p->rx != t->watch.rx &&
+			      p->handshake != 0;
 	bool busy;
 
-	if (t->reads && t->due <= ps->req.stats_at)
-		peer_schedule(ps, p, &t->at, ps->now);
-	if (!p->applied || !p->has_stat || t->pointing ||
+	if (t->needs_counters && t->counters_due <= ps->req.stats_at)
+		peer_schedule(ps, p, &t->step_at, ps->now);
+	if (!p->applied || !p->has_stat || t->endpoint_pending ||
 	    ps->req.stats_at < t->watch.since) {
 		if (t->state == PATH_UP && p->applied && p->has_stat)
-			path_watch_soon(ps);
+			path_watch_poll_soon(ps);
 		return p->applied;
 	}
-	busy = count(ps, p);
-	if (heard && path_is_searching(t))
-		path_heard(ps, p);
+	busy = compare_counters(ps, p);
+	if (received && path_is_searching(t))
+		path_traffic_received(ps, p);
 	else if (t->state != PATH_UP)
 		return t->state != PATH_WAITING;
 	else if (is_silent(ps, p))
@@ -284,13 +287,14 @@ read_path(struct peers *ps, struct peer *p)
 	return busy;
 }
 
-/* Could the tunnel break while probes of the announced address still pass? */
+/* Could the tunnel break unnoticed, while SWIM's probes of the announced
+ * address still pass? */
 static bool
-escapes_probes(const struct peers *ps, const struct peer *p)
+may_break_unnoticed(const struct peers *ps, const struct peer *p)
 {
 	return p->wanted && p->applied && p->has_stat && p->handshake != 0 &&
 	       p->m != NULL && p->hold.state == HOLD_NONE &&
-	       path_signal_echoes(ps, p) &&
+	       path_can_ping(ps, p) &&
 	       (path_is_needed(ps, p) ||
 		   p->endpoint.ip.len != p->want.endpoint.ip.len);
 }
@@ -305,11 +309,12 @@ path_watch_stats_done(struct peers *ps)
 	if (ps->paths.poll_at > ps->now + COUNTERS_AGE_MAX)
 		ps->paths.poll_at = NEVER;
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_on(p->path))
-			wait = earlier(wait,
-			    read_path(ps, p) ? BUSY_INTERVAL : IDLE_INTERVAL);
-		else if (escapes_probes(ps, p))
+		if (path_is_active(p->path))
+			wait = earlier(wait, evaluate_counters(ps, p)
+						 ? POLL_INTERVAL_BUSY
+						 : POLL_INTERVAL_IDLE);
+		else if (may_break_unnoticed(ps, p))
 			(void)path_start(ps, p, false);
 	if (wait != NEVER)
-		poll_in(ps, wait > least ? wait : least);
+		poll_in(ps, MAX(wait, least));
 }

@@ -1,6 +1,4 @@
 /* Queries about peers for the rest of the gossip process. */
-#include <string.h>
-
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
@@ -18,8 +16,8 @@ peers_connected(const struct member *m)
 
 	if (p == NULL || !p->applied)
 		return false;
-	if (path_is_on(p->path))
-		return p->path->route != PEERS_PATH_NONE ||
+	if (path_is_active(p->path))
+		return p->path->type != PEERS_PATH_NONE ||
 		       p->path->state == PATH_UP;
 	return p->has_stat && p->handshake != 0;
 }
@@ -29,9 +27,10 @@ peers_gossip_addr(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	if (!peers_connected(m) || !path_is_on(p->path) || p->want.bound_gossip)
+	if (!peers_connected(m) || !path_is_active(p->path) ||
+	    p->want.bound_gossip)
 		return NULL;
-	/* With a keepalive, the tunnel is what this host's router keeps open. */
+	/* With keepalives, only the tunnel is sure to pass this host's NAT. */
 	return p->req.keepalive || path_is_detour(p) ? &p->have.addr : NULL;
 }
 
@@ -47,9 +46,9 @@ peers_joined_addr(const struct member *m)
 	const struct peer *p = m->udata;
 
 	if (p == NULL || p->path == NULL || p->want.behind_nat ||
-	    ipport_cmp(&p->path->candidates.contact, &m->at) == 0)
+	    ipport_cmp(&p->path->candidates.joined_addr, &m->at) == 0)
 		return (struct ipport){.port = 0};
-	return p->path->candidates.contact;
+	return p->path->candidates.joined_addr;
 }
 
 bool
@@ -63,13 +62,13 @@ peers_observed_endpoint(
 		return false;
 	(void)peer_stats_fresh(
 	    ps, now - (peers_connected(m) ? STATS_AGE_MAX : STATS_AGE_MAX_NEW));
-	if (!path_is_on(p->path)) {
+	if (!path_is_active(p->path)) {
 		*end = p->endpoint;
 		return peers_connected(m) && end->ip.len != 0;
 	}
-	*end = p->path->home;
+	*end = p->path->good_endpoint;
 	return end->ip.len != 0 &&
-	       (path_is_direct(p->path) || p->path->route == PEERS_PATH_TCP);
+	       (path_is_direct(p->path) || p->path->type == PEERS_PATH_TCP);
 }
 
 enum peers_cause
@@ -79,20 +78,20 @@ peers_cause(const struct peers *ps, const struct member *m)
 
 	if (p == NULL || !p->wanted || peers_connected(m))
 		return PEERS_CAUSE_NONE;
-	if (ps->cfg.behind_nat && !ps->paths.observed && !p->want.relays &&
+	if (ps->cfg.behind_nat && !ps->paths.was_observed && !p->want.relays &&
 	    !path_relay_exists(ps, p) && !p->want.behind_nat)
 		return PEERS_CAUSE_NO_UDP;
-	if (!path_is_on(p->path) || p->want.relays)
+	if (!path_is_active(p->path) || p->want.relays)
 		return PEERS_CAUSE_FILTERED;
 	if (path_relay_exists(ps, p))
 		return p->path->relay.refused ? PEERS_CAUSE_RELAY_REFUSED
 					      : PEERS_CAUSE_RELAY_SILENT;
-	if (p->path->candidates.n == 0 && p->path->candidates.told.n > 0)
+	if (p->path->candidates.n == 0 && p->path->candidates.listed.n > 0)
 		return PEERS_CAUSE_NO_FAMILY;
 	if (!p->want.behind_nat && p->m->answered &&
 	    !ipaddr_is_private(&p->want.endpoint.ip))
 		return PEERS_CAUSE_FILTERED;
-	if (!p->want.has_paths)
+	if (!p->want.supports_paths)
 		return PEERS_CAUSE_OLDER_MEMBER;
 	return p->path->punch.ever_answered ? PEERS_CAUSE_NO_RELAY
 					    : PEERS_CAUSE_NO_HELPER;
@@ -127,7 +126,7 @@ peers_offers(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	return p != NULL && p->want.offers;
+	return p != NULL && p->want.has_offer;
 }
 
 struct peers_tunnel
@@ -166,24 +165,10 @@ peers_has_self_key(const struct member *m)
 	return p != NULL && p->why == PEER_SELF_KEY;
 }
 
-static void
-view_path(const struct peers *ps, const struct peer *p, struct peer_view *v)
-{
-	const struct peer *relay;
-
-	v->path = p->path->route;
-	/* The kernel's endpoint may be that of a trial. */
-	if (v->path != PEERS_PATH_NONE)
-		v->endpoint = p->path->home;
-	if (v->path == PEERS_PATH_RELAYED &&
-	    (relay = path_relay_of(ps, p)) != NULL)
-		v->relay = relay->m;
-}
-
 void
 peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 {
-	const struct peer *p = m->udata;
+	const struct peer *p = m->udata, *relay;
 
 	memset(v, 0, sizeof(*v));
 	v->why = PEER_PENDING;
@@ -192,14 +177,12 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	v->why = p->why;
 	peer_why_str(ps, p, v->detail, sizeof(v->detail));
 	if (p->why == PEER_OK)
-		v->no_hosts_line = peer_no_hosts_line(&ps->cfg, p);
+		v->no_hosts_line = peer_hosts_entry_error(&ps->cfg, p);
 	v->kept = p->hold.state == HOLD_ACTIVE && m->state >= MEMBER_DEAD;
 	v->connected = v->kept && p->hold.rx_rose;
 	v->decoded = meta_decode(member_meta(m), m->metalen, &v->meta) == 0;
 	if (p->hold.state == HOLD_ACTIVE) {
-		/*
-		 * The tunnel keeps its address and key, whatever is announced.
-		 */
+		/* The tunnel keeps its address and key during the hold-down. */
 		v->meta.overlay = p->want.addr;
 		memcpy(v->meta.pubkey, p->want.key, WG_KEY_LEN);
 	}
@@ -209,8 +192,15 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	v->has_stat = p->has_stat;
 	if (p->has_stat && p->endpoint.ip.len != 0)
 		v->endpoint = p->endpoint;
-	if (path_is_on(p->path))
-		view_path(ps, p, v);
+	if (path_is_active(p->path)) {
+		v->path = p->path->type;
+		/* The kernel's endpoint may be that of a trial. */
+		if (v->path != PEERS_PATH_NONE)
+			v->endpoint = p->path->good_endpoint;
+		if (v->path == PEERS_PATH_RELAYED &&
+		    (relay = path_relay_of(ps, p)) != NULL)
+			v->relay = relay->m;
+	}
 	v->has_psk = p->has_stat && p->has_psk;
 	v->handshake = p->handshake;
 	v->rx = p->rx;

@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "common/signed/signed.h"
@@ -29,7 +28,7 @@ void
 peer_requests_init(struct peer_requests *r)
 {
 	TAILQ_INIT(&r->queue);
-	TAILQ_INIT(&r->flight);
+	TAILQ_INIT(&r->in_flight);
 	r->stats_at = r->stats_done_at = INT64_MIN / 2;
 }
 
@@ -37,7 +36,8 @@ peer_requests_init(struct peer_requests *r)
 static bool
 has_lost_session(const struct peer *p)
 {
-	return !path_is_on(p->path) && tunnel_is_lost(&p->want, &p->have);
+	return !path_is_active(p->path) &&
+	       tunnel_lost_session(&p->want, &p->have);
 }
 
 static bool
@@ -49,7 +49,7 @@ is_in_sync(const struct peers *ps, const struct peer *p)
 	if (p->req.resend && p->hold.state != HOLD_ACTIVE)
 		return false;
 	return p->applied && !p->req.reset && !p->req.renew &&
-	       p->req.keepalive == path_keeps_alive(ps, p) &&
+	       p->req.keepalive == path_needs_keepalive(ps, p) &&
 	       tunnel_eq(&p->want, &p->have) && !has_lost_session(p);
 }
 
@@ -58,7 +58,7 @@ is_in_sync(const struct peers *ps, const struct peer *p)
  * key? Then p's request must neither delete the key nor name it as replaced.
  */
 static bool
-key_moved(struct peers *ps, const struct peer *p)
+old_key_is_reused(struct peers *ps, const struct peer *p)
 {
 	const struct peer *q = peer_by_key(ps, p->have.key);
 
@@ -73,20 +73,20 @@ key_moved(struct peers *ps, const struct peer *p)
 static void
 fill_endpoint(const struct peers *ps, struct peer *p, struct priv_peer_set *m)
 {
-	const bool on = path_is_on(p->path);
+	const bool on = path_is_active(p->path);
 	const struct ipport *at = on ? &p->path->endpoint : &p->want.endpoint;
 
 	priv_ep_to(&m->endpoint, at);
 	if (at->ip.len == 0 || p->hs.passive)
 		m->flags |= PRIV_PEER_PASSIVE;
-	if ((p->req.keepalive = path_keeps_alive(ps, p)))
+	if ((p->req.keepalive = path_needs_keepalive(ps, p)))
 		m->flags |= PRIV_PEER_KEEPALIVE;
 	if (p->req.renew)
 		m->flags |= PRIV_PEER_RENEW;
 	p->req.renew = false;
-	if (on && p->path->resets) {
+	if (on && p->path->reset_pending) {
 		p->req.reset = true;
-		p->path->resets = false;
+		p->path->reset_pending = false;
 	}
 }
 
@@ -103,7 +103,7 @@ send_set(struct peers *ps, struct peer *p)
 	m.namelen = p->namelen;
 	memcpy(m.name, p->name, p->namelen);
 	m.attempt = p->want.attempt;
-	if (ps->cfg.hosts && peer_no_hosts_line(&ps->cfg, p) == NULL)
+	if (ps->cfg.hosts && peer_hosts_entry_error(&ps->cfg, p) == NULL)
 		m.flags |= PRIV_PEER_HOSTS;
 	if (p->want.shares_psk)
 		m.flags |= PRIV_PEER_PSK;
@@ -113,10 +113,8 @@ send_set(struct peers *ps, struct peer *p)
 	memcpy(m.key, p->want.key, WG_KEY_LEN);
 	if (p->applied && has_lost_session(p))
 		p->req.reset = true;
-	/*
-	 * An old key equal to the new one makes wesher-priv reset the session.
-	 */
-	if (p->was_applied && !key_moved(ps, p) &&
+	/* wesher-priv resets the session if the old key equals the new one. */
+	if (p->was_applied && !old_key_is_reused(ps, p) &&
 	    (p->req.reset || memcmp(p->have.key, p->want.key, WG_KEY_LEN) != 0))
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);
 	if (p->m != NULL &&
@@ -135,8 +133,7 @@ schedule_retry(struct peers *ps, struct peer *p)
 	struct peer_request *r = &p->req;
 
 	peer_schedule(ps, p, &r->retry_at, ps->now + r->backoff);
-	r->backoff = r->backoff * 2 > RETRY_DELAY_MAX ? RETRY_DELAY_MAX
-						      : r->backoff * 2;
+	r->backoff = MIN(r->backoff * 2, RETRY_DELAY_MAX);
 }
 
 /* Returns false if no request was sent. */
@@ -145,7 +142,7 @@ send_request(struct peers *ps, struct peer *p)
 {
 	if (p->wanted) {
 		p->req.seq = send_set(ps, p);
-	} else if (key_moved(ps, p)) {
+	} else if (old_key_is_reused(ps, p)) {
 		p->applied = p->was_applied = p->req.reset = false;
 		return false;
 	} else {
@@ -186,7 +183,7 @@ peer_send_requests(struct peers *ps)
 				peer_timer_set(&ps->timers, p, ps->now);
 			continue;
 		}
-		TAILQ_INSERT_TAIL(&r->flight, p, req.entry);
+		TAILQ_INSERT_TAIL(&r->in_flight, p, req.entry);
 		r->nflight++;
 	}
 }
@@ -206,7 +203,7 @@ void
 peer_retry(struct peers *ps, struct peer *p)
 {
 	p->req.retry_at = NEVER;
-	p->req.handover = false;
+	p->req.awaits_handover = false;
 	peer_enqueue(ps, p);
 }
 
@@ -245,10 +242,10 @@ peer_reset(struct peers *ps, struct peer *p)
 }
 
 static void
-set_failed(
+handle_set_refusal(
     struct peers *ps, struct peer *p, const struct tunnel *sent, int error)
 {
-	bool is_new_error = p->why != PEER_REFUSED || p->req.refused != error;
+	bool is_new_error = p->why != PEER_REFUSED || p->req.error != error;
 
 	p->req.reset = false;
 	p->req.resend |= error == EBUSY;
@@ -259,14 +256,14 @@ set_failed(
 	if (!p->wanted || is_in_sync(ps, p) || !tunnel_eq(sent, &p->want))
 		return;
 	p->why = PEER_REFUSED;
-	p->req.refused = (int16_t)error;
+	p->req.error = (int16_t)error;
 	if (is_new_error)
 		tunnel_report_refusal(ps, p);
 	schedule_retry(ps, p);
 }
 
 static void
-del_done(struct peers *ps, struct peer *p, int error)
+handle_del_result(struct peers *ps, struct peer *p, int error)
 {
 	struct peer *owner;
 
@@ -291,7 +288,7 @@ del_done(struct peers *ps, struct peer *p, int error)
 static void
 init_new_tunnel(struct peers *ps, struct peer *p)
 {
-	const char *why = peer_no_hosts_line(&ps->cfg, p);
+	const char *why = peer_hosts_entry_error(&ps->cfg, p);
 
 	ps->cfg.ops->addr(ps->cfg.arg, p->name, &p->have.addr, PEERS_ADDR_USED);
 	if (p->handshake != 0)
@@ -299,16 +296,16 @@ init_new_tunnel(struct peers *ps, struct peer *p)
 	p->has_stat = false;
 	p->handshake = 0;
 	p->rx = p->tx = 0;
-	if (why == NULL || p->hosts_line_warned)
+	if (why == NULL || p->hosts_entry_warned)
 		return;
-	p->hosts_line_warned = true;
+	p->hosts_entry_warned = true;
 	log_warnx("%s gets no line in /etc/hosts: %s"
 		  "\tevent=no-hosts-line member=%s",
 	    p->name, why, p->name);
 }
 
 static void
-set_done(struct peers *ps, struct peer *p, const struct tunnel *sent)
+handle_set_result(struct peers *ps, struct peer *p, const struct tunnel *sent)
 {
 	const struct tunnel old = p->have;
 	bool same_addr = p->applied && ipaddr_eq(&old.addr, &sent->addr);
@@ -320,15 +317,15 @@ set_done(struct peers *ps, struct peer *p, const struct tunnel *sent)
 		    ps->cfg.arg, p->name, &old.addr, PEERS_ADDR_VACANT);
 	p->applied = p->was_applied = true;
 	p->have = *sent;
-	if (p->have.link == 0)
-		p->have.link = old.link;
+	if (p->have.link_id == 0)
+		p->have.link_id = old.link_id;
 	p->req.reset = false;
 	p->req.backoff = RETRY_DELAY_MIN;
 	if (p->wanted && tunnel_eq(&p->have, &p->want))
 		p->why = PEER_OK;
 	if (fresh)
 		init_new_tunnel(ps, p);
-	if (path_is_on(p->path))
+	if (path_is_active(p->path))
 		path_applied(ps, p, fresh);
 	else
 		handshake_applied(ps, p, fresh,
@@ -344,12 +341,12 @@ peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 	ps->now = now;
 	if (r->h.seq == ps->req.stats_seq && r->error == EBUSY)
 		ps->req.stats_refused = true;
-	TAILQ_FOREACH (p, &ps->req.flight, req.entry)
+	TAILQ_FOREACH (p, &ps->req.in_flight, req.entry)
 		if (p->req.seq == r->h.seq)
 			break;
 	if (p == NULL)
 		return;
-	TAILQ_REMOVE(&ps->req.flight, p, req.entry);
+	TAILQ_REMOVE(&ps->req.in_flight, p, req.entry);
 	ps->req.nflight--;
 	count_answer(&ps->req);
 	sent = p->req.sent;
@@ -357,11 +354,11 @@ peers_result(struct peers *ps, int64_t now, const struct priv_result *r)
 	p->req.state = REQ_NONE;
 	p->req.retry_at = NEVER;
 	if (sent == NULL)
-		del_done(ps, p, r->error);
+		handle_del_result(ps, p, r->error);
 	else if (r->error == 0)
-		set_done(ps, p, sent);
+		handle_set_result(ps, p, sent);
 	else
-		set_failed(ps, p, sent, r->error);
+		handle_set_refusal(ps, p, sent, r->error);
 	free(sent);
 	peer_enqueue(ps, p);
 	peer_expire_tombstone(ps, p);
@@ -395,8 +392,7 @@ next_stats_time(const struct peers *ps)
 				STATS_INTERVAL_PER_PEER
 			  : 0;
 
-	return ps->req.stats_at +
-	       (gap < STATS_INTERVAL_MAX ? gap : STATS_INTERVAL_MAX);
+	return ps->req.stats_at + MIN(gap, STATS_INTERVAL_MAX);
 }
 
 int64_t
@@ -459,8 +455,8 @@ peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 		p->handshake = s->handshake;
 		p->rx = s->rx;
 		p->tx = s->tx;
-		if (p->m != NULL && !path_is_on(p->path) && was.ip.len != 0 &&
-		    ipport_cmp(&was, &p->endpoint) != 0)
+		if (p->m != NULL && !path_is_active(p->path) &&
+		    was.ip.len != 0 && ipport_cmp(&was, &p->endpoint) != 0)
 			ps->cfg.ops->roamed(ps->cfg.arg, p->m);
 	}
 	if ((s->flags & PRIV_STAT_LAST) && ps->req.stats_refused)

@@ -4,7 +4,6 @@
  * the search slow.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
@@ -40,8 +39,8 @@ peer_new(struct peers *ps, struct member *m)
 	memcpy(p->name, m->name, m->namelen);
 	p->owner.owned_at = INT64_MIN;
 	p->req.backoff = RETRY_DELAY_MIN;
-	p->req.retry_at = p->hold.at = p->tombstone_until = NEVER;
-	p->hs.at = p->hs.check_at = p->hs.doubt_at = NEVER;
+	p->req.retry_at = p->hold.check_at = p->tombstone_until = NEVER;
+	p->hs.step_at = p->hs.go_check_at = p->hs.path_search_at = NEVER;
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;
 	m->udata = p;
@@ -110,10 +109,9 @@ peer_release_key(struct peers *ps, struct peer *p)
 }
 
 /*
- * The timers of the peers, in the gossip process. A tick visits only the peers
- * that are due, however large the mesh is. Timers with equal times expire in
- * the order in which they were set, so that a simulation can be repeated
- * exactly.
+ * Each peer has a timer, so that a tick visits only the peers that are due,
+ * however large the mesh is. Timers with equal times expire in the order in
+ * which they were set, so that a simulation can be repeated exactly.
  */
 
 static int

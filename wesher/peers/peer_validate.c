@@ -5,19 +5,8 @@
  * checks again and derives the address itself.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "wesher/peers/peers_int.h"
-
-static enum peer_why
-check_key(const struct peers_config *cfg, const struct meta *meta)
-{
-	if (!meta->has_pubkey || check_is_zero(meta->pubkey, WG_KEY_LEN))
-		return PEER_BAD_KEY;
-	if (memcmp(meta->pubkey, cfg->self_key, WG_KEY_LEN) == 0)
-		return PEER_SELF_KEY;
-	return PEER_PENDING;
-}
 
 static enum peer_why
 check_addr(const struct peers_config *cfg, const struct member *m,
@@ -35,9 +24,7 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 		    meta->has_ext ? meta->attempt : 0, &derived);
 		if (!ipaddr_eq(&derived, &meta->overlay))
 			return PEER_NOT_DERIVED;
-		/*
-		 * Go wesher also derives the network's first and last address.
-		 */
+		/* Go wesher may derive the network's first or last address. */
 		if (!meta->has_ext || meta->attempt == 0)
 			return PEER_PENDING;
 	}
@@ -59,14 +46,14 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	want->endpoint.port = !meta->has_ext	 ? cfg->wgport
 			      : meta->has_wgport ? meta->wgport
 						 : DEF_WIREGUARD_PORT;
-	want->has_paths = cfg->has_paths && (meta->caps & META_PATHS);
-	want->behind_nat = m->tunnel_only ||
-			   (want->has_paths && (meta->caps & META_SHIELDED));
+	want->supports_paths = cfg->has_paths && (meta->caps & META_PATHS);
+	want->behind_nat = m->tunnel_only || (want->supports_paths &&
+						 (meta->caps & META_SHIELDED));
 	want->bound_gossip = meta->caps & META_BOUND_GOSSIP;
 	want->relays = !want->behind_nat && (meta->caps & META_RELAYS);
-	want->carries = want->relays && want->has_paths &&
-			(meta->caps & META_ACCEPTS_TCP);
-	want->offers = !check_is_zero(meta->offer, sizeof(meta->offer));
+	want->accepts_tcp = want->relays && want->supports_paths &&
+			    (meta->caps & META_ACCEPTS_TCP);
+	want->has_offer = !check_is_zero(meta->offer, sizeof(meta->offer));
 	want->shares_psk = cfg->psk_id != 0 && meta->psk_id == cfg->psk_id;
 	want->punch_at = meta->outer.from;
 	if (want->behind_nat)
@@ -74,7 +61,7 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	memcpy(want->key, meta->pubkey, WG_KEY_LEN);
 	want->addr = meta->overlay;
 	want->is_static = meta->has_ext && meta->is_static;
-	want->link = meta->link;
+	want->link_id = meta->link;
 	want->is_go = !meta->has_ext;
 	want->attempt = meta->has_ext ? meta->attempt : 0;
 }
@@ -90,9 +77,10 @@ peer_validate(
 		return PEER_NO_META;
 	if (meta_decode(member_meta(m), m->metalen, &meta) == -1)
 		return PEER_BAD_META;
-	why = check_key(cfg, &meta);
-	if (why != PEER_PENDING)
-		return why;
+	if (!meta.has_pubkey || check_is_zero(meta.pubkey, WG_KEY_LEN))
+		return PEER_BAD_KEY;
+	if (memcmp(meta.pubkey, cfg->self_key, WG_KEY_LEN) == 0)
+		return PEER_SELF_KEY;
 	why = check_addr(cfg, m, &meta);
 	if (why == PEER_PENDING)
 		set_want(cfg, m, &meta, want);
@@ -108,7 +96,7 @@ peer_validate(
 	if (!check_endpoint(&want->endpoint))
 		return PEER_BAD_ENDPOINT;
 	if (!cfg->ops->reaches(cfg->arg, &want->endpoint.ip) &&
-	    !(want->has_paths &&
+	    !(want->supports_paths &&
 		(cfg->seen_relay || (meta.caps & META_DUAL_STACK))))
 		return PEER_NO_FAMILY;
 	return PEER_PENDING;
@@ -124,14 +112,15 @@ tunnel_eq(const struct tunnel *a, const struct tunnel *b)
 }
 
 bool
-tunnel_is_lost(const struct tunnel *want, const struct tunnel *have)
+tunnel_lost_session(const struct tunnel *want, const struct tunnel *have)
 {
 	/* A member behind NAT initiates again by itself; this host cannot. */
-	return !want->behind_nat && want->link != 0 && want->link != have->link;
+	return !want->behind_nat && want->link_id != 0 &&
+	       want->link_id != have->link_id;
 }
 
 const char *
-peer_no_hosts_line(const struct peers_config *cfg, const struct peer *p)
+peer_hosts_entry_error(const struct peers_config *cfg, const struct peer *p)
 {
 	if (!cfg->hosts)
 		return NULL;
@@ -193,8 +182,7 @@ peer_why_str(
 		    v6 ? '6' : '4', v6 ? '4' : '6');
 		break;
 	case PEER_REFUSED:
-		snprintf(
-		    buf, len, "%s: %s", reason, priv_reason(p->req.refused));
+		snprintf(buf, len, "%s: %s", reason, priv_reason(p->req.error));
 		break;
 	default:
 		strlcpy(buf, reason, len);

@@ -11,10 +11,9 @@
  * - addr_owner.c: does a different member own its address or key?
  * - peer_request.c: ask wesher-priv for what is wanted.
  * - handshake.c: trigger a handshake in the new tunnel.
- * - path.c: find a path, where the announced address is none.
+ * - path.c: find a path, where the announced address does not work.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "wesher/peers/peers_int.h"
 
@@ -57,7 +56,7 @@ peers_free(struct peers *ps)
 			p->m->udata = NULL;
 		peer_free(ps, p);
 	}
-	saved_owners_free(ps->saved);
+	free(ps->saved);
 	free(ps);
 }
 
@@ -95,22 +94,22 @@ is_blocked(const struct peer *p)
  * waits for its retry.
  */
 static void
-check_retry(struct peer *p, const struct peer *old)
+update_retry(struct peer *p, const struct peer *old)
 {
 	struct peer_request *r = &p->req;
 
 	if (p->wanted != old->wanted ||
 	    (p->wanted && !tunnel_eq(&old->want, &p->want))) {
 		r->retry_at = NEVER;
-		r->handover = false;
-	} else if (p->wanted && r->retry_at != NEVER && !r->handover) {
+		r->awaits_handover = false;
+	} else if (p->wanted && r->retry_at != NEVER && !r->awaits_handover) {
 		p->why = PEER_REFUSED;
 	}
 }
 
 /* Might a blocked peer get an address or key after this change? */
 static bool
-is_released(const struct peer *old, const struct peer *p)
+has_released_claim(const struct peer *old, const struct peer *p)
 {
 	const struct tunnel *a = &old->want, *b = &p->want;
 
@@ -129,7 +128,8 @@ static bool check_peer(struct peers *ps, struct peer *p, enum peers_news news);
  * removed before p's is set, so p waits if one of them has a request in flight.
  */
 static void
-check_losers(struct peers *ps, struct peer *p, struct peer *const lost[2])
+check_former_owners(
+    struct peers *ps, struct peer *p, struct peer *const lost[2])
 {
 	unsigned i;
 
@@ -140,7 +140,7 @@ check_losers(struct peers *ps, struct peer *p, struct peer *const lost[2])
 		peer_enqueue(ps, lost[i]);
 		if (lost[i]->req.state != REQ_SET)
 			continue;
-		p->req.handover = true;
+		p->req.awaits_handover = true;
 		peer_schedule(
 		    ps, p, &p->req.retry_at, ps->now + HANDOVER_TIMEOUT);
 	}
@@ -173,7 +173,7 @@ check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 	if (p->wanted && p->applied && tunnel_eq(&p->want, &p->have))
 		p->why = PEER_OK;
 	path_update(ps, p, &old, news);
-	check_retry(p, &old);
+	update_retry(p, &old);
 	if (is_blocked(p)) {
 		ps->nblocked++;
 		TAILQ_INSERT_TAIL(&ps->blocked, p, subset);
@@ -181,8 +181,9 @@ check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 	if (p->why != old.why && p->why > PEER_NO_META &&
 	    p->why != PEER_REFUSED)
 		tunnel_report_refusal(ps, p);
-	check_losers(ps, p, lost);
-	return lost[0] != NULL || lost[1] != NULL || is_released(&old, p);
+	check_former_owners(ps, p, lost);
+	return lost[0] != NULL || lost[1] != NULL ||
+	       has_released_claim(&old, p);
 }
 
 /*
@@ -228,7 +229,7 @@ apply_news(struct peers *ps, struct peer *p, enum peers_news news,
 	handshake_news(ps, p, last);
 	if (held && p->hold.state == HOLD_NONE) {
 		hold_down_resumed(ps, p, last);
-		released = true; /* it can lose its address again */
+		released = true; /* its address can be contested again */
 	}
 	peer_enqueue(ps, p);
 	return released;
@@ -353,10 +354,10 @@ peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good)
 static int64_t
 next_deadline(const struct peers *ps, const struct peer *p)
 {
-	int64_t at = earlier(earlier(p->hold.at, p->req.retry_at),
-	    earlier(p->hs.at, p->hs.check_at));
+	int64_t at = earlier(earlier(p->hold.check_at, p->req.retry_at),
+	    earlier(p->hs.step_at, p->hs.go_check_at));
 
-	at = earlier(at, earlier(p->hs.doubt_at, path_deadline(p)));
+	at = earlier(at, earlier(p->hs.path_search_at, path_deadline(p)));
 	return p->tombstone_until > ps->now ? earlier(at, p->tombstone_until)
 					    : at;
 }
@@ -404,7 +405,7 @@ peers_deadline(const struct peers *ps)
 {
 	const int64_t next = earlier(peer_timers_first(&ps->timers),
 	    earlier(earlier(ps->unblock_at, ps->watch.at),
-		earlier(ps->paths.poll_at, ps->paths.hurry_at)));
+		earlier(ps->paths.poll_at, ps->paths.skip_backoff_at)));
 
 	/* With many peers, ticks are rarer and each serves more of them. */
 	if (ps->n > SPREAD_THRESHOLD &&

@@ -1,3 +1,14 @@
+/*
+ * peers/ turns members into WireGuard peers, and finds a path for each tunnel:
+ * direct, through a relay, or over TCP. It tracks which tunnels are wanted and
+ * which wesher-priv has confirmed, and requests the difference. It does no I/O:
+ * the caller passes the time, and requests and datagrams leave through struct
+ * peers_ops.
+ *
+ * Start with peers_new(). peers_update() takes news about a member,
+ * peers_result() and peers_stat() take the answers of wesher-priv, and
+ * peers_tick() runs the timers.
+ */
 #ifndef WESHER_PEERS_PEERS_H
 #define WESHER_PEERS_PEERS_H
 
@@ -12,32 +23,22 @@
 #include "wesher/swim/swim.h"
 
 struct peers;
-struct saved_owner;
-
-/* peers.c */
-
-/*
- * Turns members into WireGuard peers. This module tracks which tunnels are
- * wanted and which wesher-priv has confirmed, and requests the difference. It
- * does no I/O: the caller passes the time, and requests and datagrams leave
- * through callbacks.
- */
 
 /* The longest life of a WireGuard session in s (Reject-After-Time). */
 #define PEER_SESSION_LIFETIME 180
 
 enum peers_addr {
-	PEERS_ADDR_USED, /* a tunnel leads there */
-	PEERS_ADDR_VACANT, /* its tunnel is gone */
-	PEERS_ADDR_FREE /* the same, and `wesher forget` removed the member */
+	PEERS_ADDR_USED, /* a tunnel has this overlay address */
+	PEERS_ADDR_VACANT, /* the tunnel with this address was removed */
+	PEERS_ADDR_FREE /* `wesher forget` has removed its member */
 };
 
-/* The way that a tunnel takes. */
+/* How the packets of a tunnel travel. */
 enum peers_path {
 	PEERS_PATH_DIRECT,
 	PEERS_PATH_LAN, /* direct, in a local network */
 	PEERS_PATH_RELAYED,
-	PEERS_PATH_TCP, /* to a member that relays, in a connection with it */
+	PEERS_PATH_TCP, /* over a TCP connection to a relay */
 	PEERS_PATH_NONE
 };
 
@@ -45,13 +46,13 @@ enum peers_path {
 enum peers_cause {
 	PEERS_CAUSE_NONE,
 	PEERS_CAUSE_NO_RELAY, /* no direct path, and no member relays */
-	PEERS_CAUSE_NO_FAMILY, /* the same, and no address of a common family */
+	PEERS_CAUSE_NO_FAMILY, /* no common address family, and no relay */
 	PEERS_CAUSE_RELAY_REFUSED, /* the relays have no free port */
-	PEERS_CAUSE_RELAY_SILENT, /* nothing passes a relay either */
+	PEERS_CAUSE_RELAY_SILENT, /* no packet passes through a relay */
 	PEERS_CAUSE_NO_UDP, /* no UDP of this host has reached any member */
-	PEERS_CAUSE_NO_HELPER, /* no reachable member passes messages on */
-	PEERS_CAUSE_OLDER_MEMBER, /* it tries only a few times */
-	PEERS_CAUSE_FILTERED, /* it is reachable, but its WireGuard is silent */
+	PEERS_CAUSE_NO_HELPER, /* no member forwards path messages */
+	PEERS_CAUSE_OLDER_MEMBER, /* an older release, which soon gives up */
+	PEERS_CAUSE_FILTERED, /* gossip passes, but WireGuard does not */
 	PEERS_CAUSES
 };
 
@@ -61,9 +62,9 @@ struct peer_candidate {
 	struct ipport at;
 	enum peers_origin {
 		PEERS_ORIGIN_ANNOUNCED,
-		PEERS_ORIGIN_JOINED, /* a join has reached it there */
-		PEERS_ORIGIN_OBSERVED, /* others see it there */
-		PEERS_ORIGIN_LOCAL /* it has that address */
+		PEERS_ORIGIN_JOINED, /* a join reached the member there */
+		PEERS_ORIGIN_OBSERVED, /* others see the member there */
+		PEERS_ORIGIN_LOCAL /* an interface has this address */
 	} origin;
 	enum peers_outcome {
 		PEERS_OUTCOME_UNTRIED,
@@ -86,12 +87,13 @@ struct peers_ops {
 	uint32_t (*stats)(void *arg);
 	/* Trigger a handshake: send one datagram into the tunnel. */
 	void (*trigger)(void *arg, const struct ipaddr *overlay);
-	/* Open this host's router: send one packet from WireGuard's port. */
+	/* Punch a hole into this host's NAT: send one packet from WireGuard's
+	 * port. */
 	void (*punch)(void *arg, const struct ipport *to);
 	/* Send a gossip packet to exactly this address. */
 	void (*send)(
 	    void *arg, const struct ipport *to, const uint8_t *b, size_t len);
-	/* As the functions of nat/tcp_path.h. */
+	/* The TCP fallback: see tcp_path_open() in nat/nat.h. */
 	void (*tcp_open)(
 	    void *arg, const struct member *relay, const struct ipport *at);
 	bool (*tcp_endpoint)(void *arg, const struct member *relay,
@@ -99,8 +101,8 @@ struct peers_ops {
 	void (*tcp_close)(void *arg, const struct member *relay);
 	/* The member's observed endpoint has changed. */
 	void (*roamed)(void *arg, const struct member *m);
-	/* A search for a path has failed: one end may have a new address.
-	 * `first` means that no earlier one has. */
+	/* A search for a path has failed, so one end may have a new address.
+	 * `first` is true for the first failure in a row. */
 	void (*lost)(void *arg, const struct member *m, bool first);
 	/* Announce this host to a member. */
 	void (*announce)(void *arg, struct member *m);
@@ -122,13 +124,13 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
-	bool
-	    has_saved_endpoint; /* they came from the state file, and are direct */
+	/* Those peers were set from saved endpoints, and so are direct. */
+	bool has_saved_endpoint;
 	bool behind_nat; /* no member can reach this host */
-	bool tunnel_only; /* and so it announces its overlay address */
-	bool has_paths; /* it can send gossip into tunnels */
-	bool bound_gossip; /* it takes none from them */
-	bool seen_relay; /* set here: a member has offered to relay */
+	bool tunnel_only; /* this host announces its overlay address */
+	bool has_paths; /* this host can send gossip into tunnels */
+	bool bound_gossip; /* this host accepts no gossip from tunnels */
+	bool seen_relay; /* set by peers/ once a member offers to relay */
 	bool allow_static; /* accept --overlay-addr of others */
 	uint32_t psk_id; /* of --psk-file; 0: none */
 	bool hosts; /* write /etc/hosts */
@@ -139,11 +141,11 @@ struct peers_config {
 
 /* Why a member has no tunnel. */
 enum peer_why {
-	PEER_OK, /* it has a tunnel */
-	PEER_PENDING, /* wesher-priv has not confirmed it yet */
-	PEER_GONE, /* failed or left */
+	PEER_OK, /* the member has a tunnel */
+	PEER_PENDING, /* wesher-priv has not confirmed the tunnel yet */
+	PEER_GONE, /* the member has failed or left */
 	PEER_NO_META, /* it has not announced any metadata yet */
-	PEER_BAD_META, /* not decodable */
+	PEER_BAD_META, /* its metadata cannot be decoded */
 	PEER_BAD_KEY, /* missing, malformed or zero */
 	PEER_SELF_KEY, /* it announces this host's key */
 	PEER_KEY_TAKEN, /* a different member owns its key */
@@ -154,130 +156,34 @@ enum peer_why {
 	PEER_ADDR_TAKEN, /* a different member owns its address */
 	PEER_BAD_ENDPOINT, /* loopback, link-local, multicast ... */
 	PEER_NO_FAMILY, /* this host lacks IPv4 or IPv6 */
-	PEER_NO_NAT_SUPPORT, /* it cannot talk to this host behind NAT */
+	/* This host is behind NAT, which the member does not support. */
+	PEER_NO_NAT_SUPPORT,
 	PEER_REFUSED /* by wesher-priv or the kernel */
 };
 
-/* NULL when out of memory. */
+/* peers.c */
+
+/* Returns NULL when out of memory. */
 struct peers *peers_new(const struct peers_config *cfg);
 void peers_free(struct peers *ps);
-
-/*
- * Load the owners of overlay addresses from an earlier run, before any member
- * is known. Pass their number first, then each owner with the time of its claim
- * (s since 1970). If memory runs out, the owners are ignored.
- */
-void peers_reserve_owners(struct peers *ps, int64_t now, size_t n);
-void peers_restore_owner(
-    struct peers *ps, const struct saved_owner *o, int64_t since);
 
 /* How news about a member arrived. This decides which end initiates. */
 enum peers_news {
 	PEERS_GOSSIP, /* from a third member, or a change of state */
 	PEERS_JOIN_REPLY, /* in the answer to this host's own join */
-	PEERS_JOIN_REQUEST, /* in its join request; its alive follows */
-	PEERS_DIRECT /* from the member: it is ready, or leaves */
+	PEERS_JOIN_REQUEST, /* in the member's own join request */
+	PEERS_DIRECT /* from the member, which is ready or leaves */
 };
-
 /* Call this when a member, not this host, is new or has changed in any way. */
 void peers_update(
     struct peers *ps, int64_t now, struct member *m, enum peers_news news);
-/*
- * Call this when any member joined, changed, failed or left. Go wesher then
- * replaces all its peers and loses their sessions.
- */
-void peers_members_changed(struct peers *ps, int64_t now);
-/*
- * Set whether this host is behind NAT. If it is also an inside member, members
- * without support for NAT get no tunnel.
- */
+/* Set whether this host is behind NAT. With tunnel_only, members without
+ * support for NAT get no tunnel. */
 void peers_set_behind_nat(
     struct peers *ps, int64_t now, bool behind_nat, bool tunnel_only);
-/*
- * Set this host's endpoints, whether a member has seen its WireGuard packets, and
- * what it announces for older members.
- */
-void peers_set_endpoints(struct peers *ps, int64_t now,
-    const struct endpoints *own, bool observed, const struct outer *outer);
-/* This host was suspended, and may have lost its sessions. */
-void peers_woke(struct peers *ps, int64_t now);
-/* A join has reached the member at this address. */
-void peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
-    const struct ipport *at);
-/* The member has answered for the first time. */
-void
-peers_member_answered(struct peers *ps, int64_t now, const struct member *m);
-/* It has not answered a probe in time; it has answered only by a detour. */
-void peers_member_silent(struct peers *ps, int64_t now, const struct member *m);
-void
-peers_member_detoured(struct peers *ps, int64_t now, const struct member *m);
-/* The connection to a member that relays is up, has failed or is lost. */
-void
-peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay);
-/* Handle a path message in the name of `by`, a result of peers_with_key(). */
-void peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
-    const struct member *by, const struct path_message *m);
-/* Send one to such a member: to `at`, or if that is NULL by the best way. */
-void peers_send_path(struct peers *ps, int64_t now, const struct member *to,
-    const struct ipport *at, const struct path_message *m);
-/* Does the member's tunnel work, as far as this host knows? */
-bool peers_connected(const struct member *m);
-/* The member's overlay address if packets go through the tunnel, else NULL. */
-const struct ipaddr *peers_gossip_addr(const struct member *m);
-/* Is the tunnel the only known way to the member, so that streams take it too? */
-bool peers_gossip_detours(const struct member *m);
-/* Move one tunnel to a reachable member from IPv6 to IPv4, if that works. The member
- * then reports the port that this host's router gives WireGuard. */
-void peers_seek_ipv4_observer(struct peers *ps, int64_t now);
-/* Where a join has reached a member that is not behind NAT, if it announces a
- * different address; otherwise ip.len is 0. */
-struct ipport peers_joined_addr(const struct member *m);
-/* The cluster address of a reachable member that its present search uses. */
-void peers_search_addr(const struct member *m, struct ipport *at);
-/* List the member's candidates. Returns their number. */
-unsigned peers_candidates(
-    const struct member *m, struct peer_candidate out[PEERS_CANDIDATES_MAX]);
-/*
- * Get the observed endpoint: the source of the member's WireGuard packets, as
- * the kernel reports it. Returns false if that is unknown.
- */
-bool peers_observed_endpoint(
-    struct peers *ps, int64_t now, const struct member *m, struct ipport *end);
-/* The member whose tunnel has that overlay address, or NULL. */
-const struct member *
-peers_with_addr(const struct peers *ps, const struct ipaddr *a);
-/* Does a member own that overlay address, whether or not it has its tunnel yet? */
-bool peers_want_addr(const struct peers *ps, const struct ipaddr *a);
-/* Do the member's metadata have the digest of an offer? */
-bool peers_offers(const struct member *m);
-/* A member's tunnel, as wesher-priv has confirmed it. */
-struct peers_tunnel {
-	bool is_set; /* if not, the rest is zeros */
-	uint8_t key[WG_KEY_LEN];
-	struct ipaddr addr;
-	uint64_t rx; /* as last read */
-};
-struct peers_tunnel peers_tunnel(const struct member *m);
-/*
- * Visit the overlay address of each tunnel, except those that `wesher forget` is
- * removing. is_announced means that a living member announces it, and owns it.
- */
-void peers_each_tunnel(const struct peers *ps,
-    void (*visit)(void *arg, const char *name, const struct ipaddr *addr,
-	bool is_announced),
-    void *arg);
-/* Request the counters, unless that was done a moment ago. */
-void peers_read_counters(struct peers *ps, int64_t now);
 /* This host's overlay address has changed. */
 void
 peers_set_self_addr(struct peers *ps, int64_t now, const struct ipaddr *self);
-/*
- * This host's underlay address has changed, or may have (!surely). Send into
- * each tunnel, so that the other ends learn the address by WireGuard's roaming,
- * which is faster than gossip. A peer that does not answer is removed and added
- * again.
- */
-void peers_self_moved(struct peers *ps, int64_t now, bool surely);
 /* Validate all members again, for example after this host gained IPv6. */
 void peers_recheck(struct peers *ps, int64_t now);
 /* This host's WireGuard key has changed. */
@@ -285,25 +191,24 @@ void peers_set_self_key(
     struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
 /* Repeat refused requests at once, since wesher-priv may accept them now. */
 void peers_retry(struct peers *ps, int64_t now);
-/* The key that m has at present has lost its admission: do not hold its tunnel down when
- * m is forgotten or announces a different key. */
-void peers_skip_hold_down(const struct member *m);
-/* Request m's tunnel again, since wesher-priv may have removed it. */
-void peers_set_again(struct peers *ps, int64_t now, const struct member *m);
-/* The same without any effect on a working tunnel: m's signatures or its claim to its
- * name have changed. */
-void peers_resend(struct peers *ps, int64_t now, const struct member *m);
 /* m is about to be freed. for_good is true if `wesher forget` removed it. */
 void
 peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good);
-
-/* Answers of wesher-priv. */
-void peers_result(struct peers *ps, int64_t now, const struct priv_result *r);
-void peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s);
-
 void peers_tick(struct peers *ps, int64_t now);
 int64_t peers_deadline(const struct peers *ps);
 
+/* peer_request.c */
+
+/* Request the counters, unless that was done a moment ago. */
+void peers_read_counters(struct peers *ps, int64_t now);
+/* Request m's tunnel again, since wesher-priv may have removed it. */
+void peers_set_again(struct peers *ps, int64_t now, const struct member *m);
+/* Repeat the request for m's tunnel without disturbing it, because m's
+ * signatures or its claim to its name have changed. */
+void peers_resend(struct peers *ps, int64_t now, const struct member *m);
+/* Answers of wesher-priv. */
+void peers_result(struct peers *ps, int64_t now, const struct priv_result *r);
+void peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s);
 /* No request is queued or unanswered. */
 bool peers_settled(const struct peers *ps);
 /*
@@ -313,20 +218,59 @@ bool peers_settled(const struct peers *ps);
 void peers_mark_requests(struct peers *ps);
 bool peers_marked_answered(const struct peers *ps);
 
+/* peer_info.c */
+
+/* Does the member's tunnel work, as far as this host knows? */
+bool peers_connected(const struct member *m);
+/* The member's overlay address if gossip should use the tunnel, else NULL. */
+const struct ipaddr *peers_gossip_addr(const struct member *m);
+/* Is the tunnel the only known route to the member? Then TCP streams use the
+ * tunnel too. */
+bool peers_gossip_detours(const struct member *m);
+/* Returns the address at which a join reached a publicly reachable member.
+ * ip.len is 0 unless it differs from the announced address. */
+struct ipport peers_joined_addr(const struct member *m);
 /*
- * Start or stop reporting tunnels that come up or grow stale. Meanwhile the
- * counters are read every 5 s.
+ * Get the observed endpoint: the source of the member's WireGuard packets, as
+ * the kernel reports it. Returns false if that is unknown.
  */
-void peers_watch_tunnels(struct peers *ps, int64_t now, bool on);
+bool peers_observed_endpoint(
+    struct peers *ps, int64_t now, const struct member *m, struct ipport *end);
+/* The member whose tunnel has that overlay address, or NULL. */
+const struct member *
+peers_with_addr(const struct peers *ps, const struct ipaddr *a);
+/* Does a member own that overlay address, whether or not it has its tunnel
+ * yet? */
+bool peers_want_addr(const struct peers *ps, const struct ipaddr *a);
+/* Does the member announce an offer of subnet routes or devices? */
+bool peers_offers(const struct member *m);
+
+/* A member's tunnel, as wesher-priv has confirmed it. */
+struct peers_tunnel {
+	bool is_set; /* if false, the other fields are zero */
+	uint8_t key[WG_KEY_LEN];
+	struct ipaddr addr;
+	uint64_t rx; /* bytes received, at the last reading */
+};
+struct peers_tunnel peers_tunnel(const struct member *m);
+/*
+ * Visit the overlay address of each tunnel, except those that `wesher forget`
+ * is removing. is_announced means that an online member announces and owns the
+ * address.
+ */
+void peers_each_tunnel(const struct peers *ps,
+    void (*visit)(void *arg, const char *name, const struct ipaddr *addr,
+	bool is_announced),
+    void *arg);
 
 /* What status, metrics and the state file show of a member's tunnel. */
 struct peer_view {
 	enum peer_why why;
 	char detail[160]; /* why in words, "" for PEER_OK */
-	/* Why a member with a tunnel has no line in /etc/hosts; else NULL. */
+	/* Why the member gets no /etc/hosts entry; NULL if it gets one. */
 	const char *no_hosts_line;
-	bool kept; /* it failed or left, but its tunnel is held down */
-	bool connected; /* kept, and something was received from it */
+	bool kept; /* failed or left, but the tunnel is still there */
+	bool connected; /* held down, and the tunnel receives packets */
 	bool decoded; /* meta is valid */
 	struct meta meta;
 	/*
@@ -340,39 +284,125 @@ struct peer_view {
 	bool has_stat; /* the following counters are valid */
 	int64_t handshake; /* s since 1970; 0: none */
 	uint64_t rx, tx;
-	bool has_psk; /* in the kernel */
+	bool has_psk; /* the kernel has a preshared key for the peer */
 };
-/* The living member with this WireGuard key, or NULL. */
+/* The online member with this WireGuard key, or NULL. */
 const struct member *
 peers_with_key(const struct peers *ps, const uint8_t key[WG_KEY_LEN]);
-/* An older relay forwards the tunnel to `to` at this port. 0 is a refusal. */
-void peers_relay_answered(struct peers *ps, int64_t now,
-    const struct member *by, const struct member *to, uint16_t port);
 /* Why a member's path is PEERS_PATH_NONE. This visits all peers. */
 enum peers_cause peers_cause(const struct peers *ps, const struct member *m);
+/* Does this online member announce this host's WireGuard key? */
+bool peers_has_self_key(const struct member *m);
+void
+peers_view(const struct peers *ps, const struct member *m, struct peer_view *v);
+
+/* The numbers of online Go members, by the dialect of their metadata. */
+struct peers_dialects {
+	unsigned v03, v02;
+};
+void peers_dialects(const struct peers *ps, struct peers_dialects *d);
+
+/* outage.c */
+
 /* A cause as a word for scripts, as a sentence, and what would help. */
 struct peers_advice {
 	const char *cause, *why, *help;
 };
 const struct peers_advice *peers_advice(enum peers_cause cause);
+
 struct peers_outage {
-	int64_t age; /* s */
+	int64_t age; /* seconds without a tunnel */
 	struct peers_advice advice;
 	char detail[160]; /* advice.why may point here */
 };
-/* Is the member alive, and has it had no tunnel for a minute? Then fill o. */
+/* Returns true and fills o if the member is online, but has had no tunnel for a
+ * minute. */
 bool peers_outage(const struct peers *ps, int64_t now, const struct member *m,
     struct peers_outage *o);
-/* Does a living member announce this host's WireGuard key? */
-bool peers_has_self_key(const struct member *m);
-void
-peers_view(const struct peers *ps, const struct member *m, struct peer_view *v);
 
-/* The numbers of living Go members, by the dialect of their metadata. */
-struct peers_dialects {
-	unsigned v03, v02;
-};
-void peers_dialects(const struct peers *ps, struct peers_dialects *d);
+/* tunnel_events.c */
+
+/*
+ * Start or stop reporting tunnels that come up or grow stale. Meanwhile the
+ * counters are read every 5 s.
+ */
+void peers_watch_tunnels(struct peers *ps, int64_t now, bool on);
+
+/* handshake.c */
+
+/*
+ * Call this when any member joined, changed, failed or left. Go wesher then
+ * replaces all its peers and loses their sessions.
+ */
+void peers_members_changed(struct peers *ps, int64_t now);
+/*
+ * This host's underlay address has changed, or may have (!surely). Send into
+ * each tunnel, so that the other ends learn the address by WireGuard's roaming,
+ * which is faster than gossip. A peer that does not answer is removed and added
+ * again.
+ */
+void peers_self_moved(struct peers *ps, int64_t now, bool surely);
+
+/* hold_down.c */
+
+/* m's current key has lost its admission: do not hold its tunnel down when m is
+ * forgotten or announces a different key. */
+void peers_skip_hold_down(const struct member *m);
+
+/* path_events.c */
+
+/*
+ * Set this host's endpoints. `observed` is true if a member has seen its
+ * WireGuard packets. `outer` is the endpoint that it announces for older
+ * members.
+ */
+void peers_set_endpoints(struct peers *ps, int64_t now,
+    const struct endpoints *own, bool observed, const struct outer *outer);
+/* This host was suspended, and may have lost its sessions. */
+void peers_woke(struct peers *ps, int64_t now);
+/* A join has reached the member at this address. */
+void peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
+    const struct ipport *at);
+/* The member has answered for the first time. */
+void
+peers_member_answered(struct peers *ps, int64_t now, const struct member *m);
+/* The member has not answered a probe in time; it has answered only an indirect
+ * probe. */
+void peers_member_silent(struct peers *ps, int64_t now, const struct member *m);
+void
+peers_member_detoured(struct peers *ps, int64_t now, const struct member *m);
+/* The TCP connection to a relay is up, has failed or is lost. */
+void
+peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay);
+/* Try to move one tunnel to a publicly reachable member from IPv6 to IPv4. That
+ * member then reports the port to which this host's NAT maps WireGuard. */
+void peers_seek_ipv4_observer(struct peers *ps, int64_t now);
+
+/* path_signal.c */
+
+/* Handle a path message in the name of `by`, a result of peers_with_key(). */
+void peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
+    const struct member *by, const struct path_message *m);
+/* Send a path message to `at`, or by the best route to the member if `at` is
+ * NULL. `to` is a result of peers_with_key(). */
+void peers_send_path(struct peers *ps, int64_t now, const struct member *to,
+    const struct ipport *at, const struct path_message *m);
+/* Get the gossip address that the current search for a path uses for a publicly
+ * reachable member. */
+void peers_search_addr(const struct member *m, struct ipport *at);
+
+/* path_relay.c */
+
+/* A relay of an older release has answered: it forwards the tunnel to `to` at
+ * this port. Port 0 is a refusal. */
+void peers_relay_answered(struct peers *ps, int64_t now,
+    const struct member *by, const struct member *to, uint16_t port);
+
+/* path_candidates.c */
+
+/* List the member's candidates. Returns their number. */
+unsigned peers_candidates(
+    const struct member *m, struct peer_candidate out[PEERS_CANDIDATES_MAX]);
 
 /* addr_owner.c */
 
@@ -386,7 +416,7 @@ void peers_dialects(const struct peers *ps, struct peers_dialects *d);
 struct addr_claim {
 	const char *name; /* need not be terminated */
 	size_t namelen;
-	bool movable; /* it has the extension and no static address */
+	bool movable; /* false for Go wesher and for a static address */
 	int64_t since; /* s since 1970, from an earlier run; 0: unknown */
 };
 
@@ -402,12 +432,20 @@ bool addr_claim_wins(const struct addr_claim *a, const struct addr_claim *b);
  * name owned which address with which key, and since when. Only a keyed hash
  * and the time are kept of each.
  */
-
 struct saved_owner {
 	const char *name;
 	size_t namelen; /* at most NAME_MAX_LEN */
 	const uint8_t *key; /* WG_KEY_LEN bytes */
 	const struct ipaddr *addr;
 };
+
+/*
+ * Load the owners of overlay addresses from an earlier run, before any member
+ * is known. Pass their number first, then each owner with the time of its claim
+ * (s since 1970). If memory runs out, the owners are ignored.
+ */
+void peers_reserve_owners(struct peers *ps, int64_t now, size_t n);
+void peers_restore_owner(
+    struct peers *ps, const struct saved_owner *o, int64_t since);
 
 #endif

@@ -1,6 +1,13 @@
+/*
+ * The private types and functions of peers/. Each source file has a section,
+ * with its part of a peer's state. struct peer and struct peers, which join
+ * these parts, are at the end. Times are in microseconds of the caller's clock,
+ * unless a comment says otherwise.
+ */
 #ifndef WESHER_PEERS_PEERS_INT_H
 #define WESHER_PEERS_PEERS_INT_H
 
+#include <sys/param.h>
 #include <sys/queue.h>
 #include <sys/tree.h>
 
@@ -11,16 +18,61 @@
 struct peer;
 struct saved_owners;
 
+/* peer_validate.c */
+
+/* A WireGuard peer, as it is wanted or as the kernel has it. */
+struct tunnel {
+	uint8_t key[WG_KEY_LEN];
+	struct ipport endpoint; /* as announced; none behind NAT */
+	struct ipaddr addr; /* the overlay address, the only allowed IP */
+	uint8_t attempt;
+	uint16_t link_id; /* random id of the member's interface, or 0 */
+	uint32_t punch_at; /* s since 1970: when an older member punches */
+	bool behind_nat; /* the member is not publicly reachable */
+	bool bound_gossip; /* the member accepts no gossip from tunnels */
+	bool supports_paths; /* both ends understand path messages */
+	/* The member is a relay; also for TCP clients. */
+	bool relays, accepts_tcp;
+	bool has_offer; /* the member offers subnet routes or devices */
+	bool shares_psk; /* both ends have the same --psk-file */
+	bool is_go; /* the member runs Go wesher */
+	bool is_static; /* addr is from --overlay-addr, not from the name */
+};
+
+/* Are both tunnels the same for wesher-priv and WireGuard? */
+bool tunnel_eq(const struct tunnel *a, const struct tunnel *b);
+
+/* Has the member created its interface again, and so lost the session? */
+bool tunnel_lost_session(const struct tunnel *want, const struct tunnel *have);
+
+/*
+ * Validate what a member announces, apart from conflicts with other peers.
+ * Returns PEER_PENDING if it may have a tunnel, and sets *want then. *want is
+ * also set if only its endpoint is bad or it claims this host's address.
+ */
+enum peer_why peer_validate(const struct peers_config *cfg,
+    const struct member *m, struct tunnel *want);
+
+/* Returns why the peer gets no /etc/hosts entry, or NULL if it gets one. */
+const char *
+peer_hosts_entry_error(const struct peers_config *cfg, const struct peer *p);
+
+/* Describe p->why for the status and the log. */
+void peer_why_str(
+    const struct peers *ps, const struct peer *p, char *buf, size_t len);
+
 /* addr_owner.c */
 
 /* A peer's claim to the address and key of its wanted tunnel. */
 struct addr_owner {
 	bool owns_addr, owns_key;
-	bool claims; /* it announces an address that it may have */
-	bool owned_before; /* in an earlier run, or before it failed */
+	bool claims; /* the member announces a valid address */
+	/* P owned the address in an earlier run, or before its member
+	 * failed. */
+	bool owned_before;
 	int64_t claimed_at; /* us: when the claim arrived */
-	int64_t since; /* the same in s since 1970, or as saved; 0: unknown */
-	int64_t owned_at; /* us: when it became the owner */
+	int64_t since; /* claimed_at in s since 1970, or as saved; 0: unknown */
+	int64_t owned_at; /* us: when p became the owner */
 };
 
 /*
@@ -39,52 +91,8 @@ void addr_owner_claim(struct peers *ps, struct peer *p, const struct peer *old,
 enum peer_why addr_owner_decide(
     struct peers *ps, struct peer *p, enum peer_why why, struct peer *lost[2]);
 
-/* handshake.c */
-
-struct handshake {
-	int64_t at; /* the next step; NEVER: none is planned */
-	int64_t stats_at; /* equals `at` while the step waits for counters */
-	int64_t sent_at; /* when the last trigger was sent */
-	int64_t doubt_at; /* without a handshake, path.c takes over then */
-	int64_t fresh_at; /* older counters lack this tunnel */
-	uint64_t rx; /* bytes received before that trigger */
-	enum peers_news news; /* how the latest news arrived */
-	uint16_t sent; /* attempts for this handshake */
-	bool retrigger; /* trigger once, even after a handshake */
-	bool passive; /* the other end is to initiate */
-	bool announced; /* the other end was sent an alive, or a join */
-	bool takes_over; /* this passive end is about to initiate */
-
-	/*
-	 * The steps after this host or the member has moved: send a trigger,
-	 * read the counters and send a second one, then expect an answer.
-	 */
-	enum { MOVED_NONE, MOVED_SEND, MOVED_COUNT, MOVED_LISTEN } moved : 8;
-	bool awaits_keepalive; /* the move is uncertain: wait longer */
-
-	/* handshake.c checks whether Go wesher has dropped the session. */
-	bool checking; /* a trigger was sent */
-	int64_t check_at; /* the next check; NEVER: none is planned */
-	int64_t check_due; /* the check needs counters newer than this */
-	int64_t check_until;
-};
-
-/* Decide which end initiates, after news about the member. */
-void handshake_news(struct peers *ps, struct peer *p, enum peers_news news);
-/*
- * The kernel has set p's tunnel. fresh means that it has no session, moved that
- * its endpoint has changed.
- */
-void
-handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved);
-/* The session is about to end: choose the passive end for the next one. */
-void handshake_restart(struct peer *p, enum peers_news news);
-/* The session may be dead: reset the peer if a trigger gets no answer. */
-void handshake_verify(struct peers *ps, struct peer *p);
-void handshake_cancel(struct peer *p);
-/* wesher-priv has sent all counters: run the steps that waited for them. */
-void handshake_stats_done(struct peers *ps);
-void handshake_tick(struct peers *ps, struct peer *p);
+/* The number of saved owners that no member has claimed yet. */
+size_t saved_owners_left(const struct saved_owners *so);
 
 /* hold_down.c */
 
@@ -92,14 +100,14 @@ void handshake_tick(struct peers *ps, struct peer *p);
 struct hold_down {
 	enum { HOLD_NONE, HOLD_ACTIVE, HOLD_EXPIRED } state : 8;
 	enum peers_news news : 8; /* how the latest ignored news arrived */
-	bool own_leave; /* the member itself announced that it leaves */
-	bool left; /* it left; else it failed */
+	bool announced_leave; /* the member itself announced its leave */
+	bool left; /* the member left; false: it failed */
 	bool has_rx; /* rx is valid */
 	bool rx_rose; /* bytes were received during the hold-down */
 	int64_t since; /* us: the start of the hold-down */
-	int64_t rose_at; /* us: when received bytes last rose */
-	int64_t at; /* the next check; NEVER: none */
-	int64_t due; /* the check needs counters newer than this */
+	int64_t rx_rose_at; /* us: when received bytes last rose */
+	int64_t check_at; /* the next check; NEVER: none */
+	int64_t counters_due; /* the check needs counters newer than this */
 	uint64_t rx;
 };
 
@@ -120,425 +128,6 @@ bool hold_down_tick(struct peers *ps, struct peer *p);
 /* The member is alive, and its tunnel is no longer held. */
 void hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news);
 
-/* path_candidates.c */
-
-struct path_candidate {
-	struct ipport at;
-	uint16_t tag; /* its echoes have this number; never 0 */
-	enum peers_origin origin : 8;
-	enum peers_outcome outcome : 8;
-	uint8_t rank; /* the lowest is tried first */
-	uint8_t failures; /* trials in a row without an answer */
-	bool selected; /* the present state is going to try it */
-};
-
-/* The endpoints at which a member may be reached. */
-struct path_candidates {
-	struct ipport contact; /* where a join has reached its gossip port */
-	struct endpoints told; /* in the member's name */
-	bool told_by_tunnel; /* and so surely by the member itself */
-	/* Counted for a working IPv6 tunnel, since the last success. */
-	uint8_t ipv4_trials;
-	struct ipport chosen; /* the one to switch to */
-	uint16_t last_tag;
-	unsigned n;
-	struct path_candidate c[PEERS_CANDIDATES_MAX];
-};
-
-enum path_selection {
-	SELECT_OPEN, /* those that may answer without punching */
-	SELECT_ALL,
-	SELECT_BEST
-};
-
-/* Build the list again from its sources. */
-void path_candidates_update(struct peers *ps, struct peer *p);
-void
-path_candidates_select(struct peers *ps, struct peer *p, enum path_selection s);
-/* Take the next selected candidate for a trial, or return NULL. */
-const struct path_candidate *path_candidates_next(struct path_candidates *all);
-/* Count a trial of this endpoint. Returns its tag, or 0. */
-uint16_t
-path_candidates_try(struct path_candidates *all, const struct ipport *at);
-/* The candidate with that tag or endpoint, or NULL. */
-struct path_candidate *
-path_candidates_by_tag(struct path_candidates *all, uint16_t tag);
-/* Take a public IPv4 endpoint for which a working tunnel may be interrupted, or
- * return NULL. */
-const struct path_candidate *
-path_candidates_next_ipv4(struct path_candidates *all);
-/* Is there one at this address, with any port? */
-bool path_candidates_have(
-    const struct path_candidates *all, const struct ipaddr *ip);
-/* The tunnel works at this endpoint; wesher-priv does not allow it. */
-void
-path_candidates_worked(struct path_candidates *all, const struct ipport *at);
-void
-path_candidates_refused(struct path_candidates *all, const struct ipport *at);
-/* This host is in a different network: earlier failures say nothing. */
-void path_candidates_forgive(struct path_candidates *all);
-/* Has the member answered at an address, so that it is no victim's? */
-bool path_candidates_may_dial(const struct peer *p);
-/* Is the member seen at one of this host's outer addresses? */
-bool path_candidates_share_router(const struct peers *ps, const struct peer *p);
-/* List the addresses at which a reachable member may take streams and messages.
- * Returns their number. */
-unsigned path_candidates_turns(
-    const struct peer *p, struct ipaddr ip[PEERS_CANDIDATES_MAX]);
-/* Is it an address of the member in a local network of this host? */
-bool path_candidates_is_local(
-    const struct peers *ps, const struct peer *p, const struct ipaddr *ip);
-
-/* path_punch.c */
-
-/* When both ends open their routers to each other. */
-struct path_punch {
-	int64_t at; /* this end offers no earlier */
-	unsigned rounds; /* that have failed since the last change */
-	bool second; /* the next turn follows one of the other end */
-	bool answered; /* the member has answered an offer of this search */
-	bool takes_part; /* it has in this search or in the last */
-	bool ever_answered;
-	bool repeated; /* the candidates are being tried for the second time */
-	unsigned offers; /* sent in this state */
-	unsigned helper; /* counts through the members that can forward */
-	int64_t delay; /* from the start of PATH_SYNCING to the punch */
-	bool awaits_sync; /* this end has answered the offer with this nonce */
-	uint32_t offered;
-	int64_t prompted_until; /* limits what the member makes this end send */
-
-	/* Without messages, the ends agree on a time by their clocks. */
-	int64_t agreed_at; /* NEVER: none */
-	uint32_t announced; /* the later time of both items 7, as last seen */
-	int64_t agreed_until; /* limits what changing metadata causes */
-	unsigned agreed_left; /* further such times */
-};
-
-/* The steps of PATH_OFFERING and PATH_SYNCING. */
-int64_t path_punch_offer(struct peers *ps, struct peer *p);
-int64_t path_punch_sync(struct peers *ps, struct peer *p);
-/* Handle an offer, an answer or a sync that came from this address. */
-void path_punch_recv(struct peers *ps, struct peer *p,
-    const struct ipport *from, const struct path_message *m);
-/* Open this host's router to the selected candidates. */
-void path_punch_all(struct peers *ps, struct peer *p);
-/* The circumstances have changed: punching may work at once. */
-void path_punch_reset(struct peers *ps, struct peer *p);
-/* Leave the first turn to the other end. */
-void path_punch_yield(struct peers *ps, struct peer *p);
-/* This turn is over: plan the next, later each time. */
-void path_punch_postpone(struct peers *ps, struct peer *p);
-/* The metadata of one end may have a new time to punch. */
-void path_punch_update(struct peers *ps, struct peer *p);
-void path_punch_tick(struct peers *ps, struct peer *p);
-
-/* path_relay.c */
-
-struct relay_port {
-	uint8_t key[WG_KEY_LEN]; /* of the relay */
-	struct ipport at; /* the endpoint there; ip.len 0: none */
-};
-
-/* The relay of one tunnel. */
-struct path_relay {
-	uint8_t asked[WG_KEY_LEN]; /* the relay that is being asked */
-	unsigned rank; /* so many have failed in this search */
-	int64_t rtt; /* to the relay that has answered */
-	struct relay_port port; /* the last that a relay gave */
-	/* The one before it, whose answer may be late, and that of the last notice.
-	 * They count once packets come from there. */
-	struct relay_port former, noticed;
-	int64_t renew_at; /* NEVER: the tunnel is not relayed */
-	bool refused; /* the last answer was a refusal */
-};
-
-/* The steps of PATH_REQUESTING, PATH_RELAYING and PATH_PAUSING. */
-int64_t path_relay_request(struct peers *ps, struct peer *p);
-int64_t path_relay_dial(struct peers *ps, struct peer *p);
-int64_t path_relay_pause(struct peers *ps, struct peer *p);
-/* The relay has announced itself, as at its start: it may have lost its ports. */
-void path_relay_restarted(struct peers *ps, const struct peer *relay);
-/* Handle a message of a relay. */
-void path_relay_recv(struct peers *ps, const struct peer *relay,
-    const struct ipport *from, const struct path_message *m);
-/* Is this endpoint of p's tunnel a port of a relay? */
-bool
-path_relay_is_at(struct peers *ps, struct peer *p, const struct ipport *at);
-/* The member that relays p's tunnel, or NULL. */
-const struct peer *path_relay_of(const struct peers *ps, const struct peer *p);
-/* Is there a relay to ask for p's tunnel? */
-bool path_relay_exists(const struct peers *ps, const struct peer *p);
-void path_relay_tick(struct peers *ps, struct peer *p);
-
-/* path_signal.c */
-
-/* Do both ends take gossip through the tunnel, and so can exchange echoes? */
-bool path_signal_echoes(const struct peers *ps, const struct peer *p);
-/* Send something into the tunnel that the other end answers. */
-void path_signal_echo(struct peers *ps, struct peer *p, uint16_t tag);
-/* The gossip address at which packets reach the member outside its tunnel. */
-void path_signal_addr(const struct peer *p, struct ipport *at);
-/* All such addresses, from i = 0 on. Returns false after the last. */
-bool path_signal_nth_addr(const struct peer *p, unsigned i, struct ipport *at);
-/* Begin a message to p's member, with the nonce of p's search. */
-void path_signal_fill(const struct peers *ps, const struct peer *p,
-    enum path_kind kind, struct path_message *m);
-/* Send a message to an address, unless too many were sent. */
-void path_signal_send_at(
-    struct peers *ps, const struct ipport *at, const struct path_message *m);
-/* Send it to a member: through its tunnel if that works, else to its address. */
-void path_signal_send(
-    struct peers *ps, const struct peer *to, const struct path_message *m);
-/* Send it by a member that forwards it. Returns false if there is none. */
-bool path_signal_by_helper(
-    struct peers *ps, const struct peer *to, const struct path_message *m);
-/* Can this host send to that member, which others can reach? */
-bool path_signal_reaches(const struct peer *p);
-/* The time since this host sent what m answers. */
-int64_t path_signal_rtt(const struct peers *ps, const struct path_message *m);
-
-/* path_watch.c */
-
-/* What the counters of one tunnel have shown. */
-struct path_watch {
-	bool counted; /* rx and tx are valid */
-	uint64_t rx, tx;
-	int64_t since; /* counters that were requested earlier do not count */
-	int64_t heard_at; /* when received bytes last rose */
-	unsigned flowing; /* readings in a row with received traffic */
-	bool located; /* the endpoint was read since the tunnel came up */
-	bool unanswered; /* traffic was sent since heard_at */
-	struct ipport reported; /* the member was told that it is seen here */
-};
-
-/* The tunnel has no session and no counters. */
-void path_watch_reset(struct peers *ps, struct peer *p);
-/* What was received until now proves nothing. */
-void path_watch_doubt(struct peers *ps, struct peer *p);
-/* The tunnel works: find out by which way. */
-void path_watch_up(struct peers *ps, struct peer *p);
-/* The way has changed. */
-void path_watch_route(struct peers *ps, struct peer *p, enum peers_path route);
-/* Read the counters in a moment. */
-void path_watch_soon(struct peers *ps);
-void path_watch_tick(struct peers *ps);
-/* wesher-priv has sent all counters. */
-void path_watch_stats_done(struct peers *ps);
-
-/* path.c */
-
-/* wesher-priv of the member needs this long to set this host's peer. */
-#define GREETING_DELAY (15 * US_PER_MS)
-/* The time that both hosts may need beside the round trips. */
-#define ANSWER_SLACK (100 * US_PER_MS)
-
-/* The states of a path. The table in path_steps.c has their order. */
-enum path_state {
-	PATH_OFF, /* both ends use their announced addresses: handshake.c */
-	PATH_UP,
-	PATH_CHECKING, /* does the tunnel still work? */
-	PATH_WAITING, /* for the next search, or for the other end's */
-	PATH_GREETING, /* the member has to know this host */
-	PATH_DIALING, /* the candidates that need no punching */
-	PATH_REQUESTING, /* a port at a relay */
-	PATH_RELAYING, /* the tunnel is tried at that port */
-	PATH_OFFERING, /* both ends exchange their endpoints */
-	PATH_SYNCING, /* until the moment at which both punch */
-	PATH_PUNCHING, /* all candidates */
-	PATH_CONNECTING, /* by TCP */
-	PATH_FAILED, /* the search has found nothing, or nothing better */
-	PATH_SETTLING, /* a better path has answered */
-	PATH_PAUSING, /* the relay, whose packets would undo the switch */
-	PATH_SWITCHING,
-	PATH_STATES
-};
-
-/* How the tunnel to one member finds its way. */
-struct path {
-	enum path_state state, logged;
-	unsigned steps; /* made in this state */
-	int64_t at; /* the next step; NEVER: none */
-	bool reads; /* that step needs counters from then */
-	int64_t due; /* the time of a step that waits for them */
-
-	enum peers_path route; /* the way that works */
-	struct ipport home; /* its endpoint, or that of the last one */
-	int64_t lost_at; /* since when the route is PEERS_PATH_NONE */
-	int64_t route_at; /* when the route or its endpoint last changed */
-	int64_t warned_at; /* when an outage was last logged */
-	int64_t rtt; /* of the last answer; 0: unknown */
-	bool stale; /* the other end has probably lost the session */
-	bool echoed; /* an echo was answered: no firewall drops them */
-	bool replied; /* one was, since the last loss */
-	bool needs_ping_reply; /* only a reply to an echo ends this search */
-	bool confirmed; /* the better path has answered again */
-	bool
-	    waits_for_keepalive; /* this check waits for WireGuard's keepalive */
-
-	struct ipport endpoint; /* as requested last; ip.len 0: none */
-	bool leftover; /* the kernel still has an earlier one */
-	uint16_t tag; /* of the candidate that it is, or 0 */
-	bool pointing; /* wesher-priv has not yet set it */
-	bool resets; /* the next request also ends the session */
-	int64_t pause; /* from then to the next step; 0: it gets no echo */
-
-	int64_t search_at; /* the next search while no way works */
-	unsigned searches; /* that have failed in a row */
-	unsigned yields; /* to the other end, since the last search */
-	uint32_t nonce; /* answers to this search repeat it */
-
-	struct path_candidates candidates;
-	struct path_relay relay;
-	struct path_punch punch;
-	struct path_watch watch;
-};
-
-/* What all paths share. */
-struct paths {
-	struct endpoints own;
-	struct outer outer; /* item 7 of this host's metadata */
-	bool observed; /* a member has seen this host's WireGuard packets */
-	int64_t poll_at; /* the next reading of the counters; NEVER: none */
-	int64_t hurry_at; /* when waiting paths search again; NEVER: none */
-	int64_t hurried_at;
-	struct bucket messages;
-	struct bucket replies; /* what the messages of others cause */
-};
-
-void paths_init(struct paths *all);
-void paths_tick(struct peers *ps);
-
-/* Is p's endpoint chosen here? */
-static inline bool
-path_is_on(const struct path *t)
-{
-	return t != NULL && t->state != PATH_OFF;
-}
-
-/* Is it open whether, or by which way, the tunnel works? */
-static inline bool
-path_is_searching(const struct path *t)
-{
-	return t->state == PATH_CHECKING ||
-	       (t->route == PEERS_PATH_NONE && t->state != PATH_UP);
-}
-
-static inline bool
-path_is_direct(const struct path *t)
-{
-	return t->route == PEERS_PATH_DIRECT || t->route == PEERS_PATH_LAN;
-}
-
-/* Does the tunnel need a path, even if it works at the announced address? */
-bool path_is_needed(const struct peers *ps, const struct peer *p);
-/* Does the tunnel work, but not at the address that the member announces? */
-bool path_is_detour(const struct peer *p);
-/* Does the tunnel work, and search for a better path from time to time? */
-bool path_seeks_better(const struct peer *p);
-/* Return p's path, which may be off, or NULL when out of memory. */
-struct path *path_of(struct peer *p);
-/* Choose p's endpoint here from now on. Returns false when out of memory. */
-bool path_start(struct peers *ps, struct peer *p, bool goes_first);
-/* Leave p's endpoint to handshake.c. */
-void path_stop(struct peer *p);
-/* What is wanted for p may have changed. */
-void path_update(struct peers *ps, struct peer *p, const struct peer *old,
-    enum peers_news news);
-/* The session is gone: begin again. */
-void path_restart(struct peers *ps, struct peer *p, bool goes_first);
-/* As peers_self_moved(), for one tunnel. */
-void path_self_moved(struct peers *ps, struct peer *p, bool surely);
-/* wesher-priv has set p's tunnel. fresh means that it has no session. */
-void path_applied(struct peers *ps, struct peer *p, bool fresh);
-/* wesher-priv has refused the request. Returns true if the path is to blame. */
-bool path_refused(struct peers *ps, struct peer *p, int error);
-void path_tick(struct peers *ps, struct peer *p);
-int64_t path_deadline(const struct peer *p);
-/* Does p's tunnel have to keep a router's mapping? */
-bool path_keeps_alive(const struct peers *ps, const struct peer *p);
-
-/* The following are for the other files of paths. */
-void path_enter(struct peers *ps, struct peer *p, enum path_state state);
-/* Make the step that is due, and all that follow without a wait. */
-void path_run_steps(struct peers *ps, struct peer *p);
-/* Plan the next step. */
-void path_schedule(struct peers *ps, struct peer *p, int64_t wait);
-/* The tunnel works. */
-void path_up(struct peers *ps, struct peer *p);
-/* Bytes have come through the tunnel during a search. */
-void path_heard(struct peers *ps, struct peer *p);
-/* A better endpoint than that of the working tunnel is known. */
-void path_switch(struct peers *ps, struct peer *p, const struct ipport *to);
-/* The tunnel may be broken: check it if it is up. */
-void path_doubt(struct peers *ps, struct peer *p);
-/*
- * A probe was lost in state `was`, or a message came that anybody can forge. If that
- * began a check, the check must not take a firewall in the overlay for a broken tunnel.
- */
-void path_mistrust(struct peer *p, enum path_state was);
-/* The tunnel is broken: search at once. */
-void path_lost(struct peers *ps, struct peer *p);
-/* Something has changed for the better: end the wait for the next search. */
-void path_hurry(struct peers *ps, struct peer *p);
-/* The other end is searching: leave the endpoint alone for a while. */
-void path_yield(struct peers *ps, struct peer *p);
-/*
- * Set the endpoint. Unless pause is 0, an echo follows once it is set, and the
- * next step that much later. Returns NEVER, for a step to pass on.
- */
-int64_t path_point(struct peers *ps, struct peer *p, const struct ipport *to,
-    uint16_t tag, int64_t pause);
-/* Undo the last trial of a candidate. */
-void path_return_home(struct peers *ps, struct peer *p);
-/* Can the tunnel carry an echo without a handshake? */
-bool path_has_session(const struct peers *ps, const struct peer *p);
-/* The round trip to the member, as measured or guessed. */
-int64_t path_rtt(const struct peer *p);
-/* How long to wait for so many round trips of that length. */
-int64_t path_timeout(const struct path *t, int64_t rtt, unsigned trips);
-
-/* peer_validate.c */
-
-/* A WireGuard peer, as it is wanted or as the kernel has it. */
-struct tunnel {
-	uint8_t key[WG_KEY_LEN];
-	struct ipport endpoint; /* as announced; none behind NAT */
-	struct ipaddr addr; /* its overlay address, the only allowed IP */
-	uint8_t attempt;
-	uint16_t link; /* the random number of its interface, or 0 */
-	uint32_t punch_at; /* s since 1970: when an older member punches */
-	bool behind_nat; /* no member can reach it */
-	bool bound_gossip; /* it takes no gossip through tunnels */
-	bool has_paths; /* both ends understand path messages */
-	bool relays, carries; /* for others; and also over TCP */
-	bool offers; /* it routes networks or devices */
-	bool shares_psk; /* it has the same --psk-file */
-	bool is_go; /* a Go wesher: it announces no extension */
-	bool is_static; /* addr does not derive from its name */
-};
-
-/* Are both tunnels the same for wesher-priv and WireGuard? */
-bool tunnel_eq(const struct tunnel *a, const struct tunnel *b);
-
-/* Has the member created its interface again, and so lost the session? */
-bool tunnel_is_lost(const struct tunnel *want, const struct tunnel *have);
-
-/*
- * Validate what a member announces, apart from conflicts with other peers.
- * Returns PEER_PENDING if it may have a tunnel, and sets *want then. *want is
- * also set if only its endpoint is bad or it claims this host's address.
- */
-enum peer_why peer_validate(const struct peers_config *cfg,
-    const struct member *m, struct tunnel *want);
-
-/* Why the name of this peer gets no line in /etc/hosts; NULL: it gets one. */
-const char *
-peer_no_hosts_line(const struct peers_config *cfg, const struct peer *p);
-
-/* Describe p->why for the status and the log. */
-void peer_why_str(
-    const struct peers *ps, const struct peer *p, char *buf, size_t len);
-
 /* peer_request.c */
 
 /* A refused request is repeated after this delay, which doubles each time. */
@@ -546,22 +135,23 @@ void peer_why_str(
 
 /* The request to wesher-priv for one peer. A peer has only one at a time. */
 struct peer_request {
-	TAILQ_ENTRY(peer) entry; /* in the list queue or flight */
+	TAILQ_ENTRY(peer) entry; /* in `queue` or in `in_flight` */
 	enum { REQ_NONE, REQ_QUEUED, REQ_SET, REQ_DEL } state;
 	uint32_t seq;
 	struct tunnel *sent; /* while REQ_SET, else NULL */
 	int64_t retry_at; /* NEVER: not waiting */
 	int32_t backoff; /* us */
-	int16_t refused; /* the errno of the last refusal */
+	int16_t error; /* the errno of the last refusal */
 	bool reset; /* remove the peer and add it, for a new handshake */
-	bool renew; /* set the endpoint of its path, even if it is the same */
+	bool renew; /* set the path's endpoint, even if it is unchanged */
 	bool resend; /* the same tunnel, with different signatures or flags */
-	bool keepalive; /* as requested last */
-	bool handover; /* it waits for the former owner's request */
+	bool keepalive; /* the last request asked for keepalives */
+	/* retry_at only waits until the address's former owner is done. */
+	bool awaits_handover;
 };
 
 struct peer_requests {
-	TAILQ_HEAD(, peer) queue, flight;
+	TAILQ_HEAD(, peer) queue, in_flight;
 	unsigned nqueued, nflight;
 	unsigned marked; /* unanswered since peers_mark_requests() */
 	int64_t stats_at; /* when counters were last requested */
@@ -585,6 +175,459 @@ void peer_reset(struct peers *ps, struct peer *p);
 bool peer_stats_fresh(struct peers *ps, int64_t since);
 /* When to call peer_stats_fresh() again after it has returned false. */
 int64_t peer_stats_due(const struct peers *ps);
+
+/* handshake.c */
+
+struct handshake {
+	int64_t step_at; /* the next step; NEVER: none is planned */
+	int64_t stats_at; /* equals step_at while a step awaits counters */
+	int64_t sent_at; /* when the last trigger was sent */
+	/* path.c takes over at this time if there is no handshake yet. */
+	int64_t path_search_at;
+	int64_t created_at; /* when the kernel got this tunnel */
+	uint64_t rx; /* bytes received before the last trigger */
+	enum peers_news news; /* how the latest news arrived */
+	uint16_t attempts; /* triggers sent for this handshake */
+	bool retrigger; /* trigger once, even after a handshake */
+	bool passive; /* this end waits for the other to initiate */
+	bool announced; /* this host has told the other end of itself */
+	bool will_initiate; /* this passive end is about to initiate */
+
+	/*
+	 * The steps after this host or the member has moved: send a trigger,
+	 * read the counters and send a second one, then expect an answer.
+	 */
+	enum {
+		MOVED_NONE,
+		MOVED_SEND,
+		MOVED_COUNT,
+		MOVED_LISTEN
+	} move_step : 8;
+	bool awaits_keepalive; /* the move is uncertain: wait longer */
+
+	/* The check of whether Go wesher has dropped the session. */
+	bool go_check_sent; /* the check has sent a trigger */
+	int64_t go_check_at; /* the next check; NEVER: none is planned */
+	int64_t go_check_due; /* the check needs counters newer than this */
+	int64_t go_check_until;
+};
+
+/* Decide which end initiates, after news about the member. */
+void handshake_news(struct peers *ps, struct peer *p, enum peers_news news);
+/*
+ * The kernel has set p's tunnel. fresh means that it has no session, moved that
+ * its endpoint has changed.
+ */
+void
+handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved);
+/* The session is about to end: choose the passive end for the next one. */
+void handshake_restart(struct peer *p, enum peers_news news);
+/* The session may be dead: reset the peer if a trigger gets no answer. */
+void handshake_verify(struct peers *ps, struct peer *p);
+void handshake_cancel(struct peer *p);
+/* wesher-priv has sent all counters: run the steps that waited for them. */
+void handshake_stats_done(struct peers *ps);
+void handshake_tick(struct peers *ps, struct peer *p);
+
+/* path_candidates.c */
+
+struct path_candidate {
+	struct ipport at;
+	uint16_t tag; /* identifies the candidate in pings; never 0 */
+	enum peers_origin origin : 8;
+	enum peers_outcome outcome : 8;
+	uint8_t rank; /* the lowest is tried first */
+	uint8_t failures; /* trials in a row without an answer */
+	bool selected; /* the current state has yet to try this candidate */
+};
+
+/* The endpoints at which a member may be reached. */
+struct path_candidates {
+	struct ipport joined_addr; /* where a join reached the member */
+	struct endpoints listed; /* endpoints in the last path message */
+	bool listed_via_tunnel; /* that message was authentic */
+	/* Attempts to move a working IPv6 tunnel to IPv4, since the last
+	 * success. */
+	uint8_t ipv4_trials;
+	struct ipport switch_to; /* a better endpoint than the current one */
+	uint16_t last_tag;
+	unsigned n;
+	struct path_candidate list[PEERS_CANDIDATES_MAX];
+};
+
+enum path_selection {
+	SELECT_WITHOUT_PUNCH, /* those that may answer without hole punching */
+	SELECT_ALL,
+	SELECT_BEST
+};
+
+/* Rebuild the list from the member's metadata, joins and path messages. */
+void path_candidates_update(struct peers *ps, struct peer *p);
+void
+path_candidates_select(struct peers *ps, struct peer *p, enum path_selection s);
+/* Take the next selected candidate for a trial, or return NULL. */
+const struct path_candidate *path_candidates_next(struct path_candidates *all);
+/* Count a trial of this endpoint. Returns its tag, or 0. */
+uint16_t
+path_candidates_try(struct path_candidates *all, const struct ipport *at);
+/* The candidate with that tag, or NULL. */
+struct path_candidate *
+path_candidates_by_tag(struct path_candidates *all, uint16_t tag);
+/* Returns a public IPv4 endpoint that is worth interrupting a working tunnel
+ * for a trial, or NULL. */
+const struct path_candidate *
+path_candidates_next_ipv4(struct path_candidates *all);
+/* Is there a candidate at this address, with any port? */
+bool path_candidates_have_addr(
+    const struct path_candidates *all, const struct ipaddr *ip);
+/* Record that the tunnel works at this endpoint, or that wesher-priv has
+ * refused the endpoint. */
+void
+path_candidates_worked(struct path_candidates *all, const struct ipport *at);
+void
+path_candidates_refused(struct path_candidates *all, const struct ipport *at);
+/* Forget earlier failures, because this host is in a different network. */
+void path_candidates_clear_failures(struct path_candidates *all);
+/* Has the member answered at some address? Until then its address may be that
+ * of a victim of a forged announcement. */
+bool peer_addr_is_verified(const struct peer *p);
+/* Is the member seen at one of this host's public addresses, and so behind the
+ * same NAT router? */
+bool path_candidates_share_router(const struct peers *ps, const struct peer *p);
+/* List the addresses to try for gossip with a publicly reachable member.
+ * Returns their number. */
+unsigned path_candidates_gossip_addrs(
+    const struct peer *p, struct ipaddr ip[PEERS_CANDIDATES_MAX]);
+/* Is ip an address of the member in a LAN of this host? */
+bool path_candidates_is_local(
+    const struct peers *ps, const struct peer *p, const struct ipaddr *ip);
+
+/* path_punch.c */
+
+/* The state of hole punching with one member. */
+struct path_punch {
+	int64_t offer_at; /* the earliest time for this end's next offer */
+	unsigned failed_rounds; /* failed punches since an endpoint changed */
+	bool is_second_turn; /* this end's next turn follows the other end's */
+	bool answered; /* the member has answered an offer of this search */
+	/* The member has answered in this search or in the last one. */
+	bool answered_lately;
+	bool ever_answered;
+	bool repeated; /* the candidates are being tried for the second time */
+	unsigned offers; /* offers sent in PATH_OFFERING */
+	/* Round-robin index of the member that forwards the next offer. */
+	unsigned next_forwarder;
+	int64_t sync_delay; /* from the start of PATH_SYNCING to the punch */
+	bool awaits_sync; /* this end has answered an offer */
+	uint32_t offer_nonce;
+	/* Rate limit of the punches that the member requests. */
+	int64_t sync_limit_until;
+
+	/* Timed punches: ends that cannot exchange path messages punch at a
+	 * time that their metadata announces. */
+	int64_t timed_at; /* the next timed punch; NEVER: none */
+	uint32_t announced_time; /* the later of the two announced times */
+	int64_t timed_limit_until; /* rate limit of timed punches */
+	unsigned timed_left; /* timed punches that remain */
+};
+
+/* The step of PATH_OFFERING. */
+int64_t path_punch_offer(struct peers *ps, struct peer *p);
+/* Handle an offer, an answer or a sync that came from this address. */
+void path_punch_recv(struct peers *ps, struct peer *p,
+    const struct ipport *from, const struct path_message *m);
+/* Punch a hole into this host's NAT for each selected candidate. */
+void path_punch_selected(struct peers *ps, struct peer *p);
+/* Reset the backoff after a change of the network, so that punching can start
+ * at once. */
+void path_punch_reset(struct peers *ps, struct peer *p);
+/* Let the other end have the first turn to punch. */
+void path_punch_yield(struct peers *ps, struct peer *p);
+/* Schedule the next round of punching, with exponential backoff. */
+void path_punch_postpone(struct peers *ps, struct peer *p);
+/* Schedule a timed punch if the metadata of either end has a new time. */
+void path_punch_update(struct peers *ps, struct peer *p);
+void path_punch_tick(struct peers *ps, struct peer *p);
+
+/* path_relay.c */
+
+struct relay_port {
+	uint8_t key[WG_KEY_LEN]; /* the relay's WireGuard key */
+	/* The tunnel's endpoint at the relay; ip.len 0: none. */
+	struct ipport at;
+};
+
+/* The relay of one tunnel. */
+struct path_relay {
+	uint8_t asked_key[WG_KEY_LEN]; /* the relay that is being asked */
+	unsigned ntried; /* the number of relays tried in this search */
+	int64_t rtt; /* the round trip to the relay that answered */
+	struct relay_port port; /* the port that a relay assigned last */
+	/* The port assigned before, whose answer may be late, and the port in
+	 * the last notice. Either becomes `port` once packets come from
+	 * there. */
+	struct relay_port former, noticed;
+	int64_t renew_at; /* NEVER: the tunnel is not relayed */
+	bool refused; /* the last answer was a refusal */
+};
+
+/* The steps of PATH_REQUESTING, PATH_RELAYING and PATH_PAUSING. */
+int64_t path_relay_request(struct peers *ps, struct peer *p);
+int64_t path_relay_try_port(struct peers *ps, struct peer *p);
+int64_t path_relay_pause(struct peers *ps, struct peer *p);
+/* The relay has announced itself, as it does at its start. It may have lost its
+ * ports, so verify the tunnels that it relays. */
+void path_relay_restarted(struct peers *ps, const struct peer *relay);
+/* Handle a message of a relay. */
+void path_relay_recv(struct peers *ps, const struct peer *relay,
+    const struct ipport *from, const struct path_message *m);
+/* Is this endpoint of p's tunnel a port of a relay? */
+bool path_endpoint_is_relay(
+    struct peers *ps, struct peer *p, const struct ipport *at);
+/* The member that relays p's tunnel, or NULL. */
+const struct peer *path_relay_of(const struct peers *ps, const struct peer *p);
+/* Is there a relay to ask for p's tunnel? */
+bool path_relay_exists(const struct peers *ps, const struct peer *p);
+void path_relay_tick(struct peers *ps, struct peer *p);
+
+/* path_signal.c */
+
+/* Do both ends accept gossip through the tunnel? Only then can they ping each
+ * other with PATH_ECHO. */
+bool path_can_ping(const struct peers *ps, const struct peer *p);
+/* Ping the other end through the tunnel. The reply repeats the tag. */
+void path_send_ping(struct peers *ps, struct peer *p, uint16_t tag);
+/* The gossip address at which packets reach the member outside its tunnel. */
+void path_gossip_addr(const struct peer *p, struct ipport *at);
+/* Get the i-th gossip address to try. Returns false after the last one. */
+bool path_nth_gossip_addr(const struct peer *p, unsigned i, struct ipport *at);
+/* Initialize a message to p's member, with the nonce of the current search. */
+void path_fill_message(const struct peers *ps, const struct peer *p,
+    enum path_kind kind, struct path_message *m);
+/* Send a message to an address, within the rate limit. */
+void path_send_to_addr(
+    struct peers *ps, const struct ipport *at, const struct path_message *m);
+/* Send a message through the member's tunnel if that works, else to its
+ * address. */
+void path_send(
+    struct peers *ps, const struct peer *to, const struct path_message *m);
+/* Have a third member forward the message. Returns false if none can. If m is
+ * NULL, nothing is sent. */
+bool path_send_via_forwarder(
+    struct peers *ps, const struct peer *to, const struct path_message *m);
+/* Is p's member online and publicly reachable, and has it answered? */
+bool peer_is_reachable(const struct peer *p);
+/* The round-trip time of the message that m answers. */
+int64_t path_reply_rtt(const struct peers *ps, const struct path_message *m);
+
+/* path_watch.c */
+
+/* What the counters of one tunnel have shown. */
+struct path_watch {
+	bool has_baseline; /* rx and tx are valid */
+	uint64_t rx, tx;
+	int64_t since; /* older readings of the counters are ignored */
+	int64_t received_at; /* when received bytes last rose */
+	unsigned busy_readings; /* readings in a row with received traffic */
+	bool endpoint_was_read; /* good_endpoint is up to date */
+	bool unanswered; /* traffic was sent since received_at */
+	struct ipport reported; /* the endpoint last reported to the member */
+};
+
+/* Start afresh, for a tunnel without a session and without counters. */
+void path_watch_reset(struct peers *ps, struct peer *p);
+/* Ignore the bytes received so far: they do not prove that the tunnel works. */
+void path_watch_new_baseline(struct peers *ps, struct peer *p);
+/* The tunnel works: read its endpoint soon, to learn the type of its path. */
+void path_watch_up(struct peers *ps, struct peer *p);
+/* Record and report a change of the path. */
+void path_set_type(struct peers *ps, struct peer *p, enum peers_path type);
+/* Read the counters in a moment. */
+void path_watch_poll_soon(struct peers *ps);
+void path_watch_tick(struct peers *ps);
+/* wesher-priv has sent all counters. */
+void path_watch_stats_done(struct peers *ps);
+
+/* path.c */
+
+/* The member's wesher-priv needs this long to add this host as a peer. */
+#define GREETING_DELAY (15 * US_PER_MS)
+/* A timeout allows this much processing time in addition to the round trips. */
+#define ANSWER_SLACK (100 * US_PER_MS)
+
+/* The states of a path. The table in path_steps.c has their order. */
+enum path_state {
+	PATH_OFF, /* handshake.c uses the announced address */
+	PATH_UP, /* the tunnel works */
+	PATH_CHECKING, /* pinging, to see whether the tunnel still works */
+	PATH_WAITING, /* waiting for the next search of either end */
+	PATH_GREETING, /* announcing this host to the member */
+	PATH_DIALING, /* trying the candidates that need no punching */
+	PATH_REQUESTING, /* asking a relay for a port */
+	PATH_RELAYING, /* trying the port at the relay */
+	PATH_OFFERING, /* both ends exchange their endpoints */
+	PATH_SYNCING, /* waiting for the moment at which both punch */
+	PATH_PUNCHING, /* punching, and trying all candidates */
+	PATH_CONNECTING, /* trying the TCP fallback */
+	PATH_FAILED, /* the search has found nothing, or nothing better */
+	PATH_SETTLING, /* confirming a better endpoint that has answered */
+	/* Pausing the relay, whose packets would undo the switch. */
+	PATH_PAUSING,
+	PATH_SWITCHING, /* setting the better endpoint for good */
+	PATH_STATES
+};
+
+/* The state machine that finds and watches the path to one member. */
+struct path {
+	enum path_state state, logged_state;
+	unsigned steps; /* the number of steps made in this state */
+	int64_t step_at; /* the next step; NEVER: none */
+	bool needs_counters; /* the next step needs fresh counters */
+	int64_t counters_due; /* the counters must be at least this recent */
+
+	enum peers_path type; /* the working path; PEERS_PATH_NONE: none */
+	struct ipport good_endpoint; /* the last endpoint that worked */
+	int64_t lost_at; /* when the path was lost */
+	int64_t changed_at; /* when `type` or good_endpoint last changed */
+	int64_t warned_at; /* when an outage was last logged */
+	int64_t rtt; /* the last measured round trip; 0: unknown */
+	bool session_is_stale; /* the other end may have lost the session */
+	bool pings_pass; /* a ping was answered, so no firewall drops them */
+	bool got_ping_reply; /* a ping was answered since the last loss */
+	bool needs_ping_reply; /* received bytes alone do not end this search */
+	bool confirmed; /* the better endpoint has answered twice */
+	/* The check waits for WireGuard's keepalive. */
+	bool waits_for_keepalive;
+
+	struct ipport endpoint; /* as requested last; ip.len 0: none */
+	bool has_old_endpoint; /* the kernel still has an earlier endpoint */
+	uint16_t tag; /* the tag of the candidate in `endpoint`, or 0 */
+	bool endpoint_pending; /* wesher-priv has not set `endpoint` yet */
+	bool reset_pending; /* the next request also ends the session */
+	/* Once `endpoint` is set, a ping is sent and the next step waits this
+	 * long; 0: no ping. */
+	int64_t ping_wait;
+
+	int64_t search_at; /* the next search, while there is no path */
+	unsigned failed_searches; /* searches that have failed in a row */
+	/* How often this end has let the other end search, since its own last
+	 * search. */
+	unsigned yields;
+	uint32_t nonce; /* identifies the answers to the current search */
+
+	struct path_candidates candidates;
+	struct path_relay relay;
+	struct path_punch punch;
+	struct path_watch watch;
+};
+
+/* What all paths share. */
+struct paths {
+	struct endpoints own;
+	struct outer outer; /* the public endpoint in this host's metadata */
+	bool was_observed; /* a member has seen this host's WireGuard packets */
+	int64_t poll_at; /* the next reading of the counters; NEVER: none */
+	/* When the waiting paths search without their backoff; NEVER: not
+	 * requested. */
+	int64_t skip_backoff_at;
+	int64_t skipped_backoff_at;
+	struct bucket own_limit; /* rate limit of this host's own messages */
+	struct bucket reply_limit; /* rate limit of replies and forwarding */
+};
+
+void paths_init(struct paths *all);
+void paths_tick(struct peers *ps);
+
+/* Does the state machine choose the endpoint, in place of handshake.c? */
+static inline bool
+path_is_active(const struct path *t)
+{
+	return t != NULL && t->state != PATH_OFF;
+}
+
+/* Is it still unknown whether the tunnel works, or by which path? */
+static inline bool
+path_is_searching(const struct path *t)
+{
+	return t->state == PATH_CHECKING ||
+	       (t->type == PEERS_PATH_NONE && t->state != PATH_UP);
+}
+
+static inline bool
+path_is_direct(const struct path *t)
+{
+	return t->type == PEERS_PATH_DIRECT || t->type == PEERS_PATH_LAN;
+}
+
+/* Does the tunnel need a path, even if it works at the announced address? */
+bool path_is_needed(const struct peers *ps, const struct peer *p);
+/* Does the tunnel work, but not at the address that the member announces? */
+bool path_is_detour(const struct peer *p);
+/* Does the tunnel work, and search for a better path from time to time? */
+bool path_seeks_better(const struct peer *p);
+/* Return p's path, allocated on first use, or NULL when out of memory. */
+struct path *path_get_or_alloc(struct peer *p);
+/* Take p's tunnel over from handshake.c. Returns false when out of memory. */
+bool path_start(struct peers *ps, struct peer *p, bool goes_first);
+/* Leave p's endpoint to handshake.c. */
+void path_stop(struct peer *p);
+/* Follow a change of p->want. old is a copy of p from before the change. */
+void path_update(struct peers *ps, struct peer *p, const struct peer *old,
+    enum peers_news news);
+/* Forget the endpoints and search from the start, since the session is gone. */
+void path_restart(struct peers *ps, struct peer *p, bool goes_first);
+/* As peers_self_moved(), for one tunnel. */
+void path_self_moved(struct peers *ps, struct peer *p, bool surely);
+/* wesher-priv has set p's tunnel. fresh means that it has no session. */
+void path_applied(struct peers *ps, struct peer *p, bool fresh);
+/* wesher-priv has refused the request. Returns true if the path is to blame. */
+bool path_refused(struct peers *ps, struct peer *p, int error);
+void path_tick(struct peers *ps, struct peer *p);
+int64_t path_deadline(const struct peer *p);
+/* Does p's tunnel need keepalives to hold a NAT mapping open? */
+bool path_needs_keepalive(const struct peers *ps, const struct peer *p);
+
+/* Only the files path*.c call the following functions. */
+void path_enter(struct peers *ps, struct peer *p, enum path_state state);
+/* Make the step that is due, and all that follow without a wait. */
+void path_run_steps(struct peers *ps, struct peer *p);
+/* Schedule the next step after `wait`. */
+void path_schedule(struct peers *ps, struct peer *p, int64_t wait);
+/* End the search, because the tunnel works. */
+void path_up(struct peers *ps, struct peer *p);
+/* Bytes have come through the tunnel during a search. */
+void path_traffic_received(struct peers *ps, struct peer *p);
+/* Start to move a working tunnel to a better endpoint. */
+void path_switch(struct peers *ps, struct peer *p, const struct ipport *to);
+/* The tunnel may be broken: check it with pings, if it is up. */
+void path_verify(struct peers *ps, struct peer *p);
+/*
+ * Call this after a lost probe or an unauthenticated message; `was` is the
+ * state before. If a check has begun, make it wait for WireGuard's keepalive,
+ * since a firewall in the overlay may drop the pings of a working tunnel.
+ */
+void path_relax_check(struct peer *p, enum path_state was);
+/* The tunnel is broken: search at once. */
+void path_lost(struct peers *ps, struct peer *p);
+/* Conditions have improved: do not wait for the time of the next search. */
+void path_skip_backoff(struct peers *ps, struct peer *p);
+/* The other end is searching: leave the endpoint alone for a while. */
+void path_yield(struct peers *ps, struct peer *p);
+/*
+ * Have wesher-priv set the endpoint. Unless ping_wait is 0, a ping is sent once
+ * it is set, and the next step follows after ping_wait. Returns NEVER, so that
+ * a step can return the result.
+ */
+int64_t path_set_endpoint(struct peers *ps, struct peer *p,
+    const struct ipport *to, uint16_t tag, int64_t ping_wait);
+/* Return to the last working endpoint, after the trial of a candidate. */
+void path_restore_endpoint(struct peers *ps, struct peer *p);
+/* Can the tunnel carry a ping without a new handshake? */
+bool path_has_session(const struct peers *ps, const struct peer *p);
+/* The round trip to the member, as measured or guessed. */
+int64_t path_rtt(const struct peer *p);
+/* The timeout for `trips` round trips. It grows with each failed search. */
+int64_t path_timeout(const struct path *t, int64_t rtt, unsigned trips);
 
 /* peer_table.c */
 
@@ -634,25 +677,15 @@ int64_t peer_timers_first(const struct peer_timers *t);
 /* Stop the first timer and return its peer, or NULL if no peer is due. */
 struct peer *peer_timers_take(struct peer_timers *t, int64_t now);
 
-/* addr_owner.c */
-
-/*
- * Allocate a table for up to max owners. hashkey is the key of
- * crypto_shorthash(). Returns NULL when out of memory.
- */
-struct saved_owners *saved_owners_new(const uint32_t hashkey[4], size_t max);
-void saved_owners_free(struct saved_owners *so);
-
-/* How many owners have not been removed yet. */
-size_t saved_owners_left(const struct saved_owners *so);
-
 /* tunnel_events.c */
 
 struct tunnel_events {
 	int64_t warn_at; /* the earliest time for the next warning */
-	int64_t lost_at; /* when it last lost its session or its peer */
-	bool up; /* it had a handshake and has not grown stale */
-	uint8_t polls; /* 1 + polls since it sent without a session, or 0 */
+	int64_t lost_at; /* when the tunnel last lost its session or peer */
+	bool up; /* the tunnel had a handshake and is not stale */
+	/* 1 + the polls since the tunnel sent with an expired session; 0: it
+	 * has not sent. */
+	uint8_t polls;
 };
 
 /* The polling of counters while events are being followed. */
@@ -666,9 +699,9 @@ struct tunnel_watch {
 
 /* Report why p has no tunnel. Warnings in the log are rate-limited. */
 void tunnel_report_refusal(struct peers *ps, struct peer *p);
-/* Report the way that p's tunnel takes. */
+/* Report the path that p's tunnel takes. */
 void tunnel_report_path(const struct peers *ps, const struct peer *p);
-/* outage.c: warn once if p's search for a path has failed for a minute. */
+/* Warn once if p's search for a path has failed for a minute (outage.c). */
 void tunnel_report_outage(struct peers *ps, struct peer *p);
 void tunnel_events_tick(struct peers *ps);
 /* Compare new counters with those in p. Call it before p is updated. */
@@ -688,7 +721,7 @@ void tunnel_events_stats_done(struct peers *ps);
  * name returns with a new key, the request must name the old one.
  */
 struct peer {
-	RB_ENTRY(peer) by_addr, by_key; /* while it is their owner */
+	RB_ENTRY(peer) by_addr, by_key; /* linked while p owns them */
 	struct tunnel want; /* valid if wanted or owner.claims */
 	struct tunnel have; /* valid if applied or was_applied */
 	bool wanted;
@@ -696,7 +729,7 @@ struct peer {
 	bool was_applied; /* the kernel had have.key at some time */
 
 	/* The kernel's counters, valid if has_stat. */
-	bool has_psk; /* as the kernel has reported */
+	bool has_psk; /* the peer has a preshared key */
 	bool has_stat;
 	struct ipport endpoint;
 	int64_t handshake; /* s since 1970; 0: none */
@@ -714,7 +747,8 @@ struct peer {
 	struct member *m; /* NULL in a tombstone */
 	int64_t tombstone_until; /* until then the old key may have a session */
 	enum peer_why why : 8;
-	bool hosts_line_warned; /* it gets no hosts line, which was logged */
+	/* The lack of an /etc/hosts entry was logged. */
+	bool hosts_entry_warned;
 	bool for_good; /* forgotten by `wesher forget` */
 	uint8_t namelen;
 	char name[];
@@ -731,14 +765,15 @@ struct peers {
 	struct peer_requests req;
 	struct tunnel_watch watch;
 	struct paths paths;
-	struct saved_owners *saved; /* NULL: none is left */
+	/* Owners from the last run; NULL: none left. */
+	struct saved_owners *saved;
 	int64_t saved_until;
 	int64_t now; /* as passed to the current call */
 	struct peer_timers timers;
-	bool seen_go_member; /* at any time in this run */
+	bool seen_go_member; /* a Go member was seen in this run */
 	int64_t ticked_at;
 	int64_t unblocked_at; /* the last check of the blocked peers */
-	int64_t unblock_at; /* the next one; NEVER: none is planned */
+	int64_t unblock_at; /* the next such check; NEVER: none */
 };
 
 /*

@@ -46,10 +46,8 @@ void
 peers_watch_tunnels(struct peers *ps, int64_t now, bool on)
 {
 	ps->watch.state = on ? WATCH_BASELINE : WATCH_OFF;
-	ps->watch.at = NEVER;
+	ps->watch.at = on ? now : NEVER;
 	ps->watch.since = now;
-	if (on)
-		ps->watch.at = now;
 }
 
 void
@@ -81,13 +79,13 @@ tunnel_report_path(const struct peers *ps, const struct peer *p)
 	struct event_news ev = event_of(p, EVENT_TUNNEL_PATH);
 	char buf[IPPORT_STRLEN];
 
-	ipport_str(&p->path->home, buf);
-	if (p->path->route == PEERS_PATH_NONE)
+	ipport_str(&p->path->good_endpoint, buf);
+	if (p->path->type == PEERS_PATH_NONE)
 		event_sayf(&ev, "the tunnel to %s has no path yet", p->name);
-	else if (p->path->route == PEERS_PATH_RELAYED)
+	else if (p->path->type == PEERS_PATH_RELAYED)
 		event_sayf(&ev, "the tunnel to %s is relayed by %s", p->name,
 		    relay != NULL ? relay->name : buf);
-	else if (p->path->route == PEERS_PATH_TCP)
+	else if (p->path->type == PEERS_PATH_TCP)
 		event_sayf(&ev, "the tunnel to %s goes over TCP", p->name);
 	else
 		event_sayf(
