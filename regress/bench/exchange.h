@@ -168,11 +168,12 @@ open_state(struct received *r)
 {
 	struct msg_pushpull head;
 	struct mp_in in;
-	uint8_t *plain, type;
+	size_t len = frame_length(r->head);
+	uint8_t *plain = malloc(len), type;
 	const uint8_t *body;
-	size_t len;
-	ssize_t n = cipher_decrypt_in_place(cipher, r->block,
-	    frame_length(r->head), r->head, FRAME_HEAD, &plain);
+	ssize_t n = plain == NULL ? -1
+				  : cipher_decrypt(cipher, r->block, len,
+					r->head, FRAME_HEAD, plain, len);
 
 	if (n == -1 || msg_stream_unwrap(plain, (size_t)n, MSG_INFLATE_STREAM,
 			   &type, &body, &len, &r->inflated) != 0)
@@ -180,6 +181,7 @@ open_state(struct received *r)
 	mp_in_init(&in, body, len);
 	if (type != MSG_PUSHPULL || msg_get_pushpull(&in, &head) == -1)
 		errx(1, "the block is no state");
+	free(plain);
 	return head.nodes;
 }
 

@@ -6,8 +6,6 @@
 #include "wesher/net/net.h"
 #include "wesher/proto/proto.h"
 
-struct bufferevent;
-
 /* hosts_lookup.c */
 
 /* Does one of wesher's own lines have one of these addresses, for any name? */
@@ -60,25 +58,6 @@ struct resolver_answer {
 	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
 	char why[80]; /* if n is 0 */
 };
-
-/* stream_block.c */
-
-struct stream_block {
-	uint32_t need; /* block length, 0 = header not seen */
-	uint8_t *data; /* the part received, with its header */
-	size_t have, room;
-};
-
-/*
- * Read what has arrived of it. End of file and errors are left to libevent. 0, or
- * -1 when out of memory.
- */
-int stream_block_read(struct stream_block *b, struct bufferevent *bev);
-void stream_block_free(struct stream_block *b);
-
-/* Seal a message and queue its block. 0, or -1. */
-int stream_block_write(struct bufferevent *bev, struct cipher *cipher,
-    const uint8_t *msg, size_t len);
 
 /* stream_limit.c */
 
@@ -147,6 +126,12 @@ int tcp_replace_listener(int fd);
 
 /* For tests. */
 const struct stream_limit *stream_limits(void);
+
+/* udp.c */
+
+#define NET_WHY_WRONG_KEY                                                  \
+	"no cluster key opens it (another mesh, or a member with another " \
+	"--cluster-key)"
 
 /* In udp.c: log a refusal of this source, at most once a minute. */
 void net_refused(const struct ipport *from, const char *what, const char *why);

@@ -39,7 +39,6 @@ struct conn {
 	uint32_t id; /* outgoing: the core's */
 	const char *why; /* outgoing: it could not even connect */
 	uint32_t key; /* incoming: the one of the request */
-	struct stream_block block;
 };
 
 static struct {
@@ -64,7 +63,6 @@ conn_free(struct conn *c)
 	stream_limit_remove(&st.limit, &c->use);
 	event_del(&c->deadline);
 	bufferevent_free(c->bev);
-	stream_block_free(&c->block);
 	free(c);
 }
 
@@ -121,12 +119,21 @@ keep_limits(struct conn *c, const char *why)
 	return true;
 }
 
-/* 0, or -1. */
+/* Encrypt a message and queue it for sending. Returns 0, or -1. */
 static int
 put_block(struct conn *c, uint32_t key, const uint8_t *msg, size_t len)
 {
+	static struct lzw_encoder lzw;
+	uint8_t *block;
+	size_t n;
+	int r;
+
 	cipher_use_key(st.cfg.cipher, key);
-	return stream_block_write(c->bev, st.cfg.cipher, msg, len);
+	if ((block = frame_encrypt(st.cfg.cipher, &lzw, msg, len, &n)) == NULL)
+		return -1;
+	r = bufferevent_write(c->bev, block, n);
+	free(block);
+	return r;
 }
 
 static void
@@ -188,106 +195,82 @@ net_share_stream(void)
 	return st.handled;
 }
 
-/* The plain text is in c->block. The message gets a buffer of its own, so that
- * the block can be freed before it is handled. */
+/* Decompress and deliver a decrypted message. Frees plain. */
 static void
-opened(struct conn *c, const uint8_t *plain, size_t len)
+unwrap_message(struct conn *c, uint8_t *plain, size_t len)
 {
-	uint8_t type, *owned;
+	uint8_t type, *inflated;
 	const uint8_t *body;
 	size_t bodylen;
 	int err;
 
 	stream_limit_set(&st.limit, &c->use, STREAM_ANSWERED, 0);
 	err = msg_stream_unwrap(
-	    plain, len, MSG_INFLATE_STREAM, &type, &body, &bodylen, &owned);
-	if (err == 0 && owned == NULL) {
-		if ((owned = malloc(bodylen + 1)) == NULL) {
-			conn_fail(c, NET_CROWD, strerror(errno));
-			return;
-		}
-		body = memcpy(owned, body, bodylen);
-	}
-	stream_block_free(&c->block);
-	if (err < 0)
+	    plain, len, MSG_INFLATE_STREAM, &type, &body, &bodylen, &inflated);
+	if (err < 0) {
+		free(plain);
 		conn_fail(c, NET_MALFORMED, msg_error_str(err));
-	else
-		deliver(c, type, body, bodylen, owned);
+	} else if (inflated != NULL) {
+		free(plain);
+		deliver(c, type, body, bodylen, inflated);
+	} else
+		deliver(c, type, body, bodylen, plain);
 }
 
+/* The frame's header and all len bytes of its block have arrived. */
 static void
-open_block(struct conn *c)
+decrypt_block(struct conn *c, struct evbuffer *in, size_t len)
 {
-	uint8_t *wire = c->block.data, *plain;
+	const uint8_t *head = evbuffer_pullup(in, (ssize_t)(FRAME_HEAD + len));
+	uint8_t *plain;
 	ssize_t n;
 
-	n = cipher_decrypt_in_place(st.cfg.cipher, wire + FRAME_HEAD,
-	    c->block.need, wire, FRAME_HEAD, &plain);
+	if (head == NULL || (plain = malloc(len)) == NULL) {
+		conn_fail(c, NET_CROWD, strerror(ENOMEM));
+		return;
+	}
+	n = cipher_decrypt(st.cfg.cipher, head + FRAME_HEAD, len, head,
+	    FRAME_HEAD, plain, len);
 	if (n == -1) {
-		conn_fail(c, NET_NOT_ENCRYPTED,
-		    "no cluster key opens it (another mesh, or a member with "
-		    "another --cluster-key)");
+		free(plain);
+		conn_fail(c, NET_NOT_ENCRYPTED, NET_WHY_WRONG_KEY);
 	} else if (replay_seen(
-		       &st.heard, wire + FRAME_HEAD + CIPHER_NONCE_OFFSET)) {
+		       &st.heard, head + FRAME_HEAD + CIPHER_NONCE_OFFSET)) {
+		free(plain);
 		conn_fail(c, NET_REPLAY, "received before (a replay)");
 	} else {
 		c->key = cipher_decrypted_by(st.cfg.cipher);
-		opened(c, plain, (size_t)n);
+		evbuffer_drain(in, FRAME_HEAD + len);
+		unwrap_message(c, plain, (size_t)n);
 	}
 }
 
-/* Check the declared length. 0, or -1: the stream is closed. */
-static int
-read_header(struct conn *c, struct evbuffer *in)
-{
-	uint8_t head[FRAME_HEAD];
-
-	evbuffer_copyout(in, head, sizeof(head));
-	if (head[0] != MSG_ENCRYPT) {
-		conn_fail(c, NET_NOT_ENCRYPTED, "not encrypted");
-		return -1;
-	}
-	c->block.need = frame_length(head);
-	if (c->block.need <= CIPHER_OVERHEAD ||
-	    c->block.need > HELD_MAX - FRAME_HEAD) {
-		conn_fail(c, NET_LENGTH, "its length is out of range");
-		return -1;
-	}
-	return 0;
-}
-
-/* Count what c has received. False: it was closed to keep the limits. */
-static bool
-may_hold(struct conn *c, struct evbuffer *in)
-{
-	stream_limit_set(&st.limit, &c->use, c->use.kind,
-	    c->block.have + evbuffer_get_length(in));
-	return keep_limits(c, "too many bytes before authentication");
-}
-
+/* Anyone can declare any length, so nothing is allocated for it in advance. */
 static void
 on_read(struct bufferevent *bev, void *arg)
 {
 	struct conn *c = arg;
 	struct evbuffer *in = bufferevent_get_input(bev);
+	const size_t received = evbuffer_get_length(in);
+	uint8_t head[FRAME_HEAD];
+	size_t len;
 
 	if (c->answering) {
 		/* Unread bytes would make close() reset the connection. */
-		evbuffer_drain(in, evbuffer_get_length(in));
+		evbuffer_drain(in, received);
 		return;
 	}
-	if (!may_hold(c, in))
+	stream_limit_set(&st.limit, &c->use, c->use.kind, received);
+	if (!keep_limits(c, "too many bytes before authentication") ||
+	    evbuffer_copyout(in, head, sizeof(head)) != sizeof(head))
 		return;
-	if (c->block.need == 0 && evbuffer_get_length(in) >= FRAME_HEAD &&
-	    read_header(c, in) == -1)
-		return;
-	if (c->block.need == 0)
-		return;
-	if (stream_block_read(&c->block, bev) == -1)
-		conn_fail(c, NET_CROWD, strerror(ENOMEM));
-	else if (may_hold(c, in) &&
-		 c->block.have == FRAME_HEAD + (size_t)c->block.need)
-		open_block(c);
+	len = frame_length(head);
+	if (head[0] != MSG_ENCRYPT)
+		conn_fail(c, NET_NOT_ENCRYPTED, "not encrypted");
+	else if (len <= CIPHER_OVERHEAD || len > HELD_MAX - FRAME_HEAD)
+		conn_fail(c, NET_LENGTH, "its length is out of range");
+	else if (received >= FRAME_HEAD + len)
+		decrypt_block(c, in, len);
 }
 
 static void

@@ -58,7 +58,7 @@ static struct {
 	uint8_t (*in)[PACKET_MAX]; /* SLOTS of them */
 	struct replay heard;
 	struct refused refused[REFUSED_SLOTS];
-	uint8_t plain[PACKET_MAX]; /* unless packets open in place */
+	uint8_t plain[PACKET_MAX]; /* the decrypted packet */
 } net;
 
 void
@@ -104,23 +104,19 @@ refuse_packet(
 static void
 one_packet(const struct ipport *from, uint8_t *block, size_t len)
 {
-	uint8_t *plain = net.plain;
 	ssize_t n;
 	int err;
 
 	net.count.rx_packets++;
 	net.count.rx_bytes += len;
-	if (cipher_can_decrypt_in_place(net.cfg.cipher))
-		plain = block + CIPHER_TEXT_OFFSET;
 	n = cipher_decrypt(
-	    net.cfg.cipher, block, len, NULL, 0, plain, PACKET_MAX);
+	    net.cfg.cipher, block, len, NULL, 0, net.plain, PACKET_MAX);
 	if (n == -1) {
 		if (len < CIPHER_OVERHEAD)
 			refuse_packet(from, NET_LENGTH, "too short");
 		else
-			refuse_packet(from, NET_NOT_ENCRYPTED,
-			    "no cluster key opens it (another mesh, or a "
-			    "member with another --cluster-key)");
+			refuse_packet(
+			    from, NET_NOT_ENCRYPTED, NET_WHY_WRONG_KEY);
 		return;
 	}
 	/* The network may duplicate packets: do not log it. */
@@ -128,7 +124,7 @@ one_packet(const struct ipport *from, uint8_t *block, size_t len)
 		net.count.refused[NET_REPLAY]++;
 		return;
 	}
-	err = net.cfg.handler.packet(from, plain, (size_t)n);
+	err = net.cfg.handler.packet(from, net.plain, (size_t)n);
 	if (err < 0)
 		refuse_packet(from, NET_MALFORMED, msg_error_str(err));
 }

@@ -368,42 +368,6 @@ cipher_decrypt(struct cipher *s, const void *block, size_t len, const void *ad,
 	return -1;
 }
 
-/* A wrong key destroys the ciphertext, which the next one would need. */
-bool
-cipher_can_decrypt_in_place(const struct cipher *s)
-{
-	return s->nkeys == 1;
-}
-
-static ssize_t
-open_aside(struct cipher *s, void *block, size_t len, const void *ad,
-    size_t adlen, uint8_t *plain)
-{
-	uint8_t *aside = malloc(len);
-	ssize_t n;
-
-	if (aside == NULL)
-		return -1;
-	n = cipher_decrypt(s, block, len, ad, adlen, aside, len);
-	if (n > 0)
-		memcpy(plain, aside, (size_t)n);
-	free(aside);
-	return n;
-}
-
-ssize_t
-cipher_decrypt_in_place(struct cipher *s, void *block, size_t len,
-    const void *ad, size_t adlen, uint8_t **plain)
-{
-	if (len < CIPHER_OVERHEAD)
-		return -1;
-	*plain = (uint8_t *)block + CIPHER_TEXT_OFFSET;
-	if (!cipher_can_decrypt_in_place(s))
-		return open_aside(s, block, len, ad, adlen, *plain);
-	return cipher_decrypt(
-	    s, block, len, ad, adlen, *plain, len - CIPHER_OVERHEAD);
-}
-
 uint64_t
 cipher_count(const struct cipher *s)
 {

@@ -571,21 +571,11 @@ ssize_t cipher_encrypt(struct cipher *s, const void *plain, size_t len,
 
 /*
  * Open a block into out, which has room for len - CIPHER_OVERHEAD bytes and does
- * not overlap (but see cipher_can_decrypt_in_place). Returns the length of the text, or -1;
+ * not overlap. Returns the length of the text, or -1;
  * out must not be used then.
  */
 ssize_t cipher_decrypt(struct cipher *s, const void *block, size_t len,
     const void *ad, size_t adlen, uint8_t *out, size_t cap);
-
-/* May out be block + CIPHER_TEXT_OFFSET? Only with a single key. */
-bool cipher_can_decrypt_in_place(const struct cipher *s);
-
-/*
- * Open a block in place; *plain is where the text begins. After -1 the block
- * must not be used.
- */
-ssize_t cipher_decrypt_in_place(struct cipher *s, void *block, size_t len,
-    const void *ad, size_t adlen, uint8_t **plain);
 
 /* How many blocks were sealed. */
 uint64_t cipher_count(const struct cipher *s);

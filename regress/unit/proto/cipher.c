@@ -48,40 +48,21 @@ cipher_of(uint8_t first, unsigned n)
 	return s;
 }
 
-/* Open a block in place: the same text, or an error if it does not fit. */
+/* What is encrypted in place decrypts to the same text. */
 static void
-check_here(struct cipher *s, const struct vec *block, const struct vec *ad,
-    const struct vec *plain)
+check_in_place(struct cipher *s, const struct vec *plain)
 {
-	struct vec v = vec_copy(block->p, block->len);
-	uint8_t *p;
+	const size_t len = plain->len + CIPHER_OVERHEAD;
+	uint8_t *block = malloc(len), *out = malloc(len);
 
+	memcpy(block + CIPHER_TEXT_OFFSET, plain->p, plain->len);
 	assert_int_equal(
-	    cipher_decrypt_in_place(s, v.p, v.len, ad->p, ad->len, &p),
-	    plain->len);
-	assert_ptr_equal(p, v.p + 1 + CIPHER_NONCE_LEN);
-	assert_memory_equal(p, plain->p, plain->len);
+	    cipher_encrypt_in_place(s, block, plain->len, "ad", 2), len);
 	assert_int_equal(
-	    cipher_encrypt_in_place(s, v.p, plain->len, "ad", 2), v.len);
-	assert_int_equal(
-	    cipher_decrypt_in_place(s, v.p, v.len, "ad", 2, &p), plain->len);
-	assert_memory_equal(p, plain->p, plain->len);
-	free(v.p);
-	v = vec_copy(block->p, block->len);
-	assert_int_equal(
-	    cipher_decrypt_in_place(s, v.p, v.len, ad->p, ad->len, &p),
-	    plain->len);
-	/* The nonce must stay for the replay check. */
-	assert_memory_equal(v.p, block->p, 1 + CIPHER_NONCE_LEN);
-	/* The block was overwritten. */
-	if (plain->len > 0)
-		assert_int_equal(
-		    cipher_decrypt_in_place(s, v.p, v.len, ad->p, ad->len, &p),
-		    -1);
-	assert_int_equal(
-	    cipher_decrypt_in_place(s, v.p, CIPHER_OVERHEAD - 1, NULL, 0, &p),
-	    -1);
-	free(v.p);
+	    cipher_decrypt(s, block, len, "ad", 2, out, len), plain->len);
+	assert_memory_equal(out, plain->p, plain->len);
+	free(block);
+	free(out);
 }
 
 static void
@@ -108,7 +89,7 @@ check_record(json_t *rec)
 	    cipher_decrypt(s, block.p, block.len, ad.p, ad.len, out.p, out.len),
 	    plain.len);
 	assert_memory_equal(out.p, plain.p, plain.len);
-	check_here(s, &block, &ad, &plain);
+	check_in_place(s, &plain);
 	/* Other additional data, none, or too much. */
 	assert_int_equal(
 	    cipher_decrypt(s, block.p, block.len, "x", 1, out.p, out.len), -1);
@@ -222,7 +203,7 @@ static void
 check_keys(enum cipher_backend b)
 {
 	uint8_t keys[CONF_KEYS + 1][CLUSTER_KEY_LEN] = {{0}};
-	uint8_t block[3 + CIPHER_OVERHEAD], here[sizeof(block)], out[3], *p;
+	uint8_t block[3 + CIPHER_OVERHEAD], out[3];
 	struct cipher *one[5], *all, *pair;
 	unsigned i;
 
@@ -240,12 +221,6 @@ check_keys(enum cipher_backend b)
 		assert_int_equal(
 		    cipher_decrypt(pair, block, sizeof(block), NULL, 0, out, 3),
 		    i == 1 || i == 2 ? 3 : -1);
-		memcpy(here, block, sizeof(here));
-		assert_int_equal(cipher_decrypt_in_place(
-				     all, here, sizeof(here), NULL, 0, &p),
-		    i < CONF_KEYS ? 3 : -1);
-		if (i < CONF_KEYS)
-			assert_memory_equal(p, "abc", 3);
 	}
 	assert_int_equal(
 	    cipher_encrypt(pair, "xyz", 3, NULL, 0, block, sizeof(block)),
