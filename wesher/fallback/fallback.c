@@ -6,103 +6,71 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <event2/event.h>
-#include <event2/event_struct.h>
-
-#include "common/sys/sys.h"
 #include "wesher/fallback/fallback_int.h"
 #include "wesher/lib/lib.h"
 
-static struct {
-	struct event readable;
-	int sock;
-	uint16_t port; /* 0: there is no carrier */
-	fallback_fn *fn;
-} c = {.sock = -1};
-
-/* Returns 0 and sets errno if fd is no socket. */
-static uint16_t
-bound_port(int fd)
-{
-	struct sockaddr_in sin = {0};
-	socklen_t len = sizeof(sin);
-
-	(void)getsockname(fd, (struct sockaddr *)&sin, &len);
-	return ntohs(sin.sin_port);
-}
+static uint16_t udp_port; /* 0 if there is no fallback process */
+static fallback_fn *report_to;
+static void on_report(void);
+static struct child fallback = {.sock = -1, .receive = on_report};
 
 /*
- * The start does not wait for the carrier. If the carrier cannot enter its
- * sandbox it ends, and that is reported like any later end.
+ * This does not wait for the fallback process. If that process cannot enter its
+ * sandbox it exits, which is reported like any later exit.
  */
 int
 fallback_fork(int udp, struct port_range relay)
 {
-	const uint16_t port = bound_port(udp);
-	const pid_t parent = getpid();
+	struct sockaddr_in bound = {0};
+	socklen_t len = sizeof(bound);
 	pid_t pid;
-	int sv[2];
 
-	if (port == 0 ||
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1)
+	if (getsockname(udp, (struct sockaddr *)&bound, &len) == -1 ||
+	    bound.sin_port == 0 ||
+	    (pid = child_fork("carrier", udp, &fallback.sock)) == -1)
 		return sockets_fail(udp);
-	if ((pid = fork()) == 0) {
-		subprocess_detach("carrier", parent, sv[1], udp);
+	if (pid == 0)
 		fallback_main(relay);
-	}
 	close(udp);
-	close(sv[1]);
-	if (pid == -1)
-		return sockets_fail(sv[0]);
-	c.sock = sv[0];
-	c.port = port;
+	udp_port = ntohs(bound.sin_port);
 	return 0;
 }
 
 static void
-on_report(evutil_socket_t fd, short what, void *arg)
+on_report(void)
 {
 	uint32_t conn = 0;
-	ssize_t n = seqpacket_recv(fd, &conn, sizeof(conn));
+	ssize_t n = seqpacket_recv(fallback.sock, &conn, sizeof(conn));
 
-	(void)what;
-	(void)arg;
 	if (n == -1 && errno == EAGAIN)
 		return;
 	if (n != sizeof(conn) || conn == 0) {
 		fallback_stop();
 		conn = 0;
 	}
-	c.fn(conn);
+	report_to(conn);
 }
 
 int
 fallback_start(struct event_base *base, fallback_fn *fn)
 {
-	if (c.sock == -1)
-		return 0;
-	c.fn = fn;
-	if (event_assign(&c.readable, base, c.sock, EV_READ | EV_PERSIST,
-		on_report, NULL) == -1)
-		return -1;
-	return event_add(&c.readable, NULL);
+	report_to = fn;
+	return fallback.sock == -1
+		   ? 0
+		   : child_watch(&fallback, base, fallback.sock);
 }
 
 void
 fallback_stop(void)
 {
-	if (c.sock == -1)
-		return;
-	event_del(&c.readable);
-	close(c.sock);
-	c.sock = -1;
-	c.port = 0;
+	child_close(&fallback);
+	udp_port = 0;
 }
 
 uint16_t
 fallback_port(void)
 {
-	return c.port;
+	return udp_port;
 }
 
 int
@@ -121,7 +89,9 @@ fallback_add(uint32_t conn, bool accepted, int fd)
 	control.align.cmsg_level = SOL_SOCKET;
 	control.align.cmsg_type = SCM_RIGHTS;
 	memcpy(control.b + CMSG_LEN(0), &fd, sizeof(fd));
-	return sendmsg(c.sock, &m, MSG_DONTWAIT | MSG_NOSIGNAL) == -1 ? -1 : 0;
+	return sendmsg(fallback.sock, &m, MSG_DONTWAIT | MSG_NOSIGNAL) == -1
+		   ? -1
+		   : 0;
 }
 
 /* The socket holds hundreds of requests, so only a stopped carrier misses one. */
@@ -130,7 +100,7 @@ send_request(enum fallback_op op, uint32_t value)
 {
 	const struct fallback_request req = {op, value};
 
-	(void)seqpacket_send(c.sock, &req, sizeof(req));
+	(void)seqpacket_send(fallback.sock, &req, sizeof(req));
 }
 
 void

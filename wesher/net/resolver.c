@@ -6,30 +6,23 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <event2/event.h>
-#include <event2/event_struct.h>
-
-#include "common/log.h"
+#include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
 
-static struct {
-	struct event_base *base;
-	struct event readable;
-	int sock;
-	resolver_fn *fn;
-} r = {.sock = -1};
+static struct event_base *event_base;
+static resolver_fn *answer_to;
+static void on_answer(void);
+static struct child resolver = {.sock = -1, .receive = on_answer};
 
 static void
-on_answer(evutil_socket_t fd, short what, void *arg)
+on_answer(void)
 {
 	struct resolver_answer a;
-	ssize_t n = recv(fd, &a, sizeof(a), MSG_DONTWAIT);
+	ssize_t n = recv(resolver.sock, &a, sizeof(a), MSG_DONTWAIT);
 
-	(void)what;
-	(void)arg;
 	if (n == sizeof(a) && a.n <= RESOLVER_ADDRS_MAX) {
 		a.why[sizeof(a.why) - 1] = '\0';
-		r.fn(a.target, a.addrs, a.n, a.n == 0 ? a.why : NULL);
+		answer_to(a.target, a.addrs, a.n, a.n == 0 ? a.why : NULL);
 	} else if (n == 0) {
 		log_warnx("the resolver process has ended: names of --join are "
 			  "tried again after a restart");
@@ -45,7 +38,7 @@ on_known(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
-	r.fn(a->target, a->addrs, a->n, a->n == 0 ? a->why : NULL);
+	answer_to(a->target, a->addrs, a->n, a->n == 0 ? a->why : NULL);
 	free(a);
 }
 
@@ -59,7 +52,7 @@ resolver_ask(unsigned target, const char *name)
 	bool known = ipaddr_parse(name, &ip) == 0;
 
 	strlcpy(q.name, name, sizeof(q.name));
-	if (!known && send(r.sock, &q, sizeof(q),
+	if (!known && send(resolver.sock, &q, sizeof(q),
 			  MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)sizeof(q))
 		return;
 	if ((a = calloc(1, sizeof(*a))) == NULL)
@@ -69,28 +62,21 @@ resolver_ask(unsigned target, const char *name)
 	a->addrs[0] = ip;
 	strlcpy(a->why, "the resolver process is busy or has ended",
 	    sizeof(a->why));
-	if (event_base_once(r.base, -1, EV_TIMEOUT, on_known, a, &zero) == -1)
+	if (event_base_once(event_base, -1, EV_TIMEOUT, on_known, a, &zero) ==
+	    -1)
 		free(a);
 }
 
 int
 resolver_start(struct event_base *base, int sock, resolver_fn *fn)
 {
-	r.base = base;
-	r.sock = sock;
-	r.fn = fn;
-	if (event_assign(&r.readable, base, sock, EV_READ | EV_PERSIST,
-		on_answer, NULL) == -1)
-		return -1;
-	return event_add(&r.readable, NULL);
+	event_base = base;
+	answer_to = fn;
+	return child_watch(&resolver, base, sock);
 }
 
 void
 resolver_stop(void)
 {
-	if (r.sock == -1)
-		return;
-	event_del(&r.readable);
-	close(r.sock);
-	r.sock = -1;
+	child_close(&resolver);
 }

@@ -313,42 +313,24 @@ serve(int sock)
 	}
 }
 
-/* Wait until the process is in its sandbox. Returns sock, or -1 (errno). */
-static int
-wait_confined(int sock)
-{
-	int err = -ECHILD;
-
-	(void)recv(sock, &err, sizeof(err), 0);
-	if (err == 0)
-		return sock;
-	close(sock);
-	errno = -err;
-	return -1;
-}
-
 int
 resolver_fork(void)
 {
-	pid_t parent = getpid();
-	int sv[2];
+	int sock, err = -ECHILD;
+	const pid_t pid = child_fork("resolver", -1, &sock);
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1)
+	if (pid == -1)
 		return -1;
-	switch (fork()) {
-	case -1:
-		close(sv[0]);
-		close(sv[1]);
-		return -1;
-	case 0:
-		break;
-	default:
-		close(sv[1]);
-		return wait_confined(sv[0]);
+	if (pid == 0) {
+		(void)signal(SIGCHLD, SIG_IGN); /* no zombies */
+		(void)rlimit_set(RLIMIT_NPROC, PROCESSES);
+		serve(SUBPROCESS_PARENT_FD);
+		_exit(0);
 	}
-	subprocess_detach("resolver", parent, sv[1], -1);
-	(void)signal(SIGCHLD, SIG_IGN); /* no zombies */
-	(void)rlimit_set(RLIMIT_NPROC, PROCESSES);
-	serve(SUBPROCESS_PARENT_FD);
-	_exit(0);
+	/* The child reports whether it has entered its sandbox. */
+	(void)recv(sock, &err, sizeof(err), 0);
+	if (err == 0)
+		return sock;
+	errno = -err;
+	return sockets_fail(sock);
 }

@@ -1,62 +1,43 @@
 /* The gossip process's side of the relay. */
-#include <sys/socket.h>
-
 #include <errno.h>
-#include <stddef.h>
 #include <string.h>
-#include <unistd.h>
 
-#include <event2/event.h>
-#include <event2/event_struct.h>
+#include "wesher/lib/lib.h"
+#include "wesher/relay/relay.h"
 
-#include "common/sys/sys.h"
-#include "wesher/relay/relay_int.h"
-
-static struct {
-	struct event readable;
-	int sock;
-	relay_fn *fn;
-} r = {.sock = -1};
+static relay_fn *report_to;
+static void on_report(void);
+static struct child relay = {.sock = -1, .receive = on_report};
 
 static void
-on_report(evutil_socket_t fd, short what, void *arg)
+on_report(void)
 {
 	static struct relay_counters c;
 	const size_t head = offsetof(struct relay_counters, pair);
-	ssize_t n = seqpacket_recv(fd, &c, sizeof(c));
+	ssize_t n = seqpacket_recv(relay.sock, &c, sizeof(c));
 
-	(void)what;
-	(void)arg;
 	if (n == -1 && errno == EAGAIN)
 		return;
 	if (n >= (ssize_t)head && c.npairs <= RELAY_PORTS_MAX &&
 	    (size_t)n == head + c.npairs * sizeof(c.pair[0])) {
-		r.fn(&c);
+		report_to(&c);
 		return;
 	}
 	relay_stop();
-	r.fn(NULL);
+	report_to(NULL);
 }
 
 int
 relay_start(struct event_base *base, int sock, relay_fn *fn)
 {
-	r.sock = sock;
-	r.fn = fn;
-	if (event_assign(&r.readable, base, sock, EV_READ | EV_PERSIST,
-		on_report, NULL) == -1)
-		return -1;
-	return event_add(&r.readable, NULL);
+	report_to = fn;
+	return child_watch(&relay, base, sock);
 }
 
 void
 relay_stop(void)
 {
-	if (r.sock == -1)
-		return;
-	event_del(&r.readable);
-	close(r.sock);
-	r.sock = -1;
+	child_close(&relay);
 }
 
 int
@@ -72,5 +53,5 @@ relay_send_request(const struct relay_request *req)
 	copy.side[1] = req->side[1];
 	copy.pause_ms = req->pause_ms;
 	memcpy(copy.punch, req->punch, sizeof(copy.punch));
-	return seqpacket_send(r.sock, &copy, sizeof(copy));
+	return seqpacket_send(relay.sock, &copy, sizeof(copy));
 }

@@ -302,29 +302,20 @@ relay_main(const struct relay_config *c)
 int
 relay_fork(const struct relay_config *c, char *why, size_t whylen)
 {
-	pid_t parent = getpid();
 	char answer[ERROR_LEN] = "it has ended";
-	int sv[2];
+	int sock;
+	const pid_t pid = child_fork("relay", -1, &sock);
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1) {
+	if (pid == 0)
+		relay_main(c);
+	if (pid == -1) {
 		strlcpy(why, strerror(errno), whylen);
 		return -1;
 	}
-	switch (fork()) {
-	case -1:
-		strlcpy(answer, strerror(errno), sizeof(answer));
-		close(sv[1]);
-		break;
-	case 0:
-		subprocess_detach("relay", parent, sv[1], -1);
-		relay_main(c);
-	default:
-		close(sv[1]);
-		(void)recv(sv[0], answer, sizeof(answer), 0);
-	}
+	(void)recv(sock, answer, sizeof(answer), 0);
 	if (answer[0] == '\0')
-		return sv[0];
+		return sock;
 	strlcpy(why, answer, whylen);
-	close(sv[0]);
+	close(sock);
 	return -1;
 }

@@ -1,0 +1,59 @@
+/*
+ * The gossip process's end of the socket to a child process: the resolver, the
+ * relay or the TCP fallback.
+ */
+#include <sys/socket.h>
+
+#include <event2/event.h>
+
+#include "wesher/lib/lib.h"
+
+pid_t
+child_fork(const char *title, int extra, int *sock)
+{
+	const pid_t parent = getpid();
+	pid_t pid;
+	int sv[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1)
+		return -1;
+	if ((pid = fork()) == 0) {
+		subprocess_detach(title, parent, sv[1], extra);
+		return 0;
+	}
+	close(sv[1]);
+	if (pid == -1)
+		return sockets_fail(sv[0]);
+	*sock = sv[0];
+	return pid;
+}
+
+static void
+on_readable(evutil_socket_t fd, short what, void *arg)
+{
+	const struct child *c = arg;
+
+	(void)fd;
+	(void)what;
+	c->receive();
+}
+
+int
+child_watch(struct child *c, struct event_base *base, int sock)
+{
+	c->sock = sock;
+	c->readable = event_new(
+	    base, sock, EV_READ | EV_PERSIST, on_readable, c);
+	return c->readable == NULL ? -1 : event_add(c->readable, NULL);
+}
+
+void
+child_close(struct child *c)
+{
+	if (c->readable != NULL)
+		event_free(c->readable);
+	if (c->sock != -1)
+		close(c->sock);
+	c->readable = NULL;
+	c->sock = -1;
+}
