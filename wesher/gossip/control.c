@@ -4,68 +4,48 @@
  * bounded in bytes, time and number, so that members of the group can disturb
  * neither the mesh nor root.
  */
-#include <sys/queue.h>
-#include <sys/socket.h>
-
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <event2/buffer.h>
-#include <event2/bufferevent.h>
-#include <event2/event.h>
-#include <event2/event_struct.h>
-#include <jansson.h>
-
-#include "common/sys/sys.h"
 #include "wesher/gossip/gossip_int.h"
 #include "wesher/lib/lib.h"
-#include "wesher/net/net.h"
 
 #define CLIENTS_MAX    16
-#define CLIENTS_ROOT   4 /* more, for root only */
+#define CLIENTS_ROOT   4 /* additional clients that only root gets */
 #define FOLLOWERS_MAX  8
-#define FOLLOWERS_ROOT 2 /* more, likewise */
-#define FOLLOWER_ROOM  131072 /* bytes that wait for one */
-#define FOLLOWER_TIME  30 /* seconds without reading */
-#define CLIENT_TIME    10 /* seconds */
-#define REFRESH_TIME   1
+#define FOLLOWERS_ROOT 2 /* additional monitors that only root gets */
+#define FOLLOWER_ROOM  131072 /* bytes of events queued for one monitor */
+#define FOLLOWER_TIME  30 /* seconds that a monitor may go without reading */
+#define CLIENT_TIME    10 /* seconds for a whole connection */
 #define REFRESH_EVERY  (200 * US_PER_MS)
 
 struct client {
-	TAILQ_ENTRY(client) entry;
-	struct bufferevent *bev;
-	struct event deadline; /* however many bytes came or went */
+	struct server_client conn; /* must be first */
 	bool root;
-	const struct control_command *waiting; /* for its answer; or NULL */
-	uint32_t id; /* of what that command has started */
-	bool closing, follows;
-	unsigned long missed; /* lines, by one that follows */
-	size_t noise; /* bytes behind the command */
+	/* The command whose answer the client waits for, or NULL. */
+	const struct control_command *waiting;
+	uint32_t id; /* what the command's start() has returned */
+	bool closing; /* the answer is queued: disconnect once it is sent */
+	bool follows; /* the client runs `wesher monitor` */
+	unsigned long
+	    missed; /* events dropped because the monitor is too slow */
+	size_t noise; /* bytes received after the command */
 };
-TAILQ_HEAD(client_list, client);
 
 static struct {
-	struct event_base *base;
-	struct listener listener;
-	struct event ev_refresh;
-	struct client_list clients;
-	unsigned n, followers;
-	int64_t refreshed; /* 0: never */
+	struct server server;
+	unsigned followers;
+	int64_t refreshed; /* when counters were last requested; 0: never */
 	const struct control_ops *ops;
 } ctl;
 
 static void
-client_free(struct client *c)
+disconnect(struct server_client *conn)
 {
-	bool last = c->follows && --ctl.followers == 0;
+	bool last = ((struct client *)conn)->follows && --ctl.followers == 0;
 
-	TAILQ_REMOVE(&ctl.clients, c, entry);
-	ctl.n--;
-	event_del(&c->deadline);
-	bufferevent_free(c->bev);
-	free(c);
+	server_free_client(conn);
 	if (last)
 		ctl.ops->followed(false);
 }
@@ -74,7 +54,7 @@ client_free(struct client *c)
 static bool
 put(struct client *c, const char *text)
 {
-	struct evbuffer *out = bufferevent_get_output(c->bev);
+	struct evbuffer *out = bufferevent_get_output(c->conn.bev);
 	size_t len = strlen(text);
 
 	return evbuffer_expand(out, len + 1) == 0 &&
@@ -89,7 +69,7 @@ say(struct client *c, const char *text)
 	c->waiting = NULL;
 	c->closing = true;
 	if (!put(c, text != NULL ? text : "{\"error\": \"out of memory\"}"))
-		client_free(c);
+		disconnect(&c->conn);
 }
 
 static void
@@ -103,26 +83,19 @@ say_words(struct client *c, bool ok, const char *words)
 	json_decref(doc);
 }
 
-static char *
-document(const struct control_command *cmd)
-{
-	return cmd->document(ctl.ops->mesh, ctl.ops->now());
-}
-
 /* All clients that wait for the same command share one document. */
 static void
 answer_waiting(const struct control_command *cmd)
 {
-	struct client *c, *next;
+	struct server_client *c, *next;
 	char *doc = NULL;
 
-	for (c = TAILQ_FIRST(&ctl.clients); c != NULL; c = next) {
-		next = TAILQ_NEXT(c, entry);
-		if (c->waiting != cmd)
+	TAILQ_FOREACH_SAFE (c, &ctl.server.clients, entry, next) {
+		if (((struct client *)c)->waiting != cmd)
 			continue;
 		if (doc == NULL)
-			doc = document(cmd);
-		say(c, doc);
+			doc = cmd->document(ctl.ops->mesh, ctl.ops->now());
+		say((struct client *)c, doc);
 	}
 	free(doc);
 }
@@ -132,7 +105,7 @@ control_refreshed(void)
 {
 	const struct control_command *cmd;
 
-	event_del(&ctl.ev_refresh);
+	event_del(&ctl.server.counters_timeout);
 	for (cmd = ctl.ops->commands; cmd->word != NULL; cmd++)
 		if (cmd->counters)
 			answer_waiting(cmd);
@@ -141,36 +114,28 @@ control_refreshed(void)
 void
 control_checked(uint32_t id, const char *doc)
 {
-	struct client *c;
+	struct server_client *conn;
 
-	TAILQ_FOREACH (c, &ctl.clients, entry)
+	TAILQ_FOREACH (conn, &ctl.server.clients, entry) {
+		struct client *c = (struct client *)conn;
+
 		if (c->waiting != NULL && c->waiting->start != NULL &&
 		    c->id == id) {
 			say(c, doc);
 			return;
 		}
-}
-
-static void
-on_refresh_timeout(evutil_socket_t fd, short what, void *arg)
-{
-	(void)fd;
-	(void)what;
-	(void)arg;
-	control_refreshed();
+	}
 }
 
 /* Answer when the kernel's counters are there; ask for them once for all. */
 static void
 wait_for_counters(struct client *c, const struct control_command *cmd)
 {
-	struct timeval tv = {.tv_sec = REFRESH_TIME};
 	int64_t now = clock_now();
 
 	c->waiting = cmd;
-	if (evtimer_pending(&ctl.ev_refresh, NULL))
+	if (!server_await_counters(&ctl.server))
 		return;
-	evtimer_add(&ctl.ev_refresh, &tv);
 	if (ctl.refreshed != 0 && now - ctl.refreshed < REFRESH_EVERY) {
 		control_refreshed();
 		return;
@@ -190,29 +155,19 @@ follow_events(struct client *c, const struct control_command *cmd)
 		say_words(c, false, "too many monitors are already connected");
 		return;
 	}
-	hello = document(cmd);
+	hello = cmd->document(ctl.ops->mesh, ctl.ops->now());
 	if (hello == NULL || !put(c, hello)) {
 		free(hello);
-		client_free(c);
+		disconnect(&c->conn);
 		return;
 	}
 	free(hello);
-	event_del(&c->deadline);
+	event_del(&c->conn.deadline);
 	/* Only writes time out: there may be no event for long. */
-	bufferevent_set_timeouts(c->bev, NULL, &tv);
+	bufferevent_set_timeouts(c->conn.bev, NULL, &tv);
 	c->follows = true;
 	if (ctl.followers++ == 0)
 		ctl.ops->followed(true);
-}
-
-static void
-say_about(
-    struct client *c, const struct control_command *cmd, const char *operand)
-{
-	char *doc = cmd->about(ctl.ops->mesh, operand);
-
-	say(c, doc);
-	free(doc);
 }
 
 static void
@@ -256,7 +211,7 @@ command(struct client *c, const char *line)
 {
 	const char *operand;
 	const struct control_command *cmd = find(line, &operand);
-	char words[128];
+	char words[128], *doc;
 
 	if (cmd == NULL || (cmd->operand == NULL && operand != NULL)) {
 		say_words(c, false, "unknown command");
@@ -272,7 +227,9 @@ command(struct client *c, const char *line)
 		    cmd->word, cmd->operand);
 		say_words(c, false, words);
 	} else if (cmd->about != NULL) {
-		say_about(c, cmd, operand);
+		doc = cmd->about(ctl.ops->mesh, operand);
+		say(c, doc);
+		free(doc);
 	} else if (cmd->document == NULL) {
 		run(c, cmd, operand);
 	} else if (cmd->counters) {
@@ -286,15 +243,6 @@ command(struct client *c, const char *line)
 }
 
 static void
-drain(struct client *c, struct evbuffer *in)
-{
-	c->noise += evbuffer_get_length(in);
-	evbuffer_drain(in, evbuffer_get_length(in));
-	if (c->follows && c->noise > CONTROL_LINE_MAX)
-		client_free(c);
-}
-
-static void
 on_read(struct bufferevent *bev, void *arg)
 {
 	struct client *c = arg;
@@ -303,7 +251,10 @@ on_read(struct bufferevent *bev, void *arg)
 	size_t len;
 
 	if (c->waiting != NULL || c->closing || c->follows) {
-		drain(c, in);
+		c->noise += evbuffer_get_length(in);
+		evbuffer_drain(in, evbuffer_get_length(in));
+		if (c->follows && c->noise > CONTROL_LINE_MAX)
+			disconnect(&c->conn);
 		return;
 	}
 	line = evbuffer_readln(in, &len, EVBUFFER_EOL_CRLF);
@@ -312,7 +263,7 @@ on_read(struct bufferevent *bev, void *arg)
 	else if (line != NULL)
 		command(c, line);
 	else if (evbuffer_get_length(in) > CONTROL_LINE_MAX)
-		client_free(c);
+		disconnect(&c->conn);
 	free(line);
 }
 
@@ -325,7 +276,7 @@ on_write(struct bufferevent *bev, void *arg)
 	if (evbuffer_get_length(bufferevent_get_output(bev)) != 0)
 		return;
 	if (c->closing) {
-		client_free(c);
+		disconnect(&c->conn);
 		return;
 	}
 	if (c->missed == 0)
@@ -334,19 +285,22 @@ on_write(struct bufferevent *bev, void *arg)
 	    "{\"event\": \"missed\", \"count\": %lu}", c->missed);
 	c->missed = 0;
 	if (!put(c, words))
-		client_free(c);
+		disconnect(&c->conn);
 }
 
 void
 control_tell(const char *line)
 {
-	struct client *c;
+	struct server_client *conn;
 	size_t waits;
 
-	TAILQ_FOREACH (c, &ctl.clients, entry) {
+	TAILQ_FOREACH (conn, &ctl.server.clients, entry) {
+		struct client *c = (struct client *)conn;
+
 		if (!c->follows)
 			continue;
-		waits = evbuffer_get_length(bufferevent_get_output(c->bev));
+		waits = evbuffer_get_length(
+		    bufferevent_get_output(c->conn.bev));
 		/* After a gap nothing is sent before "missed". */
 		if (c->missed > 0 || waits + strlen(line) >= FOLLOWER_ROOM ||
 		    !put(c, line))
@@ -363,15 +317,7 @@ on_event(struct bufferevent *bev, short what, void *arg)
 	/* A half-closed client still wants its answer. */
 	if ((what & BEV_EVENT_EOF) && (c->waiting != NULL || c->closing))
 		return;
-	client_free(c);
-}
-
-static void
-on_deadline(evutil_socket_t fd, short what, void *arg)
-{
-	(void)fd;
-	(void)what;
-	client_free(arg);
+	disconnect(&c->conn);
 }
 
 static bool
@@ -384,66 +330,40 @@ is_root(int s)
 	       len == sizeof(cred) && cred.uid == 0;
 }
 
-static struct client *
-client_new(int s)
-{
-	bool root = is_root(s);
-	unsigned most = CLIENTS_MAX + (root ? CLIENTS_ROOT : 0);
-	struct client *c;
-
-	if (ctl.n >= most || (c = calloc(1, sizeof(*c))) == NULL)
-		return NULL;
-	c->bev = bufferevent_socket_new(
-	    ctl.base, s, BEV_OPT_CLOSE_ON_FREE | BEV_OPT_DEFER_CALLBACKS);
-	if (c->bev == NULL) {
-		free(c);
-		return NULL;
-	}
-	c->root = root;
-	return c;
-}
-
 static void
-on_accept(int s, const struct sockaddr *from, socklen_t len)
+on_accept(int fd)
 {
-	struct timeval tv = {.tv_sec = CLIENT_TIME};
+	const bool root = is_root(fd);
 	struct client *c;
 
-	(void)from;
-	(void)len;
-	if ((c = client_new(s)) == NULL) {
-		close(s);
+	if (ctl.server.nclients >= CLIENTS_MAX + (root ? CLIENTS_ROOT : 0u)) {
+		close(fd);
 		return;
 	}
-	TAILQ_INSERT_TAIL(&ctl.clients, c, entry);
-	ctl.n++;
-	bufferevent_setcb(c->bev, on_read, on_write, on_event, c);
-	(void)evtimer_assign(&c->deadline, ctl.base, on_deadline, c);
-	evtimer_add(&c->deadline, &tv);
-	bufferevent_enable(c->bev, EV_READ | EV_WRITE);
+	if ((c = server_add_client(&ctl.server, fd, sizeof(*c))) == NULL)
+		return;
+	c->root = root;
+	bufferevent_setcb(c->conn.bev, on_read, on_write, on_event, c);
+	bufferevent_enable(c->conn.bev, EV_READ | EV_WRITE);
 }
 
 int
 control_start(struct event_base *base, int fd, const struct control_ops *ops)
 {
-	ctl.base = base;
+	ctl.server = (struct server){.base = base,
+	    .client_ms = CLIENT_TIME * 1000,
+	    .accepted = on_accept,
+	    .disconnect = disconnect,
+	    .refreshed = control_refreshed};
 	ctl.ops = ops;
 	ctl.refreshed = 0;
-	TAILQ_INIT(&ctl.clients);
-	if (evutil_make_socket_nonblocking(fd) == -1 ||
-	    evtimer_assign(&ctl.ev_refresh, base, on_refresh_timeout, NULL) ==
-		-1)
+	if (evutil_make_socket_nonblocking(fd) == -1)
 		return -1;
-	return listener_start(&ctl.listener, base, fd, on_accept);
+	return server_start(&ctl.server, fd);
 }
 
 void
 control_stop(void)
 {
-	struct client *c;
-
-	listener_stop(&ctl.listener);
-	event_del(&ctl.ev_refresh);
-	while ((c = TAILQ_FIRST(&ctl.clients)) != NULL)
-		client_free(c);
+	server_stop(&ctl.server);
 }

@@ -1,16 +1,17 @@
 #ifndef WESHER_GOSSIP_GOSSIP_INT_H
 #define WESHER_GOSSIP_GOSSIP_INT_H
 
-#include <sys/types.h>
+#include <sys/queue.h>
+
+#include <event2/buffer.h>
+#include <event2/bufferevent.h>
 
 #include "common/values/values.h"
 #include "wesher/gossip/gossip.h"
 #include "wesher/mesh/mesh.h"
-#include "wesher/self/self.h"
+#include "wesher/net/net.h"
 
-struct event_base;
 struct filter;
-struct mesh;
 
 /* conf_read.c */
 
@@ -107,6 +108,41 @@ int metrics_start(const struct metrics_config *cfg);
 /* The kernel's counters have come. */
 void metrics_refreshed(void);
 void metrics_stop(void);
+
+/* server.c */
+
+/* The first field of each server's own struct for a client. */
+struct server_client {
+	TAILQ_ENTRY(server_client) entry;
+	struct server *server;
+	struct bufferevent *bev;
+	struct event deadline; /* traffic does not extend it */
+};
+
+struct server {
+	/* The owner sets these five before server_start(). */
+	struct event_base *base;
+	unsigned client_ms; /* how long a client may stay connected */
+	void (*accepted)(int fd);
+	/* This must call server_free_client(). */
+	void (*disconnect)(struct server_client *c);
+	/* Answer the clients that wait for WireGuard's counters. */
+	void (*refreshed)(void);
+
+	struct listener listener;
+	TAILQ_HEAD(, server_client) clients;
+	unsigned nclients;
+	struct event counters_timeout;
+};
+
+/* Accept clients on fd, which must not block. Returns 0, or -1. */
+int server_start(struct server *s, int fd);
+void server_stop(struct server *s);
+/* Allocate a zeroed client of size bytes. On failure, close fd and return NULL. */
+void *server_add_client(struct server *s, int fd, size_t size);
+void server_free_client(struct server_client *c);
+/* Start the timeout for the counters. Returns false if it is running already. */
+bool server_await_counters(struct server *s);
 
 /* sandbox.c */
 

@@ -5,28 +5,17 @@
  * connections of METRICS_TIME seconds each, and one page a second. Further
  * clients wait in the kernel's backlog.
  */
-#include <sys/queue.h>
-#include <sys/uio.h>
-
-#include <errno.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/sys/sys.h"
 #include "wesher/gossip/gossip_int.h"
-#include "wesher/net/net.h"
 
-#define METRICS_TIME 10 /* seconds for a whole connection */
+#define METRICS_TIME  10 /* seconds for a whole connection */
+#define METRICS_FRESH 5 /* seconds between reads of WireGuard's counters */
+#define PAGE_LIFETIME 1 /* seconds in which all clients get the same page */
 
-#define METRICS_FRESH 5 /* seconds between reads of the kernel's counters */
-
-#define REFRESH_TIMEOUT 1 /* second to wait for the kernel's counters */
-#define PAGE_LIFETIME	1 /* second in which all clients get the same page */
-
-/* Shared by all clients that receive it. */
+/* The text of all metrics, shared by the clients that are receiving it. */
 struct page {
 	char *text;
 	size_t len;
@@ -34,26 +23,19 @@ struct page {
 };
 
 struct client {
-	LIST_ENTRY(client) entry;
-	int fd;
-	struct event io, deadline;
-	bool http10;
-	bool waiting; /* for the kernel's counters */
+	struct server_client conn; /* must be first */
+	bool http10; /* the request's version is HTTP/1.0 */
+	bool waiting; /* the answer waits for WireGuard's counters */
 	struct page *page; /* the answer's body, or NULL */
-	struct iovec unsent[2]; /* of the answer's head and body */
-	size_t received;
-	char head[HTTP_HEAD_MAX]; /* of the request, then of the answer */
 };
 
 static struct {
 	struct metrics_config cfg;
 	bool running;
-	struct listener listener;
-	struct event ev_refresh, ev_stale;
-	LIST_HEAD(, client) clients;
-	unsigned nclients;
-	struct page *page; /* NULL once it is stale */
-	int64_t fresh_at; /* when the counters came */
+	struct server server;
+	struct event ev_stale;
+	struct page *page; /* NULL once the page has expired */
+	int64_t fresh_at; /* when the counters last arrived */
 } mx;
 
 static void
@@ -98,198 +80,132 @@ page_ref(void)
 }
 
 static void
-client_free(struct client *c)
+disconnect(struct server_client *conn)
 {
-	event_del(&c->io);
-	event_del(&c->deadline);
+	char unread[HTTP_HEAD_MAX];
+
 	/* With unread bytes, close(2) resets the connection and discards the
 	 * end of the answer. */
-	(void)!read(c->fd, c->head, sizeof(c->head));
-	close(c->fd);
-	page_unref(c->page);
-	LIST_REMOVE(c, entry);
-	free(c);
-	if (mx.nclients-- == METRICS_CLIENTS)
-		listener_resume(&mx.listener);
+	(void)!read(bufferevent_getfd(conn->bev), unread, sizeof(unread));
+	page_unref(((struct client *)conn)->page);
+	if (mx.server.nclients == METRICS_CLIENTS)
+		listener_resume(&mx.server.listener);
+	server_free_client(conn);
 }
 
 static void
-on_deadline(evutil_socket_t fd, short what, void *arg)
+on_sent(struct bufferevent *bev, void *arg)
 {
-	(void)fd;
+	(void)bev;
+	disconnect(arg);
+}
+
+static void
+on_closed(struct bufferevent *bev, short what, void *arg)
+{
 	(void)what;
-	client_free(arg);
-}
-
-static void
-on_writable(evutil_socket_t fd, short what, void *arg)
-{
-	struct client *c = arg;
-	ssize_t n = writev(fd, c->unsent, 2);
-	struct iovec *v;
-	size_t sent;
-
-	(void)what;
-	if (n == -1 && (errno == EAGAIN || errno == EINTR))
-		return;
-	for (v = c->unsent; n > 0; v++, n -= (ssize_t)sent) {
-		sent = (size_t)n < v->iov_len ? (size_t)n : v->iov_len;
-		v->iov_base = (char *)v->iov_base + sent;
-		v->iov_len -= sent;
-	}
-	if (n == -1 || c->unsent[0].iov_len + c->unsent[1].iov_len == 0)
-		client_free(c);
-}
-
-/* If the event cannot be added, the deadline ends the connection. */
-static void
-client_watch(struct client *c, short what, event_callback_fn fn)
-{
-	(void)event_assign(
-	    &c->io, mx.cfg.base, c->fd, what | EV_PERSIST, fn, c);
-	(void)event_add(&c->io, NULL);
+	on_sent(bev, arg);
 }
 
 static void
 answer(struct client *c, enum http_status status)
 {
+	struct evbuffer *out = bufferevent_get_output(c->conn.bev);
 	const char *field = "";
-	int n;
 
+	c->waiting = false;
 	if (status == HTTP_OK && (c->page = page_ref()) == NULL)
 		status = HTTP_UNAVAILABLE;
-	if (status == HTTP_OK) {
+	if (status == HTTP_OK)
 		field = "Content-Type: text/plain; version=0.0.4; "
 			"charset=utf-8\r\n";
-		c->unsent[1] = (struct iovec){c->page->text, c->page->len};
-	} else if (status == HTTP_METHOD_NOT_ALLOWED)
+	else if (status == HTTP_METHOD_NOT_ALLOWED)
 		field = "Allow: GET\r\n";
-	n = snprintf(c->head, sizeof(c->head),
-	    "HTTP/1.%d %d %s\r\nConnection: close\r\n%s"
-	    "Content-Length: %zu\r\n\r\n",
-	    c->http10 ? 0 : 1, (int)status, http_reason(status), field,
-	    c->unsent[1].iov_len);
-	c->unsent[0] = (struct iovec){c->head, (size_t)n};
-	c->waiting = false;
-	client_watch(c, EV_WRITE, on_writable);
+	if (evbuffer_add_printf(out,
+		"HTTP/1.%d %d %s\r\nConnection: close\r\n%s"
+		"Content-Length: %zu\r\n\r\n",
+		c->http10 ? 0 : 1, (int)status, http_reason(status), field,
+		c->page != NULL ? c->page->len : 0) == -1 ||
+	    (c->page != NULL && evbuffer_add_reference(out, c->page->text,
+				    c->page->len, NULL, NULL) == -1))
+		disconnect(&c->conn);
 }
 
 void
 metrics_refreshed(void)
 {
-	struct client *c;
+	struct server_client *c, *next;
 
 	if (!mx.running)
 		return;
 	mx.fresh_at = clock_now();
-	event_del(&mx.ev_refresh);
-	LIST_FOREACH (c, &mx.clients, entry)
-		if (c->waiting)
-			answer(c, HTTP_OK);
+	event_del(&mx.server.counters_timeout);
+	TAILQ_FOREACH_SAFE (c, &mx.server.clients, entry, next)
+		if (((struct client *)c)->waiting)
+			answer((struct client *)c, HTTP_OK);
 }
 
 static void
-on_refresh_timeout(evutil_socket_t fd, short what, void *arg)
-{
-	(void)fd;
-	(void)what;
-	(void)arg;
-	metrics_refreshed();
-}
-
-/* One request to the kernel serves all clients that wait. */
-static void
-await_counters(struct client *c)
-{
-	const struct timeval tv = {.tv_sec = REFRESH_TIMEOUT};
-
-	c->waiting = true;
-	if (evtimer_pending(&mx.ev_refresh, NULL))
-		return;
-	evtimer_add(&mx.ev_refresh, &tv);
-	mx.cfg.refresh();
-}
-
-static void
-on_readable(evutil_socket_t fd, short what, void *arg)
+on_read(struct bufferevent *bev, void *arg)
 {
 	struct client *c = arg;
-	ssize_t n = read(
-	    fd, c->head + c->received, sizeof(c->head) - c->received);
-	enum http_status status;
+	char head[HTTP_HEAD_MAX];
+	const ssize_t n = evbuffer_copyout(
+	    bufferevent_get_input(bev), head, sizeof(head));
+	const enum http_status status = http_request_status(
+	    head, n > 0 ? (size_t)n : 0, "/metrics", &c->http10);
 
-	(void)what;
-	if (n == -1 && (errno == EAGAIN || errno == EINTR))
-		return;
-	if (n <= 0) {
-		client_free(c);
-		return;
-	}
-	c->received += (size_t)n;
-	status = http_request_status(
-	    c->head, c->received, "/metrics", &c->http10);
 	if (status == HTTP_INCOMPLETE)
 		return;
-	event_del(&c->io);
-	if (status == HTTP_OK &&
-	    clock_now() - mx.fresh_at >= METRICS_FRESH * US_PER_S)
-		await_counters(c);
-	else
+	bufferevent_disable(bev, EV_READ);
+	bufferevent_setcb(bev, NULL, on_sent, on_closed, c);
+	if (status != HTTP_OK ||
+	    clock_now() - mx.fresh_at < METRICS_FRESH * US_PER_S) {
 		answer(c, status);
+		return;
+	}
+	/* One request to wesher-priv serves all clients that wait. */
+	c->waiting = true;
+	if (server_await_counters(&mx.server))
+		mx.cfg.refresh();
 }
 
 static void
-on_accept(int fd, const struct sockaddr *from, socklen_t len)
+on_accept(int fd)
 {
-	const struct timeval tv = {.tv_sec = mx.cfg.client_ms / 1000,
-	    .tv_usec = (suseconds_t)(mx.cfg.client_ms % 1000) * 1000};
-	struct client *c = calloc(1, sizeof(*c));
+	struct client *c = server_add_client(&mx.server, fd, sizeof(*c));
 
-	(void)from;
-	(void)len;
-	if (c == NULL ||
-	    evtimer_assign(&c->deadline, mx.cfg.base, on_deadline, c) == -1 ||
-	    evtimer_add(&c->deadline, &tv) == -1) {
-		free(c);
-		close(fd);
+	if (c == NULL)
 		return;
-	}
-	c->fd = fd;
-	client_watch(c, EV_READ, on_readable);
-	LIST_INSERT_HEAD(&mx.clients, c, entry);
-	if (++mx.nclients == METRICS_CLIENTS)
-		listener_stop(&mx.listener);
+	bufferevent_setcb(c->conn.bev, on_read, NULL, on_closed, c);
+	bufferevent_enable(c->conn.bev, EV_READ);
+	if (mx.server.nclients == METRICS_CLIENTS)
+		listener_stop(&mx.server.listener);
 }
 
 int
 metrics_start(const struct metrics_config *cfg)
 {
-	memset(&mx, 0, sizeof(mx));
 	mx.cfg = *cfg;
-	if (cfg->client_ms == 0)
-		mx.cfg.client_ms = METRICS_TIME * 1000;
+	mx.server = (struct server){.base = cfg->base,
+	    .client_ms = cfg->client_ms != 0 ? cfg->client_ms
+					     : METRICS_TIME * 1000,
+	    .accepted = on_accept,
+	    .disconnect = disconnect,
+	    .refreshed = metrics_refreshed};
 	mx.fresh_at = clock_now() - METRICS_FRESH * US_PER_S;
-	(void)evtimer_assign(
-	    &mx.ev_refresh, cfg->base, on_refresh_timeout, NULL);
 	(void)evtimer_assign(&mx.ev_stale, cfg->base, on_stale, NULL);
-	if (listener_start(&mx.listener, cfg->base, cfg->fd, on_accept) == -1)
-		return -1;
-	mx.running = true;
-	return 0;
+	mx.running = server_start(&mx.server, cfg->fd) == 0;
+	return mx.running ? 0 : -1;
 }
 
 void
 metrics_stop(void)
 {
-	struct client *c, *next;
-
 	if (!mx.running)
 		return;
 	mx.running = false;
-	LIST_FOREACH_SAFE (c, &mx.clients, entry, next)
-		client_free(c);
-	listener_stop(&mx.listener);
-	event_del(&mx.ev_refresh);
+	server_stop(&mx.server);
 	event_del(&mx.ev_stale);
 	page_unref(mx.page);
 	mx.page = NULL;

@@ -30,7 +30,7 @@ on_accept(evutil_socket_t fd, short what, void *arg)
 
 	(void)what;
 	if (s != -1) {
-		l->accepted(s, (struct sockaddr *)&ss, len);
+		l->accepted(l->arg, s, (struct sockaddr *)&ss, len);
 	} else if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
 		/* The socket stays readable: wait instead of spinning. */
 		log_debug("accept: %s", strerror(errno));
@@ -40,10 +40,11 @@ on_accept(evutil_socket_t fd, short what, void *arg)
 }
 
 int
-listener_start(
-    struct listener *l, struct event_base *base, int fd, listener_fn *accepted)
+listener_start(struct listener *l, struct event_base *base, int fd,
+    listener_fn *accepted, void *arg)
 {
 	l->accepted = accepted;
+	l->arg = arg;
 	if (evtimer_assign(&l->resume, base, on_resume, l) == -1 ||
 	    event_assign(
 		&l->accept, base, fd, EV_READ | EV_PERSIST, on_accept, l) == -1)

@@ -66,16 +66,18 @@ const char *http_reason(enum http_status status);
 /* listener.c */
 
 /* Takes fd, which does not block. */
-typedef void listener_fn(int fd, const struct sockaddr *from, socklen_t len);
+typedef void
+listener_fn(void *arg, int fd, const struct sockaddr *from, socklen_t len);
 
 struct listener {
 	struct event accept, resume;
 	listener_fn *accepted;
+	void *arg;
 };
 
 /* fd listens and does not block; it stays the caller's. 0, or -1. */
-int listener_start(
-    struct listener *l, struct event_base *base, int fd, listener_fn *accepted);
+int listener_start(struct listener *l, struct event_base *base, int fd,
+    listener_fn *accepted, void *arg);
 /* New connections wait in the kernel's backlog until listener_resume(). */
 void listener_stop(struct listener *l);
 void listener_resume(struct listener *l);

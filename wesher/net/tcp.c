@@ -362,12 +362,13 @@ conn_new(int fd, const struct ipport *peer, bool incoming)
 }
 
 static void
-on_accept(int s, const struct sockaddr *sa, socklen_t len)
+on_accept(void *arg, int s, const struct sockaddr *sa, socklen_t len)
 {
 	struct net_local at;
 	struct ipport from;
 	struct conn *c;
 
+	(void)arg;
 	pktinfo_of_stream(s, &at);
 	if (ipport_from_sockaddr(sa, len, &from) == -1 ||
 	    !net_allows(&from, &at) || (c = conn_new(s, &from, true)) == NULL) {
@@ -465,7 +466,8 @@ tcp_start(const struct net_config *cfg, struct net_counters *count)
 	st.handled = -1;
 	stream_limit_init(&st.limit);
 	replay_init(&st.heard);
-	return listener_start(&st.listener, cfg->base, cfg->tcp, on_accept);
+	return listener_start(
+	    &st.listener, cfg->base, cfg->tcp, on_accept, NULL);
 }
 
 int
@@ -474,7 +476,7 @@ tcp_replace_listener(int fd)
 	listener_stop(&st.listener);
 	close(st.cfg.tcp);
 	st.cfg.tcp = fd;
-	return listener_start(&st.listener, st.cfg.base, fd, on_accept);
+	return listener_start(&st.listener, st.cfg.base, fd, on_accept, NULL);
 }
 
 void
