@@ -4,13 +4,7 @@
  */
 #include <string.h>
 
-#include <jansson.h>
-
-#include "common/values/values.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/peers/peers.h"
-#include "wesher/report/report.h"
-#include "wesher/swim/swim.h"
+#include "wesher/report/report_int.h"
 
 static const char *const kinds[] = {
     [PEERS_ORIGIN_ANNOUNCED] = "announced",
@@ -32,8 +26,8 @@ report_candidates(struct mesh *m, const char *name)
 {
 	struct peer_candidate c[PEERS_CANDIDATES_MAX];
 	const struct member *mb = NULL;
-	json_t *doc, *list = json_array();
-	char at[IPPORT_STRLEN], *text;
+	json_t *list = json_array();
+	char at[IPPORT_STRLEN];
 	unsigned i, n;
 
 	if (m->self.swim != NULL)
@@ -45,8 +39,5 @@ report_candidates(struct mesh *m, const char *name)
 		    json_pack("{s:s, s:s, s:s}", "addr",
 			ipport_str(&c[i].at, at), "kind", kinds[c[i].origin],
 			"outcome", outcomes[c[i].outcome]));
-	doc = json_pack("{s:o}", "candidates", list);
-	text = doc == NULL ? NULL : json_dumps(doc, JSON_COMPACT);
-	json_decref(doc);
-	return text;
+	return report_dump(json_pack("{s:o}", "candidates", list));
 }

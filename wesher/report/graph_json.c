@@ -5,13 +5,7 @@
  * reports are bounded in number and size.
  */
 
-#include "common/sys/sys.h"
-#include "wesher/lib/lib.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/peers/peers.h"
-#include "wesher/report/report.h"
-#include "wesher/self/self.h"
-#include "wesher/swim/swim.h"
+#include "wesher/report/report_int.h"
 
 #define REPORT_NAME_BYTES_MAX (4u << 20)
 
@@ -87,14 +81,10 @@ char *
 report_graph(struct mesh *m, int64_t now)
 {
 	bool up = m->self.swim != NULL;
-	json_t *doc;
-	char *out;
 
 	m->self.now = now;
-	doc = json_pack("{s:o, s:o, s:o}", "name", json_text(m->self.name),
-	    "members", up ? members_doc(m) : json_array(), "reports",
-	    up ? reports_doc(m) : json_array());
-	out = doc == NULL ? NULL : json_dumps(doc, JSON_COMPACT);
-	json_decref(doc);
-	return out;
+	return report_dump(
+	    json_pack("{s:o, s:o, s:o}", "name", json_text(m->self.name),
+		"members", up ? members_doc(m) : json_array(), "reports",
+		up ? reports_doc(m) : json_array()));
 }

@@ -5,21 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <jansson.h>
 #include <sodium.h>
 
-#include "common/boundary/boundary.h"
-#include "common/signed/signed.h"
-#include "common/values/values.h"
-#include "wesher/lib/lib.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/proto/proto.h"
-#include "wesher/report/report.h"
-#include "wesher/routes/routes.h"
-#include "wesher/self/self.h"
-#include "wesher/state/state.h"
-#include "wesher/swim/swim.h"
-#include "wesher/trust/trust.h"
+#include "wesher/report/report_int.h"
 
 static json_t *
 base64_of(const void *p, size_t len)
@@ -317,9 +305,6 @@ members_doc(const struct trust *trust, const struct routes *routes)
 char *
 report_members(struct mesh *m, int64_t now)
 {
-	json_t *doc;
-	char *text;
-
 	m->self.now = now;
 	if (m->trust.admins.n == 0)
 		return strdup("{\"error\": \"this host runs without "
@@ -327,8 +312,5 @@ report_members(struct mesh *m, int64_t now)
 			      "is a member: see `wesher status`\"}");
 	if (m->self.swim == NULL)
 		return strdup(REPORT_STARTING);
-	doc = members_doc(&m->trust, &m->routes);
-	text = json_dumps(doc, JSON_COMPACT);
-	json_decref(doc);
-	return text;
+	return report_dump(members_doc(&m->trust, &m->routes));
 }

@@ -7,19 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/sys/sys.h"
-#include "wesher/lib/lib.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/nat/nat.h"
-#include "wesher/net/net.h"
-#include "wesher/peers/peers.h"
-#include "wesher/proto/proto.h"
-#include "wesher/report/report.h"
-#include "wesher/routes/routes.h"
-#include "wesher/self/self.h"
-#include "wesher/state/state.h"
-#include "wesher/swim/swim.h"
+#include "wesher/report/report_int.h"
 
 enum column {
 	COL_TUNNEL,
@@ -383,48 +371,36 @@ put_members(const struct mesh *m, FILE *out)
 	return 0;
 }
 
-/* Has one of the first n rows this prefix, and no router? */
-static bool
-has_row(const json_t *routes, size_t n, const char *prefix)
-{
-	const char *other;
+static const char route_up[] = "wesher_route_up";
 
-	while (n-- > 0)
-		if (json_unpack(json_array_get(routes, n), "{ss sn}", "prefix",
-			&other, "router") == 0 &&
-		    strcmp(other, prefix) == 0)
-			return true;
-	return false;
+static void
+put_route(void *out, const struct route_row *row)
+{
+	char prefix[IPNET_STRLEN];
+	json_t *router;
+
+	if (row->is_repeated || strcmp(row->state, "offered") == 0)
+		return;
+	/* A name that is not UTF-8 is spelled as in the status. */
+	if ((router = json_text(row->router != NULL ? row->router : "")) ==
+	    NULL)
+		return;
+	prom_count(out, route_up,
+	    PROM_LABELS("prefix", ipnet_str(row->net, prefix), "router",
+		json_string_value(router)),
+	    strcmp(row->state, "none") != 0);
+	json_decref(router);
 }
 
 static void
 put_routes(struct mesh *m, FILE *out)
 {
-	static const char up[] = "wesher_route_up";
-	json_t *routes = report_routes(m), *row;
-	const char *prefix, *state;
 	const struct device *d;
-	size_t i, devices = 0;
+	size_t devices = 0;
 
-	prom_family(out, up, "gauge",
+	prom_family(out, route_up, "gauge",
 	    "1 if a prefix that this host accepts or advertises is routed.");
-	json_array_foreach(routes, i, row)
-	{
-		const json_t *router = json_object_get(row, "router");
-
-		/* A range that is given for two routers has two rows. */
-		if (json_unpack(row, "{ss ss}", "prefix", &prefix, "state",
-			&state) != 0 ||
-		    strcmp(state, "offered") == 0 ||
-		    (json_is_null(router) && has_row(routes, i, prefix)))
-			continue;
-		prom_count(out, up,
-		    PROM_LABELS("prefix", prefix, "router",
-			json_is_string(router) ? json_string_value(router)
-					       : ""),
-		    strcmp(state, "none") != 0);
-	}
-	json_decref(routes);
+	report_each_route(m, put_route, out);
 	put_metric(out, "wesher_route_changes_total", "counter",
 	    "Prefixes that went from one router to a different one.",
 	    m->routes.choice.changes);

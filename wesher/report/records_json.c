@@ -14,19 +14,9 @@
  */
 #include <string.h>
 
-#include <jansson.h>
 #include <sodium.h>
 
-#include "common/signed/signed.h"
-#include "common/values/values.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/peers/peers.h"
-#include "wesher/proto/proto.h"
-#include "wesher/report/report.h"
-#include "wesher/routes/routes.h"
-#include "wesher/state/state.h"
-#include "wesher/swim/swim.h"
-#include "wesher/trust/trust.h"
+#include "wesher/report/report_int.h"
 
 #define DOORS_MAX 8
 
@@ -121,7 +111,7 @@ report_records(struct mesh *m, const char *name)
 {
 	const struct trust *trust = &m->trust;
 	struct gathering g;
-	char id[BASE64_SIZE(MESH_ID_LEN)], net[IPNET_STRLEN], *text;
+	char id[BASE64_SIZE(MESH_ID_LEN)], net[IPNET_STRLEN];
 	json_t *doc;
 
 	if (trust->admins.n == 0)
@@ -149,7 +139,5 @@ report_records(struct mesh *m, const char *name)
 	    "wireguard_port", m->conf->wireguard_port,
 	    "allow_static", m->conf->allow_static || m->conf->overlay_addr.len != 0);
 	/* clang-format on */
-	text = json_dumps(doc, JSON_COMPACT);
-	json_decref(doc);
-	return text;
+	return report_dump(doc);
 }

@@ -5,36 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/sys/sys.h"
-#include "common/values/values.h"
-#include "wesher/lib/lib.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/peers/peers.h"
-#include "wesher/report/report.h"
-#include "wesher/routes/routes.h"
-#include "wesher/self/self.h"
-#include "wesher/swim/swim.h"
-#include "wesher/trust/trust.h"
+#include "wesher/report/report_int.h"
 
 #define WHY_SIZE 400
 /* Of the offers that this host does not accept. */
 #define UNACCEPTED_MAX 64
 
-static json_t *
-add_row(json_t *list, const struct ipnet *net, const char *state,
-    const char *router, const char *why)
-{
-	char prefix[IPNET_STRLEN];
-	json_t *row = json_pack("{s:s, s:s, s:o, s:o, s:o}", "prefix",
-	    ipnet_str(net, prefix), "state", state, "router",
-	    json_text_or_null(router), "standby", json_null(), "why",
-	    json_text_or_null(why));
-
-	return json_array_append_new(list, row) == 0 ? row : NULL;
-}
-
 static void
-add_advertised(json_t *list, const struct routes *routes)
+add_advertised(const struct routes *routes, route_row_fn *each, void *arg)
 {
 	const struct ranges *r = &routes->conf->ranges;
 	const char *sysctl = own_offer_missing_sysctl(routes);
@@ -50,9 +28,12 @@ add_advertised(json_t *list, const struct routes *routes)
 
 		if (i < r->nadvertised && routes->own.link[i] == LINK_LOST)
 			cause = OWN_OFFER_LINK_LOST;
-		add_row(list, i < r->nadvertised ? &r->advertised[i] : &all,
-		    cause == NULL ? "advertised" : "none", routes->self->name,
-		    cause);
+		each(arg,
+		    &(struct route_row){
+			.net = i < r->nadvertised ? &r->advertised[i] : &all,
+			.state = cause == NULL ? "advertised" : "none",
+			.router = routes->self->name,
+			.why = cause});
 	}
 }
 
@@ -66,33 +47,34 @@ is_local(const struct routes *routes, const struct range *g)
 #define WHY_LOCAL "this host is in that network"
 
 static void
-add_route(json_t *list, const struct routes *routes, const struct route *rt)
+add_route(const struct routes *routes, const struct route *rt,
+    route_row_fn *each, void *arg)
 {
 	const struct router *r = rt->router;
 	const struct router *standby = r == rt->holder ? rt->next : rt->holder;
-	const char *state = "none", *why = NULL;
-	json_t *row;
+	struct route_row row = {.net = &rt->net, .state = "none"};
 
 	if (is_local(routes, rt->range)) {
-		state = "local";
-		why = WHY_LOCAL;
+		row.state = "local";
+		row.why = WHY_LOCAL;
 	} else if (rt->overlaps) {
-		why = "it overlaps a prefix that a different member offered "
-		      "first";
+		row.why =
+		    "it overlaps a prefix that a different member offered "
+		    "first";
 	} else if (rt->request.error != 0) {
-		why = route_refusal(rt->request.error);
+		row.why = route_refusal(rt->request.error);
 	} else if (r == NULL) {
-		why =
+		row.why =
 		    "it is kept from an earlier run, until its router answers";
 	} else if (rt->is_down) {
-		why = ROUTE_DOWN;
+		row.why = ROUTE_DOWN;
 	} else
-		state = "active";
-	row = add_row(
-	    list, &rt->net, state, r != NULL ? r->member->name : NULL, why);
+		row.state = "active";
+	if (r != NULL)
+		row.router = r->member->name;
 	if (r != NULL && standby != NULL)
-		json_object_set_new(
-		    row, "standby", json_text(standby->member->name));
+		row.standby = standby->member->name;
+	each(arg, &row);
 }
 
 static bool
@@ -149,24 +131,32 @@ is_advertised(const struct ranges *r, const struct ipnet *net)
 }
 
 static void
-add_empty_ranges(json_t *list, struct routes *routes)
+add_empty_ranges(struct routes *routes, route_row_fn *each, void *arg)
 {
 	const struct ranges *r = &routes->conf->ranges;
-	const struct range *g;
+	const struct range *g, *earlier;
 	char why[WHY_SIZE];
 
-	for (g = r->v; g < r->v + r->n; g++)
+	for (g = r->v; g < r->v + r->n; g++) {
+		struct route_row row = {
+		    .net = &g->net, .state = "local", .why = WHY_LOCAL};
+
 		if (has_route(routes, g) || is_advertised(r, &g->net))
 			continue;
-		else if (is_local(routes, g))
-			add_row(list, &g->net, "local", NULL, WHY_LOCAL);
-		else
-			add_row(list, &g->net, "none", NULL,
-			    why_empty(routes, g, why));
+		if (!is_local(routes, g)) {
+			row.state = "none";
+			row.why = why_empty(routes, g, why);
+		}
+		/* A prefix that is accepted from two subnet routers is listed twice. */
+		for (earlier = r->v; earlier < g; earlier++)
+			row.is_repeated |= ipnet_cmp(&earlier->net, &g->net) ==
+					   0;
+		each(arg, &row);
+	}
 }
 
 static void
-add_unaccepted(json_t *list, const struct routes *routes)
+add_unaccepted(const struct routes *routes, route_row_fn *each, void *arg)
 {
 	const struct ranges *ranges = &routes->conf->ranges;
 	const struct ipnet *net;
@@ -182,29 +172,52 @@ add_unaccepted(json_t *list, const struct routes *routes)
 			    choice_accepts(
 				ranges, net, r->member->name, taken) > 0)
 				continue;
-			add_row(list, net, "offered", r->member->name,
-			    net->bits == 0
-				? "--exit-node of this host does not name it"
-				: "--accept-routes of this host does not allow "
-				  "it");
+			each(arg, &(struct route_row){.net = net,
+				      .state = "offered",
+				      .router = r->member->name,
+				      .why = net->bits == 0
+						 ? "--exit-node of this host "
+						   "does not name it"
+						 : "--accept-routes of this "
+						   "host does not allow it"});
 			n++;
 		}
+}
+
+void
+report_each_route(struct mesh *m, route_row_fn *each, void *arg)
+{
+	struct routes *routes = &m->routes;
+	struct route *rt;
+
+	if (m->self.swim == NULL)
+		return;
+	for (rt = choice_first(&routes->choice); rt; rt = choice_next(rt))
+		add_route(routes, rt, each, arg);
+	add_empty_ranges(routes, each, arg);
+	add_advertised(routes, each, arg);
+	add_unaccepted(routes, each, arg);
+}
+
+static void
+append_row(void *list, const struct route_row *row)
+{
+	char prefix[IPNET_STRLEN];
+
+	json_array_append_new(
+	    list, json_pack("{s:s, s:s, s:o, s:o, s:o}", "prefix",
+		      ipnet_str(row->net, prefix), "state", row->state,
+		      "router", json_text_or_null(row->router), "standby",
+		      json_text_or_null(row->standby), "why",
+		      json_text_or_null(row->why)));
 }
 
 json_t *
 report_routes(struct mesh *m)
 {
-	struct routes *routes = &m->routes;
 	json_t *list = json_array();
-	struct route *rt;
 
-	if (m->self.swim == NULL)
-		return list;
-	for (rt = choice_first(&routes->choice); rt; rt = choice_next(rt))
-		add_route(list, routes, rt);
-	add_empty_ranges(list, routes);
-	add_advertised(list, routes);
-	add_unaccepted(list, routes);
+	report_each_route(m, append_row, list);
 	return list;
 }
 

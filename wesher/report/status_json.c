@@ -8,25 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <jansson.h>
 #include <sodium.h>
 
-#include "common/boundary/boundary.h"
-#include "common/signed/signed.h"
-#include "common/sys/sys.h"
-#include "common/values/values.h"
-#include "wesher/join/join.h"
-#include "wesher/lib/lib.h"
-#include "wesher/mesh/mesh_int.h"
-#include "wesher/nat/nat.h"
-#include "wesher/peers/peers.h"
-#include "wesher/proto/proto.h"
-#include "wesher/report/report.h"
-#include "wesher/rules/rules.h"
-#include "wesher/self/self.h"
-#include "wesher/state/state.h"
-#include "wesher/swim/swim.h"
-#include "wesher/trust/trust.h"
+#include "wesher/report/report_int.h"
 
 #define NOTE_SIZE 256
 
@@ -215,7 +199,6 @@ write_members(FILE *out, const struct mesh *m)
 	struct member **sorted = calloc(t->n, sizeof(struct member *));
 	bool ok = sorted != NULL;
 	unsigned i, n = 0;
-	json_t *doc;
 	char *text;
 
 	for (i = 0; ok && i < t->n; i++)
@@ -224,13 +207,11 @@ write_members(FILE *out, const struct mesh *m)
 	if (ok)
 		qsort(sorted, n, sizeof(struct member *), compare_names);
 	for (i = 0; ok && i < n; i++) {
-		doc = member_doc(m, sorted[i]);
 		/* json_dumpf() is slower: it calls fwrite() for each token. */
-		text = json_dumps(doc, JSON_COMPACT);
+		text = report_dump(member_doc(m, sorted[i]));
 		ok = text != NULL && (i == 0 || fputc(',', out) != EOF) &&
 		     fputs(text, out) != EOF;
 		free(text);
-		json_decref(doc);
 	}
 	free(sorted);
 	return ok;
