@@ -21,12 +21,6 @@ struct join_attempt {
 	bool refused; /* a living member there has this host's name */
 };
 
-void
-join_attempts_init(struct join_attempts *p)
-{
-	TAILQ_INIT(&p->list);
-}
-
 static void
 remove_attempt(struct join_attempts *p, struct join_attempt *o)
 {

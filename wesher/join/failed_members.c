@@ -17,6 +17,7 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/join/join_int.h"
+#include "wesher/lib/lib.h"
 
 #define BACKOFF_MIN	(5 * US_PER_S)
 #define BACKOFF_PLATEAU (45 * US_PER_S)
@@ -42,8 +43,7 @@ struct entry {
 };
 
 struct failed_members {
-	struct failed_ops ops;
-	void *arg;
+	struct join *join;
 	char self[NAME_MAX_LEN + 1];
 	int64_t forget_after;
 	struct entry *e[FAILED_MAX]; /* the oldest failure first */
@@ -85,15 +85,13 @@ failed_weight(const char *target, uint64_t slot, const char *member)
 }
 
 struct failed_members *
-failed_new(const struct failed_ops *ops, void *arg, const char *self,
-    int64_t forget_after)
+failed_new(struct join *join, const char *self, int64_t forget_after)
 {
 	struct failed_members *f = calloc(1, sizeof(*f));
 
 	if (f == NULL)
 		return NULL;
-	f->ops = *ops;
-	f->arg = arg;
+	f->join = join;
 	strlcpy(f->self, self, sizeof(f->self));
 	f->forget_after = forget_after;
 	f->next = NEVER;
@@ -233,7 +231,7 @@ failed_add(struct failed_members *f, int64_t now, int64_t wall,
 	e->failed = now - age * US_PER_S;
 	e->turn = now + 1;
 	/* Spread the first turns over the interval: many may fail at once. */
-	e->wait = f->ops.random(f->arg) % 1000;
+	e->wait = random_u32() % 1000;
 	insert_entry(f, e);
 	f->next = 0;
 	return true;
@@ -267,13 +265,13 @@ try_addr(struct failed_members *f, const char *name, const struct ipport *to)
 	const char *why;
 
 	ipport_str(to, buf);
-	if ((why = f->ops.why_skip(f->arg, to)) != NULL) {
+	if ((why = reconnect_why_skip(f->join, to)) != NULL) {
 		log_debug(
 		    "%s failed at %s and is not tried: %s", name, buf, why);
 		return 0;
 	}
 	log_debug("trying %s, which failed at %s", name, buf);
-	return f->ops.attempt(f->arg, to);
+	return reconnect_try(f->join, to);
 }
 
 static void
@@ -282,8 +280,8 @@ try_member(struct failed_members *f, struct entry *e, uint64_t slot)
 	const struct state_node *n = &e->node;
 	unsigned i;
 
-	if (f->ops.has_lower_weight(
-		f->arg, n->name, slot, failed_weight(n->name, slot, f->self)))
+	if (reconnect_has_lower_weight(
+		f->join, n->name, slot, failed_weight(n->name, slot, f->self)))
 		return;
 	e->ids[0] = try_addr(f, n->name, &n->addr);
 	for (i = 0; i < STATE_ALSO_MAX; i++)
@@ -306,7 +304,7 @@ take_turn(struct failed_members *f, struct entry *e, int64_t now, uint64_t slot)
 {
 	memset(e->ids, 0, sizeof(e->ids));
 	e->turn = now;
-	e->wait = 1000 - f->ops.random(f->arg) % 250;
+	e->wait = 1000 - random_u32() % 250;
 	if (count_joins(f) < JOINS_MAX)
 		try_member(f, e, slot);
 	else {

@@ -199,10 +199,14 @@ join_init(struct join *join, struct nat *nat)
 	    .state = nat->state,
 	    .addrs = nat->addrs,
 	    .nat = nat,
-	    .rejoin.at = NEVER};
-	join_attempts_init(&join->attempts);
-	reconnect_init(&join->reconnect);
-	name_conflicts_init(&join->name_conflicts);
+	    .rejoin.at = NEVER,
+	    .reconnect = {.fail_missing_at = NEVER,
+		.alone_at = NEVER,
+		.alone_logged = INT64_MIN / 2,
+		.cut_off_at = NEVER,
+		.call_at = NEVER},
+	    .name_conflicts.logged_at = {INT64_MIN / 2, INT64_MIN / 2}};
+	TAILQ_INIT(&join->attempts.list);
 }
 
 void

@@ -5,7 +5,6 @@
 
 /* attempt.c */
 
-void join_attempts_init(struct join_attempts *p);
 void join_attempts_free(struct join_attempts *p);
 /* Start a join, with NAT detection and a probe first if they are needed.
  * Returns its id, or 0 when out of memory. */
@@ -30,21 +29,10 @@ int64_t failed_backoff(int64_t age);
  */
 uint64_t failed_weight(const char *target, uint64_t slot, const char *member);
 
-struct failed_ops {
-	/* Start a join. Returns its id, or 0 when out of memory. */
-	uint32_t (*attempt)(void *arg, const struct ipport *to);
-	/* Returns why this address is not worth a try, or NULL to try it. */
-	const char *(*why_skip)(void *arg, const struct ipport *to);
-	/* Does a different living member with the extension weigh less? */
-	bool (*has_lower_weight)(
-	    void *arg, const char *target, uint64_t slot, uint64_t than);
-	uint32_t (*random)(void *arg);
-};
-
 /* self is this host's name, which is copied. forget_after is in microseconds;
  * with 0 the list keeps no member. Returns NULL when out of memory. */
-struct failed_members *failed_new(const struct failed_ops *ops, void *arg,
-    const char *self, int64_t forget_after);
+struct failed_members *
+failed_new(struct join *join, const char *self, int64_t forget_after);
 void failed_free(struct failed_members *f);
 
 /*
@@ -77,13 +65,8 @@ void failed_abandon(struct failed_members *f);
 /* The members have changed: look for one with this host's WireGuard key. */
 void key_conflict_members_changed(struct join *join, int64_t now);
 
-/* name_conflicts.c */
-
-void name_conflicts_init(struct name_conflicts *n);
-
 /* reconnect.c */
 
-void reconnect_init(struct reconnect *r);
 /* Move the members that failed in earlier runs from the state to the list of
  * failed members. */
 void reconnect_start(struct join *join, int64_t now);
@@ -94,6 +77,14 @@ size_t reconnect_seed_saved(struct join *join, int64_t now);
  * failed is back. */
 bool reconnect_member_event(struct join *join, const struct swim_event *ev);
 void reconnect_members_changed(struct join *join, int64_t now);
+
+/* Start a join to a failed member. Returns its id, or 0 when out of memory. */
+uint32_t reconnect_try(struct join *join, const struct ipport *to);
+/* Returns why this address is not worth a try, or NULL to try it. */
+const char *reconnect_why_skip(struct join *join, const struct ipport *to);
+/* Does another online member have a failed_weight() below `than`? */
+bool reconnect_has_lower_weight(
+    struct join *join, const char *target, uint64_t slot, uint64_t than);
 
 void reconnect_tick(struct join *join, int64_t now);
 int64_t reconnect_deadline(const struct join *join);

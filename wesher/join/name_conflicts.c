@@ -15,12 +15,6 @@
 #define CLAIM_REPEAT_TIMEOUT (120 * US_PER_S)
 #define LOG_INTERVAL	     (60 * US_PER_S)
 
-void
-name_conflicts_init(struct name_conflicts *n)
-{
-	n->logged_at[0] = n->logged_at[1] = INT64_MIN / 2;
-}
-
 /* Returns the entry with this id or, if there is none, the oldest. */
 static struct name_conflict *
 find_conflict_slot(struct name_conflicts *n, uint32_t id)

@@ -29,26 +29,15 @@
 #define CALL_INTERVAL		 (1 * US_PER_S)
 #define CALL_INTERVAL_PER_MEMBER (50 * US_PER_MS)
 
-void
-reconnect_init(struct reconnect *r)
+uint32_t
+reconnect_try(struct join *join, const struct ipport *to)
 {
-	r->alone_at = r->fail_missing_at = r->cut_off_at = r->call_at = NEVER;
-	r->alone_logged = INT64_MIN / 2;
-}
-
-static uint32_t
-on_attempt(void *arg, const struct ipport *to)
-{
-	struct join *join = arg;
-
 	return swim_join(join->self->swim, join->self->now, to, 0);
 }
 
-static const char *
-on_why_skip(void *arg, const struct ipport *to)
+const char *
+reconnect_why_skip(struct join *join, const struct ipport *to)
 {
-	struct join *join = arg;
-
 	if (reconnect_is_member_at(join, to))
 		return "another member is there";
 	if (!self_reaches(join->self, &to->ip))
@@ -80,10 +69,10 @@ is_cut_off(const struct join *join)
  * try no target. One of the first few members usually has a lower weight, so
  * the loop ends early.
  */
-static bool
-on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
+bool
+reconnect_has_lower_weight(
+    struct join *join, const char *target, uint64_t slot, uint64_t than)
 {
-	struct join *join = arg;
 	const struct member_table *t = swim_members(join->self->swim);
 	const struct member *mb;
 	unsigned i;
@@ -100,13 +89,6 @@ on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
 	}
 	return false;
 }
-
-static const struct failed_ops failed_ops = {
-    .attempt = on_attempt,
-    .why_skip = on_why_skip,
-    .has_lower_weight = on_has_lower_weight,
-    .random = self_random,
-};
 
 bool
 reconnect_is_member_at(const struct join *join, const struct ipport *to)
@@ -199,8 +181,8 @@ reconnect_start(struct join *join, int64_t now)
 	struct state_node *n = state->nodes;
 	size_t i, kept = 0;
 
-	join->failed = failed_new(&failed_ops, join, join->self->name,
-	    join->conf->forget_after * US_PER_S);
+	join->failed = failed_new(
+	    join, join->self->name, join->conf->forget_after * US_PER_S);
 	if (join->failed == NULL)
 		fatalx("cannot start the mesh: out of memory");
 	for (i = 0; i < state->nnodes; i++, n++) {

@@ -16,6 +16,7 @@
 
 #include "common/sys/sys.h"
 #include "wesher/join/join_int.h"
+#include "wesher/lib/lib.h"
 
 #define WALL  1700000000
 #define HOUR  (3600 * US_PER_S)
@@ -65,10 +66,11 @@ at(unsigned i)
 	return a;
 }
 
-static uint32_t
-on_attempt(void *arg, const struct ipport *to)
+/* These stand in for reconnect.c. The struct join that they get is a node. */
+uint32_t
+reconnect_try(struct join *join, const struct ipport *to)
 {
-	struct node *n = arg;
+	struct node *n = (struct node *)join;
 	unsigned i = (unsigned)to->ip.b[2] << 8 | to->ip.b[3];
 
 	n->tries++;
@@ -84,18 +86,19 @@ on_attempt(void *arg, const struct ipport *to)
 	return w.id;
 }
 
-static const char *
-on_why_skip(void *arg, const struct ipport *to)
+const char *
+reconnect_why_skip(struct join *join, const struct ipport *to)
 {
-	(void)arg;
+	(void)join;
 	(void)to;
 	return w.hidden ? "out of reach" : NULL;
 }
 
-static bool
-on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
+bool
+reconnect_has_lower_weight(
+    struct join *join, const char *target, uint64_t slot, uint64_t than)
 {
-	const struct node *self = arg;
+	const struct node *self = (struct node *)join;
 	unsigned i;
 
 	w.has_lower_weight++;
@@ -106,16 +109,12 @@ on_has_lower_weight(void *arg, const char *target, uint64_t slot, uint64_t than)
 	return false;
 }
 
-static uint32_t
-on_random(void *arg)
+uint32_t
+random_u32(void)
 {
-	(void)arg;
 	w.seed = w.seed * 6364136223846793005u + 1442695040888963407u;
 	return (uint32_t)(w.seed >> 33);
 }
-
-static const struct failed_ops ops = {
-    on_attempt, on_why_skip, on_has_lower_weight, on_random};
 
 static void
 half(unsigned n, int64_t forget_after)
@@ -127,7 +126,7 @@ half(unsigned n, int64_t forget_after)
 
 		snprintf(nd->name, sizeof(nd->name), "m%u", i);
 		nd->ours = true;
-		nd->r = failed_new(&ops, nd, nd->name, forget_after);
+		nd->r = failed_new((struct join *)nd, nd->name, forget_after);
 		assert_non_null(nd->r);
 	}
 }
