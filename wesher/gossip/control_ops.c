@@ -15,10 +15,13 @@
 
 static struct control_ops op;
 
-static int64_t
-wall_ms(void)
+/* Seconds since 1970, with whole milliseconds. */
+static double
+event_time(void)
 {
-	return wall_clock_us() / US_PER_MS;
+	const int64_t ms = wall_clock_us() / US_PER_MS;
+
+	return (double)ms / 1000;
 }
 
 static void
@@ -45,10 +48,10 @@ hello(struct mesh *m, int64_t now)
 
 	(void)now;
 	mesh_view(m, &v);
-	return event_line(json_pack("{s:s, s:f, s:o, s:o, s:s}", "event",
-	    "hello", "time", (double)wall_ms() / 1000, "name",
-	    json_text(v.name), "interface", json_text(v.conf->interface),
-	    "version", WESHER_VERSION));
+	return event_line(
+	    json_pack("{s:s, s:f, s:o, s:o, s:s}", "event", "hello", "time",
+		event_time(), "name", json_text(v.name), "interface",
+		json_text(v.conf->interface), "version", WESHER_VERSION));
 }
 
 static void
@@ -57,7 +60,7 @@ on_event(const struct event_news *ev, void *arg)
 	char at[IPPORT_STRLEN], overlay[IPADDR_STRLEN];
 	char *line = event_line(json_pack(
 	    "{s:s, s:f, s:o, s:s?, s:s?, s:o, s:o, s:s*}", "event",
-	    event_name(ev->kind), "time", (double)wall_ms() / 1000, "member",
+	    event_name(ev->kind), "time", event_time(), "member",
 	    json_text_or_null(ev->member), "addr",
 	    ev->addr.ip.len == 0 ? NULL : ipport_str(&ev->addr, at), "overlay",
 	    ev->overlay.len == 0 ? NULL : ipaddr_str(&ev->overlay, overlay),

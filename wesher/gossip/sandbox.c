@@ -53,6 +53,9 @@ static const char *const loop[] = {"epoll_wait", "epoll_pwait", "epoll_ctl",
     "timerfd_settime", "timerfd_settime64", "read", "readv", "write", "writev",
     "close", NULL};
 
+/* Newer releases of libevent use this call. Not every libseccomp knows it. */
+static const char *const newer[] = {"epoll_pwait2", NULL};
+
 /* The network and wesher-priv; Landlock limits the ports. musl tries accept(2)
  * when accept4(2) fails. */
 static const char *const net[] = {"accept", "accept4", "connect", "recvfrom",
@@ -230,16 +233,6 @@ raise_rules(struct filter *f, pid_t self, int sig)
 	FILTER_IF(f, "tkill", ALLOW, FILTER_EQ(0, self), FILTER_EQ(1, sig));
 }
 
-/* Newer releases of libevent use it; not every libseccomp knows it. */
-static void
-newer_rules(struct filter *f)
-{
-	static const char *const newer[] = {"epoll_pwait2", NULL};
-
-	if (seccomp_syscall_resolve_name(newer[0]) != __NR_SCMP_ERROR)
-		filter_allow(f, newer);
-}
-
 struct filter *
 gossip_sandbox_filter(uint32_t arch, const void *confine)
 {
@@ -261,7 +254,8 @@ gossip_sandbox_filter(uint32_t arch, const void *confine)
 	file_rules(f, c);
 	fd_rules(f);
 	map_rules(f);
-	newer_rules(f);
+	if (seccomp_syscall_resolve_name(newer[0]) != __NR_SCMP_ERROR)
+		filter_allow(f, newer);
 	/* abort(3), and libsodium's way to say that memory was overrun, so
 	 * that they can be told from a violation. */
 	raise_rules(f, c->pid, SIGABRT);

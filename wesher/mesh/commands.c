@@ -56,18 +56,6 @@ why_not_forgettable(const struct mesh *m, const struct member *mb)
 			   : NULL;
 }
 
-static void
-drop_member(struct mesh *m, int64_t now, struct member *mb)
-{
-	struct ipport at;
-
-	member_ipport(mb, &at);
-	seeds_drop(m->join.seeds, &at);
-	m->forgetting = true;
-	(void)swim_drop(m->self.swim, now, mb);
-	m->forgetting = false;
-}
-
 bool
 mesh_forget(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len)
@@ -86,8 +74,12 @@ mesh_forget(
 	if (mb != NULL && (why = why_not_forgettable(m, mb)) != NULL)
 		return set_reply(false, reply, len, why);
 	known = reconnect_forget(&m->join, name);
-	if (mb != NULL)
-		drop_member(m, now, mb);
+	if (mb != NULL) {
+		seeds_drop(m->join.seeds, &mb->at);
+		m->forgetting = true;
+		(void)swim_drop(m->self.swim, now, mb);
+		m->forgetting = false;
+	}
 	/* wesher-priv must get this after the request that removes the
 	 * tunnel. */
 	known = unreachable_forget(&m->routes, name) || known;

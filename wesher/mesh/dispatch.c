@@ -21,11 +21,10 @@ struct packet {
 };
 
 static bool
-recv_relay_message(struct mesh *m, int64_t now, const struct packet *p)
+recv_relay_message(struct mesh *m, const struct packet *p)
 {
 	struct relay_message r;
 
-	(void)now;
 	if (!relay_message_get(p->b, p->len, &r))
 		return false;
 	nat_recv_relay(&m->nat, &p->sender, &r);
@@ -33,11 +32,10 @@ recv_relay_message(struct mesh *m, int64_t now, const struct packet *p)
 }
 
 static bool
-recv_path_message(struct mesh *m, int64_t now, const struct packet *p)
+recv_path_message(struct mesh *m, const struct packet *p)
 {
 	struct path_message path;
 
-	(void)now;
 	if (!path_message_get(p->b, p->len, &path))
 		return false;
 	nat_recv_path(&m->nat, p->from, &path);
@@ -45,30 +43,30 @@ recv_path_message(struct mesh *m, int64_t now, const struct packet *p)
 }
 
 static bool
-recv_cluster_key(struct mesh *m, int64_t now, const struct packet *p)
+recv_cluster_key(struct mesh *m, const struct packet *p)
 {
 	struct key_message k;
 
 	if (!key_message_get(p->b, p->len, &k))
 		return false;
-	key_rotation_recv(&m->trust, now, p->from, &k);
+	key_rotation_recv(&m->trust, m->self.now, p->from, &k);
 	sodium_memzero(&k, sizeof(k));
 	return true;
 }
 
 static bool
-recv_boxed_key(struct mesh *m, int64_t now, const struct packet *p)
+recv_boxed_key(struct mesh *m, const struct packet *p)
 {
 	struct slice sender;
 
 	if (!key_box_sender(p->b, p->len, &sender))
 		return false;
-	key_rotation_recv_box(&m->trust, now, &sender, p->b);
+	key_rotation_recv_box(&m->trust, m->self.now, &sender, p->b);
 	return true;
 }
 
 static bool
-recv_expulsion(struct mesh *m, int64_t now, const struct packet *p)
+recv_expulsion(struct mesh *m, const struct packet *p)
 {
 	char name[NAME_MAX_LEN + 1];
 	struct admission by;
@@ -78,27 +76,26 @@ recv_expulsion(struct mesh *m, int64_t now, const struct packet *p)
 		return false;
 	record_from_v1(&r, &by, &identity_none, name, strlen(name));
 	(void)records_learn(&m->trust, &r, false);
-	records_settle(&m->trust, now);
+	records_settle(&m->trust, m->self.now);
 	return true;
 }
 
 static bool
-recv_summary(struct mesh *m, int64_t now, const struct packet *p)
+recv_summary(struct mesh *m, const struct packet *p)
 {
 	struct summary s;
 
 	if (!summary_get(p->b, p->len, &s))
 		return false;
-	spread_recv(&m->trust, now, &p->sender, &s);
+	spread_recv(&m->trust, m->self.now, &p->sender, &s);
 	return true;
 }
 
 static bool
-recv_invite_request(struct mesh *m, int64_t now, const struct packet *p)
+recv_invite_request(struct mesh *m, const struct packet *p)
 {
 	struct invite_request r;
 
-	(void)now;
 	if (!invite_request_get(p->b, p->len, &r))
 		return false;
 	invite_recv_request(&m->trust, p->from, &r);
@@ -106,22 +103,21 @@ recv_invite_request(struct mesh *m, int64_t now, const struct packet *p)
 }
 
 static bool
-recv_invite_reply(struct mesh *m, int64_t now, const struct packet *p)
+recv_invite_reply(struct mesh *m, const struct packet *p)
 {
 	struct admission a;
 
 	if (!invite_reply_get(p->b, p->len, &a))
 		return false;
-	invite_recv_reply(&m->trust, now, &a);
+	invite_recv_reply(&m->trust, m->self.now, &a);
 	return true;
 }
 
 static bool
-recv_offer_message(struct mesh *m, int64_t now, const struct packet *p)
+recv_offer_message(struct mesh *m, const struct packet *p)
 {
 	struct offer_message o;
 
-	(void)now;
 	if (!offer_message_get(p->b, p->len, &o))
 		return false;
 	if (o.type == USER_OFFER_REQUEST)
@@ -132,11 +128,10 @@ recv_offer_message(struct mesh *m, int64_t now, const struct packet *p)
 }
 
 static bool
-recv_rules_notice(struct mesh *m, int64_t now, const struct packet *p)
+recv_rules_notice(struct mesh *m, const struct packet *p)
 {
 	struct rules_notice n;
 
-	(void)now;
 	if (!rules_notice_get(p->b, p->len, &n))
 		return false;
 	rules_recv_notice(&m->ruleset, &p->sender, &n);
@@ -146,7 +141,7 @@ recv_rules_notice(struct mesh *m, int64_t now, const struct packet *p)
 /* A handler returns false if the message is malformed. */
 static const struct {
 	enum user_type type;
-	bool (*recv)(struct mesh *m, int64_t now, const struct packet *p);
+	bool (*recv)(struct mesh *m, const struct packet *p);
 } handlers[] = {
     {USER_PATH, recv_path_message},
     {USER_RELAY_REQUEST, recv_relay_message},
@@ -164,15 +159,15 @@ static const struct {
 };
 
 static int
-dispatch_packet(struct mesh *m, int64_t now, const struct packet *p)
+dispatch_packet(struct mesh *m, const struct packet *p)
 {
 	const enum user_type type = user_type(p->b, p->len);
 	size_t i;
 
 	for (i = 0; i < sizeof(handlers) / sizeof(handlers[0]); i++)
-		if (handlers[i].type == type && handlers[i].recv(m, now, p))
+		if (handlers[i].type == type && handlers[i].recv(m, p))
 			return 0;
-	return swim_packet(m->self.swim, now, &p->sender, p->b, p->len);
+	return swim_packet(m->self.swim, m->self.now, &p->sender, p->b, p->len);
 }
 
 int
@@ -193,7 +188,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 		if (overlay_probe_hides(&m->addrs, now))
 			return 0;
 		tunnel_addr_from(&m->self, &p.sender);
-		err = dispatch_packet(m, now, &p);
+		err = dispatch_packet(m, &p);
 	}
 	mesh_follow_up(m, now);
 	return err;

@@ -150,8 +150,7 @@ struct udp_send_config {
 	struct event_base *base;
 	int udp; /* not owned */
 	bool v6, mapped; /* the socket's family; mapped: both */
-	/* Called for each packet: was it sent? */
-	void (*left)(const struct ipport *to, size_t len, bool ok);
+	struct net_counters *count; /* counts sent packets and errors */
 };
 
 /* Returns 0, or -1. */

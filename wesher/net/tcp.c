@@ -28,7 +28,7 @@
 #define STREAM_TIMEOUT 30000 /* ms for each phase; half more for all */
 
 struct conn {
-	struct limited_stream use; /* first: see conn_of */
+	struct limited_stream use; /* must be first */
 	struct bufferevent *bev;
 	int64_t since; /* us */
 	struct event deadline; /* of the phase */
@@ -50,12 +50,6 @@ static struct {
 	int handled; /* the stream whose message is being handled, or -1 */
 	bool shared; /* net_share_stream() has returned it */
 } st;
-
-static struct conn *
-conn_of(struct limited_stream *u)
-{
-	return (struct conn *)(void *)u;
-}
 
 static void
 conn_free(struct conn *c)
@@ -112,7 +106,7 @@ keep_limits(struct conn *c, const char *why)
 	struct limited_stream *u;
 
 	while ((u = stream_limit_excess(&st.limit, &c->use)) != NULL) {
-		conn_fail(conn_of(u), NET_CROWD, why);
+		conn_fail((struct conn *)u, NET_CROWD, why);
 		if (u == &c->use)
 			return false;
 	}
@@ -327,20 +321,11 @@ on_deadline(evutil_socket_t fd, short what, void *arg)
 		conn_fail(c, NET_TIME, "no answer in time");
 }
 
-static enum stream_kind
-kind_of(const struct ipport *peer, bool incoming)
-{
-	if (!incoming)
-		return STREAM_OWN;
-	return st.cfg.known != NULL && st.cfg.known(&peer->ip)
-		   ? STREAM_MEMBER
-		   : STREAM_STRANGER;
-}
-
 static struct conn *
 conn_new(int fd, const struct ipport *peer, bool incoming)
 {
 	struct conn *c = calloc(1, sizeof(*c));
+	enum stream_kind kind = STREAM_OWN;
 
 	if (c == NULL)
 		return NULL;
@@ -353,8 +338,11 @@ conn_new(int fd, const struct ipport *peer, bool incoming)
 	c->peer = *peer;
 	c->incoming = incoming;
 	c->since = clock_now();
-	stream_limit_add(
-	    &st.limit, &c->use, kind_of(peer, incoming), &peer->ip);
+	if (incoming)
+		kind = st.cfg.known != NULL && st.cfg.known(&peer->ip)
+			   ? STREAM_MEMBER
+			   : STREAM_STRANGER;
+	stream_limit_add(&st.limit, &c->use, kind, &peer->ip);
 	bufferevent_setcb(c->bev, on_read, on_write, on_event, c);
 	(void)evtimer_assign(&c->deadline, st.cfg.base, on_deadline, c);
 	phase(c);
@@ -486,7 +474,7 @@ tcp_stop(void)
 
 	listener_stop(&st.listener);
 	while ((u = TAILQ_FIRST(&st.limit.list)) != NULL)
-		conn_free(conn_of(u));
+		conn_free((struct conn *)u);
 }
 
 const struct stream_limit *

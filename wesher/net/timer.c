@@ -78,15 +78,6 @@ timer_stop(struct timer *t)
 	close(t->fd);
 }
 
-/* The event loop ends when no event is added, so only add it when it is set. */
-static void
-wait_for(struct timer *t, bool on)
-{
-	if (on != t->waits)
-		(void)(on ? event_add(&t->ev, NULL) : event_del(&t->ev));
-	t->waits = on;
-}
-
 void
 timer_in(struct timer *t, int64_t us)
 {
@@ -105,5 +96,8 @@ timer_in(struct timer *t, int64_t us)
 		its.it_value.tv_nsec = (long)(us % US_PER_S) * 1000 + 1;
 	}
 	(void)timerfd_settime(t->fd, 0, &its, NULL);
-	wait_for(t, us != NEVER);
+	/* The event loop ends when no event is added, so add only a running timer. */
+	if (t->waits != (us != NEVER))
+		(void)(t->waits ? event_del(&t->ev) : event_add(&t->ev, NULL));
+	t->waits = us != NEVER;
 }

@@ -277,20 +277,6 @@ net_send(const struct ipport *to, const uint8_t *plain, size_t len)
 		udp_send_put(to, source(&to->ip), (size_t)n);
 }
 
-static void
-on_left(const struct ipport *to, size_t len, bool ok)
-{
-	char buf[IPPORT_STRLEN];
-
-	if (ok) {
-		net.count.tx_packets++;
-		net.count.tx_bytes += len;
-		return;
-	}
-	net.count.send_errors++;
-	log_debug("send to %s: %s", ipport_str(to, buf), strerror(errno));
-}
-
 void
 net_trigger(const struct ipaddr *overlay)
 {
@@ -353,7 +339,7 @@ static int
 udp_start(void)
 {
 	const struct udp_send_config oc = {
-	    net.cfg.base, net.cfg.udp, net.v6, net.mapped, on_left};
+	    net.cfg.base, net.cfg.udp, net.v6, net.mapped, &net.count};
 
 	if (event_assign(&net.ev_udp, net.cfg.base, net.cfg.udp,
 		EV_READ | EV_PERSIST, on_udp, NULL) == -1 ||

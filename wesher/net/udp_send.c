@@ -12,6 +12,7 @@
 #include <event2/event.h>
 #include <event2/event_struct.h>
 
+#include "common/log.h"
 #include "wesher/net/net_int.h"
 
 #define SLOTS 16
@@ -146,24 +147,34 @@ again(struct msghdr *m)
 }
 
 static void
-leave(unsigned from, unsigned to, bool ok)
+count_sent(const struct slot *s, bool ok)
 {
-	for (; from < to; from++)
-		box.cfg.left(
-		    &box.slot[from].to, box.slot[from].iov.iov_len, ok);
+	char buf[IPPORT_STRLEN];
+
+	if (ok) {
+		box.cfg.count->tx_packets++;
+		box.cfg.count->tx_bytes += s->iov.iov_len;
+		return;
+	}
+	box.cfg.count->send_errors++;
+	log_debug("send to %s: %s", ipport_str(&s->to, buf), strerror(errno));
 }
 
 /* Send what is queued. */
 static void
 udp_send_flush(void)
 {
-	unsigned i, sent;
+	unsigned i = 0;
 	int n;
 
-	for (i = 0; i < box.n; i += sent) {
+	while (i < box.n) {
 		n = sendmmsg(box.cfg.udp, box.msg + i, box.n - i, MSG_DONTWAIT);
-		sent = n > 0 ? (unsigned)n : 1;
-		leave(i, i + sent, n > 0 || again(&box.msg[i].msg_hdr));
+		if (n <= 0) {
+			count_sent(&box.slot[i], again(&box.msg[i].msg_hdr));
+			i++;
+		}
+		while (n-- > 0)
+			count_sent(&box.slot[i++], true);
 	}
 	box.n = 0;
 }

@@ -379,68 +379,52 @@ rules_doc(const struct mesh *m)
 	/* clang-format on */
 }
 
-static json_t *
-psk_mode(const struct conf *c)
-{
-	return json_string(c->requires_psk  ? "require"
-			   : c->psk_id != 0 ? "on"
-					    : "off");
-}
-
-static json_t *
-etc_hosts_state(const struct mesh *m)
-{
-	return json_string(m->conf->no_etc_hosts	       ? "off"
-			   : m->addrs.underlay.net.hosts_fails ? "failing"
-							       : "ok");
-}
-
-static json_t *
-head_doc(struct mesh *m)
-{
-	char net[IPNET_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
-	json_int_t uptime = (m->self.now - m->self.started) / US_PER_S;
-	struct mesh_view v;
-
-	mesh_view(m, &v);
-	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
-	return json_pack(
-	    "{s:o, s:o, s:o, s:s, s:o, s:s, s:s, s:I, s:i, s:i, s:i, s:I, s:I, "
-	    "s:o}",
-	    "name", json_text(v.name), "interface",
-	    json_text(m->conf->interface), "overlay_addr",
-	    addr_or_null(&v.overlay), "overlay_net",
-	    ipnet_str(&m->conf->overlay, net), "addr",
-	    ipport_or_null(&v.announced), "pubkey", key, "version",
-	    WESHER_VERSION, "uptime", m->self.started == 0 ? 0 : uptime,
-	    "attempt", (int)m->addrs.overlay.attempt, "health",
-	    m->self.swim == NULL ? 0 : (int)swim_health(m->self.swim), "queue",
-	    m->self.swim == NULL ? 0 : (int)swim_queued(m->self.swim), "sealed",
-	    (json_int_t)m->state.usage.own, "sealed_by_all",
-	    (json_int_t)m->state.usage.all, "conflict",
-	    conflict_or_null(m, NULL));
-}
-
 /* Write all keys but "members", without the braces around them. */
 static bool
 write_host(FILE *out, struct mesh *m)
 {
-	json_t *doc = head_doc(m);
-	bool ok =
-	    json_object_set_new(doc, "reach", reach_doc(m)) == 0 &&
-	    json_object_set_new(doc, "cluster_key", key_doc(m)) == 0 &&
-	    json_object_set_new(doc, "admission", report_admission(m)) == 0 &&
-	    json_object_set_new(doc, "sandbox", sandbox_doc(m)) == 0 &&
-	    json_object_set_new(doc, "refused", refused_doc(m)) == 0 &&
-	    json_object_set_new(doc, "routes", report_routes(m)) == 0 &&
-	    json_object_set_new(doc, "devices", report_devices(m)) == 0 &&
-	    json_object_set_new(doc, "mesh_id", mesh_id_or_null(m)) == 0 &&
-	    json_object_set_new(doc, "rules", rules_doc(m)) == 0 &&
-	    json_object_set_new(doc, "psk_mode", psk_mode(m->conf)) == 0 &&
-	    json_object_set_new(doc, "etc_hosts", etc_hosts_state(m)) == 0 &&
-	    json_object_set_new(doc, "mesh", count_doc(m)) == 0 &&
-	    json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
+	const struct conf *conf = m->conf;
+	struct swim *swim = m->self.swim;
+	char net[IPNET_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
+	json_int_t uptime = (m->self.now - m->self.started) / US_PER_S;
+	struct mesh_view v;
+	json_t *doc;
+	bool ok;
 
+	mesh_view(m, &v);
+	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
+	/* clang-format off */
+	doc = json_pack("{so so so ss so ss ss sI si si si sI sI so "
+	    "so so so so so so so so so ss ss so}",
+	    "name", json_text(v.name),
+	    "interface", json_text(conf->interface),
+	    "overlay_addr", addr_or_null(&v.overlay),
+	    "overlay_net", ipnet_str(&conf->overlay, net),
+	    "addr", ipport_or_null(&v.announced),
+	    "pubkey", key,
+	    "version", WESHER_VERSION,
+	    "uptime", m->self.started == 0 ? 0 : uptime,
+	    "attempt", (int)m->addrs.overlay.attempt,
+	    "health", swim == NULL ? 0 : (int)swim_health(swim),
+	    "queue", swim == NULL ? 0 : (int)swim_queued(swim),
+	    "sealed", (json_int_t)m->state.usage.own,
+	    "sealed_by_all", (json_int_t)m->state.usage.all,
+	    "conflict", conflict_or_null(m, NULL),
+	    "reach", reach_doc(m),
+	    "cluster_key", key_doc(m),
+	    "admission", report_admission(m),
+	    "sandbox", sandbox_doc(m),
+	    "refused", refused_doc(m),
+	    "routes", report_routes(m),
+	    "devices", report_devices(m),
+	    "mesh_id", mesh_id_or_null(m),
+	    "rules", rules_doc(m),
+	    "psk_mode", conf->requires_psk ? "require" : conf->psk_id != 0 ? "on" : "off",
+	    "etc_hosts", conf->no_etc_hosts ? "off" :
+		m->addrs.underlay.net.hosts_fails ? "failing" : "ok",
+	    "mesh", count_doc(m));
+	/* clang-format on */
+	ok = json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 	json_decref(doc);
 	return ok;
 }
