@@ -1,4 +1,4 @@
-/* The gossip process's side of the carrier. */
+/* The gossip process's side of the TCP fallback. */
 #include <sys/socket.h>
 #include <netinet/in.h>
 
@@ -94,7 +94,7 @@ fallback_add(uint32_t conn, bool accepted, int fd)
 		   : 0;
 }
 
-/* The socket holds hundreds of requests, so only a stopped carrier misses one. */
+/* The socket buffers hundreds of requests, so only a stopped process loses any. */
 static void
 send_request(enum fallback_op op, uint32_t value)
 {

@@ -3,9 +3,7 @@
 
 #include "wesher/fallback/fallback.h"
 
-/* fallback.c */
-
-/* The slot of either kind of address, or 0 for any other address. */
+/* Returns the slot of a client or remote address, or 0 for any other address. */
 static inline unsigned
 fallback_slot_of(const struct ipaddr *a)
 {
@@ -17,42 +15,42 @@ fallback_slot_of(const struct ipaddr *a)
 /* link.c */
 
 /*
- * One connection of the carrier, without sockets: its frames, and which datagrams
- * pass. A frame is the length of a datagram, a UDP port of the member that
- * relays, and the datagram.
+ * One TCP connection, without sockets: its frames, and which datagrams pass. A
+ * frame is the length of a datagram, a UDP port of the member that relays, and
+ * the datagram.
  */
 #define LINK_HEADER_LEN 4
 #define LINK_BUFFER_LEN (LINK_HEADER_LEN + UINT16_MAX) /* the longest frame */
 
-/* The UDP ports of this host that the carrier serves. */
+/* The UDP ports of this host that the fallback serves. */
 struct link_ports {
 	uint16_t wireguard;
 	struct port_range relay;
 };
 
-/* A datagram between the carrier and WireGuard or the relay of this host. */
+/* A datagram between the fallback and WireGuard or the relay of this host. */
 struct link_datagram {
-	struct ipaddr addr; /* the carrier's loopback address */
-	uint16_t port; /* WireGuard's or the relay's */
+	struct ipaddr addr; /* the connection's loopback address */
+	uint16_t port; /* the port of WireGuard or of the relay */
 	const uint8_t *data;
 	size_t len;
 };
 
-/* A new one is all zeros but for conn and accepted. */
+/* A new link is all zeros except for conn and accepted. */
 struct link {
 	uint32_t conn;
 	bool accepted; /* this host relays, and the other end is its client */
 	size_t in_at, in_len; /* in[in_at] to in[in_len] is not parsed yet */
 	size_t out_len;
 	uint8_t in[LINK_BUFFER_LEN]; /* received from the stream */
-	uint8_t out[LINK_BUFFER_LEN]; /* not yet taken by the stream */
+	uint8_t out[LINK_BUFFER_LEN]; /* not yet written to the stream */
 };
 
 /* Append the frame of a datagram to l->out. Returns false if it is dropped: it may
  * not pass, or the stream is too far behind. */
 bool link_put(struct link *l, const struct link_ports *ports,
     const struct link_datagram *d);
-/* The stream has taken n bytes of l->out. */
+/* Remove the first n bytes of l->out, which the stream has accepted. */
 void link_sent(struct link *l, size_t n);
 
 /*
@@ -68,8 +66,8 @@ size_t link_make_room(struct link *l);
 /* fallback_process.c */
 
 /*
- * The gossip process sends requests. The carrier sends only the number of each
- * connection that has ended, as a uint32_t.
+ * The gossip process sends requests. The fallback process sends only the number
+ * of each connection that has ended, as a uint32_t.
  */
 enum fallback_op {
 	FALLBACK_DIALLED, /* these two come with a descriptor */
@@ -89,9 +87,9 @@ union fallback_control {
 	uint8_t b[CMSG_SPACE(sizeof(int))];
 };
 
-/* The carrier process, with the descriptors of lib/subprocess.h. */
+/* Run the fallback process. Its descriptors are those of subprocess_detach(). */
 _Noreturn void fallback_main(struct port_range relay);
-/* Enter its sandbox. Returns 0, or -1. */
+/* Enter the sandbox of the fallback process. Returns 0, or -1. */
 int fallback_confine(void);
 
 #endif

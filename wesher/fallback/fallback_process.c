@@ -1,8 +1,8 @@
 /*
- * The carrier process. It runs as the user of the gossip process, but has none of
- * its secrets. It has one UDP socket on loopback, and the TCP connections that the
- * gossip process gives it. link.c decides what passes between them. The process
- * has no timer: the kernel notices a dead connection.
+ * The process of the TCP fallback. It runs as the user of the gossip process,
+ * but has none of its secrets. It has one UDP socket on loopback, and the TCP
+ * connections that the gossip process gives it. link.c decides what passes
+ * between them. The process has no timer: the kernel notices a dead connection.
  */
 #include <sys/epoll.h>
 #include <sys/mman.h>
@@ -19,13 +19,13 @@
 #include "wesher/relay/relay.h"
 
 /*
- * The sandbox of the carrier process. The process may use and close the sockets
- * that it is given; any other system call kills it.
+ * The sandbox lets the process use and close the sockets that it is given. Any
+ * other system call kills it.
  */
 
 #define ALLOW 0
 /* Besides the connections: 0 to 2, two sockets, epoll, and a new connection. */
-#define OTHER_FILES 7
+#define OTHER_FDS 7
 
 static struct filter *
 make_filter(uint32_t arch, const void *unused)
@@ -58,7 +58,7 @@ make_filter(uint32_t arch, const void *unused)
 int
 fallback_confine(void)
 {
-	return subprocess_confine(make_filter, FALLBACK_SLOTS + OTHER_FILES);
+	return subprocess_confine(make_filter, FALLBACK_SLOTS + OTHER_FDS);
 }
 
 #define PARENT_FD SUBPROCESS_PARENT_FD
@@ -68,15 +68,16 @@ fallback_confine(void)
 #define KEEPALIVE_IDLE	   20
 #define KEEPALIVE_INTERVAL 3
 #define SILENCE_TIMEOUT	   30
-/* The bytes that may wait in the kernel. More would only add delay. */
+/* The bytes that may wait in the kernel's send queue. More would only add
+ * delay. */
 #define UNSENT_MAX 32768
 
-/* What epoll reports besides the slots. */
+/* The sources of epoll events other than connections, which use their slot. */
 enum { FROM_PARENT = FALLBACK_SLOTS + 1, FROM_UDP };
 
 struct conn {
 	int fd;
-	bool behind; /* epoll waits until the stream takes more */
+	bool is_blocked; /* the socket is full, so epoll waits for EPOLLOUT */
 	struct link link;
 };
 
@@ -84,31 +85,32 @@ static struct {
 	int epoll;
 	struct link_ports ports;
 	struct conn *slot[FALLBACK_SLOTS + 1]; /* slot[0] stays NULL */
-} c;
+} fallback;
 
 static int
 watch_fd(int op, int fd, uint32_t events, uint32_t source)
 {
 	struct epoll_event e = {.events = events, .data.u32 = source};
 
-	return epoll_ctl(c.epoll, op, fd, &e);
+	return epoll_ctl(fallback.epoll, op, fd, &e);
 }
 
 static void
 close_slot(unsigned slot)
 {
-	struct conn *k = c.slot[slot];
+	struct conn *k = fallback.slot[slot];
 
 	if (k == NULL)
 		return;
-	/* close(2) would not do this while the gossip process has its copy. */
+	/* close(2) leaves the socket in epoll while the gossip process has a
+	 * copy. */
 	(void)watch_fd(EPOLL_CTL_DEL, k->fd, 0, 0);
 	close(k->fd);
 	(void)munmap(k, sizeof(*k));
-	c.slot[slot] = NULL;
+	fallback.slot[slot] = NULL;
 }
 
-/* This may block, since the gossip process never waits for the carrier. */
+/* This may block, since the gossip process never waits for this process. */
 static void
 report_end(uint32_t conn)
 {
@@ -162,7 +164,7 @@ add_conn(uint32_t conn, bool accepted, int fd)
 	k->fd = fd;
 	k->link.conn = conn;
 	k->link.accepted = accepted;
-	c.slot[slot] = k;
+	fallback.slot[slot] = k;
 	set_options(fd);
 	if (watch_fd(EPOLL_CTL_ADD, fd, EPOLLIN, slot) == -1)
 		end_conn(k);
@@ -200,7 +202,7 @@ on_requests(void)
 	while (receive_request(&req, &fd)) {
 		slot = FALLBACK_SLOT(req.value);
 		if (req.op == FALLBACK_WIREGUARD)
-			c.ports.wireguard = (uint16_t)req.value;
+			fallback.ports.wireguard = (uint16_t)req.value;
 		else if (slot == 0 || slot > FALLBACK_SLOTS)
 			_exit(1);
 		else if (req.op == FALLBACK_REMOVE)
@@ -223,10 +225,10 @@ write_frames(struct conn *k)
 	}
 	if (n > 0)
 		link_sent(&k->link, (size_t)n);
-	if (k->behind != (k->link.out_len > 0)) {
-		k->behind = !k->behind;
+	if (k->is_blocked != (k->link.out_len > 0)) {
+		k->is_blocked = !k->is_blocked;
 		(void)watch_fd(EPOLL_CTL_MOD, k->fd,
-		    k->behind ? EPOLLIN | EPOLLOUT : EPOLLIN,
+		    k->is_blocked ? EPOLLIN | EPOLLOUT : EPOLLIN,
 		    FALLBACK_SLOT(k->link.conn));
 	}
 	return true;
@@ -234,7 +236,7 @@ write_frames(struct conn *k)
 
 /* Returns the slot of the connection that got the datagram, or 0. */
 static unsigned
-take_datagram(const struct gso_buffer *in)
+queue_datagram(const struct gso_buffer *in)
 {
 	struct link_datagram d = {.data = in->data, .len = in->len};
 	struct in_pktinfo to;
@@ -249,8 +251,8 @@ take_datagram(const struct gso_buffer *in)
 	(void)ipaddr_from_bytes(&to.ipi_addr, sizeof(to.ipi_addr), &d.addr);
 	d.port = from.port;
 	slot = fallback_slot_of(&d.addr);
-	return c.slot[slot] != NULL &&
-		       link_put(&c.slot[slot]->link, &c.ports, &d)
+	return fallback.slot[slot] != NULL &&
+		       link_put(&fallback.slot[slot]->link, &fallback.ports, &d)
 		   ? slot
 		   : 0;
 }
@@ -267,16 +269,16 @@ on_datagrams(void)
 	/* A request that was sent before these datagrams applies to them. */
 	on_requests();
 	for (i = 0; i < n; i++)
-		slots[i] = take_datagram(&in[i]);
+		slots[i] = queue_datagram(&in[i]);
 	for (i = 0; i < n; i++)
-		if ((k = c.slot[slots[i]]) != NULL && k->link.out_len > 0 &&
-		    !k->behind)
+		if ((k = fallback.slot[slots[i]]) != NULL &&
+		    k->link.out_len > 0 && !k->is_blocked)
 			(void)write_frames(k);
 }
 
 /* Address a datagram to 127.0.0.1, from the loopback address of its connection. */
 static void
-set_ends(struct udp_end *e, const struct link_datagram *d)
+address_datagram(struct udp_end *e, const struct link_datagram *d)
 {
 	const struct sockaddr_in to = {.sin_family = AF_INET,
 	    .sin_port = htons(d->port),
@@ -314,8 +316,9 @@ read_frames(struct conn *k)
 	}
 	l->in_len += (size_t)got;
 	do {
-		for (n = 0; n < BATCH_MAX && link_get(l, &c.ports, &d); n++) {
-			set_ends(&ends[n], &d);
+		for (n = 0; n < BATCH_MAX && link_get(l, &fallback.ports, &d);
+		     n++) {
+			address_datagram(&ends[n], &d);
 			out[n] = (struct gso_buffer){
 			    &ends[n], d.data, d.len, d.len};
 		}
@@ -332,7 +335,7 @@ on_event(const struct epoll_event *e)
 		on_requests();
 	else if (e->data.u32 == FROM_UDP)
 		on_datagrams();
-	else if ((k = c.slot[e->data.u32]) != NULL &&
+	else if ((k = fallback.slot[e->data.u32]) != NULL &&
 		 (!(e->events & EPOLLOUT) || write_frames(k)) &&
 		 e->events != EPOLLOUT)
 		read_frames(k);
@@ -344,15 +347,15 @@ fallback_main(struct port_range relay)
 	struct epoll_event ready[32];
 	int i, n;
 
-	c.ports.relay = relay;
-	if ((c.epoll = epoll_create1(EPOLL_CLOEXEC)) == -1 ||
+	fallback.ports.relay = relay;
+	if ((fallback.epoll = epoll_create1(EPOLL_CLOEXEC)) == -1 ||
 	    watch_fd(EPOLL_CTL_ADD, PARENT_FD, EPOLLIN, FROM_PARENT) == -1 ||
 	    watch_fd(EPOLL_CTL_ADD, UDP_FD, EPOLLIN, FROM_UDP) == -1 ||
 	    fallback_confine() == -1)
 		_exit(1);
 	for (;;) {
-		n = epoll_wait(
-		    c.epoll, ready, sizeof(ready) / sizeof(ready[0]), -1);
+		n = epoll_wait(fallback.epoll, ready,
+		    sizeof(ready) / sizeof(ready[0]), -1);
 		for (i = 0; i < n; i++)
 			on_event(&ready[i]);
 	}

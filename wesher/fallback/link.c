@@ -1,8 +1,8 @@
 /*
- * The rules of the carrier. The other end of a connection may be hostile, and any
- * local user can send to the carrier's port. Loopback reaches services that no
- * other host may reach, so only WireGuard's messages pass, and only to and from
- * WireGuard and the relay.
+ * Decides which datagrams the TCP fallback passes on. The other end of a
+ * connection may be hostile, and any local user can send to the fallback's UDP
+ * port. Loopback reaches services that no other host may reach, so only
+ * WireGuard's messages pass, and only to and from WireGuard and the relay.
  */
 #include <string.h>
 

@@ -207,7 +207,7 @@ static const struct self_ops mesh_ops = {
     .opened_by = opened_by,
     .net = net_counters,
     .send = net_send,
-    .dial_back = net_call,
+    .dial_back = net_dial_back,
     .relay = relay_send_request,
     .fallback_port = fallback_port,
     .carry = carry,
@@ -215,7 +215,7 @@ static const struct self_ops mesh_ops = {
     .carry_to = fallback_set_wireguard,
     .stream = net_stream,
     .resolve = resolver_ask,
-    .trigger = net_trigger,
+    .trigger = net_trigger_handshake,
     .save = save,
     .reaches = net_reaches,
     .accept = net_filter,
@@ -348,7 +348,7 @@ start_subprocesses(void)
 		(struct port_range){relay.first, relay.last}) == -1 &&
 	    errno != ENOTSOCK)
 		log_warn("no tunnel of this host can use TCP: cannot start the "
-			 "carrier process");
+			 "TCP fallback process");
 }
 
 static void

@@ -7,15 +7,15 @@
 #include "wesher/net/net_int.h"
 
 static bool
-is_managed(const char *line)
+is_wesher_entry(const char *line)
 {
 	return strstr(line, HOSTS_MARK) != NULL ||
 	       strstr(line, HOSTS_MARK_OLD) != NULL;
 }
 
-/* *names is for strtok_r(3). */
+/* Parse the address of a line, and leave *names for strtok_r(3) to continue. */
 static bool
-line_address(char *line, struct ipaddr *ip, char **names)
+parse_address(char *line, struct ipaddr *ip, char **names)
 {
 	const char *word;
 
@@ -25,11 +25,11 @@ line_address(char *line, struct ipaddr *ip, char **names)
 }
 
 static bool
-line_names(char *line, const char *name, struct ipaddr *ip)
+line_has_name(char *line, const char *name, struct ipaddr *ip)
 {
 	char *save, *word;
 
-	if (!line_address(line, ip, &save))
+	if (!parse_address(line, ip, &save))
 		return false;
 	while ((word = strtok_r(NULL, " \t\r\f\v", &save)) != NULL)
 		if (strcasecmp(word, name) == 0)
@@ -40,18 +40,18 @@ line_names(char *line, const char *name, struct ipaddr *ip)
 void
 hosts_lookup(FILE *in, const char *name, struct hosts_found *f)
 {
-	const size_t most = sizeof(f->managed) / sizeof(f->managed[0]);
+	const size_t max = sizeof(f->managed) / sizeof(f->managed[0]);
 	char *line = NULL;
 	struct ipaddr ip;
 	size_t size = 0;
 
 	memset(f, 0, sizeof(*f));
 	while (getline(&line, &size, in) != -1) {
-		bool managed = is_managed(line);
+		bool managed = is_wesher_entry(line);
 
-		if (!line_names(line, name, &ip))
+		if (!line_has_name(line, name, &ip))
 			continue;
-		if (managed && f->nmanaged < most)
+		if (managed && f->nmanaged < max)
 			f->managed[f->nmanaged++] = ip;
 		else if (!managed && f->n < RESOLVER_ADDRS_MAX)
 			f->addrs[f->n++] = ip;
@@ -60,7 +60,7 @@ hosts_lookup(FILE *in, const char *name, struct hosts_found *f)
 }
 
 bool
-hosts_manage_any(FILE *in, const struct ipaddr *addrs, size_t n)
+hosts_has_overlay_addr(FILE *in, const struct ipaddr *addrs, size_t n)
 {
 	char *line = NULL, *names;
 	struct ipaddr ip;
@@ -68,7 +68,8 @@ hosts_manage_any(FILE *in, const struct ipaddr *addrs, size_t n)
 	bool found = false;
 
 	while (!found && getline(&line, &size, in) != -1)
-		found = is_managed(line) && line_address(line, &ip, &names) &&
+		found = is_wesher_entry(line) &&
+			parse_address(line, &ip, &names) &&
 			ipaddr_in(&ip, addrs, n);
 	free(line);
 	return found;

@@ -34,7 +34,7 @@ is_one_of(char c, const char *set)
 	return c != '\0' && strchr(set, c) != NULL;
 }
 
-/* Remove and return all that precedes the first of these characters. */
+/* Remove and return the text before the first character that is in `stop`. */
 static struct span
 take_until(struct span *s, const char *stop)
 {
@@ -60,7 +60,8 @@ equals(struct span s, const char *text)
 	return s.len == strlen(text) && memcmp(s.p, text, s.len) == 0;
 }
 
-/* False if the line has no end yet. A bare LF ends it too (RFC 9112, 2.2). */
+/* Returns false if the line is incomplete. A bare LF ends it too (RFC 9112,
+ * 2.2). */
 static bool
 take_line(struct span *s, struct span *line)
 {

@@ -8,7 +8,7 @@
 #include "common/log.h"
 #include "wesher/net/net_int.h"
 
-#define LISTENER_REST 100 /* ms without accepting after an error */
+#define ACCEPT_PAUSE_MS 100 /* ms without accepting after an error */
 
 static void
 on_resume(evutil_socket_t fd, short what, void *arg)
@@ -21,7 +21,7 @@ on_resume(evutil_socket_t fd, short what, void *arg)
 static void
 on_accept(evutil_socket_t fd, short what, void *arg)
 {
-	const struct timeval rest = {.tv_usec = LISTENER_REST * 1000};
+	const struct timeval pause_for = {.tv_usec = ACCEPT_PAUSE_MS * 1000};
 	struct listener *l = arg;
 	struct sockaddr_storage ss;
 	socklen_t len = sizeof(ss);
@@ -32,10 +32,10 @@ on_accept(evutil_socket_t fd, short what, void *arg)
 	if (s != -1) {
 		l->accepted(l->arg, s, (struct sockaddr *)&ss, len);
 	} else if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
-		/* The socket stays readable: wait instead of spinning. */
+		/* The socket stays readable, so pause instead of spinning. */
 		log_debug("accept: %s", strerror(errno));
 		event_del(&l->accept);
-		evtimer_add(&l->resume, &rest);
+		evtimer_add(&l->resume, &pause_for);
 	}
 }
 

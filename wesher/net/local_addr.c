@@ -1,25 +1,26 @@
 /*
- * This host's addresses, in the gossip process: which one it announces, and to
- * which ones other members may send. These are its own, no broadcast or
- * multicast addresses. Packets through a tunnel are accepted, since they prove its
- * path. Streams are accepted only once a member is not reached otherwise: a join
- * must not depend on the tunnels that it builds.
+ * This host's addresses, in the gossip process: which one it announces, and at
+ * which ones it accepts membership traffic. These are its own unicast
+ * addresses. UDP through a tunnel is accepted, since it proves that the
+ * tunnel's path works. TCP through a tunnel is accepted only once some member
+ * cannot be reached otherwise: a join must not depend on the tunnels that it
+ * builds.
  */
 #include <string.h>
 
 #include "wesher/net/net_int.h"
 
 static void
-add(struct local_filter *a, const struct ipaddr *ip)
+allow_addr(struct local_filter *a, const struct ipaddr *ip)
 {
 	if (ip->len != 0 && a->n < LOCAL_FILTER_MAX)
 		a->addr[a->n++] = *ip;
 }
 
-/* Behind NAT packets come to another address than the announced one, and a host
- * may join by any. */
+/* Accept every address of this host. Behind NAT, packets arrive at another
+ * address than the announced one, and a new host may join at any of them. */
 static void
-add_own(struct local_filter *a, const struct priv_net *net)
+allow_own_addrs(struct local_filter *a, const struct priv_net *net)
 {
 	const unsigned n = net->naddr + net->ndeprecated;
 	struct ipaddr ip;
@@ -28,7 +29,7 @@ add_own(struct local_filter *a, const struct priv_net *net)
 	a->all = n >= PRIV_NET_ADDRS;
 	for (i = 0; i < n && i < PRIV_NET_ADDRS; i++)
 		if (priv_ip_from(&ip, &net->addr[i]))
-			add(a, &ip);
+			allow_addr(a, &ip);
 }
 
 void
@@ -42,11 +43,11 @@ local_filter_fill(struct local_filter *a, const struct local_filter_from *f)
 	a->bound = bind->len != 0 && !ipaddr_is_any(bind);
 	a->overlay = f->overlay;
 	a->tunnels = f->tunnels;
-	add(a, &f->announced);
-	add(a, &f->former);
-	add(a, &f->former_other);
+	allow_addr(a, &f->announced);
+	allow_addr(a, &f->former);
+	allow_addr(a, &f->former_other);
 	if (!a->bound || f->conf->advertise_addr.len != 0)
-		add_own(a, f->net);
+		allow_own_addrs(a, f->net);
 }
 
 bool
@@ -87,10 +88,13 @@ local_addr_is_public(const struct conf *conf, const struct ipaddr *a)
 	       !ipnet_contains(&conf->overlay, a);
 }
 
-/* The first of these addresses that members may send to: a public one, or with
- * --bind-iface an IPv4 one, if there is any. */
+/*
+ * Look among the first n addresses for a preferred one: a public address, or
+ * with --bind-iface an IPv4 address. If there is none, return false, with the
+ * first usable address in *out.
+ */
 static bool
-pick_first(const struct conf *conf, const struct priv_net *net, unsigned n,
+pick_preferred(const struct conf *conf, const struct priv_net *net, unsigned n,
     bool (*reaches)(const struct ipaddr *ip), struct ipaddr *out)
 {
 	const bool iface = conf->bind_iface[0] != '\0';
@@ -131,13 +135,13 @@ local_addr_pick(const struct conf *conf, const struct priv_net *net,
 		def6.len = 0;
 	*out = local_addr_is_public(conf, &def4) ? def4 : def6;
 	if (local_addr_is_public(conf, out) ||
-	    pick_first(conf, net, net->nuplink, reaches, out))
+	    pick_preferred(conf, net, net->nuplink, reaches, out))
 		return true;
 	/* Other interfaces may be bridges, with the same address on every
 	 * host. */
 	*out = def4.len != 0 ? def4 : def6;
 	if (out->len == 0)
-		(void)pick_first(conf, net, net->naddr, reaches, out);
+		(void)pick_preferred(conf, net, net->naddr, reaches, out);
 	return out->len != 0;
 }
 

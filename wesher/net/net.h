@@ -1,8 +1,12 @@
 #ifndef WESHER_NET_NET_H
 #define WESHER_NET_NET_H
 
+/*
+ * The gossip process's sockets: membership traffic over UDP and TCP, the
+ * connection to wesher-priv, name resolution, and the timer of the event loop.
+ * This folder knows nothing about members; gossip/ connects it to the mesh.
+ */
 #include <sys/socket.h>
-
 #include <net/if.h>
 
 #include <stdbool.h>
@@ -19,136 +23,120 @@
 #include "common/values/values.h"
 
 struct cipher;
-struct event_base;
+struct local_filter;
 
-/* hosts_lookup.c */
-
-#define RESOLVER_ADDRS_MAX 64
-
-/* What a hosts file says of one name. */
-struct hosts_found {
-	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
-	size_t n;
-	/* wesher's own lines have overlay addresses, which a join must not use
-	 */
-	struct ipaddr managed[8];
-	size_t nmanaged;
-};
-
-void hosts_lookup(FILE *in, const char *name, struct hosts_found *f);
-
-/* http_request.c */
-
-#define HTTP_HEAD_MAX 4096 /* bytes of a request line and its header fields */
-
-enum http_status {
-	HTTP_INCOMPLETE = 0,
-	HTTP_OK = 200,
-	HTTP_BAD_REQUEST = 400,
-	HTTP_NOT_FOUND = 404,
-	HTTP_METHOD_NOT_ALLOWED = 405,
-	HTTP_CONTENT_TOO_LARGE = 413,
-	HTTP_UNAVAILABLE = 503,
-};
+/* udp.c */
 
 /*
- * The status with which a server that has only GET of this path answers the
- * first len bytes of a connection (RFC 9112). HTTP_INCOMPLETE asks for more
- * bytes; it is never returned for HTTP_HEAD_MAX bytes or more. *http10 says
- * whether the request line is one of HTTP/1.0.
+ * All membership traffic, as encrypted UDP packets and TCP streams: see
+ * wesher-protocol(7), TRANSPORTS AND LAYERS. Input that no cluster key decrypts
+ * is dropped, counted, and logged once per source and minute.
  */
-enum http_status http_request_status(
-    const char *buf, size_t len, const char *path, bool *http10);
 
-/* The reason phrase of a status line. */
-const char *http_reason(enum http_status status);
-
-/* listener.c */
-
-/* Takes fd, which does not block. */
-typedef void
-listener_fn(void *arg, int fd, const struct sockaddr *from, socklen_t len);
-
-struct listener {
-	struct event accept, resume;
-	listener_fn *accepted;
-	void *arg;
+struct net_handler {
+	/* Handle a decrypted packet. Returns 0 or a negative enum msg_error. */
+	int (*packet)(
+	    const struct ipport *from, const uint8_t *plain, size_t len);
+	/* Called after each batch of received packets. May be NULL. */
+	void (*batch_done)(void);
+	/* Handle a decrypted request on an accepted stream; malloc *reply. */
+	int (*request)(const struct ipport *from, uint8_t type,
+	    const uint8_t *body, size_t len, uint8_t **reply, size_t *replylen);
+	/* One of these two reports the outcome of each net_stream(). */
+	void (*reply)(
+	    uint32_t id, uint8_t type, const uint8_t *body, size_t len);
+	void (*failed)(uint32_t id, const char *why);
 };
 
-/* fd listens and does not block; it stays the caller's. 0, or -1. */
-int listener_start(struct listener *l, struct event_base *base, int fd,
-    listener_fn *accepted, void *arg);
-/* New connections wait in the kernel's backlog until listener_resume(). */
-void listener_stop(struct listener *l);
-void listener_resume(struct listener *l);
-
-/* local_addr.c */
-
-/*
- * To which of this host's addresses other members may send. Without --bind-addr
- * the sockets are bound to the wildcard, and the kernel accepts what comes to
- * any address by any interface. All functions here are pure.
- */
-#define LOCAL_FILTER_MAX (PRIV_NET_ADDRS + 3)
-
-struct local_filter {
-	bool ready; /* false: allow all */
-	uint32_t ifindex; /* the WireGuard interface */
-	bool bound; /* to one address: the kernel decides */
-	bool all; /* the host has more addresses than wesher-priv can list */
-	struct ipaddr overlay; /* allowed from tunnels at most */
-	bool tunnels; /* streams may come through them */
-	struct ipaddr addr[LOCAL_FILTER_MAX];
-	size_t n;
+struct net_config {
+	struct event_base *base;
+	int udp, tcp; /* the listening sockets, which launch/ has bound */
+	struct cipher *cipher; /* the cluster keys; the caller frees them */
+	struct ipaddr bind_addr; /* source of outgoing streams; len 0: any */
+	char bind_iface[IFNAMSIZ];
+	/* Streams to the overlay network never use bind_addr as their source. */
+	struct ipnet overlay;
+	/* May this host connect to that address? NULL allows all. */
+	bool (*connects)(const struct ipport *to);
+	unsigned stream_ms; /* timeout of each phase of a stream; 0: 30 s */
+	struct net_handler handler;
+	/* Does a member have this address? May be NULL. */
+	bool (*known)(const struct ipaddr *ip);
+	/* Returns the cipher_key_id() of the cluster key for this destination.
+	 * If it is NULL, the first key is used. */
+	uint32_t (*key)(const struct ipport *to);
 };
 
-struct local_filter_from {
-	const struct conf *conf;
-	const struct priv_net *net;
-	struct ipaddr announced, former, former_other,
-	    overlay; /* len 0: none */
-	bool tunnels;
+/* Returns 0, or -1 with errno. */
+int net_start(const struct net_config *cfg);
+void net_stop(void);
+/* Bind both listening sockets again, after the interface bind_iface was
+ * recreated. Returns 0, or -1 with errno. */
+int net_rebind(uint16_t port);
+
+/* Can the sockets send to addresses of this family? */
+bool net_reaches(const struct ipaddr *ip);
+
+/* Drop input that the filter refuses. Until the first call, all is allowed. */
+void net_filter(const struct local_filter *a);
+
+/*
+ * Encrypt one packet and send it at the end of this turn of the event loop.
+ * Errors are only counted. A reply to the packet that is being handled is sent
+ * from the address at which that packet arrived.
+ */
+void net_send(const struct ipport *to, const uint8_t *plain, size_t len);
+
+/* Encrypt one packet and send it at once from a port that sends nothing else to
+ * other hosts, so that no NAT mapping lets it in. */
+void net_dial_back(const struct ipport *to, const uint8_t *plain, size_t len);
+
+/* Send one byte to DISCARD_PORT of an overlay address, so that WireGuard starts a
+ * handshake. */
+#define DISCARD_PORT 9
+void net_trigger_handshake(const struct ipaddr *overlay);
+
+/* Why a packet or a stream was refused. */
+enum net_reason {
+	NET_NOT_ENCRYPTED, /* no cluster key decrypts it */
+	NET_MALFORMED, /* decrypted, but malformed */
+	NET_LENGTH, /* too short, or declares an impossible length */
+	NET_REPLAY, /* received before */
+	NET_WRONG_ADDR, /* sent to an address that net_filter() refuses */
+	NET_OVERLOAD, /* too many streams or bytes at once */
+	NET_TIMEOUT, /* a stream was too slow */
+	NET_TRUNCATED, /* a stream ended before its message */
+	NET_REASONS
 };
-void
-local_filter_fill(struct local_filter *a, const struct local_filter_from *f);
+
+struct net_counters {
+	uint64_t rx_packets, rx_bytes, tx_packets, tx_bytes;
+	uint64_t refused_packets, refused_streams, streams_in, streams_out;
+	uint64_t send_errors;
+	uint64_t refused[NET_REASONS]; /* packets and streams, by reason */
+};
+const struct net_counters *net_counters(void);
+
+/* tcp.c */
+
+/* Connect, send msg, and report the reply or failure with this id. */
+void net_stream(
+    uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len);
 
 /*
- * Choose the address to announce: --advertise-addr, --bind-addr, the first IPv4
- * or other address of --bind-iface, a public one of the interfaces of the
- * default routes, the source of the default route, any other. False: there is
- * none.
+ * Returns the socket of the stream that the handler request() or reply() is
+ * handling, so that a copy can be passed to another process. The socket is
+ * valid during the handler. This process reads no more from it, and closes its
+ * own copy once the reply is sent.
  */
-bool local_addr_pick(const struct conf *conf, const struct priv_net *net,
-    bool (*reaches)(const struct ipaddr *ip), struct ipaddr *out);
-/*
- * Keep announcing the old address although local_addr_pick() has chosen pick?
- * Yes while the host has it and either has no default route, or the address is
- * public and was not that of the default route.
- */
-bool local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
-    const struct priv_net *before, const struct priv_net *net);
-
-/* Is it one of the host's? */
-bool local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip);
-
-/* Could members send to it? */
-bool local_addr_is_usable(
-    const struct ipaddr *a, bool (*reaches)(const struct ipaddr *ip));
-/* Neither private nor in the overlay network. */
-bool local_addr_is_public(const struct conf *conf, const struct ipaddr *a);
-
-/* RFC 1918, RFC 6598 and fc00::/7. */
-bool ipaddr_is_private(const struct ipaddr *a);
-
-/* Are both in one /24, or one /64? Most local networks have that size. */
-bool ipaddr_same_lan(const struct ipaddr *a, const struct ipaddr *b);
+int net_share_stream(void);
 
 /* priv_client.c */
 
 /*
- * The gossip process's end of the boundary, wesher-priv(8). priv_x() sends the
- * request x, which do_x() in priv/request_dispatch.c serves. Requests are queued and
- * never block; the answer is a RESULT with the request's number.
+ * The connection to wesher-priv(8). priv_x() sends the request x, which
+ * priv/request_dispatch.c serves. Requests are queued and never block. The
+ * answer is a RESULT record with the request's sequence number.
  */
 
 struct priv_client_handler {
@@ -158,7 +146,9 @@ struct priv_client_handler {
 	void (*stat)(const struct priv_stat *m);
 	void (*leave)(void);
 	void (*stop)(void);
-	void (*gone)(const char *why); /* wesher-priv ended, or a bad record */
+	/* wesher-priv has exited, or has sent a malformed record. */
+	void (*gone)(const char *why);
+	/* A route of the previous run is still in the kernel. */
 	void (*kept)(const struct priv_route *m);
 };
 
@@ -167,8 +157,8 @@ int priv_client_start(
     struct event_base *base, int fd, const struct priv_client_handler *h);
 
 /*
- * Number, queue and send a request; its size follows from its type. Returns its
- * number (never 0), or 0 when out of memory.
+ * Queue and send a request, whose size follows from its type. Returns its
+ * sequence number (never 0), or 0 when out of memory.
  */
 uint32_t priv_request(union priv_msg *m, enum priv_type type);
 
@@ -193,7 +183,7 @@ priv_self(uint8_t attempt, bool own_port)
 	return priv_request(&m, PRIV_SELF);
 }
 
-/* The header is filled in here. */
+/* Add or update a WireGuard peer. p->h is ignored. */
 static inline uint32_t
 priv_peer_set(const struct priv_peer_set *p)
 {
@@ -220,7 +210,7 @@ priv_alive(uint32_t members, uint32_t alive, uint32_t failed)
 	return priv_request(&m, PRIV_ALIVE);
 }
 
-/* Keep an address unreachable for that many seconds; 0: no longer. */
+/* Keep an unreachable route to addr for that many seconds; 0 removes it. */
 static inline uint32_t
 priv_vacant(const struct ipaddr *addr, uint32_t seconds)
 {
@@ -230,7 +220,7 @@ priv_vacant(const struct ipaddr *addr, uint32_t seconds)
 	return priv_request(&m, PRIV_VACANT);
 }
 
-/* Send one packet from WireGuard's port. */
+/* Send one packet from WireGuard's port, to punch a hole into a NAT. */
 static inline uint32_t
 priv_punch(const struct ipport *to)
 {
@@ -240,7 +230,7 @@ priv_punch(const struct ipport *to)
 	return priv_request(&m, PRIV_PUNCH);
 }
 
-/* Give a prefix to the peer with that key, or remove it if key is NULL. */
+/* Route a prefix to the peer with that key, or remove the route if key is NULL. */
 static inline uint32_t
 priv_route(const struct ipnet *net, const uint8_t *key)
 {
@@ -261,7 +251,7 @@ priv_filter(bool denies)
 	return priv_request(&m, PRIV_FILTER);
 }
 
-/* The administrator has expelled that name. */
+/* Pass on the administrator's version 1 signature that expels this name. */
 static inline uint32_t
 priv_expel(const struct admission *by, const char *name)
 {
@@ -272,7 +262,7 @@ priv_expel(const struct admission *by, const char *name)
 	return priv_request(&m, PRIV_EXPEL);
 }
 
-/* The administrator has signed that record. */
+/* Pass on a record that the administrator has signed. */
 static inline uint32_t
 priv_record(const struct record *r)
 {
@@ -281,133 +271,110 @@ priv_record(const struct record *r)
 	return priv_request(&m, PRIV_RECORD);
 }
 
+/* local_addr.c */
+
+/*
+ * The local addresses at which membership traffic is accepted. Without
+ * --bind-addr the sockets are bound to the wildcard address, so the kernel
+ * delivers packets for any address on any interface. These functions are pure.
+ */
+#define LOCAL_FILTER_MAX (PRIV_NET_ADDRS + 3)
+
+struct local_filter {
+	bool ready; /* false until it is filled in: all is allowed */
+	uint32_t ifindex; /* index of the WireGuard interface */
+	bool bound; /* --bind-addr is set, so the kernel filters */
+	bool all; /* The host has more addresses than wesher-priv can list. */
+	struct ipaddr overlay; /* accepted only through a tunnel */
+	bool tunnels; /* TCP is accepted through tunnels, not only UDP. */
+	struct ipaddr addr[LOCAL_FILTER_MAX];
+	size_t n;
+};
+
+struct local_filter_from {
+	const struct conf *conf;
+	const struct priv_net *net;
+	struct ipaddr announced, former, former_other,
+	    overlay; /* len 0: none */
+	bool tunnels;
+};
+void
+local_filter_fill(struct local_filter *a, const struct local_filter_from *f);
+
+/*
+ * Choose the address to announce, in this order: --advertise-addr; --bind-addr;
+ * the first address of --bind-iface, preferably IPv4; a public address of an
+ * interface with a default route; the source address of the default route; any
+ * other. Returns false if there is none.
+ */
+bool local_addr_pick(const struct conf *conf, const struct priv_net *net,
+    bool (*reaches)(const struct ipaddr *ip), struct ipaddr *out);
+/*
+ * Should this host keep its announced address although local_addr_pick() has
+ * chosen `pick`? It does while it still has the address, and either there is no
+ * default route, or the address is public and was not the source of the
+ * previous default route.
+ */
+bool local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
+    const struct priv_net *before, const struct priv_net *net);
+
+/* Is ip assigned to an interface of this host? */
+bool local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip);
+
+/* Is the address routable unicast, and of a family that reaches() accepts? */
+bool local_addr_is_usable(
+    const struct ipaddr *a, bool (*reaches)(const struct ipaddr *ip));
+/* Is the address neither private nor in the overlay network? */
+bool local_addr_is_public(const struct conf *conf, const struct ipaddr *a);
+
+/* Is the address in RFC 1918, RFC 6598 (carrier-grade NAT) or fc00::/7? */
+bool ipaddr_is_private(const struct ipaddr *a);
+
+/* Are both in one /24, or one /64? Most local networks have that size. */
+bool ipaddr_same_lan(const struct ipaddr *a, const struct ipaddr *b);
+
 /* resolver.c */
 
 /*
- * Resolves the names of --join as all programs of the host do: by the C library,
- * with its hosts file, nameservers and modules. These open files and load
- * libraries, which the sandbox of the gossip process forbids. So a process of
- * its own does it. An answer may be forged, and is only used as an address to
- * connect to: the host there needs the cluster key.
+ * The names of --join are resolved by the C library, with its hosts file,
+ * nameservers and NSS modules. That opens files and loads libraries, which the
+ * sandbox of the gossip process forbids, so a child process does it. A forged
+ * answer does no harm: the host at that address still needs the cluster key.
  */
 
-/* Start that process, before there is any secret in this one. Returns the socket
- * to it when it is in its sandbox, or -1 (errno). */
+/*
+ * Fork the resolver process, before this process holds any secret. Waits until
+ * the resolver is in its sandbox, and returns the socket to it, or -1 (errno).
+ */
 int resolver_fork(void);
 
-/* n is 0 when the name does not resolve, and why says why not. */
+/* If the name does not resolve, n is 0 and `why` gives the reason. */
 typedef void resolver_fn(
     unsigned target, const struct ipaddr *addrs, size_t n, const char *why);
 
-/* Answers go to fn. 0, or -1 (errno). */
+/* Pass the resolver's answers to fn. Returns 0, or -1 (errno). */
 int resolver_start(struct event_base *base, int sock, resolver_fn *fn);
 void resolver_stop(void);
 
-/* Resolve a name or an address. fn is called later, for this target; or never,
- * if memory is short or the name takes too long. */
+/* Resolve a name or a literal address. fn is called later with this target. It
+ * is never called if memory is short or the lookup times out. */
 void resolver_ask(unsigned target, const char *name);
 
-/* udp.c */
+/* hosts_lookup.c */
 
-/*
- * All membership traffic: sealed UDP packets and TCP streams, one instance for
- * the process (wesher-protocol(7), TRANSPORTS AND LAYERS). What no cluster key
- * opens is dropped, counted, and logged once per source and minute.
- */
+#define RESOLVER_ADDRS_MAX 64
 
-struct net_handler {
-	/* An opened packet. Returns 0 or a negative enum msg_error. */
-	int (*packet)(
-	    const struct ipport *from, const uint8_t *plain, size_t len);
-	/* All packets that had arrived are handled; may be NULL. */
-	void (*taken)(void);
-	/* An opened request on an accepted stream; *reply is malloc'ed. */
-	int (*request)(const struct ipport *from, uint8_t type,
-	    const uint8_t *body, size_t len, uint8_t **reply, size_t *replylen);
-	/* The answer to net_stream(), or why there is none. */
-	void (*reply)(
-	    uint32_t id, uint8_t type, const uint8_t *body, size_t len);
-	void (*failed)(uint32_t id, const char *why);
+/* The addresses that a hosts file lists for one name. */
+struct hosts_found {
+	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
+	size_t n;
+	/* From the entries that wesher wrote: overlay addresses, which a join
+	 * must not use. */
+	struct ipaddr managed[8];
+	size_t nmanaged;
 };
 
-struct net_config {
-	struct event_base *base;
-	int udp, tcp; /* bound by the command */
-	struct cipher *cipher; /* not owned */
-	struct ipaddr bind_addr; /* source of own connections; len 0: any */
-	char bind_iface[IFNAMSIZ];
-	struct ipnet
-	    overlay; /* reached through tunnels, never from bind_addr */
-	/* May this host connect there? NULL: anywhere. */
-	bool (*connects)(const struct ipport *to);
-	unsigned stream_ms; /* for each phase of a stream; 0: 30 s */
-	struct net_handler handler;
-	/* Is that a member's address? NULL: no. */
-	bool (*known)(const struct ipaddr *ip);
-	/* The cluster key for messages there, by cipher_key_id(). NULL: the first. */
-	uint32_t (*key)(const struct ipport *to);
-};
-
-/* Returns 0, or -1 with errno. */
-int net_start(const struct net_config *cfg);
-void net_stop(void);
-/* Replace both listening sockets by ones at the interface that has the name
- * bind_iface at present. 0, or -1 with errno. */
-int net_rebind(uint16_t port);
-
-/* Can this process send to that family at all? */
-bool net_reaches(const struct ipaddr *ip);
-
-/* Drop what this does not allow; before the first call all is allowed. */
-void net_filter(const struct local_filter *a);
-
-/*
- * Seal one packet and send it at the end of this turn of the event loop. Errors
- * are only counted. An answer to the packet that is being handled leaves from
- * the address to which that came.
- */
-void net_send(const struct ipport *to, const uint8_t *plain, size_t len);
-
-/* Seal one packet and send it at once, from a port that sends nothing else to
- * other hosts. */
-void net_call(const struct ipport *to, const uint8_t *plain, size_t len);
-
-/* As the callback stream of struct swim_ops. */
-void net_stream(
-    uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len);
-
-/*
- * In the handlers request and reply: get the socket of the stream, to pass a copy to
- * a different process. It is valid during the call. This process reads no more from
- * it, and closes its own copy once the reply is sent.
- */
-int net_share_stream(void);
-
-/* Send one byte to DISCARD_PORT of an overlay address, so that WireGuard starts a
- * handshake. */
-#define DISCARD_PORT 9
-void net_trigger(const struct ipaddr *overlay);
-
-/* Why a packet or a stream was refused. */
-enum net_reason {
-	NET_NOT_ENCRYPTED, /* no cluster key opens it */
-	NET_MALFORMED, /* sealed with a cluster key, but malformed */
-	NET_LENGTH, /* too short, or declares an impossible length */
-	NET_REPLAY, /* received before */
-	NET_STRAY, /* net_filter() does not allow it */
-	NET_CROWD, /* too many streams or bytes at once */
-	NET_TIME, /* a stream was too slow */
-	NET_CUT, /* a stream ended before its message */
-	NET_REASONS
-};
-
-struct net_counters {
-	uint64_t rx_packets, rx_bytes, tx_packets, tx_bytes;
-	uint64_t refused_packets, refused_streams, streams_in, streams_out;
-	uint64_t send_errors;
-	uint64_t refused[NET_REASONS]; /* packets and streams, by reason */
-};
-const struct net_counters *net_counters(void);
+void hosts_lookup(FILE *in, const char *name, struct hosts_found *f);
 
 /* timer.c */
 
@@ -416,29 +383,80 @@ const struct net_counters *net_counters(void);
  * timerfd, as libevent's own timers are up to 4 ms late and wake up once a
  * millisecond meanwhile.
  *
- * Packets that arrived before it is due are handled first: if this process was
- * late, an ack may have been in time. Packets that arrive later cannot delay
- * it.
+ * Packets that arrived before the timer is due are handled first, because an
+ * ack may have been in time even if this process is late. Packets that arrive
+ * afterwards cannot delay the timer.
  */
 
 struct timer {
-	struct event ev, late;
+	struct event expired, deferred;
 	int fd; /* timerfd */
-	bool waits; /* ev is added */
-	bool come; /* fd was readable: late runs after the sockets */
-	bool overdue; /* it runs as soon as possible */
+	bool is_armed; /* `expired` is added to the event loop */
+	/* The timerfd has fired, and `deferred` runs after the sockets are
+	 * read. */
+	bool has_fired;
+	bool overdue; /* the timer is set to fire at once */
 	void (*run)(void);
 };
 
-/* Was libevent built with the same struct timeval? On 32-bit machines only one
- * of both may have _TIME_BITS=64, and then struct event differs, too. */
+/*
+ * Was libevent built with the same struct timeval? On a 32-bit machine only one
+ * of wesher and libevent may have _TIME_BITS=64, and then struct event differs
+ * too.
+ */
 bool timer_same_timeval(struct event_base *base);
 
-/* run() is called when it is time; the timer is off then. Opens a descriptor:
- * call it before the sandbox. Returns 0, or -1 (errno). */
+/* run() is called once each time the timer expires. This opens a descriptor, so
+ * call it before entering the sandbox. Returns 0, or -1 (errno). */
 int timer_init(struct timer *t, struct event_base *base, void (*run)(void));
 void timer_stop(struct timer *t);
-/* Run in so many microseconds; 0: at once, NEVER: not at all. */
+/* Set the timer to expire in `us` microseconds; 0: at once, NEVER: not at all. */
 void timer_in(struct timer *t, int64_t us);
+
+/* listener.c */
+
+/* The callback owns the accepted socket fd, which is non-blocking. */
+typedef void
+listener_fn(void *arg, int fd, const struct sockaddr *from, socklen_t len);
+
+struct listener {
+	struct event accept, resume;
+	listener_fn *accepted;
+	void *arg;
+};
+
+/* fd is a non-blocking listening socket, which the caller closes. Returns 0, or
+ * -1. */
+int listener_start(struct listener *l, struct event_base *base, int fd,
+    listener_fn *accepted, void *arg);
+/* New connections wait in the kernel's backlog until listener_resume(). */
+void listener_stop(struct listener *l);
+void listener_resume(struct listener *l);
+
+/* http_request.c */
+
+#define HTTP_HEAD_MAX 4096 /* bytes of a request line and its header fields */
+
+enum http_status {
+	HTTP_INCOMPLETE = 0,
+	HTTP_OK = 200,
+	HTTP_BAD_REQUEST = 400,
+	HTTP_NOT_FOUND = 404,
+	HTTP_METHOD_NOT_ALLOWED = 405,
+	HTTP_CONTENT_TOO_LARGE = 413,
+	HTTP_UNAVAILABLE = 503,
+};
+
+/*
+ * Returns the status for the first len bytes of a request, on a server that
+ * offers only GET of this path (RFC 9112). HTTP_INCOMPLETE asks for more bytes;
+ * it is never returned for HTTP_HEAD_MAX bytes or more. *http10 is set if the
+ * request's version is HTTP/1.0.
+ */
+enum http_status http_request_status(
+    const char *buf, size_t len, const char *path, bool *http10);
+
+/* The reason phrase of a status line. */
+const char *http_reason(enum http_status status);
 
 #endif

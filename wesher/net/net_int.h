@@ -8,13 +8,13 @@
 
 /* hosts_lookup.c */
 
-/* Does one of wesher's own lines have one of these addresses, for any name? */
-bool hosts_manage_any(FILE *in, const struct ipaddr *addrs, size_t n);
+/* Does an /etc/hosts entry that wesher wrote have one of these addresses? */
+bool hosts_has_overlay_addr(FILE *in, const struct ipaddr *addrs, size_t n);
 
 /* local_addr.c */
 
-/* May a packet or stream to the address local be handled, which came by the
- * interface ifindex (0: unknown)? If not, *why says why. */
+/* Is a packet or stream accepted that arrived at the address `local` on the
+ * interface ifindex (0: unknown)? If not, *why is set to the reason. */
 bool local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
     unsigned ifindex, bool stream, const char **why);
 
@@ -22,29 +22,32 @@ bool local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
 
 #define PKTINFO_CMSG_MAX 256 /* bytes of control messages */
 
-/* To which local address and interface something came. */
-struct net_local {
+/* The local address and interface at which a packet or stream arrived. */
+struct arrival {
 	struct ipaddr ip; /* len 0: not known */
 	unsigned ifindex; /* 0: not known */
 	bool stream;
 };
 
-/* Read the IP_PKTINFO or IPV6_PKTINFO of a message. Without one, *at stays. */
-void pktinfo_read(struct msghdr *m, struct net_local *at);
+/* Read the IP_PKTINFO or IPV6_PKTINFO of a message. If it has neither, *at is
+ * unchanged. */
+void pktinfo_read(struct msghdr *m, struct arrival *at);
 /* Fill in *at for an accepted stream. */
-void pktinfo_of_stream(int fd, struct net_local *at);
+void pktinfo_of_stream(int fd, struct arrival *at);
 
 /* resolved.c */
 
 /*
- * Ask systemd-resolved for the addresses that the network has for a name, without
- * those of the hosts file. Blocks. Returns how many went to out, at most max: 0 if
- * the service does not run, is older than systemd 248, or finds none.
+ * Ask systemd-resolved for the addresses of a name, ignoring the hosts file.
+ * This blocks. Returns the number of addresses in out, at most max. That is 0
+ * if the service is not running, is older than systemd 248, or finds none.
  */
 size_t resolved_lookup(const char *name, struct ipaddr *out, size_t max);
 
-/* The same for the text of its reply. */
+/* Parse the JSON reply of systemd-resolved. Returns as resolved_lookup(). */
 size_t resolved_parse(const char *reply, struct ipaddr *out, size_t max);
+
+/* resolver.c, resolver_process.c */
 
 /* The records between the gossip process and the resolver. */
 struct resolver_question {
@@ -56,25 +59,28 @@ struct resolver_answer {
 	unsigned target;
 	unsigned n;
 	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
-	char why[80]; /* if n is 0 */
+	char why[80]; /* the reason, if n is 0 */
 };
 
 /* stream_limit.c */
 
-/* How many TCP streams there may be, and how many bytes they may hold. */
-#define STREAMS_MAX	 128 /* accepted */
-#define STRANGERS_MAX	 96 /* of these from strangers */
-#define STRANGER_STREAMS 2 /* from one IPv4 address or IPv6 /64 */
-#define MEMBER_STREAMS	 8 /* from one member's address */
-#define HELD_MAX	 (8u << 20) /* received before the key was shown */
-#define STRANGERS_HELD	 (6u << 20) /* of this from strangers */
-#define ANSWERS_HELD	 (64u << 20) /* answers that are not yet taken */
+/* Limits on TCP streams. A stranger is an address that no member has. A stream
+ * is authenticated once its request has been decrypted. */
+#define STREAMS_MAX	     128 /* accepted streams of all kinds */
+#define STRANGER_STREAMS_MAX 96 /* accepted streams from strangers */
+#define STREAMS_PER_STRANGER 2 /* from one stranger's IPv4 address or /64 */
+#define STREAMS_PER_MEMBER   8 /* from one member's address */
+#define UNAUTHENTICATED_BYTES_MAX \
+	(8u << 20) /* bytes received before authentication */
+#define STRANGER_BYTES_MAX (6u << 20) /* the strangers' part of those bytes */
+/* bytes of replies that are not yet sent */
+#define REPLY_BYTES_MAX (64u << 20)
 
 enum stream_kind {
 	STREAM_STRANGER, /* accepted from an address that no member has */
 	STREAM_MEMBER, /* accepted from a member's address */
-	STREAM_ANSWERED, /* accepted, and it has shown the key */
-	STREAM_OWN, /* opened by this host */
+	STREAM_AUTHENTICATED, /* accepted and authenticated */
+	STREAM_OUTGOING, /* opened by this host */
 	STREAM_KINDS
 };
 
@@ -96,24 +102,25 @@ void stream_limit_init(struct stream_limit *l);
 void stream_limit_add(struct stream_limit *l, struct limited_stream *u,
     enum stream_kind kind, const struct ipaddr *source);
 void stream_limit_remove(struct stream_limit *l, struct limited_stream *u);
-/* The stream is of this kind from now on, and holds so many bytes. */
+/* Update a stream's kind and the number of bytes that it buffers. */
 void stream_limit_set(struct stream_limit *l, struct limited_stream *u,
     enum stream_kind kind, size_t bytes);
 
-/* Accepted streams, and bytes held before the key was shown. */
+/* Count the accepted streams, and the bytes buffered before authentication. */
 unsigned stream_limit_accepted(const struct stream_limit *l);
-size_t stream_limit_held(const struct stream_limit *l);
+size_t stream_limit_buffered(const struct stream_limit *l);
 
 /*
- * After u was added or changed: which stream must be closed to keep the limits,
- * or NULL. Call it again unless that was u.
+ * Call this after u was added or changed. Returns a stream that must be closed
+ * to stay within the limits, or NULL. Unless that stream was u, call it again.
  */
 struct limited_stream *stream_limit_excess(
     const struct stream_limit *l, const struct limited_stream *u);
 
 /*
- * When the phase that begins now is over (all in us): after phase, and the
- * whole stream after half as much again, however many phases it has.
+ * Returns the deadline of a phase (connecting, receiving or sending) that
+ * begins now. A phase may last `phase`, and the whole stream, which began at
+ * `since`, half as long again. All times are in microseconds.
  */
 int64_t stream_deadline(int64_t since, int64_t phase, int64_t now);
 
@@ -124,32 +131,33 @@ void tcp_stop(void);
 /* Close the listening socket, and accept streams at fd. 0, or -1. */
 int tcp_replace_listener(int fd);
 
-/* For tests. */
+/* Only tests read the limits. */
 const struct stream_limit *stream_limits(void);
 
 /* udp.c */
 
-#define NET_WHY_WRONG_KEY                                                  \
-	"no cluster key opens it (another mesh, or a member with another " \
+#define NET_WHY_WRONG_KEY                                                     \
+	"no cluster key decrypts it (another mesh, or a member with another " \
 	"--cluster-key)"
 
-/* In udp.c: log a refusal of this source, at most once a minute. */
-void net_refused(const struct ipport *from, const char *what, const char *why);
+/* Log that input from this source was refused, at most once a minute. */
+void
+net_log_refusal(const struct ipport *from, const char *what, const char *why);
 
-/* Does net_filter() allow it? If not, count and log it. */
-bool net_allows(const struct ipport *from, const struct net_local *at);
+/* Does net_filter() allow this input? If not, count and log the refusal. */
+bool net_allows(const struct ipport *from, const struct arrival *at);
 
 /* udp_send.c */
 
 /*
- * Sealed packets that leave together at the end of this turn of the event loop,
- * or when the queue is full. For udp.c only.
+ * A queue of encrypted packets for udp.c. They are sent together at the end of
+ * this turn of the event loop, or when the queue is full.
  */
 
 struct udp_send_config {
 	struct event_base *base;
-	int udp; /* not owned */
-	bool v6, mapped; /* the socket's family; mapped: both */
+	int udp; /* the socket; the caller closes it */
+	bool v6, mapped; /* the socket is AF_INET6; it also sends IPv4 */
 	struct net_counters *count; /* counts sent packets and errors */
 };
 
@@ -158,10 +166,10 @@ int udp_send_start(const struct udp_send_config *cfg);
 /* Sends what is queued. */
 void udp_send_stop(void);
 
-/* Where to write the next packet: MSG_PACKET_MAX bytes. */
-uint8_t *udp_send_room(void);
-/* Queue the len bytes written there. from: the local address, if the host still
- * has it; NULL: any. */
+/* Returns a buffer of MSG_PACKET_MAX bytes for the next packet. */
+uint8_t *udp_send_buffer(void);
+/* Queue the len bytes in that buffer. `from` is the source address, as long as
+ * the host has it; with NULL the kernel chooses. */
 void
 udp_send_put(const struct ipport *to, const struct ipaddr *from, size_t len);
 

@@ -6,7 +6,7 @@
 #include "wesher/net/net_int.h"
 
 void
-pktinfo_read(struct msghdr *m, struct net_local *at)
+pktinfo_read(struct msghdr *m, struct arrival *at)
 {
 	struct cmsghdr *c;
 	struct in_pktinfo p4;
@@ -30,7 +30,7 @@ pktinfo_read(struct msghdr *m, struct net_local *at)
 /* A 64-bit kernel answers IPV6_2292PKTOPTIONS in its own form, which a 32-bit
  * program's CMSG macros cannot read. */
 static void
-read_wide(const uint8_t *b, size_t len, struct net_local *at)
+read_64bit_cmsgs(const uint8_t *b, size_t len, struct arrival *at)
 {
 	struct {
 		uint64_t len;
@@ -54,7 +54,7 @@ read_wide(const uint8_t *b, size_t len, struct net_local *at)
 }
 
 void
-pktinfo_of_stream(int fd, struct net_local *at)
+pktinfo_of_stream(int fd, struct arrival *at)
 {
 	union {
 		struct cmsghdr align;
@@ -70,7 +70,7 @@ pktinfo_of_stream(int fd, struct net_local *at)
 	at->stream = true;
 	memset(&opts, 0, sizeof(opts));
 	memset(&ss, 0, sizeof(ss));
-	/* They name the interface by which the SYN came. */
+	/* The packet options name the interface on which the SYN arrived. */
 	v6 = getsockopt(fd, IPPROTO_IPV6, IPV6_2292PKTOPTIONS, opts.b, &len) ==
 	     0;
 	if (!v6)
@@ -80,7 +80,7 @@ pktinfo_of_stream(int fd, struct net_local *at)
 		m.msg_controllen = len;
 		pktinfo_read(&m, at);
 		if (v6 && at->ifindex == 0 && sizeof(size_t) == 4)
-			read_wide(opts.b, len, at);
+			read_64bit_cmsgs(opts.b, len, at);
 	}
 	at->ip.len = 0;
 	len = sizeof(ss);

@@ -1,7 +1,7 @@
 /*
- * The gossip process's end of the boundary. wesher-priv is trusted. A record of
- * the wrong size means that the two programs have different versions: both end,
- * and the tunnels stay.
+ * The gossip process's connection to wesher-priv, which is trusted. A record of
+ * the wrong size means that the two programs have different versions. Both then
+ * exit, and the tunnels stay up.
  */
 #include <sys/queue.h>
 
@@ -18,12 +18,12 @@
 
 #define RECORDS_PER_WAKE 256
 
-struct queued {
-	STAILQ_ENTRY(queued) entry;
+struct queued_request {
+	STAILQ_ENTRY(queued_request) entry;
 	size_t len;
 	union priv_msg m;
 };
-STAILQ_HEAD(queue, queued);
+STAILQ_HEAD(queue, queued_request);
 
 static struct {
 	struct priv_client_handler h;
@@ -31,35 +31,35 @@ static struct {
 	struct queue queue;
 	uint32_t seq;
 	int fd;
-} pc;
+} client;
 
 static void
 dispatch(const union priv_msg *m)
 {
 	switch (m->h.type) {
 	case PRIV_HELLO:
-		pc.h.hello(&m->hello);
+		client.h.hello(&m->hello);
 		break;
 	case PRIV_NET:
-		pc.h.net(&m->net);
+		client.h.net(&m->net);
 		break;
 	case PRIV_RESULT:
-		pc.h.result(&m->result);
+		client.h.result(&m->result);
 		break;
 	case PRIV_STAT:
-		pc.h.stat(&m->stat);
+		client.h.stat(&m->stat);
 		break;
 	case PRIV_KEPT:
-		pc.h.kept(&m->route);
+		client.h.kept(&m->route);
 		break;
 	case PRIV_LEAVE:
-		pc.h.leave();
+		client.h.leave();
 		break;
 	case PRIV_STOP:
-		pc.h.stop();
+		client.h.stop();
 		break;
 	default:
-		pc.h.gone("unexpected record from wesher-priv");
+		client.h.gone("unexpected record from wesher-priv");
 	}
 }
 
@@ -77,14 +77,15 @@ on_read(evutil_socket_t fd, short what, void *arg)
 		if (n == -1 && (errno == EAGAIN || errno == EINTR))
 			return;
 		if (n <= 0) {
-			pc.h.gone(
+			client.h.gone(
 			    n == 0 ? "wesher-priv has ended" : strerror(errno));
 			return;
 		}
 		if ((size_t)n < sizeof(m.h) ||
 		    (size_t)n != priv_type_size(m.h.type)) {
-			pc.h.gone("record of the wrong size from wesher-priv: "
-				  "install both programs in one version");
+			client.h.gone(
+			    "record of the wrong size from wesher-priv: "
+			    "install both programs in one version");
 			return;
 		}
 		dispatch(&m);
@@ -92,18 +93,18 @@ on_read(evutil_socket_t fd, short what, void *arg)
 }
 
 static void
-flush(void)
+flush_queue(void)
 {
-	struct queued *q;
+	struct queued_request *q;
 
-	while ((q = STAILQ_FIRST(&pc.queue)) != NULL) {
-		if (seqpacket_send(pc.fd, &q->m, q->len) == -1) {
-			/* Other errors: on_read() will see end of file. */
+	while ((q = STAILQ_FIRST(&client.queue)) != NULL) {
+		if (seqpacket_send(client.fd, &q->m, q->len) == -1) {
+			/* After any other error, on_read() sees end of file. */
 			if (errno == EAGAIN)
-				event_add(&pc.ev_write, NULL);
+				event_add(&client.ev_write, NULL);
 			return;
 		}
-		STAILQ_REMOVE_HEAD(&pc.queue, entry);
+		STAILQ_REMOVE_HEAD(&client.queue, entry);
 		free(q);
 	}
 }
@@ -114,25 +115,25 @@ on_write(evutil_socket_t fd, short what, void *arg)
 	(void)fd;
 	(void)what;
 	(void)arg;
-	flush();
+	flush_queue();
 }
 
 uint32_t
 priv_request(union priv_msg *m, enum priv_type type)
 {
-	struct queued *q = malloc(sizeof(*q));
+	struct queued_request *q = malloc(sizeof(*q));
 
 	if (q == NULL) {
 		log_warn("request to wesher-priv");
 		return 0;
 	}
-	if (++pc.seq == 0)
-		pc.seq = 1;
-	m->h = (struct priv_hdr){.type = (uint16_t)type, .seq = pc.seq};
+	if (++client.seq == 0)
+		client.seq = 1;
+	m->h = (struct priv_hdr){.type = (uint16_t)type, .seq = client.seq};
 	q->m = *m;
 	q->len = priv_type_size(type);
-	STAILQ_INSERT_TAIL(&pc.queue, q, entry);
-	flush();
+	STAILQ_INSERT_TAIL(&client.queue, q, entry);
+	flush_queue();
 	return m->h.seq;
 }
 
@@ -140,14 +141,14 @@ int
 priv_client_start(
     struct event_base *base, int fd, const struct priv_client_handler *h)
 {
-	pc.h = *h;
-	pc.fd = fd;
-	STAILQ_INIT(&pc.queue);
+	client.h = *h;
+	client.fd = fd;
+	STAILQ_INIT(&client.queue);
 	if (evutil_make_socket_nonblocking(fd) == -1 ||
-	    event_assign(&pc.ev_read, base, fd, EV_READ | EV_PERSIST, on_read,
-		NULL) == -1 ||
-	    event_assign(&pc.ev_write, base, fd, EV_WRITE, on_write, NULL) ==
-		-1)
+	    event_assign(&client.ev_read, base, fd, EV_READ | EV_PERSIST,
+		on_read, NULL) == -1 ||
+	    event_assign(
+		&client.ev_write, base, fd, EV_WRITE, on_write, NULL) == -1)
 		return -1;
-	return event_add(&pc.ev_read, NULL);
+	return event_add(&client.ev_read, NULL);
 }

@@ -1,7 +1,8 @@
 /*
  * A client of systemd-resolved, in the resolver process. That service reads the
- * hosts file itself, and only its own interface has a flag against that. Asking its
- * nameservers directly would bypass its routing of domains and its encryption.
+ * hosts file itself, and only its native API has a flag to skip the file.
+ * Asking its nameservers directly would bypass its routing of domains and its
+ * encryption.
  *
  * The protocol is Varlink: one JSON object each way, ended by a NUL.
  */

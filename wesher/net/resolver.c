@@ -30,9 +30,9 @@ on_answer(void)
 	}
 }
 
-/* What needs no resolver is still answered from the event loop. */
+/* Literal addresses and errors are reported from the event loop too. */
 static void
-on_known(evutil_socket_t fd, short what, void *arg)
+on_local_answer(evutil_socket_t fd, short what, void *arg)
 {
 	struct resolver_answer *a = arg;
 
@@ -49,21 +49,22 @@ resolver_ask(unsigned target, const char *name)
 	struct resolver_answer *a;
 	struct timeval zero = {0};
 	struct ipaddr ip;
-	bool known = ipaddr_parse(name, &ip) == 0;
+	bool is_literal = ipaddr_parse(name, &ip) == 0;
 
 	strlcpy(q.name, name, sizeof(q.name));
-	if (!known && send(resolver.sock, &q, sizeof(q),
-			  MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)sizeof(q))
+	if (!is_literal &&
+	    send(resolver.sock, &q, sizeof(q), MSG_DONTWAIT | MSG_NOSIGNAL) ==
+		(ssize_t)sizeof(q))
 		return;
 	if ((a = calloc(1, sizeof(*a))) == NULL)
 		return;
 	a->target = target;
-	a->n = known;
+	a->n = is_literal;
 	a->addrs[0] = ip;
 	strlcpy(a->why, "the resolver process is busy or has ended",
 	    sizeof(a->why));
-	if (event_base_once(event_base, -1, EV_TIMEOUT, on_known, a, &zero) ==
-	    -1)
+	if (event_base_once(
+		event_base, -1, EV_TIMEOUT, on_local_answer, a, &zero) == -1)
 		free(a);
 }
 

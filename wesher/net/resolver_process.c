@@ -1,11 +1,12 @@
 /*
- * The resolver process. It has the user of the gossip process, but none of its
- * secrets and sockets. Each name gets a process of its own, so that a slow
- * nameserver delays no other name, and changed files count at once.
+ * The resolver process. It runs as the user of the gossip process, but has none
+ * of its secrets and sockets. It forks for each name, so that a slow nameserver
+ * delays no other name, and changed configuration files take effect at once.
  *
  * Its sandbox is wider than that of the gossip process, since nobody knows what
- * the modules of nsswitch.conf(5) do. It can change nothing. The process of a name
- * handles what the network answers, and can read only libraries and settings.
+ * the modules of nsswitch.conf(5) do. It cannot write anything. A lookup
+ * process parses the answers from the network, and can read only libraries and
+ * settings.
  */
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -28,18 +29,18 @@
 #include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
 
-#define COUNT(a)  (sizeof(a) / sizeof((a)[0]))
-#define PATIENCE  100 /* seconds for a name */
-#define PROCESSES 200 /* of the user */
+#define COUNT(a)	 (sizeof(a) / sizeof((a)[0]))
+#define LOOKUP_TIMEOUT_S 100 /* the time for one lookup */
+#define PROCESSES_MAX	 200 /* RLIMIT_NPROC, which counts the whole uid */
 
 #ifndef SANDBOX_NO
-struct readable {
+struct readable_path {
 	const char *path;
-	unsigned may; /* LANDLOCK_* */
+	unsigned access; /* LANDLOCK_* */
 };
 
 static struct filter *
-rules(uint32_t arch, const void *arg)
+make_filter(uint32_t arch, const void *arg)
 {
 	static const char *const refused[] = {"execve", "execveat", "ptrace",
 	    "process_vm_readv", "process_vm_writev", "kill", "tkill", "tgkill",
@@ -59,10 +60,10 @@ rules(uint32_t arch, const void *arg)
 }
 
 static int
-confine_files(const struct readable *paths, size_t n)
+confine_files(const struct readable_path *paths, size_t n)
 {
 	struct landlock_dir *dirs = calloc(n, sizeof(*dirs));
-	struct landlock_rules box = {
+	struct landlock_rules landlock = {
 	    .dirs = dirs, .any_port = true, .scope_signals = true};
 	size_t i;
 	int fd, err;
@@ -71,11 +72,11 @@ confine_files(const struct readable *paths, size_t n)
 		return -ENOMEM;
 	for (i = 0; i < n; i++)
 		if ((fd = open(paths[i].path, O_PATH | O_CLOEXEC)) != -1)
-			dirs[box.ndirs++] = (struct landlock_dir){
-			    fd, paths[i].may};
-	err = landlock_enter(landlock_abi(), &box);
-	while (box.ndirs > 0)
-		close(dirs[--box.ndirs].fd);
+			dirs[landlock.ndirs++] = (struct landlock_dir){
+			    fd, paths[i].access};
+	err = landlock_enter(landlock_abi(), &landlock);
+	while (landlock.ndirs > 0)
+		close(dirs[--landlock.ndirs].fd);
 	free(dirs);
 	return err;
 }
@@ -89,7 +90,7 @@ static int
 confine_resolver(void)
 {
 #ifndef SANDBOX_NO
-	static const struct readable all = {"/", LANDLOCK_READ};
+	static const struct readable_path all = {"/", LANDLOCK_READ};
 	struct filter_program *program;
 	int err;
 #endif
@@ -101,7 +102,7 @@ confine_resolver(void)
 	    rlimit_set(RLIMIT_CORE, 0) == -1)
 		return -errno;
 	if ((err = confine_files(&all, 1)) != 0 ||
-	    (err = filter_make(&program, rules, NULL)) != 0)
+	    (err = filter_make(&program, make_filter, NULL)) != 0)
 		return err;
 	return rlimit_set(RLIMIT_FSIZE, 0) == -1 ? -errno
 						 : filter_load(program);
@@ -111,14 +112,15 @@ confine_resolver(void)
 }
 
 /*
- * The process of a name reads what the C library and its modules need, but no state
- * of a mesh. A rule for a link applies to the file that it leads to. 0 or -errno.
+ * A lookup process may read what the C library and its modules need, but not
+ * the state of any mesh. A rule for a symbolic link applies to the link's
+ * target. Returns 0 or -errno.
  */
 static int
 confine_lookup(void)
 {
 #ifndef SANDBOX_NO
-	static const struct readable paths[] = {
+	static const struct readable_path paths[] = {
 	    {"/etc", LANDLOCK_READ},
 	    {"/run", LANDLOCK_READ},
 	    {"/usr", LANDLOCK_READ},
@@ -143,8 +145,8 @@ confine_lookup(void)
 }
 
 /*
- * wesher's own lines in the hosts file hide the address that a nameserver knows.
- * So look the name up without the hosts file.
+ * The /etc/hosts entries that wesher wrote hide the address that a nameserver
+ * knows. So look the name up without the hosts file.
  */
 static void
 skip_hosts_file(void)
@@ -175,7 +177,7 @@ skip_hosts_file(void)
 #endif
 }
 
-/* Ask the C library. known_as gets the name with its domain, and without aliases. */
+/* Call getaddrinfo(3). known_as is set to the canonical name. */
 static void
 ask_libc(const char *name, struct resolver_answer *a, char known_as[NI_MAXHOST])
 {
@@ -201,8 +203,9 @@ ask_libc(const char *name, struct resolver_answer *a, char known_as[NI_MAXHOST])
 }
 
 /*
- * The answer has come from wesher's own lines, because systemd-resolved or musl has
- * read them. Replace it by that of the network, if there is one.
+ * The answer came from wesher's own /etc/hosts entries, because
+ * systemd-resolved or musl has read them. Replace it by the answer of the DNS,
+ * if there is one.
  */
 static void
 ask_network(const char *name, const char *known_as, struct resolver_answer *a)
@@ -215,7 +218,11 @@ ask_network(const char *name, const char *known_as, struct resolver_answer *a)
 		real.n = (unsigned)resolved_lookup(
 		    known_as, real.addrs, COUNT(real.addrs));
 #ifndef __GLIBC__
-	/* musl always reads the hosts file. It compares case there, unlike the DNS. */
+	/*
+	 * musl always reads the hosts file, but matches names there
+	 * case-sensitively. So a name with swapped case is found only in the
+	 * DNS.
+	 */
 	if (real.n == 0) {
 		char swapped[NI_MAXHOST], unused[NI_MAXHOST];
 		unsigned char *c;
@@ -231,9 +238,10 @@ ask_network(const char *name, const char *known_as, struct resolver_answer *a)
 		*a = real;
 }
 
-/* A join must not use the overlay addresses that wesher's lines have for the name. */
+/* A join must not use the overlay addresses that wesher's entries have for the
+ * name. */
 static void
-drop_managed(struct resolver_answer *a, const struct hosts_found *f)
+drop_overlay_addrs(struct resolver_answer *a, const struct hosts_found *f)
 {
 	unsigned i, n = 0;
 
@@ -256,20 +264,20 @@ resolve(const char *name, FILE *hosts, struct resolver_answer *a)
 		hosts_lookup(hosts, name, &f);
 	memcpy(a->addrs, f.addrs, sizeof(a->addrs));
 	a->n = (unsigned)f.n;
-	drop_managed(a, &f);
+	drop_overlay_addrs(a, &f);
 	if (a->n > 0)
 		return;
 	if (f.nmanaged > 0)
 		skip_hosts_file();
 	ask_libc(name, a, known_as);
 	if (a->n > 0 && hosts != NULL && fseek(hosts, 0, SEEK_SET) == 0 &&
-	    hosts_manage_any(hosts, a->addrs, a->n))
+	    hosts_has_overlay_addr(hosts, a->addrs, a->n))
 		ask_network(name, known_as, a);
-	drop_managed(a, &f);
+	drop_overlay_addrs(a, &f);
 }
 
 static void
-refuse(int sock, const struct resolver_question *q, int error)
+send_fork_error(int sock, const struct resolver_question *q, int error)
 {
 	struct resolver_answer a = {.target = q->target};
 
@@ -279,15 +287,15 @@ refuse(int sock, const struct resolver_question *q, int error)
 }
 
 static _Noreturn void
-answer(int sock, const struct resolver_question *q)
+lookup_main(int sock, const struct resolver_question *q)
 {
 	struct resolver_answer a = {.target = q->target};
 	int err;
 
-	(void)alarm(PATIENCE);
+	(void)alarm(LOOKUP_TIMEOUT_S);
 	(void)rlimit_set(RLIMIT_NPROC, 0);
 	if ((err = confine_lookup()) != 0) {
-		refuse(sock, q, -err);
+		send_fork_error(sock, q, -err);
 		_exit(1);
 	}
 	resolve(q->name, fopen("/etc/hosts", "re"), &a);
@@ -296,7 +304,7 @@ answer(int sock, const struct resolver_question *q)
 }
 
 static void
-serve(int sock)
+serve_questions(int sock)
 {
 	struct resolver_question q;
 	int err = confine_resolver();
@@ -307,9 +315,9 @@ serve(int sock)
 	while (recv(sock, &q, sizeof(q), 0) == (ssize_t)sizeof(q)) {
 		q.name[sizeof(q.name) - 1] = '\0';
 		if ((pid = fork()) == 0)
-			answer(sock, &q);
+			lookup_main(sock, &q);
 		if (pid == -1)
-			refuse(sock, &q, errno);
+			send_fork_error(sock, &q, errno);
 	}
 }
 
@@ -323,8 +331,8 @@ resolver_fork(void)
 		return -1;
 	if (pid == 0) {
 		(void)signal(SIGCHLD, SIG_IGN); /* no zombies */
-		(void)rlimit_set(RLIMIT_NPROC, PROCESSES);
-		serve(SUBPROCESS_PARENT_FD);
+		(void)rlimit_set(RLIMIT_NPROC, PROCESSES_MAX);
+		serve_questions(SUBPROCESS_PARENT_FD);
 		_exit(0);
 	}
 	/* The child reports whether it has entered its sandbox. */

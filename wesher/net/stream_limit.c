@@ -1,13 +1,14 @@
 /*
- * Limits for TCP streams, in the gossip process. Until a stream has shown the
- * cluster key its other end may be anybody, and may declare any length, send a
- * byte a minute and come from ten thousand addresses.
+ * Limits for TCP streams, in the gossip process. Until a stream is
+ * authenticated by the cluster key, its other end may be anybody, and may
+ * declare any length, send a byte a minute and come from ten thousand
+ * addresses.
  *
- * Too many streams: the oldest is closed, so that idle ones keep nobody out.
- * Too many bytes: the one with the most is closed. Strangers cannot use up the
- * limits, so that members get through a flood of them. An address is counted
- * only until the key is shown, which takes a member one round trip: members
- * behind one address do not meet that limit.
+ * With too many streams the oldest is closed, so that idle streams lock nobody
+ * out. With too many bytes the largest is closed. Strangers cannot use up the
+ * limits, so members get through a flood. The limit per address counts only
+ * unauthenticated streams, and a member authenticates within one round trip, so
+ * many members behind one NAT do not reach that limit.
  */
 #include <string.h>
 
@@ -27,7 +28,7 @@ stream_limit_add(struct stream_limit *l, struct limited_stream *u,
 	u->kind = kind;
 	u->bytes = 0;
 	u->source = *source;
-	/* A host with one IPv6 address usually has 2^64. */
+	/* A host with one IPv6 address usually controls the whole /64. */
 	if (kind == STREAM_STRANGER && source->len == 16)
 		memset(u->source.b + 8, 0, 8);
 	TAILQ_INSERT_TAIL(&l->list, u, entry);
@@ -58,47 +59,48 @@ unsigned
 stream_limit_accepted(const struct stream_limit *l)
 {
 	return l->n[STREAM_STRANGER] + l->n[STREAM_MEMBER] +
-	       l->n[STREAM_ANSWERED];
+	       l->n[STREAM_AUTHENTICATED];
 }
 
 size_t
-stream_limit_held(const struct stream_limit *l)
+stream_limit_buffered(const struct stream_limit *l)
 {
 	return l->bytes[STREAM_STRANGER] + l->bytes[STREAM_MEMBER] +
-	       l->bytes[STREAM_OWN];
+	       l->bytes[STREAM_OUTGOING];
 }
 
-/* The oldest other than u. Strangers come first, or kind and what follows it. */
+/* Returns the oldest accepted stream other than u, among those of the first
+ * enum stream_kind from `kind` on that has any. */
 static struct limited_stream *
-oldest(const struct stream_limit *l, const struct limited_stream *u,
+find_oldest(const struct stream_limit *l, const struct limited_stream *u,
     enum stream_kind kind)
 {
 	struct limited_stream *q, *first = NULL;
 
 	TAILQ_FOREACH (q, &l->list, entry)
-		if (q != u && q->kind >= kind && q->kind != STREAM_OWN &&
+		if (q != u && q->kind >= kind && q->kind != STREAM_OUTGOING &&
 		    (first == NULL || q->kind < first->kind))
 			first = q;
 	return first;
 }
 
-/* The one that holds most before it has shown the key: strangers first. */
+/* Returns the unauthenticated stream with the most bytes, preferring strangers. */
 static struct limited_stream *
-largest(const struct stream_limit *l)
+find_largest(const struct stream_limit *l)
 {
 	struct limited_stream *q, *most = NULL;
 
 	TAILQ_FOREACH (q, &l->list, entry)
-		if (q->bytes > 0 && q->kind != STREAM_ANSWERED &&
+		if (q->bytes > 0 && q->kind != STREAM_AUTHENTICATED &&
 		    (most == NULL || q->kind < most->kind ||
 			(q->kind == most->kind && q->bytes > most->bytes)))
 			most = q;
 	return most;
 }
 
-/* The oldest of u's kind and source, if these are more than max. */
+/* If more than max streams have u's kind and source, returns the oldest. */
 static struct limited_stream *
-same_source(
+find_excess_of_source(
     const struct stream_limit *l, const struct limited_stream *u, unsigned max)
 {
 	struct limited_stream *q, *first = NULL;
@@ -118,19 +120,19 @@ stream_limit_excess(
 	struct limited_stream *q = NULL;
 
 	if (u->kind == STREAM_STRANGER)
-		q = same_source(l, u, STRANGER_STREAMS);
+		q = find_excess_of_source(l, u, STREAMS_PER_STRANGER);
 	else if (u->kind == STREAM_MEMBER)
-		q = same_source(l, u, MEMBER_STREAMS);
+		q = find_excess_of_source(l, u, STREAMS_PER_MEMBER);
 	if (q != NULL)
 		return q;
-	if (l->n[STREAM_STRANGER] > STRANGERS_MAX ||
+	if (l->n[STREAM_STRANGER] > STRANGER_STREAMS_MAX ||
 	    stream_limit_accepted(l) > STREAMS_MAX)
-		return oldest(l, u, STREAM_STRANGER);
-	if (l->bytes[STREAM_STRANGER] > STRANGERS_HELD ||
-	    stream_limit_held(l) > HELD_MAX)
-		return largest(l);
-	if (l->bytes[STREAM_ANSWERED] > ANSWERS_HELD)
-		return oldest(l, u, STREAM_ANSWERED);
+		return find_oldest(l, u, STREAM_STRANGER);
+	if (l->bytes[STREAM_STRANGER] > STRANGER_BYTES_MAX ||
+	    stream_limit_buffered(l) > UNAUTHENTICATED_BYTES_MAX)
+		return find_largest(l);
+	if (l->bytes[STREAM_AUTHENTICATED] > REPLY_BYTES_MAX)
+		return find_oldest(l, u, STREAM_AUTHENTICATED);
 	return NULL;
 }
 

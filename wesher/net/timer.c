@@ -13,7 +13,7 @@
 #include "wesher/net/net_int.h"
 
 static void
-on_time(evutil_socket_t fd, short what, void *arg)
+on_expired(evutil_socket_t fd, short what, void *arg)
 {
 	struct timer *t = arg;
 	uint64_t times;
@@ -22,18 +22,18 @@ on_time(evutil_socket_t fd, short what, void *arg)
 	/* EAGAIN: the timer was set again meanwhile. */
 	if (read(fd, &times, sizeof(times)) != sizeof(times))
 		return;
-	t->come = true;
-	event_active(&t->late, EV_TIMEOUT, 0);
+	t->has_fired = true;
+	event_active(&t->deferred, EV_TIMEOUT, 0);
 }
 
 static void
-on_late(evutil_socket_t fd, short what, void *arg)
+on_deferred(evutil_socket_t fd, short what, void *arg)
 {
 	struct timer *t = arg;
 
 	(void)fd;
 	(void)what;
-	t->come = t->overdue = false;
+	t->has_fired = t->overdue = false;
 	t->run();
 }
 
@@ -59,22 +59,22 @@ timer_same_timeval(struct event_base *base)
 int
 timer_init(struct timer *t, struct event_base *base, void (*run)(void))
 {
-	t->waits = t->come = t->overdue = false;
+	t->is_armed = t->has_fired = t->overdue = false;
 	t->run = run;
 	t->fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
 	if (t->fd == -1)
 		return -1;
-	if (event_assign(&t->late, base, -1, 0, on_late, t) == -1)
+	if (event_assign(&t->deferred, base, -1, 0, on_deferred, t) == -1)
 		return -1;
 	return event_assign(
-	    &t->ev, base, t->fd, EV_READ | EV_PERSIST, on_time, t);
+	    &t->expired, base, t->fd, EV_READ | EV_PERSIST, on_expired, t);
 }
 
 void
 timer_stop(struct timer *t)
 {
-	event_del(&t->ev);
-	event_del(&t->late);
+	event_del(&t->expired);
+	event_del(&t->deferred);
 	close(t->fd);
 }
 
@@ -83,21 +83,22 @@ timer_in(struct timer *t, int64_t us)
 {
 	struct itimerspec its = {.it_interval = {0, 0}};
 
-	if (us <= 0 && (t->overdue || t->come))
+	if (us <= 0 && (t->overdue || t->has_fired))
 		return;
 	t->overdue = us <= 0;
-	if (t->come)
-		event_del(&t->late);
-	t->come = false;
+	if (t->has_fired)
+		event_del(&t->deferred);
+	t->has_fired = false;
 	if (us != NEVER) {
 		us = us > 0 ? us : 0;
 		its.it_value.tv_sec = (time_t)(us / US_PER_S);
-		/* 0 would switch it off. */
+		/* A time of 0 would disarm the timer. */
 		its.it_value.tv_nsec = (long)(us % US_PER_S) * 1000 + 1;
 	}
 	(void)timerfd_settime(t->fd, 0, &its, NULL);
 	/* The event loop ends when no event is added, so add only a running timer. */
-	if (t->waits != (us != NEVER))
-		(void)(t->waits ? event_del(&t->ev) : event_add(&t->ev, NULL));
-	t->waits = us != NEVER;
+	if (t->is_armed != (us != NEVER))
+		(void)(t->is_armed ? event_del(&t->expired)
+				   : event_add(&t->expired, NULL));
+	t->is_armed = us != NEVER;
 }

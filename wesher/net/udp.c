@@ -1,9 +1,9 @@
 /*
- * Membership traffic by UDP, in the gossip process.
+ * Membership traffic over UDP, in the gossip process.
  *
- * Any host can send packets. Until a cluster key opens a packet there is no
- * allocation for it, no answer, and at most one log line per source and minute.
- * The command has bound the sockets, as this process may not bind low ports.
+ * Any host can send packets. A packet that no cluster key decrypts causes no
+ * allocation, no answer, and at most one log line per source and minute.
+ * launch/ has bound the sockets, because this process may not bind low ports.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -23,19 +23,20 @@
 #include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
 
-#define PACKET_MAX	 65536 /* whole pages */
-#define SLOTS		 16 /* packets for one recvmmsg() */
-#define PACKETS_PER_WAKE 64
-#define REFUSED_SLOTS	 256
-#define REFUSED_INTERVAL (60 * US_PER_S)
+#define PACKET_MAX	     65536 /* a multiple of the page size */
+#define RECV_BATCH	     16 /* packets for one recvmmsg() */
+#define PACKETS_PER_WAKE     64
+#define REFUSAL_LOG_SLOTS    256
+#define REFUSAL_LOG_INTERVAL (60 * US_PER_S)
 
-/* Sources that were logged lately, by hash. */
+/* Limits the log lines about refused sources. A source's hash selects its
+ * entry. */
 struct refused {
 	int64_t at;
 	uint64_t suppressed;
 };
 
-struct slot {
+struct recv_slot {
 	struct sockaddr_storage ss;
 	struct iovec iov;
 	_Alignas(struct cmsghdr) uint8_t control[PKTINFO_CMSG_MAX];
@@ -44,25 +45,26 @@ struct slot {
 static struct {
 	struct net_config cfg;
 	struct event ev_udp;
-	bool started, mapped; /* mapped: the UDP socket is dual-stack v6 */
-	bool v4, v6;
-	int trigger4, trigger6;
+	bool started, mapped; /* mapped: the UDP socket is dual-stack */
+	bool v4, v6; /* the families that the UDP socket can send to */
+	int unbound4, unbound6; /* unbound UDP sockets, or -1 */
 	struct net_counters count;
-	struct local_filter accept;
-	struct ipaddr asker, asked; /* from and to of the handled packet */
-	int64_t now; /* of the handled packets, or 0 */
+	struct local_filter filter;
+	/* The source and destination of the packet that is being handled. */
+	struct ipaddr packet_src, packet_dst;
+	int64_t now; /* when the current batch arrived, or 0 */
 	uint8_t hashkey[crypto_shorthash_KEYBYTES];
-	size_t page;
-	struct mmsghdr msg[SLOTS];
-	struct slot slot[SLOTS];
-	uint8_t (*in)[PACKET_MAX]; /* SLOTS of them */
-	struct replay heard;
-	struct refused refused[REFUSED_SLOTS];
+	size_t page_size;
+	struct mmsghdr msg[RECV_BATCH];
+	struct recv_slot recv_slot[RECV_BATCH];
+	uint8_t (*in)[PACKET_MAX]; /* RECV_BATCH receive buffers */
+	struct replay seen_nonces;
+	struct refused refused[REFUSAL_LOG_SLOTS];
 	uint8_t plain[PACKET_MAX]; /* the decrypted packet */
 } net;
 
 void
-net_refused(const struct ipport *from, const char *what, const char *why)
+net_log_refusal(const struct ipport *from, const char *what, const char *why)
 {
 	struct event_news news = {.kind = EVENT_REFUSED,
 	    .level = LOG_L_WARN,
@@ -76,7 +78,7 @@ net_refused(const struct ipport *from, const char *what, const char *why)
 	crypto_shorthash(
 	    h, (const uint8_t *)&from->ip, sizeof(from->ip), net.hashkey);
 	r = &net.refused[h[0]];
-	if (r->at != 0 && now - r->at < REFUSED_INTERVAL) {
+	if (r->at != 0 && now - r->at < REFUSAL_LOG_INTERVAL) {
 		r->suppressed++;
 		return;
 	}
@@ -98,11 +100,11 @@ refuse_packet(
 {
 	net.count.refused_packets++;
 	net.count.refused[reason]++;
-	net_refused(from, "packet", why);
+	net_log_refusal(from, "packet", why);
 }
 
 static void
-one_packet(const struct ipport *from, uint8_t *block, size_t len)
+decrypt_packet(const struct ipport *from, uint8_t *block, size_t len)
 {
 	ssize_t n;
 	int err;
@@ -119,8 +121,8 @@ one_packet(const struct ipport *from, uint8_t *block, size_t len)
 			    from, NET_NOT_ENCRYPTED, NET_WHY_WRONG_KEY);
 		return;
 	}
-	/* The network may duplicate packets: do not log it. */
-	if (replay_seen(&net.heard, block + CIPHER_NONCE_OFFSET)) {
+	/* The network itself may duplicate packets, so a replay is not logged. */
+	if (replay_seen(&net.seen_nonces, block + CIPHER_NONCE_OFFSET)) {
 		net.count.refused[NET_REPLAY]++;
 		return;
 	}
@@ -132,31 +134,31 @@ one_packet(const struct ipport *from, uint8_t *block, size_t len)
 void
 net_filter(const struct local_filter *a)
 {
-	net.accept = *a;
+	net.filter = *a;
 }
 
 bool
-net_allows(const struct ipport *from, const struct net_local *at)
+net_allows(const struct ipport *from, const struct arrival *at)
 {
 	const char *why;
 
 	if (local_filter_ok(
-		&net.accept, &at->ip, at->ifindex, at->stream, &why))
+		&net.filter, &at->ip, at->ifindex, at->stream, &why))
 		return true;
-	net.count.refused[NET_STRAY]++;
-	net_refused(from, at->stream ? "stream" : "packet", why);
+	net.count.refused[NET_WRONG_ADDR]++;
+	net_log_refusal(from, at->stream ? "stream" : "packet", why);
 	return false;
 }
 
 /* Prepare the next recvmmsg(), which overwrote the lengths. */
 static void
-inbox_clear(unsigned n)
+reset_recv_slots(unsigned n)
 {
-	struct slot *s;
+	struct recv_slot *s;
 	unsigned i;
 
 	for (i = 0; i < n; i++) {
-		s = &net.slot[i];
+		s = &net.recv_slot[i];
 		s->iov = (struct iovec){net.in[i], PACKET_MAX};
 		net.msg[i].msg_hdr = (struct msghdr){.msg_name = &s->ss,
 		    .msg_namelen = sizeof(s->ss),
@@ -168,70 +170,70 @@ inbox_clear(unsigned n)
 }
 
 static int
-inbox_new(void)
+alloc_recv_buffers(void)
 {
-	void *p = mmap(NULL, SLOTS * sizeof(*net.in), PROT_READ | PROT_WRITE,
-	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *p = mmap(NULL, RECV_BATCH * sizeof(*net.in),
+	    PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	if (p == MAP_FAILED)
 		return -1;
 	net.in = p;
-	net.page = (size_t)sysconf(_SC_PAGESIZE);
-	inbox_clear(SLOTS);
+	net.page_size = (size_t)sysconf(_SC_PAGESIZE);
+	reset_recv_slots(RECV_BATCH);
 	return 0;
 }
 
 static void
-take(unsigned i)
+receive_packet(unsigned i)
 {
 	struct msghdr *m = &net.msg[i].msg_hdr;
-	struct net_local at = {.stream = false};
+	struct arrival at = {.stream = false};
 	struct ipport from;
 
 	pktinfo_read(m, &at);
 	if (ipport_from_sockaddr(m->msg_name, m->msg_namelen, &from) == -1 ||
 	    !net_allows(&from, &at))
 		return;
-	net.asker = from.ip;
-	net.asked = at.ip;
-	one_packet(&from, net.in[i], net.msg[i].msg_len);
-	net.asker.len = 0;
+	net.packet_src = from.ip;
+	net.packet_dst = at.ip;
+	decrypt_packet(&from, net.in[i], net.msg[i].msg_len);
+	net.packet_src.len = 0;
 }
 
-/* Few packets are longer than a page: give back the memory of the rest. */
+/* Few packets are longer than a page, so return the other pages to the kernel. */
 static void
-trim(unsigned i)
+release_pages(unsigned i)
 {
-	if (net.started && net.msg[i].msg_len > net.page)
-		(void)madvise(
-		    net.in[i] + net.page, PACKET_MAX - net.page, MADV_DONTNEED);
+	if (net.started && net.msg[i].msg_len > net.page_size)
+		(void)madvise(net.in[i] + net.page_size,
+		    PACKET_MAX - net.page_size, MADV_DONTNEED);
 }
 
 static void
 on_udp(evutil_socket_t fd, short what, void *arg)
 {
 	unsigned i, all = 0;
-	int n = SLOTS;
+	int n = RECV_BATCH;
 
 	(void)what;
 	(void)arg;
 	net.now = clock_now();
-	/* If it returns fewer than SLOTS no more have arrived. */
-	while (n == SLOTS && all < PACKETS_PER_WAKE && net.started) {
-		n = recvmmsg(fd, net.msg, SLOTS, MSG_DONTWAIT, NULL);
+	/* A batch that is not full means that no more packets wait. */
+	while (n == RECV_BATCH && all < PACKETS_PER_WAKE && net.started) {
+		n = recvmmsg(fd, net.msg, RECV_BATCH, MSG_DONTWAIT, NULL);
 		if (n == -1 && errno != EAGAIN && errno != EINTR)
-			/* The ICMP error of a sent packet. */
+			/* This is the ICMP error for a packet sent earlier. */
 			log_debug("recvmmsg: %s", strerror(errno));
 		for (i = 0; n > 0 && i < (unsigned)n && net.started; i++) {
-			take(i);
-			trim(i);
+			receive_packet(i);
+			release_pages(i);
 		}
-		inbox_clear(n > 0 ? (unsigned)n : 0);
-		all += SLOTS;
+		reset_recv_slots(n > 0 ? (unsigned)n : 0);
+		all += RECV_BATCH;
 	}
 	net.now = 0;
-	if (net.cfg.handler.taken != NULL && net.started)
-		net.cfg.handler.taken();
+	if (net.cfg.handler.batch_done != NULL && net.started)
+		net.cfg.handler.batch_done();
 }
 
 bool
@@ -240,21 +242,21 @@ net_reaches(const struct ipaddr *ip)
 	return (ip->len == 4 && net.v4) || (ip->len == 16 && net.v6);
 }
 
-/* The address to send from; NULL: the kernel chooses it. */
+/* Returns the source address for a packet, or NULL to let the kernel choose. */
 static const struct ipaddr *
-source(const struct ipaddr *to)
+choose_source(const struct ipaddr *to)
 {
-	if (net.accept.bound)
+	if (net.filter.bound)
 		return ipnet_contains(&net.cfg.overlay, to)
-			   ? &net.accept.overlay
+			   ? &net.filter.overlay
 			   : NULL;
-	return net.asker.len != 0 && net.asked.len == to->len &&
-		       ipaddr_eq(&net.asker, to)
-		   ? &net.asked
+	return net.packet_src.len != 0 && net.packet_dst.len == to->len &&
+		       ipaddr_eq(&net.packet_src, to)
+		   ? &net.packet_dst
 		   : NULL;
 }
 
-/* The seal with the receiver's key. */
+/* Select the cluster key for this receiver, and return the cipher. */
 static struct cipher *
 use_key_for(const struct ipport *to)
 {
@@ -270,20 +272,20 @@ net_send(const struct ipport *to, const uint8_t *plain, size_t len)
 
 	if (net_reaches(&to->ip))
 		n = cipher_encrypt(use_key_for(to), plain, len, NULL, 0,
-		    udp_send_room(), MSG_PACKET_MAX);
+		    udp_send_buffer(), MSG_PACKET_MAX);
 	if (n == -1)
 		net.count.send_errors++;
 	else
-		udp_send_put(to, source(&to->ip), (size_t)n);
+		udp_send_put(to, choose_source(&to->ip), (size_t)n);
 }
 
 void
-net_trigger(const struct ipaddr *overlay)
+net_trigger_handshake(const struct ipaddr *overlay)
 {
 	struct ipport to = {.ip = *overlay, .port = DISCARD_PORT};
 	struct sockaddr_storage ss;
 	socklen_t slen = ipport_to_sockaddr(&to, &ss);
-	int fd = overlay->len == 4 ? net.trigger4 : net.trigger6;
+	int fd = overlay->len == 4 ? net.unbound4 : net.unbound6;
 	char buf[IPADDR_STRLEN];
 
 	if (fd == -1)
@@ -297,11 +299,11 @@ net_trigger(const struct ipaddr *overlay)
 }
 
 void
-net_call(const struct ipport *to, const uint8_t *plain, size_t len)
+net_dial_back(const struct ipport *to, const uint8_t *plain, size_t len)
 {
 	struct sockaddr_storage ss;
 	socklen_t slen = ipport_to_sockaddr(to, &ss);
-	int fd = to->ip.len == 4 ? net.trigger4 : net.trigger6;
+	int fd = to->ip.len == 4 ? net.unbound4 : net.unbound6;
 	uint8_t packet[MSG_PACKET_MAX];
 	ssize_t n = cipher_encrypt(
 	    use_key_for(to), plain, len, NULL, 0, packet, sizeof(packet));
@@ -312,9 +314,9 @@ net_call(const struct ipport *to, const uint8_t *plain, size_t len)
 		net.count.send_errors++;
 }
 
-/* Which families the bound sockets can reach. */
+/* Find out which address families the bound socket can reach. */
 static int
-udp_family(void)
+detect_families(void)
 {
 	int domain = AF_INET, v6only = 1;
 	socklen_t len = sizeof(domain);
@@ -360,12 +362,13 @@ net_start(const struct net_config *cfg)
 {
 	net.cfg = *cfg;
 	randombytes_buf(net.hashkey, sizeof(net.hashkey));
-	replay_init(&net.heard);
-	if (udp_family() == -1 || inbox_new() == -1)
+	replay_init(&net.seen_nonces);
+	if (detect_families() == -1 || alloc_recv_buffers() == -1)
 		return -1;
-	/* Not bound: the route leads to the WireGuard interface. */
-	net.trigger4 = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	net.trigger6 = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	/* These stay unbound, so that the route to the WireGuard interface
+	 * applies. */
+	net.unbound4 = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	net.unbound6 = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (udp_start() == -1)
 		return -1;
 	net.started = true;
@@ -405,11 +408,11 @@ net_stop(void)
 	udp_stop();
 	tcp_stop();
 	sodium_memzero(net.plain, sizeof(net.plain));
-	(void)munmap(net.in, SLOTS * sizeof(*net.in));
-	if (net.trigger4 != -1)
-		close(net.trigger4);
-	if (net.trigger6 != -1)
-		close(net.trigger6);
+	(void)munmap(net.in, RECV_BATCH * sizeof(*net.in));
+	if (net.unbound4 != -1)
+		close(net.unbound4);
+	if (net.unbound6 != -1)
+		close(net.unbound6);
 }
 
 const struct net_counters *

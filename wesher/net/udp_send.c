@@ -1,7 +1,7 @@
 /*
- * Packets that leave the gossip process, as many as possible in one system
+ * Sends the packets of the gossip process, as many as possible in one system
  * call. Members choose the destinations, so an error for one packet must not
- * keep the others back.
+ * hold back the others.
  */
 #include <sys/socket.h>
 #include <netinet/in.h>
@@ -15,7 +15,7 @@
 #include "common/log.h"
 #include "wesher/net/net_int.h"
 
-#define SLOTS 16
+#define SEND_BATCH 16
 
 struct slot {
 	struct ipport to;
@@ -29,10 +29,10 @@ static struct {
 	struct udp_send_config cfg;
 	struct event flush;
 	unsigned n;
-	struct mmsghdr msg[SLOTS];
-	struct slot slot[SLOTS];
-	uint8_t data[SLOTS][MSG_PACKET_MAX];
-} box;
+	struct mmsghdr msg[SEND_BATCH];
+	struct slot slot[SEND_BATCH];
+	uint8_t data[SEND_BATCH][MSG_PACKET_MAX];
+} queue;
 
 static void udp_send_flush(void);
 
@@ -48,28 +48,28 @@ on_flush(evutil_socket_t fd, short what, void *arg)
 int
 udp_send_start(const struct udp_send_config *cfg)
 {
-	box.cfg = *cfg;
-	box.n = 0;
-	return event_assign(&box.flush, cfg->base, -1, 0, on_flush, NULL);
+	queue.cfg = *cfg;
+	queue.n = 0;
+	return event_assign(&queue.flush, cfg->base, -1, 0, on_flush, NULL);
 }
 
 void
 udp_send_stop(void)
 {
 	udp_send_flush();
-	event_del(&box.flush);
+	event_del(&queue.flush);
 }
 
 uint8_t *
-udp_send_room(void)
+udp_send_buffer(void)
 {
-	if (box.n == SLOTS)
+	if (queue.n == SEND_BATCH)
 		udp_send_flush();
-	return box.data[box.n];
+	return queue.data[queue.n];
 }
 
 static void
-map4(const struct ipaddr *ip, struct ipaddr *out)
+to_v4_mapped(const struct ipaddr *ip, struct ipaddr *out)
 {
 	memset(out, 0, sizeof(*out));
 	out->len = 16;
@@ -83,9 +83,9 @@ put_dest(const struct ipport *to, struct sockaddr_storage *ss)
 {
 	struct ipport mapped = {.port = to->port};
 
-	if (!box.cfg.mapped || to->ip.len != 4)
+	if (!queue.cfg.mapped || to->ip.len != 4)
 		return ipport_to_sockaddr(to, ss);
-	map4(&to->ip, &mapped.ip);
+	to_v4_mapped(&to->ip, &mapped.ip);
 	return ipport_to_sockaddr(&mapped, ss);
 }
 
@@ -97,16 +97,16 @@ put_source(struct cmsghdr *c, const struct ipaddr *ip)
 	struct in6_pktinfo p6 = {0};
 	struct ipaddr mapped;
 
-	c->cmsg_level = box.cfg.v6 ? IPPROTO_IPV6 : IPPROTO_IP;
-	c->cmsg_type = box.cfg.v6 ? IPV6_PKTINFO : IP_PKTINFO;
-	if (!box.cfg.v6) {
+	c->cmsg_level = queue.cfg.v6 ? IPPROTO_IPV6 : IPPROTO_IP;
+	c->cmsg_type = queue.cfg.v6 ? IPV6_PKTINFO : IP_PKTINFO;
+	if (!queue.cfg.v6) {
 		memcpy(&p4.ipi_spec_dst, ip->b, 4);
 		c->cmsg_len = CMSG_LEN(sizeof(p4));
 		memcpy(CMSG_DATA(c), &p4, sizeof(p4));
 		return CMSG_SPACE(sizeof(p4));
 	}
 	if (ip->len == 4) {
-		map4(ip, &mapped);
+		to_v4_mapped(ip, &mapped);
 		ip = &mapped;
 	}
 	memcpy(&p6.ipi6_addr, ip->b, 16);
@@ -118,11 +118,11 @@ put_source(struct cmsghdr *c, const struct ipaddr *ip)
 void
 udp_send_put(const struct ipport *to, const struct ipaddr *from, size_t len)
 {
-	struct slot *s = &box.slot[box.n];
-	struct msghdr *m = &box.msg[box.n].msg_hdr;
+	struct slot *s = &queue.slot[queue.n];
+	struct msghdr *m = &queue.msg[queue.n].msg_hdr;
 
 	s->to = *to;
-	s->iov = (struct iovec){box.data[box.n], len};
+	s->iov = (struct iovec){queue.data[queue.n], len};
 	*m = (struct msghdr){.msg_name = &s->ss, .msg_iov = &s->iov};
 	m->msg_namelen = put_dest(to, &s->ss);
 	m->msg_iovlen = 1;
@@ -130,20 +130,20 @@ udp_send_put(const struct ipport *to, const struct ipaddr *from, size_t len)
 		m->msg_control = s->control;
 		m->msg_controllen = put_source(m->msg_control, from);
 	}
-	if (box.n++ == 0)
-		event_active(&box.flush, EV_TIMEOUT, 0);
+	if (queue.n++ == 0)
+		event_active(&queue.flush, EV_TIMEOUT, 0);
 }
 
-/* The host may have lost the source address, or the error may be the ICMP
- * answer to an earlier packet. */
+/* Retry without the source address, which the host may have lost. Try twice,
+ * because an error may be the ICMP answer to an earlier packet. */
 static bool
-again(struct msghdr *m)
+send_again(struct msghdr *m)
 {
 	m->msg_control = NULL;
 	m->msg_controllen = 0;
-	if (sendmsg(box.cfg.udp, m, MSG_DONTWAIT) != -1)
+	if (sendmsg(queue.cfg.udp, m, MSG_DONTWAIT) != -1)
 		return true;
-	return sendmsg(box.cfg.udp, m, MSG_DONTWAIT) != -1;
+	return sendmsg(queue.cfg.udp, m, MSG_DONTWAIT) != -1;
 }
 
 static void
@@ -152,11 +152,11 @@ count_sent(const struct slot *s, bool ok)
 	char buf[IPPORT_STRLEN];
 
 	if (ok) {
-		box.cfg.count->tx_packets++;
-		box.cfg.count->tx_bytes += s->iov.iov_len;
+		queue.cfg.count->tx_packets++;
+		queue.cfg.count->tx_bytes += s->iov.iov_len;
 		return;
 	}
-	box.cfg.count->send_errors++;
+	queue.cfg.count->send_errors++;
 	log_debug("send to %s: %s", ipport_str(&s->to, buf), strerror(errno));
 }
 
@@ -167,14 +167,16 @@ udp_send_flush(void)
 	unsigned i = 0;
 	int n;
 
-	while (i < box.n) {
-		n = sendmmsg(box.cfg.udp, box.msg + i, box.n - i, MSG_DONTWAIT);
+	while (i < queue.n) {
+		n = sendmmsg(
+		    queue.cfg.udp, queue.msg + i, queue.n - i, MSG_DONTWAIT);
 		if (n <= 0) {
-			count_sent(&box.slot[i], again(&box.msg[i].msg_hdr));
+			count_sent(
+			    &queue.slot[i], send_again(&queue.msg[i].msg_hdr));
 			i++;
 		}
 		while (n-- > 0)
-			count_sent(&box.slot[i++], true);
+			count_sent(&queue.slot[i++], true);
 	}
-	box.n = 0;
+	queue.n = 0;
 }

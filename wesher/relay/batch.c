@@ -1,4 +1,4 @@
-/* UDP sockets of the relay: see batch.h. */
+/* The UDP sockets of the relay, which receive and send in batches. */
 #include <netinet/udp.h>
 
 #include <errno.h>

@@ -1,9 +1,10 @@
 /*
- * The rules of the relay. Anybody can send to its ports, from forged addresses
- * too. The relay has no key, so it cannot authenticate a message. But a
- * handshake shows the index that each side chose for the session, and each
- * later message carries the receiver's index. An attacker who cannot read the
- * traffic does not know it.
+ * Decides which packets a port of the relay forwards, without sockets or a
+ * clock. Anybody can send to its ports, from forged addresses too. The relay
+ * has no key, so it cannot authenticate a message. But a handshake shows the
+ * index that each side chose for the session, and each later message carries
+ * the receiver's index. An attacker who cannot read the traffic does not know
+ * it.
  *
  * A side's port is the source port of its last message. A message from a
  * different port of the side's address changes that port if
@@ -78,7 +79,7 @@ sender_index(const uint8_t *msg)
 	return n;
 }
 
-/* An initiation has none: 0. */
+/* Returns 0 for an initiation, which has no receiver index. */
 static uint32_t
 receiver_index(const uint8_t *msg)
 {
@@ -120,15 +121,16 @@ is_idle(const struct relay_side *s, int64_t now)
 }
 
 static bool
-has_one_address(const struct relay_pair *p)
+sides_share_address(const struct relay_pair *p)
 {
 	return ipaddr_eq(&p->side[0].ip, &p->side[1].ip);
 }
 
 /*
- * An index says that side i has a new port. With one address for both sides,
- * the other host may have taken side i by a wrong guess. That host then keeps
- * side i with its held initiation, and the sender gets the idle side.
+ * A session index shows that side i has a new port. If both sides are behind
+ * one NAT, the other host may have been taken for side i by a wrong guess. That
+ * host then keeps side i with its held initiation, and the sender gets the idle
+ * side.
  */
 static int
 correct_guess(struct relay_pair *p, int i, int64_t now)
@@ -136,7 +138,7 @@ correct_guess(struct relay_pair *p, int i, int64_t now)
 	struct relay_side *s = p->side;
 	uint32_t swap[RELAY_ANSWERED_MAX];
 
-	if (!has_one_address(p) || !s[i].guessed || !is_idle(&s[!i], now))
+	if (!sides_share_address(p) || !s[i].guessed || !is_idle(&s[!i], now))
 		return i;
 	memcpy(swap, s[0].answered, sizeof(swap));
 	memcpy(s[0].answered, s[1].answered, sizeof(swap));
@@ -151,7 +153,7 @@ silent_since(const struct relay_side *s)
 	return s->port == 0 ? INT64_MIN : s->heard_at;
 }
 
-/* The side that sent the message, or -1. */
+/* Returns the side that sent the message, or -1. */
 static int
 find_sender(struct relay_pair *p, const struct ipport *from, const uint8_t *msg,
     int64_t now)
@@ -188,7 +190,7 @@ update_port(
 		s->reopened = false;
 	if (s->moved || s->guessed)
 		s->guessed = !has_receiver_index(msg, &p->side[!i]);
-	/* Both hosts have a side, so no guess has displaced this one. */
+	/* This host has its own side, so it has not been taken for the other. */
 	p->side[!i].guessed = false;
 }
 
@@ -276,7 +278,7 @@ move_sides(struct relay_pair *p, const struct ipaddr ip[2], int64_t now)
 	}
 }
 
-/* Each tunnel of a host with both families may use a different one. */
+/* A dual-stack host may use a different address family for each tunnel. */
 static int
 follow_family(struct relay_pair *p, const struct ipaddr *from,
     const uint8_t *msg, int64_t now)
@@ -308,12 +310,13 @@ relay_pair_apply(
 	case RELAY_NEW:
 	case RELAY_NEW_NO_HOLD:
 		memset(p, 0, sizeof(*p));
-		p->holds = r->verb == RELAY_NEW;
+		p->holds_initiations = r->verb == RELAY_NEW;
 		move_sides(p, r->side, now);
 		break;
 	case RELAY_MOVE:
 		/* The side that stays may have the port of the host that left. */
-		if (has_one_address(p) && !ipaddr_eq(&r->side[0], &r->side[1]))
+		if (sides_share_address(p) &&
+		    !ipaddr_eq(&r->side[0], &r->side[1]))
 			reopen_sides(p, now);
 		move_sides(p, r->side, now);
 		break;
@@ -356,8 +359,8 @@ relay_held_initiation(const struct relay_pair *p, int sender, int64_t now)
 {
 	const struct relay_side *other = &p->side[!sender];
 
-	if (!p->holds || !p->side[sender].moved || now >= other->held_until ||
-	    !relay_can_forward(p, sender, now))
+	if (!p->holds_initiations || !p->side[sender].moved ||
+	    now >= other->held_until || !relay_can_forward(p, sender, now))
 		return NULL;
 	return other->held;
 }

@@ -1,8 +1,13 @@
 #ifndef WESHER_RELAY_RELAY_H
 #define WESHER_RELAY_RELAY_H
 
+/*
+ * The relay forwards WireGuard traffic between pairs of members that have no
+ * direct path. It runs in its own process, which holds no key. Each pair gets a
+ * UDP port of this host, and both members use that port as the other's
+ * endpoint.
+ */
 #include <sys/socket.h>
-
 #include <netinet/in.h>
 
 #include <stddef.h>
@@ -12,46 +17,7 @@
 
 struct event_base;
 
-/* batch.c */
-
-#define BATCH_MAX 16 /* buffers in one system call */
-
-/*
- * UDP with many datagrams in one system call. With UDP_GRO and UDP_SEGMENT,
- * consecutive datagrams of one source are received and sent as one GSO buffer.
- * All its datagrams but the last are segment_len bytes long.
- */
-
-/* A remote address, and the address of this host to which it sends. */
-struct udp_end {
-	struct sockaddr_in6 name; /* or a sockaddr_in */
-	socklen_t namelen;
-	uint8_t local[CMSG_SPACE(sizeof(struct in6_pktinfo))];
-	size_t locallen;
-};
-
-struct gso_buffer {
-	const struct udp_end *end; /* where it came from, or goes to */
-	const uint8_t *data;
-	size_t len, segment_len;
-};
-
-/*
- * Receive up to BATCH_MAX buffers without waiting, and return their number.
- * They are valid until the next call.
- */
-unsigned batch_receive(int fd, struct gso_buffer in[BATCH_MAX]);
-/* Send up to BATCH_MAX buffers. Those that the kernel refuses are dropped. */
-void batch_send(int fd, const struct gso_buffer *out, unsigned n);
-
 /* relay.c */
-
-/*
- * The relay forwards WireGuard traffic between pairs of members that have no
- * direct path. It runs in its own process, which has no key. Each pair gets a
- * UDP port of this host, and both members use that port as the other's
- * endpoint.
- */
 
 #define RELAY_PORTS_MAX 1000
 
@@ -86,17 +52,17 @@ int relay_fork(const struct relay_config *c, char *why, size_t whylen);
 struct relay_counters {
 	uint64_t bytes, packets; /* forwarded */
 	uint64_t dropped; /* packets above a rate limit */
-	uint64_t refused;
+	uint64_t refused; /* packets, for the reasons above */
 	uint32_t npairs;
 	struct {
 		uint16_t port;
-		uint32_t silent[2]; /* seconds without a packet of A and of B */
+		uint32_t silent[2]; /* seconds since each side's last packet */
 	} pair[RELAY_PORTS_MAX];
 };
 
 /*
- * This is called every 10 s while there are pairs or the counters change. It is
- * called once with NULL if the relay process has ended.
+ * The callback runs every 10 s while there are pairs or the counters change. It
+ * runs once with NULL if the relay process has ended.
  */
 typedef void relay_fn(const struct relay_counters *c);
 
@@ -113,8 +79,8 @@ enum relay_verb {
 	 */
 	RELAY_MOVE,
 	/*
-	 * As RELAY_MOVE, and each side may change its port once without proof.
-	 * It ends a pause.
+	 * As RELAY_MOVE, and each side may change its port once without knowing
+	 * a session index. This also ends a pause.
 	 */
 	RELAY_REOPEN,
 	/* Forward nothing for pause_ms. The addresses are ignored. */
@@ -132,8 +98,11 @@ struct relay_request {
 	enum relay_verb verb;
 	struct ipaddr side[2];
 	uint16_t pause_ms;
-	/* An empty datagram to this port of a side with IPv6 opens a firewall
-	 * before the relay for it. 0: none is sent. */
+	/*
+	 * The relay sends an empty datagram to this port of an IPv6 side, so
+	 * that a stateful firewall in front of the relay lets that side in. 0:
+	 * none is sent.
+	 */
 	uint16_t punch[2];
 };
 
@@ -142,12 +111,40 @@ int relay_send_request(const struct relay_request *r);
 
 /* pair.c */
 
-/*
- * Decides which packets a port of the relay forwards, without sockets or a
- * clock. `now` is CLOCK_MONOTONIC in us, rates are in bytes per second.
- */
-
 /* Does msg have the form of a WireGuard message? */
 bool relay_is_wireguard(const uint8_t *msg, size_t len);
+
+/* batch.c */
+
+#define BATCH_MAX 16 /* buffers in one system call */
+
+/*
+ * UDP with many datagrams in one system call. With UDP_GRO and UDP_SEGMENT,
+ * consecutive datagrams of one source are received and sent as one GSO buffer.
+ * All its datagrams but the last are segment_len bytes long.
+ */
+
+/* A remote address, and the local address that it sends to. */
+struct udp_end {
+	struct sockaddr_in6 name; /* the remote address; may be a sockaddr_in */
+	socklen_t namelen;
+	/* The local address, as an IP_PKTINFO or IPV6_PKTINFO control message. */
+	uint8_t local[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+	size_t locallen;
+};
+
+struct gso_buffer {
+	const struct udp_end *end; /* the source or the destination */
+	const uint8_t *data;
+	size_t len, segment_len;
+};
+
+/*
+ * Receive up to BATCH_MAX buffers without waiting, and return their number.
+ * They are valid until the next call.
+ */
+unsigned batch_receive(int fd, struct gso_buffer in[BATCH_MAX]);
+/* Send up to BATCH_MAX buffers. Those that the kernel refuses are dropped. */
+void batch_send(int fd, const struct gso_buffer *out, unsigned n);
 
 #endif

@@ -13,7 +13,12 @@ int batch_socket(uint16_t port);
 
 /* pair.c */
 
-/* A token bucket. A byte costs US_PER_S tokens; `at` is the last refill. */
+/*
+ * In pair.c, `now` is CLOCK_MONOTONIC in us and rates are in bytes per second.
+ *
+ * A token bucket. A byte costs US_PER_S tokens; `at` is the time of the last
+ * refill.
+ */
 struct relay_bucket {
 	int64_t tokens, at;
 };
@@ -24,32 +29,35 @@ struct relay_bucket {
 
 struct relay_side {
 	struct ipaddr ip;
-	struct ipaddr
-	    other; /* its last address of the other family; len 0: none */
-	uint16_t port; /* of its last message; 0: none came */
-	bool moved; /* its last message has set or changed the port */
-	bool reopened; /* it counts as idle */
-	bool guessed; /* the port may be that of the other host */
-	int64_t heard_at; /* its last message, or when it got its address */
+	/* The side's last address of the other family; len 0: none. */
+	struct ipaddr other;
+	uint16_t port; /* source port of the last message; 0: none yet */
+	bool moved; /* the last message has set or changed the port */
+	bool reopened; /* RELAY_REOPEN lets the side change its port */
+	bool guessed; /* the port may belong to the other host */
+	int64_t heard_at; /* time of the last message or new address */
 	/*
-	 * Its indexes in the last answered handshakes and in its last
-	 * initiations, newest first. They are kept apart because an initiation
-	 * that only opens a router is never answered.
+	 * The side's session indexes in the last answered handshakes and in its
+	 * last initiations, newest first. They are kept apart because an
+	 * initiation that only punches a hole into a NAT is never answered.
 	 */
 	uint32_t answered[RELAY_ANSWERED_MAX], initiated[RELAY_INITIATED_MAX];
-	uint8_t held[RELAY_INITIATION_LEN]; /* its last initiation */
+	uint8_t held[RELAY_INITIATION_LEN]; /* the last initiation */
 	int64_t held_until;
 };
 
 /* A port without a pair is all zeros. */
 struct relay_pair {
 	struct relay_side side[2];
-	bool holds; /* initiations */
+	bool
+	    holds_initiations; /* keep an initiation until the other side appears */
 	int64_t reopened_at, paused_until;
+	/* The pair's own rate limit, and its guaranteed share of the total
+	 * rate. */
 	struct relay_bucket own, share;
 };
 
-/* What all pairs have in common. */
+/* The rate limits, and the bucket that all pairs share. */
 struct relay_limits {
 	uint32_t pair_rate, total_rate;
 	unsigned pairs;

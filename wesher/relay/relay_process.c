@@ -60,24 +60,24 @@ static struct {
 	struct relay_counters count;
 	struct gso_buffer out[BATCH_MAX];
 	unsigned nout;
-	bool changed; /* since the last report */
-	int64_t due; /* the time of the next report */
-} r;
+	bool changed; /* the counters changed since the last report */
+	int64_t report_at; /* the time of the next report */
+} relay;
 
 /* Charge a message to the limits and count it. Returns whether it may pass. */
 static bool
-admit_message(struct port *p, size_t len, int64_t now)
+charge_message(struct port *p, size_t len, int64_t now)
 {
-	if (!relay_within_limits(&r.limits, &p->pair, len, now)) {
-		r.count.dropped++;
+	if (!relay_within_limits(&relay.limits, &p->pair, len, now)) {
+		relay.count.dropped++;
 		return false;
 	}
-	r.count.packets++;
-	r.count.bytes += len;
+	relay.count.packets++;
+	relay.count.bytes += len;
 	return true;
 }
 
-/* It is sent at once, since the next message of the batch may replace it. */
+/* Send the initiation at once: the next message of the batch may replace it. */
 static void
 send_held_initiation(struct port *p, int to, int64_t now)
 {
@@ -85,7 +85,7 @@ send_held_initiation(struct port *p, int to, int64_t now)
 	    relay_held_initiation(&p->pair, to, now), RELAY_INITIATION_LEN,
 	    RELAY_INITIATION_LEN};
 
-	if (held.data != NULL && admit_message(p, held.len, now))
+	if (held.data != NULL && charge_message(p, held.len, now))
 		batch_send(p->fd, &held, 1);
 }
 
@@ -101,17 +101,17 @@ choose_receiver(struct port *p, const struct udp_end *source,
 		send_held_initiation(p, side, now);
 	}
 	if (side == -1 || !relay_can_forward(&p->pair, !side, now)) {
-		r.count.refused++;
+		relay.count.refused++;
 		return -1;
 	}
-	return admit_message(p, len, now) ? !side : -1;
+	return charge_message(p, len, now) ? !side : -1;
 }
 
 static void
 flush_output(const struct port *p)
 {
-	batch_send(p->fd, r.out, r.nout);
-	r.nout = 0;
+	batch_send(p->fd, relay.out, relay.nout);
+	relay.nout = 0;
 }
 
 /* Consecutive messages to the same side are sent as one GSO buffer. */
@@ -131,14 +131,14 @@ forward_buffer(struct port *p, const struct gso_buffer *in, int64_t now)
 		to = choose_receiver(
 		    p, in->end, &from, in->data + at, len, now);
 		if (to != -1 && to == before) {
-			r.out[r.nout - 1].len += len;
+			relay.out[relay.nout - 1].len += len;
 			continue;
 		}
 		if (to == -1)
 			continue;
-		if (r.nout == BATCH_MAX)
+		if (relay.nout == BATCH_MAX)
 			flush_output(p);
-		r.out[r.nout++] = (struct gso_buffer){
+		relay.out[relay.nout++] = (struct gso_buffer){
 		    &p->end[to], in->data + at, len, in->segment_len};
 	}
 }
@@ -154,7 +154,7 @@ on_packets(struct port *p)
 	for (i = 0; i < n; i++)
 		forward_buffer(p, &in[i], now);
 	flush_output(p);
-	r.changed = true;
+	relay.changed = true;
 }
 
 static bool
@@ -177,7 +177,7 @@ punch(const struct port *p, const struct ipaddr *ip, uint16_t port)
 }
 
 /*
- * The process ends on a malformed request, or when its parent closes the
+ * The process exits on a malformed request, or when its parent closes the
  * socket.
  */
 static void
@@ -189,41 +189,41 @@ on_request(void)
 
 	if (n == -1 && errno == EAGAIN)
 		return;
-	if (n != sizeof(req) || req.port < r.c.first || req.port > r.c.last ||
-	    req.verb > RELAY_NEW_NO_HOLD)
+	if (n != sizeof(req) || req.port < relay.c.first ||
+	    req.port > relay.c.last || req.verb > RELAY_NEW_NO_HOLD)
 		_exit(0);
-	p = &r.ports[req.port - r.c.first];
-	r.limits.pairs -= has_pair(p);
+	p = &relay.ports[req.port - relay.c.first];
+	relay.limits.pairs -= has_pair(p);
 	relay_pair_apply(&p->pair, &req, clock_now());
-	r.limits.pairs += has_pair(p);
+	relay.limits.pairs += has_pair(p);
 	punch(p, &req.side[0], req.punch[0]);
 	punch(p, &req.side[1], req.punch[1]);
-	r.changed = true;
+	relay.changed = true;
 }
 
 static void
 send_counters(int64_t now)
 {
-	struct relay_counters *c = &r.count;
+	struct relay_counters *c = &relay.count;
 	const struct relay_side *s;
 	unsigned i, k;
 
 	c->npairs = 0;
-	for (i = 0; i <= (unsigned)(r.c.last - r.c.first); i++) {
-		if (!has_pair(&r.ports[i]))
+	for (i = 0; i <= (unsigned)(relay.c.last - relay.c.first); i++) {
+		if (!has_pair(&relay.ports[i]))
 			continue;
-		s = r.ports[i].pair.side;
-		c->pair[c->npairs].port = (uint16_t)(r.c.first + i);
+		s = relay.ports[i].pair.side;
+		c->pair[c->npairs].port = (uint16_t)(relay.c.first + i);
 		for (k = 0; k < 2; k++)
 			c->pair[c->npairs].silent[k] =
 			    (uint32_t)((now - s[k].heard_at) / US_PER_S);
 		c->npairs++;
 	}
-	r.changed = seqpacket_send(PARENT_FD, c,
-			offsetof(struct relay_counters, pair) +
-			    c->npairs * sizeof(c->pair[0])) == -1 ||
-		    c->npairs > 0;
-	r.due = now + REPORT_INTERVAL;
+	relay.changed = seqpacket_send(PARENT_FD, c,
+			    offsetof(struct relay_counters, pair) +
+				c->npairs * sizeof(c->pair[0])) == -1 ||
+			c->npairs > 0;
+	relay.report_at = now + REPORT_INTERVAL;
 }
 
 static _Noreturn void
@@ -235,15 +235,17 @@ event_loop(int ep)
 
 	for (;;) {
 		now = clock_now();
-		if (r.changed && now >= r.due)
+		if (relay.changed && now >= relay.report_at)
 			send_counters(now);
 		n = epoll_wait(ep, ready, 64,
-		    r.changed ? (int)((r.due - now) / US_PER_MS) + 1 : -1);
+		    relay.changed
+			? (int)((relay.report_at - now) / US_PER_MS) + 1
+			: -1);
 		for (i = 0; i < n; i++)
 			if (ready[i].data.u32 == RELAY_PORTS_MAX)
 				on_request();
 			else
-				on_packets(&r.ports[ready[i].data.u32]);
+				on_packets(&relay.ports[ready[i].data.u32]);
 	}
 }
 
@@ -259,11 +261,12 @@ watch_fd(int ep, int fd, uint32_t i)
 static int
 open_ports(char *why)
 {
-	const unsigned n = r.c.last - r.c.first + 1u;
+	const unsigned n = relay.c.last - relay.c.first + 1u;
 	int ep = -1;
 	unsigned i;
 
-	if (r.c.first == 0 || r.c.last < r.c.first || n > RELAY_PORTS_MAX) {
+	if (relay.c.first == 0 || relay.c.last < relay.c.first ||
+	    n > RELAY_PORTS_MAX) {
 		snprintf(
 		    why, ERROR_LEN, "expected 1 to %d ports", RELAY_PORTS_MAX);
 		return -1;
@@ -273,10 +276,11 @@ open_ports(char *why)
 	    watch_fd(ep, PARENT_FD, RELAY_PORTS_MAX) == -1)
 		snprintf(why, ERROR_LEN, "epoll: %s", strerror(errno));
 	for (i = 0; why[0] == '\0' && i < n; i++) {
-		r.ports[i].fd = batch_socket((uint16_t)(r.c.first + i));
-		if (r.ports[i].fd == -1 || watch_fd(ep, r.ports[i].fd, i) == -1)
+		relay.ports[i].fd = batch_socket((uint16_t)(relay.c.first + i));
+		if (relay.ports[i].fd == -1 ||
+		    watch_fd(ep, relay.ports[i].fd, i) == -1)
 			snprintf(why, ERROR_LEN, "UDP port %u: %s",
-			    r.c.first + i, strerror(errno));
+			    relay.c.first + i, strerror(errno));
 	}
 	return ep;
 }
@@ -287,9 +291,9 @@ relay_main(const struct relay_config *c)
 	char why[ERROR_LEN] = "";
 	int ep;
 
-	r.c = *c;
-	r.limits.pair_rate = c->pair_rate;
-	r.limits.total_rate = c->total_rate;
+	relay.c = *c;
+	relay.limits.pair_rate = c->pair_rate;
+	relay.limits.total_rate = c->total_rate;
 	ep = open_ports(why);
 	if (why[0] == '\0' && relay_confine() == -1)
 		strlcpy(why, "cannot enter its sandbox", sizeof(why));

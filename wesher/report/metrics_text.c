@@ -77,10 +77,10 @@ report_refusals(const struct mesh *m,
 	    [NET_MALFORMED] = "malformed",
 	    [NET_LENGTH] = "length",
 	    [NET_REPLAY] = "replay",
-	    [NET_STRAY] = "stray",
-	    [NET_CROWD] = "crowd",
-	    [NET_TIME] = "time",
-	    [NET_CUT] = "cut",
+	    [NET_WRONG_ADDR] = "stray",
+	    [NET_OVERLOAD] = "crowd",
+	    [NET_TIMEOUT] = "time",
+	    [NET_TRUNCATED] = "cut",
 	};
 	static const struct swim_counters no_counters;
 	const struct net_counters *n = m->self.ops.net();

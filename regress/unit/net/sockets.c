@@ -129,7 +129,8 @@ test_few_lines_of_strangers(void **state)
 	log_limit();
 	for (i = 0; i < 200000; i++) {
 		memcpy(from.ip.b, &i, 3);
-		net_refused(&from, "packet", "not sealed with a key of ours");
+		net_log_refusal(
+		    &from, "packet", "not sealed with a key of ours");
 	}
 	log_init(LOG_D_PLAIN, was, "test", -1);
 	log_sink(NULL);
@@ -200,7 +201,7 @@ test_budget_before_authentication(void **state)
 			event_base_loop(w.base, EVLOOP_NONBLOCK);
 		}
 	assert_true(net_counters()->refused_streams > before);
-	assert_true(net_counters()->refused[NET_CROWD] > 0);
+	assert_true(net_counters()->refused[NET_OVERLOAD] > 0);
 	for (i = 0; i < 3; i++)
 		close(fd[i]);
 	turn(50);
@@ -461,7 +462,7 @@ static void
 test_only_announced_addresses_accept(void **state)
 {
 	struct local_filter a = {.ready = true, .n = 2};
-	uint64_t strays = net_counters()->refused[NET_STRAY];
+	uint64_t strays = net_counters()->refused[NET_WRONG_ADDR];
 
 	(void)state;
 	w.echo = true;
@@ -472,16 +473,16 @@ test_only_announced_addresses_accept(void **state)
 	assert_string_equal(answer_from("127.0.0.2", true), "127.0.0.2");
 	assert_string_equal(answer_from("127.0.0.4", true), "127.0.0.4");
 	assert_string_equal(answer_from("127.0.0.3", false), "");
-	assert_int_equal(net_counters()->refused[NET_STRAY], ++strays);
+	assert_int_equal(net_counters()->refused[NET_WRONG_ADDR], ++strays);
 	assert_false(is_closed("127.0.0.2", false));
 	assert_true(is_closed("127.0.0.3", true));
-	assert_int_equal(net_counters()->refused[NET_STRAY], ++strays);
+	assert_int_equal(net_counters()->refused[NET_WRONG_ADDR], ++strays);
 	/* The packet comes in through the WireGuard interface. */
 	a.ifindex = 1; /* lo */
 	net_filter(&a);
 	assert_string_equal(answer_from("127.0.0.2", false), "");
 	assert_true(is_closed("127.0.0.2", true));
-	assert_int_equal(net_counters()->refused[NET_STRAY], strays + 2);
+	assert_int_equal(net_counters()->refused[NET_WRONG_ADDR], strays + 2);
 	memset(&a, 0, sizeof(a));
 	net_filter(&a);
 }

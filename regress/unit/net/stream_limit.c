@@ -93,7 +93,7 @@ hostile_09_two_for_each_source(void **state)
 		one = add(&m, STREAM_MEMBER, same[i][0]);
 		assert_null(stream_limit_excess(&m.l, one));
 		/* A stream that has shown the key does not count. */
-		stream_limit_set(&m.l, u[1], STREAM_ANSWERED, 0);
+		stream_limit_set(&m.l, u[1], STREAM_AUTHENTICATED, 0);
 		one = add(&m, STREAM_STRANGER, same[i][0]);
 		assert_null(stream_limit_excess(&m.l, one));
 	}
@@ -108,7 +108,7 @@ hostile_09_a_quarter_is_kept(void **state)
 
 	(void)state;
 	stream_limit_init(&m.l);
-	for (i = 0; i < STRANGERS_MAX; i++) {
+	for (i = 0; i < STRANGER_STREAMS_MAX; i++) {
 		u = add(&m, STREAM_STRANGER, NULL);
 		assert_null(stream_limit_excess(&m.l, u));
 	}
@@ -116,7 +116,7 @@ hostile_09_a_quarter_is_kept(void **state)
 	u = add(&m, STREAM_STRANGER, NULL);
 	assert_ptr_equal(stream_limit_excess(&m.l, u), &m.u[0]);
 	stream_limit_remove(&m.l, &m.u[0]);
-	for (i = 0; i < STREAMS_MAX - STRANGERS_MAX; i++) {
+	for (i = 0; i < STREAMS_MAX - STRANGER_STREAMS_MAX; i++) {
 		member = add(&m, STREAM_MEMBER, NULL);
 		assert_null(stream_limit_excess(&m.l, member));
 	}
@@ -129,19 +129,21 @@ hostile_09_a_quarter_is_kept(void **state)
 	/* Memory: two strangers have all that strangers may have. */
 	for (i = 0; i < 2; i++) {
 		u = add(&m, STREAM_STRANGER, NULL);
-		assert_null(hold(&m, u, STRANGERS_HELD / 2));
+		assert_null(hold(&m, u, STRANGER_BYTES_MAX / 2));
 	}
-	assert_ptr_equal(hold(&m, u, STRANGERS_HELD / 2 + 1), u);
-	assert_null(hold(&m, u, STRANGERS_HELD / 2 - 4096));
+	assert_ptr_equal(hold(&m, u, STRANGER_BYTES_MAX / 2 + 1), u);
+	assert_null(hold(&m, u, STRANGER_BYTES_MAX / 2 - 4096));
 	small = add(&m, STREAM_STRANGER, NULL);
 	assert_null(hold(&m, small, 4096));
 	/* A small one is not closed for a large one. */
 	assert_ptr_equal(hold(&m, small, 4097), &m.u[0]);
 	assert_null(hold(&m, small, 4096));
 	member = add(&m, STREAM_MEMBER, NULL);
-	assert_null(hold(&m, member, HELD_MAX - STRANGERS_HELD));
+	assert_null(
+	    hold(&m, member, UNAUTHENTICATED_BYTES_MAX - STRANGER_BYTES_MAX));
 	/* More than its quarter: still before the strangers. */
-	assert_ptr_equal(hold(&m, member, HELD_MAX / 2), &m.u[0]);
+	assert_ptr_equal(
+	    hold(&m, member, UNAUTHENTICATED_BYTES_MAX / 2), &m.u[0]);
 }
 
 static void
@@ -202,7 +204,7 @@ all_gone(void)
 	     i++)
 		turn(1);
 	assert_int_equal(stream_limit_accepted(stream_limits()), 0);
-	assert_int_equal(stream_limit_held(stream_limits()), 0);
+	assert_int_equal(stream_limit_buffered(stream_limits()), 0);
 }
 
 static bool
@@ -241,17 +243,18 @@ hostile_09_declared_20_mib(void **state)
 	turn(20);
 	assert_int_equal(stream_limit_accepted(stream_limits()), 60);
 	assert_int_equal(
-	    stream_limit_held(stream_limits()), 60 * sizeof(large));
+	    stream_limit_buffered(stream_limits()), 60 * sizeof(large));
 	assert_true(in_use() < before + MIB);
 	for (i = 0; i < 60; i++) {
 		(void)push(fd[i], junk, sizeof(junk));
-		assert_true(
-		    stream_limit_held(stream_limits()) <= STRANGERS_HELD);
+		assert_true(stream_limit_buffered(stream_limits()) <=
+			    STRANGER_BYTES_MAX);
 		if (in_use() > most)
 			most = in_use();
 	}
-	assert_true(stream_limit_held(stream_limits()) > STRANGERS_HELD / 2);
-	assert_true(most < before + HELD_MAX + 2 * MIB);
+	assert_true(
+	    stream_limit_buffered(stream_limits()) > STRANGER_BYTES_MAX / 2);
+	assert_true(most < before + UNAUTHENTICATED_BYTES_MAX + 2 * MIB);
 	/* Meanwhile others are served. */
 	assert_true(is_served(MEMBER));
 	assert_true(is_served(JOINER));
@@ -285,21 +288,22 @@ hostile_09_ten_thousand_connections(void **state)
 	for (i = 0; i < n; i++) {
 		fd[i] = tcp_from(STRANGE + i / 2);
 		event_base_loop(w.base, EVLOOP_NONBLOCK);
-		assert_true(
-		    stream_limit_accepted(stream_limits()) <= STRANGERS_MAX);
+		assert_true(stream_limit_accepted(stream_limits()) <=
+			    STRANGER_STREAMS_MAX);
 		if (i == n / 2) {
 			assert_true(is_served(MEMBER));
 			assert_true(is_served(JOINER));
 		}
 	}
 	turn(20);
-	assert_int_equal(stream_limit_accepted(stream_limits()), STRANGERS_MAX);
+	assert_int_equal(
+	    stream_limit_accepted(stream_limits()), STRANGER_STREAMS_MAX);
 	assert_true(in_use() < before + 2 * MIB);
 	assert_true(is_served(MEMBER));
 	assert_true(is_served(JOINER));
 	for (i = 0; i < n; i++)
 		open += is_open(fd[i]);
-	assert_true(open <= STRANGERS_MAX);
+	assert_true(open <= STRANGER_STREAMS_MAX);
 	for (i = 0; i < n; i++)
 		close(fd[i]);
 	all_gone();
@@ -316,13 +320,13 @@ hostile_09_one_address(void **state)
 	for (i = 0; i < 40; i++) {
 		fd[i] = tcp_from(STRANGE);
 		turn(1);
-		assert_true(
-		    stream_limit_accepted(stream_limits()) <= STRANGER_STREAMS);
+		assert_true(stream_limit_accepted(stream_limits()) <=
+			    STREAMS_PER_STRANGER);
 	}
 	turn(20);
 	for (i = 0; i < 40; i++)
 		open += is_open(fd[i]);
-	assert_int_equal(open, STRANGER_STREAMS);
+	assert_int_equal(open, STREAMS_PER_STRANGER);
 	/* A member behind that address gets through all the same. */
 	assert_true(is_served(STRANGE));
 	for (i = 0; i < 40; i++)
@@ -341,7 +345,8 @@ hostile_09_answers_not_taken(void **state)
 	stream_limit_init(&m.l);
 	for (i = 0; i < 3; i++) {
 		u[i] = add(&m, STREAM_STRANGER, NULL);
-		stream_limit_set(&m.l, u[i], STREAM_ANSWERED, ANSWERS_HELD / 2);
+		stream_limit_set(
+		    &m.l, u[i], STREAM_AUTHENTICATED, REPLY_BYTES_MAX / 2);
 		if (i < 2)
 			assert_null(stream_limit_excess(&m.l, u[i]));
 	}
@@ -374,14 +379,14 @@ hostile_09_128_push_pulls(void **state)
 	}
 	turn(20);
 	assert_int_equal(stream_limit_accepted(stream_limits()), STREAMS_MAX);
-	assert_true(in_use() < before + ANSWERS_HELD + 2 * MIB);
+	assert_true(in_use() < before + REPLY_BYTES_MAX + 2 * MIB);
 	for (i = 0; i < 100 && !is_served(JOINER); i++)
 		turn(50);
 	assert_true(i < 100);
 	for (i = 0; i < n; i++)
 		close(fd[i]);
 	all_gone();
-	assert_int_equal(stream_limits()->bytes[STREAM_ANSWERED], 0);
+	assert_int_equal(stream_limits()->bytes[STREAM_AUTHENTICATED], 0);
 }
 
 /* Without descriptors the event loop does not spin, and accepts later. */

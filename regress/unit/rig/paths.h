@@ -252,7 +252,7 @@ transmit(struct remote *r, size_t len)
 }
 
 static inline void
-net_trigger(void *arg, const struct ipaddr *overlay)
+net_trigger_handshake(void *arg, const struct ipaddr *overlay)
 {
 	struct remote *r = remote_at(overlay);
 
@@ -653,7 +653,7 @@ setup_paths(void **state)
 		return 1;
 	memset(&net, 0, sizeof(net));
 	net.ops = ops;
-	net.ops.trigger = net_trigger;
+	net.ops.trigger = net_trigger_handshake;
 	net.ops.punch = net_punch;
 	net.ops.send = rig_send;
 	net.ops.announce = net_announce;
