@@ -17,13 +17,14 @@
 
 #define STACK_LOCKED ((size_t)128 * 1024)
 
-/* Keys pass through the stack, but a small limit is left to the memory that keeps them. */
+/* Keys pass through the stack, so lock it. A small RLIMIT_MEMLOCK is saved for
+ * the memory that stores the keys. */
 static void
 lock_memory(struct conf *conf)
 {
 	if (secret_raise_limit() >= 8 * STACK_LOCKED)
 		secret_lock_stack(STACK_LOCKED);
-	/* An invitation has the seed of this host's signing key. */
+	/* An invitation contains the seed of this host's signing key. */
 	(void)mlock(&conf->invitation, sizeof(conf->invitation));
 }
 
@@ -39,16 +40,16 @@ secret_new(size_t size)
 }
 
 bool
-conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
+conf_read_fd(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
 {
-	const size_t at = offsetof(struct conf, keys);
-	const size_t behind = at + sizeof(conf->keys);
+	const size_t keys_at = offsetof(struct conf, keys);
+	const size_t after_keys = keys_at + sizeof(conf->keys);
 	const size_t join = offsetof(struct conf, join);
 	const size_t nets = offsetof(struct conf, ranges.advertised);
 	const struct iovec iov[] = {
-	    {conf, at},
+	    {conf, keys_at},
 	    {keys, sizeof(conf->keys)},
-	    {(uint8_t *)conf + behind, nets - behind},
+	    {(uint8_t *)conf + after_keys, nets - after_keys},
 	};
 	size_t used;
 
@@ -58,7 +59,8 @@ conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
 	    conf->ranges.n > RANGES_MAX ||
 	    conf->ranges.nadvertised > ADVERTISED_MAX)
 		return false;
-	/* Untouched pages take no memory. */
+	/* Read only the used part of the large arrays: untouched pages take no
+	 * memory. */
 	used = conf->ranges.nadvertised * sizeof(conf->ranges.advertised[0]);
 	if (pread(fd, conf->ranges.advertised, used, (off_t)nets) !=
 	    (ssize_t)used)
@@ -82,7 +84,7 @@ conf_read(struct conf *conf, uint8_t **rules)
 	have = fcntl(PRIV_FD_CONF, F_GET_SEALS);
 	if (have == -1 || (have & seals) != seals ||
 	    fstat(PRIV_FD_CONF, &st) == -1 ||
-	    !conf_take(PRIV_FD_CONF, conf, keys) ||
+	    !conf_read_fd(PRIV_FD_CONF, conf, keys) ||
 	    st.st_size - conf->rules_len != (off_t)sizeof(*conf))
 		fatalx("--gossip: only the daemon may use this option: "
 		       "nothing valid on descriptor %d",

@@ -1,5 +1,5 @@
 /*
- * The control socket of the gossip process (control.h). The socket's mode
+ * The control socket of the gossip process (see gossip.h). The socket's mode
  * decides who can connect, SO_PEERCRED who may change something. Clients are
  * bounded in bytes, time and number, so that members of the group can disturb
  * neither the mesh nor root.
@@ -11,14 +11,14 @@
 #include "wesher/gossip/gossip_int.h"
 #include "wesher/lib/lib.h"
 
-#define CLIENTS_MAX    16
-#define CLIENTS_ROOT   4 /* additional clients that only root gets */
-#define FOLLOWERS_MAX  8
-#define FOLLOWERS_ROOT 2 /* additional monitors that only root gets */
-#define FOLLOWER_ROOM  131072 /* bytes of events queued for one monitor */
-#define FOLLOWER_TIME  30 /* seconds that a monitor may go without reading */
-#define CLIENT_TIME    10 /* seconds for a whole connection */
-#define REFRESH_EVERY  (200 * US_PER_MS)
+#define CLIENTS_MAX	     16
+#define ROOT_CLIENTS_MAX     4 /* additional clients that only root gets */
+#define MONITORS_MAX	     8
+#define ROOT_MONITORS_MAX    2 /* additional monitors that only root gets */
+#define MONITOR_QUEUE_MAX    131072 /* bytes of events queued for one monitor */
+#define MONITOR_TIMEOUT_S    30 /* seconds that a monitor may go without reading */
+#define CLIENT_TIMEOUT_S     10 /* seconds for a whole connection */
+#define REFRESH_INTERVAL_MIN (200 * US_PER_MS)
 
 struct client {
 	struct server_client conn; /* must be first */
@@ -27,15 +27,15 @@ struct client {
 	const struct control_command *waiting;
 	uint32_t id; /* what the command's start() has returned */
 	bool closing; /* the answer is queued: disconnect once it is sent */
-	bool follows; /* the client runs `wesher monitor` */
+	bool is_monitor; /* the client runs `wesher monitor` */
 	unsigned long
 	    missed; /* events dropped because the monitor is too slow */
-	size_t noise; /* bytes received after the command */
+	size_t extra_bytes; /* bytes received after the command */
 };
 
 static struct {
 	struct server server;
-	unsigned followers;
+	unsigned nmonitors;
 	int64_t refreshed; /* when counters were last requested; 0: never */
 	const struct control_ops *ops;
 } ctl;
@@ -43,16 +43,16 @@ static struct {
 static void
 disconnect(struct server_client *conn)
 {
-	bool last = ((struct client *)conn)->follows && --ctl.followers == 0;
+	bool last = ((struct client *)conn)->is_monitor && --ctl.nmonitors == 0;
 
 	server_free_client(conn);
 	if (last)
-		ctl.ops->followed(false);
+		ctl.ops->monitors_changed(false);
 }
 
-/* Send a whole line, or nothing: false when out of memory. */
+/* Queue a whole line or nothing. Returns false when out of memory. */
 static bool
-put(struct client *c, const char *text)
+queue_line(struct client *c, const char *text)
 {
 	struct evbuffer *out = bufferevent_get_output(c->conn.bev);
 	size_t len = strlen(text);
@@ -62,23 +62,24 @@ put(struct client *c, const char *text)
 	       evbuffer_add(out, "\n", 1) == 0;
 }
 
-/* Answer (NULL: out of memory), then close. */
+/* Send the answer, and then disconnect. A NULL text means out of memory. */
 static void
-say(struct client *c, const char *text)
+send_answer(struct client *c, const char *text)
 {
 	c->waiting = NULL;
 	c->closing = true;
-	if (!put(c, text != NULL ? text : "{\"error\": \"out of memory\"}"))
+	if (!queue_line(
+		c, text != NULL ? text : "{\"error\": \"out of memory\"}"))
 		disconnect(&c->conn);
 }
 
 static void
-say_words(struct client *c, bool ok, const char *words)
+send_sentence(struct client *c, bool ok, const char *reply)
 {
-	json_t *doc = json_pack("{s:o}", ok ? "ok" : "error", json_text(words));
+	json_t *doc = json_pack("{s:o}", ok ? "ok" : "error", json_text(reply));
 	char *text = doc == NULL ? NULL : json_dumps(doc, 0);
 
-	say(c, text);
+	send_answer(c, text);
 	free(text);
 	json_decref(doc);
 }
@@ -95,7 +96,7 @@ answer_waiting(const struct control_command *cmd)
 			continue;
 		if (doc == NULL)
 			doc = cmd->document(ctl.ops->mesh, ctl.ops->now());
-		say((struct client *)c, doc);
+		send_answer((struct client *)c, doc);
 	}
 	free(doc);
 }
@@ -112,7 +113,7 @@ control_refreshed(void)
 }
 
 void
-control_checked(uint32_t id, const char *doc)
+control_command_done(uint32_t id, const char *doc)
 {
 	struct server_client *conn;
 
@@ -121,13 +122,14 @@ control_checked(uint32_t id, const char *doc)
 
 		if (c->waiting != NULL && c->waiting->start != NULL &&
 		    c->id == id) {
-			say(c, doc);
+			send_answer(c, doc);
 			return;
 		}
 	}
 }
 
-/* Answer when the kernel's counters are there; ask for them once for all. */
+/* Answer once WireGuard's counters have arrived. One request serves all
+ * clients. */
 static void
 wait_for_counters(struct client *c, const struct control_command *cmd)
 {
@@ -136,7 +138,7 @@ wait_for_counters(struct client *c, const struct control_command *cmd)
 	c->waiting = cmd;
 	if (!server_await_counters(&ctl.server))
 		return;
-	if (ctl.refreshed != 0 && now - ctl.refreshed < REFRESH_EVERY) {
+	if (ctl.refreshed != 0 && now - ctl.refreshed < REFRESH_INTERVAL_MIN) {
 		control_refreshed();
 		return;
 	}
@@ -145,18 +147,19 @@ wait_for_counters(struct client *c, const struct control_command *cmd)
 }
 
 static void
-follow_events(struct client *c, const struct control_command *cmd)
+start_monitor(struct client *c, const struct control_command *cmd)
 {
-	struct timeval tv = {.tv_sec = FOLLOWER_TIME};
-	unsigned most = FOLLOWERS_MAX + (c->root ? FOLLOWERS_ROOT : 0);
+	struct timeval tv = {.tv_sec = MONITOR_TIMEOUT_S};
+	unsigned max = MONITORS_MAX + (c->root ? ROOT_MONITORS_MAX : 0);
 	char *hello;
 
-	if (ctl.followers >= most) {
-		say_words(c, false, "too many monitors are already connected");
+	if (ctl.nmonitors >= max) {
+		send_sentence(
+		    c, false, "too many monitors are already connected");
 		return;
 	}
 	hello = cmd->document(ctl.ops->mesh, ctl.ops->now());
-	if (hello == NULL || !put(c, hello)) {
+	if (hello == NULL || !queue_line(c, hello)) {
 		free(hello);
 		disconnect(&c->conn);
 		return;
@@ -165,34 +168,35 @@ follow_events(struct client *c, const struct control_command *cmd)
 	event_del(&c->conn.deadline);
 	/* Only writes time out: there may be no event for long. */
 	bufferevent_set_timeouts(c->conn.bev, NULL, &tv);
-	c->follows = true;
-	if (ctl.followers++ == 0)
-		ctl.ops->followed(true);
+	c->is_monitor = true;
+	if (ctl.nmonitors++ == 0)
+		ctl.ops->monitors_changed(true);
 }
 
 static void
-run(struct client *c, const struct control_command *cmd, const char *operand)
+run_change(
+    struct client *c, const struct control_command *cmd, const char *operand)
 {
 	const struct control_ops *ops = ctl.ops;
-	char words[CONTROL_WORDS] = "";
+	char reply[CONTROL_WORDS] = "";
 	bool ok = false;
 
 	if (cmd->change != NULL)
 		ok = cmd->change(
-		    ops->mesh, ops->now(), operand, words, sizeof(words));
+		    ops->mesh, ops->now(), operand, reply, sizeof(reply));
 	else
 		c->id = cmd->start(
-		    ops->mesh, ops->now(), operand, words, sizeof(words));
+		    ops->mesh, ops->now(), operand, reply, sizeof(reply));
 	ops->changed();
 	if (c->id != 0)
 		c->waiting = cmd;
 	else
-		say_words(c, ok, words);
+		send_sentence(c, ok, reply);
 }
 
-/* The command with which a line begins, or NULL. */
+/* Returns the command that the line begins with, or NULL. */
 static const struct control_command *
-find(const char *line, const char **operand)
+find_command(const char *line, const char **operand)
 {
 	const struct control_command *cmd;
 	size_t len = strcspn(line, " ");
@@ -207,35 +211,35 @@ find(const char *line, const char **operand)
 
 /* The operand is the rest of the line: names may have blanks. */
 static void
-command(struct client *c, const char *line)
+handle_line(struct client *c, const char *line)
 {
 	const char *operand;
-	const struct control_command *cmd = find(line, &operand);
-	char words[128], *doc;
+	const struct control_command *cmd = find_command(line, &operand);
+	char reply[128], *doc;
 
 	if (cmd == NULL || (cmd->operand == NULL && operand != NULL)) {
-		say_words(c, false, "unknown command");
+		send_sentence(c, false, "unknown command");
 	} else if (cmd->root && !c->root) {
-		snprintf(words, sizeof(words),
+		snprintf(reply, sizeof(reply),
 		    "`%s` requires root; group wesher may only use status, "
 		    "members, monitor and check",
 		    cmd->word);
-		say_words(c, false, words);
+		send_sentence(c, false, reply);
 	} else if (cmd->operand != NULL && cmd->operand[0] != '[' &&
 		   (operand == NULL || *operand == '\0')) {
-		snprintf(words, sizeof(words), "`%s` requires an operand: %s",
+		snprintf(reply, sizeof(reply), "`%s` requires an operand: %s",
 		    cmd->word, cmd->operand);
-		say_words(c, false, words);
+		send_sentence(c, false, reply);
 	} else if (cmd->about != NULL) {
 		doc = cmd->about(ctl.ops->mesh, operand);
-		say(c, doc);
+		send_answer(c, doc);
 		free(doc);
 	} else if (cmd->document == NULL) {
-		run(c, cmd, operand);
+		run_change(c, cmd, operand);
 	} else if (cmd->counters) {
 		wait_for_counters(c, cmd);
 	} else if (cmd->events) {
-		follow_events(c, cmd);
+		start_monitor(c, cmd);
 	} else {
 		c->waiting = cmd;
 		answer_waiting(cmd);
@@ -250,18 +254,18 @@ on_read(struct bufferevent *bev, void *arg)
 	char *line;
 	size_t len;
 
-	if (c->waiting != NULL || c->closing || c->follows) {
-		c->noise += evbuffer_get_length(in);
+	if (c->waiting != NULL || c->closing || c->is_monitor) {
+		c->extra_bytes += evbuffer_get_length(in);
 		evbuffer_drain(in, evbuffer_get_length(in));
-		if (c->follows && c->noise > CONTROL_LINE_MAX)
+		if (c->is_monitor && c->extra_bytes > CONTROL_LINE_MAX)
 			disconnect(&c->conn);
 		return;
 	}
 	line = evbuffer_readln(in, &len, EVBUFFER_EOL_CRLF);
 	if (line != NULL && (len > CONTROL_LINE_MAX || len != strlen(line)))
-		say_words(c, false, "unknown command");
+		send_sentence(c, false, "unknown command");
 	else if (line != NULL)
-		command(c, line);
+		handle_line(c, line);
 	else if (evbuffer_get_length(in) > CONTROL_LINE_MAX)
 		disconnect(&c->conn);
 	free(line);
@@ -271,7 +275,7 @@ static void
 on_write(struct bufferevent *bev, void *arg)
 {
 	struct client *c = arg;
-	char words[64];
+	char reply[64];
 
 	if (evbuffer_get_length(bufferevent_get_output(bev)) != 0)
 		return;
@@ -281,29 +285,31 @@ on_write(struct bufferevent *bev, void *arg)
 	}
 	if (c->missed == 0)
 		return;
-	snprintf(words, sizeof(words),
+	snprintf(reply, sizeof(reply),
 	    "{\"event\": \"missed\", \"count\": %lu}", c->missed);
 	c->missed = 0;
-	if (!put(c, words))
+	if (!queue_line(c, reply))
 		disconnect(&c->conn);
 }
 
 void
-control_tell(const char *line)
+control_send_event(const char *line)
 {
 	struct server_client *conn;
-	size_t waits;
+	size_t queued;
 
 	TAILQ_FOREACH (conn, &ctl.server.clients, entry) {
 		struct client *c = (struct client *)conn;
 
-		if (!c->follows)
+		if (!c->is_monitor)
 			continue;
-		waits = evbuffer_get_length(
+		queued = evbuffer_get_length(
 		    bufferevent_get_output(c->conn.bev));
-		/* After a gap nothing is sent before "missed". */
-		if (c->missed > 0 || waits + strlen(line) >= FOLLOWER_ROOM ||
-		    !put(c, line))
+		/* Once an event is dropped, nothing is sent until the event
+		 * "missed". */
+		if (c->missed > 0 ||
+		    queued + strlen(line) >= MONITOR_QUEUE_MAX ||
+		    !queue_line(c, line))
 			c->missed++;
 	}
 }
@@ -336,7 +342,8 @@ on_accept(int fd)
 	const bool root = is_root(fd);
 	struct client *c;
 
-	if (ctl.server.nclients >= CLIENTS_MAX + (root ? CLIENTS_ROOT : 0u)) {
+	if (ctl.server.nclients >=
+	    CLIENTS_MAX + (root ? ROOT_CLIENTS_MAX : 0u)) {
 		close(fd);
 		return;
 	}
@@ -351,7 +358,7 @@ int
 control_start(struct event_base *base, int fd, const struct control_ops *ops)
 {
 	ctl.server = (struct server){.base = base,
-	    .client_ms = CLIENT_TIME * 1000,
+	    .client_ms = CLIENT_TIMEOUT_S * 1000,
 	    .accepted = on_accept,
 	    .disconnect = disconnect,
 	    .refreshed = control_refreshed};

@@ -1,6 +1,6 @@
 /*
- * The gossip process: the table of the control socket's commands, and its events.
- * control.c has checked who asks.
+ * The commands of the control socket, and the events for `wesher monitor`, in
+ * the gossip process. control.c has already checked the client's rights.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 #include "wesher/net/net.h"
 #include "wesher/report/report.h"
 
-static struct control_ops op;
+static struct control_ops ops;
 
 /* Seconds since 1970, with whole milliseconds. */
 static double
@@ -27,11 +27,11 @@ event_time(void)
 static void
 refresh(void)
 {
-	if (!mesh_may_request_stats(op.mesh) || priv_stats() == 0)
+	if (!mesh_may_request_stats(ops.mesh) || priv_stats() == 0)
 		control_refreshed();
 }
 
-/* One line; takes doc. NULL: out of memory. */
+/* Serialize doc as one line, and free it. Returns NULL when out of memory. */
 static char *
 event_line(json_t *doc)
 {
@@ -42,7 +42,7 @@ event_line(json_t *doc)
 }
 
 static char *
-hello(struct mesh *m, int64_t now)
+hello_event(struct mesh *m, int64_t now)
 {
 	struct mesh_view v;
 
@@ -69,37 +69,37 @@ on_event(const struct event_news *ev, void *arg)
 
 	(void)arg;
 	if (line != NULL)
-		control_tell(line);
+		control_send_event(line);
 	free(line);
 }
 
 static void
-followed(bool yes)
+monitors_changed(bool yes)
 {
 	event_follow(yes ? on_event : NULL, NULL);
-	mesh_watch(op.mesh, op.now(), yes);
-	op.changed();
+	mesh_watch(ops.mesh, ops.now(), yes);
+	ops.changed();
 }
 
 static uint32_t
 rotate_key(
-    struct mesh *m, int64_t now, const char *how, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *how, char *reply, size_t len)
 {
 	return mesh_rotate(
-	    m, now, how != NULL && strcmp(how, "now") == 0, words, len);
+	    m, now, how != NULL && strcmp(how, "now") == 0, reply, len);
 }
 
 static char *
-invited(struct mesh *m, int64_t now)
+list_invited(struct mesh *m, int64_t now)
 {
 	(void)now;
 	return mesh_invited(m);
 }
 
-/* The change is logged at the more talkative of the two levels. */
+/* The change is logged at the more verbose of the two levels. */
 static bool
 set_log_level(
-    struct mesh *m, int64_t now, const char *level, char *words, size_t len)
+    struct mesh *m, int64_t now, const char *level, char *reply, size_t len)
 {
 	enum log_level was = log_level_get();
 	int is = log_level_parse(level);
@@ -108,15 +108,15 @@ set_log_level(
 	(void)now;
 	if (is == -1) {
 		snprintf(
-		    words, len, "expected a level: debug, info, warn or error");
+		    reply, len, "expected a level: debug, info, warn or error");
 		return false;
 	}
-	snprintf(words, len,
+	snprintf(reply, len,
 	    "the log level is %s until the next start (was %s)",
 	    log_level_name((enum log_level)is), log_level_name(was));
 	if (is > (int)was)
 		log_level_set((enum log_level)is);
-	log_info("%s\tevent=log-level level=%s", words, level);
+	log_info("%s\tevent=log-level level=%s", reply, level);
 	log_level_set((enum log_level)is);
 	return true;
 }
@@ -125,7 +125,7 @@ const struct control_command control_commands[] = {
     {"status", NULL, false, .document = report_status, .counters = true},
     {"candidates", "NAME", false, .about = report_candidates},
     {"graph", NULL, false, .document = report_graph, .counters = true},
-    {"monitor", NULL, false, .document = hello, .events = true},
+    {"monitor", NULL, false, .document = hello_event, .events = true},
     {"check", "[HOST[:PORT]]", false, .start = mesh_check},
     {"forget", "NAME", true, .change = mesh_forget},
     {"join", "HOST[:PORT]", true, .change = mesh_join_now},
@@ -138,7 +138,7 @@ const struct control_command control_commands[] = {
     {"stage", "RECORD", true, .change = mesh_stage},
     {"publish", "RECORD", true, .start = mesh_publish},
     {"invite", "TIME SIGNATURE NAME", true, .change = mesh_invite},
-    {"invited", NULL, true, .document = invited},
+    {"invited", NULL, true, .document = list_invited},
     {"device-check", "full|split NAME", true, .change = mesh_device_check},
     {"device-add", "KEY NAME", true, .start = mesh_device_add},
     {"device-remove", "NAME", true, .change = mesh_device_remove},
@@ -151,11 +151,11 @@ int
 control_ops_start(struct event_base *base, struct mesh *mesh,
     int64_t (*now)(void), void (*changed)(void))
 {
-	op = (struct control_ops){.commands = control_commands,
+	ops = (struct control_ops){.commands = control_commands,
 	    .mesh = mesh,
 	    .now = now,
 	    .changed = changed,
 	    .refresh = refresh,
-	    .followed = followed};
-	return control_start(base, PRIV_FD_CONTROL, &op);
+	    .monitors_changed = monitors_changed};
+	return control_start(base, PRIV_FD_CONTROL, &ops);
 }

@@ -1,11 +1,12 @@
 /*
  * The gossip process: `wesher --gossip`, uid _wesher, root directory
- * /var/lib/wesher/<interface>. It does all work that faces the network, and asks
- * wesher-priv for what needs root (wesher-priv(8)). This file connects libevent
- * with the mesh, which does not know it.
+ * /var/lib/wesher/<interface>. It does all work that faces the network, and
+ * asks wesher-priv for what needs root (wesher-priv(8)). This file connects the
+ * mesh to libevent, so that the mesh itself needs no event loop.
  *
- * The first byte of state or network is read inside the sandbox; files outside
- * are opened before. Keys are kept in sodium_malloc(3) memory.
+ * No byte of the state file or the network is read before the sandbox is
+ * entered, and files outside the chroot are opened first. Keys are kept in
+ * sodium_malloc(3) memory.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -32,23 +33,24 @@
 #include "wesher/report/report.h"
 #include "wesher/state/state.h"
 
-#define OFF INT64_MIN
+#define TIMER_OFF INT64_MIN
 
 static struct {
 	struct conf conf; /* without the keys */
-	uint8_t (*keys)[CLUSTER_KEY_LEN]; /* sodium_malloc */
-	uint8_t *rules; /* until the mesh has them; or NULL */
-	struct gossip_sandbox confine;
+	/* the cluster keys, from sodium_malloc(3) */
+	uint8_t (*keys)[CLUSTER_KEY_LEN];
+	uint8_t *rules; /* signed access rules, until the mesh has them */
+	struct gossip_sandbox sandbox;
 	struct event_base *base;
 	struct timer tick;
-	int64_t armed; /* what the tick is set to; OFF once it ran */
+	int64_t armed; /* the deadline that the timer is set to */
 	struct awake clock;
-	int64_t packet_at; /* the time of those that came together, or 0 */
+	int64_t packet_at; /* arrival time of the current batch, or 0 */
 	struct mesh *mesh;
 	struct cipher *cipher;
-	int null; /* /dev/null, opened outside */
-	int resolver; /* the socket to that process */
-	int relay; /* the same; -1: there is none */
+	int null_fd; /* /dev/null, opened before the chroot */
+	int resolver; /* the socket to the resolver process */
+	int relay; /* the socket to the relay process, or -1 */
 	unsigned bind_ifindex; /* of --bind-iface; 0: not known yet */
 	int status;
 } g;
@@ -64,7 +66,8 @@ now(void)
 	return t;
 }
 
-/* Set the timer to the mesh's next deadline, or end. */
+/* Set the timer to the mesh's next deadline, or leave the event loop if the
+ * mesh has finished. */
 static void
 rearm(void)
 {
@@ -91,7 +94,7 @@ rearm(void)
 static void
 on_tick(void)
 {
-	g.armed = OFF;
+	g.armed = TIMER_OFF;
 	mesh_tick(g.mesh, now());
 	log_tick();
 	rearm();
@@ -106,7 +109,7 @@ on_packet(const struct ipport *from, const uint8_t *plain, size_t len)
 }
 
 static void
-on_taken(void)
+on_batch_done(void)
 {
 	g.packet_at = 0;
 	rearm();
@@ -138,7 +141,7 @@ on_failed(uint32_t id, const char *why)
 }
 
 static bool
-is_known(const struct ipaddr *ip)
+is_member_addr(const struct ipaddr *ip)
 {
 	return mesh_knows(g.mesh, ip);
 }
@@ -154,7 +157,7 @@ on_resolved(
 static int
 save(const struct state *s)
 {
-	return state_save(g.confine.root, STATE_FILE, s);
+	return state_save(g.sandbox.root, STATE_FILE, s);
 }
 
 static bool
@@ -220,7 +223,7 @@ static const struct self_ops mesh_ops = {
     .reaches = net_reaches,
     .accept = net_filter,
     .connects = connects,
-    .command_done = control_checked,
+    .command_done = control_command_done,
     .layers = gossip_sandbox_layers,
 };
 
@@ -240,7 +243,7 @@ follow_interface(unsigned ifindex)
 		return;
 	if (g.bind_ifindex == 0 || net_rebind(g.conf.cluster_port) == 0)
 		g.bind_ifindex = ifindex;
-	else if (errno != ENODEV) /* it has gone again, and a NET follows */
+	else if (errno != ENODEV) /* ENODEV: gone again, and a NET follows */
 		fatal("cannot listen at the new interface %s (start wesher "
 		      "again)",
 		    g.conf.bind_iface);
@@ -273,7 +276,7 @@ on_stat(const struct priv_stat *s)
 }
 
 static void
-on_kept(const struct priv_route *r)
+on_kept_route(const struct priv_route *r)
 {
 	mesh_kept(g.mesh, r);
 }
@@ -293,7 +296,7 @@ on_stop(void)
 }
 
 static void
-on_gone(const char *why)
+on_priv_gone(const char *why)
 {
 	log_errorx("%s: ending; the tunnels stay", why);
 	event_base_loopbreak(g.base);
@@ -312,7 +315,7 @@ metrics_refresh(void)
 		metrics_refreshed();
 }
 
-#define MBIT (1000000 / 8) /* bytes */
+#define MBIT (1000000 / 8) /* one megabit in bytes */
 
 static void
 start_relay(const struct conf_relay *conf)
@@ -343,7 +346,7 @@ start_subprocesses(void)
 		offsetof(struct conf, relay)) != sizeof(relay))
 		relay = (struct conf_relay){0};
 	start_relay(&relay);
-	/* ENOTSOCK: the command has logged why there is no socket. */
+	/* ENOTSOCK: launch/ has logged why there is no socket. */
 	if (fallback_fork(PRIV_FD_FALLBACK,
 		(struct port_range){relay.first, relay.last}) == -1 &&
 	    errno != ENOTSOCK)
@@ -352,7 +355,7 @@ start_subprocesses(void)
 }
 
 static void
-on_carry_ended(uint32_t conn)
+on_fallback_closed(uint32_t conn)
 {
 	mesh_carry_ended(g.mesh, now(), conn);
 	rearm();
@@ -376,8 +379,9 @@ start_net(void)
 	    .bind_addr = g.conf.bind_addr,
 	    .overlay = g.conf.overlay,
 	    .connects = connects,
-	    .handler = {on_packet, on_taken, on_request, on_reply, on_failed},
-	    .known = is_known,
+	    .handler = {on_packet, on_batch_done, on_request, on_reply,
+		on_failed},
+	    .known = is_member_addr,
 	    .key = key_for,
 	};
 
@@ -386,9 +390,9 @@ start_net(void)
 		fatal("cannot use the membership sockets");
 }
 
-/* What needs files outside of the new root directory. */
+/* The part of the start that needs files outside the chroot. */
 static void
-start_outside(void)
+start_before_sandbox(void)
 {
 	struct event_config *ec = event_config_new();
 	const char *why;
@@ -403,36 +407,37 @@ start_outside(void)
 	if (!timer_same_timeval(g.base))
 		fatalx("libevent was built with another size of time_t: build "
 		       "both with the same _TIME_BITS");
-	g.armed = OFF;
+	g.armed = TIMER_OFF;
 	if (timer_init(&g.tick, g.base, on_tick) == -1)
 		fatal("timerfd");
-	/* Replaces standard output once the key is printed. */
-	g.null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	if (g.null == -1)
+	/* /dev/null replaces standard output once the key is printed. */
+	g.null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
+	if (g.null_fd == -1)
 		fatal("/dev/null");
 }
 
 static void
-start_behind_nat(void)
+start_in_sandbox(void)
 {
 	static const struct priv_client_handler ph = {on_hello, on_net,
-	    on_result, on_stat, on_leave, on_stop, on_gone, on_kept};
+	    on_result, on_stat, on_leave, on_stop, on_priv_gone, on_kept_route};
 	const struct metrics_config mc = {.base = g.base,
 	    .fd = PRIV_FD_METRICS,
 	    .page = metrics_page,
 	    .refresh = metrics_refresh};
 	struct state *st = secret_new(sizeof(*st));
 
-	start_state_load(&g.conf, g.keys, g.confine.root, st);
+	start_state_load(&g.conf, g.keys, g.sandbox.root, st);
 	close(PRIV_FD_GO_STATE);
-	if (dup2(g.null, STDOUT_FILENO) == -1)
+	if (dup2(g.null_fd, STDOUT_FILENO) == -1)
 		fatal("dup2");
-	close(g.null);
+	close(g.null_fd);
 	sodium_free(g.keys);
 	use_keys(st);
 	if (g.cipher == NULL)
 		fatalx("cannot keep the cluster key in guarded memory");
-	/* `wesher key` and the next start need it. */
+	/* `wesher key` and the next start read the cluster key from the state
+	 * file. */
 	if (save(st) == -1)
 		log_warn("cannot save the state and the cluster key");
 	g.mesh = mesh_new(&g.conf, &mesh_ops, st);
@@ -445,7 +450,7 @@ start_behind_nat(void)
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||
 	    resolver_start(g.base, g.resolver, on_resolved) == -1 ||
 	    (g.relay != -1 && relay_start(g.base, g.relay, on_relay) == -1) ||
-	    fallback_start(g.base, on_carry_ended) == -1 ||
+	    fallback_start(g.base, on_fallback_closed) == -1 ||
 	    control_ops_start(g.base, g.mesh, now, rearm) == -1)
 		fatal("cannot start the event loop");
 	if (g.conf.metrics[0] != '\0' && metrics_start(&mc) == -1)
@@ -471,10 +476,10 @@ gossip_main(void)
 	log_level_set((enum log_level)g.conf.log_level);
 	log_limit();
 	g.status = 1;
-	start_outside();
-	gossip_sandbox_plan(&g.confine, &g.conf);
-	gossip_sandbox_enter(&g.confine);
-	start_behind_nat();
+	start_before_sandbox();
+	gossip_sandbox_configure(&g.sandbox, &g.conf);
+	gossip_sandbox_enter(&g.sandbox);
+	start_in_sandbox();
 	event_base_dispatch(g.base);
 	net_stop();
 	control_stop();

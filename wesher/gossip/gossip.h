@@ -1,17 +1,31 @@
 #ifndef WESHER_GOSSIP_GOSSIP_H
 #define WESHER_GOSSIP_GOSSIP_H
 
+/*
+ * The gossip process, which does all work that faces the network. This folder
+ * starts it, puts it into its sandbox, connects the mesh to the event loop, and
+ * serves the control socket and the metrics.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "common/boundary/boundary.h"
 
+/* gossip.c */
+
+/*
+ * The main function of `wesher --gossip`, which launch/ starts as _wesher with
+ * the descriptors of enum priv_fd. It enters its chroot, drops its remaining
+ * privileges, and runs the mesh until it is told to stop. Returns the exit
+ * status: 0 after LEAVE or STOP, else 1.
+ */
+int gossip_main(void);
+
 /* conf_read.c */
 
-/* The same from PRIV_FD_CONF, or fatal. Returns the keys, from secret_new(). */
-
-/* Collect the ports for the gossip sandbox and for the rules that bypass a VPN. */
+/* Collect the TCP ports that the gossip process may connect to. The sandbox and
+ * the routing rules that bypass another VPN need them. */
 void conf_ports(const struct conf *conf, struct conf_ports *out);
 
 /* control.c */
@@ -24,49 +38,39 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  *
  *   status   see JSON in wesher(8).
  *   candidates NAME
- *	      {"candidates": [...]} of that member; see JSON in wesher(8).
+ * 	      {"candidates": [...]} of that member; see JSON in wesher(8).
  *   monitor  events, one a line, until the client closes; see JSON in wesher(8).
- *	      8 such clients can connect, and 2 more of root's. A client that
- *	      reads nothing for 30 s is disconnected.
+ * 	      8 such clients can connect, and 2 more of root's. A client that
+ * 	      reads nothing for 30 s is disconnected.
  *   graph    {"name",
- *	      "members": [{"name", "state", "handshake" (age in s, or null),
- *	      "fresh" (younger than a session lives)}],
- *	      "reports": [{"from", "age" (s), "alive": [name, ...]}]}
- *	      The reports are the last push/pulls of up to 64 members, with up to
- *	      256 names each.
+ * 	      "members": [{"name", "state", "handshake" (age in s, or null),
+ * 	      "fresh" (younger than a session lives)}],
+ * 	      "reports": [{"from", "age" (s), "alive": [name, ...]}]}
+ * 	      The reports are the last push/pulls of up to 64 members, with up to
+ * 	      256 names each.
  *   invited  {"invited": [{"name", "key", "proof"}]}: hosts that ask for their
- *	      admission
+ * 	      admission
  *   members  see JSON in wesher(8).
  *   records [NAME]
- *	      what a command needs to sign; see report/records_json.c.
+ * 	      what a command needs to sign; see report/records_json.c.
  *   check [HOST[:PORT]]
- *	      see JSON in wesher(8); the answer takes up to 8 s.
+ * 	      see JSON in wesher(8); the answer takes up to 8 s.
  *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],
  *   admitted KEY TIME SIGNATURE, expel TIME SIGNATURE NAME,
  *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD,
  *   device-check full|split NAME, device-remove NAME,
  *   rules-part OFFSET BASE64, rules-load
- *	      {"ok": sentence} or {"error": sentence}; see wesher(8).
+ * 	      {"ok": sentence} or {"error": sentence}; see wesher(8).
  *   device-add KEY NAME
- *	      {"address", "port", "dns", "nets": [prefix, ...]}, or an error.
+ * 	      {"address", "port", "dns", "nets": [prefix, ...]}, or an error.
  *
- * Root can connect, and the group `wesher` if there is one (launch/listeners.h).
- * control_ops.c says which commands are only for root. The uid that the kernel noted at
- * connect(2) counts, so a client may give up root before it reads.
+ * Root can connect, and so can the group `wesher` if it exists. control_ops.c
+ * says which commands are only for root. The client's uid at the time of
+ * connect(2) counts, so a client may drop root before it reads.
  */
 #define CONTROL_LINE_MAX   1024
 #define CONTROL_ANSWER_MAX (16u << 20)
 
-#define CONTROL_WORDS 768 /* room for a sentence */
-
-/* gossip.c */
-
-/*
- * The gossip process: `wesher --gossip`, started by launch/child.c as _wesher
- * with the descriptors of enum priv_fd. Enters its root, drops what is left
- * of privilege, runs the mesh until told to stop. Returns the exit status:
- * 0 after LEAVE or STOP, else 1.
- */
-int gossip_main(void);
+#define CONTROL_WORDS 768 /* bytes of an "ok" or "error" sentence */
 
 #endif

@@ -15,63 +15,72 @@ struct filter;
 
 /* conf_read.c */
 
-/* Zeroed, guarded memory, for sodium_free(3). Fatal when there is none. */
+/* Allocate zeroed, guarded memory for sodium_free(3). Exits if there is none. */
 void *secret_new(size_t size);
 
 /*
- * Read the operator's options from the memfd of exec_priv.c; the keys go into
- * guarded memory. False: it holds something else.
+ * Read the operator's options from the memfd that launch/ has filled. The keys
+ * go into guarded memory. Returns false if fd holds anything else.
  */
-bool conf_take(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN]);
+bool conf_read_fd(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN]);
 
-/* *rules gets the signed access rules behind them, malloc'ed; or NULL. */
+/*
+ * Read the options from PRIV_FD_CONF, or exit. Returns the cluster keys, from
+ * secret_new(). *rules is set to a malloc'ed copy of the signed access rules,
+ * or to NULL.
+ */
 void *conf_read(struct conf *conf, uint8_t **rules);
 
 /* control.c */
 
 struct control_command {
 	const char *word; /* NULL ends the table */
-	const char *operand; /* NULL: none; in brackets: it may be missing */
+	/* Its name, for errors. NULL: no operand; in brackets: optional. */
+	const char *operand;
 	bool root; /* only root may use it */
 
-	/* One of the next four is set. A document, malloc'ed; NULL: no memory. */
+	/* Exactly one of the next four is set. This one returns a malloc'ed
+	 * JSON document, or NULL when out of memory. */
 	char *(*document)(struct mesh *m, int64_t now);
-	/* The same, about the operand. */
+	/* Returns a document about the operand. */
 	char *(*about)(struct mesh *m, const char *operand);
-	/* True if done; words says what happens next, or why it failed. */
+	/* Change the mesh. `reply` says what happens next, or why it failed. */
 	bool (*change)(struct mesh *m, int64_t now, const char *operand,
-	    char *words, size_t len);
-	/* Start what takes seconds. Returns the id for control_checked(), which
-	 * must follow; 0: words says why not. */
+	    char *reply, size_t len);
+	/*
+	 * Start a command that takes seconds. Returns the id for
+	 * control_command_done(), which must follow, or 0 with the reason in
+	 * `reply`.
+	 */
 	uint32_t (*start)(struct mesh *m, int64_t now, const char *operand,
-	    char *words, size_t len);
+	    char *reply, size_t len);
 
-	bool counters; /* the document waits for the kernel's counters */
-	bool events; /* the document is followed by the events */
+	bool counters; /* wait for WireGuard's counters first */
+	bool events; /* events follow the document */
 };
 
-/* The mesh behind the socket. */
+/* What the control socket needs from the rest of the process. */
 struct control_ops {
 	const struct control_command *commands;
 	struct mesh *mesh;
 	int64_t (*now)(void);
-	/* A command may have changed the mesh's deadline. */
+	/* Called after a command, which may have changed the mesh's deadline. */
 	void (*changed)(void);
-	/* Ask for the kernel's counters. control_refreshed() must follow; after
-	 * a second the documents are made without. */
+	/* Request WireGuard's counters. control_refreshed() must follow. After
+	 * a second the clients are answered with the previous counters. */
 	void (*refresh)(void);
-	/* The first monitor has connected, or the last one is gone. */
-	void (*followed)(bool yes);
+	/* Called when the first monitor connects, and when the last one leaves. */
+	void (*monitors_changed)(bool yes);
 };
 
-/* Serve on the listening descriptor fd; ops stay the caller's. 0, or -1. */
+/* Serve on the listening socket fd. ops must stay valid. Returns 0, or -1. */
 int
 control_start(struct event_base *base, int fd, const struct control_ops *ops);
 void control_refreshed(void);
 /* Answer the command whose start() returned this id. doc is NULL when out of memory. */
-void control_checked(uint32_t id, const char *doc);
+void control_command_done(uint32_t id, const char *doc);
 /* Send an event, a line without newline, to all monitors. */
-void control_tell(const char *line);
+void control_send_event(const char *line);
 void control_stop(void);
 
 /* control_ops.c */
@@ -79,33 +88,33 @@ void control_stop(void);
 extern const struct control_command control_commands[];
 
 /*
- * Serve the control socket (control.h) with this mesh behind it. now is the
- * mesh's clock; changed() is called when the mesh may have another deadline.
- * 0, or -1. control_stop() ends it.
+ * Serve the control socket for this mesh, until control_stop(). now() is the
+ * mesh's clock, and changed() is called when the mesh's deadline may have
+ * changed. Returns 0, or -1.
  */
 int control_ops_start(struct event_base *base, struct mesh *mesh,
     int64_t (*now)(void), void (*changed)(void));
 
 /* metrics_http.c */
 
-#define METRICS_CLIENTS 8
+#define METRICS_CLIENTS_MAX 8
 
 struct metrics_config {
 	struct event_base *base;
-	int fd; /* listens and does not block; the caller's */
-	/* The text, malloc'ed; NULL: out of memory. */
+	int fd; /* a non-blocking listening socket; the caller closes it */
+	/* Returns the metrics as malloc'ed text, or NULL when out of memory. */
 	char *(*page)(size_t *len);
-	/* Ask for the kernel's counters: metrics_refreshed() follows. */
+	/* Request WireGuard's counters. metrics_refreshed() must follow. */
 	void (*refresh)(void);
-	unsigned client_ms; /* 0: METRICS_TIME */
+	unsigned client_ms; /* time limit of a connection; 0: the default */
 };
 
 /*
- * Prometheus over HTTP: GET /metrics, and nothing else. A page waits for
- * refresh(), for a second at most, unless that was so lately. 0, or -1.
+ * Serve GET /metrics for Prometheus, and nothing else. Unless the counters are
+ * recent, a page waits up to a second for refresh(). Returns 0, or -1.
  */
 int metrics_start(const struct metrics_config *cfg);
-/* The kernel's counters have come. */
+/* WireGuard's counters have arrived. */
 void metrics_refreshed(void);
 void metrics_stop(void);
 
@@ -153,53 +162,55 @@ bool server_await_counters(struct server *s);
 #define GOSSIP_FILE_SIZE (32ull << 20) /* bytes: STATE_MAX */
 
 struct gossip_sandbox {
-	int abi; /* Landlock's: landlock_abi(), or less in tests; 0: none */
-	/* TCP may go to these. The first is the cluster port. */
+	int abi; /* Landlock's version, or less in tests; 0: no Landlock */
+	/* The ports that TCP may connect to. The first is the cluster port. */
 	uint16_t ports[GOSSIP_PORTS];
 	size_t nports;
-	bool binds; /* outgoing streams choose their address by bind(2) */
-	/* All sockets are bound to an interface, and made again with it. */
-	bool to_device;
+	bool binds; /* --bind-addr: outgoing streams call bind(2) */
+	/* --bind-iface: sockets are bound again if the interface is recreated. */
+	bool binds_iface;
 	pid_t pid;
-	/* Set by gossip_sandbox_enter: the state's directory. */
+	/* The state directory, which gossip_sandbox_enter() opens. */
 	int root;
 };
 
 /*
- * Forbid core dumps, then check the parent, and that this process has no more
- * privilege than CAP_SYS_CHROOT. Called before a key is read. fatal()s.
+ * Forbid core dumps, then check that the parent is wesher-priv and that this
+ * process has no privilege but CAP_SYS_CHROOT. Call this before reading any
+ * key. Exits on failure.
  */
 void gossip_sandbox_check(void);
 
 /*
- * Have the libraries do now what they do at first use and cannot do inside: read
- * random numbers, the time zone, the size of the memory. Call sodium_init()
- * before. fatal()s.
+ * Make the libraries do their first-use work, which the sandbox would forbid:
+ * reading random numbers, the time zone and the size of the memory. Call
+ * sodium_init() first.
  */
 void gossip_sandbox_warm_up(void);
 
-/* What the operator's options need, for this process and this kernel. */
-void gossip_sandbox_plan(struct gossip_sandbox *c, const struct conf *conf);
+/* Fill in what the sandbox must allow for these options and this kernel. */
+void
+gossip_sandbox_configure(struct gossip_sandbox *c, const struct conf *conf);
 
 /*
- * Make the current directory the root, and drop all privileges that c does not
- * name, for good. fatal()s on any failure; a kernel without Landlock gets a
- * warning. Whatever needs a file outside, loads a library or makes another kind
- * of descriptor must be done before.
+ * chroot(2) to the current directory, and permanently drop all privileges that
+ * c does not name. Exits on any failure, but only warns if the kernel has no
+ * Landlock. Files outside the chroot, libraries and other kinds of descriptors
+ * must be opened before.
  */
 void gossip_sandbox_enter(struct gossip_sandbox *c);
 
-/* Its parts, for tests. 0, or -1 (errno). */
+/* Two steps of gossip_sandbox_enter(), for tests. They return 0, or -1 (errno). */
 int gossip_sandbox_limits(void);
 int gossip_sandbox_landlock(const struct gossip_sandbox *c);
 
-/* What gossip_sandbox_enter has done. */
+/* Returns the layers of the sandbox that are in effect, for the status. */
 const struct layers *gossip_sandbox_layers(void);
-/* Can TCP connect to that port? Landlock knows ports since ABI 4. */
+/* Does the sandbox allow TCP to that port? Landlock filters ports since ABI 4. */
 bool gossip_sandbox_connects(uint16_t port);
 
-/* sandbox.c: the filter for a struct gossip_sandbox; the caller frees
- * it. NULL: out of memory. arch as for filter_new(). */
-struct filter *gossip_sandbox_filter(uint32_t arch, const void *confine);
+/* Returns the seccomp filter for a struct gossip_sandbox, which the caller
+ * frees, or NULL when out of memory. arch is as for filter_new(). */
+struct filter *gossip_sandbox_filter(uint32_t arch, const void *sandbox);
 
 #endif

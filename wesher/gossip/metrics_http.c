@@ -1,8 +1,8 @@
 /*
  * The metrics server of the gossip process. It answers one request on each
- * connection and closes it. The operator chooses by the address who can connect.
- * Clients are hostile nevertheless. They cost at most METRICS_CLIENTS
- * connections of METRICS_TIME seconds each, and one page a second. Further
+ * connection and closes it. The address in --metrics decides who can connect,
+ * but clients are still treated as hostile. They cost at most METRICS_CLIENTS_MAX
+ * connections of METRICS_TIMEOUT_S seconds each, and one page a second. Further
  * clients wait in the kernel's backlog.
  */
 #include <stdlib.h>
@@ -11,9 +11,10 @@
 
 #include "wesher/gossip/gossip_int.h"
 
-#define METRICS_TIME  10 /* seconds for a whole connection */
-#define METRICS_FRESH 5 /* seconds between reads of WireGuard's counters */
-#define PAGE_LIFETIME 1 /* seconds in which all clients get the same page */
+#define METRICS_TIMEOUT_S 10 /* seconds for a whole connection */
+#define COUNTERS_LIFETIME_S \
+	5 /* seconds between reads of WireGuard's counters */
+#define PAGE_LIFETIME_S 1 /* seconds in which all clients get the same page */
 
 /* The text of all metrics, shared by the clients that are receiving it. */
 struct page {
@@ -35,8 +36,8 @@ static struct {
 	struct server server;
 	struct event ev_stale;
 	struct page *page; /* NULL once the page has expired */
-	int64_t fresh_at; /* when the counters last arrived */
-} mx;
+	int64_t counters_at; /* when the counters last arrived */
+} metrics;
 
 static void
 page_unref(struct page *p)
@@ -47,33 +48,34 @@ page_unref(struct page *p)
 	free(p);
 }
 
-/* A large mesh has megabytes of metrics, and the next scrape may be far. */
+/* Free the page early: a large mesh has megabytes of metrics, and the next
+ * scrape may be minutes away. */
 static void
 on_stale(evutil_socket_t fd, short what, void *arg)
 {
 	(void)fd;
 	(void)what;
 	(void)arg;
-	page_unref(mx.page);
-	mx.page = NULL;
+	page_unref(metrics.page);
+	metrics.page = NULL;
 }
 
-/* A new reference to the page of this second; NULL when out of memory. */
+/* Returns a new reference to the current page, or NULL when out of memory. */
 static struct page *
 page_ref(void)
 {
-	const struct timeval tv = {.tv_sec = PAGE_LIFETIME};
-	struct page *p = mx.page;
+	const struct timeval tv = {.tv_sec = PAGE_LIFETIME_S};
+	struct page *p = metrics.page;
 
 	if (p == NULL) {
 		if ((p = calloc(1, sizeof(*p))) == NULL ||
-		    (p->text = mx.cfg.page(&p->len)) == NULL) {
+		    (p->text = metrics.cfg.page(&p->len)) == NULL) {
 			free(p);
 			return NULL;
 		}
 		p->refs = 1;
-		mx.page = p;
-		evtimer_add(&mx.ev_stale, &tv);
+		metrics.page = p;
+		evtimer_add(&metrics.ev_stale, &tv);
 	}
 	p->refs++;
 	return p;
@@ -88,8 +90,8 @@ disconnect(struct server_client *conn)
 	 * end of the answer. */
 	(void)!read(bufferevent_getfd(conn->bev), unread, sizeof(unread));
 	page_unref(((struct client *)conn)->page);
-	if (mx.server.nclients == METRICS_CLIENTS)
-		listener_resume(&mx.server.listener);
+	if (metrics.server.nclients == METRICS_CLIENTS_MAX)
+		listener_resume(&metrics.server.listener);
 	server_free_client(conn);
 }
 
@@ -108,7 +110,7 @@ on_closed(struct bufferevent *bev, short what, void *arg)
 }
 
 static void
-answer(struct client *c, enum http_status status)
+send_response(struct client *c, enum http_status status)
 {
 	struct evbuffer *out = bufferevent_get_output(c->conn.bev);
 	const char *field = "";
@@ -136,13 +138,13 @@ metrics_refreshed(void)
 {
 	struct server_client *c, *next;
 
-	if (!mx.running)
+	if (!metrics.running)
 		return;
-	mx.fresh_at = clock_now();
-	event_del(&mx.server.counters_timeout);
-	TAILQ_FOREACH_SAFE (c, &mx.server.clients, entry, next)
+	metrics.counters_at = clock_now();
+	event_del(&metrics.server.counters_timeout);
+	TAILQ_FOREACH_SAFE (c, &metrics.server.clients, entry, next)
 		if (((struct client *)c)->waiting)
-			answer((struct client *)c, HTTP_OK);
+			send_response((struct client *)c, HTTP_OK);
 }
 
 static void
@@ -159,54 +161,54 @@ on_read(struct bufferevent *bev, void *arg)
 		return;
 	bufferevent_disable(bev, EV_READ);
 	bufferevent_setcb(bev, NULL, on_sent, on_closed, c);
-	if (status != HTTP_OK ||
-	    clock_now() - mx.fresh_at < METRICS_FRESH * US_PER_S) {
-		answer(c, status);
+	if (status != HTTP_OK || clock_now() - metrics.counters_at <
+				     COUNTERS_LIFETIME_S * US_PER_S) {
+		send_response(c, status);
 		return;
 	}
 	/* One request to wesher-priv serves all clients that wait. */
 	c->waiting = true;
-	if (server_await_counters(&mx.server))
-		mx.cfg.refresh();
+	if (server_await_counters(&metrics.server))
+		metrics.cfg.refresh();
 }
 
 static void
 on_accept(int fd)
 {
-	struct client *c = server_add_client(&mx.server, fd, sizeof(*c));
+	struct client *c = server_add_client(&metrics.server, fd, sizeof(*c));
 
 	if (c == NULL)
 		return;
 	bufferevent_setcb(c->conn.bev, on_read, NULL, on_closed, c);
 	bufferevent_enable(c->conn.bev, EV_READ);
-	if (mx.server.nclients == METRICS_CLIENTS)
-		listener_stop(&mx.server.listener);
+	if (metrics.server.nclients == METRICS_CLIENTS_MAX)
+		listener_stop(&metrics.server.listener);
 }
 
 int
 metrics_start(const struct metrics_config *cfg)
 {
-	mx.cfg = *cfg;
-	mx.server = (struct server){.base = cfg->base,
+	metrics.cfg = *cfg;
+	metrics.server = (struct server){.base = cfg->base,
 	    .client_ms = cfg->client_ms != 0 ? cfg->client_ms
-					     : METRICS_TIME * 1000,
+					     : METRICS_TIMEOUT_S * 1000,
 	    .accepted = on_accept,
 	    .disconnect = disconnect,
 	    .refreshed = metrics_refreshed};
-	mx.fresh_at = clock_now() - METRICS_FRESH * US_PER_S;
-	(void)evtimer_assign(&mx.ev_stale, cfg->base, on_stale, NULL);
-	mx.running = server_start(&mx.server, cfg->fd) == 0;
-	return mx.running ? 0 : -1;
+	metrics.counters_at = clock_now() - COUNTERS_LIFETIME_S * US_PER_S;
+	(void)evtimer_assign(&metrics.ev_stale, cfg->base, on_stale, NULL);
+	metrics.running = server_start(&metrics.server, cfg->fd) == 0;
+	return metrics.running ? 0 : -1;
 }
 
 void
 metrics_stop(void)
 {
-	if (!mx.running)
+	if (!metrics.running)
 		return;
-	mx.running = false;
-	server_stop(&mx.server);
-	event_del(&mx.ev_stale);
-	page_unref(mx.page);
-	mx.page = NULL;
+	metrics.running = false;
+	server_stop(&metrics.server);
+	event_del(&metrics.ev_stale);
+	page_unref(metrics.page);
+	metrics.page = NULL;
 }

@@ -1,10 +1,12 @@
 /*
- * The sandbox of the gossip process: see wesher-priv(8), SANDBOXES. It is
- * entered before the first byte of state or network is read, for both may be
- * hostile. With sandbox.c it limits what an attacker can do in this
- * process. A failure is fatal.
+ * The sandbox of the gossip process: see wesher-priv(8), SANDBOXES. It limits
+ * what an attacker can do in this process. It is entered before the first byte
+ * of the state file or the network is read, since both may be hostile. A
+ * failure is fatal. The seccomp filter comes first in this file, then the other
+ * layers.
  *
- * A build for sanitizers (SANDBOX_NO) leaves out what those cannot run in.
+ * A build for sanitizers (SANDBOX_NO) leaves out the layers that they cannot
+ * run in.
  */
 #include <netinet/in.h>
 #include <sys/ioctl.h>
@@ -31,10 +33,10 @@
 #include "wesher/lib/lib.h"
 
 /*
- * The system calls of the gossip process inside its sandbox; any other kills it.
- * Derived from traces of scenarios, and from what libc, libevent, libsodium and
- * libcrypto do when something fails. What a library loads or opens at its first
- * use must happen before (gossip.c, start_outside).
+ * The system calls that the gossip process may make; any other kills it. The
+ * lists come from traces of the scenarios, and from what libc, libevent,
+ * libsodium and libcrypto do when something fails. Whatever a library loads or
+ * opens on first use must be done in start_before_sandbox() of gossip.c.
  *
  * Never add exec, fork, another open, mount, ptrace, keys, bpf, a second filter
  * or a change of ids.
@@ -44,46 +46,48 @@
 #define LINUX_MAP_DROPPABLE 0x08 /* since Linux 6.11; older headers lack it */
 #define COUNT(a)	    ((unsigned)(sizeof(a) / sizeof((a)[0])))
 #define TYPE_BITS	    (~(uint32_t)(SOCK_NONBLOCK | SOCK_CLOEXEC))
-#define INET_BITS	    (~(uint32_t)(AF_INET ^ AF_INET6)) /* they share the rest */
+/* they differ in one bit */
+#define INET_BITS (~(uint32_t)(AF_INET ^ AF_INET6))
 _Static_assert(((AF_INET ^ AF_INET6) & ((AF_INET ^ AF_INET6) - 1)) == 0,
     "one bit tells the two families");
 
 /* The event loop, and descriptors that are open. */
-static const char *const loop[] = {"epoll_wait", "epoll_pwait", "epoll_ctl",
-    "timerfd_settime", "timerfd_settime64", "read", "readv", "write", "writev",
-    "close", NULL};
+static const char *const loop_calls[] = {"epoll_wait", "epoll_pwait",
+    "epoll_ctl", "timerfd_settime", "timerfd_settime64", "read", "readv",
+    "write", "writev", "close", NULL};
 
 /* Newer releases of libevent use this call. Not every libseccomp knows it. */
-static const char *const newer[] = {"epoll_pwait2", NULL};
+static const char *const newer_calls[] = {"epoll_pwait2", NULL};
 
 /* The network and wesher-priv; Landlock limits the ports. musl tries accept(2)
  * when accept4(2) fails. */
-static const char *const net[] = {"accept", "accept4", "connect", "recvfrom",
-    "recvmsg", "recvmmsg", "recvmmsg_time64", "getsockname", NULL};
+static const char *const net_calls[] = {"accept", "accept4", "connect",
+    "recvfrom", "recvmsg", "recvmmsg", "recvmmsg_time64", "getsockname", NULL};
 
 /* The state file, once it is open. musl's pwrite(3) is pwritev2(2). */
-static const char *const file[] = {"fstat", "fstat64", "pread64", "pwrite64",
-    "pwritev2", "ftruncate", "ftruncate64", "fchmod", "fsync", NULL};
+static const char *const file_calls[] = {"fstat", "fstat64", "pread64",
+    "pwrite64", "pwritev2", "ftruncate", "ftruncate64", "fchmod", "fsync",
+    NULL};
 
 /* Memory of malloc(3) and sodium_malloc(3); see also map_rules(). */
-static const char *const memory[] = {
+static const char *const memory_calls[] = {
     "brk", "munmap", "mremap", "mlock", "munlock", NULL};
 
-/* Time, where the vDSO does not know it, and random numbers. */
-static const char *const facts[] = {"clock_gettime", "clock_gettime64",
+/* The time, where the vDSO does not provide it, random numbers and process ids. */
+static const char *const info_calls[] = {"clock_gettime", "clock_gettime64",
     "gettimeofday", "time", "getrandom", "sysinfo", "getpid", "gettid",
     "getppid", NULL};
 
 /* libc's locks, signal handlers, exit(3) and abort(3). */
-static const char *const ends[] = {"futex", "futex_time64", "rt_sigreturn",
-    "sigreturn", "rt_sigprocmask", "rt_sigaction", "restart_syscall",
-    "exit_group", "exit", NULL};
+static const char *const exit_calls[] = {"futex", "futex_time64",
+    "rt_sigreturn", "sigreturn", "rt_sigprocmask", "rt_sigaction",
+    "restart_syscall", "exit_group", "exit", NULL};
 
 /* Libraries try prctl(2), so it fails with EPERM instead of killing the process.
  * It could make the process dumpable again. */
-static const char *const refused[] = {"prctl", NULL};
+static const char *const refused_calls[] = {"prctl", NULL};
 
-/* TCP's fast open is a connect(2) that Landlock does not see. */
+/* TCP Fast Open connects without connect(2), which Landlock would not see. */
 static void
 send_rules(struct filter *f)
 {
@@ -92,7 +96,7 @@ send_rules(struct filter *f)
 	FILTER_IF(f, "sendmmsg", ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));
 }
 
-/* With --bind-iface: the options of common/sys/sockets.c. */
+/* With --bind-iface, allow the options that sockets_open() sets. */
 static void
 setsockopt_rules(struct filter *f)
 {
@@ -105,7 +109,7 @@ setsockopt_rules(struct filter *f)
 	    {IPPROTO_IPV6, IPV6_V6ONLY, ALLOW},
 	    {IPPROTO_IPV6, IPV6_RECVPKTINFO, ALLOW},
 	    {IPPROTO_IP, IP_PKTINFO, ALLOW},
-	    /* A library may try this one, and those of TCP. */
+	    /* A library may try to set this option, and TCP options. */
 	    {SOL_SOCKET, SO_KEEPALIVE, EPERM},
 	};
 	unsigned i;
@@ -129,18 +133,20 @@ socket_rules(struct filter *f, const struct gossip_sandbox *c)
 		FILTER_IF(f, "socket", ALLOW,
 		    FILTER_MASKED(0, INET_BITS, AF_INET),
 		    FILTER_MASKED(1, TYPE_BITS, types[i]), FILTER_EQ(2, 0));
-	/* connect(2) takes the source address from the route, unless bind(2)
-	 * said another (--bind-addr); nothing can listen there. */
-	filter_refuse(f, bind_, c->binds || c->to_device ? ALLOW : EPERM);
-	filter_refuse(f, listen_, c->to_device ? ALLOW : EPERM);
-	if (c->to_device)
+	/*
+	 * bind(2) chooses the source address for --bind-addr. Only with
+	 * --bind-iface may a socket listen, after the interface was recreated.
+	 */
+	filter_refuse(f, bind_, c->binds || c->binds_iface ? ALLOW : EPERM);
+	filter_refuse(f, listen_, c->binds_iface ? ALLOW : EPERM);
+	if (c->binds_iface)
 		setsockopt_rules(f);
 	else
 		filter_refuse(f, set, EPERM);
 }
 
-/* How a connection ended, what the inherited sockets reach, where a stream
- * came from, who is at the control socket. */
+/* These tell why a connection failed, which families the inherited sockets
+ * reach, where a stream arrived, and who is connected to the control socket. */
 static void
 getsockopt_rules(struct filter *f)
 {
@@ -161,8 +167,8 @@ getsockopt_rules(struct filter *f)
 		    FILTER_EQ(2, get[i].name));
 }
 
-/* Files of the state's directory, by its descriptor, as state_file.c and
- * common/sys/fileio.c open, replace and examine them. */
+/* Files may be opened, replaced and examined only through the descriptor of the
+ * state directory, and only with the flags that the state file needs. */
 static void
 file_rules(struct filter *f, const struct gossip_sandbox *c)
 {
@@ -176,7 +182,8 @@ file_rules(struct filter *f, const struct gossip_sandbox *c)
 	FILTER_IF(f, "renameat", ALLOW, FILTER_EQ(0, dir), FILTER_EQ(2, dir));
 	FILTER_IF(f, "renameat2", ALLOW, FILTER_EQ(0, dir), FILTER_EQ(2, dir),
 	    FILTER_EQ(4, 0));
-	/* fstat(3) of some releases of libc, and of some machines. */
+	/* Some versions of libc and some architectures implement fstat(3) with
+	 * these. */
 	FILTER_IF(f, "newfstatat", ALLOW, FILTER_EQ(3, AT_EMPTY_PATH));
 	FILTER_IF(f, "fstatat64", ALLOW, FILTER_EQ(3, AT_EMPTY_PATH));
 	FILTER_IF(f, "statx", ALLOW,
@@ -190,7 +197,7 @@ file_rules(struct filter *f, const struct gossip_sandbox *c)
 static void
 fcntl_rules(struct filter *f, const char *name)
 {
-	/* No O_ASYNC, whose signals are somebody else's. */
+	/* O_ASYNC is refused, because it could send signals to another process. */
 	FILTER_IF(f, name, ALLOW, FILTER_EQ(1, F_SETFL),
 	    FILTER_MASKED(2, O_ASYNC, 0));
 	FILTER_IF(
@@ -209,7 +216,7 @@ fd_rules(struct filter *f)
 	FILTER_IF(f, "ioctl", ENOTTY, FILTER_EQ(1, TIOCGWINSZ));
 }
 
-/* Memory without a file behind it, and nothing that can be executed. */
+/* Allow only anonymous memory, and nothing executable. */
 static void
 map_rules(struct filter *f)
 {
@@ -234,36 +241,37 @@ raise_rules(struct filter *f, pid_t self, int sig)
 }
 
 struct filter *
-gossip_sandbox_filter(uint32_t arch, const void *confine)
+gossip_sandbox_filter(uint32_t arch, const void *sandbox)
 {
-	const struct gossip_sandbox *c = confine;
+	const struct gossip_sandbox *c = sandbox;
 	struct filter *f = filter_new(arch, SCMP_ACT_KILL_PROCESS);
 
 	if (f == NULL)
 		return NULL;
-	filter_allow(f, loop);
-	filter_allow(f, net);
-	filter_allow(f, file);
-	filter_allow(f, memory);
-	filter_allow(f, facts);
-	filter_allow(f, ends);
-	filter_refuse(f, refused, EPERM);
+	filter_allow(f, loop_calls);
+	filter_allow(f, net_calls);
+	filter_allow(f, file_calls);
+	filter_allow(f, memory_calls);
+	filter_allow(f, info_calls);
+	filter_allow(f, exit_calls);
+	filter_refuse(f, refused_calls, EPERM);
 	send_rules(f);
 	socket_rules(f, c);
 	getsockopt_rules(f);
 	file_rules(f, c);
 	fd_rules(f);
 	map_rules(f);
-	if (seccomp_syscall_resolve_name(newer[0]) != __NR_SCMP_ERROR)
-		filter_allow(f, newer);
-	/* abort(3), and libsodium's way to say that memory was overrun, so
-	 * that they can be told from a violation. */
+	if (seccomp_syscall_resolve_name(newer_calls[0]) != __NR_SCMP_ERROR)
+		filter_allow(f, newer_calls);
+	/* Allow abort(3) and libsodium's report of a buffer overrun, so that
+	 * they can be told from a violation of the filter. */
 	raise_rules(f, c->pid, SIGABRT);
 	raise_rules(f, c->pid, SIGSEGV);
 	return f;
 }
 
-#define ABI_PORTS 4 /* Landlock's first with TCP ports */
+#define LANDLOCK_PORTS_ABI \
+	4 /* the first Landlock version that filters TCP ports */
 
 static struct layers layers;
 static uint16_t ports[GOSSIP_PORTS];
@@ -278,7 +286,8 @@ gossip_sandbox_check(void)
 	struct ucred peer;
 	socklen_t len = sizeof(peer);
 
-	/* First: processes of other meshes have the same uid. */
+	/* Do this first, because the processes of other meshes have the same
+	 * uid. */
 	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1)
 		fatal("PR_SET_DUMPABLE");
 	if (rlimit_set(RLIMIT_CORE, 0) == -1)
@@ -293,7 +302,8 @@ gossip_sandbox_check(void)
 	if (caps != CAP_BIT(CAP_SYS_CHROOT))
 		fatalx("expected only CAP_SYS_CHROOT, have capabilities %llx",
 		    (unsigned long long)caps);
-	/* execve cleared it, and the parent may have died meanwhile. */
+	/* execve(2) has cleared the signal, and the parent may have exited
+	 * meanwhile. */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1)
 		fatal("PR_SET_PDEATHSIG");
 	if (getsockopt(
@@ -303,7 +313,7 @@ gossip_sandbox_check(void)
 }
 
 static int
-by_byte(const void *a, const void *b)
+compare_bytes(const void *a, const void *b)
 {
 	return memcmp(a, b, 1);
 }
@@ -314,16 +324,17 @@ gossip_sandbox_warm_up(void)
 	size_t seed;
 	char big[4096] = {0};
 
-	/* jansson's own seed would be the time: its /dev/urandom is outside. */
+	/* jansson would seed its hashes with the time, as the chroot has no
+	 * /dev/urandom. */
 	randombytes_buf(&seed, sizeof(seed));
 	json_object_seed(seed == 0 ? 1 : seed);
 	/* glibc reads the size of the memory here. */
-	qsort(big, sizeof(big), 1, by_byte);
+	qsort(big, sizeof(big), 1, compare_bytes);
 	tzset();
 }
 
 void
-gossip_sandbox_plan(struct gossip_sandbox *c, const struct conf *conf)
+gossip_sandbox_configure(struct gossip_sandbox *c, const struct conf *conf)
 {
 	struct conf_ports to;
 
@@ -331,7 +342,7 @@ gossip_sandbox_plan(struct gossip_sandbox *c, const struct conf *conf)
 	c->abi = landlock_abi();
 	c->pid = getpid();
 	c->binds = conf->bind_addr.len != 0 && !ipaddr_is_any(&conf->bind_addr);
-	c->to_device = conf->bind_iface[0] != '\0';
+	c->binds_iface = conf->bind_iface[0] != '\0';
 	conf_ports(conf, &to);
 	memcpy(c->ports, to.port, sizeof(c->ports));
 	c->nports = to.n;
@@ -340,7 +351,8 @@ gossip_sandbox_plan(struct gossip_sandbox *c, const struct conf *conf)
 int
 gossip_sandbox_limits(void)
 {
-	/* Instead of its signal, the call that writes too far fails. */
+	/* With SIGXFSZ ignored, a write beyond RLIMIT_FSIZE fails instead of
+	 * killing. */
 	if (signal(SIGXFSZ, SIG_IGN) == SIG_ERR || rlimit_set(RLIMIT_CORE, 0) ||
 	    rlimit_set(RLIMIT_NPROC, 0) ||
 	    rlimit_set(RLIMIT_NOFILE, GOSSIP_FILES) ||
@@ -357,24 +369,27 @@ gossip_sandbox_limits(void)
 int
 gossip_sandbox_landlock(const struct gossip_sandbox *c)
 {
-	/* LANDLOCK_DIRS: a directory in the place of the state file is renamed. The
-	 * system call filter forbids to make or remove one. */
+	/*
+	 * LANDLOCK_DIRS allows renaming a directory that sits in the place of
+	 * the state file. The seccomp filter forbids creating or removing
+	 * directories.
+	 */
 	const struct landlock_dir root = {
 	    c->root, LANDLOCK_READ | LANDLOCK_WRITE | LANDLOCK_MAKE |
 			 LANDLOCK_REMOVE | LANDLOCK_DIRS};
-	const struct landlock_rules box = {
+	const struct landlock_rules landlock = {
 	    .dirs = &root,
 	    .ndirs = 1,
 	    .ports = c->ports,
 	    .nports = c->nports,
-	    /* Port 0 is any free one: of an outgoing stream, to choose its
-	     * address. It cannot listen there. */
+	    /* An outgoing stream binds to port 0 to choose its source address.
+	     * It cannot listen there. */
 	    .bind_any_port = c->binds,
-	    .bind_port = c->to_device ? c->ports[0] : 0,
+	    .bind_port = c->binds_iface ? c->ports[0] : 0,
 	    .scope_signals = true,
 	    .scope_sockets = true,
 	};
-	int err = landlock_enter(c->abi, &box);
+	int err = landlock_enter(c->abi, &landlock);
 
 	if (err != 0) {
 		errno = -err;
@@ -425,15 +440,14 @@ gossip_sandbox_enter(struct gossip_sandbox *c)
 	layers.no_caps = true;
 	layers.uid = getuid();
 #ifndef SANDBOX_NO
-	err = filter_make(
-	    &program, gossip_sandbox_filter, c); /* while it may fork */
+	err = filter_make(&program, gossip_sandbox_filter, c); /* this forks */
 #endif
 	if (gossip_sandbox_limits() == -1)
 		fatal("cannot set the limits of the sandbox");
 #ifndef SANDBOX_NO
 	if (gossip_sandbox_landlock(c) == -1)
 		fatal("Landlock");
-	/* Last: it forbids all of the above. */
+	/* Load the filter last, because it forbids all the steps above. */
 	if (err != 0 || (err = filter_load(program)) != 0)
 		fatalx("cannot filter system calls: %s (is seccomp in this "
 		       "kernel?)",
@@ -453,7 +467,7 @@ gossip_sandbox_connects(uint16_t port)
 {
 	size_t i;
 
-	if (layers.landlock < ABI_PORTS)
+	if (layers.landlock < LANDLOCK_PORTS_ABI)
 		return true;
 	for (i = 0; i < nports; i++)
 		if (ports[i] == port)

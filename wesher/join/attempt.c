@@ -1,8 +1,8 @@
 /*
- * The steps of one join, in the gossip process. This host learns whether members
- * reach it (nat/detect.c), and meanwhile probes for a free overlay address
- * (addr/overlay_addr.c). Then it exchanges states. A host that returns knows both
- * from its last run, and does not wait.
+ * The steps of one join, in the gossip process. This host learns whether it is
+ * behind NAT (nat/detect.c), and meanwhile probes for a free overlay address
+ * (addr/overlay_addr.c). Then it exchanges states. A restarted host knows both
+ * results from its last run, and does not wait.
  */
 #include <stdlib.h>
 
@@ -11,14 +11,14 @@
 struct join_attempt {
 	TAILQ_ENTRY(join_attempt) entry;
 	struct ipport to;
-	uint32_t id; /* of the first stream; seeds.c uses it for all */
+	uint32_t id; /* the first stream's id, which seeds.c knows */
 	/* The ids of the streams under way; 0: none. */
-	uint32_t test; /* can members reach this host? */
-	uint32_t probe; /* which overlay addresses are free? */
-	uint32_t exchange; /* the join proper, after both */
-	bool awaits_test; /* the exchange needs its result */
+	uint32_t nat_test_id; /* NAT detection: can members reach this host? */
+	uint32_t probe_id; /* which overlay addresses are free? */
+	uint32_t exchange_id; /* the push/pull, after the other two */
+	bool awaits_nat_test; /* the push/pull waits for NAT detection */
 	enum dial_back_answer answer;
-	bool refused; /* a living member there has this host's name */
+	bool name_taken; /* an online member there has this host's name */
 };
 
 static void
@@ -49,9 +49,9 @@ start_probe(struct join *join, int64_t now, const struct ipport *to)
 	return swim_join(join->self->swim, now, to, SWIM_JOIN_QUERY);
 }
 
-/* A test through a tunnel would say nothing. */
+/* NAT detection through a tunnel would tell nothing. */
 static bool
-needs_test(const struct join *join, const struct ipport *to)
+needs_nat_test(const struct join *join, const struct ipport *to)
 {
 	const struct nat_detect *detect = &join->nat->detect;
 
@@ -61,9 +61,9 @@ needs_test(const struct join *join, const struct ipport *to)
 	       !reconnect_is_behind_nat_at(join, to);
 }
 
-/* An inside host must not show itself to a member that does not support that. */
+/* A host behind NAT must not join a member that does not support such hosts. */
 static bool
-needs_test_first(const struct join *join)
+needs_nat_test_first(const struct join *join)
 {
 	return join->nat->detect.state == REACH_UNKNOWN ||
 	       (join->self->tunnel_only &&
@@ -75,9 +75,10 @@ uint32_t
 join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 {
 	struct overlay_addr *overlay = &join->addrs->overlay;
-	const uint32_t test =
-	    needs_test(join, to) ? nat_detect_start(join->nat, now, to) : 0;
-	const bool awaits_test = test != 0 && needs_test_first(join);
+	const uint32_t nat_test_id =
+	    needs_nat_test(join, to) ? nat_detect_start(join->nat, now, to) : 0;
+	const bool awaits_nat_test = nat_test_id != 0 &&
+				     needs_nat_test_first(join);
 	struct join_attempt *o;
 
 	/* A member has joined this host meanwhile and knows its address: keep
@@ -85,17 +86,19 @@ join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 	if (!overlay->chosen && overlay->candidates == NULL &&
 	    swim_members(join->self->swim)->n > 1)
 		overlay_addr_chosen(join->addrs, now);
-	if (!awaits_test && overlay->chosen)
+	if (!awaits_nat_test && overlay->chosen)
 		return swim_join(join->self->swim, now, to, 0);
 	if ((o = calloc(1, sizeof(*o))) == NULL)
 		return 0;
-	*o = (struct join_attempt){
-	    .to = *to, .test = test, .awaits_test = awaits_test};
-	if (!overlay->chosen && (o->probe = start_probe(join, now, to)) == 0) {
+	*o = (struct join_attempt){.to = *to,
+	    .nat_test_id = nat_test_id,
+	    .awaits_nat_test = awaits_nat_test};
+	if (!overlay->chosen &&
+	    (o->probe_id = start_probe(join, now, to)) == 0) {
 		free(o);
 		return 0;
 	}
-	o->id = o->probe != 0 ? o->probe : test;
+	o->id = o->probe_id != 0 ? o->probe_id : nat_test_id;
 	TAILQ_INSERT_TAIL(&join->attempts.list, o, entry);
 	return o->id;
 }
@@ -123,14 +126,15 @@ join_attempt_detected(struct join *join, int64_t now, uint32_t id,
 	struct join_attempt *o;
 
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->test == id)
+		if (o->nat_test_id == id)
 			break;
 	if (o == NULL)
 		return;
-	o->test = 0;
+	o->nat_test_id = 0;
 	o->answer = answer;
 	/* A probe that is under way reports the failure, with its own reason. */
-	if (why != NULL && o->awaits_test && o->probe == 0 && o->exchange == 0)
+	if (why != NULL && o->awaits_nat_test && o->probe_id == 0 &&
+	    o->exchange_id == 0)
 		fail_attempt(join, now, o, why);
 }
 
@@ -146,16 +150,16 @@ join_attempt_done(
 		overlay_conflict_listed(join->addrs, res);
 	*id = res->id;
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->probe == res->id || o->exchange == res->id)
+		if (o->probe_id == res->id || o->exchange_id == res->id)
 			break;
 	if (o == NULL)
 		return false;
 	*id = o->id;
 	/* Join even if the name is taken, so that the members there learn of
 	 * the conflict too. */
-	if (o->probe == res->id && (answered || res->refused_name)) {
-		o->probe = 0;
-		o->refused = !answered;
+	if (o->probe_id == res->id && (answered || res->refused_name)) {
+		o->probe_id = 0;
+		o->name_taken = !answered;
 		overlay->probed |= answered && !overlay->chosen;
 		return true;
 	}
@@ -166,29 +170,30 @@ join_attempt_done(
 }
 
 static bool
-is_test_pending(const struct join *join)
+is_nat_test_pending(const struct join *join)
 {
 	const struct join_attempt *o;
 
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
-		if (o->test != 0)
+		if (o->nat_test_id != 0)
 			return true;
 	return false;
 }
 
-/* If the member could not test this host, a different one may. */
+/* If this member could not run the NAT detection, another member may. */
 static bool
-is_test_over(const struct join *join, int64_t now, const struct join_attempt *o)
+is_nat_test_over(
+    const struct join *join, int64_t now, const struct join_attempt *o)
 {
 	const struct nat_detect *detect = &join->nat->detect;
 
-	if (!o->awaits_test || detect->state == REACH_REACHABLE)
+	if (!o->awaits_nat_test || detect->state == REACH_REACHABLE)
 		return true;
-	if (o->test != 0)
+	if (o->nat_test_id != 0)
 		return false;
 	return detect->state == REACH_BEHIND_NAT ||
 	       (!nat_detect_waits(join->nat) &&
-		   (now >= detect->patience || !is_test_pending(join)));
+		   (now >= detect->patience || !is_nat_test_pending(join)));
 }
 
 void
@@ -198,19 +203,20 @@ join_attempts_follow_up(struct join *join, int64_t now)
 
 	for (o = TAILQ_FIRST(&join->attempts.list); o != NULL; o = next) {
 		next = TAILQ_NEXT(o, entry);
-		if (o->probe != 0 || o->exchange != 0 ||
-		    !(join->addrs->overlay.chosen || o->refused) ||
-		    !is_test_over(join, now, o))
+		if (o->probe_id != 0 || o->exchange_id != 0 ||
+		    !(join->addrs->overlay.chosen || o->name_taken) ||
+		    !is_nat_test_over(join, now, o))
 			continue;
-		if (o->awaits_test && o->answer == DIAL_BACK_NO_ANSWER &&
-		    o->test == 0 && join->nat->detect.state != REACH_REACHABLE)
+		if (o->awaits_nat_test && o->answer == DIAL_BACK_NO_ANSWER &&
+		    o->nat_test_id == 0 &&
+		    join->nat->detect.state != REACH_REACHABLE)
 			fail_attempt(join, now, o, "no answer");
 		else if (o->answer == DIAL_BACK_UNSUPPORTED &&
 			 join->self->tunnel_only)
 			fail_attempt(join, now, o,
 			    "the member there does not see hosts behind NAT: "
 			    "upgrade wesher there, or join another member");
-		else if ((o->exchange = swim_join(
+		else if ((o->exchange_id = swim_join(
 			      join->self->swim, now, &o->to, 0)) == 0)
 			fail_attempt(join, now, o, "out of memory");
 	}

@@ -3,7 +3,7 @@
  * its name and address. They were checked when they arrived, and a member is
  * added only if it once answered from its address.
  *
- * The members of one part of a mesh share the tries without any message: see
+ * The members of one partition share the tries without any message: see
  * failed_weight(). The interval depends on the age of the failure, not on the
  * number of tries. So the next member in charge continues where the last one
  * stopped. All targets together get about one try a second. The few that failed
@@ -23,7 +23,7 @@
 #define BACKOFF_PLATEAU (45 * US_PER_S)
 #define BACKOFF_MAX	(300 * US_PER_S)
 #define PLATEAU_END_AGE (6 * 3600 * US_PER_S)
-/* This many of the latest failures follow only their own back-off. */
+/* This many of the latest failures are exempt from the common rate limit. */
 #define RECENT_FAILURES_MAX 8
 /* At most this many members are tried at a time. */
 #define JOINS_MAX 8
@@ -31,15 +31,17 @@
 #define JOIN_TIMEOUT  (300 * US_PER_S)
 #define SLOT_LENGTH_S 64
 /* A member is tried at its announced address and at its further ones. */
-#define ADDRS_MAX	   (1 + STATE_ALSO_MAX)
-#define CALLED_MEMBERS_MAX 3
+#define ADDRS_MAX	    (1 + STATE_ALSO_MAX)
+#define RETRIED_MEMBERS_MAX 3
 
 struct entry {
 	struct state_node node; /* without metadata */
 	int64_t failed; /* when it failed, by the monotonic clock */
-	int64_t turn; /* the time of its last turn, or when it was added */
-	unsigned wait; /* until the next turn, in 1/1000 of the interval */
-	uint32_t ids[ADDRS_MAX]; /* of the joins under way, or 0 */
+	int64_t
+	    last_turn_at; /* the time of its last turn, or when it was added */
+	unsigned
+	    wait_permille; /* time to the next turn, in 1/1000 of the interval */
+	uint32_t ids[ADDRS_MAX]; /* ids of the joins in progress, or 0 */
 };
 
 struct failed_members {
@@ -171,7 +173,7 @@ make_room(struct failed_members *f, const struct ipaddr *ip)
 static int64_t
 retry_interval(const struct failed_members *f, unsigned i)
 {
-	int64_t each = failed_backoff(f->e[i]->turn - f->e[i]->failed);
+	int64_t each = failed_backoff(f->e[i]->last_turn_at - f->e[i]->failed);
 	/* Add a quarter for the jitter and for the tries of recent failures. */
 	int64_t all = f->n * US_PER_S * 5 / 4;
 
@@ -191,8 +193,8 @@ due_at(const struct failed_members *f, unsigned i)
 
 	/* When memory is short, the end of a join may never be reported. */
 	if (is_joining(e))
-		return e->turn + JOIN_TIMEOUT;
-	return e->turn + retry_interval(f, i) * e->wait / 1000;
+		return e->last_turn_at + JOIN_TIMEOUT;
+	return e->last_turn_at + retry_interval(f, i) * e->wait_permille / 1000;
 }
 
 static void
@@ -229,9 +231,9 @@ failed_add(struct failed_members *f, int64_t now, int64_t wall,
 	}
 	make_room(f, &n->addr.ip);
 	e->failed = now - age * US_PER_S;
-	e->turn = now + 1;
+	e->last_turn_at = now + 1;
 	/* Spread the first turns over the interval: many may fail at once. */
-	e->wait = random_u32() % 1000;
+	e->wait_permille = random_u32() % 1000;
 	insert_entry(f, e);
 	f->next = 0;
 	return true;
@@ -303,13 +305,13 @@ static void
 take_turn(struct failed_members *f, struct entry *e, int64_t now, uint64_t slot)
 {
 	memset(e->ids, 0, sizeof(e->ids));
-	e->turn = now;
-	e->wait = 1000 - random_u32() % 250;
+	e->last_turn_at = now;
+	e->wait_permille = 1000 - random_u32() % 250;
 	if (count_joins(f) < JOINS_MAX)
 		try_member(f, e, slot);
 	else {
-		e->turn += US_PER_S;
-		e->wait = 0;
+		e->last_turn_at += US_PER_S;
+		e->wait_permille = 0;
 	}
 }
 
@@ -376,26 +378,26 @@ failed_hurry(struct failed_members *f, int64_t now)
 
 		e = f->e[i];
 		if (!is_joining(e) && at < due_at(f, i)) {
-			e->turn = at;
-			e->wait = 0;
+			e->last_turn_at = at;
+			e->wait_permille = 0;
 		}
 	}
 	f->next = 0;
 }
 
 void
-failed_call(struct failed_members *f, int64_t now)
+failed_retry_now(struct failed_members *f, int64_t now)
 {
 	const struct ipport *to;
 	struct entry *e;
-	unsigned i, k, called = 0;
+	unsigned i, k, retried = 0;
 
-	for (i = f->n; i-- > 0 && called < CALLED_MEMBERS_MAX;) {
+	for (i = f->n; i-- > 0 && retried < RETRIED_MEMBERS_MAX;) {
 		e = f->e[i];
 		if (ipaddr_eq(&e->node.addr.ip, &e->node.overlay))
 			continue;
-		called++;
-		e->turn = now;
+		retried++;
+		e->last_turn_at = now;
 		for (k = 0; k < ADDRS_MAX; k++) {
 			to = k == 0 ? &e->node.addr : &e->node.also[k - 1];
 			if (e->ids[k] == 0 && to->ip.len != 0)

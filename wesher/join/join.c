@@ -170,7 +170,8 @@ join_done(struct join *join, const struct swim_join_result *res)
 			why = "a member there has the name of this host";
 	} else if (res->ok) {
 		handle_joined(join, res, at);
-		/* It may be the only member that this host can reach. */
+		/* A member that is moving is tried again: it may be the only
+		 * one in reach. */
 		how = res->moving ? JOIN_FAILED : JOIN_REACHED;
 		why = "the member there is leaving, or changing its address";
 		if (res->by != NULL &&
@@ -201,10 +202,10 @@ join_init(struct join *join, struct nat *nat)
 	    .nat = nat,
 	    .rejoin.at = NEVER,
 	    .reconnect = {.fail_missing_at = NEVER,
-		.alone_at = NEVER,
-		.alone_logged = INT64_MIN / 2,
+		.warn_alone_at = NEVER,
+		.alone_logged_at = INT64_MIN / 2,
 		.cut_off_at = NEVER,
-		.call_at = NEVER},
+		.fast_retry_at = NEVER},
 	    .name_conflicts.logged_at = {INT64_MIN / 2, INT64_MIN / 2}};
 	TAILQ_INIT(&join->attempts.list);
 }

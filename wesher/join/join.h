@@ -1,19 +1,15 @@
 #ifndef WESHER_JOIN_JOIN_H
 #define WESHER_JOIN_JOIN_H
 
+/*
+ * How this host finds the members of its mesh and finds them again after a
+ * failure, and how it notices that two hosts share a name or a WireGuard key.
+ * The structs of the parts come first, since struct join embeds them.
+ */
 #include <sys/queue.h>
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "common/boundary/boundary.h"
-#include "common/values/values.h"
-#include "wesher/addr/addr.h"
 #include "wesher/nat/nat.h"
-#include "wesher/self/self.h"
 #include "wesher/state/state.h"
-#include "wesher/swim/swim.h"
 
 struct failed_members;
 struct join;
@@ -21,41 +17,25 @@ struct seeds;
 
 /* attempt.c */
 
-/* The joins that are under way, each with its steps. */
-
+/* The joins in progress. */
 struct join_attempts {
 	TAILQ_HEAD(, join_attempt) list;
 };
 
-/* The dial-back request `id` has ended. If it has failed, why is a short
- * clause. */
+/* The dial-back request `id` has ended. If it has failed, `why` gives the
+ * reason. */
 void join_attempt_detected(struct join *join, int64_t now, uint32_t id,
     enum dial_back_answer answer, const char *why);
-/* Begin the steps that have become possible. */
+/* Start the next step of each join that is ready for it. */
 void join_attempts_follow_up(struct join *join, int64_t now);
-
-/* failed_members.c */
-
-/*
- * Members that failed, as targets of joins: wesher-protocol(7), RECONNECTION.
- * The caller passes the time: now in microseconds of the monotonic clock, wall
- * in seconds since 1970.
- */
-
-size_t failed_count(const struct failed_members *f);
-/* Returns NULL if the member is not in the list. */
-const struct state_node *
-failed_find(const struct failed_members *f, const char *name);
-/* Copy all members to out, the newest first. The list still owns the names. */
-void failed_save(const struct failed_members *f, int64_t now, int64_t wall,
-    struct state_node *out);
 
 /* key_conflict.c */
 
 struct key_conflict {
-	int64_t next_leave_at; /* the earliest next leave for a former name */
+	/* a leave for a former name is sent no earlier */
+	int64_t next_leave_at;
 	bool detected; /* a member has had this host's WireGuard key */
-	bool rekey_requested; /* this happens at most once in a run */
+	bool rekey_requested; /* a new key is requested at most once in a run */
 };
 
 /* wesher-priv has answered the request for a new WireGuard key. */
@@ -65,19 +45,19 @@ void key_conflict_result(
 /* name_conflicts.c */
 
 /* Names that two hosts claim: wesher-protocol(7), ADDRESS CHANGES. */
-
 #define NAME_CONFLICTS_MAX 16
 
 struct name_conflict {
-	uint32_t id; /* of the member; 0: this host */
+	uint32_t id; /* the member's id; 0: this host */
 	struct ipport at; /* the other host; ip.len 0: a free entry */
-	int64_t first_at, last_at;
+	int64_t first_at, last_at; /* the first and the last claim */
 	bool confirmed; /* false: the member itself may have restarted there */
 };
 
 struct name_conflicts {
 	struct name_conflict c[NAME_CONFLICTS_MAX];
-	int64_t logged_at[2]; /* for this host's name, and for other names */
+	/* The last log line about this host's name, and about other names. */
+	int64_t logged_at[2];
 };
 
 /* Log and record that a different host claims the name of a member, or of this
@@ -108,11 +88,15 @@ struct reconnect {
 	/* When the missing saved members begin to count as failed. NEVER: they
 	 * already do, or no other member was alive yet. */
 	int64_t fail_missing_at;
-	int64_t alone_at; /* when to warn next; NEVER: this host is not alone */
-	int64_t alone_logged; /* the time of the last warning */
-	/* Since when this host has no tunnel to a reachable member, and when it
-	 * tries them next. NEVER: it has one, or tries at the usual intervals. */
-	int64_t cut_off_at, call_at;
+	int64_t
+	    warn_alone_at; /* next warning that this host is alone, or NEVER */
+	int64_t alone_logged_at; /* the time of the last warning */
+	/*
+	 * When this host, behind NAT, lost its last tunnel to a publicly
+	 * reachable member, and when it retries those members next. NEVER: it
+	 * has such a tunnel, or retries at the usual intervals.
+	 */
+	int64_t cut_off_at, fast_retry_at;
 	bool alone; /* this host has warned, and is still alone */
 };
 
@@ -120,7 +104,7 @@ struct reconnect {
  * port. */
 struct ipport
 reconnect_addr(const struct join *join, const struct state_node *n);
-/* Is a living member other than this host at this address? */
+/* Is an online member other than this host at this address? */
 bool reconnect_is_member_at(const struct join *join, const struct ipport *to);
 
 /* This host was offline or has moved: try all targets again. */
@@ -138,7 +122,7 @@ void reconnect_fail_missing(struct join *join);
 
 /* Stop trying a saved or failed member. Returns false if none has that name. */
 bool reconnect_forget(struct join *join, const char *name);
-/* Is this the overlay address of an inside member, known or saved? */
+/* Is this the overlay address of a member behind NAT, known or saved? */
 bool
 reconnect_is_behind_nat_at(const struct join *join, const struct ipport *to);
 
@@ -146,16 +130,70 @@ reconnect_is_behind_nat_at(const struct join *join, const struct ipport *to);
 
 /* Joins after a change of this host's address: wesher-protocol(7), ADDRESS
  * CHANGES. */
-
 struct rejoin {
 	int64_t at; /* the next join; NEVER: none is needed */
-	struct ipport stale; /* the member that lists a former address */
-	unsigned joins; /* since the last change of address */
+	/* a member that lists this host's former address */
+	struct ipport stale;
+	unsigned joins; /* joins since the last change of address */
 };
 
-/* This host has returned at its new address. */
+/* The members have accepted this host at its new address. */
 void rejoin_returned(struct join *join);
-void rejoin_tick(struct join *join, int64_t now);
+
+/* join.c */
+
+/* Callbacks into trust/, by which a host with admission gets the cluster key.
+ * Both are NULL without admission. */
+struct join_enrolment {
+	/* A host without a key calls this in place of a join. It returns the id for
+	 * join_enrolment_done(), or 0. */
+	uint32_t (*request)(void *arg, const struct ipport *to);
+	/* A join has failed before its push/pull, perhaps for lack of the
+	 * current key. */
+	void (*unanswered)(void *arg, const struct ipport *to);
+	void *arg;
+};
+
+struct join {
+	struct self *self;
+	const struct conf *conf;
+	struct state *state;
+	struct addrs *addrs;
+	struct nat *nat;
+
+	/* seeds and failed are NULL until the mesh starts. */
+	struct seeds *seeds;
+	struct failed_members *failed;
+	struct join_attempts attempts;
+	struct rejoin rejoin;
+	struct reconnect reconnect;
+	struct name_conflicts name_conflicts;
+	struct key_conflict key_conflict;
+	/* Where the inviting member answered a join; ip.len 0: nowhere. */
+	struct ipport inviter_at;
+	bool joined; /* a join that this host began has succeeded */
+	struct join_enrolment enrolment;
+};
+
+void join_init(struct join *join, struct nat *nat);
+void join_free(struct join *join);
+void join_start(struct join *join, int64_t now);
+/* Call it before peers/ learns of the event. Returns true if a member that had
+ * failed is back. */
+bool join_member_event(struct join *join, const struct swim_event *ev);
+void join_members_changed(struct join *join, int64_t now);
+void join_tick(struct join *join, int64_t now);
+int64_t join_deadline(const struct join *join);
+
+/* A join or a query of swim/ has ended. */
+void join_done(struct join *join, const struct swim_join_result *res);
+/* An enrolment request has ended. why is NULL if this host has got a cluster
+ * key. */
+void join_enrolment_done(
+    struct join *join, int64_t now, uint32_t id, const char *why);
+/* Try all hosts that are not reached yet, without waiting for their
+ * back-off. */
+void join_hurry(struct join *join, int64_t now);
 
 /* seeds.c */
 
@@ -175,8 +213,8 @@ void rejoin_tick(struct join *join, int64_t now);
 int seeds_add(struct seeds *s, const char *spec, int64_t now);
 /* Add a member of the last run, once. Returns 0, or -1 when out of memory. */
 int seeds_add_addr(struct seeds *s, const struct ipport *to, int64_t now);
-/* This member of the last run has become reachable: try it once at once, even if
- * a different one has answered. */
+/* This saved member has become reachable: try it once immediately, even if
+ * another member has answered. */
 void seeds_try_now(struct seeds *s, const struct ipport *to, int64_t now);
 /* Do not try this member of the last run again. */
 void seeds_drop(struct seeds *s, const struct ipport *to);
@@ -184,68 +222,24 @@ void seeds_drop(struct seeds *s, const struct ipport *to);
 /* The name of a target has been resolved. If n is 0, why is the reason. */
 void seeds_resolved(struct seeds *s, int64_t now, unsigned target,
     const struct ipaddr *addrs, size_t n, const char *why);
-enum join_outcome {
-	JOIN_REACHED, /* another member answered */
-	JOIN_SELF, /* the target is this host */
-	JOIN_FAILED
-};
-void seeds_tried(struct seeds *s, int64_t now, uint32_t id,
-    enum join_outcome how, const char *why);
-
 /* As seeds_hurry(), but also try the hosts of --join that were reached before.
  * If this host is alone, also try the members of the last run again. */
 void seeds_restart(struct seeds *s, int64_t now, bool alone);
 
-/* join.c */
+/* failed_members.c */
 
-/* How a host with admission gets the members' cluster key. Both are NULL without it. */
-struct join_enrolment {
-	/* A host without a key calls this in place of a join. It returns the id for
-	 * join_enrolment_done(), or 0. */
-	uint32_t (*request)(void *arg, const struct ipport *to);
-	/* A join has failed before its push/pull, perhaps for lack of that key. */
-	void (*unanswered)(void *arg, const struct ipport *to);
-	void *arg;
-};
+/*
+ * Members that failed, as targets of joins: wesher-protocol(7), RECONNECTION.
+ * The caller passes the time: now in microseconds of the monotonic clock, wall
+ * in seconds since 1970.
+ */
 
-/* How this host finds members, and finds them again. */
-struct join {
-	struct self *self;
-	const struct conf *conf;
-	struct state *state;
-	struct addrs *addrs;
-	struct nat *nat;
-
-	/* Seeds and failed are NULL until the mesh starts. */
-	struct seeds *seeds;
-	struct failed_members *failed;
-	struct join_attempts attempts;
-	struct rejoin rejoin;
-	struct reconnect reconnect;
-	struct name_conflicts name_conflicts;
-	struct key_conflict key_conflict;
-	struct ipport inviter_at; /* where it answered a join; ip.len 0: none */
-	bool joined; /* a join that this host began has succeeded */
-	struct join_enrolment enrolment;
-};
-
-void join_init(struct join *join, struct nat *nat);
-void join_free(struct join *join);
-void join_start(struct join *join, int64_t now);
-/* Call it before peers/ learns of the event. Returns true if a member that had
- * failed is back. */
-bool join_member_event(struct join *join, const struct swim_event *ev);
-void join_members_changed(struct join *join, int64_t now);
-void join_tick(struct join *join, int64_t now);
-int64_t join_deadline(const struct join *join);
-
-/* A join or a query of swim/ has ended. */
-void join_done(struct join *join, const struct swim_join_result *res);
-/* A knock has ended. why is NULL if this host has a cluster key now. */
-void join_enrolment_done(
-    struct join *join, int64_t now, uint32_t id, const char *why);
-/* Try all hosts that are not reached yet, without waiting for their
- * back-off. */
-void join_hurry(struct join *join, int64_t now);
+size_t failed_count(const struct failed_members *f);
+/* Returns NULL if the member is not in the list. */
+const struct state_node *
+failed_find(const struct failed_members *f, const char *name);
+/* Copy all members to out, the newest first. The list still owns the names. */
+void failed_save(const struct failed_members *f, int64_t now, int64_t wall,
+    struct state_node *out);
 
 #endif

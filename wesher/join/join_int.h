@@ -24,8 +24,8 @@ bool join_attempt_done(
 int64_t failed_backoff(int64_t age);
 
 /*
- * In each slot of the wall clock the living member with the least weight tries
- * the target. All members with the extension compute the same weights.
+ * In each slot of the wall clock the online member with the lowest weight tries
+ * the target. All members other than Go wesher compute the same weights.
  */
 uint64_t failed_weight(const char *target, uint64_t slot, const char *member);
 
@@ -54,9 +54,12 @@ int64_t failed_deadline(const struct failed_members *f);
 bool failed_tried(struct failed_members *f, uint32_t id, bool is_self);
 /* This host's network has changed: try all members soon. */
 void failed_hurry(struct failed_members *f, int64_t now);
-/* Try the last few reachable members at once, at each address where no join is
- * under way. One address may hang while the next refuses at once. */
-void failed_call(struct failed_members *f, int64_t now);
+/*
+ * Immediately try the last few failed members that are publicly reachable, at
+ * each address where no join is in progress. One address may hang while the
+ * next refuses at once.
+ */
+void failed_retry_now(struct failed_members *f, int64_t now);
 /* Do not wait for the joins that are under way. */
 void failed_abandon(struct failed_members *f);
 
@@ -94,6 +97,7 @@ int64_t reconnect_deadline(const struct join *join);
 /* Schedule a join without back-off, since a change of address delayed the
  * last. */
 void rejoin_schedule(struct join *join, int64_t at);
+void rejoin_tick(struct join *join, int64_t now);
 
 /* seeds.c */
 
@@ -102,9 +106,9 @@ struct seeds_ops {
 	void (*resolve)(void *arg, unsigned target, const char *name);
 	/* Start a join. Returns its id, or 0 when out of memory. */
 	uint32_t (*attempt)(void *arg, const struct ipport *to);
-	/* Is a living member at this address? */
+	/* Is an online member at this address? */
 	bool (*known)(void *arg, const struct ipport *to);
-	/* The number of living members, this host included. */
+	/* The number of online members, this host included. */
 	unsigned (*online)(void *arg);
 	uint32_t (*random)(void *arg);
 };
@@ -115,10 +119,18 @@ void seeds_free(struct seeds *s);
 void seeds_tick(struct seeds *s, int64_t now);
 int64_t seeds_deadline(const struct seeds *s);
 
-/* That attempt has only prepared a join: begin again with its target. */
+enum join_outcome {
+	JOIN_REACHED, /* another member answered */
+	JOIN_SELF, /* the target is this host */
+	JOIN_FAILED
+};
+/* Report how the join with this id has ended. */
+void seeds_tried(struct seeds *s, int64_t now, uint32_t id,
+    enum join_outcome how, const char *why);
+/* The attempt with this id only fetched the cluster key: try its target again. */
 void seeds_try_again(struct seeds *s, int64_t now, uint32_t id);
 
-/* alone: no living member is left that this host can join. */
+/* alone: no online member is left that this host can join. */
 void seeds_members_changed(struct seeds *s, int64_t now, bool alone);
 /* Count the hosts of --join, without this host. */
 unsigned seeds_count_join_hosts(const struct seeds *s);

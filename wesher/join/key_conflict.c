@@ -3,7 +3,7 @@
  * also has this host's address, it is this host under a former name. Members
  * refuse the key under the new name until the former name has left. If it has a
  * different address, one host was cloned from the other. The younger host then
- * makes a new key, before the two take each other's packets.
+ * makes a new key, before the two receive each other's packets.
  */
 #include <string.h>
 

@@ -21,13 +21,14 @@
 /* Later warnings wait too, because this host may be alone for only a moment. */
 #define ALONE_WARN_DELAY    (5 * US_PER_S)
 #define ALONE_WARN_INTERVAL (3600 * US_PER_S)
-/* Saved members count as failed this long after the first living member
+/* Saved members count as failed this long after the first online member
  * appeared. */
 #define SAVED_RETURN_TIMEOUT (60 * US_PER_S)
-/* Nobody can call a host behind NAT, so it calls often for the time of a reboot. */
-#define CALL_DURATION		 (600 * US_PER_S)
-#define CALL_INTERVAL		 (1 * US_PER_S)
-#define CALL_INTERVAL_PER_MEMBER (50 * US_PER_MS)
+/* No member can connect to a host behind NAT, so that host retries often for as
+ * long as a reboot takes. */
+#define FAST_RETRY_DURATION	       (600 * US_PER_S)
+#define FAST_RETRY_INTERVAL	       (1 * US_PER_S)
+#define FAST_RETRY_INTERVAL_PER_MEMBER (50 * US_PER_MS)
 
 uint32_t
 reconnect_try(struct join *join, const struct ipport *to)
@@ -47,7 +48,7 @@ reconnect_why_skip(struct join *join, const struct ipport *to)
 	return NULL;
 }
 
-/* Is this host behind NAT, and without a tunnel to a reachable member? */
+/* Is this host behind NAT, and without a tunnel to a publicly reachable member? */
 static bool
 is_cut_off(const struct join *join)
 {
@@ -195,7 +196,7 @@ reconnect_start(struct join *join, int64_t now)
 		free(n->meta);
 	}
 	state->nnodes = kept;
-	join->reconnect.alone_at = now + ALONE_START_DELAY;
+	join->reconnect.warn_alone_at = now + ALONE_START_DELAY;
 }
 
 bool
@@ -287,8 +288,11 @@ member_left(struct join *join, const char *name)
 			join->state->nodes[i].answered = false;
 }
 
-/* A member may claim any address, so keep it only if it answered from there. A home
- * server that was joined at its router answers only there from outside. */
+/*
+ * A member may claim any address, so keep it only if it answered from there.
+ * The exception is a home server behind a port forwarding, which answers
+ * outsiders only at its NAT router's address.
+ */
 static void
 member_failed(struct join *join, const struct member *mb)
 {
@@ -308,15 +312,16 @@ reconnect_member_event(struct join *join, const struct swim_event *ev)
 {
 	const bool gone = ev->type == SWIM_EV_LEFT ||
 			  ev->type == SWIM_EV_FAILED;
-	/* Such a member cannot join this host when it returns, even after a leave. */
+	/* That member cannot join this host behind NAT when it returns, so
+	 * retry it even after a leave. */
 	const bool was_last = gone && !ev->m->tunnel_only && ev->m->answered &&
 			      is_cut_off(join);
 	struct reconnect *r = &join->reconnect;
 
 	if (was_last)
-		r->cut_off_at = r->call_at = join->self->now;
+		r->cut_off_at = r->fast_retry_at = join->self->now;
 	else if (ev->type == SWIM_EV_JOIN && !ev->m->tunnel_only)
-		r->cut_off_at = r->call_at = NEVER;
+		r->cut_off_at = r->fast_retry_at = NEVER;
 	if (ev->type == SWIM_EV_LEFT)
 		member_left(join, ev->m->name);
 	if (ev->type == SWIM_EV_FAILED || was_last)
@@ -355,12 +360,12 @@ reconnect_members_changed(struct join *join, int64_t now)
 			log_warnx("no longer alone: %u members are alive"
 				  "\tevent=not-alone alive=%u",
 			    alive, alive);
-		r->alone_at = NEVER;
+		r->warn_alone_at = NEVER;
 		r->alone = false;
-	} else if (r->alone_at == NEVER) {
-		r->alone_at = r->alone_logged + ALONE_WARN_INTERVAL;
-		if (r->alone_at < now + ALONE_WARN_DELAY)
-			r->alone_at = now + ALONE_WARN_DELAY;
+	} else if (r->warn_alone_at == NEVER) {
+		r->warn_alone_at = r->alone_logged_at + ALONE_WARN_INTERVAL;
+		if (r->warn_alone_at < now + ALONE_WARN_DELAY)
+			r->warn_alone_at = now + ALONE_WARN_DELAY;
 	}
 }
 
@@ -381,7 +386,7 @@ reconnect_moved(struct join *join, int64_t now)
 	if (join->failed == NULL || !is_cut_off(join))
 		return;
 	failed_abandon(join->failed);
-	join->reconnect.cut_off_at = join->reconnect.call_at = now;
+	join->reconnect.cut_off_at = join->reconnect.fast_retry_at = now;
 }
 
 static void
@@ -390,36 +395,37 @@ log_alone(struct join *join, int64_t now)
 	size_t n = failed_count(join->failed) + seeds_count_saved(join->seeds);
 	unsigned names = seeds_count_join_hosts(join->seeds);
 
-	join->reconnect.alone_at = now + ALONE_WARN_INTERVAL;
+	join->reconnect.warn_alone_at = now + ALONE_WARN_INTERVAL;
 	if (n == 0 && names == 0)
 		return;
 	log_warnx("no other member is alive; retrying %zu known members and "
 		  "%u --join hosts\tevent=alone",
 	    n, names);
 	join->reconnect.alone = true;
-	join->reconnect.alone_logged = now;
+	join->reconnect.alone_logged_at = now;
 }
 
 static void
-call_failed(struct join *join, int64_t now)
+fast_retry(struct join *join, int64_t now)
 {
 	struct reconnect *r = &join->reconnect;
 
-	failed_call(join->failed, now);
-	r->call_at = now + CALL_INTERVAL +
-		     swim_online(join->self->swim) * CALL_INTERVAL_PER_MEMBER;
-	if (r->call_at - r->cut_off_at > CALL_DURATION ||
+	failed_retry_now(join->failed, now);
+	r->fast_retry_at = now + FAST_RETRY_INTERVAL +
+			   swim_online(join->self->swim) *
+			       FAST_RETRY_INTERVAL_PER_MEMBER;
+	if (r->fast_retry_at - r->cut_off_at > FAST_RETRY_DURATION ||
 	    failed_count(join->failed) == 0)
-		r->cut_off_at = r->call_at = NEVER;
+		r->cut_off_at = r->fast_retry_at = NEVER;
 }
 
 void
 reconnect_tick(struct join *join, int64_t now)
 {
-	if (now >= join->reconnect.call_at)
-		call_failed(join, now);
+	if (now >= join->reconnect.fast_retry_at)
+		fast_retry(join, now);
 	failed_tick(join->failed, now, self_wall(join->self));
-	if (now >= join->reconnect.alone_at)
+	if (now >= join->reconnect.warn_alone_at)
 		log_alone(join, now);
 	if (now >= join->reconnect.fail_missing_at) {
 		reconnect_fail_missing(join);
@@ -432,7 +438,7 @@ reconnect_deadline(const struct join *join)
 {
 	int64_t d = failed_deadline(join->failed);
 
-	d = earlier(d, join->reconnect.alone_at);
-	d = earlier(d, join->reconnect.call_at);
+	d = earlier(d, join->reconnect.warn_alone_at);
+	d = earlier(d, join->reconnect.fast_retry_at);
 	return earlier(d, join->reconnect.fail_missing_at);
 }

@@ -26,7 +26,7 @@
 #define JOIN_TIMEOUT (300 * US_PER_S)
 /* A failure within this time may be transient, and causes no warning. */
 #define WARN_DELAY (2 * US_PER_S)
-/* See `forwarded` in struct target. */
+/* A target behind a port forwarding is joined again at this interval. */
 #define FORWARDED_RETRY_INTERVAL (300 * US_PER_S)
 
 enum target_state {
@@ -39,19 +39,22 @@ enum target_state {
 struct target {
 	char host[CONF_JOINLEN];
 	uint16_t port;
-	bool saved; /* a member of the last run; false: of --join */
+	bool saved; /* a saved member; false: a host of --join */
 	enum target_state state;
+	/* the first try, the next, and the interval */
 	int64_t since, next, backoff;
-	int64_t lost; /* since when no member is at its addresses; or 0 */
-	struct ipaddr *addrs; /* of the last resolution */
-	size_t naddrs, nexttry;
-	uint32_t ids[TARGET_JOINS_MAX]; /* of joins; 0: free */
+	int64_t lost_at; /* when the last member at its addresses went, or 0 */
+	struct ipaddr *addrs; /* from the last resolution of the name */
+	size_t naddrs, next_addr;
+	/* ids of the joins in progress; 0: free */
+	uint32_t ids[TARGET_JOINS_MAX];
 	bool reached;
-	bool disabled; /* it is this host, or was forgotten */
-	bool forwarded; /* no member announces the address that answered */
+	bool disabled; /* the target is this host, or was forgotten */
+	/* Port forwarding: no member announces the address that answered. */
+	bool forwarded;
 	bool urgent; /* see seeds_try_now() */
-	bool warned;
-	char why[128];
+	bool warned; /* the warning that joins fail was logged */
+	char why[128]; /* why the last try failed */
 };
 
 struct seeds {
@@ -172,7 +175,7 @@ log_failure(struct target *t, int64_t now)
 	t->warned = true;
 }
 
-/* Is a living member at one of the target's last addresses? */
+/* Is an online member at one of the target's last addresses? */
 static bool
 has_online_member(const struct seeds *s, const struct target *t)
 {
@@ -204,8 +207,8 @@ scale_interval(const struct seeds *s, int64_t t)
 static int64_t
 next_try_at(const struct seeds *s, struct target *t, int64_t now)
 {
-	int64_t wait = t->lost != 0 ? failed_backoff(now - t->lost)
-				    : t->backoff;
+	int64_t wait = t->lost_at != 0 ? failed_backoff(now - t->lost_at)
+				       : t->backoff;
 	int64_t jitter = s->ops.random(s->arg) % 1000;
 
 	wait = scale_interval(s, wait);
@@ -213,7 +216,7 @@ next_try_at(const struct seeds *s, struct target *t, int64_t now)
 	if (t->backoff > BACKOFF_MAX)
 		t->backoff = BACKOFF_MAX;
 	return now + wait * 3 / 4 +
-	       jitter * (wait / (t->lost != 0 ? 4 : 2)) / 1000;
+	       jitter * (wait / (t->lost_at != 0 ? 4 : 2)) / 1000;
 }
 
 static void
@@ -221,14 +224,15 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 {
 	t->state = TARGET_DONE;
 	t->next = NEVER;
-	t->lost = 0;
+	t->lost_at = 0;
 	t->urgent = false;
 	if (t->warned)
 		log_warnx("joined %s port %u"
 			  "\tevent=join-succeeded host=%s port=%u",
 		    t->host, t->port, t->host, t->port);
 	t->warned = false;
-	/* The member table does not show the loss of a forwarded address. */
+	/* No member event shows when a forwarded address stops working, so poll
+	 * it. */
 	t->forwarded = !t->disabled && !t->saved && !has_online_member(s, t);
 	if (t->forwarded)
 		t->next = now + scale_interval(s, FORWARDED_RETRY_INTERVAL);
@@ -254,19 +258,19 @@ try_next_addrs(struct seeds *s, struct target *t, int64_t now)
 	struct ipport to = {.port = t->port};
 	unsigned i = 0;
 
-	while (i < TARGET_JOINS_MAX && t->nexttry < t->naddrs) {
+	while (i < TARGET_JOINS_MAX && t->next_addr < t->naddrs) {
 		if (t->ids[i] != 0) {
 			i++;
 			continue;
 		}
-		to.ip = t->addrs[t->nexttry++];
+		to.ip = t->addrs[t->next_addr++];
 		if (s->ops.known(s->arg, &to))
 			t->reached = true;
 		else if ((t->ids[i] = s->ops.attempt(s->arg, &to)) == 0)
 			strlcpy(t->why, "out of memory", sizeof(t->why));
 	}
 	t->next = now + JOIN_TIMEOUT;
-	if (t->nexttry >= t->naddrs && count_joins(t) == 0)
+	if (t->next_addr >= t->naddrs && count_joins(t) == 0)
 		finish_round(s, t, now);
 }
 
@@ -279,11 +283,11 @@ seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 	if (target >= s->n || s->targets[target].state != TARGET_RESOLVING)
 		return;
 	t = &s->targets[target];
-	t->nexttry = 0;
+	t->next_addr = 0;
 	t->state = TARGET_TRYING;
 	/* The name server may be unreachable too: then keep the last
 	 * addresses. */
-	if (n > 0 || t->lost == 0) {
+	if (n > 0 || t->lost_at == 0) {
 		free(t->addrs);
 		t->addrs = n > 0 ? calloc(n, sizeof(*addrs)) : NULL;
 		t->naddrs = t->addrs != NULL ? n : 0;
@@ -326,7 +330,7 @@ restart_target(struct target *t, int64_t now)
 	t->state = TARGET_WAITING;
 	t->since = t->next = now;
 	t->backoff = BACKOFF_MIN;
-	t->lost = 0;
+	t->lost_at = 0;
 	t->reached = t->warned = false;
 }
 
@@ -393,7 +397,7 @@ run_target(struct seeds *s, struct target *t, int64_t now)
 		resolve_target(s, t, now);
 		break;
 	case TARGET_WAITING:
-		if (t->lost != 0 && has_online_member(s, t))
+		if (t->lost_at != 0 && has_online_member(s, t))
 			finish_target(s, t, now);
 		else
 			resolve_target(s, t, now);
@@ -428,7 +432,7 @@ seeds_members_changed(struct seeds *s, int64_t now, bool alone)
 	struct target *t;
 
 	for (t = s->targets; t != targets_end(s); t++) {
-		if (t->lost != 0 && t->state == TARGET_WAITING &&
+		if (t->lost_at != 0 && t->state == TARGET_WAITING &&
 		    has_online_member(s, t))
 			finish_target(s, t, now);
 		if (t->state != TARGET_DONE || t->saved || t->disabled ||
@@ -436,7 +440,7 @@ seeds_members_changed(struct seeds *s, int64_t now, bool alone)
 		    has_online_member(s, t))
 			continue;
 		restart_target(t, now);
-		t->lost = now;
+		t->lost_at = now;
 		t->next = next_try_at(s, t, now);
 	}
 }

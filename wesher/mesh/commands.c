@@ -1,6 +1,6 @@
 /*
- * The commands of the control socket, in the gossip process. The arguments are
- * root's, but a member that is forgotten may have a hostile name.
+ * The commands of the control socket, in the gossip process. The arguments come
+ * from root, but a member that is forgotten may have a hostile name.
  */
 #include <stdio.h>
 #include <string.h>

@@ -218,7 +218,8 @@ recv_tcp_reply(struct mesh *m, uint32_t id, uint8_t type, const uint8_t *body,
 	tcp_path_reply(&m->nat, id, answer, why);
 }
 
-/* The only requests that the door key opens. Returns false for any other. */
+/* Handle the only requests that may use the enrolment key. Returns false for
+ * any other. */
 static bool
 recv_enrolment_request(struct mesh *m, int64_t now, const struct ipport *from,
     uint8_t type, const struct slice *body, uint8_t **reply, size_t *replylen)
@@ -317,7 +318,7 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 	m->self.now = now;
 	if (owner != STREAM_ENROLMENT) {
 		if (why == NULL && keyring_is_enrolment_key(&m->trust))
-			why = "its answer is not sealed with a cluster key";
+			why = "its answer is not encrypted with a cluster key";
 		keyring_stream_done(&m->trust, why == NULL);
 	}
 	switch (owner) {
@@ -350,7 +351,7 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 			    body + USER_BODY_HEADER_LEN,
 			    len - USER_BODY_HEADER_LEN);
 		break;
-	case STREAM_DIAL_BACK: /* only its arrival matters */
+	case STREAM_DIAL_BACK: /* only the arrival of a dial-back matters */
 		break;
 	}
 	mesh_follow_up(m, now);

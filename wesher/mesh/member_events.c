@@ -11,9 +11,9 @@
 #include "wesher/mesh/mesh_int.h"
 
 /*
- * Which members each member sees alive, by its last push/pull or equal digest,
- * in the gossip process. Only `wesher status --graph` reads it. A member may
- * report anything, so the number of views is limited.
+ * The views record which members each member sees alive, according to its last
+ * push/pull or equal digest. Only `wesher status --graph` reads them. A member
+ * may report anything, so their number is limited.
  */
 
 void
@@ -106,7 +106,8 @@ log_change(const struct swim_event *ev)
 	}
 	if (ev->type == SWIM_EV_UPDATE)
 		news.level = LOG_L_DEBUG;
-	/* Thousands may come at once: decode metadata only for a listener. */
+	/* Thousands may come at once: decode metadata only if the event is
+	 * logged or monitored. */
 	if (!event_is_wanted(&news))
 		return;
 	if (meta_decode(member_meta(ev->m), ev->m->metalen, &meta) == 0)
@@ -126,7 +127,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	if (ev->type == SWIM_EV_JOIN && ev->direct)
 		m->self.met = true;
 	m->self.members_changed = true;
-	m->go_changed = m->go_changed || !ev->m->tunnel_only;
+	m->go_peers_changed = m->go_peers_changed || !ev->m->tunnel_only;
 	if (ev->type == SWIM_EV_JOIN)
 		precaution_member_joined(&m->ruleset, ev->m);
 	back = join_member_event(&m->join, ev);
@@ -188,7 +189,7 @@ on_event(void *arg, const struct swim_event *ev)
 		break;
 	case SWIM_EV_RETURNED:
 		/* Go members have replaced their peers meanwhile. */
-		m->self.members_changed = m->go_changed = true;
+		m->self.members_changed = m->go_peers_changed = true;
 		m->addrs.underlay.reconnect = true;
 		rejoin_returned(&m->join);
 		break;

@@ -17,7 +17,7 @@
 #define ALIVE_INTERVAL (PRIV_ALIVE_INTERVAL * US_PER_S)
 /* Send ALIVE up to this much early when a probe wakes the process anyway. */
 #define ALIVE_SLACK (ALIVE_INTERVAL / 2)
-/* In microseconds. It applies from MANY_MEMBERS on. */
+/* From MANY_MEMBERS on, changes are batched for this many us per member. */
 #define CHANGE_DELAY_PER_MEMBER 200
 
 struct mesh *
@@ -44,7 +44,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	trust_init(&m->trust, &m->join);
 	ruleset_init(&m->ruleset, &m->trust);
 	routes_init(&m->routes, &m->addrs, &m->ruleset);
-	m->alive_at = m->sync_latest = m->save.at = NEVER;
+	m->alive_at = m->sync_deadline = m->save.at = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
 }
@@ -75,9 +75,9 @@ notify_members_changed(struct mesh *m, int64_t now)
 			(n < MANY_MEMBERS ? 0 : n * CHANGE_DELAY_PER_MEMBER);
 	own_meta_members_changed(m);
 	join_members_changed(&m->join, now);
-	if (m->go_changed)
+	if (m->go_peers_changed)
 		peers_members_changed(m->self.peers, now);
-	m->go_changed = false;
+	m->go_peers_changed = false;
 	trust_members_changed(&m->trust, now);
 	routes_members_changed(&m->routes);
 	self_save(&m->self, SAVE_SOON);
@@ -89,7 +89,7 @@ sync_tunnels(struct mesh *m, int64_t now)
 {
 	if (m->self.synced)
 		return;
-	if (m->self.met && now >= m->sync_latest)
+	if (m->self.met && now >= m->sync_deadline)
 		m->self.sync_anyway = true;
 	if (!(m->self.sync_anyway ||
 		(m->join.joined && reconnect_all_back(&m->join))) ||
@@ -161,7 +161,7 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 void
 mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 {
-	const struct ipport *has_saved_endpoint;
+	const struct ipport *restored;
 
 	m->self.now = now;
 	if (r->request == PRIV_FILTER && r->h.seq == 0) {
@@ -170,8 +170,8 @@ mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 		return;
 	}
 	if (r->request == PRIV_PEER_SET &&
-	    (has_saved_endpoint = saved_endpoints_result(&m->nat, r)) != NULL)
-		seeds_try_now(m->join.seeds, has_saved_endpoint, now);
+	    (restored = saved_endpoints_result(&m->nat, r)) != NULL)
+		seeds_try_now(m->join.seeds, restored, now);
 	if (r->error != 0)
 		m->errors[r->error > 0 && r->error < MESH_ERRNO_SLOTS ? r->error
 								      : 0]++;
@@ -259,7 +259,7 @@ void
 mesh_watch(struct mesh *m, int64_t now, bool on)
 {
 	m->self.now = now;
-	m->watched = on;
+	m->is_monitored = on;
 	if (m->self.peers != NULL)
 		peers_watch_tunnels(m->self.peers, now, on);
 }
@@ -356,8 +356,8 @@ mesh_tick(struct mesh *m, int64_t now)
 	mesh_follow_up(m, now);
 	if (now >= m->save.at)
 		self_save(&m->self, SAVE_NOW);
-	if (m->sync_latest <= now)
-		m->sync_latest =
+	if (m->sync_deadline <= now)
+		m->sync_deadline =
 		    m->self.synced || m->self.met ? NEVER : now + SYNC_TIMEOUT;
 }
 
@@ -394,7 +394,7 @@ mesh_deadline(const struct mesh *m)
 		if (m->self.members_changed)
 			d = earlier(d, m->changed_at);
 	}
-	return earlier(d, m->sync_latest);
+	return earlier(d, m->sync_deadline);
 }
 
 void

@@ -15,10 +15,13 @@ struct relay_counters;
 struct swim;
 
 /*
- * The mesh as the gossip process drives it: time is passed in, and output goes
- * through callbacks. The mesh starts when wesher-priv has sent this host's key
- * and overlay address, and the host has an address to announce.
+ * The mesh joins the subjects from self/ to routes/ into one state machine,
+ * which gossip/ and the simulator drive. The time is passed in, and output goes
+ * through struct self_ops. The mesh starts once wesher-priv has sent this
+ * host's key and overlay address, and the host has an address to announce.
  */
+
+/* mesh.c, start.c */
 
 /* Create the mesh. It takes over what st owns, and clears st. conf must outlive
  * the mesh; its keys are not used. Returns NULL when out of memory. */
@@ -26,11 +29,11 @@ struct mesh *
 mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
 void mesh_free(struct mesh *m);
 
-/* Before any message: the signed access rules with which wesher-priv has started. */
+/* Restore the signed access rules that wesher-priv has loaded. Call this first. */
 void mesh_rules(struct mesh *m, const uint8_t *b, size_t len);
 /* Before READY: request the unreachable routes for the addresses of earlier runs. */
 void mesh_prepare(struct mesh *m);
-/* Messages of wesher-priv. */
+/* One handler for each record that wesher-priv sends. */
 void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
 void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
@@ -46,21 +49,9 @@ bool mesh_knows(const struct mesh *m, const struct ipaddr *ip);
  * 0 for the key in use. */
 uint32_t mesh_key_for(const struct mesh *m, const struct ipport *to);
 
-/* Input from the network: see struct net_handler. */
-int mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
-    const uint8_t *plain, size_t len);
-int mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
-    uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
-    size_t *replylen);
-void mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
-    const uint8_t *body, size_t len);
-void mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why);
-void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
-    const struct ipaddr *addrs, size_t n, const char *why);
-
 /* The relay process has sent its counters. c is NULL if it has ended. */
 void mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c);
-/* A connection of the carrier has ended. conn is 0 if its process has. */
+/* A TCP fallback connection has closed. conn is 0 if that process has exited. */
 void mesh_carry_ended(struct mesh *m, int64_t now, uint32_t conn);
 
 void mesh_tick(struct mesh *m, int64_t now);
@@ -84,11 +75,31 @@ void mesh_view(struct mesh *m, struct mesh_view *v);
 /* May STATS be sent? wesher-priv ends a process that sends it too early. */
 bool mesh_may_request_stats(const struct mesh *m);
 
+/* `wesher monitor` has started or ended. While it runs, the tunnels are polled
+ * for its events. */
+void mesh_watch(struct mesh *m, int64_t now, bool on);
+
+/* dispatch.c */
+
+/* Input from the network: see struct net_handler. */
+int mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
+    const uint8_t *plain, size_t len);
+int mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
+    uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
+    size_t *replylen);
+void mesh_reply(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
+    const uint8_t *body, size_t len);
+void mesh_failed(struct mesh *m, int64_t now, uint32_t id, const char *why);
+void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
+    const struct ipaddr *addrs, size_t n, const char *why);
+
+/* commands.c */
+
 /*
  * The commands of the control socket. Each writes a sentence into reply: what
  * happens next or, if it returns false, why it failed.
  *
- * These two forget a member that failed or left, and join a host.
+ * The first two remove a member that failed or left, and join a host.
  */
 bool mesh_forget(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
@@ -101,31 +112,32 @@ bool mesh_join_now(
  */
 uint32_t
 mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *reply, size_t len);
-/* Keep a record in base64 for the next mesh_publish(). */
+/* Store a record, given in base64, for the next mesh_publish(). */
 bool mesh_stage(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Take "[replace] RECORD" with the staged records, and pass them to the members. Returns
- * as mesh_rotate(); the answer follows within 9 s. */
+/* Accept "[replace] RECORD" and the staged records, and pass them to the
+ * members. Returns as mesh_rotate(); the answer follows within 9 s. */
 uint32_t mesh_publish(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Save and announce this host's admission in the old format:
+/* Save and announce this host's admission with a version 1 signature:
  * "[replace] IDENTITY TIME SIGNATURE". */
 bool mesh_admitted(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* As mesh_publish(), for an expulsion in the old format: "TIME SIGNATURE NAME". */
+/* As mesh_publish(), for a version 1 expulsion: "TIME SIGNATURE NAME". */
 uint32_t mesh_expel(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Returns the hosts that request their admission (gossip/control.h), malloc'ed,
+/* Returns the hosts that request their admission (gossip/gossip.h), malloc'ed,
  * or NULL when out of memory. */
 char *mesh_invited(struct mesh *m);
 /* Send such a host its admission: "TIME SIGNATURE NAME". */
 bool mesh_invite(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
-/* Test the ports between this host and a different one, or some members if host
- * is NULL. Returns as mesh_rotate(). */
+/* Test the ports between this host and `host`, or some members if host is NULL.
+ * Returns as mesh_rotate(). */
 uint32_t mesh_check(
     struct mesh *m, int64_t now, const char *host, char *reply, size_t len);
-/* Could a device be added? text is "full NAME" or "split NAME", for its tunnel. */
+/* Could this device be added? text is "full NAME" or "split NAME", for a full
+ * or a split tunnel. */
 bool mesh_device_check(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 /* Add the device "KEY NAME" to this gateway. Returns as mesh_rotate(). */
@@ -133,14 +145,14 @@ uint32_t mesh_device_add(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 bool mesh_device_remove(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
-/* Keep "OFFSET BASE64" of signed access rules, and load those. The second returns as
- * mesh_rotate(); its answer follows within 9 s. */
+/*
+ * The first stores one part, "OFFSET BASE64", of the signed access rules. The
+ * second loads them, and returns as mesh_rotate(); its answer follows within 9
+ * s.
+ */
 bool mesh_rules_part(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 uint32_t mesh_rules_load(
     struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
-/* `wesher monitor` has started or ended. While it runs, the tunnels are polled
- * for its events. */
-void mesh_watch(struct mesh *m, int64_t now, bool on);
 
 #endif

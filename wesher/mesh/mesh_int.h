@@ -39,6 +39,7 @@ struct save {
 	bool failed; /* the last save has failed */
 };
 
+/* Which members another member sees alive, for `wesher status --graph`. */
 struct member_view {
 	const struct member *from; /* NULL: a free entry */
 	int64_t at;
@@ -46,7 +47,7 @@ struct member_view {
 };
 
 struct mesh {
-	const struct conf *conf; /* the caller's */
+	const struct conf *conf; /* owned by the caller of mesh_new() */
 	struct state state;
 
 	/* The subjects. Each may call those before it. */
@@ -66,13 +67,16 @@ struct mesh {
 	uint32_t errors[MESH_ERRNO_SLOTS];
 
 	int64_t alive_at; /* when the next ALIVE goes to wesher-priv */
-	int64_t changed_at; /* the earliest next notification of the subjects */
-	/* Go members learn of the change too, and will replace their peers. */
-	bool go_changed;
+	/* the subjects hear of changed members no earlier */
+	int64_t changed_at;
+	/* Members that run Go wesher see the change too, and will replace their
+	 * peers. */
+	bool go_peers_changed;
 	bool peer_missing; /* a member's peer could not be allocated */
-	int64_t sync_latest;
-	bool finished;
-	bool watched; /* `wesher monitor` follows events */
+	int64_t
+	    sync_deadline; /* when SYNC stops waiting for the saved members */
+	bool finished; /* the process may exit */
+	bool is_monitored; /* `wesher monitor` follows events */
 	bool forgetting; /* `wesher forget` is removing a member */
 };
 
@@ -99,7 +103,7 @@ void own_meta_members_changed(struct mesh *m);
 
 /* save.c: the hook `save` of struct self_hooks. */
 void save_hook(void *arg, enum save_when when);
-/* Count the sealed messages. Schedule a save if the saved count or the saved
+/* Count the encrypted messages. Schedule a save if the saved count or the saved
  * list of members is old. */
 void save_update_usage(struct mesh *m, int64_t now);
 

@@ -81,7 +81,7 @@ own_meta_hook(void *arg)
 	swim_set_meta(m->self.swim, m->self.now, buf, len);
 }
 
-/* Warn once about the living Go members that cannot read the v0.3 dialect. */
+/* Warn once about the online Go members that cannot read the v0.3 dialect. */
 static void
 warn_mixed_dialects(struct mesh *m)
 {

@@ -23,7 +23,7 @@
 /* At most this many of the saved members are also kept in memory. */
 #define NODES_KEPT_MAX 256
 
-/* Returns the living members, or NULL when out of memory. The array has room
+/* Returns the online members, or NULL when out of memory. The array has room
  * for the former list and for the members that failed. */
 static struct state_node *
 list_online_members(const struct mesh *m, size_t *n)
@@ -71,15 +71,15 @@ keep_nodes(struct mesh *m, const struct state_node *nodes, size_t n)
 }
 
 /*
- * The list of the last run stays until its members are known again, or count as
- * failed: the next start may be soon. It also stays while no other member is
- * alive.
+ * The saved list of the previous run is kept until its members are known again
+ * or count as failed, because the next start may be soon. It is also kept while
+ * no other member is online.
  */
 static int
 write_state(struct mesh *m)
 {
-	struct state_node *nodes, *had;
-	size_t n, nhad;
+	struct state_node *nodes, *kept;
+	size_t n, nkept;
 	bool saves_online;
 	int rc;
 
@@ -106,13 +106,13 @@ write_state(struct mesh *m)
 		    (n = m->state.nnodes) * sizeof(*nodes));
 	failed_save(
 	    m->join.failed, m->self.now, self_wall(&m->self), nodes + n);
-	had = m->state.nodes;
-	nhad = m->state.nnodes;
+	kept = m->state.nodes;
+	nkept = m->state.nnodes;
 	m->state.nodes = nodes;
 	m->state.nnodes = n + failed_count(m->join.failed);
 	rc = m->self.ops.save(&m->state);
-	m->state.nodes = had;
-	m->state.nnodes = nhad;
+	m->state.nodes = kept;
+	m->state.nnodes = nkept;
 	free(nodes);
 #ifdef __GLIBC__
 	/* Formatting a large mesh has freed many small pieces: return them. */
@@ -138,14 +138,14 @@ save_soon(struct mesh *m, int64_t now)
 }
 
 /* After a crash, the listed members count as failed since the time of the save.
- * So the list is saved now and then without a change. */
+ * So the list is saved periodically even without a change. */
 static bool
 is_list_old(const struct mesh *m, int64_t now)
 {
-	int64_t most = m->conf->forget_after * US_PER_S / 8;
+	int64_t interval = m->conf->forget_after * US_PER_S / 8;
 
-	return now - m->save.done_at >= (most > LIST_REFRESH_INTERVAL_MIN
-						? most
+	return now - m->save.done_at >= (interval > LIST_REFRESH_INTERVAL_MIN
+						? interval
 						: LIST_REFRESH_INTERVAL_MIN);
 }
 

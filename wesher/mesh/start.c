@@ -283,7 +283,7 @@ log_start(const struct mesh *m)
 
 	if (!check_hostname(m->self.name, strlen(m->self.name)))
 		log_warnx("the host name %s is not valid (RFC 1123): members "
-			  "add no line for it to /etc/hosts",
+			  "add no entry for it to /etc/hosts",
 		    m->self.name);
 	log_info("this host is %s, overlay address %s, announced at %s"
 		 "\tevent=started member=%s overlay=%s addr=%s",
@@ -309,12 +309,12 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	trust_start(&m->trust, now);
 	restore_addr_owners(m, now);
 	routes_start(&m->routes);
-	if (m->watched)
+	if (m->is_monitored)
 		peers_watch_tunnels(m->self.peers, now, true);
 	log_start(m);
 	underlay_update_filter(&m->addrs);
 	m->self.sync_anyway |= m->self.adopted.tunnels == 0;
-	m->sync_latest = now + SYNC_TIMEOUT;
+	m->sync_deadline = now + SYNC_TIMEOUT;
 	self_save(&m->self, SAVE_NEXT_TICK);
 	mapping_publish(&m->nat);
 	nat_detect_restore(&m->nat, now);

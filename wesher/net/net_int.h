@@ -70,11 +70,11 @@ struct resolver_answer {
 #define STRANGER_STREAMS_MAX 96 /* accepted streams from strangers */
 #define STREAMS_PER_STRANGER 2 /* from one stranger's IPv4 address or /64 */
 #define STREAMS_PER_MEMBER   8 /* from one member's address */
-#define UNAUTHENTICATED_BYTES_MAX \
-	(8u << 20) /* bytes received before authentication */
-#define STRANGER_BYTES_MAX (6u << 20) /* the strangers' part of those bytes */
-/* bytes of replies that are not yet sent */
-#define REPLY_BYTES_MAX (64u << 20)
+/* Buffered bytes: before authentication, the strangers' part of those, and
+ * replies that are not yet sent. */
+#define UNAUTHENTICATED_BYTES_MAX (8u << 20)
+#define STRANGER_BYTES_MAX	  (6u << 20)
+#define REPLY_BYTES_MAX		  (64u << 20)
 
 enum stream_kind {
 	STREAM_STRANGER, /* accepted from an address that no member has */

@@ -1,6 +1,7 @@
 /*
- * Who is admitted and who is expelled, for `wesher members` and the status: JSON in
- * wesher(8). Names may be hostile, and leave as JSON text.
+ * Which hosts are admitted and which are expelled, for `wesher members` and the
+ * status: see JSON in wesher(8). Names may be hostile, so they go through
+ * json_text().
  */
 #include <stdlib.h>
 #include <string.h>
@@ -49,7 +50,8 @@ mesh_id(const struct trust *trust)
 	    sodium_bin2hex(text, sizeof(text), trust->mesh->id, MESH_ID_SHOWN));
 }
 
-/* Are signatures accepted that name no mesh? A new mesh has none yet. */
+/* Are version 1 signatures, which name no mesh, still accepted? A new mesh has
+ * none. */
 static bool
 has_v1_signatures(const struct trust *trust)
 {
@@ -73,9 +75,10 @@ count_expelled(const struct trust *trust)
 	return n;
 }
 
-/* The hosts that came by a ticket, and to which wesher-priv grants no rights by name. */
+/* Lists the hosts that joined with a ticket and whose name gives them no rights
+ * in wesher-priv. */
 static json_t *
-taken_names(const struct trust *trust)
+names_without_rights(const struct trust *trust)
 {
 	json_t *names = json_array();
 	const struct member *mb;
@@ -112,7 +115,7 @@ report_admission(const struct mesh *m)
 		base64_of(&m->self.id, sizeof(m->self.id)) : json_null(),
 	    "mesh", mesh_id(trust),
 	    "old_format", has_v1_signatures(trust),
-	    "name_taken", taken_names(trust));
+	    "name_taken", names_without_rights(trust));
 	/* clang-format on */
 }
 
@@ -151,7 +154,8 @@ signer_of(const struct trust *trust, const struct record *r)
 
 	if (r->sig.kind < RECORD_V1_ADMISSION)
 		return base64_of(r->sig.signer, ADMIN_KEY_LEN);
-	/* The last key needs no check, since one of them has signed. */
+	/* The last key needs no check, since one of the keys has made the
+	 * signature. */
 	for (i = 0; i + 1 < trust->admins.n; i++) {
 		memcpy(one.key[0], trust->admins.key[i], ADMIN_KEY_LEN);
 		if (record_v1_sig_is_valid(&one, r))
@@ -160,7 +164,7 @@ signer_of(const struct trust *trust, const struct record *r)
 	return base64_of(trust->admins.key[i], ADMIN_KEY_LEN);
 }
 
-/* r is its admission, or NULL. */
+/* r is the host's admission, or NULL if it has none. */
 static void
 list_member(
     struct listing *l, const struct known_host *h, const struct record *r)
@@ -182,7 +186,7 @@ list_member(
 	/* clang-format on */
 }
 
-/* A host that is away is listed only with its admission. */
+/* A host that is offline is listed only if it is admitted. */
 static void
 list_host(void *arg, const struct known_host *h)
 {
@@ -208,7 +212,7 @@ compare_names(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Returns the values of an object in the order of their keys. Takes the object. */
+/* Returns the values of an object in the order of their keys. Frees the object. */
 static json_t *
 sorted_values(json_t *object)
 {
@@ -259,7 +263,7 @@ ticket_doc(const struct trust *trust, const struct record *r)
 	/* clang-format on */
 }
 
-/* An admitted host may have left, or never have come. */
+/* An admitted host may have left, or never have joined. */
 static void
 list_absent(struct listing *l, const struct record *r)
 {

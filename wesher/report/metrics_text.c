@@ -23,7 +23,7 @@ enum column {
  * members under each metric. */
 struct row {
 	const char *name, *path; /* path is NULL if there is no tunnel */
-	int64_t value[COLUMN_COUNT]; /* COL_RTT in us; below 0: not known */
+	int64_t value[COLUMN_COUNT]; /* COL_RTT is in us; negative: unknown */
 };
 
 static void
@@ -223,7 +223,7 @@ put_key_usage(const struct mesh *m, FILE *out)
 	uint64_t more = m->self.ops.sealed() - u->counted;
 
 	prom_family(out, name, "counter",
-	    "Messages sealed with the cluster key; for all members an "
+	    "Messages encrypted with the cluster key; for all members an "
 	    "estimate. The maximum is 2^32.");
 	prom_count(out, name, PROM_LABELS("by", "self"), u->own + more);
 	prom_count(out, name, PROM_LABELS("by", "all"), u->all);
@@ -331,7 +331,7 @@ put_columns(FILE *out, const struct row *rows, unsigned n)
 		const char *name, *type, *help;
 	} col[COLUMN_COUNT] = {
 	    [COL_TUNNEL] = {"wesher_peer_tunnel", "gauge",
-		"1 if the living member has a tunnel."},
+		"1 if the online member has a tunnel."},
 	    [COL_AGE] = {"wesher_peer_handshake_age_seconds", "gauge",
 		"Time since the last handshake of the tunnel."},
 	    [COL_RX] = {"wesher_peer_receive_bytes_total", "counter",

@@ -1,16 +1,16 @@
 /*
- * What an administrator's command needs to sign a record or to write an invitation. The
- * command checks every signature in it: cli/roster.h.
+ * What an administrator's command needs to sign a record or to write an
+ * invitation. The command checks every signature in it: see sign/.
  *
- *	mesh		the id, in base64
- *	has_id		a record has fixed the id
- *	uses_v1	signatures must have a twin
- *	informed	this host has met its mesh, so the above are right
- *	records		in base64; with a NAME only that name's
- *	hosts		{"claim", "alive"} of each known host; likewise
- *	name_taken	the NAME is new, and differs only in letter case from a taken one
- *	doors		ADDRESS:PORT of members that a new host can reach
- *	overlay_net, cluster_port, wireguard_port, allow_static
+ * 	mesh		the id, in base64
+ * 	has_id		a record has fixed the id
+ * 	uses_v1	version 1 signatures are needed too
+ * 	informed	this host has heard from its mesh, so the above are current
+ * 	records		in base64; with a NAME only that name's
+ * 	hosts		{"claim", "alive"} of each known host, or of NAME
+ * 	name_taken	the NAME is new, and differs only in letter case from a taken one
+ * 	doors		ADDRESS:PORT of members that a new host can reach
+ * 	overlay_net, cluster_port, wireguard_port, allow_static
  */
 #include <string.h>
 
@@ -18,17 +18,18 @@
 
 #include "wesher/report/report_int.h"
 
-#define DOORS_MAX 8
+#define ENROLMENT_ADDRS_MAX 8
 
-struct gathering {
-	const char *name; /* NULL: all */
+struct host_lists {
+	const char *name; /* list only this host; NULL: all */
 	json_t *hosts;
-	/* Hosts that came by a ticket may be gone before an invitation is used. */
-	json_t *doors, *ticket_doors;
+	/* Addresses for enrolment. Hosts that joined with a ticket are listed
+	 * last, because they may be gone before an invitation is used. */
+	json_t *addrs, *ticket_addrs;
 };
 
 static bool
-is_wanted(const struct gathering *g, const struct record *r)
+is_wanted(const struct host_lists *g, const struct record *r)
 {
 	return g->name == NULL || strcmp(r->name, g->name) == 0;
 }
@@ -42,21 +43,21 @@ record_json(const struct record *r)
 }
 
 static void
-add_enrolment_addr(json_t *doors, const struct ipport *at)
+add_enrolment_addr(json_t *addrs, const struct ipport *at)
 {
 	char text[IPPORT_STRLEN];
 
-	if (at->ip.len != 0 && json_array_size(doors) < DOORS_MAX)
-		json_array_append_new(doors, json_string(ipport_str(at, text)));
+	if (at->ip.len != 0 && json_array_size(addrs) < ENROLMENT_ADDRS_MAX)
+		json_array_append_new(addrs, json_string(ipport_str(at, text)));
 }
 
 static void
 gather_host(void *arg, const struct known_host *h)
 {
-	struct gathering *g = arg;
+	struct host_lists *g = arg;
 	const struct member *mb = h->member;
-	json_t *doors = h->claim.sig.kind == RECORD_BY_TICKET ? g->ticket_doors
-							      : g->doors;
+	json_t *addrs = h->claim.sig.kind == RECORD_BY_TICKET ? g->ticket_addrs
+							      : g->addrs;
 	struct ipport joined;
 
 	if (is_wanted(g, &h->claim) &&
@@ -69,14 +70,15 @@ gather_host(void *arg, const struct known_host *h)
 	    !(h->caps & META_ADMITS))
 		return;
 	joined = peers_joined_addr(mb);
-	add_enrolment_addr(doors, &joined);
+	add_enrolment_addr(addrs, &joined);
 	if (!(h->caps & META_SHIELDED))
-		add_enrolment_addr(doors, &mb->at);
+		add_enrolment_addr(addrs, &mb->at);
 }
 
-/* An invitation for its name would end it, as it would a living member. */
+/* An invitation for a device's name would revoke the device, so it counts as
+ * online. */
 static void
-gather_device(struct gathering *g, const struct record *r)
+gather_device(struct host_lists *g, const struct record *r)
 {
 	if (r != NULL && r->sig.kind == RECORD_ADMISSION)
 		json_array_append_new(
@@ -85,7 +87,7 @@ gather_device(struct gathering *g, const struct record *r)
 }
 
 static json_t *
-gather_records(const struct trust *trust, const struct gathering *g)
+gather_records(const struct trust *trust, const struct host_lists *g)
 {
 	const struct record_set *s = &trust->mesh->records;
 	const struct expelled_hosts *old = &trust->state->expelled;
@@ -110,7 +112,7 @@ char *
 report_records(struct mesh *m, const char *name)
 {
 	const struct trust *trust = &m->trust;
-	struct gathering g;
+	struct host_lists g;
 	char id[BASE64_SIZE(MESH_ID_LEN)], net[IPNET_STRLEN];
 	json_t *doc;
 
@@ -118,12 +120,12 @@ report_records(struct mesh *m, const char *name)
 		return strdup("{\"error\": \"this host has no --admin-key\"}");
 	if (m->self.swim == NULL)
 		return strdup(REPORT_STARTING);
-	g = (struct gathering){name, json_array(), json_array(), json_array()};
+	g = (struct host_lists){name, json_array(), json_array(), json_array()};
 	admission_each_host(trust, gather_host, &g);
 	if (name != NULL && devices_find(&m->routes, name) != NULL)
 		gather_device(&g, record_set_name(&trust->mesh->records, name));
-	json_array_extend(g.doors, g.ticket_doors);
-	json_decref(g.ticket_doors);
+	json_array_extend(g.addrs, g.ticket_addrs);
+	json_decref(g.ticket_addrs);
 	/* clang-format off */
 	doc = json_pack("{s:s, s:b, s:b, s:b, s:o, s:o, s:b, s:o, s:s, s:i, s:i, s:b}",
 	    "mesh", sodium_bin2base64(id, sizeof(id), trust->mesh->id, MESH_ID_LEN, BASE64),
@@ -133,7 +135,7 @@ report_records(struct mesh *m, const char *name)
 	    "records", gather_records(trust, &g),
 	    "hosts", g.hosts,
 	    "name_taken", name != NULL && names_taken_by(trust, name) != NULL,
-	    "doors", g.doors,
+	    "doors", g.addrs,
 	    "overlay_net", ipnet_str(&m->conf->overlay, net),
 	    "cluster_port", m->conf->cluster_port,
 	    "wireguard_port", m->conf->wireguard_port,

@@ -1,6 +1,6 @@
 /*
- * The routes and devices of the status and the metrics, in the gossip process. Each range
- * of the options gets a row, also if nobody offers it.
+ * The routes and devices of the status and the metrics, in the gossip process.
+ * Each accepted prefix gets a row, even if no subnet router offers it.
  */
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "wesher/report/report_int.h"
 
 #define WHY_SIZE 400
-/* Of the offers that this host does not accept. */
+/* At most this many offered prefixes that this host does not accept are listed. */
 #define UNACCEPTED_MAX 64
 
 static void
@@ -90,7 +90,7 @@ has_route(struct routes *routes, const struct range *g)
 }
 
 static const char *
-why_empty(const struct routes *routes, const struct range *g, char *why)
+why_unrouted(const struct routes *routes, const struct range *g, char *why)
 {
 	const struct member *mb = member_find(
 	    swim_members(routes->self->swim), g->from, strlen(g->from));
@@ -131,7 +131,7 @@ is_advertised(const struct ranges *r, const struct ipnet *net)
 }
 
 static void
-add_empty_ranges(struct routes *routes, route_row_fn *each, void *arg)
+add_unrouted(struct routes *routes, route_row_fn *each, void *arg)
 {
 	const struct ranges *r = &routes->conf->ranges;
 	const struct range *g, *earlier;
@@ -145,7 +145,7 @@ add_empty_ranges(struct routes *routes, route_row_fn *each, void *arg)
 			continue;
 		if (!is_local(routes, g)) {
 			row.state = "none";
-			row.why = why_empty(routes, g, why);
+			row.why = why_unrouted(routes, g, why);
 		}
 		/* A prefix that is accepted from two subnet routers is listed twice. */
 		for (earlier = r->v; earlier < g; earlier++)
@@ -161,7 +161,7 @@ add_unaccepted(const struct routes *routes, route_row_fn *each, void *arg)
 	const struct ranges *ranges = &routes->conf->ranges;
 	const struct ipnet *net;
 	const struct router *r;
-	struct ipnet taken[RANGES_MAX];
+	struct ipnet accepted[RANGES_MAX];
 	size_t i, n = 0;
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
@@ -170,7 +170,7 @@ add_unaccepted(const struct routes *routes, route_row_fn *each, void *arg)
 			if (!is_other_online_member(r->member) ||
 			    is_advertised(ranges, net) ||
 			    choice_accepts(
-				ranges, net, r->member->name, taken) > 0)
+				ranges, net, r->member->name, accepted) > 0)
 				continue;
 			each(arg, &(struct route_row){.net = net,
 				      .state = "offered",
@@ -194,7 +194,7 @@ report_each_route(struct mesh *m, route_row_fn *each, void *arg)
 		return;
 	for (rt = choice_first(&routes->choice); rt; rt = choice_next(rt))
 		add_route(routes, rt, each, arg);
-	add_empty_ranges(routes, each, arg);
+	add_unrouted(routes, each, arg);
 	add_advertised(routes, each, arg);
 	add_unaccepted(routes, each, arg);
 }

@@ -1,5 +1,5 @@
 /*
- * The document of `wesher status` (gossip/control.h), in the gossip process. A
+ * The document of `wesher status` (gossip/gossip.h), in the gossip process. A
  * member chooses its name: json_text() makes it valid JSON, and the client
  * escapes it for the terminal.
  */
@@ -51,7 +51,7 @@ conflict_or_null(const struct mesh *m, const struct member *mb)
 	    (json_int_t)((m->self.now - c->last_at) / US_PER_S));
 }
 
-/* Returns the remarks on a member's tunnel, hosts line and name, or NULL. */
+/* Returns the remarks on a member's tunnel, /etc/hosts entry and name, or NULL. */
 static const char *
 format_note(const struct mesh *m, const struct member *mb,
     const struct ipport *at, const struct peer_view *v, char buf[NOTE_SIZE])
@@ -276,7 +276,8 @@ reach_doc(const struct mesh *m)
 	};
 	const struct ipaddr *seen = &m->nat.mapping.mapped.at.ip;
 
-	/* Only its LAN may have tested a host with forwarded ports. */
+	/* A host with forwarded ports may have been tested only from its own
+	 * LAN. */
 	if (m->self.behind_nat || seen->len == 0)
 		seen = &m->addrs.underlay.observed;
 	return json_pack("{s:s, s:o, s:o}", "state",
@@ -284,7 +285,7 @@ reach_doc(const struct mesh *m)
 	    "wireguard", ipport_or_null(&m->nat.mapping.mapped.at));
 }
 
-/* When the cluster key was replaced, the number of old keys, and the living
+/* When the cluster key was replaced, the number of old keys, and the online
  * members that lack the key in use. */
 static json_t *
 key_doc(const struct mesh *m)
@@ -330,7 +331,7 @@ filter_state_name(const struct ruleset *rs)
 
 /* Returns why this host is default deny or has no tunnels; or NULL. */
 static const char *
-why_closed(const struct ruleset *rs, char buf[NOTE_SIZE])
+why_default_deny(const struct ruleset *rs, char buf[NOTE_SIZE])
 {
 	if (!(rs->filter & PRIV_FILTER_DENIES))
 		return NULL;
@@ -375,7 +376,7 @@ rules_doc(const struct mesh *m)
 	    "signer_retired", m->self.swim != NULL && ruleset_is_orphan(rs),
 	    "dropped", (json_int_t)rs->blocked,
 	    "filter", filter_state_name(rs),
-	    "reason", why_closed(rs, buf));
+	    "reason", why_default_deny(rs, buf));
 	/* clang-format on */
 }
 

@@ -164,7 +164,7 @@ static const struct control_ops ops = {.commands = commands,
     .now = on_now,
     .changed = on_changed,
     .refresh = on_refresh,
-    .followed = on_followed};
+    .monitors_changed = on_followed};
 
 /* The daemon's own table, with this test in the place of the mesh. */
 static void
@@ -594,8 +594,8 @@ test_monitor(void **state)
 	b = client("monitor\n");
 	look(b, buf, sizeof(buf));
 	assert_int_equal(w.follows, 1);
-	control_tell("{1}");
-	control_tell("{2}");
+	control_send_event("{1}");
+	control_send_event("{2}");
 	look(a, buf, sizeof(buf));
 	assert_string_equal(buf, "{1}\n{2}\n");
 	look(b, buf, sizeof(buf));
@@ -603,13 +603,13 @@ test_monitor(void **state)
 	close(a);
 	turn(5);
 	assert_int_equal(w.unfollows, 0);
-	control_tell("{3}");
+	control_send_event("{3}");
 	look(b, buf, sizeof(buf));
 	assert_string_equal(buf, "{3}\n");
 	close(b);
 	turn(5);
 	assert_int_equal(w.unfollows, 1);
-	control_tell("{4}");
+	control_send_event("{4}");
 }
 
 static void
@@ -655,7 +655,7 @@ test_slow_monitor(void **state)
 	memset(line, 'x', sizeof(line) - 1);
 	look(quick, buf, sizeof(buf));
 	for (i = 0; i < 3000; i++) {
-		control_tell(line);
+		control_send_event(line);
 		if (i % 50 == 49)
 			n += (unsigned)look(quick, buf, sizeof(buf));
 	}
@@ -668,7 +668,7 @@ test_slow_monitor(void **state)
 	for (i = 0, p = buf; (p = strstr(p, "xxx\n")) != NULL; p += 4)
 		i++;
 	assert_int_equal(i + missed, 3000);
-	control_tell("{after}");
+	control_send_event("{after}");
 	look(slow, buf, sizeof(buf));
 	assert_string_equal(buf, "{after}\n");
 	close(slow);
@@ -688,7 +688,7 @@ test_deaf_monitor(void **state)
 	line[sizeof(line) - 1] = '\0';
 	turn(5);
 	for (i = 0; i < 3000; i++)
-		control_tell(line);
+		control_send_event(line);
 	for (i = 0; i < 600 && w.unfollows == 0; i++)
 		turn(20);
 	assert_int_equal(w.unfollows, 1);
@@ -797,15 +797,15 @@ test_check(void **state)
 	turn(5);
 	assert_string_equal(w.operand, "host 1");
 	control_refreshed();
-	control_checked(3, "{}");
+	control_command_done(3, "{}");
 	turn(5);
 	assert_true(is_open(a) && is_open(b));
-	control_checked(2, "{\"b\": 1}");
+	control_command_done(2, "{\"b\": 1}");
 	turn(5);
 	assert_true(is_open(a));
 	take(b, buf, sizeof(buf));
 	assert_string_equal(buf, "{\"b\": 1}\n");
-	control_checked(1, NULL);
+	control_command_done(1, NULL);
 	take(a, buf, sizeof(buf));
 	assert_non_null(strstr(buf, "out of memory"));
 	w.refuses = true;
@@ -816,7 +816,7 @@ test_check(void **state)
 	turn(5);
 	close(a);
 	turn(5);
-	control_checked(w.checks, "{}"); /* nobody waits any more */
+	control_command_done(w.checks, "{}"); /* nobody waits any more */
 }
 
 /* The daemon ends while clients of every kind are connected. */
@@ -829,7 +829,7 @@ test_stop(void **state)
 	turn(5);
 	control_stop();
 	assert_int_equal(w.unfollows, 1);
-	control_tell("{}");
+	control_send_event("{}");
 	close(fds[0]);
 	close(fds[1]);
 	close(fds[2]);

@@ -400,7 +400,7 @@ hostile_17_many_clients(void **state)
 	for (i = 0; i < 40; i++)
 		fds[i] = client("");
 	turn(100);
-	assert_int_equal(served.accepts, METRICS_CLIENTS);
+	assert_int_equal(served.accepts, METRICS_CLIENTS_MAX);
 	assert_int_equal(any_closed(fds, 40), 0);
 	before = served.accepts;
 	for (i = 0; i < 4; i++)
@@ -417,7 +417,7 @@ hostile_17_many_clients(void **state)
 static void
 hostile_17_slow_clients(void **state)
 {
-	int fds[METRICS_CLIENTS + 1], i, k;
+	int fds[METRICS_CLIENTS_MAX + 1], i, k;
 	static const char text[] = GET;
 
 	(void)state;
@@ -426,16 +426,16 @@ hostile_17_slow_clients(void **state)
 	metrics_stop();
 	w.cfg.client_ms = 300;
 	assert_int_equal(metrics_start(&w.cfg), 0);
-	for (i = 0; i < METRICS_CLIENTS; i++)
+	for (i = 0; i < METRICS_CLIENTS_MAX; i++)
 		fds[i] = client("");
 	for (k = 0; k < 10; k++) {
-		for (i = 1; i < METRICS_CLIENTS; i++)
+		for (i = 1; i < METRICS_CLIENTS_MAX; i++)
 			(void)!write(fds[i], text + k, 1);
 		turn(20);
 	}
 	/* Other clients that come meanwhile are served in the end. */
 	is_served();
-	for (i = 0; i < METRICS_CLIENTS; i++)
+	for (i = 0; i < METRICS_CLIENTS_MAX; i++)
 		take(fds[i], answer, sizeof(answer));
 }
 
@@ -443,14 +443,14 @@ hostile_17_slow_clients(void **state)
 static void
 hostile_17_client_that_does_not_read(void **state)
 {
-	int fds[METRICS_CLIENTS], i;
+	int fds[METRICS_CLIENTS_MAX], i;
 
 	(void)state;
 	metrics_stop();
 	w.cfg.client_ms = 300;
 	w.big = 8 << 20;
 	assert_int_equal(metrics_start(&w.cfg), 0);
-	for (i = 0; i < METRICS_CLIENTS; i++)
+	for (i = 0; i < METRICS_CLIENTS_MAX; i++)
 		fds[i] = client(GET);
 	turn(50);
 	/* All clients share one text. */
@@ -459,7 +459,7 @@ hostile_17_client_that_does_not_read(void **state)
 	w.big = 0;
 	turn(600); /* the page is cached for a second */
 	is_served();
-	for (i = 0; i < METRICS_CLIENTS; i++)
+	for (i = 0; i < METRICS_CLIENTS_MAX; i++)
 		close(fds[i]);
 }
 

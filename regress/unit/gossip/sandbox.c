@@ -71,7 +71,7 @@ become(void)
 	if (chdir(top) == -1 || prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||
 	    runas_set_ids(&as) == -1 || caps_set(caps) == -1)
 		return -1;
-	gossip_sandbox_plan(&plan, &conf);
+	gossip_sandbox_configure(&plan, &conf);
 	return 0;
 }
 
@@ -1027,22 +1027,22 @@ test_plan(void **state)
 	strcpy(cf.join[2], "[2001:db8::1]:7950");
 	strcpy(cf.join[3], "2001:db8::1");
 	strcpy(cf.join[4], "host3:7951");
-	gossip_sandbox_plan(&c, &cf);
+	gossip_sandbox_configure(&c, &cf);
 	assert_int_equal(c.nports, 3);
 	assert_int_equal(c.ports[0], 7946);
 	assert_int_equal(c.ports[1], 7950);
 	assert_int_equal(c.ports[2], 7951);
 	assert_false(c.binds);
-	assert_false(c.to_device);
+	assert_false(c.binds_iface);
 	assert_int_equal(c.pid, getpid());
 	cf.bind_addr.len = 4; /* 0.0.0.0 */
-	gossip_sandbox_plan(&c, &cf);
+	gossip_sandbox_configure(&c, &cf);
 	assert_false(c.binds);
 	cf.bind_addr.b[3] = 1;
 	strcpy(cf.bind_iface, "eth0");
-	gossip_sandbox_plan(&c, &cf);
+	gossip_sandbox_configure(&c, &cf);
 	assert_true(c.binds);
-	assert_true(c.to_device);
+	assert_true(c.binds_iface);
 }
 
 /* ---- set-up */

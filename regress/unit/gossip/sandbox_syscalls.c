@@ -68,7 +68,7 @@ test_bound(void **state)
 	struct gossip_sandbox c = usual;
 
 	(void)state;
-	c.binds = c.to_device = true;
+	c.binds = c.binds_iface = true;
 	compare(SCMP_ARCH_X86_64, &c, "wesher.bound");
 }
 

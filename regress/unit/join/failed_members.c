@@ -584,14 +584,14 @@ test_a_call_does_not_wait_for_other_addresses(void **state)
 	half(1, 72 * HOUR);
 	f = w.node[0].r;
 	assert_true(failed_add(f, w.now, wall(), &e));
-	failed_call(f, w.now);
+	failed_retry_now(f, w.now);
 	assert_true(failed_tried(f, 2, false));
-	failed_call(f, w.now);
+	failed_retry_now(f, w.now);
 	assert_int_equal(w.by_target[1], 1);
 	assert_int_equal(w.by_target[2], 2);
 	/* This host has moved into the server's LAN. */
 	failed_abandon(f);
-	failed_call(f, w.now);
+	failed_retry_now(f, w.now);
 	assert_int_equal(w.by_target[1], 2);
 }
 
