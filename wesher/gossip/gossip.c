@@ -43,7 +43,7 @@ static struct {
 	struct gossip_sandbox sandbox;
 	struct event_base *base;
 	struct timer tick;
-	int64_t armed; /* the deadline that the timer is set to */
+	int64_t timer_deadline; /* the deadline that the timer is set to */
 	struct awake clock;
 	int64_t packet_at; /* arrival time of the current batch, or 0 */
 	struct mesh *mesh;
@@ -79,9 +79,9 @@ rearm(void)
 		return;
 	}
 	d = mesh_deadline(g.mesh);
-	if (d == g.armed)
+	if (d == g.timer_deadline)
 		return;
-	g.armed = d;
+	g.timer_deadline = d;
 	g.clock.due = 0;
 	if (d != NEVER) {
 		t = now();
@@ -94,7 +94,7 @@ rearm(void)
 static void
 on_tick(void)
 {
-	g.armed = TIMER_OFF;
+	g.timer_deadline = TIMER_OFF;
 	mesh_tick(g.mesh, now());
 	log_tick();
 	rearm();
@@ -155,7 +155,7 @@ on_resolved(
 }
 
 static int
-save(const struct state *s)
+save_state(const struct state *s)
 {
 	return state_save(g.sandbox.root, STATE_FILE, s);
 }
@@ -198,7 +198,7 @@ sealed(void)
 }
 
 static int
-carry(uint32_t conn, bool accepted)
+pass_to_fallback(uint32_t conn, bool accepted)
 {
 	return fallback_add(conn, accepted, net_share_stream());
 }
@@ -213,13 +213,13 @@ static const struct self_ops mesh_ops = {
     .dial_back = net_dial_back,
     .relay = relay_send_request,
     .fallback_port = fallback_port,
-    .carry = carry,
+    .carry = pass_to_fallback,
     .carry_end = fallback_remove,
     .carry_to = fallback_set_wireguard,
     .stream = net_stream,
     .resolve = resolver_ask,
     .trigger = net_trigger_handshake,
-    .save = save,
+    .save = save_state,
     .reaches = net_reaches,
     .accept = net_filter,
     .connects = connects,
@@ -407,7 +407,7 @@ start_before_sandbox(void)
 	if (!timer_same_timeval(g.base))
 		fatalx("libevent was built with another size of time_t: build "
 		       "both with the same _TIME_BITS");
-	g.armed = TIMER_OFF;
+	g.timer_deadline = TIMER_OFF;
 	if (timer_init(&g.tick, g.base, on_tick) == -1)
 		fatal("timerfd");
 	/* /dev/null replaces standard output once the key is printed. */
@@ -438,7 +438,7 @@ start_in_sandbox(void)
 		fatalx("cannot keep the cluster key in guarded memory");
 	/* `wesher key` and the next start read the cluster key from the state
 	 * file. */
-	if (save(st) == -1)
+	if (save_state(st) == -1)
 		log_warn("cannot save the state and the cluster key");
 	g.mesh = mesh_new(&g.conf, &mesh_ops, st);
 	sodium_free(st);

@@ -50,7 +50,7 @@ on_known(void *arg, const struct ipport *to)
 }
 
 static unsigned
-on_living(void *arg)
+on_online(void *arg)
 {
 	const struct join *join = arg;
 
@@ -61,7 +61,7 @@ static const struct seeds_ops seeds_ops = {
     .resolve = on_resolve,
     .attempt = on_attempt,
     .known = on_known,
-    .online = on_living,
+    .online = on_online,
     .random = self_random,
 };
 

@@ -119,7 +119,7 @@ log_change(const struct swim_event *ev)
 static void
 on_change(struct mesh *m, const struct swim_event *ev)
 {
-	bool back;
+	bool has_returned;
 
 	if (ev->m->is_self)
 		return;
@@ -130,8 +130,8 @@ on_change(struct mesh *m, const struct swim_event *ev)
 	m->go_peers_changed = m->go_peers_changed || !ev->m->tunnel_only;
 	if (ev->type == SWIM_EV_JOIN)
 		precaution_member_joined(&m->ruleset, ev->m);
-	back = join_member_event(&m->join, ev);
-	addrs_member_event(&m->addrs, ev, back);
+	has_returned = join_member_event(&m->join, ev);
+	addrs_member_event(&m->addrs, ev, has_returned);
 	saved_endpoints_make_way(&m->nat, ev->m);
 	peers_update(m->self.peers, m->self.now, ev->m, event_source(ev));
 	m->peer_missing |= ev->m->udata == NULL;

@@ -1,6 +1,12 @@
 #ifndef WESHER_MESH_MESH_H
 #define WESHER_MESH_MESH_H
 
+/*
+ * The mesh joins the subjects from self/ to routes/ into one state machine,
+ * which gossip/ or the simulator drives. The time is passed in, and output goes
+ * through struct self_ops. The mesh starts once wesher-priv has sent this
+ * host's key and overlay address, and the host has an address to announce.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,13 +19,6 @@ struct mesh;
 struct peers;
 struct relay_counters;
 struct swim;
-
-/*
- * The mesh joins the subjects from self/ to routes/ into one state machine,
- * which gossip/ and the simulator drive. The time is passed in, and output goes
- * through struct self_ops. The mesh starts once wesher-priv has sent this
- * host's key and overlay address, and the host has an address to announce.
- */
 
 /* mesh.c, start.c */
 

@@ -24,8 +24,9 @@
 #include "common/sys/sys.h"
 #include "wesher/net/net_int.h"
 
-/* The TCP part of udp.h, for udp.c only. */
-#define STREAM_TIMEOUT 30000 /* ms for each phase; half more for all */
+/* Each phase of a stream may take this long, and the whole stream half as long
+ * again. */
+#define PHASE_TIMEOUT_MS 30000
 
 struct conn {
 	struct limited_stream usage; /* must be first */
@@ -64,8 +65,9 @@ conn_free(struct conn *c)
 static void
 start_phase(struct conn *c)
 {
-	unsigned ms = streams.cfg.stream_ms != 0 ? streams.cfg.stream_ms
-						 : STREAM_TIMEOUT;
+	unsigned ms = streams.cfg.phase_timeout_ms != 0
+			  ? streams.cfg.phase_timeout_ms
+			  : PHASE_TIMEOUT_MS;
 	int64_t now = clock_now();
 	int64_t us = stream_deadline(c->started_at, ms * US_PER_MS, now) - now;
 	struct timeval tv = {0};

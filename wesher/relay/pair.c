@@ -280,7 +280,7 @@ move_sides(struct relay_pair *p, const struct ipaddr ip[2], int64_t now)
 
 /* A dual-stack host may use a different address family for each tunnel. */
 static int
-follow_family(struct relay_pair *p, const struct ipaddr *from,
+follow_family_change(struct relay_pair *p, const struct ipaddr *from,
     const uint8_t *msg, int64_t now)
 {
 	struct relay_side *s = p->side;
@@ -341,7 +341,7 @@ relay_sender(struct relay_pair *p, const struct ipport *from,
 	if (from->port == 0 || !relay_is_wireguard(msg, len))
 		return -1;
 	if ((i = find_sender(p, from, msg, now)) == -1 &&
-	    (i = follow_family(p, &from->ip, msg, now)) == -1)
+	    (i = follow_family_change(p, &from->ip, msg, now)) == -1)
 		return -1;
 	update_port(p, i, from->port, msg, now);
 	record_handshake(&p->side[i], &p->side[!i], msg, now);

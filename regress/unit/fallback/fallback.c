@@ -1,5 +1,5 @@
 /*
- * The carrier process with real sockets on loopback. The test plays WireGuard, the
+ * The fallback process with real sockets on loopback. The test plays WireGuard, the
  * relay, a local service and the other end of a connection.
  */
 #include <setjmp.h>
@@ -90,7 +90,7 @@ teardown(void **state)
 	return 0;
 }
 
-/* Give the carrier a connection, and return its other end. */
+/* Give the process a connection, and return its other end. */
 static int
 connect_as(uint32_t conn, bool accepted)
 {
@@ -262,7 +262,7 @@ test_a_stream_that_is_behind_drops(void **state)
 		send_datagram(&wireguard, fallback_client_addr(other), 2);
 		assert_int_equal(read_frame(fast, wireguard.port), 2);
 	}
-	/* More than the carrier's own buffer, so that it has room again. */
+	/* More than the process's own buffer, so that it has room again. */
 	for (n = 0; n < 45; n++)
 		assert_int_equal(read_frame(slow, wireguard.port), 1);
 	do
@@ -389,7 +389,7 @@ main(int argc, char **argv)
 
 	setproctitle_init(argc, argv, environ);
 	base = event_base_new();
-	failed = cmocka_run_group_tests_name("carrier", tests, NULL, NULL);
+	failed = cmocka_run_group_tests_name("fallback", tests, NULL, NULL);
 	event_base_free(base);
 	return failed;
 }

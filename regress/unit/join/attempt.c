@@ -93,7 +93,7 @@ test_an_open_host_returns_without_waiting(void **state)
 }
 
 static void
-test_an_inside_host_returns_without_waiting(void **state)
+test_a_host_behind_nat_returns_without_waiting(void **state)
 {
 	(void)state;
 	restart(SAVED_REACH_BEHIND_NAT, SEES);
@@ -110,7 +110,7 @@ test_a_host_without_a_saved_result_waits(void **state)
 
 /* The older member would call it dead. */
 static void
-test_an_inside_host_waits_if_it_knew_an_older_member(void **state)
+test_a_host_behind_nat_waits_if_it_knew_an_older_member(void **state)
 {
 	const struct sent *q;
 	unsigned i;
@@ -139,9 +139,9 @@ main(void)
 	    TEST(test_both_streams_fail),
 	    TEST(test_only_the_test_fails),
 	    TEST(test_an_open_host_returns_without_waiting),
-	    TEST(test_an_inside_host_returns_without_waiting),
+	    TEST(test_a_host_behind_nat_returns_without_waiting),
 	    TEST(test_a_host_without_a_saved_result_waits),
-	    TEST(test_an_inside_host_waits_if_it_knew_an_older_member),
+	    TEST(test_a_host_behind_nat_waits_if_it_knew_an_older_member),
 	};
 
 	return cmocka_run_group_tests_name("attempt", tests, NULL, NULL);

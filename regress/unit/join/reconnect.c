@@ -87,7 +87,7 @@ test_saved_failed_are_tried(void **state)
 	saved_failed(2, "node3", "192.0.2.3", 73 * 3600);
 	saved_failed(3, "node4", "2001:db8::4", 3600);
 	up(0);
-	/* They are not tried like living members. */
+	/* They are not tried like online members. */
 	assert_int_equal(w.resolves, 1);
 	run_minutes(10);
 	assert_true(w.to2 >= 10);

@@ -54,7 +54,7 @@ on_known(void *arg, const struct ipport *to)
 }
 
 static unsigned
-on_living(void *arg)
+on_online(void *arg)
 {
 	(void)arg;
 	return w.online;
@@ -68,7 +68,7 @@ on_random(void *arg)
 }
 
 static const struct seeds_ops ops = {
-    on_resolve, on_attempt, on_known, on_living, on_random};
+    on_resolve, on_attempt, on_known, on_online, on_random};
 
 static int
 setup(void **state)

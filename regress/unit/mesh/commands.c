@@ -108,7 +108,7 @@ test_not_now(void **state)
 }
 
 static void
-test_living_member_is_not_forgotten(void **state)
+test_online_member_is_not_forgotten(void **state)
 {
 	(void)state;
 	up_with(two, 2);
@@ -504,7 +504,7 @@ main(void)
 	cmocka_unit_test_setup_teardown(name, setup_steer, teardown_steer)
 	const struct CMUnitTest tests[] = {
 	    T(test_not_now),
-	    T(test_living_member_is_not_forgotten),
+	    T(test_online_member_is_not_forgotten),
 	    T(test_forget_a_member_that_left),
 	    T(test_forget_a_failed_member),
 	    T(test_forget_a_saved_member),

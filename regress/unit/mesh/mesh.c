@@ -151,10 +151,10 @@ test_original(void **state)
 	assert_int_equal(count(PRIV_REKEY), 0);
 }
 
-/* The count of sealed messages is saved from time to time and continues after a
+/* The count of encrypted messages is saved from time to time and continues after a
  * restart. */
 static void
-test_sealed_is_counted(void **state)
+test_encrypted_messages_are_counted(void **state)
 {
 	unsigned saves;
 
@@ -905,7 +905,7 @@ test_saved_holder(void **state)
 	assert_int_equal(why_of(a), PEER_OK);
 	teardown(state);
 	setup(state);
-	/* A living one is forgotten, too, if this host was off for long. */
+	/* An online member is forgotten, too, if this host was off for long. */
 	meet_saved(a, z, 0, time(NULL) - 100 * 3600);
 	assert_int_equal(why_of(z), PEER_ADDR_TAKEN);
 	teardown(state);
@@ -1423,7 +1423,7 @@ main(void)
 	    T(test_other_family),
 	    T(test_cloned),
 	    T(test_original),
-	    T(test_sealed_is_counted),
+	    T(test_encrypted_messages_are_counted),
 	    T(test_announced_inside_the_overlay),
 	    T(test_awake_again),
 	};

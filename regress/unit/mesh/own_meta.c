@@ -1,7 +1,7 @@
 /* The metadata of this host must fit, whatever it has to announce. */
 #include "regress/unit/rig/nat.h"
 
-/* No host has all items at once: an inside member omits type 5, others type 8. */
+/* No host has all items at once: a member behind NAT omits type 5, others type 8. */
 static void
 test_all_items_fit(void **state)
 {

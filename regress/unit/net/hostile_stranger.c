@@ -1,5 +1,5 @@
 /*
- * A stranger on the network, and malformed messages that a member can seal. The
+ * A stranger on the network, and malformed messages that a member can encrypt. The
  * real sockets on loopback have the production membership code behind them. A
  * stranger gets no byte back, malformed input has no effect, and memory use
  * does not grow. Tests with one number in their names are about one attack; see
@@ -284,7 +284,7 @@ hostile_01_reset_before_the_first_byte(void **state)
 
 /* An authentic packet without an effect. */
 static void
-sealed_and_refused(int fd, const void *plain, size_t len)
+expect_packet_refused(int fd, const void *plain, size_t len)
 {
 	uint8_t out[70000];
 	ssize_t n = cipher_encrypt(
@@ -297,7 +297,7 @@ sealed_and_refused(int fd, const void *plain, size_t len)
 
 /* The same on a stream, which is closed without an answer. */
 static void
-sealed_stream_and_refused(const void *plain, size_t len)
+expect_stream_refused(const void *plain, size_t len)
 {
 	uint8_t *out = malloc(len + CIPHER_OVERHEAD + FRAME_HEAD);
 
@@ -347,27 +347,28 @@ hostile_02_empty(void **state)
 	size_t i, n;
 
 	(void)state;
-	sealed_and_refused(fd, "", 0);
-	sealed_stream_and_refused("", 0);
+	expect_packet_refused(fd, "", 0);
+	expect_stream_refused("", 0);
 	n = compress_text(buf, sizeof(buf), "", 0);
-	sealed_and_refused(fd, buf, n);
-	sealed_stream_and_refused(buf, n);
+	expect_packet_refused(fd, buf, n);
+	expect_stream_refused(buf, n);
 	/* A text of no bytes, which has no end code either. */
 	n = compressed(buf, sizeof(buf), "", 0);
-	sealed_and_refused(fd, buf, n);
-	sealed_stream_and_refused(buf, n);
-	sealed_and_refused(fd, "\014\0\0\0\0", 5); /* the crc32 of no bytes */
+	expect_packet_refused(fd, buf, n);
+	expect_stream_refused(buf, n);
+	expect_packet_refused(
+	    fd, "\014\0\0\0\0", 5); /* the crc32 of no bytes */
 	for (i = 0; i < 2; i++) {
-		sealed_and_refused(fd, parts[i] + 1, parts[i][0] + 1);
+		expect_packet_refused(fd, parts[i] + 1, parts[i][0] + 1);
 		n = compress_text(
 		    buf, sizeof(buf), parts[i] + 1, parts[i][0] + 1);
-		sealed_and_refused(fd, buf, n);
-		sealed_stream_and_refused(buf, n);
+		expect_packet_refused(fd, buf, n);
+		expect_stream_refused(buf, n);
 	}
 	memcpy(text, "\007\002\000\000\000", 5);
 	n = ping(text + 6, sizeof(text) - 6, 1);
 	text[5] = (uint8_t)n;
-	sealed_and_refused(fd, text, 6 + n);
+	expect_packet_refused(fd, text, 6 + n);
 	assert_silence(fd);
 	close(fd);
 	assert_member_is_answered();
@@ -430,9 +431,9 @@ hostile_03_lzw_bomb(void **state)
 	n = bomb(lzw, 256 * MIB);
 	assert_true(n > 150000 && n < 220000);
 	n = compressed(out, sizeof(out), lzw, n);
-	sealed_stream_and_refused(out, n);
+	expect_stream_refused(out, n);
 	n = compressed(out, sizeof(out), lzw, bomb(lzw, 1));
-	sealed_and_refused(fd, out, n);
+	expect_packet_refused(fd, out, n);
 	assert_true(in_use() < before + MIB);
 	assert_silence(fd);
 	close(fd);
@@ -452,8 +453,8 @@ hostile_03_nested_layers(void **state)
 	(void)state;
 	n = compress_text(in, sizeof(in), p, len);
 	n = compress_text(out, sizeof(out), in, n);
-	sealed_and_refused(fd, out, n);
-	sealed_stream_and_refused(out, n);
+	expect_packet_refused(fd, out, n);
+	expect_stream_refused(out, n);
 	/* Compound messages in compound messages, of one and of 255 parts. */
 	memcpy(in, "\007\001\000", 3);
 	in[3] = (uint8_t)len;
@@ -461,17 +462,17 @@ hostile_03_nested_layers(void **state)
 	memcpy(out, "\007\001\000", 3);
 	out[3] = (uint8_t)(4 + len);
 	memcpy(out + 4, in, 4 + len);
-	sealed_and_refused(fd, out, 8 + len);
-	sealed_and_refused(fd, many, sizeof(many));
+	expect_packet_refused(fd, out, 8 + len);
+	expect_packet_refused(fd, many, sizeof(many));
 	memset(out, 0, sizeof(out));
 	memcpy(out, many, 2);
-	sealed_and_refused(fd, out, sizeof(out));
-	sealed_and_refused(fd, none, sizeof(none));
-	sealed_and_refused(fd, empty, sizeof(empty));
+	expect_packet_refused(fd, out, sizeof(out));
+	expect_packet_refused(fd, none, sizeof(none));
+	expect_packet_refused(fd, empty, sizeof(empty));
 	/* Cut short at every byte. */
 	for (i = 1; i < 4 + len; i++)
-		sealed_and_refused(fd, in, i);
-	sealed_stream_and_refused(in, 4 + len);
+		expect_packet_refused(fd, in, i);
+	expect_stream_refused(in, 4 + len);
 	assert_silence(fd);
 	close(fd);
 	assert_member_is_answered();
@@ -504,7 +505,7 @@ header(uint8_t *out, size_t cap, int64_t nodes, int64_t userlen)
 	return (size_t)(o.p - out);
 }
 
-/* A sealed stream gets an error at most, and changes nothing. */
+/* An encrypted stream gets an error at most, and changes nothing. */
 static void
 bad_state(const void *plain, size_t len)
 {
@@ -551,7 +552,7 @@ hostile_04_counts(void **state)
 static void
 hostile_04_user_message(void **state)
 {
-	uint8_t out[256] = {MSG_USER}, in[64], sealed[512];
+	uint8_t out[256] = {MSG_USER}, in[64], encrypted[512];
 	struct mp_out o;
 	size_t n, before = in_use();
 	int fd;
@@ -561,9 +562,9 @@ hostile_04_user_message(void **state)
 	mp_put_map(&o, 1);
 	mp_put_raw(&o, "UserMsgLen", 10);
 	mp_put_uint(&o, 512 * MIB);
-	n = block(w.cipher, out, (size_t)(o.p - out) + 100, sealed);
+	n = block(w.cipher, out, (size_t)(o.p - out) + 100, encrypted);
 	fd = tcp_to_us();
-	assert_int_equal(send(fd, sealed, n, 0), n);
+	assert_int_equal(send(fd, encrypted, n, 0), n);
 	assert_int_equal(read_all(fd, in, sizeof(in)), 0);
 	close(fd);
 	assert_untouched();

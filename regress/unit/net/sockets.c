@@ -129,8 +129,7 @@ test_few_lines_of_strangers(void **state)
 	log_limit();
 	for (i = 0; i < 200000; i++) {
 		memcpy(from.ip.b, &i, 3);
-		net_log_refusal(
-		    &from, "packet", "not sealed with a key of ours");
+		net_log_refusal(&from, "packet", "no cluster key decrypts it");
 	}
 	log_init(LOG_D_PLAIN, was, "test", -1);
 	log_sink(NULL);

@@ -117,7 +117,7 @@ static struct {
 	uint32_t keys[256]; /* their cluster keys, by name; 0: they tell none */
 	struct admission admissions[256];
 	uint8_t offers[256][OFFER_DIGEST_LEN];
-	struct outer outer[256]; /* of inside ones */
+	struct outer outer[256]; /* of members behind NAT */
 	struct ipaddr lan[256], other[256];
 	struct relay_request relayed; /* the last call of ops.relay */
 	unsigned nrelayed;
@@ -389,7 +389,7 @@ opened_by_unknown(void)
 	return 0;
 }
 
-/* A test of TCP paths has a carrier of its own. */
+/* A test of TCP paths has a TCP fallback of its own. */
 static inline uint16_t
 no_carrier(void)
 {

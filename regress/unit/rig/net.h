@@ -179,7 +179,7 @@ setup(void **state)
 	nc.udp = w.udp = bound(SOCK_DGRAM);
 	nc.tcp = w.tcp = bound(SOCK_STREAM);
 	listen(w.tcp, 16);
-	nc.stream_ms = *state != NULL ? *(unsigned *)*state : 0;
+	nc.phase_timeout_ms = *state != NULL ? *(unsigned *)*state : 0;
 	nc.base = w.base;
 	nc.cipher = w.cipher;
 	nc.known = is_known;
@@ -266,7 +266,7 @@ tcp_to_us(void)
 	return tcp_from(INADDR_LOOPBACK);
 }
 
-/* Write a framed block of plain, sealed with a key. Returns its length. */
+/* Write a framed block of plain, encrypted with a key. Returns its length. */
 static inline size_t
 block(struct cipher *s, const void *plain, size_t len, uint8_t *out)
 {
