@@ -241,7 +241,7 @@ host_accepts(
 {
 	const char *why;
 
-	return local_filter_ok(
+	return local_filter_accepts(
 	    &n->host->filter, at, tunnel ? SIM_IFINDEX : 1, stream, &why);
 }
 
@@ -566,7 +566,7 @@ host_take(struct node *n, struct parcel *p)
 		n->host->stream = NULL;
 		break;
 	case P_CARRY_ENDED:
-		mesh_carry_ended(m, now, p->id);
+		mesh_fallback_closed(m, now, p->id);
 		break;
 	case P_FAILED:
 		mesh_failed(m, now, p->id, "no answer");

@@ -77,7 +77,7 @@ static void
 monitors_changed(bool yes)
 {
 	event_follow(yes ? on_event : NULL, NULL);
-	mesh_watch(ops.mesh, ops.now(), yes);
+	mesh_set_monitored(ops.mesh, ops.now(), yes);
 	ops.changed();
 }
 

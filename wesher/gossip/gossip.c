@@ -143,7 +143,7 @@ on_failed(uint32_t id, const char *why)
 static bool
 is_member_addr(const struct ipaddr *ip)
 {
-	return mesh_knows(g.mesh, ip);
+	return mesh_has_member_at(g.mesh, ip);
 }
 
 static void
@@ -278,7 +278,7 @@ on_stat(const struct priv_stat *s)
 static void
 on_kept_route(const struct priv_route *r)
 {
-	mesh_kept(g.mesh, r);
+	mesh_adopt_route(g.mesh, r);
 }
 
 static void
@@ -357,14 +357,14 @@ start_subprocesses(void)
 static void
 on_fallback_closed(uint32_t conn)
 {
-	mesh_carry_ended(g.mesh, now(), conn);
+	mesh_fallback_closed(g.mesh, now(), conn);
 	rearm();
 }
 
 static void
 on_relay(const struct relay_counters *c)
 {
-	mesh_relayed(g.mesh, now(), c);
+	mesh_relay_report(g.mesh, now(), c);
 	rearm();
 }
 
@@ -445,7 +445,7 @@ start_in_sandbox(void)
 	if (g.mesh == NULL)
 		fatalx("out of memory");
 	if (g.rules != NULL)
-		mesh_rules(g.mesh, g.rules, g.conf.rules_len);
+		mesh_restore_rules(g.mesh, g.rules, g.conf.rules_len);
 	free(g.rules);
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||
 	    resolver_start(g.base, g.resolver, on_resolved) == -1 ||

@@ -215,13 +215,13 @@ mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s)
 }
 
 void
-mesh_kept(struct mesh *m, const struct priv_route *r)
+mesh_adopt_route(struct mesh *m, const struct priv_route *r)
 {
 	choice_adopt(&m->routes, r);
 }
 
 void
-mesh_rules(struct mesh *m, const uint8_t *b, size_t len)
+mesh_restore_rules(struct mesh *m, const uint8_t *b, size_t len)
 {
 	ruleset_restore(&m->ruleset, b, len);
 }
@@ -256,7 +256,7 @@ mesh_may_request_stats(const struct mesh *m)
 }
 
 void
-mesh_watch(struct mesh *m, int64_t now, bool on)
+mesh_set_monitored(struct mesh *m, int64_t now, bool on)
 {
 	m->self.now = now;
 	m->is_monitored = on;
@@ -271,7 +271,7 @@ mesh_finished(const struct mesh *m)
 }
 
 bool
-mesh_knows(const struct mesh *m, const struct ipaddr *ip)
+mesh_has_member_at(const struct mesh *m, const struct ipaddr *ip)
 {
 	const struct ipport at = {.ip = *ip, .port = m->conf->cluster_port};
 
@@ -286,14 +286,14 @@ mesh_key_for(const struct mesh *m, const struct ipport *to)
 }
 
 void
-mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c)
+mesh_relay_report(struct mesh *m, int64_t now, const struct relay_counters *c)
 {
 	m->self.now = now;
 	relay_server_report(&m->nat, c);
 }
 
 void
-mesh_carry_ended(struct mesh *m, int64_t now, uint32_t conn)
+mesh_fallback_closed(struct mesh *m, int64_t now, uint32_t conn)
 {
 	m->self.now = now;
 	tcp_path_ended(&m->nat, conn);

@@ -29,7 +29,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st);
 void mesh_free(struct mesh *m);
 
 /* Restore the signed access rules that wesher-priv has loaded. Call this first. */
-void mesh_rules(struct mesh *m, const uint8_t *b, size_t len);
+void mesh_restore_rules(struct mesh *m, const uint8_t *b, size_t len);
 /* Before READY: request the unreachable routes for the addresses of earlier runs. */
 void mesh_prepare(struct mesh *m);
 /* One handler for each record that wesher-priv sends. */
@@ -37,21 +37,22 @@ void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
 void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
 void mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s);
-void mesh_kept(struct mesh *m, const struct priv_route *r);
+void mesh_adopt_route(struct mesh *m, const struct priv_route *r);
 void mesh_leave(struct mesh *m, int64_t now);
 void mesh_stop(struct mesh *m, int64_t now);
 
 /* Is a member, in any state, at this address and the cluster port? */
-bool mesh_knows(const struct mesh *m, const struct ipaddr *ip);
+bool mesh_has_member_at(const struct mesh *m, const struct ipaddr *ip);
 
 /* Returns the cipher_key_id() of the cluster key for messages to this address, or
  * 0 for the key in use. */
 uint32_t mesh_key_for(const struct mesh *m, const struct ipport *to);
 
 /* The relay process has sent its counters. c is NULL if it has ended. */
-void mesh_relayed(struct mesh *m, int64_t now, const struct relay_counters *c);
+void
+mesh_relay_report(struct mesh *m, int64_t now, const struct relay_counters *c);
 /* A TCP fallback connection has closed. conn is 0 if that process has exited. */
-void mesh_carry_ended(struct mesh *m, int64_t now, uint32_t conn);
+void mesh_fallback_closed(struct mesh *m, int64_t now, uint32_t conn);
 
 void mesh_tick(struct mesh *m, int64_t now);
 /* The process was suspended for `slept` us, which `now` does not include. */
@@ -76,7 +77,7 @@ bool mesh_may_request_stats(const struct mesh *m);
 
 /* `wesher monitor` has started or ended. While it runs, the tunnels are polled
  * for its events. */
-void mesh_watch(struct mesh *m, int64_t now, bool on);
+void mesh_set_monitored(struct mesh *m, int64_t now, bool on);
 
 /* dispatch.c */
 

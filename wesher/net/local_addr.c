@@ -51,7 +51,7 @@ local_filter_fill(struct local_filter *a, const struct local_filter_from *f)
 }
 
 bool
-local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
+local_filter_accepts(const struct local_filter *a, const struct ipaddr *local,
     unsigned ifindex, bool stream, const char **why)
 {
 	size_t i;

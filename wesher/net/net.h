@@ -164,17 +164,17 @@ int priv_client_start(
 uint32_t priv_request(union priv_msg *m, enum priv_type type);
 
 static inline uint32_t
-priv_bare(enum priv_type type)
+priv_request_empty(enum priv_type type)
 {
 	union priv_msg m = {.h = {0}};
 
 	return priv_request(&m, type);
 }
 
-#define priv_ready() priv_bare(PRIV_READY)
-#define priv_sync()  priv_bare(PRIV_SYNC)
-#define priv_stats() priv_bare(PRIV_STATS)
-#define priv_rekey() priv_bare(PRIV_REKEY)
+#define priv_ready() priv_request_empty(PRIV_READY)
+#define priv_sync()  priv_request_empty(PRIV_SYNC)
+#define priv_stats() priv_request_empty(PRIV_STATS)
+#define priv_rekey() priv_request_empty(PRIV_REKEY)
 
 static inline uint32_t
 priv_self(uint8_t attempt, bool own_port)

@@ -15,7 +15,8 @@ bool hosts_has_overlay_addr(FILE *in, const struct ipaddr *addrs, size_t n);
 
 /* Is a packet or stream accepted that arrived at the address `local` on the
  * interface ifindex (0: unknown)? If not, *why is set to the reason. */
-bool local_filter_ok(const struct local_filter *a, const struct ipaddr *local,
+bool
+local_filter_accepts(const struct local_filter *a, const struct ipaddr *local,
     unsigned ifindex, bool stream, const char **why);
 
 /* pktinfo.c */

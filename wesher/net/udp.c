@@ -142,7 +142,7 @@ net_allows(const struct ipport *from, const struct arrival *at)
 {
 	const char *why;
 
-	if (local_filter_ok(
+	if (local_filter_accepts(
 		&net.filter, &at->ip, at->ifindex, at->stream, &why))
 		return true;
 	net.count.refused[NET_WRONG_ADDR]++;

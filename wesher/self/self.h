@@ -65,7 +65,7 @@ struct self_ops {
 	 * no carrier, and the next three are not called. */
 	uint16_t (*fallback_port)(void);
 	/* Within mesh_request() or mesh_reply(): keep that stream open, as this
-	 * connection of the carrier. mesh_carry_ended() gets its end. Returns 0,
+	 * connection of the carrier. mesh_fallback_closed() gets its end. Returns 0,
 	 * or -1. */
 	int (*carry)(uint32_t conn, bool accepted);
 	/* Close a connection of the carrier. */

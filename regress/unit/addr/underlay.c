@@ -153,7 +153,7 @@ accepts(const char *ip)
 	const struct ipport to = at(ip, 0);
 	const char *why;
 
-	return local_filter_ok(&w.accept, &to.ip, 0, true, &why);
+	return local_filter_accepts(&w.accept, &to.ip, 0, true, &why);
 }
 
 /* A deprecated address is missing in NET, but the kernel still has it. */

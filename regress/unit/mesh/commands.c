@@ -408,7 +408,7 @@ test_tunnels(void **state)
 
 	(void)state;
 	up_with(two, 1);
-	mesh_watch(w.mesh, w.now, true);
+	mesh_set_monitored(w.mesh, w.now, true);
 	look(-1, 0);
 	look(-1, 100);
 	assert_int_equal(ups(), 0);
@@ -435,7 +435,7 @@ test_tunnels(void **state)
 	look(1, 1200);
 	assert_int_equal(ups(), 2);
 	/* Without monitors the kernel is not asked. */
-	mesh_watch(w.mesh, w.now, false);
+	mesh_set_monitored(w.mesh, w.now, false);
 	asked = count(PRIV_STATS);
 	run_for(20 * US_PER_S, true);
 	assert_int_equal(count(PRIV_STATS), asked);
@@ -449,7 +449,7 @@ test_tunnels_before(void **state)
 {
 	(void)state;
 	up_with(two, 1);
-	mesh_watch(w.mesh, w.now, true);
+	mesh_set_monitored(w.mesh, w.now, true);
 	look(2, 100);
 	look(7, 200);
 	assert_int_equal(ups(), 0);

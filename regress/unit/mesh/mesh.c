@@ -533,7 +533,7 @@ takes(const char *addr)
 	const char *why;
 
 	ipaddr_parse(addr, &a);
-	return local_filter_ok(&w.accept, &a, 0, true, &why);
+	return local_filter_accepts(&w.accept, &a, 0, true, &why);
 }
 
 /* WireGuard uses the new address at once, gossip a little later. Packets to the

@@ -439,11 +439,11 @@ test_the_relay_process_ends(void **state)
 	const struct relay_counters c = {.bytes = 5, .refused = 2};
 
 	(void)state;
-	mesh_relayed(w.mesh, w.now, &c);
+	mesh_relay_report(w.mesh, w.now, &c);
 	assert_true(offers_to_relay());
 	assert_int_equal(w.mesh->nat.relaying.bytes, 5);
 	assert_int_equal(w.mesh->nat.relaying.refused, 2);
-	mesh_relayed(w.mesh, w.now, NULL);
+	mesh_relay_report(w.mesh, w.now, NULL);
 	assert_false(offers_to_relay());
 	assert_int_equal(asks(4, 5), NONE);
 }

@@ -174,7 +174,7 @@ static void
 fallback_reports(uint32_t conn)
 {
 	fallback.slot[FALLBACK_SLOT(conn)] = 0;
-	mesh_carry_ended(w.mesh, w.now, conn);
+	mesh_fallback_closed(w.mesh, w.now, conn);
 }
 
 static void
@@ -246,7 +246,7 @@ static void
 test_report_of_an_earlier_connection_is_ignored(void **state)
 {
 	(void)state;
-	mesh_carry_ended(w.mesh, w.now, connect_to_node2() + 1);
+	mesh_fallback_closed(w.mesh, w.now, connect_to_node2() + 1);
 	assert_string_not_equal(endpoint_at_node2(), "none");
 }
 
@@ -274,7 +274,7 @@ test_refusals(void **state)
 	assert_int_equal(request_as(2), TCP_FULL);
 	fallback.refuses = false;
 	assert_true(offers());
-	mesh_relayed(w.mesh, w.now, NULL);
+	mesh_relay_report(w.mesh, w.now, NULL);
 	assert_false(offers());
 	assert_int_equal(request_as(2), TCP_NOT_OFFERED);
 	assert_int_equal(fallback.last, 0);
@@ -352,7 +352,7 @@ test_fallback_ends(void **state)
 	(void)connect_to_node2();
 	(void)connect_as(3);
 	fallback.port = 0;
-	mesh_carry_ended(w.mesh, w.now, 0);
+	mesh_fallback_closed(w.mesh, w.now, 0);
 	assert_non_null(strstr(w.line, "the carrier process has ended"));
 	assert_false(offers());
 	assert_string_equal(endpoint_at_node2(), "none");

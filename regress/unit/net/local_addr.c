@@ -66,7 +66,7 @@ takes(const char *local, unsigned ifindex)
 
 	if (local[0] != '\0')
 		at = ip(local);
-	return local_filter_ok(&a, &at, ifindex, true, &why);
+	return local_filter_accepts(&a, &at, ifindex, true, &why);
 }
 
 static void

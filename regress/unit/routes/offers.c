@@ -190,7 +190,7 @@ test_kept_router(void **state)
 	up(1);
 	priv_ip_to(&kept.addr, &n.ip);
 	memset(kept.key, b.k, WG_KEY_LEN);
-	mesh_kept(w.mesh, &kept);
+	mesh_adopt_route(w.mesh, &kept);
 	offers_net(&a, "172.16.1.0/24");
 	assert_int_equal(count(PRIV_ROUTE), 0);
 	offers_net(&b, "172.16.1.0/24");
