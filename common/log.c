@@ -1,14 +1,13 @@
 /*
- * Logging of both programs. Lines may hold a peer's bytes; they are escaped
- * here and nowhere else. wesher-priv gets the gossip process's lines through
- * a pipe, one write(2) a line, and never trusts their form.
+ * Logging for all programs. A line may contain a peer's bytes, which are
+ * escaped here and nowhere else. wesher-priv receives the gossip process's
+ * lines through a pipe, one write(2) for each line, and never trusts their
+ * form.
  */
 #include <sys/stat.h>
 #include <sys/time.h>
 
 #include <errno.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,13 +23,16 @@ static const char *tag = "wesher";
 static int pipefd = -1;
 static void (*sink)(enum log_level, const char *, const char *);
 
-static const char *const names[] = {"error", "warn", "info", "debug"};
-static bool journal; /* has a clock of its own, and wants priorities */
-static const int severity[] = {3, 4, 6, 7}; /* syslog(3)'s */
-static bool limited;
+static const char *const level_names[] = {"error", "warn", "info", "debug"};
+/* Stderr is the journal, which adds timestamps and expects priorities. */
+static bool uses_journal;
+static const int syslog_priority[] = {
+    3, 4, 6, 7}; /* the priorities of syslog(3) */
+static bool is_rate_limited;
 static struct repeat repeat;
 
-/* systemd says which file the journal reads; it may have been redirected. */
+/* JOURNAL_STREAM identifies the journal's stream, but fd may have been
+ * redirected since. */
 static bool
 is_journal(int fd)
 {
@@ -53,7 +55,7 @@ log_init(enum log_dest d, enum log_level level, const char *t, int fd)
 	tag = t;
 	pipefd = fd;
 	if (d == LOG_D_STDERR || d == LOG_D_PLAIN)
-		journal = is_journal(STDERR_FILENO);
+		uses_journal = is_journal(STDERR_FILENO);
 }
 
 void
@@ -77,15 +79,16 @@ log_level_set(enum log_level level)
 const char *
 log_level_name(enum log_level level)
 {
-	return names[level];
+	return level_names[level];
 }
 
 /*
- * One line, one write(2): dprintf(3) would ask what it writes to, which a
- * sandbox forbids. A full pipe loses the line, never blocks the mesh.
+ * Write a line with one write(2). dprintf(3) would examine the descriptor,
+ * which the sandbox forbids. If the pipe is full, the line is lost instead of
+ * blocking the mesh.
  */
 static void __attribute__((format(printf, 2, 3)))
-to_fd(int fd, const char *fmt, ...)
+write_line(int fd, const char *fmt, ...)
 {
 	char buf[LOG_LINE_MAX + 128];
 	va_list ap;
@@ -101,25 +104,26 @@ to_fd(int fd, const char *fmt, ...)
 }
 
 static void
-to_stderr(enum log_level level, const char *as, const char *line)
+write_stderr(enum log_level level, const char *as, const char *line)
 {
 	struct timeval tv;
 	struct tm tm;
 	char when[32] = "";
 
-	if (journal) {
-		to_fd(STDERR_FILENO, "<%d>%s: %s\n", severity[level], as, line);
+	if (uses_journal) {
+		write_line(STDERR_FILENO, "<%d>%s: %s\n",
+		    syslog_priority[level], as, line);
 		return;
 	}
 	if (dest == LOG_D_PLAIN) {
-		to_fd(STDERR_FILENO, "%s: %s\n", as, line);
+		write_line(STDERR_FILENO, "%s: %s\n", as, line);
 		return;
 	}
 	gettimeofday(&tv, NULL);
 	if (localtime_r(&tv.tv_sec, &tm) != NULL)
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S", &tm);
-	to_fd(STDERR_FILENO, "%s.%03ld %s %s: %s\n", when,
-	    (long)tv.tv_usec / 1000, as, names[level], line);
+	write_line(STDERR_FILENO, "%s.%03ld %s %s: %s\n", when,
+	    (long)tv.tv_usec / 1000, as, level_names[level], line);
 }
 
 void
@@ -128,10 +132,10 @@ log_line(enum log_level level, const char *as, const char *line)
 	switch (dest) {
 	case LOG_D_STDERR:
 	case LOG_D_PLAIN:
-		to_stderr(level, as, line);
+		write_stderr(level, as, line);
 		break;
 	case LOG_D_PIPE:
-		to_fd(pipefd, "<%d>%s\n", severity[level], line);
+		write_line(pipefd, "<%d>%s\n", syslog_priority[level], line);
 		break;
 	case LOG_D_SINK:
 		if (sink != NULL)
@@ -141,7 +145,7 @@ log_line(enum log_level level, const char *as, const char *line)
 }
 
 static void
-say_again(
+report_repeats(
     int level, const char *text, unsigned held, int64_t seconds, int64_t ago)
 {
 	char line[LOG_LINE_MAX];
@@ -156,7 +160,7 @@ void
 log_limit(void)
 {
 	repeat_init(&repeat);
-	limited = true;
+	is_rate_limited = true;
 }
 
 void
@@ -165,7 +169,7 @@ log_tick(void)
 	int64_t now = clock_now() / US_PER_MS;
 	unsigned lines;
 
-	repeat_tick(&repeat, now, say_again);
+	repeat_tick(&repeat, now, report_repeats);
 	if ((lines = repeat_flood(&repeat, now)) > 0)
 		log_from(NULL, (enum log_level)repeat.flood_level,
 		    "%u more lines were held back\tevent=held lines=%u", lines,
@@ -179,7 +183,7 @@ log_held(void)
 }
 
 static bool
-passes(const void *site, enum log_level level, const struct logline *l)
+is_within_limit(const void *site, enum log_level level, const struct logline *l)
 {
 	struct repeat_candidate candidate = {.site = site,
 	    .subject = l->subject,
@@ -188,13 +192,14 @@ passes(const void *site, enum log_level level, const struct logline *l)
 	    .text = l->text,
 	    .sentence = l->sentence};
 
-	if (!limited || maxlevel == LOG_L_DEBUG)
+	if (!is_rate_limited || maxlevel == LOG_L_DEBUG)
 		return true;
 	candidate.now = clock_now() / US_PER_MS;
-	return repeat_allows(&repeat, &candidate, say_again);
+	return repeat_allows(&repeat, &candidate, report_repeats);
 }
 
-/* site: the place in the source, NULL: it is not limited. */
+/* site is the call site for rate limiting; with NULL the line is always
+ * logged. */
 static void __attribute__((format(printf, 4, 0))) vlog(enum log_level level,
     int err, const void *site, const char *fmt, va_list ap)
 {
@@ -204,7 +209,7 @@ static void __attribute__((format(printf, 4, 0))) vlog(enum log_level level,
 	if (level > maxlevel)
 		return;
 	logline_make(&l, err, dest == LOG_D_PLAIN, fmt, ap);
-	if (site == NULL || passes(site, level, &l))
+	if (site == NULL || is_within_limit(site, level, &l))
 		log_line(level, tag, l.text);
 	errno = saved;
 }

@@ -1,10 +1,8 @@
 /*
- * Composes a line of the log, see logline.h. printf(3) makes the sentence. A
- * second pass over the arguments finds the subject and quotes the values of the
- * pairs.
+ * Formats a line of the log, as log_int.h describes it, and escapes hostile
+ * text in the manner of vis(3). printf(3) makes the sentence. A second pass
+ * over the arguments finds the subject and quotes the values of the pairs.
  */
-#include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #define LIBBSD_NETBSD_VIS /* silences a warning about strnvis(3), unused */
@@ -12,8 +10,7 @@
 
 #include "common/log_int.h"
 
-/* Escapes hostile text for the log, in the manner of vis(3). Printable ASCII
- * and harmless UTF-8 stay. */
+#define FORMAT_MAX 512 /* bytes of the format of a sentence */
 
 /* Length of a valid UTF-8 sequence beyond ASCII at p, or 0. RFC 3629. */
 static size_t
@@ -52,20 +49,19 @@ size_t
 log_vis_char(
     char out[LOG_VIS_CHAR_MAX], const void *src, size_t n, size_t *consumed)
 {
+	const int style = VIS_CSTYLE | VIS_OCTAL | VIS_NL | VIS_TAB |
+			  VIS_NOSLASH;
 	const unsigned char *p = src;
 
-	/* vis(3) allocates for each byte. */
+	/* Avoid vis(3) for printable text, because it allocates memory for each
+	 * byte. */
 	*consumed = p[0] >= ' ' && p[0] <= '~' ? 1 : utf8_len(p, n);
 	if (*consumed != 0) {
 		memcpy(out, p, *consumed);
 		return *consumed;
 	}
 	*consumed = 1;
-	return (
-	    size_t)(vis(out, p[0],
-			VIS_CSTYLE | VIS_OCTAL | VIS_NL | VIS_TAB | VIS_NOSLASH,
-			0) -
-		    out);
+	return (size_t)(vis(out, p[0], style, 0) - out);
 }
 
 const char *
@@ -90,21 +86,19 @@ log_vis(char *dst, size_t dstlen, const void *src, size_t n)
 	return dst;
 }
 
-#define FORMAT_MAX 512 /* of a sentence */
-
 struct conversion {
 	char kind; /* 's', 'd', 'u', 'x', ...; 0: the format ends */
 	int longs; /* 1: long; 2: long long */
-	bool stars; /* its precision is an argument */
+	bool has_star; /* the precision is an argument */
 };
 
-/* Parse a conversion behind its '%' and return its end. */
+/* Parse the conversion that follows a '%', and return its end. */
 static const char *
-parse(const char *p, struct conversion *c)
+parse_conversion(const char *p, struct conversion *c)
 {
 	memset(c, 0, sizeof(*c));
 	for (; *p != '\0' && strchr("-+ #0123456789.*", *p) != NULL; p++)
-		c->stars |= *p == '*';
+		c->has_star |= *p == '*';
 	for (; *p != '\0' && strchr("hlzjt", *p) != NULL; p++)
 		if (*p != 'h')
 			c->longs += *p == 'j' && sizeof(intmax_t) > sizeof(long)
@@ -115,17 +109,19 @@ parse(const char *p, struct conversion *c)
 	return p;
 }
 
-/* A va_list that can be passed on. */
+/* A va_list in a struct, so that it can be passed by pointer. */
 struct args {
 	va_list ap;
 };
 
-/* The next argument as text, or NULL if it is of another type. */
+/* Consume the next argument and return it as text; NULL for an unsupported
+ * conversion. */
 static const char *
-next(struct args *a, const struct conversion *c, char buf[32], int *len)
+next_argument(
+    struct args *a, const struct conversion *c, char buf[32], int *len)
 {
 	*len = -1;
-	if (c->stars)
+	if (c->has_star)
 		*len = va_arg(a->ap, int);
 	switch (c->kind) {
 	case 's':
@@ -156,7 +152,7 @@ next(struct args *a, const struct conversion *c, char buf[32], int *len)
 }
 
 static void
-about(struct logline *l, const char *s, int max)
+add_to_subject(struct logline *l, const char *s, int max)
 {
 	size_t room = sizeof(l->subject) - l->nsubject;
 	size_t n = strnlen(s, max < 0 ? room : (size_t)max);
@@ -169,9 +165,10 @@ about(struct logline *l, const char *s, int max)
 		l->subject[l->nsubject++] = '\0';
 }
 
-/* Skip the arguments of the sentence, and note its strings as the subject. */
+/* Consume the arguments of the sentence, and collect its strings as the
+ * subject. */
 static void
-pass(struct logline *l, const char *fmt, struct args *a)
+collect_subject(struct logline *l, const char *fmt, struct args *a)
 {
 	struct conversion c;
 	char number[32];
@@ -183,16 +180,16 @@ pass(struct logline *l, const char *fmt, struct args *a)
 			fmt += 2;
 			continue;
 		}
-		fmt = parse(fmt + 1, &c);
-		s = next(a, &c, number, &len);
+		fmt = parse_conversion(fmt + 1, &c);
+		s = next_argument(a, &c, number, &len);
 		if (s != NULL && c.kind == 's')
-			about(l, s, len);
+			add_to_subject(l, s, len);
 	}
 }
 
 /* Escape "=", which would look like a pair. */
 static void
-no_pairs(char *text, size_t size)
+escape_equals(char *text, size_t size)
 {
 	char *p = text;
 
@@ -213,7 +210,7 @@ no_pairs(char *text, size_t size)
 }
 
 static bool
-is_bare(const char *s)
+needs_no_quotes(const char *s)
 {
 	for (; *s != '\0'; s++)
 		if (*s <= ' ' || *s > '~' || strchr("\"=\\;", *s) != NULL)
@@ -223,7 +220,7 @@ is_bare(const char *s)
 
 /* Quote a value. Returns its length, or 0 if it does not fit. */
 static size_t
-quoted(char *to, size_t size, const char *s)
+quote_value(char *to, size_t size, const char *s)
 {
 	size_t n = strlen(s), i, consumed, put, out = 0;
 	char one[LOG_VIS_CHAR_MAX];
@@ -247,7 +244,7 @@ quoted(char *to, size_t size, const char *s)
 	return out;
 }
 
-/* 0, or -1 if it does not fit. */
+/* Append a pair. Returns 0, or -1 if it does not fit. */
 static int
 put_pair(struct logline *l, const char *key, size_t keylen, const char *value)
 {
@@ -256,19 +253,19 @@ put_pair(struct logline *l, const char *key, size_t keylen, const char *value)
 
 	n = (size_t)snprintf(to, room,
 	    "%s%.*s=", at == l->sentence ? "; " : " ", (int)keylen, key);
-	if (n < room && is_bare(value)) {
+	if (n < room && needs_no_quotes(value)) {
 		if (strlcpy(to + n, value, room - n) < room - n)
 			return 0;
-	} else if (n < room && quoted(to + n, room - n, value) != 0) {
+	} else if (n < room && quote_value(to + n, room - n, value) != 0) {
 		return 0;
 	}
 	*to = '\0';
 	return -1;
 }
 
-/* "key=%s key=%u key=word" */
+/* Append the pairs of a format such as "key=%s key=%u key=word". */
 static void
-pairs(struct logline *l, const char *fmt, struct args *a)
+put_pairs(struct logline *l, const char *fmt, struct args *a)
 {
 	while (*fmt != '\0') {
 		size_t keylen = strcspn(fmt, "=");
@@ -281,8 +278,8 @@ pairs(struct logline *l, const char *fmt, struct args *a)
 		if (*fmt == '=')
 			fmt++;
 		if (*fmt == '%') {
-			end = parse(fmt + 1, &c);
-			value = next(a, &c, word, &len);
+			end = parse_conversion(fmt + 1, &c);
+			value = next_argument(a, &c, word, &len);
 		} else {
 			end = fmt + strcspn(fmt, " ");
 			snprintf(
@@ -320,13 +317,13 @@ logline_make(
 		snprintf(raw + n, sizeof(raw) - n, ": %s", strerror(err));
 	log_vis(l->text, size, raw, strlen(raw));
 	l->nsubject = 0;
-	pass(l, tab == NULL ? fmt : sentence, &a);
+	collect_subject(l, tab == NULL ? fmt : sentence, &a);
 	if (err != LOGLINE_NO_ERRNO)
-		about(l, strerror(err), -1);
+		add_to_subject(l, strerror(err), -1);
 	if (tab != NULL || !keep_equals)
-		no_pairs(l->text, size);
+		escape_equals(l->text, size);
 	l->sentence = strlen(l->text);
 	if (tab != NULL)
-		pairs(l, tab + 1, &a);
+		put_pairs(l, tab + 1, &a);
 	va_end(a.ap);
 }

@@ -1,4 +1,4 @@
-/* Limits lines of the log in both programs: see repeat.h. */
+/* Rate limiting of repeated log lines: see log_int.h. */
 #include <string.h>
 
 #include <sodium.h>
@@ -16,7 +16,7 @@ repeat_init(struct repeat *r)
 }
 
 static void
-keep(char text[REPEAT_TEXT_SIZE], const struct repeat_candidate *n)
+save_text(char text[REPEAT_TEXT_SIZE], const struct repeat_candidate *n)
 {
 	/* Leave out pairs that do not fit whole. */
 	if (strlcpy(text, n->text, REPEAT_TEXT_SIZE) >= REPEAT_TEXT_SIZE &&
@@ -26,7 +26,7 @@ keep(char text[REPEAT_TEXT_SIZE], const struct repeat_candidate *n)
 
 /* Log the count, if any, and start the next minute. */
 static void
-tell(struct repeat *r, struct repeat_line *l, int64_t now,
+report_count(struct repeat *r, struct repeat_line *l, int64_t now,
     repeat_report_fn *report)
 {
 	unsigned held = l->held;
@@ -48,7 +48,7 @@ repeat_tick(struct repeat *r, int64_t now, repeat_report_fn *report)
 		if (l->site == NULL || now - l->at < REPEAT_INTERVAL)
 			continue;
 		if (l->held > 0)
-			tell(r, l, now, report);
+			report_count(r, l, now, report);
 		else
 			l->site = NULL;
 	}
@@ -67,11 +67,12 @@ repeat_flood(struct repeat *r, int64_t now)
 }
 
 /*
- * A record for a new line: a free one, or the oldest of all. A place that has
- * its share of a full table gets its own oldest, and *full.
+ * Choose the entry for a new line: a free one, or else the oldest. If the table
+ * is full and the call site already has its share, return that site's oldest
+ * entry and set *full.
  */
 static struct repeat_line *
-victim(struct repeat *r, const void *site, bool *full)
+choose_entry(struct repeat *r, const void *site, bool *full)
 {
 	struct repeat_line *l, *own = NULL, *oldest = NULL;
 	unsigned n = 0;
@@ -97,12 +98,12 @@ victim(struct repeat *r, const void *site, bool *full)
 }
 
 static bool
-hold(struct repeat *r, struct repeat_line *l, const struct repeat_candidate *n,
-    bool flood)
+suppress(struct repeat *r, struct repeat_line *l,
+    const struct repeat_candidate *n, bool flood)
 {
 	if (flood && (r->flood++ == 0 || n->level < r->flood_level))
 		r->flood_level = n->level;
-	keep(r->text[l - r->line], n);
+	save_text(r->text[l - r->line], n);
 	l->last = n->now;
 	l->held++;
 	r->held++;
@@ -123,12 +124,12 @@ repeat_allows(struct repeat *r, const struct repeat_candidate *n,
 	for (l = r->line; l < r->line + r->n; l++)
 		if (l->site == n->site && l->level == n->level &&
 		    memcmp(l->key, key, sizeof(key)) == 0)
-			return hold(r, l, n, l->held >= REPEAT_LINES_MAX);
-	l = victim(r, n->site, &full);
+			return suppress(r, l, n, l->held >= REPEAT_LINES_MAX);
+	l = choose_entry(r, n->site, &full);
 	if (full)
-		return hold(r, l, n, true);
+		return suppress(r, l, n, true);
 	if (l->site != NULL)
-		tell(r, l, n->now, report);
+		report_count(r, l, n->now, report);
 	memcpy(l->key, key, sizeof(key));
 	l->site = n->site;
 	l->at = l->last = n->now;

@@ -1,4 +1,5 @@
-/* Names, sizes and conversions of the records in privmsg.h. */
+/* Names, sizes and conversions of the records between wesher-priv and the
+ * gossip process. */
 #include <errno.h>
 #include <string.h>
 
@@ -21,9 +22,10 @@ PRIV_RECORDS(SIZE)
 _Static_assert(sizeof(struct priv_ip) == 20, "priv_ip");
 _Static_assert(sizeof(struct priv_ep) == 24, "priv_ep");
 
-/* The index of a type; that of the last entry if it is unknown. */
+/* The index of a type in types[]; that of the last entry for an unknown
+ * type. */
 static size_t
-find(unsigned type)
+type_index(unsigned type)
 {
 	size_t i;
 
@@ -35,13 +37,13 @@ find(unsigned type)
 const char *
 priv_type_name(unsigned type)
 {
-	return types[find(type)].name;
+	return types[type_index(type)].name;
 }
 
 size_t
 priv_type_size(unsigned type)
 {
-	return types[find(type)].size;
+	return types[type_index(type)].size;
 }
 
 const char *
@@ -96,7 +98,7 @@ priv_ip_from(struct ipaddr *out, const struct priv_ip *in)
 	    !check_is_zero(in->pad, sizeof(in->pad)) ||
 	    !check_is_zero(in->b + in->len, sizeof(in->b) - in->len))
 		return false;
-	/* IPv4 in the form of IPv6 would evade the checks. */
+	/* An IPv4-mapped IPv6 address would evade the checks. */
 	return in->len == 0 || (ipaddr_from_bytes(in->b, in->len, out) == 0 &&
 				   out->len == in->len);
 }

@@ -10,13 +10,14 @@
 
 #include <linux/netfilter/nfnetlink.h>
 
-#define SET_NAME "__set%d" /* the kernel numbers it */
+#define SET_NAME "__set%d" /* the kernel fills in the number */
 /* nft(8) prints the elements of a set by these types. */
 #define TYPE_IPV4 7
 #define TYPE_IPV6 8
 /* The length of an attribute has 16 bits. */
 #define ELEMENTS_BYTES_MAX 60000
-#define DEPTH_OF_LIST	   2 /* a message, and its expressions or elements */
+/* Nesting depth of a list of expressions or elements. */
+#define DEPTH_OF_LIST 2
 
 void
 nft_init(struct nft *n, const char *interface)
@@ -25,9 +26,9 @@ nft_init(struct nft *n, const char *interface)
 	snprintf(n->table, sizeof(n->table), NFT_TABLE_PREFIX "%s", interface);
 }
 
-/* Append bytes, and extend all that is open over them. */
+/* Append bytes, and update the lengths of the message and of its open nests. */
 static void
-put(struct nft *n, const void *p, size_t len)
+append_bytes(struct nft *n, const void *p, size_t len)
 {
 	const size_t end = n->len + NLMSG_ALIGN(len);
 	uint8_t *b = n->b;
@@ -51,25 +52,25 @@ put(struct nft *n, const void *p, size_t len)
 }
 
 static void
-nest(struct nft *n, uint16_t type)
+begin_nest(struct nft *n, uint16_t type)
 {
 	n->open[n->depth++] = n->len;
-	put(n, &(struct nlattr){0, type | NLA_F_NESTED}, NLA_HDRLEN);
+	append_bytes(n, &(struct nlattr){0, type | NLA_F_NESTED}, NLA_HDRLEN);
 }
 
 void
 nft_append(struct nft *n, const void *messages, size_t len)
 {
 	n->depth = 0;
-	put(n, messages, len);
+	append_bytes(n, messages, len);
 }
 
 void
 nft_attr(struct nft *n, uint16_t type, const void *p, size_t len)
 {
-	put(n, &(struct nlattr){(uint16_t)(NLA_HDRLEN + len), type},
+	append_bytes(n, &(struct nlattr){(uint16_t)(NLA_HDRLEN + len), type},
 	    NLA_HDRLEN);
-	put(n, p, len);
+	append_bytes(n, p, len);
 }
 
 void
@@ -87,7 +88,7 @@ nft_str(struct nft *n, uint16_t type, const char *s)
 void
 nft_data(struct nft *n, uint16_t type, const void *p, size_t len)
 {
-	nest(n, type);
+	begin_nest(n, type);
 	nft_attr(n, NFTA_DATA_VALUE, p, len);
 	n->depth--;
 }
@@ -95,7 +96,8 @@ nft_data(struct nft *n, uint16_t type, const void *p, size_t len)
 void
 nft_message(struct nft *n, uint16_t type, uint16_t flags)
 {
-	/* No NFT_MSG_* that is used here has these numbers. */
+	/* None of the NFT_MSG_* types in use has the same number as these
+	 * two. */
 	const bool batch = type == NFNL_MSG_BATCH_BEGIN ||
 			   type == NFNL_MSG_BATCH_END;
 	const struct nlmsghdr h = {
@@ -106,9 +108,10 @@ nft_message(struct nft *n, uint16_t type, uint16_t flags)
 
 	n->open[0] = n->len;
 	n->depth = 1;
-	put(n, &h, sizeof(h));
-	put(n, &g, sizeof(g));
-	if (!batch) /* each kind of message has the table under this number */
+	append_bytes(n, &h, sizeof(h));
+	append_bytes(n, &g, sizeof(g));
+	/* The table's attribute has this number in every type of message. */
+	if (!batch)
 		nft_str(n, NFTA_TABLE_NAME, n->table);
 }
 
@@ -122,7 +125,7 @@ nft_chain(struct nft *n, const char *name, const char *type, uint32_t hook,
 		return;
 	nft_str(n, NFTA_CHAIN_TYPE, type);
 	nft_u32(n, NFTA_CHAIN_POLICY, NF_ACCEPT);
-	nest(n, NFTA_CHAIN_HOOK);
+	begin_nest(n, NFTA_CHAIN_HOOK);
 	nft_u32(n, NFTA_HOOK_HOOKNUM, hook);
 	nft_u32(n, NFTA_HOOK_PRIORITY, (uint32_t)priority);
 }
@@ -147,10 +150,10 @@ nft_element(struct nft *n, const struct ipaddr *a, uint32_t flags)
 		nft_message(n, NFT_MSG_NEWSETELEM, NLM_F_CREATE);
 		nft_str(n, NFTA_SET_ELEM_LIST_SET, SET_NAME);
 		nft_u32(n, NFTA_SET_ELEM_LIST_SET_ID, n->set);
-		nest(n, NFTA_SET_ELEM_LIST_ELEMENTS);
+		begin_nest(n, NFTA_SET_ELEM_LIST_ELEMENTS);
 	}
 	n->depth = DEPTH_OF_LIST;
-	nest(n, NFTA_LIST_ELEM);
+	begin_nest(n, NFTA_LIST_ELEM);
 	nft_data(n, NFTA_SET_ELEM_KEY, a->b, a->len);
 	if (flags != 0)
 		nft_u32(n, NFTA_SET_ELEM_FLAGS, flags);
@@ -161,19 +164,19 @@ nft_rule(struct nft *n, const char *chain)
 {
 	nft_message(n, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND);
 	nft_str(n, NFTA_RULE_CHAIN, chain);
-	nest(n, NFTA_RULE_EXPRESSIONS);
+	begin_nest(n, NFTA_RULE_EXPRESSIONS);
 }
 
 void
 nft_expr(struct nft *n, const char *name)
 {
 	n->depth = DEPTH_OF_LIST;
-	nest(n, NFTA_LIST_ELEM);
+	begin_nest(n, NFTA_LIST_ELEM);
 	nft_str(n, NFTA_EXPR_NAME, name);
-	nest(n, NFTA_EXPR_DATA);
+	begin_nest(n, NFTA_EXPR_DATA);
 }
 
-/* The three have the same numbers for these attributes. */
+/* The expressions meta, ct and rt use the same numbers for these attributes. */
 void
 nft_load(struct nft *n, const char *from, uint32_t key)
 {
@@ -246,8 +249,8 @@ nft_verdict(struct nft *n, int32_t code, const char *chain)
 {
 	nft_expr(n, "immediate");
 	nft_u32(n, NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
-	nest(n, NFTA_IMMEDIATE_DATA);
-	nest(n, NFTA_DATA_VERDICT);
+	begin_nest(n, NFTA_IMMEDIATE_DATA);
+	begin_nest(n, NFTA_DATA_VERDICT);
 	nft_u32(n, NFTA_VERDICT_CODE, (uint32_t)code);
 	if (chain != NULL)
 		nft_str(n, NFTA_VERDICT_CHAIN, chain);

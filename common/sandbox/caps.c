@@ -1,11 +1,10 @@
-/* Capabilities by their system calls, for both processes on their way into the
- * sandbox. A caller must end the process when one of these fails. */
+/* Capabilities, through raw system calls, for processes that are entering their
+ * sandbox. If one of these functions fails, the caller must exit. */
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
 #include <linux/securebits.h>
 
-#include <stdbool.h>
 #include <unistd.h>
 
 #include "common/sandbox/sandbox.h"
@@ -25,7 +24,7 @@ caps_get(uint64_t *permitted)
 }
 
 static int
-set(uint64_t permitted, uint64_t inheritable)
+set_all(uint64_t permitted, uint64_t inheritable)
 {
 	struct __user_cap_data_struct d[2];
 	int i;
@@ -41,13 +40,13 @@ set(uint64_t permitted, uint64_t inheritable)
 int
 caps_set(uint64_t caps)
 {
-	return set(caps, caps);
+	return set_all(caps, caps);
 }
 
 int
 caps_set_ambient(uint64_t present, uint64_t passed)
 {
-	int cap, r = set(present, passed);
+	int cap, r = set_all(present, passed);
 
 	for (cap = 0; r == 0 && cap < 64; cap++)
 		if (passed & CAP_BIT(cap))
@@ -57,7 +56,7 @@ caps_set_ambient(uint64_t present, uint64_t passed)
 }
 
 static bool
-may_setpcap(void)
+has_setpcap(void)
 {
 	uint64_t have = 0;
 
@@ -69,12 +68,12 @@ caps_reduce_bounding_set(uint64_t keep)
 {
 	int cap, have;
 
-	if (!may_setpcap())
+	if (!has_setpcap())
 		return caps_no_ambient() == -1 ? -1 : 1;
 	for (cap = 0; cap < 64; cap++) {
 		have = prctl(PR_CAPBSET_READ, cap, 0, 0, 0);
 		if (have == -1)
-			break; /* the kernel has no more */
+			break; /* past the kernel's last capability */
 		if (have == 1 && !(keep & CAP_BIT(cap)) &&
 		    prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) == -1)
 			return -1;
@@ -90,7 +89,7 @@ caps_lock_securebits(void)
 	    SECBIT_NO_SETUID_FIXUP_LOCKED | SECBIT_KEEP_CAPS_LOCKED |
 	    SECBIT_NO_CAP_AMBIENT_RAISE | SECBIT_NO_CAP_AMBIENT_RAISE_LOCKED;
 
-	if (!may_setpcap())
+	if (!has_setpcap())
 		return 1;
 	return prctl(PR_SET_SECUREBITS, lock, 0, 0, 0);
 }

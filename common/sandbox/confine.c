@@ -1,6 +1,7 @@
 /*
- * The last steps into a sandbox, which would have kept the command from executing the
- * program: see SANDBOXES in wesher-priv(8). wesher/launch/privileges.c has the others.
+ * The last steps into a sandbox. The command cannot take them, because they
+ * would prevent its exec: see SANDBOXES in wesher-priv(8). The earlier steps
+ * are in wesher/launch/privileges.c.
  */
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -23,7 +24,8 @@ confine(struct confinement *c, int ruleset)
 	struct __user_cap_data_struct caps[2] = {{c->caps, c->caps, 0}};
 	const struct sock_fprog filter = {c->nfilter, c->filter};
 
-	/* Without CAP_SETPCAP in the command, uid 0 has regained all capabilities. */
+	/* If the command lacked CAP_SETPCAP, uid 0 has regained all
+	 * capabilities at the exec. */
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 ||
 	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1 ||
 	    syscall(SYS_capset, &head, caps) == -1)

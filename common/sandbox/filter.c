@@ -1,8 +1,8 @@
 /*
  * System call filters for all processes. libseccomp writes the program, and
- * this file puts a few instructions before it. libseccomp knows one action for
- * all calls that are not listed, but a call that is newer than libseccomp must
- * fail with ENOSYS instead of killing: a libc tries it and falls back.
+ * this file adds a prologue. libseccomp has only one action for all unlisted
+ * calls, but a call that is newer than libseccomp must fail with ENOSYS instead
+ * of killing the process, because a libc tries it and then falls back.
  */
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -13,18 +13,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/sandbox/sandbox.h"
 
-#define PROLOGUE    8
-#define X32_BIT	    0x40000000u /* the x32 table of x86_64 */
-#define NR_END	    1024 /* above all numbers */
-#define NR_LANDLOCK 446 /* the last of its calls */
+#define PROLOGUE_LEN 8
+#define X32_BIT	     0x40000000u /* the x32 table of x86_64 */
+#define NR_END	     1024 /* above every system call number */
+#define NR_LANDLOCK  446 /* the last system call of Landlock */
 
 struct filter {
 	scmp_filter_ctx ctx;
@@ -32,7 +30,8 @@ struct filter {
 	int err;
 };
 
-/* In memory shared with the child that makes it. */
+/* A compiled filter, in memory that is shared with the child that compiles
+ * it. */
 struct filter_program {
 	int err;
 	unsigned short len;
@@ -40,7 +39,7 @@ struct filter_program {
 };
 
 static void
-note(struct filter *f, int r)
+keep_first_error(struct filter *f, int r)
 {
 	if (f->err == 0 && r < 0)
 		f->err = r;
@@ -60,15 +59,17 @@ filter_new(uint32_t arch, uint32_t other)
 		return NULL;
 	}
 	if (f->arch != seccomp_arch_native()) {
-		/* First, because two architectures in one filter need the same
-		 * byte order. */
-		note(f, seccomp_arch_remove(f->ctx, seccomp_arch_native()));
-		note(f, seccomp_arch_add(f->ctx, f->arch));
+		/* Remove the native one first, because all architectures of a
+		 * filter must have the same byte order. */
+		keep_first_error(
+		    f, seccomp_arch_remove(f->ctx, seccomp_arch_native()));
+		keep_first_error(f, seccomp_arch_add(f->ctx, f->arch));
 	}
-	note(f, seccomp_attr_set(
-		    f->ctx, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS));
+	keep_first_error(f, seccomp_attr_set(f->ctx, SCMP_FLTATR_ACT_BADARCH,
+				SCMP_ACT_KILL_PROCESS));
 	/* A binary tree makes each call faster. */
-	note(f, seccomp_attr_set(f->ctx, SCMP_FLTATR_CTL_OPTIMIZE, 2));
+	keep_first_error(
+	    f, seccomp_attr_set(f->ctx, SCMP_FLTATR_CTL_OPTIMIZE, 2));
 	return f;
 }
 
@@ -99,13 +100,13 @@ filter_if(struct filter *f, const char *name, int error, unsigned n,
 	int nr = seccomp_syscall_resolve_name(name);
 
 	if (nr == __NR_SCMP_ERROR) {
-		note(f, -EINVAL);
+		keep_first_error(f, -EINVAL);
 		return;
 	}
 	/* This architecture does not have the call. */
 	if (!has_call(f->arch, name))
 		return;
-	note(f, seccomp_rule_add_array(f->ctx, what, nr, n, args));
+	keep_first_error(f, seccomp_rule_add_array(f->ctx, what, nr, n, args));
 }
 
 static bool
@@ -170,11 +171,12 @@ filter_allow(struct filter *f, const char *const *names)
 }
 
 /*
- * The highest call that libseccomp knows. Before 2.5.2 it does not know Landlock,
- * which the resolver uses behind a filter that allows all other calls.
+ * The highest system call number that libseccomp knows. Before 2.5.2 it does
+ * not know Landlock, which the resolver uses under a filter that allows all
+ * other calls.
  */
 static uint32_t
-last_known(const struct filter *f)
+last_known_call(const struct filter *f)
 {
 	char *name = NULL;
 	int nr;
@@ -188,12 +190,12 @@ last_known(const struct filter *f)
 }
 
 /*
- * socketcall(2) has its arguments in memory, where a filter cannot check them,
- * and libseccomp would allow it as a whole. common/sandbox/socketcall.c replaces it, so
- * forbid it.
+ * The number of socketcall(2) if the prologue must forbid it, else UINT32_MAX.
+ * Its arguments are in memory, where a filter cannot check them, so libseccomp
+ * would allow it as a whole. socketcall.c makes it unnecessary.
  */
 static uint32_t
-multiplexer(const struct filter *f)
+forbidden_socketcall(const struct filter *f)
 {
 	return f->other != SCMP_ACT_ALLOW && has_call(f->arch, "socketcall")
 		   ? (uint32_t)seccomp_syscall_resolve_name_arch(
@@ -202,17 +204,17 @@ multiplexer(const struct filter *f)
 }
 
 static void
-prologue(struct sock_filter ins[PROLOGUE], const struct filter *f)
+write_prologue(struct sock_filter ins[PROLOGUE_LEN], const struct filter *f)
 {
-	const struct sock_filter p[PROLOGUE] = {
+	const struct sock_filter p[PROLOGUE_LEN] = {
 	    BPF_STMT(
 		BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
 	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, f->arch, 0, 6),
 	    BPF_STMT(
 		BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, multiplexer(f), 0, 1),
+	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, forbidden_socketcall(f), 0, 1),
 	    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
-	    BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, last_known(f), 0, 2),
+	    BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, last_known_call(f), 0, 2),
 	    BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, X32_BIT, 1, 0),
 	    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
 	};
@@ -225,28 +227,28 @@ static int
 export_program(const struct filter *f, struct filter_program *p)
 {
 	const size_t size = sizeof(p->ins[0]);
-	const size_t room = sizeof(p->ins) - PROLOGUE * size;
-	int fd = memfd_create("filter", MFD_CLOEXEC), err = -EIO;
+	const size_t room = sizeof(p->ins) - PROLOGUE_LEN * size;
+	int fd = memfd_create("filter", MFD_CLOEXEC), err;
 	off_t len;
 
 	if (fd == -1)
 		return -errno;
 	if ((err = seccomp_export_bpf(f->ctx, fd)) == 0) {
 		len = lseek(fd, 0, SEEK_END);
-		prologue(p->ins, f);
+		write_prologue(p->ins, f);
 		if (len <= 0 || (size_t)len % size != 0 || (size_t)len > room ||
-		    pread(fd, p->ins + PROLOGUE, (size_t)len, 0) != len)
+		    pread(fd, p->ins + PROLOGUE_LEN, (size_t)len, 0) != len)
 			err = -EIO;
 		else
 			p->len =
-			    (unsigned short)(PROLOGUE + (size_t)len / size);
+			    (unsigned short)(PROLOGUE_LEN + (size_t)len / size);
 	}
 	close(fd);
 	return err;
 }
 
 static void
-make(struct filter_program *p,
+compile_rules(struct filter_program *p,
     struct filter *(*rules)(uint32_t arch, const void *arg), const void *arg)
 {
 	struct filter *f = rules(0, arg);
@@ -255,7 +257,7 @@ make(struct filter_program *p,
 	if (err == 0)
 		err = export_program(f, p);
 	filter_free(f);
-	p->err = err; /* last: a child that is killed before has failed */
+	p->err = err; /* set last, so that a killed child counts as failed */
 }
 
 int
@@ -272,11 +274,11 @@ filter_make(struct filter_program **out,
 		return -errno;
 	p->err = -ECHILD; /* until the child has finished */
 	if ((pid = fork()) == 0) {
-		make(p, rules, arg);
+		compile_rules(p, rules, arg);
 		_exit(0);
 	}
-	if (pid == -1) /* without a child, if a limit forbids it */
-		make(p, rules, arg);
+	if (pid == -1) /* a resource limit may forbid the child */
+		compile_rules(p, rules, arg);
 	else
 		while (waitpid(pid, NULL, 0) == -1 && errno == EINTR)
 			;

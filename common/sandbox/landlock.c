@@ -56,9 +56,9 @@ landlock_abi(void)
 	return abi < 0 ? 0 : (int)abi;
 }
 
-/* What this ABI can restrict. */
+/* The rights that this ABI can restrict. */
 static struct ruleset
-handled(int abi, const struct landlock_rules *b)
+handled_rights(int abi, const struct landlock_rules *b)
 {
 	struct ruleset r = {.fs = FS_ABI1};
 
@@ -127,8 +127,8 @@ add_rules(int rules, const struct ruleset *rs, const struct landlock_rules *b)
 int
 landlock_ruleset(int abi, const struct landlock_rules *b)
 {
-	/* Old kernels have a shorter struct and accept zeros behind it. */
-	const struct ruleset rs = handled(abi, b);
+	/* Old kernels have a shorter struct, and accept trailing zeros. */
+	const struct ruleset rs = handled_rights(abi, b);
 	int fd = (int)syscall(SYS_landlock_create_ruleset, &rs, sizeof(rs), 0);
 	int err;
 

@@ -1,14 +1,11 @@
 /*
- * The unprivileged user. The operator's command becomes it before it reads
- * anything from the network or from a file that this user can write, and so
- * does the gossip process between fork and exec.
+ * The unprivileged user. The operator's command switches to it before reading
+ * anything from the network, or from a file that this user can write. The
+ * gossip process does so between fork and exec.
  */
-#include <sys/types.h>
 
-#include <errno.h>
 #include <grp.h>
 #include <pwd.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <unistd.h>
 

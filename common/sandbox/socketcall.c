@@ -1,12 +1,13 @@
 /*
- * glibc on i386 and s390x makes all socket functions by one system call,
- * socketcall(2), unless it is built for Linux 4.3 or newer; Debian's is not. Its
- * arguments lie in memory, where a system call filter cannot check them, so
- * common/sandbox/filter.c forbids it. Here are the functions by their own system calls.
- * What a program defines replaces libc's, for its libraries too.
+ * On i386 and s390x, glibc implements all socket functions with one system
+ * call, socketcall(2), unless it is built for Linux 4.3 or newer; Debian's is
+ * not. The arguments are then in memory, where a system call filter cannot
+ * check them, so filter.c forbids that call. This file implements the functions
+ * with their own system calls. A program's definitions override those of libc,
+ * also for its libraries.
  *
- * The functions have other names in C, because libc declares them with other
- * types. Both machines pass an int, a pointer and a size alike.
+ * The functions have different names in C, because libc declares them with
+ * different types. Both machines pass an int, a pointer and a size alike.
  */
 #include <sys/syscall.h>
 

@@ -1,7 +1,5 @@
-/*
- * The administrator's signatures. Names, keys and signatures come from the
- * network. libsodium refuses signatures that were changed into another valid form.
- */
+/* The administrator's version 1 signatures. Names, keys and signatures come
+ * from the network. libsodium rejects malleated signatures. */
 #include <string.h>
 
 #include <sodium.h>

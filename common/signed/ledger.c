@@ -1,7 +1,7 @@
 /*
- * Root's file of what it has seen, see ledger.h. The caller has checked each signature.
- * An entry counts only while its signer is an administrator, so that a stolen key does
- * no harm beyond its replacement.
+ * Root's ledger of the records that it has seen: see signed.h. The caller has
+ * verified each signature. An entry counts only while its signer is an
+ * administrator, so that a stolen key does no harm once it is replaced.
  */
 #include <ctype.h>
 #include <endian.h>
@@ -17,7 +17,7 @@
 #define LEDGER_MAGIC "wesher ledger 1"
 
 static size_t
-count(const struct ledger *l)
+entry_count(const struct ledger *l)
 {
 	const struct ledger_head *h = &l->head;
 
@@ -46,9 +46,10 @@ ledger_load(struct ledger *l, int fd)
 		return -errno;
 	if (check_is_zero(&l->head, sizeof(l->head)))
 		return 0;
-	len = count(l) * sizeof(l->entry[0]);
+	len = entry_count(l) * sizeof(l->entry[0]);
 	if (memcmp(l->head.magic, LEDGER_MAGIC, sizeof(LEDGER_MAGIC)) != 0 ||
-	    l->head.nretired > SUCCESSIONS_MAX || count(l) > LEDGER_ENTRIES ||
+	    l->head.nretired > SUCCESSIONS_MAX ||
+	    entry_count(l) > LEDGER_ENTRIES ||
 	    pread(l->fd, l->entry, len, sizeof(l->head)) != (ssize_t)len)
 		return -EBADMSG;
 	return 0;
@@ -95,7 +96,8 @@ entry_for_lower_case(const char *name)
 	return entry_for(lower, i);
 }
 
-/* The key is hashed with a NUL byte in front, so it equals no name. */
+/* The key is hashed with a leading NUL byte, so it cannot collide with a
+ * name. */
 static struct ledger_entry
 entry_for_ticket(const uint8_t key[SIGNING_KEY_LEN])
 {
@@ -106,7 +108,7 @@ entry_for_ticket(const uint8_t key[SIGNING_KEY_LEN])
 }
 
 static bool
-counts(const struct ledger_entry *e, const struct admins *by)
+is_by_admin(const struct ledger_entry *e, const struct admins *by)
 {
 	uint32_t i;
 
@@ -117,15 +119,15 @@ counts(const struct ledger_entry *e, const struct admins *by)
 }
 
 static uint64_t
-greatest(
+highest_number(
     const struct ledger *l, const struct admins *by, struct ledger_entry of)
 {
 	const struct ledger_entry *e;
 	uint64_t number = 0;
 
-	for (e = l->entry; e < l->entry + count(l); e++)
+	for (e = l->entry; e < l->entry + entry_count(l); e++)
 		if (memcmp(e->hash, of.hash, sizeof(of.hash)) == 0 &&
-		    counts(e, by) && be64toh(e->number) > number)
+		    is_by_admin(e, by) && be64toh(e->number) > number)
 			number = be64toh(e->number);
 	return number;
 }
@@ -133,7 +135,7 @@ greatest(
 uint64_t
 ledger_number(const struct ledger *l, const struct admins *by, const char *name)
 {
-	return greatest(l, by, entry_for(name, strlen(name)));
+	return highest_number(l, by, entry_for(name, strlen(name)));
 }
 
 bool
@@ -142,9 +144,9 @@ ledger_has_name(
 {
 	const struct ledger_entry of = entry_for_lower_case(name), *e;
 
-	for (e = l->entry; e < l->entry + count(l); e++)
+	for (e = l->entry; e < l->entry + entry_count(l); e++)
 		if (memcmp(e->hash, of.hash, sizeof(of.hash)) == 0 &&
-		    counts(e, by))
+		    is_by_admin(e, by))
 			return true;
 	return false;
 }
@@ -153,48 +155,49 @@ bool
 ledger_ticket_ended(const struct ledger *l, const struct admins *by,
     const uint8_t key[SIGNING_KEY_LEN])
 {
-	return greatest(l, by, entry_for_ticket(key)) != 0;
+	return highest_number(l, by, entry_for_ticket(key)) != 0;
 }
 
 /* Returns the index for this entry, or LEDGER_ENTRIES if there is no room. */
 static size_t
-place_for(const struct ledger *l, const struct admins *by,
+find_slot(const struct ledger *l, const struct admins *by,
     const struct ledger_entry *e)
 {
 	size_t i;
 
-	for (i = 0; i < count(l); i++)
+	for (i = 0; i < entry_count(l); i++)
 		if (memcmp(&l->entry[i], e,
 			offsetof(struct ledger_entry, number)) == 0)
 			return i;
 	if (i == LEDGER_ENTRIES && e->number != 0)
-		for (i = 0; i < LEDGER_ENTRIES && counts(&l->entry[i], by) &&
-			    l->entry[i].number != 0;
+		for (i = 0;
+		     i < LEDGER_ENTRIES && is_by_admin(&l->entry[i], by) &&
+		     l->entry[i].number != 0;
 		     i++)
 			;
 	return i;
 }
 
 static int
-note_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
+store_entry(struct ledger *l, const struct admins *by, struct ledger_entry e,
     const struct signature *sig, uint64_t number)
 {
 	size_t i;
 
 	memcpy(e.signer, sig->signer, sizeof(e.signer));
 	e.number = htobe64(number);
-	if ((i = place_for(l, by, &e)) == LEDGER_ENTRIES)
+	if ((i = find_slot(l, by, &e)) == LEDGER_ENTRIES)
 		return -ENOSPC;
-	if (i == count(l)) {
+	if (i == entry_count(l)) {
 		uint8_t *n = i < RECORDS_MAX ? l->head.nentries
 					     : l->head.nreserve;
 
 		n[0] += ++n[1] == 0;
-	} else if (counts(&l->entry[i], by) &&
+	} else if (is_by_admin(&l->entry[i], by) &&
 		   be64toh(l->entry[i].number) >= number)
 		return 0;
 	l->entry[i] = e;
-	errno = ENOSPC; /* a short write does not set it */
+	errno = ENOSPC; /* a short write does not set errno */
 	return pwrite(l->fd, &e, sizeof(e),
 		   (off_t)(sizeof(l->head) + i * sizeof(e))) == sizeof(e)
 		   ? ledger_save_head(l)
@@ -209,10 +212,10 @@ ledger_store(struct ledger *l, const struct admins *by, const struct record *r)
 	int err;
 
 	if (r->sig.kind == RECORD_TICKET_END)
-		return note_entry(
+		return store_entry(
 		    l, by, entry_for_ticket(r->subject.signing), &r->sig, 1);
-	err = note_entry(l, by, exact, &r->sig, r->sig.number);
+	err = store_entry(l, by, exact, &r->sig, r->sig.number);
 	if (memcmp(&exact, &lower, sizeof(exact)) != 0)
-		(void)note_entry(l, by, lower, &r->sig, 0);
+		(void)store_entry(l, by, lower, &r->sig, 0);
 	return err;
 }

@@ -1,7 +1,8 @@
 /*
- * The ledger as root's commands read it. wesher-priv writes the file and may be hostile.
- * A succession names an administrator's key, which these commands save, put into
- * invitations and trust when they sign. So it counts only with its signature.
+ * The ledger as root's commands read it. wesher-priv writes the file and may be
+ * compromised. A succession names an administrator's key, which these commands
+ * save, put into invitations and trust when they sign. So a succession is
+ * accepted only with its signature.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -19,7 +20,7 @@
 #define TRUSTED_SUFFIX "-trusted"
 
 static bool
-is_signed(const struct ledger *l, unsigned i)
+succession_is_signed(const struct ledger *l, unsigned i)
 {
 	const struct ledger_head *h = &l->head;
 	struct record r;
@@ -56,12 +57,12 @@ verify_successions(struct ledger *l, int dir, const char *file, bool writable)
 		if (((i + 1U) * size > len ||
 			memcmp(trusted + i * size, &l->head.retired[i], size) !=
 			    0) &&
-		    !is_signed(l, i))
+		    !succession_is_signed(l, i))
 			break;
 	free(trusted);
 	if (i == l->head.nretired)
 		return 0;
-	/* The gossip process passes on again those that were real. */
+	/* The gossip process will send the genuine ones again. */
 	l->head.nretired = i;
 	return writable ? ledger_save_head(l) : 0;
 }
@@ -77,7 +78,7 @@ ledger_open(struct ledger *l, int dir, const char *file, bool writable)
 		return -errno;
 	if ((err = ledger_load(l, fd)) == 0)
 		err = verify_successions(l, dir, file, writable);
-	/* A disk that is full already must not keep the daemon from starting. */
+	/* A full disk must not keep the daemon from starting. */
 	if (err == 0 && writable)
 		(void)posix_fallocate(
 		    fd, 0, LEDGER_SUCCESSION_OFFSET(SUCCESSIONS_MAX));

@@ -90,7 +90,8 @@ rules_group_has(
 	return group == RULES_EVERYBODY;
 }
 
-/* One network around the prefix must allow it, or else all that it overlaps. */
+/* Either one network that contains the prefix allows the route, or every
+ * network that overlaps it must. */
 bool
 rules_allow_route(const struct rules *r, const struct ipnet *prefix,
     const char *name, const uint8_t *key)

@@ -1,12 +1,11 @@
 /*
- * Small files as a whole, for both programs. A name may belong to anything: a
- * link, a fifo that would block, a device or a file without end. The disk may be
- * full, and a failed write must leave the old file.
+ * Reads and replaces small files as a whole. A name may refer to anything: a
+ * link, a fifo that would block, a device or an endless file. The disk may be
+ * full, and a failed write must leave the old file intact.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "common/sys/sys.h"
@@ -84,7 +83,7 @@ file_new(int dirfd, const char *name, const void *buf, size_t len)
 	(void)unlinkat(dirfd, name, 0);
 	if ((fd = openat(dirfd, name, FILE_O_NEW, 0600)) == -1)
 		return -errno;
-	/* whatever the umask is */
+	/* The mode must not depend on the umask. */
 	r = fchmod(fd, 0600) == -1 ? -errno : file_overwrite(fd, buf, len);
 	if (close(fd) == -1 && r == 0)
 		r = -errno;

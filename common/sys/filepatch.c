@@ -1,4 +1,5 @@
-/* The only way in which wesher-priv changes a file: see fileio.h. */
+/* The only way in which wesher-priv changes a file. It is apart from fileio.c,
+ * so that wesher-priv does not link the rest. */
 #include <errno.h>
 #include <unistd.h>
 

@@ -1,11 +1,13 @@
-/* Directories and files that only root may have made or changed. A link, or a
- * directory that others can write, could lead root to another file. */
+/*
+ * Directories and files that only root may have created or changed. A symbolic
+ * link, or a directory that others can write, could redirect root to a
+ * different file.
+ */
 #include <sys/file.h>
 #include <sys/stat.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,9 +35,9 @@ owned_dir(const char *path, mode_t mode)
 	return fd;
 }
 
-/* Can nobody but root replace what is in the directory? */
+/* Is root the only user who can replace the entries of the directory? */
 static bool
-is_ours(const char *dir, bool last)
+is_safe_dir(const char *dir, bool last)
 {
 	struct stat st;
 
@@ -63,12 +65,12 @@ owned_check_path(const char *path, char real[PATH_MAX])
 		return -1;
 	for (p = real; (p = strchr(p + 1, '/')) != NULL;) {
 		*p = '\0';
-		ok = is_ours(real, false);
+		ok = is_safe_dir(real, false);
 		*p = '/';
 		if (!ok)
 			return -1;
 	}
-	return is_ours(real, true) ? 0 : -1;
+	return is_safe_dir(real, true) ? 0 : -1;
 }
 
 int
@@ -117,7 +119,8 @@ owned_lock_pidfile(const char *rundir, const char *interface, char pid[16])
 		close(fd);
 		return -1;
 	}
-	/* wesher-priv gets fd, and must not choose whom `wesher leave` signals. */
+	/* fd is read-only, because wesher-priv inherits it and must not choose
+	 * whom `wesher leave` signals. */
 	out = open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
 	if (out == -1 || dprintf(out, "%d\n", getpid()) < 0)
 		fatal("%s", path);

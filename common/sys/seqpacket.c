@@ -1,10 +1,9 @@
-/* Records of the boundary. The sender may be hostile: each read takes one
- * record and no descriptor. */
+/* Records between processes. The sender may be compromised, so each read takes
+ * one record and never a descriptor. */
 #include <sys/socket.h>
 #include <sys/uio.h>
 
 #include <errno.h>
-#include <string.h>
 
 #include "common/sys/sys.h"
 

@@ -1,5 +1,8 @@
-/* The IP sockets at which the gossip process listens. The command makes them at the
- * start, and the gossip process again if their interface is replaced. */
+/*
+ * The IP sockets on which the gossip process listens. The command creates them
+ * at the start, and the gossip process does so again if their interface is
+ * recreated.
+ */
 #include <sys/socket.h>
 
 #include <errno.h>
@@ -20,28 +23,28 @@ sockets_fail(int fd)
 }
 
 static int
-set(int fd, int level, int option, int value)
+set_option(int fd, int level, int option, int value)
 {
 	return setsockopt(fd, level, option, &value, sizeof(value));
 }
 
 /* Set the options that bind(2) needs. 0, or -1 (errno). */
 static int
-prepare(int fd, int af, int type, const char *iface)
+set_options(int fd, int af, int type, const char *iface)
 {
 	int rv = 0;
 
 	if (af == AF_INET6)
-		rv |= set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+		rv |= set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
 	if (type == SOCK_STREAM)
-		rv |= set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+		rv |= set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
 	/* Report the destination address. Accepted streams inherit this. */
 	if (af == AF_INET6)
-		rv |= set(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+		rv |= set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
 	else
-		rv |= set(fd, IPPROTO_IP, IP_PKTINFO, 1);
+		rv |= set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
 	if (type == SOCK_DGRAM) /* a smaller buffer works too */
-		(void)set(fd, SOL_SOCKET, SO_RCVBUFFORCE, 4 << 20);
+		(void)set_option(fd, SOL_SOCKET, SO_RCVBUFFORCE, 4 << 20);
 	if (iface[0] != '\0')
 		rv |= setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, iface,
 		    (socklen_t)strlen(iface));
@@ -62,7 +65,7 @@ sockets_open(struct ipaddr *ip, int type, const char *iface)
 		ip->len = 4;
 		fd = socket(af = AF_INET, flags, 0);
 	}
-	if (fd != -1 && prepare(fd, af, type, iface) != 0)
+	if (fd != -1 && set_options(fd, af, type, iface) != 0)
 		return sockets_fail(fd);
 	return fd;
 }

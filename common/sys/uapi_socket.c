@@ -3,14 +3,13 @@
 #include <sys/stat.h>
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "common/sys/sys.h"
 
 static bool
-roots(const struct stat *st)
+is_root_only(const struct stat *st)
 {
 	return st->st_uid == geteuid() && !(st->st_mode & (S_IWGRP | S_IWOTH));
 }
@@ -27,9 +26,9 @@ uapi_socket(const char *dir, const char *name, struct sockaddr_un *sun)
 		return -ENAMETOOLONG;
 	if (stat(dir, &st) == -1)
 		return -errno;
-	if (!roots(&st))
+	if (!is_root_only(&st))
 		return -EPERM;
 	if (lstat(sun->sun_path, &st) == -1)
 		return -errno;
-	return S_ISSOCK(st.st_mode) && roots(&st) ? 0 : -EPERM;
+	return S_ISSOCK(st.st_mode) && is_root_only(&st) ? 0 : -EPERM;
 }

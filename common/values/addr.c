@@ -1,10 +1,9 @@
-/* IP addresses. The input may be hostile. Nothing here allocates or believes a
- * length. */
+/* IP addresses. The input may be hostile. Nothing here allocates memory or
+ * trusts a length. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/values/values.h"

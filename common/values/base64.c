@@ -1,8 +1,5 @@
-/*
- * Keys and signatures in base64, for both programs. libsodium 1.0.18 takes any
- * byte above 127 for a digit, so a garbled key would read as another one.
- */
-#include <string.h>
+/* Keys and signatures in base64. libsodium 1.0.18 accepts any byte above 127 as
+ * a digit, so a garbled key would decode to a different key. */
 
 #include "common/values/values.h"
 

@@ -28,7 +28,7 @@ check_number(const char *s, uint32_t min, uint32_t max, uint32_t *out)
 	const char *bad;
 	long long n;
 
-	/* strtonum(3) would take a sign or blanks. */
+	/* strtonum(3) would accept a sign or blanks. */
 	if (s[0] == '\0' || s[strspn(s, "0123456789")] != '\0')
 		return false;
 	n = strtonum(s, min, max, &bad);

@@ -1,8 +1,8 @@
 /*
- * Which members' names may be in /etc/hosts. wesher-hosts decides; wesher-priv and
- * the gossip process ask beforehand, to report the names that have no line.
+ * Decides which members' names may be in /etc/hosts. wesher-hosts enforces
+ * this. wesher-priv and the gossip process check in advance, to report the
+ * names that get no entry.
  */
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 
@@ -17,7 +17,7 @@ is_alnum(unsigned char c)
 
 /* A label of RFC 1123 section 2.1, or with underscores. */
 static bool
-check_label(const char *s, size_t len)
+is_label(const char *s, size_t len)
 {
 	size_t i;
 
@@ -30,10 +30,10 @@ check_label(const char *s, size_t len)
 	return true;
 }
 
-/* A name with a meaning of its own on every host, in any domain: localhost, its
- * IPv6 forms, wpad, isatap, and names that systemd answers. */
+/* Is the name special on every host, in any domain? These are localhost, its
+ * IPv6 forms, wpad, isatap, and the names that systemd resolves itself. */
 static bool
-check_reserved(const char *name, size_t len)
+is_reserved(const char *name, size_t len)
 {
 	static const char *const words[] = {"localhost", "localhost4",
 	    "localhost6", "wpad", "isatap", "broadcasthost", "ip6-localhost",
@@ -67,7 +67,7 @@ check_labels(const char *name, size_t len, bool *digits)
 				*digits = false;
 			continue;
 		}
-		if (!check_label(name + start, i - start))
+		if (!is_label(name + start, i - start))
 			return false;
 		start = i + 1;
 	}
@@ -79,9 +79,9 @@ check_hostname(const char *name, size_t len)
 {
 	bool digits;
 
-	/* Only digits and dots could be read as an address. */
+	/* A name of only digits and dots could be mistaken for an address. */
 	return check_labels(name, len, &digits) && !digits &&
-	       !check_reserved(name, len);
+	       !is_reserved(name, len);
 }
 
 bool
@@ -109,11 +109,11 @@ hostname_error(
 			   strlen(own + 1) == rest &&
 			   strncasecmp(dot + 1, own + 1, rest) == 0;
 
-	if (check_reserved(name, len))
+	if (is_reserved(name, len))
 		return "its name is reserved";
 	if (!check_hostname(name, len))
 		return "its name is not a valid host name (RFC 1123)";
-	/* A short name is that of any domain. */
+	/* A short name matches the same name in any domain. */
 	if (strcspn(self, ".") == first &&
 	    strncasecmp(name, self, first) == 0 &&
 	    (same_domain || own == NULL || dot == NULL))

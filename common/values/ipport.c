@@ -1,4 +1,4 @@
-/* An IP address with a port, see addr.h. The input may be hostile. */
+/* An IP address with a port. The input may be hostile. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 

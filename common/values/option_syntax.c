@@ -1,13 +1,9 @@
-/*
- * The parsers of the headers here that only options need. They are in a
- * file of their own so that wesher-priv, which gets parsed values, does not link them.
- */
+/* Parsers and checks that only the options need. They have their own file so
+ * that wesher-priv, which receives parsed values, does not link them. */
 #include <string.h>
 
 #include "common/boundary/boundary.h"
 #include "common/log.h"
-#include "common/signed/signed.h"
-#include "common/values/values.h"
 
 int
 ipnet_parse(const char *s, struct ipnet *out)

@@ -1,4 +1,5 @@
-/* Which prefixes the options allow. wesher-priv decides; the gossip process asks first. */
+/* Decides which prefixes the options accept. wesher-priv enforces this, and the
+ * gossip process checks in advance. */
 #include <string.h>
 
 #include "common/values/values.h"

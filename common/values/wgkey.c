@@ -9,7 +9,7 @@ void
 wgkey_make(uint8_t key[WG_KEY_LEN])
 {
 	randombytes_buf(key, WG_KEY_LEN);
-	key[0] &= 248; /* as `wg genkey` does */
+	key[0] &= 248; /* clamp, as `wg genkey` does */
 	key[31] = (uint8_t)((key[31] & 127) | 64);
 }
 
@@ -30,7 +30,8 @@ wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN])
 		   : -1;
 }
 
-/* A list, since a multiplication to find out doubles the cost of a new peer. */
+/* A list is used, because testing by scalar multiplication would double the
+ * cost of a new peer. */
 bool
 wgkey_usable(const uint8_t key[WG_KEY_LEN])
 {

@@ -1,5 +1,5 @@
 /*
- * The administrator's signatures of the old format, and invitations: what is changed,
+ * The administrator's version 1 signatures, and invitations: what is changed,
  * cut or somebody else's has to be refused.
  */
 #include <setjmp.h>
