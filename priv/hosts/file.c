@@ -1,10 +1,10 @@
 /*
- * Writes the managed lines of /etc/hosts, the only file that
- * wesher-hosts changes. The administrator owns the file: a reader
- * must never see half of it, and it keeps its attributes. It is replaced by a
- * rename. A bind mount cannot be replaced and is written in place, from a copy
- * that survives a crash. The copy lies beside the file, or in the lock file if the
- * directory is read-only.
+ * Writes the managed lines of /etc/hosts, the only file that wesher-hosts
+ * changes. The file is the administrator's: a reader must never see it half
+ * written, and it keeps its attributes. It is replaced by a rename. A bind
+ * mount cannot be replaced, so it is written in place, from a copy that
+ * survives a crash. That copy is in the same directory, or in the lock file if
+ * the directory is read-only.
  */
 #include <sys/file.h>
 #include <sys/syscall.h>
@@ -16,7 +16,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,12 +24,12 @@
 #include "common/sys/sys.h"
 #include "priv/hosts/hosts.h"
 
-#define COPY "hosts.wesher-copy"
-#define ACL  "system.posix_acl_access"
+#define RECOVERY_COPY "hosts.wesher-copy"
+#define ACL_XATTR     "system.posix_acl_access"
 
-/* Open the file itself for writing in place. -1: errno. */
+/* Open the hosts file for writing in place. Returns -1 (errno) on errors. */
 static int
-open_place(struct hosts *h)
+open_in_place(struct hosts *h)
 {
 	int fd = openat(h->dirfd, h->name, FILE_O_WRITE);
 	struct stat st;
@@ -43,7 +42,8 @@ open_place(struct hosts *h)
 	return fd;
 }
 
-/* The lock file has the length before the text, which tells a complete copy. */
+/* Save the copy in the lock file. Its length comes first, so that an incomplete
+ * copy can be detected. */
 static int
 save_in_lock(struct hosts *h, const char *text, size_t len)
 {
@@ -61,8 +61,8 @@ save_in_lock(struct hosts *h, const char *text, size_t len)
 	return r;
 }
 
-/* The copy in the lock file, as file_read() returns it. ENOENT: there is none,
- * and the lock file is empty. */
+/* Read the copy from the lock file, like file_read(). With ENOENT there is no
+ * complete copy, and the lock file has been emptied. */
 static char *
 read_from_lock(struct hosts *h, size_t *len)
 {
@@ -87,8 +87,8 @@ read_from_lock(struct hosts *h, size_t *len)
 	return NULL;
 }
 
-/* Make the file itself exactly buf. If that fails and there is an old text, put
- * that back. Remove the copy once the file is whole. Closes fd. */
+/* Overwrite the hosts file with buf. If that fails, restore the old text, if
+ * given. Remove the copy once the file is intact. Closes fd. */
 static int
 write_in_place(struct hosts *h, int fd, const char *buf, size_t len,
     const char *old, size_t oldlen)
@@ -101,7 +101,7 @@ write_in_place(struct hosts *h, int fd, const char *buf, size_t len,
 	close(fd);
 	if (back == 0) {
 		(void)!ftruncate(h->lockfd, 0);
-		(void)unlinkat(h->dirfd, COPY, 0);
+		(void)unlinkat(h->dirfd, RECOVERY_COPY, 0);
 		(void)file_sync_dir(h->dirfd);
 	}
 	return r;
@@ -113,14 +113,15 @@ finish_write(struct hosts *h)
 {
 	struct stat st;
 	size_t len;
-	char *buf = file_read(h->dirfd, COPY, HOSTS_FILE_MAX, &len, &st);
+	char *buf = file_read(
+	    h->dirfd, RECOVERY_COPY, HOSTS_FILE_MAX, &len, &st);
 	int fd, r;
 
 	if (buf == NULL && errno == ENOENT)
 		buf = read_from_lock(h, &len);
 	if (buf == NULL)
 		return errno == ENOENT ? 0 : -errno;
-	if ((fd = open_place(h)) == -1)
+	if ((fd = open_in_place(h)) == -1)
 		r = -errno;
 	else
 		r = write_in_place(h, fd, buf, len, NULL, 0);
@@ -138,9 +139,9 @@ copy_xattrs(int from, int to)
 
 	if (names != NULL && value != NULL)
 		len = flistxattr(from, names, XATTR_LIST_MAX);
-	/* It may have inherited one from the directory. */
+	/* The new file may have inherited an ACL from the directory. */
 	if (len != -1)
-		(void)fremovexattr(to, ACL);
+		(void)fremovexattr(to, ACL_XATTR);
 	for (s = names; len > 0 && s < names + len; s += strlen(s) + 1)
 		if ((n = fgetxattr(from, s, value, XATTR_SIZE_MAX)) != -1)
 			(void)fsetxattr(to, s, value, (size_t)n, 0);
@@ -148,12 +149,13 @@ copy_xattrs(int from, int to)
 	free(value);
 }
 
-/* Give the new file the attributes of the old one. *lost: it has another owner. */
+/* Give the new file the attributes of the old one. *lost is set if the owner
+ * could not be preserved. */
 static int
 copy_attributes(struct hosts *h, const struct stat *was, bool *lost)
 {
 	struct stat st;
-	int from, to = openat(h->dirfd, h->beside, FILE_O_WRITE), r;
+	int from, to = openat(h->dirfd, h->tmp_name, FILE_O_WRITE), r;
 
 	if (to == -1)
 		return -errno;
@@ -172,18 +174,19 @@ copy_attributes(struct hosts *h, const struct stat *was, bool *lost)
 	return r;
 }
 
-/* The file is a mount. A copy beside it gets its name when it is complete. */
+/* Write a file that is a mount point. The temporary file, which is complete, is
+ * first renamed to become the copy. */
 static int
 replace_in_place(struct hosts *h, const char *old, size_t oldlen,
     const char *new, size_t newlen, bool read_only_dir)
 {
-	int r = 0, fd = open_place(h);
+	int r = 0, fd = open_in_place(h);
 
 	if (fd == -1)
 		return -errno;
 	if (read_only_dir)
 		r = save_in_lock(h, new, newlen);
-	else if (renameat(h->dirfd, h->beside, h->dirfd, COPY) == -1)
+	else if (renameat(h->dirfd, h->tmp_name, h->dirfd, RECOVERY_COPY) == -1)
 		r = -errno;
 	if (r != 0) {
 		close(fd);
@@ -194,23 +197,25 @@ replace_in_place(struct hosts *h, const char *old, size_t oldlen,
 }
 
 static int
-swap(struct hosts *h)
+swap_names(struct hosts *h)
 {
-	return (int)syscall(SYS_renameat2, h->dirfd, h->beside, h->dirfd,
+	return (int)syscall(SYS_renameat2, h->dirfd, h->tmp_name, h->dirfd,
 	    h->name, RENAME_EXCHANGE);
 }
 
 /*
- * Containers that have mounted the file itself would keep its old text. So the
- * new file takes its place only until the old one has the new text.
+ * Containers that have bind-mounted the file would keep seeing its old inode.
+ * So the new file stands in only while the old inode is overwritten, and then
+ * they are swapped back.
  */
 static bool
-exchange(struct hosts *h, const char *new, size_t newlen, bool *lost)
+rewrite_keeping_inode(
+    struct hosts *h, const char *new, size_t newlen, bool *lost)
 {
-	int fd = open_place(h);
-	bool done = fd != -1 && swap(h) == 0;
+	int fd = open_in_place(h);
+	bool done = fd != -1 && swap_names(h) == 0;
 
-	if (done && file_overwrite(fd, new, newlen) == 0 && swap(h) == 0)
+	if (done && file_overwrite(fd, new, newlen) == 0 && swap_names(h) == 0)
 		*lost = false;
 	close(fd);
 	return done;
@@ -221,15 +226,15 @@ static int
 replace(struct hosts *h, const char *old, size_t oldlen, const char *new,
     size_t newlen, const struct stat *was)
 {
-	int r = file_new(h->dirfd, h->beside, new, newlen);
+	int r = file_new(h->dirfd, h->tmp_name, new, newlen);
 	bool lost = false;
 
 	if (r == 0)
 		r = copy_attributes(h, was, &lost);
 	if (r == 0 &&
-	    (exchange(h, new, newlen, &lost) ||
-		renameat(h->dirfd, h->beside, h->dirfd, h->name) == 0)) {
-		(void)unlinkat(h->dirfd, h->beside, 0);
+	    (rewrite_keeping_inode(h, new, newlen, &lost) ||
+		renameat(h->dirfd, h->tmp_name, h->dirfd, h->name) == 0)) {
+		(void)unlinkat(h->dirfd, h->tmp_name, 0);
 		(void)file_sync_dir(h->dirfd);
 		h->former_uid = lost ? was->st_uid : 0;
 		h->former_gid = lost ? was->st_gid : 0;
@@ -239,7 +244,7 @@ replace(struct hosts *h, const char *old, size_t oldlen, const char *new,
 		r = -errno;
 	if (r == -EBUSY || r == -EXDEV || r == -EROFS)
 		r = replace_in_place(h, old, oldlen, new, newlen, r == -EROFS);
-	(void)unlinkat(h->dirfd, h->beside, 0); /* unless it moved */
+	(void)unlinkat(h->dirfd, h->tmp_name, 0); /* unless it was renamed */
 	return r;
 }
 
@@ -254,12 +259,12 @@ hosts_open(int dirfd, const char *name, const char *interface, int lockfd)
 	h->lockfd = lockfd;
 	strlcpy(h->name, name, sizeof(h->name));
 	strlcpy(h->interface, interface, sizeof(h->interface));
-	snprintf(
-	    h->beside, sizeof(h->beside), "hosts.wesher-new.%s", h->interface);
-	/* Another mesh may be writing: then the next write mends. */
+	snprintf(h->tmp_name, sizeof(h->tmp_name), "hosts.wesher-new.%s",
+	    h->interface);
+	/* If another mesh is writing, the next write does this recovery. */
 	if (flock(lockfd, LOCK_EX | LOCK_NB) == 0) {
 		(void)finish_write(h);
-		(void)unlinkat(dirfd, h->beside, 0);
+		(void)unlinkat(dirfd, h->tmp_name, 0);
 		(void)flock(lockfd, LOCK_UN);
 	}
 	return h;

@@ -1,3 +1,8 @@
+/*
+ * wesher-hosts(8), which keeps the members' entries in /etc/hosts up to date.
+ * request.c checks a request of wesher-priv, text.c composes the new text, and
+ * file.c replaces the file.
+ */
 #ifndef PRIV_HOSTS_HOSTS_H
 #define PRIV_HOSTS_HOSTS_H
 
@@ -11,18 +16,17 @@
 struct hosts_entry {
 	struct ipaddr addr;
 	const char *name; /* accepted by hostname_error() */
-	uint8_t
-	    *omission; /* NULL, or hosts_render() sets an enum hosts_omission */
+	uint8_t *omission; /* gets an enum hosts_omission, unless NULL */
 };
 
 /*
  * Compose the new text of a hosts file from the old one. The n entries, sorted
- * by address, become the managed lines of this interface, in the place of the
- * old ones or at the end. Lines of Go wesher before 0.3 are removed.
+ * by address, become the managed lines of this interface, replacing the old
+ * ones or appended at the end. Lines of Go wesher before 0.3 are removed.
  *
- * A name that another line defines is left out. If two entries have one name,
- * ignoring case, the one in the old text stays, else that with the lower
- * address. The result is from malloc(3), or NULL.
+ * A name that another line defines is left out. If two entries have the same
+ * name, ignoring case, the one that is in the old text wins, or else the lower
+ * address. Returns memory from malloc(3), or NULL.
  */
 char *hosts_render(const char *old, size_t oldlen, const char *interface,
     const struct hosts_entry *e, size_t n, size_t *newlen);
@@ -34,9 +38,9 @@ struct hosts {
 	int dirfd, lockfd;
 	char name[NAME_MAX + 1];
 	char interface[IFNAMSIZ];
-	char beside[40]; /* the new file; each mesh has its own */
-	uid_t
-	    former_uid; /* with former_gid: the owner that a write could not keep */
+	char tmp_name[40]; /* temporary file; each mesh has its own */
+	/* The previous owner of the file, if a write could not preserve it. */
+	uid_t former_uid;
 	gid_t former_gid;
 };
 
@@ -57,14 +61,16 @@ hosts_open(int dirfd, const char *name, const char *interface, int lockfd);
  * file is not created, and a link not followed.
  */
 int hosts_write(struct hosts *h, const struct hosts_entry *e, size_t n);
-/* Remove the managed lines. Waits up to 2 s for another mesh. Returns as
- * hosts_write(). */
+/* Remove the managed lines, waiting up to 2 s for another mesh. Returns the
+ * same as hosts_write(). */
 int hosts_clear(struct hosts *h);
 
 /* request.c */
 
-/* Make the first n rows of the file `table` the managed lines, and note in each row why it
- * was left out. One row that is not allowed refuses all. */
+/*
+ * Make the first n rows of the file `table` the managed lines, and mark each
+ * omitted row with the reason. A single invalid row rejects the whole request.
+ */
 struct hosts_answer hosts_serve(
     struct hosts *h, const struct hosts_setup *setup, int table, uint32_t n);
 

@@ -1,8 +1,9 @@
 /*
- * wesher-hosts, the only process that keeps uid 0: see wesher-hosts(8). It has no
- * capability, no netlink socket and no key. wesher-priv may be hostile, and must get
- * nothing into /etc/hosts but names of members with addresses of the overlay network.
- * It does not log: wesher-priv reports its answers, and its end.
+ * wesher-hosts, the only process that keeps uid 0: see wesher-hosts(8). It has
+ * no capability, no netlink socket and no key. wesher-priv may be compromised,
+ * and must be able to put nothing into /etc/hosts but members' names with
+ * overlay addresses. wesher-hosts does not log; wesher-priv reports its answers
+ * and its exit.
  */
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -11,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/sandbox/sandbox.h"
 #include "priv/hosts/hosts.h"
 
 int
@@ -30,7 +30,8 @@ main(void)
 		    stderr);
 		return 1;
 	}
-	/* If it hangs, it must not outlast wesher-priv with the lock of the file. */
+	/* If this process hangs, it must not outlive wesher-priv and keep the
+	 * file locked. */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) == -1 ||
 	    confine(&setup.sandbox, HOSTS_FD_LANDLOCK) != NULL ||
 	    (h = hosts_open(HOSTS_FD_DIR, setup.file, setup.interface,

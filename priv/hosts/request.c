@@ -1,7 +1,5 @@
-/*
- * One request to wesher-hosts. wesher-priv may be hostile and may change the table at any
- * moment, so the rows are copied once and checked in the copy.
- */
+/* One request to wesher-hosts. A compromised wesher-priv could change the table
+ * at any moment, so the rows are copied once and checked in the copy. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -30,16 +30,18 @@ is_managed(const char *s, size_t len, const char *interface)
 	       ends_with(s, len, HOSTS_MARK_OLD, "");
 }
 
-/* A managed line of any mesh on this host. Two meshes may have one name. */
+/* Is this a managed line of any mesh on this host? Two meshes may define the
+ * same name. */
 static bool
-is_anybodys(const char *s, size_t len)
+is_managed_by_any(const char *s, size_t len)
 {
 	return memmem(s, len, HOSTS_MARK, sizeof(HOSTS_MARK) - 1) != NULL;
 }
 
 struct item {
 	const struct hosts_entry *e;
-	bool stands, drop; /* the old text has it; the new one will not */
+	bool is_in_old_text;
+	bool drop; /* leave it out of the new text */
 };
 
 static int
@@ -85,9 +87,10 @@ drop(struct item *it, enum hosts_omission why)
 		*it->e->omission = (uint8_t)why;
 }
 
-/* A managed line, ADDRESS<TAB>NAME<TAB>...: the member that has it keeps it. */
+/* Mark the entry of an existing managed line, ADDRESS<TAB>NAME<TAB>..., so that
+ * it wins over a duplicate name. */
 static void
-note_holder(const char *s, size_t len, struct item *it, size_t n)
+mark_existing(const char *s, size_t len, struct item *it, size_t n)
 {
 	char line[512], addr[IPADDR_STRLEN], name[254];
 	struct hosts_entry e = {.name = name};
@@ -99,17 +102,18 @@ note_holder(const char *s, size_t len, struct item *it, size_t n)
 		return;
 	found = bsearch(&probe, it, n, sizeof(*it), by_name);
 	if (found != NULL && strcmp(found->e->name, name) == 0)
-		found->stands = true;
+		found->is_in_old_text = true;
 }
 
-/* A line of the administrator: do not define its names again. */
+/* Omit the entries whose names this line of the administrator already
+ * defines. */
 static void
-drop_names(const char *s, size_t len, struct item *it, size_t n)
+drop_defined_names(const char *s, size_t len, struct item *it, size_t n)
 {
 	const char *end = memchr(s, '#', len);
 	struct word w = {.s = s};
 	struct item *found;
-	bool first = true; /* the address */
+	bool first = true; /* the first word is the address */
 
 	if (end == NULL)
 		end = s + len;
@@ -128,7 +132,8 @@ drop_names(const char *s, size_t len, struct item *it, size_t n)
 	}
 }
 
-/* The entries with a legal name, sorted by name. */
+/* Select the entries with a legal name, sorted by name. Returns their
+ * number. */
 static size_t
 select_items(const struct hosts_entry *e, size_t n, struct item *it)
 {
@@ -147,7 +152,7 @@ select_items(const struct hosts_entry *e, size_t n, struct item *it)
 
 /* Keep one entry for each name, ignoring case. */
 static size_t
-unite_names(struct item *it, size_t n)
+drop_duplicates(struct item *it, size_t n)
 {
 	size_t i, k = 0;
 
@@ -158,7 +163,7 @@ unite_names(struct item *it, size_t n)
 			it[k++] = x;
 			continue;
 		}
-		if (x.stands && !it[k - 1].stands) {
+		if (x.is_in_old_text && !it[k - 1].is_in_old_text) {
 			it[i] = it[k - 1];
 			it[k - 1] = x;
 		}
@@ -206,9 +211,9 @@ hosts_render(const char *old, size_t oldlen, const char *interface,
 	for (s = old; s < end; s += len) {
 		len = line_len(s, end);
 		if (is_managed(s, len, interface))
-			note_holder(s, len, it, n);
+			mark_existing(s, len, it, n);
 	}
-	n = unite_names(it, n);
+	n = drop_duplicates(it, n);
 	for (i = 0; i < n; i++)
 		cap += IPADDR_STRLEN + strlen(it[i].e->name) +
 		       sizeof(HOSTS_MARK) + strlen(interface) + 3;
@@ -216,14 +221,16 @@ hosts_render(const char *old, size_t oldlen, const char *interface,
 		goto out;
 	for (s = old; s < end; s += len) {
 		len = line_len(s, end);
-		if (!is_managed(s, len, interface) && !is_anybodys(s, len))
-			drop_names(s, len, it, n);
+		if (!is_managed(s, len, interface) &&
+		    !is_managed_by_any(s, len))
+			drop_defined_names(s, len, it, n);
 	}
 	qsort(it, n, sizeof(*it), by_addr);
 	for (s = old; s < end; s += len) {
 		len = line_len(s, end);
 		ours = is_managed(s, len, interface);
-		/* Before a last line without a line break, which stays so. */
+		/* Insert at the first managed line, or before an unterminated
+		 * last line, which stays unterminated. */
 		if (!placed && (ours || s[len - 1] != '\n')) {
 			p = put_items(p, it, n, interface);
 			placed = true;

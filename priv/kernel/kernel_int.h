@@ -9,7 +9,7 @@
 
 /* nl.c */
 
-/* Netlink sockets with one request at a time. Each wait ends after 5 s with
+/* A netlink socket with one request at a time. Each wait ends after 5 s with
  * -ETIMEDOUT. */
 struct nl {
 	struct mnl_socket *sock;
@@ -18,7 +18,7 @@ struct nl {
 	bool strict; /* the kernel checks dumps (Linux 4.20) */
 	uint8_t *buf; /* for sending and receiving, locked in memory */
 	size_t bufsize; /* 64 KiB */
-	size_t used; /* bytes that were used since nl_wipe() */
+	size_t used; /* high-water mark since nl_wipe() */
 };
 
 /* bus is one of NETLINK_*. 0, or -1 (errno). */
@@ -44,8 +44,8 @@ int nl_send(struct nl *nl, const void *buf, size_t len);
 /*
  * Send the n messages in the first len bytes of nl->buf, made by
  * nl_request_at() with NLM_F_ACK, in one write. err[i] gets 0 or -errno.
- * Returns 0 if every answer came, else the -errno of the messages without one,
- * which may have taken effect.
+ * Returns 0 if every message was answered. Otherwise it returns the -errno of
+ * the unanswered ones, which may still have taken effect.
  */
 int nl_batch(struct nl *nl, size_t len, size_t n, int *err);
 
@@ -62,18 +62,20 @@ int nl_dump(struct nl *nl, struct nlmsghdr *nlh, mnl_cb_t cb,
  * Its length, or -errno; -EAGAIN: there was none. */
 ssize_t nl_receive(struct nl *nl, int timeout);
 
+/* nl_attr.c */
+
 /* Put the attributes of a message into tb[n], by type. Missing ones are NULL. */
 void nl_attrs(
     const struct nlmsghdr *nlh, size_t hdrlen, struct nlattr **tb, size_t n);
 
-/* The following functions take NULL for a missing attribute. */
+/* The following functions accept NULL for a missing attribute. */
 /* The attribute of that type inside nest, or NULL. */
 const struct nlattr *nl_nested(const struct nlattr *nest, uint16_t type);
 /* Copy the first len bytes. False, with out unchanged, if there are fewer. */
 bool nl_get(const struct nlattr *a, void *out, size_t len);
-/* 0 if it has fewer than four bytes. */
+/* The value, or 0 if the attribute has fewer than four bytes. */
 uint32_t nl_u32(const struct nlattr *a);
-/* False if it is no IP address. */
+/* Returns false if the attribute is not an IP address. */
 bool nl_addr(const struct nlattr *a, struct ipaddr *out);
 
 /* Shared by the files rtnl*.c. */
@@ -82,15 +84,16 @@ extern struct nl rtnl_req; /* the request socket */
 
 #define rtnl_family(a) ((uint8_t)((a)->len == 4 ? AF_INET : AF_INET6))
 
-/* A packet, as far as it decides its route. Zeros mean any. */
+/* The properties of a packet that decide its route. Zeros mean any. */
 struct rtnl_query {
 	struct ipaddr dst, src;
 	unsigned oif;
-	uint16_t port; /* its UDP source port */
-	bool marked; /* it has rtnl_owner as its firewall mark */
-	bool entry; /* ask for the entry of the table behind its route */
+	uint16_t port; /* UDP source port */
+	bool marked; /* the firewall mark is rtnl_owner */
+	bool entry; /* ask for the matching routing table entry */
 };
-/* 0 or -errno. */
+/* Ask the kernel which route the packet would take; nothing is sent. Returns 0
+ * or -errno. */
 int rtnl_route_get(const struct rtnl_query *q, struct rtnl_route *l);
 
 /* RTA_VIA: the IPv6 next hop of an IPv4 route (RFC 8950). */
@@ -99,36 +102,39 @@ struct rtnl_via {
 	uint8_t addr[16];
 };
 
-/* Of the fixed routes that count when those to the interface have gone with it. */
+/* The metric of the fixed routes that take over when the interface, and the
+ * routes to it, are gone. */
 #define RTNL_BACKSTOP_METRIC (rtnl_owner - 1)
 
 /* Derive rtnl_owner from the name of the interface. */
-void rtnl_route_owner(const char *interface);
-/* Is this a route to the interface, or another one of this mesh? */
+void rtnl_owner_init(const char *interface);
+/* Is this a route to the interface, or any other route of this mesh? */
 bool rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex);
 
 /* Shared by wg.c, wg_netlink.c and uapi.c. */
 
-/* A device while it is read. */
+/* The state of reading a device. */
 struct wg_dump {
 	struct wg_device *d;
 	size_t cap, prefixes_cap;
 };
 
-/* The peer with that key: the last one again if its allowed IPs continue in
- * another message, else a new one. NULL when out of memory. */
+/* The peer with that key: the last one if its allowed IPs continue in another
+ * message, otherwise a new one. Returns NULL when out of memory. */
 struct wg_peer *wg_dump_peer(struct wg_dump *s, const uint8_t *key);
-/* Note an allowed IP of the last peer. False when out of memory. */
+/* Add an allowed IP to the last peer. Returns false when out of memory. */
 bool wg_dump_allowed(struct wg_dump *s, const struct ipnet *net);
 
-/* One kind of device. Functions return 0 or -errno, as in wg.h. */
+/* A WireGuard backend: the kernel or user space. Functions return 0 or
+ * -errno. */
 struct wg_ops {
-	size_t batch; /* changes in one message */
+	size_t batch; /* the most changes in one message */
 	int (*set)(
 	    unsigned ifindex, const uint8_t privkey[WG_KEY_LEN], uint16_t port);
-	/* s->d is empty; the caller frees it */
+	/* s->d starts empty, and the caller frees it. */
 	int (*get)(unsigned ifindex, struct wg_dump *s);
-	/* apply all, or return an error: then some may have been applied */
+	/* Apply all changes. After an error some of them may have been
+	 * applied. */
 	int (*change)(unsigned ifindex, const struct wg_change *ch, size_t n);
 };
 
@@ -139,14 +145,14 @@ int wg_netlink_open(void);
 /* The preshared key for the peer with that key; zeros unless `ours`. The caller
  * wipes it. */
 void wg_psk(const uint8_t key[WG_KEY_LEN], bool ours, uint8_t psk[WG_KEY_LEN]);
-/* The device has reported this preshared key. */
+/* Set p->psk according to the preshared key that the device has reported. */
 void wg_dump_psk(struct wg_peer *p, const uint8_t psk[WG_KEY_LEN]);
 
 /* uapi.c */
 
 /* The connection, or -1. It becomes readable when it is closed. */
 int uapi_fd(void);
-/* Is it still open? */
+/* Is the connection still open? */
 bool uapi_alive(void);
 
 /*

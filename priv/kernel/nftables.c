@@ -1,7 +1,5 @@
-/*
- * The nftables table of this mesh, by netlink. No other table is read or changed. The
- * table has no owner, so it outlives this process.
- */
+/* The nftables table of this mesh, through netlink. No other table is read or
+ * changed. The table has no owner flag, so it outlives this process. */
 #include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -15,9 +13,13 @@
 #define BATCH_BYTES_MAX (32 << 20) /* a batch has to be one write */
 
 static struct nl requests, events;
-static struct nft empty; /* only the name of the table */
+static struct nft empty_batch; /* only the name of the table */
 
-/* The notices of its own changes would overflow the socket, and so look foreign. */
+/*
+ * Subscribe to changes by other programs. This process's own changes are
+ * filtered out: they would overflow the socket, and an overflow counts as a
+ * foreign change.
+ */
 static int
 watch_others(void)
 {
@@ -42,7 +44,7 @@ watch_others(void)
 int
 nftables_open(const char *interface, bool watch)
 {
-	nft_init(&empty, interface);
+	nft_init(&empty_batch, interface);
 	if (nl_open(&requests, NETLINK_NETFILTER) == -1)
 		return -errno;
 	return watch ? watch_others() : 0;
@@ -59,19 +61,20 @@ send_and_free(struct nft *n)
 	return err;
 }
 
-/* The kernel answers only failures, and the last message. */
+/* Send one batch, which first deletes the table if `recreate` is set. The
+ * kernel answers only failures and the last message. */
 static int
-commit(bool anew, void (*write)(struct nft *, void *), void *arg)
+send_batch(bool recreate, void (*write)(struct nft *, void *), void *arg)
 {
-	struct nft n = empty;
+	struct nft n = empty_batch;
 
 	nft_message(&n, NFNL_MSG_BATCH_BEGIN, 0);
-	if (anew)
+	if (recreate)
 		nft_message(
 		    &n, NFT_MSG_DELTABLE, write == NULL ? NLM_F_ACK : 0);
 	if (write != NULL) {
 		nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
-		nft_u32(&n, NFTA_TABLE_FLAGS, 0); /* it may be dormant */
+		nft_u32(&n, NFTA_TABLE_FLAGS, 0); /* wake a dormant table */
 		nft_message(&n, NFT_MSG_DELRULE, 0);
 		write(&n, arg);
 		nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_ACK);
@@ -80,29 +83,30 @@ commit(bool anew, void (*write)(struct nft *, void *), void *arg)
 	return send_and_free(&n);
 }
 
-/* A batch that fails makes the kernel wait, so ask before. */
+/* A failing batch makes the kernel wait, so check first. */
 static bool
 table_exists(void)
 {
-	struct nft n = empty;
+	struct nft n = empty_batch;
 
 	nft_message(&n, NFT_MSG_GETTABLE, NLM_F_ACK);
 	return send_and_free(&n) == 0;
 }
 
-/* The chains stay if they can: a packet could miss both the old and the new hook. */
+/* Keep the chains if possible: if they are recreated, a packet could miss both
+ * the old and the new hook. */
 int
 nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
 {
-	const int err = commit(false, write, arg);
+	const int err = send_batch(false, write, arg);
 
-	return err != 0 && table_exists() ? commit(true, write, arg) : err;
+	return err != 0 && table_exists() ? send_batch(true, write, arg) : err;
 }
 
 int
 nftables_delete(void)
 {
-	return table_exists() ? commit(true, NULL, NULL) : 0;
+	return table_exists() ? send_batch(true, NULL, NULL) : 0;
 }
 
 static int
@@ -121,7 +125,7 @@ counter_cb(const struct nlmsghdr *nlh, void *packets)
 bool
 nftables_blocked(uint64_t *packets)
 {
-	struct nft n = empty;
+	struct nft n = empty_batch;
 	bool found;
 
 	nft_message(&n, NFT_MSG_GETOBJ, NLM_F_ACK);
@@ -146,7 +150,8 @@ nftables_event_drain(void)
 	ssize_t n;
 
 	while ((n = nl_receive(&events, 0)) >= 0 || n == -ENOBUFS)
-		changed |= n < 0 || memmem(events.buf, (size_t)n, empty.table,
-					strlen(empty.table) + 1) != NULL;
+		changed |= n < 0 ||
+			   memmem(events.buf, (size_t)n, empty_batch.table,
+			       strlen(empty_batch.table) + 1) != NULL;
 	return changed || n != -EAGAIN;
 }

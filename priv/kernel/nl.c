@@ -1,11 +1,12 @@
 /*
- * Netlink requests and their answers. Socket and buffer are made once, before
- * the sandbox, and every wait has a limit.
+ * Netlink requests and their answers. The socket and the buffer are created
+ * once, before the sandbox, and every wait has a timeout.
  *
- * Only the kernel is believed: datagrams from other senders, and answers with
- * another sequence number or port, are ignored. Late answers to a request that
- * timed out are read before the next request. That also ends a dump that is
- * still open; otherwise the kernel refuses the next one with EBUSY.
+ * Only the kernel is trusted: datagrams from other senders, and answers with a
+ * different sequence number or port, are ignored. Late answers to a request
+ * that timed out are drained before the next request. That also ends a dump
+ * that is still open; otherwise the kernel would refuse the next one with
+ * EBUSY.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -14,27 +15,23 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <sodium.h>
 
 #include "priv/kernel/kernel_int.h"
 
-#define NL_TIMEOUT 5000 /* ms */
-#define NL_BUFSIZE (64 * 1024)
-#define NL_RCVBUF  (1024 * 1024)
-#define NL_TRIES   10
-#define NL_REQUEST 256
-#define NL_DRAIN   4096 /* datagrams */
+#define NL_TIMEOUT     5000 /* ms */
+#define NL_BUFSIZE     (64 * 1024)
+#define NL_RCVBUF      (1024 * 1024)
+#define NL_DUMP_TRIES  10
+#define NL_REQUEST_MAX 256
+#define NL_DRAIN_MAX   4096 /* late datagrams dropped before a request */
 
 int
 nl_open(struct nl *nl, int bus)
 {
-	static const int comforts[] = {NETLINK_CAP_ACK, NETLINK_GET_STRICT_CHK};
 	int on = 1, size = NL_RCVBUF, saved;
-	size_t i;
 
 	memset(nl, 0, sizeof(*nl));
 	nl->bufsize = NL_BUFSIZE;
@@ -56,10 +53,10 @@ nl_open(struct nl *nl, int bus)
 		return -1;
 	}
 	nl->portid = mnl_socket_get_portid(nl->sock);
-	/* strict tells of the last one. */
-	for (i = 0; i < sizeof(comforts) / sizeof(comforts[0]); i++)
-		nl->strict = mnl_socket_setsockopt(
-				 nl->sock, comforts[i], &on, sizeof(on)) == 0;
+	/* These options are helpful, but old kernels lack them. */
+	(void)mnl_socket_setsockopt(nl->sock, NETLINK_CAP_ACK, &on, sizeof(on));
+	nl->strict = mnl_socket_setsockopt(nl->sock, NETLINK_GET_STRICT_CHK,
+			 &on, sizeof(on)) == 0;
 	(void)setsockopt(
 	    nl_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
 	return 0;
@@ -141,8 +138,8 @@ nl_receive(struct nl *nl, int timeout)
 	}
 }
 
-/* n requests, beginning with sequence number first. */
-struct waiting {
+/* The n requests that await an answer, with sequence numbers from `first`. */
+struct pending {
 	uint32_t first;
 	size_t n, left;
 	int *err; /* 1: no answer yet */
@@ -153,7 +150,7 @@ struct waiting {
 };
 
 static void
-answer(struct waiting *w, const struct nlmsghdr *nlh)
+handle_answer(struct pending *w, const struct nlmsghdr *nlh)
 {
 	int *err = &w->err[nlh->nlmsg_seq - w->first];
 
@@ -173,7 +170,7 @@ answer(struct waiting *w, const struct nlmsghdr *nlh)
 }
 
 static int
-await(struct nl *nl, struct waiting *w)
+await_answers(struct nl *nl, struct pending *w)
 {
 	const struct nlmsghdr *nlh;
 	ssize_t n;
@@ -187,25 +184,26 @@ await(struct nl *nl, struct waiting *w)
 		for (; mnl_nlmsg_ok(nlh, len); nlh = mnl_nlmsg_next(nlh, &len))
 			if (nlh->nlmsg_pid == nl->portid &&
 			    nlh->nlmsg_seq - w->first < w->n)
-				answer(w, nlh);
+				handle_answer(w, nlh);
 	}
 	return 0;
 }
 
 /* Send and wait. Requests without an answer get the -errno that is returned. */
 static int
-exchange(struct nl *nl, const void *buf, size_t len, struct waiting *w)
+exchange(struct nl *nl, const void *buf, size_t len, struct pending *w)
 {
 	const struct sockaddr_nl to = {.nl_family = AF_NETLINK};
-	uint8_t scrap[64];
+	uint8_t discarded[64];
 	size_t i;
 	int r;
 
-	for (i = 0; i < NL_DRAIN; i++)
-		if (recv(nl_fd(nl), scrap, sizeof(scrap), MSG_DONTWAIT) == -1 &&
+	for (i = 0; i < NL_DRAIN_MAX; i++)
+		if (recv(nl_fd(nl), discarded, sizeof(discarded),
+			MSG_DONTWAIT) == -1 &&
 		    errno == EAGAIN)
 			break;
-	note_used(nl, len); /* the request of a dump was in the buffer too */
+	note_used(nl, len); /* a dump request was built in the buffer too */
 	for (i = 0; i < w->n; i++)
 		w->err[i] = 1;
 	w->left = w->n;
@@ -213,7 +211,7 @@ exchange(struct nl *nl, const void *buf, size_t len, struct waiting *w)
 		sizeof(to)) == -1)
 		r = -errno;
 	else
-		r = await(nl, w);
+		r = await_answers(nl, w);
 	for (i = 0; i < w->n; i++)
 		if (w->err[i] == 1)
 			w->err[i] = r;
@@ -223,7 +221,7 @@ exchange(struct nl *nl, const void *buf, size_t len, struct waiting *w)
 int
 nl_batch(struct nl *nl, size_t len, size_t n, int *err)
 {
-	struct waiting w = {
+	struct pending w = {
 	    .first = nl->seq - (uint32_t)n + 1, .n = n, .err = err};
 
 	return exchange(nl, nl->buf, len, &w);
@@ -234,7 +232,7 @@ nl_send(struct nl *nl, const void *buf, size_t len)
 {
 	int err;
 
-	(void)exchange(nl, buf, len, &(struct waiting){.n = 1, .err = &err});
+	(void)exchange(nl, buf, len, &(struct pending){.n = 1, .err = &err});
 	return err;
 }
 
@@ -242,7 +240,7 @@ int
 nl_ack(struct nl *nl, struct nlmsghdr *nlh)
 {
 	int err;
-	struct waiting w = {.first = nlh->nlmsg_seq, .n = 1, .err = &err};
+	struct pending w = {.first = nlh->nlmsg_seq, .n = 1, .err = &err};
 
 	nlh->nlmsg_flags |= NLM_F_ACK;
 	(void)exchange(nl, nlh, nlh->nlmsg_len, &w);
@@ -255,15 +253,15 @@ nl_dump(struct nl *nl, struct nlmsghdr *nlh, mnl_cb_t cb,
 {
 	union {
 		struct nlmsghdr h;
-		uint8_t b[NL_REQUEST];
+		uint8_t b[NL_REQUEST_MAX];
 	} req;
 	int try, r = 0;
 
 	if (nlh->nlmsg_len > sizeof(req))
 		return -EMSGSIZE;
 	memcpy(&req, nlh, nlh->nlmsg_len); /* answers overwrite the buffer */
-	for (try = 0; try < NL_TRIES; try++) {
-		struct waiting w = {.first = req.h.nlmsg_seq,
+	for (try = 0; try < NL_DUMP_TRIES; try++) {
+		struct pending w = {.first = req.h.nlmsg_seq,
 		    .n = 1,
 		    .err = &r,
 		    .cb = cb,

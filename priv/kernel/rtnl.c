@@ -1,8 +1,8 @@
 /*
- * The interface by rtnetlink: link, address, and notices of changes. Routes are
- * in rtnl_route.c, rules in rtnl_rule.c, the network of the host in rtnl_host.c.
- * After rtnl_open() no socket is made, so if_nametoindex(3) cannot be used. Only the interface that
- * the caller names is changed, and every request can be repeated.
+ * The interface through rtnetlink: its link, its address, and notifications of
+ * changes. No socket can be created after rtnl_open(), so if_nametoindex(3)
+ * cannot be used. Only the interface that the caller names is changed, and
+ * every request is idempotent.
  */
 #include <sys/socket.h>
 
@@ -14,7 +14,6 @@
 #include <linux/rtnetlink.h>
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "priv/kernel/kernel_int.h"
@@ -34,7 +33,7 @@ rtnl_open(const char *interface)
 	size_t i, n = sizeof(groups) / sizeof(groups[0]);
 	int g, saved;
 
-	rtnl_route_owner(interface);
+	rtnl_owner_init(interface);
 	if (nl_open(&rtnl_req, NETLINK_ROUTE) == -1)
 		return -errno;
 	if (nl_open(&events, NETLINK_ROUTE) == 0) {
@@ -135,7 +134,7 @@ rtnl_link_up(unsigned ifindex, uint32_t mtu)
 	return nl_ack(&rtnl_req, nlh);
 }
 
-/* An address of the interface, in the form that deletes it. */
+/* An address of the interface, with the fields that are needed to delete it. */
 struct link_addr {
 	uint8_t bits;
 	struct ipaddr local, peer;
@@ -258,9 +257,13 @@ rtnl_event_fd(void)
 	return nl_fd(&events);
 }
 
-/* The kernel does not tell which routes went with a link that was down. */
+/*
+ * Does this notification call for a repair? Any change of the link does,
+ * because the kernel does not report the routes that it deletes when a link
+ * goes down.
+ */
 static bool
-is_meddling(const struct nlmsghdr *nlh, unsigned ifindex)
+needs_repair(const struct nlmsghdr *nlh, unsigned ifindex)
 {
 	const struct ifinfomsg *ifi = mnl_nlmsg_get_payload(nlh);
 
@@ -294,7 +297,7 @@ rtnl_event_drain(unsigned ifindex)
 			got.changed = true;
 			got.rules |= nlh->nlmsg_type == RTM_NEWRULE ||
 				     nlh->nlmsg_type == RTM_DELRULE;
-			got.meddled |= is_meddling(nlh, ifindex);
+			got.meddled |= needs_repair(nlh, ifindex);
 		}
 	}
 	return got;

@@ -1,7 +1,7 @@
 /*
- * Reads the network of the host: its addresses, and where its default routes
- * lead. Routes are looked up one by one and never listed, because a router may
- * have a million of them.
+ * Reads the host's network: its addresses, and where its default routes lead.
+ * Routes are looked up one by one and never listed, because a host with a full
+ * BGP table has a million of them.
  */
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -17,7 +17,17 @@
 
 #include "priv/kernel/kernel_int.h"
 
-/* Asks the kernel which route a packet would take. No packet is sent. */
+#define LOOPBACK_IFINDEX 1 /* its ifindex in every namespace */
+
+/*
+ * Internet addresses for route lookups. There are several, because a host may
+ * have a specific route to any one of them. A host with a full BGP table has no
+ * such route to the last.
+ */
+#define PROBE_ADDRS 3
+static const char *const probe_addrs[2][PROBE_ADDRS] = {
+    {"33.1.2.3", "130.1.2.3", "198.51.100.123"},
+    {"2600:1:2::3", "2a0f:1:2::3", "2001:db8:ffff::3"}};
 
 static int
 lookup_cb(const struct nlmsghdr *nlh, void *arg)
@@ -94,15 +104,6 @@ rtnl_route_bits(const struct ipaddr *dst, unsigned skip)
 	return l.bits;
 }
 
-#define LOOPBACK 1 /* its index in every namespace */
-
-/* Addresses in the internet. There are several, because a host may have a route
- * of its own to any one. A router with a full table has none to the last. */
-#define FAR_COUNT 3
-static const char *const far_addrs[2][FAR_COUNT] = {
-    {"33.1.2.3", "130.1.2.3", "198.51.100.123"},
-    {"2600:1:2::3", "2a0f:1:2::3", "2001:db8:ffff::3"}};
-
 struct link {
 	unsigned ifindex;
 	uint32_t mtu;
@@ -112,7 +113,7 @@ struct link {
 struct host_scan {
 	unsigned skip;
 	struct rtnl_host *h;
-	struct link link[RTNL_OWN_MAX]; /* those with any address */
+	struct link link[RTNL_OWN_MAX]; /* links that have an address */
 	size_t nlink;
 };
 
@@ -145,10 +146,12 @@ link_cb(const struct nlmsghdr *nlh, void *arg)
 	for (o = s->h->own; o < s->h->own + s->h->nown; o++) {
 		if (o->ifindex != l->ifindex)
 			continue;
-		/* A link that is down is not told to members. */
+		/* Addresses of a link that is down are not advertised to
+		 * members. */
 		o->hidden = o->hidden || (ifi->ifi_flags & on) != on;
 		o->tunnel = l->tunnel;
-		if (o->tunnel) /* its prefix may be wider than its network */
+		/* A tunnel's prefix may be wider than its network. */
+		if (o->tunnel)
 			o->net.bits = (uint8_t)(o->net.ip.len * 8);
 	}
 	return MNL_CB_OK;
@@ -174,14 +177,16 @@ own_cb(const struct nlmsghdr *nlh, void *arg)
 		s->link[s->nlink++] = (struct link){.ifindex = ifa->ifa_index};
 	if ((a.len == 16 && ipaddr_is_linklocal(&a)) || h->nown == RTNL_OWN_MAX)
 		return MNL_CB_OK;
-	/* One by one: the caller compares the bytes between them, too. */
+	/* Set the fields one by one, because the caller also compares the
+	 * padding. */
 	o = &h->own[h->nown++];
 	o->net.ip = a;
 	o->net.bits = ifa->ifa_prefixlen;
 	o->ifindex = ifa->ifa_index;
 	o->deprecated = a.len == 16 && (ifa->ifa_flags & unusable);
-	o->hidden = ifa->ifa_index == LOOPBACK || ipaddr_is_loopback(&a) ||
-		    ipaddr_is_linklocal(&a) || o->deprecated ||
+	o->hidden = ifa->ifa_index == LOOPBACK_IFINDEX ||
+		    ipaddr_is_loopback(&a) || ipaddr_is_linklocal(&a) ||
+		    o->deprecated ||
 		    (a.len == 16 && (ifa->ifa_flags & IFA_F_TEMPORARY));
 	return MNL_CB_OK;
 }
@@ -195,7 +200,7 @@ scan_restart(void *arg)
 	s->nlink = 0;
 }
 
-/* A default route, and the question that finds it. */
+/* A default route, and the query that finds it. */
 struct candidate {
 	struct rtnl_query q;
 	struct rtnl_route entry;
@@ -203,20 +208,22 @@ struct candidate {
 };
 
 /*
- * Put the default route for q into *best if it is better. A VPN for all traffic
- * loses, because others cannot reach this host through it: it is a tunnel, or has
- * its route in a different table, or splits the default route in parts.
+ * Store the default route for q in *best if it is better. A full-tunnel VPN
+ * ranks last, because others cannot reach this host through it. It is
+ * recognised by being a tunnel, by using a different table, or by splitting the
+ * default route.
  */
 static void
-consider(struct rtnl_query q, bool v6, bool tunnel, struct candidate *best)
+consider_default(
+    struct rtnl_query q, bool v6, bool tunnel, struct candidate *best)
 {
 	struct rtnl_route l;
 	uint64_t rank;
 	size_t i;
 
 	q.entry = q.marked = true;
-	for (i = 0; i < FAR_COUNT; i++) {
-		(void)ipaddr_parse(far_addrs[v6][i], &q.dst);
+	for (i = 0; i < PROBE_ADDRS; i++) {
+		(void)ipaddr_parse(probe_addrs[v6][i], &q.dst);
 		/* Some hosts route 2000::/3 in place of ::/0. */
 		if (rtnl_route_get(&q, &l) != 0 || !l.is_entry ||
 		    l.by_source != (q.src.len != 0) ||
@@ -231,17 +238,17 @@ consider(struct rtnl_query q, bool v6, bool tunnel, struct candidate *best)
 	}
 }
 
-/* Do ordinary packets to the internet miss this default route? A VPN that has
- * lost its server may refuse them all. */
+/* Do ordinary packets to the internet bypass this default route? A VPN that has
+ * lost its server may reject them all. */
 static bool
-is_taken(const struct candidate *c, bool v6)
+is_diverted(const struct candidate *c, bool v6)
 {
 	struct rtnl_query q = {.src = c->q.src, .entry = true};
 	struct rtnl_route l;
 	size_t i, refused = 0;
 
-	for (i = 0; i < FAR_COUNT; i++) {
-		(void)ipaddr_parse(far_addrs[v6][i], &q.dst);
+	for (i = 0; i < PROBE_ADDRS; i++) {
+		(void)ipaddr_parse(probe_addrs[v6][i], &q.dst);
 		if (rtnl_route_get(&q, &l) != 0)
 			refused++;
 		else if (l.bits < RTNL_NETWORK_BITS)
@@ -249,15 +256,16 @@ is_taken(const struct candidate *c, bool v6)
 			       l.bits != c->entry.bits ||
 			       l.metric != c->entry.metric;
 	}
-	return refused == FAR_COUNT;
+	return refused == PROBE_ADDRS;
 }
 
 /*
- * The kernel prefers temporary addresses, and takes a deprecated one if it has
- * nothing else. Take a permanent one of the same interface and network.
+ * The kernel prefers temporary addresses, and uses a deprecated one if it has
+ * nothing else. Substitute a permanent address of the same interface and
+ * network.
  */
 static void
-lasting_source(const struct rtnl_host *h, struct ipaddr *src)
+prefer_permanent_source(const struct rtnl_host *h, struct ipaddr *src)
 {
 	const struct rtnl_own *o = h->own, *p, *end = h->own + h->nown;
 
@@ -283,16 +291,17 @@ find_default(const struct host_scan *s, bool v6, struct candidate *best)
 	const struct link *l;
 
 	for (l = s->link; l < s->link + s->nlink; l++)
-		consider((struct rtnl_query){.oif = l->ifindex}, v6, l->tunnel,
-		    best);
+		consider_default((struct rtnl_query){.oif = l->ifindex}, v6,
+		    l->tunnel, best);
 	/* An IPv6 default route may be for certain source addresses only. */
 	for (o = s->h->own; o < end && v6; o++)
 		if (!o->hidden && !o->tunnel && o->net.ip.len == 16)
-			consider((struct rtnl_query){.src = o->net.ip}, v6,
-			    false, best);
+			consider_default((struct rtnl_query){.src = o->net.ip},
+			    v6, false, best);
 }
 
-/* Read the default route of one family. Of several next hops one is taken. */
+/* Read the default route of one family. If it has several next hops, one is
+ * used. */
 static void
 read_uplink(struct host_scan *s, bool v6)
 {
@@ -305,8 +314,9 @@ read_uplink(struct host_scan *s, bool v6)
 
 	find_default(s, v6, &c);
 	if (c.q.dst.len == 0) {
-		/* An old kernel does not tell its entries: let it choose. */
-		(void)ipaddr_parse(far_addrs[v6][0], &c.q.dst);
+		/* An old kernel does not report table entries, so let it choose
+		 * the route. */
+		(void)ipaddr_parse(probe_addrs[v6][0], &c.q.dst);
 		if (rtnl_route_bits(&c.q.dst, 0) != 0)
 			return;
 	}
@@ -317,10 +327,10 @@ read_uplink(struct host_scan *s, bool v6)
 	if (c.q.src.len != 0)
 		l.src = c.q.src;
 	if (v6)
-		lasting_source(h, &l.src);
+		prefer_permanent_source(h, &l.src);
 	up->far = c.q.dst;
 	memcpy(&up->path, &l, sizeof(l));
-	up->taken = c.entry.is_entry && is_taken(&c, v6);
+	up->taken = c.entry.is_entry && is_diverted(&c, v6);
 	if (l.gw.len != 0 && !ipaddr_is_linklocal(&l.gw))
 		h->gw[h->ngw++] = l.gw;
 	link = find_link(s, l.oif);

@@ -1,8 +1,8 @@
 /*
- * Routes to the peers, and the unreachable ones to the same addresses. Only
- * routes to the interface that the caller names, and unreachable ones with its
- * metric, are changed. They are in the main table. Beside a VPN the table of the
- * mesh has copies, so that a rule can find these routes and no others.
+ * Routes to the peers, and unreachable routes to the same addresses, in the
+ * main table. Only routes to the caller's interface, and unreachable routes
+ * with this mesh's metric, are changed. If another VPN is active, the mesh's
+ * own table has copies, so that a rule can select these routes and no others.
  */
 #include <sys/socket.h>
 
@@ -17,11 +17,12 @@
 #define ROUTES_BATCH 64 /* changes in one write */
 
 uint32_t rtnl_owner;
-static bool mirrored; /* the table of the mesh has the copies */
+static bool mirrored; /* the mesh's table has copies of the routes */
 
-/* Each interface has its own: two meshes may need a route to one address. */
+/* Each interface has its own number, because two meshes may need a route to the
+ * same address. */
 void
-rtnl_route_owner(const char *interface)
+rtnl_owner_init(const char *interface)
 {
 	uint32_t h = 2166136261; /* FNV-1a */
 
@@ -83,7 +84,7 @@ put_route(size_t off, uint32_t table, unsigned ifindex,
 	return off + MNL_ALIGN(nlh->nlmsg_len);
 }
 
-/* Send one batch. Repeat those whose answer was lost. */
+/* Send one batch, and repeat each change whose answer was lost. */
 static int
 route_batch(uint32_t table, unsigned ifindex, const struct ipaddr *src,
     const struct rtnl_change *ch, size_t n, int *err)
@@ -114,8 +115,11 @@ rtnl_routes(unsigned ifindex, const struct ipaddr *src,
 
 	for (i = 0; i < n; i += k) {
 		k = n - i < ROUTES_BATCH ? n - i : ROUTES_BATCH;
-		/* A copy has no source address: the kernel would not delete it
-		 * with that address. The next repair mends what fails here. */
+		/*
+		 * A copy has no source address, because the kernel would not
+		 * delete the copy together with that address. The next repair
+		 * retries what fails here.
+		 */
 		if (r == 0 && mirrored)
 			(void)route_batch(
 			    rtnl_owner, ifindex, NULL, ch + i, k, err + i);
@@ -133,7 +137,7 @@ struct route_list {
 	uint32_t table;
 	unsigned ifindex; /* 0: unreachable routes */
 	struct rtnl_change *v;
-	size_t n, cap, base; /* base: where this address family begins */
+	size_t n, cap, base; /* base: first route of the current family */
 };
 
 static bool
@@ -208,7 +212,8 @@ list_family(struct route_list *l, uint8_t family)
 }
 
 static int
-list(uint32_t table, unsigned ifindex, struct rtnl_change **out, size_t *n)
+list_routes(
+    uint32_t table, unsigned ifindex, struct rtnl_change **out, size_t *n)
 {
 	struct route_list l = {.table = table, .ifindex = ifindex};
 	int r;
@@ -226,7 +231,7 @@ list(uint32_t table, unsigned ifindex, struct rtnl_change **out, size_t *n)
 int
 rtnl_routes_get(unsigned ifindex, struct rtnl_change **out, size_t *n)
 {
-	return list(RT_TABLE_MAIN, ifindex, out, n);
+	return list_routes(RT_TABLE_MAIN, ifindex, out, n);
 }
 
 static int
@@ -238,15 +243,16 @@ by_destination(const void *a, const void *b)
 				  : ipaddr_cmp(&x->dst, &y->dst);
 }
 
-/* Make the copies of the routes to the interface, or of the unreachable ones. */
+/* Synchronise the copies of the routes to the interface, or of the unreachable
+ * routes if ifindex is 0. */
 static void
-mirror(unsigned ifindex)
+sync_copies(unsigned ifindex)
 {
 	struct rtnl_change *want = NULL, *have, *found;
 	size_t i, nwant = 0, nhave;
 	int err;
 
-	if (list(rtnl_owner, ifindex, &have, &nhave) != 0 ||
+	if (list_routes(rtnl_owner, ifindex, &have, &nhave) != 0 ||
 	    (mirrored && rtnl_routes_get(ifindex, &want, &nwant) != 0))
 		nhave = 0;
 	if (nhave > 0)
@@ -273,8 +279,8 @@ mirror(unsigned ifindex)
 void
 rtnl_mirror_repair(unsigned ifindex)
 {
-	mirror(ifindex);
-	mirror(0);
+	sync_copies(ifindex);
+	sync_copies(0);
 }
 
 void

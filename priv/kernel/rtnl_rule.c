@@ -1,11 +1,11 @@
 /*
- * The rules of policy routing of one mesh, and the default route of its table.
- * The caller says which it wants. This file compares them with the kernel's, and
- * writes only if they differ.
+ * The policy routing rules of one mesh, and the default route of its table. The
+ * caller says which rules it wants. This file compares them with the kernel's,
+ * and writes only if they differ.
  *
  * Rules of other programs and of other meshes are never changed. A rule of this
- * mesh has the protocol number of wesher, and the number of the mesh as its
- * firewall mark. The mask of that mark is 0, so it matches every packet.
+ * mesh has wesher's protocol number, and the mesh's number as its firewall
+ * mark. The mask of that mark is 0, so it matches every packet.
  */
 #include <sys/socket.h>
 
@@ -17,28 +17,28 @@
 
 #include "priv/kernel/kernel_int.h"
 
-#define MAIN_PRIORITY 32766 /* of the kernel's rule for the main table */
+#define MAIN_PRIORITY 32766 /* priority of the rule for the main table */
 /* An interrupted change leaves the old rules and the new ones. */
-#define FOUND_MAX (2 * RTNL_RULES_MAX)
+#define SCAN_RULES_MAX (2 * RTNL_RULES_MAX)
 
-struct found {
+struct rule_scan {
 	const struct ipaddr *self;
-	struct rtnl_rule rule[FOUND_MAX]; /* of this mesh, in their order */
-	uint32_t priority[FOUND_MAX], mark[FOUND_MAX];
+	struct rtnl_rule rule[SCAN_RULES_MAX]; /* this mesh's rules, in order */
+	uint32_t priority[SCAN_RULES_MAX], mark[SCAN_RULES_MAX];
 	size_t n;
-	uint32_t rival; /* the priority of the first rule that is_rival() */
+	uint32_t competitor; /* priority of the first competing rule */
 	bool has_local; /* the rule for the local table has been read */
-	bool overtaken; /* it is ahead of a rule of this mesh */
+	bool is_preceded; /* a competing rule precedes one of this mesh */
 };
 
 /*
- * Can this rule lead packets of the mesh away from the main table? Rules that
- * refuse packets or select a VRF cannot, nor those for one incoming interface or
- * for different source addresses. They keep networks apart, so they are not
- * overtaken without need.
+ * Can this rule divert the mesh's packets from the main table? Rules that
+ * reject packets or select a VRF cannot, nor can rules for one incoming
+ * interface or for different source addresses. Those keep networks apart, so
+ * this mesh's rules do not precede them without need.
  */
 static bool
-is_rival(const struct found *f, const struct fib_rule_hdr *h,
+is_competing(const struct rule_scan *f, const struct fib_rule_hdr *h,
     const struct rtnl_rule *r, bool has_iif)
 {
 	const struct ipnet from = {r->from, h->src_len};
@@ -55,7 +55,7 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	const struct fib_rule_hdr *h = mnl_nlmsg_get_payload(nlh);
 	struct nlattr *tb[FRA_DPORT_RANGE + 1];
 	struct rtnl_rule r = {0};
-	struct found *f = arg;
+	struct rule_scan *f = arg;
 	uint32_t priority, mark;
 	uint8_t protocol = 0;
 	char iif[3];
@@ -69,15 +69,16 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	r.local = nl_get(tb[FRA_IIFNAME], iif, 3) && memcmp(iif, "lo", 3) == 0;
 	(void)nl_get(tb[FRA_PROTOCOL], &protocol, 1);
 	(void)nl_addr(tb[FRA_SRC], &r.from);
-	/* The addresses of this host are looked up first, wherever that rule is. */
+	/* This host's addresses must be looked up first, so rules before the
+	 * one for the local table do not compete. */
 	if (r.table == RT_TABLE_LOCAL && !f->has_local) {
 		f->has_local = true;
-		f->rival = MAIN_PRIORITY;
-	} else if (protocol != RTNL_PROTOCOL && priority < f->rival &&
-		   is_rival(f, h, &r, tb[FRA_IIFNAME] != NULL))
-		f->rival = priority;
+		f->competitor = MAIN_PRIORITY;
+	} else if (protocol != RTNL_PROTOCOL && priority < f->competitor &&
+		   is_competing(f, h, &r, tb[FRA_IIFNAME] != NULL))
+		f->competitor = priority;
 	/* Version 0.1.0 leaves rules without a mark. */
-	if (protocol != RTNL_PROTOCOL || f->n == FOUND_MAX ||
+	if (protocol != RTNL_PROTOCOL || f->n == SCAN_RULES_MAX ||
 	    (mark != 0 && mark != rtnl_owner))
 		return MNL_CB_OK;
 	if (nl_get(tb[FRA_SUPPRESS_PREFIXLEN], &r.min_bits, 4))
@@ -92,7 +93,7 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	(void)nl_get(tb[FRA_DPORT_RANGE], &r.dport, sizeof(r.dport));
 	(void)nl_addr(tb[FRA_DST], &r.to.ip);
 	r.to.bits = h->dst_len;
-	f->overtaken = f->rival <= priority;
+	f->is_preceded = f->competitor <= priority;
 	f->rule[f->n] = r;
 	f->mark[f->n] = mark;
 	f->priority[f->n++] = priority;
@@ -100,17 +101,17 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 }
 
 static void
-found_restart(void *arg)
+scan_restart(void *arg)
 {
-	struct found *f = arg;
+	struct rule_scan *f = arg;
 
 	f->n = 0;
-	f->has_local = f->overtaken = false;
-	f->rival = MAIN_PRIORITY;
+	f->has_local = f->is_preceded = false;
+	f->competitor = MAIN_PRIORITY;
 }
 
-/* These attributes, with mask 0, are enough to delete the oldest rule that has
- * them. */
+/* Begin a request for a rule. With mask 0 these attributes are enough to delete
+ * the oldest rule that has them. */
 static struct nlmsghdr *
 rule_request(uint16_t type, uint8_t family, uint32_t priority, uint32_t mark,
     uint32_t mask)
@@ -127,7 +128,7 @@ rule_request(uint16_t type, uint8_t family, uint32_t priority, uint32_t mark,
 	return nlh;
 }
 
-/* The kernel puts it behind the rules of the same priority. */
+/* The kernel puts a new rule after those of the same priority. */
 static int
 add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 {
@@ -168,37 +169,38 @@ rtnl_rules_set(const struct rtnl_rules *want)
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETRULE, NLM_F_DUMP);
 	struct fib_rule_hdr *h = mnl_nlmsg_put_extra_header(nlh, sizeof(*h));
 	const uint8_t family = want->family;
-	struct found f; /* not cleared: most of its pages stay untouched */
+	struct rule_scan f; /* not cleared: most of its pages stay untouched */
 	uint32_t priority;
 	size_t i, n = want->n;
 	int err;
 
 	h->family = family;
 	f.self = &want->self;
-	found_restart(&f);
+	scan_restart(&f);
 	/* Old kernels ignore ports: a rule would match all packets. */
 	err = rtnl_req.strict
-		  ? nl_dump(&rtnl_req, nlh, rule_cb, found_restart, &f)
+		  ? nl_dump(&rtnl_req, nlh, rule_cb, scan_restart, &f)
 		  : -EOPNOTSUPP;
 	if (err == -EOPNOTSUPP || err == -EAFNOSUPPORT)
 		return want->without_rival ? -EOPNOTSUPP : 0;
 	if (err != 0)
 		return err;
-	if (f.rival == MAIN_PRIORITY && !want->without_rival)
+	if (f.competitor == MAIN_PRIORITY && !want->without_rival)
 		n = 0;
-	priority = f.rival > 0 ? f.rival - 1 : 0;
+	priority = f.competitor > 0 ? f.competitor - 1 : 0;
 	for (i = 0; i < n && f.n == n && f.priority[i] == priority; i++)
 		if (memcmp(&f.rule[i], &want->rule[i], sizeof(f.rule[i])) != 0)
 			break;
 	if (i == n && f.n == n)
-		return n > 0 && f.overtaken ? -EEXIST : (int)n;
-	/* The new rules come first, so that no packet finds none. */
+		return n > 0 && f.is_preceded ? -EEXIST : (int)n;
+	/* Add the new rules before deleting the old ones, so that no packet
+	 * meets neither. */
 	for (i = 0; i < n && err == 0; i++)
 		err = add_rule(family, priority, &want->rule[i]);
 	for (i = 0; i < f.n; i++)
 		(void)nl_ack(&rtnl_req, rule_request(RTM_DELRULE, family,
 					    f.priority[i], f.mark[i], 0));
-	return err != 0 ? err : n > 0 && f.rival == 0 ? -EEXIST : (int)n;
+	return err != 0 ? err : n > 0 && f.competitor == 0 ? -EEXIST : (int)n;
 }
 
 static struct nlmsghdr *
@@ -228,7 +230,7 @@ add_default(const struct rtnl_uplink *up)
 	mnl_attr_put_u32(nlh, RTA_OIF, to->oif);
 	if (to->src.len != 0)
 		mnl_attr_put(nlh, RTA_PREFSRC, to->src.len, to->src.b);
-	if (to->gw.len != 0) /* the route to it may be hidden by the VPN's */
+	if (to->gw.len != 0) /* the VPN may hide the route to the gateway */
 		rtm->rtm_flags = RTNH_F_ONLINK;
 	memcpy(via.addr, to->gw.b, sizeof(via.addr));
 	if (to->gw.len == up->far.len)
@@ -241,9 +243,9 @@ add_default(const struct rtnl_uplink *up)
 	return nl_ack(&rtnl_req, nlh);
 }
 
-/* Does the kernel send from this UDP port by a copy of the uplink's route? */
+/* Do packets from this UDP port use a copy of the uplink's route? */
 static bool
-takes_uplink(const struct rtnl_uplink *up, uint16_t port)
+uses_uplink_copy(const struct rtnl_uplink *up, uint16_t port)
 {
 	struct rtnl_query q = {.dst = up->far, .port = port, .entry = true};
 	struct rtnl_route l;
@@ -261,11 +263,11 @@ rtnl_default_set(const struct rtnl_uplink *up, uint16_t port)
 {
 	int err;
 
-	if (takes_uplink(up, port))
+	if (uses_uplink_copy(up, port))
 		return 0;
 	if ((err = add_default(up)) != 0)
 		return err;
-	return takes_uplink(up, port) ? 0 : -EEXIST;
+	return uses_uplink_copy(up, port) ? 0 : -EEXIST;
 }
 
 void

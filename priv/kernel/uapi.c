@@ -1,9 +1,9 @@
 /*
- * Configures a userspace WireGuard over its socket. Its listener runs as root,
+ * Configures a userspace WireGuard over its socket. That program runs as root,
  * but its answers are treated as hostile: lines of at most 512 bytes, numbers
  * within bounds, at most 64 MiB, and progress within 5 s. After a violation the
- * rest of an answer cannot be understood, so the connection is shut down. The
- * command has opened it, and it is never opened again.
+ * rest of an answer cannot be parsed, so the connection is shut down. The
+ * command has opened the connection, and it is never reopened.
  *
  * Never replace all peers: that ends every session. Requests and answers
  * contain the private key and preshared keys, so both buffers are wiped after
@@ -24,11 +24,16 @@
 #include "common/sys/sys.h"
 #include "priv/kernel/kernel_int.h"
 
-/* The lines in the answer of a userspace WireGuard, which may be hostile. */
+#define BUFFER_SIZE	 4096
+#define LINE_SIZE	 512 /* the longest known line has 80 bytes */
+#define ANSWER_MAX	 (64 << 20)
+#define PROGRESS_TIMEOUT 5000 /* ms */
+/* A peer has at most 346 bytes, see put_peer(), so 11 fit into BUFFER_SIZE. */
+#define PEERS_BATCH 11
 
-/* Decimal digits alone, at most max. */
+/* Parse a number of only decimal digits that is at most max. */
 static bool
-number(const char *s, uint64_t max, uint64_t *out)
+parse_number(const char *s, uint64_t max, uint64_t *out)
 {
 	if (s[0] == '\0' || s[strspn(s, "0123456789")] != '\0')
 		return false;
@@ -63,7 +68,7 @@ parse_allowed(char *value, struct wg_dump *s)
 	uint64_t bits;
 
 	if (ipaddr_parse(strsep(&value, "/"), &net.ip) == -1 || value == NULL ||
-	    !number(value, 128, &bits))
+	    !parse_number(value, 128, &bits))
 		return -EPROTO;
 	net.bits = (uint8_t)bits;
 	return wg_dump_allowed(s, &net) ? 0 : -ENOMEM;
@@ -71,7 +76,7 @@ parse_allowed(char *value, struct wg_dump *s)
 
 /* Read a line about a peer. Unknown keys are ignored. */
 static bool
-peer_line(struct wg_peer *p, const char *key, char *value)
+parse_peer_line(struct wg_peer *p, const char *key, char *value)
 {
 	uint8_t psk[WG_KEY_LEN];
 	uint64_t n = 0;
@@ -83,15 +88,15 @@ peer_line(struct wg_peer *p, const char *key, char *value)
 	if (strcmp(key, "endpoint") == 0)
 		return parse_endpoint(value, &p->endpoint);
 	if (strcmp(key, "rx_bytes") == 0)
-		return number(value, UINT64_MAX, &p->rx);
+		return parse_number(value, UINT64_MAX, &p->rx);
 	if (strcmp(key, "tx_bytes") == 0)
-		return number(value, UINT64_MAX, &p->tx);
+		return parse_number(value, UINT64_MAX, &p->tx);
 	if (strcmp(key, "last_handshake_time_sec") == 0) {
-		if (!number(value, INT64_MAX, &n))
+		if (!parse_number(value, INT64_MAX, &n))
 			return false;
 		p->handshake = (int64_t)n;
 	} else if (strcmp(key, "persistent_keepalive_interval") == 0) {
-		if (!number(value, UINT16_MAX, &n))
+		if (!parse_number(value, UINT16_MAX, &n))
 			return false;
 		p->keepalive = (uint16_t)n;
 	}
@@ -99,7 +104,7 @@ peer_line(struct wg_peer *p, const char *key, char *value)
 }
 
 static bool
-device_line(struct wg_device *d, const char *key, const char *value)
+parse_device_line(struct wg_device *d, const char *key, const char *value)
 {
 	uint8_t priv[WG_KEY_LEN];
 	uint64_t n = 0;
@@ -107,26 +112,26 @@ device_line(struct wg_device *d, const char *key, const char *value)
 
 	if (strcmp(key, "private_key") == 0) {
 		ok = parse_key(value, priv);
-		/*
-		 * A device without a key reports zeros, and has no public key.
-		 */
+		/* A device without a key reports zeros, and has no public
+		 * key. */
 		if (ok && !check_is_zero(priv, sizeof(priv)))
 			ok = crypto_scalarmult_base(d->pubkey, priv) == 0;
 		sodium_memzero(priv, sizeof(priv));
 		sodium_stackzero(WG_STACK_WIPED);
 	} else if (strcmp(key, "listen_port") == 0) {
-		ok = number(value, UINT16_MAX, &n);
+		ok = parse_number(value, UINT16_MAX, &n);
 		d->port = (uint16_t)n;
 	}
 	return ok;
 }
 
 /*
- * Read a line of an answer; 0 or -errno. s is NULL if only an errno is expected.
- * *p is the peer that the lines are about. *error is 1 until the errno was read.
+ * Parse a line of an answer. Returns 0 or -errno. s is NULL if only an errno is
+ * expected. *p is the peer that the lines describe. *error is 1 until the errno
+ * line was read.
  */
 static int
-uapi_answer_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
+parse_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
 {
 	char *value = strchr(line, '=');
 	uint8_t key[WG_KEY_LEN];
@@ -138,7 +143,7 @@ uapi_answer_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
 	*value++ = '\0';
 	if (strcmp(line, "errno") == 0) {
 		value += *value == '-'; /* wireguard-go reports negative ones */
-		ok = *error == 1 && number(value, 4095, &n);
+		ok = *error == 1 && parse_number(value, 4095, &n);
 		if (ok)
 			*error = -(int)n;
 	} else if (s == NULL || *error != 1) {
@@ -150,34 +155,27 @@ uapi_answer_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
 	} else if (*p != NULL && strcmp(line, "allowed_ip") == 0) {
 		return parse_allowed(value, s);
 	} else if (*p != NULL) {
-		ok = peer_line(*p, line, value);
+		ok = parse_peer_line(*p, line, value);
 	} else {
-		ok = device_line(s->d, line, value);
+		ok = parse_device_line(s->d, line, value);
 	}
 	return ok ? 0 : -EPROTO;
 }
 
-#define SET_MAX	   4096
-#define LINE_LEN   512 /* the longest known line has 80 bytes */
-#define ANSWER_MAX (64 << 20)
-#define PATIENCE   5000 /* ms */
-/* A peer has at most 346 bytes, see put_peer(), so 11 fit into SET_MAX. */
-#define PEERS_BATCH 11
-
 static int sock = -1;
 
-/* The request. */
+/* The request that is being built. */
 static struct {
-	char text[SET_MAX];
+	char text[BUFFER_SIZE];
 	size_t len;
 	bool full;
 } req;
 
 /* The answer, as far as it was received. */
 static struct {
-	char buf[SET_MAX];
+	char buf[BUFFER_SIZE];
 	size_t pos, len, total;
-	char line[LINE_LEN]; /* the present one */
+	char line[LINE_SIZE]; /* the current line */
 } in;
 
 void
@@ -204,12 +202,12 @@ uapi_alive(void)
 	       errno == EAGAIN;
 }
 
-/* 0 when the socket is ready for events, or closed. */
+/* Wait until the socket is ready for events, or closed. Returns 0 or -errno. */
 static int
-ready(short events)
+wait_ready(short events)
 {
 	struct pollfd pf = {.fd = sock, .events = events};
-	const int64_t end = clock_now() + PATIENCE * US_PER_MS;
+	const int64_t end = clock_now() + PROGRESS_TIMEOUT * US_PER_MS;
 	int64_t left;
 	int r;
 
@@ -225,7 +223,7 @@ ready(short events)
 }
 
 static int
-gone(void)
+socket_error(void)
 {
 	return errno == EPIPE || errno == ECONNRESET || errno == ENOTCONN
 		   ? -ENODEV
@@ -241,18 +239,18 @@ send_request(void)
 
 	if (req.full)
 		return -EMSGSIZE;
-	while (at < req.len && (r = ready(POLLOUT)) == 0) {
+	while (at < req.len && (r = wait_ready(POLLOUT)) == 0) {
 		n = send(sock, req.text + at, req.len - at, MSG_NOSIGNAL);
 		if (n > 0)
 			at += (size_t)n;
 		else if (n == -1 && errno != EAGAIN && errno != EINTR)
-			return gone();
+			return socket_error();
 	}
 	return r;
 }
 
 static int
-fill(void)
+fill_buffer(void)
 {
 	ssize_t n;
 	int r;
@@ -261,12 +259,12 @@ fill(void)
 	if (in.total >= ANSWER_MAX)
 		return -EMSGSIZE;
 	do {
-		if ((r = ready(POLLIN)) != 0)
+		if ((r = wait_ready(POLLIN)) != 0)
 			return r;
 		n = recv(sock, in.buf, sizeof(in.buf), 0);
 	} while (n == -1 && (errno == EAGAIN || errno == EINTR));
 	if (n <= 0)
-		return n == 0 ? -ENODEV : gone();
+		return n == 0 ? -ENODEV : socket_error();
 	in.len = (size_t)n;
 	in.total += in.len;
 	return 0;
@@ -281,12 +279,12 @@ get_line(void)
 	int r;
 
 	for (n = 0; end == NULL; n += len, in.pos += len) {
-		if (in.pos == in.len && (r = fill()) != 0)
+		if (in.pos == in.len && (r = fill_buffer()) != 0)
 			return r;
 		end = memchr(in.buf + in.pos, '\n', in.len - in.pos);
 		len = (end == NULL ? in.len : (size_t)(end + 1 - in.buf)) -
 		      in.pos;
-		if (n + len + (end == NULL) > LINE_LEN ||
+		if (n + len + (end == NULL) > LINE_SIZE ||
 		    memchr(in.buf + in.pos, '\0', len) != NULL)
 			return -EPROTO;
 		memcpy(in.line + n, in.buf + in.pos, len);
@@ -305,7 +303,7 @@ read_answer(struct wg_dump *s, int *error)
 	*error = 1; /* not read yet */
 	in.pos = in.len = in.total = 0;
 	while ((r = get_line()) == 0 && in.line[0] != '\0')
-		if ((r = uapi_answer_line(s, &p, in.line, error)) != 0)
+		if ((r = parse_line(s, &p, in.line, error)) != 0)
 			break;
 	if (r == 0 && (*error == 1 || in.pos != in.len))
 		r = -EPROTO;
@@ -320,7 +318,8 @@ exchange(struct wg_dump *s)
 
 	if (r == 0)
 		r = read_answer(s, &error);
-	/* poll(2) reports a connection that is shut down. */
+	/* The shutdown makes the socket readable, so the main loop notices
+	 * it. */
 	if (r != 0 && sock != -1)
 		(void)shutdown(sock, SHUT_RDWR);
 	sodium_memzero(&req, sizeof(req));
@@ -334,9 +333,9 @@ static void __attribute__((format(printf, 1, 2))) put(const char *fmt, ...)
 	int n;
 
 	va_start(ap, fmt);
-	n = vsnprintf(req.text + req.len, SET_MAX - req.len, fmt, ap);
+	n = vsnprintf(req.text + req.len, BUFFER_SIZE - req.len, fmt, ap);
 	va_end(ap);
-	if (n < 0 || (size_t)n >= SET_MAX - req.len)
+	if (n < 0 || (size_t)n >= BUFFER_SIZE - req.len)
 		req.full = true;
 	else
 		req.len += (size_t)n;
@@ -370,7 +369,7 @@ uapi_get(unsigned ifindex, struct wg_dump *s)
 	return exchange(s);
 }
 
-/* At most 76 + 17 + 60 + 79 + 25 + 36 + 53 bytes. */
+/* A peer takes at most 76 + 17 + 60 + 79 + 25 + 36 + 53 bytes. */
 static void
 put_peer(const struct wg_change *c)
 {

@@ -82,7 +82,7 @@ wg_dump_psk(struct wg_peer *p, const uint8_t psk[WG_KEY_LEN])
 
 /* Make room for element n. Returns the array, or NULL when out of memory. */
 static void *
-grown(void *v, size_t n, size_t *cap, size_t size)
+grow_array(void *v, size_t n, size_t *cap, size_t size)
 {
 	if (n == *cap && (v = reallocarray(v, n * 2 + 64, size)) != NULL)
 		*cap = n * 2 + 64;
@@ -98,7 +98,7 @@ wg_dump_peer(struct wg_dump *s, const uint8_t *key)
 	if (d->npeers > 0 &&
 	    memcmp(d->peers[d->npeers - 1].key, key, WG_KEY_LEN) == 0)
 		return &d->peers[d->npeers - 1];
-	if ((v = grown(d->peers, d->npeers, &s->cap, sizeof(*v))) == NULL)
+	if ((v = grow_array(d->peers, d->npeers, &s->cap, sizeof(*v))) == NULL)
 		return NULL;
 	d->peers = v;
 	v = &d->peers[d->npeers++];
@@ -107,7 +107,7 @@ wg_dump_peer(struct wg_dump *s, const uint8_t *key)
 	return v;
 }
 
-/* WireGuard lists them in the order in which they were added. */
+/* WireGuard lists allowed IPs in the order in which they were added. */
 bool
 wg_dump_allowed(struct wg_dump *s, const struct ipnet *net)
 {
@@ -120,7 +120,7 @@ wg_dump_allowed(struct wg_dump *s, const struct ipnet *net)
 		p->addr = net->ip;
 	if (p->nallowed == 1 || !ipnet_is_valid(net))
 		return true;
-	v = grown(d->prefixes, d->nprefixes, &s->prefixes_cap, sizeof(*v));
+	v = grow_array(d->prefixes, d->nprefixes, &s->prefixes_cap, sizeof(*v));
 	if (v == NULL)
 		return false;
 	d->prefixes = v;
@@ -151,16 +151,16 @@ wg_device_free(struct wg_device *d)
 
 /* Does the error concern the device, not a peer? */
 static bool
-is_fatal(int r)
+is_device_error(int r)
 {
 	return r == -ENODEV || r == -EOPNOTSUPP || r == -ENOENT ||
 	       r == -EPERM || r == -ETIMEDOUT || r == -ENOBUFS;
 }
 
-/* How many of n changes go into one message: at most max, without splitting a
- * replaced peer. */
+/* How many of the n changes go into one message: at most max, but never
+ * separating the WG_DEL and WG_ADD of a replaced peer. */
 static size_t
-together(const struct wg_change *ch, size_t n, size_t max)
+batch_size(const struct wg_change *ch, size_t n, size_t max)
 {
 	if (n <= max)
 		return n;
@@ -169,8 +169,8 @@ together(const struct wg_change *ch, size_t n, size_t max)
 	return max;
 }
 
-/* Send all in one message. If it is refused, send smaller ones to find the
- * error. */
+/* Send the changes in one message. If it is refused, send smaller ones to find
+ * the change at fault. */
 static int
 apply_some(unsigned ifindex, const struct wg_change *ch, size_t n, int *err)
 {
@@ -179,10 +179,10 @@ apply_some(unsigned ifindex, const struct wg_change *ch, size_t n, int *err)
 
 	for (i = 0; i < n; i++)
 		err[i] = r;
-	if (r == 0 || is_fatal(r) || n == 1)
-		return is_fatal(r) ? r : 0;
+	if (r == 0 || is_device_error(r) || n == 1)
+		return is_device_error(r) ? r : 0;
 	for (i = 0, r = 0; i < n && r == 0; i += k) {
-		k = together(ch + i, n - i, 1);
+		k = batch_size(ch + i, n - i, 1);
 		if (k == n)
 			k = 1; /* the replacement was refused */
 		r = apply_some(ifindex, ch + i, k, err + i);
@@ -199,7 +199,7 @@ wg_apply(unsigned ifindex, const struct wg_change *ch, size_t n, int *err)
 	int r = 0;
 
 	for (i = 0; i < n && r == 0; i += k) {
-		k = together(ch + i, n - i, ops->batch);
+		k = batch_size(ch + i, n - i, ops->batch);
 		r = apply_some(ifindex, ch + i, k, err + i);
 	}
 	for (; i < n; i++)

@@ -18,7 +18,7 @@
 
 /* A peer has at most 168 bytes, so a message stays below 30 KiB. */
 #define PEERS_BATCH 180
-#define RESENDS	    3
+#define SEND_TRIES  3
 
 static struct nl genl;
 static uint16_t family;
@@ -100,8 +100,8 @@ parse_allowed(const struct nlattr *list, struct wg_dump *s)
 	return true;
 }
 
-/* A peer that continues from the last message has only its key and allowed IPs.
- * Returns false when out of memory. */
+/* A peer that is continued from the previous message has only its key and
+ * allowed IPs. Returns false when out of memory. */
 static bool
 parse_peer(const struct nlattr *nest, struct wg_dump *s)
 {
@@ -215,7 +215,7 @@ put_peer(struct nlmsghdr *nlh, const struct wg_change *c)
 	mnl_attr_nest_end(nlh, nest);
 }
 
-/* Repeat the message if its answer was lost, which does no harm. */
+/* The message is idempotent, so it is sent again if its answer was lost. */
 static int
 netlink_change(unsigned ifindex, const struct wg_change *ch, size_t n)
 {
@@ -224,7 +224,7 @@ netlink_change(unsigned ifindex, const struct wg_change *ch, size_t n)
 	size_t i;
 	int try, r = 0;
 
-	for (try = 0; try < RESENDS; try++) {
+	for (try = 0; try < SEND_TRIES; try++) {
 		nlh = device_request(WG_CMD_SET_DEVICE, 0, ifindex);
 		peers = mnl_attr_nest_start(nlh, WGDEVICE_A_PEERS);
 		for (i = 0; i < n; i++)

@@ -97,7 +97,7 @@ exists(const char *name)
 	return faccessat(dirfd_, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/* The directory has no file of wesher's beside hosts. */
+/* The directory has no file of wesher's next to hosts. */
 static void
 nothing_beside(void)
 {

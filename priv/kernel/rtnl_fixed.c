@@ -1,7 +1,8 @@
 /*
- * The fixed routes of the ranges that this host accepts, and the forwarding of a router.
- * The routes are known by wesher's protocol number and two metrics of this mesh, so a
- * later run finds them whatever its options are.
+ * The fixed routes of the prefixes that this host accepts, and the forwarding
+ * settings of a subnet router. The routes are recognised by wesher's protocol
+ * number and two metrics of this mesh, so a later run finds them whatever its
+ * options are.
  */
 #include <sys/socket.h>
 
@@ -52,7 +53,7 @@ route_request(uint16_t type, uint16_t flags, uint8_t family, uint8_t protocol)
 }
 
 static void
-find(uint8_t family, uint8_t protocol)
+collect_routes(uint8_t family, uint8_t protocol)
 {
 	(void)nl_dump(&rtnl_req,
 	    route_request(RTM_GETROUTE, NLM_F_DUMP, family, protocol), fixed_cb,
@@ -68,14 +69,15 @@ rtnl_gateway_routes(uint8_t family, size_t *n)
 	size_t i;
 
 	for (nfound = i = 0; i < sizeof(protocols); i++)
-		find(family, protocols[i]);
+		collect_routes(family, protocols[i]);
 	*n = nfound;
 	return found;
 }
 
-/* With the scope of a link, the kernel would look for gateways in the tunnel. */
+/* The routes do not have link scope, or the kernel would look for gateways
+ * inside the tunnel. */
 static int
-change(uint16_t type, unsigned ifindex, const struct rtnl_fixed *f)
+change_route(uint16_t type, unsigned ifindex, const struct rtnl_fixed *f)
 {
 	struct nlmsghdr *nlh = route_request(type,
 	    type == RTM_NEWROUTE ? NLM_F_CREATE : 0, rtnl_family(&f->dst.ip),
@@ -94,7 +96,7 @@ change(uint16_t type, unsigned ifindex, const struct rtnl_fixed *f)
 }
 
 static bool
-is_among(const struct rtnl_fixed *f, const struct rtnl_fixed *v, size_t n)
+is_in_list(const struct rtnl_fixed *f, const struct rtnl_fixed *v, size_t n)
 {
 	while (n > 0 && memcmp(f, &v[n - 1], sizeof(*f)) != 0)
 		n--;
@@ -107,18 +109,18 @@ rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 	size_t i;
 	int r, err = 0;
 
-	/* Routes that are not listed because of an error are added again. */
+	/* If listing fails, the routes are simply added again. */
 	nfound = 0;
-	find(AF_INET, RTNL_PROTOCOL);
-	find(AF_INET6, RTNL_PROTOCOL);
+	collect_routes(AF_INET, RTNL_PROTOCOL);
+	collect_routes(AF_INET6, RTNL_PROTOCOL);
 	for (i = 0; i < n; i++)
-		if (!is_among(&want[i], found, nfound) &&
-		    (r = change(RTM_NEWROUTE, ifindex, &want[i])) != 0 &&
+		if (!is_in_list(&want[i], found, nfound) &&
+		    (r = change_route(RTM_NEWROUTE, ifindex, &want[i])) != 0 &&
 		    r != -EEXIST && r != -ENETDOWN)
 			err = r;
 	for (i = 0; i < nfound; i++)
-		if (!is_among(&found[i], want, n))
-			(void)change(RTM_DELROUTE, ifindex, &found[i]);
+		if (!is_in_list(&found[i], want, n))
+			(void)change_route(RTM_DELROUTE, ifindex, &found[i]);
 	return err != 0 ? err : (int)nfound;
 }
 
