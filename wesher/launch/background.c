@@ -1,7 +1,7 @@
 /*
- * The way into the background, and the daemon's signals and log sockets. Unlike
- * with daemon(3), the front process waits, and its exit status tells whether the
- * start succeeded.
+ * Daemonizing, and the daemon's signals and log sockets. Unlike with daemon(3),
+ * the front process waits, and its exit status tells whether the start
+ * succeeded.
  */
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -76,7 +76,8 @@ background_signals(void)
 	sigaddset(&set, SIGHUP);
 	sigaddset(&set, SIGCHLD);
 	(void)signal(SIGPIPE, SIG_IGN);
-	(void)signal(SIGCHLD, SIG_DFL); /* else there is no exit status */
+	/* SIG_IGN would discard exit statuses. */
+	(void)signal(SIGCHLD, SIG_DFL);
 	if (sigprocmask(SIG_SETMASK, &set, NULL) == -1 ||
 	    (fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) == -1)
 		fatal("signals");

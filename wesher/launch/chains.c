@@ -1,4 +1,4 @@
-/* Parts of nftables rules, for the chains that the command writes. */
+/* Building blocks of the nftables rules that the command writes. */
 #include <string.h>
 
 #include "wesher/launch/launch_int.h"
@@ -43,25 +43,25 @@ match_ct_bit(struct nft *n, uint32_t key, uint32_t bit)
 }
 
 void
-pass(struct nft *n)
+accept_packet(struct nft *n)
 {
 	nft_verdict(n, NF_ACCEPT, NULL);
 }
 
 void
-pass_replies(struct nft *n, const char *chain)
+accept_replies(struct nft *n, const char *chain)
 {
 	nft_rule(n, chain);
 	nft_match(n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_REPLY);
-	pass(n);
+	accept_packet(n);
 }
 
 void
-pass_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit)
+accept_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit)
 {
 	nft_rule(n, chain);
 	match_ct_bit(n, key, bit);
-	pass(n);
+	accept_packet(n);
 }
 
 void

@@ -1,7 +1,8 @@
 /*
- * Starts the gossip process, see wesher-priv(8), The gossip process. Between
- * fork and exec this is still root: drop the ids, capabilities, environment,
- * descriptors and signal mask that the other program must not have.
+ * Starts the gossip process: see wesher-priv(8), The gossip process. Between
+ * fork and exec the child is still root. It drops the ids, capabilities,
+ * environment, descriptors and signal mask that the gossip process must not
+ * have.
  */
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -61,15 +62,17 @@ drop_root(const struct child *c)
 	if (caps_set_ambient(
 		CAP_BIT(CAP_SYS_CHROOT), CAP_BIT(CAP_SYS_CHROOT)) == -1)
 		die("CAP_SYS_CHROOT");
-	/* The user itself must be allowed to enter it. */
+	/* Enter the directory only now, so that the user's own rights are
+	 * checked. */
 	if (fstat(c->dir, &st) == -1 || st.st_uid != c->user.uid ||
 	    fchdir(c->dir) == -1)
 		die("state directory");
 }
 
 /*
- * The gossip process writes the state at once, and --init replaces it. So it must
- * not run before wesher-priv has its interface, which HELLO tells.
+ * The gossip process writes the state file at once, and with --init replaces
+ * it. So it must not run before wesher-priv has set up the interface, which
+ * HELLO signals.
  */
 static void
 wait_for_hello(void)
@@ -97,18 +100,18 @@ child_main(const struct child *c, pid_t parent)
 	sigemptyset(&none);
 	if (setsid() == -1 || sigprocmask(SIG_SETMASK, &none, NULL) == -1)
 		die("session");
-	/*
-	 * wesher-priv handles these. Ignored signals stay ignored after exec.
-	 */
+	/* wesher-priv handles these signals. They stay ignored after the
+	 * exec. */
 	(void)signal(SIGINT, SIG_IGN);
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);
 	drop_root(c);
-	/* Until the exec its memory is a copy of the command's, with the keys. */
+	/* Until the exec, this process has a copy of the command's memory, with
+	 * the keys. */
 	if (prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == -1)
 		die("PR_SET_DUMPABLE");
 	(void)umask(077);
-	/* Last, because a change of ids clears it. */
+	/* This comes last, because a change of ids clears the setting. */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) == -1 ||
 	    getppid() != parent)
 		die("parent");

@@ -1,7 +1,7 @@
 /*
- * The directories and files of a start. The command is root here. Nothing below
- * /var/lib/wesher/INTERFACE, which belongs to the gossip process, is opened.
- * Elsewhere links, and directories that others can write, are refused.
+ * The directories and files of a start. The command is root here, so it opens
+ * nothing below /var/lib/wesher/INTERFACE, which belongs to the gossip process.
+ * Elsewhere it refuses symbolic links, and directories that others can write.
  */
 #include <sys/stat.h>
 
@@ -17,7 +17,7 @@
 #include "common/sys/sys.h"
 #include "wesher/launch/launch_int.h"
 
-#define LINKS_MAX 40 /* the limit of the kernel */
+#define LINKS_MAX 40 /* the kernel's limit for nested symbolic links */
 
 int
 dirs_state(const char *statedir, const struct conf *c, const struct runas *as)
@@ -91,7 +91,8 @@ dirs_lock(const char *rundir, const char *interface)
 	return fd;
 }
 
-/* Replace path by what its links lead to. realpath(3) needs a target that exists. */
+/* Resolve the symbolic links of path in place. realpath(3) would need a target
+ * that exists. */
 static void
 follow_links(char path[PATH_MAX])
 {
@@ -116,8 +117,8 @@ dirs_resolv_target(const char *etcdir)
 	snprintf(path, sizeof(path), "%s/resolv.conf", etcdir);
 	follow_links(path);
 	dir = dirname(path);
-	/* The service that writes the file may make its directory later. Then the one
-	 * above is used, unless that is the root of all files. */
+	/* The service that writes the file may create its directory later. Then
+	 * the parent directory is used, unless that is "/". */
 	if (realpath(dir, real) != NULL ||
 	    (realpath(dirname(dir), real) != NULL && strcmp(real, "/") != 0))
 		return open(real, O_PATH | O_DIRECTORY | O_CLOEXEC);

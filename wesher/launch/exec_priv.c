@@ -3,16 +3,17 @@
  * struct conf are checked; the environment is not, so wesher-priv gets a new
  * one. The cluster key leaves this process only in a sealed memfd, which
  * the gossip process gets and wesher-priv does not.
+ *
+ * A user who can replace the file wesher-priv becomes root. So it must belong
+ * to root, or to the owner of wesher itself, and nobody else may write to it.
+ * With --priv this holds for every directory above it, too.
  */
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/types.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,15 +22,8 @@
 #include "common/sys/sys.h"
 #include "wesher/launch/launch_int.h"
 
-/*
- * The operator's command finds the wesher-priv that it will run as root. A user
- * who can replace that file becomes root. So it must belong to root, or to the
- * owner of wesher itself, and nobody else may write to it; with --priv this holds
- * for every directory above it, too.
- */
-
-#define NAME	  "wesher-priv"
-#define INSTALLED WESHER_LIBEXECDIR "/" NAME
+#define INSTALLED_PRIV	  WESHER_LIBEXECDIR "/" PRIV_PROGRAM
+#define ENVIRON_BYTES_MAX 2048
 
 static int
 check_parents(const char *path, char *err, size_t errlen)
@@ -57,7 +51,7 @@ check_parents(const char *path, char *err, size_t errlen)
 
 int
 find_priv_check(
-    const char *path, const uid_t *beside_owner, char *err, size_t errlen)
+    const char *path, const uid_t *also_owner, char *err, size_t errlen)
 {
 	struct stat st;
 
@@ -75,26 +69,27 @@ find_priv_check(
 		return -1;
 	}
 	if (st.st_uid != 0 &&
-	    (beside_owner == NULL || st.st_uid != *beside_owner)) {
+	    (also_owner == NULL || st.st_uid != *also_owner)) {
 		snprintf(err, errlen, "%s must belong to %s; try chown", path,
-		    beside_owner == NULL ? "root"
-					 : "root or the owner of wesher");
+		    also_owner == NULL ? "root"
+				       : "root or the owner of wesher");
 		return -1;
 	}
-	return beside_owner == NULL ? check_parents(path, err, errlen) : 0;
+	return also_owner == NULL ? check_parents(path, err, errlen) : 0;
 }
 
 /*
- * Where wesher-priv may lie, from the directory of wesher's own executable: a
- * build tree, then what `make install` and distributions use. So the pair may
- * be installed with another PREFIX than it was built with, or moved together.
+ * Where wesher-priv may be, relative to wesher's own executable: in a build
+ * tree, then where `make install` and distributions put it. So the two programs
+ * may be installed under a different PREFIX than they were built with, or moved
+ * together.
  */
-static const char *const places[] = {
+static const char *const search_dirs[] = {
     ".", "../libexec", "../libexec/wesher", "../lib/wesher"};
 
-/* 0, or -1: it is in none of them. */
+/* Returns 0, or -1 if wesher-priv is in none of search_dirs. */
 static int
-find_near(char path[PATH_MAX])
+find_near_wesher(char path[PATH_MAX])
 {
 	char exe[PATH_MAX], file[PATH_MAX + 64];
 	ssize_t n = readlink("/proc/self/exe", exe, sizeof(exe) - 1);
@@ -104,8 +99,9 @@ find_near(char path[PATH_MAX])
 		return -1;
 	exe[n] = '\0';
 	*strrchr(exe, '/') = '\0';
-	for (i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		snprintf(file, sizeof(file), "%s/%s/" NAME, exe, places[i]);
+	for (i = 0; i < sizeof(search_dirs) / sizeof(search_dirs[0]); i++) {
+		snprintf(file, sizeof(file), "%s/%s/" PRIV_PROGRAM, exe,
+		    search_dirs[i]);
 		if (realpath(file, path) != NULL)
 			return 0;
 	}
@@ -131,67 +127,53 @@ find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
 		    strerror(errno));
 		return -1;
 	}
-	/* Only the file is checked: on Debian group staff can write /usr/local. */
-	if (find_near(path) == 0)
+	/* Only the file is checked, because on Debian the group staff can write
+	 * to /usr/local. */
+	if (find_near_wesher(path) == 0)
 		return find_priv_check(path, &self.st_uid, err, errlen);
-	if (realpath(INSTALLED, path) != NULL)
+	if (realpath(INSTALLED_PRIV, path) != NULL)
 		return find_priv_check(path, &root, err, errlen);
 	snprintf(err, errlen,
-	    NAME " is neither beside wesher nor in ../libexec or ../lib/wesher "
-		 "from there, nor at " INSTALLED ": install wesher again");
+	    PRIV_PROGRAM " is neither next to wesher nor in ../libexec or "
+			 "../lib/wesher from there, nor at " INSTALLED_PRIV
+			 ": install wesher again");
 	return -1;
 }
 
-#define PATH_SAFE "PATH=/usr/sbin:/usr/bin:/sbin:/bin"
-
-int
-argvec_add(struct argvec *vec, const char *fmt, ...)
-{
-	size_t room = sizeof(vec->text) - vec->used;
-	char *at = vec->text + vec->used;
-	va_list ap;
-	int n;
-
-	va_start(ap, fmt);
-	n = vsnprintf(at, room, fmt, ap);
-	va_end(ap);
-	if (n < 0 || (size_t)n >= room || vec->n + 1 >= ARGVEC_MAX)
-		return -1;
-	vec->used += (size_t)n + 1;
-	vec->v[vec->n++] = at;
-	vec->v[vec->n] = NULL;
-	return 0;
-}
-
-const char *
-exec_priv_variable(char *const *envp, const char *name)
+/* The entry NAME=VALUE of a variable, or NULL. */
+static char *
+find_variable(char *const *envp, const char *name)
 {
 	size_t n = strlen(name);
 
 	for (; envp != NULL && *envp != NULL; envp++)
 		if (strncmp(*envp, name, n) == 0 && (*envp)[n] == '=')
-			return *envp + n + 1;
+			return *envp;
 	return NULL;
 }
 
-int
-exec_priv_environ(char *const *envp, struct argvec *out)
+const char *
+exec_priv_variable(char *const *envp, const char *name)
 {
-	static const char *const pass[] = {
+	const char *entry = find_variable(envp, name);
+
+	return entry == NULL ? NULL : entry + strlen(name) + 1;
+}
+
+int
+exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE])
+{
+	static const char *const kept[PRIV_ENVIRON_SIZE - 2] = {
 	    "TZ", "NOTIFY_SOCKET", "JOURNAL_STREAM"};
-	size_t i;
+	static char path[] = "PATH=" PROGRAM_DIRS;
+	size_t i, n = 0, bytes = sizeof(path);
 
-	memset(out, 0, sizeof(*out));
-	if (argvec_add(out, "%s", PATH_SAFE) == -1)
-		return -1;
-	for (i = 0; i < sizeof(pass) / sizeof(pass[0]); i++) {
-		const char *value = exec_priv_variable(envp, pass[i]);
-
-		if (value != NULL &&
-		    argvec_add(out, "%s=%s", pass[i], value) == -1)
-			return -1;
-	}
-	return 0;
+	out[n++] = path;
+	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+		if ((out[n] = find_variable(envp, kept[i])) != NULL)
+			bytes += strlen(out[n++]) + 1;
+	out[n] = NULL;
+	return bytes <= ENVIRON_BYTES_MAX ? 0 : -1;
 }
 
 int
@@ -220,24 +202,25 @@ int
 exec_priv_with(enum exec_priv what, const struct conf *c,
     const struct launch *l, char *const *envp, char *err, size_t errlen)
 {
-	struct argvec argv = {0}, env;
+	char name[] = PRIV_PROGRAM, option[] = "--interface",
+	     start[] = "--start";
+	char interface[IFNAMSIZ], *env[PRIV_ENVIRON_SIZE];
+	char *argv[] = {name, option, interface, start, NULL};
 
-	if (argvec_add(&argv, PRIV_PROGRAM) ||
-	    argvec_add(&argv, "--interface") ||
-	    argvec_add(&argv, "%s", c->interface) ||
-	    argvec_add(&argv, "--start") ||
-	    exec_priv_environ(envp, &env) == -1) {
+	strlcpy(interface, c->interface, sizeof(interface));
+	if (exec_priv_environ(envp, env) == -1) {
 		snprintf(err, errlen,
 		    "TZ or a supervisor's variable is too long; shorten it");
 		return -1;
 	}
-	/* Both daemons touch little of large tables; a huge page has 2 MB. */
+	/* Both daemons touch only a small part of their large tables, and a
+	 * huge page would cost 2 MB. */
 	(void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 	if (what == EXEC_START)
 		launch_prepare(c, l);
 	else
 		launch_remove(c, l->priv);
-	execve(l->priv, argv.v, env.v);
+	execve(l->priv, argv, env);
 	snprintf(err, errlen, "cannot run %s: %s; install wesher again",
 	    l->priv, strerror(errno));
 	return -1;
@@ -256,8 +239,9 @@ exec_priv(enum exec_priv what, const struct conf *c,
 		envp, "WG_QUICK_USERSPACE_IMPLEMENTATION")};
 
 	/*
-	 * wesher-priv inherits no descriptor of others, like make's job pipes.
-	 * The options were read before: a key file may be /dev/fd/63.
+	 * wesher-priv must not inherit foreign descriptors, such as make's job
+	 * pipes. They are closed only after the options were read, because a
+	 * key file may be /dev/fd/63.
 	 */
 	closefrom(STDERR_FILENO + 1);
 	if ((l.gossip_fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)) ==

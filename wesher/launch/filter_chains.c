@@ -1,6 +1,7 @@
 /*
- * The nftables chains that all access rules share: wesher-priv(8), Access rules. They
- * follow from the options alone. priv/filter.c leads to them in the order of this file.
+ * The nftables chains that all access rules share: wesher-priv(8), Access
+ * rules. They depend only on the options. priv/filter.c jumps to them in the
+ * order of this file.
  */
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
@@ -27,9 +28,10 @@ block_the_rest(struct nft *n, const char *c)
 	block(n);
 }
 
-/* A counter with a name outlasts a change of the rules. */
+/* The chain that counts and drops. A named counter survives a change of the
+ * rules. */
 static void
-blocked(struct nft *n)
+blocked_chain(struct nft *n)
 {
 	nft_message(n, NFT_MSG_NEWOBJ, NLM_F_CREATE);
 	nft_str(n, NFTA_OBJ_NAME, NFT_BLOCKED);
@@ -43,27 +45,29 @@ blocked(struct nft *n)
 	nft_verdict(n, NF_DROP, NULL);
 }
 
-/* Established connections get no shortcut, so that they end with their rule. */
+/* Accept replies. Established connections get no shortcut, so that removing a
+ * rule ends its connections. */
 static void
-answers(struct nft *n)
+answers_chain(struct nft *n)
 {
 	const char *const c = NFT_ANSWERS_CHAIN;
 
 	nft_chain(n, c, NULL, 0, 0);
-	pass_replies(n, c);
-	pass_ct_bit(n, c, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_RELATED));
+	accept_replies(n, c);
+	accept_ct_bit(n, c, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_RELATED));
 }
 
 static void
-pass_answers(struct nft *n, const char *c)
+accept_answers(struct nft *n, const char *c)
 {
 	nft_rule(n, c);
 	nft_verdict(n, NFT_JUMP, NFT_ANSWERS_CHAIN);
 }
 
-/* A neighbour in the LAN could reach the overlay address without a tunnel. */
+/* Packets to this host's overlay address. A neighbour in the LAN could send
+ * them without a tunnel. */
 static void
-to_self(struct nft *n, const struct conf *conf)
+self_chain(struct nft *n, const struct conf *conf)
 {
 	const struct port_range gossip = {
 	    conf->cluster_port, conf->cluster_port};
@@ -72,13 +76,13 @@ to_self(struct nft *n, const struct conf *conf)
 
 	nft_chain(n, c, NULL, 0, 0);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, "lo");
-	pass(n);
+	accept_packet(n);
 	for (i = 0; i < TRUSTED_IFACES_MAX && conf->trusted[i][0] != '\0';
 	     i++) {
 		rule_for_iface(n, c, IIF, NFT_CMP_EQ, conf->trusted[i]);
-		pass(n);
+		accept_packet(n);
 	}
-	pass_answers(n, c);
+	accept_answers(n, c);
 	block_the_rest(n, c);
 
 	nft_chain(n, c = NFT_SELF_CHAIN, NULL, 0, 0);
@@ -87,23 +91,26 @@ to_self(struct nft *n, const struct conf *conf)
 	for (i = 0; i < 2; i++) {
 		nft_rule(n, c);
 		nft_match_port(n, i ? IPPROTO_UDP : IPPROTO_TCP, true, gossip);
-		pass(n);
+		accept_packet(n);
 	}
 }
 
 static void
-exempt(struct nft *n, const char *interface)
+exempt_chain(struct nft *n, const char *interface)
 {
 	nft_chain(n, NFT_EXEMPT_CHAIN, NULL, 0, 0);
 	rule_for_iface(n, NFT_EXEMPT_CHAIN, IIF, NFT_CMP_NEQ, interface);
-	pass(n);
-	pass_answers(n, NFT_EXEMPT_CHAIN);
+	accept_packet(n);
+	accept_answers(n, NFT_EXEMPT_CHAIN);
 }
 
-/* No rule is for this packet to a member. wesher's own datagram of one byte, which only
- * starts a handshake, is not counted. */
+/*
+ * Packets to a member that no rule allows: only ping is accepted. wesher's own
+ * one-byte datagram, which only triggers a handshake, is dropped without being
+ * counted.
+ */
 static void
-ping(struct nft *n, bool v6)
+ping_chain(struct nft *n, bool v6)
 {
 	const char *const c = NFT_PING_CHAIN;
 
@@ -114,7 +121,7 @@ ping(struct nft *n, bool v6)
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
 	nft_cmp(
 	    n, NFT_CMP_EQ, &(uint8_t){v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO}, 1);
-	pass(n);
+	accept_packet(n);
 	nft_rule(n, c);
 	nft_match_port(n, IPPROTO_UDP, true,
 	    (struct port_range){DISCARD_PORT, DISCARD_PORT});
@@ -124,10 +131,13 @@ ping(struct nft *n, bool v6)
 	block_the_rest(n, c);
 }
 
-/* A rule for a network must open neither the router's own addresses nor other members.
- * What a gateway passes on keeps its source, so the next member decides. */
+/*
+ * A rule for a network must give access neither to the subnet router's own
+ * addresses nor to other members. A gateway forwards packets with their source
+ * intact, so the receiving member applies its own rules.
+ */
 static void
-transit(struct nft *n, const struct conf *conf)
+transit_chain(struct nft *n, const struct conf *conf)
 {
 	const char *const c = NFT_TRANSIT_CHAIN;
 	char padded[IFNAMSIZ] = "";
@@ -144,7 +154,7 @@ transit(struct nft *n, const struct conf *conf)
 	strlcpy(padded, conf->interface, sizeof(padded));
 	nft_cmp(n, NFT_CMP_EQ, padded, sizeof(padded));
 	if (conf->ranges.is_gateway)
-		pass(n);
+		accept_packet(n);
 	else
 		block(n);
 }
@@ -152,10 +162,10 @@ transit(struct nft *n, const struct conf *conf)
 void
 filter_chains(struct nft *n, const struct conf *conf)
 {
-	blocked(n);
-	answers(n);
-	to_self(n, conf);
-	exempt(n, conf->interface);
-	ping(n, conf->overlay.ip.len == 16);
-	transit(n, conf);
+	blocked_chain(n);
+	answers_chain(n);
+	self_chain(n, conf);
+	exempt_chain(n, conf->interface);
+	ping_chain(n, conf->overlay.ip.len == 16);
+	transit_chain(n, conf);
 }

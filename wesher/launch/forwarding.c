@@ -1,7 +1,8 @@
 /*
- * The nftables chains of a router, and the kill switch of a host that uses an exit node:
- * wesher-priv(8), The table. They follow from the options alone, so the command writes
- * them and wesher-priv only passes them to the kernel.
+ * The nftables chains of a subnet router or exit node, and the kill switch of a
+ * host that uses an exit node: wesher-priv(8), The table. They depend only on
+ * the options, so the command writes them and wesher-priv just passes them to
+ * the kernel.
  */
 #include <netinet/icmp6.h>
 #include <netinet/tcp.h>
@@ -30,9 +31,10 @@ by_address(const void *a, const void *b)
 	return ipnet_cmp(a, b);
 }
 
-/* Returns false if the network ends with the last address of its family. */
+/* Get the first address after the network. Returns false if the network ends
+ * with the last address of its family. */
 static bool
-first_addr_behind(const struct ipnet *net, struct ipaddr *out)
+first_addr_after(const struct ipnet *net, struct ipaddr *out)
 {
 	int i = (net->bits - 1) / 8;
 	unsigned sum = 0x80U >> (net->bits - 1) % 8;
@@ -60,7 +62,7 @@ set_of_nets(struct nft *n, const struct ipnet *nets, size_t count)
 			continue;
 		last = i;
 		nft_element(n, &v[i].ip, 0);
-		if (first_addr_behind(&v[i], &end))
+		if (first_addr_after(&v[i], &end))
 			nft_element(n, &end, NFT_SET_ELEM_INTERVAL_END);
 	}
 }
@@ -76,13 +78,13 @@ rule_for_nets(struct nft *n, const char *chain, bool destination,
 	nft_lookup(n, 0);
 }
 
-/* Compare the flags among `of` with SYN alone. */
+/* Compare the TCP flags, masked with `mask`, with SYN. */
 static void
-match_syn(struct nft *n, uint32_t op, uint8_t of)
+match_syn(struct nft *n, uint32_t op, uint8_t mask)
 {
 	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_TCP);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS_OFFSET, 1);
-	mask_bits(n, &of, 1);
+	mask_bits(n, &mask, 1);
 	nft_cmp(n, op, &(uint8_t){TH_SYN}, 1);
 }
 
@@ -100,7 +102,7 @@ match_destination(struct nft *n, const struct ipaddr *a)
 	nft_cmp(n, NFT_CMP_EQ, a->b, a->len);
 }
 
-/* A packet that this host has made has no incoming interface. */
+/* Match locally generated packets, which have no incoming interface. */
 static void
 match_local(struct nft *n)
 {
@@ -115,7 +117,8 @@ drop_the_rest(struct nft *n, const char *chain)
 	nft_verdict(n, NF_DROP, NULL);
 }
 
-/* Hosts that do not know of the tunnel may never get the ICMP error about its MTU. */
+/* Clamp the TCP MSS, because hosts outside the mesh may never get the ICMP
+ * error about the tunnel's MTU. */
 static void
 clamp_mss(struct nft *n, const char *interface, uint32_t key)
 {
@@ -136,30 +139,32 @@ clamp_mss(struct nft *n, const char *interface, uint32_t key)
 	nft_u32(n, NFTA_EXTHDR_OP, NFT_EXTHDR_OP_TCPOPT);
 }
 
-/* A member can send any destination into its tunnel, so the router decides. */
+/* Filter what is forwarded from the mesh, because a member can send any
+ * destination address into its tunnel. */
 static void
-from_mesh(struct nft *n, const char *interface, const struct ranges *r)
+from_mesh_chain(struct nft *n, const char *interface, const struct ranges *r)
 {
 	const char *const c = "from_mesh";
 
 	nft_chain(n, c, "filter", NF_INET_FORWARD, FILTER);
 	rule_for_iface(n, c, IIF, NFT_CMP_NEQ, interface);
-	pass(n);
+	accept_packet(n);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
 	nft_verdict(n, r->is_gateway ? NF_ACCEPT : NF_DROP, NULL);
 	if (r->nadvertised > 0) {
 		rule_for_nets(n, c, true, r->advertised, r->nadvertised);
-		pass(n);
+		accept_packet(n);
 	}
-	pass_replies(n, c);
-	pass_ct_bit(n, c, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_RELATED));
-	pass_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT); /* published ports */
+	accept_replies(n, c);
+	accept_ct_bit(n, c, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_RELATED));
+	/* Ports that containers publish. */
+	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
 	if (r->is_exit_node) {
 		set_of_nets(n, private_nets, PRIVATE_NETS);
 		nft_rule(n, c);
 		nft_load_addr(n, 4, true);
 		nft_lookup(n, NFT_LOOKUP_F_INV);
-		pass(n);
+		accept_packet(n);
 	}
 	drop_the_rest(n, c);
 }
@@ -172,39 +177,43 @@ masquerade(struct nft *n, const char *interface, const struct ranges *r)
 	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
 	if (r->no_snat) {
 		rule_for_nets(n, c, true, r->advertised, r->nadvertised);
-		pass(n);
+		accept_packet(n);
 	}
-	pass_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
+	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, interface);
 	match_iface(n, OIF, NFT_CMP_NEQ, interface);
 	nft_expr(n, "masq");
 }
 
-/* Members take the advertised networks as sources, so these could open connections.
- * Containers pass, because their own rules have masqueraded them. */
+/*
+ * Filter what is forwarded into the mesh. Members accept the advertised
+ * networks as sources, so hosts there could otherwise open connections.
+ * Containers pass, because their own rules have masqueraded them.
+ */
 static void
-to_mesh(struct nft *n, const char *interface, const struct ranges *r)
+to_mesh_chain(struct nft *n, const char *interface, const struct ranges *r)
 {
 	const char *const c = "to_mesh";
 
 	nft_chain(n, c, "filter", NF_INET_POST_ROUTING, 2 * SRCNAT);
 	rule_for_iface(n, c, OIF, NFT_CMP_NEQ, interface);
-	pass(n);
-	pass_replies(n, c);
+	accept_packet(n);
+	accept_replies(n, c);
 	nft_rule(n, c);
 	match_local(n);
-	pass(n);
+	accept_packet(n);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, interface);
-	pass(n);
-	pass_ct_bit(n, c, NFT_CT_STATUS, IPS_SRC_NAT);
+	accept_packet(n);
+	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_SRC_NAT);
 	if (r->no_snat) {
 		rule_for_nets(n, c, false, r->advertised, r->nadvertised);
-		pass(n);
+		accept_packet(n);
 	}
 	drop_the_rest(n, c);
 }
 
-/* The exit node takes only this host's address, not those of a LAN behind it. */
+/* The exit node accepts only this host's address as a source, so a LAN behind
+ * this host is masqueraded. */
 static void
 masquerade_for_exit(struct nft *n, const struct policy *pol)
 {
@@ -218,18 +227,19 @@ masquerade_for_exit(struct nft *n, const struct policy *pol)
 			kept[count++] = pol->ranges.v[i].net;
 	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
 	rule_for_nets(n, c, true, kept, count);
-	pass(n);
+	accept_packet(n);
 	nft_rule(n, c);
 	match_local(n);
-	pass(n);
+	accept_packet(n);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
 	match_iface(n, IIF, NFT_CMP_NEQ, pol->interface);
 	nft_expr(n, "masq");
 }
 
-/* A program that is refused at once tries its next address. */
+/* Reject instead of dropping, so that a program tries its next address at
+ * once. */
 static void
-refuse(struct nft *n)
+refuse_chain(struct nft *n)
 {
 	nft_chain(n, "refuse", NULL, 0, 0);
 	nft_rule(n, "refuse");
@@ -255,18 +265,21 @@ is_private(const struct ipaddr *a)
 }
 
 static void
-guard_dns(struct nft *n, const char *c, const struct ipaddr *dns)
+kill_switch_dns(struct nft *n, const char *c, const struct ipaddr *dns)
 {
 	size_t i;
 
-	/* The output hook still has the interface from before the redirection. A query
-	 * that is meant for a private nameserver anyway is not redirected. */
+	/*
+	 * The output hook still sees the interface from before the redirection.
+	 * A query that is addressed to a private nameserver anyway is not
+	 * redirected.
+	 */
 	if (dns->len != 0) {
 		nft_rule(n, c);
 		match_destination(n, dns);
 		if (!is_private(dns))
 			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-		pass(n);
+		accept_packet(n);
 	}
 	for (i = 0; i < 2 * sizeof(transports); i++) {
 		nft_rule(n, c);
@@ -276,9 +289,10 @@ guard_dns(struct nft *n, const char *c, const struct ipaddr *dns)
 	}
 }
 
-/* The packets by which this host stays in its network and in the mesh. */
+/* Allow what keeps this host connected: DHCP, gossip, neighbour discovery and
+ * WireGuard. */
 static void
-guard_own(struct nft *n, const char *c, const struct policy *pol)
+kill_switch_exemptions(struct nft *n, const char *c, const struct policy *pol)
 {
 	const struct port_range ports[] = {
 	    dhcp_client, {pol->cluster_port, pol->cluster_port}};
@@ -288,14 +302,14 @@ guard_own(struct nft *n, const char *c, const struct policy *pol)
 		nft_rule(n, c);
 		match_local(n);
 		nft_match_port(n, IPPROTO_UDP, false, ports[i]);
-		pass(n);
+		accept_packet(n);
 	}
 	nft_rule(n, c);
 	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_ICMPV6);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
 	nft_cmp(n, NFT_CMP_GTE, &(uint8_t){ND_ROUTER_SOLICIT}, 1);
 	nft_cmp(n, NFT_CMP_LTE, &(uint8_t){ND_REDIRECT}, 1);
-	pass(n);
+	accept_packet(n);
 	nft_rule(n, c);
 	match_local(n);
 	nft_verdict(n, NFT_JUMP, NFT_OWN_CHAIN);
@@ -307,29 +321,30 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	const struct ranges *r = &pol->ranges;
 	const char *const c = "guard";
 
-	refuse(n);
+	refuse_chain(n);
 	nft_chain(n, c, NULL, 0, 0);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
-	pass(n);
+	accept_packet(n);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
-	pass(n);
+	accept_packet(n);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
 	nft_verdict(n, ranges_forward(r) ? NF_ACCEPT : NFT_CONTINUE, NULL);
 	nft_rule(n, c);
 	match_user(n, user);
-	pass(n);
-	guard_dns(n, c, &r->dns);
+	accept_packet(n);
+	kill_switch_dns(n, c, &r->dns);
 	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
-	pass(n);
+	accept_packet(n);
 	rule_for_nets(n, c, true, private_nets6,
 	    sizeof(private_nets6) / sizeof(private_nets6[0]));
-	pass(n);
-	guard_own(n, c, pol);
-	pass_replies(n, c);
-	/* An ssh session may be older than the tracking of connections. */
+	accept_packet(n);
+	kill_switch_exemptions(n, c, pol);
+	accept_replies(n, c);
+	/* An ssh session may have been opened before connection tracking
+	 * began. */
 	nft_rule(n, c);
 	match_syn(n, NFT_CMP_NEQ, TH_SYN | TH_ACK);
-	pass(n);
+	accept_packet(n);
 	nft_rule(n, c);
 	nft_verdict(n, NFT_GOTO, "refuse");
 	nft_chain(n, "guard_output", "filter", NF_INET_LOCAL_OUT, FILTER);
@@ -359,7 +374,8 @@ redirect_queries(struct nft *n, const char *c, const struct ipaddr *dns)
 	}
 }
 
-/* resolv.conf stays as it is, so this works with every resolver and after a crash. */
+/* Redirect DNS queries by NAT. resolv.conf is not changed, so this works with
+ * every resolver and after a crash. */
 static void
 redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 {
@@ -368,23 +384,23 @@ redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 
 	nft_chain(n, c, "nat", NF_INET_LOCAL_OUT, DSTNAT);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
-	pass(n);
+	accept_packet(n);
 	nft_rule(n, c);
 	match_user(n, user);
-	pass(n);
+	accept_packet(n);
 	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
 	match_iface(n, OIF, NFT_CMP_EQ, pol->interface);
-	pass(n);
+	accept_packet(n);
 	redirect_queries(n, c, dns);
 
 	nft_chain(
 	    n, c = "dns_forward", "nat", NF_INET_PRE_ROUTING, DSTNAT + 10);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
-	pass(n);
+	accept_packet(n);
 	nft_rule(n, c);
 	load_route(n, NFT_FIB_RESULT_ADDRTYPE);
 	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){RTN_LOCAL}, sizeof(uint32_t));
-	pass(n);
+	accept_packet(n);
 	redirect_queries(n, c, dns);
 
 	nft_chain(n, c = "dns_source", "nat", NF_INET_POST_ROUTING, SRCNAT);
@@ -395,7 +411,7 @@ redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 
 	nft_chain(n, c = "dns_guard", "filter", NF_INET_POST_ROUTING, FILTER);
 	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
-	pass(n);
+	accept_packet(n);
 	rule_for_iface(n, c, OIF, NFT_CMP_NEQ, pol->interface);
 	match_destination(n, dns);
 	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
@@ -413,8 +429,8 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 	clamp_mss(n, pol->interface, IIF);
 	clamp_mss(n, pol->interface, OIF);
 	if (ranges_forward(r)) {
-		from_mesh(n, pol->interface, r);
-		to_mesh(n, pol->interface, r);
+		from_mesh_chain(n, pol->interface, r);
+		to_mesh_chain(n, pol->interface, r);
 	}
 	if (r->is_exit_node || (r->nadvertised > 0 && !r->no_snat))
 		masquerade(n, pol->interface, r);

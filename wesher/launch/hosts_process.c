@@ -1,7 +1,5 @@
-/*
- * Starts wesher-hosts, see wesher-hosts(8). It keeps uid 0, so it inherits no capability,
- * variable or terminal, and no descriptor but those of common/boundary/hostsmsg.h.
- */
+/* Starts wesher-hosts(8). It keeps uid 0, so it must inherit no capability,
+ * variable or terminal, and only the descriptors of enum hosts_fd. */
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -19,9 +17,10 @@
 #define HOSTS_LOCK RUN_DIR "/hosts.lock"
 #define SPARE_FDS  4
 
-/* The command has checked wesher-priv and its directory. */
+/* Find wesher-hosts next to wesher-priv, whose file and directory were already
+ * checked. */
 static bool
-find_beside(const char *priv, char path[PATH_MAX])
+find_program(const char *priv, char path[PATH_MAX])
 {
 	struct stat st, checked;
 
@@ -34,9 +33,10 @@ find_beside(const char *priv, char path[PATH_MAX])
 	       (st.st_uid == 0 || st.st_uid == checked.st_uid);
 }
 
-/* The command has reserved the low numbers, so no descriptor is in the way. */
+/* The command has reserved the low descriptor numbers, so dup2(2) overwrites
+ * nothing that is needed. */
 static _Noreturn void
-become(char *path, const int fds[HOSTS_FD_END], char *interface)
+exec_hosts(char *path, const int fds[HOSTS_FD_END], char *interface)
 {
 	char name[] = PROGRAM, *argv[] = {name, interface, NULL};
 	const int null = open("/dev/null", O_RDWR);
@@ -55,14 +55,16 @@ become(char *path, const int fds[HOSTS_FD_END], char *interface)
 }
 
 static void
-prepare(const struct policy *pol, struct hosts_setup *s, int fds[HOSTS_FD_END])
+prepare_setup(
+    const struct policy *pol, struct hosts_setup *s, int fds[HOSTS_FD_END])
 {
 	s->overlay = pol->overlay;
 	strlcpy(s->interface, pol->interface, sizeof(s->interface));
 	strlcpy(s->domains, pol->hosts_domains, sizeof(s->domains));
 	(void)gethostname(s->own_name, sizeof(s->own_name) - 1);
 	fds[HOSTS_FD_DIR] = owned_hosts_dir(ETC_DIR, s->file);
-	/* Only root may open it, because opening is enough to lock it. */
+	/* Only root may open the lock file, because whoever can open it can
+	 * lock it. */
 	fds[HOSTS_FD_LOCK] = open(
 	    HOSTS_LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fds[HOSTS_FD_LOCK] == -1)
@@ -78,7 +80,7 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 	int fds[HOSTS_FD_END], sv[2], fd;
 	char path[PATH_MAX];
 
-	prepare(pol, &setup, fds);
+	prepare_setup(pol, &setup, fds);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1 ||
 	    send(sv[0], &setup, sizeof(setup), 0) == -1 ||
 	    (out[1] = memfd_create(PROGRAM, MFD_CLOEXEC)) == -1)
@@ -86,12 +88,12 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 	out[0] = sv[0];
 	fds[HOSTS_FD_SOCKET] = sv[1];
 	fds[HOSTS_FD_TABLE] = out[1];
-	if (!find_beside(priv, path))
+	if (!find_program(priv, path))
 		log_warnx("cannot run %s: %s; install wesher again, with the "
 			  "same owner for all programs, or try --no-etc-hosts",
 		    path, strerror(errno));
 	else if (fork() == 0)
-		become(path, fds, setup.interface);
+		exec_hosts(path, fds, setup.interface);
 	for (fd = HOSTS_FD_SOCKET; fd < HOSTS_FD_END; fd++)
 		if (fd != HOSTS_FD_TABLE)
 			close(fds[fd]);

@@ -1,6 +1,6 @@
 /*
- * The order of a start, as far as it needs no WireGuard interface: see
- * wesher-priv(8), The start. The command does this as root, so that the code is
+ * The steps of a start that need no WireGuard interface, in order: see
+ * wesher-priv(8), The start. The command takes them as root, so this code is
  * gone after its exec. It reads nothing from the network, and nothing that the
  * gossip process can write.
  */
@@ -39,7 +39,7 @@ launch_policy(const struct conf *c, struct policy *out)
 	    .no_etc_hosts = c->no_etc_hosts,
 	    .foreground = c->foreground,
 	    .allow_static = c->allow_static,
-	    /* With an invitation the key is new already. */
+	    /* An invitation has already made a new key. */
 	    .init = c->init && !c->invitation.is_set,
 	    .exclusive_net = c->exclusive_net,
 	    .log_level = c->log_level,
@@ -58,7 +58,7 @@ launch_policy(const struct conf *c, struct policy *out)
 }
 
 static void __attribute__((format(printf, 3, 4)))
-watch(struct handover_watched *w, bool rekeys, const char *fmt, ...)
+watch_file(struct handover_watched *w, bool rekeys, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -78,31 +78,33 @@ launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", l->gossip_fd);
 	n = readlink(link, program, sizeof(program));
-	watch(w++, false, "%s", l->priv);
-	watch(w++, false, "%.*s", n < 0 ? 0 : (int)n, program);
-	/* The options of the units and services. */
-	watch(w++, false, "%s/default/wesher", etcdir);
-	watch(w++, false, "%s/wesher/%s.env", etcdir, h->pol.interface);
-	watch(w++, false, "%s/conf.d/wesher", etcdir);
-	watch(w++, true, "%s/hostname", etcdir);
-	watch(w++, true, "%s/%s.key", keydir, h->pol.interface);
-	watch(w, false, "%s", l->access.local_file);
+	watch_file(w++, false, "%s", l->priv);
+	watch_file(w++, false, "%.*s", n < 0 ? 0 : (int)n, program);
+	/* These files have the options of the units and services. */
+	watch_file(w++, false, "%s/default/wesher", etcdir);
+	watch_file(w++, false, "%s/wesher/%s.env", etcdir, h->pol.interface);
+	watch_file(w++, false, "%s/conf.d/wesher", etcdir);
+	watch_file(w++, true, "%s/hostname", etcdir);
+	watch_file(w++, true, "%s/%s.key", keydir, h->pol.interface);
+	watch_file(w, false, "%s", l->access.local_file);
 }
 
-/* A copy of fd above the numbers that wesher-priv expects. */
+/* Duplicate fd to a number above those that wesher-priv expects. */
 static int
-above(int fd)
+dup_above_reserved(int fd)
 {
 	if ((fd = fcntl(fd, F_DUPFD_CLOEXEC, HANDOVER_FD_END)) == -1)
 		fatal("descriptors");
 	return fd;
 }
 
-/* Fill those numbers with /dev/null, so that no other file gets one. */
+/* Occupy the numbers that wesher-priv expects with /dev/null, so that no other
+ * file gets one. */
 static void
 reserve_fds(void)
 {
-	const int null = above(open("/dev/null", O_RDWR | O_CLOEXEC));
+	const int null = dup_above_reserved(
+	    open("/dev/null", O_RDWR | O_CLOEXEC));
 	int fd;
 
 	for (fd = HANDOVER_FD_STRUCT; fd < HANDOVER_FD_END; fd++)
@@ -112,7 +114,7 @@ reserve_fds(void)
 
 /* Move fd, unless it is -1, to the number that wesher-priv expects. */
 static void
-give(struct handover *h, enum handover_fd number, int fd)
+pass_fd(struct handover *h, enum handover_fd number, int fd)
 {
 	if (fd == -1)
 		return;
@@ -132,22 +134,25 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	if (runas_find(c->user, &child.user, why, sizeof(why)) == -1)
 		fatalx("%s", why);
 	child.dir = dirs_state(STATE_DIR, c, &child.user);
-	/* The lock comes first: the control socket of a running daemon must stay. */
-	give(h, HANDOVER_FD_LOCK, dirs_lock(RUN_DIR, c->interface));
+	/* Lock first, so that the control socket of a running daemon is not
+	 * replaced. */
+	pass_fd(h, HANDOVER_FD_LOCK, dirs_lock(RUN_DIR, c->interface));
 	child.fds[PRIV_FD_CONF] = l->conf_fd;
 	child.fds[PRIV_FD_GO_STATE] = dirs_go_state(STATE_DIR, c->interface);
 	child.fds[PRIV_FD_UDP] = listen_cluster(c, SOCK_DGRAM);
 	child.fds[PRIV_FD_TCP] = listen_cluster(c, SOCK_STREAM);
 	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
-	(void)gethostname(name, sizeof(name) - 1); /* wesher-priv checks it */
+	/* wesher-priv checks the name. */
+	(void)gethostname(name, sizeof(name) - 1);
 	child.fds[PRIV_FD_METRICS] = listen_metrics(c, name);
 	child.fds[PRIV_FD_FALLBACK] = listen_fallback(c, &h->pol.fallback_port);
-	/* A full log pipe must not block the gossip process either. */
+	/* The log pipe is non-blocking too, so that a full pipe cannot stall
+	 * the gossip process. */
 	if (seqpacket_pair(sv) == -1 ||
 	    pipe2(logpipe, O_CLOEXEC | O_NONBLOCK) == -1)
 		fatal("boundary");
-	give(h, HANDOVER_FD_BOUNDARY, sv[0]);
-	give(h, HANDOVER_FD_LOG, logpipe[0]);
+	pass_fd(h, HANDOVER_FD_BOUNDARY, sv[0]);
+	pass_fd(h, HANDOVER_FD_LOG, logpipe[0]);
 	child.fds[PRIV_FD_BOUNDARY] = sv[1];
 	child.fds[PRIV_FD_LOG] = logpipe[1];
 	h->user = child.user.uid;
@@ -160,11 +165,11 @@ make_sandbox(struct handover *h)
 {
 	const struct priv_rules rules = {.child = h->child,
 	    .resolv = handover_fd(h, HANDOVER_FD_RESOLV),
-	    .resolv_to = dirs_resolv_target(ETC_DIR),
+	    .resolv_target = dirs_resolv_target(ETC_DIR),
 	    .syslog = handover_fd(h, HANDOVER_FD_SYSLOG),
 	    .uapi = HANDOVER_FD_UAPI};
 
-	give(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
+	pass_fd(h, HANDOVER_FD_LANDLOCK, priv_rules_make(&rules, &h->sandbox));
 	if (h->sandbox.nfilter != 0)
 		h->layers |= PRIV_LAYER_SECCOMP;
 	if (h->sandbox.landlock != 0)
@@ -180,22 +185,22 @@ open_files(struct handover *h)
 	const char *interface = h->pol.interface;
 	unsigned i;
 
-	give(h, HANDOVER_FD_KEY,
+	pass_fd(h, HANDOVER_FD_KEY,
 	    priv_files_key(PRIV_DIR, interface, h->pol.init));
 	if (h->pol.admins.n > 0) {
-		give(h, HANDOVER_FD_EXPELLED,
+		pass_fd(h, HANDOVER_FD_EXPELLED,
 		    priv_files_expelled(PRIV_DIR, interface));
-		give(h, HANDOVER_FD_LEDGER,
+		pass_fd(h, HANDOVER_FD_LEDGER,
 		    priv_files_ledger(PRIV_DIR, interface));
-		give(h, HANDOVER_FD_RULES,
+		pass_fd(h, HANDOVER_FD_RULES,
 		    priv_files_rules(PRIV_DIR, interface));
 	}
-	give(h, HANDOVER_FD_RESOLV,
+	pass_fd(h, HANDOVER_FD_RESOLV,
 	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
-	give(h, HANDOVER_FD_RESOLV_FILE,
+	pass_fd(h, HANDOVER_FD_RESOLV_FILE,
 	    open(ETC_DIR "/resolv.conf", RESOLV_OPEN_FLAGS));
 	for (i = 0; i < HANDOVER_WATCHED; i++)
-		give(h, HANDOVER_FD_WATCHED + i,
+		pass_fd(h, HANDOVER_FD_WATCHED + i,
 		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
 }
 
@@ -207,8 +212,8 @@ start_hosts(struct handover *h, const char *priv)
 	if (h->pol.no_etc_hosts)
 		return;
 	hosts_process_start(&h->pol, priv, fds);
-	give(h, HANDOVER_FD_HOSTS, fds[0]);
-	give(h, HANDOVER_FD_NAMES, fds[1]);
+	pass_fd(h, HANDOVER_FD_HOSTS, fds[0]);
+	pass_fd(h, HANDOVER_FD_NAMES, fds[1]);
 }
 
 static void
@@ -248,7 +253,7 @@ write_handover(
 	free(file.b);
 	if (err != 0)
 		fatalx("cannot pass on the options: %s", strerror(-err));
-	give(h, HANDOVER_FD_STRUCT, fd);
+	pass_fd(h, HANDOVER_FD_STRUCT, fd);
 }
 
 /* The last steps, after which the process can only execute wesher-priv. */
@@ -270,7 +275,7 @@ hand_over(struct handover *h, const struct conf *c,
 }
 
 static void
-begin(struct handover *h, const struct conf *c)
+begin_handover(struct handover *h, const struct conf *c)
 {
 	*h = (struct handover){.version = HANDOVER_VERSION, .size = sizeof(*h)};
 	reserve_fds();
@@ -288,13 +293,13 @@ launch_remove(const struct conf *c, const char *priv)
 	char pid[16];
 	int fd;
 
-	begin(&h, c);
+	begin_handover(&h, c);
 	if ((fd = owned_lock_pidfile(RUN_DIR, c->interface, pid)) == -1)
 		fatalx(PIDFILE_LOCKED_MESSAGE, c->interface, pid, c->interface);
-	give(&h, HANDOVER_FD_LOCK, fd);
+	pass_fd(&h, HANDOVER_FD_LOCK, fd);
 	start_hosts(&h, priv);
 	if ((fd = userspace_connect(UAPI_DIR, c->interface, 0)) >= 0)
-		give(&h, HANDOVER_FD_UAPI, fd);
+		pass_fd(&h, HANDOVER_FD_UAPI, fd);
 	hand_over(&h, c, &(struct launch_access){0}, &as);
 }
 
@@ -308,28 +313,29 @@ launch_prepare(const struct conf *c, const struct launch *from)
 
 	log_init(c->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
 	    (enum log_level)c->log_level, "wesher", -1);
-	l.gossip_fd = above(l.gossip_fd);
-	l.conf_fd = above(l.conf_fd);
-	begin(&h, c);
+	l.gossip_fd = dup_above_reserved(l.gossip_fd);
+	l.conf_fd = dup_above_reserved(l.conf_fd);
+	begin_handover(&h, c);
 	if ((bad = launch_policy_error(&h.pol)) != NULL)
 		fatalx("cannot pass on the options: invalid %s", bad);
 	launch_watch(&h, &l, ETC_DIR, PRIV_DIR);
 	if (!c->foreground) {
-		give(&h, HANDOVER_FD_FRONT, background_fork(l.on_ready, c));
-		give(&h, HANDOVER_FD_SYSLOG, background_syslog());
+		pass_fd(&h, HANDOVER_FD_FRONT, background_fork(l.on_ready, c));
+		pass_fd(&h, HANDOVER_FD_SYSLOG, background_syslog());
 	} else if (l.on_ready != NULL)
-		give(&h, HANDOVER_FD_FRONT,
+		pass_fd(&h, HANDOVER_FD_FRONT,
 		    background_when_ready(l.on_ready, c));
-	give(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
-	give(&h, HANDOVER_FD_SIGNALS, background_signals());
+	pass_fd(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
+	pass_fd(&h, HANDOVER_FD_SIGNALS, background_signals());
 	start_gossip(&h, c, &l);
 	as = privileges_user(h.user);
 	open_files(&h);
 	start_hosts(&h, l.priv);
 	make_sandbox(&h);
-	/* Nothing but wesher-priv would remove the interface again. */
+	/* Check before a userspace WireGuard is started: only wesher-priv would
+	 * remove its interface again. */
 	privileges_check();
-	give(&h, HANDOVER_FD_UAPI,
+	pass_fd(&h, HANDOVER_FD_UAPI,
 	    userspace_prepare(c->interface, l.userspace, &h.made_link));
 	hand_over(&h, c, &l.access, &as);
 }

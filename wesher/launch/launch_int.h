@@ -11,20 +11,22 @@
 #include "common/sandbox/sandbox.h"
 #include "wesher/launch/launch.h"
 
-struct filter;
-
 /* background.c */
 
-/* What root does once the daemon is ready, and never after a failed start. */
+/* A function that runs as root once the daemon is ready, and never after a
+ * failed start. */
 typedef void ready_hook(const struct conf *c);
 
 /* Each of these returns a descriptor that is close-on-exec. */
 
-/* Return in the background process, with a pipe. The front process exits with 0
- * when a byte is written to it, after calling hook unless that is NULL; or with 1 when
- * the pipe is closed before. fatal()s. */
+/*
+ * Fork, and return a pipe in the background process. When a byte is written to
+ * the pipe, the front process calls hook, unless it is NULL, and exits with 0.
+ * If the pipe is closed first, it exits with 1. fatal()s.
+ */
 int background_fork(ready_hook *hook, const struct conf *c);
-/* The same pipe for a daemon in the foreground: a new process waits for it. */
+/* The same for a daemon in the foreground: a helper process waits on the
+ * pipe. */
 int background_when_ready(ready_hook *hook, const struct conf *c);
 
 /* Block INT, TERM, HUP and CHLD and return a non-blocking signalfd(2) of them;
@@ -38,16 +40,20 @@ int background_syslog(void);
  * is NULL or unusable. */
 int background_notify(const char *path);
 
-/* chains.c */
+/* forwarding.c, filter_chains.c */
 
 /* The nftables chains that follow from the options. */
 
-/* Those of routers and of the kill switch, if any. user is that of the gossip process. */
+/* Write the chains for a subnet router, gateway, exit node or kill switch, if
+ * any. user is the gossip process's uid. */
 void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
-/* Those that all access rules share. */
+/* Write the chains that all access rules share. */
 void filter_chains(struct nft *n, const struct conf *conf);
 
-/* Their parts. An interface is IIF or OIF; a key of conntrack is its state or status. */
+/* chains.c */
+
+/* Building blocks of rules. The key of an interface is IIF or OIF; that of
+ * conntrack is NFT_CT_STATE or NFT_CT_STATUS. */
 #define IIF NFT_META_IIFNAME
 #define OIF NFT_META_OIFNAME
 void match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name);
@@ -55,25 +61,28 @@ void match_ct_bit(struct nft *n, uint32_t key, uint32_t bit);
 void mask_bits(struct nft *n, const void *bits, size_t len);
 /* Load an NFT_FIB_RESULT_* of the route to the destination. */
 void load_route(struct nft *n, uint32_t result);
-void pass(struct nft *n);
-/* These begin a rule, and the last two also end it. */
+void accept_packet(struct nft *n);
+/* Each of these begins a rule. The last two also end it, with accept. */
 void rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
     const char *name);
-void pass_replies(struct nft *n, const char *chain);
-void pass_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit);
+void accept_replies(struct nft *n, const char *chain);
+void
+accept_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit);
 
 /* child.c */
 
 struct child {
 	struct runas user;
-	int dir; /* its state directory, O_PATH */
-	int exe; /* the program */
+	int dir; /* the state directory, O_PATH */
+	int exe; /* the program to execute */
 	int fds[PRIV_FD_NEXT]; /* by enum priv_fd; -1 becomes /dev/null */
 };
 
-/* Start the gossip process. Returns its pid, or -1 (errno). It executes its program
- * once the boundary has a record for it. Later errors are
- * written to the log pipe, and the exit status is 127. */
+/*
+ * Fork the gossip process. Returns its pid, or -1 (errno). The child waits for
+ * wesher-priv's first record before it executes its program. It writes later
+ * errors to the log pipe and exits with 127.
+ */
 pid_t child_start(const struct child *c);
 
 /* dirs.c */
@@ -81,23 +90,23 @@ pid_t child_start(const struct child *c);
 /* Each of these returns a descriptor that is close-on-exec. Errors end the process
  * with a message. */
 
-/* Make statedir, and in it the directory of the gossip process. Returns that one,
- * O_PATH. */
+/* Create statedir, and in it the directory of the gossip process. Returns the
+ * latter, opened with O_PATH. */
 int
 dirs_state(const char *statedir, const struct conf *c, const struct runas *as);
 
 /*
- * Open Go wesher's state file in dir: that of the interface, else the common
- * one. -1 if there is none. If it is not a regular file of root's with one
- * name, the result is the end of an empty pipe.
+ * Open Go wesher's state file in dir: that of the interface, or else the shared
+ * one. Returns -1 if there is none. Unless it is a regular file of root's with
+ * a single link, the result is the read end of an empty pipe.
  */
 int dirs_go_state(const char *dir, const char *interface);
 
-/* Lock the pid file, and note the pid and the network namespace. */
+/* Lock the pid file, and save the pid and the network namespace. */
 int dirs_lock(const char *rundir, const char *interface);
 
-/* The directory of the file that the links of etcdir/resolv.conf lead to, or -1.
- * That file need not exist yet. */
+/* Open the directory that contains the final target of etcdir/resolv.conf, or
+ * return -1. The target need not exist yet. */
 int dirs_resolv_target(const char *etcdir);
 
 /* launch.c */
@@ -106,7 +115,7 @@ int dirs_resolv_target(const char *etcdir);
 struct launch {
 	const char *priv; /* the path of wesher-priv */
 	int gossip_fd; /* the program that becomes the gossip process */
-	int conf_fd; /* what that process gets as PRIV_FD_CONF */
+	int conf_fd; /* becomes PRIV_FD_CONF of that process */
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
 	struct launch_access access;
@@ -114,70 +123,66 @@ struct launch {
 };
 
 /*
- * Do all steps of a start that come before wesher-priv, which the caller executes
- * next. Unless c->foreground, only a process in the background returns. Afterwards
- * the standard descriptors and those of enum handover_fd are open, and no others,
- * and the process has the user and the limits of wesher-priv.
- * Errors end the process with a message.
+ * Do every step of a start that precedes wesher-priv, which the caller executes
+ * next. Unless c->foreground is set, only a background process returns.
+ * Afterwards exactly the standard descriptors and those of enum handover_fd are
+ * open, and the process has the user and the limits of wesher-priv. Errors end
+ * the process with a message.
  */
 void launch_prepare(const struct conf *c, const struct launch *l);
-/* The same for a wesher-priv, at this path, that only removes what a dead daemon left. */
+/* The same for a wesher-priv, at the path priv, that only cleans up after a
+ * crashed daemon. */
 void launch_remove(const struct conf *c, const char *priv);
 
-/* Its parts, for tests: wesher-priv's options, and the files that SIGHUP compares. */
+/* Extract wesher-priv's options. */
 void launch_policy(const struct conf *c, struct policy *out);
-/* The name of the first invalid field, or NULL. */
-const char *launch_policy_error(const struct policy *p);
+/* List the files whose change wesher-priv reports on SIGHUP. */
 void launch_watch(struct handover *h, const struct launch *l,
     const char *etcdir, const char *keydir);
 
+/* policy_check.c */
+
+/* The name of the first invalid field, or NULL. */
+const char *launch_policy_error(const struct policy *p);
+
 /* exec_priv.c */
 
-/* A NULL-terminated argument or environment vector with its text. */
-#define ARGVEC_MAX 64
-struct argvec {
-	char *v[ARGVEC_MAX];
-	size_t n;
-	char text[2048];
-	size_t used;
-};
-
-/* Append one formatted word. 0, or -1: it does not fit. */
-int argvec_add(struct argvec *vec, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-
-/* Exported for tests: exec_priv() with programs that the caller has chosen. */
+/* exec_priv() with programs that the caller has chosen, for tests. */
 int exec_priv_with(enum exec_priv what, const struct conf *c,
     const struct launch *l, char *const *envp, char *err, size_t errlen);
-/* The environment: a fixed PATH, TZ and a supervisor's variables; no key is
- * among them. 0, or -1: it does not fit. */
-int exec_priv_environ(char *const *envp, struct argvec *out);
-/* c in a sealed memfd, close-on-exec; its descriptor, or -1 (errno). */
+/* Build wesher-priv's environment: a fixed PATH, TZ and the supervisor's
+ * variables, but no key. Returns 0, or -1 if it is too long. */
+#define PRIV_ENVIRON_SIZE 5 /* four variables and NULL */
+int exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE]);
+/* Write c and r into a sealed memfd, close-on-exec. Returns the descriptor, or
+ * -1 (errno). */
 int exec_priv_memfd(const struct conf *c, const struct rules *r);
 
 /*
- * Find wesher-priv: explicit (--priv; it and all its parents must be root's and
- * not writable by others), else beside wesher's executable self_fd or in the
- * libexec directory that belongs to it (owned by root or by the owner of
- * self_fd, not writable by others), else in the libexec directory that was
- * compiled in. path gets its canonical name. 0, or -1 with a line in err.
+ * Find wesher-priv, and store its canonical path. An explicit path (--priv) and
+ * all its parents must be root's and not writable by others. Otherwise it is
+ * searched next to wesher's executable self_fd and in the matching libexec
+ * directories, where self_fd's owner may own it too, and last in the libexec
+ * directory that was compiled in. Returns 0, or -1 with a message in err.
  */
 int find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
     size_t errlen);
 
 /*
- * Exported for tests: check a canonical path. beside_owner may own the file, too;
- * NULL: it must be root's, with all directories above it.
+ * Check the program at a canonical path; exported for tests. Root or
+ * *also_owner may own it. If also_owner is NULL, the file and all directories
+ * above it must be root's.
  */
 int find_priv_check(
-    const char *canonical, const uid_t *beside_owner, char *err, size_t errlen);
+    const char *canonical, const uid_t *also_owner, char *err, size_t errlen);
 
 /* hosts_process.c */
 
 /*
- * Start the wesher-hosts that lies beside the program priv. fds gets wesher-priv's socket
- * and the table file. If the program cannot run, that is logged and the socket is closed
- * at its other end. Other errors end the process with a message.
+ * Start the wesher-hosts in the directory of the program priv. fds gets
+ * wesher-priv's socket and the table file. If wesher-hosts cannot run, that is
+ * logged and its end of the socket is closed. Other errors end the process with
+ * a message.
  */
 void
 hosts_process_start(const struct policy *pol, const char *priv, int fds[2]);
@@ -187,26 +192,30 @@ hosts_process_start(const struct policy *pol, const char *priv, int fds[2]);
 /* Members of this group may connect to the control socket. */
 #define LISTEN_GROUP "wesher"
 
-/* Listen at path, replacing an old socket. It belongs to root and, if that exists,
- * the group. The group id of the process changes meanwhile. -1: errno. */
+/*
+ * Listen at path, replacing an old socket. The socket belongs to root and to
+ * the group, if that exists. The process's group id changes during the call.
+ * Returns -1 (errno) on errors.
+ */
 int listen_unix(const char *path, const char *group);
 
-/* The UDP socket of the carrier process, at a free port of every loopback address.
- * -1 after a warning: the daemon runs without it. */
+/* The UDP socket of the TCP fallback, on a free port of every loopback address.
+ * Returns -1 after a warning; the daemon then runs without the fallback. */
 int listen_fallback(const struct conf *c, uint16_t *port);
 
 /* These end the process with a message when they fail. */
 
-/* A bound membership socket; SOCK_STREAM listens. */
+/* A bound gossip socket; with SOCK_STREAM it is listening. */
 int listen_cluster(const struct conf *c, int type);
 int listen_control(const char *rundir, const struct conf *c);
-/* -1 without --metrics. The socket may be at an overlay address that the host of
- * this name has yet to get. */
+/* Returns -1 without --metrics. The socket may be bound to an overlay address
+ * that the host of this name does not have yet. */
 int listen_metrics(const struct conf *c, const char *name);
 
 /* priv_files.c */
 
-/* Open the key, after making one if there is none, or if fresh. */
+/* Open the WireGuard key file. A key is generated first if there is none, or if
+ * fresh is set. */
 int priv_files_key(const char *dir, const char *interface, bool fresh);
 int priv_files_expelled(const char *dir, const char *interface);
 int priv_files_ledger(const char *dir, const char *interface);
@@ -214,22 +223,24 @@ int priv_files_rules(const char *dir, const char *interface);
 
 /* priv_rules.c */
 
-/* What wesher-priv uses in its sandbox; -1 for what it does not have. */
+/* The process and descriptors that wesher-priv may use in its sandbox; -1 for a
+ * missing descriptor. */
 struct priv_rules {
-	pid_t child; /* the process that it may kill */
+	pid_t child; /* the only process that it may kill */
 	int resolv; /* directory of resolv.conf */
-	int resolv_to; /* dirs_resolv_target() */
+	int resolv_target; /* dirs_resolv_target() */
 	int syslog, uapi; /* sockets */
 };
 
 /* Compile the filter into out. Returns the Landlock ruleset, or -1 if the kernel has
  * no Landlock. fatal()s. */
 int priv_rules_make(const struct priv_rules *s, struct confinement *out);
-/* The same for wesher-hosts, which will have the directory dir under that number. */
+/* The same for wesher-hosts, which will have the directory dir as descriptor
+ * `number`. */
 int hosts_rules_make(int dir, int number, struct confinement *out);
 
-/* For tests: the filters for a struct priv_rules and for that number, on an
- * architecture (0: this one). The caller frees them. */
+/* For tests: the filter for a struct priv_rules, or for a descriptor number, on
+ * an architecture (0: this machine). The caller frees it. */
 struct filter *priv_rules_filter(uint32_t arch, const void *rules);
 struct filter *hosts_rules_filter(uint32_t arch, const void *number);
 
@@ -237,26 +248,24 @@ struct filter *hosts_rules_filter(uint32_t arch, const void *number);
 
 enum priv_task { PRIV_TASK_NONE, PRIV_TASK_REMOVE, PRIV_TASK_NEW_KEY };
 
-/*
- * Parse the command line of wesher-priv(8). out gets the interface and no_etc_hosts,
- * and is zero otherwise. PRIV_TASK_NONE: err has a line that says what is wrong.
- */
+/* Parse the command line of wesher-priv(8). out is zeroed, except for interface
+ * and no_etc_hosts. With PRIV_TASK_NONE, err says what is wrong. */
 enum priv_task
 priv_task_parse(char *const argv[], struct conf *out, char *err, size_t errlen);
 
 /* privileges.c */
 
-/* The user of wesher-priv; uid 0 if there is none. fatal()s if it is no better than
- * root, or is that of the gossip process. */
+/* The user of wesher-priv, or uid 0 if it does not exist. fatal()s if it has
+ * root's ids or the uid of the gossip process. */
 struct runas privileges_user(uid_t gossip_user);
 
 /* fatal()s if privileges_drop() will lack a capability. */
 void privileges_check(void);
 
 /*
- * Become the user, unless its uid is 0, so that the next program has only the capabilities
- * in caps. Returns whether the bounding set and the securebits are locked, which takes
- * CAP_SETPCAP. fatal()s.
+ * Switch to the user, unless its uid is 0, and leave the next program only the
+ * capabilities in caps. Returns whether the bounding set and the securebits are
+ * locked, which requires CAP_SETPCAP. fatal()s.
  */
 bool privileges_drop(const struct runas *as, uint32_t caps);
 
@@ -267,19 +276,23 @@ void privileges_limit(unsigned descriptors);
 
 /* A userspace WireGuard, for kernels without one. Errors are -errno. */
 
-/* Find the program: wanted, a path or a name or NULL, if only root can replace it; else
- * wireguard-go. Returns buf, or NULL. */
+/* Find the program: `wanted` (a path, a name or NULL) if only root can replace
+ * it, otherwise wireguard-go. Returns buf, or NULL. */
 const char *userspace_find(const char *wanted, char *buf, size_t size);
 /*
- * Connect to the socket of an interface, waiting up to `wait` ms for a listener. ENOENT,
- * ECONNREFUSED: there is none; EPERM: socket, directory or listener are not root's.
+ * Connect to the socket of an interface, waiting up to `wait` ms for a
+ * listener. ENOENT or ECONNREFUSED: nobody listens; EPERM: the socket, its
+ * directory or the listener is not root's.
  */
 int userspace_connect(const char *dir, const char *name, int wait);
-/* Start the program for a new interface, as wg-quick(8) does, and connect to it. EBUSY: a
- * different network namespace has that name. Errors are logged. */
+/*
+ * Start the program for a new interface, as wg-quick(8) does, and connect to
+ * it. EBUSY: the name is in use in a different network namespace. Errors are
+ * logged.
+ */
 int userspace_start(const char *path, const char *name);
-/* Connect to the program that serves the interface, and start one if that is needed.
- * Returns -1 if there is none. */
+/* Connect to the program that serves the interface, starting one if necessary.
+ * Returns -1 if there is no such program. */
 int userspace_prepare(const char *name, const char *wanted, bool *started);
 
 #endif

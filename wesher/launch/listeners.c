@@ -1,12 +1,11 @@
-/* The sockets at which the gossip process listens. The command makes them as root,
- * and does not read from them. */
+/* The sockets on which the gossip process listens. The command creates them as
+ * root, and never reads from them. */
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 
 #include <errno.h>
 #include <grp.h>
-#include <limits.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,8 +17,8 @@
 
 #define FALLBACK_BIND_TRIES 16
 
-/* The socket gets its group when it is made. Changing it later needs CAP_CHOWN,
- * which a container may lack. */
+/* The socket gets its group at creation. Changing the group later needs
+ * CAP_CHOWN, which a container may lack. */
 int
 listen_unix(const char *path, const char *group)
 {
@@ -44,7 +43,7 @@ listen_unix(const char *path, const char *group)
 
 /* Make the socket in a directory that nobody but root can change. */
 static int
-metrics_unix(const char *path)
+listen_metrics_unix(const char *path)
 {
 	const size_t max = sizeof(((struct sockaddr_un *)NULL)->sun_path);
 	char real[PATH_MAX];
@@ -68,9 +67,10 @@ metrics_unix(const char *path)
 	return listen_unix(real, LISTEN_GROUP);
 }
 
-/* later: this host need not have the address yet. */
+/* With `later`, the socket is bound even if this host does not have the address
+ * yet. */
 static int
-metrics_tcp(struct ipport *at, bool later)
+listen_metrics_tcp(struct ipport *at, bool later)
 {
 	const int freebind = later;
 	int fd = sockets_open(&at->ip, SOCK_STREAM, "");
@@ -101,9 +101,10 @@ listen_cluster(const struct conf *c, int type)
 	    ipport_str(&at, text));
 }
 
-/* WireGuard and the relay bind their ports after the carrier's is chosen. */
+/* WireGuard and the relay bind their ports after the TCP fallback has chosen
+ * its own. */
 static bool
-is_needed_later(const struct conf *c, uint16_t port)
+is_reserved_port(const struct conf *c, uint16_t port)
 {
 	return port == c->wireguard_port || port >= PRIV_OWN_PORT_FIRST ||
 	       (port >= c->relay.first && port <= c->relay.last);
@@ -122,7 +123,7 @@ listen_fallback(const struct conf *c, uint16_t *port)
 		    sockets_bind(fd, &at, SOCK_DGRAM) == -1)
 			break;
 		if (getsockname(fd, (struct sockaddr *)&sin, &len) == 0 &&
-		    !is_needed_later(c, ntohs(sin.sin_port))) {
+		    !is_reserved_port(c, ntohs(sin.sin_port))) {
 			*port = ntohs(sin.sin_port);
 			return fd;
 		}
@@ -146,7 +147,7 @@ listen_control(const char *rundir, const struct conf *c)
 	return fd;
 }
 
-/* May SELF give this host that address? */
+/* Could this address become this host's overlay address? */
 static bool
 may_be_overlay(const struct conf *c, const char *name, const struct ipaddr *a)
 {
@@ -169,9 +170,9 @@ listen_metrics(const struct conf *c, const char *name)
 	if (!check_metrics(c->metrics, &at))
 		return -1;
 	if (at.ip.len == 0)
-		fd = metrics_unix(c->metrics + strlen("unix:"));
+		fd = listen_metrics_unix(c->metrics + strlen("unix:"));
 	else
-		fd = metrics_tcp(&at, may_be_overlay(c, name, &at.ip));
+		fd = listen_metrics_tcp(&at, may_be_overlay(c, name, &at.ip));
 	if (fd == -1)
 		fatal("--metrics %s (must be a free port at an address of this "
 		      "host, or a path in a directory of root)",

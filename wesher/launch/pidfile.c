@@ -1,23 +1,18 @@
-/*
- * The operator's command finds the daemon's process. A daemon holds a lock on
- * its pid file; the file stays when it ends.
- */
+/* Finds the daemon's process for the operator's command. A daemon holds a lock
+ * on its pid file; the file remains after it exits. */
 #include <sys/file.h>
 #include <sys/syscall.h>
-#include <sys/types.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
-#include <stdint.h>
 #include <unistd.h>
 
 #include "common/sys/sys.h"
 #include "wesher/launch/launch_int.h"
 
-/* Is there a lock on it? 1, 0, or -1: errno. */
+/* Is the file locked? Returns 1, 0, or -1 (errno). */
 static int
-locked(int fd)
+test_lock(int fd)
 {
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0) {
 		flock(fd, LOCK_UN);
@@ -26,7 +21,7 @@ locked(int fd)
 	return errno == EWOULDBLOCK ? 1 : -1;
 }
 
-/* The number in the file, or 0: none (yet). */
+/* The pid in the file, or 0 if it has none yet. */
 static uint32_t
 read_pid(int fd)
 {
@@ -42,7 +37,8 @@ read_pid(int fd)
 	return check_number(buf, 1, INT32_MAX, &pid) ? pid : 0;
 }
 
-/* Open the holder. 1: done, 0: it is gone, -1: errno. */
+/* Get a pidfd of the lock's holder. Returns 1, 0 if it has exited, or -1
+ * (errno). */
 static int
 open_holder(int fd, int *pidfd)
 {
@@ -55,8 +51,8 @@ open_holder(int fd, int *pidfd)
 	}
 	*pidfd = (int)syscall(SYS_pidfd_open, (pid_t)pid, 0);
 	if (*pidfd == -1)
-		return errno == ESRCH && locked(fd) == 0 ? 0 : -1;
-	held = locked(fd);
+		return errno == ESRCH && test_lock(fd) == 0 ? 0 : -1;
+	held = test_lock(fd);
 	if (held == 1 && read_pid(fd) == pid)
 		return 1;
 	close(*pidfd);
@@ -73,7 +69,7 @@ pidfile_find(const char *path, int *pidfd)
 
 	if (fd == -1)
 		return errno == ENOENT ? PIDFILE_NONE : PIDFILE_ERROR;
-	if ((r = locked(fd)) == 1)
+	if ((r = test_lock(fd)) == 1)
 		r = open_holder(fd, pidfd);
 	saved = errno;
 	close(fd);
@@ -92,7 +88,7 @@ pidfile_is_held(const char *interface)
 	if ((fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)) ==
 	    -1)
 		return false;
-	held = locked(fd) == 1;
+	held = test_lock(fd) == 1;
 	close(fd);
 	return held;
 }

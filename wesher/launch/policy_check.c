@@ -1,13 +1,13 @@
 /*
- * The last check of wesher-priv's options before the command hands them over. They come
- * from flags, variables, invitations and saved files, and that program relies on them.
+ * The last check of wesher-priv's options before the command hands them over.
+ * They come from flags, variables, invitations and saved files, and wesher-priv
+ * relies on them.
  */
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/launch/launch_int.h"
 
-/* An address, or none. */
+/* Is it a well-formed address, or empty? */
 static bool
 is_addr(const struct ipaddr *a)
 {
@@ -16,7 +16,7 @@ is_addr(const struct ipaddr *a)
 }
 
 static bool
-are_ports(const struct policy *p)
+ports_are_valid(const struct policy *p)
 {
 	uint16_t i;
 
@@ -31,7 +31,7 @@ are_ports(const struct policy *p)
 }
 
 static bool
-are_ranges(const struct ranges *r, const struct ipnet *overlay)
+prefixes_are_valid(const struct ranges *r, const struct ipnet *overlay)
 {
 	const struct ipnet all = {.ip.len = 4};
 	size_t i;
@@ -64,9 +64,9 @@ launch_policy_error(const struct policy *p)
 	    (p->overlay_addr.len != 0 &&
 		!check_overlay_host(&p->overlay, &p->overlay_addr)))
 		return "address";
-	if (!are_ranges(&p->ranges, &p->overlay))
+	if (!prefixes_are_valid(&p->ranges, &p->overlay))
 		return "route";
-	if (!are_ports(p))
+	if (!ports_are_valid(p))
 		return "port";
 	if ((p->mtu != 0 && p->mtu < 576) || p->mtu > 65535 ||
 	    p->keepalive > 65535 || p->forget_after > 30 * 86400 ||

@@ -1,7 +1,7 @@
 /*
- * The files that wesher-priv writes. They belong to root, in a directory that only root
- * can enter, and wesher-priv gets them open. So it can change their bytes, but it cannot
- * make, replace or link a file there.
+ * The files that wesher-priv writes. They belong to root, in a directory that
+ * only root can enter, and wesher-priv inherits them as open descriptors. So it
+ * can change their content, but cannot create, replace or link a file there.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -128,7 +128,7 @@ priv_files_ledger(const char *path, const char *interface)
 	return ledger.fd;
 }
 
-/* The file has a constant size, so that a full disk does not keep new rules from it. */
+/* The file is preallocated, so that new rules can be saved on a full disk. */
 int
 priv_files_rules(const char *path, const char *interface)
 {

@@ -1,11 +1,12 @@
 /*
- * The system call filters and the Landlock rulesets of wesher-priv and wesher-hosts,
- * which only load them: see SANDBOXES in wesher-priv(8).
+ * The system call filters and Landlock rulesets of wesher-priv and
+ * wesher-hosts, which only load them: see SANDBOXES in wesher-priv(8).
  *
- * The lists have what strace(1) showed of a start, peers over a userspace
- * WireGuard, hosts lines by rename and in place, and a leave; and what the same
- * functions call with a larger mesh, a taken lock, or another kernel, libc or
- * machine. Names that an architecture does not have are skipped.
+ * The lists have the calls that strace(1) showed for a start, peers over a
+ * userspace WireGuard, writing /etc/hosts by rename and in place, and a leave.
+ * They also have what the same functions call with a larger mesh, a contended
+ * lock, or a different kernel, libc or machine. Calls that an architecture
+ * lacks are skipped.
  */
 #include <sys/mman.h>
 
@@ -61,7 +62,7 @@ common_filter(uint32_t arch, const char *const *calls)
 		return NULL;
 	filter_allow(f, common_calls);
 	filter_allow(f, calls);
-	/* Neither files nor executable memory. */
+	/* Allow neither file mappings nor executable memory. */
 	filter_allow_mmap(f, MAP_ANONYMOUS);
 	FILTER_IF(f, "mprotect", 0, FILTER_MASKED(2, PROT_EXEC, 0));
 	/* Some libcs use these for fstat(3). They also accept a path, so the
@@ -114,17 +115,19 @@ priv_rules_filter(uint32_t arch, const void *rules)
 		FILTER_IF(f, "dup2", 0, FILTER_EQ(1, fd));
 		FILTER_IF(f, "dup3", 0, FILTER_EQ(1, fd), FILTER_EQ(2, 0));
 	}
-	if (s->syslog != -1) /* again, after syslogd(8) was restarted */
+	if (s->syslog != -1) /* to reconnect after a restart of syslogd(8) */
 		FILTER_IF(f, "connect", 0, FILTER_EQ(0, s->syslog));
 	if (s->uapi != -1)
 		FILTER_IF(f, "shutdown", 0, FILTER_EQ(0, s->uapi));
 	return f;
 }
 
-/* Returns as priv_rules_make(). */
+/* Compile a filter and a Landlock ruleset. Returns the same as
+ * priv_rules_make(). */
 static int
-compile(struct filter *(*rules)(uint32_t, const void *), const void *arg,
-    const struct landlock_dir *dirs, size_t ndirs, struct confinement *out)
+compile_sandbox(struct filter *(*rules)(uint32_t, const void *),
+    const void *arg, const struct landlock_dir *dirs, size_t ndirs,
+    struct confinement *out)
 {
 	const struct landlock_rules b = {dirs, ndirs, .scope_sockets = true};
 	struct filter_program *program;
@@ -154,10 +157,10 @@ priv_rules_make(const struct priv_rules *s, struct confinement *out)
 	if (s->resolv != -1)
 		dirs[n++] = (struct landlock_dir){
 		    s->resolv, LANDLOCK_READ_FILE};
-	if (s->resolv_to != -1)
+	if (s->resolv_target != -1)
 		dirs[n++] = (struct landlock_dir){
-		    s->resolv_to, LANDLOCK_READ_FILE};
-	return compile(priv_rules_filter, s, dirs, n, out);
+		    s->resolv_target, LANDLOCK_READ_FILE};
+	return compile_sandbox(priv_rules_filter, s, dirs, n, out);
 }
 
 int
@@ -166,5 +169,5 @@ hosts_rules_make(int dir, int number, struct confinement *out)
 	const struct landlock_dir etc = {dir,
 	    LANDLOCK_READ | LANDLOCK_WRITE | LANDLOCK_MAKE | LANDLOCK_REMOVE};
 
-	return compile(hosts_rules_filter, &number, &etc, 1, out);
+	return compile_sandbox(hosts_rules_filter, &number, &etc, 1, out);
 }

@@ -1,8 +1,8 @@
 /*
- * wesher-priv --remove and --new-key, which that program passes on to the command: see
- * wesher-priv(8), Arguments. Variables do not count here.
+ * wesher-priv --remove and --new-key, which wesher-priv delegates to the
+ * command: see wesher-priv(8), Arguments. Environment variables are ignored
+ * here.
  */
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,6 +1,7 @@
 /*
- * What the command gives up before it executes wesher-priv or wesher-hosts: see SANDBOXES
- * in wesher-priv(8). Those programs take the last steps themselves, in common/sandbox/confine.c.
+ * The privileges that the command gives up before it executes wesher-priv or
+ * wesher-hosts: see SANDBOXES in wesher-priv(8). Those programs take the last
+ * steps themselves, in common/sandbox/confine.c.
  */
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -16,9 +17,10 @@
 
 #define PRIV_USER "_wesher-priv"
 
-/* bytes: two texts of a hosts file of 16 MiB, or three sets of 16,384 peers */
+/* Bytes for two copies of a hosts file of 16 MiB, or three sets of 16,384
+ * peers. */
 #define MEMORY_MAX (256ul << 20)
-/* bytes: the largest hosts file that is read, and a line for each peer */
+/* Bytes of the largest hosts file that is read, plus an entry for each peer. */
 #define FILE_SIZE_MAX (32ul << 20)
 #define CANNOT_DROP                                                        \
 	"cannot drop privileges (a container must grant NET_ADMIN, KILL, " \
@@ -48,7 +50,8 @@ privileges_check(void)
 		fatalx(CANNOT_DROP ": %s", strerror(EPERM));
 }
 
-/* The other capabilities last until the exec, which may need them to reach its program. */
+/* The other capabilities are kept until the exec, which may need them to reach
+ * the program file. */
 bool
 privileges_drop(const struct runas *as, uint32_t caps)
 {
@@ -67,7 +70,7 @@ privileges_drop(const struct runas *as, uint32_t caps)
 }
 
 static void
-limit(int what, rlim_t max)
+set_limit(int what, rlim_t max)
 {
 	struct rlimit l = {max, max};
 
@@ -84,15 +87,16 @@ privileges_limit(unsigned descriptors)
 {
 	struct stat st;
 
-	limit(RLIMIT_NOFILE, descriptors);
-	limit(RLIMIT_CORE, 0);
-	/* The log may be a file, and grow. */
+	set_limit(RLIMIT_NOFILE, descriptors);
+	set_limit(RLIMIT_CORE, 0);
+	/* Do not limit the file size if the log is a regular file, which may
+	 * grow. */
 	if (fstat(STDERR_FILENO, &st) == -1 || !S_ISREG(st.st_mode)) {
 		(void)signal(SIGXFSZ, SIG_IGN); /* fail with EFBIG instead */
-		limit(RLIMIT_FSIZE, FILE_SIZE_MAX);
+		set_limit(RLIMIT_FSIZE, FILE_SIZE_MAX);
 	}
 #ifndef SANDBOX_NO /* Sanitizers need address space and threads. */
-	limit(RLIMIT_NPROC, 0);
-	limit(RLIMIT_AS, MEMORY_MAX);
+	set_limit(RLIMIT_NPROC, 0);
+	set_limit(RLIMIT_AS, MEMORY_MAX);
 #endif
 }

@@ -1,17 +1,16 @@
 /*
- * Root's files during a start, see start_undo.h. --init or the invitation of a different
- * mesh must replace key, ledger and rules before wesher-priv opens them, and the start can
- * still fail after that. So the directory INTERFACE.undo has a hard link to each file
- * until the daemon is ready. That covers files that are deleted or renamed over, but not
- * bytes that are written in place.
+ * Restores root's files after a failed start. --init, or an invitation to a
+ * different mesh, must replace key, ledger and rules before wesher-priv opens
+ * them, and the start can still fail after that. So the directory
+ * INTERFACE.undo holds a hard link to each file until the daemon is ready. That
+ * covers files that are deleted or renamed over, but not writes in place.
  *
- * The directory is filled and emptied under the name INTERFACE.undo~, so that no crash
- * leaves half of it.
+ * The directory is filled and emptied under the name INTERFACE.undo~, so that a
+ * crash never leaves it half complete.
  */
 #include <sys/file.h>
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,19 +23,21 @@
 #include "wesher/launch/launch_int.h"
 
 #define NAME_SIZE 64
-/* Each start writes some files again. Larger ones count as changed. */
-#define COMPARED_MAX ((size_t)1 << 20)
+/* Each start rewrites some files, so their content is compared. Files above
+ * this size count as changed. */
+#define COMPARE_BYTES_MAX ((size_t)1 << 20)
 
 static struct {
 	char prefix[NAME_SIZE], name[NAME_SIZE], tmp[NAME_SIZE];
-	/* An empty file of this name marks the directory as that of this start. */
+	/* The name of an empty file that marks the directory as belonging to
+	 * this start. */
 	char mark[NAME_SIZE];
 	bool is_active;
 } undo;
 
-/* PRIV_DIR, and the directory with the links. */
+/* Descriptors of PRIV_DIR and of the backup directory with the links. */
 struct dirs {
-	int top, kept;
+	int live, backup;
 };
 
 static void
@@ -57,19 +58,19 @@ open_dir(int at, const char *name)
 static struct dirs
 dirs_open(void)
 {
-	const int top = open_dir(AT_FDCWD, PRIV_DIR);
+	const int live = open_dir(AT_FDCWD, PRIV_DIR);
 
-	(void)flock(top, LOCK_EX);
-	return (struct dirs){top, open_dir(top, undo.name)};
+	(void)flock(live, LOCK_EX);
+	return (struct dirs){live, open_dir(live, undo.name)};
 }
 
 static void
 dirs_close(const struct dirs *d)
 {
-	if (d->kept != -1)
-		close(d->kept);
-	if (d->top != -1)
-		close(d->top);
+	if (d->backup != -1)
+		close(d->backup);
+	if (d->live != -1)
+		close(d->live);
 }
 
 /* The name of a different interface may begin with this one and a dot. */
@@ -83,7 +84,8 @@ is_of_interface(const char *name)
 	       strcmp(name, undo.name) != 0;
 }
 
-/* Visit the files of the interface in one directory. False if a visit returns false. */
+/* Call visit() for each file of the interface in the directory `in`, until it
+ * returns false. Returns whether all calls succeeded. */
 static bool
 each_file(const struct dirs *d, int in,
     bool (*visit)(const struct dirs *d, const char *name))
@@ -100,19 +102,19 @@ each_file(const struct dirs *d, int in,
 }
 
 static bool
-keep_file(const struct dirs *d, const char *name)
+back_up_file(const struct dirs *d, const char *name)
 {
-	return linkat(d->top, name, d->kept, name, 0) == 0;
+	return linkat(d->live, name, d->backup, name, 0) == 0;
 }
 
 static bool
 is_same_file(const struct dirs *d, const char *name)
 {
-	struct stat now, kept;
+	struct stat now, backup;
 
-	return fstatat(d->top, name, &now, AT_SYMLINK_NOFOLLOW) == 0 &&
-	       fstatat(d->kept, name, &kept, AT_SYMLINK_NOFOLLOW) == 0 &&
-	       now.st_ino == kept.st_ino;
+	return fstatat(d->live, name, &now, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       fstatat(d->backup, name, &backup, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       now.st_ino == backup.st_ino;
 }
 
 static bool
@@ -120,21 +122,21 @@ has_same_bytes(const struct dirs *d, const char *name)
 {
 	size_t len[2] = {0};
 	struct stat st;
-	char *now, *kept;
+	char *now, *backup;
 	bool same;
 
 	if (is_same_file(d, name))
 		return true;
-	now = file_read(d->top, name, COMPARED_MAX, &len[0], &st);
-	kept = file_read(d->kept, name, COMPARED_MAX, &len[1], &st);
-	same = now != NULL && kept != NULL && len[0] == len[1] &&
-	       memcmp(now, kept, len[0]) == 0;
+	now = file_read(d->live, name, COMPARE_BYTES_MAX, &len[0], &st);
+	backup = file_read(d->backup, name, COMPARE_BYTES_MAX, &len[1], &st);
+	same = now != NULL && backup != NULL && len[0] == len[1] &&
+	       memcmp(now, backup, len[0]) == 0;
 	freezero(now, len[0]);
-	freezero(kept, len[1]);
+	freezero(backup, len[1]);
 	return same;
 }
 
-/* The link stays, so that an interrupted restore can be repeated. */
+/* The backup link is kept, so that an interrupted restore can be repeated. */
 static bool
 restore_file(const struct dirs *d, const char *name)
 {
@@ -143,21 +145,21 @@ restore_file(const struct dirs *d, const char *name)
 	if (is_same_file(d, name))
 		return true;
 	snprintf(tmp, sizeof(tmp), "%s~", name);
-	(void)unlinkat(d->top, tmp, 0);
-	return linkat(d->kept, name, d->top, tmp, 0) == 0 &&
-	       renameat(d->top, tmp, d->top, name) == 0;
+	(void)unlinkat(d->live, tmp, 0);
+	return linkat(d->backup, name, d->live, tmp, 0) == 0 &&
+	       renameat(d->live, tmp, d->live, name) == 0;
 }
 
 static bool
 remove_if_new(const struct dirs *d, const char *name)
 {
-	return is_same_file(d, name) || unlinkat(d->top, name, 0) == 0;
+	return is_same_file(d, name) || unlinkat(d->live, name, 0) == 0;
 }
 
 static void
-remove_tmp(int top)
+remove_tmp(int live)
 {
-	DIR *list = fdopendir(open_dir(top, undo.tmp));
+	DIR *list = fdopendir(open_dir(live, undo.tmp));
 	const struct dirent *e;
 
 	if (list == NULL)
@@ -165,27 +167,27 @@ remove_tmp(int top)
 	while ((e = readdir(list)) != NULL)
 		(void)unlinkat(dirfd(list), e->d_name, 0);
 	(void)closedir(list);
-	(void)unlinkat(top, undo.tmp, AT_REMOVEDIR);
+	(void)unlinkat(live, undo.tmp, AT_REMOVEDIR);
 }
 
 static void
-drop_links(const struct dirs *d)
+drop_backup(const struct dirs *d)
 {
-	if (renameat(d->top, undo.name, d->top, undo.tmp) == -1)
+	if (renameat(d->live, undo.name, d->live, undo.tmp) == -1)
 		log_warn("cannot remove " PRIV_DIR
 			 "/%s (remove it, or the next "
 			 "start restores its files)",
 		    undo.name);
-	(void)file_sync_dir(d->top);
-	remove_tmp(d->top);
+	(void)file_sync_dir(d->live);
+	remove_tmp(d->live);
 }
 
 static void
 restore(const struct dirs *d)
 {
-	if (each_file(d, d->kept, restore_file) &&
-	    each_file(d, d->top, remove_if_new) && file_sync_dir(d->top) == 0)
-		drop_links(d);
+	if (each_file(d, d->backup, restore_file) &&
+	    each_file(d, d->live, remove_if_new) && file_sync_dir(d->live) == 0)
+		drop_backup(d);
 	else
 		log_warn(
 		    "cannot restore the files of a failed start from " PRIV_DIR
@@ -200,13 +202,13 @@ start_undo_recover(const char *interface)
 
 	set_names(interface);
 	d = dirs_open();
-	if (d.kept != -1 && !pidfile_is_held(interface))
+	if (d.backup != -1 && !pidfile_is_held(interface))
 		restore(&d);
 	dirs_close(&d);
 }
 
 static void
-finish(void (*action)(const struct dirs *d))
+finish_with(void (*action)(const struct dirs *d))
 {
 	struct dirs d;
 
@@ -214,7 +216,7 @@ finish(void (*action)(const struct dirs *d))
 		return;
 	undo.is_active = false;
 	d = dirs_open();
-	if (faccessat(d.kept, undo.mark, F_OK, 0) == 0)
+	if (faccessat(d.backup, undo.mark, F_OK, 0) == 0)
 		action(&d);
 	dirs_close(&d);
 }
@@ -222,19 +224,20 @@ finish(void (*action)(const struct dirs *d))
 static void
 restore_at_exit(void)
 {
-	finish(restore);
+	finish_with(restore);
 }
 
 static bool
-make_links(struct dirs *d)
+make_backup(struct dirs *d)
 {
-	remove_tmp(d->top);
+	remove_tmp(d->live);
 	snprintf(undo.mark, NAME_SIZE, "%08x", randombytes_random());
-	return mkdirat(d->top, undo.tmp, 0700) == 0 &&
-	       (d->kept = open_dir(d->top, undo.tmp)) != -1 &&
-	       file_new(d->kept, undo.mark, "", 0) == 0 &&
-	       each_file(d, d->top, keep_file) && file_sync_dir(d->kept) == 0 &&
-	       renameat(d->top, undo.tmp, d->top, undo.name) == 0;
+	return mkdirat(d->live, undo.tmp, 0700) == 0 &&
+	       (d->backup = open_dir(d->live, undo.tmp)) != -1 &&
+	       file_new(d->backup, undo.mark, "", 0) == 0 &&
+	       each_file(d, d->live, back_up_file) &&
+	       file_sync_dir(d->backup) == 0 &&
+	       renameat(d->live, undo.tmp, d->live, undo.name) == 0;
 }
 
 /* A full disk must not keep the daemon from starting. */
@@ -245,18 +248,19 @@ start_undo_begin(const char *interface)
 
 	set_names(interface);
 	d = dirs_open();
-	if (d.kept != -1 && !pidfile_is_held(interface))
+	if (d.backup != -1 && !pidfile_is_held(interface))
 		fatalx(PRIV_DIR
 		    "/%s: has the files from before a failed start: "
 		    "move them up to " PRIV_DIR ", and remove it",
 		    undo.name);
-	if (d.top != -1 && !pidfile_is_held(interface)) {
-		undo.is_active = make_links(&d) && atexit(restore_at_exit) == 0;
+	if (d.live != -1 && !pidfile_is_held(interface)) {
+		undo.is_active = make_backup(&d) &&
+				 atexit(restore_at_exit) == 0;
 		if (!undo.is_active) {
 			log_warn("a failure of this start cannot be "
 				 "undone: " PRIV_DIR "/%s",
 			    undo.name);
-			remove_tmp(d.top);
+			remove_tmp(d.live);
 		}
 	}
 	dirs_close(&d);
@@ -271,7 +275,7 @@ start_undo_is_needed(void)
 	if (!undo.is_active)
 		return false;
 	d = dirs_open();
-	changed = !each_file(&d, d.kept, has_same_bytes);
+	changed = !each_file(&d, d.backup, has_same_bytes);
 	dirs_close(&d);
 	return changed;
 }
@@ -279,5 +283,5 @@ start_undo_is_needed(void)
 void
 start_undo_commit(void)
 {
-	finish(drop_links);
+	finish_with(drop_backup);
 }

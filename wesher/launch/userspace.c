@@ -1,7 +1,8 @@
 /*
- * Starts a userspace WireGuard if the kernel has none, and connects to it for wesher-priv.
- * The program runs as root and stays. So it inherits no descriptor (one leads to the
- * cluster key), variable or terminal.
+ * Finds and starts a userspace WireGuard if the kernel has none, and connects
+ * to it for wesher-priv. The program runs as root and outlives the start. So
+ * only root may be able to replace it, and it inherits no descriptor (one leads
+ * to the cluster key), variable or terminal.
  */
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
@@ -15,7 +16,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -27,14 +27,13 @@
 #include "common/sys/sys.h"
 #include "wesher/launch/launch_int.h"
 
-/*
- * Finds the userspace WireGuard that is started if the kernel has none. It runs as
- * root and stays, so it must be a program that only root can replace.
- */
+#define START_TIMEOUT 5000 /* ms, for each step */
+#define POLL_INTERVAL 1 /* ms; short, because it delays every start */
 
-/* Can only root replace the program? path has no links, and is overwritten. */
+/* Can only root replace the program? path must be canonical, and is
+ * overwritten. */
 static bool
-trusted(char *path)
+only_root_can_replace(char *path)
 {
 	struct stat st;
 	char *slash;
@@ -51,26 +50,26 @@ trusted(char *path)
 }
 
 static const char *
-accepted(const char *path, char *buf, size_t size)
+check_program(const char *path, char *buf, size_t size)
 {
 	char real[PATH_MAX];
 	struct stat st;
 
 	if (realpath(path, real) == NULL || stat(real, &st) == -1 ||
 	    !S_ISREG(st.st_mode) || access(real, X_OK) == -1 ||
-	    strlcpy(buf, real, size) >= size || !trusted(real))
+	    strlcpy(buf, real, size) >= size || !only_root_can_replace(real))
 		return NULL;
 	return buf;
 }
 
 static const char *
-search(const char *name, char *buf, size_t size)
+search_program(const char *name, char *buf, size_t size)
 {
 	char path[PATH_MAX], dirs[] = PROGRAM_DIRS, *dir, *rest = dirs;
 
 	while ((dir = strsep(&rest, ":")) != NULL) {
 		snprintf(path, sizeof(path), "%s/%s", dir, name);
-		if (accepted(path, buf, size) != NULL)
+		if (check_program(path, buf, size) != NULL)
 			return buf;
 	}
 	return NULL;
@@ -82,27 +81,25 @@ userspace_find(const char *wanted, char *buf, size_t size)
 	const char *found = NULL;
 
 	if (wanted != NULL && wanted[0] != '\0') {
-		found = wanted[0] == '/' ? accepted(wanted, buf, size)
-			: strchr(wanted, '/') == NULL
-			    ? search(wanted, buf, size)
-			    : NULL;
+		if (wanted[0] == '/')
+			found = check_program(wanted, buf, size);
+		else if (strchr(wanted, '/') == NULL)
+			found = search_program(wanted, buf, size);
 		if (found == NULL)
 			log_warnx("WG_QUICK_USERSPACE_IMPLEMENTATION: %s is "
 				  "not a program that only root can replace: "
 				  "ignored",
 			    wanted);
 	}
-	/* It ends instead of changing the endpoint of a peer. */
+	/* boringtun exits when it is asked to change the endpoint of a peer. */
 	if (found != NULL && strstr(found, "/boringtun") != NULL) {
 		log_warnx("%s cannot change a peer: ignored, try wireguard-go",
 		    found);
 		found = NULL;
 	}
-	return found != NULL ? found : search("wireguard-go", buf, size);
+	return found != NULL ? found
+			     : search_program("wireguard-go", buf, size);
 }
-
-#define START_TIMEOUT 5000 /* ms, for each step */
-#define POLL_INTERVAL 1 /* ms; each start waits for these */
 
 static int
 try_connect(const char *dir, const char *name)
@@ -141,7 +138,7 @@ userspace_connect(const char *dir, const char *name, int wait)
 }
 
 static _Noreturn void
-become(const char *path, const char *name)
+exec_program(const char *path, const char *name)
 {
 	char *argv[] = {strdup(path), strdup(name), NULL};
 	char *envp[] = {strdup("PATH=" PROGRAM_DIRS), NULL};
@@ -162,7 +159,7 @@ become(const char *path, const char *name)
 
 /* Returns the exit status, or -errno. Kills a program that takes too long. */
 static int
-run(const char *path, const char *name)
+run_program(const char *path, const char *name)
 {
 	const int64_t end = clock_now() + START_TIMEOUT * US_PER_MS;
 	int status = 0;
@@ -171,7 +168,7 @@ run(const char *path, const char *name)
 	if (pid == -1)
 		return -errno;
 	if (pid == 0)
-		become(path, name);
+		exec_program(path, name);
 	while ((r = waitpid(pid, &status, WNOHANG)) == 0) {
 		if (clock_now() >= end) {
 			(void)kill(pid, SIGKILL);
@@ -185,9 +182,9 @@ run(const char *path, const char *name)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128;
 }
 
-/* Wait until the program of an interface that was just deleted has ended. */
+/* Wait until the program of a just deleted interface has exited. */
 static int
-wait_for_former(const char *name)
+wait_for_old_program(const char *name)
 {
 	const int64_t end = clock_now() + START_TIMEOUT * US_PER_MS;
 	int fd;
@@ -219,8 +216,8 @@ has_port(const char *name)
 	return strstr(answer, "listen_port=") != NULL;
 }
 
-/* Only when it is up and has a port does wireguard-go report that the right one is in use.
- * After a second go on without. */
+/* wireguard-go reports that the wanted port is in use only once the link is up
+ * and has a port. Wait up to a second for that. */
 static void
 bring_up(const char *name)
 {
@@ -243,19 +240,19 @@ userspace_start(const char *path, const char *name)
 {
 	int r;
 
-	if ((r = wait_for_former(name)) != 0) {
+	if ((r = wait_for_old_program(name)) != 0) {
 		log_warnx("%s/%s.sock serves an interface of that name in "
 			  "another network namespace",
 		    UAPI_DIR, name);
 		return r;
 	}
-	if ((r = run(path, name)) != 0) {
+	if ((r = run_program(path, name)) != 0) {
 		log_warnx("%s %s: %s %d (is there a /dev/net/tun?)", path, name,
 		    r < 0 ? "error" : "ended with status", abs(r));
 		return r < 0 ? r : -EIO;
 	}
 	if ((r = userspace_connect(UAPI_DIR, name, START_TIMEOUT)) < 0) {
-		/* Its message went to /dev/null. */
+		/* The program's own message went to /dev/null. */
 		log_warnx("%s/%s.sock: %s: what does \"%s -f %s\" say? (a "
 			  "limit of fs.inotify, /dev/net/tun)",
 		    UAPI_DIR, name, strerror(-r), path, name);
@@ -266,7 +263,8 @@ userspace_start(const char *path, const char *name)
 	return r;
 }
 
-/* The question loads the module, if there is one. */
+/* Ask for the generic netlink family, which also loads the module if there is
+ * one. */
 static bool
 kernel_lacks_wireguard(void)
 {

@@ -47,17 +47,16 @@ conf_of(int argc, char **argv)
 }
 
 static const char *
-joined(const struct argvec *v)
+joined(char *const *v)
 {
 	static char buf[4096];
 	size_t i;
 
 	buf[0] = '\0';
-	for (i = 0; v->v[i] != NULL; i++) {
+	for (i = 0; v[i] != NULL; i++) {
 		strlcat(buf, i > 0 ? " " : "", sizeof(buf));
-		strlcat(buf, v->v[i], sizeof(buf));
+		strlcat(buf, v[i], sizeof(buf));
 	}
-	assert_int_equal(i, v->n);
 	return buf;
 }
 
@@ -115,23 +114,6 @@ test_arrives(void **state)
 		    p.allow_static && p.exclusive_net && p.init);
 }
 
-/* A vector that is full says so, and stays terminated. */
-static void
-test_full_vector(void **state)
-{
-	struct argvec vec = {0};
-	size_t n = 0;
-
-	(void)state;
-	while (argvec_add(&vec, "%zu", n) == 0)
-		n++;
-	assert_int_equal(n, ARGVEC_MAX - 1);
-	assert_null(vec.v[n]);
-	memset(&vec, 0, sizeof(vec));
-	assert_int_equal(argvec_add(&vec, "%4096s", "x"), -1);
-	assert_int_equal(vec.n, 0);
-}
-
 static void
 test_environ(void **state)
 {
@@ -143,18 +125,18 @@ test_environ(void **state)
 	    "WG_QUICK_USERSPACE_IMPLEMENTATION=/x", "WG_I_PREFER_BUGGY=1",
 	    NULL};
 	char *huge[] = {big, NULL};
-	struct argvec v;
+	char *v[PRIV_ENVIRON_SIZE];
 
 	(void)state;
-	assert_int_equal(exec_priv_environ(envp, &v), 0);
-	assert_string_equal(joined(&v),
+	assert_int_equal(exec_priv_environ(envp, v), 0);
+	assert_string_equal(joined(v),
 	    "PATH=/usr/sbin:/usr/bin:/sbin:/bin TZ=Europe/Berlin "
 	    "NOTIFY_SOCKET=/run/n JOURNAL_STREAM=8:9");
-	assert_int_equal(exec_priv_environ(NULL, &v), 0);
-	assert_int_equal(v.n, 1);
+	assert_int_equal(exec_priv_environ(NULL, v), 0);
+	assert_string_equal(joined(v), "PATH=/usr/sbin:/usr/bin:/sbin:/bin");
 	memset(big, 'z', sizeof(big) - 1);
 	memcpy(big, "TZ=", 3);
-	assert_int_equal(exec_priv_environ(huge, &v), -1);
+	assert_int_equal(exec_priv_environ(huge, v), -1);
 }
 
 static void
@@ -431,7 +413,6 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_join_ports),
 	    cmocka_unit_test(test_arrives),
-	    cmocka_unit_test(test_full_vector),
 	    cmocka_unit_test(test_environ),
 	    cmocka_unit_test(test_memfd),
 	    cmocka_unit_test(test_conf_take),

@@ -16,7 +16,7 @@
 /* Numbers that are easy to find in the file. */
 static const struct priv_rules box = {.child = 4242,
     .resolv = 1002,
-    .resolv_to = 1003,
+    .resolv_target = 1003,
     .syslog = 1004,
     .uapi = 1005};
 

@@ -196,7 +196,7 @@ daemon_main(char what, bool keep)
 	struct child c = {.user = {UID, UID}};
 	struct loop l = {.p = &priv};
 	struct priv_rules s = {
-	    .resolv = -1, .resolv_to = -1, .syslog = -1, .uapi = -1};
+	    .resolv = -1, .resolv_target = -1, .syslog = -1, .uapi = -1};
 	int i, sv[2], lp[2];
 	const char *why;
 	bool created;

@@ -76,7 +76,7 @@ prepare(void)
 	lockfd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	hosts = hosts_open(etc_dir, "hosts", "wgt", lockfd);
 	resolv_use(box.resolv = open(etc_path, O_PATH | O_CLOEXEC), -1);
-	box.resolv_to = dirs_resolv_target(etc_path);
+	box.resolv_target = dirs_resolv_target(etc_path);
 	return victim == -1 || etc_dir == -1 || tcp == -1 || hosts == NULL;
 }
 
