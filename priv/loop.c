@@ -120,7 +120,8 @@ on_notices(struct priv *p)
 	 * limit prevents a fight with a program that reverts each change. */
 	if (got.rules && bucket_take(&p->rule_notices, p->env.now))
 		p->net_at = p->env.now;
-	if (got.meddled || rtnl_link_get(p->env.pol->interface, &link) != 0 ||
+	if (got.needs_repair ||
+	    rtnl_link_get(p->env.pol->interface, &link) != 0 ||
 	    link.ifindex != p->env.ifindex || !link.up)
 		schedule_repair(p);
 }

@@ -54,11 +54,11 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 	r.local = true;
 	r.table = RT_TABLE_MAIN;
 	r.min_bits = RTNL_NETWORK_BITS;
-	r.past_tunnels = w->has_ranges;
+	r.skips_tunnels = w->has_prefixes;
 	w->rule[w->n++] = r;
 	r.table = rtnl_owner;
 	r.min_bits = 0;
-	r.past_tunnels = false;
+	r.skips_tunnels = false;
 	w->rule[w->n++] = r;
 }
 
@@ -70,15 +70,15 @@ add_wireguard(struct rtnl_rules *w, uint16_t port)
 	    .proto = IPPROTO_UDP, .sport = {port, port}, .local = true};
 
 	add_bypass(w, r);
-	if (!w->has_ranges || port == UINT16_MAX)
+	if (!w->has_prefixes || port == UINT16_MAX)
 		return;
 	/* The copy of the uplink's route goes with its link. WireGuard must not send
 	 * into its own interface then. */
 	r.table = RT_TABLE_MAIN;
-	r.past_tunnels = true;
+	r.skips_tunnels = true;
 	w->rule[w->n++] = r;
 	r.table = 0;
-	r.past_tunnels = false;
+	r.skips_tunnels = false;
 	r.refuse = true;
 	w->rule[w->n++] = r;
 }
@@ -99,7 +99,7 @@ add_listener(struct rtnl_rules *w, struct rtnl_rule r, uid_t user)
 static bool
 has_rp_filter(const struct rtnl_uplink *up)
 {
-	return up->far.len != 16 && up->path.src.len != 0;
+	return up->probe_addr.len != 16 && up->path.src.len != 0;
 }
 
 /* The connections of the gossip process to one port of other members. */
@@ -214,18 +214,18 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	const struct policy_env *e = &p->env;
 	const struct rtnl_uplink *up = &e->host.up[v6];
 	const bool members = (e->pol->overlay.ip.len == 16) == v6;
-	const bool has_ranges = members && e->pol->ranges.n > 0;
+	const bool has_prefixes = members && e->pol->ranges.n > 0;
 	const bool has_exit = members && e->pol->ranges.uses_exit_node;
 	const bool bypass = has_exit ||
-			    (by_uplink && (up->taken || has_ranges));
+			    (by_uplink && (up->is_diverted || has_prefixes));
 	/* Static and not cleared, so that the pages of unused rules stay untouched. */
 	static struct rtnl_rules w;
 	int n;
 
 	w.family = v6 ? AF_INET6 : AF_INET;
 	w.self = *policy_own_addr(e);
-	w.has_ranges = has_ranges;
-	w.without_rival = bypass;
+	w.has_prefixes = has_prefixes;
+	w.always_install = bypass;
 	/* The uplink is found in the main table, whatever the VPN's table has. */
 	w.rule[0] = (struct rtnl_rule){.table = RT_TABLE_MAIN, .marked = true};
 	w.n = 1;
@@ -233,14 +233,14 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 		want_members(e, &w);
 	if (bypass)
 		want_bypass(p, up, &w);
-	if (has_ranges)
+	if (has_prefixes)
 		want_ranges(e, &w);
 	if (has_exit)
 		want_exit(p, &w);
 	n = rtnl_rules_set(&w); /* after an error some rules may be there */
 	if (members && !e->pol->exclusive_net)
 		rtnl_mirror_set(e->ifindex, n != 0);
-	if (!bypass || up->far.len == 0) {
+	if (!bypass || up->probe_addr.len == 0) {
 		rtnl_default_clear(w.family);
 		return n < 0 ? n : 0;
 	}
@@ -252,7 +252,7 @@ routing_set(struct priv *p)
 {
 	const struct ranges *r = &p->env.pol->ranges;
 	const struct rtnl_uplink *up = p->env.host.up;
-	const bool taken = up[0].taken || up[1].taken;
+	const bool taken = up[0].is_diverted || up[1].is_diverted;
 	const bool by_uplink = (taken || r->n > 0) &&
 			       !is_bound_off_uplink(&p->env);
 	const int v4 = repair_family(p, false, by_uplink);

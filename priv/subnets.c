@@ -51,7 +51,7 @@ override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 	const struct rtnl_fixed *f = rtnl_gateway_routes(
 	    e->pol->overlay.ip.len == 4 ? AF_INET : AF_INET6, &count);
 
-	for (i = 0; i < count && n < RTNL_RIVALS_MAX; i++, f++) {
+	for (i = 0; i < count && n < RTNL_OVERRIDES_MAX; i++, f++) {
 		for (k = 0; k < e->host.nown &&
 			    !ipnet_contains(&f->dst, &e->host.own[k].net.ip);
 		     k++)
@@ -101,7 +101,7 @@ set_link(struct priv *p)
 		return;
 	if (l.group != group || p->state == PS_START ||
 	    (r->is_gateway && !rtnl_forwards(4, l.ifindex)))
-		(void)rtnl_link_route(
+		(void)rtnl_link_set_forwarding(
 		    l.ifindex, group, r->is_gateway || rtnl_forwards(4, 0));
 }
 

@@ -81,7 +81,7 @@ struct rtnl_notices {
 	bool rules; /* routing rules changed */
 	/* Another program changed the interface, or deleted a route of this
 	 * mesh. */
-	bool meddled;
+	bool needs_repair;
 };
 /* Read the pending notifications, ignoring wesher-priv's own changes. */
 struct rtnl_notices rtnl_event_drain(unsigned ifindex);
@@ -130,10 +130,11 @@ struct rtnl_fixed {
 	uint8_t type; /* RTN_UNICAST to the interface, or a different RTN_* */
 	bool for_exit; /* in RTNL_EXIT_TABLE, not in the main table */
 };
-#define RTNL_EXIT_TABLE (rtnl_owner - 1)
-#define RTNL_RIVALS_MAX 256
-#define RTNL_FIXED_MAX \
-	(2 * RANGES_MAX + RTNL_RIVALS_MAX + PRIVATE_NETS + ADVERTISED_MAX + 2)
+#define RTNL_EXIT_TABLE	   (rtnl_owner - 1)
+#define RTNL_OVERRIDES_MAX 256 /* gateway routes that can be overridden */
+#define RTNL_FIXED_MAX                                                         \
+	(2 * RANGES_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + ADVERTISED_MAX + \
+	    2)
 /* Make these the only fixed routes. Returns how many existed before, or
  * -errno. */
 int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);
@@ -148,7 +149,7 @@ const struct rtnl_fixed *rtnl_gateway_routes(uint8_t family, size_t *n);
 #define RTNL_GROUP RTNL_PROTOCOL
 /* Set the group of the interface, and whether IPv4 packets from it are
  * forwarded. */
-int rtnl_link_route(unsigned ifindex, uint32_t group, bool forwards);
+int rtnl_link_set_forwarding(unsigned ifindex, uint32_t group, bool forwards);
 /* Is forwarding on for the interface, or for the host if ifindex is 0? */
 bool rtnl_forwards(uint8_t addrlen, unsigned ifindex);
 
@@ -186,8 +187,8 @@ struct rtnl_route {
 /* The default route of one family, ignoring that of a full-tunnel VPN. */
 struct rtnl_uplink {
 	struct rtnl_route path; /* zeros: there is none */
-	struct ipaddr far; /* an internet address that uses this route */
-	bool taken; /* a VPN diverts the packets of this route */
+	struct ipaddr probe_addr; /* an internet address that uses this route */
+	bool is_diverted; /* a VPN diverts the packets of this route */
 };
 
 /* IPv6 link-local addresses are left out, because they mean nothing without
@@ -234,7 +235,7 @@ struct rtnl_rule {
 	bool local; /* iif lo: locally sent packets and reverse path checks */
 	bool has_uid;
 	bool marked; /* matches only the lookups of rtnl_host_get() */
-	bool past_tunnels; /* ignore a route to an interface of RTNL_GROUP */
+	bool skips_tunnels; /* ignore a route to an interface of RTNL_GROUP */
 	bool refuse; /* with table 0: the destination is unreachable */
 	bool invert; /* matches the packets that the fields above do not */
 	uint8_t pad[2];
@@ -246,8 +247,8 @@ struct rtnl_rules {
 	uint8_t family;
 	struct ipaddr self; /* the source address of packets for members */
 	/* Install the rules even without a competing rule. */
-	bool without_rival;
-	bool has_ranges; /* accepted prefixes are routed to the interface */
+	bool always_install;
+	bool has_prefixes; /* accepted prefixes are routed to the interface */
 	size_t n;
 	struct rtnl_rule rule[RTNL_RULES_MAX];
 };

@@ -297,7 +297,7 @@ rtnl_event_drain(unsigned ifindex)
 			got.changed = true;
 			got.rules |= nlh->nlmsg_type == RTM_NEWRULE ||
 				     nlh->nlmsg_type == RTM_DELRULE;
-			got.meddled |= needs_repair(nlh, ifindex);
+			got.needs_repair |= needs_repair(nlh, ifindex);
 		}
 	}
 	return got;

@@ -149,7 +149,7 @@ rtnl_forwards(uint8_t addrlen, unsigned ifindex)
 }
 
 int
-rtnl_link_route(unsigned ifindex, uint32_t group, bool forwards)
+rtnl_link_set_forwarding(unsigned ifindex, uint32_t group, bool forwards)
 {
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_NEWLINK, 0);
 	struct ifinfomsg *ifi = mnl_nlmsg_put_extra_header(nlh, sizeof(*ifi));

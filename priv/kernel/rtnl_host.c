@@ -328,9 +328,9 @@ read_uplink(struct host_scan *s, bool v6)
 		l.src = c.q.src;
 	if (v6)
 		prefer_permanent_source(h, &l.src);
-	up->far = c.q.dst;
+	up->probe_addr = c.q.dst;
 	memcpy(&up->path, &l, sizeof(l));
-	up->taken = c.entry.is_entry && is_diverted(&c, v6);
+	up->is_diverted = c.entry.is_entry && is_diverted(&c, v6);
 	if (l.gw.len != 0 && !ipaddr_is_linklocal(&l.gw))
 		h->gw[h->ngw++] = l.gw;
 	link = find_link(s, l.oif);

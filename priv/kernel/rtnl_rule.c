@@ -84,7 +84,7 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	if (nl_get(tb[FRA_SUPPRESS_PREFIXLEN], &r.min_bits, 4))
 		r.min_bits++;
 	r.marked = nl_u32(tb[FRA_FWMASK]) != 0;
-	r.past_tunnels = nl_u32(tb[FRA_SUPPRESS_IFGROUP]) == RTNL_GROUP;
+	r.skips_tunnels = nl_u32(tb[FRA_SUPPRESS_IFGROUP]) == RTNL_GROUP;
 	r.refuse = h->action == FR_ACT_UNREACHABLE;
 	r.invert = (h->flags & FIB_RULE_INVERT) != 0;
 	r.has_uid = nl_get(tb[FRA_UID_RANGE], &r.uid, sizeof(r.uid));
@@ -146,7 +146,7 @@ add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 	mnl_attr_put_u32(nlh, FRA_TABLE, r->table);
 	mnl_attr_put_u32(nlh, FRA_SUPPRESS_PREFIXLEN, r->min_bits - 1);
 	mnl_attr_put_u8(nlh, FRA_IP_PROTO, r->proto);
-	if (r->past_tunnels)
+	if (r->skips_tunnels)
 		mnl_attr_put_u32(nlh, FRA_SUPPRESS_IFGROUP, RTNL_GROUP);
 	if (r->local)
 		mnl_attr_put_strz(nlh, FRA_IIFNAME, "lo");
@@ -182,10 +182,10 @@ rtnl_rules_set(const struct rtnl_rules *want)
 		  ? nl_dump(&rtnl_req, nlh, rule_cb, scan_restart, &f)
 		  : -EOPNOTSUPP;
 	if (err == -EOPNOTSUPP || err == -EAFNOSUPPORT)
-		return want->without_rival ? -EOPNOTSUPP : 0;
+		return want->always_install ? -EOPNOTSUPP : 0;
 	if (err != 0)
 		return err;
-	if (f.competitor == MAIN_PRIORITY && !want->without_rival)
+	if (f.competitor == MAIN_PRIORITY && !want->always_install)
 		n = 0;
 	priority = f.competitor > 0 ? f.competitor - 1 : 0;
 	for (i = 0; i < n && f.n == n && f.priority[i] == priority; i++)
@@ -222,7 +222,8 @@ add_default(const struct rtnl_uplink *up)
 {
 	const struct rtnl_route *to = &up->path;
 	struct nlmsghdr *nlh = default_request(RTM_NEWROUTE,
-	    NLM_F_CREATE | NLM_F_REPLACE, rtnl_family(&up->far), rtnl_owner);
+	    NLM_F_CREATE | NLM_F_REPLACE, rtnl_family(&up->probe_addr),
+	    rtnl_owner);
 	struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
 	struct rtnl_via via = {AF_INET6, {0}};
 	struct nlattr *metrics;
@@ -233,7 +234,7 @@ add_default(const struct rtnl_uplink *up)
 	if (to->gw.len != 0) /* the VPN may hide the route to the gateway */
 		rtm->rtm_flags = RTNH_F_ONLINK;
 	memcpy(via.addr, to->gw.b, sizeof(via.addr));
-	if (to->gw.len == up->far.len)
+	if (to->gw.len == up->probe_addr.len)
 		mnl_attr_put(nlh, RTA_GATEWAY, to->gw.len, to->gw.b);
 	else if (to->gw.len != 0)
 		mnl_attr_put(nlh, RTA_VIA, sizeof(via), &via);
@@ -247,7 +248,8 @@ add_default(const struct rtnl_uplink *up)
 static bool
 uses_uplink_copy(const struct rtnl_uplink *up, uint16_t port)
 {
-	struct rtnl_query q = {.dst = up->far, .port = port, .entry = true};
+	struct rtnl_query q = {
+	    .dst = up->probe_addr, .port = port, .entry = true};
 	struct rtnl_route l;
 
 	if (rtnl_route_get(&q, &l) != 0 || l.table != rtnl_owner)

@@ -206,11 +206,11 @@ check_rules(void)
 	    .rule = {{.table = 254, .marked = true},
 		{.sport = {1, 2}, .local = true}}};
 	const struct rtnl_uplink up = {
-	    .path = {.oif = 2}, .far = {4, {192, 0, 2, 1}}};
+	    .path = {.oif = 2}, .probe_addr = {4, {192, 0, 2, 1}}};
 	const uint8_t how = fz_u8(&input);
 
 	want.n = how % 3;
-	want.without_rival = how & 128;
+	want.always_install = how & 128;
 	(void)rtnl_rules_set(&want);
 	rtnl_mirror_set(7, how & 64);
 	rtnl_mirror_repair(7);

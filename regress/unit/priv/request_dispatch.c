@@ -1564,8 +1564,8 @@ test_bypass(void **state)
 	begin(PS_READY);
 	fk.host.own[0].net.ip = lan;
 	fk.host.own[0].ifindex = fk.host.up[0].path.oif = fk.ifindex + 1;
-	fk.host.up[0].far = ip("33.1.2.3");
-	fk.host.up[0].taken = true;
+	fk.host.up[0].probe_addr = ip("33.1.2.3");
+	fk.host.up[0].is_diverted = true;
 	fk.host.own[1].net.ip = vpn;
 	fk.host.own[1].ifindex = fk.ifindex + 2;
 	fk.host.nown = 2;

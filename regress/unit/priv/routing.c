@@ -458,7 +458,7 @@ test_repair(void **state)
 		(void)rtnl_event_drain(priv.env.ifindex);
 		sh(harm[i]);
 		got = rtnl_event_drain(priv.env.ifindex);
-		assert_true(got.rules || got.meddled);
+		assert_true(got.rules || got.needs_repair);
 		routing_repair(&priv);
 		assert_uplink(FAR WG);
 		assert_int_equal(rules_of_wesher(), n);

@@ -528,7 +528,7 @@ drain(void)
 {
 	const struct rtnl_notices got = rtnl_event_drain(t0);
 
-	meddled = got.meddled;
+	meddled = got.needs_repair;
 	return got.changed;
 }
 

@@ -408,7 +408,7 @@ rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 }
 
 int
-rtnl_link_route(unsigned ifindex, uint32_t group, bool forwards)
+rtnl_link_set_forwarding(unsigned ifindex, uint32_t group, bool forwards)
 {
 	(void)ifindex;
 	(void)group;
