@@ -2040,7 +2040,7 @@ test_floods_are_limited(void **state)
 	later(3000);
 	assert_int_equal(set(&s), EDESTADDRREQ);
 	assert_int_equal(lines, 101);
-	p->changes.millis = 0;
+	p->changes.millitokens = 0;
 	for (i = 0; i < 20; i++) {
 		self.attempt = (uint8_t)i;
 		assert_int_equal(say(&self, sizeof(self)), 0);
