@@ -168,7 +168,7 @@ test_memfd(void **state)
 
 /* The gossip process gets each byte that is no key, wherever a field lies. */
 static void
-test_conf_take(void **state)
+test_conf_read_fd(void **state)
 {
 	static struct conf in, out;
 	uint8_t keys[CONF_KEYS][CLUSTER_KEY_LEN];
@@ -188,7 +188,7 @@ test_conf_take(void **state)
 	    offsetof(struct conf, ranges.advertised) +
 		sizeof(out.ranges.advertised));
 	memset(out.join, 0, sizeof(out.join));
-	assert_true(conf_take(fd, &out, keys));
+	assert_true(conf_read_fd(fd, &out, keys));
 	assert_memory_equal(keys, in.keys, sizeof(keys));
 	memset(in.keys, 0, sizeof(in.keys));
 	assert_memory_equal(
@@ -197,7 +197,7 @@ test_conf_take(void **state)
 	close(fd);
 	in.size--;
 	fd = exec_priv_memfd(&in, &(struct rules){0});
-	assert_false(conf_take(fd, &out, keys));
+	assert_false(conf_read_fd(fd, &out, keys));
 	close(fd);
 }
 
@@ -415,7 +415,7 @@ main(void)
 	    cmocka_unit_test(test_arrives),
 	    cmocka_unit_test(test_environ),
 	    cmocka_unit_test(test_memfd),
-	    cmocka_unit_test(test_conf_take),
+	    cmocka_unit_test(test_conf_read_fd),
 	    cmocka_unit_test_setup_teardown(test_privfind, folder, unfolder),
 	    cmocka_unit_test_setup_teardown(
 		test_privfind_link, folder, unfolder),
