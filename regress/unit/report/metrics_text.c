@@ -198,6 +198,29 @@ counters_of_other_parts(void **state)
 }
 
 static void
+accept_prefix(const char *prefix, const char *from)
+{
+	struct range *g = &w.conf.ranges.v[w.conf.ranges.n++];
+
+	assert_int_equal(ipnet_parse(prefix, &g->net), 0);
+	strlcpy(g->from, from, sizeof(g->from));
+}
+
+/* take_page() fails on a repeated sample, as Prometheus does. */
+static void
+a_prefix_of_two_routers_is_one_sample(void **state)
+{
+	(void)state;
+	accept_prefix("192.168.7.0/24", "node2");
+	accept_prefix("192.168.8.0/24", "");
+	accept_prefix("192.168.7.0/24", "node3");
+	start();
+	take_page();
+	has("wesher_route_up{prefix=\"192.168.7.0/24\",router=\"\"} 0");
+	has("wesher_route_up{prefix=\"192.168.8.0/24\",router=\"\"} 0");
+}
+
+static void
 before_the_start(void **state)
 {
 	(void)state;
@@ -347,6 +370,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    T(the_page),
 	    T(counters_of_other_parts),
+	    T(a_prefix_of_two_routers_is_one_sample),
 	    T(before_the_start),
 	    T(hostile_17_names),
 	    T(the_manual_has_the_same_list),
