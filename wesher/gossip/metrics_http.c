@@ -6,7 +6,6 @@
  * clients wait in the kernel's backlog.
  */
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "wesher/gossip/gossip_int.h"

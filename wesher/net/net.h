@@ -58,8 +58,7 @@ struct net_config {
 	struct ipnet overlay;
 	/* May this host connect to that address? NULL allows all. */
 	bool (*connects)(const struct ipport *to);
-	unsigned
-	    phase_timeout_ms; /* timeout of each phase of a stream; 0: 30 s */
+	unsigned phase_timeout_ms; /* for each phase of a stream; 0: 30 s */
 	struct net_handler handler;
 	/* Does a member have this address? May be NULL. */
 	bool (*known)(const struct ipaddr *ip);

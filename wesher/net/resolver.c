@@ -1,10 +1,8 @@
 /* The gossip process's side of the resolver. */
 #include <sys/socket.h>
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
