@@ -1,3 +1,8 @@
+/*
+ * addr/ decides this host's two addresses: the underlay address that it
+ * announces to members, and its overlay address. The main struct and the entry
+ * points are in the last section, after the parts that the struct embeds.
+ */
 #ifndef WESHER_ADDR_ADDR_H
 #define WESHER_ADDR_ADDR_H
 
@@ -12,17 +17,85 @@
 
 struct addrs;
 
+/* underlay.c */
+
+/* This host's underlay addresses: which one it announces, and what follows when
+ * they change. */
+
+struct underlay {
+	struct priv_net net; /* this host's addresses, from wesher-priv */
+	struct ipaddr announced; /* len 0: none yet */
+	struct ipaddr observed; /* as members see this host; len 0: unknown */
+	struct ipaddr other; /* an address of the other family; len 0: none */
+	/* underlay_other_addr() after the last NAT test. */
+	struct ipaddr announced_other;
+	/* underlay_lan_addr() after the last NAT test. */
+	struct ipaddr announced_lan;
+	/* The address that was announced before. Packets to it are accepted
+	 * until former_until. len 0: none. */
+	struct ipaddr former;
+	int64_t former_until;
+	/* The former value of `other`, which is accepted until
+	 * former_other_until. */
+	struct ipaddr former_other;
+	int64_t former_other_until;
+	/* When the wait for a default route ends. NEVER: this host is not
+	 * waiting. */
+	int64_t route_wait_until;
+	/* Gossip is accepted through tunnels, because this host or a member
+	 * cannot be reached otherwise. */
+	bool accepts_via_tunnel;
+	/* The address differs from that of the last run, and the adopted
+	 * tunnels are not tested yet. */
+	bool renumbered;
+	bool offline; /* this host has lost its address and has no new one */
+	/* Most home routers that forward IPv4 ports block inbound IPv6. So the
+	 * router's IPv4 address is announced, unless a dial-back has come by
+	 * IPv6. */
+	bool prefers_ipv4, reached_by_ipv6;
+	bool older_member_failed; /* a member without NAT support has failed */
+	bool was_tunnel_only; /* the last run ended with self.tunnel_only */
+	/* Requests to higher subjects. mesh/ passes them on and clears them. */
+	bool changed; /* this host's addresses have changed */
+	bool moved; /* the announced address or the default route has */
+	bool retest_nat, reconnect;
+};
+
+/* wesher-priv has read this host's addresses: choose the one to announce. */
+void
+underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net);
+/* Set the addresses at which the sockets accept packets. */
+void underlay_update_filter(struct addrs *addrs);
+/* Accept gossip through tunnels, which members behind NAT need. */
+void underlay_accept_tunnels(struct addrs *addrs);
+/* Apply the result of NAT detection. */
+void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
+/* Is there a known or saved member that does not support hosts behind NAT? */
+bool underlay_knows_older(const struct addrs *addrs);
+/* Returns the address for members that lack the announced family, or len 0. */
+struct ipaddr underlay_other_addr(const struct addrs *addrs);
+/* Returns the address at which members reach this host, if they can. */
+const struct ipaddr *underlay_reachable_addr(const struct addrs *addrs);
+/* Returns this host's LAN address if it announces a different address, or len
+ * 0. */
+struct ipaddr underlay_lan_addr(const struct addrs *addrs);
+/* If the address differs from the last run's, test the adopted tunnels once
+ * they are all set. */
+void underlay_follow_up(struct addrs *addrs, int64_t now);
+
 /* kept_addr.c */
 
-/* The address that this host announced before an upgrade. */
+/* The address that this host announced before an upgrade, and goes on
+ * announcing. */
 
 struct kept_addr {
 	/* This is the first run after an upgrade, and no member has answered
 	 * yet. */
 	bool needs_query;
 	bool queried; /* this host has queried a member that joined it */
-	bool move_pending; /* addr is yet to be announced */
-	struct ipaddr addr; /* len 0: none */
+	bool move_pending; /* this host has yet to announce addr */
+	/* The address from before the upgrade; len 0: none. */
+	struct ipaddr addr;
 };
 
 /* Must a join first query the member for this host's former address? */
@@ -33,17 +106,17 @@ kept_addr_recv_answer(struct addrs *addrs, const struct swim_join_result *res);
 /* Send the query, or move to the former address. A callback of swim/ must not
  * do either. */
 void kept_addr_follow_up(struct addrs *addrs, int64_t now);
-/* A member has tested whether it reaches this host. Give up the kept address
- * unless it is reached directly. */
+/* NAT detection has a result. Give up the address from before the upgrade,
+ * unless members reach this host there directly. */
 void kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable);
-/* Put into the state what the next run needs. */
+/* Copy the announced address into the state, for the next run. */
 void kept_addr_save(struct addrs *addrs);
 
 /* overlay_candidates.c */
 
 /* The candidate addresses of one name (wesher-protocol(7), Candidates), and
  * which of them members claim. */
-/* There is one candidate for each attempt. */
+/* Each attempt, 0 to 255, derives one candidate from the name. */
 #define CANDIDATES_MAX 256
 
 struct candidates {
@@ -69,9 +142,12 @@ struct overlay_addr {
 	bool refusal_logged; /* a refusal by wesher-priv was logged */
 	int64_t retry_at; /* when to repeat the request; or NEVER */
 	bool chosen; /* the address is chosen, so joins need no probe */
-	bool probed; /* a member has answered a probe, and a choice is due */
-	int64_t hidden_until; /* this host answers no member until then */
-	int listed; /* The attempt under which members list this host, or -1. */
+	/* A member has answered a probe, and a choice is due. */
+	bool probe_answered;
+	/* While probing, this host answers no member until this time. */
+	int64_t silent_until;
+	/* The attempt under which members list this host, or -1. */
+	int listed_attempt;
 	struct candidates *candidates; /* NULL unless a choice is under way */
 };
 
@@ -79,8 +155,21 @@ struct overlay_addr {
 void overlay_addr_start(struct addrs *addrs, int64_t now);
 void overlay_addr_result(
     struct addrs *addrs, int64_t now, const struct priv_result *r);
-/* Settle on the present address: save its attempt, and answer members. */
+/* Make the current address final: save its attempt, and answer members. */
 void overlay_addr_chosen(struct addrs *addrs, int64_t now);
+
+/* The choice of a free overlay address before a join: wesher-protocol(7),
+ * Choosing an address. */
+
+/* Decide whether this host probes before it joins. */
+void overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds);
+/* Is this host still choosing its address, so that it must not answer
+ * members? */
+bool overlay_probe_hides(const struct addrs *addrs, int64_t now);
+/* Record the address that a member claims in the answer to a probe. */
+void overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e);
+/* Choose an address if a probe has been answered. */
+void overlay_probe_follow_up(struct addrs *addrs, int64_t now);
 
 /* overlay_conflict.c */
 
@@ -88,13 +177,16 @@ void overlay_addr_chosen(struct addrs *addrs, int64_t now);
  * wesher-protocol(7), When a member changes its address. */
 
 struct overlay_conflict {
-	uint32_t first_inc; /* the incarnation that this run began with */
+	/* The incarnation that this run began with. */
+	uint32_t first_incarnation;
 	/* After a restart, settling does not begin before this time unless a
 	 * member answers. The mesh may still list this host at its address. */
 	int64_t wait_until;
-	bool settled; /* members already knew this host at its address */
-	bool contested; /* the members must be searched for a rival */
-	bool full; /* all candidates are taken, this host's address too */
+	/* Members already knew this host at this address, so its claim is not
+	 * new. */
+	bool was_listed;
+	bool needs_search; /* a search for a rival is due */
+	bool all_taken; /* all candidates are taken, this host's address too */
 	unsigned moves; /* changes of address since settle_at */
 	int64_t claimed_at; /* when this host took its address */
 	int64_t settle_at; /* when this host met its first member; or NEVER */
@@ -115,88 +207,14 @@ void overlay_conflict_listed(
 /* Change the address if a rival has the better claim. A callback of swim/ must
  * not call this. */
 void overlay_conflict_follow_up(struct addrs *addrs, int64_t now);
-/* A device has this host's address. Change it if this host is new. */
+/* A device has this host's address. This host changes its address if its claim
+ * is new. */
 void
 overlay_conflict_device(struct addrs *addrs, int64_t now, const char *name);
 
-/* overlay_addr.c */
-
-/* The choice of a free overlay address before a join: wesher-protocol(7),
- * Choosing an address. */
-
-/* Decide whether this host probes before it joins. */
-void overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds);
-/* Is this host still choosing, so that it must not answer members? */
-bool overlay_probe_hides(const struct addrs *addrs, int64_t now);
-/* Mark the claim of a member in the answer to a probe. */
-void overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e);
-/* Choose an address if an answer has come. */
-void overlay_probe_follow_up(struct addrs *addrs, int64_t now);
-
-/* underlay.c */
-
-/* This host's underlay addresses: which one it announces, and what follows when
- * they change. */
-
-struct underlay {
-	struct priv_net net; /* the last NET of wesher-priv */
-	struct ipaddr announced; /* len 0: none yet */
-	struct ipaddr observed; /* as members see this host; len 0: unknown */
-	struct ipaddr other; /* an address of the other family; len 0: none */
-	struct ipaddr announced_other; /* in its place, after the last test */
-	struct ipaddr announced_lan; /* underlay_lan_addr() at that time */
-	/* The address that was announced before. Packets to it are accepted
-	 * until former_until. len 0: none. */
-	struct ipaddr former;
-	int64_t former_until;
-	/* The same for the former value of `other`. */
-	struct ipaddr former_other;
-	int64_t former_other_until;
-	/* When the wait for a default route ends. NEVER: this host is not
-	 * waiting. */
-	int64_t route_at;
-	/* Streams may come through tunnels, because this host or a member is not
-	 * reached otherwise. */
-	bool tunnels;
-	/* The address differs from that of the last run, and the adopted
-	 * tunnels are not tested yet. */
-	bool renumbered;
-	bool offline; /* this host has lost its address and has no new one */
-	/* Most routers that forward ports for IPv4 shield IPv6. So their address is
-	 * announced, unless a dial-back has come by IPv6. */
-	bool prefers_ipv4, reached_by_ipv6;
-	bool older_failed; /* an older member has, in this run */
-	bool was_tunnel_only; /* when the last run ended */
-	/* Requests to higher subjects. mesh/ passes them on and clears them. */
-	bool changed, moved, retest_nat, reconnect;
-};
-
-/* wesher-priv has read this host's addresses: choose the one to announce. */
-void
-underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net);
-/* Set the addresses at which the sockets accept packets. */
-void underlay_update_filter(struct addrs *addrs);
-/* Accept gossip through tunnels, which members behind NAT need. */
-void underlay_accept_tunnels(struct addrs *addrs);
-/* Apply the result of NAT detection. */
-void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
-/* Is a member known, or saved, that does not support hosts behind NAT? */
-bool underlay_knows_older(const struct addrs *addrs);
-/* Returns the address for members that lack the announced family, or len 0. */
-struct ipaddr underlay_other_addr(const struct addrs *addrs);
-/* Returns the address at which members reach this host, if they can. */
-const struct ipaddr *underlay_reachable_addr(const struct addrs *addrs);
-/* Returns this host's own address if it announces a different one, or len 0. */
-struct ipaddr underlay_lan_addr(const struct addrs *addrs);
-/* If the address differs from the last run's, test the adopted tunnels once
- * they are all set. */
-void underlay_follow_up(struct addrs *addrs, int64_t now);
-void underlay_tick(struct addrs *addrs, int64_t now);
-int64_t underlay_deadline(const struct addrs *addrs);
-
 /* addrs.c */
 
-/* Which underlay and overlay addresses this host has. */
+/* This host's underlay and overlay addresses. */
 struct addrs {
 	struct self *self;
 	const struct conf *conf;
@@ -210,10 +228,12 @@ struct addrs {
 
 void addrs_init(struct addrs *addrs, struct self *self);
 void addrs_free(struct addrs *addrs);
-/* back is true if the member had failed and has returned. */
+/* Follow a change of a member. back is true if it had failed and has
+ * returned. */
 void
 addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back);
-/* These two also run before the mesh starts, unlike in other subjects. */
+/* Unlike those of other subjects, the timers also run before the mesh
+ * starts. */
 void addrs_tick(struct addrs *addrs, int64_t now);
 int64_t addrs_deadline(const struct addrs *addrs);
 

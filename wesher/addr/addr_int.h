@@ -2,13 +2,13 @@
 #define WESHER_ADDR_ADDR_INT_H
 
 #include "wesher/addr/addr.h"
-#include "wesher/peers/peers.h"
 
 /* kept_addr.c */
 
-/* Take the kept address from the saved state. */
+/* Load the address from before an upgrade from the saved state. */
 void kept_addr_init(struct addrs *addrs);
-/* Replace the result of local_addr_pick() if an address is kept. */
+/* Replace a private result of local_addr_pick() with the public address from
+ * before an upgrade, if there is one. */
 void kept_addr_prefer(const struct addrs *addrs, struct ipaddr *pick);
 
 /* overlay_candidates.c */
@@ -16,10 +16,11 @@ void kept_addr_prefer(const struct addrs *addrs, struct ipaddr *pick);
 /* If several members claim one address, the highest value counts. */
 enum candidate_use {
 	CANDIDATE_FREE,
-	CANDIDATE_GONE, /* claimed by a member that failed and may return */
-	CANDIDATE_WEAK, /* claimed, but this host's claim is better */
-	CANDIDATE_STRONG, /* claimed, and the member's claim is better */
-	CANDIDATE_NEVER /* wesher-priv refused it, or no host may have it */
+	/* Claimed by a member that failed and may return. */
+	CANDIDATE_OF_FAILED,
+	CANDIDATE_WORSE_CLAIM, /* claimed, but this host's claim is better */
+	CANDIDATE_BETTER_CLAIM, /* claimed, and the member's claim is better */
+	CANDIDATE_UNUSABLE /* wesher-priv refused it, or no host may have it */
 };
 
 /* Record a claim. An address that is not a candidate is ignored. */
@@ -31,18 +32,17 @@ void candidates_mark(
  * if all are taken.
  */
 int candidates_pick(const struct candidates *c, unsigned from);
-/* Returns the first attempt with that use, or -1. */
+/* Returns the first attempt whose candidate is in this state, or -1. */
 int candidates_find(const struct candidates *c, enum candidate_use use);
 /* Returns the number of distinct candidates that a host may have. */
 unsigned candidates_count(const struct candidates *c);
 
 /* Returns the first attempt from `from` to 255 with a usable address, or -1. */
-int overlay_first(const struct ipnet *net, const char *name, size_t namelen,
-    unsigned from, struct ipaddr *out);
+int overlay_first_usable(const struct ipnet *net, const char *name,
+    size_t namelen, unsigned from, struct ipaddr *out);
 
 /* overlay_addr.c */
 
-void overlay_addr_init(struct overlay_addr *o);
 /* Request a different attempt. The address changes when it is granted. */
 void overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt);
 /* Repeat the last request, with the present self->wgport_requested. */
@@ -60,10 +60,9 @@ struct overlay_claim {
 	struct ipaddr addr;
 	struct addr_claim by; /* by.since is always 0 */
 	bool is_static;
-	bool is_device; /* by has only its name */
+	bool is_device; /* a device claims it; `by` has only the name */
 };
 
-void overlay_conflict_init(struct overlay_conflict *c);
 /* saved is true if the address is that of an earlier run. */
 void overlay_conflict_start(struct addrs *addrs, int64_t now, bool saved);
 /* This host has changed its overlay address. */
@@ -75,13 +74,14 @@ bool overlay_claim_read(const struct addrs *addrs, const char *name,
     size_t namelen, const uint8_t *meta, size_t len, struct overlay_claim *c);
 enum candidate_use overlay_claim_use(const struct addrs *addrs,
     const struct overlay_claim *c, enum member_state state);
-/* Mark the claims of all members. */
+/* Record the claims of all members in the table of candidates. */
 void overlay_claims_mark(struct addrs *addrs, struct candidates *all);
 
 /* A member that had failed is back, so a partition may have healed. Two members
  * may have taken the same address in its two parts. */
 void overlay_conflict_healed(struct addrs *addrs, int64_t now);
-/* Check whether a member that is new to this host comes from such a part. */
+/* Check whether a member that is new to this host shows that a partition has
+ * healed. */
 void overlay_conflict_new_member(
     struct addrs *addrs, int64_t now, const struct member *mb);
 /* Note that no candidate is free, and log it at most once an hour. */
@@ -94,5 +94,7 @@ void overlay_conflict_full(
 void underlay_announce(struct addrs *addrs, int64_t now);
 /* Announce a different one of this host's addresses. */
 void underlay_move(struct addrs *addrs, int64_t now, const struct ipaddr *to);
+void underlay_tick(struct addrs *addrs, int64_t now);
+int64_t underlay_deadline(const struct addrs *addrs);
 
 #endif

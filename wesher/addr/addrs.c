@@ -7,13 +7,16 @@
 void
 addrs_init(struct addrs *addrs, struct self *self)
 {
+	struct overlay_conflict *c = &addrs->conflict;
+
 	*addrs = (struct addrs){.self = self,
 	    .conf = self->conf,
 	    .state = self->state,
-	    .underlay.route_at = NEVER};
+	    .underlay.route_wait_until = NEVER,
+	    .overlay = {.listed_attempt = -1, .retry_at = NEVER}};
 	kept_addr_init(addrs);
-	overlay_addr_init(&addrs->overlay);
-	overlay_conflict_init(&addrs->conflict);
+	c->settle_at = c->rival_at = c->check_at = NEVER;
+	c->healed_until = c->logged_at = c->wait_until = INT64_MIN / 2;
 }
 
 void
@@ -30,7 +33,7 @@ addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back)
 	if (ev->m->tunnel_only)
 		underlay_accept_tunnels(addrs);
 	if (ev->type == SWIM_EV_FAILED && !ev->m->supports_nat)
-		addrs->underlay.older_failed = true;
+		addrs->underlay.older_member_failed = true;
 	if (back)
 		overlay_conflict_healed(addrs, now);
 	else if (ev->is_new)

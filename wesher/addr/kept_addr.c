@@ -10,7 +10,6 @@
  * would be announced otherwise.
  */
 #include "wesher/addr/addr_int.h"
-#include "wesher/net/net.h"
 
 static bool
 has_public_members(const struct addrs *addrs)
@@ -38,7 +37,7 @@ kept_addr_init(struct addrs *addrs)
 }
 
 static bool
-is_usable(const struct addrs *addrs, const struct ipaddr *ip)
+is_usable_own_addr(const struct addrs *addrs, const struct ipaddr *ip)
 {
 	return local_addr_is_own(&addrs->underlay.net, ip) &&
 	       local_addr_is_usable(ip, addrs->self->ops.reaches);
@@ -49,12 +48,12 @@ kept_addr_prefer(const struct addrs *addrs, struct ipaddr *pick)
 {
 	if (ipaddr_is_private(pick) &&
 	    local_addr_is_public(addrs->conf, &addrs->kept.addr) &&
-	    is_usable(addrs, &addrs->kept.addr))
+	    is_usable_own_addr(addrs, &addrs->kept.addr))
 		*pick = addrs->kept.addr;
 }
 
-/* No member remembers the earlier run, so choose the address as that release
- * did. Returns len 0 if that gives no different address. */
+/* No member remembers the earlier run, so choose the address as Go wesher and
+ * earlier releases do. Returns len 0 if that gives no different address. */
 static struct ipaddr
 guess_former_addr(const struct addrs *addrs)
 {
@@ -67,18 +66,19 @@ guess_former_addr(const struct addrs *addrs)
 		for (i = 0; i < net->naddr && i < PRIV_NET_ADDRS; i++)
 			if (priv_ip_from(&a, &net->addr[i]) &&
 			    local_addr_is_public(addrs->conf, &a) &&
-			    is_usable(addrs, &a))
+			    is_usable_own_addr(addrs, &a))
 				return a;
 	return (struct ipaddr){0};
 }
 
-/* Is ip a different address, which a running host would keep announcing? */
+/* Is ip an address other than the announced one, and would a running host keep
+ * announcing it? */
 static bool
-may_keep(const struct addrs *addrs, const struct ipaddr *ip)
+may_keep_addr(const struct addrs *addrs, const struct ipaddr *ip)
 {
 	const struct underlay *a = &addrs->underlay;
 
-	return is_usable(addrs, ip) && !ipaddr_eq(ip, &a->announced) &&
+	return is_usable_own_addr(addrs, ip) && !ipaddr_eq(ip, &a->announced) &&
 	       local_addr_keep(ip, &a->announced, &a->net, &a->net);
 }
 
@@ -92,7 +92,7 @@ kept_addr_needs_query(const struct addrs *addrs)
 	for (i = 0;
 	     addrs->kept.needs_query && i < net->naddr && i < PRIV_NET_ADDRS;
 	     i++)
-		if (priv_ip_from(&a, &net->addr[i]) && may_keep(addrs, &a))
+		if (priv_ip_from(&a, &net->addr[i]) && may_keep_addr(addrs, &a))
 			return true;
 	return false;
 }
@@ -107,9 +107,9 @@ kept_addr_recv_answer(struct addrs *addrs, const struct swim_join_result *res)
 	addrs->kept.needs_query = false;
 	/* If a member joined this host first, the entry comes from this run. */
 	if (was.len == 0 ||
-	    (res->listed && res->self_inc >= addrs->conflict.first_inc))
+	    (res->listed && res->self_inc >= addrs->conflict.first_incarnation))
 		was = guess_former_addr(addrs);
-	if (!may_keep(addrs, &was))
+	if (!may_keep_addr(addrs, &was))
 		return;
 	addrs->kept.addr = was;
 	addrs->kept.move_pending = true;

@@ -1,9 +1,9 @@
 /*
  * This host's overlay address, in the gossip process. wesher-priv derives it
  * from the host name and the attempt that this file requests, so the gossip
- * process cannot name an address. overlay_addr.c chooses the attempt before a
- * join. overlay_conflict.c chooses a different one when a member claims the
- * same address. With --overlay-addr, wesher-priv grants that address for any
+ * process cannot name an address. A probe chooses the attempt before a join.
+ * overlay_conflict.c chooses a different one when a member claims the same
+ * address. With --overlay-addr, wesher-priv grants that address for any
  * attempt.
  */
 #include <errno.h>
@@ -13,16 +13,8 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/addr/addr_int.h"
-#include "wesher/net/net.h"
 
 #define REQUEST_RETRY_INTERVAL (10 * US_PER_S)
-
-void
-overlay_addr_init(struct overlay_addr *o)
-{
-	o->listed = -1;
-	o->retry_at = NEVER;
-}
 
 bool
 overlay_addr_is_static(const struct addrs *addrs)
@@ -42,7 +34,7 @@ first_usable_attempt(const struct addrs *addrs, unsigned from)
 	/* Go wesher may have given the first or last address of the network. */
 	if (addrs->state->has_attempt && from == addrs->state->attempt)
 		return (int)from;
-	return overlay_first(&addrs->conf->overlay, addrs->self->name,
+	return overlay_first_usable(&addrs->conf->overlay, addrs->self->name,
 	    strlen(addrs->self->name), from, &addr);
 }
 
@@ -90,7 +82,7 @@ overlay_addr_start(struct addrs *addrs, int64_t now)
 
 /* Does the error concern this one address only? */
 static bool
-is_about_addr(int error)
+is_addr_error(int error)
 {
 	return error == EADDRNOTAVAIL || error == EADDRINUSE ||
 	       error == ENOTUNIQ || error == EXDEV;
@@ -107,7 +99,7 @@ log_refusal(struct addrs *addrs, const struct priv_result *r)
 		return;
 	addrs->overlay.refusal_logged = true;
 	(void)priv_ip_from(&addr, &r->addr);
-	if (is_about_addr(r->error))
+	if (is_addr_error(r->error))
 		hint = overlay_addr_is_static(addrs)
 			   ? " (--overlay-addr)"
 			   : " (is --overlay-net in use on this host?)";
@@ -122,14 +114,14 @@ next_attempt(struct addrs *addrs, const struct priv_result *r)
 	struct overlay_addr *o = &addrs->overlay;
 	struct ipaddr addr = {0};
 
-	if (!is_about_addr(r->error))
+	if (!is_addr_error(r->error))
 		return -1;
 	if (o->candidates == NULL)
 		return addrs->self->swim == NULL
 			   ? first_usable_attempt(addrs, o->requested + 1u)
 			   : -1;
 	(void)priv_ip_from(&addr, &r->addr);
-	candidates_mark(o->candidates, &addr, CANDIDATE_NEVER);
+	candidates_mark(o->candidates, &addr, CANDIDATE_UNUSABLE);
 	return candidates_pick(
 	    o->candidates, overlay_addr_first_attempt(addrs));
 }
@@ -148,7 +140,7 @@ handle_refusal(struct addrs *addrs, int64_t now, const struct priv_result *r)
 		request_attempt(addrs, now, (unsigned)next);
 		return;
 	}
-	if (addrs->self->swim != NULL && is_about_addr(r->error)) {
+	if (addrs->self->swim != NULL && is_addr_error(r->error)) {
 		/* Keep the present address. */
 		o->moving = false;
 		o->requested = o->attempt;
@@ -158,7 +150,7 @@ handle_refusal(struct addrs *addrs, int64_t now, const struct priv_result *r)
 		return;
 	}
 	log_refusal(addrs, r);
-	if (is_about_addr(r->error) &&
+	if (is_addr_error(r->error) &&
 	    (next = first_usable_attempt(addrs, 0)) != -1)
 		o->requested = (uint8_t)next;
 	o->retry_at = now + REQUEST_RETRY_INTERVAL;
@@ -185,25 +177,12 @@ announce_new_addr(struct addrs *addrs, int64_t now)
 	self_save(addrs->self, SAVE_NEXT_TICK);
 }
 
-static void
-log_skipped_addr(struct overlay_addr *o)
-{
-	char was[IPADDR_STRLEN], is[IPADDR_STRLEN];
-
-	if (o->skipped.len == 0)
-		return;
-	log_warnx("this host cannot have the overlay address %s: %s; it has %s "
-		  "instead",
-	    ipaddr_str(&o->skipped, was), priv_reason(o->skipped_error),
-	    ipaddr_str(&o->addr, is));
-	o->skipped.len = 0;
-}
-
 void
 overlay_addr_result(
     struct addrs *addrs, int64_t now, const struct priv_result *r)
 {
 	struct overlay_addr *overlay = &addrs->overlay;
+	char skipped[IPADDR_STRLEN], granted[IPADDR_STRLEN];
 	struct ipaddr was;
 
 	if (r->error != 0) {
@@ -214,7 +193,13 @@ overlay_addr_result(
 	if (!priv_ip_from(&overlay->addr, &r->addr))
 		return;
 	overlay->attempt = overlay->requested;
-	log_skipped_addr(overlay);
+	if (overlay->skipped.len != 0)
+		log_warnx("this host cannot have the overlay address %s: %s; "
+			  "it has %s instead",
+		    ipaddr_str(&overlay->skipped, skipped),
+		    priv_reason(overlay->skipped_error),
+		    ipaddr_str(&overlay->addr, granted));
+	overlay->skipped.len = 0;
 	if (addrs->self->swim == NULL)
 		return;
 	if (!ipaddr_eq(&was, &overlay->addr) || overlay->moving)
@@ -228,8 +213,8 @@ overlay_addr_chosen(struct addrs *addrs, int64_t now)
 	struct overlay_addr *o = &addrs->overlay;
 
 	o->chosen = true;
-	o->probed = false;
-	o->hidden_until = now;
+	o->probe_answered = false;
+	o->silent_until = now;
 	free(o->candidates);
 	o->candidates = NULL;
 	if (overlay_addr_is_static(addrs))
@@ -257,10 +242,10 @@ overlay_addr_tick(struct addrs *addrs, int64_t now)
 }
 
 /*
- * Probing for a free overlay address, in the gossip process. A new host fetches
- * a member's state without showing its own, chooses the first candidate that no
- * member claims, and then joins. Until then it answers no member. A host that
- * chose in an earlier run joins at once. join/attempt.c sends the probe.
+ * The probe for a free overlay address. A new host fetches a member's state
+ * without showing its own, chooses the first candidate that no member claims,
+ * and then joins. Until then it answers no member. A host that chose in an
+ * earlier run joins at once. join/attempt.c sends the probe.
  *
  * The answer can come from any holder of the key, at an address from the
  * operator, a name server or the state file. It may claim anything for other
@@ -268,7 +253,7 @@ overlay_addr_tick(struct addrs *addrs, int64_t now)
  * that the claimed names derive.
  */
 
-#define HIDE_TIMEOUT (3 * US_PER_S)
+#define PROBE_SILENCE_TIMEOUT (3 * US_PER_S)
 
 void
 overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds)
@@ -279,13 +264,13 @@ overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds)
 	if (saved || overlay_addr_is_static(addrs) || !has_seeds)
 		overlay_addr_chosen(addrs, now);
 	else
-		addrs->overlay.hidden_until = now + HIDE_TIMEOUT;
+		addrs->overlay.silent_until = now + PROBE_SILENCE_TIMEOUT;
 }
 
 bool
 overlay_probe_hides(const struct addrs *addrs, int64_t now)
 {
-	return now < addrs->overlay.hidden_until;
+	return now < addrs->overlay.silent_until;
 }
 
 void
@@ -300,16 +285,16 @@ overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e)
 		    overlay_claim_use(addrs, &c, e->state));
 }
 
-/* Returns the attempt under which members list this host, unless a living
+/* Returns the attempt under which members list this host, unless an online
  * member claims it. Otherwise it returns the first free one, or -1. */
 static int
 choose_attempt(const struct addrs *addrs)
 {
 	const struct overlay_addr *o = &addrs->overlay;
 
-	if (!addrs->conf->init && o->listed != -1 &&
-	    o->candidates->use[o->listed] <= CANDIDATE_GONE)
-		return o->listed;
+	if (!addrs->conf->init && o->listed_attempt != -1 &&
+	    o->candidates->use[o->listed_attempt] <= CANDIDATE_OF_FAILED)
+		return o->listed_attempt;
 	return candidates_pick(
 	    o->candidates, overlay_addr_first_attempt(addrs));
 }
@@ -321,16 +306,17 @@ overlay_probe_follow_up(struct addrs *addrs, int64_t now)
 	char buf[IPADDR_STRLEN];
 	int attempt;
 
-	if (!o->probed || o->moving)
+	if (!o->probe_answered || o->moving)
 		return;
-	o->probed = false;
+	o->probe_answered = false;
 	overlay_claims_mark(addrs, o->candidates);
 	if ((attempt = choose_attempt(addrs)) == -1) {
 		overlay_conflict_full(addrs, now, o->candidates);
-		attempt = candidates_find(o->candidates, CANDIDATE_STRONG);
+		attempt = candidates_find(
+		    o->candidates, CANDIDATE_BETTER_CLAIM);
 		if (attempt == -1)
 			attempt = o->attempt;
-	} else if (o->candidates->use[o->attempt] > CANDIDATE_GONE)
+	} else if (o->candidates->use[o->attempt] > CANDIDATE_OF_FAILED)
 		log_info("the overlay address %s belongs to another member: "
 			 "taking the next",
 		    ipaddr_str(&o->addr, buf));

@@ -16,7 +16,7 @@ candidates_init(struct candidates *c, const struct ipnet *net, const char *name)
 		overlay_addr(net, name, strlen(name), i, &c->at[i]);
 		c->use[i] = check_overlay_host(net, &c->at[i])
 				? CANDIDATE_FREE
-				: CANDIDATE_NEVER;
+				: CANDIDATE_UNUSABLE;
 	}
 }
 
@@ -53,7 +53,7 @@ candidates_pick(const struct candidates *c, unsigned from)
 	enum candidate_use u;
 	int i;
 
-	for (u = CANDIDATE_FREE; u <= CANDIDATE_GONE; u++) {
+	for (u = CANDIDATE_FREE; u <= CANDIDATE_OF_FAILED; u++) {
 		if ((i = find_in_range(c, from, CANDIDATES_MAX, u)) == -1)
 			i = find_in_range(c, 0, from, u);
 		if (i != -1)
@@ -68,7 +68,7 @@ candidates_count(const struct candidates *c)
 	unsigned i, k, n = 0;
 
 	for (i = 0; i < CANDIDATES_MAX; i++) {
-		if (c->use[i] == CANDIDATE_NEVER)
+		if (c->use[i] == CANDIDATE_UNUSABLE)
 			continue;
 		for (k = 0; k < i && !ipaddr_eq(&c->at[k], &c->at[i]); k++)
 			;
@@ -78,7 +78,7 @@ candidates_count(const struct candidates *c)
 }
 
 int
-overlay_first(const struct ipnet *net, const char *name, size_t namelen,
+overlay_first_usable(const struct ipnet *net, const char *name, size_t namelen,
     unsigned from, struct ipaddr *out)
 {
 	for (; from <= 255; from++) {

@@ -5,7 +5,7 @@
  *
  * A malicious member may claim any address that it finds a name for, and must
  * not drive this host from one address to the next. So this host changes only
- * while its claim is young, and at most once a day after a partition heals. In
+ * while its claim is new, and at most once a day after a partition heals. In
  * all other cases it stays: the other members keep the claim that they saw
  * first.
  */
@@ -16,7 +16,6 @@
 #include "common/sys/sys.h"
 #include "wesher/addr/addr_int.h"
 #include "wesher/lib/lib.h"
-#include "wesher/proto/proto.h"
 
 /* See wait_until in struct overlay_conflict. */
 #define LISTING_TIMEOUT (30 * US_PER_S)
@@ -24,28 +23,22 @@
 #define SETTLE_PERIOD (60 * US_PER_S)
 /* This host may move for this long after a partition has healed. */
 #define HEAL_PERIOD (60 * US_PER_S)
-/* A rival with a young, worse claim would have moved within this time. */
+/* A rival with a new, worse claim would have moved within this time. */
 #define RIVAL_MOVE_TIMEOUT   (20 * US_PER_S)
 #define HEAL_MOVE_INTERVAL_S 86400
 /* The limit of moves while this host settles. */
 #define MOVES_MAX 32
-/* The limit is lower after a heal, because all claims are known then. */
+/* The limit is lower after a partition heals, because all claims are known
+ * then. */
 #define HEAL_MOVES_MAX	      4
 #define FULL_RECHECK_INTERVAL (60 * US_PER_S)
 #define NO_MEMORY_RETRY_DELAY (1 * US_PER_S)
 #define LOG_INTERVAL	      (3600 * US_PER_S)
 
 void
-overlay_conflict_init(struct overlay_conflict *c)
-{
-	c->settle_at = c->rival_at = c->check_at = NEVER;
-	c->healed_until = c->logged_at = c->wait_until = INT64_MIN / 2;
-}
-
-void
 overlay_conflict_start(struct addrs *addrs, int64_t now, bool saved)
 {
-	addrs->conflict.first_inc = swim_incarnation(addrs->self->swim);
+	addrs->conflict.first_incarnation = swim_incarnation(addrs->self->swim);
 	if (saved)
 		addrs->conflict.wait_until = now + LISTING_TIMEOUT;
 }
@@ -56,9 +49,9 @@ overlay_conflict_moved(struct addrs *addrs, int64_t now)
 	struct overlay_conflict *c = &addrs->conflict;
 
 	c->claimed_at = now;
-	c->settled = addrs->overlay.listed == addrs->overlay.attempt;
+	c->was_listed = addrs->overlay.listed_attempt == addrs->overlay.attempt;
 	c->rival_at = c->check_at = NEVER;
-	c->contested = true;
+	c->needs_search = true;
 }
 
 bool
@@ -101,8 +94,9 @@ overlay_claim_use(const struct addrs *addrs, const struct overlay_claim *c,
 	if (state == MEMBER_LEFT)
 		return CANDIDATE_FREE;
 	if (state == MEMBER_DEAD)
-		return CANDIDATE_GONE;
-	return beats_own_claim(addrs, c) ? CANDIDATE_STRONG : CANDIDATE_WEAK;
+		return CANDIDATE_OF_FAILED;
+	return beats_own_claim(addrs, c) ? CANDIDATE_BETTER_CLAIM
+					 : CANDIDATE_WORSE_CLAIM;
 }
 
 static bool
@@ -169,15 +163,15 @@ overlay_conflict_check_member(
 
 	if (c->settle_at == NEVER && now >= c->wait_until)
 		c->settle_at = c->claimed_at = now;
-	if (!c->contested && is_rival(addrs, mb, &claim))
-		c->contested = true;
+	if (!c->needs_search && is_rival(addrs, mb, &claim))
+		c->needs_search = true;
 }
 
 void
 overlay_conflict_healed(struct addrs *addrs, int64_t now)
 {
 	addrs->conflict.healed_until = now + HEAL_PERIOD;
-	addrs->conflict.contested |= addrs->conflict.rival_at != NEVER;
+	addrs->conflict.needs_search |= addrs->conflict.rival_at != NEVER;
 }
 
 /*
@@ -213,27 +207,27 @@ overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
 	if (c->wait_until > self->now) {
 		c->wait_until = self->now;
 		c->settle_at = c->claimed_at = self->now;
-		c->contested = true;
+		c->needs_search = true;
 	}
 	/* Only the first answer counts: later ones repeat what this host
 	 * announced in this run. */
 	if ((c->settle_at != NEVER && c->settle_at != self->now) ||
-	    res->self_inc == c->first_inc || res->self_metalen == 0 ||
+	    res->self_inc == c->first_incarnation || res->self_metalen == 0 ||
 	    meta_decode(res->self_meta, res->self_metalen, &md) == -1 ||
 	    !md.has_ext)
 		return;
 	if (ipaddr_eq(&md.overlay, &addrs->overlay.addr))
-		c->settled = true;
+		c->was_listed = true;
 	overlay_addr(&addrs->conf->overlay, self->name, strlen(self->name),
 	    md.attempt, &derived);
 	if (!md.is_static && ipaddr_eq(&md.overlay, &derived))
-		addrs->overlay.listed = md.attempt;
+		addrs->overlay.listed_attempt = md.attempt;
 }
 
 static bool
-is_claim_young(const struct overlay_conflict *c, int64_t now)
+is_claim_new(const struct overlay_conflict *c, int64_t now)
 {
-	return !c->settled && c->settle_at != NEVER &&
+	return !c->was_listed && c->settle_at != NEVER &&
 	       now < c->claimed_at + CLAIM_CONTEST_WINDOW &&
 	       now < c->settle_at + SETTLE_PERIOD && c->moves < MOVES_MAX;
 }
@@ -251,7 +245,7 @@ may_move_after_heal(const struct addrs *addrs, int64_t now)
 }
 
 static bool
-may_log(struct addrs *addrs, int64_t now)
+may_log_error(struct addrs *addrs, int64_t now)
 {
 	if (now < addrs->conflict.logged_at + LOG_INTERVAL)
 		return false;
@@ -265,9 +259,9 @@ overlay_conflict_full(
 {
 	char net[IPNET_STRLEN];
 
-	addrs->conflict.full = true;
+	addrs->conflict.all_taken = true;
 	addrs->conflict.check_at = now + FULL_RECHECK_INTERVAL;
-	if (may_log(addrs, now))
+	if (may_log_error(addrs, now))
 		log_errorx("all %u overlay addresses of the name %s in %s are "
 			   "taken: this host gets no tunnels; choose a wider "
 			   "--overlay-net\tevent=no-address",
@@ -284,8 +278,9 @@ conflict_event(const struct addrs *addrs, const struct overlay_claim *c)
 	    .why = "two hosts have one address"};
 }
 
+/* Give up the address to the claim c, and request the next free candidate. */
 static void
-yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
+give_up_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
 	struct overlay_conflict *conflict = &addrs->conflict;
 	struct event_news news = conflict_event(addrs, c);
@@ -294,20 +289,20 @@ yield_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	int next;
 
 	if (all == NULL) {
-		conflict->contested = true;
+		conflict->needs_search = true;
 		conflict->check_at = now + NO_MEMORY_RETRY_DELAY;
 		return;
 	}
 	candidates_init(all, &addrs->conf->overlay, addrs->self->name);
 	overlay_claims_mark(addrs, all);
 	if (c->is_device)
-		candidates_mark(all, &c->addr, CANDIDATE_NEVER);
+		candidates_mark(all, &c->addr, CANDIDATE_UNUSABLE);
 	next = candidates_pick(all, overlay_addr_first_attempt(addrs));
 	if (next == -1) {
 		/* If the rival's claim is worse, the rival is the host that
 		 * lacks an address, so this host logs nothing. */
 		if (!c->is_device &&
-		    (conflict->full || beats_own_claim(addrs, c)))
+		    (conflict->all_taken || beats_own_claim(addrs, c)))
 			overlay_conflict_full(addrs, now, all);
 		free(all);
 		return;
@@ -326,24 +321,25 @@ void
 overlay_conflict_device(struct addrs *addrs, int64_t now, const char *name)
 {
 	if (!overlay_addr_is_static(addrs) && !addrs->overlay.moving &&
-	    is_claim_young(&addrs->conflict, now) &&
+	    is_claim_new(&addrs->conflict, now) &&
 	    strcmp(name, addrs->self->name) != 0)
-		yield_addr(addrs, now,
+		give_up_addr(addrs, now,
 		    &(struct overlay_claim){addrs->overlay.addr, {.name = name},
 			.is_device = true});
 }
 
-/* A partition has healed: this host's claim counts as young again. */
+/* Give up the address after a partition has healed. This host's claim counts as
+ * new again. */
 static void
-yield_after_heal(
+give_up_after_heal(
     struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
 	addrs->state->moved = self_wall(addrs->self);
-	addrs->overlay.listed = -1;
-	addrs->conflict.settled = false;
+	addrs->overlay.listed_attempt = -1;
+	addrs->conflict.was_listed = false;
 	addrs->conflict.settle_at = now;
 	addrs->conflict.moves = MOVES_MAX - HEAL_MOVES_MAX;
-	yield_addr(addrs, now, c);
+	give_up_addr(addrs, now, c);
 }
 
 static void
@@ -353,7 +349,7 @@ log_static_conflict(
 	struct event_news news = conflict_event(addrs, c);
 	char buf[IPADDR_STRLEN];
 
-	if (!may_log(addrs, now))
+	if (!may_log_error(addrs, now))
 		return;
 	news.level = LOG_L_ERROR;
 	event_sayf(&news,
@@ -372,17 +368,17 @@ resolve_conflict(
 		c->rival_at = now;
 	if (overlay_addr_is_static(addrs))
 		log_static_conflict(addrs, now, rival);
-	else if (c->full)
-		yield_addr(addrs, now, rival);
-	else if (is_claim_young(c, now)) {
+	else if (c->all_taken)
+		give_up_addr(addrs, now, rival);
+	else if (is_claim_new(c, now)) {
 		if (beats_own_claim(addrs, rival) ||
 		    now >= c->rival_at + RIVAL_MOVE_TIMEOUT)
-			yield_addr(addrs, now, rival);
+			give_up_addr(addrs, now, rival);
 		else
 			c->check_at = c->rival_at + RIVAL_MOVE_TIMEOUT;
 	} else if (may_move_after_heal(addrs, now) &&
 		   beats_own_claim(addrs, rival))
-		yield_after_heal(addrs, now, rival);
+		give_up_after_heal(addrs, now, rival);
 }
 
 void
@@ -392,14 +388,14 @@ overlay_conflict_follow_up(struct addrs *addrs, int64_t now)
 	struct overlay_claim rival;
 
 	if (addrs->overlay.moving || !addrs->overlay.chosen ||
-	    (!c->contested && now < c->check_at))
+	    (!c->needs_search && now < c->check_at))
 		return;
-	c->contested = false;
+	c->needs_search = false;
 	c->check_at = NEVER;
 	if (find_rival(addrs, &rival)) {
 		resolve_conflict(addrs, now, &rival);
 		return;
 	}
 	c->rival_at = NEVER;
-	c->full = false;
+	c->all_taken = false;
 }

@@ -5,16 +5,15 @@
  * To move, this host leaves under the old address and returns under the new one
  * (swim.h), which takes two seconds. The tunnels do not wait for it: this host
  * sends into each of them at once, and the other ends follow by WireGuard's
- * roaming. Until NET arrives, packets to the new address are dropped and
- * answers go to the old one. That costs at most one probe, which is repeated by
- * TCP before a member is suspected.
+ * roaming. Until wesher-priv reports the change, packets to the new address are
+ * dropped and answers go to the old one. That costs at most one probe, which is
+ * repeated by TCP before a member is suspected.
  */
 #include <string.h>
 
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/addr/addr_int.h"
-#include "wesher/net/net.h"
 
 #define FORMER_ADDR_LIFETIME  (60 * US_PER_S)
 #define DEFAULT_ROUTE_TIMEOUT (10 * US_PER_S)
@@ -29,7 +28,7 @@ underlay_update_filter(struct addrs *addrs)
 	    .former = underlay->former,
 	    .former_other = underlay->former_other,
 	    .overlay = addrs->overlay.addr,
-	    .tunnels = underlay->tunnels};
+	    .tunnels = underlay->accepts_via_tunnel};
 	struct local_filter a;
 
 	local_filter_fill(&a, &f);
@@ -111,7 +110,7 @@ default_route_changed(const struct priv_net *was, const struct priv_net *is)
 }
 
 static bool
-address_gone(const struct priv_net *was, const struct priv_net *is)
+has_lost_addr(const struct priv_net *was, const struct priv_net *is)
 {
 	struct ipaddr a;
 	unsigned i;
@@ -126,7 +125,8 @@ address_gone(const struct priv_net *was, const struct priv_net *is)
 /* The announced address stays, but tunnels may have used a source address that
  * is gone. The kernel's WireGuard finds a new source by itself. */
 static void
-keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
+follow_route_change(
+    struct addrs *addrs, int64_t now, const struct priv_net *before)
 {
 	struct underlay *underlay = &addrs->underlay;
 	const struct priv_net *net = &underlay->net;
@@ -135,7 +135,7 @@ keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
 
 	if (addrs->self->swim == NULL)
 		return;
-	if (path_changed || address_gone(before, net))
+	if (path_changed || has_lost_addr(before, net))
 		peers_self_moved(addrs->self->peers, now,
 		    path_changed || addrs->self->userspace);
 	if (default_route_changed(before, net))
@@ -146,7 +146,7 @@ keep_addr(struct addrs *addrs, int64_t now, const struct priv_net *before)
 
 /* Are the default route and its source, the announced address, both gone? */
 static bool
-lost_route(const struct addrs *addrs, const struct priv_net *was)
+has_lost_default_route(const struct addrs *addrs, const struct priv_net *was)
 {
 	const struct underlay *h = &addrs->underlay;
 	struct ipaddr a;
@@ -168,13 +168,13 @@ wait_for_route(struct addrs *addrs, int64_t now, const struct priv_net *was)
 {
 	struct underlay *a = &addrs->underlay;
 
-	if (a->route_at == NEVER) {
-		if (lost_route(addrs, was))
-			a->route_at = now + DEFAULT_ROUTE_TIMEOUT;
-	} else if (now >= a->route_at || has_default_route(&a->net) ||
+	if (a->route_wait_until == NEVER) {
+		if (has_lost_default_route(addrs, was))
+			a->route_wait_until = now + DEFAULT_ROUTE_TIMEOUT;
+	} else if (now >= a->route_wait_until || has_default_route(&a->net) ||
 		   local_addr_is_own(&a->net, &a->announced))
-		a->route_at = NEVER;
-	return a->route_at != NEVER;
+		a->route_wait_until = NEVER;
+	return a->route_wait_until != NEVER;
 }
 
 static void
@@ -187,7 +187,7 @@ go_offline(struct addrs *addrs)
 		log_warnx("this host has no address any more: waiting for one"
 			  "\tevent=offline");
 	addrs->underlay.offline = addrs->self->swim != NULL;
-	addrs->underlay.route_at = NEVER;
+	addrs->underlay.route_wait_until = NEVER;
 }
 
 static bool
@@ -236,7 +236,7 @@ underlay_move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 }
 
 /* Forget an observed address that this host has lost. Otherwise it would pass
- * for the address of a router. */
+ * for the public address of a NAT router. */
 static void
 forget_lost_observed(struct addrs *addrs, const struct priv_net *before)
 {
@@ -251,7 +251,7 @@ forget_lost_observed(struct addrs *addrs, const struct priv_net *before)
 
 /* wesher-priv takes a different port if the requested one is in use. */
 static void
-learn_port(struct addrs *addrs, uint16_t port)
+update_wgport(struct addrs *addrs, uint16_t port)
 {
 	if (port == 0 || port == addrs->self->wgport)
 		return;
@@ -267,9 +267,10 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 	const struct priv_net before = a->net;
 	struct ipaddr addr;
 
-	/* underlay_tick() repeats the last NET, whose port may be outdated. */
+	/* underlay_tick() passes the last report again, whose port may be
+	 * outdated. */
 	if (net != &a->net)
-		learn_port(addrs, net->wgport);
+		update_wgport(addrs, net->wgport);
 	a->net = *net;
 	a->changed = true;
 	learn_families(addrs, now);
@@ -282,7 +283,7 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 	}
 	kept_addr_prefer(addrs, &addr);
 	if (ipaddr_eq(&addr, &a->announced))
-		a->route_at = NEVER;
+		a->route_wait_until = NEVER;
 	else if (wait_for_route(addrs, now, &before)) {
 		a->offline = true;
 		pick_other_family(addrs, now);
@@ -290,7 +291,7 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 	}
 	if (ipaddr_eq(&addr, &a->announced) ||
 	    local_addr_keep(&a->announced, &addr, &before, net))
-		keep_addr(addrs, now, &before);
+		follow_route_change(addrs, now, &before);
 	else
 		change_addr(addrs, now, &addr);
 	a->offline = false;
@@ -325,7 +326,7 @@ underlay_tick(struct addrs *addrs, int64_t now)
 		a->former_other.len = 0;
 		underlay_update_filter(addrs);
 	}
-	if (now >= a->route_at && !addrs->self->leaving)
+	if (now >= a->route_wait_until && !addrs->self->leaving)
 		underlay_update(addrs, now, &a->net);
 }
 
@@ -337,5 +338,7 @@ underlay_deadline(const struct addrs *addrs)
 
 	if (a->former_other.len != 0)
 		d = earlier(d, a->former_other_until);
-	return a->route_at < d && !addrs->self->leaving ? a->route_at : d;
+	return a->route_wait_until < d && !addrs->self->leaving
+		   ? a->route_wait_until
+		   : d;
 }

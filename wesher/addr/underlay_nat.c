@@ -1,17 +1,15 @@
 /*
- * What follows from the result of NAT detection, in the gossip process: the addresses
- * that this host announces, WireGuard's port, and whether gossip takes the tunnels.
- * underlay.c has chosen among this host's own addresses before.
+ * Applies the result of NAT detection, in the gossip process. It decides the
+ * addresses that this host announces, WireGuard's port, and whether gossip uses
+ * the tunnels. underlay.c has chosen among this host's own addresses before.
  */
 #include <string.h>
 
 #include "common/log.h"
 #include "wesher/addr/addr_int.h"
 #include "wesher/lib/lib.h"
-#include "wesher/net/net.h"
-#include "wesher/proto/proto.h"
 
-/* Behind a router that forwards the ports, members reach this host at the
+/* Behind a NAT router that forwards the ports, members reach this host at the
  * observed address. A public address or --advertise-addr is used as it is. */
 const struct ipaddr *
 underlay_reachable_addr(const struct addrs *addrs)
@@ -71,14 +69,14 @@ underlay_announce(struct addrs *addrs, int64_t now)
 void
 underlay_accept_tunnels(struct addrs *addrs)
 {
-	if (addrs->underlay.tunnels)
+	if (addrs->underlay.accepts_via_tunnel)
 		return;
-	addrs->underlay.tunnels = true;
+	addrs->underlay.accepts_via_tunnel = true;
 	underlay_update_filter(addrs);
 }
 
 static bool
-is_older(const struct member *m)
+lacks_nat_support(const struct member *m)
 {
 	return !m->is_self && !m->supports_nat && m->state <= MEMBER_SUSPECT;
 }
@@ -92,7 +90,7 @@ underlay_knows_older(const struct addrs *addrs)
 	size_t i;
 
 	for (i = 0; i < t->n; i++)
-		if (is_older(t->list[i]))
+		if (lacks_nat_support(t->list[i]))
 			return true;
 	for (i = 0; t->n == 1 && i < addrs->state->nnodes; i++)
 		if (n[i].failed == 0 &&
@@ -104,30 +102,31 @@ underlay_knows_older(const struct addrs *addrs)
 }
 
 /*
- * Older members would lose this host with its address. Behind a firewall they can
- * keep it: this host's own packets hold the way open. One that has failed may
- * return.
+ * Should this host keep announcing its underlay address? Members without NAT
+ * support would lose it otherwise. That works behind a firewall without NAT,
+ * because this host's own packets hold the firewall open. A failed member
+ * counts too, since it may return.
  */
 static bool
-stays_visible(const struct addrs *addrs)
+keeps_underlay_addr(const struct addrs *addrs)
 {
 	const struct underlay *u = &addrs->underlay;
 
 	return !addrs->self->tunnel_only && !u->was_tunnel_only &&
 	       local_addr_is_own(&u->net, &u->observed) &&
 	       (underlay_knows_older(addrs) ||
-		   (addrs->self->behind_nat && u->older_failed));
+		   (addrs->self->behind_nat && u->older_member_failed));
 }
 
 static void
-warn_older(const struct addrs *addrs)
+warn_of_lost_members(const struct addrs *addrs)
 {
 	const struct member_table *t = swim_members(addrs->self->swim);
 	char names[256] = "";
 	unsigned i;
 
 	for (i = 0; i < t->n; i++) {
-		if (!is_older(t->list[i]))
+		if (!lacks_nat_support(t->list[i]))
 			continue;
 		if (names[0] != '\0')
 			strlcat(names, ", ", sizeof(names));
@@ -141,7 +140,7 @@ warn_older(const struct addrs *addrs)
 }
 
 static void
-log_reach(const struct addrs *addrs)
+log_reachability(const struct addrs *addrs)
 {
 	struct event_news ev = {.kind = EVENT_REACH, .level = LOG_L_INFO};
 	char buf[IPADDR_STRLEN];
@@ -161,9 +160,10 @@ log_reach(const struct addrs *addrs)
 		event_sayf(&ev, "others reach this host at %s", buf);
 }
 
-/* Keep a port that the operator chose: the router may forward it. */
+/* Hosts behind one NAT router need different WireGuard ports. But keep a port
+ * that the operator chose: the router may forward it. */
 static void
-choose_port(struct addrs *addrs, int64_t now)
+choose_wgport(struct addrs *addrs, int64_t now)
 {
 	struct self *self = addrs->self;
 	uint16_t port = addrs->conf->wireguard_port;
@@ -175,7 +175,8 @@ choose_port(struct addrs *addrs, int64_t now)
 	self->wgport = self->wgport_requested = port;
 	overlay_addr_request_again(addrs, now);
 	self_announce(self);
-	/* The other ends send to the old port until a packet comes from the new. */
+	/* The other ends send to the old port until a packet comes from the
+	 * new. */
 	peers_self_moved(self->peers, now, false);
 }
 
@@ -184,14 +185,14 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 {
 	struct self *self = addrs->self;
 	struct underlay *u = &addrs->underlay;
-	const bool tunnel_only = behind_nat && !stays_visible(addrs);
+	const bool tunnel_only = behind_nat && !keeps_underlay_addr(addrs);
 	const bool changed = behind_nat != self->behind_nat ||
 			     tunnel_only != self->tunnel_only;
 	const struct ipaddr other = u->announced_other;
 	const struct ipaddr lan = u->announced_lan;
 
 	if (tunnel_only && !self->tunnel_only)
-		warn_older(addrs);
+		warn_of_lost_members(addrs);
 	self->behind_nat = behind_nat;
 	self->tunnel_only = tunnel_only;
 	u->was_tunnel_only = false;
@@ -200,7 +201,7 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 			  (u->prefers_ipv4 || !underlay_knows_older(addrs));
 	if (behind_nat)
 		underlay_accept_tunnels(addrs);
-	choose_port(addrs, now);
+	choose_wgport(addrs, now);
 	u->announced_other = underlay_other_addr(addrs);
 	u->announced_lan = underlay_lan_addr(addrs);
 	if (changed || (!tunnel_only && !ipaddr_eq(&lan, &u->announced_lan)) ||
@@ -209,7 +210,7 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 		self_announce(self);
 	peers_set_behind_nat(self->peers, now, behind_nat, tunnel_only);
 	if (changed) {
-		log_reach(addrs);
+		log_reachability(addrs);
 		self_save(self, SAVE_SOON);
 	}
 	underlay_announce(addrs, now);

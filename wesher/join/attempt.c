@@ -56,7 +56,7 @@ needs_nat_test(const struct join *join, const struct ipport *to)
 	const struct nat_detect *detect = &join->nat->detect;
 
 	return (detect->state != REACH_REACHABLE ||
-		   detect->vantage == VANTAGE_NONE) &&
+		   detect->scope == SCOPE_NONE) &&
 	       self_connects(join->self, to) &&
 	       !reconnect_is_behind_nat_at(join, to);
 }
@@ -114,7 +114,7 @@ fail_attempt(
 		join->enrolment.unanswered(join->enrolment.arg, &o->to);
 	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
-		join->addrs->overlay.hidden_until = now;
+		join->addrs->overlay.silent_until = now;
 	if (!failed_tried(join->failed, id, false))
 		seeds_tried(join->seeds, now, id, JOIN_FAILED, why);
 }
@@ -160,12 +160,12 @@ join_attempt_done(
 	if (o->probe_id == res->id && (answered || res->refused_name)) {
 		o->probe_id = 0;
 		o->name_taken = !answered;
-		overlay->probed |= answered && !overlay->chosen;
+		overlay->probe_answered |= answered && !overlay->chosen;
 		return true;
 	}
 	remove_attempt(&join->attempts, o);
 	if (TAILQ_EMPTY(&join->attempts.list))
-		overlay->hidden_until = join->self->now;
+		overlay->silent_until = join->self->now;
 	return false;
 }
 
@@ -193,7 +193,8 @@ is_nat_test_over(
 		return false;
 	return detect->state == REACH_BEHIND_NAT ||
 	       (!nat_detect_waits(join->nat) &&
-		   (now >= detect->patience || !is_nat_test_pending(join)));
+		   (now >= detect->join_wait_until ||
+		       !is_nat_test_pending(join)));
 }
 
 void

@@ -53,7 +53,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	    .wgport = m->self.wgport,
 	    .other = underlay_other_addr(&m->addrs),
 	    .lan = underlay_lan_addr(&m->addrs),
-	    .outer = m->nat.mapping.mapped,
+	    .outer = m->nat.mapping.announced,
 	    .link = m->self.link,
 	    .rules = m->ruleset.own.stamp,
 	    .psk_id = m->conf->psk_id,

@@ -1,7 +1,7 @@
 /*
  * NAT detection, in the gossip process: can other members reach this host? The
- * result decides which address it announces for gossip, and whether it keeps its
- * tunnels open. The way of each tunnel is found by peers/path.c.
+ * result decides which address it announces for gossip, and whether it keeps
+ * its tunnels open. The path of each tunnel is found by peers/path.c.
  *
  * This host sends a dial-back request: a TCP ping without a name, which every
  * member answers. A member that understands it replies with the source address
@@ -19,20 +19,20 @@
 #include "common/sys/sys.h"
 #include "wesher/lib/lib.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/net/net.h"
-#include "wesher/peers/peers.h"
 
-/* The dial-backs by UDP leave before the answer, the one by TCP a round trip later. */
+/* A member sends its UDP dial-backs before its answer. The TCP dial-back
+ * arrives a round trip later. */
 #define UDP_DIAL_BACK_TIMEOUT (20 * US_PER_MS)
 #define TCP_DIAL_BACK_TIMEOUT (250 * US_PER_MS)
 #define UDP_DIAL_BACKS	      2
 
-/* While no answer comes, so many other members are asked at this interval. */
-#define QUICK_ASKS_MAX	      3
-#define QUICK_ASK_INTERVAL    (2 * US_PER_S)
+/* While no answer comes, this many other members are asked at this interval. */
+#define QUICK_RETRIES_MAX     3
+#define QUICK_RETRY_INTERVAL  (2 * US_PER_S)
 #define OTHER_ANSWERS_TIMEOUT (1 * US_PER_S)
 #define NETWORK_SETTLE_DELAY  (1 * US_PER_S)
-/* Dial-backs get lost, a port gets forwarded, a router gets a new address. */
+/* Tests are repeated: dial-backs may be lost, a port may get forwarded, or the
+ * NAT router may get a new address. */
 #define RETEST_INTERVAL_MIN (10 * US_PER_S)
 #define RETEST_INTERVAL_MAX (600 * US_PER_S)
 
@@ -41,15 +41,15 @@ nat_detect_init(struct nat *nat)
 {
 	struct nat_detect *r = &nat->detect;
 
-	r->patience = r->ask_at = r->quick_at = NEVER;
+	r->join_wait_until = r->ask_at = r->retry_at = NEVER;
 	r->asked_at = INT64_MIN / 2;
-	r->fixed = nat->conf->advertise_addr.len != 0 ||
-		   nat->conf->bind_addr.len != 0;
-	if (!r->fixed)
+	r->is_configured = nat->conf->advertise_addr.len != 0 ||
+			   nat->conf->bind_addr.len != 0;
+	if (!r->is_configured)
 		return;
 	r->state = REACH_REACHABLE;
-	r->vantage = r->asked = VANTAGE_IPV4;
-	r->proven = true;
+	r->scope = r->asked_scope = SCOPE_IPV4;
+	r->reached_by_ipv4 = true;
 }
 
 static void
@@ -60,7 +60,8 @@ apply_result(struct nat *nat, int64_t now, bool reachable)
 	mapping_publish(nat);
 }
 
-/* An inside member works anywhere, a reachable one only where it was. */
+/* The saved result "behind NAT" is safe in any network, but "reachable" holds
+ * only at the same address. */
 void
 nat_detect_restore(struct nat *nat, int64_t now)
 {
@@ -68,15 +69,15 @@ nat_detect_restore(struct nat *nat, int64_t now)
 	struct underlay *u = &nat->addrs->underlay;
 	const bool same = ipaddr_eq(&s->announced, &u->announced);
 
-	if (nat->detect.fixed || nat->conf->init || s->nnodes == 0 ||
+	if (nat->detect.is_configured || nat->conf->init || s->nnodes == 0 ||
 	    s->reach == SAVED_REACH_UNKNOWN ||
 	    !(same || (s->reach == SAVED_REACH_BEHIND_NAT &&
 			  ipaddr_is_private(&u->announced))))
 		return;
 	if (same)
 		u->observed = s->observed;
-	nat->detect.proven = s->reach == SAVED_REACH_OPEN &&
-			     s->observed.len != 16;
+	nat->detect.reached_by_ipv4 = s->reach == SAVED_REACH_OPEN &&
+				      s->observed.len != 16;
 	u->was_tunnel_only = s->reach == SAVED_REACH_BEHIND_NAT;
 	if (same)
 		mapping_note_source(nat, &s->observed);
@@ -91,8 +92,8 @@ nat_detect_save(struct nat *nat)
 	s->observed = nat->addrs->underlay.observed;
 	s->reach = nat->self->tunnel_only ? SAVED_REACH_BEHIND_NAT
 					  : SAVED_REACH_OPEN;
-	if (!nat->self->behind_nat && !nat->detect.proven &&
-	    nat->detect.vantage <= VANTAGE_LAN)
+	if (!nat->self->behind_nat && !nat->detect.reached_by_ipv4 &&
+	    nat->detect.scope <= SCOPE_LAN)
 		s->reach = SAVED_REACH_UNKNOWN;
 }
 
@@ -109,9 +110,10 @@ nat_detect_send_request(
 		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
-/* A dial-back to a neighbour passes no router, and would prove nothing. */
+/* A dial-back from the same LAN passes no NAT router, and would prove
+ * nothing. */
 static bool
-is_neighbour(const struct nat *nat, const struct ipaddr *ip)
+is_in_lan(const struct nat *nat, const struct ipaddr *ip)
 {
 	const struct underlay *u = &nat->addrs->underlay;
 
@@ -137,9 +139,9 @@ start_test(struct nat *nat, int64_t now, const struct ipport *to, bool joins)
 	    .id = self_stream_id(nat->self, STREAM_NAT_DETECT),
 	    .seqno = random_u32(),
 	    .asked_at = r->asked_at = now,
-	    .until = NEVER,
-	    .near = to->ip.len == 16 && is_neighbour(nat, &to->ip),
-	    .joins = joins};
+	    .wait_until = NEVER,
+	    .is_same_subnet = to->ip.len == 16 && is_in_lan(nat, &to->ip),
+	    .is_for_join = joins};
 	nat_detect_send_request(nat, t->id, to, t->seqno);
 	return t->id;
 }
@@ -151,28 +153,30 @@ nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to)
 }
 
 static void
-ask_by(struct nat *nat, int64_t at)
+schedule_test(struct nat *nat, int64_t at)
 {
-	if (!nat->detect.fixed && nat->self->swim != NULL)
+	if (!nat->detect.is_configured && nat->self->swim != NULL)
 		nat->detect.ask_at = earlier(nat->detect.ask_at, at);
 }
 
 static void
-ask_later(struct nat *nat, int64_t now)
+schedule_retest(struct nat *nat, int64_t now)
 {
 	struct nat_detect *r = &nat->detect;
 
-	r->pause = r->pause == 0 ? RETEST_INTERVAL_MIN
-				 : earlier(r->pause * 2, RETEST_INTERVAL_MAX);
-	ask_by(nat, now + r->pause);
+	r->retest_interval =
+	    r->retest_interval == 0
+		? RETEST_INTERVAL_MIN
+		: earlier(r->retest_interval * 2, RETEST_INTERVAL_MAX);
+	schedule_test(nat, now + r->retest_interval);
 }
 
 static void
-forget_silence(struct nat_detect *r)
+clear_unanswered(struct nat_detect *r)
 {
-	r->silent.len = 0;
+	r->pending_addr.len = 0;
 	r->unanswered = 0;
-	r->quick_at = NEVER;
+	r->retry_at = NEVER;
 }
 
 void
@@ -180,22 +184,23 @@ nat_detect_again(struct nat *nat, int64_t now)
 {
 	struct nat_detect *r = &nat->detect;
 
-	if (r->fixed)
+	if (r->is_configured)
 		return;
-	/* Drop the tests of the former network, unless a first join needs one. */
+	/* Drop the tests of the former network, unless a first join needs
+	 * one. */
 	if (r->state != REACH_UNKNOWN)
 		memset(r->tests, 0, sizeof(r->tests));
-	r->vantage = r->asked = VANTAGE_NONE;
-	r->proven = false;
-	r->pause = 0;
+	r->scope = r->asked_scope = SCOPE_NONE;
+	r->reached_by_ipv4 = false;
+	r->retest_interval = 0;
 	r->ask_at = NEVER;
-	forget_silence(r);
-	ask_by(nat, now + NETWORK_SETTLE_DELAY);
+	clear_unanswered(r);
+	schedule_test(nat, now + NETWORK_SETTLE_DELAY);
 }
 
-/* Do members reach this host at the address of its router? */
+/* Do members reach this host through ports that its NAT router forwards? */
 static bool
-is_forwarded(const struct nat *nat)
+has_forwarded_ports(const struct nat *nat)
 {
 	const struct underlay *u = &nat->addrs->underlay;
 
@@ -208,45 +213,45 @@ nat_detect_soon(struct nat *nat, int64_t now)
 {
 	const int64_t soonest = nat->detect.asked_at + RETEST_INTERVAL_MIN / 2;
 
-	ask_by(nat, soonest > now ? soonest : now);
+	schedule_test(nat, soonest > now ? soonest : now);
 }
 
 void
-nat_detect_doubt(struct nat *nat, int64_t now)
+nat_detect_recheck_router(struct nat *nat, int64_t now)
 {
-	if (is_forwarded(nat) || mapping_is_guessed(nat))
+	if (has_forwarded_ports(nat) || mapping_is_unconfirmed(nat))
 		nat_detect_soon(nat, now);
 }
 
 void
 nat_detect_stream(struct nat *nat, const struct ipaddr *from)
 {
-	if (nat->detect.proven || from->len != 4 || is_neighbour(nat, from) ||
-	    ipnet_contains(&nat->conf->overlay, from))
+	if (nat->detect.reached_by_ipv4 || from->len != 4 ||
+	    is_in_lan(nat, from) || ipnet_contains(&nat->conf->overlay, from))
 		return;
-	nat->detect.proven = true;
+	nat->detect.reached_by_ipv4 = true;
 	mapping_publish(nat);
 	self_save(nat->self, SAVE_SOON);
 }
 
 void
-nat_detect_hidden(struct nat *nat, int64_t now)
+nat_detect_assume_nat(struct nat *nat, int64_t now)
 {
 	struct nat_detect *r = &nat->detect;
 
-	if (r->vantage > VANTAGE_LAN || r->proven || nat->self->behind_nat ||
-	    nat->mapping.neighbour.len == 0)
+	if (r->scope > SCOPE_LAN || r->reached_by_ipv4 ||
+	    nat->self->behind_nat || nat->mapping.router_addr.len == 0)
 		return;
-	r->vantage = VANTAGE_IPV6;
-	nat->addrs->underlay.observed = nat->mapping.neighbour;
+	r->scope = SCOPE_IPV6;
+	nat->addrs->underlay.observed = nat->mapping.router_addr;
 	apply_result(nat, now, false);
-	ask_later(nat, now);
+	schedule_retest(nat, now);
 }
 
 /*
- * A host behind NAT has to learn its router's IPv4 address. So it also asks at a
- * member's second address, and at the router of a neighbour, which may be a
- * different one.
+ * A host behind NAT has to learn its public IPv4 address. So it also asks at a
+ * member's second address, and at the public address of a member in its LAN,
+ * which may be behind a different NAT router.
  */
 static bool
 use_public_ipv4(
@@ -260,37 +265,38 @@ use_public_ipv4(
 		return false;
 	if (ip->len != 4)
 		ip = &meta.other;
-	if (ip->len != 4 || is_neighbour(nat, ip))
+	if (ip->len != 4 || is_in_lan(nat, ip))
 		return false;
 	at->ip = *ip;
 	return true;
 }
 
-/* From where a member sees this host, and at which address it is asked. */
-static enum vantage
-vantage_of(const struct nat *nat, const struct member *by, struct ipport *at)
+/* Returns the scope of a test by this member, and sets the address to ask. */
+static enum test_scope
+scope_of_member(
+    const struct nat *nat, const struct member *by, struct ipport *at)
 {
 	const struct ipport joined = peers_joined_addr(by);
 
 	if (!by->supports_nat || by->tunnel_only || by->is_self ||
 	    by->state != MEMBER_ALIVE)
-		return VANTAGE_NONE;
+		return SCOPE_NONE;
 	*at = by->at;
 	if (joined.ip.len != 0 && ipaddr_is_private(&at->ip))
 		*at = joined;
 	else
 		other_family_to(nat->self, at);
 	if (!self_reaches(nat->self, &at->ip))
-		return VANTAGE_NONE;
-	if (is_neighbour(nat, &at->ip))
-		return use_public_ipv4(nat, by, at) ? VANTAGE_IPV6
-						    : VANTAGE_LAN;
-	if (at->ip.len == 16 && mapping_is_guessed(nat))
+		return SCOPE_NONE;
+	if (is_in_lan(nat, &at->ip))
+		return use_public_ipv4(nat, by, at) ? SCOPE_IPV6 : SCOPE_LAN;
+	if (at->ip.len == 16 && mapping_is_unconfirmed(nat))
 		(void)use_public_ipv4(nat, by, at);
-	/* A neighbour's outer address needs a hairpin: a different member is better. */
-	if (joined.ip.len != 0 && is_neighbour(nat, &joined.ip))
-		return VANTAGE_IPV6;
-	return at->ip.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
+	/* The public address of a member in the LAN needs hairpinning, so
+	 * prefer other members. */
+	if (joined.ip.len != 0 && is_in_lan(nat, &joined.ip))
+		return SCOPE_IPV6;
+	return at->ip.len == 4 ? SCOPE_IPV4 : SCOPE_IPV6;
 }
 
 bool
@@ -301,7 +307,7 @@ nat_detect_has_tester(const struct nat *nat)
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (vantage_of(nat, t->list[i], &at) > VANTAGE_LAN)
+		if (scope_of_member(nat, t->list[i], &at) > SCOPE_LAN)
 			return true;
 	return false;
 }
@@ -313,7 +319,7 @@ nat_detect_waits(const struct nat *nat)
 
 	for (i = 0; i < NAT_TESTS_MAX; i++)
 		if (nat->detect.tests[i].id != 0 &&
-		    nat->detect.tests[i].until != NEVER)
+		    nat->detect.tests[i].wait_until != NEVER)
 			return true;
 	return false;
 }
@@ -323,74 +329,76 @@ nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 {
 	struct nat_detect *r = &nat->detect;
 	struct ipport at;
-	enum vantage v;
+	enum test_scope v;
 
-	if (r->vantage == VANTAGE_IPV4)
+	if (r->scope == SCOPE_IPV4)
 		return;
-	v = vantage_of(nat, by, &at);
-	if (v > r->vantage && v > r->asked)
-		ask_by(nat, now + NETWORK_SETTLE_DELAY);
+	v = scope_of_member(nat, by, &at);
+	if (v > r->scope && v > r->asked_scope)
+		schedule_test(nat, now + NETWORK_SETTLE_DELAY);
 }
 
-/* What a request to a member promises, from least to most. */
-enum promise {
-	PROMISE_NONE,
-	PROMISE_LAN,
-	PROMISE_SILENT, /* the last request went there */
-	PROMISE_DOUBTFUL,
-	PROMISE_IPV6,
-	PROMISE_IPV4
+/* How well a member suits as a tester, from worst to best. */
+enum rating {
+	TESTER_UNUSABLE,
+	TESTER_LAN,
+	TESTER_SILENT, /* the last request went there, without an answer */
+	TESTER_DOUBTFUL,
+	TESTER_IPV6,
+	TESTER_IPV4
 };
 
-static enum promise
-promise_of(const struct nat *nat, const struct member *by,
-    const struct ipport *at, enum vantage v)
+static enum rating
+rate_tester(const struct nat *nat, const struct member *by,
+    const struct ipport *at, enum test_scope v)
 {
-	if (v <= VANTAGE_LAN)
-		return v == VANTAGE_LAN ? PROMISE_LAN : PROMISE_NONE;
-	if (ipaddr_eq(&at->ip, &nat->detect.silent))
-		return PROMISE_SILENT;
-	/* Only a hairpin leads to the address of this host's own router. */
-	if (ipaddr_eq(&at->ip, &nat->mapping.neighbour) || !by->answered)
-		return PROMISE_DOUBTFUL;
-	return v == VANTAGE_IPV4 ? PROMISE_IPV4 : PROMISE_IPV6;
+	if (v <= SCOPE_LAN)
+		return v == SCOPE_LAN ? TESTER_LAN : TESTER_UNUSABLE;
+	if (ipaddr_eq(&at->ip, &nat->detect.pending_addr))
+		return TESTER_SILENT;
+	/* The public address of this host's own NAT router needs
+	 * hairpinning. */
+	if (ipaddr_eq(&at->ip, &nat->mapping.router_addr) || !by->answered)
+		return TESTER_DOUBTFUL;
+	return v == SCOPE_IPV4 ? TESTER_IPV4 : TESTER_IPV6;
 }
 
 static void
-ask_farthest(struct nat *nat, int64_t now)
+ask_best_tester(struct nat *nat, int64_t now)
 {
 	const struct member_table *t = swim_members(nat->self->swim);
 	struct nat_detect *r = &nat->detect;
-	enum vantage v, best = VANTAGE_NONE;
-	enum promise promise, most = PROMISE_NONE;
+	enum test_scope v, best = SCOPE_NONE;
+	enum rating rating, best_rating = TESTER_UNUSABLE;
 	unsigned i, from = random_u32();
 	struct ipport at, to;
 	const struct member *by;
 
-	for (i = 0; i < t->n && most != PROMISE_IPV4; i++) {
+	for (i = 0; i < t->n && best_rating != TESTER_IPV4; i++) {
 		by = t->list[(from + i) % t->n];
-		v = vantage_of(nat, by, &at);
-		if ((promise = promise_of(nat, by, &at, v)) > most) {
+		v = scope_of_member(nat, by, &at);
+		if ((rating = rate_tester(nat, by, &at, v)) > best_rating) {
 			best = v;
 			to = at;
-			most = promise;
+			best_rating = rating;
 		}
 	}
-	r->quick_at = NEVER;
-	/* The last request is still under way, and nobody else can be asked. */
-	if (r->ask_at > now && most <= PROMISE_SILENT)
+	r->retry_at = NEVER;
+	/* The last request is still under way, and there is no other member to
+	 * ask. */
+	if (r->ask_at > now && best_rating <= TESTER_SILENT)
 		return;
 	r->ask_at = NEVER;
-	if (best > r->asked)
-		r->asked = best;
-	if (best == VANTAGE_NONE) {
-		if (nat->self->behind_nat || is_forwarded(nat))
-			ask_later(nat, now);
+	if (best > r->asked_scope)
+		r->asked_scope = best;
+	if (best == SCOPE_NONE) {
+		if (nat->self->behind_nat || has_forwarded_ports(nat))
+			schedule_retest(nat, now);
 		return;
 	}
-	if (r->unanswered++ < QUICK_ASKS_MAX)
-		r->quick_at = now + QUICK_ASK_INTERVAL;
-	r->silent = to.ip;
+	if (r->unanswered++ < QUICK_RETRIES_MAX)
+		r->retry_at = now + QUICK_RETRY_INTERVAL;
+	r->pending_addr = to.ip;
 	(void)start_test(nat, now, &to, false);
 }
 
@@ -406,94 +414,99 @@ nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *observed)
 }
 
 static bool
-is_translated(const struct nat *nat, const struct nat_test *t)
+shows_nat(const struct nat *nat, const struct nat_test *t)
 {
 	return !local_addr_is_own(&nat->addrs->underlay.net, &t->observed);
 }
 
 /*
- * Without NAT one kind of dial-back is enough: such members work by TCP or by UDP
- * alone. A router with NAT may let in UDP for a port that was used before.
- * A host that was reached before is not given up for a member whose UDP fails.
+ * Without NAT, a dial-back by either TCP or UDP is enough, since gossip works
+ * with one of them. Behind NAT, UDP alone proves nothing: the router may still
+ * have a mapping for a port that was used before. If this host was reachable
+ * before, TCP alone is enough, since the tester's UDP may be broken.
  */
 static bool
-is_reached(const struct nat *nat, const struct nat_test *t)
+shows_reachable(const struct nat *nat, const struct nat_test *t)
 {
-	if (!is_translated(nat, t))
+	if (!shows_nat(nat, t))
 		return t->udp || t->tcp;
 	return t->tcp && (t->udp || nat->detect.state == REACH_REACHABLE);
 }
 
-static enum vantage
-vantage_of_test(const struct nat *nat, const struct nat_test *t)
+static enum test_scope
+scope_of_test(const struct nat *nat, const struct nat_test *t)
 {
-	if ((t->near || ipaddr_is_private(&t->observed)) &&
-	    !is_translated(nat, t))
-		return VANTAGE_LAN;
-	return t->observed.len == 4 ? VANTAGE_IPV4 : VANTAGE_IPV6;
+	if ((t->is_same_subnet || ipaddr_is_private(&t->observed)) &&
+	    !shows_nat(nat, t))
+		return SCOPE_LAN;
+	return t->observed.len == 4 ? SCOPE_IPV4 : SCOPE_IPV6;
 }
 
-/* A join through a neighbour says nothing about a router that was found before. */
+/* May this test change the result? A join within the LAN says nothing about a
+ * NAT router that was found before. */
 static bool
-counts(const struct nat *nat, const struct nat_test *t, enum vantage v)
+may_change_result(
+    const struct nat *nat, const struct nat_test *t, enum test_scope v)
 {
-	if (v == VANTAGE_LAN && nat->self->behind_nat &&
-	    (t->joins || nat->mapping.neighbour.len != 0))
+	if (v == SCOPE_LAN && nat->self->behind_nat &&
+	    (t->is_for_join || nat->mapping.router_addr.len != 0))
 		return false;
-	if (v == VANTAGE_LAN && t->joins && is_forwarded(nat))
+	if (v == SCOPE_LAN && t->is_for_join && has_forwarded_ports(nat))
 		return false;
-	return v >= nat->detect.vantage;
+	return v >= nat->detect.scope;
 }
 
 static void
-conclude(struct nat *nat, int64_t now, struct nat_test *t)
+finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 {
-	const enum vantage v = vantage_of_test(nat, t);
-	const bool reached = is_reached(nat, t);
+	const enum test_scope v = scope_of_test(nat, t);
+	const bool reached = shows_reachable(nat, t);
 	struct nat_detect *r = &nat->detect;
 
-	t->until = NEVER;
+	t->wait_until = NEVER;
 	/* Otherwise the entry stays, since a dial-back may come late. */
 	if (reached)
 		t->id = 0;
 	if (t->observed.len == 16)
 		nat->addrs->underlay.reached_by_ipv6 = reached;
-	if (!counts(nat, t, v)) {
-		if (nat->self->behind_nat || is_forwarded(nat))
-			ask_later(nat, now);
+	if (!may_change_result(nat, t, v)) {
+		if (nat->self->behind_nat || has_forwarded_ports(nat))
+			schedule_retest(nat, now);
 		return;
 	}
-	if (!reached && r->state == REACH_REACHABLE && v == r->vantage &&
-	    r->doubts++ == 0) {
-		ask_by(nat, now + NETWORK_SETTLE_DELAY); /* packets get lost */
+	if (!reached && r->state == REACH_REACHABLE && v == r->scope &&
+	    r->failed_tests++ == 0) {
+		/* The dial-backs may be lost. */
+		schedule_test(nat, now + NETWORK_SETTLE_DELAY);
 		return;
 	}
-	r->doubts = 0;
-	r->vantage = v;
-	if (v == VANTAGE_IPV4)
-		r->proven = reached;
+	r->failed_tests = 0;
+	r->scope = v;
+	if (v == SCOPE_IPV4)
+		r->reached_by_ipv4 = reached;
 	nat->addrs->underlay.observed = t->observed;
 	apply_result(nat, now, reached);
 	kept_addr_tested(nat->addrs, now, reached);
-	if (!reached || is_forwarded(nat))
-		ask_later(nat, now);
+	if (!reached || has_forwarded_ports(nat))
+		schedule_retest(nat, now);
 }
 
-/* An answer or a dial-back has come. */
+/* An answer or a dial-back has come: finish the test if it has succeeded.
+ * Otherwise, with `waits`, set the time to wait for more dial-backs. */
 static void
-review(struct nat *nat, int64_t now, struct nat_test *t, bool waits)
+evaluate_test(struct nat *nat, int64_t now, struct nat_test *t, bool waits)
 {
 	const int64_t trip = (now - t->asked_at) / 2;
 
 	if (t->observed.len == 0)
 		return;
-	if (is_reached(nat, t))
-		conclude(nat, now, t);
-	else if (waits && is_translated(nat, t) && !t->udp &&
+	if (shows_reachable(nat, t))
+		finish_test(nat, now, t);
+	else if (waits && shows_nat(nat, t) && !t->udp &&
 		 nat->detect.state != REACH_REACHABLE)
-		t->until = now + UDP_DIAL_BACK_TIMEOUT + trip / 16;
+		t->wait_until = now + UDP_DIAL_BACK_TIMEOUT + trip / 16;
 	else if (waits)
-		t->until = now + TCP_DIAL_BACK_TIMEOUT + trip;
+		t->wait_until = now + TCP_DIAL_BACK_TIMEOUT + trip;
 }
 
 static struct nat_test *
@@ -519,20 +532,20 @@ nat_detect_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
 
 	if (why == NULL && msg_get_ack(body, len, &a) == 0)
 		answer = nat_detect_read_ack(&a, &observed);
-	if (why == NULL && nat->detect.patience == NEVER)
-		nat->detect.patience = now + OTHER_ANSWERS_TIMEOUT;
+	if (why == NULL && nat->detect.join_wait_until == NEVER)
+		nat->detect.join_wait_until = now + OTHER_ANSWERS_TIMEOUT;
 	if (t == NULL)
 		return answer;
-	if (why == NULL && !t->joins)
-		forget_silence(&nat->detect);
+	if (why == NULL && !t->is_for_join)
+		clear_unanswered(&nat->detect);
 	if (answer == DIAL_BACK_SENT) {
 		t->observed = observed;
 		mapping_note_source(nat, &observed);
-		review(nat, now, t, true);
+		evaluate_test(nat, now, t, true);
 		return answer;
 	}
-	if (!t->joins)
-		ask_later(nat, now);
+	if (!t->is_for_join)
+		schedule_retest(nat, now);
 	t->id = 0;
 	return answer;
 }
@@ -553,7 +566,7 @@ nat_detect_packet(
 	if (!t->udp) {
 		t->udp = true;
 		t->observed = observed;
-		review(nat, now, t, t->until != NEVER);
+		evaluate_test(nat, now, t, t->wait_until != NEVER);
 	}
 	return true;
 }
@@ -580,7 +593,7 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     size_t *replylen)
 {
 	const struct dial_back d = {
-	    nat->self->behind_nat && is_neighbour(nat, &from->ip), from->ip};
+	    nat->self->behind_nat && is_in_lan(nat, &from->ip), from->ip};
 	uint8_t payload[DIAL_BACK_MAX];
 	struct msg_ack a = {.payload = {payload, dial_back_put(&d, payload)}};
 	struct ipport to = {.ip = from->ip};
@@ -594,9 +607,9 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 	if (p.src_port == 0) {
 		if ((t = find_test(nat, 0, p.seqno)) != NULL) {
 			t->tcp = true;
-			review(nat, now, t, false);
+			evaluate_test(nat, now, t, false);
 		}
-		return false; /* swim/ answers */
+		return false; /* swim/ answers the ping */
 	}
 	if ((*reply = malloc(MSG_PLAIN_MAX)) == NULL)
 		return false;
@@ -615,21 +628,23 @@ nat_detect_tick(struct nat *nat, int64_t now)
 	struct nat_test *t = nat->detect.tests;
 
 	for (; t < nat->detect.tests + NAT_TESTS_MAX; t++)
-		if (t->id != 0 && t->until <= now)
-			conclude(nat, now, t);
-	if (earlier(nat->detect.ask_at, nat->detect.quick_at) <= now)
-		ask_farthest(nat, now);
+		if (t->id != 0 && t->wait_until <= now)
+			finish_test(nat, now, t);
+	if (earlier(nat->detect.ask_at, nat->detect.retry_at) <= now)
+		ask_best_tester(nat, now);
 }
 
 int64_t
 nat_detect_deadline(const struct nat *nat)
 {
 	const struct nat_detect *r = &nat->detect;
-	int64_t d = earlier(r->ask_at, r->quick_at);
+	int64_t d = earlier(r->ask_at, r->retry_at);
 	unsigned i;
 
 	for (i = 0; i < NAT_TESTS_MAX; i++)
 		if (r->tests[i].id != 0)
-			d = earlier(d, r->tests[i].until);
-	return r->patience > nat->self->now ? earlier(d, r->patience) : d;
+			d = earlier(d, r->tests[i].wait_until);
+	return r->join_wait_until > nat->self->now
+		   ? earlier(d, r->join_wait_until)
+		   : d;
 }

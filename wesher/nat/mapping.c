@@ -1,16 +1,14 @@
 /*
- * The endpoints of this host, in the gossip process: its own addresses, and those
- * at which members see it. Members of different families, or behind different
- * links, see different ones. A member may report anything, so changes are rate
- * limited.
+ * The endpoints of this host, in the gossip process: its own addresses, and
+ * those at which members see it. Members of different families, or behind
+ * different links, see different ones. A member may report anything, so changes
+ * are rate limited.
  */
 #include <string.h>
 
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/net/net.h"
-#include "wesher/peers/peers.h"
 
 #define CHANGE_INTERVAL (5 * US_PER_S)
 #define CHANGE_BURST	4
@@ -24,8 +22,8 @@ mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf)
 {
 	struct ipport end;
 
-	/* A host behind NAT reports nothing: behind the member's own router it
-	 * would observe a different address than all others. */
+	/* A host behind NAT reports nothing: behind the same NAT router as the
+	 * member, it would observe a different address than all others. */
 	if (nat->self->behind_nat ||
 	    !peers_observed_endpoint(
 		nat->self->peers, nat->self->now, of, &end) ||
@@ -35,7 +33,7 @@ mapping_put_observed(struct nat *nat, const struct member *of, uint8_t *buf)
 }
 
 static bool
-is_own(const struct nat *nat, const struct ipaddr *ip)
+is_own_addr(const struct nat *nat, const struct ipaddr *ip)
 {
 	return local_addr_is_own(&nat->addrs->underlay.net, ip);
 }
@@ -51,22 +49,23 @@ add_endpoint(const struct nat *nat, struct endpoints *list,
 		if (ipaddr_eq(&list->e[i].at.ip, ip))
 			return;
 	if (list->n < ENDPOINTS_MAX && check_endpoint(&at) &&
-	    observed != is_own(nat, ip))
+	    observed != is_own_addr(nat, ip))
 		list->e[list->n++] = (struct endpoint){at, observed};
 }
 
 static void
-list_outer(const struct nat *nat, struct endpoints *list)
+list_public(const struct nat *nat, struct endpoints *list)
 {
 	const struct mapping *s = &nat->mapping;
 	const struct ipaddr *guesses[] = {&nat->conf->advertise_addr,
-	    &s->source[0], &s->source[1], &s->neighbour};
+	    &s->source[0], &s->source[1], &s->router_addr};
 	unsigned i;
 
 	for (i = 0; i < s->nseen; i++)
 		add_endpoint(
 		    nat, list, &s->seen[i].at.ip, s->seen[i].at.port, true);
-	/* A tunnel may stay on a former uplink, so a report excludes no guess. */
+	/* A tunnel may stay on a former uplink, so list the guesses in addition
+	 * to the reports. */
 	for (i = 0; i < sizeof(guesses) / sizeof(guesses[0]); i++)
 		if (list->n < ENDPOINTS_MAX - LOCAL_ADDRS_MAX)
 			add_endpoint(
@@ -79,24 +78,25 @@ list_local(const struct nat *nat, struct endpoints *list)
 {
 	const struct priv_net *net = &nat->addrs->underlay.net;
 	const struct priv_ip *first[] = {&net->def4, &net->def6};
-	const unsigned most = list->n + LOCAL_ADDRS_MAX;
+	const unsigned limit = list->n + LOCAL_ADDRS_MAX;
 	struct ipaddr ip;
 	unsigned i;
 
 	for (i = 0;
-	     i < 2u + net->naddr && i < 2 + PRIV_NET_ADDRS && list->n < most;
+	     i < 2u + net->naddr && i < 2 + PRIV_NET_ADDRS && list->n < limit;
 	     i++)
 		if (priv_ip_from(&ip, i < 2 ? first[i] : &net->addr[i - 2]))
 			add_endpoint(nat, list, &ip, nat->self->wgport, false);
 }
 
-/* Older members read one endpoint. Most of them have IPv4, and are outside. */
+/* Older members read only one endpoint. Most of them have IPv4 and are outside
+ * of this LAN, so a public IPv4 address scores highest. */
 static unsigned
-merit(const struct nat *nat, const struct ipaddr *ip)
+score_addr(const struct nat *nat, const struct ipaddr *ip)
 {
 	return 1 + !ipaddr_is_private(ip) * 2u +
 	       (ip->len == 4) * 4u *
-		   !(ipaddr_is_private(ip) && is_own(nat, ip));
+		   !(ipaddr_is_private(ip) && is_own_addr(nat, ip));
 }
 
 static struct ipport
@@ -107,14 +107,16 @@ best_observation(const struct nat *nat)
 
 	for (o = s->seen; o < s->seen + s->nseen; o++)
 		if (best == NULL ||
-		    merit(nat, &o->at.ip) > merit(nat, &best->at.ip))
+		    score_addr(nat, &o->at.ip) > score_addr(nat, &best->at.ip))
 			best = o;
 	if (best == NULL)
 		return (struct ipport){.port = 0};
-	return (struct ipport){best->at.ip, best->varies ? 0 : best->at.port};
+	return (struct ipport){
+	    best->at.ip, best->port_varies ? 0 : best->at.port};
 }
 
-/* A reachable host announces it only if its address does not show its router. */
+/* Put the best observed endpoint into the metadata. A publicly reachable host
+ * does so only if its announced address is not that of its NAT router. */
 static void
 announce_best(struct nat *nat)
 {
@@ -125,23 +127,23 @@ announce_best(struct nat *nat)
 	char buf[IPPORT_STRLEN];
 
 	if (!self->behind_nat &&
-	    (!nat->detect.proven || best.ip.len == 0 ||
-		ipaddr_is_private(&best.ip) || is_own(nat, &best.ip) ||
+	    (!nat->detect.reached_by_ipv4 || best.ip.len == 0 ||
+		ipaddr_is_private(&best.ip) || is_own_addr(nat, &best.ip) ||
 		(announced->len == best.ip.len &&
 		    !ipaddr_is_private(announced))))
 		best = (struct ipport){.port = 0};
 	else if (best.ip.len == 0 ||
-		 (self->behind_nat && s->mapped.at.ip.len != 0 &&
+		 (self->behind_nat && s->announced.at.ip.len != 0 &&
 		     self->now - s->changed_at < CHANGE_INTERVAL))
 		return;
-	if (ipport_cmp(&best, &s->mapped.at) == 0)
+	if (ipport_cmp(&best, &s->announced.at) == 0)
 		return;
 	/* On the first report, fetch the endpoints that others announced
 	 * earlier. */
-	if (s->mapped.at.ip.len == 0)
+	if (s->announced.at.ip.len == 0)
 		swim_exchange(self->swim, self->now);
-	s->mapped.at = best;
-	s->mapped.from = (uint32_t)(self_wall(self) + GOSSIP_DELAY_S);
+	s->announced.at = best;
+	s->announced.from = (uint32_t)(self_wall(self) + GOSSIP_DELAY_S);
 	s->changed_at = self->now;
 	log_debug(
 	    "others see this host's WireGuard at %s", ipport_str(&best, buf));
@@ -160,27 +162,25 @@ mapping_publish(struct nat *nat)
 		s->nseen = 0;
 	s->wgport = nat->self->wgport;
 	announce_best(nat);
-	list_outer(nat, &list);
+	list_public(nat, &list);
 	list_local(nat, &list);
-	peers_set_endpoints(
-	    nat->self->peers, nat->self->now, &list, s->nseen > 0, &s->mapped);
+	peers_set_endpoints(nat->self->peers, nat->self->now, &list,
+	    s->nseen > 0, &s->announced);
 }
 
 static bool
 may_change(struct mapping *s, int64_t now)
 {
-	if (s->limited_until < now)
-		s->limited_until = now;
-	if (s->limited_until - now > (CHANGE_BURST - 1) * CHANGE_INTERVAL)
+	if (s->limit_until < now)
+		s->limit_until = now;
+	if (s->limit_until - now > (CHANGE_BURST - 1) * CHANGE_INTERVAL)
 		return false;
-	s->limited_until += CHANGE_INTERVAL;
+	s->limit_until += CHANGE_INTERVAL;
 	return true;
 }
 
-/*
- * Remove the other addresses of that family which this member had reported, or
- * which nobody confirms. Returns true if there was one.
- */
+/* Remove the other addresses of ip's family that this member had reported, or
+ * that nobody confirms. Returns true if any was removed. */
 static bool
 drop_outdated(
     struct mapping *s, int64_t now, uint32_t by, const struct ipaddr *ip)
@@ -192,9 +192,10 @@ drop_outdated(
 	for (s->nseen = 0, i = 0; i < had; i++) {
 		o = &s->seen[i];
 		if (o->at.ip.len != ip->len || ipaddr_eq(&o->at.ip, ip) ||
-		    (o->by != by && (now - o->heard_at < OBSERVATION_LIFETIME ||
-					ipaddr_is_private(&o->at.ip) !=
-					    ipaddr_is_private(ip))))
+		    (o->reporter != by &&
+			(now - o->addr_reported_at < OBSERVATION_LIFETIME ||
+			    ipaddr_is_private(&o->at.ip) !=
+				ipaddr_is_private(ip))))
 			s->seen[s->nseen++] = *o;
 		else if (!ipaddr_is_private(ip) &&
 			 ipaddr_eq(&o->at.ip, &s->source[ip->len == 16]))
@@ -203,32 +204,37 @@ drop_outdated(
 	return s->nseen != had;
 }
 
-/* Returns true if the endpoint has changed. */
+/* Record a further report of a known address. Returns true if the endpoint has
+ * changed. */
 static bool
-confirm(struct mapping *s, int64_t now, struct observation *o, uint32_t by,
-    uint16_t port)
+confirm_observation(struct mapping *s, int64_t now, struct observation *o,
+    uint32_t by, uint16_t port)
 {
 	const struct observation was = *o;
 
-	o->heard_at = now;
-	if (o->by != by && now - o->port_at < OBSERVATION_LIFETIME) {
-		o->varies = o->at.port != port;
+	o->addr_reported_at = now;
+	if (o->reporter != by &&
+	    now - o->port_reported_at < OBSERVATION_LIFETIME) {
+		o->port_varies = o->at.port != port;
 	} else if (o->at.port == port || may_change(s, now)) {
 		o->at.port = port;
-		o->by = by;
-		o->port_at = now;
+		o->reporter = by;
+		o->port_reported_at = now;
 	}
-	return o->at.port != was.at.port || o->varies != was.varies;
+	return o->at.port != was.at.port || o->port_varies != was.port_varies;
 }
 
+/* Record a member's report. Returns true if the observations have changed. */
 static bool
-observe(struct mapping *s, int64_t now, uint32_t by, const struct ipport *at)
+record_observation(
+    struct mapping *s, int64_t now, uint32_t by, const struct ipport *at)
 {
 	struct observation *o;
 
 	for (o = s->seen; o < s->seen + s->nseen; o++)
 		if (ipaddr_eq(&o->at.ip, &at->ip)) {
-			const bool changed = confirm(s, now, o, by, at->port);
+			const bool changed = confirm_observation(
+			    s, now, o, by, at->port);
 
 			return drop_outdated(s, now, by, &at->ip) || changed;
 		}
@@ -252,12 +258,12 @@ mapping_recv_observed(
 
 	if (!check_endpoint(at) || (self->behind_nat && by->tunnel_only))
 		return;
-	changed = observe(s, self->now, by->name_hash, at);
+	changed = record_observation(s, self->now, by->name_hash, at);
 	best = best_observation(nat);
 	if (changed ||
-	    (self->behind_nat && ipport_cmp(&best, &s->mapped.at) != 0))
+	    (self->behind_nat && ipport_cmp(&best, &s->announced.at) != 0))
 		mapping_publish(nat);
-	if (changed && !self->behind_nat && !is_own(nat, &at->ip) &&
+	if (changed && !self->behind_nat && !is_own_addr(nat, &at->ip) &&
 	    !ipaddr_is_private(&at->ip))
 		nat_detect_soon(nat, self->now);
 }
@@ -269,11 +275,12 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 	struct ipaddr *source = &s->source[ip->len == 16];
 	unsigned i;
 
-	if (ip->len == 0 || is_own(nat, ip) || ipaddr_eq(source, ip) ||
+	if (ip->len == 0 || is_own_addr(nat, ip) || ipaddr_eq(source, ip) ||
 	    (ipaddr_is_private(ip) && source->len != 0 &&
 		!ipaddr_is_private(source)))
 		return;
-	/* The router has a new address. */
+	/* The NAT router has a new address: drop the observations of the old
+	 * one. */
 	for (i = s->nseen; i-- > 0;)
 		if (ipaddr_eq(&s->seen[i].at.ip, source) &&
 		    !ipaddr_is_private(source))
@@ -282,7 +289,7 @@ mapping_note_source(struct nat *nat, const struct ipaddr *ip)
 	mapping_publish(nat);
 }
 
-/* Is it in the private network of one of this host's links? */
+/* Is ip in the private subnet of one of this host's interfaces? */
 static bool
 is_on_link(const struct nat *nat, const struct ipaddr *ip)
 {
@@ -310,7 +317,8 @@ is_behind_same_router(
 	if ((joined->len == 0 || ipaddr_is_private(joined)) &&
 	    is_on_link(nat, &m->at.ip))
 		return true;
-	/* A router with a loopback shows this host at its own inner address. */
+	/* A router with hairpinning makes this host appear at the router's LAN
+	 * address. */
 	if (is_on_link(nat, &nat->mapping.source[0]))
 		return true;
 	if (!peers_connected(m))
@@ -320,7 +328,7 @@ is_behind_same_router(
 }
 
 static bool
-is_router(const struct nat *nat, const struct ipaddr *outer)
+is_public_ipv4(const struct nat *nat, const struct ipaddr *outer)
 {
 	return outer->len == 4 && local_addr_is_public(nat->conf, outer);
 }
@@ -329,7 +337,8 @@ void
 mapping_note_member(struct nat *nat, const struct member *m)
 {
 	const struct underlay *u = &nat->addrs->underlay;
-	/* Beside a public IPv6 address, the second one is that in the LAN. */
+	/* If the announced address is public IPv6, the second address is the
+	 * one in the LAN. */
 	const struct ipaddr *own =
 	    ipaddr_is_private(&u->announced) ? &u->announced : &u->other;
 	const struct ipaddr *outer = &m->at.ip;
@@ -343,27 +352,30 @@ mapping_note_member(struct nat *nat, const struct member *m)
 	if (!is_behind_same_router(nat, m, &joined.ip) ||
 	    !meta_decode_ext(member_meta(m), m->metalen, &meta))
 		return;
-	/* A public address on a second link of the member is no router's. */
-	if (!is_router(nat, outer) ||
+	/* A public address on a second interface of the member is not the NAT
+	 * router's. */
+	if (!is_public_ipv4(nat, outer) ||
 	    ((meta.caps & META_PATHS) && meta.lan.len == 0))
 		outer = &meta.outer.at.ip;
-	if (!is_router(nat, outer))
+	if (!is_public_ipv4(nat, outer))
 		outer = &joined.ip;
-	if (!is_router(nat, outer) || ipaddr_eq(outer, &nat->mapping.neighbour))
+	if (!is_public_ipv4(nat, outer) ||
+	    ipaddr_eq(outer, &nat->mapping.router_addr))
 		return;
-	nat->mapping.neighbour = *outer;
+	nat->mapping.router_addr = *outer;
 	nat->found_router = true;
 }
 
 bool
-mapping_is_guessed(const struct nat *nat)
+mapping_is_unconfirmed(const struct nat *nat)
 {
 	const struct mapping *s = &nat->mapping;
 	const struct observation *o;
 
 	for (o = s->seen; o < s->seen + s->nseen; o++)
 		if (o->at.ip.len == 4 && !ipaddr_is_private(&o->at.ip) &&
-		    nat->self->now - o->heard_at < OBSERVATION_LIFETIME &&
+		    nat->self->now - o->addr_reported_at <
+			OBSERVATION_LIFETIME &&
 		    (s->source[0].len == 0 ||
 			ipaddr_eq(&o->at.ip, &s->source[0])))
 			return false;
@@ -376,6 +388,6 @@ mapping_forget(struct nat *nat)
 	struct mapping *s = &nat->mapping;
 
 	*s = (struct mapping){.wgport = s->wgport,
-	    .mapped = s->mapped,
+	    .announced = s->announced,
 	    .changed_at = nat->self->now - CHANGE_INTERVAL};
 }

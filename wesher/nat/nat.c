@@ -4,7 +4,6 @@
 
 #include "common/sys/sys.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/peers/peers.h"
 
 #define REJOIN_INTERVAL_MIN (1 * US_PER_S)
 #define REJOIN_INTERVAL_MAX (30 * US_PER_S)
@@ -18,7 +17,7 @@ nat_init(struct nat *nat, struct addrs *addrs)
 	    .state = addrs->state,
 	    .addrs = addrs};
 	nat_detect_init(nat);
-	portcheck_init(&nat->portchecks);
+	TAILQ_INIT(&nat->portchecks.list);
 	return relay_server_init(nat);
 }
 
@@ -54,12 +53,12 @@ nat_joined(struct nat *nat, const struct member *m, const struct ipport *at)
 		return;
 	peers_joined_at(nat->self->peers, nat->self->now, m, at);
 	mapping_note_member(nat, m);
-	/* The router that both are behind may have no loopback. */
-	if (ipaddr_eq(&nat->mapping.neighbour, &m->at.ip))
+	/* Both hosts are behind one NAT router, which may lack hairpinning. */
+	if (ipaddr_eq(&nat->mapping.router_addr, &m->at.ip))
 		peers_member_detoured(nat->self->peers, nat->self->now, m);
 }
 
-/* Repeat the ping to the addresses that it did not go to. */
+/* Repeat the ping to the member's other addresses. */
 void
 nat_member_silent(
     struct nat *nat, const struct member *m, const struct slice *ping)
@@ -69,7 +68,7 @@ nat_member_silent(
 	struct meta meta;
 	unsigned i;
 
-	nat_detect_doubt(nat, self->now);
+	nat_detect_recheck_router(nat, self->now);
 	if (!m->tunnel_only &&
 	    meta_decode_ext(member_meta(m), m->metalen, &meta) &&
 	    (meta.caps & META_PATHS)) {
@@ -98,19 +97,22 @@ nat_roamed(struct nat *nat, const struct member *m)
 	}
 }
 
-/* The member may have forgotten this host, or its name may lead elsewhere. */
+/* Join again: the member may have forgotten this host, or its DNS name may
+ * resolve to a new address. */
 void
 nat_path_lost(struct nat *nat, const struct member *m, bool first)
 {
 	struct self *self = nat->self;
 
-	nat_detect_doubt(nat, self->now);
+	nat_detect_recheck_router(nat, self->now);
 	nat->nat_path_changed |= m->tunnel_only;
-	nat->needs_observer |= m->tunnel_only && mapping_is_guessed(nat);
+	nat->needs_ipv4_observer |= m->tunnel_only &&
+				    mapping_is_unconfirmed(nat);
 	if (m->tunnel_only || self->leaving ||
 	    (peers_joined_addr(m).ip.len == 0 && !m->answered))
 		return;
-	/* A member that stays out of reach must not delay the join after a new loss. */
+	/* A member that stays out of reach must not delay the join after a new
+	 * loss. */
 	if (first) {
 		nat->rejoin_at += REJOIN_INTERVAL_MIN - nat->rejoin_interval;
 		nat->rejoin_interval = REJOIN_INTERVAL_MIN;
@@ -126,11 +128,12 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 }
 
 /*
- * A message names a member that this host has missed or holds dead. An exchange
- * brings it, or makes it refute. Anybody can forge one, so this is rare.
+ * A path message names a member that this host does not know, or believes dead.
+ * A push/pull fetches the member, or makes it refute. Anybody can forge the
+ * message, so this is rate limited.
  */
 static void
-ask_about(
+fetch_unknown_member(
     struct nat *nat, const struct ipport *from, const uint8_t key[WG_KEY_LEN])
 {
 	struct self *self = nat->self;
@@ -157,9 +160,9 @@ nat_recv_path(
 	const bool own = memcmp(m->to, self->id.wireguard, WG_KEY_LEN) == 0;
 
 	if (own && m->kind == PATH_RELAY_NOTICE)
-		ask_about(nat, from, m->about);
+		fetch_unknown_member(nat, from, m->about);
 	else if (own && m->kind == PATH_OFFER)
-		ask_about(nat, from, m->from);
+		fetch_unknown_member(nat, from, m->from);
 	if (by == NULL || self->leaving)
 		return;
 	peers_recv_path(self->peers, self->now, from, by, m);
@@ -194,7 +197,9 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 {
 	nat_detect_member_event(nat, nat->self->now, ev->m);
 	mapping_note_member(nat, ev->m);
-	/* A relay that changes its address can say so only by its connection. */
+	/* A relay that moves leaves too, and can announce its new address only
+	 * through the TCP connection. So keep a connection that gossip
+	 * needs. */
 	if (ev->type == SWIM_EV_LEFT && !peers_gossip_detours(ev->m))
 		tcp_path_forget(nat, ev->m);
 }
@@ -207,12 +212,13 @@ nat_tick(struct nat *nat, int64_t now)
 	if (nat->nat_path_changed ||
 	    (nat->found_router && !nat_detect_has_tester(nat) &&
 		!underlay_knows_older(nat->addrs)))
-		nat_detect_hidden(nat, now);
+		nat_detect_assume_nat(nat, now);
 	if (nat->rejoin.ip.len != 0 && self_connects(nat->self, &nat->rejoin))
 		(void)swim_join(nat->self->swim, now, &nat->rejoin, 0);
-	if (nat->needs_observer)
+	if (nat->needs_ipv4_observer)
 		peers_seek_ipv4_observer(nat->self->peers, now);
-	nat->nat_path_changed = nat->found_router = nat->needs_observer = false;
+	nat->nat_path_changed = nat->found_router = nat->needs_ipv4_observer =
+	    false;
 	nat->rejoin.ip.len = 0;
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
@@ -225,8 +231,8 @@ nat_deadline(const struct nat *nat)
 {
 	int64_t d = nat_detect_deadline(nat);
 
-	if (nat->nat_path_changed || nat->found_router || nat->needs_observer ||
-	    nat->rejoin.ip.len != 0)
+	if (nat->nat_path_changed || nat->found_router ||
+	    nat->needs_ipv4_observer || nat->rejoin.ip.len != 0)
 		return nat->self->now;
 	d = earlier(d, portcheck_deadline(nat));
 	d = earlier(d, tcp_path_deadline(nat));

@@ -1,3 +1,9 @@
+/*
+ * nat/ has what hosts behind NAT need in addition to the paths of peers/: NAT
+ * detection, this host's public endpoints, relaying for others, the TCP
+ * fallback, and `wesher check`. The main struct and the entry points are in the
+ * last section, after the parts that the struct embeds.
+ */
 #ifndef WESHER_NAT_NAT_H
 #define WESHER_NAT_NAT_H
 
@@ -30,56 +36,63 @@ enum reach_state {
 	REACH_BEHIND_NAT /* NAT or a firewall drops them */
 };
 
-/* Where a result comes from. It gives way only to one from as far or farther. */
-enum vantage {
-	VANTAGE_NONE, /* the last run, or a former network */
-	VANTAGE_LAN,
-	VANTAGE_IPV6,
-	VANTAGE_IPV4 /* this family counts most: more members have it */
+/* From where a member has tested this host. A result is replaced only by one of
+ * the same or a wider scope. */
+enum test_scope {
+	SCOPE_NONE, /* the last run, or a former network */
+	SCOPE_LAN,
+	SCOPE_IPV6,
+	SCOPE_IPV4 /* the widest scope, since most members have IPv4 */
 };
 
-/* One dial-back request. */
+/* One test: a request that a member connect back to this host (a dial-back). */
 struct nat_test {
-	uint32_t id; /* of its stream; 0: a free entry */
-	uint32_t seqno; /* the dial-backs repeat it */
+	uint32_t id; /* the id of the request's stream; 0: a free entry */
+	uint32_t seqno; /* identifies the dial-backs of this test */
 	int64_t asked_at;
-	int64_t until; /* when the wait for dial-backs ends; or NEVER */
-	struct ipaddr observed; /* by the member; len 0: no answer yet */
+	int64_t wait_until; /* when the wait for dial-backs ends; or NEVER */
+	/* This host's address as the member sees it; len 0: no answer yet. */
+	struct ipaddr observed;
 	bool udp, tcp; /* a dial-back has arrived by that protocol */
-	bool joins; /* a join has sent it, to whatever address it has */
-	bool near; /* the member is in the same IPv6 network */
+	bool is_for_join; /* the test is part of a join, to any address */
+	bool is_same_subnet; /* the member is in this host's IPv6 subnet */
 };
 
-/* A start joins at eight saved members and eight addresses of each name. */
+/* Enough for a start, which joins eight saved members and eight addresses of
+ * each name. */
 #define NAT_TESTS_MAX 32
 
 struct nat_detect {
 	enum reach_state state;
-	enum vantage vantage; /* of that result */
-	enum vantage
-	    asked; /* the farthest that was asked since the last move */
-	bool fixed; /* reachable by --advertise-addr or --bind-addr */
-	bool proven; /* a host beyond the LAN has reached this one by IPv4 */
+	enum test_scope scope; /* the scope of the test that gave `state` */
+	/* The widest scope requested since the last move. */
+	enum test_scope asked_scope;
+	/* --advertise-addr or --bind-addr overrides the tests. */
+	bool is_configured;
+	bool reached_by_ipv4; /* by a host outside of the LAN */
 	struct nat_test tests[NAT_TESTS_MAX];
-	unsigned ntests; /* started so far */
+	unsigned ntests; /* the number of tests started so far */
 	/* Tests in a row that failed although this host was reachable. */
-	unsigned doubts;
+	unsigned failed_tests;
 	/* After an answer without a dial-back, a join waits until this time for
 	 * the answers of other members. */
-	int64_t patience;
+	int64_t join_wait_until;
 	int64_t ask_at; /* when the next request is sent; or NEVER */
-	int64_t asked_at; /* when the last one was */
-	struct ipaddr silent; /* it was asked last, and has not answered */
-	unsigned unanswered; /* requests in a row */
-	int64_t quick_at; /* a different member is asked then; or NEVER */
-	int64_t pause; /* the interval between requests; it grows */
+	int64_t asked_at; /* when the last request was sent */
+	/* The member asked last, until it answers. */
+	struct ipaddr pending_addr;
+	unsigned unanswered; /* requests in a row without an answer */
+	/* When a different member is asked, if no answer comes; or NEVER. */
+	int64_t retry_at;
+	int64_t retest_interval; /* the interval between requests; it grows */
 };
 
 /* How a member has answered a dial-back request. */
 enum dial_back_answer {
 	DIAL_BACK_NO_ANSWER,
-	DIAL_BACK_UNSUPPORTED, /* it runs Go wesher or an older release */
-	/* It is behind NAT itself, and cannot test this host. */
+	/* The member runs Go wesher or an older release. */
+	DIAL_BACK_UNSUPPORTED,
+	/* The member is behind NAT itself, and cannot test this host. */
 	DIAL_BACK_BEHIND_NAT,
 	DIAL_BACK_SENT
 };
@@ -112,18 +125,20 @@ bool nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 /* mapping.c */
 
 /*
- * The endpoints of this host. It cannot know those to which a router maps its
- * WireGuard port, so members report what they observe: see wesher-protocol(7),
- * PATHS.
+ * The endpoints of this host. It cannot know to which public endpoints a NAT
+ * router maps its WireGuard port, so members report what they observe: see
+ * wesher-protocol(7), PATHS.
  */
 
 /* One address at which members see this host's WireGuard. */
 struct observation {
 	struct ipport at;
-	uint32_t by; /* the name hash of the member that reported the port */
-	int64_t heard_at; /* the last report of the address, by any member */
-	int64_t port_at; /* the last report of the port */
-	bool varies; /* other members see other ports: a symmetric router */
+	/* The name hash of the member that reported the port. */
+	uint32_t reporter;
+	/* The last report of the address, by any member. */
+	int64_t addr_reported_at;
+	int64_t port_reported_at; /* the last report of the port */
+	bool port_varies; /* members see different ports: symmetric NAT */
 };
 
 #define OBSERVATIONS_MAX 4
@@ -131,13 +146,17 @@ struct observation {
 struct mapping {
 	struct observation seen[OBSERVATIONS_MAX]; /* the newest first */
 	unsigned nseen;
-	uint16_t wgport; /* this host's own, when they were made */
-	int64_t limited_until; /* limits how often reports change them */
-	/* Until there is an observation, a router is assumed to keep the port. */
-	struct ipaddr source[2]; /* of this host's streams, for IPv4 and IPv6 */
-	struct ipaddr neighbour; /* the outer address of a member in the LAN */
-	struct outer mapped; /* the endpoint in this host's metadata */
-	int64_t changed_at; /* when `mapped` last changed */
+	uint16_t wgport; /* the local port to which the observations belong */
+	int64_t limit_until; /* rate limit of changes by reports */
+	/* The source address of this host's streams as members see it, for IPv4
+	 * and IPv6. Until there is an observation, the NAT router is assumed to
+	 * keep WireGuard's port. */
+	struct ipaddr source[2];
+	/* The public address of the NAT router, learnt from a member in the
+	 * LAN. */
+	struct ipaddr router_addr;
+	struct outer announced; /* the endpoint in this host's metadata */
+	int64_t changed_at; /* when `announced` last changed */
 };
 
 /* Encode the endpoint that this host observes for a member behind NAT. Returns
@@ -154,7 +173,8 @@ void mapping_publish(struct nat *nat);
 
 /* `wesher check`: are the ports between this host and others open? */
 
-/* One command tests at most this many hosts, a member at up to two addresses. */
+/* One command tests at most this many hosts, a member at up to two
+ * addresses. */
 #define PORTCHECK_HOSTS_MAX 8
 
 struct portchecks {
@@ -162,7 +182,7 @@ struct portchecks {
 	unsigned n;
 };
 
-/* As mesh_check(). */
+/* Start a check. The parameters and the result are those of mesh_check(). */
 uint32_t portcheck_start(
     struct nat *nat, int64_t now, const char *host, char *reply, size_t len);
 
@@ -178,21 +198,20 @@ void portcheck_request(struct nat *nat, int64_t now, uint8_t type,
 /* The stream `id` has ended. why is NULL if it was answered. */
 void portcheck_reply(struct nat *nat, int64_t now, uint32_t id,
     const uint8_t *body, size_t len, const char *why);
-void portcheck_tick(struct nat *nat, int64_t now);
-int64_t portcheck_deadline(const struct nat *nat);
 
 /* relay_server.c */
 
 /*
- * This host relays the tunnels of other members: wesher-protocol(7), Relays. Their
- * requests are answered here, and the process of relay/ forwards the packets.
+ * This host relays the tunnels of other members: wesher-protocol(7), Relays.
+ * Their requests are answered here, and the process of relay/ forwards the
+ * packets.
  */
 
-/* The pairs for which this host relays. */
+/* The pairs of members whose tunnels this host relays. */
 struct relaying {
 	struct relayed_pair *pair; /* by port; NULL: this host relays nothing */
 	unsigned n;
-	/* As the relay process last reported them. */
+	/* The counters, as the relay process last reported them. */
 	uint64_t bytes, packets, dropped, refused;
 };
 
@@ -201,61 +220,60 @@ void relay_server_report(struct nat *nat, const struct relay_counters *c);
 
 /* saved_endpoints.c */
 
-/* A tunnel of the last run that peers/ has not set yet. */
-struct has_saved_endpoint {
+/* A tunnel that was set from the state file, until peers/ takes it over. */
+struct saved_tunnel {
 	uint8_t key[WG_KEY_LEN];
-	struct ipport
-	    addr; /* where the member is joined: its overlay address */
-	uint32_t seq; /* of the request to wesher-priv */
+	struct ipport addr; /* the member's overlay address, for a join */
+	uint32_t seq; /* the sequence number of the request */
 };
 
 struct saved_endpoints {
-	struct has_saved_endpoint *v;
+	struct saved_tunnel *v;
 	unsigned n;
 	int64_t until; /* when the remaining tunnels are removed */
 };
 
-/* Sends the request to wesher-priv if the member may have a tunnel. Returns its number,
- * or 0. */
+/* A callback that sends the request to wesher-priv if the member may have a
+ * tunnel. Returns the sequence number, or 0. */
 typedef uint32_t saved_endpoint_request(
     void *arg, const struct state_node *n, const struct priv_peer_set *p);
 /* Request the tunnels of the saved members behind NAT. */
 void saved_endpoints_start(
     struct nat *nat, int64_t now, saved_endpoint_request *request, void *arg);
 /* Pass each answer to a PEER_SET. Returns the address at which a member can be
- * joined if the answer says that its recalled tunnel exists, or else NULL. */
+ * joined if the answer says that the tunnel to its saved endpoint exists, or
+ * else NULL. */
 const struct ipport *
 saved_endpoints_result(struct nat *nat, const struct priv_result *r);
 /* Remove a tunnel that has the member's overlay address and a different key.
  * Call it before peers/ learns of the member. */
 void saved_endpoints_make_way(struct nat *nat, const struct member *mb);
-void saved_endpoints_tick(struct nat *nat, int64_t now);
-int64_t saved_endpoints_deadline(const struct nat *nat);
 
 /* tcp_path.c */
 
 /*
- * The TCP connections that carry WireGuard's packets between a client and a member
- * that relays: wesher-protocol(7), TCP. They are opened and accepted here, and the
- * process of carrier/ moves the packets. peers/ decides when a tunnel uses one.
+ * The TCP fallback: connections that carry WireGuard's packets between a client
+ * and a relay. See wesher-protocol(7), TCP. They are opened and accepted here,
+ * and the process of fallback/ moves the packets. peers/ decides when a tunnel
+ * uses one.
  */
 
 struct tcp_paths {
 	LIST_HEAD(, tcp_conn) list; /* the newest first */
 	unsigned last_slot;
 	uint16_t serial;
-	uint16_t wgport; /* as the carrier knows it */
+	uint16_t wgport; /* as last told to the TCP fallback process */
 };
 
 /*
- * Start to connect to the relay at this address, unless this host is connected or
- * connecting. peers_tcp_changed() is called when the connection is up, has failed
- * or is lost, but never from within these three functions.
+ * Start to connect to the relay at this address, unless this host is connected
+ * or connecting. peers_tcp_changed() is called when the connection is up, has
+ * failed or is lost, but never from within these three functions.
  */
 void tcp_path_open(
     struct nat *nat, const struct member *relay, const struct ipport *at);
-/* Get the WireGuard endpoint that stands for a UDP port of the relay. Returns false
- * unless this host is connected. */
+/* Get the WireGuard endpoint that stands for a UDP port of the relay. Returns
+ * false unless this host is connected. */
 bool tcp_path_endpoint(const struct nat *nat, const struct member *relay,
     uint16_t port, struct ipport *out);
 /* Close the connection that this host has opened, or give up connecting. */
@@ -268,14 +286,15 @@ enum tcp_answer tcp_path_accept(struct nat *nat, const struct tcp_request *r);
 /* The stream of tcp_path_open() has ended. why is NULL if it was answered. */
 void
 tcp_path_reply(struct nat *nat, uint32_t id, uint8_t answer, const char *why);
-/* The carrier reports the end of a connection, or with 0 its own. */
+/* The TCP fallback process reports the end of a connection. If conn is 0, the
+ * process itself has ended. */
 void tcp_path_ended(struct nat *nat, uint32_t conn);
 /* Close the connections to and from a member that has left or is forgotten. */
 void tcp_path_forget(struct nat *nat, const struct member *m);
 
 /* nat.c */
 
-/* By which path this host and a member reach each other. */
+/* The state of nat/. */
 struct nat {
 	struct self *self;
 	const struct conf *conf;
@@ -287,21 +306,26 @@ struct nat {
 	struct relaying relaying;
 	struct tcp_paths tcp;
 	struct portchecks portchecks;
-	/* What nat_path_lost() leaves to the next tick, since peers/ is busy. */
-	bool nat_path_changed; /* the path to an inside member is new or lost */
-	bool needs_observer; /* a punch with a guessed port has failed */
-	bool found_router; /* mapping.neighbour has changed */
-	struct ipport rejoin; /* ip.len 0: no join */
-	/* A lost path starts a join no earlier than this. The interval grows. */
+	/* Work that the callbacks of peers/ leave to the next tick, since they
+	 * must not call back into peers/. */
+	/* A path to a member behind NAT is new or lost. */
+	bool nat_path_changed;
+	bool needs_ipv4_observer; /* a punch with a guessed port has failed */
+	bool found_router; /* mapping.router_addr has changed */
+	struct ipport rejoin; /* where to join again; ip.len 0: nowhere */
+	/* A lost path starts a join no earlier than this. The interval
+	 * grows. */
 	int64_t rejoin_at, rejoin_interval;
-	int64_t exchange_at; /* an unknown member causes none earlier */
+	/* The earliest next push/pull about an unknown member. */
+	int64_t exchange_at;
 	struct saved_endpoints saved_endpoints;
 };
 
 /* Returns false when out of memory. */
 bool nat_init(struct nat *nat, struct addrs *addrs);
 void nat_free(struct nat *nat);
-/* This host's addresses have changed. moved: so has the one that it announces. */
+/* This host's addresses have changed. moved is true if the announced address or
+ * the default route has. */
 void nat_net_changed(struct nat *nat, bool moved);
 /* A join has reached the member at this address. */
 void
@@ -315,7 +339,8 @@ void nat_path_lost(struct nat *nat, const struct member *m, bool first);
 /* Handle a path message that came from this address. */
 void nat_recv_path(
     struct nat *nat, const struct ipport *from, const struct path_message *m);
-/* Handle the relay message of an older member that announces this address. */
+/* Handle a relay message of an older release. from is the address that the
+ * sender announces. */
 void nat_recv_relay(
     struct nat *nat, const struct ipport *from, const struct relay_message *r);
 void nat_member_event(struct nat *nat, const struct swim_event *ev);

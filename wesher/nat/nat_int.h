@@ -13,10 +13,12 @@ void nat_detect_send_request(
 bool nat_detect_has_tester(const struct nat *nat);
 /* Test again, as soon as the last test is a few seconds old. */
 void nat_detect_soon(struct nat *nat, int64_t now);
-/* The router may have a new address, which no member would report. */
-void nat_detect_doubt(struct nat *nat, int64_t now);
-/* A member outside finds no way to this host, which only its LAN has tested. */
-void nat_detect_hidden(struct nat *nat, int64_t now);
+/* Test again soon if the NAT router may have a new address, which no member
+ * would report. */
+void nat_detect_recheck_router(struct nat *nat, int64_t now);
+/* Conclude that this host is behind NAT if only its LAN has tested it, and a
+ * member has shown that the LAN has a NAT router. */
+void nat_detect_assume_nat(struct nat *nat, int64_t now);
 /* A member has changed: test again if it can give a better result. */
 void
 nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by);
@@ -31,11 +33,13 @@ int64_t nat_detect_deadline(const struct nat *nat);
 
 /* A member has seen a stream of this host come from that address. */
 void mapping_note_source(struct nat *nat, const struct ipaddr *ip);
-/* Learn the router's address from a member, if it is in this host's LAN. */
+/* Learn the NAT router's public address from a member, if the member is in this
+ * host's LAN. */
 void mapping_note_member(struct nat *nat, const struct member *m);
-/* Does no member keep confirming the IPv4 address of this host's router? */
-bool mapping_is_guessed(const struct nat *nat);
-/* This host is in a different network. */
+/* Is the public IPv4 address of this host's NAT router unconfirmed by any
+ * recent report? */
+bool mapping_is_unconfirmed(const struct nat *nat);
+/* Forget all observations, because this host is in a different network. */
 void mapping_forget(struct nat *nat);
 
 /* portcheck.c */
@@ -43,21 +47,21 @@ void mapping_forget(struct nat *nat);
 struct portcheck_host {
 	char name[NAME_MAX_LEN + 1]; /* as given, or the member's name */
 	struct ipport at; /* ip.len 0: not resolved */
-	bool is_member; /* name is that of a member */
+	bool is_member; /* `name` is a member's name */
 	/* The member's address of the other family, or NULL. Its announced
 	 * address comes first in the list. */
 	const struct portcheck_host *other_family;
 	char note[224]; /* why the ports are not tested; "": they are */
-	uint32_t id; /* of the stream */
+	uint32_t id; /* the id of the request's stream */
 	/* An even number for the dial-back request. The UDP pings use seqno +
 	 * 1. */
 	uint32_t seqno;
-	enum dial_back_answer answer; /* to the dial-back request */
+	enum dial_back_answer answer; /* the answer to the dial-back request */
 	char why[160]; /* why the request failed; "": it has not */
 	/* This host's address, as the other host sees it. */
 	struct ipaddr observed;
 	bool acked; /* the host has answered a UDP ping */
-	bool udp, tcp; /* its dial-back has arrived by that protocol */
+	bool udp, tcp; /* the host's dial-back has arrived by that protocol */
 };
 
 struct portcheck {
@@ -73,10 +77,11 @@ struct portcheck {
 	struct msg_scratch scratch;
 };
 
-void portcheck_init(struct portchecks *c);
 void portcheck_free(struct portchecks *c);
-/* The cluster address at which this host reaches a member: that of the path in use,
- * the one that a join has reached, or the announced one. */
+void portcheck_tick(struct nat *nat, int64_t now);
+int64_t portcheck_deadline(const struct nat *nat);
+/* The cluster address at which this host reaches a member: that of the path in
+ * use, the one that a join has reached, or the announced one. */
 struct ipport
 portcheck_member_addr(const struct nat *nat, const struct member *mb);
 
@@ -94,17 +99,20 @@ void relay_server_recv(struct nat *nat, const struct ipport *from,
 /* Handle the request of an older member for its tunnel to `other`. */
 void relay_server_recv_old(struct nat *nat, const struct member *by,
     const struct member *other, const struct relay_message *r);
-/* The member's packets come from a different endpoint. */
+/* Follow a member whose packets come from a new endpoint. */
 void relay_server_roamed(struct nat *nat, const struct member *m);
 
 /* saved_endpoints.c */
 
-/* At most this many tunnels are recalled. */
+/* At most this many tunnels are set from saved endpoints. */
 #define SAVED_ENDPOINTS_MAX 256
+void saved_endpoints_tick(struct nat *nat, int64_t now);
+int64_t saved_endpoints_deadline(const struct nat *nat);
 
 /* tcp_path.c */
 
-/* The other slots of the carrier are for connections that this host opens. */
+/* The limit of accepted connections. The remaining slots of the TCP fallback
+ * are for connections that this host opens. */
 #define TCP_CLIENTS_MAX 240
 
 void tcp_path_tick(struct nat *nat);

@@ -14,8 +14,6 @@
 #include "common/sys/sys.h"
 #include "wesher/lib/lib.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/net/net.h"
-#include "wesher/peers/peers.h"
 
 /* At most this many checks run at a time. */
 #define CHECKS_MAX 8
@@ -25,12 +23,6 @@
 #define HANDSHAKE_DELAY US_PER_S
 /* wesher-priv gets this long to send the counters of the tunnels. */
 #define COUNTERS_DELAY (200 * US_PER_MS)
-
-void
-portcheck_init(struct portchecks *c)
-{
-	TAILQ_INIT(&c->list);
-}
 
 static void
 remove_check(struct portchecks *all, struct portcheck *c)
@@ -167,7 +159,8 @@ add_host(struct portcheck *c, const char *name, const struct ipport *at)
 /* Get a member's second address, if it may be tested. A member can name any
  * address there. */
 static bool
-second_addr(const struct nat *nat, const struct member *mb, struct ipport *at)
+get_second_addr(
+    const struct nat *nat, const struct member *mb, struct ipport *at)
 {
 	struct meta meta;
 
@@ -181,8 +174,8 @@ second_addr(const struct nat *nat, const struct member *mb, struct ipport *at)
 	       member_find_addr(swim_members(nat->self->swim), at) == NULL;
 }
 
-/* Add a member, at an address of each family that it has. The address that works
- * takes the place of the announced one. */
+/* Add a member, at an address of each family that it has. The address that
+ * works takes the place of the announced one. */
 static void
 add_member(const struct nat *nat, struct portcheck *c, const struct member *mb)
 {
@@ -191,7 +184,7 @@ add_member(const struct nat *nat, struct portcheck *c, const struct member *mb)
 	struct ipport at;
 
 	first->is_member = !mb->is_self;
-	if (!second_addr(nat, mb, &at)) {
+	if (!get_second_addr(nat, mb, &at)) {
 		first->at = works;
 		return;
 	}
@@ -203,7 +196,7 @@ add_member(const struct nat *nat, struct portcheck *c, const struct member *mb)
 }
 
 static void
-add_some(struct nat *nat, struct portcheck *c, bool tunnel_only)
+add_random_members(struct nat *nat, struct portcheck *c, bool tunnel_only)
 {
 	const struct member_table *t = swim_members(nat->self->swim);
 	unsigned i, n = 0, from = random_u32();
@@ -219,14 +212,14 @@ add_some(struct nat *nat, struct portcheck *c, bool tunnel_only)
 	}
 }
 
-/* Add some members at random, those behind NAT only if there are no others. Returns
- * NULL, or the error. */
+/* Add some members at random, those behind NAT only if there are no others.
+ * Returns NULL, or the error. */
 static const char *
 add_members(struct nat *nat, struct portcheck *c)
 {
-	add_some(nat, c, false);
+	add_random_members(nat, c, false);
 	if (c->n == 0)
-		add_some(nat, c, true);
+		add_random_members(nat, c, true);
 	return c->n > 0 ? NULL : "this host knows no other member: name a HOST";
 }
 
@@ -298,7 +291,7 @@ portcheck_start(
 
 /* Is the result final, whatever else arrives? */
 static bool
-is_settled(const struct portcheck_host *h)
+has_final_result(const struct portcheck_host *h)
 {
 	return h->note[0] != '\0' ||
 	       (h->acked && h->answer != DIAL_BACK_NO_ANSWER &&
@@ -306,12 +299,12 @@ is_settled(const struct portcheck_host *h)
 }
 
 static void
-end_if_settled(struct portcheck *c, int64_t now)
+end_if_complete(struct portcheck *c, int64_t now)
 {
 	unsigned i;
 
 	for (i = 0; i < c->n; i++)
-		if (!is_settled(&c->host[i]))
+		if (!has_final_result(&c->host[i]))
 			return;
 	if (!c->awaits_counters)
 		c->end_at = now > c->earliest ? now : c->earliest;
@@ -336,7 +329,7 @@ portcheck_resolved(struct nat *nat, int64_t now, uint32_t id,
 		c->host[i].at.ip = addrs[i];
 		test_host(nat, now, c, &c->host[i]);
 	}
-	end_if_settled(c, now);
+	end_if_complete(c, now);
 }
 
 /* Returns the host whose request or pings use this seqno, or NULL. */
@@ -372,7 +365,7 @@ on_message(void *arg, uint8_t type, const uint8_t *body, size_t len)
 		h->acked = true;
 	else if (nat_detect_read_ack(&a, &observed) != DIAL_BACK_UNSUPPORTED)
 		h->udp = true;
-	end_if_settled(c, nat->self->now);
+	end_if_complete(c, nat->self->now);
 }
 
 void
@@ -396,7 +389,7 @@ portcheck_request(
 	    (h = find_host(nat, p.seqno, &c)) == NULL || p.seqno != h->seqno)
 		return;
 	h->tcp = true;
-	end_if_settled(c, now);
+	end_if_complete(c, now);
 }
 
 void
@@ -419,7 +412,7 @@ portcheck_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
 			else
 				h->answer = nat_detect_read_ack(
 				    &a, &h->observed);
-			end_if_settled(c, now);
+			end_if_complete(c, now);
 			return;
 		}
 }
@@ -440,8 +433,7 @@ portcheck_tick(struct nat *nat, int64_t now)
 	struct portcheck *c, *next;
 	unsigned i;
 
-	for (c = TAILQ_FIRST(&nat->portchecks.list); c != NULL; c = next) {
-		next = TAILQ_NEXT(c, entry);
+	TAILQ_FOREACH_SAFE (c, &nat->portchecks.list, entry, next) {
 		if (now >= c->end_at && c->awaits_counters) {
 			report_result(nat, c);
 		} else if (now >= c->end_at) {
@@ -463,9 +455,7 @@ portcheck_deadline(const struct nat *nat)
 	const struct portcheck *c;
 	int64_t d = NEVER;
 
-	TAILQ_FOREACH (c, &nat->portchecks.list, entry) {
-		d = earlier(c->end_at, d);
-		d = earlier(c->ping_at, d);
-	}
+	TAILQ_FOREACH (c, &nat->portchecks.list, entry)
+		d = earlier(d, earlier(c->end_at, c->ping_at));
 	return d;
 }

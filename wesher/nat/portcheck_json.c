@@ -12,10 +12,9 @@
 
 #include "wesher/lib/lib.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/net/net.h"
-#include "wesher/peers/peers.h"
 
-/* Add a port to the list. */
+/* Append the result for one port. `at` says whose port it is: "host", "self" or
+ * "tunnel". */
 static void __attribute__((format(printf, 6, 7)))
 add_port(json_t *ports, const char *protocol, unsigned port, const char *at,
     const char *state, const char *fmt, ...)
@@ -132,9 +131,10 @@ add_own_port(const struct nat *nat, json_t *ports,
 		    "and UDP %u in the router%s",
 		    ipaddr_str(&h->observed, observed), port,
 		    nat->conf->wireguard_port,
-		    nat->detect.fixed ? ""
-				      : ", or leave it: this host keeps its "
-					"tunnels open by itself");
+		    nat->detect.is_configured
+			? ""
+			: ", or leave it: this host keeps its "
+			  "tunnels open by itself");
 }
 
 static bool
@@ -173,7 +173,7 @@ add_tcp_tunnel(const struct nat *nat, json_t *ports,
 }
 
 static const char *
-path_words(const struct peer_view *v)
+describe_path(const struct peer_view *v)
 {
 	if (v->path == PEERS_PATH_RELAYED)
 		return "relayed";
@@ -198,7 +198,7 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
 		add_port(ports, "udp", port, "tunnel", "open",
 		    "last handshake %llds ago, %s%s%s",
 		    (long long)tunnel_handshake_age(nat->self, v),
-		    path_words(v), v->relay != NULL ? " by " : "",
+		    describe_path(v), v->relay != NULL ? " by " : "",
 		    v->relay != NULL ? v->relay->name : "");
 	else if (cause == PEERS_CAUSE_NONE || cause == PEERS_CAUSE_FILTERED)
 		add_port(ports, "udp", port, "tunnel", "closed",
@@ -214,7 +214,7 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
 /* Of a member's two addresses, the tunnel is listed under the one of its
  * endpoint's family. */
 static bool
-has_tunnel(const struct portcheck_host *h, const struct peer_view *v)
+lists_tunnel(const struct portcheck_host *h, const struct peer_view *v)
 {
 	if (h->other_family == NULL)
 		return true;
@@ -236,7 +236,7 @@ is_needed(const struct nat *nat, const struct portcheck_host *h,
 {
 	if (h->other_family == NULL)
 		return true;
-	if (!has_tunnel(h, v))
+	if (!lists_tunnel(h, v))
 		return !tunnel_works(nat, v) && h->note[0] == '\0';
 	/* Gossip needs no second address if the announced one is open. */
 	return !tunnel_works(nat, v) || h < h->other_family ||
@@ -244,8 +244,9 @@ is_needed(const struct nat *nat, const struct portcheck_host *h,
 }
 
 /*
- * Mark the ports without which the tunnel works as it should. Where it goes by TCP,
- * the network in between is the likely cause, and advice on firewalls would mislead.
+ * Mark the closed ports that the working tunnel does not need. If the tunnel
+ * uses TCP, the network in between is the likely cause, and advice on firewalls
+ * would mislead.
  */
 static void
 mark_unneeded(const struct nat *nat, json_t *ports, const struct peer_view *v)
@@ -273,7 +274,7 @@ mark_unneeded(const struct nat *nat, json_t *ports, const struct peer_view *v)
 }
 
 static json_t *
-host_doc(const struct nat *nat, const struct portcheck_host *h)
+host_to_json(const struct nat *nat, const struct portcheck_host *h)
 {
 	const struct member *mb = NULL;
 	json_t *ports = json_array();
@@ -292,7 +293,7 @@ host_doc(const struct nat *nat, const struct portcheck_host *h)
 		    swim_members(nat->self->swim), h->name, strlen(h->name));
 	if (mb != NULL)
 		peers_view(nat->self->peers, mb, &v);
-	if (mb != NULL && has_tunnel(h, &v)) {
+	if (mb != NULL && lists_tunnel(h, &v)) {
 		if (goes_by_tcp(nat, &v))
 			add_tcp_tunnel(nat, ports, h, mb, &v);
 		else
@@ -318,7 +319,7 @@ portcheck_json(const struct nat *nat, const struct portcheck *c)
 	unsigned i;
 
 	for (i = 0; i < c->n; i++)
-		json_array_append_new(list, host_doc(nat, &c->host[i]));
+		json_array_append_new(list, host_to_json(nat, &c->host[i]));
 	doc = json_pack("{s:o}", "checks", list);
 	out = doc == NULL ? NULL : json_dumps(doc, JSON_COMPACT);
 	json_decref(doc);

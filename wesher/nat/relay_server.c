@@ -10,18 +10,19 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/peers/peers.h"
 
 /* The ends repeat their request every 20 s. */
 #define PAIR_LIFETIME (65 * US_PER_S)
-/* A pair that has paused is leaving. If it stays, its ends ask again. */
+/* A pair that has paused is moving to a direct path. If that fails, its ends
+ * ask again. */
 #define PAUSED_LIFETIME (25 * US_PER_S)
 
 struct relayed_pair {
-	/* Of both ends, the one with the smaller key first. */
+	/* The keys of both ends, the smaller one first. */
 	uint8_t keys[2][WG_KEY_LEN];
-	struct ipport at[2]; /* port 0: it has no tunnel to this host yet */
-	uint32_t end[2]; /* the hashes of their names */
+	/* Port 0: that end has no tunnel to this host yet. */
+	struct ipport at[2];
+	uint32_t end[2]; /* the name hashes of both ends */
 	int64_t until;
 	bool paused; /* a different pair may have the port, if none is free */
 };
@@ -59,15 +60,16 @@ relay_server_report(struct nat *nat, const struct relay_counters *c)
 }
 
 /* The member that asks, and the other end. */
-struct ends {
+struct pair_ends {
 	const struct member *m[2];
 	struct meta meta[2];
-	unsigned side; /* of the member that asks, in struct relayed_pair */
-	uint8_t keys[2][WG_KEY_LEN]; /* in the order of that struct */
+	unsigned side; /* the index of the asking member in relayed_pair */
+	uint8_t keys[2][WG_KEY_LEN]; /* in the order of relayed_pair */
 };
 
 static bool
-read_ends(struct ends *e, const struct member *by, const struct member *other)
+read_ends(
+    struct pair_ends *e, const struct member *by, const struct member *other)
 {
 	unsigned i;
 
@@ -84,7 +86,7 @@ read_ends(struct ends *e, const struct member *by, const struct member *other)
 }
 
 static struct relayed_pair *
-find_pair(const struct relaying *r, const struct ends *e)
+find_pair(const struct relaying *r, const struct pair_ends *e)
 {
 	unsigned i;
 
@@ -103,7 +105,7 @@ holds_port(const struct relayed_pair *p, int64_t now)
 /* Returns a free entry, or NULL. One member gets at most half of the entries,
  * but may always have two. */
 static struct relayed_pair *
-find_vacant(const struct relaying *r, int64_t now, const struct member *by)
+find_free_pair(const struct relaying *r, int64_t now, const struct member *by)
 {
 	struct relayed_pair *p, *vacant = NULL;
 	unsigned held = 0;
@@ -124,7 +126,7 @@ port_of(const struct nat *nat, const struct relayed_pair *p)
 }
 
 static bool
-tell_process(struct nat *nat, const struct relayed_pair *p,
+send_to_relay_process(struct nat *nat, const struct relayed_pair *p,
     enum relay_verb verb, uint16_t pause_ms)
 {
 	const struct relay_request r = {.port = port_of(nat, p),
@@ -147,13 +149,12 @@ read_endpoint(struct nat *nat, const struct member *m, struct ipport *at)
 	return true;
 }
 
-/*
- * Returns the port of the pair, or 0 to refuse. A member that has just joined has
- * no tunnel yet, and is expected from `source`, the address of its request.
- */
+/* Returns the port of the pair, or 0 to refuse. A member that has just joined
+ * has no tunnel yet, and is expected from `source`, the address of its
+ * request. */
 static uint16_t
-allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
-    bool reopen)
+allocate_port(struct nat *nat, const struct pair_ends *e,
+    const struct ipaddr *source, bool reopen)
 {
 	const int64_t now = nat->self->now;
 	struct relayed_pair *p = find_pair(&nat->relaying, e);
@@ -170,10 +171,10 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 	memcpy(is.keys, e->keys, sizeof(is.keys));
 	/* A pair that returns counts like a new one, but keeps its port. */
 	if (p != NULL && !holds_port(p, now) &&
-	    find_vacant(&nat->relaying, now, e->m[0]) == NULL)
+	    find_free_pair(&nat->relaying, now, e->m[0]) == NULL)
 		return 0;
 	if (p == NULL) {
-		if ((p = find_vacant(&nat->relaying, now, e->m[0])) == NULL)
+		if ((p = find_free_pair(&nat->relaying, now, e->m[0])) == NULL)
 			return 0;
 		verb = (e->meta[0].caps | e->meta[1].caps) & META_PATHS
 			   ? RELAY_NEW
@@ -186,7 +187,7 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 		return port_of(nat, p);
 	}
 	*p = is;
-	if (tell_process(nat, p, verb, 0))
+	if (send_to_relay_process(nat, p, verb, 0))
 		return port_of(nat, p);
 	*p = (struct relayed_pair){.until = 0};
 	return 0;
@@ -194,7 +195,7 @@ allocate(struct nat *nat, const struct ends *e, const struct ipaddr *source,
 
 /* Send to one of the ends. `at` is NULL unless it answers a message. */
 static void
-send_to_end(struct nat *nat, const struct ends *e, unsigned to,
+send_to_end(struct nat *nat, const struct pair_ends *e, unsigned to,
     const struct ipport *at, struct path_message *m)
 {
 	memcpy(m->from, nat->self->id.wireguard, WG_KEY_LEN);
@@ -203,10 +204,10 @@ send_to_end(struct nat *nat, const struct ends *e, unsigned to,
 	peers_send_path(nat->self->peers, nat->self->now, e->m[to], at, m);
 }
 
-/* The other end has to open its side. */
+/* Tell the other end the port, so that it punches a hole towards it. */
 static void
 notify_other(
-    struct nat *nat, const struct ends *e, uint16_t port, uint8_t flags)
+    struct nat *nat, const struct pair_ends *e, uint16_t port, uint8_t flags)
 {
 	struct path_message m = {
 	    .kind = PATH_RELAY_NOTICE, .flags = flags, .number = port};
@@ -225,12 +226,13 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	struct ipport observed;
 	struct relayed_pair *p;
 	bool authentic;
-	struct ends e;
+	struct pair_ends e;
 
 	if (nat->relaying.n == 0 ||
 	    !read_ends(&e, by, peers_with_key(nat->self->peers, m->about)))
 		return;
-	/* Anybody can use the member's name, and so must not disturb its pair. */
+	/* Anybody can send in the member's name. A forged message must not
+	 * disturb the pair. */
 	authentic = !read_endpoint(nat, by, &observed) ||
 		    ipaddr_eq(&observed.ip, &source);
 	if (peers_with_addr(nat->self->peers, &source) == by) {
@@ -239,7 +241,7 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	}
 	if (m->kind == PATH_RELAY_PAUSE) {
 		if (!authentic || (p = find_pair(&nat->relaying, &e)) == NULL ||
-		    !tell_process(nat, p, RELAY_PAUSE, m->number))
+		    !send_to_relay_process(nat, p, RELAY_PAUSE, m->number))
 			return;
 		p->paused = true;
 		p->until = nat->self->now + PAUSED_LIFETIME;
@@ -251,7 +253,7 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	if (source.len == 0 && !read_endpoint(nat, by, &observed))
 		return;
 	reply.kind = PATH_RELAY_REPLY;
-	reply.number = allocate(nat, &e, &source, authentic && !renews);
+	reply.number = allocate_port(nat, &e, &source, authentic && !renews);
 	notify_other(nat, &e, reply.number, m->flags & PATH_F_RENEW);
 	if (!renews)
 		send_to_end(nat, &e, 0, from, &reply);
@@ -263,12 +265,12 @@ relay_server_recv_old(struct nat *nat, const struct member *by,
 {
 	struct relay_message reply = *r;
 	uint8_t b[RELAY_MESSAGE_LEN];
-	struct ends e;
+	struct pair_ends e;
 
 	if (nat->relaying.n == 0 || !read_ends(&e, by, other))
 		return;
 	reply.is_reply = true;
-	reply.port = allocate(nat, &e, &(struct ipaddr){.len = 0}, false);
+	reply.port = allocate_port(nat, &e, &(struct ipaddr){.len = 0}, false);
 	notify_other(nat, &e, reply.port, 0);
 	self_send(nat->self, &by->at, b, relay_message_put(&reply, b));
 }
@@ -289,6 +291,7 @@ relay_server_roamed(struct nat *nat, const struct member *m)
 			    p->end[side] == m->name_hash &&
 			    !ipaddr_eq(&p->at[side].ip, &at.ip)) {
 				p->at[side] = at;
-				(void)tell_process(nat, p, RELAY_MOVE, 0);
+				(void)send_to_relay_process(
+				    nat, p, RELAY_MOVE, 0);
 			}
 }

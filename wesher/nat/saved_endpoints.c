@@ -1,9 +1,9 @@
 /*
  * Tunnels to the members behind NAT after a reboot, in the gossip process. This
- * host cannot join those members without a tunnel, but their routers still let
- * packets from its WireGuard port in. So it sets their tunnels from the state
- * file and initiates. peers/ takes a tunnel over by setting the same key, which
- * keeps the session. wesher-priv checks these requests like all others.
+ * host cannot join those members without a tunnel, but their NAT routers still
+ * let packets from its WireGuard port in. So it sets their tunnels from the
+ * state file and initiates. peers/ takes a tunnel over by setting the same key,
+ * which keeps the session. wesher-priv checks these requests like all others.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,15 +12,14 @@
 #include "common/signed/signed.h"
 #include "common/sys/sys.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/net/net.h"
-#include "wesher/peers/peers.h"
 
 /* WireGuard initiates every 5 s, so a stale endpoint gets about two packets. */
 #define SAVED_ENDPOINT_TIMEOUT (10 * US_PER_S)
 #define REMOVE_RETRY_INTERVAL  (1 * US_PER_S)
 
 static bool
-is_recallable(const struct nat *nat, const struct state_node *n, struct meta *m)
+has_usable_endpoint(
+    const struct nat *nat, const struct state_node *n, struct meta *m)
 {
 	return n->failed == 0 && check_endpoint(&n->endpoint) &&
 	       self_reaches(nat->self, &n->endpoint.ip) &&
@@ -35,7 +34,7 @@ static void
 request_tunnel(struct nat *nat, const struct state_node *n,
     const struct meta *meta, saved_endpoint_request *request, void *arg)
 {
-	struct has_saved_endpoint *t =
+	struct saved_tunnel *t =
 	    &nat->saved_endpoints.v[nat->saved_endpoints.n];
 	struct priv_peer_set m = {.namelen = (uint8_t)strlen(n->name),
 	    .attempt = meta->attempt,
@@ -71,13 +70,14 @@ saved_endpoints_start(
 	struct meta meta;
 	size_t i;
 
-	/* From behind NAT, a packet that comes too early spoils hole punching. */
+	/* From behind NAT, a packet that comes too early spoils hole
+	 * punching. */
 	if (nat->self->adopted.tunnels > 0 ||
 	    state->reach == SAVED_REACH_BEHIND_NAT ||
 	    self_wall(nat->self) - state->saved > nat->conf->forget_after)
 		return;
 	for (i = 0; i < state->nnodes && r->n < SAVED_ENDPOINTS_MAX; i++, n++) {
-		if (!is_recallable(nat, n, &meta))
+		if (!has_usable_endpoint(nat, n, &meta))
 			continue;
 		if (r->v == NULL &&
 		    (r->v = calloc(SAVED_ENDPOINTS_MAX, sizeof(*r->v))) == NULL)
@@ -118,7 +118,8 @@ saved_endpoints_result(struct nat *nat, const struct priv_result *res)
 	return NULL;
 }
 
-/* If the tunnel has to stay for the moment, saved_endpoints_tick() tries again. */
+/* If the tunnel has to stay for the moment, saved_endpoints_tick() tries
+ * again. */
 static void
 remove_tunnel(struct nat *nat, unsigned i)
 {
@@ -162,7 +163,8 @@ saved_endpoints_tick(struct nat *nat, int64_t now)
 	if (r->n == 0) {
 		free(r->v);
 		r->v = NULL;
-		/* The save after the join came before the endpoints were read. */
+		/* The save after the join came before the endpoints were
+		 * read. */
 		self_save(nat->self, SAVE_SOON);
 	}
 }

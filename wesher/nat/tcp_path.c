@@ -1,10 +1,11 @@
 /*
  * Opening and accepting the connections of TCP paths, in the gossip process.
  *
- * Any holder of the cluster key can request a connection in a member's name. Only
- * WireGuard proves who the client is: after a handshake through the connection it
- * observes the member at the connection's address. So a request does not replace
- * the member's connection. It gets a second one, in place of an unproven second one.
+ * Any holder of the cluster key can request a connection in a member's name.
+ * Only WireGuard proves who the client is: after a handshake through the
+ * connection it observes the member at the connection's address. So a request
+ * does not replace the member's connection. A member may have two connections,
+ * and a further request replaces the newer one, unless that is proven.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,26 +14,24 @@
 #include "common/sys/sys.h"
 #include "wesher/fallback/fallback.h"
 #include "wesher/nat/nat_int.h"
-#include "wesher/peers/peers.h"
 
 /* A client has this long for its handshake, even if others wait for a slot. */
-#define PROOF_TIMEOUT (30 * US_PER_S)
+#define HANDSHAKE_TIMEOUT (30 * US_PER_S)
 
 enum tcp_state {
 	CONN_CONNECTING,
-	CONN_DIALLED, /* this host is the client */
+	CONN_OUTGOING, /* this host is the client */
 	CONN_ACCEPTED,
-	CONN_LOST /* the next tick tells peers/ */
+	CONN_LOST /* the next tick reports the loss to peers/ */
 };
 
 struct tcp_conn {
 	LIST_ENTRY(tcp_conn) entry;
 	const struct member *m; /* the other end */
 	enum tcp_state state;
-	uint32_t stream; /* CONN_CONNECTING: its id */
-	struct ipport at; /* and where it goes */
-	uint32_t
-	    conn; /* the carrier's number; 0: the carrier does not have it */
+	uint32_t stream; /* CONN_CONNECTING: the id of the stream */
+	struct ipport at; /* CONN_CONNECTING: the relay's address */
+	uint32_t conn; /* its number in the TCP fallback; 0: not handed over */
 	int64_t since;
 };
 
@@ -59,7 +58,7 @@ remove_conn(struct nat *nat, struct tcp_conn *c)
 
 /* The connection that this host has opened to the relay, in any state. */
 static struct tcp_conn *
-find_own(const struct nat *nat, const struct member *relay)
+find_outgoing(const struct nat *nat, const struct member *relay)
 {
 	struct tcp_conn *c;
 
@@ -69,10 +68,8 @@ find_own(const struct nat *nat, const struct member *relay)
 	return c;
 }
 
-/*
- * Returns a free slot, or 0. Slots are used in turn, since WireGuard may still send
- * to the address of a connection that has just ended.
- */
+/* Returns a free slot, or 0. Slots are used in turn, since WireGuard may still
+ * send to the address of a connection that has just ended. */
 static unsigned
 next_slot(struct tcp_paths *t)
 {
@@ -100,7 +97,7 @@ update_wgport(struct nat *nat)
 		nat->self->ops.carry_to(nat->tcp.wgport);
 }
 
-/* Give the carrier the stream that is being handled. */
+/* Hand the current stream over to the TCP fallback process. */
 static bool
 hand_over(struct nat *nat, struct tcp_conn *c)
 {
@@ -125,7 +122,7 @@ tcp_path_open(
 	struct tcp_conn *c;
 	struct meta meta;
 
-	if (find_own(nat, relay) != NULL ||
+	if (find_outgoing(nat, relay) != NULL ||
 	    (c = add_conn(nat, relay, CONN_LOST)) == NULL ||
 	    self->ops.fallback_port() == 0 ||
 	    meta_decode(member_meta(relay), relay->metalen, &meta) == -1)
@@ -142,9 +139,9 @@ bool
 tcp_path_endpoint(const struct nat *nat, const struct member *relay,
     uint16_t port, struct ipport *out)
 {
-	const struct tcp_conn *c = find_own(nat, relay);
+	const struct tcp_conn *c = find_outgoing(nat, relay);
 
-	if (c == NULL || c->state != CONN_DIALLED)
+	if (c == NULL || c->state != CONN_OUTGOING)
 		return false;
 	out->ip = fallback_remote_addr(c->conn, port);
 	out->port = nat->self->ops.fallback_port();
@@ -154,7 +151,7 @@ tcp_path_endpoint(const struct nat *nat, const struct member *relay,
 void
 tcp_path_close(struct nat *nat, const struct member *relay)
 {
-	struct tcp_conn *c = find_own(nat, relay);
+	struct tcp_conn *c = find_outgoing(nat, relay);
 
 	if (c != NULL)
 		remove_conn(nat, c);
@@ -167,7 +164,7 @@ refusal_str(uint8_t answer)
 	case TCP_NOT_OFFERED:
 		return "the host at that address does not relay for it";
 	case TCP_NO_MEMBER:
-		return "it does not know this host as a living member";
+		return "it does not know this host as an online member";
 	case TCP_FULL:
 		return "it has too many connections";
 	}
@@ -184,20 +181,21 @@ tcp_path_reply(struct nat *nat, uint32_t id, uint8_t answer, const char *why)
 			break;
 	if (c == NULL)
 		return;
-	/* After a restart, the member has no other way to hear of this host. */
+	/* The relay has restarted, and can learn of this host only from a
+	 * join. */
 	if (why == NULL && answer == TCP_NO_MEMBER)
 		nat->rejoin = c->at;
 	if (why == NULL && answer != TCP_ACCEPTED)
 		why = refusal_str(answer);
 	if (why == NULL && !hand_over(nat, c))
-		why = "the carrier process does not take the connection";
+		why = "the TCP fallback process does not take the connection";
 	if (why != NULL) {
 		log_debug("cannot open a TCP path to %s: %s", c->m->name, why);
 		c->state = CONN_LOST;
 		return;
 	}
 	log_debug("opened a TCP path to %s", c->m->name);
-	c->state = CONN_DIALLED;
+	c->state = CONN_OUTGOING;
 	peers_tcp_changed(nat->self->peers, nat->self->now, c->m);
 }
 
@@ -219,7 +217,8 @@ is_proven(const struct nat *nat, const struct tcp_conn *c)
 	       ipaddr_eq(&end.ip, &addr);
 }
 
-/* Close a connection if the limits require it. False: there is no room for m. */
+/* Close a connection if the limits require it. Returns false if there is no
+ * room for m. */
 static bool
 make_room(struct nat *nat, const struct member *m)
 {
@@ -236,7 +235,7 @@ make_room(struct nat *nat, const struct member *m)
 		if (c->m == m)
 			newer = c;
 		if (!is_proven(nat, c) &&
-		    nat->self->now - c->since >= PROOF_TIMEOUT)
+		    nat->self->now - c->since >= HANDSHAKE_TIMEOUT)
 			unproven = c;
 		n++;
 	}
@@ -286,8 +285,8 @@ tcp_path_ended(struct nat *nat, uint32_t conn)
 	}
 	if (conn != 0)
 		return;
-	log_warnx("the carrier process has ended: no tunnel of this host can "
-		  "use TCP until it is restarted");
+	log_warnx("the TCP fallback process has ended: no tunnel of this host "
+		  "can use TCP until it is restarted");
 	if (nat->relaying.n > 0 && nat->self->swim != NULL)
 		self_announce(nat->self);
 }
@@ -313,7 +312,8 @@ find_lost(const struct nat *nat)
 	return c;
 }
 
-/* One loss a tick: peers/ may open and close connections when it is told. */
+/* Report only one loss in each tick, since peers/ may open and close
+ * connections in response. */
 void
 tcp_path_tick(struct nat *nat)
 {
@@ -338,7 +338,7 @@ tcp_path_deadline(const struct nat *nat)
 		   : NEVER;
 }
 
-/* The connections themselves end with the carrier. */
+/* The sockets are closed when the TCP fallback process ends. */
 void
 tcp_path_free(struct nat *nat)
 {

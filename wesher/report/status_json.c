@@ -274,7 +274,7 @@ reach_doc(const struct mesh *m)
 	    [REACH_REACHABLE] = "open",
 	    [REACH_BEHIND_NAT] = "inside",
 	};
-	const struct ipaddr *seen = &m->nat.mapping.mapped.at.ip;
+	const struct ipaddr *seen = &m->nat.mapping.announced.at.ip;
 
 	/* A host with forwarded ports may have been tested only from its own
 	 * LAN. */
@@ -282,7 +282,7 @@ reach_doc(const struct mesh *m)
 		seen = &m->addrs.underlay.observed;
 	return json_pack("{s:s, s:o, s:o}", "state",
 	    states[m->nat.detect.state], "seen", addr_or_null(seen),
-	    "wireguard", ipport_or_null(&m->nat.mapping.mapped.at));
+	    "wireguard", ipport_or_null(&m->nat.mapping.announced.at));
 }
 
 /* When the cluster key was replaced, the number of old keys, and the online

@@ -8,14 +8,8 @@
 
 #define OTHER_FAMILY_SLOTS 256
 
-/*
- * Translates between the two addresses of a member, in the gossip process. A
- * member can claim any second address, so it is ignored if a member announces
- * it.
- */
-
 static unsigned
-slot_for(const struct ipaddr *a)
+cache_slot(const struct ipaddr *a)
 {
 	return a->b[a->len - 1] % OTHER_FAMILY_SLOTS;
 }
@@ -28,6 +22,8 @@ find_member_at(const struct self *self, const struct ipaddr *ip)
 	return member_find_addr(swim_members(self->swim), &at);
 }
 
+/* A member can claim any second address, so one that some member announces is
+ * ignored. */
 void
 other_family_to(struct self *self, struct ipport *to)
 {
@@ -44,7 +40,7 @@ other_family_to(struct self *self, struct ipport *to)
 	if (self->others == NULL && (self->others = calloc(OTHER_FAMILY_SLOTS,
 					 sizeof(*self->others))) == NULL)
 		return;
-	i = slot_for(&meta.other);
+	i = cache_slot(&meta.other);
 	self->others[i].other = meta.other;
 	self->others[i].announced = to->ip;
 	to->ip = meta.other;
@@ -54,7 +50,7 @@ other_family_to(struct self *self, struct ipport *to)
 static void
 other_family_from(const struct self *self, struct ipport *from)
 {
-	unsigned i = slot_for(&from->ip);
+	unsigned i = cache_slot(&from->ip);
 
 	if (self->others != NULL &&
 	    ipaddr_eq(&self->others[i].other, &from->ip) &&
@@ -62,9 +58,10 @@ other_family_from(const struct self *self, struct ipport *from)
 		from->ip = self->others[i].announced;
 }
 
-/* A member that was joined at a different address may not be at the announced one. */
+/* A member that a join reached at a different address may not be reachable at
+ * the announced one. */
 static void
-direct_addr_to(struct self *self, const struct member *mb, struct ipport *to)
+underlay_addr_to(struct self *self, const struct member *mb, struct ipport *to)
 {
 	other_family_to(self, to);
 	if (mb != NULL && !mb->is_self && !peers_connected(mb) &&
@@ -85,10 +82,11 @@ tunnel_addr_to(struct self *self, struct ipport *to)
 	if (tunnel != NULL)
 		to->ip = *tunnel;
 	else
-		direct_addr_to(self, mb, to);
+		underlay_addr_to(self, mb, to);
 }
 
-/* A stream is how a member is found again, so it avoids the tunnel if it can. */
+/* Streams are how a lost member is found again, so they avoid the tunnel if
+ * they can. */
 void
 tunnel_addr_stream_to(struct self *self, struct ipport *to)
 {

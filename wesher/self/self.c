@@ -1,7 +1,5 @@
-/*
- * What all subjects share, in the gossip process: the clock, random numbers,
- * and the way to a member. Nothing here reads input from the network.
- */
+/* What all subjects share, in the gossip process: the clock, random numbers,
+ * and sending to a member. Nothing here reads input from the network. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,3 +1,9 @@
+/*
+ * self/ has what all subjects of the mesh share: who this host is, what time it
+ * is, who the members are, and how a packet reaches one of them. Each subject
+ * points to the one struct self, and does its input and output through struct
+ * self_ops.
+ */
 #ifndef WESHER_SELF_SELF_H
 #define WESHER_SELF_SELF_H
 
@@ -17,43 +23,24 @@
 #include "wesher/state/state.h"
 #include "wesher/swim/swim.h"
 
-struct peers;
 struct relay_request;
-struct self;
-struct swim;
 
-/* member_addr.c */
-
-/*
- * A member announces one address. Its metadata may hold a second address, of
- * the other family (IPv4 or IPv6). A host that lacks the first family uses the
- * second address. swim/ knows only the announced address, so destinations and
- * sources are translated here.
- */
-
-/* A translation in use. The last byte of `other` selects its slot. */
-struct other_family {
-	struct ipaddr other, announced;
-};
-
-/* Replace an announced address with the member's second address, if this host
- * can reach only that one. */
-void other_family_to(struct self *self, struct ipport *to);
+/* self.c */
 
 /* The layers of the sandbox, each true when no call for it failed. */
 struct layers {
 	uid_t uid;
 	bool rooted; /* the state directory is "/" */
 	bool no_caps, no_new_privs, filtered, limited;
-	int landlock; /* the ABI, 0: none */
+	int landlock; /* the version of the Landlock ABI; 0: none */
 };
 
 /* The input and output that the process performs for the mesh. The simulator
  * and the tests have their own implementations. */
 struct self_ops {
 	void (*send)(const struct ipport *to, const uint8_t *plain, size_t len);
-	/* Send a packet from a separate port, so that no router takes it for
-	 * the reply to an earlier packet. */
+	/* Send a dial-back from a separate port, so that no NAT router takes it
+	 * for the reply to an earlier packet. */
 	void (*dial_back)(
 	    const struct ipport *to, const uint8_t *plain, size_t len);
 	/* Send msg by TCP. mesh_reply() or mesh_failed() gets the result. */
@@ -61,22 +48,22 @@ struct self_ops {
 	    size_t len);
 	/* Send a request to the relay process. Returns 0, or -1. */
 	int (*relay)(const struct relay_request *r);
-	/* The UDP port of the carrier (carrier/carrier.h). If it is 0 there is
-	 * no carrier, and the next three are not called. */
+	/* The UDP port of the TCP fallback process (fallback/). If it is 0,
+	 * that process is not running, and the next three are not called. */
 	uint16_t (*fallback_port)(void);
-	/* Within mesh_request() or mesh_reply(): keep that stream open, as this
-	 * connection of the carrier. mesh_fallback_closed() gets its end. Returns 0,
-	 * or -1. */
+	/* Call this within mesh_request() or mesh_reply() to hand the current
+	 * stream to the TCP fallback, as connection `conn`. mesh/ is told when
+	 * the connection ends. Returns 0, or -1. */
 	int (*carry)(uint32_t conn, bool accepted);
-	/* Close a connection of the carrier. */
+	/* Close a connection of the TCP fallback. */
 	void (*carry_end)(uint32_t conn);
-	/* Tell the carrier the port of this host's WireGuard. */
+	/* Tell the TCP fallback the port of this host's WireGuard. */
 	void (*carry_to)(uint16_t wgport);
 	/* Look up a name. mesh_resolved() gets the result. */
 	void (*resolve)(unsigned target, const char *name);
 	/* Send a datagram into a tunnel, which starts a handshake. */
 	void (*trigger)(const struct ipaddr *overlay);
-	/* Seal and open messages with the cluster keys of this state. */
+	/* Encrypt and decrypt messages with the cluster keys of this state. */
 	void (*use_keys)(const struct state *s);
 	/* The cipher_key_id() of the key that decrypted the current message. */
 	uint32_t (*opened_by)(void);
@@ -93,50 +80,13 @@ struct self_ops {
 	void (*command_done)(uint32_t id, const char *doc);
 	/* The layers of the sandbox that are in effect. */
 	const struct layers *(*layers)(void);
-	/* The number of messages sealed since the start. */
+	/* The number of messages encrypted since the start. */
 	uint64_t (*sealed)(void);
 	/* The counters of the sockets. */
 	const struct net_counters *(*net)(void);
 	/* The wall clock, in microseconds since 1970. */
 	int64_t (*wall)(void);
 };
-
-/* member_addr.c */
-
-/*
- * A host behind NAT sends its gossip through its tunnels as soon as they work.
- * Members then see it come from the overlay address, which that host announces.
- * Gossip also takes a tunnel that does not end at the member's announced address.
- * All other gossip goes to a member's announced address, or to its second
- * address (other_family.h).
- */
-
-/* Replace an announced address with the address to send to. */
-void tunnel_addr_to(struct self *self, struct ipport *to);
-/* The same for a stream. */
-void tunnel_addr_stream_to(struct self *self, struct ipport *to);
-/* Replace a packet's source with the address that its sender announces. */
-void tunnel_addr_from(const struct self *self, struct ipport *from);
-/* Returns the member with this underlay or overlay address, or NULL. */
-const struct member *
-tunnel_addr_member(const struct self *self, const struct ipport *a);
-
-/* tunnel_info.c */
-
-extern const char *const tunnel_path_names[PEERS_PATH_NONE + 1];
-/* Returns the word for the path of a tunnel; NULL if there is no tunnel. */
-const char *tunnel_path_name(const struct peer_view *v);
-/* Returns the seconds since the last handshake, or -1 if there was none. */
-int64_t
-tunnel_handshake_age(const struct self *self, const struct peer_view *v);
-/* Fill v and n for a member. Name and metadata in n point into the member. */
-void tunnel_to_node(const struct self *self, const struct member *mb,
-    struct peer_view *v, struct state_node *n);
-
-/* self.c */
-
-/* What all subjects share: who this host is, what time it is, who the members
- * are, and how a packet reaches one of them. */
 
 enum save_when {
 	SAVE_NOW, /* before self_save() returns */
@@ -155,7 +105,7 @@ struct self_hooks {
 /* The tunnels of an earlier run that wesher-priv found. */
 struct adopted {
 	unsigned tunnels;
-	struct ipaddr ends[64]; /* their endpoints, which can serve as seeds */
+	struct ipaddr ends[64]; /* the tunnels' endpoints, usable as seeds */
 	unsigned nends;
 };
 
@@ -174,23 +124,24 @@ struct self {
 	uint8_t signing_secret[SIGNING_SECRET_LEN];
 	uint16_t wgport;
 	uint16_t wgport_requested; /* wgport differs if this port is in use */
-	uint16_t link; /* see struct meta */
-	bool userspace; /* WireGuard is not the kernel's */
+	uint16_t link; /* random id of the interface: see struct meta */
+	bool userspace; /* WireGuard runs in user space */
 	struct adopted adopted;
 	bool has4, has6; /* this host has had an address of that family */
 	bool behind_nat; /* members reach this host only through tunnels */
-	bool tunnel_only; /* and so it announces its overlay address */
+	bool tunnel_only; /* this host announces its overlay address */
 
 	bool met; /* a member has answered or joined this host */
 	/* After a join, the latest time at which this host announces itself to
 	 * the members. NEVER: no announcement is pending. */
 	int64_t announce_at;
 	bool synced; /* the unclaimed tunnels of an earlier run are removed */
-	bool sync_anyway; /* that does not wait for the saved members */
-	bool members_changed; /* the subjects have not yet been notified */
+	/* Remove them without waiting for the saved members. */
+	bool sync_anyway;
+	bool members_changed; /* the subjects have yet to hear of a change */
 	bool leaving;
 
-	struct other_family *others; /* NULL until one is needed */
+	struct other_family *others; /* allocated on first use */
 	uint32_t streams; /* the number of stream ids given out */
 	uint32_t commands; /* the last id of self_command_id() */
 };
@@ -205,11 +156,12 @@ void self_announce(struct self *self);
 /* Write the state file, after a change. */
 void self_save(struct self *self, enum save_when when);
 
-/* Put the reason into a command's reply, as snprintf(3) does, and yield false. */
+/* Put the reason into a command's reply, as snprintf(3) does, and yield
+ * false. */
 #define REFUSE(reply, len, ...) (snprintf(reply, len, __VA_ARGS__), false)
 /* A new id for a command that is answered later. */
 uint32_t self_command_id(struct self *self);
-/* Answer the command with this id by a sentence. */
+/* Answer the command with this id: success or an error, with a sentence. */
 void
 self_command_done(struct self *self, uint32_t id, bool ok, const char *text);
 
@@ -234,9 +186,10 @@ bool self_connects(const struct self *self, const struct ipport *to);
 void self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
     size_t len);
 
-/* The id of a stream or a name lookup shows who gets the result. */
+/* The top bits of the id of a stream or a name lookup say which module gets the
+ * result. */
 enum stream_owner {
-	/* The ids of swim/ and join/seeds.c are their own, below 2^31. */
+	/* swim/ and join/seeds.c choose their own ids, below 2^31. */
 	STREAM_SWIM,
 	STREAM_NAT_DETECT = 8,
 	STREAM_PORTCHECK,
@@ -247,5 +200,54 @@ enum stream_owner {
 };
 uint32_t self_stream_id(struct self *self, enum stream_owner owner);
 enum stream_owner self_stream_owner(uint32_t id);
+
+/* member_addr.c */
+
+/*
+ * A member announces one address. Its metadata may hold a second address, of
+ * the other family (IPv4 or IPv6), for hosts that lack the first family. swim/
+ * knows only the announced address, so destinations and sources are translated
+ * here.
+ */
+
+/* A member's second address and its announced address, in a cache that is
+ * indexed by the last byte of `other`. */
+struct other_family {
+	struct ipaddr other, announced;
+};
+
+/* Replace an announced address with the member's second address, if this host
+ * can reach only that one. */
+void other_family_to(struct self *self, struct ipport *to);
+
+/*
+ * A host behind NAT sends its gossip through its tunnels as soon as they work.
+ * Members then see it come from the overlay address, which that host announces.
+ * Gossip also uses a tunnel that does not end at the member's announced
+ * address. All other gossip goes to a member's announced address, or to its
+ * second address.
+ */
+
+/* Replace an announced address with the address to send to. */
+void tunnel_addr_to(struct self *self, struct ipport *to);
+/* Like tunnel_addr_to(), for a TCP stream. */
+void tunnel_addr_stream_to(struct self *self, struct ipport *to);
+/* Replace a packet's source with the address that its sender announces. */
+void tunnel_addr_from(const struct self *self, struct ipport *from);
+/* Returns the member with this underlay or overlay address, or NULL. */
+const struct member *
+tunnel_addr_member(const struct self *self, const struct ipport *a);
+
+/* tunnel_info.c */
+
+extern const char *const tunnel_path_names[PEERS_PATH_NONE + 1];
+/* Returns the word for the path of a tunnel; NULL if there is no tunnel. */
+const char *tunnel_path_name(const struct peer_view *v);
+/* Returns the seconds since the last handshake, or -1 if there was none. */
+int64_t
+tunnel_handshake_age(const struct self *self, const struct peer_view *v);
+/* Fill v and n for a member. Name and metadata in n point into the member. */
+void tunnel_to_node(const struct self *self, const struct member *mb,
+    struct peer_view *v, struct state_node *n);
 
 #endif

@@ -28,9 +28,10 @@ tunnel_handshake_age(const struct self *self, const struct peer_view *v)
 	return age < 0 ? 0 : age;
 }
 
-/* A laptop that has joined a home server at home needs its router from outside. */
+/* Save the public address of the member's NAT router. A laptop that joined a
+ * home server from within its LAN needs that address from outside. */
 static void
-add_outer_addr(struct state_node *n, const struct ipaddr *outer)
+add_public_addr(struct state_node *n, const struct ipaddr *outer)
 {
 	struct ipport *also = n->also;
 
@@ -42,7 +43,8 @@ add_outer_addr(struct state_node *n, const struct ipaddr *outer)
 	also[0] = (struct ipport){*outer, n->addr.port};
 }
 
-/* The announced family may be filtered when this host starts again. */
+/* Save the member's second address: the network may block the announced family
+ * when this host starts again. */
 static void
 add_other_family(struct state_node *n, const struct ipaddr *other)
 {
@@ -75,7 +77,7 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 		n->also[1] = (struct ipport){v->meta.lan, n->addr.port};
 	if (v->decoded && !mb->tunnel_only && (v->meta.caps & META_PATHS) &&
 	    !(v->meta.caps & META_SHIELDED) && mb->answered) {
-		add_outer_addr(n, &v->meta.outer.at.ip);
+		add_public_addr(n, &v->meta.outer.at.ip);
 		add_other_family(n, &v->meta.other);
 	}
 	if (mb->tunnel_only && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)

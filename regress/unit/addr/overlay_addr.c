@@ -217,7 +217,8 @@ first_attempt(void)
 {
 	struct ipaddr a;
 
-	return (unsigned)overlay_first(&w.conf.overlay, "self", 4, 0, &a);
+	return (unsigned)overlay_first_usable(
+	    &w.conf.overlay, "self", 4, 0, &a);
 }
 
 /* A member that has the other address as a static one. */
@@ -867,7 +868,7 @@ test_repeat_is_refused(void **state)
 	overlay_addr_request_again(&w.mesh->addrs, w.now);
 	answer(EXDEV);
 	assert_attempt(0);
-	assert_false(w.mesh->addrs.conflict.full);
+	assert_false(w.mesh->addrs.conflict.all_taken);
 }
 
 /* Only hosts with --allow-static accept others' static addresses. */
@@ -907,7 +908,7 @@ fill(struct node nodes[256], int spare)
 		if (all.use[i] != CANDIDATE_FREE ||
 		    ipaddr_eq(&all.at[i], &free_addr))
 			continue;
-		candidates_mark(&all, &all.at[i], CANDIDATE_WEAK);
+		candidates_mark(&all, &all.at[i], CANDIDATE_WORSE_CLAIM);
 		nodes[n] = rival("n", (uint8_t)(n + 2), i);
 		n++;
 	}
@@ -1097,18 +1098,18 @@ test_attempts(void **state)
 	candidates_init(&a, &wide, "self");
 	assert_int_equal(candidates_count(&a), CANDIDATES_MAX);
 	assert_int_equal(candidates_pick(&a, 7), 7);
-	candidates_mark(&a, &a.at[7], CANDIDATE_WEAK);
-	candidates_mark(&a, &a.at[7], CANDIDATE_GONE);
+	candidates_mark(&a, &a.at[7], CANDIDATE_WORSE_CLAIM);
+	candidates_mark(&a, &a.at[7], CANDIDATE_OF_FAILED);
 	assert_int_equal(candidates_pick(&a, 7), 8);
-	assert_int_equal(candidates_find(&a, CANDIDATE_WEAK), 7);
-	candidates_mark(&a, &a.at[200], CANDIDATE_GONE);
+	assert_int_equal(candidates_find(&a, CANDIDATE_WORSE_CLAIM), 7);
+	candidates_mark(&a, &a.at[200], CANDIDATE_OF_FAILED);
 	for (i = 1; i < CANDIDATES_MAX; i++)
-		candidates_mark(
-		    &a, &a.at[i], i == 200 ? CANDIDATE_GONE : CANDIDATE_STRONG);
+		candidates_mark(&a, &a.at[i],
+		    i == 200 ? CANDIDATE_OF_FAILED : CANDIDATE_BETTER_CLAIM);
 	assert_int_equal(candidates_pick(&a, 7), 0);
-	candidates_mark(&a, &a.at[0], CANDIDATE_NEVER);
+	candidates_mark(&a, &a.at[0], CANDIDATE_UNUSABLE);
 	assert_int_equal(candidates_pick(&a, 7), 200);
-	candidates_mark(&a, &a.at[200], CANDIDATE_STRONG);
+	candidates_mark(&a, &a.at[200], CANDIDATE_BETTER_CLAIM);
 	assert_int_equal(candidates_pick(&a, 7), -1);
 	assert_int_equal(candidates_count(&a), CANDIDATES_MAX - 1);
 }

@@ -124,24 +124,24 @@ test_first(void **state)
 	assert_int_equal(ipnet_parse("10.0.0.4/30", &net), 0);
 	for (i = 0; i < 100; i++) {
 		snprintf(name, sizeof(name), "node%d", i);
-		n = overlay_first(&net, name, strlen(name), 0, &a);
+		n = overlay_first_usable(&net, name, strlen(name), 0, &a);
 		assert_true(n >= 0 && n <= 255);
 		assert_true(check_overlay_host(&net, &a));
 		overlay_addr(&net, name, strlen(name), (unsigned)n, &b);
 		assert_true(ipaddr_eq(&a, &b));
 		later += n > 0;
-		n = overlay_first(
+		n = overlay_first_usable(
 		    &net, name, strlen(name), (unsigned)n + 1, &b);
 		assert_true(n > 0);
 	}
 	assert_true(later > 20 && later < 80);
 	/* The network has no usable host address. */
 	assert_int_equal(ipnet_parse("10.0.0.4/32", &net), 0);
-	assert_int_equal(overlay_first(&net, "x", 1, 0, &a), -1);
+	assert_int_equal(overlay_first_usable(&net, "x", 1, 0, &a), -1);
 	assert_int_equal(a.len, 0);
 	assert_int_equal(ipnet_parse("10.0.0.0/8", &net), 0);
-	assert_int_equal(overlay_first(&net, "x", 1, 256, &a), -1);
-	assert_int_equal(overlay_first(&net, "x", 1, 255, &a), 255);
+	assert_int_equal(overlay_first_usable(&net, "x", 1, 256, &a), -1);
+	assert_int_equal(overlay_first_usable(&net, "x", 1, 255, &a), 255);
 }
 
 /* Each size of network that has host addresses gives one. */
@@ -158,7 +158,7 @@ test_first_of_all_sizes(void **state)
 		assert_int_equal(ipnet_parse(nets[i], &net), 0);
 		for (; net.bits <= net.ip.len * 8 - 2; net.bits++) {
 			assert_in_range(
-			    overlay_first(&net, "x", 1, 0, &a), 0, 255);
+			    overlay_first_usable(&net, "x", 1, 0, &a), 0, 255);
 			assert_true(check_overlay_host(&net, &a));
 		}
 	}

@@ -380,7 +380,7 @@ test_nat(void **state)
 	    "behind NAT, at 192.0.2.77: forward TCP and UDP 7946 and UDP "
 	    "51820");
 	is("udp", "self", "closed", "or leave it");
-	w.mesh->nat.detect.fixed = true;
+	w.mesh->nat.detect.is_configured = true;
 	ask_stranger();
 	answers_tcp(c.question, 0, 77);
 	run_for(4 * US_PER_S, true);

@@ -60,7 +60,7 @@ test_unclaimed_tunnel_is_removed(void **state)
 	up(0);
 	assert_int_equal(count(PRIV_PEER_SET), 1);
 	assert_int_equal(w.asked[last(PRIV_PEER_SET, 4) - 1].port, 40004);
-	assert_true(w.mesh->addrs.underlay.tunnels);
+	assert_true(w.mesh->addrs.underlay.accepts_via_tunnel);
 	run_for(9 * US_PER_S, true);
 	assert_int_equal(count(PRIV_PEER_DEL), 0);
 	run_for(2 * US_PER_S, true);
