@@ -306,7 +306,7 @@ underlay_follow_up(struct addrs *addrs, int64_t now)
 {
 	struct self *self = addrs->self;
 
-	if (!addrs->underlay.renumbered || !self->met ||
+	if (!addrs->underlay.renumbered || !self->has_met_member ||
 	    self->announce_at != NEVER || !peers_settled(self->peers))
 		return;
 	addrs->underlay.renumbered = false;

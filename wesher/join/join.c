@@ -133,7 +133,7 @@ handle_joined(
 	    at, res->members, res->learned, at, res->members, res->learned);
 	if (!seeds_any_reached(join->seeds))
 		name_conflict_forget(join, NULL);
-	self->met = join->joined = true;
+	self->has_met_member = join->joined = true;
 	self->announce_at = self->now + ANNOUNCE_TIMEOUT;
 	peers_mark_requests(self->peers);
 	if (res->by != NULL)

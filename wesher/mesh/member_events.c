@@ -125,7 +125,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 		return;
 	log_change(ev);
 	if (ev->type == SWIM_EV_JOIN && ev->direct)
-		m->self.met = true;
+		m->self.has_met_member = true;
 	m->self.members_changed = true;
 	m->go_peers_changed = m->go_peers_changed || !ev->m->tunnel_only;
 	if (ev->type == SWIM_EV_JOIN)
@@ -171,7 +171,8 @@ on_event(void *arg, const struct swim_event *ev)
 		nat_member_silent(&m->nat, ev->m, ev->ping);
 		break;
 	case SWIM_EV_DETOURED:
-		peers_member_detoured(m->self.peers, m->self.now, ev->m);
+		peers_member_reached_indirectly(
+		    m->self.peers, m->self.now, ev->m);
 		break;
 	case SWIM_EV_REAPED:
 		name_conflict_forget(&m->join, ev->m);

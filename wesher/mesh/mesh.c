@@ -89,9 +89,9 @@ sync_tunnels(struct mesh *m, int64_t now)
 {
 	if (m->self.synced)
 		return;
-	if (m->self.met && now >= m->sync_deadline)
-		m->self.sync_anyway = true;
-	if (!(m->self.sync_anyway ||
+	if (m->self.has_met_member && now >= m->sync_deadline)
+		m->self.sync_without_waiting = true;
+	if (!(m->self.sync_without_waiting ||
 		(m->join.joined && reconnect_all_back(&m->join))) ||
 	    !peers_settled(m->self.peers))
 		return;
@@ -357,8 +357,9 @@ mesh_tick(struct mesh *m, int64_t now)
 	if (now >= m->save.at)
 		self_save(&m->self, SAVE_NOW);
 	if (m->sync_deadline <= now)
-		m->sync_deadline =
-		    m->self.synced || m->self.met ? NEVER : now + SYNC_TIMEOUT;
+		m->sync_deadline = m->self.synced || m->self.has_met_member
+				       ? NEVER
+				       : now + SYNC_TIMEOUT;
 }
 
 void

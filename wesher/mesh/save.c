@@ -153,7 +153,7 @@ void
 save_update_usage(struct mesh *m, int64_t now)
 {
 	struct key_usage *u = &m->state.usage;
-	uint64_t n = m->self.ops.sealed();
+	uint64_t n = m->self.ops.encrypted_count();
 	unsigned alive = m->self.swim == NULL ? 0 : swim_online(m->self.swim);
 
 	key_usage_add(u, n - u->counted, alive);

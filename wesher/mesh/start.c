@@ -241,12 +241,12 @@ start_peers(struct mesh *m)
 	    .wgport = m->conf->wireguard_port,
 	    .adopted = m->self.adopted.tunnels > 0 ||
 		       m->nat.saved_endpoints.n > 0,
-	    .has_saved_endpoint = m->nat.saved_endpoints.n > 0,
-	    .has_paths = m->conf->bind_iface[0] == '\0',
+	    .from_saved_endpoints = m->nat.saved_endpoints.n > 0,
+	    .supports_paths = m->conf->bind_iface[0] == '\0',
 	    .bound_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,
 	    .psk_id = m->conf->psk_id,
-	    .hosts = !m->conf->no_etc_hosts,
+	    .writes_hosts = !m->conf->no_etc_hosts,
 	    .hosts_domains = m->conf->hosts_domains,
 	    .hold_down = m->conf->hold_down * US_PER_S,
 	    .forget_after = m->conf->forget_after * US_PER_S};
@@ -313,7 +313,7 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 		peers_watch_tunnels(m->self.peers, now, true);
 	log_start(m);
 	underlay_update_filter(&m->addrs);
-	m->self.sync_anyway |= m->self.adopted.tunnels == 0;
+	m->self.sync_without_waiting |= m->self.adopted.tunnels == 0;
 	m->sync_deadline = now + SYNC_TIMEOUT;
 	self_save(&m->self, SAVE_NEXT_TICK);
 	mapping_publish(&m->nat);

@@ -55,7 +55,8 @@ nat_joined(struct nat *nat, const struct member *m, const struct ipport *at)
 	mapping_note_member(nat, m);
 	/* Both hosts are behind one NAT router, which may lack hairpinning. */
 	if (ipaddr_eq(&nat->mapping.router_addr, &m->at.ip))
-		peers_member_detoured(nat->self->peers, nat->self->now, m);
+		peers_member_reached_indirectly(
+		    nat->self->peers, nat->self->now, m);
 }
 
 /* Repeat the ping to the member's other addresses. */
@@ -88,10 +89,10 @@ nat_roamed(struct nat *nat, const struct member *m)
 	nat->nat_path_changed |= m->tunnel_only;
 	/* Without UDP, this host has missed all gossip since its join. */
 	if (!m->tunnel_only && nat->self->tunnel_only &&
-	    nat->mapping.nseen == 0 && peers_gossip_detours(m))
+	    nat->mapping.nseen == 0 && peers_gossip_needs_tunnel(m))
 		swim_exchange(nat->self->swim, nat->self->now);
 	swim_path_found(nat->self->swim, m);
-	if (m->tunnel_only || peers_gossip_detours(m)) {
+	if (m->tunnel_only || peers_gossip_needs_tunnel(m)) {
 		underlay_accept_tunnels(nat->addrs);
 		self_save(nat->self, SAVE_SOON);
 	}
@@ -200,7 +201,7 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 	/* A relay that moves leaves too, and can announce its new address only
 	 * through the TCP connection. So keep a connection that gossip
 	 * needs. */
-	if (ev->type == SWIM_EV_LEFT && !peers_gossip_detours(ev->m))
+	if (ev->type == SWIM_EV_LEFT && !peers_gossip_needs_tunnel(ev->m))
 		tcp_path_forget(nat, ev->m);
 }
 

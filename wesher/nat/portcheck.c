@@ -79,7 +79,7 @@ portcheck_member_addr(const struct nat *nat, const struct member *mb)
 	/* A router may forward a different port. */
 	if (ipaddr_eq(&joined.ip, &v.endpoint.ip))
 		return joined;
-	return peers_gossip_detours(mb) && v.endpoint.ip.len != 0
+	return peers_gossip_needs_tunnel(mb) && v.endpoint.ip.len != 0
 		   ? (struct ipport){v.endpoint.ip, mb->at.port}
 		   : mb->at;
 }

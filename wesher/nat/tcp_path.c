@@ -51,7 +51,7 @@ static void
 remove_conn(struct nat *nat, struct tcp_conn *c)
 {
 	if (c->conn != 0)
-		nat->self->ops.carry_end(c->conn);
+		nat->self->ops.fallback_end(c->conn);
 	LIST_REMOVE(c, entry);
 	free(c);
 }
@@ -94,7 +94,7 @@ update_wgport(struct nat *nat)
 		return;
 	nat->tcp.wgport = nat->self->wgport;
 	if (nat->self->ops.fallback_port() != 0)
-		nat->self->ops.carry_to(nat->tcp.wgport);
+		nat->self->ops.fallback_set_wgport(nat->tcp.wgport);
 }
 
 /* Hand the current stream over to the TCP fallback process. */
@@ -106,7 +106,8 @@ hand_over(struct nat *nat, struct tcp_conn *c)
 
 	update_wgport(nat);
 	if (slot == 0 || nat->self->ops.fallback_port() == 0 ||
-	    nat->self->ops.carry(conn, c->state == CONN_ACCEPTED) == -1)
+	    nat->self->ops.fallback_take_stream(
+		conn, c->state == CONN_ACCEPTED) == -1)
 		return false;
 	c->conn = conn;
 	return true;

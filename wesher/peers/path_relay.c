@@ -105,7 +105,7 @@ verify_relay_tunnel(struct peers *ps, struct peer *relay)
 	if (path_is_active(relay->path))
 		path_verify(ps, relay);
 	else
-		peers_member_detoured(ps, ps->now, relay->m);
+		peers_member_reached_indirectly(ps, ps->now, relay->m);
 }
 
 int64_t
@@ -289,7 +289,7 @@ peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
 static bool
 has_adopted_endpoint(const struct peers *ps, const struct peer *p)
 {
-	return ps->cfg.adopted && !ps->cfg.has_saved_endpoint &&
+	return ps->cfg.adopted && !ps->cfg.from_saved_endpoints &&
 	       p->path->changed_at == 0;
 }
 

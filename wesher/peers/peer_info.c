@@ -35,7 +35,7 @@ peers_gossip_addr(const struct member *m)
 }
 
 bool
-peers_gossip_detours(const struct member *m)
+peers_gossip_needs_tunnel(const struct member *m)
 {
 	return peers_gossip_addr(m) != NULL && path_is_detour(m->udata);
 }
@@ -122,7 +122,7 @@ peers_want_addr(const struct peers *ps, const struct ipaddr *a)
 }
 
 bool
-peers_offers(const struct member *m)
+peers_has_offer(const struct member *m)
 {
 	const struct peer *p = m->udata;
 
@@ -177,9 +177,9 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	v->why = p->why;
 	peer_why_str(ps, p, v->detail, sizeof(v->detail));
 	if (p->why == PEER_OK)
-		v->no_hosts_line = peer_hosts_entry_error(&ps->cfg, p);
-	v->kept = p->hold.state == HOLD_ACTIVE && m->state >= MEMBER_DEAD;
-	v->connected = v->kept && p->hold.rx_rose;
+		v->hosts_entry_error = peer_hosts_entry_error(&ps->cfg, p);
+	v->held_down = p->hold.state == HOLD_ACTIVE && m->state >= MEMBER_DEAD;
+	v->connected = v->held_down && p->hold.rx_rose;
 	v->decoded = meta_decode(member_meta(m), m->metalen, &v->meta) == 0;
 	if (p->hold.state == HOLD_ACTIVE) {
 		/* The tunnel keeps its address and key during the hold-down. */

@@ -103,7 +103,7 @@ send_set(struct peers *ps, struct peer *p)
 	m.namelen = p->namelen;
 	memcpy(m.name, p->name, p->namelen);
 	m.attempt = p->want.attempt;
-	if (ps->cfg.hosts && peer_hosts_entry_error(&ps->cfg, p) == NULL)
+	if (ps->cfg.writes_hosts && peer_hosts_entry_error(&ps->cfg, p) == NULL)
 		m.flags |= PRIV_PEER_HOSTS;
 	if (p->want.shares_psk)
 		m.flags |= PRIV_PEER_PSK;
@@ -208,7 +208,7 @@ peer_retry(struct peers *ps, struct peer *p)
 }
 
 void
-peers_set_again(struct peers *ps, int64_t now, const struct member *m)
+peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m)
 {
 	struct peer *p = m->udata;
 

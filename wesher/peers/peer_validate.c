@@ -46,7 +46,7 @@ set_want(const struct peers_config *cfg, const struct member *m,
 	want->endpoint.port = !meta->has_ext	 ? cfg->wgport
 			      : meta->has_wgport ? meta->wgport
 						 : DEF_WIREGUARD_PORT;
-	want->supports_paths = cfg->has_paths && (meta->caps & META_PATHS);
+	want->supports_paths = cfg->supports_paths && (meta->caps & META_PATHS);
 	want->behind_nat = m->tunnel_only || (want->supports_paths &&
 						 (meta->caps & META_SHIELDED));
 	want->bound_gossip = meta->caps & META_BOUND_GOSSIP;
@@ -122,7 +122,7 @@ tunnel_lost_session(const struct tunnel *want, const struct tunnel *have)
 const char *
 peer_hosts_entry_error(const struct peers_config *cfg, const struct peer *p)
 {
-	if (!cfg->hosts)
+	if (!cfg->writes_hosts)
 		return NULL;
 	if (p->m != NULL && p->m->yields_name)
 		return "its name is taken, in a different letter case";

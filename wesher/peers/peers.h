@@ -125,15 +125,15 @@ struct peers_config {
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
 	/* Those peers were set from saved endpoints, and so are direct. */
-	bool has_saved_endpoint;
+	bool from_saved_endpoints;
 	bool behind_nat; /* no member can reach this host */
 	bool tunnel_only; /* this host announces its overlay address */
-	bool has_paths; /* this host can send gossip into tunnels */
+	bool supports_paths; /* this host can send gossip into tunnels */
 	bool bound_gossip; /* this host accepts no gossip from tunnels */
 	bool seen_relay; /* set by peers/ once a member offers to relay */
 	bool allow_static; /* accept --overlay-addr of others */
 	uint32_t psk_id; /* of --psk-file; 0: none */
-	bool hosts; /* write /etc/hosts */
+	bool writes_hosts; /* write /etc/hosts */
 	const char *self_name, *hosts_domains; /* as for hostname_error() */
 	int64_t hold_down; /* us */
 	int64_t forget_after; /* us until saved owners are dropped */
@@ -202,7 +202,7 @@ int64_t peers_deadline(const struct peers *ps);
 /* Request the counters, unless that was done a moment ago. */
 void peers_read_counters(struct peers *ps, int64_t now);
 /* Request m's tunnel again, since wesher-priv may have removed it. */
-void peers_set_again(struct peers *ps, int64_t now, const struct member *m);
+void peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m);
 /* Repeat the request for m's tunnel without disturbing it, because m's
  * signatures or its claim to its name have changed. */
 void peers_resend(struct peers *ps, int64_t now, const struct member *m);
@@ -226,7 +226,7 @@ bool peers_connected(const struct member *m);
 const struct ipaddr *peers_gossip_addr(const struct member *m);
 /* Is the tunnel the only known route to the member? Then TCP streams use the
  * tunnel too. */
-bool peers_gossip_detours(const struct member *m);
+bool peers_gossip_needs_tunnel(const struct member *m);
 /* Returns the address at which a join reached a publicly reachable member.
  * ip.len is 0 unless it differs from the announced address. */
 struct ipport peers_joined_addr(const struct member *m);
@@ -243,7 +243,7 @@ peers_with_addr(const struct peers *ps, const struct ipaddr *a);
  * yet? */
 bool peers_want_addr(const struct peers *ps, const struct ipaddr *a);
 /* Does the member announce an offer of subnet routes or devices? */
-bool peers_offers(const struct member *m);
+bool peers_has_offer(const struct member *m);
 
 /* A member's tunnel, as wesher-priv has confirmed it. */
 struct peers_tunnel {
@@ -268,8 +268,8 @@ struct peer_view {
 	enum peer_why why;
 	char detail[160]; /* why in words, "" for PEER_OK */
 	/* Why the member gets no /etc/hosts entry; NULL if it gets one. */
-	const char *no_hosts_line;
-	bool kept; /* failed or left, but the tunnel is still there */
+	const char *hosts_entry_error;
+	bool held_down; /* failed or left, but the tunnel is still there */
 	bool connected; /* held down, and the tunnel receives packets */
 	bool decoded; /* meta is valid */
 	struct meta meta;
@@ -369,8 +369,8 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m);
 /* The member has not answered a probe in time; it has answered only an indirect
  * probe. */
 void peers_member_silent(struct peers *ps, int64_t now, const struct member *m);
-void
-peers_member_detoured(struct peers *ps, int64_t now, const struct member *m);
+void peers_member_reached_indirectly(
+    struct peers *ps, int64_t now, const struct member *m);
 /* The TCP connection to a relay is up, has failed or is lost. */
 void
 peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay);

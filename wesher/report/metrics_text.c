@@ -220,7 +220,7 @@ put_key_usage(const struct mesh *m, FILE *out)
 {
 	static const char name[] = "wesher_key_sealed_messages_total";
 	const struct key_usage *u = &m->state.usage;
-	uint64_t more = m->self.ops.sealed() - u->counted;
+	uint64_t more = m->self.ops.encrypted_count() - u->counted;
 
 	prom_family(out, name, "counter",
 	    "Messages encrypted with the cluster key; for all members an "

@@ -57,7 +57,7 @@ format_note(const struct mesh *m, const struct member *mb,
     const struct ipport *at, const struct peer_view *v, char buf[NOTE_SIZE])
 {
 	const struct name_conflict *c = name_conflict_find(&m->join, mb);
-	const char *line = v->no_hosts_line, *left = "failed";
+	const char *line = v->hosts_entry_error, *left = "failed";
 	char other[IPPORT_STRLEN];
 
 	if (mb->state == MEMBER_LEFT)
@@ -65,7 +65,7 @@ format_note(const struct mesh *m, const struct member *mb,
 	buf[0] = '\0';
 	if (v->connected)
 		snprintf(buf, NOTE_SIZE, "%s but connected", left);
-	else if (v->kept)
+	else if (v->held_down)
 		snprintf(
 		    buf, NOTE_SIZE, "gone, but its tunnel is kept for a while");
 	else if (v->why == PEER_OK && v->path == PEERS_PATH_NONE)

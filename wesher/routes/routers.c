@@ -71,7 +71,8 @@ routers_member_event(struct routes *routes, const struct swim_event *ev)
 	struct router *r = routers_find(routes, ev->m);
 	struct meta meta;
 
-	if (r == NULL && (ev->type == SWIM_EV_REAPED || !peers_offers(ev->m)))
+	if (r == NULL &&
+	    (ev->type == SWIM_EV_REAPED || !peers_has_offer(ev->m)))
 		return;
 	(void)meta_decode(member_meta(ev->m), ev->m->metalen, &meta);
 	if (ev->type == SWIM_EV_REAPED ||

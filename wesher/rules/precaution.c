@@ -150,7 +150,8 @@ precaution_follow_up(struct ruleset *rs)
 		rs->precaution.until = NEVER;
 	else if (rs->self->now >= rs->precaution.until)
 		end_wait(rs);
-	if (rs->self->met || rs->trust->join->nat->saved_endpoints.n == 0)
+	if (rs->self->has_met_member ||
+	    rs->trust->join->nat->saved_endpoints.n == 0)
 		rs->precaution.has_saved_tunnels = false;
 	request(rs,
 	    rs->precaution.has_saved_tunnels || rs->precaution.until != NEVER);

@@ -37,12 +37,13 @@ other_family_to(struct self *self, struct ipport *to)
 	    meta.other.len == 0 || !self_reaches(self, &meta.other) ||
 	    find_member_at(self, &meta.other) != NULL)
 		return;
-	if (self->others == NULL && (self->others = calloc(OTHER_FAMILY_SLOTS,
-					 sizeof(*self->others))) == NULL)
+	if (self->other_family_cache == NULL &&
+	    (self->other_family_cache = calloc(OTHER_FAMILY_SLOTS,
+		 sizeof(*self->other_family_cache))) == NULL)
 		return;
 	i = cache_slot(&meta.other);
-	self->others[i].other = meta.other;
-	self->others[i].announced = to->ip;
+	self->other_family_cache[i].other = meta.other;
+	self->other_family_cache[i].announced = to->ip;
 	to->ip = meta.other;
 }
 
@@ -52,10 +53,10 @@ other_family_from(const struct self *self, struct ipport *from)
 {
 	unsigned i = cache_slot(&from->ip);
 
-	if (self->others != NULL &&
-	    ipaddr_eq(&self->others[i].other, &from->ip) &&
+	if (self->other_family_cache != NULL &&
+	    ipaddr_eq(&self->other_family_cache[i].other, &from->ip) &&
 	    find_member_at(self, &from->ip) == NULL)
-		from->ip = self->others[i].announced;
+		from->ip = self->other_family_cache[i].announced;
 }
 
 /* A member that a join reached at a different address may not be reachable at
@@ -93,7 +94,7 @@ tunnel_addr_stream_to(struct self *self, struct ipport *to)
 	const struct member *mb = member_find_addr(
 	    swim_members(self->swim), to);
 
-	if (mb != NULL && !mb->is_self && peers_gossip_detours(mb))
+	if (mb != NULL && !mb->is_self && peers_gossip_needs_tunnel(mb))
 		to->ip = *peers_gossip_addr(mb);
 	else
 		other_family_to(self, to);

@@ -28,7 +28,7 @@ self_free(struct self *self)
 {
 	peers_free(self->peers);
 	swim_free(self->swim);
-	free(self->others);
+	free(self->other_family_cache);
 }
 
 void
@@ -46,7 +46,7 @@ self_save(struct self *self, enum save_when when)
 uint32_t
 self_command_id(struct self *self)
 {
-	return ++self->commands;
+	return ++self->last_command_id;
 }
 
 void
@@ -130,7 +130,8 @@ self_send(struct self *self, const struct ipport *to, const uint8_t *plain,
 uint32_t
 self_stream_id(struct self *self, enum stream_owner owner)
 {
-	const uint32_t count = ++self->streams % (1u << STREAM_OWNER_SHIFT);
+	const uint32_t count = ++self->last_stream_id %
+			       (1u << STREAM_OWNER_SHIFT);
 
 	return (uint32_t)owner << STREAM_OWNER_SHIFT | count;
 }

@@ -54,11 +54,11 @@ struct self_ops {
 	/* Call this within mesh_request() or mesh_reply() to hand the current
 	 * stream to the TCP fallback, as connection `conn`. mesh/ is told when
 	 * the connection ends. Returns 0, or -1. */
-	int (*carry)(uint32_t conn, bool accepted);
+	int (*fallback_take_stream)(uint32_t conn, bool accepted);
 	/* Close a connection of the TCP fallback. */
-	void (*carry_end)(uint32_t conn);
+	void (*fallback_end)(uint32_t conn);
 	/* Tell the TCP fallback the port of this host's WireGuard. */
-	void (*carry_to)(uint16_t wgport);
+	void (*fallback_set_wgport)(uint16_t wgport);
 	/* Look up a name. mesh_resolved() gets the result. */
 	void (*resolve)(unsigned target, const char *name);
 	/* Send a datagram into a tunnel, which starts a handshake. */
@@ -66,7 +66,7 @@ struct self_ops {
 	/* Encrypt and decrypt messages with the cluster keys of this state. */
 	void (*use_keys)(const struct state *s);
 	/* The cipher_key_id() of the key that decrypted the current message. */
-	uint32_t (*opened_by)(void);
+	uint32_t (*decrypted_by)(void);
 	/* Write the state file. Returns 0, or -1 with errno. */
 	int (*save)(const struct state *s);
 	/* Can the sockets send to this address family? */
@@ -81,7 +81,7 @@ struct self_ops {
 	/* The layers of the sandbox that are in effect. */
 	const struct layers *(*layers)(void);
 	/* The number of messages encrypted since the start. */
-	uint64_t (*sealed)(void);
+	uint64_t (*encrypted_count)(void);
 	/* The counters of the sockets. */
 	const struct net_counters *(*net)(void);
 	/* The wall clock, in microseconds since 1970. */
@@ -131,19 +131,19 @@ struct self {
 	bool behind_nat; /* members reach this host only through tunnels */
 	bool tunnel_only; /* this host announces its overlay address */
 
-	bool met; /* a member has answered or joined this host */
+	bool has_met_member; /* a member has answered or joined this host */
 	/* After a join, the latest time at which this host announces itself to
 	 * the members. NEVER: no announcement is pending. */
 	int64_t announce_at;
 	bool synced; /* the unclaimed tunnels of an earlier run are removed */
 	/* Remove them without waiting for the saved members. */
-	bool sync_anyway;
+	bool sync_without_waiting;
 	bool members_changed; /* the subjects have yet to hear of a change */
 	bool leaving;
 
-	struct other_family *others; /* allocated on first use */
-	uint32_t streams; /* the number of stream ids given out */
-	uint32_t commands; /* the last id of self_command_id() */
+	struct other_family *other_family_cache; /* allocated on first use */
+	uint32_t last_stream_id; /* the number of stream ids given out */
+	uint32_t last_command_id; /* the last id of self_command_id() */
 };
 
 void self_init(struct self *self, const struct conf *conf,

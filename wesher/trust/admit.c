@@ -107,7 +107,7 @@ void
 admit_drop_expelled(const struct trust *trust, const struct record *r)
 {
 	if (check_is_zero(r->subject.wireguard, WG_KEY_LEN))
-		trust->self->sync_anyway = true;
+		trust->self->sync_without_waiting = true;
 	else
 		drop_adopted(trust, r->subject.wireguard);
 }

@@ -101,13 +101,13 @@ bool
 keyring_is_enrolment_key(const struct trust *trust)
 {
 	return trust->keyring.enrolment_key != 0 &&
-	       trust->self->ops.opened_by() == trust->keyring.enrolment_key;
+	       trust->self->ops.decrypted_by() == trust->keyring.enrolment_key;
 }
 
 bool
 keyring_by_present_key(const struct trust *trust)
 {
-	return trust->self->ops.opened_by() == keyring_id(trust, 0);
+	return trust->self->ops.decrypted_by() == keyring_id(trust, 0);
 }
 
 void
@@ -119,7 +119,7 @@ keyring_note_sender(struct trust *trust, const struct ipport *from)
 	if (trust->state->old.n == 0)
 		return;
 	trust->keyring.last_sender = *from;
-	trust->keyring.last_key_id = trust->self->ops.opened_by();
+	trust->keyring.last_key_id = trust->self->ops.decrypted_by();
 	tunnel_addr_from(trust->self, &at);
 	mb = member_find_addr(swim_members(trust->self->swim), &at);
 	if (mb != NULL)

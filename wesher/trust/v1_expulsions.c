@@ -161,7 +161,7 @@ keep_readmitted(struct trust *trust, int64_t now)
 	for (i = 0; i < t->n; i++)
 		if (expelled_at(&trust->state->expelled, t->list[i]->name,
 			t->list[i]->namelen) != 0)
-			peers_set_again(trust->self->peers, now, t->list[i]);
+			peers_renew_tunnel(trust->self->peers, now, t->list[i]);
 }
 
 void

@@ -75,9 +75,9 @@ setup_relay(void **state)
 	memset(&fallback, 0, sizeof(fallback));
 	fallback.port = PORT;
 	ops.fallback_port = on_fallback_port;
-	ops.carry = on_carry;
-	ops.carry_end = on_carry_end;
-	ops.carry_to = on_carry_to;
+	ops.fallback_take_stream = on_carry;
+	ops.fallback_end = on_carry_end;
+	ops.fallback_set_wgport = on_carry_to;
 	ops.stream = on_any_stream;
 	w.conf.relay.first = w.conf.relay.last = 7001;
 	be_open();

@@ -111,7 +111,7 @@ test_dials_where_the_join_worked(void **state)
 	publish(r, PEERS_JOIN_REPLY);
 	peers_joined_at(w.peers, w.now, r->m, &(struct ipport){r->at.ip, 7946});
 	assert_true(works_within(S, r, PEERS_PATH_DIRECT));
-	assert_true(peers_gossip_detours(r->m));
+	assert_true(peers_gossip_needs_tunnel(r->m));
 }
 
 static void
@@ -801,7 +801,7 @@ random_event(struct remote *r)
 		peers_member_silent(w.peers, w.now, r->m);
 		break;
 	case 3:
-		peers_member_detoured(w.peers, w.now, r->m);
+		peers_member_reached_indirectly(w.peers, w.now, r->m);
 		break;
 	case 4:
 		r->down = !r->down;

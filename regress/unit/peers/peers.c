@@ -105,12 +105,12 @@ test_no_hosts_line_for_odd_names(void **state)
 	assert_int_equal(w.lines, 1);
 	peers_view(w.peers, m, &v);
 	assert_int_equal(v.why, PEER_OK);
-	assert_string_equal(
-	    v.no_hosts_line, "its name is not a valid host name (RFC 1123)");
+	assert_string_equal(v.hosts_entry_error,
+	    "its name is not a valid host name (RFC 1123)");
 	bury(m);
 	answer(0);
 	peers_view(w.peers, m, &v);
-	assert_null(v.no_hosts_line);
+	assert_null(v.hosts_entry_error);
 	m->state = MEMBER_ALIVE;
 	update(m, PEERS_DIRECT);
 	answer(0);
@@ -144,10 +144,10 @@ test_hosts_lines_by_name(void **state)
 		assert_int_equal(w.lines, lines);
 		peers_view(w.peers, m, &v);
 		if (t[i].why == NULL)
-			assert_null(v.no_hosts_line);
+			assert_null(v.hosts_entry_error);
 		else
 			assert_memory_equal(
-			    v.no_hosts_line, t[i].why, strlen(t[i].why));
+			    v.hosts_entry_error, t[i].why, strlen(t[i].why));
 		drop(m);
 	}
 }
@@ -210,7 +210,7 @@ test_no_hosts_lines_wanted(void **state)
 
 	(void)state;
 	peers_free(w.peers);
-	w.cfg.hosts = false;
+	w.cfg.writes_hosts = false;
 	w.peers = peers_new(&w.cfg);
 	m = member("not a host name", 2, true);
 	update(m, PEERS_DIRECT);
@@ -218,7 +218,7 @@ test_no_hosts_lines_wanted(void **state)
 	answer(0);
 	assert_int_equal(w.lines, 0);
 	peers_view(w.peers, m, &v);
-	assert_null(v.no_hosts_line);
+	assert_null(v.hosts_entry_error);
 	drop(m);
 }
 
@@ -1108,14 +1108,14 @@ test_a_left_peer_is_held_while_it_speaks(void **state)
 	assert_int_equal(w.nasked, 1);
 	assert_true(m->connected);
 	peers_view(w.peers, m, &v);
-	assert_true(v.kept && v.connected);
+	assert_true(v.held_down && v.connected);
 	assert_int_equal(v.why, PEER_OK);
 	run_rising(HOLD_LEFT + 2 * US_PER_S, m, 500, 0);
 	assert_int_equal(w.nasked, 2);
 	assert_int_equal(w.asked[1].what, DEL);
 	assert_false(m->connected);
 	peers_view(w.peers, m, &v);
-	assert_false(v.kept || v.connected);
+	assert_false(v.held_down || v.connected);
 	drop(m);
 }
 

@@ -97,7 +97,7 @@ test_logged(void **state)
 	w.caps[two[0].k] = META_PATHS | META_SUPPORTS_NAT;
 	alive(&two[0]);
 	pass(1);
-	peers_member_detoured(w.mesh->self.peers, w.now,
+	peers_member_reached_indirectly(w.mesh->self.peers, w.now,
 	    member_find(swim_members(w.mesh->self.swim), "node2", 5));
 	w.match = "no tunnel with node2 for a minute: gossip passes";
 	pass(55);

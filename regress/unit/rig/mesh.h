@@ -398,7 +398,7 @@ no_carrier(void)
 
 static struct self_ops ops = {
     .use_keys = ignore_keys,
-    .opened_by = opened_by_unknown,
+    .decrypted_by = opened_by_unknown,
     .send = on_send,
     .dial_back = on_call,
     .relay = on_relay,
@@ -411,7 +411,7 @@ static struct self_ops ops = {
     .accept = on_accept,
     .connects = connects,
     .layers = get_layers,
-    .sealed = on_sealed,
+    .encrypted_count = on_sealed,
     .net = on_net,
     .wall = on_wall,
 };

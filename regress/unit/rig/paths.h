@@ -662,7 +662,7 @@ setup_paths(void **state)
 	net.ops.tcp_endpoint = net_tcp_endpoint;
 	net.ops.tcp_close = net_tcp_close;
 	w.cfg.ops = &net.ops;
-	w.cfg.has_paths = true;
+	w.cfg.supports_paths = true;
 	w.now = S;
 	start_host(true, false);
 	return 0;

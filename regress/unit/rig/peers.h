@@ -198,7 +198,7 @@ setup(void **state)
 	ipaddr_parse("10.0.0.1", &w.cfg.self_addr);
 	memset(w.cfg.self_key, 0x80, WG_KEY_LEN);
 	w.cfg.wgport = 51820;
-	w.cfg.hosts = true;
+	w.cfg.writes_hosts = true;
 	w.cfg.self_name = "me.example.org";
 	w.cfg.hosts_domains = "lan";
 	w.cfg.hold_down = 600 * US_PER_S;

@@ -58,7 +58,7 @@ setup_keys(void **state)
 	(void)setup(state);
 	memset(&k, 0, sizeof(k));
 	ops.use_keys = use_keys;
-	ops.opened_by = opened_by;
+	ops.decrypted_by = opened_by;
 	ops.command_done = answered;
 	w.st.has_key = true;
 	memset(w.st.key, 1, sizeof(w.st.key));

@@ -20,7 +20,7 @@ is_member(const struct node *n)
 static bool
 has_hosts_entry(const struct node *n)
 {
-	return why_of(n->name) == PEER_OK && w.seen.no_hosts_line == NULL;
+	return why_of(n->name) == PEER_OK && w.seen.hosts_entry_error == NULL;
 }
 
 static void
