@@ -9,10 +9,6 @@
 #include "common/values/values.h"
 #include "wesher/cli/cli.h"
 
-struct admin_key;
-struct plan;
-struct snapshot;
-
 /* icmp_echo.c */
 
 /*
@@ -73,8 +69,7 @@ void icmp_echo_search(
 int check_print(const char *answer, size_t len, const struct icmp_echo *echo,
     bool json, FILE *out);
 
-/* check_sizes.c: add the key "packets" to each of the checks, or to one. */
-void check_sizes(json_t *checks, const struct icmp_echo *echo);
+/* Add the result of a search to a check, as the field "packets". */
 void check_size_result(json_t *check, const struct icmp_target *t);
 
 /* cmd_monitor.c */
@@ -88,10 +83,6 @@ void monitor_signals(void);
  * a line in err.
  */
 int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
-
-/* Print one event, len bytes without the newline. -1: with err. */
-int monitor_line(const char *line, size_t len, bool json, FILE *out, char *err,
-    size_t errlen);
 
 /* command_table.c */
 
@@ -118,19 +109,6 @@ int device_main(struct conf *c, const struct options *o);
 int rules_main(struct conf *c, const struct options *o);
 int rules_explain(struct conf *c, const struct options *o);
 int help_main(struct conf *c, const struct options *o);
-/* Send the command's name and operand to the daemon, and print its answer. */
-int control_main(struct conf *c, const struct options *o);
-/* These return 0, or -1: logged. `wesher admit` shares them with admin and invite. */
-/* Open the key that replaces the administrator's, or make it if the file is missing. */
-int
-admin_successor(struct admin_key *k, const char *file, const struct options *o);
-/* Fill an invitation with the roster's settings, the hosts of --join and a secret. */
-int
-invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t);
-/* Plan the ticket that --ticket and --expires describe, for that invitation. */
-int invitation_plan_ticket(
-    struct plan *p, const struct options *o, const struct conf *t);
-int invitation_print(const struct conf *t);
 
 /* 0 for root, else -1: logged. */
 int need_root(const char *command);

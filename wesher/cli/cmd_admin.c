@@ -34,24 +34,12 @@ advise_backup(const char *file)
 }
 
 static int
-make_key(struct admin_key *k, const char *file, const char *option,
-    const char *pass_file)
-{
-	struct passphrase p;
-	int ret;
-
-	if ((ret = passphrase_get_new(option, pass_file, &p)) == 0)
-		ret = admin_key_new(k, file, p.form[0]);
-	sodium_memzero(&p, sizeof(p));
-	return ret;
-}
-
-static int
 admin_new(struct admin_key *k, const struct options *o)
 {
 	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0)
 		(void)mkdir(DEF_ADMIN_DIR, 0755);
-	if (make_key(k, o->admin_file, "passphrase-file", o->pass_file) == -1)
+	if (admin_key_create(
+		k, o->admin_file, "passphrase-file", o->pass_file) == -1)
 		return 1;
 	advise_backup(o->admin_file);
 	return print_public(k);
@@ -75,21 +63,6 @@ admin_passphrase(struct admin_key *k, const struct options *o)
 		    "one\n",
 		    o->admin_file);
 	return !ok;
-}
-
-int
-admin_successor(struct admin_key *k, const char *file, const struct options *o)
-{
-	const char *pass_file = o->new_pass_file != NULL ? o->new_pass_file
-							 : o->pass_file;
-
-	if (access(file, F_OK) == -1)
-		return make_key(k, file, "new-passphrase-file", pass_file);
-	if (pass_file == NULL)
-		fprintf(stderr, "the new key is that of %s\n", file);
-	return admin_key_read(k, file) == -1
-		   ? -1
-		   : admin_key_unlock(k, "new-passphrase-file", pass_file);
 }
 
 /* successor may be NULL. */
@@ -159,7 +132,7 @@ admin_replace(struct session *s, struct admin_key *next)
 	snprintf(beside, sizeof(beside), "%s.new", path);
 	/* If the file is there, an earlier run may have retired the key already. */
 	if ((access(file, F_OK) == -1 && session_check_key(s) != 0) ||
-	    admin_successor(next, file, o) == -1 ||
+	    admin_key_successor(next, file, o) == -1 ||
 	    (!admins_have(&s->plan.trusted, next->pub) &&
 		session_check_key(s) != 0))
 		return 1;

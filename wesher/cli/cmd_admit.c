@@ -73,7 +73,7 @@ find_interface(struct signing *s)
 
 	s->interface[0] = '\0';
 	snprintf(pattern, sizeof(pattern), PRIV_DIR "/%s" LEDGER_SUFFIX,
-	    s->o->has_interface && !snapshot_has_mesh(s->plan.snapshot) ? s->c->interface : "*");
+	    s->o->given[O_INTERFACE] && !snapshot_has_mesh(s->plan.snapshot) ? s->c->interface : "*");
 	(void)glob(pattern, 0, NULL, &g);
 	for (i = 0; i < g.gl_pathc && s->interface[0] == '\0'; i++) {
 		char *name = strrchr(g.gl_pathv[i], '/') + 1;
@@ -143,8 +143,8 @@ plan_with_records(struct signing *s)
 	if (o->upgrade)
 		return plan_upgrade(p, NULL);
 	if (o->new_admin_file != NULL)
-		return admin_successor(&s->successor, o->new_admin_file, o) ==
-			       -1
+		return admin_key_successor(
+			   &s->successor, o->new_admin_file, o) == -1
 			   ? -1
 			   : plan_upgrade(p, s->successor.pub);
 	s->ticket.admins = p->trusted;

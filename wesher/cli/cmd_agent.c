@@ -47,7 +47,7 @@ agent_main(struct conf *c, const struct options *o)
 	for (i = 0; i < o->nwarn; i++)
 		log_warnx("%s", o->warn[i]);
 	if (service_is_unit(environ))
-		options_file_check("/etc/default/wesher", environ);
+		service_check_env_file("/etc/default/wesher", environ);
 	if (service_check(c, &as, environ, err, sizeof(err)) == -1) {
 		log_errorx("%s", err);
 		return 1;

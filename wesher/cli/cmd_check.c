@@ -11,94 +11,92 @@
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
 #include "wesher/gossip/gossip.h"
+#include "wesher/nat/nat.h"
+#include "wesher/show/show.h"
 
-#define TEXT  4096 /* a name and a sentence, each byte four characters */
-#define LABEL 28
-
-/* An address or a port that the tunnel does without is no failure. */
-static bool
-is_needed(const json_t *obj)
+static json_t *
+size_or_null(unsigned size)
 {
-	return !json_is_false(json_object_get(obj, "needed"));
+	return size == 0 ? json_null() : json_integer(size);
 }
 
-/* "UDP 7946 of host1", "UDP 51820, WireGuard". before: the last port. */
 static void
-print_port(
-    const json_t *port, const json_t *before, const char *host, FILE *out)
+set_result(json_t *check, const struct size_search *s, const char *state,
+    const char *why)
 {
-	const json_t *reason = json_object_get(port, "why");
-	const char *of = reply_is(port, "at", "self") ? "this host" : host;
-	char why[TEXT], state[64], label[TEXT];
-	bool tunnel = reply_is(port, "at", "tunnel");
-
-	snprintf(label, sizeof(label), "%s %lld%s%s",
-	    reply_is(port, "protocol", "tcp") ? "TCP" : "UDP",
-	    reply_number(port, "port"), tunnel ? ", WireGuard" : " of ",
-	    tunnel ? "" : of);
-	reply_text(port, "why", why, sizeof(why));
-	if (json_equal(reason, json_object_get(before, "why")))
-		strlcpy(why, "for the same reason", sizeof(why));
-	fprintf(out, "  %-*s  %s%s%s%s\n", LABEL, label,
-	    reply_text(port, "state", state, sizeof(state)),
-	    is_needed(port) ? "" : ", not needed",
-	    json_is_string(reason) ? ": " : "",
-	    json_is_string(reason) ? why : "");
+	json_object_set_new(check, "packets",
+	    json_pack("{s:s, s:o, s:o, s:s?}", "state", state, "size",
+		size_or_null(s->mtu), "largest", size_or_null(s->largest),
+		"why", why));
 }
 
-/* Are all its ports open that are needed? */
-static bool
-is_open(const json_t *check)
+static void
+set_limited(json_t *check, const struct icmp_target *t)
 {
-	const json_t *ports = json_object_get(check, "ports");
-	size_t i, n = json_array_size(ports);
+	const unsigned least = t->overlay.len == 16 ? MTU_MIN_IPV6 : MTU_MIN;
+	const unsigned largest = t->search.largest;
+	char why[160];
 
+	if (largest >= least)
+		snprintf(why, sizeof(why),
+		    "only %u bytes pass; set --mtu %u on both hosts", largest,
+		    largest);
+	else
+		snprintf(why, sizeof(why),
+		    "only %u bytes pass, and --mtu must be at least %u; %s",
+		    largest, least,
+		    largest >= MTU_MIN ? "use an IPv4 --overlay-net"
+				       : "repair the network");
+	set_result(check, &t->search, "dropped", why);
+}
+
+void
+check_size_result(json_t *check, const struct icmp_target *t)
+{
+	switch (size_search_result(&t->search)) {
+	case SIZE_PASSES:
+		set_result(check, &t->search, "pass", NULL);
+		break;
+	case SIZE_LIMITED:
+		set_limited(check, t);
+		break;
+	case SIZE_SILENT:
+		set_result(check, &t->search, "unknown",
+		    "no answer to ping through the tunnel; a firewall may "
+		    "drop it");
+		break;
+	default:
+		set_result(check, &t->search, "unknown",
+		    "too many pings through the tunnel are lost");
+	}
+}
+
+/* Add the field "packets" to each check. */
+static void
+check_sizes(json_t *checks, const struct icmp_echo *echo)
+{
+	const struct size_search untested = {.mtu = echo->mtu};
+	struct icmp_target targets[PORTCHECK_HOSTS_MAX];
+	json_t *check, *tested[PORTCHECK_HOSTS_MAX];
+	size_t i, n = 0;
+
+	json_array_foreach(checks, i, check)
+	{
+		json_object_set_new(check, "packets", json_null());
+		/* Only a host whose tunnel works has an overlay address here. */
+		if (n == PORTCHECK_HOSTS_MAX ||
+		    ipaddr_parse(
+			reply_raw(check, "overlay"), &targets[n].overlay) == -1)
+			continue;
+		if (icmp_echo_reaches(echo, &targets[n].overlay))
+			tested[n++] = check;
+		else
+			set_result(check, &untested, "unknown",
+			    "cannot send ping; try as root");
+	}
+	icmp_echo_search(echo, targets, n);
 	for (i = 0; i < n; i++)
-		if (!reply_is(json_array_get(ports, i), "state", "open") &&
-		    is_needed(json_array_get(ports, i)))
-			return false;
-	return n > 0;
-}
-
-static void
-print_packets(const json_t *packets, FILE *out)
-{
-	char label[64] = "large packets", text[TEXT];
-
-	if (!json_is_object(packets))
-		return;
-	if (reply_number(packets, "size") != 0)
-		snprintf(label, sizeof(label), "packets of %lld bytes",
-		    reply_number(packets, "size"));
-	fprintf(out, "  %-*s  %s", LABEL, label,
-	    reply_text(packets, "state", text, sizeof(text)));
-	if (json_is_string(json_object_get(packets, "why")))
-		fprintf(out, ": %s",
-		    reply_text(packets, "why", text, sizeof(text)));
-	fputc('\n', out);
-}
-
-static void
-print_host(const json_t *check, FILE *out)
-{
-	const json_t *ports = json_object_get(check, "ports");
-	char host[TEXT / 2], text[TEXT];
-	size_t i;
-
-	reply_text(check, "host", host, sizeof(host));
-	fprintf(out, "%s at %s\n", host,
-	    reply_text(check, "addr", text, sizeof(text)));
-	if (json_is_string(json_object_get(check, "note")))
-		fprintf(out, "  %s\n",
-		    reply_text(check, "note", text, sizeof(text)));
-	for (i = 0; i < json_array_size(ports); i++)
-		print_port(json_array_get(ports, i),
-		    i > 0 ? json_array_get(ports, i - 1) : NULL, host, out);
-	print_packets(json_object_get(check, "packets"), out);
-	if (i > 0 && !is_open(check) && !is_needed(check))
-		fputs("  this address is not needed: the other address family "
-		      "works\n",
-		    out);
+		check_size_result(tested[i], &targets[i]);
 }
 
 int
@@ -107,9 +105,8 @@ check_print(const char *answer, size_t len, const struct icmp_echo *echo,
 {
 	char err[CONTROL_WORDS * 4 + 32];
 	json_t *doc = reply_load(answer, len, err, sizeof(err));
-	json_t *check, *checks = json_object_get(doc, "checks");
-	int ret = 0;
-	size_t i;
+	json_t *checks = json_object_get(doc, "checks");
+	int ret;
 
 	if (doc == NULL) {
 		log_errorx("%s", err);
@@ -120,19 +117,8 @@ check_print(const char *answer, size_t len, const struct icmp_echo *echo,
 		log_errorx("the daemon's answer lists no checks; restart the "
 			   "daemon if wesher was upgraded");
 		ret = 2;
-	} else if (json) {
-		json_dumpf(doc, out, JSON_INDENT(2) | JSON_ENSURE_ASCII);
-		fputc('\n', out);
-	}
-	json_array_foreach(checks, i, check)
-	{
-		if (!json)
-			print_host(check, out);
-		if ((is_needed(check) && !is_open(check)) ||
-		    reply_is(
-			json_object_get(check, "packets"), "state", "dropped"))
-			ret = 1;
-	}
+	} else
+		ret = !show_checks(out, doc, json);
 	json_decref(doc);
 	return fflush(out) == EOF ? 2 : ret;
 }

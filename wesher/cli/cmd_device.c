@@ -236,7 +236,7 @@ device_main(struct conf *c, const struct options *o)
 
 	if (strcmp(o->operand, "remove") == 0) {
 		snprintf(line, sizeof(line), "device-remove %s", o->name);
-		return control_line(c, o, line);
+		return daemon_command(c, o, line);
 	}
 	if (daemon_interface(c, o, interface) == -1)
 		return 2;

@@ -56,7 +56,7 @@ key_main(struct conf *c, const struct options *o)
 	if (o->rotate)
 		return need_root("key --rotate") == -1
 			   ? 1
-			   : control_line(c, o,
+			   : daemon_command(c, o,
 				 o->now ? "rotate-key now" : "rotate-key");
 	if (need_root(o->new_wireguard ? "key --new-wireguard" : "key") == -1)
 		return 1;

@@ -99,7 +99,7 @@ leave_main(struct conf *c, const struct options *o)
 
 	ret = pidfile_find(owned_pid_path(path, RUN_DIR, c->interface), &pidfd);
 	if (ret != PIDFILE_NONE && netns_is_other(RUN_DIR, c->interface)) {
-		log_errorx("%s", elsewhere(c->interface));
+		log_other_netns(c->interface);
 		return 1;
 	}
 	if (ret == PIDFILE_NONE) {

@@ -8,13 +8,12 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/lib/lib.h"
+#include "wesher/show/show.h"
 
 /* How following the daemon's events ended. */
 enum monitor_exit {
@@ -25,7 +24,6 @@ enum monitor_exit {
 };
 
 #define LINE	16384 /* bytes of one event */
-#define TEXT	4096 /* one string of it, escaped */
 #define PATIENT (CLIENT_TIMEOUT * 1000) /* ms, for the first line */
 
 struct lines {
@@ -33,79 +31,6 @@ struct lines {
 	size_t len;
 	bool any; /* one has come */
 };
-
-static void
-put_time(FILE *out, const json_t *ev)
-{
-	double at = json_number_value(json_object_get(ev, "time"));
-	char buf[16] = "--:--:--";
-	time_t t = at > 0 && at < 1e11 ? (time_t)at : 0;
-	struct tm tm;
-
-	if (t != 0 && localtime_r(&t, &tm) != NULL)
-		strftime(buf, sizeof(buf), "%H:%M:%S", &tm);
-	fputs(buf, out);
-}
-
-/* The reason, when the sentence does not say it. */
-static void
-put_why(FILE *out, const json_t *ev, const char *said)
-{
-	char why[TEXT];
-
-	if (!json_is_string(json_object_get(ev, "why")))
-		return;
-	reply_text(ev, "why", why, sizeof(why));
-	if (strstr(said, why) == NULL)
-		fprintf(out, ": %s", why);
-}
-
-static void
-put_event(FILE *out, const json_t *ev)
-{
-	char a[TEXT], b[TEXT];
-
-	put_time(out, ev);
-	fprintf(out, "  %-12s  ", reply_text(ev, "event", a, sizeof(a)));
-	if (reply_is(ev, "event", "hello")) {
-		fprintf(out, "%s on %s", reply_text(ev, "name", a, sizeof(a)),
-		    reply_text(ev, "interface", b, sizeof(b)));
-		fprintf(out, ", wesher %s",
-		    reply_text(ev, "version", a, sizeof(a)));
-	} else if (reply_is(ev, "event", "missed")) {
-		fprintf(out, "%lld events: this reader was too slow",
-		    reply_number(ev, "count"));
-	} else {
-		fputs(reply_text(ev, "text", a, sizeof(a)), out);
-		put_why(out, ev, a);
-	}
-	fputc('\n', out);
-}
-
-int
-monitor_line(const char *line, size_t len, bool json, FILE *out, char *err,
-    size_t errlen)
-{
-	json_t *ev = reply_load(line, len, err, errlen);
-
-	if (ev == NULL)
-		return -1;
-	if (!json_is_string(json_object_get(ev, "event"))) {
-		snprintf(err, errlen,
-		    "the daemon's line is not an event; restart the daemon if "
-		    "wesher was upgraded");
-		json_decref(ev);
-		return -1;
-	}
-	if (json) {
-		json_dumpf(ev, out,
-		    JSON_COMPACT | JSON_ENSURE_ASCII | EVENT_JSON_FLAGS);
-		fputc('\n', out);
-	} else
-		put_event(out, ev);
-	json_decref(ev);
-	return 0;
-}
 
 /* 1: fd can be read, 0: the reader of out is gone, -1: errno. */
 static int
@@ -134,7 +59,7 @@ take_lines(struct lines *l, bool json, FILE *out, char *err, size_t errlen)
 
 	while ((end = memchr(l->buf, '\n', l->len)) != NULL) {
 		n = (size_t)(end - l->buf);
-		if (monitor_line(l->buf, n, json, out, err, errlen) == -1)
+		if (show_event(l->buf, n, json, out, err, errlen) == -1)
 			return -1;
 		l->any = true;
 		l->len -= n + 1;

@@ -36,18 +36,6 @@ fail(struct parse *p, const char *fmt, ...)
 	return -1;
 }
 
-static void __attribute__((format(printf, 2, 3)))
-warn(struct parse *p, const char *fmt, ...)
-{
-	va_list ap;
-
-	if (p->o->nwarn == OPT_WARN_MAX)
-		return;
-	va_start(ap, fmt);
-	vsnprintf(p->o->warn[p->o->nwarn++], OPT_LINE, fmt, ap);
-	va_end(ap);
-}
-
 /* "--mtu 12" or "WESHER_MTU=12"; a secret stands without its value. */
 static const char *
 label(enum opt_id id, const char *as, const char *value, bool env,
@@ -77,32 +65,12 @@ same(enum opt_id id, const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
-/* Returns 1 if the option is no list of routes. */
-static int
-take_ranges(struct parse *p, enum opt_id id, const char *as, const char *value,
-    bool env)
-{
-	int (*const add)(const char *, struct ranges *, char *, size_t) =
-	    id == O_ADVERTISE_ROUTES ? ranges_advertise
-	    : id == O_ACCEPT_ROUTES  ? ranges_accept
-	    : id == O_EXIT_NODE	     ? ranges_exit_nodes
-				     : NULL;
-	char why[OPT_LINE];
-
-	if (add == NULL)
-		return 1;
-	if (add(value, &p->c->ranges, why, sizeof(why)) == 0)
-		return 0;
-	return fail(p, "%s%s%s", as, env ? "=" : " ", why);
-}
-
 /* Take one option; `as` is how it was spelled: "--mtu", "WESHER_MTU". */
 static int
 take(struct parse *p, enum opt_id id, const char *as, const char *value,
     bool env)
 {
-	char lbl[LABEL_LEN], why[160];
-	int ret;
+	char lbl[LABEL_LEN], why[OPT_LINE];
 
 	label(id, as, value, env, lbl);
 	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
@@ -119,8 +87,13 @@ take(struct parse *p, enum opt_id id, const char *as, const char *value,
 			return 0;
 		return fail(p, "%s: %s", lbl, why);
 	}
-	if ((ret = take_ranges(p, id, as, value, env)) != 1)
-		return ret;
+	if (id == O_ADVERTISE_ROUTES || id == O_ACCEPT_ROUTES ||
+	    id == O_EXIT_NODE) {
+		if (route_option_add(
+			id, value, &p->c->ranges, why, sizeof(why)) == 0)
+			return 0;
+		return fail(p, "%s%s%s", as, env ? "=" : " ", why);
+	}
 	if (opt_set(id, value, p->c, p->o) == 0)
 		return 0;
 	return fail(p, "%s: expected %s", lbl, opts[id].expect);
@@ -320,7 +293,7 @@ variable(struct parse *p, char *var)
 	id = opt_find_env(var, n);
 	if (id == NOPTS || (opts[id].flags & F_NOENV)) {
 		if (p->o->command->run == agent_main)
-			warn(p, "%.*s: unknown variable, ignored",
+			options_warn(p->o, "%.*s: unknown variable, ignored",
 			    (int)MIN(n, 40), var);
 		return 0;
 	}
@@ -367,7 +340,7 @@ warn_overlay(struct parse *p, enum opt_id id, const struct ipaddr *a)
 	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
 
 	if (ipnet_contains(&p->c->overlay, a))
-		warn(p,
+		options_warn(p->o,
 		    "--%s: %s is inside the overlay network %s, so tunnels may "
 		    "hide other hosts of its network; try another "
 		    "--overlay-net",
@@ -405,7 +378,6 @@ contradict(struct parse *p)
 
 	for (a = 0; a < NOPTS; a++)
 		o->given[a] = p->value[a] != NULL;
-	o->has_admission = opt_is_given(o, O_ADMISSION);
 	for (a = 0; a < NOPTS; a++)
 		for (b = a + 1; p->value[a] != NULL && b < NOPTS; b++)
 			if (p->value[b] != NULL && opt_excludes(a, b))
@@ -421,7 +393,7 @@ contradict(struct parse *p)
 	if (o->ticket != NULL && o->operand != NULL)
 		return fail(p,
 		    "--ticket cannot be used with a NAME; put a * in quotes");
-	if (opt_is_given(o, O_EXPIRES) && o->ticket == NULL)
+	if (o->given[O_EXPIRES] && o->ticket == NULL)
 		return fail(p, "--expires can only be used with --ticket");
 	if (o->keep &&
 	    (o->command->run == expel_main ? o->ticket : o->end_ticket) == NULL)
@@ -435,7 +407,7 @@ together(struct parse *p)
 {
 	struct conf *c = p->c;
 
-	if (!p->o->has_admission && c->admins.n > 0)
+	if (!p->o->given[O_ADMISSION] && c->admins.n > 0)
 		c->admission = ADMISSION_REQUIRE;
 	if (c->cluster_port == c->wireguard_port)
 		return fail(p,
@@ -451,7 +423,7 @@ together(struct parse *p)
 		return fail(p,
 		    "--mtu %u: expected at least 1280 for an IPv6 overlay",
 		    c->mtu);
-	if (inside(p) == -1 || ranges_check(c, p->err, p->errlen) == -1)
+	if (inside(p) == -1 || route_options_check(c, p->err, p->errlen) == -1)
 		return -1;
 	if (strcmp(c->bind_iface, c->interface) == 0)
 		return fail(p,
@@ -462,13 +434,14 @@ together(struct parse *p)
 		c->log_level = LOG_L_DEBUG;
 	if (p->value[O_BIND_ADDR] != NULL &&
 	    value_is_name(p->value[O_BIND_ADDR]))
-		warn(p,
+		options_warn(p->o,
 		    "--bind-addr %s: a name, so gossip uses all addresses; try "
 		    "an address",
 		    p->value[O_BIND_ADDR]);
 	if (c->ranges.uses_exit_node && c->ranges.dns.len == 0)
-		warn(p, "--exit-node: nameservers outside of the tunnels are "
-			"refused; if names do not resolve, give --dns");
+		options_warn(p->o,
+		    "--exit-node: nameservers outside of the tunnels are "
+		    "refused; if names do not resolve, give --dns");
 	warn_overlay(p, O_BIND_ADDR, &c->bind_addr);
 	warn_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
 	return 0;

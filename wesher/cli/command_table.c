@@ -9,6 +9,8 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
+#include "wesher/client/client.h"
+#include "wesher/gossip/gossip.h"
 #include "wesher/lib/lib.h"
 #include "wesher/proto/proto.h"
 
@@ -93,6 +95,17 @@ static const char *
 operand_topic(const char *s)
 {
 	return command_topic(s) != NULL ? s : NULL;
+}
+
+/* Send the command's name and operand to the daemon, and print its answer. */
+static int
+control_main(struct conf *c, const struct options *o)
+{
+	char line[CONTROL_LINE_MAX];
+
+	/* These commands require an operand, whose check limits its length. */
+	snprintf(line, sizeof(line), "%s %s", o->command->name, o->operand);
+	return daemon_command(c, o, line);
 }
 
 /* clang-format off */
@@ -316,6 +329,7 @@ command_accepts(const struct command *cmd, enum opt_id id)
 	       is_listed(OPTIONS(CLIENT_OPTIONS, O_LOG_LEVEL, O_DEBUG), id);
 }
 
+/* The daemon checks the uid itself; this check only gives the better error message. */
 int
 need_root(const char *command)
 {

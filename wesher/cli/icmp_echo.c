@@ -21,12 +21,6 @@
 
 #include "wesher/cli/cli_int.h"
 
-/*
- * `wesher check`: tells a limit on the size of packets from loss. A missing
- * answer proves nothing. A limit is certain only when one size is answered again
- * and again, while the larger echoes of the same rounds never are.
- */
-
 /* WireGuard pads packets to a multiple of 16 bytes, but not beyond the MTU. */
 #define SIZE_STEP     16
 #define SIZE_SMALLEST 64
@@ -34,9 +28,16 @@
 #define REPEATS_NEEDED	  16
 #define SILENT_ROUNDS_MAX 20
 #define ROUNDS_MAX	  60
+#define ROUND_INTERVAL	  (100 * US_PER_MS)
 
-/* The large echoes go first. If the other host limits the rate of its answers,
- * it drops the small ones, and that cannot look like a limit on the size. */
+/*
+ * The search tells a size limit from packet loss. A missing answer proves nothing. A limit
+ * is certain only when one size is answered again and again, while the larger echoes of
+ * the same rounds never are.
+ *
+ * The large echoes go first. If the other host limits the rate of its answers,
+ * it drops the small ones, and that cannot look like a limit on the size.
+ */
 size_t
 size_search_round(struct size_search *s, unsigned sizes[SIZE_ROUND_MAX])
 {
@@ -75,8 +76,6 @@ size_search_result(const struct size_search *s)
 		return SIZE_LIMITED;
 	return s->rounds < ROUNDS_MAX ? SIZE_SEARCHING : SIZE_LOSSY;
 }
-
-#define ROUND_INTERVAL (100 * US_PER_MS)
 
 /* The start of a request and of its answer. Zeros follow. */
 struct echo_head {

@@ -278,12 +278,12 @@ explain(const json_t *doc, const struct saved_rules *s, struct query *q)
 int
 rules_explain(struct conf *c, const struct options *o)
 {
-	char interface[IFNAMSIZ], line[OPT_LINE] = "", err[OPT_LINE], *text;
+	char interface[IFNAMSIZ], line[OPT_LINE] = "";
 	struct words w = {.rest = line};
 	struct saved_rules s;
 	struct query q;
 	json_t *doc;
-	size_t i, len;
+	size_t i;
 	int ret;
 
 	for (i = 0; i < o->nwords; i++) {
@@ -300,14 +300,8 @@ rules_explain(struct conf *c, const struct options *o)
 	saved_rules_read(interface, &s);
 	if (!saved_admins_exist(interface))
 		s.signed_rules = (struct rules){0};
-	if (daemon_ask(c, o, "status", &text, &len) == -1)
+	if (daemon_ask_json(c, o, "status", &doc) != 0)
 		return 2;
-	doc = reply_load(text, len, err, sizeof(err));
-	free(text);
-	if (doc == NULL) {
-		log_errorx("%s", err);
-		return 2;
-	}
 	ret = explain(doc, &s, &q);
 	json_decref(doc);
 	return ret;

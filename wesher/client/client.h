@@ -1,97 +1,93 @@
+/*
+ * How does a command talk to the daemon? It connects to the control socket, drops root,
+ * sends one line of the protocol in gossip/gossip.h, and distrusts the JSON that it gets.
+ */
 #ifndef WESHER_CLIENT_CLIENT_H
 #define WESHER_CLIENT_CLIENT_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
 #include <jansson.h>
 
-#include "common/boundary/boundary.h"
 #include "wesher/options/options.h"
-
-struct runas;
 
 /* control_client.c */
 
 #define CLIENT_TIMEOUT 10 /* seconds, for the whole exchange */
 
 /*
- * Connect to a control socket (gossip/control.h). A non-blocking descriptor, or
- * -1 with errno: ENOENT and ECONNREFUSED mean that no daemon runs.
+ * The daemon_ functions use the daemon of c->interface, or the only running daemon if
+ * --interface was not given. They log their errors, and drop root unless noted.
  */
-int client_connect(const char *path);
 
-/* Why a command does nothing about a daemon of another network namespace. */
-const char *elsewhere(const char *interface);
-
-/* Send a command (no newline) to a fresh connection. 0, or -1 with errno. */
-int client_send(int fd, const char *command);
-
-/*
- * Send a command and read the answer up to its end: at most max bytes, within
- * timeout seconds. *answer is malloc'ed. 0, or -1 with errno (ETIMEDOUT,
- * EMSGSIZE, ...).
- */
-int client_ask(int fd, const char *command, size_t max, int timeout,
-    char **answer, size_t *len);
-
-/*
- * Connect to the daemon of c->interface, or to the only one of this host when
- * --interface was not given; then give up root. A descriptor, or -1: logged.
- */
+/* Send a line and print the daemon's "ok" text. Returns an exit status: 0, 1 if the
+ * daemon refuses, or 2 if there is no valid answer. */
+int
+daemon_command(const struct conf *c, const struct options *o, const char *line);
+/* Send a line and parse the answer into *doc, which the caller frees. Returns an exit
+ * status in the same way. */
+int daemon_ask_json(const struct conf *c, const struct options *o,
+    const char *command, json_t **doc);
+/* Send a line and read the raw answer, which the caller frees. Returns 0 or -1. */
+int daemon_ask(const struct conf *c, const struct options *o,
+    const char *command, char **answer, size_t *len);
+/* Returns a connected descriptor, or -1. */
 int daemon_connect(const struct conf *c, const struct options *o);
-
-/* Connect to that daemon, and stay root. A descriptor, or -1: logged. */
+/* Like daemon_connect(), but the process stays root. */
 int daemon_connect_first(const struct conf *c, const struct options *o);
-
-/* Get the interface of that daemon, and stay root. 0, or -1: logged. */
+/* Get the daemon's interface. The process stays root. Returns 0 or -1. */
 int daemon_interface(
     const struct conf *c, const struct options *o, char interface[IFNAMSIZ]);
 
-/* No daemon runs for this interface. Warn if the interface is missing too and a different
- * mesh runs, since the user may mean that mesh. */
+/* Returns a non-blocking connection to a control socket, or -1 with errno. ENOENT and
+ * ECONNREFUSED mean that no daemon is running. */
+int client_connect(const char *path);
+/* Send a command and a newline on a new connection. Returns 0, or -1 with errno. */
+int client_send(int fd, const char *command);
+/* Send a command, and read an answer of at most max bytes within timeout seconds. The
+ * caller frees *answer. Returns 0, or -1 with errno, such as ETIMEDOUT or EMSGSIZE. */
+int client_ask(int fd, const char *command, size_t max, int timeout,
+    char **answer, size_t *len);
+
+/* Log the error that the interface's daemon runs in another network namespace. */
+void log_other_netns(const char *interface);
+/* For an interface without a daemon: warn if the interface is missing too and another
+ * mesh is running, since the user may have meant that mesh. */
 void warn_of_other_mesh(const char *interface);
 
-/* Ask that daemon one command. *answer is malloc'ed. 0, or -1: logged. */
-int daemon_ask(const struct conf *c, const struct options *o,
-    const char *command, char **answer, size_t *len);
-
-/* Give up root for that user, for good. 0, or -1: logged. */
+/* If this process is root, permanently become that user, without groups, capabilities or
+ * a way to gain them. Returns 0, or -1 with errno, and then the caller must not go on. */
+int runas_become(const struct runas *as);
+/* Call runas_become() for a user name. Returns 0, or -1 after logging the error. */
 int become_user(const char *user);
 
-/*
- * Parse what the daemon said: an object without "error", the caller's. NULL:
- * with a printable line in err.
- */
-json_t *reply_load(const char *json, size_t len, char *err, size_t errlen);
+/* reply.c */
 
-/* A string of obj, escaped; "-" when there is none. Returns buf. */
+/* Parse the daemon's answer, which the caller frees. Returns NULL with a printable message
+ * in err if the answer is not JSON or reports an error. */
+json_t *reply_load(const char *json, size_t len, char *err, size_t errlen);
+/* Escape a string field into buf, or write "-" if it is missing. Returns buf. */
 const char *
 reply_text(const json_t *obj, const char *key, char *buf, size_t buflen);
-/* The same of a value. */
+/* Like reply_text(), but for a JSON value instead of a field. */
 const char *reply_string(const json_t *s, char *buf, size_t buflen);
-/* A string of obj, not escaped; "" when there is none. It lasts as long as obj. */
+/* Returns a string field without escaping, or "". It is valid as long as obj is. */
 const char *reply_raw(const json_t *obj, const char *key);
-/* Has obj the value true under that name? */
-bool reply_is_true(const json_t *obj, const char *key);
-/* An integer of obj, 0 when there is none. */
+/* Returns an integer field, or 0 if it is missing. */
 long long reply_number(const json_t *obj, const char *key);
-/* Has obj a string of that name with that value? */
+/* Is the field a string that equals want? */
 bool reply_is(const json_t *obj, const char *key, const char *want);
+bool reply_is_true(const json_t *obj, const char *key);
+bool reply_has_text(const json_t *obj, const char *key);
+bool reply_has_number(const json_t *obj, const char *key);
 
-/* If this is root, become that user for good, without groups, capabilities or a
- * way to gain them. 0, or -1 (errno), and the caller must not continue. */
-int runas_become(const struct runas *as);
+/* Format a Unix time like 2026-12-25 14:30, in the local time zone. */
+#define DATE_TEXT 32
+const char *date_str(int64_t seconds, char text[DATE_TEXT]);
 
-/* The same with any line for the daemon (gossip/control.h). */
-int
-control_line(const struct conf *c, const struct options *o, const char *line);
+/* saved_key.c: both functions return an exit status. */
 
-/* saved_key.c */
-
-/* Print the cluster key of the saved state, as the daemon's user. */
+/* Become the daemon's user, and print the cluster key from the state file. */
 int key_print(const struct conf *c);
-/* Print this cluster key. Both return the exit status. */
+/* Print the given cluster key in base64. */
 int key_print_bytes(const uint8_t key[CLUSTER_KEY_LEN]);
 
 #endif

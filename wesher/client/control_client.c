@@ -153,16 +153,13 @@ count_daemons(char found[IFNAMSIZ])
 	return n;
 }
 
-const char *
-elsewhere(const char *interface)
+void
+log_other_netns(const char *interface)
 {
-	static char why[OPT_LINE];
-
-	snprintf(why, sizeof(why),
+	log_errorx(
 	    "the daemon for interface %s runs in another network namespace, "
 	    "which shares " RUN_DIR ": run the command there",
 	    interface);
-	return why;
 }
 
 /* Connect to the daemon, whose interface goes into found. A descriptor, or -1: logged. */
@@ -176,14 +173,14 @@ find_daemon(const struct conf *c, const struct options *o, char found[IFNAMSIZ])
 	if (fd != -1)
 		return fd;
 	if (errno == EXDEV)
-		log_errorx("%s", elsewhere(c->interface));
+		log_other_netns(c->interface);
 	else if (errno == EACCES)
 		log_errorx(RUN_DIR "/%s.sock: permission denied; try sudo, or "
 				   "join the group wesher",
 		    c->interface);
 	else if (errno != ENOENT && errno != ECONNREFUSED)
 		log_error(RUN_DIR "/%s.sock", c->interface);
-	else if (o->has_interface || (n = count_daemons(found)) == 0)
+	else if (o->given[O_INTERFACE] || (n = count_daemons(found)) == 0)
 		log_errorx(
 		    "wesher is not running for interface %s", c->interface);
 	else if (n == 1)
@@ -217,6 +214,20 @@ warn_of_other_mesh(const char *interface)
 		    "wesher is not running for interface %s; for the mesh "
 		    "that runs, give --interface %s",
 		    interface, found);
+}
+
+int
+runas_become(const struct runas *as)
+{
+	if (geteuid() != 0)
+		return 0;
+	if (as->uid == 0 || as->gid == 0) {
+		errno = EINVAL;
+		return -1;
+	}
+	if (runas_set_ids(as) == -1 || secret_forbid_dumps() == -1)
+		return -1;
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
 }
 
 int
@@ -269,123 +280,40 @@ daemon_ask(const struct conf *c, const struct options *o, const char *command,
 	return ret;
 }
 
-json_t *
-reply_load(const char *json, size_t len, char *err, size_t errlen)
+int
+daemon_ask_json(const struct conf *c, const struct options *o,
+    const char *command, json_t **doc)
 {
-	json_error_t e;
-	json_t *doc = json_loadb(json, len, JSON_REJECT_DUPLICATES, &e);
-	char buf[1024];
-	const char *why;
+	char err[1024 + OPT_LINE], *answer;
+	size_t len;
 
-	if (doc == NULL) {
-		snprintf(err, errlen,
-		    "the daemon's answer is not JSON (byte %d); restart the "
-		    "daemon if wesher was upgraded",
-		    e.position);
-		return NULL;
-	}
-	if (!json_is_string(json_object_get(doc, "error")))
-		return doc;
-	why = reply_text(doc, "error", buf, sizeof(buf));
-	snprintf(err, errlen, "the daemon says: %s%s", why,
-	    strcmp(why, "unknown command") == 0
-		? "; it is of an older release: restart it"
-		: "");
-	json_decref(doc);
-	return NULL;
-}
-
-const char *
-reply_string(const json_t *s, char *buf, size_t buflen)
-{
-	if (json_string_length(s) == 0)
-		strlcpy(buf, "-", buflen);
-	else
-		log_vis(
-		    buf, buflen, json_string_value(s), json_string_length(s));
-	return buf;
-}
-
-const char *
-reply_text(const json_t *obj, const char *key, char *buf, size_t buflen)
-{
-	return reply_string(json_object_get(obj, key), buf, buflen);
-}
-
-const char *
-reply_raw(const json_t *obj, const char *key)
-{
-	const char *s = json_string_value(json_object_get(obj, key));
-
-	return s == NULL ? "" : s;
-}
-
-bool
-reply_is_true(const json_t *obj, const char *key)
-{
-	return json_is_true(json_object_get(obj, key));
-}
-
-long long
-reply_number(const json_t *obj, const char *key)
-{
-	return json_integer_value(json_object_get(obj, key));
-}
-
-bool
-reply_is(const json_t *obj, const char *key, const char *want)
-{
-	const char *s = json_string_value(json_object_get(obj, key));
-
-	return s != NULL && strcmp(s, want) == 0;
+	if (daemon_ask(c, o, command, &answer, &len) == -1)
+		return 2;
+	*doc = reply_load(answer, len, err, sizeof(err));
+	free(answer);
+	if (*doc != NULL)
+		return 0;
+	log_errorx("%s", err);
+	return 1;
 }
 
 int
-runas_become(const struct runas *as)
+daemon_command(const struct conf *c, const struct options *o, const char *line)
 {
-	if (geteuid() != 0)
-		return 0;
-	if (as->uid == 0 || as->gid == 0) {
-		errno = EINVAL;
-		return -1;
-	}
-	if (runas_set_ids(as) == -1 || secret_forbid_dumps() == -1)
-		return -1;
-	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-}
+	char text[CONTROL_WORDS * 4];
+	json_t *doc;
+	int ret = daemon_ask_json(c, o, line, &doc);
 
-/* 0: done, 1: refused, 2: no valid answer. */
-static int
-print_reply(const char *answer, size_t len)
-{
-	char err[CONTROL_WORDS * 4 + 32], words[CONTROL_WORDS * 4];
-	json_t *doc = reply_load(answer, len, err, sizeof(err));
-
-	if (doc == NULL) {
-		log_errorx("%s", err);
-		return 1;
-	}
-	if (!json_is_string(json_object_get(doc, "ok"))) {
+	if (ret != 0)
+		return ret;
+	if (reply_has_text(doc, "ok")) {
+		printf("%s\n", reply_text(doc, "ok", text, sizeof(text)));
+		ret = fflush(stdout) == EOF ? 2 : 0;
+	} else {
 		log_errorx("the daemon's answer is neither yes nor no; restart "
 			   "the daemon if wesher was upgraded");
-		json_decref(doc);
-		return 2;
+		ret = 2;
 	}
-	printf("%s\n", reply_text(doc, "ok", words, sizeof(words)));
 	json_decref(doc);
-	return fflush(stdout) == EOF ? 2 : 0;
-}
-
-int
-control_line(const struct conf *c, const struct options *o, const char *line)
-{
-	char *answer;
-	size_t len;
-	int ret;
-
-	if (daemon_ask(c, o, line, &answer, &len) == -1)
-		return 2;
-	ret = print_reply(answer, len);
-	free(answer);
 	return ret;
 }

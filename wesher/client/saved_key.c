@@ -35,16 +35,17 @@ key_print_bytes(const uint8_t key[CLUSTER_KEY_LEN])
 	return 1;
 }
 
-/* The key in the state of that interface's mesh. Runs as _wesher. */
-static int
-print_state(const char *interface)
+int
+key_print(const struct conf *c)
 {
 	char path[PATH_MAX], why[256] = "";
 	struct state s;
 	int fd, ret = 1, r;
 
+	if (become_user(c->user) == -1)
+		return 1;
 	memset(&s, 0, sizeof(s));
-	snprintf(path, sizeof(path), STATE_DIR "/%s/" STATE_FILE, interface);
+	snprintf(path, sizeof(path), STATE_DIR "/%s/" STATE_FILE, c->interface);
 	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (fd == -1) {
 		log_errorx("cannot open %s: %s; was wesher started with this "
@@ -64,10 +65,4 @@ print_state(const char *interface)
 	state_clear(&s);
 	close(fd);
 	return ret;
-}
-
-int
-key_print(const struct conf *c)
-{
-	return become_user(c->user) == -1 ? 1 : print_state(c->interface);
 }

@@ -20,10 +20,7 @@
 
 #include "wesher/options/options_int.h"
 
-/*
- * The operator's command: cluster keys as text. An error never shows a part of a
- * key, and copies are wiped.
- */
+#define FILE_MAX 4096
 
 static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 			      "abcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -89,21 +86,27 @@ out:
 	return ret;
 }
 
+static void
+clear_keys(struct conf *c)
+{
+	sodium_memzero(c->keys, sizeof(c->keys));
+	c->nkeys = 0;
+}
+
 int
 value_keys(const char *s, struct conf *c, char *why, size_t whylen)
 {
 	const char *part;
 	size_t len;
 
-	sodium_memzero(c->keys, sizeof(c->keys));
-	c->nkeys = 0;
+	clear_keys(c);
 	while ((part = value_part(&s, &len)) != NULL)
-		if (key_add(part, len, c, why, whylen) == -1)
-			return value_keys("", c, why, whylen), -1;
+		if (key_add(part, len, c, why, whylen) == -1) {
+			clear_keys(c);
+			return -1;
+		}
 	return 0;
 }
-
-#define FILE_MAX 4096
 
 /* Is this the name of a cluster key? A WireGuard key looks like one, too. */
 static bool
@@ -175,7 +178,7 @@ find_keys(char *text, struct conf *c, char *why, size_t whylen)
 			    "lines %u and %u have a key each; try one line, "
 			    "KEY,KEY, with the key that seals messages first",
 			    has, line);
-			(void)value_keys("", c, what, sizeof(what));
+			clear_keys(c);
 			return -1;
 		}
 		has = line;
@@ -233,8 +236,8 @@ read_file(enum opt_id id, struct conf *c, struct options *o, char *const *envp,
 	if (ret == -1)
 		snprintf(err, errlen, "--%s %s: %s", opts[id].name, shown, why);
 	else if (fd != STDIN_FILENO && fstat(fd, &st) == 0 &&
-		 (st.st_mode & S_IROTH) && o->nwarn < OPT_WARN_MAX)
-		snprintf(o->warn[o->nwarn++], OPT_LINE,
+		 (st.st_mode & S_IROTH))
+		options_warn(o,
 		    "--%s %s: readable by everybody; try chmod go-r",
 		    opts[id].name, shown);
 	if (fd != STDIN_FILENO && fd != -1)

@@ -104,10 +104,14 @@ add_exit_node(const char *s, struct ranges *r, char *why, size_t len)
 		   : add_range(r, &g, why, len);
 }
 
-static int
-add_each(const char *s, struct ranges *r, char *why, size_t len,
-    int (*add)(const char *, struct ranges *, char *, size_t))
+int
+route_option_add(
+    enum opt_id id, const char *s, struct ranges *r, char *why, size_t len)
 {
+	int (*const add)(const char *, struct ranges *, char *, size_t) =
+	    id == O_ADVERTISE_ROUTES ? add_advertised
+	    : id == O_ACCEPT_ROUTES  ? add_accepted
+				     : add_exit_node;
 	char part[PART_SIZE], shown[PART_SIZE], fault[WHY_SIZE];
 	const char *p;
 	size_t n;
@@ -119,24 +123,6 @@ add_each(const char *s, struct ranges *r, char *why, size_t len,
 			    value_shown(part, shown, sizeof(shown)), fault);
 	}
 	return 0;
-}
-
-int
-ranges_advertise(const char *s, struct ranges *r, char *why, size_t len)
-{
-	return add_each(s, r, why, len, add_advertised);
-}
-
-int
-ranges_accept(const char *s, struct ranges *r, char *why, size_t len)
-{
-	return add_each(s, r, why, len, add_accepted);
-}
-
-int
-ranges_exit_nodes(const char *s, struct ranges *r, char *why, size_t len)
-{
-	return add_each(s, r, why, len, add_exit_node);
 }
 
 static int
@@ -184,7 +170,7 @@ check_together(const struct conf *c, char *why, size_t len)
 }
 
 int
-ranges_check(const struct conf *c, char *err, size_t len)
+route_options_check(const struct conf *c, char *err, size_t len)
 {
 	const struct ranges *r = &c->ranges;
 	char host[NAME_MAX_LEN + 1] = "";
@@ -195,8 +181,7 @@ ranges_check(const struct conf *c, char *err, size_t len)
 		if (r->v[i].net.bits == 0 && strcmp(r->v[i].from, host) == 0) {
 			snprintf(err, len,
 			    "--exit-node %s: that is this host; name a "
-			    "different "
-			    "member",
+			    "different member",
 			    host);
 			return -1;
 		} else if (r->v[i].net.bits != 0 &&

@@ -4,10 +4,12 @@
  * found before anything changes.
  */
 #include <ctype.h>
+#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include <sodium.h>
 
 #include "common/log.h"
 #include "wesher/lib/lib.h"
@@ -55,18 +57,6 @@ value_level(const char *s, int *out)
 	return -1;
 }
 
-int
-value_bind_addr(const char *s, struct ipaddr *out)
-{
-	struct ipaddr a;
-
-	if (ipaddr_parse(s, &a) == -1 || ipaddr_is_multicast(&a) ||
-	    (a.len == 16 && ipaddr_is_linklocal(&a)))
-		return -1;
-	*out = a;
-	return 0;
-}
-
 bool
 value_is_name(const char *s)
 {
@@ -78,7 +68,8 @@ value_is_name(const char *s)
 	       ipaddr_parse(s, &ip) == -1;
 }
 
-int
+/* An address that other hosts can reach: see check_endpoint(). */
+static int
 value_advertise_addr(const char *s, struct ipaddr *out)
 {
 	struct ipport ep = {.port = 1};
@@ -101,7 +92,8 @@ value_overlay(const char *s, struct ipnet *out)
 	return 0;
 }
 
-int
+/* FIRST-LAST or one port, from 1024 on, and at most CONF_RELAY_PORTS ports. */
+static int
 value_ports(const char *s, uint16_t *first, uint16_t *last)
 {
 	size_t len = strcspn(s, "-");
@@ -120,7 +112,8 @@ value_ports(const char *s, uint16_t *first, uint16_t *last)
 	return 0;
 }
 
-int
+/* A duration of at most max seconds, with or without a unit: 90, 90s, 10m, 1h, 3d. */
+static int
 value_seconds(const char *s, uint32_t max, uint32_t *out)
 {
 	static const struct {
@@ -147,7 +140,8 @@ value_seconds(const char *s, uint32_t max, uint32_t *out)
 	return 0;
 }
 
-int
+/* A user's name or number, as it may appear in passwd(5). */
+static int
 value_user(const char *s, char out[CONF_USERLEN])
 {
 	size_t i, len = strlen(s);
@@ -158,17 +152,6 @@ value_user(const char *s, char out[CONF_USERLEN])
 		if (!isgraph((unsigned char)s[i]) || s[i] == ':' || s[i] == '/')
 			return -1;
 	memcpy(out, s, len + 1);
-	return 0;
-}
-
-int
-value_metrics(const char *s, char out[CONF_METRICS])
-{
-	struct ipport at;
-
-	if (!check_metrics(s, &at))
-		return -1;
-	strlcpy(out, s, CONF_METRICS);
 	return 0;
 }
 
@@ -255,7 +238,8 @@ domain_add(const char *part, size_t len, struct conf *c)
 	return 0;
 }
 
-int
+/* Append DOMAIN[,DOMAIN]... to c->hosts_domains, and skip duplicates. */
+static int
 value_domains(const char *s, struct conf *c)
 {
 	const char *part;
@@ -265,6 +249,190 @@ value_domains(const char *s, struct conf *c)
 		if (domain_add(part, len, c) == -1)
 			return -1;
 	return 0;
+}
+
+/* A socket cannot be bound to multicast, nor to IPv6 link-local without a zone. */
+static int
+set_bind_addr(const char *s, struct conf *c)
+{
+	struct ipaddr a;
+
+	memset(&c->bind_addr, 0, sizeof(c->bind_addr));
+	/* Go wesher accepts a host name here, and then uses all addresses. */
+	if (value_is_name(s))
+		return 0;
+	if (ipaddr_parse(s, &a) == -1 || ipaddr_is_multicast(&a) ||
+	    (a.len == 16 && ipaddr_is_linklocal(&a)))
+		return -1;
+	/* 0.0.0.0 and :: are the default. */
+	if (!ipaddr_is_any(&a))
+		c->bind_addr = a;
+	return 0;
+}
+
+static int
+set_ifname(const char *v, char out[IFNAMSIZ])
+{
+	if (!check_ifname(v))
+		return -1;
+	strlcpy(out, v, IFNAMSIZ);
+	return 0;
+}
+
+static int
+set_trusted(const char *v, struct conf *c)
+{
+	char name[IFNAMSIZ];
+	const char *part;
+	size_t i, len;
+
+	while ((part = value_part(&v, &len)) != NULL) {
+		snprintf(name, sizeof(name), "%.*s", (int)len, part);
+		for (i = 0; i < TRUSTED_IFACES_MAX && c->trusted[i][0] != '\0';
+		     i++)
+			continue;
+		if (i == TRUSTED_IFACES_MAX || len >= sizeof(name) ||
+		    strchr(name, '*') != NULL ||
+		    set_ifname(name, c->trusted[i]) == -1)
+			return -1;
+	}
+	return 0;
+}
+
+static int
+set_admission(const char *v, uint32_t *out)
+{
+	static const char *const modes[] = {[ADMISSION_OFF] = "off",
+	    [ADMISSION_WARN] = "warn",
+	    [ADMISSION_REQUIRE] = "require"};
+
+	for (*out = 0; *out <= ADMISSION_REQUIRE; (*out)++)
+		if (strcmp(v, modes[*out]) == 0)
+			return 0;
+	return -1;
+}
+
+static bool
+is_ticket_pattern(const char *s)
+{
+	const size_t len = strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO"
+				     "PQRSTUVWXYZ0123456789-_.*");
+
+	return len > 0 && len < TICKET_NAMES && s[len] == '\0';
+}
+
+/* The options of the commands that sign or add a device. Returns false for a bad value. */
+static bool
+set_signing_option(enum opt_id id, const char *s, struct options *o)
+{
+	char host[CONF_JOINLEN];
+	uint16_t port;
+	size_t len;
+
+	switch (id) {
+	case O_TICKET:
+		o->ticket = s;
+		return is_ticket_pattern(s);
+	case O_END_TICKET:
+		o->end_ticket = s;
+		return is_ticket_pattern(s);
+	case O_EXPIRES:
+		/* A unit is required, since a bare 30 more likely means days than seconds. */
+		return strpbrk(s, "smhd") != NULL &&
+		       value_seconds(s, 3650 * 86400, &o->expires) == 0 &&
+		       o->expires > 0;
+	case O_EXPEL:
+		o->expel = s;
+		return s[0] != '\0' && check_name(s, strlen(s));
+	case O_MESH:
+		return sodium_hex2bin(o->mesh, MESH_ID_LEN, s, strlen(s), NULL,
+			   &len, NULL) == 0 &&
+		       len == MESH_ID_LEN;
+	case O_ENDPOINT:
+		o->endpoint = s;
+		return s[0] != '\0' &&
+		       host_port_parse(s, host, sizeof(host), &port);
+	default:
+		return false;
+	}
+}
+
+static int
+set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
+{
+	struct ipport at;
+
+	switch (id) {
+	case O_JOIN:
+		return value_join(s, c);
+	case O_BIND_ADDR:
+		return set_bind_addr(s, c);
+	case O_BIND_IFACE:
+		return set_ifname(s, c->bind_iface);
+	case O_ADVERTISE_ADDR:
+		return value_advertise_addr(s, &c->advertise_addr);
+	case O_OVERLAY_ADDR:
+		return ipaddr_parse(s, &c->overlay_addr);
+	case O_OVERLAY_NET:
+		return value_overlay(s, &c->overlay);
+	case O_INTERFACE:
+		return set_ifname(s, c->interface);
+	case O_MTU:
+		c->mtu = 0;
+		if (strcmp(s, "auto") == 0)
+			return 0;
+		return check_number(s, MTU_MIN, 65535, &c->mtu) ? 0 : -1;
+	case O_HOSTS_DOMAIN:
+		return value_domains(s, c);
+	case O_ADMIN_KEY:
+		return admins_parse(s, &c->admins) ? 0 : -1;
+	case O_ADMISSION:
+		return set_admission(s, &c->admission);
+	case O_RELAY:
+		return value_ports(s, &c->relay.first, &c->relay.last);
+	case O_DNS:
+		return value_advertise_addr(s, &c->ranges.dns);
+	case O_TRUST_IFACE:
+		return set_trusted(s, c);
+	case O_METRICS:
+		strlcpy(c->metrics, s, sizeof(c->metrics));
+		return check_metrics(s, &at) ? 0 : -1;
+	case O_HOLD_DOWN:
+		return value_seconds(s, 86400, &c->hold_down);
+	case O_FORGET_AFTER:
+		return value_seconds(s, 30 * 86400, &c->forget_after);
+	case O_LOG_LEVEL:
+		return value_level(s, &c->log_level);
+	case O_USER:
+		return value_user(s, c->user);
+	default:
+		return set_signing_option(id, s, o) ? 0 : -1;
+	}
+}
+
+int
+opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o)
+{
+	const struct opt *opt = &opts[id];
+	void *field = (opt->is_in_conf ? (char *)c : (char *)o) + opt->offset;
+	uint32_t port;
+
+	switch (opt->type) {
+	case FIELD_BOOL:
+		return value_bool(s, field);
+	case FIELD_PATH:
+		*(const char **)field = s;
+		return s[0] != '\0' ? 0 : -1;
+	case FIELD_PORT:
+		if (!check_number(s, 1, UINT16_MAX, &port))
+			return -1;
+		*(uint16_t *)field = (uint16_t)port;
+		return 0;
+	case FIELD_NUMBER:
+		return check_number(s, opt->min, opt->max, field) ? 0 : -1;
+	default:
+		return set_custom(id, s, c, o);
+	}
 }
 
 /* 32 bytes make 43 characters and a "="; a mistyped key has a few less. */
@@ -290,4 +458,16 @@ value_shown(const char *s, char *buf, size_t buflen)
 	if (len >= buflen && buflen > 4)
 		memcpy(buf + buflen - 4, "...", 4);
 	return buf;
+}
+
+void
+options_warn(struct options *o, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (o->nwarn == OPT_WARN_MAX)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(o->warn[o->nwarn++], OPT_LINE, fmt, ap);
+	va_end(ap);
 }

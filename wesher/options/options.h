@@ -1,3 +1,8 @@
+/*
+ * With which settings does this host run? They come from options, variables, an
+ * invitation, and the files in which root keeps the settings of earlier starts. The
+ * daemon's settings end up in struct conf, and the others in struct options.
+ */
 #ifndef WESHER_OPTIONS_OPTIONS_H
 #define WESHER_OPTIONS_OPTIONS_H
 
@@ -13,129 +18,15 @@
 #include "common/values/values.h"
 #include "wesher/launch/launch.h"
 
-struct command;
+#define OPT_WORDS_MAX	 8
+#define OPT_WARN_MAX	 4
+#define OPT_LINE	 320 /* size of an error or warning message */
+#define FINGERPRINT_TEXT 33
+#define DEF_EXPIRES	 (24 * 3600) /* lifetime of a ticket, in seconds */
 
-/* invitation.c */
-
-/*
- * An invitation or a ticket as text: "wesher-invitation-1-" and JSON in base64, with all
- * that a new host needs. Both functions hold it in a struct conf of its own, in which
- * zeros mean that the text has no such setting.
- */
-#define INVITATION_HEAD "wesher-invitation-1-"
-#define INVITATION_MAX	8192
-
-/* Returns its length, or 0 if it is too long or has a name that is not UTF-8. */
-size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
-/* Find one in a text as people paste it. 0, or -1: there is none. Wipes the text. */
-int invitation_read(char *text, struct conf *c);
-
-/* The key pair with which the hosts of a ticket sign their admissions. */
-#define TICKET_SECRET_LEN 64
-void ticket_keys(const uint8_t secret[CONF_SECRET],
-    uint8_t pub[SIGNING_KEY_LEN], uint8_t key[TICKET_SECRET_LEN]);
-
-/* option_routes.c */
-
-/* The lists of --advertise-routes, --accept-routes and --exit-node. These append to r,
- * and skip repetitions. They return 0, or -1 with the wrong part and its fault in why. */
-int ranges_advertise(const char *s, struct ranges *r, char *why, size_t len);
-int ranges_accept(const char *s, struct ranges *r, char *why, size_t len);
-int ranges_exit_nodes(const char *s, struct ranges *r, char *why, size_t len);
-
-/* Do they fit the other options? 0, or -1 with a line in err. */
-int ranges_check(const struct conf *c, char *err, size_t len);
-
-/* option_keyfile.c */
-
-/* The least --mtu, and the least for an IPv6 overlay network. */
+/* The smallest --mtu, and the smallest for an IPv6 overlay network. */
 #define MTU_MIN	     576
 #define MTU_MIN_IPV6 1280
-
-/*
- * Options and environment of the operator's command. Every long option X-Y has
- * the variable WESHER_X_Y; a flag wins. An empty variable counts as unset.
- */
-
-#define OPT_IDS_MAX   96
-#define OPT_WORDS_MAX 8
-#define OPT_WARN_MAX  4
-#define OPT_LINE      320 /* an error or warning */
-
-/* What an invitation says about its mesh. Zeros: nothing. */
-struct settings {
-	struct ipnet overlay;
-	uint16_t cluster_port, wireguard_port;
-	bool allow_static;
-};
-#define FINGERPRINT_TEXT 33
-
-#define DEF_EXPIRES (24 * 3600)
-
-/* What does not travel in struct conf. Pointers go into argv or envp. */
-struct options {
-	const struct command *command; /* agent if none was given */
-	bool has_command; /* one was given */
-	bool help, version; /* that flag was met, and the rest was not read */
-	const char *key_file; /* NULL: none; already read */
-	const char *priv; /* --priv, or NULL */
-	const char *invitation_file; /* NULL: none; already read */
-	struct settings invited; /* of that invitation, or of an earlier one */
-	char fingerprint[FINGERPRINT_TEXT]; /* of that invitation */
-	bool is_clone; /* a different host may have the same WireGuard key */
-	bool given[OPT_IDS_MAX]; /* by opt_id: as a flag or a variable */
-	bool has_admission; /* --admission was given */
-	const char *admin_file; /* with the administrator's key */
-	const char *pass_file; /* with its passphrase, or NULL: ask */
-	const char *new_admin_file, *new_pass_file; /* or NULL */
-	const char *ticket, *expel, *end_ticket; /* or NULL */
-	uint32_t expires; /* seconds; of a ticket */
-	bool replace, keep, records, upgrade;
-	bool has_interface; /* --interface was given */
-	const char *operand; /* of the command, checked; or NULL */
-	const char
-	    *name; /* the second operand, of a command with tasks; or NULL */
-	const char *words[OPT_WORDS_MAX]; /* rules: what follows the task */
-	unsigned nwords;
-	uint8_t mesh[MESH_ID_LEN]; /* rules sign; or zeros */
-	const char *rules_file,
-	    *psk_file; /* or NULL; the second is already read */
-	uint8_t psk[PSK_LEN];
-	uint32_t invited_rules; /* the version that the invitation requires */
-	const char *endpoint; /* device; or NULL */
-	bool full_tunnel; /* device */
-	bool json; /* status, monitor, check */
-	bool verbose, watch, graph; /* status */
-	bool generate, rotate, now, new_wireguard; /* key */
-	unsigned nwarn;
-	char warn[OPT_WARN_MAX][OPT_LINE];
-};
-
-/* Overwrite the cluster key's text in argv and envp. */
-void options_wipe(int argc, char **argv, char **envp);
-
-/* option_table.c */
-
-#define F_BOOL	 0x01 /* --flag, --flag=true */
-#define F_NOENV	 0x02
-#define F_SECRET 0x04 /* the value is never shown */
-#define F_REPEAT 0x08 /* accumulates */
-#define F_EMPTY	 0x10 /* an empty value counts as unset, as for Go wesher */
-
-#define ENV_PREFIX "WESHER_"
-
-/*
- * What the shells offer for a value or an operand: words with blanks between
- * them, or @ and the name of a function in the files of dist/completions.
- */
-#define VALUES_FILES	"@files"
-#define VALUES_HOSTS	"@hosts"
-#define VALUES_MEMBERS	"@members"
-#define VALUES_MESHES	"@meshes"
-#define VALUES_DEVICES	"@devices"
-#define VALUES_USERS	"@users"
-#define VALUES_COMMANDS "@commands"
-#define VALUES_LEVELS	"debug info warn error"
 
 /* The order of this list is the order in the help. */
 enum opt_id {
@@ -162,7 +53,7 @@ enum opt_id {
 	O_PASSPHRASE_FILE,
 	O_NEW_ADMIN_FILE,
 	O_NEW_PASSPHRASE_FILE,
-	O_CLUSTER_KEY, /* this one and all below are the daemon's */
+	O_CLUSTER_KEY, /* The daemon's options start here. */
 	O_CLUSTER_KEY_FILE,
 	O_INVITATION_FILE,
 	O_JOIN,
@@ -210,199 +101,273 @@ enum opt_id {
 	NOPTS
 };
 
-struct opt {
-	const char *name;
-	const char *arg; /* NULL for F_BOOL */
-	unsigned flags;
-	const char
-	    *values; /* what the shells offer, see VALUES_FILES; or NULL */
-	const char *expect; /* what a value must be */
-	const char *help;
+/* The mesh's settings in an invitation. A field of zeros is not set. */
+struct settings {
+	struct ipnet overlay;
+	uint16_t cluster_port, wireguard_port;
+	bool allow_static;
 };
-extern const struct opt opts[NOPTS];
-_Static_assert(NOPTS <= OPT_IDS_MAX, "struct options notes each option");
-
-static inline bool
-opt_is_given(const struct options *o, enum opt_id id)
-{
-	return o->given[id];
-}
-
-/* The letter of an option's short form, or 0. */
-char opt_letter(enum opt_id id);
-/* Does it say what is signed? Only one of these can be given, and only once. */
-bool opt_is_action(enum opt_id id);
-/* Is it an error to give both? */
-bool opt_excludes(enum opt_id a, enum opt_id b);
-
-/* By the first n bytes of a name or alias; NOPTS when there is none. */
-enum opt_id opt_find(const char *name, size_t n);
-/* By the first n bytes of a variable's name, WESHER_X_Y; likewise. */
-enum opt_id opt_find_env(const char *var, size_t n);
 
 /*
- * Set the field of an option. 0, or -1: v is not what opts[id].expect says. Not
- * for O_CLUSTER_KEY and the lists of option_ranges.h, which have several errors.
+ * The parts of the command line and the environment that are not passed to the daemon.
+ * Strings point into argv or envp, and are NULL if they were not given.
  */
-int opt_set(enum opt_id id, const char *v, struct conf *c, struct options *o);
+struct options {
+	const struct command *command; /* defaults to agent */
+	bool has_command; /* The command line names a command. */
+	bool help, version; /* Parsing stopped at this flag. */
+	bool given[NOPTS]; /* The option was set by a flag or a variable. */
+	const char *operand; /* the command's first operand, validated */
+	const char *name; /* the second operand, as in `device add NAME` */
+	const char *words[OPT_WORDS_MAX]; /* the operands after `rules TASK` */
+	unsigned nwords;
+	char warn[OPT_WARN_MAX][OPT_LINE]; /* logged when the daemon starts */
+	unsigned nwarn;
+
+	/* For a start. Parsing has already read all files but rules_file. */
+	const char *key_file, *psk_file, *invitation_file, *rules_file;
+	const char *priv; /* path of wesher-priv */
+	uint8_t psk[PSK_LEN];
+	struct settings invited; /* from this invitation or an earlier one */
+	char
+	    fingerprint[FINGERPRINT_TEXT]; /* hash of the invitation's secret */
+	uint32_t invited_rules; /* rules version that the invitation requires */
+	bool is_clone; /* Another host may have the same WireGuard key. */
+
+	/* For the commands that sign. Without a passphrase file they prompt. */
+	const char *admin_file, *pass_file;
+	const char *new_admin_file, *new_pass_file;
+	const char *ticket, *expel, *end_ticket;
+	uint32_t expires; /* lifetime of a ticket, in seconds */
+	bool replace, keep, records, upgrade;
+	uint8_t mesh[MESH_ID_LEN]; /* --mesh, or zeros */
+
+	/* For wesher device, status and key. Other commands have --json too. */
+	const char *endpoint;
+	bool full_tunnel;
+	bool json, verbose, watch, graph;
+	bool generate, rotate, now, new_wireguard;
+};
+
+/* option_table.c */
+
+/* The option --x-y has the variable WESHER_X_Y. An empty variable counts as unset. */
+#define ENV_PREFIX "WESHER_"
+
+#define F_BOOL	 0x01 /* given as --flag or --flag=true */
+#define F_NOENV	 0x02 /* The option has no variable. */
+#define F_SECRET 0x04 /* The value is never shown. */
+#define F_REPEAT 0x08 /* Repeated values accumulate. */
+#define F_EMPTY	 0x10 /* An empty value counts as unset, as in Go wesher. */
 
 /*
- * Read the keys from o->key_file ("-" is standard input). A file that everybody
- * can read is worth a warning. 0, or -1 with a line in err that holds nothing of
- * the file.
+ * Shell completions for a value or an operand are either words with blanks between them,
+ * or @ and the name of a function in the files of dist/completions.
  */
-int keyfile_option(struct conf *c, struct options *o, char *const *envp,
-    char *err, size_t errlen);
-/* The same for the secret in o->psk_file. */
-int psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
-    size_t errlen);
+#define VALUES_FILES	"@files"
+#define VALUES_HOSTS	"@hosts"
+#define VALUES_MEMBERS	"@members"
+#define VALUES_MESHES	"@meshes"
+#define VALUES_DEVICES	"@devices"
+#define VALUES_USERS	"@users"
+#define VALUES_COMMANDS "@commands"
+#define VALUES_LEVELS	"debug info warn error"
 
-/* option_value.c */
-
-/*
- * Values of options: text in, value out. Pure; nothing is allocated, logged
- * or kept. All return 0, or -1 with *out as it was, unless said otherwise.
- */
-
-/* true/false, yes/no, on/off, t/f, 1/0; any case. */
-int value_bool(const char *s, bool *out);
-
-/* An enum log_level by its name, or by Go wesher's; any case. */
-int value_level(const char *s, int *out);
-
-/* The name of a host, not an address, without a port. */
-bool value_is_name(const char *s);
-
-/*
- * The overlay network, host bits zeroed; at least 2 of them are left, and it
- * is neither loopback nor multicast.
- */
-int value_overlay(const char *s, struct ipnet *out);
-
-/* What a LEVEL is, in words. */
 #define VALUE_LEVEL "debug, info, warn or error"
 
+/* An option of type FIELD_CUSTOM has a parser of its own, and no offset. */
+enum field_type {
+	FIELD_CUSTOM,
+	FIELD_BOOL,
+	FIELD_PATH,
+	FIELD_PORT,
+	FIELD_NUMBER
+};
+
+struct opt {
+	const char *name;
+	const char *arg; /* the value's name in the help; NULL for F_BOOL */
+	unsigned flags;
+	const char *values; /* shell completions, or NULL */
+	const char *expect; /* describes a valid value, for the error message */
+	const char *help;
+	enum field_type type;
+	bool is_in_conf; /* The field is in struct conf, not struct options. */
+	size_t offset;
+	uint32_t min, max; /* limits of a FIELD_NUMBER */
+};
+extern const struct opt opts[NOPTS];
+
+/* Returns the letter of an option's short form, or 0. */
+char opt_letter(enum opt_id id);
+/* Does the option select what is signed? Only one such option can be given, once. */
+bool opt_is_action(enum opt_id id);
+/* Is it an error to give both options? */
+bool opt_excludes(enum opt_id a, enum opt_id b);
+/* Look up an option by its name or alias of n bytes. Returns NOPTS if there is none. */
+enum opt_id opt_find(const char *name, size_t n);
+/* Look up an option by the name of its variable, in the same way. */
+enum opt_id opt_find_env(const char *var, size_t n);
+
+/* option_value.c: the parsers return 0, or -1 for an invalid value. */
+
 /*
- * Append HOST[,HOST]... to c->join; a part that stands there already is skipped.
- * HOST is as in host_port.h, or NAME/HOST. On -1 c->join may hold parts from
- * before the bad one.
+ * Parse the value of an option into its field. --cluster-key and the lists of routes have
+ * more detailed errors, and use value_keys() and route_option_add() instead.
  */
+int opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o);
+/* Accepts true/false, yes/no, on/off, t/f and 1/0, in any letter case. */
+int value_bool(const char *s, bool *out);
+/* Parse an enum log_level by its name here or in Go wesher, in any letter case. */
+int value_level(const char *s, int *out);
+/* Is s a host name without a port, rather than an address? */
+bool value_is_name(const char *s);
+/* Parse the overlay network and zero its host bits, of which it needs at least 2.
+ * Loopback and multicast networks are invalid. */
+int value_overlay(const char *s, struct ipnet *out);
+/* Append HOST[,HOST]... to c->join, and skip duplicates. A HOST is what host_port_parse()
+ * accepts, or NAME/HOST. After an error c->join may hold the hosts before the bad one. */
 int value_join(const char *s, struct conf *c);
+/* Prepare a value for an error message: truncate it, or hide it if it looks like a key. */
+const char *value_shown(const char *s, char *buf, size_t buflen);
+/* Queue a warning in o->warn. It is dropped if the queue is full. */
+void options_warn(struct options *o, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* option_keyfile.c: errors return -1 with a message that reveals no part of a key. */
+
+/* Set c->keys to KEY[,KEY]..., each 32 bytes in plain or URL-safe base64. Duplicates are
+ * skipped. After an error c has no key. */
+int value_keys(const char *s, struct conf *c, char *why, size_t whylen);
+/* Read the cluster keys from o->key_file, where "-" is standard input. A world-readable
+ * file gets a warning. */
+int keyfile_option(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
+/* Read the secret for preshared keys from o->psk_file, in the same way. */
+int psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
+    size_t errlen);
+/* Overwrite the cluster key's text in argv and envp. */
+void options_wipe(int argc, char **argv, char **envp);
+
+/* option_routes.c */
+
+/* Append the list of --advertise-routes, --accept-routes or --exit-node to r, and skip
+ * duplicates. Returns 0, or -1 with the bad item and the reason in why. */
+int route_option_add(
+    enum opt_id id, const char *s, struct ranges *r, char *why, size_t len);
+/* Check the routes against the other options. Returns 0, or -1 with a message in err. */
+int route_options_check(const struct conf *c, char *err, size_t len);
+
+/* invitation.c */
 
 /*
- * Set c->keys to KEY[,KEY]..., each 32 bytes in base64, that of URLs too; a
- * repeated key is kept once. On -1 why says what is wrong without a byte of the
- * key, and c has no key.
+ * The text of an invitation or a ticket is this prefix and JSON in base64, with all that
+ * a new host needs. It is decoded into a separate struct conf, in which zeros mean that
+ * the text lacks the setting.
  */
-int value_keys(const char *s, struct conf *c, char *why, size_t whylen);
+#define INVITATION_HEAD	  "wesher-invitation-1-"
+#define INVITATION_MAX	  8192
+#define TICKET_SECRET_LEN 64
 
-/* A value for an error: cut, and hidden if it may be a misplaced key. */
-const char *value_shown(const char *s, char *buf, size_t buflen);
-
-/* saved_admins.c */
-
-/* Before a start: complete the mode, the administrators and the mesh id from root's
- * files, and save them there. Ends the process after an error. */
-void saved_admins(struct conf *c, const struct options *o);
-/* After a start with --admission off has succeeded: forget the administrators. */
-void saved_admins_remove(const char *interface);
-/* Get the keys of the last start, after all successions. False: there are none. */
-bool saved_admins_read(const char *interface, struct admins *out);
-/* Did the last start have admission? */
-bool saved_admins_exist(const char *interface);
-/* Returns root's ledger until the next call, or NULL if it cannot be read. */
-const struct ledger *saved_ledger(const char *interface);
+/* Returns the length of the text, or 0 if it is too long or a name is not UTF-8. */
+size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
+/* Find an invitation in pasted text, and wipe the text. Returns 0, or -1 if there is none. */
+int invitation_read(char *text, struct conf *c);
+/* Derive the key pair with which the hosts of a ticket sign their own admissions. */
+void ticket_keys(const uint8_t secret[CONF_SECRET],
+    uint8_t pub[SIGNING_KEY_LEN], uint8_t key[TICKET_SECRET_LEN]);
 
 /* saved_invitation.c */
 
 /*
- * The settings of an invitation, for this start and for later ones: wesher(8),
- * --invitation-file. An option that is given counts in their place.
+ * Apply the settings of o->invitation_file, or else those that an earlier start has saved.
+ * Options override these settings. Returns 0, or -1 with a message in err that reveals
+ * nothing of the file.
  */
-
-/* Read o->invitation_file, if there is one, or else what an earlier start has saved. 0,
- * or -1 with a line in err that holds nothing of the file. */
 int invitation_option(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
-/* Keep the settings of an invitation, or drop the saved ones with --init. */
+/* Save the settings of an invitation, or discard the saved settings with --init. */
 void saved_invitation(const struct conf *c, const struct options *o);
+
+/* saved_admins.c */
+
+/* Before a start, fill in the admission mode, the administrators and the mesh id from
+ * root's files, and update those files. Exits on an error. */
+void saved_admins(struct conf *c, const struct options *o);
+/* Forget the administrators, after a start with --admission off has succeeded. */
+void saved_admins_remove(const char *interface);
+/* Get the administrators' keys of the last start, with replaced keys mapped to their
+ * successors. Returns false if there are none. */
+bool saved_admins_read(const char *interface, struct admins *out);
+/* Was admission enabled at the last start? */
+bool saved_admins_exist(const char *interface);
+/* Returns root's ledger, which is valid until the next call, or NULL if it is unreadable. */
+const struct ledger *saved_ledger(const char *interface);
 
 /* saved_ports.c */
 
-/* Fill c->saved_ports from the file beside the WireGuard key, and add the ports of
- * --join to that file. --init discards it. */
+/* Load c->saved_ports, and add the ports of --join to the file. --init discards the file. */
 void saved_ports(struct conf *c);
 
 /* saved_rules.c */
 
-/* Root's files of access rules. The documents stay valid until the next call. */
 struct saved_rules {
 	struct rules signed_rules;
-	struct rules local; /* of the last start */
-	uint32_t required; /* the least version, by an invitation */
-	bool free_slot, is_damaged;
+	struct rules local; /* from --rules-file at the last start */
+	uint32_t required; /* the minimum version that an invitation demands */
+	bool free_slot; /* index of the file's slot for the next signed rules */
+	bool is_damaged;
 };
 
+/* Read root's files of access rules. The documents stay valid until the next call. */
 void saved_rules_read(const char *interface, struct saved_rules *s);
-/* Before a start, behind saved_admins(): complete c, and fill a. Ends the process after
- * an error. */
+/* Before a start and after saved_admins(), put the access rules into c and a. Exits on an
+ * error. */
 void saved_rules_start(
     struct conf *c, const struct options *o, struct launch_access *a);
-/* Read and compile a file. Returns as rules_compile(), and logs errors. */
+/* Read and compile a file. Returns what rules_compile() returns, and logs errors. */
 uint8_t *rules_file_compile(const char *file, struct rules *r);
 
 /* service.c */
 
-/* Where this process stands. */
+/* The position of this process in the process tree. */
 struct service_place {
 	pid_t pid, parent;
-	bool under_init; /* process 1 only waits for its child */
+	bool under_init; /* Process 1 is a container's minimal init. */
 };
 void service_place(struct service_place *at);
-
-/*
- * Must the daemon stay in the foreground? Yes if a supervisor waits for its end,
- * or a container ends with it.
- */
+/* Must the daemon stay in the foreground? It must if a supervisor waits for it, or if a
+ * container stops when it exits. */
 bool service_foreground(char *const *envp, const struct service_place *at);
-/* Does a systemd unit run it? */
+/* Is this process run by a systemd unit? */
 bool service_is_unit(char *const *envp);
-
-/*
- * Systemd units and containers withhold rights. Check those that the options
- * need. 0, or -1 with one line in err.
- */
+/* Check for the capabilities that the options need, since systemd units and containers
+ * withhold some. Returns 0, or -1 with a message in err. */
 int service_check(const struct conf *c, const struct runas *as,
     char *const *envp, char *err, size_t errlen);
-
-/* Warn of a variable in the options file that systemd did not pass on. */
-void options_file_check(const char *path, char *const *envp);
+/* Warn about a variable in the unit's environment file that systemd did not pass on. */
+void service_check_env_file(const char *path, char *const *envp);
 
 /* text_file.c */
 
-/*
- * Keys, invitations and passphrases as people save and paste them: wesher(8), FILES.
- * The buffer for at most max bytes of a file has SAVED_TEXT_SIZE(max) bytes, since
- * UTF-16 may grow. The caller wipes it.
- */
+/* The buffer size for a file of max bytes. UTF-16 can grow when it is converted to UTF-8.
+ * The caller wipes the buffer. */
 #define SAVED_TEXT_SIZE(max) (2 * (max) + 2)
 
-/* Read up to the end, or up to max bytes. Returns their number, or -1 with errno. On a
- * terminal the text ends with a pause after a line, unless is_cut() says that more must
- * come. is_cut may be NULL. */
+/* Read up to EOF or max bytes. Returns the length, or -1 with errno. On a terminal a pause
+ * after a line ends the input, unless is_cut(), which may be NULL, expects more. */
 ssize_t saved_bytes_read(
     int fd, char *buf, size_t max, bool (*is_cut)(const char *text));
-/* Make a UTF-8 string of those bytes. Returns false if they are no text. */
+/* Convert the bytes to a UTF-8 string in place. Returns false if they are not text. */
 bool saved_text_decode(char *buf, size_t len, size_t max);
-/* Both for a file, or for standard input if it is "-". Returns 0, or -1 with errno:
- * EFBIG from max bytes on, and EILSEQ if it is no text. */
+/* Read and convert a file, where "-" is standard input. Returns 0, or -1 with errno: EFBIG
+ * if the file has max bytes or more, and EILSEQ if it is not text. */
 int saved_text_read(
     const char *file, char *buf, size_t max, bool (*is_cut)(const char *text));
-/* That errno as a clause. */
+/* Describe such an errno for an error message. */
 const char *saved_text_error(int error);
-
-/* Remove comment lines and all that wrapping and quoting in a mail add. Returns what
- * follows head in the result, or NULL if it is not there. */
+/* Remove comment lines, and the line breaks and quote marks that a mail adds. Returns the
+ * text after head, or NULL if head is missing. */
 char *saved_text_after(char *text, const char *head);
 
 #endif

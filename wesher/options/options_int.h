@@ -1,50 +1,43 @@
 #ifndef WESHER_OPTIONS_OPTIONS_INT_H
 #define WESHER_OPTIONS_OPTIONS_INT_H
 
+#include "common/sys/sys.h"
 #include "wesher/options/options.h"
 
 /* option_value.c */
 
-/* The next part of a list, without blanks around it; empty ones are skipped.
- * Moves *s behind it. NULL: there is none. */
+/* Return the next item of a comma-separated list without surrounding blanks, and advance
+ * *s past it. Empty items are skipped. Returns NULL at the end of the list. */
 const char *value_part(const char **s, size_t *len);
 
+/* root_file.c */
+
+#define ROOT_PATH_SIZE (sizeof(PRIV_DIR) + 64)
+
+const char *root_file_path(
+    const char *interface, const char *suffix, char path[ROOT_PATH_SIZE]);
+/* Read a text file of at most max bytes. Returns a string for free(3), or NULL with
+ * errno, which is EPERM if a user other than root can write the file. */
+char *root_file_load(const char *interface, const char *suffix, size_t max);
 /*
- * A literal address without port or zone that a socket can be bound to: not
- * multicast, not v6 link-local (it would need a zone).
+ * Replace a text file atomically, or remove it if the text is empty. On failure a warning
+ * names the option that the next start will need. Nothing is written while a daemon holds
+ * the pid file: this start is going to fail, and must not change that daemon's files.
  */
-int value_bind_addr(const char *s, struct ipaddr *out);
-
-/* An address that other hosts can reach: see check_endpoint(). */
-int value_advertise_addr(const char *s, struct ipaddr *out);
-
-/* A number of seconds up to max, or of units: 90, 90s, 10m, 1h. */
-int value_seconds(const char *s, uint32_t max, uint32_t *out);
-
-/* FIRST-LAST or one port, from 1024 on, at most CONF_RELAY_PORTS. */
-int value_ports(const char *s, uint16_t *first, uint16_t *last);
-
-/* The argument of --metrics: see check_metrics(). */
-int value_metrics(const char *s, char out[CONF_METRICS]);
-
-/* A user's name or number as it may stand in passwd(5). */
-int value_user(const char *s, char out[CONF_USERLEN]);
-
-/*
- * Append DOMAIN[,DOMAIN]... to c->hosts_domains, repetitions as above. On -1 it
- * may hold parts from before the bad one.
- */
-int value_domains(const char *s, struct conf *c);
+void root_file_store(const char *interface, const char *suffix,
+    const char *text, const char *option);
+/* Returns what ledger_open() returns. After an error the ledger is empty. */
+int root_ledger_open(struct ledger *l, const char *interface, bool writable);
 
 /* service.c */
 
-/* Why a file cannot be opened (error is an errno), and what to do. */
+/* Explain why opening a file failed with that errno, and what to do about it. */
 void service_file_error(
     const char *path, int error, char *const *envp, char *why, size_t whylen);
 
 /* text_file.c */
 
-/* Cut blanks and quotes, those of word processors too, and what ends a value. */
+/* Strip blanks, quotes (typographic ones too), commas and semicolons from both ends. */
 char *saved_text_strip(char *s);
 
 #endif

@@ -7,10 +7,8 @@
  * The fingerprint is a hash of the secret, and tells a new invitation from one that
  * stays in the options.
  */
-#include <sys/stat.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +16,6 @@
 
 #include <sodium.h>
 
-#include "common/log.h"
-#include "common/sys/sys.h"
 #include "wesher/options/options_int.h"
 
 #define INVITED_SUFFIX ".invited"
@@ -54,66 +50,46 @@ parse(char *text, struct saved *s)
 	return true;
 }
 
-static bool
+/* Zeroes s if there is no usable file. */
+static void
 load(const char *interface, struct saved *s)
 {
-	char path[sizeof(PRIV_DIR) + 64], *text;
-	struct stat st;
-	size_t len;
-	bool ok;
+	char *text = root_file_load(interface, INVITED_SUFFIX, TEXT_SIZE);
 
-	snprintf(path, sizeof(path), PRIV_DIR "/%s" INVITED_SUFFIX, interface);
-	if ((text = file_read(AT_FDCWD, path, TEXT_SIZE, &len, &st)) == NULL)
-		return false;
-	text[len] = '\0'; /* there is room for it */
-	ok = st.st_uid == 0 && !(st.st_mode & 022) && parse(text, s);
+	if (text == NULL || !parse(text, s))
+		memset(s, 0, sizeof(*s));
 	free(text);
-	return ok;
 }
 
 void
 saved_invitation(const struct conf *c, const struct options *o)
 {
 	const struct settings *s = &o->invited;
-	char name[64], tmp[70], text[TEXT_SIZE], net[IPNET_STRLEN] = "-",
-						 host[NAME_MAX_LEN + 1] = "";
-	int dir, len, r = 0;
+	char text[TEXT_SIZE] = "", net[IPNET_STRLEN],
+	     host[NAME_MAX_LEN + 1] = "";
 
-	/* Beside a running daemon this start will fail, and must change nothing. */
-	if ((!c->invitation.is_set && !c->init) ||
-	    pidfile_is_held(c->interface) ||
-	    (dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
-		return;
-	snprintf(name, sizeof(name), "%s" INVITED_SUFFIX, c->interface);
-	snprintf(tmp, sizeof(tmp), "%s~", name);
 	(void)gethostname(host, sizeof(host) - 1);
-	if (s->overlay.ip.len != 0)
-		(void)ipnet_str(&s->overlay, net);
-	len = snprintf(text, sizeof(text), "%s %s %u %u %d %s\n",
-	    o->fingerprint, net, s->cluster_port, s->wireguard_port,
-	    s->allow_static, host);
 	if (c->invitation.is_set)
-		r = file_replace(dir, name, tmp, text, (size_t)len);
-	else
-		(void)unlinkat(dir, name, 0);
-	if (r != 0)
-		log_warnx(PRIV_DIR
-		    "/%s: %s: the next start needs the invitation, too",
-		    name, strerror(-r));
-	close(dir);
+		snprintf(text, sizeof(text), "%s %s %u %u %d %s\n",
+		    o->fingerprint,
+		    s->overlay.ip.len != 0 ? ipnet_str(&s->overlay, net) : "-",
+		    s->cluster_port, s->wireguard_port, s->allow_static, host);
+	if (c->invitation.is_set || c->init)
+		root_file_store(
+		    c->interface, INVITED_SUFFIX, text, "the invitation");
 }
 
 static void
 apply_settings(
     struct conf *c, const struct options *o, const struct settings *s)
 {
-	if (s->overlay.ip.len != 0 && !opt_is_given(o, O_OVERLAY_NET))
+	if (s->overlay.ip.len != 0 && !o->given[O_OVERLAY_NET])
 		c->overlay = s->overlay;
-	if (s->cluster_port != 0 && !opt_is_given(o, O_CLUSTER_PORT))
+	if (s->cluster_port != 0 && !o->given[O_CLUSTER_PORT])
 		c->cluster_port = s->cluster_port;
-	if (s->wireguard_port != 0 && !opt_is_given(o, O_WIREGUARD_PORT))
+	if (s->wireguard_port != 0 && !o->given[O_WIREGUARD_PORT])
 		c->wireguard_port = s->wireguard_port;
-	if (!opt_is_given(o, O_ALLOW_STATIC))
+	if (!o->given[O_ALLOW_STATIC])
 		c->allow_static = s->allow_static;
 }
 
@@ -176,7 +152,7 @@ take_invitation(struct conf *c, struct options *o, const struct conf *inv,
 			  ? strcmp(s->name, host) != 0
 			  : inv->invitation.ticket.sig.kind == RECORD_TICKET &&
 				!saved_admins_exist(c->interface);
-	if (c->invitation.is_new && inv->nkeys == 0 && o->has_admission &&
+	if (c->invitation.is_new && inv->nkeys == 0 && o->given[O_ADMISSION] &&
 	    c->admission == ADMISSION_OFF)
 		return "it cannot be used with --admission off";
 	memcpy(c->keys[0], inv->keys[0], CLUSTER_KEY_LEN);
@@ -207,11 +183,10 @@ use_file(struct conf *c, struct options *o, char *const *envp,
 	/* A secret that was used may be deleted. */
 	if ((error == ENOENT || error == ENODATA) && !c->init &&
 	    saved_admins_exist(c->interface)) {
-		if (o->nwarn < OPT_WARN_MAX)
-			snprintf(o->warn[o->nwarn++], OPT_LINE,
-			    "--invitation-file %s: there is no invitation, so "
-			    "this host starts with what it has saved",
-			    value_shown(o->invitation_file, why, 80));
+		options_warn(o,
+		    "--invitation-file %s: there is no invitation, so "
+		    "this host starts with what it has saved",
+		    value_shown(o->invitation_file, why, 80));
 		return NULL;
 	}
 	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
@@ -231,8 +206,8 @@ invitation_option(struct conf *c, struct options *o, char *const *envp,
 
 	/* No step of a start reads root's files before this one. */
 	start_undo_recover(c->interface);
-	if (c->init || !load(c->interface, &s))
-		memset(&s, 0, sizeof(s));
+	if (!c->init)
+		load(c->interface, &s);
 	o->invited = s.settings;
 	if (o->invitation_file != NULL)
 		error = use_file(c, o, envp, &s, why);

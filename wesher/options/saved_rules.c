@@ -17,7 +17,6 @@
 #include "wesher/rules/rules.h"
 
 #define LOCAL_SUFFIX ".local-rules"
-#define PATH_SIZE    (sizeof(PRIV_DIR) + 64)
 
 uint8_t *
 rules_file_compile(const char *file, struct rules *r)
@@ -45,13 +44,6 @@ rules_file_compile(const char *file, struct rules *r)
 	else if (b == NULL)
 		log_errorx("%s:%u: %s", file, w.line, w.error);
 	return b;
-}
-
-static const char *
-path_of(const char *interface, const char *suffix, char path[PATH_SIZE])
-{
-	snprintf(path, PATH_SIZE, PRIV_DIR "/%s%s", interface, suffix);
-	return path;
 }
 
 /* After a crash both slots may be in use, or one may be half written. */
@@ -94,22 +86,24 @@ void
 saved_rules_read(const char *interface, struct saved_rules *s)
 {
 	static char *slots, *local;
-	char path[PATH_SIZE];
+	char path[ROOT_PATH_SIZE];
 	struct stat st;
 	size_t len;
 
 	free(slots);
 	free(local);
 	*s = (struct saved_rules){0};
-	slots = file_read(AT_FDCWD, path_of(interface, RULES_SUFFIX, path),
-	    RULES_SLOT(2), &len, &st);
+	slots = file_read(AT_FDCWD,
+	    root_file_path(interface, RULES_SUFFIX, path), RULES_SLOT(2), &len,
+	    &st);
 	if (slots != NULL) {
 		read_slots(slots, len, s);
 		read_required(slots, len, s);
 	} else
 		s->is_damaged = errno != ENOENT;
-	local = file_read(AT_FDCWD, path_of(interface, LOCAL_SUFFIX, path),
-	    RULES_BYTES_MAX, &len, &st);
+	local = file_read(AT_FDCWD,
+	    root_file_path(interface, LOCAL_SUFFIX, path), RULES_BYTES_MAX,
+	    &len, &st);
 	if (local != NULL && !rules_parse(&s->local, local, len))
 		s->local = (struct rules){0};
 }
@@ -119,8 +113,8 @@ static void
 save_required(const char *interface, uint32_t version)
 {
 	const uint32_t head[RULES_SLOT(0) / sizeof(version)] = {htonl(version)};
-	char path[PATH_SIZE];
-	const int fd = open(path_of(interface, RULES_SUFFIX, path),
+	char path[ROOT_PATH_SIZE];
+	const int fd = open(root_file_path(interface, RULES_SUFFIX, path),
 	    FILE_O_WRITE | O_CREAT, 0600);
 
 	if (pwrite(fd, head, sizeof(head), 0) == -1 || fsync(fd) == -1)
@@ -130,26 +124,15 @@ save_required(const char *interface, uint32_t version)
 	close(fd);
 }
 
-static bool
-ledger_has_rules(const char *interface)
-{
-	const struct ledger *l = saved_ledger(interface);
-
-	return l != NULL && l->head.has_rules;
-}
-
 /* wesher-priv does this for the rules that it gets. An invitation, the file of an earlier
  * release, and a ledger that was removed need it here. */
 static void
 note_in_ledger(const char *interface)
 {
 	static struct ledger l;
-	char path[PATH_SIZE];
-	const int dir = open(PRIV_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int err = ledger_open(
-	    &l, dir, path_of(interface, LEDGER_SUFFIX, path), true);
+	char path[ROOT_PATH_SIZE];
+	int err = root_ledger_open(&l, interface, true);
 
-	close(dir);
 	if (err == 0) {
 		l.head.has_rules = 1;
 		err = ledger_save_head(&l);
@@ -158,16 +141,17 @@ note_in_ledger(const char *interface)
 	if (err != 0)
 		log_warnx(
 		    "cannot note the access rules in %s: %s; check the disk",
-		    path, strerror(-err));
+		    root_file_path(interface, LEDGER_SUFFIX, path),
+		    strerror(-err));
 }
 
 /* Only `wesher rules` reads this copy. */
 static void
 save_local(const char *interface, const struct rules *r)
 {
-	char path[PATH_SIZE];
+	char path[ROOT_PATH_SIZE];
 
-	(void)unlink(path_of(interface, LOCAL_SUFFIX, path));
+	(void)unlink(root_file_path(interface, LOCAL_SUFFIX, path));
 	if (r->head != NULL)
 		(void)file_new(AT_FDCWD, path, r->head, r->len);
 }
@@ -175,7 +159,8 @@ save_local(const char *interface, const struct rules *r)
 static void
 take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 {
-	const bool is_noted = ledger_has_rules(c->interface);
+	const struct ledger *l = saved_ledger(c->interface);
+	const bool is_noted = l != NULL && l->head.has_rules;
 	struct saved_rules s;
 
 	saved_rules_read(c->interface, &s);
@@ -193,10 +178,10 @@ take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 	s.is_damaged |= is_noted && s.signed_rules.head == NULL &&
 			s.required == 0;
 	if (s.is_damaged)
-		log_warnx(PRIV_DIR "/%s" RULES_SUFFIX
-				   ": damaged, or without the mesh's rules: "
-				   "this host is default deny "
-				   "until a member gives it the rules",
+		log_warnx(PRIV_DIR
+		    "/%s" RULES_SUFFIX
+		    ": damaged, or without the mesh's rules: this host is "
+		    "default deny until a member gives it the rules",
 		    c->interface);
 	if (c->invitation.is_new && o->invited_rules > s.required) {
 		s.required = o->invited_rules;

@@ -1,57 +1,78 @@
+/*
+ * How is the daemon's JSON shown? As tables, details, a graph or clean JSON. Other hosts
+ * choose names and reasons, so every string is escaped. A missing field is left out or
+ * shown as "-" or 0, since the daemon may be of an older release.
+ */
 #ifndef WESHER_SHOW_SHOW_H
 #define WESHER_SHOW_SHOW_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdio.h>
 
 #include <jansson.h>
 
-#define STATUS_CELL 1100 /* 255 hostile bytes, each four characters */
-
-#define STATUS_V1_SIGNATURE                                                  \
-	"signatures of the old format count, and name no mesh; see `wesher " \
-	"help admin`"
+#define STATUS_CELL \
+	1100 /* fits 255 bytes that are escaped to 4 characters each */
 
 /* Exit status of wesher status. */
 enum status_exit {
-	STATUS_WHOLE = 0, /* every alive member has a tunnel that worked */
-	STATUS_PARTIAL = 1, /* some have not, or no member has that name */
-	STATUS_NONE = 2 /* no daemon, or no answer that makes sense */
+	STATUS_WHOLE =
+	    0, /* Every alive member has a tunnel with a handshake. */
+	STATUS_PARTIAL = 1, /* Some have none, or the name is unknown. */
+	STATUS_NONE = 2 /* There is no daemon, or no valid answer. */
 };
 
 /*
- * Print the daemon's answer (control.h) as a table. Returns an enum status_exit,
- * for STATUS_NONE with a line in err.
+ * The status_ functions print the daemon's answer to `status` or `graph`. They return an
+ * enum status_exit, and with STATUS_NONE put a message into err.
  */
+
+/* table.c */
+
 int
 status_table(const char *json, size_t len, FILE *out, char *err, size_t errlen);
-/* The same with the details of this host. */
+/* Print the table with the details of this host above it. */
 int status_verbose(
     const char *json, size_t len, FILE *out, char *err, size_t errlen);
-/* The same as indented, pure ASCII JSON. */
 int
 status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen);
-
-/* The same for one member or this host. candidates is the list from the daemon's
- * answer to `candidates`, or NULL. An unknown name is a line in err, too. */
-int status_member(const char *json, size_t len, const char *name,
-    json_t *candidates, bool as_json, FILE *out, char *err, size_t errlen);
-/* Colour the states in tables. */
+/* Turn the colouring of states in the table on or off. */
 void status_colours(bool on);
 
-/*
- * Print the daemon's answer to `graph` (control.h) for Graphviz: fresh handshakes
- * with this host are solid lines, reports that a member is alive dashed ones.
- * Returns STATUS_WHOLE, or STATUS_NONE with a line in err.
- */
+/* member.c */
+
+/* Print one member or this host. candidates is the array from the daemon's answer to
+ * `candidates`, or NULL. An unknown name also puts a message into err. */
+int status_member(const char *json, size_t len, const char *name,
+    json_t *candidates, bool as_json, FILE *out, char *err, size_t errlen);
+
+/* graph.c */
+
+/* Print a graph for Graphviz. Solid edges are recent handshakes with this host, and
+ * dashed edges are reports that a member is alive. */
 int
 graph_dot(const char *json, size_t len, FILE *out, char *err, size_t errlen);
 
+/* listings.c */
+
+/* Print the daemon's answer to `members`. */
+void show_admissions(FILE *out, const json_t *doc);
+
+/* check.c */
+
+/* Print the results of `check`. Returns false if a needed port is not open, or if large
+ * packets are dropped. */
+bool show_checks(FILE *out, const json_t *doc, bool as_json);
+
+/* event.c */
+
+/* Print one event, given as len bytes without the newline. Returns 0, or -1 with err. */
+int show_event(const char *line, size_t len, bool json, FILE *out, char *err,
+    size_t errlen);
+
+/* format.c */
+
 /* Print a document or a part of it as indented, pure ASCII JSON. */
 void status_dump(FILE *out, const json_t *doc);
-
-/* Columns on a terminal: characters, not bytes. */
-size_t status_width(const char *s);
 
 #endif

@@ -1,35 +1,52 @@
+/* A file of this folder calls only the files that are listed above it here. */
 #ifndef WESHER_SHOW_SHOW_INT_H
 #define WESHER_SHOW_SHOW_INT_H
 
-#include "common/boundary/boundary.h"
-#include "wesher/options/options.h"
 #include "wesher/show/show.h"
 
-/* Parse the answer; the caller frees it. NULL: with a line in err. */
+#define STATUS_V1_SIGNATURE                                               \
+	"version 1 signatures count, and name no mesh; see `wesher help " \
+	"admin`"
+
+/* format.c */
+
+/* Parse the status, which the caller frees. Returns NULL with a message in err. */
 json_t *status_load(const char *json, size_t len, char *err, size_t errlen);
-/* Is that member alive, and without a tunnel that had a handshake? */
+/* Is the member alive, but without a tunnel that has had a handshake? */
 bool status_lacks_tunnel(const json_t *member);
-
-/* Print the line about this host and the warnings; verbose: the details, too. */
-void status_head(FILE *out, const json_t *doc, bool verbose);
-/* Returns why a living member has had no tunnel for a minute, or NULL. */
+/* Returns the object that says why an online member has had no tunnel for a minute, or NULL. */
 const json_t *status_outage(const json_t *member);
-/* Print the warnings about such members. */
-void status_warn_outages(FILE *out, const json_t *members);
-/* Print the warnings about names that differ only in letter case. */
-void status_warn_names(FILE *out, const json_t *doc);
+/* Returns the width of a string on a terminal, in characters rather than bytes. */
+size_t status_width(const char *s);
 
-/* These return buf. "12s", "3m", "5h", "2d": */
+/* These four return buf. An age looks like "12s", "3m", "5h" or "2d". */
 const char *status_age(long long seconds, char *buf, size_t buflen);
-/* Powers of 1,024: "0", "999", "1.2K", "34M". */
+/* Bytes use powers of 1,024: "0", "999", "1.2K", "34M". */
 const char *status_bytes(long long n, char *buf, size_t buflen);
-/* Of a member: "0.4ms", "12ms", "1.5s", "-". */
+/* A member's round-trip time: "0.4ms", "12ms", "1.5s" or "-". */
 const char *status_rtt(const json_t *member, char *buf, size_t buflen);
-/* Of a member: "direct", "LAN", "by NAME", "TCP", "TCP by NAME", "none", "-". */
+/* A member's path: "direct", "LAN", "by NAME", "TCP", "TCP by NAME", "none" or "-". */
 const char *status_path(const json_t *member, char *buf, size_t buflen);
 
-/* status_access.c: the lines about access rules and preshared keys, and their warnings. */
+/* access.c: the lines and the warnings about access rules and preshared keys. */
+
 void status_access(FILE *out, const json_t *doc);
 void status_warn_access(FILE *out, const json_t *doc);
+
+/* member_warnings.c */
+
+void status_warn_outages(FILE *out, const json_t *members);
+/* Warn about names that differ only in letter case. */
+void status_warn_names(FILE *out, const json_t *doc);
+
+/* summary.c */
+
+/* Print the line about this host and the warnings, and with verbose the details. */
+void status_head(FILE *out, const json_t *doc, bool verbose);
+
+/* listings.c */
+
+/* Print the tables of routes and devices, if there are any. */
+void status_routes(FILE *out, const json_t *doc);
 
 #endif

@@ -85,24 +85,14 @@ admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
 	return write_key(k, file, passphrase);
 }
 
-/* Take n bytes in base64 that other letters may follow. */
-static const char *
-take(void *out, size_t n, const char *text)
-{
-	const size_t len = BASE64_SIZE(n) - 1;
-
-	if (text == NULL || strnlen(text, len) < len ||
-	    base64_decode(out, n, text, len, BASE64) != (ssize_t)n)
-		return NULL;
-	return text + len;
-}
-
 bool
 admin_key_parse(char *text, struct admin_key *k)
 {
-	return take(&k->sealed, sizeof(k->sealed),
-		   take(k->pub, ADMIN_KEY_LEN,
-		       saved_text_after(text, KEY_FILE_HEAD))) != NULL;
+	const char *rest = saved_text_after(text, KEY_FILE_HEAD);
+
+	return rest != NULL &&
+	       (rest = base64_take(k->pub, ADMIN_KEY_LEN, rest)) != NULL &&
+	       base64_take(&k->sealed, sizeof(k->sealed), rest) != NULL;
 }
 
 #define ADVICE_NO_FILE                                                      \
@@ -187,4 +177,34 @@ admin_key_protect(struct admin_key *k, const char *passphrase)
 	log_error("cannot replace %s", path);
 	(void)unlink(next);
 	return -1;
+}
+
+int
+admin_key_create(struct admin_key *k, const char *file, const char *option,
+    const char *pass_file)
+{
+	struct passphrase p;
+	int ret;
+
+	if ((ret = passphrase_get_new(option, pass_file, &p)) == 0)
+		ret = admin_key_new(k, file, p.form[0]);
+	sodium_memzero(&p, sizeof(p));
+	return ret;
+}
+
+int
+admin_key_successor(
+    struct admin_key *k, const char *file, const struct options *o)
+{
+	const char *pass_file = o->new_pass_file != NULL ? o->new_pass_file
+							 : o->pass_file;
+
+	if (access(file, F_OK) == -1)
+		return admin_key_create(
+		    k, file, "new-passphrase-file", pass_file);
+	if (pass_file == NULL)
+		fprintf(stderr, "the new key is that of %s\n", file);
+	return admin_key_read(k, file) == -1
+		   ? -1
+		   : admin_key_unlock(k, "new-passphrase-file", pass_file);
 }

@@ -1,22 +1,10 @@
 /* Showing and signing the records of a plan, see plan.h. Their names may be hostile. */
 #include <string.h>
-#include <time.h>
 
 #include "common/log.h"
+#include "wesher/client/client.h"
 #include "wesher/proto/proto.h"
 #include "wesher/sign/sign_int.h"
-
-const char *
-date_str(int64_t seconds, char text[DATE_TEXT])
-{
-	const time_t t = (time_t)seconds;
-	struct tm tm;
-
-	if (localtime_r(&t, &tm) == NULL ||
-	    strftime(text, DATE_TEXT, "%Y-%m-%d %H:%M", &tm) == 0)
-		strlcpy(text, "-", DATE_TEXT);
-	return text;
-}
 
 static void
 show_subject(const struct record *r, FILE *out)

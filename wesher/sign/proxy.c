@@ -132,7 +132,7 @@ proxy_start(
 
 		/* Root's files and all answers must be of the same mesh. */
 		strlcpy(mesh.interface, p->interface, sizeof(mesh.interface));
-		fixed.has_interface |= find;
+		fixed.given[O_INTERFACE] |= find;
 		_exit(
 		    detach(sv[1]) == -1 ? 1 : serve(&mesh, &fixed, p->shared));
 	}

@@ -3,29 +3,10 @@
  * JSON of the answer into a record of fixed size. The answer may be hostile, so each
  * way to the daemon or to its state gives up root before it reads.
  */
-#include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
 #include "wesher/client/client.h"
 #include "wesher/sign/sign_int.h"
-
-static int
-load(const struct conf *c, const struct options *o, const char *command,
-    json_t **doc)
-{
-	char err[OPT_LINE], *text;
-	size_t len;
-
-	if (daemon_ask(c, o, command, &text, &len) == -1)
-		return 2;
-	*doc = reply_load(text, len, err, sizeof(err));
-	free(text);
-	if (*doc != NULL)
-		return 0;
-	log_errorx("%s", err);
-	return 1;
-}
 
 static bool
 get_bytes(const json_t *obj, const char *key, void *out, size_t len)
@@ -82,7 +63,7 @@ parse_host(const json_t *doc, struct host_report *r)
 	r->has_identity = get_bytes(
 	    admission, "identity", &r->id, sizeof(r->id));
 	r->admitted = reply_is_true(admission, "admitted");
-	r->has_records = json_is_string(json_object_get(admission, "mesh"));
+	r->has_records = reply_has_text(admission, "mesh");
 	r->is_alone = reply_number(json_object_get(doc, "mesh"), "members") <=
 		      1;
 	for (i = 0;
@@ -140,25 +121,25 @@ proxy_work(const struct conf *c, const struct options *o,
 
 	switch (q->topic) {
 	case TOPIC_HOST:
-		if ((status = load(c, o, "status", &doc)) == 0)
+		if ((status = daemon_ask_json(c, o, "status", &doc)) == 0)
 			parse_host(doc, &r->host);
 		break;
 	case TOPIC_INVITED:
-		if ((status = load(c, o, "invited", &doc)) == 0)
+		if ((status = daemon_ask_json(c, o, "invited", &doc)) == 0)
 			parse_invited(doc, &r->invited);
 		break;
 	case TOPIC_DEVICE:
-		if ((status = load(c, o, q->text, &doc)) == 0)
+		if ((status = daemon_ask_json(c, o, q->text, &doc)) == 0)
 			parse_device(doc, &r->device);
 		break;
 	case TOPIC_SNAPSHOT:
-		if ((status = load(c, o, q->text, &doc)) == 0)
+		if ((status = daemon_ask_json(c, o, q->text, &doc)) == 0)
 			snapshot_parse(doc, snapshot);
 		break;
 	case TOPIC_CLUSTER_KEY:
 		return key_print(c);
 	case TOPIC_COMMAND:
-		return control_line(c, o, q->text);
+		return daemon_command(c, o, q->text);
 	}
 	json_decref(doc);
 	return status;

@@ -57,9 +57,12 @@ struct admin_key {
 
 /* These return 0, or -1: logged. */
 
-/* Make a key and write it to a new file. */
-int
-admin_key_new(struct admin_key *k, const char *file, const char *passphrase);
+/* Generate a key and write it to a new file, with a passphrase from the terminal or from pass_file. */
+int admin_key_create(struct admin_key *k, const char *file, const char *option,
+    const char *pass_file);
+/* Unlock the key that replaces the administrator's key, or create it if the file is missing. */
+int admin_key_successor(
+    struct admin_key *k, const char *file, const struct options *o);
 /* Read the file, which gives the public key. */
 int admin_key_read(struct admin_key *k, const char *file);
 /* The same unless it is open, with the passphrase from the terminal or that file. */
@@ -157,9 +160,6 @@ void plan_sign(struct plan *p, const uint8_t secret[ADMIN_SECRET_LEN]);
 /* "TIME SIGNATURE" of a record's twin: 10 digits, a blank, 88 characters, NUL. */
 #define V1_SIG_TEXT 100
 const char *v1_sig_str(const struct record *r, char text[V1_SIG_TEXT]);
-/* A time as 2026-12-25 14:30, in the local zone. */
-#define DATE_TEXT 32
-const char *date_str(int64_t seconds, char text[DATE_TEXT]);
 
 /* proxy.c */
 
@@ -297,6 +297,16 @@ int snapshot_check(struct snapshot *r, const struct ledger *l);
 /* Give signed records to the daemon. */
 int records_publish(const struct proxy *p, const struct record *v, size_t n,
     bool replace, FILE *out);
+
+/* invite.c: these functions return 0, or -1 after logging the error. */
+
+/* Fill an invitation with the snapshot's settings, the hosts of --join and a new secret. */
+int
+invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t);
+/* Add the ticket that --ticket and --expires describe to the signing plan. */
+int invitation_plan_ticket(
+    struct plan *p, const struct options *o, const struct conf *t);
+int invitation_print(const struct conf *t);
 
 /* signed_rules.c */
 

@@ -20,6 +20,9 @@ int passphrase_get(const char *option, const char *file, struct passphrase *p);
 /* Find the key in the text of its file, which is changed. */
 bool admin_key_parse(char *text, struct admin_key *k);
 
+/* Make a key and write it to a new file. */
+int
+admin_key_new(struct admin_key *k, const char *file, const char *passphrase);
 /* Get the secret key. */
 int admin_key_open(struct admin_key *k, const struct passphrase *p);
 

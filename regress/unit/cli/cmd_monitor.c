@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "wesher/cli/cli_int.h"
+#include "wesher/show/show.h"
 
 #define HELLO                                                          \
 	"{\"event\":\"hello\",\"time\":1700000000.123,\"name\":\"a\"," \
@@ -38,7 +39,7 @@ line(const char *text, bool json)
 
 	memset(out, 0, 4096);
 	err[0] = '\0';
-	ret = monitor_line(text, strlen(text), json, f, err, sizeof(err));
+	ret = show_event(text, strlen(text), json, f, err, sizeof(err));
 	fclose(f);
 	return ret;
 }

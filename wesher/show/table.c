@@ -3,116 +3,10 @@
  * root started it. Other hosts choose names and reasons, so every string is
  * escaped; a field that is missing or of another type is "-".
  */
-#include <stdbool.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <jansson.h>
 
 #include "wesher/client/client.h"
 #include "wesher/show/show_int.h"
-
-/*
- * The routes and devices below the table of `wesher status`. The daemon's answer may be
- * hostile, so each text is escaped.
- */
-
-#define COLUMN_COUNT	 3
-#define COLUMN_WIDTH_MAX 43 /* an IPv6 prefix */
-
-struct listing {
-	const char *list;
-	const char *heads[COLUMN_COUNT], *keys[COLUMN_COUNT];
-	/* Print the end of a row that has no "why". */
-	void (*remark)(FILE *out, const json_t *row);
-};
-
-static void
-remark_standby(FILE *out, const json_t *row)
-{
-	char buf[STATUS_CELL];
-
-	if (json_is_string(json_object_get(row, "standby")))
-		fprintf(out, ", standby %s",
-		    reply_text(row, "standby", buf, sizeof(buf)));
-}
-
-static void
-remark_handshake(FILE *out, const json_t *row)
-{
-	char buf[32];
-
-	if (json_is_integer(json_object_get(row, "handshake")))
-		fprintf(out, ", handshake %s ago",
-		    status_age(
-			reply_number(row, "handshake"), buf, sizeof(buf)));
-}
-
-/* Without a row, print the heads. */
-static void
-print_cells(FILE *out, const struct listing *l, const json_t *row,
-    const size_t width[COLUMN_COUNT])
-{
-	char buf[STATUS_CELL];
-	const char *cell;
-	size_t col, n;
-
-	for (col = 0; col < COLUMN_COUNT; col++) {
-		cell = row == NULL
-			   ? l->heads[col]
-			   : reply_text(row, l->keys[col], buf, sizeof(buf));
-		n = status_width(cell);
-		fputs(cell, out);
-		if (col + 1 < COLUMN_COUNT)
-			fprintf(out, "%*s",
-			    (int)(n < width[col] ? width[col] - n : 0) + 2, "");
-	}
-	if (json_is_string(json_object_get(row, "why")))
-		fprintf(out, ": %s", reply_text(row, "why", buf, sizeof(buf)));
-	else if (row != NULL)
-		l->remark(out, row);
-	fputc('\n', out);
-}
-
-static void
-print_listing(FILE *out, const json_t *doc, const struct listing *l)
-{
-	const json_t *list = json_object_get(doc, l->list);
-	const size_t rows = json_array_size(list);
-	size_t width[COLUMN_COUNT], i, col, n;
-	char buf[STATUS_CELL];
-
-	if (rows == 0)
-		return;
-	for (col = 0; col < COLUMN_COUNT; col++) {
-		width[col] = strlen(l->heads[col]);
-		for (i = 0; i < rows; i++) {
-			n = status_width(reply_text(json_array_get(list, i),
-			    l->keys[col], buf, sizeof(buf)));
-			if (n > width[col] && n <= COLUMN_WIDTH_MAX)
-				width[col] = n;
-		}
-	}
-	fputc('\n', out);
-	print_cells(out, l, NULL, width);
-	for (i = 0; i < rows; i++)
-		print_cells(out, l, json_array_get(list, i), width);
-}
-
-/* Print the routes and the devices, if there are any. */
-static void
-status_routes(FILE *out, const json_t *doc)
-{
-	static const struct listing routes = {"routes",
-	    {"ROUTE", "ROUTER", "STATE"}, {"prefix", "router", "state"},
-	    remark_standby};
-	static const struct listing devices = {"devices",
-	    {"DEVICE", "OVERLAY", "GATEWAY"}, {"name", "overlay", "gateway"},
-	    remark_handshake};
-
-	print_listing(out, doc, &routes);
-	print_listing(out, doc, &devices);
-}
 
 #define NCOL	  9
 #define COL_STATE 1
@@ -132,88 +26,6 @@ struct row {
 };
 
 static bool colours;
-
-const char *
-status_age(long long s, char *buf, size_t buflen)
-{
-	if (s < 0)
-		s = 0;
-	if (s < 120)
-		snprintf(buf, buflen, "%llds", s);
-	else if (s < 120 * 60)
-		snprintf(buf, buflen, "%lldm", s / 60);
-	else if (s < 48 * 3600)
-		snprintf(buf, buflen, "%lldh", s / 3600);
-	else
-		snprintf(buf, buflen, "%lldd", s / 86400);
-	return buf;
-}
-
-const char *
-status_bytes(long long n, char *buf, size_t buflen)
-{
-	static const char units[] = "KMGTPE";
-	double v = n < 0 ? 0 : (double)n;
-	size_t i;
-
-	if (v < 1000) {
-		snprintf(buf, buflen, "%d", (int)v);
-		return buf;
-	}
-	for (i = 0, v /= 1024; v >= 999.5 && i + 2 < sizeof(units); i++)
-		v /= 1024;
-	snprintf(buf, buflen, v < 9.95 ? "%.1f%c" : "%.0f%c", v, units[i]);
-	return buf;
-}
-
-const char *
-status_rtt(const json_t *m, char *buf, size_t buflen)
-{
-	const json_t *ms = json_object_get(m, "rtt");
-	double v = json_number_value(ms);
-
-	if (!json_is_number(ms))
-		strlcpy(buf, "-", buflen);
-	else if (v < 999.5)
-		snprintf(buf, buflen, v < 9.95 ? "%.1fms" : "%.0fms", v);
-	else
-		snprintf(buf, buflen, "%.1fs", v / 1000);
-	return buf;
-}
-
-/* The endpoint of a tunnel over TCP is a loopback port. */
-static bool
-uses_fallback(const json_t *m)
-{
-	const char *at = json_string_value(json_object_get(m, "endpoint"));
-
-	return at != NULL && strncmp(at, "127.", 4) == 0;
-}
-
-const char *
-status_path(const json_t *m, char *buf, size_t buflen)
-{
-	char by[STATUS_CELL - sizeof("TCP by")];
-
-	if (reply_is(m, "path", "relayed"))
-		snprintf(buf, buflen, "%sby %s", uses_fallback(m) ? "TCP " : "",
-		    reply_text(m, "relay", by, sizeof(by)));
-	else if (reply_is(m, "path", "lan"))
-		strlcpy(buf, "LAN", buflen);
-	else if (reply_is(m, "path", "tcp"))
-		strlcpy(buf, "TCP", buflen);
-	else
-		reply_text(m, "path", buf, buflen);
-	return buf;
-}
-
-bool
-status_lacks_tunnel(const json_t *m)
-{
-	return reply_is(m, "state", "alive") &&
-	       (json_is_string(json_object_get(m, "why")) ||
-		   !json_is_integer(json_object_get(m, "handshake")));
-}
 
 static void
 make_counters(const json_t *m, struct row *r)
@@ -236,7 +48,7 @@ make_row(const json_t *doc, const json_t *m, struct row *r)
 {
 	const char *self = json_string_value(json_object_get(doc, "name"));
 	bool local = self != NULL && reply_is(m, "name", self);
-	bool why = json_is_string(json_object_get(m, "why"));
+	bool why = reply_has_text(m, "why");
 	char buf[STATUS_CELL];
 	size_t i;
 
@@ -314,20 +126,6 @@ print_heads(FILE *out, const size_t w[NCOL])
 	print_row(out, &r, w);
 }
 
-json_t *
-status_load(const char *json, size_t len, char *err, size_t errlen)
-{
-	json_t *doc = reply_load(json, len, err, errlen);
-
-	if (doc == NULL || json_is_array(json_object_get(doc, "members")))
-		return doc;
-	snprintf(err, errlen,
-	    "the daemon's answer lists no members; restart the daemon if "
-	    "wesher was upgraded");
-	json_decref(doc);
-	return NULL;
-}
-
 /* Column widths over all rows; returns the exit status. */
 static int
 measure(const json_t *doc, const json_t *members, size_t w[NCOL])
@@ -397,15 +195,6 @@ status_verbose(
     const char *json, size_t len, FILE *out, char *err, size_t errlen)
 {
 	return print_table(json, len, true, out, err, errlen);
-}
-
-void
-status_dump(FILE *out, const json_t *doc)
-{
-	/* ENSURE_ASCII: no control or direction character gets through. */
-	json_dumpf(doc, out,
-	    JSON_INDENT(2) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(9));
-	fputc('\n', out);
 }
 
 int

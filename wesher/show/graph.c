@@ -9,30 +9,33 @@
 #include "wesher/client/client.h"
 #include "wesher/show/show_int.h"
 
-#define NAME 1100 /* 255 hostile bytes, each four characters */
-
 static void
-put_quoted(FILE *out, const char *name)
+put_name(FILE *out, const json_t *name)
 {
+	char buf[STATUS_CELL];
+	const char *s = log_vis(buf, sizeof(buf), json_string_value(name),
+	    json_string_length(name));
+
 	fputc('"', out);
-	for (; *name != '\0'; name++) {
-		if (*name == '"' || *name == '\\')
+	for (; *s != '\0'; s++) {
+		if (*s == '"' || *s == '\\')
 			fputc('\\', out);
-		if (*name == '&') /* Graphviz expands entities */
+		if (*s == '&') /* Graphviz expands entities. */
 			fputs("&amp;", out);
 		else
-			fputc(*name, out);
+			fputc(*s, out);
 	}
 	fputc('"', out);
 }
 
+/* Begin the line of an edge; the caller adds the attributes. */
 static void
-put_name(FILE *out, const json_t *s)
+put_edge(FILE *out, const json_t *from, const json_t *to)
 {
-	char buf[NAME];
-
-	put_quoted(out, log_vis(buf, sizeof(buf), json_string_value(s),
-			    json_string_length(s)));
+	fputc('\t', out);
+	put_name(out, from);
+	fputs(" -> ", out);
+	put_name(out, to);
 }
 
 static const char *
@@ -49,21 +52,17 @@ static void
 put_member(FILE *out, const json_t *self, const json_t *m)
 {
 	const json_t *name = json_object_get(m, "name");
-	const json_t *age = json_object_get(m, "handshake");
 
 	if (!json_is_string(name))
 		return;
 	fputs("\t", out);
 	put_name(out, name);
 	fprintf(out, " [color=%s]\n", colour(m));
-	if (!json_is_true(json_object_get(m, "fresh")))
+	if (!reply_is_true(m, "fresh"))
 		return;
-	fputs("\t", out);
-	put_name(out, self);
-	fputs(" -> ", out);
-	put_name(out, name);
+	put_edge(out, self, name);
 	fprintf(out, " [dir=both, label=\"%llds\"]\n",
-	    (long long)json_integer_value(age));
+	    reply_number(m, "handshake"));
 }
 
 static void
@@ -79,10 +78,7 @@ put_report(FILE *out, const json_t *r)
 	{
 		if (!json_is_string(to) || json_equal(from, to))
 			continue;
-		fputs("\t", out);
-		put_name(out, from);
-		fputs(" -> ", out);
-		put_name(out, to);
+		put_edge(out, from, to);
 		fputs(" [style=dashed]\n", out);
 	}
 }

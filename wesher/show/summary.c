@@ -15,16 +15,6 @@
 
 #define LINE 80 /* columns */
 
-size_t
-status_width(const char *s)
-{
-	size_t n = 0;
-
-	for (; *s != '\0'; s++)
-		n += ((unsigned char)*s & 0xc0) != 0x80;
-	return n;
-}
-
 /* Append to a list, on a new line where 80 columns end; *col is the column. */
 static void __attribute__((format(printf, 3, 4)))
 add(FILE *out, size_t *col, const char *fmt, ...)
@@ -54,8 +44,7 @@ print_host(FILE *out, const json_t *doc)
 	const json_t *uptime = json_object_get(doc, "uptime");
 	const bool inside = reply_is(reach, "state", "inside");
 	/* A reachable host has this endpoint if its address hides its router. */
-	const bool forwarded = json_is_string(
-	    json_object_get(reach, "wireguard"));
+	const bool forwarded = reply_has_text(reach, "wireguard");
 	char buf[STATUS_CELL], net[STATUS_CELL];
 
 	reply_text(doc, "overlay_net", net, sizeof(net));
@@ -65,13 +54,12 @@ print_host(FILE *out, const json_t *doc)
 	fprintf(out, " on %s", reply_text(doc, "interface", buf, sizeof(buf)));
 	if (inside)
 		fputs(", behind NAT", out);
-	else if (json_is_string(json_object_get(doc, "addr")))
+	else if (reply_has_text(doc, "addr"))
 		fprintf(out, ", %s %s",
 		    reply_is(reach, "state", "open") ? "reachable at"
 						     : "announced as",
 		    reply_text(doc, "addr", buf, sizeof(buf)));
-	if ((inside || forwarded) &&
-	    json_is_string(json_object_get(reach, "seen")))
+	if ((inside || forwarded) && reply_has_text(reach, "seen"))
 		fprintf(out, "%s at %s", inside ? "" : ", from outside",
 		    reply_text(reach, "seen", buf, sizeof(buf)));
 	if (json_is_integer(uptime))
@@ -266,7 +254,7 @@ print_keys(FILE *out, const json_t *doc)
 		    "admission %s, %zu administrator%s, %lld expelled\n",
 		    reply_text(admission, "mode", buf, sizeof(buf)), keys,
 		    keys == 1 ? "" : "s", reply_number(admission, "expelled"));
-	if (json_is_true(json_object_get(admission, "old_format")))
+	if (reply_is_true(admission, "old_format"))
 		fputs(STATUS_V1_SIGNATURE "\n", out);
 }
 

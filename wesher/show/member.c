@@ -36,7 +36,7 @@ print_tunnel(FILE *out, const json_t *m)
 	const json_t *age = json_object_get(m, "handshake");
 	char buf[STATUS_CELL] = "never";
 
-	if (json_is_string(json_object_get(m, "why"))) {
+	if (reply_has_text(m, "why")) {
 		print_key(out, "no tunnel", m, "why");
 		return;
 	}
@@ -50,7 +50,7 @@ print_tunnel(FILE *out, const json_t *m)
 	    status_bytes(reply_number(m, "rx"), buf, sizeof(buf)));
 	print_field(
 	    out, "sent", status_bytes(reply_number(m, "tx"), buf, sizeof(buf)));
-	if (json_is_string(json_object_get(m, "path")))
+	if (reply_has_text(m, "path"))
 		print_field(out, "path", status_path(m, buf, sizeof(buf)));
 }
 
