@@ -1,8 +1,7 @@
 /*
- * wesher: the operator's command. It checks options and environment, and then
- * runs one of the commands of cli/command_table.c.
- * A start runs the same file again with --gossip, as the unprivileged half of
- * the daemon (gossip.c).
+ * The command wesher. It parses options and environment, and then runs one of the
+ * commands in cli/command_table.c. A start executes this program again with --gossip,
+ * as the unprivileged half of the daemon (gossip/).
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -21,10 +20,12 @@
 #include "wesher/lib/lib.h"
 #include "wesher/options/options.h"
 
-/* The deepest frames with a secret are those that read an invitation. */
+/* This much stack is locked in memory. The deepest frames with a secret are those that
+ * read an invitation. */
 #define STACK_LOCKED ((size_t)512 * 1024)
 
-/* No file that is opened later may become standard output. */
+/* Occupy descriptors 0 to 2, so that no file that is opened later becomes standard
+ * output. */
 static int
 standard_fds(void)
 {
@@ -47,7 +48,8 @@ protect_secrets(void)
 	(void)secret_raise_limit();
 	secret_lock_stack(STACK_LOCKED);
 	secret_lock_children();
-	/* An invitation is JSON, and has a secret. */
+	/* Wipe what jansson frees, because an invitation is JSON and contains a
+	 * secret. */
 	json_set_alloc_funcs(malloc, secret_free);
 }
 

@@ -81,8 +81,8 @@ check_passphrase(const uint8_t *bytes, size_t len)
 	struct passphrase p;
 	const char *why = passphrase_parse((const char *)bytes, len, &p);
 
-	must(p.n >= 1 && p.n <= PASS_FORMS);
-	must(why != NULL || strlen(p.form[0]) >= PASS_MIN);
+	must(p.n >= 1 && p.n <= PASSPHRASE_VARIANTS);
+	must(why != NULL || strlen(p.variant[0]) >= PASSPHRASE_MIN);
 }
 
 int

@@ -96,17 +96,17 @@ check_box(const uint8_t *data, size_t size)
 static void
 check_plans(void)
 {
-	struct plan p = {.snapshot = copy, .now = 1};
+	struct signing_plan p = {.snapshot = copy, .now = 1};
 	size_t i;
 
 	snapshot_copy(copy, snapshot);
 	must(copy->n == snapshot->n);
 	if (plan_expel(&p, "db") == 0)
-		must(RECORD_EXPULSIONS(p.v[0].sig.number) <= 1);
+		must(RECORD_EXPULSIONS(p.records[0].sig.number) <= 1);
 	must(plan_end_ticket(&p, "web-*", true) == -1);
 	(void)plan_upgrade(&p, pub);
-	for (i = 0; i < p.n; i++)
-		must(p.v[i].sig.kind != RECORD_ADMISSION);
+	for (i = 0; i < p.nrecords; i++)
+		must(p.records[i].sig.kind != RECORD_ADMISSION);
 	plan_clear(&p);
 }
 

@@ -118,7 +118,8 @@ host_admit_old(struct cluster *c, unsigned i, int64_t time)
 
 /* Returns false if that host does not take the administrator's present key. */
 static bool
-begin_plan(struct cluster *c, unsigned by, const char *name, struct plan *p)
+begin_plan(
+    struct cluster *c, unsigned by, const char *name, struct signing_plan *p)
 {
 	static struct snapshot *snapshot;
 	struct mesh *m = mesh_of(c, by);
@@ -130,7 +131,7 @@ begin_plan(struct cluster *c, unsigned by, const char *name, struct plan *p)
 	snapshot_parse(doc, snapshot);
 	json_decref(doc);
 	free(text);
-	*p = (struct plan){.snapshot = snapshot,
+	*p = (struct signing_plan){.snapshot = snapshot,
 	    .trusted = *peek_admins(m),
 	    .ledger = kernel_ledger(host_current->host->k),
 	    .now = (uint32_t)host_wall(host_current)};
@@ -140,7 +141,7 @@ begin_plan(struct cluster *c, unsigned by, const char *name, struct plan *p)
 }
 
 static bool
-publish(struct cluster *c, unsigned by, struct plan *p)
+publish(struct cluster *c, unsigned by, struct signing_plan *p)
 {
 	struct mesh *m = mesh_of(c, by);
 	struct node *n = cluster_node(c, by);
@@ -149,12 +150,12 @@ publish(struct cluster *c, unsigned by, struct plan *p)
 	bool ok;
 
 	plan_sign(p, admin_key(c->admin_keys).secret);
-	for (i = 0; i + 1 < p->n; i++)
+	for (i = 0; i + 1 < p->nrecords; i++)
 		sim_assert(mesh_stage(m, host_now(n),
-		    record_str(&p->v[i], text), reply, sizeof(reply)));
+		    record_str(&p->records[i], text), reply, sizeof(reply)));
 	n->host->answer[0] = '\0';
-	ok = mesh_publish(m, host_now(n), record_str(&p->v[i], text), reply,
-		 sizeof(reply)) != 0;
+	ok = mesh_publish(m, host_now(n), record_str(&p->records[i], text),
+		 reply, sizeof(reply)) != 0;
 	if (!ok)
 		strlcpy(n->host->answer, reply, sizeof(n->host->answer));
 	plan_clear(p);
@@ -166,7 +167,7 @@ bool
 host_admit(struct cluster *c, unsigned i)
 {
 	const char *name = cluster_node(c, i)->name;
-	struct plan p;
+	struct signing_plan p;
 
 	return begin_plan(c, i, name, &p) &&
 	       plan_admit(&p, name, peek_identity(mesh_of(c, i))) == 0 &&
@@ -176,7 +177,7 @@ host_admit(struct cluster *c, unsigned i)
 bool
 host_expel_name(struct cluster *c, unsigned by, const char *name)
 {
-	struct plan p;
+	struct signing_plan p;
 
 	return begin_plan(c, by, name, &p) && plan_expel(&p, name) == 0 &&
 	       publish(c, by, &p);
@@ -237,7 +238,7 @@ host_invite(struct cluster *c, unsigned by, unsigned i)
 	struct conf_invitation *inv;
 	struct invitee g = {.by = by};
 	struct identity id;
-	struct plan p;
+	struct signing_plan p;
 
 	if (!begin_plan(c, by, n->name, &p) ||
 	    (!p.snapshot->has_id &&
@@ -264,7 +265,7 @@ bool
 host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t)
 {
 	uint8_t seed[crypto_sign_SEEDBYTES], pub[SIGNING_KEY_LEN];
-	struct plan p;
+	struct signing_plan p;
 
 	random_bytes(c, seed, sizeof(seed));
 	crypto_sign_seed_keypair(pub, t->secret, seed);
@@ -272,7 +273,7 @@ host_ticket(struct cluster *c, unsigned by, uint32_t seconds, struct ticket *t)
 	    plan_ticket(&p, "*", seconds, pub) == -1)
 		return false;
 	plan_sign(&p, admin_key(c->admin_keys).secret);
-	t->record = p.v[0];
+	t->record = p.records[0];
 	t->admins = p.trusted;
 	return publish(c, by, &p);
 }
@@ -302,7 +303,7 @@ host_end_ticket(
     struct cluster *c, unsigned by, const struct ticket *t, bool keep)
 {
 	char id[TICKET_ID_TEXT];
-	struct plan p;
+	struct signing_plan p;
 
 	return begin_plan(c, by, NULL, &p) &&
 	       plan_end_ticket(&p,
@@ -314,7 +315,7 @@ host_end_ticket(
 bool
 host_upgrade(struct cluster *c, unsigned by)
 {
-	struct plan p;
+	struct signing_plan p;
 
 	return begin_plan(c, by, NULL, &p) && plan_upgrade(&p, NULL) == 0 &&
 	       publish(c, by, &p);
@@ -324,7 +325,7 @@ bool
 host_replace_admin(struct cluster *c, unsigned by)
 {
 	const struct key next = admin_key(c->admin_keys + 1);
-	struct plan p;
+	struct signing_plan p;
 
 	if (!begin_plan(c, by, NULL, &p) || plan_upgrade(&p, next.pub) == -1)
 		return false;

@@ -19,9 +19,9 @@
 #define SIZE_ROUND_MAX 16 /* echoes in one round, for any MTU below 65536 */
 
 struct size_search {
-	unsigned mtu; /* of the interface */
-	unsigned largest; /* that was answered; 0: none */
-	unsigned repeats; /* further answers of that size */
+	unsigned mtu; /* MTU of the interface */
+	unsigned largest; /* largest size that was answered, or 0 */
+	unsigned repeats; /* further answers of the largest size */
 	unsigned rounds;
 };
 
@@ -40,8 +40,8 @@ enum size_result size_search_result(const struct size_search *s);
 
 /* ICMP sockets that are bound to the WireGuard interface. */
 struct icmp_echo {
-	int fd[2]; /* IPv4 and IPv6; -1: this user may not send echoes */
-	unsigned mtu; /* of the interface */
+	int fd[2]; /* IPv4 and IPv6; -1 if this user may not ping */
+	unsigned mtu; /* MTU of the interface */
 };
 
 struct icmp_target {
@@ -49,22 +49,21 @@ struct icmp_target {
 	struct size_search search;
 };
 
-/* Call this before root is given up. */
+/* Call this before dropping root. */
 void icmp_echo_open(struct icmp_echo *e, const char *interface);
 void icmp_echo_close(struct icmp_echo *e);
-/* Can it send to this address? */
-bool icmp_echo_reaches(const struct icmp_echo *e, const struct ipaddr *to);
-/* Run the searches side by side until each has a result, for at most 6 s. */
+/* Is there a socket that can send to this address? */
+bool icmp_echo_can_send(const struct icmp_echo *e, const struct ipaddr *to);
+/* Run the searches in parallel until each has a result, for at most 6 s. */
 void icmp_echo_search(
     const struct icmp_echo *e, struct icmp_target *targets, size_t n);
 
 /* cmd_check.c */
 
 /*
- * Test the size of packets, and print the result with the daemon's answer
- * (control.h). Returns 0 if all needed ports are open and no packets are too
- * large; 1 if not, or if the answer is an error; 2 if it has no result, or out
- * cannot be written.
+ * Test the size of packets, and print the result together with the daemon's answer to
+ * `check`. Returns 0 if all needed ports are open and large packets pass; 1 if not, or
+ * if the answer is an error; 2 if the answer has no result, or out cannot be written.
  */
 int check_print(const char *answer, size_t len, const struct icmp_echo *echo,
     bool json, FILE *out);
@@ -77,18 +76,15 @@ void check_size_result(json_t *check, const struct icmp_target *t);
 /* Exit with MONITOR_DONE on SIGINT, unless that is ignored; ignore SIGPIPE. */
 void monitor_signals(void);
 
-/*
- * Print the events (control.h) that come from the non-blocking fd, one a line,
- * until either end is closed. Returns an enum monitor_exit; unless it is 0 with
- * a line in err.
- */
+/* Print one line for each event from the non-blocking fd, until fd or out is closed.
+ * Returns an enum monitor_exit, and unless that is 0 a message in err. */
 int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
 
 /* command_table.c */
 
-/* NULL when there is none. */
+/* Returns NULL if there is no such command. */
 const struct command *command_find(const char *name);
-/* The same for `wesher help`, where "daemon" means agent. */
+/* Like command_find(), but for `wesher help`, where "daemon" means agent. */
 const struct command *command_topic(const char *name);
 
 /* The commands of command_table.c. Each logs its errors and returns the exit status. */
@@ -110,7 +106,7 @@ int rules_main(struct conf *c, const struct options *o);
 int rules_explain(struct conf *c, const struct options *o);
 int help_main(struct conf *c, const struct options *o);
 
-/* 0 for root, else -1: logged. */
+/* Returns 0 for root, or -1 after logging the error. */
 int need_root(const char *command);
 
 #endif

@@ -1,4 +1,4 @@
-/* The operator's command: wesher admin, which looks after the administrator's key. */
+/* wesher admin creates, shows and replaces the administrator's key. */
 #include <sys/stat.h>
 
 #include <limits.h>
@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"
@@ -54,7 +53,7 @@ admin_passphrase(struct admin_key *k, const struct options *o)
 	    admin_key_unlock(k, "passphrase-file", o->pass_file) == 0 &&
 	    passphrase_get_new("new-passphrase-file", o->new_pass_file, &p) ==
 		0 &&
-	    admin_key_protect(k, p.form[0]) == 0;
+	    admin_key_change_passphrase(k, p.variant[0]) == 0;
 
 	sodium_memzero(&p, sizeof(p));
 	if (ok)
@@ -65,41 +64,43 @@ admin_passphrase(struct admin_key *k, const struct options *o)
 	return !ok;
 }
 
-/* successor may be NULL. */
+/* Sign the mesh's records again, to end version 1 signatures or for a successor, which
+ * may be NULL. */
 static int
 sign_again(struct session *s, const struct admin_key *successor)
 {
-	struct renewal rules = {0};
+	struct rules_renewal rules = {0};
 	int ret;
 
-	if ((ret = session_ask(s, NULL)) != 0)
+	if ((ret = session_load_snapshot(s, NULL)) != 0)
 		return ret;
 	if (plan_upgrade(&s->plan, successor != NULL ? successor->pub : NULL) ==
 	    -1)
 		return 1;
 	plan_show(&s->plan, stderr);
 	if (successor != NULL) {
-		renewal_plan(
+		rules_renewal_plan(
 		    &rules, &s->plan, successor->pub, s->proxy.interface, NULL);
 		plan_sign(&s->plan, successor->secret);
 	}
 	ret = session_publish(s, stdout);
-	/* A run that repeats the command has no succession for the daemon to report. */
+	/* When the command is repeated, there is no succession record for the daemon
+	 * to report. */
 	if (ret == 0 && successor != NULL &&
-	    s->plan.v[s->plan.n - 1].sig.kind != RECORD_SUCCESSION)
+	    s->plan.records[s->plan.nrecords - 1].sig.kind != RECORD_SUCCESSION)
 		puts("the administrator's key is replaced");
 	if (ret == 0 && rules.b != NULL) {
 		rules_sign(rules.b, &rules.rules, s->snapshot->mesh,
 		    successor->secret);
-		renewal_load(&s->proxy, &rules.rules);
+		rules_renewal_load(&s->proxy, &rules.rules);
 	}
 	free(rules.b);
 	return ret;
 }
 
-/* The retired key stays, since a different mesh may still need it. */
+/* The retired key is kept, since another mesh may still need it. */
 static int
-swap_files(const char *file, const char *next)
+install_new_key_file(const char *file, const char *next)
 {
 	char old[PATH_MAX + 16];
 	unsigned n = 0;
@@ -121,35 +122,37 @@ static int
 admin_replace(struct session *s, struct admin_key *next)
 {
 	const struct options *o = s->o;
-	char path[PATH_MAX], beside[PATH_MAX + 8];
+	char path[PATH_MAX], default_file[PATH_MAX + 8];
 	const char *file = o->new_admin_file != NULL ? o->new_admin_file
-						     : beside;
+						     : default_file;
 	int ret;
 
 	/* Replace the target of a link. A key from a pipe has no real path. */
 	if (realpath(o->admin_file, path) == NULL)
 		strlcpy(path, o->admin_file, sizeof(path));
-	snprintf(beside, sizeof(beside), "%s.new", path);
-	/* If the file is there, an earlier run may have retired the key already. */
+	snprintf(default_file, sizeof(default_file), "%s.new", path);
+	/* If the new key's file exists, an earlier run may already have retired the
+	 * current key. */
 	if ((access(file, F_OK) == -1 && session_check_key(s) != 0) ||
 	    admin_key_successor(next, file, o) == -1 ||
 	    (!admins_have(&s->plan.trusted, next->pub) &&
 		session_check_key(s) != 0))
 		return 1;
-	if ((ret = sign_again(s, next)) != 0 && s->plan.n > 0)
+	if ((ret = sign_again(s, next)) != 0 && s->plan.nrecords > 0)
 		fprintf(stderr,
 		    "the new key is in %s: keep it, and repeat the command\n",
 		    file);
 	if (ret != 0)
 		return ret;
-	if (file == beside)
-		return swap_files(path, beside);
+	if (file == default_file)
+		return install_new_key_file(path, default_file);
 	advise_backup(file);
 	return 0;
 }
 
 static int
-on_member(struct conf *c, const struct options *o, struct admin_key *next)
+replace_or_upgrade(
+    struct conf *c, const struct options *o, struct admin_key *next)
 {
 	struct session s;
 	int ret;
@@ -180,7 +183,7 @@ admin_main(struct conf *c, const struct options *o)
 	else if (strcmp(o->operand, "passphrase") == 0)
 		ret = admin_passphrase(&k, o);
 	else
-		ret = on_member(c, o, &k);
+		ret = replace_or_upgrade(c, o, &k);
 	sodium_memzero(&k, sizeof(k));
 	return ret;
 }

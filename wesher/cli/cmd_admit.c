@@ -1,6 +1,6 @@
 /*
- * The operator's command: wesher admit, which signs without a daemon. A request can only
- * ask for an admission. Anything else is signed only if an option says so.
+ * wesher admit signs offline, without a daemon. A request can only ask for an
+ * admission. Anything else is signed only if an option says so.
  */
 #include <glob.h>
 #include <stdlib.h>
@@ -8,7 +8,6 @@
 #include <time.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/proto/proto.h"
 #include "wesher/rules/rules.h"
@@ -21,13 +20,13 @@ struct signing {
 	struct request request;
 	/* The interface of the request's mesh on this machine, or "". */
 	char interface[IFNAMSIZ];
-	struct plan plan;
+	struct signing_plan plan;
 	struct conf ticket;
-	struct renewal renewal;
+	struct rules_renewal renewal;
 };
 
 static bool
-needs_records(const struct options *o)
+needs_full_snapshot(const struct options *o)
 {
 	return o->expel != NULL || o->ticket != NULL || o->end_ticket != NULL ||
 	       o->upgrade || o->new_admin_file != NULL;
@@ -43,10 +42,8 @@ add_admins(struct admins *to, const struct admins *more)
 			memcpy(to->key[to->n++], more->key[i], ADMIN_KEY_LEN);
 }
 
-/*
- * Is the request for the mesh of that interface? A request without an id may be for each
- * mesh that trusts the key.
- */
+/* Is the request for the mesh of that interface? A request without an id may be for
+ * any mesh that trusts the key. */
 static bool
 is_for_mesh(const struct signing *s, const char *interface)
 {
@@ -63,17 +60,21 @@ is_for_mesh(const struct signing *s, const char *interface)
 	       ledger_is_retired(l, s->key.pub);
 }
 
-/* Sets s->interface, which stays empty if this machine is no member of that mesh. */
+/* Set s->interface. It stays empty if this machine is not a member of the request's
+ * mesh. */
 static void
 find_interface(struct signing *s)
 {
 	char pattern[sizeof(PRIV_DIR "/" LEDGER_SUFFIX) + IFNAMSIZ];
+	const char *wanted = "*";
 	glob_t g = {0};
 	size_t i;
 
 	s->interface[0] = '\0';
-	snprintf(pattern, sizeof(pattern), PRIV_DIR "/%s" LEDGER_SUFFIX,
-	    s->o->given[O_INTERFACE] && !snapshot_has_mesh(s->plan.snapshot) ? s->c->interface : "*");
+	if (s->o->given[O_INTERFACE] && !snapshot_has_mesh(s->plan.snapshot))
+		wanted = s->c->interface;
+	snprintf(
+	    pattern, sizeof(pattern), PRIV_DIR "/%s" LEDGER_SUFFIX, wanted);
 	(void)glob(pattern, 0, NULL, &g);
 	for (i = 0; i < g.gl_pathc && s->interface[0] == '\0'; i++) {
 		char *name = strrchr(g.gl_pathv[i], '/') + 1;
@@ -85,11 +86,12 @@ find_interface(struct signing *s)
 	globfree(&g);
 }
 
-/* A request cannot name an administrator. Root's files can, if they are of its mesh. */
+/* Decide which keys are trusted. A request cannot name administrators, but root's
+ * files can, if they belong to the request's mesh. */
 static int
-consult_root(struct signing *s)
+load_trusted_keys(struct signing *s)
 {
-	struct plan *p = &s->plan;
+	struct signing_plan *p = &s->plan;
 	struct admins saved;
 
 	p->trusted = (struct admins){.n = 1};
@@ -103,11 +105,11 @@ consult_root(struct signing *s)
 		return 0;
 	ledger_follow(p->ledger, &p->trusted);
 	if (p->ledger->head.v1_ended && !snapshot_has_mesh(p->snapshot)) {
-		log_errorx("the request names no mesh, but the mesh of %s has "
-			   "ended the old format: make a new request when the "
-			   "host has "
-			   "reached a member, or give the --interface of a "
-			   "different mesh",
+		log_errorx(
+		    "the request names no mesh, but the mesh of %s has "
+		    "ended version 1 signatures: make a new request when the "
+		    "host has reached a member, or give the --interface of a "
+		    "different mesh",
 		    s->interface);
 		return -1;
 	}
@@ -118,10 +120,10 @@ consult_root(struct signing *s)
 static int
 check_key(const struct signing *s)
 {
-	const struct plan *p = &s->plan;
+	const struct signing_plan *p = &s->plan;
 
 	if (admins_have(&p->trusted, s->key.pub) ||
-	    (s->successor.is_open &&
+	    (s->successor.is_unlocked &&
 		admins_have(&p->trusted, s->successor.pub)))
 		return 0;
 	log_errorx("%s: this key was replaced: give the file of a key that "
@@ -131,10 +133,10 @@ check_key(const struct signing *s)
 }
 
 static int
-plan_with_records(struct signing *s)
+plan_from_options(struct signing *s)
 {
 	const struct options *o = s->o;
-	struct plan *p = &s->plan;
+	struct signing_plan *p = &s->plan;
 
 	if (o->expel != NULL)
 		return plan_expel(p, o->expel);
@@ -153,7 +155,8 @@ plan_with_records(struct signing *s)
 		   : invitation_plan_ticket(p, o, &s->ticket);
 }
 
-/* The requester chooses the name in a request, and nobody may be watching. */
+/* The requesting host chooses its own name, and signing may be unattended, so NAME
+ * restricts it. */
 static bool
 is_other_name(const struct signing *s)
 {
@@ -170,30 +173,31 @@ is_other_name(const struct signing *s)
 static int
 plan_requests(struct signing *s, char *text)
 {
-	const bool whole = needs_records(s->o);
+	const bool whole = needs_full_snapshot(s->o);
 	struct request *q = &s->request;
 	int got;
 
 	while ((got = request_read(&text, q)) == 1) {
 		if (q->has_host == whole ||
-		    (whole && (s->plan.n > 0 || !q->snapshot->informed)))
+		    (whole &&
+			(s->plan.nrecords > 0 || !q->snapshot->is_informed)))
 			break;
 		if (is_other_name(s))
 			continue;
-		if (consult_root(s) == -1 ||
-		    (whole ? plan_with_records(s)
+		if (load_trusted_keys(s) == -1 ||
+		    (whole ? plan_from_options(s)
 			   : plan_admit(&s->plan, q->name, &q->id)) == -1 ||
 		    check_key(s) == -1)
 			return -1;
 	}
-	if (got == 0 && s->o->operand != NULL && s->plan.n != 1) {
+	if (got == 0 && s->o->operand != NULL && s->plan.nrecords != 1) {
 		log_errorx(
 		    "expected one request of %s on standard input, found %zu: "
 		    "check the name of that host",
-		    s->o->operand, s->plan.n);
+		    s->o->operand, s->plan.nrecords);
 		return -1;
 	}
-	if (got == 0 && s->plan.n > 0)
+	if (got == 0 && s->plan.nrecords > 0)
 		return 0;
 	if (whole)
 		log_errorx("expected the lines of one `wesher request "
@@ -230,19 +234,19 @@ print_signed(struct signing *s)
 	size_t i;
 
 	if (s->o->ticket != NULL) {
-		s->ticket.invitation.ticket = s->plan.v[0];
+		s->ticket.invitation.ticket = s->plan.records[0];
 		return invitation_print(&s->ticket);
 	}
-	for (i = 0; i < s->plan.n; i++)
-		print_record(&s->plan.v[i]);
+	for (i = 0; i < s->plan.nrecords; i++)
+		print_record(&s->plan.records[i]);
 	if (s->renewal.b != NULL)
 		signed_rules_print(&s->renewal.rules, "", stdout);
 	return fflush(stdout) == EOF ? -1 : 0;
 }
 
-/* On a terminal the operator sees the plan before the passphrase is asked for. */
+/* On a terminal the operator sees the signing plan before the passphrase prompt. */
 static int
-sign(struct signing *s)
+sign_requests(struct signing *s)
 {
 	const char *pass_file = s->o->pass_file;
 	struct rules rules = {0};
@@ -252,7 +256,7 @@ sign(struct signing *s)
 	if (admin_key_read(&s->key, s->o->admin_file) == -1 ||
 	    (pass_file != NULL && admin_key_unlock(&s->key, "passphrase-file",
 				      pass_file) == -1) ||
-	    (text = request_input()) == NULL)
+	    (text = request_read_stdin()) == NULL)
 		return -1;
 	memcpy(s->plan.signer, s->key.pub, ADMIN_KEY_LEN);
 	ret = s->o->new_admin_file != NULL &&
@@ -263,17 +267,17 @@ sign(struct signing *s)
 	if (ret == -1)
 		return -1;
 	plan_show(&s->plan, stderr);
-	if (s->successor.is_open)
-		renewal_plan(&s->renewal, &s->plan, s->successor.pub,
+	if (s->successor.is_unlocked)
+		rules_renewal_plan(&s->renewal, &s->plan, s->successor.pub,
 		    s->interface[0] != '\0' ? s->interface : NULL, &rules);
 	if (admin_key_unlock(&s->key, "passphrase-file", NULL) == -1)
 		return -1;
 	plan_sign(&s->plan, s->key.secret);
-	if (s->successor.is_open)
+	if (s->successor.is_unlocked)
 		plan_sign(&s->plan, s->successor.secret);
 	if (s->renewal.b != NULL)
-		rules_sign(s->renewal.b, &s->renewal.rules, s->plan.v[0].mesh,
-		    s->successor.secret);
+		rules_sign(s->renewal.b, &s->renewal.rules,
+		    s->plan.records[0].mesh, s->successor.secret);
 	return print_signed(s);
 }
 
@@ -283,14 +287,14 @@ admit_main(struct conf *c, const struct options *o)
 	struct signing s = {.c = c, .o = o};
 	int ret;
 
-	if (o->operand != NULL && needs_records(o)) {
+	if (o->operand != NULL && needs_full_snapshot(o)) {
 		log_errorx("admit: a NAME is only for an admission; see wesher "
 			   "help admit");
 		return 1;
 	}
 	s.plan.snapshot = s.request.snapshot = snapshot_new();
 	s.plan.now = (uint32_t)time(NULL);
-	ret = sign(&s);
+	ret = sign_requests(&s);
 	plan_clear(&s.plan);
 	free(s.request.snapshot);
 	free(s.renewal.b);

@@ -1,6 +1,6 @@
 /*
- * The operator's command: wesher without a command, or wesher agent. It checks the
- * host and then becomes wesher-priv (exec_priv.c), so it returns only on failure.
+ * wesher agent, or wesher without a command, starts the daemon. It checks the host and
+ * then executes wesher-priv (launch/exec_priv.c), so it returns only on failure.
  */
 #include <unistd.h>
 
@@ -39,31 +39,33 @@ agent_main(struct conf *c, const struct options *o)
 		log_errorx("%s", err);
 		return 1;
 	}
-	if (c->invitation.is_set && this_host_check_invited(c) == -1)
+	if (c->invitation.is_set && this_host_check_invited_name(c) == -1)
 		return 1;
 	start_undo_begin(c->interface);
-	saved_admins(c, o);
+	saved_admins_update(c, o);
 	log_level_set((enum log_level)c->log_level);
 	for (i = 0; i < o->nwarn; i++)
 		log_warnx("%s", o->warn[i]);
 	if (service_is_unit(environ))
 		service_check_env_file("/etc/default/wesher", environ);
-	if (service_check(c, &as, environ, err, sizeof(err)) == -1) {
+	if (service_check_capabilities(c, &as, environ, err, sizeof(err)) ==
+	    -1) {
 		log_errorx("%s", err);
 		return 1;
 	}
-	if (c->invitation.is_set && this_host_prove(c, o) == -1)
+	if (c->invitation.is_set && this_host_prove_invitation(c, o) == -1)
 		return 1;
 	saved_rules_start(c, o, &access);
-	saved_invitation(c, o);
-	saved_ports(c);
-	/* Most starts discard nothing. With --init the key is replaced later. */
+	saved_invitation_update(c, o);
+	saved_ports_update(c);
+	/* Most starts discard nothing, and can commit at once. With --init the key is
+	 * replaced later. */
 	if (c->init || ends_admission(c) || start_undo_is_needed())
 		params.on_ready = on_ready;
 	else
 		start_undo_commit();
 	service_place(&at);
-	c->foreground = c->debug || service_foreground(environ, &at);
+	c->foreground = c->debug || service_needs_foreground(environ, &at);
 	c->show_key = isatty(STDOUT_FILENO) == 1;
 	exec_priv(EXEC_START, c, &params, environ, err, sizeof(err));
 	log_errorx("%s", err);

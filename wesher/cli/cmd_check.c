@@ -1,11 +1,9 @@
 /*
- * The operator's command: wesher check. Prints which ports between this host and
- * another are open, and what to do about the others. Reads the daemon's answer
- * without privilege, and escapes its text: other hosts choose their names.
+ * wesher check has the daemon test the ports between this host and others. It then
+ * tests, without privilege, which packet sizes pass each working tunnel.
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
@@ -31,20 +29,20 @@ set_result(json_t *check, const struct size_search *s, const char *state,
 }
 
 static void
-set_limited(json_t *check, const struct icmp_target *t)
+set_limited_result(json_t *check, const struct icmp_target *t)
 {
-	const unsigned least = t->overlay.len == 16 ? MTU_MIN_IPV6 : MTU_MIN;
+	const unsigned mtu_min = t->overlay.len == 16 ? MTU_MIN_IPV6 : MTU_MIN;
 	const unsigned largest = t->search.largest;
 	char why[160];
 
-	if (largest >= least)
+	if (largest >= mtu_min)
 		snprintf(why, sizeof(why),
 		    "only %u bytes pass; set --mtu %u on both hosts", largest,
 		    largest);
 	else
 		snprintf(why, sizeof(why),
 		    "only %u bytes pass, and --mtu must be at least %u; %s",
-		    largest, least,
+		    largest, mtu_min,
 		    largest >= MTU_MIN ? "use an IPv4 --overlay-net"
 				       : "repair the network");
 	set_result(check, &t->search, "dropped", why);
@@ -58,7 +56,7 @@ check_size_result(json_t *check, const struct icmp_target *t)
 		set_result(check, &t->search, "pass", NULL);
 		break;
 	case SIZE_LIMITED:
-		set_limited(check, t);
+		set_limited_result(check, t);
 		break;
 	case SIZE_SILENT:
 		set_result(check, &t->search, "unknown",
@@ -88,7 +86,7 @@ check_sizes(json_t *checks, const struct icmp_echo *echo)
 		    ipaddr_parse(
 			reply_raw(check, "overlay"), &targets[n].overlay) == -1)
 			continue;
-		if (icmp_echo_reaches(echo, &targets[n].overlay))
+		if (icmp_echo_can_send(echo, &targets[n].overlay))
 			tested[n++] = check;
 		else
 			set_result(check, &untested, "unknown",

@@ -1,11 +1,11 @@
 /*
- * The operator's command: wesher device. It makes the device's key and keeps no copy.
- * wg-quick(8) runs the commands of a configuration, so no text of the daemon gets into
- * one: the proxy turns the daemon's answer into addresses.
+ * wesher device adds or removes a plain WireGuard client. It generates the device's
+ * key and keeps no copy. wg-quick(8) runs commands from a configuration, so no text
+ * from the daemon may get into one: the proxy reduces the daemon's answer to
+ * addresses.
  */
 #include <sys/wait.h>
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
 #include "wesher/gossip/gossip.h"
@@ -21,19 +20,20 @@
 #include "wesher/net/net.h"
 #include "wesher/sign/sign.h"
 
-/* The least of IPv6, which mobile networks and a second tunnel both carry. */
+/* The minimum MTU of IPv6, which passes mobile networks and a second tunnel. */
 #define DEVICE_MTU	 1280
 #define DEVICE_KEEPALIVE 25
 
 struct new_device {
 	uint8_t secret[WG_KEY_LEN];
-	struct identity id; /* its key, and that of this gateway */
+	struct identity id; /* the device's key and this gateway's key */
 	char host[CONF_JOINLEN];
-	uint16_t port; /* 0: that of WireGuard */
+	uint16_t port; /* 0 means this host's WireGuard port. */
 	struct device_report report;
 };
 
-/* The first public address at which members reach this host, or else the first one. */
+/* Choose the first public address at which members reach this host, or else the first
+ * private address. */
 static int
 find_endpoint(const struct session *s, struct new_device *d)
 {
@@ -43,7 +43,7 @@ find_endpoint(const struct session *s, struct new_device *d)
 	if (s->o->endpoint != NULL)
 		return !host_port_parse(
 		    s->o->endpoint, d->host, sizeof(d->host), &d->port);
-	for (i = 0; i < s->host.nown && i < PROXY_JOINS; i++)
+	for (i = 0; i < s->host.nown_addrs && i < REPORT_ADDRS_MAX; i++)
 		if (priv_ip_from(&a, &s->host.join[i].ip) && a.len != 0 &&
 		    (best.len == 0 ||
 			(ipaddr_is_private(&best) && !ipaddr_is_private(&a))))
@@ -71,7 +71,7 @@ sign_admission(struct session *s, const struct new_device *d)
 	if (!s->host.admitted && s->host.is_alone &&
 	    (ret = session_admit_self(s)) != 0)
 		return ret;
-	if ((ret = session_ask(s, s->o->name)) != 0)
+	if ((ret = session_load_snapshot(s, s->o->name)) != 0)
 		return ret;
 	if (plan_admit(&s->plan, s->o->name, &d->id) == -1)
 		return 1;
@@ -80,7 +80,7 @@ sign_admission(struct session *s, const struct new_device *d)
 }
 
 static void
-print_allowed(FILE *out, const struct device_report *r)
+print_allowed_ips(FILE *out, const struct device_report *r)
 {
 	char buf[IPNET_STRLEN];
 	size_t i, k, n = 0;
@@ -115,16 +115,17 @@ print_configuration(FILE *out, const struct new_device *d, bool full_tunnel)
 		key, sizeof(key), d->id.signing, WG_KEY_LEN, BASE64),
 	    is_v6 ? "[" : "", d->host, is_v6 ? "]" : "",
 	    d->port != 0 ? d->port : r->port);
-	/* IPv6 goes nowhere then, rather than past the tunnel. */
+	/* Route IPv6 into the tunnel too, where it is dropped, so that it cannot
+	 * bypass the tunnel. */
 	if (full_tunnel)
 		fputs("0.0.0.0/0, ::/0", out);
 	else
-		print_allowed(out, r);
+		print_allowed_ips(out, r);
 	fprintf(out, "\nPersistentKeepalive = %d\n", DEVICE_KEEPALIVE);
 	return fflush(out) != EOF && !ferror(out);
 }
 
-/* The key goes through a pipe, since every user can read arguments. */
+/* The key goes through a pipe, since every user can read the arguments of a process. */
 static bool
 show_qr_code(const struct new_device *d, bool full_tunnel)
 {
@@ -151,7 +152,7 @@ show_qr_code(const struct new_device *d, bool full_tunnel)
 }
 
 static bool
-routes_endpoint(const struct new_device *d)
+allowed_ips_cover_endpoint(const struct new_device *d)
 {
 	struct ipaddr a;
 	size_t i;
@@ -162,9 +163,10 @@ routes_endpoint(const struct new_device *d)
 	return false;
 }
 
-/* Without its configuration nobody has the key, so the name must become free again. */
+/* If the configuration cannot be printed, nobody has the key, so the device is removed
+ * again. */
 static int
-deliver(const struct session *s, const struct new_device *d)
+deliver_configuration(const struct session *s, const struct new_device *d)
 {
 	const struct options *o = s->o;
 	char line[CONTROL_LINE_MAX];
@@ -176,7 +178,7 @@ deliver(const struct session *s, const struct new_device *d)
 		(void)proxy_command(&s->proxy, line, stderr);
 		return 1;
 	}
-	if (s->host.nown == 0)
+	if (s->host.nown_addrs == 0)
 		log_warnx(
 		    "this host is behind NAT, so WireGuard may listen at a "
 		    "different port than the device calls: forward the ports, "
@@ -185,7 +187,7 @@ deliver(const struct session *s, const struct new_device *d)
 		log_warnx(
 		    "the device may not reach its nameserver through the "
 		    "tunnel: add a line DNS, or start the gateway with --dns");
-	if (!o->full_tunnel && routes_endpoint(d))
+	if (!o->full_tunnel && allowed_ips_cover_endpoint(d))
 		log_warnx(
 		    "AllowedIPs contains the endpoint %s, so wg-quick would "
 		    "send the tunnel into itself: narrow that line",
@@ -196,7 +198,7 @@ deliver(const struct session *s, const struct new_device *d)
 }
 
 static int
-add(struct session *s, struct new_device *d, bool signs)
+add_device(struct session *s, struct new_device *d, bool signs)
 {
 	const struct options *o = s->o;
 	char line[CONTROL_LINE_MAX], key[BASE64_SIZE(WG_KEY_LEN)];
@@ -210,7 +212,7 @@ add(struct session *s, struct new_device *d, bool signs)
 	if (this_host_key(s->proxy.interface, d->id.signing) == -1)
 		return 1;
 	randombytes_buf(d->secret, WG_KEY_LEN);
-	/* As wg-genkey(8) does. */
+	/* Clamp the key, as wg-genkey(8) does. */
 	d->secret[0] &= 248;
 	d->secret[WG_KEY_LEN - 1] = (d->secret[WG_KEY_LEN - 1] & 127) | 64;
 	(void)crypto_scalarmult_base(d->id.wireguard, d->secret);
@@ -222,7 +224,7 @@ add(struct session *s, struct new_device *d, bool signs)
 		key, sizeof(key), d->id.wireguard, WG_KEY_LEN, BASE64),
 	    o->name);
 	ret = proxy_device(&s->proxy, line, &d->report);
-	return ret != 0 ? ret : deliver(s, d);
+	return ret != 0 ? ret : deliver_configuration(s, d);
 }
 
 int
@@ -247,7 +249,7 @@ device_main(struct conf *c, const struct options *o)
 	else
 		ret = proxy_host(&s.proxy, &s.host);
 	if (ret == 0)
-		ret = add(&s, &d, signs);
+		ret = add_device(&s, &d, signs);
 	session_end(&s);
 	sodium_memzero(&d, sizeof(d));
 	return ret;

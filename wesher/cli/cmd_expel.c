@@ -1,4 +1,4 @@
-/* The operator's command: wesher expel. */
+/* wesher expel revokes the admission of a member, or a ticket. */
 #include "wesher/cli/cli_int.h"
 #include "wesher/sign/sign.h"
 
@@ -12,7 +12,7 @@ expel(struct session *s)
 	if (!s->host.admitted && s->host.is_alone && s->host.has_records &&
 	    (ret = session_admit_self(s)) != 0)
 		return ret;
-	if ((ret = session_ask(s, o->operand)) != 0)
+	if ((ret = session_load_snapshot(s, o->operand)) != 0)
 		return ret;
 	if ((o->operand != NULL
 		    ? plan_expel(&s->plan, o->operand)

@@ -1,7 +1,6 @@
 /*
- * The operator's command: wesher help and --help, from the tables of commands and
- * options. Scripts find an option by a line that begins with two blanks and its
- * name, so that form stays.
+ * wesher help and --help print from the tables of commands and options. Scripts look
+ * for a line that begins with two blanks and the option's name, so keep that form.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,27 +1,26 @@
 /*
- * The operator's command: wesher invite. It prints an invitation, waits until the new
- * host has come, and signs it. With --ticket it prints a ticket and ends.
+ * wesher invite prints an invitation, waits until the new host joins, and signs its
+ * admission. With --ticket it prints a ticket and exits.
  *
- * The daemon cannot choose what is signed: this host is checked by this_host.c, the
- * new one by its proof. The daemon does choose the settings and the addresses in the
- * invitation, but the new host gives tunnels only to members that the administrators of
- * root's file have signed.
+ * The daemon cannot choose what is signed: sign/this_host.c verifies this host, and
+ * the new host proves that it has the secret. The daemon does choose the settings and
+ * addresses in the invitation, but the new host builds tunnels only to members that
+ * the administrators in root's file have signed.
  */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/sign/sign.h"
 #include "wesher/trust/trust.h"
 
 #define POLL_INTERVAL 250 /* ms */
 
-/* Get the roster and fill the invitation. The first record fixes the mesh id. */
+/* Get the snapshot and fill the invitation. The first signed record fixes the mesh id. */
 static int
-prepare(
+prepare_invitation(
     struct session *s, const struct conf *c, const char *name, struct conf *t)
 {
 	struct saved_rules rules;
@@ -29,14 +28,14 @@ prepare(
 
 	if (this_host_name(&s->host, t->invitation.by) == -1)
 		return 1;
-	if ((ret = session_ask(s, name)) != 0)
+	if ((ret = session_load_snapshot(s, name)) != 0)
 		return ret;
 	if ((!s->host.admitted ||
 		(s->host.has_records && !s->snapshot->has_id)) &&
 	    ((ret = session_admit_self(s)) != 0 ||
-		(ret = session_ask(s, name)) != 0))
+		(ret = session_load_snapshot(s, name)) != 0))
 		return ret;
-	host_report_doors(&s->host, s->snapshot);
+	host_report_add_join_addrs(&s->host, s->snapshot);
 	t->admins = s->plan.trusted;
 	saved_rules_read(s->proxy.interface, &rules);
 	t->required_rules = rules.signed_rules.version;
@@ -57,7 +56,7 @@ make_ticket(struct session *s, struct conf *t)
 	if ((ret = session_publish(s, NULL)) != 0)
 		return ret;
 	t->invitation.by[0] = '\0';
-	t->invitation.ticket = s->plan.v[0];
+	t->invitation.ticket = s->plan.records[0];
 	return invitation_print(t) == -1;
 }
 
@@ -74,7 +73,7 @@ is_online_member(const struct snapshot *r)
 	return false;
 }
 
-/* Returns true if that host has the secret, under the name that it gives. */
+/* Has the host proved that it has the secret, for the name that it gives? */
 static bool
 has_proof(const struct invited_entry *h, const uint8_t secret[CONF_SECRET])
 {
@@ -89,7 +88,7 @@ static int
 wait_for_proof(const struct proxy *p, const struct conf_invitation *inv,
     struct identity *id)
 {
-	char told[NAME_MAX_LEN + 1] = "";
+	char warned_name[NAME_MAX_LEN + 1] = "";
 	const struct invited_entry *h;
 	struct invited_report r;
 
@@ -103,13 +102,13 @@ wait_for_proof(const struct proxy *p, const struct conf_invitation *inv,
 			*id = h->id;
 			if (strcmp(h->name, inv->name) == 0)
 				return 0;
-			if (told[0] != '\0')
+			if (warned_name[0] != '\0')
 				continue;
-			strlcpy(told, h->name, sizeof(told));
+			strlcpy(warned_name, h->name, sizeof(warned_name));
 			log_warnx("the host with the invitation for %s calls "
 				  "itself %s: rename it and restart wesher "
 				  "there, or invite that name",
-			    inv->name, told);
+			    inv->name, warned_name);
 		}
 	}
 }
@@ -132,7 +131,7 @@ invite_host(struct session *s, struct conf *t, const char *name)
 	}
 	if (is_online_member(s->snapshot) && !s->o->replace) {
 		log_errorx(
-		    "%s is a living member: give the new host a different "
+		    "%s is an online member: give the new host a different "
 		    "name, or replace the member with --replace",
 		    name);
 		return 1;
@@ -143,7 +142,7 @@ invite_host(struct session *s, struct conf *t, const char *name)
 		    name);
 		return 1;
 	}
-	/* An older release takes no invitation without the cluster key. */
+	/* An older release accepts no invitation without the cluster key. */
 	t->nkeys = s->snapshot->uses_v1 || !s->host.has_records;
 	strlcpy(t->invitation.name, name, sizeof(t->invitation.name));
 	if ((t->nkeys > 0 && proxy_cluster_key(&s->proxy, t->keys[0]) != 0) ||
@@ -154,7 +153,7 @@ invite_host(struct session *s, struct conf *t, const char *name)
 	    name);
 	if (wait_for_proof(&s->proxy, &t->invitation, &id) == -1)
 		return 1;
-	if ((ret = session_ask(s, name)) != 0 ||
+	if ((ret = session_load_snapshot(s, name)) != 0 ||
 	    (ret = session_check_key(s)) != 0)
 		return ret;
 	return plan_admit(&s->plan, name, &id) == -1
@@ -172,7 +171,7 @@ invite_main(struct conf *c, const struct options *o)
 	if (session_start(&s, c, o) != 0 || session_check_key(&s) != 0 ||
 	    session_unlock(&s) != 0)
 		ret = 1;
-	else if ((ret = prepare(&s, c,
+	else if ((ret = prepare_invitation(&s, c,
 		      o->operand != NULL ? o->operand : s.host.name, &token)) ==
 		 0)
 		ret = o->operand == NULL ? make_ticket(&s, &token)

@@ -1,11 +1,7 @@
-/* The operator's command: wesher key. */
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
-
+/*
+ * wesher key prints, generates or rotates the cluster key, or replaces the WireGuard
+ * key.
+ */
 #include <sodium.h>
 
 #include "common/log.h"
@@ -25,14 +21,12 @@ generate(void)
 	return ret;
 }
 
-/*
- * The new key waits for the next start: setting it
- * at once would end all sessions before the other members know it.
- */
+/* The new key takes effect at the next start. Setting it at once would break all
+ * tunnels before the other members know the key. */
 static int
 new_wireguard(const struct conf *c)
 {
-	/* The next start would otherwise bring the present key back. */
+	/* Otherwise the next start would roll back to the current key. */
 	start_undo_recover(c->interface);
 	if (pidfile_is_held(c->interface))
 		log_warnx("%s: the running daemon keeps its WireGuard key; "

@@ -1,13 +1,11 @@
 /*
- * The operator's command: wesher leave. Stays root, since only root can signal
- * wesher-priv. It reads the pid file and /etc/hosts, which only root can write.
- * Without a daemon, a wesher-priv of its own cleans up.
+ * wesher leave stops the daemon. It stays root, since only root can signal
+ * wesher-priv, and reads only files that root alone can write: the pid file and
+ * /etc/hosts. If no daemon is running, it executes wesher-priv to clean up.
  */
-#include <sys/file.h>
 #include <sys/syscall.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <net/if.h>
 #include <poll.h>
 #include <signal.h>
@@ -21,26 +19,26 @@
 #include "wesher/client/client.h"
 #include "wesher/launch/launch.h"
 
-#define LEAVE_WAIT 15 /* seconds; wesher-priv gives up after 10 */
+#define LEAVE_TIMEOUT 15 /* seconds; wesher-priv gives up after 10 */
 
 static int
-wait_end(int pidfd)
+wait_for_exit(int pidfd)
 {
 	struct pollfd pfd = {.fd = pidfd, .events = POLLIN};
 	int n;
 
 	do {
-		n = poll(&pfd, 1, LEAVE_WAIT * 1000);
+		n = poll(&pfd, 1, LEAVE_TIMEOUT * 1000);
 	} while (n == -1 && errno == EINTR);
 	if (n == 0)
 		log_errorx("the daemon has not ended after %d s; see its log",
-		    LEAVE_WAIT);
+		    LEAVE_TIMEOUT);
 	else if (n == -1)
 		log_error("poll");
 	return n == 1 ? 0 : 1;
 }
 
-/* Ask the daemon to leave and wait for its end. */
+/* Ask the daemon to leave the mesh, and wait until it exits. */
 static int
 stop_daemon(int pidfd, const char *interface)
 {
@@ -50,7 +48,7 @@ stop_daemon(int pidfd, const char *interface)
 		log_error("cannot signal the daemon");
 		return 1;
 	}
-	if (wait_end(pidfd) != 0)
+	if (wait_for_exit(pidfd) != 0)
 		return 1;
 	if (if_nametoindex(interface) != 0) {
 		log_errorx("the daemon has ended without removing %s; see its "
@@ -61,7 +59,7 @@ stop_daemon(int pidfd, const char *interface)
 	return 0;
 }
 
-/* The daemon cannot remove them if its wesher-hosts has died or hangs. */
+/* The daemon cannot remove its /etc/hosts entries if wesher-hosts has died or hangs. */
 static bool
 has_hosts_entries(const char *interface)
 {
@@ -81,7 +79,7 @@ has_hosts_entries(const char *interface)
 }
 
 static int
-remove_remains(const struct conf *c, const struct options *o)
+remove_leftovers(const struct conf *c, const struct options *o)
 {
 	char err[OPT_LINE];
 
@@ -104,7 +102,7 @@ leave_main(struct conf *c, const struct options *o)
 	}
 	if (ret == PIDFILE_NONE) {
 		warn_of_other_mesh(c->interface);
-		return remove_remains(c, o);
+		return remove_leftovers(c, o);
 	}
 	if (ret == PIDFILE_ERROR) {
 		log_error("cannot find the daemon's process by %s", path);
@@ -113,6 +111,6 @@ leave_main(struct conf *c, const struct options *o)
 	ret = stop_daemon(pidfd, c->interface);
 	close(pidfd);
 	if (ret == 0 && !c->no_etc_hosts && has_hosts_entries(c->interface))
-		return remove_remains(c, o);
+		return remove_leftovers(c, o);
 	return ret;
 }

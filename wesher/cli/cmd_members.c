@@ -13,7 +13,7 @@ members_main(struct conf *c, const struct options *o)
 	if (ret != 0)
 		return ret;
 	if (o->json)
-		status_dump(stdout, doc);
+		show_json(stdout, doc);
 	else
 		show_admissions(stdout, doc);
 	json_decref(doc);

@@ -1,8 +1,7 @@
 /*
- * The operator's command: wesher monitor. Runs unprivileged, even if root
- * started it. The gossip process may be taken over, and events hold names that
- * other hosts chose: lines are bounded, parsed and escaped before they are
- * printed.
+ * wesher monitor prints the daemon's events. It drops root first. The gossip process
+ * may be compromised, and events contain names that other hosts chose, so each line is
+ * limited in length, parsed and escaped before it is printed.
  */
 #include <errno.h>
 #include <poll.h>
@@ -15,33 +14,32 @@
 #include "wesher/client/client.h"
 #include "wesher/show/show.h"
 
-/* How following the daemon's events ended. */
+/* Exit status of wesher monitor. */
 enum monitor_exit {
 	MONITOR_DONE = 0, /* interrupted, or the reader is gone */
 	MONITOR_REFUSED = 1,
-	MONITOR_NONE = 2 /* no daemon, it ended, or a line cannot be read or
-			    written */
+	MONITOR_NONE = 2 /* no daemon, or a read or write failed */
 };
 
-#define LINE	16384 /* bytes of one event */
-#define PATIENT (CLIENT_TIMEOUT * 1000) /* ms, for the first line */
+#define EVENT_LINE_MAX	   16384 /* bytes of one event */
+#define FIRST_LINE_TIMEOUT (CLIENT_TIMEOUT * 1000) /* ms, for the first line */
 
-struct lines {
-	char buf[LINE];
+struct line_buffer {
+	char buf[EVENT_LINE_MAX];
 	size_t len;
-	bool any; /* one has come */
+	bool got_line; /* At least one line has arrived. */
 };
 
-/* 1: fd can be read, 0: the reader of out is gone, -1: errno. */
+/* Returns 1 if fd is readable, 0 if the reader of out is gone, or -1 with errno. */
 static int
-wait_for(int fd, FILE *out, bool patient)
+wait_for_input(int fd, FILE *out, bool no_timeout)
 {
 	struct pollfd pfd[2] = {
 	    {.fd = fd, .events = POLLIN}, {.fd = fileno(out), .events = 0}};
 	int n;
 
 	do
-		n = poll(pfd, 2, patient ? -1 : PATIENT);
+		n = poll(pfd, 2, no_timeout ? -1 : FIRST_LINE_TIMEOUT);
 	while (n == -1 && errno == EINTR);
 	if (n == 0)
 		errno = ETIMEDOUT;
@@ -50,9 +48,10 @@ wait_for(int fd, FILE *out, bool patient)
 	return pfd[1].revents & (POLLERR | POLLHUP) ? 0 : 1;
 }
 
-/* Print all complete lines. -1: with err. */
+/* Print all complete lines. Returns 0, or -1 with a message in err. */
 static int
-take_lines(struct lines *l, bool json, FILE *out, char *err, size_t errlen)
+print_lines(
+    struct line_buffer *l, bool json, FILE *out, char *err, size_t errlen)
 {
 	char *end;
 	size_t n;
@@ -61,11 +60,11 @@ take_lines(struct lines *l, bool json, FILE *out, char *err, size_t errlen)
 		n = (size_t)(end - l->buf);
 		if (show_event(l->buf, n, json, out, err, errlen) == -1)
 			return -1;
-		l->any = true;
+		l->got_line = true;
 		l->len -= n + 1;
 		memmove(l->buf, end + 1, l->len);
 	}
-	if (l->len < LINE)
+	if (l->len < EVENT_LINE_MAX)
 		return 0;
 	snprintf(err, errlen,
 	    "the daemon's line is longer than any event; restart the daemon if "
@@ -76,14 +75,15 @@ take_lines(struct lines *l, bool json, FILE *out, char *err, size_t errlen)
 int
 monitor(int fd, bool json, FILE *out, char *err, size_t errlen)
 {
-	struct lines l = {.len = 0};
+	struct line_buffer l = {.len = 0};
 	ssize_t n;
 	int r;
 
 	for (;;) {
-		if ((r = wait_for(fd, out, l.any)) == 0)
+		if ((r = wait_for_input(fd, out, l.got_line)) == 0)
 			return MONITOR_DONE;
-		n = r == -1 ? -1 : read(fd, l.buf + l.len, LINE - l.len);
+		n = r == -1 ? -1
+			    : read(fd, l.buf + l.len, EVENT_LINE_MAX - l.len);
 		if (n == -1 && (errno == EAGAIN || errno == EINTR))
 			continue;
 		if (n <= 0) {
@@ -94,8 +94,8 @@ monitor(int fd, bool json, FILE *out, char *err, size_t errlen)
 			return MONITOR_NONE;
 		}
 		l.len += (size_t)n;
-		if (take_lines(&l, json, out, err, errlen) == -1)
-			return l.any ? MONITOR_NONE : MONITOR_REFUSED;
+		if (print_lines(&l, json, out, err, errlen) == -1)
+			return l.got_line ? MONITOR_NONE : MONITOR_REFUSED;
 		if (fflush(out) != EOF)
 			continue;
 		if (errno == EPIPE)
@@ -112,7 +112,7 @@ static void
 on_interrupt(int sig)
 {
 	(void)sig;
-	if (on_terminal) /* the prompt goes below the ^C */
+	if (on_terminal) /* Put the shell's prompt below the ^C. */
 		(void)!write(STDOUT_FILENO, "\n", 1);
 	_exit(MONITOR_DONE);
 }

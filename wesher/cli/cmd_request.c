@@ -1,6 +1,6 @@
 /*
- * The operator's commands on a member whose administrator's key is elsewhere: wesher
- * request and wesher admitted. Neither reads the daemon's answers itself: see proxy.c.
+ * wesher request and wesher admitted are a member's two halves of offline signing.
+ * Neither parses the daemon's answers itself; see sign/proxy.c.
  */
 #include <poll.h>
 #include <stdlib.h>
@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
 #include "wesher/gossip/gossip.h"
@@ -16,8 +15,8 @@
 #include "wesher/sign/sign.h"
 
 /* A daemon that has just started learns the mesh id from its first member. */
-#define INFORMED_INTERVAL 100 /* ms */
-#define INFORMED_TRIES	  40
+#define MESH_ID_POLL_INTERVAL 100 /* ms */
+#define MESH_ID_POLLS_MAX     40
 
 static int
 ask_snapshot(const struct proxy *p, const struct host_report *h,
@@ -26,25 +25,26 @@ ask_snapshot(const struct proxy *p, const struct host_report *h,
 	unsigned tries = 0;
 	int ret;
 
-	while ((ret = proxy_snapshot(p, name, r)) == 0 && !r->informed &&
-	       ++tries < INFORMED_TRIES)
-		(void)poll(NULL, 0, INFORMED_INTERVAL);
+	while ((ret = proxy_snapshot(p, name, r)) == 0 && !r->is_informed &&
+	       ++tries < MESH_ID_POLLS_MAX)
+		(void)poll(NULL, 0, MESH_ID_POLL_INTERVAL);
 	if (ret != 0)
 		return ret;
-	if (r->informed && !r->has_id && h->is_alone && name != NULL)
+	if (r->is_informed && !r->has_id && h->is_alone && name != NULL)
 		log_warnx(
 		    "this host is alone, so its admission begins a new mesh; "
 		    "to enter an existing one, start it with --join first");
-	if (r->informed || r->has_id || name == NULL)
+	if (r->is_informed || r->has_id || name == NULL)
 		return 0;
-	log_warnx("this host has reached no member, so the request names no "
-		  "mesh: its admission will have the old format, which only a "
-		  "mesh of 0.1.0 takes; check --join");
+	log_warnx(
+	    "this host has reached no member, so the request names no "
+	    "mesh: its admission will have a version 1 signature, which only a "
+	    "mesh of 0.1.0 takes; check --join");
 	snapshot_clear(r);
 	return 0;
 }
 
-/* They are comments, which `wesher admit` of 1.0 passes over. */
+/* The rules are printed as comments, which `wesher admit` of 1.0 ignores. */
 static void
 print_rules(const char *interface)
 {
@@ -65,11 +65,12 @@ static int
 make_request(const struct proxy *p, const struct options *o, struct request *q)
 {
 	const char *name = o->records ? NULL : q->name;
-	struct plan plan = {.snapshot = q->snapshot};
+	struct signing_plan plan = {.snapshot = q->snapshot};
 	struct host_report r;
 	int ret;
 
-	/* Read before the roster, the ledger has nothing that an honest daemon lacks. */
+	/* Read the ledger before the snapshot, so that it has nothing that an honest
+	 * daemon lacks. */
 	(void)saved_admins_read(p->interface, &plan.trusted);
 	plan.ledger = saved_ledger(p->interface);
 	if ((ret = proxy_host(p, &r)) != 0)
@@ -89,7 +90,7 @@ make_request(const struct proxy *p, const struct options *o, struct request *q)
 		plan_check_snapshot(&plan, name) == -1))
 		return 1;
 	q->has_host = !o->records;
-	host_report_doors(&r, q->snapshot);
+	host_report_add_join_addrs(&r, q->snapshot);
 	request_write(q, o->records, stdout);
 	if (o->records)
 		print_rules(p->interface);
@@ -115,23 +116,26 @@ request_main(struct conf *c, const struct options *o)
 /* What `wesher admit` has printed. */
 struct signed_lines {
 	char host[NAME_MAX_LEN + 1];
-	struct plan all; /* only its records are used */
+	struct signing_plan all; /* Only the array of records is used. */
 	bool only_admissions;
-	const char *old; /* IDENTITY TIME SIGNATURE for this host; or NULL */
+	/* This host's version 1 admission as "IDENTITY TIME SIGNATURE", or NULL. */
+	const char *v1_admission;
 };
 
 static void
 add_record(struct signed_lines *s, const struct record *r)
 {
-	struct plan *p = &s->all;
+	struct signing_plan *p = &s->all;
 
-	if ((p->v = reallocarray(p->v, p->n + 1, sizeof(*r))) == NULL)
+	if ((p->records = reallocarray(
+		 p->records, p->nrecords + 1, sizeof(*r))) == NULL)
 		fatalx("out of memory");
-	p->v[p->n++] = *r;
+	p->records[p->nrecords++] = *r;
 	s->only_admissions &= r->sig.kind == RECORD_ADMISSION;
 }
 
-/* Returns false for a record that is damaged. Other lines are for other hosts. */
+/* Returns false for a damaged record. Unknown lines are ignored, since they are for
+ * other hosts. */
 static bool
 read_line(char *line, struct signed_lines *s)
 {
@@ -142,25 +146,25 @@ read_line(char *line, struct signed_lines *s)
 		if (!record_parse(line + strlen(RECORD_LINE_HEAD), &r))
 			return false;
 		add_record(s, &r);
-	} else if (strstr(line, INVITATION_HEAD) != NULL) {
+	} else if (strstr(line, INVITATION_PREFIX) != NULL) {
 		struct conf ticket = {0};
 
 		if (invitation_read(line, &ticket) == 0 &&
 		    ticket.invitation.ticket.sig.kind == RECORD_TICKET)
 			add_record(s, &ticket.invitation.ticket);
 		sodium_memzero(&ticket, sizeof(ticket));
-	} else if (s->old == NULL && len >= at + 2 &&
+	} else if (s->v1_admission == NULL && len >= at + 2 &&
 		   line[len - at - 1] == ' ' &&
 		   strcmp(line + len - at, s->host) == 0) {
 		line[len - at - 1] = '\0';
-		s->old = line;
+		s->v1_admission = line;
 	}
 	return true;
 }
 
-/* One file may have the admissions of many hosts, and each takes its own. */
+/* One file may have the admissions of many hosts, and each host picks its own. */
 static int
-pass_on(const struct proxy *p, const struct options *o,
+publish_lines(const struct proxy *p, const struct options *o,
     const struct signed_lines *s)
 {
 	char command[CONTROL_LINE_MAX];
@@ -168,19 +172,19 @@ pass_on(const struct proxy *p, const struct options *o,
 
 	if (!s->only_admissions)
 		return records_publish(
-		    p, s->all.v, s->all.n, o->replace, stdout);
-	for (i = s->all.n; i-- > 0;)
-		if (strcmp(s->all.v[i].name, s->host) == 0)
+		    p, s->all.records, s->all.nrecords, o->replace, stdout);
+	for (i = s->all.nrecords; i-- > 0;)
+		if (strcmp(s->all.records[i].name, s->host) == 0)
 			return records_publish(
-			    p, &s->all.v[i], 1, o->replace, stdout);
-	if (s->old == NULL) {
+			    p, &s->all.records[i], 1, o->replace, stdout);
+	if (s->v1_admission == NULL) {
 		log_errorx("expected the line of `wesher admit` for %s on "
 			   "standard input",
 		    s->host);
 		return 1;
 	}
 	snprintf(command, sizeof(command), "admitted %s%s",
-	    o->replace ? "replace " : "", s->old);
+	    o->replace ? "replace " : "", s->v1_admission);
 	return proxy_command(p, command, stdout);
 }
 
@@ -196,19 +200,19 @@ admitted_main(struct conf *c, const struct options *o)
 	if (proxy_start(&p, c, o, false) == -1)
 		return 2;
 	(void)gethostname(s.host, sizeof(s.host) - 1);
-	if ((rest = text = request_input()) != NULL &&
+	if ((rest = text = request_read_stdin()) != NULL &&
 	    signed_rules_find(text, &rules) == 0) {
 		while ((line = request_next_line(&rest)) != NULL &&
 		       read_line(line, &s))
 			;
 		if (line == NULL)
-			ret = pass_on(&p, o, &s);
+			ret = publish_lines(&p, o, &s);
 		else
 			log_errorx("a line of `wesher admit` is cut or "
 				   "wrapped: pass it on unchanged");
 		if (ret == 0 && rules.head != NULL &&
 		    daemon_interface(c, o, p.interface) == 0)
-			renewal_load(&p, &rules);
+			rules_renewal_load(&p, &rules);
 	}
 	plan_clear(&s.all);
 	free(text);

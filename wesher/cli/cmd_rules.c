@@ -1,23 +1,23 @@
 /*
- * The operator's command: wesher rules. What it shows, and whether a load has worked, it
- * reads from root's files and not from the gossip process.
+ * wesher rules checks, signs, loads and shows access rules. It reads the rules in
+ * force, and whether a load has worked, from root's files instead of trusting the
+ * gossip process.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"
 
-/* A mail may have wrapped and quoted the letters. */
+/* A mail may have wrapped and quoted the base64 text. */
 #define SIGNED_TEXT_MAX ((size_t)2 * RULES_BYTES_MAX)
 
 static int
-check(struct conf *c, const struct options *o)
+rules_check_task(struct conf *c, const struct options *o)
 {
 	struct rules r;
 	uint8_t *b = rules_file_compile(o->words[0], &r);
@@ -52,7 +52,7 @@ print_signed(const struct rules *r)
 }
 
 static int
-sign(struct conf *c, const struct options *o)
+rules_sign_task(struct conf *c, const struct options *o)
 {
 	struct admin_key key;
 	struct rules r;
@@ -76,7 +76,7 @@ sign(struct conf *c, const struct options *o)
 	return ret;
 }
 
-/* A second administrator may apply the same text, and then signs nothing. */
+/* If a second administrator applies the same text, nothing needs to be signed. */
 static bool
 is_in_force(
     const struct session *s, const struct rules *present, const struct rules *r)
@@ -92,7 +92,7 @@ is_in_force(
 }
 
 static int
-sign_and_give(struct session *s, uint8_t *b, const struct rules *r)
+sign_and_send(struct session *s, uint8_t *b, const struct rules *r)
 {
 	const struct ledger *l = s->plan.ledger;
 	struct saved_rules saved;
@@ -112,11 +112,11 @@ sign_and_give(struct session *s, uint8_t *b, const struct rules *r)
 	else
 		return 1;
 	sodium_memzero(s->key.secret, sizeof(s->key.secret));
-	return signed_rules_give(&s->proxy, b, r->len, stdout);
+	return signed_rules_send(&s->proxy, b, r->len, stdout);
 }
 
 static int
-apply(struct conf *c, const struct options *o)
+rules_apply_task(struct conf *c, const struct options *o)
 {
 	struct session s;
 	struct rules r;
@@ -127,14 +127,14 @@ apply(struct conf *c, const struct options *o)
 		return 1;
 	if ((ret = session_start(&s, c, o)) == 0 &&
 	    (ret = session_check_key(&s)) == 0)
-		ret = sign_and_give(&s, b, &r);
+		ret = sign_and_send(&s, b, &r);
 	session_end(&s);
 	free(b);
 	return ret;
 }
 
 static bool
-is_cut(const char *text)
+is_incomplete(const char *text)
 {
 	return strchr(text, SIGNED_RULES_END) == NULL;
 }
@@ -143,19 +143,19 @@ is_cut(const char *text)
 static ssize_t
 read_signed(const char *file, uint8_t b[RULES_BYTES_MAX])
 {
-	static char text[SAVED_TEXT_SIZE(SIGNED_TEXT_MAX)];
-	const char *letters, *end;
+	static char text[TEXT_BUFFER_SIZE(SIGNED_TEXT_MAX)];
+	const char *encoded, *end;
 	ssize_t len;
 
-	if (saved_text_read(file, text, SIGNED_TEXT_MAX, is_cut) == -1) {
-		log_errorx("cannot read the signed rules: %s",
-		    saved_text_error(errno));
+	if (text_file_read(file, text, SIGNED_TEXT_MAX, is_incomplete) == -1) {
+		log_errorx(
+		    "cannot read the signed rules: %s", text_file_error(errno));
 		return -1;
 	}
-	if ((letters = saved_text_after(text, SIGNED_RULES_HEAD)) != NULL &&
-	    (end = strchr(letters, SIGNED_RULES_END)) != NULL &&
-	    (len = base64_decode(b, RULES_BYTES_MAX, letters,
-		 (size_t)(end - letters), BASE64)) > 0)
+	if ((encoded = pasted_text_after(text, SIGNED_RULES_HEAD)) != NULL &&
+	    (end = strchr(encoded, SIGNED_RULES_END)) != NULL &&
+	    (len = base64_decode(b, RULES_BYTES_MAX, encoded,
+		 (size_t)(end - encoded), BASE64)) > 0)
 		return len;
 	log_errorx(
 	    "expected all that `wesher rules sign` has printed; for a text "
@@ -164,7 +164,7 @@ read_signed(const char *file, uint8_t b[RULES_BYTES_MAX])
 }
 
 static int
-load(struct conf *c, const struct options *o)
+rules_load_task(struct conf *c, const struct options *o)
 {
 	static uint8_t b[RULES_BYTES_MAX];
 	const ssize_t len = read_signed(o->nwords > 0 ? o->words[0] : "-", b);
@@ -175,13 +175,13 @@ load(struct conf *c, const struct options *o)
 		return 1;
 	if (proxy_start(&p, c, o, true) == -1)
 		return 2;
-	ret = signed_rules_give(&p, b, (size_t)len, stdout);
+	ret = signed_rules_send(&p, b, (size_t)len, stdout);
 	proxy_stop(&p);
 	return ret;
 }
 
 static int
-show(struct conf *c, const struct options *o)
+rules_show_task(struct conf *c, const struct options *o)
 {
 	char interface[IFNAMSIZ];
 	const struct rules *r;
@@ -211,23 +211,27 @@ rules_main(struct conf *c, const struct options *o)
 	static const struct {
 		const char *name;
 		int (*run)(struct conf *, const struct options *);
-		unsigned least, most; /* operands */
+		unsigned words_min, words_max; /* operands */
 		bool root;
-	} tasks[] = {{"check", check, 1, 1, false}, {"sign", sign, 1, 1, false},
-	    {"apply", apply, 1, 1, true}, {"load", load, 0, 1, true},
-	    {"show", show, 0, 0, true},
+	} tasks[] = {{"check", rules_check_task, 1, 1, false},
+	    {"sign", rules_sign_task, 1, 1, false},
+	    {"apply", rules_apply_task, 1, 1, true},
+	    {"load", rules_load_task, 0, 1, true},
+	    {"show", rules_show_task, 0, 0, true},
 	    {"explain", rules_explain, 0, OPT_WORDS_MAX, true}};
 	size_t i = 0;
 
 	while (strcmp(tasks[i].name, o->operand) != 0)
 		i++;
-	if (o->nwords < tasks[i].least || o->nwords > tasks[i].most) {
+	if (o->nwords < tasks[i].words_min || o->nwords > tasks[i].words_max) {
 		log_errorx("rules %s: expected %s; see wesher help rules",
 		    o->operand,
-		    tasks[i].most == 0 ? "no further argument" : "one FILE");
+		    tasks[i].words_max == 0 ? "no further argument"
+					    : "one FILE");
 		return 1;
 	}
-	if (tasks[i].run != sign && !check_is_zero(o->mesh, MESH_ID_LEN)) {
+	if (tasks[i].run != rules_sign_task &&
+	    !check_is_zero(o->mesh, MESH_ID_LEN)) {
 		log_errorx("--mesh can only be used with rules sign");
 		return 1;
 	}

@@ -1,6 +1,6 @@
 /*
- * The operator's command: wesher status. Prints the daemon's answer as a table,
- * one member, JSON or a graph. Reads the answer without privilege.
+ * wesher status drops root, and prints the daemon's answer as a table, one member,
+ * JSON or a graph.
  */
 #include <sys/wait.h>
 
@@ -16,25 +16,25 @@
 #include "wesher/gossip/gossip.h"
 #include "wesher/show/show.h"
 
-#define WATCH_EVERY 2 /* seconds */
+#define WATCH_INTERVAL 2 /* seconds */
 
 static int
 print_answer(
     const char *answer, size_t len, json_t *candidates, const struct options *o)
 {
-	int (*form)(const char *, size_t, FILE *, char *, size_t) =
-	    o->graph	 ? graph_dot
+	int (*view)(const char *, size_t, FILE *, char *, size_t) =
+	    o->graph	 ? status_graph
 	    : o->json	 ? status_json
 	    : o->verbose ? status_verbose
 			 : status_table;
-	char err[STATUS_CELL + OPT_LINE] = "";
+	char err[CELL_SIZE + OPT_LINE] = "";
 	int ret;
 
 	if (o->operand != NULL)
 		ret = status_member(answer, len, o->operand, candidates,
 		    o->json, stdout, err, sizeof(err));
 	else
-		ret = form(answer, len, stdout, err, sizeof(err));
+		ret = view(answer, len, stdout, err, sizeof(err));
 	if (err[0] != '\0')
 		log_errorx("%s", err);
 	if (fflush(stdout) == EOF) {
@@ -68,21 +68,23 @@ status_once(const struct conf *c, const struct options *o)
 	char *answer;
 	size_t len;
 	json_t *more = NULL;
-	int second = -1, ret = STATUS_NONE;
+	int candidates_fd = -1, ret = STATUS_NONE;
 
-	/* Each command takes a connection, and only root may be able to connect. */
-	if (o->operand != NULL && (second = daemon_connect_first(c, o)) == -1)
+	/* Each command needs its own connection, and connecting may need root, so open
+	 * the second one first. */
+	if (o->operand != NULL &&
+	    (candidates_fd = daemon_connect_as_root(c, o)) == -1)
 		return STATUS_NONE;
 	if (daemon_ask(c, o, command, &answer, &len) == 0) {
-		if (second != -1)
-			more = ask_candidates(second, o->operand);
+		if (candidates_fd != -1)
+			more = ask_candidates(candidates_fd, o->operand);
 		ret = print_answer(
 		    answer, len, json_object_get(more, "candidates"), o);
 		json_decref(more);
 		free(answer);
 	}
-	if (second != -1)
-		close(second);
+	if (candidates_fd != -1)
+		close(candidates_fd);
 	return ret;
 }
 
@@ -111,7 +113,7 @@ watch(const struct conf *c, const struct options *o, bool terminal)
 			continue;
 		if (WIFSIGNALED(status))
 			return STATUS_NONE;
-		sleep(WATCH_EVERY);
+		sleep(WATCH_INTERVAL);
 		if (!terminal)
 			putchar('\n');
 	}
@@ -124,6 +126,6 @@ status_main(struct conf *c, const struct options *o)
 	bool terminal = isatty(STDOUT_FILENO) == 1 && term != NULL &&
 			strcmp(term, "dumb") != 0;
 
-	status_colours(terminal && (plain == NULL || plain[0] == '\0'));
+	status_set_colours(terminal && (plain == NULL || plain[0] == '\0'));
 	return o->watch ? watch(c, o, terminal) : status_once(c, o);
 }

@@ -1,8 +1,8 @@
 /*
- * The operator's command: options and environment, by the table in
- * option_table.c. A flag wins over its variable, and over the variable of an
- * option that it excludes. The first mistake ends the command before anything
- * changes. No error shows a key, or what looks like one.
+ * Parses the command line and the environment with the table in
+ * options/option_table.c. A flag overrides its variable, and the variables of options
+ * that it excludes. The first mistake ends the command before anything changes. No
+ * error shows a key, or anything that looks like a key.
  */
 #include <sys/param.h>
 
@@ -16,17 +16,17 @@
 #define SHOWN_LEN 80
 #define LABEL_LEN (SHOWN_LEN + 40)
 
-struct parse {
+struct parser {
 	struct conf *c;
 	struct options *o;
 	char *err;
 	size_t errlen;
-	const char *value[NOPTS]; /* as given, NULL: not yet */
-	bool flag[NOPTS]; /* given as a flag, not a variable */
+	const char *value[NOPTS]; /* as given, or NULL */
+	bool is_flag[NOPTS]; /* given as a flag, not a variable */
 };
 
 static int __attribute__((format(printf, 2, 3)))
-fail(struct parse *p, const char *fmt, ...)
+fail(struct parser *p, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -36,26 +36,27 @@ fail(struct parse *p, const char *fmt, ...)
 	return -1;
 }
 
-/* "--mtu 12" or "WESHER_MTU=12"; a secret stands without its value. */
+/* Format "--mtu 12" or "WESHER_MTU=12" for an error message. A secret value is left
+ * out. */
 static const char *
-label(enum opt_id id, const char *as, const char *value, bool env,
+format_option(enum opt_id id, const char *spelling, const char *value, bool env,
     char buf[LABEL_LEN])
 {
 	char shown[SHOWN_LEN];
 
 	if (opts[id].flags & F_SECRET)
-		strlcpy(buf, as, LABEL_LEN);
+		strlcpy(buf, spelling, LABEL_LEN);
 	else
-		snprintf(buf, LABEL_LEN, "%s%s%s", as,
+		snprintf(buf, LABEL_LEN, "%s%s%s", spelling,
 		    env || (opts[id].flags & F_BOOL) ? "=" : " ",
-		    value_shown(value, shown, sizeof(shown)));
+		    value_for_error(value, shown, sizeof(shown)));
 	return buf;
 }
 
-/* Two variables of one option, like WESHER_JOINADDRS, have no order. "true" and
- * "1" are one value. */
+/* Two variables of one option, such as WESHER_JOIN and its alias, have no order, so
+ * their values must agree. "true" and "1" are the same value. */
 static bool
-same(enum opt_id id, const char *a, const char *b)
+same_value(enum opt_id id, const char *a, const char *b)
 {
 	bool x, y;
 
@@ -65,46 +66,47 @@ same(enum opt_id id, const char *a, const char *b)
 	return strcmp(a, b) == 0;
 }
 
-/* Take one option; `as` is how it was spelled: "--mtu", "WESHER_MTU". */
+/* Apply one option. spelling is how it was written: "--mtu" or "WESHER_MTU". */
 static int
-take(struct parse *p, enum opt_id id, const char *as, const char *value,
-    bool env)
+apply_option(struct parser *p, enum opt_id id, const char *spelling,
+    const char *value, bool env)
 {
-	char lbl[LABEL_LEN], why[OPT_LINE];
+	char label[LABEL_LEN], why[OPT_LINE];
 
-	label(id, as, value, env, lbl);
+	format_option(id, spelling, value, env, label);
 	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
-	    !(opts[id].flags & F_REPEAT) && !same(id, p->value[id], value))
-		return fail(p, "%s: given twice with different values", lbl);
+	    !(opts[id].flags & F_REPEAT) &&
+	    !same_value(id, p->value[id], value))
+		return fail(p, "%s: given twice with different values", label);
 	p->value[id] = value;
 	if (value[0] == '\0' && (opts[id].flags & F_EMPTY)) {
 		p->value[id] = NULL;
 		return 0;
 	}
-	p->flag[id] = !env;
+	p->is_flag[id] = !env;
 	if (id == O_CLUSTER_KEY) {
 		if (value_keys(value, p->c, why, sizeof(why)) == 0)
 			return 0;
-		return fail(p, "%s: %s", lbl, why);
+		return fail(p, "%s: %s", label, why);
 	}
 	if (id == O_ADVERTISE_ROUTES || id == O_ACCEPT_ROUTES ||
 	    id == O_EXIT_NODE) {
 		if (route_option_add(
 			id, value, &p->c->ranges, why, sizeof(why)) == 0)
 			return 0;
-		return fail(p, "%s%s%s", as, env ? "=" : " ", why);
+		return fail(p, "%s%s%s", spelling, env ? "=" : " ", why);
 	}
 	if (opt_set(id, value, p->c, p->o) == 0)
 		return 0;
-	return fail(p, "%s: expected %s", lbl, opts[id].expect);
+	return fail(p, "%s: expected %s", label, opts[id].expect);
 }
 
 static int
-unknown(struct parse *p, const char *what, const char *arg)
+fail_unknown(struct parser *p, const char *what, const char *arg)
 {
 	char shown[SHOWN_LEN];
 
-	value_shown(arg, shown, sizeof(shown));
+	value_for_error(arg, shown, sizeof(shown));
 	if (!p->o->has_command)
 		return fail(p, "%s: %s; see wesher --help", shown, what);
 	return fail(
@@ -124,7 +126,7 @@ continues_topic(const struct options *o, const char *arg)
 }
 
 static int
-positional(struct parse *p, const char *arg)
+parse_operand(struct parser *p, const char *arg)
 {
 	struct options *o = p->o;
 	const struct command *cmd = o->command;
@@ -134,7 +136,7 @@ positional(struct parse *p, const char *arg)
 
 	if (!o->has_command) {
 		if ((cmd = command_find(arg)) == NULL)
-			return unknown(p, "unknown command", arg);
+			return fail_unknown(p, "unknown command", arg);
 		o->command = cmd;
 		o->has_command = true;
 		return 0;
@@ -148,16 +150,16 @@ positional(struct parse *p, const char *arg)
 	op = o->operand == NULL ? &cmd->operand : &cmd->second;
 	to = o->operand == NULL ? &o->operand : &o->name;
 	if (*to != NULL || op->check == NULL)
-		return unknown(p, "unexpected argument", arg);
+		return fail_unknown(p, "unexpected argument", arg);
 	if ((*to = op->check(arg)) != NULL)
 		return 0;
 	return fail(p, "%s %s: expected %s", cmd->name,
-	    value_shown(arg, shown, sizeof(shown)), op->expect);
+	    value_for_error(arg, shown, sizeof(shown)), op->expect);
 }
 
 /* A command may also follow --help. */
 static int
-help_flag(struct parse *p, const char *next)
+parse_help_flag(struct parser *p, const char *next)
 {
 	const struct command *topic = next == NULL ? NULL : command_topic(next);
 
@@ -169,29 +171,29 @@ help_flag(struct parse *p, const char *next)
 	return 0;
 }
 
-/* One "--name[=value]" at argv[*i]; moves *i over a separate value. */
+/* Parse one "--name[=value]" at argv[*i], and advance *i past a separate value. */
 static int
-long_flag(struct parse *p, int argc, char **argv, int *i)
+parse_long_flag(struct parser *p, int argc, char **argv, int *i)
 {
 	const char *arg = argv[*i], *name = arg + 2;
 	size_t n = strcspn(name, "=");
 	const char *value = name[n] == '=' ? name + n + 1 : NULL;
 	enum opt_id id = opt_find(name, n);
-	char as[48], cut[256];
+	char spelling[48], cut[256];
 	bool yes;
 
 	if (id == NOPTS) {
 		snprintf(cut, sizeof(cut), "%.*s", (int)MIN(n + 2, 255), arg);
-		return unknown(p, "unknown option", cut);
+		return fail_unknown(p, "unknown option", cut);
 	}
-	snprintf(as, sizeof(as), "%.*s", (int)n + 2, arg);
+	snprintf(spelling, sizeof(spelling), "%.*s", (int)n + 2, arg);
 	if (id == O_HELP)
-		return help_flag(p, *i + 1 < argc ? argv[*i + 1] : NULL);
+		return parse_help_flag(p, *i + 1 < argc ? argv[*i + 1] : NULL);
 	if (id == O_VERSION) {
 		p->o->version = true;
 		return 0;
 	}
-	/* Go wesher v0.2.6 also takes "--init true". */
+	/* Go wesher v0.2.6 also accepts "--init true". */
 	if (value == NULL && (opts[id].flags & F_BOOL) && !p->o->has_command &&
 	    *i + 1 < argc && value_bool(argv[*i + 1], &yes) == 0)
 		value = argv[++*i];
@@ -200,12 +202,12 @@ long_flag(struct parse *p, int argc, char **argv, int *i)
 	if (value == NULL && *i + 1 < argc)
 		value = argv[++*i];
 	if (value == NULL)
-		return fail(p, "%s: missing %s", as, opts[id].arg);
-	return take(p, id, as, value, false);
+		return fail(p, "%s: missing %s", spelling, opts[id].arg);
+	return apply_option(p, id, spelling, value, false);
 }
 
 static int
-flags(struct parse *p, int argc, char **argv)
+parse_arguments(struct parser *p, int argc, char **argv)
 {
 	bool only_args = false;
 	int i, r;
@@ -213,26 +215,28 @@ flags(struct parse *p, int argc, char **argv)
 	for (i = 1; i < argc; i++) {
 		if (only_args || argv[i][0] != '-' ||
 		    (argv[i][1] == '\0' && p->o->command->has_words))
-			r = positional(p, argv[i]);
+			r = parse_operand(p, argv[i]);
 		else if (strcmp(argv[i], "--") == 0)
 			only_args = true, r = 0;
 		else if (strcmp(argv[i], "-d") == 0)
-			r = take(p, O_DEBUG, "-d", "true", false);
+			r = apply_option(p, O_DEBUG, "-d", "true", false);
 		else if (strcmp(argv[i], "-h") == 0)
-			r = help_flag(p, i + 1 < argc ? argv[i + 1] : NULL);
+			r = parse_help_flag(
+			    p, i + 1 < argc ? argv[i + 1] : NULL);
 		else if (strncmp(argv[i], "--", 2) == 0)
-			r = long_flag(p, argc, argv, &i);
+			r = parse_long_flag(p, argc, argv, &i);
 		else
-			r = unknown(p, "unknown option", argv[i]);
+			r = fail_unknown(p, "unknown option", argv[i]);
 		if (r == -1 || p->o->help || p->o->version)
 			return r;
 	}
 	return 0;
 }
 
-/* A flag that the command does not take is an error, a variable is not. */
+/* Check for missing operands, and for flags that the command does not accept. A
+ * variable that it does not accept is no error. */
 static int
-applicable(struct parse *p)
+check_command(struct parser *p)
 {
 	const struct command *cmd = p->o->command;
 	enum opt_id id;
@@ -252,17 +256,17 @@ applicable(struct parse *p)
 }
 
 static bool
-silenced(const struct parse *p, enum opt_id id)
+is_overridden_by_flag(const struct parser *p, enum opt_id id)
 {
 	enum opt_id other;
 
 	for (other = 0; other < NOPTS; other++)
-		if (p->flag[other] && opt_excludes(id, other))
+		if (p->is_flag[other] && opt_excludes(id, other))
 			return true;
-	return p->flag[id];
+	return p->is_flag[id];
 }
 
-/* systemd and shells cut blanks and quotes; docker --env-file does not. */
+/* systemd and shells strip blanks and quotes, but docker --env-file does not. */
 static char *
 trim(char *s)
 {
@@ -281,10 +285,10 @@ trim(char *s)
 }
 
 static int
-variable(struct parse *p, char *var)
+parse_variable(struct parser *p, char *var)
 {
 	size_t n = strcspn(var, "=");
-	char as[48], lbl[LABEL_LEN], *value;
+	char spelling[48], label[LABEL_LEN], *value;
 	enum opt_id id;
 
 	if (strncmp(var, ENV_PREFIX, sizeof(ENV_PREFIX) - 1) != 0 ||
@@ -298,24 +302,25 @@ variable(struct parse *p, char *var)
 		return 0;
 	}
 	value = trim(var + n + 1);
-	if (value[0] == '\0' || silenced(p, id) ||
+	if (value[0] == '\0' || is_overridden_by_flag(p, id) ||
 	    !command_accepts(p->o->command, id))
 		return 0;
 	/* These variables are the daemon's, and must not change what is signed. */
 	if ((id == O_JOIN || id == O_ADMIN_KEY) &&
 	    p->o->command->run != agent_main)
 		return 0;
-	snprintf(as, sizeof(as), "%.*s", (int)n, var);
+	snprintf(spelling, sizeof(spelling), "%.*s", (int)n, var);
 	if (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)
 		return fail(p, "%s: write the comment on a line of its own",
-		    label(id, as, value, true, lbl));
-	return take(p, id, as, value, true);
+		    format_option(id, spelling, value, true, label));
+	return apply_option(p, id, spelling, value, true);
 }
 
 static void
-defaults(struct conf *c, struct options *o)
+set_defaults(struct conf *c, struct options *o)
 {
-	/* Whole, padding too: it goes through a memfd. */
+	/* Clear the padding too, because struct conf is passed to the gossip process
+	 * in a memfd. */
 	memset(c, 0, sizeof(*c));
 	memset(o, 0, sizeof(*o));
 	c->magic = CONF_MAGIC;
@@ -335,7 +340,7 @@ defaults(struct conf *c, struct options *o)
 }
 
 static void
-warn_overlay(struct parse *p, enum opt_id id, const struct ipaddr *a)
+warn_if_in_overlay(struct parser *p, enum opt_id id, const struct ipaddr *a)
 {
 	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
 
@@ -349,7 +354,7 @@ warn_overlay(struct parse *p, enum opt_id id, const struct ipaddr *a)
 }
 
 static int
-inside(struct parse *p)
+check_overlay_addr(struct parser *p)
 {
 	struct conf *c = p->c;
 	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
@@ -364,14 +369,14 @@ inside(struct parse *p)
 }
 
 static bool
-is_relayed(const struct conf *c, uint16_t port)
+is_relay_port(const struct conf *c, uint16_t port)
 {
 	return c->relay.first <= port && port <= c->relay.last;
 }
 
-/* Options that contradict each other. */
+/* Refuse options that exclude each other, or that need another option. */
 static int
-contradict(struct parse *p)
+check_combinations(struct parser *p)
 {
 	struct options *o = p->o;
 	enum opt_id a, b;
@@ -401,9 +406,9 @@ contradict(struct parse *p)
 	return 0;
 }
 
-/* Values that do not fit together. Some may be those of an invitation. */
+/* Refuse values that do not fit together. Some of them may come from an invitation. */
 static int
-together(struct parse *p)
+check_values(struct parser *p)
 {
 	struct conf *c = p->c;
 
@@ -414,7 +419,8 @@ together(struct parse *p)
 		    "--wireguard-port %u: expected another port than "
 		    "--cluster-port",
 		    c->wireguard_port);
-	if (is_relayed(c, c->cluster_port) || is_relayed(c, c->wireguard_port))
+	if (is_relay_port(c, c->cluster_port) ||
+	    is_relay_port(c, c->wireguard_port))
 		return fail(p,
 		    "--relay %u-%u: expected ports without --cluster-port and "
 		    "--wireguard-port",
@@ -423,7 +429,8 @@ together(struct parse *p)
 		return fail(p,
 		    "--mtu %u: expected at least 1280 for an IPv6 overlay",
 		    c->mtu);
-	if (inside(p) == -1 || route_options_check(c, p->err, p->errlen) == -1)
+	if (check_overlay_addr(p) == -1 ||
+	    route_options_check(c, p->err, p->errlen) == -1)
 		return -1;
 	if (strcmp(c->bind_iface, c->interface) == 0)
 		return fail(p,
@@ -433,7 +440,7 @@ together(struct parse *p)
 	if (c->debug && p->value[O_LOG_LEVEL] == NULL)
 		c->log_level = LOG_L_DEBUG;
 	if (p->value[O_BIND_ADDR] != NULL &&
-	    value_is_name(p->value[O_BIND_ADDR]))
+	    value_is_host_name(p->value[O_BIND_ADDR]))
 		options_warn(p->o,
 		    "--bind-addr %s: a name, so gossip uses all addresses; try "
 		    "an address",
@@ -442,8 +449,8 @@ together(struct parse *p)
 		options_warn(p->o,
 		    "--exit-node: nameservers outside of the tunnels are "
 		    "refused; if names do not resolve, give --dns");
-	warn_overlay(p, O_BIND_ADDR, &c->bind_addr);
-	warn_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
+	warn_if_in_overlay(p, O_BIND_ADDR, &c->bind_addr);
+	warn_if_in_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
 	return 0;
 }
 
@@ -451,27 +458,27 @@ int
 options_parse(int argc, char **argv, char **envp, struct conf *c,
     struct options *o, char *err, size_t errlen)
 {
-	struct parse p = {.c = c, .o = o, .err = err, .errlen = errlen};
+	struct parser p = {.c = c, .o = o, .err = err, .errlen = errlen};
 	size_t i;
 
-	defaults(c, o);
-	if (flags(&p, argc, argv) == -1)
+	set_defaults(c, o);
+	if (parse_arguments(&p, argc, argv) == -1)
 		return -1;
 	/* The help must be available while variables or files are wrong. */
 	if (o->help || o->version || o->command->run == help_main)
 		return 0;
-	if (applicable(&p) == -1)
+	if (check_command(&p) == -1)
 		return -1;
 	for (i = 0; envp != NULL && envp[i] != NULL; i++)
-		if (variable(&p, envp[i]) == -1)
+		if (parse_variable(&p, envp[i]) == -1)
 			return -1;
-	if (contradict(&p) == -1 ||
+	if (check_combinations(&p) == -1 ||
 	    (o->command->run == agent_main &&
-		invitation_option(c, o, envp, err, errlen) == -1) ||
-	    together(&p) == -1)
+		invitation_apply(c, o, envp, err, errlen) == -1) ||
+	    check_values(&p) == -1)
 		return -1;
 	if (o->key_file != NULL &&
-	    keyfile_option(c, o, envp, err, errlen) == -1)
+	    cluster_key_file_read(c, o, envp, err, errlen) == -1)
 		return -1;
-	return o->psk_file == NULL ? 0 : psk_option(c, o, envp, err, errlen);
+	return o->psk_file == NULL ? 0 : psk_file_read(c, o, envp, err, errlen);
 }

@@ -1,7 +1,7 @@
 /*
- * The operator's command: the table of commands. A row is all that the parser, the
- * help and the shells' completions know about a command. A new command also needs an
- * entry in wesher(8), and `make completions`.
+ * The table of commands. A row holds all that the parser, the help and the shell
+ * completions know about a command. A new command also needs an entry in wesher(8),
+ * and `make completions`.
  */
 #include <stdio.h>
 #include <string.h>
@@ -120,9 +120,9 @@ const struct command commands[] = {
 	    "host1"},
     {.name = "leave", .group = "Run", .run = leave_main, .root = true,
 	.options = OPTIONS(O_INTERFACE, O_NO_ETC_HOSTS, O_PRIV),
-	.summary = "leave the mesh and end the daemon",
-	.description = "Leave the mesh, end the daemon, and remove its "
-	    "interface, routes and lines in /etc/hosts. If no daemon runs, "
+	.summary = "leave the mesh and stop the daemon",
+	.description = "Leave the mesh, stop the daemon, and remove its "
+	    "interface, routes and /etc/hosts entries. If no daemon runs, "
 	    "remove what the last one left.",
 	.example = "wesher leave --interface wglab"},
 
@@ -189,7 +189,7 @@ const struct command commands[] = {
 	.description = "The TASK add prints a configuration for wg-quick or the "
 	    "WireGuard app, and on a terminal its QR code. The device then reaches "
 	    "the mesh through this host, which must run with --gateway. remove "
-	    "ends that.",
+	    "deletes the device.",
 	.example = "wesher device add phone"},
     {.name = "log-level", .group = "Change", .run = control_main, .root = true,
 	.operand = {"LEVEL", false, operand_level, VALUE_LEVEL, VALUES_LEVELS},
@@ -216,7 +216,7 @@ const struct command commands[] = {
 	.description = "The TASK new makes a key that admits members, and prints "
 	    "its public key for --admin-key. show prints that again, and "
 	    "passphrase changes the passphrase. On a member, replace gives the "
-	    "running mesh a new key, and upgrade ends the old format of "
+	    "running mesh a new key, and upgrade ends version 1 "
 	    "signatures.",
 	.example = "wesher admin new --admin-file admin.key"},
     {.name = "invite", .group = "Admit", .run = invite_main, .root = true,
@@ -227,16 +227,16 @@ const struct command commands[] = {
 	.description = "Print an invitation for the host NAME, wait until that "
 	    "host starts with it (wesher --invitation-file -), and admit it. The "
 	    "invitation is valid once, while this command runs. With --ticket in "
-	    "place of NAME, print an invitation for many hosts, and end.",
+	    "place of NAME, print an invitation for many hosts, and exit.",
 	.example = "wesher invite host2"},
     {.name = "expel", .group = "Admit", .run = expel_main, .root = true,
 	.operand = {"NAME", false, operand_name, "a member's name",
 	    VALUES_MEMBERS},
 	.options = OPTIONS(CLIENT_OPTIONS, ADMIN_OPTIONS, O_TICKET, O_KEEP),
-	.summary = "end the admission of a member, or a ticket",
-	.description = "End the admission of a member, and wait until the others "
+	.summary = "revoke the admission of a member, or a ticket",
+	.description = "Revoke the admission of a member, and wait until the others "
 	    "have removed their tunnels to it and have a new cluster key. With "
-	    "--ticket in place of NAME, end a ticket and the admissions of its "
+	    "--ticket in place of NAME, revoke a ticket and the admissions of its "
 	    "hosts.",
 	.example = "wesher expel host3"},
     {.name = "request", .group = "Admit", .run = request_main,

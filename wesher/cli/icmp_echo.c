@@ -77,7 +77,7 @@ size_search_result(const struct size_search *s)
 	return s->rounds < ROUNDS_MAX ? SIZE_SEARCHING : SIZE_LOSSY;
 }
 
-/* The start of a request and of its answer. Zeros follow. */
+/* The start of an echo request or reply. The rest of the packet is zeros. */
 struct echo_head {
 	uint8_t type, code;
 	uint16_t checksum, id, seq;
@@ -93,10 +93,10 @@ set_option(int fd, int level, int name, int value)
 /* Root may open a raw socket, and the groups in net.ipv4.ping_group_range a
  * datagram socket. PMTUDISC_PROBE keeps the kernel from fragmenting. */
 static int
-open_socket(bool six, const char *interface)
+open_socket(bool is_v6, const char *interface)
 {
-	const int family = six ? AF_INET6 : AF_INET;
-	const int protocol = six ? IPPROTO_ICMPV6 : IPPROTO_ICMP;
+	const int family = is_v6 ? AF_INET6 : AF_INET;
+	const int protocol = is_v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP;
 	const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK;
 	int fd = socket(family, SOCK_DGRAM | flags, protocol);
 
@@ -104,10 +104,10 @@ open_socket(bool six, const char *interface)
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, interface,
 		(socklen_t)strlen(interface)) == 0 &&
-	    (six ? set_option(
-		       fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE)
-		 : set_option(fd, IPPROTO_IP, IP_MTU_DISCOVER,
-		       IP_PMTUDISC_PROBE)) == 0)
+	    (is_v6 ? set_option(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER,
+			 IPV6_PMTUDISC_PROBE)
+		   : set_option(fd, IPPROTO_IP, IP_MTU_DISCOVER,
+			 IP_PMTUDISC_PROBE)) == 0)
 		return fd;
 	close(fd);
 	return -1;
@@ -137,7 +137,7 @@ icmp_echo_close(struct icmp_echo *e)
 }
 
 bool
-icmp_echo_reaches(const struct icmp_echo *e, const struct ipaddr *to)
+icmp_echo_can_send(const struct icmp_echo *e, const struct ipaddr *to)
 {
 	return e->mtu != 0 && e->fd[to->len == 16] != -1;
 }
@@ -169,20 +169,20 @@ static void
 send_round(const struct icmp_echo *e, struct icmp_target *t, struct echo_head h)
 {
 	static uint8_t packet[IP_MAXPACKET];
-	const bool six = t->overlay.len == 16;
+	const bool is_v6 = t->overlay.len == 16;
 	const struct ipport to = {.ip = t->overlay};
 	struct sockaddr_storage ss;
 	socklen_t sslen = ipport_to_sockaddr(&to, &ss);
 	unsigned sizes[SIZE_ROUND_MAX];
 	size_t i, n = size_search_round(&t->search, sizes);
 
-	h.type = six ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
+	h.type = is_v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO;
 	h.seq = htons((uint16_t)t->search.rounds);
-	if (!six) /* The kernel computes that of ICMPv6. */
+	if (!is_v6) /* The kernel computes the checksum of ICMPv6. */
 		h.checksum = checksum(&h);
 	memcpy(packet, &h, sizeof(h));
 	for (i = 0; i < n; i++)
-		(void)sendto(e->fd[six], packet,
+		(void)sendto(e->fd[is_v6], packet,
 		    sizes[i] - ip_header_len(&to.ip), 0, (struct sockaddr *)&ss,
 		    sslen);
 }
@@ -214,10 +214,10 @@ read_answer(int fd, const struct echo_head *sent, struct ipport *from)
 	return (unsigned)((size_t)n - skip + ip_header_len(&from->ip));
 }
 
-/* Take answers until the next round is due. */
+/* Receive replies until the next round is due. */
 static void
-receive(const struct icmp_echo *e, struct icmp_target *targets, size_t n,
-    const struct echo_head *sent)
+receive_replies(const struct icmp_echo *e, struct icmp_target *targets,
+    size_t n, const struct echo_head *sent)
 {
 	struct pollfd pfd[2] = {{e->fd[0], POLLIN, 0}, {e->fd[1], POLLIN, 0}};
 	const int64_t end = clock_now() + ROUND_INTERVAL;
@@ -256,6 +256,6 @@ icmp_echo_search(
 			}
 		if (running == 0)
 			return;
-		receive(e, targets, n, &h);
+		receive_replies(e, targets, n, &h);
 	}
 }

@@ -1,22 +1,21 @@
 /*
- * The operator's command: wesher rules explain. The rules are those of root's files. The
- * daemon only says which name, key and address belong together, and who filters.
+ * wesher rules explain says which rule lets a packet pass. The rules come from root's
+ * files. The daemon only says which name, key and address belong together, and which
+ * hosts filter.
  */
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "common/log.h"
-#include "common/signed/signed.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
 #include "wesher/rules/rules.h"
 
 #define SHOWN_MAX 400
 
-/* If the party is this host of the status, complete it. */
+/* If the party matches this entry of the status, fill in its name and key. */
 static bool
-identify(struct party *p, const json_t *host, const char *addr_key,
+match_party(struct party *p, const json_t *host, const char *addr_key,
     int (*compare)(const char *, const char *))
 {
 	uint8_t key[WG_KEY_LEN];
@@ -44,18 +43,19 @@ search_hosts(const json_t *doc, struct party *p,
 	const json_t *host;
 	size_t i, k;
 
-	if (identify(p, doc, "overlay_addr", compare))
+	if (match_party(p, doc, "overlay_addr", compare))
 		return doc;
 	for (k = 0; k < 2; k++)
 		json_array_foreach(json_object_get(doc, lists[k]), i, host)
 		{
-			if (identify(p, host, "overlay", compare))
+			if (match_party(p, host, "overlay", compare))
 				return host;
 		}
 	return NULL;
 }
 
-/* Returns this host, a member or a device of the status; or NULL. */
+/* Returns the entry of the status for a party: this host, a member or a device.
+ * Returns NULL if there is none. */
 static const json_t *
 find_party(const json_t *doc, struct party *p)
 {
@@ -67,9 +67,9 @@ find_party(const json_t *doc, struct party *p)
 	return host;
 }
 
-/* The name of the router with the longest prefix for an address; "": there is none. */
+/* Returns the name of the subnet router with the longest prefix for an address, or "". */
 static const char *
-router_of(const json_t *doc, const struct ipaddr *a)
+subnet_router_for(const json_t *doc, const struct ipaddr *a)
 {
 	const char *router = "";
 	const json_t *route;
@@ -88,14 +88,15 @@ router_of(const json_t *doc, const struct ipaddr *a)
 	return router;
 }
 
-/* The host whose kernel decides: the destination, its gateway or its router. */
+/* Find the host whose kernel filters the packet: the destination, its gateway or its
+ * subnet router. */
 static const json_t *
 find_enforcer(const json_t *doc, const json_t *to, struct query *q)
 {
 	struct party by = {.name = reply_raw(to, "gateway")};
 
 	if (q->to.addr.len != 0)
-		by.name = router_of(doc, &q->to.addr);
+		by.name = subnet_router_for(doc, &q->to.addr);
 	if (by.name[0] == '\0')
 		return to;
 	to = find_party(doc, &by);
@@ -103,8 +104,9 @@ find_enforcer(const json_t *doc, const json_t *to, struct query *q)
 	return to;
 }
 
-/* The hosts of the status that a query is about; NULL: it has none. */
-struct hosts {
+/* The entries of the status that a query is about, or NULL. `by` is the host that
+ * filters. */
+struct query_hosts {
 	const json_t *doc, *from, *to, *by;
 };
 
@@ -117,7 +119,7 @@ lacks_admission(const json_t *host)
 	    json_object_get(own != NULL ? own : host, "admitted"));
 }
 
-/* Has it come by a ticket, with a name that is taken in a different letter case? */
+/* Did the host join with a ticket, under a name that is taken in another letter case? */
 static bool
 has_taken_name(const json_t *doc, const json_t *host)
 {
@@ -135,8 +137,9 @@ has_taken_name(const json_t *doc, const json_t *host)
 }
 
 /*
- * Remove what the host `by` does not believe of a different host. Signed rules need an
- * admission for a name. So does a key, if it is that of a device elsewhere.
+ * Remove the name or key of a party if the host `by` would not believe it. Signed
+ * rules match a name only if it is admitted. The same holds for the key of a device
+ * behind another gateway.
  */
 static void
 drop_unproven(struct party *p, const json_t *doc, const json_t *host,
@@ -147,34 +150,35 @@ drop_unproven(struct party *p, const json_t *doc, const json_t *host,
 	if (host == NULL || host == by)
 		return;
 	if ((is_signed && lacks_admission(host)) || has_taken_name(doc, host))
-		p->name =
-		    ""; /* no rule has it, and NULL stands for any router */
+		/* No rule has an empty name, whereas NULL would match any subnet
+		 * router. */
+		p->name = "";
 	if (lacks_admission(host) && gateway[0] != '\0' &&
 	    strcmp(gateway, reply_raw(by, "name")) != 0)
 		p->has_key = false;
 }
 
 static unsigned
-verdict(const struct hosts *h, const struct rules *r, struct query q,
+verdict(const struct query_hosts *h, const struct rules *r, struct query q,
     bool is_signed)
 {
 	drop_unproven(&q.from, h->doc, h->from, h->by, is_signed);
 	drop_unproven(&q.to, h->doc, h->to, h->by, is_signed);
-	/* The sender gives the route only to a router that `via` names. */
+	/* The sender routes only through a subnet router that `via` names. */
 	if (is_signed && q.to.addr.len != 0)
 		drop_unproven(&q.router, h->doc, h->by, h->from, true);
 	return rules_verdict(r, &q);
 }
 
 static int
-say(bool passes, const char *why)
+print_verdict(bool passes, const char *why)
 {
 	printf("%s: %s\n", passes ? "pass" : "block", why);
 	return fflush(stdout) == EOF ? 2 : !passes;
 }
 
 static int
-say_line(const struct rules *r, unsigned line)
+print_passing_line(const struct rules *r, unsigned line)
 {
 	char why[SHOWN_MAX + 32], shown[SHOWN_MAX];
 	size_t len, n = 0, next = 0;
@@ -193,26 +197,26 @@ say_line(const struct rules *r, unsigned line)
 	shown[n] = '\0';
 	snprintf(why, sizeof(why), "line %u: %s", line,
 	    shown + strspn(shown, " \t"));
-	return say(true, why);
+	return print_verdict(true, why);
 }
 
 static int
-say_blocked(const struct rules *r, const struct query *q, const char *why)
+print_blocked(const struct rules *r, const struct query *q, const char *why)
 {
 	const unsigned line = rules_verdict(r, q);
 	char text[SHOWN_MAX];
 
 	if (line == 0)
-		return say(false, why);
+		return print_verdict(false, why);
 	snprintf(text, sizeof(text),
 	    "%s; line %u needs a name or key that is proven: see `wesher "
 	    "status` and `wesher members`",
 	    why, line);
-	return say(false, text);
+	return print_verdict(false, text);
 }
 
 static bool
-is_gossip(const json_t *to, const struct query *q)
+is_cluster_port(const json_t *to, const struct query *q)
 {
 	struct ipport at;
 
@@ -220,15 +224,16 @@ is_gossip(const json_t *to, const struct query *q)
 	       at.port == q->port;
 }
 
-/* A member says which version it has, but only this host knows its own --rules-file. */
+/* A member announces the version of its signed rules, but not the content of its
+ * --rules-file. */
 static void
-warn_unknown(const json_t *member, uint32_t version)
+warn_of_remote_rules(const json_t *member, uint32_t version)
 {
-	const long long has = reply_number(member, "rules_version");
+	const long long member_version = reply_number(member, "rules_version");
 
-	if (has != 0 && has != version)
+	if (member_version != 0 && member_version != version)
 		log_warnx("%s enforces version %lld, and this host version %u",
-		    reply_raw(member, "name"), has, version);
+		    reply_raw(member, "name"), member_version, version);
 	if (reply_is_true(member, "rules_file"))
 		log_warnx(
 		    "%s also has a --rules-file, which may block it: ask there",
@@ -241,38 +246,42 @@ explain(const json_t *doc, const struct saved_rules *s, struct query *q)
 	const json_t *from = find_party(doc, &q->from),
 		     *to = find_party(doc, &q->to);
 	const json_t *by = find_enforcer(doc, to, q);
-	const struct hosts h = {doc, from, to, by};
+	const struct query_hosts h = {doc, from, to, by};
 	const struct rules *r = &s->signed_rules;
 	unsigned line = 0;
 
 	if (to != NULL && to == from)
-		return say(true, "a host always reaches itself");
+		return print_verdict(true, "a host always reaches itself");
 	if (to != NULL && q->from.addr.len != 0 &&
 	    (r->head != NULL || s->local.head != NULL) &&
-	    word_is(router_of(doc, &q->from.addr), reply_raw(to, "name")))
-		return say(false, "a LAN reaches its router's overlay address "
-				  "only with --trust-iface");
-	if (is_gossip(to, q))
-		return say(true, "the cluster port is always open");
+	    word_is(
+		subnet_router_for(doc, &q->from.addr), reply_raw(to, "name")))
+		return print_verdict(false,
+		    "a LAN reaches its subnet router's overlay address "
+		    "only with --trust-iface");
+	if (is_cluster_port(to, q))
+		return print_verdict(true, "the cluster port is always open");
 	if (by == doc && reply_number(json_object_get(doc, "rules"),
 			     "required") > r->version)
-		return say(false,
-		    "this host is closed until it has the required version");
+		return print_verdict(false, "this host uses default deny until "
+					    "it has the required version");
 	if (by == doc && s->local.head != NULL &&
 	    (line = verdict(&h, &s->local, *q, false)) == 0)
-		return say_blocked(
+		return print_blocked(
 		    &s->local, q, "no line of --rules-file lets it pass");
 	if (by != NULL && by != doc)
-		warn_unknown(by, r->version);
+		warn_of_remote_rules(by, r->version);
 	if (r->head == NULL)
-		return line != 0 ? say_line(&s->local, line)
-				 : say(true, "this host has no rules for it");
+		return line != 0 ? print_passing_line(&s->local, line)
+				 : print_verdict(
+				       true, "this host has no rules for it");
 	if (by != NULL && by != doc && reply_number(by, "rules_version") == 0)
-		return say(true, "the host that receives it does not enforce "
-				 "the signed rules");
+		return print_verdict(true,
+		    "the host that receives it does not enforce "
+		    "the signed rules");
 	line = verdict(&h, r, *q, true);
-	return line != 0 ? say_line(r, line)
-			 : say_blocked(r, q, "no line lets it pass");
+	return line != 0 ? print_passing_line(r, line)
+			 : print_blocked(r, q, "no line lets it pass");
 }
 
 int

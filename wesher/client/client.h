@@ -13,10 +13,8 @@
 
 #define CLIENT_TIMEOUT 10 /* seconds, for the whole exchange */
 
-/*
- * The daemon_ functions use the daemon of c->interface, or the only running daemon if
- * --interface was not given. They log their errors, and drop root unless noted.
- */
+/* The daemon_ functions use the daemon of c->interface, or the only running daemon if
+ * --interface was not given. They log their errors, and drop root unless noted. */
 
 /* Send a line and print the daemon's "ok" text. Returns an exit status: 0, 1 if the
  * daemon refuses, or 2 if there is no valid answer. */
@@ -32,7 +30,7 @@ int daemon_ask(const struct conf *c, const struct options *o,
 /* Returns a connected descriptor, or -1. */
 int daemon_connect(const struct conf *c, const struct options *o);
 /* Like daemon_connect(), but the process stays root. */
-int daemon_connect_first(const struct conf *c, const struct options *o);
+int daemon_connect_as_root(const struct conf *c, const struct options *o);
 /* Get the daemon's interface. The process stays root. Returns 0 or -1. */
 int daemon_interface(
     const struct conf *c, const struct options *o, char interface[IFNAMSIZ]);

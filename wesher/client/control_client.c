@@ -1,9 +1,7 @@
 /*
- * The operator's command talks to the daemon over its control socket. Root
- * connects, for the socket's directory is root's, and becomes _wesher before it
- * reads a byte: the gossip process at the other end may be taken over. Its
- * answer is bounded in size and time, a field of it may be missing or of another
- * type, and every string is escaped before it comes near a terminal.
+ * The client of the control socket. Root connects, because the socket's directory
+ * belongs to root, and becomes _wesher before it reads a byte: the gossip process at
+ * the other end may be compromised. The answer is limited in size and time.
  */
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -12,7 +10,6 @@
 #include <errno.h>
 #include <glob.h>
 #include <poll.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +36,8 @@ client_connect(const char *path)
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd == -1)
 		return -1;
-	/* On a unix socket this succeeds, fails, or the backlog is full. */
+	/* On a unix socket connect(2) never returns EINPROGRESS, so there is nothing
+	 * to wait for. */
 	if (connect(fd, (struct sockaddr *)&sun, sizeof(sun)) == 0)
 		return fd;
 	saved = errno;
@@ -58,13 +56,13 @@ client_send(int fd, const char *command)
 		errno = EMSGSIZE;
 		return -1;
 	}
-	/* A new connection has room for all of it. */
+	/* The buffer of a new connection has room for the whole line. */
 	return send(fd, line, (size_t)len, MSG_NOSIGNAL) == len ? 0 : -1;
 }
 
-/* Read some more. Like read(2), but it waits until the deadline. */
+/* Like read(2), but waits for data until the deadline. */
 static ssize_t
-read_more(int fd, char *buf, size_t len, int64_t deadline)
+read_until_deadline(int fd, char *buf, size_t len, int64_t deadline)
 {
 	struct pollfd pfd = {.fd = fd, .events = POLLIN};
 	int64_t left;
@@ -88,14 +86,15 @@ client_ask(int fd, const char *command, size_t max, int timeout, char **answer,
     size_t *len)
 {
 	int64_t deadline = clock_now() + timeout * US_PER_S;
-	/* Memory that nothing is read into costs nothing. */
+	/* The unused pages of a large buffer cost no memory. */
 	char *buf = malloc(max + 1);
 	ssize_t n = buf == NULL ? -1 : client_send(fd, command);
 	int saved;
 
 	*len = 0;
 	while (n != -1 && *len <= max) {
-		n = read_more(fd, buf + *len, max + 1 - *len, deadline);
+		n = read_until_deadline(
+		    fd, buf + *len, max + 1 - *len, deadline);
 		if (n == 0) {
 			*answer = buf;
 			return 0;
@@ -124,7 +123,8 @@ connect_to(const char *interface)
 	return -1;
 }
 
-/* How many daemons run on this host; the first one's interface into found. */
+/* Count the daemons that run on this host, and put the first one's interface into
+ * found. */
 static unsigned
 count_daemons(char found[IFNAMSIZ])
 {
@@ -162,7 +162,8 @@ log_other_netns(const char *interface)
 	    interface);
 }
 
-/* Connect to the daemon, whose interface goes into found. A descriptor, or -1: logged. */
+/* Connect to the daemon, and put its interface into found. Returns a descriptor, or -1
+ * after logging the error. */
 static int
 find_daemon(const struct conf *c, const struct options *o, char found[IFNAMSIZ])
 {
@@ -246,7 +247,7 @@ become_user(const char *user)
 }
 
 int
-daemon_connect_first(const struct conf *c, const struct options *o)
+daemon_connect_as_root(const struct conf *c, const struct options *o)
 {
 	char interface[IFNAMSIZ];
 
@@ -256,7 +257,7 @@ daemon_connect_first(const struct conf *c, const struct options *o)
 int
 daemon_connect(const struct conf *c, const struct options *o)
 {
-	int fd = daemon_connect_first(c, o);
+	int fd = daemon_connect_as_root(c, o);
 
 	if (fd == -1 || geteuid() != 0 || become_user(c->user) == 0)
 		return fd;

@@ -13,11 +13,10 @@
 #include <sodium.h>
 
 #include "common/log.h"
-#include "common/values/values.h"
 #include "wesher/client/client.h"
 #include "wesher/state/state.h"
 
-/* Without stdio, whose buffer would keep the key. */
+/* This avoids stdio, whose buffer would keep a copy of the key. */
 int
 key_print_bytes(const uint8_t key[CLUSTER_KEY_LEN])
 {

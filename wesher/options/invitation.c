@@ -1,6 +1,6 @@
 /*
- * Invitations, see invitation.h and wesher-protocol(7), Invitation. The text comes by
- * mail or from a terminal, so anything may be around it.
+ * Encodes and decodes invitations, as described in wesher-protocol(7), Invitation. The
+ * text arrives by mail or from a terminal, so anything may surround it.
  */
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #include "wesher/proto/proto.h"
 
 #define URL64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
-#define URL64_LETTERS \
+#define URL64_ALPHABET \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 void
@@ -29,7 +29,7 @@ ticket_keys(const uint8_t secret[CONF_SECRET], uint8_t pub[SIGNING_KEY_LEN],
 }
 
 static json_t *
-put(const uint8_t *p, size_t len)
+base64_to_json(const uint8_t *p, size_t len)
 {
 	char text[sodium_base64_ENCODED_LEN(CLUSTER_KEY_LEN, URL64)];
 
@@ -38,13 +38,13 @@ put(const uint8_t *p, size_t len)
 }
 
 static json_t *
-put_port(uint16_t port)
+port_to_json(uint16_t port)
 {
 	return port == 0 ? NULL : json_integer(port);
 }
 
 static json_t *
-put_all(const struct conf *c)
+invitation_to_json(const struct conf *c)
 {
 	const struct conf_invitation *inv = &c->invitation;
 	const bool is_ticket = inv->ticket.sig.kind == RECORD_TICKET;
@@ -56,18 +56,18 @@ put_all(const struct conf *c)
 		json_array_append_new(join, json_string(c->join[i]));
 	/* clang-format off */
 	return json_pack("{s:o*, s:s, s:o, s:o, s:s, s:s*, s:o*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*}",
-	    "key", c->nkeys > 0 ? put(c->keys[0], CLUSTER_KEY_LEN) : NULL,
+	    "key", c->nkeys > 0 ? base64_to_json(c->keys[0], CLUSTER_KEY_LEN) : NULL,
 	    "admins", admins_str(&c->admins, admins),
 	    "join", join,
-	    "secret", put(inv->secret, CONF_SECRET),
+	    "secret", base64_to_json(inv->secret, CONF_SECRET),
 	    "by", inv->by,
 	    "name", inv->name[0] != '\0' ? inv->name : NULL,
 	    "mesh", check_is_zero(c->mesh, MESH_ID_LEN) ? NULL :
-		put(c->mesh, MESH_ID_LEN),
+		base64_to_json(c->mesh, MESH_ID_LEN),
 	    "ticket", is_ticket ? record_str(&inv->ticket, ticket) : NULL,
 	    "net", c->overlay.ip.len != 0 ? ipnet_str(&c->overlay, net) : NULL,
-	    "port", put_port(c->cluster_port),
-	    "wgport", put_port(c->wireguard_port),
+	    "port", port_to_json(c->cluster_port),
+	    "wgport", port_to_json(c->wireguard_port),
 	    "rules", c->required_rules != 0 ? json_integer(c->required_rules) : NULL,
 	    "static", c->allow_static ? json_true() : NULL);
 	/* clang-format on */
@@ -76,9 +76,9 @@ put_all(const struct conf *c)
 size_t
 invitation_write(const struct conf *c, char text[INVITATION_MAX])
 {
-	const size_t at = strlcpy(text, INVITATION_HEAD, INVITATION_MAX);
+	const size_t at = strlcpy(text, INVITATION_PREFIX, INVITATION_MAX);
 	char json[INVITATION_MAX / 2];
-	json_t *doc = put_all(c);
+	json_t *doc = invitation_to_json(c);
 	const size_t len = json_dumpb(doc, json, sizeof(json), JSON_COMPACT);
 	const bool fits = len > 0 && len <= sizeof(json);
 
@@ -97,7 +97,7 @@ get_string(const json_t *doc, const char *name)
 }
 
 static bool
-get(const json_t *doc, const char *name, uint8_t *out, size_t want)
+get_bytes(const json_t *doc, const char *name, uint8_t *out, size_t want)
 {
 	const char *s = get_string(doc, name);
 
@@ -125,7 +125,7 @@ get_port(const json_t *doc, const char *name)
 }
 
 static bool
-get_join(const json_t *list, struct conf *c)
+get_join_hosts(const json_t *list, struct conf *c)
 {
 	char host[CONF_JOINLEN];
 	const char *s;
@@ -143,7 +143,7 @@ get_join(const json_t *list, struct conf *c)
 	return i > 0;
 }
 
-/* A letter that was changed on the way must not give a host that waits for ever. */
+/* Verify the ticket here: if it was corrupted in transit, the host would wait for ever. */
 static bool
 get_ticket(const json_t *doc, struct conf *c)
 {
@@ -161,16 +161,17 @@ get_ticket(const json_t *doc, struct conf *c)
 	       record_valid(&c->admins, r);
 }
 
-/* A mesh that has ended the old format gives its cluster key only to admitted hosts. */
+/* An invitation has no cluster key if the mesh has ended version 1 signatures: such a
+ * mesh gives the key only to admitted hosts. */
 static bool
-get_all(const json_t *doc, struct conf *c)
+invitation_from_json(const json_t *doc, struct conf *c)
 {
 	struct conf_invitation *inv = &c->invitation;
 	const char *admins = get_string(doc, "admins"),
 		   *net = get_string(doc, "net");
-	const bool has_mesh = get(doc, "mesh", c->mesh, MESH_ID_LEN);
+	const bool has_mesh = get_bytes(doc, "mesh", c->mesh, MESH_ID_LEN);
 
-	c->nkeys = get(doc, "key", c->keys[0], CLUSTER_KEY_LEN);
+	c->nkeys = get_bytes(doc, "key", c->keys[0], CLUSTER_KEY_LEN);
 	c->v1_ended = c->nkeys == 0;
 	c->cluster_port = get_port(doc, "port");
 	c->wireguard_port = get_port(doc, "wgport");
@@ -182,30 +183,32 @@ get_all(const json_t *doc, struct conf *c)
 	return (has_mesh || c->nkeys > 0) && admins != NULL &&
 	       admins_parse(admins, &c->admins) &&
 	       get_name(doc, "by", inv->by) &&
-	       get(doc, "secret", inv->secret, CONF_SECRET) &&
+	       get_bytes(doc, "secret", inv->secret, CONF_SECRET) &&
 	       (net == NULL || value_overlay(net, &c->overlay) == 0) &&
-	       get_join(json_object_get(doc, "join"), c) && get_ticket(doc, c);
+	       get_join_hosts(json_object_get(doc, "join"), c) &&
+	       get_ticket(doc, c);
 }
 
-/* Words behind the invitation look like more base64, so the JSON says where it ends. */
+/* Words that follow the invitation look like more base64, so the end of the JSON marks
+ * the end of the invitation. */
 static json_t *
-decode(const char *text)
+decode_json(const char *text)
 {
-	char letters[INVITATION_MAX];
+	char padded[INVITATION_MAX];
 	uint8_t json[INVITATION_MAX];
-	size_t len = strspn(text, URL64_LETTERS);
+	size_t len = strspn(text, URL64_ALPHABET);
 	json_t *doc = NULL;
 	ssize_t size;
 
-	len = len < sizeof(letters) ? len : sizeof(letters);
-	memset(letters, 'A', sizeof(letters));
-	memcpy(letters, text, len);
+	len = len < sizeof(padded) ? len : sizeof(padded);
+	memset(padded, 'A', sizeof(padded));
+	memcpy(padded, text, len);
 	size = base64_decode(
-	    json, sizeof(json), letters, (len + 3) / 4 * 4, URL64);
+	    json, sizeof(json), padded, (len + 3) / 4 * 4, URL64);
 	if (size != -1)
 		doc = json_loadb(
 		    (char *)json, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
-	sodium_memzero(letters, sizeof(letters));
+	sodium_memzero(padded, sizeof(padded));
 	sodium_memzero(json, sizeof(json));
 	return doc;
 }
@@ -214,12 +217,12 @@ int
 invitation_read(char *text, struct conf *c)
 {
 	const size_t len = strlen(text);
-	const char *body = saved_text_after(text, INVITATION_HEAD);
-	json_t *doc = body == NULL ? NULL : decode(body);
+	const char *body = pasted_text_after(text, INVITATION_PREFIX);
+	json_t *doc = body == NULL ? NULL : decode_json(body);
 	bool ok;
 
 	memset(c, 0, sizeof(*c));
-	ok = get_all(doc, c);
+	ok = invitation_from_json(doc, c);
 	json_decref(doc);
 	sodium_memzero(text, len);
 	return ok ? 0 : -1;

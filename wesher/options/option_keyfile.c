@@ -1,8 +1,8 @@
 /*
- * The operator's command reads the cluster key, or the secret of --psk-file. That may be anything
- * (a pipe, a directory, gigabytes), and an editor, a shell or PowerShell wrote
- * it. One key in it is found whatever is around it; else the error names the
- * line. The text is never shown, and is wiped.
+ * Reads the cluster key, or the secret of --psk-file. The file may be anything (a
+ * pipe, a directory, gigabytes), and may come from an editor, a shell or PowerShell. A
+ * single key is found whatever surrounds it; otherwise the error names the line. The
+ * text is never shown, and all copies are wiped.
  */
 #include <sys/stat.h>
 
@@ -22,16 +22,16 @@
 
 #define FILE_MAX 4096
 
-static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-			      "abcdefghijklmnopqrstuvwxyz0123456789+/";
+static const char base64_alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				      "abcdefghijklmnopqrstuvwxyz0123456789+/";
 
 /*
- * Make strict base64 of what programs and people write: with the letters of
- * URLs, without "=", or with bits in the last letter that belong to no byte.
- * Returns the length.
+ * Convert sloppy base64 to the strict form. Programs and people use the URL-safe
+ * alphabet, omit the "=", or leave stray bits in the last character. Returns the
+ * length.
  */
 static size_t
-normalize(const char *s, size_t len, char *out, size_t cap)
+normalize_base64(const char *s, size_t len, char *out, size_t cap)
 {
 	size_t i, pad;
 	const char *last;
@@ -39,12 +39,13 @@ normalize(const char *s, size_t len, char *out, size_t cap)
 	for (pad = 0; pad < 2 && len > 0 && s[len - 1] == '='; pad++)
 		len--;
 	if (len > cap)
-		len = cap; /* far too long in any case */
+		len = cap; /* Such a text is too long for a key anyway. */
 	for (i = 0; i < len; i++)
 		out[i] = s[i] == '-' ? '+' : s[i] == '_' ? '/' : s[i];
-	if (len % 4 > 1 && (last = memchr(letters, out[len - 1], 64)) != NULL)
-		out[len - 1] =
-		    letters[(last - letters) & (len % 4 == 3 ? ~3 : ~15)];
+	if (len % 4 > 1 &&
+	    (last = memchr(base64_alphabet, out[len - 1], 64)) != NULL)
+		out[len - 1] = base64_alphabet[(last - base64_alphabet) &
+					       (len % 4 == 3 ? ~3 : ~15)];
 	return len;
 }
 
@@ -57,7 +58,7 @@ key_add(const char *part, size_t len, struct conf *c, char *why, size_t whylen)
 	uint32_t i;
 	int ret = -1;
 
-	len = normalize(part, len, text, sizeof(text));
+	len = normalize_base64(part, len, text, sizeof(text));
 	n = base64_decode(bin, sizeof(bin), text, len,
 	    sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
 	if (n == -1) {
@@ -100,7 +101,7 @@ value_keys(const char *s, struct conf *c, char *why, size_t whylen)
 	size_t len;
 
 	clear_keys(c);
-	while ((part = value_part(&s, &len)) != NULL)
+	while ((part = value_next_item(&s, &len)) != NULL)
 		if (key_add(part, len, c, why, whylen) == -1) {
 			clear_keys(c);
 			return -1;
@@ -108,9 +109,10 @@ value_keys(const char *s, struct conf *c, char *why, size_t whylen)
 	return 0;
 }
 
-/* Is this the name of a cluster key? A WireGuard key looks like one, too. */
+/* Does the name before "=" denote a cluster key? A WireGuard key has the same form,
+ * and must not be taken for one. */
 static bool
-names_key(const char *s, size_t len)
+is_cluster_key_name(const char *s, size_t len)
 {
 	char name[32];
 	size_t i, n = 0;
@@ -123,10 +125,8 @@ names_key(const char *s, size_t len)
 	       (n >= 10 && strcasecmp(name + n - 10, "clusterkey") == 0);
 }
 
-/*
- * The key in a line, without its name (NAME=KEY, or as in Go wesher's state) and
- * a comment behind it. NULL: the line is empty or a comment.
- */
+/* Return the key in a line, without a name before it (NAME=KEY, or as in Go wesher's
+ * state file) or a comment after it. Returns NULL for an empty line or a comment. */
 static char *
 key_text(char *s)
 {
@@ -134,7 +134,7 @@ key_text(char *s)
 	size_t n;
 
 	if (p != NULL) {
-		s = saved_text_strip(
+		s = pasted_text_strip(
 		    p + strcspn(p, ":") + (strchr(p, ':') != NULL));
 		s[strcspn(s, "\"")] = '\0';
 		return s;
@@ -148,16 +148,16 @@ key_text(char *s)
 		s += 7;
 	n = strcspn(s, "=:");
 	/* The "=" of a key is at its end, or before a comma. */
-	if (s[n] != '\0' && s[n + 1] != '\0' && names_key(s, n))
+	if (s[n] != '\0' && s[n + 1] != '\0' && is_cluster_key_name(s, n))
 		s += n + 1;
-	return saved_text_strip(s);
+	return pasted_text_strip(s);
 }
 
-/* On -1 *why says what is wrong. */
+/* Returns 0, or -1 with the reason in why. */
 static int
 find_keys(char *text, struct conf *c, char *why, size_t whylen)
 {
-	unsigned line = 0, has = 0;
+	unsigned line = 0, key_line = 0;
 	char *end, *key, *next, what[100];
 
 	for (; text != NULL; text = next) {
@@ -173,27 +173,28 @@ find_keys(char *text, struct conf *c, char *why, size_t whylen)
 			snprintf(why, whylen, "line %u: %s", line, what);
 			return -1;
 		}
-		if (has != 0) {
+		if (key_line != 0) {
 			snprintf(why, whylen,
 			    "lines %u and %u have a key each; try one line, "
-			    "KEY,KEY, with the key that seals messages first",
-			    has, line);
+			    "KEY,KEY, with the key that encrypts messages "
+			    "first",
+			    key_line, line);
 			clear_keys(c);
 			return -1;
 		}
-		has = line;
+		key_line = line;
 	}
-	if (has == 0 || c->nkeys == 0)
+	if (key_line == 0 || c->nkeys == 0)
 		strlcpy(why, "there is no key in it", whylen);
-	return has == 0 || c->nkeys == 0 ? -1 : 0;
+	return key_line == 0 || c->nkeys == 0 ? -1 : 0;
 }
 
-/* With raw, the file may have the 32 bytes themselves. */
+/* If raw is set, the file may also hold the key as 32 binary bytes. */
 static int
 read_keys(int fd, struct conf *c, bool raw, char *why, size_t whylen)
 {
-	char buf[SAVED_TEXT_SIZE(FILE_MAX)];
-	const ssize_t n = saved_bytes_read(fd, buf, FILE_MAX, NULL);
+	char buf[TEXT_BUFFER_SIZE(FILE_MAX)];
+	const ssize_t n = text_file_read_bytes(fd, buf, FILE_MAX, NULL);
 	int ret = -1;
 
 	if (n == FILE_MAX)
@@ -205,7 +206,7 @@ read_keys(int fd, struct conf *c, bool raw, char *why, size_t whylen)
 		c->nkeys = 1;
 		ret = 0;
 	} else if (n == CLUSTER_KEY_LEN ||
-		   !saved_text_decode(buf, (size_t)n, FILE_MAX))
+		   !text_file_decode(buf, (size_t)n, FILE_MAX))
 		strlcpy(why,
 		    "expected a key in base64, found other bytes; try "
 		    "base64(1)",
@@ -217,15 +218,15 @@ read_keys(int fd, struct conf *c, bool raw, char *why, size_t whylen)
 }
 
 static int
-read_file(enum opt_id id, struct conf *c, struct options *o, char *const *envp,
-    char *err, size_t errlen)
+read_key_file(enum opt_id id, struct conf *c, struct options *o,
+    char *const *envp, char *err, size_t errlen)
 {
 	char why[200], shown[80];
 	const char *file = id == O_PSK_FILE ? o->psk_file : o->key_file;
 	struct stat st;
 	int fd = STDIN_FILENO, ret = -1;
 
-	value_shown(file, shown, sizeof(shown));
+	value_for_error(file, shown, sizeof(shown));
 	strlcpy(c->key_file, shown, sizeof(c->key_file));
 	if (strcmp(file, "-") != 0)
 		fd = open(file, O_RDONLY | O_CLOEXEC);
@@ -246,13 +247,14 @@ read_file(enum opt_id id, struct conf *c, struct options *o, char *const *envp,
 }
 
 int
-keyfile_option(struct conf *c, struct options *o, char *const *envp, char *err,
-    size_t errlen)
+cluster_key_file_read(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen)
 {
-	return read_file(O_CLUSTER_KEY_FILE, c, o, envp, err, errlen);
+	return read_key_file(O_CLUSTER_KEY_FILE, c, o, envp, err, errlen);
 }
 
-/* Members compare these four bytes, which tell nothing of a random secret. */
+/* Members compare this id to find out whether they have the same secret. Four bytes of
+ * a hash reveal nothing about a random secret. */
 static uint32_t
 psk_id(const uint8_t psk[PSK_LEN])
 {
@@ -266,13 +268,14 @@ psk_id(const uint8_t psk[PSK_LEN])
 	return ntohl(id) | 1;
 }
 
-/* The gossip process has the cluster key, so that must not be the secret. */
+/* The secret must differ from the cluster key, because the gossip process knows the
+ * cluster key. */
 int
-psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
+psk_file_read(struct conf *c, struct options *o, char *const *envp, char *err,
     size_t errlen)
 {
 	struct conf file = {0};
-	int ret = read_file(O_PSK_FILE, &file, o, envp, err, errlen);
+	int ret = read_key_file(O_PSK_FILE, &file, o, envp, err, errlen);
 
 	memcpy(o->psk, file.keys[0], PSK_LEN);
 	if (ret == 0 && (file.nkeys != 1 || check_is_zero(o->psk, PSK_LEN) ||

@@ -1,21 +1,23 @@
-/* The operator's command: the options about routes. A list may be long, so an error
- * names the part that is wrong. */
+/*
+ * Parses --advertise-routes, --accept-routes and --exit-node. A list may be long, so
+ * an error names the item that is wrong.
+ */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "wesher/options/options_int.h"
 
-#define PART_SIZE (RANGE_NAME_MAX + 1 + IPNET_STRLEN)
+#define ITEM_SIZE (RANGE_NAME_MAX + 1 + IPNET_STRLEN)
 #define WHY_SIZE  160
 #define FAIL(...) (snprintf(why, len, __VA_ARGS__), -1)
 
-/* A bare address is the network of one host. */
+/* An address without a prefix length stands for a host route. */
 static int
 parse_net(const char *s, struct ipnet *out, char *why, size_t len)
 {
 	const bool has_bits = strchr(s, '/') != NULL;
-	char addr[PART_SIZE], buf[IPNET_STRLEN];
+	char addr[ITEM_SIZE], buf[IPNET_STRLEN];
 	struct ipaddr written;
 
 	snprintf(addr, sizeof(addr), "%.*s", (int)strcspn(s, "/"), s);
@@ -51,7 +53,8 @@ add_advertised(const char *s, struct ranges *r, char *why, size_t len)
 }
 
 static int
-add_range(struct ranges *r, const struct range *g, char *why, size_t len)
+add_accepted_prefix(
+    struct ranges *r, const struct range *g, char *why, size_t len)
 {
 	size_t i;
 
@@ -59,15 +62,15 @@ add_range(struct ranges *r, const struct range *g, char *why, size_t len)
 		if (memcmp(&r->v[i], g, sizeof(*g)) == 0)
 			return 0;
 	if (r->n == RANGES_MAX)
-		return FAIL("more than 64 ranges and exit nodes; one range "
-			    "accepts all networks within it");
+		return FAIL("more than 64 accepted prefixes and exit nodes; "
+			    "one prefix accepts all networks within it");
 	r->v[r->n++] = *g;
 	return 0;
 }
 
-/* Tailscale takes an address here. */
+/* Tailscale accepts an address here, so users may try one; it gets an error. */
 static int
-set_name(struct range *g, const char *s, size_t n, char *why, size_t len)
+set_router_name(struct range *g, const char *s, size_t n, char *why, size_t len)
 {
 	struct ipaddr a;
 
@@ -87,10 +90,10 @@ add_accepted(const char *s, struct ranges *r, char *why, size_t len)
 	struct range g = {0};
 
 	if ((net != NULL &&
-		set_name(&g, s, (size_t)(net - s), why, len) == -1) ||
+		set_router_name(&g, s, (size_t)(net - s), why, len) == -1) ||
 	    parse_net(net != NULL ? net + 1 : s, &g.net, why, len) == -1)
 		return -1;
-	return add_range(r, &g, why, len);
+	return add_accepted_prefix(r, &g, why, len);
 }
 
 static int
@@ -99,9 +102,9 @@ add_exit_node(const char *s, struct ranges *r, char *why, size_t len)
 	struct range g = {.net.ip.len = 4};
 
 	r->uses_exit_node = true;
-	return set_name(&g, s, strlen(s), why, len) == -1
+	return set_router_name(&g, s, strlen(s), why, len) == -1
 		   ? -1
-		   : add_range(r, &g, why, len);
+		   : add_accepted_prefix(r, &g, why, len);
 }
 
 int
@@ -112,15 +115,15 @@ route_option_add(
 	    id == O_ADVERTISE_ROUTES ? add_advertised
 	    : id == O_ACCEPT_ROUTES  ? add_accepted
 				     : add_exit_node;
-	char part[PART_SIZE], shown[PART_SIZE], fault[WHY_SIZE];
+	char part[ITEM_SIZE], shown[ITEM_SIZE], fault[WHY_SIZE];
 	const char *p;
 	size_t n;
 
-	while ((p = value_part(&s, &n)) != NULL) {
+	while ((p = value_next_item(&s, &n)) != NULL) {
 		snprintf(part, sizeof(part), "%.*s", (int)n, p);
 		if (add(part, r, fault, sizeof(fault)) == -1)
 			return FAIL("%s: %s",
-			    value_shown(part, shown, sizeof(shown)), fault);
+			    value_for_error(part, shown, sizeof(shown)), fault);
 	}
 	return 0;
 }
@@ -131,7 +134,7 @@ check_net(const struct conf *c, const char *option, const char *from,
 {
 	char text[IPNET_STRLEN], overlay[IPNET_STRLEN];
 	const char *fault = "it is shorter than /8, or not unicast; give a "
-			    "network beside";
+			    "network outside of";
 
 	if (ranges_is_routable(net, &c->overlay))
 		return 0;
@@ -145,7 +148,7 @@ check_net(const struct conf *c, const char *option, const char *from,
 }
 
 static int
-check_together(const struct conf *c, char *why, size_t len)
+check_combinations(const struct conf *c, char *why, size_t len)
 {
 	const struct ranges *r = &c->ranges;
 	char dns[IPADDR_STRLEN];
@@ -192,5 +195,5 @@ route_options_check(const struct conf *c, char *err, size_t len)
 		if (check_net(c, "advertise-routes", "", &r->advertised[i], err,
 			len) == -1)
 			return -1;
-	return check_together(c, err, len);
+	return check_combinations(c, err, len);
 }

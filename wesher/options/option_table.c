@@ -1,8 +1,8 @@
 /*
- * The operator's command: the table of options. A row gives an option its flag,
- * its variable, its text in the help and its completion. A new option also needs a
- * field in struct conf or struct options, its commands in command_table.c, an entry
- * in wesher(8), and `make completions`.
+ * The table of options. A row gives an option its flag, its variable, its help text,
+ * its completion and its field. A new option also needs that field in struct conf or
+ * struct options, its commands in cli/command_table.c, an entry in wesher(8), and
+ * `make completions`. The parser of a CUSTOM option goes into option_value.c.
  */
 #include <ctype.h>
 #include <string.h>
@@ -43,7 +43,7 @@ const struct opt opts[NOPTS] = {
 	"print all records of the mesh, for the options of wesher admit",
 	IN_OPTIONS(records)},
     [O_REPLACE] = {"replace", NULL, F_BOOL | F_NOENV, NULL, "true or false",
-	"replace a living member of that name", IN_OPTIONS(replace)},
+	"replace an online member of that name", IN_OPTIONS(replace)},
     [O_TICKET] = {"ticket", "NAMES", F_NOENV, NULL,
 	"up to 63 characters of host names, with * for any, like 'web-*'",
 	"the ticket for hosts of these names, like 'web-*'; expel also takes "
@@ -51,15 +51,15 @@ const struct opt opts[NOPTS] = {
 	CUSTOM},
     [O_EXPIRES] = {"expires", "TIME", F_NOENV, NULL,
 	"a time from 1s to 3650d, like 90m, 12h or 30d",
-	"how long the ticket takes new hosts (24h)", CUSTOM},
+	"how long the ticket admits new hosts (24h)", CUSTOM},
     [O_EXPEL] = {"expel", "NAME", F_NOENV, VALUES_MEMBERS, "a member's name",
 	"sign the expulsion of a member", CUSTOM},
     [O_END_TICKET] = {"end-ticket", "ID", F_NOENV, NULL,
 	"the id or the names of a ticket", "sign the end of a ticket", CUSTOM},
     [O_KEEP] = {"keep", NULL, F_BOOL | F_NOENV, NULL, "true or false",
-	"keep the hosts that came by the ticket as members", IN_OPTIONS(keep)},
+	"keep the hosts that joined with the ticket", IN_OPTIONS(keep)},
     [O_UPGRADE] = {"upgrade", NULL, F_BOOL | F_NOENV, NULL, "true or false",
-	"sign the end of the old format", IN_OPTIONS(upgrade)},
+	"sign the end of version 1 signatures", IN_OPTIONS(upgrade)},
     [O_FULL_TUNNEL] = {"full-tunnel", NULL, F_BOOL | F_NOENV, NULL,
 	"true or false", "send all traffic of the device through this host",
 	IN_OPTIONS(full_tunnel)},
@@ -69,12 +69,11 @@ const struct opt opts[NOPTS] = {
 	CUSTOM},
     [O_MESH] = {"mesh", "ID", F_NOENV, NULL,
 	"the 32 digits of mesh_id in `wesher status --json`",
-	"the mesh for which sign signs: mesh_id in wesher status --json",
+	"the mesh to sign the rules for: mesh_id in wesher status --json",
 	CUSTOM},
     [O_NEW_ADMIN_FILE] = {"new-admin-file", "FILE", F_NOENV, VALUES_FILES,
 	"the name of a file",
-	"the key that replaces the administrator's; it is made if it is "
-	"missing",
+	"the new administrator's key; the file is created if it is missing",
 	IN_OPTIONS(new_admin_file)},
     [O_NEW_PASSPHRASE_FILE] = {"new-passphrase-file", "FILE", 0, VALUES_FILES,
 	"the name of a file", "read the new passphrase from a file",
@@ -177,7 +176,7 @@ const struct opt opts[NOPTS] = {
     [O_NO_SNAT] = {"no-snat", NULL, F_BOOL, NULL, "true or false",
 	"do not masquerade, and let those networks open connections",
 	IN_CONF(ranges.no_snat)},
-    [O_ACCEPT_ROUTES] = {"accept-routes", "RANGE[,RANGE]", F_REPEAT, NULL, "",
+    [O_ACCEPT_ROUTES] = {"accept-routes", "PREFIX[,PREFIX]", F_REPEAT, NULL, "",
 	"accept the routes within NAME=CIDR from that member, or within CIDR "
 	"from any",
 	CUSTOM},
@@ -190,7 +189,7 @@ const struct opt opts[NOPTS] = {
     [O_DNS] = {"dns", "ADDR", 0, NULL, "the unicast address of one nameserver",
 	"nameserver for --exit-node, and for the devices of --gateway", CUSTOM},
     [O_GATEWAY] = {"gateway", NULL, F_BOOL, NULL, "true or false",
-	"carry the traffic of devices without wesher (wesher device)",
+	"forward the traffic of devices without wesher (wesher device)",
 	IN_CONF(ranges.is_gateway)},
     [O_RULES_FILE] = {"rules-file", "FILE", 0, VALUES_FILES,
 	"the name of a file",
@@ -198,7 +197,8 @@ const struct opt opts[NOPTS] = {
 	IN_OPTIONS(rules_file)},
     [O_REQUIRE_RULES] = {"require-rules", "N", 0, NULL,
 	"a version from 1 to 4294967295",
-	"stay closed until this host has signed rules of version N or later",
+	"use default deny until this host has signed rules of version N or "
+	"later",
 	IN_CONF(required_rules), .min = 1, .max = UINT32_MAX},
     [O_TRUST_IFACE] = {"trust-iface", "IFACE[,IFACE]", F_REPEAT, VALUES_DEVICES,
 	"up to 16 names of network interfaces",
@@ -208,7 +208,7 @@ const struct opt opts[NOPTS] = {
 	"a secret for preshared keys with the members that have the same",
 	IN_OPTIONS(psk_file)},
     [O_REQUIRE_PSK] = {"require-psk", NULL, F_BOOL, NULL, "true or false",
-	"have no tunnel without a preshared key", IN_CONF(requires_psk)},
+	"refuse tunnels without a preshared key", IN_CONF(requires_psk)},
     [O_METRICS] = {"metrics", "WHERE", 0, "127.0.0.1:9946 unix:",
 	"an address of this host with a port, like 127.0.0.1:9946 or "
 	"[::1]:9946, or unix: and the path of a socket",

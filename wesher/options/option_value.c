@@ -1,7 +1,6 @@
 /*
- * The operator's command: values of options, from text to binary. Only the form
- * of a value is checked, without files or the resolver, so that every mistake is
- * found before anything changes.
+ * Parses the values of options. Only the syntax is checked, without files or the
+ * resolver, so that every mistake is found before anything changes.
  */
 #include <ctype.h>
 #include <stdarg.h>
@@ -41,14 +40,14 @@ value_level(const char *s, int *out)
 	static const struct {
 		const char *name;
 		enum log_level level;
-	} go[] = {{"trace", LOG_L_DEBUG}, {"warning", LOG_L_WARN},
+	} go_levels[] = {{"trace", LOG_L_DEBUG}, {"warning", LOG_L_WARN},
 	    {"fatal", LOG_L_ERROR}, {"panic", LOG_L_ERROR}};
 	int level;
 	size_t i;
 
-	for (i = 0; i < sizeof(go) / sizeof(go[0]); i++)
-		if (strcasecmp(s, go[i].name) == 0)
-			s = log_level_name(go[i].level);
+	for (i = 0; i < sizeof(go_levels) / sizeof(go_levels[0]); i++)
+		if (strcasecmp(s, go_levels[i].name) == 0)
+			s = log_level_name(go_levels[i].level);
 	for (level = LOG_L_ERROR; level <= LOG_L_DEBUG; level++)
 		if (strcasecmp(s, log_level_name((enum log_level)level)) == 0) {
 			*out = level;
@@ -58,7 +57,7 @@ value_level(const char *s, int *out)
 }
 
 bool
-value_is_name(const char *s)
+value_is_host_name(const char *s)
 {
 	char host[CONF_JOINLEN];
 	struct ipaddr ip;
@@ -120,13 +119,13 @@ value_seconds(const char *s, uint32_t max, uint32_t *out)
 		char suffix;
 		uint32_t seconds;
 	} units[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-	uint32_t each = 1, n;
+	uint32_t unit_seconds = 1, n;
 	size_t i, len = strlen(s);
 	char digits[16];
 
 	for (i = 0; i < sizeof(units) / sizeof(units[0]) && len > 0; i++)
 		if (s[len - 1] == units[i].suffix) {
-			each = units[i].seconds;
+			unit_seconds = units[i].seconds;
 			len--;
 			break;
 		}
@@ -134,9 +133,9 @@ value_seconds(const char *s, uint32_t max, uint32_t *out)
 		return -1;
 	memcpy(digits, s, len);
 	digits[len] = '\0';
-	if (!check_number(digits, 0, max / each, &n))
+	if (!check_number(digits, 0, max / unit_seconds, &n))
 		return -1;
-	*out = n * each;
+	*out = n * unit_seconds;
 	return 0;
 }
 
@@ -156,7 +155,7 @@ value_user(const char *s, char out[CONF_USERLEN])
 }
 
 const char *
-value_part(const char **s, size_t *len)
+value_next_item(const char **s, size_t *len)
 {
 	const char *p, *end;
 
@@ -182,7 +181,7 @@ join_add(const char *part, size_t len, struct conf *c)
 	uint16_t port;
 	uint32_t i;
 
-	/* Go wesher also takes NAME/HOST, with the name of the member there. */
+	/* Go wesher also accepts NAME/HOST, where NAME is the member at HOST. */
 	if (name != NULL && name != part) {
 		len -= (size_t)(name + 1 - part);
 		part = name + 1;
@@ -210,7 +209,7 @@ value_join(const char *s, struct conf *c)
 	const char *part;
 	size_t len;
 
-	while ((part = value_part(&s, &len)) != NULL)
+	while ((part = value_next_item(&s, &len)) != NULL)
 		if (join_add(part, len, c) == -1)
 			return -1;
 	return 0;
@@ -245,7 +244,7 @@ value_domains(const char *s, struct conf *c)
 	const char *part;
 	size_t len;
 
-	while ((part = value_part(&s, &len)) != NULL)
+	while ((part = value_next_item(&s, &len)) != NULL)
 		if (domain_add(part, len, c) == -1)
 			return -1;
 	return 0;
@@ -259,7 +258,7 @@ set_bind_addr(const char *s, struct conf *c)
 
 	memset(&c->bind_addr, 0, sizeof(c->bind_addr));
 	/* Go wesher accepts a host name here, and then uses all addresses. */
-	if (value_is_name(s))
+	if (value_is_host_name(s))
 		return 0;
 	if (ipaddr_parse(s, &a) == -1 || ipaddr_is_multicast(&a) ||
 	    (a.len == 16 && ipaddr_is_linklocal(&a)))
@@ -280,13 +279,13 @@ set_ifname(const char *v, char out[IFNAMSIZ])
 }
 
 static int
-set_trusted(const char *v, struct conf *c)
+set_trusted_ifaces(const char *v, struct conf *c)
 {
 	char name[IFNAMSIZ];
 	const char *part;
 	size_t i, len;
 
-	while ((part = value_part(&v, &len)) != NULL) {
+	while ((part = value_next_item(&v, &len)) != NULL) {
 		snprintf(name, sizeof(name), "%.*s", (int)len, part);
 		for (i = 0; i < TRUSTED_IFACES_MAX && c->trusted[i][0] != '\0';
 		     i++)
@@ -337,7 +336,8 @@ set_signing_option(enum opt_id id, const char *s, struct options *o)
 		o->end_ticket = s;
 		return is_ticket_pattern(s);
 	case O_EXPIRES:
-		/* A unit is required, since a bare 30 more likely means days than seconds. */
+		/* A unit is required, since a bare 30 more likely means days than
+		 * seconds. */
 		return strpbrk(s, "smhd") != NULL &&
 		       value_seconds(s, 3650 * 86400, &o->expires) == 0 &&
 		       o->expires > 0;
@@ -393,7 +393,7 @@ set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
 	case O_DNS:
 		return value_advertise_addr(s, &c->ranges.dns);
 	case O_TRUST_IFACE:
-		return set_trusted(s, c);
+		return set_trusted_ifaces(s, c);
 	case O_METRICS:
 		strlcpy(c->metrics, s, sizeof(c->metrics));
 		return check_metrics(s, &at) ? 0 : -1;
@@ -435,11 +435,11 @@ opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o)
 	}
 }
 
-/* 32 bytes make 43 characters and a "="; a mistyped key has a few less. */
-#define KEYLIKE 40
+/* A key has 43 base64 characters and a "=". A mistyped key may have a few less. */
+#define KEY_LOOKALIKE_MIN 40
 
 const char *
-value_shown(const char *s, char *buf, size_t buflen)
+value_for_error(const char *s, char *buf, size_t buflen)
 {
 	const char *p;
 	size_t run = 0, len = strlen(s);
@@ -449,7 +449,7 @@ value_shown(const char *s, char *buf, size_t buflen)
 			   strchr("+/=-_", *p) != NULL;
 
 		run = b64 ? run + 1 : 0;
-		if (run >= KEYLIKE) {
+		if (run >= KEY_LOOKALIKE_MIN) {
 			strlcpy(buf, "(not shown)", buflen);
 			return buf;
 		}

@@ -102,16 +102,14 @@ enum opt_id {
 };
 
 /* The mesh's settings in an invitation. A field of zeros is not set. */
-struct settings {
+struct mesh_settings {
 	struct ipnet overlay;
 	uint16_t cluster_port, wireguard_port;
 	bool allow_static;
 };
 
-/*
- * The parts of the command line and the environment that are not passed to the daemon.
- * Strings point into argv or envp, and are NULL if they were not given.
- */
+/* The parts of the command line and the environment that are not passed to the daemon.
+ * Strings point into argv or envp, and are NULL if they were not given. */
 struct options {
 	const struct command *command; /* defaults to agent */
 	bool has_command; /* The command line names a command. */
@@ -128,7 +126,8 @@ struct options {
 	const char *key_file, *psk_file, *invitation_file, *rules_file;
 	const char *priv; /* path of wesher-priv */
 	uint8_t psk[PSK_LEN];
-	struct settings invited; /* from this invitation or an earlier one */
+	struct mesh_settings
+	    invited; /* from this invitation or an earlier one */
 	char
 	    fingerprint[FINGERPRINT_TEXT]; /* hash of the invitation's secret */
 	uint32_t invited_rules; /* rules version that the invitation requires */
@@ -160,10 +159,8 @@ struct options {
 #define F_REPEAT 0x08 /* Repeated values accumulate. */
 #define F_EMPTY	 0x10 /* An empty value counts as unset, as in Go wesher. */
 
-/*
- * Shell completions for a value or an operand are either words with blanks between them,
- * or @ and the name of a function in the files of dist/completions.
- */
+/* Shell completions for a value or an operand are either words with blanks between
+ * them, or @ and the name of a function in the files of dist/completions. */
 #define VALUES_FILES	"@files"
 #define VALUES_HOSTS	"@hosts"
 #define VALUES_MEMBERS	"@members"
@@ -211,17 +208,15 @@ enum opt_id opt_find_env(const char *var, size_t n);
 
 /* option_value.c: the parsers return 0, or -1 for an invalid value. */
 
-/*
- * Parse the value of an option into its field. --cluster-key and the lists of routes have
- * more detailed errors, and use value_keys() and route_option_add() instead.
- */
+/* Parse the value of an option into its field. --cluster-key and the lists of routes
+ * have more detailed errors, and use value_keys() and route_option_add() instead. */
 int opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o);
 /* Accepts true/false, yes/no, on/off, t/f and 1/0, in any letter case. */
 int value_bool(const char *s, bool *out);
 /* Parse an enum log_level by its name here or in Go wesher, in any letter case. */
 int value_level(const char *s, int *out);
 /* Is s a host name without a port, rather than an address? */
-bool value_is_name(const char *s);
+bool value_is_host_name(const char *s);
 /* Parse the overlay network and zero its host bits, of which it needs at least 2.
  * Loopback and multicast networks are invalid. */
 int value_overlay(const char *s, struct ipnet *out);
@@ -229,7 +224,7 @@ int value_overlay(const char *s, struct ipnet *out);
  * accepts, or NAME/HOST. After an error c->join may hold the hosts before the bad one. */
 int value_join(const char *s, struct conf *c);
 /* Prepare a value for an error message: truncate it, or hide it if it looks like a key. */
-const char *value_shown(const char *s, char *buf, size_t buflen);
+const char *value_for_error(const char *s, char *buf, size_t buflen);
 /* Queue a warning in o->warn. It is dropped if the queue is full. */
 void options_warn(struct options *o, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -241,11 +236,11 @@ void options_warn(struct options *o, const char *fmt, ...)
 int value_keys(const char *s, struct conf *c, char *why, size_t whylen);
 /* Read the cluster keys from o->key_file, where "-" is standard input. A world-readable
  * file gets a warning. */
-int keyfile_option(struct conf *c, struct options *o, char *const *envp,
+int cluster_key_file_read(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
 /* Read the secret for preshared keys from o->psk_file, in the same way. */
-int psk_option(struct conf *c, struct options *o, char *const *envp, char *err,
-    size_t errlen);
+int psk_file_read(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
 /* Overwrite the cluster key's text in argv and envp. */
 void options_wipe(int argc, char **argv, char **envp);
 
@@ -265,13 +260,14 @@ int route_options_check(const struct conf *c, char *err, size_t len);
  * a new host needs. It is decoded into a separate struct conf, in which zeros mean that
  * the text lacks the setting.
  */
-#define INVITATION_HEAD	  "wesher-invitation-1-"
+#define INVITATION_PREFIX "wesher-invitation-1-"
 #define INVITATION_MAX	  8192
 #define TICKET_SECRET_LEN 64
 
 /* Returns the length of the text, or 0 if it is too long or a name is not UTF-8. */
 size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
-/* Find an invitation in pasted text, and wipe the text. Returns 0, or -1 if there is none. */
+/* Find an invitation in pasted text, and wipe the text. Returns 0, or -1 if there is
+ * none. */
 int invitation_read(char *text, struct conf *c);
 /* Derive the key pair with which the hosts of a ticket sign their own admissions. */
 void ticket_keys(const uint8_t secret[CONF_SECRET],
@@ -284,16 +280,16 @@ void ticket_keys(const uint8_t secret[CONF_SECRET],
  * Options override these settings. Returns 0, or -1 with a message in err that reveals
  * nothing of the file.
  */
-int invitation_option(struct conf *c, struct options *o, char *const *envp,
+int invitation_apply(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
 /* Save the settings of an invitation, or discard the saved settings with --init. */
-void saved_invitation(const struct conf *c, const struct options *o);
+void saved_invitation_update(const struct conf *c, const struct options *o);
 
 /* saved_admins.c */
 
 /* Before a start, fill in the admission mode, the administrators and the mesh id from
  * root's files, and update those files. Exits on an error. */
-void saved_admins(struct conf *c, const struct options *o);
+void saved_admins_update(struct conf *c, const struct options *o);
 /* Forget the administrators, after a start with --admission off has succeeded. */
 void saved_admins_remove(const char *interface);
 /* Get the administrators' keys of the last start, with replaced keys mapped to their
@@ -301,13 +297,15 @@ void saved_admins_remove(const char *interface);
 bool saved_admins_read(const char *interface, struct admins *out);
 /* Was admission enabled at the last start? */
 bool saved_admins_exist(const char *interface);
-/* Returns root's ledger, which is valid until the next call, or NULL if it is unreadable. */
+/* Returns root's ledger, which is valid until the next call, or NULL if it is
+ * unreadable. */
 const struct ledger *saved_ledger(const char *interface);
 
 /* saved_ports.c */
 
-/* Load c->saved_ports, and add the ports of --join to the file. --init discards the file. */
-void saved_ports(struct conf *c);
+/* Load c->saved_ports, and add the ports of --join to the file. --init discards the
+ * file. */
+void saved_ports_update(struct conf *c);
 
 /* saved_rules.c */
 
@@ -321,8 +319,8 @@ struct saved_rules {
 
 /* Read root's files of access rules. The documents stay valid until the next call. */
 void saved_rules_read(const char *interface, struct saved_rules *s);
-/* Before a start and after saved_admins(), put the access rules into c and a. Exits on an
- * error. */
+/* Before a start and after saved_admins_update(), put the access rules into c and a.
+ * Exits on an error. */
 void saved_rules_start(
     struct conf *c, const struct options *o, struct launch_access *a);
 /* Read and compile a file. Returns what rules_compile() returns, and logs errors. */
@@ -338,12 +336,13 @@ struct service_place {
 void service_place(struct service_place *at);
 /* Must the daemon stay in the foreground? It must if a supervisor waits for it, or if a
  * container stops when it exits. */
-bool service_foreground(char *const *envp, const struct service_place *at);
+bool
+service_needs_foreground(char *const *envp, const struct service_place *at);
 /* Is this process run by a systemd unit? */
 bool service_is_unit(char *const *envp);
 /* Check for the capabilities that the options need, since systemd units and containers
  * withhold some. Returns 0, or -1 with a message in err. */
-int service_check(const struct conf *c, const struct runas *as,
+int service_check_capabilities(const struct conf *c, const struct runas *as,
     char *const *envp, char *err, size_t errlen);
 /* Warn about a variable in the unit's environment file that systemd did not pass on. */
 void service_check_env_file(const char *path, char *const *envp);
@@ -352,22 +351,22 @@ void service_check_env_file(const char *path, char *const *envp);
 
 /* The buffer size for a file of max bytes. UTF-16 can grow when it is converted to UTF-8.
  * The caller wipes the buffer. */
-#define SAVED_TEXT_SIZE(max) (2 * (max) + 2)
+#define TEXT_BUFFER_SIZE(max) (2 * (max) + 2)
 
 /* Read up to EOF or max bytes. Returns the length, or -1 with errno. On a terminal a pause
- * after a line ends the input, unless is_cut(), which may be NULL, expects more. */
-ssize_t saved_bytes_read(
-    int fd, char *buf, size_t max, bool (*is_cut)(const char *text));
+ * after a line ends the input, unless is_incomplete(), which may be NULL, expects more. */
+ssize_t text_file_read_bytes(
+    int fd, char *buf, size_t max, bool (*is_incomplete)(const char *text));
 /* Convert the bytes to a UTF-8 string in place. Returns false if they are not text. */
-bool saved_text_decode(char *buf, size_t len, size_t max);
+bool text_file_decode(char *buf, size_t len, size_t max);
 /* Read and convert a file, where "-" is standard input. Returns 0, or -1 with errno: EFBIG
  * if the file has max bytes or more, and EILSEQ if it is not text. */
-int saved_text_read(
-    const char *file, char *buf, size_t max, bool (*is_cut)(const char *text));
+int text_file_read(const char *file, char *buf, size_t max,
+    bool (*is_incomplete)(const char *text));
 /* Describe such an errno for an error message. */
-const char *saved_text_error(int error);
+const char *text_file_error(int error);
 /* Remove comment lines, and the line breaks and quote marks that a mail adds. Returns the
  * text after head, or NULL if head is missing. */
-char *saved_text_after(char *text, const char *head);
+char *pasted_text_after(char *text, const char *head);
 
 #endif

@@ -8,7 +8,7 @@
 
 /* Return the next item of a comma-separated list without surrounding blanks, and advance
  * *s past it. Empty items are skipped. Returns NULL at the end of the list. */
-const char *value_part(const char **s, size_t *len);
+const char *value_next_item(const char **s, size_t *len);
 
 /* root_file.c */
 
@@ -38,6 +38,6 @@ void service_file_error(
 /* text_file.c */
 
 /* Strip blanks, quotes (typographic ones too), commas and semicolons from both ends. */
-char *saved_text_strip(char *s);
+char *pasted_text_strip(char *s);
 
 #endif

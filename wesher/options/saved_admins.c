@@ -1,7 +1,7 @@
 /*
- * Who admits members, over restarts: a host that came by an invitation has no options
- * for it. Only root reads and writes these files, and only --admission off ends
- * admission.
+ * Keeps the admission mode and the administrators' keys across restarts, because a
+ * host that joined by invitation has no options for them. Only root reads and writes
+ * these files, and only --admission off disables admission.
  */
 #include <sys/stat.h>
 
@@ -18,7 +18,7 @@
 #define ADMINS_SUFFIX ".admins"
 #define TEXT_SIZE     (ADMINS_TEXT + 16)
 
-struct saved {
+struct admins_file {
 	uint32_t admission;
 	struct admins admins;
 	bool is_damaged;
@@ -27,7 +27,7 @@ struct saved {
 static struct ledger ledger;
 
 static bool
-parse(char *text, struct saved *s)
+parse(char *text, struct admins_file *s)
 {
 	char *keys = strchr(text, ' ');
 
@@ -40,16 +40,16 @@ parse(char *text, struct saved *s)
 	return admins_parse(keys, &s->admins);
 }
 
-static struct saved
+static struct admins_file
 load(const char *interface)
 {
 	char *text = root_file_load(interface, ADMINS_SUFFIX, TEXT_SIZE);
-	struct saved s = {0};
+	struct admins_file s = {0};
 
 	if (text == NULL)
 		s.is_damaged = errno != ENOENT;
 	else if (!parse(text, &s))
-		s = (struct saved){.is_damaged = true};
+		s = (struct admins_file){.is_damaged = true};
 	free(text);
 	return s;
 }
@@ -79,7 +79,7 @@ follow_successions(struct conf *c, const struct options *o)
 		    admins_str(&c->admins, text));
 }
 
-/* Does this start have a different mesh than the last one, as far as root can tell? */
+/* Does this start join a different mesh than the last start, as far as root can tell? */
 static bool
 leaves_mesh(const struct conf *c)
 {
@@ -89,7 +89,7 @@ leaves_mesh(const struct conf *c)
 }
 
 static bool
-loses_admin(const struct conf *c, struct saved *s)
+loses_admin(const struct conf *c, struct admins_file *s)
 {
 	uint32_t i;
 
@@ -109,10 +109,10 @@ forget_mesh(const char *interface)
 	(void)unlink(root_file_path(interface, RULES_SUFFIX, path));
 }
 
-/* Expulsions of the old format name neither signer nor mesh. The gossip process passes
- * on again those that still count. */
+/* Expulsions with version 1 signatures name neither signer nor mesh, so their file is
+ * removed when either changes. The gossip process sends the valid ones again. */
 static void
-update_files(const struct conf *c, struct saved *s, bool fresh)
+update_files(const struct conf *c, struct admins_file *s, bool is_new_mesh)
 {
 	char path[ROOT_PATH_SIZE];
 
@@ -121,7 +121,7 @@ update_files(const struct conf *c, struct saved *s, bool fresh)
 		store(c);
 	if (leaves_mesh(c) || loses_admin(c, s))
 		(void)unlink(root_file_path(c->interface, ".expelled", path));
-	if (fresh)
+	if (is_new_mesh)
 		forget_mesh(c->interface);
 	if (!c->invitation.is_set || check_is_zero(c->mesh, MESH_ID_LEN) ||
 	    root_ledger_open(&ledger, c->interface, true) != 0)
@@ -136,7 +136,8 @@ update_files(const struct conf *c, struct saved *s, bool fresh)
 }
 
 static void
-take_saved(struct conf *c, const struct options *o, const struct saved *s)
+use_saved_admins(
+    struct conf *c, const struct options *o, const struct admins_file *s)
 {
 	if (s->is_damaged)
 		fatalx(PRIV_DIR
@@ -151,32 +152,33 @@ take_saved(struct conf *c, const struct options *o, const struct saved *s)
 }
 
 static void
-start_with_admission(struct conf *c, const struct options *o, struct saved *s)
+start_with_admission(
+    struct conf *c, const struct options *o, struct admins_file *s)
 {
 	const int err = root_ledger_open(&ledger, c->interface, false);
-	const bool fresh = c->init || leaves_mesh(c);
+	const bool is_new_mesh = c->init || leaves_mesh(c);
 
-	if (err == -EBADMSG && !fresh)
+	if (err == -EBADMSG && !is_new_mesh)
 		fatalx(PRIV_DIR "/%s" LEDGER_SUFFIX
 				": damaged: remove it, and the daemon writes "
 				"it again from its records",
 		    c->interface);
 	if (!leaves_mesh(c) || c->init)
 		follow_successions(c, o);
-	if (!fresh && !check_is_zero(ledger.head.mesh, MESH_ID_LEN)) {
+	if (!is_new_mesh && !check_is_zero(ledger.head.mesh, MESH_ID_LEN)) {
 		memcpy(c->mesh, ledger.head.mesh, MESH_ID_LEN);
 		c->v1_ended |= ledger.head.v1_ended;
 	}
-	/* Beside a running daemon this start will fail, and must change nothing. */
+	/* If a daemon is running, this start will fail, and must not change any file. */
 	if (!pidfile_is_held(c->interface))
-		update_files(c, s, fresh);
+		update_files(c, s, is_new_mesh);
 }
 
 void
-saved_admins(struct conf *c, const struct options *o)
+saved_admins_update(struct conf *c, const struct options *o)
 {
 	const bool off = o->given[O_ADMISSION] && c->admission == ADMISSION_OFF;
-	struct saved s;
+	struct admins_file s;
 
 	c->admission_is_given = o->given[O_ADMISSION];
 	(void)mkdir(PRIV_DIR, 0700);
@@ -185,7 +187,7 @@ saved_admins(struct conf *c, const struct options *o)
 		return;
 	s = load(c->interface);
 	if (c->admins.n == 0 && !off)
-		take_saved(c, o, &s);
+		use_saved_admins(c, o, &s);
 	if (c->admission != ADMISSION_OFF && c->admins.n == 0)
 		fatalx("--admission: give --admin-key, too");
 	if (c->admission != ADMISSION_OFF)

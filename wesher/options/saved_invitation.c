@@ -1,13 +1,12 @@
 /*
- * The operator's command starts with an invitation. Only root reads and writes the file
- * that keeps its settings. It has one line:
+ * Applies an invitation at a start, and saves its settings for later starts. Only root
+ * reads and writes that file, which has one line:
  *
  *	FINGERPRINT OVERLAY-NET CLUSTER-PORT WIREGUARD-PORT ALLOW-STATIC HOST-NAME
  *
  * The fingerprint is a hash of the secret, and tells a new invitation from one that
  * stays in the options.
  */
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,14 +22,14 @@
 /* A mail or a ticket system may have a long text around the invitation. */
 #define FILE_MAX ((size_t)8 * INVITATION_MAX)
 
-struct saved {
+struct invited_file {
 	char fingerprint[FINGERPRINT_TEXT];
 	char name[NAME_MAX_LEN + 1];
-	struct settings settings;
+	struct mesh_settings mesh_settings;
 };
 
 static bool
-parse(char *text, struct saved *s)
+parse(char *text, struct invited_file *s)
 {
 	const char *field[5];
 	size_t i;
@@ -40,19 +39,19 @@ parse(char *text, struct saved *s)
 		if ((field[i] = strsep(&text, " ")) == NULL || text == NULL)
 			return false;
 	strlcpy(s->fingerprint, field[0], sizeof(s->fingerprint));
-	(void)value_overlay(field[1], &s->settings.overlay);
-	s->settings.cluster_port = (uint16_t)strtonum(
+	(void)value_overlay(field[1], &s->mesh_settings.overlay);
+	s->mesh_settings.cluster_port = (uint16_t)strtonum(
 	    field[2], 1, UINT16_MAX, NULL);
-	s->settings.wireguard_port = (uint16_t)strtonum(
+	s->mesh_settings.wireguard_port = (uint16_t)strtonum(
 	    field[3], 1, UINT16_MAX, NULL);
-	s->settings.allow_static = strcmp(field[4], "1") == 0;
+	s->mesh_settings.allow_static = strcmp(field[4], "1") == 0;
 	strlcpy(s->name, text, sizeof(s->name));
 	return true;
 }
 
 /* Zeroes s if there is no usable file. */
 static void
-load(const char *interface, struct saved *s)
+load(const char *interface, struct invited_file *s)
 {
 	char *text = root_file_load(interface, INVITED_SUFFIX, TEXT_SIZE);
 
@@ -62,9 +61,9 @@ load(const char *interface, struct saved *s)
 }
 
 void
-saved_invitation(const struct conf *c, const struct options *o)
+saved_invitation_update(const struct conf *c, const struct options *o)
 {
-	const struct settings *s = &o->invited;
+	const struct mesh_settings *s = &o->invited;
 	char text[TEXT_SIZE] = "", net[IPNET_STRLEN],
 	     host[NAME_MAX_LEN + 1] = "";
 
@@ -81,7 +80,7 @@ saved_invitation(const struct conf *c, const struct options *o)
 
 static void
 apply_settings(
-    struct conf *c, const struct options *o, const struct settings *s)
+    struct conf *c, const struct options *o, const struct mesh_settings *s)
 {
 	if (s->overlay.ip.len != 0 && !o->given[O_OVERLAY_NET])
 		c->overlay = s->overlay;
@@ -95,7 +94,7 @@ apply_settings(
 
 /* On a terminal, the lines of a wrapped invitation may be pasted one by one. */
 static bool
-is_cut(const char *text)
+is_incomplete(const char *text)
 {
 	char copy[FILE_MAX + 1];
 	struct conf scratch = {0};
@@ -103,7 +102,7 @@ is_cut(const char *text)
 
 	strlcpy(copy, text, sizeof(copy));
 	cut = invitation_read(copy, &scratch) == -1 &&
-	      strstr(text, INVITATION_HEAD) != NULL;
+	      strstr(text, INVITATION_PREFIX) != NULL;
 	sodium_memzero(&scratch, sizeof(scratch));
 	sodium_memzero(copy, sizeof(copy));
 	return cut;
@@ -113,10 +112,10 @@ is_cut(const char *text)
 static int
 read_invitation(const char *file, struct conf *inv)
 {
-	char text[SAVED_TEXT_SIZE(FILE_MAX)];
+	char text[TEXT_BUFFER_SIZE(FILE_MAX)];
 	int error = 0;
 
-	if (saved_text_read(file, text, FILE_MAX, is_cut) == -1)
+	if (text_file_read(file, text, FILE_MAX, is_incomplete) == -1)
 		error = errno;
 	else if (text[strspn(text, " \t\r\n")] == '\0' &&
 		 strcmp(file, "-") != 0)
@@ -127,10 +126,10 @@ read_invitation(const char *file, struct conf *inv)
 	return error;
 }
 
-/* Returns NULL, or why this host cannot start with it. */
+/* Returns NULL, or the reason why this host cannot start with the invitation. */
 static const char *
-take_invitation(struct conf *c, struct options *o, const struct conf *inv,
-    const struct saved *s)
+apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
+    const struct invited_file *s)
 {
 	uint8_t hash[crypto_generichash_BYTES_MIN];
 	char host[NAME_MAX_LEN + 1] = "";
@@ -147,7 +146,8 @@ take_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	(void)gethostname(host, sizeof(host) - 1);
 	c->invitation = inv->invitation;
 	c->invitation.is_new = strcmp(s->fingerprint, o->fingerprint) != 0;
-	/* An image may have been started once, when the package was installed. */
+	/* A disk image may contain the key of a first start, made when the package was
+	 * installed. */
 	o->is_clone = s->name[0] != '\0'
 			  ? strcmp(s->name, host) != 0
 			  : inv->invitation.ticket.sig.kind == RECORD_TICKET &&
@@ -163,30 +163,31 @@ take_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	    (c->invitation.is_new || !saved_admins_exist(c->interface)))
 		c->admins = inv->admins;
 	o->invited_rules = inv->required_rules;
-	o->invited = (struct settings){inv->overlay, inv->cluster_port,
+	o->invited = (struct mesh_settings){inv->overlay, inv->cluster_port,
 	    inv->wireguard_port, inv->allow_static};
 	return NULL;
 }
 
-/* Returns NULL, or the error. */
+/* Returns NULL, or an error message. */
 static const char *
-use_file(struct conf *c, struct options *o, char *const *envp,
-    const struct saved *s, char why[200])
+apply_invitation_file(struct conf *c, struct options *o, char *const *envp,
+    const struct invited_file *s, char why[200])
 {
 	struct conf inv = {0};
 	const int error = read_invitation(o->invitation_file, &inv);
-	const char *failed = error == 0 ? take_invitation(c, o, &inv, s) : NULL;
+	const char *failed = error == 0 ? apply_invitation(c, o, &inv, s)
+					: NULL;
 
 	sodium_memzero(&inv, sizeof(inv));
 	if (error == 0)
 		return failed;
-	/* A secret that was used may be deleted. */
+	/* The administrator may delete the invitation file once it has been used. */
 	if ((error == ENOENT || error == ENODATA) && !c->init &&
 	    saved_admins_exist(c->interface)) {
 		options_warn(o,
 		    "--invitation-file %s: there is no invitation, so "
 		    "this host starts with what it has saved",
-		    value_shown(o->invitation_file, why, 80));
+		    value_for_error(o->invitation_file, why, 80));
 		return NULL;
 	}
 	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
@@ -197,23 +198,23 @@ use_file(struct conf *c, struct options *o, char *const *envp,
 }
 
 int
-invitation_option(struct conf *c, struct options *o, char *const *envp,
+invitation_apply(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen)
 {
 	char why[200], shown[80];
 	const char *error = NULL;
-	struct saved s = {0};
+	struct invited_file s = {0};
 
-	/* No step of a start reads root's files before this one. */
+	/* Roll back an unfinished start first. No earlier step reads root's files. */
 	start_undo_recover(c->interface);
 	if (!c->init)
 		load(c->interface, &s);
-	o->invited = s.settings;
+	o->invited = s.mesh_settings;
 	if (o->invitation_file != NULL)
-		error = use_file(c, o, envp, &s, why);
+		error = apply_invitation_file(c, o, envp, &s, why);
 	if (error != NULL) {
 		snprintf(err, errlen, "--invitation-file %s: %s",
-		    value_shown(o->invitation_file, shown, sizeof(shown)),
+		    value_for_error(o->invitation_file, shown, sizeof(shown)),
 		    error);
 		return -1;
 	}

@@ -1,8 +1,8 @@
 /*
- * The ports that --join named, over restarts: the sandbox must allow TCP to them, or a
- * saved member on such a port cannot be joined. They are not taken from the state file,
- * because the gossip process would then choose the rules of its next sandbox. Only root
- * reads and writes the file, which has a port on each line, the newest first.
+ * Keeps the ports of --join across restarts. The sandbox must allow TCP to them, or a
+ * saved member on such a port cannot be joined. They do not come from the state file,
+ * because the gossip process could then choose the rules of its next sandbox. Only
+ * root reads and writes the file, which has one port on each line, newest first.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -49,7 +49,7 @@ store(const struct conf *c)
 }
 
 void
-saved_ports(struct conf *c)
+saved_ports_update(struct conf *c)
 {
 	if (!c->init)
 		load(c);

@@ -1,7 +1,8 @@
 /*
- * The access rules that a start hands to wesher-priv: wesher-priv(8), FILES. A host that
- * had rules and cannot read them is default deny until a member gives it some. The ledger
- * remembers that it had rules, since their own file may be empty or gone.
+ * Loads the access rules that a start hands to wesher-priv; see wesher-priv(8), FILES.
+ * A host that had rules and cannot read them uses default deny until a member sends it
+ * rules. The ledger records that the host had rules, since the rules file may be empty
+ * or missing.
  */
 #include <sys/param.h>
 
@@ -21,12 +22,12 @@
 uint8_t *
 rules_file_compile(const char *file, struct rules *r)
 {
-	static char text[SAVED_TEXT_SIZE(RULES_BYTES_MAX)];
+	static char text[TEXT_BUFFER_SIZE(RULES_BYTES_MAX)];
 	struct words w;
 	char why[200];
 	uint8_t *b;
 
-	if (saved_text_read(file, text, RULES_BYTES_MAX, NULL) == -1) {
+	if (text_file_read(file, text, RULES_BYTES_MAX, NULL) == -1) {
 		if (errno == EFBIG || errno == EILSEQ)
 			strlcpy(why,
 			    errno == EFBIG
@@ -68,9 +69,10 @@ read_slots(const char *file, size_t len, struct saved_rules *s)
 	s->is_damaged &= s->signed_rules.head == NULL;
 }
 
-/* Garbage in place of the number would require a version that never comes. */
+/* If the header is corrupt, require version 1: a garbage number would require a
+ * version that never comes. */
 static void
-read_required(const char *file, size_t len, struct saved_rules *s)
+read_required_version(const char *file, size_t len, struct saved_rules *s)
 {
 	const size_t size = sizeof(s->required);
 
@@ -98,7 +100,7 @@ saved_rules_read(const char *interface, struct saved_rules *s)
 	    &st);
 	if (slots != NULL) {
 		read_slots(slots, len, s);
-		read_required(slots, len, s);
+		read_required_version(slots, len, s);
 	} else
 		s->is_damaged = errno != ENOENT;
 	local = file_read(AT_FDCWD,
@@ -108,9 +110,10 @@ saved_rules_read(const char *interface, struct saved_rules *s)
 		s->local = (struct rules){0};
 }
 
-/* The invitation may be deleted before a member was reached. */
+/* Save the required version, because the invitation may be deleted before a member is
+ * reached. */
 static void
-save_required(const char *interface, uint32_t version)
+save_required_version(const char *interface, uint32_t version)
 {
 	const uint32_t head[RULES_SLOT(0) / sizeof(version)] = {htonl(version)};
 	char path[ROOT_PATH_SIZE];
@@ -124,10 +127,13 @@ save_required(const char *interface, uint32_t version)
 	close(fd);
 }
 
-/* wesher-priv does this for the rules that it gets. An invitation, the file of an earlier
- * release, and a ledger that was removed need it here. */
+/*
+ * Record in the ledger that this host has rules. wesher-priv does so when it receives
+ * rules, which leaves out an invitation, the rules file of an earlier release, and a
+ * removed ledger.
+ */
 static void
-note_in_ledger(const char *interface)
+mark_rules_in_ledger(const char *interface)
 {
 	static struct ledger l;
 	char path[ROOT_PATH_SIZE];
@@ -147,7 +153,7 @@ note_in_ledger(const char *interface)
 
 /* Only `wesher rules` reads this copy. */
 static void
-save_local(const char *interface, const struct rules *r)
+save_local_copy(const char *interface, const struct rules *r)
 {
 	char path[ROOT_PATH_SIZE];
 
@@ -157,10 +163,11 @@ save_local(const char *interface, const struct rules *r)
 }
 
 static void
-take_signed(struct conf *c, const struct options *o, struct launch_access *a)
+load_signed_rules(
+    struct conf *c, const struct options *o, struct launch_access *a)
 {
 	const struct ledger *l = saved_ledger(c->interface);
-	const bool is_noted = l != NULL && l->head.has_rules;
+	const bool ledger_has_rules = l != NULL && l->head.has_rules;
 	struct saved_rules s;
 
 	saved_rules_read(c->interface, &s);
@@ -169,13 +176,13 @@ take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 			fatalx(
 			    "--require-rules: signed rules need --admin-key; "
 			    "without it use --rules-file");
-		if (s.signed_rules.head != NULL || is_noted)
+		if (s.signed_rules.head != NULL || ledger_has_rules)
 			log_warnx(
 			    "without admission this host does not enforce "
 			    "the signed access rules");
 		return;
 	}
-	s.is_damaged |= is_noted && s.signed_rules.head == NULL &&
+	s.is_damaged |= ledger_has_rules && s.signed_rules.head == NULL &&
 			s.required == 0;
 	if (s.is_damaged)
 		log_warnx(PRIV_DIR
@@ -186,15 +193,16 @@ take_signed(struct conf *c, const struct options *o, struct launch_access *a)
 	if (c->invitation.is_new && o->invited_rules > s.required) {
 		s.required = o->invited_rules;
 		if (!pidfile_is_held(c->interface))
-			save_required(c->interface, s.required);
+			save_required_version(c->interface, s.required);
 	}
-	/* Once this host has had such rules, wesher-priv takes no earlier ones anyway. */
+	/* Once this host has the required version, wesher-priv refuses older versions
+	 * anyway. */
 	if (s.signed_rules.version >= s.required && s.required != 0 &&
 	    !pidfile_is_held(c->interface))
-		save_required(c->interface, s.required = 0);
-	if (!is_noted && !pidfile_is_held(c->interface) &&
+		save_required_version(c->interface, s.required = 0);
+	if (!ledger_has_rules && !pidfile_is_held(c->interface) &&
 	    (s.signed_rules.head != NULL || s.required != 0 || s.is_damaged))
-		note_in_ledger(c->interface);
+		mark_rules_in_ledger(c->interface);
 	if (c->required_rules < s.required)
 		c->required_rules = s.required;
 	if (c->required_rules == 0)
@@ -216,7 +224,7 @@ saved_rules_start(
 	if (c->has_local_rules &&
 	    realpath(o->rules_file, a->local_file) == NULL)
 		a->local_file[0] = '\0';
-	take_signed(c, o, a);
+	load_signed_rules(c, o, a);
 	if (!pidfile_is_held(c->interface))
-		save_local(c->interface, &a->local);
+		save_local_copy(c->interface, &a->local);
 }

@@ -1,8 +1,7 @@
 /*
- * The operator's command: what surrounds a start of the daemon. A systemd unit
- * or a container decides whether it may go to the background, and hides files
- * and withholds capabilities: then the errno alone would send the administrator
- * to the wrong place.
+ * Inspects the systemd unit or container that starts the daemon. It decides whether
+ * the daemon may go to the background. It also hides files and withholds capabilities,
+ * and then a plain errno would mislead the administrator.
  */
 #include <sys/stat.h>
 
@@ -51,7 +50,7 @@ service_is_unit(char *const *envp)
 }
 
 bool
-service_foreground(char *const *envp, const struct service_place *at)
+service_needs_foreground(char *const *envp, const struct service_place *at)
 {
 	const char *sock = exec_priv_variable(envp, "NOTIFY_SOCKET");
 	const char *exec = exec_priv_variable(envp, "SYSTEMD_EXEC_PID");
@@ -60,8 +59,11 @@ service_foreground(char *const *envp, const struct service_place *at)
 		return true;
 	if (exec != NULL)
 		return strtol(exec, NULL, 10) == at->pid;
-	/* systemd before 248, or the small init of a container. A script that
-	 * is process 1 may have more to do. */
+	/*
+	 * The parent is systemd before version 248, or the minimal init of a
+	 * container. A script that runs as process 1 is neither: it may have more to
+	 * do after the start.
+	 */
 	return at->parent == 1 && (service_is_unit(envp) || at->under_init);
 }
 
@@ -110,9 +112,9 @@ service_file_error(
 		snprintf(why, whylen, "cannot open it: %s", strerror(error));
 }
 
-/* The first port that needs no right, by default 1024. */
+/* Returns the lowest port that needs no capability, which is 1024 by default. */
 static unsigned
-free_ports(void)
+first_unprivileged_port(void)
 {
 	FILE *f = fopen("/proc/sys/net/ipv4/ip_unprivileged_port_start", "re");
 	unsigned first = 1024;
@@ -128,7 +130,7 @@ free_ports(void)
 static int
 check_port(const char *option, uint16_t port, char *err, size_t errlen)
 {
-	if (port >= free_ports())
+	if (port >= first_unprivileged_port())
 		return 0;
 	snprintf(err, errlen,
 	    "cannot use --%s %u: a port below 1024 needs CAP_NET_BIND_SERVICE, "
@@ -138,11 +140,14 @@ check_port(const char *option, uint16_t port, char *err, size_t errlen)
 	return -1;
 }
 
-/* The start gives the state directory to the user. Without that right it must
- * be there, as it is in wesher.service for one interface and user. */
+/*
+ * A start changes the owner of the state directory to the daemon's user. Without
+ * CAP_CHOWN the directory must already have that owner, which wesher.service arranges
+ * for one interface and user.
+ */
 static int
-check_state(const struct conf *c, const struct runas *as, bool unit, char *err,
-    size_t errlen)
+check_state_dir(const struct conf *c, const struct runas *as, bool unit,
+    char *err, size_t errlen)
 {
 	char path[sizeof(STATE_DIR) + IFNAMSIZ + 1], name[40];
 	struct stat st = {0};
@@ -150,7 +155,8 @@ check_state(const struct conf *c, const struct runas *as, bool unit, char *err,
 	snprintf(path, sizeof(path), STATE_DIR "/%s", c->interface);
 	if (stat(path, &st) == 0 && st.st_uid == as->uid)
 		return 0;
-	if (st.st_uid != 0) /* if this is no unit, dirs_state() says how */
+	/* Outside a unit, dirs_state() reports this case. */
+	if (st.st_uid != 0)
 		snprintf(err, errlen,
 		    "cannot use --user %s: the unit gives %s to %s; remove the "
 		    "option, or change ExecStartPre= there",
@@ -169,8 +175,8 @@ check_state(const struct conf *c, const struct runas *as, bool unit, char *err,
 }
 
 int
-service_check(const struct conf *c, const struct runas *as, char *const *envp,
-    char *err, size_t errlen)
+service_check_capabilities(const struct conf *c, const struct runas *as,
+    char *const *envp, char *err, size_t errlen)
 {
 	uint64_t caps;
 
@@ -183,10 +189,10 @@ service_check(const struct conf *c, const struct runas *as, char *const *envp,
 		return -1;
 	if (caps & CAP_BIT(CAP_CHOWN))
 		return 0;
-	return check_state(c, as, service_is_unit(envp), err, errlen);
+	return check_state_dir(c, as, service_is_unit(envp), err, errlen);
 }
 
-/* The variable that a line sets, if it is one of wesher; or NULL. */
+/* Returns the name of the WESHER_ variable that a line sets, or NULL. */
 static char *
 variable_of(char *line, bool *exported)
 {
@@ -201,10 +207,8 @@ variable_of(char *line, bool *exported)
 	return line;
 }
 
-/*
- * systemd silently drops the lines of an environment file that it does not understand. A
- * host without its options would found a mesh of its own, so name the lost variable.
- */
+/* systemd silently drops the lines of an environment file that it does not understand.
+ * A host without its options would found a mesh of its own, so name the lost variable. */
 void
 service_check_env_file(const char *path, char *const *envp)
 {

@@ -1,6 +1,7 @@
 /*
- * The operator's command reads a secret from a file. That may be anything (a pipe, a
- * directory, gigabytes), and an editor, a shell, a mail or PowerShell wrote it.
+ * Reads keys, invitations and passphrases as people save and paste them; see
+ * wesher(8), FILES. The file may be anything (a pipe, a directory, gigabytes), and may
+ * come from an editor, a shell, a mail or PowerShell.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -11,24 +12,25 @@
 #include "wesher/lib/lib.h"
 #include "wesher/options/options_int.h"
 
-/* The lines of one paste come faster than this (ms). */
-#define PASTE_PAUSE 300
+/* The lines of one paste arrive less than this many milliseconds apart. */
+#define PASTE_PAUSE_MS 300
 
 /* An empty line ends the input in any case. */
 static bool
-paste_has_ended(int fd, char *buf, size_t len, bool (*is_cut)(const char *))
+paste_has_ended(
+    int fd, char *buf, size_t len, bool (*is_incomplete)(const char *))
 {
 	struct pollfd more = {.fd = fd, .events = POLLIN};
 
 	buf[len] = '\0';
-	return buf[len - 1] == '\n' && poll(&more, 1, PASTE_PAUSE) == 0 &&
-	       (is_cut == NULL || (len > 1 && buf[len - 2] == '\n') ||
-		   !is_cut(buf));
+	return buf[len - 1] == '\n' && poll(&more, 1, PASTE_PAUSE_MS) == 0 &&
+	       (is_incomplete == NULL || (len > 1 && buf[len - 2] == '\n') ||
+		   !is_incomplete(buf));
 }
 
 ssize_t
-saved_bytes_read(
-    int fd, char *buf, size_t max, bool (*is_cut)(const char *text))
+text_file_read_bytes(
+    int fd, char *buf, size_t max, bool (*is_incomplete)(const char *text))
 {
 	const bool terminal = isatty(fd) == 1;
 	size_t len = 0;
@@ -40,23 +42,23 @@ saved_bytes_read(
 		if (n == -1)
 			return -1;
 		len += (size_t)n;
-		if (terminal && paste_has_ended(fd, buf, len, is_cut))
+		if (terminal && paste_has_ended(fd, buf, len, is_incomplete))
 			break;
 	}
 	return (ssize_t)len;
 }
 
 bool
-saved_text_decode(char *buf, size_t len, size_t max)
+text_file_decode(char *buf, size_t len, size_t max)
 {
-	len = text_to_utf8(buf, len, SAVED_TEXT_SIZE(max) - 1);
+	len = text_to_utf8(buf, len, TEXT_BUFFER_SIZE(max) - 1);
 	buf[len] = '\0';
 	return strlen(buf) == len;
 }
 
 int
-saved_text_read(
-    const char *file, char *buf, size_t max, bool (*is_cut)(const char *text))
+text_file_read(const char *file, char *buf, size_t max,
+    bool (*is_incomplete)(const char *text))
 {
 	const bool input = strcmp(file, "-") == 0;
 	const int fd = input ? STDIN_FILENO
@@ -66,9 +68,9 @@ saved_text_read(
 
 	if (fd == -1)
 		return -1;
-	n = saved_bytes_read(fd, buf, max, is_cut);
+	n = text_file_read_bytes(fd, buf, max, is_incomplete);
 	error = n == -1 ? errno : (size_t)n == max ? EFBIG : 0;
-	if (error == 0 && !saved_text_decode(buf, (size_t)n, max))
+	if (error == 0 && !text_file_decode(buf, (size_t)n, max))
 		error = EILSEQ;
 	if (!input)
 		close(fd);
@@ -77,7 +79,7 @@ saved_text_read(
 }
 
 const char *
-saved_text_error(int error)
+text_file_error(int error)
 {
 	if (error == EFBIG)
 		return "it is too large";
@@ -85,20 +87,20 @@ saved_text_error(int error)
 }
 
 char *
-saved_text_strip(char *s)
+pasted_text_strip(char *s)
 {
-	static const char *const around[] = {" ", "\t", "\"", "'", "`", ",",
+	static const char *const strippable[] = {" ", "\t", "\"", "'", "`", ",",
 	    ";", "\342\200\230", "\342\200\231", "\342\200\234", "\342\200\235",
 	    "\302\240", "\342\200\213"};
 	size_t i = 0, n, len = strlen(s);
 
-	while (i < sizeof(around) / sizeof(around[0])) {
-		n = strlen(around[i++]);
+	while (i < sizeof(strippable) / sizeof(strippable[0])) {
+		n = strlen(strippable[i++]);
 		if (len < n)
 			continue;
-		if (strncmp(s, around[i - 1], n) == 0)
+		if (strncmp(s, strippable[i - 1], n) == 0)
 			s += n;
-		else if (strcmp(s + len - n, around[i - 1]) == 0)
+		else if (strcmp(s + len - n, strippable[i - 1]) == 0)
 			s[len - n] = '\0';
 		else
 			continue;
@@ -109,7 +111,7 @@ saved_text_strip(char *s)
 }
 
 char *
-saved_text_after(char *text, const char *head)
+pasted_text_after(char *text, const char *head)
 {
 	const char *line = text, *end, *p;
 	size_t len = 0;
@@ -118,7 +120,7 @@ saved_text_after(char *text, const char *head)
 		end = line + strcspn(line, "\r\n");
 		p = line + strspn(line, " \t>");
 		for (p = *p == '#' ? end : p; p < end; p++)
-			/* Bytes beyond ASCII are blanks of a word processor. */
+			/* Non-ASCII bytes are taken for a word processor's blanks. */
 			if ((unsigned char)*p > ' ' &&
 			    (unsigned char)*p < 0x80 && *p != '\\')
 				text[len++] = *p;

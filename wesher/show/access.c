@@ -1,6 +1,6 @@
 /*
- * What `wesher status` says about access rules and preshared keys. A mesh without them gets
- * no line. The daemon's answer may be hostile, so each name is escaped.
+ * What `wesher status` says about access rules and preshared keys. Nothing is printed
+ * if the mesh has neither.
  */
 #include <stdio.h>
 
@@ -28,7 +28,7 @@ static void
 print_psk(FILE *out, const json_t *doc)
 {
 	struct name_list without = {0};
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 	const json_t *m;
 	size_t i, with = 0;
 
@@ -49,7 +49,7 @@ print_psk(FILE *out, const json_t *doc)
 }
 
 void
-status_access(FILE *out, const json_t *doc)
+print_access(FILE *out, const json_t *doc)
 {
 	const json_t *rules = json_object_get(doc, "rules");
 	const long long version = reply_number(rules, "enforced");
@@ -65,12 +65,13 @@ status_access(FILE *out, const json_t *doc)
 	print_psk(out, doc);
 }
 
-/* Returns false if this host is not closed. A daemon of 1.0 gives no reason. */
+/* Returns true if this host uses default deny or has no tunnels. A daemon of 1.0 gives
+ * no reason for default deny. */
 static bool
-warn_closed(FILE *out, const json_t *rules)
+warn_default_deny(FILE *out, const json_t *rules)
 {
 	const long long required = reply_number(rules, "required");
-	char why[STATUS_CELL];
+	char why[CELL_SIZE];
 
 	reply_text(rules, "reason", why, sizeof(why));
 	if (reply_is(rules, "filter", "no_tunnels"))
@@ -95,16 +96,16 @@ warn_closed(FILE *out, const json_t *rules)
 }
 
 void
-status_warn_access(FILE *out, const json_t *doc)
+warn_access(FILE *out, const json_t *doc)
 {
 	const json_t *rules = json_object_get(doc, "rules"), *m;
 	const long long version = reply_number(rules, "enforced");
-	struct name_list open = {0}, other = {0};
-	char name[STATUS_CELL], entry[STATUS_CELL + 32];
-	long long has;
+	struct name_list unfiltered = {0}, other_version = {0};
+	char name[CELL_SIZE], entry[CELL_SIZE + 32];
+	long long member_version;
 	size_t i;
 
-	if (warn_closed(out, rules) && version == 0)
+	if (warn_default_deny(out, rules) && version == 0)
 		return;
 	if (reply_is_true(rules, "signer_retired"))
 		fputs("warning: a retired key has signed the access rules, so "
@@ -113,20 +114,20 @@ status_warn_access(FILE *out, const json_t *doc)
 		    out);
 	json_array_foreach(json_object_get(doc, "members"), i, m)
 	{
-		if (!is_online(m) ||
-		    (has = reply_number(m, "rules_version")) == version)
+		if (!is_online(m) || (member_version = reply_number(
+					  m, "rules_version")) == version)
 			continue;
 		snprintf(entry, sizeof(entry), "%s (%lld)",
-		    reply_text(m, "name", name, sizeof(name)), has);
-		if (has == 0 && !reply_is_true(m, "rules_closed"))
-			name_list_add(&open, name);
+		    reply_text(m, "name", name, sizeof(name)), member_version);
+		if (member_version == 0 && !reply_is_true(m, "rules_closed"))
+			name_list_add(&unfiltered, name);
 		else
-			name_list_add(&other, entry);
+			name_list_add(&other_version, entry);
 	}
-	if (open.n > 0)
+	if (unfiltered.n > 0)
 		print_list(out, "warning: members lack the signed rules",
-		    "these do not filter", &open);
-	if (other.n > 0)
+		    "these do not filter", &unfiltered);
+	if (other_version.n > 0)
 		print_list(out, "warning: the access rules differ", "versions",
-		    &other);
+		    &other_version);
 }

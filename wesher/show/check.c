@@ -4,24 +4,25 @@
 #include "wesher/client/client.h"
 #include "wesher/show/show_int.h"
 
-#define TEXT  4096 /* a name and a sentence, each byte four characters */
-#define LABEL 28
+#define TEXT_SIZE   4096 /* fits a name and a sentence, escaped */
+#define LABEL_WIDTH 28
 
-/* An address or a port that the tunnel does without is no failure. */
+/* A closed address or port is no failure if the tunnel works without it. */
 static bool
 is_needed(const json_t *obj)
 {
 	return !json_is_false(json_object_get(obj, "needed"));
 }
 
-/* "UDP 7946 of host1", "UDP 51820, WireGuard". before: the last port. */
+/* The label looks like "UDP 7946 of host1" or "UDP 51820, WireGuard". previous is the
+ * port on the line above, or NULL. */
 static void
 print_port(
-    const json_t *port, const json_t *before, const char *host, FILE *out)
+    const json_t *port, const json_t *previous, const char *host, FILE *out)
 {
 	const json_t *reason = json_object_get(port, "why");
 	const char *of = reply_is(port, "at", "self") ? "this host" : host;
-	char why[TEXT], state[64], label[TEXT];
+	char why[TEXT_SIZE], state[64], label[TEXT_SIZE];
 	bool tunnel = reply_is(port, "at", "tunnel");
 
 	snprintf(label, sizeof(label), "%s %lld%s%s",
@@ -29,18 +30,18 @@ print_port(
 	    reply_number(port, "port"), tunnel ? ", WireGuard" : " of ",
 	    tunnel ? "" : of);
 	reply_text(port, "why", why, sizeof(why));
-	if (json_equal(reason, json_object_get(before, "why")))
+	if (json_equal(reason, json_object_get(previous, "why")))
 		strlcpy(why, "for the same reason", sizeof(why));
-	fprintf(out, "  %-*s  %s%s%s%s\n", LABEL, label,
+	fprintf(out, "  %-*s  %s%s%s%s\n", LABEL_WIDTH, label,
 	    reply_text(port, "state", state, sizeof(state)),
 	    is_needed(port) ? "" : ", not needed",
 	    json_is_string(reason) ? ": " : "",
 	    json_is_string(reason) ? why : "");
 }
 
-/* Are all its ports open that are needed? */
+/* Are all needed ports of this check open? */
 static bool
-is_open(const json_t *check)
+needed_ports_are_open(const json_t *check)
 {
 	const json_t *ports = json_object_get(check, "ports");
 	size_t i, n = json_array_size(ports);
@@ -55,14 +56,14 @@ is_open(const json_t *check)
 static void
 print_packets(const json_t *packets, FILE *out)
 {
-	char label[64] = "large packets", text[TEXT];
+	char label[64] = "large packets", text[TEXT_SIZE];
 
 	if (!json_is_object(packets))
 		return;
 	if (reply_number(packets, "size") != 0)
 		snprintf(label, sizeof(label), "packets of %lld bytes",
 		    reply_number(packets, "size"));
-	fprintf(out, "  %-*s  %s", LABEL, label,
+	fprintf(out, "  %-*s  %s", LABEL_WIDTH, label,
 	    reply_text(packets, "state", text, sizeof(text)));
 	if (reply_has_text(packets, "why"))
 		fprintf(out, ": %s",
@@ -74,7 +75,7 @@ static void
 print_host(const json_t *check, FILE *out)
 {
 	const json_t *ports = json_object_get(check, "ports");
-	char host[TEXT / 2], text[TEXT];
+	char host[TEXT_SIZE / 2], text[TEXT_SIZE];
 	size_t i;
 
 	reply_text(check, "host", host, sizeof(host));
@@ -87,7 +88,7 @@ print_host(const json_t *check, FILE *out)
 		print_port(json_array_get(ports, i),
 		    i > 0 ? json_array_get(ports, i - 1) : NULL, host, out);
 	print_packets(json_object_get(check, "packets"), out);
-	if (i > 0 && !is_open(check) && !is_needed(check))
+	if (i > 0 && !needed_ports_are_open(check) && !is_needed(check))
 		fputs("  this address is not needed: the other address family "
 		      "works\n",
 		    out);
@@ -109,7 +110,7 @@ show_checks(FILE *out, const json_t *doc, bool as_json)
 		if (!as_json)
 			print_host(check, out);
 		packets = json_object_get(check, "packets");
-		if ((is_needed(check) && !is_open(check)) ||
+		if ((is_needed(check) && !needed_ports_are_open(check)) ||
 		    reply_is(packets, "state", "dropped"))
 			passed = false;
 	}

@@ -6,7 +6,7 @@
 #include "wesher/lib/lib.h"
 #include "wesher/show/show_int.h"
 
-#define TEXT 4096 /* one escaped string of an event */
+#define TEXT_SIZE 4096 /* one escaped string of an event */
 
 static void
 put_time(FILE *out, const json_t *ev)
@@ -21,23 +21,23 @@ put_time(FILE *out, const json_t *ev)
 	fputs(buf, out);
 }
 
-/* The reason, when the sentence does not say it. */
+/* Append the event's reason, unless its text already contains the reason. */
 static void
-put_why(FILE *out, const json_t *ev, const char *said)
+put_reason(FILE *out, const json_t *ev, const char *text)
 {
-	char why[TEXT];
+	char why[TEXT_SIZE];
 
 	if (!reply_has_text(ev, "why"))
 		return;
 	reply_text(ev, "why", why, sizeof(why));
-	if (strstr(said, why) == NULL)
+	if (strstr(text, why) == NULL)
 		fprintf(out, ": %s", why);
 }
 
 static void
 put_event(FILE *out, const json_t *ev)
 {
-	char a[TEXT], b[TEXT];
+	char a[TEXT_SIZE], b[TEXT_SIZE];
 
 	put_time(out, ev);
 	fprintf(out, "  %-12s  ", reply_text(ev, "event", a, sizeof(a)));
@@ -51,7 +51,7 @@ put_event(FILE *out, const json_t *ev)
 		    reply_number(ev, "count"));
 	} else {
 		fputs(reply_text(ev, "text", a, sizeof(a)), out);
-		put_why(out, ev, a);
+		put_reason(out, ev, a);
 	}
 	fputc('\n', out);
 }

@@ -19,23 +19,23 @@ status_load(const char *json, size_t len, char *err, size_t errlen)
 }
 
 void
-status_dump(FILE *out, const json_t *doc)
+show_json(FILE *out, const json_t *doc)
 {
-	/* ENSURE_ASCII: no control or direction character gets through. */
+	/* With ENSURE_ASCII no control or bidirectional character gets through. */
 	json_dumpf(doc, out,
 	    JSON_INDENT(2) | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(9));
 	fputc('\n', out);
 }
 
 bool
-status_lacks_tunnel(const json_t *m)
+member_lacks_tunnel(const json_t *m)
 {
 	return reply_is(m, "state", "alive") &&
 	       (reply_has_text(m, "why") || !reply_has_number(m, "handshake"));
 }
 
 const json_t *
-status_outage(const json_t *member)
+member_outage(const json_t *member)
 {
 	const json_t *outage = json_object_get(member, "outage");
 
@@ -43,7 +43,7 @@ status_outage(const json_t *member)
 }
 
 size_t
-status_width(const char *s)
+display_width(const char *s)
 {
 	size_t n = 0;
 
@@ -53,7 +53,7 @@ status_width(const char *s)
 }
 
 const char *
-status_age(long long s, char *buf, size_t buflen)
+format_age(long long s, char *buf, size_t buflen)
 {
 	if (s < 0)
 		s = 0;
@@ -69,7 +69,7 @@ status_age(long long s, char *buf, size_t buflen)
 }
 
 const char *
-status_bytes(long long n, char *buf, size_t buflen)
+format_bytes(long long n, char *buf, size_t buflen)
 {
 	static const char units[] = "KMGTPE";
 	double v = n < 0 ? 0 : (double)n;
@@ -86,7 +86,7 @@ status_bytes(long long n, char *buf, size_t buflen)
 }
 
 const char *
-status_rtt(const json_t *m, char *buf, size_t buflen)
+format_rtt(const json_t *m, char *buf, size_t buflen)
 {
 	const json_t *ms = json_object_get(m, "rtt");
 	double v = json_number_value(ms);
@@ -100,7 +100,7 @@ status_rtt(const json_t *m, char *buf, size_t buflen)
 	return buf;
 }
 
-/* The endpoint of a tunnel over TCP is a loopback port. */
+/* A tunnel over the TCP fallback has a loopback port as its endpoint. */
 static bool
 uses_fallback(const json_t *m)
 {
@@ -110,9 +110,9 @@ uses_fallback(const json_t *m)
 }
 
 const char *
-status_path(const json_t *m, char *buf, size_t buflen)
+format_path(const json_t *m, char *buf, size_t buflen)
 {
-	char by[STATUS_CELL - sizeof("TCP by")];
+	char by[CELL_SIZE - sizeof("TCP by")];
 
 	if (reply_is(m, "path", "relayed"))
 		snprintf(buf, buflen, "%sby %s", uses_fallback(m) ? "TCP " : "",

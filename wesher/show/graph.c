@@ -1,9 +1,8 @@
 /*
- * The operator's command: wesher status --graph. Other hosts choose the names:
- * they are escaped for a terminal, then for a quoted string of Graphviz.
+ * The output of `wesher status --graph`. Other hosts choose the names, so they are
+ * escaped for a terminal, and then for a quoted string of Graphviz.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/client/client.h"
@@ -12,7 +11,7 @@
 static void
 put_name(FILE *out, const json_t *name)
 {
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 	const char *s = log_vis(buf, sizeof(buf), json_string_value(name),
 	    json_string_length(name));
 
@@ -84,7 +83,7 @@ put_report(FILE *out, const json_t *r)
 }
 
 int
-graph_dot(const char *json, size_t len, FILE *out, char *err, size_t errlen)
+status_graph(const char *json, size_t len, FILE *out, char *err, size_t errlen)
 {
 	json_t *doc = reply_load(json, len, err, errlen);
 	const json_t *self = json_object_get(doc, "name");

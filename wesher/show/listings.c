@@ -12,8 +12,8 @@
 #define PREFIX_WIDTH_MAX 43 /* of an IPv6 prefix */
 
 struct listing_row {
-	char cell[COLUMNS_MAX][STATUS_CELL];
-	char remark[STATUS_CELL + 16]; /* follows the last cell directly */
+	char cell[COLUMNS_MAX][CELL_SIZE];
+	char remark[CELL_SIZE + 16]; /* follows the last cell directly */
 };
 
 struct listing {
@@ -26,7 +26,7 @@ struct listing {
 static void
 print_cell(FILE *out, const char *text, size_t width, bool is_last)
 {
-	const size_t n = status_width(text);
+	const size_t n = display_width(text);
 
 	fputs(text, out);
 	if (!is_last)
@@ -48,7 +48,7 @@ print_listing(FILE *out, const json_t *doc, const struct listing *l)
 	for (i = 0; i < json_array_size(list); i++) {
 		l->fill_row(json_array_get(list, i), &r);
 		for (col = 0; col < ncols; col++)
-			if ((n = status_width(r.cell[col])) > width[col] &&
+			if ((n = display_width(r.cell[col])) > width[col] &&
 			    n <= l->width_max)
 				width[col] = n;
 	}
@@ -69,11 +69,11 @@ print_listing(FILE *out, const json_t *doc, const struct listing *l)
 static void
 route_row(const json_t *obj, struct listing_row *r)
 {
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 
-	reply_text(obj, "prefix", r->cell[0], STATUS_CELL);
-	reply_text(obj, "router", r->cell[1], STATUS_CELL);
-	reply_text(obj, "state", r->cell[2], STATUS_CELL);
+	reply_text(obj, "prefix", r->cell[0], CELL_SIZE);
+	reply_text(obj, "router", r->cell[1], CELL_SIZE);
+	reply_text(obj, "state", r->cell[2], CELL_SIZE);
 	if (reply_has_text(obj, "why"))
 		snprintf(r->remark, sizeof(r->remark), ": %s",
 		    reply_text(obj, "why", buf, sizeof(buf)));
@@ -85,22 +85,22 @@ route_row(const json_t *obj, struct listing_row *r)
 static void
 device_row(const json_t *obj, struct listing_row *r)
 {
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 
-	reply_text(obj, "name", r->cell[0], STATUS_CELL);
-	reply_text(obj, "overlay", r->cell[1], STATUS_CELL);
-	reply_text(obj, "gateway", r->cell[2], STATUS_CELL);
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
+	reply_text(obj, "overlay", r->cell[1], CELL_SIZE);
+	reply_text(obj, "gateway", r->cell[2], CELL_SIZE);
 	if (reply_has_text(obj, "why"))
 		snprintf(r->remark, sizeof(r->remark), ": %s",
 		    reply_text(obj, "why", buf, sizeof(buf)));
 	else if (reply_has_number(obj, "handshake"))
 		snprintf(r->remark, sizeof(r->remark), ", handshake %s ago",
-		    status_age(
+		    format_age(
 			reply_number(obj, "handshake"), buf, sizeof(buf)));
 }
 
 void
-status_routes(FILE *out, const json_t *doc)
+print_routes_and_devices(FILE *out, const json_t *doc)
 {
 	static const struct listing routes = {"routes",
 	    {"ROUTE", "ROUTER", "STATE"}, PREFIX_WIDTH_MAX, route_row};
@@ -117,31 +117,32 @@ put_date(const json_t *obj, const char *key, char *cell)
 	if (reply_has_number(obj, key))
 		date_str(reply_number(obj, key), cell);
 	else
-		strlcpy(cell, "-", STATUS_CELL);
+		strlcpy(cell, "-", CELL_SIZE);
 }
 
 static void
 put_signer(const json_t *obj, char *cell)
 {
-	char text[STATUS_CELL / 2];
+	char text[CELL_SIZE / 2];
 
 	if (reply_has_text(obj, "ticket"))
-		snprintf(cell, STATUS_CELL, "ticket %s",
+		snprintf(cell, CELL_SIZE, "ticket %s",
 		    reply_text(obj, "ticket", text, sizeof(text)));
 	else if (reply_has_text(obj, "key"))
-		snprintf(cell, STATUS_CELL, "key %.*s%s", KEY_CHARS_SHOWN,
+		snprintf(cell, CELL_SIZE, "key %.*s%s", KEY_CHARS_SHOWN,
 		    reply_text(obj, "key", text, sizeof(text)),
-		    reply_is_true(obj, "old_format") ? ", old format" : "");
+		    reply_is_true(obj, "old_format") ? ", version 1 signature"
+						     : "");
 	else
-		strlcpy(cell, "NOT ADMITTED", STATUS_CELL);
+		strlcpy(cell, "NOT ADMITTED", CELL_SIZE);
 }
 
 static void
 member_row(const json_t *obj, struct listing_row *r)
 {
-	reply_text(obj, "name", r->cell[0], STATUS_CELL);
-	reply_text(obj, "state", r->cell[1], STATUS_CELL);
-	reply_text(obj, "mode", r->cell[2], STATUS_CELL);
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
+	reply_text(obj, "state", r->cell[1], CELL_SIZE);
+	reply_text(obj, "mode", r->cell[2], CELL_SIZE);
 	put_date(obj, "since", r->cell[3]);
 	put_signer(obj, r->cell[4]);
 }
@@ -149,7 +150,7 @@ member_row(const json_t *obj, struct listing_row *r)
 static void
 expelled_row(const json_t *obj, struct listing_row *r)
 {
-	reply_text(obj, "name", r->cell[0], STATUS_CELL);
+	reply_text(obj, "name", r->cell[0], CELL_SIZE);
 	put_date(obj, "since", r->cell[1]);
 	put_signer(obj, r->cell[2]);
 }
@@ -157,9 +158,9 @@ expelled_row(const json_t *obj, struct listing_row *r)
 static void
 ticket_row(const json_t *obj, struct listing_row *r)
 {
-	reply_text(obj, "id", r->cell[0], STATUS_CELL);
-	reply_text(obj, "names", r->cell[1], STATUS_CELL);
-	reply_text(obj, "state", r->cell[2], STATUS_CELL);
+	reply_text(obj, "id", r->cell[0], CELL_SIZE);
+	reply_text(obj, "names", r->cell[1], CELL_SIZE);
+	reply_text(obj, "state", r->cell[2], CELL_SIZE);
 	put_date(obj, "expires", r->cell[3]);
 	put_signer(obj, r->cell[4]);
 }
@@ -168,14 +169,14 @@ void
 show_admissions(FILE *out, const json_t *doc)
 {
 	static const struct listing members = {"members",
-	    {"NAME", "STATE", "MODE", "SINCE", "BY"}, STATUS_CELL, member_row};
+	    {"NAME", "STATE", "MODE", "SINCE", "BY"}, CELL_SIZE, member_row};
 	static const struct listing tickets = {"tickets",
-	    {"TICKET", "NAMES", "STATE", "EXPIRES", "BY"}, STATUS_CELL,
+	    {"TICKET", "NAMES", "STATE", "EXPIRES", "BY"}, CELL_SIZE,
 	    ticket_row};
 	static const struct listing expelled = {
-	    "expelled", {"EXPELLED", "SINCE", "BY"}, STATUS_CELL, expelled_row};
+	    "expelled", {"EXPELLED", "SINCE", "BY"}, CELL_SIZE, expelled_row};
 	const json_t *keys = json_object_get(doc, "keys");
-	char text[STATUS_CELL];
+	char text[CELL_SIZE];
 	size_t i;
 
 	fprintf(out, "mesh %s\n", reply_text(doc, "mesh", text, sizeof(text)));
@@ -183,7 +184,7 @@ show_admissions(FILE *out, const json_t *doc)
 		fprintf(out, "administrator's key %s\n",
 		    reply_string(json_array_get(keys, i), text, sizeof(text)));
 	if (reply_is_true(doc, "old_format"))
-		fputs(STATUS_V1_SIGNATURE "\n", out);
+		fputs(V1_SIGNATURES_NOTICE "\n", out);
 	print_listing(out, doc, &members);
 	print_listing(out, doc, &tickets);
 	print_listing(out, doc, &expelled);

@@ -1,8 +1,4 @@
-/*
- * The operator's command: wesher status NAME, everything about one member. Every
- * string is escaped. A fact that the daemon does not report is left out, since the
- * daemon may be of an older release.
- */
+/* The output of `wesher status NAME`: everything about one member. */
 #include <sys/param.h>
 
 #include <string.h>
@@ -17,12 +13,12 @@ print_field(FILE *out, const char *label, const char *text)
 	fprintf(out, "  %-14s  %s\n", label, text);
 }
 
-/* A string or a boolean of the member. */
+/* Print a string or boolean field of the member, if it is present. */
 static void
-print_key(FILE *out, const char *label, const json_t *m, const char *key)
+print_json_field(FILE *out, const char *label, const json_t *m, const char *key)
 {
 	const json_t *value = json_object_get(m, key);
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 
 	if (json_is_boolean(value))
 		print_field(out, label, json_is_true(value) ? "yes" : "no");
@@ -34,30 +30,30 @@ static void
 print_tunnel(FILE *out, const json_t *m)
 {
 	const json_t *age = json_object_get(m, "handshake");
-	char buf[STATUS_CELL] = "never";
+	char buf[CELL_SIZE] = "never";
 
 	if (reply_has_text(m, "why")) {
-		print_key(out, "no tunnel", m, "why");
+		print_json_field(out, "no tunnel", m, "why");
 		return;
 	}
-	print_key(out, "endpoint", m, "endpoint");
+	print_json_field(out, "endpoint", m, "endpoint");
 	if (json_is_integer(age)) {
-		status_age(json_integer_value(age), buf, sizeof(buf));
+		format_age(json_integer_value(age), buf, sizeof(buf));
 		strlcat(buf, " ago", sizeof(buf));
 	}
 	print_field(out, "handshake", buf);
 	print_field(out, "received",
-	    status_bytes(reply_number(m, "rx"), buf, sizeof(buf)));
+	    format_bytes(reply_number(m, "rx"), buf, sizeof(buf)));
 	print_field(
-	    out, "sent", status_bytes(reply_number(m, "tx"), buf, sizeof(buf)));
+	    out, "sent", format_bytes(reply_number(m, "tx"), buf, sizeof(buf)));
 	if (reply_has_text(m, "path"))
-		print_field(out, "path", status_path(m, buf, sizeof(buf)));
+		print_field(out, "path", format_path(m, buf, sizeof(buf)));
 }
 
 static void
 print_candidates(FILE *out, const json_t *list)
 {
-	char addr[STATUS_CELL], kind[STATUS_CELL], outcome[STATUS_CELL];
+	char addr[CELL_SIZE], kind[CELL_SIZE], outcome[CELL_SIZE];
 	size_t i, width = 0, kind_width = 0;
 	const json_t *c;
 
@@ -86,9 +82,9 @@ print_outage(FILE *out, const json_t *outage)
 	if (outage == NULL)
 		return;
 	fprintf(out, "  %-14s  no tunnel for %s\n", "warning",
-	    status_age(reply_number(outage, "age"), age, sizeof(age)));
-	print_key(out, "cause", outage, "why");
-	print_key(out, "what helps", outage, "help");
+	    format_age(reply_number(outage, "age"), age, sizeof(age)));
+	print_json_field(out, "cause", outage, "why");
+	print_json_field(out, "what helps", outage, "help");
 }
 
 static void
@@ -114,43 +110,43 @@ print_problems(FILE *out, const json_t *doc, const json_t *m)
 		if (json_equal(
 			json_array_get(lacking, i), json_object_get(m, "name")))
 			print_field(out, "cluster key", "lacks the one in use");
-	print_key(out, "same name at", conflict, "addr");
-	print_key(out, "note", m, "note");
+	print_json_field(out, "same name at", conflict, "addr");
+	print_json_field(out, "note", m, "note");
 }
 
 static void
 print_member(FILE *out, const json_t *doc, const json_t *m)
 {
-	char buf[STATUS_CELL], age[32];
+	char buf[CELL_SIZE], age[32];
 
 	fprintf(out, "%s  ", reply_text(m, "name", buf, sizeof(buf)));
 	fprintf(out, "%s for %s\n", reply_text(m, "state", buf, sizeof(buf)),
-	    status_age(reply_number(m, "since"), age, sizeof(age)));
-	print_key(out, "overlay", m, "overlay");
-	print_key(out, "announced as", m, "addr");
+	    format_age(reply_number(m, "since"), age, sizeof(age)));
+	print_json_field(out, "overlay", m, "overlay");
+	print_json_field(out, "announced as", m, "addr");
 	if (json_is_number(json_object_get(m, "rtt")))
-		print_field(out, "round trip", status_rtt(m, buf, sizeof(buf)));
+		print_field(out, "round trip", format_rtt(m, buf, sizeof(buf)));
 	print_tunnel(out, m);
 	print_candidates(out, json_object_get(m, "candidates"));
-	print_key(out, "public key", m, "pubkey");
-	print_key(out, "admitted", m, "admitted");
-	print_key(out, "behind NAT", m, "behind_nat");
-	print_key(out, "offers a relay", m, "offers_relay");
+	print_json_field(out, "public key", m, "pubkey");
+	print_json_field(out, "admitted", m, "admitted");
+	print_json_field(out, "behind NAT", m, "behind_nat");
+	print_json_field(out, "offers a relay", m, "offers_relay");
 	if (!reply_is(doc, "psk_mode", "off"))
-		print_key(out, "preshared key", m, "psk");
+		print_json_field(out, "preshared key", m, "psk");
 	if (reply_number(m, "rules_version") != 0)
 		fprintf(out, "  %-14s  version %lld\n", "access rules",
 		    reply_number(m, "rules_version"));
 	print_program(out, m);
 	print_problems(out, doc, m);
-	print_outage(out, status_outage(m));
+	print_outage(out, member_outage(m));
 }
 
-/* The name itself, or its escaped form as copied from the table. */
+/* Match the name itself, or its escaped form as copied from the table. */
 static bool
 has_name(const json_t *obj, const json_t *name)
 {
-	char shown[STATUS_CELL];
+	char shown[CELL_SIZE];
 
 	return json_equal(json_object_get(obj, "name"), name) ||
 	       strcmp(reply_text(obj, "name", shown, sizeof(shown)),
@@ -187,7 +183,7 @@ status_member(const char *json, size_t len, const char *name,
 	if (doc == NULL)
 		return STATUS_NONE;
 	m = find_member(doc, name);
-	ret = m == NULL || status_lacks_tunnel(m) ? STATUS_PARTIAL
+	ret = m == NULL || member_lacks_tunnel(m) ? STATUS_PARTIAL
 						  : STATUS_WHOLE;
 	if (m == doc)
 		json_object_del(doc, "members");
@@ -198,9 +194,9 @@ status_member(const char *json, size_t len, const char *name,
 		    "%s: no member has this name; wesher status lists them",
 		    name);
 	else if (as_json)
-		status_dump(out, m);
+		show_json(out, m);
 	else if (m == doc)
-		status_head(out, doc, true);
+		print_summary(out, doc, true);
 	else
 		print_member(out, doc, m);
 	json_decref(doc);

@@ -11,12 +11,12 @@
 #include "wesher/show/show_int.h"
 
 #define WARNINGS_MAX 5
-#define NAMES_MAX    3 /* in one warning */
+#define NAMES_MAX    3 /* names in one warning */
 
 struct warning {
-	const json_t *outage; /* the shortest one */
+	const json_t *outage; /* the shortest outage among the members */
 	const json_t *member[NAMES_MAX];
-	size_t n; /* members, also those beyond NAMES_MAX */
+	size_t n; /* counts all members, even beyond NAMES_MAX */
 };
 
 static bool
@@ -32,7 +32,7 @@ same_cause(const json_t *a, const json_t *b)
 static bool
 add_member(struct warning all[WARNINGS_MAX], const json_t *member)
 {
-	const json_t *outage = status_outage(member);
+	const json_t *outage = member_outage(member);
 	struct warning *w = all;
 
 	while (w->n > 0 && !same_cause(w->outage, outage))
@@ -50,11 +50,11 @@ add_member(struct warning all[WARNINGS_MAX], const json_t *member)
 static void
 print_warning(FILE *out, const struct warning *w)
 {
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 	size_t i;
 
 	fprintf(out, "warning: no tunnel for %s with",
-	    status_age(reply_number(w->outage, "age"), buf, sizeof(buf)));
+	    format_age(reply_number(w->outage, "age"), buf, sizeof(buf)));
 	for (i = 0; i < w->n && i < NAMES_MAX; i++)
 		fprintf(out, "%s %s", i > 0 ? "," : "",
 		    reply_text(w->member[i], "name", buf, sizeof(buf)));
@@ -66,7 +66,7 @@ print_warning(FILE *out, const struct warning *w)
 }
 
 void
-status_warn_outages(FILE *out, const json_t *members)
+warn_outages(FILE *out, const json_t *members)
 {
 	struct warning all[WARNINGS_MAX] = {{.n = 0}};
 	const json_t *member;
@@ -74,7 +74,7 @@ status_warn_outages(FILE *out, const json_t *members)
 
 	json_array_foreach(members, i, member)
 	{
-		if (status_outage(member) != NULL && !add_member(all, member))
+		if (member_outage(member) != NULL && !add_member(all, member))
 			others++;
 	}
 	for (i = 0; i < WARNINGS_MAX && all[i].n > 0; i++)
@@ -96,7 +96,7 @@ compare_hosts(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x, y);
 }
 
-/* A host that has left may have returned with the new spelling. */
+/* Hosts that have left are skipped: they may have rejoined with the new spelling. */
 static size_t
 add_hosts(const json_t **hosts, size_t n, const json_t *list)
 {
@@ -112,14 +112,14 @@ add_hosts(const json_t **hosts, size_t n, const json_t *list)
 }
 
 void
-status_warn_names(FILE *out, const json_t *doc)
+warn_name_case(FILE *out, const json_t *doc)
 {
 	const json_t *members = json_object_get(doc, "members"),
 		     *devices = json_object_get(doc, "devices");
 	const json_t **hosts = calloc(
 	    1 + json_array_size(members) + json_array_size(devices),
 	    sizeof(json_t *));
-	char a[STATUS_CELL], b[STATUS_CELL];
+	char a[CELL_SIZE], b[CELL_SIZE];
 	size_t i, n, warnings = 0;
 
 	if (hosts == NULL)

@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#define STATUS_CELL \
+#define CELL_SIZE \
 	1100 /* fits 255 bytes that are escaped to 4 characters each */
 
 /* Exit status of wesher status. */
@@ -22,10 +22,8 @@ enum status_exit {
 	STATUS_NONE = 2 /* There is no daemon, or no valid answer. */
 };
 
-/*
- * The status_ functions print the daemon's answer to `status` or `graph`. They return an
- * enum status_exit, and with STATUS_NONE put a message into err.
- */
+/* The status_ functions print the daemon's answer to `status` or `graph`. They return
+ * an enum status_exit, and with STATUS_NONE put a message into err. */
 
 /* table.c */
 
@@ -37,7 +35,7 @@ int status_verbose(
 int
 status_json(const char *json, size_t len, FILE *out, char *err, size_t errlen);
 /* Turn the colouring of states in the table on or off. */
-void status_colours(bool on);
+void status_set_colours(bool on);
 
 /* member.c */
 
@@ -51,7 +49,7 @@ int status_member(const char *json, size_t len, const char *name,
 /* Print a graph for Graphviz. Solid edges are recent handshakes with this host, and
  * dashed edges are reports that a member is alive. */
 int
-graph_dot(const char *json, size_t len, FILE *out, char *err, size_t errlen);
+status_graph(const char *json, size_t len, FILE *out, char *err, size_t errlen);
 
 /* listings.c */
 
@@ -73,6 +71,6 @@ int show_event(const char *line, size_t len, bool json, FILE *out, char *err,
 /* format.c */
 
 /* Print a document or a part of it as indented, pure ASCII JSON. */
-void status_dump(FILE *out, const json_t *doc);
+void show_json(FILE *out, const json_t *doc);
 
 #endif

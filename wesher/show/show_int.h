@@ -4,7 +4,7 @@
 
 #include "wesher/show/show.h"
 
-#define STATUS_V1_SIGNATURE                                               \
+#define V1_SIGNATURES_NOTICE                                              \
 	"version 1 signatures count, and name no mesh; see `wesher help " \
 	"admin`"
 
@@ -13,40 +13,41 @@
 /* Parse the status, which the caller frees. Returns NULL with a message in err. */
 json_t *status_load(const char *json, size_t len, char *err, size_t errlen);
 /* Is the member alive, but without a tunnel that has had a handshake? */
-bool status_lacks_tunnel(const json_t *member);
-/* Returns the object that says why an online member has had no tunnel for a minute, or NULL. */
-const json_t *status_outage(const json_t *member);
+bool member_lacks_tunnel(const json_t *member);
+/* Returns the object that says why an online member has had no tunnel for a minute, or
+ * NULL. */
+const json_t *member_outage(const json_t *member);
 /* Returns the width of a string on a terminal, in characters rather than bytes. */
-size_t status_width(const char *s);
+size_t display_width(const char *s);
 
 /* These four return buf. An age looks like "12s", "3m", "5h" or "2d". */
-const char *status_age(long long seconds, char *buf, size_t buflen);
+const char *format_age(long long seconds, char *buf, size_t buflen);
 /* Bytes use powers of 1,024: "0", "999", "1.2K", "34M". */
-const char *status_bytes(long long n, char *buf, size_t buflen);
+const char *format_bytes(long long n, char *buf, size_t buflen);
 /* A member's round-trip time: "0.4ms", "12ms", "1.5s" or "-". */
-const char *status_rtt(const json_t *member, char *buf, size_t buflen);
+const char *format_rtt(const json_t *member, char *buf, size_t buflen);
 /* A member's path: "direct", "LAN", "by NAME", "TCP", "TCP by NAME", "none" or "-". */
-const char *status_path(const json_t *member, char *buf, size_t buflen);
+const char *format_path(const json_t *member, char *buf, size_t buflen);
 
 /* access.c: the lines and the warnings about access rules and preshared keys. */
 
-void status_access(FILE *out, const json_t *doc);
-void status_warn_access(FILE *out, const json_t *doc);
+void print_access(FILE *out, const json_t *doc);
+void warn_access(FILE *out, const json_t *doc);
 
 /* member_warnings.c */
 
-void status_warn_outages(FILE *out, const json_t *members);
+void warn_outages(FILE *out, const json_t *members);
 /* Warn about names that differ only in letter case. */
-void status_warn_names(FILE *out, const json_t *doc);
+void warn_name_case(FILE *out, const json_t *doc);
 
 /* summary.c */
 
 /* Print the line about this host and the warnings, and with verbose the details. */
-void status_head(FILE *out, const json_t *doc, bool verbose);
+void print_summary(FILE *out, const json_t *doc, bool verbose);
 
 /* listings.c */
 
 /* Print the tables of routes and devices, if there are any. */
-void status_routes(FILE *out, const json_t *doc);
+void print_routes_and_devices(FILE *out, const json_t *doc);
 
 #endif

@@ -1,11 +1,8 @@
 /*
- * The operator's command: wesher status, the lines above the table. One line is
- * about this host, warnings follow if something is wrong, and --verbose adds the
- * details. Strings from other hosts are escaped; a missing field is left out, or is
- * "-" or 0.
+ * The lines above the table of `wesher status`. One line describes this host, warnings
+ * follow if something is wrong, and --verbose adds the details.
  */
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,20 +10,21 @@
 #include "wesher/client/client.h"
 #include "wesher/show/show_int.h"
 
-#define LINE 80 /* columns */
+#define LINE_WIDTH 80 /* columns */
 
-/* Append to a list, on a new line where 80 columns end; *col is the column. */
+/* Append an item to a comma-separated list, and wrap the line at 80 columns. *col is
+ * the current column. */
 static void __attribute__((format(printf, 3, 4)))
-add(FILE *out, size_t *col, const char *fmt, ...)
+append_item(FILE *out, size_t *col, const char *fmt, ...)
 {
-	char words[STATUS_CELL];
+	char words[CELL_SIZE];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(words, sizeof(words), fmt, ap);
 	va_end(ap);
-	/* One column for the comma that may follow. */
-	if (*col + 2 + status_width(words) < LINE) {
+	/* Keep one column free for the comma that may follow. */
+	if (*col + 2 + display_width(words) < LINE_WIDTH) {
 		fputs(", ", out);
 		*col += 2;
 	} else {
@@ -34,7 +32,7 @@ add(FILE *out, size_t *col, const char *fmt, ...)
 		*col = 2;
 	}
 	fputs(words, out);
-	*col += status_width(words);
+	*col += display_width(words);
 }
 
 static void
@@ -42,107 +40,112 @@ print_host(FILE *out, const json_t *doc)
 {
 	const json_t *reach = json_object_get(doc, "reach");
 	const json_t *uptime = json_object_get(doc, "uptime");
-	const bool inside = reply_is(reach, "state", "inside");
-	/* A reachable host has this endpoint if its address hides its router. */
+	const bool behind_nat = reply_is(reach, "state", "inside");
+	/* A reachable host has this field if a NAT router forwards its ports. */
 	const bool forwarded = reply_has_text(reach, "wireguard");
-	char buf[STATUS_CELL], net[STATUS_CELL];
+	char buf[CELL_SIZE], net[CELL_SIZE];
 
 	reply_text(doc, "overlay_net", net, sizeof(net));
 	fprintf(out, "%s  ", reply_text(doc, "name", buf, sizeof(buf)));
 	fprintf(out, "%s%s", reply_text(doc, "overlay_addr", buf, sizeof(buf)),
 	    net + strcspn(net, "/"));
 	fprintf(out, " on %s", reply_text(doc, "interface", buf, sizeof(buf)));
-	if (inside)
+	if (behind_nat)
 		fputs(", behind NAT", out);
 	else if (reply_has_text(doc, "addr"))
 		fprintf(out, ", %s %s",
 		    reply_is(reach, "state", "open") ? "reachable at"
 						     : "announced as",
 		    reply_text(doc, "addr", buf, sizeof(buf)));
-	if ((inside || forwarded) && reply_has_text(reach, "seen"))
-		fprintf(out, "%s at %s", inside ? "" : ", from outside",
+	if ((behind_nat || forwarded) && reply_has_text(reach, "seen"))
+		fprintf(out, "%s at %s", behind_nat ? "" : ", from outside",
 		    reply_text(reach, "seen", buf, sizeof(buf)));
 	if (json_is_integer(uptime))
 		fprintf(out, ", up %s",
-		    status_age(json_integer_value(uptime), buf, sizeof(buf)));
+		    format_age(json_integer_value(uptime), buf, sizeof(buf)));
 	fputc('\n', out);
 }
 
 static const struct {
 	const char *key, *name;
-} layers[] = {{"chroot", "chroot"}, {"no_capabilities", "capabilities dropped"},
+} sandbox_layers[] = {{"chroot", "chroot"},
+    {"no_capabilities", "capabilities dropped"},
     {"bounded", "capabilities locked"}, {"no_new_privs", "no_new_privs"},
     {"limits", "limits"}, {"seccomp", "seccomp"}};
 
-#define SANDBOX_LAYER_COUNT (sizeof(layers) / sizeof(layers[0]))
+#define SANDBOX_LAYER_COUNT (sizeof(sandbox_layers) / sizeof(sandbox_layers[0]))
 
 static bool
-sandbox_is_complete(const json_t *box)
+sandbox_is_complete(const json_t *sandbox)
 {
 	size_t i;
 
 	for (i = 0; i < SANDBOX_LAYER_COUNT; i++)
-		if (json_is_false(json_object_get(box, layers[i].key)))
+		if (json_is_false(
+			json_object_get(sandbox, sandbox_layers[i].key)))
 			return false;
-	return reply_number(box, "landlock") > 0;
+	return reply_number(sandbox, "landlock") > 0;
 }
 
 /* An incomplete sandbox is a warning. Only verbose shows the layers in force. */
 static void
 print_sandbox(FILE *out, const json_t *doc, const char *program, bool verbose)
 {
-	const json_t *box = json_object_get(
+	const json_t *sandbox = json_object_get(
 	    json_object_get(doc, "sandbox"), program);
-	long long abi = reply_number(box, "landlock");
+	long long abi = reply_number(sandbox, "landlock");
 	size_t i, col;
 
-	if (!json_is_object(box) || (!verbose && sandbox_is_complete(box)))
+	if (!json_is_object(sandbox) ||
+	    (!verbose && sandbox_is_complete(sandbox)))
 		return;
 	if (!verbose)
 		col = (size_t)fprintf(
 		    out, "warning: the sandbox of %s is incomplete", program);
-	else if (json_object_get(box, "uid") == NULL)
+	else if (json_object_get(sandbox, "uid") == NULL)
 		col = (size_t)fprintf(out, "sandbox of %s: %s", program,
-		    reply_is_true(box, "own_user") ? "own user" : "root");
+		    reply_is_true(sandbox, "own_user") ? "own user" : "root");
 	else
 		col = (size_t)fprintf(out, "sandbox of %s: uid %lld", program,
-		    reply_number(box, "uid"));
+		    reply_number(sandbox, "uid"));
 	for (i = 0; i < SANDBOX_LAYER_COUNT; i++) {
-		const json_t *on = json_object_get(box, layers[i].key);
+		const json_t *on = json_object_get(
+		    sandbox, sandbox_layers[i].key);
 
 		if (json_is_false(on) || (verbose && json_is_true(on)))
-			add(out, &col, "%s%s", json_is_true(on) ? "" : "NO ",
-			    layers[i].name);
+			append_item(out, &col, "%s%s",
+			    json_is_true(on) ? "" : "NO ",
+			    sandbox_layers[i].name);
 	}
 	if (abi <= 0)
-		add(out, &col, "NO Landlock");
+		append_item(out, &col, "NO Landlock");
 	else if (verbose)
-		add(out, &col, "Landlock ABI %lld", abi);
+		append_item(out, &col, "Landlock ABI %lld", abi);
 	fputc('\n', out);
 }
 
-/* Have members replaced the cluster key, and is a former one still accepted? */
+/* Has the cluster key been rotated, with an old key still accepted? */
 static bool
-key_is_new(const json_t *key)
+key_was_rotated(const json_t *key)
 {
 	return reply_number(key, "old") != 0 &&
 	       reply_number(key, "replaced") != 0;
 }
 
 static void
-warn_key(FILE *out, const json_t *key)
+warn_missing_key(FILE *out, const json_t *key)
 {
 	const json_t *lacking = json_object_get(key, "lacking");
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 	size_t i, col;
 
-	if (!key_is_new(key) || json_array_size(lacking) == 0)
+	if (!key_was_rotated(key) || json_array_size(lacking) == 0)
 		return;
 	col = (size_t)fprintf(out,
 	    "warning: the new cluster key is missing at %s",
 	    reply_string(json_array_get(lacking, 0), buf, sizeof(buf)));
 	for (i = 1; i < json_array_size(lacking); i++)
-		add(out, &col, "%s",
+		append_item(out, &col, "%s",
 		    reply_string(json_array_get(lacking, i), buf, sizeof(buf)));
 	fputc('\n', out);
 }
@@ -150,7 +153,7 @@ warn_key(FILE *out, const json_t *key)
 static void
 warn_conflict(FILE *out, const json_t *other)
 {
-	char buf[STATUS_CELL], age[32];
+	char buf[CELL_SIZE], age[32];
 
 	if (!json_is_object(other))
 		return;
@@ -158,20 +161,20 @@ warn_conflict(FILE *out, const json_t *other)
 	    "warning: CONFLICT: a different host has this host's name\n"
 	    "  (seen at %s %s ago); change one with hostname(1)\n",
 	    reply_text(other, "addr", buf, sizeof(buf)),
-	    status_age(reply_number(other, "age"), age, sizeof(age)));
+	    format_age(reply_number(other, "age"), age, sizeof(age)));
 }
 
 static void
 warn_priv(FILE *out, const json_t *doc)
 {
-	const json_t *box = json_object_get(
+	const json_t *sandbox = json_object_get(
 	    json_object_get(doc, "sandbox"), "wesher-priv");
 
 	if (reply_is(doc, "etc_hosts", "failing"))
 		fputs("warning: /etc/hosts is not kept up to date; the log has "
 		      "the cause\n",
 		    out);
-	if (json_is_false(json_object_get(box, "own_user")))
+	if (json_is_false(json_object_get(sandbox, "own_user")))
 		fputs("warning: wesher-priv runs as root, since its user is "
 		      "missing; run `useradd\n  --system --no-create-home "
 		      "--shell /usr/sbin/nologin _wesher-priv` and restart\n",
@@ -184,8 +187,8 @@ print_warnings(FILE *out, const json_t *doc)
 	const json_t *admission = json_object_get(doc, "admission");
 	const json_t *why = json_object_get(admission, "why");
 	const json_t *mesh = json_object_get(doc, "mesh");
-	char buf[STATUS_CELL];
-	/* Without a member that answers, the score says nothing about this host. */
+	char buf[CELL_SIZE];
+	/* The health score says nothing about this host unless another member answers. */
 	bool answered = reply_number(mesh, "alive") > 1;
 
 	if (json_is_null(json_object_get(doc, "addr")))
@@ -206,10 +209,10 @@ print_warnings(FILE *out, const json_t *doc)
 			  "invitation"
 			: "get a new invitation");
 	warn_conflict(out, json_object_get(doc, "conflict"));
-	status_warn_names(out, doc);
-	warn_key(out, json_object_get(doc, "cluster_key"));
-	status_warn_access(out, doc);
-	status_warn_outages(out, json_object_get(doc, "members"));
+	warn_name_case(out, doc);
+	warn_missing_key(out, json_object_get(doc, "cluster_key"));
+	warn_access(out, doc);
+	warn_outages(out, json_object_get(doc, "members"));
 	if (answered && reply_number(doc, "health") > 0)
 		fprintf(out,
 		    "warning: this host misses answers (health %lld); check "
@@ -222,15 +225,16 @@ print_warnings(FILE *out, const json_t *doc)
 }
 
 static void
-print_reach(FILE *out, const json_t *reach)
+print_nat_advice(FILE *out, const json_t *reach)
 {
-	char seen[STATUS_CELL], wg[STATUS_CELL];
+	char seen[CELL_SIZE], wg[CELL_SIZE];
 
 	if (!reply_is(reach, "state", "inside"))
 		return;
 	fprintf(out,
 	    "behind NAT or a firewall, seen as %s (WireGuard: %s);\n"
-	    "  for direct tunnels with all members, let the router forward\n"
+	    "  for direct tunnels with all members, let the NAT router "
+	    "forward\n"
 	    "  --cluster-port (TCP, UDP) and --wireguard-port\n",
 	    reply_text(reach, "seen", seen, sizeof(seen)),
 	    reply_text(reach, "wireguard", wg, sizeof(wg)));
@@ -241,11 +245,11 @@ print_keys(FILE *out, const json_t *doc)
 {
 	const json_t *admission = json_object_get(doc, "admission");
 	size_t keys = json_array_size(json_object_get(admission, "keys"));
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 
 	fprintf(out, "public key %s\n",
 	    reply_text(doc, "pubkey", buf, sizeof(buf)));
-	if (key_is_new(json_object_get(doc, "cluster_key")))
+	if (key_was_rotated(json_object_get(doc, "cluster_key")))
 		fputs("new cluster key; the old one is accepted from members "
 		      "that return\n",
 		    out);
@@ -255,13 +259,13 @@ print_keys(FILE *out, const json_t *doc)
 		    reply_text(admission, "mode", buf, sizeof(buf)), keys,
 		    keys == 1 ? "" : "s", reply_number(admission, "expelled"));
 	if (reply_is_true(admission, "old_format"))
-		fputs(STATUS_V1_SIGNATURE "\n", out);
+		fputs(V1_SIGNATURES_NOTICE "\n", out);
 }
 
 static void
 print_refused(FILE *out, json_t *by_reason)
 {
-	char name[STATUS_CELL / 4];
+	char name[CELL_SIZE / 4];
 	const char *reason;
 	json_t *n;
 	size_t col = 0;
@@ -275,7 +279,7 @@ print_refused(FILE *out, json_t *by_reason)
 			col = (size_t)fprintf(out, "refused: %lld %s",
 			    (long long)json_integer_value(n), name);
 		else
-			add(out, &col, "%lld %s",
+			append_item(out, &col, "%lld %s",
 			    (long long)json_integer_value(n), name);
 	}
 	if (col != 0)
@@ -287,7 +291,7 @@ print_details(FILE *out, const json_t *doc)
 {
 	const json_t *mesh = json_object_get(doc, "mesh");
 	long long members = reply_number(mesh, "members");
-	char buf[STATUS_CELL];
+	char buf[CELL_SIZE];
 
 	fprintf(
 	    out, "version %s", reply_text(doc, "version", buf, sizeof(buf)));
@@ -297,7 +301,7 @@ print_details(FILE *out, const json_t *doc)
 	    reply_number(doc, "health"),
 	    reply_number(doc, "health") == 0 ? " (good)" : "",
 	    reply_number(doc, "queue"));
-	print_reach(out, json_object_get(doc, "reach"));
+	print_nat_advice(out, json_object_get(doc, "reach"));
 	print_keys(out, doc);
 	print_refused(out, json_object_get(doc, "refused"));
 	print_sandbox(out, doc, "wesher", true);
@@ -310,10 +314,10 @@ print_details(FILE *out, const json_t *doc)
 }
 
 void
-status_head(FILE *out, const json_t *doc, bool verbose)
+print_summary(FILE *out, const json_t *doc, bool verbose)
 {
 	print_host(out, doc);
-	status_access(out, doc);
+	print_access(out, doc);
 	print_warnings(out, doc);
 	if (verbose)
 		print_details(out, doc);

@@ -1,10 +1,10 @@
 /*
- * The administrator's key, an Ed25519 key that Argon2id and a passphrase protect.
+ * The administrator's key, an Ed25519 key encrypted with a passphrase and Argon2id.
  * Its file is a line of text:
  *
- *	wesher-admin-key-1 PUBLIC SEALED
+ *	wesher-admin-key-1 PUBLIC ENCRYPTED
  *
- * both in base64. SEALED is the salt, the nonce, and the secret key in a secretbox.
+ * Both are base64. ENCRYPTED is the salt, the nonce, and a secretbox of the secret key.
  */
 #include <sys/stat.h>
 
@@ -23,46 +23,46 @@
 #define KEY_FILE_HEAD "wesher-admin-key-1"
 
 /* Argon2id parameters of key file version 1. */
-#define OPS    3
-#define MEMORY (64u << 20)
+#define ARGON2_PASSES 3
+#define ARGON2_MEMORY (64u << 20)
 
-#define PUB_TEXT    BASE64_SIZE(ADMIN_KEY_LEN)
-#define SEALED_TEXT BASE64_SIZE(sizeof(struct admin_sealed))
-#define FILE_MAX    8192
+#define PUB_TEXT       BASE64_SIZE(ADMIN_KEY_LEN)
+#define ENCRYPTED_TEXT BASE64_SIZE(sizeof(struct admin_key_encrypted))
+#define FILE_MAX       8192
 
 static int
-derive(const char *passphrase, const struct admin_sealed *s,
+derive_file_key(const char *passphrase, const struct admin_key_encrypted *s,
     uint8_t key[crypto_secretbox_KEYBYTES])
 {
 	if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, passphrase,
-		strlen(passphrase), s->salt, OPS, MEMORY,
+		strlen(passphrase), s->salt, ARGON2_PASSES, ARGON2_MEMORY,
 		crypto_pwhash_ALG_ARGON2ID13) == 0)
 		return 0;
 	log_errorx("out of memory: the passphrase takes 64 MB");
 	return -1;
 }
 
-/* Write an open key to a new file, and leave none after an error. */
+/* Encrypt an unlocked key into a new file. No file is left after an error. */
 static int
 write_key(struct admin_key *k, const char *file, const char *passphrase)
 {
-	struct admin_sealed *s = &k->sealed;
+	struct admin_key_encrypted *s = &k->encrypted;
 	uint8_t key[crypto_secretbox_KEYBYTES];
-	char line[sizeof(KEY_FILE_HEAD) + PUB_TEXT + SEALED_TEXT + 2],
-	    pub[PUB_TEXT], sealed[SEALED_TEXT];
+	char line[sizeof(KEY_FILE_HEAD) + PUB_TEXT + ENCRYPTED_TEXT + 2],
+	    pub[PUB_TEXT], encrypted[ENCRYPTED_TEXT];
 	int len, fd, r;
 
 	randombytes_buf(s, sizeof(*s));
-	if (derive(passphrase, s, key) == -1)
+	if (derive_file_key(passphrase, s, key) == -1)
 		return -1;
 	crypto_secretbox_easy(
 	    s->box, k->secret, sizeof(k->secret), s->nonce, key);
 	sodium_memzero(key, sizeof(key));
 	sodium_bin2base64(pub, sizeof(pub), k->pub, ADMIN_KEY_LEN, BASE64);
 	sodium_bin2base64(
-	    sealed, sizeof(sealed), (uint8_t *)s, sizeof(*s), BASE64);
+	    encrypted, sizeof(encrypted), (uint8_t *)s, sizeof(*s), BASE64);
 	len = snprintf(
-	    line, sizeof(line), KEY_FILE_HEAD " %s %s\n", pub, sealed);
+	    line, sizeof(line), KEY_FILE_HEAD " %s %s\n", pub, encrypted);
 	fd = open(file, FILE_O_NEW, 0600);
 	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
 	if (fd != -1)
@@ -80,7 +80,7 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 int
 admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
 {
-	*k = (struct admin_key){.file = file, .is_open = true};
+	*k = (struct admin_key){.file = file, .is_unlocked = true};
 	crypto_sign_keypair(k->pub, k->secret);
 	return write_key(k, file, passphrase);
 }
@@ -88,11 +88,11 @@ admin_key_new(struct admin_key *k, const char *file, const char *passphrase)
 bool
 admin_key_parse(char *text, struct admin_key *k)
 {
-	const char *rest = saved_text_after(text, KEY_FILE_HEAD);
+	const char *rest = pasted_text_after(text, KEY_FILE_HEAD);
 
 	return rest != NULL &&
 	       (rest = base64_take(k->pub, ADMIN_KEY_LEN, rest)) != NULL &&
-	       base64_take(&k->sealed, sizeof(k->sealed), rest) != NULL;
+	       base64_take(&k->encrypted, sizeof(k->encrypted), rest) != NULL;
 }
 
 #define ADVICE_NO_FILE                                                      \
@@ -102,11 +102,11 @@ admin_key_parse(char *text, struct admin_key *k)
 int
 admin_key_read(struct admin_key *k, const char *file)
 {
-	char text[SAVED_TEXT_SIZE(FILE_MAX)];
+	char text[TEXT_BUFFER_SIZE(FILE_MAX)];
 
 	*k = (struct admin_key){.file = file};
-	if (saved_text_read(file, text, FILE_MAX, NULL) == -1)
-		log_errorx("%s: %s%s", file, saved_text_error(errno),
+	if (text_file_read(file, text, FILE_MAX, NULL) == -1)
+		log_errorx("%s: %s%s", file, text_file_error(errno),
 		    errno == ENOENT ? ADVICE_NO_FILE : "");
 	else if (!admin_key_parse(text, k))
 		log_errorx("%s: not a key of `wesher admin new`", file);
@@ -116,20 +116,20 @@ admin_key_read(struct admin_key *k, const char *file)
 }
 
 int
-admin_key_open(struct admin_key *k, const struct passphrase *p)
+admin_key_decrypt(struct admin_key *k, const struct passphrase *p)
 {
-	const struct admin_sealed *s = &k->sealed;
+	const struct admin_key_encrypted *s = &k->encrypted;
 	uint8_t key[crypto_secretbox_KEYBYTES], pub[ADMIN_KEY_LEN];
 	unsigned i;
 
-	for (i = 0; i < p->n && !k->is_open; i++) {
-		if (derive(p->form[i], s, key) == -1)
+	for (i = 0; i < p->n && !k->is_unlocked; i++) {
+		if (derive_file_key(p->variant[i], s, key) == -1)
 			return -1;
-		k->is_open = crypto_secretbox_open_easy(k->secret, s->box,
-				 sizeof(s->box), s->nonce, key) == 0;
+		k->is_unlocked = crypto_secretbox_open_easy(k->secret, s->box,
+				     sizeof(s->box), s->nonce, key) == 0;
 		sodium_memzero(key, sizeof(key));
 	}
-	if (!k->is_open) {
+	if (!k->is_unlocked) {
 		log_errorx("%s: wrong passphrase", k->file);
 		return -1;
 	}
@@ -148,17 +148,18 @@ admin_key_unlock(struct admin_key *k, const char *option, const char *pass_file)
 	struct passphrase p;
 	int ret;
 
-	if (k->is_open)
+	if (k->is_unlocked)
 		return 0;
 	if ((ret = passphrase_get(option, pass_file, &p)) == 0)
-		ret = admin_key_open(k, &p);
+		ret = admin_key_decrypt(k, &p);
 	sodium_memzero(&p, sizeof(p));
 	return ret;
 }
 
-/* A link keeps pointing to the key, and root does not take a user's file over. */
+/* A symbolic link to the file stays valid, and the file keeps its owner when root runs
+ * this. */
 int
-admin_key_protect(struct admin_key *k, const char *passphrase)
+admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
 {
 	char path[PATH_MAX], next[PATH_MAX + 8];
 	struct stat st;
@@ -187,7 +188,7 @@ admin_key_create(struct admin_key *k, const char *file, const char *option,
 	int ret;
 
 	if ((ret = passphrase_get_new(option, pass_file, &p)) == 0)
-		ret = admin_key_new(k, file, p.form[0]);
+		ret = admin_key_new(k, file, p.variant[0]);
 	sodium_memzero(&p, sizeof(p));
 	return ret;
 }

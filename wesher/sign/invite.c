@@ -25,7 +25,7 @@ invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t)
 	for (i = 0; i < c->njoin && i < CONF_JOIN - ADDRESSES_MAX; i++)
 		(void)value_join(c->join[i], t);
 	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
-		add_address(&r->doors[i], t, c->njoin + ADDRESSES_MAX);
+		add_address(&r->join_addrs[i], t, c->njoin + ADDRESSES_MAX);
 	if (t->njoin == 0) {
 		log_errorx(
 		    "cannot invite: no member is known that a new host can "
@@ -44,7 +44,7 @@ invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t)
 
 int
 invitation_plan_ticket(
-    struct plan *p, const struct options *o, const struct conf *t)
+    struct signing_plan *p, const struct options *o, const struct conf *t)
 {
 	uint8_t pub[SIGNING_KEY_LEN], key[TICKET_SECRET_LEN];
 

@@ -1,4 +1,4 @@
-/* The operator's command reads a passphrase. No copy of it stays in memory. */
+/* Reads the passphrase of the administrator's key, and wipes every copy of it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,20 +14,21 @@
 #define FILE_MAX 4096
 
 static void
-add_form(struct passphrase *p, const char *s, size_t len)
+add_variant(struct passphrase *p, const char *s, size_t len)
 {
 	unsigned i;
 
-	len = len < PASS_MAX ? len : PASS_MAX - 1;
+	len = len < PASSPHRASE_MAX ? len : PASSPHRASE_MAX - 1;
 	for (i = 0; i < p->n; i++)
-		if (strlen(p->form[i]) == len &&
-		    memcmp(p->form[i], s, len) == 0)
+		if (strlen(p->variant[i]) == len &&
+		    memcmp(p->variant[i], s, len) == 0)
 			return;
-	memcpy(p->form[p->n], s, len);
-	p->form[p->n++][len] = '\0';
+	memcpy(p->variant[p->n], s, len);
+	p->variant[p->n++][len] = '\0';
 }
 
-/* Cut blanks, and one pair of quotes. Other characters may belong to a passphrase. */
+/* Strip blanks and one pair of quotes. Any other character may belong to the
+ * passphrase. */
 static const char *
 trim(const char *line, size_t *len)
 {
@@ -50,7 +51,8 @@ trim(const char *line, size_t *len)
 	return line;
 }
 
-/* The first line that is no comment. Without one, the passphrase begins with '#'. */
+/* Find the first line that is not a comment. If there is none, the passphrase itself
+ * begins with '#'. */
 static const char *
 find_line(const char *text)
 {
@@ -65,30 +67,30 @@ find_line(const char *text)
 const char *
 passphrase_parse(const char *bytes, size_t len, struct passphrase *p)
 {
-	char text[SAVED_TEXT_SIZE(FILE_MAX)];
+	char text[TEXT_BUFFER_SIZE(FILE_MAX)];
 	const char *line, *why = NULL;
 	size_t n;
 
 	len = len < FILE_MAX ? len : FILE_MAX;
 	p->n = 0;
 	memcpy(text, bytes, len);
-	if (!saved_text_decode(text, len, FILE_MAX))
+	if (!text_file_decode(text, len, FILE_MAX))
 		why = "it is not text";
 	line = trim(find_line(text), &n);
-	if (n >= PASS_MAX)
+	if (n >= PASSPHRASE_MAX)
 		why = "expected a passphrase of at most 1,023 bytes";
-	else if (why == NULL && n < PASS_MIN)
+	else if (why == NULL && n < PASSPHRASE_MIN)
 		why = "expected a passphrase of at least 8 characters";
-	add_form(p, line, n);
-	add_form(p, text, strcspn(text, "\r\n"));
+	add_variant(p, line, n);
+	add_variant(p, text, strcspn(text, "\r\n"));
 	memcpy(text, bytes, len);
 	text[len] = '\0';
-	add_form(p, text, strcspn(text, "\r\n"));
+	add_variant(p, text, strcspn(text, "\r\n"));
 	sodium_memzero(text, sizeof(text));
 	return why;
 }
 
-/* Requests may follow on standard input, so no byte behind the line is read. */
+/* Requests may follow on standard input, so nothing after the line is read. */
 static ssize_t
 read_line(char buf[FILE_MAX])
 {
@@ -101,7 +103,7 @@ read_line(char buf[FILE_MAX])
 }
 
 static int
-from_file(
+read_passphrase_file(
     const char *option, const char *file, bool is_new, struct passphrase *p)
 {
 	char bytes[FILE_MAX + 1], shown[80];
@@ -112,25 +114,26 @@ from_file(
 	if (strcmp(file, "-") == 0)
 		n = read_line(bytes);
 	else if ((fd = open(file, O_RDONLY | O_NOCTTY | O_CLOEXEC)) != -1) {
-		n = saved_bytes_read(fd, bytes, FILE_MAX, NULL);
+		n = text_file_read_bytes(fd, bytes, FILE_MAX, NULL);
 		close(fd);
 	}
 	if (n == -1)
 		why = strerror(errno);
 	else if ((why = passphrase_parse(bytes, (size_t)n, p)) != NULL &&
 		 !is_new)
-		why = p->form[0][0] == '\0' ? "cannot read a line" : NULL;
+		why = p->variant[0][0] == '\0' ? "cannot read a line" : NULL;
 	sodium_memzero(bytes, sizeof(bytes));
 	if (why != NULL)
 		log_errorx("--%s %s: %s", option,
-		    value_shown(file, shown, sizeof(shown)), why);
+		    value_for_error(file, shown, sizeof(shown)), why);
 	return why == NULL ? 0 : -1;
 }
 
 static int
-ask(const char *option, const char *prompt, char typed[PASS_MAX])
+prompt_for(const char *option, const char *prompt, char typed[PASSPHRASE_MAX])
 {
-	if (readpassphrase(prompt, typed, PASS_MAX, RPP_REQUIRE_TTY) != NULL)
+	if (readpassphrase(prompt, typed, PASSPHRASE_MAX, RPP_REQUIRE_TTY) !=
+	    NULL)
 		return 0;
 	log_errorx(
 	    "there is no terminal to ask for the passphrase; try --%s", option);
@@ -140,12 +143,12 @@ ask(const char *option, const char *prompt, char typed[PASS_MAX])
 int
 passphrase_get(const char *option, const char *file, struct passphrase *p)
 {
-	char typed[PASS_MAX];
+	char typed[PASSPHRASE_MAX];
 	int ret;
 
 	if (file != NULL)
-		return from_file(option, file, false, p);
-	if ((ret = ask(option,
+		return read_passphrase_file(option, file, false, p);
+	if ((ret = prompt_for(option,
 		 "passphrase of the administrator's key: ", typed)) == 0)
 		(void)passphrase_parse(typed, strlen(typed), p);
 	sodium_memzero(typed, sizeof(typed));
@@ -155,15 +158,15 @@ passphrase_get(const char *option, const char *file, struct passphrase *p)
 int
 passphrase_get_new(const char *option, const char *file, struct passphrase *p)
 {
-	char typed[PASS_MAX], again[PASS_MAX];
+	char typed[PASSPHRASE_MAX], again[PASSPHRASE_MAX];
 	const char *why = NULL;
 	int ret;
 
 	if (file != NULL)
-		return from_file(option, file, true, p);
-	if ((ret = ask(option,
+		return read_passphrase_file(option, file, true, p);
+	if ((ret = prompt_for(option,
 		 "new passphrase of the administrator's key: ", typed)) == 0 &&
-	    (ret = ask(option, "again: ", again)) == 0)
+	    (ret = prompt_for(option, "again: ", again)) == 0)
 		why = strcmp(typed, again) != 0
 			  ? "the passphrases differ"
 			  : passphrase_parse(typed, strlen(typed), p);

@@ -1,8 +1,9 @@
 /*
- * What the administrator's key signs. No clock orders records: a new one gets the next
- * number after the last valid record of its name. A roster that withholds records only
- * gets a signature without effect. Root's ledger has the last word: nothing is signed again
- * that the ledger knows to be ended.
+ * Builds the signing plan: the records that the administrator's key is about to sign.
+ * Records are ordered by sequence number, not by time: a new record gets the number
+ * after the last valid record of its name. A snapshot that withholds records therefore
+ * only gets a signature without effect. Root's ledger overrides the snapshot: an
+ * admission or ticket that the ledger knows to be revoked is never signed again.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,45 +13,47 @@
 #include "wesher/sign/sign_int.h"
 
 /*
- * A record whose signer is not known may still tell how many admissions its name has
- * had. A lie about that cannot make an admission outlive an expulsion.
+ * A record of an unknown signer may raise the sequence number up to this limit. That
+ * only counts admissions, so a forged number cannot make an admission outlive an
+ * expulsion.
  */
-#define UNCHECKED_NUMBER_MAX 65535
-#define NAME_SHOWN	     (4 * NAME_MAX_LEN + 1)
+#define UNVERIFIED_NUMBER_MAX 65535
+#define ESCAPED_NAME_SIZE     (4 * NAME_MAX_LEN + 1)
 
-/* The entries of one name. Each is NULL if there is no valid one. */
-struct history {
-	const struct record *last; /* admission or expulsion */
+/* What the snapshot has for one name. A pointer is NULL if there is no such record. */
+struct name_history {
+	const struct record *last; /* the latest valid admission or expulsion */
 	const struct record *v1_admission, *v1_expulsion;
-	const struct record *claim; /* of its host, valid or not */
+	/* What the host itself presents, valid or not. */
+	const struct record *claim;
 	bool is_alive;
-	const struct record *unchecked; /* a different key has signed it */
+	const struct record *unverified; /* signed by an untrusted key */
 };
 
 void
-plan_clear(struct plan *p)
+plan_clear(struct signing_plan *p)
 {
-	free(p->v);
-	p->v = NULL;
-	p->n = 0;
+	free(p->records);
+	p->records = NULL;
+	p->nrecords = 0;
 }
 
 static const char *
-shown(const char *name, char buf[NAME_SHOWN])
+escape_name(const char *name, char buf[ESCAPED_NAME_SIZE])
 {
-	return log_vis(buf, NAME_SHOWN, name, strlen(name));
+	return log_vis(buf, ESCAPED_NAME_SIZE, name, strlen(name));
 }
 
 static bool
-is_valid(const struct plan *p, const struct record *r)
+is_trusted_record(const struct signing_plan *p, const struct record *r)
 {
 	return memcmp(r->mesh, p->snapshot->mesh, MESH_ID_LEN) == 0 &&
 	       record_valid(&p->trusted, r);
 }
 
 static void
-note_entry(
-    const struct plan *p, const struct snapshot_entry *e, struct history *h)
+add_to_history(const struct signing_plan *p, const struct snapshot_entry *e,
+    struct name_history *h)
 {
 	const struct record *r = &e->record;
 	const uint8_t kind = r->sig.kind;
@@ -66,48 +69,49 @@ note_entry(
 						      : &h->v1_expulsion) = r;
 	} else if (!e->is_host &&
 		   (kind == RECORD_ADMISSION || kind == RECORD_EXPULSION)) {
-		if (!is_valid(p, r))
-			h->unchecked = r;
+		if (!is_trusted_record(p, r))
+			h->unverified = r;
 		else if (record_beats(r, h->last))
 			h->last = r;
 	}
 }
 
-static struct history
-history_of(const struct plan *p, const char *name)
+static struct name_history
+history_of(const struct signing_plan *p, const char *name)
 {
-	struct history h = {0};
+	struct name_history h = {0};
 	uint32_t i;
 
 	for (i = 0; i < p->snapshot->n; i++)
 		if (strcmp(p->snapshot->entry[i].record.name, name) == 0)
-			note_entry(p, &p->snapshot->entry[i], &h);
+			add_to_history(p, &p->snapshot->entry[i], &h);
 	return h;
 }
 
 static int
-refuse_unchecked(const struct record *r)
+refuse_unverified(const struct record *r)
 {
-	char name[NAME_SHOWN], key[BASE64_SIZE(ADMIN_KEY_LEN)];
+	char name[ESCAPED_NAME_SIZE], key[BASE64_SIZE(ADMIN_KEY_LEN)];
 
 	log_errorx(
 	    "cannot check the last record for %s: %s has signed it; if that is "
 	    "an administrator of this mesh, give it with --admin-key",
-	    shown(r->name, name),
+	    escape_name(r->name, name),
 	    sodium_bin2base64(
 		key, sizeof(key), r->sig.signer, ADMIN_KEY_LEN, BASE64));
 	return -1;
 }
 
-/* Root may have seen a record that the gossip process has lost. */
+/* The name's sequence number in the ledger, which may have a record that the gossip
+ * process has lost. */
 static uint64_t
-root_number(const struct plan *p, const char *name)
+number_in_ledger(const struct signing_plan *p, const char *name)
 {
 	return p->ledger == NULL ? 0
 				 : ledger_number(p->ledger, &p->trusted, name);
 }
 
-/* The lower half of a number counts the admissions since the last expulsion. */
+/* The lower 32 bits of a sequence number count the admissions since the last expulsion. */
 static bool
 is_expulsion(uint64_t number)
 {
@@ -115,22 +119,23 @@ is_expulsion(uint64_t number)
 }
 
 static uint64_t
-listed_number(const struct history *h)
+number_in_snapshot(const struct name_history *h)
 {
 	return h->last != NULL ? h->last->sig.number : 0;
 }
 
 /* A ticket admits no host under a name that has a record, in any letter case. */
 static bool
-root_has_name(const struct plan *p, const char *name)
+name_is_in_ledger(const struct signing_plan *p, const char *name)
 {
-	return root_number(p, name) != 0 ||
+	return number_in_ledger(p, name) != 0 ||
 	       (p->ledger != NULL &&
 		   ledger_has_name(p->ledger, &p->trusted, name));
 }
 
 static bool
-root_has_ended(const struct plan *p, const struct record *ticket)
+ticket_is_ended_in_ledger(
+    const struct signing_plan *p, const struct record *ticket)
 {
 	return ticket->sig.kind == RECORD_TICKET && p->ledger != NULL &&
 	       ledger_ticket_ended(
@@ -138,14 +143,15 @@ root_has_ended(const struct plan *p, const struct record *ticket)
 }
 
 static uint64_t
-last_number(const struct plan *p, const struct history *h, const char *name)
+last_number(const struct signing_plan *p, const struct name_history *h,
+    const char *name)
 {
-	uint64_t n = root_number(p, name);
+	uint64_t n = number_in_ledger(p, name);
 
 	if (h->last != NULL && h->last->sig.number > n)
 		n = h->last->sig.number;
-	if (h->unchecked != NULL && h->unchecked->sig.number > n)
-		n = h->unchecked->sig.number;
+	if (h->unverified != NULL && h->unverified->sig.number > n)
+		n = h->unverified->sig.number;
 	return n;
 }
 
@@ -157,9 +163,10 @@ next_number(uint64_t last, enum record_kind kind)
 		   : ((uint64_t)RECORD_EXPULSIONS(last) + 1) << 32;
 }
 
-/* The old format orders by time, so a twin is later than all that is known. */
+/* Version 1 signatures are ordered by time, so a new one must be later than every
+ * known record of the name. */
 static uint32_t
-next_time(const struct plan *p, const struct history *h)
+next_time(const struct signing_plan *p, const struct name_history *h)
 {
 	const struct record *known[] = {
 	    h->last, h->v1_admission, h->v1_expulsion};
@@ -174,13 +181,14 @@ next_time(const struct plan *p, const struct history *h)
 }
 
 static struct record *
-add(struct plan *p, enum record_kind kind, const char *name)
+add_record(struct signing_plan *p, enum record_kind kind, const char *name)
 {
 	struct record *r;
 
-	if ((p->v = reallocarray(p->v, p->n + 1, sizeof(*p->v))) == NULL)
+	if ((p->records = reallocarray(
+		 p->records, p->nrecords + 1, sizeof(*p->records))) == NULL)
 		fatalx("out of memory");
-	r = &p->v[p->n++];
+	r = &p->records[p->nrecords++];
 	*r = (struct record){.sig = {.kind = (uint8_t)kind, .time = p->now}};
 	memcpy(r->sig.signer, p->signer, ADMIN_KEY_LEN);
 	memcpy(r->mesh, p->snapshot->mesh, MESH_ID_LEN);
@@ -189,15 +197,15 @@ add(struct plan *p, enum record_kind kind, const char *name)
 }
 
 static int
-add_for_name(struct plan *p, enum record_kind kind, const char *name,
-    const struct history *h, const struct identity *id)
+add_for_name(struct signing_plan *p, enum record_kind kind, const char *name,
+    const struct name_history *h, const struct identity *id)
 {
 	struct record *r;
 
-	if (h->unchecked != NULL &&
-	    h->unchecked->sig.number > UNCHECKED_NUMBER_MAX)
-		return refuse_unchecked(h->unchecked);
-	r = add(p, kind, name);
+	if (h->unverified != NULL &&
+	    h->unverified->sig.number > UNVERIFIED_NUMBER_MAX)
+		return refuse_unverified(h->unverified);
+	r = add_record(p, kind, name);
 	r->subject = *id;
 	r->sig.time = next_time(p, h);
 	r->sig.has_v1_sig = p->snapshot->uses_v1 ||
@@ -211,36 +219,37 @@ add_for_name(struct plan *p, enum record_kind kind, const char *name,
 }
 
 bool
-plan_may_admit(const struct identity *id)
+identity_is_admissible(const struct identity *id)
 {
 	return !check_is_zero(id->wireguard, sizeof(id->wireguard)) &&
 	       !check_is_zero(id->signing, sizeof(id->signing));
 }
 
 int
-plan_admit(struct plan *p, const char *name, const struct identity *id)
+plan_admit(struct signing_plan *p, const char *name, const struct identity *id)
 {
-	const struct history h = history_of(p, name);
-	char buf[NAME_SHOWN];
+	const struct name_history h = history_of(p, name);
+	char buf[ESCAPED_NAME_SIZE];
 
-	if (plan_may_admit(id))
+	if (identity_is_admissible(id))
 		return add_for_name(p, RECORD_ADMISSION, name, &h, id);
 	log_errorx(
 	    "cannot admit %s: it has sent a key of zeros; check that host",
-	    shown(name, buf));
+	    escape_name(name, buf));
 	return -1;
 }
 
-/* In the old format the signing key says that the signer knew the admission's time. */
+/* Choose the identity that an expulsion names. While version 1 signatures count, a
+ * signing key in it shows that the signer knew the time of the admission. */
 static struct identity
-last_identity(const struct history *h)
+last_identity(const struct name_history *h)
 {
 	struct identity id = {0};
 
 	if (h->v1_admission != NULL &&
 	    (h->last == NULL || h->v1_admission->sig.time > h->last->sig.time))
 		return h->v1_admission->subject;
-	if (h->last != NULL && plan_may_admit(&h->last->subject))
+	if (h->last != NULL && identity_is_admissible(&h->last->subject))
 		return h->last->subject;
 	if (h->claim != NULL || h->last != NULL)
 		memcpy(id.wireguard,
@@ -250,19 +259,19 @@ last_identity(const struct history *h)
 }
 
 int
-plan_expel(struct plan *p, const char *name)
+plan_expel(struct signing_plan *p, const char *name)
 {
-	const struct history h = history_of(p, name);
+	const struct name_history h = history_of(p, name);
 	const struct identity id = last_identity(&h);
 
 	return add_for_name(p, RECORD_EXPULSION, name, &h, &id);
 }
 
 bool
-plan_is_expelled(const struct plan *p, const char *name)
+plan_is_expelled(const struct signing_plan *p, const char *name)
 {
-	const struct history h = history_of(p, name);
-	const uint64_t root = root_number(p, name);
+	const struct name_history h = history_of(p, name);
+	const uint64_t root = number_in_ledger(p, name);
 
 	if (h.last != NULL && h.last->sig.number >= root)
 		return h.last->sig.kind == RECORD_EXPULSION;
@@ -270,18 +279,18 @@ plan_is_expelled(const struct plan *p, const char *name)
 }
 
 int
-plan_ticket(struct plan *p, const char *names, uint32_t seconds,
+plan_ticket(struct signing_plan *p, const char *names, uint32_t seconds,
     const uint8_t key[SIGNING_KEY_LEN])
 {
 	struct record *r;
 
 	if (p->snapshot->uses_v1 || !snapshot_has_mesh(p->snapshot)) {
-		log_errorx("this mesh still has the old format, which knows no "
-			   "tickets: upgrade all members, then run `wesher "
-			   "admin upgrade`");
+		log_errorx("this mesh still has version 1 signatures, which do "
+			   "not support tickets: upgrade all members, then run "
+			   "`wesher admin upgrade`");
 		return -1;
 	}
-	r = add(p, RECORD_TICKET, names);
+	r = add_record(p, RECORD_TICKET, names);
 	r->sig.number = (uint64_t)p->now + seconds;
 	memcpy(r->subject.signing, key, SIGNING_KEY_LEN);
 	return 0;
@@ -294,12 +303,12 @@ is_ticket(const struct snapshot_entry *e)
 				  e->record.sig.kind == RECORD_TICKET_END);
 }
 
-/* NULL: logged. */
+/* Find a ticket by its id or its pattern. Returns NULL after logging the error. */
 static const struct record *
-find_ticket(const struct plan *p, const char *which)
+find_ticket(const struct signing_plan *p, const char *which)
 {
 	const struct record *found = NULL;
-	char id[TICKET_ID_TEXT], buf[NAME_SHOWN];
+	char id[TICKET_ID_TEXT], buf[ESCAPED_NAME_SIZE];
 	uint32_t i, n = 0;
 
 	for (i = 0; i < p->snapshot->n; i++) {
@@ -316,11 +325,11 @@ find_ticket(const struct plan *p, const char *which)
 	}
 	if (n != 1)
 		log_errorx("--ticket %s: %s; `wesher members` lists their ids",
-		    shown(which, buf),
+		    escape_name(which, buf),
 		    n == 0 ? "there is no such ticket, or it is ended"
 			   : "several tickets have these names");
-	else if (!is_valid(p, found))
-		(void)refuse_unchecked(found);
+	else if (!is_trusted_record(p, found))
+		(void)refuse_unverified(found);
 	else
 		return found;
 	return NULL;
@@ -329,22 +338,23 @@ find_ticket(const struct plan *p, const char *which)
 static void
 warn_not_signed(const char *name)
 {
-	char buf[NAME_SHOWN];
+	char buf[ESCAPED_NAME_SIZE];
 
-	log_warnx("%s is away, and this host does not have its admission: it "
-		  "will need a new one",
-	    shown(name, buf));
+	log_warnx(
+	    "%s is offline, and this host does not have its admission: it "
+	    "will need a new one",
+	    escape_name(name, buf));
 }
 
 static int
-keep_host(
-    struct plan *p, const struct record *ticket, const struct snapshot_entry *e)
+admit_ticket_host(struct signing_plan *p, const struct record *ticket,
+    const struct snapshot_entry *e)
 {
 	struct record claim = e->record;
-	const struct history h = history_of(p, claim.name);
+	const struct name_history h = history_of(p, claim.name);
 
-	if (h.last != NULL || h.unchecked != NULL ||
-	    root_has_name(p, claim.name))
+	if (h.last != NULL || h.unverified != NULL ||
+	    name_is_in_ledger(p, claim.name))
 		return 0;
 	if (claim.sig.kind == RECORD_NONE && !e->is_alive)
 		warn_not_signed(claim.name);
@@ -356,7 +366,7 @@ keep_host(
 }
 
 int
-plan_end_ticket(struct plan *p, const char *which, bool keep)
+plan_end_ticket(struct signing_plan *p, const char *which, bool keep)
 {
 	const struct record *ticket = find_ticket(p, which);
 	struct record *r;
@@ -365,7 +375,7 @@ plan_end_ticket(struct plan *p, const char *which, bool keep)
 	if (ticket == NULL)
 		return -1;
 	if (keep && (ticket->sig.kind == RECORD_TICKET_END ||
-			root_has_ended(p, ticket))) {
+			ticket_is_ended_in_ledger(p, ticket))) {
 		log_errorx("--keep: the ticket is already ended, so its hosts "
 			   "need an invitation or a new ticket; without --keep "
 			   "its end is sent again");
@@ -379,10 +389,10 @@ plan_end_ticket(struct plan *p, const char *which, bool keep)
 		const struct snapshot_entry *e = &p->snapshot->entry[i];
 
 		if (e->is_host && ticket_covers(ticket->name, e->record.name) &&
-		    keep_host(p, ticket, e) == -1)
+		    admit_ticket_host(p, ticket, e) == -1)
 			return -1;
 	}
-	r = add(p, RECORD_TICKET_END, ticket->name);
+	r = add_record(p, RECORD_TICKET_END, ticket->name);
 	r->subject = ticket->subject;
 	r->sig.number = ticket->sig.number;
 	if (ticket->sig.kind == RECORD_TICKET_END &&
@@ -391,58 +401,64 @@ plan_end_ticket(struct plan *p, const char *which, bool keep)
 	return 0;
 }
 
-/* The new record keeps the time, which says since when it holds. */
+/* Add a copy of a record for the current signer. It keeps the time, which says since
+ * when it has been valid. */
 static void
-restate(struct plan *p, const struct record *r, enum record_kind kind,
-    uint64_t number)
+copy_record(struct signing_plan *p, const struct record *r,
+    enum record_kind kind, uint64_t number)
 {
-	struct record *again = add(p, kind, r->name);
+	struct record *again = add_record(p, kind, r->name);
 
 	again->subject = r->subject;
 	again->sig.time = r->sig.time;
 	again->sig.number = number;
 }
 
-/* retired may be NULL. */
+/* Sign a record again if it has a version 1 signature, or if its signer is the retired
+ * key, which may be NULL. */
 static void
-sign_again(struct plan *p, const struct record *r, const uint8_t *retired)
+sign_again(
+    struct signing_plan *p, const struct record *r, const uint8_t *retired)
 {
-	if (root_has_ended(p, r))
-		restate(p, r, RECORD_TICKET_END, r->sig.number);
+	if (ticket_is_ended_in_ledger(p, r))
+		copy_record(p, r, RECORD_TICKET_END, r->sig.number);
 	else if (r->sig.has_v1_sig ||
 		 (retired != NULL &&
 		     memcmp(r->sig.signer, retired, ADMIN_KEY_LEN) == 0))
-		restate(p, r, r->sig.kind, r->sig.number);
+		copy_record(p, r, r->sig.kind, r->sig.number);
 }
 
-/* Restate what counts for a name, by the rules of trust/admission_status.c. */
+/* Sign the effective record of a name again. The choice follows
+ * trust/admission_status.c. */
 static int
-upgrade_name(struct plan *p, const char *name, const struct history *h,
-    const uint8_t *retired)
+upgrade_name(struct signing_plan *p, const char *name,
+    const struct name_history *h, const uint8_t *retired)
 {
-	const struct record *last = h->last, *old = h->v1_admission;
+	const struct record *last = h->last, *v1_admission = h->v1_admission;
 	const uint32_t expelled =
 	    h->v1_expulsion != NULL ? h->v1_expulsion->sig.time : 0;
 	const uint64_t number = last_number(p, h, name);
-	const bool is_outdated = number > listed_number(h);
+	const bool is_outdated = number > number_in_snapshot(h);
 
-	if (h->unchecked != NULL)
-		return refuse_unchecked(h->unchecked);
+	if (h->unverified != NULL)
+		return refuse_unverified(h->unverified);
 	if (is_outdated && is_expulsion(number)) {
-		struct record *r = add(p, RECORD_EXPULSION, name);
+		struct record *r = add_record(p, RECORD_EXPULSION, name);
 
 		r->subject = last_identity(h);
 		r->sig.number = number;
-	} else if (!is_outdated && old != NULL && old->sig.time > expelled &&
-		   (last == NULL || (old->sig.time > last->sig.time &&
-					plan_may_admit(&last->subject))))
-		restate(p, old, RECORD_ADMISSION, number + 1);
+	} else if (!is_outdated && v1_admission != NULL &&
+		   v1_admission->sig.time > expelled &&
+		   (last == NULL ||
+		       (v1_admission->sig.time > last->sig.time &&
+			   identity_is_admissible(&last->subject))))
+		copy_record(p, v1_admission, RECORD_ADMISSION, number + 1);
 	else if (last != NULL && !is_outdated &&
 		 (last->sig.kind == RECORD_EXPULSION || expelled == 0 ||
 		     last->sig.time > expelled))
 		sign_again(p, last, retired);
 	else if (expelled != 0)
-		restate(p, h->v1_expulsion, RECORD_EXPULSION,
+		copy_record(p, h->v1_expulsion, RECORD_EXPULSION,
 		    next_number(number, RECORD_EXPULSION));
 	else if (last != NULL || is_outdated ||
 		 (p->snapshot->uses_v1 && h->claim != NULL && !h->is_alive))
@@ -459,14 +475,14 @@ compare_entries(const void *a, const void *b)
 
 /* Call `visit` with the history of each name, until it returns -1. */
 static int
-each_name(struct plan *p, const uint8_t *retired,
-    int (*visit)(struct plan *, const char *name, const struct history *,
-	const uint8_t *retired))
+for_each_name(struct signing_plan *p, const uint8_t *retired,
+    int (*visit)(struct signing_plan *, const char *name,
+	const struct name_history *, const uint8_t *retired))
 {
 	const uint32_t n = p->snapshot->n;
 	const struct snapshot_entry **v = calloc(
 	    n + 1, sizeof(struct snapshot_entry *));
-	struct history h = {0};
+	struct name_history h = {0};
 	uint32_t i;
 	int ret = 0;
 
@@ -476,18 +492,18 @@ each_name(struct plan *p, const uint8_t *retired,
 		v[i] = &p->snapshot->entry[i];
 	qsort(v, n, sizeof(struct snapshot_entry *), compare_entries);
 	for (i = 0; i < n && ret == 0; i++) {
-		note_entry(p, v[i], &h);
+		add_to_history(p, v[i], &h);
 		if (i + 1 < n && compare_entries(&v[i], &v[i + 1]) == 0)
 			continue;
 		ret = visit(p, v[i]->record.name, &h, retired);
-		h = (struct history){0};
+		h = (struct name_history){0};
 	}
 	free(v);
 	return ret;
 }
 
 int
-plan_upgrade(struct plan *p, const uint8_t *successor)
+plan_upgrade(struct signing_plan *p, const uint8_t *successor)
 {
 	uint8_t signer[ADMIN_KEY_LEN];
 	const uint8_t *retired = successor != NULL ? signer : NULL;
@@ -510,25 +526,26 @@ plan_upgrade(struct plan *p, const uint8_t *successor)
 	memcpy(signer, p->signer, sizeof(signer));
 	if (successor != NULL)
 		memcpy(p->signer, successor, ADMIN_KEY_LEN);
-	if (each_name(p, retired, upgrade_name) == -1)
+	if (for_each_name(p, retired, upgrade_name) == -1)
 		return -1;
 	for (i = 0; i < p->snapshot->n; i++) {
 		const struct snapshot_entry *e = &p->snapshot->entry[i];
 
 		if (!is_ticket(e) && e->record.sig.kind != RECORD_UPGRADE)
 			continue;
-		if (!is_valid(p, &e->record))
-			return refuse_unchecked(&e->record);
+		if (!is_trusted_record(p, &e->record))
+			return refuse_unverified(&e->record);
 		if (is_ticket(e))
 			sign_again(p, &e->record, retired);
 		else
 			upgrades = e->record.sig.number;
 	}
-	add(p, RECORD_UPGRADE, "")->sig.number = upgrades + 1;
+	add_record(p, RECORD_UPGRADE, "")->sig.number = upgrades + 1;
 	memcpy(p->signer, signer, sizeof(signer));
-	/* It is missing when a command is repeated that no member had confirmed. */
+	/* The signer is already untrusted if an unconfirmed replacement is repeated,
+	 * and then needs no second succession. */
 	if (successor != NULL && admins_have(&p->trusted, signer))
-		memcpy(add(p, RECORD_SUCCESSION, "")->subject.signing,
+		memcpy(add_record(p, RECORD_SUCCESSION, "")->subject.signing,
 		    successor, ADMIN_KEY_LEN);
 	return 0;
 }
@@ -536,45 +553,46 @@ plan_upgrade(struct plan *p, const uint8_t *successor)
 static int
 refuse_outdated(const char *name)
 {
-	char buf[NAME_SHOWN];
+	char buf[ESCAPED_NAME_SIZE];
 
 	log_errorx("the daemon's records are outdated: this host has seen a "
 		   "later one for %s; try again when the daemon has reached a "
 		   "member that is up to date",
-	    shown(name, buf));
+	    escape_name(name, buf));
 	return -1;
 }
 
-/* Only an admission that the roster lists can be signed again. */
+/* Only an admission that the snapshot lists can be signed again, so other names need
+ * no check. */
 static int
-check_name_is_current(struct plan *p, const char *name, const struct history *h,
-    const uint8_t *retired)
+check_name_is_current(struct signing_plan *p, const char *name,
+    const struct name_history *h, const uint8_t *retired)
 {
 	const bool is_listed =
 	    h->last != NULL || h->v1_admission != NULL ||
 	    (h->claim != NULL && h->claim->sig.kind == RECORD_BY_TICKET);
 
 	(void)retired;
-	return is_listed && root_number(p, name) > listed_number(h)
+	return is_listed && number_in_ledger(p, name) > number_in_snapshot(h)
 		   ? refuse_outdated(name)
 		   : 0;
 }
 
 int
-plan_check_snapshot(struct plan *p, const char *name)
+plan_check_snapshot(struct signing_plan *p, const char *name)
 {
 	uint32_t i;
 
 	if (name != NULL) {
-		const struct history h = history_of(p, name);
+		const struct name_history h = history_of(p, name);
 
-		return root_number(p, name) > listed_number(&h) + 1
+		return number_in_ledger(p, name) > number_in_snapshot(&h) + 1
 			   ? refuse_outdated(name)
 			   : 0;
 	}
 	for (i = 0; i < p->snapshot->n; i++)
-		if (root_has_ended(p, &p->snapshot->entry[i].record))
+		if (ticket_is_ended_in_ledger(p, &p->snapshot->entry[i].record))
 			return refuse_outdated(
 			    p->snapshot->entry[i].record.name);
-	return each_name(p, NULL, check_name_is_current);
+	return for_each_name(p, NULL, check_name_is_current);
 }

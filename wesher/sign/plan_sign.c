@@ -1,4 +1,7 @@
-/* Showing and signing the records of a plan, see plan.h. Their names may be hostile. */
+/*
+ * Shows and signs the records of a signing plan. Their names may be hostile, and are
+ * escaped.
+ */
 #include <string.h>
 
 #include "common/log.h"
@@ -35,7 +38,7 @@ show_subject(const struct record *r, FILE *out)
 		fprintf(out, "the new administrator's key %s", key);
 		break;
 	case RECORD_UPGRADE:
-		fputs("that the old format does not count", out);
+		fputs("the end of version 1 signatures", out);
 		break;
 	default:
 		fprintf(out, "the expulsion of %s", name);
@@ -43,20 +46,20 @@ show_subject(const struct record *r, FILE *out)
 }
 
 void
-plan_show(const struct plan *p, FILE *out)
+plan_show(const struct signing_plan *p, FILE *out)
 {
 	char mesh[2 * MESH_ID_SHOWN + 1];
 	size_t i;
 
-	for (i = 0; i < p->n; i++) {
+	for (i = 0; i < p->nrecords; i++) {
 		fputs("signing ", out);
-		show_subject(&p->v[i], out);
-		if (p->v[i].sig.kind >= RECORD_V1_ADMISSION)
-			fputs(", in the old format\n", out);
+		show_subject(&p->records[i], out);
+		if (p->records[i].sig.kind >= RECORD_V1_ADMISSION)
+			fputs(", with a version 1 signature\n", out);
 		else
 			fprintf(out, ", for mesh %s\n",
-			    sodium_bin2hex(mesh, sizeof(mesh), p->v[i].mesh,
-				MESH_ID_SHOWN));
+			    sodium_bin2hex(mesh, sizeof(mesh),
+				p->records[i].mesh, MESH_ID_SHOWN));
 	}
 }
 
@@ -65,29 +68,29 @@ record_sign(struct record *r, const uint8_t secret[ADMIN_SECRET_LEN])
 {
 	const bool expels = r->sig.kind == RECORD_EXPULSION ||
 			    r->sig.kind == RECORD_V1_EXPULSION;
-	uint8_t text[RECORD_TEXT], old[ADMISSION_TEXT];
+	uint8_t text[RECORD_TEXT], v1_text[ADMISSION_TEXT];
 
 	if (r->sig.kind < RECORD_V1_ADMISSION)
 		crypto_sign_detached(
 		    r->sig.bytes, NULL, text, record_text(r, text), secret);
 	if (r->sig.has_v1_sig)
-		crypto_sign_detached(r->v1_sig, NULL, old,
-		    admission_text(old, r->sig.time,
+		crypto_sign_detached(r->v1_sig, NULL, v1_text,
+		    admission_text(v1_text, r->sig.time,
 			expels ? &identity_none : &r->subject, r->name,
 			strlen(r->name)),
 		    secret);
 }
 
 void
-plan_sign(struct plan *p, const uint8_t secret[ADMIN_SECRET_LEN])
+plan_sign(struct signing_plan *p, const uint8_t secret[ADMIN_SECRET_LEN])
 {
 	uint8_t pub[ADMIN_KEY_LEN];
 	size_t i;
 
 	crypto_sign_ed25519_sk_to_pk(pub, secret);
-	for (i = 0; i < p->n; i++)
-		if (memcmp(p->v[i].sig.signer, pub, sizeof(pub)) == 0)
-			record_sign(&p->v[i], secret);
+	for (i = 0; i < p->nrecords; i++)
+		if (memcmp(p->records[i].sig.signer, pub, sizeof(pub)) == 0)
+			record_sign(&p->records[i], secret);
 }
 
 const char *

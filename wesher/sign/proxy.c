@@ -1,20 +1,19 @@
 /*
- * The operator's commands that sign, or prepare that, never read what the gossip
- * process wrote, since that process may be taken over.
+ * Commands that sign, or that prepare a request, never parse what the gossip
+ * process wrote, since that process may be compromised.
  *
  *	command		root; has the passphrase and the administrator's key
  *	  proxy		root; forked before the command read any secret
  *	    worker	_wesher; one for each question, parses the answer
  *
- * The proxy stays root because the daemon notes the uid of each connect(2). It has
+ * The proxy stays root because the daemon checks the uid of each connect(2). It has
  * no terminal and no descriptor of the command, so a worker cannot read the passphrase
- * or the invitation there either. The command gets records of fixed size.
+ * or the invitation from them. The command receives only structs of fixed size.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -32,14 +31,14 @@
 #define OUTPUT_MAX 4096
 
 struct answer {
-	int status; /* of the worker */
-	char output[OUTPUT_MAX]; /* its standard output and error */
+	int status; /* the worker's exit status */
+	char output[OUTPUT_MAX]; /* the worker's standard output and error */
 	union report report;
 };
 
 /* ---- the proxy ---- */
 
-/* Have a worker answer one question. 0, or -1. */
+/* Fork a worker to answer one question. Returns 0 or -1. */
 static int
 run_worker(const struct conf *c, const struct options *o,
     const struct question *q, struct answer *a, struct snapshot *snapshot)
@@ -72,7 +71,8 @@ run_worker(const struct conf *c, const struct options *o,
 	return munmap(shared, sizeof(*shared));
 }
 
-/* Keep only the socket, as PROXY_FD. 0, or -1. */
+/* Leave the terminal, and close all descriptors but the socket, which becomes
+ * PROXY_FD. Returns 0 or -1. */
 static int
 detach(int sock)
 {
@@ -91,7 +91,8 @@ detach(int sock)
 
 /* Answer questions until the command ends. Returns the exit status. */
 static int
-serve(const struct conf *c, const struct options *o, struct snapshot *snapshot)
+serve_questions(
+    const struct conf *c, const struct options *o, struct snapshot *snapshot)
 {
 	struct answer a = {0};
 	struct question q;
@@ -127,14 +128,16 @@ proxy_start(
 		return -1;
 	}
 	if (p->pid == 0) {
-		struct options fixed = *o;
+		struct options pinned = *o;
 		struct conf mesh = *c;
 
-		/* Root's files and all answers must be of the same mesh. */
+		/* Pin the interface, so that root's files and all answers belong to
+		 * the same mesh. */
 		strlcpy(mesh.interface, p->interface, sizeof(mesh.interface));
-		fixed.given[O_INTERFACE] |= find;
-		_exit(
-		    detach(sv[1]) == -1 ? 1 : serve(&mesh, &fixed, p->shared));
+		pinned.given[O_INTERFACE] |= find;
+		_exit(detach(sv[1]) == -1
+			  ? 1
+			  : serve_questions(&mesh, &pinned, p->shared));
 	}
 	close(sv[1]);
 	p->fd = sv[0];
@@ -149,7 +152,7 @@ proxy_stop(struct proxy *p)
 	(void)munmap(p->shared, sizeof(*p->shared));
 }
 
-/* A worker that was taken over would not escape its output itself. */
+/* Escape the output here, because a compromised worker would not escape it. */
 static void
 print_output(const struct answer *a, FILE *out)
 {
@@ -164,7 +167,8 @@ print_output(const struct answer *a, FILE *out)
 }
 
 static int
-ask(const struct proxy *p, enum topic topic, const char *text, struct answer *a)
+ask_proxy(
+    const struct proxy *p, enum topic topic, const char *text, struct answer *a)
 {
 	struct question q = {.topic = topic};
 
@@ -187,7 +191,7 @@ int
 proxy_host(const struct proxy *p, struct host_report *out)
 {
 	struct answer a;
-	int status = ask(p, TOPIC_HOST, "", &a);
+	int status = ask_proxy(p, TOPIC_HOST, "", &a);
 
 	*out = a.report.host;
 	out->name[NAME_MAX_LEN] = '\0';
@@ -195,16 +199,17 @@ proxy_host(const struct proxy *p, struct host_report *out)
 }
 
 void
-host_report_doors(const struct host_report *r, struct snapshot *snapshot)
+host_report_add_join_addrs(
+    const struct host_report *r, struct snapshot *snapshot)
 {
-	size_t n = PROXY_JOINS;
+	size_t n = REPORT_ADDRS_MAX;
 
 	while (n-- > 0) {
 		if (r->join[n].ip.len == 0)
 			continue;
-		memmove(&snapshot->doors[1], &snapshot->doors[0],
-		    (SNAPSHOT_ADDRS_MAX - 1) * sizeof(snapshot->doors[0]));
-		snapshot->doors[0] = r->join[n];
+		memmove(&snapshot->join_addrs[1], &snapshot->join_addrs[0],
+		    (SNAPSHOT_ADDRS_MAX - 1) * sizeof(snapshot->join_addrs[0]));
+		snapshot->join_addrs[0] = r->join[n];
 	}
 }
 
@@ -212,7 +217,7 @@ int
 proxy_invited(const struct proxy *p, struct invited_report *out)
 {
 	struct answer a;
-	int status = ask(p, TOPIC_INVITED, "", &a);
+	int status = ask_proxy(p, TOPIC_INVITED, "", &a);
 	unsigned i;
 
 	*out = a.report.invited;
@@ -225,7 +230,7 @@ int
 proxy_device(const struct proxy *p, const char *line, struct device_report *out)
 {
 	struct answer a;
-	const int status = ask(p, TOPIC_DEVICE, line, &a);
+	const int status = ask_proxy(p, TOPIC_DEVICE, line, &a);
 	bool valid;
 	size_t i;
 
@@ -250,7 +255,7 @@ proxy_snapshot(const struct proxy *p, const char *name, struct snapshot *out)
 
 	if (name != NULL)
 		snprintf(line, sizeof(line), "records %s", name);
-	if ((status = ask(p, TOPIC_SNAPSHOT, line, &a)) == 0)
+	if ((status = ask_proxy(p, TOPIC_SNAPSHOT, line, &a)) == 0)
 		snapshot_copy(out, p->shared);
 	return status;
 }
@@ -259,7 +264,7 @@ int
 proxy_cluster_key(const struct proxy *p, uint8_t key[CLUSTER_KEY_LEN])
 {
 	struct answer a;
-	int status = ask(p, TOPIC_CLUSTER_KEY, "", &a);
+	int status = ask_proxy(p, TOPIC_CLUSTER_KEY, "", &a);
 
 	if (status == 0 &&
 	    base64_take(key, CLUSTER_KEY_LEN, a.output) == NULL) {
@@ -274,7 +279,7 @@ int
 proxy_command(const struct proxy *p, const char *line, FILE *out)
 {
 	struct answer a;
-	int status = ask(p, TOPIC_COMMAND, line, &a);
+	int status = ask_proxy(p, TOPIC_COMMAND, line, &a);
 
 	if (status != 0 || out == NULL)
 		return status;

@@ -1,7 +1,7 @@
 /*
- * The worker of the proxy, see proxy.c. It asks the daemon one question, and turns the
- * JSON of the answer into a record of fixed size. The answer may be hostile, so each
- * way to the daemon or to its state gives up root before it reads.
+ * The proxy's worker; see proxy.c. It asks the daemon one question, and converts the
+ * JSON answer into a struct of fixed size. The answer may be hostile, so every path to
+ * the daemon or its state file drops root before it reads.
  */
 #include <string.h>
 
@@ -28,11 +28,12 @@ get_addr(const json_t *obj, struct priv_ep *out)
 }
 
 /*
- * The cluster port at the address of a router that forwards it. Members behind NAT do
- * not test this host, and report only where they see its WireGuard.
+ * Get the cluster port at the public address of a NAT router that forwards it. Members
+ * behind NAT do not probe this host; they only report the WireGuard endpoint that they
+ * see.
  */
 static bool
-get_observed(const json_t *doc, struct priv_ep *out)
+get_observed_addr(const json_t *doc, struct priv_ep *out)
 {
 	const json_t *reach = json_object_get(doc, "reach");
 	struct ipport own, at;
@@ -56,9 +57,9 @@ parse_host(const json_t *doc, struct host_report *r)
 
 	if (!reply_is(json_object_get(doc, "reach"), "state", "inside")) {
 		n += get_addr(doc, &r->join[n]);
-		n += get_observed(doc, &r->join[n]);
+		n += get_observed_addr(doc, &r->join[n]);
 	}
-	r->nown = (uint8_t)n;
+	r->nown_addrs = (uint8_t)n;
 	strlcpy(r->name, reply_raw(doc, "name"), sizeof(r->name));
 	r->has_identity = get_bytes(
 	    admission, "identity", &r->id, sizeof(r->id));
@@ -66,8 +67,8 @@ parse_host(const json_t *doc, struct host_report *r)
 	r->has_records = reply_has_text(admission, "mesh");
 	r->is_alone = reply_number(json_object_get(doc, "mesh"), "members") <=
 		      1;
-	for (i = 0;
-	     !r->has_records && i < json_array_size(members) && n < PROXY_JOINS;
+	for (i = 0; !r->has_records && i < json_array_size(members) &&
+		    n < REPORT_ADDRS_MAX;
 	     i++) {
 		m = json_array_get(members, i);
 		n += reply_is(m, "state", "alive") &&

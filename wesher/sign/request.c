@@ -1,9 +1,11 @@
 /*
- * Requests as text, see request.h. The host that wrote them may be hostile.
+ * Writes and reads requests for offline signing. The host that wrote them may be
+ * hostile.
  *
- * The line with the mesh has the form of a request for the name "(mesh)". So `wesher
- * admit` of an older release reads on. Nobody has the private key of what it signs for
- * that line, since half of the public key is a constant.
+ * The line with the mesh id looks like a request for the name "(mesh)", so that
+ * `wesher admit` of an older release accepts it. The admission that it signs for that
+ * line is useless: half of the public key is a constant, so nobody has the private
+ * key.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -14,23 +16,24 @@
 #include "wesher/proto/proto.h"
 #include "wesher/sign/sign_int.h"
 
-/* A whole roster of the largest mesh has about 12 MB. */
-#define REQUESTS_MAX ((size_t)16 << 20)
+/* The full snapshot of the largest mesh has about 12 MB. */
+#define REQUEST_BYTES_MAX ((size_t)16 << 20)
 
 #define MESH_NAME	   "(mesh)"
 #define HOST_LINE_HEAD	   "wesher-host-1 "
 #define SETTINGS_LINE_HEAD "wesher-settings-1 "
 
 struct mesh_line {
-	char what[16];
+	char magic[16];
 	uint8_t mesh[MESH_ID_LEN];
 	uint8_t uses_v1;
-	uint8_t fill[31]; /* not zeros, which an older release refuses */
+	/* Not zeros, because an older release refuses such a key. */
+	uint8_t padding[31];
 };
-static const char mesh_line_what[16] = "wesher request";
+static const char mesh_line_magic[16] = "wesher request";
 
 static void
-write_pair(const void *bytes, const char *name, FILE *out)
+write_identity_line(const void *bytes, const char *name, FILE *out)
 {
 	char text[BASE64_SIZE(sizeof(struct identity))];
 
@@ -50,14 +53,14 @@ write_settings(const struct snapshot *r, FILE *out)
 	fprintf(out, SETTINGS_LINE_HEAD "%s %u %u %d", r->overlay,
 	    r->cluster_port, r->wireguard_port, r->allow_static != 0);
 	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
-		if (priv_ep_from(&at, &r->doors[i]) && at.ip.len != 0)
+		if (priv_ep_from(&at, &r->join_addrs[i]) && at.ip.len != 0)
 			fprintf(out, " %s", ipport_str(&at, text));
 	fputc('\n', out);
 }
 
-/* A signature of the old format matters to the signer only if its time is ahead. */
+/* The signer needs a version 1 signature only if its time is not in the past. */
 static bool
-is_needed(const struct snapshot_entry *e)
+signer_needs_entry(const struct snapshot_entry *e)
 {
 	if (e->record.sig.kind >= RECORD_V1_ADMISSION)
 		return e->record.sig.time >= time(NULL);
@@ -73,19 +76,19 @@ request_write(const struct request *r, bool whole, FILE *out)
 	uint32_t i;
 
 	if (r->has_host)
-		write_pair(&r->id, r->name, out);
+		write_identity_line(&r->id, r->name, out);
 	if (!snapshot_has_mesh(snapshot))
 		return;
-	memcpy(m.what, mesh_line_what, sizeof(m.what));
+	memcpy(m.magic, mesh_line_magic, sizeof(m.magic));
 	memcpy(m.mesh, snapshot->mesh, MESH_ID_LEN);
-	memset(m.fill, 1, sizeof(m.fill));
-	write_pair(&m, MESH_NAME, out);
+	memset(m.padding, 1, sizeof(m.padding));
+	write_identity_line(&m, MESH_NAME, out);
 	if (whole)
 		write_settings(snapshot, out);
 	for (i = 0; i < snapshot->n; i++) {
 		const struct snapshot_entry *e = &snapshot->entry[i];
 
-		if (whole || is_needed(e))
+		if (whole || signer_needs_entry(e))
 			fprintf(out, "%s%s%s\n",
 			    e->is_host ? HOST_LINE_HEAD : RECORD_LINE_HEAD,
 			    e->is_host ? (e->is_alive ? "alive " : "away ")
@@ -112,7 +115,7 @@ request_next_line(char **text)
 }
 
 static bool
-skip(char **line, const char *head)
+skip_prefix(char **line, const char *head)
 {
 	if (strncmp(*line, head, strlen(head)) != 0)
 		return false;
@@ -137,8 +140,8 @@ read_settings(char *line, struct snapshot *r)
 	for (i = 0;
 	     i < SNAPSHOT_ADDRS_MAX && (addr = strsep(&line, " ")) != NULL; i++)
 		if (ipport_parse(addr, &at) == 0)
-			priv_ep_to(&r->doors[i], &at);
-	r->informed = true;
+			priv_ep_to(&r->join_addrs[i], &at);
+	r->is_informed = true;
 	return true;
 }
 
@@ -150,17 +153,18 @@ read_snapshot_line(char *line, struct snapshot *r)
 
 	if (!snapshot_has_mesh(r))
 		return false;
-	if (skip(&line, SETTINGS_LINE_HEAD))
+	if (skip_prefix(&line, SETTINGS_LINE_HEAD))
 		return read_settings(line, r);
-	if ((is_host = skip(&line, HOST_LINE_HEAD)))
-		is_alive = skip(&line, "alive ") || !skip(&line, "away ");
-	else if (!skip(&line, RECORD_LINE_HEAD))
+	if ((is_host = skip_prefix(&line, HOST_LINE_HEAD)))
+		is_alive = skip_prefix(&line, "alive ") ||
+			   !skip_prefix(&line, "away ");
+	else if (!skip_prefix(&line, RECORD_LINE_HEAD))
 		return false;
 	return record_parse(line, &record) &&
 	       snapshot_add(r, &record, is_host, is_alive);
 }
 
-/* Does the next line begin a different request? It is left as it is. */
+/* Does the next line begin another request? The text is not modified. */
 static bool
 next_begins_request(const char *text, const struct request *r)
 {
@@ -171,7 +175,7 @@ next_begins_request(const char *text, const struct request *r)
 		return false;
 	return snapshot_has_mesh(r->snapshot) ||
 	       (r->has_host &&
-		   memcmp(m.what, mesh_line_what, sizeof(m.what)) != 0);
+		   memcmp(m.magic, mesh_line_magic, sizeof(m.magic)) != 0);
 }
 
 static bool
@@ -185,7 +189,7 @@ read_line(char *line, struct request *r)
 	if (*name++ != ' ' || !check_name(name, strlen(name)) ||
 	    snapshot_has_mesh(r->snapshot))
 		return false;
-	if (memcmp(m.what, mesh_line_what, sizeof(m.what)) == 0) {
+	if (memcmp(m.magic, mesh_line_magic, sizeof(m.magic)) == 0) {
 		memcpy(r->snapshot->mesh, m.mesh, MESH_ID_LEN);
 		r->snapshot->uses_v1 = m.uses_v1 != 0;
 		return snapshot_has_mesh(r->snapshot);
@@ -219,13 +223,14 @@ request_read(char **text, struct request *r)
 }
 
 char *
-request_input(void)
+request_read_stdin(void)
 {
-	char *text = malloc(SAVED_TEXT_SIZE(REQUESTS_MAX));
+	char *text = malloc(TEXT_BUFFER_SIZE(REQUEST_BYTES_MAX));
 
-	if (text != NULL && saved_text_read("-", text, REQUESTS_MAX, NULL) == 0)
+	if (text != NULL &&
+	    text_file_read("-", text, REQUEST_BYTES_MAX, NULL) == 0)
 		return text;
-	log_errorx("cannot read standard input: %s", saved_text_error(errno));
+	log_errorx("cannot read standard input: %s", text_file_error(errno));
 	free(text);
 	return NULL;
 }

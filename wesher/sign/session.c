@@ -1,7 +1,7 @@
 /*
- * The administrator's commands on a member. The process that has the key never reads the
- * daemon's answers: see proxy.c. The mesh id and the administrators come from root's
- * files.
+ * The steps that the administrator's commands share on a member. The process that
+ * holds the key never parses the daemon's answers; see proxy.c. The mesh id and the
+ * administrators' keys come from root's files.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -81,13 +81,13 @@ snapshot_check(struct snapshot *r, const struct ledger *l)
 }
 
 int
-session_ask(struct session *s, const char *name)
+session_load_snapshot(struct session *s, const char *name)
 {
 	int ret;
 
 	plan_clear(&s->plan);
 	s->plan.now = (uint32_t)time(NULL);
-	/* `wesher invite` may have waited for hours. */
+	/* Read the ledger again, since `wesher invite` may have waited for hours. */
 	if ((s->plan.ledger = saved_ledger(s->proxy.interface)) != NULL)
 		ledger_follow(s->plan.ledger, &s->plan.trusted);
 	if (!s->host.has_records)
@@ -104,7 +104,7 @@ session_unlock(struct session *s)
 	       -1;
 }
 
-/* A daemon of an older release has a command for each kind. */
+/* A daemon of 0.1.0 has a separate command for each kind of record. */
 static int
 publish_v1(
     const struct proxy *p, const struct record *r, bool is_self, FILE *out)
@@ -145,14 +145,14 @@ records_publish(const struct proxy *p, const struct record *v, size_t n,
 int
 session_publish(struct session *s, FILE *out)
 {
-	const struct record *r = s->plan.v;
+	const struct record *r = s->plan.records;
 
 	if (session_unlock(s) != 0)
 		return 1;
 	plan_sign(&s->plan, s->key.secret);
 	if (r->sig.kind < RECORD_V1_ADMISSION)
 		return records_publish(
-		    &s->proxy, r, s->plan.n, s->o->replace, out);
+		    &s->proxy, r, s->plan.nrecords, s->o->replace, out);
 	return publish_v1(&s->proxy, r,
 	    r->sig.kind == RECORD_V1_ADMISSION &&
 		strcmp(r->name, s->host.name) == 0,
@@ -169,7 +169,7 @@ session_admit_self(struct session *s)
 	if (this_host_name(&s->host, name) == -1 ||
 	    this_host_identity(&s->host, s->proxy.interface, &id) == -1)
 		return 1;
-	if ((ret = session_ask(s, name)) != 0)
+	if ((ret = session_load_snapshot(s, name)) != 0)
 		return ret;
 	if (plan_is_expelled(&s->plan, name)) {
 		log_errorx(

@@ -1,7 +1,7 @@
 /*
- * The operator's command passes signed access rules on, see signed_rules.h. Members take
- * no rules of a retired key, so its successor signs them again. It may sign any version,
- * so this file must never choose an earlier one than root has.
+ * Passes signed access rules between the commands and the daemon. Members refuse rules
+ * from a retired key, so its successor signs them again. The successor could sign any
+ * version, so this file must never choose an older version than root has saved.
  */
 #include <sys/param.h>
 
@@ -12,10 +12,10 @@
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign_int.h"
 
-#define LINE_BYTES 57 /* 76 letters */
+#define LINE_BYTES 57 /* 76 characters in base64 */
 #define PART_BYTES 720
 
-#define ADVICE "check `wesher rules show`, and run `wesher rules apply`"
+#define ADVICE_APPLY "check `wesher rules show`, and run `wesher rules apply`"
 
 void
 signed_rules_print(const struct rules *r, const char *prefix, FILE *out)
@@ -54,17 +54,17 @@ signed_rules_find(const char *text, struct rules *r)
 }
 
 int
-signed_rules_give(
+signed_rules_send(
     const struct proxy *p, const uint8_t *b, size_t len, FILE *out)
 {
-	char line[CONTROL_LINE_MAX], letters[BASE64_SIZE(PART_BYTES)];
+	char line[CONTROL_LINE_MAX], encoded[BASE64_SIZE(PART_BYTES)];
 	struct saved_rules s;
 	size_t at;
 	int ret = 0;
 
 	for (at = 0; at < len && ret == 0; at += PART_BYTES) {
 		snprintf(line, sizeof(line), "rules-part %zu %s", at,
-		    sodium_bin2base64(letters, sizeof(letters), b + at,
+		    sodium_bin2base64(encoded, sizeof(encoded), b + at,
 			MIN(PART_BYTES, len - at), BASE64));
 		ret = proxy_command(p, line, NULL);
 	}
@@ -88,7 +88,8 @@ show_text(char *text)
 
 	if (shown == NULL)
 		fatalx("out of memory");
-	/* A carriage return ends a line, and so a comment, for the compiler too. */
+	/* The compiler also treats a carriage return as the end of a line, and thus of
+	 * a comment. */
 	while ((line = strsep(&text, "\r\n")) != NULL) {
 		while ((tab = strchr(line, '\t')) != NULL)
 			*tab = ' ';
@@ -100,11 +101,12 @@ show_text(char *text)
 }
 
 /*
- * Hosts enforce the records of a document, and the thief of a key can sign records that
- * differ from its text. So the successor signs what the text that is shown compiles to.
+ * Hosts enforce the compiled part of a document, and whoever steals a key can sign a
+ * compiled part that differs from the text. So the text that is shown is compiled
+ * again, and the successor signs the result.
  */
 static bool
-compile_again(struct renewal *n, const struct rules *r)
+compile_again(struct rules_renewal *n, const struct rules *r)
 {
 	struct words w;
 	size_t len;
@@ -128,38 +130,40 @@ compile_again(struct renewal *n, const struct rules *r)
 	return n->b != NULL;
 }
 
-/* An earlier replacement, or an earlier run of this one, may have retired the signer. */
+/* Does the chain of successions lead from the rules' signer to this replacement? An
+ * earlier replacement, or an earlier run of this one, may have retired that signer. */
 static bool
-is_inherited(
-    const struct plan *p, const uint8_t *successor, const struct rules *r)
+signer_is_predecessor(const struct signing_plan *p, const uint8_t *successor,
+    const struct rules *r)
 {
-	struct admins heir = {.n = 1};
+	struct admins successors = {.n = 1};
 
-	memcpy(heir.key[0], r->head->signer, ADMIN_KEY_LEN);
+	memcpy(successors.key[0], r->head->signer, ADMIN_KEY_LEN);
 	if (p->ledger != NULL)
-		ledger_follow(p->ledger, &heir);
-	return admins_have(&heir, p->signer) || admins_have(&heir, successor);
+		ledger_follow(p->ledger, &successors);
+	return admins_have(&successors, p->signer) ||
+	       admins_have(&successors, successor);
 }
 
-/* Returns NULL, or why the rules stay with a retired key. */
+/* Returns NULL, or the reason why the rules keep the signature of a retired key. */
 static const char *
-renew(struct renewal *n, const struct plan *p, const uint8_t *successor,
-    const struct rules *r)
+prepare_renewal(struct rules_renewal *n, const struct signing_plan *p,
+    const uint8_t *successor, const struct rules *r)
 {
 	const uint8_t *signer = r->head->signer;
 
-	if (memcmp(r->head->mesh, p->v[0].mesh, MESH_ID_LEN) != 0)
+	if (memcmp(r->head->mesh, p->records[0].mesh, MESH_ID_LEN) != 0)
 		return "they are signed for a different mesh";
 	if (admins_have(&p->trusted, signer) &&
 	    memcmp(signer, p->signer, ADMIN_KEY_LEN) != 0)
-		return NULL; /* their signer stays an administrator */
-	if (!is_inherited(p, successor, r))
+		return NULL; /* Their signer remains an administrator. */
+	if (!signer_is_predecessor(p, successor, r))
 		return "a different key has signed them";
 	return compile_again(n, r) ? NULL : "their text does not compile";
 }
 
 void
-renewal_plan(struct renewal *n, const struct plan *p,
+rules_renewal_plan(struct rules_renewal *n, const struct signing_plan *p,
     const uint8_t successor[ADMIN_KEY_LEN], const char *interface,
     const struct rules *requested)
 {
@@ -167,7 +171,7 @@ renewal_plan(struct renewal *n, const struct plan *p,
 	const struct rules *r = &saved.signed_rules;
 	const char *why = NULL;
 
-	*n = (struct renewal){0};
+	*n = (struct rules_renewal){0};
 	if (interface != NULL)
 		saved_rules_read(interface, &saved);
 	if (requested != NULL && requested->version > r->version) {
@@ -179,14 +183,15 @@ renewal_plan(struct renewal *n, const struct plan *p,
 	    (r->head == NULL && saved.is_damaged))
 		why = "this host does not have their last version";
 	if (why == NULL && r->head != NULL)
-		why = renew(n, p, successor, r);
+		why = prepare_renewal(n, p, successor, r);
 	if (why != NULL)
 		log_warnx(
-		    "not signing the access rules again: %s; " ADVICE, why);
+		    "not signing the access rules again: %s; " ADVICE_APPLY,
+		    why);
 }
 
 void
-renewal_load(const struct proxy *p, const struct rules *r)
+rules_renewal_load(const struct proxy *p, const struct rules *r)
 {
 	struct saved_rules saved;
 
@@ -194,10 +199,10 @@ renewal_load(const struct proxy *p, const struct rules *r)
 	if (saved.signed_rules.version > r->version)
 		log_warnx(
 		    "not loading version %u of the access rules: this host "
-		    "has version %u; " ADVICE,
+		    "has version %u; " ADVICE_APPLY,
 		    r->version, saved.signed_rules.version);
-	else if (signed_rules_give(
+	else if (signed_rules_send(
 		     p, (const uint8_t *)r->head, r->len, stderr) != 0)
 		log_warnx("the access rules still have the signature of the "
-			  "retired key, which new hosts refuse: " ADVICE);
+			  "retired key, which new hosts refuse: " ADVICE_APPLY);
 }

@@ -1,4 +1,7 @@
-/* The roster of an administrator's command, see roster.h. */
+/*
+ * Builds the membership snapshot from the daemon's answer, and copies it out of shared
+ * memory.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,7 +49,7 @@ string_at(const json_t *array, size_t i)
 static void
 parse_settings(const json_t *doc, struct snapshot *r)
 {
-	const json_t *doors = json_object_get(doc, "doors");
+	const json_t *join_addrs = json_object_get(doc, "doors");
 	struct ipport at;
 	size_t i;
 
@@ -56,8 +59,8 @@ parse_settings(const json_t *doc, struct snapshot *r)
 	r->wireguard_port = (uint16_t)reply_number(doc, "wireguard_port");
 	strlcpy(r->overlay, reply_raw(doc, "overlay_net"), sizeof(r->overlay));
 	for (i = 0; i < SNAPSHOT_ADDRS_MAX; i++)
-		if (ipport_parse(string_at(doors, i), &at) == 0)
-			priv_ep_to(&r->doors[i], &at);
+		if (ipport_parse(string_at(join_addrs, i), &at) == 0)
+			priv_ep_to(&r->join_addrs[i], &at);
 }
 
 void
@@ -73,7 +76,7 @@ snapshot_parse(const json_t *doc, struct snapshot *r)
 		memset(r->mesh, 0, MESH_ID_LEN);
 	r->has_id = reply_is_true(doc, "has_id");
 	r->uses_v1 = reply_is_true(doc, "old_format");
-	r->informed = reply_is_true(doc, "informed");
+	r->is_informed = reply_is_true(doc, "informed");
 	parse_settings(doc, r);
 	for (i = 0; i < json_array_size(records); i++)
 		if (record_parse(string_at(records, i), &record))
@@ -86,7 +89,7 @@ snapshot_parse(const json_t *doc, struct snapshot *r)
 	}
 }
 
-/* The other process may still write, so each byte is read once. */
+/* The worker may still be writing, so each byte is read only once. */
 void
 snapshot_copy(struct snapshot *to, const struct snapshot *from)
 {

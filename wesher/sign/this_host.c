@@ -1,13 +1,12 @@
 /*
- * What the administrator's key may sign about this host. The gossip process may be
- * taken over, so the name comes from the kernel and the WireGuard key from root's
- * file. Runs as root in the operator's command.
+ * Determines what the administrator's key may sign about this host. The gossip process
+ * may be compromised, so the name comes from the kernel and the WireGuard key from
+ * root's file.
  */
 #include <sys/stat.h>
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -24,7 +23,7 @@
 #define KEY_FILE_SIZE (sizeof(KEY_FILE) + IFNAMSIZ)
 
 static int
-kernel_name(char name[NAME_MAX_LEN + 1])
+get_host_name(char name[NAME_MAX_LEN + 1])
 {
 	name[NAME_MAX_LEN] = '\0';
 	if (gethostname(name, NAME_MAX_LEN) == 0 &&
@@ -36,7 +35,7 @@ kernel_name(char name[NAME_MAX_LEN + 1])
 
 /* Read the WireGuard keys. The caller wipes the private one. */
 static int
-wireguard_keys(
+read_wireguard_keys(
     const char *interface, uint8_t priv[WG_KEY_LEN], uint8_t pub[WG_KEY_LEN])
 {
 	char path[KEY_FILE_SIZE];
@@ -61,7 +60,7 @@ int
 this_host_key(const char *interface, uint8_t key[WG_KEY_LEN])
 {
 	uint8_t priv[WG_KEY_LEN];
-	const int ret = wireguard_keys(interface, priv, key);
+	const int ret = read_wireguard_keys(interface, priv, key);
 
 	sodium_memzero(priv, sizeof(priv));
 	return ret;
@@ -72,7 +71,7 @@ this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1])
 {
 	char shown[NAME_MAX_LEN + 1];
 
-	if (kernel_name(name) == -1)
+	if (get_host_name(name) == -1)
 		return -1;
 	if (strcmp(name, r->name) == 0)
 		return 0;
@@ -94,7 +93,7 @@ this_host_identity(
 		return -1;
 	}
 	*id = r->id;
-	/* Members of the group wesher may ask for a request. */
+	/* Users in the group wesher may make a request without root. */
 	if (geteuid() != 0)
 		log_warnx("cannot compare the reported key with the saved one: "
 			  "run this command as root for that");
@@ -102,7 +101,7 @@ this_host_identity(
 		ret = this_host_key(interface, id->wireguard);
 	if (ret == -1)
 		return -1;
-	if (memcmp(id, &r->id, sizeof(*id)) == 0 && plan_may_admit(id))
+	if (memcmp(id, &r->id, sizeof(*id)) == 0 && identity_is_admissible(id))
 		return 0;
 	log_errorx(
 	    "the daemon reports keys that are not the saved keys of this "
@@ -110,7 +109,7 @@ this_host_identity(
 	return -1;
 }
 
-/* An image that was started once has given its key to all hosts made from it. */
+/* A disk image that was started once passes its key on to every host made from it. */
 static bool
 needs_new_key(const struct conf *c, const struct options *o)
 {
@@ -128,9 +127,9 @@ needs_new_key(const struct conf *c, const struct options *o)
 }
 
 /*
- * The seed is derived, so that a restart with the same invitation asks for the same
- * identity: the first one may have been signed already. It is the same for all tickets,
- * so that a host with a renewed one stays the holder of its name.
+ * The seed is derived rather than random, so that a restart with the same invitation
+ * requests the same identity, which may have been signed already. The seed does not
+ * depend on the ticket, so that a host with a renewed ticket keeps its name.
  */
 static void
 derive_seed(struct conf_invitation *i, const uint8_t priv[WG_KEY_LEN])
@@ -145,12 +144,12 @@ derive_seed(struct conf_invitation *i, const uint8_t priv[WG_KEY_LEN])
 }
 
 int
-this_host_check_invited(struct conf *c)
+this_host_check_invited_name(struct conf *c)
 {
 	struct conf_invitation *i = &c->invitation;
 	char name[NAME_MAX_LEN + 1];
 
-	if (kernel_name(name) == -1)
+	if (get_host_name(name) == -1)
 		return -1;
 	if (i->name[0] != '\0' && strcmp(i->name, name) != 0)
 		log_warnx(
@@ -173,7 +172,8 @@ this_host_check_invited(struct conf *c)
 	return 0;
 }
 
-/* Root signs, so that a captured gossip process cannot admit further hosts. */
+/* Root signs, so that a compromised gossip process cannot admit more hosts with the
+ * ticket. */
 static void
 sign_with_ticket(
     struct conf_invitation *i, const struct identity *id, const char *name)
@@ -193,7 +193,7 @@ sign_with_ticket(
 }
 
 int
-this_host_prove(struct conf *c, const struct options *o)
+this_host_prove_invitation(struct conf *c, const struct options *o)
 {
 	struct conf_invitation *i = &c->invitation;
 	uint8_t priv[WG_KEY_LEN];
@@ -201,11 +201,12 @@ this_host_prove(struct conf *c, const struct options *o)
 	struct identity id;
 	int ret;
 
-	if (kernel_name(name) == -1)
+	if (get_host_name(name) == -1)
 		return -1;
 	if (needs_new_key(c, o))
 		priv_files_new_key(PRIV_DIR, c->interface);
-	if ((ret = wireguard_keys(c->interface, priv, id.wireguard)) == 0) {
+	if ((ret = read_wireguard_keys(c->interface, priv, id.wireguard)) ==
+	    0) {
 		derive_seed(i, priv);
 		invite_signing_key(i, id.signing);
 		invite_mac(i->secret, &id, name, i->proof);

@@ -779,16 +779,18 @@ test_shown(void **state)
 	char buf[20];
 
 	(void)state;
-	assert_string_equal(value_shown("short", buf, sizeof(buf)), "short");
-	assert_string_equal(value_shown("not.short.but.long", buf, sizeof(buf)),
+	assert_string_equal(
+	    value_for_error("short", buf, sizeof(buf)), "short");
+	assert_string_equal(
+	    value_for_error("not.short.but.long", buf, sizeof(buf)),
 	    "not.short.but.long");
 	assert_string_equal(
-	    value_shown("not.short.but.longer", buf, sizeof(buf)),
+	    value_for_error("not.short.but.longer", buf, sizeof(buf)),
 	    "not.short.but.lo...");
 	assert_string_equal(
-	    value_shown(KEY_A, buf, sizeof(buf)), "(not shown)");
+	    value_for_error(KEY_A, buf, sizeof(buf)), "(not shown)");
 	assert_string_equal(
-	    value_shown("x:" KEY_F, buf, sizeof(buf)), "(not shown)");
+	    value_for_error("x:" KEY_F, buf, sizeof(buf)), "(not shown)");
 }
 
 int

@@ -47,7 +47,7 @@ test_foreground(void **state)
 
 	(void)state;
 	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++)
-		if (service_foreground(t[i].envp, &t[i].at) != t[i].want)
+		if (service_needs_foreground(t[i].envp, &t[i].at) != t[i].want)
 			fail_msg("row %zu", i);
 }
 

@@ -361,7 +361,7 @@ test_graph(void **state)
 	    "\"c\\\"&#10;\\u001b\"]},{\"alive\":[\"a\"]},{}]}";
 
 	(void)state;
-	assert_int_equal(run(doc, graph_dot), STATUS_WHOLE);
+	assert_int_equal(run(doc, status_graph), STATUS_WHOLE);
 	assert_string_equal(strchr(out, '\n') + 1,
 	    "digraph wesher {\n\tnode [shape=box]\n"
 	    "\t\"a\" [style=bold]\n"
@@ -371,8 +371,8 @@ test_graph(void **state)
 	    "\t\"b\" -> \"a\" [style=dashed]\n"
 	    "\t\"b\" -> \"c\\\"&amp;#10;\\\\033\" [style=dashed]\n"
 	    "}\n");
-	assert_int_equal(run("{\"members\":[]}", graph_dot), STATUS_NONE);
-	assert_int_equal(run("{\"error\":\"x\"}", graph_dot), STATUS_NONE);
+	assert_int_equal(run("{\"members\":[]}", status_graph), STATUS_NONE);
+	assert_int_equal(run("{\"error\":\"x\"}", status_graph), STATUS_NONE);
 	assert_string_equal(err, "the daemon says: x");
 }
 
@@ -530,11 +530,11 @@ static void
 test_colours(void **state)
 {
 	(void)state;
-	status_colours(true);
+	status_set_colours(true);
 	run(HEAD SELF "," OTHER("\"web2\"", "failed", "12", "null") "," OTHER(
 		"\"web3\"", "alive", "12", "\"x\"") TAIL,
 	    status_table);
-	status_colours(false);
+	status_set_colours(false);
 	assert_non_null(strstr(out, "web1  \033[32malive\033[0m   10.59"));
 	assert_non_null(strstr(out, "\033[31mfailed\033[0m  10.149"));
 	assert_non_null(strstr(out, "\033[33mno tunnel: x\033[0m\n"));
@@ -582,7 +582,7 @@ test_age(void **state)
 	(void)state;
 	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++)
 		assert_string_equal(
-		    status_age(t[i].s, buf, sizeof(buf)), t[i].want);
+		    format_age(t[i].s, buf, sizeof(buf)), t[i].want);
 }
 
 int

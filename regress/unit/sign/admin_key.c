@@ -29,7 +29,7 @@ opens(const char *path, const char *saved, struct admin_key *k)
 	struct passphrase p;
 
 	(void)passphrase_parse(saved, strlen(saved), &p);
-	return admin_key_read(k, path) == -1 ? -1 : admin_key_open(k, &p);
+	return admin_key_read(k, path) == -1 ? -1 : admin_key_decrypt(k, &p);
 }
 
 static void
@@ -50,7 +50,7 @@ key_file(void **state)
 	assert_non_null(strstr(said, "wrong passphrase"));
 	/* An older release took the mark and the blank for a part of the passphrase. */
 	assert_int_equal(
-	    admin_key_protect(&made, "\357\273\277a passphrase "), 0);
+	    admin_key_change_passphrase(&made, "\357\273\277a passphrase "), 0);
 	assert_int_equal(opens(path, "\357\273\277a passphrase \r\n", &got), 0);
 	assert_memory_equal(got.secret, made.secret, sizeof(got.secret));
 	f = fopen(path, "r");
@@ -72,7 +72,7 @@ first_form(const char *saved, size_t len, const char *want)
 	struct passphrase p;
 
 	assert_null(passphrase_parse(saved, len, &p));
-	assert_string_equal(p.form[0], want);
+	assert_string_equal(p.variant[0], want);
 }
 #define FIRST_FORM(saved, want) first_form(saved, sizeof(saved) - 1, want)
 
@@ -94,8 +94,8 @@ passphrases(void **state)
 	assert_non_null(passphrase_parse(endless, sizeof(endless), &p));
 	memset(endless, 'A', sizeof(endless));
 	assert_non_null(passphrase_parse(endless, sizeof(endless), &p));
-	assert_int_equal(
-	    strlen(p.form[0]), PASS_MAX - 1); /* as an older release cut it */
+	assert_int_equal(strlen(p.variant[0]),
+	    PASSPHRASE_MAX - 1); /* as an older release cut it */
 }
 
 int

@@ -13,7 +13,7 @@
 enum { ADMIN = 1, NEXT_ADMIN, THIEF, TICKET, HOST = 0x10, OTHER };
 
 static struct snapshot *snapshot;
-static struct plan p;
+static struct signing_plan p;
 static struct ledger ledger;
 
 static int
@@ -23,7 +23,7 @@ setup(void **state)
 	assert_int_equal(ledger_load(&ledger, memfd_create("ledger", 0)), 0);
 	snapshot = snapshot_new();
 	snapshot->mesh[0] = 1;
-	p = (struct plan){.snapshot = snapshot,
+	p = (struct signing_plan){.snapshot = snapshot,
 	    .ledger = &ledger,
 	    .trusted = admins_of(ADMIN),
 	    .now = 2000};
@@ -73,10 +73,10 @@ numbers_follow_the_last_record(void **state)
 	assert_int_equal(admits_db(), 0);
 	assert_int_equal(plan_expel(&p, "db"), 0);
 	assert_int_equal(plan_expel(&p, "web"), 0);
-	assert_int_equal(p.v[0].sig.number, EXPULSION(2) + 4);
-	assert_int_equal(p.v[1].sig.number, EXPULSION(3));
-	assert_int_equal(p.v[1].subject.wireguard[0], OTHER);
-	assert_int_equal(p.v[2].sig.number, EXPULSION(1));
+	assert_int_equal(p.records[0].sig.number, EXPULSION(2) + 4);
+	assert_int_equal(p.records[1].sig.number, EXPULSION(3));
+	assert_int_equal(p.records[1].subject.wireguard[0], OTHER);
+	assert_int_equal(p.records[2].sig.number, EXPULSION(1));
 }
 
 /* Else a host could keep an admission for the time after its expulsion. */
@@ -92,7 +92,7 @@ invented_expulsions_are_refused(void **state)
 	r.mesh[0] = 2;
 	snapshot->entry[0].record = signed_by(ADMIN, r);
 	assert_int_equal(admits_db(), -1);
-	assert_int_equal(p.n, 0);
+	assert_int_equal(p.nrecords, 0);
 }
 
 /* Else `wesher invite` on an expelled host would admit that host again. */
@@ -116,13 +116,13 @@ an_ended_ticket_is_not_revived(void **state)
 	lists(record_by(TICKET, RECORD_BY_TICKET, "web-1", HOST, 0));
 	root_saw(record_by(ADMIN, RECORD_TICKET_END, "web-*", TICKET, 5));
 	assert_int_equal(plan_end_ticket(&p, "web-*", true), -1);
-	assert_int_equal(p.n, 0);
+	assert_int_equal(p.nrecords, 0);
 	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
-	assert_int_equal(p.n, 3);
-	assert_int_equal(p.v[0].sig.kind, RECORD_TICKET_END);
-	assert_int_equal(p.v[0].sig.number, 5);
+	assert_int_equal(p.nrecords, 3);
+	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);
+	assert_int_equal(p.records[0].sig.number, 5);
 	assert_memory_equal(
-	    p.v[0].subject.signing, key_of(TICKET).pub, SIGNING_KEY_LEN);
+	    p.records[0].subject.signing, key_of(TICKET).pub, SIGNING_KEY_LEN);
 }
 
 static void
@@ -136,8 +136,8 @@ an_expelled_host_is_not_kept(void **state)
 	root_saw(
 	    record_by(ADMIN, RECORD_EXPULSION, "web-1", HOST, EXPULSION(1)));
 	assert_int_equal(plan_end_ticket(&p, "web-*", true), 0);
-	assert_int_equal(p.n, 1);
-	assert_int_equal(p.v[0].sig.kind, RECORD_TICKET_END);
+	assert_int_equal(p.nrecords, 1);
+	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);
 }
 
 /* The expulsions end with the retired key, and a ticket or the old format would count. */
@@ -156,10 +156,10 @@ a_successor_signs_withheld_expulsions(void **state)
 	root_saw(record_by(ADMIN, RECORD_ADMISSION, "c", OTHER, 2));
 	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
 	for (i = 0; i < 2; i++) {
-		assert_int_equal(p.v[i].sig.kind, RECORD_EXPULSION);
-		assert_int_equal(p.v[i].sig.number, EXPULSION(2));
+		assert_int_equal(p.records[i].sig.kind, RECORD_EXPULSION);
+		assert_int_equal(p.records[i].sig.number, EXPULSION(2));
 	}
-	assert_int_equal(p.v[2].sig.kind, RECORD_UPGRADE);
+	assert_int_equal(p.records[2].sig.kind, RECORD_UPGRADE);
 }
 
 /* The old format names no mesh, so its signatures count in a different one. */
@@ -184,7 +184,7 @@ a_different_key_admits_again(void **state)
 	(void)state;
 	lists(record_by(THIEF, RECORD_ADMISSION, "db", HOST, 2));
 	assert_int_equal(admits_db(), 0);
-	assert_int_equal(p.v[0].sig.number, 3);
+	assert_int_equal(p.records[0].sig.number, 3);
 }
 
 static void
@@ -199,8 +199,8 @@ a_twin_is_later_than_a_clock_that_was_ahead(void **state)
 	r.sig.time = 99000;
 	lists(signed_by(THIEF, r));
 	assert_int_equal(plan_expel(&p, "db"), 0);
-	assert_true(p.v[0].sig.has_v1_sig);
-	assert_int_equal(p.v[0].sig.time, 9001);
+	assert_true(p.records[0].sig.has_v1_sig);
+	assert_int_equal(p.records[0].sig.time, 9001);
 }
 
 static void
@@ -213,12 +213,12 @@ an_upgrade_restates_what_counts(void **state)
 	lists(record_by(ADMIN, RECORD_V1_ADMISSION, "c", HOST, 0));
 	lists(record_by(ADMIN, RECORD_V1_EXPULSION, "c", HOST, 0));
 	assert_int_equal(plan_upgrade(&p, NULL), 0);
-	assert_int_equal(p.n, 3);
-	assert_string_equal(p.v[0].name, "a");
-	assert_int_equal(p.v[0].sig.kind, RECORD_ADMISSION);
-	assert_string_equal(p.v[1].name, "c");
-	assert_int_equal(p.v[1].sig.kind, RECORD_EXPULSION);
-	assert_int_equal(p.v[2].sig.kind, RECORD_UPGRADE);
+	assert_int_equal(p.nrecords, 3);
+	assert_string_equal(p.records[0].name, "a");
+	assert_int_equal(p.records[0].sig.kind, RECORD_ADMISSION);
+	assert_string_equal(p.records[1].name, "c");
+	assert_int_equal(p.records[1].sig.kind, RECORD_EXPULSION);
+	assert_int_equal(p.records[2].sig.kind, RECORD_UPGRADE);
 }
 
 static void
@@ -241,9 +241,9 @@ keep_admits_only_hosts_of_the_ticket(void **state)
 	lists(record_by(TICKET, RECORD_BY_TICKET, "web-3", HOST, 0));
 	lists(record_by(ADMIN, RECORD_EXPULSION, "web-3", HOST, EXPULSION(1)));
 	assert_int_equal(plan_end_ticket(&p, "web-*", true), 0);
-	assert_int_equal(p.n, 2);
-	assert_string_equal(p.v[0].name, "web-1");
-	assert_int_equal(p.v[1].sig.kind, RECORD_TICKET_END);
+	assert_int_equal(p.nrecords, 2);
+	assert_string_equal(p.records[0].name, "web-1");
+	assert_int_equal(p.records[1].sig.kind, RECORD_TICKET_END);
 }
 
 /* An older release's request has only its first line. */

@@ -12,8 +12,8 @@ enum { ADMIN = 1, NEXT_ADMIN, SECOND_ADMIN, THIEF };
 #define TEXT "version 3\npass from a to b tcp 22\n"
 
 static struct record upgrade = {.mesh = {1}};
-static struct plan p = {.v = &upgrade, .n = 1};
-static struct renewal renewal;
+static struct signing_plan p = {.records = &upgrade, .nrecords = 1};
+static struct rules_renewal renewal;
 static struct rules offered;
 static uint8_t *document;
 
@@ -46,7 +46,8 @@ is_renewed(uint8_t signer, uint8_t mesh)
 {
 	rules_sign(document, &offered, (uint8_t[MESH_ID_LEN]){mesh},
 	    key_of(signer).secret);
-	renewal_plan(&renewal, &p, key_of(NEXT_ADMIN).pub, NULL, &offered);
+	rules_renewal_plan(
+	    &renewal, &p, key_of(NEXT_ADMIN).pub, NULL, &offered);
 	return renewal.b != NULL;
 }
 
