@@ -196,12 +196,12 @@ test_a_lost_address_is_not_that_of_a_router(void **state)
 }
 
 static void
-test_an_inside_host_announces_its_new_lan_address(void **state)
+test_a_nat_host_announces_its_new_lan_address(void **state)
 {
 	struct meta meta;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	net("192.0.2.9", "");
 	own_meta(&meta);
 	assert_int_equal(meta.lan.b[3], 9);
@@ -219,7 +219,7 @@ is_shielded(void)
 /* This host was open, and has moved to 192.0.2.9. It has asked node2 again; node3
  * does not support hosts behind NAT. */
 static void
-move_beside_an_older_member(void)
+move_with_an_older_member(void)
 {
 	w.caps[2] = SEES;
 	w.match = "upgraded: node3";
@@ -238,7 +238,7 @@ test_stays_visible_behind_a_firewall(void **state)
 	struct meta meta;
 
 	(void)state;
-	move_beside_an_older_member();
+	move_with_an_older_member();
 	miss("192.0.2.9");
 	live_for(3 * US_PER_S);
 	assert_announced("192.0.2.9");
@@ -252,7 +252,7 @@ test_stays_visible_behind_a_firewall(void **state)
 	(void)next_question();
 	miss("192.0.2.9");
 	live_for(3 * US_PER_S);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	assert_false(is_shielded());
 }
 
@@ -260,7 +260,7 @@ static void
 test_stays_visible_while_the_older_member_is_down(void **state)
 {
 	(void)state;
-	move_beside_an_older_member();
+	move_with_an_older_member();
 	miss("192.0.2.9");
 	live_for(3 * US_PER_S);
 	fails(&two[1]);
@@ -274,12 +274,12 @@ static void
 test_warns_once_when_older_members_lose_it(void **state)
 {
 	(void)state;
-	move_beside_an_older_member();
+	move_with_an_older_member();
 	tell(question(0), 0, "198.51.100.1");
 	run_for(2 * US_PER_S, true);
 	assert_int_equal(w.matches, 1);
 	live_for(3 * US_PER_S);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	(void)next_question();
 	miss("198.51.100.1");
 	assert_int_equal(w.matches, 1);
@@ -301,7 +301,7 @@ test_stays_visible_for_saved_members(void **state)
 
 /* They have lost it already, and its WireGuard has a different port. */
 static void
-test_a_saved_inside_host_stays_inside(void **state)
+test_a_saved_nat_host_stays_behind_nat(void **state)
 {
 	(void)state;
 	w.caps[2] = SEES;
@@ -309,7 +309,7 @@ test_a_saved_inside_host_stays_inside(void **state)
 	up(0);
 	resolve_both();
 	miss("192.0.2.1");
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -325,7 +325,7 @@ main(void)
 	    TEST(test_accepts_a_given_up_address_for_a_while),
 	    TEST(test_gives_up_the_other_family_without_a_network),
 	    TEST(test_a_lost_address_is_not_that_of_a_router),
-	    TEST(test_an_inside_host_announces_its_new_lan_address),
+	    TEST(test_a_nat_host_announces_its_new_lan_address),
 	    TEST(test_addresses_before_the_start),
 	    TEST(test_announces_the_port_that_it_got),
 	    TEST(test_waits_for_its_route),
@@ -333,7 +333,7 @@ main(void)
 	    TEST(test_stays_visible_while_the_older_member_is_down),
 	    TEST(test_warns_once_when_older_members_lose_it),
 	    TEST(test_stays_visible_for_saved_members),
-	    TEST(test_a_saved_inside_host_stays_inside),
+	    TEST(test_a_saved_nat_host_stays_behind_nat),
 	};
 
 	return cmocka_run_group_tests_name("host_addr", tests, NULL, NULL);

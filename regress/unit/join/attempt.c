@@ -40,7 +40,7 @@ test_a_newcomer_waits_for_the_query(void **state)
 	assert_false(has_shown_itself());
 	join_answer(two, 2);
 	assert_true(has_shown_itself());
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 static void

@@ -18,7 +18,7 @@ test_open_after_one_call(void **state)
 	call_tcp("192.0.2.2", number(question(0)));
 	assert_int_equal(w.streams, 1);
 	run_for(10 * US_PER_S, false);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 }
 
 /* Behind NAT: the router may let in UDP for a port that was used before. */
@@ -37,7 +37,7 @@ test_open_after_both_calls(void **state)
 	call_tcp("192.0.2.2", n);
 	assert_int_equal(w.streams, 1);
 	assert_true(w.joining);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_announced("192.0.2.1");
 }
 
@@ -55,11 +55,11 @@ test_open_before_the_answer(void **state)
 	assert_int_equal(w.streams, 1);
 	tell(question(0), 0, "192.0.2.1");
 	run_for(10 * US_PER_S, false);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 }
 
 static void
-test_inside_without_calls(void **state)
+test_behind_nat_without_calls(void **state)
 {
 	char buf[IPADDR_STRLEN];
 	struct mesh_view v;
@@ -71,7 +71,7 @@ test_inside_without_calls(void **state)
 	run_for(US_PER_MS, false);
 	assert_int_equal(w.streams, 0);
 	run_for(WAIT, false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	mesh_view(w.mesh, &v);
 	assert_announced(ipaddr_str(&v.overlay, buf));
 	assert_int_equal(w.streams, 1);
@@ -79,7 +79,7 @@ test_inside_without_calls(void **state)
 }
 
 static void
-test_inside_with_one_kind_of_call(void **state)
+test_behind_nat_with_one_kind_of_call(void **state)
 {
 	bool *tcp = *state;
 	uint32_t n;
@@ -92,7 +92,7 @@ test_inside_with_one_kind_of_call(void **state)
 	else
 		call_udp("192.0.2.2", n, "198.51.100.1");
 	run_for(WAIT, false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 static int
@@ -123,7 +123,7 @@ test_no_answer_no_join(void **state)
 	run_for(US_PER_S, false);
 	mesh_failed(w.mesh, w.now, question(0)->id, "connection refused");
 	assert_int_equal(w.streams, 0);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	run_for(60 * US_PER_S, false);
 	resolved("192.0.2.2");
 	assert_int_equal(w.nquestions, 2);
@@ -143,7 +143,7 @@ test_old_members_are_joined_after_a_second(void **state)
 	assert_int_equal(w.streams, 1);
 	assert_int_equal(w.to2, question(1)->to.ip.b[3] == 2);
 	run_for(30 * US_PER_S, false);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_announced("192.0.2.1");
 }
 
@@ -154,18 +154,18 @@ test_an_old_member_alone_is_joined_at_once(void **state)
 	ask();
 	tell_nothing(question(0));
 	assert_int_equal(w.streams, 1);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 }
 
 /* It would only call the host dead. */
 static void
-test_an_inside_host_joins_no_old_members(void **state)
+test_a_nat_host_joins_no_old_members(void **state)
 {
 	(void)state;
 	ask_both("192.0.2.1");
 	tell(question(0), 0, "198.51.100.1");
 	run_for(WAIT, false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	tell_nothing(question(1));
 	run_for(US_PER_S, false);
 	assert_int_equal(w.streams, 1);
@@ -174,14 +174,14 @@ test_an_inside_host_joins_no_old_members(void **state)
 
 /* It sees no more than this host does. */
 static void
-test_the_answer_of_an_inside_member_decides_nothing(void **state)
+test_the_answer_of_a_nat_member_decides_nothing(void **state)
 {
 	(void)state;
 	ask();
-	tell(question(0), INSIDE, "198.51.100.1");
+	tell(question(0), F_BEHIND_NAT, "198.51.100.1");
 	assert_int_equal(w.streams, 1);
 	run_for(60 * US_PER_S, false);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_announced("192.0.2.1");
 }
 
@@ -198,7 +198,7 @@ test_the_operator_decides(void **state)
 	net("192.0.2.7", "");
 	run_for(60 * US_PER_S, false);
 	assert_int_equal(w.nquestions, 0);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_announced("203.0.113.5");
 }
 
@@ -212,7 +212,7 @@ test_a_bound_address_decides(void **state)
 	resolved("192.0.2.2");
 	assert_int_equal(w.nquestions, 0);
 	assert_int_equal(w.streams, 1);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 }
 
 /* A cloud's router forwards everything to this host. */
@@ -222,7 +222,7 @@ test_announced_where_others_see_it(void **state)
 	(void)state;
 	ask_at("192.168.1.1");
 	reach("198.51.100.1");
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_announced("198.51.100.1");
 }
 
@@ -237,10 +237,11 @@ test_asks_again_after_a_change_of_the_network(void **state)
 	assert_int_not_equal(number(question(0)), number(question(1)));
 	miss("198.51.100.1");
 	live_for(3 * US_PER_S);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
-/* Packets get lost: only the second failure in a row makes an open host inside. */
+/* Packets get lost: only the second failure in a row makes a publicly reachable
+ * host count as behind NAT. */
 static void
 test_one_doubt_is_forgotten(void **state)
 {
@@ -261,7 +262,7 @@ test_one_doubt_is_forgotten(void **state)
 		miss("198.51.100.1");
 	}
 	live_for(3 * US_PER_S);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 /* Without an answer it asks another member later. */
@@ -274,7 +275,7 @@ test_a_question_that_fails_is_repeated(void **state)
 	live_for(SETTLE);
 	mesh_failed(w.mesh, w.now, question(0)->id, "timeout");
 	assert_in_range(next_question(), 2 * SETTLE, 30 * US_PER_S);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 }
 
 /* The sandbox allows no TCP to members: this host stays what it was. */
@@ -287,7 +288,7 @@ test_asks_nobody_without_tcp(void **state)
 	net("192.0.2.9", "");
 	live_for(60 * US_PER_S);
 	assert_int_equal(w.nquestions, 1);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 }
 
 /* A neighbour behind the same router reaches this host, and a public member may
@@ -314,16 +315,16 @@ test_asks_the_first_public_member(void **state)
 	assert_int_equal(question(0)->to.ip.b[3], 3);
 }
 
-/* An inside host looks again, less and less often: a port may be forwarded by now,
- * or all calls were lost. */
+/* A host behind NAT looks again, less and less often: a port may be forwarded
+ * by now, or all calls were lost. */
 static void
-test_an_inside_host_becomes_open(void **state)
+test_a_nat_host_becomes_reachable(void **state)
 {
 	int64_t pause, last;
 	unsigned i;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	last = next_question();
 	for (i = 0; i < 4; i++, last = pause) {
 		miss("198.51.100.1");
@@ -332,16 +333,16 @@ test_an_inside_host_becomes_open(void **state)
 	}
 	reach("192.0.2.1");
 	live_for(33 * US_PER_S);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_announced("192.0.2.1");
 }
 
 /* Nobody was there when it wanted to ask. */
 static void
-test_an_inside_host_asks_later(void **state)
+test_a_nat_host_asks_later(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	fails(&two[0]);
 	fails(&two[1]);
 	run_for(100 * US_PER_S, true);
@@ -349,15 +350,15 @@ test_an_inside_host_asks_later(void **state)
 	(void)next_question();
 }
 
-/* Members cannot call an inside host that they have forgotten. So it joins one
- * again when its tunnels fall silent, before it calls them failed. */
+/* Members cannot call a host behind NAT that they have forgotten. So it joins
+ * one again when its tunnels fall silent, before it calls them failed. */
 static void
-test_an_inside_host_without_answers_joins_again(void **state)
+test_a_nat_host_without_answers_joins_again(void **state)
 {
 	unsigned i;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	tunnel_works(2, at("192.0.2.2", 51820));
 	tunnel_works(3, at("192.0.2.3", 51820));
 	w.joining = false;
@@ -395,7 +396,7 @@ test_odd_calls(void **state)
 	call_udp("192.0.2.2", n + 1, "198.51.100.1");
 	call_tcp("192.0.2.2", n);
 	run_for(WAIT, false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 static void
@@ -415,7 +416,7 @@ test_odd_streams(void **state)
 	p.node = (struct slice){(const uint8_t *)"self", 4};
 	assert_true(request(&from, &p, NULL));
 	run_for(WAIT, false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 /* The same of an ordinary ping by TCP, which every member answers. */
@@ -469,7 +470,7 @@ test_calls_back_who_asks(void **state)
 	/* What it answers tells nothing about this host. */
 	tell(&w.called_back, 0, "198.51.100.1");
 	run_for(2000 * US_PER_S, true);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	assert_int_equal(w.ncalls, 2);
 	assert_int_equal(w.ncalled_back, 1);
 }
@@ -492,14 +493,14 @@ test_calls_are_small(void **state)
 
 /* The call would pass no router, and so prove nothing. */
 static void
-test_an_inside_host_calls_no_neighbour(void **state)
+test_a_nat_host_calls_no_neighbour(void **state)
 {
 	struct ipport from = at("192.168.1.7", 40000);
 	struct sent reply;
 	struct msg_ack a;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	assert_true(request(&from, &asks, &reply));
 	assert_int_equal(msg_get_ack(reply.msg + 1, reply.len - 1, &a), 0);
 	assert_memory_equal(a.payload.p, "wR\1", 3);
@@ -536,14 +537,14 @@ test_old_members_wait_for_the_decision(void **state)
 	tell(question(0), 0, "198.51.100.1");
 	assert_int_equal(w.streams, 0);
 	run_for(WAIT, false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	assert_int_equal(w.streams, 1);
 	assert_int_equal(w.stream_to.ip.b[3], question(0)->to.ip.b[3]);
 }
 
 /* Nor does it change where this host is announced. */
 static void
-test_an_inside_member_does_not_tell_the_address(void **state)
+test_a_nat_member_does_not_tell_the_address(void **state)
 {
 	char from[IPADDR_STRLEN];
 	const struct sent *q;
@@ -554,7 +555,7 @@ test_an_inside_member_does_not_tell_the_address(void **state)
 	ipaddr_str(&q->to.ip, from);
 	tell(q, 0, "198.51.100.1");
 	call_udp(from, number(q), "198.51.100.1");
-	tell(question(0), INSIDE, "203.0.113.66");
+	tell(question(0), F_BEHIND_NAT, "203.0.113.66");
 	call_tcp(from, number(q));
 	run_for(5 * US_PER_S, false);
 	assert_announced("198.51.100.1");
@@ -597,7 +598,7 @@ test_the_lan_does_not_overrule_a_router(void **state)
 	(void)state;
 	ask_both("192.168.1.1");
 	answer_both("198.51.100.1", false, "192.168.1.1", true);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 static void
@@ -615,7 +616,7 @@ test_an_answer_from_outside_overrules_the_lan(void **state)
 	(void)state;
 	ask_both("192.168.1.1");
 	answer_both("192.168.1.1", true, "198.51.100.1", false);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 /* More members have IPv4. */
@@ -627,7 +628,7 @@ test_ipv6_does_not_overrule_ipv4(void **state)
 	ask_both("192.168.1.1");
 	net("192.168.1.1", "2001:db8::1");
 	answer_both("198.51.100.1", false, "2001:db8::1", true);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 /* TCP repeats a lost SYN after a second. */
@@ -642,7 +643,7 @@ test_a_late_dial_back_counts(void **state)
 	tell(question(0), 0, "198.51.100.1");
 	call_udp("192.0.2.2", n, "198.51.100.1");
 	run_for(US_PER_S, true);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	call_tcp("192.0.2.2", n);
 	run_for(3 * US_PER_S, true);
 	assert_announced("198.51.100.1");
@@ -710,7 +711,7 @@ test_the_result_is_saved(void **state)
 	const struct ipaddr router = at("198.51.100.1", 0).ip;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	live_for(15 * US_PER_S);
 	assert_int_equal(w.kept.reach, SAVED_REACH_BEHIND_NAT);
 	assert_true(ipaddr_eq(&w.kept.observed, &router));
@@ -736,7 +737,7 @@ test_begins_with_the_saved_address(void **state)
 	assert_announced("198.51.100.1");
 	miss("198.51.100.1");
 	run_for(3 * US_PER_S, true);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 /* A neighbour answers sooner than a member outside. */
@@ -751,11 +752,11 @@ test_the_lan_does_not_overrule_the_saved_address(void **state)
 }
 
 static void
-test_stays_inside_in_a_different_lan(void **state)
+test_stays_behind_nat_in_a_different_lan(void **state)
 {
 	(void)state;
 	restart_at("192.168.7.1", SAVED_REACH_BEHIND_NAT);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 static void
@@ -795,7 +796,7 @@ test_many_questions_at_once(void **state)
 	}
 	tell(&q, 0, "198.51.100.1");
 	run_for(WAIT, true);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -807,16 +808,16 @@ main(void)
 	    TEST(test_open_after_one_call),
 	    TEST(test_open_after_both_calls),
 	    TEST(test_open_before_the_answer),
-	    TEST(test_inside_without_calls),
+	    TEST(test_behind_nat_without_calls),
 	    cmocka_unit_test_setup_teardown(
-		test_inside_with_one_kind_of_call, setup_tcp, teardown),
+		test_behind_nat_with_one_kind_of_call, setup_tcp, teardown),
 	    cmocka_unit_test_setup_teardown(
-		test_inside_with_one_kind_of_call, setup_udp, teardown),
+		test_behind_nat_with_one_kind_of_call, setup_udp, teardown),
 	    TEST(test_no_answer_no_join),
 	    TEST(test_old_members_are_joined_after_a_second),
 	    TEST(test_an_old_member_alone_is_joined_at_once),
-	    TEST(test_an_inside_host_joins_no_old_members),
-	    TEST(test_the_answer_of_an_inside_member_decides_nothing),
+	    TEST(test_a_nat_host_joins_no_old_members),
+	    TEST(test_the_answer_of_a_nat_member_decides_nothing),
 	    TEST(test_the_operator_decides),
 	    TEST(test_a_bound_address_decides),
 	    TEST(test_announced_where_others_see_it),
@@ -825,18 +826,18 @@ main(void)
 	    TEST(test_a_question_that_fails_is_repeated),
 	    TEST(test_asks_nobody_without_tcp),
 	    TEST(test_asks_the_first_public_member),
-	    TEST(test_an_inside_host_becomes_open),
-	    TEST(test_an_inside_host_asks_later),
-	    TEST(test_an_inside_host_without_answers_joins_again),
+	    TEST(test_a_nat_host_becomes_reachable),
+	    TEST(test_a_nat_host_asks_later),
+	    TEST(test_a_nat_host_without_answers_joins_again),
 	    TEST(test_odd_calls),
 	    TEST(test_odd_streams),
 	    TEST(test_calls_that_nobody_awaits),
 	    TEST(test_calls_back_who_asks),
 	    TEST(test_calls_are_small),
-	    TEST(test_an_inside_host_calls_no_neighbour),
+	    TEST(test_a_nat_host_calls_no_neighbour),
 	    TEST(test_calls_without_tcp),
 	    TEST(test_old_members_wait_for_the_decision),
-	    TEST(test_an_inside_member_does_not_tell_the_address),
+	    TEST(test_a_nat_member_does_not_tell_the_address),
 	    TEST(test_a_public_host_keeps_its_address),
 	    TEST(test_the_lan_does_not_overrule_a_router),
 	    TEST(test_the_lan_does_not_overrule_a_forwarded_port),
@@ -850,7 +851,7 @@ main(void)
 	    TEST(test_the_result_is_saved),
 	    TEST(test_begins_with_the_saved_address),
 	    TEST(test_the_lan_does_not_overrule_the_saved_address),
-	    TEST(test_stays_inside_in_a_different_lan),
+	    TEST(test_stays_behind_nat_in_a_different_lan),
 	    TEST(test_forgets_the_result_at_a_public_address),
 	    TEST(test_does_not_save_the_result_of_a_different_lan),
 	    TEST(test_many_questions_at_once),

@@ -1,7 +1,5 @@
-/*
- * Where others see the WireGuard of an inside member: what it announces of what
- * members tell it, and what a public host tells.
- */
+/* Where others see the WireGuard of a member behind NAT: what it announces of
+ * what members tell it, and what a public host tells. */
 #include "regress/unit/rig/nat.h"
 
 /* The member with that key tells this, in answer to this host's ping. */
@@ -55,7 +53,7 @@ test_announces_what_a_member_sees(void **state)
 	struct meta meta;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	assert_no_outer();
 	told(2, "198.51.100.1", 40001);
 	assert_outer("198.51.100.1", 40001);
@@ -73,7 +71,7 @@ static void
 test_no_port_if_members_see_different_ones(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "198.51.100.1", 40001);
 	live_for(5 * US_PER_S);
 	told(3, "198.51.100.1", 40002);
@@ -91,7 +89,7 @@ static void
 test_old_news_of_a_port(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "198.51.100.1", 40001);
 	live_for(60 * US_PER_S);
 	told(3, "198.51.100.1", 40002);
@@ -105,7 +103,7 @@ static void
 test_a_new_outer_address(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "198.51.100.1", 40001);
 	live_for(5 * US_PER_S);
 	told(3, "198.51.100.9", 40002);
@@ -120,7 +118,7 @@ test_changes_are_5_s_apart(void **state)
 	struct meta was, is;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "198.51.100.1", 40000);
 	own_meta(&was);
 	for (i = 1; i <= 600; i++) {
@@ -139,7 +137,7 @@ test_lies_that_change_nothing(void **state)
 	static const uint8_t good[] = {'w', 'E', 1, 1, 198, 51, 100, 1, 0};
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "127.0.0.1", 40001);
 	told(2, "224.0.0.1", 40001);
 	told(2, "169.254.1.1", 40001);
@@ -162,7 +160,7 @@ static void
 test_a_lie_gives_way_to_the_truth(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "192.168.1.1", 40001);
 	assert_outer("192.168.1.1", 40001);
 	live_for(5 * US_PER_S);
@@ -172,7 +170,7 @@ test_a_lie_gives_way_to_the_truth(void **state)
 
 /* Behind the same router it sees another address than the rest. */
 static void
-test_an_inside_member_is_not_believed(void **state)
+test_a_nat_member_is_not_believed(void **state)
 {
 	static const struct node in = {"node4", 4, 1, 1, MSG_S_ALIVE};
 	static const uint8_t sight[] = {'w', 'E', 1, 1, 198, 51, 100, 1};
@@ -183,8 +181,8 @@ test_an_inside_member_is_not_believed(void **state)
 
 	(void)state;
 	w.caps[4] = SEES;
-	be_inside();
-	alive_inside(&in);
+	go_behind_nat();
+	alive_behind_nat(&in);
 	assert_true(member_named("node4")->tunnel_only);
 	w.hellos[from.ip.b[3]] = 0;
 	swim_announce_all(w.mesh->self.swim, w.now);
@@ -202,21 +200,21 @@ test_an_open_host_announces_none(void **state)
 	struct meta meta;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	told(2, "198.51.100.1", 40001);
 	live_for(600 * US_PER_S);
 	reach("192.0.2.1");
 	live_for(5 * US_PER_S);
-	assert_false(is_inside());
+	assert_false(is_behind_nat());
 	told(2, "198.51.100.7", 40001);
 	own_meta(&meta);
 	assert_int_equal(meta.outer.at.ip.len, 0);
 	assert_int_equal(meta.lan.len, 0);
 }
 
-/* The payload of the answer to a ping of node4, which is inside. */
+/* The payload of the answer to a ping of node4, which is behind NAT. */
 static size_t
-answer_to_inside(uint8_t payload[100])
+answer_to_nat_member(uint8_t payload[100])
 {
 	struct ipport from = {.ip = overlay_of("node4"), .port = 7946};
 	struct msg_ping p = {.seqno = 5, .node = {(const uint8_t *)"self", 4}};
@@ -237,7 +235,7 @@ have_tunnel(const struct ipport *end)
 	static const struct node in = {"node4", 4, 1, 1, MSG_S_ALIVE};
 
 	w.caps[4] = SEES;
-	alive_inside(&in);
+	alive_behind_nat(&in);
 	run_for(US_PER_S, true);
 	assert_int_equal(why_of("node4"), PEER_OK);
 	if (end != NULL)
@@ -245,7 +243,7 @@ have_tunnel(const struct ipport *end)
 }
 
 static void
-test_tells_an_inside_member_what_the_kernel_sees(void **state)
+test_tells_a_nat_member_what_the_kernel_sees(void **state)
 {
 	struct ipport end = at("203.0.113.4", 51000);
 	uint8_t payload[100];
@@ -253,23 +251,23 @@ test_tells_an_inside_member_what_the_kernel_sees(void **state)
 	(void)state;
 	be_open();
 	have_tunnel(NULL);
-	assert_int_equal(answer_to_inside(payload), 0);
+	assert_int_equal(answer_to_nat_member(payload), 0);
 	tunnel_works(4, end);
-	assert_int_equal(answer_to_inside(payload), 8);
+	assert_int_equal(answer_to_nat_member(payload), 8);
 	assert_memory_equal(payload, "wE\xc7\x38\xcb\x00\x71\x04", 8);
 }
 
 /* It may see the other one's address behind the same router. */
 static void
-test_an_inside_host_tells_nothing(void **state)
+test_a_nat_host_tells_nothing(void **state)
 {
 	struct ipport end = at("192.168.1.4", 51000);
 	uint8_t payload[100];
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	have_tunnel(&end);
-	assert_int_equal(answer_to_inside(payload), 0);
+	assert_int_equal(answer_to_nat_member(payload), 0);
 }
 
 /* The member with that key reports this in a path message. */
@@ -329,7 +327,7 @@ test_guesses_until_a_member_reports(void **state)
 	struct meta meta;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	own_meta(&meta);
 	assert_int_equal(listed_port("192.0.2.1"), meta.wgport);
 	assert_int_equal(listed_port("198.51.100.1"), meta.wgport);
@@ -350,7 +348,7 @@ test_families_do_not_replace_each_other(void **state)
 	unsigned i;
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	for (i = 0; i < 3; i++) {
 		reports(2, "198.51.100.1", 40001);
 		live_for(70 * US_PER_S);
@@ -366,7 +364,7 @@ static void
 test_private_and_public_observers(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	reports(2, "198.51.100.1", 40001);
 	live_for(70 * US_PER_S);
 	reports(3, "100.64.0.7", 40002);
@@ -380,7 +378,7 @@ static void
 test_an_address_lasts_while_it_is_confirmed(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	reports(2, "198.51.100.1", 40001);
 	reports(3, "203.0.113.1", 40002);
 	assert_int_equal(listed_port("198.51.100.1"), 40001);
@@ -400,7 +398,7 @@ test_a_member_changes_the_list_rarely(void **state)
 	char ip[IPADDR_STRLEN];
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	for (i = 1; i <= 200; i++) {
 		snprintf(ip, sizeof(ip), "203.0.113.%u", i);
 		reports(2, ip, 40001);
@@ -414,7 +412,7 @@ static void
 test_a_report_counts_only_from_the_members_tunnel(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	reports_from(at("192.0.2.2", 7946), 2, "203.0.113.66", 53);
 	reports_from(
 	    (struct ipport){overlay_of("node3"), 7946}, 2, "203.0.113.66", 53);
@@ -426,7 +424,7 @@ static void
 test_a_move_forgets_the_reports(void **state)
 {
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	reports(2, "198.51.100.1", 40001);
 	net("192.168.7.1", "");
 	assert_int_equal(listed_port("198.51.100.1"), 0);
@@ -443,7 +441,7 @@ test_a_home_server_announces_its_router(void **state)
 	(void)state;
 	up_at("192.168.1.1", 0);
 	w.caps[2] = SEES | META_PATHS;
-	alive_inside(&two[0]);
+	alive_behind_nat(&two[0]);
 	live_for(US_PER_S);
 	reports(2, "198.51.100.1", 51820);
 	/* Its neighbours are seen there too, but nobody joins them from outside. */
@@ -465,7 +463,7 @@ test_a_home_server_with_ipv6_announces_its_router(void **state)
 	assert_announced("2001:db8::1");
 	call_tcp("203.0.113.2", 1);
 	w.caps[2] = SEES | META_PATHS;
-	alive_inside(&two[0]);
+	alive_behind_nat(&two[0]);
 	live_for(US_PER_S);
 	reports(2, "198.51.100.1", 51820);
 	assert_outer("198.51.100.1", 51820);
@@ -495,10 +493,10 @@ main(void)
 	    TEST(test_changes_are_5_s_apart),
 	    TEST(test_lies_that_change_nothing),
 	    TEST(test_a_lie_gives_way_to_the_truth),
-	    TEST(test_an_inside_member_is_not_believed),
+	    TEST(test_a_nat_member_is_not_believed),
 	    TEST(test_an_open_host_announces_none),
-	    TEST(test_tells_an_inside_member_what_the_kernel_sees),
-	    TEST(test_an_inside_host_tells_nothing),
+	    TEST(test_tells_a_nat_member_what_the_kernel_sees),
+	    TEST(test_a_nat_host_tells_nothing),
 	    TEST(test_guesses_until_a_member_reports),
 	    TEST(test_families_do_not_replace_each_other),
 	    TEST(test_private_and_public_observers),

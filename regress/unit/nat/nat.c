@@ -48,7 +48,7 @@ test_an_older_member_is_not(void **state)
 /* node2 is in this host's LAN, and nobody else can test this host. Then node2
  * announces where somebody outside sees their router. */
 static void
-test_a_host_behind_its_neighbours_router_becomes_inside(void **state)
+test_a_host_behind_its_neighbours_router_becomes_behind_nat(void **state)
 {
 	struct node neighbour = two[0];
 
@@ -67,7 +67,7 @@ test_a_host_behind_its_neighbours_router_becomes_inside(void **state)
 	neighbour.inc += 10;
 	say_at(&neighbour, "192.168.1.2");
 	live_for(3 * US_PER_S);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -78,7 +78,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(test_a_silent_member_is_pinged_by_the_other_family),
 	    TEST(test_an_older_member_is_not),
-	    TEST(test_a_host_behind_its_neighbours_router_becomes_inside),
+	    TEST(test_a_host_behind_its_neighbours_router_becomes_behind_nat),
 	};
 
 	return cmocka_run_group_tests_name("nat", tests, NULL, NULL);

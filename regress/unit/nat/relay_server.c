@@ -52,11 +52,11 @@ static void
 appears(uint8_t k, uint32_t caps)
 {
 	w.caps[k] = caps;
-	alive_inside(&(struct node){name_of(k), k, 1, 1, MSG_S_ALIVE});
+	alive_behind_nat(&(struct node){name_of(k), k, 1, 1, MSG_S_ALIVE});
 }
 
-/* This host relays at ports 7001 to `last`. It has tunnels to the inside members
- * with the keys 4 to 9. Those with 8 and 9 know no path messages. */
+/* This host relays at ports 7001 to `last`. It has tunnels to the members
+ * behind NAT with the keys 4 to 9. Those with 8 and 9 know no path messages. */
 static int
 setup_ports(void **state, uint16_t last)
 {

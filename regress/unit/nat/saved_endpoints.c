@@ -78,7 +78,7 @@ test_claimed_tunnel_stays(void **state)
 	save(&node4);
 	save(&node5);
 	up(0);
-	alive_inside(&node4);
+	alive_behind_nat(&node4);
 	live_for(20 * US_PER_S);
 	assert_int_equal(why_of("node4"), PEER_OK);
 	assert_int_equal(last(PRIV_PEER_DEL, 4), 0);
@@ -92,7 +92,7 @@ test_state_is_saved_at_the_end(void **state)
 	(void)state;
 	save(&node4);
 	up(0);
-	alive_inside(&node4);
+	alive_behind_nat(&node4);
 	live_for(5 * US_PER_S);
 	w.saves = 0;
 	live_for(10 * US_PER_S);
@@ -106,7 +106,7 @@ test_claim_at_the_last_moment(void **state)
 	save(&node4);
 	up(0);
 	run_for(10 * US_PER_S - 1, true);
-	alive_inside(&node4);
+	alive_behind_nat(&node4);
 	run_for(US_PER_S / 2, false);
 	live_for(5 * US_PER_S);
 	assert_int_equal(count(PRIV_PEER_DEL), 0);
@@ -119,7 +119,7 @@ test_tunnel_makes_way_for_a_new_key(void **state)
 	save(&node4);
 	up(0);
 	w.caps[6] = SEES;
-	alive_inside(&(struct node){"node4", 6, 1, 9, MSG_S_ALIVE});
+	alive_behind_nat(&(struct node){"node4", 6, 1, 9, MSG_S_ALIVE});
 	assert_true(last(PRIV_PEER_DEL, 4) != 0);
 	assert_true(last(PRIV_PEER_DEL, 4) < last(PRIV_PEER_SET, 6));
 	live_for(20 * US_PER_S);
@@ -264,5 +264,6 @@ main(void)
 	    T(test_number_is_limited),
 	};
 
-	return cmocka_run_group_tests_name("recall", tests, NULL, NULL);
+	return cmocka_run_group_tests_name(
+	    "saved_endpoints", tests, NULL, NULL);
 }

@@ -1,7 +1,5 @@
-/*
- * Which connections of TCP paths this host opens, accepts and closes. The test plays
- * the members, the kernel and the carrier.
- */
+/* Which connections of TCP paths this host opens, accepts and closes. The test
+ * plays the members, the kernel and the TCP fallback. */
 #include "regress/unit/rig/nat.h"
 #include "wesher/fallback/fallback.h"
 #include "wesher/nat/nat_int.h"
@@ -251,7 +249,7 @@ test_report_of_an_earlier_connection_is_ignored(void **state)
 }
 
 static void
-test_carrier_follows_the_port_of_wireguard(void **state)
+test_fallback_follows_the_port_of_wireguard(void **state)
 {
 	(void)state;
 	(void)connect_to_node2();
@@ -371,7 +369,7 @@ main(void)
 	    T(test_late_reply_is_ignored),
 	    T(test_failures),
 	    T(test_report_of_an_earlier_connection_is_ignored),
-	    T(test_carrier_follows_the_port_of_wireguard),
+	    T(test_fallback_follows_the_port_of_wireguard),
 	    T(test_refusals),
 	    T(hostile_requests_leave_a_working_connection),
 	    T(hostile_unproven_connections_give_way),

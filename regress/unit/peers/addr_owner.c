@@ -2,7 +2,7 @@
  * Which member holds an overlay address on a host. The first one seen holds it;
  * if two appear at about the same time, an order decides. Hostile members try
  * to take it with formats, flags, attempts, keys and by changing them. None may
- * take an address from a living member or make two hosts disagree for good.
+ * take an address from an online member or make two hosts disagree for good.
  */
 #include "regress/unit/rig/peers.h"
 
@@ -657,7 +657,7 @@ test_returning_holder_takes_nothing_from_unreachable_ones(void **state)
 }
 
 /* The saved table knows a name, its address and, when it returns, its key. A
- * living member may renew these. */
+ * online member may renew these. */
 static void
 test_saved_entry_is_for_one_claim(void **state)
 {

@@ -1,6 +1,5 @@
-/*
- * The handshakes of an inside host with open members, which cannot begin them.
- */
+/* The handshakes of a host behind NAT with publicly reachable members, which
+ * cannot begin them. */
 #include "regress/unit/rig/peers.h"
 
 #define MS US_PER_MS
@@ -126,7 +125,7 @@ test_waits_for_the_tunnel(void **state)
 	drop(m);
 }
 
-/* It knows no inside members, and would call this host dead. */
+/* It knows no members behind NAT, and would call this host dead. */
 static void
 test_no_tunnel_to_an_old_member(void **state)
 {
@@ -144,7 +143,7 @@ test_no_tunnel_to_an_old_member(void **state)
 	drop(m);
 }
 
-/* This host was taken for an inside one: nothing else has to happen. */
+/* This host was taken for one behind NAT: nothing else has to happen. */
 static void
 test_an_old_member_gets_a_tunnel_when_this_host_is_open(void **state)
 {
@@ -160,7 +159,7 @@ test_an_old_member_gets_a_tunnel_when_this_host_is_open(void **state)
 	drop(m);
 }
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup_inside, teardown)
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup_behind_nat, teardown)
 
 int
 main(void)

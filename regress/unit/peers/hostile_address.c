@@ -15,8 +15,8 @@ enum moment {
 	LATER, /* the victim has had it for two minutes */
 	ACCUSED, /* it also reports the victim suspect and dead all the time */
 	SAID_LEFT, /* and that the victim left */
-	RESTART, /* while the victim's process is away for 20 s */
-	REBOOT, /* while the victim's host is away for 60 s */
+	RESTART, /* while the victim's process is offline for 20 s */
+	REBOOT, /* while the victim's host is offline for 60 s */
 	LONGER, /* the same for 150 s */
 	ASLEEP, /* the target restarts with its state */
 	MOMENTS
@@ -132,9 +132,9 @@ case_of(enum form f, enum channel c, enum moment m)
 }
 
 /*
- * A host that is away with its tunnel can be impersonated: see
- * name_of_an_absent_host(). A target without knowledge believes the first member with
- * a name.
+ * A host that is offline with its tunnel can be impersonated: see
+ * name_of_an_absent_host(). A target without knowledge believes the first
+ * member with a name.
  */
 static bool
 is_open(enum form f, enum moment m)
@@ -169,10 +169,8 @@ MOMENT(address_reboot, REBOOT)
 MOMENT(address_longer, LONGER)
 MOMENT(address_asleep, ASLEEP)
 
-/*
- * The remaining risk: whoever takes the name of a host that is away gets its
- * traffic once its tunnel is silent, until the host returns.
- */
+/* The remaining risk: whoever takes the name of a host that is offline gets its
+ * traffic once its tunnel is silent, until the host returns. */
 static void
 name_of_an_absent_host(void **state)
 {

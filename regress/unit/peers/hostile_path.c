@@ -116,7 +116,7 @@ test_many_announcements(void **state)
 }
 
 static void
-test_reachable_hosts_send_nothing_for_an_inside_member(void **state)
+test_reachable_hosts_send_nothing_for_a_nat_member(void **state)
 {
 	struct remote *r;
 	unsigned t;
@@ -365,7 +365,7 @@ test_a_filtered_tunnel_stays(void **state)
 	}
 }
 
-/* The answers to a flood must not use up the limit for this host's echoes. */
+/* The answers to a flood must not use up the limit for this host's pings. */
 static void
 test_a_tunnel_stays_in_a_flood(void **state)
 {
@@ -414,7 +414,7 @@ test_a_relayed_tunnel_stays(void **state)
 	assert_victim_got("relayed", DURATION);
 }
 
-/* Only the tunnel itself proves who has sent an echo. */
+/* Only the tunnel itself proves who has sent a ping. */
 static void
 test_echoes_from_outside_prove_nothing(void **state)
 {
@@ -434,7 +434,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    TEST(test_one_announcement),
 	    TEST(test_many_announcements),
-	    TEST(test_reachable_hosts_send_nothing_for_an_inside_member),
+	    TEST(test_reachable_hosts_send_nothing_for_a_nat_member),
 	    TEST(test_a_victim_as_second_address),
 	    TEST(test_an_interrupted_trial_ends),
 	    TEST(test_offers_answers_and_syncs),

@@ -473,7 +473,7 @@ test_asks_again_for_counters_that_were_refused(void **state)
 
 /* Returns a member with a direct tunnel, for which a relay stands by. */
 static struct remote *
-direct_beside_relay(void)
+direct_despite_relay(void)
 {
 	struct remote *r;
 
@@ -500,7 +500,7 @@ assert_undisturbed(struct remote *r, int64_t us)
 static void
 test_an_idle_tunnel_costs_little(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 
 	(void)state;
 	net.ticks = r->received[PATH_ECHO] = 0;
@@ -512,7 +512,7 @@ test_an_idle_tunnel_costs_little(void **state)
 static void
 test_one_way_traffic_is_no_failure(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 
 	(void)state;
 	r->uploads = true;
@@ -547,7 +547,7 @@ test_silence_leads_to_the_relay(void **state)
 
 	for (busy = 0; busy < 2; busy++) {
 		start_again(state);
-		r = direct_beside_relay();
+		r = direct_despite_relay();
 		r->uploads = r->downloads = busy;
 		run(10 * S);
 		r->open = r->punches = false;
@@ -560,7 +560,7 @@ test_silence_leads_to_the_relay(void **state)
 static void
 test_a_member_that_lost_its_session(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 
 	(void)state;
 	r->has_session = false;
@@ -572,7 +572,7 @@ test_a_member_that_lost_its_session(void **state)
 static void
 test_new_metadata_leaves_a_working_tunnel(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 
 	(void)state;
 	r->meta.outer = (struct outer){victim, WALL + 40};
@@ -584,7 +584,7 @@ test_new_metadata_leaves_a_working_tunnel(void **state)
 static void
 test_follows_a_member_that_roams(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 	struct ipport seen;
 
 	(void)state;
@@ -601,7 +601,7 @@ test_follows_a_member_that_roams(void **state)
 static void
 test_the_first_search_reports_a_suspect(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 
 	(void)state;
 	r->open = r->punches = false;
@@ -615,7 +615,7 @@ test_the_first_search_reports_a_suspect(void **state)
 static void
 test_this_host_moves(void **state)
 {
-	struct remote *r = direct_beside_relay();
+	struct remote *r = direct_despite_relay();
 
 	(void)state;
 	r->open = r->punches = false;
@@ -632,7 +632,7 @@ test_packets_one_way_end_no_search_after_a_move(void **state)
 	struct remote *r;
 
 	(void)state;
-	r = direct_beside_relay();
+	r = direct_despite_relay();
 	m = message_of(r, PATH_ECHO);
 	deliver(&r->meta.overlay, &m);
 	r->down = true;

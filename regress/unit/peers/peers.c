@@ -91,7 +91,7 @@ test_go_member(void **state)
 }
 
 static void
-test_no_hosts_line_for_odd_names(void **state)
+test_no_hosts_entry_for_odd_names(void **state)
 {
 	struct member *m = member("not a host name", 2, true);
 	struct peer_view v;
@@ -120,7 +120,7 @@ test_no_hosts_line_for_odd_names(void **state)
 
 /* A request that wesher-priv would refuse is not even sent. */
 static void
-test_hosts_lines_by_name(void **state)
+test_hosts_entries_by_name(void **state)
 {
 	static const struct {
 		const char *name, *why; /* why: the start of the reason */
@@ -203,7 +203,7 @@ test_static(void **state)
 }
 
 static void
-test_no_hosts_lines_wanted(void **state)
+test_no_hosts_entries_wanted(void **state)
 {
 	struct member *m;
 	struct peer_view v;
@@ -1960,10 +1960,10 @@ main(void)
 	    T(test_one_member_one_request),
 	    T(test_the_port_of_a_tunnel),
 	    T(test_go_member),
-	    T(test_no_hosts_line_for_odd_names),
-	    T(test_hosts_lines_by_name),
+	    T(test_no_hosts_entry_for_odd_names),
+	    T(test_hosts_entries_by_name),
 	    T(test_static),
-	    T(test_no_hosts_lines_wanted),
+	    T(test_no_hosts_entries_wanted),
 	    T(test_gone_member_is_deleted),
 	    T(test_a_move_keeps_the_tunnel),
 	    T(test_a_restart_resets_the_tunnel),

@@ -1,5 +1,5 @@
-#ifndef REGRESS_INSIDE_RIG_H
-#define REGRESS_INSIDE_RIG_H
+#ifndef REGRESS_NAT_RIG_H
+#define REGRESS_NAT_RIG_H
 
 /*
  * More of mesh.h: the test also plays the members that tell this host whether
@@ -8,8 +8,9 @@
 #include "regress/unit/rig/mesh.h"
 #include "wesher/mesh/mesh_int.h"
 
-#define INSIDE 0x01 /* the flag of members that are inside themselves */
-#define SEES   META_SUPPORTS_NAT
+#define F_BEHIND_NAT \
+	0x01 /* the flag of members that are behind NAT themselves */
+#define SEES META_SUPPORTS_NAT
 
 static inline struct ipport
 at(const char *ip, uint16_t port)
@@ -29,9 +30,9 @@ member_named(const char *name)
 	return member_find(swim_members(v.swim), name, strlen(name));
 }
 
-/* Is this host announced as an inside member? */
+/* Is this host announced as a member behind NAT? */
 static inline bool
-is_inside(void)
+is_behind_nat(void)
 {
 	return member_named("self")->tunnel_only;
 }
@@ -228,13 +229,13 @@ live_for(int64_t us)
 /* This host starts behind a router without a way in, which others see as
  * 198.51.100.1, and joins the members at 192.0.2.2 and 192.0.2.3. */
 static inline void
-be_inside(void)
+go_behind_nat(void)
 {
 	w.caps[2] = w.caps[3] = SEES;
 	ask();
 	tell(question(0), 0, "198.51.100.1");
 	run_for(US_PER_S, true);
-	assert_true(is_inside());
+	assert_true(is_behind_nat());
 	join_answer(two, 2);
 	run_for(0, true);
 }
@@ -290,9 +291,9 @@ overlay_of(const char *name)
 	return a;
 }
 
-/* An inside member announces itself through its tunnel. */
+/* A member behind NAT announces itself through its tunnel. */
 static inline void
-alive_inside(const struct node *n)
+alive_behind_nat(const struct node *n)
 {
 	struct ipaddr in = overlay_of(n->name);
 	uint8_t meta[META_MAX];

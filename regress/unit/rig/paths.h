@@ -47,7 +47,7 @@ struct remote {
 		int64_t handshake, sent_at, initiated_at, retry_until;
 		int64_t unanswered_since;
 		uint64_t rx, tx;
-		bool has_staged; /* an echo waits for the handshake */
+		bool has_staged; /* a ping waits for the handshake */
 		struct path_message staged;
 	} k;
 
@@ -617,7 +617,7 @@ joined_remote(uint8_t k, uint32_t caps)
 	return r;
 }
 
-/* An inside member whose tunnel works by that path. */
+/* A member behind NAT whose tunnel works by that path. */
 static inline struct remote *
 connected_remote(uint8_t k, uint32_t caps, enum peers_path path)
 {
@@ -649,7 +649,7 @@ start_host(bool behind_nat, bool adopted)
 static inline int
 setup_paths(void **state)
 {
-	if (setup_inside(state) != 0)
+	if (setup_behind_nat(state) != 0)
 		return 1;
 	memset(&net, 0, sizeof(net));
 	net.ops = ops;

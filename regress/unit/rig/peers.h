@@ -214,11 +214,11 @@ teardown(void **state)
 	return 0;
 }
 
-/* Where others see this host, which is inside. */
+/* Where others see this host, which is behind NAT. */
 static struct outer outer;
 
 static inline int
-setup_inside(void **state)
+setup_behind_nat(void **state)
 {
 	int r = setup(state);
 
@@ -234,7 +234,7 @@ static inline void
 restart(void **state)
 {
 	(void)teardown(state);
-	(void)setup_inside(state);
+	(void)setup_behind_nat(state);
 }
 
 static inline bool

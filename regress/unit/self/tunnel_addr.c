@@ -1,7 +1,5 @@
-/*
- * An inside host sends its gossip through tunnels, and knows the members that
- * answer there.
- */
+/* A host behind NAT sends its gossip through tunnels, and knows the members
+ * that answer there. */
 #include "regress/unit/rig/nat.h"
 
 /* Did this host ping that address? Its last byte is unique. */
@@ -19,7 +17,7 @@ probe_both(uint32_t caps, bool *outside, bool *in_tunnel)
 	struct ipaddr in = overlay_of("node2"), out = at("192.0.2.2", 0).ip;
 	unsigned i;
 
-	be_inside();
+	go_behind_nat();
 	w.caps[2] = SEES | caps;
 	alive(&(struct node){"node2", 2, 1, 9, MSG_S_ALIVE});
 	live_for(US_PER_S);
@@ -77,7 +75,7 @@ test_whose_packet_it_is(void **state)
 	const struct ipport announced = {{4, {192, 0, 2, 2}}, 7946};
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	assert_true(comes_from(from, &announced));
 	assert_true(comes_from(free, &free));
 	assert_true(comes_from(announced, &announced));
@@ -91,7 +89,7 @@ test_real_address_in_the_overlay(void **state)
 	const struct ipport stranger = {{4, {192, 0, 2, 99}}, 7946};
 
 	(void)state;
-	be_inside();
+	go_behind_nat();
 	assert_int_equal(ipnet_parse("192.0.0.0/8", &w.conf.overlay), 0);
 	assert_non_null(member_named("node2"));
 	assert_ptr_equal(

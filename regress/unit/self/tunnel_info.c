@@ -19,7 +19,7 @@ test_only_direct_endpoints_behind_nat(void **state)
 	(void)state;
 	be_open();
 	w.caps[4] = SEES;
-	alive_inside(&(struct node){"node4", 4, 1, 5, MSG_S_ALIVE});
+	alive_behind_nat(&(struct node){"node4", 4, 1, 5, MSG_S_ALIVE});
 	live_for(US_PER_S);
 	assert_int_equal(saved_port("node4"), 0);
 	tunnel_works(4, router);
