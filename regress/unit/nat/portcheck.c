@@ -481,7 +481,7 @@ test_reach_is_not_disturbed(void **state)
 	assert_memory_equal(&w.mesh->nat.detect, &before, sizeof(before));
 	assert_memory_equal(
 	    &w.mesh->addrs.underlay.observed, &observed, sizeof(observed));
-	w.mesh->self.streams = 0x1fffffff;
+	w.mesh->self.last_stream_id = 0x1fffffff;
 	assert_int_equal(
 	    self_stream_owner(nat_detect_start(&w.mesh->nat, w.now, &c.to)),
 	    STREAM_NAT_DETECT);

@@ -45,7 +45,7 @@ watch(void)
 		w.handshake = handshake;
 	if (k != -1 && k != MOUSE) {
 		w.taken = true;
-		if (victim->lives || wall() - w.handshake < PEER_FRESH)
+		if (victim->lives || wall() - w.handshake < SESSION_LIFETIME)
 			fail_msg("%s: taken %lld s after the last handshake",
 			    w.what, (long long)(wall() - w.handshake));
 	}
