@@ -37,7 +37,9 @@ ifeq ($(SANDBOX),no)
 HARDEN_P += -DSANDBOX_NO
 endif
 
-pc = $(shell $(PKG_CONFIG) $(1) $(2))
+# Without the libraries' flags the compiler would leave wrong objects behind.
+pc = $(or $(shell $(PKG_CONFIG) $(1) $(2)),$(error $(PKG_CONFIG) does not find all \
+	of $(2); README.md tells how to install them))
 LIBS_COMMON = libbsd-overlay libsodium
 LIBS_PRIV = $(LIBS_COMMON) libmnl
 LIBS_WESHER = $(LIBS_COMMON) libseccomp libevent_core jansson
@@ -51,7 +53,7 @@ LD_TEST = $(call once,LD_TEST,$(call pc,--libs,cmocka))
 ALL_CPPFLAGS = -iquote . -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 -DWESHER_VERSION='"$(VERSION)"' \
 	-DWESHER_LIBEXECDIR='"$(LIBEXECDIR)"' $(HARDEN_P) $(PC_CFLAGS) \
 	$(CPPFLAGS)
-ALL_CFLAGS = -std=c11 $(WARN) $(HARDEN_C) -ffile-prefix-map=$(CURDIR)=. $(CFLAGS)
+ALL_CFLAGS = -std=c11 $(WARN) $(HARDEN_C) -ffile-prefix-map="$(CURDIR)"=. $(CFLAGS)
 ALL_LDFLAGS = $(HARDEN_L) $(CFLAGS) $(LDFLAGS)
 
 src = $(filter-out %/main.c,$(wildcard $(1)/*.c $(1)/*/*.c))
@@ -131,10 +133,14 @@ $(O)/never-oom/%.o: %.c
 $(A_COMMON): $(call obj,$(call src,common))
 $(A_PRIV): $(call obj,$(call src,priv))
 $(A_WESHER): $(call obj,$(call src,wesher))
+# Each archive notes its sources as -MP notes headers, so that it is made again when
+# one of them is removed.
+archived = $(patsubst $(O)/obj/%.o,%.c,$(filter %.o,$^))
 $(A_COMMON) $(A_PRIV) $(A_WESHER):
 	@mkdir -p $(@D)
 	rm -f $@
-	$(AR) rcs $@ $^
+	$(AR) rcs $@ $(filter %.o,$^)
+	@printf '%s\n' "$@: $(archived)" "$(archived):" >$(O)/obj/$(@F).d
 
 $(O)/wesher: $(O)/obj/wesher/main.o $(A_WESHER) $(A_COMMON)
 	$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LD_WESHER)
@@ -213,12 +219,12 @@ $(O)/interop/member: $(O)/obj/regress/interop/member.o $(A_WESHER) $(A_COMMON)
 $(O)/interop/peer: $(wildcard regress/interop/peer/*.go)
 	@mkdir -p $(@D)
 	CGO_ENABLED=0 GO111MODULE=off GOPATH=$(GOPATH_DEBIAN) \
-	    GOCACHE=$(abspath $(O))/go-cache go build -o $@ ./regress/interop/peer
+	    GOCACHE="$(abspath $(O))/go-cache" go build -o $@ ./regress/interop/peer
 
 $(O)/bench/peer: $(wildcard regress/bench/peer/*.go)
 	@mkdir -p $(@D)
 	CGO_ENABLED=0 GO111MODULE=off GOPATH=$(GOPATH_DEBIAN) \
-	    GOCACHE=$(abspath $(O))/go-cache go build -o $@ ./regress/bench/peer
+	    GOCACHE="$(abspath $(O))/go-cache" go build -o $@ ./regress/bench/peer
 
 $(filter-out %/peer %/kernel,$(T_BENCH)): $(O)/bench/%: $(O)/obj/regress/bench/%.o \
     $(BENCH_LIB) $(A_WESHER) $(A_PRIV) $(A_COMMON)
@@ -403,4 +409,3 @@ clean:
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
 	sim-programs core-programs deps check check-more check-long fuzz cov memcheck bench sim \
 	cross demo completions install dist spec deb format format-check tidy clean
-.SECONDARY:
