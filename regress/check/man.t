@@ -23,7 +23,7 @@ said_so >"$OUT/said"
 check "some options have no variable" test -s "$OUT/source"
 check "wesher(8) says which" diff "$OUT/source" "$OUT/said"
 passed_on() {
-	sed -n '/pass\[\] = {/,/}/p' wesher/launch/exec_priv.c | grep -o '"[A-Z_]*"' |
+	sed -n '/kept\[.*\] = {/,/}/p' wesher/launch/exec_priv.c | grep -o '"[A-Z_]*"' |
 	    tr -d '"' | sort
 }
 passed_on >"$OUT/source"
