@@ -78,7 +78,7 @@ static void
 test_verdict(void **state)
 {
 	(void)state;
-	/* A living member without a tunnel. */
+	/* An alive member without a tunnel. */
 	assert_int_equal(run(HEAD SELF "," OTHER("\"web2\"", "alive", "null",
 				 "\"its key "
 				 "is bad\"") TAIL,
@@ -585,6 +585,29 @@ test_age(void **state)
 		    format_age(t[i].s, buf, sizeof(buf)), t[i].want);
 }
 
+static void
+test_routes_and_devices(void **state)
+{
+	(void)state;
+	run(HEAD
+	    "],\"routes\":["
+	    "{\"prefix\":\"192.168.75.0/24\",\"router\":\"r1\","
+	    "\"state\":\"up\",\"standby\":\"r2\"},"
+	    "{\"prefix\":\"10.1.0.0/"
+	    "16\",\"state\":\"down\",\"why\":\"a\\u001b\"},"
+	    "{\"prefix\":\"10.2.0.0/16\",\"router\":\"r3\",\"state\":\"up\"}],"
+	    "\"devices\":[{\"name\":\"phone\",\"overlay\":\"10.0.0.9\","
+	    "\"gateway\":\"web1\",\"handshake\":5}]}",
+	    status_table);
+	assert_non_null(
+	    strstr(out, "\n\nROUTE            ROUTER  STATE\n"
+			"192.168.75.0/24  r1      up, standby r2\n"
+			"10.1.0.0/16      -       down: a\\033\n"
+			"10.2.0.0/16      r3      up\n\n"
+			"DEVICE  OVERLAY   GATEWAY\n"
+			"phone   10.0.0.9  web1, handshake 5s ago\n"));
+}
+
 int
 main(void)
 {
@@ -608,6 +631,7 @@ main(void)
 	    cmocka_unit_test(test_age),
 	    cmocka_unit_test(test_colours),
 	    cmocka_unit_test(test_counters),
+	    cmocka_unit_test(test_routes_and_devices),
 	};
 
 	return cmocka_run_group_tests_name("status", tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* What the administrator's key signs when the roster lies, or a clock is wrong. */
+/* What the administrator's key signs when the snapshot lies, or a clock is wrong. */
 #include "regress/unit/rig/records.h"
 
 #include <sys/mman.h>
@@ -140,7 +140,7 @@ an_expelled_host_is_not_kept(void **state)
 	assert_int_equal(p.records[0].sig.kind, RECORD_TICKET_END);
 }
 
-/* The expulsions end with the retired key, and a ticket or the old format would count. */
+/* The expulsions end with the retired key, and a ticket or version 1 signatures would count. */
 static void
 a_successor_signs_withheld_expulsions(void **state)
 {
