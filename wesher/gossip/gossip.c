@@ -225,13 +225,6 @@ static const struct self_ops mesh_ops = {
     .layers = gossip_sandbox_layers,
 };
 
-static void
-on_hello(const struct priv_hello *h)
-{
-	mesh_hello(g.mesh, now(), h);
-	rearm();
-}
-
 /* A socket stays bound to an interface that is gone, even if a new one gets its
  * name. PPP makes a new one for each connection. */
 static void
@@ -247,50 +240,41 @@ follow_interface(unsigned ifindex)
 		    g.conf.bind_iface);
 }
 
-static void
-on_net(const struct priv_net *n)
+static bool
+on_priv_record(const union priv_msg *m)
 {
-	follow_interface(n->bind_ifindex);
-	mesh_net(g.mesh, now(), n);
-	rearm();
-}
-
-static void
-on_result(const struct priv_result *r)
-{
-	mesh_result(g.mesh, now(), r);
-	rearm();
-}
-
-static void
-on_stat(const struct priv_stat *s)
-{
-	mesh_stat(g.mesh, now(), s);
-	if (s->flags & PRIV_STAT_LAST) {
-		control_refreshed();
-		metrics_refreshed();
+	switch (m->h.type) {
+	case PRIV_HELLO:
+		mesh_hello(g.mesh, now(), &m->hello);
+		break;
+	case PRIV_NET:
+		follow_interface(m->net.bind_ifindex);
+		mesh_net(g.mesh, now(), &m->net);
+		break;
+	case PRIV_RESULT:
+		mesh_result(g.mesh, now(), &m->result);
+		break;
+	case PRIV_STAT:
+		mesh_stat(g.mesh, now(), &m->stat);
+		if (m->stat.flags & PRIV_STAT_LAST) {
+			control_refreshed();
+			metrics_refreshed();
+		}
+		break;
+	case PRIV_KEPT:
+		mesh_adopt_route(g.mesh, &m->route);
+		return true;
+	case PRIV_LEAVE:
+		mesh_leave(g.mesh, now());
+		break;
+	case PRIV_STOP:
+		mesh_stop(g.mesh, now());
+		break;
+	default:
+		return false;
 	}
 	rearm();
-}
-
-static void
-on_kept_route(const struct priv_route *r)
-{
-	mesh_adopt_route(g.mesh, r);
-}
-
-static void
-on_leave(void)
-{
-	mesh_leave(g.mesh, now());
-	rearm();
-}
-
-static void
-on_stop(void)
-{
-	mesh_stop(g.mesh, now());
-	rearm();
+	return true;
 }
 
 static void
@@ -417,8 +401,8 @@ start_before_sandbox(void)
 static void
 start_in_sandbox(void)
 {
-	static const struct priv_client_handler ph = {on_hello, on_net,
-	    on_result, on_stat, on_leave, on_stop, on_priv_gone, on_kept_route};
+	static const struct priv_client_handler ph = {
+	    on_priv_record, on_priv_gone};
 	const struct metrics_config mc = {.base = g.base,
 	    .fd = PRIV_FD_METRICS,
 	    .page = metrics_page,

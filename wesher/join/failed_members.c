@@ -37,10 +37,10 @@
 struct entry {
 	struct state_node node; /* without metadata */
 	int64_t failed; /* when it failed, by the monotonic clock */
-	int64_t
-	    last_turn_at; /* the time of its last turn, or when it was added */
-	unsigned
-	    wait_permille; /* time to the next turn, in 1/1000 of the interval */
+	/* The time of its last turn, or when it was added. */
+	int64_t last_turn_at;
+	/* Time to the next turn, in 1/1000 of the interval. */
+	unsigned wait_permille;
 	uint32_t ids[ADDRS_MAX]; /* ids of the joins in progress, or 0 */
 };
 

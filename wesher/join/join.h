@@ -88,8 +88,8 @@ struct reconnect {
 	/* When the missing saved members begin to count as failed. NEVER: they
 	 * already do, or no other member was alive yet. */
 	int64_t fail_missing_at;
-	int64_t
-	    warn_alone_at; /* next warning that this host is alone, or NEVER */
+	/* Next warning that this host is alone, or NEVER. */
+	int64_t warn_alone_at;
 	int64_t alone_logged_at; /* the time of the last warning */
 	/*
 	 * When this host, behind NAT, lost its last tunnel to a publicly

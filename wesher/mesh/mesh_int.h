@@ -73,8 +73,8 @@ struct mesh {
 	 * peers. */
 	bool go_peers_changed;
 	bool peer_missing; /* a member's peer could not be allocated */
-	int64_t
-	    sync_deadline; /* when SYNC stops waiting for the saved members */
+	/* When SYNC stops waiting for the saved members. */
+	int64_t sync_deadline;
 	bool finished; /* the process may exit */
 	bool is_monitored; /* `wesher monitor` follows events */
 	bool forgetting; /* `wesher forget` is removing a member */

@@ -140,16 +140,10 @@ int net_share_stream(void);
  */
 
 struct priv_client_handler {
-	void (*hello)(const struct priv_hello *m);
-	void (*net)(const struct priv_net *m);
-	void (*result)(const struct priv_result *m);
-	void (*stat)(const struct priv_stat *m);
-	void (*leave)(void);
-	void (*stop)(void);
+	/* Handle a record. Returns false if wesher-priv never sends its type. */
+	bool (*record)(const union priv_msg *m);
 	/* wesher-priv has exited, or has sent a malformed record. */
 	void (*gone)(const char *why);
-	/* A route of the previous run is still in the kernel. */
-	void (*kept)(const struct priv_route *m);
 };
 
 /* 0, or -1 with errno. */

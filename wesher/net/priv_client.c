@@ -34,36 +34,6 @@ static struct {
 } client;
 
 static void
-dispatch(const union priv_msg *m)
-{
-	switch (m->h.type) {
-	case PRIV_HELLO:
-		client.h.hello(&m->hello);
-		break;
-	case PRIV_NET:
-		client.h.net(&m->net);
-		break;
-	case PRIV_RESULT:
-		client.h.result(&m->result);
-		break;
-	case PRIV_STAT:
-		client.h.stat(&m->stat);
-		break;
-	case PRIV_KEPT:
-		client.h.kept(&m->route);
-		break;
-	case PRIV_LEAVE:
-		client.h.leave();
-		break;
-	case PRIV_STOP:
-		client.h.stop();
-		break;
-	default:
-		client.h.gone("unexpected record from wesher-priv");
-	}
-}
-
-static void
 on_read(evutil_socket_t fd, short what, void *arg)
 {
 	union priv_msg m;
@@ -88,7 +58,8 @@ on_read(evutil_socket_t fd, short what, void *arg)
 			    "install both programs in one version");
 			return;
 		}
-		dispatch(&m);
+		if (!client.h.record(&m))
+			client.h.gone("unexpected record from wesher-priv");
 	}
 }
 

@@ -49,8 +49,8 @@ struct relay_side {
 /* A port without a pair is all zeros. */
 struct relay_pair {
 	struct relay_side side[2];
-	bool
-	    holds_initiations; /* keep an initiation until the other side appears */
+	/* Keep an initiation until the other side appears. */
+	bool holds_initiations;
 	int64_t reopened_at, paused_until;
 	/* The pair's own rate limit, and its guaranteed share of the total
 	 * rate. */

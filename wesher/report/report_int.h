@@ -33,8 +33,8 @@ struct route_row {
 	const char *state; /* as under JSON in wesher(8) */
 	const char *router, *standby; /* names of members, or NULL */
 	const char *why; /* why the route is not in use, or NULL */
-	bool
-	    is_repeated; /* an earlier row has this prefix, and neither a router */
+	/* An earlier row has this prefix, and neither a router. */
+	bool is_repeated;
 };
 
 typedef void route_row_fn(void *arg, const struct route_row *row);

@@ -23,48 +23,16 @@
 static struct {
 	struct event_base *base;
 	int sv[2]; /* the client's end and wesher-priv's */
-	unsigned hello, net, result, stat, leave, stop, gone;
+	unsigned records, gone;
 	uint32_t seq;
 } w;
 
-static void
-on_hello(const struct priv_hello *m)
+static bool
+on_record(const union priv_msg *m)
 {
-	(void)m;
-	w.hello++;
-}
-
-static void
-on_net(const struct priv_net *m)
-{
-	(void)m;
-	w.net++;
-}
-
-static void
-on_result(const struct priv_result *m)
-{
-	w.result++;
+	w.records++;
 	w.seq = m->h.seq;
-}
-
-static void
-on_stat(const struct priv_stat *m)
-{
-	(void)m;
-	w.stat++;
-}
-
-static void
-on_leave(void)
-{
-	w.leave++;
-}
-
-static void
-on_stop(void)
-{
-	w.stop++;
+	return m->h.type != PRIV_READY;
 }
 
 static void
@@ -77,8 +45,7 @@ on_gone(const char *why)
 static int
 setup(void **state)
 {
-	static const struct priv_client_handler h = {on_hello, on_net,
-	    on_result, on_stat, on_leave, on_stop, on_gone, NULL};
+	static const struct priv_client_handler h = {on_record, on_gone};
 
 	(void)state;
 	memset(&w, 0, sizeof(w));
@@ -193,8 +160,7 @@ test_answers(void **state)
 		m.h.seq = 77;
 		says(&m, priv_type_size(t));
 	}
-	assert_int_equal(w.hello + w.net + w.result + w.stat, 4);
-	assert_int_equal(w.leave + w.stop, 2);
+	assert_int_equal(w.records, 6);
 	assert_int_equal(w.seq, 77);
 	assert_int_equal(w.gone, 0);
 }
@@ -217,7 +183,7 @@ test_wrong_size(void **state)
 	(void)state;
 	says(&m, sizeof(struct priv_result) - 1);
 	assert_int_equal(w.gone, 1);
-	assert_int_equal(w.result, 0);
+	assert_int_equal(w.records, 0);
 }
 
 static void
