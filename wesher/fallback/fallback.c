@@ -8,11 +8,12 @@
 
 #include "wesher/fallback/fallback_int.h"
 #include "wesher/lib/lib.h"
+#include "wesher/relay/relay.h"
 
 static uint16_t udp_port; /* 0 if there is no fallback process */
 static fallback_fn *report_to;
 static void on_report(void);
-static struct child fallback = {.sock = -1, .receive = on_report};
+static struct subprocess fallback = {.sock = -1, .receive = on_report};
 
 /*
  * This does not wait for the fallback process. If that process cannot enter its
@@ -27,7 +28,7 @@ fallback_fork(int udp, struct port_range relay)
 
 	if (getsockname(udp, (struct sockaddr *)&bound, &len) == -1 ||
 	    bound.sin_port == 0 ||
-	    (pid = child_fork("carrier", udp, &fallback.sock)) == -1)
+	    (pid = subprocess_fork("carrier", udp, &fallback.sock)) == -1)
 		return sockets_fail(udp);
 	if (pid == 0)
 		fallback_main(relay);
@@ -57,13 +58,13 @@ fallback_start(struct event_base *base, fallback_fn *fn)
 	report_to = fn;
 	return fallback.sock == -1
 		   ? 0
-		   : child_watch(&fallback, base, fallback.sock);
+		   : subprocess_watch(&fallback, base, fallback.sock);
 }
 
 void
 fallback_stop(void)
 {
-	child_close(&fallback);
+	subprocess_close(&fallback);
 	udp_port = 0;
 }
 

@@ -25,28 +25,6 @@ struct filter;
 /* What admins_parse() reads. Returns text. */
 const char *admins_str(const struct admins *a, char text[ADMINS_TEXT]);
 
-/* child.c */
-
-struct event_base;
-
-/* The socket to a child of the gossip process. */
-struct child {
-	int sock; /* -1 if there is no such process */
-	void (*receive)(void); /* called when sock is readable */
-	struct event *readable;
-};
-
-/*
- * Fork a child with that process title, and return as fork(2) does. The parent
- * gets the socket to the child in *sock. The child keeps only its end of the
- * socket, and the descriptor extra (-1: none).
- */
-pid_t child_fork(const char *title, int extra, int *sock);
-/* Watch the socket in the event loop. Returns 0, or -1 and sets errno. */
-int child_watch(struct child *c, struct event_base *base, int sock);
-/* Close the socket, which makes the child exit. */
-void child_close(struct child *c);
-
 /* event.c */
 
 /*

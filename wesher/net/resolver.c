@@ -6,11 +6,12 @@
 
 #include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
+#include "wesher/relay/relay.h"
 
 static struct event_base *event_base;
 static resolver_fn *answer_to;
 static void on_answer(void);
-static struct child resolver = {.sock = -1, .receive = on_answer};
+static struct subprocess resolver = {.sock = -1, .receive = on_answer};
 
 static void
 on_answer(void)
@@ -71,11 +72,11 @@ resolver_start(struct event_base *base, int sock, resolver_fn *fn)
 {
 	event_base = base;
 	answer_to = fn;
-	return child_watch(&resolver, base, sock);
+	return subprocess_watch(&resolver, base, sock);
 }
 
 void
 resolver_stop(void)
 {
-	child_close(&resolver);
+	subprocess_close(&resolver);
 }

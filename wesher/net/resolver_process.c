@@ -28,6 +28,7 @@
 #include "common/sandbox/sandbox.h"
 #include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
+#include "wesher/relay/relay.h"
 
 #define COUNT(a)	 (sizeof(a) / sizeof((a)[0]))
 #define LOOKUP_TIMEOUT_S 100 /* the time for one lookup */
@@ -325,7 +326,7 @@ int
 resolver_fork(void)
 {
 	int sock, err = -ECHILD;
-	const pid_t pid = child_fork("resolver", -1, &sock);
+	const pid_t pid = subprocess_fork("resolver", -1, &sock);
 
 	if (pid == -1)
 		return -1;

@@ -7,7 +7,7 @@
 
 static relay_fn *report_to;
 static void on_report(void);
-static struct child relay = {.sock = -1, .receive = on_report};
+static struct subprocess relay = {.sock = -1, .receive = on_report};
 
 static void
 on_report(void)
@@ -31,13 +31,13 @@ int
 relay_start(struct event_base *base, int sock, relay_fn *fn)
 {
 	report_to = fn;
-	return child_watch(&relay, base, sock);
+	return subprocess_watch(&relay, base, sock);
 }
 
 void
 relay_stop(void)
 {
-	child_close(&relay);
+	subprocess_close(&relay);
 }
 
 int

@@ -147,4 +147,25 @@ unsigned batch_receive(int fd, struct gso_buffer in[BATCH_MAX]);
 /* Send up to BATCH_MAX buffers. Those that the kernel refuses are dropped. */
 void batch_send(int fd, const struct gso_buffer *out, unsigned n);
 
+/* subprocess_socket.c */
+
+/* The socket to a child of the gossip process. The resolver and the TCP fallback
+ * use it too. */
+struct subprocess {
+	int sock; /* -1 if there is no such process */
+	void (*receive)(void); /* called when sock is readable */
+	struct event *readable;
+};
+
+/*
+ * Fork a child with that process title, and return as fork(2) does. The parent
+ * gets the socket to the child in *sock. The child keeps only its end of the
+ * socket, and the descriptor extra (-1: none).
+ */
+pid_t subprocess_fork(const char *title, int extra, int *sock);
+/* Watch the socket in the event loop. Returns 0, or -1 and sets errno. */
+int subprocess_watch(struct subprocess *c, struct event_base *base, int sock);
+/* Close the socket, which makes the child exit. */
+void subprocess_close(struct subprocess *c);
+
 #endif

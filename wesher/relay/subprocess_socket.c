@@ -7,9 +7,10 @@
 #include <event2/event.h>
 
 #include "wesher/lib/lib.h"
+#include "wesher/relay/relay.h"
 
 pid_t
-child_fork(const char *title, int extra, int *sock)
+subprocess_fork(const char *title, int extra, int *sock)
 {
 	const pid_t parent = getpid();
 	pid_t pid;
@@ -31,7 +32,7 @@ child_fork(const char *title, int extra, int *sock)
 static void
 on_readable(evutil_socket_t fd, short what, void *arg)
 {
-	const struct child *c = arg;
+	const struct subprocess *c = arg;
 
 	(void)fd;
 	(void)what;
@@ -39,7 +40,7 @@ on_readable(evutil_socket_t fd, short what, void *arg)
 }
 
 int
-child_watch(struct child *c, struct event_base *base, int sock)
+subprocess_watch(struct subprocess *c, struct event_base *base, int sock)
 {
 	c->sock = sock;
 	c->readable = event_new(
@@ -48,7 +49,7 @@ child_watch(struct child *c, struct event_base *base, int sock)
 }
 
 void
-child_close(struct child *c)
+subprocess_close(struct subprocess *c)
 {
 	if (c->readable != NULL)
 		event_free(c->readable);
