@@ -53,7 +53,7 @@ device_list_has_key(const struct device_list *l, const uint8_t key[WG_KEY_LEN])
 }
 
 void
-device_list_get(const json_t *list, struct device_list *l)
+device_list_from_json(const json_t *list, struct device_list *l)
 {
 	size_t i;
 
@@ -67,7 +67,7 @@ device_list_get(const json_t *list, struct device_list *l)
 		if (!json_is_string(name) ||
 		    !device_name_is_valid(
 			json_string_value(name), json_string_length(name)) ||
-		    !state_get_exactly(j, "PubKey", d.key, WG_KEY_LEN))
+		    !state_get_bytes(j, "PubKey", d.key, WG_KEY_LEN))
 			continue;
 		strlcpy(d.name, json_string_value(name), sizeof(d.name));
 		(void)device_list_add(l, &d);
@@ -76,7 +76,7 @@ device_list_get(const json_t *list, struct device_list *l)
 }
 
 json_t *
-device_list_put(const struct device_list *l)
+device_list_to_json(const struct device_list *l)
 {
 	json_t *list = l->n == 0 ? NULL : json_array();
 	size_t i;

@@ -1,6 +1,6 @@
 /*
- * The list of expelled names, in the gossip process. trust/expel.c checks each
- * signature before it adds a name.
+ * The list of version 1 expulsions. trust/v1_expulsions.c verifies each signature
+ * before it adds a name.
  */
 #include <arpa/inet.h>
 

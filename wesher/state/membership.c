@@ -1,6 +1,6 @@
 /*
- * The mesh's id and records in the state file, in the gossip process. Older releases
- * ignore the object. A record that cannot be read is left out: members send it again.
+ * The mesh's id and records in the state file. Older releases ignore this object. A
+ * record that cannot be parsed is skipped, since the members will send it again.
  */
 #include <string.h>
 
@@ -8,6 +8,7 @@
 
 #include "wesher/state/state_int.h"
 
+/* Hash the name of the purpose with BLAKE2b, keyed with `from`. */
 static void
 derive(void *out, size_t len, const uint8_t *from, size_t fromlen,
     const char *purpose)
@@ -20,7 +21,7 @@ void
 membership_free(struct membership *m)
 {
 	record_set_free(&m->records);
-	record_set_free(&m->aside);
+	record_set_free(&m->foreign_records);
 	sodium_memzero(m, sizeof(*m));
 }
 
@@ -65,19 +66,19 @@ get_records(const json_t *list, struct record_set *s)
 }
 
 void
-membership_get(const json_t *j, struct membership *m)
+membership_from_json(const json_t *j, struct membership *m)
 {
-	if (!state_get_exactly(j, "Id", m->id, MESH_ID_LEN))
+	if (!state_get_bytes(j, "Id", m->id, MESH_ID_LEN))
 		return;
 	m->has_id = json_is_true(json_object_get(j, "Fixed"));
-	(void)state_get_exactly(j, "Pass", m->pass, MESH_PASS_LEN);
+	(void)state_get_bytes(j, "Pass", m->pass, MESH_PASS_LEN);
 	m->v1_ended = json_is_true(json_object_get(j, "OldFormatEnded"));
 	m->needs_key = json_is_true(json_object_get(j, "NeedsKey"));
 	if (!record_parse(
 		json_string_value(json_object_get(j, "Own")), &m->own))
 		memset(&m->own, 0, sizeof(m->own));
 	get_records(json_object_get(j, "Records"), &m->records);
-	get_records(json_object_get(j, "Aside"), &m->aside);
+	get_records(json_object_get(j, "Aside"), &m->foreign_records);
 }
 
 static json_t *
@@ -101,7 +102,7 @@ put_records(const struct record_set *s)
 }
 
 json_t *
-membership_put(const struct membership *m)
+membership_to_json(const struct membership *m)
 {
 	if (check_is_zero(m->id, MESH_ID_LEN))
 		return NULL;
@@ -110,5 +111,5 @@ membership_put(const struct membership *m)
 	    state_put_bytes(m->pass, MESH_PASS_LEN), "OldFormatEnded",
 	    m->v1_ended, "NeedsKey", m->needs_key, "Own", put_record(&m->own),
 	    "Records", put_records(&m->records), "Aside",
-	    put_records(&m->aside));
+	    put_records(&m->foreign_records));
 }

@@ -1,4 +1,4 @@
-/* The cluster keys of this host, in the gossip process. */
+/* This host's current and former cluster keys, and how much the current key was used. */
 #include <string.h>
 
 #include <sodium.h>
@@ -68,7 +68,7 @@ old_keys_expire(struct state *s, int64_t wall, int64_t most)
 	struct old_keys *o = &s->old;
 	unsigned i, had = o->n;
 
-	/* The clock may have been ahead at the rotation. */
+	/* The clock may have been ahead at the time of the rotation. */
 	for (i = 0; i < o->n; i++)
 		if (o->k[i].until > wall + most)
 			o->k[i].until = wall + most;
@@ -125,12 +125,8 @@ old_keys_all(
 	return i + 1 + membership_enrolment_key(&s->mesh, all[i + 1]);
 }
 
-/*
- * Warn the operator before random nonces are likely to repeat, in the gossip
- * process. A malicious member can raise the number of members; the warning then
- * comes early, which is harmless.
- */
-
+/* Warn the operator before random nonces are likely to repeat. A malicious member can
+ * raise the number of members; the warning then comes early, which is harmless. */
 void
 key_usage_add(struct key_usage *u, uint64_t n, unsigned members)
 {

@@ -1,4 +1,4 @@
-/* The set of records, in the gossip process. trust/ checks each signature first. */
+/* The sorted set of signed records. trust/ verifies each signature before it adds one. */
 #include <endian.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,54 +7,55 @@
 
 #include "wesher/state/state_int.h"
 
-/* In the order in which a host must learn them. */
-enum shelf { SHELF_SUCCESSION, SHELF_UPGRADE, SHELF_TICKET, SHELF_NAME };
+/* The kinds are sorted in the order in which a host must learn their records. */
+enum slot_kind { SLOT_SUCCESSION, SLOT_UPGRADE, SLOT_TICKET, SLOT_NAME };
 
-struct place {
-	enum shelf shelf;
+struct slot {
+	enum slot_kind kind;
 	const void *key;
 	size_t len;
 };
 
-static struct place
-place_of(const struct record *r)
+static struct slot
+slot_of(const struct record *r)
 {
 	switch (r->sig.kind) {
 	case RECORD_SUCCESSION:
-		return (struct place){
-		    SHELF_SUCCESSION, r->sig.signer, ADMIN_KEY_LEN};
+		return (struct slot){
+		    SLOT_SUCCESSION, r->sig.signer, ADMIN_KEY_LEN};
 	case RECORD_UPGRADE:
-		return (struct place){SHELF_UPGRADE, "", 0};
+		return (struct slot){SLOT_UPGRADE, "", 0};
 	case RECORD_TICKET:
 	case RECORD_TICKET_END:
-		return (struct place){
-		    SHELF_TICKET, r->subject.signing, sizeof(uint64_t)};
+		return (struct slot){
+		    SLOT_TICKET, r->subject.signing, sizeof(uint64_t)};
 	default:
-		return (struct place){SHELF_NAME, r->name, strlen(r->name)};
+		return (struct slot){SLOT_NAME, r->name, strlen(r->name)};
 	}
 }
 
 static int
-compare(struct place a, struct place b)
+compare_slots(struct slot a, struct slot b)
 {
 	int c;
 
-	if (a.shelf != b.shelf)
-		return a.shelf < b.shelf ? -1 : 1;
+	if (a.kind != b.kind)
+		return a.kind < b.kind ? -1 : 1;
 	c = memcmp(a.key, b.key, a.len < b.len ? a.len : b.len);
 	return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 
-/* Returns the record in that place, or NULL. *at gets the index of the place. */
+/* Returns the record in that slot, or NULL. *at gets the index at which the slot
+ * belongs. */
 static struct record *
-search(const struct record_set *s, struct place p, size_t *at)
+search_slot(const struct record_set *s, struct slot p, size_t *at)
 {
 	size_t low = 0, high = s->n;
 	int c;
 
 	while (low < high) {
 		*at = low + (high - low) / 2;
-		if ((c = compare(p, place_of(s->v[*at]))) == 0)
+		if ((c = compare_slots(p, slot_of(s->v[*at]))) == 0)
 			return s->v[*at];
 		if (c < 0)
 			high = *at;
@@ -66,11 +67,11 @@ search(const struct record_set *s, struct place p, size_t *at)
 }
 
 static const struct record *
-find(const struct record_set *s, struct place p)
+find_slot(const struct record_set *s, struct slot p)
 {
 	size_t at;
 
-	return search(s, p, &at);
+	return search_slot(s, p, &at);
 }
 
 void
@@ -85,7 +86,7 @@ record_set_free(struct record_set *s)
 const struct record *
 record_set_rival(const struct record_set *s, const struct record *r)
 {
-	return find(s, place_of(r));
+	return find_slot(s, slot_of(r));
 }
 
 bool
@@ -93,15 +94,17 @@ record_beats(const struct record *r, const struct record *rival)
 {
 	if (rival == NULL)
 		return true;
-	/* The first succession stands, or a retired key could undo it. */
+	/* The first succession of a key is final. Otherwise the retired key could undo
+	 * it. */
 	if (r->sig.kind == RECORD_SUCCESSION)
 		return false;
 	if (r->sig.number != rival->sig.number)
 		return r->sig.number > rival->sig.number;
-	/* An end has the number of its ticket, and the greater kind. */
+	/* The end of a ticket has the same number as the ticket, and a greater kind. */
 	if (r->sig.kind != rival->sig.kind)
 		return r->sig.kind > rival->sig.kind;
-	/* `wesher admin upgrade` signs the same again without a twin. */
+	/* `wesher admin upgrade` signs the same record again without a version 1
+	 * signature. */
 	if (r->sig.has_v1_sig != rival->sig.has_v1_sig)
 		return !r->sig.has_v1_sig;
 	if (r->sig.time != rival->sig.time)
@@ -124,15 +127,15 @@ record_set_has_room(const struct record_set *s, const struct record *r)
 
 	if (record_set_rival(s, r) != NULL)
 		return true;
-	(void)search(s, (struct place){SHELF_TICKET, "", 0}, &first_ticket);
-	if (place_of(r).shelf < SHELF_TICKET)
+	(void)search_slot(s, (struct slot){SLOT_TICKET, "", 0}, &first_ticket);
+	if (slot_of(r).kind < SLOT_TICKET)
 		return first_ticket <= SUCCESSIONS_MAX;
 	return s->n - first_ticket < RECORDS_MAX + RECORDS_RESERVE &&
 	       (!is_grant(r) || s->ngrants < RECORDS_MAX);
 }
 
 static struct record *
-insert(struct record_set *s, size_t at)
+insert_slot(struct record_set *s, size_t at)
 {
 	struct record **v, *r;
 
@@ -149,16 +152,17 @@ int
 record_set_put(struct record_set *s, const struct record *r)
 {
 	size_t at;
-	struct record *slot = search(s, place_of(r), &at);
+	struct record *stored = search_slot(s, slot_of(r), &at);
 
-	if (!record_beats(r, slot))
+	if (!record_beats(r, stored))
 		return 0;
-	if (slot != NULL)
-		s->ngrants -= is_grant(slot);
-	else if (!record_set_has_room(s, r) || (slot = insert(s, at)) == NULL)
+	if (stored != NULL)
+		s->ngrants -= is_grant(stored);
+	else if (!record_set_has_room(s, r) ||
+		 (stored = insert_slot(s, at)) == NULL)
 		return -1;
 	s->ngrants += is_grant(r);
-	*slot = *r;
+	*stored = *r;
 	s->has_digest = false;
 	return 1;
 }
@@ -175,21 +179,21 @@ record_set_remove(struct record_set *s, size_t i)
 const struct record *
 record_set_name(const struct record_set *s, const char *name)
 {
-	return find(s, (struct place){SHELF_NAME, name, strlen(name)});
+	return find_slot(s, (struct slot){SLOT_NAME, name, strlen(name)});
 }
 
 const struct record *
 record_set_ticket(const struct record_set *s, uint64_t id)
 {
 	id = htobe64(id);
-	return find(s, (struct place){SHELF_TICKET, &id, sizeof(id)});
+	return find_slot(s, (struct slot){SLOT_TICKET, &id, sizeof(id)});
 }
 
 const struct record *
 record_set_succession(
     const struct record_set *s, const uint8_t key[ADMIN_KEY_LEN])
 {
-	return find(s, (struct place){SHELF_SUCCESSION, key, ADMIN_KEY_LEN});
+	return find_slot(s, (struct slot){SLOT_SUCCESSION, key, ADMIN_KEY_LEN});
 }
 
 const uint8_t *
@@ -210,10 +214,10 @@ record_set_digest(struct record_set *s)
 	return s->digest;
 }
 
-/* How often the record's place has ended memberships. A later admission does not change
- * that, so a host that missed the expulsion still replaces the cluster key. */
+/* Returns how many removals the record's slot has seen. A later admission does not
+ * lower the count, so a host that missed the expulsion still replaces the cluster key. */
 static uint32_t
-removals_of(const struct record *r)
+count_removals(const struct record *r)
 {
 	switch (r->sig.kind) {
 	case RECORD_ADMISSION:
@@ -236,15 +240,15 @@ record_set_removals(const struct record_set *s, bool with_v1_sigs,
 
 	(void)crypto_generichash_init(&h, NULL, 0, RECORDS_DIGEST_LEN);
 	for (i = 0; i < s->n; i++) {
-		const uint32_t n = htobe32(removals_of(s->v[i]));
-		struct place p;
+		const uint32_t n = htobe32(count_removals(s->v[i]));
+		struct slot p;
 
 		if (n == 0 || (s->v[i]->sig.has_v1_sig && !with_v1_sigs))
 			continue;
 		any = true;
-		p = place_of(s->v[i]);
+		p = slot_of(s->v[i]);
 		(void)crypto_generichash_update(
-		    &h, (uint8_t[]){(uint8_t)p.shelf, (uint8_t)p.len}, 2);
+		    &h, (uint8_t[]){(uint8_t)p.kind, (uint8_t)p.len}, 2);
 		(void)crypto_generichash_update(&h, p.key, p.len);
 		(void)crypto_generichash_update(
 		    &h, (const uint8_t *)&n, sizeof(n));

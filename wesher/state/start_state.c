@@ -1,9 +1,8 @@
 /*
- * The saved state and the cluster key at a start, in the gossip process. The
- * key comes from the options, this host's state, or the state of Go wesher. A
- * new key means a new mesh and would cut this host off from its old one. So
- * none is made when a state file exists that cannot be read, or when --join
- * names other hosts.
+ * Choosing the saved state and the cluster key at a start. The key comes from the
+ * options, this host's state, or the state of Go wesher. A new key means a new mesh and
+ * would cut this host off from its old mesh. So no key is generated when a state file
+ * exists that cannot be read, or when --join names other hosts.
  *
  * The state files are parsed inside the sandbox.
  */
@@ -23,13 +22,13 @@
 
 #define KEY_TEXT_SIZE BASE64_SIZE(CLUSTER_KEY_LEN)
 
-static char go_state[128]; /* the path of Go wesher's state file */
-static bool go_refused; /* the command refused to open that file */
+static char go_state_path[128]; /* of Go wesher's state file */
+static bool go_state_refused; /* root refused to open that file */
 static bool join_names_self; /* --join names this host */
 /* This host's name and addresses. */
-static char self[NAME_MAX_LEN + 1];
-static struct ipaddr own[64];
-static size_t nown;
+static char own_name[NAME_MAX_LEN + 1];
+static struct ipaddr own_addrs[64];
+static size_t nown_addrs;
 
 static void
 read_own_name_and_addrs(void)
@@ -37,15 +36,16 @@ read_own_name_and_addrs(void)
 	struct ifaddrs *list, *i;
 	struct ipport a;
 
-	(void)gethostname(self, sizeof(self) - 1);
+	(void)gethostname(own_name, sizeof(own_name) - 1);
 	if (getifaddrs(&list) == -1)
 		return;
-	for (i = list; i != NULL && nown < sizeof(own) / sizeof(own[0]);
+	for (i = list;
+	     i != NULL && nown_addrs < sizeof(own_addrs) / sizeof(own_addrs[0]);
 	     i = i->ifa_next)
 		if (i->ifa_addr != NULL &&
 		    ipport_from_sockaddr(
 			i->ifa_addr, sizeof(struct sockaddr_storage), &a) == 0)
-			own[nown++] = a.ip;
+			own_addrs[nown_addrs++] = a.ip;
 	freeifaddrs(list);
 }
 
@@ -53,11 +53,12 @@ read_own_name_and_addrs(void)
 static bool
 is_own_name(const char *name)
 {
-	size_t len = strcspn(name, "."), selflen = strcspn(self, ".");
+	size_t len = strcspn(name, "."), selflen = strcspn(own_name, ".");
 
-	if (name[len] == '.' && self[selflen] == '.')
-		return strcasecmp(name, self) == 0;
-	return len != 0 && len == selflen && strncasecmp(name, self, len) == 0;
+	if (name[len] == '.' && own_name[selflen] == '.')
+		return strcasecmp(name, own_name) == 0;
+	return len != 0 && len == selflen &&
+	       strncasecmp(name, own_name, len) == 0;
 }
 
 static bool
@@ -82,7 +83,7 @@ is_this_host(const struct conf *conf, const char *spec)
 	}
 	while (f.n-- > 0)
 		if (ipaddr_is_loopback(&f.addrs[f.n]) ||
-		    ipaddr_in(&f.addrs[f.n], own, nown) ||
+		    ipaddr_in(&f.addrs[f.n], own_addrs, nown_addrs) ||
 		    ipaddr_eq(&f.addrs[f.n], &conf->advertise_addr))
 			return true;
 	return false;
@@ -105,12 +106,14 @@ start_state_prepare(const struct conf *conf)
 {
 	struct stat st;
 
-	go_refused = fstat(PRIV_FD_GO_STATE, &st) == 0 && S_ISFIFO(st.st_mode);
+	go_state_refused = fstat(PRIV_FD_GO_STATE, &st) == 0 &&
+			   S_ISFIFO(st.st_mode);
 	/* dirs_go_state() opens the first of the two that exists. */
-	snprintf(
-	    go_state, sizeof(go_state), STATE_DIR "/%s.json", conf->interface);
-	if (lstat(go_state, &st) == -1)
-		strlcpy(go_state, STATE_DIR "/state.json", sizeof(go_state));
+	snprintf(go_state_path, sizeof(go_state_path), STATE_DIR "/%s.json",
+	    conf->interface);
+	if (lstat(go_state_path, &st) == -1)
+		strlcpy(go_state_path, STATE_DIR "/state.json",
+		    sizeof(go_state_path));
 	if (conf->nkeys == 0 && conf->njoin > 0) {
 		read_own_name_and_addrs();
 		join_names_self = joins_itself(conf);
@@ -133,9 +136,9 @@ load_saved_state(const struct conf *conf, int root, struct state *st,
 	    (conf->nkeys > 0 || conf->invitation.is_set))
 		state_put_aside(root, STATE_FILE, why, whylen);
 	if (err == STATE_NONE) {
-		strlcpy(path, go_state, 160);
+		strlcpy(path, go_state_path, 160);
 		err = state_load_fd(PRIV_FD_GO_STATE, st, why, whylen);
-		if (go_refused)
+		if (go_state_refused)
 			strlcpy(why, "not a regular file that belongs to root",
 			    whylen);
 		else if (err == STATE_OK) {
@@ -169,7 +172,7 @@ show_key(const uint8_t key[CLUSTER_KEY_LEN])
 }
 
 static void
-make_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
+generate_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
 {
 	if (conf->njoin > 0 && !join_names_self)
 		fatalx("--join without a cluster key: give the key of the mesh "
@@ -187,7 +190,8 @@ make_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
 			 "it");
 }
 
-/* An invitation of the old format names no mesh, so its cluster key has to tell. */
+/* An invitation from a release without records names no mesh, so only its cluster key
+ * shows whether the mesh is a different one. */
 static bool
 is_other_mesh(
     const struct conf *conf, const uint8_t *key, const struct state *st)
@@ -218,7 +222,8 @@ start_state_choose_mesh(
 		st->admission.time = 0;
 		st->has_key = false;
 	}
-	/* An id that is not fixed must not travel to a different mesh. */
+	/* With a new cluster key this host is in a different mesh, so drop a
+	 * provisional id. */
 	if (!m->has_id && key != NULL && !old_keys_know(st, key))
 		membership_free(m);
 	if (!check_is_zero(conf->mesh, MESH_ID_LEN)) {
@@ -231,7 +236,7 @@ start_state_choose_mesh(
 	m->needs_key &= key == NULL && conf->admins.n > 0;
 	if (st->has_key || !m->needs_key)
 		return false;
-	randombytes_buf(st->key, sizeof(st->key)); /* it opens nothing */
+	randombytes_buf(st->key, sizeof(st->key)); /* only a placeholder */
 	return true;
 }
 
@@ -241,23 +246,24 @@ start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN], int root,
 {
 	char path[160], why[STATE_WHY_SIZE + 96] = "";
 	int err = STATE_NONE;
-	bool waits;
+	bool waits_for_key;
 
 	memset(st, 0, sizeof(*st));
 	if (!conf->init)
 		err = load_saved_state(conf, root, st, path, why, sizeof(why));
-	waits = start_state_choose_mesh(
+	waits_for_key = start_state_choose_mesh(
 	    conf, conf->nkeys > 0 ? keys[0] : NULL, st);
-	if (conf->nkeys == 0 && !st->has_key && !waits && err != STATE_NONE)
+	if (conf->nkeys == 0 && !st->has_key && !waits_for_key &&
+	    err != STATE_NONE)
 		fatalx("%s: %s: repair the file, give the key of the mesh with "
 		       "--cluster-key-file, or remove it to begin a new mesh",
 		    path, why);
 	if (err == STATE_BAD || err == STATE_IO)
 		log_warnx("%s: %s: starting without it", path, why);
-	if (conf->nkeys == 0 && (st->has_key || waits))
+	if (conf->nkeys == 0 && (st->has_key || waits_for_key))
 		return;
 	if (conf->nkeys == 0) {
-		make_key(conf, keys[0]);
+		generate_key(conf, keys[0]);
 		conf->nkeys = 1;
 	}
 	if (!old_keys_apply_options(st, keys, conf->nkeys))

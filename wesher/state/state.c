@@ -1,14 +1,13 @@
 /*
- * Reading the state file, in the gossip process. state.h describes it.
+ * Parsing the state file.
  *
- * The text may come from Go wesher, an older release, an editor, or a crash in
- * the middle of a write. A text that is no state is refused as a whole; an
- * invalid member only costs that member. Names and metadata came from the
- * network once, so they are checked again. Depth and size are checked before
- * jansson parses the text, as it needs far more memory than the text has bytes.
+ * The text may come from Go wesher, an older release, an editor, or a crash in the
+ * middle of a write. A text that is not a state file is refused as a whole, but an
+ * invalid member is only skipped. Names and metadata once came from the network, so
+ * they are checked again. Depth and size are checked before jansson parses the text,
+ * because jansson needs far more memory than the text has bytes.
  *
- * The text holds the cluster key, so jansson's memory is wiped when it is
- * freed.
+ * The text holds the cluster key, so jansson's memory is wiped when it is freed.
  */
 #include <errno.h>
 #include <malloc.h>
@@ -72,7 +71,7 @@ checked_malloc(size_t size)
 	return state_check_alloc(malloc(size));
 }
 
-/* Both functions also work on memory that jansson allocated before. */
+/* The two allocator functions also work on memory that jansson allocated earlier. */
 void
 state_set_allocator(void)
 {
@@ -83,7 +82,7 @@ state_set_allocator(void)
 /* Check the depth of the text and its number of values, ignoring the contents
  * of strings. Returns 0, or -1 if a limit is exceeded. */
 static int
-check_shape(const char *text, size_t len)
+check_json_limits(const char *text, size_t len)
 {
 	size_t i, depth = 0, values = 0;
 	bool quoted = false;
@@ -112,7 +111,7 @@ check_shape(const char *text, size_t len)
 
 /* Decode base64 of at most cap bytes. Returns the length, or -1. */
 static ssize_t
-get_bytes(const json_t *j, uint8_t *out, size_t cap)
+decode_bytes(const json_t *j, uint8_t *out, size_t cap)
 {
 	if (!json_is_string(j))
 		return -1;
@@ -121,9 +120,9 @@ get_bytes(const json_t *j, uint8_t *out, size_t cap)
 }
 
 bool
-state_get_exactly(const json_t *o, const char *key, uint8_t *out, size_t len)
+state_get_bytes(const json_t *o, const char *key, uint8_t *out, size_t len)
 {
-	if (get_bytes(json_object_get(o, key), out, len) == (ssize_t)len)
+	if (decode_bytes(json_object_get(o, key), out, len) == (ssize_t)len)
 		return true;
 	sodium_memzero(out, len);
 	return false;
@@ -132,7 +131,7 @@ state_get_exactly(const json_t *o, const char *key, uint8_t *out, size_t len)
 /* Read an address from a string, or from the {"IP": string, "Mask": ...} of Go
  * wesher before 0.3. Anything else gives len 0. */
 static void
-get_overlay(const json_t *j, struct ipaddr *out)
+get_ip(const json_t *j, struct ipaddr *out)
 {
 	const char *text;
 
@@ -152,6 +151,18 @@ get_number(const json_t *o, const char *key, int64_t max)
 	return v > 0 && v <= max ? v : 0;
 }
 
+/* Returns the object's "Name", or NULL if that is no valid name of a member. */
+static const char *
+get_name(const json_t *o)
+{
+	const json_t *name = json_object_get(o, "Name");
+	const char *text = json_string_value(name);
+
+	if (text == NULL || !check_name(text, json_string_length(name)))
+		return NULL;
+	return text;
+}
+
 /* Anything but ADDRESS:PORT gives ip.len 0. */
 static void
 get_ipport(const json_t *j, struct ipport *out)
@@ -163,7 +174,7 @@ get_ipport(const json_t *j, struct ipport *out)
 }
 
 static void
-get_also(const json_t *list, struct ipport also[STATE_ALSO_MAX])
+get_further_addrs(const json_t *list, struct ipport also[STATE_ALSO_MAX])
 {
 	size_t i, n = 0;
 
@@ -189,7 +200,7 @@ static void
 get_meta(const json_t *j, struct state_node *n)
 {
 	uint8_t buf[META_MAX];
-	ssize_t len = get_bytes(j, buf, sizeof(buf));
+	ssize_t len = decode_bytes(j, buf, sizeof(buf));
 
 	if (len <= 0 ||
 	    (n->meta = state_check_alloc(malloc((size_t)len))) == NULL)
@@ -202,25 +213,22 @@ get_meta(const json_t *j, struct state_node *n)
 static int
 get_node(const json_t *j, struct state_node *n)
 {
-	const json_t *name = json_object_get(j, "Name"),
-		     *key = json_object_get(j, "PubKey");
+	const json_t *key = json_object_get(j, "PubKey");
+	const char *name = get_name(j);
 	const char *addr = json_string_value(json_object_get(j, "Addr"));
 
 	memset(n, 0, sizeof(*n));
-	if (!json_is_string(name) || addr == NULL ||
-	    !check_name(json_string_value(name), json_string_length(name)) ||
-	    ipaddr_parse(addr, &n->addr.ip) == -1)
-		return -1;
-	if ((n->name = state_check_alloc(strdup(json_string_value(name)))) ==
-	    NULL)
+	if (name == NULL || addr == NULL ||
+	    ipaddr_parse(addr, &n->addr.ip) == -1 ||
+	    (n->name = state_check_alloc(strdup(name))) == NULL)
 		return -1;
 	n->addr.port = (uint16_t)get_number(j, "Port", UINT16_MAX);
 	n->since = get_number(j, "Since", INT64_MAX);
 	n->answered = json_is_true(json_object_get(j, "Answered"));
 	get_ipport(json_object_get(j, "Endpoint"), &n->endpoint);
-	get_also(json_object_get(j, "Also"), n->also);
+	get_further_addrs(json_object_get(j, "Also"), n->also);
 	get_meta(json_object_get(j, "Meta"), n);
-	get_overlay(json_object_get(j, "OverlayAddr"), &n->overlay);
+	get_ip(json_object_get(j, "OverlayAddr"), &n->overlay);
 	n->has_pubkey = json_is_string(key) &&
 			meta_key_parse(json_string_value(key),
 			    json_string_length(key), n->pubkey) == 0;
@@ -264,16 +272,14 @@ get_unreachable(const json_t *list, struct unreachable *u)
 	size_t i, n = json_array_size(list);
 
 	for (i = 0; i < n && i < UNREACHABLE_MAX; i++) {
-		const json_t *j = json_array_get(list, i),
-			     *name = json_object_get(j, "Name");
+		const json_t *j = json_array_get(list, i);
+		const char *name = get_name(j);
 		struct ipaddr addr = {0};
 
-		get_overlay(json_object_get(j, "OverlayAddr"), &addr);
-		if (!json_is_string(name) || addr.len == 0 ||
-		    !check_name(
-			json_string_value(name), json_string_length(name)))
+		get_ip(json_object_get(j, "OverlayAddr"), &addr);
+		if (name == NULL || addr.len == 0)
 			continue;
-		if (unreachable_add(u, json_string_value(name), &addr,
+		if (unreachable_add(u, name, &addr,
 			get_number(j, "Since", INT64_MAX)) == -1)
 			state_alloc_failed = true;
 		else
@@ -292,11 +298,11 @@ get_old_keys(const json_t *j, struct old_keys *o)
 	size_t i;
 
 	o->since = (uint32_t)get_number(j, "KeySince", UINT32_MAX);
-	/* An older release has numbered its keys by their times. */
+	/* An older release used the time of a rotation as the key's number. */
 	o->replaced = json_object_get(j, "KeyReplaced") == NULL
 			  ? o->since
 			  : get_number(j, "KeyReplaced", INT64_MAX);
-	o->has_basis = state_get_exactly(
+	o->has_basis = state_get_bytes(
 	    j, "KeyDigest", o->basis.digest, sizeof(o->basis.digest));
 	o->basis.v1_sum = (uint32_t)get_number(j, "KeySum", UINT32_MAX);
 	for (i = 0; i < json_array_size(keys) && o->n < OLD_KEYS_MAX; i++) {
@@ -305,8 +311,7 @@ get_old_keys(const json_t *j, struct old_keys *o)
 		k = &o->k[o->n];
 		k->until = get_number(old, "Until", INT64_MAX);
 		if (k->until != 0 &&
-		    get_bytes(json_object_get(old, "Key"), k->key,
-			sizeof(k->key)) == sizeof(k->key))
+		    state_get_bytes(old, "Key", k->key, sizeof(k->key)))
 			o->n++;
 	}
 	for (i = 0; i < json_array_size(former) && o->nformer < FORMER_KEYS_MAX;
@@ -324,16 +329,13 @@ get_expelled(const json_t *list, struct expelled_hosts *x)
 	size_t i;
 
 	for (i = 0; i < json_array_size(list); i++) {
-		const json_t *j = json_array_get(list, i),
-			     *name = json_object_get(j, "Name");
+		const json_t *j = json_array_get(list, i);
+		const char *name = get_name(j);
 
 		by.time = (uint32_t)get_number(j, "Time", UINT32_MAX);
-		if (by.time != 0 &&
-		    check_name(
-			json_string_value(name), json_string_length(name)) &&
-		    get_bytes(json_object_get(j, "Signature"), by.sig,
-			sizeof(by.sig)) == sizeof(by.sig) &&
-		    expelled_put(x, json_string_value(name), &by) == -1)
+		if (by.time != 0 && name != NULL &&
+		    state_get_bytes(j, "Signature", by.sig, sizeof(by.sig)) &&
+		    expelled_put(x, name, &by) == -1)
 			state_alloc_failed |= x->n < EXPELLED_MAX;
 	}
 }
@@ -370,7 +372,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 			    why, whylen, "ClusterKey is not a string");
 		s->has_key = json_string_length(key) != 0;
 		if (s->has_key &&
-		    get_bytes(key, s->key, sizeof(s->key)) != sizeof(s->key))
+		    decode_bytes(key, s->key, sizeof(s->key)) != sizeof(s->key))
 			return bad_state(why, whylen,
 			    "ClusterKey is not 32 bytes in base64");
 	}
@@ -381,26 +383,25 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	s->has_attempt = json_is_integer(attempt) &&
 			 json_integer_value(attempt) == s->attempt;
 	s->moved = get_number(j, "Moved", INT64_MAX);
-	get_overlay(json_object_get(j, "Announced"), &s->announced);
-	get_overlay(json_object_get(j, "Kept"), &s->kept);
+	get_ip(json_object_get(j, "Announced"), &s->announced);
+	get_ip(json_object_get(j, "Kept"), &s->kept);
 	s->reach = get_reach(json_object_get(j, "Reach"));
-	get_overlay(json_object_get(j, "Observed"), &s->observed);
+	get_ip(json_object_get(j, "Observed"), &s->observed);
 	s->saved = get_number(j, "Saved", INT64_MAX);
 	s->usage.own = (uint64_t)get_number(j, "Sealed", INT64_MAX);
 	s->usage.all = (uint64_t)get_number(j, "SealedByAll", INT64_MAX);
 	get_node_lists(nodes, json_object_get(j, "Failed"), s);
 	get_upgraded_as(json_object_get(j, "UpgradedAs"), s);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
-	device_list_get(json_object_get(j, "Devices"), &s->devices);
+	device_list_from_json(json_object_get(j, "Devices"), &s->devices);
 	if (s->has_key)
 		get_old_keys(j, &s->old);
-	(void)state_get_exactly(
+	(void)state_get_bytes(
 	    j, "SigningKey", s->signing_seed, sizeof(s->signing_seed));
-	membership_get(json_object_get(j, "Mesh"), &s->mesh);
+	membership_from_json(json_object_get(j, "Mesh"), &s->mesh);
 	s->serial = (uint32_t)get_number(j, "Serial", UINT32_MAX);
 	get_expelled(json_object_get(j, "Expelled"), &s->expelled);
-	if (get_bytes(json_object_get(j, "Admission"), s->admission.sig,
-		ADMIN_SIG_LEN) == ADMIN_SIG_LEN)
+	if (state_get_bytes(j, "Admission", s->admission.sig, ADMIN_SIG_LEN))
 		s->admission.time = (uint32_t)get_number(
 		    j, "Admitted", UINT32_MAX);
 	return 0;
@@ -435,11 +436,12 @@ state_parse(
 		text += 3; /* a byte-order mark */
 		len -= 3;
 	}
-	if (check_shape(text, len) == -1)
+	if (check_json_limits(text, len) == -1)
 		return bad_state(
 		    why, whylen, "nested too deeply, or too many values");
 	state_set_allocator();
-	/* Allow NUL, so that such a name costs one member, not the file. */
+	/* Allow NUL, so that a name with one invalidates only that member, not the
+	 * file. */
 	if ((j = json_loadb(text, len, JSON_ALLOW_NUL, &e)) == NULL)
 		r = parse_error(&e, why, whylen);
 	else if (json_is_object(j))

@@ -1,10 +1,14 @@
 #ifndef WESHER_STATE_STATE_H
 #define WESHER_STATE_STATE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
+/*
+ * state/ holds what the gossip process remembers across restarts: cluster keys, members,
+ * records, devices and unreachable addresses. It reads and writes them as one JSON file.
+ * Times in this folder are wall-clock seconds since 1970.
+ *
+ * The sections follow the source files. struct state and the entry points come last,
+ * because the struct embeds the other lists.
+ */
 #include <jansson.h>
 
 #include "common/boundary/boundary.h"
@@ -20,7 +24,7 @@ struct state;
 struct device_list {
 	struct offered_device *v; /* malloc'ed */
 	size_t n;
-	bool unsaved; /* it has changed since the state was last written */
+	bool unsaved; /* the list has changed since the state was written */
 };
 
 /* Returns false if the list is full, or memory is short. */
@@ -32,14 +36,14 @@ device_list_has_key(const struct device_list *l, const uint8_t key[WG_KEY_LEN]);
 
 /* expelled_list.c */
 
-/* The names that the administrator has expelled, with the signatures. */
+/* The names that the administrator has expelled with a version 1 signature. */
 #define EXPELLED_MAX 1024
 
 struct expelled_host {
 	char *name; /* malloc'ed */
-	struct admission by;
-	bool
-	    is_foreign; /* no present administrator has signed it: it has no effect */
+	struct admission by; /* the time and the signature of the expulsion */
+	/* No current administrator has signed the expulsion, so it has no effect. */
+	bool is_foreign;
 };
 
 struct expelled_hosts {
@@ -58,125 +62,111 @@ expelled_find(const struct expelled_hosts *x, const char *name, size_t len);
 /* Returns the time of the name's expulsion, or 0 if there is none. */
 uint32_t
 expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
-/* Returns the checksum by which members compare their lists. Only a list without
- * effect has the checksum 0. */
+/* Returns the checksum by which members compare their lists. It is 0 only if no
+ * expulsion is in effect. */
 uint32_t expelled_sum(const struct expelled_hosts *x);
-
-/* old_keys.c */
-
-/* The count is saved when this host has sealed this many more messages. */
-#define KEY_USAGE_UNSAVED_MAX 65536
-
-struct key_usage {
-	uint64_t own, all; /* by this host and by all members; both are saved */
-	uint64_t counted; /* messages of this run that were added so far */
-	uint64_t saved; /* the value of `own` at the last save */
-	unsigned warned; /* 1: at half of the maximum, 2: at the maximum */
-};
-
-/* Count n more messages that this host sealed. `members` is the number of
- * living members, including this host. */
-void key_usage_add(struct key_usage *u, uint64_t n, unsigned members);
 
 /* record_set.c */
 
 /*
- * The records that this host keeps. Each has a place: a name, a ticket, a retired key,
- * or the one place for the end of the old format. A place holds the record that beats
- * all others. So two sets merge to the same result in any order.
+ * The signed records that this host stores. Each record belongs in a slot: there is a slot
+ * for each name, ticket and retired key, and one for the end of version 1 signatures. A
+ * slot holds the record that supersedes all others for it. So two sets merge to the same
+ * result in any order.
  */
 struct record_set {
-	struct record **v; /* malloc'ed, sorted by place */
+	struct record **v; /* malloc'ed, sorted by slot */
 	size_t n;
-	/* Admissions and tickets in whose place nothing was ever ended. */
+	/* The number of tickets, and of admissions whose name was never expelled. */
 	size_t ngrants;
-	bool has_digest; /* of the present records */
+	bool has_digest; /* `digest` caches the result of record_set_digest() */
 	uint8_t digest[RECORDS_DIGEST_LEN];
 };
 
-/* Returns the record in the place of r, or NULL. */
+/* Returns the stored record that r competes with for its slot, or NULL. */
 const struct record *
 record_set_rival(const struct record_set *s, const struct record *r);
-/* Is there a place for r? The limits do not depend on the order in which records come. */
+/* Is there room for r? The limits do not depend on the order in which records arrive. */
 bool record_set_has_room(const struct record_set *s, const struct record *r);
-/* Would r take the place of its rival, which may be NULL? */
+/* Does r supersede the other record of its slot, which may be NULL? */
 bool record_beats(const struct record *r, const struct record *rival);
-/* Store a copy, if it beats its rival. Returns 1 then, 0 if not, and -1 if the set is
- * full or memory is short. */
+/* Store a copy of r. Returns 1 if it is stored, 0 if it does not supersede the stored
+ * record, and -1 if the set is full or memory is short. */
 int record_set_put(struct record_set *s, const struct record *r);
 void record_set_remove(struct record_set *s, size_t i);
 
-/* These return NULL if there is none: the admission or expulsion of a name, a ticket
- * or its end, and the succession of a key. */
+/* These look up the admission or expulsion of a name, a ticket or its end, and the
+ * succession of an administrator's key. They return NULL if there is none. */
 const struct record *
 record_set_name(const struct record_set *s, const char *name);
 const struct record *record_set_ticket(const struct record_set *s, uint64_t id);
 const struct record *record_set_succession(
     const struct record_set *s, const uint8_t key[ADMIN_KEY_LEN]);
 
-/* The digest of all records. Successions are left out, since a host that was given
- * only the new key does not get them. */
+/* Returns the digest of all records. Successions are left out, since a host that was
+ * given only the administrator's new key does not get them. */
 const uint8_t *record_set_digest(struct record_set *s);
-/* The digest of what has ended memberships, or zeros if nothing has. Records with a twin
- * count only with `twins`. */
+/* Compute the digest of all removals, or zeros if there were none. Records that also have
+ * a version 1 signature count only if with_v1_sigs is set. */
 void record_set_removals(const struct record_set *s, bool with_v1_sigs,
     uint8_t digest[RECORDS_DIGEST_LEN]);
 
 /* membership.c */
 
-/* The part of the state that says to which mesh with admission this host belongs. */
+/* The mesh to which this host belongs, if that mesh uses admission. */
 struct membership {
-	/* A record of this mesh was accepted, or an invitation named the mesh. Until
-	 * then the members agree on the least of the ids that they have derived. */
+	/* The id is fixed: a record of this mesh was accepted, or an invitation named the
+	 * mesh. Until then the members agree on the smallest id that any has derived. */
 	bool has_id;
 	uint8_t id[MESH_ID_LEN]; /* zeros: this host has no --admin-key */
-	/* The id is its hash. Only hosts that were members know it; zeros: unknown. */
+	/* A secret that only present and former members know. The id is its hash.
+	 * Zeros: this host does not know it. */
 	uint8_t pass[MESH_PASS_LEN];
-	bool v1_ended;
-	/* The saved cluster key is not known to be this mesh's: take any member's. */
+	bool v1_ended; /* the mesh has stopped accepting version 1 signatures */
+	/* The saved cluster key may not be this mesh's, so accept any member's key. */
 	bool needs_key;
-	struct record own; /* this host's admission; or RECORD_NONE */
+	struct record own; /* this host's admission, or RECORD_NONE */
 	struct record_set records;
-	/* Records of keys that are not among --admin-key. They have no effect, but a
-	 * start with a mistyped option must not lose them. */
-	struct record_set aside;
+	/* Records signed by keys that are not among --admin-key. They have no effect, but
+	 * a start with a mistyped option must not lose them. */
+	struct record_set foreign_records;
 };
 
-/* Set pass and id as they follow from this cluster key. */
+/* Derive the pass and the id from this cluster key. */
 void
 membership_derive(struct membership *m, const uint8_t key[CLUSTER_KEY_LEN]);
-/* Does this pass belong to that id? */
+/* Is the id the hash of this pass? */
 bool membership_is_pass(
     const uint8_t pass[MESH_PASS_LEN], const uint8_t id[MESH_ID_LEN]);
-/* The key that opens only exchanges of records. Returns false if there is none. */
+/* Derive the enrolment key, which encrypts only exchanges of records. Returns false if
+ * this host has no mesh id. */
 bool membership_enrolment_key(
     const struct membership *m, uint8_t key[CLUSTER_KEY_LEN]);
 
 /* old_keys.c */
 
 /*
- * The cluster keys that were replaced, as the state file keeps them. Each is
- * accepted for --forget-after, so that members that were away can return. Its
- * id is kept longer, because an options file may still contain the key.
+ * The cluster keys that were replaced. Each is accepted for --forget-after, so that
+ * members that were offline can return. Its id is kept longer, because an options file
+ * may still contain the key. The cipher also holds the current and the enrolment key.
  */
-#define OLD_KEYS_MAX \
-	(CIPHER_KEYS_MAX - 2) /* without the key in use and the door key */
+#define OLD_KEYS_MAX	(CIPHER_KEYS_MAX - 2)
 #define FORMER_KEYS_MAX 64
 
 struct old_key {
 	uint8_t key[CLUSTER_KEY_LEN];
-	/* The key is accepted until this time (wall s). 0: it comes from the
-	 * options, and does not expire. */
+	/* The key is accepted until this time. 0: it comes from the options, and does not
+	 * expire. */
 	int64_t until;
 };
 
 struct old_keys {
-	/* The number of the key in use, which rises with each rotation. 0: the key
-	 * does not come from one. */
+	/* The number of the current key, which rises with each rotation. 0: the key
+	 * does not come from a rotation. */
 	uint32_t since;
-	int64_t replaced; /* when this host got it (wall s), for display */
-	/* The expelled hosts that cannot have it. Without has_basis, the key is from
-	 * the options or from an older release. */
+	int64_t replaced; /* when this host got the current key, for display */
+	/* The basis is a digest of the expulsions that the key's maker knew; those hosts
+	 * cannot have the key. A key from the options or an older release has none. */
 	bool has_basis;
 	struct key_basis basis;
 	unsigned n, nformer;
@@ -186,33 +176,52 @@ struct old_keys {
 };
 
 /* Switch to the key with the number `since`. The previous key is
- * accepted until `until`. */
+ * accepted until the time `until`. */
 void old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
     uint32_t since, int64_t until);
-/* Drop the keys that have expired, and let none last longer than `most` seconds from
- * now. Returns true if any were dropped. */
+/* Drop the keys that have expired, and limit the lifetime of the others to `most`
+ * seconds. Returns true if any were dropped. */
 bool old_keys_expire(struct state *s, int64_t wall, int64_t most);
-
-/* Copy all keys that this host accepts, the one in use first and the door key last.
+/* Copy all keys that this host accepts, the current key first and the enrolment key last.
  * Returns their number. */
 unsigned old_keys_all(
     const struct state *s, uint8_t all[CIPHER_KEYS_MAX][CLUSTER_KEY_LEN]);
 
+/* The counters are saved after this host has encrypted this many more messages. */
+#define KEY_USAGE_UNSAVED_MAX 65536
+
+/* How many messages were encrypted with the current cluster key. */
+struct key_usage {
+	uint64_t own, all; /* by this host and by all members; both are saved */
+	uint64_t counted; /* messages of this run that were added so far */
+	uint64_t saved; /* the value of `own` at the last save */
+	unsigned warned; /* 1: at half of the maximum, 2: at the maximum */
+};
+
+/* Count n more messages that this host has encrypted. `members` is the number of
+ * online members, including this host. */
+void key_usage_add(struct key_usage *u, uint64_t n, unsigned members);
+
 /* unreachable_list.c */
 
+/*
+ * The overlay addresses of members that have no tunnel. wesher-priv makes them
+ * unreachable, and the list is saved so that it does so after a reboot too. A reboot ends
+ * all tunnels, so the saved list also has addresses with a tunnel but no saved member.
+ */
 struct unreachable_addr {
-	char *name; /* the member's; malloc'ed */
-	int64_t since; /* wall s */
+	char *name; /* the member's name; malloc'ed */
+	int64_t since; /* when the address became unreachable */
 	struct ipaddr addr;
-	/* It had a tunnel at the last save, so its time begins at the next start. */
+	/* The address had a tunnel at the last save, so `since` is the next start. */
 	bool had_tunnel;
-	/* The sum ignores case, and spares a search most comparisons. */
-	uint32_t name_sum;
+	/* A hash of the name in lower case, which speeds up searches. */
+	uint32_t name_hash;
 };
 
 struct unreachable {
 	struct unreachable_addr *v; /* the oldest first */
-	size_t n, room;
+	size_t n, capacity;
 };
 
 /* Add an entry, which replaces any of the same address. Returns 0, or -1 when
@@ -222,12 +231,12 @@ int unreachable_add(struct unreachable *u, const char *name,
 /* Returns the entry of an address, or NULL. */
 struct unreachable_addr *
 unreachable_find(const struct unreachable *u, const struct ipaddr *addr);
-/* The next entry with this name in any letter case, or NULL. The search begins with
- * after = NULL. */
+/* Returns the next entry with this name in any letter case, or NULL. The search begins
+ * with after = NULL. */
 const struct unreachable_addr *
 unreachable_next_named(const struct unreachable *u, const char *name,
     const struct unreachable_addr *after);
-/* Returns false if the address has no entry. */
+/* Remove the entry of an address. Returns false if there is none. */
 bool unreachable_drop(struct unreachable *u, const struct ipaddr *addr);
 /* Remove one entry of a member and store its address in *addr. Returns false if
  * the member has none. */
@@ -238,80 +247,74 @@ void unreachable_expire(struct unreachable *u, int64_t oldest);
 
 /* state.c */
 
+/*
+ * Only the gossip process reads and writes the state file. It has the JSON of Go wesher:
+ * "ClusterKey" and "Nodes", which may be null, each node with "Name", "Addr", "Meta",
+ * "OverlayAddr" and "PubKey". Bytes are in base64. Go wesher ignores the further keys
+ * that this program adds; state_write.c shows which field each of them holds.
+ */
 #define STATE_DIR  "/var/lib/wesher"
 #define STATE_FILE "state.json" /* in STATE_DIR/INTERFACE */
-
+#define STATE_MAX  (32u << 20) /* bytes; larger files are refused */
+/* At most this many failed members are remembered. */
+#define FAILED_MAX 1024
+/* The number of further addresses that are saved for a member. */
 #define STATE_ALSO_MAX 2
 
-/*
- * The state file, read and written by the gossip process only. It has the JSON
- * of Go wesher: "ClusterKey" and "Nodes", which may be null, each node with
- * "Name", "Addr", "Meta", "OverlayAddr" and "PubKey"; bytes are in base64.
- * Go wesher ignores the keys that this program adds: "Incarnation", "Attempt",
- * "Moved", "Saved", "Sealed", "SealedByAll", and in a node "Port", "Since",
- * "Answered", "Endpoint" and "Also" (ADDRESS:PORT, and a list of them); "Reach"
- * ("open" or "inside") and "Observed"; "Failed", a list of nodes with
- * "FailedAt"; "Vacant", a list of addresses without a tunnel ("Name",
- * "OverlayAddr", "Since", "HadTunnel");
- * "KeySince", "OldKeys" (a list of "Key" and "Until"),
- * and "FormerKeys", their ids; "Admitted" (a time) and "Admission" (the
- * signature); "Expelled", a list with "Name", "Time" and "Signature";
- * "SigningKey" and "Serial"; "Announced", this host's address, and "Kept", the
- * one from before an upgrade; "KeyReplaced", "KeySum" and "KeyDigest" of struct
- * old_keys; "Mesh", with the fields of struct membership; "Devices", a list with
- * "Name", "Attempt" and "PubKey"; "UpgradedAs".
- */
+/* A member as it is saved. */
 struct state_node {
 	char *name; /* malloc'ed; check_name() accepts it */
 	struct ipport addr; /* port 0: the cluster port */
-	uint8_t *meta; /* as announced; may be NULL */
+	uint8_t *meta; /* the announced metadata; may be NULL */
 	size_t metalen;
 	struct ipaddr overlay; /* len 0 when absent */
 	uint8_t pubkey[32];
 	bool has_pubkey;
-	/* Since when the member claims this overlay address and key (wall s).
-	 * 0: unknown. */
+	/* Since when the member has claimed this overlay address and key. 0: unknown. */
 	int64_t since;
-	int64_t failed; /* when it failed (wall s); 0: it was alive */
+	int64_t failed; /* when the member failed; 0: it was alive */
 	bool answered; /* the member has answered from addr */
 	/* The last direct WireGuard endpoint of a member behind NAT. */
 	struct ipport endpoint; /* ip.len 0: none */
-	/* Further addresses at which an open member can be joined. */
+	/* Further addresses at which a publicly reachable member can be joined. */
 	struct ipport also[STATE_ALSO_MAX]; /* ip.len 0: none */
 };
 
 /* The last result of NAT detection. */
 enum saved_reach {
 	SAVED_REACH_UNKNOWN,
-	SAVED_REACH_OPEN,
+	SAVED_REACH_OPEN, /* this host is publicly reachable */
 	SAVED_REACH_BEHIND_NAT
 };
 
 struct state {
 	bool has_key;
-	uint8_t key[CLUSTER_KEY_LEN];
+	uint8_t key[CLUSTER_KEY_LEN]; /* the current cluster key */
 	struct old_keys old;
 	struct membership mesh;
-	struct admission admission; /* of this host, in the old format */
-	uint8_t signing_seed[32]; /* secret; zeros: none */
-	uint32_t serial; /* of the last announcement that this host signed */
-	struct expelled_hosts expelled; /* in the old format */
+	struct admission admission; /* this host's version 1 signature */
+	uint8_t signing_seed[32]; /* this host's secret key; zeros: none */
+	uint32_t serial; /* numbers the announcements that this host signs */
+	struct expelled_hosts expelled;
 	uint32_t incarnation; /* 0: none saved */
-	struct ipaddr announced, kept; /* see addr/kept_addr.c; len 0: none */
+	/* The underlay address that this host announced, and the address from before an
+	 * upgrade that addr/ keeps announcing. len 0: none. */
+	struct ipaddr announced, kept;
 	enum saved_reach reach;
 	struct ipaddr observed; /* where members saw this host; len 0: none */
 	bool from_go; /* the state was read from Go wesher's file */
-	/* A release that let in names in any letter case has saved these members. */
+	/* The members were saved by a release that allowed names which differ only in
+	 * letter case. upgraded_as then gets this host's name; otherwise it is "". */
 	bool needs_upgraded_as;
-	char upgraded_as[NAME_MAX_LEN +
-			 1]; /* this host's name after that; or "" */
-	bool has_attempt; /* this host chose its overlay address */
+	char upgraded_as[NAME_MAX_LEN + 1];
+	/* Which candidate this host has chosen as its overlay address, if any. */
+	bool has_attempt;
 	uint8_t attempt;
 	/* When this host last changed its overlay address after a partition
-	 * healed (wall s). 0: never. */
+	 * healed. 0: never. */
 	int64_t moved;
-	int64_t saved; /* when the nodes were alive (wall s); 0: unknown */
-	struct key_usage usage; /* of the cluster key */
+	int64_t saved; /* when the saved members were alive; 0: unknown */
+	struct key_usage usage;
 	/* After parsing, the failed members come last. */
 	struct state_node *nodes;
 	size_t nnodes;
@@ -319,22 +322,21 @@ struct state {
 	struct device_list devices;
 };
 
-/* At most this many failed members are remembered. */
-#define FAILED_MAX 1024
-#define STATE_MAX  (32u << 20) /* larger files are refused */
+/* Free what s owns and wipe the keys. */
+void state_clear(struct state *s);
+void state_free_nodes(struct state *s);
+
+/* state_file.c */
 
 enum state_error {
 	STATE_OK = 0,
 	STATE_NONE = 1, /* no such file, or a device */
-	STATE_BAD = -1, /* truncated, foreign or half written */
+	STATE_BAD = -1, /* truncated, half written or not a state file */
 	STATE_IO = -2 /* errno is set */
 };
 
-/* Free what s owns and wipe the key. */
-void state_clear(struct state *s);
-void state_free_nodes(struct state *s);
-
-/* As state_load(), but read from an open descriptor. */
+/* Read a state file from an open descriptor. Returns an enum state_error; on an error,
+ * why holds the reason. */
 int state_load_fd(int fd, struct state *s, char *why, size_t whylen);
 /*
  * Replace the file. dirfd is open for reading. Returns 0, or -1 with errno; the
@@ -347,11 +349,10 @@ int state_save(int dirfd, const char *name, const struct state *s);
 
 /* Read the files and addresses that the sandbox will hide. */
 void start_state_prepare(const struct conf *conf);
-
 /*
  * Load the saved state into *st. Call it inside the sandbox; root is a
  * descriptor of the state directory. If neither the options nor the state have
- * a cluster key, it makes one and sets keys[0] and conf->nkeys. It ends the
+ * a cluster key, it generates one and sets keys[0] and conf->nkeys. It ends the
  * process instead if there is a mesh to return to or to join.
  */
 void start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN],

@@ -1,11 +1,11 @@
 /*
- * The state as a file, in the gossip process and relative to its root. Go
- * wesher's file comes as an open descriptor from wesher-priv.
+ * Loading and saving the state file, relative to the gossip process's root directory.
+ * Go wesher's file comes as an open descriptor from wesher-priv.
  *
- * Anything may have the file's name: a FIFO, a link, a device, an endless file.
- * So it is opened without following links and without blocking, and must be a
- * regular file of bounded size. A write makes a new file, syncs it and renames
- * it, so the old one stays intact when the disk is full.
+ * Anything may have the file's name: a FIFO, a link, a device, an endless file. So it
+ * is opened without following links and without blocking, and must be a regular file of
+ * bounded size. A write makes a new file, syncs it and renames it, so the old file
+ * stays intact when the disk is full.
  */
 #include <sys/stat.h>
 
@@ -117,7 +117,7 @@ open_state(int dirfd, const char *name, int *fd, char *why, size_t whylen)
 }
 
 static int
-add_suffix(char buf[NAME_MAX + 1], const char *name, const char *suffix)
+name_with_suffix(char buf[NAME_MAX + 1], const char *name, const char *suffix)
 {
 	int n = snprintf(buf, NAME_MAX + 1, "%s%s", name, suffix);
 
@@ -133,7 +133,7 @@ state_put_aside(int dirfd, const char *name, char *why, size_t whylen)
 	char aside[NAME_MAX + 1];
 	size_t n = strlen(why);
 
-	if (add_suffix(aside, name, ".bad") == 0 &&
+	if (name_with_suffix(aside, name, ".bad") == 0 &&
 	    renameat(dirfd, name, dirfd, aside) == 0)
 		snprintf(why + n, whylen - n, " (kept as %s)", aside);
 	else
@@ -166,7 +166,7 @@ rename_directory(int dirfd, const char *name)
 	char suffix[16], aside[NAME_MAX + 1];
 
 	snprintf(suffix, sizeof(suffix), ".%08x", randombytes_random());
-	if (add_suffix(aside, name, suffix) == -1 ||
+	if (name_with_suffix(aside, name, suffix) == -1 ||
 	    renameat(dirfd, name, dirfd, aside) == -1)
 		return false;
 	log_warnx("%s is a directory: renamed it to %s", name, aside);
@@ -179,7 +179,7 @@ replace_file(
 {
 	int r = file_replace(dirfd, name, tmp, text, len);
 
-	/* file_replace() unlinks a file of that name, so this is a
+	/* file_replace() unlinks a leftover temporary file, so EEXIST means a
 	 * directory. */
 	if (r == -EEXIST && rename_directory(dirfd, tmp))
 		r = file_replace(dirfd, name, tmp, text, len);
@@ -195,7 +195,7 @@ state_save(int dirfd, const char *name, const struct state *s)
 	size_t len;
 	int r;
 
-	if (add_suffix(tmp, name, ".tmp") == -1)
+	if (name_with_suffix(tmp, name, ".tmp") == -1)
 		return -1;
 	if ((text = state_format(s, &len)) == NULL) {
 		errno = ENOMEM;

@@ -1,4 +1,4 @@
-/* Writing the state file, in the gossip process. state.h describes it. */
+/* Formatting the state as the text of the state file. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +23,19 @@ state_put_bytes(const uint8_t *p, size_t len)
 	j = json_string(text);
 	sodium_memzero(text, strlen(text)); /* it may be a key */
 	return j;
+}
+
+/* These two ignore a NULL value. state_alloc_failed records a lack of memory. */
+static void
+set_key(json_t *object, const char *key, json_t *value)
+{
+	(void)json_object_set_new(object, key, value);
+}
+
+static void
+append(json_t *list, json_t *value)
+{
+	(void)json_array_append_new(list, value);
 }
 
 static json_t *
@@ -59,7 +72,7 @@ put_ipport(const struct ipport *a)
 
 /* Returns NULL if the list is empty. */
 static json_t *
-put_also(const struct ipport also[STATE_ALSO_MAX])
+put_further_addrs(const struct ipport also[STATE_ALSO_MAX])
 {
 	json_t *list = NULL;
 	unsigned i;
@@ -69,7 +82,7 @@ put_also(const struct ipport also[STATE_ALSO_MAX])
 			continue;
 		if (list == NULL)
 			list = json_array();
-		(void)json_array_append_new(list, put_ipport(&also[i]));
+		append(list, put_ipport(&also[i]));
 	}
 	return list;
 }
@@ -86,7 +99,7 @@ put_node(const struct state_node *n)
 	    state_put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
 	    "Since", put_time(n->since), "FailedAt", put_time(n->failed),
 	    "Answered", n->answered ? json_true() : NULL, "Endpoint",
-	    put_ipport(&n->endpoint), "Also", put_also(n->also));
+	    put_ipport(&n->endpoint), "Also", put_further_addrs(n->also));
 }
 
 /* JSON can hold only names that are valid UTF-8. */
@@ -99,7 +112,7 @@ is_utf8(const char *name)
 	return j != NULL;
 }
 
-/* The address matters even if JSON cannot hold the name. */
+/* The address must stay unreachable even if JSON cannot hold the name. */
 static json_t *
 put_unreachable_addr(const struct unreachable_addr *e)
 {
@@ -109,10 +122,8 @@ put_unreachable_addr(const struct unreachable_addr *e)
 	    e->had_tunnel ? json_true() : NULL);
 }
 
-/*
- * Returns NULL if the list is empty. The reader limits the size of the file, so the
- * oldest entries give way to the members of a very large mesh.
- */
+/* Returns NULL if the list is empty. The reader limits the size of the file, so in a
+ * very large mesh the oldest entries are left out to make room for the members. */
 static json_t *
 put_unreachable(const struct state *s)
 {
@@ -123,8 +134,7 @@ put_unreachable(const struct state *s)
 	size_t i;
 
 	for (i = u->n > room ? u->n - room : 0; i < u->n; i++)
-		(void)json_array_append_new(
-		    list, put_unreachable_addr(&u->v[i]));
+		append(list, put_unreachable_addr(&u->v[i]));
 	return list;
 }
 
@@ -136,11 +146,10 @@ put_old_keys(const struct old_keys *o)
 
 	for (i = 0; i < o->n; i++)
 		if (o->k[i].until != 0)
-			(void)json_array_append_new(
-			    list, json_pack("{s:o, s:I}", "Key",
-				      state_put_bytes(
-					  o->k[i].key, sizeof(o->k[i].key)),
-				      "Until", (json_int_t)o->k[i].until));
+			append(list, json_pack("{s:o, s:I}", "Key",
+					 state_put_bytes(
+					     o->k[i].key, sizeof(o->k[i].key)),
+					 "Until", (json_int_t)o->k[i].until));
 	return list;
 }
 
@@ -151,7 +160,7 @@ put_former_keys(const struct old_keys *o)
 	unsigned i;
 
 	for (i = 0; i < o->nformer; i++)
-		(void)json_array_append_new(list, json_integer(o->former[i]));
+		append(list, json_integer(o->former[i]));
 	return list;
 }
 
@@ -163,7 +172,7 @@ put_expelled(const struct expelled_hosts *x)
 
 	for (i = 0; i < x->n; i++)
 		if (is_utf8(x->v[i].name))
-			(void)json_array_append_new(
+			append(
 			    list, json_pack("{s:s, s:I, s:o}", "Name",
 				      x->v[i].name, "Time",
 				      (json_int_t)x->v[i].by.time, "Signature",
@@ -179,7 +188,7 @@ struct text {
 };
 
 static int
-text_add(struct text *t, const char *s, size_t len)
+text_append(struct text *t, const char *s, size_t len)
 {
 	size_t cap = (t->len + len) * 3 / 2 + 4096;
 	char *p;
@@ -196,9 +205,10 @@ text_add(struct text *t, const char *s, size_t len)
 }
 
 static int
-text_end(struct text *t)
+text_finish(struct text *t)
 {
-	return text_add(t, "\n  ", t->len > 0 ? 3 : 0) | text_add(t, "", 1);
+	return text_append(t, "\n  ", t->len > 0 ? 3 : 0) |
+	       text_append(t, "", 1);
 }
 
 /* Append the node, indented as jansson would indent it in the whole file. */
@@ -214,12 +224,12 @@ add_node(struct text *t, const struct state_node *n)
 	json_decref(j);
 	if (len <= around || len > sizeof(buf))
 		return -1;
-	return text_add(t, ",", t->len > 0) |
-	       text_add(t, buf + sizeof(head) - 1, len - around);
+	return text_append(t, ",", t->len > 0) |
+	       text_append(t, buf + sizeof(head) - 1, len - around);
 }
 
-/* Format the nodes one at a time. As jansson's objects, a large mesh would take
- * many times the memory of its text. */
+/* Format the nodes one at a time. As jansson objects, the nodes of a large mesh would
+ * take many times the memory of their text. */
 static int
 add_nodes(struct text *nodes, struct text *failed, const struct state *s)
 {
@@ -236,7 +246,7 @@ add_nodes(struct text *nodes, struct text *failed, const struct state *s)
 		if (add_node(n->failed > 0 ? failed : nodes, n) != 0)
 			return -1;
 	}
-	return text_end(nodes) | text_end(failed);
+	return text_finish(nodes) | text_finish(failed);
 }
 
 /* Format everything that follows the members in the file, as a JSON object. */
@@ -252,49 +262,42 @@ format_rest(const struct state *s)
 	char *text;
 
 	if (s->announced.len != 0)
-		(void)json_object_set_new(
-		    j, "Announced", put_ip(&s->announced));
+		set_key(j, "Announced", put_ip(&s->announced));
 	if (!s->needs_upgraded_as)
-		(void)json_object_set_new(j, "UpgradedAs",
+		set_key(j, "UpgradedAs",
 		    json_string(is_utf8(s->upgraded_as) ? s->upgraded_as : ""));
 	if (s->kept.len != 0)
-		(void)json_object_set_new(j, "Kept", put_ip(&s->kept));
+		set_key(j, "Kept", put_ip(&s->kept));
 	if (s->reach != SAVED_REACH_UNKNOWN)
-		(void)json_object_set_new(j, "Reach",
+		set_key(j, "Reach",
 		    json_string(
 			s->reach == SAVED_REACH_OPEN ? "open" : "inside"));
 	if (s->observed.len != 0)
-		(void)json_object_set_new(j, "Observed", put_ip(&s->observed));
+		set_key(j, "Observed", put_ip(&s->observed));
 	if (s->old.since != 0) {
-		(void)json_object_set_new(
-		    j, "KeySince", json_integer(s->old.since));
-		(void)json_object_set_new(
-		    j, "KeyReplaced", json_integer(s->old.replaced));
-		(void)json_object_set_new(j, "OldKeys", put_old_keys(&s->old));
-		(void)json_object_set_new(
-		    j, "FormerKeys", put_former_keys(&s->old));
+		set_key(j, "KeySince", json_integer(s->old.since));
+		set_key(j, "KeyReplaced", json_integer(s->old.replaced));
+		set_key(j, "OldKeys", put_old_keys(&s->old));
+		set_key(j, "FormerKeys", put_former_keys(&s->old));
 	}
 	if (s->old.has_basis) {
-		(void)json_object_set_new(
-		    j, "KeySum", put_number(s->old.basis.v1_sum));
-		(void)json_object_set_new(j, "KeyDigest",
+		set_key(j, "KeySum", put_number(s->old.basis.v1_sum));
+		set_key(j, "KeyDigest",
 		    state_put_bytes(
 			s->old.basis.digest, sizeof(s->old.basis.digest)));
 	}
-	(void)json_object_set_new(j, "Mesh", membership_put(&s->mesh));
-	(void)json_object_set_new(j, "Devices", device_list_put(&s->devices));
+	set_key(j, "Mesh", membership_to_json(&s->mesh));
+	set_key(j, "Devices", device_list_to_json(&s->devices));
 	if (s->expelled.n > 0)
-		(void)json_object_set_new(
-		    j, "Expelled", put_expelled(&s->expelled));
+		set_key(j, "Expelled", put_expelled(&s->expelled));
 	if (!check_is_zero(s->signing_seed, sizeof(s->signing_seed))) {
-		(void)json_object_set_new(j, "SigningKey",
+		set_key(j, "SigningKey",
 		    state_put_bytes(s->signing_seed, sizeof(s->signing_seed)));
-		(void)json_object_set_new(j, "Serial", json_integer(s->serial));
+		set_key(j, "Serial", json_integer(s->serial));
 	}
 	if (s->admission.time != 0) {
-		(void)json_object_set_new(
-		    j, "Admitted", json_integer(s->admission.time));
-		(void)json_object_set_new(j, "Admission",
+		set_key(j, "Admitted", json_integer(s->admission.time));
+		set_key(j, "Admission",
 		    state_put_bytes(s->admission.sig, ADMIN_SIG_LEN));
 	}
 	text = json_dumps(j, DUMP_FLAGS);

@@ -1,6 +1,6 @@
 /*
- * The list of overlay addresses without a tunnel, in the gossip process. The
- * callers have checked names and addresses.
+ * The list of overlay addresses that have no tunnel. The callers have checked the names
+ * and addresses.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@ unreachable_free(struct unreachable *u)
 		free(u->v[--u->n].name);
 	free(u->v);
 	u->v = NULL;
-	u->room = 0;
+	u->capacity = 0;
 }
 
 static void
@@ -26,27 +26,27 @@ remove_entry(struct unreachable *u, size_t i)
 }
 
 static uint32_t
-sum_of_name(const char *name)
+hash_name(const char *name)
 {
-	uint32_t sum = 0;
+	uint32_t hash = 0;
 
 	for (; *name != '\0'; name++)
-		sum = sum * 131 + (uint32_t)tolower((unsigned char)*name);
-	return sum;
+		hash = hash * 131 + (uint32_t)tolower((unsigned char)*name);
+	return hash;
 }
 
 static bool
 make_room(struct unreachable *u)
 {
-	const size_t room = 2 * u->n + 8;
+	const size_t capacity = 2 * u->n + 8;
 	struct unreachable_addr *v;
 
-	if (u->n < u->room)
+	if (u->n < u->capacity)
 		return true;
-	if ((v = reallocarray(u->v, room, sizeof(*v))) == NULL)
+	if ((v = reallocarray(u->v, capacity, sizeof(*v))) == NULL)
 		return false;
 	u->v = v;
-	u->room = room;
+	u->capacity = capacity;
 	return true;
 }
 
@@ -57,7 +57,7 @@ unreachable_add(struct unreachable *u, const char *name,
 	struct unreachable_addr new = {.name = strdup(name),
 	    .since = since,
 	    .addr = *addr,
-	    .name_sum = sum_of_name(name)};
+	    .name_hash = hash_name(name)};
 
 	(void)unreachable_drop(u, addr);
 	if (u->n == UNREACHABLE_MAX)
@@ -88,11 +88,11 @@ const struct unreachable_addr *
 unreachable_next_named(const struct unreachable *u, const char *name,
     const struct unreachable_addr *after)
 {
-	const uint32_t sum = sum_of_name(name);
+	const uint32_t hash = hash_name(name);
 	size_t i = after == NULL ? 0 : (size_t)(after - u->v) + 1;
 
 	for (; i < u->n; i++)
-		if (u->v[i].name_sum == sum &&
+		if (u->v[i].name_hash == hash &&
 		    strcasecmp(u->v[i].name, name) == 0)
 			return &u->v[i];
 	return NULL;

@@ -1,9 +1,8 @@
 /*
- * Who is admitted, in the gossip process. Claims come from anybody. Nothing is changed
- * here. priv/trust.c checks the same signatures before it sets a tunnel.
+ * Judging whether a host is admitted. Anybody can send a claim, so nothing here changes
+ * any state. wesher-priv checks the same signatures again before it sets a tunnel.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "wesher/trust/trust_int.h"
 
@@ -50,27 +49,23 @@ claim_of_self(const struct trust *trust, struct record *claim)
 		claim->sig = trust->mesh->own.sig;
 }
 
-static uint32_t
-expelled_by_v1(const struct trust *trust, const char *name)
-{
-	return expelled_at(&trust->state->expelled, name, strlen(name));
-}
-
 static bool
-admits(const struct trust *trust, const struct record *r,
+record_admits(const struct trust *trust, const struct record *r,
     const struct identity *id)
 {
-	const uint32_t expelled = r == NULL ? 0
-					    : expelled_by_v1(trust, r->name);
+	uint32_t expelled;
 
-	return r != NULL && r->sig.kind == RECORD_ADMISSION &&
-	       memcmp(&r->subject, id, sizeof(*id)) == 0 &&
-	       (expelled == 0 || r->sig.time > expelled);
+	if (r == NULL || r->sig.kind != RECORD_ADMISSION ||
+	    !is_same_identity(&r->subject, id))
+		return false;
+	expelled = v1_expulsion_time(trust, r->name);
+	return expelled == 0 || r->sig.time > expelled;
 }
 
-/* The metadata have no room for the signer. */
+/* An announcement has no room for the signer's key, so each key of --admin-key is
+ * tried. */
 static bool
-is_by_admin(const struct trust *trust, struct record *claim)
+is_signed_by_admin(const struct trust *trust, struct record *claim)
 {
 	uint32_t i;
 
@@ -97,10 +92,9 @@ is_expelled_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
 }
 
 static enum admission_status
-by_ticket(const struct trust *trust, struct record *claim)
+status_by_ticket(const struct trust *trust, struct record *claim)
 {
-	const struct record *ticket = record_set_ticket(
-	    &trust->mesh->records, claim->sig.number);
+	const struct record *ticket = find_ticket(trust, claim->sig.number);
 
 	if (ticket == NULL || !ticket_covers(ticket->name, claim->name))
 		return HOST_UNSIGNED;
@@ -111,8 +105,9 @@ by_ticket(const struct trust *trust, struct record *claim)
 }
 
 /*
- * An older release may admit a name again after a record. But an expulsion whose signer
- * did not know the host ends an admission of any time, which may be far ahead.
+ * An older release may admit a name again after its last record, by a version 1
+ * signature with a later time. But an expulsion whose signer did not know the host ends
+ * every such admission, since the admission's time may be far in the future.
  */
 static bool
 is_v1_admission_valid(const struct trust *trust, const struct record *claim,
@@ -123,55 +118,53 @@ is_v1_admission_valid(const struct trust *trust, const struct record *claim,
 		check_is_zero(r->subject.signing, SIGNING_KEY_LEN)))
 		return false;
 	return !trust->mesh->v1_ended &&
-	       claim->sig.time > expelled_by_v1(trust, claim->name) &&
+	       claim->sig.time > v1_expulsion_time(trust, claim->name) &&
 	       record_v1_sig_is_valid(&trust->admins, claim);
 }
 
 enum admission_status
 admission_status_of(const struct trust *trust, struct record *claim)
 {
-	const struct record *r = record_set_name(
-	    &trust->mesh->records, claim->name);
+	const struct record *r = find_record(trust, claim->name);
 	const uint8_t kind = claim->sig.kind;
 
 	memcpy(claim->mesh, trust->mesh->id, MESH_ID_LEN);
-	if (admits(trust, r, &claim->subject) ||
-	    (admits(trust, claim, &claim->subject) && !claim->sig.has_v1_sig &&
-		record_beats(claim, r) && is_by_admin(trust, claim)) ||
+	if (record_admits(trust, r, &claim->subject) ||
+	    (record_admits(trust, claim, &claim->subject) &&
+		!claim->sig.has_v1_sig && record_beats(claim, r) &&
+		is_signed_by_admin(trust, claim)) ||
 	    (kind == RECORD_V1_ADMISSION &&
 		is_v1_admission_valid(trust, claim, r)))
 		return HOST_ADMITTED;
-	if (r != NULL && admits(trust, r, &r->subject)) {
+	if (r != NULL && record_admits(trust, r, &r->subject)) {
 		if (kind == RECORD_BY_TICKET)
 			return HOST_NAME_IN_USE;
 		if (kind != RECORD_NONE || RECORD_EXPULSIONS(r->sig.number) > 0)
 			return HOST_REPLACED;
 	}
 	if ((r != NULL && r->sig.kind == RECORD_EXPULSION) ||
-	    expelled_by_v1(trust, claim->name) != 0 ||
+	    v1_expulsion_time(trust, claim->name) != 0 ||
 	    is_expelled_key(trust, claim->subject.wireguard))
 		return HOST_EXPELLED;
 	if (kind == RECORD_BY_TICKET)
-		return by_ticket(trust, claim);
+		return status_by_ticket(trust, claim);
 	return kind == RECORD_V1_ADMISSION && trust->mesh->v1_ended
 		   ? HOST_HAS_V1_SIGNATURE
 		   : HOST_UNSIGNED;
 }
 
-/* The first holder keeps a name until it leaves or is forgotten. */
+/* The first host with a name keeps the name until that host leaves or is forgotten. */
 static bool
 is_name_in_use(const struct trust *trust, const struct record *claim)
 {
-	const struct member *mb = member_find(
-	    swim_members(trust->self->swim), claim->name, strlen(claim->name));
+	const struct member *mb = find_member(trust, claim->name);
 	const struct state_node *failed;
 	struct record holder;
 
 	if (mb != NULL) {
 		claim_of_member(mb, &holder);
 		return mb->state != MEMBER_LEFT &&
-		       memcmp(&holder.subject, &claim->subject,
-			   sizeof(holder.subject)) != 0;
+		       !is_same_identity(&holder.subject, &claim->subject);
 	}
 	failed = failed_find(trust->join->failed, claim->name);
 	return failed != NULL && failed->has_pubkey &&
@@ -180,11 +173,11 @@ is_name_in_use(const struct trust *trust, const struct record *claim)
 }
 
 static bool
-needs_ticket(const struct trust *trust, const struct record *claim,
+relies_on_ticket(const struct trust *trust, const struct record *claim,
     enum admission_status s)
 {
 	return s == HOST_ADMITTED && claim->sig.kind == RECORD_BY_TICKET &&
-	       record_set_name(&trust->mesh->records, claim->name) == NULL;
+	       find_record(trust, claim->name) == NULL;
 }
 
 enum admission_status
@@ -192,23 +185,23 @@ admission_status_of_announcer(const struct trust *trust, struct record *claim)
 {
 	const enum admission_status s = admission_status_of(trust, claim);
 
-	return needs_ticket(trust, claim, s) && is_name_in_use(trust, claim)
-		   ? HOST_NAME_IN_USE
-		   : s;
+	if (relies_on_ticket(trust, claim, s) && is_name_in_use(trust, claim))
+		return HOST_NAME_IN_USE;
+	return s;
 }
 
-/* A host with the cluster key may be a member already, so names.c judges its join. */
+/* A host with the cluster key may be a member already, so names.c decides when it
+ * joins. */
 enum admission_status
 admission_status_of_newcomer(const struct trust *trust, struct record *claim)
 {
 	const enum admission_status s = admission_status_of_announcer(
 	    trust, claim);
 
-	return needs_ticket(trust, claim, s) &&
-		       !keyring_by_present_key(trust) &&
-		       names_refuse_ticket(trust, claim)
-		   ? HOST_NAME_IN_USE
-		   : s;
+	if (relies_on_ticket(trust, claim, s) &&
+	    !keyring_by_present_key(trust) && names_refuse_ticket(trust, claim))
+		return HOST_NAME_IN_USE;
+	return s;
 }
 
 bool
@@ -253,7 +246,7 @@ admission_fill_chain(const struct trust *trust, struct priv_peer_set *p)
 	memcpy(id.signing, p->signing_key, SIGNING_KEY_LEN);
 	if (c->admission.kind == RECORD_BY_TICKET)
 		ticket = record_set_ticket(s, c->admission.number);
-	if (admits(trust, r, &id))
+	if (record_admits(trust, r, &id))
 		c->admission = r->sig;
 	else if (ticket != NULL) {
 		memcpy(c->admission.signer, ticket->subject.signing,
@@ -266,7 +259,7 @@ admission_fill_chain(const struct trust *trust, struct priv_peer_set *p)
 uint32_t
 admission_chain_digest(const struct trust *trust, const struct record *claim)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	struct priv_peer_set p = {.chain.admission = claim->sig};
 	uint64_t digest;
 
@@ -282,7 +275,7 @@ admission_chain_digest(const struct trust *trust, const struct record *claim)
 }
 
 static void
-describe(
+describe_host(
     const char *name, const uint8_t *meta, size_t len, struct known_host *h)
 {
 	struct meta x;
@@ -294,7 +287,7 @@ describe(
 }
 
 static bool
-is_saved(const struct state *state, const char *name)
+is_saved_member(const struct state *state, const char *name)
 {
 	size_t i;
 
@@ -305,15 +298,14 @@ is_saved(const struct state *state, const char *name)
 }
 
 static void
-visit_absent(const struct trust *trust, const struct state_node *n,
+visit_absent_host(const struct trust *trust, const struct state_node *n,
     void (*visit)(void *arg, const struct known_host *h), void *arg)
 {
 	struct known_host h;
 
-	if (member_find(swim_members(trust->self->swim), n->name,
-		strlen(n->name)) != NULL)
+	if (find_member(trust, n->name) != NULL)
 		return;
-	describe(n->name, n->meta, n->metalen, &h);
+	describe_host(n->name, n->meta, n->metalen, &h);
 	memcpy(h.claim.subject.wireguard, n->pubkey, WG_KEY_LEN);
 	visit(arg, &h);
 }
@@ -322,7 +314,7 @@ void
 admission_each_host(const struct trust *trust,
     void (*visit)(void *arg, const struct known_host *h), void *arg)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	const struct failed_members *f = trust->join->failed;
 	const size_t nfailed = f == NULL ? 0 : failed_count(f);
 	struct state_node *failed = calloc(nfailed + 1, sizeof(*failed));
@@ -332,7 +324,7 @@ admission_each_host(const struct trust *trust,
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
-		describe(mb->name, member_meta(mb), mb->metalen, &h);
+		describe_host(mb->name, member_meta(mb), mb->metalen, &h);
 		if (mb->is_self)
 			claim_of_self(trust, &h.claim);
 		h.member = mb;
@@ -341,12 +333,12 @@ admission_each_host(const struct trust *trust,
 		visit(arg, &h);
 	}
 	for (i = 0; i < trust->state->nnodes; i++)
-		visit_absent(trust, &trust->state->nodes[i], visit, arg);
+		visit_absent_host(trust, &trust->state->nodes[i], visit, arg);
 	if (failed != NULL && nfailed > 0)
 		failed_save(
 		    f, trust->self->now, self_wall(trust->self), failed);
 	for (i = 0; failed != NULL && i < nfailed; i++)
-		if (!is_saved(trust->state, failed[i].name))
-			visit_absent(trust, &failed[i], visit, arg);
+		if (!is_saved_member(trust->state, failed[i].name))
+			visit_absent_host(trust, &failed[i], visit, arg);
 	free(failed);
 }

@@ -1,10 +1,10 @@
 /*
- * Admission of other hosts, in the gossip process. With --admission require, this host
- * ignores all announcements of a host that is not admitted. No host can then announce
- * the name of a different one. With warn it ignores those of hosts that were removed.
+ * Accepting and removing other hosts. With --admission require, this host ignores all
+ * announcements of a host that is not admitted, so no host can announce another host's
+ * name. With --admission warn, it ignores only the hosts that the administrator has
+ * removed.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/lib/lib.h"
@@ -12,8 +12,8 @@
 #include "wesher/peers/peers.h"
 #include "wesher/trust/trust_int.h"
 
-/* Of two hosts with one name, the one with the later admission counts. A ticket gives
- * way to any other admission. */
+/* Of two hosts with the same name, the host with the later admission wins. A ticket
+ * ranks below any other admission. */
 static int64_t
 admission_rank(const struct trust *trust, struct record *claim)
 {
@@ -31,13 +31,12 @@ admit_order(
 	int64_t a, b;
 
 	if (trust->conf->admission != ADMISSION_REQUIRE)
-		return 0; /* unverified numbers may be invented */
+		return 0; /* an unsigned serial may be forged */
 	claim_of_member(mb, &known);
 	if (known.sig.kind == RECORD_NONE) /* this host, not yet admitted */
 		return -1;
 	claim_of_meta(mb->name, mb->namelen, meta->p, meta->len, &received);
-	if (memcmp(&known.subject, &received.subject, sizeof(known.subject)) ==
-	    0) {
+	if (is_same_identity(&known.subject, &received.subject)) {
 		(void)meta_decode(member_meta(mb), mb->metalen, &has);
 		(void)meta_decode(meta->p, meta->len, &got);
 		return (got.serial > has.serial) - (got.serial < has.serial);
@@ -63,13 +62,13 @@ admit_proves_name(const struct trust *trust, const struct member *mb)
 {
 	if (names_lacks_rights(trust, mb))
 		return false;
-	/* With require, each member's signature was checked on arrival. */
+	/* With --admission require, each member's signature was checked on arrival. */
 	return trust->conf->admission == ADMISSION_REQUIRE ||
 	       admit_is_signed(trust, mb);
 }
 
 void
-admit_follow_chain(struct trust *trust, struct member *mb)
+admit_refresh_tunnel(struct trust *trust, struct member *mb)
 {
 	const uint32_t before = mb->chain;
 	struct record claim;
@@ -94,26 +93,29 @@ admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
 }
 
 static void
-drop_adopted(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+drop_adopted_tunnel(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
 {
 	if (!trust->self->synced && trust->self->adopted.tunnels > 0 &&
 	    peers_with_key(trust->self->peers, key) == NULL)
 		(void)priv_peer_del(key);
 }
 
-/* The saved state may lack a host whose tunnel the kernel has kept. If the expulsion has no
- * key, that may be any tunnel which no member has claimed yet. */
+/*
+ * The kernel may have kept the tunnel of a host that the state file does not list. If
+ * the expulsion names no WireGuard key, the host could be behind any tunnel that no
+ * member has claimed yet, so all of those are removed.
+ */
 void
 admit_drop_expelled(const struct trust *trust, const struct record *r)
 {
 	if (check_is_zero(r->subject.wireguard, WG_KEY_LEN))
 		trust->self->sync_without_waiting = true;
 	else
-		drop_adopted(trust, r->subject.wireguard);
+		drop_adopted_tunnel(trust, r->subject.wireguard);
 }
 
 static void
-prune_adopted(const struct trust *trust)
+prune_adopted_tunnels(const struct trust *trust)
 {
 	const struct state_node *n = trust->state->nodes;
 	size_t i;
@@ -121,35 +123,36 @@ prune_adopted(const struct trust *trust)
 	for (i = 0; !trust->self->synced && i < trust->state->nnodes; i++, n++)
 		if (n->has_pubkey && n->failed == 0 &&
 		    !admit_saved_may_stay(trust, n))
-			drop_adopted(trust, n->pubkey);
+			drop_adopted_tunnel(trust, n->pubkey);
 }
 
-struct doomed {
+struct hosts_to_remove {
 	const struct trust *trust;
 	char **names;
 	size_t n;
 };
 
-/* A host that is away shows no admission, so only its expulsion removes it. */
+/* An offline host presents no admission, so only an expulsion removes it. */
 static void
-note_doomed(void *arg, const struct known_host *h)
+note_host_to_remove(void *arg, const struct known_host *h)
 {
-	struct doomed *d = arg;
+	struct hosts_to_remove *d = arg;
 	struct record claim = h->claim;
-	const struct record *r = record_set_name(
-	    &d->trust->mesh->records, claim.name);
+	const struct record *r = find_record(d->trust, claim.name);
 	enum admission_status s;
 	char **more;
 
-	if (h->is_self || admission_is_enough(d->trust,
-			      s = admission_status_of(d->trust, &claim)))
+	if (h->is_self)
+		return;
+	s = admission_status_of(d->trust, &claim);
+	if (admission_is_enough(d->trust, s))
 		return;
 	if (h->member == NULL &&
 	    (s != HOST_EXPELLED ||
 		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
 		return;
 	if (h->member == NULL)
-		drop_adopted(d->trust, claim.subject.wireguard);
+		drop_adopted_tunnel(d->trust, claim.subject.wireguard);
 	if ((more = reallocarray(d->names, d->n + 1, sizeof(*more))) == NULL ||
 	    (more[d->n] = strdup(claim.name)) == NULL)
 		fatalx("cannot remove %s: out of memory", claim.name);
@@ -157,17 +160,17 @@ note_doomed(void *arg, const struct known_host *h)
 	d->n++;
 }
 
-/* Its overlay address stays unreachable, so nothing leaves in clear text. */
+/* The host's overlay address stays unreachable, so that no packet for it leaves
+ * unencrypted. */
 static void
 remove_host(struct trust *trust, int64_t now, const char *name)
 {
-	struct member *mb = member_find(
-	    swim_members(trust->self->swim), name, strlen(name));
+	struct member *mb = find_member(trust, name);
 
 	if (trust->join->failed != NULL)
 		(void)reconnect_forget(trust->join, name);
 	if (mb != NULL) {
-		spread_farewell(trust, mb);
+		summaries_tell_removed(trust, mb);
 		peers_skip_hold_down(mb);
 		swim_expel(trust->self->swim, now, mb);
 	}
@@ -177,41 +180,41 @@ remove_host(struct trust *trust, int64_t now, const char *name)
 void
 admit_prune(struct trust *trust, int64_t now)
 {
-	struct doomed d = {.trust = trust};
+	struct hosts_to_remove d = {.trust = trust};
 	bool removes;
 
 	if (trust->admins.n == 0)
 		return;
-	admission_each_host(trust, note_doomed, &d);
+	admission_each_host(trust, note_host_to_remove, &d);
 	removes = d.n > 0;
 	while (d.n > 0) {
 		remove_host(trust, now, d.names[--d.n]);
 		free(d.names[d.n]);
 	}
 	free(d.names);
-	prune_adopted(trust);
-	/* A join through a host that was expelled has reached no member. */
+	prune_adopted_tunnels(trust);
+	/* If the join went through an expelled host, no member was reached: join again. */
 	if (removes && trust->join->seeds != NULL &&
 	    swim_online(trust->self->swim) < 2)
 		seeds_restart(trust->join->seeds, now, true);
 }
 
-/* The announcement may take the place of an earlier holder before admit_prune() runs. */
+/* The announcement may replace the earlier holder of its name before admit_prune()
+ * runs, so that holder is dealt with here. */
 static void
-note_admission(struct trust *trust, const struct record *claim)
+keep_announced_admission(struct trust *trust, const struct record *claim)
 {
 	const struct member *mb;
 
-	/* It has no signer if a record of this host admitted it. */
+	/* The claim has no signer if a stored record has admitted the host. */
 	if (claim->sig.kind != RECORD_ADMISSION ||
 	    !admins_have(&trust->admins, claim->sig.signer))
 		return;
 	records_keep_announced(trust, claim);
-	mb = member_find(
-	    swim_members(trust->self->swim), claim->name, strlen(claim->name));
+	mb = find_member(trust, claim->name);
 	if (mb == NULL || admit_is_signed(trust, mb))
 		return;
-	spread_farewell(trust, mb);
+	summaries_tell_removed(trust, mb);
 	peers_skip_hold_down(mb);
 }
 
@@ -231,7 +234,7 @@ admit_announcement(struct trust *trust, const struct slice *name,
 	news.member = claim.name;
 	news.why = admission_status_reason(s);
 	if (s == HOST_ADMITTED) {
-		note_admission(trust, &claim);
+		keep_announced_admission(trust, &claim);
 		if (announcement_valid(at, meta->p, meta->len))
 			return true;
 		news.why = "it has not signed this announcement";
@@ -247,7 +250,7 @@ admit_announcement(struct trust *trust, const struct slice *name,
 	if (s == HOST_UNSIGNED && claim.sig.kind != RECORD_NONE &&
 	    claim.sig.kind != RECORD_V1_ADMISSION && !trust->mesh->has_id)
 		news.level = LOG_L_INFO;
-	trust->admit.has_refused = true;
+	trust->admit.refused_announcement = true;
 	event_sayf(&news, "%s refused: %s", claim.name, news.why);
 	return false;
 }

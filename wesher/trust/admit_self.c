@@ -1,15 +1,11 @@
-/* The admission of this host, in the gossip process. */
+/* This host's own admission: its signing key, its status, and `wesher admitted`. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include <sodium.h>
 
 #include "common/log.h"
 #include "wesher/trust/trust_int.h"
-
-/* An admission of the old format with a later time could not be expelled. */
-#define CLOCK_SKEW_MAX_S 86400
 
 void
 admit_use_seed(struct trust *trust, const uint8_t *seed)
@@ -61,11 +57,10 @@ admit_own_status(const struct trust *trust)
 		return HOST_ADMITTED;
 	claim_of_self(trust, &claim);
 	s = admission_status_of(trust, &claim);
-	return s == HOST_ADMITTED || s == HOST_UNSIGNED
-		   ? (trust->admit.refused != HOST_ADMITTED
-			     ? trust->admit.refused
-			     : s)
-		   : s;
+	if ((s == HOST_ADMITTED || s == HOST_UNSIGNED) &&
+	    trust->admit.refusal != HOST_ADMITTED)
+		return trust->admit.refusal;
+	return s;
 }
 
 bool
@@ -79,7 +74,7 @@ admit_self_is_signed(const struct trust *trust)
 }
 
 bool
-admit_self_signs(const struct trust *trust)
+admit_has_admission(const struct trust *trust)
 {
 	return trust->state->admission.time != 0 ||
 	       trust->mesh->own.sig.kind != RECORD_NONE;
@@ -111,8 +106,8 @@ admit_prepare(struct trust *trust)
 {
 	const enum admission_status s = admit_own_status(trust);
 
-	trust->admit.status = s;
-	if (trust->admins.n == 0 && admit_self_signs(trust) &&
+	trust->admit.logged_status = s;
+	if (trust->admins.n == 0 && admit_has_admission(trust) &&
 	    !trust->conf->admission_is_given)
 		log_warnx("this host was admitted to a mesh, but runs without "
 			  "admission: any host with the cluster key gets a "
@@ -122,21 +117,20 @@ admit_prepare(struct trust *trust)
 }
 
 void
-admit_follow_status(struct trust *trust, int64_t now)
+admit_update_status(struct trust *trust, int64_t now)
 {
 	const enum admission_status s = admit_own_status(trust);
 
-	if (s == trust->admit.status)
+	if (s == trust->admit.logged_status)
 		return;
-	trust->admit.status = s;
+	trust->admit.logged_status = s;
 	if (s == HOST_ADMITTED || !invite_is_pending(trust))
 		log_admission_status(trust, s);
 	if (s != HOST_ADMITTED || trust->mesh->needs_key)
 		return;
 	swim_announce_all(trust->self->swim, now);
 	/* Join again: members ignored this host while it was not admitted. */
-	seeds_restart(
-	    trust->join->seeds, now, swim_members(trust->self->swim)->n < 2);
+	seeds_restart(trust->join->seeds, now, trust_members(trust)->n < 2);
 }
 
 /* The admission is saved before it is announced, since it may come with a new seed. */
@@ -144,35 +138,34 @@ static void
 announce_admission(struct trust *trust)
 {
 	/* Unlike a ticket, an admission takes a name that is in use. */
-	if (trust->admit.refused == HOST_NAME_IN_USE)
-		trust->admit.refused = HOST_ADMITTED;
+	if (trust->admit.refusal == HOST_NAME_IN_USE)
+		trust->admit.refusal = HOST_ADMITTED;
 	self_save(trust->self, SAVE_NOW);
 	self_announce(trust->self);
 }
 
 void
-admit_follow_records(struct trust *trust, int64_t now)
+admit_records_changed(struct trust *trust, int64_t now)
 {
 	struct membership *m = trust->mesh;
-	const struct record *r = record_set_name(
-	    &m->records, trust->self->name);
+	const struct record *r = find_record(trust, trust->self->name);
 	struct admission *old = &trust->state->admission;
 
 	if (r != NULL && r->sig.kind == RECORD_ADMISSION &&
 	    memcmp(&r->sig, &m->own.sig, sizeof(r->sig)) != 0) {
-		/* Members know a new identity only by a new join. */
-		if (invite_take_identity(trust, &r->subject))
-			trust->admit.status = HOST_UNSIGNED;
-		if (memcmp(&r->subject, &trust->self->id, sizeof(r->subject)) ==
-		    0) {
+		/* Members learn a new identity only from a join, so force a change of
+		 * status. */
+		if (invite_adopt_identity(trust, &r->subject))
+			trust->admit.logged_status = HOST_UNSIGNED;
+		if (is_same_identity(&r->subject, &trust->self->id)) {
 			m->own = *r;
 			*old = record_v1_admission(r);
 			announce_admission(trust);
 		}
 	}
-	admit_follow_status(trust, now);
-	if (trust->admit.has_refused && trust->mesh->has_id) {
-		trust->admit.has_refused = false;
+	admit_update_status(trust, now);
+	if (trust->admit.refused_announcement && trust->mesh->has_id) {
+		trust->admit.refused_announcement = false;
 		enrolment_rejoin(trust, now);
 	}
 }
@@ -182,32 +175,35 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 {
 	const enum admission_status s = reply->status;
 
-	trust->admit.name_alive = reply->name_alive;
+	trust->admit.namesake_is_online = reply->name_alive;
 	trust->admit.was_accepted |= s == HOST_ADMITTED;
-	/* A host with living members ignores a refusal, which may come from a different mesh.
-	 * But a host with new keys has living members although they refuse its name. */
+	/*
+	 * A host that has online members ignores a refusal, which may come from a
+	 * different mesh. The exception is a host with new keys: it sees online members
+	 * although they refuse its name.
+	 */
 	if (swim_online(trust->self->swim) > 1 && s != HOST_ADMITTED &&
 	    (s != HOST_NAME_IN_USE || trust->admit.was_accepted))
 		return;
-	trust->admit.refused = s == HOST_TICKET_EXPIRED ||
-				       s == HOST_NAME_IN_USE ||
-				       s == HOST_OF_OTHER_MESH
-				   ? s
-				   : HOST_ADMITTED;
-	admit_follow_status(trust, trust->self->now);
+	if (s == HOST_TICKET_EXPIRED || s == HOST_NAME_IN_USE ||
+	    s == HOST_OF_OTHER_MESH)
+		trust->admit.refusal = s;
+	else
+		trust->admit.refusal = HOST_ADMITTED;
+	admit_update_status(trust, trust->self->now);
 }
 
 void
 admit_accept_v1(struct trust *trust, int64_t now, const struct admission *a)
 {
 	trust->state->admission = *a;
-	trust->admit.status = HOST_UNSIGNED;
+	trust->admit.logged_status = HOST_UNSIGNED;
 	announce_admission(trust);
-	admit_follow_status(trust, now);
+	admit_update_status(trust, now);
 }
 
 const char *
-admission_read(const char *text, struct admission *a)
+admission_parse(const char *text, struct admission *a)
 {
 	char *end;
 	unsigned long t = strtoul(text, &end, 10);
@@ -222,10 +218,11 @@ admission_read(const char *text, struct admission *a)
 bool
 admit_name_is_free(struct trust *trust, char *reply, size_t len)
 {
-	if (!trust->admit.name_alive)
+	if (!trust->admit.namesake_is_online)
 		return true;
-	/* The next try should see the present state. */
-	enrolment_ask_again(trust);
+	/* Ask again, so that the operator's next try sees a fresh answer. */
+	if (trust->enrolment.last_responder.ip.len != 0)
+		enrolment_begin(trust, &trust->enrolment.last_responder, false);
 	snprintf(reply, len,
 	    "a different host is a living member as %s: rename this host, or "
 	    "replace that one with --replace",
@@ -238,7 +235,7 @@ static bool
 parse_own_admission(const char *text, struct identity *id, struct admission *a)
 {
 	return (text = base64_take(id, sizeof(*id), text)) != NULL &&
-	       *text == ' ' && (text = admission_read(text + 1, a)) != NULL &&
+	       *text == ' ' && (text = admission_parse(text + 1, a)) != NULL &&
 	       *text == '\0';
 }
 
@@ -253,7 +250,7 @@ check_own_admission(
 
 	if (!parse_own_admission(text, &id, a))
 		return "expected a line of `wesher admit`";
-	if (memcmp(&id, &trust->self->id, sizeof(id)) != 0)
+	if (!is_same_identity(&id, &trust->self->id))
 		return "this host has other keys: begin again with `wesher "
 		       "request`";
 	if (trust->admins.n == 0)
@@ -264,6 +261,7 @@ check_own_admission(
 		return "it has the old format, which this mesh has ended: "
 		       "upgrade wesher where `wesher admit` runs, and give it "
 		       "the whole request";
+	/* No expulsion could end an admission that is dated far ahead. */
 	if (a->time > self_wall(trust->self) + CLOCK_SKEW_MAX_S)
 		return "its time is more than a day ahead: check the clock "
 		       "here and where `wesher admit` runs";
@@ -278,7 +276,7 @@ bool
 admit_command(
     struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
-	const bool replace = publish_take_replace(&text);
+	const bool replace = publish_skip_replace(&text);
 	const char *why;
 	struct admission a;
 

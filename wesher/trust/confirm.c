@@ -1,11 +1,10 @@
 /*
- * The answers to the administrator's commands, in the gossip process. A member takes a
- * cluster key only if it knows the expulsions that its maker knew. So a member that
- * announces the new key has confirmed both.
+ * Answering the administrator's commands once the members have confirmed them. A member
+ * accepts a cluster key only if it knows the same expulsions as the key's maker. So a
+ * member that announces the new key has confirmed the expulsion too.
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "wesher/lib/lib.h"
 #include "wesher/trust/trust_int.h"
@@ -13,16 +12,16 @@
 #define RESEND_INTERVAL (500 * US_PER_MS)
 #define ANSWER_MAX	1800
 
-/* The other living members. */
-struct tally {
+/* The other online members, by whether they have confirmed a removal. */
+struct confirmations {
 	unsigned confirmed;
 	struct name_list lacking;
-	struct name_list lenient; /* with --admission warn */
-	struct name_list open; /* without admission, so they never confirm */
+	struct name_list only_warn; /* these have --admission warn */
+	struct name_list without_admission; /* these never confirm */
 };
 
 static void __attribute__((format(printf, 2, 3)))
-say(char text[ANSWER_MAX], const char *fmt, ...)
+append(char text[ANSWER_MAX], const char *fmt, ...)
 {
 	const size_t len = strlen(text);
 	va_list ap;
@@ -33,7 +32,7 @@ say(char text[ANSWER_MAX], const char *fmt, ...)
 }
 
 bool
-publish_removes(const struct record *r)
+is_removal(const struct record *r)
 {
 	return r->sig.kind != RECORD_ADMISSION && r->sig.kind != RECORD_TICKET;
 }
@@ -41,16 +40,16 @@ publish_removes(const struct record *r)
 /* With resend, each member that lacks the key gets it directly and is asked to confirm:
  * in a large mesh gossip would take longer than the command waits. */
 static void
-count_members(struct trust *trust, struct tally *y, bool resend)
+count_confirmations(struct trust *trust, struct confirmations *y, bool resend)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	const bool exposed = key_rotation_is_exposed(trust);
 	struct meta meta;
 	unsigned i;
 
 	memset(y, 0, sizeof(*y));
 	if (trust->conf->admission != ADMISSION_REQUIRE)
-		name_list_add(&y->lenient, trust->self->name);
+		name_list_add(&y->only_warn, trust->self->name);
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
@@ -58,11 +57,11 @@ count_members(struct trust *trust, struct tally *y, bool resend)
 			continue;
 		(void)meta_decode(member_meta(mb), mb->metalen, &meta);
 		if (!(meta.caps & META_ADMITS)) {
-			name_list_add(&y->open, mb->name);
+			name_list_add(&y->without_admission, mb->name);
 			continue;
 		}
 		if ((meta.caps & META_RECORDS) && !(meta.caps & META_REQUIRES))
-			name_list_add(&y->lenient, mb->name);
+			name_list_add(&y->only_warn, mb->name);
 		if (!exposed && !key_rotation_lacks(trust, mb)) {
 			y->confirmed++;
 			continue;
@@ -71,115 +70,117 @@ count_members(struct trust *trust, struct tally *y, bool resend)
 		if (!resend)
 			continue;
 		key_rotation_send(trust, mb);
-		spread_to(trust, mb, true);
+		summaries_send_to(trust, mb, true);
 	}
 }
 
 static void
-say_ways_back(struct trust *trust, const struct waiting *w,
-    const struct tally *y, char text[ANSWER_MAX])
+append_ways_to_return(struct trust *trust, const struct waiting_command *w,
+    const struct confirmations *y, char text[ANSWER_MAX])
 {
-	const struct record *ticket = record_set_ticket(
-	    &trust->mesh->records, w->ticket);
+	const struct record *ticket = find_ticket(trust, w->ticket);
 	char id[TICKET_ID_TEXT];
 
-	if (w->was_known || ticket != NULL)
+	if (w->name_was_known || ticket != NULL)
 		name_list_append(text, ANSWER_MAX,
 		    "it can return under a different name at the members with "
 		    "--admission warn",
-		    &y->lenient);
+		    &y->only_warn);
 	if (ticket != NULL && ticket->sig.kind == RECORD_TICKET)
-		say(text,
+		append(text,
 		    "; it can return under a different name with its ticket, "
 		    "which `wesher expel --ticket %s --keep` ends",
 		    ticket_id_str(w->ticket, id));
 }
 
 static void
-say_done(const struct record *r, char text[ANSWER_MAX])
+append_result(const struct record *r, char text[ANSWER_MAX])
 {
 	char id[TICKET_ID_TEXT];
 
 	switch (r->sig.kind) {
 	case RECORD_TICKET:
 	case RECORD_TICKET_END:
-		say(text, "the ticket %s for %s is %s",
+		append(text, "the ticket %s for %s is %s",
 		    ticket_id_str(ticket_id(r->subject.signing), id), r->name,
 		    r->sig.kind == RECORD_TICKET ? "valid" : "ended");
 		break;
 	case RECORD_SUCCESSION:
-		say(text, "the administrator's key is replaced");
+		append(text, "the administrator's key is replaced");
 		break;
 	case RECORD_UPGRADE:
-		say(text, "the old format is ended");
+		append(text, "the old format is ended");
 		break;
 	default:
-		say(text, "%s is %s", r->name,
+		append(text, "%s is %s", r->name,
 		    r->sig.kind == RECORD_ADMISSION ? "admitted" : "expelled");
 	}
 }
 
 /* A member may have had a later admission, which this host did not know. */
 static bool
-is_outdone(const struct trust *trust, const struct record *r)
+is_superseded(const struct trust *trust, const struct record *r)
 {
-	const struct record *now = record_set_name(
-	    &trust->mesh->records, r->name);
+	const struct record *now = find_record(trust, r->name);
 
 	if (r->sig.kind == RECORD_EXPULSION)
 		return now == NULL || now->sig.kind != RECORD_EXPULSION;
 	return r->sig.kind == RECORD_ADMISSION &&
 	       (now == NULL || now->sig.kind != RECORD_ADMISSION ||
-		   memcmp(&now->subject, &r->subject, sizeof(r->subject)) != 0);
+		   !is_same_identity(&now->subject, &r->subject));
 }
 
-/* These two return false while the command must wait. */
+/* The answer_ functions return false while the command must wait. */
 static bool
-answer_removal(struct trust *trust, int64_t now, const struct waiting *w)
+answer_removal(
+    struct trust *trust, int64_t now, const struct waiting_command *w)
 {
-	const bool is_host = w->about.sig.kind == RECORD_EXPULSION ||
-			     w->about.sig.kind == RECORD_V1_EXPULSION;
+	const bool is_host = w->record.sig.kind == RECORD_EXPULSION ||
+			     w->record.sig.kind == RECORD_V1_EXPULSION;
 	char text[ANSWER_MAX] = "";
-	struct tally y;
+	struct confirmations y;
 	bool alone;
 
-	count_members(trust, &y, now >= w->resend_at);
-	if ((y.lacking.n > 0 || trust->rotation.unsaved) && now < w->until)
+	count_confirmations(trust, &y, now >= w->resend_at);
+	if ((y.lacking.n > 0 || trust->rotation.key_is_unsaved) &&
+	    now < w->deadline)
 		return false;
-	alone = y.confirmed == 0 && y.lacking.n + y.open.n > 0;
-	say_done(&w->about, text);
+	alone = y.confirmed == 0 && y.lacking.n + y.without_admission.n > 0;
+	append_result(&w->record, text);
 	if (alone)
-		say(text, " only on this host, since no other member has "
-			  "confirmed it");
-	if (trust->rotation.unsaved)
-		say(text, "; this host cannot save that: see its log");
-	if (is_host && !w->was_known)
-		say(text, "; no member has that name");
+		append(text, " only on this host, since no other member has "
+			     "confirmed it");
+	if (trust->rotation.key_is_unsaved)
+		append(text, "; this host cannot save that: see its log");
+	if (is_host && !w->name_was_known)
+		append(text, "; no member has that name");
 	name_list_append(text, ANSWER_MAX,
 	    "still without that or the new cluster key", &y.lacking);
 	name_list_append(text, ANSWER_MAX,
-	    "these run without admission and ignore that", &y.open);
+	    "these run without admission and ignore that",
+	    &y.without_admission);
 	if (!alone && y.confirmed == 0)
-		say(text, "; no other member is alive: each learns it when it "
-			  "reaches this host");
+		append(text,
+		    "; no other member is alive: each learns it when it "
+		    "reaches this host");
 	if (is_host)
-		say_ways_back(trust, w, &y, text);
-	if (w->expulsions > (unsigned)is_host)
-		say(text, "; further names that are expelled: %u",
-		    w->expulsions - is_host);
-	self_command_done(
-	    trust->self, w->id, !alone && !trust->rotation.unsaved, text);
+		append_ways_to_return(trust, w, &y, text);
+	if (w->nexpulsions > (unsigned)is_host)
+		append(text, "; further names that are expelled: %u",
+		    w->nexpulsions - is_host);
+	self_command_done(trust->self, w->id,
+	    !alone && !trust->rotation.key_is_unsaved, text);
 	return true;
 }
 
-/* A host that was invited confirms its admission by becoming a member. A device of this
- * gateway has nothing to confirm. */
+/* An invited host confirms its admission by becoming a member. A ticket, this host
+ * itself and a device of this gateway need no confirmation. */
 static bool
-answer_admission(struct trust *trust, int64_t now, const struct waiting *w)
+answer_admission(
+    struct trust *trust, int64_t now, const struct waiting_command *w)
 {
-	const struct record *r = &w->about;
-	const struct member *mb = member_find(
-	    swim_members(trust->self->swim), r->name, strlen(r->name));
+	const struct record *r = &w->record;
+	const struct member *mb = find_member(trust, r->name);
 	char text[ANSWER_MAX] = "";
 	struct record claim = {0};
 	bool has_come;
@@ -190,52 +191,52 @@ answer_admission(struct trust *trust, int64_t now, const struct waiting *w)
 		   (mb != NULL && mb->is_self) ||
 		   memcmp(r->subject.signing, trust->self->id.wireguard,
 		       WG_KEY_LEN) == 0 ||
-		   memcmp(&claim.subject, &r->subject, sizeof(r->subject)) == 0;
-	if (!has_come && now < w->until)
+		   is_same_identity(&claim.subject, &r->subject);
+	if (!has_come && now < w->deadline)
 		return false;
 	if (mb != NULL && mb->is_self &&
-	    trust->admit.refused == HOST_OF_OTHER_MESH) {
+	    trust->admit.refusal == HOST_OF_OTHER_MESH) {
 		self_command_done(trust->self, w->id, false,
 		    "the members refuse this host, since it has the records of "
 		    "a different mesh: start it with --init and begin again, "
 		    "or invite it");
 		return true;
 	}
-	say_done(r, text);
+	append_result(r, text);
 	if (!has_come)
-		say(text,
+		append(text,
 		    ", but has not joined yet: see `wesher status` there");
 	self_command_done(trust->self, w->id, true, text);
 	return true;
 }
 
 static bool
-answer(struct trust *trust, int64_t now, const struct waiting *w)
+answer_command(
+    struct trust *trust, int64_t now, const struct waiting_command *w)
 {
 	char text[ANSWER_MAX] = "";
 
-	if (!is_outdone(trust, &w->about))
-		return publish_removes(&w->about)
-			   ? answer_removal(trust, now, w)
-			   : answer_admission(trust, now, w);
-	say(text,
+	if (!is_superseded(trust, &w->record))
+		return is_removal(&w->record) ? answer_removal(trust, now, w)
+					      : answer_admission(trust, now, w);
+	append(text,
 	    "the mesh has a later signature for %s, so this one has no effect: "
 	    "run the command again",
-	    w->about.name);
+	    w->record.name);
 	self_command_done(trust->self, w->id, false, text);
 	return true;
 }
 
 void
-publish_follow_up(struct trust *trust, int64_t now)
+confirm_answer_commands(struct trust *trust, int64_t now)
 {
 	struct publish *p = &trust->publish;
 	unsigned i = 0;
 
 	while (i < p->nwaiting) {
-		struct waiting *w = &p->waiting[i];
+		struct waiting_command *w = &p->waiting[i];
 
-		if (answer(trust, now, w)) {
+		if (answer_command(trust, now, w)) {
 			*w = p->waiting[--p->nwaiting];
 			continue;
 		}
@@ -246,13 +247,13 @@ publish_follow_up(struct trust *trust, int64_t now)
 }
 
 int64_t
-publish_deadline(const struct publish *p)
+confirm_deadline(const struct publish *p)
 {
 	int64_t d = NEVER;
 	unsigned i;
 
 	for (i = 0; i < p->nwaiting; i++)
-		d = earlier(
-		    d, earlier(p->waiting[i].until, p->waiting[i].resend_at));
+		d = earlier(d,
+		    earlier(p->waiting[i].deadline, p->waiting[i].resend_at));
 	return d;
 }

@@ -1,16 +1,18 @@
-/* The streams of exchanges that this host begins, in the gossip process. */
+/*
+ * The streams on which this host asks others for records, a cluster key or its
+ * admission.
+ */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/log.h"
 #include "wesher/lib/lib.h"
 #include "wesher/trust/trust_int.h"
 
 /* `wesher invite` signs within a second of the first request. */
-#define INVITED_INTERVAL  (250 * US_PER_MS)
-#define INVITED_TRIES_MAX 20
-#define SAVED_INTERVAL	  US_PER_S
+#define ADMISSION_POLL_INTERVAL (250 * US_PER_MS)
+#define ADMISSION_POLLS_MAX	20
+#define SAVED_MEMBER_INTERVAL	US_PER_S
 
 static void
 send_request(struct trust *trust, struct enrol_request *k, enum enrol_step step,
@@ -31,10 +33,10 @@ ask_for_admission(struct trust *trust, struct enrol_request *k)
 {
 	uint8_t b[INVITEE_REQUEST_MAX];
 
-	trust->enrolment.has_invitees = true;
+	trust->enrolment.may_have_retries = true;
 	k->tries++;
-	send_request(
-	    trust, k, ENROL_INVITED, b, invite_invitee_request(trust, b));
+	send_request(trust, k, ENROL_AWAITS_ADMISSION, b,
+	    invite_encode_request(trust, b));
 }
 
 /* Returns false when out of memory. */
@@ -45,27 +47,25 @@ begin_exchange(struct trust *trust, struct enrol_request *k)
 	uint8_t *msg = exchange_begin(trust, &len);
 
 	if (msg != NULL)
-		send_request(trust, k, ENROL_FIRST, msg, len);
+		send_request(trust, k, ENROL_FIRST_REQUEST, msg, len);
 	free(msg);
 	return msg != NULL;
 }
 
-/* Returns NULL if it cannot begin. */
+/* Returns NULL if no entry is free, this host is leaving, or memory is short. */
 static struct enrol_request *
 begin_request(
     struct trust *trust, const struct ipport *to, bool uses_enrolment_key)
 {
-	struct enrol_request *k = trust->enrolment.request;
+	struct enrol_request *all = trust->enrolment.request, *k = all;
 
-	while (k < trust->enrolment.request + ENROL_REQUESTS_MAX &&
-	       k->step != ENROL_FREE)
+	while (k < all + ENROL_REQUESTS_MAX && k->step != ENROL_FREE)
 		k++;
-	if (k == trust->enrolment.request + ENROL_REQUESTS_MAX ||
-	    trust->self->leaving)
+	if (k == all + ENROL_REQUESTS_MAX || trust->self->leaving)
 		return NULL;
 	*k = (struct enrol_request){.to = *to,
 	    .uses_enrolment_key = uses_enrolment_key,
-	    .key = trust->state->has_key ? keyring_id(trust, 0) : 0};
+	    .cluster_key_id = trust->state->has_key ? keyring_id(trust, 0) : 0};
 	if (invite_uses_enrolment(trust) && trust->mesh->needs_key)
 		ask_for_admission(trust, k);
 	else if (!begin_exchange(trust, k))
@@ -77,29 +77,28 @@ void
 enrolment_begin(
     struct trust *trust, const struct ipport *to, bool uses_enrolment_key)
 {
-	const struct enrol_request *k;
+	const struct enrol_request *k, *all = trust->enrolment.request;
 
 	if (trust->admins.n == 0 || !self_connects(trust->self, to))
 		return;
-	for (k = trust->enrolment.request;
-	     k < trust->enrolment.request + ENROL_REQUESTS_MAX; k++)
+	for (k = all; k < all + ENROL_REQUESTS_MAX; k++)
 		if (k->step != ENROL_FREE && ipport_cmp(&k->to, to) == 0 &&
 		    k->uses_enrolment_key == uses_enrolment_key)
 			return;
 	(void)begin_request(trust, to, uses_enrolment_key);
 }
 
-/* A host without a cluster key knocks in place of a join. */
+/* A host without a cluster key cannot join, so it sends an enrolment request instead. */
 static uint32_t
-on_attempt(void *arg, const struct ipport *to)
+enrol_instead_of_join(void *arg, const struct ipport *to)
 {
 	struct enrol_request *k = begin_request(arg, to, true);
 
-	return k == NULL ? 0 : (k->attempt = k->stream);
+	return k == NULL ? 0 : (k->join_attempt_id = k->stream);
 }
 
 static void
-on_unanswered(void *arg, const struct ipport *to)
+enrol_after_failed_join(void *arg, const struct ipport *to)
 {
 	enrolment_begin(arg, to, true);
 }
@@ -107,10 +106,10 @@ on_unanswered(void *arg, const struct ipport *to)
 void
 enrolment_init(struct trust *trust)
 {
-	trust->enrolment.saved_at = NEVER;
+	trust->enrolment.ask_saved_at = NEVER;
 	if (trust->admins.n > 0)
 		trust->join->enrolment = (struct join_enrolment){
-		    on_attempt, on_unanswered, trust};
+		    enrol_instead_of_join, enrol_after_failed_join, trust};
 }
 
 void
@@ -132,14 +131,7 @@ enrolment_start(struct trust *trust, int64_t now)
 		    trust->join, &d->saved[d->nsaved]);
 	}
 	if (d->nsaved > 0)
-		d->saved_at = now + SAVED_INTERVAL;
-}
-
-void
-enrolment_ask_again(struct trust *trust)
-{
-	if (trust->enrolment.answered.ip.len != 0)
-		enrolment_begin(trust, &trust->enrolment.answered, false);
+		d->ask_saved_at = now + SAVED_MEMBER_INTERVAL;
 }
 
 static void
@@ -155,8 +147,9 @@ enrolment_rejoin(struct trust *trust, int64_t now)
 {
 	if (swim_online(trust->self->swim) > 1)
 		swim_exchange(trust->self->swim, now);
-	else if (trust->enrolment.answered.ip.len != 0 && trust->state->has_key)
-		join_at(trust, now, &trust->enrolment.answered);
+	else if (trust->enrolment.last_responder.ip.len != 0 &&
+		 trust->state->has_key)
+		join_at(trust, now, &trust->enrolment.last_responder);
 }
 
 void
@@ -166,19 +159,19 @@ enrolment_join_done(struct trust *trust, const struct swim_join_result *res)
 
 	if (trust->admins.n == 0 || res->only_self || (answered && res->query))
 		return;
-	if (answered && res->by != NULL && !spread_reaches(res->by))
+	if (answered && res->by != NULL && !member_keeps_records(res->by))
 		trust->enrolment.is_informed = true;
 	else
 		enrolment_begin(trust, &res->to, !answered);
 }
 
+/* Returns the request whose stream has ended, or NULL. */
 static struct enrol_request *
 request_of_stream(struct trust *trust, uint32_t id)
 {
-	struct enrol_request *k;
+	struct enrol_request *k, *all = trust->enrolment.request;
 
-	for (k = trust->enrolment.request;
-	     k < trust->enrolment.request + ENROL_REQUESTS_MAX; k++)
+	for (k = all; k < all + ENROL_REQUESTS_MAX; k++)
 		if (k->step != ENROL_FREE && k->stream == id) {
 			k->stream = 0;
 			return k;
@@ -186,7 +179,7 @@ request_of_stream(struct trust *trust, uint32_t id)
 	return NULL;
 }
 
-/* join/ may begin other knocks, so the entry is freed first. */
+/* The entry is freed first, because join/ may begin new requests. */
 static void
 end_request(
     struct trust *trust, int64_t now, struct enrol_request *k, const char *why)
@@ -194,11 +187,12 @@ end_request(
 	const struct enrol_request was = *k;
 
 	k->step = ENROL_FREE;
-	if (was.attempt != 0)
-		join_enrolment_done(trust->join, now, was.attempt,
+	if (was.join_attempt_id != 0)
+		join_enrolment_done(trust->join, now, was.join_attempt_id,
 		    trust->state->has_key ? NULL : why);
 	else if (was.uses_enrolment_key && trust->state->has_key &&
-		 (was.key != keyring_id(trust, 0) || was.step == ENROL_SECOND))
+		 (was.cluster_key_id != keyring_id(trust, 0) ||
+		     was.step == ENROL_SECOND_REQUEST))
 		join_at(trust, now, &was.to);
 }
 
@@ -210,7 +204,7 @@ fail_request(
 
 	log_debug(
 	    "cannot exchange records with %s: %s", ipport_str(&k->to, at), why);
-	k->step = ENROL_FIRST;
+	k->step = ENROL_FIRST_REQUEST;
 	end_request(trust, now, k, why);
 }
 
@@ -236,19 +230,20 @@ enrolment_recv_sync(struct trust *trust, int64_t now, uint32_t id,
 		return;
 	log_debug("exchanged records with %s, which says of this host: %s",
 	    reply->sender.name, admission_status_reason(reply->status));
-	trust->enrolment.answered = k->to;
+	trust->enrolment.last_responder = k->to;
 	trust->enrolment.is_informed = true;
 	msg = exchange_continue(trust, now, reply, &len);
 	snprintf(why, sizeof(why), "this host is refused: %s",
 	    admission_status_reason(reply->status));
-	if (msg != NULL && k->step == ENROL_FIRST)
-		send_request(trust, k, ENROL_SECOND, msg, len);
+	if (msg != NULL && k->step == ENROL_FIRST_REQUEST)
+		send_request(trust, k, ENROL_SECOND_REQUEST, msg, len);
 	else if (k->tries == 0 && invite_uses_enrolment(trust))
 		ask_for_admission(trust, k);
 	else {
-		/* Only a host that has taken this host's key is worth a join. */
+		/* After a second request, a join is worth trying only if the other host
+		 * has accepted this host's key. */
 		if (msg != NULL || !reply->has_key)
-			k->step = ENROL_FIRST;
+			k->step = ENROL_FIRST_REQUEST;
 		end_request(trust, now, k,
 		    reply->status == HOST_ADMITTED
 			? "the member there is not admitted, or has no cluster "
@@ -266,19 +261,20 @@ enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
 
 	if (k == NULL)
 		return;
-	if (k->step != ENROL_INVITED) {
+	if (k->step != ENROL_AWAITS_ADMISSION) {
 		fail_request(trust, now, k, "its answer is malformed");
 		return;
 	}
-	k->retry_at = now + INVITED_INTERVAL;
+	k->retry_at = now + ADMISSION_POLL_INTERVAL;
 	(void)records_learn(trust, admission, false);
 	records_settle(trust, now);
-	/* An admission by an unknown key needs the succession, which an exchange brings. */
+	/* If an unknown key has signed the admission, the exchange brings the record
+	 * that makes that key the administrator's. */
 	if (!invite_uses_enrolment(trust) ||
 	    admission->sig.kind != RECORD_NONE) {
 		if (!begin_exchange(trust, k))
 			end_request(trust, now, k, "out of memory");
-	} else if (k->tries >= INVITED_TRIES_MAX)
+	} else if (k->tries >= ADMISSION_POLLS_MAX)
 		end_request(trust, now, k, INVITE_UNANSWERED);
 }
 
@@ -293,39 +289,38 @@ enrol_at_saved_member(struct trust *trust, int64_t now)
 			enrolment_begin(trust, &d->saved[d->nsaved], true);
 			break;
 		}
-	d->saved_at = d->nsaved > 0 ? now + SAVED_INTERVAL : NEVER;
+	d->ask_saved_at = d->nsaved > 0 ? now + SAVED_MEMBER_INTERVAL : NEVER;
 }
 
 static bool
-waits(const struct enrol_request *k)
+waits_for_retry(const struct enrol_request *k)
 {
-	return k->step == ENROL_INVITED && k->stream == 0;
+	return k->step == ENROL_AWAITS_ADMISSION && k->stream == 0;
 }
 
 void
 enrolment_tick(struct trust *trust, int64_t now)
 {
-	struct enrol_request *k;
+	struct enrol_request *k, *all = trust->enrolment.request;
 
 	if (trust->admins.n == 0)
 		return;
-	if (trust->enrolment.saved_at <= now)
+	if (trust->enrolment.ask_saved_at <= now)
 		enrol_at_saved_member(trust, now);
-	for (k = trust->enrolment.request;
-	     k < trust->enrolment.request + ENROL_REQUESTS_MAX; k++)
-		if (waits(k) && k->retry_at <= now)
+	for (k = all; k < all + ENROL_REQUESTS_MAX; k++)
+		if (waits_for_retry(k) && k->retry_at <= now)
 			ask_for_admission(trust, k);
 }
 
 int64_t
 enrolment_deadline(const struct enrolment *d)
 {
-	int64_t at = d->saved_at;
+	int64_t at = d->ask_saved_at;
 	const struct enrol_request *k;
 
 	for (k = d->request;
-	     d->has_invitees && k < d->request + ENROL_REQUESTS_MAX; k++)
-		if (waits(k))
+	     d->may_have_retries && k < d->request + ENROL_REQUESTS_MAX; k++)
+		if (waits_for_retry(k))
 			at = earlier(at, k->retry_at);
 	return at;
 }

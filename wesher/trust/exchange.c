@@ -1,52 +1,48 @@
 /*
- * Exchanges of records, in the gossip process. The other side may be anybody who knows
- * the mesh id, and may show the admission of a different host. So what it gets is in a
- * box for the signing key of that admission.
+ * The messages of an exchange of records. The other host may be anybody who knows the
+ * mesh id, and may present a different host's admission. So all that is sent to it is
+ * encrypted for the signing key of the admission that it presents.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include <sodium.h>
 
 #include "wesher/trust/trust_int.h"
 
-/* A ticket that was made later than this shows that a clock is wrong. */
-#define CLOCK_SKEW_MAX_S 86400
-
 /* The other side of an exchange. */
 struct partner {
 	struct record claim;
 	enum admission_status status;
-	bool may_read; /* all records, not only those about itself */
+	/* The partner may get all records, not only those about itself. */
+	bool may_read;
 };
 
 void
 exchange_init(struct exchange *x)
 {
-	x->by_members = (struct bucket){.rate = 100, .burst = 200};
-	x->uses_enrolment_key = (struct bucket){.rate = 20, .burst = 200};
+	x->member_limit = (struct bucket){.rate = 100, .burst = 200};
+	x->enrolment_limit = (struct bucket){.rate = 20, .burst = 200};
 }
 
 bool
 exchange_has_room(struct trust *trust, int64_t now)
 {
-	struct exchange *x = &trust->exchange;
+	struct bucket *limit = keyring_by_present_key(trust)
+				   ? &trust->exchange.member_limit
+				   : &trust->exchange.enrolment_limit;
 
-	return trust->admins.n > 0 && bucket_take(keyring_by_present_key(trust)
-						      ? &x->by_members
-						      : &x->uses_enrolment_key,
-					  now / US_PER_MS);
+	return trust->admins.n > 0 && bucket_take(limit, now / US_PER_MS);
 }
 
-/* The records that this host offers: its set, then the expulsions of the old format. */
+/* This host offers its record set, followed by the version 1 expulsions. */
 static size_t
-offered(const struct trust *trust)
+count_records(const struct trust *trust)
 {
 	return trust->mesh->records.n + trust->state->expelled.n;
 }
 
 static const struct record *
-offer(const struct trust *trust, size_t i, struct record *buf)
+record_at(const struct trust *trust, size_t i, struct record *buf)
 {
 	const struct record_set *s = &trust->mesh->records;
 	const struct expelled_host *e;
@@ -65,13 +61,14 @@ compare_ids(const void *a, const void *b)
 }
 
 static bool
-has_id(const struct slice *sorted, const uint8_t *id)
+list_has_id(const struct slice *sorted, const uint8_t *id)
 {
 	return bsearch(id, sorted->p, sorted->len / RECORD_ID_LEN,
 		   RECORD_ID_LEN, compare_ids) != NULL;
 }
 
-/* The functions that fill a slice return its memory, or NULL if there is none. */
+/* The functions that fill a slice return its malloc'ed memory, or NULL when out of
+ * memory. */
 static uint8_t *
 sort_ids(uint8_t *b, size_t len, struct slice *out)
 {
@@ -82,15 +79,15 @@ sort_ids(uint8_t *b, size_t len, struct slice *out)
 }
 
 static uint8_t *
-own_ids(const struct trust *trust, struct slice *out)
+list_own_ids(const struct trust *trust, struct slice *out)
 {
-	uint8_t *b = calloc(offered(trust) + 1, RECORD_ID_LEN);
+	uint8_t *b = calloc(count_records(trust) + 1, RECORD_ID_LEN);
 	const struct record *r;
 	struct record buf;
 	size_t i, n = 0;
 
-	for (i = 0; b != NULL && i < offered(trust); i++)
-		if ((r = offer(trust, i, &buf)) != NULL)
+	for (i = 0; b != NULL && i < count_records(trust); i++)
+		if ((r = record_at(trust, i, &buf)) != NULL)
 			memcpy(b + RECORD_ID_LEN * n++, record_id(r),
 			    RECORD_ID_LEN);
 	return sort_ids(b, n * RECORD_ID_LEN, out);
@@ -105,16 +102,16 @@ copy_ids(
 	size_t i, len = 0;
 
 	for (i = 0; b != NULL && i < ids->len; i += RECORD_ID_LEN)
-		if (without == NULL || !has_id(without, ids->p + i)) {
+		if (without == NULL || !list_has_id(without, ids->p + i)) {
 			memcpy(b + len, ids->p + i, RECORD_ID_LEN);
 			len += RECORD_ID_LEN;
 		}
 	return sort_ids(b, len, out);
 }
 
-/* A host that is refused learns why, and nothing about the others. */
+/* A refused host gets the records that explain the refusal, and none about other hosts. */
 static bool
-may_give(const struct partner *to, const struct record *r)
+may_send_record(const struct partner *to, const struct record *r)
 {
 	if (to->may_read || r->sig.kind == RECORD_SUCCESSION)
 		return true;
@@ -126,21 +123,24 @@ may_give(const struct partner *to, const struct record *r)
 	return strcmp(r->name, to->claim.name) == 0;
 }
 
-/* The records for a partner that are among these ids, or that are not. */
+/* Encode the records that the partner may get. With `among` these are the records whose
+ * ids are listed, and otherwise all the others. */
 static uint8_t *
 pick_records(const struct trust *trust, const struct partner *to,
     const struct slice *ids, bool among, struct slice *out)
 {
-	uint8_t *b = reallocarray(NULL, offered(trust) + 1, RECORD_BYTES_MAX);
+	uint8_t *b = reallocarray(
+	    NULL, count_records(trust) + 1, RECORD_BYTES_MAX);
 	const struct record *r;
 	struct record buf;
 	size_t i, len = 0;
 
 	for (i = 0; b != NULL && to->status != HOST_OF_OTHER_MESH &&
-		    i < offered(trust);
+		    i < count_records(trust);
 	     i++)
-		if ((r = offer(trust, i, &buf)) != NULL && may_give(to, r) &&
-		    has_id(ids, record_id(r)) == among)
+		if ((r = record_at(trust, i, &buf)) != NULL &&
+		    may_send_record(to, r) &&
+		    list_has_id(ids, record_id(r)) == among)
 			len += record_put(r, b + len);
 	*out = (struct slice){b, len};
 	return b;
@@ -154,10 +154,11 @@ prove_pass(const uint8_t pass[MESH_PASS_LEN], const struct identity *id,
 	    sizeof(*id), pass, MESH_PASS_LEN);
 }
 
-/* Fill in who this host is, and make the message. to is NULL for a first request. */
+/* Add this host's identity and secrets, and encode the message. `to` is NULL for a
+ * first request. */
 static uint8_t *
-finish(struct trust *trust, struct sync_message *m, const struct partner *to,
-    size_t *len)
+encode_message(struct trust *trust, struct sync_message *m,
+    const struct partner *to, size_t *len)
 {
 	const struct membership *mesh = trust->mesh;
 	uint8_t *b;
@@ -177,31 +178,34 @@ finish(struct trust *trust, struct sync_message *m, const struct partner *to,
 	return b;
 }
 
-/* A ticket may have been made on a machine that is no member, so its host brings it. */
+/* A ticket may have been made on a machine outside the mesh, so a host that joins with
+ * a ticket sends the ticket along. */
 uint8_t *
 exchange_begin(struct trust *trust, size_t *len)
 {
 	const struct signature *own = &trust->mesh->own.sig;
 	const struct record *ticket = NULL;
 	struct sync_message m = {0};
-	uint8_t b[RECORD_BYTES_MAX], *ids = own_ids(trust, &m.ids), *msg = NULL;
+	uint8_t b[RECORD_BYTES_MAX], *ids = list_own_ids(trust, &m.ids),
+				     *msg = NULL;
 
 	if (own->kind == RECORD_BY_TICKET)
-		ticket = record_set_ticket(&trust->mesh->records, own->number);
+		ticket = find_ticket(trust, own->number);
 	if (ticket != NULL)
 		m.records = (struct slice){b, record_put(ticket, b)};
 	if (ids != NULL)
-		msg = finish(trust, &m, NULL, len);
+		msg = encode_message(trust, &m, NULL, len);
 	free(ids);
 	return msg;
 }
 
-/* Returns how many were new. It gives up at a forged one, since checks are slow. */
+/* Returns the number of new records. It stops at the first forged record, because
+ * verifying signatures is slow. */
 static unsigned
 learn_records(struct trust *trust, const struct slice *list, bool successions)
 {
-	const bool may_name_mesh = keyring_by_present_key(trust);
-	enum learned how = LEARNED_KNOWN;
+	const bool may_set_mesh_id = keyring_by_present_key(trust);
+	enum learn_result how = LEARNED_KNOWN;
 	struct record r;
 	unsigned news = 0;
 	size_t at = 0, n;
@@ -211,13 +215,14 @@ learn_records(struct trust *trust, const struct slice *list, bool successions)
 		at += n;
 		if ((r.sig.kind == RECORD_SUCCESSION) != successions)
 			continue;
-		how = records_learn(trust, &r, may_name_mesh);
+		how = records_learn(trust, &r, may_set_mesh_id);
 		news += how == LEARNED_NEW;
 	}
 	return news;
 }
 
-/* A host that was a member before may return with a ticket that has expired. */
+/* A former member, which can prove that it knows the mesh's pass, may return with an
+ * expired ticket. A ticket from the future counts as expired. */
 static bool
 has_expired_ticket(
     struct trust *trust, const struct partner *p, const struct sync_message *m)
@@ -228,10 +233,10 @@ has_expired_ticket(
 	uint8_t proof[MESH_PASS_LEN];
 
 	if (p->claim.sig.kind != RECORD_BY_TICKET ||
-	    record_set_name(&mesh->records, p->claim.name) != NULL ||
+	    find_record(trust, p->claim.name) != NULL ||
 	    keyring_by_present_key(trust))
 		return false;
-	ticket = record_set_ticket(&mesh->records, p->claim.sig.number);
+	ticket = find_ticket(trust, p->claim.sig.number);
 	if ((uint64_t)wall <= ticket->sig.number &&
 	    wall + CLOCK_SKEW_MAX_S >= ticket->sig.time)
 		return false;
@@ -240,19 +245,21 @@ has_expired_ticket(
 	       sodium_memcmp(proof, m->pass_proof, sizeof(proof)) != 0;
 }
 
-/* Take the records of a message, judge its sender by them, and then take its key. */
+/* Learn the records of a message, judge the sender by them, and only then accept its
+ * key. */
 static void
-take(struct trust *trust, int64_t now, const struct sync_message *m,
+process_message(struct trust *trust, int64_t now, const struct sync_message *m,
     struct partner *p)
 {
 	struct membership *mesh = trust->mesh;
-	const bool by_present_key = keyring_by_present_key(trust);
+	const bool by_current_key = keyring_by_present_key(trust);
 
 	*p = (struct partner){.claim = m->sender, .status = HOST_OF_OTHER_MESH};
 	if (m->has_mesh && mesh->has_id &&
 	    memcmp(m->mesh, mesh->id, MESH_ID_LEN) != 0)
 		return;
-	/* One succession may be signed by the successor in a different one. */
+	/* Repeat, because a later record of the list may introduce the signer of an
+	 * earlier one. */
 	while (learn_records(trust, &m->records, true) > 0)
 		;
 	(void)learn_records(trust, &m->records, false);
@@ -261,7 +268,7 @@ take(struct trust *trust, int64_t now, const struct sync_message *m,
 	if (p->status == HOST_ADMITTED && has_expired_ticket(trust, p, m))
 		p->status = HOST_TICKET_EXPIRED;
 	p->may_read = p->status == HOST_ADMITTED ||
-		      (by_present_key && p->status != HOST_EXPELLED &&
+		      (by_current_key && p->status != HOST_EXPELLED &&
 			  p->status != HOST_TICKET_ENDED);
 	if (!p->may_read || !m->boxed)
 		return;
@@ -276,21 +283,19 @@ take(struct trust *trust, int64_t now, const struct sync_message *m,
 		key_rotation_recv_exchanged(trust, now, p->claim.name, &m->key);
 }
 
-/* An earlier run of the asker at the same address is not a different member. */
+/* An entry with the requester's own address is its earlier run, not a different member. */
 static bool
-is_name_alive(const struct trust *trust, const struct partner *p,
+is_namesake_online(const struct trust *trust, const struct partner *p,
     const struct ipport *from)
 {
-	const struct member *mb = member_find(swim_members(trust->self->swim),
-	    p->claim.name, strlen(p->claim.name));
+	const struct member *mb = find_member(trust, p->claim.name);
 	struct record holder;
 
 	if (mb == NULL || mb->state > MEMBER_SUSPECT ||
 	    ipaddr_eq(&mb->at.ip, &from->ip))
 		return false;
 	claim_of_member(mb, &holder);
-	return memcmp(&holder.subject, &p->claim.subject,
-		   sizeof(holder.subject)) != 0 &&
+	return !is_same_identity(&holder.subject, &p->claim.subject) &&
 	       admission_status_of(trust, &holder) == HOST_ADMITTED;
 }
 
@@ -299,29 +304,29 @@ exchange_answer(struct trust *trust, int64_t now, const struct ipport *from,
     const struct sync_message *request, size_t *len)
 {
 	struct sync_message m = {.is_reply = true};
-	uint8_t *own, *its, *lacked = NULL, *records = NULL, *msg = NULL;
-	struct slice own_list, its_list;
+	uint8_t *own, *theirs, *lacked = NULL, *records = NULL, *msg = NULL;
+	struct slice own_list, their_list;
 	struct partner p;
 
-	take(trust, now, request, &p);
+	process_message(trust, now, request, &p);
 	trust->enrolment.is_informed |= request->boxed;
 	m.status = (uint8_t)p.status;
-	m.name_alive = p.may_read && is_name_alive(trust, &p, from);
-	own = own_ids(trust, &own_list);
-	its = copy_ids(&request->ids, NULL, &its_list);
-	if (own != NULL && its != NULL &&
-	    (lacked = copy_ids(&its_list, &own_list, &m.ids)) != NULL &&
-	    (records = pick_records(trust, &p, &its_list, false, &m.records)) !=
-		NULL)
-		msg = finish(trust, &m, &p, len);
+	m.name_alive = p.may_read && is_namesake_online(trust, &p, from);
+	own = list_own_ids(trust, &own_list);
+	theirs = copy_ids(&request->ids, NULL, &their_list);
+	if (own != NULL && theirs != NULL &&
+	    (lacked = copy_ids(&their_list, &own_list, &m.ids)) != NULL &&
+	    (records = pick_records(
+		 trust, &p, &their_list, false, &m.records)) != NULL)
+		msg = encode_message(trust, &m, &p, len);
 	free(own);
-	free(its);
+	free(theirs);
 	free(lacked);
 	free(records);
 	return msg;
 }
 
-/* Might the partner take this host's id or cluster key? */
+/* Might the partner need this host's mesh id or cluster key? */
 static bool
 lacks_secrets(struct trust *trust, const struct partner *p,
     const struct sync_message *reply)
@@ -342,14 +347,14 @@ exchange_continue(struct trust *trust, int64_t now,
 	struct slice lacked_list;
 	struct partner p;
 
-	take(trust, now, reply, &p);
+	process_message(trust, now, reply, &p);
 	admit_recv_status(trust, reply);
 	if ((lacked = copy_ids(&reply->ids, NULL, &lacked_list)) != NULL &&
 	    (records = pick_records(
 		 trust, &p, &lacked_list, true, &m.records)) != NULL &&
 	    (m.records.len > 0 || lacks_secrets(trust, &p, reply)) &&
-	    (own = own_ids(trust, &m.ids)) != NULL)
-		msg = finish(trust, &m, &p, len);
+	    (own = list_own_ids(trust, &m.ids)) != NULL)
+		msg = encode_message(trust, &m, &p, len);
 	free(lacked);
 	free(records);
 	free(own);

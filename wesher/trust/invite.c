@@ -1,10 +1,9 @@
 /*
- * Invitations, in the gossip process. Any holder of the cluster key can send a
- * request. Only the command that made the invitation can check whether the
- * sender holds it.
+ * Both sides of an invitation. Any holder of the cluster key can send a request. Only
+ * the command that made the invitation can check whether the sender really has the
+ * invitation.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include <jansson.h>
 #include <sodium.h>
@@ -63,21 +62,22 @@ own_request(const struct trust *trust)
 	return r;
 }
 
-/* A new ticket takes the place of an earlier one, which may have expired or end soon. */
+/* A new ticket replaces this host's earlier ticket, which may have expired or be ended
+ * soon. */
 static bool
 renews_ticket(const struct trust *trust)
 {
 	const struct conf_invitation *i = &trust->conf->invitation;
-	const struct record *ticket = record_set_ticket(
-	    &trust->mesh->records, i->admission.sig.number);
+	const struct record *ticket = find_ticket(
+	    trust, i->admission.sig.number);
 
 	return i->is_new && trust->mesh->own.sig.kind == RECORD_BY_TICKET &&
 	       ticket != NULL && ticket->sig.kind == RECORD_TICKET;
 }
 
-/* A ticket that stays in the options must not end an admission that came later. */
+/* A ticket that is still in the options must not displace an admission that came later. */
 static void
-take_ticket(struct trust *trust)
+adopt_ticket(struct trust *trust)
 {
 	const struct conf_invitation *i = &trust->conf->invitation;
 	struct record *own = &trust->mesh->own;
@@ -102,13 +102,12 @@ invite_prepare(struct trust *trust)
 	if (!i->is_set)
 		return;
 	if (i->ticket.sig.kind == RECORD_TICKET) {
-		take_ticket(trust);
+		adopt_ticket(trust);
 		return;
 	}
 	id = invited_identity(trust);
-	trust->invite.is_pending = memcmp(&id, &trust->self->id, sizeof(id)) !=
-				       0 ||
-				   !admit_self_signs(trust);
+	trust->invite.is_pending = !is_same_identity(&id, &trust->self->id) ||
+				   !admit_has_admission(trust);
 }
 
 bool
@@ -124,8 +123,7 @@ invite_uses_enrolment(const struct trust *trust)
 }
 
 size_t
-invite_invitee_request(
-    const struct trust *trust, uint8_t b[INVITEE_REQUEST_MAX])
+invite_encode_request(const struct trust *trust, uint8_t b[INVITEE_REQUEST_MAX])
 {
 	const struct invite_request r = own_request(trust);
 
@@ -133,15 +131,15 @@ invite_invitee_request(
 }
 
 bool
-invite_take_identity(struct trust *trust, const struct identity *id)
+invite_adopt_identity(struct trust *trust, const struct identity *id)
 {
 	struct identity invited;
 
 	if (trust->conf->invitation.by[0] == '\0' ||
-	    memcmp(id, &trust->self->id, sizeof(*id)) == 0)
+	    is_same_identity(id, &trust->self->id))
 		return false;
 	invited = invited_identity(trust);
-	if (memcmp(id, &invited, sizeof(invited)) != 0)
+	if (!is_same_identity(id, &invited))
 		return false;
 	trust->invite.is_pending = false;
 	trust->invite.request_at = NEVER;
@@ -161,8 +159,7 @@ send_request(struct trust *trust)
 {
 	struct self *self = trust->self;
 	const char *by = trust->conf->invitation.by;
-	const struct member *mb = member_find(
-	    swim_members(self->swim), by, strlen(by));
+	const struct member *mb = find_member(trust, by);
 	const struct ipport *joined_at = &trust->join->inviter_at;
 	const struct invite_request request = own_request(trust);
 	uint8_t b[INVITE_REQUEST_MAX];
@@ -173,8 +170,8 @@ send_request(struct trust *trust)
 	member_ipport(mb, &at);
 	other_family_to(self, &at);
 	self->ops.send(&at, b, invite_request_put(&request, b));
-	/* A home server announces its private address until a member has told it
-	 * that of its router. */
+	/* An inviter behind NAT announces its private address until a member has told
+	 * it its public address, so also try the address at which it was joined. */
 	if (joined_at->ip.len != 0 && ipport_cmp(joined_at, &at) != 0)
 		self->ops.send(joined_at, b, invite_request_put(&request, b));
 }
@@ -190,7 +187,8 @@ invite_tick(struct trust *trust, int64_t now)
 	i->request_at = now + (waited > READMISSION_PERIOD
 				      ? REQUEST_INTERVAL_LATE
 				      : REQUEST_INTERVAL);
-	/* The proof covers the former WireGuard key, which a clone shared. */
+	/* The invitation's proof covers the former WireGuard key, which was replaced
+	 * because a clone had it too. */
 	if (trust->join->key_conflict.rekey_requested)
 		log_warnx("cannot use the invitation with the new WireGuard "
 			  "key; restart wesher with the same invitation");
@@ -214,7 +212,7 @@ static bool
 is_same_request(const struct invite_request *a, const struct invite_request *b)
 {
 	return strcmp(a->name, b->name) == 0 &&
-	       memcmp(&a->id, &b->id, sizeof(a->id)) == 0 &&
+	       is_same_identity(&a->id, &b->id) &&
 	       memcmp(a->proof, b->proof, sizeof(a->proof)) == 0;
 }
 
@@ -222,34 +220,30 @@ void
 invite_recv_request(struct trust *trust, const struct ipport *from,
     const struct invite_request *r)
 {
-	struct invited_host *h = trust->invite.host,
-			    is = {.request = *r, .at = *from};
-	unsigned i;
+	struct invited_host *h = trust->invite.host;
+	struct invited_host entry = {.request = *r, .at = *from};
+	unsigned i = 0;
 
-	for (i = 0;
-	     i < INVITED_HOSTS_MAX - 1 && !is_same_request(&h[i].request, r);
-	     i++)
-		;
+	while (i < INVITED_HOSTS_MAX - 1 && !is_same_request(&h[i].request, r))
+		i++;
 	if (is_same_request(&h[i].request, r) && h[i].admission.time != 0) {
-		is.admission = h[i].admission;
-		send_admission(trust, &is); /* the first reply was lost */
+		entry.admission = h[i].admission;
+		send_admission(trust, &entry); /* the first reply was lost */
 	}
 	memmove(&h[1], &h[0], i * sizeof(*h));
-	h[0] = is;
+	h[0] = entry;
 }
 
 const struct record *
 invite_recv_invitee(struct trust *trust, const struct ipport *from,
     const struct invite_request *r, const char *by)
 {
-	const struct record *admission = record_set_name(
-	    &trust->mesh->records, r->name);
-	const struct member *mb = member_find(
-	    swim_members(trust->self->swim), by, strlen(by));
+	const struct record *admission = find_record(trust, r->name);
+	const struct member *mb = find_member(trust, by);
 	uint8_t b[INVITE_REQUEST_MAX];
 
 	if (admission != NULL && admission->sig.kind == RECORD_ADMISSION &&
-	    memcmp(&admission->subject, &r->id, sizeof(r->id)) == 0)
+	    is_same_identity(&admission->subject, &r->id))
 		return admission;
 	if (mb != NULL && mb->is_self)
 		invite_recv_request(trust, from, r);
@@ -268,7 +262,7 @@ invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a)
 	id = invited_identity(trust);
 	if (admission_valid(&trust->admins, a, &id, trust->self->name,
 		strlen(trust->self->name)) &&
-	    invite_take_identity(trust, &id))
+	    invite_adopt_identity(trust, &id))
 		admit_accept_v1(trust, now, a);
 }
 
@@ -282,8 +276,7 @@ invite_deliver(struct trust *trust, const struct record *r)
 	for (h = trust->invite.host; h < trust->invite.host + INVITED_HOSTS_MAX;
 	     h++)
 		if (strcmp(h->request.name, r->name) == 0 &&
-		    memcmp(&h->request.id, &r->subject, sizeof(r->subject)) ==
-			0) {
+		    is_same_identity(&h->request.id, &r->subject)) {
 			h->admission = record_v1_admission(r);
 			send_admission(trust, h);
 		}
@@ -320,7 +313,7 @@ invite_command(struct trust *trust, const char *text, char *reply, size_t len)
 {
 	struct invited_host *h = trust->invite.host;
 	struct admission a;
-	const char *name = admission_read(text, &a);
+	const char *name = admission_parse(text, &a);
 
 	while (name != NULL && h < trust->invite.host + INVITED_HOSTS_MAX &&
 	       !admission_valid(&trust->admins, &a, &h->request.id,

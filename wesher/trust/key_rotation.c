@@ -1,19 +1,18 @@
 /*
- * Replacing the cluster key, in the gossip process. There is no leader. A
- * member with a newer key sends it to members that announce an older one. Each
- * message is sealed with the newest key that its receiver has. So it does not
- * matter when a member hears of a change, or whether several members changed
- * the key at once.
+ * Replacing the cluster key. There is no leader. A member with a newer key sends it to
+ * members that announce an older key. Each message is encrypted with the newest key
+ * that its receiver has. So it does not matter when a member hears of a change, or
+ * whether several members changed the key at once.
  *
  * Any member can change the key, since the old key is all that it needs.
  *
- * A key has a basis: the expulsions that its maker knew. A host takes a key only with
- * its own basis, and only from a member. So no host ever had the key that one of those
- * expulsions concerns. A host whose key has a different basis replaces it. That is a
- * rule about saved state, so a restart or a partition does not lose it.
+ * Each key has a basis: a digest of the expulsions that its maker knew. A host accepts
+ * a key only from a member, and only if the basis matches its own expulsions. So none
+ * of those expelled hosts ever gets the key. If a host's expulsions differ from the
+ * basis of its key, the key is exposed, and the host replaces it. This rule depends
+ * only on saved state, so it survives restarts and partitions.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include <sodium.h>
 
@@ -21,14 +20,14 @@
 #include "wesher/lib/lib.h"
 #include "wesher/trust/trust_int.h"
 
-/* With --now, old keys stay valid this long, so that all living members can get
- * the new one. */
+/* With --now, old keys stay valid this long, so that all online members can get the new
+ * key. */
 #define OLD_KEY_GRACE_S 30
-/* The member that expels replaces the key. The others follow one after the other, in
- * case that key does not come. */
-#define TAKE_OVER_DELAY	       (5 * US_PER_S)
-#define TAKE_OVER_STEP	       (2 * US_PER_S)
-#define TAKE_OVER_RANK_MAX     15
+/* The member that expels a host replaces the key. In case that key never arrives, the
+ * other members do so too, one after the other in the order of their names. */
+#define BACKUP_ROTATION_DELAY  (5 * US_PER_S)
+#define BACKUP_ROTATION_STEP   (2 * US_PER_S)
+#define BACKUP_RANK_MAX	       15
 #define BLOCKED_RETRY_INTERVAL (10 * US_PER_S)
 /* A new host learns the mesh's earlier expulsions within this time. */
 #define FIRST_BASIS_DELAY (10 * US_PER_S)
@@ -38,24 +37,23 @@
 void
 key_rotation_init(struct key_rotation *r)
 {
-	r->send_at = r->reply_at = r->rotate_at = r->basis_at = NEVER;
+	r->send_at = r->reply_at = r->rotate_at = r->set_basis_at = NEVER;
 }
 
 int64_t
-key_rotation_deadline(const struct trust *trust)
+key_rotation_deadline(const struct key_rotation *r)
 {
-	const struct key_rotation *r = &trust->rotation;
+	const int64_t d = earlier(r->send_at, r->reply_at);
 
-	int64_t d = earlier(r->send_at, r->reply_at);
-
-	return earlier(d, earlier(r->rotate_at, r->basis_at));
+	return earlier(d, earlier(r->rotate_at, r->set_basis_at));
 }
 
 void
 key_rotation_fill_meta(const struct trust *trust, struct meta *meta)
 {
 	/* A host that announces no key at all counts as Go wesher. */
-	unsigned i = trust->rotation.unsaved && trust->state->old.n > 0 ? 1 : 0;
+	unsigned i =
+	    trust->rotation.key_is_unsaved && trust->state->old.n > 0 ? 1 : 0;
 
 	if (!trust->state->has_key)
 		return;
@@ -73,26 +71,26 @@ key_rotation_lacks(const struct trust *trust, const struct member *mb)
 		return false;
 	if (!keyring_read_meta(mb, &meta))
 		return mb->key != 0 && mb->key != keyring_id(trust, 0);
-	return !keyring_meta_has(&meta, keyring_id(trust, 0));
+	return !keyring_meta_has_key(&meta, keyring_id(trust, 0));
 }
 
-/* The numbers of keys are compared as in RFC 1982, so that no member can use them up. */
+/* Key numbers wrap around as in RFC 1982, so that no member can use them up. */
 static bool
-is_later(uint32_t since, uint32_t than)
+is_later_number(uint32_t number, uint32_t other)
 {
-	return since != 0 && (than == 0 || (int32_t)(since - than) > 0);
+	return number != 0 && (other == 0 || (int32_t)(number - other) > 0);
 }
 
 /* Do members prefer the first key to the second? */
 static bool
-is_newer_key(uint32_t since, uint32_t id, uint32_t than, uint32_t its)
+is_newer_key(uint32_t number, uint32_t id, uint32_t other, uint32_t other_id)
 {
-	return is_later(since, than) ||
-	       (since == than && since != 0 && id > its);
+	return is_later_number(number, other) ||
+	       (number == other && number != 0 && id > other_id);
 }
 
 static bool
-is_present_basis(struct trust *trust, const struct key_basis *basis)
+is_current_basis(struct trust *trust, const struct key_basis *basis)
 {
 	return trust->admins.n == 0 ||
 	       memcmp(basis, records_basis(trust), sizeof(*basis)) == 0;
@@ -103,7 +101,7 @@ key_rotation_is_exposed(struct trust *trust)
 {
 	const struct old_keys *o = &trust->state->old;
 
-	return o->has_basis && !is_present_basis(trust, &o->basis);
+	return o->has_basis && !is_current_basis(trust, &o->basis);
 }
 
 static void
@@ -111,11 +109,11 @@ set_basis(struct trust *trust)
 {
 	if ((trust->state->old.has_basis = trust->admins.n > 0))
 		trust->state->old.basis = *records_basis(trust);
-	trust->rotation.basis_at = trust->rotation.rotate_at = NEVER;
-	trust->rotation.warned = false;
+	trust->rotation.set_basis_at = trust->rotation.rotate_at = NEVER;
+	trust->rotation.warned_key_stays = false;
 }
 
-/* A host that is no member must neither make keys nor pass them on. */
+/* A host that is not a member must neither make keys nor pass them on. */
 static bool
 may_give_keys(const struct trust *trust)
 {
@@ -125,7 +123,7 @@ may_give_keys(const struct trust *trust)
 
 /* Did the last rotation end the former keys, as --now does? */
 static bool
-is_at_once(const struct trust *trust)
+ends_old_keys_soon(const struct trust *trust)
 {
 	const struct old_keys *o = &trust->state->old;
 
@@ -133,24 +131,18 @@ is_at_once(const struct trust *trust)
 	       o->k[0].until <= self_wall(trust->self) + OLD_KEY_GRACE_S;
 }
 
-static void
-describe_key(const struct trust *trust, struct key_message *k)
-{
-	const struct state *state = trust->state;
-
-	*k = (struct key_message){
-	    .since = state->old.since, .at_once = is_at_once(trust)};
-	if (state->old.has_basis)
-		k->basis = state->old.basis;
-	memcpy(k->key, state->key, CLUSTER_KEY_LEN);
-}
-
 bool
 key_rotation_offer(struct trust *trust, struct key_message *k)
 {
+	const struct state *state = trust->state;
+
 	if (!may_give_keys(trust))
 		return false;
-	describe_key(trust, k);
+	*k = (struct key_message){
+	    .since = state->old.since, .at_once = ends_old_keys_soon(trust)};
+	if (state->old.has_basis)
+		k->basis = state->old.basis;
+	memcpy(k->key, state->key, CLUSTER_KEY_LEN);
 	return true;
 }
 
@@ -164,7 +156,7 @@ key_rotation_differs(struct trust *trust, const struct key_message *k)
 
 static void
 send_cluster_key(
-    struct trust *trust, const struct member *mb, const struct meta *its)
+    struct trust *trust, const struct member *mb, const struct meta *meta)
 {
 	struct key_message k;
 	uint8_t b[KEY_BOX_MAX];
@@ -172,11 +164,11 @@ send_cluster_key(
 
 	if (key_rotation_is_exposed(trust) || !key_rotation_offer(trust, &k))
 		return;
-	if (!spread_reaches(mb))
+	if (!member_keeps_records(mb))
 		memset(k.basis.digest, 0, sizeof(k.basis.digest));
-	if (admit_self_signs(trust) && its->serial_at != 0)
+	if (admit_has_admission(trust) && meta->serial_at != 0)
 		len = key_box_put(&k, trust->self->name,
-		    trust->self->signing_secret, its->signing_key, b);
+		    trust->self->signing_secret, meta->signing_key, b);
 	else if (trust->conf->admission != ADMISSION_REQUIRE)
 		len = key_message_put(&k, b);
 	if (len > 0)
@@ -185,24 +177,25 @@ send_cluster_key(
 	sodium_memzero(&k, sizeof(k));
 }
 
-/* A member with records may have a later key that an expelled host knows. */
+/* A member that keeps records gets the key even if its own key has a later number,
+ * because an expelled host may know that later key. */
 void
 key_rotation_send(struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
 	if (key_rotation_lacks(trust, mb) && keyring_read_meta(mb, &meta) &&
-	    (spread_reaches(mb) ||
+	    (member_keeps_records(mb) ||
 		is_newer_key(trust->state->old.since, keyring_id(trust, 0),
 		    meta.key_since, meta.key_id[0])))
 		send_cluster_key(trust, mb, &meta);
 }
 
-/* Every member with the key does this, so one receiver each time is enough. */
+/* Every member that has the key does this, so one receiver at a time is enough. */
 static void
-send_key_to_one(struct trust *trust, int64_t now)
+send_key_to_one_member(struct trust *trust, int64_t now)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	struct key_rotation *r = &trust->rotation;
 	const struct member *mb = member_find_addr(
 	    t, &trust->keyring.outdated_sender);
@@ -210,7 +203,7 @@ send_key_to_one(struct trust *trust, int64_t now)
 	if (mb == NULL || !key_rotation_lacks(trust, mb))
 		mb = t->list[random_u32() % t->n];
 	key_rotation_send(trust, mb);
-	r->send_at = self_resend_at(now, r->since);
+	r->send_at = self_resend_at(now, r->sending_since);
 }
 
 static struct event_news
@@ -220,11 +213,11 @@ key_event(const char *member)
 	    .kind = EVENT_KEY, .level = LOG_L_INFO, .member = member};
 }
 
-/* Returns the first living member that lacks the key in use, or NULL. */
+/* Returns the first online member that lacks the current key, or NULL. */
 static const struct member *
-first_lacking(const struct trust *trust)
+first_member_without_key(const struct trust *trust)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
@@ -244,10 +237,11 @@ reply_to_command(struct trust *trust)
 	if (r->reply_at == NEVER)
 		return;
 	r->reply_at = NEVER;
-	mb = first_lacking(trust);
-	if (r->lacking > 1)
-		snprintf(more, sizeof(more), " and %u more", r->lacking - 1);
-	if (r->unsaved)
+	mb = first_member_without_key(trust);
+	if (r->members_without_key > 1)
+		snprintf(more, sizeof(more), " and %u more",
+		    r->members_without_key - 1);
+	if (r->key_is_unsaved)
 		strlcpy(reply,
 		    "there is a new cluster key, but this host cannot save "
 		    "it; " DISK_ADVICE,
@@ -260,42 +254,42 @@ reply_to_command(struct trust *trust)
 		    "there is a new cluster key, but not yet at %s%s: see "
 		    "`wesher status`",
 		    mb->name, more);
-	self_command_done(trust->self, r->waiting_id, !r->unsaved, reply);
+	self_command_done(
+	    trust->self, r->command_id, !r->key_is_unsaved, reply);
 }
 
-/* Count the members that lack the key in use. */
 void
 key_rotation_members_changed(struct trust *trust, int64_t now)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	struct event_news news = key_event(NULL);
 	struct key_rotation *r = &trust->rotation;
-	unsigned i, had = r->lacking;
+	unsigned i, had = r->members_without_key;
 
 	if (trust->admins.n > 0 && !trust->state->old.has_basis &&
-	    r->basis_at == NEVER && swim_online(trust->self->swim) > 1)
-		r->basis_at = now + FIRST_BASIS_DELAY;
-	r->lacking = 0;
+	    r->set_basis_at == NEVER && swim_online(trust->self->swim) > 1)
+		r->set_basis_at = now + FIRST_BASIS_DELAY;
+	r->members_without_key = 0;
 	for (i = 0; trust->state->old.n > 0 && i < t->n; i++)
-		r->lacking += key_rotation_lacks(trust, t->list[i]);
-	if (r->lacking > had)
-		r->since = r->send_at = now;
-	if (r->lacking > 0)
+		r->members_without_key += key_rotation_lacks(trust, t->list[i]);
+	if (r->members_without_key > had)
+		r->sending_since = r->send_at = now;
+	if (r->members_without_key > 0)
 		return;
 	r->send_at = NEVER;
-	if (r->spreading)
+	if (r->is_spreading)
 		event_sayf(
 		    &news, "all living members have the new cluster key");
-	r->spreading = false;
+	r->is_spreading = false;
 	reply_to_command(trust);
 }
 
 void
 key_rotation_saved(struct trust *trust)
 {
-	if (!trust->rotation.unsaved)
+	if (!trust->rotation.key_is_unsaved)
 		return;
-	trust->rotation.unsaved = false;
+	trust->rotation.key_is_unsaved = false;
 	self_announce(trust->self);
 }
 
@@ -305,7 +299,7 @@ static void
 replace_key(struct trust *trust, int64_t now,
     const uint8_t key[CLUSTER_KEY_LEN], uint32_t since, bool at_once)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	int64_t wall = self_wall(trust->self);
 	struct old_keys *o = &trust->state->old;
 	unsigned i;
@@ -320,15 +314,16 @@ replace_key(struct trust *trust, int64_t now,
 	o->replaced = wall;
 	set_basis(trust);
 	trust->self->ops.use_keys(trust->state);
-	trust->rotation.spreading = trust->rotation.unsaved = true;
-	trust->rotation.lacking = 0;
+	trust->rotation.is_spreading = trust->rotation.key_is_unsaved = true;
+	trust->rotation.members_without_key = 0;
 	self_save(trust->self, SAVE_NOW);
 	key_rotation_members_changed(trust, now);
 }
 
-/* k has this host's basis. A key of the options replaces none: it may be an old one. */
+/* The caller has checked the basis of k. A key with the number 0 comes from the
+ * sender's options and may be old, so it never replaces a key. */
 static void
-take_key(struct trust *trust, int64_t now, const char *by,
+accept_if_newer(struct trust *trust, int64_t now, const char *by,
     const struct key_message *k)
 {
 	const struct state *state = trust->state;
@@ -351,15 +346,16 @@ recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
 {
 	if (!is_other_online_member(by))
 		return;
-	if (is_present_basis(trust, &k->basis))
-		take_key(trust, now, by->name, k);
-	else if (spread_reaches(by))
-		spread_differs(trust, now, by, NULL);
+	if (is_current_basis(trust, &k->basis))
+		accept_if_newer(trust, now, by->name, k);
+	else if (member_keeps_records(by))
+		summaries_plan_exchange(trust, now, by, NULL);
 }
 
-/* Any earlier key of this host is that of a different mesh, or was never used. */
+/* Any earlier key of this host belongs to a different mesh or was never used, so it is
+ * dropped. */
 static void
-take_first_key(struct trust *trust, int64_t now, const struct key_message *k)
+accept_first_key(struct trust *trust, int64_t now, const struct key_message *k)
 {
 	struct state *state = trust->state;
 
@@ -377,7 +373,7 @@ take_first_key(struct trust *trust, int64_t now, const struct key_message *k)
 	trust->self->ops.use_keys(state);
 	self_save(trust->self, SAVE_NOW);
 	self_announce(trust->self);
-	key_rotation_follow_records(trust, now);
+	key_rotation_records_changed(trust, now);
 }
 
 void
@@ -387,15 +383,16 @@ key_rotation_recv_exchanged(struct trust *trust, int64_t now, const char *by,
 	struct old_keys *o = &trust->state->old;
 
 	if (trust->mesh->needs_key)
-		take_first_key(trust, now, k);
-	else if (!is_present_basis(trust, &k->basis))
+		accept_first_key(trust, now, k);
+	else if (!is_current_basis(trust, &k->basis))
 		return;
 	else if (memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) != 0)
-		take_key(trust, now, by, k);
+		accept_if_newer(trust, now, by, k);
 	else if (!o->has_basis || key_rotation_is_exposed(trust) ||
-		 is_later(k->since, o->since)) {
+		 is_later_number(k->since, o->since)) {
 		/* This host got the key from its options or an invitation. */
-		o->since = is_later(k->since, o->since) ? k->since : o->since;
+		o->since = is_later_number(k->since, o->since) ? k->since
+							       : o->since;
 		set_basis(trust);
 		self_save(trust->self, SAVE_SOON);
 	}
@@ -407,14 +404,14 @@ key_rotation_recv_box(struct trust *trust, int64_t now,
 {
 	const struct member *by;
 	struct key_message k;
-	struct meta its;
+	struct meta meta;
 
-	records_settle(trust, now); /* which may remove the sender */
-	by = member_find(swim_members(trust->self->swim),
-	    (const char *)sender->p, sender->len);
-	if (admit_self_signs(trust) && by != NULL &&
-	    keyring_read_meta(by, &its) &&
-	    key_box_get(box, trust->self->signing_secret, its.signing_key, &k))
+	records_settle(trust, now); /* this may remove the sender */
+	by = member_find(
+	    trust_members(trust), (const char *)sender->p, sender->len);
+	if (admit_has_admission(trust) && by != NULL &&
+	    keyring_read_meta(by, &meta) &&
+	    key_box_get(box, trust->self->signing_secret, meta.signing_key, &k))
 		recv_cluster_key(trust, now, by, &k);
 	sodium_memzero(&k, sizeof(k));
 }
@@ -446,16 +443,16 @@ key_rotation_expire(struct trust *trust)
 }
 
 /*
- * Returns true if the key cannot be replaced now, and puts the reason into
- * reply. An urgent rotation, after an expulsion, does not wait for members that
- * lack the last key: they can take the next one directly. It also ends the oldest
- * key if there is no room for it.
+ * Returns true, with the reason in reply, if the key cannot be replaced now. An urgent
+ * rotation, after an expulsion, does not wait for members that lack the last key, since
+ * they can accept the next key directly. It also drops the oldest key if the list of
+ * former keys is full.
  */
 static bool
 is_rotation_blocked(
     const struct trust *trust, bool urgent, char *reply, size_t len)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	const struct member *mb;
 	struct meta meta;
 	unsigned i;
@@ -487,11 +484,11 @@ is_rotation_blocked(
 	return true;
 }
 
-/* Make a new key, and use it. */
+/* Generate a key with a later number than any member's, and switch to it. */
 static void
 rotate_key(struct trust *trust, int64_t now, bool at_once)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	struct event_news news = key_event(NULL);
 	uint32_t since = trust->state->old.since;
 	uint8_t key[CLUSTER_KEY_LEN];
@@ -500,7 +497,7 @@ rotate_key(struct trust *trust, int64_t now, bool at_once)
 
 	for (i = 0; i < t->n; i++)
 		if (keyring_read_meta(t->list[i], &meta) &&
-		    is_later(meta.key_since, since))
+		    is_later_number(meta.key_since, since))
 			since = meta.key_since;
 	since = since == UINT32_MAX ? 1 : since + 1;
 	self_random_key(key, sizeof(key));
@@ -521,7 +518,7 @@ key_rotation_command(
 		    reply, "this host is no member: see `wesher status`", len);
 		return 0;
 	}
-	if (r->unsaved) {
+	if (r->key_is_unsaved) {
 		strlcpy(reply,
 		    "cannot replace the cluster key: this host has not saved "
 		    "the present one; " DISK_ADVICE,
@@ -532,48 +529,50 @@ key_rotation_command(
 		return 0;
 	reply_to_command(trust); /* to an earlier command */
 	rotate_key(trust, now, at_once);
-	r->reply_at = r->lacking == 0 ? now : now + COMMAND_TIMEOUT;
-	return r->waiting_id = self_command_id(trust->self);
+	r->reply_at = r->members_without_key == 0 ? now : now + COMMAND_TIMEOUT;
+	return r->command_id = self_command_id(trust->self);
 }
 
-/* The number of members that take over before this host. */
+/* Returns the number of members whose turn to replace an exposed key comes before this
+ * host's. */
 static unsigned
-own_rank(const struct trust *trust)
+backup_rank(const struct trust *trust)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	unsigned i, rank = 0;
 
-	for (i = 0; i < t->n && rank < TAKE_OVER_RANK_MAX; i++)
+	for (i = 0; i < t->n && rank < BACKUP_RANK_MAX; i++)
 		rank += is_other_online_member(t->list[i]) &&
 			strcmp(t->list[i]->name, trust->self->name) < 0 &&
-			spread_reaches(t->list[i]);
+			member_keeps_records(t->list[i]);
 	return rank;
 }
 
 void
-key_rotation_follow_records(struct trust *trust, int64_t now)
+key_rotation_records_changed(struct trust *trust, int64_t now)
 {
 	struct key_rotation *r = &trust->rotation;
 
 	if (!key_rotation_is_exposed(trust))
 		r->rotate_at = NEVER;
-	else if (trust->publish.nwaiting > 0) /* two commands have met */
+	else if (trust->publish.nwaiting > 0) /* a command here is waiting */
 		r->rotate_at = now;
 	else if (r->rotate_at == NEVER)
-		r->rotate_at = now + TAKE_OVER_DELAY +
-			       own_rank(trust) * TAKE_OVER_STEP;
+		r->rotate_at = now + BACKUP_ROTATION_DELAY +
+			       backup_rank(trust) * BACKUP_ROTATION_STEP;
 }
 
-/* An older release has replaced its key after each expulsion, but saved no basis. */
+/* An older release replaced its key after each expulsion, but saved no basis. So a key
+ * from such a rotation is not exposed. */
 void
 key_rotation_start(struct trust *trust, int64_t now)
 {
 	if (!trust->state->old.has_basis && trust->state->old.since != 0)
 		set_basis(trust);
-	key_rotation_follow_records(trust, now);
+	key_rotation_records_changed(trust, now);
 }
 
-/* Returns false, with the reason in why, if the key stays. */
+/* Returns false, with the reason in why, if the key cannot be replaced. */
 static bool
 replace_exposed_key(struct trust *trust, int64_t now, char *why, size_t len)
 {
@@ -588,11 +587,11 @@ replace_exposed_key(struct trust *trust, int64_t now, char *why, size_t len)
 		rotate_key(trust, now, false);
 		return true;
 	}
-	if (!r->warned)
+	if (!r->warned_key_stays)
 		log_warnx("cannot replace the cluster key, which the expelled "
 			  "host still has: %s\tevent=key-stays",
 		    why);
-	r->warned = true;
+	r->warned_key_stays = true;
 	return false;
 }
 
@@ -617,14 +616,14 @@ key_rotation_tick(struct trust *trust, int64_t now)
 {
 	char why[NAME_MAX_LEN + 128];
 
-	if (trust->rotation.basis_at <= now) {
-		trust->rotation.basis_at = NEVER;
+	if (trust->rotation.set_basis_at <= now) {
+		trust->rotation.set_basis_at = NEVER;
 		if (!trust->state->old.has_basis)
 			set_basis(trust);
 		self_save(trust->self, SAVE_SOON);
 	}
 	if (trust->rotation.send_at <= now)
-		send_key_to_one(trust, now);
+		send_key_to_one_member(trust, now);
 	if (trust->rotation.reply_at <= now)
 		reply_to_command(trust);
 	if (trust->rotation.rotate_at <= now)

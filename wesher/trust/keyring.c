@@ -1,6 +1,6 @@
 /*
- * Which cluster key seals a message, in the gossip process. It is the newest
- * key that the receiver has. A reply uses the key of its request.
+ * Choosing the cluster key that encrypts a message: the newest key that the receiver
+ * has. A reply uses the key of its request. The id 0 stands for the current key.
  */
 #include "wesher/lib/lib.h"
 #include "wesher/trust/trust_int.h"
@@ -13,7 +13,7 @@ keyring_id(const struct trust *trust, unsigned i)
 }
 
 bool
-keyring_meta_has(const struct meta *meta, uint32_t id)
+keyring_meta_has_key(const struct meta *meta, uint32_t id)
 {
 	unsigned i;
 
@@ -30,14 +30,15 @@ keyring_read_meta(const struct member *mb, struct meta *meta)
 	       meta->nkeys > 0;
 }
 
-/* Returns the newest key that the metadata list too, or 0 if there is none. */
+/* Returns the newest key that both this host and the member have, or 0 if there is
+ * none. */
 static uint32_t
 common_key(const struct trust *trust, const struct meta *meta)
 {
 	unsigned i;
 
 	for (i = 0; i <= trust->state->old.n; i++)
-		if (keyring_meta_has(meta, keyring_id(trust, i)))
+		if (keyring_meta_has_key(meta, keyring_id(trust, i)))
 			return keyring_id(trust, i);
 	return 0;
 }
@@ -64,14 +65,15 @@ key_for_non_member(const struct trust *trust, const struct ipport *to)
 	struct meta meta;
 	const bool is_saved = read_saved_meta(trust->state, to, &meta);
 
-	/* One that lacks the key in use gets it at the door. */
+	/* If that host lacks the current key, it gets the key by the enrolment
+	 * exchange. */
 	if (trust->admins.n > 0 && trust->mesh->has_id &&
 	    (trust->mesh->v1_ended || (is_saved && (meta.caps & META_RECORDS))))
 		return 0;
-	/* The host may have been away for long: try a random key. */
+	/* The host may have been offline for long, so try one of the keys at random. */
 	if (trust->keyring.stream_failed)
-		return keyring_id(
-		    trust, trust->keyring.guess % (trust->state->old.n + 1));
+		return keyring_id(trust,
+		    trust->keyring.random_choice % (trust->state->old.n + 1));
 	return is_saved ? common_key(trust, &meta) : 0;
 }
 
@@ -83,7 +85,7 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 	struct meta meta;
 
 	if (r->needs_enrolment_key)
-		return r->enrolment_key;
+		return r->enrolment_key_id;
 	if (trust->state->old.n == 0)
 		return 0;
 	if (ipport_cmp(&r->last_sender, to) == 0)
@@ -100,8 +102,9 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 bool
 keyring_is_enrolment_key(const struct trust *trust)
 {
-	return trust->keyring.enrolment_key != 0 &&
-	       trust->self->ops.decrypted_by() == trust->keyring.enrolment_key;
+	return trust->keyring.enrolment_key_id != 0 &&
+	       trust->self->ops.decrypted_by() ==
+		   trust->keyring.enrolment_key_id;
 }
 
 bool
@@ -121,7 +124,7 @@ keyring_note_sender(struct trust *trust, const struct ipport *from)
 	trust->keyring.last_sender = *from;
 	trust->keyring.last_key_id = trust->self->ops.decrypted_by();
 	tunnel_addr_from(trust->self, &at);
-	mb = member_find_addr(swim_members(trust->self->swim), &at);
+	mb = member_find_addr(trust_members(trust), &at);
 	if (mb != NULL)
 		mb->key = trust->keyring.last_key_id;
 	if (trust->keyring.last_key_id != keyring_id(trust, 0))
@@ -129,7 +132,7 @@ keyring_note_sender(struct trust *trust, const struct ipport *from)
 		    from->ip, trust->conf->cluster_port};
 }
 
-/* A host that was expelled, or stole the key, may still have an old one. */
+/* A host that was expelled, or that stole a key, may still have a former key. */
 bool
 keyring_may_list_members(struct trust *trust, const struct ipport *to)
 {
@@ -144,5 +147,5 @@ keyring_stream_done(struct trust *trust, bool ok)
 {
 	trust->keyring.stream_failed = !ok;
 	if (!ok && trust->state->old.n > 0)
-		trust->keyring.guess = random_u32();
+		trust->keyring.random_choice = random_u32();
 }

@@ -1,15 +1,14 @@
 /*
- * Names that differ only in letter case, in the gossip process. Access rules and
- * /etc/hosts ignore case, while records, tickets and addresses do not. So a name is
+ * Names that differ only in letter case: wesher-protocol(7), Letter case. Access rules
+ * and /etc/hosts ignore case, while records, tickets and addresses do not. So a name is
  * taken while this host knows a different spelling of it: that of a member, of an
  * admission, or of a member or device whose address is still unreachable.
  *
  * A newcomer with a taken name is refused. But an earlier release may have let it in
  * already. Such a member keeps its tunnels and yields the name: it gets no /etc/hosts
- * entry. A hostile member can pose as one, and gains no more than that.
+ * entry. A hostile member can pretend to be in that position, but gains nothing else by
+ * it.
  */
-#include <string.h>
-
 #include "common/log.h"
 #include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
@@ -19,23 +18,11 @@
 /* Each check reads all names, and a hostile member can make many members yield. */
 #define CHECKS_PER_CHANGE_MAX 16
 
-static struct member *
-find_member(const struct trust *trust, const char *name)
-{
-	return member_find(swim_members(trust->self->swim), name, strlen(name));
-}
-
-static struct member *
-next_spelling(
-    const struct trust *trust, const char *name, const struct member *after)
-{
-	return member_next_spelling(
-	    swim_members(trust->self->swim), name, after);
-}
-
-/* A ticket cannot take a name that was expelled either. */
+/* Find an admission of a different spelling. With by_ticket an expulsion counts too,
+ * because a ticket cannot take an expelled name. */
 static const struct record *
-find_record(const struct trust *trust, const char *name, bool by_ticket)
+find_record_in_other_case(
+    const struct trust *trust, const char *name, bool by_ticket)
 {
 	const struct record_set *s = &trust->mesh->records;
 	size_t i;
@@ -51,7 +38,7 @@ find_record(const struct trust *trust, const char *name, bool by_ticket)
 static bool
 has_record(const struct trust *trust, const char *name, enum record_kind kind)
 {
-	const struct record *r = record_set_name(&trust->mesh->records, name);
+	const struct record *r = find_record(trust, name);
 
 	return r != NULL && r->sig.kind == kind;
 }
@@ -60,14 +47,15 @@ static bool
 is_expelled(const struct trust *trust, const char *name)
 {
 	return has_record(trust, name, RECORD_EXPULSION) ||
-	       expelled_at(&trust->state->expelled, name, strlen(name)) != 0;
+	       v1_expulsion_time(trust, name) != 0;
 }
 
 static const char *
 other_spelling(const struct trust *trust, const char *name)
 {
 	const struct unreachable *u = &trust->state->unreachable;
-	const struct member *mb = next_spelling(trust, name, NULL);
+	const struct member *mb = member_next_spelling(
+	    trust_members(trust), name, NULL);
 	const struct unreachable_addr *e = NULL;
 	const struct record *r;
 
@@ -76,12 +64,12 @@ other_spelling(const struct trust *trust, const char *name)
 	while ((e = unreachable_next_named(u, name, e)) != NULL)
 		if (strcmp(e->name, name) != 0 && !is_expelled(trust, e->name))
 			return e->name;
-	r = find_record(trust, name, false);
+	r = find_record_in_other_case(trust, name, false);
 	return r != NULL ? r->name : NULL;
 }
 
 static bool
-is_known(const struct trust *trust, const char *name)
+is_known_spelling(const struct trust *trust, const char *name)
 {
 	const struct unreachable *u = &trust->state->unreachable;
 	const struct unreachable_addr *e = NULL;
@@ -98,20 +86,22 @@ names_taken_by(const struct trust *trust, const char *name)
 {
 	const char *holder = other_spelling(trust, name);
 
-	return holder == NULL || is_known(trust, name) ? NULL : holder;
+	return holder == NULL || is_known_spelling(trust, name) ? NULL : holder;
 }
 
 bool
 names_refuse_ticket(const struct trust *trust, const struct record *claim)
 {
 	return (other_spelling(trust, claim->name) != NULL ||
-		   find_record(trust, claim->name, true) != NULL) &&
-	       !is_known(trust, claim->name);
+		   find_record_in_other_case(trust, claim->name, true) !=
+		       NULL) &&
+	       !is_known_spelling(trust, claim->name);
 }
 
-/* Has the holder itself changed the spelling? A clone would live at a different address. */
+/* Has the holder itself changed the spelling of its name? A clone with the same
+ * WireGuard key would be online at a different address. */
 static bool
-is_renamed(const struct trust *trust, const char *holder,
+has_changed_spelling(const struct trust *trust, const char *holder,
     const uint8_t key[WG_KEY_LEN], const struct ipport *at)
 {
 	const struct member *mb = find_member(trust, holder);
@@ -127,7 +117,8 @@ is_renamed(const struct trust *trust, const char *holder,
 const char *
 names_refuse_admission(const struct trust *trust, const struct record *r)
 {
-	const struct record *rival = find_record(trust, r->name, false);
+	const struct record *rival = find_record_in_other_case(
+	    trust, r->name, false);
 	const struct member *mb = find_member(trust, r->name);
 
 	if (has_record(trust, r->name, RECORD_ADMISSION))
@@ -149,21 +140,23 @@ is_by_ticket(const struct trust *trust, const struct record *claim)
 	       !has_record(trust, claim->name, RECORD_ADMISSION);
 }
 
-/* Of two hosts that came by tickets, wesher-priv knows only the first by its name. */
+/* Of two hosts that joined with tickets, wesher-priv grants the name only to the first. */
 static bool
 has_earlier_holder(const struct trust *trust, const char *name)
 {
 	const struct member *mb = NULL;
 
-	while ((mb = next_spelling(trust, name, mb)) != NULL)
+	while (
+	    (mb = member_next_spelling(trust_members(trust), name, mb)) != NULL)
 		if (!mb->yields_name && mb->state <= MEMBER_SUSPECT)
 			return true;
 	return false;
 }
 
-/* If all hosts were stopped for the upgrade, no other may remember this one. */
+/* The host says so itself: if all hosts were stopped for the upgrade, no other member
+ * may remember it. */
 static bool
-is_upgraded(const struct swim_new_name *n)
+was_member_before_upgrade(const struct swim_new_name *n)
 {
 	struct meta meta;
 
@@ -192,8 +185,8 @@ report_refusal(struct trust *trust, const char *name, const char *holder,
 		    name, holder, holder);
 }
 
-static enum swim_name
-judge_name(void *arg, const struct swim_new_name *n)
+enum swim_name
+names_judge(void *arg, const struct swim_new_name *n)
 {
 	struct trust *trust = arg;
 	const char *holder;
@@ -205,21 +198,24 @@ judge_name(void *arg, const struct swim_new_name *n)
 	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
 	if (trust->admins.n > 0) {
 		s = admission_status_of(trust, &claim);
-		/* admit.c refuses the one, and the administrator chose the other. */
+		/* admit.c refuses a host that is not admitted. A name that the
+		 * administrator has signed is always allowed. */
 		if (!admission_is_enough(trust, s) ||
 		    (s == HOST_ADMITTED && !is_by_ticket(trust, &claim)))
 			return SWIM_NAME_FREE;
 	}
-	if (is_known(trust, n->name))
-		return find_record(trust, n->name, false) != NULL ||
+	if (is_known_spelling(trust, n->name))
+		return find_record_in_other_case(trust, n->name, false) !=
+				   NULL ||
 			       (is_by_ticket(trust, &claim) &&
 				   has_earlier_holder(trust, n->name))
 			   ? SWIM_NAME_YIELDS
 			   : SWIM_NAME_FREE;
-	if (find_record(trust, n->name, false) == NULL &&
-	    is_renamed(trust, holder, claim.subject.wireguard, &n->at))
+	if (find_record_in_other_case(trust, n->name, false) == NULL &&
+	    has_changed_spelling(
+		trust, holder, claim.subject.wireguard, &n->at))
 		return SWIM_NAME_FREE;
-	if (n->is_vouched || is_upgraded(n))
+	if (n->is_vouched || was_member_before_upgrade(n))
 		return SWIM_NAME_YIELDS;
 	report_refusal(trust, n->name, holder, &n->at);
 	return SWIM_NAME_TAKEN;
@@ -236,12 +232,6 @@ names_prepare(struct trust *trust)
 	s->needs_upgraded_as = false;
 }
 
-void
-names_start(struct trust *trust)
-{
-	swim_judge_names(trust->self->swim, judge_name, trust);
-}
-
 bool
 names_lacks_rights(const struct trust *trust, const struct member *mb)
 {
@@ -254,11 +244,12 @@ names_lacks_rights(const struct trust *trust, const struct member *mb)
 	else
 		claim_of_member(mb, &claim);
 	return is_by_ticket(trust, &claim) &&
-	       (!mb->is_self || find_record(trust, mb->name, true) != NULL);
+	       (!mb->is_self ||
+		   find_record_in_other_case(trust, mb->name, true) != NULL);
 }
 
 static void
-set_yields(struct trust *trust, struct member *mb, bool yields)
+set_yields_name(struct trust *trust, struct member *mb, bool yields)
 {
 	if (mb->yields_name == yields)
 		return;
@@ -267,7 +258,7 @@ set_yields(struct trust *trust, struct member *mb, bool yields)
 }
 
 void
-names_follow_records(struct trust *trust, struct member *mb)
+names_check_member(struct trust *trust, struct member *mb)
 {
 	const struct record *r;
 	struct record claim;
@@ -276,18 +267,18 @@ names_follow_records(struct trust *trust, struct member *mb)
 	    has_record(trust, mb->name, RECORD_ADMISSION))
 		return;
 	claim_of_member(mb, &claim);
-	if ((r = find_record(trust, mb->name, is_by_ticket(trust, &claim))) ==
-	    NULL)
+	if ((r = find_record_in_other_case(
+		 trust, mb->name, is_by_ticket(trust, &claim))) == NULL)
 		return;
 	/* wesher-priv is not told of most admissions, but it needs this one. */
 	(void)priv_record(r);
-	set_yields(trust, mb, true);
+	set_yields_name(trust, mb, true);
 }
 
 void
 names_members_changed(struct trust *trust)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	unsigned i, checks = 0;
 	struct member *mb;
 
@@ -297,7 +288,8 @@ names_members_changed(struct trust *trust)
 		checks++;
 		if (other_spelling(trust, mb->name) == NULL &&
 		    (!names_lacks_rights(trust, mb) ||
-			find_record(trust, mb->name, true) == NULL))
-			set_yields(trust, mb, false);
+			find_record_in_other_case(trust, mb->name, true) ==
+			    NULL))
+			set_yields_name(trust, mb, false);
 	}
 }

@@ -1,36 +1,51 @@
 /*
- * The administrator's commands, in the gossip process. Their records come from root, but
- * may have been signed on a different machine or long ago. Everything is checked before
- * anything changes.
+ * Checking and publishing the records of the administrator's commands. The records come
+ * from root, but may have been signed on a different machine or long ago. Everything is
+ * checked before anything changes.
  */
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 #include "wesher/peers/peers.h"
 #include "wesher/trust/trust_int.h"
 
-#define PUBLISH_WAITING_MAX 20 /* as many clients of root can connect */
+/* As many commands can wait as the control socket has connections for root. */
+#define PUBLISH_WAITING_MAX 20
 
 /* The control socket closes after ten seconds. */
 #define CONFIRM_TIMEOUT (9 * US_PER_S)
 /* Records that wait longer are from a command that was interrupted. */
 #define STAGED_TIMEOUT (10 * US_PER_S)
 
-struct check {
+struct command_check {
 	struct trust *trust;
-	struct admins admins; /* after the succession among the records */
+	struct admins admins; /* as the command's records leave them */
 	bool replace;
-	bool signs_again; /* the records restate what the mesh has */
-	const struct record *r; /* the one that is checked */
-	struct waiting w;
-	bool
-	    too_early; /* r has only the old format, and the admission is later */
-	char similar[NAME_MAX_LEN + 1]; /* a name like that of r */
+	bool signs_again; /* the records restate existing ones */
+	const struct record *r; /* the record that is being checked */
+	struct waiting_command w;
+	/* r is a version 1 expulsion that is dated before the host's admission. */
+	bool predates_admission;
+	/* A member to name in the refusal: its name resembles r's, or it blocks the
+	 * upgrade. */
+	char member_name[NAME_MAX_LEN + 1];
 	char *reply;
 	size_t len;
 };
+
+/* Put the reason into the command's reply. Returns false. */
+static bool __attribute__((format(printf, 2, 3)))
+refuse(struct command_check *c, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(c->reply, c->len, fmt, ap);
+	va_end(ap);
+	return false;
+}
 
 static void
 clear_staged(struct publish *p)
@@ -48,7 +63,7 @@ publish_free(struct publish *p)
 }
 
 bool
-publish_take_replace(const char **text)
+publish_skip_replace(const char **text)
 {
 	static const char word[] = "replace ";
 
@@ -59,7 +74,7 @@ publish_take_replace(const char **text)
 }
 
 static bool
-stage(struct publish *p, int64_t now, const struct record *r)
+stage_record(struct publish *p, int64_t now, const struct record *r)
 {
 	struct record *more;
 
@@ -85,7 +100,7 @@ publish_stage(
 	if (!record_parse(text, &r) || r.sig.kind == RECORD_NONE ||
 	    r.sig.kind > RECORD_UPGRADE)
 		why = "expected a line of `wesher admit`";
-	else if (!stage(&trust->publish, now, &r))
+	else if (!stage_record(&trust->publish, now, &r))
 		why = "out of memory, or more records than a mesh can have";
 	if (why != NULL)
 		clear_staged(&trust->publish);
@@ -95,7 +110,7 @@ publish_stage(
 
 /* Do the names differ only by case, or because one has a domain? */
 static bool
-is_similar(const char *a, const char *b)
+is_similar_name(const char *a, const char *b)
 {
 	const size_t n = strcspn(a, ".");
 
@@ -103,31 +118,32 @@ is_similar(const char *a, const char *b)
 }
 
 static void
-note_name(struct check *c, const char *name)
+note_name(struct command_check *c, const char *name)
 {
 	if (strcmp(name, c->r->name) == 0)
-		c->w.was_known = true;
-	else if (is_similar(name, c->r->name))
-		strlcpy(c->similar, name, sizeof(c->similar));
+		c->w.name_was_known = true;
+	else if (is_similar_name(name, c->r->name))
+		strlcpy(c->member_name, name, sizeof(c->member_name));
 }
 
 static void
-note_host(void *arg, const struct known_host *h)
+note_expelled_host(void *arg, const struct known_host *h)
 {
-	struct check *c = arg;
+	struct command_check *c = arg;
 
 	note_name(c, h->claim.name);
 	if (strcmp(h->claim.name, c->r->name) != 0)
 		return;
 	if (h->claim.sig.kind == RECORD_BY_TICKET)
 		c->w.ticket = h->claim.sig.number;
-	c->too_early |= c->r->sig.kind == RECORD_V1_EXPULSION &&
-			h->claim.sig.time > c->r->sig.time;
+	c->predates_admission |= c->r->sig.kind == RECORD_V1_EXPULSION &&
+				 h->claim.sig.time > c->r->sig.time;
 }
 
-/* An address, a list, a pattern or a ticket's id is no name of a host to come. */
+/* An IP address, a list, a pattern or a ticket's id cannot be the name of a future
+ * host. */
 static bool
-may_be_host(const struct record_set *s, const char *name)
+may_be_host_name(const struct record_set *s, const char *name)
 {
 	char id[TICKET_ID_TEXT];
 	struct ipaddr ip;
@@ -142,9 +158,9 @@ may_be_host(const struct record_set *s, const char *name)
 	return strpbrk(name, "*, /") == NULL && ipaddr_parse(name, &ip) == -1;
 }
 
-/* A host that has stopped is forgotten, but may still have its ticket. */
+/* Members forget a host that has stopped, but the host may still have its ticket. */
 static uint64_t
-ticket_for(const struct trust *trust, const char *name)
+ticket_covering(const struct trust *trust, const char *name)
 {
 	const struct record_set *s = &trust->mesh->records;
 	size_t i;
@@ -157,7 +173,7 @@ ticket_for(const struct trust *trust, const char *name)
 }
 
 static bool
-check_expulsion(struct check *c)
+check_expulsion(struct command_check *c)
 {
 	const struct trust *trust = c->trust;
 	const struct record_set *s = &trust->mesh->records;
@@ -165,15 +181,14 @@ check_expulsion(struct check *c)
 	const char *name = c->r->name;
 	size_t i;
 
-	/* It would make the next cluster key itself. */
+	/* An expelled host must not be the one that generates the next cluster key. */
 	if (strcmp(name, trust->self->name) == 0)
-		return REFUSE(c->reply, c->len,
-		    "that is this host: expel it on another member");
-	c->w.was_known = false;
+		return refuse(
+		    c, "that is this host: expel it on another member");
+	c->w.name_was_known = false;
 	c->w.ticket = 0;
-	c->similar[0] = '\0';
-	admission_each_host(trust, note_host, c);
-
+	c->member_name[0] = '\0';
+	admission_each_host(trust, note_expelled_host, c);
 	for (i = 0; i < s->n; i++)
 		if (s->v[i]->sig.kind == RECORD_ADMISSION ||
 		    (s->v[i]->sig.kind == RECORD_EXPULSION &&
@@ -181,26 +196,24 @@ check_expulsion(struct check *c)
 			!check_is_zero(
 			    &s->v[i]->subject, sizeof(struct identity))))
 			note_name(c, s->v[i]->name);
-	if (!c->w.was_known && c->similar[0] != '\0')
-		return REFUSE(c->reply, c->len,
+	if (!c->w.name_was_known && c->member_name[0] != '\0')
+		return refuse(c,
 		    "no member is named %s, but one is named %s: give its "
 		    "exact name",
-		    name, c->similar);
-	if (!c->w.was_known && !may_be_host(s, name))
-		return REFUSE(c->reply, c->len,
+		    name, c->member_name);
+	if (!c->w.name_was_known && !may_be_host_name(s, name))
+		return refuse(c,
 		    "no member is named \"%s\": give one name that `wesher "
 		    "members` lists, or end a ticket with --ticket",
 		    name);
-	if (!c->w.was_known)
-		c->w.ticket = ticket_for(trust, name);
-	if (c->too_early)
-
-		return REFUSE(c->reply, c->len,
-		    "its admission has a time in the future: "
-		    "check the clock of this host");
+	if (!c->w.name_was_known)
+		c->w.ticket = ticket_covering(trust, name);
+	if (c->predates_admission)
+		return refuse(c, "its admission has a time in the future: "
+				 "check the clock of this host");
 	if (c->r->sig.has_v1_sig && old->n == EXPELLED_MAX &&
 	    expelled_find(old, name, strlen(name)) == NULL)
-		return REFUSE(c->reply, c->len,
+		return refuse(c,
 		    "cannot expel %s: the limit of 1,024 expelled names is "
 		    "reached; `wesher admin upgrade` raises it",
 		    name);
@@ -208,56 +221,53 @@ check_expulsion(struct check *c)
 }
 
 static const struct member *
-online_with_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
+online_member_with_key(const struct trust *trust, const uint8_t key[WG_KEY_LEN])
 {
 	const struct member *mb = peers_with_key(trust->self->peers, key);
 
 	if (memcmp(key, trust->self->id.wireguard, WG_KEY_LEN) == 0)
-		return member_find(swim_members(trust->self->swim),
-		    trust->self->name, strlen(trust->self->name));
+		return find_member(trust, trust->self->name);
 	return mb != NULL && mb->state <= MEMBER_SUSPECT ? mb : NULL;
 }
 
 static bool
-check_admission(struct check *c)
+check_admission(struct command_check *c)
 {
 	struct trust *trust = c->trust;
 	const struct record *r = c->r;
-	const struct member *mb = member_find(
-	    swim_members(trust->self->swim), r->name, strlen(r->name));
-	const struct member *v1_sig;
+	const struct member *mb = find_member(trust, r->name);
+	const struct member *key_holder;
 	const char *taken = names_refuse_admission(trust, r);
 	struct record holder;
 
 	if (taken != NULL)
-		return REFUSE(c->reply, c->len,
+		return refuse(c,
 		    "%s differs only in letter case from %s: choose a "
 		    "different "
 		    "name, or run `wesher expel %s` first",
 		    r->name, taken, taken);
 	if (mb != NULL && mb->is_self) {
-		if (memcmp(&r->subject, &trust->self->id, sizeof(r->subject)) !=
-		    0)
-			return REFUSE(c->reply, c->len,
-			    "this host has other keys: begin "
-			    "again with `wesher request`");
+		if (!is_same_identity(&r->subject, &trust->self->id))
+			return refuse(c, "this host has other keys: begin "
+					 "again with `wesher request`");
 		return c->replace ||
 		       admit_name_is_free(trust, c->reply, c->len);
 	}
 	if (!c->replace &&
-	    (v1_sig = online_with_key(trust, r->subject.wireguard)) != NULL &&
-	    v1_sig != mb)
-		return REFUSE(c->reply, c->len,
+	    (key_holder = online_member_with_key(
+		 trust, r->subject.wireguard)) != NULL &&
+	    key_holder != mb)
+		return refuse(c,
 		    "%s has the WireGuard key of %s, as a copy of a disk has: "
 		    "start it with --init and a new invitation",
-		    r->name, v1_sig->name);
+		    r->name, key_holder->name);
 	if (mb == NULL || mb->state > MEMBER_SUSPECT || c->replace)
 		return true;
 	claim_of_member(mb, &holder);
 	if (memcmp(holder.subject.wireguard, r->subject.wireguard,
 		WG_KEY_LEN) != 0 &&
 	    admission_status_of(trust, &holder) == HOST_ADMITTED)
-		return REFUSE(c->reply, c->len,
+		return refuse(c,
 		    "a different host is a living member as %s: rename the new "
 		    "host, or replace that one with --replace",
 		    r->name);
@@ -265,7 +275,7 @@ check_admission(struct check *c)
 }
 
 static bool
-check_ticket_end(struct check *c)
+check_ticket_end(struct command_check *c)
 {
 	const struct publish *p = &c->trust->publish;
 	const struct signature *own = &c->trust->mesh->own.sig;
@@ -277,53 +287,50 @@ check_ticket_end(struct check *c)
 			return true;
 	if (own->kind == RECORD_BY_TICKET &&
 	    own->number == ticket_id(c->r->subject.signing))
-		return REFUSE(c->reply, c->len,
-		    "this host came by that ticket: end it on a "
-		    "different member, or give --keep");
+		return refuse(c, "this host came by that ticket: end it on a "
+				 "different member, or give --keep");
 	return true;
 }
 
 static void
-note_older(void *arg, const struct known_host *h)
+note_v1_only_member(void *arg, const struct known_host *h)
 {
-	struct check *c = arg;
+	struct command_check *c = arg;
 
 	if (h->is_alive && h->is_older_release && (h->caps & META_ADMITS))
-		strlcpy(c->similar, h->claim.name, sizeof(c->similar));
+		strlcpy(c->member_name, h->claim.name, sizeof(c->member_name));
 }
 
 static bool
-check_upgrade(struct check *c)
+check_upgrade(struct command_check *c)
 {
-	admission_each_host(c->trust, note_older, c);
-	if (c->similar[0] != '\0')
-		return REFUSE(c->reply, c->len,
+	admission_each_host(c->trust, note_v1_only_member, c);
+	if (c->member_name[0] != '\0')
+		return refuse(c,
 		    "%s has 0.1.0, which knows only the old format: "
 		    "upgrade wesher there first, or expel it",
-		    c->similar);
+		    c->member_name);
 	return true;
 }
 
 static bool
-check_signature(struct check *c)
+check_signature(struct command_check *c)
 {
 	const struct membership *m = c->trust->mesh;
 	const struct record *r = c->r, *rival;
 
 	if (r->sig.kind == RECORD_V1_EXPULSION) {
 		if (m->v1_ended)
-			return REFUSE(c->reply, c->len,
+			return refuse(c,
 			    "it has the old format, which this mesh has "
 			    "ended: upgrade the command wesher");
 		return record_v1_sig_is_valid(&c->admins, r) ||
-		       REFUSE(c->reply, c->len,
-			   "no key of --admin-key has signed it");
+		       refuse(c, "no key of --admin-key has signed it");
 	}
 	if (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0)
-		return REFUSE(c->reply, c->len,
-		    "it is signed for a different mesh: sign a "
-		    "new request; a host changes its mesh only by "
-		    "an invitation, or with --init");
+		return refuse(c, "it is signed for a different mesh: sign a "
+				 "new request; a host changes its mesh only by "
+				 "an invitation, or with --init");
 	rival = record_set_rival(&m->records, r);
 	if (rival != NULL && memcmp(&rival->sig, &r->sig, sizeof(r->sig)) == 0)
 		return true;
@@ -331,32 +338,32 @@ check_signature(struct check *c)
 							   : &c->admins,
 		r) ||
 	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&c->admins, r)))
-		return REFUSE(c->reply, c->len,
-		    "no key of --admin-key has signed it, or that "
-		    "key was replaced");
-	/* What is signed again may equal what is there, but must not be older. */
+		return refuse(c, "no key of --admin-key has signed it, or that "
+				 "key was replaced");
+	/* A record that is signed again may equal the stored record, but must not be
+	 * older. */
 	if (rival != NULL &&
 	    (c->signs_again ? rival->sig.number > r->sig.number ||
 				  (rival->sig.number == r->sig.number &&
 				      rival->sig.kind > r->sig.kind)
 			    : !record_beats(r, rival)))
-		return REFUSE(c->reply, c->len,
+		return refuse(c,
 		    "the mesh has a later record%s%s: sign a new request",
 		    r->name[0] != '\0' ? " for " : "", r->name);
-	/* The reserve is for removals, whatever has filled the other places. */
+	/* The reserve is only for removals, whatever kinds of records have filled the
+	 * set. */
 	if (rival == NULL && m->records.n >= RECORDS_MAX &&
 	    (r->sig.kind == RECORD_ADMISSION || r->sig.kind == RECORD_TICKET))
-		return REFUSE(
-		    c->reply, c->len, "the limit of 16,384 records is reached");
+		return refuse(c, "the limit of 16,384 records is reached");
 	if (!record_set_has_room(&m->records, r))
-		return REFUSE(c->reply, c->len,
+		return refuse(c,
 		    "the limit of 16,384 records is reached, and so is that of "
 		    "1,024 further removals: end the host's ticket instead");
 	return true;
 }
 
 static bool
-check_record(struct check *c)
+check_record(struct command_check *c)
 {
 	if (!check_signature(c))
 		return false;
@@ -369,52 +376,51 @@ check_record(struct check *c)
 		return check_admission(c);
 	case RECORD_EXPULSION:
 	case RECORD_V1_EXPULSION:
-		c->w.expulsions++;
+		c->w.nexpulsions++;
 		return check_expulsion(c);
 	case RECORD_TICKET_END:
 		return check_ticket_end(c);
 	case RECORD_TICKET:
 		return !records_need_v1(c->trust) ||
-		       REFUSE(c->reply, c->len,
-			   "tickets need the new format: see `wesher "
-			   "admin upgrade`");
+		       refuse(c, "tickets need the new format: see `wesher "
+				 "admin upgrade`");
 	default:
-		return REFUSE(c->reply, c->len,
-		    "the records are incomplete: give all lines "
-		    "of `wesher admit`");
+		return refuse(c, "the records are incomplete: give all lines "
+				 "of `wesher admit`");
 	}
 }
 
-/* The answer is about the last record that removes, since that must be confirmed. */
+/* The answer reports on the last removal, if there is one, since members must confirm
+ * it. */
 static const struct record *
-main_record(const struct publish *p)
+record_to_report(const struct publish *p)
 {
 	size_t i;
 
 	for (i = p->nstaged; i-- > 0;)
-		if (publish_removes(&p->staged[i]))
+		if (is_removal(&p->staged[i]))
 			return &p->staged[i];
 	return &p->staged[p->nstaged - 1];
 }
 
 static bool
-check_all(struct check *c)
+check_all(struct command_check *c)
 {
 	const struct publish *p = &c->trust->publish;
 	const struct record *end = p->staged + p->nstaged;
 	const enum admission_status own = admit_own_status(c->trust);
 
 	if (c->admins.n == 0)
-		return REFUSE(c->reply, c->len, "this host has no --admin-key");
+		return refuse(c, "this host has no --admin-key");
 	for (c->r = p->staged; c->r < end; c->r++) {
 		c->signs_again |= c->r->sig.kind == RECORD_UPGRADE;
 		if (c->r->sig.kind == RECORD_SUCCESSION)
 			(void)admins_replace(&c->admins, c->r->sig.signer,
 			    c->r->subject.signing);
 	}
-	if (publish_removes(main_record(p)) &&
+	if (is_removal(record_to_report(p)) &&
 	    !admission_is_enough(c->trust, own))
-		return REFUSE(c->reply, c->len,
+		return refuse(c,
 		    "the members ignore this host, since %s: run the command "
 		    "on a member, or see `wesher help request`",
 		    admission_status_reason(own));
@@ -424,7 +430,8 @@ check_all(struct check *c)
 	return true;
 }
 
-/* The successor signs all the rest, and the end of the old format decides what counts. */
+/* A succession comes first, since the new key has signed the other records. The upgrade
+ * comes next, since it decides which signatures count. */
 static bool
 learn_all(struct trust *trust)
 {
@@ -443,27 +450,26 @@ learn_all(struct trust *trust)
 }
 
 static bool
-take_effect(struct check *c, int64_t now)
+take_effect(struct command_check *c, int64_t now)
 {
 	struct trust *trust = c->trust;
 	struct publish *p = &trust->publish;
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	const bool learned = learn_all(trust);
 	unsigned i;
 
 	records_settle(trust, now);
 	self_save(trust->self, SAVE_NOW);
 	if (!learned)
-		return REFUSE(c->reply, c->len,
-		    "out of memory, or the limit of 32 keys is "
-		    "reached, or the new key was retired before");
-	c->w.about = *main_record(p);
+		return refuse(c, "out of memory, or the limit of 32 keys is "
+				 "reached, or the new key was retired before");
+	c->w.record = *record_to_report(p);
 	for (i = 0; i < t->n; i++) {
-		spread_to(trust, t->list[i], false);
-		expel_send_missing(trust, t->list[i]);
+		summaries_send_to(trust, t->list[i], false);
+		v1_expulsions_send_missing(trust, t->list[i]);
 	}
-	invite_deliver(trust, &c->w.about);
-	return !publish_removes(&c->w.about) ||
+	invite_deliver(trust, &c->w.record);
+	return !is_removal(&c->w.record) ||
 	       key_rotation_after_removal(trust, now, c->reply, c->len);
 }
 
@@ -472,7 +478,7 @@ publish_staged(
     struct trust *trust, int64_t now, bool replace, char *reply, size_t len)
 {
 	struct publish *p = &trust->publish;
-	struct check c = {.trust = trust,
+	struct command_check c = {.trust = trust,
 	    .admins = trust->admins,
 	    .replace = replace,
 	    .reply = reply,
@@ -490,7 +496,7 @@ publish_staged(
 	if (!ok)
 		return 0;
 	c.w.id = self_command_id(trust->self);
-	c.w.until = now + CONFIRM_TIMEOUT;
+	c.w.deadline = now + CONFIRM_TIMEOUT;
 	c.w.resend_at = now;
 	p->waiting[p->nwaiting++] = c.w;
 	return c.w.id;
@@ -500,7 +506,7 @@ uint32_t
 publish_command(
     struct trust *trust, int64_t now, const char *text, char *reply, size_t len)
 {
-	const bool replace = publish_take_replace(&text);
+	const bool replace = publish_skip_replace(&text);
 
 	if (!publish_stage(trust, now, text, reply, len))
 		return 0;
@@ -513,7 +519,7 @@ publish_v1_expulsion(
 {
 	struct admission by;
 	struct record r;
-	const char *name = admission_read(text, &by);
+	const char *name = admission_parse(text, &by);
 
 	clear_staged(&trust->publish);
 	if (name == NULL || !check_name(name, strlen(name))) {
@@ -521,7 +527,7 @@ publish_v1_expulsion(
 		return 0;
 	}
 	record_from_v1(&r, &by, &identity_none, name, strlen(name));
-	if (stage(&trust->publish, now, &r))
+	if (stage_record(&trust->publish, now, &r))
 		return publish_staged(trust, now, false, reply, len);
 	strlcpy(reply, "out of memory", len);
 	return 0;

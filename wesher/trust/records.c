@@ -1,14 +1,13 @@
 /*
- * Learning records, in the gossip process. Anybody may send one: its signature counts,
- * not its sender.
+ * Verifying and storing records. Anybody may send a record: its signature counts, not
+ * its sender.
  */
-#include <string.h>
-
 #include "common/log.h"
 #include "wesher/net/net.h"
 #include "wesher/trust/trust_int.h"
 
-/* Follow the successions from these keys on. With `tell`, pass each to wesher-priv. */
+/* Replace each retired key in `a` by its successor. With `tell`, pass each succession
+ * to wesher-priv. */
 static void
 follow_successions(const struct record_set *s, struct admins *a, bool tell)
 {
@@ -27,23 +26,25 @@ follow_successions(const struct record_set *s, struct admins *a, bool tell)
 	}
 }
 
-/* A succession stays, because a host that was away needs it. */
+/* A succession is always kept, because a host that was offline needs it to trust the
+ * new key. */
 static bool
-counts(const struct trust *trust, const struct record *r)
+is_in_effect(const struct trust *trust, const struct record *r)
 {
 	return r->sig.kind == RECORD_SUCCESSION ||
 	       admins_have(&trust->admins, r->sig.signer);
 }
 
-/* Move the records that count, or those that do not. `to` may be NULL. */
+/* Move the records for which is_in_effect() equals `in_effect`. If `to` is NULL, they
+ * are dropped. */
 static void
 move_records(const struct trust *trust, struct record_set *from,
-    struct record_set *to, bool counting)
+    struct record_set *to, bool in_effect)
 {
 	size_t i = from->n;
 
 	while (i-- > 0)
-		if (counts(trust, from->v[i]) == counting) {
+		if (is_in_effect(trust, from->v[i]) == in_effect) {
 			if (to != NULL)
 				(void)record_set_put(to, from->v[i]);
 			record_set_remove(from, i);
@@ -57,7 +58,7 @@ use_enrolment_key(struct trust *trust)
 
 	if (!membership_enrolment_key(trust->mesh, enrolment))
 		return;
-	trust->keyring.enrolment_key = cipher_key_id(enrolment);
+	trust->keyring.enrolment_key_id = cipher_key_id(enrolment);
 	trust->self->ops.use_keys(trust->state);
 }
 
@@ -73,20 +74,21 @@ records_init(struct trust *trust)
 	if (trust->admins.n == 0)
 		return;
 	follow_successions(&m->records, &trust->admins, false);
-	move_records(trust, &m->records, &m->aside, false);
-	move_records(trust, &m->aside, &m->records, true);
+	move_records(trust, &m->records, &m->foreign_records, false);
+	move_records(trust, &m->foreign_records, &m->records, true);
 }
 
-/* The first admission of a different host ends nothing, and would only cost a write. */
+/* The first admission of a different host invalidates nothing, so it would only cost
+ * wesher-priv a write. */
 static bool
-root_needs(const struct trust *trust, const struct record *r)
+priv_needs_record(const struct trust *trust, const struct record *r)
 {
 	return r->sig.kind != RECORD_ADMISSION || r->sig.number > 1 ||
 	       strcmp(r->name, trust->self->name) == 0;
 }
 
 void
-records_tell_root(struct trust *trust)
+records_send_to_priv(struct trust *trust)
 {
 	const struct record_set *s = &trust->mesh->records;
 	struct admins given = trust->conf->admins;
@@ -95,11 +97,11 @@ records_tell_root(struct trust *trust)
 
 	if (trust->admins.n == 0)
 		return;
-	trust->records.root_listens = true;
+	trust->records.priv_is_ready = true;
 	follow_successions(s, &given, true);
 	for (i = 0; i < s->n; i++)
 		if (s->v[i]->sig.kind != RECORD_SUCCESSION &&
-		    (first || root_needs(trust, s->v[i]))) {
+		    (first || priv_needs_record(trust, s->v[i]))) {
 			(void)priv_record(s->v[i]);
 			first = false;
 		}
@@ -118,7 +120,7 @@ records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
 	memcpy(m->pass, pass, MESH_PASS_LEN);
 	use_enrolment_key(trust);
 	self_save(trust->self, SAVE_SOON);
-	spread_news(trust, trust->self->now, NULL);
+	summaries_begin(trust, trust->self->now, NULL);
 }
 
 void
@@ -132,7 +134,7 @@ records_digest(struct trust *trust, uint8_t digest[RECORDS_DIGEST_LEN])
 }
 
 static bool
-may_succeed(const struct trust *trust, const struct record *r)
+is_valid_succession(const struct trust *trust, const struct record *r)
 {
 	const struct record_set *s = &trust->mesh->records;
 
@@ -143,7 +145,7 @@ may_succeed(const struct trust *trust, const struct record *r)
 }
 
 static void
-retire_key(struct trust *trust, const struct record *r)
+retire_admin_key(struct trust *trust, const struct record *r)
 {
 	char key[BASE64_SIZE(ADMIN_KEY_LEN)];
 
@@ -159,12 +161,12 @@ retire_key(struct trust *trust, const struct record *r)
 }
 
 static void
-log_news(const struct trust *trust, const struct record *r,
+log_new_record(const struct trust *trust, const struct record *r,
     const struct record *rival)
 {
 	char id[TICKET_ID_TEXT];
 
-	if (trust->records.signed_again)
+	if (trust->records.are_signed_again)
 		return;
 	if (r->sig.kind == RECORD_EXPULSION)
 		log_warnx("%s was expelled by the administrator"
@@ -176,16 +178,16 @@ log_news(const struct trust *trust, const struct record *r,
 		    r->name, ticket_id_str(ticket_id(r->subject.signing), id));
 	else if (r->sig.kind == RECORD_ADMISSION && rival != NULL &&
 		 rival->sig.number == r->sig.number &&
-		 memcmp(&rival->subject, &r->subject, sizeof(r->subject)) != 0)
+		 !is_same_identity(&rival->subject, &r->subject))
 		log_warnx("two hosts were admitted as %s at once, and the "
 			  "later one stays; see `wesher members`"
 			  "\tevent=admission-tie member=%s",
 		    r->name, r->name);
 }
 
-/* Most admissions are the first of their name, and need no look at all members. */
+/* Most admissions are the first for their name, and need no scan of all members. */
 static bool
-may_remove(const struct trust *trust, const struct record *r,
+may_remove_member(const struct trust *trust, const struct record *r,
     const struct record *rival)
 {
 	const struct member *mb;
@@ -196,16 +198,15 @@ may_remove(const struct trust *trust, const struct record *r,
 	if (rival != NULL || r->sig.number > 1)
 		return true;
 	if (trust->self->swim == NULL ||
-	    (mb = member_find(swim_members(trust->self->swim), r->name,
-		 strlen(r->name))) == NULL)
+	    (mb = find_member(trust, r->name)) == NULL)
 		return false;
 	claim_of_member(mb, &claim);
-	return memcmp(&claim.subject, &r->subject, sizeof(r->subject)) != 0;
+	return !is_same_identity(&claim.subject, &r->subject);
 }
 
-/* r is valid, and beats its rival. */
+/* The caller has verified r, and has checked that it supersedes the stored record. */
 static bool
-keep(struct trust *trust, const struct record *r)
+store_record(struct trust *trust, const struct record *r)
 {
 	struct membership *m = trust->mesh;
 	struct records *rs = &trust->records;
@@ -214,10 +215,10 @@ keep(struct trust *trust, const struct record *r)
 
 	if (!record_set_has_room(&m->records, r))
 		return false;
-	rs->signed_again |= r->sig.kind == RECORD_SUCCESSION ||
-			    r->sig.kind == RECORD_UPGRADE;
-	rs->may_remove |= may_remove(trust, r, rival);
-	log_news(trust, r, rival);
+	rs->are_signed_again |= r->sig.kind == RECORD_SUCCESSION ||
+				r->sig.kind == RECORD_UPGRADE;
+	rs->may_remove_member |= may_remove_member(trust, r, rival);
+	log_new_record(trust, r, rival);
 	if (record_set_put(&m->records, r) != 1)
 		return false;
 	rs->changed = true;
@@ -227,43 +228,44 @@ keep(struct trust *trust, const struct record *r)
 		memcpy(m->id, r->mesh, MESH_ID_LEN);
 		use_enrolment_key(trust);
 	}
-	if (rs->root_listens && (first || root_needs(trust, r)))
+	if (rs->priv_is_ready && (first || priv_needs_record(trust, r)))
 		(void)priv_record(r);
 	if (r->sig.kind == RECORD_EXPULSION)
 		admit_drop_expelled(trust, r);
 	if (!m->v1_ended && record_ends_v1(r, trust->self->name)) {
-		m->v1_ended = rs->may_remove = true;
+		m->v1_ended = rs->may_remove_member = true;
 		expelled_free(&trust->state->expelled);
 	}
 	if (r->sig.kind == RECORD_SUCCESSION)
-		retire_key(trust, r);
+		retire_admin_key(trust, r);
 	else if (r->sig.kind == RECORD_EXPULSION && r->sig.has_v1_sig)
-		(void)expel_keep(trust, r);
+		(void)v1_expulsions_store(trust, r);
 	return true;
 }
 
-enum learned
-records_learn(struct trust *trust, const struct record *r, bool may_name_mesh)
+enum learn_result
+records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 {
 	const struct membership *m = trust->mesh;
 
 	if (r->sig.kind == RECORD_V1_EXPULSION)
-		return expel_learn(trust, r);
+		return v1_expulsions_learn(trust, r);
 	if (r->sig.kind == RECORD_NONE || r->sig.kind > RECORD_UPGRADE ||
 	    !admins_have(&trust->admins, r->sig.signer) ||
 	    (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0 &&
-		(m->has_id || !may_name_mesh)))
+		(m->has_id || !may_set_mesh_id)))
 		return LEARNED_FOREIGN;
 	if (!record_beats(r, record_set_rival(&m->records, r)))
 		return LEARNED_KNOWN;
 	if (!record_is_signed(r) ||
 	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&trust->admins, r)))
 		return LEARNED_FORGED;
-	if ((r->sig.kind == RECORD_SUCCESSION && !may_succeed(trust, r)) ||
-	    !keep(trust, r))
+	if ((r->sig.kind == RECORD_SUCCESSION &&
+		!is_valid_succession(trust, r)) ||
+	    !store_record(trust, r))
 		return LEARNED_NO_ROOM;
-	trust->records.news++;
-	trust->records.last = *r;
+	trust->records.nnew++;
+	trust->records.last_new = *r;
 	return LEARNED_NEW;
 }
 
@@ -271,36 +273,29 @@ void
 records_keep_announced(struct trust *trust, const struct record *r)
 {
 	if (record_beats(r, record_set_rival(&trust->mesh->records, r)))
-		(void)keep(trust, r);
-}
-
-void
-records_v1_expulsion_added(struct trust *trust)
-{
-	trust->records.changed = trust->records.may_remove = true;
-	trust->records.has_basis = false;
+		(void)store_record(trust, r);
 }
 
 void
 records_settle(struct trust *trust, int64_t now)
 {
 	struct records *rs = &trust->records;
-	const bool removes = rs->may_remove;
-	const unsigned news = rs->news;
+	const bool removes = rs->may_remove_member;
+	const unsigned news = rs->nnew;
 
 	if (!rs->changed)
 		return;
-	rs->changed = rs->may_remove = rs->signed_again = false;
-	rs->news = 0;
+	rs->changed = rs->may_remove_member = rs->are_signed_again = false;
+	rs->nnew = 0;
 	rs->changes++;
 	if (news > 0)
-		spread_news(trust, now, news == 1 ? &rs->last : NULL);
+		summaries_begin(trust, now, news == 1 ? &rs->last_new : NULL);
 	if (removes)
 		admit_prune(trust, now);
-	admit_follow_records(trust, now);
+	admit_records_changed(trust, now);
 	self_save(trust->self, removes ? SAVE_NOW : SAVE_SOON);
-	expel_follow_records(trust, now);
-	key_rotation_follow_records(trust, now);
+	v1_expulsions_records_changed(trust, now);
+	key_rotation_records_changed(trust, now);
 }
 
 const struct key_basis *
@@ -317,39 +312,41 @@ records_basis(struct trust *trust)
 	return &rs->basis;
 }
 
-struct formats {
+struct signature_versions {
 	const struct trust *trust;
-	bool old, new; /* a different host shows that format */
+	/* Is there another host with a version 1 signature, and one with a record? */
+	bool has_v1, has_records;
 };
 
 static void
-note_format(void *arg, const struct known_host *h)
+note_signature_version(void *arg, const struct known_host *h)
 {
-	struct formats *f = arg;
+	struct signature_versions *f = arg;
 	struct record claim = h->claim;
 
 	if (h->is_self)
 		return;
-	f->old |= h->is_older_release;
-	if (claim.sig.kind == RECORD_NONE || (f->old && f->new) ||
+	f->has_v1 |= h->is_older_release;
+	if (claim.sig.kind == RECORD_NONE || (f->has_v1 && f->has_records) ||
 	    admission_status_of(f->trust, &claim) != HOST_ADMITTED)
 		return;
 	if (claim.sig.kind == RECORD_V1_ADMISSION)
-		f->old = true;
+		f->has_v1 = true;
 	else
-		f->new = true;
+		f->has_records = true;
 }
 
-/* The others decide, since this host may have come to a new mesh with an old admission. */
+/* The other hosts decide, since this host may have brought a version 1 admission to a
+ * new mesh. */
 bool
 records_need_v1(const struct trust *trust)
 {
-	struct formats f = {.trust = trust};
+	struct signature_versions f = {.trust = trust};
 
 	if (trust->mesh->v1_ended)
 		return false;
-	admission_each_host(trust, note_format, &f);
-	return f.old ||
-	       (!f.new && (admit_self_is_signed(trust) ||
-			      expelled_sum(&trust->state->expelled) != 0));
+	admission_each_host(trust, note_signature_version, &f);
+	return f.has_v1 || (!f.has_records &&
+			       (admit_self_is_signed(trust) ||
+				   expelled_sum(&trust->state->expelled) != 0));
 }

@@ -1,30 +1,28 @@
 /*
- * Summaries of the records, in the gossip process. A member that lies about its digest
- * causes one exchange a second.
+ * Gossiping summaries of the records. A member that lies about its digest causes at
+ * most one exchange a second.
  */
-#include <string.h>
-
 #include "wesher/lib/lib.h"
 #include "wesher/trust/trust_int.h"
 
-/* Each host tells twelve members, so about one in 150,000 hears nothing. The next
- * digest of the members' tables repairs that. */
-#define NEWS_ROUNDS   4
-#define NEWS_FANOUT   3
-#define NEWS_INTERVAL (200 * US_PER_MS)
+/* Each host tells twelve members, so about one member in 150,000 hears nothing. That
+ * member catches up when it next compares digests of the member table. */
+#define SUMMARY_ROUNDS	 4
+#define SUMMARY_FANOUT	 3
+#define SUMMARY_INTERVAL (200 * US_PER_MS)
 /* An exchange waits up to this long, since a summary may still bring the record. */
 #define EXCHANGE_DELAY_MAX (200 * US_PER_MS)
 #define EXCHANGE_INTERVAL  US_PER_S
 
 void
-spread_init(struct spread *s)
+summaries_init(struct summaries *s)
 {
 	s->send_at = s->exchange_at = NEVER;
-	s->exchanged_at = INT64_MIN / 2;
+	s->last_exchange_at = INT64_MIN / 2;
 }
 
 bool
-spread_reaches(const struct member *mb)
+member_keeps_records(const struct member *mb)
 {
 	struct meta meta;
 
@@ -38,7 +36,7 @@ spread_digest_for(struct trust *trust, const struct member *mb)
 	uint8_t digest[RECORDS_DIGEST_LEN] = {0};
 	uint64_t first;
 
-	if (trust->admins.n > 0 && spread_reaches(mb))
+	if (trust->admins.n > 0 && member_keeps_records(mb))
 		records_digest(trust, digest);
 	memcpy(&first, digest, sizeof(first));
 	return first;
@@ -51,7 +49,7 @@ send_summary(struct trust *trust, const struct member *mb,
 	struct summary s = {.asks = asks, .has_record = r != NULL};
 	uint8_t b[SUMMARY_MAX];
 
-	if (!is_other_online_member(mb) || !spread_reaches(mb))
+	if (!is_other_online_member(mb) || !member_keeps_records(mb))
 		return;
 	records_digest(trust, s.digest);
 	if (r != NULL)
@@ -60,29 +58,28 @@ send_summary(struct trust *trust, const struct member *mb,
 }
 
 void
-spread_news(struct trust *trust, int64_t now, const struct record *r)
+summaries_begin(struct trust *trust, int64_t now, const struct record *r)
 {
-	struct spread *s = &trust->spread;
+	struct summaries *s = &trust->summaries;
 
 	if ((s->has_record = r != NULL))
 		s->record = *r;
-	s->rounds = NEWS_ROUNDS;
+	s->rounds_left = SUMMARY_ROUNDS;
 	s->send_at = earlier(s->send_at, now);
 }
 
 void
-spread_to(struct trust *trust, const struct member *mb, bool asks)
+summaries_send_to(struct trust *trust, const struct member *mb, bool asks)
 {
-	const struct spread *s = &trust->spread;
+	const struct summaries *s = &trust->summaries;
 
 	send_summary(trust, mb, s->has_record ? &s->record : NULL, asks);
 }
 
 void
-spread_farewell(struct trust *trust, const struct member *mb)
+summaries_tell_removed(struct trust *trust, const struct member *mb)
 {
-	send_summary(
-	    trust, mb, record_set_name(&trust->mesh->records, mb->name), false);
+	send_summary(trust, mb, find_record(trust, mb->name), false);
 }
 
 void
@@ -91,23 +88,22 @@ spread_compare(struct trust *trust, const struct ipport *with)
 	const struct member *mb;
 
 	if (trust->admins.n > 0 &&
-	    (mb = member_find_addr(swim_members(trust->self->swim), with)) !=
-		NULL)
+	    (mb = member_find_addr(trust_members(trust), with)) != NULL)
 		send_summary(trust, mb, NULL, false);
 }
 
 void
-spread_differs(struct trust *trust, int64_t now, const struct member *mb,
-    const uint8_t *wanted)
+summaries_plan_exchange(struct trust *trust, int64_t now,
+    const struct member *mb, const uint8_t *wanted)
 {
-	struct spread *s = &trust->spread;
+	struct summaries *s = &trust->summaries;
 	const int64_t soon = now + random_u32() % EXCHANGE_DELAY_MAX,
-		      allowed = s->exchanged_at + EXCHANGE_INTERVAL;
+		      allowed = s->last_exchange_at + EXCHANGE_INTERVAL;
 
-	s->differs = mb->at;
-	memset(s->wanted, 0, sizeof(s->wanted));
+	s->exchange_with = mb->at;
+	memset(s->wanted_digest, 0, sizeof(s->wanted_digest));
 	if (wanted != NULL)
-		memcpy(s->wanted, wanted, sizeof(s->wanted));
+		memcpy(s->wanted_digest, wanted, sizeof(s->wanted_digest));
 	s->exchange_at = earlier(
 	    s->exchange_at, soon > allowed ? soon : allowed);
 }
@@ -121,10 +117,13 @@ has_digest(struct trust *trust, const uint8_t *digest)
 	return memcmp(digest, own, sizeof(own)) == 0;
 }
 
-/* A host that was removed may not know it. It asks for the records when it sees that
- * they differ. The reply is no larger than the summary that caused it. */
+/*
+ * A removed host may not know of its removal. The reply shows it that the digests
+ * differ, so it asks for the records. The reply is no larger than the summary that
+ * caused it, which rules out amplification.
+ */
 static void
-answer_stranger(struct trust *trust, const struct ipport *to)
+answer_non_member(struct trust *trust, const struct ipport *to)
 {
 	struct summary s = {.is_reply = true};
 	uint8_t b[SUMMARY_MAX];
@@ -145,52 +144,48 @@ spread_recv(struct trust *trust, int64_t now, const struct ipport *sender,
 		(void)records_learn(
 		    trust, &s->record, keyring_by_present_key(trust));
 	records_settle(trust, now);
-	mb = member_find_addr(swim_members(trust->self->swim), sender);
+	mb = member_find_addr(trust_members(trust), sender);
 	if (mb == NULL && !s->is_reply && !has_digest(trust, s->digest))
-		answer_stranger(trust, sender);
+		answer_non_member(trust, sender);
 	if (mb == NULL || mb->is_self)
 		return;
 	if (!has_digest(trust, s->digest))
-		spread_differs(trust, now, mb, s->digest);
+		summaries_plan_exchange(trust, now, mb, s->digest);
 	if (s->asks)
 		swim_announce_to(trust->self->swim, now, mb);
 }
 
-/* A run of neighbours in the table reaches each member of a small mesh. */
+/* Choosing consecutive entries of the table reaches every member of a small mesh. */
 static void
 send_round(struct trust *trust)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	const unsigned first = random_u32() % t->n;
 	unsigned i, sent = 0;
 
-	for (i = 0; i < t->n && sent < NEWS_FANOUT; i++)
+	for (i = 0; i < t->n && sent < SUMMARY_FANOUT; i++)
 		if (is_other_online_member(t->list[(first + i) % t->n])) {
-			spread_to(trust, t->list[(first + i) % t->n], false);
+			summaries_send_to(
+			    trust, t->list[(first + i) % t->n], false);
 			sent++;
 		}
 }
 
 void
-spread_tick(struct trust *trust, int64_t now)
+summaries_tick(struct trust *trust, int64_t now)
 {
-	struct spread *s = &trust->spread;
+	struct summaries *s = &trust->summaries;
 
 	if (s->send_at <= now) {
 		send_round(trust);
-		s->send_at = --s->rounds > 0 ? now + NEWS_INTERVAL : NEVER;
+		s->send_at = --s->rounds_left > 0 ? now + SUMMARY_INTERVAL
+						  : NEVER;
 	}
 	if (s->exchange_at > now)
 		return;
 	s->exchange_at = NEVER;
-	if (has_digest(trust, s->wanted))
+	if (has_digest(trust, s->wanted_digest))
 		return;
-	s->exchanged_at = now;
-	enrolment_begin(trust, &s->differs, false);
-}
-
-int64_t
-spread_deadline(const struct spread *s)
-{
-	return earlier(s->send_at, s->exchange_at);
+	s->last_exchange_at = now;
+	enrolment_begin(trust, &s->exchange_with, false);
 }

@@ -1,4 +1,4 @@
-/* The entry points of trust/, in the gossip process. */
+/* The entry points of trust/. All of this folder runs in the gossip process. */
 #include "wesher/trust/trust_int.h"
 
 void
@@ -11,9 +11,9 @@ trust_init(struct trust *trust, struct join *join)
 	    .join = join,
 	    .admins = join->conf->admins};
 	records_init(trust);
-	expel_init(trust);
+	v1_expulsions_init(trust);
 	admit_init(trust);
-	spread_init(&trust->spread);
+	summaries_init(&trust->summaries);
 	enrolment_init(trust);
 	exchange_init(&trust->exchange);
 	key_rotation_init(&trust->rotation);
@@ -30,15 +30,15 @@ trust_prepare(struct trust *trust)
 {
 	names_prepare(trust);
 	invite_prepare(trust);
-	records_tell_root(trust);
-	expel_tell_root(trust);
+	records_send_to_priv(trust);
+	v1_expulsions_send_to_priv(trust);
 	admit_prepare(trust);
 }
 
 void
 trust_start(struct trust *trust, int64_t now)
 {
-	names_start(trust);
+	swim_judge_names(trust->self->swim, names_judge, trust);
 	invite_start(trust, now);
 	enrolment_start(trust, now);
 	admit_prune(trust, now);
@@ -48,52 +48,53 @@ trust_start(struct trust *trust, int64_t now)
 void
 trust_member_event(struct trust *trust, const struct swim_event *ev)
 {
-	admit_follow_chain(trust, ev->m);
+	admit_refresh_tunnel(trust, ev->m);
 	if (ev->type == SWIM_EV_JOIN)
-		names_follow_records(trust, ev->m);
+		names_check_member(trust, ev->m);
 	if (ev->direct && ev->pushpull)
-		expel_send_missing(trust, ev->m);
+		v1_expulsions_send_missing(trust, ev->m);
 }
 
 void
 trust_members_changed(struct trust *trust, int64_t now)
 {
-	/* A new WireGuard key ends the admission. */
+	/* An admission names the WireGuard key, so a new key invalidates it. */
 	if (trust->join->key_conflict.rekey_requested)
-		admit_follow_status(trust, now);
+		admit_update_status(trust, now);
 	names_members_changed(trust);
 	key_rotation_members_changed(trust, now);
-	expel_members_changed(trust, now);
-	publish_follow_up(trust, now);
+	v1_expulsions_members_changed(trust, now);
+	confirm_answer_commands(trust, now);
 }
 
 static void
-follow_records(struct trust *trust)
+update_tunnels(struct trust *trust)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	unsigned i;
 
 	if (trust->records_seen == trust->records.changes)
 		return;
 	trust->records_seen = trust->records.changes;
 	for (i = 0; i < t->n; i++) {
-		admit_follow_chain(trust, t->list[i]);
-		names_follow_records(trust, t->list[i]);
+		admit_refresh_tunnel(trust, t->list[i]);
+		names_check_member(trust, t->list[i]);
 	}
 }
 
 void
 trust_tick(struct trust *trust, int64_t now)
 {
-	/* First, so that nothing goes to a member that a record has removed. */
+	/* This comes first, so that nothing is sent to a member that a record has
+	 * removed. */
 	records_settle(trust, now);
-	follow_records(trust);
+	update_tunnels(trust);
 	key_rotation_tick(trust, now);
-	spread_tick(trust, now);
+	summaries_tick(trust, now);
 	enrolment_tick(trust, now);
-	expel_tick(trust, now);
+	v1_expulsions_tick(trust, now);
 	invite_tick(trust, now);
-	publish_follow_up(trust, now);
+	confirm_answer_commands(trust, now);
 }
 
 int64_t
@@ -103,10 +104,11 @@ trust_deadline(const struct trust *trust)
 			      trust->records_seen != trust->records.changes;
 	int64_t d = has_news ? trust->self->now : NEVER;
 
-	d = earlier(d, key_rotation_deadline(trust));
-	d = earlier(d, spread_deadline(&trust->spread));
+	d = earlier(d, key_rotation_deadline(&trust->rotation));
+	d = earlier(d, trust->summaries.send_at);
+	d = earlier(d, trust->summaries.exchange_at);
 	d = earlier(d, enrolment_deadline(&trust->enrolment));
-	d = earlier(d, publish_deadline(&trust->publish));
-	return earlier(
-	    d, earlier(trust->expel.send_at, trust->invite.request_at));
+	d = earlier(d, confirm_deadline(&trust->publish));
+	d = earlier(d, trust->v1_expulsions.send_at);
+	return earlier(d, trust->invite.request_at);
 }

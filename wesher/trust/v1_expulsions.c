@@ -1,21 +1,20 @@
 /*
- * Expulsions of the old format, in the gossip process. Any member can withhold an expulsion. So
- * every member sends its expulsions to a random member now and then, as long as
- * the checksums of their lists differ.
+ * Spreading expulsions that have only a version 1 signature. Any member could withhold
+ * an expulsion. So every member sends its expulsions to a random member from time to
+ * time, as long as the checksums of their lists differ.
  */
-#include <string.h>
-
 #include "common/log.h"
 #include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/peers/peers.h"
 #include "wesher/trust/trust_int.h"
 
-#define BURST 16 /* expulsions that a member is told at a time */
+#define EXPULSIONS_PER_BURST 16
 
-/* What a former administrator's key has signed stays in the list without effect. */
+/* An expulsion that no current administrator has signed stays in the list, but has no
+ * effect. */
 void
-expel_init(struct trust *trust)
+v1_expulsions_init(struct trust *trust)
 {
 	struct expelled_hosts *x = &trust->state->expelled;
 	struct expelled_host *e;
@@ -26,12 +25,12 @@ expel_init(struct trust *trust)
 		e->is_foreign = trust->admins.n > 0 &&
 				!admission_valid(&trust->admins, &e->by,
 				    &identity_none, e->name, strlen(e->name));
-	trust->expel = (struct expel){
-	    .announced = expelled_sum(x), .send_at = NEVER};
+	trust->v1_expulsions = (struct v1_expulsions){
+	    .announced_sum = expelled_sum(x), .send_at = NEVER};
 }
 
 void
-expel_tell_root(const struct trust *trust)
+v1_expulsions_send_to_priv(const struct trust *trust)
 {
 	const struct expelled_hosts *x = &trust->state->expelled;
 	size_t i;
@@ -41,9 +40,8 @@ expel_tell_root(const struct trust *trust)
 			(void)priv_expel(&x->v[i].by, x->v[i].name);
 }
 
-/* Does this member know other expulsions? */
 static bool
-differs(const struct trust *trust, const struct member *mb)
+has_different_list(const struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
@@ -54,7 +52,7 @@ differs(const struct trust *trust, const struct member *mb)
 }
 
 static void
-tell(
+send_expulsion(
     struct trust *trust, const struct member *mb, const struct expelled_host *e)
 {
 	uint8_t b[EXPULSION_MAX];
@@ -64,59 +62,60 @@ tell(
 		    trust->self, &mb->at, b, expulsion_put(e->name, &e->by, b));
 }
 
-/* A member that was away lacks the newest, a new member all. */
+/* Send the newest expulsions, which a returning member lacks, and some older ones at
+ * random, since a new member lacks them all. */
 void
-expel_send_missing(struct trust *trust, const struct member *mb)
+v1_expulsions_send_missing(struct trust *trust, const struct member *mb)
 {
 	const struct expelled_hosts *x = &trust->state->expelled;
 	size_t i, older;
 
-	if (x->n == 0 || !differs(trust, mb))
+	if (x->n == 0 || !has_different_list(trust, mb))
 		return;
-	for (i = 1; i <= x->n && i <= BURST / 2; i++)
-		tell(trust, mb, &x->v[x->n - i]);
+	for (i = 1; i <= x->n && i <= EXPULSIONS_PER_BURST / 2; i++)
+		send_expulsion(trust, mb, &x->v[x->n - i]);
 	older = x->n - (i - 1);
-	for (i = 0; i < older && i < BURST / 2; i++)
-		tell(trust, mb, &x->v[random_u32() % older]);
+	for (i = 0; i < older && i < EXPULSIONS_PER_BURST / 2; i++)
+		send_expulsion(trust, mb, &x->v[random_u32() % older]);
 }
 
 static bool
-all_agree(const struct trust *trust)
+all_lists_agree(const struct trust *trust)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (differs(trust, t->list[i]))
+		if (has_different_list(trust, t->list[i]))
 			return false;
 	return true;
 }
 
 void
-expel_members_changed(struct trust *trust, int64_t now)
+v1_expulsions_members_changed(struct trust *trust, int64_t now)
 {
-	struct expel *x = &trust->expel;
+	struct v1_expulsions *x = &trust->v1_expulsions;
 
-	if (x->announced == 0 || all_agree(trust))
+	if (x->announced_sum == 0 || all_lists_agree(trust))
 		x->send_at = NEVER;
 	else if (x->send_at == NEVER)
-		x->since = x->send_at = now;
+		x->differs_since = x->send_at = now;
 }
 
 void
-expel_tick(struct trust *trust, int64_t now)
+v1_expulsions_tick(struct trust *trust, int64_t now)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
-	struct expel *x = &trust->expel;
+	const struct member_table *t = trust_members(trust);
+	struct v1_expulsions *x = &trust->v1_expulsions;
 
 	if (x->send_at > now)
 		return;
-	expel_send_missing(trust, t->list[random_u32() % t->n]);
-	x->send_at = self_resend_at(now, x->since);
+	v1_expulsions_send_missing(trust, t->list[random_u32() % t->n]);
+	x->send_at = self_resend_at(now, x->differs_since);
 }
 
 int
-expel_keep(struct trust *trust, const struct record *r)
+v1_expulsions_store(struct trust *trust, const struct record *r)
 {
 	const struct admission by = record_v1_admission(r);
 	int added;
@@ -126,20 +125,20 @@ expel_keep(struct trust *trust, const struct record *r)
 	if ((added = expelled_put(&trust->state->expelled, r->name, &by)) <= 0)
 		return added;
 	(void)priv_expel(&by, r->name);
-	records_v1_expulsion_added(trust);
+	trust->records.changed = trust->records.may_remove_member = true;
+	trust->records.has_basis = false;
 	return added;
 }
 
-enum learned
-expel_learn(struct trust *trust, const struct record *r)
+enum learn_result
+v1_expulsions_learn(struct trust *trust, const struct record *r)
 {
 	if (trust->mesh->v1_ended ||
-	    expelled_at(&trust->state->expelled, r->name, strlen(r->name)) >=
-		r->sig.time)
+	    v1_expulsion_time(trust, r->name) >= r->sig.time)
 		return LEARNED_KNOWN;
 	if (!record_v1_sig_is_valid(&trust->admins, r))
 		return LEARNED_FORGED;
-	if (expel_keep(trust, r) == -1)
+	if (v1_expulsions_store(trust, r) == -1)
 		return LEARNED_NO_ROOM;
 	admit_drop_expelled(trust, r);
 	/* This host may have been admitted again. */
@@ -153,9 +152,9 @@ expel_learn(struct trust *trust, const struct record *r)
 
 /* wesher-priv judges a peer by the admission that it had when its tunnel was set. */
 static void
-keep_readmitted(struct trust *trust, int64_t now)
+refresh_readmitted_tunnels(struct trust *trust, int64_t now)
 {
-	const struct member_table *t = swim_members(trust->self->swim);
+	const struct member_table *t = trust_members(trust);
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
@@ -165,14 +164,14 @@ keep_readmitted(struct trust *trust, int64_t now)
 }
 
 void
-expel_follow_records(struct trust *trust, int64_t now)
+v1_expulsions_records_changed(struct trust *trust, int64_t now)
 {
 	const uint32_t sum = expelled_sum(&trust->state->expelled);
 
-	if (sum == trust->expel.announced)
+	if (sum == trust->v1_expulsions.announced_sum)
 		return;
-	trust->expel.announced = sum;
-	keep_readmitted(trust, now);
+	trust->v1_expulsions.announced_sum = sum;
+	refresh_readmitted_tunnels(trust, now);
 	self_announce(trust->self);
-	expel_members_changed(trust, now);
+	v1_expulsions_members_changed(trust, now);
 }

@@ -187,11 +187,11 @@ new_admission(const char *name, unsigned keys_of, uint64_t number)
 }
 
 /* Host i receives a record from the network. */
-static inline enum learned
+static inline enum learn_result
 learn(unsigned i, struct record r)
 {
 	struct trust *trust = trust_of(i);
-	const enum learned result = records_learn(trust, &r, true);
+	const enum learn_result result = records_learn(trust, &r, true);
 
 	records_settle(trust, now_of(i));
 	sim_rearm(host_current);

@@ -101,7 +101,7 @@ the_state_keeps_them(void **state)
 	s.old.has_basis = true;
 	s.old.basis = (struct key_basis){7, {8}};
 	put_shuffled(&s.mesh.records);
-	assert_int_equal(record_set_put(&s.mesh.aside, &all[1]), 1);
+	assert_int_equal(record_set_put(&s.mesh.foreign_records, &all[1]), 1);
 	assert_non_null(text = state_format(&s, &len));
 	assert_int_equal(state_parse(text, len, &got, why, sizeof(why)), 0);
 	assert_true(got.mesh.has_id && got.mesh.v1_ended && got.old.has_basis);
@@ -110,7 +110,7 @@ the_state_keeps_them(void **state)
 	assert_memory_equal(&got.old.basis, &s.old.basis, sizeof(s.old.basis));
 	assert_memory_equal(record_set_digest(&got.mesh.records),
 	    record_set_digest(&s.mesh.records), RECORDS_DIGEST_LEN);
-	assert_int_equal(got.mesh.aside.n, 1);
+	assert_int_equal(got.mesh.foreign_records.n, 1);
 	free(text);
 	state_clear(&s);
 	state_clear(&got);
