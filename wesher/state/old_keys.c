@@ -141,7 +141,7 @@ key_usage_add(struct key_usage *u, uint64_t n, unsigned members)
 	if (level <= u->warned)
 		return;
 	u->warned = level;
-	log_warnx("the cluster key has sealed about %llu of at most 2^32 "
+	log_warnx("the cluster key has encrypted about %llu of at most 2^32 "
 		  "messages (%llu of this host): replace it with `wesher key "
 		  "--rotate`\tevent=key-worn",
 	    (unsigned long long)u->all, (unsigned long long)u->own);

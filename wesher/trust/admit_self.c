@@ -224,7 +224,7 @@ admit_name_is_free(struct trust *trust, char *reply, size_t len)
 	if (trust->enrolment.last_responder.ip.len != 0)
 		enrolment_begin(trust, &trust->enrolment.last_responder, false);
 	snprintf(reply, len,
-	    "a different host is a living member as %s: rename this host, or "
+	    "a different host is online as %s: rename this host, or "
 	    "replace that one with --replace",
 	    trust->self->name);
 	return false;
@@ -258,7 +258,8 @@ check_own_admission(
 	if (!admission_valid(&trust->admins, a, &id, name, strlen(name)))
 		return "no key of --admin-key has signed it";
 	if (trust->mesh->v1_ended)
-		return "it has the old format, which this mesh has ended: "
+		return "it has a version 1 signature, which this mesh has "
+		       "stopped accepting: "
 		       "upgrade wesher where `wesher admit` runs, and give it "
 		       "the whole request";
 	/* No expulsion could end an admission that is dated far ahead. */

@@ -109,7 +109,8 @@ append_result(const struct record *r, char text[ANSWER_MAX])
 		append(text, "the administrator's key is replaced");
 		break;
 	case RECORD_UPGRADE:
-		append(text, "the old format is ended");
+		append(text,
+		    "the mesh has stopped accepting version 1 signatures");
 		break;
 	default:
 		append(text, "%s is %s", r->name,

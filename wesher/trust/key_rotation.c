@@ -247,7 +247,7 @@ reply_to_command(struct trust *trust)
 		    "it; " DISK_ADVICE,
 		    sizeof(reply));
 	else if (mb == NULL)
-		strlcpy(reply, "all living members have the new cluster key",
+		strlcpy(reply, "all online members have the new cluster key",
 		    sizeof(reply));
 	else
 		snprintf(reply, sizeof(reply),
@@ -279,7 +279,7 @@ key_rotation_members_changed(struct trust *trust, int64_t now)
 	r->send_at = NEVER;
 	if (r->is_spreading)
 		event_sayf(
-		    &news, "all living members have the new cluster key");
+		    &news, "all online members have the new cluster key");
 	r->is_spreading = false;
 	reply_to_command(trust);
 }
@@ -514,8 +514,8 @@ key_rotation_command(
 
 	if (trust->mesh->needs_key ||
 	    admit_own_status(trust) == HOST_EXPELLED) {
-		strlcpy(
-		    reply, "this host is no member: see `wesher status`", len);
+		strlcpy(reply, "this host is not a member: see `wesher status`",
+		    len);
 		return 0;
 	}
 	if (r->key_is_unsaved) {
@@ -580,7 +580,7 @@ replace_exposed_key(struct trust *trust, int64_t now, char *why, size_t len)
 
 	r->rotate_at = now + BLOCKED_RETRY_INTERVAL;
 	if (!may_give_keys(trust)) {
-		strlcpy(why, "this host is no member", len);
+		strlcpy(why, "this host is not a member", len);
 		return false;
 	}
 	if (!is_rotation_blocked(trust, true, why, len)) {

@@ -243,8 +243,7 @@ check_admission(struct command_check *c)
 	if (taken != NULL)
 		return refuse(c,
 		    "%s differs only in letter case from %s: choose a "
-		    "different "
-		    "name, or run `wesher expel %s` first",
+		    "different name, or run `wesher expel %s` first",
 		    r->name, taken, taken);
 	if (mb != NULL && mb->is_self) {
 		if (!is_same_identity(&r->subject, &trust->self->id))
@@ -268,7 +267,7 @@ check_admission(struct command_check *c)
 		WG_KEY_LEN) != 0 &&
 	    admission_status_of(trust, &holder) == HOST_ADMITTED)
 		return refuse(c,
-		    "a different host is a living member as %s: rename the new "
+		    "a different host is online as %s: rename the new "
 		    "host, or replace that one with --replace",
 		    r->name);
 	return true;
@@ -287,8 +286,9 @@ check_ticket_end(struct command_check *c)
 			return true;
 	if (own->kind == RECORD_BY_TICKET &&
 	    own->number == ticket_id(c->r->subject.signing))
-		return refuse(c, "this host came by that ticket: end it on a "
-				 "different member, or give --keep");
+		return refuse(c,
+		    "this host joined with that ticket: end it on a "
+		    "different member, or give --keep");
 	return true;
 }
 
@@ -307,7 +307,7 @@ check_upgrade(struct command_check *c)
 	admission_each_host(c->trust, note_v1_only_member, c);
 	if (c->member_name[0] != '\0')
 		return refuse(c,
-		    "%s has 0.1.0, which knows only the old format: "
+		    "%s has 0.1.0, which knows only version 1 signatures: "
 		    "upgrade wesher there first, or expel it",
 		    c->member_name);
 	return true;
@@ -322,8 +322,8 @@ check_signature(struct command_check *c)
 	if (r->sig.kind == RECORD_V1_EXPULSION) {
 		if (m->v1_ended)
 			return refuse(c,
-			    "it has the old format, which this mesh has "
-			    "ended: upgrade the command wesher");
+			    "it has a version 1 signature, which this mesh has "
+			    "stopped accepting: upgrade the command wesher");
 		return record_v1_sig_is_valid(&c->admins, r) ||
 		       refuse(c, "no key of --admin-key has signed it");
 	}
@@ -382,7 +382,8 @@ check_record(struct command_check *c)
 		return check_ticket_end(c);
 	case RECORD_TICKET:
 		return !records_need_v1(c->trust) ||
-		       refuse(c, "tickets need the new format: see `wesher "
+		       refuse(c, "tickets do not work while the mesh accepts "
+				 "version 1 signatures: see `wesher "
 				 "admin upgrade`");
 	default:
 		return refuse(c, "the records are incomplete: give all lines "

@@ -1,5 +1,5 @@
 /*
- * The count of messages that were sealed with the cluster key. It survives
+ * The count of messages that were encrypted with the cluster key. It survives
  * restarts. It is logged once at half of the limit and once at the limit, never
  * before.
  */
@@ -44,7 +44,7 @@ warns_twice(void **state)
 	struct key_usage w = {0};
 
 	(void)state;
-	/* With ten members this host may seal a tenth of the half. */
+	/* With ten members this host may encrypt a tenth of the half. */
 	key_usage_add(&w, KEY_USAGE_MAX / 20 - 1, 10);
 	assert_int_equal(lines, 0);
 	key_usage_add(&w, 2, 10);
@@ -114,7 +114,7 @@ each_seal_counts(void **state)
 	for (i = 0; i < 10; i++)
 		assert_true(
 		    cipher_encrypt(s, "x", 1, NULL, 0, out, sizeof(out)) > 0);
-	/* Messages that were not sealed or were only opened do not count. */
+	/* Messages that were not encrypted or only decrypted do not count. */
 	assert_int_equal(cipher_encrypt(s, "x", 1, NULL, 0, out, 5), -1);
 	assert_int_equal(cipher_decrypt(s, out, 30, NULL, 0, out + 32, 32), 1);
 	assert_int_equal(cipher_count(s), 10);

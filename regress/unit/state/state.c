@@ -608,7 +608,7 @@ failed_is_checked(void **state)
 	}
 }
 
-/* A time of failure among the living members is ignored: an older release may
+/* A time of failure among the online members is ignored: an older release may
  * have written it. */
 static void
 alive_are_not_failed(void **state)

@@ -228,7 +228,7 @@ changes_the_key(void **state)
 	alive(&(struct node){"node3", 3, 1, 50, MSG_S_ALIVE});
 	run_for(US_PER_S, true);
 	assert_int_equal(k.answered, id);
-	assert_non_null(strstr(k.answer, "all living members have"));
+	assert_non_null(strstr(k.answer, "all online members have"));
 	w.nusers = 0;
 	run_for(10 * US_PER_S, true);
 	assert_int_equal(w.nusers, 0);

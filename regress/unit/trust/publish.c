@@ -164,7 +164,7 @@ a_host_cannot_end_its_own_ticket(void **state)
 	(void)state;
 	joins_by_ticket(WEB);
 	assert_false(host_end_ticket(c, WEB, &ticket, false));
-	assert_contains(host_answer(c, WEB), "came by that ticket");
+	assert_contains(host_answer(c, WEB), "joined with that ticket");
 	assert_true(host_end_ticket(c, WEB, &ticket, true));
 	run_for(c, 10 * SEC);
 	assert_true(is_member(WEB));
