@@ -87,7 +87,7 @@ recv_summary(struct mesh *m, const struct packet *p)
 
 	if (!summary_get(p->b, p->len, &s))
 		return false;
-	spread_recv(&m->trust, m->self.now, &p->sender, &s);
+	summaries_recv(&m->trust, m->self.now, &p->sender, &s);
 	return true;
 }
 
@@ -232,7 +232,7 @@ recv_enrolment_request(struct mesh *m, int64_t now, const struct ipport *from,
 
 	if (what != USER_SYNC_REQUEST && what != USER_INVITEE_REQUEST)
 		return false;
-	if (m->self.leaving || !exchange_has_room(&m->trust, now))
+	if (m->self.leaving || !exchange_rate_allows(&m->trust, now))
 		return true;
 	if (sync_message_get(type, body->p, body->len, m->self.signing_secret,
 		&sync, &owned)) {

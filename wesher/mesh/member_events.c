@@ -69,7 +69,7 @@ on_stream(void *arg, uint32_t id, enum swim_stream_kind kind,
 	struct ipport at = *to;
 
 	if (kind == SWIM_STREAM_PUSHPULL)
-		spread_compare(&m->trust, to);
+		summaries_send_with_pushpull(&m->trust, to);
 	tunnel_addr_stream_to(&m->self, &at);
 	m->self.ops.stream(id, &at, msg, len);
 }
@@ -214,7 +214,7 @@ on_digest(void *arg, const struct member *mb)
 {
 	struct mesh *m = arg;
 
-	return spread_digest_for(&m->trust, mb);
+	return summaries_digest_for(&m->trust, mb);
 }
 
 static void
@@ -239,7 +239,7 @@ on_order(void *arg, const struct member *mb, const struct slice *meta)
 {
 	struct mesh *m = arg;
 
-	return admit_order(&m->trust, mb, meta);
+	return admit_compare_announcements(&m->trust, mb, meta);
 }
 
 static void
@@ -247,7 +247,7 @@ on_sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
 {
 	struct mesh *m = arg;
 
-	admit_sign(&m->trust, at, meta, len);
+	admit_sign_announcement(&m->trust, at, meta, len);
 }
 
 static bool

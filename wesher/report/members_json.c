@@ -128,7 +128,7 @@ struct listing {
 static const char *
 mode_of(const struct known_host *h)
 {
-	if (h->member == NULL || h->is_older_release)
+	if (h->member == NULL || h->knows_only_v1)
 		return NULL;
 	if (!(h->caps & META_ADMITS))
 		return "off";

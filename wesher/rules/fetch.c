@@ -139,7 +139,7 @@ may_read(struct ruleset *rs, const struct ipaddr *from)
 	const struct member *mb = tunnel_addr_member(
 	    rs->self, &(struct ipport){*from, rs->self->conf->cluster_port});
 
-	return keyring_by_present_key(rs->trust) ||
+	return keyring_is_current_key(rs->trust) ||
 	       (mb != NULL && is_other_online_member(mb));
 }
 

@@ -71,7 +71,7 @@ add_to_history(const struct signing_plan *p, const struct snapshot_entry *e,
 		   (kind == RECORD_ADMISSION || kind == RECORD_EXPULSION)) {
 		if (!is_trusted_record(p, r))
 			h->unverified = r;
-		else if (record_beats(r, h->last))
+		else if (record_supersedes(r, h->last))
 			h->last = r;
 	}
 }

@@ -90,7 +90,7 @@ record_set_rival(const struct record_set *s, const struct record *r)
 }
 
 bool
-record_beats(const struct record *r, const struct record *rival)
+record_supersedes(const struct record *r, const struct record *rival)
 {
 	if (rival == NULL)
 		return true;
@@ -154,7 +154,7 @@ record_set_put(struct record_set *s, const struct record *r)
 	size_t at;
 	struct record *stored = search_slot(s, slot_of(r), &at);
 
-	if (!record_beats(r, stored))
+	if (!record_supersedes(r, stored))
 		return 0;
 	if (stored != NULL)
 		s->ngrants -= is_grant(stored);

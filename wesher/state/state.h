@@ -89,7 +89,7 @@ record_set_rival(const struct record_set *s, const struct record *r);
 /* Is there room for r? The limits do not depend on the order in which records arrive. */
 bool record_set_has_room(const struct record_set *s, const struct record *r);
 /* Does r supersede the other record of its slot, which may be NULL? */
-bool record_beats(const struct record *r, const struct record *rival);
+bool record_supersedes(const struct record *r, const struct record *rival);
 /* Store a copy of r. Returns 1 if it is stored, 0 if it does not supersede the stored
  * record, and -1 if the set is full or memory is short. */
 int record_set_put(struct record_set *s, const struct record *r);

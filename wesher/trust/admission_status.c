@@ -131,7 +131,7 @@ admission_status_of(const struct trust *trust, struct record *claim)
 	memcpy(claim->mesh, trust->mesh->id, MESH_ID_LEN);
 	if (record_admits(trust, r, &claim->subject) ||
 	    (record_admits(trust, claim, &claim->subject) &&
-		!claim->sig.has_v1_sig && record_beats(claim, r) &&
+		!claim->sig.has_v1_sig && record_supersedes(claim, r) &&
 		is_signed_by_admin(trust, claim)) ||
 	    (kind == RECORD_V1_ADMISSION &&
 		is_v1_admission_valid(trust, claim, r)))
@@ -199,7 +199,7 @@ admission_status_of_newcomer(const struct trust *trust, struct record *claim)
 	    trust, claim);
 
 	if (relies_on_ticket(trust, claim, s) &&
-	    !keyring_by_present_key(trust) && names_refuse_ticket(trust, claim))
+	    !keyring_is_current_key(trust) && names_refuse_ticket(trust, claim))
 		return HOST_NAME_IN_USE;
 	return s;
 }
@@ -282,7 +282,7 @@ describe_host(
 
 	(void)meta_decode(meta, len, &x);
 	*h = (struct known_host){.caps = x.caps,
-	    .is_older_release = x.nkeys > 0 && !(x.caps & META_RECORDS)};
+	    .knows_only_v1 = x.nkeys > 0 && !(x.caps & META_RECORDS)};
 	claim_of_decoded(name, strlen(name), &x, &h->claim);
 }
 

@@ -23,7 +23,7 @@ admission_rank(const struct trust *trust, struct record *claim)
 }
 
 int
-admit_order(
+admit_compare_announcements(
     struct trust *trust, const struct member *mb, const struct slice *meta)
 {
 	struct record known, received;

@@ -35,7 +35,7 @@ admit_init(struct trust *trust)
 /* The serial follows the clock, so that it grows even after an old state file
  * was restored. */
 void
-admit_sign(
+admit_sign_announcement(
     struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len)
 {
 	uint32_t serial = trust->state->serial + 1;

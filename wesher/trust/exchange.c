@@ -25,9 +25,9 @@ exchange_init(struct exchange *x)
 }
 
 bool
-exchange_has_room(struct trust *trust, int64_t now)
+exchange_rate_allows(struct trust *trust, int64_t now)
 {
-	struct bucket *limit = keyring_by_present_key(trust)
+	struct bucket *limit = keyring_is_current_key(trust)
 				   ? &trust->exchange.member_limit
 				   : &trust->exchange.enrolment_limit;
 
@@ -204,7 +204,7 @@ exchange_begin(struct trust *trust, size_t *len)
 static unsigned
 learn_records(struct trust *trust, const struct slice *list, bool successions)
 {
-	const bool may_set_mesh_id = keyring_by_present_key(trust);
+	const bool may_set_mesh_id = keyring_is_current_key(trust);
 	enum learn_result how = LEARNED_KNOWN;
 	struct record r;
 	unsigned news = 0;
@@ -234,7 +234,7 @@ has_expired_ticket(
 
 	if (p->claim.sig.kind != RECORD_BY_TICKET ||
 	    find_record(trust, p->claim.name) != NULL ||
-	    keyring_by_present_key(trust))
+	    keyring_is_current_key(trust))
 		return false;
 	ticket = find_ticket(trust, p->claim.sig.number);
 	if ((uint64_t)wall <= ticket->sig.number &&
@@ -252,7 +252,7 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
     struct partner *p)
 {
 	struct membership *mesh = trust->mesh;
-	const bool by_current_key = keyring_by_present_key(trust);
+	const bool by_current_key = keyring_is_current_key(trust);
 
 	*p = (struct partner){.claim = m->sender, .status = HOST_OF_OTHER_MESH};
 	if (m->has_mesh && mesh->has_id &&

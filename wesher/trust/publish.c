@@ -297,7 +297,7 @@ note_v1_only_member(void *arg, const struct known_host *h)
 {
 	struct command_check *c = arg;
 
-	if (h->is_alive && h->is_older_release && (h->caps & META_ADMITS))
+	if (h->is_alive && h->knows_only_v1 && (h->caps & META_ADMITS))
 		strlcpy(c->member_name, h->claim.name, sizeof(c->member_name));
 }
 
@@ -346,7 +346,7 @@ check_signature(struct command_check *c)
 	    (c->signs_again ? rival->sig.number > r->sig.number ||
 				  (rival->sig.number == r->sig.number &&
 				      rival->sig.kind > r->sig.kind)
-			    : !record_beats(r, rival)))
+			    : !record_supersedes(r, rival)))
 		return refuse(c,
 		    "the mesh has a later record%s%s: sign a new request",
 		    r->name[0] != '\0' ? " for " : "", r->name);

@@ -255,7 +255,7 @@ records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 	    (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0 &&
 		(m->has_id || !may_set_mesh_id)))
 		return LEARNED_FOREIGN;
-	if (!record_beats(r, record_set_rival(&m->records, r)))
+	if (!record_supersedes(r, record_set_rival(&m->records, r)))
 		return LEARNED_KNOWN;
 	if (!record_is_signed(r) ||
 	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&trust->admins, r)))
@@ -272,7 +272,7 @@ records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 void
 records_keep_announced(struct trust *trust, const struct record *r)
 {
-	if (record_beats(r, record_set_rival(&trust->mesh->records, r)))
+	if (record_supersedes(r, record_set_rival(&trust->mesh->records, r)))
 		(void)store_record(trust, r);
 }
 
@@ -326,7 +326,7 @@ note_signature_version(void *arg, const struct known_host *h)
 
 	if (h->is_self)
 		return;
-	f->has_v1 |= h->is_older_release;
+	f->has_v1 |= h->knows_only_v1;
 	if (claim.sig.kind == RECORD_NONE || (f->has_v1 && f->has_records) ||
 	    admission_status_of(f->trust, &claim) != HOST_ADMITTED)
 		return;

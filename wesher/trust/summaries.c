@@ -31,7 +31,7 @@ member_keeps_records(const struct member *mb)
 }
 
 uint64_t
-spread_digest_for(struct trust *trust, const struct member *mb)
+summaries_digest_for(struct trust *trust, const struct member *mb)
 {
 	uint8_t digest[RECORDS_DIGEST_LEN] = {0};
 	uint64_t first;
@@ -83,7 +83,7 @@ summaries_tell_removed(struct trust *trust, const struct member *mb)
 }
 
 void
-spread_compare(struct trust *trust, const struct ipport *with)
+summaries_send_with_pushpull(struct trust *trust, const struct ipport *with)
 {
 	const struct member *mb;
 
@@ -133,7 +133,7 @@ answer_non_member(struct trust *trust, const struct ipport *to)
 }
 
 void
-spread_recv(struct trust *trust, int64_t now, const struct ipport *sender,
+summaries_recv(struct trust *trust, int64_t now, const struct ipport *sender,
     const struct summary *s)
 {
 	const struct member *mb;
@@ -142,7 +142,7 @@ spread_recv(struct trust *trust, int64_t now, const struct ipport *sender,
 		return;
 	if (s->has_record)
 		(void)records_learn(
-		    trust, &s->record, keyring_by_present_key(trust));
+		    trust, &s->record, keyring_is_current_key(trust));
 	records_settle(trust, now);
 	mb = member_find_addr(trust_members(trust), sender);
 	if (mb == NULL && !s->is_reply && !has_digest(trust, s->digest))

@@ -46,7 +46,7 @@ struct known_host {
 	const struct member *member; /* NULL: not in the member table */
 	bool is_self, is_alive;
 	/* The host's release has version 1 signatures, but no records. */
-	bool is_older_release;
+	bool knows_only_v1;
 	uint32_t caps; /* the META_ capabilities that the host announces */
 };
 
@@ -60,9 +60,9 @@ void admission_each_host(const struct trust *trust,
  * announcement, which of two announcements is newer, and signing this host's own. */
 bool admit_announcement(struct trust *trust, const struct slice *name,
     const struct ipport *at, const struct slice *meta);
-int admit_order(
+int admit_compare_announcements(
     struct trust *trust, const struct member *mb, const struct slice *meta);
-void admit_sign(
+void admit_sign_announcement(
     struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len);
 /* Is the member admitted? Without --admin-key, every member is. */
 bool admit_is_signed(const struct trust *trust, const struct member *mb);
@@ -161,7 +161,7 @@ struct exchange {
 };
 
 /* Does the rate limit allow an answer to the request that is being handled? */
-bool exchange_has_room(struct trust *trust, int64_t now);
+bool exchange_rate_allows(struct trust *trust, int64_t now);
 /* Returns the malloc'ed reply, or NULL if none can be made. */
 uint8_t *exchange_answer(struct trust *trust, int64_t now,
     const struct ipport *from, const struct sync_message *request, size_t *len);
@@ -274,7 +274,7 @@ struct keyring {
 /* Was the message that is being handled encrypted with the enrolment key, or with the
  * current cluster key? */
 bool keyring_is_enrolment_key(const struct trust *trust);
-bool keyring_by_present_key(const struct trust *trust);
+bool keyring_is_current_key(const struct trust *trust);
 /* Remember the source of that message and its key, so that the reply uses the same key. */
 void keyring_note_sender(struct trust *trust, const struct ipport *from);
 /* May a push/pull with this host list the other members? */
@@ -391,12 +391,13 @@ struct summaries {
 };
 
 /* Returns a digest of the records, which swim/ adds to its digest for this member. */
-uint64_t spread_digest_for(struct trust *trust, const struct member *mb);
+uint64_t summaries_digest_for(struct trust *trust, const struct member *mb);
 /* Send a summary along with a push/pull, since the records may differ too. */
-void spread_compare(struct trust *trust, const struct ipport *with);
+void
+summaries_send_with_pushpull(struct trust *trust, const struct ipport *with);
 /* `sender` is the address that the sender announces, which may not be the source address. */
-void spread_recv(struct trust *trust, int64_t now, const struct ipport *sender,
-    const struct summary *s);
+void summaries_recv(struct trust *trust, int64_t now,
+    const struct ipport *sender, const struct summary *s);
 
 /* v1_expulsions.c */
 
