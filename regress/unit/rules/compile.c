@@ -12,6 +12,10 @@
 
 #include "wesher/rules/rules.h"
 
+#define KEY "key:ZGRkZGRkZGRkZGRkZGRkZGRkZGRkZGRkZGRkZGRkZGQ="
+#define LONG_NAME \
+	"a2345678901234567890123456789012345678901234567890123456789012345"
+
 static struct words w;
 static struct rules r;
 static uint8_t *doc;
@@ -64,6 +68,56 @@ meaning(void **state)
 }
 
 static void
+keys_and_first_line(void **state)
+{
+	(void)state;
+	assert_true(compiles("group db db, spare\n"
+			     "network printer 192.168.1.7\n"
+			     "pass from " KEY " to @printer tcp 631\n"
+			     "pass from ci to any tcp 22\n"
+			     "pass from ci to db\n"
+			     "pass from ci to @db tcp 1-100\n"));
+	assert_int_equal(line_for("from " KEY " to 192.168.1.7 tcp 631"), 3);
+	assert_int_equal(line_for("from " KEY " to 192.168.1.8 tcp 631"), 0);
+	assert_int_equal(line_for("from ci to 192.168.1.7 tcp 631"), 0);
+	assert_int_equal(line_for("from ci to " KEY " tcp 22"), 4);
+	assert_int_equal(line_for("from ci to db tcp 22"), 4);
+	assert_int_equal(line_for("from ci to db tcp 23"), 5);
+	assert_int_equal(line_for("from ci to spare tcp 23"), 6);
+	assert_int_equal(line_for("from ci to spare udp 23"), 0);
+}
+
+static void
+tests_in_the_text(void **state)
+{
+	(void)state;
+	assert_true(compiles("test pass from a to b tcp 22\n"
+			     "test block from b to a tcp 22\n"
+			     "pass from a to b tcp 22\n"));
+	assert_false(compiles("test block from a to b tcp 22\n"
+			      "pass from a to b\n"));
+	assert_int_equal(w.line, 1);
+	assert_non_null(strstr(w.error, "line 2"));
+}
+
+static void
+version_and_text(void **state)
+{
+	static const char text[] = "# remark\nversion 4294967295\n";
+	const char *kept;
+	size_t len;
+
+	(void)state;
+	assert_false(compiles("version 0") || compiles("version 4294967296") ||
+		     compiles("version 1 2"));
+	assert_true(compiles(text));
+	assert_int_equal(r.version, UINT32_MAX);
+	kept = rules_text(&r, &len);
+	assert_int_equal(len, strlen(text));
+	assert_memory_equal(kept, text, len);
+}
+
+static void
 errors_name_their_line(void **state)
 {
 	static const char *const wrong[][2] = {
@@ -83,8 +137,28 @@ errors_name_their_line(void **state)
 	    {"network n 10.1.0.1/16", "host bits"},
 	    {"network n 10.1.0.0/16 via", "a name"},
 	    {"test pass from a to b tcp 1", "no rule"},
+	    {"test block from a to g tcp 1 2", "the end of the line"},
+	    {"test allow from a to b tcp 1", "pass or block"},
+	    {"test pass to b tcp 1", "\"from\""},
+	    {"test pass from any to b tcp 1", "one host"},
+	    {"test pass from a to b* tcp 1", "one host"},
+	    {"test pass from a to b icmp 1", "tcp or udp"},
+	    {"test pass from a to b tcp 1-2", "one port"},
+	    {"pass to db", "\"from\""},
+	    {"pass from a to 10.0.0.0/8", "an address"},
+	    {"pass from a to db tcp 0", "a port"},
+	    {"pass from a to db tcp 000000022", "a port"},
+	    {"pass from " KEY "x to db", "public key"},
+	    {"pass from " LONG_NAME " to db", "64 characters"},
+	    {"pass from " LONG_NAME "* to db", "64 characters"},
+	    {"pass from @ to db", "unknown group"}, {"group", "a name"},
+	    {"group x 10.0.0.1", "an address"},
+	    {"network n! 10.1.0.0/16", "a name"},
+	    {"network n lan", "a network"},
+	    {"network n 10.1.0.0/16 via @n", "members behind via"},
+	    {"network n 10.1.0.0/16 via a, @g", "a name"},
 	    {"permit all", "\"permit\""}};
-	char text[200];
+	char text[300];
 	size_t i;
 
 	(void)state;
@@ -120,6 +194,25 @@ routers(void **state)
 }
 
 static void
+packets_pass_only_their_routers(void **state)
+{
+	struct query q = {.from.name = "ci",
+	    .to.addr = {4, {10, 1, 0, 1}},
+	    .router.name = "a"};
+
+	(void)state;
+	assert_true(compiles("group gateways a " KEY "\n"
+			     "network site 10.1.0.0/16 via @gateways\n"
+			     "pass from ci to @site\n"));
+	assert_int_equal(rules_verdict(&r, &q), 3);
+	q.router.name = "b";
+	assert_int_equal(rules_verdict(&r, &q), 0);
+	q.router.has_key = true;
+	memset(q.router.key, 'd', WG_KEY_LEN);
+	assert_int_equal(rules_verdict(&r, &q), 3);
+}
+
+static void
 limit(void **state)
 {
 	static char text[RULES_RECORDS_MAX * 16];
@@ -135,12 +228,28 @@ limit(void **state)
 	assert_int_equal(w.line, RULES_RECORDS_MAX + 1);
 }
 
+static void
+text_too_long(void **state)
+{
+	static char text[RULES_BYTES_MAX];
+
+	(void)state;
+	memset(text, '#', sizeof(text) - 1);
+	assert_false(compiles(text));
+	assert_int_equal(w.line, 0);
+	assert_non_null(strstr(w.error, "512 KiB"));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(meaning),
 	    cmocka_unit_test(errors_name_their_line), cmocka_unit_test(routers),
-	    cmocka_unit_test(limit)};
+	    cmocka_unit_test(keys_and_first_line),
+	    cmocka_unit_test(tests_in_the_text),
+	    cmocka_unit_test(version_and_text),
+	    cmocka_unit_test(packets_pass_only_their_routers),
+	    cmocka_unit_test(limit), cmocka_unit_test(text_too_long)};
 
 	return cmocka_run_group_tests_name("rules_compile", tests, NULL, NULL);
 }
