@@ -288,6 +288,10 @@ fuzz: deps
 cov: deps
 	@+perl regress/lib/cov
 
+# Only its quick part: the branches of trust/, rules/ and routes/.
+cov-branches: deps
+	@+perl regress/lib/cov -b
+
 memcheck: deps
 	@+ALL=1 sh regress/check/memcheck.t
 
@@ -408,4 +412,4 @@ clean:
 
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
 	sim-programs core-programs deps check check-more check-long fuzz cov memcheck bench sim \
-	cross demo completions install dist spec deb format format-check tidy clean
+	cov-branches cross demo completions install dist spec deb format format-check tidy clean
