@@ -51,7 +51,8 @@ add_route(const struct routes *routes, const struct route *rt,
     route_row_fn *each, void *arg)
 {
 	const struct router *r = rt->router;
-	const struct router *standby = r == rt->holder ? rt->next : rt->holder;
+	const struct router *standby = r == rt->current ? rt->best_other
+							: rt->current;
 	struct route_row row = {.net = &rt->net, .state = "none"};
 
 	if (is_local(routes, rt->range)) {

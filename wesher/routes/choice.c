@@ -1,6 +1,6 @@
 /*
- * Chooses a router for each prefix, in the gossip process, and asks wesher-priv for the
- * differences. Offers may be hostile: wesher-priv checks each request against the options.
+ * Chooses a subnet router for each prefix, in the gossip process, and asks wesher-priv for
+ * the differences. Offers may be hostile: wesher-priv checks each request against the options.
  * A router keeps its prefix as long as it works, also over a restart of this host.
  */
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 /* Prefixes beyond the limit of wesher-priv are listed with their reason. */
 #define ROUTES_KNOWN_MAX (2 * PREFIXES_MAX)
 /* After a start, a standby waits this long for the router of the earlier run. */
-#define ADOPTED_TIMEOUT (10 * US_PER_S)
+#define ADOPTED_ROUTER_TIMEOUT (10 * US_PER_S)
 
 static int
 cmp_route(struct route *a, struct route *b)
@@ -39,16 +39,16 @@ choice_next(struct route *rt)
 }
 
 static struct route *
-find(struct choice *c, const struct ipnet *net)
+find_route(struct choice *c, const struct ipnet *net)
 {
 	return RB_FIND(route_tree, &c->tree, &(struct route){.net = *net});
 }
 
 /* Returns NULL if there is no room. */
 static struct route *
-find_or_add(struct choice *c, const struct ipnet *net)
+find_or_add_route(struct choice *c, const struct ipnet *net)
 {
-	struct route *rt = find(c, net);
+	struct route *rt = find_route(c, net);
 
 	if (rt != NULL || c->n == ROUTES_KNOWN_MAX ||
 	    (rt = calloc(1, sizeof(*rt))) == NULL)
@@ -81,7 +81,7 @@ choice_adopt(struct routes *routes, const struct priv_route *kept)
 	struct ipnet net;
 
 	if (!priv_route_net(&net, kept) ||
-	    (rt = find_or_add(&routes->choice, &net)) == NULL)
+	    (rt = find_or_add_route(&routes->choice, &net)) == NULL)
 		return;
 	memcpy(rt->key, kept->key, WG_KEY_LEN);
 	rt->is_adopted = true;
@@ -95,12 +95,12 @@ choice_router_gone(struct routes *routes, const struct router *r)
 
 	RB_FOREACH (rt, route_tree, &routes->choice.tree) {
 		rt->router = rt->router == r ? NULL : rt->router;
-		rt->holder = rt->holder == r ? NULL : rt->holder;
-		rt->next = rt->next == r ? NULL : rt->next;
+		rt->current = rt->current == r ? NULL : rt->current;
+		rt->best_other = rt->best_other == r ? NULL : rt->best_other;
 	}
 }
 
-/* A range may be a part of the offered network, such as one host of a LAN. */
+/* An accepted prefix may be a part of the offered network, such as one host of a LAN. */
 size_t
 choice_accepts(const struct ranges *r, const struct ipnet *offered,
     const char *name, struct ipnet out[RANGES_MAX])
@@ -130,9 +130,9 @@ choice_rules_allow(const struct routes *routes, const struct router *r,
 		   admit_proves_name(routes->trust, r->member));
 }
 
-/* The higher the better. A member that has failed may still have a working tunnel. */
+/* A higher rank is preferred. A member that has failed may still have a working tunnel. */
 static int
-rank(const struct router *r)
+router_rank(const struct router *r)
 {
 	if (r->member->state == MEMBER_LEFT)
 		return 0;
@@ -147,19 +147,21 @@ rank(const struct router *r)
 static void
 note_offer(struct routes *routes, struct router *r, const struct ipnet *net)
 {
-	struct route *rt = find_or_add(&routes->choice, net);
+	struct route *rt = find_or_add_route(&routes->choice, net);
 	const struct range *g;
 
-	if (rt == NULL || rt->holder == r || rt->next == r)
+	if (rt == NULL || rt->current == r || rt->best_other == r)
 		return;
 	rt->noffers++;
 	g = ranges_find(&routes->conf->ranges, net, r->member->name);
 	if (memcmp(rt->key, r->tunnel.key, WG_KEY_LEN) == 0) {
-		rt->holder = r;
-		rt->range = rt->next == NULL ? g : rt->range;
-	} else if (rt->next == NULL || rank(r) > rank(rt->next) ||
-		   (rank(r) == rank(rt->next) && g < rt->range)) {
-		rt->next = r;
+		rt->current = r;
+		rt->range = rt->best_other == NULL ? g : rt->range;
+	} else if (rt->best_other == NULL ||
+		   router_rank(r) > router_rank(rt->best_other) ||
+		   (router_rank(r) == router_rank(rt->best_other) &&
+		       g < rt->range)) {
+		rt->best_other = r;
 		rt->range = g;
 	}
 }
@@ -183,15 +185,15 @@ each_offer(struct routes *routes,
 }
 
 static bool
-collides(const struct route *rt, const struct route *other)
+is_rival_route(const struct route *rt, const struct route *other)
 {
 	return other != NULL && other != rt && other->router != NULL &&
-	       other->router != rt->next &&
+	       other->router != rt->best_other &&
 	       ipnet_cmp(&other->range->net, &rt->range->net) == 0;
 }
 
-/* Within one range a longer prefix must not take a part of a different router's. Ranges
- * within ranges are the operator's own choice. */
+/* Within one accepted prefix, a longer prefix must not take traffic from a different router.
+ * Accepted prefixes that are nested are the operator's own choice. */
 static bool
 overlaps_earlier(struct choice *c, struct route *rt)
 {
@@ -200,13 +202,13 @@ overlaps_earlier(struct choice *c, struct route *rt)
 
 	for (o = choice_next(rt); o != NULL && ipnet_covers(&rt->net, &o->net);
 	     o = choice_next(o))
-		if (collides(rt, o))
+		if (is_rival_route(rt, o))
 			return true;
 	while (wider.bits > rt->range->net.bits) {
 		wider.bits--;
 		wider.ip.b[wider.bits / 8] &= (uint8_t) ~(
 		    0x80 >> wider.bits % 8);
-		if (collides(rt, find(c, &wider)))
+		if (is_rival_route(rt, find_route(c, &wider)))
 			return true;
 	}
 	return false;
@@ -214,15 +216,15 @@ overlaps_earlier(struct choice *c, struct route *rt)
 
 /* May the router of an earlier run still turn out to offer the prefix? */
 static bool
-awaits_holder(struct routes *routes, const struct route *rt)
+awaits_adopted_router(struct routes *routes, const struct route *rt)
 {
 	const struct member *mb = peers_with_key(routes->self->peers, rt->key);
-	const int64_t until = routes->self->started + ADOPTED_TIMEOUT;
+	const int64_t until = routes->self->started + ADOPTED_ROUTER_TIMEOUT;
 	const struct router *r;
 
-	if (rt->next != NULL && routes->self->now >= until)
+	if (rt->best_other != NULL && routes->self->now >= until)
 		return false;
-	if (rt->next != NULL)
+	if (rt->best_other != NULL)
 		routes_update_at(routes, until);
 	if (mb == NULL)
 		return !routes->self->synced;
@@ -231,24 +233,24 @@ awaits_holder(struct routes *routes, const struct route *rt)
 }
 
 static struct router *
-choose(struct choice *c, struct route *rt)
+choose_router(struct choice *c, struct route *rt)
 {
-	struct router *holder = rt->holder, *next = rt->next;
+	struct router *current = rt->current, *other = rt->best_other;
 
-	rt->overlaps = holder == NULL && next != NULL &&
+	rt->overlaps = current == NULL && other != NULL &&
 		       overlaps_earlier(c, rt);
-	if (holder == NULL || next == NULL)
-		return rt->overlaps ? NULL : holder != NULL ? holder : next;
-	if (holder->member->state == MEMBER_LEFT)
-		return next->member->state != MEMBER_LEFT ? next : holder;
-	return standby_is_silent(&holder->health) &&
-		       standby_is_proven(&next->health)
-		   ? next
-		   : holder;
+	if (current == NULL || other == NULL)
+		return rt->overlaps ? NULL : current != NULL ? current : other;
+	if (current->member->state == MEMBER_LEFT)
+		return other->member->state != MEMBER_LEFT ? other : current;
+	return standby_is_silent(&current->health) &&
+		       standby_is_proven(&other->health)
+		   ? other
+		   : current;
 }
 
 static void
-report(const struct route *rt, enum log_level level, const char *why)
+report_route(const struct route *rt, enum log_level level, const char *why)
 {
 	char prefix[IPNET_STRLEN];
 	struct event_news news = {.kind = EVENT_ROUTE,
@@ -266,10 +268,11 @@ report(const struct route *rt, enum log_level level, const char *why)
 
 /* The prefix that an earlier run has left for a device belongs to devices.c. */
 static void
-release(struct routes *routes, struct route *rt)
+release_route(struct routes *routes, struct route *rt)
 {
 	if (rt->is_reported)
-		report(rt, LOG_L_INFO, "no member with a tunnel offers it");
+		report_route(
+		    rt, LOG_L_INFO, "no member with a tunnel offers it");
 	if (!check_is_zero(rt->key, WG_KEY_LEN) &&
 	    !devices_have_addr(routes, &rt->net))
 		(void)priv_route(&rt->net, NULL);
@@ -279,7 +282,7 @@ release(struct routes *routes, struct route *rt)
 }
 
 static void
-request(struct routes *routes, struct route *rt)
+request_route(struct routes *routes, struct route *rt)
 {
 	const struct router *r = rt->router;
 	const int64_t now = routes->self->now;
@@ -289,7 +292,7 @@ request(struct routes *routes, struct route *rt)
 		memcpy(rt->key, r->tunnel.key, WG_KEY_LEN);
 		rt->is_reported = false;
 		rt->request = (struct route_request){0};
-	} else if (r->is_renewed)
+	} else if (r->has_new_tunnel)
 		rt->request = (struct route_request){0};
 	if (route_request_is_due(&rt->request, now))
 		route_request_sent(
@@ -306,7 +309,7 @@ note_health(struct route *rt)
 			     standby_is_silent(&r->health);
 
 	if (is_down != rt->is_down && rt->is_reported)
-		report(rt, LOG_L_INFO, is_down ? ROUTE_DOWN : NULL);
+		report_route(rt, LOG_L_INFO, is_down ? ROUTE_DOWN : NULL);
 	rt->is_down = is_down;
 }
 
@@ -315,16 +318,17 @@ update_route(struct routes *routes, struct route *rt)
 {
 	struct choice *c = &routes->choice;
 
-	if (rt->is_adopted && rt->holder == NULL && awaits_holder(routes, rt))
+	if (rt->is_adopted && rt->current == NULL &&
+	    awaits_adopted_router(routes, rt))
 		return;
 	c->nadopted -= rt->is_adopted;
 	rt->is_adopted = false;
-	if ((rt->router = choose(c, rt)) != NULL) {
-		request(routes, rt);
+	if ((rt->router = choose_router(c, rt)) != NULL) {
+		request_route(routes, rt);
 		note_health(rt);
 		return;
 	}
-	release(routes, rt);
+	release_route(routes, rt);
 	if (rt->noffers == 0)
 		route_free(c, rt);
 }
@@ -332,7 +336,7 @@ update_route(struct routes *routes, struct route *rt)
 static void
 note_standby(struct routes *routes, struct router *r, const struct ipnet *net)
 {
-	const struct route *rt = find(&routes->choice, net);
+	const struct route *rt = find_route(&routes->choice, net);
 
 	if (rt == NULL || rt->router == NULL || rt->noffers < 2)
 		return;
@@ -349,17 +353,17 @@ choice_update(struct routes *routes)
 
 	RB_FOREACH (rt, route_tree, &c->tree) {
 		rt->noffers = 0;
-		rt->holder = rt->next = NULL;
+		rt->current = rt->best_other = NULL;
 	}
 	each_offer(routes, note_offer);
 	/* The routers that stay come first, since new prefixes must not overlap theirs. */
 	RB_FOREACH (rt, route_tree, &c->tree)
-		rt->router = rt->holder;
+		rt->router = rt->current;
 	RB_FOREACH_SAFE (rt, route_tree, &c->tree, next)
 		update_route(routes, rt);
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
-		r->is_renewed = r->health.is_watched = r->health.is_standby =
-		    false;
+		r->has_new_tunnel = r->health.is_watched =
+		    r->health.is_standby = false;
 	each_offer(routes, note_standby);
 }
 
@@ -377,10 +381,10 @@ choice_result(struct routes *routes, const struct priv_result *r)
 	if (rt == NULL || rt->request.seq != r->h.seq)
 		return;
 	if (route_request_answered(&rt->request, r) && r->error != 0)
-		report(rt, LOG_L_WARN, route_refusal(r->error));
+		report_route(rt, LOG_L_WARN, route_refusal(r->error));
 	if (r->error != 0)
 		routes_update_at(routes, rt->request.retry_at);
 	else if (!rt->is_reported && rt->router != NULL)
-		report(rt, LOG_L_INFO, NULL);
+		report_route(rt, LOG_L_INFO, NULL);
 	rt->is_reported = r->error == 0;
 }

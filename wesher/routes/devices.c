@@ -147,7 +147,7 @@ note_offered(struct routes *routes, const struct router *gateway,
 }
 
 static bool
-loses_addr(struct routes *routes, struct device *d)
+yields_addr_to_member(struct routes *routes, struct device *d)
 {
 	const int64_t now = routes->self->now;
 
@@ -164,7 +164,7 @@ loses_addr(struct routes *routes, struct device *d)
 }
 
 static bool
-meets_member(struct routes *routes, struct device *d)
+conflicts_with_member(struct routes *routes, struct device *d)
 {
 	const struct self *self = routes->self;
 	const struct member *mb = member_find(
@@ -172,12 +172,12 @@ meets_member(struct routes *routes, struct device *d)
 
 	return (mb != NULL && mb->state != MEMBER_LEFT) ||
 	       peers_with_key(self->peers, d->id.key) != NULL ||
-	       loses_addr(routes, d) ||
+	       yields_addr_to_member(routes, d) ||
 	       ipaddr_eq(&d->addr, &routes->addrs->overlay.addr);
 }
 
 static bool
-meets_device(const struct routes *routes, const struct device *d)
+conflicts_with_device(const struct routes *routes, const struct device *d)
 {
 	const struct device *o;
 
@@ -205,12 +205,13 @@ why_unwanted(struct routes *routes, struct device *d)
 	if (!d->is_own && !d->is_wanted &&
 	    names_taken_by(routes->trust, d->id.name) != NULL)
 		return "its name is taken, in a different letter case";
-	return meets_member(routes, d) ? "a member has its name, key or address"
-				       : NULL;
+	return conflicts_with_member(routes, d)
+		   ? "a member has its name, key or address"
+		   : NULL;
 }
 
 static void
-report(
+report_device(
     const struct routes *routes, const struct device *d, enum log_level level)
 {
 	struct event_news news = {.kind = EVENT_DEVICE,
@@ -229,12 +230,12 @@ report(
 
 /* If a member has taken the key, wesher-priv replaces the device by itself. */
 static void
-release(struct routes *routes, struct device *d)
+release_device(struct routes *routes, struct device *d)
 {
 	struct peers *peers = routes->self->peers;
 
 	if (d->is_reported) {
-		report(routes, d, LOG_L_INFO);
+		report_device(routes, d, LOG_L_INFO);
 		unreachable_list_device(routes, d);
 	}
 	if (peers_with_key(peers, d->id.key) == NULL)
@@ -245,7 +246,7 @@ release(struct routes *routes, struct device *d)
 }
 
 static void
-request(struct routes *routes, struct device *d)
+request_device(struct routes *routes, struct device *d)
 {
 	struct priv_peer_set p = {.namelen = (uint8_t)strlen(d->id.name),
 	    .attempt = d->id.attempt,
@@ -258,9 +259,10 @@ request(struct routes *routes, struct device *d)
 
 	d->is_wanted = true;
 	/* wesher-priv grants rights by the signatures of the last request. */
-	if (chain != d->chain || (!d->is_own && d->gateway->is_renewed))
+	if (chain != d->chain_digest ||
+	    (!d->is_own && d->gateway->has_new_tunnel))
 		d->request = (struct route_request){0};
-	d->chain = chain;
+	d->chain_digest = chain;
 	if (route_request_is_due(&d->request, now)) {
 		memcpy(p.name, d->id.name, p.namelen);
 		memcpy(p.key, d->id.key, WG_KEY_LEN);
@@ -303,16 +305,17 @@ devices_update(struct routes *routes)
 			overlay_conflict_device(
 			    routes->addrs, routes->self->now, d->id.name);
 		if ((d->why = why_unwanted(routes, d)) != NULL && d->is_wanted)
-			release(routes, d);
+			release_device(routes, d);
 		if (!d->is_offered)
 			device_free(ds, d);
 	}
 	TAILQ_FOREACH (d, &ds->all, entry) {
-		if (d->why == NULL && !d->is_wanted && meets_device(routes, d))
+		if (d->why == NULL && !d->is_wanted &&
+		    conflicts_with_device(routes, d))
 			d->why =
 			    "a different device has its name, key or address";
 		if (d->why == NULL)
-			request(routes, d);
+			request_device(routes, d);
 	}
 }
 
@@ -335,7 +338,8 @@ devices_result(struct routes *routes, const struct priv_result *r)
 	if (gateway_result(routes, d) || (!d->is_own && d->gateway == NULL))
 		return true;
 	if (r->error != 0 ? is_news : !d->is_reported)
-		report(routes, d, r->error != 0 ? LOG_L_WARN : LOG_L_INFO);
+		report_device(
+		    routes, d, r->error != 0 ? LOG_L_WARN : LOG_L_INFO);
 	d->is_reported = r->error == 0;
 	return true;
 }

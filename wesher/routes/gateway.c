@@ -13,7 +13,7 @@
 
 /* Returns false if the list could not be saved. */
 static bool
-list_changed(struct routes *routes)
+save_device_list(struct routes *routes)
 {
 	self_save(routes->self, SAVE_NOW);
 	own_offer_update(routes);
@@ -34,7 +34,7 @@ note_host(void *arg, const struct known_host *h)
 	s->found |= strcasecmp(h->claim.name, s->name) == 0;
 }
 
-/* The admission of a device would end that of a host which is away. */
+/* A device's admission would replace the admission of an offline host with that name. */
 static bool
 is_host_name(const struct routes *routes, const char *name)
 {
@@ -136,9 +136,9 @@ is_addr_free(const struct routes *routes, const struct offered_device *id)
 	       !devices_have_addr(routes, &host);
 }
 
-/* List the device with its first free address from that attempt on. NULL, or why not. */
+/* Add the device with its first free address from that attempt on. Returns NULL, or the error. */
 static const char *
-try_from(struct routes *routes, unsigned attempt)
+add_at_free_addr(struct routes *routes, unsigned attempt)
 {
 	struct offered_device *id = &routes->gateway.adding;
 
@@ -152,8 +152,7 @@ try_from(struct routes *routes, unsigned attempt)
 			   : "out of memory";
 	}
 	return "all overlay addresses of that name are taken: choose a "
-	       "different "
-	       "name";
+	       "different name";
 }
 
 uint32_t
@@ -180,7 +179,7 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 		return REFUSE(
 		    reply, len, "cannot add %s: a member has its key", name);
 	g->adding = id;
-	if ((why = try_from(routes, 0)) != NULL)
+	if ((why = add_at_free_addr(routes, 0)) != NULL)
 		return REFUSE(reply, len, "%s", why);
 	return g->command = self_command_id(routes->self);
 }
@@ -205,7 +204,8 @@ reachable_nets(const struct conf *c)
 	return list;
 }
 
-/* A device calls the configured port. Behind NAT WireGuard uses it only once it is forwarded. */
+/* A device connects to the configured port. Behind NAT, WireGuard uses that port only once
+ * the NAT router forwards it. */
 static void
 answer_added(struct routes *routes, const struct device *d)
 {
@@ -223,12 +223,12 @@ answer_added(struct routes *routes, const struct device *d)
 }
 
 static void
-abandon(struct routes *routes, const char *why)
+fail_addition(struct routes *routes, const char *why)
 {
 	struct gateway *g = &routes->gateway;
 
 	(void)device_list_remove(&routes->state->devices, g->adding.name);
-	(void)list_changed(routes);
+	(void)save_device_list(routes);
 	self_command_done(routes->self, g->command, false, why);
 	g->command = 0;
 }
@@ -245,13 +245,14 @@ gateway_result(struct routes *routes, const struct device *d)
 		return false;
 	if (error == ENOTUNIQ || error == EXDEV || error == EADDRINUSE) {
 		(void)device_list_remove(&routes->state->devices, d->id.name);
-		if ((why = try_from(routes, d->id.attempt + 1u)) == NULL)
+		if ((why = add_at_free_addr(routes, d->id.attempt + 1u)) ==
+		    NULL)
 			return true;
 	}
-	if (why == NULL && !list_changed(routes))
+	if (why == NULL && !save_device_list(routes))
 		why = "cannot save the device: see the log of this host";
 	if (why != NULL) {
-		abandon(routes, why);
+		fail_addition(routes, why);
 		return true;
 	}
 	answer_added(routes, d);
@@ -272,11 +273,11 @@ gateway_follow_up(struct routes *routes)
 		if (d->is_own && memcmp(&d->id, &g->adding, sizeof(d->id)) == 0)
 			break;
 	if (d == NULL)
-		abandon(routes,
+		fail_addition(routes,
 		    "cannot add the device: it was removed or expelled "
 		    "meanwhile; add it again if it is wanted");
 	else if (d->why != NULL)
-		abandon(routes, d->why);
+		fail_addition(routes, d->why);
 }
 
 bool
@@ -286,7 +287,7 @@ gateway_remove(struct routes *routes, const char *name, char *reply, size_t len)
 	bool saved;
 
 	if (device_list_remove(&routes->state->devices, name)) {
-		saved = list_changed(routes);
+		saved = save_device_list(routes);
 		routes_update(routes); /* the next command may take the name */
 		snprintf(reply, len, "%s is removed", name);
 		return saved ||
@@ -316,7 +317,7 @@ gateway_stat(struct routes *routes, const struct priv_stat *s)
 }
 
 void
-gateway_drop_ended(struct routes *routes)
+gateway_drop_expelled(struct routes *routes)
 {
 	struct device_list *l = &routes->state->devices;
 	const size_t before = l->n;
@@ -330,5 +331,5 @@ gateway_drop_ended(struct routes *routes)
 			(void)device_list_remove(l, id.name);
 	}
 	if (l->n != before)
-		(void)list_changed(routes);
+		(void)save_device_list(routes);
 }

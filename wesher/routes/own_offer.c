@@ -1,6 +1,6 @@
 /*
- * This host's offer, in the gossip process. A router that does not forward offers no
- * prefix, and none whose link it has lost, so that the members take its standby.
+ * This host's offer, in the gossip process. A subnet router that does not forward offers no
+ * prefix. It also withdraws a prefix whose link it has lost, so that the members fail over.
  */
 #include <sys/param.h>
 
@@ -9,12 +9,6 @@
 
 #include "common/log.h"
 #include "wesher/routes/routes_int.h"
-
-void
-own_offer_free(struct own_offer *o)
-{
-	free(o->b);
-}
 
 /* wesher-priv can turn on IPv4 for one interface, which is enough for a gateway. */
 const char *
@@ -103,7 +97,7 @@ own_offer_update(struct routes *routes)
 		self_announce(routes->self);
 }
 
-/* The reply takes the way of the request, since a probe tests the tunnel. */
+/* The reply goes to the source address of the request, since a probe tests the tunnel. */
 void
 own_offer_recv_request(struct routes *routes, const struct ipport *from,
     const struct offer_message *request)

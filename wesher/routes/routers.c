@@ -50,7 +50,7 @@ routers_free(struct routers *rs)
 }
 
 static void
-withdraw(struct routes *routes, struct router *r)
+withdraw_offer(struct routes *routes, struct router *r)
 {
 	choice_router_gone(routes, r);
 	devices_router_gone(routes, r);
@@ -59,7 +59,7 @@ withdraw(struct routes *routes, struct router *r)
 }
 
 static void
-ask_now(struct routes *routes, struct router *r)
+schedule_fetch(struct routes *routes, struct router *r)
 {
 	r->fetch.since = r->fetch.ask_at = routes->self->now;
 	routes->routers.fetch_at = routes->self->now;
@@ -78,7 +78,7 @@ routers_member_event(struct routes *routes, const struct swim_event *ev)
 	if (ev->type == SWIM_EV_REAPED ||
 	    check_is_zero(meta.offer, OFFER_DIGEST_LEN)) {
 		if (r != NULL)
-			withdraw(routes, r);
+			withdraw_offer(routes, r);
 		return;
 	}
 	if (r == NULL) {
@@ -90,9 +90,9 @@ routers_member_event(struct routes *routes, const struct swim_event *ev)
 	if (memcmp(r->digest, meta.offer, OFFER_DIGEST_LEN) != 0) {
 		memcpy(r->digest, meta.offer, OFFER_DIGEST_LEN);
 		drop_parts(&routes->routers, &r->fetch);
-		ask_now(routes, r);
+		schedule_fetch(routes, r);
 	} else if (r->fetch.ask_at != NEVER)
-		ask_now(routes, r);
+		schedule_fetch(routes, r);
 	routes_changed(routes);
 }
 
@@ -106,15 +106,15 @@ routers_tunnel_changed(struct routes *routes, const char *name)
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		if (strcmp(r->member->name, name) != 0)
 			continue;
-		r->is_renewed = true;
+		r->has_new_tunnel = true;
 		if (r->fetch.ask_at != NEVER)
-			ask_now(routes, r);
+			schedule_fetch(routes, r);
 		routes_changed(routes);
 	}
 }
 
 static void
-ask(struct routes *routes, struct router *r)
+request_part(struct routes *routes, struct router *r)
 {
 	struct offer_message m = {
 	    .type = USER_OFFER_REQUEST, .offset = (uint16_t)r->fetch.have};
@@ -136,14 +136,14 @@ routers_fetch(struct routes *routes)
 		if (!is_other_online_member(r->member))
 			continue;
 		if (r->fetch.ask_at <= routes->self->now)
-			ask(routes, r);
+			request_part(routes, r);
 		rs->fetch_at = earlier(rs->fetch_at, r->fetch.ask_at);
 	}
 }
 
-/* After a wrong part the next request begins again. */
+/* If the digest is wrong, the next request starts again at the first part. */
 static void
-complete(struct routes *routes, struct router *r)
+finish_fetch(struct routes *routes, struct router *r)
 {
 	struct fetch *f = &r->fetch;
 	uint8_t digest[OFFER_DIGEST_LEN];
@@ -163,7 +163,7 @@ complete(struct routes *routes, struct router *r)
 }
 
 static void
-take_part(
+store_part(
     struct routes *routes, struct router *r, const struct offer_message *m)
 {
 	struct routers *rs = &routes->routers;
@@ -187,9 +187,9 @@ take_part(
 	memcpy(f->b + f->have, m->part.p, m->part.len);
 	f->have += m->part.len;
 	if (f->have == f->total)
-		complete(routes, r);
+		finish_fetch(routes, r);
 	else
-		ask(routes, r);
+		request_part(routes, r);
 }
 
 /* A router and its standby have the same offer, so one part may serve both. */
@@ -205,5 +205,5 @@ routers_recv_reply(struct routes *routes, const struct ipport *from,
 			    &from->ip, &r->tunnel.addr);
 		else if (r->fetch.ask_at != NEVER &&
 			 memcmp(r->digest, m->digest, OFFER_DIGEST_LEN) == 0)
-			take_part(routes, r, m);
+			store_part(routes, r, m);
 }

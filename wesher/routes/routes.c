@@ -3,6 +3,7 @@
  * changed. One update then compares all offers with what wesher-priv was asked for.
  */
 #include <errno.h>
+#include <stdlib.h>
 
 #include "wesher/routes/routes_int.h"
 
@@ -35,7 +36,7 @@ routes_free(struct routes *routes)
 	devices_free(&routes->devices);
 	choice_free(&routes->choice);
 	routers_free(&routes->routers);
-	own_offer_free(&routes->own);
+	free(routes->own.b);
 }
 
 void
@@ -70,7 +71,7 @@ routes_update(struct routes *routes)
 	routes->records_seen = routes->trust->records.changes;
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		r->tunnel = peers_tunnel(r->member);
-	gateway_drop_ended(routes);
+	gateway_drop_expelled(routes);
 	devices_update(routes);
 	gateway_follow_up(routes);
 	choice_update(routes);

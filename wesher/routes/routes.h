@@ -1,11 +1,15 @@
 #ifndef WESHER_ROUTES_ROUTES_H
 #define WESHER_ROUTES_ROUTES_H
 
+/*
+ * Destinations behind members, in the gossip process. Each subnet router, exit node and
+ * gateway announces an offer, which lists its prefixes and devices. This folder fetches the
+ * offers, chooses among them, and requests routes and devices from wesher-priv. It also keeps
+ * overlay addresses without a tunnel unreachable. struct routes, at the end, holds all of it.
+ */
+
 #include <sys/queue.h>
 #include <sys/tree.h>
-
-#include <stdbool.h>
-#include <stdint.h>
 
 #include "common/boundary/boundary.h"
 #include "common/sys/sys.h"
@@ -24,15 +28,15 @@ struct routes;
 
 /* routes.c */
 
-/* The last request to wesher-priv about a route or a device. Zeros: there was none. */
+/* The last request to wesher-priv about a route or a device. All zeros: none was sent. */
 struct route_request {
-	uint32_t seq; /* 0: it is answered */
+	uint32_t seq; /* 0: no answer is outstanding */
 	int error;
 	int64_t retry_at; /* after an error */
 	bool is_granted;
 };
 
-/* An error of such a request in words. */
+/* Describe wesher-priv's error for a route or a device. */
 const char *route_refusal(int error);
 
 /* choice.c */
@@ -44,38 +48,41 @@ const char *route_refusal(int error);
 struct route {
 	RB_ENTRY(route) entry;
 	struct ipnet net;
-	struct router *router; /* NULL: it has none */
-	const struct range *range; /* that allows that router, or the next */
-	uint8_t key[WG_KEY_LEN]; /* as last requested; zeros: none */
-	bool
-	    is_adopted; /* key is from an earlier run, and its offer is not known yet */
+	struct router *router; /* the chosen subnet router, or NULL */
+	/* The accepted prefix that allows best_other, or else current. */
+	const struct range *range;
+	uint8_t key
+	    [WG_KEY_LEN]; /* the router's key in the last request, or zeros */
+	/* The key is from an earlier run, and that member's offer is not known yet. */
+	bool is_adopted;
 	struct route_request request;
-	bool is_reported; /* the log has its present router */
-	bool is_down; /* that router is gone, and no other takes over */
-	bool
-	    overlaps; /* with a prefix of a different router, which came first */
+	bool is_reported; /* the chosen router was logged */
+	bool is_down; /* the router is offline, and no standby takes over */
+	/* The prefix overlaps one that a different router had first. */
+	bool overlaps;
 
-	/* These are of the last update. */
+	/* Each update computes these anew. */
 	unsigned noffers;
-	struct router *holder; /* it offers the prefix, and has that key */
-	struct router *next; /* the best of the others */
+	struct router *current; /* has `key`, and still offers the prefix */
+	struct router *best_other; /* the best other router that offers it */
 };
 
 struct choice {
 	RB_HEAD(route_tree, route) tree;
 	size_t n, nadopted;
-	uint64_t changes; /* from one router to a different one */
+	uint64_t
+	    changes; /* how often a prefix has moved to a different router */
 };
 
 /* The first route and the next one, by address; or NULL. */
 struct route *choice_first(struct choice *c);
 struct route *choice_next(struct route *rt);
 
-/* The prefixes that this host takes of an offered network. Returns their number. */
+/* Find the parts of an offered network that this host accepts. Returns their number. */
 size_t choice_accepts(const struct ranges *r, const struct ipnet *offered,
     const char *name, struct ipnet out[RANGES_MAX]);
 
-/* Do the signed access rules let it route the prefix? */
+/* Do the signed access rules let this member route the prefix? */
 bool choice_rules_allow(const struct routes *routes, const struct router *r,
     const struct ipnet *net);
 
@@ -94,16 +101,18 @@ struct device {
 	struct offered_device id;
 	struct ipaddr addr;
 	bool is_own; /* this host is its gateway */
-	const struct router *gateway; /* else; NULL: it has gone */
-	bool is_offered; /* in the last update */
+	const struct router
+	    *gateway; /* NULL: this host, or a router that is gone */
+	bool is_offered; /* an offer listed it in the last update */
 	bool is_wanted; /* wesher-priv was asked for it */
-	const char *why; /* it is not wanted; else NULL */
+	const char *why; /* why it is not wanted, or NULL */
 	struct route_request request;
-	uint32_t chain; /* the digest of the signatures in that request */
-	int64_t
-	    yields_at; /* to the member that claims its address; 0: none does */
-	bool is_reported; /* the log says that it is there */
-	int64_t handshake; /* of an own one, in s since 1970; 0: none */
+	uint32_t chain_digest; /* of the signatures in the last request */
+	/* When it gives way to a member that claims its address; 0: no member does. */
+	int64_t yields_at;
+	bool is_reported; /* it was logged as reachable */
+	/* The last handshake of this host's own device, in s since 1970; 0: none. */
+	int64_t handshake;
 };
 
 struct devices {
@@ -111,26 +120,26 @@ struct devices {
 	size_t n;
 };
 
-/* The first device of that name, in any case; or NULL. */
+/* The first device of that name, ignoring letter case; or NULL. */
 struct device *devices_find(const struct routes *routes, const char *name);
 /* Why the device cannot be reached; NULL if it can. */
 const char *device_why(const struct device *d);
 const char *
 device_gateway_name(const struct routes *routes, const struct device *d);
-/* Has an administrator admitted it? Without --admin-key none has. */
+/* Has an administrator admitted the device? Always false without --admin-key. */
 bool device_is_signed(const struct routes *routes, const struct device *d);
 
 /* gateway.c */
 
 /* This host's own devices, and the commands that change them. */
 
-/* The one command that waits for wesher-priv. */
+/* `wesher device add`, while it waits for wesher-priv. Only one runs at a time. */
 struct gateway {
-	uint32_t command; /* 0: none */
+	uint32_t command; /* its id; 0: no command waits */
 	struct offered_device adding;
 };
 
-/* As mesh_device_check(), mesh_device_add() and mesh_device_remove(). */
+/* These implement mesh_device_check(), mesh_device_add() and mesh_device_remove(). */
 bool
 gateway_check(struct routes *routes, const char *text, char *reply, size_t len);
 uint32_t
@@ -149,14 +158,14 @@ enum own_link { LINK_NEVER, LINK_UP, LINK_LOST };
 struct own_offer {
 	uint8_t link[ADVERTISED_MAX]; /* enum own_link */
 	uint8_t *b; /* malloc'ed */
-	size_t len; /* 0: it offers nothing */
-	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros then */
-	bool warned; /* that forwarding is off */
+	size_t len; /* 0: this host offers nothing */
+	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros if len is 0 */
+	bool warned; /* it was logged that forwarding is off */
 };
 
 /* Write the offer again, and announce it if it has changed. */
 void own_offer_update(struct routes *routes);
-/* The name of the sysctl that a router needs, if it is off; else NULL. */
+/* The name of the sysctl that a subnet router needs, if it is off; else NULL. */
 const char *own_offer_missing_sysctl(const struct routes *routes);
 void own_offer_recv_request(struct routes *routes, const struct ipport *from,
     const struct offer_message *request);
@@ -166,12 +175,12 @@ void own_offer_recv_request(struct routes *routes, const struct ipport *from,
 /* Whether the tunnel to a router answers. Only prefixes with several routers need that. */
 
 struct router_health {
-	bool is_watched; /* it carries a prefix that has a standby */
-	bool is_standby;
-	bool is_greeted; /* it had its first probe */
+	bool is_watched; /* it routes a prefix that has a standby */
+	bool is_standby; /* it offers a prefix that a different router has */
+	bool had_first_probe;
 	bool echoes; /* its wesher has answered a probe through the tunnel */
-	bool is_probed; /* since the last reading of its counters */
-	uint64_t rx;
+	bool is_probed; /* a probe was sent since the counters were read */
+	uint64_t rx; /* the bytes received from it, at that reading */
 	unsigned unanswered, answered; /* probes in a row */
 };
 
@@ -187,17 +196,20 @@ struct standby {
 struct router {
 	TAILQ_ENTRY(router) entry;
 	const struct member *member;
-	/* The former offer applies until the one of the metadata is complete. */
+	/* The previous offer applies until the newly announced offer is fetched. */
 	struct offer offer;
-	size_t offer_len; /* 0: there is none yet */
+	size_t offer_len; /* 0: no offer is fetched yet */
 	uint8_t digest[OFFER_DIGEST_LEN];
 	struct fetch {
 		uint8_t *b; /* malloc'ed, or NULL */
-		size_t have, total;
-		int64_t since, ask_at; /* ask_at NEVER: the offer is complete */
+		size_t have, total; /* bytes received, and expected */
+		int64_t since; /* the requests slow down from this time on */
+		int64_t
+		    ask_at; /* the next request; NEVER: the offer is complete */
 	} fetch;
 	struct peers_tunnel tunnel; /* as of the last update */
-	bool is_renewed; /* wesher-priv has made its tunnel anew since then */
+	/* The tunnel was set up again since then, and has lost its routes. */
+	bool has_new_tunnel;
 	struct router_health health;
 };
 
@@ -212,8 +224,6 @@ routers_find(const struct routes *routes, const struct member *mb);
 void routers_member_event(struct routes *routes, const struct swim_event *ev);
 /* The member of that name has gained or lost its tunnel. */
 void routers_tunnel_changed(struct routes *routes, const char *name);
-/* Send the requests that are due. */
-void routers_fetch(struct routes *routes);
 void routers_recv_reply(struct routes *routes, const struct ipport *from,
     const struct offer_message *m);
 
@@ -228,16 +238,16 @@ void unreachable_start(struct routes *routes);
 void unreachable_changed(struct routes *routes, const char *name,
     const struct ipaddr *addr, enum peers_addr what);
 /* Before each save: list the tunnels and devices, which a reboot would end. With
- * saves_online, the state has all living members, and these need no entry. */
+ * saves_online, the state has all online members, and these need no entry. */
 void unreachable_list_tunnels(struct routes *routes, bool saves_online);
-/* Renew the route of a living member that gets no tunnel. */
+/* Renew the unreachable route of an online member that gets no tunnel. */
 void unreachable_renew(const struct routes *routes, const struct peer_view *v);
 /* Free all addresses of a member. Returns false if it has none. */
 bool unreachable_forget(struct routes *routes, const char *name);
 
 /* routes.c */
 
-/* Which destinations lead where. */
+/* The state of this folder. */
 struct routes {
 	struct self *self;
 	const struct conf *conf;
@@ -252,7 +262,7 @@ struct routes {
 	struct standby standby;
 	struct devices devices;
 	struct gateway gateway;
-	/* An address that gets its first tunnel is saved at once. */
+	/* Limits how often a new address causes an immediate save. */
 	struct bucket prompt_saves;
 
 	/* When routes and devices are next derived from the offers; or NEVER. */
@@ -266,10 +276,10 @@ void routes_init(
 void routes_free(struct routes *routes);
 /* The mesh has started, and wesher-priv takes requests. */
 void routes_start(struct routes *routes);
-/* The same as soon as possible. */
+/* Derive routes and devices from the offers as soon as possible. */
 void routes_changed(struct routes *routes);
 void routes_members_changed(struct routes *routes);
-/* Returns true if it answers a request of routes/. */
+/* Returns true if the result answers a request of routes/. */
 bool routes_result(struct routes *routes, const struct priv_result *r);
 void routes_stat(struct routes *routes, const struct priv_stat *s);
 void routes_tick(struct routes *routes, int64_t now);

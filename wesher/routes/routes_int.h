@@ -5,6 +5,11 @@
 
 /* routes.c */
 
+/* Derive routes and devices from the offers. */
+void routes_update(struct routes *routes);
+/* Schedule routes_update() for that time at the latest. */
+void routes_update_at(struct routes *routes, int64_t at);
+
 #define ROUTE_RETRY_INTERVAL (5 * US_PER_S)
 
 /* seq is 0 if memory was short, which counts as a refusal. */
@@ -21,7 +26,7 @@ route_request_is_due(const struct route_request *q, int64_t now)
 	return q->seq == 0 && !q->is_granted && now >= q->retry_at;
 }
 
-/* Take the answer. Returns true if it differs from the last one. */
+/* Store wesher-priv's answer. Returns false if it repeats the last error. */
 static inline bool
 route_request_answered(struct route_request *q, const struct priv_result *r)
 {
@@ -42,28 +47,25 @@ void choice_free(struct choice *c);
 void devices_free(struct devices *ds);
 /* Is this the address of a device that wesher-priv was asked for? */
 bool devices_have_addr(const struct routes *routes, const struct ipnet *net);
-/* Judge its admission, which has the gateway's key in place of a signing key. */
+/* Judge a device's admission, which has the gateway's key in place of a signing key. */
 enum admission_status device_admission_status(const struct routes *routes,
     const struct offered_device *id, const uint8_t gateway[WG_KEY_LEN]);
 
 void devices_router_gone(struct routes *routes, const struct router *r);
 void devices_update(struct routes *routes);
-/* Returns true if it answers a request for a device. */
+/* Returns true if the result answers a request for a device. */
 bool devices_result(struct routes *routes, const struct priv_result *r);
 
 /* gateway.c */
 
-/* wesher-priv has answered about a device. Returns true if it is dropped for that. */
+/* wesher-priv has answered about a device. Returns true if the device is
+ * dropped from this host's list as a result. */
 bool gateway_result(struct routes *routes, const struct device *d);
 /* Fail the command if its device is gone, or cannot be requested. */
 void gateway_follow_up(struct routes *routes);
 void gateway_stat(struct routes *routes, const struct priv_stat *s);
-/* Remove the devices whose admission the administrator has ended. */
-void gateway_drop_ended(struct routes *routes);
-
-/* own_offer.c */
-
-void own_offer_free(struct own_offer *o);
+/* Remove the devices that the administrator has expelled. */
+void gateway_drop_expelled(struct routes *routes);
 
 /* standby.c */
 
@@ -81,18 +83,13 @@ void standby_counters_read(struct routes *routes);
 /* routers.c */
 
 void routers_free(struct routers *rs);
+/* Send the requests for offers that are due. */
+void routers_fetch(struct routes *routes);
 
 /* unreachable.c */
 
 /* A device has gained or lost its tunnel. It is listed in both cases, since after a reboot
  * its packets must not wait for the gateway's offer. */
 void unreachable_list_device(struct routes *routes, const struct device *d);
-
-/* routes.c */
-
-/* Derive routes and devices from the offers. */
-void routes_update(struct routes *routes);
-/* The same at that time, or earlier. */
-void routes_update_at(struct routes *routes, int64_t at);
 
 #endif

@@ -1,40 +1,36 @@
 /*
- * Watches the routers that have a standby, in the gossip process. Gossip needs 40 s to
+ * Watches the subnet routers that have a standby, in the gossip process. Gossip needs 40 s to
  * declare a member failed, and may pass while its tunnel does not. So a probe goes into the
  * tunnel in each round, and any byte that WireGuard receives from it is an answer.
  *
- * A change of the router resets masqueraded connections. It therefore also needs a standby
- * that answers meanwhile: if this host has lost its own network, none does.
+ * A failover resets masqueraded connections, so it also needs a standby that answers
+ * meanwhile. If this host has lost its own network, no standby does.
  */
 #include "wesher/routes/routes_int.h"
 
 #define ROUND_INTERVAL (2 * US_PER_S)
-/* Where wesher gets no probes, WireGuard answers by a keepalive within 10 s. */
-#define ROUNDS_SILENT		4
-#define ROUNDS_SILENT_KEEPALIVE 7
+/* If the router's wesher does not get the probes, its WireGuard still answers with a keepalive
+ * within 10 s. */
+#define ROUNDS_UNTIL_SILENT	      4
+#define KEEPALIVE_ROUNDS_UNTIL_SILENT 7
 /* After an outage of this host, a handshake with the router may take 5 s longer. */
-#define ROUNDS_PROVEN 3
-
-static unsigned
-rounds_until_silent(const struct router_health *h)
-{
-	return h->echoes ? ROUNDS_SILENT : ROUNDS_SILENT_KEEPALIVE;
-}
+#define ROUNDS_UNTIL_PROVEN 3
 
 bool
 standby_is_silent(const struct router_health *h)
 {
-	return h->unanswered >= rounds_until_silent(h);
+	return h->unanswered >= (h->echoes ? ROUNDS_UNTIL_SILENT
+					   : KEEPALIVE_ROUNDS_UNTIL_SILENT);
 }
 
 bool
 standby_is_proven(const struct router_health *h)
 {
-	return h->answered >= (h->echoes ? ROUNDS_PROVEN : 1);
+	return h->answered >= (h->echoes ? ROUNDS_UNTIL_PROVEN : 1);
 }
 
 static void
-probe(struct routes *routes, const struct router *r)
+send_probe(struct routes *routes, const struct router *r)
 {
 	const struct offer_message m = {
 	    .type = USER_OFFER_REQUEST, .offset = OFFER_PROBE};
@@ -49,7 +45,7 @@ probe(struct routes *routes, const struct router *r)
 		routes->self->ops.send(&to, b, offer_message_put(&m, b));
 }
 
-/* The first probe shows whether a router echoes, while it still works. */
+/* The first probe shows whether the router's wesher answers probes, while the tunnel works. */
 void
 standby_update(struct routes *routes)
 {
@@ -61,9 +57,9 @@ standby_update(struct routes *routes)
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		h = &r->health;
 		needed |= h->is_watched;
-		if ((h->is_watched || h->is_standby) && !h->is_greeted)
-			probe(routes, r);
-		h->is_greeted = h->is_watched || h->is_standby;
+		if ((h->is_watched || h->is_standby) && !h->had_first_probe)
+			send_probe(routes, r);
+		h->had_first_probe = h->is_watched || h->is_standby;
 	}
 	s->round_at =
 	    needed ? earlier(s->round_at, routes->self->now + ROUND_INTERVAL)
@@ -79,7 +75,7 @@ standby_round(struct routes *routes)
 }
 
 static void
-count(struct router_health *h, uint64_t rx)
+count_answer(struct router_health *h, uint64_t rx)
 {
 	if (!h->is_probed) {
 		h->unanswered = h->answered = 0;
@@ -107,7 +103,7 @@ standby_counters_read(struct routes *routes)
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		const bool was_silent = standby_is_silent(h = &r->health);
 
-		count(h, peers_tunnel(r->member).rx);
+		count_answer(h, peers_tunnel(r->member).rx);
 		in_doubt |= h->is_watched && h->unanswered > 0;
 		if (h->is_watched && (was_silent || standby_is_silent(h)))
 			routes_changed(routes);
@@ -117,6 +113,6 @@ standby_counters_read(struct routes *routes)
 		h->is_probed = r->tunnel.is_set &&
 			       (h->is_watched || (h->is_standby && in_doubt));
 		if (h->is_probed)
-			probe(routes, r);
+			send_probe(routes, r);
 	}
 }

@@ -2,7 +2,7 @@
  * Overlay addresses without a tunnel, in the gossip process. wesher-priv makes
  * them unreachable, so that packets to them do not leave by the default route
  * in clear text. It does so by itself when it removes a tunnel; this file adds
- * the addresses of earlier runs and of living members that get no tunnel.
+ * the addresses of earlier runs and of online members that get no tunnel.
  */
 #include <string.h>
 

@@ -14,24 +14,24 @@
 
 enum stage { STAGE_GROUPS, STAGE_RULES, STAGE_TESTS };
 
-/* Until lay_out(), records name groups by their index in `groups`, in host order. */
+/* Until sort_records(), records name groups by their index in `groups`, in host order. */
 struct compiler {
 	struct words *w;
 	const char *text;
 	uint32_t version;
 	struct group {
-		char name[RULE_NAME_MAX +
-			  1]; /* "": a rule has named one member */
+		/* "" for a member that a rule names directly, or a list behind via */
+		char name[RULE_NAME_MAX + 1];
 		bool is_network;
-		uint16_t first; /* its first record */
+		uint16_t first; /* the index of its first record */
 	} groups[RULES_RECORDS_MAX];
 	struct rule v[RULES_RECORDS_MAX];
 	uint16_t ngroups, n;
-	const struct rules *done;
+	const struct rules *compiled; /* for the lines `test` */
 };
 
 static bool
-add(struct compiler *c, uint16_t group, struct rule x)
+add_record(struct compiler *c, uint16_t group, struct rule x)
 {
 	if (c->n == RULES_RECORDS_MAX)
 		return words_fail(c->w,
@@ -46,7 +46,7 @@ add(struct compiler *c, uint16_t group, struct rule x)
 static uint16_t
 group_new(struct compiler *c, const char *name, bool is_network)
 {
-	if (!add(c, c->ngroups, (struct rule){.kind = RULE_NAME}))
+	if (!add_record(c, c->ngroups, (struct rule){.kind = RULE_NAME}))
 		return NO_GROUP;
 	c->groups[c->ngroups] = (struct group){
 	    .is_network = is_network, .first = (uint16_t)(c->n - 1)};
@@ -60,7 +60,7 @@ add_member(struct compiler *c, uint16_t group, struct rule x)
 	struct rule *first = &c->v[c->groups[group].first];
 
 	if (first->kind != RULE_NAME || first->name[0] != '\0')
-		return add(c, group, x);
+		return add_record(c, group, x);
 	*first = x;
 	first->group = group;
 	return true;
@@ -100,7 +100,7 @@ group_define(struct compiler *c, bool is_network)
 }
 
 static bool
-group_names(const struct compiler *c, uint16_t group, const char *name)
+group_has_name(const struct compiler *c, uint16_t group, const char *name)
 {
 	uint16_t i;
 
@@ -111,7 +111,7 @@ group_names(const struct compiler *c, uint16_t group, const char *name)
 	return false;
 }
 
-/* The group for one side of a rule. */
+/* Find or make the group for the source or the destination of a rule. */
 static uint16_t
 group_of(struct compiler *c, const char *word)
 {
@@ -129,7 +129,7 @@ group_of(struct compiler *c, const char *word)
 	if (!word_member(c->w, word, &x))
 		return NO_GROUP;
 	if (x.kind == RULE_NAME && (i = group_find(c, word)) != NO_GROUP &&
-	    !group_names(c, i, word)) {
+	    !group_has_name(c, i, word)) {
 		(void)words_fail(c->w,
 		    "%s names a group or a network: write @%s, "
 		    "or rename that",
@@ -179,7 +179,7 @@ read_group(struct compiler *c)
 
 /* Add the parts of a network that are not private. */
 static bool
-add_public(struct compiler *c, uint16_t group, struct ipnet net)
+add_public_parts(struct compiler *c, uint16_t group, struct ipnet net)
 {
 	struct rule x = {.kind = RULE_NETWORK, .other = NO_GROUP};
 	bool has_private = false;
@@ -195,7 +195,8 @@ add_public(struct compiler *c, uint16_t group, struct ipnet net)
 		return add_member(c, group, x);
 	x.net.ip.b[net.bits / 8] |= 0x80 >> net.bits % 8;
 	x.net.bits = ++net.bits;
-	return add_public(c, group, net) && add_public(c, group, x.net);
+	return add_public_parts(c, group, net) &&
+	       add_public_parts(c, group, x.net);
 }
 
 static bool
@@ -206,7 +207,7 @@ add_network(struct compiler *c, uint16_t group, char *word)
 	struct ipaddr written;
 
 	if (word_is(word, "internet"))
-		return add_public(c, group, (struct ipnet){.ip.len = 4});
+		return add_public_parts(c, group, (struct ipnet){.ip.len = 4});
 	if (ipaddr_parse(word, &written) == 0)
 		x.net = ipnet_host(&written);
 	else if (ipnet_parse(word, &x.net) == -1)
@@ -220,7 +221,7 @@ add_network(struct compiler *c, uint16_t group, char *word)
 	return add_member(c, group, x);
 }
 
-/* Several routers become a group without a name. Its first record stays empty, so that
+/* Several subnet routers become a group without a name. Its first record stays empty, so that
  * group_of() does not take it for one member. */
 static uint16_t
 read_routers(struct compiler *c)
@@ -240,12 +241,12 @@ read_routers(struct compiler *c)
 	group = group_new(c, "", false);
 	for (; group != NO_GROUP && *word != '\0';
 	     word = next, next = words_next(c->w, true))
-		if (!word_member(c->w, word, &x) || !add(c, group, x))
+		if (!word_member(c->w, word, &x) || !add_record(c, group, x))
 			return NO_GROUP;
 	return group;
 }
 
-/* The routers stand last, and belong to the networks of their own line. */
+/* The subnet routers behind `via` apply only to the networks of the same line. */
 static bool
 read_network(struct compiler *c, enum stage stage)
 {
@@ -302,7 +303,7 @@ read_pass(struct compiler *c)
 			return false;
 		x.pass.ports = (struct port_range){
 		    htons(ports.first), htons(ports.last)};
-		if (!add(c, to, x))
+		if (!add_record(c, to, x))
 			return false;
 	} while (*(word = words_next(w, true)) != '\0');
 	return true;
@@ -320,7 +321,7 @@ run_test(struct compiler *c)
 		return words_unexpected(c->w, word, "pass or block");
 	if (!words_query(c->w, &q))
 		return false;
-	if (((line = rules_verdict(c->done, &q)) != 0) == passes)
+	if (((line = rules_verdict(c->compiled, &q)) != 0) == passes)
 		return true;
 	if (passes)
 		return words_fail(
@@ -375,7 +376,7 @@ read_text(struct compiler *c, enum stage stage)
 
 /* Sort the records by group, and name each group by its first one. */
 static void
-lay_out(struct compiler *c, struct rule *out)
+sort_records(struct compiler *c, struct rule *out)
 {
 	uint16_t group, i, n = 0;
 
@@ -409,10 +410,10 @@ write_document(struct compiler *c, struct rules *r)
 	}
 	*h = (struct rules_head){RULES_MAGIC, .version = htonl(c->version),
 	    .nrecords = htonl(c->n), .textlen = htonl((uint32_t)textlen)};
-	lay_out(c, (struct rule *)(h + 1));
+	sort_records(c, (struct rule *)(h + 1));
 	memcpy((uint8_t *)h + text_at, c->text, textlen);
 	(void)rules_parse(r, h, len);
-	c->done = r;
+	c->compiled = r;
 	return (uint8_t *)h;
 }
 

@@ -1,6 +1,6 @@
 /*
  * Spreads signed access rules, in the gossip process. While members announce a different
- * document, this host sends them notices and fetches a later one. Announcements and notices
+ * document, this host sends them notices and fetches a later document. Announcements and notices
  * may lie, so the sources are chosen at random and the rounds slow down.
  */
 #include <stdlib.h>
@@ -11,10 +11,10 @@
 #include "wesher/rules/rules_int.h"
 
 #define NOTICES_PER_ROUND 3
-/* So many quick rounds reach all but one in 150,000 members. */
-#define NEWS_INTERVAL	 (200 * US_PER_MS)
-#define NEWS_TIME	 (4 * NEWS_INTERVAL)
-#define REQUEST_INTERVAL US_PER_S
+/* The quick rounds after a change reach all but one in 150,000 members. */
+#define QUICK_ROUND_INTERVAL  (200 * US_PER_MS)
+#define QUICK_ROUNDS_DURATION (4 * QUICK_ROUND_INTERVAL)
+#define REQUEST_INTERVAL      US_PER_S
 
 void
 rules_fetch_begin(struct ruleset *rs)
@@ -42,10 +42,10 @@ rules_fetch_member_event(struct ruleset *rs, const struct member *mb)
 	    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
 		return;
 	if (rs->fetch.at == NEVER)
-		rs->fetch.since = now - NEWS_TIME;
+		rs->fetch.since = now - QUICK_ROUNDS_DURATION;
 	rs->fetch.at = earlier(rs->fetch.at, rs->fetch.request_at > now
 						 ? rs->fetch.request_at
-						 : now + NEWS_INTERVAL);
+						 : now + QUICK_ROUND_INTERVAL);
 }
 
 void
@@ -57,9 +57,9 @@ rules_notify(struct ruleset *rs, const struct member *mb, bool asks)
 	    rules_notice_put(&(struct rules_notice){rs->own.stamp, asks}, b));
 }
 
-/* Any reply counts by its signature, so a stream that hangs delays no other. */
+/* A reply is judged only by its signature, so a stream that hangs delays no later request. */
 static void
-request(struct ruleset *rs)
+request_document(struct ruleset *rs)
 {
 	struct self *self = rs->self;
 	struct ipport at = rs->fetch.source;
@@ -74,8 +74,8 @@ request(struct ruleset *rs)
 	self->ops.stream(self_stream_id(self, STREAM_RULES), &at, b, sizeof(b));
 }
 
-/* All members learn at once of the host with the command, and it cannot serve them all.
- * So a source that has not come by a plain notice is the last resort. */
+/* The host that runs `wesher rules load` notifies all members at once, and cannot serve them
+ * all. So a member that has sent an ordinary notice is preferred to any other source. */
 static void
 note_source(struct ruleset *rs, const struct member *mb, bool last_resort)
 {
@@ -105,12 +105,12 @@ rules_fetch_round(struct ruleset *rs)
 		if (rs->own.b != NULL)
 			rules_notify(rs, mb, false);
 	}
-	request(rs);
+	request_document(rs);
 	if (n == 0)
 		rs->fetch.at = NEVER;
 	else
-		rs->fetch.at = now - rs->fetch.since < NEWS_TIME
-				   ? now + NEWS_INTERVAL
+		rs->fetch.at = now - rs->fetch.since < QUICK_ROUNDS_DURATION
+				   ? now + QUICK_ROUND_INTERVAL
 				   : self_resend_at(now, rs->fetch.since);
 }
 
@@ -126,15 +126,15 @@ rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
 		return;
 	if (ruleset_wants(rs, &n->stamp)) {
 		note_source(rs, mb, n->asks);
-		request(rs);
+		request_document(rs);
 	} else if (n->asks)
 		swim_announce_to(rs->self->swim, rs->self->now, mb);
 }
 
-/* An expelled host may still have an earlier cluster key, but after a rotation the members
- * seal with that one, too. */
+/* An expelled host may still have an earlier cluster key, but so may a member shortly after a
+ * rotation. Therefore an earlier key is accepted only from the address of an online member. */
 static bool
-may_read(struct ruleset *rs, const struct ipaddr *from)
+may_read_rules(struct ruleset *rs, const struct ipaddr *from)
 {
 	const struct member *mb = tunnel_addr_member(
 	    rs->self, &(struct ipport){*from, rs->self->conf->cluster_port});
@@ -149,7 +149,7 @@ rules_recv_request(struct ruleset *rs, const struct ipaddr *from, size_t *len)
 	const size_t size = rs->own.rules.len;
 	uint8_t *b;
 
-	if (rs->own.b == NULL || !may_read(rs, from) ||
+	if (rs->own.b == NULL || !may_read_rules(rs, from) ||
 	    !bucket_take(&rs->fetch.answers, rs->self->now / US_PER_MS) ||
 	    (b = malloc(USER_HEADER_LEN + size)) == NULL)
 		return NULL;

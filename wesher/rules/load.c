@@ -9,7 +9,7 @@
 #include "wesher/lib/lib.h"
 #include "wesher/rules/rules_int.h"
 
-/* A slip of the finger must not use up the numbers. */
+/* A typing error must not use up the version numbers. */
 #define VERSION_STEP_MAX 1000
 #define CONFIRM_TIMEOUT	 (9 * US_PER_S)
 #define CONFIRM_INTERVAL (250 * US_PER_MS)
@@ -27,15 +27,15 @@ rules_load_part(struct ruleset *rs, const char *text, char *reply, size_t len)
 	if (c->staged == NULL && (c->staged = malloc(RULES_BYTES_MAX)) == NULL)
 		return REFUSE(reply, len, "out of memory");
 	if (offset == 0)
-		c->nstaged = 0;
-	if (offset != c->nstaged)
+		c->staged_len = 0;
+	if (offset != c->staged_len)
 		return REFUSE(
 		    reply, len, "different rules are being loaded: try again");
 	if (*data++ != ' ' ||
 	    (n = base64_decode(c->staged + offset, RULES_BYTES_MAX - offset,
 		 data, strlen(data), BASE64)) == -1)
 		return REFUSE(reply, len, "expected an offset and base64");
-	c->nstaged += (size_t)n;
+	c->staged_len += (size_t)n;
 	strlcpy(reply, "taken", len);
 	return true;
 }
@@ -61,7 +61,7 @@ check_version(
 }
 
 static bool
-take_staged(struct ruleset *rs, char *reply, size_t len)
+load_staged(struct ruleset *rs, char *reply, size_t len)
 {
 	struct rules_command *c = &rs->command;
 	const char *why;
@@ -74,16 +74,16 @@ take_staged(struct ruleset *rs, char *reply, size_t len)
 	if (c->id != 0)
 		return REFUSE(
 		    reply, len, "different rules are being loaded: try again");
-	if (!rules_parse(&r, c->staged, c->nstaged) || r.version == 0)
+	if (!rules_parse(&r, c->staged, c->staged_len) || r.version == 0)
 		return REFUSE(reply, len,
 		    "the signed rules are damaged: sign them again");
 	c->stamp = rules_stamp_of(&r);
-	if (c->nstaged == rs->own.rules.len &&
-	    memcmp(c->staged, rs->own.b, c->nstaged) == 0)
+	if (c->staged_len == rs->own.rules.len &&
+	    memcmp(c->staged, rs->own.b, c->staged_len) == 0)
 		return true;
 	if (!check_version(rs, r.version, reply, len))
 		return false;
-	why = ruleset_offer(rs, c->staged, c->nstaged);
+	why = ruleset_offer(rs, c->staged, c->staged_len);
 	return why == NULL ||
 	       REFUSE(reply, len, "cannot load the rules: %s", why);
 }
@@ -92,12 +92,12 @@ uint32_t
 rules_load(struct ruleset *rs, char *reply, size_t len)
 {
 	struct rules_command *c = &rs->command;
-	const bool ok = take_staged(rs, reply, len);
+	const bool ok = load_staged(rs, reply, len);
 	const int64_t now = rs->self->now;
 
 	free(c->staged);
 	c->staged = NULL;
-	c->nstaged = 0;
+	c->staged_len = 0;
 	if (!ok)
 		return 0;
 	c->until = now + CONFIRM_TIMEOUT;
@@ -107,7 +107,7 @@ rules_load(struct ruleset *rs, char *reply, size_t len)
 }
 
 static void
-finish(struct ruleset *rs, bool ok, const char *text)
+answer_command(struct ruleset *rs, bool ok, const char *text)
 {
 	if (rs->command.id != 0)
 		self_command_done(rs->self, rs->command.id, ok, text);
@@ -120,11 +120,11 @@ rules_load_failed(struct ruleset *rs, const char *why)
 	char text[200];
 
 	snprintf(text, sizeof(text), "cannot load the rules: %s", why);
-	finish(rs, false, text);
+	answer_command(rs, false, text);
 }
 
 static bool
-is_closed(const struct member *mb)
+is_default_deny(const struct member *mb)
 {
 	struct meta meta;
 
@@ -134,7 +134,7 @@ is_closed(const struct member *mb)
 
 static void
 ask_members(struct ruleset *rs, struct name_list *lacking,
-    struct name_list *open, struct name_list *closed)
+    struct name_list *unfiltered, struct name_list *denying)
 {
 	const struct member_table *t = swim_members(rs->self->swim);
 	struct rules_stamp s;
@@ -146,12 +146,12 @@ ask_members(struct ruleset *rs, struct name_list *lacking,
 		if (!is_other_online_member(mb))
 			continue;
 		if (!rules_of_member(mb, &s))
-			name_list_add(open, mb->name);
+			name_list_add(unfiltered, mb->name);
 		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
 			name_list_add(lacking, mb->name);
 			rules_notify(rs, mb, true);
-		} else if (is_closed(mb))
-			name_list_add(closed, mb->name);
+		} else if (is_default_deny(mb))
+			name_list_add(denying, mb->name);
 	}
 }
 
@@ -160,7 +160,7 @@ rules_load_follow_up(struct ruleset *rs)
 {
 	struct rules_command *c = &rs->command;
 	const int64_t now = rs->self->now;
-	struct name_list lacking = {0}, open = {0}, closed = {0};
+	struct name_list lacking = {0}, unfiltered = {0}, denying = {0};
 	char text[1600];
 
 	c->ask_at = now + CONFIRM_INTERVAL;
@@ -168,22 +168,24 @@ rules_load_follow_up(struct ruleset *rs)
 		return;
 	if (rules_stamp_cmp(&c->stamp, &rs->own.stamp) != 0) {
 		rules_load_failed(rs,
-		    "a member has had different ones of that or a "
+		    "a member has had different rules of that or a "
 		    "later version: see `wesher rules show`");
 		return;
 	}
-	ask_members(rs, &lacking, &open, &closed);
+	ask_members(rs, &lacking, &unfiltered, &denying);
 	if (lacking.n > 0 && now < c->until)
 		return;
 	snprintf(text, sizeof(text), "%s version %u",
-	    lacking.n + open.n + closed.n == 0 ? "all living members enforce"
-					       : "this host enforces",
+	    lacking.n + unfiltered.n + denying.n == 0
+		? "all online members enforce"
+		: "this host enforces",
 	    c->stamp.version);
 	name_list_append(text, sizeof(text), "still without it", &lacking);
 	name_list_append(text, sizeof(text),
-	    "these take no signed rules, and do not filter", &open);
+	    "these take no signed rules, and do not filter", &unfiltered);
 	name_list_append(text, sizeof(text),
-	    "closed, since they require a later one or cannot load it",
-	    &closed);
-	finish(rs, true, text);
+	    "default deny, since they require a later version or cannot load "
+	    "it",
+	    &denying);
+	answer_command(rs, true, text);
 }

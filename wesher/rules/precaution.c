@@ -5,7 +5,7 @@
  * NAT answer only through a tunnel. So it asks wesher-priv for default deny first.
  *
  * Metadata may lie. Without a signature nothing is saved, and no single member can keep
- * this host default deny. A mesh in which nobody announces rules pays only when a host
+ * this host default deny. A mesh in which nobody announces rules is affected only while a host
  * sets tunnels to saved endpoints.
  */
 #include "common/log.h"
@@ -22,7 +22,7 @@ may_lack_rules(const struct ruleset *rs)
 }
 
 static void
-request(struct ruleset *rs, bool on)
+request_default_deny(struct ruleset *rs, bool on)
 {
 	if (on == rs->precaution.is_on)
 		return;
@@ -47,10 +47,10 @@ meta_claims_rules(const uint8_t *b, size_t len)
 }
 
 static void
-await_proof(struct ruleset *rs)
+await_signed_rules(struct ruleset *rs)
 {
 	rs->precaution.until = rs->self->now + RULES_PROOF_TIMEOUT;
-	request(rs, true);
+	request_default_deny(rs, true);
 }
 
 void
@@ -59,7 +59,7 @@ precaution_saved_tunnel(struct ruleset *rs)
 	if (!may_lack_rules(rs))
 		return;
 	rs->precaution.has_saved_tunnels = true;
-	request(rs, true);
+	request_default_deny(rs, true);
 }
 
 /* A member without rules may come first in the list, and would get an unfiltered tunnel. */
@@ -80,13 +80,13 @@ precaution_stream(
 	for (; head.nodes > 0 && msg_get_node(&in, &n) == 0; head.nodes--)
 		if (n.state < MSG_S_DEAD &&
 		    meta_claims_rules(n.meta.p, n.meta.len)) {
-			await_proof(rs);
+			await_signed_rules(rs);
 			return;
 		}
 }
 
-/* A liar could join again and again. So after one false claim, or during the time for a
- * proof, a claim counts only while no other member can be cut off by it. */
+/* A member that lies could join again and again. So after one false claim, or while this host
+ * waits for signed rules, a claim counts only if default deny cuts off no other member. */
 void
 precaution_member_joined(struct ruleset *rs, const struct member *mb)
 {
@@ -94,8 +94,8 @@ precaution_member_joined(struct ruleset *rs, const struct member *mb)
 	    !meta_claims_rules(member_meta(mb), mb->metalen))
 		return;
 	if (swim_online(rs->self->swim) <= 2 ||
-	    (!rs->precaution.was_needless && rs->precaution.until == NEVER))
-		await_proof(rs);
+	    (!rs->precaution.had_false_claim && rs->precaution.until == NEVER))
+		await_signed_rules(rs);
 	if (rs->precaution.is_on)
 		rules_fetch_soon(rs);
 }
@@ -125,17 +125,17 @@ members_agree(const struct ruleset *rs)
 }
 
 static void
-end_wait(struct ruleset *rs)
+end_wait_for_rules(struct ruleset *rs)
 {
 	if (members_agree(rs)) {
-		await_proof(rs);
+		await_signed_rules(rs);
 		return;
 	}
 	rs->precaution.until = NEVER;
 	if (swim_online(rs->self->swim) < 2 ||
 	    !(rs->filter & PRIV_FILTER_DENIES))
 		return;
-	rs->precaution.was_needless = true;
+	rs->precaution.had_false_claim = true;
 	log_warnx("a member has announced access rules, but none with a valid "
 		  "signature have come: this host does not filter; see "
 		  "`wesher status`\tevent=rules");
@@ -149,10 +149,10 @@ precaution_follow_up(struct ruleset *rs)
 	if (ruleset_knows(rs))
 		rs->precaution.until = NEVER;
 	else if (rs->self->now >= rs->precaution.until)
-		end_wait(rs);
+		end_wait_for_rules(rs);
 	if (rs->self->has_met_member ||
 	    rs->trust->join->nat->saved_endpoints.n == 0)
 		rs->precaution.has_saved_tunnels = false;
-	request(rs,
+	request_default_deny(rs,
 	    rs->precaution.has_saved_tunnels || rs->precaution.until != NEVER);
 }

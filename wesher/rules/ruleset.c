@@ -1,6 +1,6 @@
 /*
  * Keeps the signed access rules, in the gossip process. wesher-priv decides about a
- * document; this host announces it and passes it on only after that.
+ * document; this host announces and spreads only what wesher-priv has accepted.
  */
 #include <sys/param.h>
 
@@ -124,9 +124,9 @@ ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s)
 	       (order < 0 && s->version != 0 && ruleset_is_orphan(rs));
 }
 
-/* wesher-priv does not enforce such a document, but learns from it that rules exist. */
+/* wesher-priv does not enforce a retired key's document, but learns from it that rules exist. */
 static bool
-is_only_proof(const struct ruleset *rs, const struct document *d)
+only_proves_rules_exist(const struct ruleset *rs, const struct document *d)
 {
 	return rs->own.b == NULL &&
 	       record_set_succession(
@@ -142,7 +142,7 @@ why_refused(const struct ruleset *rs, const struct document *d)
 		return "they are signed for a different mesh: see mesh_id in "
 		       "`wesher status --json`";
 	if (!admins_have(&rs->trust->admins, h->signer) &&
-	    !is_only_proof(rs, d))
+	    !only_proves_rules_exist(rs, d))
 		return "their signer is no administrator: run `wesher rules "
 		       "apply` with a key that `wesher members` lists";
 	if (!rules_is_signed(&d->rules))
@@ -150,7 +150,7 @@ why_refused(const struct ruleset *rs, const struct document *d)
 	return ruleset_wants(rs, &d->stamp) ? NULL : priv_reason(EALREADY);
 }
 
-/* Returns the number of the last request, or 0. */
+/* Returns the sequence number of the last request, or 0 if memory is short. */
 static uint32_t
 send_parts(const struct document *d)
 {
@@ -178,7 +178,7 @@ ruleset_offer(struct ruleset *rs, const uint8_t *b, size_t len)
 	if (!document_copy(&rs->pending, b, len))
 		return "they are damaged, or of a later release";
 	if ((why = why_refused(rs, &rs->pending)) == NULL &&
-	    (rs->seq = send_parts(&rs->pending)) == 0)
+	    (rs->pending_seq = send_parts(&rs->pending)) == 0)
 		why = "out of memory";
 	if (why != NULL)
 		document_free(&rs->pending);
@@ -186,7 +186,7 @@ ruleset_offer(struct ruleset *rs, const uint8_t *b, size_t len)
 }
 
 static void
-take_pending(struct ruleset *rs)
+enforce_pending(struct ruleset *rs)
 {
 	const uint32_t version = rs->pending.stamp.version;
 	struct event_news news = {.kind = EVENT_RULES, .level = LOG_L_INFO};
@@ -215,11 +215,11 @@ ruleset_result(struct ruleset *rs, const struct priv_result *r)
 			      : "the kernel refuses their nftables table: see "
 				"NFTABLES in wesher(8)";
 
-	if (rs->pending.b == NULL || r->h.seq != rs->seq)
+	if (rs->pending.b == NULL || r->h.seq != rs->pending_seq)
 		return;
 	rs->is_refused = r->error != 0 && !by_policy;
 	if (r->error == 0) {
-		take_pending(rs);
+		enforce_pending(rs);
 		return;
 	}
 	log_warnx(
@@ -232,7 +232,7 @@ ruleset_result(struct ruleset *rs, const struct priv_result *r)
 }
 
 static void
-log_filter(const struct ruleset *rs, unsigned before)
+log_filter_change(const struct ruleset *rs, unsigned before)
 {
 	const unsigned gained = rs->filter & ~before;
 
@@ -254,17 +254,17 @@ void
 ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
 {
 	const unsigned before = rs->filter;
-	const bool was_closed = ruleset_denies_by_default(rs);
+	const bool was_default_deny = ruleset_denies_by_default(rs);
 	struct self *self = rs->self;
 
 	rs->filter = r->filter;
 	rs->filter_error = r->error;
-	log_filter(rs, before);
+	log_filter_change(rs, before);
 	if (self->swim == NULL || self->leaving)
 		return;
-	if (was_closed != ruleset_denies_by_default(rs))
+	if (was_default_deny != ruleset_denies_by_default(rs))
 		self_announce(self);
-	/* The sessions are lost, and requests were refused meanwhile. */
+	/* The tunnels have lost their WireGuard sessions, and wesher-priv has refused peers. */
 	if (before & ~rs->filter & PRIV_FILTER_CUT) {
 		peers_retry(self->peers, self->now);
 		peers_woke(self->peers, self->now);

@@ -2,7 +2,7 @@
 #include "wesher/rules/rules_int.h"
 
 static bool
-is_among(const struct rule *x, const struct party *p)
+matches_party(const struct rule *x, const struct party *p)
 {
 	if (p->addr.len != 0)
 		return x->kind == RULE_NETWORK &&
@@ -11,7 +11,8 @@ is_among(const struct rule *x, const struct party *p)
 }
 
 static bool
-is_routed(const struct rules *r, const struct rule *x, const struct party *by)
+allows_router(
+    const struct rules *r, const struct rule *x, const struct party *by)
 {
 	return x->kind != RULE_NETWORK || by->name == NULL ||
 	       rules_group_has(
@@ -19,7 +20,7 @@ is_routed(const struct rules *r, const struct rule *x, const struct party *by)
 }
 
 static bool
-has_port(const struct rule *x, const struct query *q)
+matches_port(const struct rule *x, const struct query *q)
 {
 	return x->proto == 0 ||
 	       (x->proto == q->proto && q->port >= ntohs(x->pass.ports.first) &&
@@ -35,13 +36,13 @@ rules_verdict(const struct rules *r, const struct query *q)
 	unsigned line, first = 0;
 
 	for (x = r->v; x < r->v + r->n; x++) {
-		is_source[ntohs(x->group)] |= is_among(x, &q->from);
-		is_target[ntohs(x->group)] |= is_among(x, &q->to) &&
-					      is_routed(r, x, &q->router);
+		is_source[ntohs(x->group)] |= matches_party(x, &q->from);
+		is_target[ntohs(x->group)] |= matches_party(x, &q->to) &&
+					      allows_router(r, x, &q->router);
 	}
 	for (x = r->v; x < r->v + r->n; x++) {
 		if (x->kind != RULE_PASS || !is_target[ntohs(x->group)] ||
-		    !is_source[ntohs(x->other)] || !has_port(x, q))
+		    !is_source[ntohs(x->other)] || !matches_port(x, q))
 			continue;
 		line = (unsigned)ntohs(x->pass.line[0]) << 16 |
 		       ntohs(x->pass.line[1]);

@@ -161,7 +161,7 @@ word_ports(struct words *w, const char *word, struct port_range *out)
 }
 
 static bool
-read_party(struct words *w, const char *keyword, struct party *p)
+read_query_host(struct words *w, const char *keyword, struct party *p)
 {
 	const char *word;
 
@@ -185,7 +185,8 @@ words_query(struct words *w, struct query *q)
 	uint32_t port;
 
 	memset(q, 0, sizeof(*q));
-	if (!read_party(w, "from", &q->from) || !read_party(w, "to", &q->to) ||
+	if (!read_query_host(w, "from", &q->from) ||
+	    !read_query_host(w, "to", &q->to) ||
 	    !word_protocol(w, words_next(w, false), &q->proto))
 		return false;
 	if (!check_number(word = words_next(w, false), 1, 65535, &port))
