@@ -167,7 +167,7 @@ static uint32_t
 open_state(struct received *r)
 {
 	struct msg_pushpull head;
-	struct mp_in in;
+	struct cursor in;
 	size_t len = frame_length(r->head);
 	uint8_t *plain = malloc(len), type;
 	const uint8_t *body;
@@ -178,7 +178,7 @@ open_state(struct received *r)
 	if (n == -1 || msg_stream_unwrap(plain, (size_t)n, MSG_INFLATE_STREAM,
 			   &type, &body, &len, &r->inflated) != 0)
 		errx(1, "the block cannot be read");
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	if (type != MSG_PUSHPULL || msg_get_pushpull(&in, &head) == -1)
 		errx(1, "the block is no state");
 	free(plain);

@@ -223,11 +223,11 @@ learn(struct host *h, const uint8_t *body, size_t len)
 {
 	struct msg_pushpull head;
 	struct msg_node n;
-	struct mp_in in;
+	struct cursor in;
 	struct ipaddr ip;
 	uint32_t i;
 
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	if (msg_get_pushpull(&in, &head) == -1)
 		errx(1, "a malformed state");
 	for (i = 0; i < head.nodes && msg_get_node(&in, &n) == 0; i++) {

@@ -115,11 +115,11 @@ check_state(const uint8_t *body, size_t len)
 {
 	struct msg_pushpull head;
 	struct msg_node a, b;
-	struct mp_in in, back;
+	struct cursor in, back;
 	ssize_t n;
 	uint32_t i;
 
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	if (msg_get_pushpull(&in, &head) == -1)
 		return;
 	must(head.nodes <= len && head.user_len <= len);
@@ -128,7 +128,7 @@ check_state(const uint8_t *body, size_t len)
 			break;
 		n = msg_put_node(again, AGAIN_MAX, &a);
 		must(n > 0);
-		mp_in_init(&back, again, (size_t)n);
+		cursor_init(&back, again, (size_t)n);
 		must(msg_get_node(&back, &b) == 0 && same_node(&a, &b));
 	}
 }

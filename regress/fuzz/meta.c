@@ -14,18 +14,18 @@ static void
 read_value(const uint8_t *p, size_t len)
 {
 	const struct gob_type *t;
-	struct gob_bytes b;
+	struct slice b;
 	int field = -1;
 	unsigned n = 0;
 
 	gob_init(&g, p, len);
 	if ((t = gob_value(&g)) == NULL)
 		return;
-	must(t->kind == GOB_K_STRUCT && t->nfields <= GOB_FIELDS);
-	must(g.ntypes <= GOB_TYPES && g.nfields <= GOB_FIELDS);
+	must(t->kind == GOB_K_STRUCT && t->nfields <= GOB_FIELDS_MAX);
+	must(g.ntypes <= GOB_TYPES_MAX && g.nfields <= GOB_FIELDS_MAX);
 	while (gob_next(&g, t->nfields, &field) == 1) {
 		must(field >= 0 && field < (int)t->nfields);
-		must(n++ < GOB_FIELDS);
+		must(n++ < GOB_FIELDS_MAX);
 		if (gob_check(&g, t->field[field].id) == -1)
 			return;
 		if (t->field[field].id == GOB_STRING ||

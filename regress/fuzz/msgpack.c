@@ -12,7 +12,7 @@ write_and_read(const struct slice *s, uint64_t v, bool b)
 	size_t cap = 2 * s->len + 64;
 	uint8_t *buf = malloc(cap);
 	struct mp_out out;
-	struct mp_in in;
+	struct cursor in;
 	struct slice back;
 	uint64_t n;
 	bool c;
@@ -25,7 +25,7 @@ write_and_read(const struct slice *s, uint64_t v, bool b)
 	mp_put_uint(&out, v);
 	mp_put_bool(&out, b);
 	must(!out.err);
-	mp_in_init(&in, buf, (size_t)(out.p - buf));
+	cursor_init(&in, buf, (size_t)(out.p - buf));
 	must(mp_map(&in) == 2 && mp_bytes(&in, &back) == 0);
 	must(back.len == s->len && (back.p == NULL) == (s->p == NULL));
 	must(mp_skip(&in) == 0 && mp_uint(&in, UINT64_MAX, &n) == 0 && n == v);
@@ -40,7 +40,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	uint8_t calls[16], *p;
 	struct slice s = {NULL, 0};
 	uint64_t v = 0, max;
-	struct mp_in in;
+	struct cursor in;
 	unsigned i;
 	long n;
 	bool b = false;
@@ -49,7 +49,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (i = 0; i < sizeof(calls); i++)
 		calls[i] = fz_u8(&f);
 	p = fz_copy(f.p, f.len);
-	mp_in_init(&in, p, f.len);
+	cursor_init(&in, p, f.len);
 	for (i = 0; i < sizeof(calls); i++) {
 		bool failed = in.err;
 		const uint8_t *before = in.p;

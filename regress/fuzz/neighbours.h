@@ -77,10 +77,10 @@ check_own_state(const uint8_t *body, size_t len)
 {
 	struct msg_pushpull head;
 	struct msg_node n;
-	struct mp_in in;
+	struct cursor in;
 	uint32_t i;
 
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	must(msg_get_pushpull(&in, &head) == 0);
 	must(head.nodes <= core.max && head.user_len == NAT_MARK_LEN);
 	for (i = 0; i < head.nodes; i++) {

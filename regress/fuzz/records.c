@@ -84,7 +84,7 @@ check_box(const uint8_t *data, size_t size)
 	len -= MESH_PASS_LEN + 1 + KEY_MESSAGE_MAX + 4; /* the content */
 	must((b = realloc(head, len + size)) != NULL);
 	memcpy(b + len, data, size);
-	must(box_close(b + len - BOX_OVERHEAD, size, secret, pub));
+	must(box_encrypt(b + len - BOX_OVERHEAD, size, secret, pub));
 	if (sync_message_get(b[0], b + 1, len + size - 1, secret, &m, &owned)) {
 		must(m.ids.len + m.records.len < size);
 		free(owned);

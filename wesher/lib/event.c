@@ -10,7 +10,7 @@
 
 #include "wesher/lib/lib.h"
 
-#define TEXT 768 /* room for a sentence with a member's name */
+#define SENTENCE_SIZE 768 /* room for a sentence with a member's name */
 
 static void (*follower)(const struct event_news *, void *);
 static void *follower_arg;
@@ -38,12 +38,12 @@ event_name(enum event_kind kind)
 	return names[kind];
 }
 
-/* The reason is left out where the sentence has it. */
+/* The why= pair is empty if the sentence already contains the reason. */
 #define EVENT_FORMAT \
 	"%s\tevent=%s member=%s addr=%s overlay=%s prefix=%s why=%s"
 
 static void
-line(const void *site, const struct event_news *ev)
+log_event(const void *site, const struct event_news *ev)
 {
 	char addr[IPPORT_STRLEN] = "", overlay[IPADDR_STRLEN] = "";
 	const char *why = ev->why;
@@ -69,7 +69,7 @@ event_is_wanted(const struct event_news *ev)
 void
 event_sayf(struct event_news *ev, const char *fmt, ...)
 {
-	char text[TEXT];
+	char text[SENTENCE_SIZE];
 	va_list ap;
 
 	if (!event_is_wanted(ev))
@@ -79,7 +79,7 @@ event_sayf(struct event_news *ev, const char *fmt, ...)
 	va_end(ap);
 	ev->text = text;
 	if (!ev->unlogged)
-		line(fmt, ev);
+		log_event(fmt, ev);
 	if (follower != NULL)
 		follower(ev, follower_arg);
 	ev->text = NULL;

@@ -1,22 +1,20 @@
-/*
- * Hosts as operators write them, in --join and `wesher join`. Pure.
- */
+/* Parses hosts as operators write them, in --join and `wesher join`. */
 #include <string.h>
 
 #include "wesher/lib/lib.h"
 
-/* Looser than what may stand in /etc/hosts. */
+/* This accepts more than is allowed in /etc/hosts. */
 static bool
-is_name(const char *s)
+is_dns_name(const char *s)
 {
-	static const char ok[] = "abcdefghijklmnopqrstuvwxyz"
-				 "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz"
+				      "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 	size_t len = strlen(s);
 
-	if (len == 0 || len > 253 || s[strspn(s, ok)] != '\0' || s[0] == '.' ||
-	    s[0] == '-' || strstr(s, "..") != NULL)
+	if (len == 0 || len > 253 || s[strspn(s, allowed)] != '\0' ||
+	    s[0] == '.' || s[0] == '-' || strstr(s, "..") != NULL)
 		return false;
-	/* Digits and dots that are no address are a mistyped one. */
+	/* A name of only digits and dots is a mistyped address. */
 	return s[strspn(s, "0123456789.")] != '\0';
 }
 
@@ -45,5 +43,5 @@ host_port_parse(const char *s, char *host, size_t cap, uint16_t *port)
 	*port = (uint16_t)n;
 	if (ipaddr_parse(host, &ip) == 0)
 		return !brackets || ip.len == 16;
-	return !brackets && is_name(host);
+	return !brackets && is_dns_name(host);
 }

@@ -1,4 +1,4 @@
-/* Strings of other hosts, which may be any bytes, in JSON. */
+/* JSON strings from text that other hosts chose, which may be any bytes. */
 #include <string.h>
 
 #include "wesher/lib/lib.h"

@@ -1,3 +1,7 @@
+/*
+ * Small tools for the command and the gossip process that know nothing about the
+ * mesh: events, text formats, random numbers, secrets in memory, child processes.
+ */
 #ifndef WESHER_LIB_LIB_H
 #define WESHER_LIB_LIB_H
 
@@ -22,7 +26,7 @@ struct filter;
 
 /* admins_str.c */
 
-/* What admins_parse() reads. Returns text. */
+/* Write the keys in the form that admins_parse() reads. Returns text. */
 const char *admins_str(const struct admins *a, char text[ADMINS_TEXT]);
 
 /* event.c */
@@ -33,45 +37,45 @@ const char *admins_str(const struct admins *a, char text[ADMINS_TEXT]);
  */
 enum event_kind {
 	EVENT_JOINED,
-	EVENT_UPDATED, /* other metadata or another address */
+	EVENT_UPDATED, /* the metadata or the address changed */
 	EVENT_FAILED,
 	EVENT_LEFT,
-	EVENT_CONFLICT, /* of a name or an overlay address */
+	EVENT_CONFLICT, /* two hosts claim a name or an overlay address */
 	EVENT_REFUSED, /* a tunnel, a member or a message; why is set */
-	EVENT_TUNNEL_UP, /* the first handshake, or one after it was stale */
+	EVENT_TUNNEL_UP, /* the first handshake, or a stale tunnel recovered */
 	EVENT_TUNNEL_STALE, /* the member is alive, but has no new handshake */
-	EVENT_TUNNEL_PATH, /* a tunnel takes a different way, or none */
-	EVENT_REACH, /* others reach this host, or do not */
-	EVENT_KEY, /* the cluster key was replaced, or all have the new one */
-	EVENT_ROUTE, /* a prefix has a different router, or none and why */
-	EVENT_DEVICE, /* member is a device that can be reached, or not and why */
+	EVENT_TUNNEL_PATH, /* a tunnel changed its path, or lost it */
+	EVENT_REACH, /* this host's public reachability changed */
+	EVENT_KEY, /* a new cluster key, or all members have it */
+	EVENT_ROUTE, /* a prefix changed or lost its subnet router */
+	EVENT_DEVICE, /* the device in `member` became (un)reachable */
 	EVENT_RULES, /* this host enforces new access rules */
 	EVENT_KINDS
 };
 
-/* Strings may be hostile: they are escaped where they leave. */
+/* One event. Its strings may be hostile, and are escaped on output. */
 struct event_news {
 	enum event_kind kind;
 	enum log_level level;
-	const char *member; /* NULL: none in particular */
+	const char *member; /* NULL: not about one member */
 	struct ipport addr; /* of the member; ip.len 0: not known */
 	struct ipaddr overlay; /* len 0: not known */
 	const char *text; /* a plain sentence, without key=value */
 	const char *why; /* NULL: no reason is needed */
 	const char *prefix; /* of a route; else NULL */
-	bool unlogged; /* only for monitors */
+	bool unlogged; /* send it to monitors, but do not log it */
 };
 
 /* "joined", "updated", ... "device", "rules". */
 const char *event_name(enum event_kind kind);
 
-/* False: it is not logged, and there is no monitor. */
+/* Would the event be logged, or reach a monitor? */
 bool event_is_wanted(const struct event_news *ev);
-/* Log it at its level, and tell who follows; ev->text is set here. */
+/* Log the event and pass it to the monitors. This sets ev->text. */
 void event_sayf(struct event_news *ev, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Call fn for each event; NULL: none. */
+/* Call fn for each event from now on. NULL stops the calls. */
 void
 event_follow(void (*fn)(const struct event_news *ev, void *arg), void *arg);
 
@@ -80,7 +84,7 @@ event_follow(void (*fn)(const struct event_news *ev, void *arg), void *arg);
 
 /* host_port.c */
 
-/* What is accepted, for errors. */
+/* Describes the accepted forms, for error messages. */
 #define HOST_PORT_FORMS                                          \
 	"a name or address, optionally with a port (host:7946, " \
 	"[2001:db8::1]:7946)"
@@ -95,17 +99,17 @@ bool host_port_parse(const char *s, char *host, size_t cap, uint16_t *port);
 /* json_text.c */
 
 /*
- * A hostile string as a JSON string: JSON must be valid UTF-8, so what is not
- * becomes vis(3) text. NULL when out of memory.
+ * Make a JSON string of untrusted bytes. JSON must be valid UTF-8, so invalid
+ * input is escaped with vis(3). Returns NULL when out of memory.
  */
 json_t *json_text(const char *s);
 
-/* The same, and null for NULL. */
+/* Like json_text(), but NULL becomes null. */
 json_t *json_text_or_null(const char *s);
 
 /* name_list.c */
 
-/* Names for a sentence: the first few, and the number of all. */
+/* A list of names for a message. It shows the first few, and counts all. */
 struct name_list {
 	unsigned n;
 	char text[400];
@@ -119,19 +123,22 @@ void name_list_append(
 /* prometheus.c */
 
 /*
- * Prometheus' text format, version 0.0.4. Names, types, help and labels' names
- * are the caller's and in form; labels' values may be hostile. Errors are those
- * of the stream.
+ * Prometheus' text format, version 0.0.4. Metric names, types, help texts and
+ * label names must be valid. Label values may be hostile. Write errors are left
+ * in the stream.
  */
 
-/* A family: its samples follow at once. type: "counter" or "gauge". */
+/*
+ * Begin a metric family. Its samples must follow. type is "counter" or "gauge".
+ */
 void
 prom_family(FILE *out, const char *name, const char *type, const char *help);
 
 /*
- * One sample. labels: names and values in turn, then NULL; or NULL. What is no
- * UTF-8 in a value, and a backslash, is written as \xNN there: Prometheus
- * refuses the whole page for the former, and no two values become one.
+ * Write one sample. labels is NULL, or alternating names and values that end
+ * with NULL. In a value, invalid UTF-8 is written as \xNN, because Prometheus
+ * would refuse the whole page. So is a backslash, which keeps different values
+ * distinct.
  */
 void prom_count(
     FILE *out, const char *name, const char *const *labels, uint64_t value);
@@ -189,8 +196,8 @@ void secret_free(void *p);
 void subprocess_detach(const char *title, pid_t parent, int sock, int extra);
 
 /*
- * Give up all capabilities, files and system calls that rules() does not allow.
- * A new descriptor must have a number below `files`. Returns 0, or -1.
+ * Drop all capabilities and file access, and allow only the system calls of
+ * rules(). New descriptors must have numbers below `files`. Returns 0, or -1.
  */
 int subprocess_confine(
     struct filter *(*rules)(uint32_t arch, const void *arg), unsigned files);
@@ -198,10 +205,9 @@ int subprocess_confine(
 /* text_encoding.c */
 
 /*
- * Make UTF-8 without a byte-order mark of what an editor saved: UTF-8 or UTF-16,
- * which is known by its mark or by the NUL bytes of its first character. The
- * text grows to at most 3/2 of len. Returns the new length; other text stays as
- * it is.
+ * Convert a text file to UTF-8 without a byte-order mark, in place. UTF-16 is
+ * recognised by its mark, or by a NUL byte in its first character; other text
+ * stays as it is. The text grows to at most 3/2 of len. Returns the new length.
  */
 size_t text_to_utf8(char *buf, size_t len, size_t cap);
 

@@ -1,5 +1,4 @@
 /* Lists of members in the answers to commands. */
-#include <stdio.h>
 #include <string.h>
 
 #include "wesher/lib/lib.h"

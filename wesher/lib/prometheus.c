@@ -1,8 +1,7 @@
 /*
- * Prometheus' text format. Values of labels are names that other hosts chose:
- * what would end a value, or make the whole page invalid, is escaped.
+ * Prometheus' text format. Label values are names that other hosts chose, so
+ * characters that would end a value or invalidate the page are escaped.
  */
-#include <stdbool.h>
 #include <string.h>
 
 #include "wesher/lib/lib.h"

@@ -3,8 +3,6 @@
  * system call for each would be the largest cost of a new member. An attacker
  * must not predict them (sequence numbers of probes), so each is wiped.
  */
-#include <stddef.h>
-
 #include <sodium.h>
 
 #include "wesher/lib/lib.h"

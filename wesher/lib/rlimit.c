@@ -1,3 +1,4 @@
+/* Resource limits that respect a lower limit set by the supervisor. */
 #include "wesher/lib/lib.h"
 
 int

@@ -1,4 +1,7 @@
-/* Secrets in the memory of the command and of the gossip process: see secret.h. */
+/*
+ * Keeps the secrets of the command and the gossip process out of core files and
+ * swap.
+ */
 #include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/param.h>

@@ -1,4 +1,4 @@
-/* The start of a child of the gossip process: see subprocess.h. */
+/* Detaches and sandboxes a child of the gossip process. */
 #include <sys/prctl.h>
 
 #include <fcntl.h>
@@ -36,13 +36,13 @@ subprocess_confine(
 	(void)files;
 	return 0;
 #else
-	const struct landlock_rules box = {
+	const struct landlock_rules scope = {
 	    .scope_signals = true, .scope_sockets = true};
 	struct filter_program *program;
 
 	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 		       filter_make(&program, rules, NULL) == 0 &&
-		       landlock_enter(landlock_abi(), &box) == 0 &&
+		       landlock_enter(landlock_abi(), &scope) == 0 &&
 		       rlimit_set(RLIMIT_NPROC, 0) == 0 &&
 		       rlimit_set(RLIMIT_FSIZE, 0) == 0 &&
 		       rlimit_set(RLIMIT_NOFILE, files) == 0 &&

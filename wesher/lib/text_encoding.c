@@ -1,14 +1,15 @@
 /*
  * Text files as Windows saves them. Notepad writes a byte-order mark, and
- * PowerShell's ">" UTF-16. Pure.
+ * PowerShell's ">" writes UTF-16.
  */
-#include <stdbool.h>
-#include <stdint.h>
 #include <string.h>
 
 #include "wesher/lib/lib.h"
 
-/* Surrogates stay two characters: no text that is looked for here has one. */
+/*
+ * Surrogate pairs are not combined, since no text that wesher looks for has
+ * any.
+ */
 static size_t
 put_char(uint32_t c, uint8_t *out)
 {

@@ -1,15 +1,14 @@
 /*
- * Boxes, in the gossip process. They travel under keys that an expelled host still has.
- * That host can neither read nor write a box between two others.
+ * Boxes: public-key encryption between two members, in the gossip process. An
+ * expelled host still knows the cluster key under which a box travels, but can
+ * neither read nor forge a box between two other hosts.
  */
-#include <sodium.h>
-
 #include "wesher/proto/proto_int.h"
 
 #define TAG_OFFSET crypto_box_NONCEBYTES
 
 static bool
-agree(uint8_t shared[crypto_box_BEFORENMBYTES],
+derive_shared_key(uint8_t shared[crypto_box_BEFORENMBYTES],
     const uint8_t secret[SIGNING_SECRET_LEN],
     const uint8_t other[SIGNING_KEY_LEN])
 {
@@ -24,14 +23,14 @@ agree(uint8_t shared[crypto_box_BEFORENMBYTES],
 }
 
 bool
-box_close(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
+box_encrypt(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
     const uint8_t to[SIGNING_KEY_LEN])
 {
 	uint8_t shared[crypto_box_BEFORENMBYTES], *text = box + BOX_OVERHEAD;
 	bool ok;
 
 	randombytes_buf(box, crypto_box_NONCEBYTES);
-	ok = agree(shared, secret, to) &&
+	ok = derive_shared_key(shared, secret, to) &&
 	     crypto_box_detached_afternm(
 		 text, box + TAG_OFFSET, text, len, box, shared) == 0;
 	sodium_memzero(shared, sizeof(shared));
@@ -39,14 +38,14 @@ box_close(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
 }
 
 bool
-box_open(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
+box_decrypt(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
     const uint8_t from[SIGNING_KEY_LEN])
 {
 	uint8_t shared[crypto_box_BEFORENMBYTES], *text = box + BOX_OVERHEAD;
-	const bool ok = len >= BOX_OVERHEAD && agree(shared, secret, from) &&
-			crypto_box_open_detached_afternm(text, text,
-			    box + TAG_OFFSET, len - BOX_OVERHEAD, box,
-			    shared) == 0;
+	const bool ok =
+	    len >= BOX_OVERHEAD && derive_shared_key(shared, secret, from) &&
+	    crypto_box_open_detached_afternm(text, text, box + TAG_OFFSET,
+		len - BOX_OVERHEAD, box, shared) == 0;
 
 	sodium_memzero(shared, sizeof(shared));
 	return ok;

@@ -11,15 +11,16 @@
  * id defines a type, any other is a value. The last zero of a struct may be
  * missing at the end of a message, as Go wesher accepts.
  */
-#include <string.h>
-
 #include "wesher/proto/proto_int.h"
 
-#define GOB_WIRE_FIELDS 7 /* one for each kind of definition */
+#define DEFINITION_KINDS 7 /* the fields of gob's wireType */
 
 static int skip_value(struct gob *g, int32_t id, unsigned depth);
 
-/* A byte below 0x80 is the number itself, else 256 - n and n bytes follow. */
+/*
+ * A first byte below 0x80 is the number itself. Otherwise that byte is 256 - n,
+ * and the number follows in n bytes.
+ */
 static int
 take_uint(const uint8_t **p, const uint8_t *end, uint64_t *out)
 {
@@ -41,7 +42,7 @@ take_uint(const uint8_t **p, const uint8_t *end, uint64_t *out)
 static int
 get_uint(struct gob *g, uint64_t *out)
 {
-	return take_uint(&g->mp, g->mend, out);
+	return take_uint(&g->msg, g->msg_end, out);
 }
 
 /* The lowest bit is the sign. */
@@ -78,32 +79,32 @@ get_count(struct gob *g, size_t *out)
 {
 	uint64_t n;
 
-	if (get_uint(g, &n) == -1 || n > (size_t)(g->mend - g->mp))
+	if (get_uint(g, &n) == -1 || n > (size_t)(g->msg_end - g->msg))
 		return -1;
 	*out = (size_t)n;
 	return 0;
 }
 
 static int
-open_message(struct gob *g)
+begin_message(struct gob *g)
 {
 	uint64_t len;
 
 	if (take_uint(&g->p, g->end, &len) == -1 ||
 	    len > (size_t)(g->end - g->p))
 		return -1;
-	g->mp = g->p;
-	g->mend = g->p += len;
+	g->msg = g->p;
+	g->msg_end = g->p += len;
 	return 0;
 }
 
 int
-gob_bytes(struct gob *g, struct gob_bytes *out)
+gob_bytes(struct gob *g, struct slice *out)
 {
 	if (get_count(g, &out->len) == -1)
 		return -1;
-	out->p = g->mp;
-	g->mp += out->len;
+	out->p = g->msg;
+	g->msg += out->len;
 	return 0;
 }
 
@@ -112,7 +113,7 @@ gob_next(struct gob *g, unsigned n, int *field)
 {
 	uint64_t delta;
 
-	if (g->mp == g->mend)
+	if (g->msg == g->msg_end)
 		return 0;
 	if (get_uint(g, &delta) == -1)
 		return -1;
@@ -126,7 +127,7 @@ gob_next(struct gob *g, unsigned n, int *field)
 
 /* CommonType and fieldType are both a name and an id. */
 static int
-define_named(struct gob *g, struct gob_field *out)
+read_name_and_id(struct gob *g, struct gob_field *out)
 {
 	int field = -1, r;
 
@@ -139,27 +140,27 @@ define_named(struct gob *g, struct gob_field *out)
 }
 
 static int
-define_fields(struct gob *g, struct gob_type *t)
+read_struct_fields(struct gob *g, struct gob_type *t)
 {
 	size_t n, i;
 
-	if (get_count(g, &n) == -1 || n > GOB_FIELDS - g->nfields)
+	if (get_count(g, &n) == -1 || n > GOB_FIELDS_MAX - g->nfields)
 		return -1;
 	t->field = g->fields + g->nfields;
 	t->nfields = (unsigned)n;
 	for (i = 0; i < n; i++)
-		if (g->mp == g->mend ||
-		    define_named(g, &g->fields[g->nfields++]) == -1)
+		if (g->msg == g->msg_end ||
+		    read_name_and_id(g, &g->fields[g->nfields++]) == -1)
 			return -1;
 	return 0;
 }
 
-/* A field of a definition of t's kind, after the common part. */
+/* Read a field that is specific to t's kind. These follow gob's CommonType. */
 static int
-define_part(struct gob *g, struct gob_type *t, int field)
+read_definition_field(struct gob *g, struct gob_type *t, int field)
 {
 	if (t->kind == GOB_K_STRUCT)
-		return define_fields(g, t);
+		return read_struct_fields(g, t);
 	if (t->kind == GOB_K_MAP && field == 1)
 		return get_id(g, &t->key);
 	if (t->kind == GOB_K_ARRAY && field == 2)
@@ -168,7 +169,7 @@ define_part(struct gob *g, struct gob_type *t, int field)
 }
 
 static int
-define_body(struct gob *g, struct gob_type *t)
+read_definition(struct gob *g, struct gob_type *t)
 {
 	static const unsigned nfields[] = {
 	    [GOB_K_ARRAY] = 3,
@@ -183,8 +184,8 @@ define_body(struct gob *g, struct gob_type *t)
 	int field = -1, r;
 
 	while ((r = gob_next(g, nfields[t->kind], &field)) == 1)
-		if ((field == 0 ? define_named(g, &common)
-				: define_part(g, t, field)) == -1)
+		if ((field == 0 ? read_name_and_id(g, &common)
+				: read_definition_field(g, t, field)) == -1)
 			return -1;
 	return r;
 }
@@ -196,17 +197,17 @@ define_type(struct gob *g, int64_t id)
 	struct gob_type *t;
 	int field = -1, r;
 
-	if (id < GOB_USER || id > INT32_MAX || g->ntypes == GOB_TYPES ||
+	if (id < GOB_USER || id > INT32_MAX || g->ntypes == GOB_TYPES_MAX ||
 	    gob_type(g, (int32_t)id) != NULL)
 		return -1;
 	t = &g->types[g->ntypes];
 	memset(t, 0, sizeof(*t));
 	t->id = (int32_t)id;
-	while ((r = gob_next(g, GOB_WIRE_FIELDS, &field)) == 1) {
+	while ((r = gob_next(g, DEFINITION_KINDS, &field)) == 1) {
 		if (t->kind != GOB_K_NONE)
 			return -1;
 		t->kind = (enum gob_kind)(GOB_K_ARRAY + field);
-		if (define_body(g, t) == -1)
+		if (read_definition(g, t) == -1)
 			return -1;
 	}
 	g->ntypes++;
@@ -214,17 +215,17 @@ define_type(struct gob *g, int64_t id)
 }
 
 /*
- * Read definitions up to the id of a value. Inside an interface they are in the
- * open message, and a length follows each.
+ * Read type definitions up to the type id of a value. Within an interface value
+ * the definitions are part of the current message, and a length follows each.
  */
 static int
-type_sequence(struct gob *g, bool interface, int32_t *out)
+read_definitions(struct gob *g, bool interface, int32_t *out)
 {
 	uint64_t unused;
 	int64_t id;
 
 	for (;;) {
-		if (g->mp == g->mend && open_message(g) == -1)
+		if (g->msg == g->msg_end && begin_message(g) == -1)
 			return -1;
 		if (get_int(g, &id) == -1 || id > INT32_MAX)
 			return -1;
@@ -232,7 +233,7 @@ type_sequence(struct gob *g, bool interface, int32_t *out)
 			break;
 		if (id < INT32_MIN || define_type(g, -id) == -1)
 			return -1;
-		if (g->mp == g->mend)
+		if (g->msg == g->msg_end)
 			continue;
 		if (!interface || get_uint(g, &unused) == -1)
 			return -1;
@@ -246,7 +247,7 @@ gob_init(struct gob *g, const void *buf, size_t len)
 {
 	/* The tables need not be cleared. */
 	g->ntypes = g->nfields = 0;
-	g->p = g->mp = g->mend = buf;
+	g->p = g->msg = g->msg_end = buf;
 	g->end = g->p + len;
 }
 
@@ -256,7 +257,7 @@ gob_value(struct gob *g)
 	const struct gob_type *t;
 	int32_t id;
 
-	if (type_sequence(g, false, &id) == -1)
+	if (read_definitions(g, false, &id) == -1)
 		return NULL;
 	t = gob_type(g, id);
 	return t != NULL && t->kind == GOB_K_STRUCT ? t : NULL;
@@ -311,14 +312,17 @@ gob_check(struct gob *g, int32_t id)
 	return 0;
 }
 
-/* A name, new definitions, and a value with its length. */
+/*
+ * An interface value is a type name, new definitions, and a value with its
+ * length.
+ */
 static int
 skip_interface(struct gob *g)
 {
-	struct gob_bytes unused;
+	struct slice unused;
 	int32_t id;
 
-	if (gob_bytes(g, &unused) == -1 || type_sequence(g, true, &id) == -1)
+	if (gob_bytes(g, &unused) == -1 || read_definitions(g, true, &id) == -1)
 		return -1;
 	return gob_bytes(g, &unused);
 }
@@ -346,7 +350,7 @@ skip_elements(struct gob *g, const struct gob_type *t, unsigned depth)
 	for (i = 0; i < n; i++) {
 		if (t->kind == GOB_K_MAP && skip_value(g, t->key, depth) == -1)
 			return -1;
-		if (t->kind != GOB_K_MAP && g->mp == g->mend)
+		if (t->kind != GOB_K_MAP && g->msg == g->msg_end)
 			return -1;
 		if (skip_value(g, t->elem, depth) == -1)
 			return -1;
@@ -357,7 +361,7 @@ skip_elements(struct gob *g, const struct gob_type *t, unsigned depth)
 static int
 skip_builtin(struct gob *g, int32_t id)
 {
-	struct gob_bytes unused;
+	struct slice unused;
 	uint64_t u;
 
 	switch (id) {
@@ -379,9 +383,9 @@ static int
 skip_value(struct gob *g, int32_t id, unsigned depth)
 {
 	const struct gob_type *t;
-	struct gob_bytes unused;
+	struct slice unused;
 
-	if (depth == GOB_DEPTH)
+	if (depth == GOB_DEPTH_MAX)
 		return -1;
 	if (id < GOB_USER)
 		return skip_builtin(g, id);

@@ -1,198 +1,129 @@
 /*
- * LZW as Go's compress/lzw has it, in the gossip process: least significant bit
- * first, literals of 8 bits. As in GIF, the width grows when the next free code
- * needs it; TIFF grows it one code earlier.
+ * LZW as in Go's compress/lzw, in the gossip process: least significant bit
+ * first, literals of 8 bits. As in GIF, the code width grows when the next free
+ * code needs it; TIFF grows it one code earlier.
  *
  * The decoder's input is hostile. Each code is compared with the newest entry
- * of the table before it is looked up. The text of an entry already stands in
- * the output, so the table holds only its position, and decoding copies. The
- * caller limits the output: 4 KiB of input can stand for 8 MiB.
+ * of the table before it is looked up. The text of an entry is already in the
+ * output, so the table holds only its position. The caller limits the output,
+ * because 4 KiB of input can expand to 8 MiB.
  *
  * The encoder writes the same bits as Go's, so tests can compare its output.
  */
-#include <endian.h>
-
-#include <stdbool.h>
-#include <string.h>
-
 #include "wesher/proto/proto_int.h"
 
-#define CLEAR	   256u
-#define END	   257u
-#define WIDTH_MIN  9u
-#define WIDTH_MAX  12u
-#define CODE_MAX   4095u
-#define NONE	   UINT16_MAX
-#define TABLE_BITS 14
-#define PROBES	   32 /* of table slots, for one entry */
+#define CODE_CLEAR     256u
+#define CODE_END       257u
+#define WIDTH_MIN      9u
+#define WIDTH_MAX      12u
+#define CODE_MAX       4095u
+#define CODE_NONE      UINT16_MAX
+#define TABLE_BITS     14
+#define SLOT_TRIES_MAX 32 /* see find_slot() */
 
-/* Empty the table: at the start and at a clear code. */
-static inline void
-decode_clear(struct lzw_state *s)
+/* Empty the table, at the start and after a clear code. */
+static void
+clear_table(struct lzw_decoder *d)
 {
-	s->width = WIDTH_MIN;
-	s->hi = END;
-	s->lastlen = 0;
+	d->width = WIDTH_MIN;
+	d->newest = CODE_END;
+	d->last_len = 0;
 }
 
 void
 lzw_decode_init(struct lzw_decoder *d)
 {
-	unsigned i;
-
-	memset(&d->s, 0, sizeof(d->s));
-	decode_clear(&d->s);
-	d->s.status = LZW_MORE;
-	for (i = 0; i < CLEAR; i++) {
-		d->literal[i] = (uint8_t)i;
-		d->at[i] = i;
-		d->len[i] = 1;
-	}
+	clear_table(d);
+	d->bits = d->nbits = d->ncopy = 0;
+	d->status = LZW_MORE;
 }
 
-/* Take input in whole bytes, up to eight at once. */
-static inline void
-decode_refill(
-    struct lzw_state *s, const uint8_t *in, size_t inlen, size_t *inpos)
-{
-	uint64_t word;
-
-	if (inlen - *inpos >= sizeof(word)) {
-		memcpy(&word, in + *inpos, sizeof(word));
-		s->bits |= le64toh(word) << s->nbits;
-		*inpos += (63 - s->nbits) / 8;
-		s->nbits |= 56;
-		return;
-	}
-	for (; s->nbits < s->width && *inpos < inlen; s->nbits += 8)
-		s->bits |= (uint64_t)in[(*inpos)++] << s->nbits;
-}
-
-/* The next code, or NONE when the input is used up. */
-static inline unsigned
-decode_code(struct lzw_state *s, const uint8_t *in, size_t inlen, size_t *inpos)
+/* Returns the next code, or CODE_NONE when the input is used up. */
+static unsigned
+read_code(struct lzw_decoder *d, const uint8_t *in, size_t inlen, size_t *inpos)
 {
 	unsigned code;
 
-	if (s->nbits < s->width) {
-		decode_refill(s, in, inlen, inpos);
-		if (s->nbits < s->width)
-			return NONE;
+	for (; d->nbits < d->width; d->nbits += 8) {
+		if (*inpos == inlen)
+			return CODE_NONE;
+		d->bits |= (uint32_t)in[(*inpos)++] << d->nbits;
 	}
-	code = (unsigned)s->bits & ((1u << s->width) - 1);
-	s->bits >>= s->width;
-	s->nbits -= s->width;
+	code = d->bits & ((1u << d->width) - 1);
+	d->bits >>= d->width;
+	d->nbits -= d->width;
 	return code;
 }
 
-/* Return whole bytes that were not needed. */
-static void
-decode_return(struct lzw_state *s, size_t *inpos)
+/* Copy as much of the current code's text as fits. Returns the new position. */
+static size_t
+copy_text(struct lzw_decoder *d, uint8_t *out, size_t cap, size_t pos)
 {
-	*inpos -= s->nbits / 8;
-	s->nbits %= 8;
-	s->bits &= (1u << s->nbits) - 1;
-}
-
-/* Copy the text of a code, or the rest of it, as far as there is room. */
-static void
-decode_copy(const struct lzw_decoder *d, struct lzw_state *s, uint8_t *out,
-    size_t cap, size_t *outpos)
-{
-	size_t room = cap - *outpos, n = room < s->left ? room : s->left, i;
-	const uint8_t *from = s->code < CLEAR ? d->literal : out;
-	uint8_t *to;
+	const size_t n = cap - pos < d->ncopy ? cap - pos : d->ncopy;
+	size_t i, from;
 
 	if (n == 0)
-		return;
-	from += d->at[s->code] + s->done;
-	to = out + *outpos;
-	/* Byte by byte, since the text may overlap what is written. */
-	for (i = 0; i < n; i++)
-		to[i] = from[i];
-	s->done += (unsigned)n;
-	s->left -= (unsigned)n;
-	*outpos += n;
-}
-
-/* Copy a short text at once; the bytes behind it are overwritten later. */
-static inline void
-decode_wide(
-    const struct lzw_decoder *d, unsigned code, const uint8_t *out, uint8_t *to)
-{
-	const uint8_t *from = (code < CLEAR ? d->literal : out) + d->at[code];
-	uint8_t wide[LZW_WIDE];
-
-	memcpy(wide, from, sizeof(wide));
-	memcpy(to, wide, sizeof(wide));
+		return pos;
+	if (d->code < CODE_CLEAR)
+		out[pos] = (uint8_t)d->code;
+	else {
+		/* Byte by byte, since the text may overlap its copy. */
+		from = d->at[d->code] + (d->len[d->code] - d->ncopy);
+		for (i = 0; i < n; i++)
+			out[pos + i] = out[from + i];
+	}
+	d->ncopy -= (unsigned)n;
+	return pos + n;
 }
 
 /*
- * Complete the newest entry: the text of the last code and the first byte of
- * this one's. Returns the length of this code's text.
+ * Begin a code whose text goes to pos. This completes the newest entry, which is
+ * the text of the previous code and the first byte of this code's text.
  */
-static inline size_t
-decode_take(
-    struct lzw_decoder *d, struct lzw_state *s, unsigned code, size_t outpos)
+static void
+begin_code(struct lzw_decoder *d, unsigned code, size_t pos)
 {
-	if (s->lastlen != 0) {
-		d->at[s->hi] = s->last;
-		d->len[s->hi] = (uint16_t)(s->lastlen + 1);
+	if (d->last_len != 0) {
+		d->at[d->newest] = d->last_at;
+		d->len[d->newest] = (uint16_t)(d->last_len + 1);
 	}
-	s->lastlen = d->len[code];
-	s->last = (uint32_t)outpos;
-	if (++s->hi == 1u << s->width) {
-		if (s->width < WIDTH_MAX) {
-			s->width++;
-		} else {
-			/* Full: frozen until a clear code. */
-			s->hi--;
-			s->lastlen = 0;
-		}
+	d->code = code;
+	d->ncopy = d->last_len = code < CODE_CLEAR ? 1 : d->len[code];
+	d->last_at = (uint32_t)pos;
+	if (++d->newest < 1u << d->width)
+		return;
+	if (d->width < WIDTH_MAX)
+		d->width++;
+	else {
+		/* A full table stays as it is until a clear code. */
+		d->newest--;
+		d->last_len = 0;
 	}
-	return d->len[code];
 }
 
 enum lzw_status
 lzw_decode_some(struct lzw_decoder *d, const uint8_t *in, size_t inlen,
     size_t *inpos, uint8_t *out, size_t cap, size_t *outpos)
 {
-	struct lzw_state s = d->s;
-	size_t ip = *inpos, op = *outpos, len;
-	unsigned code = NONE, newest;
+	unsigned code;
 
 	if (cap > UINT32_MAX)
 		cap = UINT32_MAX;
-	decode_copy(d, &s, out, cap, &op);
-	while (s.left == 0 && s.status == LZW_MORE &&
-	       (code = decode_code(&s, in, inlen, &ip)) != NONE) {
-		newest = s.lastlen != 0 ? s.hi : NONE;
-		if (code == CLEAR) {
-			decode_clear(&s);
-		} else if (code == END) {
-			s.status = LZW_END;
-		} else if (code > s.hi) {
-			s.status = LZW_CORRUPT;
-		} else if ((len = decode_take(d, &s, code, op)) <= LZW_WIDE &&
-			   cap - op >= LZW_WIDE) {
-			decode_wide(d, code, out, out + op);
-			/* Its last byte equals its first. */
-			if (code == newest)
-				out[op + len - 1] = out[op];
-			op += len;
-		} else {
-			s.code = code;
-			s.done = 0;
-			s.left = (unsigned)len;
-			decode_copy(d, &s, out, cap, &op);
-		}
+	while (d->status == LZW_MORE) {
+		*outpos = copy_text(d, out, cap, *outpos);
+		if (d->ncopy > 0 ||
+		    (code = read_code(d, in, inlen, inpos)) == CODE_NONE)
+			break;
+		if (code == CODE_CLEAR)
+			clear_table(d);
+		else if (code == CODE_END)
+			d->status = LZW_END;
+		else if (code > d->newest)
+			d->status = LZW_CORRUPT;
+		else
+			begin_code(d, code, *outpos);
 	}
-	if (code != NONE)
-		decode_return(&s, &ip);
-	d->s = s;
-	*inpos = ip;
-	*outpos = op;
-	return (enum lzw_status)s.status;
+	return (enum lzw_status)d->status;
 }
 
 ssize_t
@@ -207,75 +138,60 @@ lzw_decode(struct lzw_decoder *d, const uint8_t *in, size_t inlen, uint8_t *out,
 	return (ssize_t)outpos;
 }
 
-/* Where the encoder's codes go. */
-struct bitout {
+/* The encoder's output. */
+struct code_writer {
 	uint8_t *p, *end;
-	uint64_t bits;
+	uint32_t bits; /* not written yet: nbits of them */
 	unsigned nbits, width;
-	unsigned hi; /* the newest code */
-	bool full;
+	unsigned newest; /* the highest code in use */
+	bool full; /* the output did not fit */
 };
 
-/* Write whole bytes, all at once if there is room. */
-static inline void
-put_bytes(struct bitout *o)
+static void
+put_code(struct code_writer *o, unsigned code)
 {
-	uint64_t word = htole64(o->bits);
-	unsigned n = o->nbits / 8;
-
-	if ((size_t)(o->end - o->p) >= sizeof(word))
-		memcpy(o->p, &word, sizeof(word));
-	else if ((size_t)(o->end - o->p) >= n)
-		memcpy(o->p, &word, n);
-	else {
-		o->full = true;
-		o->bits = o->nbits = n = 0;
+	o->bits |= code << o->nbits;
+	for (o->nbits += o->width; o->nbits >= 8; o->nbits -= 8) {
+		if (o->p == o->end)
+			o->full = true;
+		else
+			*o->p++ = (uint8_t)o->bits;
+		o->bits >>= 8;
 	}
-	o->p += n;
-	o->bits >>= 8 * n;
-	o->nbits -= 8 * n;
-}
-
-static inline void
-put_code(struct bitout *o, unsigned code)
-{
-	o->bits |= (uint64_t)code << o->nbits;
-	o->nbits += o->width;
-	if (o->nbits > 64 - WIDTH_MAX - 8)
-		put_bytes(o);
 }
 
 /*
- * Count the entry that the decoder adds. False when the codes are used up: a
- * clear code was written, and the caller empties the table.
+ * Count the entry that the decoder adds. Returns false if the codes are used
+ * up: a clear code was written, and the caller must empty the table.
  */
-static inline bool
-next_code(struct bitout *o)
+static bool
+count_entry(struct code_writer *o)
 {
-	o->hi++;
-	if (o->hi == 1u << o->width)
+	o->newest++;
+	if (o->newest == 1u << o->width)
 		o->width++;
-	if (o->hi < CODE_MAX)
+	if (o->newest < CODE_MAX)
 		return true;
-	put_code(o, CLEAR);
+	put_code(o, CODE_CLEAR);
 	o->width = WIDTH_MIN;
-	o->hi = END;
+	o->newest = CODE_END;
 	return false;
 }
 
 /*
- * The table's slot for a code and the byte after it: its entry, or an empty
- * slot for it. At most a quarter of the slots is in use, but a hostile member
- * can choose a text whose entries all want the same ones. After PROBES of them
- * the result is NULL, and the entry is not used; the decoder does not notice.
+ * Find the slot for a code and the byte after it: either their entry, or an
+ * empty slot. At most a quarter of the slots is in use, but a hostile member
+ * can choose a text whose entries all collide. So the search gives up after
+ * SLOT_TRIES_MAX slots and returns NULL. The entry then stays unused, which the
+ * decoder does not notice.
  */
-static inline uint32_t *
+static uint32_t *
 find_slot(struct lzw_encoder *e, unsigned code, uint8_t byte)
 {
 	uint32_t key = code << 8 | byte, h = code * 4 + byte * 0x9e5u;
 	unsigned i;
 
-	for (i = 0; i < PROBES; i++, h++) {
+	for (i = 0; i < SLOT_TRIES_MAX; i++, h++) {
 		uint32_t *slot = &e->table[h & ((1u << TABLE_BITS) - 1)];
 
 		if (*slot == 0 || *slot >> WIDTH_MAX == key)
@@ -286,8 +202,8 @@ find_slot(struct lzw_encoder *e, unsigned code, uint8_t byte)
 
 /* Write the codes of a text that is not empty. */
 static void
-encode_body(
-    struct lzw_encoder *e, struct bitout *o, const uint8_t *in, size_t inlen)
+encode_body(struct lzw_encoder *e, struct code_writer *o, const uint8_t *in,
+    size_t inlen)
 {
 	unsigned code = in[0];
 	uint32_t *slot;
@@ -300,31 +216,32 @@ encode_body(
 			continue;
 		}
 		put_code(o, code);
-		if (!next_code(o))
+		if (!count_entry(o))
 			memset(e->table, 0, sizeof(e->table));
 		else if (slot != NULL)
-			*slot = (code << 8 | in[i]) << WIDTH_MAX | o->hi;
+			*slot = (code << 8 | in[i]) << WIDTH_MAX | o->newest;
 		code = in[i];
 	}
 	put_code(o, code);
-	next_code(o);
+	count_entry(o);
 }
 
 ssize_t
 lzw_encode(struct lzw_encoder *e, const uint8_t *in, size_t inlen, uint8_t *out,
     size_t cap)
 {
-	struct bitout o = {.p = out,
+	struct code_writer o = {.p = out,
 	    .end = cap == 0 ? out : out + cap,
 	    .width = WIDTH_MIN,
-	    .hi = END};
+	    .newest = CODE_END};
 
 	memset(e->table, 0, sizeof(e->table));
-	put_code(&o, CLEAR);
+	put_code(&o, CODE_CLEAR);
 	if (inlen != 0)
 		encode_body(e, &o, in, inlen);
-	put_code(&o, END);
-	o.nbits += 7;
-	put_bytes(&o);
+	put_code(&o, CODE_END);
+	/* Pad the last byte with zeros. */
+	o.width = 7;
+	put_code(&o, 0);
 	return o.full ? -1 : (ssize_t)(o.p - out);
 }

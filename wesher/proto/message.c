@@ -11,33 +11,7 @@
  * written in alphabetical order, as Go members do, so that tests can compare
  * captured messages.
  */
-#include <string.h>
-
 #include "wesher/proto/proto_int.h"
-
-#define MP_KEY_ROOM 16
-
-/*
- * Take the next value if it is this key, in the shortest form and not near the end
- * of the input. Keys are frequent, so they are compared a word at a time.
- */
-static inline bool
-mp_take_key(struct mp_in *in, const char name[MP_KEY_ROOM], size_t len)
-{
-	static const uint64_t ones_zeros[4] = {UINT64_MAX, UINT64_MAX};
-	uint64_t have[2], want[2], mask[2];
-
-	if (in->err || in->end - in->p <= MP_KEY_ROOM ||
-	    in->p[0] != (0xa0 | len))
-		return false;
-	memcpy(have, in->p + 1, MP_KEY_ROOM);
-	memcpy(want, name, MP_KEY_ROOM);
-	memcpy(mask, (const char *)ones_zeros + MP_KEY_ROOM - len, MP_KEY_ROOM);
-	if ((have[0] & mask[0]) != want[0] || (have[1] & mask[1]) != want[1])
-		return false;
-	in->p += 1 + len;
-	return true;
-}
 
 #define NELEM(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -53,32 +27,24 @@ enum kind {
 };
 
 struct field {
-	char name[MP_KEY_ROOM];
+	const char *name;
 	uint8_t namelen;
 	uint8_t kind;
 	bool optional; /* not written when zero or empty */
-	uint16_t off; /* of its value in the message's struct */
+	uint16_t off; /* of the value in the message's struct */
 };
 
-#define F(name, kind, type, memb)                                         \
-	{                                                                 \
-		name, sizeof(name) - 1, kind, false, offsetof(type, memb) \
+#define FIELD(name, kind, optional, off)                    \
+	{                                                   \
+		name, sizeof(name) - 1, kind, optional, off \
 	}
-#define OPT(name, kind, type, memb)                                      \
-	{                                                                \
-		name, sizeof(name) - 1, kind, true, offsetof(type, memb) \
-	}
+#define F(name, kind, type, memb) FIELD(name, kind, false, offsetof(type, memb))
+#define OPT(name, kind, type, memb) \
+	FIELD(name, kind, true, offsetof(type, memb))
 
-/* Messages whose struct only this file needs. */
 struct msg_compress {
-	uint8_t algo; /* 0: LZW, the only one there is */
+	uint8_t algo; /* 0: LZW, the only algorithm */
 	struct slice buf;
-};
-struct msg_nack {
-	uint32_t seqno;
-};
-struct msg_err {
-	struct slice text;
 };
 
 static const struct field ping_fields[] = {
@@ -106,7 +72,7 @@ static const struct field ack_fields[] = {
 };
 
 static const struct field nack_fields[] = {
-    F("SeqNo", K_U32, struct msg_nack, seqno),
+    FIELD("SeqNo", K_U32, false, 0), /* the message is a bare uint32_t */
 };
 
 static const struct field accuse_fields[] = {
@@ -125,7 +91,7 @@ static const struct field alive_fields[] = {
 };
 
 static const struct field err_fields[] = {
-    F("Error", K_STR, struct msg_err, text),
+    FIELD("Error", K_STR, false, 0), /* the message is a bare slice */
 };
 
 static const struct field compress_fields[] = {
@@ -150,34 +116,10 @@ static const struct field node_fields[] = {
 };
 
 static int
-get_number(struct mp_in *in, unsigned kind, void *dst)
-{
-	uint64_t v, max = UINT32_MAX;
-	uint16_t v16;
-	uint32_t v32;
-
-	if (kind == K_U8)
-		max = UINT8_MAX;
-	else if (kind == K_U16)
-		max = UINT16_MAX;
-	if (mp_uint(in, max, &v) == -1)
-		return -1;
-	if (kind == K_U8)
-		*(uint8_t *)dst = (uint8_t)v;
-	else if (kind == K_U16) {
-		v16 = (uint16_t)v;
-		memcpy(dst, &v16, sizeof(v16));
-	} else {
-		v32 = (uint32_t)v;
-		memcpy(dst, &v32, sizeof(v32));
-	}
-	return 0;
-}
-
-static int
-get_value(struct mp_in *in, const struct field *f, void *msg)
+get_value(struct cursor *in, const struct field *f, void *msg)
 {
 	void *dst = (uint8_t *)msg + f->off;
+	uint64_t v = 0;
 
 	switch (f->kind) {
 	case K_BOOL:
@@ -185,21 +127,31 @@ get_value(struct mp_in *in, const struct field *f, void *msg)
 	case K_STR:
 	case K_BYTES:
 		return mp_bytes(in, dst);
+	case K_U8:
+		(void)mp_uint(in, UINT8_MAX, &v);
+		*(uint8_t *)dst = (uint8_t)v;
+		break;
+	case K_U16:
+		(void)mp_uint(in, UINT16_MAX, &v);
+		*(uint16_t *)dst = (uint16_t)v;
+		break;
 	default:
-		return get_number(in, f->kind, dst);
+		(void)mp_uint(in, UINT32_MAX, &v);
+		*(uint32_t *)dst = (uint32_t)v;
 	}
+	return in->err ? -1 : 0;
 }
 
-/* Read a key. Returns its field, usually `next`; n: unknown, or an error. */
+/*
+ * Read a key. Returns the index of its field, or n if it is unknown or
+ * malformed.
+ */
 static size_t
-get_field(struct mp_in *in, const struct field *fields, size_t n, size_t next)
+find_field(struct cursor *in, const struct field *fields, size_t n)
 {
 	struct slice key;
 	size_t at;
 
-	if (next < n &&
-	    mp_take_key(in, fields[next].name, fields[next].namelen))
-		return next;
 	if (mp_bytes(in, &key) == -1)
 		return n;
 	for (at = 0; at < n; at++)
@@ -211,16 +163,16 @@ get_field(struct mp_in *in, const struct field *fields, size_t n, size_t next)
 
 /* Read a map into the struct at msg, which has size bytes. 0, or -1. */
 static int
-get_map(struct mp_in *in, const struct field *fields, size_t n, void *msg,
+get_map(struct cursor *in, const struct field *fields, size_t n, void *msg,
     size_t size)
 {
 	long pairs = mp_map(in);
 	unsigned seen = 0;
-	size_t at, next = 0;
+	size_t at;
 
 	memset(msg, 0, size);
 	for (; pairs > 0; pairs--) {
-		if ((at = get_field(in, fields, n, next)) == n) {
+		if ((at = find_field(in, fields, n)) == n) {
 			if (mp_skip(in) == -1)
 				return -1;
 			continue;
@@ -230,7 +182,6 @@ get_map(struct mp_in *in, const struct field *fields, size_t n, void *msg,
 			return -1;
 		}
 		seen |= 1u << at;
-		next = at + 1;
 		if (get_value(in, &fields[at], msg) == -1)
 			return -1;
 	}
@@ -242,9 +193,9 @@ static int
 get_message(const void *b, size_t len, const struct field *fields, size_t n,
     void *msg, size_t size)
 {
-	struct mp_in in;
+	struct cursor in;
 
-	mp_in_init(&in, b, len);
+	cursor_init(&in, b, len);
 	return get_map(&in, fields, n, msg, size);
 }
 
@@ -272,12 +223,7 @@ msg_get_ack(const void *b, size_t len, struct msg_ack *out)
 int
 msg_get_nack(const void *b, size_t len, uint32_t *seqno)
 {
-	struct msg_nack m;
-
-	if (GET(b, len, nack_fields, &m) == -1)
-		return -1;
-	*seqno = m.seqno;
-	return 0;
+	return GET(b, len, nack_fields, seqno);
 }
 
 int
@@ -295,12 +241,7 @@ msg_get_alive(const void *b, size_t len, struct msg_alive *out)
 int
 msg_get_err(const void *b, size_t len, struct slice *text)
 {
-	struct msg_err m;
-
-	if (GET(b, len, err_fields, &m) == -1)
-		return -1;
-	*text = m.text;
-	return 0;
+	return GET(b, len, err_fields, text);
 }
 
 int
@@ -315,7 +256,7 @@ msg_get_compress(const void *b, size_t len, struct slice *lzw)
 }
 
 int
-msg_get_pushpull(struct mp_in *in, struct msg_pushpull *out)
+msg_get_pushpull(struct cursor *in, struct msg_pushpull *out)
 {
 	size_t left;
 
@@ -323,7 +264,7 @@ msg_get_pushpull(struct mp_in *in, struct msg_pushpull *out)
 		sizeof(*out)) == -1)
 		return -1;
 	/* An entry has one byte at least. */
-	left = (size_t)(in->end - in->p);
+	left = cursor_left(in);
 	if (out->nodes > MSG_NODES_MAX || out->user_len > left ||
 	    out->nodes > left - out->user_len) {
 		in->err = true;
@@ -333,7 +274,7 @@ msg_get_pushpull(struct mp_in *in, struct msg_pushpull *out)
 }
 
 int
-msg_get_node(struct mp_in *in, struct msg_node *out)
+msg_get_node(struct cursor *in, struct msg_node *out)
 {
 	return get_map(in, node_fields, NELEM(node_fields), out, sizeof(*out));
 }
@@ -342,60 +283,42 @@ msg_get_node(struct mp_in *in, struct msg_node *out)
 static uint32_t
 number_at(const struct field *f, const void *src)
 {
-	uint16_t v16;
-	uint32_t v32;
-	bool b;
-
 	switch (f->kind) {
 	case K_U8:
 		return *(const uint8_t *)src;
 	case K_U16:
-		memcpy(&v16, src, sizeof(v16));
-		return v16;
+		return *(const uint16_t *)src;
 	case K_BOOL:
-		memcpy(&b, src, sizeof(b));
-		return b;
+		return *(const bool *)src;
 	default:
-		memcpy(&v32, src, sizeof(v32));
-		return v32;
+		return *(const uint32_t *)src;
 	}
 }
 
 static bool
-is_slice(const struct field *f)
-{
-	return f->kind == K_STR || f->kind == K_BYTES;
-}
-
-/* Is the field not written? */
-static bool
 is_omitted(const struct field *f, const void *msg)
 {
 	const void *src = (const uint8_t *)msg + f->off;
-	struct slice s;
 
 	if (!f->optional)
 		return false;
-	if (!is_slice(f))
-		return number_at(f, src) == 0;
-	memcpy(&s, src, sizeof(s));
-	return s.len == 0;
+	if (f->kind == K_STR || f->kind == K_BYTES)
+		return ((const struct slice *)src)->len == 0;
+	return number_at(f, src) == 0;
 }
 
 static void
 put_field(struct mp_out *out, const struct field *f, const void *msg)
 {
 	const void *src = (const uint8_t *)msg + f->off;
-	struct slice s;
+	const struct slice *s = src;
 
 	mp_put_raw(out, f->name, f->namelen);
-	if (is_slice(f)) {
-		memcpy(&s, src, sizeof(s));
-		if (f->kind == K_BYTES)
-			mp_put_bytes(out, s.p, s.len);
-		else
-			mp_put_raw(out, s.p, s.len);
-	} else if (f->kind == K_BOOL)
+	if (f->kind == K_BYTES)
+		mp_put_bytes(out, s->p, s->len);
+	else if (f->kind == K_STR)
+		mp_put_raw(out, s->p, s->len);
+	else if (f->kind == K_BOOL)
 		mp_put_bool(out, number_at(f, src) != 0);
 	else
 		mp_put_uint(out, number_at(f, src));
@@ -458,9 +381,7 @@ msg_put_ack(void *b, size_t cap, const struct msg_ack *m)
 ssize_t
 msg_put_nack(void *b, size_t cap, uint32_t seqno)
 {
-	struct msg_nack m = {seqno};
-
-	return PUT(b, cap, MSG_NACK, nack_fields, &m);
+	return PUT(b, cap, MSG_NACK, nack_fields, &seqno);
 }
 
 ssize_t
@@ -479,7 +400,7 @@ msg_put_alive(void *b, size_t cap, const struct msg_alive *m)
 ssize_t
 msg_put_err(void *b, size_t cap, const char *text)
 {
-	struct msg_err m = {{(const uint8_t *)text, strlen(text)}};
+	const struct slice m = {(const uint8_t *)text, strlen(text)};
 
 	return PUT(b, cap, MSG_ERR, err_fields, &m);
 }

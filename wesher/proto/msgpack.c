@@ -8,8 +8,6 @@
  * Go members write the format from before msgpack had byte strings: strings and
  * bytes are both "raw" (a0-bf, da, db). Newer forms are read, never written.
  */
-#include <string.h>
-
 #include "wesher/proto/proto_int.h"
 
 enum {
@@ -44,58 +42,25 @@ enum {
 	MP_NEG_FIX = 0xe0
 };
 
-void
-mp_in_init(struct mp_in *in, const void *buf, size_t len)
-{
-	in->p = buf;
-	in->end = len == 0 ? in->p : in->p + len;
-	in->err = false;
-}
-
 static int
-in_fail(struct mp_in *in)
+in_fail(struct cursor *in)
 {
 	in->err = true;
 	return -1;
 }
 
-static size_t
-in_left(const struct mp_in *in)
-{
-	return in->err ? 0 : (size_t)(in->end - in->p);
-}
-
-/* Take n bytes; NULL when there are fewer. */
-static const uint8_t *
-in_take(struct mp_in *in, uint64_t n)
-{
-	const uint8_t *p = in->p;
-
-	if (in->err || n > in_left(in)) {
-		in->err = true;
-		return NULL;
-	}
-	in->p += n;
-	return p;
-}
-
-/* A big-endian number of n bytes. */
+/* Read a big-endian number of n bytes. Returns 0, or -1. */
 static int
-in_number(struct mp_in *in, unsigned n, uint64_t *out)
+in_number(struct cursor *in, unsigned n, uint64_t *out)
 {
-	const uint8_t *p = in_take(in, n);
-
-	if (p == NULL)
-		return -1;
-	for (*out = 0; n > 0; n--)
-		*out = *out << 8 | *p++;
-	return 0;
+	*out = cursor_number(in, n);
+	return in->err ? -1 : 0;
 }
 
 long
-mp_map(struct mp_in *in)
+mp_map(struct cursor *in)
 {
-	const uint8_t *tag = in_take(in, 1);
+	const uint8_t *tag = cursor_take(in, 1);
 	uint64_t n;
 
 	if (tag == NULL)
@@ -108,7 +73,7 @@ mp_map(struct mp_in *in)
 	} else
 		return in_fail(in);
 	/* A pair has at least two bytes. */
-	if (n > in_left(in) / 2)
+	if (n > cursor_left(in) / 2)
 		return in_fail(in);
 	return (long)n;
 }
@@ -117,8 +82,8 @@ mp_map(struct mp_in *in)
  * The length of a string or byte string whose tag was read. Returns 0, 1 when
  * the tag is of another kind, or -1.
  */
-static inline int
-in_bytes_len(struct mp_in *in, uint8_t tag, uint64_t *n)
+static int
+in_bytes_len(struct cursor *in, uint8_t tag, uint64_t *n)
 {
 	if ((tag & 0xe0) == MP_RAW_FIX) {
 		*n = tag & 0x1f;
@@ -140,9 +105,9 @@ in_bytes_len(struct mp_in *in, uint8_t tag, uint64_t *n)
 }
 
 int
-mp_bytes(struct mp_in *in, struct slice *out)
+mp_bytes(struct cursor *in, struct slice *out)
 {
-	const uint8_t *tag = in_take(in, 1), *p;
+	const uint8_t *tag = cursor_take(in, 1), *p;
 	uint64_t n;
 
 	if (tag == NULL)
@@ -154,7 +119,7 @@ mp_bytes(struct mp_in *in, struct slice *out)
 	}
 	if (in_bytes_len(in, *tag, &n) != 0)
 		return in_fail(in);
-	if ((p = in_take(in, n)) == NULL)
+	if ((p = cursor_take(in, n)) == NULL)
 		return -1;
 	out->p = p;
 	out->len = (size_t)n;
@@ -162,9 +127,9 @@ mp_bytes(struct mp_in *in, struct slice *out)
 }
 
 int
-mp_uint(struct mp_in *in, uint64_t max, uint64_t *out)
+mp_uint(struct cursor *in, uint64_t max, uint64_t *out)
 {
-	const uint8_t *tag = in_take(in, 1);
+	const uint8_t *tag = cursor_take(in, 1);
 	unsigned width;
 	uint64_t v;
 
@@ -188,9 +153,9 @@ mp_uint(struct mp_in *in, uint64_t max, uint64_t *out)
 }
 
 int
-mp_bool(struct mp_in *in, bool *out)
+mp_bool(struct cursor *in, bool *out)
 {
-	const uint8_t *tag = in_take(in, 1);
+	const uint8_t *tag = cursor_take(in, 1);
 
 	if (tag == NULL)
 		return -1;
@@ -202,7 +167,7 @@ mp_bool(struct mp_in *in, bool *out)
 
 /* Skip what follows the tag of a value that is no container. */
 static int
-skip_scalar(struct mp_in *in, uint8_t tag)
+skip_scalar(struct cursor *in, uint8_t tag)
 {
 	uint64_t n = 0;
 	int other;
@@ -213,7 +178,7 @@ skip_scalar(struct mp_in *in, uint8_t tag)
 	if ((other = in_bytes_len(in, tag, &n)) == -1)
 		return -1;
 	if (other == 0)
-		return in_take(in, n) == NULL ? -1 : 0;
+		return cursor_take(in, n) == NULL ? -1 : 0;
 	if (tag >= MP_UINT8 && tag <= MP_INT64)
 		n = 1u << (tag & 3);
 	else if (tag == MP_FLOAT32 || tag == MP_FLOAT64)
@@ -226,12 +191,12 @@ skip_scalar(struct mp_in *in, uint8_t tag)
 		n++;
 	} else
 		return in_fail(in);
-	return in_take(in, n) == NULL ? -1 : 0;
+	return cursor_take(in, n) == NULL ? -1 : 0;
 }
 
 /* How many values follow the tag of a container; 0 for any other tag. */
 static int
-skip_children(struct mp_in *in, uint8_t tag, bool *container, uint64_t *n)
+count_children(struct cursor *in, uint8_t tag, bool *container, uint64_t *n)
 {
 	bool map = (tag & 0xf0) == MP_MAP_FIX || tag == MP_MAP16 ||
 		   tag == MP_MAP32;
@@ -252,21 +217,23 @@ skip_children(struct mp_in *in, uint8_t tag, bool *container, uint64_t *n)
 }
 
 int
-mp_skip(struct mp_in *in)
+mp_skip(struct cursor *in)
 {
 	const uint8_t *tag;
-	uint64_t todo = 1, n;
+	uint64_t pending = 1, n;
 	bool container;
 
-	/* todo counts the values of all levels, so no stack is needed. */
-	while (todo > 0) {
-		if ((tag = in_take(in, 1)) == NULL ||
-		    skip_children(in, *tag, &container, &n) == -1)
+	/*
+	 * One counter covers the values of all levels, so no stack is needed.
+	 */
+	while (pending > 0) {
+		if ((tag = cursor_take(in, 1)) == NULL ||
+		    count_children(in, *tag, &container, &n) == -1)
 			return -1;
 		if (!container && skip_scalar(in, *tag) == -1)
 			return -1;
-		todo += n - 1;
-		if (todo > in_left(in))
+		pending += n - 1;
+		if (pending > cursor_left(in))
 			return in_fail(in);
 	}
 	return 0;
@@ -292,15 +259,13 @@ out_bytes(struct mp_out *out, const void *p, size_t len)
 	out->p += len;
 }
 
-/* A tag and the low `width` bytes of v, big-endian. */
+/* Write a tag, and v as a big-endian number of `width` bytes. */
 static void
 out_tag(struct mp_out *out, uint8_t tag, unsigned width, uint64_t v)
 {
 	uint8_t b[9] = {tag};
-	unsigned i;
 
-	for (i = width; i > 0; i--, v >>= 8)
-		b[i] = (uint8_t)v;
+	(void)number_put(b + 1, v, width);
 	out_bytes(out, b, 1 + width);
 }
 

@@ -2,21 +2,26 @@
  * Reading node metadata, in the gossip process: wesher-protocol(7), NODE
  * METADATA.
  *
- * It comes from any member, possibly through others, and may be hostile. One
- * bad member must harm only itself: so the result concerns one buffer, and
- * nothing here logs, allocates or ends the process. The caller checks the
- * overlay address against the name, and refuses a key of zeros.
+ * Metadata come from any member, possibly through others, and may be hostile. A
+ * bad member must harm only itself, so nothing here logs, allocates or ends the
+ * process. The caller checks the overlay address against the name, and refuses
+ * a key of zeros.
  *
  * The two dialects differ in the type of OverlayAddr. A Go member reads only
- * its own; here both are read, and otherwise what Go refuses is refused: a
- * known field of another type, or no known field at all.
+ * its own dialect, and this code reads both. Otherwise it refuses what Go
+ * refuses: a known field of the wrong type, or no known field at all.
  */
-#include <string.h>
-
 #include "wesher/proto/proto_int.h"
 
 /* The fields of the announced struct. */
-enum field { F_OTHER, F_OVERLAY_V03, F_OVERLAY_V02, F_PUBKEY, F_X, F_BAD };
+enum field {
+	F_UNKNOWN,
+	F_OVERLAY_V03,
+	F_OVERLAY_V02,
+	F_PUBKEY,
+	F_EXTENSION,
+	F_INVALID
+};
 
 int
 meta_key_parse(const char *s, size_t len, uint8_t key[32])
@@ -46,13 +51,13 @@ meta_key_parse(const char *s, size_t len, uint8_t key[32])
 }
 
 static bool
-named(const struct gob_field *f, const char *name)
+has_name(const struct gob_field *f, const char *name)
 {
 	return f->name.len == strlen(name) &&
 	       memcmp(f->name.p, name, f->name.len) == 0;
 }
 
-/* v0.2: IP and Mask must be bytes, if they are present. */
+/* In the v0.2 dialect, IP and Mask must be bytes if they are present. */
 static int
 check_ipnet(struct gob *g, const struct gob_type *t)
 {
@@ -61,7 +66,8 @@ check_ipnet(struct gob *g, const struct gob_type *t)
 
 	for (i = 0; i < t->nfields; i++) {
 		f = &t->field[i];
-		if ((named(f, "IP") || named(f, "Mask")) && f->id != GOB_BYTES)
+		if ((has_name(f, "IP") || has_name(f, "Mask")) &&
+		    f->id != GOB_BYTES)
 			return -1;
 	}
 	return gob_check(g, t->id);
@@ -76,19 +82,20 @@ classify_overlay(struct gob *g, int32_t id)
 		return F_OVERLAY_V03;
 	if (t != NULL && t->kind == GOB_K_STRUCT && check_ipnet(g, t) == 0)
 		return F_OVERLAY_V02;
-	return F_BAD;
+	return F_INVALID;
 }
 
 static enum field
-classify(struct gob *g, const struct gob_field *f)
+classify_field(struct gob *g, const struct gob_field *f)
 {
-	if (named(f, "OverlayAddr"))
+	if (has_name(f, "OverlayAddr"))
 		return classify_overlay(g, f->id);
-	if (named(f, "PubKey"))
-		return f->id == GOB_STRING ? F_PUBKEY : F_BAD;
-	if (named(f, "X") && f->id == GOB_BYTES)
-		return F_X;
-	return f->name.len == 0 || gob_check(g, f->id) == -1 ? F_BAD : F_OTHER;
+	if (has_name(f, "PubKey"))
+		return f->id == GOB_STRING ? F_PUBKEY : F_INVALID;
+	if (has_name(f, "X") && f->id == GOB_BYTES)
+		return F_EXTENSION;
+	return f->name.len == 0 || gob_check(g, f->id) == -1 ? F_INVALID
+							     : F_UNKNOWN;
 }
 
 /*
@@ -102,14 +109,14 @@ check_fields(struct gob *g, const struct gob_type *t, struct meta *out)
 	enum field f;
 
 	for (i = 0; i < t->nfields; i++) {
-		f = classify(g, &t->field[i]);
-		if (f == F_BAD)
+		f = classify_field(g, &t->field[i]);
+		if (f == F_INVALID)
 			return -1;
 		if (f == F_OVERLAY_V02)
 			out->dialect = META_V02;
 		if (f == F_OVERLAY_V03 || f == F_OVERLAY_V02)
 			dialects |= 1u << f;
-		known += f != F_OTHER && f != F_X;
+		known += f != F_UNKNOWN && f != F_EXTENSION;
 	}
 	if (dialects == (1u << F_OVERLAY_V03 | 1u << F_OVERLAY_V02))
 		return -1;
@@ -120,7 +127,7 @@ check_fields(struct gob *g, const struct gob_type *t, struct meta *out)
 static int
 read_addr(struct gob *g, struct ipaddr *out)
 {
-	struct gob_bytes b;
+	struct slice b;
 
 	if (gob_bytes(g, &b) == -1)
 		return -1;
@@ -134,12 +141,12 @@ read_addr(struct gob *g, struct ipaddr *out)
 static int
 read_ipnet(struct gob *g, const struct gob_type *t, struct ipaddr *out)
 {
-	struct gob_bytes b;
+	struct slice b;
 	int field = -1, r;
 
 	memset(out, 0, sizeof(*out));
 	while ((r = gob_next(g, t->nfields, &field)) == 1) {
-		if (!named(&t->field[field], "IP")) {
+		if (!has_name(&t->field[field], "IP")) {
 			if (gob_skip(g, t->field[field].id) == -1)
 				return -1;
 			continue;
@@ -155,163 +162,156 @@ read_ipnet(struct gob *g, const struct gob_type *t, struct ipaddr *out)
 static int
 read_pubkey(struct gob *g, struct meta *out)
 {
-	char text[META_MAX];
-	struct gob_bytes b;
+	struct slice b;
 
-	if (gob_bytes(g, &b) == -1 || b.len > sizeof(text))
+	if (gob_bytes(g, &b) == -1)
 		return -1;
-	memcpy(text, b.p, b.len);
-	out->has_pubkey = meta_key_parse(text, b.len, out->pubkey) == 0;
+	out->has_pubkey = meta_key_parse(
+			      (const char *)b.p, b.len, out->pubkey) == 0;
 	if (!out->has_pubkey)
 		memset(out->pubkey, 0, sizeof(out->pubkey));
 	return 0;
 }
 
-static uint32_t
-be(const uint8_t *p, size_t len)
+static void
+read_key_ids(struct cursor *item, struct meta *m)
 {
-	uint32_t v = 0;
-
-	while (len-- > 0)
-		v = v << 8 | *p++;
-	return v;
+	if (cursor_left(item) < 8)
+		return;
+	m->key_since = cursor_u32(item);
+	while (cursor_left(item) >= 4 && m->nkeys < META_KEYS)
+		m->key_id[m->nkeys++] = cursor_u32(item);
 }
 
 static void
-read_keys(struct meta *m, const uint8_t *p, size_t len)
+read_record(struct cursor *item, struct signature *s)
 {
-	m->nkeys = 0;
-	if (len < 8)
+	if (cursor_left(item) != X_RECORD_LEN ||
+	    (item->p[0] != RECORD_ADMISSION && item->p[0] != RECORD_BY_TICKET))
 		return;
-	m->key_since = be(p, 4);
-	while ((len -= 4) >= 4 && m->nkeys < META_KEYS)
-		m->key_id[m->nkeys++] = be(p += 4, 4);
+	s->kind = cursor_u8(item);
+	s->number = cursor_number(item, 8);
+	s->time = cursor_u32(item);
+	cursor_copy(item, s->bytes, ADMIN_SIG_LEN);
 }
 
 static void
-read_record(struct signature *s, const uint8_t *p, size_t len)
+read_outer(struct cursor *item, struct outer *out)
 {
-	if (len != X_RECORD_LEN ||
-	    (p[0] != RECORD_ADMISSION && p[0] != RECORD_BY_TICKET))
-		return;
-	s->kind = p[0];
-	s->number = (uint64_t)be(p + 1, 4) << 32 | be(p + 5, 4);
-	s->time = be(p + 9, 4);
-	memcpy(s->bytes, p + 13, ADMIN_SIG_LEN);
+	struct outer o = {.from = cursor_u32(item)};
+
+	o.at.port = cursor_u16(item);
+	if (cursor_ipaddr(item, cursor_left(item), &o.at.ip))
+		*out = o;
 }
 
-/* Read one item of the extension, in metadata that begin at `start`. Returns 0, or -1. */
-static int
-x_item(struct meta *m, const uint8_t *start, uint8_t type, const uint8_t *p,
-    size_t len)
+/*
+ * Read one item of the extension into m, where its fields are still zero. The
+ * metadata begin at `start`. Returns false if the item invalidates the whole
+ * extension. From type 5 on, an item of an unexpected length is ignored, because
+ * a later release may have written it.
+ */
+static bool
+read_item(
+    struct cursor *item, uint8_t type, const uint8_t *start, struct meta *m)
 {
+	const size_t len = cursor_left(item);
+
 	switch (type) {
 	case X_ATTEMPT:
-		m->attempt = len == 1 ? p[0] : 0;
-		return len == 1 ? 0 : -1;
+		m->attempt = cursor_u8(item);
+		return cursor_is_done(item);
 	case X_WGPORT:
 		m->has_wgport = true;
-		m->wgport = len == 2 ? (uint16_t)be(p, len) : 0;
-		return m->wgport != 0 ? 0 : -1;
+		m->wgport = cursor_u16(item);
+		return cursor_is_done(item) && m->wgport != 0;
 	case X_STATIC:
 		m->is_static = true;
-		return len == 0 ? 0 : -1;
+		return cursor_is_done(item);
 	case X_CAPS:
 		m->has_caps = true;
-		m->caps = len == 4 ? be(p, len) : 0;
-		return len == 4 ? 0 : -1;
-	case X_OTHER: /* of another length: of a later version */
-		if (ipaddr_from_bytes(p, len, &m->other) == -1)
-			m->other.len = 0;
-		return 0;
+		m->caps = cursor_u32(item);
+		return cursor_is_done(item);
+	case X_OTHER:
+		(void)cursor_ipaddr(item, len, &m->other);
+		break;
 	case X_LINK:
-		m->link = len == 2 ? (uint16_t)be(p, len) : 0;
-		return 0;
+		m->link = len == 2 ? cursor_u16(item) : 0;
+		break;
 	case X_OUTER:
-		if (len < OUTER_HEAD ||
-		    ipaddr_from_bytes(p + OUTER_HEAD, len - OUTER_HEAD,
-			&m->outer.at.ip) == -1) {
-			m->outer.at.ip.len = 0;
-			return 0;
-		}
-		m->outer.from = be(p, 4);
-		m->outer.at.port = (uint16_t)be(p + 4, 2);
-		return 0;
+		read_outer(item, &m->outer);
+		break;
 	case X_LAN:
-		if (ipaddr_from_bytes(p, len, &m->lan) == -1)
-			m->lan.len = 0;
-		return 0;
+		(void)cursor_ipaddr(item, len, &m->lan);
+		break;
 	case X_KEYS:
-		read_keys(m, p, len);
-		return 0;
+		read_key_ids(item, m);
+		break;
+	case X_ADMISSION:
+		if (len == ADMISSION_BYTES && !check_is_zero(item->p, 4))
+			admission_get(item, &m->admission);
+		break;
 	case X_EXPELLED:
-		m->expelled = len == 4 ? be(p, 4) : 0;
-		return 0;
+		m->expelled = len == 4 ? cursor_u32(item) : 0;
+		break;
 	case X_SIGNATURE:
-		if (len != SIGNATURE_LEN)
-			return 0;
-		memcpy(m->signing_key, p, SIGNING_KEY_LEN);
-		m->serial = be(p + SIGNING_KEY_LEN, 4);
-		m->serial_at = (size_t)(p - start) + SIGNING_KEY_LEN;
-		return 0;
+		if (len != X_SIGNATURE_LEN)
+			break;
+		cursor_copy(item, m->signing_key, SIGNING_KEY_LEN);
+		m->serial_at = (size_t)(item->p - start);
+		m->serial = cursor_u32(item);
+		break;
 	case X_RECORD:
-		read_record(&m->record, p, len);
-		return 0;
+		read_record(item, &m->record);
+		break;
 	case X_OFFER:
 		if (len == sizeof(m->offer))
-			memcpy(m->offer, p, len);
-		return 0;
+			cursor_copy(item, m->offer, len);
+		break;
 	case X_RULES:
 		if (len == RULES_STAMP_LEN)
-			m->rules = rules_stamp_get(p);
-		return 0;
+			rules_stamp_get(item, &m->rules);
+		break;
 	case X_PSK:
-		m->psk_id = len == 4 ? be(p, 4) : 0;
-		return 0;
-	case X_ADMISSION:
-		if (len == ADMISSION_BYTES && be(p, 4) != 0)
-			admission_get(p, &m->admission);
-		return 0;
-	default:
-		return 0;
+		m->psk_id = len == 4 ? cursor_u32(item) : 0;
+		break;
 	}
+	return true;
 }
 
-/* A version, then (type, length, value) in rising order. Returns 0, or -1. */
-static int
-x_parse(struct meta *m, const uint8_t *start, const uint8_t *p, size_t len)
+/* The extension is a version byte, and then items in ascending order of type. */
+static bool
+read_items(const struct slice *ext, const uint8_t *start, struct meta *m)
 {
-	const uint8_t *end = p + len;
-	int last = -1;
+	struct cursor c, item;
+	uint8_t type;
+	int last;
 
-	if (len == 0 || *p++ != X_VERSION)
-		return -1;
-	while (p < end) {
-		if (end - p < 2 || p[1] > end - p - 2 || p[0] <= last)
-			return -1;
-		last = p[0];
-		if (x_item(m, start, p[0], p + 2, p[1]) == -1)
-			return -1;
-		p += 2 + p[1];
-	}
-	return 0;
+	cursor_init(&c, ext->p, ext->len);
+	if (cursor_u8(&c) != X_VERSION)
+		return false;
+	for (last = -1; cursor_left(&c) > 0; last = type)
+		if (!cursor_item(&c, &type, &item) || type <= last ||
+		    !read_item(&item, type, start, m))
+			return false;
+	return true;
 }
 
-/* The extension counts as a whole or not at all. */
+/* An extension with an invalid item is ignored as a whole. */
 static int
-read_x(struct gob *g, const uint8_t *start, struct meta *out)
+read_extension(struct gob *g, const uint8_t *start, struct meta *out)
 {
 	struct meta without = {.dialect = out->dialect,
 	    .overlay = out->overlay,
 	    .has_pubkey = out->has_pubkey};
-	struct gob_bytes b;
+	struct slice b;
 
 	if (gob_bytes(g, &b) == -1)
 		return -1;
 	memcpy(without.pubkey, out->pubkey, sizeof(without.pubkey));
 	*out = without;
 	out->has_ext = true;
-	if (x_parse(out, start, b.p, b.len) == -1)
+	if (!read_items(&b, start, out))
 		*out = without;
 	return 0;
 }
@@ -320,16 +320,16 @@ static int
 read_field(struct gob *g, const uint8_t *start, const struct gob_field *f,
     struct meta *out)
 {
-	switch (classify(g, f)) {
+	switch (classify_field(g, f)) {
 	case F_OVERLAY_V03:
 		return read_addr(g, &out->overlay);
 	case F_OVERLAY_V02:
 		return read_ipnet(g, gob_type(g, f->id), &out->overlay);
 	case F_PUBKEY:
 		return read_pubkey(g, out);
-	case F_X:
-		return read_x(g, start, out);
-	case F_OTHER:
+	case F_EXTENSION:
+		return read_extension(g, start, out);
+	case F_UNKNOWN:
 		return gob_skip(g, f->id);
 	default:
 		return -1;
@@ -362,16 +362,16 @@ bad:
 struct signature
 meta_admission(const struct meta *m)
 {
-	struct signature old = {
+	struct signature v1 = {
 	    .kind = RECORD_V1_ADMISSION, .time = m->admission.time};
 
-	memcpy(old.bytes, m->admission.sig, sizeof(old.bytes));
-	return m->record.kind != RECORD_NONE || old.time == 0 ? m->record : old;
+	memcpy(v1.bytes, m->admission.sig, sizeof(v1.bytes));
+	return m->record.kind != RECORD_NONE || v1.time == 0 ? m->record : v1;
 }
 
-/* Does the field name X, after its length, occur at all? */
+/* A quick test: do the bytes of the field name "X" and its length occur? */
 static bool
-may_have_x(const uint8_t *p, size_t len)
+may_have_extension(const uint8_t *p, size_t len)
 {
 	const uint8_t *end = p + len, *x;
 
@@ -384,6 +384,6 @@ may_have_x(const uint8_t *p, size_t len)
 bool
 meta_decode_ext(const void *buf, size_t len, struct meta *out)
 {
-	return len > 0 && may_have_x(buf, len) &&
+	return len > 0 && may_have_extension(buf, len) &&
 	       meta_decode(buf, len, out) == 0 && out->has_ext;
 }

@@ -1,15 +1,13 @@
-/* The bytes of offers and of their messages. Any member may have written them. */
+/*
+ * The codec of offers and of the messages that fetch them. Any member may have
+ * written the input.
+ */
 #include <stdlib.h>
-#include <string.h>
-
-#include <sodium.h>
 
 #include "wesher/proto/proto_int.h"
 
 enum { ITEM_NET = 1, ITEM_DEVICE };
-#define ITEM_HEAD   2 /* type and length */
-#define DEVICE_HEAD (1 + WG_KEY_LEN)
-#define NETS_MAX    (ADVERTISED_MAX + 1)
+#define NETS_MAX (ADVERTISED_MAX + 1)
 
 _Static_assert(NETS_MAX *OFFER_NET_BYTES_MAX +
 		       GATEWAY_DEVICES_MAX * OFFER_DEVICE_BYTES_MAX <=
@@ -22,7 +20,7 @@ offer_put_net(uint8_t *b, const struct ipnet *net)
 	*b++ = ITEM_NET;
 	*b++ = (uint8_t)(1 + net->ip.len);
 	*b++ = net->bits;
-	return mempcpy(b, net->ip.b, net->ip.len);
+	return bytes_put(b, net->ip.b, net->ip.len);
 }
 
 uint8_t *
@@ -31,9 +29,9 @@ offer_put_device(uint8_t *b, const struct offered_device *d)
 	const size_t len = strlen(d->name);
 
 	*b++ = ITEM_DEVICE;
-	*b++ = (uint8_t)(DEVICE_HEAD + len);
+	*b++ = (uint8_t)(1 + WG_KEY_LEN + len);
 	*b++ = d->attempt;
-	return mempcpy(mempcpy(b, d->key, WG_KEY_LEN), d->name, len);
+	return bytes_put(bytes_put(b, d->key, WG_KEY_LEN), d->name, len);
 }
 
 bool
@@ -42,16 +40,15 @@ device_name_is_valid(const char *name, size_t len)
 	return len <= RANGE_NAME_MAX && check_hostname(name, len);
 }
 
+/* This and get_device() skip an invalid item. They fail only for lack of memory. */
 static bool
-get_net(const uint8_t *p, size_t len, struct offer *o)
+get_net(struct cursor *item, struct offer *o)
 {
-	struct ipnet net, *v;
+	struct ipnet net = {.bits = cursor_u8(item)}, *v;
 
-	if (len == 0 || o->nnets == NETS_MAX ||
-	    ipaddr_from_bytes(p + 1, len - 1, &net.ip) == -1)
-		return true;
-	net.bits = p[0];
-	if (!ipnet_is_valid(&net))
+	if (o->nnets == NETS_MAX ||
+	    !cursor_ipaddr(item, cursor_left(item), &net.ip) ||
+	    !ipnet_is_valid(&net))
 		return true;
 	if ((v = reallocarray(o->nets, o->nnets + 1, sizeof(*v))) == NULL)
 		return false;
@@ -61,38 +58,38 @@ get_net(const uint8_t *p, size_t len, struct offer *o)
 }
 
 static bool
-get_device(const uint8_t *p, size_t len, struct offer *o)
+get_device(struct cursor *item, struct offer *o)
 {
-	struct offered_device *v;
+	struct offered_device d = {.attempt = cursor_u8(item)}, *v;
+	size_t namelen;
 
-	if (len <= DEVICE_HEAD || o->ndevices == GATEWAY_DEVICES_MAX ||
-	    !device_name_is_valid(
-		(const char *)p + DEVICE_HEAD, len - DEVICE_HEAD))
+	cursor_copy(item, d.key, WG_KEY_LEN);
+	namelen = cursor_left(item);
+	if (namelen == 0 || o->ndevices == GATEWAY_DEVICES_MAX ||
+	    !device_name_is_valid((const char *)item->p, namelen))
 		return true;
+	cursor_copy(item, d.name, namelen);
 	if ((v = reallocarray(o->devices, o->ndevices + 1, sizeof(*v))) == NULL)
 		return false;
 	o->devices = v;
-	v += o->ndevices++;
-	*v = (struct offered_device){.attempt = p[0]};
-	memcpy(v->key, p + 1, WG_KEY_LEN);
-	memcpy(v->name, p + DEVICE_HEAD, len - DEVICE_HEAD);
+	v[o->ndevices++] = d;
 	return true;
 }
 
 bool
 offer_get(const uint8_t *b, size_t len, struct offer *o)
 {
-	size_t at, n;
+	struct cursor c, item;
+	uint8_t type;
 	bool ok = true;
 
 	*o = (struct offer){0};
-	for (at = 0; ok && len - at >= ITEM_HEAD; at += ITEM_HEAD + n) {
-		if ((n = b[at + 1]) > len - at - ITEM_HEAD)
-			break;
-		if (b[at] == ITEM_NET)
-			ok = get_net(b + at + ITEM_HEAD, n, o);
-		else if (b[at] == ITEM_DEVICE)
-			ok = get_device(b + at + ITEM_HEAD, n, o);
+	cursor_init(&c, b, len);
+	while (ok && cursor_item(&c, &type, &item)) {
+		if (type == ITEM_NET)
+			ok = get_net(&item, o);
+		else if (type == ITEM_DEVICE)
+			ok = get_device(&item, o);
 	}
 	if (!ok)
 		offer_free(o);
@@ -119,32 +116,27 @@ offer_digest(const uint8_t *b, size_t len, uint8_t out[OFFER_DIGEST_LEN])
 size_t
 offer_message_put(const struct offer_message *m, uint8_t b[OFFER_MESSAGE_MAX])
 {
-	uint8_t *p = mempcpy(
-	    user_header_put(b, m->type), m->digest, OFFER_DIGEST_LEN);
+	uint8_t *p = user_header_put(b, m->type);
 
-	*p++ = (uint8_t)(m->offset >> 8);
-	*p++ = (uint8_t)m->offset;
-	*p++ = (uint8_t)(m->total >> 8);
-	*p++ = (uint8_t)m->total;
-	if (m->part.len > 0)
-		memcpy(p, m->part.p, m->part.len);
-	return OFFER_HEAD_LEN + m->part.len;
+	p = bytes_put(p, m->digest, OFFER_DIGEST_LEN);
+	p = number_put(p, m->offset, 2);
+	p = number_put(p, m->total, 2);
+	return (size_t)(bytes_put(p, m->part.p, m->part.len) - b);
 }
 
 bool
 offer_message_get(const uint8_t *b, size_t len, struct offer_message *m)
 {
-	const uint8_t *p;
+	struct cursor c;
 
-	m->type = user_type(b, len);
-	if ((m->type != USER_OFFER_REQUEST && m->type != USER_OFFER_REPLY) ||
-	    len < OFFER_HEAD_LEN || len > OFFER_MESSAGE_MAX)
+	m->type = user_packet_begin(&c, b, len);
+	if (m->type != USER_OFFER_REQUEST && m->type != USER_OFFER_REPLY)
 		return false;
-	memcpy(m->digest, b + USER_HEADER_LEN, OFFER_DIGEST_LEN);
-	p = b + USER_HEADER_LEN + OFFER_DIGEST_LEN;
-	m->offset = (uint16_t)(p[0] << 8 | p[1]);
-	m->total = (uint16_t)(p[2] << 8 | p[3]);
-	m->part = (struct slice){b + OFFER_HEAD_LEN, len - OFFER_HEAD_LEN};
-	return m->total <= OFFER_BYTES_MAX &&
+	cursor_copy(&c, m->digest, OFFER_DIGEST_LEN);
+	m->offset = cursor_u16(&c);
+	m->total = cursor_u16(&c);
+	m->part = cursor_rest(&c);
+	return !c.err && m->part.len <= OFFER_PART_MAX &&
+	       m->total <= OFFER_BYTES_MAX &&
 	       (m->part.len == 0 || m->offset + m->part.len <= m->total);
 }

@@ -9,18 +9,16 @@
  * refused, which limits the work to one inflation: into a fixed buffer for a
  * packet, into one that grows up to the caller's limit for a stream.
  */
-#include <endian.h>
-
 #include <stdlib.h>
-#include <string.h>
 
 #include "wesher/proto/proto_int.h"
 
-/*
- * CRC-32 of IEEE 802.3, in the gossip process: Go members put it before the
- * messages of a packet. It is linear, so each half of a byte has a small table.
- */
+#define INFLATE_SIZE_FIRST 16384 /* the initial buffer of a compressed stream */
 
+/*
+ * Go members put this checksum before the messages of a packet. A CRC is linear,
+ * so two small tables, one for each half of a byte, replace the usual large table.
+ */
 uint32_t
 crc32_ieee(const uint8_t *p, size_t len)
 {
@@ -41,49 +39,33 @@ crc32_ieee(const uint8_t *p, size_t len)
 	return ~c;
 }
 
-#define INFLATE_FIRST 16384 /* a stream's first buffer */
-
 const char *
 msg_error_str(int err)
 {
-	switch (err) {
-	case MSG_OK:
-		return "no error";
-	case MSG_E_EMPTY:
-		return "empty";
-	case MSG_E_CRC:
-		return "wrong checksum";
-	case MSG_E_INFLATE:
-		return "cannot be inflated";
-	case MSG_E_NESTING:
-		return "layers in a wrong order";
-	case MSG_E_COMPOUND:
-		return "malformed compound";
-	case MSG_E_TYPE:
-		return "unknown message type";
-	default:
-		return "unknown error";
-	}
+	static const char *const texts[] = {
+	    [MSG_OK] = "no error",
+	    [-MSG_E_EMPTY] = "empty",
+	    [-MSG_E_CRC] = "wrong checksum",
+	    [-MSG_E_INFLATE] = "cannot be inflated",
+	    [-MSG_E_NESTING] = "layers in a wrong order",
+	    [-MSG_E_COMPOUND] = "malformed compound",
+	    [-MSG_E_TYPE] = "unknown message type",
+	};
+
+	return err <= MSG_OK && err >= MSG_E_TYPE ? texts[-err]
+						  : "unknown error";
 }
 
-/* Is it the type byte of a layer? */
+/* Does this type wrap other messages? */
 static bool
 is_layer(uint8_t type)
 {
-	switch (type) {
-	case MSG_COMPOUND:
-	case MSG_COMPRESS:
-	case MSG_ENCRYPT:
-	case MSG_CRC:
-	case MSG_LABEL:
-		return true;
-	default:
-		return false;
-	}
+	return type == MSG_COMPOUND || type == MSG_COMPRESS ||
+	       type == MSG_ENCRYPT || type == MSG_CRC || type == MSG_LABEL;
 }
 
 static int
-packet_type(uint8_t type)
+check_packet_type(uint8_t type)
 {
 	switch (type) {
 	case MSG_PING:
@@ -101,7 +83,7 @@ packet_type(uint8_t type)
 }
 
 static int
-stream_type(uint8_t type)
+check_stream_type(uint8_t type)
 {
 	switch (type) {
 	case MSG_PING:
@@ -115,23 +97,22 @@ stream_type(uint8_t type)
 	}
 }
 
-/* [12][crc][rest]: *s becomes the rest. */
+/* Verify [12][crc][rest], and set *s to the rest. */
 static int
 strip_crc(struct slice *s)
 {
+	struct cursor c;
 	uint32_t want;
 
-	if (s->len < 1 + sizeof(want))
-		return MSG_E_CRC;
-	memcpy(&want, s->p + 1, sizeof(want));
-	s->p += 1 + sizeof(want);
-	s->len -= 1 + sizeof(want);
-	if (crc32_ieee(s->p, s->len) != be32toh(want))
+	cursor_init(&c, s->p + 1, s->len - 1);
+	want = cursor_u32(&c);
+	*s = cursor_rest(&c);
+	if (c.err || crc32_ieee(s->p, s->len) != want)
 		return MSG_E_CRC;
 	return s->len == 0 ? MSG_E_EMPTY : MSG_OK;
 }
 
-/* [9]{Algo, Buf}: *s becomes the inflated text, in ws->buf. */
+/* Inflate [9]{Algo, Buf} into ws->buf, and set *s to the result. */
 static int
 inflate_packet(struct msg_scratch *ws, struct slice *s)
 {
@@ -149,7 +130,8 @@ inflate_packet(struct msg_scratch *ws, struct slice *s)
 }
 
 /*
- * The parts of [7][count][lengths][parts]. With fn NULL they are only checked.
+ * Call fn for each part of [7][count][lengths][parts]. If fn is NULL, only
+ * check the parts.
  */
 static int
 walk_compound(const struct slice *s, msg_message_fn *fn, void *arg)
@@ -165,7 +147,7 @@ walk_compound(const struct slice *s, msg_message_fn *fn, void *arg)
 		n = (size_t)lens[0] << 8 | lens[1];
 		if (n == 0 || n > (size_t)(s->p + s->len - part))
 			return MSG_E_COMPOUND;
-		if ((error = packet_type(part[0])) == MSG_E_NESTING)
+		if ((error = check_packet_type(part[0])) == MSG_E_NESTING)
 			return error;
 		if (error != MSG_OK)
 			continue;
@@ -195,16 +177,16 @@ msg_packet(struct msg_scratch *ws, const void *plain, size_t len,
 			return error;
 		return walk_compound(&s, fn, arg);
 	}
-	if ((error = packet_type(s.p[0])) == MSG_OK)
+	if ((error = check_packet_type(s.p[0])) == MSG_OK)
 		fn(arg, s.p[0], s.p + 1, s.len - 1);
 	return error;
 }
 
-/* A larger buffer, never above cap. 0, or -1. */
+/* Double the buffer, up to cap. Returns 0, or -1. */
 static int
-grow(uint8_t **buf, size_t *room, size_t cap)
+grow_buffer(uint8_t **buf, size_t *room, size_t cap)
 {
-	size_t want = *room == 0 ? INFLATE_FIRST : *room * 2;
+	size_t want = *room == 0 ? INFLATE_SIZE_FIRST : *room * 2;
 	uint8_t *p;
 
 	if (want > cap)
@@ -228,7 +210,7 @@ inflate_stream(
 
 	lzw_decode_init(&d);
 	while (st == LZW_MORE && pos == room) {
-		if (grow(&buf, &room, cap) == -1)
+		if (grow_buffer(&buf, &room, cap) == -1)
 			break;
 		st = lzw_decode_some(
 		    &d, lzw->p, lzw->len, &inpos, buf, room, &pos);
@@ -261,7 +243,7 @@ msg_stream_unwrap(const void *plain, size_t len, size_t cap, uint8_t *type,
 			return MSG_E_INFLATE;
 		p = *owned;
 	}
-	if ((error = stream_type(p[0])) != MSG_OK) {
+	if ((error = check_stream_type(p[0])) != MSG_OK) {
 		free(*owned);
 		*owned = NULL;
 		return error;
@@ -288,7 +270,7 @@ msg_put_compress(
 	memcpy(b, head, sizeof(head));
 	text = (uint8_t *)b + sizeof(head);
 	room = cap - sizeof(head);
-	/* The length of its header depends on the compressed length. */
+	/* The size of the msgpack header depends on the compressed length. */
 	n = lzw_encode(e, msg, len, text + 1, room - 1);
 	header = n < 32 ? 1 : n <= UINT16_MAX ? 3 : 5;
 	if (n == -1 || header + (size_t)n > room)
@@ -298,11 +280,6 @@ msg_put_compress(
 	mp_put_raw(&out, text + header, (size_t)n);
 	return out.err ? -1 : out.p - (uint8_t *)b;
 }
-
-/*
- * Builds a compound, [7][count][lengths][parts], in the gossip process.
- * packet.c takes one apart.
- */
 
 void
 msg_compound_init(struct msg_compound *c, void *buf, size_t cap)
@@ -350,9 +327,7 @@ msg_compound_finish(struct msg_compound *c, uint8_t **out)
 	memmove(c->buf + header, c->buf, c->len);
 	c->buf[0] = MSG_COMPOUND;
 	c->buf[1] = (uint8_t)c->n;
-	for (i = 0; i < c->n; i++) {
-		c->buf[2 + 2 * i] = (uint8_t)(c->lens[i] >> 8);
-		c->buf[3 + 2 * i] = (uint8_t)c->lens[i];
-	}
+	for (i = 0; i < c->n; i++)
+		(void)number_put(c->buf + 2 + 2 * i, c->lens[i], 2);
 	return header + c->len;
 }

@@ -1,9 +1,20 @@
+/*
+ * The wire formats, as wesher-protocol(7) describes them: memberlist's messages,
+ * wesher's own messages, the node metadata, and the encryption around them.
+ * Nothing here does I/O or keeps protocol state.
+ *
+ * A received packet passes through cipher_decrypt(), replay_seen() and
+ * msg_packet(), and each message in it through a msg_get_*() function.
+ *
+ * For wesher's own messages, NAME_put() encodes and returns the length. NAME_get()
+ * decodes, and returns false if the bytes are not such a message; its result is
+ * undefined then. No decoder checks a signature.
+ */
 #ifndef WESHER_PROTO_PROTO_H
 #define WESHER_PROTO_PROTO_H
 
 #include <sys/types.h>
 
-#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -17,65 +28,48 @@
 
 struct cipher;
 
-/* The administrator's signature in messages and metadata: its time, and itself. */
-#define ADMISSION_BYTES (4 + ADMIN_SIG_LEN)
-
-/* lzw.c */
-
-/*
- * LZW as Go's compress/lzw has it: least significant bit first, literals of 8
- * bits. Nothing is allocated, and output never exceeds cap.
- */
-
-#define LZW_WIDE 16 /* bytes that are copied at once */
-
-/* Decoder state, about 24 KiB; may be reused after lzw_decode_init. */
-struct lzw_decoder {
-	uint32_t at[4096]; /* where the text of a code begins in the output */
-	uint16_t len[4096];
-	uint8_t literal[256 + LZW_WIDE];
-	struct lzw_state {
-		uint64_t bits;
-		unsigned nbits, width, hi;
-		uint32_t last; /* where the last code began */
-		unsigned lastlen; /* 0: there is none */
-		unsigned code, done, left; /* what has not fitted yet */
-		int status;
-	} s;
-};
-
-/* Encoder state, a hash table. */
-struct lzw_encoder {
-	uint32_t table[16384];
-};
-
-/* msgpack.c */
-
-/*
- * The subset of msgpack that memberlist's messages use: maps with string keys,
- * unsigned integers, bool, nil, strings and bytes. Other values can be skipped.
- */
-
-/* A cursor over input. After a failure err stays set and all reads fail. */
-struct mp_in {
-	const uint8_t *p, *end;
-	bool err;
-};
-
+/* Bytes that belong to somebody else, usually part of the input. */
 struct slice {
 	const uint8_t *p;
 	size_t len;
 };
 
-/* buf[0..len) must stay valid while slices of it are used. */
-void mp_in_init(struct mp_in *in, const void *buf, size_t len);
+/* cursor.c */
+
+/* A position in the input. After a failure err stays set, and all reads fail. */
+struct cursor {
+	const uint8_t *p, *end;
+	bool err;
+};
+
+/* buf must stay valid while slices of it are in use. */
+void cursor_init(struct cursor *c, const void *buf, size_t len);
+
+/* lzw.c */
+
+/* The state of decompression, about 24 KiB. Only lzw.c uses the fields. */
+struct lzw_decoder {
+	uint32_t at[4096]; /* where the text of each code is in the output */
+	uint16_t len[4096]; /* the length of that text */
+	uint32_t bits; /* input that is not decoded yet: nbits of them */
+	unsigned nbits, width;
+	unsigned newest; /* the highest valid code */
+	uint32_t last_at; /* where the text of the previous code is */
+	unsigned last_len; /* its length; 0: it adds no entry */
+	unsigned code, ncopy; /* the current code, and its bytes left to copy */
+	int status; /* enum lzw_status */
+};
+
+/* The state of compression: a hash table. */
+struct lzw_encoder {
+	uint32_t table[16384];
+};
 
 /* message.c */
 
 /*
- * Messages and the layers around them, behind the encryption:
- * wesher-protocol(7), Transports and layers. No allocation, no clock, no I/O.
- * Slices point into the input, or for encoders at the caller's bytes.
+ * memberlist's messages: wesher-protocol(7), MESSAGES. After decoding, slices
+ * point into the input. For encoding, they point at the caller's bytes.
  */
 enum msg_type {
 	MSG_PING = 0,
@@ -95,17 +89,17 @@ enum msg_type {
 	MSG_LABEL = 244
 };
 
-#define MSG_PACKET_MAX	   1400 /* that this host sends, with all framing */
-#define MSG_PLAIN_MAX	   (1400 - 1 - 12 - 16) /* the same before sealing */
-#define MSG_INFLATE_PACKET 65536 /* caps of LZW output */
-#define MSG_INFLATE_STREAM (40u << 20)
-#define MSG_META_MAX	   512
-#define MSG_COMPOUND_MAX   255
+#define MSG_PACKET_MAX	   1400 /* the longest UDP payload that this host sends */
+#define MSG_PLAIN_MAX	   (1400 - 1 - 12 - 16) /* its length before encryption */
+#define MSG_INFLATE_PACKET 65536 /* the longest packet after decompression */
+#define MSG_INFLATE_STREAM (40u << 20) /* the same limit for a stream */
+#define MSG_META_MAX	   512 /* bytes of node metadata */
+#define MSG_COMPOUND_MAX   255 /* messages in one compound */
 
 struct msg_ping {
 	uint32_t seqno;
 	struct slice node;
-	/* Each of these is omitted when empty or 0. */
+	/* Where the ack should go. Empty or zero fields are omitted. */
 	struct slice src_addr;
 	uint16_t src_port;
 	struct slice src_node;
@@ -113,7 +107,7 @@ struct msg_ping {
 
 struct msg_indirect {
 	uint32_t seqno;
-	struct slice target; /* raw address bytes */
+	struct slice target; /* the target's IP address, as raw bytes */
 	uint16_t port;
 	struct slice node;
 	bool nack;
@@ -137,7 +131,7 @@ struct msg_accuse {
 struct msg_alive {
 	uint32_t incarnation;
 	struct slice node;
-	struct slice addr; /* of any length: the core checks it */
+	struct slice addr; /* of any length; swim/ checks it */
 	uint16_t port;
 	struct slice meta;
 	struct slice vsn;
@@ -158,8 +152,8 @@ struct msg_node {
 
 struct msg_pushpull {
 	bool join;
-	uint32_t nodes; /* decoded: <= 1,000,000 and what the input can hold */
-	uint32_t user_len; /* decoded: <= remaining input */
+	uint32_t nodes; /* entries that follow; the decoder limits them */
+	uint32_t user_len; /* bytes of user state after the entries */
 };
 
 /*
@@ -177,14 +171,14 @@ int msg_get_err(const void *b, size_t len, struct slice *text);
  * Push/pull: the header, then header.nodes calls of msg_get_node on the same
  * cursor; user_len bytes follow. After -1 the rest of the stream is unusable.
  */
-int msg_get_pushpull(struct mp_in *in, struct msg_pushpull *out);
-int msg_get_node(struct mp_in *in, struct msg_node *out);
+int msg_get_pushpull(struct cursor *in, struct msg_pushpull *out);
+int msg_get_node(struct cursor *in, struct msg_node *out);
 
 /*
- * Encoders write the type byte and the body, and return the length, or -1 when
- * cap is too small. A byte string (address, meta, vsn, payload) whose p is NULL
- * is written as nil, as Go members do; an empty one with another p as an empty
- * string. So a decoded message is encoded as it was.
+ * Encoders write the type byte and the body. They return the length, or -1 if
+ * cap is too small. A byte string (address, meta, vsn, payload) is written as
+ * nil if its p is NULL, as Go members do, and otherwise as a string, even if
+ * empty. So encoding a decoded message reproduces it.
  */
 ssize_t msg_put_ping(void *b, size_t cap, const struct msg_ping *m);
 ssize_t msg_put_indirect(void *b, size_t cap, const struct msg_indirect *m);
@@ -199,7 +193,9 @@ ssize_t msg_put_err(void *b, size_t cap, const char *text);
 ssize_t msg_put_pushpull(void *b, size_t cap, const struct msg_pushpull *m);
 ssize_t msg_put_node(void *b, size_t cap, const struct msg_node *m);
 
-/* A short clause, static. */
+/* packet.c */
+
+/* Describe a negative enum msg_error in a few words. */
 const char *msg_error_str(int err);
 
 /* Scratch memory for one packet at a time. */
@@ -221,7 +217,7 @@ msg_message_fn(void *arg, uint8_t type, const uint8_t *body, size_t len);
 int msg_packet(struct msg_scratch *ws, const void *plain, size_t len,
     msg_message_fn *fn, void *arg);
 
-/* A compound that is being built in buf. */
+/* A compound message under construction: [7][count][lengths][parts]. */
 struct msg_compound {
 	uint8_t *buf;
 	size_t cap, len; /* len: of the messages so far, without headers */
@@ -230,7 +226,7 @@ struct msg_compound {
 };
 /* The whole packet will have at most cap bytes. */
 void msg_compound_init(struct msg_compound *c, void *buf, size_t cap);
-/* How long another message may be; 0 when it is full. */
+/* The maximum length of the next message; 0 if the compound is full. */
 size_t msg_compound_room(const struct msg_compound *c);
 /* Append one encoded message. 0, or -1 when it does not fit. */
 int msg_compound_add(struct msg_compound *c, const void *msg, size_t len);
@@ -239,9 +235,10 @@ int msg_compound_add(struct msg_compound *c, const void *msg, size_t len);
 size_t msg_compound_finish(struct msg_compound *c, uint8_t **out);
 
 /*
- * Take the decrypted text of a stream apart. If it was compressed, *body is in
- * a buffer of at most cap bytes, and *owned is to be freed; else *owned is
- * NULL. Returns 0 or a negative enum msg_error; out of memory is MSG_E_INFLATE.
+ * Take the decrypted text of a stream apart. Compressed text is inflated into a
+ * buffer of at most cap bytes, which the caller frees through *owned; otherwise
+ * *owned is NULL. Returns 0 or a negative enum msg_error. Lack of memory is
+ * MSG_E_INFLATE.
  */
 int msg_stream_unwrap(const void *plain, size_t len, size_t cap, uint8_t *type,
     const uint8_t **body, size_t *bodylen, uint8_t **owned);
@@ -257,7 +254,7 @@ enum user_type {
 	USER_RELAY_REQUEST = 'Y',
 	USER_RELAY_REPLY = 'y',
 	USER_PATH = 'P',
-	USER_TCP_REQUEST = 'T', /* these two only on streams */
+	USER_TCP_REQUEST = 'T', /* only on streams, like its reply */
 	USER_TCP_REPLY = 't',
 	USER_DIGEST = 'D',
 	USER_CLUSTER_KEY = 'K',
@@ -270,7 +267,7 @@ enum user_type {
 	USER_RULES_NOTICE = 'R',
 	USER_INVITE_REQUEST = 'I',
 	USER_INVITE_REPLY = 'i',
-	USER_SYNC_REQUEST = 'S', /* these six only on streams */
+	USER_SYNC_REQUEST = 'S', /* this and all below: only on streams */
 	USER_SYNC_REPLY = 's',
 	USER_INVITEE_REQUEST = 'G',
 	USER_INVITEE_REPLY = 'g',
@@ -287,7 +284,7 @@ user_type(const uint8_t *b, size_t len)
 	return (enum user_type)b[2];
 }
 
-/* The same for a message on a stream, whose body lacks the first byte. */
+/* The type of a message on a stream, whose body lacks the first byte. */
 #define USER_BODY_HEADER_LEN (USER_HEADER_LEN - 1)
 static inline enum user_type
 user_stream_type(uint8_t type, const uint8_t *body, size_t len)
@@ -310,25 +307,26 @@ user_header_put(uint8_t *b, enum user_type type)
 /* offer.c */
 
 /*
- * The prefixes and devices that one member routes: wesher-protocol(7), OFFERS. Its
- * metadata have only the digest. Other members fetch the bytes in parts.
+ * An offer lists the prefixes and devices that one member routes:
+ * wesher-protocol(7), OFFERS. The metadata carry only its digest. Other members
+ * fetch the offer in parts.
  */
 #define OFFER_DIGEST_LEN    12
 #define GATEWAY_DEVICES_MAX 250
 #define OFFER_BYTES_MAX	    49152
-#define OFFER_PART_MAX	    1000 /* it passes a tunnel with the least MTU */
+#define OFFER_PART_MAX	    1000 /* fits a tunnel with the smallest MTU */
 
 /* A WireGuard peer without wesher. */
 struct offered_device {
 	char name[RANGE_NAME_MAX + 1];
-	uint8_t attempt; /* from which its overlay address is derived */
+	uint8_t attempt; /* selects the candidate for its overlay address */
 	uint8_t key[WG_KEY_LEN];
 };
 
 struct offer {
-	struct ipnet *nets; /* malloc'ed; 0.0.0.0/0: it is an exit node */
+	struct ipnet *nets; /* malloc'ed; 0.0.0.0/0 marks an exit node */
 	size_t nnets;
-	struct offered_device *devices; /* likewise */
+	struct offered_device *devices; /* malloc'ed */
 	size_t ndevices;
 };
 
@@ -345,7 +343,10 @@ void offer_digest(const uint8_t *b, size_t len, uint8_t out[OFFER_DIGEST_LEN]);
 /* Can a device have this name? */
 bool device_name_is_valid(const char *name, size_t len);
 
-/* A request names digest and offset. A reply also has the total, and the bytes there. */
+/*
+ * A request names an offer by its digest, and an offset in it. The reply adds
+ * the total length of the offer, and the part at that offset.
+ */
 struct offer_message {
 	enum user_type type;
 	uint8_t digest[OFFER_DIGEST_LEN];
@@ -357,7 +358,6 @@ struct offer_message {
 #define OFFER_HEAD_LEN	  (USER_HEADER_LEN + OFFER_DIGEST_LEN + 4)
 #define OFFER_MESSAGE_MAX (OFFER_HEAD_LEN + OFFER_PART_MAX)
 
-/* Returns the length. */
 size_t
 offer_message_put(const struct offer_message *m, uint8_t b[OFFER_MESSAGE_MAX]);
 /* m->part points into b. */
@@ -367,19 +367,19 @@ bool offer_message_get(const uint8_t *b, size_t len, struct offer_message *m);
 
 /* How access rules spread: wesher-protocol(7), ACCESS RULES. */
 
-/* Names a document, and orders it. Zeros: there is none. */
+/* Identifies a version of the access rules, for comparison. Zeros: no rules. */
 struct rules_stamp {
 	uint32_t version;
-	uint32_t id; /* the first bytes of its signature */
+	uint32_t id; /* the first bytes of the rules' signature */
 };
 #define RULES_STAMP_LEN 8
 
 int rules_stamp_cmp(const struct rules_stamp *a, const struct rules_stamp *b);
 
-/* The sender has that document. */
+/* Tells which version of the access rules the sender has. */
 struct rules_notice {
 	struct rules_stamp stamp;
-	bool asks; /* for the receiver's announcement */
+	bool asks; /* the sender wants the receiver's announcement */
 };
 #define RULES_NOTICE_LEN (USER_HEADER_LEN + RULES_STAMP_LEN + 1)
 
@@ -387,87 +387,85 @@ size_t
 rules_notice_put(const struct rules_notice *n, uint8_t b[RULES_NOTICE_LEN]);
 bool rules_notice_get(const uint8_t *b, size_t len, struct rules_notice *n);
 
-/* node_meta.c */
+/* node_meta.c and node_meta_write.c */
 
 /*
- * Node metadata: Go's gob encoding of one struct, in two dialects, with the
- * extension field X.
+ * Node metadata: Go's gob encoding of one struct, in one of two dialects. This
+ * implementation adds an extension, the field X, which Go wesher ignores.
  */
 #define META_MAX  512
-#define META_KEYS 4
+#define META_KEYS 4 /* cluster keys that the metadata can name */
 
 enum meta_dialect {
 	META_V03, /* OverlayAddr netip.Addr (v0.3 and newer) */
 	META_V02 /* OverlayAddr net.IPNet (releases up to v0.2.6) */
 };
 
-/* Bits of caps. */
-#define META_SUPPORTS_NAT 0x01 /* it knows inside members */
-#define META_RELAYS	  0x02 /* it relays the tunnels of others */
-#define META_ADMITS	  0x08 /* it knows the administrator's key */
-#define META_BOUND_GOSSIP \
-	0x04 /* its gossip comes to one address, not by tunnels */
-#define META_PATHS	  0x10 /* it understands path messages */
-#define META_SHIELDED	  0x40 /* no member reaches its address */
-#define META_ACCEPTS_TCP  0x20 /* it accepts the connections of TCP paths */
-#define META_DIGEST	  0x80 /* it answers digests of the table of members */
-#define META_DUAL_STACK	  0x100 /* it has both families, whichever it announces */
-#define META_RECORDS	  0x200 /* its release knows records */
-#define META_REQUIRES	  0x400 /* it runs with --admission require */
-#define META_RULES	  0x800 /* it takes signed access rules */
-#define META_LOCAL_RULES  0x1000 /* it has a --rules-file */
-#define META_DEFAULT_DENY 0x2000 /* it waits for a later version of the rules */
-#define META_UPGRADED \
-	0x4000 /* it had its name under a release that ignored case */
+/* The capabilities of a member, in meta.caps. The member: */
+#define META_SUPPORTS_NAT 0x01 /* supports members behind NAT */
+#define META_RELAYS	  0x02 /* relays the tunnels of other members */
+#define META_BOUND_GOSSIP 0x04 /* listens on one address, not in tunnels */
+#define META_ADMITS	  0x08 /* knows the administrator's key */
+#define META_PATHS	  0x10 /* understands path messages */
+#define META_ACCEPTS_TCP  0x20 /* accepts TCP fallback connections */
+#define META_SHIELDED	  0x40 /* is unreachable at its announced address */
+#define META_DIGEST	  0x80 /* answers digests of the member table */
+#define META_DUAL_STACK	  0x100 /* has IPv4 and IPv6, whichever it announces */
+#define META_RECORDS	  0x200 /* understands records */
+#define META_REQUIRES	  0x400 /* runs with --admission require */
+#define META_RULES	  0x800 /* accepts signed access rules */
+#define META_LOCAL_RULES  0x1000 /* has a --rules-file */
+#define META_DEFAULT_DENY 0x2000 /* denies traffic until newer rules come */
+#define META_UPGRADED	  0x4000 /* got its name before letter case was checked */
 
-/* Where members see the WireGuard of an inside member. */
+/* The public WireGuard endpoint of a member behind NAT, as others see it. */
 struct outer {
-	/* ip.len 0: unknown; port 0: each of them sees another one */
-	struct ipport at;
-	uint32_t from; /* s since 1970: direct paths to it begin then */
+	struct ipport at; /* ip.len 0: unknown; port 0: symmetric NAT */
+	uint32_t from; /* Unix time from which direct paths are tried */
 };
 
+/* Decoded metadata. "Item N" refers to the items of the extension. */
 struct meta {
-	/* Decoded: of the overlay field; META_V03 without one. */
-	enum meta_dialect dialect;
+	enum meta_dialect dialect; /* META_V03 if there is no overlay field */
 	struct ipaddr overlay; /* len 0: missing or the zero netip.Addr */
-	uint8_t pubkey[32];
+	uint8_t pubkey[32]; /* the WireGuard key */
 	bool has_pubkey; /* false: missing, empty or not base64 of 32 bytes */
 	bool has_ext; /* a valid extension was found, or is to be written */
-	uint8_t attempt; /* type 1 */
+
+	uint8_t attempt; /* item 1: the candidate for the overlay address */
 	bool has_wgport;
-	uint16_t wgport; /* type 2, never 0 */
-	bool is_static; /* type 3 */
+	uint16_t wgport; /* item 2: WireGuard's port, never 0 */
+	bool is_static; /* item 3: the operator chose the overlay address */
 	bool has_caps;
-	uint32_t caps; /* type 4 */
-	/* type 5: an address of the family that the member does not announce;
-	 * len 0: none */
+	uint32_t caps; /* item 4 */
+	/* Item 5: an address of the family that is not announced; len 0: none. */
 	struct ipaddr other;
-	/* type 6: a random number, if this run of the member has made its
-	 * WireGuard interface; else 0 */
+	/* Item 6: random if this run created the WireGuard interface, else 0. */
 	uint16_t link;
-	/* Of an inside member. Type 7: where members see its WireGuard; ip.len 0:
-	 * unknown. Type 8: its address behind the router; len 0: unknown. */
-	struct outer outer;
-	struct ipaddr lan;
-	/* Type 9: its cluster keys by cipher_key_id(), the one in use first, and
-	 * the number of that key (0: it was given by hand). */
+	struct outer outer; /* item 7 */
+	struct ipaddr
+	    lan; /* item 8: the address behind the NAT; len 0: unknown */
+	/*
+	 * Item 9: the sequence number of the current cluster key (0: it was set
+	 * by hand), and the cipher_key_id() of each key, the current key first.
+	 */
 	uint32_t key_since, key_id[META_KEYS];
-	unsigned nkeys; /* 0: it cannot replace them */
-	struct admission admission; /* type 10; time 0: none */
-	uint32_t expelled; /* type 11: the sum of its expulsions */
-	/* Type 12, written with type 10 or 13. Serial and signature are zeros until
-	 * announcement_sign() fills them in. */
+	unsigned nkeys; /* 0: the member cannot replace its cluster key */
+	struct admission admission; /* item 10: version 1; time 0: none */
+	uint32_t expelled; /* item 11: a checksum of the known expulsions */
+	/*
+	 * Item 12, written with item 10 or 13. The serial number and the
+	 * signature are zeros until announcement_sign() fills them in.
+	 */
 	uint8_t signing_key[SIGNING_KEY_LEN];
 	uint32_t serial;
-	size_t serial_at; /* decoded: its offset; 0: there is no such item */
-	/* Type 13: the signature of its admission's record, without the signer; or
-	 * RECORD_NONE. */
+	size_t serial_at; /* the offset of serial in the input; 0: no item 12 */
+	/* Item 13: the admission's signature without its signer, or RECORD_NONE. */
 	struct signature record;
-	uint8_t offer
-	    [OFFER_DIGEST_LEN]; /* type 14: its digest; zeros: it has none */
-	struct rules_stamp rules; /* type 15: those that it enforces */
-	uint32_t psk_id; /* type 16: names its --psk-file; 0: it has none */
+	/* Item 14: the digest of the member's offer; zeros: no offer. */
+	uint8_t offer[OFFER_DIGEST_LEN];
+	struct rules_stamp rules; /* item 15: the access rules in force */
+	uint32_t psk_id; /* item 16: identifies the --psk-file; 0: none */
 };
 
 /*
@@ -478,12 +476,12 @@ struct meta {
 int meta_key_parse(const char *s, size_t len, uint8_t key[32]);
 
 /*
- * Decode either dialect. An invalid extension is ignored alone. Returns 0, or
- * -1 when the buffer is unusable; *out is zero then.
+ * Decode either dialect. An invalid extension is ignored, and the rest is kept.
+ * Returns 0, or -1 if the buffer is unusable; *out is zero then.
  */
 int meta_decode(const void *buf, size_t len, struct meta *out);
 
-/* The admission in either format, as struct chain has it; or zeros. */
+/* The signature of the member's admission, of either version; or zeros. */
 struct signature meta_admission(const struct meta *m);
 
 /* Decode metadata with a valid extension. Returns false for other metadata,
@@ -508,16 +506,17 @@ ssize_t meta_encode(const struct meta *m, void *buf, size_t cap);
 /* Fill in serial and signature. False: the metadata have no item for them. */
 bool announcement_sign(const uint8_t secret[SIGNING_SECRET_LEN],
     uint32_t serial, const struct ipport *at, uint8_t *meta, size_t len);
-/* Has the signing key in the metadata signed them, with this address? */
+/*
+ * Are the metadata and this address signed by the signing key in the metadata?
+ */
 bool
 announcement_valid(const struct ipport *at, const uint8_t *meta, size_t len);
 
 /* box.c */
 
 /*
- * libsodium's crypto_box between the signing keys of two hosts. A box is a nonce, a tag
- * and the text. Both functions work in place, and return false if the other host's key
- * is unusable.
+ * A box is libsodium's crypto_box between the signing keys of two hosts: a
+ * nonce, a tag and the ciphertext.
  */
 #define BOX_OVERHEAD (24 + 16)
 
@@ -582,7 +581,7 @@ uint64_t cipher_count(const struct cipher *s);
 
 /* digest_message.c */
 
-/* The digest of a table of members: wesher-protocol(7), Digests. */
+/* The digest of a member table: wesher-protocol(7), Digests. */
 #define DIGEST_NONCE_LEN   4
 #define DIGEST_LEN	   8
 #define DIGEST_MESSAGE_LEN (USER_HEADER_LEN + 1 + DIGEST_NONCE_LEN + DIGEST_LEN)
@@ -593,66 +592,151 @@ struct digest_message {
 	uint8_t digest[DIGEST_LEN]; /* zeros: the sender wants a push/pull */
 };
 
-/* Returns the length. */
 size_t digest_message_put(
     const struct digest_message *d, uint8_t b[DIGEST_MESSAGE_LEN]);
-/* Returns false if the bytes are no such message. */
 bool digest_message_get(const uint8_t *b, size_t len, struct digest_message *d);
+
+/* record_bytes.c */
+
+/* A record in messages, files and lines: wesher-protocol(7), RECORDS. */
+#define RECORD_BYTES_MAX (RECORD_TEXT - RECORD_TEXT_HEAD + 2 * ADMIN_SIG_LEN)
+#define RECORD_BASE64	 BASE64_SIZE(RECORD_BYTES_MAX)
+
+size_t record_put(const struct record *r, uint8_t b[RECORD_BYTES_MAX]);
+/* Read the record at the start of b. Returns its length, or 0 if it is malformed. No
+ * signature is checked. */
+size_t record_get(const uint8_t *b, size_t len, struct record *r);
+
+/* A record in base64. record_str() returns text. */
+const char *record_str(const struct record *r, char text[RECORD_BASE64]);
+bool record_parse(const char *text, struct record *r);
+
+/* Members tell records apart by the first bytes of their signatures. */
+#define RECORD_ID_LEN 8
+const uint8_t *record_id(const struct record *r);
+
+/* A record's version 1 signature; time 0: it has none. */
+struct admission record_v1_admission(const struct record *r);
+/* Was the record's version 1 signature made with one of these keys? */
+bool record_v1_sig_is_valid(const struct admins *by, const struct record *r);
+/*
+ * Wrap a version 1 signature in a record. If a->time is 0, the record gets the
+ * kind RECORD_NONE.
+ */
+void record_from_v1(struct record *r, const struct admission *a,
+    const struct identity *id, const char *name, size_t len);
+
+/* A ticket's id is the start of its key. As text it is hexadecimal. */
+uint64_t ticket_id(const uint8_t key[SIGNING_KEY_LEN]);
+#define TICKET_ID_TEXT 17
+const char *ticket_id_str(uint64_t id, char text[TICKET_ID_TEXT]);
 
 /* trust_message.c */
 
 /*
- * The message with a new cluster key, as it is or in a box from one admitted
- * member to another: wesher-protocol(7), CLUSTER KEYS and ADMISSION.
+ * A new cluster key travels either in a plain message, or in a box from one
+ * admitted member to another: wesher-protocol(7), CLUSTER KEYS and ADMISSION.
  */
 
-/* The expulsions that the maker of a cluster key knew. Zeros: none. */
+/* The expulsions that were known when a cluster key was made. Zeros: none. */
 struct key_basis {
-	uint32_t v1_sum; /* of those in the old format */
-	uint8_t digest[16]; /* of the others */
+	uint32_t v1_sum; /* a checksum of the version 1 expulsions */
+	uint8_t digest[16]; /* a digest of all other expulsions */
 };
 
-/* A message has the digest only if it is not zeros. */
+/* The digest is left out of the message if it is all zeros. */
 #define KEY_MESSAGE_LEN (3 + 4 + 1 + 4 + CLUSTER_KEY_LEN)
 #define KEY_MESSAGE_MAX (KEY_MESSAGE_LEN + 16)
 #define KEY_BOX_MAX \
 	(USER_HEADER_LEN + BOX_OVERHEAD + KEY_MESSAGE_MAX + NAME_MAX_LEN)
 
 struct key_message {
-	uint32_t since; /* the number of the key */
-	bool at_once; /* the former keys end with it */
+	uint32_t since; /* the sequence number of the key */
+	bool at_once; /* the former keys become invalid immediately */
 	struct key_basis basis;
 	uint8_t key[CLUSTER_KEY_LEN];
 };
 
-/* Returns the length. */
 size_t key_message_put(const struct key_message *k, uint8_t b[KEY_MESSAGE_MAX]);
-/* False: this is no such message. */
 bool key_message_get(const uint8_t *b, size_t len, struct key_message *k);
 
 /* Returns the length; 0: the receiver's signing key is unusable. */
 size_t key_box_put(const struct key_message *k, const char *sender,
     const uint8_t secret[SIGNING_SECRET_LEN], const uint8_t to[SIGNING_KEY_LEN],
     uint8_t b[KEY_BOX_MAX]);
-/* The name that a box gives as its sender. False: this is no box. */
+/*
+ * Get the claimed sender of a boxed key. False: the packet is not a boxed key.
+ */
 bool key_box_sender(const uint8_t *b, size_t len, struct slice *name);
-/* Open what key_box_sender() accepted. False: it is not between these keys. */
+/*
+ * Decrypt a packet that key_box_sender() accepted. Returns false unless `from`
+ * made it for this host.
+ */
 bool key_box_get(const uint8_t *b, const uint8_t secret[SIGNING_SECRET_LEN],
     const uint8_t from[SIGNING_KEY_LEN], struct key_message *k);
 
-/* nat_message.c */
+/*
+ * The messages of expulsions and invitations: wesher-protocol(7), ADMISSION.
+ * The decoders also refuse an invalid name.
+ */
+#define ADMISSION_BYTES (4 + ADMIN_SIG_LEN) /* time and signature */
+#define EXPULSION_MAX	(USER_HEADER_LEN + ADMISSION_BYTES + NAME_MAX_LEN)
+#define INVITE_REQUEST_MAX \
+	(USER_HEADER_LEN + sizeof(struct identity) + INVITED_MAC + NAME_MAX_LEN)
+#define INVITE_REPLY_LEN (USER_HEADER_LEN + ADMISSION_BYTES)
+
+/* by: the administrator's signature of the expelled name. */
+size_t expulsion_put(
+    const char *name, const struct admission *by, uint8_t b[EXPULSION_MAX]);
+bool expulsion_get(const uint8_t *b, size_t len, char name[NAME_MAX_LEN + 1],
+    struct admission *by);
+
+/* An invited host asks the inviting member for its admission. */
+struct invite_request {
+	char name[NAME_MAX_LEN + 1];
+	struct identity id;
+	/* proves that the host has the invitation */
+	uint8_t proof[INVITED_MAC];
+};
+size_t invite_request_put(
+    const struct invite_request *r, uint8_t b[INVITE_REQUEST_MAX]);
+bool invite_request_get(const uint8_t *b, size_t len, struct invite_request *r);
+
+/* The reply has the admission. */
+size_t invite_reply_put(const struct admission *a, uint8_t b[INVITE_REPLY_LEN]);
+bool invite_reply_get(const uint8_t *b, size_t len, struct admission *a);
 
 /*
- * The messages for hosts behind NAT: wesher-protocol(7), MEMBERS BEHIND NAT. Each _put
- * returns the length. Each _get returns false if the bytes are no such message.
+ * An invited host can send that request on a stream to any member, which
+ * forwards it to the inviting member `by`.
  */
+#define INVITEE_REQUEST_MAX \
+	(USER_HEADER_LEN + 1 + NAME_MAX_LEN + INVITE_REQUEST_MAX)
+size_t invitee_request_put(const struct invite_request *r, const char *by,
+    uint8_t b[INVITEE_REQUEST_MAX]);
+bool invitee_request_get(uint8_t type, const uint8_t *body, size_t len,
+    struct invite_request *r, char by[NAME_MAX_LEN + 1]);
+
+/*
+ * The reply has the admission. If there is none, the encoder takes NULL for r,
+ * and the decoder sets the kind RECORD_NONE.
+ */
+#define INVITEE_REPLY_MAX (USER_HEADER_LEN + RECORD_BYTES_MAX)
+size_t invitee_reply_put(const struct record *r, uint8_t b[INVITEE_REPLY_MAX]);
+bool invitee_reply_get(
+    uint8_t type, const uint8_t *body, size_t len, struct record *r);
+
+/* nat_message.c */
+
+/* The messages for hosts behind NAT: wesher-protocol(7), MEMBERS BEHIND NAT. */
 #define DIAL_BACK_MAX	      (3 + 16)
 #define OBSERVED_ENDPOINT_MAX (4 + 16)
 #define RELAY_MESSAGE_LEN     (USER_HEADER_LEN + 2 + WG_KEY_LEN)
 
 /* The payload of the ack that answers a dial-back request, and of a dial-back. */
 struct dial_back {
-	bool behind_nat; /* the sender is, and so does not dial back */
+	/* the sender is behind NAT, so it does not dial back */
+	bool behind_nat;
 	struct ipaddr observed; /* the source address of the request */
 };
 size_t dial_back_put(const struct dial_back *d, uint8_t b[DIAL_BACK_MAX]);
@@ -676,7 +760,7 @@ bool relay_message_get(const uint8_t *b, size_t len, struct relay_message *r);
 
 /* The message by which two members find a path: wesher-protocol(7), PATHS. */
 enum path_kind {
-	PATH_ECHO = 1, /* through the tunnel: does it work? */
+	PATH_ECHO = 1, /* tests whether the tunnel works */
 	PATH_ECHO_REPLY,
 	PATH_OBSERVED, /* the sender sees the receiver at this endpoint */
 	PATH_OFFER, /* the sender wants to punch, and lists its endpoints */
@@ -685,13 +769,13 @@ enum path_kind {
 	/* The following are about the tunnel to a third member. */
 	PATH_RELAY_REQUEST,
 	PATH_RELAY_REPLY,
-	PATH_RELAY_NOTICE, /* the third member has got this port */
+	PATH_RELAY_NOTICE, /* the relay gave the third member this port */
 	PATH_RELAY_PAUSE,
 	PATH_RELAY_PAUSED
 };
 
-#define PATH_F_FORWARDED  0x01 /* a helper has passed it on */
-#define PATH_F_NO_SESSION 0x02 /* the sender's WireGuard has none */
+#define PATH_F_FORWARDED  0x01 /* a third member has forwarded the message */
+#define PATH_F_NO_SESSION 0x02 /* the sender has no WireGuard session */
 #define PATH_F_OBSERVE	  0x04 /* the sender asks for PATH_OBSERVED */
 #define PATH_F_SECOND	  0x08 /* the receiver has just had its turn to punch */
 #define PATH_F_RENEW	  0x10 /* the relayed tunnel works, and keeps its port */
@@ -703,7 +787,7 @@ struct endpoints {
 	unsigned n;
 	struct endpoint {
 		struct ipport at;
-		bool observed; /* false: the host has this address */
+		bool observed; /* seen by others; false: a local address */
 	} e[ENDPOINTS_MAX];
 };
 
@@ -721,57 +805,49 @@ struct path_message {
 #define PATH_MESSAGE_MAX \
 	(USER_HEADER_LEN + 13 + 3 * WG_KEY_LEN + ENDPOINTS_MAX * 19)
 
-/* Returns the length. */
 size_t
 path_message_put(const struct path_message *m, uint8_t b[PATH_MESSAGE_MAX]);
-/* Returns false if the bytes are no such message. */
 bool path_message_get(const uint8_t *b, size_t len, struct path_message *m);
 
-/* record_bytes.c */
+/*
+ * The two messages that turn a stream into a TCP fallback for WireGuard's
+ * packets: wesher-protocol(7), TCP. The decoders take what msg_stream_unwrap()
+ * returned.
+ */
+#define TCP_REQUEST_LEN (USER_HEADER_LEN + 2 * WG_KEY_LEN)
+#define TCP_REPLY_LEN	(USER_HEADER_LEN + 1)
 
-/* A record in messages, files and lines: wesher-protocol(7), RECORDS. */
-#define RECORD_BYTES_MAX (RECORD_TEXT - RECORD_TEXT_HEAD + 2 * ADMIN_SIG_LEN)
-#define RECORD_BASE64	 BASE64_SIZE(RECORD_BYTES_MAX)
+/* The WireGuard keys of the two ends. */
+struct tcp_request {
+	uint8_t client[WG_KEY_LEN], relay[WG_KEY_LEN];
+};
+size_t tcp_request_put(const struct tcp_request *r, uint8_t b[TCP_REQUEST_LEN]);
+bool tcp_request_get(
+    uint8_t type, const uint8_t *body, size_t len, struct tcp_request *r);
 
-/* Returns the length. */
-size_t record_put(const struct record *r, uint8_t b[RECORD_BYTES_MAX]);
-/* Read the record at the start of b. Returns its length, or 0 if it is malformed. No
- * signature is checked. */
-size_t record_get(const uint8_t *b, size_t len, struct record *r);
-
-/* The same in base64. record_str() returns text. */
-const char *record_str(const struct record *r, char text[RECORD_BASE64]);
-bool record_parse(const char *text, struct record *r);
-
-/* Members tell records apart by the first bytes of their signatures. */
-#define RECORD_ID_LEN 8
-const uint8_t *record_id(const struct record *r);
-
-/* The signature of the old format that a record has; time 0: none. */
-struct admission record_v1_admission(const struct record *r);
-/* Is that signature one of these keys'? */
-bool record_v1_sig_is_valid(const struct admins *by, const struct record *r);
-/* Make a record of a signature of the old format. Without one it is RECORD_NONE. */
-void record_from_v1(struct record *r, const struct admission *a,
-    const struct identity *id, const char *name, size_t len);
-
-/* The id of the ticket with this key, and the room for it in hexadecimal. */
-uint64_t ticket_id(const uint8_t key[SIGNING_KEY_LEN]);
-#define TICKET_ID_TEXT 17
-const char *ticket_id_str(uint64_t id, char text[TICKET_ID_TEXT]);
+/* A later release may refuse with a different number. */
+enum tcp_answer {
+	TCP_ACCEPTED,
+	TCP_NOT_OFFERED, /* not that relay, or no TCP fallback here */
+	TCP_NO_MEMBER, /* the client is not an online member */
+	TCP_FULL
+};
+size_t tcp_reply_put(enum tcp_answer answer, uint8_t b[TCP_REPLY_LEN]);
+bool
+tcp_reply_get(uint8_t type, const uint8_t *body, size_t len, uint8_t *answer);
 
 /* replay.c */
 
-/* The nonces of the last blocks that opened. */
+/* The filter remembers the nonces of this many decrypted blocks. */
 #define REPLAY_NONCES 4096
-#define REPLAY_CHAINS 1024
+#define REPLAY_CHAINS 1024 /* of its hash table */
 
-/* It fills from the front, so a quiet host touches few pages. */
+/* The ring fills from the front, so a quiet host touches few pages. */
 struct replay {
 	bool used;
-	unsigned at; /* the next to be written */
+	unsigned at; /* the ring entry that is written next */
 	uint8_t key[crypto_shorthash_KEYBYTES];
-	uint16_t head[REPLAY_CHAINS]; /* index + 1, like next */
+	uint16_t head[REPLAY_CHAINS]; /* ring index + 1, like next; 0: none */
 	struct {
 		uint8_t nonce[CIPHER_NONCE_LEN];
 		uint16_t next;
@@ -781,26 +857,26 @@ struct replay {
 void replay_init(struct replay *r);
 
 /*
- * Was this nonce among the last REPLAY_NONCES? If not, it is added. Call it
- * only for blocks that have opened, so that no other can displace them.
+ * Was this nonce among the last REPLAY_NONCES? If not, it is added. Call this
+ * only for blocks that decrypted correctly, so that forged blocks cannot
+ * displace real nonces.
  */
 bool replay_seen(struct replay *r, const uint8_t nonce[CIPHER_NONCE_LEN]);
 
 /* stream_frame.c */
 
 /*
- * A message on a TCP stream: [10][length, 4 bytes][sealed block]. The first
+ * A message on a TCP stream: [10][length, 4 bytes][encrypted block]. The first
  * five bytes are authenticated with the block.
  */
-#define FRAME_HEAD     5
-#define FRAME_COMPRESS 4096 /* smaller messages are sent as they are */
+#define FRAME_HEAD 5
 
 /* The declared length of the block. */
 uint32_t frame_length(const uint8_t head[FRAME_HEAD]);
 
 /*
- * Compress msg if that makes it smaller, seal and frame it. Returns a malloc'ed
- * buffer with *n bytes, or NULL when out of memory.
+ * Compress msg if that makes it smaller, then encrypt and frame it. Returns a
+ * malloc'ed buffer of *n bytes, or NULL when out of memory.
  */
 uint8_t *frame_encrypt(struct cipher *s, struct lzw_encoder *e,
     const uint8_t *msg, size_t len, size_t *n);
@@ -809,16 +885,18 @@ uint8_t *frame_encrypt(struct cipher *s, struct lzw_encoder *e,
 
 /*
  * The messages by which hosts compare and exchange records: wesher-protocol(7),
- * Exchanging records. Each _get returns false if the bytes are no such message. It
- * checks no signature of a record.
+ * Exchanging records.
  */
 #define RECORDS_DIGEST_LEN 16
 #define MESH_PASS_LEN	   16
 
-/* A packet: what its sender has, and perhaps the record that it has just learned. */
+/*
+ * A packet with the digest of the sender's records, and optionally a record
+ * that the sender has just learned.
+ */
 struct summary {
 	uint8_t digest[RECORDS_DIGEST_LEN];
-	bool asks; /* for the receiver's announcement */
+	bool asks; /* the sender wants the receiver's announcement */
 	bool is_reply; /* to the summary of a host that is no member */
 	bool has_record;
 	struct record record;
@@ -828,7 +906,9 @@ struct summary {
 size_t summary_put(const struct summary *s, uint8_t b[SUMMARY_MAX]);
 bool summary_get(const uint8_t *b, size_t len, struct summary *s);
 
-/* What a host is to a member. The numbers are part of the protocol. */
+/*
+ * How a member judges a host's admission. The numbers are part of the protocol.
+ */
 enum admission_status {
 	HOST_ADMITTED,
 	HOST_UNSIGNED,
@@ -846,22 +926,25 @@ enum admission_status {
 struct sync_message {
 	bool is_reply;
 	bool boxed; /* only the receiver can read the fields from `pass` on */
-	bool has_mesh; /* its sender has records of that mesh */
-	bool
-	    name_alive; /* a reply: a different living member has the asker's name */
-	uint8_t status; /* a reply: the asker's enum admission_status */
+	bool has_mesh; /* the sender has records of the mesh `mesh` */
+	/* Only in a reply, about the host that sent the request: */
+	bool name_alive; /* a different online member has its name */
+	uint8_t status; /* its enum admission_status */
+
 	uint8_t mesh[MESH_ID_LEN];
-	uint8_t
-	    pass_proof[MESH_PASS_LEN]; /* that its sender was a member before */
-	struct record sender; /* its name and identity, with its admission */
+	/* Proves that the sender was a member before. */
+	uint8_t pass_proof[MESH_PASS_LEN];
+	struct record sender; /* the sender's name, identity and admission */
 
 	uint8_t pass[MESH_PASS_LEN];
 	bool has_key;
 	struct key_message key;
-	/* A request has the ids of all records of its sender. A reply has those of
-	 * them that its sender lacks. */
+	/*
+	 * A request lists the ids of all the sender's records. The reply lists
+	 * the ids of those records that the replying host lacks.
+	 */
 	struct slice ids;
-	struct slice records; /* one after the other */
+	struct slice records; /* encoded records, concatenated */
 };
 
 /* Returns the message, malloc'ed; or NULL when out of memory, or if no box can be made
@@ -873,81 +956,5 @@ uint8_t *sync_message_put(const struct sync_message *m,
 bool sync_message_get(uint8_t type, const uint8_t *body, size_t len,
     const uint8_t secret[SIGNING_SECRET_LEN], struct sync_message *m,
     uint8_t **owned);
-
-/* nat_message.c */
-
-/*
- * The two messages that turn a stream into a connection for WireGuard's packets:
- * wesher-protocol(7), TCP. Each _put writes a whole message and returns its length.
- * Each _get takes what msg_stream_unwrap() returned, and is false if that is no
- * such message.
- */
-#define TCP_REQUEST_LEN (USER_HEADER_LEN + 2 * WG_KEY_LEN)
-#define TCP_REPLY_LEN	(USER_HEADER_LEN + 1)
-
-/* The WireGuard keys of the two ends. */
-struct tcp_request {
-	uint8_t client[WG_KEY_LEN], relay[WG_KEY_LEN];
-};
-size_t tcp_request_put(const struct tcp_request *r, uint8_t b[TCP_REQUEST_LEN]);
-bool tcp_request_get(
-    uint8_t type, const uint8_t *body, size_t len, struct tcp_request *r);
-
-/* A later release may refuse with a different number. */
-enum tcp_answer {
-	TCP_ACCEPTED,
-	TCP_NOT_OFFERED, /* this host is not that relay, or has no carrier */
-	TCP_NO_MEMBER, /* the client is no living member */
-	TCP_FULL
-};
-size_t tcp_reply_put(enum tcp_answer answer, uint8_t b[TCP_REPLY_LEN]);
-bool
-tcp_reply_get(uint8_t type, const uint8_t *body, size_t len, uint8_t *answer);
-
-/* trust_message.c */
-
-/*
- * The messages of expulsions and invitations: wesher-protocol(7), ADMISSION. Each
- * _put returns the length. Each _get returns false if the bytes are no such message
- * or have an invalid name. It checks no signature.
- */
-#define EXPULSION_MAX (USER_HEADER_LEN + ADMISSION_BYTES + NAME_MAX_LEN)
-#define INVITE_REQUEST_MAX \
-	(USER_HEADER_LEN + sizeof(struct identity) + INVITED_MAC + NAME_MAX_LEN)
-#define INVITE_REPLY_LEN (USER_HEADER_LEN + ADMISSION_BYTES)
-
-/* by: the administrator's signature of the expelled name. */
-size_t expulsion_put(
-    const char *name, const struct admission *by, uint8_t b[EXPULSION_MAX]);
-bool expulsion_get(const uint8_t *b, size_t len, char name[NAME_MAX_LEN + 1],
-    struct admission *by);
-
-/* An invited host asks the inviting member for its admission. */
-struct invite_request {
-	char name[NAME_MAX_LEN + 1];
-	struct identity id;
-	uint8_t proof[INVITED_MAC]; /* that the host has the invitation */
-};
-size_t invite_request_put(
-    const struct invite_request *r, uint8_t b[INVITE_REQUEST_MAX]);
-bool invite_request_get(const uint8_t *b, size_t len, struct invite_request *r);
-
-/* The reply has the admission. */
-size_t invite_reply_put(const struct admission *a, uint8_t b[INVITE_REPLY_LEN]);
-bool invite_reply_get(const uint8_t *b, size_t len, struct admission *a);
-
-/* The same on a stream, to any member. That member passes the request on to `by`. */
-#define INVITEE_REQUEST_MAX \
-	(USER_HEADER_LEN + 1 + NAME_MAX_LEN + INVITE_REQUEST_MAX)
-size_t invitee_request_put(const struct invite_request *r, const char *by,
-    uint8_t b[INVITEE_REQUEST_MAX]);
-bool invitee_request_get(uint8_t type, const uint8_t *body, size_t len,
-    struct invite_request *r, char by[NAME_MAX_LEN + 1]);
-
-/* The reply has the admission. Without one, r is NULL or gets RECORD_NONE. */
-#define INVITEE_REPLY_MAX (USER_HEADER_LEN + RECORD_BYTES_MAX)
-size_t invitee_reply_put(const struct record *r, uint8_t b[INVITEE_REPLY_MAX]);
-bool invitee_reply_get(
-    uint8_t type, const uint8_t *body, size_t len, struct record *r);
 
 #endif

@@ -1,24 +1,81 @@
+/* The building blocks of the codecs, for this folder and its tests. */
 #ifndef WESHER_PROTO_PROTO_INT_H
 #define WESHER_PROTO_PROTO_INT_H
 
 #include "wesher/proto/proto.h"
 
-static inline void
-admission_put(uint8_t *p, const struct admission *a)
-{
-	uint32_t time = htobe32(a->time);
+/*
+ * Writing. The caller provides enough room. Each function returns the position
+ * of the next byte. Numbers are big-endian, in `width` bytes.
+ */
 
-	memcpy(p, &time, 4);
-	memcpy(p + 4, a->sig, ADMIN_SIG_LEN);
+static inline uint8_t *
+bytes_put(uint8_t *p, const void *data, size_t len)
+{
+	if (len > 0)
+		memcpy(p, data, len);
+	return p + len;
 }
 
-static inline void
-admission_get(const uint8_t *p, struct admission *a)
+static inline uint8_t *
+number_put(uint8_t *p, uint64_t n, unsigned width)
 {
-	memcpy(&a->time, p, 4);
-	a->time = be32toh(a->time);
-	memcpy(a->sig, p + 4, ADMIN_SIG_LEN);
+	while (width-- > 0)
+		*p++ = (uint8_t)(n >> 8 * width);
+	return p;
 }
+
+/*
+ * Reading. A read past the end sets c->err. That read and all later ones return
+ * zero or NULL and copy nothing, so a decoder checks c->err once, at its end.
+ */
+
+static inline size_t
+cursor_left(const struct cursor *c)
+{
+	return c->err ? 0 : (size_t)(c->end - c->p);
+}
+
+/* Has all input been read, without an error? */
+static inline bool
+cursor_is_done(const struct cursor *c)
+{
+	return !c->err && c->p == c->end;
+}
+
+/* Step over n bytes, and return where they begin. */
+static inline const uint8_t *
+cursor_take(struct cursor *c, uint64_t n)
+{
+	if (c->err || n > cursor_left(c)) {
+		c->err = true;
+		return NULL;
+	}
+	c->p += n;
+	return c->p - n;
+}
+
+/* cursor.c */
+
+void cursor_copy(struct cursor *c, void *to, size_t len);
+uint64_t cursor_number(struct cursor *c, unsigned width);
+#define cursor_u8(c)  ((uint8_t)cursor_number(c, 1))
+#define cursor_u16(c) ((uint16_t)cursor_number(c, 2))
+#define cursor_u32(c) ((uint32_t)cursor_number(c, 4))
+/* A byte other than 0 or 1 is an error. */
+bool cursor_bool(struct cursor *c);
+/* Read an address of len bytes. Returns false unless len is 4 or 16. */
+bool cursor_ipaddr(struct cursor *c, size_t len, struct ipaddr *ip);
+/* Read [type][length][value], and point `item` at the value. */
+bool cursor_item(struct cursor *c, uint8_t *type, struct cursor *item);
+/* The bytes that have not been read. */
+#define cursor_rest(c) ((struct slice){(c)->p, cursor_left(c)})
+
+/* Like user_type() and user_stream_type(), but also point c behind the header. */
+enum user_type
+user_packet_begin(struct cursor *c, const uint8_t *b, size_t len);
+enum user_type user_stream_begin(
+    struct cursor *c, uint8_t type, const uint8_t *body, size_t len);
 
 /* lzw.c */
 
@@ -31,13 +88,16 @@ enum lzw_status {
 void lzw_decode_init(struct lzw_decoder *d);
 /*
  * Read from in[*inpos..inlen) and write into out[*outpos..cap); both positions
- * advance. out[0..*outpos) must hold the earlier output, but may have moved;
- * the bytes after it are scratch. Input without an end code ends as LZW_MORE,
- * which the caller treats as corrupt.
+ * advance. out[0..*outpos) must hold the earlier output, but may have moved.
+ * Input without an end code returns LZW_MORE, which the caller treats as
+ * corrupt.
  */
 enum lzw_status lzw_decode_some(struct lzw_decoder *d, const uint8_t *in,
     size_t inlen, size_t *inpos, uint8_t *out, size_t cap, size_t *outpos);
-/* Decode at once. Returns the length, or -1 (corrupt, too long, no end). */
+/*
+ * Decode in one call. Returns the length, or -1 if the input is corrupt, lacks
+ * the end code, or does not fit.
+ */
 ssize_t lzw_decode(struct lzw_decoder *d, const uint8_t *in, size_t inlen,
     uint8_t *out, size_t cap);
 
@@ -47,25 +107,32 @@ ssize_t lzw_encode(struct lzw_encoder *e, const uint8_t *in, size_t inlen,
 
 /* msgpack.c */
 
-/* A cursor over output. err stays set when the room was too small. */
+/*
+ * The subset of msgpack that memberlist's messages use: maps with string keys,
+ * unsigned integers, bool, nil, strings and bytes. Other values can be skipped.
+ */
+
+/*
+ * The position in an output buffer. err is set once the buffer was too small.
+ */
 struct mp_out {
 	uint8_t *p, *end;
 	bool err;
 };
 
 /* Map header. Returns the number of pairs, or -1. */
-long mp_map(struct mp_in *in);
+long mp_map(struct cursor *in);
 /*
- * A string or byte string of any form. 0, or -1. nil has p NULL, an empty
- * string has not: mp_put_bytes writes both as they were.
+ * Read a string or byte string of any form. Returns 0, or -1. p is NULL for nil
+ * but not for an empty string, so that mp_put_bytes() can reproduce both.
  */
-int mp_bytes(struct mp_in *in, struct slice *out);
-/* An integer of any form, 0 to max. 0, or -1. */
-int mp_uint(struct mp_in *in, uint64_t max, uint64_t *out);
-/* 0, or -1. */
-int mp_bool(struct mp_in *in, bool *out);
+int mp_bytes(struct cursor *in, struct slice *out);
+/* Read an integer of any form, from 0 to max. Returns 0, or -1. */
+int mp_uint(struct cursor *in, uint64_t max, uint64_t *out);
+/* Returns 0, or -1. */
+int mp_bool(struct cursor *in, bool *out);
 /* Skip one value of any kind. 0, or -1. */
-int mp_skip(struct mp_in *in);
+int mp_skip(struct cursor *in);
 
 /* Write to buf[0..cap); out->p is where the next byte goes. */
 void mp_out_init(struct mp_out *out, void *buf, size_t cap);
@@ -73,16 +140,21 @@ void mp_out_init(struct mp_out *out, void *buf, size_t cap);
 void mp_put_map(struct mp_out *out, unsigned n);
 /* A string or bytes, as fixraw, raw16 or raw32. */
 void mp_put_raw(struct mp_out *out, const void *p, size_t len);
-/* nil when p is NULL, else raw. */
+/* Write nil if p is NULL, and otherwise a raw string. */
 void mp_put_bytes(struct mp_out *out, const void *p, size_t len);
-/* The shortest form. */
+/* Write an integer in its shortest form. */
 void mp_put_uint(struct mp_out *out, uint64_t v);
 void mp_put_bool(struct mp_out *out, bool v);
 
 /* message.c */
 
-/* The LZW text. -1 also for an algorithm other than 0. */
+/* Get the compressed bytes. Returns -1 also if the algorithm is not LZW. */
 int msg_get_compress(const void *b, size_t len, struct slice *lzw);
+
+/* packet.c */
+
+/* CRC-32 of IEEE 802.3. */
+uint32_t crc32_ieee(const uint8_t *p, size_t len);
 
 /* Why a packet or stream was refused. */
 enum msg_error {
@@ -104,18 +176,29 @@ ssize_t msg_put_compress(
 
 /* rules_message.c */
 
-void rules_stamp_put(const struct rules_stamp *s, uint8_t b[RULES_STAMP_LEN]);
-struct rules_stamp rules_stamp_get(const uint8_t b[RULES_STAMP_LEN]);
+uint8_t *rules_stamp_put(uint8_t *p, const struct rules_stamp *s);
+void rules_stamp_get(struct cursor *c, struct rules_stamp *s);
+
+/* trust_message.c */
+
+uint8_t *admission_put(uint8_t *p, const struct admission *a);
+void admission_get(struct cursor *c, struct admission *a);
 
 /* box.c */
 
-/* The text of len bytes is at box + BOX_OVERHEAD. */
+/*
+ * Encrypt the len bytes at box + BOX_OVERHEAD in place. Returns false if the
+ * key `to` is unusable.
+ */
 bool
-box_close(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
+box_encrypt(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
     const uint8_t to[SIGNING_KEY_LEN]);
-/* len is that of the whole box. Also returns false if it is not between these keys. */
+/*
+ * Decrypt a box of len bytes in place. Returns false unless `from` made it for
+ * this host.
+ */
 bool
-box_open(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
+box_decrypt(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
     const uint8_t from[SIGNING_KEY_LEN]);
 
 /* cipher.c */
@@ -127,22 +210,17 @@ box_open(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
 ssize_t cipher_encrypt_in_place(
     struct cipher *s, uint8_t *block, size_t len, const void *ad, size_t adlen);
 
-/* packet.c */
-
-/* CRC-32 of IEEE 802.3 over len bytes. */
-uint32_t crc32_ieee(const uint8_t *p, size_t len);
-
 /* gob.c */
 
 /*
  * A reader for one value of Go's gob encoding. It keeps the type definitions of
  * the stream in fixed tables and can skip any value by its definition.
  */
-#define GOB_TYPES  64 /* definitions in one stream */
-#define GOB_FIELDS 128 /* fields of all of them together */
-#define GOB_DEPTH  32 /* values within values */
+#define GOB_TYPES_MAX  64 /* definitions in one stream */
+#define GOB_FIELDS_MAX 128 /* fields of all definitions together */
+#define GOB_DEPTH_MAX  32 /* nesting of values */
 
-/* Ids that need no definition; others start at GOB_USER. */
+/* The predefined type ids. A stream defines its own types from GOB_USER on. */
 enum gob_builtin {
 	GOB_BOOL = 1,
 	GOB_INT,
@@ -167,50 +245,45 @@ enum gob_kind {
 	GOB_K_TEXT /* TextMarshaler */
 };
 
-/* Points into the input. */
-struct gob_bytes {
-	const uint8_t *p;
-	size_t len;
-};
-
 struct gob_field {
-	struct gob_bytes name;
+	struct slice name;
 	int32_t id;
 };
 
 struct gob_type {
 	int32_t id;
 	enum gob_kind kind;
-	bool checked;
-	int32_t key, elem; /* map; array, slice and map */
-	int64_t len; /* array */
-	const struct gob_field *field; /* struct */
+	bool checked; /* gob_check() has visited this type */
+	int32_t key, elem; /* type ids: of a map's keys, and of elements */
+	int64_t len; /* of an array */
+	const struct gob_field *field; /* of a struct */
 	unsigned nfields;
 };
 
 struct gob {
-	const uint8_t *p, *end; /* messages not yet opened */
-	const uint8_t *mp, *mend; /* the open message */
+	const uint8_t *p, *end; /* the messages after the current one */
+	const uint8_t *msg, *msg_end; /* the rest of the current message */
 	unsigned ntypes, nfields;
-	struct gob_type types[GOB_TYPES];
-	struct gob_field fields[GOB_FIELDS];
+	struct gob_type types[GOB_TYPES_MAX];
+	struct gob_field fields[GOB_FIELDS_MAX];
 };
 
 /* buf (not NULL) must outlive g and what is read from it. */
 void gob_init(struct gob *g, const void *buf, size_t len);
 
 /*
- * Read definitions up to the first value. Returns its type, which is a
- * struct, with the message open at its first field; or NULL.
+ * Read the type definitions up to the first value. Returns its type, which is a
+ * struct, and stops at its first field. Returns NULL on an error.
  */
 const struct gob_type *gob_value(struct gob *g);
 
-/* The definition of id, or NULL (none, or an id that needs none). */
+/* The definition of a type, or NULL if it is undefined or predefined. */
 const struct gob_type *gob_type(const struct gob *g, int32_t id);
 
 /*
- * Check that all that a type refers to is defined and that every struct field
- * has a name. Go checks this before it reads a value. Returns 0, or -1.
+ * Check that every type to which this type refers is defined, and that every
+ * struct field has a name. Go checks this before it reads a value. Returns 0,
+ * or -1.
  */
 int gob_check(struct gob *g, int32_t id);
 
@@ -222,18 +295,23 @@ int gob_check(struct gob *g, int32_t id);
 int gob_next(struct gob *g, unsigned n, int *field);
 
 /* Read a string, bytes or the payload of a marshaler. Returns 0, or -1. */
-int gob_bytes(struct gob *g, struct gob_bytes *out);
+int gob_bytes(struct gob *g, struct slice *out);
 
 /* Skip a value of a type that passed gob_check. Returns 0, or -1. */
 int gob_skip(struct gob *g, int32_t id);
 
-#define KEY_TEXT 44 /* base64 of 32 bytes */
+/* node_meta.c and node_meta_write.c */
 
-#define X_VERSION     1
-#define OUTER_HEAD    6 /* from and port, before the address */
-#define SIGNATURE_LEN (SIGNING_KEY_LEN + 4 + ADMIN_SIG_LEN)
-#define X_RECORD_LEN \
-	(1 + 8 + 4 + ADMIN_SIG_LEN) /* kind, number, time, signature */
+#define KEY_TEXT 44 /* the length of a WireGuard key in base64 */
+
+/* The extension is the gob field X: wesher-protocol(7), The extension field. */
+#define X_VERSION 1
+/* Signing key, serial number and signature. */
+#define X_SIGNATURE_LEN (SIGNING_KEY_LEN + 4 + ADMIN_SIG_LEN)
+/* Kind, number, time and signature. */
+#define X_RECORD_LEN (1 + 8 + 4 + ADMIN_SIG_LEN)
+
+/* The types of the extension's items. struct meta describes them. */
 enum x_type {
 	X_ATTEMPT = 1,
 	X_WGPORT,

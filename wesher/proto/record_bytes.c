@@ -1,48 +1,35 @@
 /*
- * The bytes of records, in the gossip process and in the administrator's commands. They
- * may come from anybody. A record is the text that was signed without its head, the
- * signature, and perhaps the twin.
+ * The codec of records, in the gossip process and in the administrator's
+ * commands. The input may come from anybody. An encoded record is the signed
+ * text without its constant head, then the signature, and optionally a version
+ * 1 signature of the same statement.
  */
-#include <endian.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "wesher/proto/proto_int.h"
-
-/* The fields before the name, with its length. */
-#define FIXED_LEN (RECORD_TEXT - RECORD_TEXT_HEAD - NAME_MAX_LEN)
 
 size_t
 record_put(const struct record *r, uint8_t b[RECORD_BYTES_MAX])
 {
-	uint8_t text[RECORD_TEXT];
-	size_t len = record_text(r, text) - RECORD_TEXT_HEAD;
+	uint8_t text[RECORD_TEXT], *p;
+	const size_t len = record_text(r, text) - RECORD_TEXT_HEAD;
 
-	memcpy(b, text + RECORD_TEXT_HEAD, len);
-	memcpy(b + len, r->sig.bytes, ADMIN_SIG_LEN);
-	len += ADMIN_SIG_LEN;
-	if (!r->sig.has_v1_sig)
-		return len;
-	memcpy(b + len, r->v1_sig, ADMIN_SIG_LEN);
-	return len + ADMIN_SIG_LEN;
-}
-
-static const uint8_t *
-get(const uint8_t *p, void *out, size_t len)
-{
-	memcpy(out, p, len);
-	return p + len;
+	p = bytes_put(b, text + RECORD_TEXT_HEAD, len);
+	p = bytes_put(p, r->sig.bytes, ADMIN_SIG_LEN);
+	if (r->sig.has_v1_sig)
+		p = bytes_put(p, r->v1_sig, ADMIN_SIG_LEN);
+	return (size_t)(p - b);
 }
 
 static bool
 is_well_formed(const struct record *r, size_t namelen)
 {
 	const uint8_t kind = r->sig.kind;
-	const bool is_old = kind >= RECORD_V1_ADMISSION;
+	const bool is_v1 = kind >= RECORD_V1_ADMISSION;
 
 	if (kind >= RECORD_KINDS ||
-	    (r->sig.has_v1_sig != is_old && kind != RECORD_ADMISSION &&
+	    (r->sig.has_v1_sig != is_v1 && kind != RECORD_ADMISSION &&
 		kind != RECORD_EXPULSION))
 		return false;
 	if (kind == RECORD_SUCCESSION || kind == RECORD_UPGRADE)
@@ -56,29 +43,26 @@ is_well_formed(const struct record *r, size_t namelen)
 size_t
 record_get(const uint8_t *b, size_t len, struct record *r)
 {
-	const uint8_t *p = b + 2;
+	struct cursor c;
 	size_t namelen;
 
 	memset(r, 0, sizeof(*r));
-	if (len < FIXED_LEN || b[1] > 1)
-		return 0;
-	namelen = b[FIXED_LEN - 1];
-	if (len < FIXED_LEN + namelen + (size_t)ADMIN_SIG_LEN * (1 + b[1]))
-		return 0;
-	r->sig.kind = b[0];
-	r->sig.has_v1_sig = b[1];
-	p = get(p, &r->sig.number, sizeof(r->sig.number));
-	p = get(p, &r->sig.time, sizeof(r->sig.time));
-	r->sig.number = be64toh(r->sig.number);
-	r->sig.time = be32toh(r->sig.time);
-	p = get(p, r->mesh, MESH_ID_LEN);
-	p = get(p, r->sig.signer, ADMIN_KEY_LEN);
-	p = get(p, &r->subject, sizeof(r->subject));
-	p = get(p + 1, r->name, namelen);
-	p = get(p, r->sig.bytes, ADMIN_SIG_LEN);
+	cursor_init(&c, b, len);
+	r->sig.kind = cursor_u8(&c);
+	r->sig.has_v1_sig = cursor_bool(&c);
+	r->sig.number = cursor_number(&c, 8);
+	r->sig.time = cursor_u32(&c);
+	cursor_copy(&c, r->mesh, MESH_ID_LEN);
+	cursor_copy(&c, r->sig.signer, ADMIN_KEY_LEN);
+	cursor_copy(&c, &r->subject, sizeof(r->subject));
+	namelen = cursor_u8(&c);
+	cursor_copy(&c, r->name, namelen);
+	cursor_copy(&c, r->sig.bytes, ADMIN_SIG_LEN);
 	if (r->sig.has_v1_sig)
-		p = get(p, r->v1_sig, ADMIN_SIG_LEN);
-	return is_well_formed(r, namelen) ? (size_t)(p - b) : 0;
+		cursor_copy(&c, r->v1_sig, ADMIN_SIG_LEN);
+	if (c.err)
+		memset(r, 0, sizeof(*r));
+	return !c.err && is_well_formed(r, namelen) ? (size_t)(c.p - b) : 0;
 }
 
 const char *
@@ -127,7 +111,7 @@ record_v1_sig_is_valid(const struct admins *by, const struct record *r)
 	const bool expels = r->sig.kind == RECORD_EXPULSION ||
 			    r->sig.kind == RECORD_V1_EXPULSION;
 
-	/* In the old format an admission of zeros would be an expulsion. */
+	/* In version 1, an admission of a zero identity is an expulsion. */
 	if (!expels && check_is_zero(&r->subject, sizeof(r->subject)))
 		return false;
 	return admission_valid(by, &a, expels ? &identity_none : &r->subject,
@@ -152,10 +136,10 @@ record_from_v1(struct record *r, const struct admission *a,
 uint64_t
 ticket_id(const uint8_t key[SIGNING_KEY_LEN])
 {
-	uint64_t id;
+	struct cursor c;
 
-	memcpy(&id, key, sizeof(id));
-	return be64toh(id);
+	cursor_init(&c, key, SIGNING_KEY_LEN);
+	return cursor_number(&c, 8);
 }
 
 const char *

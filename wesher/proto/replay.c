@@ -1,26 +1,27 @@
 /*
- * Replayed packets and streams, in the gossip process. An attacker on the
- * network can record what a member sent and send it again, and it opens again.
- * Its nonce shows that it is old.
+ * Replay protection for packets and streams, in the gossip process. An attacker
+ * on the network can record what a member sent and send it again. The copy
+ * decrypts correctly, and only its nonce shows that it is old.
  *
  * Members choose their nonces, so the hash is keyed: no member can make the
- * chains long. What is older than the ring is known by its incarnation.
+ * chains long. A message that is older than the ring of nonces is recognised by
+ * its incarnation.
  */
-#include <string.h>
-
 #include "wesher/proto/proto_int.h"
 
 void
 replay_init(struct replay *r)
 {
-	/* Untouched pages take no memory. */
+	/*
+	 * A new filter is not cleared, because untouched pages take no memory.
+	 */
 	if (r->used)
 		memset(r, 0, sizeof(*r));
 	randombytes_buf(r->key, sizeof(r->key));
 }
 
 static uint16_t *
-chain(struct replay *r, const uint8_t *nonce)
+chain_head(struct replay *r, const uint8_t *nonce)
 {
 	uint8_t h[crypto_shorthash_BYTES];
 
@@ -30,7 +31,7 @@ chain(struct replay *r, const uint8_t *nonce)
 
 /* The newest entry has age 1. i is an index + 1. */
 static unsigned
-age(const struct replay *r, unsigned i)
+entry_age(const struct replay *r, unsigned i)
 {
 	return (r->at + REPLAY_NONCES - i) % REPLAY_NONCES + 1;
 }
@@ -42,13 +43,14 @@ age(const struct replay *r, unsigned i)
 bool
 replay_seen(struct replay *r, const uint8_t nonce[CIPHER_NONCE_LEN])
 {
-	uint16_t *head = chain(r, nonce);
+	uint16_t *head = chain_head(r, nonce);
 	unsigned i, last = 0;
 
-	for (i = *head; i != 0 && age(r, i) > last; i = r->ring[i - 1].next) {
+	for (i = *head; i != 0 && entry_age(r, i) > last;
+	     i = r->ring[i - 1].next) {
 		if (memcmp(r->ring[i - 1].nonce, nonce, CIPHER_NONCE_LEN) == 0)
 			return true;
-		last = age(r, i);
+		last = entry_age(r, i);
 	}
 	r->used = true;
 	memcpy(r->ring[r->at].nonce, nonce, CIPHER_NONCE_LEN);

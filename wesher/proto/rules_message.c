@@ -1,25 +1,20 @@
-/* The bytes of the notices about access rules. Any holder of the cluster key can send them. */
-#include <arpa/inet.h>
-
-#include <string.h>
-
+/*
+ * The codec of the notices about access rules. Any holder of the cluster key
+ * can send them.
+ */
 #include "wesher/proto/proto_int.h"
 
-void
-rules_stamp_put(const struct rules_stamp *s, uint8_t b[RULES_STAMP_LEN])
+uint8_t *
+rules_stamp_put(uint8_t *p, const struct rules_stamp *s)
 {
-	const uint32_t both[] = {htonl(s->version), htonl(s->id)};
-
-	memcpy(b, both, sizeof(both));
+	return number_put(number_put(p, s->version, 4), s->id, 4);
 }
 
-struct rules_stamp
-rules_stamp_get(const uint8_t b[RULES_STAMP_LEN])
+void
+rules_stamp_get(struct cursor *c, struct rules_stamp *s)
 {
-	uint32_t both[2];
-
-	memcpy(both, b, sizeof(both));
-	return (struct rules_stamp){ntohl(both[0]), ntohl(both[1])};
+	s->version = cursor_u32(c);
+	s->id = cursor_u32(c);
 }
 
 int
@@ -33,8 +28,9 @@ rules_stamp_cmp(const struct rules_stamp *a, const struct rules_stamp *b)
 size_t
 rules_notice_put(const struct rules_notice *n, uint8_t b[RULES_NOTICE_LEN])
 {
-	rules_stamp_put(&n->stamp, user_header_put(b, USER_RULES_NOTICE));
-	b[RULES_NOTICE_LEN - 1] = n->asks;
+	uint8_t *p = user_header_put(b, USER_RULES_NOTICE);
+
+	*rules_stamp_put(p, &n->stamp) = n->asks;
 	return RULES_NOTICE_LEN;
 }
 
@@ -42,9 +38,11 @@ rules_notice_put(const struct rules_notice *n, uint8_t b[RULES_NOTICE_LEN])
 bool
 rules_notice_get(const uint8_t *b, size_t len, struct rules_notice *n)
 {
-	if (user_type(b, len) != USER_RULES_NOTICE || len < RULES_NOTICE_LEN)
+	struct cursor c;
+
+	if (user_packet_begin(&c, b, len) != USER_RULES_NOTICE)
 		return false;
-	n->stamp = rules_stamp_get(b + USER_HEADER_LEN);
-	n->asks = b[RULES_NOTICE_LEN - 1] & 1;
-	return true;
+	rules_stamp_get(&c, &n->stamp);
+	n->asks = cursor_u8(&c) & 1;
+	return !c.err;
 }

@@ -1,13 +1,10 @@
 /*
- * The bytes of summaries and exchanges of records, in the gossip process. An exchange
- * may be sealed with the door key, which expelled hosts and holders of a ticket know.
- * So all that is not public travels in a box.
+ * The codec of summaries and of exchanges of records, in the gossip process. An
+ * exchange may be encrypted with the enrolment key, which expelled hosts and
+ * holders of a ticket know. So everything that is not public travels in a box
+ * (box.c).
  */
-#include <endian.h>
 #include <stdlib.h>
-#include <string.h>
-
-#include <sodium.h>
 
 #include "wesher/proto/proto_int.h"
 
@@ -18,11 +15,11 @@
 #define F_HAS_MESH   0x02
 #define F_NAME_ALIVE 0x04
 
-/* Flags, standing, mesh and proof. The sender's record follows. */
+/* Flags, admission status, mesh id and proof. The sender's record follows. */
 #define HEAD_LEN (2 + MESH_ID_LEN + MESH_PASS_LEN)
-/* The pass, the length of the key's message, its room, and the number of ids. */
+/* The mesh pass, the length of a key message, and the room for that message. */
 #define SECRETS_LEN  (MESH_PASS_LEN + 1 + KEY_MESSAGE_MAX)
-#define CONTENT_HEAD (SECRETS_LEN + 4)
+#define CONTENT_HEAD (SECRETS_LEN + 4) /* and the number of record ids */
 
 size_t
 summary_put(const struct summary *s, uint8_t b[SUMMARY_MAX])
@@ -30,8 +27,7 @@ summary_put(const struct summary *s, uint8_t b[SUMMARY_MAX])
 	uint8_t *p = user_header_put(b, USER_SUMMARY);
 
 	*p++ = (s->asks ? SUMMARY_ASKS : 0) | (s->is_reply ? SUMMARY_REPLY : 0);
-	memcpy(p, s->digest, RECORDS_DIGEST_LEN);
-	p += RECORDS_DIGEST_LEN;
+	p = bytes_put(p, s->digest, RECORDS_DIGEST_LEN);
 	if (s->has_record)
 		p += record_put(&s->record, p);
 	return (size_t)(p - b);
@@ -40,24 +36,18 @@ summary_put(const struct summary *s, uint8_t b[SUMMARY_MAX])
 bool
 summary_get(const uint8_t *b, size_t len, struct summary *s)
 {
-	const size_t head = USER_HEADER_LEN + 1 + RECORDS_DIGEST_LEN;
+	struct cursor c;
+	uint8_t flags;
 
-	if (user_type(b, len) != USER_SUMMARY || len < head)
+	if (user_packet_begin(&c, b, len) != USER_SUMMARY)
 		return false;
-	s->asks = b[USER_HEADER_LEN] & SUMMARY_ASKS;
-	s->is_reply = b[USER_HEADER_LEN] & SUMMARY_REPLY;
-	memcpy(s->digest, b + USER_HEADER_LEN + 1, RECORDS_DIGEST_LEN);
-	/* A record of a later release is left out. */
-	s->has_record = record_get(b + head, len - head, &s->record) != 0;
-	return true;
-}
-
-static uint8_t *
-put(uint8_t *p, const void *data, size_t len)
-{
-	if (len > 0)
-		memcpy(p, data, len);
-	return p + len;
+	flags = cursor_u8(&c);
+	s->asks = flags & SUMMARY_ASKS;
+	s->is_reply = flags & SUMMARY_REPLY;
+	cursor_copy(&c, s->digest, RECORDS_DIGEST_LEN);
+	/* A record that only a later release understands is ignored. */
+	s->has_record = record_get(c.p, cursor_left(&c), &s->record) != 0;
+	return !c.err;
 }
 
 static uint8_t *
@@ -69,15 +59,14 @@ put_head(const struct sync_message *m, uint8_t *b)
 	*p++ = (m->boxed ? F_BOXED : 0) | (m->has_mesh ? F_HAS_MESH : 0) |
 	       (m->name_alive ? F_NAME_ALIVE : 0);
 	*p++ = m->status;
-	p = put(p, m->mesh, MESH_ID_LEN);
-	p = put(p, m->pass_proof, MESH_PASS_LEN);
+	p = bytes_put(p, m->mesh, MESH_ID_LEN);
+	p = bytes_put(p, m->pass_proof, MESH_PASS_LEN);
 	return p + record_put(&m->sender, p);
 }
 
 static size_t
 put_content(const struct sync_message *m, uint8_t *b)
 {
-	const uint32_t nids = htobe32((uint32_t)(m->ids.len / RECORD_ID_LEN));
 	uint8_t *p;
 
 	memset(b, 0, SECRETS_LEN);
@@ -86,9 +75,9 @@ put_content(const struct sync_message *m, uint8_t *b)
 	if (m->boxed && m->has_key)
 		b[MESH_PASS_LEN] = (uint8_t)key_message_put(
 		    &m->key, b + MESH_PASS_LEN + 1);
-	p = put(b + SECRETS_LEN, &nids, sizeof(nids));
-	p = put(p, m->ids.p, m->ids.len);
-	return (size_t)(put(p, m->records.p, m->records.len) - b);
+	p = number_put(b + SECRETS_LEN, m->ids.len / RECORD_ID_LEN, 4);
+	p = bytes_put(p, m->ids.p, m->ids.len);
+	return (size_t)(bytes_put(p, m->records.p, m->records.len) - b);
 }
 
 uint8_t *
@@ -107,18 +96,19 @@ sync_message_put(const struct sync_message *m,
 	p = put_head(m, b);
 	n = put_content(m, p + overhead);
 	*len = (size_t)(p - b) + overhead + n;
-	if (!m->boxed || box_close(p, n, secret, to))
+	if (!m->boxed || box_encrypt(p, n, secret, to))
 		return b;
 	sodium_memzero(b, *len);
 	free(b);
 	return NULL;
 }
 
-/* The secrets are moved to m, so that b need not be wiped. */
+/* The secrets are moved to m, so that the caller need not wipe b. */
 static bool
 get_content(uint8_t *b, size_t len, struct sync_message *m)
 {
-	uint32_t nids;
+	struct cursor c;
+	uint64_t ids_len;
 
 	if (len < CONTENT_HEAD)
 		return false;
@@ -129,33 +119,28 @@ get_content(uint8_t *b, size_t len, struct sync_message *m)
 				 b[MESH_PASS_LEN], &m->key);
 	}
 	sodium_memzero(b, SECRETS_LEN);
-	memcpy(&nids, b + SECRETS_LEN, sizeof(nids));
-	len -= CONTENT_HEAD;
-	if (be32toh(nids) > len / RECORD_ID_LEN)
-		return false;
-	m->ids = (struct slice){
-	    b + CONTENT_HEAD, (size_t)be32toh(nids) * RECORD_ID_LEN};
-	m->records = (struct slice){m->ids.p + m->ids.len, len - m->ids.len};
-	return true;
+	cursor_init(&c, b + SECRETS_LEN, len - SECRETS_LEN);
+	ids_len = cursor_number(&c, 4) * RECORD_ID_LEN;
+	m->ids = (struct slice){cursor_take(&c, ids_len), (size_t)ids_len};
+	m->records = cursor_rest(&c);
+	return !c.err;
 }
 
-/* Returns the length of the head with the sender's record, or 0. */
-static size_t
-get_head(const uint8_t *p, size_t len, struct sync_message *m)
+static bool
+get_head(struct cursor *c, struct sync_message *m)
 {
+	const uint8_t flags = cursor_u8(c), status = cursor_u8(c);
 	size_t n;
 
-	if (len < HEAD_LEN ||
-	    (n = record_get(p + HEAD_LEN, len - HEAD_LEN, &m->sender)) == 0 ||
-	    m->sender.name[0] == '\0')
-		return 0;
-	m->boxed = p[0] & F_BOXED;
-	m->has_mesh = p[0] & F_HAS_MESH;
-	m->name_alive = p[0] & F_NAME_ALIVE;
-	m->status = p[1] < ADMISSION_STATUSES ? p[1] : HOST_UNSIGNED;
-	memcpy(m->mesh, p + 2, MESH_ID_LEN);
-	memcpy(m->pass_proof, p + 2 + MESH_ID_LEN, MESH_PASS_LEN);
-	return HEAD_LEN + n;
+	m->boxed = flags & F_BOXED;
+	m->has_mesh = flags & F_HAS_MESH;
+	m->name_alive = flags & F_NAME_ALIVE;
+	m->status = status < ADMISSION_STATUSES ? status : HOST_UNSIGNED;
+	cursor_copy(c, m->mesh, MESH_ID_LEN);
+	cursor_copy(c, m->pass_proof, MESH_PASS_LEN);
+	n = record_get(c->p, cursor_left(c), &m->sender);
+	(void)cursor_take(c, n);
+	return n > 0 && m->sender.name[0] != '\0';
 }
 
 bool
@@ -163,23 +148,21 @@ sync_message_get(uint8_t type, const uint8_t *body, size_t len,
     const uint8_t secret[SIGNING_SECRET_LEN], struct sync_message *m,
     uint8_t **owned)
 {
-	const enum user_type what = user_stream_type(type, body, len);
-	size_t at, overhead;
+	struct cursor c;
+	const enum user_type what = user_stream_begin(&c, type, body, len);
+	size_t overhead;
 	uint8_t *b;
 
 	*m = (struct sync_message){.is_reply = what == USER_SYNC_REPLY};
-	if ((what != USER_SYNC_REQUEST && !m->is_reply) ||
-	    (at = get_head(body + USER_BODY_HEADER_LEN,
-		 len - USER_BODY_HEADER_LEN, m)) == 0)
+	if ((what != USER_SYNC_REQUEST && !m->is_reply) || !get_head(&c, m))
 		return false;
-	at += USER_BODY_HEADER_LEN;
-	len -= at;
+	len = cursor_left(&c);
 	overhead = m->boxed ? BOX_OVERHEAD : 0;
 	if (len <= overhead || (b = malloc(len)) == NULL)
 		return false;
-	memcpy(b, body + at, len);
+	cursor_copy(&c, b, len);
 	if ((!m->boxed ||
-		box_open(b, len, secret, m->sender.subject.signing)) &&
+		box_decrypt(b, len, secret, m->sender.subject.signing)) &&
 	    get_content(b + overhead, len - overhead, m)) {
 		*owned = b;
 		return true;

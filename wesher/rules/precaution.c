@@ -69,12 +69,12 @@ precaution_stream(
 {
 	struct msg_pushpull head;
 	struct msg_node n;
-	struct mp_in in;
+	struct cursor in;
 
 	if (type != MSG_PUSHPULL || !may_lack_rules(rs) ||
 	    swim_online(rs->self->swim) > 1)
 		return;
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	if (msg_get_pushpull(&in, &head) == -1)
 		return;
 	for (; head.nodes > 0 && msg_get_node(&in, &n) == 0; head.nodes--)

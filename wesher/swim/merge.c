@@ -50,9 +50,9 @@ new_name_refuses_join(struct swim *s, const uint8_t *body, size_t len)
 	struct msg_pushpull head;
 	struct msg_node n;
 	struct ipport at;
-	struct mp_in in;
+	struct cursor in;
 
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	if (msg_get_pushpull(&in, &head) == -1 || !head.join ||
 	    head.nodes != 1 || msg_get_node(&in, &n) != 0 ||
 	    !check_name((const char *)n.name.p, n.name.len) ||

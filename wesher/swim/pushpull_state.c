@@ -251,11 +251,11 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
     struct scan *scan)
 {
 	struct msg_node n;
-	struct mp_in in;
+	struct cursor in;
 	uint32_t i;
 
 	memset(scan, 0, sizeof(*scan));
-	mp_in_init(&in, body, len);
+	cursor_init(&in, body, len);
 	if (msg_get_pushpull(&in, &scan->head) == -1)
 		return -1;
 	for (i = 0; i < scan->head.nodes && msg_get_node(&in, &n) == 0; i++)
@@ -280,11 +280,11 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 
 /* Begin to read the entries of a state. Returns how many may be read. */
 static uint32_t
-read_head(struct mp_in *in, const uint8_t *body, size_t len)
+read_head(struct cursor *in, const uint8_t *body, size_t len)
 {
 	struct msg_pushpull head;
 
-	mp_in_init(in, body, len);
+	cursor_init(in, body, len);
 	if (msg_get_pushpull(in, &head) == -1)
 		return 0;
 	return head.nodes < MERGE_MAX ? head.nodes : MERGE_MAX;
@@ -295,7 +295,7 @@ state_report(struct swim *s, const uint8_t *body, size_t len)
 {
 	struct swim_seen e;
 	struct msg_node n;
-	struct mp_in in;
+	struct cursor in;
 	uint32_t left = read_head(&in, body, len);
 
 	for (; left > 0 && msg_get_node(&in, &n) == 0; left--) {
@@ -341,7 +341,7 @@ state_merge(
 	struct via of_entry = *v;
 	struct member *sender;
 	struct msg_node n;
-	struct mp_in in;
+	struct cursor in;
 	uint32_t i, nodes = read_head(&in, body, len);
 
 	if (s->mode > SWIM_LEAVING)

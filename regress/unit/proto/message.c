@@ -168,11 +168,11 @@ check_pushpull(json_t *decoded, const uint8_t *b, size_t len)
 	struct msg_pushpull m;
 	struct msg_node node;
 	struct vec user = vec_hexof(decoded, "user_state");
-	struct mp_in in;
+	struct cursor in;
 	ssize_t n, total;
 	size_t i;
 
-	mp_in_init(&in, b, len);
+	cursor_init(&in, b, len);
 	assert_int_equal(msg_get_pushpull(&in, &m), 0);
 	assert_true(json_is_true(vec_get(head, "Join")) == m.join);
 	assert_int_equal(m.nodes, vec_int(head, "Nodes"));
@@ -338,7 +338,7 @@ entries_survive(void **state)
 	static uint8_t text[512];
 	struct msg_node in, out;
 	struct vec exact;
-	struct mp_in cur;
+	struct cursor cur;
 	unsigned i, k;
 	ssize_t n;
 
@@ -359,11 +359,11 @@ entries_survive(void **state)
 		assert_int_equal(msg_put_node(buf, (size_t)n, &in), n);
 		for (k = 0; k < (unsigned)n; k += 1 + pick(5)) {
 			exact = vec_copy(buf, k);
-			mp_in_init(&cur, exact.p, exact.len);
+			cursor_init(&cur, exact.p, exact.len);
 			assert_int_equal(msg_get_node(&cur, &out), -1);
 			free(exact.p);
 		}
-		mp_in_init(&cur, buf, (size_t)n);
+		cursor_init(&cur, buf, (size_t)n);
 		assert_int_equal(msg_get_node(&cur, &out), 0);
 		assert_ptr_equal(cur.p, buf + n);
 		same_text(&in.name, &out.name);

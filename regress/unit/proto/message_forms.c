@@ -192,11 +192,11 @@ nil_and_empty(void **state)
 static int
 pushpull(const char *hex, struct msg_pushpull *m)
 {
-	struct mp_in in;
+	struct cursor in;
 
 	free(last.p);
 	last = vec_hex(hex);
-	mp_in_init(&in, last.p, last.len);
+	cursor_init(&in, last.p, last.len);
 	return msg_get_pushpull(&in, m);
 }
 
@@ -204,7 +204,7 @@ static void
 pushpull_header(void **state)
 {
 	struct msg_pushpull m;
-	struct mp_in in;
+	struct cursor in;
 	uint8_t *b;
 	uint32_t n;
 	ssize_t len;
@@ -252,7 +252,7 @@ pushpull_header(void **state)
 		m = (struct msg_pushpull){false, n, 0};
 		len = msg_put_pushpull(b, 64, &m);
 		assert_true(len > 0);
-		mp_in_init(&in, b + 1, 1100000 - 1);
+		cursor_init(&in, b + 1, 1100000 - 1);
 		assert_int_equal(
 		    msg_get_pushpull(&in, &m), n == 1000000 ? 0 : -1);
 		assert_true(in.err == (n > 1000000));
@@ -270,10 +270,10 @@ pushpull_entries(void **state)
 			       "81" STATE "cd0100"
 			       "80");
 	struct msg_node m;
-	struct mp_in in;
+	struct cursor in;
 
 	(void)state;
-	mp_in_init(&in, v.p, v.len);
+	cursor_init(&in, v.p, v.len);
 	assert_int_equal(msg_get_node(&in, &m), 0);
 	assert_true(m.state == MSG_S_LEFT && m.port == 7946);
 	assert_int_equal(msg_get_node(&in, &m), 0);

@@ -10,15 +10,15 @@
 #include "regress/unit/rig/vec.h"
 
 /* A cursor over an exact copy of hex, which lives until the next call. */
-static struct mp_in
+static struct cursor
 in_hex(const char *hex)
 {
 	static struct vec v;
-	struct mp_in in;
+	struct cursor in;
 
 	free(v.p);
 	v = vec_hex(hex);
-	mp_in_init(&in, v.p, v.len);
+	cursor_init(&in, v.p, v.len);
 	return in;
 }
 
@@ -49,7 +49,7 @@ read_uint(void **state)
 	    "d2ffffffff", "d3ffffffffffffffff", "c0", "c2", "a0", "80", "90",
 	    "ca3f800000", "cb3ff0000000000000", "c1", "cc", "cd00", "ce000000",
 	    "cf00000000000000", "d0", "d100", "d2000000", "d300000000000000"};
-	struct mp_in in;
+	struct cursor in;
 	uint64_t v;
 	size_t i;
 
@@ -84,7 +84,7 @@ read_bytes(void **state)
 	    "da000361", "db000000", "db0000000361", "dbffffffff61", "c4",
 	    "c40361", "c500", "c5000361", "c6000000", "c6ffffffff61", "01",
 	    "c2", "80", "90", "c70161", "c1", "ff"};
-	struct mp_in in;
+	struct cursor in;
 	struct slice s;
 	size_t i;
 
@@ -114,7 +114,7 @@ read_map_and_bool(void **state)
 {
 	static const char *bad[] = {"", "90", "c0", "81", "81a0", "de", "de00",
 	    "de0001a0", "df000000", "dfffffffffa0a0", "de0002a0a0a0", "01"};
-	struct mp_in in;
+	struct cursor in;
 	size_t i;
 	bool b;
 
@@ -144,7 +144,7 @@ read_map_and_bool(void **state)
 static void
 errors_stick(void **state)
 {
-	struct mp_in in = in_hex("ff00a080c2");
+	struct cursor in = in_hex("ff00a080c2");
 	struct slice s;
 	uint64_t v;
 	bool b;
@@ -173,7 +173,7 @@ skip_every_kind(void **state)
 	    "c8000101 61", "c90000000101 61", "80", "90", "81a16100", "9200c0",
 	    "dc000200c3", "dd0000000101", "de0001a16100", "df00000001a16100",
 	    "82a16192a162c0a16381a16493010203", "9191919191919100"};
-	struct mp_in in;
+	struct cursor in;
 	struct vec v, cut;
 	size_t i, n;
 
@@ -182,7 +182,7 @@ skip_every_kind(void **state)
 		v = vec_hex(one[i]);
 		for (n = 0; n <= v.len; n++) {
 			cut = vec_copy(v.p, n);
-			mp_in_init(&in, cut.p, cut.len);
+			cursor_init(&in, cut.p, cut.len);
 			assert_int_equal(mp_skip(&in), n == v.len ? 0 : -1);
 			assert_true(in.err == (n != v.len));
 			if (n == v.len)
@@ -204,7 +204,7 @@ skip_bombs(void **state)
 	static const char *bomb[] = {"ddffffffff", "dfffffffff",
 	    "ddffffffffddffffffffddffffffff", "dfffffffffdfffffffff00",
 	    "c6ffffffff", "c9ffffffff00", "dcffff00", "deffff0000"};
-	struct mp_in in;
+	struct cursor in;
 	uint8_t *deep;
 	size_t i, n = 1u << 20;
 
@@ -216,10 +216,10 @@ skip_bombs(void **state)
 	deep = malloc(n);
 	assert_non_null(deep);
 	memset(deep, 0x91, n);
-	mp_in_init(&in, deep, n);
+	cursor_init(&in, deep, n);
 	assert_int_equal(mp_skip(&in), -1);
 	deep[n - 1] = 0xc0;
-	mp_in_init(&in, deep, n);
+	cursor_init(&in, deep, n);
 	assert_int_equal(mp_skip(&in), 0);
 	free(deep);
 }
@@ -277,7 +277,7 @@ write_raw_lengths(void **state)
 	    {31, 1}, {32, 3}, {255, 3}, {256, 3}, {65535, 3}, {65536, 5}};
 	static uint8_t data[65536], buf[65536 + 5];
 	struct mp_out out;
-	struct mp_in in;
+	struct cursor in;
 	struct slice s;
 	size_t i;
 
@@ -289,7 +289,7 @@ write_raw_lengths(void **state)
 		mp_put_raw(&out, data, cases[i].len);
 		assert_false(out.err);
 		assert_int_equal(out.p - buf, cases[i].header + cases[i].len);
-		mp_in_init(&in, buf, (size_t)(out.p - buf));
+		cursor_init(&in, buf, (size_t)(out.p - buf));
 		assert_int_equal(mp_bytes(&in, &s), 0);
 		assert_int_equal(s.len, cases[i].len);
 		assert_memory_equal(s.p, data, s.len);

@@ -157,7 +157,7 @@ decode(uint8_t type, const uint8_t *b, size_t len)
 	} u;
 	struct msg_pushpull pp;
 	struct msg_node node;
-	struct mp_in in;
+	struct cursor in;
 
 	switch (type) {
 	case MSG_PING:
@@ -179,7 +179,7 @@ decode(uint8_t type, const uint8_t *b, size_t len)
 		return msg_get_compress(b, len, &u.text);
 	default:
 		assert_int_equal(type, MSG_PUSHPULL);
-		mp_in_init(&in, b, len);
+		cursor_init(&in, b, len);
 		if (msg_get_pushpull(&in, &pp) == -1)
 			return -1;
 		while (pp.nodes-- > 0) {

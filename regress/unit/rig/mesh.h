@@ -266,14 +266,14 @@ on_stream(uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len)
 {
 	struct msg_pushpull head;
 	struct msg_ping ping;
-	struct mp_in in;
+	struct cursor in;
 
 	if (msg[0] == MSG_PING && msg_get_ping(msg + 1, len - 1, &ping) == 0 &&
 	    ping.node.len == 0)
 		on_nameless(id, to, &ping, msg, len);
 	if (msg[0] != MSG_PUSHPULL)
 		return;
-	mp_in_init(&in, msg + 1, len - 1);
+	cursor_init(&in, msg + 1, len - 1);
 	assert_int_equal(msg_get_pushpull(&in, &head), 0);
 	w.looking = head.nodes == 0;
 	w.joining = head.join;

@@ -623,11 +623,11 @@ struct state_view {
 static inline void
 state_read(const uint8_t *msg, size_t len, struct state_view *v)
 {
-	struct mp_in in;
+	struct cursor in;
 	uint32_t i;
 
 	assert_int_equal(msg[0], MSG_PUSHPULL);
-	mp_in_init(&in, msg + 1, len - 1);
+	cursor_init(&in, msg + 1, len - 1);
 	assert_int_equal(msg_get_pushpull(&in, &v->head), 0);
 	assert_true(v->head.nodes <= 2048);
 	for (i = 0; i < v->head.nodes; i++)

@@ -27,10 +27,10 @@ on_stream(struct cluster *in, unsigned from, unsigned to, const uint8_t *msg,
     size_t len)
 {
 	struct msg_pushpull head;
-	struct mp_in body;
+	struct cursor body;
 
 	(void)in;
-	mp_in_init(&body, msg + 1, len - 1);
+	cursor_init(&body, msg + 1, len - 1);
 	if (to != 0 || msg[0] != MSG_PUSHPULL ||
 	    msg_get_pushpull(&body, &head) == -1 ||
 	    !host_opens(cluster_node(c, 0),
