@@ -287,7 +287,7 @@ core_check(void)
 	core.inc = swim_incarnation(s);
 	must(s->self != NULL && s->self->incarnation == core.inc);
 	/* One message moves a bounded number of packets. */
-	must(core.sent <= EXT_BURST + core.max + 64);
+	must(core.sent <= ANNOUNCE_BURST + core.max + 64);
 	core.sent = 0;
 }
 

@@ -1,7 +1,7 @@
 /*
  * The rules of suspect and dead messages, in the gossip process
  * (wesher-protocol(7), UNCONFIRMED REPORTS). The senders may be hostile, so a
- * suspicion counts only from a living member.
+ * suspicion counts only from an online member.
  */
 #include <string.h>
 
@@ -24,7 +24,7 @@ correct_accuser(struct swim *s, const struct member *m,
 	const struct member *by = member_find(
 	    &s->t, (const char *)a->from.p, a->from.len);
 
-	if (s->ninside > 0 && m->state == MEMBER_ALIVE && by != NULL &&
+	if (s->ntunnel_only > 0 && m->state == MEMBER_ALIVE && by != NULL &&
 	    by != m && by->answered && merge_direct(v, &by->at) &&
 	    limit_correction(s))
 		gossip_send_alive(s, &by->at, m);
@@ -32,7 +32,7 @@ correct_accuser(struct swim *s, const struct member *m,
 
 /* The accused member, or NULL if the accusation does not count. */
 static struct member *
-accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
+find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 {
 	struct member *m = member_find(
 	    &s->t, (const char *)a->node.p, a->node.len);
@@ -95,7 +95,7 @@ refute_suspicion(
 void
 merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
 {
-	struct member *m = accused(s, a, v);
+	struct member *m = find_accused(s, a, v);
 
 	if (m == NULL)
 		return;
@@ -122,7 +122,7 @@ merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
 void
 merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 {
-	struct member *m = accused(s, a, v);
+	struct member *m = find_accused(s, a, v);
 	struct slice from = a->from;
 	bool leave;
 

@@ -2,18 +2,16 @@
  * What this host says about itself, in the gossip process: new metadata, and
  * unicast alives to members that must not wait for gossip.
  */
-#include <string.h>
-
 #include "wesher/swim/swim_int.h"
 
-#define EXT_GAP (SEC / 4)
+#define ANNOUNCE_BURST_GAP (SEC / 4)
 
 /*
  * At the ceiling the incarnation stays: members with the extension then believe
  * what a member says directly.
  */
 uint32_t
-announce_above(uint32_t inc)
+next_incarnation(uint32_t inc)
 {
 	return inc < INCARNATION_MAX ? inc + 1 : INCARNATION_MAX;
 }
@@ -46,7 +44,7 @@ announce_adopt(struct swim *s, const struct slice *addr)
 	if (s->mode != SWIM_RUN)
 		return;
 	/* Members may have refused the address in its other form. */
-	announce_check(s, LISTED_CHECK);
+	announce_check(s, LISTED_CHECK_DELAY);
 	s->announce.listed_at = s->now + SEC;
 }
 
@@ -99,7 +97,7 @@ static void
 burst_run(struct swim *s)
 {
 	bool go = has_go_members(s);
-	unsigned i, left = 0, budget = go ? GO_BURST : EXT_BURST;
+	unsigned i, left = 0, budget = go ? GO_BURST : ANNOUNCE_BURST;
 
 	s->announce.at = NEVER;
 	for (i = 0; i < 2 * s->t.n; i++) {
@@ -116,12 +114,12 @@ burst_run(struct swim *s)
 			gossip_send_alive(s, &m->at, s->self);
 	}
 	if (left > budget)
-		s->announce.at = s->now + (go ? BURST_GAP : EXT_GAP);
+		s->announce.at = s->now + (go ? BURST_GAP : ANNOUNCE_BURST_GAP);
 }
 
 /*
- * There is no broadcast besides: it would reach later newcomers from this
- * host's address, and they would start handshakes as well.
+ * Send unicast alives only. A broadcast would reach later newcomers from this
+ * host's address, and they would start handshakes too.
  */
 static void
 announce_to(struct swim *s, bool everybody)
@@ -189,7 +187,7 @@ swim_set_meta(struct swim *s, int64_t now, const uint8_t *meta, size_t len)
 	/* At the ceiling members believe only direct packets. */
 	if (s->inc >= INCARNATION_MAX)
 		announce_to(s, true);
-	announce_renew(s, announce_above(s->inc));
+	announce_renew(s, next_incarnation(s->inc));
 }
 
 void

@@ -1,13 +1,13 @@
-/* Who hears of inside members, in the gossip process. */
+/* Who hears of tunnel-only members, in the gossip process. */
 #include <string.h>
 
 #include "wesher/swim/swim_int.h"
 
-/* About so many open members tell an inside one that it is suspected. */
+/* About so many public members tell a tunnel-only one that it is suspected. */
 #define SUSPICION_SENDERS_MEAN 8
 
 /* "wX" and capabilities, of which this is the first. */
-static const uint8_t mark_[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
+static const uint8_t nat_mark[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
 
 void
 behind_nat_learn(struct swim *s, struct member *m)
@@ -15,16 +15,16 @@ behind_nat_learn(struct swim *s, struct member *m)
 	const unsigned traits = s->ops->traits(
 	    s->arg, member_meta(m), m->metalen, &m->at.ip);
 
-	s->ninside -= m->tunnel_only;
+	s->ntunnel_only -= m->tunnel_only;
 	m->has_ext = (traits & SWIM_HAS_EXT) != 0;
 	m->supports_nat = (traits & SWIM_SUPPORTS_NAT) != 0;
 	m->tunnel_only = (traits & SWIM_TUNNEL_ONLY) &&
 			 ipnet_contains(&s->overlay, &m->at.ip);
-	s->ninside += m->tunnel_only;
+	s->ntunnel_only += m->tunnel_only;
 }
 
 bool
-behind_nat_seen(const struct swim *s, const struct ipport *to)
+behind_nat_supported_at(const struct swim *s, const struct ipport *to)
 {
 	const struct member *m = member_find_addr(&s->t, to);
 
@@ -32,7 +32,7 @@ behind_nat_seen(const struct swim *s, const struct ipport *to)
 }
 
 bool
-behind_nat_linked(const struct swim *s, const struct member *m)
+behind_nat_is_reachable(const struct swim *s, const struct member *m)
 {
 	return !m->tunnel_only || s->ops->has_tunnel(s->arg, m);
 }
@@ -51,13 +51,13 @@ behind_nat_spread(struct swim *s, const struct member *m)
 {
 	unsigned i;
 
-	if (s->ninside == 0 || s->self->tunnel_only ||
+	if (s->ntunnel_only == 0 || s->self->tunnel_only ||
 	    !bucket_take(&s->spread, s->now / 1000))
 		return;
 	for (i = 0; i < s->t.n; i++)
 		if (s->t.list[i]->tunnel_only && s->t.list[i] != m &&
 		    s->t.list[i]->state < MEMBER_DEAD &&
-		    behind_nat_linked(s, s->t.list[i]))
+		    behind_nat_is_reachable(s, s->t.list[i]))
 			gossip_send_alive(s, &s->t.list[i]->at, m);
 }
 
@@ -65,28 +65,28 @@ void
 behind_nat_warn(struct swim *s, const struct member *m)
 {
 	if (m->tunnel_only && !s->self->tunnel_only &&
-	    behind_nat_linked(s, m) &&
-	    swim_random(s, s->t.n - s->ninside) < SUSPICION_SENDERS_MEAN)
+	    behind_nat_is_reachable(s, m) &&
+	    swim_random(s, s->t.n - s->ntunnel_only) < SUSPICION_SENDERS_MEAN)
 		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
 }
 
 bool
-behind_nat_tells(
+behind_nat_may_tell(
     const struct swim *s, const struct ipport *to, const struct member *m)
 {
-	return !m->tunnel_only || behind_nat_seen(s, to);
+	return !m->tunnel_only || behind_nat_supported_at(s, to);
 }
 
 void
 behind_nat_put_mark(uint8_t mark[NAT_MARK_LEN])
 {
-	memcpy(mark, mark_, NAT_MARK_LEN);
+	memcpy(mark, nat_mark, NAT_MARK_LEN);
 }
 
 bool
 behind_nat_has_mark(const uint8_t *user, size_t len)
 {
-	return len >= NAT_MARK_LEN && memcmp(user, mark_, 2) == 0 &&
+	return len >= NAT_MARK_LEN && memcmp(user, nat_mark, 2) == 0 &&
 	       (user[5] & 1);
 }
 
@@ -105,7 +105,7 @@ behind_nat_hello(struct swim *s, const struct member *m)
 	struct msg_compound c;
 	size_t len;
 
-	if (n == -1 || !behind_nat_seen(s, &m->at))
+	if (n == -1 || !behind_nat_supported_at(s, &m->at))
 		return;
 	msg_compound_init(&c, pkt, sizeof(pkt));
 	(void)msg_compound_add(&c, msg, (size_t)n);

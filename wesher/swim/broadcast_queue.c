@@ -60,7 +60,7 @@ bcast_clear(struct bcast_queue *q)
 
 /* A new entry for a message of len bytes, `kept` of them in the entry. */
 static struct bcast *
-put(struct bcast_queue *q, struct member *m, ssize_t len, size_t kept)
+insert_entry(struct bcast_queue *q, struct member *m, ssize_t len, size_t kept)
 {
 	struct bcast *b;
 
@@ -78,7 +78,7 @@ put(struct bcast_queue *q, struct member *m, ssize_t len, size_t kept)
 int
 bcast_put(struct bcast_queue *q, struct member *m, const void *msg, size_t len)
 {
-	struct bcast *b = put(q, m, (ssize_t)len, len);
+	struct bcast *b = insert_entry(q, m, (ssize_t)len, len);
 
 	if (b == NULL)
 		return -1;
@@ -90,7 +90,7 @@ int
 bcast_put_alive(struct bcast_queue *q, struct member *m, bool newcomer)
 {
 	uint8_t msg[MSG_PLAIN_MAX];
-	struct bcast *b = put(q, m, q->encode(m, msg, sizeof(msg)), 0);
+	struct bcast *b = insert_entry(q, m, q->encode(m, msg, sizeof(msg)), 0);
 
 	if (b == NULL)
 		return -1;
@@ -104,7 +104,7 @@ bcast_put_alive(struct bcast_queue *q, struct member *m, bool newcomer)
  * than before: b then has another place in the tree, or is gone.
  */
 static const uint8_t *
-message(struct bcast_queue *q, struct bcast *b, uint8_t buf[MSG_PLAIN_MAX])
+get_message(struct bcast_queue *q, struct bcast *b, uint8_t buf[MSG_PLAIN_MAX])
 {
 	ssize_t len;
 
@@ -147,7 +147,7 @@ bcast_next(struct bcast_queue *q, unsigned sent, size_t room)
  * must not silence them.
  */
 static unsigned
-bcast_most(const struct bcast_queue *q, struct bcast *b, unsigned limit)
+transmissions_max(const struct bcast_queue *q, struct bcast *b, unsigned limit)
 {
 	unsigned most;
 
@@ -171,7 +171,7 @@ count_sent(struct bcast_queue *q, struct bcast *b, unsigned most)
 		RB_INSERT(bcast_tree, &q->tree, b);
 }
 
-/* Out of the tree, so that none is taken twice. */
+/* Move b from the tree to a list, so that a packet does not get it twice. */
 static void
 take_out(struct bcast_queue *q, struct bcast *b, struct bcast **list)
 {
@@ -195,7 +195,7 @@ bcast_fill(
 			take_out(q, b, &kept);
 			continue;
 		}
-		if ((msg = message(q, b, buf)) == NULL)
+		if ((msg = get_message(q, b, buf)) == NULL)
 			continue;
 		if (msg_compound_add(c, msg, b->len) == -1)
 			break;
@@ -208,7 +208,7 @@ bcast_fill(
 	}
 	while ((b = taken) != NULL) {
 		taken = RB_LEFT(b, entry);
-		count_sent(q, b, bcast_most(q, b, limit));
+		count_sent(q, b, transmissions_max(q, b, limit));
 	}
 	return n;
 }
@@ -221,7 +221,7 @@ bcast_heard(struct bcast_queue *q, struct member *m, unsigned limit)
 
 	if (b == NULL)
 		return;
-	most = bcast_most(q, b, limit);
+	most = transmissions_max(q, b, limit);
 	if (b->most == 0)
 		return;
 	RB_REMOVE(bcast_tree, &q->tree, b);

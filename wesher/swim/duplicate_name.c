@@ -1,12 +1,14 @@
 /*
- * Two inside hosts with one name, in the gossip process (wesher-protocol(7),
- * ADDRESS CHANGES). Both derive the same member address from that name, so only
- * the WireGuard key shows that an entry is not from this run. It is a twin's, or
- * that of an earlier run whose key is lost.
+ * Two tunnel-only hosts with one name, in the gossip process
+ * (wesher-protocol(7), ADDRESS CHANGES). Both derive the same member address
+ * from the name, so only the WireGuard key shows that an entry is not from this
+ * run. The entry belongs to a duplicate, or to an earlier run whose key is
+ * lost.
  *
- * Only members can reach an inside host, so the member that was joined is asked
- * to ping it. That member also shows it the entry from this host's join, which a
- * living twin refutes (unconfirmed.c). This works when the ping is lost.
+ * Only members can reach a tunnel-only host, so the member that was joined is
+ * asked to ping it. That member also sends it the entry from this host's join,
+ * which a running duplicate refutes (unconfirmed.c). This works even if the
+ * ping is lost.
  */
 #include "wesher/swim/swim_int.h"
 
@@ -18,7 +20,7 @@ may_be_duplicate(const struct swim *s, const struct scan *scan)
 	       !s->ops->same_key(s->arg, s->self, &scan->self_meta);
 }
 
-/* The request names no source, so the ack returns through this host's router. */
+/* The request names no source, so the ack returns through this host's NAT. */
 static void
 send_indirect_ping(
     struct swim *s, const struct ipport *via, const struct scan *scan)
@@ -45,7 +47,9 @@ duplicate_name_judge(
 
 	if (!may_be_duplicate(s, scan)) {
 		t->state = DUPLICATE_NONE;
-		/* While the twin lived, joins did not include this host. */
+		/*
+		 * While the duplicate lived, joins did not include this host.
+		 */
 		return was == DUPLICATE_ALIVE ? OWNER_UNKNOWN : OWNER_SELF;
 	}
 	if (was == DUPLICATE_NONE)

@@ -3,14 +3,14 @@
  * (wesher-protocol(7), ADDRESS CHANGES).
  *
  * A host that ends without a leave stays alive in the members' tables. If it
- * starts at a different address, they refuse it there. The entry may never fail,
- * because this host can still answer probes at the old address. So this host
- * sends the leave that the earlier run did not send (addr_conflict.c). Members of
- * every release understand that.
+ * starts at a different address, they refuse it there. The entry may never
+ * fail, because this host can still answer probes at the old address. So this
+ * host sends the leave that the earlier run did not send (former_addr.c).
+ * Members of every release understand that.
  *
- * A clone has the WireGuard key of a living member, and Go members believe a
- * leave at once. So the old address is probed first: it has to be silent, or the
- * probe has to arrive at this host.
+ * A clone has the WireGuard key of an online member, and Go members believe a
+ * leave at once. So the old address is probed first: it has to be silent, or
+ * the probe has to arrive at this host.
  *
  * Any holder of the cluster key can invent such entries with the address of a
  * victim, so the number of probes is limited.
@@ -18,7 +18,8 @@
 #include "wesher/swim/swim_int.h"
 
 static void
-probe(struct swim *s, const struct ipport *at, const struct slice *meta)
+probe_old_address(
+    struct swim *s, const struct ipport *at, const struct slice *meta)
 {
 	struct earlier_run *e = &s->earlier;
 	struct member then = *s->self;
@@ -29,8 +30,10 @@ probe(struct swim *s, const struct ipport *at, const struct slice *meta)
 	e->until = s->now + s->prof->probe_timeout;
 	e->nprobes++;
 	e->taken = false;
-	/* A namesake has this host's overlay address, so only the members can
-	 * ask an inside one. They do when the leave comes. */
+	/*
+	 * A host of the same name has this host's overlay address, so only the
+	 * members can ask a tunnel-only one. They do when the leave comes.
+	 */
 	if (s->ops->traits(s->arg, meta->p, meta->len, &at->ip) &
 	    SWIM_TUNNEL_ONLY) {
 		e->until = s->now;
@@ -71,7 +74,7 @@ earlier_run_owner(struct swim *s, const struct ipport *at, uint32_t inc,
 	if (e->until == NEVER) {
 		e->inc = inc;
 		e->told_by = v->sender;
-		probe(s, at, meta);
+		probe_old_address(s, at, meta);
 	}
 	return OWNER_UNKNOWN;
 }

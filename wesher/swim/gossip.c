@@ -3,8 +3,6 @@
  * few each interval, and in the free room of probes and answers. They go to
  * members' addresses only.
  */
-#include <string.h>
-
 #include "wesher/swim/swim_int.h"
 
 void
@@ -22,7 +20,7 @@ gossip_heard(struct swim *s, const struct ipport *from)
 static bool
 wants_gossip(const struct swim *s, const struct member *m)
 {
-	return m->heard && behind_nat_linked(s, m) &&
+	return m->heard && behind_nat_is_reachable(s, m) &&
 	       (m->state < MEMBER_DEAD ||
 		   (m->state == MEMBER_DEAD &&
 		       s->now - m->since <= s->prof->gossip_to_dead));
@@ -52,13 +50,13 @@ send_filled(struct swim *s, const struct ipport *to, struct msg_compound *c)
 
 	(void)bcast_fill(&s->queue,
 	    bcast_limit(s->prof->retransmit_mult, s->t.n),
-	    s->ninside == 0 || behind_nat_seen(s, to), c);
+	    s->ntunnel_only == 0 || behind_nat_supported_at(s, to), c);
 	swim_count_all(&s->count.out, c);
 	len = msg_compound_finish(c, &out);
 	if (len > 0)
 		s->ops->send(s->arg, to, out, len);
 	if (s->mode == SWIM_LEAVING && s->self->bcast == NULL)
-		leave_sent(s);
+		leave_end(s);
 }
 
 void
@@ -108,7 +106,7 @@ gossip_send_alive(
 	uint8_t msg[MESSAGE_MAX];
 	ssize_t n = gossip_encode_alive(m, msg, sizeof(msg));
 
-	if (n != -1 && behind_nat_tells(s, to, m))
+	if (n != -1 && behind_nat_may_tell(s, to, m))
 		gossip_send(s, to, msg, (size_t)n);
 }
 
@@ -122,7 +120,7 @@ gossip_send_accuse(struct swim *s, const struct ipport *to,
 	uint8_t msg[MESSAGE_MAX];
 	ssize_t n = msg_put_accuse(msg, sizeof(msg), type, &a);
 
-	if (n != -1 && behind_nat_tells(s, to, m))
+	if (n != -1 && behind_nat_may_tell(s, to, m))
 		gossip_send(s, to, msg, (size_t)n);
 }
 
@@ -190,8 +188,7 @@ unheard_bytes(const struct swim *s)
 	return alive > LIMIT_UNHEARD_BYTES ? alive : LIMIT_UNHEARD_BYTES;
 }
 
-/* One packet to each of a few members. Returns how many there were. */
-static unsigned
+unsigned
 gossip_round(struct swim *s)
 {
 	struct member *to[PICK_MAX];
@@ -213,12 +210,6 @@ gossip_round(struct swim *s)
 }
 
 void
-gossip_now(struct swim *s)
-{
-	(void)gossip_round(s);
-}
-
-void
 gossip_run(struct swim *s)
 {
 	if (s->now < s->gossip.next_at)
@@ -227,8 +218,8 @@ gossip_run(struct swim *s)
 	if (s->mode > SWIM_LEAVING || s->queue.n == 0)
 		return;
 	/*
-	 * Without living members the timer stops until one comes. A round can
-	 * miss the few living ones of a large table.
+	 * Without online members the timer stops until one comes. A round can
+	 * miss the few online ones of a large table.
 	 */
 	if (gossip_round(s) > 0 || s->others_alive > 0)
 		gossip_arm(s);

@@ -4,7 +4,6 @@
  * pointed at a stranger. The number of these probes is bounded (ratelimit.c).
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "wesher/swim/swim_int.h"
 

@@ -9,14 +9,16 @@
 
 #include "wesher/swim/swim_int.h"
 
-#define SECOND_EXCHANGE (4 * SEC) /* the news of a join has spread by then */
-#define JOIN_TIME	(30 * SEC)
+#define SECOND_EXCHANGE_DELAY \
+	(4 * SEC) /* the news of a join has spread by then */
+#define JOIN_TIME (30 * SEC)
 /* So many members that are new or back within so long are a healed mesh. */
-#define RETURN_TIME   (20 * SEC)
-#define RETURN_MANY   8
-#define RETURN_SHARE  10 /* and at least one in ten members */
-#define RETURN_LATEST (12 * SEC) /* the exchange comes then in any case */
-#define RETURN_EACH   (120 * SEC) /* at most one such exchange in that time */
+#define RETURNS_WINDOW	  (20 * SEC)
+#define RETURNS_MIN	  8
+#define RETURN_SHARE	  10 /* and at least one in ten members */
+#define RETURNS_DELAY_MAX (12 * SEC) /* the exchange comes then in any case */
+#define RETURNS_EXCHANGE_GAP \
+	(120 * SEC) /* at most one such exchange in that time */
 
 uint32_t
 swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags)
@@ -26,7 +28,10 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags)
 	struct stream *st;
 
 	swim_set_now(s, now);
-	/* Members would give this host the twin's entry if the twin were briefly away. */
+	/*
+	 * Members would give this host the duplicate's entry if the duplicate
+	 * were briefly offline.
+	 */
 	if (query || s->duplicate_name.state == DUPLICATE_ALIVE)
 		part = STATE_EMPTY;
 	else if (feed_is_needed(s))
@@ -95,7 +100,7 @@ join_judge(
 	res->self_inc = scan->self_inc;
 	res->self_at = scan->self_at;
 	res->listed = scan->self_here && scan->self_state < MSG_S_DEAD;
-	/* Only the join can judge an inside entry: see duplicate_name.c. */
+	/* Only the join can judge a tunnel-only entry: see duplicate_name.c. */
 	res->refused_name = !scan->self_here && scan->self_state < MSG_S_DEAD &&
 			    !(res->query && scan->self_tunnel_only);
 	if (scan->self_here && scan->self_state != MSG_S_LEFT)
@@ -105,7 +110,7 @@ join_judge(
 void
 join_exchange_soon(struct swim *s)
 {
-	int64_t at = s->now + SECOND_EXCHANGE + swim_random(s, SEC);
+	int64_t at = s->now + SECOND_EXCHANGE_DELAY + swim_random(s, SEC);
 
 	if (at < s->pushpull.next_at)
 		s->pushpull.next_at = at;
@@ -113,8 +118,8 @@ join_exchange_soon(struct swim *s)
 
 /*
  * When a divided mesh is whole again, gossip cannot carry the news of so many
- * members to everybody. The rate is limited, because any holder of the key can
- * make names come and go.
+ * members to everybody. The rate is limited, because any holder of the cluster
+ * key can make names come and go.
  */
 void
 join_returned(struct swim *s)
@@ -122,24 +127,24 @@ join_returned(struct swim *s)
 	struct joins *j = &s->joins;
 	int64_t at;
 
-	if (s->now - j->returns.since > RETURN_TIME) {
+	if (s->now - j->returns.since > RETURNS_WINDOW) {
 		j->returns.since = s->now;
 		j->returns.n = 0;
 		j->returns.end = 0;
 	}
 	j->returns.n++;
-	if (j->returns.n < RETURN_MANY ||
+	if (j->returns.n < RETURNS_MIN ||
 	    j->returns.n < s->t.n / RETURN_SHARE ||
 	    (j->returns.end != 0 && s->now >= j->returns.end))
 		return;
 	if (j->returns.end == 0) {
 		if (s->now < j->returns.next_at || s->now < j->until)
 			return;
-		j->returns.next_at = s->now + RETURN_EACH;
-		j->returns.end = s->now + RETURN_LATEST;
+		j->returns.next_at = s->now + RETURNS_EXCHANGE_GAP;
+		j->returns.end = s->now + RETURNS_DELAY_MAX;
 		j->until = j->returns.end + JOIN_TIME;
 	}
-	at = s->now + SECOND_EXCHANGE + swim_random(s, 4 * SEC);
+	at = s->now + SECOND_EXCHANGE_DELAY + swim_random(s, 4 * SEC);
 	s->pushpull.next_at = at < j->returns.end ? at : j->returns.end;
 }
 
@@ -175,7 +180,7 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 			feed_add(s, &st->to, 0);
 	}
 	if (!res->listed)
-		announce_check(s, LISTED_CHECK);
+		announce_check(s, LISTED_CHECK_DELAY);
 }
 
 void
@@ -200,7 +205,7 @@ join_reply(
 	/* The leave or the entry of an earlier run must be older than this run. */
 	if ((scan.self_former || owner == OWNER_UNKNOWN) &&
 	    scan.self_inc >= s->inc && s->mode == SWIM_RUN)
-		announce_renew(s, announce_above(scan.self_inc));
+		announce_renew(s, next_incarnation(scan.self_inc));
 	if (scan.self_former && scan.self_state < MSG_S_DEAD) {
 		res.ok = res.refused_name = false;
 		res.former = true;

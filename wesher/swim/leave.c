@@ -1,6 +1,6 @@
 /*
  * Leaving, in the gossip process: for good, or to return under another address.
- * Members take a living name's other address for a conflict, so this host
+ * Members take an online name's other address for a conflict, so this host
  * leaves under the old one, is silent for a second and comes back.
  */
 #include "wesher/swim/swim_int.h"
@@ -9,8 +9,7 @@
 
 #define MOVE_LEAVE (SWIM_MOVE_MAX - MOVE_SILENCE)
 
-/* Every member heard the leave, or time is up. */
-static void
+void
 leave_end(struct swim *s)
 {
 	if (s->mode != SWIM_LEAVING)
@@ -24,12 +23,6 @@ leave_end(struct swim *s)
 	s->mode = SWIM_SILENT;
 	bcast_clear(&s->queue);
 	s->leave.return_at = s->now + MOVE_SILENCE;
-}
-
-void
-leave_sent(struct swim *s)
-{
-	leave_end(s);
 }
 
 void
@@ -60,7 +53,7 @@ leave_unicast(struct swim *s)
 	for (i = 0; i < s->t.n; i++) {
 		struct member *m = s->t.list[i];
 
-		/* A host that was cut off may take living members for dead. */
+		/* A host that was cut off may take online members for dead. */
 		if (!m->is_self &&
 		    (m->state < MEMBER_DEAD ||
 			(m->state == MEMBER_DEAD && s->leave.returns)))
@@ -82,7 +75,7 @@ leave_begin(struct swim *s, bool returns)
 	if (s->others_alive == 0)
 		leave_end(s);
 	else
-		gossip_now(s);
+		(void)gossip_round(s);
 }
 
 void
@@ -153,12 +146,12 @@ swim_set_addr(
 static void
 come_back(struct swim *s)
 {
-	announce_renew(s, announce_above(s->inc));
+	announce_renew(s, next_incarnation(s->inc));
 	swim_arm(s);
 	announce_to_all(s);
-	announce_check(s, LISTED_CHECK);
+	announce_check(s, LISTED_CHECK_DELAY);
 	/* Several members: one of them may have moved or died meanwhile. */
-	pushpull_start_some(s, RETURN_ASKED, false);
+	pushpull_start_some(s, RETURN_PUSHPULLS, false);
 	/* Once more: what they just heard of others' moves is unconfirmed. */
 	s->leave.catch_up_at = s->now + UNCONFIRMED_WAIT + MOVE_SILENCE;
 }
@@ -197,6 +190,6 @@ leave_run(struct swim *s)
 		leave_return(s);
 	if (s->mode == SWIM_RUN && s->now >= s->leave.catch_up_at) {
 		s->leave.catch_up_at = NEVER;
-		pushpull_start_some(s, RETURN_ASKED, false);
+		pushpull_start_some(s, RETURN_PUSHPULLS, false);
 	}
 }

@@ -152,7 +152,7 @@ rehash(struct member_table *t, unsigned size)
 
 /* Make room for one more member. */
 static int
-grow(struct member_table *t)
+grow_table(struct member_table *t)
 {
 	unsigned cap = t->cap + t->cap / 4 + HASH_MIN;
 	struct member **list;
@@ -206,7 +206,7 @@ member_table_free(struct member_table *t)
 
 /* The name, a NUL and room for the metadata. */
 static char *
-new_text(const char *name, size_t len, size_t metalen)
+alloc_name_and_meta(const char *name, size_t len, size_t metalen)
 {
 	char *text = malloc(len + 1 + metalen);
 
@@ -234,9 +234,9 @@ member_add(struct member_table *t, const char *name, size_t len,
 {
 	struct member *m;
 
-	if (grow(t) == -1 || (m = calloc(1, sizeof(*m))) == NULL)
+	if (grow_table(t) == -1 || (m = calloc(1, sizeof(*m))) == NULL)
 		return NULL;
-	if ((m->name = new_text(name, len, metalen)) == NULL) {
+	if ((m->name = alloc_name_and_meta(name, len, metalen)) == NULL) {
 		free(m);
 		return NULL;
 	}
@@ -304,7 +304,7 @@ member_set_meta(struct member *m, const void *meta, size_t len)
 	char *text = m->name;
 
 	if (len != m->metalen &&
-	    (text = new_text(m->name, m->namelen, len)) == NULL)
+	    (text = alloc_name_and_meta(m->name, m->namelen, len)) == NULL)
 		return -1;
 	if (len != 0)
 		memmove(text + m->namelen + 1, meta, len);
@@ -336,18 +336,17 @@ member_measured(struct member *m, int64_t us)
 }
 
 /*
- * Which member a full table gives up for a new one, in the gossip process. Any
- * holder of the key can invent names, thousands in one push/pull: so the
- * victim is found without a search, and known members are kept.
+ * The order in which a full table evicts members. Any holder of the cluster key
+ * can invent thousands of names, so a victim must be found without a search,
+ * and known members must stay.
  *
- * First go dead members that never answered, the oldest first; then living
- * ones that were never heard, the newest first, so that a flood displaces
- * itself; then the other dead ones; then those that were heard but never
- * answered, which may be new members before their first probe.
+ * Dead members that never answered go first, oldest first. Then online members
+ * that were never heard, newest first, so that a flood displaces itself. Then
+ * the other dead members. Last go those that were heard but never answered,
+ * which may be new members before their first probe.
  */
-
 static enum evict_class
-class_of(const struct member *m)
+evict_class_of(const struct member *m)
 {
 	bool dead = m->state >= MEMBER_DEAD;
 
@@ -380,7 +379,7 @@ evict_remove(struct swim *s, struct member *m)
 void
 evict_sort(struct swim *s, struct member *m)
 {
-	enum evict_class to = class_of(m);
+	enum evict_class to = evict_class_of(m);
 
 	if (to == m->evict_class)
 		return;

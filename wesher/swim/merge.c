@@ -7,11 +7,6 @@
 
 #include "wesher/swim/swim_int.h"
 
-/*
- * Names that are new to the table, in the gossip process. The caller of swim/ decides
- * whether a different spelling has taken them: wesher-protocol(7), Letter case.
- */
-
 /* All spellings of a name share one chain of the hash table, which must stay short. */
 #define SPELLINGS_MAX 8
 
@@ -24,7 +19,10 @@ swim_judge_names(struct swim *s,
 	s->judge_arg = arg;
 }
 
-/* Judge the valid name of a host that is not in the table. */
+/*
+ * Ask the caller whether a name that is not in the table is taken in another
+ * letter case: wesher-protocol(7), Letter case.
+ */
 static enum swim_name
 new_name_judge(struct swim *s, const struct slice *name,
     const struct ipport *at, const struct slice *meta, bool is_vouched)
@@ -313,9 +311,9 @@ is_successor(
 }
 
 /*
- * The member's leave went astray. It says so itself through its tunnel, from where
- * it could as well leave. Or this host has its address, as after a swap of two
- * DHCP leases, so that it cannot be asked.
+ * Has m moved although its leave was lost? Either m says so through its tunnel,
+ * from where it could also send a leave. Or this host now has m's old address,
+ * as after a swap of two DHCP leases, so that the address cannot be probed.
  */
 static bool
 is_displaced(const struct swim *s, const struct member *m,
@@ -327,8 +325,9 @@ is_displaced(const struct swim *s, const struct member *m,
 }
 
 /*
- * The member's leave may have gone astray, since few hosts reach an inside one. Any
- * holder of the key could report that leave as well, and a living member refutes it.
+ * The member's leave may have gone astray, since few hosts reach a tunnel-only
+ * one. Any holder of the cluster key could report that leave as well, and an
+ * online member refutes it.
  */
 static void
 assume_leave(struct swim *s, struct member *m, const struct msg_alive *a)

@@ -4,7 +4,7 @@
  */
 #include "wesher/swim/swim_int.h"
 
-#define PICK_ALL 64 /* tables up to here are searched exactly */
+#define EXACT_PICK_MAX 64 /* tables up to here are searched exactly */
 
 bool
 pick_is_alive(const struct swim *s, const struct member *m)
@@ -49,7 +49,7 @@ pick_members(struct swim *s, unsigned k,
 
 	if (k == 0)
 		return 0;
-	if (s->t.n <= PICK_ALL)
+	if (s->t.n <= EXACT_PICK_MAX)
 		return pick_exact(s, k, want, except, out);
 	for (tries = 3 * s->t.n; tries > 0 && n < k; tries--) {
 		struct member *m = s->t.list[swim_random(s, s->t.n)];
@@ -65,17 +65,17 @@ pick_members(struct swim *s, unsigned k,
 }
 
 static bool
-is_open_heard(const struct swim *s, const struct member *m)
+is_public_and_heard(const struct swim *s, const struct member *m)
 {
 	return pick_is_heard(s, m) && !m->tunnel_only;
 }
 
-/* Inside members reach few others of their kind: they are asked last. */
+/* Tunnel-only members reach few others of their kind: they are asked last. */
 unsigned
 pick_alive(struct swim *s, unsigned k, const struct member *except,
     struct member **out)
 {
-	unsigned n = pick_members(s, k, is_open_heard, except, out);
+	unsigned n = pick_members(s, k, is_public_and_heard, except, out);
 
 	if (n == 0)
 		n = pick_members(s, k, pick_is_heard, except, out);

@@ -1,7 +1,7 @@
 /*
- * Probing, in the gossip process: one member per interval, first directly,
- * then through other members and over TCP; and the answers to others' pings.
- * Any holder of the key can send an ack, so only the random sequence number
+ * Probing, in the gossip process: one member per interval, first directly, then
+ * through other members and over TCP; and the answers to others' pings. Any
+ * holder of the cluster key can send an ack, so only the random sequence number
  * counts. An answer must not go to an address that the sender made up.
  */
 #include <string.h>
@@ -10,11 +10,7 @@
 
 #define SWIM_OBSERVATION_MAX 32
 
-/*
- * Local health, in the gossip process. The score stays in its range, so that a
- * probe always ends.
- */
-
+/* The score is bounded, so that a probe always ends. */
 void
 aware_apply(struct aware *a, int delta)
 {
@@ -35,16 +31,19 @@ aware_scale(const struct aware *a, int64_t interval)
 	return interval * ((int64_t)a->score + 1);
 }
 
-/* memberlist: the protocol that a member must understand (vsn[1]). */
-#define PMAX_TCP_PING 3
-#define PMAX_NACK     4
+/*
+ * The memberlist protocol version (vsn[1]) that a member needs for each
+ * feature.
+ */
+#define VERSION_TCP_PING 3
+#define VERSION_NACK	 4
 
 /*
- * The probe order ran out: forget members that ended long ago, shuffle the
- * rest.
+ * A round of probes is over: forget members that failed or left long ago, and
+ * shuffle the rest.
  */
 static void
-probe_wrap(struct swim *s)
+begin_round(struct swim *s)
 {
 	struct member_table *t = &s->t;
 	struct member *m;
@@ -75,7 +74,7 @@ probe_pick(struct swim *s)
 
 	for (checked = 0; checked <= s->t.n; checked++) {
 		if (s->probe.index >= s->t.n)
-			probe_wrap(s);
+			begin_round(s);
 		m = s->t.list[s->probe.index++];
 		if (!m->is_self && m->state < MEMBER_DEAD)
 			return m;
@@ -142,7 +141,7 @@ probe_start(struct swim *s)
 	p->sent_at = s->now;
 	p->indirect_at = s->now + s->prof->probe_timeout;
 	p->end = s->now + aware_scale(&s->aware, s->prof->probe_interval);
-	p->indirect = p->rerouted = p->by_open = false;
+	p->indirect = p->rerouted = p->has_public_helper = false;
 	p->asked = p->nacks = 0;
 	s->count.pings++;
 	s->refute.blamed = false;
@@ -162,7 +161,7 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	    .target = {target, member_raw_addr(m, target)},
 	    .port = m->at.port,
 	    .node = swim_str(m->name),
-	    .nack = via->vsn[1] >= PMAX_NACK && !s->prof->no_awareness,
+	    .nack = via->vsn[1] >= VERSION_NACK && !s->prof->no_awareness,
 	    .src_addr = {source, member_raw_addr(s->self, source)},
 	    .src_port = s->self->at.port,
 	    .src_node = swim_str(s->self->name)};
@@ -176,12 +175,12 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	if (n == -1)
 		return;
 	/* Without a path to m, this host can hear its refutation only from others. */
-	if (s->ninside > 0 && m->state == MEMBER_SUSPECT)
+	if (s->ntunnel_only > 0 && m->state == MEMBER_SUSPECT)
 		gossip_send_accuse(s, &via->at, m, MSG_SUSPECT, m->incarnation);
 	s->count.indirect++;
 	if (r.nack)
 		s->probe.asked++;
-	s->probe.by_open |= r.nack && !via->tunnel_only;
+	s->probe.has_public_helper |= r.nack && !via->tunnel_only;
 	gossip_send_full(s, &via->at, msg, (size_t)n);
 }
 
@@ -212,7 +211,7 @@ probe_indirect(struct swim *s)
 	s->probe.indirect = true;
 	for (i = 0; i < k; i++)
 		probe_ask(s, via[i], m);
-	if (m->vsn[1] >= PMAX_TCP_PING)
+	if (m->vsn[1] >= VERSION_TCP_PING)
 		stream_ping(s, m, s->probe.seqno);
 	if (m->has_ext)
 		report_silence(s, m);
@@ -244,15 +243,15 @@ probe_failed(struct swim *s)
 	    .node = swim_str(p->m->name),
 	    .from = swim_str(s->self->name)};
 	/* Without UDP and tunnels, this host can judge only by TCP. */
-	const bool blind = s->self->tunnel_only && p->m->tunnel_only &&
-			   p->by_open && p->nacks == 0;
+	const bool cannot_judge = s->self->tunnel_only && p->m->tunnel_only &&
+				  p->has_public_helper && p->nacks == 0;
 	struct via v = {.stream = false};
 
 	p->m = NULL;
 	s->count.probes_failed++;
 	/* Missing nacks show that this host is the one without a network. */
 	aware_apply(&s->aware, p->asked == 0 ? 1 : (int)(p->asked - p->nacks));
-	if (!blind)
+	if (!cannot_judge)
 		merge_suspect(s, &a, &v);
 }
 
@@ -320,13 +319,6 @@ probe_nack(struct swim *s, uint32_t seqno)
 }
 
 void
-probe_forget(struct swim *s, struct member *m)
-{
-	if (s->probe.m == m)
-		s->probe.m = NULL;
-}
-
-void
 probe_reply_to(const struct swim *s, const struct slice *addr, uint16_t port,
     const struct ipport *from, struct ipport *out)
 {
@@ -346,7 +338,7 @@ probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno)
 	const struct member *m;
 	ssize_t n;
 
-	if (s->ninside > 0 && (m = member_find_addr(&s->t, to)) != NULL &&
+	if (s->ntunnel_only > 0 && (m = member_find_addr(&s->t, to)) != NULL &&
 	    m->tunnel_only) {
 		ack.payload.p = put_observation;
 		ack.payload.len = s->ops->put_observation(

@@ -8,10 +8,10 @@
 #include "wesher/swim/swim_int.h"
 
 /*
- * Two groups of members meet, in the gossip process. Gossip can miss the
- * members of a small group, because most packets go to members that know the
- * news; so each of the few gets a push/pull. This happens at most once in two
- * seconds, since any holder of the key can make up names.
+ * When two groups of members meet, gossip can miss the smaller group, because
+ * most packets go to members that know the news. So each member of a small
+ * group gets a push/pull. This happens at most once in two seconds, since any
+ * holder of the cluster key can invent names.
  */
 
 unsigned
@@ -85,12 +85,12 @@ error_message(const char *text, size_t *len)
 
 /* What to answer a state with. */
 static enum state_part
-answer_with(const struct swim *s, const struct scan *scan)
+choose_answer(const struct swim *s, const struct scan *scan)
 {
 	/* A member that lists nobody merges nothing of the answer. */
 	if (scan->head.nodes == 0 || scan->has_ext || !feed_is_needed(s))
 		return STATE_ALL;
-	return feed_has(s, &scan->sender) ? STATE_KNOWN : STATE_RATIONED;
+	return feed_has(s, &scan->sender) ? STATE_KNOWN : STATE_ONE_BURST;
 }
 
 /*
@@ -98,18 +98,18 @@ answer_with(const struct swim *s, const struct scan *scan)
  * member has its name. To merge that would be a join that join.c refuses.
  */
 static bool
-is_namesakes(const struct swim *s, const struct scan *scan)
+is_from_mesh_with_own_name(const struct swim *s, const struct scan *scan)
 {
 	return s->t.n < 2 && scan->self && !scan->self_here &&
 	       scan->self_state < MSG_S_DEAD;
 }
 
 /*
- * Only the namesake itself gets an answer: others would take one for a
- * successful join.
+ * Only the host of the same name itself gets an answer: others would take one
+ * for a successful join.
  */
 static void
-refuse_namesake(struct swim *s, const struct ipport *from,
+refuse_duplicate_name(struct swim *s, const struct ipport *from,
     const struct scan *scan, uint8_t **reply, size_t *replylen)
 {
 	s->count.asked_failed++;
@@ -139,8 +139,8 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		return -1;
 	}
 	s->pushpull.hides = !scan.supports_nat;
-	if (is_namesakes(s, &scan)) {
-		refuse_namesake(s, from, &scan, reply, replylen);
+	if (is_from_mesh_with_own_name(s, &scan)) {
+		refuse_duplicate_name(s, from, &scan, reply, replylen);
 		return 0;
 	}
 	if (new_name_refuses_join(s, body, len)) {
@@ -149,7 +149,7 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		*reply = error_message(NEW_NAME_REFUSAL, replylen);
 		return 0;
 	}
-	part = s->ops->may_list_members(s->arg, from) ? answer_with(s, &scan)
+	part = s->ops->may_list_members(s->arg, from) ? choose_answer(s, &scan)
 						      : STATE_SELF;
 	s->pushpull.asker = member_find_addr(&s->t, &scan.sender);
 	*reply = state_build(s, part, scan.head.join, replylen);
@@ -172,9 +172,9 @@ pushpull_send(struct swim *s, const struct ipport *to, enum stream_use use,
 	uint8_t *msg;
 	size_t len;
 
-	/* An inside host joins only where it is seen. */
+	/* A tunnel-only host joins only where it is seen. */
 	s->pushpull.hides = !(use == USE_JOIN && s->self->tunnel_only) &&
-			    !behind_nat_seen(s, to);
+			    !behind_nat_supported_at(s, to);
 	if (part != STATE_EMPTY && !s->ops->may_list_members(s->arg, to))
 		part = STATE_SELF;
 	if ((msg = state_build(s, part, join, &len)) == NULL)
@@ -249,7 +249,7 @@ static bool
 is_reachable(const struct swim *s, const struct member *m)
 {
 	return pick_is_alive(s, m) && stream_allowed(s, &m->at) &&
-	       behind_nat_linked(s, m) &&
+	       behind_nat_is_reachable(s, m) &&
 	       (m->supports_nat || !s->self->tunnel_only);
 }
 

@@ -1,16 +1,16 @@
 /*
- * How often other members can make this host send, in the gossip process. Any
- * holder of the key can ask in another's name, since a ping names the address
- * for the answer and a source address can be forged, and it can announce
- * members at any address. So the answers are few and small: a mesh must be no
- * weapon against other hosts, and must keep room for its own broadcasts.
+ * Rate limits on what other members can make this host send, in the gossip
+ * process. Any holder of the cluster key can forge a source address, name any
+ * address for the answer to a ping, and announce members at any address. So
+ * answers are few and small: the mesh must not amplify attacks on other hosts,
+ * and must keep room for its own broadcasts.
  */
 #include <stdlib.h>
 
 #include "wesher/swim/swim_int.h"
 
 static void
-set(struct bucket *b, int64_t rate, int64_t burst)
+set_rate(struct bucket *b, int64_t rate, int64_t burst)
 {
 	b->rate = rate;
 	b->burst = burst;
@@ -19,12 +19,12 @@ set(struct bucket *b, int64_t rate, int64_t burst)
 void
 limit_init(struct limits *l)
 {
-	set(&l->stranger, LIMIT_STRANGER, 2 * LIMIT_STRANGER);
-	set(&l->filled, LIMIT_FILLED, 4 * LIMIT_FILLED);
-	set(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
-	set(&l->unheard, LIMIT_UNHEARD, 4 * LIMIT_UNHEARD);
-	set(&l->digests, LIMIT_DIGESTS, 4 * LIMIT_DIGESTS);
-	set(&l->corrections, LIMIT_CORRECTIONS, 4 * LIMIT_CORRECTIONS);
+	set_rate(&l->stranger, LIMIT_STRANGER, 2 * LIMIT_STRANGER);
+	set_rate(&l->filled, LIMIT_FILLED, 4 * LIMIT_FILLED);
+	set_rate(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
+	set_rate(&l->unheard, LIMIT_UNHEARD, 4 * LIMIT_UNHEARD);
+	set_rate(&l->digests, LIMIT_DIGESTS, 4 * LIMIT_DIGESTS);
+	set_rate(&l->corrections, LIMIT_CORRECTIONS, 4 * LIMIT_CORRECTIONS);
 }
 
 void
@@ -35,14 +35,14 @@ limit_free(struct limits *l)
 }
 
 static bool
-take(const struct swim *s, struct bucket *b)
+take_token(const struct swim *s, struct bucket *b)
 {
 	return bucket_take(b, s->now / 1000);
 }
 
 /* The port does not count, since a sender can change it at will. */
 static bool
-take_for(const struct swim *s, struct bucket **slots, int64_t rate,
+take_token_for(const struct swim *s, struct bucket **slots, int64_t rate,
     const struct ipport *a)
 {
 	struct bucket *b;
@@ -51,46 +51,46 @@ take_for(const struct swim *s, struct bucket **slots, int64_t rate,
 	    (*slots = calloc(LIMIT_SLOTS, sizeof(*b))) == NULL)
 		return false;
 	b = *slots + member_hash(&s->t, a->ip.b, a->ip.len) % LIMIT_SLOTS;
-	set(b, rate, 4 * rate);
-	return take(s, b);
+	set_rate(b, rate, 4 * rate);
+	return take_token(s, b);
 }
 
 bool
 limit_answer(struct swim *s, const struct ipport *from, const struct ipport *to)
 {
 	if (!ipaddr_eq(&from->ip, &to->ip))
-		return take_for(s, &s->limits.claimed, LIMIT_CLAIMED, to);
+		return take_token_for(s, &s->limits.claimed, LIMIT_CLAIMED, to);
 	return member_find_addr(&s->t, to) != NULL ||
-	       take(s, &s->limits.stranger);
+	       take_token(s, &s->limits.stranger);
 }
 
 bool
 limit_filled(struct swim *s)
 {
-	return take(s, &s->limits.filled);
+	return take_token(s, &s->limits.filled);
 }
 
 bool
 limit_indirect(struct swim *s, const struct ipport *from)
 {
-	return take_for(s, &s->limits.asker, LIMIT_ASKER, from) &&
-	       take(s, &s->limits.relays);
+	return take_token_for(s, &s->limits.asker, LIMIT_ASKER, from) &&
+	       take_token(s, &s->limits.relays);
 }
 
 bool
 limit_unheard(struct swim *s)
 {
-	return take(s, &s->limits.unheard);
+	return take_token(s, &s->limits.unheard);
 }
 
 bool
 limit_digest(struct swim *s)
 {
-	return take(s, &s->limits.digests);
+	return take_token(s, &s->limits.digests);
 }
 
 bool
 limit_correction(struct swim *s)
 {
-	return take(s, &s->limits.corrections);
+	return take_token(s, &s->limits.corrections);
 }

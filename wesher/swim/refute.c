@@ -1,7 +1,7 @@
 /*
- * What others say about this host, in the gossip process. Any holder of the key
- * can accuse it as often as it likes, so refutations are limited. A claim of
- * its name at another address is reported, not refuted.
+ * What others say about this host, in the gossip process. Any holder of the
+ * cluster key can accuse it as often as it likes, so refutations are limited. A
+ * claim of its name at another address is reported, not refuted.
  */
 #include <string.h>
 
@@ -10,8 +10,8 @@
 static void
 refute(struct swim *s, uint32_t inc, const struct ipport *to)
 {
-	bool again = s->now < s->refute.last_at + REFUTE_AGAIN;
-	struct member *m[REFUTE_TOLD];
+	bool again = s->now < s->refute.last_at + REFUTE_REPEAT_WINDOW;
+	struct member *m[REFUTE_UNICASTS_MAX];
 	unsigned n;
 
 	s->refute.last_at = s->now;
@@ -21,14 +21,14 @@ refute(struct swim *s, uint32_t inc, const struct ipport *to)
 	if (!s->refute.blamed)
 		aware_apply(&s->aware, 1);
 	s->refute.blamed = true;
-	announce_renew(s, announce_above(inc));
+	announce_renew(s, next_incarnation(inc));
 	if (to->ip.len != 0)
 		gossip_send_alive(s, to, s->self);
-	gossip_now(s);
+	(void)gossip_round(s);
 	if (!again)
 		return;
 	/* The accusations go on: gossip may be too slow. */
-	n = pick_members(s, REFUTE_TOLD, pick_is_heard, NULL, m);
+	n = pick_members(s, REFUTE_UNICASTS_MAX, pick_is_heard, NULL, m);
 	while (n > 0)
 		gossip_send_alive(s, &m[--n]->at, s->self);
 }
@@ -57,7 +57,7 @@ tell_again(struct swim *s, const struct ipport *to)
 	struct member *m = member_find_addr(&s->t, to);
 	struct unconfirmed *u;
 
-	if (m == NULL || m->is_self || (u = unconfirmed_of(s, m)) == NULL ||
+	if (m == NULL || m->is_self || (u = unconfirmed_get(s, m)) == NULL ||
 	    s->now < u->told_at + TELL_GAP)
 		return;
 	u->told_at = s->now;
@@ -75,7 +75,7 @@ ask_about_leap(struct swim *s, const struct ipport *to)
 
 	if (m == NULL || m->is_self || s->now < s->refute.ask_at)
 		return;
-	s->refute.ask_at = s->now + REFUTE_ASK;
+	s->refute.ask_at = s->now + LEAP_QUERY_GAP;
 	pushpull_start(s, m, false);
 }
 
@@ -91,7 +91,7 @@ refute_accusation(struct swim *s, uint32_t inc, const struct via *v)
 	 * waits for swim_announce(). */
 	if (v->joining) {
 		if (inc >= s->inc)
-			s->inc = s->self->incarnation = announce_above(inc);
+			s->inc = s->self->incarnation = next_incarnation(inc);
 		s->announce.again = true;
 		return;
 	}

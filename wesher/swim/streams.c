@@ -1,6 +1,7 @@
 /*
  * TCP streams, in the gossip process: those that this host opens, and requests
- * on those that others open. The caller has opened and authenticated the text.
+ * on those that others open. The caller has decrypted and authenticated the
+ * text.
  */
 #include <stdlib.h>
 #include <string.h>

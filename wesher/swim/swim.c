@@ -24,8 +24,8 @@
  * This implementation differs from memberlist; the protocol stays the same:
  * - Sequence numbers are random, so that an old ack cannot be replayed.
  * - Nacks are sent early enough to be of use (indirect_probe.c).
- * - Only living members can suspect others (accusation.c).
- * - What others say about the end, key or address of a living member waits for
+ * - Only online members can suspect others (accusation.c).
+ * - What others say about the end, key or address of an online member waits for
  *   its refutation (unconfirmed.c).
  * - Refutations and leaves also go directly to the members concerned, and
  *   refutations at most once a second (refute.c, leave.c).
@@ -195,12 +195,13 @@ swim_forget(struct swim *s, struct member *m)
 	swim_set_state(s, m, MEMBER_DEAD);
 	suspect_stop(&s->suspects, m);
 	bcast_drop(&s->queue, m);
-	probe_forget(s, m);
+	if (s->probe.m == m)
+		s->probe.m = NULL;
 	evict_remove(s, m);
 	former_addr_forget(s, m);
 	conflict_forget(s, m);
 	unconfirmed_forget(s, m);
-	s->ninside -= m->tunnel_only;
+	s->ntunnel_only -= m->tunnel_only;
 	member_remove(&s->t, m);
 }
 
@@ -253,7 +254,7 @@ init_modules(struct swim *s)
 	RB_INIT(&s->indirect.by_seqno);
 	s->leave.end = s->leave.return_at = NEVER;
 	limit_init(&s->limits);
-	s->refute.last_at = s->now - REFUTE_AGAIN;
+	s->refute.last_at = s->now - REFUTE_REPEAT_WINDOW;
 	TAILQ_INIT(&s->streams.list);
 	TAILQ_INIT(&s->unconfirmed.list);
 	s->unconfirmed.at = NEVER;

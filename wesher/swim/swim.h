@@ -1,3 +1,12 @@
+/*
+ * Membership: which hosts are in the mesh, and which of them are online. swim.c
+ * explains the protocol. Start with swim_new(), feed swim_packet(), call
+ * swim_tick() at swim_deadline(), and read the table of struct member.
+ *
+ * "Online" means alive or suspect. A "tunnel-only" member is behind NAT, and
+ * announces an overlay address that only tunnels reach. A "Go member" runs the
+ * original wesher. A "state" is the member table as a push/pull carries it.
+ */
 #ifndef WESHER_SWIM_SWIM_H
 #define WESHER_SWIM_SWIM_H
 
@@ -15,7 +24,6 @@ struct bcast;
 struct suspicion;
 struct swim;
 struct unconfirmed;
-struct waiting;
 
 /* member.c */
 
@@ -27,14 +35,14 @@ enum member_state { MEMBER_ALIVE, MEMBER_SUSPECT, MEMBER_DEAD, MEMBER_LEFT };
 #define MEMBER_IDS 256
 
 struct member {
-	/* What a search by name reads, in one cache line. */
+	/* A lookup by name reads only this first cache line. */
 	struct member *name_next;
 	uint32_t name_hash, addr_hash;
-	char *name; /* valid by check_name; the metadata stands behind it */
-	void *udata; /* of the mesh; NULL at first */
+	char *name; /* passes check_name(); the metadata follow its NUL */
+	void *udata; /* for the caller's use; NULL at first */
 	int64_t since; /* us: last change of state */
 
-	/* What it announced. */
+	/* What the member has announced. */
 	struct ipport at; /* canonical; ip.len 0 before the first address */
 	uint16_t wire_port; /* as received: 0 is the cluster port */
 	uint8_t vsn[6];
@@ -44,26 +52,26 @@ struct member {
 	bool mapped : 1; /* the address was received as ::ffff:a.b.c.d */
 	bool has_ext : 1; /* the metadata has the extension field */
 	bool tunnel_only : 1; /* its address is reached through tunnels only */
-	bool supports_nat : 1; /* it knows inside members */
+	bool supports_nat : 1; /* it supports members behind NAT */
 
 	bool is_self : 1;
-	bool connected : 1; /* for the mesh: it ended, and its tunnel works */
-	bool yields_name : 1; /* to a different spelling: see enum swim_name */
+	bool connected : 1; /* failed or left, but its tunnel still works */
+	bool yields_name : 1; /* to another letter case: enum swim_name */
 	bool heard : 1; /* a packet or stream came from its address */
-	bool answered : 1; /* an ack or a push/pull did */
+	bool answered : 1; /* an ack or a push/pull came from its address */
 	uint16_t rtt; /* see member_rtt() */
 	uint8_t state; /* enum member_state */
 
-	/* The core's own. */
+	/* Only this folder uses the rest, except key and chain. */
 	uint8_t mark : 2; /* enum state_mark */
 	uint8_t announce : 2; /* enum announce_state */
 	uint8_t evict_class : 4; /* enum evict_class */
 	unsigned id : 10; /* 1 to MEMBER_IDS, unique; greater: none was free */
 	unsigned slot : 22; /* in the table's list */
 	uint32_t direct_inc; /* the last incarnation in a packet of its own */
-	uint32_t spoken_inc; /* the same or in its push/pull, or its first */
-	uint32_t key; /* the mesh's: the cluster key that it used last, or 0 */
-	uint32_t chain; /* the mesh's: a digest of its signatures, or 0 */
+	uint32_t spoken_inc; /* like direct_inc, but push/pulls count too */
+	uint32_t key; /* the id of the cluster key that it used last, or 0 */
+	uint32_t chain; /* a digest of its chain of signatures, or 0 */
 	LIST_ENTRY(member) by_addr;
 	TAILQ_ENTRY(member) evict;
 	struct suspicion *suspicion;
@@ -122,9 +130,7 @@ member_rtt(const struct member *m)
 /* "alive", "suspect", "failed", "left". */
 const char *member_state_name(unsigned state);
 
-/* The table is about to have n members: grow it in one step. */
-void member_table_expect(struct member_table *t, unsigned n);
-void member_table_free(struct member_table *t);
+/* A keyed hash, whose collisions other hosts cannot predict. */
 uint64_t
 member_hash(const struct member_table *t, const void *data, size_t len);
 
@@ -169,9 +175,9 @@ enum swim_event_type {
 	SWIM_EV_REFUTED, /* suspect -> alive */
 	SWIM_EV_FAILED, /* -> dead */
 	SWIM_EV_LEFT, /* -> left */
-	SWIM_EV_ANSWERED, /* for the first time */
-	SWIM_EV_SILENT, /* a probe got no direct answer in time */
-	SWIM_EV_DETOURED, /* it got one later, or in a different way */
+	SWIM_EV_ANSWERED, /* m has answered for the first time */
+	SWIM_EV_SILENT, /* a probe got no direct ack in time */
+	SWIM_EV_DETOURED, /* the probe got a late or indirect ack */
 	SWIM_EV_REAPED, /* m is about to be freed */
 	SWIM_EV_CONFLICT, /* *addr claims the name of m, in vain */
 	SWIM_EV_SELF_CONFLICT, /* *addr claims this host's name; m is NULL */
@@ -184,11 +190,11 @@ struct swim_event {
 	struct member *m;
 	/* The message came from the member's announced address. */
 	bool direct;
-	/* It came in a push/pull, not in a packet. */
+	/* The message came in a push/pull, not in a packet. */
 	bool pushpull;
-	/* It came in the answer to a join. */
+	/* The message came in the answer to a join. */
 	bool joining;
-	/* SWIM_EV_JOIN: the member had failed. */
+	/* SWIM_EV_JOIN: the member returns after a failure. */
 	bool back;
 	/* SWIM_EV_JOIN: the name was not in the table. */
 	bool is_new;
@@ -225,8 +231,8 @@ struct swim_join_result {
 	bool ok; /* a valid answer was merged, or reported for a query */
 	bool only_self; /* this host reached itself */
 	bool refused_name; /* another member there has this host's name */
-	bool other_case; /* it has that name in a different letter case */
-	bool former; /* it may list an earlier run of this host; try again */
+	bool other_case; /* the taken name differs in letter case */
+	bool former; /* an earlier run of this host may be listed: retry */
 	bool query; /* of SWIM_JOIN_QUERY */
 	bool moving; /* the member there has left, perhaps to move */
 	bool listed; /* the answer lists this host at its address */
@@ -247,13 +253,13 @@ struct swim_join_result {
 
 /* Traits of a member. */
 #define SWIM_TUNNEL_ONLY  0x1 /* only tunnels reach the member */
-#define SWIM_SUPPORTS_NAT 0x2 /* it knows such members */
+#define SWIM_SUPPORTS_NAT 0x2 /* it supports members behind NAT */
 #define SWIM_HAS_EXT	  0x4 /* it has a valid extension field */
 #define SWIM_DIGESTS	  0x8 /* it answers digests */
 
 /* All callbacks are required, as are those of struct swim_config. */
 struct swim_ops {
-	/* Seal and send one packet of at most MSG_PLAIN_MAX bytes. */
+	/* Encrypt and send one packet of at most MSG_PLAIN_MAX bytes. */
 	void (*send)(void *arg, const struct ipport *to, const uint8_t *plain,
 	    size_t len);
 	/*
@@ -269,7 +275,7 @@ struct swim_ops {
 	 * SWIM_HAS_EXT and perhaps the other traits. */
 	unsigned (*traits)(void *arg, const uint8_t *meta, size_t len,
 	    const struct ipaddr *at);
-	/* May this announcement count? */
+	/* Is the host in this announcement admitted? */
 	bool (*admits)(void *arg, const struct slice *name,
 	    const struct ipport *at, const struct slice *meta);
 	/* Were these metadata signed before (< 0) or after (> 0) those of m?
@@ -286,19 +292,24 @@ struct swim_ops {
 	    void *arg, const struct ipport *at, uint8_t *meta, size_t len);
 	/* May a push/pull with that host list other members? */
 	bool (*may_list_members)(void *arg, const struct ipport *to);
-	/* What else must be equal here and at m, or their digests differ; or 0. */
+	/*
+	 * A hash of the caller's state that the digest for m must cover, or 0.
+	 */
 	uint64_t (*digest)(void *arg, const struct member *m);
 	/* 32 random bits. */
 	uint32_t (*random)(void *arg);
 	/* Each entry of the answer to a query, before join_done. */
 	void (*seen)(void *arg, const struct swim_seen *e);
-	/* Is there a tunnel to this inside member? */
+	/* Is there a tunnel to this tunnel-only member? */
 	bool (*has_tunnel)(void *arg, const struct member *m);
-	/* What to tell an inside member with each answer to its probes: at most
-	 * SWIM_OBSERVATION_MAX bytes. */
+	/*
+	 * Write the payload of an ack to a tunnel-only member: the endpoint at
+	 * which this host sees it. Returns the length, at most
+	 * SWIM_OBSERVATION_MAX.
+	 */
 	size_t (*put_observation)(
 	    void *arg, const struct member *m, uint8_t *buf);
-	/* That member told this. */
+	/* The member `by` sent such a payload in an ack. */
 	void (*got_observation)(
 	    void *arg, const struct member *by, const uint8_t *p, size_t len);
 };
@@ -314,8 +325,10 @@ struct swim_config {
 	size_t metalen;
 	uint32_t incarnation; /* the first one to announce */
 	unsigned max_members; /* in the table, with this host */
-	/* The addresses of inside members are in this network. ip.len 0: there
-	 * are none. */
+	/*
+	 * The addresses of tunnel-only members are in this network. ip.len 0:
+	 * there are none.
+	 */
 	struct ipnet overlay;
 	/*
 	 * A push/pull was merged, or a digest was equal: which members its
@@ -389,16 +402,21 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags);
  * handshake (wesher-protocol(7), Handshakes).
  */
 void swim_announce(struct swim *s, int64_t now);
-/* Send it to one member. */
+/* Send this host's alive to one member. */
 void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
-/* A way to m has opened. A probe that is under way gets to use it, and the
- * round trip is measured anew. */
+/*
+ * A new path to m works. A running probe is repeated over it, and the
+ * round-trip time is measured again.
+ */
 void swim_path_found(struct swim *s, const struct member *m);
 /* Exchange states with a member at once. */
 void swim_exchange(struct swim *s, int64_t now);
-/* The same at once, with this member. */
+/* Exchange states with this member at once. */
 void swim_exchange_with(struct swim *s, int64_t now, const struct member *m);
-/* Send it to every living member, because a change must not wait for gossip. */
+/*
+ * Send this host's alive to every online member, for a change that cannot wait
+ * for gossip.
+ */
 void swim_announce_all(struct swim *s, int64_t now);
 
 /*
@@ -425,7 +443,7 @@ void swim_woke(struct swim *s, int64_t now, int64_t slept);
 /* Leave the mesh. SWIM_EV_LEAVE_DONE follows, at once without members. */
 void swim_leave(struct swim *s, int64_t now);
 
-/* Forget a member that failed or left. False: it lives, or is this host. */
+/* Forget a member that failed or left. False: m is online, or is this host. */
 bool swim_drop(struct swim *s, int64_t now, struct member *m);
 
 /* Forget a member that ops->admits refuses, whatever its state. */
@@ -466,54 +484,5 @@ struct swim_counters {
 const struct swim_counters *swim_counters(const struct swim *s);
 /* A conflict with same_key counts only when the caller says so. Reentrant. */
 void swim_count_conflict(struct swim *s);
-
-/* broadcast_queue.c */
-
-struct bcast {
-	RB_ENTRY(bcast) entry;
-	struct member *m;
-	uint32_t id;
-	uint16_t len;
-	uint8_t sent;
-	bool alive; /* no msg: encode m */
-	bool newcomer;
-	uint8_t most; /* transmissions, if less than the limit; or 0 */
-	uint8_t msg[];
-};
-
-/* pushpull.c */
-
-/* The interval for the present size of the table. */
-int64_t pushpull_interval(const struct swim *s);
-void pushpull_run(struct swim *s);
-
-/* suspicion.c */
-
-/* A suspicion and its deadline: Lifeguard, section IV-B. */
-struct suspicion {
-	RB_ENTRY(suspicion) entry;
-	uint64_t id;
-	struct member *m;
-	int64_t start, min, max, deadline; /* us */
-	unsigned k, c; /* confirmations wanted and seen */
-	uint64_t from[]; /* hashes of the accusers, c + 1 of them */
-};
-
-/* unconfirmed.c */
-
-/*
- * Unconfirmed reports about a member, and when it was last sent a message
- * because of others. Most members have no such record; it is freed when no
- * report waits and both times are past.
- */
-struct unconfirmed {
-	TAILQ_ENTRY(unconfirmed) entry; /* the longest unused first */
-	struct member *m;
-	struct waiting *first; /* applied when due; NULL: it was refuted */
-	struct waiting *next; /* the strongest that came meanwhile */
-	int64_t due, show_at; /* NEVER: nothing waits */
-	int64_t shown_at; /* a report about it, to it */
-	int64_t told_at; /* this host's alive */
-};
 
 #endif

@@ -1,3 +1,4 @@
+/* The state and the internal functions of swim/, by source file. */
 #ifndef WESHER_SWIM_SWIM_INT_H
 #define WESHER_SWIM_SWIM_INT_H
 
@@ -27,6 +28,9 @@ struct member *member_add(struct member_table *t, const char *name, size_t len,
     const void *meta, size_t metalen, uint32_t pos);
 /* Free m; the last of the list takes its position. */
 void member_remove(struct member_table *t, struct member *m);
+/* The table is about to have n members: grow it in one step. */
+void member_table_expect(struct member_table *t, unsigned n);
+void member_table_free(struct member_table *t);
 /* Exchange two probe positions. */
 void member_swap(struct member_table *t, unsigned a, unsigned b);
 
@@ -38,6 +42,27 @@ int member_set_meta(struct member *m, const void *meta, size_t len);
 /* Another round-trip time was measured. */
 void member_measured(struct member *m, int64_t us);
 
+/* member.evict_class: a full table gives up lower ones first. */
+enum evict_class {
+	EVICT_NEVER,
+	EVICT_DEAD_UNSEEN,
+	EVICT_UNSEEN,
+	EVICT_DEAD,
+	EVICT_HEARD, /* but never answered: a source can be forged */
+	EVICT_CLASSES
+};
+
+TAILQ_HEAD(evict_list, member);
+
+void evict_init(struct swim *s);
+/* Move m to the list of its class, after its state has changed. */
+void evict_sort(struct swim *s, struct member *m);
+void evict_remove(struct swim *s, struct member *m);
+/* m answered, or sent a push/pull from its own address. */
+void evict_answered(struct swim *s, struct member *m);
+/* Forget one member, found without a search. False: none can be given up. */
+bool evict_one(struct swim *s);
+
 /* merge.c */
 
 /* Where a message about a member came from. */
@@ -48,7 +73,7 @@ struct via {
 	bool joining; /* in the answer to this host's join */
 	bool query; /* in the answer to this host's query */
 	bool first; /* the first entry of a state, which is its sender's own */
-	bool settled; /* it waited, and the member did not refute it */
+	bool settled; /* the report has waited, and was not refuted */
 	bool quiet; /* no broadcast: this host knows no other member */
 	struct ipport sender; /* where a refutation goes; ip.len 0: nowhere */
 };
@@ -67,7 +92,7 @@ merge_node_ok(struct swim *s, const struct msg_node *n, struct ipport *addr);
 bool merge_vsn_ok(const struct slice *vsn);
 /* Did the message come from the address that it is about? */
 bool merge_direct(const struct via *v, const struct ipport *about);
-/* Did another member say it about a living one, so that it has to wait? */
+/* Is this a second-hand report about an online member? It must wait then. */
 bool merge_unconfirmed(const struct member *m, const struct via *v);
 bool merge_same_meta(const struct member *m, const struct slice *meta);
 /* Do the metadata of a member at that address have the extension? */
@@ -80,9 +105,16 @@ void merge_suspects_run(struct swim *s);
 /* The highest incarnation that others are believed about m (or NULL). */
 uint32_t merge_ceiling(const struct member *m);
 
+/* The error with which a member answers the join of a host whose name is taken. */
+#define NEW_NAME_REFUSAL \
+	"the name of this host is taken, in a different letter case"
+
+/* Is this state, which is well formed, the join of a host whose name is taken? */
+bool new_name_refuses_join(struct swim *s, const uint8_t *body, size_t len);
+
 /* addr_conflict.c */
 
-#define TAKEOVERS_MAX 64 /* that wait for a probe */
+#define TAKEOVERS_MAX 64 /* address claims that wait for a probe */
 #define TAKEOVER_RATE 8 /* probes a second */
 
 struct conflicts {
@@ -90,8 +122,7 @@ struct conflicts {
 	unsigned n;
 	unsigned nprobed; /* since `since` */
 	int64_t since;
-	int64_t
-	    claimant_at; /* the next answer to a claimant, at the earliest */
+	int64_t claimant_at; /* earliest next answer to a claimant */
 };
 
 /*
@@ -100,7 +131,7 @@ struct conflicts {
  */
 bool
 conflict_failed(struct swim *s, struct member *m, const struct msg_alive *a);
-/* An alive gives a living member another address, or is not newer. */
+/* An alive gives an online member another address, or is not newer. */
 void conflict_with_online(struct swim *s, struct member *m,
     const struct msg_alive *a, const struct ipport *addr, const struct via *v);
 void conflict_ack(struct swim *s, uint32_t seqno);
@@ -112,8 +143,8 @@ void conflict_free(struct swim *s);
 
 /* announce.c */
 
-#define EXT_BURST    256 /* unicast alives at a time */
-#define LISTED_CHECK (15 * SEC)
+#define ANNOUNCE_BURST	   256 /* unicast alives in one burst, without Go members */
+#define LISTED_CHECK_DELAY (15 * SEC)
 
 struct announce {
 	int64_t at; /* of the next burst of unicast alives, or NEVER */
@@ -127,10 +158,10 @@ struct announce {
 enum announce_state { ANNOUNCE_NO, ANNOUNCE_LEARNED, ANNOUNCE_DUE };
 
 /* The incarnation after inc; it stays at the ceiling. */
-uint32_t announce_above(uint32_t inc);
+uint32_t next_incarnation(uint32_t inc);
 /* Broadcast this host's alive with a new incarnation. */
 void announce_renew(struct swim *s, uint32_t inc);
-/* Send this host's alive to every living member, in bursts. */
+/* Send this host's alive to every online member, in bursts. */
 void announce_to_all(struct swim *s);
 /* Another member knows this host. */
 void announce_listed(struct swim *s);
@@ -142,22 +173,6 @@ void announce_run(struct swim *s);
 /* This host's entry has another address or other metadata. */
 void announce_changed(struct swim *s);
 
-/* probe.c */
-
-/*
- * Lifeguard's local health: the score grows while this host seems to be the
- * slow one, and makes its probes longer.
- */
-struct aware {
-	unsigned score; /* 0 (healthy) .. max - 1 */
-	unsigned max; /* 0: switched off */
-};
-
-/* Add delta (may be negative) and keep the score in its range. */
-void aware_apply(struct aware *a, int delta);
-/* The interval times score + 1. */
-int64_t aware_scale(const struct aware *a, int64_t interval);
-
 /* pushpull_state.c */
 
 #define PUSHPULL_MAX (7u << 20) /* bytes of a state that this host sends */
@@ -167,7 +182,7 @@ enum state_part {
 	STATE_ALL,
 	STATE_EMPTY, /* Nodes = 0 */
 	STATE_SELF, /* this host alone */
-	STATE_RATIONED, /* at most one burst of what is lacking */
+	STATE_ONE_BURST, /* at most one burst of what is lacking */
 	STATE_KNOWN, /* nothing that is lacking */
 	STATE_NEWS /* one burst of what is lacking, and nothing else */
 };
@@ -184,13 +199,14 @@ struct scan {
 	bool go_seen; /* among the entries that were decoded */
 	bool has_ext; /* the sender has the extension, or every member has */
 	struct ipport sender; /* its announced address; ip.len 0: unclear */
-	bool supports_nat; /* the sender does */
-	struct slice first; /* the first name: its own, if it sees them */
+	bool supports_nat; /* the sender supports members behind NAT */
+	/* the first name; with supports_nat, the sender's */
+	struct slice first;
 	uint8_t first_state;
-	bool self; /* an entry has this host's name, */
-	bool self_here; /* and its address, */
-	bool self_former; /* or one that is, or may be, a former one */
-	bool self_tunnel_only; /* that entry is an inside member's */
+	bool self; /* an entry has this host's name */
+	bool self_here; /* that entry has this host's address */
+	bool self_former; /* that entry may have a former address */
+	bool self_tunnel_only; /* that entry is a tunnel-only member's */
 	struct slice self_addr; /* as it was written */
 	struct slice self_meta;
 	struct ipport self_at;
@@ -212,41 +228,45 @@ void state_view_add(uint8_t alive[MEMBER_IDS / 8], const struct member *m);
 /* Pass the entries of a state that was scanned to ops->seen. */
 void state_report(struct swim *s, const uint8_t *body, size_t len);
 
-/* swim.c */
-
 /* behind_nat.c */
 
 /*
- * Inside members have an address that only tunnels reach: wesher-protocol(7),
- * MEMBERS BEHIND NAT. Those that do not know such members would call them dead, so
- * they hear nothing of them.
+ * Only tunnels reach the address of a tunnel-only member: wesher-protocol(7),
+ * MEMBERS BEHIND NAT. Members without NAT support would declare it dead, so
+ * they are told nothing about it.
  */
 
-/* Read has_ext and inside from the metadata and address of m. */
+/*
+ * Set has_ext, supports_nat and tunnel_only from the metadata and address of m.
+ */
 void behind_nat_learn(struct swim *s, struct member *m);
 /* May the member at `to` hear of m? */
-bool behind_nat_tells(
+bool behind_nat_may_tell(
     const struct swim *s, const struct ipport *to, const struct member *m);
 /* Can this host send to m? */
-bool behind_nat_linked(const struct swim *s, const struct member *m);
-/* This host has news of m from itself. Tell the inside members, which reach few
- * others: gossip alone would miss some. */
+bool behind_nat_is_reachable(const struct swim *s, const struct member *m);
+/*
+ * This host has news of m from itself. Tell the tunnel-only members, which
+ * reach few others: gossip alone would miss some.
+ */
 void behind_nat_spread(struct swim *s, const struct member *m);
-/* m has become a suspect. Gossip alone may not tell it, if it is inside. */
+/* Tell a tunnel-only member that it is suspected, since gossip may miss it. */
 void behind_nat_warn(struct swim *s, const struct member *m);
-/* Is this news of an inside member from itself, before its tunnel works? */
+/* Is this news of a tunnel-only member from itself, before its tunnel works? */
 bool behind_nat_is_first_hand(
     const struct swim *s, const struct member *m, const struct via *v);
-/* Does the member at `to` see inside members? */
-bool behind_nat_seen(const struct swim *s, const struct ipport *to);
+/* Does the member at `to` support NAT? */
+bool behind_nat_supported_at(const struct swim *s, const struct ipport *to);
 
-/* The user state of a push/pull says whether its sender sees inside members. */
+/* The user state of a push/pull says whether its sender supports NAT. */
 #define NAT_MARK_LEN 6
 void behind_nat_put_mark(uint8_t mark[NAT_MARK_LEN]);
 bool behind_nat_has_mark(const uint8_t *user, size_t len);
 
-/* This host is inside: announce it to m, with a ping that m answers to where the
- * packet came from. */
+/*
+ * This host is tunnel-only: announce it to m, with a ping that m answers to
+ * where the packet came from.
+ */
 void behind_nat_hello(struct swim *s, const struct member *m);
 /* An ack came from that address. */
 void behind_nat_ack(
@@ -254,14 +274,25 @@ void behind_nat_ack(
 
 /* broadcast_queue.c */
 
+struct bcast {
+	RB_ENTRY(bcast) entry;
+	struct member *m;
+	uint32_t id;
+	uint16_t len;
+	uint8_t sent;
+	bool alive; /* an alive, which is encoded from m when sent */
+	bool newcomer;
+	uint8_t most; /* a lower limit of transmissions, or 0 */
+	uint8_t msg[];
+};
+
 /*
  * The queue of broadcasts: at most one about each member, a newer one replaces
  * it. Of an alive only the member is kept, and it is encoded when it is sent,
  * since ten thousand members may be new at once.
  */
-#define BCAST_MANY \
-	64 /* with more in the queue newcomers are sent less often, */
-#define BCAST_LEAST 2 /* but at least so often */
+#define BCAST_MANY  64 /* in a longer queue newcomers are sent less often */
+#define BCAST_LEAST 2 /* the least number of transmissions */
 
 struct bcast_queue {
 	RB_HEAD(bcast_tree, bcast) tree; /* least sent, longest, newest first */
@@ -287,8 +318,8 @@ void bcast_drop(struct bcast_queue *q, struct member *m);
 
 /*
  * Fill c: the least sent message first, of these the longest that fits. After
- * `limit` transmissions a message is gone. Inside members are left out unless
- * the receiver sees them. Returns how many were added.
+ * `limit` transmissions a message is gone. Tunnel-only members are left out
+ * unless the receiver sees them. Returns how many were added.
  */
 unsigned bcast_fill(
     struct bcast_queue *q, unsigned limit, bool sees, struct msg_compound *c);
@@ -348,37 +379,14 @@ struct duplicate_name {
 };
 
 /*
- * Judge the answer to a join at `via`. Returns OWNER_SELF if no twin is in the
- * way, and OWNER_UNKNOWN if the join has to be repeated.
+ * Judge the answer to a join at `via`. Returns OWNER_SELF if no duplicate is in
+ * the way, and OWNER_UNKNOWN if the join has to be repeated.
  */
 enum entry_owner duplicate_name_judge(
     struct swim *s, const struct ipport *via, const struct scan *scan);
 void duplicate_name_ack(struct swim *s, uint32_t seqno);
 /* A ping with this host's name has arrived. */
 void duplicate_name_pinged(struct swim *s);
-
-/* member.c */
-
-/* member.evict_class: a full table gives up lower ones first. */
-enum evict_class {
-	EVICT_NEVER,
-	EVICT_DEAD_UNSEEN,
-	EVICT_UNSEEN,
-	EVICT_DEAD,
-	EVICT_HEARD, /* but never answered: a source can be forged */
-	EVICT_CLASSES
-};
-
-TAILQ_HEAD(evict_list, member);
-
-void evict_init(struct swim *s);
-/* Move m to the list of its class, after its state has changed. */
-void evict_sort(struct swim *s, struct member *m);
-void evict_remove(struct swim *s, struct member *m);
-/* m answered, or sent a push/pull from its own address. */
-void evict_answered(struct swim *s, struct member *m);
-/* Forget one member, found without a search. False: none can be given up. */
-bool evict_one(struct swim *s);
 
 /* feed.c */
 
@@ -401,25 +409,26 @@ void feed_run(struct swim *s);
 int64_t feed_deadline(const struct swim *s);
 void feed_free(struct swim *s);
 
-/* addr_conflict.c */
+/* former_addr.c */
 
-#define FORMERS	    4 /* of this host */
-#define MOVED_MAX   64 /* other members */
-#define FORMER_TIME (300 * SEC) /* others may list an old address so long */
+#define FORMER_ADDRS_MAX 4 /* former addresses of this host */
+#define MOVED_MAX	 64 /* remembered moves of other members */
+#define FORMER_TIME	 (300 * SEC) /* others may list an old address so long */
 
 struct former_addrs {
 	struct former {
 		struct ipport at;
 		int64_t until;
-		uint32_t inc; /* its highest known one there */
+		/* the highest incarnation known at that address */
+		uint32_t inc;
 		unsigned refuted; /* how often a higher one was listed */
-	} own[FORMERS];
+	} own[FORMER_ADDRS_MAX];
 	unsigned nown;
 	int64_t tell_at; /* the next leave of an own address, at the earliest */
 	struct moved {
 		struct member *m; /* NULL: free */
 		struct ipport from;
-		uint32_t inc; /* with which it left there */
+		uint32_t inc; /* the incarnation of its leave at `from` */
 		int64_t until;
 		int64_t retell_at; /* when to gossip its alive, or NEVER */
 	} moved[MOVED_MAX];
@@ -489,8 +498,8 @@ void gossip_known(struct swim *s, struct member *m);
 void gossip_heard(struct swim *s, const struct ipport *from);
 /* Start the timer if something is queued. */
 void gossip_arm(struct swim *s);
-/* Send one round at once. */
-void gossip_now(struct swim *s);
+/* Send one packet each to a few members at once. Returns their number. */
+unsigned gossip_round(struct swim *s);
 void gossip_run(struct swim *s);
 int64_t gossip_deadline(const struct swim *s);
 
@@ -503,9 +512,9 @@ struct indirect_probe {
 	TAILQ_ENTRY(indirect_probe) fifo; /* oldest first; nack_at, end rise */
 	RB_ENTRY(indirect_probe) entry;
 	uint32_t seqno; /* of this host's ping */
-	uint32_t wanted; /* of the request */
+	uint32_t wanted; /* the sequence number of the request */
 	struct ipport to; /* where the answer goes */
-	bool nack; /* asked for and not sent yet */
+	bool nack; /* a nack was requested and is not sent yet */
 	int64_t nack_at, end;
 };
 TAILQ_HEAD(indirect_fifo, indirect_probe);
@@ -530,7 +539,7 @@ void indirect_free(struct swim *s);
 enum stream_use {
 	USE_PERIODIC,
 	USE_JOIN,
-	USE_QUERY, /* Nodes = 0, on behalf of the caller */
+	USE_QUERY, /* read the other side's state for the caller */
 	USE_FEED, /* Nodes = 0, to learn what a Go member lacks */
 	USE_PING
 };
@@ -584,29 +593,20 @@ void join_returned(struct swim *s);
 
 /* leave.c */
 
-#define MOVE_SILENCE SEC /* between a leave and the return elsewhere */
-#define RETURN_ASKED 3 /* push/pulls after a return */
+#define MOVE_SILENCE	 SEC /* between a leave and the return elsewhere */
+#define RETURN_PUSHPULLS 3 /* push/pulls after a return */
 
 struct leave {
-	bool returns; /* under another address */
+	bool returns; /* this host returns under another address */
 	int64_t end, return_at;
 	struct ipaddr new_addr; /* len 0: none */
 	uint16_t new_port;
 	int64_t catch_up_at; /* push/pulls once more, or NEVER */
 };
 
-/* The leave was broadcast often enough. */
-void leave_sent(struct swim *s);
+/* The leave was broadcast often enough, or its time is up. */
+void leave_end(struct swim *s);
 void leave_run(struct swim *s);
-
-/* merge.c */
-
-/* The error with which a member answers the join of a host whose name is taken. */
-#define NEW_NAME_REFUSAL \
-	"the name of this host is taken, in a different letter case"
-
-/* Is this state, which is well formed, the join of a host whose name is taken? */
-bool new_name_refuses_join(struct swim *s, const uint8_t *body, size_t len);
 
 /* pick.c */
 
@@ -631,6 +631,20 @@ bool pick_is_heard(const struct swim *s, const struct member *m);
 
 /* probe.c */
 
+/*
+ * Lifeguard's local health: the score grows while this host seems to be the
+ * slow one, and makes its probes longer.
+ */
+struct aware {
+	unsigned score; /* 0 (healthy) .. max - 1 */
+	unsigned max; /* 0: switched off */
+};
+
+/* Add delta (may be negative) and keep the score in its range. */
+void aware_apply(struct aware *a, int delta);
+/* The interval times score + 1. */
+int64_t aware_scale(const struct aware *a, int64_t interval);
+
 /* This host's probes: one at a time. */
 struct probe {
 	struct member *m; /* NULL: no probe is under way */
@@ -638,7 +652,7 @@ struct probe {
 	int64_t sent_at, indirect_at, end;
 	bool indirect; /* other members were asked to probe it */
 	bool rerouted; /* its path has changed, so its time means nothing */
-	bool by_open; /* one of them is no inside member */
+	bool has_public_helper; /* one of the helpers is publicly reachable */
 	unsigned asked, nacks; /* nacks expected and received */
 	unsigned index; /* of the next target, in the table's order */
 	int64_t next_at;
@@ -646,11 +660,9 @@ struct probe {
 
 void probe_run(struct swim *s);
 int64_t probe_deadline(const struct swim *s);
-/* told: what came with it. */
+/* `told` is the payload of the ack. */
 void probe_ack(struct swim *s, uint32_t seqno, const struct slice *told);
 void probe_nack(struct swim *s, uint32_t seqno);
-/* The member is about to be freed. */
-void probe_forget(struct swim *s, struct member *m);
 /* Answer a ping. */
 void
 probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p);
@@ -686,7 +698,7 @@ struct pushpull {
 	    urgent; /* swim_exchange() has asked for it: send no digest first */
 	struct digest digest;
 	const struct member *asker; /* who gets the state that is being built */
-	bool hides; /* the other side does not see inside members */
+	bool hides; /* the other side does not support NAT */
 };
 
 /*
@@ -705,6 +717,10 @@ void pushpull_reply(
 /* The request of another member. Returns 0, or -1 when it is malformed. */
 int pushpull_request(struct swim *s, const struct ipport *from,
     const uint8_t *body, size_t len, uint8_t **reply, size_t *replylen);
+
+/* The interval for the present size of the table. */
+int64_t pushpull_interval(const struct swim *s);
+void pushpull_run(struct swim *s);
 
 #define NEWCOMERS_FEW 8
 
@@ -734,8 +750,8 @@ int64_t newcomers_deadline(const struct swim *s);
 #define LIMIT_STRANGER	    50 /* acks to addresses of no member */
 #define LIMIT_CLAIMED	    8 /* acks to an address that sent no ping */
 #define LIMIT_FILLED	    16 /* answers that carry broadcasts */
-#define LIMIT_INDIRECT	    64 /* probes for other members, */
-#define LIMIT_ASKER	    4 /* and for one of them */
+#define LIMIT_INDIRECT	    64 /* probes for all other members */
+#define LIMIT_ASKER	    4 /* probes for any one member */
 #define LIMIT_UNHEARD	    1 /* gossip packets to members never heard */
 #define LIMIT_UNHEARD_BYTES 400
 #define LIMIT_DIGESTS	    4 /* answers to digests: each hashes the table */
@@ -770,16 +786,16 @@ bool limit_correction(struct swim *s);
  * A running member raises its incarnation by at most one a second, so other
  * members are not believed about a leap of more than this.
  */
-#define INCARNATION_JUMP 4096u
-#define REFUTE_GAP	 SEC /* between two bursts of refutations */
-#define REFUTE_AGAIN	 (10 * SEC) /* sooner: unicast to many members */
-#define REFUTE_TOLD	 64
-#define REFUTE_ASK	 (10 * SEC) /* between two questions about a leap */
+#define INCARNATION_JUMP     4096u
+#define REFUTE_GAP	     SEC /* between two bursts of refutations */
+#define REFUTE_REPEAT_WINDOW (10 * SEC) /* repeated within this: also unicast */
+#define REFUTE_UNICASTS_MAX  64
+#define LEAP_QUERY_GAP	     (10 * SEC) /* between two questions about a leap */
 
 struct refute {
 	int64_t last_at; /* the last burst */
 	int64_t at; /* a burst that was put off, or NEVER */
-	uint32_t inc; /* what it refutes */
+	uint32_t inc; /* the incarnation that the delayed burst refutes */
 	struct ipport to;
 	int64_t ask_at; /* the next question about a leap, at the earliest */
 	bool blamed; /* refuting has cost health since the last probe */
@@ -794,9 +810,19 @@ void refute_run(struct swim *s);
 
 /* suspicion.c */
 
+/* A suspicion and its deadline: Lifeguard, section IV-B. */
+struct suspicion {
+	RB_ENTRY(suspicion) entry;
+	uint64_t id;
+	struct member *m;
+	int64_t start, min, max, deadline; /* us */
+	unsigned k, c; /* confirmations wanted and seen */
+	uint64_t from[]; /* hashes of the accusers, c + 1 of them */
+};
+
 struct suspicions {
 	RB_HEAD(suspicion_tree, suspicion) tree; /* by deadline */
-	struct suspicion *first; /* asked for after each packet */
+	struct suspicion *first; /* the earliest, cached for swim_deadline() */
 	uint64_t next_id;
 	unsigned n;
 };
@@ -829,6 +855,21 @@ void suspect_free(struct suspicions *s);
 #define UNCONFIRMED_GAP	 SEC /* between two reports shown to one member */
 #define TELL_GAP	 (SEC / 4) /* between two answers to one member */
 
+/*
+ * Unconfirmed reports about a member, and when it was last sent a message
+ * because of others. Most members have no such record; it is freed when no
+ * report waits and both times are past.
+ */
+struct unconfirmed {
+	TAILQ_ENTRY(unconfirmed) entry; /* the longest unused first */
+	struct member *m;
+	struct waiting *first; /* applied when due; NULL: it was refuted */
+	struct waiting *next; /* the strongest report that came meanwhile */
+	int64_t due, show_at; /* NEVER: nothing waits */
+	int64_t shown_at; /* when m was last sent a report about itself */
+	int64_t told_at; /* when m was last sent this host's alive */
+};
+
 struct unconfirmed_list {
 	TAILQ_HEAD(unconfirmed_tailq, unconfirmed) list;
 	int64_t at; /* when the first is due, or to be shown */
@@ -845,7 +886,9 @@ void unconfirmed_dead(
  */
 bool unconfirmed_elsewhere(
     struct swim *s, struct member *m, const struct msg_alive *a);
-/* Send the waiting end of m to a member that still has m as alive. */
+/*
+ * Send the waiting death or leave of m to a member that still lists m as alive.
+ */
 void
 unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v);
 /*
@@ -858,7 +901,7 @@ void unconfirmed_settle(struct swim *s, struct member *m);
 /* May m be sent a report about itself? Counts it as sent. */
 bool unconfirmed_may_show(struct swim *s, struct member *m);
 /* The record of m, made if there is none; NULL when out of memory. */
-struct unconfirmed *unconfirmed_of(struct swim *s, struct member *m);
+struct unconfirmed *unconfirmed_get(struct swim *s, struct member *m);
 
 void unconfirmed_forget(struct swim *s, struct member *m);
 void unconfirmed_run(struct swim *s);
@@ -872,7 +915,7 @@ void unconfirmed_free(struct swim *s);
 enum swim_mode {
 	SWIM_RUN,
 	SWIM_LEAVING, /* the leave is being broadcast */
-	SWIM_GONE, /* it was: answer pings, nothing else */
+	SWIM_GONE, /* the leave was sent: only answer pings */
 	SWIM_SILENT /* before the return under another address */
 };
 
@@ -887,8 +930,8 @@ struct swim {
 	void *judge_arg;
 	unsigned max_members;
 	struct ipnet overlay;
-	unsigned ninside; /* members, with this host */
-	uint32_t hello; /* random: see behind_nat.c */
+	unsigned ntunnel_only; /* tunnel-only members, including this host */
+	uint32_t hello; /* a secret for the seqno of behind_nat_hello() */
 	struct bucket spread; /* the limit of behind_nat_spread() */
 	struct msg_scratch *scratch;
 
@@ -898,7 +941,7 @@ struct swim {
 	struct member_table t;
 	struct member *self;
 	unsigned others_alive; /* alive or suspect, without this host */
-	unsigned nleft; /* in the table, this host too */
+	unsigned nleft; /* members that left, including this host */
 	unsigned joined; /* members that became alive, ever */
 	struct swim_counters count;
 

@@ -1,5 +1,5 @@
 /*
- * Unconfirmed reports, in the gossip process: others say about a living member
+ * Unconfirmed reports, in the gossip process: others say about an online member
  * that it died or left, or has another key or address. Any holder of the
  * cluster key can say so, so a report waits for two seconds before it applies
  * (wesher-protocol(7), Unconfirmed reports). It is gossiped at once, as a Go
@@ -14,8 +14,8 @@
 #include "wesher/swim/swim_int.h"
 
 /* Reports become due together, so that many of them cost few wake-ups. */
-#define GRAIN	  (SEC / 20)
-#define TIDY_MOST 64 /* records that are looked at in a tick */
+#define DUE_GRANULARITY (SEC / 20)
+#define FREE_CHECKS_MAX 64 /* records that are looked at in a tick */
 
 /* One message, encoded. */
 struct waiting {
@@ -26,9 +26,9 @@ struct waiting {
 };
 
 static int64_t
-grain(int64_t at)
+round_up_time(int64_t at)
 {
-	return at + GRAIN - at % GRAIN;
+	return at + DUE_GRANULARITY - at % DUE_GRANULARITY;
 }
 
 static bool
@@ -54,7 +54,7 @@ waiting_new(uint8_t type, uint32_t inc, const uint8_t *msg, ssize_t len)
 }
 
 struct unconfirmed *
-unconfirmed_of(struct swim *s, struct member *m)
+unconfirmed_get(struct swim *s, struct member *m)
 {
 	struct unconfirmed *u = m->unconfirmed;
 
@@ -97,14 +97,14 @@ unconfirmed_forget(struct swim *s, struct member *m)
 
 /* Free records that are no longer needed. */
 static void
-tidy(struct swim *s)
+free_unused(struct swim *s)
 {
-	unsigned most = TIDY_MOST;
+	unsigned most = FREE_CHECKS_MAX;
 	struct unconfirmed *u;
 
 	while (most-- > 0 && (u = TAILQ_FIRST(&s->unconfirmed.list)) != NULL) {
 		if (find_waiting(u->m) != NULL)
-			(void)unconfirmed_of(s, u->m); /* to the end */
+			(void)unconfirmed_get(s, u->m); /* to the end */
 		else if (s->now >= u->shown_at + UNCONFIRMED_GAP &&
 			 s->now >= u->told_at + TELL_GAP)
 			unconfirmed_forget(s, u->m);
@@ -119,7 +119,7 @@ unconfirmed_may_show(struct swim *s, struct member *m)
 	struct unconfirmed *u;
 
 	/* Without an answer yet, its address may be that of a victim. */
-	if (!m->answered || (u = unconfirmed_of(s, m)) == NULL ||
+	if (!m->answered || (u = unconfirmed_get(s, m)) == NULL ||
 	    s->now < u->shown_at + UNCONFIRMED_GAP)
 		return false;
 	u->shown_at = s->now;
@@ -137,21 +137,24 @@ wake_at(struct swim *s, const struct unconfirmed *u)
 
 /* Show the member what is said about it, now and every second. */
 static void
-show(struct swim *s, struct unconfirmed *u)
+show_report(struct swim *s, struct unconfirmed *u)
 {
 	u->show_at = NEVER;
 	if (!u->m->answered)
 		return;
 	if (unconfirmed_may_show(s, u->m))
 		gossip_send(s, &u->m->at, u->first->msg, u->first->len);
-	u->show_at = grain(u->shown_at + UNCONFIRMED_GAP);
+	u->show_at = round_up_time(u->shown_at + UNCONFIRMED_GAP);
 }
 
-/* Keep a report, the first of m or (anyway: even a weaker one) the next. */
+/*
+ * Queue a report about m. If one is waiting, keep this as the next, provided it
+ * is stronger or `anyway` is set.
+ */
 static void
-add(struct swim *s, struct member *m, struct waiting *w, bool anyway)
+add_report(struct swim *s, struct member *m, struct waiting *w, bool anyway)
 {
-	struct unconfirmed *u = w == NULL ? NULL : unconfirmed_of(s, m);
+	struct unconfirmed *u = w == NULL ? NULL : unconfirmed_get(s, m);
 
 	if (u == NULL) {
 		free(w);
@@ -159,9 +162,9 @@ add(struct swim *s, struct member *m, struct waiting *w, bool anyway)
 	}
 	if (find_waiting(m) == NULL) {
 		u->first = w;
-		u->due = grain(s->now + UNCONFIRMED_WAIT);
+		u->due = round_up_time(s->now + UNCONFIRMED_WAIT);
 		gossip_message(s, m, w->msg, w->len);
-		show(s, u);
+		show_report(s, u);
 		wake_at(s, u);
 		return;
 	}
@@ -186,12 +189,12 @@ waiting_alive(const struct msg_alive *a)
 void
 unconfirmed_alive(struct swim *s, struct member *m, const struct msg_alive *a)
 {
-	add(s, m, waiting_alive(a), false);
+	add_report(s, m, waiting_alive(a), false);
 }
 
-/* The waiting report of m if it is one of its end. */
+/* The waiting report about m if it is a death or leave, else NULL. */
 static const struct waiting *
-find_end(const struct member *m)
+find_death_or_leave(const struct member *m)
 {
 	const struct unconfirmed *u = m->unconfirmed;
 
@@ -204,10 +207,10 @@ bool
 unconfirmed_elsewhere(
     struct swim *s, struct member *m, const struct msg_alive *a)
 {
-	if (find_end(m) == NULL)
+	if (find_death_or_leave(m) == NULL)
 		return false;
 	/* After a leave a member may return with any incarnation. */
-	add(s, m, waiting_alive(a), true);
+	add_report(s, m, waiting_alive(a), true);
 	return true;
 }
 
@@ -219,7 +222,7 @@ unconfirmed_dead(
 	    .incarnation = inc, .node = swim_str(m->name), .from = *from};
 	uint8_t msg[MESSAGE_MAX];
 
-	add(s, m,
+	add_report(s, m,
 	    waiting_new(MSG_DEAD, inc, msg,
 		msg_put_accuse(msg, sizeof(msg), MSG_DEAD, &a)),
 	    false);
@@ -228,7 +231,7 @@ unconfirmed_dead(
 void
 unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v)
 {
-	const struct waiting *w = find_end(m);
+	const struct waiting *w = find_death_or_leave(m);
 
 	if (w != NULL && member_find_addr(&s->t, &v->sender) != NULL)
 		gossip_send(s, &v->sender, w->msg, w->len);
@@ -278,14 +281,14 @@ unconfirmed_settle(struct swim *s, struct member *m)
 	if (u->next == NULL)
 		u->due = NEVER;
 	else if (had_first) {
-		u->due = grain(s->now);
+		u->due = round_up_time(s->now);
 		wake_at(s, u);
 	}
 }
 
 /* Merge a report as settled, or as if it came just now. */
 static void
-merge(struct swim *s, const struct waiting *w, bool settled)
+merge_report(struct swim *s, const struct waiting *w, bool settled)
 {
 	struct via v = {.settled = settled};
 	struct msg_alive alive;
@@ -300,7 +303,7 @@ merge(struct swim *s, const struct waiting *w, bool settled)
 }
 
 static void
-apply(struct swim *s, struct unconfirmed *u)
+apply_reports(struct swim *s, struct unconfirmed *u)
 {
 	struct waiting *first = u->first, *next = u->next;
 	struct member *m = u->m;
@@ -308,17 +311,17 @@ apply(struct swim *s, struct unconfirmed *u)
 	u->first = u->next = NULL;
 	u->due = u->show_at = NEVER;
 	if (first != NULL)
-		merge(s, first, true);
+		merge_report(s, first, true);
 	if (next != NULL && first != NULL && m->state >= MEMBER_DEAD) {
 		/*
 		 * Perhaps the return of m. Go members take the last message
 		 * of a packet first, so m's end has to be gossiped before.
 		 */
 		u->next = next;
-		u->due = grain(s->now + s->prof->gossip_interval);
+		u->due = round_up_time(s->now + s->prof->gossip_interval);
 		next = NULL;
 	} else if (next != NULL)
-		merge(s, next, false);
+		merge_report(s, next, false);
 	free(first);
 	free(next);
 }
@@ -332,13 +335,13 @@ unconfirmed_run(struct swim *s)
 		s->unconfirmed.at = NEVER;
 		TAILQ_FOREACH_SAFE (u, &s->unconfirmed.list, entry, tmp) {
 			if (s->now >= u->due)
-				apply(s, u);
+				apply_reports(s, u);
 			else if (s->now >= u->show_at)
-				show(s, u);
+				show_report(s, u);
 			wake_at(s, u);
 		}
 	}
-	tidy(s);
+	free_unused(s);
 }
 
 int64_t

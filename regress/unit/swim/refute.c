@@ -64,7 +64,7 @@ accusations_are_refuted_at_once(void **state)
 		assert_int_equal(swim_health(r->s), 1);
 		assert_int_equal(rig_state(r, "me"), MEMBER_ALIVE);
 		assert_int_equal(r->nevents, 0);
-		rig_run(r, REFUTE_AGAIN);
+		rig_run(r, REFUTE_REPEAT_WINDOW);
 	}
 	/* After more accusations it goes to all by gossip. */
 	rig_clear(r);
@@ -551,7 +551,7 @@ a_move_is_over_in_time(void **state)
 	assert_int_equal(rig_evs(r, SWIM_EV_RETURNED), 0);
 	rig_run(r, SWIM_MOVE_MAX - MOVE_SILENCE + 1);
 	assert_int_equal(rig_evs(r, SWIM_EV_RETURNED), 1);
-	assert_int_equal(r->nstreams, RETURN_ASKED);
+	assert_int_equal(r->nstreams, RETURN_PUSHPULLS);
 }
 
 /* After a long cut this host and the others hold each other dead. */
