@@ -185,7 +185,7 @@ filter_write(
 		nft_verdict(n, NFT_JUMP, NFT_PING_CHAIN);
 	}
 	jump(&w, base, NFT_TRANSIT_CHAIN);
-	for (i = 0; i < r->n && ranges_forward(&p->env.pol->ranges); i++)
+	for (i = 0; i < r->n && host_forwards(&p->env.pol->ranges); i++)
 		if (r->v[i].kind == RULE_NETWORK &&
 		    rules_group_has(
 			r, ntohs(r->v[i].other), p->name, p->env.pubkey))

@@ -94,7 +94,7 @@ policy_self(struct policy_env *e, const char *name, size_t len,
 	host = ipnet_host(out);
 	/* The address would hide a host in an accepted prefix from the members. */
 	if (err == 0 && e->pol->overlay_addr.len == 0 &&
-	    ranges_find(&e->pol->ranges, &host, NULL) != NULL)
+	    accepted_prefix_find(&e->pol->ranges, &host, NULL) != NULL)
 		err = -EXDEV;
 	return err == -EXDEV && rtnl_addr_has(e->ifindex, out) == 1 ? 0 : err;
 }
@@ -228,7 +228,7 @@ may_route(
 		if (!rules_allow_route(
 			r, net, policy_proven_name(e, r, q), q->w.key))
 			return false;
-	return ranges_find(&e->pol->ranges, net, q->name) != NULL;
+	return accepted_prefix_find(&e->pol->ranges, net, q->name) != NULL;
 }
 
 int

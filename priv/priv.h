@@ -493,7 +493,8 @@ struct priv {
 	int64_t heard_at, sent, dumped_at;
 	/* When a repair, a reading of the network and /etc/hosts are due; or 0. */
 	int64_t repair_at, net_at, hosts_at;
-	int64_t meddled; /* the last repair that another program has caused */
+	int64_t
+	    foreign_repair_at; /* the last repair that another program has caused */
 	int64_t
 	    repair_wait; /* the delay of the next try while repairs fail; or 0 */
 	bool
@@ -565,7 +566,7 @@ void device_remove_peers(unsigned ifindex);
 /* subnets.c */
 
 /* Does this accepted prefix have routes to the interface at present? */
-bool subnets_has_route(const struct policy_env *e, const struct ipnet *range);
+bool subnets_has_route(const struct policy_env *e, const struct ipnet *prefix);
 /* Set the routes of the accepted prefixes. Returns how many there were, or -errno
  * (logged). */
 int subnets_set(struct priv *p);

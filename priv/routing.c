@@ -19,8 +19,8 @@
 
 #include "priv/priv.h"
 
-_Static_assert(
-    RTNL_RULES_MAX >= 24 + 4 * CONF_PORTS + 3 * RANGES_MAX, "repair_family()");
+_Static_assert(RTNL_RULES_MAX >= 24 + 4 * CONF_PORTS + 3 * ACCEPTED_MAX,
+    "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
 static bool
@@ -164,10 +164,10 @@ want_members(const struct policy_env *e, struct rtnl_rules *w)
 /* Without these rules another VPN, or the exit node, would get the packets for the
  * accepted prefixes. */
 static void
-want_ranges(const struct policy_env *e, struct rtnl_rules *w)
+want_accepted_prefixes(const struct policy_env *e, struct rtnl_rules *w)
 {
-	const struct ranges *r = &e->pol->ranges;
-	const struct range *g;
+	const struct route_options *r = &e->pol->ranges;
+	const struct accepted_prefix *g;
 
 	for (g = r->v; g < r->v + r->n; g++)
 		if (subnets_has_route(e, &g->net)) {
@@ -234,7 +234,7 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	if (bypass)
 		want_bypass(p, up, &w);
 	if (has_prefixes)
-		want_ranges(e, &w);
+		want_accepted_prefixes(e, &w);
 	if (has_exit)
 		want_exit(p, &w);
 	n = rtnl_rules_set(&w); /* after an error some rules may be there */
@@ -250,7 +250,7 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 int
 routing_set(struct priv *p)
 {
-	const struct ranges *r = &p->env.pol->ranges;
+	const struct route_options *r = &p->env.pol->ranges;
 	const struct rtnl_uplink *up = p->env.host.up;
 	const bool taken = up[0].is_diverted || up[1].is_diverted;
 	const bool by_uplink = (taken || r->n > 0) &&

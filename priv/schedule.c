@@ -25,13 +25,13 @@ schedule_net(struct priv *p)
 void
 schedule_repair(struct priv *p)
 {
-	int64_t at = p->meddled + NET_DELAY;
+	int64_t at = p->foreign_repair_at + NET_DELAY;
 
 	if (at < p->env.now)
 		at = p->env.now;
 	/* repair_at is 0 before READY */
 	if (at < p->repair_at && p->repair_wait == 0)
-		p->repair_at = p->meddled = at;
+		p->repair_at = p->foreign_repair_at = at;
 }
 
 int

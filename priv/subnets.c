@@ -14,14 +14,15 @@
 
 /* The widest network of this host that contains the prefix, or NULL. */
 static const struct ipnet *
-own_net(const struct policy_env *e, const struct ipnet *range)
+own_net(const struct policy_env *e, const struct ipnet *prefix)
 {
 	const struct ipnet *widest = NULL;
 	const struct rtnl_own *o;
 
 	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
-		if (!o->hidden && !o->tunnel && o->net.bits >= RANGE_BITS_MIN &&
-		    ipnet_covers(&o->net, range) &&
+		if (!o->hidden && !o->tunnel &&
+		    o->net.bits >= PREFIX_BITS_MIN &&
+		    ipnet_covers(&o->net, prefix) &&
 		    (widest == NULL || o->net.bits < widest->bits))
 			widest = &o->net;
 	return widest;
@@ -30,16 +31,16 @@ own_net(const struct policy_env *e, const struct ipnet *range)
 /* The kernel prefers an equal or smaller local network by itself. For a wider local
  * network to win, the accepted prefix must have no route. */
 bool
-subnets_has_route(const struct policy_env *e, const struct ipnet *range)
+subnets_has_route(const struct policy_env *e, const struct ipnet *prefix)
 {
-	const struct ranges *r = &e->pol->ranges;
-	const struct ipnet *own = own_net(e, range);
+	const struct route_options *r = &e->pol->ranges;
+	const struct ipnet *own = own_net(e, prefix);
 	size_t i;
 
 	for (i = 0; i < r->nadvertised; i++)
-		if (ipnet_covers(&r->advertised[i], range))
+		if (ipnet_covers(&r->advertised[i], prefix))
 			return false;
-	return range->bits != 0 && (own == NULL || own->bits == range->bits);
+	return prefix->bits != 0 && (own == NULL || own->bits == prefix->bits);
 }
 
 /* A more specific route through a gateway would win over an accepted prefix in the
@@ -57,7 +58,8 @@ override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 		     k++)
 			continue;
 		if (k == e->host.nown && f->dst.bits != 0 &&
-		    ranges_find(&e->pol->ranges, &f->dst, NULL) != NULL)
+		    accepted_prefix_find(&e->pol->ranges, &f->dst, NULL) !=
+			NULL)
 			v[n++] = (struct rtnl_fixed){f->dst, RTN_UNICAST, true};
 	}
 	return n;
@@ -67,7 +69,7 @@ override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 static size_t
 want_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
-	const struct ranges *r = &e->pol->ranges;
+	const struct route_options *r = &e->pol->ranges;
 	const struct ipnet all = {.ip.len = 4};
 	size_t i, n = r->n > 0 ? override_gateway_routes(e, v) : 0;
 
@@ -92,7 +94,7 @@ want_routes(const struct policy_env *e, struct rtnl_fixed *v)
 static void
 set_link(struct priv *p)
 {
-	const struct ranges *r = &p->env.pol->ranges;
+	const struct route_options *r = &p->env.pol->ranges;
 	const uint32_t group = r->n > 0 || r->is_gateway ? RTNL_GROUP : 0;
 	struct rtnl_link l;
 
@@ -124,15 +126,15 @@ void
 subnets_fill_net(struct priv *p, struct priv_net *n)
 {
 	const struct policy_env *e = &p->env;
-	const struct ranges *r = &e->pol->ranges;
-	char own[IPNET_STRLEN], range[IPNET_STRLEN];
+	const struct route_options *r = &e->pol->ranges;
+	char own[IPNET_STRLEN], prefix[IPNET_STRLEN];
 	const struct ipnet *net;
 	size_t i;
 
 	/* Turning the sysctl off has also ended forwarding on the interface. */
 	if (r->is_gateway)
 		set_link(p);
-	n->forwards = ranges_forward(r) &&
+	n->forwards = host_forwards(r) &&
 		      rtnl_forwards(e->pol->overlay.ip.len, 0);
 	for (i = 0; i < r->n; i++) {
 		if ((net = own_net(e, &r->v[i].net)) == NULL)
@@ -144,6 +146,6 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 			    "--accept-routes: its packets stay outside of "
 			    "the tunnels\tevent=overlap",
 			    ipnet_str(net, own),
-			    ipnet_str(&r->v[i].net, range));
+			    ipnet_str(&r->v[i].net, prefix));
 	}
 }

@@ -139,7 +139,7 @@ struct conf {
 	bool requires_psk;
 	/* The last two fields are large, and the gossip process copies only
 	 * their used part. */
-	struct ranges ranges;
+	struct route_options ranges;
 	/* HOST, HOST:PORT, [v6]:PORT. */
 	char join[CONF_JOIN][CONF_JOINLEN];
 };
@@ -179,7 +179,7 @@ struct policy {
 	 * minimum. */
 	uint32_t required_rules;
 	bool requires_psk;
-	struct ranges ranges;
+	struct route_options ranges;
 };
 
 #define HANDOVER_WATCHED 8
@@ -520,7 +520,7 @@ struct priv_net {
 	uint32_t forwards; /* 1: forwarding is on in the overlay's family */
 	/* For each accepted prefix: 1 if a LAN of this host equals it, 2 if a
 	 * LAN is wider and contains it. */
-	uint8_t is_local[RANGES_MAX];
+	uint8_t is_local[ACCEPTED_MAX];
 };
 
 struct priv_result {

@@ -78,10 +78,10 @@ base64_take(void *out, size_t n, const char *text)
 }
 
 bool
-ranges_is_routable(const struct ipnet *net, const struct ipnet *overlay)
+prefix_is_routable(const struct ipnet *net, const struct ipnet *overlay)
 {
 	return net->ip.len == overlay->ip.len && ipnet_is_valid(net) &&
-	       net->bits >= RANGE_BITS_MIN && !ipnet_covers(net, overlay) &&
+	       net->bits >= PREFIX_BITS_MIN && !ipnet_covers(net, overlay) &&
 	       !ipaddr_is_any(&net->ip) && !ipaddr_is_loopback(&net->ip) &&
 	       !ipaddr_is_multicast(&net->ip);
 }

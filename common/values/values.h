@@ -200,30 +200,30 @@ const char *hostname_error(
 void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
     unsigned attempt, struct ipaddr *out);
 
-/* ranges.c */
+/* accepted_prefixes.c */
 
 /*
  * The options for subnet routes and exit nodes: wesher(8), ROUTES. A struct
  * range is an accepted prefix, from --accept-routes. Members may route any
  * prefix that lies within one.
  */
-#define RANGES_MAX     64 /* accepted prefixes */
+#define ACCEPTED_MAX   64 /* accepted prefixes */
 #define ADVERTISED_MAX 1024 /* prefixes that one host advertises */
 /* Prefixes that this host routes to members, including their devices. */
-#define PREFIXES_MAX   4096
-#define RANGE_BITS_MIN 8 /* shortest prefix length that can be routed */
-#define RANGE_NAME_MAX 64 /* Linux's limit for a host name */
+#define PREFIXES_MAX	4096
+#define PREFIX_BITS_MIN 8 /* shortest prefix length that can be routed */
+#define ROUTER_NAME_MAX 64 /* Linux's limit for a host name */
 
-struct range {
+struct accepted_prefix {
 	struct ipnet net; /* 0.0.0.0/0 stands for --exit-node */
-	char from[RANGE_NAME_MAX + 1]; /* the subnet router; "": any member */
+	char from[ROUTER_NAME_MAX + 1]; /* the subnet router; "": any member */
 };
 
-struct ranges {
+struct route_options {
 	uint16_t n, nadvertised;
 	bool uses_exit_node, is_exit_node, is_gateway, no_snat;
 	struct ipaddr dns; /* len 0: none */
-	struct range v[RANGES_MAX];
+	struct accepted_prefix v[ACCEPTED_MAX];
 	struct ipnet advertised[ADVERTISED_MAX];
 };
 
@@ -233,17 +233,17 @@ extern const struct ipnet private_nets[PRIVATE_NETS];
 
 /* Does this host forward packets that come from the mesh? */
 static inline bool
-ranges_forward(const struct ranges *r)
+host_forwards(const struct route_options *r)
 {
 	return r->nadvertised > 0 || r->is_exit_node || r->is_gateway;
 }
 
 /* May this network be advertised or accepted? */
-bool ranges_is_routable(const struct ipnet *net, const struct ipnet *overlay);
+bool prefix_is_routable(const struct ipnet *net, const struct ipnet *overlay);
 /* The most specific accepted prefix that lets the named member route net, or
  * NULL. A name of NULL matches any member. */
-const struct range *
-ranges_find(const struct ranges *r, const struct ipnet *net, const char *name);
+const struct accepted_prefix *accepted_prefix_find(
+    const struct route_options *r, const struct ipnet *net, const char *name);
 
 /* wgkey.c */
 

@@ -132,9 +132,9 @@ struct rtnl_fixed {
 };
 #define RTNL_EXIT_TABLE	   (rtnl_owner - 1)
 #define RTNL_OVERRIDES_MAX 256 /* gateway routes that can be overridden */
-#define RTNL_FIXED_MAX                                                         \
-	(2 * RANGES_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + ADVERTISED_MAX + \
-	    2)
+#define RTNL_FIXED_MAX                                          \
+	(2 * ACCEPTED_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + \
+	    ADVERTISED_MAX + 2)
 /* Make these the only fixed routes. Returns how many existed before, or
  * -errno. */
 int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);

@@ -56,7 +56,7 @@ conf_read_fd(int fd, struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN])
 	if (preadv(fd, iov, 3, 0) != (ssize_t)nets ||
 	    conf->magic != CONF_MAGIC || conf->size != sizeof(*conf) ||
 	    conf->nkeys > CONF_KEYS || conf->njoin > CONF_JOIN ||
-	    conf->ranges.n > RANGES_MAX ||
+	    conf->ranges.n > ACCEPTED_MAX ||
 	    conf->ranges.nadvertised > ADVERTISED_MAX)
 		return false;
 	/* Read only the used part of the large arrays: untouched pages take no

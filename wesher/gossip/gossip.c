@@ -190,7 +190,7 @@ key_for(const struct ipport *to)
 }
 
 static uint64_t
-sealed(void)
+encrypted_count(void)
 {
 	return cipher_count(g.cipher);
 }
@@ -203,7 +203,7 @@ pass_to_fallback(uint32_t conn, bool accepted)
 
 static const struct self_ops mesh_ops = {
     .wall = wall_clock_us,
-    .encrypted_count = sealed,
+    .encrypted_count = encrypted_count,
     .use_keys = use_keys,
     .decrypted_by = opened_by,
     .net = net_counters,

@@ -143,7 +143,7 @@ transit_chain(struct nft *n, const struct conf *conf)
 	char padded[IFNAMSIZ] = "";
 
 	nft_chain(n, c, NULL, 0, 0);
-	if (!ranges_forward(&conf->ranges))
+	if (!host_forwards(&conf->ranges))
 		return;
 	nft_rule(n, c);
 	load_route(n, NFT_FIB_RESULT_ADDRTYPE);

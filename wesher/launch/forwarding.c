@@ -142,7 +142,8 @@ clamp_mss(struct nft *n, const char *interface, uint32_t key)
 /* Filter what is forwarded from the mesh, because a member can send any
  * destination address into its tunnel. */
 static void
-from_mesh_chain(struct nft *n, const char *interface, const struct ranges *r)
+from_mesh_chain(
+    struct nft *n, const char *interface, const struct route_options *r)
 {
 	const char *const c = "from_mesh";
 
@@ -170,7 +171,7 @@ from_mesh_chain(struct nft *n, const char *interface, const struct ranges *r)
 }
 
 static void
-masquerade(struct nft *n, const char *interface, const struct ranges *r)
+masquerade(struct nft *n, const char *interface, const struct route_options *r)
 {
 	const char *const c = "source_nat";
 
@@ -191,7 +192,8 @@ masquerade(struct nft *n, const char *interface, const struct ranges *r)
  * Containers pass, because their own rules have masqueraded them.
  */
 static void
-to_mesh_chain(struct nft *n, const char *interface, const struct ranges *r)
+to_mesh_chain(
+    struct nft *n, const char *interface, const struct route_options *r)
 {
 	const char *const c = "to_mesh";
 
@@ -217,7 +219,7 @@ to_mesh_chain(struct nft *n, const char *interface, const struct ranges *r)
 static void
 masquerade_for_exit(struct nft *n, const struct policy *pol)
 {
-	struct ipnet kept[PRIVATE_NETS + 1 + RANGES_MAX] = {pol->overlay};
+	struct ipnet kept[PRIVATE_NETS + 1 + ACCEPTED_MAX] = {pol->overlay};
 	const char *const c = "exit_source";
 	size_t i, count = 1 + PRIVATE_NETS;
 
@@ -318,7 +320,7 @@ kill_switch_exemptions(struct nft *n, const char *c, const struct policy *pol)
 static void
 kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 {
-	const struct ranges *r = &pol->ranges;
+	const struct route_options *r = &pol->ranges;
 	const char *const c = "guard";
 
 	refuse_chain(n);
@@ -328,7 +330,7 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
 	accept_packet(n);
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
-	nft_verdict(n, ranges_forward(r) ? NF_ACCEPT : NFT_CONTINUE, NULL);
+	nft_verdict(n, host_forwards(r) ? NF_ACCEPT : NFT_CONTINUE, NULL);
 	nft_rule(n, c);
 	match_user(n, user);
 	accept_packet(n);
@@ -421,14 +423,14 @@ redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
 void
 forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
-	const struct ranges *r = &pol->ranges;
+	const struct route_options *r = &pol->ranges;
 
-	if (!ranges_forward(r) && !r->uses_exit_node)
+	if (!host_forwards(r) && !r->uses_exit_node)
 		return;
 	nft_chain(n, "mss", "filter", NF_INET_FORWARD, MANGLE);
 	clamp_mss(n, pol->interface, IIF);
 	clamp_mss(n, pol->interface, OIF);
-	if (ranges_forward(r)) {
+	if (host_forwards(r)) {
 		from_mesh_chain(n, pol->interface, r);
 		to_mesh_chain(n, pol->interface, r);
 	}

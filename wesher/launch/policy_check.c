@@ -31,20 +31,20 @@ ports_are_valid(const struct policy *p)
 }
 
 static bool
-prefixes_are_valid(const struct ranges *r, const struct ipnet *overlay)
+prefixes_are_valid(const struct route_options *r, const struct ipnet *overlay)
 {
 	const struct ipnet all = {.ip.len = 4};
 	size_t i;
 
-	if (r->n > RANGES_MAX || r->nadvertised > ADVERTISED_MAX)
+	if (r->n > ACCEPTED_MAX || r->nadvertised > ADVERTISED_MAX)
 		return false;
 	for (i = 0; i < r->n; i++)
 		if (!IS_STRING(r->v[i].from) ||
-		    (!ranges_is_routable(&r->v[i].net, overlay) &&
+		    (!prefix_is_routable(&r->v[i].net, overlay) &&
 			ipnet_cmp(&r->v[i].net, &all) != 0))
 			return false;
 	for (i = 0; i < r->nadvertised; i++)
-		if (!ranges_is_routable(&r->advertised[i], overlay))
+		if (!prefix_is_routable(&r->advertised[i], overlay))
 			return false;
 	return is_addr(&r->dns);
 }

@@ -8,7 +8,7 @@
 
 #include "wesher/options/options_int.h"
 
-#define ITEM_SIZE (RANGE_NAME_MAX + 1 + IPNET_STRLEN)
+#define ITEM_SIZE (ROUTER_NAME_MAX + 1 + IPNET_STRLEN)
 #define WHY_SIZE  160
 #define FAIL(...) (snprintf(why, len, __VA_ARGS__), -1)
 
@@ -36,7 +36,7 @@ parse_net(const char *s, struct ipnet *out, char *why, size_t len)
 }
 
 static int
-add_advertised(const char *s, struct ranges *r, char *why, size_t len)
+add_advertised(const char *s, struct route_options *r, char *why, size_t len)
 {
 	struct ipnet net;
 	size_t i;
@@ -53,15 +53,15 @@ add_advertised(const char *s, struct ranges *r, char *why, size_t len)
 }
 
 static int
-add_accepted_prefix(
-    struct ranges *r, const struct range *g, char *why, size_t len)
+add_accepted_prefix(struct route_options *r, const struct accepted_prefix *g,
+    char *why, size_t len)
 {
 	size_t i;
 
 	for (i = 0; i < r->n; i++)
 		if (memcmp(&r->v[i], g, sizeof(*g)) == 0)
 			return 0;
-	if (r->n == RANGES_MAX)
+	if (r->n == ACCEPTED_MAX)
 		return FAIL("more than 64 accepted prefixes and exit nodes; "
 			    "one prefix accepts all networks within it");
 	r->v[r->n++] = *g;
@@ -70,13 +70,14 @@ add_accepted_prefix(
 
 /* Tailscale accepts an address here, so users may try one; it gets an error. */
 static int
-set_router_name(struct range *g, const char *s, size_t n, char *why, size_t len)
+set_router_name(
+    struct accepted_prefix *g, const char *s, size_t n, char *why, size_t len)
 {
 	struct ipaddr a;
 
-	if (n <= RANGE_NAME_MAX)
+	if (n <= ROUTER_NAME_MAX)
 		memcpy(g->from, s, n);
-	if (n > RANGE_NAME_MAX || !check_name(s, n) ||
+	if (n > ROUTER_NAME_MAX || !check_name(s, n) ||
 	    strpbrk(g->from, " /=") != NULL || ipaddr_parse(g->from, &a) == 0)
 		return FAIL("expected a member's name, as `wesher status` "
 			    "lists it");
@@ -84,10 +85,10 @@ set_router_name(struct range *g, const char *s, size_t n, char *why, size_t len)
 }
 
 static int
-add_accepted(const char *s, struct ranges *r, char *why, size_t len)
+add_accepted(const char *s, struct route_options *r, char *why, size_t len)
 {
 	const char *net = strchr(s, '=');
-	struct range g = {0};
+	struct accepted_prefix g = {0};
 
 	if ((net != NULL &&
 		set_router_name(&g, s, (size_t)(net - s), why, len) == -1) ||
@@ -97,9 +98,9 @@ add_accepted(const char *s, struct ranges *r, char *why, size_t len)
 }
 
 static int
-add_exit_node(const char *s, struct ranges *r, char *why, size_t len)
+add_exit_node(const char *s, struct route_options *r, char *why, size_t len)
 {
-	struct range g = {.net.ip.len = 4};
+	struct accepted_prefix g = {.net.ip.len = 4};
 
 	r->uses_exit_node = true;
 	return set_router_name(&g, s, strlen(s), why, len) == -1
@@ -108,10 +109,10 @@ add_exit_node(const char *s, struct ranges *r, char *why, size_t len)
 }
 
 int
-route_option_add(
-    enum opt_id id, const char *s, struct ranges *r, char *why, size_t len)
+route_option_add(enum opt_id id, const char *s, struct route_options *r,
+    char *why, size_t len)
 {
-	int (*const add)(const char *, struct ranges *, char *, size_t) =
+	int (*const add)(const char *, struct route_options *, char *, size_t) =
 	    id == O_ADVERTISE_ROUTES ? add_advertised
 	    : id == O_ACCEPT_ROUTES  ? add_accepted
 				     : add_exit_node;
@@ -136,7 +137,7 @@ check_net(const struct conf *c, const char *option, const char *from,
 	const char *fault = "it is shorter than /8, or not unicast; give a "
 			    "network outside of";
 
-	if (ranges_is_routable(net, &c->overlay))
+	if (prefix_is_routable(net, &c->overlay))
 		return 0;
 	if (net->ip.len != c->overlay.ip.len)
 		fault = "a tunnel carries only the address family of";
@@ -150,7 +151,7 @@ check_net(const struct conf *c, const char *option, const char *from,
 static int
 check_combinations(const struct conf *c, char *why, size_t len)
 {
-	const struct ranges *r = &c->ranges;
+	const struct route_options *r = &c->ranges;
 	char dns[IPADDR_STRLEN];
 
 	if ((r->uses_exit_node || r->is_exit_node) && c->overlay.ip.len != 4)
@@ -175,7 +176,7 @@ check_combinations(const struct conf *c, char *why, size_t len)
 int
 route_options_check(const struct conf *c, char *err, size_t len)
 {
-	const struct ranges *r = &c->ranges;
+	const struct route_options *r = &c->ranges;
 	char host[NAME_MAX_LEN + 1] = "";
 	size_t i;
 

@@ -248,8 +248,8 @@ void options_wipe(int argc, char **argv, char **envp);
 
 /* Append the list of --advertise-routes, --accept-routes or --exit-node to r, and skip
  * duplicates. Returns 0, or -1 with the bad item and the reason in why. */
-int route_option_add(
-    enum opt_id id, const char *s, struct ranges *r, char *why, size_t len);
+int route_option_add(enum opt_id id, const char *s, struct route_options *r,
+    char *why, size_t len);
 /* Check the routes against the other options. Returns 0, or -1 with a message in err. */
 int route_options_check(const struct conf *c, char *err, size_t len);
 

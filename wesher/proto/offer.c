@@ -37,7 +37,7 @@ offer_put_device(uint8_t *b, const struct offered_device *d)
 bool
 device_name_is_valid(const char *name, size_t len)
 {
-	return len <= RANGE_NAME_MAX && check_hostname(name, len);
+	return len <= ROUTER_NAME_MAX && check_hostname(name, len);
 }
 
 /* This and get_device() skip an invalid item. They fail only for lack of memory. */

@@ -318,7 +318,7 @@ user_header_put(uint8_t *b, enum user_type type)
 
 /* A WireGuard peer without wesher. */
 struct offered_device {
-	char name[RANGE_NAME_MAX + 1];
+	char name[ROUTER_NAME_MAX + 1];
 	uint8_t attempt; /* selects the candidate for its overlay address */
 	uint8_t key[WG_KEY_LEN];
 };
@@ -334,7 +334,7 @@ struct offer {
 uint8_t *offer_put_net(uint8_t *b, const struct ipnet *net);
 uint8_t *offer_put_device(uint8_t *b, const struct offered_device *d);
 #define OFFER_NET_BYTES_MAX    (2 + 1 + 16)
-#define OFFER_DEVICE_BYTES_MAX (2 + 1 + WG_KEY_LEN + RANGE_NAME_MAX)
+#define OFFER_DEVICE_BYTES_MAX (2 + 1 + WG_KEY_LEN + ROUTER_NAME_MAX)
 
 /* Skips invalid and unknown items. Returns false when out of memory. */
 bool offer_get(const uint8_t *b, size_t len, struct offer *o);

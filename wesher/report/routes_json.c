@@ -14,7 +14,7 @@
 static void
 add_advertised(const struct routes *routes, route_row_fn *each, void *arg)
 {
-	const struct ranges *r = &routes->conf->ranges;
+	const struct route_options *r = &routes->conf->ranges;
 	const char *sysctl = own_offer_missing_sysctl(routes);
 	const struct ipnet all = {.ip.len = 4};
 	char why[WHY_SIZE];
@@ -38,7 +38,7 @@ add_advertised(const struct routes *routes, route_row_fn *each, void *arg)
 }
 
 static bool
-is_local(const struct routes *routes, const struct range *g)
+is_local(const struct routes *routes, const struct accepted_prefix *g)
 {
 	return g != NULL &&
 	       routes->addrs->underlay.net.is_local[g - routes->conf->ranges.v];
@@ -79,7 +79,7 @@ add_route(const struct routes *routes, const struct route *rt,
 }
 
 static bool
-has_route(struct routes *routes, const struct range *g)
+has_route(struct routes *routes, const struct accepted_prefix *g)
 {
 	struct route *rt;
 
@@ -91,7 +91,8 @@ has_route(struct routes *routes, const struct range *g)
 }
 
 static const char *
-why_unrouted(const struct routes *routes, const struct range *g, char *why)
+why_unrouted(
+    const struct routes *routes, const struct accepted_prefix *g, char *why)
 {
 	const struct member *mb = member_find(
 	    swim_members(routes->self->swim), g->from, strlen(g->from));
@@ -113,15 +114,15 @@ why_unrouted(const struct routes *routes, const struct range *g, char *why)
 		cause = "has no tunnel to this host";
 	else if (r != NULL && !choice_rules_allow(routes, r, &g->net))
 		cause = "is not among its routers in the access rules";
-	else if (r != NULL &&
-		 ranges_find(&routes->conf->ranges, &g->net, NULL) == NULL)
+	else if (r != NULL && accepted_prefix_find(
+				  &routes->conf->ranges, &g->net, NULL) == NULL)
 		cause = "offers nothing beside the networks of this host";
 	snprintf(why, WHY_SIZE, "%s %s", g->from, cause);
 	return why;
 }
 
 static bool
-is_advertised(const struct ranges *r, const struct ipnet *net)
+is_advertised(const struct route_options *r, const struct ipnet *net)
 {
 	size_t i;
 
@@ -134,8 +135,8 @@ is_advertised(const struct ranges *r, const struct ipnet *net)
 static void
 add_unrouted(struct routes *routes, route_row_fn *each, void *arg)
 {
-	const struct ranges *r = &routes->conf->ranges;
-	const struct range *g, *earlier;
+	const struct route_options *r = &routes->conf->ranges;
+	const struct accepted_prefix *g, *earlier;
 	char why[WHY_SIZE];
 
 	for (g = r->v; g < r->v + r->n; g++) {
@@ -159,10 +160,10 @@ add_unrouted(struct routes *routes, route_row_fn *each, void *arg)
 static void
 add_unaccepted(const struct routes *routes, route_row_fn *each, void *arg)
 {
-	const struct ranges *ranges = &routes->conf->ranges;
+	const struct route_options *ranges = &routes->conf->ranges;
 	const struct ipnet *net;
 	const struct router *r;
-	struct ipnet accepted[RANGES_MAX];
+	struct ipnet accepted[ACCEPTED_MAX];
 	size_t i, n = 0;
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry)

@@ -102,18 +102,18 @@ choice_router_gone(struct routes *routes, const struct router *r)
 
 /* An accepted prefix may be a part of the offered network, such as one host of a LAN. */
 size_t
-choice_accepts(const struct ranges *r, const struct ipnet *offered,
-    const char *name, struct ipnet out[RANGES_MAX])
+choice_accepts(const struct route_options *r, const struct ipnet *offered,
+    const char *name, struct ipnet out[ACCEPTED_MAX])
 {
 	size_t i, n = 0;
 
-	if (ranges_find(r, offered, name) != NULL) {
+	if (accepted_prefix_find(r, offered, name) != NULL) {
 		out[0] = *offered;
 		return 1;
 	}
 	for (i = 0; i < r->n && offered->bits != 0; i++)
 		if (ipnet_covers(offered, &r->v[i].net) &&
-		    ranges_find(r, &r->v[i].net, name) == &r->v[i])
+		    accepted_prefix_find(r, &r->v[i].net, name) == &r->v[i])
 			out[n++] = r->v[i].net;
 	return n;
 }
@@ -148,12 +148,12 @@ static void
 note_offer(struct routes *routes, struct router *r, const struct ipnet *net)
 {
 	struct route *rt = find_or_add_route(&routes->choice, net);
-	const struct range *g;
+	const struct accepted_prefix *g;
 
 	if (rt == NULL || rt->current == r || rt->best_other == r)
 		return;
 	rt->noffers++;
-	g = ranges_find(&routes->conf->ranges, net, r->member->name);
+	g = accepted_prefix_find(&routes->conf->ranges, net, r->member->name);
 	if (memcmp(rt->key, r->tunnel.key, WG_KEY_LEN) == 0) {
 		rt->current = r;
 		rt->range = rt->best_other == NULL ? g : rt->range;
@@ -171,7 +171,7 @@ static void
 each_offer(struct routes *routes,
     void (*visit)(struct routes *, struct router *, const struct ipnet *))
 {
-	struct ipnet nets[RANGES_MAX];
+	struct ipnet nets[ACCEPTED_MAX];
 	struct router *r;
 	size_t i, n;
 

@@ -114,7 +114,7 @@ static bool
 is_addr_free(const struct routes *routes, const struct offered_device *id)
 {
 	const struct unreachable *vacant = &routes->state->unreachable;
-	const struct ranges *r = &routes->conf->ranges;
+	const struct route_options *r = &routes->conf->ranges;
 	struct ipaddr a;
 	struct ipnet host;
 	size_t i;
@@ -130,7 +130,7 @@ is_addr_free(const struct routes *routes, const struct offered_device *id)
 		if (ipnet_contains(&r->advertised[i], &a))
 			return false;
 	return check_overlay_host(&routes->conf->overlay, &a) &&
-	       ranges_find(r, &host, NULL) == NULL &&
+	       accepted_prefix_find(r, &host, NULL) == NULL &&
 	       !ipaddr_eq(&a, &routes->addrs->overlay.addr) &&
 	       !peers_want_addr(routes->self->peers, &a) &&
 	       !devices_have_addr(routes, &host);
@@ -188,7 +188,7 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 static json_t *
 reachable_nets(const struct conf *c)
 {
-	const struct ranges *r = &c->ranges;
+	const struct route_options *r = &c->ranges;
 	json_t *list = json_array();
 	char buf[IPNET_STRLEN];
 	const struct ipnet *net;

@@ -14,9 +14,9 @@
 const char *
 own_offer_missing_sysctl(const struct routes *routes)
 {
-	const struct ranges *r = &routes->conf->ranges;
+	const struct route_options *r = &routes->conf->ranges;
 
-	if (!ranges_forward(r) || routes->addrs->underlay.net.forwards)
+	if (!host_forwards(r) || routes->addrs->underlay.net.forwards)
 		return NULL;
 	if (routes->conf->overlay.ip.len == 16)
 		return "net.ipv6.conf.all.forwarding";
@@ -29,7 +29,7 @@ static void
 note_links(struct routes *routes)
 {
 	const struct priv_net *net = &routes->addrs->underlay.net;
-	const struct ranges *r = &routes->conf->ranges;
+	const struct route_options *r = &routes->conf->ranges;
 	uint8_t *link = routes->own.link;
 	char buf[IPNET_STRLEN];
 	struct ipaddr a;
@@ -54,7 +54,7 @@ note_links(struct routes *routes)
 static size_t
 write_offer(const struct routes *routes, uint8_t *b)
 {
-	const struct ranges *r = &routes->conf->ranges;
+	const struct route_options *r = &routes->conf->ranges;
 	const struct device_list *devices = &routes->state->devices;
 	const bool forwards = own_offer_missing_sysctl(routes) == NULL;
 	uint8_t *p = b;
@@ -77,7 +77,7 @@ own_offer_update(struct routes *routes)
 	const char *sysctl = own_offer_missing_sysctl(routes);
 	uint8_t digest[OFFER_DIGEST_LEN] = {0};
 
-	if (!ranges_forward(&routes->conf->ranges))
+	if (!host_forwards(&routes->conf->ranges))
 		return;
 	if (sysctl != NULL && !o->warned)
 		log_warnx("this host routes nothing for the members, since it "

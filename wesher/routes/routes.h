@@ -50,7 +50,7 @@ struct route {
 	struct ipnet net;
 	struct router *router; /* the chosen subnet router, or NULL */
 	/* The accepted prefix that allows best_other, or else current. */
-	const struct range *range;
+	const struct accepted_prefix *range;
 	uint8_t key
 	    [WG_KEY_LEN]; /* the router's key in the last request, or zeros */
 	/* The key is from an earlier run, and that member's offer is not known yet. */
@@ -79,8 +79,9 @@ struct route *choice_first(struct choice *c);
 struct route *choice_next(struct route *rt);
 
 /* Find the parts of an offered network that this host accepts. Returns their number. */
-size_t choice_accepts(const struct ranges *r, const struct ipnet *offered,
-    const char *name, struct ipnet out[RANGES_MAX]);
+size_t
+choice_accepts(const struct route_options *r, const struct ipnet *offered,
+    const char *name, struct ipnet out[ACCEPTED_MAX]);
 
 /* Do the signed access rules let this member route the prefix? */
 bool choice_rules_allow(const struct routes *routes, const struct router *r,

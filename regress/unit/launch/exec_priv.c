@@ -180,7 +180,7 @@ test_conf_read_fd(void **state)
 	in.size = sizeof(in);
 	in.nkeys = CONF_KEYS;
 	in.njoin = CONF_JOIN;
-	in.ranges.n = RANGES_MAX;
+	in.ranges.n = ACCEPTED_MAX;
 	in.ranges.nadvertised = ADVERTISED_MAX;
 	fd = exec_priv_memfd(&in, &(struct rules){0});
 	memset(&out, 0x5a, sizeof(out)); /* for its padding */

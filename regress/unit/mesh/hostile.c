@@ -72,13 +72,13 @@ hostile_08_handshakes(void **state)
 	(void)state;
 	good("node2", 2);
 	len = good_meta("forged", 7, meta);
-	overlay_addr(&w.conf.overlay, "forged", 6, 0, &w.is_monitored);
+	overlay_addr(&w.conf.overlay, "forged", 6, 0, &w.watched);
 	w.triggers = 0;
 	say("forged", victim, 1, meta, len, liar);
 	run_for(600 * US_PER_S, true);
 	assert_int_equal(w.triggers, 0);
 	len = good_meta("forged2", 8, meta);
-	overlay_addr(&w.conf.overlay, "forged2", 7, 0, &w.is_monitored);
+	overlay_addr(&w.conf.overlay, "forged2", 7, 0, &w.watched);
 	say("forged2", victim, 1, meta, len, victim);
 	run_for(600 * US_PER_S, true);
 	assert_in_range(w.triggers, 1, 6);

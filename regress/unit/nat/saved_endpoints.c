@@ -56,7 +56,7 @@ static void
 test_unclaimed_tunnel_is_removed(void **state)
 {
 	(void)state;
-	w.is_monitored = save(&node4)->overlay;
+	w.watched = save(&node4)->overlay;
 	up(0);
 	assert_int_equal(count(PRIV_PEER_SET), 1);
 	assert_int_equal(w.asked[last(PRIV_PEER_SET, 4) - 1].port, 40004);

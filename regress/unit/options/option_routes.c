@@ -108,8 +108,8 @@ static void
 test_limits(void **state)
 {
 	(void)state;
-	assert_int_equal(parse_many("--accept-routes", RANGES_MAX), 0);
-	assert_int_equal(parse_many("--accept-routes", RANGES_MAX + 1), -1);
+	assert_int_equal(parse_many("--accept-routes", ACCEPTED_MAX), 0);
+	assert_int_equal(parse_many("--accept-routes", ACCEPTED_MAX + 1), -1);
 	assert_non_null(strstr(err, "more than 64"));
 	assert_int_equal(parse_many("--advertise-routes", ADVERTISED_MAX), 0);
 	assert_int_equal(

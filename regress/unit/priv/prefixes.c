@@ -357,9 +357,9 @@ test_repair(void **state)
 }
 
 static bool
-is_within(const char *range, const struct ipnet *n)
+is_within(const char *prefix, const struct ipnet *n)
 {
-	const struct ipnet r = net(range);
+	const struct ipnet r = net(prefix);
 
 	return n->bits >= r.bits && ipnet_contains(&r, &n->ip);
 }

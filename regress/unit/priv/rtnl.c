@@ -521,14 +521,14 @@ test_lookup(void **state)
 	assert_int_equal(rtnl_route_lookup(&far, 0), (int)lan0);
 }
 
-static bool meddled;
+static bool foreign_repair_at;
 
 static bool
 drain(void)
 {
 	const struct rtnl_notices got = rtnl_event_drain(t0);
 
-	meddled = got.needs_repair;
+	foreign_repair_at = got.needs_repair;
 	return got.changed;
 }
 
@@ -575,15 +575,15 @@ test_events(void **state)
 	assert_true(event());
 	sh("ip route del 10.9.9.9/32 dev lan0");
 	assert_true(event());
-	assert_false(meddled);
+	assert_false(foreign_repair_at);
 	sh("ip route del 10.5.6.7/32 dev t0");
 	assert_true(event());
-	assert_true(meddled);
+	assert_true(foreign_repair_at);
 	ch.unreachable = true;
 	assert_true(own_unnoticed(&s, &ch));
 	sh("ip route flush type unreachable");
 	assert_true(event());
-	assert_true(meddled);
+	assert_true(foreign_repair_at);
 	sh("ip link set lan0 mtu 1300");
 	assert_true(event());
 	/* More events than the socket holds: they are lost, but that is

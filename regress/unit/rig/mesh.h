@@ -97,8 +97,7 @@ static struct {
 	unsigned to2; /* streams to 192.0.2.2 */
 	const char *match; /* count the log lines that contain this */
 	unsigned matches;
-	struct ipaddr
-	    is_monitored; /* count only the datagrams into this tunnel */
+	struct ipaddr watched; /* count only the datagrams into this tunnel */
 	uint64_t sealed, saved_sealed;
 	int64_t wall;
 	/* alives and leaves of this host, by the last byte of the
@@ -294,8 +293,7 @@ on_resolve(unsigned target, const char *name)
 static inline void
 on_trigger(const struct ipaddr *overlay)
 {
-	w.triggers += w.is_monitored.len == 0 ||
-		      ipaddr_eq(overlay, &w.is_monitored);
+	w.triggers += w.watched.len == 0 || ipaddr_eq(overlay, &w.watched);
 }
 
 static inline int

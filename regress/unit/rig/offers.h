@@ -14,7 +14,7 @@ static struct {
 static inline void
 accept_range(const char *from, const char *text)
 {
-	struct range *g = &w.conf.ranges.v[w.conf.ranges.n++];
+	struct accepted_prefix *g = &w.conf.ranges.v[w.conf.ranges.n++];
 
 	g->net = prefix(text);
 	strlcpy(g->from, from, sizeof(g->from));

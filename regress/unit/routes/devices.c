@@ -393,7 +393,7 @@ static void
 test_addresses_in_use_are_skipped(void **state)
 {
 	const struct ipnet first = addr_of_phone(0);
-	struct ranges *r = &w.conf.ranges;
+	struct route_options *r = &w.conf.ranges;
 
 	(void)state;
 	assert_int_equal(

@@ -184,7 +184,7 @@ fetch_own_offer(void)
 static void
 advertise(unsigned n)
 {
-	struct ranges *r = &w.conf.ranges;
+	struct route_options *r = &w.conf.ranges;
 
 	for (; r->nadvertised < n; r->nadvertised++)
 		r->advertised[r->nadvertised] = (struct ipnet){

@@ -8,10 +8,11 @@ const struct ipnet private_nets[PRIVATE_NETS] = {{{4, {10}}, 8},
     {{4, {100, 64}}, 10}, {{4, {169, 254}}, 16}, {{4, {172, 16}}, 12},
     {{4, {192, 168}}, 16}, {{4, {224}}, 3}};
 
-const struct range *
-ranges_find(const struct ranges *r, const struct ipnet *net, const char *name)
+const struct accepted_prefix *
+accepted_prefix_find(
+    const struct route_options *r, const struct ipnet *net, const char *name)
 {
-	const struct range *g, *best = NULL;
+	const struct accepted_prefix *g, *best = NULL;
 	size_t i;
 
 	for (i = 0; i < r->nadvertised && net->bits != 0; i++)
