@@ -34,7 +34,7 @@ setup(void **state)
 
 /* The same, but m1 is alive. */
 static int
-setup_living(void **state)
+setup_online(void **state)
 {
 	(void)setup(state);
 	feed_alive(r, "m1", OLD, 2);
@@ -394,7 +394,7 @@ after_a_leave_no_name_moves(void **state)
 }
 
 #define DEAD(t)	  cmocka_unit_test_setup_teardown(t, setup, teardown)
-#define LIVING(t) cmocka_unit_test_setup_teardown(t, setup_living, teardown)
+#define LIVING(t) cmocka_unit_test_setup_teardown(t, setup_online, teardown)
 
 int
 main(void)

@@ -5,7 +5,7 @@
  */
 #include "regress/unit/rig/each.h"
 
-/* Metadata: XS sees inside members, XI is one, X and G do not know them. */
+/* Metadata: XS sees tunnel-only members, XI is one, X and G do not know them. */
 static unsigned
 traits(void *arg, const uint8_t *meta, size_t len, const struct ipaddr *at)
 {
@@ -106,7 +106,8 @@ is_blind(const struct ipport *to)
 }
 
 struct told {
-	unsigned blind, others; /* messages about inside members, to whom */
+	unsigned blind,
+	    others; /* messages about tunnel-only members, to whom */
 	unsigned any; /* messages to blind members */
 };
 
@@ -225,7 +226,7 @@ test_answers_to_push_pulls(void **state)
 }
 
 static void
-test_answers_of_an_inside_host(void **state)
+test_answers_of_a_tunnel_only_host(void **state)
 {
 	(void)state;
 	populate();
@@ -275,7 +276,7 @@ count_own(unsigned *blind, unsigned *seen)
 
 /* Old members hear that it leaves, and not that it returns. */
 static void
-test_becomes_an_inside_host(void **state)
+test_becomes_a_tunnel_only_host(void **state)
 {
 	struct ipport in = ip("100.64.0.1", PORT);
 	unsigned i, left = 0, blind, seen;
@@ -304,7 +305,7 @@ test_becomes_an_inside_host(void **state)
 
 /* An old member that knew this host before accuses it. */
 static void
-test_an_inside_host_refutes_where_it_is_seen(void **state)
+test_a_tunnel_only_host_refutes_where_it_is_seen(void **state)
 {
 	struct ipport old = ip("10.1.1.1", PORT);
 	unsigned round, blind, seen;
@@ -333,7 +334,7 @@ sent_to(uint8_t type, const char *addr)
 
 /* Inside members reach few others. */
 static void
-test_probes_through_open_members(void **state)
+test_probes_through_public_members(void **state)
 {
 	unsigned i, open = 0;
 
@@ -348,7 +349,7 @@ test_probes_through_open_members(void **state)
 
 /* Nothing answers by UDP, not even with a nack. */
 static void
-test_an_inside_host_without_udp_accuses_no_inside_member(void **state)
+test_a_tunnel_only_host_without_udp_accuses_no_tunnel_only_member(void **state)
 {
 	unsigned i;
 
@@ -404,7 +405,7 @@ test_corrections_are_limited(void **state)
 	assert_in_range(alives, LIMIT_CORRECTIONS, 5 * LIMIT_CORRECTIONS);
 }
 
-/* This sender says that sees1 has become an inside member. Its leave was lost. */
+/* This sender says that sees1 has become a tunnel-only member. Its leave was lost. */
 static void
 feed_move(const char *sender)
 {
@@ -443,7 +444,7 @@ test_others_say_where_a_member_has_moved(void **state)
 
 /* There is no other member. */
 static void
-test_probes_through_an_inside_member(void **state)
+test_probes_through_a_tunnel_only_member(void **state)
 {
 	(void)state;
 	announces("old1", "10.1.1.1", 1, "X");
@@ -505,7 +506,7 @@ test_sends_nothing_without_a_tunnel(void **state)
 
 /* It would tell them where it is not. */
 static void
-test_an_inside_host_begins_no_push_pulls_with_old_members(void **state)
+test_a_tunnel_only_host_begins_no_push_pulls_with_old_members(void **state)
 {
 	unsigned i;
 
@@ -521,7 +522,7 @@ test_an_inside_host_begins_no_push_pulls_with_old_members(void **state)
 
 /* Its own join is another matter: it is asked whether it may. */
 static void
-test_an_inside_host_shows_itself_to_whom_it_joins(void **state)
+test_a_tunnel_only_host_shows_itself_to_whom_it_joins(void **state)
 {
 	static struct state_view v;
 	struct ipport to = ip("10.1.0.9", PORT);
@@ -533,10 +534,10 @@ test_an_inside_host_shows_itself_to_whom_it_joins(void **state)
 	assert_non_null(state_find(&v, "me"));
 }
 
-/* News from a member itself go to all inside members at once: a hundred, then
+/* News from a member itself go to all tunnel-only members at once: a hundred, then
  * twenty each second. */
 static void
-test_news_for_inside_members_are_limited(void **state)
+test_news_for_tunnel_only_members_are_limited(void **state)
 {
 	unsigned i;
 
@@ -556,10 +557,10 @@ test_news_for_inside_members_are_limited(void **state)
 	assert_int_equal(sent_to(MSG_ALIVE, "100.64.0.2"), 20);
 }
 
-/* It is told in person that an inside host came: by an alive and a ping, whose
+/* It is told in person that a tunnel-only host came: by an alive and a ping, whose
  * answer goes back through the router. */
 static void
-test_an_inside_host_greets(void **state)
+test_a_tunnel_only_host_greets(void **state)
 {
 	const struct member *m;
 	struct msg_ping p = {0};
@@ -671,24 +672,26 @@ main(void)
 	    OPEN(test_old_members_hear_nothing),
 	    INSIDE(test_old_members_hear_nothing),
 	    OPEN(test_answers_to_push_pulls),
-	    INSIDE(test_answers_of_an_inside_host),
+	    INSIDE(test_answers_of_a_tunnel_only_host),
 	    OPEN(test_other_user_states),
-	    OPEN(test_becomes_an_inside_host),
-	    OPEN(test_probes_through_open_members),
-	    INSIDE(test_probes_through_open_members),
-	    INSIDE(test_an_inside_host_without_udp_accuses_no_inside_member),
+	    OPEN(test_becomes_a_tunnel_only_host),
+	    OPEN(test_probes_through_public_members),
+	    INSIDE(test_probes_through_public_members),
+	    INSIDE(
+		test_a_tunnel_only_host_without_udp_accuses_no_tunnel_only_member),
 	    OPEN(test_an_outdated_suspicion_is_corrected),
 	    OPEN(test_corrections_are_limited),
 	    OPEN(test_a_member_says_itself_where_it_has_moved),
 	    OPEN(test_others_say_where_a_member_has_moved),
-	    OPEN(test_probes_through_an_inside_member),
+	    OPEN(test_probes_through_a_tunnel_only_member),
 	    OPEN(test_probes_in_a_large_mesh),
 	    OPEN(test_sends_nothing_without_a_tunnel),
-	    INSIDE(test_an_inside_host_refutes_where_it_is_seen),
-	    INSIDE(test_an_inside_host_begins_no_push_pulls_with_old_members),
-	    INSIDE(test_an_inside_host_shows_itself_to_whom_it_joins),
-	    OPEN(test_news_for_inside_members_are_limited),
-	    INSIDE(test_an_inside_host_greets),
+	    INSIDE(test_a_tunnel_only_host_refutes_where_it_is_seen),
+	    INSIDE(
+		test_a_tunnel_only_host_begins_no_push_pulls_with_old_members),
+	    INSIDE(test_a_tunnel_only_host_shows_itself_to_whom_it_joins),
+	    OPEN(test_news_for_tunnel_only_members_are_limited),
+	    INSIDE(test_a_tunnel_only_host_greets),
 	    OPEN(test_news_of_a_newcomer_are_passed_on_at_once),
 	    OPEN(test_gossip_about_a_newcomer_is_not),
 	    OPEN(test_a_join_tells_which_member_answered),

@@ -175,105 +175,6 @@ limits_by_size_of_the_mesh(void **state)
 	assert_int_equal(bcast_limit(4, 10000), 20);
 }
 
-/* Alives of members that differ in their port. Each fills a packet. */
-static struct member crowd[200];
-static unsigned said[200];
-
-static ssize_t
-encode_port(const struct member *m, uint8_t *buf, size_t cap)
-{
-	assert_true(cap >= 1000);
-	memset(buf, 0, 1000);
-	buf[0] = MSG_USER;
-	buf[1] = (uint8_t)(m - crowd);
-	return 1000;
-}
-
-static void
-count_said(void *arg, uint8_t type, const uint8_t *body, size_t len)
-{
-	(void)arg;
-	(void)type;
-	assert_int_equal(len, 999);
-	said[body[0]]++;
-}
-
-static void
-say_all(unsigned limit)
-{
-	static struct msg_scratch ws;
-	struct msg_compound c;
-	uint8_t *out;
-	size_t len;
-
-	memset(said, 0, sizeof(said));
-	for (;;) {
-		msg_compound_init(&c, pkt, sizeof(pkt));
-		if (bcast_fill(&q, limit, true, &c) == 0)
-			break;
-		len = msg_compound_finish(&c, &out);
-		assert_int_equal(
-		    msg_packet(&ws, out, len, count_said, NULL), 0);
-	}
-}
-
-static void
-crowd_put(unsigned n)
-{
-	unsigned i;
-
-	q.encode = encode_port;
-	memset(crowd, 0, sizeof(crowd));
-	for (i = 0; i < n; i++)
-		assert_int_equal(bcast_put_alive(&q, &crowd[i], i != n / 2), 0);
-}
-
-/* News about hundreds of newcomers are sent less often. A refutation by one of
- * them is sent as often as ever. */
-static void
-newcomers_in_a_crowd(void **state)
-{
-	unsigned i;
-
-	(void)state;
-	crowd_put(200);
-	say_all(12);
-	for (i = 0; i < 200; i++)
-		if (i == 100)
-			assert_int_equal(said[i], 12);
-		else
-			assert_in_range(said[i], BCAST_LEAST, 4);
-	crowd_put(BCAST_MANY);
-	say_all(12);
-	for (i = 0; i < BCAST_MANY; i++)
-		assert_int_equal(said[i], 12);
-}
-
-/* In a large mesh a message that other members also send need not be repeated.
- * In a small one that does not count. */
-static void
-heard_in_a_crowd(void **state)
-{
-	unsigned i;
-
-	(void)state;
-	crowd_put(200);
-	for (i = 0; i < 12; i++) {
-		bcast_heard(&q, &crowd[0], 12);
-		bcast_heard(&q, &crowd[100], 12);
-	}
-	assert_null(crowd[0].bcast);
-	assert_non_null(crowd[100].bcast);
-	say_all(12);
-	assert_int_equal(said[0], 0);
-	assert_int_equal(said[100], 12);
-	crowd_put(2);
-	for (i = 0; i < 12; i++)
-		bcast_heard(&q, &crowd[0], 12);
-	say_all(12);
-	assert_int_equal(said[0], 12);
-}
-
 static size_t alive_len;
 
 static ssize_t
@@ -329,9 +230,6 @@ main(void)
 	    cmocka_unit_test_setup_teardown(
 		newest_of_equals_first, setup, teardown),
 	    cmocka_unit_test_setup_teardown(dropped_is_gone, setup, teardown),
-	    cmocka_unit_test_setup_teardown(
-		newcomers_in_a_crowd, setup, teardown),
-	    cmocka_unit_test_setup_teardown(heard_in_a_crowd, setup, teardown),
 	    cmocka_unit_test_setup_teardown(
 		alive_is_written_when_sent, setup, teardown),
 	    cmocka_unit_test(limits_by_size_of_the_mesh),

@@ -1,6 +1,6 @@
 /*
- * A member lists this host's name as an inside member (wesher/swim/duplicate_name.c). With
- * a different key that is a twin if it lives, and otherwise an earlier run.
+ * A member lists this host's name as a tunnel-only member (wesher/swim/duplicate_name.c). With
+ * a different key that is a duplicate if it lives, and otherwise an earlier run.
  */
 #include "regress/unit/rig/each.h"
 
@@ -100,7 +100,7 @@ assert_joined(void)
 }
 
 static void
-an_ack_is_a_conflict_until_the_twin_is_gone(void **state)
+an_ack_is_a_conflict_until_the_duplicate_is_gone(void **state)
 {
 	(void)state;
 	join(50, "Xtwin");
@@ -127,7 +127,7 @@ a_refutation_is_a_conflict(void **state)
 	assert_refused();
 }
 
-/* The next join must make the twin refute, or replace the entry. */
+/* The next join must make the duplicate refute, or replace the entry. */
 static void
 a_newer_entry_is_outbid(void **state)
 {
@@ -204,7 +204,7 @@ query_and_join(const char *key)
 }
 
 static void
-a_twin_is_found_after_a_query(void **state)
+a_duplicate_is_found_after_a_query(void **state)
 {
 	(void)state;
 	query_and_join("Xtwin");
@@ -222,7 +222,7 @@ the_own_key_delays_nothing(void **state)
 }
 
 static void
-an_open_host_is_refused_at_once(void **state)
+a_public_host_is_refused_at_once(void **state)
 {
 	(void)state;
 	join(50, "Xtwin");
@@ -237,18 +237,18 @@ main(void)
 {
 	static char overlay[] = OVERLAY, lan[] = LAN;
 	const struct CMUnitTest tests[] = {
-	    TEST(an_ack_is_a_conflict_until_the_twin_is_gone, overlay),
+	    TEST(an_ack_is_a_conflict_until_the_duplicate_is_gone, overlay),
 	    TEST(a_refutation_is_a_conflict, overlay),
 	    TEST(a_newer_entry_is_outbid, overlay),
 	    TEST(silence_is_an_earlier_run, overlay),
 	    TEST(a_replaced_entry_ends_the_wait, overlay),
 	    TEST(the_own_ack_is_no_conflict, overlay),
 	    TEST(a_failed_entry_delays_nothing, overlay),
-	    TEST(a_twin_is_found_after_a_query, overlay),
-	    TEST(a_twin_is_found_after_a_query, lan),
+	    TEST(a_duplicate_is_found_after_a_query, overlay),
+	    TEST(a_duplicate_is_found_after_a_query, lan),
 	    TEST(the_own_key_delays_nothing, overlay),
 	    TEST(the_own_key_delays_nothing, lan),
-	    TEST(an_open_host_is_refused_at_once, lan),
+	    TEST(a_public_host_is_refused_at_once, lan),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

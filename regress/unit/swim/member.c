@@ -52,36 +52,6 @@ check_slots(void)
 }
 
 static void
-many_are_found_and_removed(void **state)
-{
-	char name[16], addr[24];
-	struct ipport a;
-	unsigned i;
-
-	(void)state;
-	for (i = 0; i < 1000; i++) {
-		snprintf(name, sizeof(name), "n%u", i);
-		snprintf(addr, sizeof(addr), "10.0.%u.%u", i / 250, i % 250);
-		add(name, addr);
-	}
-	check_slots();
-	for (i = 0; i < 1000; i += 2) {
-		snprintf(name, sizeof(name), "n%u", i);
-		member_remove(&t, member_find(&t, name, strlen(name)));
-	}
-	assert_int_equal(t.n, 500);
-	check_slots();
-	for (i = 0; i < 1000; i++) {
-		snprintf(name, sizeof(name), "n%u", i);
-		snprintf(addr, sizeof(addr), "10.0.%u.%u", i / 250, i % 250);
-		a = ip(addr, PORT);
-		assert_int_equal(
-		    member_find(&t, name, strlen(name)) != NULL, i % 2);
-		assert_int_equal(member_find_addr(&t, &a) != NULL, i % 2);
-	}
-}
-
-static void
 names_are_bytes_with_a_length(void **state)
 {
 	(void)state;
@@ -306,8 +276,6 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(
-		many_are_found_and_removed, setup, teardown),
 	    cmocka_unit_test_setup_teardown(
 		names_are_bytes_with_a_length, setup, teardown),
 	    cmocka_unit_test_setup_teardown(

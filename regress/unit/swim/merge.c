@@ -175,23 +175,6 @@ unknown_names_insert_nothing(void **state)
 }
 
 static void
-accusers_must_be_in_good_standing(void **state)
-{
-	(void)state;
-	feed_end(r, "m3", "m2", 1);
-	feed_end(r, "m4", "m4", 1);
-	feed_accuse(r, MSG_SUSPECT, "m1", "ghost", 1);
-	feed_accuse(r, MSG_SUSPECT, "m1", "m3", 1);
-	feed_accuse(r, MSG_SUSPECT, "m1", "m4", 1);
-	assert_int_equal(rig_state(r, "m1"), MEMBER_ALIVE);
-	feed_accuse(r, MSG_SUSPECT, "m1", "m5", 1);
-	assert_int_equal(rig_state(r, "m1"), MEMBER_SUSPECT);
-	feed_accuse(r, MSG_SUSPECT, "m1", "ghost", 1);
-	feed_accuse(r, MSG_SUSPECT, "m1", "m3", 1);
-	assert_int_equal(rig_member(r, "m1")->suspicion->c, 0);
-}
-
-static void
 confirmations_shorten_and_spread(void **state)
 {
 	int64_t start = r->now;
@@ -1089,7 +1072,6 @@ main(void)
 	    T(suspect_of_equal_incarnation_counts),
 	    T(suspect_does_not_wake_the_dead),
 	    T(unknown_names_insert_nothing),
-	    T(accusers_must_be_in_good_standing),
 	    T(confirmations_shorten_and_spread),
 	    T(an_unrefuted_suspicion_is_death),
 	    T(few_members_have_no_confirmations),

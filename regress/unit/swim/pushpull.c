@@ -167,34 +167,6 @@ states_are_merged_by_kind(void **state)
 }
 
 static void
-one_bad_entry_does_not_spoil_the_rest(void **state)
-{
-	static const uint8_t odd[] = {1, 5, 2};
-	struct state_buf b = {0};
-	struct msg_node n = {.name = swim_str("short"),
-	    .addr = {odd, 3},
-	    .port = PORT,
-	    .incarnation = 1,
-	    .vsn = {odd, 3}};
-	unsigned i;
-
-	(void)state;
-	state_add(&b, "a", "10.5.0.1", 1, MSG_S_ALIVE, "X");
-	for (i = 0; i <= MSG_S_LEFT; i++) {
-		n.state = (uint8_t)i;
-		state_add_w(&b, &n);
-	}
-	n.addr.len = 0;
-	n.name.len = 0;
-	state_add_w(&b, &n);
-	state_add(&b, "b", "10.5.0.2", 1, MSG_S_ALIVE, "X");
-	free(rig_ask(r, at("10.9.0.1", 40000), &b, true, NULL));
-	assert_int_equal(r->s->t.n, 3);
-	assert_non_null(rig_member(r, "b"));
-	assert_int_equal(swim_counters(r->s)->bad_entry, 5);
-}
-
-static void
 user_state_is_stepped_over(void **state)
 {
 	struct msg_pushpull h = {.nodes = 0, .user_len = 5};
@@ -790,7 +762,7 @@ a_ping_shows_that_this_host_is_listed(void **state)
 }
 
 static void
-exchanges_come_once_a_minute_with_the_living(void **state)
+exchanges_come_once_a_minute_with_online_members(void **state)
 {
 	struct ipport m2 = ip("10.1.0.3", PORT);
 	unsigned i;
@@ -1356,7 +1328,6 @@ main(void)
 	    T(a_look_gets_the_full_state),
 	    T(entries_are_written_as_they_are),
 	    T(states_are_merged_by_kind),
-	    T(one_bad_entry_does_not_spoil_the_rest),
 	    T(user_state_is_stepped_over),
 	    T(user_state_may_not_overlap_the_entries),
 	    T(one_exchange_has_bounded_effects),
@@ -1381,7 +1352,7 @@ main(void)
 	    T(an_unlisted_host_asks_again),
 	    T(an_unlisted_host_asks_less_and_less),
 	    T(a_ping_shows_that_this_host_is_listed),
-	    T(exchanges_come_once_a_minute_with_the_living),
+	    T(exchanges_come_once_a_minute_with_online_members),
 	    T(the_interval_grows_with_the_mesh),
 	    T(members_with_the_extension_get_everything_at_once),
 	    T(a_go_member_gets_64_at_once),

@@ -315,7 +315,7 @@ a_leave_tells_everybody(void **state)
 
 /* Dead members are not told. The leave ends even if no member can be told. */
 static void
-a_leave_is_told_to_the_living_and_ends(void **state)
+a_leave_is_told_to_online_members_and_ends(void **state)
 {
 	struct ipport dead, left;
 
@@ -782,7 +782,7 @@ main(void)
 	    T(at_the_ceiling_changes_go_to_each_member),
 	    T(impossible_configurations),
 	    T(a_leave_tells_everybody),
-	    T(a_leave_is_told_to_the_living_and_ends),
+	    T(a_leave_is_told_to_online_members_and_ends),
 	    T(news_during_a_leave_sets_no_time_that_stays),
 	    T(a_leave_while_moving_is_for_good),
 	    T(a_leave_alone_is_done_at_once),

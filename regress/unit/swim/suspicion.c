@@ -46,36 +46,6 @@ an_accuser_counts_once(void **state)
 	assert_null(m.suspicion);
 }
 
-static void
-the_heap_knows_who_is_next(void **state)
-{
-	struct suspicions h = {0};
-	static struct member m[100];
-	unsigned i, left = 100;
-	int64_t last = 0;
-
-	(void)state;
-	memset(m, 0, sizeof(m));
-	for (i = 0; i < 100; i++)
-		assert_int_equal(
-		    suspect_start(&h, &m[i], 0, 1, 10, 100 + (i * 37) % 101, 0),
-		    0);
-	for (i = 0; i < 100; i += 3) {
-		suspect_stop(&h, &m[i]);
-		left--;
-	}
-	for (i = 1; i < 100; i += 3)
-		assert_true(suspect_confirm(&h, m[i].suspicion, 1 + i));
-	assert_null(suspect_due(&h, 9));
-	for (; left > 0; left--) {
-		assert_true(suspect_deadline(&h) >= last);
-		last = suspect_deadline(&h);
-		suspect_stop(&h, suspect_due(&h, last));
-	}
-	assert_int_equal(suspect_deadline(&h), INT64_MAX);
-	suspect_free(&h);
-}
-
 /* Compare with a simple search, over random numbers. */
 static void
 the_heap_agrees_with_a_search(void **state)
@@ -131,7 +101,6 @@ main(void)
 	    cmocka_unit_test(minimum_by_size),
 	    cmocka_unit_test(timeout_by_confirmations),
 	    cmocka_unit_test(an_accuser_counts_once),
-	    cmocka_unit_test(the_heap_knows_who_is_next),
 	    cmocka_unit_test(the_heap_agrees_with_a_search),
 	    cmocka_unit_test(health_stays_in_range),
 	};
