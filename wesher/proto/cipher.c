@@ -42,12 +42,12 @@ struct cipher {
 	unsigned nkeys;
 	union cipher_key *keys; /* sodium_malloc */
 	uint32_t id[CIPHER_KEYS_MAX];
-	unsigned with; /* the key that seals */
-	uint32_t opened_by;
+	unsigned current; /* the key that encrypts */
+	uint32_t decrypted_by;
 	uint64_t count;
 };
 
-/* A block to seal or open, without the version byte. */
+/* A block to encrypt or decrypt, without the version byte. */
 struct gcm {
 	const uint8_t *in;
 	size_t len; /* without the tag */
@@ -73,7 +73,7 @@ static enum cipher_backend backend;
 
 /* ISO C has no cast from the pointer of dlsym to a function. */
 static int
-libcrypto_take(void *lib, const char *name, void *fn)
+libcrypto_symbol(void *lib, const char *name, void *fn)
 {
 	void *p = dlsym(lib, name);
 
@@ -84,14 +84,14 @@ libcrypto_take(void *lib, const char *name, void *fn)
 static int
 libcrypto_bind(void *lib)
 {
-	if (libcrypto_take(lib, "OPENSSL_init_crypto", &evp.init) == -1 ||
-	    libcrypto_take(lib, "EVP_CIPHER_CTX_new", &evp.ctx_new) == -1 ||
-	    libcrypto_take(lib, "EVP_CIPHER_CTX_free", &evp.ctx_free) == -1 ||
-	    libcrypto_take(lib, "EVP_CIPHER_CTX_ctrl", &evp.ctx_ctrl) == -1 ||
-	    libcrypto_take(lib, "EVP_aes_256_gcm", &evp.cipher) == -1 ||
-	    libcrypto_take(lib, "EVP_CipherInit_ex", &evp.begin) == -1 ||
-	    libcrypto_take(lib, "EVP_CipherUpdate", &evp.update) == -1 ||
-	    libcrypto_take(lib, "EVP_CipherFinal_ex", &evp.final) == -1)
+	if (libcrypto_symbol(lib, "OPENSSL_init_crypto", &evp.init) == -1 ||
+	    libcrypto_symbol(lib, "EVP_CIPHER_CTX_new", &evp.ctx_new) == -1 ||
+	    libcrypto_symbol(lib, "EVP_CIPHER_CTX_free", &evp.ctx_free) == -1 ||
+	    libcrypto_symbol(lib, "EVP_CIPHER_CTX_ctrl", &evp.ctx_ctrl) == -1 ||
+	    libcrypto_symbol(lib, "EVP_aes_256_gcm", &evp.cipher) == -1 ||
+	    libcrypto_symbol(lib, "EVP_CipherInit_ex", &evp.begin) == -1 ||
+	    libcrypto_symbol(lib, "EVP_CipherUpdate", &evp.update) == -1 ||
+	    libcrypto_symbol(lib, "EVP_CipherFinal_ex", &evp.final) == -1)
 		return -1;
 	/* openssl.cnf could name engines and providers to load. */
 	return evp.init(INIT_NO_LOAD_CONFIG, NULL) == 1 ? 0 : -1;
@@ -123,34 +123,34 @@ libcrypto_open(void)
 }
 
 static int
-libcrypto_run(void *ctx, const uint8_t *key, const struct gcm *g, int cipher)
+libcrypto_run(void *ctx, const uint8_t *key, const struct gcm *g, int encrypts)
 {
 	uint8_t none[TAG_LEN], tag[TAG_LEN];
 	int n;
 
-	if (evp.begin(ctx, evp.cipher(), NULL, key, g->nonce, cipher) != 1)
+	if (evp.begin(ctx, evp.cipher(), NULL, key, g->nonce, encrypts) != 1)
 		return -1;
 	if (g->adlen != 0 &&
 	    evp.update(ctx, NULL, &n, g->ad, (int)g->adlen) != 1)
 		return -1;
 	if (g->len != 0 && evp.update(ctx, g->out, &n, g->in, (int)g->len) != 1)
 		return -1;
-	if (!cipher) {
+	if (!encrypts) {
 		memcpy(tag, g->in + g->len, TAG_LEN);
 		if (evp.ctx_ctrl(ctx, EVP_SET_TAG, TAG_LEN, tag) != 1)
 			return -1;
 	}
 	if (evp.final(ctx, none, &n) != 1)
 		return -1;
-	if (cipher && evp.ctx_ctrl(ctx, EVP_GET_TAG, TAG_LEN, tag) != 1)
+	if (encrypts && evp.ctx_ctrl(ctx, EVP_GET_TAG, TAG_LEN, tag) != 1)
 		return -1;
-	if (cipher)
+	if (encrypts)
 		memcpy(g->out + g->len, tag, TAG_LEN);
 	return 0;
 }
 
 static int
-libcrypto_gcm(const uint8_t *key, const struct gcm *g, int cipher)
+libcrypto_gcm(const uint8_t *key, const struct gcm *g, int encrypts)
 {
 	void *ctx;
 	int r;
@@ -158,7 +158,7 @@ libcrypto_gcm(const uint8_t *key, const struct gcm *g, int cipher)
 	if (g->len > INT_MAX || g->adlen > INT_MAX ||
 	    (ctx = evp.ctx_new()) == NULL)
 		return -1;
-	r = libcrypto_run(ctx, key, g, cipher);
+	r = libcrypto_run(ctx, key, g, encrypts);
 	evp.ctx_free(ctx);
 	return r;
 }
@@ -195,15 +195,15 @@ self_test(void)
 		0x6e, 0x07, 0x4e, 0xc5, 0xd3, 0xba, 0xf3, 0x9d, 0x18, 0xd0,
 		0xd1, 0xc8, 0xa7, 0x99, 0x99, 0x6b, 0xf0, 0x26, 0x5b, 0x98,
 		0xb5, 0xd4, 0x8a, 0xb9, 0x19};
-	uint8_t sealed[sizeof(want)], back[TAG_LEN];
-	struct gcm in = {zero, TAG_LEN, NULL, 0, zero, sealed};
+	uint8_t encrypted[sizeof(want)], back[TAG_LEN];
+	struct gcm in = {zero, TAG_LEN, NULL, 0, zero, encrypted};
 	struct gcm out = {want, TAG_LEN, NULL, 0, zero, back};
 	union cipher_key k = {.raw = {0}};
 
 	if (backend == CIPHER_SODIUM)
 		crypto_aead_aes256gcm_beforenm(&k.sodium, zero);
 	if (gcm_encrypt(backend, &k, &in) != 0 ||
-	    memcmp(sealed, want, sizeof(want)) != 0)
+	    memcmp(encrypted, want, sizeof(want)) != 0)
 		return -1;
 	if (gcm_decrypt(backend, &k, &out) != 0 ||
 	    memcmp(back, zero, sizeof(back)) != 0)
@@ -271,7 +271,7 @@ cipher_set_keys(
 	}
 	sodium_mprotect_readonly(s->keys);
 	s->nkeys = nkeys;
-	s->with = 0;
+	s->current = 0;
 }
 
 struct cipher *
@@ -307,16 +307,16 @@ cipher_use_key(struct cipher *s, uint32_t id)
 {
 	unsigned i;
 
-	s->with = 0;
+	s->current = 0;
 	for (i = 1; i < s->nkeys; i++)
 		if (s->id[i] == id)
-			s->with = i;
+			s->current = i;
 }
 
 uint32_t
 cipher_decrypted_by(const struct cipher *s)
 {
-	return s->opened_by;
+	return s->decrypted_by;
 }
 
 ssize_t
@@ -329,7 +329,7 @@ cipher_encrypt(struct cipher *s, const void *plain, size_t len, const void *ad,
 		return -1;
 	out[0] = CIPHER_VERSION;
 	randombytes_buf(out + 1, NONCE_LEN);
-	if (gcm_encrypt(s->backend, &s->keys[s->with], &g) != 0)
+	if (gcm_encrypt(s->backend, &s->keys[s->current], &g) != 0)
 		return -1;
 	s->count++;
 	return (ssize_t)(len + CIPHER_OVERHEAD);
@@ -359,7 +359,7 @@ cipher_decrypt(struct cipher *s, const void *block, size_t len, const void *ad,
 	g.len = len - CIPHER_OVERHEAD;
 	for (i = 0; i < s->nkeys; i++)
 		if (gcm_decrypt(s->backend, &s->keys[i], &g) == 0) {
-			s->opened_by = s->id[i];
+			s->decrypted_by = s->id[i];
 			return (ssize_t)g.len;
 		}
 	/* libcrypto writes before it verifies. */

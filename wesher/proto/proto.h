@@ -544,7 +544,7 @@ enum cipher_backend cipher_backend(void);
 
 #define CIPHER_KEYS_MAX 9
 
-/* 1 to CIPHER_KEYS_MAX keys, each of which can open. NULL when out of memory. */
+/* 1 to CIPHER_KEYS_MAX keys, each of which can decrypt. NULL when out of memory. */
 struct cipher *
 cipher_new(const uint8_t keys[][CLUSTER_KEY_LEN], unsigned nkeys);
 void cipher_free(struct cipher *s); /* wipes */
@@ -552,16 +552,16 @@ void cipher_free(struct cipher *s); /* wipes */
 void cipher_set_keys(
     struct cipher *s, const uint8_t keys[][CLUSTER_KEY_LEN], unsigned nkeys);
 
-/* The name of a key among others, which does not give it away; never 0. */
+/* An id of a key that reveals nothing about the key; never 0. */
 uint32_t cipher_key_id(const uint8_t key[CLUSTER_KEY_LEN]);
-/* Seal with this key from now on; if there is none of that name, with the
+/* Encrypt with this key from now on; if there is none with that id, with the
  * first. */
 void cipher_use_key(struct cipher *s, uint32_t id);
-/* The key that opened the last block. */
+/* The key that decrypted the last block. */
 uint32_t cipher_decrypted_by(const struct cipher *s);
 
 /*
- * Seal len bytes of plain with additional data ad (may be NULL) into out, which
+ * Encrypt len bytes of plain with additional data ad (may be NULL) into out, which
  * has room for len + CIPHER_OVERHEAD bytes and does not overlap plain. Returns
  * the length of the block, or -1.
  */
@@ -569,14 +569,14 @@ ssize_t cipher_encrypt(struct cipher *s, const void *plain, size_t len,
     const void *ad, size_t adlen, uint8_t *out, size_t cap);
 
 /*
- * Open a block into out, which has room for len - CIPHER_OVERHEAD bytes and does
+ * Decrypt a block into out, which has room for len - CIPHER_OVERHEAD bytes and does
  * not overlap. Returns the length of the text, or -1;
  * out must not be used then.
  */
 ssize_t cipher_decrypt(struct cipher *s, const void *block, size_t len,
     const void *ad, size_t adlen, uint8_t *out, size_t cap);
 
-/* How many blocks were sealed. */
+/* How many blocks were encrypted. */
 uint64_t cipher_count(const struct cipher *s);
 
 /* digest_message.c */

@@ -204,7 +204,7 @@ box_decrypt(uint8_t *box, size_t len, const uint8_t secret[SIGNING_SECRET_LEN],
 /* cipher.c */
 
 /*
- * Seal len bytes in place: they are at block + CIPHER_TEXT_OFFSET, and block has
+ * Encrypt len bytes in place: they are at block + CIPHER_TEXT_OFFSET, and block has
  * len + CIPHER_OVERHEAD bytes. Returns its length, or -1.
  */
 ssize_t cipher_encrypt_in_place(

@@ -50,7 +50,10 @@ find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	if (a->incarnation <= merge_ceiling(m) &&
 	    (a->incarnation < INCARNATION_MAX || !m->has_ext))
 		return m;
-	/* So high only the member itself is believed, when it leaves. */
+	/*
+	 * At such a high incarnation, only a message from the member itself is
+	 * believed.
+	 */
 	return merge_direct(v, &m->at) ? m : NULL;
 }
 
@@ -152,7 +155,10 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	swim_set_state(s, m, leave ? MEMBER_LEFT : MEMBER_DEAD);
 	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
 	unconfirmed_settle(s, m);
-	/* Gossip may not bring its return at a different address to this host. */
+	/*
+	 * Gossip may not tell a tunnel-only host that m has returned at a new
+	 * address.
+	 */
 	if (leave && s->self->tunnel_only && s->mode == SWIM_RUN)
 		join_exchange_soon(s);
 	swim_emit(s, leave ? SWIM_EV_LEFT : SWIM_EV_FAILED, m, v,

@@ -145,7 +145,7 @@ conflict_ack(struct swim *s, uint32_t seqno)
 			break;
 	if (t == NULL)
 		return;
-	/* It lives, and may not know that it was declared dead. */
+	/* The member is running, and may not know that it was declared dead. */
 	gossip_send_accuse(s, &t->m->at, t->m, MSG_SUSPECT, t->m->incarnation);
 	if (msg_get_alive(t->msg + 1, t->len - 1, &a) == 0 &&
 	    ipaddr_from_bytes(a.addr.p, a.addr.len, &at.ip) == 0) {

@@ -6,7 +6,7 @@
 /* About so many public members tell a tunnel-only one that it is suspected. */
 #define SUSPICION_SENDERS_MEAN 8
 
-/* "wX" and capabilities, of which this is the first. */
+/* The magic "wX", and 32 capability bits. The lowest means NAT support. */
 static const uint8_t nat_mark[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
 
 void
@@ -37,7 +37,10 @@ behind_nat_is_reachable(const struct swim *s, const struct member *m)
 	return !m->tunnel_only || s->ops->has_tunnel(s->arg, m);
 }
 
-/* All other senders are known by their addresses. */
+/*
+ * An unknown source can only be m itself, since all other members send from
+ * their known addresses.
+ */
 bool
 behind_nat_is_first_hand(
     const struct swim *s, const struct member *m, const struct via *v)
@@ -90,7 +93,7 @@ behind_nat_has_mark(const uint8_t *user, size_t len)
 	       (user[5] & 1);
 }
 
-/* Differs for each member, and none can know that of another. */
+/* The number differs for each member, and no member knows that of another. */
 static uint32_t
 hello_seqno(const struct swim *s, const struct member *m)
 {

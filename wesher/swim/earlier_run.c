@@ -48,7 +48,10 @@ static bool
 may_be_own(struct swim *s, const struct ipport *at, uint32_t inc,
     const struct slice *meta, const struct via *v)
 {
-	/* A later start is a clone's, unless the clock was set back. */
+	/*
+	 * A higher incarnation belongs to a clone, unless the clock was set
+	 * back.
+	 */
 	if (inc >= s->inc && (!v->stream || v->request))
 		return false;
 	return s->ops->same_key(s->arg, s->self, meta) ||

@@ -179,7 +179,10 @@ gossip_known(struct swim *s, struct member *m)
 	    &s->queue, m, bcast_limit(s->prof->retransmit_mult, s->t.n));
 }
 
-/* An alive like that of this host has to fit, also with its signatures. */
+/*
+ * The size limit of gossip to a member that was never heard. An alive as long
+ * as this host's must fit, including its signatures.
+ */
 static size_t
 unheard_bytes(const struct swim *s)
 {

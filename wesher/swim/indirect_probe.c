@@ -36,7 +36,10 @@ indirect_free(struct swim *s)
 		indirect_end(s, r);
 }
 
-/* It is remembered for as long as the least healthy member may wait. */
+/*
+ * A probe is remembered for as long as the least healthy member may wait for
+ * it.
+ */
 static struct indirect_probe *
 indirect_new(struct swim *s)
 {
@@ -134,7 +137,7 @@ indirect_ack(struct swim *s, uint32_t seqno)
 	indirect_end(s, r);
 }
 
-/* The first that owes a nack. */
+/* The oldest probe whose nack is still to be sent. */
 static struct indirect_probe *
 next_owing(const struct swim *s)
 {
@@ -164,6 +167,9 @@ indirect_deadline(const struct swim *s)
 {
 	const struct indirect_probe *r = next_owing(s);
 
-	/* One that owes no nack is freed when something else wakes the core. */
+	/*
+	 * A probe that owes no nack needs no timer: it is freed at the next
+	 * tick.
+	 */
 	return r == NULL ? NEVER : r->nack_at;
 }

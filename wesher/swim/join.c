@@ -12,7 +12,10 @@
 #define SECOND_EXCHANGE_DELAY \
 	(4 * SEC) /* the news of a join has spread by then */
 #define JOIN_TIME (30 * SEC)
-/* So many members that are new or back within so long are a healed mesh. */
+/*
+ * RETURNS_MIN new or returning members within RETURNS_WINDOW suggest that a
+ * partition has healed.
+ */
 #define RETURNS_WINDOW	  (20 * SEC)
 #define RETURNS_MIN	  8
 #define RETURN_SHARE	  10 /* and at least one in ten members */
@@ -85,7 +88,7 @@ join_refused(
 	join_failed(s, st, why);
 }
 
-/* What the answer says about this host. */
+/* Fill in what the answer says about this host. */
 static void
 join_judge(
     struct swim *s, const struct scan *scan, struct swim_join_result *res)
@@ -157,7 +160,7 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 	    .joining = true,
 	    .sender = st->to,
 	    .quiet = s->t.n < 2};
-	bool partial = feed_is_needed(s); /* the request was */
+	bool partial = feed_is_needed(s); /* the request was incomplete */
 
 	s->joins.learned = 0;
 	state_merge(s, body, len, &v);

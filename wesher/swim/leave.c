@@ -152,7 +152,10 @@ come_back(struct swim *s)
 	announce_check(s, LISTED_CHECK_DELAY);
 	/* Several members: one of them may have moved or died meanwhile. */
 	pushpull_start_some(s, RETURN_PUSHPULLS, false);
-	/* Once more: what they just heard of others' moves is unconfirmed. */
+	/*
+	 * Ask again later, because their news of other moves is still
+	 * unconfirmed.
+	 */
 	s->leave.catch_up_at = s->now + UNCONFIRMED_WAIT + MOVE_SILENCE;
 }
 

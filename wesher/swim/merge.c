@@ -106,7 +106,9 @@ merge_alive_ok(struct swim *s, const struct msg_alive *a, struct ipport *addr)
 	return true;
 }
 
-/* Add a new name. It is dead at first, as if the member came back. */
+/*
+ * Add a new name. It starts as dead, so that a join is handled like a return.
+ */
 static struct member *
 merge_insert(struct swim *s, const struct msg_alive *a)
 {
@@ -226,7 +228,7 @@ alive_updated(struct swim *s, struct member *m, bool new_meta, bool moved,
 		s->ops->event(s->arg, &ev);
 }
 
-/* The alive passed every rule: the member is what it says. */
+/* The alive has passed all checks: copy it into the table, and spread it. */
 static void
 alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
@@ -271,8 +273,8 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 }
 
 /*
- * Nothing new, but the member itself says it for the first time: its tunnels
- * are ready (wesher-protocol(7), Handshakes).
+ * The alive is known, but it comes directly from the member for the first time.
+ * This means that its tunnels are ready: wesher-protocol(7), HANDSHAKES.
  */
 static void
 alive_repeated(struct swim *s, struct member *m, const struct msg_alive *a,
@@ -286,7 +288,9 @@ alive_repeated(struct swim *s, struct member *m, const struct msg_alive *a,
 	swim_emit(s, SWIM_EV_UPDATE, m, v, true);
 }
 
-/* Nothing new, but the sender may not know the latest report. */
+/*
+ * The alive has nothing new, but its sender may have missed the latest report.
+ */
 static void
 alive_known(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
@@ -295,7 +299,7 @@ alive_known(struct swim *s, struct member *m, const struct msg_alive *a,
 		unconfirmed_pass(s, m, v);
 	else if (a->incarnation < m->incarnation && merge_direct(v, addr) &&
 		 !merge_same_meta(m, &a->meta))
-		unconfirmed_ask(s, m); /* it forgot its earlier run */
+		unconfirmed_ask(s, m); /* m has lost its earlier incarnation */
 	else if (!v->stream && a->incarnation == m->incarnation &&
 		 merge_same_meta(m, &a->meta))
 		gossip_known(s, m);

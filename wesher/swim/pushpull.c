@@ -83,7 +83,7 @@ error_message(const char *text, size_t *len)
 	return buf;
 }
 
-/* What to answer a state with. */
+/* Choose which entries the answer to a state contains. */
 static enum state_part
 choose_answer(const struct swim *s, const struct scan *scan)
 {
@@ -220,7 +220,10 @@ pushpull_reply(
 	if (news > 0 && s->mode == SWIM_RUN) {
 		(void)pushpull_send(s, &st->to, USE_PERIODIC,
 		    scan.has_ext ? STATE_ALL : STATE_NEWS, false);
-		/* Stop when it takes no more: it may refuse some entries. */
+		/*
+		 * Stop when there is no progress, since the member may refuse
+		 * some entries.
+		 */
 		if (news > GO_BURST && !scan.has_ext &&
 		    (st->lacked == 0 || news < st->lacked))
 			feed_add(s, &st->to, news);

@@ -27,13 +27,15 @@ refute(struct swim *s, uint32_t inc, const struct ipport *to)
 	(void)gossip_round(s);
 	if (!again)
 		return;
-	/* The accusations go on: gossip may be too slow. */
+	/*
+	 * The accusations continue, so gossip may be too slow: use unicast too.
+	 */
 	n = pick_members(s, REFUTE_UNICASTS_MAX, pick_is_heard, NULL, m);
 	while (n > 0)
 		gossip_send_alive(s, &m[--n]->at, s->self);
 }
 
-/* At once, or when a second has passed since the last burst. */
+/* Refute at once, or a second after the last burst if that is later. */
 static void
 refute_soon(struct swim *s, uint32_t inc, const struct ipport *to)
 {
@@ -87,8 +89,10 @@ refute_accusation(struct swim *s, uint32_t inc, const struct via *v)
 
 	if (s->mode != SWIM_RUN || inc > INCARNATION_MAX)
 		return;
-	/* An earlier run's end. An alive says that the tunnels are ready, so it
-	 * waits for swim_announce(). */
+	/*
+	 * This is the death or leave of an earlier run. An alive would claim
+	 * that the tunnels are ready, so it waits for swim_announce().
+	 */
 	if (v->joining) {
 		if (inc >= s->inc)
 			s->inc = s->self->incarnation = next_incarnation(inc);
@@ -104,7 +108,7 @@ refute_accusation(struct swim *s, uint32_t inc, const struct via *v)
 	tell_again(s, &v->sender);
 }
 
-/* Is a just what this host announces? */
+/* Does this alive match what this host announces? */
 static bool
 is_own_content(const struct swim *s, const struct msg_alive *a)
 {

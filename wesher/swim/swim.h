@@ -101,7 +101,7 @@ struct member *member_next_spelling(
 struct member *
 member_find_addr(const struct member_table *t, const struct ipport *a);
 
-/* Its metadata, metalen bytes; NULL when there is none. */
+/* The member's metadata, metalen bytes; NULL if it has none. */
 static inline const uint8_t *
 member_meta(const struct member *m)
 {
@@ -109,7 +109,7 @@ member_meta(const struct member *m)
 			       : (const uint8_t *)m->name + m->namelen + 1;
 }
 
-/* Its canonical address and port. */
+/* The member's canonical address and port. */
 static inline void
 member_ipport(const struct member *m, struct ipport *out)
 {
@@ -117,8 +117,8 @@ member_ipport(const struct member *m, struct ipport *out)
 }
 
 /*
- * Its smoothed round-trip time in us, from direct pings over UDP. -1 before
- * the first, and after it has failed or left.
+ * The member's smoothed round-trip time in us, from direct pings over UDP. It
+ * is -1 before the first ack, and after the member has failed or left.
  */
 #define MEMBER_RTT_UNIT 100 /* us; up to 6.5 s */
 static inline int64_t
@@ -210,8 +210,8 @@ struct swim_event {
 };
 
 /*
- * An entry of the answer to a query, without this host's. It is valid in form,
- * but only one member's word. The pointers are valid during the call.
+ * An entry in the answer to a query, other than that of this host. It is well
+ * formed, but nothing confirms it. The pointers are valid during the call.
  */
 struct swim_seen {
 	const char *name; /* not terminated */
@@ -240,7 +240,7 @@ struct swim_join_result {
 	 * than `to`; NULL: unknown. */
 	const struct member *by;
 	unsigned members; /* entries in the answer */
-	unsigned learned; /* of these, new members */
+	unsigned learned; /* entries that were new members */
 	/*
 	 * This host's metadata in the answer, valid during the call, or NULL.
 	 */
@@ -357,7 +357,9 @@ enum swim_name {
 	SWIM_NAME_YIELDS, /* it becomes a member, with yields_name */
 	SWIM_NAME_TAKEN /* it is ignored, and its join is refused */
 };
-/* Ask this callback about each such host. Without one, all names are free. */
+/*
+ * Set the callback that judges each new name. Without one, all names are free.
+ */
 void swim_judge_names(struct swim *s,
     enum swim_name (*judge)(void *arg, const struct swim_new_name *n),
     void *arg);
@@ -482,7 +484,7 @@ struct swim_counters {
 	uint64_t table_full; /* new members that were dropped */
 };
 const struct swim_counters *swim_counters(const struct swim *s);
-/* A conflict with same_key counts only when the caller says so. Reentrant. */
+/* Count a conflict. Those with same_key are left to the caller. Reentrant. */
 void swim_count_conflict(struct swim *s);
 
 #endif

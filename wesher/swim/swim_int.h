@@ -11,12 +11,12 @@
 
 /* member.c */
 
-/* Its address as it was received, 4 or 16 bytes into b. Returns how many. */
+/* Write m's address as it was received into b. Returns its length, 4 or 16. */
 size_t member_raw_addr(const struct member *m, uint8_t b[16]);
 
 /*
- * For the core alone. The hash is keyed, so that nobody can choose names or
- * addresses that collide. 0, or -1 when out of memory.
+ * The hash is keyed, so that nobody can choose names or addresses that collide.
+ * Returns 0, or -1 when out of memory.
  */
 int member_table_init(struct member_table *t, const uint64_t hashkey[2]);
 
@@ -102,7 +102,7 @@ bool merge_has_ext(
 void merge_moved(struct swim *s, struct member *m, const struct msg_alive *a);
 /* Declare the suspects dead whose time is over. */
 void merge_suspects_run(struct swim *s);
-/* The highest incarnation that others are believed about m (or NULL). */
+/* The highest incarnation of m that is accepted second-hand. m may be NULL. */
 uint32_t merge_ceiling(const struct member *m);
 
 /* The error with which a member answers the join of a host whose name is taken. */
@@ -163,11 +163,11 @@ uint32_t next_incarnation(uint32_t inc);
 void announce_renew(struct swim *s, uint32_t inc);
 /* Send this host's alive to every online member, in bursts. */
 void announce_to_all(struct swim *s);
-/* Another member knows this host. */
+/* Another member has shown that it lists this host. */
 void announce_listed(struct swim *s);
-/* Announce again in `in` us unless another member shows that by then. */
+/* Start a push/pull in `in` us, unless a member lists this host by then. */
 void announce_check(struct swim *s, int64_t in);
-/* Announce the address in the form under which others list it. */
+/* Announce this host's address in the form that others list: 4 or 16 bytes. */
 void announce_adopt(struct swim *s, const struct slice *addr);
 void announce_run(struct swim *s);
 /* This host's entry has another address or other metadata. */
@@ -217,7 +217,7 @@ struct scan {
 /* Check the framing of a whole state and mark the members. 0, or -1. */
 int state_scan(struct swim *s, const uint8_t *body, size_t len,
     const struct via *v, struct scan *scan);
-/* How many members the other side lacks or has with other content. */
+/* How many entries the other side lacks, or has in an outdated form. */
 unsigned state_news(const struct swim *s);
 void state_unmark(struct swim *s);
 /* Merge a state that was scanned. */
@@ -346,7 +346,7 @@ struct earlier_run {
 	bool taken; /* a different host lives at that address */
 };
 
-/* Whose is an entry with this host's name and a different address? */
+/* Who owns an entry that has this host's name and a different address? */
 enum entry_owner {
 	OWNER_OTHER, /* a different host has the name */
 	OWNER_SELF, /* this host had that address */
@@ -356,7 +356,10 @@ enum entry_owner {
 /* Judge such an entry, and probe its address if necessary. */
 enum entry_owner earlier_run_owner(struct swim *s, const struct ipport *at,
     uint32_t inc, const struct slice *meta, const struct via *v);
-/* A ping for this host came. True: it is that probe, which gets no answer. */
+/*
+ * A ping for this host came. True: it is this host's own probe of its old
+ * address, and must not be answered.
+ */
 bool earlier_run_ping(struct swim *s, uint32_t seqno);
 void earlier_run_ack(struct swim *s, uint32_t seqno);
 /* A different host lives at that address: never send its leave again. */
@@ -390,7 +393,10 @@ void duplicate_name_pinged(struct swim *s);
 
 /* feed.c */
 
-/* wesher-protocol(7), Go members: 100 events at once are too many. */
+/*
+ * A Go member hangs if it gets 100 events at once: wesher-protocol(7), GO
+ * MEMBERS.
+ */
 #define GO_BURST  64
 #define BURST_GAP (2 * SEC)
 #define FEEDS_MAX 256
@@ -402,7 +408,7 @@ struct feeds {
 
 /* Does a state of this table need bursts for a Go member? */
 bool feed_is_needed(const struct swim *s);
-/* Ask `to` in two seconds what it still lacks. */
+/* Ask `to` in two seconds which entries it still lacks. */
 void feed_add(struct swim *s, const struct ipport *to, unsigned lacked);
 bool feed_has(const struct swim *s, const struct ipport *to);
 void feed_run(struct swim *s);
@@ -468,7 +474,7 @@ void gossip_send(
 /* Add broadcasts if `to` is the address of a member that was heard. */
 void gossip_send_full(
     struct swim *s, const struct ipport *to, const void *msg, size_t len);
-/* The same for an answer: broadcasts are added at a limited rate. */
+/* Send an answer. Broadcasts are added to answers at a limited rate. */
 void gossip_answer(
     struct swim *s, const struct ipport *to, const void *msg, size_t len);
 
@@ -476,8 +482,8 @@ void gossip_answer(
 void gossip_send_alive(
     struct swim *s, const struct ipport *to, const struct member *m);
 /*
- * Send an accusation of m: a suspicion by this host, which m refutes when it
- * gets it, or (MSG_DEAD) the leave of m.
+ * Send a suspicion of m by this host, which m refutes on receipt. With
+ * MSG_DEAD, send the leave of m.
  */
 void gossip_send_accuse(struct swim *s, const struct ipport *to,
     const struct member *m, enum msg_type type, uint32_t inc);
@@ -523,7 +529,7 @@ RB_HEAD(indirect_tree, indirect_probe);
 struct indirect {
 	struct indirect_fifo list;
 	struct indirect_tree by_seqno;
-	struct indirect_probe *next_nack; /* the first that may owe a nack */
+	struct indirect_probe *next_nack; /* the oldest that may owe a nack */
 	unsigned n;
 };
 
@@ -551,7 +557,8 @@ struct stream {
 	enum stream_use use;
 	struct ipport to;
 	uint32_t seqno; /* USE_PING */
-	unsigned lacked; /* USE_FEED: as in struct feed */
+	/* USE_FEED: entries that the member lacked last time */
+	unsigned lacked;
 };
 
 struct streams {
@@ -620,8 +627,8 @@ unsigned pick_members(struct swim *s, unsigned k,
     bool (*want)(const struct swim *, const struct member *),
     const struct member *except, struct member **out);
 /*
- * The same of alive members that were heard; if there are none, one alive
- * member that was not.
+ * Pick among the alive members that were heard. If there are none, pick one
+ * alive member that was not heard.
  */
 unsigned pick_alive(struct swim *s, unsigned k, const struct member *except,
     struct member **out);
@@ -650,8 +657,8 @@ struct probe {
 	struct member *m; /* NULL: no probe is under way */
 	uint32_t seqno, incarnation;
 	int64_t sent_at, indirect_at, end;
-	bool indirect; /* other members were asked to probe it */
-	bool rerouted; /* its path has changed, so its time means nothing */
+	bool indirect; /* other members were asked to probe m */
+	bool rerouted; /* the path has changed: measure no round trip */
 	bool has_public_helper; /* one of the helpers is publicly reachable */
 	unsigned asked, nacks; /* nacks expected and received */
 	unsigned index; /* of the next target, in the table's order */
@@ -706,7 +713,7 @@ struct pushpull {
  * the table is large and m is a Go member or `query` is set.
  */
 void pushpull_start(struct swim *s, const struct member *m, bool query);
-/* The same with up to k random members (PICK_MAX at most). */
+/* Exchange states with up to k random members (PICK_MAX at most). */
 void pushpull_start_some(struct swim *s, unsigned k, bool query);
 /* Send a state to `to`. NULL when out of memory. */
 struct stream *pushpull_send(struct swim *s, const struct ipport *to,
@@ -730,10 +737,13 @@ struct newcomers {
 	int64_t at; /* not before */
 };
 
-/* The other alive members, if they are few; else 0. */
+/* List the other alive members. Returns their number, or 0 if they are many. */
 unsigned
 newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW]);
-/* A push/pull of `sender` brought several members: tell those n. */
+/*
+ * A push/pull from `sender` brought several new members. Tell the n members
+ * that were known before.
+ */
 void newcomers_came(struct swim *s, const struct ipport *known, unsigned n,
     const struct ipport *sender);
 void newcomers_run(struct swim *s);
@@ -794,7 +804,7 @@ bool limit_correction(struct swim *s);
 
 struct refute {
 	int64_t last_at; /* the last burst */
-	int64_t at; /* a burst that was put off, or NEVER */
+	int64_t at; /* when a delayed burst is due, or NEVER */
 	uint32_t inc; /* the incarnation that the delayed burst refutes */
 	struct ipport to;
 	int64_t ask_at; /* the next question about a leap, at the earliest */
@@ -892,8 +902,8 @@ bool unconfirmed_elsewhere(
 void
 unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v);
 /*
- * Ask m for its incarnation: others name one that is too far ahead to be
- * believed, but a liar may have driven m there.
+ * Ask m for its incarnation. Others report a value that is too high to believe,
+ * but false accusations may have forced m to raise it that far.
  */
 void unconfirmed_ask(struct swim *s, struct member *m);
 /* m has changed: drop the reports that are outdated. */
@@ -997,7 +1007,7 @@ swim_count(struct swim_traffic *t, uint8_t type, size_t len)
 		t->bytes[type] += len;
 	}
 }
-/* Count those in c, which is not finished yet. */
+/* Count the messages in c, which must not be finished yet. */
 void swim_count_all(struct swim_traffic *t, const struct msg_compound *c);
 
 #endif
