@@ -47,8 +47,8 @@ uplink(const struct world *w, unsigned i, enum family f)
 }
 
 static struct side
-side(const struct world *w, unsigned i, const struct model_chain *ch, enum family f,
-    bool tcp)
+side(const struct world *w, unsigned i, const struct model_chain *ch,
+    enum family f, bool tcp)
 {
 	struct side s = {.passes = true, .open = true, .cone = true};
 	const struct router_config *r;
