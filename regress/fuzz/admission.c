@@ -31,7 +31,7 @@ static void
 check_signature(const char *s)
 {
 	struct admission a;
-	const char *rest = admission_read(s, &a);
+	const char *rest = admission_parse(s, &a);
 
 	must(rest == NULL || (a.time != 0 && rest > s + ADMIN_SIG_LEN &&
 				 rest <= s + strlen(s)));
