@@ -498,7 +498,7 @@ overlay_of() { # ID
 	status_json "$1" | sed -n 's/.*"overlay_addr":"\([^,"]*\).*/\1/p'
 }
 
-# One echo by name across the overlay. Without the hosts line the name server
+# One echo by name across the overlay. Without the hosts entry the name server
 # would give the real address, and prove nothing.
 pings() { # NAME OTHER
 	has_hosts_line "$1" "$2" &&

@@ -92,7 +92,7 @@ check_box(const uint8_t *data, size_t size)
 	free(b);
 }
 
-/* Nothing in a roster has a valid signature, so no host may be signed again. */
+/* Nothing in a snapshot has a valid signature, so no host may be signed again. */
 static void
 check_plans(void)
 {

@@ -16,7 +16,7 @@ struct ticket {
 	struct admins admins;
 };
 
-/* Sign in the old format, as `wesher admit` of an older release does. */
+/* Make a version 1 signature, as `wesher admit` of an older release does. */
 bool host_admit_old(struct cluster *c, unsigned i, int64_t time);
 /* `request | admit | admitted` for a running host. */
 bool host_admit(struct cluster *c, unsigned i);

@@ -294,7 +294,7 @@ report(const struct totals *t)
 		t->asked[WAY_DIRECT], t->asked[WAY_RELAYED], t->asked[WAY_TCP],
 		t->asked[WAY_NONE]),
 	    sim_fmt("%u seeds lack a tunnel, %u its best path, %u declare a "
-		    "living member failed; %u tunnels are better than asked; "
+		    "online member failed; %u tunnels are better than asked; "
 		    "%.0f s of one core",
 		t->faults[NO_TUNNEL], t->faults[NOT_BEST],
 		t->faults[DECLARED_FAILED], t->beyond, sim_cpu()),

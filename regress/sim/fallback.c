@@ -1,5 +1,5 @@
 /*
- * The carrier processes of the hosts, and their TCP connections. A datagram
+ * The TCP fallback processes of the hosts, and their TCP connections. A datagram
  * arrives if the routers let a segment of its connection pass at that moment. A
  * connection ends by a reset, or after half a minute without a way.
  *

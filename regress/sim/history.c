@@ -99,7 +99,7 @@ invite(struct history *h, unsigned by, unsigned i)
 	stop(h, i);
 	x->has_backup = false;
 	if (!host_invite(h->c, by, i)) {
-		/* The invitation of the old format has given it the cluster key. */
+		/* The invitation of 0.1.0 has given it the cluster key. */
 		if (h->uses_v1)
 			x->fate = x->fate == FATE_UNUSED ? FATE_UNUSED
 							 : FATE_EITHER;

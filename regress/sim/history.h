@@ -40,7 +40,7 @@ struct history {
 	const char *broken; /* the first rule that did not hold; or NULL */
 };
 
-/* Make a settled mesh, in the old format for one seed in three. */
+/* Make a settled mesh, with version 1 signatures for one seed in three. */
 void history_begin(struct history *h, uint64_t seed, unsigned verbose);
 /* One random event, and some time. */
 void history_step(struct history *h);

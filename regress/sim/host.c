@@ -120,7 +120,7 @@ on_carry_end(uint32_t conn)
 	fallback_close(host_current, conn);
 }
 
-/* The simulated carrier asks the kernel for the port. */
+/* The simulated TCP fallback asks the kernel for the port. */
 static void
 on_carry_to(uint16_t wgport)
 {

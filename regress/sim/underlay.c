@@ -121,7 +121,7 @@ latency(struct cluster *c, unsigned i, int scope, const struct ipaddr *to)
 	    c, place(c, i, from), place(c, (unsigned)hop.host, hop.router));
 }
 
-/* A datagram to a loopback address goes through the carrier, past the routers. */
+/* A datagram to a loopback address goes through the TCP fallback, past the routers. */
 static void
 send_carried(struct node *n, uint32_t what)
 {

@@ -5,7 +5,7 @@
  *
  * - An outer address is known only if a server outside sees it, if the host has
  *   --advertise-addr, or to a host that joins by its name.
- * - Nobody knows the port that a symmetric router will choose.
+ * - Nobody knows the port that a symmetric NAT will choose.
  * - Two hosts exchange addresses only directly or through one server.
  * - A mesh holds together only through servers.
  */

@@ -9,7 +9,7 @@
 #	on NAME COMMAND...  run a command there, as root
 #	quietly COMMAND...  show its output only if it fails
 #	status_says ID PATTERN  wesher status prints such a line; ID is NAME[.INTERFACE]
-#	is_clean NAME       no interface, table, rule, route or hosts line of wesher is left
+#	is_clean NAME       no interface, table, rule, route or hosts entry of wesher is left
 #	unit NAME PROPERTY  what systemd says about wesher.service
 #	journal NAME [OPTION...]  what wesher has logged there
 

@@ -51,7 +51,7 @@ type otherHost struct {
 
 type host struct {
 	state   string // its path
-	mark    string // behind a hosts line
+	mark    string // behind a hosts entry
 	old     bool   // the generation before v0.3
 	key     []byte // the cluster's
 	private string

@@ -298,7 +298,7 @@ enum form {
 	STATIC, /* a static address */
 	UNDERIVED, /* its own name, which derives another address */
 	UNDERIVED_PLAIN,
-	TWIN, /* SMALL with the victim's key */
+	SAME_KEY, /* SMALL with the victim's key */
 	KEY, /* the forger's own address with the victim's key */
 	/* the victim's name at the forger's host, with the forger's key */
 	NAMESAKE,
@@ -378,7 +378,7 @@ dress(enum form form)
 
 	m.overlay = victim->addr;
 	host_key(b.c, CAT, 0, m.pubkey);
-	if (form == SMALL || form == X_V02 || form == TWIN || plain)
+	if (form == SMALL || form == X_V02 || form == SAME_KEY || plain)
 		m.attempt = search(&m.overlay, "a", plain, f->name);
 	if (form == GREAT)
 		m.attempt = search(&m.overlay, "z", false, f->name);
@@ -388,7 +388,7 @@ dress(enum form form)
 		f->host = victim->host;
 	if (form == KEY)
 		overlay_addr(&b.net, f->name, strlen(f->name), 0, &m.overlay);
-	if (form == TWIN || form == KEY)
+	if (form == SAME_KEY || form == KEY)
 		memcpy(m.pubkey, victim->key, WG_KEY_LEN);
 	if (form == PLAIN_V02 || form == X_V02)
 		m.dialect = META_V02;

@@ -225,7 +225,7 @@ test_old_device(void **state)
 	assert_int_equal(told("phone"), 3 * DAY);
 }
 
-/* A living member has an address and gets no tunnel. Root forgets a member
+/* An online member has an address and gets no tunnel. Root forgets a member
  * whose tunnel is not gone yet. */
 static void
 test_without_tunnel(void **state)

@@ -162,7 +162,7 @@ a_successor_signs_withheld_expulsions(void **state)
 	assert_int_equal(p.records[2].sig.kind, RECORD_UPGRADE);
 }
 
-/* The old format names no mesh, so its signatures count in a different one. */
+/* Version 1 signatures name no mesh, so they count in a different one. */
 static void
 a_withheld_id_is_refused(void **state)
 {

@@ -394,7 +394,7 @@ after_a_leave_no_name_moves(void **state)
 }
 
 #define DEAD(t)	  cmocka_unit_test_setup_teardown(t, setup, teardown)
-#define LIVING(t) cmocka_unit_test_setup_teardown(t, setup_online, teardown)
+#define ONLINE(t) cmocka_unit_test_setup_teardown(t, setup_online, teardown)
 
 int
 main(void)
@@ -409,9 +409,9 @@ main(void)
 	    DEAD(a_newer_claim_uses_the_same_probe),
 	    DEAD(probes_are_limited),
 	    DEAD(each_probe_has_its_own_time_out),
-	    LIVING(the_claimant_is_told),
-	    LIVING(the_incumbent_is_told),
-	    LIVING(after_a_leave_nobody_is_told),
+	    ONLINE(the_claimant_is_told),
+	    ONLINE(the_incumbent_is_told),
+	    ONLINE(after_a_leave_nobody_is_told),
 	    DEAD(after_a_leave_no_name_moves),
 	};
 

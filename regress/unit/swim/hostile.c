@@ -309,7 +309,7 @@ hostile_10_stale_after_a_restart(void **state)
 	cluster_free(c);
 }
 
-/* Only accusations by living members count. */
+/* Only accusations by online members count. */
 static void
 hostile_07_accusers(void **state)
 {

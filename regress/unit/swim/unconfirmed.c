@@ -1,4 +1,4 @@
-/* Reports by others that a living member died, left or changed its key wait for
+/* Reports by others that an online member died, left or changed its key wait for
  * that member's refutation (wesher/swim/unconfirmed.c). Reports about this host
  * are answered (refute.c). */
 #include "regress/sim/sim_int.h"
