@@ -54,7 +54,14 @@ log_conflict(struct join *join, const struct member *mb,
 		    "another host uses the same name %s (heard from %s): host "
 		    "names must be unique in a mesh, change one with "
 		    "hostname(1)%s",
-		    self->name, at, joining ? "; not joining" : "");
+		    self->name, at,
+		    joining ? "; not joining until that host has failed or left"
+			    : "");
+	else if (mb->state == MEMBER_DEAD)
+		event_sayf(&news,
+		    "a host at %s uses the name of the failed member %s, and "
+		    "gets the name unless that member answers",
+		    at, mb->name);
 	else
 		event_sayf(&news,
 		    "a host at %s uses the name of the member %s, which keeps "

@@ -141,6 +141,20 @@ test_short_runs_minutes_apart(void **state)
 	assert_int_equal(w.matches, 0);
 }
 
+/* The host was installed anew, and will get its name by itself. */
+static void
+test_successor_of_a_failed_member(void **state)
+{
+	uint8_t meta[META_MAX];
+
+	(void)state;
+	start_mesh();
+	fails(&two[0]);
+	w.match = "gets the name";
+	say("node2", ADDR(20), 1, meta, node_meta(&two[1], meta), ADDR(20));
+	assert_int_equal(w.matches, 1);
+}
+
 int
 main(void)
 {
@@ -153,6 +167,7 @@ main(void)
 	    T(test_outdated_gossip),
 	    T(test_short_runs_at_two_addresses),
 	    T(test_short_runs_minutes_apart),
+	    T(test_successor_of_a_failed_member),
 	};
 
 	return cmocka_run_group_tests_name("name_conflicts", tests, NULL, NULL);
