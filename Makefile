@@ -30,7 +30,8 @@ endif
 # last, so that they win.
 HARDEN_C = -fPIE -fstack-protector-strong -fno-common
 HARDEN_L = -pie -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed
-ifeq ($(findstring -fsanitize,$(CFLAGS))$(findstring -O0,$(CFLAGS)),)
+ifeq ($(strip $(foreach flag,-fsanitize -O0 _FORTIFY_SOURCE, \
+	$(findstring $(flag),$(CFLAGS) $(CPPFLAGS)))),)
 HARDEN_P = -D_FORTIFY_SOURCE=2
 endif
 ifeq ($(SANDBOX),no)

@@ -41,6 +41,11 @@ missing_pkg_config() {
 }
 check "so does a missing pkg-config" missing_pkg_config
 
+own_fortify_level() {
+	new_tree fortify && build CI=true CFLAGS="-O2 -Wp,-D_FORTIFY_SOURCE=3"
+}
+check "a distribution may set its own _FORTIFY_SOURCE" own_fortify_level
+
 removed_source() {
 	new_tree source && build && rm common/second.[ch] && build &&
 	    archive_has first.o && build -q
