@@ -8,7 +8,7 @@ expel(struct session *s)
 	const struct options *o = s->o;
 	int ret;
 
-	/* The first host of a mesh may expel a name in advance. */
+	/* The first host of a mesh must admit itself before it can expel a name. */
 	if (!s->host.admitted && s->host.is_alone && s->host.has_records &&
 	    (ret = session_admit_self(s)) != 0)
 		return ret;
