@@ -55,9 +55,10 @@ struct underlay {
 	bool prefers_ipv4, reached_by_ipv6;
 	bool older_member_failed; /* a member without NAT support has failed */
 	bool was_tunnel_only; /* the last run ended with self.tunnel_only */
-	/* Requests to higher subjects. mesh/ passes them on and clears them. */
+	/* Notifications for higher layers. mesh/ passes them on and clears
+	 * them. */
 	bool changed; /* this host's addresses have changed */
-	bool moved; /* the announced address or the default route has */
+	bool moved; /* the announced address or the default route has changed */
 	bool retest_nat, reconnect;
 };
 
@@ -103,12 +104,13 @@ bool kept_addr_needs_query(const struct addrs *addrs);
 /* Learn the former address from the result of a join or a query. */
 void
 kept_addr_recv_answer(struct addrs *addrs, const struct swim_join_result *res);
-/* Send the query, or move to the former address. A callback of swim/ must not
- * do either. */
+/* Ask a member for this host's former address, or start announcing that
+ * address. A callback of swim/ must not call this. */
 void kept_addr_follow_up(struct addrs *addrs, int64_t now);
 /* NAT detection has a result. Give up the address from before the upgrade,
  * unless members reach this host there directly. */
-void kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable);
+void
+kept_addr_apply_nat_result(struct addrs *addrs, int64_t now, bool reachable);
 /* Copy the announced address into the state, for the next run. */
 void kept_addr_save(struct addrs *addrs);
 
@@ -116,7 +118,8 @@ void kept_addr_save(struct addrs *addrs);
 
 /* The candidate addresses of one name (wesher-protocol(7), Candidates), and
  * which of them members claim. */
-/* Each attempt, 0 to 255, derives one candidate from the name. */
+/* A candidate is derived from the name and an index from 0 to 255, which the
+ * protocol calls the attempt. */
 #define CANDIDATES_MAX 256
 
 struct candidates {
@@ -133,7 +136,7 @@ void candidates_init(
 
 struct overlay_addr {
 	struct ipaddr addr; /* len 0: none yet */
-	uint8_t attempt; /* the attempt from which addr is derived */
+	uint8_t attempt; /* the index of addr among the name's candidates */
 	uint8_t requested; /* the attempt last requested from wesher-priv */
 	bool moving; /* a request for a different address is pending */
 	/* The first address that wesher-priv refused, and its error. */
@@ -142,12 +145,13 @@ struct overlay_addr {
 	bool refusal_logged; /* a refusal by wesher-priv was logged */
 	int64_t retry_at; /* when to repeat the request; or NEVER */
 	bool chosen; /* the address is chosen, so joins need no probe */
-	/* A member has answered a probe, and a choice is due. */
+	/* A member has answered a probe, so the address can be chosen. */
 	bool probe_answered;
 	/* While probing, this host answers no member until this time. */
 	int64_t silent_until;
-	/* The attempt under which members list this host, or -1. */
-	int listed_attempt;
+	/* The index of the candidate address that members remember for this
+	 * host, or -1. */
+	int announced_addr_index;
 	struct candidates *candidates; /* NULL unless a choice is under way */
 };
 
@@ -177,15 +181,18 @@ void overlay_probe_follow_up(struct addrs *addrs, int64_t now);
  * wesher-protocol(7), When a member changes its address. */
 
 struct overlay_conflict {
-	/* The incarnation that this run began with. */
+	/* This host's SWIM incarnation number at startup. */
 	uint32_t first_incarnation;
-	/* After a restart, settling does not begin before this time unless a
-	 * member answers. The mesh may still list this host at its address. */
+	/*
+	 * After a restart, settle_at stays unset until this time or until a
+	 * join is answered. The answer shows whether members already know this
+	 * host at its address.
+	 */
 	int64_t wait_until;
 	/* Members already knew this host at this address, so its claim is not
 	 * new. */
-	bool was_listed;
-	bool needs_search; /* a search for a rival is due */
+	bool addr_was_known;
+	bool needs_rival_search; /* a search for a rival is due */
 	bool all_taken; /* all candidates are taken, this host's address too */
 	unsigned moves; /* changes of address since settle_at */
 	int64_t claimed_at; /* when this host took its address */
@@ -193,8 +200,9 @@ struct overlay_conflict {
 	int64_t rival_at; /* when a rival first appeared; NEVER: none */
 	/* The next search for a rival. NEVER: when a member changes. */
 	int64_t check_at;
-	/* A partition has healed, and this host may move until this time. */
-	int64_t healed_until;
+	/* After a partition has healed, this host may change its overlay
+	 * address until this time. */
+	int64_t heal_window_until;
 	int64_t logged_at; /* when a recurring error was last logged */
 };
 
@@ -232,8 +240,7 @@ void addrs_free(struct addrs *addrs);
  * returned. */
 void
 addrs_member_event(struct addrs *addrs, const struct swim_event *ev, bool back);
-/* Unlike those of other subjects, the timers also run before the mesh
- * starts. */
+/* Unlike the timers of other modules, these also run before the mesh starts. */
 void addrs_tick(struct addrs *addrs, int64_t now);
 int64_t addrs_deadline(const struct addrs *addrs);
 

@@ -27,12 +27,12 @@ enum candidate_use {
 void candidates_mark(
     struct candidates *c, const struct ipaddr *addr, enum candidate_use use);
 /*
- * Returns the first free attempt, searching from `from` and wrapping around. If
- * none is free, it returns the first one whose member has failed. It returns -1
- * if all are taken.
+ * Returns the index of the first free candidate, searching from `from` and
+ * wrapping around. If none is free, it picks the first candidate whose member
+ * has failed. It returns -1 if all are taken.
  */
 int candidates_pick(const struct candidates *c, unsigned from);
-/* Returns the first attempt whose candidate is in this state, or -1. */
+/* Returns the index of the first candidate in this state, or -1. */
 int candidates_find(const struct candidates *c, enum candidate_use use);
 /* Returns the number of distinct candidates that a host may have. */
 unsigned candidates_count(const struct candidates *c);
@@ -43,11 +43,12 @@ int overlay_first_usable(const struct ipnet *net, const char *name,
 
 /* overlay_addr.c */
 
-/* Request a different attempt. The address changes when it is granted. */
+/* Ask wesher-priv for the candidate address with this index. The address
+ * changes when the request is granted. */
 void overlay_addr_request(struct addrs *addrs, int64_t now, unsigned attempt);
 /* Repeat the last request, with the present self->wgport_requested. */
 void overlay_addr_request_again(struct addrs *addrs, int64_t now);
-/* Returns the attempt at which the search for an address begins. */
+/* Returns the index of the first candidate address to try. */
 unsigned overlay_addr_first_attempt(const struct addrs *addrs);
 /* Is the address fixed by --overlay-addr? */
 bool overlay_addr_is_static(const struct addrs *addrs);
@@ -55,7 +56,7 @@ void overlay_addr_tick(struct addrs *addrs, int64_t now);
 
 /* overlay_conflict.c */
 
-/* An overlay address that a member claims and may have. */
+/* A valid claim to an overlay address. */
 struct overlay_claim {
 	struct ipaddr addr;
 	struct addr_claim by; /* by.since is always 0 */
@@ -85,7 +86,7 @@ void overlay_conflict_healed(struct addrs *addrs, int64_t now);
 void overlay_conflict_new_member(
     struct addrs *addrs, int64_t now, const struct member *mb);
 /* Note that no candidate is free, and log it at most once an hour. */
-void overlay_conflict_full(
+void overlay_conflict_report_exhausted(
     struct addrs *addrs, int64_t now, const struct candidates *all);
 
 /* underlay.c */

@@ -13,10 +13,10 @@ addrs_init(struct addrs *addrs, struct self *self)
 	    .conf = self->conf,
 	    .state = self->state,
 	    .underlay.route_wait_until = NEVER,
-	    .overlay = {.listed_attempt = -1, .retry_at = NEVER}};
+	    .overlay = {.announced_addr_index = -1, .retry_at = NEVER}};
 	kept_addr_init(addrs);
 	c->settle_at = c->rival_at = c->check_at = NEVER;
-	c->healed_until = c->logged_at = c->wait_until = INT64_MIN / 2;
+	c->heal_window_until = c->logged_at = c->wait_until = INT64_MIN / 2;
 }
 
 void

@@ -105,7 +105,8 @@ kept_addr_recv_answer(struct addrs *addrs, const struct swim_join_result *res)
 	if (!addrs->kept.needs_query || res->only_self || res->members == 0)
 		return;
 	addrs->kept.needs_query = false;
-	/* If a member joined this host first, the entry comes from this run. */
+	/* If a member joined this host first, the reported address comes from
+	 * this run, not from before the upgrade. */
 	if (was.len == 0 ||
 	    (res->listed && res->self_inc >= addrs->conflict.first_incarnation))
 		was = guess_former_addr(addrs);
@@ -151,7 +152,7 @@ kept_addr_follow_up(struct addrs *addrs, int64_t now)
 }
 
 void
-kept_addr_tested(struct addrs *addrs, int64_t now, bool reachable)
+kept_addr_apply_nat_result(struct addrs *addrs, int64_t now, bool reachable)
 {
 	struct underlay *underlay = &addrs->underlay;
 	const struct ipaddr observed = underlay->observed;

@@ -31,7 +31,8 @@ first_usable_attempt(const struct addrs *addrs, unsigned from)
 
 	if (overlay_addr_is_static(addrs))
 		return from == 0 ? 0 : -1;
-	/* Go wesher may have given the first or last address of the network. */
+	/* Accept the saved index unchecked: Go wesher may have assigned the
+	 * network's first or last address. */
 	if (addrs->state->has_attempt && from == addrs->state->attempt)
 		return (int)from;
 	return overlay_first_usable(&addrs->conf->overlay, addrs->self->name,
@@ -145,7 +146,8 @@ handle_refusal(struct addrs *addrs, int64_t now, const struct priv_result *r)
 		o->moving = false;
 		o->requested = o->attempt;
 		if (o->candidates != NULL)
-			overlay_conflict_full(addrs, now, o->candidates);
+			overlay_conflict_report_exhausted(
+			    addrs, now, o->candidates);
 		overlay_addr_chosen(addrs, now);
 		return;
 	}
@@ -285,16 +287,19 @@ overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e)
 		    overlay_claim_use(addrs, &c, e->state));
 }
 
-/* Returns the attempt under which members list this host, unless an online
- * member claims it. Otherwise it returns the first free one, or -1. */
+/*
+ * Returns the index of the address that members remember for this host, unless
+ * an online member claims it. Otherwise it returns the index of the first free
+ * candidate, or -1.
+ */
 static int
 choose_attempt(const struct addrs *addrs)
 {
 	const struct overlay_addr *o = &addrs->overlay;
 
-	if (!addrs->conf->init && o->listed_attempt != -1 &&
-	    o->candidates->use[o->listed_attempt] <= CANDIDATE_OF_FAILED)
-		return o->listed_attempt;
+	if (!addrs->conf->init && o->announced_addr_index != -1 &&
+	    o->candidates->use[o->announced_addr_index] <= CANDIDATE_OF_FAILED)
+		return o->announced_addr_index;
 	return candidates_pick(
 	    o->candidates, overlay_addr_first_attempt(addrs));
 }
@@ -311,7 +316,7 @@ overlay_probe_follow_up(struct addrs *addrs, int64_t now)
 	o->probe_answered = false;
 	overlay_claims_mark(addrs, o->candidates);
 	if ((attempt = choose_attempt(addrs)) == -1) {
-		overlay_conflict_full(addrs, now, o->candidates);
+		overlay_conflict_report_exhausted(addrs, now, o->candidates);
 		attempt = candidates_find(
 		    o->candidates, CANDIDATE_BETTER_CLAIM);
 		if (attempt == -1)

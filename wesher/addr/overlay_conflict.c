@@ -17,30 +17,34 @@
 #include "wesher/addr/addr_int.h"
 #include "wesher/lib/lib.h"
 
-/* See wait_until in struct overlay_conflict. */
-#define LISTING_TIMEOUT (30 * US_PER_S)
-/* This host may move for this long after it has met its first member. */
+/* How long a restarted host waits to learn whether members already know it at
+ * its overlay address. */
+#define FIRST_JOIN_REPLY_TIMEOUT (30 * US_PER_S)
+/* This host may change its overlay address for this long after it has met its
+ * first member. */
 #define SETTLE_PERIOD (60 * US_PER_S)
-/* This host may move for this long after a partition has healed. */
+/* This host may change its overlay address for this long after a partition has
+ * healed. */
 #define HEAL_PERIOD (60 * US_PER_S)
-/* A rival with a new, worse claim would have moved within this time. */
+/* How long to wait for a member with a worse claim to give up this host's
+ * address. */
 #define RIVAL_MOVE_TIMEOUT   (20 * US_PER_S)
 #define HEAL_MOVE_INTERVAL_S 86400
-/* The limit of moves while this host settles. */
+/* The limit of address changes during SETTLE_PERIOD. */
 #define MOVES_MAX 32
 /* The limit is lower after a partition heals, because all claims are known
  * then. */
-#define HEAL_MOVES_MAX	      4
-#define FULL_RECHECK_INTERVAL (60 * US_PER_S)
-#define NO_MEMORY_RETRY_DELAY (1 * US_PER_S)
-#define LOG_INTERVAL	      (3600 * US_PER_S)
+#define HEAL_MOVES_MAX		   4
+#define EXHAUSTED_RECHECK_INTERVAL (60 * US_PER_S)
+#define NO_MEMORY_RETRY_DELAY	   (1 * US_PER_S)
+#define LOG_INTERVAL		   (3600 * US_PER_S)
 
 void
 overlay_conflict_start(struct addrs *addrs, int64_t now, bool saved)
 {
 	addrs->conflict.first_incarnation = swim_incarnation(addrs->self->swim);
 	if (saved)
-		addrs->conflict.wait_until = now + LISTING_TIMEOUT;
+		addrs->conflict.wait_until = now + FIRST_JOIN_REPLY_TIMEOUT;
 }
 
 void
@@ -49,9 +53,10 @@ overlay_conflict_moved(struct addrs *addrs, int64_t now)
 	struct overlay_conflict *c = &addrs->conflict;
 
 	c->claimed_at = now;
-	c->was_listed = addrs->overlay.listed_attempt == addrs->overlay.attempt;
+	c->addr_was_known = addrs->overlay.announced_addr_index ==
+			    addrs->overlay.attempt;
 	c->rival_at = c->check_at = NEVER;
-	c->needs_search = true;
+	c->needs_rival_search = true;
 }
 
 bool
@@ -163,15 +168,15 @@ overlay_conflict_check_member(
 
 	if (c->settle_at == NEVER && now >= c->wait_until)
 		c->settle_at = c->claimed_at = now;
-	if (!c->needs_search && is_rival(addrs, mb, &claim))
-		c->needs_search = true;
+	if (!c->needs_rival_search && is_rival(addrs, mb, &claim))
+		c->needs_rival_search = true;
 }
 
 void
 overlay_conflict_healed(struct addrs *addrs, int64_t now)
 {
-	addrs->conflict.healed_until = now + HEAL_PERIOD;
-	addrs->conflict.needs_search |= addrs->conflict.rival_at != NEVER;
+	addrs->conflict.heal_window_until = now + HEAL_PERIOD;
+	addrs->conflict.needs_rival_search |= addrs->conflict.rival_at != NEVER;
 }
 
 /*
@@ -207,7 +212,7 @@ overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
 	if (c->wait_until > self->now) {
 		c->wait_until = self->now;
 		c->settle_at = c->claimed_at = self->now;
-		c->needs_search = true;
+		c->needs_rival_search = true;
 	}
 	/* Only the first answer counts: later ones repeat what this host
 	 * announced in this run. */
@@ -217,29 +222,29 @@ overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
 	    !md.has_ext)
 		return;
 	if (ipaddr_eq(&md.overlay, &addrs->overlay.addr))
-		c->was_listed = true;
+		c->addr_was_known = true;
 	overlay_addr(&addrs->conf->overlay, self->name, strlen(self->name),
 	    md.attempt, &derived);
 	if (!md.is_static && ipaddr_eq(&md.overlay, &derived))
-		addrs->overlay.listed_attempt = md.attempt;
+		addrs->overlay.announced_addr_index = md.attempt;
 }
 
 static bool
 is_claim_new(const struct overlay_conflict *c, int64_t now)
 {
-	return !c->was_listed && c->settle_at != NEVER &&
+	return !c->addr_was_known && c->settle_at != NEVER &&
 	       now < c->claimed_at + CLAIM_CONTEST_WINDOW &&
 	       now < c->settle_at + SETTLE_PERIOD && c->moves < MOVES_MAX;
 }
 
-/* After a heal, this host moves at most once a day. If the clock was set back,
- * the wait is at most two days. */
+/* After partitions heal, this host changes its address at most once a day. If
+ * the clock was set back, the wait is at most two days. */
 static bool
 may_move_after_heal(const struct addrs *addrs, int64_t now)
 {
 	int64_t ago = self_wall(addrs->self) - addrs->state->moved;
 
-	return now < addrs->conflict.healed_until &&
+	return now < addrs->conflict.heal_window_until &&
 	       (addrs->state->moved == 0 || ago >= HEAL_MOVE_INTERVAL_S ||
 		   ago < -HEAL_MOVE_INTERVAL_S);
 }
@@ -254,13 +259,13 @@ may_log_error(struct addrs *addrs, int64_t now)
 }
 
 void
-overlay_conflict_full(
+overlay_conflict_report_exhausted(
     struct addrs *addrs, int64_t now, const struct candidates *all)
 {
 	char net[IPNET_STRLEN];
 
 	addrs->conflict.all_taken = true;
-	addrs->conflict.check_at = now + FULL_RECHECK_INTERVAL;
+	addrs->conflict.check_at = now + EXHAUSTED_RECHECK_INTERVAL;
 	if (may_log_error(addrs, now))
 		log_errorx("all %u overlay addresses of the name %s in %s are "
 			   "taken: this host gets no tunnels; choose a wider "
@@ -289,7 +294,7 @@ give_up_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 	int next;
 
 	if (all == NULL) {
-		conflict->needs_search = true;
+		conflict->needs_rival_search = true;
 		conflict->check_at = now + NO_MEMORY_RETRY_DELAY;
 		return;
 	}
@@ -303,7 +308,7 @@ give_up_addr(struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 		 * lacks an address, so this host logs nothing. */
 		if (!c->is_device &&
 		    (conflict->all_taken || beats_own_claim(addrs, c)))
-			overlay_conflict_full(addrs, now, all);
+			overlay_conflict_report_exhausted(addrs, now, all);
 		free(all);
 		return;
 	}
@@ -335,8 +340,8 @@ give_up_after_heal(
     struct addrs *addrs, int64_t now, const struct overlay_claim *c)
 {
 	addrs->state->moved = self_wall(addrs->self);
-	addrs->overlay.listed_attempt = -1;
-	addrs->conflict.was_listed = false;
+	addrs->overlay.announced_addr_index = -1;
+	addrs->conflict.addr_was_known = false;
 	addrs->conflict.settle_at = now;
 	addrs->conflict.moves = MOVES_MAX - HEAL_MOVES_MAX;
 	give_up_addr(addrs, now, c);
@@ -388,9 +393,9 @@ overlay_conflict_follow_up(struct addrs *addrs, int64_t now)
 	struct overlay_claim rival;
 
 	if (addrs->overlay.moving || !addrs->overlay.chosen ||
-	    (!c->needs_search && now < c->check_at))
+	    (!c->needs_rival_search && now < c->check_at))
 		return;
-	c->needs_search = false;
+	c->needs_rival_search = false;
 	c->check_at = NEVER;
 	if (find_rival(addrs, &rival)) {
 		resolve_conflict(addrs, now, &rival);

@@ -238,7 +238,7 @@ underlay_move(struct addrs *addrs, int64_t now, const struct ipaddr *to)
 /* Forget an observed address that this host has lost. Otherwise it would pass
  * for the public address of a NAT router. */
 static void
-forget_lost_observed(struct addrs *addrs, const struct priv_net *before)
+clear_stale_observed_addr(struct addrs *addrs, const struct priv_net *before)
 {
 	struct underlay *underlay = &addrs->underlay;
 
@@ -274,7 +274,7 @@ underlay_update(struct addrs *addrs, int64_t now, const struct priv_net *net)
 	a->net = *net;
 	a->changed = true;
 	learn_families(addrs, now);
-	forget_lost_observed(addrs, &before);
+	clear_stale_observed_addr(addrs, &before);
 	if (!local_addr_pick(
 		addrs->conf, net, addrs->self->ops.reaches, &addr)) {
 		go_offline(addrs);

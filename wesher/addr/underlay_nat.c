@@ -175,8 +175,8 @@ choose_wgport(struct addrs *addrs, int64_t now)
 	self->wgport = self->wgport_requested = port;
 	overlay_addr_request_again(addrs, now);
 	self_announce(self);
-	/* The other ends send to the old port until a packet comes from the
-	 * new. */
+	/* Peers keep sending to the old port until they receive a packet from
+	 * the new port. */
 	peers_self_moved(self->peers, now, false);
 }
 

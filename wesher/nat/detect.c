@@ -130,7 +130,7 @@ start_test(struct nat *nat, int64_t now, const struct ipport *to, bool joins)
 
 	if (!self_connects(nat->self, to))
 		return 0;
-	/* An entry that still awaits its answer is given up last. */
+	/* Prefer to reuse an entry that is not waiting for an answer. */
 	do
 		t = &r->tests[r->ntests++ % NAT_TESTS_MAX];
 	while (t->id != 0 && t->observed.len == 0 &&
@@ -186,8 +186,8 @@ nat_detect_again(struct nat *nat, int64_t now)
 
 	if (r->is_configured)
 		return;
-	/* Drop the tests of the former network, unless a first join needs
-	 * one. */
+	/* Drop the tests of the former network, unless the first join still
+	 * waits for a result. */
 	if (r->state != REACH_UNKNOWN)
 		memset(r->tests, 0, sizeof(r->tests));
 	r->scope = r->asked_scope = SCOPE_NONE;
@@ -338,7 +338,7 @@ nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 		schedule_test(nat, now + NETWORK_SETTLE_DELAY);
 }
 
-/* How well a member suits as a tester, from worst to best. */
+/* How suitable a member is for a NAT test, from worst to best. */
 enum rating {
 	TESTER_UNUSABLE,
 	TESTER_LAN,
@@ -464,7 +464,7 @@ finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 	struct nat_detect *r = &nat->detect;
 
 	t->wait_until = NEVER;
-	/* Otherwise the entry stays, since a dial-back may come late. */
+	/* Keep the entry of a failed test, since a dial-back may come late. */
 	if (reached)
 		t->id = 0;
 	if (t->observed.len == 16)
@@ -486,7 +486,7 @@ finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 		r->reached_by_ipv4 = reached;
 	nat->addrs->underlay.observed = t->observed;
 	apply_result(nat, now, reached);
-	kept_addr_tested(nat->addrs, now, reached);
+	kept_addr_apply_nat_result(nat->addrs, now, reached);
 	if (!reached || has_forwarded_ports(nat))
 		schedule_retest(nat, now);
 }

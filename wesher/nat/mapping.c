@@ -54,7 +54,7 @@ add_endpoint(const struct nat *nat, struct endpoints *list,
 }
 
 static void
-list_public(const struct nat *nat, struct endpoints *list)
+add_public_endpoints(const struct nat *nat, struct endpoints *list)
 {
 	const struct mapping *s = &nat->mapping;
 	const struct ipaddr *guesses[] = {&nat->conf->advertise_addr,
@@ -64,8 +64,8 @@ list_public(const struct nat *nat, struct endpoints *list)
 	for (i = 0; i < s->nseen; i++)
 		add_endpoint(
 		    nat, list, &s->seen[i].at.ip, s->seen[i].at.port, true);
-	/* A tunnel may stay on a former uplink, so list the guesses in addition
-	 * to the reports. */
+	/* Members may still report the address of a former uplink, so list the
+	 * guessed public addresses too. */
 	for (i = 0; i < sizeof(guesses) / sizeof(guesses[0]); i++)
 		if (list->n < ENDPOINTS_MAX - LOCAL_ADDRS_MAX)
 			add_endpoint(
@@ -74,7 +74,7 @@ list_public(const struct nat *nat, struct endpoints *list)
 
 /* The addresses of the default routes come first, those of bridges last. */
 static void
-list_local(const struct nat *nat, struct endpoints *list)
+add_local_endpoints(const struct nat *nat, struct endpoints *list)
 {
 	const struct priv_net *net = &nat->addrs->underlay.net;
 	const struct priv_ip *first[] = {&net->def4, &net->def6};
@@ -118,7 +118,7 @@ best_observation(const struct nat *nat)
 /* Put the best observed endpoint into the metadata. A publicly reachable host
  * does so only if its announced address is not that of its NAT router. */
 static void
-announce_best(struct nat *nat)
+announce_best_endpoint(struct nat *nat)
 {
 	struct self *self = nat->self;
 	struct mapping *s = &nat->mapping;
@@ -161,9 +161,9 @@ mapping_publish(struct nat *nat)
 	if (s->wgport != nat->self->wgport)
 		s->nseen = 0;
 	s->wgport = nat->self->wgport;
-	announce_best(nat);
-	list_public(nat, &list);
-	list_local(nat, &list);
+	announce_best_endpoint(nat);
+	add_public_endpoints(nat, &list);
+	add_local_endpoints(nat, &list);
 	peers_set_endpoints(nat->self->peers, nat->self->now, &list,
 	    s->nseen > 0, &s->announced);
 }

@@ -112,8 +112,8 @@ nat_path_lost(struct nat *nat, const struct member *m, bool first)
 	if (m->tunnel_only || self->leaving ||
 	    (peers_joined_addr(m).ip.len == 0 && !m->answered))
 		return;
-	/* A member that stays out of reach must not delay the join after a new
-	 * loss. */
+	/* Reset the backoff for a newly lost path, so that a member that stays
+	 * unreachable does not delay this join. */
 	if (first) {
 		nat->rejoin_at += REJOIN_INTERVAL_MIN - nat->rejoin_interval;
 		nat->rejoin_interval = REJOIN_INTERVAL_MIN;
@@ -198,9 +198,11 @@ nat_member_event(struct nat *nat, const struct swim_event *ev)
 {
 	nat_detect_member_event(nat, nat->self->now, ev->m);
 	mapping_note_member(nat, ev->m);
-	/* A relay that moves leaves too, and can announce its new address only
-	 * through the TCP connection. So keep a connection that gossip
-	 * needs. */
+	/*
+	 * A relay also announces a leave when it changes its address, and can
+	 * send the new address only through the TCP connection. So keep a
+	 * connection that gossip needs.
+	 */
 	if (ev->type == SWIM_EV_LEFT && !peers_gossip_needs_tunnel(ev->m))
 		tcp_path_forget(nat, ev->m);
 }

@@ -36,10 +36,10 @@ enum reach_state {
 	REACH_BEHIND_NAT /* NAT or a firewall drops them */
 };
 
-/* From where a member has tested this host. A result is replaced only by one of
- * the same or a wider scope. */
+/* From where a member has tested this host. Only a test of the same or a wider
+ * scope replaces a result. */
 enum test_scope {
-	SCOPE_NONE, /* the last run, or a former network */
+	SCOPE_NONE, /* not tested in this run and network */
 	SCOPE_LAN,
 	SCOPE_IPV6,
 	SCOPE_IPV4 /* the widest scope, since most members have IPv4 */
@@ -58,14 +58,15 @@ struct nat_test {
 	bool is_same_subnet; /* the member is in this host's IPv6 subnet */
 };
 
-/* Enough for a start, which joins eight saved members and eight addresses of
- * each name. */
+/* Enough for startup, when this host joins eight saved members and eight
+ * addresses of each DNS name. */
 #define NAT_TESTS_MAX 32
 
 struct nat_detect {
 	enum reach_state state;
 	enum test_scope scope; /* the scope of the test that gave `state` */
-	/* The widest scope requested since the last move. */
+	/* The widest scope of any test requested since the network last
+	 * changed. */
 	enum test_scope asked_scope;
 	/* --advertise-addr or --bind-addr overrides the tests. */
 	bool is_configured;
@@ -147,7 +148,7 @@ struct mapping {
 	struct observation seen[OBSERVATIONS_MAX]; /* the newest first */
 	unsigned nseen;
 	uint16_t wgport; /* the local port to which the observations belong */
-	int64_t limit_until; /* rate limit of changes by reports */
+	int64_t limit_until; /* rate limit of changes to `seen` */
 	/* The source address of this host's streams as members see it, for IPv4
 	 * and IPv6. Until there is an observation, the NAT router is assumed to
 	 * keep WireGuard's port. */
@@ -173,7 +174,7 @@ void mapping_publish(struct nat *nat);
 
 /* `wesher check`: are the ports between this host and others open? */
 
-/* One command tests at most this many hosts, a member at up to two
+/* One command tests at most this many hosts. A member is tested at up to two
  * addresses. */
 #define PORTCHECK_HOSTS_MAX 8
 
@@ -240,9 +241,11 @@ typedef uint32_t saved_endpoint_request(
 /* Request the tunnels of the saved members behind NAT. */
 void saved_endpoints_start(
     struct nat *nat, int64_t now, saved_endpoint_request *request, void *arg);
-/* Pass each answer to a PEER_SET. Returns the address at which a member can be
- * joined if the answer says that the tunnel to its saved endpoint exists, or
- * else NULL. */
+/*
+ * Call this with each result of a PEER_SET request. If the result confirms a
+ * tunnel to a saved endpoint, it returns the address at which to join that
+ * member, otherwise NULL.
+ */
 const struct ipport *
 saved_endpoints_result(struct nat *nat, const struct priv_result *r);
 /* Remove a tunnel that has the member's overlay address and a different key.
@@ -313,10 +316,11 @@ struct nat {
 	bool needs_ipv4_observer; /* a punch with a guessed port has failed */
 	bool found_router; /* mapping.router_addr has changed */
 	struct ipport rejoin; /* where to join again; ip.len 0: nowhere */
-	/* A lost path starts a join no earlier than this. The interval
-	 * grows. */
+	/* The earliest time to join again after a lost path, and the growing
+	 * interval between such joins. */
 	int64_t rejoin_at, rejoin_interval;
-	/* The earliest next push/pull about an unknown member. */
+	/* The earliest time for the next state exchange (push/pull) to fetch an
+	 * unknown member. */
 	int64_t exchange_at;
 	struct saved_endpoints saved_endpoints;
 };
@@ -324,8 +328,8 @@ struct nat {
 /* Returns false when out of memory. */
 bool nat_init(struct nat *nat, struct addrs *addrs);
 void nat_free(struct nat *nat);
-/* This host's addresses have changed. moved is true if the announced address or
- * the default route has. */
+/* This host's addresses have changed. `moved` is true if the announced address
+ * or the default route has changed. */
 void nat_net_changed(struct nat *nat, bool moved);
 /* A join has reached the member at this address. */
 void

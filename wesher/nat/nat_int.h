@@ -16,8 +16,8 @@ void nat_detect_soon(struct nat *nat, int64_t now);
 /* Test again soon if the NAT router may have a new address, which no member
  * would report. */
 void nat_detect_recheck_router(struct nat *nat, int64_t now);
-/* Conclude that this host is behind NAT if only its LAN has tested it, and a
- * member has shown that the LAN has a NAT router. */
+/* Conclude that this host is behind NAT if only members in its LAN have tested
+ * it, and a member has shown that the LAN has a NAT router. */
 void nat_detect_assume_nat(struct nat *nat, int64_t now);
 /* A member has changed: test again if it can give a better result. */
 void
@@ -48,16 +48,16 @@ struct portcheck_host {
 	char name[NAME_MAX_LEN + 1]; /* as given, or the member's name */
 	struct ipport at; /* ip.len 0: not resolved */
 	bool is_member; /* `name` is a member's name */
-	/* The member's address of the other family, or NULL. Its announced
-	 * address comes first in the list. */
+	/* The entry for the same member's other address family, or NULL. The
+	 * entry for the announced address comes first in host[]. */
 	const struct portcheck_host *other_family;
-	char note[224]; /* why the ports are not tested; "": they are */
+	char note[224]; /* why the host is skipped; "" if it is tested */
 	uint32_t id; /* the id of the request's stream */
 	/* An even number for the dial-back request. The UDP pings use seqno +
 	 * 1. */
 	uint32_t seqno;
 	enum dial_back_answer answer; /* the answer to the dial-back request */
-	char why[160]; /* why the request failed; "": it has not */
+	char why[160]; /* why the request failed, or "" */
 	/* This host's address, as the other host sees it. */
 	struct ipaddr observed;
 	bool acked; /* the host has answered a UDP ping */
@@ -93,7 +93,8 @@ char *portcheck_json(const struct nat *nat, const struct portcheck *c);
 
 /* Returns false when out of memory. */
 bool relay_server_init(struct nat *nat);
-/* Handle a request or a pause in the name of `by`, which came from `from`. */
+/* Handle a PATH_RELAY_REQUEST or PATH_RELAY_PAUSE from the address `from`,
+ * whose claimed sender is `by`. */
 void relay_server_recv(struct nat *nat, const struct ipport *from,
     const struct member *by, const struct path_message *m);
 /* Handle the request of an older member for its tunnel to `other`. */

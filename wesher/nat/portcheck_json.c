@@ -147,12 +147,12 @@ tunnel_works(const struct nat *nat, const struct peer_view *v)
 }
 
 static bool
-goes_by_tcp(const struct nat *nat, const struct peer_view *v)
+uses_tcp_fallback(const struct nat *nat, const struct peer_view *v)
 {
 	return tunnel_works(nat, v) && ipaddr_is_loopback(&v->endpoint.ip);
 }
 
-/* The port of a tunnel that goes by TCP is that of the relay's connection. */
+/* For a tunnel over the TCP fallback, report the relay's TCP port. */
 static void
 add_tcp_tunnel(const struct nat *nat, json_t *ports,
     const struct portcheck_host *h, const struct member *mb,
@@ -211,8 +211,8 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
 		    peers_advice(cause)->help);
 }
 
-/* Of a member's two addresses, the tunnel is listed under the one of its
- * endpoint's family. */
+/* Is the tunnel reported under this entry? If a member has two addresses, the
+ * tunnel goes with the address family of its endpoint. */
 static bool
 lists_tunnel(const struct portcheck_host *h, const struct peer_view *v)
 {
@@ -251,7 +251,7 @@ is_needed(const struct nat *nat, const struct portcheck_host *h,
 static void
 mark_unneeded(const struct nat *nat, json_t *ports, const struct peer_view *v)
 {
-	const bool by_tcp = goes_by_tcp(nat, v);
+	const bool by_tcp = uses_tcp_fallback(nat, v);
 	json_t *port;
 	size_t i;
 
@@ -294,7 +294,7 @@ host_to_json(const struct nat *nat, const struct portcheck_host *h)
 	if (mb != NULL)
 		peers_view(nat->self->peers, mb, &v);
 	if (mb != NULL && lists_tunnel(h, &v)) {
-		if (goes_by_tcp(nat, &v))
+		if (uses_tcp_fallback(nat, &v))
 			add_tcp_tunnel(nat, ports, h, mb, &v);
 		else
 			add_tunnel(nat, ports, mb, &v);

@@ -24,7 +24,7 @@ struct relayed_pair {
 	struct ipport at[2];
 	uint32_t end[2]; /* the name hashes of both ends */
 	int64_t until;
-	bool paused; /* a different pair may have the port, if none is free */
+	bool paused; /* the port may be reassigned if no other port is free */
 };
 
 bool
@@ -59,7 +59,8 @@ relay_server_report(struct nat *nat, const struct relay_counters *c)
 		self_announce(nat->self);
 }
 
-/* The member that asks, and the other end. */
+/* The two ends of a relayed tunnel. In `m` and `meta`, index 0 is the member
+ * that sent the relay request, and index 1 is its peer. */
 struct pair_ends {
 	const struct member *m[2];
 	struct meta meta[2];
@@ -68,7 +69,7 @@ struct pair_ends {
 };
 
 static bool
-read_ends(
+decode_pair_ends(
     struct pair_ends *e, const struct member *by, const struct member *other)
 {
 	unsigned i;
@@ -169,7 +170,8 @@ allocate_port(struct nat *nat, const struct pair_ends *e,
 	is.end[e->side] = e->m[0]->name_hash;
 	is.end[!e->side] = e->m[1]->name_hash;
 	memcpy(is.keys, e->keys, sizeof(is.keys));
-	/* A pair that returns counts like a new one, but keeps its port. */
+	/* An expired or paused pair keeps its port, but must pass the same
+	 * quota check as a new pair. */
 	if (p != NULL && !holds_port(p, now) &&
 	    find_free_pair(&nat->relaying, now, e->m[0]) == NULL)
 		return 0;
@@ -193,7 +195,8 @@ allocate_port(struct nat *nat, const struct pair_ends *e,
 	return 0;
 }
 
-/* Send to one of the ends. `at` is NULL unless it answers a message. */
+/* Send m to the member e->m[to]. For a reply, `at` is the source of the
+ * request; otherwise it is NULL. */
 static void
 send_to_end(struct nat *nat, const struct pair_ends *e, unsigned to,
     const struct ipport *at, struct path_message *m)
@@ -206,7 +209,7 @@ send_to_end(struct nat *nat, const struct pair_ends *e, unsigned to,
 
 /* Tell the other end the port, so that it punches a hole towards it. */
 static void
-notify_other(
+send_relay_notice(
     struct nat *nat, const struct pair_ends *e, uint16_t port, uint8_t flags)
 {
 	struct path_message m = {
@@ -229,7 +232,8 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	struct pair_ends e;
 
 	if (nat->relaying.n == 0 ||
-	    !read_ends(&e, by, peers_with_key(nat->self->peers, m->about)))
+	    !decode_pair_ends(
+		&e, by, peers_with_key(nat->self->peers, m->about)))
 		return;
 	/* Anybody can send in the member's name. A forged message must not
 	 * disturb the pair. */
@@ -249,12 +253,13 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 		send_to_end(nat, &e, 0, from, &reply);
 		return;
 	}
-	/* The member's endpoint is being read, and it repeats its request. */
+	/* The member's endpoint is not known yet. Do not refuse, since the
+	 * member will repeat its request. */
 	if (source.len == 0 && !read_endpoint(nat, by, &observed))
 		return;
 	reply.kind = PATH_RELAY_REPLY;
 	reply.number = allocate_port(nat, &e, &source, authentic && !renews);
-	notify_other(nat, &e, reply.number, m->flags & PATH_F_RENEW);
+	send_relay_notice(nat, &e, reply.number, m->flags & PATH_F_RENEW);
 	if (!renews)
 		send_to_end(nat, &e, 0, from, &reply);
 }
@@ -267,11 +272,11 @@ relay_server_recv_old(struct nat *nat, const struct member *by,
 	uint8_t b[RELAY_MESSAGE_LEN];
 	struct pair_ends e;
 
-	if (nat->relaying.n == 0 || !read_ends(&e, by, other))
+	if (nat->relaying.n == 0 || !decode_pair_ends(&e, by, other))
 		return;
 	reply.is_reply = true;
 	reply.port = allocate_port(nat, &e, &(struct ipaddr){.len = 0}, false);
-	notify_other(nat, &e, reply.port, 0);
+	send_relay_notice(nat, &e, reply.port, 0);
 	self_send(nat->self, &by->at, b, relay_message_put(&reply, b));
 }
 

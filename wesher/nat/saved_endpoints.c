@@ -163,8 +163,8 @@ saved_endpoints_tick(struct nat *nat, int64_t now)
 	if (r->n == 0) {
 		free(r->v);
 		r->v = NULL;
-		/* The save after the join came before the endpoints were
-		 * read. */
+		/* Save again: the state was saved after the join, before the
+		 * tunnels' endpoints were known. */
 		self_save(nat->self, SAVE_SOON);
 	}
 }

@@ -208,7 +208,7 @@ tcp_path_offered(const struct nat *nat)
 
 /* Does the member's tunnel use this accepted connection? */
 static bool
-is_proven(const struct nat *nat, const struct tcp_conn *c)
+carries_member_tunnel(const struct nat *nat, const struct tcp_conn *c)
 {
 	const struct ipaddr addr = fallback_client_addr(c->conn);
 	struct ipport end;
@@ -230,12 +230,13 @@ make_room(struct nat *nat, const struct member *m)
 		if (c->state != CONN_ACCEPTED)
 			continue;
 		if (c->m == m && newer != NULL) {
-			remove_conn(nat, is_proven(nat, newer) ? c : newer);
+			remove_conn(
+			    nat, carries_member_tunnel(nat, newer) ? c : newer);
 			return true;
 		}
 		if (c->m == m)
 			newer = c;
-		if (!is_proven(nat, c) &&
+		if (!carries_member_tunnel(nat, c) &&
 		    nat->self->now - c->since >= HANDSHAKE_TIMEOUT)
 			unproven = c;
 		n++;

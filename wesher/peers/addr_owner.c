@@ -33,8 +33,8 @@ age_rank(const struct addr_claim *c)
 }
 
 /*
- * Is a the better of two claims to one overlay address? This host applies this
- * order to the claims of other members and to its own
+ * Is `a` the better of two claims to one overlay address? This host applies
+ * this order to the claims of other members and to its own
  * (addr/overlay_conflict.c).
  *
  * Members choose their names and whether they can move. With this order alone
@@ -140,7 +140,7 @@ is_valid_claim(const struct peers *ps, const struct peer *p, enum peer_why why)
  * saved owner is used only once.
  */
 static int64_t
-take_saved_since(struct peers *ps, const struct peer *p)
+take_saved_claim_time(struct peers *ps, const struct peer *p)
 {
 	const struct saved_owner o = {
 	    p->name, p->namelen, p->want.key, &p->want.addr};
@@ -197,7 +197,7 @@ addr_owner_claim(
 			  (same_claim || same_key);
 	if (!same_claim && !o->owned_before)
 		o->since = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S;
-	saved = take_saved_since(ps, p);
+	saved = take_saved_claim_time(ps, p);
 	if (saved != 0) {
 		o->since = saved;
 		o->owned_before = true;
@@ -233,7 +233,7 @@ owned_earlier(const struct peer *p, const struct peer *owner)
 	return p->owner.owned_before && p->owner.since < owner->owner.since;
 }
 
-/* May p take its address from the owner? */
+/* May p take the address that it claims from the current owner? */
 static bool
 may_take_addr(
     const struct peers *ps, const struct peer *p, const struct peer *owner)
@@ -242,9 +242,9 @@ may_take_addr(
 	struct addr_claim a, b;
 
 	/*
-	 * wesher-priv gives an address to a different key only when no session
-	 * of the former key can live. A member that returns before then gets
-	 * its address back.
+	 * wesher-priv gives an address to a different key only after all
+	 * sessions of the former key have expired. A member that returns before
+	 * then gets its address back.
 	 */
 	if (owner->wanted && owned_earlier(p, owner))
 		return true;

@@ -25,13 +25,15 @@
 #define TURN_JITTER  (1 * US_PER_S)
 /* A passive end waits this long, since the other may announce itself first. */
 #define ANNOUNCE_DELAY (40 * US_PER_MS)
-/* Above SPREAD_THRESHOLD, handshakes are spread and their times are rounded. */
+/* Above LARGE_MESH_THRESHOLD, handshakes are spread and their times are
+ * rounded. */
 #define SPREAD_PER_PEER	  (2 * US_PER_MS)
 #define TIMER_GRANULARITY (50 * US_PER_MS)
 #define STATS_AGE_MAX	  (1 * US_PER_S)
 #define ATTEMPTS_MAX	  4
 #define TRIGGER_DELAY_MIN (10 * US_PER_S) /* times 4 with each attempt */
-/* path.c takes over after this time, in which both ends have had their turn. */
+/* Without a handshake, path.c takes over after this delay, which gives both
+ * ends time to initiate. */
 #define PATH_SEARCH_DELAY (4 * US_PER_S)
 /* WireGuard answers received packets after 10 s (passive keepalive). */
 #define KEEPALIVE_TIMEOUT (12 * US_PER_S)
@@ -69,7 +71,7 @@ next_step_delay(const struct peers *ps, const struct peer *p)
 			  : p->have.is_go && !news_is_direct(p))
 		return TURN_TIMEOUT + jitter(ps, TURN_JITTER);
 	/* All members hear of a new member at the same time. */
-	if (ps->n > SPREAD_THRESHOLD)
+	if (ps->n > LARGE_MESH_THRESHOLD)
 		spread = jitter(ps, (int64_t)ps->n * SPREAD_PER_PEER);
 	if (!p->hs.passive)
 		return spread;
@@ -82,7 +84,7 @@ schedule_handshake(struct peers *ps, struct peer *p)
 	int64_t at = ps->now + next_step_delay(ps, p);
 
 	/* With many peers, rounded times let one wake-up serve several. */
-	if (ps->n > SPREAD_THRESHOLD && at > ps->now)
+	if (ps->n > LARGE_MESH_THRESHOLD && at > ps->now)
 		at += TIMER_GRANULARITY - at % TIMER_GRANULARITY;
 	p->hs.attempts = 0;
 	peer_schedule(ps, p, &p->hs.step_at, at);
@@ -232,7 +234,7 @@ handshake_stats_done(struct peers *ps)
 }
 
 void
-peers_self_moved(struct peers *ps, int64_t now, bool surely)
+peers_self_moved(struct peers *ps, int64_t now, bool move_is_certain)
 {
 	struct handshake *h;
 	struct peer *p;
@@ -242,17 +244,17 @@ peers_self_moved(struct peers *ps, int64_t now, bool surely)
 		if (!p->applied || !p->wanted)
 			continue;
 		if (path_is_active(p->path)) {
-			path_self_moved(ps, p, surely);
+			path_self_moved(ps, p, move_is_certain);
 			continue;
 		}
 		h = &p->hs;
 		h->awaits_keepalive =
-		    !surely &&
+		    !move_is_certain &&
 		    (h->awaits_keepalive || h->move_step == MOVED_NONE);
 		h->move_step = MOVED_SEND;
 		h->attempts = 0;
 		peer_schedule(ps, p, &h->step_at, now);
-		if (ps->n > SPREAD_THRESHOLD)
+		if (ps->n > LARGE_MESH_THRESHOLD)
 			h->step_at += jitter(
 			    ps, (int64_t)ps->n * US_PER_MS / 2);
 	}
@@ -286,7 +288,7 @@ verify_after_move(struct peers *ps, struct peer *p)
 		h->step_at = peer_stats_due(ps);
 		return;
 	}
-	if (h->move_step == MOVED_LISTEN) {
+	if (h->move_step == MOVED_AWAIT_REPLY) {
 		h->move_step = MOVED_NONE;
 		h->step_at = NEVER;
 		handshake_reset_if_silent(ps, p);
@@ -295,10 +297,11 @@ verify_after_move(struct peers *ps, struct peer *p)
 	handshake_trigger(ps, p);
 	h->rx = p->rx;
 	if (h->move_step == MOVED_SEND) {
-		h->move_step = MOVED_COUNT;
+		h->move_step = MOVED_READ_COUNTERS;
 		h->step_at = ps->now + ANSWER_TIMEOUT;
 	} else {
-		h->move_step = p->handshake != 0 ? MOVED_LISTEN : MOVED_NONE;
+		h->move_step = p->handshake != 0 ? MOVED_AWAIT_REPLY
+						 : MOVED_NONE;
 		h->step_at =
 		    ps->now +
 		    (h->awaits_keepalive ? KEEPALIVE_TIMEOUT : TURN_TIMEOUT) +
@@ -471,7 +474,8 @@ go_session_check(struct peers *ps, struct peer *p)
 	h->go_check_sent = ps->now < h->go_check_until;
 	if (!h->go_check_sent)
 		return;
-	/* A peer that is reset gets its trigger as a new tunnel does. */
+	/* A reset peer starts with zero counters, and handshake_applied()
+	 * schedules its handshake. */
 	h->rx = p->req.reset ? 0 : p->rx;
 	if (!p->req.reset)
 		handshake_trigger(ps, p);

@@ -39,7 +39,7 @@
 /* A member that left may have moved if its tunnel is silent for this long. */
 #define MOVE_TIMEOUT	     (1 * US_PER_S)
 #define CHECK_INTERVAL	     (1 * US_PER_S)
-#define CHECK_INTERVAL_LARGE (2 * US_PER_S) /* above SPREAD_THRESHOLD */
+#define CHECK_INTERVAL_LARGE (2 * US_PER_S) /* above LARGE_MESH_THRESHOLD */
 /* After this time a check goes on without new counters. */
 #define STATS_TIMEOUT (5 * US_PER_S)
 
@@ -63,7 +63,7 @@ start_hold(struct peers *ps, struct peer *p, enum peers_news news)
 	    .left = has_left(p),
 	    .announced_leave = has_left(p) && news == PEERS_DIRECT,
 	    .since = ps->now,
-	    .rx_rose_at = ps->now,
+	    .rx_increased_at = ps->now,
 	    .counters_due = ps->now};
 	handshake_cancel(p);
 	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE)
@@ -103,7 +103,8 @@ is_rekeyed(const struct peers *ps, const struct peer *p, enum peers_news news)
 /* The member is alive again. May its tunnel take the announced key and
  * endpoint? */
 static bool
-may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
+may_accept_announcement(
+    const struct peers *ps, const struct peer *p, enum peers_news news)
 {
 	const struct hold_down *h = &p->hold;
 	struct tunnel want;
@@ -123,7 +124,7 @@ may_return(const struct peers *ps, const struct peer *p, enum peers_news news)
 	    (path_is_active(p->path) || want.behind_nat))
 		return true;
 	return h->has_rx && (ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
-				(h->left && !h->rx_rose &&
+				(h->left && !h->rx_increased &&
 				    ps->now - h->since >= MOVE_TIMEOUT));
 }
 
@@ -135,7 +136,8 @@ hold_down_check(struct peers *ps, struct peer *p, enum peers_news news)
 	if (!is_gone(p)) {
 		if (is_rekeyed(ps, p, news))
 			start_hold(ps, p, news);
-		if (h->state == HOLD_ACTIVE && !may_return(ps, p, news))
+		if (h->state == HOLD_ACTIVE &&
+		    !may_accept_announcement(ps, p, news))
 			return PEER_OK;
 		end_hold(p, HOLD_NONE);
 		return PEER_PENDING;
@@ -150,8 +152,8 @@ hold_down_check(struct peers *ps, struct peer *p, enum peers_news news)
 }
 
 /*
- * Does p's host answer at the same address under a different name, whose peer
- * is blocked by p's key?
+ * Has p's host returned under a different name? It then answers at the same
+ * address, and its new peer is blocked because p owns the key.
  */
 static bool
 is_renamed(const struct peers *ps, const struct peer *p)
@@ -178,7 +180,7 @@ has_expired(const struct peers *ps, const struct peer *p)
 	if (held >= ps->cfg.hold_down &&
 	    (!h->left || held >= LEFT_IDLE_TIMEOUT))
 		return true;
-	if (ps->now - h->rx_rose_at >= timeout)
+	if (ps->now - h->rx_increased_at >= timeout)
 		return true;
 	return !h->left &&
 	       (p->handshake == 0 ||
@@ -198,8 +200,8 @@ compare_rx(struct peers *ps, struct peer *p)
 		if (p->handshake != 0)
 			ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 	} else if (p->rx != h->rx) {
-		h->rx_rose = true;
-		h->rx_rose_at = ps->now;
+		h->rx_increased = true;
+		h->rx_increased_at = ps->now;
 		if (p->m != NULL)
 			p->m->connected = is_gone(p);
 	}
@@ -224,7 +226,7 @@ hold_down_tick(struct peers *ps, struct peer *p)
 		end_hold(p, HOLD_EXPIRED);
 		return true;
 	}
-	h->check_at = h->counters_due = ps->now + (ps->n > SPREAD_THRESHOLD
+	h->check_at = h->counters_due = ps->now + (ps->n > LARGE_MESH_THRESHOLD
 							  ? CHECK_INTERVAL_LARGE
 							  : CHECK_INTERVAL);
 	/* The new counters may make an online member's announcement
@@ -238,7 +240,7 @@ hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news)
 	if (path_is_active(p->path)) {
 		if (p->path->type == PEERS_PATH_NONE)
 			path_restart(ps, p, news == PEERS_JOIN_REPLY);
-		else if (p->hold.announced_leave || !p->hold.rx_rose)
+		else if (p->hold.announced_leave || !p->hold.rx_increased)
 			path_verify(ps, p);
 		return;
 	}
@@ -249,7 +251,7 @@ hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news)
 		/* The member was restarted and has no session. */
 		handshake_restart(p, news);
 		peer_reset(ps, p);
-	} else if (!p->hold.rx_rose) {
+	} else if (!p->hold.rx_increased) {
 		handshake_verify(ps, p);
 	}
 }

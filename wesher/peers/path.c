@@ -20,9 +20,10 @@
 /* After failed searches, timeouts grow up to this limit, since the link may be
  * slow. They grow less once the round-trip time is known. */
 #define TIMEOUT_MAX (4 * US_PER_S)
-/* The other end has this long for its search. */
+/* How long this host postpones its path search while the member searches. */
 #define YIELD_TIMEOUT (3 * US_PER_S)
-/* If both ends have yielded, both begin again at once, and one has to yield. */
+/* How often in a row this host postpones its search for the member's. Once is
+ * not enough: if both ends postpone, they resume at the same time. */
 #define YIELDS_MAX 2
 /* If two hosts behind NAT know each other only from gossip, the one with the
  * smaller key starts to search after this delay. */
@@ -63,7 +64,7 @@ path_timeout(const struct path *t, int64_t rtt, unsigned trips)
 {
 	/* The last round trip may be that of a much shorter path. */
 	const int64_t trip = t->failed_searches > 0 ? MAX(rtt, RTT_GUESS) : rtt;
-	const int64_t once = trip * trips + ANSWER_SLACK;
+	const int64_t once = trip * trips + REPLY_TIMEOUT_MARGIN;
 
 	return earlier(once << MIN(t->failed_searches, t->rtt != 0 ? 2u : 4u),
 	    MAX(once, TIMEOUT_MAX));
@@ -109,14 +110,15 @@ path_enter(struct peers *ps, struct peer *p, enum path_state state)
 	peer_schedule(ps, p, &t->step_at, ps->now);
 }
 
-/* Before a search gives up a trial, it reads the counters for an answer. */
+/* During a search or a check, the next step first reads WireGuard's counters,
+ * which show whether the endpoint has answered. */
 void
 path_schedule(struct peers *ps, struct peer *p, int64_t wait)
 {
 	struct path *t = p->path;
 
 	t->needs_counters =
-	    wait > GREETING_DELAY &&
+	    wait > PEER_SETUP_DELAY &&
 	    (t->type == PEERS_PATH_NONE || t->state == PATH_CHECKING);
 	t->counters_due = wait == NEVER ? NEVER : ps->now + wait;
 	peer_schedule(ps, p, &t->step_at, t->counters_due);
@@ -148,7 +150,7 @@ path_deadline(const struct peer *p)
 	if (!path_is_active(t) || !p->applied || t->endpoint_pending)
 		return NEVER;
 	return earlier(
-	    t->step_at, earlier(t->relay.renew_at, t->punch.timed_at));
+	    t->step_at, earlier(t->relay.renew_at, t->punch.timed_punch_at));
 }
 
 void
@@ -190,8 +192,8 @@ path_refused(struct peers *ps, struct peer *p, int error)
 	return true;
 }
 
-/* Conditions have improved: let all waiting paths search without their
- * backoff. */
+/* A relay or a publicly reachable member has become available, so let all
+ * tunnels without a path search again soon. */
 static void
 paths_skip_backoff(struct peers *ps)
 {
@@ -208,9 +210,11 @@ path_up(struct peers *ps, struct peer *p)
 	t->session_is_stale = t->punch.answered = false;
 	t->failed_searches = t->yields = 0;
 	t->search_at = ps->now;
-	/* Pings that were queued for the session have left by this endpoint,
-	 * not by their own candidates. A new nonce invalidates their
-	 * replies. */
+	/*
+	 * WireGuard queued the pings for other candidates until the handshake,
+	 * and then sent them to this endpoint. Change the nonce, so that their
+	 * replies are ignored.
+	 */
 	if (t->type == PEERS_PATH_NONE)
 		t->nonce = ps->cfg.ops->random(ps->cfg.arg);
 	if (t->type == PEERS_PATH_NONE && !p->want.behind_nat)
@@ -248,7 +252,7 @@ path_verify(struct peers *ps, struct peer *p)
 }
 
 void
-path_relax_check(struct peer *p, enum path_state was)
+path_extend_check_timeout(struct peer *p, enum path_state was)
 {
 	if (p->path->state == PATH_CHECKING && was != PATH_CHECKING)
 		p->path->waits_for_keepalive = !p->path->pings_pass;
@@ -283,7 +287,8 @@ path_yield(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 
-	/* Anybody can forge the message, so limit how often this end yields. */
+	/* Path messages can be forged, so limit how often they postpone this
+	 * host's search. */
 	if (t->yields == YIELDS_MAX)
 		return;
 	t->yields += t->type == PEERS_PATH_NONE;
@@ -294,7 +299,8 @@ path_yield(struct peers *ps, struct peer *p)
 	path_enter(ps, p, t->type == PEERS_PATH_NONE ? PATH_WAITING : PATH_UP);
 }
 
-/* How long this end leaves the first search to the other one. */
+/* How long this host waits before its first path search, so that the member can
+ * search first. */
 static int64_t
 start_delay(const struct peers *ps, const struct peer *p, bool goes_first)
 {
@@ -370,7 +376,7 @@ path_stop(struct peer *p)
 }
 
 bool
-path_is_detour(const struct peer *p)
+path_bypasses_announced_addr(const struct peer *p)
 {
 	const struct path *t = p->path;
 
@@ -380,7 +386,7 @@ path_is_detour(const struct peer *p)
 }
 
 bool
-path_seeks_better(const struct peer *p)
+path_uses_relay_or_tcp(const struct peer *p)
 {
 	const struct path *t = p->path;
 
@@ -397,7 +403,8 @@ path_seeks_better(const struct peer *p)
 static bool
 may_need_nat_mapping(const struct peers *ps, const struct peer *p)
 {
-	if (ps->n > SPREAD_THRESHOLD || !p->want.supports_paths || p->m == NULL)
+	if (ps->n > LARGE_MESH_THRESHOLD || !p->want.supports_paths ||
+	    p->m == NULL)
 		return false;
 	if (p->handshake != 0 && p->want.endpoint.ip.len != p->m->at.ip.len)
 		return true;
@@ -455,8 +462,8 @@ bool
 path_needs_keepalive(const struct peers *ps, const struct peer *p)
 {
 	return ps->cfg.behind_nat ||
-	       (!p->want.behind_nat &&
-		   (path_is_detour(p) || may_need_nat_mapping(ps, p)));
+	       (!p->want.behind_nat && (path_bypasses_announced_addr(p) ||
+					   may_need_nat_mapping(ps, p)));
 }
 
 void

@@ -24,9 +24,11 @@ enum rank {
 	RANK_UNROUTED /* a private address that no route may lead to */
 };
 
-/* Is ip in the same subnet as a local address of this host, or with `observed`
- * as an observed one? Behind double NAT, an observed address lies in the
- * network between the two routers. */
+/*
+ * Is ip in the same subnet as one of this host's addresses? `observed` selects
+ * the addresses that members see, instead of those of the interfaces. Behind
+ * double NAT, an observed address lies in the network between the two routers.
+ */
 static bool
 is_in_own_subnet(const struct peers *ps, const struct ipaddr *ip, bool observed)
 {
@@ -119,7 +121,7 @@ path_candidates_have_addr(
 
 /* Anybody can forge a path message that does not come through the tunnel. */
 static bool
-is_named_by_member(
+has_trusted_origin(
     const struct path_candidates *all, const struct path_candidate *c)
 {
 	return c->origin == PEERS_ORIGIN_JOINED ||
@@ -127,8 +129,8 @@ is_named_by_member(
 	       all->listed_via_tunnel;
 }
 
-/* A forged list can replace candidates and so reset their failures. So the
- * total number of trials is limited too. */
+/* A forged endpoint list can replace candidates, which resets their failure
+ * counts. So the total number of attempts is limited too. */
 const struct path_candidate *
 path_candidates_next_ipv4(struct path_candidates *all)
 {
@@ -138,7 +140,7 @@ path_candidates_next_ipv4(struct path_candidates *all)
 		return NULL;
 	for (c = all->list; c < all->list + all->n; c++)
 		if (c->at.ip.len == 4 && !ipaddr_is_private(&c->at.ip) &&
-		    c->failures < FAILURES_MAX && is_named_by_member(all, c)) {
+		    c->failures < FAILURES_MAX && has_trusted_origin(all, c)) {
 			all->ipv4_trials++;
 			return c;
 		}
@@ -191,8 +193,8 @@ collect_candidates(
 	for (e = all->listed.e; e < all->listed.e + all->listed.n; e++)
 		add_candidate(ps, all, &e->at.ip, e->at.port,
 		    e->observed ? PEERS_ORIGIN_OBSERVED : PEERS_ORIGIN_LOCAL);
-	/* A NAT router that changed the port towards one member, because the
-	 * port was taken, may still keep it towards others. */
+	/* Also try the member's listen port: its NAT router may have rewritten
+	 * the port for one destination only, because of a collision. */
 	for (e = all->listed.e; e < all->listed.e + all->listed.n; e++)
 		if (e->observed)
 			add_candidate(
@@ -231,9 +233,11 @@ path_candidates_update(struct peers *ps, struct peer *p)
 			c->tag = all->last_tag = all->last_tag % UINT16_MAX + 1;
 		}
 		c->rank = (uint8_t)rank_of(ps, c, same_router);
-		/* Others see the member at this address, so its network is
-		 * routed. A member lists a local address first only if others
-		 * see it at no different one. */
+		/*
+		 * Other members see the member at this private address, so it
+		 * is routable. A local address comes first in the member's list
+		 * only if no different address was observed.
+		 */
 		if (c->rank == RANK_UNROUTED &&
 		    (ipaddr_eq(&c->at.ip, &meta.outer.at.ip) ||
 			(all->listed.n > 0 &&
@@ -258,7 +262,8 @@ may_try_gossip(const struct peer *p, const struct path_candidate *c)
 	    ipaddr_eq(&c->at.ip, &p->want.endpoint.ip) ||
 	    ipport_cmp(&c->at, &p->path->good_endpoint) == 0)
 		return true;
-	if (c->origin != PEERS_ORIGIN_LOCAL && p->path->punch.answered_lately)
+	if (c->origin != PEERS_ORIGIN_LOCAL &&
+	    p->path->punch.answered_recent_offer)
 		return true;
 	return p->path->failed_searches <= OTHER_ADDR_SEARCHES_MAX &&
 	       (c->origin == PEERS_ORIGIN_ANNOUNCED ||
@@ -290,15 +295,18 @@ may_work_unpunched(const struct peers *ps, const struct peer *p,
 
 	if (c->origin == PEERS_ORIGIN_JOINED)
 		return true;
-	/* The member has answered at one of its two addresses. The other one
-	 * may be a victim's. */
+	/* The member has answered at one of its two addresses. Limit the
+	 * attempts at the second address, which may belong to a third party. */
 	if (c->origin == PEERS_ORIGIN_ANNOUNCED)
 		return session ||
 		       (p->m->answered &&
 			   (c->failures < FAILURES_MAX ||
 			       ipaddr_eq(&c->at.ip, &p->want.endpoint.ip)));
-	/* Without a session each trial takes long, and a relay is faster. A
-	 * host may enter the member's LAN and keep its address. */
+	/*
+	 * Keep trying LAN addresses, since a host may enter the member's LAN
+	 * without changing its address. Do so only with a session: otherwise
+	 * each attempt is slow, and a relay is faster.
+	 */
 	if (session && c->origin == PEERS_ORIGIN_LOCAL &&
 	    is_in_own_subnet(ps, &c->at.ip, false))
 		return true;

@@ -6,18 +6,19 @@
 #include "wesher/peers/peers_int.h"
 
 void
-path_self_moved(struct peers *ps, struct peer *p, bool surely)
+path_self_moved(struct peers *ps, struct peer *p, bool move_is_certain)
 {
 	struct path *t = p->path;
 
-	/* This trial is about to set an endpoint, and its search must go on. */
-	if (!surely && !t->session_is_stale && t->ping_wait != 0 &&
+	/* Do not interrupt a path search that is about to set an endpoint
+	 * anyway. */
+	if (!move_is_certain && !t->session_is_stale && t->ping_wait != 0 &&
 	    t->type == PEERS_PATH_NONE)
 		return;
 	/* Setting the endpoint makes WireGuard choose its source again. */
 	if (t->good_endpoint.ip.len != 0)
 		(void)path_set_endpoint(ps, p, &t->good_endpoint, 0, 0);
-	if (!surely && !t->session_is_stale) {
+	if (!move_is_certain && !t->session_is_stale) {
 		path_verify(ps, p);
 		return;
 	}
@@ -128,7 +129,7 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 	if (!path_is_active(p->path))
 		return;
 	if (p->path->state == PATH_GREETING && p->path->steps > 0)
-		path_schedule(ps, p, GREETING_DELAY);
+		path_schedule(ps, p, PEER_SETUP_DELAY);
 	else
 		path_skip_backoff(ps, p);
 }
@@ -144,7 +145,7 @@ peers_member_silent(struct peers *ps, int64_t now, const struct member *m)
 
 		path_verify(ps, p);
 		/* A firewall on the overlay may drop both probes and pings. */
-		path_relax_check(p, was);
+		path_extend_check_timeout(p, was);
 	}
 	peer_send_requests(ps);
 }

@@ -20,14 +20,15 @@
 /* After a move, an offer waits this many steps for the new public endpoint. */
 #define ENDPOINT_WAIT_STEPS    20
 #define ENDPOINT_WAIT_INTERVAL (40 * US_PER_MS)
-/* The other end's wesher-priv needs a moment, so it gets a head start. */
+/* The offering end delays its punch by this margin, since the answering end
+ * needs a moment to punch through wesher-priv. */
 #define SYNC_MARGIN	  (5 * US_PER_MS)
 #define SECOND_TURN_DELAY (3 * US_PER_S)
-/* Only the answering end has the head start. This delay makes the ends swap
- * their roles in the next round. */
-#define ROLE_SWAP_DELAY	  (1 * US_PER_S)
-#define SILENCE_MIN	  (38 * US_PER_S)
-#define SILENCE_DOUBLINGS 3
+/* SYNC_MARGIN favours the answering end. This delay makes the ends swap the
+ * roles of offering and answering in the next round. */
+#define ROLE_SWAP_DELAY		(1 * US_PER_S)
+#define PUNCH_BACKOFF_MIN	(38 * US_PER_S)
+#define PUNCH_BACKOFF_DOUBLINGS 3
 /* While the TCP fallback works, UDP can be tried often without harm. */
 #define UDP_RETRY_INTERVAL (15 * US_PER_S)
 /* A member can make this end punch a few times at once, then only rarely. */
@@ -41,8 +42,11 @@
 /* An announced time that is further ahead comes from a wrong clock. */
 #define TIMED_PUNCH_AHEAD_MAX (10 * US_PER_S)
 #define TIMED_PUNCH_GAP_MIN   (35 * US_PER_S)
-/* Metadata reaches all members, so timed punches get a stricter rate limit than
- * requested ones. */
+/*
+ * The rate limit of punches at a time announced in metadata. It is stricter
+ * than REQUESTED_PUNCH_INTERVAL, because one announcement can make many members
+ * send packets.
+ */
 #define TIMED_PUNCH_INTERVAL (45 * US_PER_S)
 #define TIMED_PUNCH_BURST    3
 /* A timed punch is postponed by this delay while a check of the tunnel runs. */
@@ -73,7 +77,8 @@ may_punch(
 	return true;
 }
 
-/* Punch holes for the other end's trials, without disturbing this end's own. */
+/* Open this host's NAT for the member's packets. If this host is trying
+ * candidates itself, keep its selection. */
 static void
 punch_for_member(struct peers *ps, struct peer *p)
 {
@@ -91,7 +96,7 @@ path_punch_reset(struct peers *ps, struct peer *p)
 	k->failed_rounds = 0;
 	k->is_second_turn = false;
 	k->announced_time = 0;
-	k->timed_at = NEVER;
+	k->timed_punch_at = NEVER;
 	path_punch_update(ps, p);
 }
 
@@ -105,15 +110,15 @@ path_punch_yield(struct peers *ps, struct peer *p)
 
 /* How long to stay silent after a failed round of punching. */
 static int64_t
-silence_duration(const struct peer *p)
+punch_backoff(const struct peer *p)
 {
 	if (p->path->type == PEERS_PATH_TCP && !p->want.behind_nat)
 		return UDP_RETRY_INTERVAL;
-	/* Without a tunnel, a trial loses no packets. */
+	/* Do not back off further: there is no working tunnel to disturb. */
 	if (p->path->type == PEERS_PATH_NONE)
-		return SILENCE_MIN;
-	return SILENCE_MIN << MIN(
-		   p->path->punch.failed_rounds, SILENCE_DOUBLINGS);
+		return PUNCH_BACKOFF_MIN;
+	return PUNCH_BACKOFF_MIN
+	       << MIN(p->path->punch.failed_rounds, PUNCH_BACKOFF_DOUBLINGS);
 }
 
 void
@@ -121,7 +126,7 @@ path_punch_postpone(struct peers *ps, struct peer *p)
 {
 	struct path_punch *k = &p->path->punch;
 
-	k->offer_at = ps->now + silence_duration(p);
+	k->offer_at = ps->now + punch_backoff(p);
 	k->failed_rounds++;
 	k->is_second_turn = false;
 }
@@ -201,7 +206,8 @@ path_punch_offer(struct peers *ps, struct peer *p)
 	if (!send_offer(ps, p, &m))
 		return 0;
 	k->next_forwarder++;
-	/* The last round trip may be that of a much shorter path. */
+	/* Wait longer after each offer, since the round-trip time may have been
+	 * measured on a much shorter path. */
 	return path_timeout(t, path_rtt(p), 1) + k->offers++ * OFFER_BACKOFF;
 }
 
@@ -225,7 +231,8 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 
 	if (udp_is_blocked(ps, p))
 		return;
-	/* Both ends have offered at once: one of them answers. */
+	/* The offers have crossed: only the end with the greater key
+	 * answers. */
 	if (t->state == PATH_OFFERING && t->punch.offers > 0 &&
 	    peer_goes_first(ps, p))
 		return;
@@ -236,7 +243,8 @@ recv_offer(struct peers *ps, struct peer *p, const struct ipport *from,
 	path_send_to_addr(ps, from, &answer);
 	if (t->type != PEERS_PATH_NONE)
 		path_punch_yield(ps, p);
-	/* The relay may be telling the other end to yield. */
+	/* Do not postpone the search during a relay request: the relay's notice
+	 * may make the member postpone its search too. */
 	if (t->state != PATH_REQUESTING)
 		path_yield(ps, p);
 	check_session_flag(ps, p, m);
@@ -257,8 +265,8 @@ recv_answer(struct peers *ps, struct peer *p, const struct ipport *from,
 		return;
 	t->rtt = path_reply_rtt(ps, m);
 	t->punch.sync_delay = t->rtt / 2 + SYNC_MARGIN;
-	t->punch.answered = t->punch.answered_lately = t->punch.ever_answered =
-	    true;
+	t->punch.answered = t->punch.answered_recent_offer =
+	    t->punch.ever_answered = true;
 	if (t->type == PEERS_PATH_NONE && (m->flags & PATH_F_NO_SESSION))
 		t->session_is_stale = true;
 	path_fill_message(ps, p, PATH_SYNC, &sync);
@@ -286,7 +294,7 @@ recv_sync(struct peers *ps, struct peer *p, const struct path_message *m)
 		k->offer_at = ps->now + SECOND_TURN_DELAY;
 	else
 		k->offer_at = MAX(k->offer_at + SECOND_TURN_DELAY,
-				  ps->now + SILENCE_MIN) +
+				  ps->now + PUNCH_BACKOFF_MIN) +
 			      ROLE_SWAP_DELAY;
 	if (k->is_second_turn && p->path->state == PATH_WAITING)
 		p->path->search_at = k->offer_at;
@@ -319,8 +327,8 @@ path_punch_update(struct peers *ps, struct peer *p)
 		return;
 	left = later * US_PER_S - ps->cfg.ops->wall(ps->cfg.arg);
 	k->announced_time = later;
-	k->timed_left = TIMED_PUNCHES_MAX;
-	peer_schedule(ps, p, &k->timed_at,
+	k->timed_punches_left = TIMED_PUNCHES_MAX;
+	peer_schedule(ps, p, &k->timed_punch_at,
 	    left > 0 && left <= TIMED_PUNCH_AHEAD_MAX ? ps->now + left
 						      : ps->now);
 }
@@ -337,17 +345,17 @@ path_punch_tick(struct peers *ps, struct peer *p)
 	struct path_punch *k = &t->punch;
 	int64_t wall;
 
-	if (k->timed_at > ps->now)
+	if (k->timed_punch_at > ps->now)
 		return;
 	if (t->type == PEERS_PATH_NONE &&
 	    (t->state == PATH_CHECKING || t->state == PATH_UP)) {
-		k->timed_at = ps->now + TIMED_PUNCH_DELAY;
+		k->timed_punch_at = ps->now + TIMED_PUNCH_DELAY;
 		return;
 	}
 	wall = ps->cfg.ops->wall(ps->cfg.arg);
-	k->timed_at = NEVER;
-	if (--k->timed_left > 0)
-		k->timed_at =
+	k->timed_punch_at = NEVER;
+	if (--k->timed_punches_left > 0)
+		k->timed_punch_at =
 		    ps->now - wall +
 		    ((wall + TIMED_PUNCH_GAP_MIN) / TIMED_PUNCH_PERIOD + 1) *
 			TIMED_PUNCH_PERIOD;

@@ -21,8 +21,8 @@ can_relay_for(const struct peer *q, const struct peer *p)
 		   q->path->type == PEERS_PATH_RELAYED);
 }
 
-/* The nearest relay for rank 0, the second nearest for rank 1, and so on; or
- * NULL. */
+/* Returns the relay whose key is nearest to the XOR of both ends' keys (rank
+ * 0), the second nearest (rank 1), and so on; or NULL. */
 static const struct peer *
 nearest_relay(const struct peers *ps, const struct peer *p, unsigned rank)
 {
@@ -223,28 +223,31 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	    !path_start(ps, p, false))
 		return;
 	t = p->path;
-	path_relax_check(p, was);
+	path_extend_check_timeout(p, was);
 	/* This end's own request came first, and its port is being tried. */
 	if (t->state == PATH_RELAYING &&
 	    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) == 0)
 		return;
 	t->relay.noticed.at = at;
 	memcpy(t->relay.noticed.key, relay->want.key, WG_KEY_LEN);
-	/* After a restart, the relay may give this pair's port to a different
-	 * one. */
+	/* The relay names a new port. It may have restarted and given the old
+	 * port to a different pair of members. */
 	if (t->type == PEERS_PATH_RELAYED && t->relay.port.at.port != at.port &&
 	    (m->flags & PATH_F_RENEW) &&
 	    ipaddr_eq(&from->ip, &relay->want.addr) &&
 	    path_relay_of(ps, p) == relay)
 		path_lost(ps, p);
-	/* A renewal only stands in for a notice that may have been lost. */
+	/* A renewal only repeats the port in case the first notice was lost, so
+	 * it needs no punch. */
 	if (m->flags & PATH_F_RENEW)
 		return;
-	/* The address of a relay that has never answered may be a victim's. */
+	/* Punch only towards a relay that has answered, since a forged address
+	 * may belong to a third party. */
 	if ((peer_addr_is_verified(relay) || peers_connected(relay->m)) &&
 	    bucket_take(&ps->paths.reply_limit, ps->now / US_PER_MS))
 		ps->cfg.ops->punch(ps->cfg.arg, &at);
-	/* Both ends have asked at once, and only one must yield. */
+	/* Leave the search to the member, unless both ends have asked the same
+	 * relay at once and this host has the smaller key. */
 	if (t->state != PATH_REQUESTING || t->steps == 0 ||
 	    !peer_goes_first(ps, p) ||
 	    memcmp(t->relay.asked_key, relay->want.key, WG_KEY_LEN) != 0)

@@ -199,14 +199,17 @@ path_send_ping(struct peers *ps, struct peer *p, uint16_t tag)
 	path_send_to_addr(ps, &at, &m);
 }
 
-/* Is this ping a trial of the other end? Trials of this end would then undo the
- * other end's switch to a better endpoint. */
+/*
+ * Is the member testing a candidate endpoint with this ping? If this host
+ * tested candidates too, it would undo the member's switch to a better
+ * endpoint.
+ */
 static bool
-is_trial_of_other_end(const struct peer *p, const struct path_message *ping)
+is_peer_testing_candidate(const struct peer *p, const struct path_message *ping)
 {
 	const enum path_state s = p->path->state;
 
-	return ping->number != 0 && path_seeks_better(p) &&
+	return ping->number != 0 && path_uses_relay_or_tcp(p) &&
 	       (s == PATH_UP || s == PATH_OFFERING);
 }
 
@@ -223,13 +226,14 @@ recv_ping(struct peers *ps, struct peer *p, const struct path_message *m)
 	path_send_to_addr(ps, &at, &reply);
 	if (m->flags & PATH_F_OBSERVE)
 		p->path->watch.reported.port = 0;
-	if (!path_is_searching(p->path) && !is_trial_of_other_end(p, m))
+	if (!path_is_searching(p->path) && !is_peer_testing_candidate(p, m))
 		return;
 	/* If both ends need a ping reply, they must not answer pings with
 	 * pings. */
 	if (p->path->needs_ping_reply)
 		return;
-	/* The packet has set the endpoint, and the other end is searching. */
+	/* WireGuard has roamed to the source of the ping, so the tunnel works.
+	 * The member is searching, so let it punch first. */
 	path_up(ps, p);
 	path_punch_yield(ps, p);
 }
@@ -259,7 +263,7 @@ recv_ping_reply(struct peers *ps, struct peer *p, const struct path_message *m)
 	} else if (c != NULL && t->state == PATH_SETTLING) {
 		t->confirmed |= c->tag == t->tag;
 	} else if (c != NULL && t->state < PATH_FAILED &&
-		   path_seeks_better(p)) {
+		   path_uses_relay_or_tcp(p)) {
 		path_switch(ps, p, &c->at);
 	}
 }
@@ -302,8 +306,11 @@ handle_message(struct peers *ps, struct peer *p, const struct ipport *from,
 	    (m->kind <= PATH_ECHO_REPLY &&
 		!ipaddr_eq(&from->ip, &p->want.addr)))
 		return;
-	/* Only a ping or an offer starts a path. Otherwise each late reply
-	 * would start a check, whose late reply would start the next. */
+	/*
+	 * Only a ping or an offer starts the state machine. Otherwise a late
+	 * reply would start a check, whose own late reply would start the next
+	 * check.
+	 */
 	if (m->kind == PATH_ECHO || m->kind == PATH_OFFER
 		? !path_start(ps, p, false)
 		: !path_is_active(p->path))
@@ -321,7 +328,7 @@ handle_message(struct peers *ps, struct peer *p, const struct ipport *from,
 		recv_ping_reply(ps, p, m);
 	else
 		path_punch_recv(ps, p, from, m);
-	path_relax_check(p, was);
+	path_extend_check_timeout(p, was);
 	peer_enqueue(ps, p);
 }
 

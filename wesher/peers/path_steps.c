@@ -1,9 +1,9 @@
 /*
- * What a path does in each of its states, and which state follows. path.c has the
- * events that interrupt this order.
+ * What a path does in each of its states, and which state follows. path.c has
+ * the events that interrupt this order.
  *
- * A step is called when its state begins, and again after the time that it returns.
- * It returns 0 when the state has nothing more to do.
+ * A step is called when its state begins, and again after the time that it
+ * returns. It returns 0 when the state has nothing more to do.
  */
 #include "common/log.h"
 #include "wesher/peers/peers_int.h"
@@ -11,15 +11,15 @@
 /* With a session, each candidate is the endpoint for this long. */
 #define TRIAL_DURATION (10 * US_PER_MS)
 
-#define SEARCH_INTERVAL_MIN	 (1 * US_PER_S)
-#define SEARCH_INTERVAL_MAX	 (15 * US_PER_S)
-#define SEARCHES_BEFORE_SILENCE	 2
-#define UNCONFIRMED_SEARCHES_MAX 3
+#define SEARCH_INTERVAL_MIN	   (1 * US_PER_S)
+#define SEARCH_INTERVAL_MAX	   (15 * US_PER_S)
+#define SEARCHES_BEFORE_SILENCE	   2
+#define PING_REQUIRED_SEARCHES_MAX 3
 /* A silent session is kept this long, since the outage may pass. */
 #define SILENT_SESSION_TIMEOUT (60 * US_PER_S)
 /* A member that has never answered is contacted in at most this many
  * searches. */
-#define GREETINGS_MAX 4
+#define UNANSWERED_SEARCHES_MAX 4
 /* The counters are read soon after a tunnel has come up. */
 #define COUNTERS_DELAY (100 * US_PER_MS)
 #define CHECK_PINGS    4
@@ -47,7 +47,7 @@ step_up(struct peers *ps, struct peer *p)
 			path_send_ping(ps, p, 0);
 		return path_timeout(t, path_rtt(p), 1);
 	}
-	if (!path_seeks_better(p))
+	if (!path_uses_relay_or_tcp(p))
 		return NEVER;
 	if (t->punch.offer_at > ps->now)
 		return t->punch.offer_at - ps->now;
@@ -71,7 +71,7 @@ step_checking(struct peers *ps, struct peer *p)
 	}
 	if (p->handshake != 0 && t->steps < CHECK_PINGS) {
 		path_send_ping(ps, p, 0);
-		return ANSWER_SLACK +
+		return REPLY_TIMEOUT_MARGIN +
 		       (t->steps + 1 < CHECK_PINGS ? rtt / 4 : rtt + rtt / 2);
 	}
 	if (t->type != PEERS_PATH_NONE)
@@ -100,23 +100,23 @@ step_greeting(struct peers *ps, struct peer *p)
 	t->relay.ntried = 0;
 	if (t->type != PEERS_PATH_NONE)
 		return 0;
-	/* A path that works in one direction ends each search, but the member
-	 * stays suspect. */
+	/* Report the loss also if the member is suspect: a path that works in
+	 * only one direction makes each search seem to succeed. */
 	if (t->failed_searches > 0 || t->session_is_stale ||
 	    p->m->state == MEMBER_SUSPECT ||
 	    (p->want.behind_nat && !ps->cfg.behind_nat))
 		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->failed_searches <= 1);
 	if (!ps->cfg.behind_nat || p->want.behind_nat)
 		return 0;
-	if (p->m->answered || t->failed_searches < GREETINGS_MAX)
+	if (p->m->answered || t->failed_searches < UNANSWERED_SEARCHES_MAX)
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
-	return peer_addr_is_verified(p) ? GREETING_DELAY
+	return peer_addr_is_verified(p) ? PEER_SETUP_DELAY
 					: path_timeout(t, path_rtt(p), 1);
 }
 
 /*
- * Try the next selected candidate. With a session that takes only a moment, and
- * the answers to all of them are awaited together.
+ * Try the next selected candidate. With a session, the candidates are pinged in
+ * quick succession, and their replies are awaited together.
  */
 static int64_t
 try_next_candidate(struct peers *ps, struct peer *p, bool awaits_replies)
@@ -171,8 +171,11 @@ step_punching(struct peers *ps, struct peer *p)
 	return try_next_candidate(ps, p, true);
 }
 
-/* Try the TCP fallback. If the member is a relay itself, a connection to it is
- * better than one to a different relay, and makes it usable as a relay too. */
+/*
+ * Try the TCP fallback to a member that is a relay. Connecting to the member
+ * itself is better than reaching it over TCP through a different relay, and
+ * lets it relay for this host too.
+ */
 static int64_t
 step_connecting(struct peers *ps, struct peer *p)
 {
@@ -189,8 +192,8 @@ step_connecting(struct peers *ps, struct peer *p)
 		if (t->steps > 0)
 			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
 		if (!(improves || peer_addr_is_verified(p) ||
-			t->punch.answered_lately ||
-			t->failed_searches < GREETINGS_MAX) ||
+			t->punch.answered_recent_offer ||
+			t->failed_searches < UNANSWERED_SEARCHES_MAX) ||
 		    !path_nth_gossip_addr(p, t->steps, &at))
 			return 0;
 		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
@@ -207,9 +210,10 @@ step_connecting(struct peers *ps, struct peer *p)
 }
 
 /*
- * A publicly reachable member answers offers, but no WireGuard packet. A
- * different host behind its NAT router may have used the forwarded port towards
- * this host. Each packet renews that mapping, so only silence ends it.
+ * Does the member answer offers, but no WireGuard packets? A different host
+ * behind its NAT router may have taken the forwarded port for traffic to this
+ * host. Each packet renews that NAT mapping, so this host must stop sending
+ * until it expires.
  */
 static bool
 must_stay_silent(const struct path *t)
@@ -275,8 +279,8 @@ step_failed(struct peers *ps, struct peer *p)
 	t->failed_searches++;
 	t->yields = 0;
 	/* A firewall in the overlay may have begun to drop pings. */
-	t->needs_ping_reply &= t->failed_searches < UNCONFIRMED_SEARCHES_MAX;
-	t->punch.answered_lately = t->punch.answered;
+	t->needs_ping_reply &= t->failed_searches < PING_REQUIRED_SEARCHES_MAX;
+	t->punch.answered_recent_offer = t->punch.answered;
 	t->punch.answered = false;
 	return 0;
 }

@@ -112,7 +112,8 @@ path_type_at(struct peers *ps, struct peer *p, const struct ipport *at)
 							: PEERS_PATH_DIRECT;
 }
 
-/* Tell the member at which endpoint this host sees it, which it cannot know. */
+/* Tell the member at which endpoint this host sees it, since the member cannot
+ * see its own NAT mapping. */
 static void
 report_endpoint(struct peers *ps, struct peer *p)
 {
@@ -122,7 +123,8 @@ report_endpoint(struct peers *ps, struct peer *p)
 
 	if (!path_is_direct(t) || !path_can_ping(ps, p) ||
 	    ipport_cmp(&t->watch.reported, &t->good_endpoint) == 0 ||
-	    (p->want.behind_nat ? ps->cfg.behind_nat : !path_is_detour(p)))
+	    (p->want.behind_nat ? ps->cfg.behind_nat
+				: !path_bypasses_announced_addr(p)))
 		return;
 	t->watch.reported = t->good_endpoint;
 	path_fill_message(ps, p, PATH_OBSERVED, &m);
@@ -158,7 +160,8 @@ relay_path_changed(struct peers *ps, const struct peer *relay)
 	}
 }
 
-/* Take the endpoint that the kernel has for a tunnel that works. */
+/* Update the path of a working tunnel from the endpoint that the kernel
+ * reports. */
 static void
 follow_endpoint(struct peers *ps, struct peer *p)
 {
@@ -207,7 +210,7 @@ path_watch_up(struct peers *ps, struct peer *p)
 	path_watch_poll_soon(ps);
 }
 
-/* Has traffic stopped, or have the keepalives? */
+/* Has the expected traffic or keepalive failed to arrive? */
 static bool
 is_silent(const struct peers *ps, const struct peer *p)
 {

@@ -31,13 +31,16 @@ peers_gossip_addr(const struct member *m)
 	    p->want.bound_gossip)
 		return NULL;
 	/* With keepalives, only the tunnel is sure to pass this host's NAT. */
-	return p->req.keepalive || path_is_detour(p) ? &p->have.addr : NULL;
+	return p->req.keepalive || path_bypasses_announced_addr(p)
+		   ? &p->have.addr
+		   : NULL;
 }
 
 bool
 peers_gossip_needs_tunnel(const struct member *m)
 {
-	return peers_gossip_addr(m) != NULL && path_is_detour(m->udata);
+	return peers_gossip_addr(m) != NULL &&
+	       path_bypasses_announced_addr(m->udata);
 }
 
 struct ipport
@@ -151,7 +154,7 @@ peers_each_tunnel(const struct peers *ps,
 	const struct peer *p;
 
 	TAILQ_FOREACH (p, &ps->all, all)
-		if (p->applied && !p->for_good)
+		if (p->applied && !p->forgotten_by_operator)
 			visit(arg, p->name, &p->have.addr,
 			    p->why == PEER_OK && p->hold.state == HOLD_NONE &&
 				p->owner.since != 0);
@@ -179,7 +182,7 @@ peers_view(const struct peers *ps, const struct member *m, struct peer_view *v)
 	if (p->why == PEER_OK)
 		v->hosts_entry_error = peer_hosts_entry_error(&ps->cfg, p);
 	v->held_down = p->hold.state == HOLD_ACTIVE && m->state >= MEMBER_DEAD;
-	v->connected = v->held_down && p->hold.rx_rose;
+	v->connected = v->held_down && p->hold.rx_increased;
 	v->decoded = meta_decode(member_meta(m), m->metalen, &v->meta) == 0;
 	if (p->hold.state == HOLD_ACTIVE) {
 		/* The tunnel keeps its address and key during the hold-down. */

@@ -32,7 +32,7 @@ peer_requests_init(struct peer_requests *r)
 	r->stats_at = r->stats_done_at = INT64_MIN / 2;
 }
 
-/* A path finds out by itself whether the session is lost. */
+/* An active path state machine detects a lost session by itself. */
 static bool
 has_lost_session(const struct peer *p)
 {
@@ -45,7 +45,8 @@ is_in_sync(const struct peers *ps, const struct peer *p)
 {
 	if (!p->wanted)
 		return !p->applied;
-	/* The metadata of a held tunnel may be for a different key. */
+	/* Do not resend during a hold-down: the member's metadata may be for a
+	 * different key. */
 	if (p->req.resend && p->hold.state != HOLD_ACTIVE)
 		return false;
 	return p->applied && !p->req.reset && !p->req.renew &&
@@ -267,7 +268,7 @@ handle_del_result(struct peers *ps, struct peer *p, int error)
 {
 	struct peer *owner;
 
-	/* ENOENT: the kernel does not have it, as wanted. */
+	/* ENOENT means that the peer is already gone. */
 	if (error != 0 && error != ENOENT) {
 		log_debug("the tunnel of %s cannot be removed: %s", p->name,
 		    strerror(error));
@@ -281,7 +282,7 @@ handle_del_result(struct peers *ps, struct peer *p, int error)
 	if (owner != NULL && owner->wanted && owner->req.retry_at != NEVER)
 		peer_retry(ps, owner);
 	ps->cfg.ops->addr(ps->cfg.arg, p->name, &p->have.addr,
-	    p->for_good ? PEERS_ADDR_FREE : PEERS_ADDR_VACANT);
+	    p->forgotten_by_operator ? PEERS_ADDR_FREE : PEERS_ADDR_VACANT);
 }
 
 /* A new tunnel has no counters yet, and its address is now in use. */

@@ -34,7 +34,7 @@ check_addr(const struct peers_config *cfg, const struct member *m,
 }
 
 static void
-set_want(const struct peers_config *cfg, const struct member *m,
+fill_wanted_tunnel(const struct peers_config *cfg, const struct member *m,
     const struct meta *meta, struct tunnel *want)
 {
 	memset(want, 0, sizeof(*want));
@@ -83,7 +83,7 @@ peer_validate(
 		return PEER_SELF_KEY;
 	why = check_addr(cfg, m, &meta);
 	if (why == PEER_PENDING)
-		set_want(cfg, m, &meta, want);
+		fill_wanted_tunnel(cfg, m, &meta, want);
 	if (why != PEER_OUTSIDE_OVERLAY &&
 	    ipaddr_eq(&meta.overlay, &cfg->self_addr))
 		return PEER_SELF_ADDR;

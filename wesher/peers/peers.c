@@ -17,14 +17,16 @@
 
 #include "wesher/peers/peers_int.h"
 
-/* wesher-priv keeps an address for its old key while a session can live. */
+/* wesher-priv reserves an address for its old key until that key's sessions
+ * have expired. */
 #define TOMBSTONE_LIFETIME (PEER_SESSION_LIFETIME * US_PER_S)
 #define TOMBSTONES_MAX	   1024
 /* More blocked peers than this are checked only once a second. */
 #define BLOCKED_THRESHOLD 64
-/* A new owner waits this long for the request of the former owner. */
+/* When an address or key changes owner, the new owner waits this long for the
+ * former owner's request to wesher-priv to finish. */
 #define HANDOVER_TIMEOUT  (250 * US_PER_MS)
-#define TICK_INTERVAL_MIN (50 * US_PER_MS) /* above SPREAD_THRESHOLD */
+#define TICK_INTERVAL_MIN (50 * US_PER_MS) /* above LARGE_MESH_THRESHOLD */
 
 struct peers *
 peers_new(const struct peers_config *cfg)
@@ -76,7 +78,7 @@ find_or_add_peer(struct peers *ps, struct member *m)
 	TAILQ_REMOVE(&ps->tombstones, p, subset);
 	ps->ntombstones--;
 	p->tombstone_until = NEVER;
-	p->for_good = false;
+	p->forgotten_by_operator = false;
 	p->m = m;
 	m->udata = p;
 	return p;
@@ -326,7 +328,8 @@ peer_expire_tombstone(struct peers *ps, struct peer *p)
 }
 
 void
-peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good)
+peers_forget(
+    struct peers *ps, int64_t now, struct member *m, bool forgotten_by_operator)
 {
 	struct peer *p = m->udata;
 
@@ -335,7 +338,7 @@ peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good)
 		return;
 	m->udata = NULL;
 	p->m = NULL;
-	p->for_good = for_good;
+	p->forgotten_by_operator = forgotten_by_operator;
 	path_stop(p);
 	if (check_peer(ps, p, PEERS_GOSSIP))
 		check_blocked(ps);
@@ -408,7 +411,7 @@ peers_deadline(const struct peers *ps)
 		earlier(ps->paths.poll_at, ps->paths.skip_backoff_at)));
 
 	/* With many peers, ticks are rarer and each serves more of them. */
-	if (ps->n > SPREAD_THRESHOLD &&
+	if (ps->n > LARGE_MESH_THRESHOLD &&
 	    next < ps->ticked_at + TICK_INTERVAL_MIN)
 		return ps->ticked_at + TICK_INTERVAL_MIN;
 	return next;

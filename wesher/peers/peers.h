@@ -51,7 +51,8 @@ enum peers_cause {
 	PEERS_CAUSE_RELAY_SILENT, /* no packet passes through a relay */
 	PEERS_CAUSE_NO_UDP, /* no UDP of this host has reached any member */
 	PEERS_CAUSE_NO_HELPER, /* no member forwards path messages */
-	PEERS_CAUSE_OLDER_MEMBER, /* an older release, which soon gives up */
+	/* The member runs an older release, which stops searching early. */
+	PEERS_CAUSE_OLDER_MEMBER,
 	PEERS_CAUSE_FILTERED, /* gossip passes, but WireGuard does not */
 	PEERS_CAUSES
 };
@@ -62,9 +63,11 @@ struct peer_candidate {
 	struct ipport at;
 	enum peers_origin {
 		PEERS_ORIGIN_ANNOUNCED,
-		PEERS_ORIGIN_JOINED, /* a join reached the member there */
+		/* This host joined the member at this address. */
+		PEERS_ORIGIN_JOINED,
 		PEERS_ORIGIN_OBSERVED, /* others see the member there */
-		PEERS_ORIGIN_LOCAL /* an interface has this address */
+		/* An address of one of the member's interfaces. */
+		PEERS_ORIGIN_LOCAL
 	} origin;
 	enum peers_outcome {
 		PEERS_OUTCOME_UNTRIED,
@@ -124,19 +127,23 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
-	/* Those peers were set from saved endpoints, and so are direct. */
+	/* The adopted peers were set from saved endpoints, so none is
+	 * relayed. */
 	bool from_saved_endpoints;
 	bool behind_nat; /* no member can reach this host */
-	bool tunnel_only; /* this host announces its overlay address */
+	/* This host announces its overlay address for gossip, so members reach
+	 * it only through tunnels. */
+	bool tunnel_only;
 	bool supports_paths; /* this host can send gossip into tunnels */
 	bool bound_gossip; /* this host accepts no gossip from tunnels */
 	bool seen_relay; /* set by peers/ once a member offers to relay */
 	bool allow_static; /* accept --overlay-addr of others */
-	uint32_t psk_id; /* of --psk-file; 0: none */
+	uint32_t psk_id; /* identifies the key in --psk-file; 0: none */
 	bool writes_hosts; /* write /etc/hosts */
 	const char *self_name, *hosts_domains; /* as for hostname_error() */
-	int64_t hold_down; /* us */
-	int64_t forget_after; /* us until saved owners are dropped */
+	int64_t hold_down; /* --hold-down, in us */
+	/* How long saved address owners are kept, in us. */
+	int64_t forget_after;
 };
 
 /* Why a member has no tunnel. */
@@ -150,7 +157,7 @@ enum peer_why {
 	PEER_SELF_KEY, /* it announces this host's key */
 	PEER_KEY_TAKEN, /* a different member owns its key */
 	PEER_OUTSIDE_OVERLAY, /* its address is outside the overlay network */
-	PEER_NOT_DERIVED, /* its name does not derive the address */
+	PEER_NOT_DERIVED, /* its address is not derived from its name */
 	PEER_STATIC, /* a static address, without --allow-static */
 	PEER_SELF_ADDR, /* it claims this host's address */
 	PEER_ADDR_TAKEN, /* a different member owns its address */
@@ -167,12 +174,14 @@ enum peer_why {
 struct peers *peers_new(const struct peers_config *cfg);
 void peers_free(struct peers *ps);
 
-/* How news about a member arrived. This decides which end initiates. */
+/* How an update about a member arrived. This decides which end initiates the
+ * WireGuard handshake. */
 enum peers_news {
 	PEERS_GOSSIP, /* from a third member, or a change of state */
 	PEERS_JOIN_REPLY, /* in the answer to this host's own join */
 	PEERS_JOIN_REQUEST, /* in the member's own join request */
-	PEERS_DIRECT /* from the member, which is ready or leaves */
+	/* The member itself says that it is ready, or is leaving. */
+	PEERS_DIRECT
 };
 /* Call this when a member, not this host, is new or has changed in any way. */
 void peers_update(
@@ -191,15 +200,16 @@ void peers_set_self_key(
     struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN]);
 /* Repeat refused requests at once, since wesher-priv may accept them now. */
 void peers_retry(struct peers *ps, int64_t now);
-/* m is about to be freed. for_good is true if `wesher forget` removed it. */
-void
-peers_forget(struct peers *ps, int64_t now, struct member *m, bool for_good);
+/* m is about to be freed. forgotten_by_operator is true if `wesher forget`
+ * removed it. */
+void peers_forget(struct peers *ps, int64_t now, struct member *m,
+    bool forgotten_by_operator);
 void peers_tick(struct peers *ps, int64_t now);
 int64_t peers_deadline(const struct peers *ps);
 
 /* peer_request.c */
 
-/* Request the counters, unless that was done a moment ago. */
+/* Request WireGuard's peer counters, unless that was done a moment ago. */
 void peers_read_counters(struct peers *ps, int64_t now);
 /* Request m's tunnel again, since wesher-priv may have removed it. */
 void peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m);
@@ -266,7 +276,7 @@ void peers_each_tunnel(const struct peers *ps,
 /* What status, metrics and the state file show of a member's tunnel. */
 struct peer_view {
 	enum peer_why why;
-	char detail[160]; /* why in words, "" for PEER_OK */
+	char detail[160]; /* `why` as text; "" for PEER_OK */
 	/* Why the member gets no /etc/hosts entry; NULL if it gets one. */
 	const char *hosts_entry_error;
 	bool held_down; /* failed or left, but the tunnel is still there */
@@ -296,7 +306,7 @@ bool peers_has_self_key(const struct member *m);
 void
 peers_view(const struct peers *ps, const struct member *m, struct peer_view *v);
 
-/* The numbers of online Go members, by the dialect of their metadata. */
+/* How many online Go wesher members use each metadata format. */
 struct peers_dialects {
 	unsigned v03, v02;
 };
@@ -304,7 +314,8 @@ void peers_dialects(const struct peers *ps, struct peers_dialects *d);
 
 /* outage.c */
 
-/* A cause as a word for scripts, as a sentence, and what would help. */
+/* Why a tunnel is down: a keyword for scripts, an explanation, and a suggested
+ * fix. */
 struct peers_advice {
 	const char *cause, *why, *help;
 };
@@ -336,25 +347,25 @@ void peers_watch_tunnels(struct peers *ps, int64_t now, bool on);
  */
 void peers_members_changed(struct peers *ps, int64_t now);
 /*
- * This host's underlay address has changed, or may have (!surely). Send into
- * each tunnel, so that the other ends learn the address by WireGuard's roaming,
- * which is faster than gossip. A peer that does not answer is removed and added
- * again.
+ * This host's underlay address has changed, or may have (!move_is_certain).
+ * Send into each tunnel, so that the other ends learn the address by
+ * WireGuard's roaming, which is faster than gossip. A peer that does not answer
+ * is removed and added again.
  */
-void peers_self_moved(struct peers *ps, int64_t now, bool surely);
+void peers_self_moved(struct peers *ps, int64_t now, bool move_is_certain);
 
 /* hold_down.c */
 
-/* m's current key has lost its admission: do not hold its tunnel down when m is
- * forgotten or announces a different key. */
+/* m's current key is no longer admitted. Skip the grace period (hold-down) of
+ * its tunnel when m is forgotten or announces a different key. */
 void peers_skip_hold_down(const struct member *m);
 
 /* path_events.c */
 
 /*
- * Set this host's endpoints. `observed` is true if a member has seen its
- * WireGuard packets. `outer` is the endpoint that it announces for older
- * members.
+ * Set this host's endpoints. `observed` is true if a member has seen this
+ * host's WireGuard packets. `outer` is the public endpoint in this host's
+ * metadata, which older releases read.
  */
 void peers_set_endpoints(struct peers *ps, int64_t now,
     const struct endpoints *own, bool observed, const struct outer *outer);
@@ -366,8 +377,8 @@ void peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
 /* The member has answered for the first time. */
 void
 peers_member_answered(struct peers *ps, int64_t now, const struct member *m);
-/* The member has not answered a probe in time; it has answered only an indirect
- * probe. */
+/* Report a SWIM probe that timed out, or that the member answered only through
+ * a third member. */
 void peers_member_silent(struct peers *ps, int64_t now, const struct member *m);
 void peers_member_reached_indirectly(
     struct peers *ps, int64_t now, const struct member *m);
@@ -380,7 +391,8 @@ void peers_seek_ipv4_observer(struct peers *ps, int64_t now);
 
 /* path_signal.c */
 
-/* Handle a path message in the name of `by`, a result of peers_with_key(). */
+/* Handle a path message whose claimed sender is `by`, a result of
+ * peers_with_key(). */
 void peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
     const struct member *by, const struct path_message *m);
 /* Send a path message to `at`, or by the best route to the member if `at` is
@@ -407,8 +419,9 @@ unsigned peers_candidates(
 /* addr_owner.c */
 
 /*
- * An owner can lose its overlay address for this long after its claim arrived.
- * A member changes its own address only during that time.
+ * For this long after a member has claimed an overlay address, a better claim
+ * can still take the address. A member gives way to a rival only while its own
+ * claim is that new.
  */
 #define CLAIM_CONTEST_WINDOW (30 * US_PER_S)
 
@@ -417,13 +430,15 @@ struct addr_claim {
 	const char *name; /* need not be terminated */
 	size_t namelen;
 	bool movable; /* false for Go wesher and for a static address */
-	int64_t since; /* s since 1970, from an earlier run; 0: unknown */
+	/* Unix time of the claim, if the member owned the address before it
+	 * failed or this host restarted; otherwise 0. */
+	int64_t since;
 };
 
 /*
- * Is a the better claim? The older saved time wins, then the member that cannot
- * move, then the smaller name (by memcmp; a prefix is smaller). For different
- * names the order is strict and total.
+ * Does claim `a` beat claim `b`? The older `since` wins, then the member that
+ * cannot change its address, then the smaller name (by memcmp; a prefix is
+ * smaller). For different names the order is strict and total.
  */
 bool addr_claim_wins(const struct addr_claim *a, const struct addr_claim *b);
 

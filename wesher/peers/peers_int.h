@@ -27,11 +27,13 @@ struct tunnel {
 	struct ipaddr addr; /* the overlay address, the only allowed IP */
 	uint8_t attempt;
 	uint16_t link_id; /* random id of the member's interface, or 0 */
-	uint32_t punch_at; /* s since 1970: when an older member punches */
+	/* Unix time that the member announces for a timed hole punch. */
+	uint32_t punch_at;
 	bool behind_nat; /* the member is not publicly reachable */
 	bool bound_gossip; /* the member accepts no gossip from tunnels */
 	bool supports_paths; /* both ends understand path messages */
-	/* The member is a relay; also for TCP clients. */
+	/* Whether the member is a relay, and whether it accepts TCP fallback
+	 * connections. */
 	bool relays, accepts_tcp;
 	bool has_offer; /* the member offers subnet routes or devices */
 	bool shares_psk; /* both ends have the same --psk-file */
@@ -67,7 +69,7 @@ void peer_why_str(
 struct addr_owner {
 	bool owns_addr, owns_key;
 	bool claims; /* the member announces a valid address */
-	/* P owned the address in an earlier run, or before its member
+	/* The peer owned the address in an earlier run, or before its member
 	 * failed. */
 	bool owned_before;
 	int64_t claimed_at; /* us: when the claim arrived */
@@ -83,10 +85,10 @@ void addr_owner_claim(struct peers *ps, struct peer *p, const struct peer *old,
     enum peer_why why);
 
 /*
- * Make p the owner of what it claims, if it may be. Returns why, or the reason
- * why p cannot be the owner. lost[0] is the peer that lost its key to p,
- * lost[1] the peer that lost its address, or NULL. The caller must check these
- * again.
+ * Make p the owner of the address and key that it claims, if allowed. Returns
+ * `why` unchanged, or the reason why p cannot be the owner. lost[0] is set to
+ * the peer that lost its key to p, and lost[1] to the peer that lost its
+ * address, or NULL. The caller must check those peers again.
  */
 enum peer_why addr_owner_decide(
     struct peers *ps, struct peer *p, enum peer_why why, struct peer *lost[2]);
@@ -99,13 +101,14 @@ size_t saved_owners_left(const struct saved_owners *so);
 /* A tunnel that is kept although its member is reported as failed or left. */
 struct hold_down {
 	enum { HOLD_NONE, HOLD_ACTIVE, HOLD_EXPIRED } state : 8;
-	enum peers_news news : 8; /* how the latest ignored news arrived */
+	/* How the latest update arrived during the hold-down. */
+	enum peers_news news : 8;
 	bool announced_leave; /* the member itself announced its leave */
 	bool left; /* the member left; false: it failed */
 	bool has_rx; /* rx is valid */
-	bool rx_rose; /* bytes were received during the hold-down */
+	bool rx_increased; /* bytes were received during the hold-down */
 	int64_t since; /* us: the start of the hold-down */
-	int64_t rx_rose_at; /* us: when received bytes last rose */
+	int64_t rx_increased_at; /* us: when received bytes last rose */
 	int64_t check_at; /* the next check; NEVER: none */
 	int64_t counters_due; /* the check needs counters newer than this */
 	uint64_t rx;
@@ -140,24 +143,30 @@ struct peer_request {
 	uint32_t seq;
 	struct tunnel *sent; /* while REQ_SET, else NULL */
 	int64_t retry_at; /* NEVER: not waiting */
-	int32_t backoff; /* us */
+	int32_t backoff; /* the delay before the next retry, in us */
 	int16_t error; /* the errno of the last refusal */
 	bool reset; /* remove the peer and add it, for a new handshake */
 	bool renew; /* set the path's endpoint, even if it is unchanged */
-	bool resend; /* the same tunnel, with different signatures or flags */
+	/* Send the request again, since its signatures or flags have
+	 * changed. */
+	bool resend;
 	bool keepalive; /* the last request asked for keepalives */
-	/* retry_at only waits until the address's former owner is done. */
+	/* The request was not refused, but waits until retry_at for the former
+	 * owner of the address or key to be removed. */
 	bool awaits_handover;
 };
 
 struct peer_requests {
 	TAILQ_HEAD(, peer) queue, in_flight;
 	unsigned nqueued, nflight;
-	unsigned marked; /* unanswered since peers_mark_requests() */
+	/* Requests that peers_mark_requests() counted and that are still
+	 * unanswered. */
+	unsigned marked;
 	int64_t stats_at; /* when counters were last requested */
-	int64_t stats_done_at; /* when the end of the answer came */
+	int64_t stats_done_at; /* when the last of the counters arrived */
 	uint32_t stats_seq;
-	bool stats_refused; /* wesher-priv was still answering somebody else */
+	/* wesher-priv was busy with a different request for counters. */
+	bool stats_refused;
 };
 
 void peer_requests_init(struct peer_requests *r);
@@ -188,9 +197,10 @@ struct handshake {
 	uint64_t rx; /* bytes received before the last trigger */
 	enum peers_news news; /* how the latest news arrived */
 	uint16_t attempts; /* triggers sent for this handshake */
-	bool retrigger; /* trigger once, even after a handshake */
+	/* Send one trigger packet, even if a handshake has completed. */
+	bool retrigger;
 	bool passive; /* this end waits for the other to initiate */
-	bool announced; /* this host has told the other end of itself */
+	bool announced; /* this host has announced itself to the member */
 	bool will_initiate; /* this passive end is about to initiate */
 
 	/*
@@ -200,10 +210,12 @@ struct handshake {
 	enum {
 		MOVED_NONE,
 		MOVED_SEND,
-		MOVED_COUNT,
-		MOVED_LISTEN
+		MOVED_READ_COUNTERS,
+		MOVED_AWAIT_REPLY
 	} move_step : 8;
-	bool awaits_keepalive; /* the move is uncertain: wait longer */
+	/* The address may be unchanged, so wait for a keepalive before a
+	 * reset. */
+	bool awaits_keepalive;
 
 	/* The check of whether Go wesher has dropped the session. */
 	bool go_check_sent; /* the check has sent a trigger */
@@ -238,14 +250,15 @@ struct path_candidate {
 	enum peers_outcome outcome : 8;
 	uint8_t rank; /* the lowest is tried first */
 	uint8_t failures; /* trials in a row without an answer */
-	bool selected; /* the current state has yet to try this candidate */
+	bool selected; /* still to be tried in this phase of the path search */
 };
 
 /* The endpoints at which a member may be reached. */
 struct path_candidates {
 	struct ipport joined_addr; /* where a join reached the member */
 	struct endpoints listed; /* endpoints in the last path message */
-	bool listed_via_tunnel; /* that message was authentic */
+	/* `listed` came through the tunnel, so it is authentic. */
+	bool listed_via_tunnel;
 	/* Attempts to move a working IPv6 tunnel to IPv4, since the last
 	 * success. */
 	uint8_t ipv4_trials;
@@ -256,7 +269,8 @@ struct path_candidates {
 };
 
 enum path_selection {
-	SELECT_WITHOUT_PUNCH, /* those that may answer without hole punching */
+	/* Candidates that may work without hole punching. */
+	SELECT_WITHOUT_PUNCH,
 	SELECT_ALL,
 	SELECT_BEST
 };
@@ -267,7 +281,8 @@ void
 path_candidates_select(struct peers *ps, struct peer *p, enum path_selection s);
 /* Take the next selected candidate for a trial, or return NULL. */
 const struct path_candidate *path_candidates_next(struct path_candidates *all);
-/* Count a trial of this endpoint. Returns its tag, or 0. */
+/* Record an attempt to use this endpoint. Returns the candidate's tag, or 0 if
+ * the endpoint is not a candidate. */
 uint16_t
 path_candidates_try(struct path_candidates *all, const struct ipport *at);
 /* The candidate with that tag, or NULL. */
@@ -288,8 +303,8 @@ void
 path_candidates_refused(struct path_candidates *all, const struct ipport *at);
 /* Forget earlier failures, because this host is in a different network. */
 void path_candidates_clear_failures(struct path_candidates *all);
-/* Has the member answered at some address? Until then its address may be that
- * of a victim of a forged announcement. */
+/* Has the member answered at some address? Until it has, its announcement may
+ * be forged to direct traffic at a third party. */
 bool peer_addr_is_verified(const struct peer *p);
 /* Is the member seen at one of this host's public addresses, and so behind the
  * same NAT router? */
@@ -308,10 +323,13 @@ bool path_candidates_is_local(
 struct path_punch {
 	int64_t offer_at; /* the earliest time for this end's next offer */
 	unsigned failed_rounds; /* failed punches since an endpoint changed */
-	bool is_second_turn; /* this end's next turn follows the other end's */
+	/* The member has led a punch, and this host leads the second of the
+	 * round. */
+	bool is_second_turn;
 	bool answered; /* the member has answered an offer of this search */
-	/* The member has answered in this search or in the last one. */
-	bool answered_lately;
+	/* The member has answered an offer in this search or the previous
+	 * search. */
+	bool answered_recent_offer;
 	bool ever_answered;
 	bool repeated; /* the candidates are being tried for the second time */
 	unsigned offers; /* offers sent in PATH_OFFERING */
@@ -325,15 +343,16 @@ struct path_punch {
 
 	/* Timed punches: ends that cannot exchange path messages punch at a
 	 * time that their metadata announces. */
-	int64_t timed_at; /* the next timed punch; NEVER: none */
-	uint32_t announced_time; /* the later of the two announced times */
+	int64_t timed_punch_at; /* the next timed punch; NEVER: none */
+	/* The later of the punch times that the two ends announce. */
+	uint32_t announced_time;
 	int64_t timed_limit_until; /* rate limit of timed punches */
-	unsigned timed_left; /* timed punches that remain */
+	unsigned timed_punches_left; /* timed punches that remain */
 };
 
 /* The step of PATH_OFFERING. */
 int64_t path_punch_offer(struct peers *ps, struct peer *p);
-/* Handle an offer, an answer or a sync that came from this address. */
+/* Handle a PATH_OFFER, PATH_ANSWER or PATH_SYNC message. */
 void path_punch_recv(struct peers *ps, struct peer *p,
     const struct ipport *from, const struct path_message *m);
 /* Punch a hole into this host's NAT for each selected candidate. */
@@ -363,9 +382,11 @@ struct path_relay {
 	unsigned ntried; /* the number of relays tried in this search */
 	int64_t rtt; /* the round trip to the relay that answered */
 	struct relay_port port; /* the port that a relay assigned last */
-	/* The port assigned before, whose answer may be late, and the port in
-	 * the last notice. Either becomes `port` once packets come from
-	 * there. */
+	/*
+	 * `former` is the previously assigned port, from which a late reply may
+	 * come. `noticed` is the port in the last PATH_RELAY_NOTICE. Either
+	 * replaces `port` once the tunnel's packets come from there.
+	 */
 	struct relay_port former, noticed;
 	int64_t renew_at; /* NEVER: the tunnel is not relayed */
 	bool refused; /* the last answer was a refusal */
@@ -450,10 +471,11 @@ void path_watch_stats_done(struct peers *ps);
 
 /* path.c */
 
-/* The member's wesher-priv needs this long to add this host as a peer. */
-#define GREETING_DELAY (15 * US_PER_MS)
+/* After this host has announced itself, the member needs this long to add it as
+ * a WireGuard peer. */
+#define PEER_SETUP_DELAY (15 * US_PER_MS)
 /* A timeout allows this much processing time in addition to the round trips. */
-#define ANSWER_SLACK (100 * US_PER_MS)
+#define REPLY_TIMEOUT_MARGIN (100 * US_PER_MS)
 
 /* The states of a path. The table in path_steps.c has their order. */
 enum path_state {
@@ -471,7 +493,7 @@ enum path_state {
 	PATH_CONNECTING, /* trying the TCP fallback */
 	PATH_FAILED, /* the search has found nothing, or nothing better */
 	PATH_SETTLING, /* confirming a better endpoint that has answered */
-	/* Pausing the relay, whose packets would undo the switch. */
+	/* Pausing the relay, whose packets would make WireGuard roam back. */
 	PATH_PAUSING,
 	PATH_SWITCHING, /* setting the better endpoint for good */
 	PATH_STATES
@@ -510,8 +532,8 @@ struct path {
 
 	int64_t search_at; /* the next search, while there is no path */
 	unsigned failed_searches; /* searches that have failed in a row */
-	/* How often this end has let the other end search, since its own last
-	 * search. */
+	/* How often this host has postponed its search in favour of the
+	 * member's, since it last searched. */
 	unsigned yields;
 	uint32_t nonce; /* identifies the answers to the current search */
 
@@ -527,8 +549,8 @@ struct paths {
 	struct outer outer; /* the public endpoint in this host's metadata */
 	bool was_observed; /* a member has seen this host's WireGuard packets */
 	int64_t poll_at; /* the next reading of the counters; NEVER: none */
-	/* When the waiting paths search without their backoff; NEVER: not
-	 * requested. */
+	/* When to cut short the backoff of all paths in PATH_WAITING; NEVER:
+	 * not requested. */
 	int64_t skip_backoff_at;
 	int64_t skipped_backoff_at;
 	struct bucket own_limit; /* rate limit of this host's own messages */
@@ -559,12 +581,14 @@ path_is_direct(const struct path *t)
 	return t->type == PEERS_PATH_DIRECT || t->type == PEERS_PATH_LAN;
 }
 
-/* Does the tunnel need a path, even if it works at the announced address? */
+/* Must the path state machine manage this tunnel, even if it works at the
+ * announced address? */
 bool path_is_needed(const struct peers *ps, const struct peer *p);
 /* Does the tunnel work, but not at the address that the member announces? */
-bool path_is_detour(const struct peer *p);
-/* Does the tunnel work, and search for a better path from time to time? */
-bool path_seeks_better(const struct peer *p);
+bool path_bypasses_announced_addr(const struct peer *p);
+/* Does the tunnel use a relay or TCP, so that a direct path is worth searching
+ * for? */
+bool path_uses_relay_or_tcp(const struct peer *p);
 /* Return p's path, allocated on first use, or NULL when out of memory. */
 struct path *path_get_or_alloc(struct peer *p);
 /* Take p's tunnel over from handshake.c. Returns false when out of memory. */
@@ -577,10 +601,11 @@ void path_update(struct peers *ps, struct peer *p, const struct peer *old,
 /* Forget the endpoints and search from the start, since the session is gone. */
 void path_restart(struct peers *ps, struct peer *p, bool goes_first);
 /* As peers_self_moved(), for one tunnel. */
-void path_self_moved(struct peers *ps, struct peer *p, bool surely);
+void path_self_moved(struct peers *ps, struct peer *p, bool move_is_certain);
 /* wesher-priv has set p's tunnel. fresh means that it has no session. */
 void path_applied(struct peers *ps, struct peer *p, bool fresh);
-/* wesher-priv has refused the request. Returns true if the path is to blame. */
+/* wesher-priv has refused the request. Returns true if it objected to the
+ * endpoint that the path search chose. */
 bool path_refused(struct peers *ps, struct peer *p, int error);
 void path_tick(struct peers *ps, struct peer *p);
 int64_t path_deadline(const struct peer *p);
@@ -589,7 +614,7 @@ bool path_needs_keepalive(const struct peers *ps, const struct peer *p);
 
 /* Only the files path*.c call the following functions. */
 void path_enter(struct peers *ps, struct peer *p, enum path_state state);
-/* Make the step that is due, and all that follow without a wait. */
+/* Run the state machine until a step has to wait. */
 void path_run_steps(struct peers *ps, struct peer *p);
 /* Schedule the next step after `wait`. */
 void path_schedule(struct peers *ps, struct peer *p, int64_t wait);
@@ -606,10 +631,11 @@ void path_verify(struct peers *ps, struct peer *p);
  * state before. If a check has begun, make it wait for WireGuard's keepalive,
  * since a firewall in the overlay may drop the pings of a working tunnel.
  */
-void path_relax_check(struct peer *p, enum path_state was);
+void path_extend_check_timeout(struct peer *p, enum path_state was);
 /* The tunnel is broken: search at once. */
 void path_lost(struct peers *ps, struct peer *p);
-/* Conditions have improved: do not wait for the time of the next search. */
+/* Start the next path search without waiting for the backoff, after an event
+ * that may let it succeed. */
 void path_skip_backoff(struct peers *ps, struct peer *p);
 /* The other end is searching: leave the endpoint alone for a while. */
 void path_yield(struct peers *ps, struct peer *p);
@@ -683,12 +709,12 @@ struct tunnel_events {
 	int64_t warn_at; /* the earliest time for the next warning */
 	int64_t lost_at; /* when the tunnel last lost its session or peer */
 	bool up; /* the tunnel had a handshake and is not stale */
-	/* 1 + the polls since the tunnel sent with an expired session; 0: it
-	 * has not sent. */
+	/* Counts polls, starting at 1 when the tunnel sends with an expired
+	 * session; 0 until then. */
 	uint8_t polls;
 };
 
-/* The polling of counters while events are being followed. */
+/* The polling of WireGuard's counters while a client subscribes to events. */
 struct tunnel_watch {
 	/* The first poll is the baseline: it reports no tunnel as new. */
 	enum { WATCH_OFF, WATCH_BASELINE, WATCH_ON } state;
@@ -713,7 +739,7 @@ void tunnel_events_stats_done(struct peers *ps);
 /* peers.c */
 
 /* With more peers than this, work is spread in time and batched. */
-#define SPREAD_THRESHOLD 64
+#define LARGE_MESH_THRESHOLD 64
 
 /*
  * The WireGuard peer of one member. It outlives a forgotten member as a
@@ -721,7 +747,8 @@ void tunnel_events_stats_done(struct peers *ps);
  * name returns with a new key, the request must name the old one.
  */
 struct peer {
-	RB_ENTRY(peer) by_addr, by_key; /* linked while p owns them */
+	/* In each tree while the peer owns its address or key. */
+	RB_ENTRY(peer) by_addr, by_key;
 	struct tunnel want; /* valid if wanted or owner.claims */
 	struct tunnel have; /* valid if applied or was_applied */
 	bool wanted;
@@ -743,13 +770,14 @@ struct peer {
 	struct peer_request req;
 	struct peer_timer timer;
 
-	TAILQ_ENTRY(peer) all, subset; /* subset: tombstones or blocked */
+	/* `subset` links the list `tombstones` or `blocked`. */
+	TAILQ_ENTRY(peer) all, subset;
 	struct member *m; /* NULL in a tombstone */
 	int64_t tombstone_until; /* until then the old key may have a session */
 	enum peer_why why : 8;
 	/* The lack of an /etc/hosts entry was logged. */
 	bool hosts_entry_warned;
-	bool for_good; /* forgotten by `wesher forget` */
+	bool forgotten_by_operator; /* forgotten by `wesher forget` */
 	uint8_t namelen;
 	char name[];
 };
@@ -765,7 +793,7 @@ struct peers {
 	struct peer_requests req;
 	struct tunnel_watch watch;
 	struct paths paths;
-	/* Owners from the last run; NULL: none left. */
+	/* Address owners from the last run; NULL: none left. */
 	struct saved_owners *saved;
 	int64_t saved_until;
 	int64_t now; /* as passed to the current call */

@@ -114,8 +114,8 @@ report_stale(const struct peer *p, int64_t age)
 }
 
 /*
- * Is this tunnel, whose session has expired, stale? Only this file's polls
- * count: others request counters at any rate.
+ * Is this tunnel, whose session has expired, stale? Only this file's polls are
+ * counted, since other code reads the counters at irregular intervals.
  */
 static bool
 is_stale(const struct peers *ps, struct peer *p, const struct priv_stat *st)
