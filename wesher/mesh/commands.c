@@ -80,8 +80,10 @@ mesh_forget(
 		(void)swim_drop(m->self.swim, now, mb);
 		m->forgetting = false;
 	}
-	/* wesher-priv must get this after the request that removes the
-	 * tunnel. */
+	/*
+	 * Remove the unreachable route last: wesher-priv must remove the tunnel
+	 * first.
+	 */
 	known = unreachable_forget(&m->routes, name) || known;
 	if (mb == NULL && !known)
 		return set_reply(false, reply, len, "no member has that name");

@@ -1,7 +1,7 @@
 /*
  * Passes what comes from the network to its handler, in the gossip process.
  * Packets and streams are decrypted, but their sender may be hostile. wesher's
- * own messages are parsed here with proto/, so that no subject reads their
+ * own messages are parsed here with proto/, so that no module reads their
  * bytes. swim/ gets all the rest.
  */
 #include <stdio.h>
@@ -181,8 +181,10 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 		return 0;
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
-	/* Dial-backs are acks of memberlist. They must be handled even while
-	 * this host answers no member. */
+	/*
+	 * The dial-back packets of the NAT and port tests are memberlist acks.
+	 * Handle them even while this host ignores other traffic.
+	 */
 	portcheck_packet(&m->nat, plain, len);
 	if (!nat_detect_packet(&m->nat, now, plain, len)) {
 		if (overlay_probe_hides(&m->addrs, now))

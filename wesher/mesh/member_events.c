@@ -24,7 +24,10 @@ member_view_store(
 	struct member_view *r = &m->views[0];
 	unsigned i;
 
-	/* Use the member's entry, or else the oldest. A free one has time 0. */
+	/*
+	 * Reuse the member's slot, or else take the oldest slot. Free slots
+	 * have time 0, so they are taken first.
+	 */
 	for (i = 0; i < MEMBER_VIEWS_MAX; i++) {
 		if (m->views[i].from == from) {
 			r = &m->views[i];
@@ -38,7 +41,10 @@ member_view_store(
 	memcpy(r->alive, alive, sizeof(r->alive));
 }
 
-/* Remove a member that is about to be freed from all views. */
+/*
+ * mb is about to be freed. Drop the view that mb reported, and clear mb's bit
+ * in the other views, since its id will be reused.
+ */
 static void
 member_view_forget(struct mesh *m, const struct member *mb)
 {
@@ -218,7 +224,7 @@ on_digest(void *arg, const struct member *mb)
 }
 
 static void
-on_seen(void *arg, const struct swim_seen *e)
+on_query_entry(void *arg, const struct swim_seen *e)
 {
 	struct mesh *m = arg;
 
@@ -235,7 +241,8 @@ on_admits(void *arg, const struct slice *name, const struct ipport *at,
 }
 
 static int
-on_order(void *arg, const struct member *mb, const struct slice *meta)
+compare_announcements(
+    void *arg, const struct member *mb, const struct slice *meta)
 {
 	struct mesh *m = arg;
 
@@ -251,7 +258,7 @@ on_sign(void *arg, const struct ipport *at, uint8_t *meta, size_t len)
 }
 
 static bool
-on_confides(void *arg, const struct ipport *to)
+may_list_members(void *arg, const struct ipport *to)
 {
 	struct mesh *m = arg;
 
@@ -312,7 +319,7 @@ on_is_local(void *arg, const struct ipaddr *ip)
 }
 
 static bool
-on_linked(void *arg, const struct member *mb)
+has_tunnel(void *arg, const struct member *mb)
 {
 	(void)arg;
 	return peers_connected(mb);
@@ -323,16 +330,16 @@ const struct swim_ops member_events_ops = {
     .stream = on_stream,
     .event = on_event,
     .join_done = on_join_done,
-    .seen = on_seen,
+    .seen = on_query_entry,
     .traits = on_traits,
     .admits = on_admits,
-    .order = on_order,
+    .order = compare_announcements,
     .same_key = on_same_key,
     .is_local = on_is_local,
     .sign = on_sign,
-    .may_list_members = on_confides,
+    .may_list_members = may_list_members,
     .digest = on_digest,
-    .has_tunnel = on_linked,
+    .has_tunnel = has_tunnel,
     .put_observation = put_observed,
     .got_observation = on_observed,
     .random = self_random,

@@ -1,5 +1,5 @@
 /*
- * The mesh, in the gossip process: it owns the subjects (self/, addr/, nat/,
+ * The mesh, in the gossip process: it owns the modules (self/, addr/, nat/,
  * join/, trust/, rules/, routes/) and decides in which order they run.
  *
  * The order of a join: learn the members, request their tunnels, wait for
@@ -17,7 +17,10 @@
 #define ALIVE_INTERVAL (PRIV_ALIVE_INTERVAL * US_PER_S)
 /* Send ALIVE up to this much early when a probe wakes the process anyway. */
 #define ALIVE_SLACK (ALIVE_INTERVAL / 2)
-/* From MANY_MEMBERS on, changes are batched for this many us per member. */
+/*
+ * With MANY_MEMBERS or more, changes are batched for this many microseconds per
+ * member.
+ */
 #define CHANGE_DELAY_PER_MEMBER 200
 
 struct mesh *
@@ -103,7 +106,7 @@ sync_tunnels(struct mesh *m, int64_t now)
 		routes_changed(&m->routes);
 }
 
-/* Pass the requests of addr/ on to the subjects above it. */
+/* addr/ may not call nat/ or join/, so it sets flags. Make those calls here. */
 static void
 forward_underlay_requests(struct mesh *m, int64_t now)
 {

@@ -2,7 +2,7 @@
 #define WESHER_MESH_MESH_H
 
 /*
- * The mesh joins the subjects from self/ to routes/ into one state machine,
+ * The mesh combines the modules from self/ to routes/ into one state machine,
  * which gossip/ or the simulator drives. The time is passed in, and output goes
  * through struct self_ops. The mesh starts once wesher-priv has sent this
  * host's key and overlay address, and the host has an address to announce.
@@ -51,7 +51,10 @@ uint32_t mesh_key_for(const struct mesh *m, const struct ipport *to);
 /* The relay process has sent its counters. c is NULL if it has ended. */
 void
 mesh_relay_report(struct mesh *m, int64_t now, const struct relay_counters *c);
-/* A TCP fallback connection has closed. conn is 0 if that process has exited. */
+/*
+ * A TCP fallback connection has closed. conn is 0 if the process that carries
+ * these connections has exited.
+ */
 void mesh_fallback_closed(struct mesh *m, int64_t now, uint32_t conn);
 
 void mesh_tick(struct mesh *m, int64_t now);
@@ -72,7 +75,10 @@ struct mesh_view {
 	struct peers *peers;
 };
 void mesh_view(struct mesh *m, struct mesh_view *v);
-/* May STATS be sent? wesher-priv ends a process that sends it too early. */
+/*
+ * May PRIV_STATS be requested yet? wesher-priv terminates this process if the
+ * request comes too early.
+ */
 bool mesh_may_request_stats(const struct mesh *m);
 
 /* `wesher monitor` has started or ended. While it runs, the tunnels are polled
@@ -99,7 +105,8 @@ void mesh_resolved(struct mesh *m, int64_t now, unsigned target,
  * The commands of the control socket. Each writes a sentence into reply: what
  * happens next or, if it returns false, why it failed.
  *
- * The first two remove a member that failed or left, and join a host.
+ * mesh_forget() removes a member that failed or left. mesh_join_now() joins
+ * the mesh through the host `where`.
  */
 bool mesh_forget(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
@@ -129,7 +136,9 @@ uint32_t mesh_expel(
 /* Returns the hosts that request their admission (gossip/gossip.h), malloc'ed,
  * or NULL when out of memory. */
 char *mesh_invited(struct mesh *m);
-/* Send such a host its admission: "TIME SIGNATURE NAME". */
+/*
+ * Send a host that mesh_invited() lists its admission: "TIME SIGNATURE NAME".
+ */
 bool mesh_invite(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 /* Test the ports between this host and `host`, or some members if host is NULL.
@@ -146,9 +155,9 @@ uint32_t mesh_device_add(
 bool mesh_device_remove(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
 /*
- * The first stores one part, "OFFSET BASE64", of the signed access rules. The
- * second loads them, and returns as mesh_rotate(); its answer follows within 9
- * s.
+ * mesh_rules_part() stores one chunk, "OFFSET BASE64", of the signed access
+ * rules. mesh_rules_load() loads the stored rules and returns like
+ * mesh_rotate(); command_done follows within 9 s.
  */
 bool mesh_rules_part(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);

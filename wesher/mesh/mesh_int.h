@@ -19,8 +19,10 @@
 /* In a mesh of this size, work that visits every member is delayed and batched.
  * A malicious member can invent names by the thousand. */
 #define MANY_MEMBERS 64
-/* If a member has answered, SYNC waits for the saved members at most this long
- * after the start. */
+/*
+ * PRIV_SYNC removes the leftover tunnels of an earlier run. It waits this long
+ * for the saved members to return, and longer while no member has answered.
+ */
 #define SYNC_TIMEOUT (60 * US_PER_S)
 /* Each errno value below this one has its own counter. */
 #define MESH_ERRNO_SLOTS 134
@@ -50,7 +52,7 @@ struct mesh {
 	const struct conf *conf; /* owned by the caller of mesh_new() */
 	struct state state;
 
-	/* The subjects. Each may call those before it. */
+	/* The modules. Each may call only those listed above it. */
 	struct self self;
 	struct addrs addrs;
 	struct nat nat;
@@ -67,7 +69,7 @@ struct mesh {
 	uint32_t errors[MESH_ERRNO_SLOTS];
 
 	int64_t alive_at; /* when the next ALIVE goes to wesher-priv */
-	/* the subjects hear of changed members no earlier */
+	/* The earliest time to notify the modules of changed members again. */
 	int64_t changed_at;
 	/* Members that run Go wesher see the change too, and will replace their
 	 * peers. */
@@ -80,7 +82,10 @@ struct mesh {
 	bool forgetting; /* `wesher forget` is removing a member */
 };
 
-/* mesh.c: do the work that the current call has made possible or necessary. */
+/*
+ * mesh.c: run the modules' deferred work, after an input or a timer has been
+ * handled.
+ */
 void mesh_follow_up(struct mesh *m, int64_t now);
 
 /* start.c: start the mesh once the key and both addresses of this host are

@@ -15,10 +15,16 @@
 
 #define SAVE_DELAY	      (500 * US_PER_MS)
 #define SAVE_DELAY_PER_MEMBER (10 * US_PER_MS)
-/* While members keep joining, a save is put off by about this many delays. */
+/*
+ * While members keep joining, a save is postponed by at most about this
+ * multiple of the normal delay.
+ */
 #define SAVE_DELAYS_MAX	    3
 #define SAVE_RETRY_INTERVAL (30 * US_PER_S)
-/* The interval is an eighth of --forget-after if that is longer. */
+/*
+ * An unchanged member list is saved again after this time, or after an eighth
+ * of --forget-after if that is longer.
+ */
 #define LIST_REFRESH_INTERVAL_MIN (60 * US_PER_S)
 /* At most this many of the saved members are also kept in memory. */
 #define NODES_KEPT_MAX 256
@@ -45,8 +51,10 @@ list_online_members(const struct mesh *m, size_t *n)
 	return nodes;
 }
 
-/* Copy the first nodes into m->state, so that a large mesh is not kept
- * twice. */
+/*
+ * Copy at most NODES_KEPT_MAX nodes into m->state. The limit avoids a second
+ * copy of a large member table in memory.
+ */
 static void
 keep_nodes(struct mesh *m, const struct state_node *nodes, size_t n)
 {
@@ -115,7 +123,9 @@ write_state(struct mesh *m)
 	m->state.nnodes = nkept;
 	free(nodes);
 #ifdef __GLIBC__
-	/* Formatting a large mesh has freed many small pieces: return them. */
+	/*
+	 * Return the memory that serializing a large mesh used to the kernel.
+	 */
 	if (n > NODES_KEPT_MAX)
 		(void)malloc_trim(0);
 #endif

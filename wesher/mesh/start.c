@@ -51,7 +51,7 @@ on_announce(void *arg, struct member *to)
 }
 
 static bool
-on_reaches(void *arg, const struct ipaddr *ip)
+can_reach(void *arg, const struct ipaddr *ip)
 {
 	const struct mesh *m = arg;
 
@@ -59,7 +59,7 @@ on_reaches(void *arg, const struct ipaddr *ip)
 }
 
 static int64_t
-on_wall(void *arg)
+on_wall_clock(void *arg)
 {
 	const struct mesh *m = arg;
 
@@ -107,7 +107,7 @@ on_roamed(void *arg, const struct member *mb)
 }
 
 static void
-on_lost(void *arg, const struct member *mb, bool first)
+on_path_lost(void *arg, const struct member *mb, bool first)
 {
 	nat_path_lost(&((struct mesh *)arg)->nat, mb, first);
 }
@@ -129,9 +129,9 @@ static const struct peers_ops peers_ops = {
     .tcp_endpoint = on_tcp_endpoint,
     .tcp_close = on_tcp_close,
     .roamed = on_roamed,
-    .lost = on_lost,
-    .wall = on_wall,
-    .reaches = on_reaches,
+    .lost = on_path_lost,
+    .wall = on_wall_clock,
+    .reaches = can_reach,
     .set = on_peer_set,
     .del = on_peer_del,
     .stats = on_peer_stats,
@@ -142,7 +142,7 @@ static const struct peers_ops peers_ops = {
 };
 
 static bool
-on_connects(void *arg, const struct ipport *to)
+may_connect(void *arg, const struct ipport *to)
 {
 	const struct mesh *m = arg;
 
@@ -171,7 +171,10 @@ first_incarnation(const struct mesh *m)
 	return saved >= secs && saved < UINT32_MAX ? saved + 1 : secs;
 }
 
-/* The operator did not choose this address, so explain what it costs. */
+/*
+ * Warn if the automatically chosen underlay address lies inside the overlay
+ * network.
+ */
 static void
 warn_addr_in_overlay(const struct mesh *m)
 {
@@ -270,7 +273,7 @@ start_swim(struct mesh *m, int64_t now)
 	    .incarnation = first_incarnation(m),
 	    .max_members = MAX_PEERS,
 	    .overlay = m->conf->overlay,
-	    .connects = on_connects,
+	    .connects = may_connect,
 	    .reported = member_view_store};
 
 	return swim_new(&sc, now);

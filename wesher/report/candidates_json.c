@@ -1,6 +1,6 @@
 /*
- * The candidates of one member, for `wesher status NAME`, in the gossip process.
- * They are not part of the status, which would be much longer in a large mesh.
+ * The candidate endpoints of one member, for `wesher status NAME`, in the
+ * gossip process. The general status omits them to stay short in a large mesh.
  */
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #define REPORT_NAME_BYTES_MAX (4u << 20)
 
 static json_t *
-member_doc(const struct mesh *m, const struct member *mb)
+member_json(const struct mesh *m, const struct member *mb)
 {
 	struct peer_view v;
 	int64_t age = -1;
@@ -25,7 +25,7 @@ member_doc(const struct mesh *m, const struct member *mb)
 }
 
 static json_t *
-members_doc(const struct mesh *m)
+members_json(const struct mesh *m)
 {
 	const struct member_table *t = swim_members(m->self.swim);
 	json_t *list = json_array();
@@ -33,12 +33,13 @@ members_doc(const struct mesh *m)
 
 	for (i = 0; i < t->n; i++)
 		if (!t->list[i]->is_self && t->list[i]->id <= MEMBER_IDS)
-			json_array_append_new(list, member_doc(m, t->list[i]));
+			json_array_append_new(list, member_json(m, t->list[i]));
 	return list;
 }
 
 static json_t *
-alive_doc(const struct mesh *m, const struct member_view *r, size_t *bytes)
+alive_names_json(
+    const struct mesh *m, const struct member_view *r, size_t *bytes)
 {
 	const struct member_table *t = swim_members(m->self.swim);
 	json_t *list = json_array();
@@ -57,7 +58,7 @@ alive_doc(const struct mesh *m, const struct member_view *r, size_t *bytes)
 }
 
 static json_t *
-reports_doc(const struct mesh *m)
+member_views_json(const struct mesh *m)
 {
 	json_t *list = json_array();
 	const struct member_view *r;
@@ -72,7 +73,7 @@ reports_doc(const struct mesh *m)
 		    list, json_pack("{s:o, s:I, s:o}", "from",
 			      json_text(r->from->name), "age",
 			      (json_int_t)((m->self.now - r->at) / US_PER_S),
-			      "alive", alive_doc(m, r, &bytes)));
+			      "alive", alive_names_json(m, r, &bytes)));
 	}
 	return list;
 }
@@ -85,6 +86,6 @@ report_graph(struct mesh *m, int64_t now)
 	m->self.now = now;
 	return report_dump(
 	    json_pack("{s:o, s:o, s:o}", "name", json_text(m->self.name),
-		"members", up ? members_doc(m) : json_array(), "reports",
-		up ? reports_doc(m) : json_array()));
+		"members", up ? members_json(m) : json_array(), "reports",
+		up ? member_views_json(m) : json_array()));
 }

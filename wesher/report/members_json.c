@@ -20,7 +20,7 @@ base64_of(const void *p, size_t len)
 }
 
 static json_t *
-ticket_json(uint64_t id)
+ticket_id_json(uint64_t id)
 {
 	char text[TICKET_ID_TEXT];
 
@@ -126,7 +126,7 @@ struct listing {
 };
 
 static const char *
-mode_of(const struct known_host *h)
+admission_mode_name(const struct known_host *h)
 {
 	if (h->member == NULL || h->knows_only_v1)
 		return NULL;
@@ -136,7 +136,7 @@ mode_of(const struct known_host *h)
 }
 
 static const char *
-state_of(const struct listing *l, const struct known_host *h)
+host_state_name(const struct listing *l, const struct known_host *h)
 {
 	if (h->is_alive)
 		return "alive";
@@ -154,8 +154,10 @@ signer_of(const struct trust *trust, const struct record *r)
 
 	if (r->sig.kind < RECORD_V1_ADMISSION)
 		return base64_of(r->sig.signer, ADMIN_KEY_LEN);
-	/* The last key needs no check, since one of the keys has made the
-	 * signature. */
+	/*
+	 * A version 1 signature does not name its signer, so try each key. If
+	 * no other key matches, it must be the last key.
+	 */
 	for (i = 0; i + 1 < trust->admins.n; i++) {
 		memcpy(one.key[0], trust->admins.key[i], ADMIN_KEY_LEN);
 		if (record_v1_sig_is_valid(&one, r))
@@ -175,12 +177,12 @@ list_member(
 	json_object_set_new_nocheck(l->members, h->claim.name, json_pack(
 	    "{s:o, s:s, s:s?, s:b, s:o, s:o, s:o, s:b, s:o}",
 	    "name", json_text(h->claim.name),
-	    "state", state_of(l, h),
-	    "mode", mode_of(h),
+	    "state", host_state_name(l, h),
+	    "mode", admission_mode_name(h),
 	    "admitted", r != NULL,
 	    "since", r != NULL ? json_integer(r->sig.time) : json_null(),
 	    "key", r != NULL && !by_ticket ? signer_of(l->trust, r) : json_null(),
-	    "ticket", by_ticket ? ticket_json(r->sig.number) : json_null(),
+	    "ticket", by_ticket ? ticket_id_json(r->sig.number) : json_null(),
 	    "old_format", r != NULL && r->sig.has_v1_sig,
 	    "pubkey", base64_of(h->claim.subject.wireguard, WG_KEY_LEN)));
 	/* clang-format on */
@@ -202,7 +204,7 @@ list_host(void *arg, const struct known_host *h)
 		   memcmp(&r->subject, &claim.subject, sizeof(r->subject)) == 0)
 		list_member(l, h, r);
 	else if (claim.sig.kind != RECORD_BY_TICKET ||
-		 strcmp(state_of(l, h), "left") != 0)
+		 strcmp(host_state_name(l, h), "left") != 0)
 		list_member(l, h, &claim);
 }
 
@@ -248,13 +250,13 @@ list_expelled(const struct listing *l, json_t *expelled, const struct record *r)
 }
 
 static json_t *
-ticket_doc(const struct trust *trust, const struct record *r)
+ticket_json(const struct trust *trust, const struct record *r)
 {
 	const bool expired = (uint64_t)self_wall(trust->self) > r->sig.number;
 
 	/* clang-format off */
 	return json_pack("{s:o, s:o, s:s, s:I, s:o}",
-	    "id", ticket_json(ticket_id(r->subject.signing)),
+	    "id", ticket_id_json(ticket_id(r->subject.signing)),
 	    "names", json_text(r->name),
 	    "state", r->sig.kind == RECORD_TICKET_END ? "ended" :
 		expired ? "expired" : "valid",
@@ -276,7 +278,7 @@ list_absent(struct listing *l, const struct record *r)
 }
 
 static json_t *
-members_doc(const struct trust *trust, const struct routes *routes)
+members_json(const struct trust *trust, const struct routes *routes)
 {
 	const struct record_set *s = &trust->mesh->records;
 	const struct expelled_hosts *old = &trust->state->expelled;
@@ -293,7 +295,7 @@ members_doc(const struct trust *trust, const struct routes *routes)
 			list_expelled(&l, expelled, s->v[i]);
 		else if (s->v[i]->name[0] != '\0')
 			json_array_append_new(
-			    tickets, ticket_doc(trust, s->v[i]));
+			    tickets, ticket_json(trust, s->v[i]));
 	for (i = 0; i < old->n; i++) {
 		record_from_v1(&r, &old->v[i].by, &identity_none,
 		    old->v[i].name, strlen(old->v[i].name));
@@ -316,5 +318,5 @@ report_members(struct mesh *m, int64_t now)
 			      "is a member: see `wesher status`\"}");
 	if (m->self.swim == NULL)
 		return strdup(REPORT_STARTING);
-	return report_dump(members_doc(&m->trust, &m->routes));
+	return report_dump(members_json(&m->trust, &m->routes));
 }

@@ -4,7 +4,7 @@
  *
  * 	mesh		the id, in base64
  * 	has_id		a record has fixed the id
- * 	uses_v1	version 1 signatures are needed too
+ * 	old_format	version 1 signatures are needed too
  * 	informed	this host has heard from its mesh, so the above are current
  * 	records		in base64; with a NAME only that name's
  * 	hosts		{"claim", "alive"} of each known host, or of NAME
@@ -75,8 +75,10 @@ gather_host(void *arg, const struct known_host *h)
 		add_enrolment_addr(addrs, &mb->at);
 }
 
-/* An invitation for a device's name would revoke the device, so it counts as
- * online. */
+/*
+ * Report a device as online, because an invitation for its name would revoke
+ * it.
+ */
 static void
 gather_device(struct host_lists *g, const struct record *r)
 {

@@ -33,7 +33,10 @@ struct route_row {
 	const char *state; /* as under JSON in wesher(8) */
 	const char *router, *standby; /* names of members, or NULL */
 	const char *why; /* why the route is not in use, or NULL */
-	/* An earlier row has this prefix, and neither a router. */
+	/*
+	 * An earlier row has the same prefix, and neither row has a subnet
+	 * router.
+	 */
 	bool is_repeated;
 };
 

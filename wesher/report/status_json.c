@@ -136,7 +136,7 @@ why_no_tunnel(const struct mesh *m, const struct peer_view *v)
 }
 
 static json_t *
-member_doc(const struct mesh *m, const struct member *mb)
+member_json(const struct mesh *m, const struct member *mb)
 {
 	const int64_t rtt = member_rtt(mb);
 	const struct member *relay;
@@ -189,8 +189,8 @@ compare_names(const void *a, const void *b)
 }
 
 /*
- * Write the other members, sorted by name. jansson needs 4 kB for each, so only one
- * of them is in its memory at a time.
+ * Write the other members, sorted by name. They are serialized one at a time,
+ * because each takes 4 kB as a jansson object.
  */
 static bool
 write_members(FILE *out, const struct mesh *m)
@@ -208,7 +208,7 @@ write_members(FILE *out, const struct mesh *m)
 		qsort(sorted, n, sizeof(struct member *), compare_names);
 	for (i = 0; ok && i < n; i++) {
 		/* json_dumpf() is slower: it calls fwrite() for each token. */
-		text = report_dump(member_doc(m, sorted[i]));
+		text = report_dump(member_json(m, sorted[i]));
 		ok = text != NULL && (i == 0 || fputc(',', out) != EOF) &&
 		     fputs(text, out) != EOF;
 		free(text);
@@ -218,7 +218,7 @@ write_members(FILE *out, const struct mesh *m)
 }
 
 static json_t *
-count_doc(const struct mesh *m)
+member_counts_json(const struct mesh *m)
 {
 	int count[4] = {0};
 	unsigned i;
@@ -232,7 +232,7 @@ count_doc(const struct mesh *m)
 }
 
 static json_t *
-sandbox_doc(const struct mesh *m)
+sandbox_json(const struct mesh *m)
 {
 	const struct layers *l = m->self.ops.layers();
 	const struct priv_net *net = &m->addrs.underlay.net;
@@ -256,7 +256,7 @@ add_refusal(void *doc, const char *reason, uint64_t n)
 }
 
 static json_t *
-refused_doc(const struct mesh *m)
+refusals_json(const struct mesh *m)
 {
 	json_t *doc = json_object();
 
@@ -267,7 +267,7 @@ refused_doc(const struct mesh *m)
 
 /* The result of NAT detection, with the observed and mapped addresses. */
 static json_t *
-reach_doc(const struct mesh *m)
+reachability_json(const struct mesh *m)
 {
 	static const char *const states[] = {
 	    [REACH_UNKNOWN] = "unknown",
@@ -288,7 +288,7 @@ reach_doc(const struct mesh *m)
 /* When the cluster key was replaced, the number of old keys, and the online
  * members that lack the key in use. */
 static json_t *
-key_doc(const struct mesh *m)
+cluster_key_json(const struct mesh *m)
 {
 	const struct old_keys *old = &m->state.old;
 	json_t *lacking = json_array();
@@ -363,7 +363,7 @@ why_default_deny(const struct ruleset *rs, char buf[NOTE_SIZE])
 }
 
 static json_t *
-rules_doc(const struct mesh *m)
+rules_status_json(const struct mesh *m)
 {
 	const struct ruleset *rs = &m->ruleset;
 	char buf[NOTE_SIZE];
@@ -411,19 +411,19 @@ write_host(FILE *out, struct mesh *m)
 	    "sealed", (json_int_t)m->state.usage.own,
 	    "sealed_by_all", (json_int_t)m->state.usage.all,
 	    "conflict", conflict_or_null(m, NULL),
-	    "reach", reach_doc(m),
-	    "cluster_key", key_doc(m),
+	    "reach", reachability_json(m),
+	    "cluster_key", cluster_key_json(m),
 	    "admission", report_admission(m),
-	    "sandbox", sandbox_doc(m),
-	    "refused", refused_doc(m),
+	    "sandbox", sandbox_json(m),
+	    "refused", refusals_json(m),
 	    "routes", report_routes(m),
 	    "devices", report_devices(m),
 	    "mesh_id", mesh_id_or_null(m),
-	    "rules", rules_doc(m),
+	    "rules", rules_status_json(m),
 	    "psk_mode", conf->requires_psk ? "require" : conf->psk_id != 0 ? "on" : "off",
 	    "etc_hosts", conf->no_etc_hosts ? "off" :
 		m->addrs.underlay.net.hosts_fails ? "failing" : "ok",
-	    "mesh", count_doc(m));
+	    "mesh", member_counts_json(m));
 	/* clang-format on */
 	ok = json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 	json_decref(doc);

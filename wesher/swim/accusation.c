@@ -16,7 +16,10 @@ accuser_counts(const struct swim *s, const struct msg_accuse *a)
 	return m != NULL && m->state < MEMBER_DEAD;
 }
 
-/* A member without a tunnel to m cannot hear its refutation from m itself. */
+/*
+ * Answer an outdated accusation with m's current alive message. The accuser may
+ * have missed the refutation because it has no tunnel to m.
+ */
 static void
 correct_accuser(struct swim *s, const struct member *m,
     const struct msg_accuse *a, const struct via *v)
@@ -47,7 +50,7 @@ find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 		return m;
 	if (a->incarnation > INCARNATION_MAX && m->has_ext)
 		return NULL;
-	if (a->incarnation <= merge_ceiling(m) &&
+	if (a->incarnation <= max_plausible_incarnation(m) &&
 	    (a->incarnation < INCARNATION_MAX || !m->has_ext))
 		return m;
 	/*
@@ -77,7 +80,7 @@ suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
 	s->count.suspicions++;
 	swim_set_state(s, m, MEMBER_SUSPECT);
 	gossip_accuse(s, m, MSG_SUSPECT, a->incarnation, a->from);
-	behind_nat_warn(s, m);
+	behind_nat_warn_suspect(s, m);
 }
 
 /* A host with two links may send from an address that it does not announce. */
@@ -142,10 +145,13 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 		refute_accusation(s, a->incarnation, v);
 		return;
 	}
-	/* A dead member leaves when it was cut off and returns elsewhere. */
+	/*
+	 * A leave still applies to a dead member: the member may have lost its
+	 * network, and be about to return at a new address.
+	 */
 	if (m->state > MEMBER_DEAD || (m->state == MEMBER_DEAD && !leave))
 		return;
-	if (!s->prof->no_unconfirmed && merge_unconfirmed(m, v)) {
+	if (!s->prof->no_unconfirmed && report_needs_confirmation(m, v)) {
 		unconfirmed_dead(s, m, a->incarnation, &from);
 		return;
 	}
@@ -154,7 +160,7 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	m->announce = ANNOUNCE_NO;
 	swim_set_state(s, m, leave ? MEMBER_LEFT : MEMBER_DEAD);
 	gossip_accuse(s, m, MSG_DEAD, a->incarnation, from);
-	unconfirmed_settle(s, m);
+	unconfirmed_drop_outdated(s, m);
 	/*
 	 * Gossip may not tell a tunnel-only host that m has returned at a new
 	 * address.

@@ -7,8 +7,8 @@
 #define ANNOUNCE_BURST_GAP (SEC / 4)
 
 /*
- * At the ceiling the incarnation stays: members with the extension then believe
- * what a member says directly.
+ * The incarnation saturates at INCARNATION_MAX. Members with the extension then
+ * accept a change without a higher incarnation, if it comes first-hand.
  */
 uint32_t
 next_incarnation(uint32_t inc)
@@ -30,11 +30,11 @@ announce_changed(struct swim *s)
 
 	s->ops->sign(
 	    s->arg, &m->at, (uint8_t *)m->name + m->namelen + 1, m->metalen);
-	behind_nat_learn(s, m);
+	member_update_traits(s, m);
 }
 
 void
-announce_adopt(struct swim *s, const struct slice *addr)
+announce_adopt_addr_form(struct swim *s, const struct slice *addr)
 {
 	struct member *m = s->self;
 
@@ -44,29 +44,30 @@ announce_adopt(struct swim *s, const struct slice *addr)
 	if (s->mode != SWIM_RUN)
 		return;
 	/* Members may have refused the address in its other form. */
-	announce_check(s, LISTED_CHECK_DELAY);
+	announce_schedule_check(s, LISTED_CHECK_DELAY);
 	s->announce.listed_at = s->now + SEC;
 }
 
 void
-announce_listed(struct swim *s)
+announce_mark_listed(struct swim *s)
 {
 	s->announce.listed_at = NEVER;
 }
 
 void
-announce_check(struct swim *s, int64_t in)
+announce_schedule_check(struct swim *s, int64_t in)
 {
 	s->announce.listed_gap = in;
 	s->announce.listed_at = s->now + in;
 }
 
 /*
- * A join can be refused silently. While no member pings or lists this host, it
- * exchanges states, with growing gaps until the usual exchange is as frequent.
+ * A join can be refused silently. Until a member pings or lists this host,
+ * retry push/pulls with exponential backoff, up to the regular push/pull
+ * interval.
  */
 static void
-listed_run(struct swim *s)
+retry_until_listed(struct swim *s)
 {
 	struct announce *a = &s->announce;
 
@@ -91,8 +92,11 @@ has_go_members(const struct swim *s)
 	return false;
 }
 
-/* Send one burst of unicast alives; the next follows if some are left. Members
- * that have answered come first: the one that was joined is among them. */
+/*
+ * Send one burst of unicast alive messages, and schedule another if members
+ * remain. Members that have answered go first, since they include the member
+ * through which this host joined.
+ */
 static void
 burst_run(struct swim *s)
 {
@@ -184,7 +188,7 @@ swim_set_meta(struct swim *s, int64_t now, const uint8_t *meta, size_t len)
 	announce_changed(s);
 	if (s->mode != SWIM_RUN)
 		return;
-	/* At the ceiling members believe only direct packets. */
+	/* At INCARNATION_MAX, members accept changes only first-hand. */
 	if (s->inc >= INCARNATION_MAX)
 		announce_to(s, true);
 	announce_renew(s, next_incarnation(s->inc));
@@ -195,5 +199,5 @@ announce_run(struct swim *s)
 {
 	if (s->now >= s->announce.at)
 		burst_run(s);
-	listed_run(s);
+	retry_until_listed(s);
 }

@@ -1,16 +1,19 @@
-/* Who hears of tunnel-only members, in the gossip process. */
+/* Gossip to and about tunnel-only members, in the gossip process. */
 #include <string.h>
 
 #include "wesher/swim/swim_int.h"
 
-/* About so many public members tell a tunnel-only one that it is suspected. */
+/*
+ * On average, this many publicly reachable members warn a tunnel-only member
+ * that it is suspected.
+ */
 #define SUSPICION_SENDERS_MEAN 8
 
 /* The magic "wX", and 32 capability bits. The lowest means NAT support. */
 static const uint8_t nat_mark[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
 
 void
-behind_nat_learn(struct swim *s, struct member *m)
+member_update_traits(struct swim *s, struct member *m)
 {
 	const unsigned traits = s->ops->traits(
 	    s->arg, member_meta(m), m->metalen, &m->at.ip);
@@ -50,7 +53,7 @@ behind_nat_is_first_hand(
 }
 
 void
-behind_nat_spread(struct swim *s, const struct member *m)
+behind_nat_forward_alive(struct swim *s, const struct member *m)
 {
 	unsigned i;
 
@@ -65,7 +68,7 @@ behind_nat_spread(struct swim *s, const struct member *m)
 }
 
 void
-behind_nat_warn(struct swim *s, const struct member *m)
+behind_nat_warn_suspect(struct swim *s, const struct member *m)
 {
 	if (m->tunnel_only && !s->self->tunnel_only &&
 	    behind_nat_is_reachable(s, m) &&
@@ -93,11 +96,14 @@ behind_nat_has_mark(const uint8_t *user, size_t len)
 	       (user[5] & 1);
 }
 
-/* The number differs for each member, and no member knows that of another. */
+/*
+ * Each member gets a different sequence number, and cannot guess another
+ * member's.
+ */
 static uint32_t
 hello_seqno(const struct swim *s, const struct member *m)
 {
-	return s->hello ^ m->name_hash;
+	return s->hello_secret ^ m->name_hash;
 }
 
 void

@@ -58,7 +58,10 @@ bcast_clear(struct bcast_queue *q)
 		bcast_drop(q, b->m);
 }
 
-/* A new entry for a message of len bytes, `kept` of them in the entry. */
+/*
+ * Queue a new entry for a message of len bytes, with `kept` bytes of storage
+ * for the message.
+ */
 static struct bcast *
 insert_entry(struct bcast_queue *q, struct member *m, ssize_t len, size_t kept)
 {
@@ -100,8 +103,9 @@ bcast_put_alive(struct bcast_queue *q, struct member *m, bool newcomer)
 }
 
 /*
- * The message of b, encoded into buf if need be. NULL if it has another length
- * than before: b then has another place in the tree, or is gone.
+ * Returns b's message; an alive is encoded into buf. Returns NULL if the length
+ * has changed, in which case b was re-sorted, or if encoding failed, in which
+ * case b was freed.
  */
 static const uint8_t *
 get_message(struct bcast_queue *q, struct bcast *b, uint8_t buf[MSG_PLAIN_MAX])
@@ -141,31 +145,33 @@ bcast_next(struct bcast_queue *q, unsigned sent, size_t room)
 }
 
 /*
- * How often b is sent. Of hundreds of newcomers the push/pulls bring most news,
- * and gossip at the usual rate would keep all members busy for minutes. Other
- * messages, refutations above all, are sent as often as ever: invented names
- * must not silence them.
+ * Returns the transmission limit for b. In a long queue, announcements of new
+ * members get a lower limit: push/pulls spread them anyway, and full gossip
+ * would take minutes. Other messages keep the full limit, so that a flood of
+ * invented names cannot suppress refutations.
  */
 static unsigned
 transmissions_max(const struct bcast_queue *q, struct bcast *b, unsigned limit)
 {
-	unsigned most;
+	unsigned max_sends;
 
 	if (q->n > BCAST_MANY && b->newcomer) {
-		most = limit * BCAST_MANY / q->n;
-		if (most < BCAST_LEAST)
-			most = BCAST_LEAST;
-		if (b->most == 0 || most < b->most)
-			b->most = (uint8_t)most;
+		max_sends = limit * BCAST_MANY / q->n;
+		if (max_sends < BCAST_LEAST)
+			max_sends = BCAST_LEAST;
+		if (b->max_sends == 0 || max_sends < b->max_sends)
+			b->max_sends = (uint8_t)max_sends;
 	}
-	return b->most != 0 && b->most < limit ? b->most : limit;
+	return b->max_sends != 0 && b->max_sends < limit ? b->max_sends : limit;
 }
 
-/* b, which is out of the tree, was sent once more. */
+/*
+ * Count a transmission of b. Put b back into the tree, or free it at the limit.
+ */
 static void
-count_sent(struct bcast_queue *q, struct bcast *b, unsigned most)
+count_sent(struct bcast_queue *q, struct bcast *b, unsigned max_sends)
 {
-	if (++b->sent >= most)
+	if (++b->sent >= max_sends)
 		bcast_free(q, b);
 	else
 		RB_INSERT(bcast_tree, &q->tree, b);
@@ -173,7 +179,7 @@ count_sent(struct bcast_queue *q, struct bcast *b, unsigned most)
 
 /* Move b from the tree to a list, so that a packet does not get it twice. */
 static void
-take_out(struct bcast_queue *q, struct bcast *b, struct bcast **list)
+move_to_list(struct bcast_queue *q, struct bcast *b, struct bcast **list)
 {
 	RB_REMOVE(bcast_tree, &q->tree, b);
 	RB_LEFT(b, entry) = *list;
@@ -181,8 +187,8 @@ take_out(struct bcast_queue *q, struct bcast *b, struct bcast **list)
 }
 
 unsigned
-bcast_fill(
-    struct bcast_queue *q, unsigned limit, bool sees, struct msg_compound *c)
+bcast_fill(struct bcast_queue *q, unsigned limit, bool supports_nat,
+    struct msg_compound *c)
 {
 	struct bcast *b, *taken = NULL, *kept = NULL;
 	unsigned sent = 0, n = 0;
@@ -191,15 +197,15 @@ bcast_fill(
 
 	while ((b = bcast_next(q, sent, msg_compound_room(c))) != NULL) {
 		sent = b->sent;
-		if (!sees && b->m->tunnel_only) {
-			take_out(q, b, &kept);
+		if (!supports_nat && b->m->tunnel_only) {
+			move_to_list(q, b, &kept);
 			continue;
 		}
 		if ((msg = get_message(q, b, buf)) == NULL)
 			continue;
 		if (msg_compound_add(c, msg, b->len) == -1)
 			break;
-		take_out(q, b, &taken);
+		move_to_list(q, b, &taken);
 		n++;
 	}
 	while ((b = kept) != NULL) {
@@ -217,15 +223,15 @@ void
 bcast_heard(struct bcast_queue *q, struct member *m, unsigned limit)
 {
 	struct bcast *b = m->bcast;
-	unsigned most;
+	unsigned max_sends;
 
 	if (b == NULL)
 		return;
-	most = transmissions_max(q, b, limit);
-	if (b->most == 0)
+	max_sends = transmissions_max(q, b, limit);
+	if (b->max_sends == 0)
 		return;
 	RB_REMOVE(bcast_tree, &q->tree, b);
-	count_sent(q, b, most);
+	count_sent(q, b, max_sends);
 }
 
 unsigned

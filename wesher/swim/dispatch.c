@@ -41,7 +41,7 @@ dispatch_probe(struct swim *s, const struct via *v, uint8_t type,
 		probe_nack(s, seqno);
 		return 0;
 	}
-	return 0; /* other user messages are the mesh's */
+	return 0; /* mesh/ handles the other user messages */
 }
 
 static int

@@ -48,7 +48,8 @@ duplicate_name_judge(
 	if (!may_be_duplicate(s, scan)) {
 		t->state = DUPLICATE_NONE;
 		/*
-		 * While the duplicate lived, joins did not include this host.
+		 * While the duplicate was online, this host left its own entry
+		 * out of its joins, so it must join again.
 		 */
 		return was == DUPLICATE_ALIVE ? OWNER_UNKNOWN : OWNER_SELF;
 	}
@@ -77,7 +78,10 @@ duplicate_name_ack(struct swim *s, uint32_t seqno)
 		t->state = DUPLICATE_ALIVE;
 }
 
-/* The members reach this host under that name, so an ack would be its own. */
+/*
+ * Pings for this name arrive at this host, so an ack would not prove that a
+ * duplicate exists. Stop waiting for the ack.
+ */
 void
 duplicate_name_pinged(struct swim *s)
 {

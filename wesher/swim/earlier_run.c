@@ -22,17 +22,18 @@ probe_old_address(
     struct swim *s, const struct ipport *at, const struct slice *meta)
 {
 	struct earlier_run *e = &s->earlier;
-	struct member then = *s->self;
+	struct member old_self = *s->self;
 	uint8_t msg[MESSAGE_MAX];
 
-	e->at = then.at = *at;
+	e->at = old_self.at = *at;
 	e->seqno = s->ops->random(s->arg);
 	e->until = s->now + s->prof->probe_timeout;
 	e->nprobes++;
 	e->taken = false;
 	/*
-	 * A host of the same name has this host's overlay address, so only the
-	 * members can ask a tunnel-only one. They do when the leave comes.
+	 * A tunnel-only host with this name would share this host's overlay
+	 * address, so it cannot be probed from here. The other members check
+	 * with it when they receive the leave.
 	 */
 	if (s->ops->traits(s->arg, meta->p, meta->len, &at->ip) &
 	    SWIM_TUNNEL_ONLY) {
@@ -40,8 +41,8 @@ probe_old_address(
 		return;
 	}
 	s->count.pings++;
-	gossip_send(s, at, msg, probe_encode_ping(s, e->seqno, &then, msg));
-	stream_ping(s, &then, e->seqno);
+	gossip_send(s, at, msg, probe_encode_ping(s, e->seqno, &old_self, msg));
+	stream_ping(s, &old_self, e->seqno);
 }
 
 static bool
@@ -67,7 +68,7 @@ earlier_run_owner(struct swim *s, const struct ipport *at, uint32_t inc,
 
 	if (probed && e->taken)
 		return OWNER_OTHER;
-	if (former_addr_is(s, at))
+	if (is_own_former_addr(s, at))
 		return OWNER_SELF;
 	if (probed && e->until != NEVER)
 		return OWNER_UNKNOWN;
@@ -126,5 +127,5 @@ earlier_run_tick(struct swim *s)
 	if (ipport_cmp(&s->self->at, &e->at) == 0)
 		return;
 	former_addr_add(s, &e->at, e->inc);
-	former_addr_tell(s, &e->at, e->inc, &e->told_by);
+	former_addr_send_leave(s, &e->at, e->inc, &e->told_by);
 }

@@ -1,9 +1,9 @@
 /*
- * Large states for Go members, in the gossip process. Such a member stops for
- * good when about 100 events meet it at once (wesher-protocol(7), Go members).
- * So one push/pull carries at most 64 entries that it lacks; after two seconds
- * a query (Nodes = 0) tells what is still missing, and the next burst follows.
- * Nothing about the member is remembered in between.
+ * Sends a large member table to a Go member in bursts, in the gossip process. A
+ * Go member hangs permanently if it gets about 100 events at once
+ * (wesher-protocol(7), Go members). So one push/pull carries at most 64 entries
+ * that the member lacks. Two seconds later a query (Nodes = 0) shows what is
+ * still missing, and the next burst follows.
  */
 #include <stdlib.h>
 
@@ -14,7 +14,7 @@ struct feed {
 	TAILQ_ENTRY(feed) entry;
 	struct ipport to;
 	int64_t at;
-	unsigned lacked; /* as the last answer showed; 0: unknown */
+	unsigned nmissing; /* entries missing at the last query; 0: unknown */
 };
 
 bool
@@ -35,7 +35,7 @@ feed_has(const struct swim *s, const struct ipport *to)
 }
 
 void
-feed_add(struct swim *s, const struct ipport *to, unsigned lacked)
+feed_add(struct swim *s, const struct ipport *to, unsigned nmissing)
 {
 	struct feed *f;
 
@@ -44,7 +44,7 @@ feed_add(struct swim *s, const struct ipport *to, unsigned lacked)
 		return;
 	f->to = *to;
 	f->at = s->now + BURST_GAP;
-	f->lacked = lacked;
+	f->nmissing = nmissing;
 	TAILQ_INSERT_TAIL(&s->feeds.list, f, entry);
 	s->feeds.n++;
 }
@@ -67,7 +67,7 @@ feed_run(struct swim *s)
 		if (s->mode == SWIM_RUN &&
 		    (st = pushpull_send(
 			 s, &f->to, USE_FEED, STATE_EMPTY, false)) != NULL)
-			st->lacked = f->lacked;
+			st->nmissing = f->nmissing;
 		feed_remove(s, f);
 	}
 }

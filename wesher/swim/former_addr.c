@@ -1,9 +1,9 @@
 /*
- * Addresses that members have left, in the gossip process. A member that missed
- * the leave of one that moved takes the new address for a conflict. It is told
- * of the leave, and a second later of the new address. Any holder of the
- * cluster key can claim an old address: so a member gets at most one such
- * answer a second, and it says nothing that was not said before.
+ * Former addresses of members, in the gossip process. A host changes its
+ * address by leaving and returning. A member that missed the leave sees the new
+ * address as a conflict, so it is sent the leave, and a second later the new
+ * address. Any holder of the cluster key can trigger these corrections, so they
+ * are limited to one a second for each host that moved, and reveal nothing new.
  */
 #include "wesher/swim/swim_int.h"
 
@@ -32,14 +32,14 @@ former_addr_add(struct swim *s, const struct ipport *at, uint32_t inc)
 }
 
 bool
-former_addr_is(struct swim *s, const struct ipport *at)
+is_own_former_addr(struct swim *s, const struct ipport *at)
 {
 	return ipport_cmp(&s->self->at, at) != 0 && find_own(s, at) != NULL;
 }
 
 /*
- * Not by gossip_send_accuse(), which would keep it from a member that this host
- * does not know yet if this host is tunnel-only.
+ * gossip_send_accuse() is not used here: on a tunnel-only host it sends nothing
+ * to a member that is not in the table yet.
  */
 static void
 send_leave(struct swim *s, uint32_t inc, const struct ipport *to)
@@ -55,13 +55,16 @@ send_leave(struct swim *s, uint32_t inc, const struct ipport *to)
 }
 
 void
-former_addr_tell(struct swim *s, const struct ipport *at, uint32_t inc,
+former_addr_send_leave(struct swim *s, const struct ipport *at, uint32_t inc,
     const struct ipport *to)
 {
 	struct former *f = find_own(s, at);
 	struct member *m;
 
-	/* With the present incarnation it would be a leave of this host. */
+	/*
+	 * A leave with the current incarnation would remove this host's current
+	 * entry too.
+	 */
 	if (f == NULL || s->mode != SWIM_RUN || inc >= s->inc ||
 	    to->ip.len == 0 || s->now < s->former.tell_at)
 		return;
@@ -77,7 +80,10 @@ former_addr_tell(struct swim *s, const struct ipport *at, uint32_t inc,
 	}
 	s->former.tell_at = s->now + REFUTE_GAP;
 	send_leave(s, inc, to);
-	/* Go members take the last message of a packet first. */
+	/*
+	 * Send the alive later, in its own packet: Go members process the
+	 * messages of a packet in reverse order.
+	 */
 	if ((m = member_find_addr(&s->t, to)) == NULL || m->is_self)
 		return;
 	m->announce = ANNOUNCE_DUE;
@@ -124,8 +130,8 @@ former_addr_stale(struct swim *s, const struct member *m,
 	    ipport_cmp(&g->from, at) != 0)
 		return false;
 	/*
-	 * A member may return below the incarnation with which it left: the
-	 * leave would then end it at the new address.
+	 * Repeat the old leave only if m's incarnation has risen since.
+	 * Otherwise the leave would also apply to m at its new address.
 	 */
 	if (s->mode == SWIM_RUN && g->retell_at == NEVER &&
 	    m->incarnation > g->inc && v->sender.ip.len != 0) {

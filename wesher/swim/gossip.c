@@ -1,7 +1,7 @@
 /*
- * Gossip, in the gossip process: broadcasts leave in packets of their own, a
- * few each interval, and in the free room of probes and answers. They go to
- * members' addresses only.
+ * Gossip, in the gossip process. Broadcasts are sent in a few dedicated packets
+ * each interval, and piggybacked on probes and answers. They go only to the
+ * addresses of members.
  */
 #include "wesher/swim/swim_int.h"
 
@@ -16,7 +16,10 @@ gossip_heard(struct swim *s, const struct ipport *from)
 	evict_sort(s, m);
 }
 
-/* Dead members may refute for a while; members that left get nothing. */
+/*
+ * Dead members still get gossip for a while, so that they can refute their
+ * death. Members that left get none.
+ */
 static bool
 wants_gossip(const struct swim *s, const struct member *m)
 {
@@ -43,7 +46,8 @@ gossip_send(
 
 /* Add broadcasts and send, unless there is nothing to send. */
 static void
-send_filled(struct swim *s, const struct ipport *to, struct msg_compound *c)
+send_with_broadcasts(
+    struct swim *s, const struct ipport *to, struct msg_compound *c)
 {
 	uint8_t *out;
 	size_t len;
@@ -60,7 +64,7 @@ send_filled(struct swim *s, const struct ipport *to, struct msg_compound *c)
 }
 
 void
-gossip_send_full(
+gossip_send_piggyback(
     struct swim *s, const struct ipport *to, const void *msg, size_t len)
 {
 	const struct member *m = member_find_addr(&s->t, to);
@@ -72,15 +76,15 @@ gossip_send_full(
 	    !m->heard || msg_compound_add(&c, msg, len) == -1)
 		gossip_send(s, to, msg, len);
 	else
-		send_filled(s, to, &c);
+		send_with_broadcasts(s, to, &c);
 }
 
 void
 gossip_answer(
     struct swim *s, const struct ipport *to, const void *msg, size_t len)
 {
-	if (limit_filled(s))
-		gossip_send_full(s, to, msg, len);
+	if (limit_piggyback(s))
+		gossip_send_piggyback(s, to, msg, len);
 	else
 		gossip_send(s, to, msg, len);
 }
@@ -173,7 +177,7 @@ gossip_accuse(struct swim *s, struct member *m, enum msg_type type,
 }
 
 void
-gossip_known(struct swim *s, struct member *m)
+gossip_count_duplicate(struct swim *s, struct member *m)
 {
 	bcast_heard(
 	    &s->queue, m, bcast_limit(s->prof->retransmit_mult, s->t.n));
@@ -197,18 +201,18 @@ gossip_round(struct swim *s)
 	struct member *to[PICK_MAX];
 	uint8_t buf[MSG_PLAIN_MAX];
 	struct msg_compound c;
-	unsigned i, k, most = s->prof->gossip_fanout;
+	unsigned i, k, fanout = s->prof->gossip_fanout;
 
-	k = pick_members(s, most, wants_gossip, NULL, to);
+	k = pick_members(s, fanout, wants_gossip, NULL, to);
 	for (i = 0; i < k && s->queue.n > 0; i++) {
 		msg_compound_init(&c, buf, sizeof(buf));
-		send_filled(s, &to[i]->at, &c);
+		send_with_broadcasts(s, &to[i]->at, &c);
 	}
-	if (k == most || s->queue.n == 0 || !limit_unheard(s) ||
+	if (k == fanout || s->queue.n == 0 || !limit_unheard(s) ||
 	    pick_members(s, 1, wants_first_gossip, NULL, to) == 0)
 		return k;
 	msg_compound_init(&c, buf, unheard_bytes(s));
-	send_filled(s, &to[0]->at, &c);
+	send_with_broadcasts(s, &to[0]->at, &c);
 	return k + 1;
 }
 
@@ -221,8 +225,9 @@ gossip_run(struct swim *s)
 	if (s->mode > SWIM_LEAVING || s->queue.n == 0)
 		return;
 	/*
-	 * Without online members the timer stops until one comes. A round can
-	 * miss the few online ones of a large table.
+	 * Stop the timer only if no other member is online. An empty round does
+	 * not prove that, because random picks can miss the few online members
+	 * of a large table.
 	 */
 	if (gossip_round(s) > 0 || s->others_alive > 0)
 		gossip_arm(s);

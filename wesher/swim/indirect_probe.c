@@ -75,9 +75,9 @@ send_nack(struct swim *s, const struct ipport *to, uint32_t seqno)
 }
 
 /*
- * The member that is to be probed. NULL if this host knows it at another
- * address: an ack from there would keep it alive for the sender at an address
- * that it has left.
+ * Returns the member to probe, or NULL if it is not known at the requested
+ * address. An ack from its new address would make the requester keep the
+ * outdated address.
  */
 static struct member *
 find_target(struct swim *s, const struct msg_indirect *r)
@@ -117,12 +117,12 @@ indirect_request(
 			send_nack(s, &to, req->seqno);
 		return;
 	}
-	r->wanted = req->seqno;
+	r->request_seqno = req->seqno;
 	r->to = to;
 	r->nack = req->nack;
 	s->count.relayed++;
 	len = probe_encode_ping(s, r->seqno, m, msg);
-	gossip_send_full(s, &m->at, msg, len);
+	gossip_send_piggyback(s, &m->at, msg, len);
 }
 
 void
@@ -133,13 +133,13 @@ indirect_ack(struct swim *s, uint32_t seqno)
 	r = RB_FIND(indirect_tree, &s->indirect.by_seqno, &key);
 	if (r == NULL)
 		return;
-	probe_send_ack(s, &r->to, r->wanted);
+	probe_send_ack(s, &r->to, r->request_seqno);
 	indirect_end(s, r);
 }
 
 /* The oldest probe whose nack is still to be sent. */
 static struct indirect_probe *
-next_owing(const struct swim *s)
+next_pending_nack(const struct swim *s)
 {
 	struct indirect_probe *r = s->indirect.next_nack;
 
@@ -153,10 +153,10 @@ indirect_run(struct swim *s)
 {
 	struct indirect_probe *r;
 
-	while ((r = s->indirect.next_nack = next_owing(s)) != NULL &&
+	while ((r = s->indirect.next_nack = next_pending_nack(s)) != NULL &&
 	       r->nack_at <= s->now) {
 		r->nack = false;
-		send_nack(s, &r->to, r->wanted);
+		send_nack(s, &r->to, r->request_seqno);
 	}
 	while ((r = TAILQ_FIRST(&s->indirect.list)) != NULL && r->end <= s->now)
 		indirect_end(s, r);
@@ -165,7 +165,7 @@ indirect_run(struct swim *s)
 int64_t
 indirect_deadline(const struct swim *s)
 {
-	const struct indirect_probe *r = next_owing(s);
+	const struct indirect_probe *r = next_pending_nack(s);
 
 	/*
 	 * A probe that owes no nack needs no timer: it is freed at the next

@@ -11,7 +11,7 @@
 
 #define SECOND_EXCHANGE_DELAY \
 	(4 * SEC) /* the news of a join has spread by then */
-#define JOIN_TIME (30 * SEC)
+#define JOIN_SETTLE_TIME (30 * SEC)
 /*
  * RETURNS_MIN new or returning members within RETURNS_WINDOW suggest that a
  * partition has healed.
@@ -19,7 +19,7 @@
 #define RETURNS_WINDOW	  (20 * SEC)
 #define RETURNS_MIN	  8
 #define RETURN_SHARE	  10 /* and at least one in ten members */
-#define RETURNS_DELAY_MAX (12 * SEC) /* the exchange comes then in any case */
+#define RETURNS_DELAY_MAX (12 * SEC) /* longest delay of the push/pull */
 #define RETURNS_EXCHANGE_GAP \
 	(120 * SEC) /* at most one such exchange in that time */
 
@@ -32,13 +32,14 @@ swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags)
 
 	swim_set_now(s, now);
 	/*
-	 * Members would give this host the duplicate's entry if the duplicate
-	 * were briefly offline.
+	 * While another host has this name, send no entries. Otherwise this
+	 * host would take over the name whenever the other host is briefly
+	 * offline.
 	 */
 	if (query || s->duplicate_name.state == DUPLICATE_ALIVE)
 		part = STATE_EMPTY;
 	else if (feed_is_needed(s))
-		part = STATE_NEWS;
+		part = STATE_MISSING;
 	st = pushpull_send(s, to, query ? USE_QUERY : USE_JOIN, part, !query);
 	return st == NULL ? 0 : st->id;
 }
@@ -90,7 +91,7 @@ join_refused(
 
 /* Fill in what the answer says about this host. */
 static void
-join_judge(
+fill_join_result(
     struct swim *s, const struct scan *scan, struct swim_join_result *res)
 {
 	res->members = scan->entries;
@@ -107,7 +108,7 @@ join_judge(
 	res->refused_name = !scan->self_here && scan->self_state < MSG_S_DEAD &&
 			    !(res->query && scan->self_tunnel_only);
 	if (scan->self_here && scan->self_state != MSG_S_LEFT)
-		announce_adopt(s, &scan->self_addr);
+		announce_adopt_addr_form(s, &scan->self_addr);
 }
 
 void
@@ -120,12 +121,12 @@ join_exchange_soon(struct swim *s)
 }
 
 /*
- * When a divided mesh is whole again, gossip cannot carry the news of so many
- * members to everybody. The rate is limited, because any holder of the cluster
- * key can make names come and go.
+ * After a partition heals, too many members return for gossip to spread, so the
+ * next push/pull is brought forward. This is rate-limited, because any holder
+ * of the cluster key can fake returning members.
  */
 void
-join_returned(struct swim *s)
+join_count_arrival(struct swim *s)
 {
 	struct joins *j = &s->joins;
 	int64_t at;
@@ -145,7 +146,7 @@ join_returned(struct swim *s)
 			return;
 		j->returns.next_at = s->now + RETURNS_EXCHANGE_GAP;
 		j->returns.end = s->now + RETURNS_DELAY_MAX;
-		j->until = j->returns.end + JOIN_TIME;
+		j->until = j->returns.end + JOIN_SETTLE_TIME;
 	}
 	at = s->now + SECOND_EXCHANGE_DELAY + swim_random(s, 4 * SEC);
 	s->pushpull.next_at = at < j->returns.end ? at : j->returns.end;
@@ -173,9 +174,9 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 	}
 	if (s->mode != SWIM_RUN)
 		return;
-	s->joins.until = s->now + JOIN_TIME;
+	s->joins.until = s->now + JOIN_SETTLE_TIME;
 	join_exchange_soon(s);
-	if (partial && state_news(s) > 0) {
+	if (partial && state_count_missing(s) > 0) {
 		if (scan->has_ext)
 			(void)pushpull_send(
 			    s, &st->to, USE_PERIODIC, STATE_ALL, false);
@@ -183,7 +184,7 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 			feed_add(s, &st->to, 0);
 	}
 	if (!res->listed)
-		announce_check(s, LISTED_CHECK_DELAY);
+		announce_schedule_check(s, LISTED_CHECK_DELAY);
 }
 
 void
@@ -202,10 +203,13 @@ join_reply(
 		return;
 	}
 	res.query = v.query;
-	join_judge(s, &scan, &res);
+	fill_join_result(s, &scan, &res);
 	if (!res.query && !res.only_self)
 		owner = duplicate_name_judge(s, &st->to, &scan);
-	/* The leave or the entry of an earlier run must be older than this run. */
+	/*
+	 * This run needs a higher incarnation than the entry or leave of an
+	 * earlier run.
+	 */
 	if ((scan.self_former || owner == OWNER_UNKNOWN) &&
 	    scan.self_inc >= s->inc && s->mode == SWIM_RUN)
 		announce_renew(s, next_incarnation(scan.self_inc));

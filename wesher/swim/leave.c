@@ -1,13 +1,14 @@
 /*
- * Leaving, in the gossip process: for good, or to return under another address.
- * Members take an online name's other address for a conflict, so this host
- * leaves under the old one, is silent for a second and comes back.
+ * Leaving the mesh, in the gossip process: permanently, or to change the
+ * address. Members treat a second address for an online member as a conflict.
+ * So this host leaves at the old address, stays silent for a second and returns
+ * at the new address.
  */
 #include "wesher/swim/swim_int.h"
 
-#define LEAVE_MAX (5 * SEC) /* a leave ends then in any case */
+#define LEAVE_SEND_TIMEOUT (5 * SEC) /* timeout for broadcasting the leave */
 
-#define MOVE_LEAVE (SWIM_MOVE_MAX - MOVE_SILENCE)
+#define MOVE_LEAVE_TIMEOUT (SWIM_MOVE_MAX - MOVE_SILENCE)
 
 void
 leave_end(struct swim *s)
@@ -53,7 +54,10 @@ leave_unicast(struct swim *s)
 	for (i = 0; i < s->t.n; i++) {
 		struct member *m = s->t.list[i];
 
-		/* A host that was cut off may take online members for dead. */
+		/*
+		 * Before a move, tell dead members too: they may only look dead
+		 * because this host lost its network.
+		 */
 		if (!m->is_self &&
 		    (m->state < MEMBER_DEAD ||
 			(m->state == MEMBER_DEAD && s->leave.returns)))
@@ -67,9 +71,10 @@ leave_begin(struct swim *s, bool returns)
 {
 	s->mode = SWIM_LEAVING;
 	s->leave.returns = returns;
-	swim_disarm(s);
+	swim_stop_timers(s);
 	swim_set_state(s, s->self, MEMBER_LEFT);
-	s->leave.end = s->now + (returns ? MOVE_LEAVE : LEAVE_MAX);
+	s->leave.end = s->now +
+		       (returns ? MOVE_LEAVE_TIMEOUT : LEAVE_SEND_TIMEOUT);
 	leave_unicast(s);
 	gossip_accuse(s, s->self, MSG_DEAD, s->inc, swim_str(s->self->name));
 	if (s->others_alive == 0)
@@ -86,7 +91,7 @@ swim_leave(struct swim *s, int64_t now)
 		leave_begin(s, false);
 		return;
 	}
-	/* A leave with a return may be under way: it becomes final. */
+	/* If an address change is in progress, cancel its return. */
 	s->leave.returns = false;
 	s->leave.return_at = NEVER;
 	if (s->mode == SWIM_LEAVING)
@@ -111,7 +116,7 @@ take_new_addr(struct swim *s)
 
 /* May a member have heard this host's address in this run? */
 static bool
-is_known(const struct swim *s)
+own_addr_may_be_known(const struct swim *s)
 {
 	const struct stream *st;
 
@@ -136,7 +141,7 @@ swim_set_addr(
 	s->leave.new_port = port;
 	if (s->mode != SWIM_RUN)
 		return;
-	if (is_known(s))
+	if (own_addr_may_be_known(s))
 		leave_begin(s, true);
 	else
 		take_new_addr(s);
@@ -144,17 +149,19 @@ swim_set_addr(
 
 /* Tell every member directly, since some may have this host as dead. */
 static void
-come_back(struct swim *s)
+announce_return(struct swim *s)
 {
 	announce_renew(s, next_incarnation(s->inc));
-	swim_arm(s);
+	swim_start_timers(s);
 	announce_to_all(s);
-	announce_check(s, LISTED_CHECK_DELAY);
-	/* Several members: one of them may have moved or died meanwhile. */
+	announce_schedule_check(s, LISTED_CHECK_DELAY);
+	/*
+	 * Ask several members, since some may have moved or failed meanwhile.
+	 */
 	pushpull_start_some(s, RETURN_PUSHPULLS, false);
 	/*
-	 * Ask again later, because their news of other moves is still
-	 * unconfirmed.
+	 * Repeat the push/pulls later: these members may still be holding back
+	 * unconfirmed reports of other address changes.
 	 */
 	s->leave.catch_up_at = s->now + UNCONFIRMED_WAIT + MOVE_SILENCE;
 }
@@ -168,7 +175,7 @@ leave_return(struct swim *s)
 	s->leave.returns = false;
 	take_new_addr(s);
 	swim_set_state(s, s->self, MEMBER_ALIVE);
-	come_back(s);
+	announce_return(s);
 	swim_emit(s, SWIM_EV_RETURNED, NULL, NULL, false);
 }
 
@@ -181,7 +188,7 @@ swim_woke(struct swim *s, int64_t now, int64_t slept)
 	s->probe.m = NULL; /* an ack would have been lost */
 	if (s->mode == SWIM_RUN &&
 	    slept >= suspect_min(p->suspicion_mult, s->t.n, p->probe_interval))
-		come_back(s);
+		announce_return(s);
 }
 
 void

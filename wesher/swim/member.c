@@ -168,7 +168,7 @@ grow_table(struct member_table *t)
 }
 
 void
-member_table_expect(struct member_table *t, unsigned n)
+member_table_reserve(struct member_table *t, unsigned n)
 {
 	unsigned size = t->hashsize;
 

@@ -67,7 +67,10 @@ merge_vsn_ok(const struct slice *vsn)
 {
 	const uint8_t *v = vsn->p;
 
-	/* Go members hold v[2] of each entry against the lowest v[1] of all. */
+	/*
+	 * Go members compare each entry's current protocol version (v[2]) with
+	 * the lowest maximum version (v[1]) in the mesh.
+	 */
 	return vsn->len == 6 && v[0] >= 1 && v[0] <= 2 && v[1] >= 2 &&
 	       v[2] == 2 && v[3] == 0 && v[5] == 0;
 }
@@ -142,14 +145,14 @@ merge_has_ext(
 }
 
 bool
-merge_unconfirmed(const struct member *m, const struct via *v)
+report_needs_confirmation(const struct member *m, const struct via *v)
 {
 	return m->state < MEMBER_DEAD && !v->settled && v->src.ip.len != 0 &&
 	       !merge_direct(v, &m->at);
 }
 
 uint32_t
-merge_ceiling(const struct member *m)
+max_plausible_incarnation(const struct member *m)
 {
 	if (m == NULL || !m->has_ext || m->state >= MEMBER_DEAD ||
 	    m->spoken_inc > INCARNATION_MAX - INCARNATION_JUMP)
@@ -158,10 +161,11 @@ merge_ceiling(const struct member *m)
 }
 
 /*
- * A member with the extension stops at the ceiling, where two senders cannot
- * outdo each other. So at the ceiling it is believed only directly, or when
- * nothing changes, and above it never. Go members may be driven higher: they
- * are believed only directly.
+ * Is the incarnation plausible? A forged message at INCARNATION_MAX could not
+ * be refuted with a higher number. So for a member with the extension, that
+ * value is accepted only first-hand or if no known metadata changes, and a
+ * higher value never. A Go member can exceed the maximum, but must say so
+ * itself.
  */
 static bool
 alive_believable(struct swim *s, const struct member *m,
@@ -169,7 +173,7 @@ alive_believable(struct swim *s, const struct member *m,
 {
 	bool direct = merge_direct(v, addr), has_ext;
 
-	if (a->incarnation > merge_ceiling(m) && !direct)
+	if (a->incarnation > max_plausible_incarnation(m) && !direct)
 		return false;
 	if (a->incarnation < INCARNATION_MAX)
 		return true;
@@ -209,7 +213,7 @@ alive_joined(struct swim *s, struct member *m, bool is_new, bool back,
 	}
 	s->ops->event(s->arg, &ev);
 	if (!v->joining)
-		join_returned(s);
+		join_count_arrival(s);
 }
 
 static void
@@ -241,14 +245,14 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	if (changed && member_set_meta(m, a->meta.p, a->meta.len) == -1)
 		return;
 	suspect_stop(&s->suspects, m);
-	/* No packet has come from a new address. */
+	/* The new address is not verified yet. */
 	if (moved)
 		m->answered = m->heard = false;
 	m->heard = m->heard || direct;
 	member_set_addr(&s->t, m, a->addr.p, a->addr.len, a->port, addr->port);
 	memcpy(m->vsn, a->vsn.p, sizeof(m->vsn));
 	evict_sort(s, m);
-	behind_nat_learn(s, m);
+	member_update_traits(s, m);
 	m->incarnation = a->incarnation;
 	if (direct || old >= MEMBER_DEAD)
 		m->spoken_inc = a->incarnation;
@@ -259,8 +263,8 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 		gossip_alive(s, m, old >= MEMBER_DEAD);
 	if ((changed || old >= MEMBER_DEAD) &&
 	    ((direct && !v->stream) || behind_nat_is_first_hand(s, m, v)))
-		behind_nat_spread(s, m);
-	unconfirmed_settle(s, m);
+		behind_nat_forward_alive(s, m);
+	unconfirmed_drop_outdated(s, m);
 	if (old == MEMBER_SUSPECT)
 		swim_emit(s, SWIM_EV_REFUTED, m, v, direct);
 	if (old < MEMBER_DEAD)
@@ -268,7 +272,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	else
 		alive_joined(
 		    s, m, is_new, !is_new && old == MEMBER_DEAD, direct, v);
-	swim_arm(s);
+	swim_start_timers(s);
 	gossip_arm(s);
 }
 
@@ -296,18 +300,19 @@ alive_known(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
 	if (v->stream && !merge_direct(v, addr))
-		unconfirmed_pass(s, m, v);
+		unconfirmed_forward(s, m, v);
 	else if (a->incarnation < m->incarnation && merge_direct(v, addr) &&
 		 !merge_same_meta(m, &a->meta))
-		unconfirmed_ask(s, m); /* m has lost its earlier incarnation */
+		unconfirmed_ask_incarnation(
+		    s, m); /* m has lost its earlier incarnation */
 	else if (!v->stream && a->incarnation == m->incarnation &&
 		 merge_same_meta(m, &a->meta))
-		gossip_known(s, m);
+		gossip_count_duplicate(s, m);
 	alive_repeated(s, m, a, addr, v);
 }
 
 static bool
-is_successor(
+is_newer_with_same_key(
     const struct swim *s, const struct member *m, const struct msg_alive *a)
 {
 	return a->incarnation > m->incarnation &&
@@ -320,18 +325,18 @@ is_successor(
  * as after a swap of two DHCP leases, so that the address cannot be probed.
  */
 static bool
-is_displaced(const struct swim *s, const struct member *m,
+has_moved_without_leave(const struct swim *s, const struct member *m,
     const struct msg_alive *a, const struct via *v)
 {
 	return (merge_direct(v, &m->at) ||
 		   ipport_cmp(&m->at, &s->self->at) == 0) &&
-	       is_successor(s, m, a);
+	       is_newer_with_same_key(s, m, a);
 }
 
 /*
- * The member's leave may have gone astray, since few hosts reach a tunnel-only
- * one. Any holder of the cluster key could report that leave as well, and an
- * online member refutes it.
+ * Act as if m's leave had been reported, since a leave is easily lost between
+ * tunnel-only hosts. This is safe: any holder of the cluster key could send the
+ * same report, and m refutes it if m is still at its old address.
  */
 static void
 assume_leave(struct swim *s, struct member *m, const struct msg_alive *a)
@@ -353,13 +358,14 @@ alive_elsewhere(struct swim *s, struct member *m, const struct msg_alive *a,
 
 	if (order < 0)
 		return;
-	if (order > 0 || m->state == MEMBER_LEFT || is_displaced(s, m, a, v)) {
+	if (order > 0 || m->state == MEMBER_LEFT ||
+	    has_moved_without_leave(s, m, a, v)) {
 		former_addr_moved(s, m, &m->at, m->incarnation);
 		alive_apply(s, m, a, addr, v);
 	} else if (!unconfirmed_elsewhere(s, m, a) &&
 		   !former_addr_stale(s, m, addr, a->incarnation, v) &&
 		   !(m->state == MEMBER_DEAD && conflict_failed(s, m, a))) {
-		if (is_successor(s, m, a))
+		if (is_newer_with_same_key(s, m, a))
 			assume_leave(s, m, a);
 		conflict_with_online(s, m, a, addr, v);
 	}
@@ -421,7 +427,7 @@ merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 		return;
 	if (!alive_believable(s, m, a, &addr, v)) {
 		if (m != NULL && m->has_ext && a->incarnation < INCARNATION_MAX)
-			unconfirmed_ask(s, m);
+			unconfirmed_ask_incarnation(s, m);
 		return;
 	}
 	if (m == NULL) {
@@ -434,7 +440,7 @@ merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 		 !alive_at_ceiling(m, a, &addr, v))
 		alive_known(s, m, a, &addr, v);
 	else if (m->metalen > 0 && !merge_same_meta(m, &a->meta) &&
-		 merge_unconfirmed(m, v))
+		 report_needs_confirmation(m, v))
 		unconfirmed_alive(s, m, a);
 	else
 		alive_apply(s, m, a, &addr, v);
@@ -477,7 +483,10 @@ merge_node(struct swim *s, const struct msg_node *n, const struct via *v)
 	else if (n->state == MSG_S_LEFT)
 		merge_dead(s, &accuse, v);
 	else {
-		/* A suspicion by this host, which the member can refute. */
+		/*
+		 * Treat a suspect or dead entry as this host's own suspicion,
+		 * so that the member can refute it.
+		 */
 		accuse.from = swim_str(s->self->name);
 		merge_suspect(s, &accuse, v);
 	}

@@ -4,7 +4,7 @@
  */
 #include "wesher/swim/swim_int.h"
 
-#define EXACT_PICK_MAX 64 /* tables up to here are searched exactly */
+#define EXACT_PICK_MAX 64 /* larger tables are sampled, not scanned */
 
 bool
 pick_is_alive(const struct swim *s, const struct member *m)
@@ -70,7 +70,10 @@ is_public_and_heard(const struct swim *s, const struct member *m)
 	return pick_is_heard(s, m) && !m->tunnel_only;
 }
 
-/* Tunnel-only members reach few others of their kind: they are asked last. */
+/*
+ * Prefer publicly reachable members, because tunnel-only members often cannot
+ * reach each other.
+ */
 unsigned
 pick_alive(struct swim *s, unsigned k, const struct member *except,
     struct member **out)

@@ -55,7 +55,10 @@ begin_round(struct swim *s)
 		    s->now - m->since <= s->prof->gossip_to_dead) {
 			i++;
 		} else if (m->connected) {
-			/* Kept for status alone: any incarnation may return. */
+			/*
+			 * The tunnel still works, so keep the entry for the
+			 * status. Let the member return with any incarnation.
+			 */
 			m->incarnation = 0;
 			i++;
 		} else
@@ -94,7 +97,10 @@ probe_encode_ping(const struct swim *s, uint32_t seqno, const struct member *m,
 	    .src_node = swim_str(s->self->name)};
 	ssize_t n;
 
-	/* Answers go to where the packet came from. */
+	/*
+	 * Omit the source, so that the ack goes to the address that the packet
+	 * came from.
+	 */
 	if (s->self->tunnel_only) {
 		p.src_addr.len = 0;
 		p.src_port = 0;
@@ -144,12 +150,12 @@ probe_start(struct swim *s)
 	p->indirect = p->rerouted = p->has_public_helper = false;
 	p->asked = p->nacks = 0;
 	s->count.pings++;
-	s->refute.blamed = false;
+	s->refute.health_penalized = false;
 	len = probe_encode_ping(s, p->seqno, m, msg);
 	if (m->state == MEMBER_SUSPECT && !s->prof->no_buddy)
 		probe_send_suspect(s, m, msg, len);
 	else
-		gossip_send_full(s, &m->at, msg, len);
+		gossip_send_piggyback(s, &m->at, msg, len);
 }
 
 /* Ask `via` to probe m. */
@@ -181,10 +187,13 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	if (r.nack)
 		s->probe.asked++;
 	s->probe.has_public_helper |= r.nack && !via->tunnel_only;
-	gossip_send_full(s, &via->at, msg, (size_t)n);
+	gossip_send_piggyback(s, &via->at, msg, (size_t)n);
 }
 
-/* This ping names no source, so its ack returns by the way that it took. */
+/*
+ * Emit SWIM_EV_SILENT with a ping for the caller to send. The ping has no
+ * source field, so its ack returns along the same path.
+ */
 static void
 report_silence(struct swim *s, struct member *m)
 {
@@ -228,7 +237,7 @@ swim_path_found(struct swim *s, const struct member *m)
 		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
 	p->rerouted |= p->m == m;
 	if (p->m == m)
-		gossip_send_full(
+		gossip_send_piggyback(
 		    s, &m->at, msg, probe_encode_ping(s, p->seqno, m, msg));
 	else if (p->m != NULL && p->indirect && m->state == MEMBER_ALIVE &&
 		 p->nacks == 0 && p->asked <= s->prof->indirect_checks)
@@ -242,7 +251,11 @@ probe_failed(struct swim *s)
 	struct msg_accuse a = {.incarnation = p->incarnation,
 	    .node = swim_str(p->m->name),
 	    .from = swim_str(s->self->name)};
-	/* Without UDP and tunnels, this host can judge only by TCP. */
+	/*
+	 * If not even a publicly reachable helper sent a nack, this host's UDP
+	 * may be blocked. The silence of another tunnel-only member then proves
+	 * nothing.
+	 */
 	const bool cannot_judge = s->self->tunnel_only && p->m->tunnel_only &&
 				  p->has_public_helper && p->nacks == 0;
 	struct via v = {.stream = false};
@@ -287,7 +300,7 @@ probe_deadline(const struct swim *s)
 }
 
 void
-probe_ack(struct swim *s, uint32_t seqno, const struct slice *told)
+probe_ack(struct swim *s, uint32_t seqno, const struct slice *payload)
 {
 	struct probe *p = &s->probe;
 
@@ -295,9 +308,12 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *told)
 		return;
 	s->count.acks++;
 	evict_answered(s, p->m);
-	if (told->len > 0)
-		s->ops->got_observation(s->arg, p->m, told->p, told->len);
-	/* Later the ack may have come through others, or have waited here. */
+	if (payload->len > 0)
+		s->ops->got_observation(s->arg, p->m, payload->p, payload->len);
+	/*
+	 * Measure only direct, timely acks. A late ack may have been relayed,
+	 * or have waited in the socket buffer.
+	 */
 	if (!p->indirect && !p->rerouted && s->now < p->indirect_at)
 		member_measured(p->m, s->now - p->sent_at);
 	if (p->indirect && p->m->has_ext)
@@ -334,15 +350,15 @@ void
 probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno)
 {
 	struct msg_ack ack = {.seqno = seqno};
-	uint8_t msg[MESSAGE_MAX], put_observation[SWIM_OBSERVATION_MAX];
+	uint8_t msg[MESSAGE_MAX], observation[SWIM_OBSERVATION_MAX];
 	const struct member *m;
 	ssize_t n;
 
 	if (s->ntunnel_only > 0 && (m = member_find_addr(&s->t, to)) != NULL &&
 	    m->tunnel_only) {
-		ack.payload.p = put_observation;
+		ack.payload.p = observation;
 		ack.payload.len = s->ops->put_observation(
-		    s->arg, m, put_observation);
+		    s->arg, m, observation);
 	}
 	n = msg_put_ack(msg, sizeof(msg), &ack);
 	if (n != -1)
@@ -357,7 +373,7 @@ probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p)
 	if (p->node.len != 0) {
 		if (!swim_is_self(s, &p->node) || earlier_run_ping(s, p->seqno))
 			return;
-		announce_listed(s);
+		announce_mark_listed(s);
 		duplicate_name_pinged(s);
 	}
 	probe_reply_to(s, &p->src_addr, p->src_port, from, &to);

@@ -15,7 +15,7 @@
  */
 
 unsigned
-newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW])
+list_small_group(const struct swim *s, struct ipport known[SMALL_GROUP_MAX])
 {
 	unsigned i, n = 0;
 
@@ -24,7 +24,7 @@ newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW])
 
 		if (m->is_self || m->state != MEMBER_ALIVE)
 			continue;
-		if (n == NEWCOMERS_FEW)
+		if (n == SMALL_GROUP_MAX)
 			return 0;
 		known[n++] = m->at;
 	}
@@ -32,13 +32,13 @@ newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW])
 }
 
 void
-newcomers_came(struct swim *s, const struct ipport *known, unsigned n,
+newcomers_tell_group(struct swim *s, const struct ipport *known, unsigned n,
     const struct ipport *sender)
 {
 	struct newcomers *c = &s->newcomers;
 	unsigned i;
 
-	/* Members that wait already will be told of these too. */
+	/* The pending push/pulls will carry these new members too. */
 	if (s->mode != SWIM_RUN || c->n > 0)
 		return;
 	for (i = 0; i < n; i++)
@@ -87,15 +87,18 @@ error_message(const char *text, size_t *len)
 static enum state_part
 choose_answer(const struct swim *s, const struct scan *scan)
 {
-	/* A member that lists nobody merges nothing of the answer. */
+	/*
+	 * A request without entries is a query. Its sender does not merge the
+	 * answer, so the whole table is safe to send.
+	 */
 	if (scan->head.nodes == 0 || scan->has_ext || !feed_is_needed(s))
 		return STATE_ALL;
 	return feed_has(s, &scan->sender) ? STATE_KNOWN : STATE_ONE_BURST;
 }
 
 /*
- * This host knows nobody, and the request comes from a mesh where another
- * member has its name. To merge that would be a join that join.c refuses.
+ * Is this host still alone, and contacted by a mesh in which another member has
+ * its name? Merging that request would bypass the name check in join.c.
  */
 static bool
 is_from_mesh_with_own_name(const struct swim *s, const struct scan *scan)
@@ -105,8 +108,8 @@ is_from_mesh_with_own_name(const struct swim *s, const struct scan *scan)
 }
 
 /*
- * Only the host of the same name itself gets an answer: others would take one
- * for a successful join.
+ * Answer only the host that has the same name. Any other member would mistake
+ * an answer for a successful join.
  */
 static void
 refuse_duplicate_name(struct swim *s, const struct ipport *from,
@@ -138,7 +141,7 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 		*reply = error_message("malformed state", replylen);
 		return -1;
 	}
-	s->pushpull.hides = !scan.supports_nat;
+	s->pushpull.omits_tunnel_only = !scan.supports_nat;
 	if (is_from_mesh_with_own_name(s, &scan)) {
 		refuse_duplicate_name(s, from, &scan, reply, replylen);
 		return 0;
@@ -154,7 +157,8 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 	s->pushpull.asker = member_find_addr(&s->t, &scan.sender);
 	*reply = state_build(s, part, scan.head.join, replylen);
 	s->pushpull.asker = NULL;
-	news = part == STATE_ALL || part == STATE_SELF ? 0 : state_news(s);
+	news = part == STATE_ALL || part == STATE_SELF ? 0
+						       : state_count_missing(s);
 	state_unmark(s);
 	v.sender = scan.sender;
 	s->count.asked_ok++;
@@ -172,9 +176,13 @@ pushpull_send(struct swim *s, const struct ipport *to, enum stream_use use,
 	uint8_t *msg;
 	size_t len;
 
-	/* A tunnel-only host joins only where it is seen. */
-	s->pushpull.hides = !(use == USE_JOIN && s->self->tunnel_only) &&
-			    !behind_nat_supported_at(s, to);
+	/*
+	 * Hide tunnel-only members from a receiver without NAT support. A
+	 * tunnel-only host joins only through members that have this support.
+	 */
+	s->pushpull.omits_tunnel_only =
+	    !(use == USE_JOIN && s->self->tunnel_only) &&
+	    !behind_nat_supported_at(s, to);
 	if (part != STATE_EMPTY && !s->ops->may_list_members(s->arg, to))
 		part = STATE_SELF;
 	if ((msg = state_build(s, part, join, &len)) == NULL)
@@ -193,7 +201,10 @@ pushpull_start(struct swim *s, const struct member *m, bool query)
 {
 	bool feed = feed_is_needed(s) && (query || !m->has_ext);
 
-	/* The next query of a member that is being fed comes soon anyway. */
+	/*
+	 * Skip a member that is receiving bursts: feed.c queries it soon
+	 * anyway.
+	 */
 	if (stream_allowed(s, &m->at) && !(feed && feed_has(s, &m->at)))
 		(void)pushpull_send(s, &m->at, feed ? USE_FEED : USE_PERIODIC,
 		    feed ? STATE_EMPTY : STATE_ALL, false);
@@ -216,16 +227,16 @@ pushpull_reply(
 	state_merge(s, body, len, &v);
 	if (s->joined != before && s->now < s->joins.until)
 		join_exchange_soon(s);
-	news = st->use == USE_FEED ? state_news(s) : 0;
+	news = st->use == USE_FEED ? state_count_missing(s) : 0;
 	if (news > 0 && s->mode == SWIM_RUN) {
 		(void)pushpull_send(s, &st->to, USE_PERIODIC,
-		    scan.has_ext ? STATE_ALL : STATE_NEWS, false);
+		    scan.has_ext ? STATE_ALL : STATE_MISSING, false);
 		/*
 		 * Stop when there is no progress, since the member may refuse
 		 * some entries.
 		 */
 		if (news > GO_BURST && !scan.has_ext &&
-		    (st->lacked == 0 || news < st->lacked))
+		    (st->nmissing == 0 || news < st->nmissing))
 			feed_add(s, &st->to, news);
 	}
 	state_unmark(s);
@@ -294,7 +305,10 @@ void
 pushpull_run(struct swim *s)
 {
 	struct pushpull *p = &s->pushpull;
-	/* Soon after a join most members know everything: ask first. */
+	/*
+	 * Soon after a join, most members are up to date, so query before
+	 * sending a large table.
+	 */
 	const bool query = s->now < s->joins.until;
 	struct member *m;
 

@@ -32,7 +32,10 @@ hash_member(const struct member *m, const uint8_t *key)
 	*p++ = m->state;
 	*p++ = m->namelen;
 	p = put(p, m->name, m->namelen);
-	/* A push/pull changes only the state of a member that has ended. */
+	/*
+	 * For a member that failed or left, a push/pull updates only the state,
+	 * so the other fields are not hashed.
+	 */
 	if (m->state < MEMBER_DEAD) {
 		*p++ = m->at.ip.len;
 		p = put(p, m->at.ip.b, m->at.ip.len);
@@ -100,7 +103,10 @@ digest_start(struct swim *s, const struct member *m)
 	return true;
 }
 
-/* m has this host's table: draw the conclusions that a push/pull would. */
+/*
+ * m's table equals this host's. Record m's view, and that m lists this host, as
+ * a push/pull would.
+ */
 static void
 tables_are_equal(struct swim *s, const struct member *m)
 {
@@ -111,7 +117,7 @@ tables_are_equal(struct swim *s, const struct member *m)
 		if (s->t.list[i]->state == MEMBER_ALIVE)
 			state_view_add(alive, s->t.list[i]);
 	s->reported(s->arg, m, alive);
-	announce_listed(s);
+	announce_mark_listed(s);
 }
 
 static void

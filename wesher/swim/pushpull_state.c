@@ -1,8 +1,8 @@
 /*
- * States, in the gossip process: the table of members as a push/pull carries
- * it. A received one is authenticated but may be hostile: its framing is
- * checked to the end before any entry or their count has an effect, and an
- * invalid entry is dropped alone.
+ * Encodes and merges "states", the member tables that push/pulls carry, in the
+ * gossip process. A received table is authenticated but may be hostile. Its
+ * whole framing is checked before anything is merged, and invalid entries are
+ * skipped.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,28 +10,29 @@
 #include "wesher/swim/swim_int.h"
 
 /* member.mark while one push/pull is handled: what the other side lists. */
-enum state_mark { MARK_NONE, MARK_NEWS, MARK_KNOWN };
+enum state_mark { MARK_NONE, MARK_OUTDATED, MARK_KNOWN };
 
 #define HEAD_ROOM 64 /* the header, encoded */
 #define NODE_ROOM 96 /* keys and integers of an entry */
 
 /*
- * Entries of one state that may have an effect: more than any mesh has, fewer
- * than fit into a stream. Each can cause an event and a log line.
+ * At most this many entries of a received table are merged, since each can
+ * cause an event and a log line. No real mesh has that many.
  */
-#define MERGE_MAX  (4 * MAX_PEERS)
-#define VIEWED_MAX 1024 /* entries that are read for swim_config.reported */
+#define MERGE_MAX (4 * MAX_PEERS)
+#define VIEW_ENTRIES_MAX \
+	1024 /* entries that are read for swim_config.reported */
 
 /* Would sending m cause an event at the other side? */
 static bool
 is_lacking(const struct member *m)
 {
-	return m->mark == MARK_NEWS ||
+	return m->mark == MARK_OUTDATED ||
 	       (m->mark == MARK_NONE && m->state == MEMBER_ALIVE);
 }
 
 unsigned
-state_news(const struct swim *s)
+state_count_missing(const struct swim *s)
 {
 	unsigned i, n = 0;
 
@@ -50,7 +51,7 @@ state_unmark(struct swim *s)
 }
 
 static size_t
-state_bound(const struct swim *s)
+state_size_max(const struct swim *s)
 {
 	size_t n = HEAD_ROOM + NAT_MARK_LEN;
 	unsigned i;
@@ -64,8 +65,11 @@ static ssize_t
 put_member(
     const struct swim *s, uint8_t *buf, size_t cap, const struct member *m)
 {
-	/* memberlist before 0.2 ignores a leave in a state. So it would not
-	 * refute its own when it is back. */
+	/*
+	 * memberlist before 0.2 ignores "left" entries in a push/pull. Report a
+	 * returning member to itself as dead instead, so that it refutes the
+	 * entry.
+	 */
 	bool back = m == s->pushpull.asker && m->state == MEMBER_LEFT;
 	uint8_t raw[16];
 	struct msg_node n = {
@@ -88,7 +92,7 @@ is_wanted(enum state_part part, const struct member *m, unsigned *budget)
 	if (part == STATE_ALL || part == STATE_SELF)
 		return part == STATE_ALL;
 	if (!is_lacking(m))
-		return part != STATE_NEWS;
+		return part != STATE_MISSING;
 	if (part == STATE_KNOWN || *budget == 0)
 		return false;
 	(*budget)--;
@@ -96,8 +100,8 @@ is_wanted(enum state_part part, const struct member *m, unsigned *budget)
 }
 
 /*
- * Encode the entries behind the header's room: this host always, then the
- * others from a random one on, in case not all of them fit. Returns the end.
+ * Encode the entries from offset HEAD_ROOM, this host first. The others start
+ * at a random index, in case not all fit. Returns the end offset.
  */
 static size_t
 put_members(struct swim *s, enum state_part part, uint8_t *buf, size_t cap,
@@ -116,7 +120,7 @@ put_members(struct swim *s, enum state_part part, uint8_t *buf, size_t cap,
 			if (m->is_self || !is_wanted(part, m, &budget))
 				continue;
 		}
-		if (s->pushpull.hides && m->tunnel_only)
+		if (s->pushpull.omits_tunnel_only && m->tunnel_only)
 			continue;
 		if ((n = put_member(s, buf + len, cap - len, m)) == -1)
 			break;
@@ -131,7 +135,7 @@ state_build(struct swim *s, enum state_part part, bool join, size_t *len)
 {
 	struct msg_pushpull head = {.join = join, .user_len = NAT_MARK_LEN};
 	size_t cap = part == STATE_EMPTY ? HEAD_ROOM + NAT_MARK_LEN
-					 : state_bound(s);
+					 : state_size_max(s);
 	size_t end = HEAD_ROOM;
 	uint8_t *buf = malloc(cap);
 	ssize_t n;
@@ -162,7 +166,7 @@ scan_mark(struct swim *s, const struct msg_node *n)
 	struct member *m = s->self;
 	bool same_meta;
 
-	/* A host that joins knows nobody: nothing to look for. */
+	/* Skip the lookup while the table holds only this host. */
 	if (!swim_is_self(s, &n->name))
 		m = s->t.n < 2 ? NULL
 			       : member_find(&s->t, (const char *)n->name.p,
@@ -170,7 +174,7 @@ scan_mark(struct swim *s, const struct msg_node *n)
 	if (m == NULL)
 		return NULL;
 	same_meta = merge_same_meta(m, &n->meta);
-	m->mark = MARK_NEWS;
+	m->mark = MARK_OUTDATED;
 	if ((m->state >= MEMBER_DEAD) == (n->state >= MSG_S_DEAD) &&
 	    (n->incarnation >= m->incarnation || same_meta))
 		m->mark = MARK_KNOWN;
@@ -181,7 +185,10 @@ static void
 scan_self(const struct swim *s, const struct msg_node *n,
     const struct ipport *addr, struct scan *scan)
 {
-	/* This host's later signature replaces that entry. */
+	/*
+	 * Ignore an entry at another address if this host has signed a newer
+	 * announcement.
+	 */
 	if (ipport_cmp(&s->self->at, addr) != 0 &&
 	    s->ops->order(s->arg, s->self, &n->meta) < 0)
 		return;
@@ -243,7 +250,8 @@ scan_elsewhere(struct swim *s, struct via v, struct scan *scan)
 	    s, &scan->self_at, scan->self_inc, &scan->self_meta, &v);
 	scan->self_former = owner != OWNER_OTHER;
 	if (owner == OWNER_SELF)
-		former_addr_tell(s, &scan->self_at, scan->self_inc, &v.sender);
+		former_addr_send_leave(
+		    s, &scan->self_at, scan->self_inc, &v.sender);
 }
 
 int
@@ -269,8 +277,11 @@ state_scan(struct swim *s, const uint8_t *body, size_t len, const struct via *v,
 	if (scan->alive > 0 && !scan->go_seen)
 		scan->has_ext = true;
 	if (scan->self_here && scan->self_state < MSG_S_DEAD)
-		announce_listed(s);
-	/* A query may precede the NAT test, which gives this host that address. */
+		announce_mark_listed(s);
+	/*
+	 * A tunnel-only entry is not a conflict yet: the NAT test may still
+	 * give this host the same address.
+	 */
 	if (v->query && scan->self_tunnel_only)
 		return 0;
 	if (scan->self && !scan->self_here && scan->self_state != MSG_S_LEFT)
@@ -317,7 +328,7 @@ state_view_add(uint8_t alive[MEMBER_IDS / 8], const struct member *m)
 		alive[(m->id - 1) / 8] |= (uint8_t)(1u << (m->id - 1) % 8);
 }
 
-/* The sender of a state has this entry: note it if it is alive there. */
+/* Set the member's bit in `alive` if the sender lists it as alive. */
 static void
 note_view(const struct swim *s, const struct msg_node *n,
     uint8_t alive[MEMBER_IDS / 8])
@@ -335,8 +346,8 @@ void
 state_merge(
     struct swim *s, const uint8_t *body, size_t len, const struct via *v)
 {
-	struct ipport known[NEWCOMERS_FEW];
-	unsigned nknown = newcomers_known(s, known), before = s->joined;
+	struct ipport known[SMALL_GROUP_MAX];
+	unsigned nknown = list_small_group(s, known), before = s->joined;
 	uint8_t alive[MEMBER_IDS / 8] = {0};
 	struct via of_entry = *v;
 	struct member *sender;
@@ -347,23 +358,23 @@ state_merge(
 	if (s->mode > SWIM_LEAVING)
 		return;
 	s->count.pushpulls++;
-	member_table_expect(
+	member_table_reserve(
 	    &s->t, nodes < s->max_members ? nodes : s->max_members);
 	for (i = 0; i < nodes && msg_get_node(&in, &n) == 0; i++) {
 		of_entry.first = i == 0;
 		merge_node(s, &n, &of_entry);
-		if (i < VIEWED_MAX)
+		if (i < VIEW_ENTRIES_MAX)
 			note_view(s, &n, alive);
 	}
 	/* A single newcomer is spread by gossip. */
 	if (s->joined - before > 1)
-		newcomers_came(s, known, nknown, &v->sender);
+		newcomers_tell_group(s, known, nknown, &v->sender);
 	sender = member_find_addr(&s->t, &v->sender);
 	if (sender == NULL || sender->is_self)
 		return;
 	evict_answered(s, sender);
 	if (v->request && s->joined - before == 1)
-		behind_nat_spread(s, sender);
+		behind_nat_forward_alive(s, sender);
 	if (nodes > 0)
 		s->reported(s->arg, sender, alive);
 }

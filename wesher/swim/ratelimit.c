@@ -20,7 +20,7 @@ void
 limit_init(struct limits *l)
 {
 	set_rate(&l->stranger, LIMIT_STRANGER, 2 * LIMIT_STRANGER);
-	set_rate(&l->filled, LIMIT_FILLED, 4 * LIMIT_FILLED);
+	set_rate(&l->filled, LIMIT_PIGGYBACK, 4 * LIMIT_PIGGYBACK);
 	set_rate(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
 	set_rate(&l->unheard, LIMIT_UNHEARD, 4 * LIMIT_UNHEARD);
 	set_rate(&l->digests, LIMIT_DIGESTS, 4 * LIMIT_DIGESTS);
@@ -65,7 +65,7 @@ limit_answer(struct swim *s, const struct ipport *from, const struct ipport *to)
 }
 
 bool
-limit_filled(struct swim *s)
+limit_piggyback(struct swim *s)
 {
 	return take_token(s, &s->limits.filled);
 }

@@ -17,10 +17,13 @@ refute(struct swim *s, uint32_t inc, const struct ipport *to)
 	s->refute.last_at = s->now;
 	s->refute.at = NEVER;
 	s->count.refutations++;
-	/* Once per probe, so that a liar cannot slow down all probes. */
-	if (!s->refute.blamed)
+	/*
+	 * Worsen the health score at most once per probe, so that false
+	 * accusations cannot slow down all probes.
+	 */
+	if (!s->refute.health_penalized)
 		aware_apply(&s->aware, 1);
-	s->refute.blamed = true;
+	s->refute.health_penalized = true;
 	announce_renew(s, next_incarnation(inc));
 	if (to->ip.len != 0)
 		gossip_send_alive(s, to, s->self);
@@ -54,30 +57,30 @@ refute_soon(struct swim *s, uint32_t inc, const struct ipport *to)
 
 /* Send the present alive to a member that missed it. */
 static void
-tell_again(struct swim *s, const struct ipport *to)
+resend_own_alive(struct swim *s, const struct ipport *to)
 {
 	struct member *m = member_find_addr(&s->t, to);
 	struct unconfirmed *u;
 
 	if (m == NULL || m->is_self || (u = unconfirmed_get(s, m)) == NULL ||
-	    s->now < u->told_at + TELL_GAP)
+	    s->now < u->told_at + ALIVE_RESEND_GAP)
 		return;
 	u->told_at = s->now;
 	gossip_send_alive(s, to, s->self);
 }
 
 /*
- * An earlier run of this host may have been that far ahead. But the sender of a
- * packet can be forged: ask the member itself.
+ * A packet reports a far higher incarnation for this host. It may stem from an
+ * earlier run, or be spoofed, so verify it with a push/pull.
  */
 static void
-ask_about_leap(struct swim *s, const struct ipport *to)
+verify_incarnation_jump(struct swim *s, const struct ipport *to)
 {
 	const struct member *m = member_find_addr(&s->t, to);
 
 	if (m == NULL || m->is_self || s->now < s->refute.ask_at)
 		return;
-	s->refute.ask_at = s->now + LEAP_QUERY_GAP;
+	s->refute.ask_at = s->now + JUMP_QUERY_GAP;
 	pushpull_start(s, m, false);
 }
 
@@ -104,8 +107,8 @@ refute_accusation(struct swim *s, uint32_t inc, const struct via *v)
 		return;
 	}
 	if (leap)
-		ask_about_leap(s, &v->sender);
-	tell_again(s, &v->sender);
+		verify_incarnation_jump(s, &v->sender);
+	resend_own_alive(s, &v->sender);
 }
 
 /* Does this alive match what this host announces? */
@@ -127,14 +130,14 @@ alive_elsewhere(struct swim *s, const struct msg_alive *a,
 {
 	enum entry_owner owner;
 
-	if (!former_addr_is(s, addr) &&
+	if (!is_own_former_addr(s, addr) &&
 	    s->ops->order(s->arg, s->self, &a->meta) < 0) {
-		tell_again(s, &v->sender);
+		resend_own_alive(s, &v->sender);
 		return;
 	}
 	owner = earlier_run_owner(s, addr, a->incarnation, &a->meta, v);
 	if (owner == OWNER_SELF)
-		former_addr_tell(s, addr, a->incarnation, &v->sender);
+		former_addr_send_leave(s, addr, a->incarnation, &v->sender);
 	else if (owner == OWNER_OTHER)
 		swim_emit_conflict(s, s->self, addr, NULL);
 }

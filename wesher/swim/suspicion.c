@@ -20,7 +20,7 @@ RB_PROTOTYPE(suspicion_tree, suspicion, entry, suspicion_cmp);
 RB_GENERATE(suspicion_tree, suspicion, entry, suspicion_cmp);
 
 static void
-put_in(struct suspicions *s, struct suspicion *sp)
+insert_suspicion(struct suspicions *s, struct suspicion *sp)
 {
 	RB_INSERT(suspicion_tree, &s->tree, sp);
 	if (s->first == NULL || suspicion_cmp(sp, s->first) < 0)
@@ -28,7 +28,7 @@ put_in(struct suspicions *s, struct suspicion *sp)
 }
 
 static void
-take_out(struct suspicions *s, struct suspicion *sp)
+remove_suspicion(struct suspicions *s, struct suspicion *sp)
 {
 	if (s->first == sp)
 		s->first = RB_NEXT(suspicion_tree, &s->tree, sp);
@@ -73,7 +73,7 @@ suspect_start(struct suspicions *s, struct member *m, uint64_t from, unsigned k,
 	sp->k = k;
 	sp->from[0] = from;
 	sp->deadline = now + suspect_timeout(0, k, min, max);
-	put_in(s, sp);
+	insert_suspicion(s, sp);
 	s->n++;
 	m->suspicion = sp;
 	return 0;
@@ -90,10 +90,10 @@ suspect_confirm(struct suspicions *s, struct suspicion *sp, uint64_t from)
 		if (sp->from[i] == from)
 			return false;
 	sp->from[++sp->c] = from;
-	take_out(s, sp);
+	remove_suspicion(s, sp);
 	sp->deadline = sp->start +
 		       suspect_timeout(sp->c, sp->k, sp->min, sp->max);
-	put_in(s, sp);
+	insert_suspicion(s, sp);
 	return true;
 }
 
@@ -105,7 +105,7 @@ suspect_stop(struct suspicions *s, struct member *m)
 	if (sp == NULL)
 		return;
 	m->suspicion = NULL;
-	take_out(s, sp);
+	remove_suspicion(s, sp);
 	s->n--;
 	free(sp);
 }

@@ -144,7 +144,7 @@ swim_count_conflict(struct swim *s)
 }
 
 void
-swim_arm(struct swim *s)
+swim_start_timers(struct swim *s)
 {
 	if (s->mode != SWIM_RUN || s->t.n < 2)
 		return;
@@ -159,7 +159,7 @@ swim_arm(struct swim *s)
 }
 
 void
-swim_disarm(struct swim *s)
+swim_stop_timers(struct swim *s)
 {
 	s->probe.m = NULL;
 	s->newcomers.n = 0;
@@ -238,7 +238,7 @@ config_ok(const struct swim_config *cfg)
 static void
 init_modules(struct swim *s)
 {
-	swim_disarm(s);
+	swim_stop_timers(s);
 	s->aware.max = s->prof->no_awareness ? 0 : s->prof->awareness_max;
 	bcast_init(&s->queue);
 	s->queue.encode = gossip_encode_alive;
@@ -271,7 +271,7 @@ swim_new(const struct swim_config *cfg, int64_t now)
 		return NULL;
 	s->prof = cfg->profile;
 	s->ops = cfg->ops;
-	s->hello = cfg->ops->random(cfg->arg);
+	s->hello_secret = cfg->ops->random(cfg->arg);
 	s->spread = (struct bucket){.rate = 20, .burst = 100};
 	s->arg = cfg->arg;
 	s->connects = cfg->connects;

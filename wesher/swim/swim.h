@@ -5,7 +5,10 @@
  *
  * "Online" means alive or suspect. A "tunnel-only" member is behind NAT, and
  * announces an overlay address that only tunnels reach. A "Go member" runs the
- * original wesher. A "state" is the member table as a push/pull carries it.
+ * original wesher. A "state" is the member table as a push/pull
+ * (an exchange of member tables over TCP) carries it. An "alive" is the message
+ * with which a member is announced. Its "incarnation" is a version number that
+ * the member raises to override older messages about itself.
  */
 #ifndef WESHER_SWIM_SWIM_H
 #define WESHER_SWIM_SWIM_H
@@ -56,7 +59,8 @@ struct member {
 
 	bool is_self : 1;
 	bool connected : 1; /* failed or left, but its tunnel still works */
-	bool yields_name : 1; /* to another letter case: enum swim_name */
+	/* Another host owns the name in a different letter case. */
+	bool yields_name : 1;
 	bool heard : 1; /* a packet or stream came from its address */
 	bool answered : 1; /* an ack or a push/pull came from its address */
 	uint16_t rtt; /* see member_rtt() */
@@ -66,9 +70,14 @@ struct member {
 	uint8_t mark : 2; /* enum state_mark */
 	uint8_t announce : 2; /* enum announce_state */
 	uint8_t evict_class : 4; /* enum evict_class */
-	unsigned id : 10; /* 1 to MEMBER_IDS, unique; greater: none was free */
-	unsigned slot : 22; /* in the table's list */
-	uint32_t direct_inc; /* the last incarnation in a packet of its own */
+	/*
+	 * A unique number from 1 to MEMBER_IDS, or MEMBER_IDS + 1 if all were
+	 * taken.
+	 */
+	unsigned id : 10;
+	unsigned slot : 22; /* index into member_table.list */
+	/* The last incarnation that the member itself sent in a packet. */
+	uint32_t direct_inc;
 	uint32_t spoken_inc; /* like direct_inc, but push/pulls count too */
 	uint32_t key; /* the id of the cluster key that it used last, or 0 */
 	uint32_t chain; /* a digest of its chain of signatures, or 0 */
@@ -146,7 +155,11 @@ member_hash(const struct member_table *t, const void *data, size_t len);
 
 struct swim_profile {
 	int64_t probe_interval, probe_timeout; /* us */
-	int64_t nack_delay; /* of an indirect probe for another member */
+	/*
+	 * How long a probe on behalf of another member waits before it sends a
+	 * nack.
+	 */
+	int64_t nack_delay;
 	int64_t gossip_interval;
 	int64_t gossip_to_dead;
 	int64_t pushpull_interval;
@@ -155,12 +168,13 @@ struct swim_profile {
 	unsigned indirect_checks;
 	unsigned retransmit_mult;
 	unsigned suspicion_mult, suspicion_max_mult;
-	unsigned awareness_max; /* health scores are lower */
+	unsigned awareness_max; /* exclusive upper bound of the health score */
 	/*
-	 * For experiments. no_awareness: no scaled interval, no nacks;
-	 * no_suspicion_scaling: every suspicion lasts the minimum; no_buddy:
-	 * suspects get a plain ping; no_unconfirmed: deaths told by others
-	 * count at once.
+	 * Switches for experiments. no_awareness: the probe interval is fixed
+	 * and no nacks are requested. no_suspicion_scaling: every suspicion has
+	 * the minimum timeout. no_buddy: a ping does not tell a suspect about
+	 * the suspicion. no_unconfirmed: second-hand reports of a death apply
+	 * at once.
 	 */
 	bool no_awareness, no_suspicion_scaling, no_buddy, no_unconfirmed;
 };
@@ -179,7 +193,7 @@ enum swim_event_type {
 	SWIM_EV_SILENT, /* a probe got no direct ack in time */
 	SWIM_EV_DETOURED, /* the probe got a late or indirect ack */
 	SWIM_EV_REAPED, /* m is about to be freed */
-	SWIM_EV_CONFLICT, /* *addr claims the name of m, in vain */
+	SWIM_EV_CONFLICT, /* *addr has claimed m's name and was refused */
 	SWIM_EV_SELF_CONFLICT, /* *addr claims this host's name; m is NULL */
 	SWIM_EV_RETURNED, /* this host has its new address; m is NULL */
 	SWIM_EV_LEAVE_DONE /* the leave was sent often enough; m is NULL */
@@ -233,8 +247,9 @@ struct swim_join_result {
 	bool refused_name; /* another member there has this host's name */
 	bool other_case; /* the taken name differs in letter case */
 	bool former; /* an earlier run of this host may be listed: retry */
-	bool query; /* of SWIM_JOIN_QUERY */
-	bool moving; /* the member there has left, perhaps to move */
+	bool query; /* SWIM_JOIN_QUERY was set */
+	/* The contacted member has left, perhaps to change its address. */
+	bool moving;
 	bool listed; /* the answer lists this host at its address */
 	/* The member that has answered, which may announce a different address
 	 * than `to`; NULL: unknown. */
@@ -271,8 +286,10 @@ struct swim_ops {
 	    const struct ipport *to, const uint8_t *msg, size_t len);
 	void (*event)(void *arg, const struct swim_event *ev);
 	void (*join_done)(void *arg, const struct swim_join_result *res);
-	/* What the metadata of a member at that address say: 0, or
-	 * SWIM_HAS_EXT and perhaps the other traits. */
+	/*
+	 * Returns the SWIM_* trait flags of a member with this metadata and
+	 * address, or 0 if the metadata has no extension field.
+	 */
 	unsigned (*traits)(void *arg, const uint8_t *meta, size_t len,
 	    const struct ipaddr *at);
 	/* Is the host in this announcement admitted? */
@@ -298,7 +315,7 @@ struct swim_ops {
 	uint64_t (*digest)(void *arg, const struct member *m);
 	/* 32 random bits. */
 	uint32_t (*random)(void *arg);
-	/* Each entry of the answer to a query, before join_done. */
+	/* Called for each entry of a query's answer, before join_done. */
 	void (*seen)(void *arg, const struct swim_seen *e);
 	/* Is there a tunnel to this tunnel-only member? */
 	bool (*has_tunnel)(void *arg, const struct member *m);
@@ -309,7 +326,7 @@ struct swim_ops {
 	 */
 	size_t (*put_observation)(
 	    void *arg, const struct member *m, uint8_t *buf);
-	/* The member `by` sent such a payload in an ack. */
+	/* An ack from `by` carried the payload of its put_observation. */
 	void (*got_observation)(
 	    void *arg, const struct member *by, const uint8_t *p, size_t len);
 };
@@ -323,16 +340,16 @@ struct swim_config {
 	uint16_t port;
 	const uint8_t *meta; /* copied, <= 512 bytes, may be empty */
 	size_t metalen;
-	uint32_t incarnation; /* the first one to announce */
-	unsigned max_members; /* in the table, with this host */
+	uint32_t incarnation; /* initial value */
+	unsigned max_members; /* table size limit, including this host */
 	/*
 	 * The addresses of tunnel-only members are in this network. ip.len 0:
 	 * there are none.
 	 */
 	struct ipnet overlay;
 	/*
-	 * A push/pull was merged, or a digest was equal: which members its
-	 * sender has as alive, a bit for each id up to MEMBER_IDS.
+	 * Called after a push/pull or a matching digest. `alive` is a bitmap,
+	 * by member id, of the members that `from` considers alive.
 	 */
 	void (*reported)(void *arg, const struct member *from,
 	    const uint8_t alive[MEMBER_IDS / 8]);
@@ -364,7 +381,7 @@ void swim_judge_names(struct swim *s,
     enum swim_name (*judge)(void *arg, const struct swim_new_name *n),
     void *arg);
 
-/* Do what is due at now. */
+/* Run the timers that have expired. */
 void swim_tick(struct swim *s, int64_t now);
 /* When to call swim_tick next (INT64_MAX: never). Reentrant. */
 int64_t swim_deadline(const struct swim *s);
@@ -399,9 +416,9 @@ uint32_t
 swim_join(struct swim *s, int64_t now, const struct ipport *to, unsigned flags);
 
 /*
- * Send this host's alive directly to the members that joins have brought since
- * the last call. Call it when their tunnels are set up: the receiver starts the
- * handshake (wesher-protocol(7), Handshakes).
+ * Announce this host directly to the members that it has learned of through
+ * joins since the last call. Set up their tunnels first, because each receiver
+ * starts a handshake (wesher-protocol(7), Handshakes).
  */
 void swim_announce(struct swim *s, int64_t now);
 /* Send this host's alive to one member. */
@@ -411,9 +428,9 @@ void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
  * round-trip time is measured again.
  */
 void swim_path_found(struct swim *s, const struct member *m);
-/* Exchange states with a member at once. */
+/* Start a push/pull with a random member at the next tick. */
 void swim_exchange(struct swim *s, int64_t now);
-/* Exchange states with this member at once. */
+/* Start a push/pull with m immediately. */
 void swim_exchange_with(struct swim *s, int64_t now, const struct member *m);
 /*
  * Send this host's alive to every online member, for a change that cannot wait
@@ -422,9 +439,9 @@ void swim_exchange_with(struct swim *s, int64_t now, const struct member *m);
 void swim_announce_all(struct swim *s, int64_t now);
 
 /*
- * Announce new metadata, or a new address. For an address this host leaves and
- * returns within SWIM_MOVE_MAX (SWIM_EV_RETURNED), since members take a second
- * address for a conflict.
+ * Announce new metadata, or a new address. Members treat a second address for
+ * the same name as a conflict, so to change its address this host leaves and
+ * returns within SWIM_MOVE_MAX (SWIM_EV_RETURNED).
  */
 #define SWIM_MOVE_MAX 2000000 /* us */
 void
@@ -432,7 +449,7 @@ swim_set_meta(struct swim *s, int64_t now, const uint8_t *meta, size_t len);
 void swim_set_addr(
     struct swim *s, int64_t now, const struct ipaddr *addr, uint16_t port);
 
-/* This host had the name of that member before: tell everybody that it left. */
+/* `former` has this host's previous name. Tell all members that it has left. */
 void swim_left(struct swim *s, int64_t now, struct member *former);
 
 /*
@@ -442,7 +459,10 @@ void swim_left(struct swim *s, int64_t now, struct member *former);
  */
 void swim_woke(struct swim *s, int64_t now, int64_t slept);
 
-/* Leave the mesh. SWIM_EV_LEAVE_DONE follows, at once without members. */
+/*
+ * Leave the mesh. SWIM_EV_LEAVE_DONE follows, immediately if no other member is
+ * online.
+ */
 void swim_leave(struct swim *s, int64_t now);
 
 /* Forget a member that failed or left. False: m is online, or is this host. */
@@ -455,9 +475,12 @@ void swim_expel(struct swim *s, int64_t now, struct member *m);
 uint32_t swim_incarnation(const struct swim *s);
 /* Health score, 0 = healthy. Reentrant. */
 unsigned swim_health(const struct swim *s);
-/* The table, with this host. Reentrant. */
+/* The member table, including this host. Reentrant. */
 struct member_table *swim_members(struct swim *s);
-/* Members that are alive or suspect, with this host; that failed. Reentrant. */
+/*
+ * Count the online members (including this host) and the failed members.
+ * Reentrant.
+ */
 unsigned swim_online(const struct swim *s);
 unsigned swim_failed(const struct swim *s);
 /* How many broadcasts are queued. Reentrant. */
@@ -472,7 +495,7 @@ struct swim_traffic {
 struct swim_counters {
 	uint64_t pings, acks, indirect, nacks, tcp_pings, probes_failed;
 	uint64_t suspicions, refutations, pushpulls, conflicts;
-	/* Push/pulls that others began, and that this host began. */
+	/* Inbound (asked_*) and outbound (started_*) push/pulls. */
 	uint64_t asked_ok, asked_failed, started_ok, started_failed;
 	uint64_t relayed; /* probes for other members */
 	struct swim_traffic in, out; /* in packets and streams */
@@ -480,11 +503,14 @@ struct swim_counters {
 	uint64_t bad_entry; /* invalid name, address, metadata or state */
 	uint64_t bad_vsn; /* entries with invalid versions */
 	uint64_t unadmitted; /* entries that ops->admits refused */
-	uint64_t limited; /* refutations that were put off */
+	uint64_t limited; /* refutations delayed by the rate limit */
 	uint64_t table_full; /* new members that were dropped */
 };
 const struct swim_counters *swim_counters(const struct swim *s);
-/* Count a conflict. Those with same_key are left to the caller. Reentrant. */
+/*
+ * Count a name conflict. The core does not count conflicts that have
+ * swim_event.same_key set, so the caller decides about those. Reentrant.
+ */
 void swim_count_conflict(struct swim *s);
 
 #endif

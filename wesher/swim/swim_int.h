@@ -29,26 +29,35 @@ struct member *member_add(struct member_table *t, const char *name, size_t len,
 /* Free m; the last of the list takes its position. */
 void member_remove(struct member_table *t, struct member *m);
 /* The table is about to have n members: grow it in one step. */
-void member_table_expect(struct member_table *t, unsigned n);
+void member_table_reserve(struct member_table *t, unsigned n);
 void member_table_free(struct member_table *t);
 /* Exchange two probe positions. */
 void member_swap(struct member_table *t, unsigned a, unsigned b);
 
-/* Set an address of 4 or 16 bytes. port is what a wire_port of 0 means. */
+/*
+ * Set an address of 4 or 16 bytes. wire_port is the port as received, which may
+ * be 0; `port` is the effective port.
+ */
 void member_set_addr(struct member_table *t, struct member *m, const void *addr,
     size_t len, uint16_t wire_port, uint16_t port);
 /* 0, or -1 when out of memory (the old metadata stays). */
 int member_set_meta(struct member *m, const void *meta, size_t len);
-/* Another round-trip time was measured. */
+/* Add a sample to m's smoothed round-trip time. */
 void member_measured(struct member *m, int64_t us);
 
-/* member.evict_class: a full table gives up lower ones first. */
+/*
+ * member.evict_class: a full table evicts from the lowest class first, skipping
+ * EVICT_NEVER.
+ */
 enum evict_class {
 	EVICT_NEVER,
 	EVICT_DEAD_UNSEEN,
 	EVICT_UNSEEN,
 	EVICT_DEAD,
-	EVICT_HEARD, /* but never answered: a source can be forged */
+	/*
+	 * Packets came from its address, but no answer, so they may be spoofed.
+	 */
+	EVICT_HEARD,
 	EVICT_CLASSES
 };
 
@@ -58,9 +67,9 @@ void evict_init(struct swim *s);
 /* Move m to the list of its class, after its state has changed. */
 void evict_sort(struct swim *s, struct member *m);
 void evict_remove(struct swim *s, struct member *m);
-/* m answered, or sent a push/pull from its own address. */
+/* Record that m has answered, or sent a push/pull from its own address. */
 void evict_answered(struct swim *s, struct member *m);
-/* Forget one member, found without a search. False: none can be given up. */
+/* Evict one member. Returns false if no member may be evicted. */
 bool evict_one(struct swim *s);
 
 /* merge.c */
@@ -92,24 +101,30 @@ merge_node_ok(struct swim *s, const struct msg_node *n, struct ipport *addr);
 bool merge_vsn_ok(const struct slice *vsn);
 /* Did the message come from the address that it is about? */
 bool merge_direct(const struct via *v, const struct ipport *about);
-/* Is this a second-hand report about an online member? It must wait then. */
-bool merge_unconfirmed(const struct member *m, const struct via *v);
+/*
+ * Is this a second-hand report about an online member? Such a report is
+ * delayed, so that the member can refute it.
+ */
+bool report_needs_confirmation(const struct member *m, const struct via *v);
 bool merge_same_meta(const struct member *m, const struct slice *meta);
 /* Do the metadata of a member at that address have the extension? */
 bool merge_has_ext(
     const struct swim *s, const struct slice *meta, const struct ipport *at);
 /* Accept the new address of a member that failed. */
 void merge_moved(struct swim *s, struct member *m, const struct msg_alive *a);
-/* Declare the suspects dead whose time is over. */
+/* Declare members dead whose suspicion has timed out. */
 void merge_suspects_run(struct swim *s);
 /* The highest incarnation of m that is accepted second-hand. m may be NULL. */
-uint32_t merge_ceiling(const struct member *m);
+uint32_t max_plausible_incarnation(const struct member *m);
 
 /* The error with which a member answers the join of a host whose name is taken. */
 #define NEW_NAME_REFUSAL \
 	"the name of this host is taken, in a different letter case"
 
-/* Is this state, which is well formed, the join of a host whose name is taken? */
+/*
+ * Is this push/pull a join by a host whose name is taken? The body must be well
+ * formed.
+ */
 bool new_name_refuses_join(struct swim *s, const uint8_t *body, size_t len);
 
 /* addr_conflict.c */
@@ -126,12 +141,15 @@ struct conflicts {
 };
 
 /*
- * An alive gives a failed member another address. It is accepted once the old
- * address has not answered a probe. False: the alive is not newer.
+ * Handle an alive message with a new address for a failed member. The address
+ * is accepted unless the old address answers a probe. Returns false if the
+ * message is not newer than m's entry.
  */
 bool
 conflict_failed(struct swim *s, struct member *m, const struct msg_alive *a);
-/* An alive gives an online member another address, or is not newer. */
+/*
+ * Refuse and report an alive message that claims m's name at another address.
+ */
 void conflict_with_online(struct swim *s, struct member *m,
     const struct msg_alive *a, const struct ipport *addr, const struct via *v);
 void conflict_ack(struct swim *s, uint32_t seqno);
@@ -147,67 +165,82 @@ void conflict_free(struct swim *s);
 #define LISTED_CHECK_DELAY (15 * SEC)
 
 struct announce {
-	int64_t at; /* of the next burst of unicast alives, or NEVER */
-	/* Until another member shows that it knows this host: when to exchange
-	 * states with one (or NEVER), and the gap after that. */
+	int64_t at; /* when the next burst is due, or NEVER */
+	/*
+	 * Push/pulls are retried until some member is known to list this host.
+	 * These are the time of the next attempt (or NEVER) and the current
+	 * backoff.
+	 */
 	int64_t listed_at, listed_gap;
 	bool again; /* a member listed this host as gone: announce it to all */
 };
 
-/* member.announce: learned by a join, then handed over by swim_announce. */
+/*
+ * member.announce: does the member still need a unicast alive from this host? A
+ * join sets ANNOUNCE_LEARNED, and swim_announce() turns that into ANNOUNCE_DUE.
+ */
 enum announce_state { ANNOUNCE_NO, ANNOUNCE_LEARNED, ANNOUNCE_DUE };
 
-/* The incarnation after inc; it stays at the ceiling. */
+/* Returns inc + 1, capped at INCARNATION_MAX. */
 uint32_t next_incarnation(uint32_t inc);
 /* Broadcast this host's alive with a new incarnation. */
 void announce_renew(struct swim *s, uint32_t inc);
 /* Send this host's alive to every online member, in bursts. */
 void announce_to_all(struct swim *s);
 /* Another member has shown that it lists this host. */
-void announce_listed(struct swim *s);
+void announce_mark_listed(struct swim *s);
 /* Start a push/pull in `in` us, unless a member lists this host by then. */
-void announce_check(struct swim *s, int64_t in);
+void announce_schedule_check(struct swim *s, int64_t in);
 /* Announce this host's address in the form that others list: 4 or 16 bytes. */
-void announce_adopt(struct swim *s, const struct slice *addr);
+void announce_adopt_addr_form(struct swim *s, const struct slice *addr);
 void announce_run(struct swim *s);
-/* This host's entry has another address or other metadata. */
+/*
+ * Sign this host's entry again and update its traits, after its address or
+ * metadata has changed.
+ */
 void announce_changed(struct swim *s);
 
 /* pushpull_state.c */
 
 #define PUSHPULL_MAX (7u << 20) /* bytes of a state that this host sends */
 
-/* Which entries a state has. The marks tell what the other side lacks. */
+/*
+ * Which entries to send in a push/pull. member.mark tells which entries the
+ * receiver lacks.
+ */
 enum state_part {
 	STATE_ALL,
 	STATE_EMPTY, /* Nodes = 0 */
 	STATE_SELF, /* this host alone */
-	STATE_ONE_BURST, /* at most one burst of what is lacking */
-	STATE_KNOWN, /* nothing that is lacking */
-	STATE_NEWS /* one burst of what is lacking, and nothing else */
+	STATE_ONE_BURST, /* known entries and one burst of missing ones */
+	STATE_KNOWN, /* only entries that the receiver knows */
+	STATE_MISSING /* only one burst of missing entries */
 };
 
 /* Encode a state. malloc'ed, or NULL when out of memory. */
 uint8_t *
 state_build(struct swim *s, enum state_part part, bool join, size_t *len);
 
-/* What a state says, before anything of it is merged. */
+/* A summary of a received member table, made before it is merged. */
 struct scan {
 	struct msg_pushpull head;
 	unsigned entries;
 	unsigned alive; /* without this host */
-	bool go_seen; /* among the entries that were decoded */
+	bool go_seen; /* a decoded entry belongs to a Go member */
 	bool has_ext; /* the sender has the extension, or every member has */
 	struct ipport sender; /* its announced address; ip.len 0: unclear */
 	bool supports_nat; /* the sender supports members behind NAT */
-	/* the first name; with supports_nat, the sender's */
+	/*
+	 * The name in the first entry. If supports_nat is set, this is the
+	 * sender's name.
+	 */
 	struct slice first;
 	uint8_t first_state;
 	bool self; /* an entry has this host's name */
 	bool self_here; /* that entry has this host's address */
 	bool self_former; /* that entry may have a former address */
 	bool self_tunnel_only; /* that entry is a tunnel-only member's */
-	struct slice self_addr; /* as it was written */
+	struct slice self_addr; /* in wire format */
 	struct slice self_meta;
 	struct ipport self_at;
 	uint32_t self_inc;
@@ -218,7 +251,7 @@ struct scan {
 int state_scan(struct swim *s, const uint8_t *body, size_t len,
     const struct via *v, struct scan *scan);
 /* How many entries the other side lacks, or has in an outdated form. */
-unsigned state_news(const struct swim *s);
+unsigned state_count_missing(const struct swim *s);
 void state_unmark(struct swim *s);
 /* Merge a state that was scanned. */
 void state_merge(
@@ -239,20 +272,23 @@ void state_report(struct swim *s, const uint8_t *body, size_t len);
 /*
  * Set has_ext, supports_nat and tunnel_only from the metadata and address of m.
  */
-void behind_nat_learn(struct swim *s, struct member *m);
-/* May the member at `to` hear of m? */
+void member_update_traits(struct swim *s, struct member *m);
+/* May messages about m be sent to the member at `to`? */
 bool behind_nat_may_tell(
     const struct swim *s, const struct ipport *to, const struct member *m);
 /* Can this host send to m? */
 bool behind_nat_is_reachable(const struct swim *s, const struct member *m);
 /*
- * This host has news of m from itself. Tell the tunnel-only members, which
- * reach few others: gossip alone would miss some.
+ * Forward m's first-hand announcement to the tunnel-only members. They have
+ * tunnels to few members, so gossip alone would miss some of them.
  */
-void behind_nat_spread(struct swim *s, const struct member *m);
+void behind_nat_forward_alive(struct swim *s, const struct member *m);
 /* Tell a tunnel-only member that it is suspected, since gossip may miss it. */
-void behind_nat_warn(struct swim *s, const struct member *m);
-/* Is this news of a tunnel-only member from itself, before its tunnel works? */
+void behind_nat_warn_suspect(struct swim *s, const struct member *m);
+/*
+ * Did the tunnel-only member m send this message itself, from outside the
+ * tunnel?
+ */
 bool behind_nat_is_first_hand(
     const struct swim *s, const struct member *m, const struct via *v);
 /* Does the member at `to` support NAT? */
@@ -264,11 +300,11 @@ void behind_nat_put_mark(uint8_t mark[NAT_MARK_LEN]);
 bool behind_nat_has_mark(const uint8_t *user, size_t len);
 
 /*
- * This host is tunnel-only: announce it to m, with a ping that m answers to
- * where the packet came from.
+ * Announce this tunnel-only host to m. The packet includes a ping, whose ack
+ * goes to the packet's source address and so passes the NAT.
  */
 void behind_nat_hello(struct swim *s, const struct member *m);
-/* An ack came from that address. */
+/* Handle an ack if it answers behind_nat_hello(). */
 void behind_nat_ack(
     struct swim *s, const struct ipport *from, const struct msg_ack *ack);
 
@@ -282,14 +318,14 @@ struct bcast {
 	uint8_t sent;
 	bool alive; /* an alive, which is encoded from m when sent */
 	bool newcomer;
-	uint8_t most; /* a lower limit of transmissions, or 0 */
+	uint8_t max_sends; /* reduced transmission limit; 0: not reduced */
 	uint8_t msg[];
 };
 
 /*
- * The queue of broadcasts: at most one about each member, a newer one replaces
- * it. Of an alive only the member is kept, and it is encoded when it is sent,
- * since ten thousand members may be new at once.
+ * The broadcast queue holds only the newest message about each member. Alive
+ * messages are not stored but encoded when they are sent. This saves memory
+ * when thousands of members join at once.
  */
 #define BCAST_MANY  64 /* in a longer queue newcomers are sent less often */
 #define BCAST_LEAST 2 /* the least number of transmissions */
@@ -317,12 +353,13 @@ int bcast_put_alive(struct bcast_queue *q, struct member *m, bool newcomer);
 void bcast_drop(struct bcast_queue *q, struct member *m);
 
 /*
- * Fill c: the least sent message first, of these the longest that fits. After
- * `limit` transmissions a message is gone. Tunnel-only members are left out
- * unless the receiver sees them. Returns how many were added.
+ * Add queued messages to the packet c, least sent first and then longest first.
+ * A message is dropped after `limit` transmissions. Messages about tunnel-only
+ * members are skipped unless the receiver supports NAT. Returns the number
+ * added.
  */
-unsigned bcast_fill(
-    struct bcast_queue *q, unsigned limit, bool sees, struct msg_compound *c);
+unsigned bcast_fill(struct bcast_queue *q, unsigned limit, bool supports_nat,
+    struct msg_compound *c);
 
 /*
  * Another member has sent the message about m. In a long queue this counts as
@@ -353,7 +390,10 @@ enum entry_owner {
 	OWNER_UNKNOWN /* the address is being probed */
 };
 
-/* Judge such an entry, and probe its address if necessary. */
+/*
+ * Decide who owns an entry with this host's name at `at`. This may start a
+ * probe of that address.
+ */
 enum entry_owner earlier_run_owner(struct swim *s, const struct ipport *at,
     uint32_t inc, const struct slice *meta, const struct via *v);
 /*
@@ -362,14 +402,17 @@ enum entry_owner earlier_run_owner(struct swim *s, const struct ipport *at,
  */
 bool earlier_run_ping(struct swim *s, uint32_t seqno);
 void earlier_run_ack(struct swim *s, uint32_t seqno);
-/* A different host lives at that address: never send its leave again. */
+/*
+ * Record that another host with this name runs at `at`, and report the
+ * conflict. No further leave is sent for that address.
+ */
 void earlier_run_taken(struct swim *s, const struct ipport *at);
 void earlier_run_tick(struct swim *s);
 
 /* duplicate_name.c */
 
 enum duplicate_name_state {
-	DUPLICATE_NONE, /* the last answer had no such entry */
+	DUPLICATE_NONE, /* the last join showed no possible duplicate */
 	DUPLICATE_ASKED, /* the entry's host has shown no sign of life */
 	DUPLICATE_ALIVE
 };
@@ -378,7 +421,11 @@ struct duplicate_name {
 	enum duplicate_name_state state;
 	uint32_t seqno; /* of the indirect pings */
 	uint32_t inc; /* only a running host raises the entry above this */
-	int64_t until; /* silence until then makes the entry this host's own */
+	/*
+	 * If no duplicate answers by this time, the entry counts as this host's
+	 * own.
+	 */
+	int64_t until;
 };
 
 /*
@@ -406,10 +453,10 @@ struct feeds {
 	unsigned n;
 };
 
-/* Does a state of this table need bursts for a Go member? */
+/* Is the table too large to send to a Go member in one push/pull? */
 bool feed_is_needed(const struct swim *s);
 /* Ask `to` in two seconds which entries it still lacks. */
-void feed_add(struct swim *s, const struct ipport *to, unsigned lacked);
+void feed_add(struct swim *s, const struct ipport *to, unsigned nmissing);
 bool feed_has(const struct swim *s, const struct ipport *to);
 void feed_run(struct swim *s);
 int64_t feed_deadline(const struct swim *s);
@@ -419,7 +466,7 @@ void feed_free(struct swim *s);
 
 #define FORMER_ADDRS_MAX 4 /* former addresses of this host */
 #define MOVED_MAX	 64 /* remembered moves of other members */
-#define FORMER_TIME	 (300 * SEC) /* others may list an old address so long */
+#define FORMER_TIME	 (300 * SEC) /* lifetime of a former address */
 
 struct former_addrs {
 	struct former {
@@ -427,10 +474,11 @@ struct former_addrs {
 		int64_t until;
 		/* the highest incarnation known at that address */
 		uint32_t inc;
-		unsigned refuted; /* how often a higher one was listed */
+		unsigned refuted; /* how often the leave was refuted */
 	} own[FORMER_ADDRS_MAX];
 	unsigned nown;
-	int64_t tell_at; /* the next leave of an own address, at the earliest */
+	/* The earliest time to send another leave for a former address. */
+	int64_t tell_at;
 	struct moved {
 		struct member *m; /* NULL: free */
 		struct ipport from;
@@ -443,17 +491,18 @@ struct former_addrs {
 
 /* This host has left an address, with that incarnation. */
 void former_addr_add(struct swim *s, const struct ipport *at, uint32_t inc);
-bool former_addr_is(struct swim *s, const struct ipport *at);
+bool is_own_former_addr(struct swim *s, const struct ipport *at);
 /* `to` still lists this host at `at`, with incarnation inc: send the leave. */
-void former_addr_tell(struct swim *s, const struct ipport *at, uint32_t inc,
-    const struct ipport *to);
+void former_addr_send_leave(struct swim *s, const struct ipport *at,
+    uint32_t inc, const struct ipport *to);
 
 /* m left `from` with incarnation inc, and has another address. */
 void former_addr_moved(
     struct swim *s, struct member *m, const struct ipport *from, uint32_t inc);
 /*
- * Another member lists m at `at`. True when m moved from there; the sender is
- * then told, if it can be without ending m at its new address.
+ * Returns true if `at` is an address that m has moved away from. The sender of
+ * the stale entry is then sent m's old leave, unless that leave would also
+ * override m's current entry.
  */
 bool former_addr_stale(struct swim *s, const struct member *m,
     const struct ipport *at, uint32_t inc, const struct via *v);
@@ -464,15 +513,18 @@ int64_t former_addr_deadline(const struct swim *s);
 /* gossip.c */
 
 struct gossip {
-	int64_t phase; /* of this host's gossip interval */
+	int64_t phase; /* random offset of the gossip timer */
 	int64_t next_at;
 };
 
 /* Send one message. */
 void gossip_send(
     struct swim *s, const struct ipport *to, const void *msg, size_t len);
-/* Add broadcasts if `to` is the address of a member that was heard. */
-void gossip_send_full(
+/*
+ * Send one message, and piggyback queued broadcasts if the member at `to` has
+ * been heard from.
+ */
+void gossip_send_piggyback(
     struct swim *s, const struct ipport *to, const void *msg, size_t len);
 /* Send an answer. Broadcasts are added to answers at a limited rate. */
 void gossip_answer(
@@ -498,9 +550,9 @@ void gossip_accuse(struct swim *s, struct member *m, enum msg_type type,
     uint32_t inc, struct slice from);
 ssize_t gossip_encode_alive(const struct member *m, uint8_t *buf, size_t cap);
 /* Another member gossiped what this host has queued about m. */
-void gossip_known(struct swim *s, struct member *m);
+void gossip_count_duplicate(struct swim *s, struct member *m);
 
-/* A packet came from this address. */
+/* Mark the member at this source address as heard from. */
 void gossip_heard(struct swim *s, const struct ipport *from);
 /* Start the timer if something is queued. */
 void gossip_arm(struct swim *s);
@@ -515,10 +567,10 @@ int64_t gossip_deadline(const struct swim *s);
 
 /* A probe that this host makes for another member. */
 struct indirect_probe {
-	TAILQ_ENTRY(indirect_probe) fifo; /* oldest first; nack_at, end rise */
+	TAILQ_ENTRY(indirect_probe) fifo; /* oldest first */
 	RB_ENTRY(indirect_probe) entry;
 	uint32_t seqno; /* of this host's ping */
-	uint32_t wanted; /* the sequence number of the request */
+	uint32_t request_seqno; /* the sequence number of the request */
 	struct ipport to; /* where the answer goes */
 	bool nack; /* a nack was requested and is not sent yet */
 	int64_t nack_at, end;
@@ -529,7 +581,8 @@ RB_HEAD(indirect_tree, indirect_probe);
 struct indirect {
 	struct indirect_fifo list;
 	struct indirect_tree by_seqno;
-	struct indirect_probe *next_nack; /* the oldest that may owe a nack */
+	/* The oldest probe that may still need a nack. */
+	struct indirect_probe *next_nack;
 	unsigned n;
 };
 
@@ -558,7 +611,7 @@ struct stream {
 	struct ipport to;
 	uint32_t seqno; /* USE_PING */
 	/* USE_FEED: entries that the member lacked last time */
-	unsigned lacked;
+	unsigned nmissing;
 };
 
 struct streams {
@@ -577,8 +630,12 @@ void stream_free_all(struct swim *s);
 /* join.c */
 
 struct joins {
-	int64_t until; /* push/pulls that bring newcomers are repeated soon */
-	unsigned learned; /* members, by the join that is being merged */
+	/*
+	 * Until this time, a push/pull that finds new members is soon followed
+	 * by another.
+	 */
+	int64_t until;
+	unsigned learned; /* new members found by the current join */
 	struct {
 		unsigned n; /* since `since` */
 		int64_t since, end, next_at;
@@ -588,15 +645,21 @@ struct joins {
 /* The answer to a join or query. */
 void join_reply(
     struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
-/* An error message instead. */
+/* Handle an error message that came as the answer to a push/pull. */
 void join_refused(
     struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
 /* A stream failed, or its answer is unusable; why is a short clause. */
 void join_failed(struct swim *s, const struct stream *st, const char *why);
-/* Have the next push/pull when the news of other joining members has spread. */
+/*
+ * Schedule a push/pull in a few seconds, to learn of hosts that joined at about
+ * the same time.
+ */
 void join_exchange_soon(struct swim *s);
-/* A member is new or back: when many are, the next push/pull comes soon. */
-void join_returned(struct swim *s);
+/*
+ * Count a new or returning member. Many of them in a short time trigger an
+ * early push/pull.
+ */
+void join_count_arrival(struct swim *s);
 
 /* leave.c */
 
@@ -608,7 +671,7 @@ struct leave {
 	int64_t end, return_at;
 	struct ipaddr new_addr; /* len 0: none */
 	uint16_t new_port;
-	int64_t catch_up_at; /* push/pulls once more, or NEVER */
+	int64_t catch_up_at; /* when to repeat the push/pulls, or NEVER */
 };
 
 /* The leave was broadcast often enough, or its time is up. */
@@ -667,8 +730,8 @@ struct probe {
 
 void probe_run(struct swim *s);
 int64_t probe_deadline(const struct swim *s);
-/* `told` is the payload of the ack. */
-void probe_ack(struct swim *s, uint32_t seqno, const struct slice *told);
+/* Complete the current probe if seqno matches. */
+void probe_ack(struct swim *s, uint32_t seqno, const struct slice *payload);
 void probe_nack(struct swim *s, uint32_t seqno);
 /* Answer a ping. */
 void
@@ -704,13 +767,14 @@ struct pushpull {
 	bool
 	    urgent; /* swim_exchange() has asked for it: send no digest first */
 	struct digest digest;
-	const struct member *asker; /* who gets the state that is being built */
-	bool hides; /* the other side does not support NAT */
+	/* The receiver of the answer that is being built. */
+	const struct member *asker;
+	bool omits_tunnel_only; /* the other side does not support NAT */
 };
 
 /*
- * Exchange states with m. A query comes first, and then only what m lacks, if
- * the table is large and m is a Go member or `query` is set.
+ * Start a push/pull with m. If the table is large, and m is a Go member or
+ * `query` is set, first fetch m's table to find out which entries m lacks.
  */
 void pushpull_start(struct swim *s, const struct member *m, bool query);
 /* Exchange states with up to k random members (PICK_MAX at most). */
@@ -718,10 +782,10 @@ void pushpull_start_some(struct swim *s, unsigned k, bool query);
 /* Send a state to `to`. NULL when out of memory. */
 struct stream *pushpull_send(struct swim *s, const struct ipport *to,
     enum stream_use use, enum state_part part, bool join);
-/* The answer to a push/pull that is no join. */
+/* Handle the answer to a push/pull other than a join. */
 void pushpull_reply(
     struct swim *s, const struct stream *st, const uint8_t *body, size_t len);
-/* The request of another member. Returns 0, or -1 when it is malformed. */
+/* Handle an inbound push/pull. Returns 0, or -1 if it is malformed. */
 int pushpull_request(struct swim *s, const struct ipport *from,
     const uint8_t *body, size_t len, uint8_t **reply, size_t *replylen);
 
@@ -729,23 +793,27 @@ int pushpull_request(struct swim *s, const struct ipport *from,
 int64_t pushpull_interval(const struct swim *s);
 void pushpull_run(struct swim *s);
 
-#define NEWCOMERS_FEW 8
+#define SMALL_GROUP_MAX 8
 
 struct newcomers {
-	struct ipport known[NEWCOMERS_FEW]; /* members to be told */
+	struct ipport known[SMALL_GROUP_MAX]; /* each is due a push/pull */
 	unsigned n;
-	int64_t at; /* not before */
+	int64_t at; /* earliest time for these push/pulls */
 };
 
-/* List the other alive members. Returns their number, or 0 if they are many. */
-unsigned
-newcomers_known(const struct swim *s, struct ipport known[NEWCOMERS_FEW]);
 /*
- * A push/pull from `sender` brought several new members. Tell the n members
- * that were known before.
+ * Store the addresses of the other alive members in `known`. Returns their
+ * number, or 0 if there are more than SMALL_GROUP_MAX.
  */
-void newcomers_came(struct swim *s, const struct ipport *known, unsigned n,
-    const struct ipport *sender);
+unsigned
+list_small_group(const struct swim *s, struct ipport known[SMALL_GROUP_MAX]);
+/*
+ * Call this when a push/pull from `sender` has added several members. It
+ * schedules a push/pull with the n previously known members, so that they learn
+ * of the new members too.
+ */
+void newcomers_tell_group(struct swim *s, const struct ipport *known,
+    unsigned n, const struct ipport *sender);
 void newcomers_run(struct swim *s);
 int64_t newcomers_deadline(const struct swim *s);
 
@@ -756,10 +824,10 @@ int64_t newcomers_deadline(const struct swim *s);
  * asked to probe another one only when a probe failed. All limits are far
  * above that. Rates are per second.
  */
-#define LIMIT_SLOTS	    256 /* shared by addresses, by a keyed hash */
-#define LIMIT_STRANGER	    50 /* acks to addresses of no member */
+#define LIMIT_SLOTS	    256 /* token buckets, indexed by address hash */
+#define LIMIT_STRANGER	    50 /* acks to non-members */
 #define LIMIT_CLAIMED	    8 /* acks to an address that sent no ping */
-#define LIMIT_FILLED	    16 /* answers that carry broadcasts */
+#define LIMIT_PIGGYBACK	    16 /* answers that carry broadcasts */
 #define LIMIT_INDIRECT	    64 /* probes for all other members */
 #define LIMIT_ASKER	    4 /* probes for any one member */
 #define LIMIT_UNHEARD	    1 /* gossip packets to members never heard */
@@ -769,7 +837,8 @@ int64_t newcomers_deadline(const struct swim *s);
 
 struct limits {
 	struct bucket stranger, filled, relays, unheard, digests, corrections;
-	struct bucket *claimed, *asker; /* LIMIT_SLOTS each, once needed */
+	/* Arrays of LIMIT_SLOTS buckets, allocated on first use. */
+	struct bucket *claimed, *asker;
 };
 
 void limit_init(struct limits *l);
@@ -778,7 +847,7 @@ void limit_free(struct limits *l);
 bool limit_answer(
     struct swim *s, const struct ipport *from, const struct ipport *to);
 /* May the answer carry broadcasts? */
-bool limit_filled(struct swim *s);
+bool limit_piggyback(struct swim *s);
 /* May this host probe a member for `from`? */
 bool limit_indirect(struct swim *s, const struct ipport *from);
 /* May a member that was never heard get gossip? */
@@ -793,28 +862,34 @@ bool limit_correction(struct swim *s);
 /* The ceiling of incarnations: wesher-protocol(7), Incarnations. */
 #define INCARNATION_MAX 0xF0000000u
 /*
- * A running member raises its incarnation by at most one a second, so other
- * members are not believed about a leap of more than this.
+ * A running member raises its incarnation by at most one a second, so
+ * second-hand reports of a larger jump than this are not trusted.
  */
-#define INCARNATION_JUMP     4096u
-#define REFUTE_GAP	     SEC /* between two bursts of refutations */
-#define REFUTE_REPEAT_WINDOW (10 * SEC) /* repeated within this: also unicast */
+#define INCARNATION_JUMP 4096u
+#define REFUTE_GAP	 SEC /* between two bursts of refutations */
+/* A second refutation within this time is also sent by unicast. */
+#define REFUTE_REPEAT_WINDOW (10 * SEC)
 #define REFUTE_UNICASTS_MAX  64
-#define LEAP_QUERY_GAP	     (10 * SEC) /* between two questions about a leap */
+/* The minimum time between push/pulls that verify an incarnation jump. */
+#define JUMP_QUERY_GAP (10 * SEC)
 
 struct refute {
 	int64_t last_at; /* the last burst */
 	int64_t at; /* when a delayed burst is due, or NEVER */
 	uint32_t inc; /* the incarnation that the delayed burst refutes */
 	struct ipport to;
-	int64_t ask_at; /* the next question about a leap, at the earliest */
-	bool blamed; /* refuting has cost health since the last probe */
+	int64_t ask_at; /* earliest time to verify another jump */
+	/* A refutation has worsened the health score since the last probe. */
+	bool health_penalized;
 };
 
-/* An alive with this host's name. */
+/* Handle an alive message that has this host's name. */
 void refute_alive(struct swim *s, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v);
-/* A suspicion, death or leave of this host, or a newer alive. */
+/*
+ * Refute a message that calls this host suspect, dead or left, or that
+ * announces it with wrong data.
+ */
 void refute_accusation(struct swim *s, uint32_t inc, const struct via *v);
 void refute_run(struct swim *s);
 
@@ -863,15 +938,15 @@ void suspect_free(struct suspicions *s);
 
 #define UNCONFIRMED_WAIT (2 * SEC) /* for a refutation */
 #define UNCONFIRMED_GAP	 SEC /* between two reports shown to one member */
-#define TELL_GAP	 (SEC / 4) /* between two answers to one member */
+#define ALIVE_RESEND_GAP (SEC / 4) /* between two answers to one member */
 
 /*
- * Unconfirmed reports about a member, and when it was last sent a message
- * because of others. Most members have no such record; it is freed when no
- * report waits and both times are past.
+ * The pending second-hand reports about a member, and timestamps that
+ * rate-limit messages to it. The record is allocated on demand, and freed when
+ * no report is pending and both rate limits have expired.
  */
 struct unconfirmed {
-	TAILQ_ENTRY(unconfirmed) entry; /* the longest unused first */
+	TAILQ_ENTRY(unconfirmed) entry; /* least recently used first */
 	struct member *m;
 	struct waiting *first; /* applied when due; NULL: it was refuted */
 	struct waiting *next; /* the strongest report that came meanwhile */
@@ -882,7 +957,7 @@ struct unconfirmed {
 
 struct unconfirmed_list {
 	TAILQ_HEAD(unconfirmed_tailq, unconfirmed) list;
-	int64_t at; /* when the first is due, or to be shown */
+	int64_t at; /* the earliest `due` or `show_at` in the list */
 };
 
 /* Others say that m has new metadata, or that it died or left. */
@@ -899,15 +974,15 @@ bool unconfirmed_elsewhere(
 /*
  * Send the waiting death or leave of m to a member that still lists m as alive.
  */
-void
-unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v);
+void unconfirmed_forward(
+    struct swim *s, const struct member *m, const struct via *v);
 /*
  * Ask m for its incarnation. Others report a value that is too high to believe,
  * but false accusations may have forced m to raise it that far.
  */
-void unconfirmed_ask(struct swim *s, struct member *m);
+void unconfirmed_ask_incarnation(struct swim *s, struct member *m);
 /* m has changed: drop the reports that are outdated. */
-void unconfirmed_settle(struct swim *s, struct member *m);
+void unconfirmed_drop_outdated(struct swim *s, struct member *m);
 /* May m be sent a report about itself? Counts it as sent. */
 bool unconfirmed_may_show(struct swim *s, struct member *m);
 /* The record of m, made if there is none; NULL when out of memory. */
@@ -941,8 +1016,9 @@ struct swim {
 	unsigned max_members;
 	struct ipnet overlay;
 	unsigned ntunnel_only; /* tunnel-only members, including this host */
-	uint32_t hello; /* a secret for the seqno of behind_nat_hello() */
-	struct bucket spread; /* the limit of behind_nat_spread() */
+	uint32_t
+	    hello_secret; /* a secret for the seqno of behind_nat_hello() */
+	struct bucket spread; /* rate limit of behind_nat_forward_alive() */
 	struct msg_scratch *scratch;
 
 	int64_t now;
@@ -981,12 +1057,15 @@ struct swim {
 uint32_t swim_random(struct swim *s, uint32_t n); /* 0 .. n - 1, n > 0 */
 void swim_emit(struct swim *s, enum swim_event_type type, struct member *m,
     const struct via *v, bool direct);
-/* meta: of the claim; NULL if it is about this host. */
+/*
+ * Report that a host at addr claims m's name. meta is the claimant's metadata,
+ * or NULL if m is this host.
+ */
 void swim_emit_conflict(struct swim *s, struct member *m,
     const struct ipport *addr, const struct slice *meta);
 /* Start the probe and push/pull timers if there is another member. */
-void swim_arm(struct swim *s);
-void swim_disarm(struct swim *s);
+void swim_start_timers(struct swim *s);
+void swim_stop_timers(struct swim *s);
 /* The only place where a member's state changes. */
 void swim_set_state(struct swim *s, struct member *m, enum member_state state);
 /* Free m and all that is known about it. */

@@ -5,8 +5,8 @@
  * (wesher-protocol(7), Unconfirmed reports). It is gossiped at once, as a Go
  * member would do, and shown to the member, which refutes what is wrong.
  *
- * A member has one report at a time and the strongest of the later ones, so a
- * flood can neither put off the first nor grow memory.
+ * Two reports are kept for each member: the first, and the strongest that
+ * followed. So a flood can neither delay the first report nor use up memory.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -99,14 +99,15 @@ unconfirmed_forget(struct swim *s, struct member *m)
 static void
 free_unused(struct swim *s)
 {
-	unsigned most = FREE_CHECKS_MAX;
+	unsigned budget = FREE_CHECKS_MAX;
 	struct unconfirmed *u;
 
-	while (most-- > 0 && (u = TAILQ_FIRST(&s->unconfirmed.list)) != NULL) {
+	while (
+	    budget-- > 0 && (u = TAILQ_FIRST(&s->unconfirmed.list)) != NULL) {
 		if (find_waiting(u->m) != NULL)
-			(void)unconfirmed_get(s, u->m); /* to the end */
+			(void)unconfirmed_get(s, u->m); /* move to the tail */
 		else if (s->now >= u->shown_at + UNCONFIRMED_GAP &&
-			 s->now >= u->told_at + TELL_GAP)
+			 s->now >= u->told_at + ALIVE_RESEND_GAP)
 			unconfirmed_forget(s, u->m);
 		else
 			break;
@@ -118,7 +119,10 @@ unconfirmed_may_show(struct swim *s, struct member *m)
 {
 	struct unconfirmed *u;
 
-	/* Without an answer yet, its address may be that of a victim. */
+	/*
+	 * Until m has answered, its address may be forged and belong to a third
+	 * party.
+	 */
 	if (!m->answered || (u = unconfirmed_get(s, m)) == NULL ||
 	    s->now < u->shown_at + UNCONFIRMED_GAP)
 		return false;
@@ -135,7 +139,10 @@ wake_at(struct swim *s, const struct unconfirmed *u)
 		s->unconfirmed.at = at;
 }
 
-/* Show the member what is said about it, now and every second. */
+/*
+ * Send the report to the member once a second, so that the member can refute
+ * it.
+ */
 static void
 show_report(struct swim *s, struct unconfirmed *u)
 {
@@ -229,7 +236,7 @@ unconfirmed_dead(
 }
 
 void
-unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v)
+unconfirmed_forward(struct swim *s, const struct member *m, const struct via *v)
 {
 	const struct waiting *w = find_death_or_leave(m);
 
@@ -238,7 +245,7 @@ unconfirmed_pass(struct swim *s, const struct member *m, const struct via *v)
 }
 
 void
-unconfirmed_ask(struct swim *s, struct member *m)
+unconfirmed_ask_incarnation(struct swim *s, struct member *m)
 {
 	if (s->mode == SWIM_RUN && m->state < MEMBER_DEAD &&
 	    find_waiting(m) == NULL && unconfirmed_may_show(s, m))
@@ -249,24 +256,24 @@ unconfirmed_ask(struct swim *s, struct member *m)
 static void
 drop_outdated(const struct member *m, struct waiting **w)
 {
-	bool over;
+	bool is_outdated;
 
 	if (*w == NULL)
 		return;
 	if (m->state >= MEMBER_DEAD)
-		over = (*w)->type != MSG_ALIVE;
+		is_outdated = (*w)->type != MSG_ALIVE;
 	else if ((*w)->type == MSG_ALIVE)
-		over = (*w)->inc <= m->incarnation;
+		is_outdated = (*w)->inc <= m->incarnation;
 	else
-		over = (*w)->inc < m->incarnation;
-	if (!over)
+		is_outdated = (*w)->inc < m->incarnation;
+	if (!is_outdated)
 		return;
 	free(*w);
 	*w = NULL;
 }
 
 void
-unconfirmed_settle(struct swim *s, struct member *m)
+unconfirmed_drop_outdated(struct swim *s, struct member *m)
 {
 	struct unconfirmed *u = find_waiting(m);
 	bool had_first = u != NULL && u->first != NULL;
@@ -286,7 +293,10 @@ unconfirmed_settle(struct swim *s, struct member *m)
 	}
 }
 
-/* Merge a report as settled, or as if it came just now. */
+/*
+ * Merge a stored report. Unless `settled` is set, it is treated as newly
+ * received and may have to wait again.
+ */
 static void
 merge_report(struct swim *s, const struct waiting *w, bool settled)
 {
@@ -314,8 +324,9 @@ apply_reports(struct swim *s, struct unconfirmed *u)
 		merge_report(s, first, true);
 	if (next != NULL && first != NULL && m->state >= MEMBER_DEAD) {
 		/*
-		 * Perhaps the return of m. Go members take the last message
-		 * of a packet first, so m's end has to be gossiped before.
+		 * The next report may be m's return. Delay it until m's death
+		 * or leave has been gossiped, because Go members process the
+		 * messages of a packet in reverse order.
 		 */
 		u->next = next;
 		u->due = round_up_time(s->now + s->prof->gossip_interval);
