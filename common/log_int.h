@@ -24,7 +24,7 @@
 struct logline {
 	char text[LOG_LINE_MAX]; /* escaped */
 	size_t sentence; /* length of the sentence in text */
-	/* The string arguments of the sentence, which identify its subject. */
+	/* The message's string arguments, by which repeats are recognised. */
 	char subject[LOG_LINE_MAX];
 	size_t nsubject;
 };
@@ -57,7 +57,7 @@ size_t log_vis_char(
  * lines in a minute. A flood has its own count, for programs that watch the
  * log.
  */
-#define REPEAT_LINES_MAX 64 /* table entries, so about the lines per minute */
+#define REPEAT_LINES_MAX 64 /* distinct lines that are tracked at a time */
 #define REPEAT_SITE_MAX	 8 /* entries of one call site in a full table */
 #define REPEAT_INTERVAL	 60000 /* ms */
 #define REPEAT_TEXT_SIZE 320 /* bytes that are kept of a suppressed line */

@@ -152,7 +152,7 @@ next_argument(
 }
 
 static void
-add_to_subject(struct logline *l, const char *s, int max)
+append_dedup_key(struct logline *l, const char *s, int max)
 {
 	size_t room = sizeof(l->subject) - l->nsubject;
 	size_t n = strnlen(s, max < 0 ? room : (size_t)max);
@@ -168,7 +168,7 @@ add_to_subject(struct logline *l, const char *s, int max)
 /* Consume the arguments of the sentence, and collect its strings as the
  * subject. */
 static void
-collect_subject(struct logline *l, const char *fmt, struct args *a)
+build_dedup_key(struct logline *l, const char *fmt, struct args *a)
 {
 	struct conversion c;
 	char number[32];
@@ -183,7 +183,7 @@ collect_subject(struct logline *l, const char *fmt, struct args *a)
 		fmt = parse_conversion(fmt + 1, &c);
 		s = next_argument(a, &c, number, &len);
 		if (s != NULL && c.kind == 's')
-			add_to_subject(l, s, len);
+			append_dedup_key(l, s, len);
 	}
 }
 
@@ -317,9 +317,9 @@ logline_make(
 		snprintf(raw + n, sizeof(raw) - n, ": %s", strerror(err));
 	log_vis(l->text, size, raw, strlen(raw));
 	l->nsubject = 0;
-	collect_subject(l, tab == NULL ? fmt : sentence, &a);
+	build_dedup_key(l, tab == NULL ? fmt : sentence, &a);
 	if (err != LOGLINE_NO_ERRNO)
-		add_to_subject(l, strerror(err), -1);
+		append_dedup_key(l, strerror(err), -1);
 	if (tab != NULL || !keep_equals)
 		escape_equals(l->text, size);
 	l->sentence = strlen(l->text);

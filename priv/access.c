@@ -28,7 +28,7 @@ access_save(struct priv *p)
 	struct access *a = &p->access;
 
 	p->env.ledger.head.has_rules = 1;
-	errno = ENOSPC; /* a short write does not set it */
+	errno = ENOSPC; /* a short write does not set errno */
 	a->is_unsaved = ledger_save_head(&p->env.ledger) != 0;
 	if (r->head != NULL && !save_document(a, r))
 		a->is_unsaved = true;
@@ -50,7 +50,7 @@ enforce(struct priv *p, const struct rules *r)
 
 	apply_flush(p);
 	*present = *r;
-	if ((err = table_try(p, false)) != 0) {
+	if ((err = table_try_load(p, false)) != 0) {
 		*present = before;
 		return err;
 	}
@@ -61,7 +61,8 @@ enforce(struct priv *p, const struct rules *r)
 	return 0;
 }
 
-/* The thief of a key may have signed the last version, so its successor may sign any. */
+/* May r replace the current rules? A stolen key may have signed the highest
+ * possible version, so its successor may continue with any version. */
 static bool
 is_later(
     const struct policy_env *e, const struct rules *r, const struct admins *by)
@@ -78,7 +79,7 @@ is_later(
 }
 
 int
-access_take(struct priv *p, const struct priv_rules_part *m)
+access_receive_chunk(struct priv *p, const struct priv_rules_part *m)
 {
 	const struct admins by = trust_admins(&p->env);
 	const size_t len = (size_t)m->offset + m->len;
@@ -103,7 +104,7 @@ access_take(struct priv *p, const struct priv_rules_part *m)
 	err = !admins_have(&by, r.head->signer) ? -EKEYREVOKED
 	      : is_later(&p->env, &r, &by)	? enforce(p, &r)
 						: -EALREADY;
-	/* Rules that this host cannot enforce still prove that the mesh has some. */
+	/* Even rules that are not applied prove that the mesh uses rules. */
 	if (!p->env.ledger.head.has_rules) {
 		apply_flush(p);
 		if (table_deny(p, true))

@@ -8,8 +8,8 @@
 
 #include "priv/priv.h"
 
-/* Add an unreachable route. At MAX_PEERS, delete that of the vacant address
- * that ends first. */
+/* Add an unreachable route. At MAX_PEERS routes, make room by evicting the
+ * vacant address that expires first. */
 static void
 add_unreachable(struct priv *p, const struct ipaddr *a)
 {
@@ -62,7 +62,7 @@ apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 		prefix_remove(p, &host);
 	else
 		apply_wg(p, WG_DEL, &q->w);
-	/* The key must be gone before the table gives its address new rights. */
+	/* Delete the peer before a filter reload can change its rights. */
 	if (policy_filters(&p->env)) {
 		(void)wg_apply(p->env.ifindex,
 		    &(struct wg_change){WG_DEL, q->w}, 1, &(int){0});
@@ -72,7 +72,7 @@ apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep)
 	schedule_hosts(p);
 }
 
-/* The change that the kernel needs for a peer that it has, or -1. */
+/* The enum wg_op that updates an existing peer, or -1 if none is needed. */
 static int
 kernel_change(const struct priv *p, const struct peer *q, const struct want *w,
     struct wg_peer *out)
@@ -88,7 +88,7 @@ kernel_change(const struct priv *p, const struct peer *q, const struct want *w,
 	ep = ep || w->renew;
 	if (!ep)
 		memset(&out->endpoint, 0, sizeof(out->endpoint));
-	if (q->nprefixes > 0) /* setting it would replace them */
+	if (q->nprefixes > 0) /* addr would replace the prefixes */
 		memset(&out->addr, 0, sizeof(out->addr));
 	if (q->w.keepalive != w->w.keepalive || q->w.psk != w->w.psk)
 		return WG_ADD;
@@ -121,7 +121,7 @@ update_table(struct priv *p, struct peer *q, const struct want *w)
 	q->device = w->device;
 	q->remote = w->gateway != NULL;
 	q->pending = true;
-	if (w->renew) /* the next STAT must not have the former endpoint */
+	if (w->renew) /* invalidate the cached endpoints */
 		p->dumped_at = 0;
 	schedule_hosts(p);
 	return q;
@@ -151,7 +151,7 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 				   q->name_is_taken < w->name_is_taken);
 	if (!remote)
 		prefix_remove(p, &host);
-	else if ((err = prefix_give(p, &host, w->gateway)) != 0)
+	else if ((err = prefix_assign(p, &host, w->gateway)) != 0)
 		return err;
 	if (fresh)
 		add_unreachable(p, &w->w.addr);
@@ -168,7 +168,7 @@ apply_set(struct priv *p, const struct want *w, struct priv_result *r)
 	/* Deleting and adding in one message ends the session and leaves no
 	 * gap. */
 	if (w->reset && !fresh) {
-		memset(&q->k, 0, sizeof(q->k)); /* of the old session */
+		memset(&q->k, 0, sizeof(q->k)); /* forget the old session */
 		apply_wg(p, WG_DEL, &w->w);
 	}
 	if (op != -1 && !remote) {
@@ -189,7 +189,7 @@ apply_prefix(struct priv *p, const struct ipnet *net, struct peer *q,
 
 	if (q == NULL)
 		prefix_remove(p, net);
-	else if ((err = prefix_give(p, net, q)) != 0)
+	else if ((err = prefix_assign(p, net, q)) != 0)
 		return err;
 	apply_pending(p, NULL, r)->wg = p->batch.nwg > first ? (int)first : -1;
 	return 0;

@@ -19,8 +19,8 @@ apply_reserve(struct priv *p)
 		apply_flush(p);
 }
 
-/* Take the next entry of a queue. A flush in the middle of a step could free the
- * peer that the step works on, so a full queue ends the process. */
+/* Allocate a queue entry. A full queue is fatal, because flushing here could
+ * free the peer that the caller is working on. */
 static size_t
 next_entry(const struct batch *b, size_t *used)
 {
@@ -100,7 +100,7 @@ answer(struct priv *p, struct pend *pd)
 		err = 0;
 	if (pd->p != NULL) {
 		pd->p->pending = false;
-		pd->p->unsure = err != 0; /* repeat all with the next change */
+		pd->p->unsure = err != 0; /* the next update sets all fields */
 	}
 	if (err != 0) {
 		if (err != -ENOLINK && bucket_take(&p->log_limit, p->env.now))
@@ -121,7 +121,7 @@ apply_flush(struct priv *p)
 	static const struct ipaddr none;
 	struct batch *b = &p->batch;
 	unsigned ifi = p->env.ifindex;
-	/* A peer that came before its table might have the rights of a different one. */
+	/* Load the filter first, or a new peer could inherit stale rights. */
 	int err = policy_filters(&p->env) && table_set(p) != 0 ? -ENOLINK : 0;
 	size_t i;
 

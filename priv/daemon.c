@@ -1,4 +1,4 @@
-/* Ends the start for the front process, and logs the end of the gossip process. */
+/* Detaches the daemon after startup, and logs the gossip process's exit. */
 #include <sys/wait.h>
 
 #include <unistd.h>

@@ -1,6 +1,6 @@
 /*
- * All peers of the WireGuard device at once, without the queues of apply_batch.c:
- * reading their counters and endpoints, and removing them.
+ * Operations on all WireGuard peers: reading their counters and endpoints, and
+ * removing them. These bypass the queues of apply_batch.c.
  */
 #include <string.h>
 

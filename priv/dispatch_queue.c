@@ -24,7 +24,7 @@ dispatch_put(struct priv *p, const void *rec)
 		fatalx("the queue for the gossip process is full");
 	if (p->nout == 0) {
 		p->outhead = 0; /* reuse the same memory */
-		p->sent = p->env.now; /* the time to read it begins */
+		p->sent = p->env.now; /* start the reader's timeout */
 	}
 	memcpy(&p->out[(p->outhead + p->nout++) % OUTQ_MAX], rec,
 	    priv_type_size(h->type));
@@ -65,7 +65,8 @@ put_stat(struct priv *p)
 	struct priv_stat st = {
 	    .h = {.type = PRIV_STAT, .seq = p->adopting ? 0 : p->stats_seq},
 	    .blocked = p->table.blocked};
-	struct peer *q = peers_from(&p->env.peers, p->stats_at), *next = NULL;
+	struct peer *q = peers_from(&p->env.peers, p->next_stat_key),
+		    *next = NULL;
 
 	if (q != NULL) {
 		memcpy(st.key, q->w.key, WG_KEY_LEN);
@@ -79,7 +80,7 @@ put_stat(struct priv *p)
 		next = peers_next(q);
 	}
 	if (next != NULL)
-		memcpy(p->stats_at, next->w.key, WG_KEY_LEN);
+		memcpy(p->next_stat_key, next->w.key, WG_KEY_LEN);
 	else if (!p->adopting)
 		st.flags |= PRIV_STAT_LAST;
 	dispatch_put(p, &st);

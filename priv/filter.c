@@ -19,11 +19,12 @@ struct writer {
 	const struct rules *r;
 	const char *base;
 	char members[CHAIN_SIZE]; /* for packets to this host or its devices */
-	bool is_written[2][RULES_RECORDS_MAX]; /* from, and to a group */
+	bool is_written[2][RULES_RECORDS_MAX]; /* indexed by [to][group] */
 };
 
 static void
-chain_for(struct writer *w, bool to, unsigned group, char name[CHAIN_SIZE])
+add_group_chain(
+    struct writer *w, bool to, unsigned group, char name[CHAIN_SIZE])
 {
 	snprintf(
 	    name, CHAIN_SIZE, "%s_%s_%u", w->base, to ? "to" : "from", group);
@@ -47,7 +48,7 @@ side_has_peer(const struct peer *q, enum side side)
 
 /* Make a set of a group's members on one side, and return false if there are none. */
 static bool
-set_of_members(struct writer *w, enum side side, unsigned group)
+add_member_set(struct writer *w, enum side side, unsigned group)
 {
 	struct policy_env *e = &w->p->env;
 	const struct ipaddr *self = policy_own_addr(e);
@@ -71,9 +72,10 @@ set_of_members(struct writer *w, enum side side, unsigned group)
 	return w->n->set != before;
 }
 
-/* Begin a rule for a network, or for the last set if that is NULL. */
+/* Begin a rule that matches net, or the latest address set if net is NULL. */
 static void
-rule_for(struct writer *w, const char *chain, bool to, const struct ipnet *net)
+begin_addr_rule(
+    struct writer *w, const char *chain, bool to, const struct ipnet *net)
 {
 	struct ipaddr last = net ? net->ip : w->p->env.pol->overlay.ip;
 	unsigned i;
@@ -102,18 +104,18 @@ fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
 	if (w->is_written[to][group])
 		return;
 	w->is_written[to][group] = true;
-	/* A network may overlap the overlay network, but no member is in it. */
+	/* Members never match a network, even if it contains their address. */
 	if (!to &&
-	    set_of_members(w, SOURCES, is_net ? RULES_EVERYBODY : group)) {
-		rule_for(w, chain, false, NULL);
+	    add_member_set(w, SOURCES, is_net ? RULES_EVERYBODY : group)) {
+		begin_addr_rule(w, chain, false, NULL);
 		nft_verdict(w->n, is_net ? NFT_RETURN : NF_ACCEPT, NULL);
 	}
 	for (; x < w->r->v + w->r->n && ntohs(x->group) == group; x++)
 		if (!to && x->kind == RULE_NETWORK) {
-			rule_for(w, chain, false, &x->net);
+			begin_addr_rule(w, chain, false, &x->net);
 			nft_verdict(w->n, NF_ACCEPT, NULL);
 		} else if (to && x->kind == RULE_PASS) {
-			chain_for(w, false, ntohs(x->other), from);
+			add_group_chain(w, false, ntohs(x->other), from);
 			fill_chain(w, false, ntohs(x->other), from);
 			nft_rule(w->n, chain);
 			if (x->proto != 0)
@@ -130,8 +132,8 @@ add_destination(struct writer *w, unsigned group, const struct ipnet *net)
 {
 	char chain[CHAIN_SIZE];
 
-	chain_for(w, true, group, chain);
-	rule_for(w, net ? w->base : w->members, true, net);
+	add_group_chain(w, true, group, chain);
+	begin_addr_rule(w, net ? w->base : w->members, true, net);
 	nft_verdict(w->n, NFT_JUMP, chain);
 	fill_chain(w, true, group, chain);
 }
@@ -143,18 +145,19 @@ jump(struct writer *w, const char *from, const char *to)
 	nft_verdict(w->n, NFT_JUMP, to);
 }
 
-/* A device has no filter, and what its gateway sends to it does not pass prerouting. */
+/* Filter this gateway's own packets to its devices. They do not pass the
+ * prerouting hook, and a device has no filter of its own. */
 static void
 filter_output(struct writer *w)
 {
 	char chain[CHAIN_SIZE];
 
-	if (!set_of_members(w, OWN_DEVICES, RULES_EVERYBODY))
+	if (!add_member_set(w, OWN_DEVICES, RULES_EVERYBODY))
 		return;
 	snprintf(chain, sizeof(chain), "%s_output", w->base);
 	nft_chain(w->n, chain, "filter", NF_INET_LOCAL_OUT, HOOK_PRIORITY);
 	jump(w, chain, NFT_ANSWERS_CHAIN);
-	rule_for(w, chain, true, NULL);
+	begin_addr_rule(w, chain, true, NULL);
 	nft_verdict(w->n, NFT_JUMP, w->members);
 }
 
@@ -170,7 +173,7 @@ filter_write(
 	nft_chain(n, w.members, NULL, 0, 0);
 	nft_chain(n, base, "filter", NF_INET_PRE_ROUTING, HOOK_PRIORITY);
 	if (self.ip.len != 0) {
-		rule_for(&w, base, true, &self);
+		begin_addr_rule(&w, base, true, &self);
 		nft_verdict(n, NFT_JUMP, NFT_SELF_CHAIN);
 	}
 	jump(&w, base, NFT_EXEMPT_CHAIN);
@@ -178,10 +181,10 @@ filter_write(
 	filter_output(&w);
 	for (i = 0; i < r->n; i++)
 		if (ntohs(r->v[i].group) == i &&
-		    set_of_members(&w, DESTINATIONS, i))
+		    add_member_set(&w, DESTINATIONS, i))
 			add_destination(&w, i, NULL);
-	if (set_of_members(&w, DESTINATIONS, RULES_EVERYBODY)) {
-		rule_for(&w, w.members, true, NULL);
+	if (add_member_set(&w, DESTINATIONS, RULES_EVERYBODY)) {
+		begin_addr_rule(&w, w.members, true, NULL);
 		nft_verdict(n, NFT_JUMP, NFT_PING_CHAIN);
 	}
 	jump(&w, base, NFT_TRANSIT_CHAIN);

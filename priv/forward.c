@@ -1,6 +1,6 @@
 /*
- * wesher-priv --remove and --new-key. Both need root's files, which only the command opens,
- * so this program passes its command line on to that one.
+ * wesher-priv --remove and --new-key need root's files, which only wesher(8)
+ * opens. So they execute wesher with the same arguments.
  */
 #include <sys/stat.h>
 
@@ -12,7 +12,7 @@
 void
 forward_to_command(char *argv[])
 {
-	/* The reverse of the places in wesher/launch/exec_priv.c. */
+	/* The inverse of the search path in wesher/launch/exec_priv.c. */
 	static const char *const places[] = {
 	    ".", "../sbin", "../bin", "../../sbin", "../../bin"};
 	char dir[PATH_MAX] = "", path[PATH_MAX + 32], name[] = PRIV_PROGRAM;

@@ -15,11 +15,12 @@
 static const struct handover *start;
 static struct stat at_start[HANDOVER_WATCHED];
 
-/* In a directory of root alone, look at the file that was there at the start. */
+/* stat(2) a watched file; if that is denied, use the descriptor from
+ * startup. */
 static void
 stat_watched(unsigned i, struct stat *st)
 {
-	/* The filter allows this form only. */
+	/* The seccomp filter requires AT_EMPTY_PATH. */
 	if (fstatat(AT_FDCWD, start->watched[i].path, st, AT_EMPTY_PATH) ==
 		-1 &&
 	    (errno != EACCES ||

@@ -1,8 +1,7 @@
 /*
- * Forwards the lines of the gossip process to the log. They are hostile: cut,
- * escape and limit them. Lines above the level of wesher-priv, which `wesher
- * log-level` asked for, have a limit of their own, so that they do not displace
- * others.
+ * Forwards the gossip process's log lines. They are untrusted, so they are
+ * truncated, escaped and rate limited. Verbose lines that `wesher log-level`
+ * has enabled are limited separately, so that they do not displace the others.
  */
 #include <string.h>
 #include <unistd.h>

@@ -67,7 +67,7 @@ notify_alive(unsigned members, unsigned alive, unsigned failed)
 {
 	char text[96];
 
-	log_tick(); /* ALIVE comes often enough for this */
+	log_tick(); /* the periodic ALIVE request serves as the log's timer */
 	snprintf(text, sizeof(text),
 	    "WATCHDOG=1\nSTATUS=%u members: %u alive, %u failed", members,
 	    alive, failed);

@@ -1,6 +1,6 @@
 /*
- * The poll loop of wesher-priv, inside its sandbox. The tunnels stay unless it
- * ends by a leave.
+ * The poll loop of wesher-priv, inside its sandbox. On exit the tunnels are
+ * removed only if the host is leaving the mesh.
  */
 #include <sys/signalfd.h>
 #include <sys/wait.h>
@@ -23,7 +23,7 @@ static int64_t kill_at;
 void
 loop_clock(struct priv *p)
 {
-	p->env.now = awake_now(&awake) / US_PER_MS + 1; /* 0 means not due */
+	p->env.now = awake_now(&awake) / US_PER_MS + 1; /* 0: timer is unset */
 	p->env.wall = time(NULL);
 }
 
@@ -50,7 +50,7 @@ begin_shutdown(struct loop *l, int sig)
 	dispatch_end(l->p, stop ? PRIV_STOP : PRIV_LEAVE);
 }
 
-/* Let the front process exit, and detach from its terminal. */
+/* Report readiness, let the waiting command exit, and leave its terminal. */
 static void
 detach(struct loop *l)
 {
@@ -78,7 +78,8 @@ on_signal(struct loop *l)
 			begin_shutdown(l, (int)si.ssi_signo);
 }
 
-/* Has the gossip process ended? Logs how. The end of wesher-hosts shows at its socket. */
+/* Reap children. Returns true, and logs why, if the gossip process has
+ * exited. */
 static bool
 reap(struct loop *l)
 {
@@ -108,7 +109,7 @@ device_lost(const struct loop *l, struct pollfd *pf)
 }
 
 static void
-on_notices(struct priv *p)
+on_rtnl_events(struct priv *p)
 {
 	const struct rtnl_notices got = rtnl_event_drain(p->env.ifindex);
 	struct rtnl_link link;
@@ -116,8 +117,8 @@ on_notices(struct priv *p)
 	if (!got.changed)
 		return;
 	schedule_net(p);
-	/* A new rule may take the packets for members, so there is no delay. The rate
-	 * limit prevents a fight with a program that reverts each change. */
+	/* A new routing rule may divert mesh traffic, so react at once. The
+	 * rate limit prevents a fight with a program that reverts changes. */
 	if (got.rules && bucket_take(&p->rule_notices, p->env.now))
 		p->net_at = p->env.now;
 	if (got.needs_repair ||
@@ -137,9 +138,9 @@ serve(struct loop *l, struct pollfd *pf)
 	if (pf[P_SIGNAL].revents)
 		on_signal(l);
 	if (pf[P_TABLE].revents)
-		table_notices(p);
+		table_handle_events(p);
 	if (pf[P_RTNL].revents)
-		on_notices(p);
+		on_rtnl_events(p);
 	if (pf[P_HOSTS].revents)
 		names_answered(p);
 	if (!boundary_closed &&
@@ -148,7 +149,7 @@ serve(struct loop *l, struct pollfd *pf)
 		    (dispatch_events(p) & POLLIN) && dispatch_read(p) == -1) ||
 		dispatch_write(p) == -1 || timers_run(p) == -1)) {
 		boundary_closed = true;
-		/* After LEAVE the gossip process closes it. */
+		/* During shutdown a closed socket is expected. */
 		if (!leaving(l))
 			(void)kill(l->child, SIGKILL);
 	}

@@ -24,7 +24,7 @@ static struct priv priv;
 static struct wgkey wgkey;
 static bool serving;
 
-/* --remove */
+/* For --remove: delete the interface, routes, rules and /etc/hosts entries. */
 static int
 remove_all(struct priv *p)
 {
@@ -37,7 +37,7 @@ remove_all(struct priv *p)
 	return names_end(p, true) == 0 && err == 0 ? 0 : 1;
 }
 
-/* After a failed start the ports must be free when this process has ended. */
+/* After a failed start, release the ports before this process exits. */
 static void
 undo_start(void)
 {
@@ -59,7 +59,7 @@ read_handover(void)
 		sizeof(given) ||
 	    given.version != HANDOVER_VERSION || given.size != sizeof(given))
 		fatalx("--start: invalid version; " HANDOVER_ADVICE);
-	/* The file stays mapped, and is not locked in memory. */
+	/* Wipe the PSK in the file, whose mapping could be swapped out. */
 	if (pwrite(HANDOVER_FD_STRUCT, zeros, PSK_LEN,
 		offsetof(struct handover, psk)) != PSK_LEN ||
 	    (file = mmap(NULL, given.at[HANDOVER_PARTS], PROT_READ, MAP_PRIVATE,
@@ -69,7 +69,7 @@ read_handover(void)
 	return file;
 }
 
-/* Take what the command has prepared. */
+/* Pass the inherited options and descriptors to the modules that use them. */
 static void
 take_over(void)
 {
@@ -132,7 +132,7 @@ start_routes_and_table(struct priv *p, bool created)
 	return n > 0;
 }
 
-/* Prepare the peers and the interface. Returns whether all of it is new. */
+/* Set up interface and peers. Returns true if no previous run's were found. */
 static bool
 start_priv(struct priv *p, const struct policy *pol)
 {
@@ -175,7 +175,7 @@ read_files(struct priv *p, const struct policy *pol)
 		fatalx("cannot read the files in " PRIV_DIR ": %s",
 		    strerror(-err));
 	hup_prepare(&given);
-	tzset(); /* reads its files here */
+	tzset(); /* load the time zone before the sandbox forbids it */
 }
 
 static void
@@ -235,6 +235,6 @@ main(int argc, char *argv[])
 	take_over();
 	if (sodium_init() == -1)
 		fatalx("cannot initialize libsodium");
-	/* kill(2) takes numbers below 2 for more than one process. */
+	/* --remove has no child. A pid below 2 must never reach kill(2). */
 	return given.child < 2 ? remove_all(&priv) : run(&priv, &given.pol);
 }

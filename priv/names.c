@@ -48,7 +48,7 @@ report(struct priv *p, int result)
 	else if (result > 0 && s->was_check)
 		log_warnx("hosts file: managed lines restored\tevent=hosts");
 	if (error != s->error)
-		schedule_net(p); /* for the status */
+		schedule_net(p); /* the NET record reports the failure */
 	s->error = error;
 }
 
@@ -140,7 +140,7 @@ names_end(struct priv *p, bool removes)
 	struct hosts_answer a = {0};
 	int err = 0;
 
-	/* A write that is cut off could cost the file its inode. */
+	/* An interrupted write could leave /etc/hosts with a new inode. */
 	if (p->names.is_waiting)
 		err = hosts_answer(
 		    &a, p->names.late_at != 0 ? HOSTS_END_WAIT : 0);

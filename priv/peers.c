@@ -200,7 +200,7 @@ prefix_find(struct peers *ps, const struct ipnet *net)
 }
 
 int
-prefix_keep(struct peers *ps, const struct ipnet *net, struct peer *q)
+prefix_store(struct peers *ps, const struct ipnet *net, struct peer *q)
 {
 	struct prefix *x = prefix_find(ps, net);
 

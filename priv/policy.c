@@ -23,7 +23,7 @@ policy_wide_lan(const struct policy_env *e)
 
 /* Does a peer have the address, or did one have it before it became vacant? */
 static bool
-is_granted(struct policy_env *e, const struct ipaddr *a)
+is_or_was_peer_addr(struct policy_env *e, const struct ipaddr *a)
 {
 	const struct vacant *v = vacant_find(&e->vacants, a);
 
@@ -50,20 +50,20 @@ check_host(struct policy_env *e, const struct ipaddr *a)
 	if (ipaddr_in(a, h->gw, h->ngw) || ipaddr_in(a, e->dns, e->ndns) ||
 	    peers_by_endpoint(&e->peers, a) != NULL)
 		return -ENOTUNIQ;
-	/* A network that the host enters later must not get the packets for a
-	 * member: any DHCP server could ask for them, unencrypted. */
-	if (is_granted(e, a))
+	/* A member keeps its address even if a LAN later overlaps it. Otherwise
+	 * any DHCP server could attract its traffic unencrypted. */
+	if (is_or_was_peer_addr(e, a))
 		return 0;
-	/* A route to half of the overlay network or more is a VPN's. */
+	/* Ignore routes as wide as half the overlay: VPNs install those. */
 	if (near || rtnl_route_bits(a, e->ifindex) > e->pol->overlay.bits + 1U)
 		return -EXDEV;
 	return 0;
 }
 
-/* Derive the address from the name, or check a static one. With attempt 0 Go
- * wesher gives the first and last address of the network as well. */
+/* Derive the address from the name, or check a static one. As in Go wesher,
+ * attempt 0 may yield the network or broadcast address. */
 static bool
-overlay_of(const struct policy_env *e, const char *name, size_t len,
+resolve_overlay_addr(const struct policy_env *e, const char *name, size_t len,
     unsigned attempt, struct ipaddr *a)
 {
 	const bool derived = a->len == 0;
@@ -82,12 +82,12 @@ policy_self(struct policy_env *e, const char *name, size_t len,
 	int err;
 
 	*out = e->pol->overlay_addr;
-	if (!overlay_of(e, name, len, attempt, out))
+	if (!resolve_overlay_addr(e, name, len, attempt, out))
 		return -EADDRNOTAVAIL;
 	if (peers_by_addr(&e->peers, out) != NULL)
 		return -EADDRINUSE;
-	/* The host keeps its address in any network, also over a restart. SELF
-	 * is repeated to change the port. */
+	/* An unchanged address is always accepted, whatever the LAN is. The
+	 * gossip process repeats SELF just to change the port. */
 	if (ipaddr_eq(out, &e->self))
 		return 0;
 	err = check_host(e, out);
@@ -112,7 +112,8 @@ check_addr(struct policy_env *e, struct want *w)
 {
 	if (w->w.addr.len != 0 && !e->pol->allow_static)
 		return -EPERM;
-	if (!overlay_of(e, w->name, w->namelen, w->attempt, &w->w.addr))
+	if (!resolve_overlay_addr(
+		e, w->name, w->namelen, w->attempt, &w->w.addr))
 		return -EADDRNOTAVAIL;
 	if (ipaddr_eq(&w->w.addr, &e->self))
 		return -EEXIST;
@@ -180,7 +181,7 @@ check_peer_limit(struct policy_env *e, const struct want *w)
 
 	if (w->old != NULL || peers_by_key(ps, w->w.key) != NULL)
 		return 0;
-	/* The same limit bounds the former peers. */
+	/* Also bound the removed peers whose address is still reserved. */
 	return ps->n >= MAX_PEERS || ps->n + ps->nformer >= 2 * MAX_PEERS
 		   ? -ENOSPC
 		   : 0;
@@ -211,7 +212,7 @@ policy_proven_name(
 	return q->name_is_taken ? NULL : q->name;
 }
 
-/* The device of a different member makes no handshake with this host. */
+/* No handshake proves a remote device's key, so it needs an admission. */
 const uint8_t *
 policy_proven_key(const struct peer *q)
 {
@@ -238,13 +239,15 @@ policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q)
 		return -ENOENT;
 	if (!may_route(e, net, q))
 		return -ERANGE;
-	return net->bits == net->ip.len * 8 && (ipaddr_eq(&net->ip, &e->self) ||
-						   is_granted(e, &net->ip))
+	return net->bits == net->ip.len * 8 &&
+		       (ipaddr_eq(&net->ip, &e->self) ||
+			   is_or_was_peer_addr(e, &net->ip))
 		   ? -EADDRINUSE
 		   : 0;
 }
 
-/* A single overlay address is that of a device. */
+/* A /32 or /128 in the overlay is kept: it is the address of a peer's
+ * device. */
 bool
 policy_keeps_prefix(
     const struct policy_env *e, const struct ipnet *net, const struct peer *q)

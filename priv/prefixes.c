@@ -21,17 +21,17 @@ queue_allowed_ip(
 
 /* WireGuard takes the prefix from its former peer in the same step. */
 int
-prefix_give(struct priv *p, const struct ipnet *net, struct peer *q)
+prefix_assign(struct priv *p, const struct ipnet *net, struct peer *q)
 {
-	const int err = prefix_keep(&p->env.peers, net, q);
+	const int err = prefix_store(&p->env.peers, net, q);
 
 	if (err == 0)
 		queue_allowed_ip(p, &q->w, net);
 	return err;
 }
 
-/* Before Linux 6.16 a single allowed IP cannot be removed, and replacing all of them
- * loses packets. So it moves to a peer that is removed at once. */
+/* Before Linux 6.16 a single allowed IP cannot be removed, and replacing all
+ * loses packets. So move the prefix to a dummy peer, and delete that peer. */
 void
 prefix_revoke(struct priv *p, const struct ipnet *net)
 {

@@ -23,12 +23,13 @@ struct nft;
 
 /* daemon.c */
 
-/* Take the pipe of the command that waits for the start, or -1; and /dev/null, or -1 in
- * the foreground. */
+/* front is the pipe on which the command waits for startup to finish, or -1.
+ * null is /dev/null, or -1 in the foreground. */
 void daemon_use(int front, int null);
 
-/* Let the front process exit, and leave its session and terminal. 1: done; 0:
- * the daemon is in the foreground; -1: done, but it had been interrupted. */
+/* Let the waiting command exit, and detach from its terminal. Returns 1; 0 if
+ * the daemon stays in the foreground; -1 if the command had been
+ * interrupted. */
 int daemon_ready(void);
 
 /* Log how the gossip process ended. wanted: it was told to end. explained: it
@@ -37,9 +38,9 @@ void daemon_log_child_exit(int status, bool wanted, bool explained);
 
 /* hup.c */
 
-/* Note the state of the watched files. h must stay valid. */
+/* Remember the state of the files that SIGHUP reports on. h must stay valid. */
 void hup_prepare(const struct handover *h);
-/* Log the answer to SIGHUP. */
+/* Handle SIGHUP: log which files have changed since the start. */
 void daemon_hup(void);
 
 /* forward.c */
@@ -63,11 +64,11 @@ struct expelled {
 	} name[EXPELLED_MAX];
 };
 
-/* Read the open file, and give a new one its size. 0, or -errno. */
+/* Load the list from fd; a new file is filled to its full size. 0 or -errno. */
 int expelled_load(struct expelled *x, int fd);
 /* When the name was expelled; 0: never. */
 uint32_t expelled_since(struct expelled *x, const char *name, size_t len);
-/* 0, or -errno: EEXIST if it was already expelled at that time or later. */
+/* Save an expulsion. 0 or -errno; EEXIST if one as recent is already saved. */
 int
 expelled_add(struct expelled *x, const char *name, size_t len, uint32_t time);
 
@@ -76,13 +77,13 @@ expelled_add(struct expelled *x, const char *name, size_t len, uint32_t time);
 /* wesher-priv's connection to wesher-hosts. Functions return 0 or -errno, and -EPIPE once
  * that process has ended. */
 
-/* Take the socket and the table file. */
+/* Set the socket to wesher-hosts, and the memfd that holds the rows. */
 void hosts_use(int socket, int table);
 /* The socket, which is readable when there is an answer; or -1. */
 int hosts_event_fd(void);
 /* Send a request, without blocking. The earlier one must have been answered. */
 int hosts_ask(const struct hosts_row *rows, size_t n);
-/* Wait up to so many ms for the answer; -EAGAIN if there is none. */
+/* Wait up to `wait` ms for the answer; -EAGAIN if there is none. */
 int hosts_answer(struct hosts_answer *a, int wait);
 /* Read row i as wesher-hosts has left it. Returns false if that fails. */
 bool hosts_row(size_t i, struct hosts_row *row);
@@ -95,9 +96,9 @@ bool hosts_row(size_t i, struct hosts_row *row);
 struct logfwd {
 	int fd;
 	struct bucket bucket;
-	struct bucket extra; /* for lines above the log level of wesher-priv */
+	struct bucket extra; /* rate limit for lines below the log threshold */
 	unsigned long dropped; /* lines since the last report */
-	int64_t logged; /* ms of that report, or 0 */
+	int64_t logged; /* when dropped lines were last reported, or 0 */
 	size_t len;
 	bool skip; /* the rest of an overlong line is discarded */
 	char buf[LOGFWD_LINE + 8];
@@ -105,19 +106,18 @@ struct logfwd {
 
 /* rate is in lines per second. fd is non-blocking. */
 void logfwd_init(struct logfwd *l, int fd, unsigned rate, unsigned burst);
-/* Forward what the pipe holds, at most 64 KiB. False at its end. */
+/* Forward up to 64 KiB from the pipe to the log. Returns false at EOF. */
 bool logfwd_read(struct logfwd *l, int64_t now);
-/* Take n bytes of the stream. For tests. */
+/* Process n bytes as if they had been read from the pipe. For tests. */
 void logfwd_bytes(struct logfwd *l, const char *p, size_t n, int64_t now);
 
 /* logsock.c */
 
-/* Take a datagram socket for the syslogd(8) at path. log_sink() takes
- * syslog_send(). */
+/* Set the socket and path of syslogd(8). Pass syslog_send() to log_sink(). */
 void syslog_use(int fd, const char *path);
 void syslog_send(enum log_level level, const char *tag, const char *line);
 
-/* Take the socket that is connected to the supervisor; -1: there is none. */
+/* Set the socket for sd_notify(3) messages; -1: there is no supervisor. */
 void notify_use(int fd);
 void notify_send(const char *text);
 /* Reset the supervisor's watchdog, and set the status line to these counts. */
@@ -125,15 +125,15 @@ void notify_alive(unsigned members, unsigned alive, unsigned failed);
 
 /* resolv.c */
 
-/* Read resolv.conf in this open directory; -1: there is none. The open file, or -1,
- * stands in for it as long as it cannot be opened. */
+/* Set the directory of resolv.conf, or -1. file is a descriptor of resolv.conf
+ * that root has opened, or -1; it is read while opening is denied. */
 void resolv_use(int dir, int file);
 #define RESOLV_MAX 8 /* nameservers */
 
 /*
- * Read at most max addresses into out and their number into *n. If the sandbox
- * forbids it, because the link leads to another directory than at the start,
- * keep both and log that once.
+ * Store up to max nameserver addresses in out, and their number in *n. If
+ * opening resolv.conf is denied, warn once and read the descriptor given to
+ * resolv_use(), or else leave out and *n unchanged.
  */
 void resolv_get(struct ipaddr *out, size_t max, size_t *n);
 
@@ -145,14 +145,13 @@ resolv_parse(const char *text, size_t len, struct ipaddr *out, size_t max);
 
 /* vacant.c */
 
-/* Vacant addresses: a member had them, no peer has them now, and they have an
- * unreachable route. */
+/* A vacant address is an overlay address whose member is gone. It keeps an
+ * unreachable route, so that its traffic does not take the default route. */
 struct vacant {
 	RB_ENTRY(vacant) byaddr, byend;
 	struct ipaddr addr;
-	int64_t end; /* ms; its route is deleted then */
-	bool
-	    had_peer; /* in this run; otherwise only a VACANT request named it */
+	int64_t end; /* when the unreachable route expires */
+	bool had_peer; /* a peer has had this address since the start */
 	bool seen; /* the running repair has found its route */
 };
 RB_HEAD(tree_vacant, vacant);
@@ -165,10 +164,10 @@ struct vacants {
 };
 
 struct vacant *vacant_find(struct vacants *vs, const struct ipaddr *a);
-/* In the order of their ends; NULL at the end. */
+/* Iterate in order of expiry. Both return NULL if no entry is left. */
 struct vacant *vacant_first(struct vacants *vs);
 struct vacant *vacant_next(struct vacant *v);
-/* Insert an address or change its end. NULL when out of memory. */
+/* Insert an address or update its expiry. NULL when out of memory. */
 struct vacant *
 vacant_put(struct vacants *vs, const struct ipaddr *a, int64_t end);
 void vacant_drop(struct vacants *vs, struct vacant *v);
@@ -177,25 +176,25 @@ void vacant_drop(struct vacants *vs, struct vacant *v);
 
 struct peer {
 	RB_ENTRY(peer) byep, byaddr, bykey; /* bykey next to the key */
-	struct wg_peer w; /* as wanted; for an adopted peer, as found */
+	struct wg_peer w; /* desired state; if adopted, the state found */
 	struct wg_peer k; /* as last read from the kernel */
-	/* The last endpoint that w had. The kernel keeps an endpoint until it
-	 * gets a different one. */
+	/* The last non-empty endpoint address of w. WireGuard cannot unset an
+	 * endpoint, so the kernel may still use this address. */
 	struct ipaddr last_ep;
 	char *name; /* NULL for an adopted peer */
 	uint8_t omission; /* the enum hosts_omission that was logged last */
-	bool hosts; /* it gets an entry in /etc/hosts */
-	bool adopted; /* an earlier run left it, and no request has named it */
-	bool pending; /* a change of it is queued */
+	bool hosts; /* the peer gets an entry in /etc/hosts */
+	bool adopted; /* found on the interface at startup; no PEER_SET yet */
+	bool pending; /* a kernel update for this peer is queued */
 	bool unsure; /* a change failed, so the kernel's state is unknown */
 	bool is_admitted, by_ticket;
 	bool name_is_taken; /* see trust_name_is_taken() */
 	uint32_t admitted; /* the time of its admission, in s since 1970 */
-	uint64_t number; /* of the record that admits it; or 0 */
+	uint64_t number; /* sequence number of its admission record, or 0 */
 	bool passive; /* this host waits for the peer's handshake */
 	bool seen; /* the running repair has found it in the kernel */
 	bool device; /* a phone or the like, behind a gateway */
-	/* A device of a different member: WireGuard has only its address. */
+	/* Another gateway's device: only an allowed IP of that gateway. */
 	bool remote;
 	unsigned nprefixes;
 	unsigned nseen; /* prefixes that the running repair has found */
@@ -220,7 +219,7 @@ struct peers {
 	struct tree_addr former; /* removed peers whose address is reserved */
 	struct tree_net prefixes;
 	size_t n, nformer, nadopted, nprefixes;
-	/* The kernel has shown an endpoint in the overlay network. */
+	/* WireGuard has reported an endpoint inside the overlay network. */
 	bool inside;
 };
 
@@ -238,8 +237,8 @@ struct peer *peers_former(struct peers *ps, const struct ipaddr *a);
 struct peer *peers_from(struct peers *ps, const uint8_t *key);
 struct peer *peers_next(struct peer *p);
 
-/* Insert a peer. Nobody may have its key or address. A peer without a name is
- * adopted. NULL when out of memory. */
+/* Insert a peer, whose key and address must be unused. With a NULL name it is
+ * marked as adopted. Returns NULL when out of memory. */
 struct peer *peers_add(
     struct peers *ps, const struct wg_peer *w, const char *name, size_t len);
 /* Change name, endpoint and keepalive of a peer. Returns p, or NULL when out of
@@ -255,24 +254,24 @@ void peers_expire(struct peers *ps, int64_t now);
 bool peers_has_session(const struct peer *p, int64_t wall);
 
 struct prefix *prefix_find(struct peers *ps, const struct ipnet *net);
-/* The next prefix after net, or NULL. A net of zeros is before all. */
+/* The next prefix after net, or NULL. Pass a zeroed net to get the first. */
 struct prefix *prefix_after(struct peers *ps, const struct ipnet *net);
-/* Give a prefix to q in the table only. 0 or -errno. */
-int prefix_keep(struct peers *ps, const struct ipnet *net, struct peer *q);
-/* Remove one prefix, or all of q, from the table only. */
+/* Assign a prefix to q without updating the kernel. 0 or -errno. */
+int prefix_store(struct peers *ps, const struct ipnet *net, struct peer *q);
+/* Remove one prefix, or all prefixes of q, without updating the kernel. */
 void prefix_forget(struct peers *ps, struct prefix *x);
 void prefixes_forget(struct peers *ps, struct peer *q);
 
-/* What trust.c and policy.c work on. */
+/* Types for the request checks in trust.c and policy.c. */
 
 enum { RULES_SIGNED, RULES_LOCAL };
 
-/* What requests are checked against. */
+/* The options and state against which requests are checked. */
 struct policy_env {
 	const struct policy *pol;
 	unsigned ifindex;
 	uint8_t pubkey[WG_KEY_LEN];
-	struct ipaddr self; /* len 0 before SELF */
+	struct ipaddr self; /* own overlay address; len 0: not set yet */
 	struct ipaddr adopted_self; /* the interface's address at the start */
 	uint16_t wgport;
 	struct rtnl_host host;
@@ -281,13 +280,13 @@ struct policy_env {
 	struct peers peers;
 	struct vacants vacants;
 	struct expelled expelled;
-	struct rules rules[2]; /* signed, and of --rules-file */
+	struct rules rules[2]; /* indexed by RULES_SIGNED and RULES_LOCAL */
 	bool denies; /* the last FILTER request asked for default deny */
 	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
-	struct ledger ledger; /* last, since most of it is never touched */
+	struct ledger ledger; /* placed last: most pages stay untouched */
 };
 
-/* A well-formed PEER_SET. */
+/* A parsed PEER_SET request, and the results of its policy checks. */
 struct want {
 	const char *name;
 	size_t namelen;
@@ -301,26 +300,25 @@ struct want {
 	bool is_admitted; /* set by the policy: the chain is valid */
 	bool name_is_taken;
 	struct peer *old; /* set by the policy: the peer with oldkey */
-	struct peer *
-	    gateway; /* set by the policy, for a device of a different member */
+	struct peer *gateway; /* set by the policy for a remote device */
 };
 
 /* trust.c */
 
-/* The administrators' keys, after all successions. */
+/* The current admin keys: each retired key is replaced by its successor. */
 struct admins trust_admins(const struct policy_env *e);
-/* May that name have a tunnel with those keys? */
+/* Does admission control allow this peer a tunnel? Sets w->is_admitted. */
 bool trust_admits(struct policy_env *e, struct want *w);
 /*
- * Has a host chosen, by a ticket, a name that differs only in letter case from one
- * that is taken? Rules and /etc/hosts ignore case, so they must not know that host by
- * its name. It keeps its tunnel, which a free name would have given it, too.
+ * Did this peer join by ticket with a name that differs only in letter case
+ * from an existing name? Access rules and /etc/hosts ignore case, so they must
+ * not use the peer's name. The peer still gets a tunnel.
  */
 bool trust_name_is_taken(
     struct policy_env *e, const struct want *w, const char *own_name);
 /* Check a record, and save what it revokes in the ledger. 0 or -errno. */
-int
-trust_note(struct policy_env *e, const struct record *r, const char *own_name);
+int trust_store_record(
+    struct policy_env *e, const struct record *r, const char *own_name);
 
 /* policy.c */
 
@@ -335,12 +333,12 @@ policy_prefix(struct policy_env *e, const struct ipnet *net, struct peer *q);
 /* May a peer keep this allowed IP? */
 bool policy_keeps_prefix(
     const struct policy_env *e, const struct ipnet *net, const struct peer *q);
-/* The name and the key by which a document grants rights to a peer. NULL if the peer
- * has not proven it. */
+/* The peer's name and key for matching against access rules. Each is NULL if it
+ * cannot be trusted. */
 const char *policy_proven_name(
     const struct policy_env *e, const struct rules *r, const struct peer *q);
 const uint8_t *policy_proven_key(const struct peer *q);
-/* Does this host wait for signed rules? It is default deny meanwhile. */
+/* Are required signed rules still missing? Default deny applies meanwhile. */
 static inline bool
 policy_awaits_rules(const struct policy_env *e)
 {
@@ -356,7 +354,8 @@ policy_filters(const struct policy_env *e)
 	return e->rules[RULES_SIGNED].head != NULL ||
 	       e->rules[RULES_LOCAL].head != NULL || policy_awaits_rules(e);
 }
-/* Connections from the address of an earlier run go on before SELF. */
+/* This host's overlay address. Until a SELF request sets it, the previous run's
+ * address is used, so that open connections survive a restart. */
 static inline const struct ipaddr *
 policy_own_addr(const struct policy_env *e)
 {
@@ -369,23 +368,23 @@ int policy_vacant(struct policy_env *e, const struct ipaddr *a);
 /* A network of this host that equals or contains the overlay network, or NULL.
  * Its ip is the address of the host. */
 const struct ipnet *policy_wide_lan(const struct policy_env *e);
-/* The prefix length of an unreachable route: that of a host, or with
- * --exclusive-net that of the overlay network if a is its address. */
+/* The prefix length for the unreachable route to a: /32 or /128, except that
+ * with --exclusive-net the network address stands for the whole overlay. */
 uint8_t
 policy_unreachable_bits(const struct policy_env *e, const struct ipaddr *a);
 
-/* The state of the running process, which all later sections share. */
+/* struct priv and its parts: the process state that the functions below use. */
 
-/* The WireGuard key. Its locked memory is readable only while the key is set. */
+/* The WireGuard key pair and listen port. priv is protected except during
+ * use. */
 struct wgkey {
 	uint8_t *priv;
 	uint8_t pub[WG_KEY_LEN];
 	uint16_t port; /* the listen port to set; 0: not known yet */
 	uint16_t asked; /* the requested port, even if it was in use */
 	uint16_t listening; /* the port that was last set, or 0 */
-	bool
-	    may_move_port; /* this host was behind NAT: members expect any port */
-	int fd; /* the key file, open for one change; -1 after it */
+	bool may_move_port; /* behind NAT, a busy port may be replaced */
+	int fd; /* the key file; -1 after the one rekey allowed per run */
 	bool was_set; /* the last setup_link() set the key or the port */
 };
 
@@ -396,16 +395,16 @@ enum priv_state { PS_START, PS_READY, PS_UP, PS_SYNCED, PS_LEAVING };
 struct pend {
 	struct priv_result res;
 	struct peer *p; /* NULL for PEER_DEL and ROUTE */
-	int wg, rt; /* index of its last change of a peer and a route, or -1 */
+	int wg, rt; /* indexes into batch.wg and batch.add, or -1 */
 	bool fresh; /* the peer is new to the kernel */
-	bool route; /* it needs a route */
+	bool route; /* a route to the peer must be added */
 };
 
 #define BATCH 512
-/* Free entries in each queue before a step. The largest step is a PEER_SET that
- * replaces two devices of other members and takes over a prefix. */
+/* Queue entries that apply_reserve() guarantees. The worst case is a PEER_SET
+ * that replaces two devices of other members and takes over a prefix. */
 #define BATCH_STEP_MAX 8
-/* Changes on their way to the kernel. */
+/* Kernel updates that are queued until apply_flush(). */
 struct batch {
 	size_t withheld; /* the fuzzer shortens the queues by so many entries */
 	int wgerr[BATCH], delerr[BATCH], adderr[BATCH];
@@ -417,44 +416,43 @@ struct batch {
 
 /* The nftables table. */
 struct table {
-	/* The chains that the command has written, for routes and for access rules. */
+	/* Prebuilt netlink messages: the forwarding and the filter chains. */
 	const void *routes, *rules;
 	size_t nroutes, nrules;
-	int64_t held_since; /* the table of an earlier run is kept; or 0 */
-	int64_t at; /* when that table is replaced, or a failed load repeated */
-	uint64_t
-	    blocked; /* the last reading of the counter of dropped packets */
+	int64_t held_since; /* since when the inherited table is kept; or 0 */
+	int64_t at; /* when the next deferred load or retry is due; or 0 */
+	uint64_t blocked; /* dropped packets, as last read from the kernel */
 	struct table_input {
-		uint16_t
-		    ports[2]; /* WireGuard's next and present listen port */
+		uint16_t ports[2]; /* wanted and current WireGuard port */
 		struct ipaddr self;
 		uint8_t pad;
-	} input; /* what the last load was made from */
+	} input; /* a change of these values forces a reload */
 	bool is_loaded;
 	/* The table of an earlier run is deleted when the start has succeeded. */
 	bool is_unneeded;
-	bool has_filter; /* the kernel has taken the chains of access rules */
-	bool falls_back; /* the present load is default deny, as a fallback */
-	bool is_cut; /* default deny has failed too, so the peers are removed */
+	bool has_filter; /* the loaded table has the access rule chains */
+	bool falls_back; /* load default deny in place of the access rules */
+	bool is_cut; /* no filter could be loaded, so the peers are removed */
 	bool lost_peers; /* the next repair must restore the removed peers */
-	struct priv_result reported; /* to the gossip process, last */
+	struct priv_result reported; /* the filter state that was sent last */
 	int error; /* the last error, so that it is logged once; or 0 */
 };
 
 /* Signed access rules while they are received, and their file. */
 struct access {
 	int fd;
-	/* Which of two slots gets the next document: here, and in the file. */
+	/* The slot (0 or 1) for the next document, in memory and in the
+	 * file. */
 	bool slot, file_slot;
 	bool is_unsaved;
 	_Alignas(struct rules_head) uint8_t document[2][RULES_BYTES_MAX];
 };
 
-/* The request to wesher-hosts. */
+/* The state of the latest request to wesher-hosts. */
 struct names {
 	size_t nrows;
 	bool is_waiting; /* the answer has not come yet */
-	bool was_check; /* it only checks the file: no peer had changed */
+	bool was_check; /* the request was a periodic check, not an update */
 	int64_t late_at; /* when a missing answer is reported, or 0 */
 	int error; /* the last error, so that it is logged once; or 0 */
 };
@@ -468,43 +466,38 @@ struct priv {
 	enum priv_state state;
 	int boundary; /* the socket to the gossip process */
 	struct wgkey *wgkey;
-	uid_t user; /* of the gossip process */
+	uid_t user; /* uid of the gossip process */
 	char name[NAME_MAX_LEN + 1]; /* the kernel's host name */
 
 	/* Rate limits. */
-	struct bucket changes, vacants; /* requests */
+	struct bucket changes, vacants; /* for most requests, and for VACANT */
 	struct bucket log_limit; /* log lines about refusals and repairs */
-	struct bucket
-	    rule_notices; /* kernel notices that are handled at once */
-	struct bucket
-	    net_notices; /* readings of the network after NET_SETTLE */
-	uint64_t refused; /* requests so far */
+	struct bucket rule_notices; /* immediate reactions to rule changes */
+	struct bucket net_notices; /* quick rescans of the host's network */
+	uint64_t refused; /* number of refused requests */
 
-	/* Records for the gossip process, in `out`. */
+	/* Start and length of the output queue in the ring buffer `out`. */
 	size_t outhead, nout;
 	bool stats; /* STATs are being sent */
 	bool adopting; /* these STATs describe the adopted peers */
 	uint32_t stats_seq;
-	uint8_t stats_at[WG_KEY_LEN]; /* key of the next STAT */
-	struct priv_net net; /* the last NET */
+	uint8_t next_stat_key[WG_KEY_LEN]; /* key of the next STAT */
+	struct priv_net net; /* the NET record that was sent last */
 	uint8_t layers, landlock; /* sandbox layers, as in NET */
 
 	/* When the gossip process last wrote and read, and the peers were dumped. */
 	int64_t heard_at, sent, dumped_at;
-	/* When a repair, a reading of the network and /etc/hosts are due; or 0. */
+	/* When the next repair, network scan and hosts update are due; or 0. */
 	int64_t repair_at, net_at, hosts_at;
-	int64_t
-	    foreign_repair_at; /* the last repair that another program has caused */
-	int64_t
-	    repair_wait; /* the delay of the next try while repairs fail; or 0 */
-	bool
-	    hosts_check_only; /* no peer has changed since /etc/hosts was written */
+	int64_t foreign_repair_at; /* last repair after an outside change */
+	int64_t repair_wait; /* retry backoff while repairs fail; or 0 */
+	bool hosts_check_only; /* no peer changed since the last hosts update */
 	bool bypassing; /* gossip and WireGuard are routed past a VPN */
 	int routing_error; /* the last error, so that it is logged once; or 0 */
 	struct names names;
 	struct table table;
 
-	/* Last, since most of their pages are never touched. */
+	/* These are placed last, since most of their pages stay untouched. */
 	struct access access;
 	struct batch batch;
 	union priv_msg out[OUTQ_MAX];
@@ -514,15 +507,15 @@ struct priv {
 
 #define HOSTS_DELAY	200 /* collects changes of peers into one write */
 #define HOSTS_TIMEOUT	10000
-#define HOSTS_END_WAIT	2500 /* wesher-hosts waits 2 s for a different mesh */
-#define NET_SETTLE	100 /* collects changes of the network into one reading */
-#define NET_DELAY	1000 /* the same, once the rate limit is reached */
+#define HOSTS_END_WAIT	2500 /* wesher-hosts may wait 2 s for its lock */
+#define NET_SETTLE	100 /* delay from a network change to the rescan */
+#define NET_DELAY	1000 /* replaces NET_SETTLE when rate limited */
 #define REPAIR_INTERVAL 60000
 #define REPAIR_RETRY	2000 /* doubled at each failure, up to REPAIR_INTERVAL */
 /* A suspend can look like WAIT_MAX of silence, which must not trip the watchdog. */
 #define WAIT_MAX 10000
 
-/* The /etc/hosts entries, or the network of this host, may have changed. */
+/* Schedule an update of /etc/hosts, or a rescan of the host's network. */
 void schedule_hosts(struct priv *p);
 void schedule_net(struct priv *p);
 /* Another program changed the interface or its routes: repair at once, but not
@@ -541,7 +534,7 @@ void dispatch_hello(struct priv *p);
 void dispatch_filter_state(struct priv *p);
 /* Send what is queued until the socket is full. 0, or -1: it is closed. */
 int dispatch_write(struct priv *p);
-/* The poll(2) events to wait for at the boundary. */
+/* The poll(2) events to wait for on the socket to the gossip process. */
 short dispatch_events(const struct priv *p);
 /* Is a closed socket worth a log line? A gossip process that refuses to start closes
  * it, and logs the cause itself. */
@@ -549,7 +542,7 @@ bool dispatch_close_is_error(const struct priv *p);
 
 /* device.c */
 
-#define DUMP_SMALL_PEERS 64 /* so many fit into one netlink message */
+#define DUMP_SMALL_PEERS 64 /* peers that fit into one netlink message */
 #define STATS_INTERVAL	 200
 #define DUMP_MAX_AGE(p) \
 	((p)->env.peers.n <= DUMP_SMALL_PEERS ? 20 : STATS_INTERVAL)
@@ -570,34 +563,34 @@ bool subnets_has_route(const struct policy_env *e, const struct ipnet *prefix);
 /* Set the routes of the accepted prefixes. Returns how many there were, or -errno
  * (logged). */
 int subnets_set(struct priv *p);
-/* Say in a NET whether this host forwards, and which accepted prefixes are its own
- * networks. */
+/* Fill in a NET record: whether this host forwards packets, and which accepted
+ * prefixes lie within its local networks. */
 void subnets_fill_net(struct priv *p, struct priv_net *n);
 
 /* filter.c */
 
-/* Write the chains of one document, behind a base chain of that name. */
+/* Append the nftables chains that enforce r. `base` names their base chain. */
 void filter_write(
     struct nft *n, struct priv *p, const struct rules *r, const char *base);
 
 /* table.c */
 
 /* Load the nftables table, unless it is not needed. 0, or -errno and no change. */
-int table_try(struct priv *p, bool falls_back);
-/* The same, but a host with access rules falls back to default deny, which counts as
- * a success, and then to having no tunnels. */
+int table_try_load(struct priv *p, bool falls_back);
+/* Like table_try_load(), but on failure a host with access rules falls back to
+ * default deny and returns 0. If that fails too, all tunnels are removed. */
 int table_load(struct priv *p);
-/* The same, unless the table is up to date or that of an earlier run has to stay. */
+/* Call table_load(), unless the table is current or its reload is deferred. */
 int table_set(struct priv *p);
 /* Begin or end default deny for a host without signed rules; call apply_flush() first.
  * False: default deny has ended, or this kernel cannot filter. */
 bool table_deny(struct priv *p, bool on);
 /* Load the table again if a different program has changed it. */
-void table_notices(struct priv *p);
+void table_handle_events(struct priv *p);
 
 /* apply_batch.c */
 
-/* Make room in the queues for one step, by a flush if necessary. */
+/* Ensure BATCH_STEP_MAX free entries in each queue, flushing if necessary. */
 void apply_reserve(struct priv *p);
 /* Queue single changes, after apply_reserve(). */
 void apply_wg(struct priv *p, enum wg_op op, const struct wg_peer *w);
@@ -614,11 +607,11 @@ void apply_flush(struct priv *p);
 
 /* prefixes.c */
 
-/* These queue changes of allowed IPs. prefix_revoke() is for one that the table lacks. */
-int prefix_give(struct priv *p, const struct ipnet *net, struct peer *q);
+/* Queue changes of allowed IPs. prefix_revoke() skips the peer table. */
+int prefix_assign(struct priv *p, const struct ipnet *net, struct peer *q);
 void prefix_remove(struct priv *p, const struct ipnet *net);
 void prefix_revoke(struct priv *p, const struct ipnet *net);
-/* Add all prefixes of a peer again, and remove those that its name does not allow. */
+/* Queue each prefix of q again, or remove it if the policy forbids it. */
 void prefixes_restore(struct priv *p, const struct peer *q);
 
 /* apply.c */
@@ -630,7 +623,7 @@ void apply_del(struct priv *p, struct peer *q, struct priv_result *r);
 /* Give a prefix to q, or remove it if q is NULL. 0 or -errno. */
 int apply_prefix(struct priv *p, const struct ipnet *net, struct peer *q,
     struct priv_result *r);
-/* Keep a vacant address unreachable for some seconds; 0: no longer. */
+/* Keep a vacant address unreachable for `seconds`; 0 deletes the route. */
 int apply_vacant(struct priv *p, const struct ipaddr *a, uint32_t seconds);
 /* Remove a peer from table and kernel. keep, unless NULL, is an address that
  * another peer takes over: its route stays. */
@@ -641,26 +634,27 @@ void apply_drop(struct priv *p, struct peer *q, const struct ipaddr *keep);
 /* Save that signed rules exist, and the enforced document if there is one. After a
  * failure repair() tries again. */
 void access_save(struct priv *p);
-/* Take a part of a document. 1: more must follow; 0: it is enforced; or -errno. */
-int access_take(struct priv *p, const struct priv_rules_part *m);
+/* Receive a chunk of signed access rules. Returns 1 if more must follow, 0 once
+ * the rules are enforced, or -errno. */
+int access_receive_chunk(struct priv *p, const struct priv_rules_part *m);
 
 /* routing.c */
 
-/* Make the kernel's rules of policy routing those that env.host calls for. 1: they
- * route the mesh past a VPN; 0: there is no need; or -errno. */
+/* Update the policy routing rules for the network in env.host. Returns 1 if
+ * mesh traffic bypasses another VPN, 0 if no bypass is needed, or -errno. */
 int routing_set(struct priv *p);
-/* Log such a result, if it differs from the last one. */
+/* Log the result of routing_set(), if it differs from the previous result. */
 void routing_report(struct priv *p, int result);
-/* Set and report, between two readings of the host's network. */
+/* Call routing_set(), and log the result unless a network rescan is pending. */
 void routing_repair(struct priv *p);
 /* Remove the rules, the routes of the accepted prefixes, and the nftables table. */
 void routing_clear(void);
 
 /* setup.c */
 
-/* Take the open key file, and read the key. fatal()s. */
+/* Read the private key from fd, and keep fd for a rekey. Errors are fatal. */
 void setup_key(struct wgkey *k, int fd);
-/* Give file and interface a new key. 0 or -errno. */
+/* Generate a private key, save it and set it on the interface. 0 or -errno. */
 int setup_rekey(struct wgkey *k, unsigned ifindex);
 
 /*
@@ -678,7 +672,7 @@ int setup_unlink(const struct policy *pol);
 
 /* Send the names of the peers to wesher-hosts. */
 void names_send(struct priv *p);
-/* Take its answer, if there is one. */
+/* Process the answer of wesher-hosts, if it has arrived. */
 void names_answered(struct priv *p);
 /* Report that the answer is overdue. */
 void names_late(struct priv *p);
@@ -689,20 +683,20 @@ int names_end(struct priv *p, bool removes);
 /* repair.c */
 
 /*
- * At the start, put the peers of an adopted interface into the table. Remove
- * those whose first allowed IP is no address in the overlay, and the further allowed
- * IPs that the options do not allow. 0 or -errno.
+ * At startup, add the peers that are already on the interface to the peer
+ * table. Delete peers whose first allowed IP is not an overlay address, and
+ * additional allowed IPs that the options forbid. Returns 0 or -errno.
  */
 int repair_adopt(struct priv *p);
 /* Repair the unreachable routes, without a flush. Returns how many were
  * missing. */
 size_t repair_unreachable(struct priv *p);
-/* Compare the kernel with the table and repair it. */
+/* Restore the interface, peers and routes to match the peer table. */
 void repair(struct priv *p);
 
 /* request_dispatch.c */
 
-/* Read records. 0, or -1 (logged): kill the gossip process. */
+/* Serve waiting requests. On -1 the caller must kill the gossip process. */
 int dispatch_read(struct priv *p);
 /* Serve one record of n bytes. Answers follow apply_flush(). 0 or -1, as above. */
 int dispatch_one(struct priv *p, const union priv_msg *m, size_t n);
@@ -713,7 +707,7 @@ void dispatch_end(struct priv *p, enum priv_type how);
 
 /* Read the network of the host, and send a NET if it has changed. */
 void timers_read_net(struct priv *p);
-/* Do what is due. 0, or -1 (logged): the gossip process is silent or does not read. */
+/* Run expired timers. Returns 0, or -1 (logged) if the gossip process hangs. */
 int timers_run(struct priv *p);
 
 /* loop.c */

@@ -21,7 +21,7 @@ adopt_prefixes(struct priv *p, const struct wg_device *d)
 		q = peers_by_key(&p->env.peers, d->peers[x->peer].key);
 		if (q != NULL &&
 		    (!policy_keeps_prefix(&p->env, &x->net, q) ||
-			prefix_keep(&p->env.peers, &x->net, q) != 0))
+			prefix_store(&p->env.peers, &x->net, q) != 0))
 			prefix_revoke(p, &x->net);
 	}
 }
@@ -63,7 +63,8 @@ repair_adopt(struct priv *p)
 	return 0;
 }
 
-/* Returns the number of changes. */
+/* Delete unknown peers and restore wrong ones. Returns the number of
+ * changes. */
 static size_t
 repair_peers(struct priv *p, const struct wg_device *d)
 {
@@ -99,7 +100,7 @@ repair_peers(struct priv *p, const struct wg_device *d)
 		w = q->w;
 		w.psk = wg_psk_change(q->k.psk, w.psk);
 		apply_reserve(p);
-		if (ep) /* keep it, the peer may have roamed */
+		if (ep) /* keep the endpoint: the peer may have roamed */
 			memset(&w.endpoint, 0, sizeof(w.endpoint));
 		apply_wg(p, WG_ADD, &w);
 		prefixes_restore(p, q);
@@ -162,7 +163,7 @@ repair_unreachable(struct priv *p)
 			apply_unreachable(p, false, &q->w.addr);
 			n++;
 		}
-	/* The host may need some vacant addresses in its present network. */
+	/* Do not block vacant addresses that the local network uses. */
 	for (v = vacant_first(&e->vacants); v; v = vacant_next(v))
 		if (!v->seen && may_be_unreachable(e, &v->addr)) {
 			apply_reserve(p);
@@ -183,7 +184,7 @@ repair_routes(struct priv *p)
 		return 0;
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q))
 		q->seen = false;
-	/* A device that was adopted has only its prefix until it is named. */
+	/* Until its PEER_SET, an adopted device is known only as a prefix. */
 	for (i = 0; i < nr; i++)
 		if ((q = peers_by_addr(&p->env.peers, &r[i].dst)) != NULL)
 			q->seen = true;
@@ -218,7 +219,7 @@ send_keepalives(struct priv *p)
 		if (q->remote)
 			continue;
 		memset(&w.endpoint, 0, sizeof(w.endpoint));
-		if (q->nprefixes > 0) /* setting it would replace them */
+		if (q->nprefixes > 0) /* addr would replace the prefixes */
 			memset(&w.addr, 0, sizeof(w.addr));
 		w.psk = WG_PSK_NONE;
 		w.keepalive = 1;
@@ -250,7 +251,7 @@ repair(struct priv *p)
 		apply_reserve(p);
 		(void)apply_vacant(p, &v->addr, 0);
 	}
-	if (p->hosts_at == 0) { /* write only if another program changed it */
+	if (p->hosts_at == 0) { /* check /etc/hosts for outside changes */
 		schedule_hosts(p);
 		p->hosts_check_only = true;
 	}
@@ -282,7 +283,7 @@ repair(struct priv *p)
 	(void)subnets_set(p);
 	if (device_read(p, &d) != 0)
 		return;
-	is_cut = p->table.is_cut; /* a flush may end that */
+	is_cut = p->table.is_cut; /* apply_flush() may clear it */
 	np = is_cut ? 0 : repair_peers(p, &d);
 	wg_device_free(&d);
 	apply_flush(p);

@@ -1,6 +1,6 @@
 /*
- * The privileged side of the boundary, see wesher-priv(8), THE BOUNDARY. The
- * gossip process may be hostile. A malformed record ends it; a well-formed
+ * Serves the requests of the gossip process, which may be hostile: see
+ * wesher-priv(8), THE BOUNDARY. A malformed record gets that process killed. A
  * request that the policy refuses is answered, counted and logged. No length in
  * a record leads to an allocation, and nothing blocks.
  */
@@ -62,7 +62,7 @@ do_self(struct priv *p, struct request *q)
 		p->wgkey->port = p->wgkey->asked = port;
 		p->wgkey->may_move_port = true;
 		p->repair_at = p->env.now;
-		p->net.wgport = 0; /* a NET tells which port it has become */
+		p->net.wgport = 0; /* force a NET record with the new port */
 	}
 	p->env.self = a;
 	dispatch_put(p, &q->r);
@@ -71,7 +71,7 @@ do_self(struct priv *p, struct request *q)
 	return 0;
 }
 
-/* Find a peer, after the kernel has taken any queued change of it. */
+/* Look up a peer, first flushing the queues if it has a pending update. */
 static struct peer *
 peer_after_flush(struct priv *p, const uint8_t *key)
 {
@@ -79,7 +79,7 @@ peer_after_flush(struct priv *p, const uint8_t *key)
 
 	if (q == NULL || !q->pending)
 		return q;
-	apply_flush(p); /* which may remove it */
+	apply_flush(p); /* this may remove the peer */
 	return peers_by_key(&p->env.peers, key);
 }
 
@@ -181,7 +181,7 @@ do_stats(struct priv *p, struct request *q)
 		(void)nftables_blocked(&p->table.blocked);
 	p->stats = true;
 	p->stats_seq = q->m->h.seq;
-	memset(p->stats_at, 0, sizeof(p->stats_at));
+	memset(p->next_stat_key, 0, sizeof(p->next_stat_key));
 	return 0;
 }
 
@@ -250,7 +250,8 @@ do_expel(struct priv *p, struct request *q)
 	return err;
 }
 
-/* The record of a name may arrive after a host that has spelled it differently. */
+/* Flag ticket-admitted peers whose name differs only in case from this signed
+ * name. They may have been added before its record arrived. */
 static void
 mark_case_variants(struct priv *p, const char *name)
 {
@@ -275,7 +276,7 @@ do_record(struct priv *p, struct request *q)
 
 	if (!bucket_take(&p->changes, p->env.now))
 		return -EBUSY;
-	err = trust_note(&p->env, r, p->name);
+	err = trust_store_record(&p->env, r, p->name);
 	if (r->sig.kind == RECORD_EXPULSION && err != -EACCES && err != -EXDEV)
 		drop_expelled(p, r->name,
 		    r->sig.has_v1_sig ? r->sig.time : UINT32_MAX,
@@ -285,8 +286,8 @@ do_record(struct priv *p, struct request *q)
 	return err;
 }
 
-/* A new peer with a keepalive sends one initiation, also if it is removed at once.
- * Nobody has its private key, and it has no allowed IP. */
+/* Punch a NAT hole with a dummy peer that has a random key and no allowed IP.
+ * Its keepalive triggers one handshake initiation before it is deleted. */
 static int
 do_punch(struct priv *p, struct request *q)
 {
@@ -325,14 +326,14 @@ do_route(struct priv *p, struct request *q)
 static int
 do_rules(struct priv *p, struct request *q)
 {
-	const int err = access_take(p, &q->m->rules);
+	const int err = access_receive_chunk(p, &q->m->rules);
 
 	if (err == 0)
 		dispatch_put(p, &q->r);
 	return err < 0 ? err : 0;
 }
 
-/* Without admission nothing would watch the table, and no rules can come. */
+/* FILTER needs an admin key, without which signed rules can never arrive. */
 static int
 do_filter(struct priv *p, struct request *q)
 {
@@ -435,7 +436,7 @@ malformed(const union priv_msg *m, size_t n, const char *what)
 	return -1;
 }
 
-/* priv_reason() is about peers and their addresses. */
+/* Like priv_reason(), with specific texts for EXPEL and RECORD requests. */
 static const char *
 reason(const union priv_msg *m, int err)
 {
@@ -520,7 +521,7 @@ dispatch_read(struct priv *p)
 		if (n == -1 && errno == EAGAIN)
 			break;
 		rv = n > 0 ? dispatch_one(p, &m, (size_t)n) : -1;
-		/* ECONNRESET: it was closed with records unread. */
+		/* ECONNRESET: the other end closed with records unread. */
 		if (n == -1 && errno == EBADMSG)
 			log_errorx("boundary: a record with a file descriptor");
 		else if (n == -1 && errno != ECONNRESET)

@@ -1,5 +1,5 @@
-/* The nameservers of the host. Root, or the service that root's link leads to,
- * writes the file. Unusable lines are skipped. */
+/* Reads the host's nameservers from resolv.conf, which only root or a system
+ * service writes. Unusable lines are skipped. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -53,7 +53,7 @@ resolv_get(struct ipaddr *out, size_t max, size_t *count)
 	static bool has_warned;
 	int fd;
 
-	if (dirfd_etc == -1) /* the sandbox would kill the call */
+	if (dirfd_etc == -1) /* seccomp would kill the process for openat(2) */
 		return;
 	fd = openat(dirfd_etc, "resolv.conf", RESOLV_OPEN_FLAGS);
 	if (fd == -1 && (errno == EACCES || errno == EPERM)) {

@@ -41,8 +41,8 @@ is_bound_off_uplink(const struct policy_env *e)
 	return false;
 }
 
-/* Route this host's packets that match r by the routes to specific networks, or else
- * by the uplink. */
+/* Let local packets that match r bypass the VPN: they use a specific route of
+ * the main table if there is one, or else the uplink's default route. */
 static void
 add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 {
@@ -64,7 +64,7 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 
 /* Packets of the kernel's WireGuard have no uid, so only the port identifies them. */
 static void
-add_wireguard(struct rtnl_rules *w, uint16_t port)
+add_wireguard_bypass(struct rtnl_rules *w, uint16_t port)
 {
 	struct rtnl_rule r = {
 	    .proto = IPPROTO_UDP, .sport = {port, port}, .local = true};
@@ -72,8 +72,8 @@ add_wireguard(struct rtnl_rules *w, uint16_t port)
 	add_bypass(w, r);
 	if (!w->has_prefixes || port == UINT16_MAX)
 		return;
-	/* The copy of the uplink's route goes with its link. WireGuard must not send
-	 * into its own interface then. */
+	/* If the uplink goes down, its copied default route disappears. These
+	 * rules then keep WireGuard from sending into its own interface. */
 	r.table = RT_TABLE_MAIN;
 	r.skips_tunnels = true;
 	w->rule[w->n++] = r;
@@ -83,9 +83,9 @@ add_wireguard(struct rtnl_rules *w, uint16_t port)
 	w->rule[w->n++] = r;
 }
 
-/* The uid tells wesher's packets from those of a program that takes a free port.
- * Root
- * made the listening sockets, and the kernel checks reverse paths as root. */
+/* Add bypass rules for a listening port, limited to `user` and root so that
+ * other users cannot bypass the VPN. Root is included because it created the
+ * sockets, and because the kernel checks reverse paths as uid 0. */
 static void
 add_listener(struct rtnl_rules *w, struct rtnl_rule r, uid_t user)
 {
@@ -102,10 +102,10 @@ has_rp_filter(const struct rtnl_uplink *up)
 	return up->probe_addr.len != 16 && up->path.src.len != 0;
 }
 
-/* The connections of the gossip process to one port of other members. */
+/* Add bypass rules for the gossip process's connections to a remote port. */
 static void
-add_connect(const struct priv *p, const struct rtnl_uplink *up, uint16_t port,
-    struct rtnl_rules *w)
+add_outbound_bypass(const struct priv *p, const struct rtnl_uplink *up,
+    uint16_t port, struct rtnl_rules *w)
 {
 	const struct ipaddr *bound = &p->env.pol->bind_addr;
 	struct rtnl_rule r = {
@@ -127,16 +127,16 @@ add_connect(const struct priv *p, const struct rtnl_uplink *up, uint16_t port,
 }
 
 static void
-want_bypass(
+add_bypass_rules(
     const struct priv *p, const struct rtnl_uplink *up, struct rtnl_rules *w)
 {
 	const struct policy *pol = p->env.pol;
 	const struct port_range gossip = {pol->cluster_port, pol->cluster_port};
 	uint16_t i;
 
-	add_wireguard(w, p->wgkey->port);
+	add_wireguard_bypass(w, p->wgkey->port);
 	if (p->wgkey->listening != 0 && p->wgkey->listening != p->wgkey->port)
-		add_wireguard(w, p->wgkey->listening);
+		add_wireguard_bypass(w, p->wgkey->listening);
 	add_listener(w, (struct rtnl_rule){.sport = gossip}, p->user);
 	if (pol->relay.first != 0)
 		add_listener(w,
@@ -144,7 +144,7 @@ want_bypass(
 			.proto = IPPROTO_UDP, .sport = pol->relay},
 		    p->user);
 	for (i = 0; i < pol->connect.n; i++)
-		add_connect(p, up, pol->connect.port[i], w);
+		add_outbound_bypass(p, up, pol->connect.port[i], w);
 	/* The reverse path filter sees ports only if a rule for all interfaces names one. */
 	if (has_rp_filter(up))
 		w->rule[w->n++] = (struct rtnl_rule){.sport = {1, 1}};
@@ -153,7 +153,7 @@ want_bypass(
 /* Each member has a host route: to its tunnel, or an unreachable one. With
  * --exclusive-net the main table decides for the whole overlay network. */
 static void
-want_members(const struct policy_env *e, struct rtnl_rules *w)
+add_overlay_rule(const struct policy_env *e, struct rtnl_rules *w)
 {
 	w->rule[w->n++] = (struct rtnl_rule){
 	    .table = e->pol->exclusive_net ? RT_TABLE_MAIN : rtnl_owner,
@@ -164,7 +164,7 @@ want_members(const struct policy_env *e, struct rtnl_rules *w)
 /* Without these rules another VPN, or the exit node, would get the packets for the
  * accepted prefixes. */
 static void
-want_accepted_prefixes(const struct policy_env *e, struct rtnl_rules *w)
+add_accepted_prefix_rules(const struct policy_env *e, struct rtnl_rules *w)
 {
 	const struct route_options *r = &e->pol->ranges;
 	const struct accepted_prefix *g;
@@ -186,7 +186,7 @@ want_accepted_prefixes(const struct policy_env *e, struct rtnl_rules *w)
 /* The exit node gets new connections, those from the overlay address, and forwarded
  * packets. An answer from a different address of this host matches none of these. */
 static void
-want_exit(const struct priv *p, struct rtnl_rules *w)
+add_exit_node_rules(const struct priv *p, struct rtnl_rules *w)
 {
 	const struct ipaddr *dns = &p->env.pol->ranges.dns;
 	const uint32_t table = RTNL_EXIT_TABLE;
@@ -207,7 +207,7 @@ want_exit(const struct priv *p, struct rtnl_rules *w)
 	    .table = table, .local = true, .invert = true};
 }
 
-/* 0 or -errno. */
+/* Install the routing rules of one address family. Returns 0 or -errno. */
 static int
 repair_family(struct priv *p, bool v6, bool by_uplink)
 {
@@ -226,17 +226,17 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	w.self = *policy_own_addr(e);
 	w.has_prefixes = has_prefixes;
 	w.always_install = bypass;
-	/* The uplink is found in the main table, whatever the VPN's table has. */
+	/* Make the marked lookups of rtnl_host_get() use the main table. */
 	w.rule[0] = (struct rtnl_rule){.table = RT_TABLE_MAIN, .marked = true};
 	w.n = 1;
 	if (members)
-		want_members(e, &w);
+		add_overlay_rule(e, &w);
 	if (bypass)
-		want_bypass(p, up, &w);
+		add_bypass_rules(p, up, &w);
 	if (has_prefixes)
-		want_accepted_prefixes(e, &w);
+		add_accepted_prefix_rules(e, &w);
 	if (has_exit)
-		want_exit(p, &w);
+		add_exit_node_rules(p, &w);
 	n = rtnl_rules_set(&w); /* after an error some rules may be there */
 	if (members && !e->pol->exclusive_net)
 		rtnl_mirror_set(e->ifindex, n != 0);

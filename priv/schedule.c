@@ -1,6 +1,6 @@
 /*
- * Notes which work is due, and when. Changes are collected for a moment, so that a
- * burst of them causes the work once. timers.c does it.
+ * Sets the timers that timers.c runs. Work is delayed briefly, so that a burst
+ * of changes triggers it only once.
  */
 #include "priv/priv.h"
 

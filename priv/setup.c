@@ -7,7 +7,7 @@
 
 #include "priv/priv.h"
 
-static bool opened; /* the connection to WireGuard stays for all repairs */
+static bool opened; /* wg_open() has succeeded and is not repeated */
 
 void
 setup_key(struct wgkey *k, int fd)
@@ -41,7 +41,7 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 		(void)sodium_mprotect_readwrite(k->priv);
 		memcpy(k->priv, key, WG_KEY_LEN);
 		(void)crypto_scalarmult_base(k->pub, k->priv);
-		/* If this fails the next repair does it. */
+		/* If this fails, the next repair() sets the key. */
 		(void)wg_device_set(ifindex, k->priv, k->port);
 		(void)sodium_mprotect_noaccess(k->priv);
 		close(k->fd);
@@ -55,10 +55,10 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 
 /* The ports that are tried behind NAT, beginning with priv_own_port(). They are
  * far apart, because other programs take whole ranges of ports. */
-#define OWN_PORT_TRIES 16
+#define NAT_PORT_TRIES 16
 
 static uint16_t
-own_port(const struct wgkey *k, unsigned try)
+nat_port(const struct wgkey *k, unsigned try)
 {
 	const unsigned first = priv_own_port(k->pub) - PRIV_OWN_PORT_FIRST;
 
@@ -66,17 +66,17 @@ own_port(const struct wgkey *k, unsigned try)
 			  (first + try * 281) % PRIV_OWN_PORT_COUNT);
 }
 
-/* An earlier run may have moved to a port of its own. */
+/* Choose the listen port. Keep `found` if a previous run chose it for NAT. */
 static void
 adopt_port(const struct policy *pol, struct wgkey *k, uint16_t found)
 {
 	unsigned i;
 
 	k->port = k->asked = pol->wireguard_port;
-	for (i = 0; i < OWN_PORT_TRIES && found != pol->wireguard_port; i++)
-		if (own_port(k, i) == found) {
+	for (i = 0; i < NAT_PORT_TRIES && found != pol->wireguard_port; i++)
+		if (nat_port(k, i) == found) {
 			k->port = found;
-			k->asked = own_port(k, 0);
+			k->asked = nat_port(k, 0);
 			k->may_move_port = true;
 		}
 }
@@ -121,9 +121,9 @@ link_start(const struct policy *pol, struct wgkey *k, const struct rtnl_link *l)
 		    pol->interface);
 	wg_device_free(&d);
 	for (i = 0; (err = link_up(pol, k, l)) == -EADDRINUSE &&
-		    k->may_move_port && i < OWN_PORT_TRIES;
+		    k->may_move_port && i < NAT_PORT_TRIES;
 	     i++) {
-		k->port = own_port(k, i);
+		k->port = nat_port(k, i);
 		k->was_set = true;
 	}
 	if (err != 0)
@@ -170,8 +170,9 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 	return err;
 }
 
-/* The kernel sleeps for an RCU grace period for each peer that goes with its
- * interface: a large mesh would outlast the time for a stop. */
+/* Remove the peers before the interface. Deleting the interface waits an RCU
+ * grace period per peer, which would exceed the stop timeout in a large
+ * mesh. */
 static void
 remove_peers(const struct rtnl_link *l)
 {

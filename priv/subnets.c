@@ -14,7 +14,7 @@
 
 /* The widest network of this host that contains the prefix, or NULL. */
 static const struct ipnet *
-own_net(const struct policy_env *e, const struct ipnet *prefix)
+containing_lan(const struct policy_env *e, const struct ipnet *prefix)
 {
 	const struct ipnet *widest = NULL;
 	const struct rtnl_own *o;
@@ -34,7 +34,7 @@ bool
 subnets_has_route(const struct policy_env *e, const struct ipnet *prefix)
 {
 	const struct route_options *r = &e->pol->ranges;
-	const struct ipnet *own = own_net(e, prefix);
+	const struct ipnet *own = containing_lan(e, prefix);
 	size_t i;
 
 	for (i = 0; i < r->nadvertised; i++)
@@ -65,9 +65,11 @@ override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 	return n;
 }
 
-/* An unreachable route would also refuse the lookups that name an interface. */
+/* List the wanted routes in v. An accepted prefix falls back to a throw route,
+ * because an unreachable route would also fail lookups bound to an
+ * interface. */
 static size_t
-want_routes(const struct policy_env *e, struct rtnl_fixed *v)
+list_wanted_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
 	const struct route_options *r = &e->pol->ranges;
 	const struct ipnet all = {.ip.len = 4};
@@ -90,7 +92,8 @@ want_routes(const struct policy_env *e, struct rtnl_fixed *v)
 	return n;
 }
 
-/* The group also tells a later run that this one may have turned forwarding on. */
+/* Set the interface's link group and forwarding. The group also tells the next
+ * run that wesher may have enabled forwarding. */
 static void
 set_link(struct priv *p)
 {
@@ -114,7 +117,8 @@ subnets_set(struct priv *p)
 	int n;
 
 	set_link(p);
-	n = rtnl_fixed_set(p->env.ifindex, want, want_routes(&p->env, want));
+	n = rtnl_fixed_set(
+	    p->env.ifindex, want, list_wanted_routes(&p->env, want));
 	if (n < 0 && bucket_take(&p->log_limit, p->env.now))
 		log_warnx("cannot add the routes of --accept-routes and "
 			  "--exit-node: %s\tevent=kernel-error",
@@ -131,13 +135,13 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 	const struct ipnet *net;
 	size_t i;
 
-	/* Turning the sysctl off has also ended forwarding on the interface. */
+	/* Clearing net.ipv4.ip_forward also resets the interface's setting. */
 	if (r->is_gateway)
 		set_link(p);
 	n->forwards = host_forwards(r) &&
 		      rtnl_forwards(e->pol->overlay.ip.len, 0);
 	for (i = 0; i < r->n; i++) {
-		if ((net = own_net(e, &r->v[i].net)) == NULL)
+		if ((net = containing_lan(e, &r->v[i].net)) == NULL)
 			continue;
 		n->is_local[i] = 1 + (net->bits < r->v[i].net.bits);
 		if (n->is_local[i] == 2 && p->net.is_local[i] != 2)

@@ -12,15 +12,16 @@
 #include "common/nft/nft.h"
 #include "priv/priv.h"
 
-/* After a restart the earlier table stays for so long, since access rules need the names
- * of the adopted peers. The names of devices come last, with their gateways' offers. */
+/* How long the previous run's table is kept after a restart, because access
+ * rules need the peers' names. Device names arrive last, hence the short wait
+ * even after all peers are named. */
 #define HOLD_TIME_UNNAMED 5000 /* ms */
 #define HOLD_TIME_NAMED	  1000
 
-/* WireGuard's packets have no uid. Packets from the overlay address belong to
- * connections through the exit node, and must not leave when its route is lost. */
+/* Exit node kill switch: accept WireGuard's packets by port, as they have no
+ * uid. Drop packets from the overlay address, which belong in the tunnel. */
 static void
-write_own(struct nft *n, const struct table_input *in)
+write_kill_switch(struct nft *n, const struct table_input *in)
 {
 	size_t i;
 
@@ -44,14 +45,14 @@ write_table(struct nft *n, void *arg)
 	const struct rules *r = p->env.rules;
 	const bool denies = p->table.falls_back || policy_awaits_rules(&p->env);
 
-	/* The next start would take a remaining counter for access rules. */
+	/* A leftover drop counter would make the next start assume a filter. */
 	if (p->table.has_filter && !policy_filters(&p->env)) {
 		nft_message(n, NFT_MSG_DELTABLE, 0);
 		nft_message(n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
 	}
 	if (p->env.pol->ranges.uses_exit_node) {
 		nft_chain(n, NFT_OWN_CHAIN, NULL, 0, 0);
-		write_own(n, &p->table.input);
+		write_kill_switch(n, &p->table.input);
 	}
 	nft_append(n, p->table.routes, p->table.nroutes);
 	n->set = NFT_FIXED_SETS_MAX;
@@ -66,7 +67,7 @@ write_table(struct nft *n, void *arg)
 /* Does the kernel lack nftables? Other errors may be temporary, such as
  * EPERM for a table that a different program owns. */
 static bool
-never_filters(const struct table *t, int err)
+kernel_lacks_nftables(const struct table *t, int err)
 {
 	return !t->has_filter &&
 	       (err == -EPROTONOSUPPORT || err == -EAFNOSUPPORT ||
@@ -92,7 +93,7 @@ table_set(struct priv *p)
 }
 
 int
-table_try(struct priv *p, bool falls_back)
+table_try_load(struct priv *p, bool falls_back)
 {
 	struct table *t = &p->table;
 	const bool filters = policy_filters(&p->env);
@@ -102,7 +103,7 @@ table_try(struct priv *p, bool falls_back)
 	if (t->nroutes > 0 || filters)
 		err = nftables_load(write_table, p);
 	else if (t->has_filter && (err = nftables_delete()) == -EPERM)
-		err = 0; /* the table is that of a different program */
+		err = 0; /* another program owns the table */
 	if (err != 0)
 		return err;
 	if (t->is_cut)
@@ -119,7 +120,7 @@ table_load(struct priv *p)
 {
 	struct table *t = &p->table;
 	const bool filters = policy_filters(&p->env);
-	const int err = table_try(p, false);
+	const int err = table_try_load(p, false);
 
 	if (err == 0)
 		return 0;
@@ -130,8 +131,8 @@ table_load(struct priv *p)
 		    strerror(-err));
 	/* The routes stay, so packets for members are dropped and none leaves
 	 * unencrypted. */
-	if (filters && table_try(p, true) != 0 &&
-	    (p->state != PS_START || !never_filters(t, err))) {
+	if (filters && table_try_load(p, true) != 0 &&
+	    (p->state != PS_START || !kernel_lacks_nftables(t, err))) {
 		t->is_cut = t->lost_peers = true;
 		device_remove_peers(p->env.ifindex);
 	}
@@ -139,7 +140,7 @@ table_load(struct priv *p)
 	t->error = err;
 	t->is_loaded = false;
 	t->held_since = 0;
-	/* The kernel sends no notice when the owner of a table ends. */
+	/* Retry by timer: nothing reports that a table's owner has exited. */
 	t->at = p->env.now + REPAIR_RETRY;
 	return filters && t->has_filter && !t->is_cut ? 0 : err;
 }
@@ -151,8 +152,8 @@ table_deny(struct priv *p, bool on)
 	int err;
 
 	p->env.denies = on;
-	if ((err = table_try(p, false)) != 0 && !filtered &&
-	    never_filters(&p->table, err))
+	if ((err = table_try_load(p, false)) != 0 && !filtered &&
+	    kernel_lacks_nftables(&p->table, err))
 		p->env.denies = false;
 	else if (err != 0)
 		(void)table_load(p);
@@ -161,7 +162,7 @@ table_deny(struct priv *p, bool on)
 
 /* The rate limit prevents a fight with a program that reverts each change. */
 void
-table_notices(struct priv *p)
+table_handle_events(struct priv *p)
 {
 	if (!nftables_event_drain() ||
 	    (p->table.nroutes == 0 && !policy_filters(&p->env)))

@@ -46,7 +46,7 @@ net_addrs(const struct priv *p, struct priv_net *n)
 
 /* With --mtu auto: WireGuard adds 80 bytes to packets over IPv6. */
 static void
-follow_mtu(const struct policy_env *e)
+update_auto_mtu(const struct policy_env *e)
 {
 	const uint32_t least = e->pol->overlay.ip.len == 16 ? 1280 : 576;
 	uint32_t mtu = e->host.mtu;
@@ -60,7 +60,7 @@ follow_mtu(const struct policy_env *e)
 		log_info("%s: the MTU is %u", e->pol->interface, mtu);
 }
 
-/* Warn once each time that the host enters such a network. */
+/* Warn once whenever the host joins a LAN that contains the overlay network. */
 static void
 warn_wide_lan(const struct priv *p, struct priv_net *n)
 {
@@ -116,7 +116,7 @@ timers_read_net(struct priv *p)
 	routing_report(p, routing);
 	warn_wide_lan(p, &n);
 	subnets_fill_net(p, &n);
-	follow_mtu(e);
+	update_auto_mtu(e);
 	net_addrs(p, &n);
 	if (e->pol->bind_iface[0] == '\0') {
 		priv_ip_to(&n.def4, &e->host.up[0].path.src);

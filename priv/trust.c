@@ -97,7 +97,8 @@ trust_name_is_taken(
 	       ledger_has_name(&e->ledger, &by, w->name);
 }
 
-/* A key that was retired never returns, so successions form no circle. */
+/* Record an admin key's successor. Retired keys are refused, to avoid
+ * cycles. */
 static int
 retire(struct ledger *l, const struct record *r)
 {
@@ -108,7 +109,7 @@ retire(struct ledger *l, const struct record *r)
 		return -EACCES;
 	if (h->nretired == SUCCESSIONS_MAX)
 		return -ENOSPC;
-	/* Root's commands do not trust this process: see common/signed/ledger_open.c. */
+	/* Save the signature, so that ledger_open() can verify the new key. */
 	(void)file_patch(
 	    l->fd, r, sizeof(*r), LEDGER_SUCCESSION_OFFSET(h->nretired));
 	memcpy(h->retired[h->nretired].key, r->sig.signer, ADMIN_KEY_LEN);
@@ -118,7 +119,8 @@ retire(struct ledger *l, const struct record *r)
 }
 
 int
-trust_note(struct policy_env *e, const struct record *r, const char *own_name)
+trust_store_record(
+    struct policy_env *e, const struct record *r, const char *own_name)
 {
 	struct ledger *l = &e->ledger;
 	const struct ledger_head before = l->head;

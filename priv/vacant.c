@@ -1,6 +1,6 @@
 /*
- * The vacant addresses, by address and by end. Nothing here calls the kernel or
- * logs.
+ * The overlay addresses of former members, indexed by address and by expiry.
+ * Nothing here calls the kernel or logs.
  */
 #include <stdlib.h>
 

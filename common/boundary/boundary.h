@@ -34,7 +34,7 @@
 #define CONF_RELAY_PORTS   1000
 #define TRUSTED_IFACES_MAX 16 /* interfaces in --trust-iface */
 #define PSK_LEN		   32
-#define CONF_METRICS	   113 /* "unix:", the path of a socket, NUL */
+#define CONF_METRICS_SIZE  113 /* "unix:", the path of a socket, NUL */
 
 #define DEF_CLUSTER_PORT   7946
 #define DEF_WIREGUARD_PORT 51820
@@ -129,7 +129,7 @@ struct conf {
 	char key_file[CONF_KEY_FILE_SIZE]; /* named in a warning; "": no file */
 	/* --hosts-domain: DOMAIN[,DOMAIN]... */
 	char hosts_domains[CONF_DOMAINS];
-	char metrics[CONF_METRICS]; /* see check_metrics(); "": none */
+	char metrics[CONF_METRICS_SIZE]; /* see check_metrics(); "": none */
 	uint32_t required_rules; /* minimum version of signed rules; 0: none */
 	uint32_t rules_len; /* bytes of signed rules after this struct */
 	bool has_local_rules;
@@ -169,7 +169,7 @@ struct policy {
 	struct ipaddr advertise_addr; /* len 0: detected automatically */
 	char bind_iface[IFNAMSIZ];
 	struct admins admins; /* keys that admit peers; n 0: admission is off */
-	bool only_warn; /* --admission warn: only expelled names need one */
+	bool only_warn; /* --admission warn: refuse only expelled names */
 	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
 	bool keep_interface, no_etc_hosts, foreground, allow_static;
 	bool init; /* this start has made a new WireGuard key */
@@ -193,7 +193,7 @@ enum handover_fd {
 	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
 	HANDOVER_FD_LOCK, /* the locked pid file */
 	HANDOVER_FD_NULL, /* always /dev/null */
-	HANDOVER_FD_FRONT, /* pipe on which the front process waits */
+	HANDOVER_FD_FRONT, /* pipe on which the command awaits startup */
 	HANDOVER_FD_SYSLOG, /* a datagram socket, not connected yet */
 	HANDOVER_FD_NOTIFY, /* connected to NOTIFY_SOCKET */
 	HANDOVER_FD_HOSTS, /* the socket to wesher-hosts */
@@ -247,7 +247,7 @@ struct handover {
 	uint32_t at[HANDOVER_PARTS + 1]; /* offset of each part, then the end */
 };
 
-/* Returns fd, or -1 if this start has only /dev/null there. */
+/* Returns fd, or -1 if it is only a /dev/null placeholder. */
 static inline int
 handover_fd(const struct handover *h, enum handover_fd fd)
 {
@@ -407,7 +407,7 @@ struct priv_peer_set {
 	uint8_t oldkey[WG_KEY_LEN];
 	struct priv_ep endpoint;
 	uint8_t signing_key[SIGNING_KEY_LEN];
-	struct chain chain; /* admits the name and both keys; or zeros */
+	struct chain chain; /* signatures over name and keys; or zeros */
 };
 
 struct priv_peer_del {
@@ -428,7 +428,7 @@ struct priv_vacant {
 
 struct priv_expel {
 	struct priv_hdr h;
-	struct admission by; /* signs the name with identity_none */
+	struct admission by; /* admin signature over name and identity_none */
 	uint8_t namelen;
 	uint8_t pad[3];
 	char name[256]; /* namelen bytes, then zeros */
@@ -444,8 +444,8 @@ struct priv_punch {
 	struct priv_ep endpoint;
 };
 
-/* ROUTE assigns a prefix to a peer. KEPT reports a prefix of an adopted
- * peer. */
+/* ROUTE assigns a prefix to a peer. KEPT reports a prefix that a peer already
+ * had on the interface at startup. */
 struct priv_route {
 	struct priv_hdr h;
 	struct priv_ip addr;
@@ -494,7 +494,7 @@ enum {
 	PRIV_LAYER_SECCOMP = 0x01,
 	PRIV_LAYER_LANDLOCK = 0x02,
 	PRIV_LAYER_BOUND = 0x04, /* bounding set and securebits are locked */
-	PRIV_LAYER_USER = 0x08 /* it runs as a user of its own */
+	PRIV_LAYER_USER = 0x08 /* wesher-priv runs as a dedicated user */
 };
 
 struct priv_net {
@@ -582,9 +582,10 @@ enum priv_fd {
 };
 
 /* Seconds, see Limits in wesher-priv(8). */
-#define PRIV_ALIVE_INTERVAL 11 /* long enough for two probes */
-#define PRIV_SILENCE_MAX    30
-#define PRIV_LEAVE_MAX	    10
+#define PRIV_ALIVE_INTERVAL \
+	11 /* time between the gossip process's heartbeats */
+#define PRIV_SILENCE_MAX 30
+#define PRIV_LEAVE_MAX	 10
 
 /* Convert to and from the form in records. The bool is false for malformed
  * input. */

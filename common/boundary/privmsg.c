@@ -14,7 +14,7 @@ static const struct {
     PRIV_RECORDS(TYPE){0, 0, "?"}};
 
 /* No hidden padding: wesher-priv checks every byte of a record. */
-/* NOLINTNEXTLINE(bugprone-macro-parentheses): a member takes none */
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): `member` is a field name */
 #define SIZE(name, number, size, member)                                \
 	_Static_assert(sizeof(((union priv_msg *)0)->member) == (size), \
 	    "size of " #name);

@@ -59,8 +59,8 @@ filter_new(uint32_t arch, uint32_t other)
 		return NULL;
 	}
 	if (f->arch != seccomp_arch_native()) {
-		/* Remove the native one first, because all architectures of a
-		 * filter must have the same byte order. */
+		/* Remove the native architecture first, because a filter cannot
+		 * mix byte orders. */
 		keep_first_error(
 		    f, seccomp_arch_remove(f->ctx, seccomp_arch_native()));
 		keep_first_error(f, seccomp_arch_add(f->ctx, f->arch));

@@ -62,7 +62,8 @@ verify_successions(struct ledger *l, int dir, const char *file, bool writable)
 	free(trusted);
 	if (i == l->head.nretired)
 		return 0;
-	/* The gossip process will send the genuine ones again. */
+	/* Drop unverified key changes; the gossip process resends valid
+	 * ones. */
 	l->head.nretired = i;
 	return writable ? ledger_save_head(l) : 0;
 }

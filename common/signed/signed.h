@@ -69,7 +69,7 @@ bool admins_parse(const char *text, struct admins *out);
 /* Slots beyond RECORDS_MAX, so that a full mesh can still expel a host or
  * revoke a ticket. */
 #define RECORDS_RESERVE 1024
-/* Every succession and the RECORD_UPGRADE always have a slot. */
+/* Admin key changes and the RECORD_UPGRADE have slots of their own. */
 #define RECORDS_TOTAL_MAX (RECORDS_MAX + RECORDS_RESERVE + SUCCESSIONS_MAX + 1)
 #define TICKET_NAMES	  64 /* bytes of a ticket's name pattern, with NUL */
 
@@ -77,16 +77,16 @@ enum record_kind {
 	RECORD_NONE, /* a name and an identity without a signature */
 	RECORD_ADMISSION,
 	RECORD_EXPULSION, /* the subject is the last known identity, or zeros */
-	/* In these two, subject.signing is the ticket's key, the number is its
-	 * expiry and the name is its pattern. */
+	/* For TICKET and TICKET_END, subject.signing is the ticket's key,
+	 * sig.number its expiry, and name the pattern of allowed names. */
 	RECORD_TICKET,
 	RECORD_TICKET_END,
-	RECORD_SUCCESSION, /* subject.signing replaces the signer */
+	RECORD_SUCCESSION, /* subject.signing is the signer's new admin key */
 	/* Ends version 1 signatures; the number counts these records. */
 	RECORD_UPGRADE,
 	/* An admission that a ticket's key has signed. The number is the ticket's id. */
 	RECORD_BY_TICKET,
-	/* These two have only a version 1 signature. */
+	/* The RECORD_V1_* kinds have only a version 1 signature. */
 	RECORD_V1_ADMISSION,
 	RECORD_V1_EXPULSION,
 	RECORD_KINDS
@@ -118,7 +118,7 @@ struct record {
 	uint8_t v1_sig[ADMIN_SIG_LEN]; /* the version 1 signature */
 };
 
-/* The signatures from an administrator to a member. */
+/* The signature chain that proves a member's admission. */
 struct chain {
 	/* A RECORD_V1_ADMISSION uses only the fields time and bytes. */
 	struct signature admission;
@@ -168,11 +168,12 @@ struct ledger_head {
 	uint8_t mesh[MESH_ID_LEN]; /* zeros: not known yet */
 	uint8_t v1_ended;
 	uint8_t nretired;
-	uint8_t nentries[2]; /* big-endian */
+	uint8_t nentries[2]; /* number of entries, big-endian */
 	/* The mesh has signed access rules, even if their file is lost. */
 	uint8_t has_rules;
 	uint8_t pad[25];
-	/* Entries beyond RECORDS_MAX, big-endian. Release 1.0 ignores them. */
+	/* Number of entries in use beyond RECORDS_MAX, big-endian. Release 1.0
+	 * reads only the first nentries. */
 	uint8_t nreserve[2];
 	struct {
 		uint8_t key[ADMIN_KEY_LEN], successor[ADMIN_KEY_LEN];

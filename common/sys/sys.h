@@ -53,7 +53,7 @@ int64_t clock_now(void);
  * that time.
  */
 struct awake {
-	int64_t due; /* us; when the owner means to run again; 0: unknown */
+	int64_t due; /* us; the caller's next planned wakeup; 0: unknown */
 	int64_t slept; /* us; total time that was not counted */
 };
 #define AWAKE_DELAY_MAX (5 * US_PER_S) /* a longer delay counts as sleep */

@@ -1,4 +1,5 @@
-/* Whoever listens at the socket of a userspace WireGuard gets the private key. */
+/* Finds a userspace WireGuard's socket. It must be root's, because the private
+ * key is sent to it. */
 #include <sys/socket.h>
 #include <sys/stat.h>
 

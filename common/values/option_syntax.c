@@ -37,7 +37,7 @@ is_socket_path(const char *s)
 {
 	size_t n = strlen(s);
 
-	return s[0] == '/' && n + 5 < CONF_METRICS && s[n - 1] != '/' &&
+	return s[0] == '/' && n + 5 < CONF_METRICS_SIZE && s[n - 1] != '/' &&
 	       check_name(s, n);
 }
 

@@ -203,9 +203,9 @@ void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
 /* accepted_prefixes.c */
 
 /*
- * The options for subnet routes and exit nodes: wesher(8), ROUTES. A struct
- * range is an accepted prefix, from --accept-routes. Members may route any
- * prefix that lies within one.
+ * The options for subnet routes and exit nodes: wesher(8), ROUTES. An accepted
+ * prefix is an entry of --accept-routes. Members may route any prefix that lies
+ * within an accepted prefix.
  */
 #define ACCEPTED_MAX   64 /* accepted prefixes */
 #define ADVERTISED_MAX 1024 /* prefixes that one host advertises */

@@ -42,8 +42,8 @@ open_in_place(struct hosts *h)
 	return fd;
 }
 
-/* Save the copy in the lock file. Its length comes first, so that an incomplete
- * copy can be detected. */
+/* Save the recovery copy of /etc/hosts in the lock file. Its length comes
+ * first, so that an incomplete copy can be detected. */
 static int
 save_in_lock(struct hosts *h, const char *text, size_t len)
 {
@@ -129,7 +129,7 @@ finish_write(struct hosts *h)
 	return r;
 }
 
-/* Copy labels, access control lists and others, as far as the kernel allows. */
+/* Copy extended attributes, such as SELinux labels and ACLs; ignore errors. */
 static void
 copy_xattrs(int from, int to)
 {

@@ -113,10 +113,10 @@ int rtnl_routes(unsigned ifindex, const struct ipaddr *src,
  * would delete it. *out is from malloc(3), or NULL.
  */
 int rtnl_routes_get(unsigned ifindex, struct rtnl_change **out, size_t *n);
-/* Start or stop mirroring both kinds of routes in table rtnl_owner.
- * rtnl_routes() then also updates the copies. */
+/* Start or stop copying the peer routes and unreachable routes to this mesh's
+ * own routing table. rtnl_routes() then also updates the copies. */
 void rtnl_mirror_set(unsigned ifindex, bool on);
-/* Add the copies that are missing and remove those that are not wanted. */
+/* Bring the route copies in this mesh's table in line with the main table. */
 void rtnl_mirror_repair(unsigned ifindex);
 /* Delete all unreachable routes. */
 int rtnl_unreachable_clear(void);
@@ -155,7 +155,7 @@ bool rtnl_forwards(uint8_t addrlen, unsigned ifindex);
 
 /* rtnl_host.c */
 
-/* The most addresses of this host that are read. */
+/* Maximum number of local addresses that rtnl_host_get() returns. */
 #define RTNL_OWN_MAX 128
 
 struct rtnl_own {
@@ -164,14 +164,14 @@ struct rtnl_own {
 	/* Not advertised to members: the address is loopback, link-local,
 	 * temporary (RFC 8981) or deprecated, or its link is down. */
 	bool hidden;
-	bool deprecated; /* or tentative, or a duplicate (RFC 4862) */
+	bool deprecated; /* deprecated, tentative or duplicate (RFC 4862) */
 	bool tunnel; /* its link is a tunnel */
 };
 
 struct rtnl_route {
 	unsigned oif;
 	struct ipaddr src, gw;
-	uint32_t mtu; /* 0: that of the link */
+	uint32_t mtu; /* 0: the link's MTU applies */
 	/* The answer is a routing table entry, which the next fields describe.
 	 * An old kernel never reports entries. */
 	bool is_entry;
@@ -194,7 +194,7 @@ struct rtnl_uplink {
 /* IPv6 link-local addresses are left out, because they mean nothing without
  * their interface. */
 struct rtnl_host {
-	struct rtnl_own own[RTNL_OWN_MAX]; /* except those of `skip` */
+	struct rtnl_own own[RTNL_OWN_MAX]; /* without the mesh interface */
 	size_t nown;
 	struct rtnl_uplink up[2]; /* IPv4, IPv6 */
 	/* The next hops of both uplinks, and the smaller of their MTUs. */
@@ -246,7 +246,7 @@ struct rtnl_rule {
 struct rtnl_rules {
 	uint8_t family;
 	struct ipaddr self; /* the source address of packets for members */
-	/* Install the rules even without a competing rule. */
+	/* Install the rules even if no other program's rule diverts traffic. */
 	bool always_install;
 	bool has_prefixes; /* accepted prefixes are routed to the interface */
 	size_t n;

@@ -107,7 +107,7 @@ struct rtnl_via {
 #define RTNL_BACKSTOP_METRIC (rtnl_owner - 1)
 
 /* Derive rtnl_owner from the name of the interface. */
-void rtnl_owner_init(const char *interface);
+void rtnl_mesh_id_init(const char *interface);
 /* Is this a route to the interface, or any other route of this mesh? */
 bool rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex);
 

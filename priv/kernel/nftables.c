@@ -21,7 +21,7 @@ static struct nft empty_batch; /* only the name of the table */
  * foreign change.
  */
 static int
-watch_others(void)
+watch_foreign_changes(void)
 {
 	struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
 					 offsetof(struct nlmsghdr, nlmsg_pid)),
@@ -47,7 +47,7 @@ nftables_open(const char *interface, bool watch)
 	nft_init(&empty_batch, interface);
 	if (nl_open(&requests, NETLINK_NETFILTER) == -1)
 		return -errno;
-	return watch ? watch_others() : 0;
+	return watch ? watch_foreign_changes() : 0;
 }
 
 static int
@@ -83,7 +83,7 @@ send_batch(bool recreate, void (*write)(struct nft *, void *), void *arg)
 	return send_and_free(&n);
 }
 
-/* A failing batch makes the kernel wait, so check first. */
+/* Check for the table before deleting it, because a failed batch is slow. */
 static bool
 table_exists(void)
 {

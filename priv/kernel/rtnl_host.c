@@ -17,7 +17,7 @@
 
 #include "priv/kernel/kernel_int.h"
 
-#define LOOPBACK_IFINDEX 1 /* its ifindex in every namespace */
+#define LOOPBACK_IFINDEX 1 /* the same in every network namespace */
 
 /*
  * Internet addresses for route lookups. There are several, because a host may

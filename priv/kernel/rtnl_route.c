@@ -22,7 +22,7 @@ static bool mirrored; /* the mesh's table has copies of the routes */
 /* Each interface has its own number, because two meshes may need a route to the
  * same address. */
 void
-rtnl_owner_init(const char *interface)
+rtnl_mesh_id_init(const char *interface)
 {
 	uint32_t h = 2166136261; /* FNV-1a */
 

@@ -193,8 +193,8 @@ rtnl_rules_set(const struct rtnl_rules *want)
 			break;
 	if (i == n && f.n == n)
 		return n > 0 && f.is_preceded ? -EEXIST : (int)n;
-	/* Add the new rules before deleting the old ones, so that no packet
-	 * meets neither. */
+	/* Add the new rules before deleting the old ones, so that there is no
+	 * moment without rules. */
 	for (i = 0; i < n && err == 0; i++)
 		err = add_rule(family, priority, &want->rule[i]);
 	for (i = 0; i < f.n; i++)
