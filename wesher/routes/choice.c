@@ -12,9 +12,11 @@
 #include "wesher/net/net.h"
 #include "wesher/routes/routes_int.h"
 
-/* Prefixes beyond the limit of wesher-priv are listed with their reason. */
+/* Track more prefixes than wesher-priv installs, so that the excess can be reported as
+ * refused. */
 #define ROUTES_KNOWN_MAX (2 * PREFIXES_MAX)
-/* After a start, a standby waits this long for the router of the earlier run. */
+/* After a restart, wait this long for the previously used subnet router before failing
+ * over to a standby. */
 #define ADOPTED_ROUTER_TIMEOUT (10 * US_PER_S)
 
 static int
@@ -124,7 +126,8 @@ choice_rules_allow(const struct routes *routes, const struct router *r,
 {
 	const struct rules *rules = &routes->ruleset->own.rules;
 
-	/* Checking a signature is slow, so the name comes last. */
+	/* Try the WireGuard key first: matching by name may need a slow signature
+	 * check. */
 	return rules_allow_route(rules, net, NULL, r->tunnel.key) ||
 	       (rules_allow_route(rules, net, r->member->name, r->tunnel.key) &&
 		   admit_proves_name(routes->trust, r->member));
@@ -136,16 +139,18 @@ router_rank(const struct router *r)
 {
 	if (r->member->state == MEMBER_LEFT)
 		return 0;
-	if (standby_is_silent(&r->health))
+	if (router_is_unresponsive(&r->health))
 		return 1;
-	if (standby_is_proven(&r->health))
+	if (standby_can_take_over(&r->health))
 		return 4;
 	return r->member->state == MEMBER_ALIVE ? 3 : 2;
 }
 
-/* Among equal routers, the order of the options decides. */
+/* Record r as a candidate router for the prefix. On equal rank, prefer the router
+ * whose accepted prefix comes first in the options. */
 static void
-note_offer(struct routes *routes, struct router *r, const struct ipnet *net)
+consider_router(
+    struct routes *routes, struct router *r, const struct ipnet *net)
 {
 	struct route *rt = find_or_add_route(&routes->choice, net);
 	const struct accepted_prefix *g;
@@ -185,7 +190,7 @@ each_offer(struct routes *routes,
 }
 
 static bool
-is_rival_route(const struct route *rt, const struct route *other)
+conflicts_with_route(const struct route *rt, const struct route *other)
 {
 	return other != NULL && other != rt && other->router != NULL &&
 	       other->router != rt->best_other &&
@@ -195,26 +200,27 @@ is_rival_route(const struct route *rt, const struct route *other)
 /* Within one accepted prefix, a longer prefix must not take traffic from a different router.
  * Accepted prefixes that are nested are the operator's own choice. */
 static bool
-overlaps_earlier(struct choice *c, struct route *rt)
+overlaps_existing_route(struct choice *c, struct route *rt)
 {
 	struct ipnet wider = rt->net;
 	struct route *o;
 
 	for (o = choice_next(rt); o != NULL && ipnet_covers(&rt->net, &o->net);
 	     o = choice_next(o))
-		if (is_rival_route(rt, o))
+		if (conflicts_with_route(rt, o))
 			return true;
 	while (wider.bits > rt->range->net.bits) {
 		wider.bits--;
 		wider.ip.b[wider.bits / 8] &= (uint8_t) ~(
 		    0x80 >> wider.bits % 8);
-		if (is_rival_route(rt, find_route(c, &wider)))
+		if (conflicts_with_route(rt, find_route(c, &wider)))
 			return true;
 	}
 	return false;
 }
 
-/* May the router of an earlier run still turn out to offer the prefix? */
+/* Should this host keep waiting for the offer of the subnet router that it used before
+ * the restart? */
 static bool
 awaits_adopted_router(struct routes *routes, const struct route *rt)
 {
@@ -238,13 +244,13 @@ choose_router(struct choice *c, struct route *rt)
 	struct router *current = rt->current, *other = rt->best_other;
 
 	rt->overlaps = current == NULL && other != NULL &&
-		       overlaps_earlier(c, rt);
+		       overlaps_existing_route(c, rt);
 	if (current == NULL || other == NULL)
 		return rt->overlaps ? NULL : current != NULL ? current : other;
 	if (current->member->state == MEMBER_LEFT)
 		return other->member->state != MEMBER_LEFT ? other : current;
-	return standby_is_silent(&current->health) &&
-		       standby_is_proven(&other->health)
+	return router_is_unresponsive(&current->health) &&
+		       standby_can_take_over(&other->health)
 		   ? other
 		   : current;
 }
@@ -266,7 +272,8 @@ report_route(const struct route *rt, enum log_level level, const char *why)
 	event_sayf(&news, "%s is routed by %s", prefix, news.member);
 }
 
-/* The prefix that an earlier run has left for a device belongs to devices.c. */
+/* Remove the route, unless it is a device's address inherited from the previous run:
+ * devices.c manages those. */
 static void
 release_route(struct routes *routes, struct route *rt)
 {
@@ -302,11 +309,11 @@ request_route(struct routes *routes, struct route *rt)
 }
 
 static void
-note_health(struct route *rt)
+report_health_change(struct route *rt)
 {
 	const struct router *r = rt->router;
 	const bool is_down = r->member->state > MEMBER_SUSPECT ||
-			     standby_is_silent(&r->health);
+			     router_is_unresponsive(&r->health);
 
 	if (is_down != rt->is_down && rt->is_reported)
 		report_route(rt, LOG_L_INFO, is_down ? ROUTE_DOWN : NULL);
@@ -325,7 +332,7 @@ update_route(struct routes *routes, struct route *rt)
 	rt->is_adopted = false;
 	if ((rt->router = choose_router(c, rt)) != NULL) {
 		request_route(routes, rt);
-		note_health(rt);
+		report_health_change(rt);
 		return;
 	}
 	release_route(routes, rt);
@@ -334,13 +341,14 @@ update_route(struct routes *routes, struct route *rt)
 }
 
 static void
-note_standby(struct routes *routes, struct router *r, const struct ipnet *net)
+mark_active_or_standby(
+    struct routes *routes, struct router *r, const struct ipnet *net)
 {
 	const struct route *rt = find_route(&routes->choice, net);
 
 	if (rt == NULL || rt->router == NULL || rt->noffers < 2)
 		return;
-	r->health.is_watched |= rt->router == r;
+	r->health.has_standby |= rt->router == r;
 	r->health.is_standby |= rt->router != r;
 }
 
@@ -355,16 +363,17 @@ choice_update(struct routes *routes)
 		rt->noffers = 0;
 		rt->current = rt->best_other = NULL;
 	}
-	each_offer(routes, note_offer);
-	/* The routers that stay come first, since new prefixes must not overlap theirs. */
+	each_offer(routes, consider_router);
+	/* Keep the existing assignments first, so that new prefixes are checked for
+	 * overlap against them. */
 	RB_FOREACH (rt, route_tree, &c->tree)
 		rt->router = rt->current;
 	RB_FOREACH_SAFE (rt, route_tree, &c->tree, next)
 		update_route(routes, rt);
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
-		r->has_new_tunnel = r->health.is_watched =
+		r->has_new_tunnel = r->health.has_standby =
 		    r->health.is_standby = false;
-	each_offer(routes, note_standby);
+	each_offer(routes, mark_active_or_standby);
 }
 
 void

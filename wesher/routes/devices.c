@@ -1,7 +1,8 @@
 /*
- * Turns the devices of the offers into requests to wesher-priv, in the gossip process. A
- * gateway chooses their names and keys, and may be hostile. So a device gives way to every
- * member, and to each device that this host knew before.
+ * Asks wesher-priv to configure the devices (plain WireGuard clients) that gateways
+ * advertise. Runs in the gossip process. A gateway chooses its devices' names and
+ * keys, and may be hostile. So in a conflict, members and previously known devices
+ * win.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +16,9 @@
 
 #define DEVICES_MAX 1024
 
-/* A new member learns of the device within this time, and takes its next address. */
-#define NEWCOMER_TIMEOUT (15 * US_PER_S)
+/* How long a device keeps an address that a new member also claims. This gives the
+ * member time to notice the conflict and choose another address. */
+#define DEVICE_ADDR_CONFLICT_TIMEOUT (15 * US_PER_S)
 
 static void
 device_free(struct devices *ds, struct device *d)
@@ -122,7 +124,7 @@ devices_router_gone(struct routes *routes, const struct router *r)
 
 /* gateway is NULL for this host. */
 static void
-note_offered(struct routes *routes, const struct router *gateway,
+mark_device_offered(struct routes *routes, const struct router *gateway,
     const struct offered_device *id)
 {
 	struct devices *ds = &routes->devices;
@@ -152,14 +154,14 @@ yields_addr_to_member(struct routes *routes, struct device *d)
 	const int64_t now = routes->self->now;
 
 	if (!peers_want_addr(routes->self->peers, &d->addr)) {
-		d->yields_at = 0;
+		d->addr_conflict_deadline = 0;
 		return false;
 	}
-	if (d->yields_at == 0)
-		d->yields_at = now + NEWCOMER_TIMEOUT;
-	if (!d->request.is_granted || now >= d->yields_at)
+	if (d->addr_conflict_deadline == 0)
+		d->addr_conflict_deadline = now + DEVICE_ADDR_CONFLICT_TIMEOUT;
+	if (!d->request.is_granted || now >= d->addr_conflict_deadline)
 		return true;
-	routes_update_at(routes, d->yields_at);
+	routes_update_at(routes, d->addr_conflict_deadline);
 	return false;
 }
 
@@ -191,7 +193,7 @@ conflicts_with_device(const struct routes *routes, const struct device *d)
 }
 
 static const char *
-why_unwanted(struct routes *routes, struct device *d)
+device_rejection_reason(struct routes *routes, struct device *d)
 {
 	enum admission_status s;
 
@@ -200,7 +202,7 @@ why_unwanted(struct routes *routes, struct device *d)
 	if (!d->is_own && !d->gateway->tunnel.is_set)
 		return "this host has no tunnel to its gateway";
 	s = device_admission_status(routes, &d->id, gateway_key(routes, d));
-	if (!admission_is_enough(routes->trust, s))
+	if (!admission_allows_member(routes->trust, s))
 		return admission_status_reason(s);
 	if (!d->is_own && !d->is_wanted &&
 	    names_taken_by(routes->trust, d->id.name) != NULL)
@@ -258,7 +260,8 @@ request_device(struct routes *routes, struct device *d)
 	const uint32_t chain = admission_chain_digest(routes->trust, &claim);
 
 	d->is_wanted = true;
-	/* wesher-priv grants rights by the signatures of the last request. */
+	/* Repeat the request if the device's signatures or the gateway's tunnel have
+	 * changed. */
 	if (chain != d->chain_digest ||
 	    (!d->is_own && d->gateway->has_new_tunnel))
 		d->request = (struct route_request){0};
@@ -275,7 +278,7 @@ request_device(struct routes *routes, struct device *d)
 }
 
 static void
-note_offers(struct routes *routes)
+mark_offered_devices(struct routes *routes)
 {
 	const struct device_list *own = &routes->state->devices;
 	struct router *r;
@@ -285,10 +288,10 @@ note_offers(struct routes *routes)
 	TAILQ_FOREACH (d, &routes->devices.all, entry)
 		d->is_offered = false;
 	for (i = 0; routes->conf->ranges.is_gateway && i < own->n; i++)
-		note_offered(routes, NULL, &own->v[i]);
+		mark_device_offered(routes, NULL, &own->v[i]);
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		for (i = 0; i < r->offer.ndevices; i++)
-			note_offered(routes, r, &r->offer.devices[i]);
+			mark_device_offered(routes, r, &r->offer.devices[i]);
 }
 
 void
@@ -297,14 +300,15 @@ devices_update(struct routes *routes)
 	struct devices *ds = &routes->devices;
 	struct device *d, *next;
 
-	note_offers(routes);
+	mark_offered_devices(routes);
 	TAILQ_FOREACH_SAFE (d, &ds->all, entry, next) {
 		/* A device cannot change its address, but a new member can. */
 		if (d->is_offered && !d->is_own &&
 		    ipaddr_eq(&d->addr, &routes->addrs->overlay.addr))
 			overlay_conflict_device(
 			    routes->addrs, routes->self->now, d->id.name);
-		if ((d->why = why_unwanted(routes, d)) != NULL && d->is_wanted)
+		if ((d->why = device_rejection_reason(routes, d)) != NULL &&
+		    d->is_wanted)
 			release_device(routes, d);
 		if (!d->is_offered)
 			device_free(ds, d);

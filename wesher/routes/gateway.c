@@ -27,7 +27,7 @@ struct host_search {
 };
 
 static void
-note_host(void *arg, const struct known_host *h)
+match_host_name(void *arg, const struct known_host *h)
 {
 	struct host_search *s = arg;
 
@@ -42,7 +42,7 @@ is_host_name(const struct routes *routes, const char *name)
 	    &routes->state->mesh.records, name);
 	struct host_search s = {name, false};
 
-	admission_each_host(routes->trust, note_host, &s);
+	admission_each_host(routes->trust, match_host_name, &s);
 	return s.found || (r != NULL && r->sig.kind == RECORD_ADMISSION &&
 			      memcmp(r->subject.signing,
 				  routes->self->id.wireguard, WG_KEY_LEN) != 0);
@@ -136,7 +136,8 @@ is_addr_free(const struct routes *routes, const struct offered_device *id)
 	       !devices_have_addr(routes, &host);
 }
 
-/* Add the device with its first free address from that attempt on. Returns NULL, or the error. */
+/* Add the device at its first free candidate address, starting at index `attempt`.
+ * Returns NULL, or an error message. */
 static const char *
 add_at_free_addr(struct routes *routes, unsigned attempt)
 {
@@ -172,7 +173,7 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 		return 0;
 	strlcpy(id.name, name, sizeof(id.name));
 	s = device_admission_status(routes, &id, routes->self->id.wireguard);
-	if (!admission_is_enough(routes->trust, s))
+	if (!admission_allows_member(routes->trust, s))
 		return REFUSE(reply, len, "cannot add %s: %s", name,
 		    admission_status_reason(s));
 	if (peers_with_key(routes->self->peers, id.key) != NULL)
@@ -207,7 +208,7 @@ reachable_nets(const struct conf *c)
 /* A device connects to the configured port. Behind NAT, WireGuard uses that port only once
  * the NAT router forwards it. */
 static void
-answer_added(struct routes *routes, const struct device *d)
+reply_device_added(struct routes *routes, const struct device *d)
 {
 	const struct ipaddr *dns = &routes->conf->ranges.dns;
 	char addr[IPADDR_STRLEN], server[IPADDR_STRLEN];
@@ -255,14 +256,15 @@ gateway_result(struct routes *routes, const struct device *d)
 		fail_addition(routes, why);
 		return true;
 	}
-	answer_added(routes, d);
+	reply_device_added(routes, d);
 	g->command = 0;
 	return false;
 }
 
-/* No answer of wesher-priv would end the command for a device that is gone or unwanted. */
+/* Fail a waiting `wesher device add` if its device was removed or rejected, since no
+ * reply from wesher-priv will complete the command. */
 void
-gateway_follow_up(struct routes *routes)
+gateway_check_pending_add(struct routes *routes)
 {
 	const struct gateway *g = &routes->gateway;
 	const struct device *d;
@@ -288,7 +290,7 @@ gateway_remove(struct routes *routes, const char *name, char *reply, size_t len)
 
 	if (device_list_remove(&routes->state->devices, name)) {
 		saved = save_device_list(routes);
-		routes_update(routes); /* the next command may take the name */
+		routes_update(routes); /* free the name before replying */
 		snprintf(reply, len, "%s is removed", name);
 		return saved ||
 		       REFUSE(reply, len,

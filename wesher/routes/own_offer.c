@@ -1,6 +1,7 @@
 /*
- * This host's offer, in the gossip process. A subnet router that does not forward offers no
- * prefix. It also withdraws a prefix whose link it has lost, so that the members fail over.
+ * Builds this host's offer: the prefixes and devices that it advertises. Runs in the
+ * gossip process. No prefix is advertised while IP forwarding is off. A prefix is also
+ * withdrawn when its link goes down, so that the members fail over.
  */
 #include <sys/param.h>
 
@@ -10,7 +11,8 @@
 #include "common/log.h"
 #include "wesher/routes/routes_int.h"
 
-/* wesher-priv can turn on IPv4 for one interface, which is enough for a gateway. */
+/* An IPv4 gateway for devices needs no global sysctl, because wesher-priv can enable
+ * IPv4 forwarding per interface. */
 const char *
 own_offer_missing_sysctl(const struct routes *routes)
 {
@@ -24,9 +26,10 @@ own_offer_missing_sysctl(const struct routes *routes)
 						     : NULL;
 }
 
-/* A network that never had an address of this host lies behind a gateway. */
+/* Track whether this host still has an address in each advertised network. If it never
+ * had one, the network is assumed to be behind a next hop and stays advertised. */
 static void
-note_links(struct routes *routes)
+update_link_states(struct routes *routes)
 {
 	const struct priv_net *net = &routes->addrs->underlay.net;
 	const struct route_options *r = &routes->conf->ranges;
@@ -37,7 +40,8 @@ note_links(struct routes *routes)
 	bool is_up;
 
 	for (i = 0; i < r->nadvertised; i++) {
-		/* A full list may lack the address. */
+		/* If the address list may be truncated, assume that the link is still
+		 * up. */
 		is_up = link[i] == LINK_UP && net->naddr == PRIV_NET_ADDRS;
 		for (k = 0; k < net->naddr && !is_up; k++)
 			is_up = priv_ip_from(&a, &net->addr[k]) &&
@@ -46,7 +50,7 @@ note_links(struct routes *routes)
 			log_warnx("%s is not offered: " OWN_OFFER_LINK_LOST
 				  "\tevent=no-forwarding",
 			    ipnet_str(&r->advertised[i], buf));
-		if (is_up || link[i] != LINK_NEVER)
+		if (is_up || link[i] != LINK_NEVER_UP)
 			link[i] = is_up ? LINK_UP : LINK_LOST;
 	}
 }
@@ -85,7 +89,7 @@ own_offer_update(struct routes *routes)
 			  "\tevent=no-forwarding",
 		    sysctl);
 	o->warned = sysctl != NULL;
-	note_links(routes);
+	update_link_states(routes);
 	if (o->b == NULL && (o->b = malloc(OFFER_BYTES_MAX)) == NULL)
 		fatalx("out of memory");
 	if ((o->len = write_offer(routes, o->b)) > 0)

@@ -1,7 +1,8 @@
 /*
- * The offers of the members, in the gossip process. An offer counts if it has the digest
- * in its member's metadata, so a part may come from anybody and by any way. The parts are
- * packets, which reach every member that gossip reaches.
+ * Fetches the members' offers (advertised prefixes and devices), in the gossip
+ * process. An offer is verified against the digest in its member's metadata, so its
+ * chunks may come from any sender. Chunks are sent as gossip packets, so they work
+ * wherever gossip does.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,8 @@
 #include "common/log.h"
 #include "wesher/routes/routes_int.h"
 
-/* A malicious member can invent routers by the thousand. */
+/* Caps the memory for all offers, since a malicious member can invent thousands of
+ * routers. */
 #define OFFERS_BYTES_MAX (2u << 20)
 
 struct router *
@@ -24,7 +26,7 @@ routers_find(const struct routes *routes, const struct member *mb)
 }
 
 static void
-drop_parts(struct routers *rs, struct fetch *f)
+drop_offer_chunks(struct routers *rs, struct fetch *f)
 {
 	rs->bytes -= f->total;
 	free(f->b);
@@ -36,7 +38,7 @@ static void
 router_free(struct routers *rs, struct router *r)
 {
 	TAILQ_REMOVE(&rs->all, r, entry);
-	drop_parts(rs, &r->fetch);
+	drop_offer_chunks(rs, &r->fetch);
 	rs->bytes -= r->offer_len;
 	offer_free(&r->offer);
 	free(r);
@@ -83,13 +85,13 @@ routers_member_event(struct routes *routes, const struct swim_event *ev)
 	}
 	if (r == NULL) {
 		if ((r = calloc(1, sizeof(*r))) == NULL)
-			return; /* its next announcement is another try */
+			return; /* retried at the next announcement */
 		r->member = ev->m;
 		TAILQ_INSERT_TAIL(&routes->routers.all, r, entry);
 	}
 	if (memcmp(r->digest, meta.offer, OFFER_DIGEST_LEN) != 0) {
 		memcpy(r->digest, meta.offer, OFFER_DIGEST_LEN);
-		drop_parts(&routes->routers, &r->fetch);
+		drop_offer_chunks(&routes->routers, &r->fetch);
 		schedule_fetch(routes, r);
 	} else if (r->fetch.ask_at != NEVER)
 		schedule_fetch(routes, r);
@@ -114,7 +116,7 @@ routers_tunnel_changed(struct routes *routes, const char *name)
 }
 
 static void
-request_part(struct routes *routes, struct router *r)
+request_offer_chunk(struct routes *routes, struct router *r)
 {
 	struct offer_message m = {
 	    .type = USER_OFFER_REQUEST, .offset = (uint16_t)r->fetch.have};
@@ -136,7 +138,7 @@ routers_fetch(struct routes *routes)
 		if (!is_other_online_member(r->member))
 			continue;
 		if (r->fetch.ask_at <= routes->self->now)
-			request_part(routes, r);
+			request_offer_chunk(routes, r);
 		rs->fetch_at = earlier(rs->fetch_at, r->fetch.ask_at);
 	}
 }
@@ -159,18 +161,18 @@ finish_fetch(struct routes *routes, struct router *r)
 		f->ask_at = NEVER;
 		routes_changed(routes);
 	}
-	drop_parts(&routes->routers, f);
+	drop_offer_chunks(&routes->routers, f);
 }
 
 static void
-store_part(
+store_offer_chunk(
     struct routes *routes, struct router *r, const struct offer_message *m)
 {
 	struct routers *rs = &routes->routers;
 	struct fetch *f = &r->fetch;
 
 	if (f->total != m->total)
-		drop_parts(rs, f);
+		drop_offer_chunks(rs, f);
 	if (m->offset != f->have)
 		return;
 	if (f->b == NULL) {
@@ -189,10 +191,11 @@ store_part(
 	if (f->have == f->total)
 		finish_fetch(routes, r);
 	else
-		request_part(routes, r);
+		request_offer_chunk(routes, r);
 }
 
-/* A router and its standby have the same offer, so one part may serve both. */
+/* An empty reply answers a probe. A chunk is stored for every router that announces
+ * its digest, since a router and its standby may have identical offers. */
 void
 routers_recv_reply(struct routes *routes, const struct ipport *from,
     const struct offer_message *m)
@@ -201,9 +204,9 @@ routers_recv_reply(struct routes *routes, const struct ipport *from,
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		if (m->part.len == 0)
-			r->health.echoes |= ipaddr_eq(
+			r->health.answers_probes |= ipaddr_eq(
 			    &from->ip, &r->tunnel.addr);
 		else if (r->fetch.ask_at != NEVER &&
 			 memcmp(r->digest, m->digest, OFFER_DIGEST_LEN) == 0)
-			store_part(routes, r, m);
+			store_offer_chunk(routes, r, m);
 }

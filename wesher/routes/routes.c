@@ -7,7 +7,7 @@
 
 #include "wesher/routes/routes_int.h"
 
-/* An update visits all routes, so changes that follow each other are collected. */
+/* An update scans all routes, so changes within this interval are batched. */
 #define UPDATE_INTERVAL_MIN (50 * US_PER_MS)
 
 void
@@ -23,7 +23,7 @@ routes_init(struct routes *routes, struct addrs *addrs, struct ruleset *ruleset)
 	    .ruleset = ruleset,
 	    .routers.fetch_at = NEVER,
 	    .standby.round_at = NEVER,
-	    .prompt_saves = {.rate = 2, .burst = 16},
+	    .immediate_save_limit = {.rate = 2, .burst = 16},
 	    .update_at = NEVER,
 	    .updated_at = INT64_MIN / 2};
 	TAILQ_INIT(&routes->routers.all);
@@ -73,7 +73,7 @@ routes_update(struct routes *routes)
 		r->tunnel = peers_tunnel(r->member);
 	gateway_drop_expelled(routes);
 	devices_update(routes);
-	gateway_follow_up(routes);
+	gateway_check_pending_add(routes);
 	choice_update(routes);
 	standby_update(routes);
 }

@@ -49,11 +49,13 @@ struct route {
 	RB_ENTRY(route) entry;
 	struct ipnet net;
 	struct router *router; /* the chosen subnet router, or NULL */
-	/* The accepted prefix that allows best_other, or else current. */
+	/* The configured prefix under which the offer of best_other is accepted, or
+	 * the offer of `current` if best_other is NULL. */
 	const struct accepted_prefix *range;
 	uint8_t key
 	    [WG_KEY_LEN]; /* the router's key in the last request, or zeros */
-	/* The key is from an earlier run, and that member's offer is not known yet. */
+	/* The route is inherited from the previous run, and its router's offer is not
+	 * known yet. */
 	bool is_adopted;
 	struct route_request request;
 	bool is_reported; /* the chosen router was logged */
@@ -61,9 +63,10 @@ struct route {
 	/* The prefix overlaps one that a different router had first. */
 	bool overlaps;
 
-	/* Each update computes these anew. */
+	/* choice_update() recomputes the following fields. */
 	unsigned noffers;
-	struct router *current; /* has `key`, and still offers the prefix */
+	/* The router in use (the owner of `key`), if it still offers the prefix. */
+	struct router *current;
 	struct router *best_other; /* the best other router that offers it */
 };
 
@@ -87,7 +90,7 @@ choice_accepts(const struct route_options *r, const struct ipnet *offered,
 bool choice_rules_allow(const struct routes *routes, const struct router *r,
     const struct ipnet *net);
 
-/* wesher-priv has found this prefix at a tunnel of an earlier run. */
+/* Take over a prefix that wesher-priv found on a tunnel left by the previous run. */
 void choice_adopt(struct routes *routes, const struct priv_route *kept);
 void choice_router_gone(struct routes *routes, const struct router *r);
 void choice_update(struct routes *routes);
@@ -105,12 +108,14 @@ struct device {
 	const struct router
 	    *gateway; /* NULL: this host, or a router that is gone */
 	bool is_offered; /* an offer listed it in the last update */
-	bool is_wanted; /* wesher-priv was asked for it */
-	const char *why; /* why it is not wanted, or NULL */
+	bool is_wanted; /* the device was requested from wesher-priv */
+	const char *why; /* why the device is rejected, or NULL */
 	struct route_request request;
-	uint32_t chain_digest; /* of the signatures in the last request */
-	/* When it gives way to a member that claims its address; 0: no member does. */
-	int64_t yields_at;
+	/* A hash of the signatures in the last request, to detect changes. */
+	uint32_t chain_digest;
+	/* When the device loses its address to a member that claims it; 0: no
+	 * conflict. */
+	int64_t addr_conflict_deadline;
 	bool is_reported; /* it was logged as reachable */
 	/* The last handshake of this host's own device, in s since 1970; 0: none. */
 	int64_t handshake;
@@ -136,7 +141,7 @@ bool device_is_signed(const struct routes *routes, const struct device *d);
 
 /* `wesher device add`, while it waits for wesher-priv. Only one runs at a time. */
 struct gateway {
-	uint32_t command; /* its id; 0: no command waits */
+	uint32_t command; /* the waiting command's id, or 0 */
 	struct offered_device adding;
 };
 
@@ -153,7 +158,7 @@ bool gateway_remove(
 /* What this host routes for the members. */
 
 /* Does this host have an address in a network that it advertises? */
-enum own_link { LINK_NEVER, LINK_UP, LINK_LOST };
+enum own_link { LINK_NEVER_UP, LINK_UP, LINK_LOST };
 #define OWN_OFFER_LINK_LOST "this host has lost its link or its address there"
 
 struct own_offer {
@@ -173,16 +178,18 @@ void own_offer_recv_request(struct routes *routes, const struct ipport *from,
 
 /* standby.c */
 
-/* Whether the tunnel to a router answers. Only prefixes with several routers need that. */
+/* The results of probing a subnet router's tunnel. Routers are probed only if several
+ * offer the same prefix. */
 
 struct router_health {
-	bool is_watched; /* it routes a prefix that has a standby */
-	bool is_standby; /* it offers a prefix that a different router has */
+	bool has_standby; /* active router of a prefix that has a standby */
+	bool is_standby; /* standby for another router's prefix */
 	bool had_first_probe;
-	bool echoes; /* its wesher has answered a probe through the tunnel */
+	/* The router's daemon has answered a probe through the tunnel. */
+	bool answers_probes;
 	bool is_probed; /* a probe was sent since the counters were read */
-	uint64_t rx; /* the bytes received from it, at that reading */
-	unsigned unanswered, answered; /* probes in a row */
+	uint64_t rx; /* the tunnel's received bytes at the last reading */
+	unsigned unanswered, answered; /* counts of consecutive probes */
 };
 
 struct standby {
@@ -204,19 +211,19 @@ struct router {
 	struct fetch {
 		uint8_t *b; /* malloc'ed, or NULL */
 		size_t have, total; /* bytes received, and expected */
-		int64_t since; /* the requests slow down from this time on */
+		int64_t since; /* start of the fetch, for retry backoff */
 		int64_t
 		    ask_at; /* the next request; NEVER: the offer is complete */
 	} fetch;
 	struct peers_tunnel tunnel; /* as of the last update */
-	/* The tunnel was set up again since then, and has lost its routes. */
+	/* The tunnel was recreated since the last update, and has lost its routes. */
 	bool has_new_tunnel;
 	struct router_health health;
 };
 
 struct routers {
 	TAILQ_HEAD(, router) all; /* the oldest first */
-	size_t bytes; /* of all offers and their parts */
+	size_t bytes; /* memory used by complete and partial offers */
 	int64_t fetch_at;
 };
 
@@ -238,8 +245,11 @@ void unreachable_start(struct routes *routes);
 /* peers/ reports that an address has gained or lost its tunnel, or is free. */
 void unreachable_changed(struct routes *routes, const char *name,
     const struct ipaddr *addr, enum peers_addr what);
-/* Before each save: list the tunnels and devices, which a reboot would end. With
- * saves_online, the state has all online members, and these need no entry. */
+/*
+ * Call before saving the state. Adds the addresses of current tunnels and devices to
+ * the list, so that they are unreachable after a reboot. With saves_online, online
+ * members are skipped, because the state file lists them anyway.
+ */
 void unreachable_list_tunnels(struct routes *routes, bool saves_online);
 /* Renew the unreachable route of an online member that gets no tunnel. */
 void unreachable_renew(const struct routes *routes, const struct peer_view *v);
@@ -264,12 +274,12 @@ struct routes {
 	struct devices devices;
 	struct gateway gateway;
 	/* Limits how often a new address causes an immediate save. */
-	struct bucket prompt_saves;
+	struct bucket immediate_save_limit;
 
 	/* When routes and devices are next derived from the offers; or NEVER. */
 	int64_t update_at;
 	int64_t updated_at;
-	unsigned records_seen; /* the count of changes in trust/ */
+	unsigned records_seen; /* trust->records.changes at the last update */
 };
 
 void routes_init(

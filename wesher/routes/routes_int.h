@@ -12,7 +12,8 @@ void routes_update_at(struct routes *routes, int64_t at);
 
 #define ROUTE_RETRY_INTERVAL (5 * US_PER_S)
 
-/* seq is 0 if memory was short, which counts as a refusal. */
+/* seq is 0 if the request could not be allocated; it is then retried like a refused
+ * request. */
 static inline void
 route_request_sent(struct route_request *q, int64_t now, uint32_t seq)
 {
@@ -62,7 +63,7 @@ bool devices_result(struct routes *routes, const struct priv_result *r);
  * dropped from this host's list as a result. */
 bool gateway_result(struct routes *routes, const struct device *d);
 /* Fail the command if its device is gone, or cannot be requested. */
-void gateway_follow_up(struct routes *routes);
+void gateway_check_pending_add(struct routes *routes);
 void gateway_stat(struct routes *routes, const struct priv_stat *s);
 /* Remove the devices that the administrator has expelled. */
 void gateway_drop_expelled(struct routes *routes);
@@ -70,11 +71,12 @@ void gateway_drop_expelled(struct routes *routes);
 /* standby.c */
 
 /* Has the router's tunnel failed? */
-bool standby_is_silent(const struct router_health *h);
-/* Has a standby answered for long enough while the router did not? */
-bool standby_is_proven(const struct router_health *h);
+bool router_is_unresponsive(const struct router_health *h);
+/* Has this standby answered enough probes to take over from a failed router? */
+bool standby_can_take_over(const struct router_health *h);
 
-/* Begin or end the rounds, after choice_update() has marked the routers. */
+/* Start or stop periodic probing, after choice_update() has marked the active and
+ * standby routers. */
 void standby_update(struct routes *routes);
 void standby_round(struct routes *routes);
 /* wesher-priv has sent all counters. */
@@ -88,8 +90,11 @@ void routers_fetch(struct routes *routes);
 
 /* unreachable.c */
 
-/* A device has gained or lost its tunnel. It is listed in both cases, since after a reboot
- * its packets must not wait for the gateway's offer. */
+/*
+ * Save a device's address when it gains or loses its tunnel. After a reboot the
+ * address is then unreachable at once, and no packet leaks before the gateway's offer
+ * arrives.
+ */
 void unreachable_list_device(struct routes *routes, const struct device *d);
 
 #endif

@@ -1,32 +1,38 @@
 /*
- * Watches the subnet routers that have a standby, in the gossip process. Gossip needs 40 s to
- * declare a member failed, and may pass while its tunnel does not. So a probe goes into the
- * tunnel in each round, and any byte that WireGuard receives from it is an answer.
+ * Health checks for subnet routers that have a standby, in the gossip process. Gossip
+ * needs 40 s to declare a member failed, and may keep working while the tunnel is
+ * broken. So each round sends a probe through the tunnel, and any byte received counts
+ * as an answer.
  *
- * A failover resets masqueraded connections, so it also needs a standby that answers
- * meanwhile. If this host has lost its own network, no standby does.
+ * A failover resets masqueraded connections, so it happens only if a standby is
+ * answering. This prevents a failover when this host's own network is down.
  */
 #include "wesher/routes/routes_int.h"
 
 #define ROUND_INTERVAL (2 * US_PER_S)
-/* If the router's wesher does not get the probes, its WireGuard still answers with a keepalive
- * within 10 s. */
-#define ROUNDS_UNTIL_SILENT	      4
-#define KEEPALIVE_ROUNDS_UNTIL_SILENT 7
-/* After an outage of this host, a handshake with the router may take 5 s longer. */
-#define ROUNDS_UNTIL_PROVEN 3
+/*
+ * Unanswered rounds after which a router counts as down. The longer limit applies if
+ * its daemon has never answered a probe: then only WireGuard's keepalive answers,
+ * within 10 s.
+ */
+#define ROUNDS_UNTIL_DOWN	    4
+#define KEEPALIVE_ROUNDS_UNTIL_DOWN 7
+/* Answered rounds before a standby may take over. After a local outage, the active
+ * router's handshake may complete 5 s later than the standby's. */
+#define ROUNDS_UNTIL_TAKEOVER 3
 
 bool
-standby_is_silent(const struct router_health *h)
+router_is_unresponsive(const struct router_health *h)
 {
-	return h->unanswered >= (h->echoes ? ROUNDS_UNTIL_SILENT
-					   : KEEPALIVE_ROUNDS_UNTIL_SILENT);
+	return h->unanswered >= (h->answers_probes
+					? ROUNDS_UNTIL_DOWN
+					: KEEPALIVE_ROUNDS_UNTIL_DOWN);
 }
 
 bool
-standby_is_proven(const struct router_health *h)
+standby_can_take_over(const struct router_health *h)
 {
-	return h->answered >= (h->echoes ? ROUNDS_UNTIL_PROVEN : 1);
+	return h->answered >= (h->answers_probes ? ROUNDS_UNTIL_TAKEOVER : 1);
 }
 
 static void
@@ -45,7 +51,8 @@ send_probe(struct routes *routes, const struct router *r)
 		routes->self->ops.send(&to, b, offer_message_put(&m, b));
 }
 
-/* The first probe shows whether the router's wesher answers probes, while the tunnel works. */
+/* Probe each router once right away, to learn whether its daemon answers probes while
+ * the tunnel still works. */
 void
 standby_update(struct routes *routes)
 {
@@ -56,10 +63,10 @@ standby_update(struct routes *routes)
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		h = &r->health;
-		needed |= h->is_watched;
-		if ((h->is_watched || h->is_standby) && !h->had_first_probe)
+		needed |= h->has_standby;
+		if ((h->has_standby || h->is_standby) && !h->had_first_probe)
 			send_probe(routes, r);
-		h->had_first_probe = h->is_watched || h->is_standby;
+		h->had_first_probe = h->has_standby || h->is_standby;
 	}
 	s->round_at =
 	    needed ? earlier(s->round_at, routes->self->now + ROUND_INTERVAL)
@@ -84,7 +91,7 @@ count_answer(struct router_health *h, uint64_t rx)
 		h->answered++;
 	} else {
 		h->unanswered++;
-		if (h->echoes || standby_is_silent(h))
+		if (h->answers_probes || router_is_unresponsive(h))
 			h->answered = 0;
 	}
 	h->rx = rx;
@@ -95,23 +102,24 @@ standby_counters_read(struct routes *routes)
 {
 	struct router_health *h;
 	struct router *r;
-	bool in_doubt = false;
+	bool router_missed_probe = false;
 
 	if (!routes->standby.is_reading)
 		return;
 	routes->standby.is_reading = false;
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
-		const bool was_silent = standby_is_silent(h = &r->health);
+		const bool was_silent = router_is_unresponsive(h = &r->health);
 
 		count_answer(h, peers_tunnel(r->member).rx);
-		in_doubt |= h->is_watched && h->unanswered > 0;
-		if (h->is_watched && (was_silent || standby_is_silent(h)))
+		router_missed_probe |= h->has_standby && h->unanswered > 0;
+		if (h->has_standby && (was_silent || router_is_unresponsive(h)))
 			routes_changed(routes);
 	}
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		h = &r->health;
-		h->is_probed = r->tunnel.is_set &&
-			       (h->is_watched || (h->is_standby && in_doubt));
+		h->is_probed =
+		    r->tunnel.is_set &&
+		    (h->has_standby || (h->is_standby && router_missed_probe));
 		if (h->is_probed)
 			send_probe(routes, r);
 	}

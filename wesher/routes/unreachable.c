@@ -11,8 +11,11 @@
 
 #define PROMPT_SAVE_MEMBERS_MAX 64
 
-/* A claim is valid if the member held the address, or if its name derives it.
- * An invented address would cut this host off from a real host. */
+/*
+ * Trust a saved member's overlay address only if the member held it, or if it is
+ * derived from the member's name. Blocking a made-up address could cut off a real
+ * host.
+ */
 static bool
 is_valid_claim(const struct routes *routes, const struct state_node *n)
 {
@@ -30,17 +33,19 @@ static void
 request_unreachable(
     const struct routes *routes, const struct ipaddr *addr, int64_t since)
 {
-	const int64_t most = routes->conf->forget_after;
-	int64_t left = since + most - self_wall(routes->self);
+	const int64_t max_lifetime = routes->conf->forget_after;
+	int64_t left = since + max_lifetime - self_wall(routes->self);
 
 	left = left < 0 ? 0 : left;
 	if (ipnet_contains(&routes->conf->overlay, addr))
-		(void)priv_vacant(addr, (uint32_t)(left < most ? left : most));
+		(void)priv_vacant(addr,
+		    (uint32_t)(left < max_lifetime ? left : max_lifetime));
 }
 
-/* The tunnel of a member that failed may have lasted longer than the member. */
+/* Keep an existing entry with a later time: the tunnel may have stayed up after the
+ * member was declared failed. */
 static void
-list_saved_member(struct routes *routes, const struct state_node *n)
+remember_member_addr(struct routes *routes, const struct state_node *n)
 {
 	struct unreachable *u = &routes->state->unreachable;
 	const struct unreachable_addr *e = unreachable_find(u, &n->overlay);
@@ -65,7 +70,7 @@ unreachable_start(struct routes *routes)
 			u->v[i].since = wall;
 	for (i = 0; i < routes->state->nnodes; i++, n++)
 		if (is_valid_claim(routes, n))
-			list_saved_member(routes, n);
+			remember_member_addr(routes, n);
 	for (i = 0; i < u->n; i++)
 		request_unreachable(routes, &u->v[i].addr, u->v[i].since);
 	unreachable_expire(u, wall - routes->conf->forget_after);
@@ -79,11 +84,11 @@ static void
 save_new_addr(struct routes *routes)
 {
 	struct self *self = routes->self;
-	const bool is_prompt =
+	const bool is_immediate =
 	    swim_members(self->swim)->n < PROMPT_SAVE_MEMBERS_MAX &&
-	    bucket_take(&routes->prompt_saves, self->now / US_PER_MS);
+	    bucket_take(&routes->immediate_save_limit, self->now / US_PER_MS);
 
-	self_save(self, is_prompt ? SAVE_NEXT_TICK : SAVE_SOON);
+	self_save(self, is_immediate ? SAVE_NEXT_TICK : SAVE_SOON);
 }
 
 void
@@ -109,7 +114,8 @@ unreachable_list_device(struct routes *routes, const struct device *d)
 }
 
 static void
-list_tunnel(struct routes *routes, const char *name, const struct ipaddr *addr)
+remember_tunnel_addr(
+    struct routes *routes, const char *name, const struct ipaddr *addr)
 {
 	struct unreachable *u = &routes->state->unreachable;
 
@@ -117,28 +123,29 @@ list_tunnel(struct routes *routes, const char *name, const struct ipaddr *addr)
 		u->v[u->n - 1].had_tunnel = true;
 }
 
-struct listing {
+struct tunnel_visit {
 	struct routes *routes;
 	bool saves_online;
 };
 
-/* The state leaves out a member whose name JSON cannot hold, which no host name is. */
+/* Skip the tunnels that the saved member list covers. That list omits names that are
+ * not UTF-8, so rely on it only for valid host names. */
 static void
 visit_tunnel(
     void *arg, const char *name, const struct ipaddr *addr, bool is_announced)
 {
-	const struct listing *l = arg;
+	const struct tunnel_visit *l = arg;
 
 	if (!l->saves_online || !is_announced ||
 	    !check_hostname(name, strlen(name)))
-		list_tunnel(l->routes, name, addr);
+		remember_tunnel_addr(l->routes, name, addr);
 }
 
 void
 unreachable_list_tunnels(struct routes *routes, bool saves_online)
 {
 	struct unreachable *u = &routes->state->unreachable;
-	struct listing l = {routes, saves_online};
+	struct tunnel_visit l = {routes, saves_online};
 	const struct device *d;
 	size_t i;
 
@@ -147,7 +154,7 @@ unreachable_list_tunnels(struct routes *routes, bool saves_online)
 	peers_each_tunnel(routes->self->peers, visit_tunnel, &l);
 	TAILQ_FOREACH (d, &routes->devices.all, entry)
 		if (d->is_reported)
-			list_tunnel(routes, d->id.name, &d->addr);
+			remember_tunnel_addr(routes, d->id.name, &d->addr);
 }
 
 bool

@@ -20,14 +20,14 @@ struct compiler {
 	const char *text;
 	uint32_t version;
 	struct group {
-		/* "" for a member that a rule names directly, or a list behind via */
+		/* "" for an implicit group: a single member, or the list after `via` */
 		char name[RULE_NAME_MAX + 1];
 		bool is_network;
 		uint16_t first; /* the index of its first record */
 	} groups[RULES_RECORDS_MAX];
 	struct rule v[RULES_RECORDS_MAX];
 	uint16_t ngroups, n;
-	const struct rules *compiled; /* for the lines `test` */
+	const struct rules *compiled; /* what `test` lines run against */
 };
 
 static bool
@@ -42,7 +42,7 @@ add_record(struct compiler *c, uint16_t group, struct rule x)
 	return true;
 }
 
-/* A group begins with a record that names nobody, which its first member replaces. */
+/* A new group holds one empty placeholder record, which its first member replaces. */
 static uint16_t
 group_new(struct compiler *c, const char *name, bool is_network)
 {
@@ -77,7 +77,7 @@ group_find(const struct compiler *c, const char *name)
 	return NO_GROUP;
 }
 
-/* Read the name behind `group` or `network`. */
+/* Read the name after `group` or `network`, and find or create that group. */
 static uint16_t
 group_define(struct compiler *c, bool is_network)
 {
@@ -126,7 +126,7 @@ group_of(struct compiler *c, const char *word)
 			    word);
 		return i;
 	}
-	if (!word_member(c->w, word, &x))
+	if (!parse_member_word(c->w, word, &x))
 		return NO_GROUP;
 	if (x.kind == RULE_NAME && (i = group_find(c, word)) != NO_GROUP &&
 	    !group_has_name(c, i, word)) {
@@ -171,7 +171,8 @@ read_group(struct compiler *c)
 			    "%.70s: a group cannot contain a group; list its "
 			    "members",
 			    word);
-		if (!word_member(c->w, word, &x) || !add_member(c, group, x))
+		if (!parse_member_word(c->w, word, &x) ||
+		    !add_member(c, group, x))
 			return false;
 	}
 	return group != NO_GROUP;
@@ -221,8 +222,11 @@ add_network(struct compiler *c, uint16_t group, char *word)
 	return add_member(c, group, x);
 }
 
-/* Several subnet routers become a group without a name. Its first record stays empty, so that
- * group_of() does not take it for one member. */
+/*
+ * Parse the subnet routers after `via`. Several routers form an anonymous group. Its
+ * placeholder record stays empty, so that group_of() does not mistake it for a
+ * one-member group.
+ */
 static uint16_t
 read_routers(struct compiler *c)
 {
@@ -241,12 +245,13 @@ read_routers(struct compiler *c)
 	group = group_new(c, "", false);
 	for (; group != NO_GROUP && *word != '\0';
 	     word = next, next = words_next(c->w, true))
-		if (!word_member(c->w, word, &x) || !add_record(c, group, x))
+		if (!parse_member_word(c->w, word, &x) ||
+		    !add_record(c, group, x))
 			return NO_GROUP;
 	return group;
 }
 
-/* The subnet routers behind `via` apply only to the networks of the same line. */
+/* The subnet routers after `via` apply only to the networks on the same line. */
 static bool
 read_network(struct compiler *c, enum stage stage)
 {
@@ -293,13 +298,13 @@ read_pass(struct compiler *c)
 	    (to = group_of(c, words_next(w, false))) == NO_GROUP)
 		return false;
 	word = words_next(w, false);
-	if (*word != '\0' && !word_protocol(w, word, &x.proto))
+	if (*word != '\0' && !parse_protocol_word(w, word, &x.proto))
 		return false;
 	x.pass.line[0] = htons((uint16_t)(w->line >> 16));
 	x.pass.line[1] = htons((uint16_t)w->line);
 	word = words_next(w, true);
 	do {
-		if (*word != '\0' && !word_ports(w, word, &ports))
+		if (*word != '\0' && !parse_ports_word(w, word, &ports))
 			return false;
 		x.pass.ports = (struct port_range){
 		    htons(ports.first), htons(ports.last)};
@@ -374,7 +379,8 @@ read_text(struct compiler *c, enum stage stage)
 	return ok;
 }
 
-/* Sort the records by group, and name each group by its first one. */
+/* Sort the records by group, and replace each group number with the index of the
+ * group's first record. */
 static void
 sort_records(struct compiler *c, struct rule *out)
 {

@@ -1,7 +1,8 @@
 /*
- * Spreads signed access rules, in the gossip process. While members announce a different
- * document, this host sends them notices and fetches a later document. Announcements and notices
- * may lie, so the sources are chosen at random and the rounds slow down.
+ * Distributes the signed access rules, in the gossip process. While members announce
+ * different rules, this host tells them its version and fetches any newer rules.
+ * Members may lie about their version, so sources are chosen at random and retries
+ * back off.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +39,7 @@ rules_fetch_member_event(struct ruleset *rs, const struct member *mb)
 	struct rules_stamp s;
 
 	if (rs->trust->admins.n == 0 || !is_other_online_member(mb) ||
-	    !rules_of_member(mb, &s) ||
+	    !member_rules_stamp(mb, &s) ||
 	    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
 		return;
 	if (rs->fetch.at == NEVER)
@@ -57,7 +58,8 @@ rules_notify(struct ruleset *rs, const struct member *mb, bool asks)
 	    rules_notice_put(&(struct rules_notice){rs->own.stamp, asks}, b));
 }
 
-/* A reply is judged only by its signature, so a stream that hangs delays no later request. */
+/* Replies are verified by their signature and not matched to requests, so a stalled
+ * connection does not delay the next request. */
 static void
 request_document(struct ruleset *rs)
 {
@@ -74,10 +76,14 @@ request_document(struct ruleset *rs)
 	self->ops.stream(self_stream_id(self, STREAM_RULES), &at, b, sizeof(b));
 }
 
-/* The host that runs `wesher rules load` notifies all members at once, and cannot serve them
- * all. So a member that has sent an ordinary notice is preferred to any other source. */
+/*
+ * Choose at random which member to fetch the rules from. A last_resort member is used
+ * only if there is no other candidate. This spares the host that runs `wesher rules
+ * load`, which notifies all members at once but cannot serve them all.
+ */
 static void
-note_source(struct ruleset *rs, const struct member *mb, bool last_resort)
+consider_fetch_source(
+    struct ruleset *rs, const struct member *mb, bool last_resort)
 {
 	if (last_resort ? rs->fetch.nsources == 0
 			: random_u32() % ++rs->fetch.nsources == 0)
@@ -96,12 +102,13 @@ rules_fetch_round(struct ruleset *rs)
 
 	for (i = 0; i < t->n && n < NOTICES_PER_ROUND; i++) {
 		mb = t->list[(first + i) % t->n];
-		if (!is_other_online_member(mb) || !rules_of_member(mb, &s) ||
+		if (!is_other_online_member(mb) ||
+		    !member_rules_stamp(mb, &s) ||
 		    rules_stamp_cmp(&s, &rs->own.stamp) == 0)
 			continue;
 		n++;
 		if (ruleset_wants(rs, &s))
-			note_source(rs, mb, true);
+			consider_fetch_source(rs, mb, true);
 		if (rs->own.b != NULL)
 			rules_notify(rs, mb, false);
 	}
@@ -125,7 +132,7 @@ rules_recv_notice(struct ruleset *rs, const struct ipport *sender,
 	    rs->self->leaving)
 		return;
 	if (ruleset_wants(rs, &n->stamp)) {
-		note_source(rs, mb, n->asks);
+		consider_fetch_source(rs, mb, n->asks);
 		request_document(rs);
 	} else if (n->asks)
 		swim_announce_to(rs->self->swim, rs->self->now, mb);
@@ -139,7 +146,7 @@ may_read_rules(struct ruleset *rs, const struct ipaddr *from)
 	const struct member *mb = tunnel_addr_member(
 	    rs->self, &(struct ipport){*from, rs->self->conf->cluster_port});
 
-	return keyring_is_current_key(rs->trust) ||
+	return message_used_current_key(rs->trust) ||
 	       (mb != NULL && is_other_online_member(mb));
 }
 
@@ -161,7 +168,7 @@ rules_recv_request(struct ruleset *rs, const struct ipaddr *from, size_t *len)
 void
 rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len)
 {
-	const char *why = rs->self->leaving ? NULL : ruleset_offer(rs, b, len);
+	const char *why = rs->self->leaving ? NULL : ruleset_submit(rs, b, len);
 
 	if (why != NULL && rs->own.b == NULL && rs->pending.b == NULL)
 		log_warnx(

@@ -1,6 +1,7 @@
 /*
- * The daemon's part of `wesher rules apply` and `load`, in the gossip process. The document
- * comes in parts, and the answer waits until the members announce it.
+ * The daemon's side of `wesher rules apply` and `load`, in the gossip process. The
+ * signed rules arrive in chunks, and the reply waits until the members announce the
+ * new version.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,8 @@
 #define VERSION_STEP_MAX 1000
 #define CONFIRM_TIMEOUT	 (9 * US_PER_S)
 #define CONFIRM_INTERVAL (250 * US_PER_MS)
-/* In a large mesh the members fetch from each other before this host asks them. */
+/* Delays the first request for confirmation, so that the members of a large mesh have
+ * time to fetch the rules from each other. */
 #define CONFIRM_DELAY_PER_MEMBER (3 * US_PER_MS)
 
 bool
@@ -83,7 +85,7 @@ load_staged(struct ruleset *rs, char *reply, size_t len)
 		return true;
 	if (!check_version(rs, r.version, reply, len))
 		return false;
-	why = ruleset_offer(rs, c->staged, c->staged_len);
+	why = ruleset_submit(rs, c->staged, c->staged_len);
 	return why == NULL ||
 	       REFUSE(reply, len, "cannot load the rules: %s", why);
 }
@@ -133,7 +135,7 @@ is_default_deny(const struct member *mb)
 }
 
 static void
-ask_members(struct ruleset *rs, struct name_list *lacking,
+poll_rules_confirmations(struct ruleset *rs, struct name_list *lacking,
     struct name_list *unfiltered, struct name_list *denying)
 {
 	const struct member_table *t = swim_members(rs->self->swim);
@@ -145,7 +147,7 @@ ask_members(struct ruleset *rs, struct name_list *lacking,
 
 		if (!is_other_online_member(mb))
 			continue;
-		if (!rules_of_member(mb, &s))
+		if (!member_rules_stamp(mb, &s))
 			name_list_add(unfiltered, mb->name);
 		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
 			name_list_add(lacking, mb->name);
@@ -156,7 +158,7 @@ ask_members(struct ruleset *rs, struct name_list *lacking,
 }
 
 void
-rules_load_follow_up(struct ruleset *rs)
+rules_load_check_confirmed(struct ruleset *rs)
 {
 	struct rules_command *c = &rs->command;
 	const int64_t now = rs->self->now;
@@ -172,7 +174,7 @@ rules_load_follow_up(struct ruleset *rs)
 		    "later version: see `wesher rules show`");
 		return;
 	}
-	ask_members(rs, &lacking, &unfiltered, &denying);
+	poll_rules_confirmations(rs, &lacking, &unfiltered, &denying);
 	if (lacking.n > 0 && now < c->until)
 		return;
 	snprintf(text, sizeof(text), "%s version %u",

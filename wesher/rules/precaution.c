@@ -26,7 +26,7 @@ request_default_deny(struct ruleset *rs, bool on)
 {
 	if (on == rs->precaution.is_on)
 		return;
-	/* A tunnel that follows a lost request would be unfiltered. */
+	/* If this request were lost, tunnels created afterwards would be unfiltered. */
 	if (priv_filter(on) == 0)
 		fatalx("cannot set the access rules: out of memory");
 	rs->precaution.is_on = on;
@@ -62,7 +62,8 @@ precaution_saved_tunnel(struct ruleset *rs)
 	request_default_deny(rs, true);
 }
 
-/* A member without rules may come first in the list, and would get an unfiltered tunnel. */
+/* Scan a received member list for announced rules before any tunnel is created.
+ * Otherwise a member listed earlier, without rules, would get an unfiltered tunnel. */
 void
 precaution_stream(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len)
@@ -85,8 +86,11 @@ precaution_stream(
 		}
 }
 
-/* A member that lies could join again and again. So after one false claim, or while this host
- * waits for signed rules, a claim counts only if default deny cuts off no other member. */
+/*
+ * A member that falsely announces rules could prolong default deny by rejoining. So
+ * after one false announcement, or during a wait, start a new wait only if no third
+ * member is online.
+ */
 void
 precaution_member_joined(struct ruleset *rs, const struct member *mb)
 {
@@ -100,8 +104,11 @@ precaution_member_joined(struct ruleset *rs, const struct member *mb)
 		rules_fetch_soon(rs);
 }
 
-/* A host that was given only the new administrator's key cannot verify what the retired
- * key has signed. It believes several members if none of the others contradicts them. */
+/*
+ * Do at least two members announce rules, with no member contradicting them? A host
+ * that knows only the administrator's new key relies on this, since it cannot verify
+ * rules signed by the retired key.
+ */
 static bool
 members_agree(const struct ruleset *rs)
 {

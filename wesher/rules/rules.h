@@ -18,7 +18,7 @@
 
 /* words.c */
 
-/* The words of a line of access rules: wesher-rules(7). */
+/* The tokenizer state for one line of access rules: wesher-rules(7). */
 struct words {
 	char *rest; /* the unread part of the line; reading changes it */
 	unsigned
@@ -31,13 +31,14 @@ struct party {
 	const char *name; /* NULL: not known */
 	bool has_key;
 	uint8_t key[WG_KEY_LEN];
-	struct ipaddr addr; /* len 0 unless it is outside of the mesh */
+	struct ipaddr addr; /* set only for a host outside the mesh */
 };
 
-/* A packet for which the rules are asked whether it would pass. */
+/* A hypothetical packet to test against the rules. */
 struct query {
 	struct party from, to;
-	struct party router; /* leads to to.addr; without a name: any router */
+	/* The subnet router for to.addr. If its name is NULL, any router matches. */
+	struct party router;
 	uint8_t proto;
 	uint16_t port;
 };
@@ -45,7 +46,7 @@ struct query {
 /* The next word, or "" at the end. Blanks separate words, and in a list commas do, too. */
 char *words_next(struct words *w, bool in_list);
 bool word_is(const char *word, const char *keyword);
-/* These three return false after a wrong word, with the message in w->error. */
+/* These three return false on a syntax error, with the message in w->error. */
 bool words_unexpected(struct words *w, const char *word, const char *expected);
 bool words_expect(struct words *w, const char *keyword);
 bool words_end(struct words *w);
@@ -77,7 +78,7 @@ struct document {
 /* `wesher rules load`, which waits until the members confirm the rules. */
 struct rules_command {
 	uint32_t id; /* 0: no command waits */
-	struct rules_stamp stamp; /* of the document that it has loaded */
+	struct rules_stamp stamp; /* identifies the rules being loaded */
 	int64_t ask_at; /* when to ask the members again */
 	int64_t until; /* when to answer without their confirmation */
 	/* The parts of the next document that have arrived so far; malloc'ed. */
@@ -91,27 +92,29 @@ struct ruleset {
 	struct trust *trust;
 	struct document own; /* the document that wesher-priv enforces */
 	struct document pending; /* wesher-priv has not answered yet */
-	uint32_t pending_seq; /* the request with its last part */
+	/* The sequence number of the request that carried the last chunk of `pending`. */
+	uint32_t pending_seq;
 	uint64_t blocked; /* packets that the rules have dropped */
 	/* The last document that was refused because a retired key has signed it. */
 	struct rules_stamp retired;
 	bool is_refused; /* the kernel has refused the last document */
 	unsigned filter; /* PRIV_FILTER_*, as wesher-priv has reported */
-	int filter_error; /* why it cannot load the nftables table; or 0 */
+	int filter_error; /* errno from loading the nftables table, or 0 */
 
-	/* Default deny before a signature has shown that rules exist. */
+	/* Temporary default deny while rules may exist but none are verified; see
+	 * precaution.c. */
 	struct {
 		bool is_on; /* as requested from wesher-priv */
 		/* Tunnels use saved endpoints, and no member has answered yet. */
 		bool has_saved_tunnels;
 		bool had_false_claim; /* announced rules have never arrived */
-		int64_t until; /* when to stop waiting for them; or NEVER */
+		int64_t until; /* end of the wait for signed rules, or NEVER */
 	} precaution;
 
 	/* The rounds in which this host compares its document with the members'. */
 	struct {
 		int64_t at; /* the next round; NEVER: all members agree */
-		int64_t since; /* the rounds slow down from this time on */
+		int64_t since; /* start of the rounds, for backoff */
 		int64_t request_at; /* the earliest next request */
 		struct ipport source; /* whom to ask next; ip.len 0: nobody */
 		unsigned nsources; /* the candidates since the last request */
@@ -124,11 +127,12 @@ void ruleset_init(struct ruleset *rs, struct trust *trust);
 void ruleset_free(struct ruleset *rs);
 /* Keep the document with which wesher-priv has started. */
 void ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len);
-/* Has the key that signed this host's rules ceased to be an administrator's? */
+/* Were this host's rules signed by a key that has lost its administrator status? */
 bool ruleset_is_orphan(const struct ruleset *rs);
 /* Does this host know that signed rules exist? */
 bool ruleset_knows(const struct ruleset *rs);
-/* This host is default deny until it enforces this version; 0: it needs no rules. */
+/* Returns the lowest rules version that this host must enforce to leave default deny,
+ * or 0 if it needs no rules. */
 uint32_t ruleset_required(const struct ruleset *rs);
 /* Does this host know of signed rules that it does not enforce? */
 bool ruleset_denies_by_default(const struct ruleset *rs);
@@ -153,18 +157,20 @@ void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
 
 /* precaution.c */
 
-/* Call each of the next three before the tunnels that follow from it are requested. */
+/* The next three may turn on default deny, so call them before requesting tunnels to
+ * the hosts concerned. */
 void precaution_saved_tunnel(struct ruleset *rs);
 /* A stream has brought this message, which may be a list of members. */
 void precaution_stream(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len);
 void precaution_member_joined(struct ruleset *rs, const struct member *mb);
-/* End default deny if its reasons are gone. */
+/* End the temporary default deny once it is not needed. */
 void precaution_follow_up(struct ruleset *rs);
 
 /* load.c */
 
-/* These implement mesh_rules_part() and mesh_rules_load(). */
+/* Receive one chunk of signed rules, and load the assembled rules. See
+ * mesh_rules_part() and mesh_rules_load(). */
 bool
 rules_load_part(struct ruleset *rs, const char *text, char *reply, size_t len);
 uint32_t rules_load(struct ruleset *rs, char *reply, size_t len);

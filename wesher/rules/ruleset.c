@@ -51,7 +51,7 @@ rules_stamp_of(const struct rules *r)
 }
 
 bool
-rules_of_member(const struct member *mb, struct rules_stamp *s)
+member_rules_stamp(const struct member *mb, struct rules_stamp *s)
 {
 	struct meta meta;
 
@@ -169,7 +169,7 @@ send_parts(const struct document *d)
 }
 
 const char *
-ruleset_offer(struct ruleset *rs, const uint8_t *b, size_t len)
+ruleset_submit(struct ruleset *rs, const uint8_t *b, size_t len)
 {
 	const char *why;
 
@@ -264,7 +264,8 @@ ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
 		return;
 	if (was_default_deny != ruleset_denies_by_default(rs))
 		self_announce(self);
-	/* The tunnels have lost their WireGuard sessions, and wesher-priv has refused peers. */
+	/* Tunnels are allowed again: retry the peers that wesher-priv refused, and
+	 * renew the lost WireGuard sessions. */
 	if (before & ~rs->filter & PRIV_FILTER_CUT) {
 		peers_retry(self->peers, self->now);
 		peers_woke(self->peers, self->now);
@@ -277,7 +278,7 @@ ruleset_tick(struct ruleset *rs, int64_t now)
 	if (!rs->self->leaving && now >= rs->fetch.at)
 		rules_fetch_round(rs);
 	if (rs->command.id != 0 && now >= rs->command.ask_at)
-		rules_load_follow_up(rs);
+		rules_load_check_confirmed(rs);
 }
 
 int64_t

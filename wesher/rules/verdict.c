@@ -1,4 +1,5 @@
-/* What the kernel would do with a packet, for the lines `test` and `wesher rules explain`. */
+/* Predicts whether the rules pass a packet, for `test` lines and `wesher rules
+ * explain`. */
 #include "wesher/rules/rules_int.h"
 
 static bool

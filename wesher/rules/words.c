@@ -1,4 +1,5 @@
-/* Reads the words of access rules, in the operator's command. The log escapes the errors. */
+/* The tokenizer for access rules; runs in the operator's command. Error messages quote
+ * raw input, which the logger escapes. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +9,7 @@
 
 #define NAME_LETTERS \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
-#define KEY_HEAD "key:"
+#define KEY_PREFIX "key:"
 
 bool
 words_fail(struct words *w, const char *fmt, ...)
@@ -91,20 +92,21 @@ word_is_name(const char *word)
 static bool
 is_key(const char *word)
 {
-	return strncasecmp(word, KEY_HEAD, strlen(KEY_HEAD)) == 0;
+	return strncasecmp(word, KEY_PREFIX, strlen(KEY_PREFIX)) == 0;
 }
 
 static bool
-word_key(struct words *w, const char *word, uint8_t key[WG_KEY_LEN])
+parse_key_word(struct words *w, const char *word, uint8_t key[WG_KEY_LEN])
 {
-	const char *end = base64_take(key, WG_KEY_LEN, word + strlen(KEY_HEAD));
+	const char *end = base64_take(
+	    key, WG_KEY_LEN, word + strlen(KEY_PREFIX));
 
 	return (end != NULL && *end == '\0') ||
 	       words_unexpected(w, word, "key: and a WireGuard public key");
 }
 
 bool
-word_member(struct words *w, const char *word, struct rule *x)
+parse_member_word(struct words *w, const char *word, struct rule *x)
 {
 	const size_t len = strspn(word, NAME_LETTERS);
 	struct ipaddr addr;
@@ -113,7 +115,7 @@ word_member(struct words *w, const char *word, struct rule *x)
 	memset(x, 0, sizeof(*x));
 	x->kind = is_key(word) ? RULE_KEY : RULE_PREFIX;
 	if (is_key(word))
-		return word_key(w, word, x->key);
+		return parse_key_word(w, word, x->key);
 	if (word_is(word, "any"))
 		return true;
 	if (ipaddr_parse(word, &addr) == 0 || ipnet_parse(word, &net) == 0)
@@ -136,7 +138,7 @@ word_member(struct words *w, const char *word, struct rule *x)
 }
 
 bool
-word_protocol(struct words *w, const char *word, uint8_t *proto)
+parse_protocol_word(struct words *w, const char *word, uint8_t *proto)
 {
 	*proto = word_is(word, "tcp") ? IPPROTO_TCP : IPPROTO_UDP;
 	return word_is(word, "tcp") || word_is(word, "udp") ||
@@ -144,7 +146,7 @@ word_protocol(struct words *w, const char *word, uint8_t *proto)
 }
 
 bool
-word_ports(struct words *w, const char *word, struct port_range *out)
+parse_ports_word(struct words *w, const char *word, struct port_range *out)
 {
 	const size_t len = strcspn(word, "-");
 	uint32_t first, last;
@@ -169,7 +171,7 @@ read_query_host(struct words *w, const char *keyword, struct party *p)
 		return false;
 	word = words_next(w, false);
 	if ((p->has_key = is_key(word)))
-		return word_key(w, word, p->key);
+		return parse_key_word(w, word, p->key);
 	if (ipaddr_parse(word, &p->addr) == 0)
 		return true;
 	p->name = word;
@@ -187,7 +189,7 @@ words_query(struct words *w, struct query *q)
 	memset(q, 0, sizeof(*q));
 	if (!read_query_host(w, "from", &q->from) ||
 	    !read_query_host(w, "to", &q->to) ||
-	    !word_protocol(w, words_next(w, false), &q->proto))
+	    !parse_protocol_word(w, words_next(w, false), &q->proto))
 		return false;
 	if (!check_number(word = words_next(w, false), 1, 65535, &port))
 		return words_unexpected(w, word, "one port from 1 to 65535");

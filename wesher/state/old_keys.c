@@ -63,15 +63,15 @@ old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
 }
 
 bool
-old_keys_expire(struct state *s, int64_t wall, int64_t most)
+old_keys_expire(struct state *s, int64_t wall, int64_t max_lifetime)
 {
 	struct old_keys *o = &s->old;
 	unsigned i, had = o->n;
 
 	/* The clock may have been ahead at the time of the rotation. */
 	for (i = 0; i < o->n; i++)
-		if (o->k[i].until > wall + most)
-			o->k[i].until = wall + most;
+		if (o->k[i].until > wall + max_lifetime)
+			o->k[i].until = wall + max_lifetime;
 	for (i = 0; i < o->n;)
 		if (o->k[i].until != 0 && o->k[i].until <= wall)
 			remove_key(o, i);
@@ -107,7 +107,7 @@ old_keys_apply_options(
 }
 
 bool
-old_keys_know(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN])
+is_known_cluster_key(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN])
 {
 	return memcmp(s->key, key, CLUSTER_KEY_LEN) == 0 ||
 	       find_key(&s->old, key) < s->old.n || was_replaced(&s->old, key);

@@ -94,13 +94,14 @@ record_supersedes(const struct record *r, const struct record *rival)
 {
 	if (rival == NULL)
 		return true;
-	/* The first succession of a key is final. Otherwise the retired key could undo
-	 * it. */
+	/* The first replacement of an administrator's key is final. Otherwise the
+	 * retired key could undo it. */
 	if (r->sig.kind == RECORD_SUCCESSION)
 		return false;
 	if (r->sig.number != rival->sig.number)
 		return r->sig.number > rival->sig.number;
-	/* The end of a ticket has the same number as the ticket, and a greater kind. */
+	/* RECORD_TICKET_END has the same number as its ticket, and wins by its higher
+	 * enum value. */
 	if (r->sig.kind != rival->sig.kind)
 		return r->sig.kind > rival->sig.kind;
 	/* `wesher admin upgrade` signs the same record again without a version 1
@@ -214,8 +215,8 @@ record_set_digest(struct record_set *s)
 	return s->digest;
 }
 
-/* Returns how many removals the record's slot has seen. A later admission does not
- * lower the count, so a host that missed the expulsion still replaces the cluster key. */
+/* Returns how often the record's subject was revoked. A later admission does not lower
+ * the count, so a host that missed the expulsion still replaces the cluster key. */
 static uint32_t
 count_removals(const struct record *r)
 {

@@ -22,7 +22,7 @@
 
 #define KEY_TEXT_SIZE BASE64_SIZE(CLUSTER_KEY_LEN)
 
-static char go_state_path[128]; /* of Go wesher's state file */
+static char go_state_path[128]; /* path of Go wesher's state file */
 static bool go_state_refused; /* root refused to open that file */
 static bool join_names_self; /* --join names this host */
 /* This host's name and addresses. */
@@ -190,8 +190,8 @@ generate_key(const struct conf *conf, uint8_t key[CLUSTER_KEY_LEN])
 			 "it");
 }
 
-/* An invitation from a release without records names no mesh, so only its cluster key
- * shows whether the mesh is a different one. */
+/* Is the saved state from a different mesh than the options name? An invitation from
+ * an older release has no mesh id, so its cluster key is compared instead. */
 static bool
 is_other_mesh(
     const struct conf *conf, const uint8_t *key, const struct state *st)
@@ -201,7 +201,7 @@ is_other_mesh(
 	if (st->mesh.has_id && !check_is_zero(conf->mesh, MESH_ID_LEN))
 		return memcmp(st->mesh.id, conf->mesh, MESH_ID_LEN) != 0;
 	return i->is_new && key != NULL && st->has_key &&
-	       !old_keys_know(st, key) &&
+	       !is_known_cluster_key(st, key) &&
 	       memcmp(st->signing_seed, i->seed, sizeof(i->seed)) != 0;
 }
 
@@ -224,7 +224,7 @@ start_state_choose_mesh(
 	}
 	/* With a new cluster key this host is in a different mesh, so drop a
 	 * provisional id. */
-	if (!m->has_id && key != NULL && !old_keys_know(st, key))
+	if (!m->has_id && key != NULL && !is_known_cluster_key(st, key))
 		membership_free(m);
 	if (!check_is_zero(conf->mesh, MESH_ID_LEN)) {
 		m->needs_key |= conf->invitation.is_set &&

@@ -174,7 +174,7 @@ get_ipport(const json_t *j, struct ipport *out)
 }
 
 static void
-get_further_addrs(const json_t *list, struct ipport also[STATE_ALSO_MAX])
+get_extra_addrs(const json_t *list, struct ipport also[STATE_ALSO_MAX])
 {
 	size_t i, n = 0;
 
@@ -226,7 +226,7 @@ get_node(const json_t *j, struct state_node *n)
 	n->since = get_number(j, "Since", INT64_MAX);
 	n->answered = json_is_true(json_object_get(j, "Answered"));
 	get_ipport(json_object_get(j, "Endpoint"), &n->endpoint);
-	get_further_addrs(json_object_get(j, "Also"), n->also);
+	get_extra_addrs(json_object_get(j, "Also"), n->also);
 	get_meta(json_object_get(j, "Meta"), n);
 	get_ip(json_object_get(j, "OverlayAddr"), &n->overlay);
 	n->has_pubkey = json_is_string(key) &&
@@ -237,12 +237,12 @@ get_node(const json_t *j, struct state_node *n)
 	return 0;
 }
 
-/* Read up to `most` members. If failed is set, each needs the time of its
+/* Read up to max_nodes members. If failed is set, each needs the time of its
  * failure. */
 static void
-get_nodes(const json_t *list, struct state *s, size_t most, bool failed)
+get_nodes(const json_t *list, struct state *s, size_t max_nodes, bool failed)
 {
-	size_t i, n = json_array_size(list), last = s->nnodes + most;
+	size_t i, n = json_array_size(list), last = s->nnodes + max_nodes;
 
 	for (i = 0; i < n && s->nnodes < last; i++) {
 		const json_t *j = json_array_get(list, i);

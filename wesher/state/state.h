@@ -132,10 +132,10 @@ struct membership {
 	struct record_set foreign_records;
 };
 
-/* Derive the pass and the id from this cluster key. */
+/* Derive the mesh secret (m->pass) and the mesh id from this cluster key. */
 void
 membership_derive(struct membership *m, const uint8_t key[CLUSTER_KEY_LEN]);
-/* Is the id the hash of this pass? */
+/* Is `pass` the secret of this mesh, that is, does it hash to the mesh id? */
 bool membership_is_pass(
     const uint8_t pass[MESH_PASS_LEN], const uint8_t id[MESH_ID_LEN]);
 /* Derive the enrolment key, which encrypts only exchanges of records. Returns false if
@@ -165,8 +165,11 @@ struct old_keys {
 	 * does not come from a rotation. */
 	uint32_t since;
 	int64_t replaced; /* when this host got the current key, for display */
-	/* The basis is a digest of the expulsions that the key's maker knew; those hosts
-	 * cannot have the key. A key from the options or an older release has none. */
+	/*
+	 * The basis is a digest of the expulsions known when the key was generated;
+	 * those hosts cannot have the key. A key from the options or an older release
+	 * has no basis.
+	 */
 	bool has_basis;
 	struct key_basis basis;
 	unsigned n, nformer;
@@ -175,13 +178,13 @@ struct old_keys {
 	uint32_t former[FORMER_KEYS_MAX];
 };
 
-/* Switch to the key with the number `since`. The previous key is
- * accepted until the time `until`. */
+/* Make `key` the current cluster key, with the sequence number `since`. The previous
+ * key is accepted until the time `until`. */
 void old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
     uint32_t since, int64_t until);
-/* Drop the keys that have expired, and limit the lifetime of the others to `most`
+/* Drop the keys that have expired, and limit the lifetime of the others to max_lifetime
  * seconds. Returns true if any were dropped. */
-bool old_keys_expire(struct state *s, int64_t wall, int64_t most);
+bool old_keys_expire(struct state *s, int64_t wall, int64_t max_lifetime);
 /* Copy all keys that this host accepts, the current key first and the enrolment key last.
  * Returns their number. */
 unsigned old_keys_all(
@@ -195,7 +198,8 @@ struct key_usage {
 	uint64_t own, all; /* by this host and by all members; both are saved */
 	uint64_t counted; /* messages of this run that were added so far */
 	uint64_t saved; /* the value of `own` at the last save */
-	unsigned warned; /* 1: at half of the maximum, 2: at the maximum */
+	/* The last warning logged: 0 none, 1 at half of KEY_USAGE_MAX, 2 at the limit. */
+	unsigned warned;
 };
 
 /* Count n more messages that this host has encrypted. `members` is the number of
@@ -213,7 +217,8 @@ struct unreachable_addr {
 	char *name; /* the member's name; malloc'ed */
 	int64_t since; /* when the address became unreachable */
 	struct ipaddr addr;
-	/* The address had a tunnel at the last save, so `since` is the next start. */
+	/* The address had a tunnel at the last save, so the next start resets `since`
+	 * to its own time. */
 	bool had_tunnel;
 	/* A hash of the name in lower case, which speeds up searches. */
 	uint32_t name_hash;
@@ -303,11 +308,15 @@ struct state {
 	enum saved_reach reach;
 	struct ipaddr observed; /* where members saw this host; len 0: none */
 	bool from_go; /* the state was read from Go wesher's file */
-	/* The members were saved by a release that allowed names which differ only in
-	 * letter case. upgraded_as then gets this host's name; otherwise it is "". */
+	/*
+	 * needs_upgraded_as: the file is from a release that allowed names differing
+	 * only in letter case. upgraded_as: this host's name at the upgrade from that
+	 * release, or "".
+	 */
 	bool needs_upgraded_as;
 	char upgraded_as[NAME_MAX_LEN + 1];
-	/* Which candidate this host has chosen as its overlay address, if any. */
+	/* The index of the candidate overlay address that this host has chosen, if
+	 * any. */
 	bool has_attempt;
 	uint8_t attempt;
 	/* When this host last changed its overlay address after a partition

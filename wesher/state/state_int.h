@@ -30,7 +30,8 @@ json_t *membership_to_json(const struct membership *m);
 bool old_keys_apply_options(
     struct state *s, const uint8_t (*keys)[CLUSTER_KEY_LEN], unsigned n);
 /* Is this the current key, or a key that this host has used before? */
-bool old_keys_know(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN]);
+bool
+is_known_cluster_key(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN]);
 
 /* record_set.c */
 
@@ -39,9 +40,9 @@ void record_set_free(struct record_set *s);
 /* start_state.c */
 
 /*
- * Drop what st holds of a different mesh than the one that conf names. key is the first
- * cluster key of the options, or NULL. Returns true if this host must wait for a cluster
- * key from a member.
+ * Discard the saved members, records and keys if conf names a different mesh. key is
+ * the first cluster key of the options, or NULL. Returns true if this host must wait
+ * for a cluster key from a member.
  */
 bool start_state_choose_mesh(
     const struct conf *conf, const uint8_t *key, struct state *st);

@@ -72,7 +72,7 @@ put_ipport(const struct ipport *a)
 
 /* Returns NULL if the list is empty. */
 static json_t *
-put_further_addrs(const struct ipport also[STATE_ALSO_MAX])
+put_extra_addrs(const struct ipport also[STATE_ALSO_MAX])
 {
 	json_t *list = NULL;
 	unsigned i;
@@ -99,7 +99,7 @@ put_node(const struct state_node *n)
 	    state_put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
 	    "Since", put_time(n->since), "FailedAt", put_time(n->failed),
 	    "Answered", n->answered ? json_true() : NULL, "Endpoint",
-	    put_ipport(&n->endpoint), "Also", put_further_addrs(n->also));
+	    put_ipport(&n->endpoint), "Also", put_extra_addrs(n->also));
 }
 
 /* JSON can hold only names that are valid UTF-8. */

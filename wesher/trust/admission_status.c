@@ -1,6 +1,7 @@
 /*
- * Judging whether a host is admitted. Anybody can send a claim, so nothing here changes
- * any state. wesher-priv checks the same signatures again before it sets a tunnel.
+ * Decides whether a host is admitted, from its claim: the name, public keys and
+ * admission that the host presents. Anybody can send a claim, so nothing here changes
+ * any state. wesher-priv verifies the signatures again before it configures a tunnel.
  */
 #include <stdlib.h>
 
@@ -105,9 +106,10 @@ status_by_ticket(const struct trust *trust, struct record *claim)
 }
 
 /*
- * An older release may admit a name again after its last record, by a version 1
- * signature with a later time. But an expulsion whose signer did not know the host ends
- * every such admission, since the admission's time may be far in the future.
+ * A version 1 admission, signed by an older release, overrides the name's stored
+ * record r if its timestamp is later. The exception is an expulsion that names no
+ * signing key: its signer never saw the host's admission, which may be dated far in
+ * the future, so that expulsion always wins.
  */
 static bool
 is_v1_admission_valid(const struct trust *trust, const struct record *claim,
@@ -190,8 +192,8 @@ admission_status_of_announcer(const struct trust *trust, struct record *claim)
 	return s;
 }
 
-/* A host with the cluster key may be a member already, so names.c decides when it
- * joins. */
+/* A host that has the current cluster key may already be a member. Its name is checked
+ * for letter-case conflicts later, by names.c, when it joins. */
 enum admission_status
 admission_status_of_newcomer(const struct trust *trust, struct record *claim)
 {
@@ -199,13 +201,14 @@ admission_status_of_newcomer(const struct trust *trust, struct record *claim)
 	    trust, claim);
 
 	if (relies_on_ticket(trust, claim, s) &&
-	    !keyring_is_current_key(trust) && names_refuse_ticket(trust, claim))
+	    !message_used_current_key(trust) &&
+	    names_refuse_ticket(trust, claim))
 		return HOST_NAME_IN_USE;
 	return s;
 }
 
 bool
-admission_is_enough(const struct trust *trust, enum admission_status s)
+admission_allows_member(const struct trust *trust, enum admission_status s)
 {
 	return s == HOST_ADMITTED ||
 	       (trust->conf->admission != ADMISSION_REQUIRE &&

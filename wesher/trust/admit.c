@@ -27,7 +27,7 @@ admit_compare_announcements(
     struct trust *trust, const struct member *mb, const struct slice *meta)
 {
 	struct record known, received;
-	struct meta has, got;
+	struct meta known_meta, received_meta;
 	int64_t a, b;
 
 	if (trust->conf->admission != ADMISSION_REQUIRE)
@@ -37,9 +37,10 @@ admit_compare_announcements(
 		return -1;
 	claim_of_meta(mb->name, mb->namelen, meta->p, meta->len, &received);
 	if (is_same_identity(&known.subject, &received.subject)) {
-		(void)meta_decode(member_meta(mb), mb->metalen, &has);
-		(void)meta_decode(meta->p, meta->len, &got);
-		return (got.serial > has.serial) - (got.serial < has.serial);
+		(void)meta_decode(member_meta(mb), mb->metalen, &known_meta);
+		(void)meta_decode(meta->p, meta->len, &received_meta);
+		return (received_meta.serial > known_meta.serial) -
+		       (received_meta.serial < known_meta.serial);
 	}
 	a = admission_rank(trust, &known);
 	b = admission_rank(trust, &received);
@@ -89,7 +90,8 @@ admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
 	if (trust->admins.n == 0)
 		return true;
 	claim_of_meta(n->name, strlen(n->name), n->meta, n->metalen, &claim);
-	return admission_is_enough(trust, admission_status_of(trust, &claim));
+	return admission_allows_member(
+	    trust, admission_status_of(trust, &claim));
 }
 
 static void
@@ -145,7 +147,7 @@ note_host_to_remove(void *arg, const struct known_host *h)
 	if (h->is_self)
 		return;
 	s = admission_status_of(d->trust, &claim);
-	if (admission_is_enough(d->trust, s))
+	if (admission_allows_member(d->trust, s))
 		return;
 	if (h->member == NULL &&
 	    (s != HOST_EXPELLED ||
@@ -199,14 +201,18 @@ admit_prune(struct trust *trust, int64_t now)
 		seeds_restart(trust->join->seeds, now, true);
 }
 
-/* The announcement may replace the earlier holder of its name before admit_prune()
- * runs, so that holder is dealt with here. */
+/*
+ * Store the admission that came with an announcement. If it displaces a member of the
+ * same name, notify that member here: its entry may be overwritten before
+ * admit_prune() runs.
+ */
 static void
 keep_announced_admission(struct trust *trust, const struct record *claim)
 {
 	const struct member *mb;
 
-	/* The claim has no signer if a stored record has admitted the host. */
+	/* If a stored record admitted the host, the claim's own signature was not
+	 * verified and its signer is unset. */
 	if (claim->sig.kind != RECORD_ADMISSION ||
 	    !admins_have(&trust->admins, claim->sig.signer))
 		return;
@@ -240,7 +246,7 @@ admit_announcement(struct trust *trust, const struct slice *name,
 		news.why = "it has not signed this announcement";
 		s = HOST_UNSIGNED;
 	}
-	if (admission_is_enough(trust, s)) {
+	if (admission_allows_member(trust, s)) {
 		log_warnx("%s is a member, although %s (--admission warn)"
 			  "\tevent=unadmitted member=%s",
 		    claim.name, news.why, claim.name);

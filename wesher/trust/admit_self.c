@@ -32,8 +32,8 @@ admit_init(struct trust *trust)
 	    trust->self->signing_secret, s->signing_seed);
 }
 
-/* The serial follows the clock, so that it grows even after an old state file
- * was restored. */
+/* The announcement's serial number is at least the current Unix time, so it keeps
+ * increasing even after an old state file is restored. */
 void
 admit_sign_announcement(
     struct trust *trust, const struct ipport *at, uint8_t *meta, size_t len)
@@ -133,11 +133,13 @@ admit_update_status(struct trust *trust, int64_t now)
 	seeds_restart(trust->join->seeds, now, trust_members(trust)->n < 2);
 }
 
-/* The admission is saved before it is announced, since it may come with a new seed. */
+/* Save before announcing: the admission may be for a new signing key, which a crash
+ * must not lose. */
 static void
 announce_admission(struct trust *trust)
 {
-	/* Unlike a ticket, an admission takes a name that is in use. */
+	/* Only a ticket is refused for a name in use, so an admission clears that
+	 * refusal. */
 	if (trust->admit.refusal == HOST_NAME_IN_USE)
 		trust->admit.refusal = HOST_ADMITTED;
 	self_save(trust->self, SAVE_NOW);
@@ -153,8 +155,8 @@ admit_records_changed(struct trust *trust, int64_t now)
 
 	if (r != NULL && r->sig.kind == RECORD_ADMISSION &&
 	    memcmp(&r->sig, &m->own.sig, sizeof(r->sig)) != 0) {
-		/* Members learn a new identity only from a join, so force a change of
-		 * status. */
+		/* Members learn a new signing key only from a join. Resetting the
+		 * status makes admit_update_status() rejoin. */
 		if (invite_adopt_identity(trust, &r->subject))
 			trust->admit.logged_status = HOST_UNSIGNED;
 		if (is_same_identity(&r->subject, &trust->self->id)) {
@@ -175,12 +177,13 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 {
 	const enum admission_status s = reply->status;
 
-	trust->admit.namesake_is_online = reply->name_alive;
+	trust->admit.duplicate_name_online = reply->name_alive;
 	trust->admit.was_accepted |= s == HOST_ADMITTED;
 	/*
-	 * A host that has online members ignores a refusal, which may come from a
-	 * different mesh. The exception is a host with new keys: it sees online members
-	 * although they refuse its name.
+	 * While other members are online, ignore a refusal: it may come from a
+	 * different mesh. The exception is "name in use" before any member has
+	 * accepted this host, because a host with new keys sees the members as online
+	 * even though they refuse it.
 	 */
 	if (swim_online(trust->self->swim) > 1 && s != HOST_ADMITTED &&
 	    (s != HOST_NAME_IN_USE || trust->admit.was_accepted))
@@ -218,7 +221,7 @@ admission_parse(const char *text, struct admission *a)
 bool
 admit_name_is_free(struct trust *trust, char *reply, size_t len)
 {
-	if (!trust->admit.namesake_is_online)
+	if (!trust->admit.duplicate_name_online)
 		return true;
 	/* Ask again, so that the operator's next try sees a fresh answer. */
 	if (trust->enrolment.last_responder.ip.len != 0)
@@ -262,7 +265,7 @@ check_own_admission(
 		       "stopped accepting: "
 		       "upgrade wesher where `wesher admit` runs, and give it "
 		       "the whole request";
-	/* No expulsion could end an admission that is dated far ahead. */
+	/* An admission dated far in the future would override later expulsions. */
 	if (a->time > self_wall(trust->self) + CLOCK_SKEW_MAX_S)
 		return "its time is more than a day ahead: check the clock "
 		       "here and where `wesher admit` runs";

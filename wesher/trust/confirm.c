@@ -12,10 +12,10 @@
 #define RESEND_INTERVAL (500 * US_PER_MS)
 #define ANSWER_MAX	1800
 
-/* The other online members, by whether they have confirmed a removal. */
+/* Which online members have confirmed a removal, and which will not enforce it. */
 struct confirmations {
 	unsigned confirmed;
-	struct name_list lacking;
+	struct name_list unconfirmed;
 	struct name_list only_warn; /* these have --admission warn */
 	struct name_list without_admission; /* these never confirm */
 };
@@ -40,16 +40,17 @@ is_removal(const struct record *r)
 /* With resend, each member that lacks the key gets it directly and is asked to confirm:
  * in a large mesh gossip would take longer than the command waits. */
 static void
-count_confirmations(struct trust *trust, struct confirmations *y, bool resend)
+count_confirmations(
+    struct trust *trust, struct confirmations *tally, bool resend)
 {
 	const struct member_table *t = trust_members(trust);
-	const bool exposed = key_rotation_is_exposed(trust);
+	const bool exposed = cluster_key_is_exposed(trust);
 	struct meta meta;
 	unsigned i;
 
-	memset(y, 0, sizeof(*y));
+	memset(tally, 0, sizeof(*tally));
 	if (trust->conf->admission != ADMISSION_REQUIRE)
-		name_list_add(&y->only_warn, trust->self->name);
+		name_list_add(&tally->only_warn, trust->self->name);
 	for (i = 0; i < t->n; i++) {
 		const struct member *mb = t->list[i];
 
@@ -57,16 +58,16 @@ count_confirmations(struct trust *trust, struct confirmations *y, bool resend)
 			continue;
 		(void)meta_decode(member_meta(mb), mb->metalen, &meta);
 		if (!(meta.caps & META_ADMITS)) {
-			name_list_add(&y->without_admission, mb->name);
+			name_list_add(&tally->without_admission, mb->name);
 			continue;
 		}
 		if ((meta.caps & META_RECORDS) && !(meta.caps & META_REQUIRES))
-			name_list_add(&y->only_warn, mb->name);
+			name_list_add(&tally->only_warn, mb->name);
 		if (!exposed && !key_rotation_lacks(trust, mb)) {
-			y->confirmed++;
+			tally->confirmed++;
 			continue;
 		}
-		name_list_add(&y->lacking, mb->name);
+		name_list_add(&tally->unconfirmed, mb->name);
 		if (!resend)
 			continue;
 		key_rotation_send(trust, mb);
@@ -75,8 +76,8 @@ count_confirmations(struct trust *trust, struct confirmations *y, bool resend)
 }
 
 static void
-append_ways_to_return(struct trust *trust, const struct waiting_command *w,
-    const struct confirmations *y, char text[ANSWER_MAX])
+append_rejoin_warnings(struct trust *trust, const struct waiting_command *w,
+    const struct confirmations *tally, char text[ANSWER_MAX])
 {
 	const struct record *ticket = find_ticket(trust, w->ticket);
 	char id[TICKET_ID_TEXT];
@@ -85,7 +86,7 @@ append_ways_to_return(struct trust *trust, const struct waiting_command *w,
 		name_list_append(text, ANSWER_MAX,
 		    "it can return under a different name at the members with "
 		    "--admission warn",
-		    &y->only_warn);
+		    &tally->only_warn);
 	if (ticket != NULL && ticket->sig.kind == RECORD_TICKET)
 		append(text,
 		    "; it can return under a different name with its ticket, "
@@ -118,7 +119,8 @@ append_result(const struct record *r, char text[ANSWER_MAX])
 	}
 }
 
-/* A member may have had a later admission, which this host did not know. */
+/* Has a newer record for the same name overridden r? Another member may have held that
+ * record before this host learned of it. */
 static bool
 is_superseded(const struct trust *trust, const struct record *r)
 {
@@ -139,14 +141,15 @@ answer_removal(
 	const bool is_host = w->record.sig.kind == RECORD_EXPULSION ||
 			     w->record.sig.kind == RECORD_V1_EXPULSION;
 	char text[ANSWER_MAX] = "";
-	struct confirmations y;
+	struct confirmations tally;
 	bool alone;
 
-	count_confirmations(trust, &y, now >= w->resend_at);
-	if ((y.lacking.n > 0 || trust->rotation.key_is_unsaved) &&
+	count_confirmations(trust, &tally, now >= w->resend_at);
+	if ((tally.unconfirmed.n > 0 || trust->rotation.key_is_unsaved) &&
 	    now < w->deadline)
 		return false;
-	alone = y.confirmed == 0 && y.lacking.n + y.without_admission.n > 0;
+	alone = tally.confirmed == 0 &&
+		tally.unconfirmed.n + tally.without_admission.n > 0;
 	append_result(&w->record, text);
 	if (alone)
 		append(text, " only on this host, since no other member has "
@@ -156,16 +159,16 @@ answer_removal(
 	if (is_host && !w->name_was_known)
 		append(text, "; no member has that name");
 	name_list_append(text, ANSWER_MAX,
-	    "still without that or the new cluster key", &y.lacking);
+	    "still without that or the new cluster key", &tally.unconfirmed);
 	name_list_append(text, ANSWER_MAX,
 	    "these run without admission and ignore that",
-	    &y.without_admission);
-	if (!alone && y.confirmed == 0)
+	    &tally.without_admission);
+	if (!alone && tally.confirmed == 0)
 		append(text,
 		    "; no other member is alive: each learns it when it "
 		    "reaches this host");
 	if (is_host)
-		append_ways_to_return(trust, w, &y, text);
+		append_rejoin_warnings(trust, w, &tally, text);
 	if (w->nexpulsions > (unsigned)is_host)
 		append(text, "; further names that are expelled: %u",
 		    w->nexpulsions - is_host);
@@ -184,16 +187,16 @@ answer_admission(
 	const struct member *mb = find_member(trust, r->name);
 	char text[ANSWER_MAX] = "";
 	struct record claim = {0};
-	bool has_come;
+	bool is_confirmed;
 
 	if (mb != NULL && mb->state <= MEMBER_SUSPECT)
 		claim_of_member(mb, &claim);
-	has_come = r->sig.kind == RECORD_TICKET ||
-		   (mb != NULL && mb->is_self) ||
-		   memcmp(r->subject.signing, trust->self->id.wireguard,
-		       WG_KEY_LEN) == 0 ||
-		   is_same_identity(&claim.subject, &r->subject);
-	if (!has_come && now < w->deadline)
+	is_confirmed = r->sig.kind == RECORD_TICKET ||
+		       (mb != NULL && mb->is_self) ||
+		       memcmp(r->subject.signing, trust->self->id.wireguard,
+			   WG_KEY_LEN) == 0 ||
+		       is_same_identity(&claim.subject, &r->subject);
+	if (!is_confirmed && now < w->deadline)
 		return false;
 	if (mb != NULL && mb->is_self &&
 	    trust->admit.refusal == HOST_OF_OTHER_MESH) {
@@ -204,7 +207,7 @@ answer_admission(
 		return true;
 	}
 	append_result(r, text);
-	if (!has_come)
+	if (!is_confirmed)
 		append(text,
 		    ", but has not joined yet: see `wesher status` there");
 	self_command_done(trust->self, w->id, true, text);

@@ -1,6 +1,6 @@
 /*
- * The streams on which this host asks others for records, a cluster key or its
- * admission.
+ * The client side of the enrolment exchange: this host connects to another host and
+ * asks for signed records, the cluster key or its own admission.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -106,7 +106,7 @@ enrol_after_failed_join(void *arg, const struct ipport *to)
 void
 enrolment_init(struct trust *trust)
 {
-	trust->enrolment.ask_saved_at = NEVER;
+	trust->enrolment.next_saved_member_at = NEVER;
 	if (trust->admins.n > 0)
 		trust->join->enrolment = (struct join_enrolment){
 		    enrol_instead_of_join, enrol_after_failed_join, trust};
@@ -123,7 +123,7 @@ enrolment_start(struct trust *trust, int64_t now)
 
 	d->is_informed = s->nnodes == 0 && trust->conf->njoin == 0;
 	for (i = 0; trust->admins.n > 0 && i < s->nnodes &&
-		    d->nsaved < ENROL_SAVED_MAX;
+		    d->nsaved < ENROL_SAVED_MEMBERS_MAX;
 	     i++) {
 		d->saved[d->nsaved] = reconnect_addr(trust->join,
 		    &s->nodes[(first % s->nnodes + i) % s->nnodes]);
@@ -131,7 +131,7 @@ enrolment_start(struct trust *trust, int64_t now)
 		    trust->join, &d->saved[d->nsaved]);
 	}
 	if (d->nsaved > 0)
-		d->ask_saved_at = now + SAVED_MEMBER_INTERVAL;
+		d->next_saved_member_at = now + SAVED_MEMBER_INTERVAL;
 }
 
 static void
@@ -159,7 +159,7 @@ enrolment_join_done(struct trust *trust, const struct swim_join_result *res)
 
 	if (trust->admins.n == 0 || res->only_self || (answered && res->query))
 		return;
-	if (answered && res->by != NULL && !member_keeps_records(res->by))
+	if (answered && res->by != NULL && !member_supports_records(res->by))
 		trust->enrolment.is_informed = true;
 	else
 		enrolment_begin(trust, &res->to, !answered);
@@ -268,8 +268,8 @@ enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
 	k->retry_at = now + ADMISSION_POLL_INTERVAL;
 	(void)records_learn(trust, admission, false);
 	records_settle(trust, now);
-	/* If an unknown key has signed the admission, the exchange brings the record
-	 * that makes that key the administrator's. */
+	/* Exchange records even if the admission's signer is unknown: the exchange may
+	 * bring the record that makes the signer an administrator. */
 	if (!invite_uses_enrolment(trust) ||
 	    admission->sig.kind != RECORD_NONE) {
 		if (!begin_exchange(trust, k))
@@ -289,7 +289,8 @@ enrol_at_saved_member(struct trust *trust, int64_t now)
 			enrolment_begin(trust, &d->saved[d->nsaved], true);
 			break;
 		}
-	d->ask_saved_at = d->nsaved > 0 ? now + SAVED_MEMBER_INTERVAL : NEVER;
+	d->next_saved_member_at = d->nsaved > 0 ? now + SAVED_MEMBER_INTERVAL
+						: NEVER;
 }
 
 static bool
@@ -305,7 +306,7 @@ enrolment_tick(struct trust *trust, int64_t now)
 
 	if (trust->admins.n == 0)
 		return;
-	if (trust->enrolment.ask_saved_at <= now)
+	if (trust->enrolment.next_saved_member_at <= now)
 		enrol_at_saved_member(trust, now);
 	for (k = all; k < all + ENROL_REQUESTS_MAX; k++)
 		if (waits_for_retry(k) && k->retry_at <= now)
@@ -315,7 +316,7 @@ enrolment_tick(struct trust *trust, int64_t now)
 int64_t
 enrolment_deadline(const struct enrolment *d)
 {
-	int64_t at = d->ask_saved_at;
+	int64_t at = d->next_saved_member_at;
 	const struct enrol_request *k;
 
 	for (k = d->request;

@@ -1,7 +1,8 @@
 /*
- * The messages of an exchange of records. The other host may be anybody who knows the
- * mesh id, and may present a different host's admission. So all that is sent to it is
- * encrypted for the signing key of the admission that it presents.
+ * Builds and processes the messages with which two hosts synchronise their signed
+ * records. The other host may be anybody who knows the mesh id, and may replay
+ * somebody else's admission. So replies are encrypted to the signing key named in that
+ * admission, and only its owner can read them.
  */
 #include <stdlib.h>
 
@@ -27,14 +28,15 @@ exchange_init(struct exchange *x)
 bool
 exchange_rate_allows(struct trust *trust, int64_t now)
 {
-	struct bucket *limit = keyring_is_current_key(trust)
+	struct bucket *limit = message_used_current_key(trust)
 				   ? &trust->exchange.member_limit
 				   : &trust->exchange.enrolment_limit;
 
 	return trust->admins.n > 0 && bucket_take(limit, now / US_PER_MS);
 }
 
-/* This host offers its record set, followed by the version 1 expulsions. */
+/* An exchange covers the record set and the version 1 expulsions, indexed in that
+ * order. */
 static size_t
 count_records(const struct trust *trust)
 {
@@ -123,11 +125,11 @@ may_send_record(const struct partner *to, const struct record *r)
 	return strcmp(r->name, to->claim.name) == 0;
 }
 
-/* Encode the records that the partner may get. With `among` these are the records whose
- * ids are listed, and otherwise all the others. */
+/* Encode the records that the partner may read. If want_listed is true, select those
+ * whose ids are in `ids`; otherwise select those whose ids are not. */
 static uint8_t *
 pick_records(const struct trust *trust, const struct partner *to,
-    const struct slice *ids, bool among, struct slice *out)
+    const struct slice *ids, bool want_listed, struct slice *out)
 {
 	uint8_t *b = reallocarray(
 	    NULL, count_records(trust) + 1, RECORD_BYTES_MAX);
@@ -140,14 +142,14 @@ pick_records(const struct trust *trust, const struct partner *to,
 	     i++)
 		if ((r = record_at(trust, i, &buf)) != NULL &&
 		    may_send_record(to, r) &&
-		    list_has_id(ids, record_id(r)) == among)
+		    list_has_id(ids, record_id(r)) == want_listed)
 			len += record_put(r, b + len);
 	*out = (struct slice){b, len};
 	return b;
 }
 
 static void
-prove_pass(const uint8_t pass[MESH_PASS_LEN], const struct identity *id,
+prove_mesh_secret(const uint8_t pass[MESH_PASS_LEN], const struct identity *id,
     uint8_t proof[MESH_PASS_LEN])
 {
 	(void)crypto_generichash(proof, MESH_PASS_LEN, (const uint8_t *)id,
@@ -167,7 +169,7 @@ encode_message(struct trust *trust, struct sync_message *m,
 	m->boxed = to != NULL;
 	memcpy(m->mesh, mesh->id, MESH_ID_LEN);
 	claim_of_self(trust, &m->sender);
-	prove_pass(mesh->pass, &m->sender.subject, m->pass_proof);
+	prove_mesh_secret(mesh->pass, &m->sender.subject, m->pass_proof);
 	if (to != NULL && to->may_read)
 		memcpy(m->pass, mesh->pass, MESH_PASS_LEN);
 	if (to != NULL && to->status == HOST_ADMITTED)
@@ -204,25 +206,28 @@ exchange_begin(struct trust *trust, size_t *len)
 static unsigned
 learn_records(struct trust *trust, const struct slice *list, bool successions)
 {
-	const bool may_set_mesh_id = keyring_is_current_key(trust);
-	enum learn_result how = LEARNED_KNOWN;
+	const bool may_set_mesh_id = message_used_current_key(trust);
+	enum learn_result result = LEARNED_KNOWN;
 	struct record r;
-	unsigned news = 0;
+	unsigned nnew = 0;
 	size_t at = 0, n;
 
-	while (how != LEARNED_FORGED &&
+	while (result != LEARNED_FORGED &&
 	       (n = record_get(list->p + at, list->len - at, &r)) != 0) {
 		at += n;
 		if ((r.sig.kind == RECORD_SUCCESSION) != successions)
 			continue;
-		how = records_learn(trust, &r, may_set_mesh_id);
-		news += how == LEARNED_NEW;
+		result = records_learn(trust, &r, may_set_mesh_id);
+		nnew += result == LEARNED_NEW;
 	}
-	return news;
+	return nnew;
 }
 
-/* A former member, which can prove that it knows the mesh's pass, may return with an
- * expired ticket. A ticket from the future counts as expired. */
+/*
+ * A former member may return with an expired ticket: it proves its membership with the
+ * mesh secret (mesh->pass). A ticket dated more than CLOCK_SKEW_MAX_S ahead counts as
+ * expired.
+ */
 static bool
 has_expired_ticket(
     struct trust *trust, const struct partner *p, const struct sync_message *m)
@@ -234,25 +239,25 @@ has_expired_ticket(
 
 	if (p->claim.sig.kind != RECORD_BY_TICKET ||
 	    find_record(trust, p->claim.name) != NULL ||
-	    keyring_is_current_key(trust))
+	    message_used_current_key(trust))
 		return false;
 	ticket = find_ticket(trust, p->claim.sig.number);
 	if ((uint64_t)wall <= ticket->sig.number &&
 	    wall + CLOCK_SKEW_MAX_S >= ticket->sig.time)
 		return false;
-	prove_pass(mesh->pass, &p->claim.subject, proof);
+	prove_mesh_secret(mesh->pass, &p->claim.subject, proof);
 	return !membership_is_pass(mesh->pass, mesh->id) ||
 	       sodium_memcmp(proof, m->pass_proof, sizeof(proof)) != 0;
 }
 
-/* Learn the records of a message, judge the sender by them, and only then accept its
- * key. */
+/* Store the message's records first, since they may admit or expel the sender. Accept
+ * the sender's cluster key only if the sender is then admitted. */
 static void
 process_message(struct trust *trust, int64_t now, const struct sync_message *m,
     struct partner *p)
 {
 	struct membership *mesh = trust->mesh;
-	const bool by_current_key = keyring_is_current_key(trust);
+	const bool by_current_key = message_used_current_key(trust);
 
 	*p = (struct partner){.claim = m->sender, .status = HOST_OF_OTHER_MESH};
 	if (m->has_mesh && mesh->has_id &&
@@ -283,9 +288,10 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 		key_rotation_recv_exchanged(trust, now, p->claim.name, &m->key);
 }
 
-/* An entry with the requester's own address is its earlier run, not a different member. */
+/* Is a different admitted host online under the requester's name? A member at the
+ * requester's IP address does not count: it is the requester before a restart. */
 static bool
-is_namesake_online(const struct trust *trust, const struct partner *p,
+is_duplicate_name_online(const struct trust *trust, const struct partner *p,
     const struct ipport *from)
 {
 	const struct member *mb = find_member(trust, p->claim.name);
@@ -311,7 +317,7 @@ exchange_answer(struct trust *trust, int64_t now, const struct ipport *from,
 	process_message(trust, now, request, &p);
 	trust->enrolment.is_informed |= request->boxed;
 	m.status = (uint8_t)p.status;
-	m.name_alive = p.may_read && is_namesake_online(trust, &p, from);
+	m.name_alive = p.may_read && is_duplicate_name_online(trust, &p, from);
 	own = list_own_ids(trust, &own_list);
 	theirs = copy_ids(&request->ids, NULL, &their_list);
 	if (own != NULL && theirs != NULL &&
@@ -328,14 +334,15 @@ exchange_answer(struct trust *trust, int64_t now, const struct ipport *from,
 
 /* Might the partner need this host's mesh id or cluster key? */
 static bool
-lacks_secrets(struct trust *trust, const struct partner *p,
+partner_needs_secrets(struct trust *trust, const struct partner *p,
     const struct sync_message *reply)
 {
 	if (p->may_read && !reply->has_mesh &&
 	    memcmp(reply->mesh, trust->mesh->id, MESH_ID_LEN) != 0)
 		return true;
 	return p->status == HOST_ADMITTED &&
-	       key_rotation_differs(trust, reply->has_key ? &reply->key : NULL);
+	       has_different_cluster_key(
+		   trust, reply->has_key ? &reply->key : NULL);
 }
 
 uint8_t *
@@ -352,7 +359,7 @@ exchange_continue(struct trust *trust, int64_t now,
 	if ((lacked = copy_ids(&reply->ids, NULL, &lacked_list)) != NULL &&
 	    (records = pick_records(
 		 trust, &p, &lacked_list, true, &m.records)) != NULL &&
-	    (m.records.len > 0 || lacks_secrets(trust, &p, reply)) &&
+	    (m.records.len > 0 || partner_needs_secrets(trust, &p, reply)) &&
 	    (own = list_own_ids(trust, &m.ids)) != NULL)
 		msg = encode_message(trust, &m, &p, len);
 	free(lacked);

@@ -41,8 +41,11 @@ invite_signing_key(
 	sodium_memzero(secret, sizeof(secret));
 }
 
-/* Returns the identity that the proof covers. It may differ from self->id,
- * because this host keeps a saved signing key until it is admitted. */
+/*
+ * Returns the public keys for which the invitation requests an admission. They may
+ * differ from self->id, because this host keeps its saved signing key until it is
+ * admitted.
+ */
 static struct identity
 invited_identity(const struct trust *trust)
 {

@@ -51,7 +51,8 @@ key_rotation_deadline(const struct key_rotation *r)
 void
 key_rotation_fill_meta(const struct trust *trust, struct meta *meta)
 {
-	/* A host that announces no key at all counts as Go wesher. */
+	/* Do not announce an unsaved key, unless it is the only key: a host that
+	 * announces none is mistaken for Go wesher. */
 	unsigned i =
 	    trust->rotation.key_is_unsaved && trust->state->old.n > 0 ? 1 : 0;
 
@@ -90,18 +91,18 @@ is_newer_key(uint32_t number, uint32_t id, uint32_t other, uint32_t other_id)
 }
 
 static bool
-is_current_basis(struct trust *trust, const struct key_basis *basis)
+matches_known_removals(struct trust *trust, const struct key_basis *basis)
 {
 	return trust->admins.n == 0 ||
 	       memcmp(basis, records_basis(trust), sizeof(*basis)) == 0;
 }
 
 bool
-key_rotation_is_exposed(struct trust *trust)
+cluster_key_is_exposed(struct trust *trust)
 {
 	const struct old_keys *o = &trust->state->old;
 
-	return o->has_basis && !is_current_basis(trust, &o->basis);
+	return o->has_basis && !matches_known_removals(trust, &o->basis);
 }
 
 static void
@@ -110,20 +111,21 @@ set_basis(struct trust *trust)
 	if ((trust->state->old.has_basis = trust->admins.n > 0))
 		trust->state->old.basis = *records_basis(trust);
 	trust->rotation.set_basis_at = trust->rotation.rotate_at = NEVER;
-	trust->rotation.warned_key_stays = false;
+	trust->rotation.warned_rotation_blocked = false;
 }
 
 /* A host that is not a member must neither make keys nor pass them on. */
 static bool
-may_give_keys(const struct trust *trust)
+may_distribute_keys(const struct trust *trust)
 {
 	return trust->state->has_key && !trust->mesh->needs_key &&
-	       admission_is_enough(trust, admit_own_status(trust));
+	       admission_allows_member(trust, admit_own_status(trust));
 }
 
-/* Did the last rotation end the former keys, as --now does? */
+/* Does the previous key expire within the grace period, as after `wesher key --rotate
+ * --now`? */
 static bool
-ends_old_keys_soon(const struct trust *trust)
+old_keys_expire_soon(const struct trust *trust)
 {
 	const struct old_keys *o = &trust->state->old;
 
@@ -136,10 +138,10 @@ key_rotation_offer(struct trust *trust, struct key_message *k)
 {
 	const struct state *state = trust->state;
 
-	if (!may_give_keys(trust))
+	if (!may_distribute_keys(trust))
 		return false;
 	*k = (struct key_message){
-	    .since = state->old.since, .at_once = ends_old_keys_soon(trust)};
+	    .since = state->old.since, .at_once = old_keys_expire_soon(trust)};
 	if (state->old.has_basis)
 		k->basis = state->old.basis;
 	memcpy(k->key, state->key, CLUSTER_KEY_LEN);
@@ -147,9 +149,9 @@ key_rotation_offer(struct trust *trust, struct key_message *k)
 }
 
 bool
-key_rotation_differs(struct trust *trust, const struct key_message *k)
+has_different_cluster_key(struct trust *trust, const struct key_message *k)
 {
-	return may_give_keys(trust) &&
+	return may_distribute_keys(trust) &&
 	       (k == NULL ||
 		   memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) != 0);
 }
@@ -162,9 +164,9 @@ send_cluster_key(
 	uint8_t b[KEY_BOX_MAX];
 	size_t len = 0;
 
-	if (key_rotation_is_exposed(trust) || !key_rotation_offer(trust, &k))
+	if (cluster_key_is_exposed(trust) || !key_rotation_offer(trust, &k))
 		return;
-	if (!member_keeps_records(mb))
+	if (!member_supports_records(mb))
 		memset(k.basis.digest, 0, sizeof(k.basis.digest));
 	if (admit_has_admission(trust) && meta->serial_at != 0)
 		len = key_box_put(&k, trust->self->name,
@@ -177,21 +179,21 @@ send_cluster_key(
 	sodium_memzero(&k, sizeof(k));
 }
 
-/* A member that keeps records gets the key even if its own key has a later number,
- * because an expelled host may know that later key. */
+/* A member that supports signed records is sent the key even if its own key has a
+ * higher sequence number, because an expelled host may know that member's key. */
 void
 key_rotation_send(struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
 	if (key_rotation_lacks(trust, mb) && keyring_read_meta(mb, &meta) &&
-	    (member_keeps_records(mb) ||
+	    (member_supports_records(mb) ||
 		is_newer_key(trust->state->old.since, keyring_id(trust, 0),
 		    meta.key_since, meta.key_id[0])))
 		send_cluster_key(trust, mb, &meta);
 }
 
-/* Every member that has the key does this, so one receiver at a time is enough. */
+/* All members that have the new key send it out, so one recipient per round is enough. */
 static void
 send_key_to_one_member(struct trust *trust, int64_t now)
 {
@@ -320,8 +322,8 @@ replace_key(struct trust *trust, int64_t now,
 	key_rotation_members_changed(trust, now);
 }
 
-/* The caller has checked the basis of k. A key with the number 0 comes from the
- * sender's options and may be old, so it never replaces a key. */
+/* The caller has checked that k was generated after all known expulsions. A key with
+ * sequence number 0 comes from the sender's options and may be old, so it is ignored. */
 static void
 accept_if_newer(struct trust *trust, int64_t now, const char *by,
     const struct key_message *k)
@@ -331,7 +333,7 @@ accept_if_newer(struct trust *trust, int64_t now, const char *by,
 
 	if (!state->has_key || k->since == 0 ||
 	    memcmp(k->key, state->key, CLUSTER_KEY_LEN) == 0 ||
-	    !(key_rotation_is_exposed(trust) ||
+	    !(cluster_key_is_exposed(trust) ||
 		is_newer_key(k->since, cipher_key_id(k->key), state->old.since,
 		    keyring_id(trust, 0))))
 		return;
@@ -346,9 +348,9 @@ recv_cluster_key(struct trust *trust, int64_t now, const struct member *by,
 {
 	if (!is_other_online_member(by))
 		return;
-	if (is_current_basis(trust, &k->basis))
+	if (matches_known_removals(trust, &k->basis))
 		accept_if_newer(trust, now, by->name, k);
-	else if (member_keeps_records(by))
+	else if (member_supports_records(by))
 		summaries_plan_exchange(trust, now, by, NULL);
 }
 
@@ -384,11 +386,11 @@ key_rotation_recv_exchanged(struct trust *trust, int64_t now, const char *by,
 
 	if (trust->mesh->needs_key)
 		accept_first_key(trust, now, k);
-	else if (!is_current_basis(trust, &k->basis))
+	else if (!matches_known_removals(trust, &k->basis))
 		return;
 	else if (memcmp(k->key, trust->state->key, CLUSTER_KEY_LEN) != 0)
 		accept_if_newer(trust, now, by, k);
-	else if (!o->has_basis || key_rotation_is_exposed(trust) ||
+	else if (!o->has_basis || cluster_key_is_exposed(trust) ||
 		 is_later_number(k->since, o->since)) {
 		/* This host got the key from its options or an invitation. */
 		o->since = is_later_number(k->since, o->since) ? k->since
@@ -431,10 +433,11 @@ key_rotation_recv(struct trust *trust, int64_t now, const struct ipport *from,
 void
 key_rotation_expire(struct trust *trust)
 {
-	const int64_t most = trust->conf->forget_after;
+	const int64_t max_lifetime = trust->conf->forget_after;
 
 	if (!old_keys_expire(trust->state, self_wall(trust->self),
-		most > OLD_KEY_GRACE_S ? most : OLD_KEY_GRACE_S))
+		max_lifetime > OLD_KEY_GRACE_S ? max_lifetime
+					       : OLD_KEY_GRACE_S))
 		return;
 	log_info("a former cluster key is not accepted any more");
 	trust->self->ops.use_keys(trust->state);
@@ -544,7 +547,7 @@ backup_rank(const struct trust *trust)
 	for (i = 0; i < t->n && rank < BACKUP_RANK_MAX; i++)
 		rank += is_other_online_member(t->list[i]) &&
 			strcmp(t->list[i]->name, trust->self->name) < 0 &&
-			member_keeps_records(t->list[i]);
+			member_supports_records(t->list[i]);
 	return rank;
 }
 
@@ -553,7 +556,7 @@ key_rotation_records_changed(struct trust *trust, int64_t now)
 {
 	struct key_rotation *r = &trust->rotation;
 
-	if (!key_rotation_is_exposed(trust))
+	if (!cluster_key_is_exposed(trust))
 		r->rotate_at = NEVER;
 	else if (trust->publish.nwaiting > 0) /* a command here is waiting */
 		r->rotate_at = now;
@@ -562,8 +565,11 @@ key_rotation_records_changed(struct trust *trust, int64_t now)
 			       backup_rank(trust) * BACKUP_ROTATION_STEP;
 }
 
-/* An older release replaced its key after each expulsion, but saved no basis. So a key
- * from such a rotation is not exposed. */
+/*
+ * Older releases rotated the key after each expulsion, but did not save which
+ * expulsions it covers (the basis). Assume that such a key covers all known
+ * expulsions.
+ */
 void
 key_rotation_start(struct trust *trust, int64_t now)
 {
@@ -579,7 +585,7 @@ replace_exposed_key(struct trust *trust, int64_t now, char *why, size_t len)
 	struct key_rotation *r = &trust->rotation;
 
 	r->rotate_at = now + BLOCKED_RETRY_INTERVAL;
-	if (!may_give_keys(trust)) {
+	if (!may_distribute_keys(trust)) {
 		strlcpy(why, "this host is not a member", len);
 		return false;
 	}
@@ -587,11 +593,11 @@ replace_exposed_key(struct trust *trust, int64_t now, char *why, size_t len)
 		rotate_key(trust, now, false);
 		return true;
 	}
-	if (!r->warned_key_stays)
+	if (!r->warned_rotation_blocked)
 		log_warnx("cannot replace the cluster key, which the expelled "
 			  "host still has: %s\tevent=key-stays",
 		    why);
-	r->warned_key_stays = true;
+	r->warned_rotation_blocked = true;
 	return false;
 }
 
@@ -601,9 +607,10 @@ key_rotation_after_removal(
 {
 	char why[NAME_MAX_LEN + 128];
 
-	/* Without a basis the key is from the options, and any host may have it. */
+	/* A key that records no expulsions (no basis) came from the options, so treat
+	 * it as known to the expelled host. */
 	trust->state->old.has_basis = true;
-	if (!key_rotation_is_exposed(trust) ||
+	if (!cluster_key_is_exposed(trust) ||
 	    replace_exposed_key(trust, now, why, sizeof(why)))
 		return true;
 	snprintf(reply, len,

@@ -108,7 +108,7 @@ keyring_is_enrolment_key(const struct trust *trust)
 }
 
 bool
-keyring_is_current_key(const struct trust *trust)
+message_used_current_key(const struct trust *trust)
 {
 	return trust->self->ops.decrypted_by() == keyring_id(trust, 0);
 }

@@ -15,11 +15,12 @@
 #include "wesher/peers/peers.h"
 #include "wesher/trust/trust_int.h"
 
-/* Each check reads all names, and a hostile member can make many members yield. */
+/* Limits the CPU cost: each check scans all names, and a hostile member can create
+ * many name conflicts. */
 #define CHECKS_PER_CHANGE_MAX 16
 
-/* Find an admission of a different spelling. With by_ticket an expulsion counts too,
- * because a ticket cannot take an expelled name. */
+/* Find an admission whose name differs from `name` only in letter case. With
+ * by_ticket, find expulsions too, because a ticket cannot reuse an expelled name. */
 static const struct record *
 find_record_in_other_case(
     const struct trust *trust, const char *name, bool by_ticket)
@@ -123,7 +124,7 @@ names_refuse_admission(const struct trust *trust, const struct record *r)
 
 	if (has_record(trust, r->name, RECORD_ADMISSION))
 		return NULL;
-	/* With the same key, the holder itself changes the spelling. */
+	/* The same WireGuard key means that the host is only renaming itself. */
 	if (rival != NULL)
 		return memcmp(rival->subject.wireguard, r->subject.wireguard,
 			   WG_KEY_LEN) == 0
@@ -153,8 +154,8 @@ has_earlier_holder(const struct trust *trust, const char *name)
 	return false;
 }
 
-/* The host says so itself: if all hosts were stopped for the upgrade, no other member
- * may remember it. */
+/* This relies on the host's own metadata: if all hosts were stopped for the upgrade,
+ * no other member may remember the host. */
 static bool
 was_member_before_upgrade(const struct swim_new_name *n)
 {
@@ -186,7 +187,7 @@ report_refusal(struct trust *trust, const char *name, const char *holder,
 }
 
 enum swim_name
-names_judge(void *arg, const struct swim_new_name *n)
+names_check_new(void *arg, const struct swim_new_name *n)
 {
 	struct trust *trust = arg;
 	const char *holder;
@@ -200,7 +201,7 @@ names_judge(void *arg, const struct swim_new_name *n)
 		s = admission_status_of(trust, &claim);
 		/* admit.c refuses a host that is not admitted. A name that the
 		 * administrator has signed is always allowed. */
-		if (!admission_is_enough(trust, s) ||
+		if (!admission_allows_member(trust, s) ||
 		    (s == HOST_ADMITTED && !is_by_ticket(trust, &claim)))
 			return SWIM_NAME_FREE;
 	}
@@ -270,7 +271,8 @@ names_check_member(struct trust *trust, struct member *mb)
 	if ((r = find_record_in_other_case(
 		 trust, mb->name, is_by_ticket(trust, &claim))) == NULL)
 		return;
-	/* wesher-priv is not told of most admissions, but it needs this one. */
+	/* Most admissions are not sent to wesher-priv, but it needs this record to see
+	 * the name conflict. */
 	(void)priv_record(r);
 	set_yields_name(trust, mb, true);
 }

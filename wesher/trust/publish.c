@@ -11,19 +11,21 @@
 #include "wesher/peers/peers.h"
 #include "wesher/trust/trust_int.h"
 
-/* As many commands can wait as the control socket has connections for root. */
+/* Equals the number of control socket connections that root can have open. */
 #define PUBLISH_WAITING_MAX 20
 
 /* The control socket closes after ten seconds. */
 #define CONFIRM_TIMEOUT (9 * US_PER_S)
-/* Records that wait longer are from a command that was interrupted. */
+/* Staged records older than this were left by an interrupted command, and are
+ * discarded. */
 #define STAGED_TIMEOUT (10 * US_PER_S)
 
 struct command_check {
 	struct trust *trust;
-	struct admins admins; /* as the command's records leave them */
+	/* The administrators' keys once the command's records are applied. */
+	struct admins admins;
 	bool replace;
-	bool signs_again; /* the records restate existing ones */
+	bool restates_records; /* the command re-signs existing records */
 	const struct record *r; /* the record that is being checked */
 	struct waiting_command w;
 	/* r is a version 1 expulsion that is dated before the host's admission. */
@@ -118,7 +120,7 @@ is_similar_name(const char *a, const char *b)
 }
 
 static void
-note_name(struct command_check *c, const char *name)
+match_expelled_name(struct command_check *c, const char *name)
 {
 	if (strcmp(name, c->r->name) == 0)
 		c->w.name_was_known = true;
@@ -131,7 +133,7 @@ note_expelled_host(void *arg, const struct known_host *h)
 {
 	struct command_check *c = arg;
 
-	note_name(c, h->claim.name);
+	match_expelled_name(c, h->claim.name);
 	if (strcmp(h->claim.name, c->r->name) != 0)
 		return;
 	if (h->claim.sig.kind == RECORD_BY_TICKET)
@@ -158,7 +160,8 @@ may_be_host_name(const struct record_set *s, const char *name)
 	return strpbrk(name, "*, /") == NULL && ipaddr_parse(name, &ip) == -1;
 }
 
-/* Members forget a host that has stopped, but the host may still have its ticket. */
+/* Returns the id of a ticket that allows this name, or 0. A stopped host that the
+ * members have forgotten could still rejoin with that ticket. */
 static uint64_t
 ticket_covering(const struct trust *trust, const char *name)
 {
@@ -195,7 +198,7 @@ check_expulsion(struct command_check *c)
 			strcmp(s->v[i]->name, name) == 0 &&
 			!check_is_zero(
 			    &s->v[i]->subject, sizeof(struct identity))))
-			note_name(c, s->v[i]->name);
+			match_expelled_name(c, s->v[i]->name);
 	if (!c->w.name_was_known && c->member_name[0] != '\0')
 		return refuse(c,
 		    "no member is named %s, but one is named %s: give its "
@@ -343,15 +346,15 @@ check_signature(struct command_check *c)
 	/* A record that is signed again may equal the stored record, but must not be
 	 * older. */
 	if (rival != NULL &&
-	    (c->signs_again ? rival->sig.number > r->sig.number ||
-				  (rival->sig.number == r->sig.number &&
-				      rival->sig.kind > r->sig.kind)
-			    : !record_supersedes(r, rival)))
+	    (c->restates_records ? rival->sig.number > r->sig.number ||
+				       (rival->sig.number == r->sig.number &&
+					   rival->sig.kind > r->sig.kind)
+				 : !record_supersedes(r, rival)))
 		return refuse(c,
 		    "the mesh has a later record%s%s: sign a new request",
 		    r->name[0] != '\0' ? " for " : "", r->name);
-	/* The reserve is only for removals, whatever kinds of records have filled the
-	 * set. */
+	/* Space beyond RECORDS_MAX is reserved for removals, so refuse new admissions
+	 * and tickets. */
 	if (rival == NULL && m->records.n >= RECORDS_MAX &&
 	    (r->sig.kind == RECORD_ADMISSION || r->sig.kind == RECORD_TICKET))
 		return refuse(c, "the limit of 16,384 records is reached");
@@ -369,7 +372,7 @@ check_record(struct command_check *c)
 		return false;
 	if (c->r->sig.kind == RECORD_UPGRADE)
 		return check_upgrade(c);
-	if (c->signs_again)
+	if (c->restates_records)
 		return true;
 	switch (c->r->sig.kind) {
 	case RECORD_ADMISSION:
@@ -391,8 +394,8 @@ check_record(struct command_check *c)
 	}
 }
 
-/* The answer reports on the last removal, if there is one, since members must confirm
- * it. */
+/* Choose the record that the command's reply describes: the last removal, since
+ * members must confirm it, or else the last record. */
 static const struct record *
 record_to_report(const struct publish *p)
 {
@@ -414,13 +417,13 @@ check_all(struct command_check *c)
 	if (c->admins.n == 0)
 		return refuse(c, "this host has no --admin-key");
 	for (c->r = p->staged; c->r < end; c->r++) {
-		c->signs_again |= c->r->sig.kind == RECORD_UPGRADE;
+		c->restates_records |= c->r->sig.kind == RECORD_UPGRADE;
 		if (c->r->sig.kind == RECORD_SUCCESSION)
 			(void)admins_replace(&c->admins, c->r->sig.signer,
 			    c->r->subject.signing);
 	}
 	if (is_removal(record_to_report(p)) &&
-	    !admission_is_enough(c->trust, own))
+	    !admission_allows_member(c->trust, own))
 		return refuse(c,
 		    "the members ignore this host, since %s: run the command "
 		    "on a member, or see `wesher help request`",
@@ -431,10 +434,13 @@ check_all(struct command_check *c)
 	return true;
 }
 
-/* A succession comes first, since the new key has signed the other records. The upgrade
- * comes next, since it decides which signatures count. */
+/*
+ * Store a replacement of the administrator's key first, since the new key signed the
+ * other records. RECORD_UPGRADE comes next, since it decides which signatures are
+ * valid.
+ */
 static bool
-learn_all(struct trust *trust)
+store_staged_records(struct trust *trust)
 {
 	const struct publish *p = &trust->publish;
 	static const uint8_t first[] = {RECORD_SUCCESSION, RECORD_UPGRADE};
@@ -451,12 +457,12 @@ learn_all(struct trust *trust)
 }
 
 static bool
-take_effect(struct command_check *c, int64_t now)
+apply_staged_records(struct command_check *c, int64_t now)
 {
 	struct trust *trust = c->trust;
 	struct publish *p = &trust->publish;
 	const struct member_table *t = trust_members(trust);
-	const bool learned = learn_all(trust);
+	const bool learned = store_staged_records(trust);
 	unsigned i;
 
 	records_settle(trust, now);
@@ -492,7 +498,7 @@ publish_staged(
 		ok = REFUSE(
 		    reply, len, "too many commands are waiting; try again");
 	else
-		ok = check_all(&c) && take_effect(&c, now);
+		ok = check_all(&c) && apply_staged_records(&c, now);
 	clear_staged(p);
 	if (!ok)
 		return 0;

@@ -6,10 +6,11 @@
 #include "wesher/net/net.h"
 #include "wesher/trust/trust_int.h"
 
-/* Replace each retired key in `a` by its successor. With `tell`, pass each succession
- * to wesher-priv. */
+/* Replace each retired administrator's key in `a` with its successor. With
+ * notify_priv, also send each succession record to wesher-priv. */
 static void
-follow_successions(const struct record_set *s, struct admins *a, bool tell)
+follow_successions(
+    const struct record_set *s, struct admins *a, bool notify_priv)
 {
 	const struct record *r;
 	unsigned steps = 0;
@@ -19,15 +20,18 @@ follow_successions(const struct record_set *s, struct admins *a, bool tell)
 		if ((r = record_set_succession(s, a->key[i++])) == NULL)
 			continue;
 		(void)admins_replace(a, r->sig.signer, r->subject.signing);
-		if (tell)
+		if (notify_priv)
 			(void)priv_record(r);
 		steps++;
 		i = 0;
 	}
 }
 
-/* A succession is always kept, because a host that was offline needs it to trust the
- * new key. */
+/*
+ * A record applies while its signer is an administrator. A succession (key
+ * replacement) always applies, because a host that was offline needs it to trust the
+ * new key.
+ */
 static bool
 is_in_effect(const struct trust *trust, const struct record *r)
 {
@@ -78,8 +82,8 @@ records_init(struct trust *trust)
 	move_records(trust, &m->foreign_records, &m->records, true);
 }
 
-/* The first admission of a different host invalidates nothing, so it would only cost
- * wesher-priv a write. */
+/* wesher-priv needs the records that revoke something. Another host's first admission
+ * revokes nothing, and would only cause a disk write. */
 static bool
 priv_needs_record(const struct trust *trust, const struct record *r)
 {
@@ -92,7 +96,7 @@ records_send_to_priv(struct trust *trust)
 {
 	const struct record_set *s = &trust->mesh->records;
 	struct admins given = trust->conf->admins;
-	bool first = true; /* any record tells the mesh id */
+	bool first = true; /* always send one record, for its mesh id */
 	size_t i;
 
 	if (trust->admins.n == 0)
@@ -281,15 +285,15 @@ records_settle(struct trust *trust, int64_t now)
 {
 	struct records *rs = &trust->records;
 	const bool removes = rs->may_remove_member;
-	const unsigned news = rs->nnew;
+	const unsigned nnew = rs->nnew;
 
 	if (!rs->changed)
 		return;
 	rs->changed = rs->may_remove_member = rs->are_signed_again = false;
 	rs->nnew = 0;
 	rs->changes++;
-	if (news > 0)
-		summaries_begin(trust, now, news == 1 ? &rs->last_new : NULL);
+	if (nnew > 0)
+		summaries_begin(trust, now, nnew == 1 ? &rs->last_new : NULL);
 	if (removes)
 		admit_prune(trust, now);
 	admit_records_changed(trust, now);
@@ -336,8 +340,8 @@ note_signature_version(void *arg, const struct known_host *h)
 		f->has_records = true;
 }
 
-/* The other hosts decide, since this host may have brought a version 1 admission to a
- * new mesh. */
+/* Look at the other hosts' signatures first: this host's version 1 admission may be
+ * left over from a different mesh. */
 bool
 records_need_v1(const struct trust *trust)
 {

@@ -5,8 +5,8 @@
 #include "wesher/lib/lib.h"
 #include "wesher/trust/trust_int.h"
 
-/* Each host tells twelve members, so about one member in 150,000 hears nothing. That
- * member catches up when it next compares digests of the member table. */
+/* Each host sends 4 rounds of 3 summaries, which miss about one member in 150,000.
+ * That member catches up when it next compares digests of the member table. */
 #define SUMMARY_ROUNDS	 4
 #define SUMMARY_FANOUT	 3
 #define SUMMARY_INTERVAL (200 * US_PER_MS)
@@ -22,7 +22,7 @@ summaries_init(struct summaries *s)
 }
 
 bool
-member_keeps_records(const struct member *mb)
+member_supports_records(const struct member *mb)
 {
 	struct meta meta;
 
@@ -36,7 +36,7 @@ summaries_digest_for(struct trust *trust, const struct member *mb)
 	uint8_t digest[RECORDS_DIGEST_LEN] = {0};
 	uint64_t first;
 
-	if (trust->admins.n > 0 && member_keeps_records(mb))
+	if (trust->admins.n > 0 && member_supports_records(mb))
 		records_digest(trust, digest);
 	memcpy(&first, digest, sizeof(first));
 	return first;
@@ -49,7 +49,7 @@ send_summary(struct trust *trust, const struct member *mb,
 	struct summary s = {.asks = asks, .has_record = r != NULL};
 	uint8_t b[SUMMARY_MAX];
 
-	if (!is_other_online_member(mb) || !member_keeps_records(mb))
+	if (!is_other_online_member(mb) || !member_supports_records(mb))
 		return;
 	records_digest(trust, s.digest);
 	if (r != NULL)
@@ -142,7 +142,7 @@ summaries_recv(struct trust *trust, int64_t now, const struct ipport *sender,
 		return;
 	if (s->has_record)
 		(void)records_learn(
-		    trust, &s->record, keyring_is_current_key(trust));
+		    trust, &s->record, message_used_current_key(trust));
 	records_settle(trust, now);
 	mb = member_find_addr(trust_members(trust), sender);
 	if (mb == NULL && !s->is_reply && !has_digest(trust, s->digest))

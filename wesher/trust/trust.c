@@ -38,7 +38,7 @@ trust_prepare(struct trust *trust)
 void
 trust_start(struct trust *trust, int64_t now)
 {
-	swim_judge_names(trust->self->swim, names_judge, trust);
+	swim_judge_names(trust->self->swim, names_check_new, trust);
 	invite_start(trust, now);
 	enrolment_start(trust, now);
 	admit_prune(trust, now);

@@ -28,15 +28,16 @@ struct trust;
 enum admission_status
 admission_status_of(const struct trust *trust, struct record *claim);
 /* Does the option --admission let a host with this status be a member? */
-bool admission_is_enough(const struct trust *trust, enum admission_status s);
+bool
+admission_allows_member(const struct trust *trust, enum admission_status s);
 /* Returns the status as a clause, such as "it is admitted", for the log and reports. */
 const char *admission_status_reason(enum admission_status s);
 
-/* Complete a request for a tunnel with the signatures that wesher-priv needs and the
- * member's metadata lack. */
+/* Add to a tunnel request the signatures that wesher-priv needs but that are not in
+ * the member's metadata. */
 void admission_fill_chain(const struct trust *trust, struct priv_peer_set *p);
-/* Returns a nonzero digest of all that wesher-priv uses to judge the claim. When the
- * digest changes, the tunnel must be requested again. */
+/* Returns a nonzero hash of everything that wesher-priv uses to verify a host's
+ * admission. When the hash changes, the tunnel must be requested again. */
 uint32_t
 admission_chain_digest(const struct trust *trust, const struct record *claim);
 
@@ -77,20 +78,20 @@ admit_saved_may_stay(const struct trust *trust, const struct state_node *n);
 struct admit {
 	/* This host's admission status, as it was last logged. */
 	enum admission_status logged_status;
-	/* A member's reason to refuse this host, if this host cannot see that reason in
-	 * its own records. HOST_ADMITTED: there is none. */
+	/* Why a member refused this host, for reasons that the local records cannot
+	 * show, such as an expired ticket. HOST_ADMITTED: no such refusal. */
 	enum admission_status refusal;
 	/* Since the start, a member has answered that this host is admitted. */
 	bool was_accepted;
 	/* According to the last member asked, a different online host has this name. */
-	bool namesake_is_online;
+	bool duplicate_name_online;
 	/* This host has refused an announcement, which a later record may make valid. */
 	bool refused_announcement;
 };
 
 /* Without --admin-key this host is always admitted. */
 enum admission_status admit_own_status(const struct trust *trust);
-/* Implements mesh_admitted(). */
+/* Handle `wesher admitted`, which installs this host's admission; see mesh_admitted(). */
 bool admit_command(struct trust *trust, int64_t now, const char *text,
     char *reply, size_t len);
 
@@ -103,7 +104,7 @@ bool admit_command(struct trust *trust, int64_t now, const char *text,
  */
 #define ENROL_REQUESTS_MAX (CONF_JOIN + 16)
 /* After a start, at most this many members from the state file are asked. */
-#define ENROL_SAVED_MAX 16
+#define ENROL_SAVED_MEMBERS_MAX 16
 
 enum enrol_step {
 	ENROL_FREE, /* the entry is unused */
@@ -117,8 +118,10 @@ struct enrol_request {
 	struct ipport to;
 	bool uses_enrolment_key;
 	uint32_t stream; /* the id of the open stream, or 0 */
-	uint32_t join_attempt_id; /* join/ waits for this id, unless it is 0 */
-	uint32_t cluster_key_id; /* of the key in use when the request began */
+	/* The join attempt that waits for this request to finish, or 0. */
+	uint32_t join_attempt_id;
+	/* The id of the cluster key that was current when the request began. */
+	uint32_t cluster_key_id;
 	/* How often an invited host has asked for its admission, and when it asks again. */
 	unsigned tries;
 	int64_t retry_at;
@@ -133,9 +136,10 @@ struct enrolment {
 	bool is_informed;
 	/* Members from the state file, which are asked one by one. The first join is not
 	 * enough: an expelled host may answer it, and list no other member. */
-	struct ipport saved[ENROL_SAVED_MAX];
+	struct ipport saved[ENROL_SAVED_MEMBERS_MAX];
 	unsigned nsaved;
-	int64_t ask_saved_at; /* when to ask the next saved member, or NEVER */
+	int64_t
+	    next_saved_member_at; /* when to ask the next saved member, or NEVER */
 };
 
 /* Begin an exchange after a join, whether it has succeeded or failed. */
@@ -204,7 +208,8 @@ void invite_recv_request(struct trust *trust, const struct ipport *from,
     const struct invite_request *r);
 void
 invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a);
-/* These implement mesh_invited() and mesh_invite(). */
+/* For `wesher invite`: list the invited hosts' requests, and deliver a signed
+ * admission. See mesh_invited() and mesh_invite(). */
 char *invite_requests_json(const struct trust *trust);
 bool
 invite_command(struct trust *trust, const char *text, char *reply, size_t len);
@@ -221,7 +226,7 @@ void invite_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
 /* Members replace the cluster key while they run: wesher-protocol(7), CLUSTER KEYS. */
 struct key_rotation {
 	unsigned members_without_key; /* counts only online members */
-	int64_t sending_since; /* when this host began to send them the key */
+	int64_t sending_since; /* start of the current key distribution */
 	int64_t send_at; /* when to send the key next; NEVER: all have it */
 	bool key_is_unsaved; /* a crash would lose the current key */
 	/* This host has not yet logged that all members have the new key. */
@@ -232,9 +237,10 @@ struct key_rotation {
 	int64_t reply_at;
 	/* When to replace a key that an expelled host may have, or NEVER. */
 	int64_t rotate_at;
-	bool warned_key_stays; /* the failure to replace such a key is logged */
-	/* When to assume that no host that is known to be expelled has the key from the
-	 * options. NEVER: this host has met no member yet. */
+	/* The warning that an exposed key cannot be replaced was already logged. */
+	bool warned_rotation_blocked;
+	/* When to mark a cluster key from the options as unknown to all hosts expelled
+	 * so far. The timer starts once another member is online; NEVER: not running. */
 	int64_t set_basis_at;
 };
 
@@ -244,7 +250,7 @@ void key_rotation_recv(struct trust *trust, int64_t now,
     const struct ipport *from, const struct key_message *k);
 void key_rotation_recv_box(struct trust *trust, int64_t now,
     const struct slice *sender, const uint8_t *box);
-/* Implements mesh_rotate(). */
+/* Handle `wesher key --rotate`; see mesh_rotate(). */
 uint32_t key_rotation_command(
     struct trust *trust, int64_t now, bool at_once, char *reply, size_t len);
 /* The state file was written, so a new key may be announced. */
@@ -274,14 +280,16 @@ struct keyring {
 /* Was the message that is being handled encrypted with the enrolment key, or with the
  * current cluster key? */
 bool keyring_is_enrolment_key(const struct trust *trust);
-bool keyring_is_current_key(const struct trust *trust);
-/* Remember the source of that message and its key, so that the reply uses the same key. */
+bool message_used_current_key(const struct trust *trust);
+/* Remember who sent the current message and which key decrypted it, so that the reply
+ * uses the same key. */
 void keyring_note_sender(struct trust *trust, const struct ipport *from);
 /* May a push/pull with this host list the other members? */
 bool keyring_may_list_members(struct trust *trust, const struct ipport *to);
 /* A stream that this host opened was answered, or has failed. */
 void keyring_stream_done(struct trust *trust, bool ok);
-/* Implements mesh_key_for(). */
+/* Returns the id of the key that encrypts messages to this address; 0 means the
+ * current key. */
 uint32_t keyring_key_for(const struct trust *trust, const struct ipport *to);
 
 /* names.c */
@@ -296,13 +304,14 @@ bool names_lacks_rights(const struct trust *trust, const struct member *mb);
 /* records.c */
 
 /*
- * What follows when this host learns a record: wesher-protocol(7), RECORDS. Learning
- * changes only the record set and wesher-priv, so it may happen within a callback of
- * swim/. records_settle() does the rest, once for all records that came together.
+ * Processing of newly received records: wesher-protocol(7), RECORDS. records_learn()
+ * only stores a record and informs wesher-priv, so it is safe inside a swim/ callback.
+ * records_settle() then acts on the whole batch.
  */
 struct records {
 	bool priv_is_ready; /* new records are passed on to wesher-priv */
-	/* Rises with each change of the set, so that other subjects notice changes. */
+	/* Incremented after each batch of new records, so that other modules can
+	 * detect changes. */
 	unsigned changes;
 
 	/* These describe what has happened since the last records_settle(). */
@@ -345,7 +354,7 @@ struct waiting_command {
 	int64_t deadline;
 	int64_t resend_at;
 	struct record record; /* the record that the answer reports on */
-	unsigned nexpulsions; /* among all records of the command */
+	unsigned nexpulsions; /* how many names the command expels */
 	/* For an expulsion: whether any host had the name, and the id of a ticket with
 	 * which that host could return, or 0. */
 	bool name_was_known;
@@ -361,7 +370,8 @@ struct publish {
 	unsigned nwaiting;
 };
 
-/* These implement mesh_stage(), mesh_publish() and mesh_expel(). */
+/* Queue one record; add a last record and publish the queue; publish a version 1
+ * expulsion. See mesh_stage(), mesh_publish() and mesh_expel(). */
 bool publish_stage(struct trust *trust, int64_t now, const char *text,
     char *reply, size_t len);
 uint32_t publish_command(struct trust *trust, int64_t now, const char *text,
@@ -406,8 +416,7 @@ void summaries_recv(struct trust *trust, int64_t now,
 struct v1_expulsions {
 	uint32_t
 	    announced_sum; /* the list's checksum in this host's metadata */
-	int64_t
-	    differs_since; /* since when a member has had a different list */
+	int64_t differs_since; /* when the lists began to differ */
 	int64_t send_at; /* when to send expulsions next, or NEVER */
 };
 
@@ -439,7 +448,8 @@ struct trust {
 
 void trust_init(struct trust *trust, struct join *join);
 void trust_free(struct trust *trust);
-/* Call it once wesher-priv takes requests, and before the first request for a tunnel. */
+/* Call this when wesher-priv is ready for requests, before requesting the first
+ * tunnel. */
 void trust_prepare(struct trust *trust);
 void trust_start(struct trust *trust, int64_t now);
 void trust_member_event(struct trust *trust, const struct swim_event *ev);

@@ -5,7 +5,7 @@
 
 #include "wesher/trust/trust.h"
 
-/* A signature that is dated further ahead shows that a clock is wrong. */
+/* A signature dated more than this far in the future indicates a wrong clock. */
 #define CLOCK_SKEW_MAX_S 86400
 
 static inline const struct member_table *
@@ -49,7 +49,8 @@ is_same_identity(const struct identity *a, const struct identity *b)
 
 /* admission_status.c */
 
-/* These make the claim of an announcement, of a member, and of this host. */
+/* Build a claim (a host's name, public keys and admission) from announced metadata,
+ * from a member, or for this host. */
 void claim_of_meta(const char *name, size_t namelen, const uint8_t *meta,
     size_t len, struct record *claim);
 void claim_of_member(const struct member *mb, struct record *claim);
@@ -141,7 +142,7 @@ void invite_start(struct trust *trust, int64_t now);
 void invite_tick(struct trust *trust, int64_t now);
 /* Does this host ask for its admission on a stream, which any member can answer? */
 bool invite_uses_enrolment(const struct trust *trust);
-/* Encode the request for that stream. Returns its length. */
+/* Encode an invited host's request for its admission. Returns the length. */
 size_t invite_encode_request(
     const struct trust *trust, uint8_t b[INVITEE_REQUEST_MAX]);
 /* If id is the identity of this host's invitation, switch to its signing key and return
@@ -163,13 +164,14 @@ void key_rotation_send(struct trust *trust, const struct member *mb);
 /* Fill k with the current key. Returns false if this host may not pass keys on. */
 bool key_rotation_offer(struct trust *trust, struct key_message *k);
 /* Would this host offer a different key than k, which may be NULL? */
-bool key_rotation_differs(struct trust *trust, const struct key_message *k);
+bool
+has_different_cluster_key(struct trust *trust, const struct key_message *k);
 /* An admitted host has offered its key in an exchange. */
 void key_rotation_recv_exchanged(struct trust *trust, int64_t now,
     const char *by, const struct key_message *k);
 
 /* Could a host that is known to be expelled have the current key? */
-bool key_rotation_is_exposed(struct trust *trust);
+bool cluster_key_is_exposed(struct trust *trust);
 /* Schedule the replacement of an exposed key, in case no other member replaces it first. */
 void key_rotation_records_changed(struct trust *trust, int64_t now);
 /* Replace an exposed key at once. Returns false, with the reason in reply, on failure. */
@@ -194,8 +196,9 @@ const char *
 names_refuse_admission(const struct trust *trust, const struct record *r);
 /* At the first start after an upgrade, note the name under which this host is a member. */
 void names_prepare(struct trust *trust);
-/* The hook by which swim/ asks about each name that is new to it. arg is the trust. */
-enum swim_name names_judge(void *arg, const struct swim_new_name *n);
+/* Called by swim/ to check each new name for letter-case conflicts. arg is the struct
+ * trust. */
+enum swim_name names_check_new(void *arg, const struct swim_new_name *n);
 /* Make the member yield its name if a record has that name in a different letter case. */
 void names_check_member(struct trust *trust, struct member *mb);
 /* Give names back to members once the conflicting spelling is forgotten. */
@@ -213,7 +216,8 @@ bool publish_skip_replace(const char **text);
 void records_init(struct trust *trust);
 /* Pass the saved records to wesher-priv. */
 void records_send_to_priv(struct trust *trust);
-/* Until a record fixes the mesh id, adopt a member's id and pass if its id is smaller. */
+/* While the mesh id is provisional, members converge on the smallest id: adopt this id
+ * and its secret, `pass`, if the id is smaller than this host's. */
 void records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
     const uint8_t pass[MESH_PASS_LEN]);
 /* Compute the digest of the mesh id and the records, which members compare. */
@@ -221,15 +225,15 @@ void records_digest(struct trust *trust, uint8_t digest[RECORDS_DIGEST_LEN]);
 /* Store a verified admission from an announcement. It needs no summaries, since the
  * announcement reaches all members. */
 void records_keep_announced(struct trust *trust, const struct record *r);
-/* Returns the digest of all known removals. A cluster key whose maker had the same digest
- * is unknown to every expelled host. */
+/* Returns the digest of all known removals. A cluster key generated under the same
+ * digest is unknown to every expelled host. */
 const struct key_basis *records_basis(struct trust *trust);
 
 /* summaries.c */
 
 void summaries_init(struct summaries *s);
 /* Does this member store and exchange records? */
-bool member_keeps_records(const struct member *mb);
+bool member_supports_records(const struct member *mb);
 /* Begin to gossip about new records. r is the new record, or NULL if there are several. */
 void summaries_begin(struct trust *trust, int64_t now, const struct record *r);
 /* Send the latest summary to one member. With `asks`, the member answers with its
