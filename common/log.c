@@ -177,7 +177,7 @@ log_tick(void)
 }
 
 uint64_t
-log_held(void)
+log_suppressed_count(void)
 {
 	return repeat.held;
 }

@@ -55,7 +55,7 @@ void log_limit(void);
  * a flood. Call this every few seconds. */
 void log_tick(void);
 /* The number of lines that were suppressed so far. */
-uint64_t log_held(void);
+uint64_t log_suppressed_count(void);
 /* Write a finished line under another program's tag, whatever the log level is.
  * This forwards the lines of a child process. */
 void log_line(enum log_level level, const char *tag, const char *line);

@@ -73,7 +73,7 @@ is_later(
 	if (rules_may_replace(r, present, by))
 		return true;
 	memcpy(heir.key[0], present->head->signer, ADMIN_KEY_LEN);
-	ledger_follow(&e->ledger, &heir);
+	ledger_update_admins(&e->ledger, &heir);
 	return !admins_have(by, present->head->signer) &&
 	       admins_have(&heir, r->head->signer);
 }

@@ -7,7 +7,7 @@
 #include "priv/priv.h"
 
 void
-device_note(struct priv *p, struct peer *q, const struct wg_peer *k)
+device_cache_peer(struct priv *p, struct peer *q, const struct wg_peer *k)
 {
 	q->k = *k;
 	if (ipnet_contains(&p->env.pol->overlay, &k->endpoint.ip))
@@ -30,7 +30,7 @@ device_read(struct priv *p, struct wg_device *d)
 		q->seen = false;
 	for (i = 0; i < d->npeers; i++)
 		if ((q = peers_by_key(&p->env.peers, d->peers[i].key))) {
-			device_note(p, q, &d->peers[i]);
+			device_cache_peer(p, q, &d->peers[i]);
 			q->seen = true;
 		}
 	p->dumped_at = p->env.now;

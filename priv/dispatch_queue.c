@@ -97,10 +97,10 @@ dispatch_filter_state(struct priv *p)
 	    .error = policy_filters(&p->env) ? -t->error : 0};
 
 	if (p->env.ledger.head.has_rules)
-		r.filter |= PRIV_FILTER_KNOWS;
+		r.filter |= PRIV_FILTER_HAS_RULES;
 	if (r.error != 0 || policy_awaits_rules(&p->env))
 		r.filter |= PRIV_FILTER_DENIES |
-			    (t->is_cut ? PRIV_FILTER_CUT : 0);
+			    (t->is_cut ? PRIV_FILTER_NO_TUNNELS : 0);
 	if (r.filter != t->reported.filter || r.error != t->reported.error)
 		dispatch_put(p, &r);
 	t->reported = r;
@@ -140,7 +140,7 @@ dispatch_events(const struct priv *p)
 	short ev = p->nout > 0 || p->stats ? POLLOUT : 0;
 
 	/* Adopted peers are reported before a request can change them. */
-	if (!p->adopting && p->nout + 2 * DISPATCH_ROUND <= OUTQ_MAX)
+	if (!p->adopting && p->nout + 2 * DISPATCH_READ_MAX <= OUTQ_MAX)
 		ev |= POLLIN;
 	return ev;
 }

@@ -21,7 +21,7 @@ hosts_event_fd(void)
 }
 
 int
-hosts_ask(const struct hosts_row *rows, size_t n)
+hosts_send_request(const struct hosts_row *rows, size_t n)
 {
 	const size_t size = n * sizeof(*rows);
 

@@ -13,7 +13,7 @@
 #include "priv/priv.h"
 
 static const struct handover *start;
-static struct stat at_start[HANDOVER_WATCHED];
+static struct stat at_start[HANDOVER_WATCHED_MAX];
 
 /* stat(2) a watched file; if that is denied, use the descriptor from
  * startup. */
@@ -48,7 +48,7 @@ hup_prepare(const struct handover *h)
 	unsigned i;
 
 	start = h;
-	for (i = 0; i < HANDOVER_WATCHED; i++)
+	for (i = 0; i < HANDOVER_WATCHED_MAX; i++)
 		stat_watched(i, &at_start[i]);
 }
 
@@ -61,7 +61,7 @@ daemon_hup(void)
 	bool rekeys = forgets;
 	unsigned i;
 
-	for (i = 0; i < HANDOVER_WATCHED; i++) {
+	for (i = 0; i < HANDOVER_WATCHED_MAX; i++) {
 		if (files[i].path[0] == '\0' || !has_changed(i))
 			continue;
 		if (list[0] != '\0')

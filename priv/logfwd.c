@@ -38,7 +38,7 @@ level_of(const char **text, size_t *len)
 static void
 forward(struct logfwd *l, int64_t now)
 {
-	char line[LOGFWD_LINE + 1];
+	char line[LOGFWD_LINE_MAX + 1];
 	const char *text = l->buf;
 	size_t len = l->len;
 	enum log_level level = level_of(&text, &len);

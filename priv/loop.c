@@ -142,7 +142,7 @@ serve(struct loop *l, struct pollfd *pf)
 	if (pf[P_RTNL].revents)
 		on_rtnl_events(p);
 	if (pf[P_HOSTS].revents)
-		names_answered(p);
+		names_read_answer(p);
 	if (!boundary_closed &&
 	    (device_lost(l, &pf[P_WG]) ||
 		((pf[P_BOUNDARY].revents & ~POLLOUT) &&

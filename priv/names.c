@@ -74,7 +74,7 @@ report_omissions(struct priv *p)
 }
 
 void
-names_answered(struct priv *p)
+names_read_answer(struct priv *p)
 {
 	struct hosts_answer a = {0};
 	const int err = hosts_answer(&a, 0);
@@ -95,7 +95,7 @@ names_answered(struct priv *p)
 }
 
 void
-names_late(struct priv *p)
+names_report_timeout(struct priv *p)
 {
 	p->names.late_at = 0;
 	report(p, -ETIMEDOUT);
@@ -124,7 +124,7 @@ names_send(struct priv *p)
 			    rows[s->nrows++].name, q->name, sizeof(rows->name));
 		}
 	if (rows != NULL)
-		err = hosts_ask(rows, s->nrows);
+		err = hosts_send_request(rows, s->nrows);
 	free(rows);
 	s->was_check = p->hosts_check_only;
 	s->is_waiting = err == 0;
@@ -146,7 +146,8 @@ names_end(struct priv *p, bool removes)
 		    &a, p->names.late_at != 0 ? HOSTS_END_WAIT : 0);
 	if (!removes || p->env.pol->no_etc_hosts)
 		return 0;
-	if (err == 0 && (err = hosts_ask(&(struct hosts_row){0}, 0)) == 0)
+	if (err == 0 &&
+	    (err = hosts_send_request(&(struct hosts_row){0}, 0)) == 0)
 		err = hosts_answer(&a, HOSTS_END_WAIT);
 	if (err == -EPIPE || err == -EAGAIN)
 		log_errorx("hosts file: wesher-hosts has not removed the "

@@ -82,7 +82,7 @@ void hosts_use(int socket, int table);
 /* The socket, which is readable when there is an answer; or -1. */
 int hosts_event_fd(void);
 /* Send a request, without blocking. The earlier one must have been answered. */
-int hosts_ask(const struct hosts_row *rows, size_t n);
+int hosts_send_request(const struct hosts_row *rows, size_t n);
 /* Wait up to `wait` ms for the answer; -EAGAIN if there is none. */
 int hosts_answer(struct hosts_answer *a, int wait);
 /* Read row i as wesher-hosts has left it. Returns false if that fails. */
@@ -90,7 +90,7 @@ bool hosts_row(size_t i, struct hosts_row *row);
 
 /* logfwd.c */
 
-#define LOGFWD_LINE 1023 /* printable bytes of a forwarded line */
+#define LOGFWD_LINE_MAX 1023 /* printable bytes of a forwarded line */
 
 /* The log pipe of the gossip process. */
 struct logfwd {
@@ -101,7 +101,7 @@ struct logfwd {
 	int64_t logged; /* when dropped lines were last reported, or 0 */
 	size_t len;
 	bool skip; /* the rest of an overlong line is discarded */
-	char buf[LOGFWD_LINE + 8];
+	char buf[LOGFWD_LINE_MAX + 8];
 };
 
 /* rate is in lines per second. fd is non-blocking. */
@@ -457,8 +457,8 @@ struct names {
 	int error; /* the last error, so that it is logged once; or 0 */
 };
 
-#define OUTQ_MAX       4352 /* records queued for the gossip process */
-#define DISPATCH_ROUND 256 /* records read at a time */
+#define OUTQ_MAX	  4352 /* records queued for the gossip process */
+#define DISPATCH_READ_MAX 256 /* records read at a time */
 
 /* The caller sets env.now and env.wall. */
 struct priv {
@@ -548,7 +548,7 @@ bool dispatch_close_is_error(const struct priv *p);
 	((p)->env.peers.n <= DUMP_SMALL_PEERS ? 20 : STATS_INTERVAL)
 
 /* Store what the kernel says about a peer in the table. */
-void device_note(struct priv *p, struct peer *q, const struct wg_peer *k);
+void device_cache_peer(struct priv *p, struct peer *q, const struct wg_peer *k);
 /* Read the device into d, and the state of its peers into the table. 0 or -errno. */
 int device_read(struct priv *p, struct wg_device *d);
 /* Read the counters of the peers unless they are younger than DUMP_MAX_AGE. */
@@ -673,9 +673,9 @@ int setup_unlink(const struct policy *pol);
 /* Send the names of the peers to wesher-hosts. */
 void names_send(struct priv *p);
 /* Process the answer of wesher-hosts, if it has arrived. */
-void names_answered(struct priv *p);
+void names_read_answer(struct priv *p);
 /* Report that the answer is overdue. */
-void names_late(struct priv *p);
+void names_report_timeout(struct priv *p);
 /* Let the last request finish, and with `removes` remove wesher's /etc/hosts entries.
  * 0, or -1 (logged). */
 int names_end(struct priv *p, bool removes);

@@ -43,7 +43,7 @@ repair_adopt(struct priv *p)
 		if (ipnet_contains(net, &k->addr) && p->env.peers.n < MAX_PEERS)
 			q = peers_add(&p->env.peers, k, NULL, 0);
 		if (q != NULL)
-			device_note(p, q, k);
+			device_cache_peer(p, q, k);
 		else
 			apply_wg(p, WG_DEL, k);
 	}

@@ -54,7 +54,7 @@ do_self(struct priv *p, struct request *q)
 	if (err != 0 || (err = rtnl_addr_set(p->env.ifindex, &a)) != 0)
 		return err;
 	if (q->m->self.own_port)
-		port = priv_own_port(p->env.pubkey);
+		port = priv_nat_port(p->env.pubkey);
 	/* The kernel deletes routes whose source address is removed. */
 	if (!ipaddr_eq(&p->env.self, &a))
 		p->repair_at = p->env.now;
@@ -515,7 +515,7 @@ dispatch_read(struct priv *p)
 	ssize_t n;
 	int i, rv = 0;
 
-	for (i = 0; i < DISPATCH_ROUND && rv == 0; i++) {
+	for (i = 0; i < DISPATCH_READ_MAX && rv == 0; i++) {
 		memset(&m, 0, sizeof(m));
 		n = seqpacket_recv(p->boundary, &m, sizeof(m));
 		if (n == -1 && errno == EAGAIN)

@@ -56,7 +56,7 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 	r.min_bits = RTNL_NETWORK_BITS;
 	r.skips_tunnels = w->has_prefixes;
 	w->rule[w->n++] = r;
-	r.table = rtnl_owner;
+	r.table = rtnl_mesh_id;
 	r.min_bits = 0;
 	r.skips_tunnels = false;
 	w->rule[w->n++] = r;
@@ -156,7 +156,7 @@ static void
 add_overlay_rule(const struct policy_env *e, struct rtnl_rules *w)
 {
 	w->rule[w->n++] = (struct rtnl_rule){
-	    .table = e->pol->exclusive_net ? RT_TABLE_MAIN : rtnl_owner,
+	    .table = e->pol->exclusive_net ? RT_TABLE_MAIN : rtnl_mesh_id,
 	    .to = e->pol->overlay,
 	    .min_bits = policy_unreachable_bits(e, &e->pol->overlay.ip)};
 }

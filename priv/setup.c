@@ -12,7 +12,7 @@ static bool opened; /* wg_open() has succeeded and is not repeated */
 void
 setup_key(struct wgkey *k, int fd)
 {
-	char text[WGKEY_TEXT];
+	char text[WGKEY_TEXT_LEN];
 	const ssize_t len = pread(fd, text, sizeof(text), 0);
 
 	k->fd = fd;
@@ -30,7 +30,7 @@ int
 setup_rekey(struct wgkey *k, unsigned ifindex)
 {
 	uint8_t key[WG_KEY_LEN];
-	char text[WGKEY_TEXT];
+	char text[WGKEY_TEXT_LEN];
 	int err;
 
 	if (k->fd == -1)
@@ -53,17 +53,17 @@ setup_rekey(struct wgkey *k, unsigned ifindex)
 	return err;
 }
 
-/* The ports that are tried behind NAT, beginning with priv_own_port(). They are
+/* The ports that are tried behind NAT, beginning with priv_nat_port(). They are
  * far apart, because other programs take whole ranges of ports. */
 #define NAT_PORT_TRIES 16
 
 static uint16_t
 nat_port(const struct wgkey *k, unsigned try)
 {
-	const unsigned first = priv_own_port(k->pub) - PRIV_OWN_PORT_FIRST;
+	const unsigned first = priv_nat_port(k->pub) - PRIV_NAT_PORT_FIRST;
 
-	return (uint16_t)(PRIV_OWN_PORT_FIRST +
-			  (first + try * 281) % PRIV_OWN_PORT_COUNT);
+	return (uint16_t)(PRIV_NAT_PORT_FIRST +
+			  (first + try * 281) % PRIV_NAT_PORT_COUNT);
 }
 
 /* Choose the listen port. Keep `found` if a previous run chose it for NAT. */

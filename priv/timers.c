@@ -156,8 +156,8 @@ timers_run(struct priv *p)
 	if (is_due(p, p->hosts_at) && !p->names.is_waiting)
 		names_send(p);
 	if (p->names.is_waiting)
-		names_answered(p);
+		names_read_answer(p);
 	if (is_due(p, p->names.late_at))
-		names_late(p);
+		names_report_timeout(p);
 	return 0;
 }

@@ -12,7 +12,7 @@ trust_admins(const struct policy_env *e)
 {
 	struct admins a = e->pol->admins;
 
-	ledger_follow(&e->ledger, &a);
+	ledger_update_admins(&e->ledger, &a);
 	return a;
 }
 

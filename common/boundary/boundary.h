@@ -30,7 +30,7 @@
 #define CONF_JOINLEN	   270 /* 253 for a name, brackets, :65535, NUL */
 #define CONF_USERLEN	   64
 #define CONF_KEY_FILE_SIZE 128
-#define CONF_DOMAINS	   512 /* bytes of the --hosts-domain list */
+#define CONF_DOMAINS_SIZE  512 /* bytes of the --hosts-domain list */
 #define CONF_RELAY_PORTS   1000
 #define TRUSTED_IFACES_MAX 16 /* interfaces in --trust-iface */
 #define PSK_LEN		   32
@@ -72,15 +72,16 @@ enum conf_admission {
 };
 
 /* What a new host needs to prove that it was invited: wesher-protocol(7). */
-#define CONF_SECRET 16
-#define INVITED_MAC 32
+#define INVITE_SECRET_LEN 16
+#define INVITE_MAC_LEN	  32
 struct conf_invitation {
 	bool is_set;
 	bool is_new; /* no earlier start has used this invitation */
-	uint8_t secret[CONF_SECRET]; /* zeroed for the gossip process */
+	uint8_t secret[INVITE_SECRET_LEN]; /* zeroed for the gossip process */
 	/* Seed of the signing key for the enrolment request. */
 	uint8_t seed[32];
-	uint8_t proof[INVITED_MAC]; /* MAC of the host's name and public keys */
+	uint8_t
+	    proof[INVITE_MAC_LEN]; /* MAC of the host's name and public keys */
 	char by[256]; /* name of the inviting member; "" for a ticket */
 	char name[256]; /* name of the invited host; "": unknown */
 	/*
@@ -128,7 +129,7 @@ struct conf {
 	char user[CONF_USERLEN];
 	char key_file[CONF_KEY_FILE_SIZE]; /* named in a warning; "": no file */
 	/* --hosts-domain: DOMAIN[,DOMAIN]... */
-	char hosts_domains[CONF_DOMAINS];
+	char hosts_domains[CONF_DOMAINS_SIZE];
 	char metrics[CONF_METRICS_SIZE]; /* see check_metrics(); "": none */
 	uint32_t required_rules; /* minimum version of signed rules; 0: none */
 	uint32_t rules_len; /* bytes of signed rules after this struct */
@@ -170,7 +171,7 @@ struct policy {
 	char bind_iface[IFNAMSIZ];
 	struct admins admins; /* keys that admit peers; n 0: admission is off */
 	bool only_warn; /* --admission warn: refuse only expelled names */
-	char hosts_domains[CONF_DOMAINS]; /* DOMAIN[,DOMAIN]... */
+	char hosts_domains[CONF_DOMAINS_SIZE]; /* DOMAIN[,DOMAIN]... */
 	bool keep_interface, no_etc_hosts, foreground, allow_static;
 	bool init; /* this start has made a new WireGuard key */
 	bool exclusive_net; /* only members have overlay addresses */
@@ -182,7 +183,7 @@ struct policy {
 	struct route_options ranges;
 };
 
-#define HANDOVER_WATCHED 8
+#define HANDOVER_WATCHED_MAX 8
 
 /* The descriptors that wesher-priv inherits. All are open; those that a start
  * does not need are /dev/null. */
@@ -207,7 +208,7 @@ enum handover_fd {
 	HANDOVER_FD_NAMES, /* the table file of wesher-hosts */
 	HANDOVER_FD_RESOLV_FILE, /* resolv.conf, if only root can open it */
 	HANDOVER_FD_WATCHED, /* O_PATH, one for each watched file */
-	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED
+	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED_MAX
 };
 
 /* The only flags with which the filter lets wesher-priv open resolv.conf. */
@@ -238,7 +239,7 @@ struct handover {
 	pid_t child;
 	uid_t user; /* user of the gossip process */
 	uint32_t given; /* a bit for each descriptor that is not /dev/null */
-	struct handover_watched watched[HANDOVER_WATCHED];
+	struct handover_watched watched[HANDOVER_WATCHED_MAX];
 	struct confinement sandbox;
 	uint8_t layers; /* PRIV_LAYER_* of wesher-priv's sandbox */
 	bool made_link; /* the command has started a userspace WireGuard */
@@ -275,7 +276,7 @@ struct hosts_setup {
 	char file[NAME_MAX + 1]; /* name of the hosts file in HOSTS_FD_DIR */
 	char interface[IFNAMSIZ];
 	char own_name[NAME_MAX_LEN + 1];
-	char domains[CONF_DOMAINS]; /* the --hosts-domain list */
+	char domains[CONF_DOMAINS_SIZE]; /* the --hosts-domain list */
 	struct ipnet overlay;
 	struct confinement sandbox;
 };
@@ -365,20 +366,20 @@ struct priv_bare {
 struct priv_self {
 	struct priv_hdr h;
 	uint8_t attempt;
-	uint8_t own_port; /* 1: WireGuard listens on priv_own_port() */
+	uint8_t own_port; /* 1: WireGuard listens on priv_nat_port() */
 	uint8_t pad[2];
 };
 
 /* Two hosts behind one NAT router need different WireGuard ports, or the router
  * rewrites one of them. The range lies above Linux's ephemeral ports. */
-#define PRIV_OWN_PORT_FIRST 61000
-#define PRIV_OWN_PORT_COUNT 4500
+#define PRIV_NAT_PORT_FIRST 61000
+#define PRIV_NAT_PORT_COUNT 4500
 
 static inline uint16_t
-priv_own_port(const uint8_t pubkey[WG_KEY_LEN])
+priv_nat_port(const uint8_t pubkey[WG_KEY_LEN])
 {
-	return (uint16_t)(PRIV_OWN_PORT_FIRST +
-			  (pubkey[0] << 8 | pubkey[1]) % PRIV_OWN_PORT_COUNT);
+	return (uint16_t)(PRIV_NAT_PORT_FIRST +
+			  (pubkey[0] << 8 | pubkey[1]) % PRIV_NAT_PORT_COUNT);
 }
 
 #define PRIV_PEER_HOSTS	    0x01 /* add an /etc/hosts entry */
@@ -468,9 +469,9 @@ struct priv_filter {
 
 /* The state of the filter. Each change is reported by a RESULT of FILTER with seq 0,
  * whose error is that of the nftables table. */
-#define PRIV_FILTER_KNOWS  0x01 /* signed rules are known to exist */
-#define PRIV_FILTER_DENIES 0x02 /* only replies, ping and gossip come in */
-#define PRIV_FILTER_CUT	   0x04 /* no nftables table, so no tunnels */
+#define PRIV_FILTER_HAS_RULES  0x01 /* signed rules are known to exist */
+#define PRIV_FILTER_DENIES     0x02 /* only replies, ping and gossip come in */
+#define PRIV_FILTER_NO_TUNNELS 0x04 /* no nftables table, so no tunnels */
 
 #define PRIV_HELLO_USERSPACE 0x01 /* WireGuard runs in user space */
 

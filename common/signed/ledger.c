@@ -56,7 +56,7 @@ ledger_load(struct ledger *l, int fd)
 }
 
 void
-ledger_follow(const struct ledger *l, struct admins *a)
+ledger_update_admins(const struct ledger *l, struct admins *a)
 {
 	unsigned i;
 

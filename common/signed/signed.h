@@ -70,8 +70,8 @@ bool admins_parse(const char *text, struct admins *out);
  * revoke a ticket. */
 #define RECORDS_RESERVE 1024
 /* Admin key changes and the RECORD_UPGRADE have slots of their own. */
-#define RECORDS_TOTAL_MAX (RECORDS_MAX + RECORDS_RESERVE + SUCCESSIONS_MAX + 1)
-#define TICKET_NAMES	  64 /* bytes of a ticket's name pattern, with NUL */
+#define RECORDS_TOTAL_MAX   (RECORDS_MAX + RECORDS_RESERVE + SUCCESSIONS_MAX + 1)
+#define TICKET_PATTERN_SIZE 64 /* bytes of a ticket's name pattern, with NUL */
 
 enum record_kind {
 	RECORD_NONE, /* a name and an identity without a signature */
@@ -125,7 +125,7 @@ struct chain {
 	/* Only for RECORD_BY_TICKET: the administrator's signature of the
 	 * ticket whose key has signed the admission. */
 	struct signature ticket;
-	char names[TICKET_NAMES]; /* the ticket's name pattern */
+	char names[TICKET_PATTERN_SIZE]; /* the ticket's name pattern */
 };
 
 /* Write the bytes that are signed into text, and return their number. */
@@ -215,7 +215,7 @@ int ledger_open(struct ledger *l, int dir, const char *file, bool writable);
 int ledger_save_head(const struct ledger *l);
 
 /* Replace each retired key of a by its successor. */
-void ledger_follow(const struct ledger *l, struct admins *a);
+void ledger_update_admins(const struct ledger *l, struct admins *a);
 bool
 ledger_is_retired(const struct ledger *l, const uint8_t key[ADMIN_KEY_LEN]);
 

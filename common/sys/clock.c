@@ -23,7 +23,7 @@ awake_at(struct awake *a, int64_t raw)
 {
 	int64_t late = raw - a->slept - a->due;
 
-	if (a->due != 0 && late > AWAKE_DELAY_MAX)
+	if (a->due != 0 && late > SUSPEND_THRESHOLD)
 		a->slept += late;
 	return raw - a->slept;
 }

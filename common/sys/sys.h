@@ -56,7 +56,7 @@ struct awake {
 	int64_t due; /* us; the caller's next planned wakeup; 0: unknown */
 	int64_t slept; /* us; total time that was not counted */
 };
-#define AWAKE_DELAY_MAX (5 * US_PER_S) /* a longer delay counts as sleep */
+#define SUSPEND_THRESHOLD (5 * US_PER_S) /* a longer delay counts as sleep */
 
 /* The current time on this clock. */
 int64_t awake_now(struct awake *a);

@@ -248,11 +248,11 @@ const struct accepted_prefix *accepted_prefix_find(
 /* wgkey.c */
 
 /* WireGuard keys: Curve25519, written as `wg genkey` does. */
-#define WGKEY_TEXT 45 /* bytes of base64 and a newline; no NUL */
+#define WGKEY_TEXT_LEN 45 /* bytes of base64 and a newline; no NUL */
 
 /* Generate a private key. */
 void wgkey_make(uint8_t key[WG_KEY_LEN]);
-void wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT]);
+void wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT_LEN]);
 /* Returns 0, or -1 if the text is not exactly one key. */
 int wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN]);
 /* Is a public key usable, that is, neither zero nor a point of small order? */

@@ -14,10 +14,10 @@ wgkey_make(uint8_t key[WG_KEY_LEN])
 }
 
 void
-wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT])
+wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT_LEN])
 {
-	sodium_bin2base64(text, WGKEY_TEXT, key, WG_KEY_LEN, BASE64);
-	text[WGKEY_TEXT - 1] = '\n';
+	sodium_bin2base64(text, WGKEY_TEXT_LEN, key, WG_KEY_LEN, BASE64);
+	text[WGKEY_TEXT_LEN - 1] = '\n';
 }
 
 int
@@ -36,7 +36,7 @@ bool
 wgkey_usable(const uint8_t key[WG_KEY_LEN])
 {
 	/* 0, 1, the two points of order 8, p - 1, p, p + 1 */
-	static const char small_order[][WGKEY_TEXT] = {
+	static const char small_order[][WGKEY_TEXT_LEN] = {
 	    "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
 	    "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
 	    "4Ot6fDtBuK4WVuP68Z/EatoJjeucMrH9hmIFFl9JuAA=",
@@ -46,14 +46,14 @@ wgkey_usable(const uint8_t key[WG_KEY_LEN])
 	    "7v///////////////////////////////////////38=",
 	};
 	uint8_t point[WG_KEY_LEN];
-	char text[WGKEY_TEXT];
+	char text[WGKEY_TEXT_LEN];
 	size_t i;
 
 	memcpy(point, key, WG_KEY_LEN);
 	point[31] &= 127; /* X25519 ignores this bit */
 	wgkey_text(point, text);
 	for (i = 0; i < sizeof(small_order) / sizeof(small_order[0]); i++)
-		if (memcmp(text, small_order[i], WGKEY_TEXT - 1) == 0)
+		if (memcmp(text, small_order[i], WGKEY_TEXT_LEN - 1) == 0)
 			return false;
 	return true;
 }

@@ -46,7 +46,7 @@ void rtnl_close(void);
  * the mesh's unreachable routes, the mark of its rules, and the id of its
  * routing table.
  */
-extern uint32_t rtnl_owner;
+extern uint32_t rtnl_mesh_id;
 
 struct rtnl_link {
 	unsigned ifindex;
@@ -130,7 +130,7 @@ struct rtnl_fixed {
 	uint8_t type; /* RTN_UNICAST to the interface, or a different RTN_* */
 	bool for_exit; /* in RTNL_EXIT_TABLE, not in the main table */
 };
-#define RTNL_EXIT_TABLE	   (rtnl_owner - 1)
+#define RTNL_EXIT_TABLE	   (rtnl_mesh_id - 1)
 #define RTNL_OVERRIDES_MAX 256 /* gateway routes that can be overridden */
 #define RTNL_FIXED_MAX                                          \
 	(2 * ACCEPTED_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + \
@@ -261,7 +261,7 @@ struct rtnl_rules {
  */
 int rtnl_rules_set(const struct rtnl_rules *want);
 /*
- * Copy the uplink's route to table rtnl_owner, unless packets from that UDP
+ * Copy the uplink's route to table rtnl_mesh_id, unless packets from that UDP
  * port already use the copy. Returns -EEXIST if they still do not use it
  * afterwards.
  */

@@ -89,7 +89,7 @@ struct rtnl_query {
 	struct ipaddr dst, src;
 	unsigned oif;
 	uint16_t port; /* UDP source port */
-	bool marked; /* the firewall mark is rtnl_owner */
+	bool marked; /* the firewall mark is rtnl_mesh_id */
 	bool entry; /* ask for the matching routing table entry */
 };
 /* Ask the kernel which route the packet would take; nothing is sent. Returns 0
@@ -104,9 +104,9 @@ struct rtnl_via {
 
 /* The metric of the fixed routes that take over when the interface, and the
  * routes to it, are gone. */
-#define RTNL_BACKSTOP_METRIC (rtnl_owner - 1)
+#define RTNL_BACKSTOP_METRIC (rtnl_mesh_id - 1)
 
-/* Derive rtnl_owner from the name of the interface. */
+/* Derive rtnl_mesh_id from the name of the interface. */
 void rtnl_mesh_id_init(const char *interface);
 /* Is this a route to the interface, or any other route of this mesh? */
 bool rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex);

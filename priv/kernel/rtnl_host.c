@@ -75,7 +75,7 @@ rtnl_route_get(const struct rtnl_query *q, struct rtnl_route *l)
 	if (q->oif != 0)
 		mnl_attr_put_u32(nlh, RTA_OIF, q->oif);
 	if (q->marked)
-		mnl_attr_put_u32(nlh, RTA_MARK, rtnl_owner);
+		mnl_attr_put_u32(nlh, RTA_MARK, rtnl_mesh_id);
 	if (q->port != 0) {
 		mnl_attr_put_u8(nlh, RTA_IP_PROTO, IPPROTO_UDP);
 		mnl_attr_put_u16(nlh, RTA_SPORT, htons(q->port));

@@ -16,7 +16,7 @@
 
 #define ROUTES_BATCH 64 /* changes in one write */
 
-uint32_t rtnl_owner;
+uint32_t rtnl_mesh_id;
 static bool mirrored; /* the mesh's table has copies of the routes */
 
 /* Each interface has its own number, because two meshes may need a route to the
@@ -28,7 +28,7 @@ rtnl_mesh_id_init(const char *interface)
 
 	for (; *interface != '\0'; interface++)
 		h = (h ^ (uint8_t)*interface) * 16777619;
-	rtnl_owner = h | 1U << 31; /* above the usual metrics and tables */
+	rtnl_mesh_id = h | 1U << 31; /* above the usual metrics and tables */
 }
 
 static bool
@@ -36,7 +36,7 @@ is_unreachable_of_ours(const struct rtmsg *rtm, struct nlattr *const *tb)
 {
 	return rtm->rtm_type == RTN_UNREACHABLE &&
 	       rtm->rtm_protocol == RTNL_PROTOCOL &&
-	       nl_u32(tb[RTA_PRIORITY]) == rtnl_owner;
+	       nl_u32(tb[RTA_PRIORITY]) == rtnl_mesh_id;
 }
 
 bool
@@ -47,7 +47,7 @@ rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex)
 
 	nl_attrs(nlh, sizeof(*rtm), tb, RTA_TABLE + 1);
 	return nl_u32(tb[RTA_OIF]) == ifindex ||
-	       nl_u32(tb[RTA_TABLE]) == rtnl_owner ||
+	       nl_u32(tb[RTA_TABLE]) == rtnl_mesh_id ||
 	       nl_u32(tb[RTA_PRIORITY]) == RTNL_BACKSTOP_METRIC ||
 	       is_unreachable_of_ours(rtm, tb);
 }
@@ -71,7 +71,7 @@ put_route(size_t off, uint32_t table, unsigned ifindex,
 	if (c->unreachable) {
 		rtm->rtm_protocol = RTNL_PROTOCOL;
 		rtm->rtm_type = RTN_UNREACHABLE;
-		mnl_attr_put_u32(nlh, RTA_PRIORITY, rtnl_owner);
+		mnl_attr_put_u32(nlh, RTA_PRIORITY, rtnl_mesh_id);
 		return off + MNL_ALIGN(nlh->nlmsg_len);
 	}
 	mnl_attr_put_u32(nlh, RTA_OIF, ifindex);
@@ -122,7 +122,7 @@ rtnl_routes(unsigned ifindex, const struct ipaddr *src,
 		 */
 		if (r == 0 && mirrored)
 			(void)route_batch(
-			    rtnl_owner, ifindex, NULL, ch + i, k, err + i);
+			    rtnl_mesh_id, ifindex, NULL, ch + i, k, err + i);
 		if (r == 0)
 			r = route_batch(
 			    RT_TABLE_MAIN, ifindex, src, ch + i, k, err + i);
@@ -252,7 +252,7 @@ sync_copies(unsigned ifindex)
 	size_t i, nwant = 0, nhave;
 	int err;
 
-	if (list_routes(rtnl_owner, ifindex, &have, &nhave) != 0 ||
+	if (list_routes(rtnl_mesh_id, ifindex, &have, &nhave) != 0 ||
 	    (mirrored && rtnl_routes_get(ifindex, &want, &nwant) != 0))
 		nhave = 0;
 	if (nhave > 0)
@@ -266,12 +266,12 @@ sync_copies(unsigned ifindex)
 			found->del = false;
 		else
 			(void)route_batch(
-			    rtnl_owner, ifindex, NULL, &want[i], 1, &err);
+			    rtnl_mesh_id, ifindex, NULL, &want[i], 1, &err);
 	}
 	for (i = 0; i < nhave; i++)
 		if (have[i].del)
 			(void)route_batch(
-			    rtnl_owner, ifindex, NULL, &have[i], 1, &err);
+			    rtnl_mesh_id, ifindex, NULL, &have[i], 1, &err);
 	free(want);
 	free(have);
 }

@@ -79,7 +79,7 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 		f->competitor = priority;
 	/* Version 0.1.0 leaves rules without a mark. */
 	if (protocol != RTNL_PROTOCOL || f->n == SCAN_RULES_MAX ||
-	    (mark != 0 && mark != rtnl_owner))
+	    (mark != 0 && mark != rtnl_mesh_id))
 		return MNL_CB_OK;
 	if (nl_get(tb[FRA_SUPPRESS_PREFIXLEN], &r.min_bits, 4))
 		r.min_bits++;
@@ -134,7 +134,7 @@ add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 {
 	const struct fib_rule_uid_range uid = {r->uid, r->uid};
 	struct nlmsghdr *nlh = rule_request(RTM_NEWRULE, family, priority,
-	    rtnl_owner, r->marked ? UINT32_MAX : 0);
+	    rtnl_mesh_id, r->marked ? UINT32_MAX : 0);
 	struct fib_rule_hdr *h = mnl_nlmsg_get_payload(nlh);
 
 	h->action = r->table != 0 ? FR_ACT_TO_TBL
@@ -223,7 +223,7 @@ add_default(const struct rtnl_uplink *up)
 	const struct rtnl_route *to = &up->path;
 	struct nlmsghdr *nlh = default_request(RTM_NEWROUTE,
 	    NLM_F_CREATE | NLM_F_REPLACE, rtnl_family(&up->probe_addr),
-	    rtnl_owner);
+	    rtnl_mesh_id);
 	struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
 	struct rtnl_via via = {AF_INET6, {0}};
 	struct nlattr *metrics;
@@ -252,7 +252,7 @@ uses_uplink_copy(const struct rtnl_uplink *up, uint16_t port)
 	    .dst = up->probe_addr, .port = port, .entry = true};
 	struct rtnl_route l;
 
-	if (rtnl_route_get(&q, &l) != 0 || l.table != rtnl_owner)
+	if (rtnl_route_get(&q, &l) != 0 || l.table != rtnl_mesh_id)
 		return false;
 	q.entry = false;
 	return rtnl_route_get(&q, &l) == 0 && l.oif == up->path.oif &&
@@ -276,7 +276,7 @@ void
 rtnl_default_clear(uint8_t family)
 {
 	(void)nl_ack(
-	    &rtnl_req, default_request(RTM_DELROUTE, 0, family, rtnl_owner));
+	    &rtnl_req, default_request(RTM_DELROUTE, 0, family, rtnl_mesh_id));
 	/* Version 0.1.0 leaves its route in this table. */
 	(void)nl_ack(
 	    &rtnl_req, default_request(RTM_DELROUTE, 0, family, RTNL_PROTOCOL));

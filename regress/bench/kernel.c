@@ -4,7 +4,7 @@
  *	kernel full|short		(root; in a network namespace of its own)
  *
  * The first synchronisation: on an interface without a peer, the set of peers
- * and routes as apply.c brings it there, a flush for every DISPATCH_ROUND
+ * and routes as apply.c brings it there, a flush for every DISPATCH_READ_MAX
  * requests as in dispatch_read(), against `wg setconf` and `ip -batch` of the
  * same set. The same once more from records on, with all that policy asks.
  *
@@ -114,7 +114,7 @@ static void
 write_files(size_t n)
 {
 	FILE *c = fopen(conf, "w"), *b = fopen(batch, "w");
-	char k[WGKEY_TEXT], a[IPADDR_STRLEN], s[IPADDR_STRLEN];
+	char k[WGKEY_TEXT_LEN], a[IPADDR_STRLEN], s[IPADDR_STRLEN];
 	size_t i;
 
 	if (c == NULL || b == NULL)
@@ -229,7 +229,7 @@ by_us(size_t n, enum how how)
 	size_t i, k;
 
 	for (i = 0; i < n; i += k) {
-		for (k = 0; k < DISPATCH_ROUND && i + k < n; k++) {
+		for (k = 0; k < DISPATCH_READ_MAX && i + k < n; k++) {
 			struct one *o = &set[i + k];
 
 			if (how == RECORDS) {

@@ -51,8 +51,8 @@ check_invitation(char *s)
 		return; /* too long with its base64 */
 	must(invitation_read(text, &back) == 0);
 	must(memcmp(c.keys[0], back.keys[0], CLUSTER_KEY_LEN) == 0);
-	must(memcmp(c.invitation.secret, back.invitation.secret, CONF_SECRET) ==
-	     0);
+	must(memcmp(c.invitation.secret, back.invitation.secret,
+		 INVITE_SECRET_LEN) == 0);
 	must(strcmp(c.invitation.by, back.invitation.by) == 0);
 	must(c.nkeys == back.nkeys && c.cluster_port == back.cluster_port);
 	must(c.admins.n == back.admins.n && c.njoin == back.njoin);

@@ -661,7 +661,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			check_kernel(false);
 			batched = false;
 		}
-		if (p->nout + DISPATCH_ROUND > OUTQ_MAX)
+		if (p->nout + DISPATCH_READ_MAX > OUTQ_MAX)
 			drain();
 	}
 	apply_flush(p);

@@ -135,7 +135,7 @@ check_ledger(const uint8_t *data, size_t size)
 
 	must(fd != -1 && write(fd, data, size) == (ssize_t)size);
 	if (ledger_open(&l, AT_FDCWD, path, false) == 0) {
-		ledger_follow(&l, &a);
+		ledger_update_admins(&l, &a);
 		must(a.n == 1);
 		(void)ledger_number(&l, &a, "db");
 	}

@@ -15,7 +15,7 @@ check_line(enum log_level level, const char *tag, const char *line)
 	const char *s;
 
 	must(level <= LOG_L_DEBUG && tag != NULL);
-	must(strlen(line) <= LOGFWD_LINE + 8);
+	must(strlen(line) <= LOGFWD_LINE_MAX + 8);
 	for (s = line; *s != '\0'; s++)
 		must(!iscntrl((unsigned char)*s) && *s != '\x7f');
 }

@@ -347,7 +347,7 @@ host_record_of(struct cluster *c, unsigned by, unsigned i)
 const struct record *
 host_ticket_record(struct cluster *c, unsigned by, const struct ticket *t)
 {
-	return record_set_rival(
+	return record_set_same_slot(
 	    &peek_state(mesh_of(c, by))->mesh.records, &t->record);
 }
 

@@ -108,7 +108,7 @@ forget_hearing(struct swim *s)
 		if (m->is_self)
 			continue;
 		m->heard = m->answered = false;
-		evict_sort(s, m);
+		evict_reclassify(s, m);
 	}
 }
 

@@ -18,7 +18,7 @@
 #define EPOCH	  1790000000 /* the start, in seconds since 1970 */
 #define CLOCK_OFF (20 * US_PER_MS)
 #define DNS_MAX	  16
-#define ASLEEP	  (5 * SEC) /* AWAKE_DELAY_MAX of the gossip process */
+#define ASLEEP	  (5 * SEC) /* SUSPEND_THRESHOLD of the gossip process */
 #define RESOLVE	  (2 * US_PER_MS)
 
 struct hosts {
@@ -351,7 +351,7 @@ choose_keys(struct host *h, struct state *st)
 	struct conf *conf = &h->conf;
 
 	if (l != NULL && !check_is_zero(l->head.mesh, MESH_ID_LEN)) {
-		ledger_follow(l, &conf->admins);
+		ledger_update_admins(l, &conf->admins);
 		memcpy(conf->mesh, l->head.mesh, MESH_ID_LEN);
 		conf->v1_ended |= l->head.v1_ended;
 	}

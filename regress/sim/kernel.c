@@ -247,7 +247,7 @@ wgkey_usable(const uint8_t key[WG_KEY_LEN])
 	return !check_is_zero(key, WG_KEY_LEN);
 }
 
-/* As device_note() does. */
+/* As device_cache_peer() does. */
 static void
 read_tunnel(struct priv *p, const struct node *n, struct peer *q)
 {

@@ -63,7 +63,7 @@ age(struct swim *s)
 		if (m->is_self)
 			continue;
 		m->heard = true;
-		evict_answered(s, m);
+		member_mark_answered(s, m);
 	}
 	s->pushpull.next_at =
 	    s->now + (int64_t)((double)swim_random(s, UINT32_MAX) /

@@ -72,7 +72,7 @@ void underlay_accept_tunnels(struct addrs *addrs);
 /* Apply the result of NAT detection. */
 void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
 /* Is there a known or saved member that does not support hosts behind NAT? */
-bool underlay_knows_older(const struct addrs *addrs);
+bool underlay_has_legacy_member(const struct addrs *addrs);
 /* Returns the address for members that lack the announced family, or len 0. */
 struct ipaddr underlay_other_addr(const struct addrs *addrs);
 /* Returns the address at which members reach this host, if they can. */
@@ -169,7 +169,7 @@ void overlay_addr_chosen(struct addrs *addrs, int64_t now);
 void overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds);
 /* Is this host still choosing its address, so that it must not answer
  * members? */
-bool overlay_probe_hides(const struct addrs *addrs, int64_t now);
+bool overlay_probe_mutes_replies(const struct addrs *addrs, int64_t now);
 /* Record the address that a member claims in the answer to a probe. */
 void overlay_probe_mark_claim(struct addrs *addrs, const struct swim_seen *e);
 /* Choose an address if a probe has been answered. */
@@ -210,7 +210,7 @@ struct overlay_conflict {
 void overlay_conflict_check_member(
     struct addrs *addrs, int64_t now, const struct member *mb);
 /* Learn from the answer to a join whether the mesh already lists this host. */
-void overlay_conflict_listed(
+void overlay_conflict_join_result(
     struct addrs *addrs, const struct swim_join_result *res);
 /* Change the address if a rival has the better claim. A callback of swim/ must
  * not call this. */

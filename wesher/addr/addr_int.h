@@ -17,7 +17,7 @@ void kept_addr_prefer(const struct addrs *addrs, struct ipaddr *pick);
 enum candidate_use {
 	CANDIDATE_FREE,
 	/* Claimed by a member that failed and may return. */
-	CANDIDATE_OF_FAILED,
+	CANDIDATE_OWNER_FAILED,
 	CANDIDATE_WORSE_CLAIM, /* claimed, but this host's claim is better */
 	CANDIDATE_BETTER_CLAIM, /* claimed, and the member's claim is better */
 	CANDIDATE_UNUSABLE /* wesher-priv refused it, or no host may have it */

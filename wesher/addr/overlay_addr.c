@@ -174,7 +174,7 @@ announce_new_addr(struct addrs *addrs, int64_t now)
 	self_announce(addrs->self);
 	/* Spread the change at once, or a new host may choose this address. */
 	if (addrs->self->announce_at == NEVER &&
-	    !overlay_probe_hides(addrs, now))
+	    !overlay_probe_mutes_replies(addrs, now))
 		swim_announce_all(addrs->self->swim, now);
 	self_save(addrs->self, SAVE_NEXT_TICK);
 }
@@ -270,7 +270,7 @@ overlay_probe_start(struct addrs *addrs, int64_t now, bool has_seeds)
 }
 
 bool
-overlay_probe_hides(const struct addrs *addrs, int64_t now)
+overlay_probe_mutes_replies(const struct addrs *addrs, int64_t now)
 {
 	return now < addrs->overlay.silent_until;
 }
@@ -298,7 +298,8 @@ choose_attempt(const struct addrs *addrs)
 	const struct overlay_addr *o = &addrs->overlay;
 
 	if (!addrs->conf->init && o->announced_addr_index != -1 &&
-	    o->candidates->use[o->announced_addr_index] <= CANDIDATE_OF_FAILED)
+	    o->candidates->use[o->announced_addr_index] <=
+		CANDIDATE_OWNER_FAILED)
 		return o->announced_addr_index;
 	return candidates_pick(
 	    o->candidates, overlay_addr_first_attempt(addrs));
@@ -321,7 +322,7 @@ overlay_probe_follow_up(struct addrs *addrs, int64_t now)
 		    o->candidates, CANDIDATE_BETTER_CLAIM);
 		if (attempt == -1)
 			attempt = o->attempt;
-	} else if (o->candidates->use[o->attempt] > CANDIDATE_OF_FAILED)
+	} else if (o->candidates->use[o->attempt] > CANDIDATE_OWNER_FAILED)
 		log_info("the overlay address %s belongs to another member: "
 			 "taking the next",
 		    ipaddr_str(&o->addr, buf));

@@ -53,7 +53,7 @@ candidates_pick(const struct candidates *c, unsigned from)
 	enum candidate_use u;
 	int i;
 
-	for (u = CANDIDATE_FREE; u <= CANDIDATE_OF_FAILED; u++) {
+	for (u = CANDIDATE_FREE; u <= CANDIDATE_OWNER_FAILED; u++) {
 		if ((i = find_in_range(c, from, CANDIDATES_MAX, u)) == -1)
 			i = find_in_range(c, 0, from, u);
 		if (i != -1)

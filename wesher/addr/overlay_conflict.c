@@ -99,7 +99,7 @@ overlay_claim_use(const struct addrs *addrs, const struct overlay_claim *c,
 	if (state == MEMBER_LEFT)
 		return CANDIDATE_FREE;
 	if (state == MEMBER_DEAD)
-		return CANDIDATE_OF_FAILED;
+		return CANDIDATE_OWNER_FAILED;
 	return beats_own_claim(addrs, c) ? CANDIDATE_BETTER_CLAIM
 					 : CANDIDATE_WORSE_CLAIM;
 }
@@ -202,7 +202,8 @@ overlay_conflict_new_member(
 }
 
 void
-overlay_conflict_listed(struct addrs *addrs, const struct swim_join_result *res)
+overlay_conflict_join_result(
+    struct addrs *addrs, const struct swim_join_result *res)
 {
 	struct self *self = addrs->self;
 	struct overlay_conflict *c = &addrs->conflict;

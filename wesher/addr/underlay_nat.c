@@ -82,7 +82,7 @@ lacks_nat_support(const struct member *m)
 }
 
 bool
-underlay_knows_older(const struct addrs *addrs)
+underlay_has_legacy_member(const struct addrs *addrs)
 {
 	const struct member_table *t = swim_members(addrs->self->swim);
 	const struct state_node *n = addrs->state->nodes;
@@ -114,7 +114,7 @@ keeps_underlay_addr(const struct addrs *addrs)
 
 	return !addrs->self->tunnel_only && !u->was_tunnel_only &&
 	       local_addr_is_own(&u->net, &u->observed) &&
-	       (underlay_knows_older(addrs) ||
+	       (underlay_has_legacy_member(addrs) ||
 		   (addrs->self->behind_nat && u->older_member_failed));
 }
 
@@ -169,7 +169,7 @@ choose_wgport(struct addrs *addrs, int64_t now)
 	uint16_t port = addrs->conf->wireguard_port;
 
 	if (self->tunnel_only && port == DEF_WIREGUARD_PORT)
-		port = priv_own_port(self->id.wireguard);
+		port = priv_nat_port(self->id.wireguard);
 	if (port == self->wgport_requested)
 		return;
 	self->wgport = self->wgport_requested = port;
@@ -196,9 +196,10 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	self->behind_nat = behind_nat;
 	self->tunnel_only = tunnel_only;
 	u->was_tunnel_only = false;
-	u->prefers_ipv4 = !behind_nat && u->announced.len == 16 &&
-			  u->observed.len == 4 && !u->reached_by_ipv6 &&
-			  (u->prefers_ipv4 || !underlay_knows_older(addrs));
+	u->prefers_ipv4 =
+	    !behind_nat && u->announced.len == 16 && u->observed.len == 4 &&
+	    !u->reached_by_ipv6 &&
+	    (u->prefers_ipv4 || !underlay_has_legacy_member(addrs));
 	if (behind_nat)
 		underlay_accept_tunnels(addrs);
 	choose_wgport(addrs, now);

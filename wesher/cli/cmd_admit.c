@@ -103,7 +103,7 @@ load_trusted_keys(struct signing *s)
 	p->ledger = s->interface[0] != '\0' ? saved_ledger(s->interface) : NULL;
 	if (p->ledger == NULL)
 		return 0;
-	ledger_follow(p->ledger, &p->trusted);
+	ledger_update_admins(p->ledger, &p->trusted);
 	if (p->ledger->head.v1_ended && !snapshot_has_mesh(p->snapshot)) {
 		log_errorx(
 		    "the request names no mesh, but the mesh of %s has "

@@ -75,12 +75,13 @@ is_online_member(const struct snapshot *r)
 
 /* Has the host proved that it has the secret, for the name that it gives? */
 static bool
-has_proof(const struct invited_entry *h, const uint8_t secret[CONF_SECRET])
+has_proof(
+    const struct invited_entry *h, const uint8_t secret[INVITE_SECRET_LEN])
 {
-	uint8_t want[INVITED_MAC];
+	uint8_t want[INVITE_MAC_LEN];
 
 	invite_mac(secret, &h->id, h->name, want);
-	return sodium_memcmp(h->proof, want, INVITED_MAC) == 0;
+	return sodium_memcmp(h->proof, want, INVITE_MAC_LEN) == 0;
 }
 
 /* Wait for a host of that name that has the secret. */

@@ -68,7 +68,7 @@ needs_nat_test_first(const struct join *join)
 	return join->nat->detect.state == REACH_UNKNOWN ||
 	       (join->self->tunnel_only &&
 		   (join->state->nnodes == 0 ||
-		       underlay_knows_older(join->addrs)));
+		       underlay_has_legacy_member(join->addrs)));
 }
 
 uint32_t
@@ -147,7 +147,7 @@ join_attempt_done(
 	struct join_attempt *o;
 
 	if (answered)
-		overlay_conflict_listed(join->addrs, res);
+		overlay_conflict_join_result(join->addrs, res);
 	*id = res->id;
 	TAILQ_FOREACH (o, &join->attempts.list, entry)
 		if (o->probe_id == res->id || o->exchange_id == res->id)
@@ -192,7 +192,7 @@ is_nat_test_over(
 	if (o->nat_test_id != 0)
 		return false;
 	return detect->state == REACH_BEHIND_NAT ||
-	       (!nat_detect_waits(join->nat) &&
+	       (!nat_detect_awaits_dial_back(join->nat) &&
 		   (now >= detect->join_wait_until ||
 		       !is_nat_test_pending(join)));
 }

@@ -31,7 +31,7 @@
 #define JOIN_TIMEOUT  (300 * US_PER_S)
 #define SLOT_LENGTH_S 64
 /* A member is tried at its announced address and at its further ones. */
-#define ADDRS_MAX	    (1 + STATE_ALSO_MAX)
+#define ADDRS_MAX	    (1 + STATE_EXTRA_ADDRS_MAX)
 #define RETRIED_MEMBERS_MAX 3
 
 struct entry {
@@ -286,7 +286,7 @@ try_member(struct failed_members *f, struct entry *e, uint64_t slot)
 		f->join, n->name, slot, failed_weight(n->name, slot, f->self)))
 		return;
 	e->ids[0] = try_addr(f, n->name, &n->addr);
-	for (i = 0; i < STATE_ALSO_MAX; i++)
+	for (i = 0; i < STATE_EXTRA_ADDRS_MAX; i++)
 		if (n->also[i].ip.len != 0)
 			e->ids[1 + i] = try_addr(f, n->name, &n->also[i]);
 }

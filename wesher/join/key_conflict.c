@@ -29,7 +29,7 @@ send_former_name_leave(struct join *join, int64_t now, struct member *mb)
 		  "address %s",
 	    mb->name, join->self->name,
 	    ipaddr_str(&join->addrs->overlay.addr, addr));
-	swim_left(join->self->swim, now, mb);
+	swim_leave_former_name(join->self->swim, now, mb);
 }
 
 /* Did this host start later? An incarnation begins as the time of the start. */

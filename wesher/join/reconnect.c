@@ -133,7 +133,7 @@ add_seeds(struct join *join, const struct state_node *n, int64_t now)
 
 	if (seeds_add_addr(join->seeds, &at, now) == -1)
 		return -1;
-	for (i = 0; i < STATE_ALSO_MAX; i++)
+	for (i = 0; i < STATE_EXTRA_ADDRS_MAX; i++)
 		if (n->also[i].ip.len != 0)
 			(void)seeds_add_addr(join->seeds, &n->also[i], now);
 	return 0;
@@ -146,7 +146,7 @@ drop_seeds(struct join *join, const struct state_node *n)
 	unsigned i;
 
 	seeds_drop(join->seeds, &at);
-	for (i = 0; i < STATE_ALSO_MAX; i++)
+	for (i = 0; i < STATE_EXTRA_ADDRS_MAX; i++)
 		if (n->also[i].ip.len != 0)
 			seeds_drop(join->seeds, &n->also[i]);
 }

@@ -199,7 +199,7 @@ open_files(struct handover *h)
 	    open(ETC_DIR, O_PATH | O_DIRECTORY | O_CLOEXEC));
 	pass_fd(h, HANDOVER_FD_RESOLV_FILE,
 	    open(ETC_DIR "/resolv.conf", RESOLV_OPEN_FLAGS));
-	for (i = 0; i < HANDOVER_WATCHED; i++)
+	for (i = 0; i < HANDOVER_WATCHED_MAX; i++)
 		pass_fd(h, HANDOVER_FD_WATCHED + i,
 		    open(h->watched[i].path, O_PATH | O_CLOEXEC));
 }

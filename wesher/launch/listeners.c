@@ -106,7 +106,7 @@ listen_cluster(const struct conf *c, int type)
 static bool
 is_reserved_port(const struct conf *c, uint16_t port)
 {
-	return port == c->wireguard_port || port >= PRIV_OWN_PORT_FIRST ||
+	return port == c->wireguard_port || port >= PRIV_NAT_PORT_FIRST ||
 	       (port >= c->relay.first && port <= c->relay.last);
 }
 

@@ -23,7 +23,7 @@ keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN])
 {
 	struct stat st;
 	size_t n;
-	char *text = file_read(dir, name, WGKEY_TEXT, &n, &st);
+	char *text = file_read(dir, name, WGKEY_TEXT_LEN, &n, &st);
 	bool ok;
 
 	if (text == NULL)
@@ -39,7 +39,7 @@ keyfile_read(int dir, const char *name, uint8_t key[WG_KEY_LEN])
 static int
 keyfile_write(int dir, const char *name, const uint8_t key[WG_KEY_LEN])
 {
-	char tmp[NAME_SIZE + 1], text[WGKEY_TEXT];
+	char tmp[NAME_SIZE + 1], text[WGKEY_TEXT_LEN];
 	int r;
 
 	snprintf(tmp, sizeof(tmp), "%s~", name);

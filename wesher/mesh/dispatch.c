@@ -76,7 +76,7 @@ recv_expulsion(struct mesh *m, const struct packet *p)
 		return false;
 	record_from_v1(&r, &by, &identity_none, name, strlen(name));
 	(void)records_learn(&m->trust, &r, false);
-	records_settle(&m->trust, m->self.now);
+	records_apply_changes(&m->trust, m->self.now);
 	return true;
 }
 
@@ -177,7 +177,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	struct packet p = {from, *from, plain, len};
 	int err = 0;
 
-	if (m->self.swim == NULL || keyring_is_enrolment_key(&m->trust))
+	if (m->self.swim == NULL || message_used_enrolment_key(&m->trust))
 		return 0;
 	m->self.now = now;
 	keyring_note_sender(&m->trust, from);
@@ -187,7 +187,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	 */
 	portcheck_packet(&m->nat, plain, len);
 	if (!nat_detect_packet(&m->nat, now, plain, len)) {
-		if (overlay_probe_hides(&m->addrs, now))
+		if (overlay_probe_mutes_replies(&m->addrs, now))
 			return 0;
 		tunnel_addr_from(&m->self, &p.sender);
 		err = dispatch_packet(m, &p);
@@ -245,7 +245,8 @@ recv_enrolment_request(struct mesh *m, int64_t now, const struct ipport *from,
 		       type, body->p, body->len, &invitee, by) &&
 		   (*reply = malloc(INVITEE_REPLY_MAX)) != NULL)
 		*replylen = invitee_reply_put(
-		    invite_recv_invitee(&m->trust, from, &invitee, by), *reply);
+		    invite_recv_stream_request(&m->trust, from, &invitee, by),
+		    *reply);
 	return true;
 }
 
@@ -287,7 +288,7 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	m->self.now = now;
 	if (recv_enrolment_request(m, now, from, type,
 		&(struct slice){body, len}, reply, replylen) ||
-	    keyring_is_enrolment_key(&m->trust)) {
+	    message_used_enrolment_key(&m->trust)) {
 		mesh_follow_up(m, now);
 		return 0;
 	}
@@ -299,9 +300,9 @@ mesh_request(struct mesh *m, int64_t now, const struct ipport *from,
 	else if (!recv_tcp_request(m, type, body, len, reply, replylen) &&
 		 !nat_detect_request(
 		     &m->nat, now, from, type, body, len, reply, replylen) &&
-		 !overlay_probe_hides(&m->addrs, now)) {
+		 !overlay_probe_mutes_replies(&m->addrs, now)) {
 		tunnel_addr_from(&m->self, &sender);
-		precaution_stream(&m->ruleset, type, body, len);
+		precaution_scan_member_list(&m->ruleset, type, body, len);
 		err = swim_stream_request(m->self.swim, now, &sender, type,
 		    body, len, reply, replylen);
 	}
@@ -319,7 +320,7 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 
 	m->self.now = now;
 	if (owner != STREAM_ENROLMENT) {
-		if (why == NULL && keyring_is_enrolment_key(&m->trust))
+		if (why == NULL && message_used_enrolment_key(&m->trust))
 			why = "its answer is not encrypted with a cluster key";
 		keyring_stream_done(&m->trust, why == NULL);
 	}
@@ -330,7 +331,8 @@ stream_done(struct mesh *m, int64_t now, uint32_t id, uint8_t type,
 		break;
 	case STREAM_SWIM:
 		if (why == NULL) {
-			precaution_stream(&m->ruleset, type, body, len);
+			precaution_scan_member_list(
+			    &m->ruleset, type, body, len);
 			swim_stream_reply(
 			    m->self.swim, now, id, type, body, len);
 		} else

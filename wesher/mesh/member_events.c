@@ -138,7 +138,7 @@ on_change(struct mesh *m, const struct swim_event *ev)
 		precaution_member_joined(&m->ruleset, ev->m);
 	has_returned = join_member_event(&m->join, ev);
 	addrs_member_event(&m->addrs, ev, has_returned);
-	saved_endpoints_make_way(&m->nat, ev->m);
+	saved_endpoints_remove_conflict(&m->nat, ev->m);
 	peers_update(m->self.peers, m->self.now, ev->m, event_source(ev));
 	m->peer_missing |= ev->m->udata == NULL;
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);
@@ -176,7 +176,7 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_SILENT:
 		nat_member_silent(&m->nat, ev->m, ev->ping);
 		break;
-	case SWIM_EV_DETOURED:
+	case SWIM_EV_INDIRECT_ACK:
 		peers_member_reached_indirectly(
 		    m->self.peers, m->self.now, ev->m);
 		break;

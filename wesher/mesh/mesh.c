@@ -142,7 +142,7 @@ mesh_follow_up(struct mesh *m, int64_t now)
 		swim_announce(m->self.swim, now);
 	}
 	sync_tunnels(m, now);
-	precaution_follow_up(&m->ruleset);
+	precaution_end_if_unneeded(&m->ruleset);
 	underlay_follow_up(&m->addrs, now);
 	forward_underlay_requests(m, now);
 	if (m->self.members_changed && now >= m->changed_at)

@@ -64,7 +64,7 @@ own_meta_encode(const struct mesh *m, uint8_t buf[META_MAX])
 	meta.admission = m->state.admission;
 	meta.record = m->state.mesh.own.sig;
 	memcpy(meta.signing_key, m->self.id.signing, SIGNING_KEY_LEN);
-	meta.expelled = expelled_sum(&m->state.expelled);
+	meta.expelled = expelled_checksum(&m->state.expelled);
 	memcpy(meta.pubkey, m->self.id.wireguard, sizeof(meta.pubkey));
 	memcpy(meta.offer, m->routes.own.digest, sizeof(meta.offer));
 	n = meta_encode(&meta, buf, META_MAX);

@@ -155,7 +155,7 @@ on_saved_endpoint(
 {
 	struct mesh *m = arg;
 
-	if (!admit_saved_may_stay(&m->trust, n))
+	if (!admit_allows_saved_member(&m->trust, n))
 		return 0;
 	precaution_saved_tunnel(&m->ruleset);
 	return on_peer_set(arg, p);
@@ -246,7 +246,7 @@ start_peers(struct mesh *m)
 		       m->nat.saved_endpoints.n > 0,
 	    .from_saved_endpoints = m->nat.saved_endpoints.n > 0,
 	    .supports_paths = m->conf->bind_iface[0] == '\0',
-	    .bound_gossip = m->conf->bind_addr.len != 0,
+	    .refuses_tunnel_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,
 	    .psk_id = m->conf->psk_id,
 	    .writes_hosts = !m->conf->no_etc_hosts,
@@ -344,7 +344,7 @@ mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h)
 	memcpy(m->self.id.wireguard, h->key, WG_KEY_LEN);
 	m->self.wgport = m->self.wgport_requested = h->wgport;
 	if (h->wgport != m->conf->wireguard_port)
-		m->self.wgport_requested = priv_own_port(h->key);
+		m->self.wgport_requested = priv_nat_port(h->key);
 	m->self.userspace = h->flags & PRIV_HELLO_USERSPACE;
 	m->self.adopted.tunnels = h->adopted;
 	if (h->adopted == 0)

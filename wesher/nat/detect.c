@@ -313,7 +313,7 @@ nat_detect_has_tester(const struct nat *nat)
 }
 
 bool
-nat_detect_waits(const struct nat *nat)
+nat_detect_awaits_dial_back(const struct nat *nat)
 {
 	unsigned i;
 

@@ -106,7 +106,7 @@ void nat_detect_save(struct nat *nat);
 uint32_t
 nat_detect_start(struct nat *nat, int64_t now, const struct ipport *to);
 /* Is a test waiting for dial-backs? */
-bool nat_detect_waits(const struct nat *nat);
+bool nat_detect_awaits_dial_back(const struct nat *nat);
 /* This host's network has changed: test again soon. */
 void nat_detect_again(struct nat *nat, int64_t now);
 /* A member has opened a stream to this host from that address. */
@@ -250,7 +250,7 @@ const struct ipport *
 saved_endpoints_result(struct nat *nat, const struct priv_result *r);
 /* Remove a tunnel that has the member's overlay address and a different key.
  * Call it before peers/ learns of the member. */
-void saved_endpoints_make_way(struct nat *nat, const struct member *mb);
+void saved_endpoints_remove_conflict(struct nat *nat, const struct member *mb);
 
 /* tcp_path.c */
 

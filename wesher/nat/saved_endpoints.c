@@ -134,7 +134,7 @@ remove_tunnel(struct nat *nat, unsigned i)
 }
 
 void
-saved_endpoints_make_way(struct nat *nat, const struct member *mb)
+saved_endpoints_remove_conflict(struct nat *nat, const struct member *mb)
 {
 	struct saved_endpoints *r = &nat->saved_endpoints;
 	struct meta meta;

@@ -16,14 +16,14 @@
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 void
-ticket_keys(const uint8_t secret[CONF_SECRET], uint8_t pub[SIGNING_KEY_LEN],
-    uint8_t key[TICKET_SECRET_LEN])
+ticket_keys(const uint8_t secret[INVITE_SECRET_LEN],
+    uint8_t pub[SIGNING_KEY_LEN], uint8_t key[TICKET_SECRET_LEN])
 {
 	static const char purpose[] = "wesher ticket";
 	uint8_t seed[crypto_sign_SEEDBYTES];
 
 	(void)crypto_generichash(seed, sizeof(seed), (const uint8_t *)purpose,
-	    sizeof(purpose), secret, CONF_SECRET);
+	    sizeof(purpose), secret, INVITE_SECRET_LEN);
 	(void)crypto_sign_seed_keypair(pub, key, seed);
 	sodium_memzero(seed, sizeof(seed));
 }
@@ -59,7 +59,7 @@ invitation_to_json(const struct conf *c)
 	    "key", c->nkeys > 0 ? base64_to_json(c->keys[0], CLUSTER_KEY_LEN) : NULL,
 	    "admins", admins_str(&c->admins, admins),
 	    "join", join,
-	    "secret", base64_to_json(inv->secret, CONF_SECRET),
+	    "secret", base64_to_json(inv->secret, INVITE_SECRET_LEN),
 	    "by", inv->by,
 	    "name", inv->name[0] != '\0' ? inv->name : NULL,
 	    "mesh", check_is_zero(c->mesh, MESH_ID_LEN) ? NULL :
@@ -183,7 +183,7 @@ invitation_from_json(const json_t *doc, struct conf *c)
 	return (has_mesh || c->nkeys > 0) && admins != NULL &&
 	       admins_parse(admins, &c->admins) &&
 	       get_name(doc, "by", inv->by) &&
-	       get_bytes(doc, "secret", inv->secret, CONF_SECRET) &&
+	       get_bytes(doc, "secret", inv->secret, INVITE_SECRET_LEN) &&
 	       (net == NULL || value_overlay(net, &c->overlay) == 0) &&
 	       get_join_hosts(json_object_get(doc, "join"), c) &&
 	       get_ticket(doc, c);

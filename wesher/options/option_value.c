@@ -219,7 +219,7 @@ static int
 domain_add(const char *part, size_t len, struct conf *c)
 {
 	size_t used = strlen(c->hosts_domains);
-	char domain[CONF_DOMAINS];
+	char domain[CONF_DOMAINS_SIZE];
 
 	if (len >= sizeof(domain))
 		return -1;
@@ -317,7 +317,7 @@ is_ticket_pattern(const char *s)
 	const size_t len = strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO"
 				     "PQRSTUVWXYZ0123456789-_.*");
 
-	return len > 0 && len < TICKET_NAMES && s[len] == '\0';
+	return len > 0 && len < TICKET_PATTERN_SIZE && s[len] == '\0';
 }
 
 /* The options of the commands that sign or add a device. Returns false for a bad value. */

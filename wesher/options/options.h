@@ -270,7 +270,7 @@ size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
  * none. */
 int invitation_read(char *text, struct conf *c);
 /* Derive the key pair with which the hosts of a ticket sign their own admissions. */
-void ticket_keys(const uint8_t secret[CONF_SECRET],
+void ticket_keys(const uint8_t secret[INVITE_SECRET_LEN],
     uint8_t pub[SIGNING_KEY_LEN], uint8_t key[TICKET_SECRET_LEN]);
 
 /* saved_invitation.c */

@@ -71,7 +71,7 @@ follow_successions(struct conf *c, const struct options *o)
 	const struct admins given = c->admins;
 	char text[ADMINS_TEXT];
 
-	ledger_follow(&ledger, &c->admins);
+	ledger_update_admins(&ledger, &c->admins);
 	if (memcmp(&given, &c->admins, sizeof(given)) != 0 &&
 	    o->given[O_ADMIN_KEY])
 		log_warnx("--admin-key names a key that was replaced: this "
@@ -93,7 +93,7 @@ loses_admin(const struct conf *c, struct admins_file *s)
 {
 	uint32_t i;
 
-	ledger_follow(&ledger, &s->admins);
+	ledger_update_admins(&ledger, &s->admins);
 	for (i = 0; i < s->admins.n; i++)
 		if (!admins_have(&c->admins, s->admins.key[i]))
 			return true;
@@ -222,7 +222,7 @@ saved_admins_read(const char *interface, struct admins *out)
 
 	*out = load(interface).admins;
 	if (l != NULL)
-		ledger_follow(l, out);
+		ledger_update_admins(l, out);
 	return out->n > 0;
 }
 

@@ -139,8 +139,8 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 		if (value_join(inv->join[i], c) == -1)
 			return "more than 64 hosts to join: give fewer with "
 			       "--join";
-	(void)crypto_generichash(
-	    hash, sizeof(hash), inv->invitation.secret, CONF_SECRET, NULL, 0);
+	(void)crypto_generichash(hash, sizeof(hash), inv->invitation.secret,
+	    INVITE_SECRET_LEN, NULL, 0);
 	sodium_bin2hex(
 	    o->fingerprint, sizeof(o->fingerprint), hash, sizeof(hash));
 	(void)gethostname(host, sizeof(host) - 1);

@@ -12,8 +12,8 @@
 bool
 path_can_ping(const struct peers *ps, const struct peer *p)
 {
-	return p->want.supports_paths && !p->want.bound_gossip &&
-	       !ps->cfg.bound_gossip;
+	return p->want.supports_paths && !p->want.refuses_tunnel_gossip &&
+	       !ps->cfg.refuses_tunnel_gossip;
 }
 
 static struct ipport

@@ -28,7 +28,7 @@ peers_gossip_addr(const struct member *m)
 	const struct peer *p = m->udata;
 
 	if (!peers_connected(m) || !path_is_active(p->path) ||
-	    p->want.bound_gossip)
+	    p->want.refuses_tunnel_gossip)
 		return NULL;
 	/* With keepalives, only the tunnel is sure to pass this host's NAT. */
 	return p->req.keepalive || path_bypasses_announced_addr(p)

@@ -135,7 +135,8 @@ struct peers_config {
 	 * it only through tunnels. */
 	bool tunnel_only;
 	bool supports_paths; /* this host can send gossip into tunnels */
-	bool bound_gossip; /* this host accepts no gossip from tunnels */
+	bool
+	    refuses_tunnel_gossip; /* this host accepts no gossip from tunnels */
 	bool seen_relay; /* set by peers/ once a member offers to relay */
 	bool allow_static; /* accept --overlay-addr of others */
 	uint32_t psk_id; /* identifies the key in --psk-file; 0: none */

@@ -30,7 +30,8 @@ struct tunnel {
 	/* Unix time that the member announces for a timed hole punch. */
 	uint32_t punch_at;
 	bool behind_nat; /* the member is not publicly reachable */
-	bool bound_gossip; /* the member accepts no gossip from tunnels */
+	bool
+	    refuses_tunnel_gossip; /* the member accepts no gossip from tunnels */
 	bool supports_paths; /* both ends understand path messages */
 	/* Whether the member is a relay, and whether it accepts TCP fallback
 	 * connections. */

@@ -681,8 +681,9 @@ bool key_box_get(const uint8_t *b, const uint8_t secret[SIGNING_SECRET_LEN],
  */
 #define ADMISSION_BYTES (4 + ADMIN_SIG_LEN) /* time and signature */
 #define EXPULSION_MAX	(USER_HEADER_LEN + ADMISSION_BYTES + NAME_MAX_LEN)
-#define INVITE_REQUEST_MAX \
-	(USER_HEADER_LEN + sizeof(struct identity) + INVITED_MAC + NAME_MAX_LEN)
+#define INVITE_REQUEST_MAX                                            \
+	(USER_HEADER_LEN + sizeof(struct identity) + INVITE_MAC_LEN + \
+	    NAME_MAX_LEN)
 #define INVITE_REPLY_LEN (USER_HEADER_LEN + ADMISSION_BYTES)
 
 /* by: the administrator's signature of the expelled name. */
@@ -696,7 +697,7 @@ struct invite_request {
 	char name[NAME_MAX_LEN + 1];
 	struct identity id;
 	/* proves that the host has the invitation */
-	uint8_t proof[INVITED_MAC];
+	uint8_t proof[INVITE_MAC_LEN];
 };
 size_t invite_request_put(
     const struct invite_request *r, uint8_t b[INVITE_REQUEST_MAX]);

@@ -35,7 +35,7 @@ is_well_formed(const struct record *r, size_t namelen)
 	if (kind == RECORD_SUCCESSION || kind == RECORD_UPGRADE)
 		return namelen == 0;
 	if ((kind == RECORD_TICKET || kind == RECORD_TICKET_END) &&
-	    namelen >= TICKET_NAMES)
+	    namelen >= TICKET_PATTERN_SIZE)
 		return false;
 	return check_name(r->name, namelen);
 }

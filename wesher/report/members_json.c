@@ -87,7 +87,7 @@ names_without_rights(const struct trust *trust)
 	for (i = 0; trust->self->swim != NULL &&
 		    i < swim_members(trust->self->swim)->n;
 	     i++)
-		if (names_lacks_rights(
+		if (names_is_denied_rights(
 			trust, mb = swim_members(trust->self->swim)->list[i]))
 			json_array_append_new(names, json_text(mb->name));
 	return names;

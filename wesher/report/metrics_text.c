@@ -130,7 +130,7 @@ put_socket_counters(const struct net_counters *n, FILE *out)
 	put_metric(out, "wesher_send_errors_total", "counter",
 	    "Packets that could not be sent.", n->send_errors);
 	put_metric(out, "wesher_log_lines_held_total", "counter",
-	    "Log lines that were suppressed.", log_held());
+	    "Log lines that were suppressed.", log_suppressed_count());
 }
 
 static void

@@ -63,7 +63,7 @@ add_route(const struct routes *routes, const struct route *rt,
 		    "it overlaps a prefix that a different member offered "
 		    "first";
 	} else if (rt->request.error != 0) {
-		row.why = route_refusal(rt->request.error);
+		row.why = route_error_text(rt->request.error);
 	} else if (r == NULL) {
 		row.why =
 		    "it is kept from an earlier run, until its router answers";
@@ -171,7 +171,7 @@ add_unaccepted(const struct routes *routes, route_row_fn *each, void *arg)
 			net = &r->offer.nets[i];
 			if (!is_other_online_member(r->member) ||
 			    is_advertised(ranges, net) ||
-			    choice_accepts(
+			    choice_accepted_prefixes(
 				ranges, net, r->member->name, accepted) > 0)
 				continue;
 			each(arg, &(struct route_row){.net = net,
@@ -241,7 +241,7 @@ report_devices(const struct mesh *m)
 			WG_KEY_LEN, BASE64),
 		    "handshake", d->handshake == 0 ? json_null() :
 			json_integer(wall > d->handshake ? wall - d->handshake : 0),
-		    "why", device_why(d),
+		    "why", device_unreachable_reason(d),
 		    "admitted", device_is_signed(&m->routes, d)));
 	/* clang-format on */
 	return list;

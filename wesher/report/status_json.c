@@ -131,8 +131,8 @@ why_no_tunnel(const struct mesh *m, const struct peer_view *v)
 {
 	if (v->why != PEER_OK)
 		return v->detail;
-	return m->ruleset.filter & PRIV_FILTER_CUT ? priv_reason(ENOLINK)
-						   : NULL;
+	return m->ruleset.filter & PRIV_FILTER_NO_TUNNELS ? priv_reason(ENOLINK)
+							  : NULL;
 }
 
 static json_t *
@@ -298,7 +298,7 @@ cluster_key_json(const struct mesh *m)
 	     i++) {
 		const struct member *mb = swim_members(m->self.swim)->list[i];
 
-		if (key_rotation_lacks(&m->trust, mb))
+		if (member_lacks_current_key(&m->trust, mb))
 			json_array_append_new(lacking, json_text(mb->name));
 	}
 	return json_pack("{s:o, s:i, s:o}", "replaced",
@@ -320,7 +320,7 @@ mesh_id_or_null(const struct mesh *m)
 static const char *
 filter_state_name(const struct ruleset *rs)
 {
-	if (rs->filter & PRIV_FILTER_CUT)
+	if (rs->filter & PRIV_FILTER_NO_TUNNELS)
 		return "no_tunnels";
 	if (rs->filter & PRIV_FILTER_DENIES)
 		return "default_deny";
@@ -343,7 +343,7 @@ why_default_deny(const struct ruleset *rs, char buf[NOTE_SIZE])
 		    "the kernel refuses the nftables table: %s; see NFTABLES "
 		    "in wesher(8)",
 		    strerror(rs->filter_error));
-	else if (!ruleset_knows(rs))
+	else if (!ruleset_knows_rules_exist(rs))
 		return "the mesh may have access rules, which this host has "
 		       "not "
 		       "verified yet; if this lasts, run `wesher rules apply`";
@@ -358,7 +358,7 @@ why_default_deny(const struct ruleset *rs, char buf[NOTE_SIZE])
 		snprintf(buf, NOTE_SIZE,
 		    "this host has no intact copy of the signed access rules, "
 		    "version %u or later, and waits for a member to send one",
-		    ruleset_required(rs));
+		    ruleset_required_version(rs));
 	return buf;
 }
 
@@ -371,9 +371,9 @@ rules_status_json(const struct mesh *m)
 	/* clang-format off */
 	return json_pack("{sI sI sb sb sI ss ss?}",
 	    "enforced", (json_int_t)(rs->filter_error != 0 ? 0 : rs->own.stamp.version),
-	    "required", (json_int_t)ruleset_required(rs),
+	    "required", (json_int_t)ruleset_required_version(rs),
 	    "file", m->conf->has_local_rules,
-	    "signer_retired", m->self.swim != NULL && ruleset_is_orphan(rs),
+	    "signer_retired", m->self.swim != NULL && ruleset_signer_is_retired(rs),
 	    "dropped", (json_int_t)rs->blocked,
 	    "filter", filter_state_name(rs),
 	    "reason", why_default_deny(rs, buf));

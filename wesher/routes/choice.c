@@ -104,8 +104,9 @@ choice_router_gone(struct routes *routes, const struct router *r)
 
 /* An accepted prefix may be a part of the offered network, such as one host of a LAN. */
 size_t
-choice_accepts(const struct route_options *r, const struct ipnet *offered,
-    const char *name, struct ipnet out[ACCEPTED_MAX])
+choice_accepted_prefixes(const struct route_options *r,
+    const struct ipnet *offered, const char *name,
+    struct ipnet out[ACCEPTED_MAX])
 {
 	size_t i, n = 0;
 
@@ -130,7 +131,7 @@ choice_rules_allow(const struct routes *routes, const struct router *r,
 	 * check. */
 	return rules_allow_route(rules, net, NULL, r->tunnel.key) ||
 	       (rules_allow_route(rules, net, r->member->name, r->tunnel.key) &&
-		   admit_proves_name(routes->trust, r->member));
+		   admit_name_is_verified(routes->trust, r->member));
 }
 
 /* A higher rank is preferred. A member that has failed may still have a working tunnel. */
@@ -182,7 +183,7 @@ each_offer(struct routes *routes,
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		for (i = 0; r->tunnel.is_set && i < r->offer.nnets; i++)
-			for (n = choice_accepts(&routes->conf->ranges,
+			for (n = choice_accepted_prefixes(&routes->conf->ranges,
 				 &r->offer.nets[i], r->member->name, nets);
 			     n > 0; n--)
 				if (choice_rules_allow(routes, r, &nets[n - 1]))
@@ -390,7 +391,7 @@ choice_result(struct routes *routes, const struct priv_result *r)
 	if (rt == NULL || rt->request.seq != r->h.seq)
 		return;
 	if (route_request_answered(&rt->request, r) && r->error != 0)
-		report_route(rt, LOG_L_WARN, route_refusal(r->error));
+		report_route(rt, LOG_L_WARN, route_error_text(r->error));
 	if (r->error != 0)
 		routes_update_at(routes, rt->request.retry_at);
 	else if (!rt->is_reported && rt->router != NULL)

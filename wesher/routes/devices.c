@@ -59,11 +59,11 @@ devices_have_addr(const struct routes *routes, const struct ipnet *net)
 }
 
 const char *
-device_why(const struct device *d)
+device_unreachable_reason(const struct device *d)
 {
 	return d->why != NULL || d->request.error == 0
 		   ? d->why
-		   : route_refusal(d->request.error);
+		   : route_error_text(d->request.error);
 }
 
 const char *
@@ -220,7 +220,7 @@ report_device(
 	    .level = level,
 	    .member = d->id.name,
 	    .overlay = d->addr,
-	    .why = device_why(d)};
+	    .why = device_unreachable_reason(d)};
 
 	if (news.why != NULL)
 		event_sayf(&news, "the device %s cannot be reached: %s",

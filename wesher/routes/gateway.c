@@ -239,7 +239,7 @@ gateway_result(struct routes *routes, const struct device *d)
 {
 	struct gateway *g = &routes->gateway;
 	const int error = d->request.error;
-	const char *why = device_why(d);
+	const char *why = device_unreachable_reason(d);
 
 	if (g->command == 0 || !d->is_own ||
 	    memcmp(&d->id, &g->adding, sizeof(d->id)) != 0)

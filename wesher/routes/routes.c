@@ -87,7 +87,7 @@ routes_start(struct routes *routes)
 }
 
 const char *
-route_refusal(int error)
+route_error_text(int error)
 {
 	return error == ENOSPC ? "this host has the limit of 4,096 routes"
 			       : priv_reason(error);

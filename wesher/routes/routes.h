@@ -37,7 +37,7 @@ struct route_request {
 };
 
 /* Describe wesher-priv's error for a route or a device. */
-const char *route_refusal(int error);
+const char *route_error_text(int error);
 
 /* choice.c */
 
@@ -82,9 +82,9 @@ struct route *choice_first(struct choice *c);
 struct route *choice_next(struct route *rt);
 
 /* Find the parts of an offered network that this host accepts. Returns their number. */
-size_t
-choice_accepts(const struct route_options *r, const struct ipnet *offered,
-    const char *name, struct ipnet out[ACCEPTED_MAX]);
+size_t choice_accepted_prefixes(const struct route_options *r,
+    const struct ipnet *offered, const char *name,
+    struct ipnet out[ACCEPTED_MAX]);
 
 /* Do the signed access rules let this member route the prefix? */
 bool choice_rules_allow(const struct routes *routes, const struct router *r,
@@ -129,7 +129,7 @@ struct devices {
 /* The first device of that name, ignoring letter case; or NULL. */
 struct device *devices_find(const struct routes *routes, const char *name);
 /* Why the device cannot be reached; NULL if it can. */
-const char *device_why(const struct device *d);
+const char *device_unreachable_reason(const struct device *d);
 const char *
 device_gateway_name(const struct routes *routes, const struct device *d);
 /* Has an administrator admitted the device? Always false without --admin-key. */

@@ -48,7 +48,7 @@ check_version(
 {
 	const uint32_t present = rs->own.stamp.version;
 
-	if (version <= present && !ruleset_is_orphan(rs))
+	if (version <= present && !ruleset_signer_is_retired(rs))
 		return REFUSE(reply, len,
 		    "the mesh has version %u, with different rules: "
 		    "compare with `wesher rules show`, and write version %llu",

@@ -18,7 +18,7 @@ static bool
 may_lack_rules(const struct ruleset *rs)
 {
 	return rs->trust->admins.n > 0 && !rs->self->leaving &&
-	       !ruleset_knows(rs);
+	       !ruleset_knows_rules_exist(rs);
 }
 
 static void
@@ -65,7 +65,7 @@ precaution_saved_tunnel(struct ruleset *rs)
 /* Scan a received member list for announced rules before any tunnel is created.
  * Otherwise a member listed earlier, without rules, would get an unfiltered tunnel. */
 void
-precaution_stream(
+precaution_scan_member_list(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len)
 {
 	struct msg_pushpull head;
@@ -149,11 +149,11 @@ end_wait_for_rules(struct ruleset *rs)
 }
 
 void
-precaution_follow_up(struct ruleset *rs)
+precaution_end_if_unneeded(struct ruleset *rs)
 {
 	if (!rs->precaution.is_on)
 		return;
-	if (ruleset_knows(rs))
+	if (ruleset_knows_rules_exist(rs))
 		rs->precaution.until = NEVER;
 	else if (rs->self->now >= rs->precaution.until)
 		end_wait_for_rules(rs);

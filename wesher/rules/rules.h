@@ -128,12 +128,12 @@ void ruleset_free(struct ruleset *rs);
 /* Keep the document with which wesher-priv has started. */
 void ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len);
 /* Were this host's rules signed by a key that has lost its administrator status? */
-bool ruleset_is_orphan(const struct ruleset *rs);
+bool ruleset_signer_is_retired(const struct ruleset *rs);
 /* Does this host know that signed rules exist? */
-bool ruleset_knows(const struct ruleset *rs);
+bool ruleset_knows_rules_exist(const struct ruleset *rs);
 /* Returns the lowest rules version that this host must enforce to leave default deny,
  * or 0 if it needs no rules. */
-uint32_t ruleset_required(const struct ruleset *rs);
+uint32_t ruleset_required_version(const struct ruleset *rs);
 /* Does this host know of signed rules that it does not enforce? */
 bool ruleset_denies_by_default(const struct ruleset *rs);
 /* wesher-priv reports the state of its filter. */
@@ -161,11 +161,11 @@ void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
  * the hosts concerned. */
 void precaution_saved_tunnel(struct ruleset *rs);
 /* A stream has brought this message, which may be a list of members. */
-void precaution_stream(
+void precaution_scan_member_list(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len);
 void precaution_member_joined(struct ruleset *rs, const struct member *mb);
 /* End the temporary default deny once it is not needed. */
-void precaution_follow_up(struct ruleset *rs);
+void precaution_end_if_unneeded(struct ruleset *rs);
 
 /* load.c */
 

@@ -84,24 +84,24 @@ ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len)
 }
 
 bool
-ruleset_is_orphan(const struct ruleset *rs)
+ruleset_signer_is_retired(const struct ruleset *rs)
 {
 	return rs->own.b != NULL &&
 	       !admins_have(&rs->trust->admins, rs->own.rules.head->signer);
 }
 
 bool
-ruleset_knows(const struct ruleset *rs)
+ruleset_knows_rules_exist(const struct ruleset *rs)
 {
 	return rs->own.b != NULL || rs->self->conf->required_rules != 0 ||
-	       (rs->filter & PRIV_FILTER_KNOWS);
+	       (rs->filter & PRIV_FILTER_HAS_RULES);
 }
 
 uint32_t
-ruleset_required(const struct ruleset *rs)
+ruleset_required_version(const struct ruleset *rs)
 {
 	const bool awaits = rs->own.b == NULL &&
-			    (rs->filter & PRIV_FILTER_KNOWS);
+			    (rs->filter & PRIV_FILTER_HAS_RULES);
 
 	return MAX(rs->self->conf->required_rules, awaits ? 1U : 0U);
 }
@@ -109,8 +109,8 @@ ruleset_required(const struct ruleset *rs)
 bool
 ruleset_denies_by_default(const struct ruleset *rs)
 {
-	return rs->own.stamp.version < ruleset_required(rs) ||
-	       (rs->filter_error != 0 && ruleset_knows(rs));
+	return rs->own.stamp.version < ruleset_required_version(rs) ||
+	       (rs->filter_error != 0 && ruleset_knows_rules_exist(rs));
 }
 
 bool
@@ -121,7 +121,7 @@ ruleset_wants(const struct ruleset *rs, const struct rules_stamp *s)
 	if (rules_stamp_cmp(s, &rs->retired) == 0)
 		return false;
 	return order > 0 ||
-	       (order < 0 && s->version != 0 && ruleset_is_orphan(rs));
+	       (order < 0 && s->version != 0 && ruleset_signer_is_retired(rs));
 }
 
 /* wesher-priv does not enforce a retired key's document, but learns from it that rules exist. */
@@ -191,7 +191,7 @@ enforce_pending(struct ruleset *rs)
 	const uint32_t version = rs->pending.stamp.version;
 	struct event_news news = {.kind = EVENT_RULES, .level = LOG_L_INFO};
 
-	if (version == rs->own.stamp.version && !ruleset_is_orphan(rs))
+	if (version == rs->own.stamp.version && !ruleset_signer_is_retired(rs))
 		log_warnx("two different rules were signed as version %u, and "
 			  "the other ones have won: see `wesher rules show`"
 			  "\tevent=rules_conflict version=%u",
@@ -236,14 +236,14 @@ log_filter_change(const struct ruleset *rs, unsigned before)
 {
 	const unsigned gained = rs->filter & ~before;
 
-	if (gained & PRIV_FILTER_CUT)
+	if (gained & PRIV_FILTER_NO_TUNNELS)
 		log_warnx(
 		    "this host has removed its tunnels: it cannot load the "
 		    "nftables table for its access rules; see `wesher "
 		    "status`\tevent=rules");
-	else if (before & ~rs->filter & PRIV_FILTER_CUT)
+	else if (before & ~rs->filter & PRIV_FILTER_NO_TUNNELS)
 		log_warnx("this host restores its tunnels\tevent=rules");
-	else if ((gained & PRIV_FILTER_KNOWS) && rs->own.b == NULL &&
+	else if ((gained & PRIV_FILTER_HAS_RULES) && rs->own.b == NULL &&
 		 rs->self->conf->required_rules == 0)
 		log_warnx("this host is default deny until it can enforce the "
 			  "signed access rules; see `wesher status`"
@@ -266,7 +266,7 @@ ruleset_filter_changed(struct ruleset *rs, const struct priv_result *r)
 		self_announce(self);
 	/* Tunnels are allowed again: retry the peers that wesher-priv refused, and
 	 * renew the lost WireGuard sessions. */
-	if (before & ~rs->filter & PRIV_FILTER_CUT) {
+	if (before & ~rs->filter & PRIV_FILTER_NO_TUNNELS) {
 		peers_retry(self->peers, self->now);
 		peers_woke(self->peers, self->now);
 	}

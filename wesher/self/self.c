@@ -1,4 +1,4 @@
-/* What all subjects share, in the gossip process: the clock, random numbers,
+/* What all modules share, in the gossip process: the clock, random numbers,
  * and sending to a member. Nothing here reads input from the network. */
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * self/ has what all subjects of the mesh share: who this host is, what time it
- * is, who the members are, and how a packet reaches one of them. Each subject
+ * self/ has what all modules of the mesh share: who this host is, what time it
+ * is, who the members are, and how a packet reaches one of them. Each module
  * points to the one struct self, and does its input and output through struct
  * self_ops.
  */
@@ -94,8 +94,8 @@ enum save_when {
 	SAVE_SOON /* after a delay that collects further changes */
 };
 
-/* The only calls from a subject up to mesh/. Metadata and saved state have
- * parts of several subjects, so only mesh/ can put them together. */
+/* The only calls from a module up to mesh/. Metadata and saved state have
+ * parts of several modules, so only mesh/ can put them together. */
 struct self_hooks {
 	void (*announce)(void *arg);
 	void (*save)(void *arg, enum save_when when);
@@ -138,7 +138,7 @@ struct self {
 	bool synced; /* the unclaimed tunnels of an earlier run are removed */
 	/* Remove them without waiting for the saved members. */
 	bool sync_without_waiting;
-	bool members_changed; /* the subjects have yet to hear of a change */
+	bool members_changed; /* the modules have yet to hear of a change */
 	bool leaving;
 
 	struct other_family *other_family_cache; /* allocated on first use */

@@ -38,7 +38,7 @@ invitation_fill(const struct conf *c, const struct snapshot *r, struct conf *t)
 	t->cluster_port = r->cluster_port;
 	t->wireguard_port = r->wireguard_port;
 	t->allow_static = r->allow_static != 0;
-	randombytes_buf(t->invitation.secret, CONF_SECRET);
+	randombytes_buf(t->invitation.secret, INVITE_SECRET_LEN);
 	return 0;
 }
 

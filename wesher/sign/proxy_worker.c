@@ -90,7 +90,7 @@ parse_invited(const json_t *doc, struct invited_report *r)
 		h = json_array_get(list, i);
 		strlcpy(e->name, reply_raw(h, "name"), sizeof(e->name));
 		e += get_bytes(h, "key", &e->id, sizeof(e->id)) &&
-		     get_bytes(h, "proof", e->proof, INVITED_MAC);
+		     get_bytes(h, "proof", e->proof, INVITE_MAC_LEN);
 	}
 }
 

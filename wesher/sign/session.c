@@ -89,7 +89,7 @@ session_load_snapshot(struct session *s, const char *name)
 	s->plan.now = (uint32_t)time(NULL);
 	/* Read the ledger again, since `wesher invite` may have waited for hours. */
 	if ((s->plan.ledger = saved_ledger(s->proxy.interface)) != NULL)
-		ledger_follow(s->plan.ledger, &s->plan.trusted);
+		ledger_update_admins(s->plan.ledger, &s->plan.trusted);
 	if (!s->host.has_records)
 		snapshot_clear(s->snapshot);
 	else if ((ret = proxy_snapshot(&s->proxy, name, s->snapshot)) != 0)

@@ -210,7 +210,7 @@ struct invited_report {
 	struct invited_entry {
 		char name[NAME_MAX_LEN + 1];
 		struct identity id;
-		uint8_t proof[INVITED_MAC];
+		uint8_t proof[INVITE_MAC_LEN];
 	} host[INVITED_HOSTS_MAX];
 };
 

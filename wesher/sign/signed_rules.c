@@ -140,7 +140,7 @@ signer_is_predecessor(const struct signing_plan *p, const uint8_t *successor,
 
 	memcpy(successors.key[0], r->head->signer, ADMIN_KEY_LEN);
 	if (p->ledger != NULL)
-		ledger_follow(p->ledger, &successors);
+		ledger_update_admins(p->ledger, &successors);
 	return admins_have(&successors, p->signer) ||
 	       admins_have(&successors, successor);
 }

@@ -62,7 +62,7 @@ expelled_at(const struct expelled_hosts *x, const char *name, size_t len)
 }
 
 uint32_t
-expelled_sum(const struct expelled_hosts *x)
+expelled_checksum(const struct expelled_hosts *x)
 {
 	uint32_t sum = 0, word;
 	bool any = false;

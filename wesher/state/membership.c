@@ -34,7 +34,7 @@ membership_derive(struct membership *m, const uint8_t key[CLUSTER_KEY_LEN])
 }
 
 bool
-membership_is_pass(
+membership_secret_matches(
     const uint8_t pass[MESH_PASS_LEN], const uint8_t id[MESH_ID_LEN])
 {
 	uint8_t hash[MESH_ID_LEN];

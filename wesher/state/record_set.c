@@ -84,7 +84,7 @@ record_set_free(struct record_set *s)
 }
 
 const struct record *
-record_set_rival(const struct record_set *s, const struct record *r)
+record_set_same_slot(const struct record_set *s, const struct record *r)
 {
 	return find_slot(s, slot_of(r));
 }
@@ -126,7 +126,7 @@ record_set_has_room(const struct record_set *s, const struct record *r)
 {
 	size_t first_ticket;
 
-	if (record_set_rival(s, r) != NULL)
+	if (record_set_same_slot(s, r) != NULL)
 		return true;
 	(void)search_slot(s, (struct slot){SLOT_TICKET, "", 0}, &first_ticket);
 	if (slot_of(r).kind < SLOT_TICKET)

@@ -134,7 +134,7 @@ load_saved_state(const struct conf *conf, int root, struct state *st,
 	snprintf(path, 160, STATE_DIR "/%s/" STATE_FILE, conf->interface);
 	if ((err == STATE_BAD || err == STATE_IO) &&
 	    (conf->nkeys > 0 || conf->invitation.is_set))
-		state_put_aside(root, STATE_FILE, why, whylen);
+		state_rename_bad_file(root, STATE_FILE, why, whylen);
 	if (err == STATE_NONE) {
 		strlcpy(path, go_state_path, 160);
 		err = state_load_fd(PRIV_FD_GO_STATE, st, why, whylen);

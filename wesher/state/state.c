@@ -174,11 +174,12 @@ get_ipport(const json_t *j, struct ipport *out)
 }
 
 static void
-get_extra_addrs(const json_t *list, struct ipport also[STATE_ALSO_MAX])
+get_extra_addrs(const json_t *list, struct ipport also[STATE_EXTRA_ADDRS_MAX])
 {
 	size_t i, n = 0;
 
-	for (i = 0; i < json_array_size(list) && n < STATE_ALSO_MAX; i++) {
+	for (i = 0; i < json_array_size(list) && n < STATE_EXTRA_ADDRS_MAX;
+	     i++) {
 		get_ipport(json_array_get(list, i), &also[n]);
 		n += also[n].ip.len != 0;
 	}

@@ -64,7 +64,7 @@ uint32_t
 expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
 /* Returns the checksum by which members compare their lists. It is 0 only if no
  * expulsion is in effect. */
-uint32_t expelled_sum(const struct expelled_hosts *x);
+uint32_t expelled_checksum(const struct expelled_hosts *x);
 
 /* record_set.c */
 
@@ -85,7 +85,7 @@ struct record_set {
 
 /* Returns the stored record that r competes with for its slot, or NULL. */
 const struct record *
-record_set_rival(const struct record_set *s, const struct record *r);
+record_set_same_slot(const struct record_set *s, const struct record *r);
 /* Is there room for r? The limits do not depend on the order in which records arrive. */
 bool record_set_has_room(const struct record_set *s, const struct record *r);
 /* Does r supersede the other record of its slot, which may be NULL? */
@@ -136,7 +136,7 @@ struct membership {
 void
 membership_derive(struct membership *m, const uint8_t key[CLUSTER_KEY_LEN]);
 /* Is `pass` the secret of this mesh, that is, does it hash to the mesh id? */
-bool membership_is_pass(
+bool membership_secret_matches(
     const uint8_t pass[MESH_PASS_LEN], const uint8_t id[MESH_ID_LEN]);
 /* Derive the enrolment key, which encrypts only exchanges of records. Returns false if
  * this host has no mesh id. */
@@ -264,7 +264,7 @@ void unreachable_expire(struct unreachable *u, int64_t oldest);
 /* At most this many failed members are remembered. */
 #define FAILED_MAX 1024
 /* The number of further addresses that are saved for a member. */
-#define STATE_ALSO_MAX 2
+#define STATE_EXTRA_ADDRS_MAX 2
 
 /* A member as it is saved. */
 struct state_node {
@@ -282,7 +282,7 @@ struct state_node {
 	/* The last direct WireGuard endpoint of a member behind NAT. */
 	struct ipport endpoint; /* ip.len 0: none */
 	/* Further addresses at which a publicly reachable member can be joined. */
-	struct ipport also[STATE_ALSO_MAX]; /* ip.len 0: none */
+	struct ipport also[STATE_EXTRA_ADDRS_MAX]; /* ip.len 0: none */
 };
 
 /* The last result of NAT detection. */

@@ -128,7 +128,7 @@ name_with_suffix(char buf[NAME_MAX + 1], const char *name, const char *suffix)
 }
 
 void
-state_put_aside(int dirfd, const char *name, char *why, size_t whylen)
+state_rename_bad_file(int dirfd, const char *name, char *why, size_t whylen)
 {
 	char aside[NAME_MAX + 1];
 	size_t n = strlen(why);

@@ -81,7 +81,8 @@ int state_load(
     int dirfd, const char *name, struct state *s, char *why, size_t whylen);
 /* Rename a file that is STATE_BAD to NAME.bad, so that the next start does not
  * read it again. Appends the result to why. */
-void state_put_aside(int dirfd, const char *name, char *why, size_t whylen);
+void
+state_rename_bad_file(int dirfd, const char *name, char *why, size_t whylen);
 
 /* state_write.c */
 

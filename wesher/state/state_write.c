@@ -72,12 +72,12 @@ put_ipport(const struct ipport *a)
 
 /* Returns NULL if the list is empty. */
 static json_t *
-put_extra_addrs(const struct ipport also[STATE_ALSO_MAX])
+put_extra_addrs(const struct ipport also[STATE_EXTRA_ADDRS_MAX])
 {
 	json_t *list = NULL;
 	unsigned i;
 
-	for (i = 0; i < STATE_ALSO_MAX; i++) {
+	for (i = 0; i < STATE_EXTRA_ADDRS_MAX; i++) {
 		if (also[i].ip.len == 0)
 			continue;
 		if (list == NULL)

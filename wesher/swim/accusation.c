@@ -28,7 +28,7 @@ correct_accuser(struct swim *s, const struct member *m,
 	    &s->t, (const char *)a->from.p, a->from.len);
 
 	if (s->ntunnel_only > 0 && m->state == MEMBER_ALIVE && by != NULL &&
-	    by != m && by->answered && merge_direct(v, &by->at) &&
+	    by != m && by->answered && via_is_first_hand(v, &by->at) &&
 	    limit_correction(s))
 		gossip_send_alive(s, &by->at, m);
 }
@@ -57,7 +57,7 @@ find_accused(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	 * At such a high incarnation, only a message from the member itself is
 	 * believed.
 	 */
-	return merge_direct(v, &m->at) ? m : NULL;
+	return via_is_first_hand(v, &m->at) ? m : NULL;
 }
 
 static void
@@ -168,7 +168,7 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	if (leave && s->self->tunnel_only && s->mode == SWIM_RUN)
 		join_exchange_soon(s);
 	swim_emit(s, leave ? SWIM_EV_LEFT : SWIM_EV_FAILED, m, v,
-	    merge_direct(v, &m->at));
+	    via_is_first_hand(v, &m->at));
 }
 
 void

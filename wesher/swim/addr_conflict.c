@@ -107,7 +107,8 @@ takeover_start(struct swim *s, struct member *m, const struct msg_alive *a)
 		return;
 	t->m = m;
 	t->seqno = s->ops->random(s->arg);
-	t->until = s->now + aware_scale(&s->aware, s->prof->probe_timeout);
+	t->until = s->now +
+		   health_scale_interval(&s->aware, s->prof->probe_timeout);
 	if (!takeover_set(t, a)) {
 		free(t);
 		return;
@@ -160,7 +161,7 @@ static bool
 is_outdated_gossip(const struct swim *s, const struct member *m,
     const struct msg_alive *a, const struct ipport *addr, const struct via *v)
 {
-	return a->incarnation < m->incarnation && !merge_direct(v, addr) &&
+	return a->incarnation < m->incarnation && !via_is_first_hand(v, addr) &&
 	       s->ops->same_key(s->arg, m, &a->meta);
 }
 
@@ -189,7 +190,7 @@ conflict_with_online(struct swim *s, struct member *m,
 {
 	if (s->mode == SWIM_RUN && m->state < MEMBER_DEAD) {
 		tell_incumbent(s, m, a);
-		if (!v->stream && merge_direct(v, addr))
+		if (!v->stream && via_is_first_hand(v, addr))
 			tell_claimant(s, m, addr);
 	}
 	if (!is_outdated_gossip(s, m, a, addr, v))

@@ -135,7 +135,7 @@ behind_nat_ack(
 	    (m = member_find_addr(&s->t, from)) == NULL ||
 	    ack->seqno != hello_seqno(s, m))
 		return;
-	evict_answered(s, m);
+	member_mark_answered(s, m);
 	if (ack->payload.len > 0)
 		s->ops->got_observation(
 		    s->arg, m, ack->payload.p, ack->payload.len);

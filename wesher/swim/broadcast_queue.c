@@ -155,10 +155,10 @@ transmissions_max(const struct bcast_queue *q, struct bcast *b, unsigned limit)
 {
 	unsigned max_sends;
 
-	if (q->n > BCAST_MANY && b->newcomer) {
-		max_sends = limit * BCAST_MANY / q->n;
-		if (max_sends < BCAST_LEAST)
-			max_sends = BCAST_LEAST;
+	if (q->n > BCAST_LONG_QUEUE && b->newcomer) {
+		max_sends = limit * BCAST_LONG_QUEUE / q->n;
+		if (max_sends < BCAST_TRANSMITS_MIN)
+			max_sends = BCAST_TRANSMITS_MIN;
 		if (b->max_sends == 0 || max_sends < b->max_sends)
 			b->max_sends = (uint8_t)max_sends;
 	}

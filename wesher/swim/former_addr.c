@@ -28,7 +28,7 @@ former_addr_add(struct swim *s, const struct ipport *at, uint32_t inc)
 
 	if (f == NULL)
 		f = &s->former.own[s->former.nown++ % FORMER_ADDRS_MAX];
-	*f = (struct former){*at, s->now + FORMER_TIME, inc, 0};
+	*f = (struct former){*at, s->now + FORMER_ADDR_TTL, inc, 0};
 }
 
 bool
@@ -97,7 +97,7 @@ former_addr_moved(
 {
 	former_addr_forget(s, m);
 	s->former.moved[s->former.nmoved++ % MOVED_MAX] = (struct moved){
-	    m, *from, inc, s->now + FORMER_TIME, NEVER};
+	    m, *from, inc, s->now + FORMER_ADDR_TTL, NEVER};
 }
 
 static struct moved *

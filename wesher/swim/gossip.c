@@ -13,7 +13,7 @@ gossip_heard(struct swim *s, const struct ipport *from)
 	if (m == NULL || m->heard)
 		return;
 	m->heard = true;
-	evict_sort(s, m);
+	evict_reclassify(s, m);
 }
 
 /*

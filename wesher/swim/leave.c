@@ -27,7 +27,7 @@ leave_end(struct swim *s)
 }
 
 void
-swim_left(struct swim *s, int64_t now, struct member *former)
+swim_leave_former_name(struct swim *s, int64_t now, struct member *former)
 {
 	struct msg_accuse a = {.incarnation = former->incarnation,
 	    .node = swim_str(former->name),

@@ -317,7 +317,7 @@ member_set_meta(struct member *m, const void *meta, size_t len)
 }
 
 void
-member_measured(struct member *m, int64_t us)
+member_add_rtt_sample(struct member *m, int64_t us)
 {
 	int64_t rtt = (us + MEMBER_RTT_UNIT / 2) / MEMBER_RTT_UNIT, step;
 
@@ -377,7 +377,7 @@ evict_remove(struct swim *s, struct member *m)
 }
 
 void
-evict_sort(struct swim *s, struct member *m)
+evict_reclassify(struct swim *s, struct member *m)
 {
 	enum evict_class to = evict_class_of(m);
 
@@ -392,12 +392,12 @@ evict_sort(struct swim *s, struct member *m)
 }
 
 void
-evict_answered(struct swim *s, struct member *m)
+member_mark_answered(struct swim *s, struct member *m)
 {
 	bool first = !m->answered;
 
 	m->answered = m->heard = true;
-	evict_sort(s, m);
+	evict_reclassify(s, m);
 	if (first)
 		swim_emit(s, SWIM_EV_ANSWERED, m, NULL, true);
 }

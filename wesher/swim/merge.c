@@ -76,7 +76,7 @@ merge_vsn_ok(const struct slice *vsn)
 }
 
 bool
-merge_direct(const struct via *v, const struct ipport *about)
+via_is_first_hand(const struct via *v, const struct ipport *about)
 {
 	return v->src.ip.len != 0 && ipaddr_eq(&v->src.ip, &about->ip) &&
 	       (v->request || v->src.port == about->port);
@@ -148,16 +148,16 @@ bool
 report_needs_confirmation(const struct member *m, const struct via *v)
 {
 	return m->state < MEMBER_DEAD && !v->settled && v->src.ip.len != 0 &&
-	       !merge_direct(v, &m->at);
+	       !via_is_first_hand(v, &m->at);
 }
 
 uint32_t
 max_plausible_incarnation(const struct member *m)
 {
 	if (m == NULL || !m->has_ext || m->state >= MEMBER_DEAD ||
-	    m->spoken_inc > INCARNATION_MAX - INCARNATION_JUMP)
+	    m->confirmed_inc > INCARNATION_MAX - INCARNATION_JUMP)
 		return INCARNATION_MAX;
-	return m->spoken_inc + INCARNATION_JUMP;
+	return m->confirmed_inc + INCARNATION_JUMP;
 }
 
 /*
@@ -171,7 +171,7 @@ static bool
 alive_believable(struct swim *s, const struct member *m,
     const struct msg_alive *a, const struct ipport *addr, const struct via *v)
 {
-	bool direct = merge_direct(v, addr), has_ext;
+	bool direct = via_is_first_hand(v, addr), has_ext;
 
 	if (a->incarnation > max_plausible_incarnation(m) && !direct)
 		return false;
@@ -189,7 +189,8 @@ alive_at_ceiling(const struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
 	return m->has_ext && a->incarnation == INCARNATION_MAX &&
-	       m->incarnation == INCARNATION_MAX && merge_direct(v, addr) &&
+	       m->incarnation == INCARNATION_MAX &&
+	       via_is_first_hand(v, addr) &&
 	       (m->state != MEMBER_ALIVE || !merge_same_meta(m, &a->meta));
 }
 
@@ -239,7 +240,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 {
 	unsigned old = m->state;
 	bool changed = !merge_same_meta(m, &a->meta);
-	bool direct = merge_direct(v, addr), is_new = m->at.ip.len == 0;
+	bool direct = via_is_first_hand(v, addr), is_new = m->at.ip.len == 0;
 	bool moved = ipport_cmp(&m->at, addr) != 0;
 
 	if (changed && member_set_meta(m, a->meta.p, a->meta.len) == -1)
@@ -251,11 +252,11 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	m->heard = m->heard || direct;
 	member_set_addr(&s->t, m, a->addr.p, a->addr.len, a->port, addr->port);
 	memcpy(m->vsn, a->vsn.p, sizeof(m->vsn));
-	evict_sort(s, m);
+	evict_reclassify(s, m);
 	member_update_traits(s, m);
 	m->incarnation = a->incarnation;
 	if (direct || old >= MEMBER_DEAD)
-		m->spoken_inc = a->incarnation;
+		m->confirmed_inc = a->incarnation;
 	if (direct && !v->stream)
 		m->direct_inc = a->incarnation;
 	swim_set_state(s, m, MEMBER_ALIVE);
@@ -285,7 +286,7 @@ alive_repeated(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
 	if (a->incarnation != m->incarnation || m->state >= MEMBER_DEAD ||
-	    v->stream || !merge_direct(v, addr) ||
+	    v->stream || !via_is_first_hand(v, addr) ||
 	    m->direct_inc == a->incarnation || !merge_same_meta(m, &a->meta))
 		return;
 	m->direct_inc = a->incarnation;
@@ -299,10 +300,10 @@ static void
 alive_known(struct swim *s, struct member *m, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
-	if (v->stream && !merge_direct(v, addr))
+	if (v->stream && !via_is_first_hand(v, addr))
 		unconfirmed_forward(s, m, v);
-	else if (a->incarnation < m->incarnation && merge_direct(v, addr) &&
-		 !merge_same_meta(m, &a->meta))
+	else if (a->incarnation < m->incarnation &&
+		 via_is_first_hand(v, addr) && !merge_same_meta(m, &a->meta))
 		unconfirmed_ask_incarnation(
 		    s, m); /* m has lost its earlier incarnation */
 	else if (!v->stream && a->incarnation == m->incarnation &&
@@ -328,7 +329,7 @@ static bool
 has_moved_without_leave(const struct swim *s, const struct member *m,
     const struct msg_alive *a, const struct via *v)
 {
-	return (merge_direct(v, &m->at) ||
+	return (via_is_first_hand(v, &m->at) ||
 		   ipport_cmp(&m->at, &s->self->at) == 0) &&
 	       is_newer_with_same_key(s, m, a);
 }
@@ -399,7 +400,7 @@ alive_new(struct swim *s, const struct msg_alive *a, const struct ipport *addr,
     const struct via *v)
 {
 	const bool is_vouched = v->stream && !v->request && !v->first &&
-				!merge_direct(v, addr);
+				!via_is_first_hand(v, addr);
 	const enum swim_name verdict = new_name_judge(
 	    s, &a->node, addr, &a->meta, is_vouched);
 	struct member *m;

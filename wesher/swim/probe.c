@@ -12,7 +12,7 @@
 
 /* The score is bounded, so that a probe always ends. */
 void
-aware_apply(struct aware *a, int delta)
+health_adjust(struct aware *a, int delta)
 {
 	int64_t score = (int64_t)a->score + delta;
 
@@ -26,7 +26,7 @@ aware_apply(struct aware *a, int delta)
 }
 
 int64_t
-aware_scale(const struct aware *a, int64_t interval)
+health_scale_interval(const struct aware *a, int64_t interval)
 {
 	return interval * ((int64_t)a->score + 1);
 }
@@ -146,7 +146,8 @@ probe_start(struct swim *s)
 	p->incarnation = m->incarnation;
 	p->sent_at = s->now;
 	p->indirect_at = s->now + s->prof->probe_timeout;
-	p->end = s->now + aware_scale(&s->aware, s->prof->probe_interval);
+	p->end = s->now +
+		 health_scale_interval(&s->aware, s->prof->probe_interval);
 	p->indirect = p->rerouted = p->has_public_helper = false;
 	p->asked = p->nacks = 0;
 	s->count.pings++;
@@ -263,7 +264,8 @@ probe_failed(struct swim *s)
 	p->m = NULL;
 	s->count.probes_failed++;
 	/* Missing nacks show that this host is the one without a network. */
-	aware_apply(&s->aware, p->asked == 0 ? 1 : (int)(p->asked - p->nacks));
+	health_adjust(
+	    &s->aware, p->asked == 0 ? 1 : (int)(p->asked - p->nacks));
 	if (!cannot_judge)
 		merge_suspect(s, &a, &v);
 }
@@ -307,7 +309,7 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *payload)
 	if (p->m == NULL || p->seqno != seqno)
 		return;
 	s->count.acks++;
-	evict_answered(s, p->m);
+	member_mark_answered(s, p->m);
 	if (payload->len > 0)
 		s->ops->got_observation(s->arg, p->m, payload->p, payload->len);
 	/*
@@ -315,11 +317,11 @@ probe_ack(struct swim *s, uint32_t seqno, const struct slice *payload)
 	 * or have waited in the socket buffer.
 	 */
 	if (!p->indirect && !p->rerouted && s->now < p->indirect_at)
-		member_measured(p->m, s->now - p->sent_at);
+		member_add_rtt_sample(p->m, s->now - p->sent_at);
 	if (p->indirect && p->m->has_ext)
-		swim_emit(s, SWIM_EV_DETOURED, p->m, NULL, false);
+		swim_emit(s, SWIM_EV_INDIRECT_ACK, p->m, NULL, false);
 	p->m = NULL;
-	aware_apply(&s->aware, -1);
+	health_adjust(&s->aware, -1);
 }
 
 void

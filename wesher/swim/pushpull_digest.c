@@ -143,7 +143,7 @@ recv_reply(struct swim *s, struct member *m, const struct digest_message *reply)
 	    memcmp(reply->nonce, d->sent.nonce, DIGEST_NONCE_LEN) != 0)
 		return;
 	d->until = NEVER;
-	evict_answered(s, m);
+	member_mark_answered(s, m);
 	if (memcmp(reply->digest, d->sent.digest, DIGEST_LEN) == 0)
 		tables_are_equal(s, m);
 	else

@@ -225,7 +225,7 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 	if (n->state >= MSG_S_DEAD)
 		return;
 	scan->alive++;
-	direct = merge_direct(v, &addr);
+	direct = via_is_first_hand(v, &addr);
 	/* Decode metadata only if it can change the result. */
 	if (!direct && (scan->has_ext || scan->go_seen))
 		return;
@@ -372,7 +372,7 @@ state_merge(
 	sender = member_find_addr(&s->t, &v->sender);
 	if (sender == NULL || sender->is_self)
 		return;
-	evict_answered(s, sender);
+	member_mark_answered(s, sender);
 	if (v->request && s->joined - before == 1)
 		behind_nat_forward_alive(s, sender);
 	if (nodes > 0)

@@ -59,7 +59,8 @@ bool
 limit_answer(struct swim *s, const struct ipport *from, const struct ipport *to)
 {
 	if (!ipaddr_eq(&from->ip, &to->ip))
-		return take_token_for(s, &s->limits.claimed, LIMIT_CLAIMED, to);
+		return take_token_for(
+		    s, &s->limits.claimed, LIMIT_REDIRECTED, to);
 	return member_find_addr(&s->t, to) != NULL ||
 	       take_token(s, &s->limits.stranger);
 }
@@ -73,7 +74,7 @@ limit_piggyback(struct swim *s)
 bool
 limit_indirect(struct swim *s, const struct ipport *from)
 {
-	return take_token_for(s, &s->limits.asker, LIMIT_ASKER, from) &&
+	return take_token_for(s, &s->limits.asker, LIMIT_PER_REQUESTER, from) &&
 	       take_token(s, &s->limits.relays);
 }
 

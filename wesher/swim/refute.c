@@ -22,7 +22,7 @@ refute(struct swim *s, uint32_t inc, const struct ipport *to)
 	 * accusations cannot slow down all probes.
 	 */
 	if (!s->refute.health_penalized)
-		aware_apply(&s->aware, 1);
+		health_adjust(&s->aware, 1);
 	s->refute.health_penalized = true;
 	announce_renew(s, next_incarnation(inc));
 	if (to->ip.len != 0)

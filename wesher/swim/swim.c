@@ -185,7 +185,7 @@ swim_set_state(struct swim *s, struct member *m, enum member_state state)
 	m->since = s->now;
 	if (!is)
 		m->rtt = 0;
-	evict_sort(s, m);
+	evict_reclassify(s, m);
 }
 
 void

@@ -78,7 +78,7 @@ struct member {
 	unsigned slot : 22; /* index into member_table.list */
 	/* The last incarnation that the member itself sent in a packet. */
 	uint32_t direct_inc;
-	uint32_t spoken_inc; /* like direct_inc, but push/pulls count too */
+	uint32_t confirmed_inc; /* like direct_inc, but push/pulls count too */
 	uint32_t key; /* the id of the cluster key that it used last, or 0 */
 	uint32_t chain; /* a digest of its chain of signatures, or 0 */
 	LIST_ENTRY(member) by_addr;
@@ -191,7 +191,7 @@ enum swim_event_type {
 	SWIM_EV_LEFT, /* -> left */
 	SWIM_EV_ANSWERED, /* m has answered for the first time */
 	SWIM_EV_SILENT, /* a probe got no direct ack in time */
-	SWIM_EV_DETOURED, /* the probe got a late or indirect ack */
+	SWIM_EV_INDIRECT_ACK, /* the probe got a late or indirect ack */
 	SWIM_EV_REAPED, /* m is about to be freed */
 	SWIM_EV_CONFLICT, /* *addr has claimed m's name and was refused */
 	SWIM_EV_SELF_CONFLICT, /* *addr claims this host's name; m is NULL */
@@ -450,7 +450,7 @@ void swim_set_addr(
     struct swim *s, int64_t now, const struct ipaddr *addr, uint16_t port);
 
 /* `former` has this host's previous name. Tell all members that it has left. */
-void swim_left(struct swim *s, int64_t now, struct member *former);
+void swim_leave_former_name(struct swim *s, int64_t now, struct member *former);
 
 /*
  * This host was suspended for `slept` us, which `now` does not count. The probe

@@ -43,7 +43,7 @@ void member_set_addr(struct member_table *t, struct member *m, const void *addr,
 /* 0, or -1 when out of memory (the old metadata stays). */
 int member_set_meta(struct member *m, const void *meta, size_t len);
 /* Add a sample to m's smoothed round-trip time. */
-void member_measured(struct member *m, int64_t us);
+void member_add_rtt_sample(struct member *m, int64_t us);
 
 /*
  * member.evict_class: a full table evicts from the lowest class first, skipping
@@ -65,10 +65,10 @@ TAILQ_HEAD(evict_list, member);
 
 void evict_init(struct swim *s);
 /* Move m to the list of its class, after its state has changed. */
-void evict_sort(struct swim *s, struct member *m);
+void evict_reclassify(struct swim *s, struct member *m);
 void evict_remove(struct swim *s, struct member *m);
 /* Record that m has answered, or sent a push/pull from its own address. */
-void evict_answered(struct swim *s, struct member *m);
+void member_mark_answered(struct swim *s, struct member *m);
 /* Evict one member. Returns false if no member may be evicted. */
 bool evict_one(struct swim *s);
 
@@ -100,7 +100,7 @@ bool
 merge_node_ok(struct swim *s, const struct msg_node *n, struct ipport *addr);
 bool merge_vsn_ok(const struct slice *vsn);
 /* Did the message come from the address that it is about? */
-bool merge_direct(const struct via *v, const struct ipport *about);
+bool via_is_first_hand(const struct via *v, const struct ipport *about);
 /*
  * Is this a second-hand report about an online member? Such a report is
  * delayed, so that the member can refute it.
@@ -327,8 +327,9 @@ struct bcast {
  * messages are not stored but encoded when they are sent. This saves memory
  * when thousands of members join at once.
  */
-#define BCAST_MANY  64 /* in a longer queue newcomers are sent less often */
-#define BCAST_LEAST 2 /* the least number of transmissions */
+#define BCAST_LONG_QUEUE \
+	64 /* in a longer queue newcomers are sent less often */
+#define BCAST_TRANSMITS_MIN 2 /* the least number of transmissions */
 
 struct bcast_queue {
 	RB_HEAD(bcast_tree, bcast) tree; /* least sent, longest, newest first */
@@ -466,7 +467,7 @@ void feed_free(struct swim *s);
 
 #define FORMER_ADDRS_MAX 4 /* former addresses of this host */
 #define MOVED_MAX	 64 /* remembered moves of other members */
-#define FORMER_TIME	 (300 * SEC) /* lifetime of a former address */
+#define FORMER_ADDR_TTL	 (300 * SEC) /* lifetime of a former address */
 
 struct former_addrs {
 	struct former {
@@ -711,9 +712,9 @@ struct aware {
 };
 
 /* Add delta (may be negative) and keep the score in its range. */
-void aware_apply(struct aware *a, int delta);
+void health_adjust(struct aware *a, int delta);
 /* The interval times score + 1. */
-int64_t aware_scale(const struct aware *a, int64_t interval);
+int64_t health_scale_interval(const struct aware *a, int64_t interval);
 
 /* This host's probes: one at a time. */
 struct probe {
@@ -826,10 +827,10 @@ int64_t newcomers_deadline(const struct swim *s);
  */
 #define LIMIT_SLOTS	    256 /* token buckets, indexed by address hash */
 #define LIMIT_STRANGER	    50 /* acks to non-members */
-#define LIMIT_CLAIMED	    8 /* acks to an address that sent no ping */
+#define LIMIT_REDIRECTED    8 /* acks to an address that sent no ping */
 #define LIMIT_PIGGYBACK	    16 /* answers that carry broadcasts */
 #define LIMIT_INDIRECT	    64 /* probes for all other members */
-#define LIMIT_ASKER	    4 /* probes for any one member */
+#define LIMIT_PER_REQUESTER 4 /* probes for any one member */
 #define LIMIT_UNHEARD	    1 /* gossip packets to members never heard */
 #define LIMIT_UNHEARD_BYTES 400
 #define LIMIT_DIGESTS	    4 /* answers to digests: each hashes the table */

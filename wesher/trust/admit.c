@@ -59,9 +59,9 @@ admit_is_signed(const struct trust *trust, const struct member *mb)
 }
 
 bool
-admit_proves_name(const struct trust *trust, const struct member *mb)
+admit_name_is_verified(const struct trust *trust, const struct member *mb)
 {
-	if (names_lacks_rights(trust, mb))
+	if (names_is_denied_rights(trust, mb))
 		return false;
 	/* With --admission require, each member's signature was checked on arrival. */
 	return trust->conf->admission == ADMISSION_REQUIRE ||
@@ -83,7 +83,7 @@ admit_refresh_tunnel(struct trust *trust, struct member *mb)
 }
 
 bool
-admit_saved_may_stay(const struct trust *trust, const struct state_node *n)
+admit_allows_saved_member(const struct trust *trust, const struct state_node *n)
 {
 	struct record claim;
 
@@ -124,7 +124,7 @@ prune_adopted_tunnels(const struct trust *trust)
 
 	for (i = 0; !trust->self->synced && i < trust->state->nnodes; i++, n++)
 		if (n->has_pubkey && n->failed == 0 &&
-		    !admit_saved_may_stay(trust, n))
+		    !admit_allows_saved_member(trust, n))
 			drop_adopted_tunnel(trust, n->pubkey);
 }
 

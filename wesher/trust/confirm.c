@@ -63,7 +63,7 @@ count_confirmations(
 		}
 		if ((meta.caps & META_RECORDS) && !(meta.caps & META_REQUIRES))
 			name_list_add(&tally->only_warn, mb->name);
-		if (!exposed && !key_rotation_lacks(trust, mb)) {
+		if (!exposed && !member_lacks_current_key(trust, mb)) {
 			tally->confirmed++;
 			continue;
 		}

@@ -267,7 +267,7 @@ enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
 	}
 	k->retry_at = now + ADMISSION_POLL_INTERVAL;
 	(void)records_learn(trust, admission, false);
-	records_settle(trust, now);
+	records_apply_changes(trust, now);
 	/* Exchange records even if the admission's signer is unknown: the exchange may
 	 * bring the record that makes the signer an administrator. */
 	if (!invite_uses_enrolment(trust) ||

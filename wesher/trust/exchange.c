@@ -246,7 +246,7 @@ has_expired_ticket(
 	    wall + CLOCK_SKEW_MAX_S >= ticket->sig.time)
 		return false;
 	prove_mesh_secret(mesh->pass, &p->claim.subject, proof);
-	return !membership_is_pass(mesh->pass, mesh->id) ||
+	return !membership_secret_matches(mesh->pass, mesh->id) ||
 	       sodium_memcmp(proof, m->pass_proof, sizeof(proof)) != 0;
 }
 
@@ -268,7 +268,7 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 	while (learn_records(trust, &m->records, true) > 0)
 		;
 	(void)learn_records(trust, &m->records, false);
-	records_settle(trust, now);
+	records_apply_changes(trust, now);
 	p->status = admission_status_of_newcomer(trust, &p->claim);
 	if (p->status == HOST_ADMITTED && has_expired_ticket(trust, p, m))
 		p->status = HOST_TICKET_EXPIRED;
@@ -279,8 +279,8 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 		return;
 	if (!m->has_mesh)
 		records_agree_on_id(trust, m->mesh, m->pass);
-	if (!membership_is_pass(mesh->pass, mesh->id) &&
-	    membership_is_pass(m->pass, mesh->id)) {
+	if (!membership_secret_matches(mesh->pass, mesh->id) &&
+	    membership_secret_matches(m->pass, mesh->id)) {
 		memcpy(mesh->pass, m->pass, MESH_PASS_LEN);
 		self_save(trust->self, SAVE_SOON);
 	}

@@ -19,16 +19,17 @@
 #define REQUEST_INTERVAL_LATE (10 * US_PER_S)
 
 void
-invite_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
-    const char *name, uint8_t mac[INVITED_MAC])
+invite_mac(const uint8_t secret[INVITE_SECRET_LEN], const struct identity *id,
+    const char *name, uint8_t mac[INVITE_MAC_LEN])
 {
 	crypto_generichash_state s;
 
-	(void)crypto_generichash_init(&s, secret, CONF_SECRET, INVITED_MAC);
+	(void)crypto_generichash_init(
+	    &s, secret, INVITE_SECRET_LEN, INVITE_MAC_LEN);
 	(void)crypto_generichash_update(&s, (const uint8_t *)id, sizeof(*id));
 	(void)crypto_generichash_update(
 	    &s, (const uint8_t *)name, strlen(name));
-	(void)crypto_generichash_final(&s, mac, INVITED_MAC);
+	(void)crypto_generichash_final(&s, mac, INVITE_MAC_LEN);
 }
 
 void
@@ -238,7 +239,7 @@ invite_recv_request(struct trust *trust, const struct ipport *from,
 }
 
 const struct record *
-invite_recv_invitee(struct trust *trust, const struct ipport *from,
+invite_recv_stream_request(struct trust *trust, const struct ipport *from,
     const struct invite_request *r, const char *by)
 {
 	const struct record *admission = find_record(trust, r->name);

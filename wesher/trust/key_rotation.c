@@ -64,7 +64,7 @@ key_rotation_fill_meta(const struct trust *trust, struct meta *meta)
 }
 
 bool
-key_rotation_lacks(const struct trust *trust, const struct member *mb)
+member_lacks_current_key(const struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
@@ -186,7 +186,8 @@ key_rotation_send(struct trust *trust, const struct member *mb)
 {
 	struct meta meta;
 
-	if (key_rotation_lacks(trust, mb) && keyring_read_meta(mb, &meta) &&
+	if (member_lacks_current_key(trust, mb) &&
+	    keyring_read_meta(mb, &meta) &&
 	    (member_supports_records(mb) ||
 		is_newer_key(trust->state->old.since, keyring_id(trust, 0),
 		    meta.key_since, meta.key_id[0])))
@@ -202,7 +203,7 @@ send_key_to_one_member(struct trust *trust, int64_t now)
 	const struct member *mb = member_find_addr(
 	    t, &trust->keyring.outdated_sender);
 
-	if (mb == NULL || !key_rotation_lacks(trust, mb))
+	if (mb == NULL || !member_lacks_current_key(trust, mb))
 		mb = t->list[random_u32() % t->n];
 	key_rotation_send(trust, mb);
 	r->send_at = self_resend_at(now, r->sending_since);
@@ -223,7 +224,7 @@ first_member_without_key(const struct trust *trust)
 	unsigned i;
 
 	for (i = 0; i < t->n; i++)
-		if (key_rotation_lacks(trust, t->list[i]))
+		if (member_lacks_current_key(trust, t->list[i]))
 			return t->list[i];
 	return NULL;
 }
@@ -273,7 +274,8 @@ key_rotation_members_changed(struct trust *trust, int64_t now)
 		r->set_basis_at = now + FIRST_BASIS_DELAY;
 	r->members_without_key = 0;
 	for (i = 0; trust->state->old.n > 0 && i < t->n; i++)
-		r->members_without_key += key_rotation_lacks(trust, t->list[i]);
+		r->members_without_key += member_lacks_current_key(
+		    trust, t->list[i]);
 	if (r->members_without_key > had)
 		r->sending_since = r->send_at = now;
 	if (r->members_without_key > 0)
@@ -408,7 +410,7 @@ key_rotation_recv_box(struct trust *trust, int64_t now,
 	struct key_message k;
 	struct meta meta;
 
-	records_settle(trust, now); /* this may remove the sender */
+	records_apply_changes(trust, now); /* this may remove the sender */
 	by = member_find(
 	    trust_members(trust), (const char *)sender->p, sender->len);
 	if (admit_has_admission(trust) && by != NULL &&
@@ -424,7 +426,7 @@ key_rotation_recv(struct trust *trust, int64_t now, const struct ipport *from,
 {
 	const struct member *by;
 
-	records_settle(trust, now);
+	records_apply_changes(trust, now);
 	by = tunnel_addr_member(trust->self, from);
 	if (by != NULL && trust->conf->admission != ADMISSION_REQUIRE)
 		recv_cluster_key(trust, now, by, k);
@@ -472,7 +474,7 @@ is_rotation_blocked(
 			    mb->name);
 			return true;
 		}
-		if (!urgent && key_rotation_lacks(trust, mb)) {
+		if (!urgent && member_lacks_current_key(trust, mb)) {
 			snprintf(reply, len,
 			    "%s does not have the last new key yet: try again, "
 			    "or leave it behind with --now",

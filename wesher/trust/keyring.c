@@ -100,7 +100,7 @@ keyring_key_for(const struct trust *trust, const struct ipport *to)
 }
 
 bool
-keyring_is_enrolment_key(const struct trust *trust)
+message_used_enrolment_key(const struct trust *trust)
 {
 	return trust->keyring.enrolment_key_id != 0 &&
 	       trust->self->ops.decrypted_by() ==

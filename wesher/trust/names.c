@@ -234,7 +234,7 @@ names_prepare(struct trust *trust)
 }
 
 bool
-names_lacks_rights(const struct trust *trust, const struct member *mb)
+names_is_denied_rights(const struct trust *trust, const struct member *mb)
 {
 	struct record claim;
 
@@ -289,7 +289,7 @@ names_members_changed(struct trust *trust)
 			continue;
 		checks++;
 		if (other_spelling(trust, mb->name) == NULL &&
-		    (!names_lacks_rights(trust, mb) ||
+		    (!names_is_denied_rights(trust, mb) ||
 			find_record_in_other_case(trust, mb->name, true) ==
 			    NULL))
 			set_yields_name(trust, mb, false);

@@ -334,7 +334,7 @@ check_signature(struct command_check *c)
 		return refuse(c, "it is signed for a different mesh: sign a "
 				 "new request; a host changes its mesh only by "
 				 "an invitation, or with --init");
-	rival = record_set_rival(&m->records, r);
+	rival = record_set_same_slot(&m->records, r);
 	if (rival != NULL && memcmp(&rival->sig, &r->sig, sizeof(r->sig)) == 0)
 		return true;
 	if (!record_valid(r->sig.kind == RECORD_SUCCESSION ? &c->trust->admins
@@ -465,7 +465,7 @@ apply_staged_records(struct command_check *c, int64_t now)
 	const bool learned = store_staged_records(trust);
 	unsigned i;
 
-	records_settle(trust, now);
+	records_apply_changes(trust, now);
 	self_save(trust->self, SAVE_NOW);
 	if (!learned)
 		return refuse(c, "out of memory, or the limit of 32 keys is "

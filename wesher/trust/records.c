@@ -118,7 +118,7 @@ records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
 	struct membership *m = trust->mesh;
 
 	if (m->has_id || memcmp(id, m->id, MESH_ID_LEN) >= 0 ||
-	    !membership_is_pass(pass, id))
+	    !membership_secret_matches(pass, id))
 		return;
 	memcpy(m->id, id, MESH_ID_LEN);
 	memcpy(m->pass, pass, MESH_PASS_LEN);
@@ -214,7 +214,7 @@ store_record(struct trust *trust, const struct record *r)
 {
 	struct membership *m = trust->mesh;
 	struct records *rs = &trust->records;
-	const struct record *rival = record_set_rival(&m->records, r);
+	const struct record *rival = record_set_same_slot(&m->records, r);
 	const bool first = m->records.n == 0;
 
 	if (!record_set_has_room(&m->records, r))
@@ -259,7 +259,7 @@ records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 	    (memcmp(r->mesh, m->id, MESH_ID_LEN) != 0 &&
 		(m->has_id || !may_set_mesh_id)))
 		return LEARNED_FOREIGN;
-	if (!record_supersedes(r, record_set_rival(&m->records, r)))
+	if (!record_supersedes(r, record_set_same_slot(&m->records, r)))
 		return LEARNED_KNOWN;
 	if (!record_is_signed(r) ||
 	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&trust->admins, r)))
@@ -276,12 +276,13 @@ records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 void
 records_keep_announced(struct trust *trust, const struct record *r)
 {
-	if (record_supersedes(r, record_set_rival(&trust->mesh->records, r)))
+	if (record_supersedes(
+		r, record_set_same_slot(&trust->mesh->records, r)))
 		(void)store_record(trust, r);
 }
 
 void
-records_settle(struct trust *trust, int64_t now)
+records_apply_changes(struct trust *trust, int64_t now)
 {
 	struct records *rs = &trust->records;
 	const bool removes = rs->may_remove_member;
@@ -308,7 +309,7 @@ records_basis(struct trust *trust)
 	struct records *rs = &trust->records;
 
 	if (!rs->has_basis) {
-		rs->basis.v1_sum = expelled_sum(&trust->state->expelled);
+		rs->basis.v1_sum = expelled_checksum(&trust->state->expelled);
 		record_set_removals(&trust->mesh->records,
 		    trust->mesh->v1_ended, rs->basis.digest);
 		rs->has_basis = true;
@@ -350,7 +351,8 @@ records_need_v1(const struct trust *trust)
 	if (trust->mesh->v1_ended)
 		return false;
 	admission_each_host(trust, note_signature_version, &f);
-	return f.has_v1 || (!f.has_records &&
-			       (admit_self_is_signed(trust) ||
-				   expelled_sum(&trust->state->expelled) != 0));
+	return f.has_v1 ||
+	       (!f.has_records &&
+		   (admit_self_is_signed(trust) ||
+		       expelled_checksum(&trust->state->expelled) != 0));
 }

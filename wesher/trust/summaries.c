@@ -143,7 +143,7 @@ summaries_recv(struct trust *trust, int64_t now, const struct ipport *sender,
 	if (s->has_record)
 		(void)records_learn(
 		    trust, &s->record, message_used_current_key(trust));
-	records_settle(trust, now);
+	records_apply_changes(trust, now);
 	mb = member_find_addr(trust_members(trust), sender);
 	if (mb == NULL && !s->is_reply && !has_digest(trust, s->digest))
 		answer_non_member(trust, sender);

@@ -87,7 +87,7 @@ trust_tick(struct trust *trust, int64_t now)
 {
 	/* This comes first, so that nothing is sent to a member that a record has
 	 * removed. */
-	records_settle(trust, now);
+	records_apply_changes(trust, now);
 	update_tunnels(trust);
 	key_rotation_tick(trust, now);
 	summaries_tick(trust, now);

@@ -68,10 +68,10 @@ void admit_sign_announcement(
 /* Is the member admitted? Without --admin-key, every member is. */
 bool admit_is_signed(const struct trust *trust, const struct member *mb);
 /* Has the member proved its name, so that access rules for that name apply to it? */
-bool admit_proves_name(const struct trust *trust, const struct member *mb);
+bool admit_name_is_verified(const struct trust *trust, const struct member *mb);
 /* May a member from the state file have a tunnel? */
-bool
-admit_saved_may_stay(const struct trust *trust, const struct state_node *n);
+bool admit_allows_saved_member(
+    const struct trust *trust, const struct state_node *n);
 
 /* admit_self.c */
 
@@ -201,7 +201,7 @@ struct invite {
 bool invite_is_pending(const struct trust *trust);
 /* An invited host asks for its admission on a stream. Returns the admission if it is
  * signed already. Otherwise the request goes to the inviter `by`, and the result is NULL. */
-const struct record *invite_recv_invitee(struct trust *trust,
+const struct record *invite_recv_stream_request(struct trust *trust,
     const struct ipport *from, const struct invite_request *r, const char *by);
 /* Handle the request and the reply that come by UDP. */
 void invite_recv_request(struct trust *trust, const struct ipport *from,
@@ -218,8 +218,8 @@ invite_command(struct trust *trust, const char *text, char *reply, size_t len);
 void invite_signing_key(
     const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN]);
 /* Compute the proof that the host with this name and identity has the invitation. */
-void invite_mac(const uint8_t secret[CONF_SECRET], const struct identity *id,
-    const char *name, uint8_t mac[INVITED_MAC]);
+void invite_mac(const uint8_t secret[INVITE_SECRET_LEN],
+    const struct identity *id, const char *name, uint8_t mac[INVITE_MAC_LEN]);
 
 /* key_rotation.c */
 
@@ -260,7 +260,8 @@ void key_rotation_expire(struct trust *trust);
 /* Put the ids of this host's keys into its metadata. */
 void key_rotation_fill_meta(const struct trust *trust, struct meta *meta);
 /* Is this an online member that lacks the current cluster key? */
-bool key_rotation_lacks(const struct trust *trust, const struct member *mb);
+bool
+member_lacks_current_key(const struct trust *trust, const struct member *mb);
 
 /* keyring.c */
 
@@ -279,7 +280,7 @@ struct keyring {
 
 /* Was the message that is being handled encrypted with the enrolment key, or with the
  * current cluster key? */
-bool keyring_is_enrolment_key(const struct trust *trust);
+bool message_used_enrolment_key(const struct trust *trust);
 bool message_used_current_key(const struct trust *trust);
 /* Remember who sent the current message and which key decrypted it, so that the reply
  * uses the same key. */
@@ -299,14 +300,14 @@ uint32_t keyring_key_for(const struct trust *trust, const struct ipport *to);
 const char *names_taken_by(const struct trust *trust, const char *name);
 /* Does wesher-priv deny the member the rights of its name, because a different host has
  * that name in a different letter case? */
-bool names_lacks_rights(const struct trust *trust, const struct member *mb);
+bool names_is_denied_rights(const struct trust *trust, const struct member *mb);
 
 /* records.c */
 
 /*
  * Processing of newly received records: wesher-protocol(7), RECORDS. records_learn()
  * only stores a record and informs wesher-priv, so it is safe inside a swim/ callback.
- * records_settle() then acts on the whole batch.
+ * records_apply_changes() then acts on the whole batch.
  */
 struct records {
 	bool priv_is_ready; /* new records are passed on to wesher-priv */
@@ -314,7 +315,7 @@ struct records {
 	 * detect changes. */
 	unsigned changes;
 
-	/* These describe what has happened since the last records_settle(). */
+	/* These describe what has happened since the last records_apply_changes(). */
 	bool changed;
 	bool may_remove_member;
 	/* The records only restate earlier ones with a new signature, and are not logged. */
@@ -339,7 +340,7 @@ enum learn_result {
 enum learn_result records_learn(
     struct trust *trust, const struct record *r, bool may_set_mesh_id);
 /* Act on the new records: tell the members, remove hosts, and save the state. */
-void records_settle(struct trust *trust, int64_t now);
+void records_apply_changes(struct trust *trust, int64_t now);
 /* Must new admissions and expulsions have a version 1 signature, too? */
 bool records_need_v1(const struct trust *trust);
 

@@ -26,7 +26,7 @@ v1_expulsions_init(struct trust *trust)
 				!admission_valid(&trust->admins, &e->by,
 				    &identity_none, e->name, strlen(e->name));
 	trust->v1_expulsions = (struct v1_expulsions){
-	    .announced_sum = expelled_sum(x), .send_at = NEVER};
+	    .announced_sum = expelled_checksum(x), .send_at = NEVER};
 }
 
 void
@@ -48,7 +48,7 @@ has_different_list(const struct trust *trust, const struct member *mb)
 	return is_other_online_member(mb) &&
 	       meta_decode(member_meta(mb), mb->metalen, &meta) == 0 &&
 	       (meta.caps & META_ADMITS) &&
-	       meta.expelled != expelled_sum(&trust->state->expelled);
+	       meta.expelled != expelled_checksum(&trust->state->expelled);
 }
 
 static void
@@ -167,7 +167,7 @@ refresh_readmitted_tunnels(struct trust *trust, int64_t now)
 void
 v1_expulsions_records_changed(struct trust *trust, int64_t now)
 {
-	const uint32_t sum = expelled_sum(&trust->state->expelled);
+	const uint32_t sum = expelled_checksum(&trust->state->expelled);
 
 	if (sum == trust->v1_expulsions.announced_sum)
 		return;

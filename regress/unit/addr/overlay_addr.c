@@ -1099,13 +1099,13 @@ test_attempts(void **state)
 	assert_int_equal(candidates_count(&a), CANDIDATES_MAX);
 	assert_int_equal(candidates_pick(&a, 7), 7);
 	candidates_mark(&a, &a.at[7], CANDIDATE_WORSE_CLAIM);
-	candidates_mark(&a, &a.at[7], CANDIDATE_OF_FAILED);
+	candidates_mark(&a, &a.at[7], CANDIDATE_OWNER_FAILED);
 	assert_int_equal(candidates_pick(&a, 7), 8);
 	assert_int_equal(candidates_find(&a, CANDIDATE_WORSE_CLAIM), 7);
-	candidates_mark(&a, &a.at[200], CANDIDATE_OF_FAILED);
+	candidates_mark(&a, &a.at[200], CANDIDATE_OWNER_FAILED);
 	for (i = 1; i < CANDIDATES_MAX; i++)
 		candidates_mark(&a, &a.at[i],
-		    i == 200 ? CANDIDATE_OF_FAILED : CANDIDATE_BETTER_CLAIM);
+		    i == 200 ? CANDIDATE_OWNER_FAILED : CANDIDATE_BETTER_CLAIM);
 	assert_int_equal(candidates_pick(&a, 7), 0);
 	candidates_mark(&a, &a.at[0], CANDIDATE_UNUSABLE);
 	assert_int_equal(candidates_pick(&a, 7), 200);

@@ -151,7 +151,7 @@ invitations(void **state)
 
 	(void)state;
 	randombytes_buf(c.keys[0], CLUSTER_KEY_LEN);
-	randombytes_buf(c.invitation.secret, CONF_SECRET);
+	randombytes_buf(c.invitation.secret, INVITE_SECRET_LEN);
 	strcpy(c.invitation.by, "host1");
 	strcpy(c.join[0], "192.0.2.1:7946");
 	strcpy(c.join[1], "[2001:db8::1]:7946");
@@ -169,7 +169,7 @@ invitations(void **state)
 	assert_int_equal(invitation_read(folded, &got), 0);
 	assert_memory_equal(got.keys[0], c.keys[0], CLUSTER_KEY_LEN);
 	assert_memory_equal(
-	    got.invitation.secret, c.invitation.secret, CONF_SECRET);
+	    got.invitation.secret, c.invitation.secret, INVITE_SECRET_LEN);
 	assert_string_equal(got.invitation.by, "host1");
 	assert_int_equal(got.njoin, 2);
 	assert_string_equal(got.join[1], "[2001:db8::1]:7946");

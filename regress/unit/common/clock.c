@@ -23,7 +23,7 @@ time_goes_on(void **state)
 	assert_int_equal(awake_at(&a, 900 * S + 5), 900 * S + 5);
 	assert_int_equal(awake_at(&a, 901 * S), 901 * S);
 	/* A delay this short means a busy host, not a suspended one. */
-	assert_int_equal(awake_at(&a, 901 * S + AWAKE_DELAY_MAX), 906 * S);
+	assert_int_equal(awake_at(&a, 901 * S + SUSPEND_THRESHOLD), 906 * S);
 	assert_int_equal(a.slept, 0);
 }
 

@@ -365,7 +365,7 @@ test_log_limit(void **state)
 	for (i = 0; i < 5; i++)
 		log_warnx("%s: %u of %lld", "a", i, (long long)i);
 	assert_int_equal(lines, 1);
-	assert_int_equal(log_held(), 4);
+	assert_int_equal(log_suppressed_count(), 4);
 	for (i = 0; i < 5; i++)
 		log_warnx("%u: %s", i, i < 3 ? "b" : "c");
 	assert_int_equal(lines, 3);

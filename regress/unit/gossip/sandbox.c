@@ -751,7 +751,7 @@ try_bad_state(void)
 	if (state_load(plan.root, "bad.json", &t, why, sizeof(why)) !=
 	    STATE_BAD)
 		return -1;
-	state_put_aside(plan.root, "bad.json", why, sizeof(why));
+	state_rename_bad_file(plan.root, "bad.json", why, sizeof(why));
 	return strstr(why, "kept as bad.json.bad") != NULL ? 0 : -1;
 }
 

@@ -121,7 +121,7 @@ hostile_11_logs(void **state)
 	print_message("# a minute of it, 100,000 events: %u lines\n", lines);
 	assert_in_range(lines, 3, 128 + 32 + 4 * 60 + 10);
 	run_for(60 * US_PER_S, true);
-	assert_true(log_held() > 0);
+	assert_true(log_suppressed_count() > 0);
 	text = report_status(w.mesh, w.now);
 	assert_non_null(text);
 	free(text);

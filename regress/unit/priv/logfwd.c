@@ -106,13 +106,13 @@ test_long_and_unprintable(void **state)
 	logfwd_bytes(&l, big, sizeof(big), 1);
 	feed("\n<6>next\n", 1);
 	assert_int_equal(ngot, 2);
-	assert_int_equal(strlen(got[0].line), LOGFWD_LINE);
+	assert_int_equal(strlen(got[0].line), LOGFWD_LINE_MAX);
 	assert_string_equal(got[1].line, "next");
 	/* Escaping makes a line longer; the limit applies to the result. */
 	memset(big, 1, sizeof(big));
 	logfwd_bytes(&l, big, 400, 1);
 	logfwd_bytes(&l, "\n", 1, 1);
-	assert_true(strlen(got[2].line) <= LOGFWD_LINE);
+	assert_true(strlen(got[2].line) <= LOGFWD_LINE_MAX);
 	logfwd_bytes(&l, "a\0b\033[2J\n", 8, 1);
 	for (i = 0; got[3].line[i] != '\0'; i++)
 		assert_true(got[3].line[i] >= ' ' && got[3].line[i] < 0x7f);

@@ -118,7 +118,7 @@ round_trip(void)
 	said[0] = '\0';
 	names_send(p);
 	serve();
-	names_answered(p);
+	names_read_answer(p);
 	return said;
 }
 
@@ -164,16 +164,16 @@ test_a_process_that_hangs(void **state)
 	(void)state;
 	add(1, "db");
 	names_send(p);
-	names_answered(p);
+	names_read_answer(p);
 	assert_true(p->names.is_waiting);
 	assert_int_equal(p->names.late_at, p->env.now + HOSTS_TIMEOUT);
-	names_late(p);
+	names_report_timeout(p);
 	assert_non_null(strstr(said, "wesher-hosts does not answer"));
 	assert_true(p->names.error != 0 && p->net_at != 0);
 	assert_int_equal(names_end(p, false), 0);
 	assert_int_equal(names_end(p, true), -1);
 	serve();
-	names_answered(p);
+	names_read_answer(p);
 	assert_non_null(strstr(said, "could be written again"));
 	assert_true(p->names.error == 0 && file_has("\tdb\t"));
 }
@@ -183,7 +183,7 @@ test_a_process_that_has_died(void **state)
 {
 	(void)state;
 	assert_int_equal(shutdown(sv[1], SHUT_RDWR), 0);
-	names_answered(p);
+	names_read_answer(p);
 	assert_int_equal(hosts_event_fd(), -1);
 	names_send(p);
 	assert_string_equal(

@@ -449,7 +449,7 @@ port_after(bool own)
 static void
 test_own_port(void **state)
 {
-	uint16_t own = priv_own_port(wgkey.pub);
+	uint16_t own = priv_nat_port(wgkey.pub);
 	const char *why;
 	bool created;
 
@@ -486,7 +486,7 @@ port_told(void)
 static void
 test_own_port_in_use(void **state)
 {
-	uint16_t own = priv_own_port(wgkey.pub), second, third;
+	uint16_t own = priv_nat_port(wgkey.pub), second, third;
 	const char *why;
 	bool created;
 
@@ -1843,7 +1843,7 @@ test_rekey(void **state)
 	struct priv_peer_set s = peer("a", 1, "192.0.2.1");
 	struct priv_bare ask = {.h = {.type = PRIV_REKEY}};
 	uint8_t old[WG_KEY_LEN], file[WG_KEY_LEN], pub[WG_KEY_LEN];
-	char text[WGKEY_TEXT];
+	char text[WGKEY_TEXT_LEN];
 	FILE *f = tmpfile();
 
 	(void)state;

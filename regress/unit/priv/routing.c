@@ -408,7 +408,7 @@ test_copies(void **state)
 	assert_vpn("10.1.2.3");
 	snprintf(cmd, sizeof(cmd),
 	    "ip route flush table %u; ip route add 10.1.2.5 dev t0 table %u",
-	    rtnl_owner, rtnl_owner);
+	    rtnl_mesh_id, rtnl_mesh_id);
 	sh(cmd);
 	rtnl_mirror_repair(priv.env.ifindex);
 	assert_true(goes("10.1.2.4", "dev t0"));

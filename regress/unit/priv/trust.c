@@ -691,7 +691,7 @@ denies(bool on)
 	return request((union priv_msg){.filter.denies = on}, PRIV_FILTER);
 }
 
-#define AWAITS_RULES (PRIV_FILTER_KNOWS | PRIV_FILTER_DENIES)
+#define AWAITS_RULES (PRIV_FILTER_HAS_RULES | PRIV_FILTER_DENIES)
 
 static void
 no_tunnels_without_the_table(void **state)
@@ -705,7 +705,7 @@ no_tunnels_without_the_table(void **state)
 	repair(p);
 	assert_int_equal(fk.npeers, 0);
 	assert_int_equal(fk.nroutes, 1);
-	assert_int_equal(filter_state(), AWAITS_RULES | PRIV_FILTER_CUT);
+	assert_int_equal(filter_state(), AWAITS_RULES | PRIV_FILTER_NO_TUNNELS);
 
 	fk.table_error = 0;
 	p->env.now += REPAIR_RETRY;
@@ -715,7 +715,7 @@ no_tunnels_without_the_table(void **state)
 	repair(p);
 	assert_int_equal(fk.npeers, 1);
 	assert_int_equal(fk.greetings, 1);
-	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
 }
 
 static void
@@ -728,7 +728,7 @@ default_deny_while_the_kernel_refuses_the_rules(void **state)
 	assert_int_equal(filter_state(), AWAITS_RULES);
 	refuses_rules = false;
 	assert_int_equal(loads(rules_by(ADMIN, 1, "")), 0);
-	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
 
 	refuses_rules = true;
 	has_tunnel_to_db();
@@ -736,7 +736,7 @@ default_deny_while_the_kernel_refuses_the_rules(void **state)
 	assert_int_equal(p->table.reported.error, ENOMEM);
 	refuses_rules = false;
 	assert_int_equal(table_set(p), 0);
-	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
 }
 
 static void
@@ -781,7 +781,7 @@ rules_of_a_retired_key_prove_that_rules_exist(void **state)
 	assert_int_equal(denies(false), 0);
 	assert_int_equal(filter_state(), AWAITS_RULES);
 	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), 0);
-	assert_int_equal(filter_state(), PRIV_FILTER_KNOWS);
+	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
 }
 
 static void

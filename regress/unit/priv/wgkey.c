@@ -24,7 +24,7 @@ static void
 test_text(void **state)
 {
 	uint8_t key[WG_KEY_LEN], q[WG_KEY_LEN];
-	char back[WGKEY_TEXT];
+	char back[WGKEY_TEXT_LEN];
 
 	(void)state;
 	assert_int_equal(wgkey_parse(text, 45, key), 0);

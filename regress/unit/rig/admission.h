@@ -193,7 +193,7 @@ learn(unsigned i, struct record r)
 	struct trust *trust = trust_of(i);
 	const enum learn_result result = records_learn(trust, &r, true);
 
-	records_settle(trust, now_of(i));
+	records_apply_changes(trust, now_of(i));
 	sim_rearm(host_current);
 	return result;
 }

@@ -331,7 +331,7 @@ rtnl_route_lookup(const struct ipaddr *dst, uint16_t port)
 	return ipaddr_eq(dst, &fk.inside) ? (int)fk.ifindex : 2;
 }
 
-uint32_t rtnl_owner = 1U << 31;
+uint32_t rtnl_mesh_id = 1U << 31;
 
 int
 rtnl_rules_set(const struct rtnl_rules *want)
@@ -643,7 +643,7 @@ hosts_event_fd(void)
 }
 
 int
-hosts_ask(const struct hosts_row *rows, size_t n)
+hosts_send_request(const struct hosts_row *rows, size_t n)
 {
 	size_t i;
 

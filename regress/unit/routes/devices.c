@@ -128,10 +128,10 @@ test_refused_device_is_requested_again(void **state)
 	send_parts(&a);
 	d = devices_find(&w.mesh->routes, "phone");
 	pass_time(7 * US_PER_S);
-	assert_string_equal(device_why(d), priv_reason(EBUSY));
+	assert_string_equal(device_unreachable_reason(d), priv_reason(EBUSY));
 	assert_int_equal(events[EVENT_DEVICE].n, 1);
 	pass_time(5 * US_PER_S);
-	assert_null(device_why(d));
+	assert_null(device_unreachable_reason(d));
 	assert_string_equal(played.peer[PHONE].name, "phone");
 	assert_false(played.peer[PHONE].flags & PRIV_PEER_HOSTS);
 }

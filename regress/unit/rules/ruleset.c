@@ -527,9 +527,9 @@ test_new_administrator_starts_at_any_version(void **state)
 	(void)state;
 	up(0);
 	apply_rules("version 5000");
-	assert_false(ruleset_is_orphan(&w.mesh->ruleset));
+	assert_false(ruleset_signer_is_retired(&w.mesh->ruleset));
 	replace_admin();
-	assert_true(ruleset_is_orphan(&w.mesh->ruleset));
+	assert_true(ruleset_signer_is_retired(&w.mesh->ruleset));
 	s = signed_rules(ADMIN, "version 5001");
 	assert_false(load_rules(&s));
 	s = signed_rules(NEXT_ADMIN, RULES_1);
@@ -562,7 +562,7 @@ test_default_deny_until_the_required_version(void **state)
 	(void)state;
 	w.conf.required_rules = 2;
 	up(0);
-	filter_reports(PRIV_FILTER_KNOWS | PRIV_FILTER_DENIES, 0);
+	filter_reports(PRIV_FILTER_HAS_RULES | PRIV_FILTER_DENIES, 0);
 	assert_true(announces_default_deny());
 	apply_rules(RULES_1);
 	assert_true(announces_default_deny());
@@ -577,11 +577,11 @@ test_state_of_the_filter_is_announced(void **state)
 	up(0);
 	filter_reports(0, EOPNOTSUPP);
 	assert_false(announces_default_deny());
-	filter_reports(PRIV_FILTER_KNOWS | PRIV_FILTER_DENIES, 0);
+	filter_reports(PRIV_FILTER_HAS_RULES | PRIV_FILTER_DENIES, 0);
 	assert_true(announces_default_deny());
 	apply_rules(RULES_1);
 	assert_false(announces_default_deny());
-	filter_reports(PRIV_FILTER_KNOWS, EOPNOTSUPP);
+	filter_reports(PRIV_FILTER_HAS_RULES, EOPNOTSUPP);
 	assert_true(announces_default_deny());
 }
 
@@ -590,13 +590,14 @@ test_tunnels_return_with_the_table(void **state)
 {
 	(void)state;
 	up(0);
-	filter_reports(PRIV_FILTER_KNOWS | PRIV_FILTER_CUT, EOPNOTSUPP);
+	filter_reports(
+	    PRIV_FILTER_HAS_RULES | PRIV_FILTER_NO_TUNNELS, EOPNOTSUPP);
 	refuse_next(1000, PRIV_PEER_SET, ENOLINK);
 	announces(&a, no_rules, META_RULES);
 	pass_time(20 * US_PER_S);
 	assert_int_equal(played.peer[a.k].namelen, 0);
 	played.refusals = 0;
-	filter_reports(PRIV_FILTER_KNOWS, 0);
+	filter_reports(PRIV_FILTER_HAS_RULES, 0);
 	assert_string_equal(played.peer[a.k].name, "a");
 }
 

@@ -105,7 +105,7 @@ the_state_keeps_them(void **state)
 	assert_non_null(text = state_format(&s, &len));
 	assert_int_equal(state_parse(text, len, &got, why, sizeof(why)), 0);
 	assert_true(got.mesh.has_id && got.mesh.v1_ended && got.old.has_basis);
-	assert_true(membership_is_pass(got.mesh.pass, s.mesh.id));
+	assert_true(membership_secret_matches(got.mesh.pass, s.mesh.id));
 	assert_memory_equal(&got.mesh.own, &all[0], sizeof(all[0]));
 	assert_memory_equal(&got.old.basis, &s.old.basis, sizeof(s.old.basis));
 	assert_memory_equal(record_set_digest(&got.mesh.records),

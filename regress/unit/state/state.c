@@ -841,7 +841,7 @@ load(struct state *s)
 	why[0] = '\0';
 	if ((r = state_load(dir, NAME, s, why, sizeof(why))) == STATE_BAD) {
 		assert_true(exists(NAME)); /* until it is renamed */
-		state_put_aside(dir, NAME, why, sizeof(why));
+		state_rename_bad_file(dir, NAME, why, sizeof(why));
 	}
 	return r;
 }

@@ -24,7 +24,7 @@ setup(void **state)
 	r->s->probe.next_at = r->s->pushpull.next_at = NEVER;
 	member_ipport(rig_member(r, "m1"), &m1);
 	new = ip(NEW, PORT);
-	evict_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
 	feed_end(r, "m1", "m2", 1);
 	assert_int_equal(rig_state(r, "m1"), MEMBER_DEAD);
 	bcast_clear(&r->s->queue);
@@ -38,7 +38,7 @@ setup_online(void **state)
 {
 	(void)setup(state);
 	feed_alive(r, "m1", OLD, 2);
-	evict_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
 	assert_int_equal(rig_state(r, "m1"), MEMBER_ALIVE);
 	rig_clear(r);
 	return 0;
@@ -244,7 +244,7 @@ dead_names(unsigned n)
 		snprintf(name, sizeof(name), "d%u", i);
 		snprintf(addr, sizeof(addr), "10.2.0.%u", i + 1);
 		feed_alive(r, name, addr, 1);
-		evict_answered(r->s, rig_member(r, name));
+		member_mark_answered(r->s, rig_member(r, name));
 		feed_end(r, name, "m2", 1);
 		assert_int_equal(rig_state(r, name), MEMBER_DEAD);
 	}

@@ -119,9 +119,9 @@ the_longest_time_fits(void **state)
 	struct member m = {.rtt = 0};
 
 	(void)state;
-	member_measured(&m, 3600 * SEC);
+	member_add_rtt_sample(&m, 3600 * SEC);
 	assert_int_equal(member_rtt(&m), 65535 * MEMBER_RTT_UNIT);
-	member_measured(&m, 3600 * SEC);
+	member_add_rtt_sample(&m, 3600 * SEC);
 	assert_int_equal(member_rtt(&m), 65535 * MEMBER_RTT_UNIT);
 }
 

@@ -74,7 +74,7 @@ assert_refused_for_good(uint32_t inc)
 	for (i = 0; i < 3; i++) {
 		join(OLD, inc, "Xme");
 		assert_true(r->join.refused_name);
-		rig_run(r, FORMER_TIME);
+		rig_run(r, FORMER_ADDR_TTL);
 		assert_int_equal(r->nmsgs, 0);
 	}
 }

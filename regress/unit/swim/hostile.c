@@ -557,7 +557,7 @@ hostile_14_invented(void **state)
 	r->crowded = true;
 	for (i = 1; i <= 8; i++) {
 		snprintf(name, sizeof(name), "m%u", i);
-		evict_answered(r->s, rig_member(r, name));
+		member_mark_answered(r->s, rig_member(r, name));
 	}
 	before = in_use();
 	ms = cpu_ms();

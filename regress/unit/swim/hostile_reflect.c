@@ -79,7 +79,7 @@ hostile_08_reflection(void **state)
 		rig_clear(r);
 		r->now += SEC / 1000;
 	}
-	assert_in_range(packets, 1, 5 * LIMIT_CLAIMED);
+	assert_in_range(packets, 1, 5 * LIMIT_REDIRECTED);
 	assert_true(told < asked);
 	print_message("# 1000 pings in a member's name: %u answers to it, "
 		      "%.2f of the bytes\n",
@@ -137,7 +137,7 @@ hostile_08_relays(void **state)
 		pings += rig_count(r, MSG_PING);
 		r->now += SEC / 1000;
 	}
-	assert_in_range(pings, 1, (10 + 4) * LIMIT_ASKER);
+	assert_in_range(pings, 1, (10 + 4) * LIMIT_PER_REQUESTER);
 	/* The total is limited, too, if many sources ask. */
 	for (i = 0, pings = 0; i < 10000; i++) {
 		rig_clear(r);

@@ -313,7 +313,7 @@ a_former_address_is_no_conflict(void **state)
 	assert_int_equal(rig_evs(r, SWIM_EV_CONFLICT), 1);
 	/* The old address is remembered only for a while. */
 	w.incarnation = 2;
-	r->now += FORMER_TIME;
+	r->now += FORMER_ADDR_TTL;
 	feed_alive_w(r, &from, &w);
 	assert_int_equal(rig_evs(r, SWIM_EV_CONFLICT), 2);
 }
@@ -347,7 +347,7 @@ static void
 a_dead_member_may_leave(void **state)
 {
 	(void)state;
-	evict_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
 	feed_end(r, "m1", "m2", 2);
 	feed_alive(r, "m1", "10.1.9.9", 5);
 	feed_end(r, "m1", "m1", 1);
@@ -425,7 +425,7 @@ another_address_is_a_conflict(void **state)
 	assert_int_equal(rig_evs(r, SWIM_EV_CONFLICT), 1);
 	assert_int_equal(
 	    ipport_cmp(&rig_ev(r, SWIM_EV_CONFLICT)->addr, &other), 0);
-	evict_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
 	feed_end(r, "m1", "m2", 1);
 	feed_alive(r, "m1", "10.9.9.9", 1);
 	assert_int_equal(rig_state(r, "m1"), MEMBER_DEAD);
@@ -444,7 +444,7 @@ a_name_that_left_may_move(void **state)
 	 * not. */
 	feed_alive(r, "m1", "10.1.0.2", 50);
 	assert_int_equal(rig_state(r, "m1"), MEMBER_LEFT);
-	evict_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
 	feed_alive(r, "m1", "10.9.9.9", 3);
 	assert_int_equal(rig_state(r, "m1"), MEMBER_ALIVE);
 	member_ipport(rig_member(r, "m1"), &a);
@@ -590,7 +590,7 @@ unconfirmed_above_the_ceiling_is_ignored(void **state)
 	assert_int_equal(rig_member(r, "m1")->incarnation, 1);
 	assert_int_equal(rig_state(r, "m1"), MEMBER_ALIVE);
 	assert_null(rig_member(r, "new"));
-	rig_member(r, "m1")->spoken_inc = 0xF0000000u - INCARNATION_JUMP;
+	rig_member(r, "m1")->confirmed_inc = 0xF0000000u - INCARNATION_JUMP;
 	feed_alive(r, "m1", "10.1.0.2", 0xF0000000u);
 	assert_int_equal(rig_member(r, "m1")->incarnation, 0xF0000000u);
 }
@@ -700,17 +700,17 @@ a_full_table_drops_members_that_never_answered(void **state)
 	(void)state;
 	r = small;
 	rig_populate(r, 4);
-	evict_answered(r->s, rig_member(r, "m1"));
-	evict_answered(r->s, rig_member(r, "m2"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m2"));
 	feed_end(r, "m3", "m1", 1);
 	rig_clear(r);
 	feed_alive(r, "a", "10.2.0.1", 1);
 	assert_string_equal(rig_ev(r, SWIM_EV_REAPED)->name, "m3");
 	assert_non_null(rig_member(r, "a"));
-	evict_answered(r->s, rig_member(r, "a"));
+	member_mark_answered(r->s, rig_member(r, "a"));
 	feed_alive(r, "b", "10.2.0.2", 1);
 	assert_null(rig_member(r, "m4"));
-	evict_answered(r->s, rig_member(r, "b"));
+	member_mark_answered(r->s, rig_member(r, "b"));
 	feed_alive(r, "c", "10.2.0.3", 1);
 	assert_null(rig_member(r, "c"));
 	assert_int_equal(swim_counters(r->s)->table_full, 1);
@@ -913,8 +913,9 @@ news_about_many_are_sent_less_often(void **state)
 	no_probes();
 	rig_run(r, 60 * SEC);
 	told(256, &least, &most);
-	assert_in_range(least, BCAST_LEAST, 3);
-	assert_in_range(most, BCAST_LEAST, 12 * BCAST_MANY / 256 + 1);
+	assert_in_range(least, BCAST_TRANSMITS_MIN, 3);
+	assert_in_range(
+	    most, BCAST_TRANSMITS_MIN, 12 * BCAST_LONG_QUEUE / 256 + 1);
 	assert_int_equal(rig_count(r, MSG_SUSPECT), 12);
 	rig_clear(r);
 	feed_alive(r, "c1", "10.3.0.2", 8);
@@ -970,7 +971,7 @@ other_reports_about_many_do_not_replace_news(void **state)
 	rig_clear(r);
 	rig_run(r, 60 * SEC);
 	told(1, &least, &most);
-	assert_true(least >= BCAST_LEAST);
+	assert_true(least >= BCAST_TRANSMITS_MIN);
 }
 
 /* The last known member gets all news, because random choice could miss it. */

@@ -371,7 +371,7 @@ health_scales_the_interval_not_the_timeout(void **state)
 
 	(void)state;
 	rig_populate(r, 10);
-	aware_apply(&r->s->aware, 2);
+	health_adjust(&r->s->aware, 2);
 	rig_next_ping(r, name);
 	start = r->now;
 	rig_run(r, 3 * SEC);
@@ -390,7 +390,7 @@ an_ack_restores_health(void **state)
 
 	(void)state;
 	rig_populate(r, 1);
-	aware_apply(&r->s->aware, 2);
+	health_adjust(&r->s->aware, 2);
 	seq = rig_next_ping(r, NULL);
 	a = addr_of("m1");
 	feed_ack(r, &a, seq);
@@ -771,11 +771,11 @@ a_silent_member_is_reported(void **state)
 	assert_int_equal(rig_evs(r, SWIM_EV_SILENT), 0);
 	rig_run(r, 3 * SEC);
 	assert_int_equal(rig_evs(r, SWIM_EV_SILENT), 1);
-	assert_int_equal(rig_evs(r, SWIM_EV_DETOURED), 0);
+	assert_int_equal(rig_evs(r, SWIM_EV_INDIRECT_ACK), 0);
 	feed_ack(r, &a, seq);
 	feed_ack(r, &a, seq);
-	assert_int_equal(rig_evs(r, SWIM_EV_DETOURED), 1);
-	assert_string_equal(rig_ev(r, SWIM_EV_DETOURED)->name, "m1");
+	assert_int_equal(rig_evs(r, SWIM_EV_INDIRECT_ACK), 1);
+	assert_string_equal(rig_ev(r, SWIM_EV_INDIRECT_ACK)->name, "m1");
 }
 
 static void
@@ -792,7 +792,7 @@ a_silent_go_member_is_not_reported(void **state)
 	assert_true(r->nstreams > 0);
 	feed_ack(r, &a, seq);
 	assert_int_equal(rig_evs(r, SWIM_EV_SILENT), 0);
-	assert_int_equal(rig_evs(r, SWIM_EV_DETOURED), 0);
+	assert_int_equal(rig_evs(r, SWIM_EV_INDIRECT_ACK), 0);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_rig, teardown)

@@ -594,7 +594,7 @@ a_former_address_is_no_conflict(void **state)
 	feed_alive_from(&m1, "me", &me, 100);
 	assert_int_equal(rig_evs(r, SWIM_EV_SELF_CONFLICT), 1);
 	me.ip.b[3]--;
-	r->now += FORMER_TIME;
+	r->now += FORMER_ADDR_TTL;
 	feed_alive_from(&m1, "me", &me, 100);
 	assert_int_equal(rig_evs(r, SWIM_EV_SELF_CONFLICT), 2);
 }

@@ -83,14 +83,14 @@ health_stays_in_range(void **state)
 	struct aware a = {.max = 8}, off = {0};
 
 	(void)state;
-	aware_apply(&a, -1);
+	health_adjust(&a, -1);
 	assert_int_equal(a.score, 0);
-	aware_apply(&a, 3);
-	assert_int_equal(aware_scale(&a, 5), 20);
-	aware_apply(&a, 100);
+	health_adjust(&a, 3);
+	assert_int_equal(health_scale_interval(&a, 5), 20);
+	health_adjust(&a, 100);
 	assert_int_equal(a.score, 7);
-	assert_int_equal(aware_scale(&a, 5), 40);
-	aware_apply(&off, 5);
+	assert_int_equal(health_scale_interval(&a, 5), 40);
+	health_adjust(&off, 5);
 	assert_int_equal(off.score, 0);
 }
 

@@ -19,7 +19,7 @@ setup(void **state)
 	r->s->prof = &quiet;
 	r->s->probe.next_at = r->s->pushpull.next_at = NEVER;
 	member_ipport(rig_member(r, "m1"), &m1);
-	evict_answered(r->s, rig_member(r, "m1"));
+	member_mark_answered(r->s, rig_member(r, "m1"));
 	return 0;
 }
 

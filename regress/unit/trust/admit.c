@@ -56,7 +56,7 @@ setup_options(void **state)
 	w.conf.admission = ADMISSION_REQUIRE;
 	w.conf.invitation.is_set = true;
 	memset(w.conf.invitation.seed, INVITED, sizeof(w.conf.invitation.seed));
-	memset(w.conf.invitation.proof, 5, INVITED_MAC);
+	memset(w.conf.invitation.proof, 5, INVITE_MAC_LEN);
 	strcpy(w.conf.invitation.by, "node2");
 	memset(w.st.signing_seed, SELF, sizeof(w.st.signing_seed));
 	admit(&second, 1000);
@@ -196,11 +196,11 @@ an_invited_host_asks(void **state)
 	(void)state;
 	memcpy(id.wireguard, saved.wireguard, WG_KEY_LEN);
 	run_for(2 * US_PER_S, true);
-	assert_int_equal(w.user.len, 2 + sizeof(id) + INVITED_MAC + 4);
+	assert_int_equal(w.user.len, 2 + sizeof(id) + INVITE_MAC_LEN + 4);
 	assert_int_equal(w.user.to.ip.b[3], 2);
 	assert_memory_equal(w.user.msg + 2, &id, sizeof(id));
-	assert_memory_equal(
-	    w.user.msg + 2 + sizeof(id), w.conf.invitation.proof, INVITED_MAC);
+	assert_memory_equal(w.user.msg + 2 + sizeof(id),
+	    w.conf.invitation.proof, INVITE_MAC_LEN);
 	a = signed_by_admin("self", &id, 256);
 	b[5] = 1;
 	memcpy(b + 7, a.sig, ADMIN_SIG_LEN);
@@ -236,7 +236,7 @@ static void
 asks_as_node3(uint8_t k)
 {
 	const struct identity id = identity_of(k);
-	uint8_t b[3 + sizeof(id) + INVITED_MAC + 5] = {MSG_USER, 'w', 'I'};
+	uint8_t b[3 + sizeof(id) + INVITE_MAC_LEN + 5] = {MSG_USER, 'w', 'I'};
 
 	memcpy(b + 3, &id, sizeof(id));
 	memcpy(b + sizeof(b) - 5, third.name, 5);

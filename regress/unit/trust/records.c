@@ -203,8 +203,9 @@ warn_lets_in_unsigned_hosts(void **state)
 	assert_true(host_has(c, ADMIN, LATE));
 	assert_false(host_has(c, DB, LATE));
 	assert_false(
-	    admit_proves_name(trust_of(ADMIN), member_at(ADMIN, LATE)));
-	assert_true(admit_proves_name(trust_of(ADMIN), member_at(ADMIN, DB)));
+	    admit_name_is_verified(trust_of(ADMIN), member_at(ADMIN, LATE)));
+	assert_true(
+	    admit_name_is_verified(trust_of(ADMIN), member_at(ADMIN, DB)));
 }
 
 /* It has the cluster key, so it could otherwise read all records. */

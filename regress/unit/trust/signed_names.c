@@ -6,7 +6,7 @@
 static bool
 has_rights(unsigned i, unsigned j)
 {
-	return admit_proves_name(trust_of(i), member_at(i, j));
+	return admit_name_is_verified(trust_of(i), member_at(i, j));
 }
 
 static void
