@@ -429,7 +429,7 @@ struct priv_vacant {
 
 struct priv_expel {
 	struct priv_hdr h;
-	struct admission by; /* admin signature over name and identity_none */
+	struct admission by; /* signs the name with all-zero keys */
 	uint8_t namelen;
 	uint8_t pad[3];
 	char name[256]; /* namelen bytes, then zeros */
@@ -527,7 +527,7 @@ struct priv_net {
 struct priv_result {
 	struct priv_hdr h; /* seq of the request */
 	uint16_t request; /* type of the request */
-	uint16_t filter; /* FILTER: PRIV_FILTER_* */
+	uint16_t filter; /* state of the packet filter: PRIV_FILTER_* */
 	int32_t error; /* 0 or an errno */
 	uint8_t key[WG_KEY_LEN]; /* PEER_SET, PEER_DEL, REKEY */
 	struct priv_ip addr; /* SELF, PEER_SET */
@@ -583,10 +583,9 @@ enum priv_fd {
 };
 
 /* Seconds, see Limits in wesher-priv(8). */
-#define PRIV_ALIVE_INTERVAL \
-	11 /* time between the gossip process's heartbeats */
-#define PRIV_SILENCE_MAX 30
-#define PRIV_LEAVE_MAX	 10
+#define PRIV_ALIVE_INTERVAL 11 /* spans two gossip probes */
+#define PRIV_SILENCE_MAX    30
+#define PRIV_LEAVE_MAX	    10
 
 /* Convert to and from the form in records. The bool is false for malformed
  * input. */

@@ -59,7 +59,7 @@ void overlay_addr_tick(struct addrs *addrs, int64_t now);
 /* A valid claim to an overlay address. */
 struct overlay_claim {
 	struct ipaddr addr;
-	struct addr_claim by; /* by.since is always 0 */
+	struct addr_claim by; /* the claimant, without its time */
 	bool is_static;
 	bool is_device; /* a device claims it; `by` has only the name */
 };

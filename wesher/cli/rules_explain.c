@@ -299,7 +299,7 @@ rules_explain(struct conf *c, const struct options *o)
 		strlcat(line, o->words[i], sizeof(line));
 		strlcat(line, " ", sizeof(line));
 	}
-	if (!words_query(&w, &q)) {
+	if (!words_parse_query(&w, &q)) {
 		log_errorx("rules explain: %s; write: from A to B tcp|udp PORT",
 		    w.error);
 		return 2;

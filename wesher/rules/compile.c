@@ -324,7 +324,7 @@ run_test(struct compiler *c)
 
 	if (!passes && !word_is(word, "block"))
 		return words_unexpected(c->w, word, "pass or block");
-	if (!words_query(c->w, &q))
+	if (!words_parse_query(c->w, &q))
 		return false;
 	if (((line = rules_verdict(c->compiled, &q)) != 0) == passes)
 		return true;

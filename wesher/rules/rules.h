@@ -52,7 +52,7 @@ bool words_expect(struct words *w, const char *keyword);
 bool words_end(struct words *w);
 
 /* Read "from A to B tcp|udp PORT" up to the end. The names point into the line. */
-bool words_query(struct words *w, struct query *q);
+bool words_parse_query(struct words *w, struct query *q);
 
 /* compile.c */
 

@@ -181,7 +181,7 @@ read_query_host(struct words *w, const char *keyword, struct party *p)
 }
 
 bool
-words_query(struct words *w, struct query *q)
+words_parse_query(struct words *w, struct query *q)
 {
 	const char *word;
 	uint32_t port;

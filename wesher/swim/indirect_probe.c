@@ -149,7 +149,7 @@ next_pending_nack(const struct swim *s)
 }
 
 void
-indirect_run(struct swim *s)
+indirect_probe_run_timers(struct swim *s)
 {
 	struct indirect_probe *r;
 

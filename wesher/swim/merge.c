@@ -384,8 +384,8 @@ merge_moved(struct swim *s, struct member *m, const struct msg_alive *a)
 }
 
 static bool
-merge_admits(struct swim *s, const struct member *m, const struct msg_alive *a,
-    const struct ipport *addr)
+check_alive_admitted(struct swim *s, const struct member *m,
+    const struct msg_alive *a, const struct ipport *addr)
 {
 	if ((m != NULL && merge_same_meta(m, &a->meta) &&
 		ipport_cmp(&m->at, addr) == 0) ||
@@ -424,7 +424,7 @@ merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 		refute_alive(s, a, &addr, v);
 		return;
 	}
-	if (!merge_admits(s, m, a, &addr))
+	if (!check_alive_admitted(s, m, a, &addr))
 		return;
 	if (!alive_believable(s, m, a, &addr, v)) {
 		if (m != NULL && m->has_ext && a->incarnation < INCARNATION_MAX)

@@ -22,7 +22,7 @@ limit_init(struct limits *l)
 	set_rate(&l->stranger, LIMIT_STRANGER, 2 * LIMIT_STRANGER);
 	set_rate(&l->filled, LIMIT_PIGGYBACK, 4 * LIMIT_PIGGYBACK);
 	set_rate(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
-	set_rate(&l->unheard, LIMIT_UNHEARD, 4 * LIMIT_UNHEARD);
+	set_rate(&l->unheard, LIMIT_UNHEARD_RATE, 4 * LIMIT_UNHEARD_RATE);
 	set_rate(&l->digests, LIMIT_DIGESTS, 4 * LIMIT_DIGESTS);
 	set_rate(&l->corrections, LIMIT_CORRECTIONS, 4 * LIMIT_CORRECTIONS);
 }

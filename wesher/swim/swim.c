@@ -324,7 +324,7 @@ void
 swim_tick(struct swim *s, int64_t now)
 {
 	swim_set_now(s, now);
-	indirect_run(s);
+	indirect_probe_run_timers(s);
 	probe_run(s);
 	merge_suspects_run(s);
 	unconfirmed_run(s);

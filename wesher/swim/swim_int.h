@@ -590,7 +590,7 @@ struct indirect {
 void indirect_request(
     struct swim *s, const struct ipport *from, const struct msg_indirect *r);
 void indirect_ack(struct swim *s, uint32_t seqno);
-void indirect_run(struct swim *s);
+void indirect_probe_run_timers(struct swim *s);
 int64_t indirect_deadline(const struct swim *s);
 void indirect_free(struct swim *s);
 
@@ -665,7 +665,7 @@ void join_count_arrival(struct swim *s);
 /* leave.c */
 
 #define MOVE_SILENCE	 SEC /* between a leave and the return elsewhere */
-#define RETURN_PUSHPULLS 3 /* push/pulls after a return */
+#define RETURN_PUSHPULLS 3 /* push/pulls at a new address */
 
 struct leave {
 	bool returns; /* this host returns under another address */
@@ -831,7 +831,7 @@ int64_t newcomers_deadline(const struct swim *s);
 #define LIMIT_PIGGYBACK	    16 /* answers that carry broadcasts */
 #define LIMIT_INDIRECT	    64 /* probes for all other members */
 #define LIMIT_PER_REQUESTER 4 /* probes for any one member */
-#define LIMIT_UNHEARD	    1 /* gossip packets to members never heard */
+#define LIMIT_UNHEARD_RATE  1 /* gossip packets to members never heard */
 #define LIMIT_UNHEARD_BYTES 400
 #define LIMIT_DIGESTS	    4 /* answers to digests: each hashes the table */
 #define LIMIT_CORRECTIONS   16 /* answers to outdated accusations */
@@ -876,7 +876,7 @@ bool limit_correction(struct swim *s);
 
 struct refute {
 	int64_t last_at; /* the last burst */
-	int64_t at; /* when a delayed burst is due, or NEVER */
+	int64_t at; /* when a delayed refutation is due, or NEVER */
 	uint32_t inc; /* the incarnation that the delayed burst refutes */
 	struct ipport to;
 	int64_t ask_at; /* earliest time to verify another jump */

@@ -197,7 +197,8 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 }
 
 void
-admit_accept_v1(struct trust *trust, int64_t now, const struct admission *a)
+adopt_own_v1_admission(
+    struct trust *trust, int64_t now, const struct admission *a)
 {
 	trust->state->admission = *a;
 	trust->admit.logged_status = HOST_UNSIGNED;
@@ -290,7 +291,7 @@ admit_command(
 	}
 	if (!replace && !admit_name_is_free(trust, reply, len))
 		return false;
-	admit_accept_v1(trust, now, &a);
+	adopt_own_v1_admission(trust, now, &a);
 	snprintf(reply, len, "%s is admitted", trust->self->name);
 	return true;
 }

@@ -267,7 +267,7 @@ invite_recv_reply(struct trust *trust, int64_t now, const struct admission *a)
 	if (admission_valid(&trust->admins, a, &id, trust->self->name,
 		strlen(trust->self->name)) &&
 	    invite_adopt_identity(trust, &id))
-		admit_accept_v1(trust, now, a);
+		adopt_own_v1_admission(trust, now, a);
 }
 
 void

@@ -94,8 +94,8 @@ void admit_update_status(struct trust *trust, int64_t now);
 /* A member has reported this host's admission status in an exchange. */
 void admit_recv_status(struct trust *trust, const struct sync_message *reply);
 /* Save and announce an admission of this host that has only a version 1 signature. */
-void
-admit_accept_v1(struct trust *trust, int64_t now, const struct admission *a);
+void adopt_own_v1_admission(
+    struct trust *trust, int64_t now, const struct admission *a);
 /* Parse "TIME SIGNATURE" and skip a space after it. Returns the rest of the
  * text, or NULL if the text is malformed. */
 const char *admission_parse(const char *text, struct admission *a);

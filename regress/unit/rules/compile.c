@@ -34,7 +34,7 @@ line_for(const char *query)
 	struct query q;
 
 	strlcpy(w.rest = text, query, sizeof(text));
-	assert_true(words_query(&w, &q));
+	assert_true(words_parse_query(&w, &q));
 	return rules_verdict(&r, &q);
 }
 
