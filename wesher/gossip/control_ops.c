@@ -27,6 +27,7 @@ event_time(void)
 static void
 refresh(void)
 {
+	mesh_review_problems(ops.mesh, ops.now());
 	if (!mesh_may_request_stats(ops.mesh) || priv_stats() == 0)
 		control_refreshed();
 }

@@ -3,6 +3,7 @@
  * hosts to try (seeds.c, failed_members.c) with the joins of swim/ and their
  * results.
  */
+#include <errno.h>
 #include <string.h>
 
 #include "common/log.h"
@@ -269,4 +270,41 @@ join_deadline(const struct join *join)
 		return NEVER;
 	return earlier(join->rejoin.at,
 	    earlier(seeds_deadline(join->seeds), reconnect_deadline(join)));
+}
+
+bool
+join_expects_members(const struct join *join)
+{
+	return seeds_count_join_hosts(join->seeds) > 0 ||
+	       join->state->nnodes > 0 || failed_count(join->failed) > 0;
+}
+
+static void
+report_seed(void *list, const char *host, uint16_t port, bool is_resolved,
+    const char *why)
+{
+	if (!is_resolved)
+		problem_report(list, PROBLEM_JOIN_UNRESOLVED, host, "%s", why);
+	else if (strcmp(why, NET_WHY_CLOSED) == 0)
+		problem_report(list, PROBLEM_WRONG_KEY, host,
+		    "it has a different cluster key, or is in a different "
+		    "mesh");
+	else if (strcmp(why, strerror(ECONNREFUSED)) == 0)
+		problem_report(list, PROBLEM_JOIN_REFUSED, host,
+		    "it refuses connections to port %u", port);
+	else if (strcmp(why, NET_WHY_CONNECT_TIMEOUT) == 0 ||
+		 strcmp(why, strerror(EHOSTUNREACH)) == 0)
+		problem_report(list, PROBLEM_JOIN_NO_ANSWER, host,
+		    "it does not answer on port %u", port);
+	else
+		problem_report(list, PROBLEM_JOIN_FAILED, host, "%s", why);
+}
+
+void
+join_report_problems(const struct join *join, struct problems *list)
+{
+	if (name_conflict_find(join, NULL) != NULL)
+		problem_report(list, PROBLEM_NAME_CONFLICT, join->self->name,
+		    "a different host in the mesh has this name");
+	seeds_each_failure(join->seeds, join->self->now, report_seed, list);
 }

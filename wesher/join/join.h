@@ -8,6 +8,7 @@
  */
 #include <sys/queue.h>
 
+#include "wesher/lib/lib.h"
 #include "wesher/nat/nat.h"
 #include "wesher/state/state.h"
 
@@ -194,6 +195,11 @@ void join_enrolment_done(
 /* Try all hosts that are not reached yet, without waiting for their
  * back-off. */
 void join_hurry(struct join *join, int64_t now);
+
+/* Does this host know of any other host that it could join? */
+bool join_expects_members(const struct join *join);
+/* Report why the joins fail. Call this only while no other member is online. */
+void join_report_problems(const struct join *join, struct problems *list);
 
 /* seeds.c */
 

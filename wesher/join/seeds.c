@@ -226,6 +226,7 @@ finish_target(struct seeds *s, struct target *t, int64_t now)
 	t->next = NEVER;
 	t->lost_at = 0;
 	t->urgent = false;
+	t->why[0] = '\0';
 	if (t->warned)
 		log_warnx("joined %s port %u"
 			  "\tevent=join-succeeded host=%s port=%u",
@@ -552,4 +553,16 @@ seeds_drop(struct seeds *s, const struct ipport *to)
 		t->state = TARGET_DONE;
 		t->next = NEVER;
 	}
+}
+
+void
+seeds_each_failure(const struct seeds *s, int64_t now,
+    void (*fn)(void *, const char *, uint16_t, bool, const char *), void *arg)
+{
+	const struct target *t;
+
+	for (t = s->targets; t != targets_end(s); t++)
+		if (!t->saved && t->state != TARGET_DONE && t->why[0] != '\0' &&
+		    now - t->since >= WARN_DELAY)
+			fn(arg, t->host, t->port, t->naddrs > 0, t->why);
 }

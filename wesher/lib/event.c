@@ -30,6 +30,8 @@ static const char *const names[EVENT_KINDS] = {
     [EVENT_ROUTE] = "route",
     [EVENT_DEVICE] = "device",
     [EVENT_RULES] = "rules",
+    [EVENT_PROBLEM] = "problem",
+    [EVENT_PROBLEM_ENDED] = "problem-ended",
 };
 
 const char *

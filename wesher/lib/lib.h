@@ -50,6 +50,8 @@ enum event_kind {
 	EVENT_ROUTE, /* a prefix changed or lost its subnet router */
 	EVENT_DEVICE, /* the device in `member` became (un)reachable */
 	EVENT_RULES, /* this host enforces new access rules */
+	EVENT_PROBLEM, /* member is its subject, and why its code */
+	EVENT_PROBLEM_ENDED,
 	EVENT_KINDS
 };
 
@@ -66,7 +68,7 @@ struct event_news {
 	bool unlogged; /* send it to monitors, but do not log it */
 };
 
-/* "joined", "updated", ... "device", "rules". */
+/* "joined", "updated", and so on. */
 const char *event_name(enum event_kind kind);
 
 /* Would the event be logged, or reach a monitor? */
@@ -119,6 +121,56 @@ void name_list_add(struct name_list *list, const char *name);
 /* Append "; WHAT: NAMES" to a text, unless the list is empty. */
 void name_list_append(
     char *text, size_t size, const char *what, const struct name_list *list);
+
+/* problem.c */
+
+/* What is wrong with this host: wesher(8), PROBLEMS. */
+enum problem_code {
+	PROBLEM_NO_NETWORK,
+	PROBLEM_JOIN_UNRESOLVED,
+	PROBLEM_JOIN_NO_ANSWER,
+	PROBLEM_JOIN_REFUSED,
+	PROBLEM_WRONG_KEY,
+	PROBLEM_JOIN_FAILED,
+	PROBLEM_NAME_CONFLICT,
+	PROBLEM_OVERLAY_MISMATCH,
+	PROBLEM_INVITATION_ENDED,
+	PROBLEM_NOT_ADMITTED,
+	PROBLEM_STATE_NOT_SAVED,
+	PROBLEM_CODES
+};
+#define PROBLEMS_PER_CODE_MAX 8
+
+struct problem_kind {
+	const char *name, *remedy;
+	uint32_t hidden_by; /* a bit for each code that takes precedence */
+	bool is_permanent; /* Waiting does not help. */
+};
+extern const struct problem_kind problem_kinds[PROBLEM_CODES];
+
+struct problem {
+	enum problem_code code;
+	char subject[NAME_MAX_LEN + 1]; /* the host concerned; may be hostile */
+	char cause[256];
+	int64_t since; /* seconds since 1970 */
+	bool is_reported; /* in the review that is under way */
+	bool is_announced; /* Its event was sent. */
+};
+
+struct problems {
+	struct problem *v;
+	unsigned n;
+};
+
+/* Report a problem during a review. The format gives its cause. */
+void problem_report(struct problems *list, enum problem_code code,
+    const char *subject, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+/* Drop the problems that were not reported or are hidden, and send an event for each
+ * change. wall is in seconds since 1970. */
+void problems_end_review(struct problems *list, int64_t wall);
+unsigned problems_count(const struct problems *list, enum problem_code code);
+void problems_free(struct problems *list);
 
 /* prometheus.c */
 

@@ -57,6 +57,7 @@ mesh_free(struct mesh *m)
 {
 	if (m == NULL)
 		return;
+	problems_free(&m->problems);
 	routes_free(&m->routes);
 	ruleset_free(&m->ruleset);
 	trust_free(&m->trust);
@@ -337,6 +338,7 @@ send_alive(struct mesh *m, int64_t now)
 		add_missing_peers(m);
 		key_rotation_expire(&m->trust);
 	}
+	mesh_review_problems(m, now);
 	(void)priv_alive(n, alive, failed);
 }
 

@@ -164,4 +164,9 @@ bool mesh_rules_part(
 uint32_t mesh_rules_load(
     struct mesh *m, int64_t now, const char *none, char *reply, size_t len);
 
+/* review.c */
+
+/* Bring the list of problems up to date. The mesh also does so every few seconds. */
+void mesh_review_problems(struct mesh *m, int64_t now);
+
 #endif

@@ -39,6 +39,7 @@ struct save {
 	int64_t changed_at; /* the first change that is not saved */
 	int64_t done_at; /* the last save that succeeded */
 	bool failed; /* the last save has failed */
+	int error; /* the errno of that failure */
 };
 
 /* Which members another member sees alive, for `wesher status --graph`. */
@@ -46,6 +47,12 @@ struct member_view {
 	const struct member *from; /* NULL: a free entry */
 	int64_t at;
 	uint8_t alive[MEMBER_IDS / 8]; /* a bit for each member's id */
+};
+
+enum join_progress {
+	JOIN_PROGRESS_JOINING,
+	JOIN_PROGRESS_JOINED, /* an online member accepts this host */
+	JOIN_PROGRESS_ALONE /* this host knows nobody to join */
 };
 
 struct mesh {
@@ -63,6 +70,8 @@ struct mesh {
 
 	struct own_meta meta;
 	struct save save;
+	struct problems problems;
+	enum join_progress progress; /* as of the last review of problems */
 	struct member_view views[MEMBER_VIEWS_MAX];
 	/* Failed requests to wesher-priv by errno. Slot 0 counts all other
 	 * values. */

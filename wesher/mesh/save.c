@@ -4,6 +4,7 @@
  * were checked when they arrived, and state/state.c checks them again when it
  * reads the file.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #ifdef __GLIBC__
@@ -187,6 +188,7 @@ save_now(struct mesh *m, int64_t now)
 		key_rotation_saved(&m->trust);
 		return;
 	}
+	m->save.error = errno;
 	if (!m->save.failed)
 		log_warn("cannot save the state (trying again every %d s)"
 			 "\tevent=save-failed",

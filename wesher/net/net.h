@@ -33,6 +33,12 @@ struct local_filter;
  * is dropped, counted, and logged once per source and minute.
  */
 
+/* Reasons for a failed stream that the list of problems tells apart. */
+#define NET_WHY_CONNECT_TIMEOUT "connection timed out"
+#define NET_WHY_CLOSED                                                        \
+	"closed without an answer (has it another --cluster-key, or does it " \
+	"announce another address?)"
+
 struct net_handler {
 	/* Handle a decrypted packet. Returns 0 or a negative enum msg_error. */
 	int (*packet)(

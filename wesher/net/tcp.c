@@ -304,9 +304,7 @@ on_event(struct bufferevent *bev, short what, void *arg)
 	if (what & BEV_EVENT_EOF)
 		conn_fail(c, NET_TRUNCATED,
 		    c->incoming ? "closed before a whole message came"
-				: "closed without an answer (has it another "
-				  "--cluster-key, or does it announce another "
-				  "address?)");
+				: NET_WHY_CLOSED);
 	else
 		conn_fail(c, NET_TRUNCATED, evutil_socket_error_to_string(err));
 }
@@ -320,7 +318,7 @@ on_deadline(evutil_socket_t fd, short what, void *arg)
 	(void)what;
 	if (!c->connected)
 		conn_fail(c, NET_TIMEOUT,
-		    c->why != NULL ? c->why : "connection timed out");
+		    c->why != NULL ? c->why : NET_WHY_CONNECT_TIMEOUT);
 	else if (c->incoming)
 		conn_fail(c, NET_TIMEOUT, "no whole message in time");
 	else

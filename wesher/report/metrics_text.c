@@ -410,6 +410,19 @@ put_routes(struct mesh *m, FILE *out)
 	    "Devices that this host has a route to.", devices);
 }
 
+static void
+put_problems(const struct problems *list, FILE *out)
+{
+	static const char name[] = "wesher_problems";
+	enum problem_code code;
+
+	prom_family(out, name, "gauge", "Problems of this host, by code.");
+	for (code = 0; code < PROBLEM_CODES; code++)
+		prom_count(out, name,
+		    PROM_LABELS("code", problem_kinds[code].name),
+		    problems_count(list, code));
+}
+
 char *
 report_metrics(struct mesh *m, size_t *len)
 {
@@ -444,6 +457,7 @@ report_metrics(struct mesh *m, size_t *len)
 	report_refusals(m, put_refusal, out);
 	put_errors(m, out);
 	put_key_usage(m, out);
+	put_problems(&m->problems, out);
 	bad |= ferror(out);
 	if (fclose(out) == 0 && !bad)
 		return text;

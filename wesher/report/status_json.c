@@ -380,6 +380,31 @@ rules_status_json(const struct mesh *m)
 	/* clang-format on */
 }
 
+static json_t *
+problems_json(const struct problems *list)
+{
+	json_t *array = json_array();
+	unsigned i;
+
+	for (i = 0; i < list->n; i++) {
+		const struct problem *p = &list->v[i];
+
+		json_array_append_new(array,
+		    json_pack("{ss so sI so ss}", "code",
+			problem_kinds[p->code].name, "subject",
+			json_text(p->subject), "since", (json_int_t)p->since,
+			"cause", json_text(p->cause), "remedy",
+			problem_kinds[p->code].remedy));
+	}
+	return array;
+}
+
+static const char *const progress_names[] = {
+    [JOIN_PROGRESS_JOINING] = "joining",
+    [JOIN_PROGRESS_JOINED] = "joined",
+    [JOIN_PROGRESS_ALONE] = "alone",
+};
+
 /* Write all keys but "members", without the braces around them. */
 static bool
 write_host(FILE *out, struct mesh *m)
@@ -396,7 +421,7 @@ write_host(FILE *out, struct mesh *m)
 	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
 	/* clang-format off */
 	doc = json_pack("{so so so ss so ss ss sI si si si sI sI so "
-	    "so so so so so so so so so ss ss so}",
+	    "so so so so so so so so so ss ss ss so so}",
 	    "name", json_text(v.name),
 	    "interface", json_text(conf->interface),
 	    "overlay_addr", addr_or_null(&v.overlay),
@@ -423,6 +448,8 @@ write_host(FILE *out, struct mesh *m)
 	    "psk_mode", conf->requires_psk ? "require" : conf->psk_id != 0 ? "on" : "off",
 	    "etc_hosts", conf->no_etc_hosts ? "off" :
 		m->addrs.underlay.net.hosts_fails ? "failing" : "ok",
+	    "join", progress_names[m->progress],
+	    "problems", problems_json(&m->problems),
 	    "mesh", member_counts_json(m));
 	/* clang-format on */
 	ok = json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;

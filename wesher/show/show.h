@@ -73,4 +73,9 @@ int show_event(const char *line, size_t len, bool json, FILE *out, char *err,
 /* Print a document or a part of it as indented, pure ASCII JSON. */
 void show_json(FILE *out, const json_t *doc);
 
+/* problems.c */
+
+/* Print an element of the status's "problems": its cause, and below that its remedy. */
+void show_problem(FILE *out, const char *prefix, const json_t *problem);
+
 #endif

@@ -40,6 +40,11 @@ void warn_outages(FILE *out, const json_t *members);
 /* Warn about names that differ only in letter case. */
 void warn_name_case(FILE *out, const json_t *doc);
 
+/* problems.c */
+
+/* Returns true if this host cannot contact a member, so that an invitation would not help. */
+bool warn_problems(FILE *out, const json_t *doc);
+
 /* summary.c */
 
 /* Print the line about this host and the warnings, and with verbose the details. */

@@ -190,13 +190,15 @@ print_warnings(FILE *out, const json_t *doc)
 	char buf[CELL_SIZE];
 	/* The health score says nothing about this host unless another member answers. */
 	bool answered = reply_number(mesh, "alive") > 1;
+	const bool lacks_contact = warn_problems(out, doc);
 
 	if (json_is_null(json_object_get(doc, "addr")))
 		fputs(
 		    "warning: this host has no address to announce; check its "
 		    "network\n",
 		    out);
-	if (json_is_false(json_object_get(admission, "admitted")))
+	if (json_is_false(json_object_get(admission, "admitted")) &&
+	    !lacks_contact)
 		fprintf(out,
 		    "warning: NOT ADMITTED: members with --admission require "
 		    "ignore this host;\n  %s%s%s, or see `wesher help "

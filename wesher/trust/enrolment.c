@@ -230,6 +230,7 @@ enrolment_recv_sync(struct trust *trust, int64_t now, uint32_t id,
 		return;
 	log_debug("exchanged records with %s, which says of this host: %s",
 	    reply->sender.name, admission_status_reason(reply->status));
+	trust->enrolment.was_answered = true;
 	trust->enrolment.last_responder = k->to;
 	trust->enrolment.is_informed = true;
 	msg = exchange_continue(trust, now, reply, &len);
@@ -265,6 +266,7 @@ enrolment_recv_admission(struct trust *trust, int64_t now, uint32_t id,
 		fail_request(trust, now, k, "its answer is malformed");
 		return;
 	}
+	trust->enrolment.was_answered = true;
 	k->retry_at = now + ADMISSION_POLL_INTERVAL;
 	(void)records_learn(trust, admission, false);
 	records_apply_changes(trust, now);

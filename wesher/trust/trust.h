@@ -91,6 +91,8 @@ struct admit {
 
 /* Without --admin-key this host is always admitted. */
 enum admission_status admit_own_status(const struct trust *trust);
+/* Does this host have an admission to announce, valid or not? */
+bool admit_has_admission(const struct trust *trust);
 /* Handle `wesher admitted`, which installs this host's admission; see mesh_admitted(). */
 bool admit_command(struct trust *trust, int64_t now, const char *text,
     char *reply, size_t len);
@@ -128,6 +130,7 @@ struct enrol_request {
 };
 
 struct enrolment {
+	bool was_answered; /* a member has answered an enrolment request */
 	struct enrol_request request[ENROL_REQUESTS_MAX];
 	struct ipport last_responder; /* ip.len 0: no host has answered yet */
 	/* This host has asked for an admission, so a request may have a retry timer. */

@@ -83,8 +83,6 @@ void admit_init(struct trust *trust);
 void admit_use_seed(struct trust *trust, const uint8_t *seed);
 /* Is this host admitted by its own records, whatever the members have said? */
 bool admit_self_is_signed(const struct trust *trust);
-/* Does this host have an admission to announce, valid or not? */
-bool admit_has_admission(const struct trust *trust);
 /* At the start, warn if this host is neither admitted nor invited. */
 void admit_prepare(struct trust *trust);
 /* Adopt this host's admission from the records, then call admit_update_status(). */

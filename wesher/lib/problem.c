@@ -1,0 +1,154 @@
+/*
+ * The list of problems, and the table of their codes. The list is a snapshot: in each
+ * review the modules report what is wrong, and whatever is not reported again has ended.
+ * So no module has to remember to clear a problem.
+ */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/lib/lib.h"
+
+#define BIT(code) (1u << (code))
+#define REFUSED                                                       \
+	(BIT(PROBLEM_NAME_CONFLICT) | BIT(PROBLEM_INVITATION_ENDED) | \
+	    BIT(PROBLEM_NOT_ADMITTED))
+
+/* clang-format off */
+const struct problem_kind problem_kinds[PROBLEM_CODES] = {
+    [PROBLEM_NO_NETWORK] = {"no_network",
+	"Check this host's network, and --bind-addr or --bind-iface."},
+    [PROBLEM_JOIN_UNRESOLVED] = {"join_unresolved",
+	"Check the spelling in --join, and this host's nameserver.",
+	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
+    [PROBLEM_JOIN_NO_ANSWER] = {"join_no_answer",
+	"Check that the host is up, and open that port for TCP and UDP in its firewall.",
+	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
+    [PROBLEM_JOIN_REFUSED] = {"join_refused",
+	"Check that wesher runs there with that port, and that no firewall rejects it.",
+	.hidden_by = REFUSED},
+    [PROBLEM_WRONG_KEY] = {"wrong_key",
+	"Give `wesher up` an invitation, or the key that `wesher key` prints there.",
+	.hidden_by = REFUSED, .is_permanent = true},
+    [PROBLEM_JOIN_FAILED] = {"join_failed",
+	"Run `wesher check` with that host, and read the log there.",
+	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
+    [PROBLEM_NAME_CONFLICT] = {"name_conflict",
+	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
+    [PROBLEM_OVERLAY_MISMATCH] = {"overlay_mismatch",
+	"Use the same --overlay-net on all hosts; to change it, run `wesher down` first.",
+	.is_permanent = true},
+    [PROBLEM_INVITATION_ENDED] = {"invitation_ended",
+	"Run `wesher invite` again, and keep it running until this host has joined.",
+	.is_permanent = true},
+    [PROBLEM_NOT_ADMITTED] = {"not_admitted",
+	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",
+	.hidden_by = BIT(PROBLEM_NAME_CONFLICT), .is_permanent = true},
+    [PROBLEM_STATE_NOT_SAVED] = {"state_not_saved",
+	"Check that the disk of /var/lib/wesher is writable and has free space."},
+};
+/* clang-format on */
+
+static struct problem *
+find(const struct problems *list, enum problem_code code, const char *subject)
+{
+	unsigned i;
+
+	for (i = 0; i < list->n; i++)
+		if (list->v[i].code == code &&
+		    strncmp(list->v[i].subject, subject, NAME_MAX_LEN) == 0)
+			return &list->v[i];
+	return NULL;
+}
+
+/* Returns NULL if the list is full or memory is short. */
+static struct problem *
+append(struct problems *list, enum problem_code code, const char *subject)
+{
+	struct problem *v;
+
+	if (problems_count(list, code) >= PROBLEMS_PER_CODE_MAX ||
+	    (v = reallocarray(list->v, list->n + 1, sizeof(*v))) == NULL)
+		return NULL;
+	list->v = v;
+	v += list->n++;
+	*v = (struct problem){.code = code};
+	strlcpy(v->subject, subject, sizeof(v->subject));
+	return v;
+}
+
+void
+problem_report(struct problems *list, enum problem_code code,
+    const char *subject, const char *fmt, ...)
+{
+	struct problem *p = find(list, code, subject);
+	va_list ap;
+
+	if (p == NULL && (p = append(list, code, subject)) == NULL)
+		return;
+	p->is_reported = true;
+	va_start(ap, fmt);
+	vsnprintf(p->cause, sizeof(p->cause), fmt, ap);
+	va_end(ap);
+}
+
+/* The modules log warnings of their own, so these events have the level info. */
+static void
+announce(const struct problem *p, enum event_kind kind)
+{
+	struct event_news news = {.kind = kind,
+	    .level = LOG_L_INFO,
+	    .member = p->subject,
+	    .why = problem_kinds[p->code].name};
+
+	if (kind == EVENT_PROBLEM)
+		event_sayf(&news, "%s: %s", p->subject, p->cause);
+	else
+		event_sayf(&news, "%s: the problem has ended", p->subject);
+}
+
+void
+problems_end_review(struct problems *list, int64_t wall)
+{
+	unsigned i, kept = 0;
+	uint32_t reported = 0;
+
+	for (i = 0; i < list->n; i++)
+		if (list->v[i].is_reported)
+			reported |= BIT(list->v[i].code);
+	for (i = 0; i < list->n; i++) {
+		struct problem p = list->v[i];
+
+		if (!p.is_reported ||
+		    (reported & problem_kinds[p.code].hidden_by) != 0) {
+			if (p.is_announced)
+				announce(&p, EVENT_PROBLEM_ENDED);
+			continue;
+		}
+		if (!p.is_announced) {
+			p.since = wall;
+			announce(&p, EVENT_PROBLEM);
+		}
+		p.is_announced = true;
+		p.is_reported = false;
+		list->v[kept++] = p;
+	}
+	list->n = kept;
+}
+
+unsigned
+problems_count(const struct problems *list, enum problem_code code)
+{
+	unsigned i, n = 0;
+
+	for (i = 0; i < list->n; i++)
+		n += list->v[i].code == code;
+	return n;
+}
+
+void
+problems_free(struct problems *list)
+{
+	free(list->v);
+	*list = (struct problems){0};
+}

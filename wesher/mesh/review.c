@@ -1,0 +1,111 @@
+/*
+ * The review of this host's problems, in the gossip process. A problem means that
+ * something fails which this host was configured to do. A stranger or a single odd member
+ * must not cause one, so most problems count only while no member works.
+ */
+#include <string.h>
+
+#include "wesher/mesh/mesh_int.h"
+
+/* `wesher invite` signs within a second of the first request. */
+#define INVITATION_GRACE_PERIOD (5 * US_PER_S)
+
+/* What keeps the online members from having a tunnel to this host. */
+struct survey {
+	bool has_partner; /* Nothing keeps at least one of them. */
+	const struct member *refuses; /* It requires an admission. */
+	const struct member *mismatched; /* Its overlay network differs. */
+};
+
+static struct survey
+survey_members(const struct mesh *m, bool is_admitted)
+{
+	const struct member_table *t = swim_members(m->self.swim);
+	struct survey s = {0};
+	struct peer_view v;
+	unsigned i;
+
+	for (i = 0; i < t->n && !s.has_partner; i++) {
+		if (!is_other_online_member(t->list[i]))
+			continue;
+		peers_view(m->self.peers, t->list[i], &v);
+		if (!is_admitted && v.decoded && (v.meta.caps & META_REQUIRES))
+			s.refuses = t->list[i];
+		else if (v.why == PEER_OUTSIDE_OVERLAY ||
+			 v.why == PEER_NOT_DERIVED)
+			s.mismatched = t->list[i];
+		else
+			s.has_partner = true;
+	}
+	return s;
+}
+
+/* Only call this once a member has answered: until then the network is the suspect. */
+static void
+report_admission(struct mesh *m, enum admission_status s)
+{
+	const char *name = m->self.name;
+
+	if (invite_is_pending(&m->trust)) {
+		if (m->self.now - m->self.started >= INVITATION_GRACE_PERIOD)
+			problem_report(&m->problems, PROBLEM_INVITATION_ENDED,
+			    name, INVITE_UNANSWERED);
+		return;
+	}
+	problem_report(&m->problems,
+	    s == HOST_TICKET_ENDED || s == HOST_TICKET_EXPIRED
+		? PROBLEM_INVITATION_ENDED
+	    : s == HOST_NAME_IN_USE ? PROBLEM_NAME_CONFLICT
+				    : PROBLEM_NOT_ADMITTED,
+	    name, "%s", admission_status_reason(s));
+}
+
+static enum join_progress
+review_membership(struct mesh *m)
+{
+	const struct trust *trust = &m->trust;
+	const enum admission_status own = trust->admins.n == 0 &&
+						  !admit_has_admission(trust)
+					      ? HOST_UNSIGNED
+					      : admit_own_status(trust);
+	const struct survey s = survey_members(m, own == HOST_ADMITTED);
+	const bool is_invited = own != HOST_ADMITTED &&
+				invite_is_pending(trust);
+	const bool is_alone = swim_online(m->self.swim) == 1;
+
+	if (s.has_partner && !is_invited)
+		return JOIN_PROGRESS_JOINED;
+	if (s.mismatched != NULL)
+		problem_report(&m->problems, PROBLEM_OVERLAY_MISMATCH,
+		    s.mismatched->name,
+		    "its overlay address does not fit this host's overlay "
+		    "network");
+	if (own != HOST_ADMITTED && (s.refuses != NULL || s.has_partner ||
+					trust->enrolment.was_answered ||
+					(own != HOST_UNSIGNED && !is_invited)))
+		report_admission(m, own);
+	if (is_alone && !join_expects_members(&m->join))
+		return JOIN_PROGRESS_ALONE;
+	if (is_alone)
+		join_report_problems(&m->join, &m->problems);
+	return JOIN_PROGRESS_JOINING;
+}
+
+void
+mesh_review_problems(struct mesh *m, int64_t now)
+{
+	m->self.now = now;
+	if (m->self.leaving)
+		return;
+	if (m->self.swim != NULL)
+		m->progress = review_membership(m);
+	else if (now - m->self.started >= US_PER_S &&
+		 m->addrs.underlay.announced.len == 0)
+		problem_report(&m->problems, PROBLEM_NO_NETWORK, m->self.name,
+		    "it has no address to announce");
+	if (m->save.failed)
+		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
+		    m->self.name, "it cannot save its state: %s",
+		    strerror(m->save.error));
+	problems_end_review(&m->problems, self_wall(&m->self));
+}
