@@ -7,7 +7,7 @@
 need valgrind
 D=$O
 names="proto/msgpack proto/message proto/message_forms proto/packet_captured
-    proto/packet proto/lzw proto/seal proto/node_meta common/privmsg
+    proto/packet proto/lzw proto/cipher proto/node_meta common/privmsg
     priv/names priv/resolv priv/logfwd common/addr common/check swim/suspicion
     swim/broadcast_queue swim/member swim/merge priv/policy priv/wg"
 if [ -n "${ALL:-}" ]; then
