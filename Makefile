@@ -335,16 +335,18 @@ install: all
 	    exit 1; }
 	install -d $(DESTDIR)$(SBINDIR) $(DESTDIR)$(LIBEXECDIR) \
 	    $(DESTDIR)$(MANDIR)/man8 $(DESTDIR)$(MANDIR)/man7 \
+	    $(DESTDIR)$(MANDIR)/man5 \
 	    $(DESTDIR)$(UNITDIR) $(DESTDIR)$(SYSUSERSDIR) \
 	    $(DESTDIR)$(TMPFILESDIR) $(DESTDIR)$(DATADIR)
 	install -m 755 $(O)/wesher $(DESTDIR)$(SBINDIR)/wesher
 	install -m 755 $(O)/wesher-priv $(O)/wesher-hosts $(DESTDIR)$(LIBEXECDIR)
 	install -m 644 man/*.8 $(DESTDIR)$(MANDIR)/man8
 	install -m 644 man/*.7 $(DESTDIR)$(MANDIR)/man7
+	install -m 644 man/*.5 $(DESTDIR)$(MANDIR)/man5
 	install -d $(DESTDIR)$(DOCDIR)
 	install -m 644 README.md man/*.md man/diagrams/*.svg \
 	    regress/bench/svg/*.svg $(DESTDIR)$(DOCDIR)
-	sed -i -E -e 's%\[([^]]*)\]\([^)]*\.[78]\)%\1%g' \
+	sed -i -E -e 's%\[([^]]*)\]\([^)]*\.[578]\)%\1%g' \
 	    -e 's%\]\((\.\./)?(man/|diagrams/|regress/bench/svg/|)([^/:()]*\))%](\3%g' \
 	    $(DESTDIR)$(DOCDIR)/*.md
 	$(SUBST) dist/systemd/wesher.service >$(DESTDIR)$(UNITDIR)/wesher.service

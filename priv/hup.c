@@ -58,7 +58,7 @@ daemon_hup(void)
 	const struct handover_watched *files = start->watched;
 	const bool keeps = start->pol.keep_interface, forgets = start->pol.init;
 	char list[1024] = "";
-	bool rekeys = forgets;
+	bool rekeys = forgets, unchecked = false;
 	unsigned i;
 
 	for (i = 0; i < HANDOVER_WATCHED_MAX; i++) {
@@ -68,6 +68,7 @@ daemon_hup(void)
 			strlcat(list, ", ", sizeof(list));
 		strlcat(list, files[i].path, sizeof(list));
 		rekeys |= files[i].rekeys;
+		unchecked |= files[i].has_settings;
 	}
 	log_warnx("SIGHUP: options change with a restart: %s%s%s; it %s"
 		  "\tevent=sighup changed=%s restart=%s",
@@ -77,9 +78,11 @@ daemon_hup(void)
 	    !keeps   ? "takes the tunnels down (not with --keep-interface)"
 	    : rekeys ? "interrupts the tunnels until the members know the new "
 		       "name or key"
-		     : "costs no packet",
+	    : unchecked ? "may fail; `wesher reload` checks first"
+			: "costs no packet",
 	    list,
-	    !keeps   ? "down"
-	    : rekeys ? "anew"
-		     : "free");
+	    !keeps	? "down"
+	    : rekeys	? "anew"
+	    : unchecked ? "unchecked"
+			: "free");
 }

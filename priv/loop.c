@@ -36,13 +36,17 @@ leaving(const struct loop *l)
 static void
 begin_shutdown(struct loop *l, int sig)
 {
-	bool stop = sig == SIGTERM && l->p->env.pol->keep_interface;
+	bool stop = sig == SIGUSR1 ||
+		    (sig == SIGTERM && l->p->env.pol->keep_interface);
 
 	if (leaving(l)) { /* the second signal */
 		(void)kill(l->child, SIGKILL);
 		return;
 	}
-	log_info("%s: %s\tevent=ending", sig == SIGINT ? "SIGINT" : "SIGTERM",
+	log_info("%s: %s\tevent=ending",
+	    sig == SIGINT    ? "SIGINT"
+	    : sig == SIGTERM ? "SIGTERM"
+			     : "SIGUSR1",
 	    stop ? "ending, tunnels stay" : "leaving the mesh");
 	notify_send("STOPPING=1");
 	removing = !stop;

@@ -206,8 +206,8 @@ run(struct priv *p, const struct policy *pol)
 
 	(void)atexit(undo_start);
 	read_files(p, pol);
-	if (gethostname(p->name, sizeof(p->name) - 1) == -1 ||
-	    !check_name(p->name, strlen(p->name)))
+	strlcpy(p->name, pol->hostname, sizeof(p->name));
+	if (!check_name(p->name, strlen(p->name)))
 		fatalx("this host has no usable name: see hostname(1)");
 	created = start_priv(p, pol);
 	dispatch_hello(p);

@@ -76,12 +76,13 @@ main(int argc, char **argv)
 		fatalx("cannot initialize libsodium: is there a /dev/urandom?");
 	if (argc >= 1 && strcmp(argv[0], PRIV_PROGRAM) == 0)
 		return priv_task_main(argv, &conf);
+	config_use_dir(DEF_ADMIN_DIR);
 	ret = options_parse(argc, argv, environ, &conf, &o, err, sizeof(err));
 	options_wipe(argc, argv, environ);
 	if (ret == -1)
 		log_errorx("%s", err);
 	ret = ret == -1 ? 1 : command_run(&conf, &o);
 	sodium_memzero(&conf, sizeof(conf));
-	sodium_memzero(o.psk, sizeof(o.psk));
+	sodium_memzero(&o, sizeof(o));
 	return ret;
 }

@@ -127,6 +127,7 @@ struct conf {
 	uint32_t hold_down; /* seconds */
 	uint32_t forget_after; /* seconds */
 	char user[CONF_USERLEN];
+	char hostname[NAME_MAX_LEN + 1]; /* --hostname, or the kernel's */
 	char key_file[CONF_KEY_FILE_SIZE]; /* named in a warning; "": no file */
 	/* --hosts-domain: DOMAIN[,DOMAIN]... */
 	char hosts_domains[CONF_DOMAINS_SIZE];
@@ -150,12 +151,13 @@ struct conf {
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 6
+#define HANDOVER_VERSION 7
 #define PRIV_PROGRAM	 "wesher-priv"
 #define HANDOVER_ADVICE	 "wesher(8) of the same release starts this program"
 
 /* The options that wesher-priv needs. They do not change while it runs. */
 struct policy {
+	char hostname[NAME_MAX_LEN + 1];
 	char interface[IFNAMSIZ];
 	struct ipnet overlay;
 	struct ipaddr overlay_addr; /* len 0: derived from the host name */
@@ -183,7 +185,7 @@ struct policy {
 	struct route_options ranges;
 };
 
-#define HANDOVER_WATCHED_MAX 8
+#define HANDOVER_WATCHED_MAX 9
 
 /* The descriptors that wesher-priv inherits. All are open; those that a start
  * does not need are /dev/null. */
@@ -191,7 +193,7 @@ enum handover_fd {
 	HANDOVER_FD_STRUCT = 3, /* file: struct handover, then its parts */
 	HANDOVER_FD_BOUNDARY,
 	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
-	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP and CHLD */
+	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP, USR1, CHLD */
 	HANDOVER_FD_LOCK, /* the locked pid file */
 	HANDOVER_FD_NULL, /* always /dev/null */
 	HANDOVER_FD_FRONT, /* pipe on which the command awaits startup */
@@ -220,6 +222,7 @@ struct handover_watched {
 	/* A change of the file gives this host a new name or key, so a restart
 	 * interrupts the tunnels. */
 	bool rekeys;
+	bool has_settings; /* A mistake in the file would stop a restart. */
 };
 
 /* The parts that follow struct handover. Each length is a multiple of 4. */

@@ -154,8 +154,7 @@ int owned_lock_pidfile(const char *rundir, const char *interface, char pid[16]);
 /* The message for a locked pid file. Arguments: interface, pid, interface. */
 #define PIDFILE_LOCKED_MESSAGE                                                 \
 	"interface %s is in use by wesher, pid %s: `wesher leave --interface " \
-	"%s` ends it; under systemd, change /etc/default/wesher and restart "  \
-	"the unit"
+	"%s` ends it, and `wesher set` changes its settings"
 
 #define RUN_DIR	      "/run/wesher"
 #define PRIV_DIR      "/var/lib/wesher-priv" /* accessible only to root */

@@ -2,12 +2,17 @@
 
 # BEGIN of the part that `make completions` generates
 declare -gA _wesher_options=(
-	[agent]=' --cluster-key --cluster-key-file --invitation-file --join --init --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --rules-file --require-rules --trust-iface --psk-file --require-psk --metrics --log-level --debug --user --priv --version --help'
+	[up]=' --admin-file --passphrase-file --new-mesh --cluster-key --cluster-key-file --invitation-file --join --init --hostname --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --rules-file --require-rules --trust-iface --psk-file --require-psk --metrics --log-level --user --help'
+	[down]=' --interface --help'
+	[agent]=' --cluster-key --cluster-key-file --invitation-file --join --init --hostname --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --rules-file --require-rules --trust-iface --psk-file --require-psk --metrics --log-level --debug --user --priv --config-file --check-config --version --help'
 	[leave]=' --interface --no-etc-hosts --priv --help'
 	[status]=' --graph --json --verbose --watch --interface --user --help'
+	[config]=' --json --interface --help'
 	[members]=' --json --interface --user --help'
 	[monitor]=' --json --interface --user --help'
 	[check]=' --json --interface --user --help'
+	[set]=' --cluster-key-file --invitation-file --join --hostname --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --rules-file --require-rules --trust-iface --psk-file --require-psk --metrics --log-level --user --help'
+	[reload]=' --interface --help'
 	[join]=' --interface --user --help'
 	[forget]=' --interface --user --help'
 	[device]=' --full-tunnel --endpoint --admin-file --passphrase-file --interface --user --help'
@@ -21,6 +26,7 @@ declare -gA _wesher_options=(
 	[admitted]=' --replace --interface --user --help'
 	[rules]=' --mesh --admin-file --passphrase-file --interface --user --help'
 	[help]=' --help'
+	[version]=' --help'
 )
 declare -gA _wesher_values=(
 	[status]='@members'
@@ -47,6 +53,7 @@ declare -gA _wesher_values=(
 	[--cluster-key-file]='@files'
 	[--invitation-file]='@files'
 	[--join]='@hosts'
+	[--hostname]=''
 	[--bind-addr]=''
 	[--bind-iface]='@devices'
 	[--advertise-addr]=''
@@ -76,6 +83,7 @@ declare -gA _wesher_values=(
 	[--log-level]='debug info warn error'
 	[--user]='@users'
 	[--priv]='@files'
+	[--config-file]='@files'
 )
 # END
 

@@ -9,7 +9,7 @@ for f in sbin/wesher libexec/wesher-priv libexec/wesher-hosts; do
 	    -g "$root/usr/$f"
 done
 for f in share/man/man8/wesher.8 share/man/man8/wesher-priv.8 \
-    share/man/man8/wesher-hosts.8 \
+    share/man/man8/wesher-hosts.8 share/man/man5/wesher.conf.5 \
     share/man/man7/wesher-protocol.7 share/man/man7/wesher-messages.7 \
     lib/systemd/system/wesher.service \
     lib/systemd/system/wesher@.service lib/sysusers.d/wesher.conf \

@@ -2,7 +2,7 @@
 # The manual pages are clean mdoc and know the variables.
 . "$(dirname "$0")/lib.sh"
 need mandoc
-for p in man/*.[78]; do
+for p in man/*.[578]; do
 	check "$p: no complaint" mandoc -T lint -W warning "$p"
 done
 
@@ -11,7 +11,7 @@ section() { # TITLE: the page's, its markup in it
 	sed -n "/^\.Sh $1\$/,/^\.Sh /p" man/wesher.8
 }
 no_variable() {
-	grep F_NOENV wesher/options/option_table.c | sed 's/.*{"\([a-z-]*\)".*/\1/' |
+	sed -n 's/.*{"\([a-z-]*\)".*F_NOENV.*/\1/p' wesher/options/option_table.c |
 	    sort
 }
 said_so() {
@@ -33,7 +33,7 @@ check "some variables are passed on" test -s "$OUT/source"
 check "wesher(8) says which they are" diff "$OUT/source" "$OUT/said"
 # Bold is a letter struck twice; col(1) is not everywhere.
 wide() {
-	for p in man/*.[78]; do
+	for p in man/*.[578]; do
 		mandoc -T ascii -O width=80 "$p" | sed "s/.$(printf '\b')//g"
 	done | grep -E '.{81}'
 }

@@ -58,6 +58,14 @@ check "status has no option of the daemon" not grep -e --mtu "$OUT/help.status"
 options_in "$OUT/help.bare" >"$OUT/bare"
 check "--help lists the daemon's options" diff "$OUT/options.agent" "$OUT/bare"
 check "an unknown topic" fails_with 'help nothing: expected' help nothing
+check "a misspelt command" fails_with 'did you mean status?' stauts
+check "another program's word" fails_with 'did you mean down?' stop
+check "a misspelt option" fails_with 'did you mean --exit-node?' set --exitnode vps
+check "a word like no command" fails_with 'see wesher --help$' xyzzy
+check "an invitation for join" fails_with 'wesher up --invitation-file -' \
+    join --invitation-file -
+"$O/wesher" --version >"$OUT/version"
+check "wesher version" prints "$OUT/version" version
 
 sort -u "$OUT"/options.* >"$OUT/all"
 sed -n 's/^\.It Fl \(-[a-z-]*\).*/-\1/p' man/wesher.8 | sort >"$OUT/man"
@@ -127,7 +135,7 @@ says() { # SHELL LINE WORD...
 for s in bash zsh fish; do
 	for c in $commands; do
 		# Of a single option zsh shows no list.
-		[ "$c" = help ] || check "$s: options of $c" \
+		[ "$c" = help ] || [ "$c" = version ] || check "$s: options of $c" \
 		    offers $s "wesher $c --" "$OUT/options.$c"
 	done
 	check "$s: options without a command" offers $s "wesher --" \

@@ -33,7 +33,7 @@ check "with options of its own" grep -qx 'EnvironmentFile=-/etc/wesher/%i.env' \
 verify() {
 	mkdir -p "$root/usr/bin" "$root/etc"
 	mkdir -p "$root/bin"
-	for v_program in usr/bin/install bin/sh bin/rm; do
+	for v_program in usr/bin/install usr/bin/systemctl bin/sh bin/rm; do
 		printf "#!/bin/sh\n" >"$root/$v_program"
 		chmod 755 "$root/$v_program"
 	done

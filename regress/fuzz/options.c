@@ -15,6 +15,22 @@
 
 #define WORDS 24
 
+/* An edit of a good configuration file changes that setting alone. */
+static void
+check_config_file(const uint8_t *data, size_t size)
+{
+	struct config_file f = {
+	    .path = "f", .bytes = (const char *)data, .len = size};
+	const bool is_good = config_parse(&f) == NULL;
+	struct settings want = f.settings;
+
+	want.value[O_MTU] = "1300";
+	if (config_edit(&f, O_MTU, "1300") == NULL && is_good)
+		must(config_parse(&f) == NULL &&
+		     settings_eq(&f.settings, &want));
+	pool_free();
+}
+
 int
 LLVMFuzzerInitialize(int *argc, char ***argv)
 {
@@ -48,8 +64,9 @@ static bool
 names_a_file(char *const *v)
 {
 	for (; *v != NULL; v++)
-		if (strstr(*v, "key-file") != NULL ||
-		    strstr(*v, "KEY_FILE") != NULL)
+		if (strstr(*v, "-file") != NULL ||
+		    strstr(*v, "_FILE") != NULL ||
+		    (**v == '-' && strcmp(*v + strspn(*v, "-dn"), "f") == 0))
 			return true;
 	return false;
 }
@@ -96,6 +113,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct conf c;
 	int r;
 
+	check_config_file(data, size);
 	argv[0] = fz_string("wesher", 6);
 	nargs = split(&f, argv + 1, words);
 	nenv = split(&f, envp, WORDS);

@@ -36,6 +36,8 @@ struct command {
 	/* The command's options, terminated by NOPTS. NULL means all options of the
 	 * daemon. */
 	const enum opt_id *options;
+	/* It also has all settings as options, where an empty value removes one. */
+	bool edits_settings;
 	bool root; /* The command always requires root. */
 	int (*run)(struct conf *c, const struct options *o);
 };
@@ -56,7 +58,7 @@ int command_run(struct conf *c, const struct options *o);
 /*
  * Fill o, and all of c except foreground and show_key. The key file is read last.
  * Returns 0, or -1 with a message in err that names the option, what is expected, and
- * the value unless it may be secret. The caller wipes *c.
+ * the value unless it may be secret. The caller wipes *c and *o. Each call frees the pool.
  */
 int options_parse(int argc, char **argv, char **envp, struct conf *c,
     struct options *o, char *err, size_t errlen);

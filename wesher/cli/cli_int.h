@@ -8,55 +8,13 @@
 #include "common/sys/sys.h"
 #include "common/values/values.h"
 #include "wesher/cli/cli.h"
+#include "wesher/client/client.h"
 
-/* icmp_echo.c */
+/* cmd_admin.c */
 
-/*
- * The search for the largest packet that passes a tunnel. The caller sends
- * echoes in rounds and reports the answers. Sizes are those of IP packets
- * inside the tunnel. All functions are pure.
- */
-#define SIZE_ROUND_MAX 16 /* echoes in one round, for any MTU below 65536 */
-
-struct size_search {
-	unsigned mtu; /* MTU of the interface */
-	unsigned largest; /* largest size that was answered, or 0 */
-	unsigned repeats; /* further answers of the largest size */
-	unsigned rounds;
-};
-
-enum size_result {
-	SIZE_SEARCHING,
-	SIZE_PASSES, /* packets of the full MTU pass */
-	SIZE_LIMITED, /* packets above `largest` are dropped */
-	SIZE_SILENT, /* no echo was answered */
-	SIZE_LOSSY /* too few echoes were answered to tell */
-};
-
-/* Start a round. Returns the number of sizes, to be sent in this order. */
-size_t size_search_round(struct size_search *s, unsigned sizes[SIZE_ROUND_MAX]);
-void size_search_answered(struct size_search *s, unsigned size);
-enum size_result size_search_result(const struct size_search *s);
-
-/* ICMP sockets that are bound to the WireGuard interface. */
-struct icmp_echo {
-	int fd[2]; /* IPv4 and IPv6; -1 if this user may not ping */
-	unsigned mtu; /* MTU of the interface */
-};
-
-struct icmp_target {
-	struct ipaddr overlay;
-	struct size_search search;
-};
-
-/* Call this before dropping root. */
-void icmp_echo_open(struct icmp_echo *e, const char *interface);
-void icmp_echo_close(struct icmp_echo *e);
-/* Is there a socket that can send to this address? */
-bool icmp_echo_can_send(const struct icmp_echo *e, const struct ipaddr *to);
-/* Run the searches in parallel until each has a result, for at most 6 s. */
-void icmp_echo_search(
-    const struct icmp_echo *e, struct icmp_target *targets, size_t n);
+struct admin_key;
+/* Create the key of --admin-file. Returns 0, or -1 after logging the error. */
+int admin_create(struct admin_key *k, const struct options *o);
 
 /* cmd_check.c */
 
@@ -80,15 +38,30 @@ void monitor_signals(void);
  * Returns an enum monitor_exit, and unless that is 0 a message in err. */
 int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
 
+/* cmd_set.c */
+
+/* Get the settings that set or up were given. Returns whether there are any. */
+bool edits_from_options(const struct options *o, struct settings *edits);
+/* Choose the only running daemon, unless the interface was given or has ever been used. */
+void choose_interface(struct conf *c, const struct options *o);
+
 /* command_table.c */
 
 /* Returns NULL if there is no such command. */
 const struct command *command_find(const char *name);
+/* Returns the name of the command that the user has probably meant, or NULL. */
+const char *command_nearest(const char *name);
 /* Like command_find(), but for `wesher help`, where "daemon" means agent. */
 const struct command *command_topic(const char *name);
 
 /* The commands of command_table.c. Each logs its errors and returns the exit status. */
 int agent_main(struct conf *c, const struct options *o);
+int up_main(struct conf *c, const struct options *o);
+int down_main(struct conf *c, const struct options *o);
+int set_main(struct conf *c, const struct options *o);
+int reload_main(struct conf *c, const struct options *o);
+int config_main(struct conf *c, const struct options *o);
+int version_main(struct conf *c, const struct options *o);
 int leave_main(struct conf *c, const struct options *o);
 int status_main(struct conf *c, const struct options *o);
 int monitor_main(struct conf *c, const struct options *o);

@@ -32,16 +32,16 @@ advise_backup(const char *file)
 	    file);
 }
 
-static int
-admin_new(struct admin_key *k, const struct options *o)
+int
+admin_create(struct admin_key *k, const struct options *o)
 {
 	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0)
 		(void)mkdir(DEF_ADMIN_DIR, 0755);
 	if (admin_key_create(
 		k, o->admin_file, "passphrase-file", o->pass_file) == -1)
-		return 1;
+		return -1;
 	advise_backup(o->admin_file);
-	return print_public(k);
+	return 0;
 }
 
 static int
@@ -175,7 +175,7 @@ admin_main(struct conf *c, const struct options *o)
 	int ret;
 
 	if (strcmp(o->operand, "new") == 0)
-		ret = admin_new(&k, o);
+		ret = admin_create(&k, o) == -1 ? 1 : print_public(&k);
 	else if (strcmp(o->operand, "show") == 0)
 		ret = admin_key_read(&k, o->admin_file) == -1
 			  ? 1

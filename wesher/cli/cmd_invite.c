@@ -26,7 +26,8 @@ prepare_invitation(
 	struct saved_rules rules;
 	int ret;
 
-	if (this_host_name(&s->host, t->invitation.by) == -1)
+	if (this_host_name(&s->host, s->proxy.interface, t->invitation.by) ==
+	    -1)
 		return 1;
 	if ((ret = session_load_snapshot(s, name)) != 0)
 		return ret;
@@ -57,7 +58,12 @@ make_ticket(struct session *s, struct conf *t)
 		return ret;
 	t->invitation.by[0] = '\0';
 	t->invitation.ticket = s->plan.records[0];
-	return invitation_print(t) == -1;
+	if (invitation_print(t) == -1)
+		return 1;
+	fputs("on each new host, run this command and give it the ticket:\n"
+	      "    wesher up --invitation-file -\n",
+	    stderr);
+	return 0;
 }
 
 /* With --admission warn, a member without an admission may be invited. */
@@ -150,7 +156,9 @@ invite_host(struct session *s, struct conf *t, const char *name)
 	    invitation_print(t) == -1)
 		return 1;
 	fprintf(stderr,
-	    "give this to `wesher --invitation-file -` on %s; waiting for it\n",
+	    "on %s, run this command and paste the line above:\n"
+	    "    wesher up --invitation-file -\n"
+	    "waiting for it to join\n",
 	    name);
 	if (wait_for_proof(&s->proxy, &t->invitation, &id) == -1)
 		return 1;

@@ -1,13 +1,9 @@
 /*
- * wesher leave stops the daemon. It stays root, since only root can signal
- * wesher-priv, and reads only files that root alone can write: the pid file and
+ * wesher leave stops the daemon, and wesher down also disables its unit. Each stays root,
+ * since only root can signal wesher-priv, and reads only files that root alone can write: the pid file and
  * /etc/hosts. If no daemon is running, it executes wesher-priv to clean up.
  */
-#include <sys/syscall.h>
-
-#include <errno.h>
 #include <net/if.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,38 +13,13 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/launch/launch.h"
-
-#define LEAVE_TIMEOUT 15 /* seconds; wesher-priv gives up after 10 */
-
-static int
-wait_for_exit(int pidfd)
-{
-	struct pollfd pfd = {.fd = pidfd, .events = POLLIN};
-	int n;
-
-	do {
-		n = poll(&pfd, 1, LEAVE_TIMEOUT * 1000);
-	} while (n == -1 && errno == EINTR);
-	if (n == 0)
-		log_errorx("the daemon has not ended after %d s; see its log",
-		    LEAVE_TIMEOUT);
-	else if (n == -1)
-		log_error("poll");
-	return n == 1 ? 0 : 1;
-}
+#include "wesher/manage/manage.h"
 
 /* Ask the daemon to leave the mesh, and wait until it exits. */
 static int
-stop_daemon(int pidfd, const char *interface)
+stop_daemon(const char *interface)
 {
-	if (syscall(SYS_pidfd_send_signal, pidfd, SIGINT, NULL, 0) == -1) {
-		if (errno == ESRCH)
-			return 0;
-		log_error("cannot signal the daemon");
-		return 1;
-	}
-	if (wait_for_exit(pidfd) != 0)
+	if (instance_end(interface, SIGINT) == -1)
 		return 1;
 	if (if_nametoindex(interface) != 0) {
 		log_errorx("the daemon has ended without removing %s; see its "
@@ -92,25 +63,68 @@ remove_leftovers(const struct conf *c, const struct options *o)
 int
 leave_main(struct conf *c, const struct options *o)
 {
-	char path[PATH_MAX];
-	int pidfd, ret;
-
-	ret = pidfile_find(owned_pid_path(path, RUN_DIR, c->interface), &pidfd);
-	if (ret != PIDFILE_NONE && netns_is_other(RUN_DIR, c->interface)) {
-		log_other_netns(c->interface);
-		return 1;
-	}
-	if (ret == PIDFILE_NONE) {
+	if (!pidfile_is_held(c->interface)) {
 		warn_of_other_mesh(c->interface);
 		return remove_leftovers(c, o);
 	}
-	if (ret == PIDFILE_ERROR) {
-		log_error("cannot find the daemon's process by %s", path);
+	if (netns_is_other(RUN_DIR, c->interface)) {
+		log_other_netns(c->interface);
 		return 1;
 	}
-	ret = stop_daemon(pidfd, c->interface);
-	close(pidfd);
-	if (ret == 0 && !c->no_etc_hosts && has_hosts_entries(c->interface))
-		return remove_leftovers(c, o);
-	return ret;
+	if (stop_daemon(c->interface) != 0)
+		return 1;
+	return !c->no_etc_hosts && has_hosts_entries(c->interface)
+		   ? remove_leftovers(c, o)
+		   : 0;
+}
+
+/* Move the flags of a start by hand into the file. A broken file does not stop `down`. */
+static void
+keep_settings(struct change *ch)
+{
+	const struct sources *s = &ch->options.sources;
+	enum opt_id id;
+
+	if (change_read(ch) == -1 ||
+	    change_edit(ch, &(struct settings){0}) == -1 ||
+	    (!config_eq(&s->file, &ch->on_disk) &&
+		config_write(&s->file, "") == -1))
+		s = &ch->daemon.record.sources;
+	for (id = 0; id < NOPTS; id++)
+		if (opt_is_setting(id) && sources_value(s, id) != NULL &&
+		    sources_origin(s, id) != SOURCE_FILE)
+			log_warnx("--%s %s is not saved; give it again at the "
+				  "next start",
+			    opts[id].name, sources_value(s, id));
+}
+
+int
+down_main(struct conf *c, const struct options *o)
+{
+	struct change ch = {0};
+	const struct instance *d = &ch.daemon;
+	bool stays_enabled;
+
+	choose_interface(c, o);
+	if (change_begin(&ch, c->interface, false) == -1)
+		return 1;
+	/* The session may come through the mesh, and end with it. */
+	(void)signal(SIGHUP, SIG_IGN);
+	if (!d->is_running && !o->given[O_INTERFACE])
+		warn_of_other_mesh(c->interface);
+	if (d->is_running && d->owner == OWNER_COMMAND)
+		keep_settings(&ch);
+	if (d->owner == OWNER_OTHER && d->unit.main_pid == 0)
+		log_warnx("the daemon's flags are not saved; if a supervisor "
+			  "runs it, disable the service there");
+	c->no_etc_hosts |= value_eq(
+	    sources_value(&d->record.sources, O_NO_ETC_HOSTS), "true");
+	stays_enabled = d->unit.name != NULL && d->unit.is_enabled &&
+			unit_control(&d->unit, "disable") == -1;
+	/* A unit whose start fails keeps trying without a daemon, so stop it in any case. */
+	if (instance_end(c->interface, SIGINT) == -1 ||
+	    (d->unit.name != NULL && unit_control(&d->unit, "stop") == -1) ||
+	    stays_enabled)
+		return 1;
+	return remove_leftovers(c, o);
 }

@@ -75,7 +75,7 @@ make_request(const struct proxy *p, const struct options *o, struct request *q)
 	plan.ledger = saved_ledger(p->interface);
 	if ((ret = proxy_host(p, &r)) != 0)
 		return ret;
-	if (this_host_name(&r, q->name) == -1 ||
+	if (this_host_name(&r, p->interface, q->name) == -1 ||
 	    this_host_identity(&r, p->interface, &q->id) == -1)
 		return 1;
 	if (o->records && !r.has_records) {
@@ -199,7 +199,8 @@ admitted_main(struct conf *c, const struct options *o)
 
 	if (proxy_start(&p, c, o, false) == -1)
 		return 2;
-	(void)gethostname(s.host, sizeof(s.host) - 1);
+	daemon_guess_interface(c, o, p.interface);
+	start_record_host_name(p.interface, s.host);
 	if ((rest = text = request_read_stdin()) != NULL &&
 	    signed_rules_find(text, &rules) == 0) {
 		while ((line = request_next_line(&rest)) != NULL &&

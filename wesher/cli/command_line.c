@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
@@ -22,7 +23,6 @@ struct parser {
 	char *err;
 	size_t errlen;
 	const char *value[NOPTS]; /* as given, or NULL */
-	bool is_flag[NOPTS]; /* given as a flag, not a variable */
 };
 
 static int __attribute__((format(printf, 2, 3)))
@@ -71,46 +71,47 @@ static int
 apply_option(struct parser *p, enum opt_id id, const char *spelling,
     const char *value, bool env)
 {
-	char label[LABEL_LEN], why[OPT_LINE];
+	struct settings *layer = env ? &p->o->sources.variables
+				     : &p->o->sources.flags;
+	char label[LABEL_LEN];
 
 	format_option(id, spelling, value, env, label);
 	if ((env || opt_is_action(id)) && p->value[id] != NULL &&
 	    !(opts[id].flags & F_REPEAT) &&
 	    !same_value(id, p->value[id], value))
 		return fail(p, "%s: given twice with different values", label);
-	p->value[id] = value;
+	if (value[0] == '\0' && p->o->command->edits_settings &&
+	    opt_is_setting(id)) {
+		p->value[id] = NULL;
+		layer->value[id] = "";
+		return 0;
+	}
 	if (value[0] == '\0' && (opts[id].flags & F_EMPTY)) {
 		p->value[id] = NULL;
 		return 0;
 	}
-	p->is_flag[id] = !env;
-	if (id == O_CLUSTER_KEY) {
-		if (value_keys(value, p->c, why, sizeof(why)) == 0)
-			return 0;
-		return fail(p, "%s: %s", label, why);
-	}
-	if (id == O_ADVERTISE_ROUTES || id == O_ACCEPT_ROUTES ||
-	    id == O_EXIT_NODE) {
-		if (route_option_add(
-			id, value, &p->c->ranges, why, sizeof(why)) == 0)
-			return 0;
-		return fail(p, "%s%s%s", spelling, env ? "=" : " ", why);
-	}
-	if (opt_set(id, value, p->c, p->o) == 0)
-		return 0;
-	return fail(p, "%s: expected %s", label, opts[id].expect);
+	p->value[id] = value;
+	settings_add(layer, id, value);
+	snprintf(label, sizeof(label), "%s%s", spelling,
+	    env || (opts[id].flags & F_BOOL) ? "=" : " ");
+	return opt_apply(id, label, value, p->c, p->o, p->err, p->errlen);
 }
 
+/* meant is the word that the user has probably meant, or NULL. */
 static int
-fail_unknown(struct parser *p, const char *what, const char *arg)
+fail_unknown(
+    struct parser *p, const char *what, const char *arg, const char *meant)
 {
+	const char *help = p->o->has_command
+			       ? pool_printf("help %s", p->o->command->name)
+			       : "--help";
 	char shown[SHOWN_LEN];
 
 	value_for_error(arg, shown, sizeof(shown));
-	if (!p->o->has_command)
-		return fail(p, "%s: %s; see wesher --help", shown, what);
-	return fail(
-	    p, "%s: %s; see wesher help %s", shown, what, p->o->command->name);
+	if (meant == NULL)
+		return fail(p, "%s: %s; see wesher %s", shown, what, help);
+	return fail(p, "%s: %s; see wesher %s (did you mean %s%s?)", shown,
+	    what, help, arg[0] == '-' ? "--" : "", meant);
 }
 
 /* Is arg the second word of a topic, as in "help admin new"? */
@@ -136,7 +137,8 @@ parse_operand(struct parser *p, const char *arg)
 
 	if (!o->has_command) {
 		if ((cmd = command_find(arg)) == NULL)
-			return fail_unknown(p, "unknown command", arg);
+			return fail_unknown(
+			    p, "unknown command", arg, command_nearest(arg));
 		o->command = cmd;
 		o->has_command = true;
 		return 0;
@@ -150,7 +152,7 @@ parse_operand(struct parser *p, const char *arg)
 	op = o->operand == NULL ? &cmd->operand : &cmd->second;
 	to = o->operand == NULL ? &o->operand : &o->name;
 	if (*to != NULL || op->check == NULL)
-		return fail_unknown(p, "unexpected argument", arg);
+		return fail_unknown(p, "unexpected argument", arg, NULL);
 	if ((*to = op->check(arg)) != NULL)
 		return 0;
 	return fail(p, "%s %s: expected %s", cmd->name,
@@ -184,7 +186,8 @@ parse_long_flag(struct parser *p, int argc, char **argv, int *i)
 
 	if (id == NOPTS) {
 		snprintf(cut, sizeof(cut), "%.*s", (int)MIN(n + 2, 255), arg);
-		return fail_unknown(p, "unknown option", cut);
+		return fail_unknown(
+		    p, "unknown option", cut, opt_nearest(cut + 2));
 	}
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)n + 2, arg);
 	if (id == O_HELP)
@@ -194,7 +197,8 @@ parse_long_flag(struct parser *p, int argc, char **argv, int *i)
 		return 0;
 	}
 	/* Go wesher v0.2.6 also accepts "--init true". */
-	if (value == NULL && (opts[id].flags & F_BOOL) && !p->o->has_command &&
+	if (value == NULL && (opts[id].flags & F_BOOL) &&
+	    (!p->o->has_command || p->o->command->edits_settings) &&
 	    *i + 1 < argc && value_bool(argv[*i + 1], &yes) == 0)
 		value = argv[++*i];
 	if (value == NULL && (opts[id].flags & F_BOOL))
@@ -204,6 +208,46 @@ parse_long_flag(struct parser *p, int argc, char **argv, int *i)
 	if (value == NULL)
 		return fail(p, "%s: missing %s", spelling, opts[id].arg);
 	return apply_option(p, id, spelling, value, false);
+}
+
+/* Parse letters like -d or -nf at argv[*i], and advance *i past a value. */
+static int
+parse_short_flags(struct parser *p, int argc, char **argv, int *i)
+{
+	const char *arg = argv[*i], *next = *i + 1 < argc ? argv[*i + 1] : NULL;
+	const char *letters = arg + 1 + strspn(arg + 1, "dn");
+
+	if (strcmp(arg, "-h") == 0)
+		return parse_help_flag(p, next);
+	if (arg[1] == '\0' || (letters[0] != '\0' && strcmp(letters, "f") != 0))
+		return fail_unknown(p, "unknown option", arg, NULL);
+	if (strchr(arg, 'd') != NULL)
+		(void)apply_option(p, O_DEBUG, "-d", "true", false);
+	if (strchr(arg, 'n') != NULL)
+		(void)apply_option(p, O_CHECK_CONFIG, "-n", "true", false);
+	if (letters[0] == '\0')
+		return 0;
+	++*i;
+	return next == NULL ? fail(p, "-f: missing FILE")
+			    : apply_option(p, O_CONFIG_FILE, "-f", next, false);
+}
+
+/* A file may be named like an invitation, too. */
+static bool
+has_invitation_argument(int argc, char **argv)
+{
+	const char *value;
+	int i;
+
+	for (i = 1; i < argc; i++) {
+		value = strchr(argv[i], '=') != NULL ? strchr(argv[i], '=') + 1
+						     : argv[i];
+		if (strncmp(value, INVITATION_PREFIX,
+			strlen(INVITATION_PREFIX)) == 0 &&
+		    access(value, F_OK) == -1)
+			return true;
+	}
+	return false;
 }
 
 static int
@@ -218,15 +262,10 @@ parse_arguments(struct parser *p, int argc, char **argv)
 			r = parse_operand(p, argv[i]);
 		else if (strcmp(argv[i], "--") == 0)
 			only_args = true, r = 0;
-		else if (strcmp(argv[i], "-d") == 0)
-			r = apply_option(p, O_DEBUG, "-d", "true", false);
-		else if (strcmp(argv[i], "-h") == 0)
-			r = parse_help_flag(
-			    p, i + 1 < argc ? argv[i + 1] : NULL);
 		else if (strncmp(argv[i], "--", 2) == 0)
 			r = parse_long_flag(p, argc, argv, &i);
 		else
-			r = fail_unknown(p, "unknown option", argv[i]);
+			r = parse_short_flags(p, argc, argv, &i);
 		if (r == -1 || p->o->help || p->o->version)
 			return r;
 	}
@@ -241,6 +280,15 @@ check_command(struct parser *p)
 	const struct command *cmd = p->o->command;
 	enum opt_id id;
 
+	for (id = 0; id < NOPTS; id++)
+		if (opt_gives_key(id) && p->value[id] != NULL &&
+		    !command_accepts(cmd, id) &&
+		    (cmd->edits_settings || cmd == command_find("join")))
+			return fail(p,
+			    "--%s: not an option of wesher %s; to join a mesh, "
+			    "run `wesher up --%s %s`",
+			    opts[id].name, cmd->name, opts[id].name,
+			    id == O_CLUSTER_KEY ? "KEY" : "-");
 	if (cmd->operand.name != NULL && !cmd->operand.optional &&
 	    p->o->operand == NULL && p->o->ticket == NULL)
 		return fail(p, "%s: missing %s", cmd->name, cmd->operand.name);
@@ -256,32 +304,14 @@ check_command(struct parser *p)
 }
 
 static bool
-is_overridden_by_flag(const struct parser *p, enum opt_id id)
+command_reads_variable(const struct command *cmd, enum opt_id id)
 {
-	enum opt_id other;
-
-	for (other = 0; other < NOPTS; other++)
-		if (p->is_flag[other] && opt_excludes(id, other))
-			return true;
-	return p->is_flag[id];
-}
-
-/* systemd and shells strip blanks and quotes, but docker --env-file does not. */
-static char *
-trim(char *s)
-{
-	size_t len;
-
-	s += strspn(s, " \t\r");
-	len = strlen(s);
-	while (len > 0 && strchr(" \t\r", s[len - 1]) != NULL)
-		len--;
-	if (len >= 2 && strchr("\"'", s[0]) != NULL && s[len - 1] == s[0]) {
-		s++;
-		len -= 2;
-	}
-	s[len] = '\0';
-	return s;
+	if (cmd->run == set_main)
+		return id == O_INTERFACE;
+	/* These variables are the daemon's, and must not change what is signed. */
+	if (id == O_JOIN || id == O_ADMIN_KEY)
+		return cmd->run == agent_main || cmd->run == up_main;
+	return command_accepts(cmd, id);
 }
 
 static int
@@ -301,13 +331,10 @@ parse_variable(struct parser *p, char *var)
 			    (int)MIN(n, 40), var);
 		return 0;
 	}
-	value = trim(var + n + 1);
-	if (value[0] == '\0' || is_overridden_by_flag(p, id) ||
-	    !command_accepts(p->o->command, id))
-		return 0;
-	/* These variables are the daemon's, and must not change what is signed. */
-	if ((id == O_JOIN || id == O_ADMIN_KEY) &&
-	    p->o->command->run != agent_main)
+	value = variable_trim(var + n + 1);
+	if (value[0] == '\0' ||
+	    settings_overrider(&p->o->sources.flags, id) != NOPTS ||
+	    !command_reads_variable(p->o->command, id))
 		return 0;
 	snprintf(spelling, sizeof(spelling), "%.*s", (int)n, var);
 	if (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)
@@ -319,59 +346,12 @@ parse_variable(struct parser *p, char *var)
 static void
 set_defaults(struct conf *c, struct options *o)
 {
-	/* Clear the padding too, because struct conf is passed to the gossip process
-	 * in a memfd. */
-	memset(c, 0, sizeof(*c));
+	pool_free();
+	conf_defaults(c);
 	memset(o, 0, sizeof(*o));
-	c->magic = CONF_MAGIC;
-	c->size = sizeof(*c);
-	c->log_level = LOG_L_WARN;
-	c->cluster_port = DEF_CLUSTER_PORT;
-	c->wireguard_port = DEF_WIREGUARD_PORT;
-	c->relay.rate = DEF_RELAY_RATE;
-	c->hold_down = DEF_HOLD_DOWN;
-	c->forget_after = DEF_FORGET;
-	ipnet_parse(DEF_OVERLAY_NET, &c->overlay);
-	strlcpy(c->interface, DEF_INTERFACE, sizeof(c->interface));
-	strlcpy(c->user, DEF_USER, sizeof(c->user));
 	o->command = command_find("agent");
 	o->admin_file = DEF_ADMIN_FILE;
 	o->expires = DEF_EXPIRES;
-}
-
-static void
-warn_if_in_overlay(struct parser *p, enum opt_id id, const struct ipaddr *a)
-{
-	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
-
-	if (ipnet_contains(&p->c->overlay, a))
-		options_warn(p->o,
-		    "--%s: %s is inside the overlay network %s, so tunnels may "
-		    "hide other hosts of its network; try another "
-		    "--overlay-net",
-		    opts[id].name, ipaddr_str(a, addr),
-		    ipnet_str(&p->c->overlay, net));
-}
-
-static int
-check_overlay_addr(struct parser *p)
-{
-	struct conf *c = p->c;
-	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
-
-	if (c->overlay_addr.len == 0 ||
-	    check_overlay_host(&c->overlay, &c->overlay_addr))
-		return 0;
-	return fail(p,
-	    "--overlay-addr %s: expected a host address inside --overlay-net "
-	    "%s",
-	    ipaddr_str(&c->overlay_addr, addr), ipnet_str(&c->overlay, net));
-}
-
-static bool
-is_relay_port(const struct conf *c, uint16_t port)
-{
-	return c->relay.first <= port && port <= c->relay.last;
 }
 
 /* Refuse options that exclude each other, or that need another option. */
@@ -379,20 +359,14 @@ static int
 check_combinations(struct parser *p)
 {
 	struct options *o = p->o;
-	enum opt_id a, b;
+	enum opt_id id;
 
-	for (a = 0; a < NOPTS; a++)
-		o->given[a] = p->value[a] != NULL;
-	for (a = 0; a < NOPTS; a++)
-		for (b = a + 1; p->value[a] != NULL && b < NOPTS; b++)
-			if (p->value[b] != NULL && opt_excludes(a, b))
-				return fail(p, "--%s cannot be used with --%s",
-				    opts[a].name, opts[b].name);
+	for (id = 0; id < NOPTS; id++)
+		o->given[id] = p->value[id] != NULL;
+	if (options_check_exclusions(o, p->err, p->errlen) == -1)
+		return -1;
 	if (p->o->graph && p->o->operand != NULL)
 		return fail(p, "--graph cannot be used with a NAME");
-	if (p->c->requires_psk && o->psk_file == NULL)
-		return fail(
-		    p, "--require-psk can only be used with --psk-file");
 	if (p->o->now && !p->o->rotate)
 		return fail(p, "--now can only be used with key --rotate");
 	if (o->ticket != NULL && o->operand != NULL)
@@ -406,52 +380,40 @@ check_combinations(struct parser *p)
 	return 0;
 }
 
-/* Refuse values that do not fit together. Some of them may come from an invitation. */
 static int
-check_values(struct parser *p)
+read_settings_for_start(struct parser *p, char *const *envp)
 {
-	struct conf *c = p->c;
+	struct options *o = p->o;
+	const char *error = config_read(
+	    &o->sources.file, p->c->interface, o->config_file);
 
-	if (!p->o->given[O_ADMISSION] && c->admins.n > 0)
-		c->admission = ADMISSION_REQUIRE;
-	if (c->cluster_port == c->wireguard_port)
-		return fail(p,
-		    "--wireguard-port %u: expected another port than "
-		    "--cluster-port",
-		    c->wireguard_port);
-	if (is_relay_port(c, c->cluster_port) ||
-	    is_relay_port(c, c->wireguard_port))
-		return fail(p,
-		    "--relay %u-%u: expected ports without --cluster-port and "
-		    "--wireguard-port",
-		    c->relay.first, c->relay.last);
-	if (c->overlay.ip.len == 16 && c->mtu != 0 && c->mtu < MTU_MIN_IPV6)
-		return fail(p,
-		    "--mtu %u: expected at least 1280 for an IPv6 overlay",
-		    c->mtu);
-	if (check_overlay_addr(p) == -1 ||
-	    route_options_check(c, p->err, p->errlen) == -1)
-		return -1;
-	if (strcmp(c->bind_iface, c->interface) == 0)
-		return fail(p,
-		    "--bind-iface %s: expected another interface than "
-		    "--interface",
-		    c->bind_iface);
-	if (c->debug && p->value[O_LOG_LEVEL] == NULL)
+	if (error != NULL || (error = config_parse(&o->sources.file)) != NULL)
+		return fail(p, "%s", error);
+	if (!o->only_check && rollback_apply(p->c->interface, &o->sources))
+		options_warn(o, "the last change of the settings was rolled "
+				"back, so this start uses the earlier ones; "
+				"correct the change and run `wesher reload`");
+	next_start_load(&o->next, p->c->interface);
+	return options_resolve(p->c, o, envp, p->err, p->errlen);
+}
+
+/* The other commands take two settings from the file, and must work while it is broken. */
+static void
+read_settings_for_command(struct conf *c, struct options *o)
+{
+	static const enum opt_id wanted[] = {O_USER, O_NO_ETC_HOSTS};
+	struct config_file f;
+	size_t i;
+
+	if (c->debug && !o->given[O_LOG_LEVEL])
 		c->log_level = LOG_L_DEBUG;
-	if (p->value[O_BIND_ADDR] != NULL &&
-	    value_is_host_name(p->value[O_BIND_ADDR]))
-		options_warn(p->o,
-		    "--bind-addr %s: a name, so gossip uses all addresses; try "
-		    "an address",
-		    p->value[O_BIND_ADDR]);
-	if (c->ranges.uses_exit_node && c->ranges.dns.len == 0)
-		options_warn(p->o,
-		    "--exit-node: nameservers outside of the tunnels are "
-		    "refused; if names do not resolve, give --dns");
-	warn_if_in_overlay(p, O_BIND_ADDR, &c->bind_addr);
-	warn_if_in_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
-	return 0;
+	if (config_read(&f, c->interface, NULL) != NULL)
+		return;
+	(void)config_parse(&f);
+	for (i = 0; i < sizeof(wanted) / sizeof(wanted[0]); i++)
+		if (!o->given[wanted[i]] && f.settings.value[wanted[i]] != NULL)
+			(void)opt_set(
+			    wanted[i], f.settings.value[wanted[i]], c, o);
 }
 
 int
@@ -462,23 +424,25 @@ options_parse(int argc, char **argv, char **envp, struct conf *c,
 	size_t i;
 
 	set_defaults(c, o);
+	if (has_invitation_argument(argc, argv))
+		return fail(&p, "an invitation is a secret, and other users "
+				"can see arguments: run `wesher up "
+				"--invitation-file -` and paste it");
 	if (parse_arguments(&p, argc, argv) == -1)
 		return -1;
 	/* The help must be available while variables or files are wrong. */
-	if (o->help || o->version || o->command->run == help_main)
+	if (o->help || o->version || o->command->run == help_main ||
+	    o->command->run == version_main)
 		return 0;
 	if (check_command(&p) == -1)
 		return -1;
 	for (i = 0; envp != NULL && envp[i] != NULL; i++)
 		if (parse_variable(&p, envp[i]) == -1)
 			return -1;
-	if (check_combinations(&p) == -1 ||
-	    (o->command->run == agent_main &&
-		invitation_apply(c, o, envp, err, errlen) == -1) ||
-	    check_values(&p) == -1)
+	if (check_combinations(&p) == -1)
 		return -1;
-	if (o->key_file != NULL &&
-	    cluster_key_file_read(c, o, envp, err, errlen) == -1)
-		return -1;
-	return o->psk_file == NULL ? 0 : psk_file_read(c, o, envp, err, errlen);
+	if (o->command->run == agent_main)
+		return read_settings_for_start(&p, envp);
+	read_settings_for_command(c, o);
+	return 0;
 }

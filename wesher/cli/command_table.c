@@ -110,12 +110,29 @@ control_main(struct conf *c, const struct options *o)
 
 /* clang-format off */
 const struct command commands[] = {
+    {.name = "up", .group = "Run", .run = up_main, .root = true,
+	.edits_settings = true,
+	.options = OPTIONS(O_INTERFACE, O_NEW_MESH, ADMIN_OPTIONS,
+	    O_CLUSTER_KEY, O_INIT),
+	.summary = "join a mesh, also at each boot",
+	.description = "Save the options as wesher set does, start the daemon, "
+	    "and wait until this host has joined. Under systemd, also enable "
+	    "the unit. The first time, give --new-mesh, --invitation-file, or "
+	    "a cluster key and --join. The exit status is 3 if the host has "
+	    "not joined yet.",
+	.example = "wesher up --invitation-file -"},
+    {.name = "down", .group = "Run", .run = down_main, .root = true,
+	.options = OPTIONS(O_INTERFACE),
+	.summary = "leave the mesh until the next wesher up",
+	.description = "Leave the mesh as wesher leave does, and disable the "
+	    "systemd unit. Keys and settings stay.",
+	.example = "wesher down"},
     {.name = "agent", .group = "Run", .run = agent_main, .root = true,
 	.summary = "start the daemon (the default command)",
 	.description = "Start the daemon in the background. It builds a tunnel "
 	    "to each host that has the same cluster key. Defaults are in "
-	    "parentheses. Each option below but --help and --version also has a "
-	    "variable, like WESHER_BIND_ADDR for --bind-addr.",
+	    "parentheses. Most options also have a variable, like "
+	    "WESHER_BIND_ADDR for --bind-addr, and a line in wesher.conf(5).",
 	.example = "wesher --cluster-key-file /etc/wesher/cluster-key --join "
 	    "host1"},
     {.name = "leave", .group = "Run", .run = leave_main, .root = true,
@@ -137,6 +154,12 @@ const struct command commands[] = {
 	    "every alive member has a tunnel that had a handshake, 1 if not, and "
 	    "2 if no daemon answers.",
 	.example = "wesher status host2"},
+    {.name = "config", .group = "Inspect", .run = config_main, .root = true,
+	.options = OPTIONS(O_INTERFACE, O_JSON),
+	.summary = "show the settings and their sources",
+	.description = "Show each setting that was given or saved, where it "
+	    "comes from, and whether the running daemon has it yet.",
+	.example = "wesher config --json"},
     {.name = "members", .group = "Inspect", .run = members_main,
 	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
 	.summary = "list who is admitted and who is expelled",
@@ -159,6 +182,21 @@ const struct command commands[] = {
 	    "test up to eight members.",
 	.example = "wesher check host2"},
 
+    {.name = "set", .group = "Change", .run = set_main, .root = true,
+	.edits_settings = true, .options = OPTIONS(O_INTERFACE),
+	.summary = "change settings, and keep the others",
+	.description = "Save the options in the configuration file, and apply "
+	    "them to the running daemon. An empty value, as in --exit-node=, "
+	    "removes a setting. A change that fails or cuts this host off is "
+	    "rolled back.",
+	.example = "wesher set --exit-node vps"},
+    {.name = "reload", .group = "Change", .run = reload_main, .root = true,
+	.options = OPTIONS(O_INTERFACE),
+	.summary = "apply the edited configuration file",
+	.description = "Check the configuration file, and restart the daemon "
+	    "with it. The tunnels stay. A change that fails or cuts this host "
+	    "off is rolled back.",
+	.example = "wesher reload"},
     {.name = "join", .group = "Change", .run = control_main, .root = true,
 	.operand = {"HOST[:PORT]", false, operand_host, HOST_PORT_FORMS,
 	    VALUES_HOSTS},
@@ -225,7 +263,7 @@ const struct command commands[] = {
 	    O_EXPIRES, O_JOIN),
 	.summary = "invite and admit a new host, or make a ticket",
 	.description = "Print an invitation for the host NAME, wait until that "
-	    "host starts with it (wesher --invitation-file -), and admit it. The "
+	    "host starts with it (wesher up --invitation-file -), and admit it. The "
 	    "invitation is valid once, while this command runs. With --ticket in "
 	    "place of NAME, print an invitation for many hosts, and exit.",
 	.example = "wesher invite host2"},
@@ -286,6 +324,11 @@ const struct command commands[] = {
 	.description = "List the commands, or explain one of them. The topic "
 	    "daemon has the options of the daemon.",
 	.example = "wesher help status"},
+    {.name = "version", .group = "Help", .run = version_main,
+	.options = OPTIONS(O_HELP),
+	.summary = "print the version",
+	.description = "Print the version of this program.",
+	.example = "wesher version"},
     {.name = NULL}};
 /* clang-format on */
 
@@ -298,6 +341,25 @@ command_find(const char *name)
 		if (strcmp(cmd->name, name) == 0)
 			return cmd;
 	return NULL;
+}
+
+const char *
+command_nearest(const char *name)
+{
+	/* What other programs call our commands. */
+	static const char *const synonyms[][2] = {{"start", "up"},
+	    {"login", "up"}, {"stop", "down"}, {"logout", "down"},
+	    {"restart", "reload"}, {"show", "status"}, {"peers", "status"},
+	    {"get", "config"}, {"revoke", "expel"}};
+	struct nearest n = {.typed = name};
+	size_t i;
+
+	for (i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++)
+		if (strcmp(name, synonyms[i][0]) == 0)
+			return synonyms[i][1];
+	for (i = 0; commands[i].name != NULL; i++)
+		nearest_consider(&n, commands[i].name);
+	return n.best;
 }
 
 const struct command *
@@ -319,13 +381,14 @@ is_listed(const enum opt_id *list, enum opt_id id)
 bool
 command_shows(const struct command *cmd, enum opt_id id)
 {
-	return id == O_HELP || is_listed(cmd->options, id);
+	return id == O_HELP || is_listed(cmd->options, id) ||
+	       (cmd->edits_settings && opt_is_setting(id));
 }
 
 bool
 command_accepts(const struct command *cmd, enum opt_id id)
 {
-	return is_listed(cmd->options, id) ||
+	return command_shows(cmd, id) ||
 	       is_listed(OPTIONS(CLIENT_OPTIONS, O_LOG_LEVEL, O_DEBUG), id);
 }
 
@@ -340,9 +403,11 @@ need_root(const char *command)
 	return -1;
 }
 
-static int
-print_version(void)
+int
+version_main(struct conf *c, const struct options *o)
 {
+	(void)c;
+	(void)o;
 	printf("wesher " WESHER_VERSION
 #ifdef SANDBOX_NO
 	       " SANDBOX=no"
@@ -357,10 +422,11 @@ command_run(struct conf *c, const struct options *o)
 	const struct command *cmd = o->command;
 
 	if (o->version)
-		return print_version();
+		return version_main(c, o);
 	if (o->help)
 		return help_main(c, o);
-	if (cmd->root && need_root(o->has_command ? cmd->name : "") == -1)
+	if (cmd->root && !o->only_check &&
+	    need_root(o->has_command ? cmd->name : "") == -1)
 		return 1;
 	return cmd->run(c, o);
 }

@@ -34,6 +34,9 @@ int daemon_connect_as_root(const struct conf *c, const struct options *o);
 /* Get the daemon's interface. The process stays root. Returns 0 or -1. */
 int daemon_interface(
     const struct conf *c, const struct options *o, char interface[IFNAMSIZ]);
+/* The same without errors: if no single daemon runs, it is c->interface. */
+void daemon_guess_interface(
+    const struct conf *c, const struct options *o, char interface[IFNAMSIZ]);
 
 /* Returns a non-blocking connection to a control socket, or -1 with errno. ENOENT and
  * ECONNREFUSED mean that no daemon is running. */
@@ -56,6 +59,58 @@ void warn_of_other_mesh(const char *interface);
 int runas_become(const struct runas *as);
 /* Call runas_become() for a user name. Returns 0, or -1 after logging the error. */
 int become_user(const char *user);
+
+/* icmp_echo.c */
+
+/*
+ * The search for the largest packet that passes a tunnel. The caller sends
+ * echoes in rounds and reports the answers. Sizes are those of IP packets
+ * inside the tunnel. All functions are pure.
+ */
+#define SIZE_ROUND_MAX 16 /* echoes in one round, for any MTU below 65536 */
+
+struct size_search {
+	unsigned mtu; /* MTU of the interface */
+	unsigned largest; /* largest size that was answered, or 0 */
+	unsigned repeats; /* further answers of the largest size */
+	unsigned rounds;
+};
+
+enum size_result {
+	SIZE_SEARCHING,
+	SIZE_PASSES, /* packets of the full MTU pass */
+	SIZE_LIMITED, /* packets above `largest` are dropped */
+	SIZE_SILENT, /* no echo was answered */
+	SIZE_LOSSY /* too few echoes were answered to tell */
+};
+
+/* Start a round. Returns the number of sizes, to be sent in this order. */
+size_t size_search_round(struct size_search *s, unsigned sizes[SIZE_ROUND_MAX]);
+void size_search_answered(struct size_search *s, unsigned size);
+enum size_result size_search_result(const struct size_search *s);
+
+/* ICMP sockets that are bound to the WireGuard interface. */
+struct icmp_echo {
+	int fd[2]; /* IPv4 and IPv6; -1 if this user may not ping */
+	unsigned mtu; /* MTU of the interface */
+};
+
+struct icmp_target {
+	struct ipaddr overlay;
+	struct size_search search;
+};
+
+/* Call this before dropping root. */
+void icmp_echo_open(struct icmp_echo *e, const char *interface);
+void icmp_echo_close(struct icmp_echo *e);
+/* Is there a socket that can send to this address? */
+bool icmp_echo_can_send(const struct icmp_echo *e, const struct ipaddr *to);
+/* Run the searches in parallel until each has a result, for at most 6 s. */
+void icmp_echo_search(
+    const struct icmp_echo *e, struct icmp_target *targets, size_t n);
+/* Send one round of echoes. Returns whether any target answers within timeout ms. */
+bool icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets,
+    size_t n, int timeout);
 
 /* reply.c */
 

@@ -206,6 +206,14 @@ daemon_interface(
 }
 
 void
+daemon_guess_interface(
+    const struct conf *c, const struct options *o, char interface[IFNAMSIZ])
+{
+	if (o->given[O_INTERFACE] || count_daemons(interface) != 1)
+		strlcpy(interface, c->interface, IFNAMSIZ);
+}
+
+void
 warn_of_other_mesh(const char *interface)
 {
 	char found[IFNAMSIZ];

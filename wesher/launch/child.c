@@ -105,6 +105,7 @@ child_main(const struct child *c, pid_t parent)
 	(void)signal(SIGINT, SIG_IGN);
 	(void)signal(SIGTERM, SIG_IGN);
 	(void)signal(SIGHUP, SIG_IGN);
+	(void)signal(SIGUSR1, SIG_IGN);
 	drop_root(c);
 	/* Until the exec, this process has a copy of the command's memory, with
 	 * the keys. */

@@ -61,7 +61,7 @@ prepare_setup(
 	s->overlay = pol->overlay;
 	strlcpy(s->interface, pol->interface, sizeof(s->interface));
 	strlcpy(s->domains, pol->hosts_domains, sizeof(s->domains));
-	(void)gethostname(s->own_name, sizeof(s->own_name) - 1);
+	strlcpy(s->own_name, pol->hostname, sizeof(s->own_name));
 	fds[HOSTS_FD_DIR] = owned_hosts_dir(ETC_DIR, s->file);
 	/* Only root may open the lock file, because whoever can open it can
 	 * lock it. */

@@ -47,6 +47,7 @@ launch_policy(const struct conf *c, struct policy *out)
 	    .requires_psk = c->requires_psk,
 	    .ranges = c->ranges,
 	};
+	strlcpy(out->hostname, c->hostname, sizeof(out->hostname));
 	strlcpy(out->interface, c->interface, sizeof(out->interface));
 	strlcpy(out->bind_iface, c->bind_iface, sizeof(out->bind_iface));
 	strlcpy(
@@ -57,15 +58,18 @@ launch_policy(const struct conf *c, struct policy *out)
 	out->only_warn = c->admission == ADMISSION_WARN;
 }
 
-static void __attribute__((format(printf, 3, 4)))
-watch_file(struct handover_watched *w, bool rekeys, const char *fmt, ...)
+enum watched_kind { WATCHED_PROGRAM, WATCHED_SETTINGS, WATCHED_IDENTITY };
+
+static void __attribute__((format(printf, 3, 4))) watch_file(
+    struct handover_watched *w, enum watched_kind kind, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
 	(void)vsnprintf(w->path, sizeof(w->path), fmt, ap);
 	va_end(ap);
-	w->rekeys = rekeys;
+	w->rekeys = kind == WATCHED_IDENTITY;
+	w->has_settings = kind == WATCHED_SETTINGS;
 }
 
 void
@@ -78,15 +82,20 @@ launch_watch(struct handover *h, const struct launch *l, const char *etcdir,
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", l->gossip_fd);
 	n = readlink(link, program, sizeof(program));
-	watch_file(w++, false, "%s", l->priv);
-	watch_file(w++, false, "%.*s", n < 0 ? 0 : (int)n, program);
+	watch_file(w++, WATCHED_PROGRAM, "%s", l->priv);
+	watch_file(w++, WATCHED_PROGRAM, "%.*s", n < 0 ? 0 : (int)n, program);
 	/* These files have the options of the units and services. */
-	watch_file(w++, false, "%s/default/wesher", etcdir);
-	watch_file(w++, false, "%s/wesher/%s.env", etcdir, h->pol.interface);
-	watch_file(w++, false, "%s/conf.d/wesher", etcdir);
-	watch_file(w++, true, "%s/hostname", etcdir);
-	watch_file(w++, true, "%s/%s.key", keydir, h->pol.interface);
-	watch_file(w, false, "%s", l->access.local_file);
+	watch_file(w++, WATCHED_SETTINGS, "%s/default/wesher", etcdir);
+	watch_file(w++, WATCHED_SETTINGS, "%s/wesher/%s.env", etcdir,
+	    h->pol.interface);
+	watch_file(w++, WATCHED_SETTINGS, "%s/conf.d/wesher", etcdir);
+	if (l->config_file != NULL)
+		watch_file(w++, WATCHED_SETTINGS, "%s", l->config_file);
+	if (!l->has_own_name)
+		watch_file(w++, WATCHED_IDENTITY, "%s/hostname", etcdir);
+	watch_file(
+	    w++, WATCHED_IDENTITY, "%s/%s.key", keydir, h->pol.interface);
+	watch_file(w, WATCHED_SETTINGS, "%s", l->access.local_file);
 }
 
 /* Duplicate fd to a number above those that wesher-priv expects. */
@@ -128,7 +137,7 @@ static void
 start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 {
 	struct child child = {.exe = l->gossip_fd};
-	char why[512], name[NAME_MAX_LEN + 1] = "";
+	char why[512];
 	int sv[2], logpipe[2];
 
 	if (runas_find(c->user, &child.user, why, sizeof(why)) == -1)
@@ -137,14 +146,14 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	/* Lock first, so that the control socket of a running daemon is not
 	 * replaced. */
 	pass_fd(h, HANDOVER_FD_LOCK, dirs_lock(RUN_DIR, c->interface));
+	if (l->on_locked != NULL)
+		l->on_locked(c);
 	child.fds[PRIV_FD_CONF] = l->conf_fd;
 	child.fds[PRIV_FD_GO_STATE] = dirs_go_state(STATE_DIR, c->interface);
 	child.fds[PRIV_FD_UDP] = listen_cluster(c, SOCK_DGRAM);
 	child.fds[PRIV_FD_TCP] = listen_cluster(c, SOCK_STREAM);
 	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
-	/* wesher-priv checks the name. */
-	(void)gethostname(name, sizeof(name) - 1);
-	child.fds[PRIV_FD_METRICS] = listen_metrics(c, name);
+	child.fds[PRIV_FD_METRICS] = listen_metrics(c, c->hostname);
 	child.fds[PRIV_FD_FALLBACK] = listen_fallback(c, &h->pol.fallback_port);
 	/* The log pipe is non-blocking too, so that a full pipe cannot stall
 	 * the gossip process. */

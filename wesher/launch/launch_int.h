@@ -29,7 +29,7 @@ int background_fork(ready_hook *hook, const struct conf *c);
  * pipe. */
 int background_when_ready(ready_hook *hook, const struct conf *c);
 
-/* Block INT, TERM, HUP and CHLD and return a non-blocking signalfd(2) of them;
+/* Block INT, TERM, HUP, USR1 and CHLD and return a non-blocking signalfd(2) of them;
  * ignore PIPE. fatal()s. */
 int background_signals(void);
 
@@ -119,7 +119,10 @@ struct launch {
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
 	struct launch_access access;
-	ready_hook *on_ready; /* or NULL */
+	/* The remaining fields are those of struct exec_params. */
+	const char *config_file;
+	bool has_own_name;
+	ready_hook *on_locked, *on_ready;
 };
 
 /*

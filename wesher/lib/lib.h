@@ -122,6 +122,17 @@ void name_list_add(struct name_list *list, const char *name);
 void name_list_append(
     char *text, size_t size, const char *what, const struct name_list *list);
 
+/* nearest.c */
+
+struct nearest {
+	const char *typed;
+	const char *best; /* NULL while no word is near */
+	size_t distance;
+};
+
+/* Make the word n->best if it is nearer to n->typed than the earlier ones. */
+void nearest_consider(struct nearest *n, const char *word);
+
 /* problem.c */
 
 /* What is wrong with this host: wesher(8), PROBLEMS. */

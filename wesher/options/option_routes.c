@@ -4,7 +4,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "wesher/options/options_int.h"
 
@@ -177,10 +176,9 @@ int
 route_options_check(const struct conf *c, char *err, size_t len)
 {
 	const struct route_options *r = &c->ranges;
-	char host[NAME_MAX_LEN + 1] = "";
+	const char *host = c->hostname;
 	size_t i;
 
-	(void)gethostname(host, sizeof(host) - 1);
 	for (i = 0; i < r->n; i++)
 		if (r->v[i].net.bits == 0 && strcmp(r->v[i].from, host) == 0) {
 			snprintf(err, len,

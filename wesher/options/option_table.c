@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "wesher/lib/lib.h"
 #include "wesher/options/options_int.h"
 
 /* The C type of a field selects its parser, so a row cannot have the wrong one. */
@@ -85,6 +86,9 @@ const struct opt opts[NOPTS] = {
 	"the name of a file",
 	"read the key's passphrase from a file (ask on the terminal)",
 	IN_OPTIONS(pass_file)},
+    [O_NEW_MESH] = {"new-mesh", NULL, F_BOOL | F_NOENV, NULL, "true or false",
+	"create a mesh with signed members, and this host as its relay",
+	IN_OPTIONS(new_mesh)},
     [O_CLUSTER_KEY] = {"cluster-key", "KEY[,KEY]", F_SECRET | F_EMPTY, NULL, "",
 	"cluster key, 32 bytes in base64 (the saved key)", CUSTOM},
     [O_CLUSTER_KEY_FILE] = {"cluster-key-file", "FILE", 0, VALUES_FILES,
@@ -100,6 +104,10 @@ const struct opt opts[NOPTS] = {
 	"members to join: HOST, HOST:PORT or [V6]:PORT", CUSTOM},
     [O_INIT] = {"init", NULL, F_BOOL, NULL, "true or false",
 	"discard the saved members and keys", IN_CONF(init)},
+    [O_HOSTNAME] = {"hostname", "NAME", F_EMPTY, NULL,
+	"a host name of up to 64 letters, digits, hyphens and dots that is not "
+	"reserved, as localhost is",
+	"this host's name in the mesh (the kernel's host name)", CUSTOM},
     [O_BIND_ADDR] = {"bind-addr", "ADDR", F_EMPTY, NULL,
 	"a unicast address of this host", "address for gossip (all)", CUSTOM},
     [O_BIND_IFACE] = {"bind-iface", "IFACE", F_EMPTY, VALUES_DEVICES,
@@ -222,6 +230,13 @@ const struct opt opts[NOPTS] = {
     [O_PRIV] = {"priv", "PATH", 0, VALUES_FILES,
 	"the path of a wesher-priv program",
 	"wesher-priv to run, for developers", IN_OPTIONS(priv)},
+    [O_CONFIG_FILE] = {"config-file", "FILE", F_NOENV, VALUES_FILES,
+	"the name of a file",
+	"the configuration file (/etc/wesher/INTERFACE.conf)",
+	IN_OPTIONS(config_file)},
+    [O_CHECK_CONFIG] = {"check-config", NULL, F_BOOL | F_NOENV, NULL,
+	"true or false", "only check the settings and the files that they name",
+	IN_OPTIONS(only_check)},
     [O_VERSION] = {"version", NULL, F_BOOL | F_NOENV, NULL, "",
 	"print the version", CUSTOM},
     [O_HELP] = {"help", NULL, F_BOOL | F_NOENV, NULL, "", "print the help",
@@ -236,7 +251,46 @@ static const struct {
 char
 opt_letter(enum opt_id id)
 {
-	return id == O_DEBUG ? 'd' : id == O_HELP ? 'h' : '\0';
+	static const char letters[NOPTS] = {[O_DEBUG] = 'd',
+	    [O_CONFIG_FILE] = 'f',
+	    [O_HELP] = 'h',
+	    [O_CHECK_CONFIG] = 'n'};
+
+	return letters[id];
+}
+
+bool
+opt_is_setting(enum opt_id id)
+{
+	return id > O_CLUSTER_KEY && !(opts[id].flags & F_NOENV) &&
+	       id != O_INIT && id != O_INTERFACE && id != O_DEBUG &&
+	       id != O_PRIV;
+}
+
+bool
+opt_is_fixed(enum opt_id id)
+{
+	return id == O_HOSTNAME || id == O_OVERLAY_NET ||
+	       id == O_OVERLAY_ADDR || id == O_CLUSTER_PORT || id == O_USER ||
+	       id == O_ADMIN_KEY || id == O_ADMISSION;
+}
+
+bool
+opt_gives_key(enum opt_id id)
+{
+	return id == O_CLUSTER_KEY || id == O_CLUSTER_KEY_FILE ||
+	       id == O_INVITATION_FILE;
+}
+
+const char *
+opt_nearest(const char *name)
+{
+	struct nearest n = {.typed = name};
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++)
+		nearest_consider(&n, opts[id].name);
+	return n.best;
 }
 
 bool
@@ -253,6 +307,7 @@ opt_excludes(enum opt_id a, enum opt_id b)
 	    {O_CLUSTER_KEY, O_CLUSTER_KEY_FILE},
 	    {O_CLUSTER_KEY, O_INVITATION_FILE},
 	    {O_CLUSTER_KEY_FILE, O_INVITATION_FILE},
+	    {O_NEW_MESH, O_INVITATION_FILE}, {O_NEW_MESH, O_JOIN},
 	    {O_BIND_ADDR, O_BIND_IFACE}, {O_GENERATE, O_NEW_WIREGUARD},
 	    {O_GENERATE, O_ROTATE}, {O_ROTATE, O_NEW_WIREGUARD},
 	    {O_GRAPH, O_JSON}, {O_GRAPH, O_VERBOSE}, {O_GRAPH, O_WATCH}};

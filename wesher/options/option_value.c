@@ -14,6 +14,12 @@
 #include "wesher/lib/lib.h"
 #include "wesher/options/options_int.h"
 
+#define HOSTNAME_LEN_MAX 64 /* as for the kernel's name */
+
+const char *const admission_names[] = {[ADMISSION_OFF] = "off",
+    [ADMISSION_WARN] = "warn",
+    [ADMISSION_REQUIRE] = "require"};
+
 int
 value_bool(const char *s, bool *out)
 {
@@ -301,12 +307,8 @@ set_trusted_ifaces(const char *v, struct conf *c)
 static int
 set_admission(const char *v, uint32_t *out)
 {
-	static const char *const modes[] = {[ADMISSION_OFF] = "off",
-	    [ADMISSION_WARN] = "warn",
-	    [ADMISSION_REQUIRE] = "require"};
-
 	for (*out = 0; *out <= ADMISSION_REQUIRE; (*out)++)
-		if (strcmp(v, modes[*out]) == 0)
+		if (strcmp(v, admission_names[*out]) == 0)
 			return 0;
 	return -1;
 }
@@ -365,6 +367,12 @@ set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
 	switch (id) {
 	case O_JOIN:
 		return value_join(s, c);
+	case O_HOSTNAME:
+		strlcpy(c->hostname, s, sizeof(c->hostname));
+		return strlen(s) <= HOSTNAME_LEN_MAX &&
+			       check_hostname(s, strlen(s))
+			   ? 0
+			   : -1;
 	case O_BIND_ADDR:
 		return set_bind_addr(s, c);
 	case O_BIND_IFACE:
@@ -470,4 +478,13 @@ options_warn(struct options *o, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(o->warn[o->nwarn++], OPT_LINE, fmt, ap);
 	va_end(ap);
+}
+
+void
+options_log_warnings(const struct options *o)
+{
+	unsigned i;
+
+	for (i = 0; i < o->nwarn; i++)
+		log_warnx("%s", o->warn[i]);
 }

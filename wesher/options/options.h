@@ -1,6 +1,6 @@
 /*
- * With which settings does this host run? They come from options, variables, an
- * invitation, and the files in which root keeps the settings of earlier starts. The
+ * With which settings does this host run? They come from flags, variables, the
+ * configuration file, an invitation, and the files in which root keeps earlier settings. The
  * daemon's settings end up in struct conf, and the others in struct options.
  */
 #ifndef WESHER_OPTIONS_OPTIONS_H
@@ -53,11 +53,13 @@ enum opt_id {
 	O_PASSPHRASE_FILE,
 	O_NEW_ADMIN_FILE,
 	O_NEW_PASSPHRASE_FILE,
+	O_NEW_MESH,
 	O_CLUSTER_KEY, /* The daemon's options start here. */
 	O_CLUSTER_KEY_FILE,
 	O_INVITATION_FILE,
 	O_JOIN,
 	O_INIT,
+	O_HOSTNAME,
 	O_BIND_ADDR,
 	O_BIND_IFACE,
 	O_ADVERTISE_ADDR,
@@ -96,9 +98,46 @@ enum opt_id {
 	O_DEBUG,
 	O_USER,
 	O_PRIV,
+	O_CONFIG_FILE,
+	O_CHECK_CONFIG,
 	O_VERSION,
 	O_HELP,
 	NOPTS
+};
+
+/* Options as text; NULL if not given. A list has commas, a switch is "true" or "false",
+ * and the cluster key is only a placeholder. */
+struct settings {
+	const char *value[NOPTS];
+};
+
+#define CONFIG_BYTES_MAX 131072
+
+struct config_file {
+	const char *path;
+	bool is_chosen; /* -f has named it. */
+	const char *bytes; /* NULL if the file does not exist */
+	size_t len;
+	/* config_parse() fills these two. */
+	struct settings settings;
+	unsigned line[NOPTS]; /* the first line of each setting */
+};
+
+/* The sources of a start's settings. Each overrides the later ones. */
+enum source { SOURCE_FLAG, SOURCE_ENVIRONMENT, SOURCE_FILE };
+struct sources {
+	struct settings flags, variables;
+	struct config_file file;
+};
+
+#define INVITATION_MAX 8192
+#define NEXT_KEYS_SIZE (CONF_KEYS * BASE64_SIZE(CLUSTER_KEY_LEN))
+
+/* What `wesher up` passes to the next start, as the values of options. "" is not set. */
+struct next_start {
+	bool init;
+	char keys[NEXT_KEYS_SIZE], admins[ADMINS_TEXT];
+	char invitation[INVITATION_MAX];
 };
 
 /* The mesh's settings in an invitation. A field of zeros is not set. */
@@ -109,12 +148,13 @@ struct mesh_settings {
 };
 
 /* The parts of the command line and the environment that are not passed to the daemon.
- * Strings point into argv or envp, and are NULL if they were not given. */
+ * Strings point into argv, envp or the pool, and are NULL if they were not given. */
 struct options {
 	const struct command *command; /* defaults to agent */
 	bool has_command; /* The command line names a command. */
 	bool help, version; /* Parsing stopped at this flag. */
-	bool given[NOPTS]; /* The option was set by a flag or a variable. */
+	bool given[NOPTS]; /* One of the sources has set the option. */
+	struct sources sources;
 	const char *operand; /* the command's first operand, validated */
 	const char *name; /* the second operand, as in `device add NAME` */
 	const char *words[OPT_WORDS_MAX]; /* the operands after `rules TASK` */
@@ -125,6 +165,11 @@ struct options {
 	/* For a start. Parsing has already read all files but rules_file. */
 	const char *key_file, *psk_file, *invitation_file, *rules_file;
 	const char *priv; /* path of wesher-priv */
+	const char *config_file; /* -f */
+	bool only_check; /* -n: nothing may be written. */
+	bool new_mesh;
+	struct next_start next;
+	bool uses_next; /* No flag or variable overrides `next`. */
 	uint8_t psk[PSK_LEN];
 	struct mesh_settings
 	    invited; /* from this invitation or an earlier one */
@@ -197,6 +242,14 @@ extern const struct opt opts[NOPTS];
 
 /* Returns the letter of an option's short form, or 0. */
 char opt_letter(enum opt_id id);
+/* May the option be in the configuration file? */
+bool opt_is_setting(enum opt_id id);
+/* Would a change of the option cut a running host off, or be impossible to undo? */
+bool opt_is_fixed(enum opt_id id);
+/* Does the option give a cluster key or an invitation? */
+bool opt_gives_key(enum opt_id id);
+/* Returns the name of the option that a misspelt name resembles, or NULL. */
+const char *opt_nearest(const char *name);
 /* Does the option select what is signed? Only one such option can be given, once. */
 bool opt_is_action(enum opt_id id);
 /* Is it an error to give both options? */
@@ -228,6 +281,7 @@ const char *value_for_error(const char *s, char *buf, size_t buflen);
 /* Queue a warning in o->warn. It is dropped if the queue is full. */
 void options_warn(struct options *o, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+void options_log_warnings(const struct options *o);
 
 /* option_keyfile.c: errors return -1 with a message that reveals no part of a key. */
 
@@ -253,6 +307,124 @@ int route_option_add(enum opt_id id, const char *s, struct route_options *r,
 /* Check the routes against the other options. Returns 0, or -1 with a message in err. */
 int route_options_check(const struct conf *c, char *err, size_t len);
 
+/* settings.c */
+
+/* Memory that stays valid until pool_free(). These exit when out of memory. */
+char *pool_alloc(size_t size);
+char *pool_copy(const char *bytes, size_t len); /* appends a NUL */
+char *pool_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+void pool_free(void);
+
+/* Returns the items of a list with commas that the other list lacks. */
+const char *list_without(const char *list, const char *other);
+/* Set a value without checking it. The items of a list are appended. */
+void settings_add(struct settings *s, enum opt_id id, const char *value);
+/* In these comparisons NULL equals "". */
+bool value_eq(const char *a, const char *b);
+bool settings_eq(const struct settings *a, const struct settings *b);
+/* Returns the option of s that is id or excludes it, or NOPTS. */
+enum opt_id settings_overrider(const struct settings *s, enum opt_id id);
+/* Put the current directory before all relative paths. */
+void settings_make_absolute(struct settings *s);
+/* Does the path mean the same file to a later process? */
+bool path_is_permanent(const char *path);
+
+extern const char *const source_names[SOURCE_FILE + 1];
+/* The source that decides an option, and its value there, which may be NULL. */
+enum source sources_origin(const struct sources *s, enum opt_id id);
+const char *sources_value(const struct sources *s, enum opt_id id);
+/* Copy an error message. If it names an --option from the file, put "FILE:LINE: " first. */
+const char *sources_locate(const struct sources *s, const char *message);
+
+/* config_text.c, config_file.c: a string that is returned is an error, and NULL success. */
+
+/* Fill the settings from the bytes. After a mistake they still have all good lines. */
+const char *config_parse(struct config_file *f);
+/* Change a setting in the bytes; "" removes it. Call config_parse() afterwards. */
+const char *
+config_edit(struct config_file *f, enum opt_id id, const char *value);
+
+/* Set the directory of the files. Until then there are none, so that tests do not depend
+ * on the machine's. */
+void config_use_dir(const char *dir);
+/* Read the bytes of the chosen file, or if that is NULL of the interface's, which may be
+ * missing. */
+const char *
+config_read(struct config_file *f, const char *interface, const char *chosen);
+/* Do both have the same bytes? */
+bool config_eq(const struct config_file *a, const struct config_file *b);
+/* Why the commands must not write the file, such as "is a link". */
+const char *config_why_read_only(const struct config_file *f);
+/* Write the bytes atomically to the path with this suffix; without bytes, remove that
+ * file. Returns 0, or -1 after logging the error. */
+int config_write(const struct config_file *f, const char *suffix);
+
+/* variables.c */
+
+#define SERVICE_ENV_FILE "/etc/default/wesher"
+
+/* Strip blanks and a pair of quotes from a variable's value, in place. */
+char *variable_trim(char *s);
+/* Apply NAME=VALUE, which is modified. Returns the daemon's option, or NOPTS. */
+enum opt_id variable_assign(struct settings *s, char *assignment);
+/* Apply an environment file, if it exists. origin gets the path for each option there. */
+void
+variables_read(const char *path, struct settings *s, const char *origin[NOPTS]);
+/* For a start by hand, warn of each setting that only the service would have. */
+void variables_warn_unused(const char *interface, const struct sources *used);
+
+/* resolve.c: errors return -1 with a message in err. */
+
+void conf_defaults(struct conf *c);
+/* Parse a value into its field. label precedes it in a message: "--mtu " or
+ * "WESHER_MTU=". */
+int opt_apply(enum opt_id id, const char *label, const char *value,
+    struct conf *c, struct options *o, char *err, size_t errlen);
+/* Refuse given options that exclude each other. */
+int options_check_exclusions(const struct options *o, char *err, size_t errlen);
+/* Fill c for a start from o->sources and o->next, check it, and read the files of keys.
+ * Only the interface and the cluster keys of c are kept. */
+int options_resolve(struct conf *c, struct options *o, char *const *envp,
+    char *err, size_t errlen);
+/* The value in c of an option that is fixed or can be saved; otherwise NULL. */
+const char *opt_format(enum opt_id id, const struct conf *c);
+
+/* start_record.c */
+
+struct start_record {
+	pid_t pid;
+	bool is_foreground;
+	struct sources sources; /* with absolute paths */
+	struct settings fixed; /* opt_format() of each fixed option */
+};
+
+/* A failure is logged as a warning. */
+void start_record_store(const struct start_record *r, const char *interface);
+/* Returns false, and zeroes r, if the last daemon has left no record. */
+bool start_record_load(struct start_record *r, const char *interface);
+/* Get the name with which the daemon was started. Without a record, guess it. */
+void start_record_host_name(const char *interface, char name[NAME_MAX_LEN + 1]);
+
+/* Make starts use the good file and variables in place of the rejected ones, until
+ * rollback_clear() or a reboot. This serves files that wesher does not write. */
+void rollback_store(const char *interface, const struct sources *good,
+    const struct sources *rejected);
+void rollback_clear(const char *interface);
+/* Returns whether it has replaced anything in s. */
+bool rollback_apply(const char *interface, struct sources *s);
+
+/* next_start.c */
+
+void next_start_load(struct next_start *n, const char *interface);
+/* Returns 0, or -1 after logging the error. */
+int next_start_store(const struct next_start *n, const char *interface);
+/* Is there a cluster key or an invitation? */
+bool next_start_has_secret(const struct next_start *n);
+/* All but the invitation serves only one successful start. */
+bool next_start_has_once(const struct next_start *n);
+void next_start_forget_once(const char *interface);
+void next_start_forget_invitation(const char *interface);
+
 /* invitation.c */
 
 /*
@@ -261,7 +433,6 @@ int route_options_check(const struct conf *c, char *err, size_t len);
  * the text lacks the setting.
  */
 #define INVITATION_PREFIX "wesher-invitation-1-"
-#define INVITATION_MAX	  8192
 #define TICKET_SECRET_LEN 64
 
 /* Returns the length of the text, or 0 if it is too long or a name is not UTF-8. */
@@ -282,14 +453,20 @@ void ticket_keys(const uint8_t secret[INVITE_SECRET_LEN],
  */
 int invitation_apply(struct conf *c, struct options *o, char *const *envp,
     char *err, size_t errlen);
+/* Read an invitation into text, without what surrounds it. Returns NULL, or a message. */
+const char *invitation_fetch(const char *file, char text[INVITATION_MAX]);
 /* Save the settings of an invitation, or discard the saved settings with --init. */
 void saved_invitation_update(const struct conf *c, const struct options *o);
 
 /* saved_admins.c */
 
+#define ADMISSION_NEEDS_KEY "--admission: give --admin-key, too"
+
 /* Before a start, fill in the admission mode, the administrators and the mesh id from
  * root's files, and update those files. Exits on an error. */
 void saved_admins_update(struct conf *c, const struct options *o);
+/* Fill in the mode and the administrators as a start would, but write nothing. */
+void saved_admins_predict(struct conf *c, bool mode_is_given);
 /* Forget the administrators, after a start with --admission off has succeeded. */
 void saved_admins_remove(const char *interface);
 /* Get the administrators' keys of the last start, with replaced keys mapped to their
@@ -308,6 +485,10 @@ const struct ledger *saved_ledger(const char *interface);
 void saved_ports_update(struct conf *c);
 
 /* saved_rules.c */
+
+#define RULES_NEED_KEY                                                    \
+	"--require-rules: signed rules need --admin-key; without it use " \
+	"--rules-file"
 
 struct saved_rules {
 	struct rules signed_rules;

@@ -6,6 +6,8 @@
 
 /* option_value.c */
 
+extern const char *const admission_names[ADMISSION_REQUIRE + 1];
+
 /* Return the next item of a comma-separated list without surrounding blanks, and advance
  * *s past it. Empty items are skipped. Returns NULL at the end of the list. */
 const char *value_next_item(const char **s, size_t *len);
@@ -19,8 +21,11 @@ const char *root_file_path(
 /* Read a text file of at most max bytes. Returns a string for free(3), or NULL with
  * errno, which is EPERM if a user other than root can write the file. */
 char *root_file_load(const char *interface, const char *suffix, size_t max);
+/* Replace a text file atomically, or remove it if the text is empty. Returns 0 or -errno. */
+int
+root_file_replace(const char *interface, const char *suffix, const char *text);
 /*
- * Replace a text file atomically, or remove it if the text is empty. On failure a warning
+ * The same during a start. On failure a warning
  * names the option that the next start will need. Nothing is written while a daemon holds
  * the pid file: this start is going to fail, and must not change that daemon's files.
  */

@@ -44,26 +44,38 @@ root_file_load(const char *interface, const char *suffix, size_t max)
 	return NULL;
 }
 
+int
+root_file_replace(const char *interface, const char *suffix, const char *text)
+{
+	char path[ROOT_PATH_SIZE], tmp[ROOT_PATH_SIZE + 1];
+	const int dir = root_dir_open();
+	int err = 0;
+
+	/* If the directory is missing, the start reports that. */
+	if (dir == -1)
+		return 0;
+	snprintf(
+	    tmp, sizeof(tmp), "%s~", root_file_path(interface, suffix, path));
+	if (text[0] != '\0')
+		err = file_replace(dir, path, tmp, text, strlen(text));
+	else if (unlink(path) == 0)
+		err = file_sync_dir(dir);
+	close(dir);
+	return err;
+}
+
 void
 root_file_store(const char *interface, const char *suffix, const char *text,
     const char *option)
 {
-	char path[ROOT_PATH_SIZE], tmp[ROOT_PATH_SIZE + 1];
-	int dir, err = 0;
+	char path[ROOT_PATH_SIZE];
+	int err;
 
-	/* If the directory is missing, wesher-priv reports that. */
-	if (pidfile_is_held(interface) || (dir = root_dir_open()) == -1)
-		return;
-	snprintf(
-	    tmp, sizeof(tmp), "%s~", root_file_path(interface, suffix, path));
-	if (text[0] == '\0')
-		(void)unlink(path);
-	else
-		err = file_replace(dir, path, tmp, text, strlen(text));
-	if (err != 0)
-		log_warnx("%s: %s: the next start needs %s, too", path,
-		    strerror(-err), option);
-	close(dir);
+	if (!pidfile_is_held(interface) &&
+	    (err = root_file_replace(interface, suffix, text)) != 0)
+		log_warnx("%s: %s: the next start needs %s, too",
+		    root_file_path(interface, suffix, path), strerror(-err),
+		    option);
 }
 
 int

@@ -189,11 +189,25 @@ saved_admins_update(struct conf *c, const struct options *o)
 	if (c->admins.n == 0 && !off)
 		use_saved_admins(c, o, &s);
 	if (c->admission != ADMISSION_OFF && c->admins.n == 0)
-		fatalx("--admission: give --admin-key, too");
+		fatalx(ADMISSION_NEEDS_KEY);
 	if (c->admission != ADMISSION_OFF)
 		start_with_admission(c, o, &s);
 	else if (c->init && !pidfile_is_held(c->interface))
 		forget_mesh(c->interface);
+}
+
+void
+saved_admins_predict(struct conf *c, bool mode_is_given)
+{
+	const struct ledger *l = saved_ledger(c->interface);
+	const struct admins_file s = load(c->interface);
+
+	if (c->admins.n == 0 && !mode_is_given)
+		c->admission = s.admission;
+	if (c->admins.n == 0)
+		c->admins = s.admins;
+	if (l != NULL)
+		ledger_update_admins(l, &c->admins);
 }
 
 void

@@ -64,15 +64,14 @@ void
 saved_invitation_update(const struct conf *c, const struct options *o)
 {
 	const struct mesh_settings *s = &o->invited;
-	char text[TEXT_SIZE] = "", net[IPNET_STRLEN],
-	     host[NAME_MAX_LEN + 1] = "";
+	char text[TEXT_SIZE] = "", net[IPNET_STRLEN];
 
-	(void)gethostname(host, sizeof(host) - 1);
 	if (c->invitation.is_set)
 		snprintf(text, sizeof(text), "%s %s %u %u %d %s\n",
 		    o->fingerprint,
 		    s->overlay.ip.len != 0 ? ipnet_str(&s->overlay, net) : "-",
-		    s->cluster_port, s->wireguard_port, s->allow_static, host);
+		    s->cluster_port, s->wireguard_port, s->allow_static,
+		    c->hostname);
 	if (c->invitation.is_set || c->init)
 		root_file_store(
 		    c->interface, INVITED_SUFFIX, text, "the invitation");
@@ -132,7 +131,6 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
     const struct invited_file *s)
 {
 	uint8_t hash[crypto_generichash_BYTES_MIN];
-	char host[NAME_MAX_LEN + 1] = "";
 	uint32_t i;
 
 	for (i = 0; i < inv->njoin; i++)
@@ -143,13 +141,12 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	    INVITE_SECRET_LEN, NULL, 0);
 	sodium_bin2hex(
 	    o->fingerprint, sizeof(o->fingerprint), hash, sizeof(hash));
-	(void)gethostname(host, sizeof(host) - 1);
 	c->invitation = inv->invitation;
 	c->invitation.is_new = strcmp(s->fingerprint, o->fingerprint) != 0;
 	/* A disk image may contain the key of a first start, made when the package was
 	 * installed. */
 	o->is_clone = s->name[0] != '\0'
-			  ? strcmp(s->name, host) != 0
+			  ? strcmp(s->name, c->hostname) != 0
 			  : inv->invitation.ticket.sig.kind == RECORD_TICKET &&
 				!saved_admins_exist(c->interface);
 	if (c->invitation.is_new && inv->nkeys == 0 && o->given[O_ADMISSION] &&
@@ -166,6 +163,49 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 	o->invited = (struct mesh_settings){inv->overlay, inv->cluster_port,
 	    inv->wireguard_port, inv->allow_static};
 	return NULL;
+}
+
+static const char *
+explain_error(const char *file, int error, char *const *envp, char why[200])
+{
+	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
+	    error == EFBIG)
+		return "expected the line that `wesher invite` printed";
+	service_file_error(file, error, envp, why, 200);
+	return why;
+}
+
+const char *
+invitation_fetch(const char *file, char text[INVITATION_MAX])
+{
+	struct conf inv = {0};
+	int error = read_invitation(file, &inv);
+	char why[200], shown[80];
+
+	if (error == 0 && invitation_write(&inv, text) == 0)
+		error = EFBIG;
+	sodium_memzero(&inv, sizeof(inv));
+	if (error == 0)
+		return NULL;
+	return pool_printf("--invitation-file %s: %s",
+	    value_for_error(file, shown, sizeof(shown)),
+	    explain_error(file, error, environ, why));
+}
+
+/* Apply the invitation that `wesher up` has kept. Returns NULL, or an error message. */
+static const char *
+apply_kept_invitation(
+    struct conf *c, struct options *o, const struct invited_file *s)
+{
+	char text[INVITATION_MAX];
+	const char *error = "it is damaged; give it again";
+	struct conf inv;
+
+	strlcpy(text, o->next.invitation, sizeof(text));
+	if (invitation_read(text, &inv) == 0)
+		error = apply_invitation(c, o, &inv, s);
+	sodium_memzero(&inv, sizeof(inv));
+	return error;
 }
 
 /* Returns NULL, or an error message. */
@@ -190,11 +230,7 @@ apply_invitation_file(struct conf *c, struct options *o, char *const *envp,
 		    value_for_error(o->invitation_file, why, 80));
 		return NULL;
 	}
-	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
-	    error == EFBIG)
-		return "expected the line that `wesher invite` printed";
-	service_file_error(o->invitation_file, error, envp, why, 200);
-	return why;
+	return explain_error(o->invitation_file, error, envp, why);
 }
 
 int
@@ -206,7 +242,8 @@ invitation_apply(struct conf *c, struct options *o, char *const *envp,
 	struct invited_file s = {0};
 
 	/* Roll back an unfinished start first. No earlier step reads root's files. */
-	start_undo_recover(c->interface);
+	if (!o->only_check)
+		start_undo_recover(c->interface);
 	if (!c->init)
 		load(c->interface, &s);
 	o->invited = s.mesh_settings;
@@ -216,6 +253,12 @@ invitation_apply(struct conf *c, struct options *o, char *const *envp,
 		snprintf(err, errlen, "--invitation-file %s: %s",
 		    value_for_error(o->invitation_file, shown, sizeof(shown)),
 		    error);
+		return -1;
+	}
+	if (o->uses_next && o->next.invitation[0] != '\0' &&
+	    (error = apply_kept_invitation(c, o, &s)) != NULL) {
+		snprintf(
+		    err, errlen, "the invitation of `wesher up`: %s", error);
 		return -1;
 	}
 	apply_settings(c, o, &o->invited);

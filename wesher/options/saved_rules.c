@@ -173,9 +173,7 @@ load_signed_rules(
 	saved_rules_read(c->interface, &s);
 	if (c->admission == ADMISSION_OFF) {
 		if (c->required_rules != 0)
-			fatalx(
-			    "--require-rules: signed rules need --admin-key; "
-			    "without it use --rules-file");
+			fatalx(RULES_NEED_KEY);
 		if (s.signed_rules.head != NULL || ledger_has_rules)
 			log_warnx(
 			    "without admission this host does not enforce "

@@ -167,9 +167,11 @@ add_unaccepted(const struct routes *routes, route_row_fn *each, void *arg)
 	size_t i, n = 0;
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
-		for (i = 0; i < r->offer.nnets && n < UNACCEPTED_MAX; i++) {
+		for (i = 0; i < r->offer.nnets; i++) {
 			net = &r->offer.nets[i];
-			if (!is_other_online_member(r->member) ||
+			/* `wesher set` must find every exit node here. */
+			if ((n >= UNACCEPTED_MAX && net->bits != 0) ||
+			    !is_other_online_member(r->member) ||
 			    is_advertised(ranges, net) ||
 			    choice_accepted_prefixes(
 				ranges, net, r->member->name, accepted) > 0)

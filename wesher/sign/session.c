@@ -20,10 +20,13 @@ session_start(struct session *s, const struct conf *c, const struct options *o)
 	has_daemon = proxy_start(&s->proxy, c, o, true) == 0;
 	if (admin_key_read(&s->key, o->admin_file) == -1)
 		return 1;
-	if (!has_daemon)
-		return 2;
-	s->plan.snapshot = s->snapshot = snapshot_new();
+	return has_daemon ? session_open(s) : 2;
+}
 
+int
+session_open(struct session *s)
+{
+	s->plan.snapshot = s->snapshot = snapshot_new();
 	memcpy(s->plan.signer, s->key.pub, ADMIN_KEY_LEN);
 	s->plan.ledger = saved_ledger(s->proxy.interface);
 	if (!saved_admins_read(s->proxy.interface, &s->plan.trusted)) {
@@ -166,7 +169,7 @@ session_admit_self(struct session *s)
 	struct identity id;
 	int ret;
 
-	if (this_host_name(&s->host, name) == -1 ||
+	if (this_host_name(&s->host, s->proxy.interface, name) == -1 ||
 	    this_host_identity(&s->host, s->proxy.interface, &id) == -1)
 		return 1;
 	if ((ret = session_load_snapshot(s, name)) != 0)
@@ -178,6 +181,8 @@ session_admit_self(struct session *s)
 	}
 	if (plan_admit(&s->plan, name, &id) == -1)
 		return 1;
+	if (s->o->new_mesh)
+		return session_publish(s, NULL);
 	fprintf(stderr, "admitting this host, %s, first\n", name);
 	if (s->host.has_records && s->host.is_alone && !s->snapshot->has_id)
 		fputs("that begins a new mesh: hosts of an earlier one take "

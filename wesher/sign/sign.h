@@ -290,6 +290,8 @@ struct session {
  * session_end() even if this fails. */
 int
 session_start(struct session *s, const struct conf *c, const struct options *o);
+/* The second half of session_start(), for a caller that has set o, proxy and key. */
+int session_open(struct session *s);
 void session_end(struct session *s);
 /* Fail unless the key belongs to an administrator of this mesh. */
 int session_check_key(const struct session *s);
@@ -363,8 +365,9 @@ void rules_renewal_load(const struct proxy *p, const struct rules *r);
 /* This host's name and keys, from sources that root can trust. The functions return 0,
  * or -1 after logging the error. */
 
-/* Get the name from the kernel. The daemon must have reported the same. */
-int this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1]);
+/* Get the name with which the daemon was started. It must have reported the same. */
+int this_host_name(const struct host_report *r, const char *interface,
+    char name[NAME_MAX_LEN + 1]);
 
 /*
  * Get the WireGuard key from wesher-priv's key file, and check that the daemon reports
@@ -377,7 +380,7 @@ int this_host_identity(
 /* Get the public WireGuard key from wesher-priv's key file. */
 int this_host_key(const char *interface, uint8_t key[WG_KEY_LEN]);
 
-/* Warn if the invitation is for another host name. For a new ticket that is an error. */
+/* Warn if the invitation is for another host name. At its first use that is an error. */
 int this_host_check_invited_name(struct conf *c);
 
 /*

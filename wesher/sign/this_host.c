@@ -1,7 +1,6 @@
 /*
  * Determines what the administrator's key may sign about this host. The gossip process
- * may be compromised, so the name comes from the kernel and the WireGuard key from
- * root's file.
+ * may be compromised, so the name and the WireGuard key come from root's files.
  */
 #include <sys/stat.h>
 
@@ -23,11 +22,9 @@
 #define KEY_FILE_SIZE (sizeof(KEY_FILE) + IFNAMSIZ)
 
 static int
-get_host_name(char name[NAME_MAX_LEN + 1])
+check_host_name(const char *name)
 {
-	name[NAME_MAX_LEN] = '\0';
-	if (gethostname(name, NAME_MAX_LEN) == 0 &&
-	    check_name(name, strlen(name)))
+	if (check_name(name, strlen(name)))
 		return 0;
 	log_errorx("this host has no usable name: see hostname(1)");
 	return -1;
@@ -67,11 +64,13 @@ this_host_key(const char *interface, uint8_t key[WG_KEY_LEN])
 }
 
 int
-this_host_name(const struct host_report *r, char name[NAME_MAX_LEN + 1])
+this_host_name(const struct host_report *r, const char *interface,
+    char name[NAME_MAX_LEN + 1])
 {
 	char shown[NAME_MAX_LEN + 1];
 
-	if (get_host_name(name) == -1)
+	start_record_host_name(interface, name);
+	if (check_host_name(name) == -1)
 		return -1;
 	if (strcmp(name, r->name) == 0)
 		return 0;
@@ -147,21 +146,25 @@ int
 this_host_check_invited_name(struct conf *c)
 {
 	struct conf_invitation *i = &c->invitation;
-	char name[NAME_MAX_LEN + 1];
+	const char *name = c->hostname;
 
-	if (get_host_name(name) == -1)
+	if (check_host_name(name) == -1)
 		return -1;
-	if (i->name[0] != '\0' && strcmp(i->name, name) != 0)
-		log_warnx(
-		    "the invitation is for %s, but this host is %s: rename it "
-		    "and restart wesher, or get an invitation for that name",
-		    i->name, name);
+	if (i->name[0] != '\0' && strcmp(i->name, name) != 0) {
+		log_from(i, i->is_new ? LOG_L_ERROR : LOG_L_WARN,
+		    "the invitation is for %s, but this host is %s: add "
+		    "--hostname %s, or get an invitation for this name",
+		    i->name, name, i->name);
+		if (i->is_new)
+			return -1;
+	}
 	if (i->ticket.sig.kind != RECORD_TICKET ||
 	    ticket_covers(i->ticket.name, name))
 		return 0;
 	if (i->is_new) {
-		log_errorx("the ticket is for %s, but this host is %s: rename "
-			   "it, or get an invitation for that name",
+		log_errorx(
+		    "the ticket is for %s, but this host is %s: give a "
+		    "matching --hostname, or get an invitation for this name",
 		    i->ticket.name, name);
 		return -1;
 	}
@@ -197,11 +200,11 @@ this_host_prove_invitation(struct conf *c, const struct options *o)
 {
 	struct conf_invitation *i = &c->invitation;
 	uint8_t priv[WG_KEY_LEN];
-	char name[NAME_MAX_LEN + 1];
+	const char *name = c->hostname;
 	struct identity id;
 	int ret;
 
-	if (get_host_name(name) == -1)
+	if (check_host_name(name) == -1)
 		return -1;
 	if (needs_new_key(c, o))
 		priv_files_new_key(PRIV_DIR, c->interface);

@@ -74,7 +74,7 @@ is_this_host(const struct conf *conf, const char *spec)
 		return false;
 	f.n = 1;
 	if (ipaddr_parse(host, &f.addrs[0]) == -1) {
-		if (is_own_name(host))
+		if (is_own_name(host) || strcasecmp(host, conf->hostname) == 0)
 			return true;
 		if ((in = fopen("/etc/hosts", "re")) == NULL)
 			return false;

@@ -185,6 +185,9 @@ void old_keys_replace(struct state *s, const uint8_t key[CLUSTER_KEY_LEN],
 /* Drop the keys that have expired, and limit the lifetime of the others to max_lifetime
  * seconds. Returns true if any were dropped. */
 bool old_keys_expire(struct state *s, int64_t wall, int64_t max_lifetime);
+/* Is this the current key, or a key that this host has used before? */
+bool
+is_known_cluster_key(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN]);
 /* Copy all keys that this host accepts, the current key first and the enrolment key last.
  * Returns their number. */
 unsigned old_keys_all(

@@ -29,9 +29,6 @@ json_t *membership_to_json(const struct membership *m);
  * and changes nothing if the members have already replaced the first of them. */
 bool old_keys_apply_options(
     struct state *s, const uint8_t (*keys)[CLUSTER_KEY_LEN], unsigned n);
-/* Is this the current key, or a key that this host has used before? */
-bool
-is_known_cluster_key(const struct state *s, const uint8_t key[CLUSTER_KEY_LEN]);
 
 /* record_set.c */
 

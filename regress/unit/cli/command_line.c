@@ -428,8 +428,9 @@ struct bad {
 static const struct bad bads[] = {
     {{"--nonsense"}, {NULL}, "--nonsense:" SEE},
     {{"--nonsense=7"}, {NULL}, "--nonsense:" SEE},
-    {{"--mt=7"}, {NULL}, "--mt:" SEE},
-    {{"--cluster_key=" KEY_A}, {NULL}, "--cluster_key:" SEE},
+    {{"--mt=7"}, {NULL}, "--mt:" SEE " (did you mean --mtu?)"},
+    {{"--cluster_key=" KEY_A}, {NULL},
+	"--cluster_key:" SEE " (did you mean --cluster-key?)"},
     {{"--cluster-key" KEY_A}, {NULL}, "(not shown):" SEE},
     {{"-x"}, {NULL}, "-x:" SEE},
     {{"-dx"}, {NULL}, "-dx:" SEE},

@@ -174,8 +174,9 @@ test_hup(void **state)
 	assert_int_equal(mkdir(strcat(strcpy(want, top), "/wesher"), 0700), 0);
 	put("wesher/wgt.env");
 	snprintf(want, sizeof(want),
-	    "restart: changed since the start: %s/wesher/wgt.env; it costs no "
-	    "packet; event=sighup changed=%s/wesher/wgt.env restart=free",
+	    "restart: changed since the start: %s/wesher/wgt.env; it may fail; "
+	    "`wesher reload` checks first; event=sighup "
+	    "changed=%s/wesher/wgt.env restart=unchecked",
 	    top, top);
 	answers(want);
 	put("hostname");

@@ -1,5 +1,5 @@
 /*
- * `wesher check` sends ICMP echoes through tunnels. The other host's kernel
+ * The commands send ICMP echoes through tunnels. The other host's kernel
  * answers with a packet of the same size, so both directions are tested, on any
  * path and with any release of wesher. The daemon names the addresses and is not
  * trusted: the sockets are bound to the WireGuard interface.
@@ -19,7 +19,8 @@
 
 #include <sodium.h>
 
-#include "wesher/cli/cli_int.h"
+#include "common/sys/sys.h"
+#include "wesher/client/client.h"
 
 /* WireGuard pads packets to a multiple of 16 bytes, but not beyond the MTU. */
 #define SIZE_STEP     16
@@ -236,17 +237,26 @@ receive_replies(const struct icmp_echo *e, struct icmp_target *targets,
 	}
 }
 
-void
-icmp_echo_search(
-    const struct icmp_echo *e, struct icmp_target *targets, size_t n)
+static struct echo_head
+begin_search(const struct icmp_echo *e, struct icmp_target *targets, size_t n)
 {
 	struct echo_head h = {.code = 0};
-	size_t i, running;
+	size_t i;
 
 	randombytes_buf(&h.id, sizeof(h.id));
 	randombytes_buf(h.cookie, sizeof(h.cookie));
 	for (i = 0; i < n; i++)
 		targets[i].search = (struct size_search){.mtu = e->mtu};
+	return h;
+}
+
+void
+icmp_echo_search(
+    const struct icmp_echo *e, struct icmp_target *targets, size_t n)
+{
+	const struct echo_head h = begin_search(e, targets, n);
+	size_t i, running;
+
 	for (;;) {
 		for (i = running = 0; i < n; i++)
 			if (size_search_result(&targets[i].search) ==
@@ -258,4 +268,23 @@ icmp_echo_search(
 			return;
 		receive_replies(e, targets, n, &h);
 	}
+}
+
+bool
+icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets, size_t n,
+    int timeout)
+{
+	const int64_t end = clock_now() + timeout * US_PER_MS;
+	const struct echo_head h = begin_search(e, targets, n);
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		send_round(e, &targets[i], h);
+	while (n > 0 && clock_now() < end) {
+		receive_replies(e, targets, n, &h);
+		for (i = 0; i < n; i++)
+			if (targets[i].search.largest != 0)
+				return true;
+	}
+	return false;
 }

@@ -1,0 +1,51 @@
+# For scenarios that type wesher up, set and the like; sourced behind lib.sh.
+
+command -v jq >/dev/null || skip_all "jq is missing, try make deps"
+
+exits() { # STATUS NAME ARGUMENT...: wesher, as typed there; it reads $INPUT
+	e_want=$1 e_at=$2
+	shift 2
+	on "$e_at" env -i PATH="$PATH" timeout 200 "$WESHER" "$@" \
+	    <"${INPUT:-/dev/null}" >>"$DIR/$e_at.log" 2>&1
+	[ $? = "$e_want" ]
+}
+
+daemon_of() { # NAME [INTERFACE]: its pid, if it runs
+	d_file=$DIR/$1/run/wesher/${2:-$IF}.pid
+	[ -e "$d_file" ] && ! flock -n -s "$d_file" true && cat "$d_file"
+}
+
+has_mtu() { # NAME N [INTERFACE]
+	on "$1" ip -o link show "${3:-$IF}" | grep -q " mtu $2 "
+}
+
+config_of() { # NAME FILTER: of jq(1)
+	on "$1" env -i PATH="$PATH" "$WESHER" config --json | jq -r "$2"
+}
+
+setting() { # NAME SETTING: its value and source
+	config_of "$1" ".settings[] | select(.name == \"$2\") | .value + \" \" + .source"
+}
+
+status_of() { # NAME FILTER: of jq(1)
+	on "$1" "$WESHER" status --json 2>/dev/null | jq -r "$2"
+}
+
+# The same as exits, and the command must print a line that matches.
+answers() { # STATUS PATTERN NAME ARGUMENT...
+	a_status=$1 a_pattern=$2
+	shift 2
+	: >>"$DIR/$1.log"
+	a_lines=$(wc -l <"$DIR/$1.log")
+	exits "$a_status" "$@" &&
+	    tail -n "+$((a_lines + 1))" "$DIR/$1.log" | grep -qE -- "$a_pattern"
+}
+
+# Leaves the invitation in $DIR/NEW.invitation, and the command's pid in /run/inviter.
+invites() { # NAME NEW
+	: >"$DIR/$2.invitation"
+	on_exec "$1" sh -c 'echo $$ >/run/inviter; exec "$@"' sh "$WESHER" invite "$2" \
+	    --passphrase-file "$DIR/pass" >"$DIR/$2.invitation" 2>>"$DIR/invite.log" &
+	PIDS="$PIDS $!"
+	wait_until 30 test -s "$DIR/$2.invitation"
+}
