@@ -44,6 +44,8 @@ int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
 bool edits_from_options(const struct options *o, struct settings *edits);
 /* Choose the only running daemon, unless the interface was given or has ever been used. */
 void choose_interface(struct conf *c, const struct options *o);
+/* What a command in an advice needs in order to mean this mesh; "" for the default. */
+const char *interface_option(const struct conf *c);
 
 /* command_table.c */
 

@@ -119,7 +119,9 @@ print_table(const struct row rows[NOPTS])
 		    r->source);
 		if (r->place != NULL)
 			printf(" %s", printable(r->place));
-		if (r->is_pending)
+		if (r->is_pending && value_eq(r->value, r->running))
+			printf("\n  pending: that file has changed");
+		else if (r->is_pending)
 			printf("\n  pending: the daemon runs with %s",
 			    r->running != NULL ? printable(r->running)
 					       : "the default");
@@ -169,8 +171,9 @@ config_main(struct conf *c, const struct options *o)
 	if (fflush(stdout) == EOF)
 		error = "cannot write to standard output";
 	if (d.is_running && !d.has_record)
-		log_warnx("the daemon is of an older release, so its flags and "
-			  "variables are unknown");
+		log_warnx(
+		    "the daemon has left no record of its start (an older "
+		    "release?), so its flags and variables are unknown");
 	if (error != NULL)
 		log_errorx("%s", error);
 	return error != NULL;

@@ -60,9 +60,33 @@ remove_leftovers(const struct conf *c, const struct options *o)
 	return 1;
 }
 
+/* Keys, members and administrators are in the saved state. */
+static bool
+is_lost_at_end(enum opt_id id)
+{
+	return id == O_CONFIG_FILE ||
+	       (opt_is_setting(id) && !opt_gives_key(id) && id != O_JOIN &&
+		   id != O_ADMIN_KEY && id != O_ADMISSION);
+}
+
+static void
+warn_of_unsaved(const struct sources *s)
+{
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++)
+		if (is_lost_at_end(id) && sources_value(s, id) != NULL &&
+		    !value_eq(sources_value(s, id), s->file.settings.value[id]))
+			log_warnx("--%s %s is not saved; give it again at the "
+				  "next start",
+			    opts[id].name, sources_value(s, id));
+}
+
 int
 leave_main(struct conf *c, const struct options *o)
 {
+	struct start_record record;
+
 	if (!pidfile_is_held(c->interface)) {
 		warn_of_other_mesh(c->interface);
 		return remove_leftovers(c, o);
@@ -71,6 +95,8 @@ leave_main(struct conf *c, const struct options *o)
 		log_other_netns(c->interface);
 		return 1;
 	}
+	if (start_record_load(&record, c->interface) && !record.is_foreground)
+		warn_of_unsaved(&record.sources);
 	if (stop_daemon(c->interface) != 0)
 		return 1;
 	return !c->no_etc_hosts && has_hosts_entries(c->interface)
@@ -83,19 +109,13 @@ static void
 keep_settings(struct change *ch)
 {
 	const struct sources *s = &ch->options.sources;
-	enum opt_id id;
 
 	if (change_read(ch) == -1 ||
 	    change_edit(ch, &(struct settings){0}) == -1 ||
 	    (!config_eq(&s->file, &ch->on_disk) &&
 		config_write(&s->file, "") == -1))
 		s = &ch->daemon.record.sources;
-	for (id = 0; id < NOPTS; id++)
-		if (opt_is_setting(id) && sources_value(s, id) != NULL &&
-		    sources_origin(s, id) != SOURCE_FILE)
-			log_warnx("--%s %s is not saved; give it again at the "
-				  "next start",
-			    opts[id].name, sources_value(s, id));
+	warn_of_unsaved(s);
 }
 
 int
@@ -110,15 +130,17 @@ down_main(struct conf *c, const struct options *o)
 		return 1;
 	/* The session may come through the mesh, and end with it. */
 	(void)signal(SIGHUP, SIG_IGN);
-	if (!d->is_running && !o->given[O_INTERFACE])
+	if (!d->is_running)
 		warn_of_other_mesh(c->interface);
 	if (d->is_running && d->owner == OWNER_COMMAND)
 		keep_settings(&ch);
 	if (d->owner == OWNER_OTHER && d->unit.main_pid == 0)
 		log_warnx("the daemon's flags are not saved; if a supervisor "
 			  "runs it, disable the service there");
-	c->no_etc_hosts |= value_eq(
-	    sources_value(&d->record.sources, O_NO_ETC_HOSTS), "true");
+	strlcpy(ch.conf.user, c->user, sizeof(ch.conf.user));
+	if (ch.options.next.invitation[0] != '\0' &&
+	    (health_get(&ch) & HEALTH_JOINED))
+		next_start_forget_invitation(c->interface);
 	stays_enabled = d->unit.name != NULL && d->unit.is_enabled &&
 			unit_control(&d->unit, "disable") == -1;
 	/* A unit whose start fails keeps trying without a daemon, so stop it in any case. */
@@ -126,5 +148,6 @@ down_main(struct conf *c, const struct options *o)
 	    (d->unit.name != NULL && unit_control(&d->unit, "stop") == -1) ||
 	    stays_enabled)
 		return 1;
+	c->no_etc_hosts = !has_hosts_entries(c->interface);
 	return remove_leftovers(c, o);
 }

@@ -31,10 +31,15 @@ check_and_apply(struct change *ch, const struct settings *edits)
 		return (int)result;
 	change_unlock(ch);
 	if (!ch->daemon.is_running) {
-		fprintf(stderr, "saved in %s; `wesher up` starts the daemon\n",
-		    ch->on_disk.path);
+		fprintf(stderr,
+		    "saved in %s; `wesher up%s` starts the daemon\n",
+		    ch->on_disk.path, interface_option(&ch->conf));
 		return CHANGE_DONE;
 	}
+	if (ch->conf.no_etc_hosts && instance_is_pending(&ch->daemon,
+					 &ch->options.sources, O_NO_ETC_HOSTS))
+		log_warnx("the present entries stay in /etc/hosts until "
+			  "`wesher down`");
 	/* A host that has joined before need not wait for members that are offline. */
 	if (saved_state_inspect(&ch->conf, ch, sizeof(*ch)) & SAVED_HAS_MEMBERS)
 		return CHANGE_DONE;
@@ -89,4 +94,12 @@ choose_interface(struct conf *c, const struct options *o)
 		return;
 	daemon_guess_interface(c, o, running);
 	strlcpy(c->interface, running, sizeof(c->interface));
+}
+
+const char *
+interface_option(const struct conf *c)
+{
+	return value_eq(c->interface, DEF_INTERFACE)
+		   ? ""
+		   : pool_printf(" --interface %s", c->interface);
 }

@@ -11,7 +11,9 @@
 #include "wesher/cli/cli_int.h"
 #include "wesher/manage/manage.h"
 
-#define NEW_MESH_RELAY_PORTS "51900-51949"
+#define RELAY_PORT_FIRST   51900
+#define RELAY_PORT_COUNT   50
+#define RELAY_RANGES_TRIED 20
 
 static int
 refuse(const char *message)
@@ -62,6 +64,22 @@ read_secret(struct change *ch, struct conf *c, const struct options *o)
 	return 0;
 }
 
+/* A different mesh of this host may have the first range. */
+static const char *
+choose_relay_ports(void)
+{
+	struct ipport at = {.port = RELAY_PORT_FIRST};
+	int fd, i;
+
+	for (i = 0; i < RELAY_RANGES_TRIED; i++, at.port += RELAY_PORT_COUNT)
+		if ((fd = sockets_open(&at.ip, SOCK_DGRAM, "")) != -1 &&
+		    sockets_bind(fd, &at, SOCK_DGRAM) != -1) {
+			close(fd);
+			break;
+		}
+	return pool_printf("%u-%u", at.port, at.port + RELAY_PORT_COUNT - 1);
+}
+
 static void
 add_implied_edits(
     struct change *ch, const struct options *o, struct settings *edits)
@@ -79,36 +97,7 @@ add_implied_edits(
 	if (edits->value[O_RELAY] == NULL &&
 	    sources_value(s, O_RELAY) == NULL &&
 	    config_why_read_only(&s->file) == NULL)
-		edits->value[O_RELAY] = NEW_MESH_RELAY_PORTS;
-}
-
-static bool
-is_same_mesh(const struct conf *c, unsigned saved)
-{
-	const struct ledger *l = saved_ledger(c->interface);
-
-	if (l != NULL && !check_is_zero(l->head.mesh, MESH_ID_LEN) &&
-	    !check_is_zero(c->mesh, MESH_ID_LEN))
-		return memcmp(l->head.mesh, c->mesh, MESH_ID_LEN) == 0;
-	return c->nkeys > 0 && (saved & SAVED_HAS_KEY);
-}
-
-/* Decide what a key or an invitation means for the running daemon. */
-static int
-check_secret(struct change *ch, unsigned saved)
-{
-	const struct conf *c = &ch->conf;
-	const bool is_same = is_same_mesh(c, saved);
-
-	if (is_same && !c->invitation.is_new && c->nkeys <= 1)
-		ch->has_next = false;
-	else if (!(health_get(ch) & HEALTH_JOINED))
-		ch->leaves_first = true;
-	else if (!is_same)
-		return refuse("this host is in a different mesh; to leave that "
-			      "one, run `wesher down` first, or give "
-			      "--interface for a second mesh");
-	return 0;
+		edits->value[O_RELAY] = choose_relay_ports();
 }
 
 static int
@@ -126,6 +115,9 @@ check_mesh(struct change *ch, const struct options *o)
 	if (o->new_mesh && ch->options.given[O_ADMISSION] &&
 	    c->admission == ADMISSION_OFF)
 		return refuse("--new-mesh cannot be used with --admission off");
+	if (c->init && !o->new_mesh && !c->invitation.is_set && c->nkeys == 0)
+		return refuse("--init discards the cluster key: also give "
+			      "--new-mesh, --invitation-file or --cluster-key");
 	if (!has_mesh && !c->invitation.is_set &&
 	    !ch->options.given[O_CLUSTER_KEY] &&
 	    !ch->options.given[O_CLUSTER_KEY_FILE] &&
@@ -133,8 +125,7 @@ check_mesh(struct change *ch, const struct options *o)
 		return refuse(
 		    "this host is in no mesh: join one with --invitation-file "
 		    "or --cluster-key, or create one with --new-mesh");
-	return ch->daemon.is_running && ch->has_next ? check_secret(ch, saved)
-						     : 0;
+	return 0;
 }
 
 /* Ask for the passphrase before the start, so that a mistake leaves no half-made mesh. */
@@ -164,16 +155,24 @@ static int
 plan(struct change *ch, struct conf *c, const struct options *o)
 {
 	struct settings edits;
+	const bool has_edits = edits_from_options(o, &edits);
 
-	(void)edits_from_options(o, &edits);
 	if (read_secret(ch, c, o) == -1 ||
 	    change_begin(ch, c->interface, true) == -1 || change_read(ch) == -1)
 		return -1;
 	add_implied_edits(ch, o, &edits);
 	ch->needs_start = !ch->daemon.is_running;
 	ch->options.new_mesh = o->new_mesh;
-	if (change_edit(ch, &edits) == -1 || change_resolve(ch) == -1 ||
-	    check_mesh(ch, o) == -1 || change_check_running(ch, &edits) == -1)
+	if (change_edit(ch, &edits) == -1)
+		return -1;
+	if (!has_edits && !ch->has_next && !ch->daemon.is_running &&
+	    rollback_apply(c->interface, &ch->options.sources)) {
+		log_warnx(ROLLBACK_WARNING);
+		ch->on_disk = ch->options.sources.file;
+		ch->keeps_rollback = true;
+	}
+	if (change_resolve(ch) == -1 || check_mesh(ch, o) == -1 ||
+	    change_check_running(ch, &edits) == -1)
 		return -1;
 	return o->new_mesh ? prepare_admin_key(ch, o) : 0;
 }
@@ -193,7 +192,8 @@ finish_new_mesh(struct change *ch)
 	    c->cluster_port, c->cluster_port, c->wireguard_port);
 	if (c->relay.first != 0)
 		printf(", %u-%u", c->relay.first, c->relay.last);
-	printf("\nthen add each host with: wesher invite NAME\n");
+	printf("\nthen add each host with: wesher invite NAME%s\n",
+	    interface_option(c));
 	return CHANGE_DONE;
 }
 
@@ -213,6 +213,9 @@ bring_up(struct change *ch, const struct options *o)
 	if ((result = health_await_join(ch)) != CHANGE_DONE)
 		return (int)result;
 	health_print_summary(ch);
+	if (!o->new_mesh && ch->has_next && (health_get(ch) & HEALTH_ALONE))
+		puts("it waits for others to join it; to join a member, add "
+		     "--join HOST");
 	return o->new_mesh ? finish_new_mesh(ch) : CHANGE_DONE;
 }
 

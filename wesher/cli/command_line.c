@@ -390,9 +390,7 @@ read_settings_for_start(struct parser *p, char *const *envp)
 	if (error != NULL || (error = config_parse(&o->sources.file)) != NULL)
 		return fail(p, "%s", error);
 	if (!o->only_check && rollback_apply(p->c->interface, &o->sources))
-		options_warn(o, "the last change of the settings was rolled "
-				"back, so this start uses the earlier ones; "
-				"correct the change and run `wesher reload`");
+		options_warn(o, ROLLBACK_WARNING);
 	next_start_load(&o->next, p->c->interface);
 	return options_resolve(p->c, o, envp, p->err, p->errlen);
 }

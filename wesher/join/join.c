@@ -297,7 +297,8 @@ report_seed(void *list, const char *host, uint16_t port, bool is_resolved,
 		problem_report(list, PROBLEM_JOIN_NO_ANSWER, host,
 		    "it does not answer on port %u", port);
 	else
-		problem_report(list, PROBLEM_JOIN_FAILED, host, "%s", why);
+		problem_report(list, PROBLEM_JOIN_FAILED, host,
+		    "the join at port %u fails: %s", port, why);
 }
 
 void

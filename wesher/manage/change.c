@@ -211,6 +211,14 @@ change_resolve(struct change *ch)
 		if (!is_repeatable(id, sources_value(&o->sources, id)))
 			return refuse_unrepeatable(
 			    id, sources_value(&o->sources, id));
+	/* An error must not name a line that is not on the disk. */
+	(void)config_parse(&ch->on_disk);
+	for (id = 0; id < NOPTS; id++)
+		o->sources.file.line[id] =
+		    value_eq(o->sources.file.settings.value[id],
+			ch->on_disk.settings.value[id])
+			? ch->on_disk.line[id]
+			: 0;
 	o->only_check = true;
 	if (options_resolve(&ch->conf, o, NULL, err, sizeof(err)) == -1)
 		return report(err);
@@ -230,14 +238,26 @@ running_value(const struct instance *d, enum opt_id id)
 	return opt_format(id, &saved);
 }
 
+static bool
+changes_fixed(
+    const struct change *ch, enum opt_id id, const struct settings *edits)
+{
+	const char *was;
+
+	if (!opt_is_fixed(id))
+		return false;
+	/* Without a record of the start, any edit may be a change. */
+	if ((was = running_value(&ch->daemon, id)) == NULL)
+		return edits->value[id] != NULL;
+	return !value_eq(was, opt_format(id, &ch->conf));
+}
+
 static int
-check_fixed(const struct change *ch, enum opt_id id, bool is_edited)
+refuse_fixed(const struct change *ch, enum opt_id id)
 {
 	const char *was = running_value(&ch->daemon, id),
 		   *next = opt_format(id, &ch->conf);
 
-	if (was == NULL ? !is_edited : value_eq(was, next))
-		return 0;
 	if (id == O_HOSTNAME && !ch->options.given[id] && was != NULL)
 		log_errorx(
 		    "a restart would rename this member from %s to %s; keep "
@@ -251,9 +271,45 @@ check_fixed(const struct change *ch, enum opt_id id, bool is_edited)
 	return -1;
 }
 
+static bool
+is_same_mesh(const struct conf *c, unsigned saved)
+{
+	const struct ledger *l = saved_ledger(c->interface);
+
+	if (l != NULL && !check_is_zero(l->head.mesh, MESH_ID_LEN) &&
+	    !check_is_zero(c->mesh, MESH_ID_LEN))
+		return memcmp(l->head.mesh, c->mesh, MESH_ID_LEN) == 0;
+	return c->nkeys > 0 && (saved & SAVED_HAS_KEY);
+}
+
+/* A start replaces the saved key, and no rollback could bring that back. */
+static int
+check_secret(struct change *ch, unsigned saved, unsigned health)
+{
+	const struct conf *c = &ch->conf;
+	const bool has_members =
+	    (health & HEALTH_JOINED) ||
+	    ((saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_STUCK));
+
+	if (c->nkeys == 0 && !c->invitation.is_set)
+		return 0;
+	if (is_same_mesh(c, saved)) {
+		ch->has_next &= c->invitation.is_new || c->nkeys > 1;
+		ch->leaves_first = c->invitation.is_new && !has_members;
+		return 0;
+	}
+	ch->leaves_first = true;
+	return report(has_members
+			  ? "that key or invitation is for a different mesh; "
+			    "run `wesher down` first to leave this one, or "
+			    "give --interface for a second mesh"
+			  : NULL);
+}
+
 int
 change_check_running(struct change *ch, const struct settings *edits)
 {
+	unsigned saved, health;
 	enum opt_id id;
 
 	if (!ch->daemon.is_running)
@@ -261,12 +317,21 @@ change_check_running(struct change *ch, const struct settings *edits)
 	if (ch->conf.init)
 		return report("--init would discard the keys of the running "
 			      "daemon; remove it, or run `wesher down` first");
+	saved = saved_state_inspect(&ch->conf, ch, sizeof(*ch));
+	health = health_get(ch);
+	if (check_secret(ch, saved, health) == -1)
+		return -1;
+	for (id = 0; id < NOPTS && !ch->leaves_first; id++) {
+		if (!changes_fixed(ch, id, edits))
+			continue;
+		/* A host that is still trying its first join cannot be cut off. */
+		if ((saved & SAVED_HAS_MEMBERS) ||
+		    (health & ~HEALTH_STUCK) != HEALTH_ANSWERS)
+			return refuse_fixed(ch, id);
+		ch->leaves_first = true;
+	}
 	if (ch->leaves_first)
 		return 0;
-	for (id = 0; id < NOPTS; id++)
-		if (opt_is_fixed(id) &&
-		    check_fixed(ch, id, edits->value[id] != NULL) == -1)
-			return -1;
 	if (value_eq(edits->value[O_EXIT_NODE], "") ||
 	    value_eq(edits->value[O_EXIT_NODE],
 		sources_value(&ch->daemon.record.sources, O_EXIT_NODE)))

@@ -61,10 +61,13 @@ ask(struct query q)
 	return result == -1 ? 0 : (unsigned)result;
 }
 
-/* Access rules always let a ping pass. */
+/* Access rules always let a ping pass. A tunnel that lacks a required preshared key does
+ * not count, since it works only until its next handshake. */
 static bool
-any_member_pings(const struct icmp_echo *echo, const json_t *members)
+any_member_pings(const struct icmp_echo *echo, const json_t *status)
 {
+	const json_t *members = json_object_get(status, "members");
+	const bool needs_psk = reply_is(status, "psk_mode", "require");
 	struct icmp_target targets[PINGED_MEMBERS_MAX];
 	const json_t *m;
 	size_t i, n = 0;
@@ -74,6 +77,7 @@ any_member_pings(const struct icmp_echo *echo, const json_t *members)
 	     i++)
 		n += reply_is(m, "state", "alive") &&
 		     !reply_has_text(m, "why") &&
+		     (!needs_psk || reply_is_true(m, "psk")) &&
 		     ipaddr_parse(
 			 reply_raw(m, "overlay"), &targets[n].overlay) == 0 &&
 		     icmp_echo_can_send(echo, &targets[n].overlay);
@@ -114,9 +118,7 @@ read_health(const struct query *q, const json_t *status)
 			       ? HEALTH_STUCK
 			       : 0);
 	return HEALTH_ANSWERS | HEALTH_JOINED |
-	       (any_member_pings(&q->echo, json_object_get(status, "members"))
-		       ? HEALTH_PINGS
-		       : 0);
+	       (any_member_pings(&q->echo, status) ? HEALTH_PINGS : 0);
 }
 
 unsigned

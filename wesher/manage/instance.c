@@ -4,6 +4,7 @@
  */
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 
 #include <errno.h>
 #include <poll.h>
@@ -74,6 +75,18 @@ instance_next_sources(
 	    &s->file, d->interface, s->flags.value[O_CONFIG_FILE]);
 }
 
+/* The start has written the pid file after it has read all others. */
+static bool
+has_changed_since_start(const char *interface, const char *file)
+{
+	char path[PATH_MAX];
+	struct stat st, pidfile;
+
+	return stat(file, &st) == 0 &&
+	       stat(owned_pid_path(path, RUN_DIR, interface), &pidfile) == 0 &&
+	       timespeccmp(&st.st_ctim, &pidfile.st_mtim, >);
+}
+
 bool
 instance_is_pending(
     const struct instance *d, const struct sources *s, enum opt_id id)
@@ -83,7 +96,9 @@ instance_is_pending(
 	if (!d->has_record || !opt_is_setting(id) ||
 	    (opt_gives_key(id) && next == NULL))
 		return false;
-	return !value_eq(sources_value(&d->record.sources, id), next);
+	return !value_eq(sources_value(&d->record.sources, id), next) ||
+	       (opts[id].type == FIELD_PATH && next != NULL &&
+		   has_changed_since_start(d->interface, next));
 }
 
 static int

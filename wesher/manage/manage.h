@@ -66,7 +66,7 @@ void start_daemon(struct conf *c, const struct options *o);
 
 #define SAVED_EXISTS	  0x01 /* also if it is damaged, or of Go wesher */
 #define SAVED_HAS_MEMBERS 0x02
-#define SAVED_HAS_KEY	  0x04 /* It knows the cluster key of c. */
+#define SAVED_HAS_KEY	  0x04 /* It knows a cluster key of c. */
 #define SAVED_HAS_SEED	  0x08 /* It has the identity from c's invitation. */
 
 /* Returns these bits about the state file. A child reads it, after wiping `secrets`. */
@@ -93,10 +93,12 @@ struct change {
 	struct options options;
 	bool has_next; /* options.next is new, and must be saved. */
 	struct next_start earlier_next; /* for a rollback */
+	bool
+	    keeps_rollback; /* The start uses the settings from before a rollback. */
 	bool enables_unit;
 	bool needs_start; /* even if no setting is pending */
 	bool
-	    leaves_first; /* The daemon has not joined, and gets a different mesh. */
+	    leaves_first; /* The daemon has no mesh to lose, and begins anew. */
 	struct session session; /* for --new-mesh */
 };
 

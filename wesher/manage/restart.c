@@ -31,7 +31,8 @@ save(struct change *ch)
 			(void)config_write(&ch->on_disk, "");
 		return -1;
 	}
-	rollback_clear(ch->daemon.interface);
+	if (!ch->keeps_rollback)
+		rollback_clear(ch->daemon.interface);
 	return 0;
 }
 
@@ -74,6 +75,26 @@ replace_daemon(struct change *ch, enum owner from, enum owner to,
 	return process_wait(pid) == 0 ? 0 : -1;
 }
 
+/* The earlier settings cannot start without their files, so follow one that has moved. */
+static void
+replace_missing_files(struct sources *s, const struct sources *next)
+{
+	enum opt_id id;
+
+	for (id = 0; id < NOPTS; id++) {
+		const char *was = sources_value(s, id),
+			   *path = sources_value(next, id);
+
+		if (opts[id].type != FIELD_PATH || !opt_is_setting(id) ||
+		    was == NULL || value_eq(was, path) ||
+		    access(was, F_OK) == 0)
+			continue;
+		s->flags.value[id] = s->variables.value[id] = NULL;
+		(void)config_edit(&s->file, id, path != NULL ? path : "");
+		(void)config_parse(&s->file);
+	}
+}
+
 /* The file on disk may have newer comments than the daemon's copy. */
 static struct sources
 earlier_sources(struct change *ch)
@@ -88,6 +109,7 @@ earlier_sources(struct change *ch)
 	if (config_parse(&ch->on_disk) == NULL &&
 	    settings_eq(&ch->on_disk.settings, &s.file.settings))
 		s.file = ch->on_disk;
+	replace_missing_files(&s, &ch->options.sources);
 	return s;
 }
 
@@ -131,8 +153,10 @@ roll_back(struct change *ch, const char *reason, bool restarts, unsigned wanted)
 	if (restarts && replace_daemon(ch, ch->owner, d->owner, &good) == -1)
 		outcome = "and the earlier settings fail too: remove the "
 			  "cause, and run `wesher up`";
-	else if (restarts)
-		(void)health_await(ch, wanted, ROLLBACK_WAIT);
+	else if (restarts &&
+		 (health_await(ch, wanted, ROLLBACK_WAIT) & wanted) != wanted)
+		outcome = "so the earlier settings are back, though no member "
+			  "answers yet";
 	log_errorx("%s, %s%s", reason, outcome, remark);
 	openlog("wesher", 0, LOG_DAEMON);
 	syslog(LOG_ERR, "%s, %s%s; event=rollback", reason, outcome, remark);
@@ -246,7 +270,8 @@ change_apply(struct change *ch)
 		log_warnx("the settings are saved, but the daemon %s: restart "
 			  "it yourself to apply them",
 		    d->has_record ? "runs in the foreground"
-				  : "is of an older release");
+				  : "has left no record of its start (an older "
+				    "release?)");
 		return CHANGE_UNFINISHED;
 	}
 	/* Flags that have moved into the file must not override later edits. */

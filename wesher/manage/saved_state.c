@@ -13,7 +13,8 @@
 /* The child needs no secret that the gossip process does not get, too. */
 struct question {
 	const char *user, *path;
-	uint8_t key[CLUSTER_KEY_LEN], seed[crypto_sign_SEEDBYTES];
+	unsigned nkeys;
+	uint8_t keys[CONF_KEYS][CLUSTER_KEY_LEN], seed[crypto_sign_SEEDBYTES];
 	const void *secrets;
 	size_t len;
 };
@@ -24,6 +25,8 @@ read_state(void *arg)
 	const struct question *q = arg;
 	struct state s = {0};
 	char why[256];
+	bool has_key = false;
+	unsigned i;
 	int fd;
 
 	/* This changes only the child's copy. */
@@ -34,8 +37,10 @@ read_state(void *arg)
 		return errno == ENOENT ? 0 : SAVED_EXISTS;
 	if (state_load_fd(fd, &s, why, sizeof(why)) != STATE_OK || !s.has_key)
 		return SAVED_EXISTS;
+	for (i = 0; i < q->nkeys; i++)
+		has_key |= is_known_cluster_key(&s, q->keys[i]);
 	return SAVED_EXISTS | (s.nnodes > 0 ? SAVED_HAS_MEMBERS : 0) |
-	       (is_known_cluster_key(&s, q->key) ? SAVED_HAS_KEY : 0) |
+	       (has_key ? SAVED_HAS_KEY : 0) |
 	       (memcmp(s.signing_seed, q->seed, sizeof(q->seed)) == 0
 		       ? SAVED_HAS_SEED
 		       : 0);
@@ -51,7 +56,8 @@ saved_state_inspect(const struct conf *c, const void *secrets, size_t len)
 	    .len = len};
 	int bits = 0;
 
-	memcpy(q.key, c->keys[0], sizeof(q.key));
+	q.nkeys = c->nkeys;
+	memcpy(q.keys, c->keys, sizeof(q.keys));
 	memcpy(q.seed, c->invitation.seed, sizeof(q.seed));
 	if (access(dir, F_OK) == 0)
 		bits = process_call(read_state, &q);

@@ -132,8 +132,9 @@ config_write(const struct config_file *f, const char *suffix)
 
 	if (f->bytes == NULL && (unlink(path) == 0 || errno == ENOENT))
 		return 0;
-	if (mkdir(config_dir, 0755) == -1 && stat(config_dir, &st) == 0 &&
-	    !is_protected(&st)) {
+	if (mkdir(config_dir, 0755) == 0)
+		(void)chmod(config_dir, 0755); /* whatever the umask is */
+	if (stat(config_dir, &st) == 0 && !is_protected(&st)) {
 		log_errorx("%s: only root may be able to write it; try chown "
 			   "root and chmod go-w",
 		    config_dir);

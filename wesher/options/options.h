@@ -412,6 +412,9 @@ void rollback_store(const char *interface, const struct sources *good,
 void rollback_clear(const char *interface);
 /* Returns whether it has replaced anything in s. */
 bool rollback_apply(const char *interface, struct sources *s);
+#define ROLLBACK_WARNING                                                       \
+	"the last change of the settings was rolled back, so this start uses " \
+	"the earlier ones; correct the change and run `wesher reload`"
 
 /* next_start.c */
 
