@@ -128,6 +128,7 @@ struct conf {
 	uint32_t forget_after; /* seconds */
 	char user[CONF_USERLEN];
 	char hostname[NAME_MAX_LEN + 1]; /* --hostname, or the kernel's */
+	bool has_own_name; /* --hostname was given */
 	char key_file[CONF_KEY_FILE_SIZE]; /* named in a warning; "": no file */
 	/* --hosts-domain: DOMAIN[,DOMAIN]... */
 	char hosts_domains[CONF_DOMAINS_SIZE];
@@ -135,6 +136,8 @@ struct conf {
 	uint32_t required_rules; /* minimum version of signed rules; 0: none */
 	uint32_t rules_len; /* bytes of signed rules after this struct */
 	bool has_local_rules;
+	/* The names that have rights in --rules-file, as many as fit. Each ends with a NUL. */
+	char local_rule_names[2048];
 	/* The interfaces of --trust-iface; "": unused. */
 	char trusted[TRUSTED_IFACES_MAX][IFNAMSIZ];
 	uint32_t psk_id; /* identifies the secret of --psk-file; 0: none */

@@ -7,6 +7,11 @@
 . "$E2E/admin.sh"
 . "$E2E/networks.sh"
 
+# Prints rules that let nothing pass.
+blocks_all() { # VERSION
+	printf '%s\n' "version $1" "test block from a to b tcp 22"
+}
+
 applies() { # NAME
 	cat >"$DIR/mesh.rules"
 	admin "$1" rules apply "$DIR/mesh.rules" >"$DIR/out"

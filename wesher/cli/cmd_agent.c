@@ -14,12 +14,13 @@ agent_main(struct conf *c, const struct options *o)
 	service_place(&at);
 	c->foreground = service_needs_foreground(environ, &at);
 	log_level_set((enum log_level)c->log_level);
-	if (service_is_unit(environ))
-		service_check_env_file(SERVICE_ENV_FILE, environ);
-	if (!c->foreground)
+	/* The terminals of a desktop run in units, too. */
+	if (service_is_unit(environ) && !isatty(STDERR_FILENO))
+		variables_warn_dropped(c->interface, environ);
+	else if (!c->foreground)
 		variables_warn_unused(c->interface, &o->sources);
 	if (o->only_check) {
-		if (start_check(c, o) == -1)
+		if (start_check(c, o, true) == -1)
 			return 1;
 		options_log_warnings(o);
 		fputs("configuration OK\n", stderr);

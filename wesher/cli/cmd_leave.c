@@ -60,6 +60,47 @@ remove_leftovers(const struct conf *c, const struct options *o)
 	return 1;
 }
 
+/* A leave removes what a stop or a crash leaves behind. */
+static bool
+had_members_at_its_end(const char *interface)
+{
+	struct start_record r;
+
+	return has_hosts_entries(interface) ||
+	       (start_record_load(&r, interface) &&
+		   value_eq(
+		       sources_value(&r.sources, O_NO_ETC_HOSTS), "true") &&
+		   if_nametoindex(interface) != 0);
+}
+
+/* Returns false if there are members that take this host for failed. */
+static bool
+tell_members_after_stop(const struct conf *c)
+{
+	if (netns_is_other(RUN_DIR, c->interface) ||
+	    !had_members_at_its_end(c->interface) || restart_to_leave(c) == 0)
+		return true;
+	log_errorx("the daemon was not running, and no member could be told "
+		   "that this host leaves; "
+		   "run `wesher forget` on the members, or start wesher and "
+		   "leave again");
+	return false;
+}
+
+static int
+leave_after_stop(const struct conf *c, const struct options *o)
+{
+	pid_t pid;
+
+	warn_of_other_mesh(c->interface);
+	if (tell_members_after_stop(c))
+		return remove_leftovers(c, o);
+	if ((pid = fork()) == 0)
+		exit(remove_leftovers(c, o));
+	(void)process_wait(pid);
+	return 1;
+}
+
 /* Keys, members and administrators are in the saved state. */
 static bool
 is_lost_at_end(enum opt_id id)
@@ -87,10 +128,8 @@ leave_main(struct conf *c, const struct options *o)
 {
 	struct start_record record;
 
-	if (!pidfile_is_held(c->interface)) {
-		warn_of_other_mesh(c->interface);
-		return remove_leftovers(c, o);
-	}
+	if (!pidfile_is_held(c->interface))
+		return leave_after_stop(c, o);
 	if (netns_is_other(RUN_DIR, c->interface)) {
 		log_other_netns(c->interface);
 		return 1;
@@ -148,6 +187,8 @@ down_main(struct conf *c, const struct options *o)
 	    (d->unit.name != NULL && unit_control(&d->unit, "stop") == -1) ||
 	    stays_enabled)
 		return 1;
+	if (!d->is_running)
+		(void)tell_members_after_stop(c);
 	c->no_etc_hosts = !has_hosts_entries(c->interface);
 	return remove_leftovers(c, o);
 }

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
+#include "wesher/manage/manage.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"
 
@@ -20,7 +21,7 @@ static int
 rules_check_task(struct conf *c, const struct options *o)
 {
 	struct rules r;
-	uint8_t *b = rules_file_compile(o->words[0], &r);
+	uint8_t *b = rules_file_compile(o->words[0], &r, false);
 
 	(void)c;
 	free(b);
@@ -30,7 +31,7 @@ rules_check_task(struct conf *c, const struct options *o)
 static uint8_t *
 compile_for_signing(const char *file, struct rules *r)
 {
-	uint8_t *b = rules_file_compile(file, r);
+	uint8_t *b = rules_file_compile(file, r, false);
 
 	if (b == NULL || r->version != 0)
 		return b;
@@ -115,6 +116,16 @@ sign_and_send(struct session *s, uint8_t *b, const struct rules *r)
 	return signed_rules_send(&s->proxy, b, r->len, stdout);
 }
 
+/* New rules may give rights to a name that only a ticket protects. */
+static void
+print_warnings(const struct conf *c, const struct proxy *p)
+{
+	struct change ch = {.conf = *c};
+
+	strlcpy(ch.daemon.interface, p->interface, sizeof(ch.daemon.interface));
+	health_print_warnings(&ch);
+}
+
 static int
 rules_apply_task(struct conf *c, const struct options *o)
 {
@@ -129,6 +140,8 @@ rules_apply_task(struct conf *c, const struct options *o)
 	    (ret = session_check_key(&s)) == 0)
 		ret = sign_and_send(&s, b, &r);
 	session_end(&s);
+	if (ret == 0)
+		print_warnings(c, &s.proxy);
 	free(b);
 	return ret;
 }
@@ -139,24 +152,22 @@ is_incomplete(const char *text)
 	return strchr(text, SIGNED_RULES_END) == NULL;
 }
 
-/* Returns the length of the document, or -1. */
-static ssize_t
-read_signed(const char *file, uint8_t b[RULES_BYTES_MAX])
+/* Returns 0 or -1. */
+static int
+read_signed(const char *file, struct rules *r)
 {
 	static char text[TEXT_BUFFER_SIZE(SIGNED_TEXT_MAX)];
-	const char *encoded, *end;
-	ssize_t len;
 
 	if (text_file_read(file, text, SIGNED_TEXT_MAX, is_incomplete) == -1) {
 		log_errorx(
 		    "cannot read the signed rules: %s", text_file_error(errno));
 		return -1;
 	}
-	if ((encoded = pasted_text_after(text, SIGNED_RULES_HEAD)) != NULL &&
-	    (end = strchr(encoded, SIGNED_RULES_END)) != NULL &&
-	    (len = base64_decode(b, RULES_BYTES_MAX, encoded,
-		 (size_t)(end - encoded), BASE64)) > 0)
-		return len;
+	(void)pasted_text_after(text, SIGNED_RULES_HEAD);
+	if (signed_rules_find(text, r) == -1)
+		return -1;
+	if (r->head != NULL)
+		return 0;
 	log_errorx(
 	    "expected all that `wesher rules sign` has printed; for a text "
 	    "of rules use `wesher rules apply`");
@@ -166,17 +177,18 @@ read_signed(const char *file, uint8_t b[RULES_BYTES_MAX])
 static int
 rules_load_task(struct conf *c, const struct options *o)
 {
-	static uint8_t b[RULES_BYTES_MAX];
-	const ssize_t len = read_signed(o->nwords > 0 ? o->words[0] : "-", b);
+	struct rules r;
 	struct proxy p;
 	int ret;
 
-	if (len == -1)
+	if (read_signed(o->nwords > 0 ? o->words[0] : "-", &r) == -1)
 		return 1;
 	if (proxy_start(&p, c, o, true) == -1)
 		return 2;
-	ret = signed_rules_send(&p, b, (size_t)len, stdout);
+	ret = signed_rules_send(&p, (const uint8_t *)r.head, r.len, stdout);
 	proxy_stop(&p);
+	if (ret == 0)
+		print_warnings(c, &p);
 	return ret;
 }
 

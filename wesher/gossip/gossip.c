@@ -203,6 +203,7 @@ pass_to_fallback(uint32_t conn, bool accepted)
 
 static const struct self_ops mesh_ops = {
     .wall = wall_clock_us,
+    .host_name = gethostname,
     .encrypted_count = encrypted_count,
     .use_keys = use_keys,
     .decrypted_by = opened_by,

@@ -73,10 +73,10 @@ static const char *const file_calls[] = {"fstat", "fstat64", "pread64",
 static const char *const memory_calls[] = {
     "brk", "munmap", "mremap", "mlock", "munlock", NULL};
 
-/* The time, where the vDSO does not provide it, random numbers and process ids. */
+/* The time, where the vDSO does not provide it, random numbers, process ids and the host name. */
 static const char *const info_calls[] = {"clock_gettime", "clock_gettime64",
     "gettimeofday", "time", "getrandom", "sysinfo", "getpid", "gettid",
-    "getppid", NULL};
+    "getppid", "uname", NULL};
 
 /* libc's locks, signal handlers, exit(3) and abort(3). */
 static const char *const exit_calls[] = {"futex", "futex_time64",

@@ -234,7 +234,7 @@ exec_priv(enum exec_priv what, const struct conf *c,
 	char path[PATH_MAX];
 	struct launch l = {.priv = path,
 	    .config_file = params->config_file,
-	    .has_own_name = params->has_own_name,
+	    .has_own_name = c->has_own_name,
 	    .on_locked = params->on_locked,
 	    .on_ready = params->on_ready,
 	    .notify = exec_priv_variable(envp, "NOTIFY_SOCKET"),

@@ -35,7 +35,6 @@ struct exec_params {
 	const char *priv; /* the path that --priv gives */
 	const struct launch_access *access;
 	const char *config_file; /* an absolute path */
-	bool has_own_name; /* --hostname was given. */
 	/* Runs as root in the daemon's process, once that has locked the pid file. */
 	void (*on_locked)(const struct conf *c);
 	void (*on_ready)(const struct conf *c);

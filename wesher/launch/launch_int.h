@@ -119,9 +119,9 @@ struct launch {
 	const char *notify; /* NOTIFY_SOCKET, or NULL */
 	const char *userspace; /* WG_QUICK_USERSPACE_IMPLEMENTATION, or NULL */
 	struct launch_access access;
+	bool has_own_name; /* --hostname was given */
 	/* The remaining fields are those of struct exec_params. */
 	const char *config_file;
-	bool has_own_name;
 	ready_hook *on_locked, *on_ready;
 };
 

@@ -146,15 +146,21 @@ enum problem_code {
 	PROBLEM_NAME_CONFLICT,
 	PROBLEM_OVERLAY_MISMATCH,
 	PROBLEM_INVITATION_ENDED,
+	PROBLEM_WRONG_NAME,
 	PROBLEM_NOT_ADMITTED,
+	/* The codes above keep a host from joining, and those below do not. */
+	PROBLEM_RENAMED,
+	PROBLEM_TICKET_NAME,
 	PROBLEM_STATE_NOT_SAVED,
 	PROBLEM_CODES
 };
+#define PROBLEM_LAST_OF_JOIN  PROBLEM_NOT_ADMITTED
 #define PROBLEMS_PER_CODE_MAX 8
 
 struct problem_kind {
 	const char *name, *remedy;
 	uint32_t hidden_by; /* a bit for each code that takes precedence */
+	bool warns; /* No module logs a warning of its own. */
 	bool is_permanent; /* Waiting does not help. */
 };
 extern const struct problem_kind problem_kinds[PROBLEM_CODES];

@@ -12,7 +12,7 @@
 #define BIT(code) (1u << (code))
 #define REFUSED                                                       \
 	(BIT(PROBLEM_NAME_CONFLICT) | BIT(PROBLEM_INVITATION_ENDED) | \
-	    BIT(PROBLEM_NOT_ADMITTED))
+	    BIT(PROBLEM_WRONG_NAME) | BIT(PROBLEM_NOT_ADMITTED))
 
 /* clang-format off */
 const struct problem_kind problem_kinds[PROBLEM_CODES] = {
@@ -41,6 +41,14 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
     [PROBLEM_INVITATION_ENDED] = {"invitation_ended",
 	"Run `wesher invite` again, and keep it running until this host has joined.",
 	.is_permanent = true},
+    [PROBLEM_WRONG_NAME] = {"wrong_name",
+	"Run `wesher down` and `wesher up --hostname NAME`, or get an invitation.",
+	.is_permanent = true, .warns = true},
+    [PROBLEM_RENAMED] = {"renamed",
+	"Keep the member's name with `wesher set --hostname NAME`.", .warns = true},
+    [PROBLEM_TICKET_NAME] = {"ticket_name",
+	"Sign that name with `wesher invite --replace NAME`, or end the ticket.",
+	.warns = true},
     [PROBLEM_NOT_ADMITTED] = {"not_admitted",
 	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",
 	.hidden_by = BIT(PROBLEM_NAME_CONFLICT), .is_permanent = true},
@@ -92,12 +100,13 @@ problem_report(struct problems *list, enum problem_code code,
 	va_end(ap);
 }
 
-/* The modules log warnings of their own, so these events have the level info. */
 static void
 announce(const struct problem *p, enum event_kind kind)
 {
 	struct event_news news = {.kind = kind,
-	    .level = LOG_L_INFO,
+	    .level = kind == EVENT_PROBLEM && problem_kinds[p->code].warns
+			 ? LOG_L_WARN
+			 : LOG_L_INFO,
 	    .member = p->subject,
 	    .why = problem_kinds[p->code].name};
 

@@ -222,7 +222,9 @@ change_resolve(struct change *ch)
 	o->only_check = true;
 	if (options_resolve(&ch->conf, o, NULL, err, sizeof(err)) == -1)
 		return report(err);
-	return start_check(&ch->conf, o);
+	/* No rollback would notice that new, empty rules lock the administrator out. */
+	return start_check(&ch->conf, o,
+	    !instance_is_pending(&ch->daemon, &o->sources, O_RULES_FILE));
 }
 
 /* The administrator's key may have been replaced since the start. */
@@ -287,6 +289,8 @@ static int
 check_secret(struct change *ch, unsigned saved, unsigned health)
 {
 	const struct conf *c = &ch->conf;
+	const bool needs_admission = c->invitation.is_new ||
+				     ch->options.is_clone;
 	const bool has_members =
 	    (health & HEALTH_JOINED) ||
 	    ((saved & SAVED_HAS_MEMBERS) && !(health & HEALTH_STUCK));
@@ -294,8 +298,8 @@ check_secret(struct change *ch, unsigned saved, unsigned health)
 	if (c->nkeys == 0 && !c->invitation.is_set)
 		return 0;
 	if (is_same_mesh(c, saved)) {
-		ch->has_next &= c->invitation.is_new || c->nkeys > 1;
-		ch->leaves_first = c->invitation.is_new && !has_members;
+		ch->has_next &= needs_admission || c->nkeys > 1;
+		ch->leaves_first = needs_admission && !has_members;
 		return 0;
 	}
 	ch->leaves_first = true;

@@ -84,17 +84,31 @@ any_member_pings(const struct icmp_echo *echo, const json_t *status)
 	return icmp_echo_any(echo, targets, n, PING_TIMEOUT);
 }
 
+/* Returns the kind of a problem that keeps the host from joining, or else NULL. */
+static const struct problem_kind *
+join_problem_kind(const json_t *problem)
+{
+	size_t code;
+
+	for (code = 0; code <= PROBLEM_LAST_OF_JOIN; code++)
+		if (reply_is(problem, "code", problem_kinds[code].name))
+			return &problem_kinds[code];
+	return NULL;
+}
+
 static bool
 are_all_permanent(const json_t *problems)
 {
-	size_t i, code, n = 0;
+	const struct problem_kind *kind;
+	size_t i, n = 0, permanent = 0;
 
 	for (i = 0; i < json_array_size(problems); i++)
-		for (code = 0; code < PROBLEM_CODES; code++)
-			n += problem_kinds[code].is_permanent &&
-			     reply_is(json_array_get(problems, i), "code",
-				 problem_kinds[code].name);
-	return n > 0 && n == json_array_size(problems);
+		if ((kind = join_problem_kind(json_array_get(problems, i))) !=
+		    NULL) {
+			n++;
+			permanent += kind->is_permanent;
+		}
+	return n > 0 && permanent == n;
 }
 
 static long long
@@ -168,6 +182,26 @@ void
 health_print_problems(struct change *ch)
 {
 	(void)ask((struct query){.change = ch, .read = print_problems});
+}
+
+static unsigned
+print_warnings(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+	size_t i;
+
+	(void)q;
+	for (i = 0; i < json_array_size(problems); i++)
+		if (join_problem_kind(json_array_get(problems, i)) == NULL)
+			show_problem(
+			    stderr, "warning: ", json_array_get(problems, i));
+	return 0;
+}
+
+void
+health_print_warnings(struct change *ch)
+{
+	(void)ask((struct query){.change = ch, .read = print_warnings});
 }
 
 enum change_result

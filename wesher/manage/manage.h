@@ -10,6 +10,11 @@
 #include "wesher/options/options.h"
 #include "wesher/sign/sign.h"
 
+/* process.c */
+
+/* Returns the exit status of a child, or -1 if pid is -1 or the child was killed. */
+int process_wait(pid_t pid);
+
 /* systemd.c */
 
 /* The systemd unit of an interface. */
@@ -58,7 +63,8 @@ int instance_end(const char *interface, int signal);
 /* start.c */
 
 /* What `wesher -n` checks beyond options_resolve(). Returns 0 or -1. */
-int start_check(struct conf *c, const struct options *o);
+int
+start_check(struct conf *c, const struct options *o, bool allows_empty_rules);
 /* Become the daemon, with resolved options. Returns only on failure. */
 void start_daemon(struct conf *c, const struct options *o);
 
@@ -123,6 +129,9 @@ void change_unlock(struct change *ch);
 
 /* Save the settings, and start or restart the daemon if the change needs that. */
 enum change_result change_apply(struct change *ch);
+/* Only a running daemon can tell the members that it leaves, so start a stopped one for a
+ * moment. Returns 0, or -1 without a message if there are members and none was told. */
+int restart_to_leave(const struct conf *c);
 
 /* health.c */
 
@@ -136,6 +145,8 @@ enum change_result change_apply(struct change *ch);
 unsigned health_get(struct change *ch);
 /* Wait until the host has joined, if it expects members. Otherwise print why not. */
 enum change_result health_await_join(struct change *ch);
+/* Print the problems that do not keep the host from joining. */
+void health_print_warnings(struct change *ch);
 /* Print this host's name and address, and the number of members. */
 void health_print_summary(struct change *ch);
 

@@ -7,8 +7,6 @@
 
 /* process.c */
 
-/* Returns the exit status of a child, or -1 if pid is -1 or the child was killed. */
-int process_wait(pid_t pid);
 /* Run fn in a child. Returns its result, which has at most six bits, or -1. */
 int process_call(unsigned (*fn)(void *), void *arg);
 /* Run fn in a process that outlives this one and its terminal, and pass its output on.

@@ -16,6 +16,7 @@
 
 #define REJECTED_SUFFIX ".rejected"
 #define ROLLBACK_WAIT	15 /* seconds */
+#define LEAVE_WAIT	10
 
 static int
 save(struct change *ch)
@@ -280,4 +281,31 @@ change_apply(struct change *ch)
 		start_record_store(&d->record, d->interface);
 	}
 	return finish(ch);
+}
+
+int
+restart_to_leave(const struct conf *c)
+{
+	struct change ch = {.conf = *c};
+	struct instance *d = &ch.daemon;
+	struct sources s;
+	unsigned health;
+
+	strlcpy(d->interface, c->interface, sizeof(d->interface));
+	if (!(saved_state_inspect(c, &ch, sizeof(ch)) & SAVED_HAS_MEMBERS))
+		return 0;
+	/* A start with guessed settings could lack the access rules. */
+	if (!start_record_load(&d->record, c->interface))
+		return -1;
+	(void)instance_next_sources(d, OWNER_COMMAND, &s);
+	s.file = d->record.sources.file;
+	s.flags.value[O_LOG_LEVEL] = "error";
+	if (!value_eq(d->record.fixed.value[O_HOSTNAME], c->hostname))
+		s.flags.value[O_HOSTNAME] = d->record.fixed.value[O_HOSTNAME];
+	(void)replace_daemon(&ch, OWNER_OTHER, OWNER_COMMAND, &s);
+	health = health_await(&ch, HEALTH_JOINED | HEALTH_PINGS, LEAVE_WAIT);
+	return instance_end(c->interface, SIGINT) == 0 &&
+		       (health & HEALTH_JOINED)
+		   ? 0
+		   : -1;
 }

@@ -3,6 +3,7 @@
  * wesher-priv (launch/exec_priv.c).
  */
 #include <stdlib.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -36,7 +37,7 @@ refuse(const struct options *o, const char *message)
 }
 
 int
-start_check(struct conf *c, const struct options *o)
+start_check(struct conf *c, const struct options *o, bool allows_empty_rules)
 {
 	struct rules rules;
 	struct runas as;
@@ -45,8 +46,8 @@ start_check(struct conf *c, const struct options *o)
 	if (check_user_and_name(c, &as) == -1)
 		return -1;
 	if (o->rules_file != NULL) {
-		if ((compiled = rules_file_compile(o->rules_file, &rules)) ==
-		    NULL)
+		if ((compiled = rules_file_compile(
+			 o->rules_file, &rules, allows_empty_rules)) == NULL)
 			return refuse(o, "--rules-file: correct that file, or "
 					 "remove the setting");
 		free(compiled);
@@ -104,6 +105,23 @@ on_ready(const struct conf *c)
 		next_start_forget_invitation(c->interface);
 }
 
+static int
+prepare_identity(struct conf *c, const struct options *o)
+{
+	struct conf_invitation *i = &c->invitation;
+	const bool is_clone = !saved_names_update(c, o) && o->is_clone;
+
+	/* A new admission would be refused, and would displace that of the right name. */
+	if (is_clone && !i->is_new && i->ticket.sig.kind == RECORD_TICKET &&
+	    i->ticket.sig.number < (uint64_t)time(NULL)) {
+		log_warnx("this host was %s, and its ticket has expired: give "
+			  "it that name again, or a new ticket",
+		    o->invited_as);
+		sodium_memzero(i, sizeof(*i));
+	}
+	return i->is_set ? this_host_prove_invitation(c, is_clone) : 0;
+}
+
 /* The host may have joined after `wesher up` gave up waiting. */
 static bool
 kept_invitation_is_spent(const struct conf *c, const struct options *o)
@@ -124,7 +142,7 @@ start_daemon(struct conf *c, const struct options *o)
 	struct launch_access access;
 	struct exec_params params = {.priv = o->priv,
 	    .access = &access,
-	    .has_own_name = o->given[O_HOSTNAME],
+
 	    .on_locked = on_locked};
 
 	if (check_user_and_name(c, &as) == -1)
@@ -138,7 +156,7 @@ start_daemon(struct conf *c, const struct options *o)
 		log_errorx("%s", err);
 		return;
 	}
-	if (c->invitation.is_set && this_host_prove_invitation(c, o) == -1)
+	if (prepare_identity(c, o) == -1)
 		return;
 	drops_invitation = kept_invitation_is_spent(c, o);
 	saved_rules_start(c, o, &access);

@@ -44,12 +44,18 @@ survey_members(const struct mesh *m, bool is_admitted)
 static void
 report_admission(struct mesh *m, enum admission_status s)
 {
+	const struct record *own = &m->state.mesh.own;
 	const char *name = m->self.name;
 
 	if (invite_is_pending(&m->trust)) {
 		if (m->self.now - m->self.started >= INVITATION_GRACE_PERIOD)
 			problem_report(&m->problems, PROBLEM_INVITATION_ENDED,
 			    name, INVITE_UNANSWERED);
+		return;
+	}
+	if (own->sig.kind != RECORD_NONE && strcmp(own->name, name) != 0) {
+		problem_report(&m->problems, PROBLEM_WRONG_NAME, name,
+		    "its admission is for the name %s", own->name);
 		return;
 	}
 	problem_report(&m->problems,
@@ -91,6 +97,30 @@ review_membership(struct mesh *m)
 	return JOIN_PROGRESS_JOINING;
 }
 
+static void
+review_host_name(struct mesh *m)
+{
+	char name[NAME_MAX_LEN + 1] = "";
+
+	if (m->conf->has_own_name || m->self.name[0] == '\0' ||
+	    m->self.ops.host_name == NULL ||
+	    m->self.ops.host_name(name, NAME_MAX_LEN) == -1 ||
+	    strcmp(name, m->self.name) == 0)
+		return;
+	problem_report(&m->problems, PROBLEM_RENAMED, m->self.name,
+	    "the host was renamed to %s, so its next start %s", name,
+	    m->trust.admins.n > 0 ? "loses its admission"
+				  : "changes its overlay address");
+}
+
+static void
+report_ticket_name(void *list, const char *name, const char *where)
+{
+	problem_report(list, PROBLEM_TICKET_NAME, name,
+	    "it has rights in %s, but anybody with a ticket can take the name",
+	    where);
+}
+
 void
 mesh_review_problems(struct mesh *m, int64_t now)
 {
@@ -103,6 +133,8 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		 m->addrs.underlay.announced.len == 0)
 		problem_report(&m->problems, PROBLEM_NO_NETWORK, m->self.name,
 		    "it has no address to announce");
+	review_host_name(m);
+	ticket_names_find(&m->ruleset, report_ticket_name, &m->problems);
 	if (m->save.failed)
 		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
 		    m->self.name, "it cannot save its state: %s",

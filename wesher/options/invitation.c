@@ -2,6 +2,7 @@
  * Encodes and decodes invitations, as described in wesher-protocol(7), Invitation. The
  * text arrives by mail or from a terminal, so anything may surround it.
  */
+#include <errno.h>
 #include <string.h>
 
 #include <jansson.h>
@@ -213,17 +214,55 @@ decode_json(const char *text)
 	return doc;
 }
 
-int
-invitation_read(char *text, struct conf *c)
+static bool
+decode(const char *body, struct conf *c)
 {
-	const size_t len = strlen(text);
-	const char *body = pasted_text_after(text, INVITATION_PREFIX);
 	json_t *doc = body == NULL ? NULL : decode_json(body);
 	bool ok;
 
 	memset(c, 0, sizeof(*c));
 	ok = invitation_from_json(doc, c);
 	json_decref(doc);
+	return ok;
+}
+
+/* Put the better of two invitations into c. Only tickets of one mesh have an order. */
+static bool
+choose(struct conf *c, const struct conf *other)
+{
+	const struct record *a = &c->invitation.ticket,
+			    *b = &other->invitation.ticket;
+
+	if (sodium_memcmp(c->invitation.secret, other->invitation.secret,
+		INVITE_SECRET_LEN) == 0)
+		return true;
+	if (a->sig.kind != RECORD_TICKET || b->sig.kind != RECORD_TICKET ||
+	    memcmp(c->mesh, other->mesh, MESH_ID_LEN) != 0)
+		return false;
+	/* The number of a ticket is the time at which it expires. */
+	if (b->sig.time != a->sig.time ? b->sig.time > a->sig.time
+				       : b->sig.number >= a->sig.number)
+		*c = *other;
+	return true;
+}
+
+int
+invitation_read(char *text, struct conf *c)
+{
+	const size_t len = strlen(text);
+	const char *body = pasted_text_after(text, INVITATION_PREFIX);
+	int error = decode(body, c) ? 0 : EINVAL;
+	struct conf other;
+
+	/* JSON begins with "ey" in base64, which a mere mention of the prefix lacks. */
+	while (error == 0 && body != NULL &&
+	       (body = strstr(body, INVITATION_PREFIX "ey")) != NULL) {
+		body += strlen(INVITATION_PREFIX);
+		if (!decode(body, &other) || !choose(c, &other))
+			error = ENOTUNIQ;
+		sodium_memzero(&other, sizeof(other));
+	}
 	sodium_memzero(text, len);
-	return ok ? 0 : -1;
+	errno = error;
+	return error == 0 ? 0 : -1;
 }

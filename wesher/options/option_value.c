@@ -368,6 +368,7 @@ set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
 	case O_JOIN:
 		return value_join(s, c);
 	case O_HOSTNAME:
+		c->has_own_name = true;
 		strlcpy(c->hostname, s, sizeof(c->hostname));
 		return strlen(s) <= HOSTNAME_LEN_MAX &&
 			       check_hostname(s, strlen(s))

@@ -176,6 +176,7 @@ struct options {
 	char
 	    fingerprint[FINGERPRINT_TEXT]; /* hash of the invitation's secret */
 	uint32_t invited_rules; /* rules version that the invitation requires */
+	char invited_as[NAME_MAX_LEN + 1]; /* the name at the last invitation */
 	bool is_clone; /* Another host may have the same WireGuard key. */
 
 	/* For the commands that sign. Without a passphrase file they prompt. */
@@ -370,6 +371,8 @@ enum opt_id variable_assign(struct settings *s, char *assignment);
 /* Apply an environment file, if it exists. origin gets the path for each option there. */
 void
 variables_read(const char *path, struct settings *s, const char *origin[NOPTS]);
+/* Under systemd, warn of each line of the unit's environment files that has not arrived. */
+void variables_warn_dropped(const char *interface, char *const *envp);
 /* For a start by hand, warn of each setting that only the service would have. */
 void variables_warn_unused(const char *interface, const struct sources *used);
 
@@ -440,8 +443,8 @@ void next_start_forget_invitation(const char *interface);
 
 /* Returns the length of the text, or 0 if it is too long or a name is not UTF-8. */
 size_t invitation_write(const struct conf *c, char text[INVITATION_MAX]);
-/* Find an invitation in pasted text, and wipe the text. Returns 0, or -1 if there is
- * none. */
+/* Find an invitation in pasted text, and wipe the text. Of several tickets it takes the
+ * newest. Returns 0, or -1 with errno: EINVAL if there is none, ENOTUNIQ if it cannot choose. */
 int invitation_read(char *text, struct conf *c);
 /* Derive the key pair with which the hosts of a ticket sign their own admissions. */
 void ticket_keys(const uint8_t secret[INVITE_SECRET_LEN],
@@ -481,6 +484,12 @@ bool saved_admins_exist(const char *interface);
  * unreadable. */
 const struct ledger *saved_ledger(const char *interface);
 
+/* saved_names.c */
+
+/* Before a start and after saved_admins_update(), note this host's name. Returns true if the
+ * host had that name before, and has got its WireGuard key of that time back. */
+bool saved_names_update(const struct conf *c, const struct options *o);
+
 /* saved_ports.c */
 
 /* Load c->saved_ports, and add the ports of --join to the file. --init discards the
@@ -507,8 +516,10 @@ void saved_rules_read(const char *interface, struct saved_rules *s);
  * Exits on an error. */
 void saved_rules_start(
     struct conf *c, const struct options *o, struct launch_access *a);
-/* Read and compile a file. Returns what rules_compile() returns, and logs errors. */
-uint8_t *rules_file_compile(const char *file, struct rules *r);
+/* Read and compile a file. Returns what rules_compile() returns, and logs errors. A file
+ * without rules and tests gets a warning if allows_empty is set, and is an error if not. */
+uint8_t *
+rules_file_compile(const char *file, struct rules *r, bool allows_empty);
 
 /* service.c */
 
@@ -528,8 +539,6 @@ bool service_is_unit(char *const *envp);
  * withhold some. Returns 0, or -1 with a message in err. */
 int service_check_capabilities(const struct conf *c, const struct runas *as,
     char *const *envp, char *err, size_t errlen);
-/* Warn about a variable in the unit's environment file that systemd did not pass on. */
-void service_check_env_file(const char *path, char *const *envp);
 
 /* text_file.c */
 

@@ -120,7 +120,7 @@ read_invitation(const char *file, struct conf *inv)
 		 strcmp(file, "-") != 0)
 		error = ENODATA;
 	else if (invitation_read(text, inv) == -1)
-		error = EINVAL;
+		error = errno;
 	sodium_memzero(text, sizeof(text));
 	return error;
 }
@@ -168,6 +168,9 @@ apply_invitation(struct conf *c, struct options *o, const struct conf *inv,
 static const char *
 explain_error(const char *file, int error, char *const *envp, char why[200])
 {
+	if (error == ENOTUNIQ)
+		return "it has several invitations; keep only the one for this "
+		       "host";
 	if (error == EINVAL || error == ENODATA || error == EILSEQ ||
 	    error == EFBIG)
 		return "expected the line that `wesher invite` printed";
@@ -247,6 +250,7 @@ invitation_apply(struct conf *c, struct options *o, char *const *envp,
 	if (!c->init)
 		load(c->interface, &s);
 	o->invited = s.mesh_settings;
+	strlcpy(o->invited_as, s.name, sizeof(o->invited_as));
 	if (o->invitation_file != NULL)
 		error = apply_invitation_file(c, o, envp, &s, why);
 	if (error != NULL) {

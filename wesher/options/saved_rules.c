@@ -20,7 +20,7 @@
 #define LOCAL_SUFFIX ".local-rules"
 
 uint8_t *
-rules_file_compile(const char *file, struct rules *r)
+rules_file_compile(const char *file, struct rules *r, bool allows_empty)
 {
 	static char text[TEXT_BUFFER_SIZE(RULES_BYTES_MAX)];
 	struct words w;
@@ -44,7 +44,16 @@ rules_file_compile(const char *file, struct rules *r)
 		log_errorx("%s: %s", file, w.error);
 	else if (b == NULL)
 		log_errorx("%s:%u: %s", file, w.line, w.error);
-	return b;
+	if (b == NULL || w.has_intent)
+		return b;
+	log_from(file, allows_empty ? LOG_L_WARN : LOG_L_ERROR,
+	    "%s: it has no rules, which blocks all connections, ssh too; add a "
+	    "`pass` line, or a `test block` line if you mean that",
+	    file);
+	if (allows_empty)
+		return b;
+	free(b);
+	return NULL;
 }
 
 /* After a crash both slots may be in use, or one may be half written. */
@@ -210,6 +219,20 @@ load_signed_rules(
 	c->rules_len = (uint32_t)s.signed_rules.len;
 }
 
+static void
+add_local_rule_name(void *arg, const char *name)
+{
+	struct conf *c = arg;
+	char *at = c->local_rule_names;
+
+	while (*at != '\0' && strcmp(at, name) != 0)
+		at += strlen(at) + 1;
+	/* An empty string must remain behind the last name. */
+	if ((size_t)(at - c->local_rule_names) + strlen(name) + 2 <=
+	    sizeof(c->local_rule_names))
+		memcpy(at, name, strlen(name) + 1);
+}
+
 void
 saved_rules_start(
     struct conf *c, const struct options *o, struct launch_access *a)
@@ -217,11 +240,12 @@ saved_rules_start(
 	*a = (struct launch_access){.psk = o->psk};
 	c->has_local_rules = o->rules_file != NULL;
 	if (c->has_local_rules &&
-	    rules_file_compile(o->rules_file, &a->local) == NULL)
+	    rules_file_compile(o->rules_file, &a->local, true) == NULL)
 		exit(1);
 	if (c->has_local_rules &&
 	    realpath(o->rules_file, a->local_file) == NULL)
 		a->local_file[0] = '\0';
+	rules_each_entitled_name(&a->local, add_local_rule_name, c);
 	load_signed_rules(c, o, a);
 	if (!pidfile_is_held(c->interface))
 		save_local_copy(c->interface, &a->local);

@@ -18,8 +18,6 @@
 #include "wesher/options/options_int.h"
 #include "wesher/state/state.h"
 
-#define ENV_FILE_MAX 65536
-
 void
 service_place(struct service_place *at)
 {
@@ -190,54 +188,4 @@ service_check_capabilities(const struct conf *c, const struct runas *as,
 	if (caps & CAP_BIT(CAP_CHOWN))
 		return 0;
 	return check_state_dir(c, as, service_is_unit(envp), err, errlen);
-}
-
-/* Returns the name of the WESHER_ variable that a line sets, or NULL. */
-static char *
-variable_of(char *line, bool *exported)
-{
-	line += strspn(line, " \t");
-	*exported = strncmp(line, "export ", 7) == 0;
-	if (*exported)
-		line += 7 + strspn(line + 7, " \t");
-	if (strncmp(line, ENV_PREFIX, sizeof(ENV_PREFIX) - 1) != 0 ||
-	    strchr(line, '=') == NULL)
-		return NULL;
-	line[strcspn(line, " \t=")] = '\0';
-	return line;
-}
-
-/* systemd silently drops the lines of an environment file that it does not understand.
- * A host without its options would found a mesh of its own, so name the lost variable. */
-void
-service_check_env_file(const char *path, char *const *envp)
-{
-	char buf[2 * ENV_FILE_MAX];
-	char *line, *name, *rest = buf;
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	bool exported, encoded;
-	ssize_t n = -1;
-	size_t len;
-
-	if (fd != -1) {
-		n = read(fd, buf, ENV_FILE_MAX);
-		close(fd);
-	}
-	if (n <= 0)
-		return;
-	len = text_to_utf8(buf, (size_t)n, sizeof(buf) - 1);
-	encoded = len != (size_t)n;
-	buf[len] = '\0';
-	while ((line = strsep(&rest, "\r\n")) != NULL) {
-		name = variable_of(line, &exported);
-		if (name == NULL || exec_priv_variable(envp, name) != NULL ||
-		    (!exported && !encoded))
-			continue;
-		log_warnx("%s: systemd does not read %s; %s", path, name,
-		    exported ? "remove the word export"
-			     : "save the file as UTF-8 without a byte-order "
-			       "mark");
-		break;
-	}
-	explicit_bzero(buf, sizeof(buf));
 }

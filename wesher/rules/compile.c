@@ -345,6 +345,7 @@ read_line(struct compiler *c, enum stage stage)
 		return stage != STAGE_GROUPS || read_group(c);
 	if (word_is(word, "network"))
 		return stage == STAGE_TESTS || read_network(c, stage);
+	c->w->has_intent |= word_is(word, "pass") || word_is(word, "test");
 	if (word_is(word, "pass"))
 		return stage != STAGE_RULES || read_pass(c);
 	if (word_is(word, "test"))

@@ -24,6 +24,8 @@ struct words {
 	unsigned
 	    line; /* counted from 1; 0: the error is about the whole file */
 	char error[240];
+	bool
+	    has_intent; /* rules_compile() has met a `pass` or a `test` line. */
 };
 
 /* The source or the destination of a packet, or its subnet router. */
@@ -184,5 +186,17 @@ unsigned rules_verdict(const struct rules *r, const struct query *q);
 const char *rules_text(const struct rules *r, size_t *len);
 /* The length of the line at the start of a text, and where the next one begins. */
 size_t rules_line(const char *text, size_t len, size_t *next);
+
+/* ticket_names.c */
+
+/* Call fn for each exact name that may send or route by these rules. */
+void rules_each_entitled_name(
+    const struct rules *r, void (*fn)(void *arg, const char *name), void *arg);
+
+/* where says what gives the name its rights, such as "--exit-node". */
+typedef void ticket_name_fn(void *arg, const char *name, const char *where);
+/* Call found, perhaps repeatedly, for each name with rights that only a ticket protects. */
+void
+ticket_names_find(const struct ruleset *rs, ticket_name_fn *found, void *arg);
 
 #endif

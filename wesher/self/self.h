@@ -86,6 +86,8 @@ struct self_ops {
 	const struct net_counters *(*net)(void);
 	/* The wall clock, in microseconds since 1970. */
 	int64_t (*wall)(void);
+	/* gethostname(2); NULL if the name cannot change. */
+	int (*host_name)(char *name, size_t size);
 };
 
 enum save_when {

@@ -48,3 +48,16 @@ warn_problems(FILE *out, const json_t *doc)
 	}
 	return lacks_contact;
 }
+
+bool
+would_lose_admission(const json_t *doc)
+{
+	const json_t *list = json_object_get(doc, "problems");
+	size_t i;
+
+	for (i = 0; i < json_array_size(list); i++)
+		if (reply_is(json_array_get(list, i), "code", "renamed"))
+			return !reply_is(
+			    json_object_get(doc, "admission"), "mode", "off");
+	return false;
+}

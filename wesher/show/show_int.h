@@ -44,6 +44,8 @@ void warn_name_case(FILE *out, const json_t *doc);
 
 /* Returns true if this host cannot contact a member, so that an invitation would not help. */
 bool warn_problems(FILE *out, const json_t *doc);
+/* Was this host renamed, so that its next start ends its admission? */
+bool would_lose_admission(const json_t *doc);
 
 /* summary.c */
 

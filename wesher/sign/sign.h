@@ -332,7 +332,8 @@ int invitation_print(const struct conf *t);
 /* Print a document as text, with the prefix before each line. */
 void signed_rules_print(const struct rules *r, const char *prefix, FILE *out);
 /*
- * Find that text among other lines; its prefix may be "# ". r is valid until the next
+ * Find that text among other lines, also if it is quoted or a comment. Of several, take the
+ * highest version. r is valid until the next
  * call, and is zeroed if there are no rules. Returns 0, or -1 after logging that the
  * text is damaged.
  */
@@ -388,6 +389,6 @@ int this_host_check_invited_name(struct conf *c);
  * admission in c->invitation, and wipe the secret. Creates the WireGuard key if the
  * start would create it.
  */
-int this_host_prove_invitation(struct conf *c, const struct options *o);
+int this_host_prove_invitation(struct conf *c, bool is_clone);
 
 #endif

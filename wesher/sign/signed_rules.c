@@ -5,6 +5,7 @@
  */
 #include <sys/param.h>
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,33 +25,73 @@ signed_rules_print(const struct rules *r, const char *prefix, FILE *out)
 	char line[BASE64_SIZE(LINE_BYTES)];
 	size_t at;
 
-	fprintf(out, "%s" SIGNED_RULES_HEAD "\n", prefix);
+	fprintf(out, "%s" SIGNED_RULES_HEAD, prefix);
 	for (at = 0; at < r->len; at += LINE_BYTES)
-		fprintf(out, "%s%s\n", prefix,
+		fprintf(out, "\n%s%s", prefix,
 		    sodium_bin2base64(line, sizeof(line), b + at,
 			MIN(LINE_BYTES, r->len - at), BASE64));
-	fprintf(out, "%s%c\n", prefix, SIGNED_RULES_END);
+	/* Mail would drop a dot that has a line of its own. */
+	fprintf(out, "%c\n", SIGNED_RULES_END);
+}
+
+/* A document states its own length, so this needs no end mark, and words may follow. r is
+ * valid until the next call. */
+static bool
+decode(const char *text, struct rules *r)
+{
+	static _Alignas(struct rules_head) uint8_t b[RULES_BYTES_MAX + 3];
+	static char digits[sizeof(b) / 3 * 4];
+	size_t n = 0;
+	ssize_t len;
+
+	for (; n < sizeof(digits) && strchr(".=-", *text) == NULL; text++)
+		if (isalnum((unsigned char)*text) || *text == '+' ||
+		    *text == '/')
+			digits[n++] = *text;
+	while (n % 4 != 0)
+		digits[n++] = 'A';
+	len = base64_decode(b, sizeof(b), digits, n, BASE64);
+	return len > 0 && rules_parse(r, b, (size_t)len) && rules_is_signed(r);
 }
 
 int
 signed_rules_find(const char *text, struct rules *r)
 {
-	static _Alignas(struct rules_head) uint8_t b[RULES_BYTES_MAX];
-	const char *end;
-	size_t len;
+	uint8_t mesh[MESH_ID_LEN], signature[ADMIN_SIG_LEN];
+	const char *newest = NULL;
+	bool has_other_mesh = false, has_tie = false;
+	uint32_t version = 0;
 
 	*r = (struct rules){0};
-	if ((text = strstr(text, SIGNED_RULES_HEAD)) == NULL)
-		return 0;
-	text += strlen(SIGNED_RULES_HEAD);
-	if ((end = strchr(text, SIGNED_RULES_END)) != NULL &&
-	    sodium_base642bin(b, sizeof(b), text, (size_t)(end - text),
-		"# \t\r\n", &len, NULL, BASE64) == 0 &&
-	    rules_parse(r, b, len) && rules_is_signed(r))
-		return 0;
-	log_errorx("the access rules on standard input are cut or damaged: "
-		   "pass all lines on unchanged");
-	return -1;
+	while ((text = strstr(text, SIGNED_RULES_HEAD)) != NULL) {
+		text += strlen(SIGNED_RULES_HEAD);
+		if (!decode(text, r)) {
+			log_errorx(
+			    "the signed access rules are cut or damaged: pass "
+			    "all their lines on unchanged");
+			return -1;
+		}
+		has_other_mesh |= newest != NULL && memcmp(mesh, r->head->mesh,
+							sizeof(mesh)) != 0;
+		if (newest != NULL && r->version <= version) {
+			has_tie |= r->version == version &&
+				   memcmp(signature, rules_signature(r),
+				       sizeof(signature)) != 0;
+			continue;
+		}
+		newest = text;
+		version = r->version;
+		has_tie = false;
+		memcpy(mesh, r->head->mesh, sizeof(mesh));
+		memcpy(signature, rules_signature(r), sizeof(signature));
+	}
+	if (has_other_mesh || has_tie) {
+		log_errorx("the text has several signed access rules, of %s: "
+			   "keep only one",
+		    has_tie ? "the same version" : "different meshes");
+		return -1;
+	}
+	return newest == NULL || decode(newest, r) ? 0 : -1;
 }
 
 int

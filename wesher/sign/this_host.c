@@ -110,7 +110,7 @@ this_host_identity(
 
 /* A disk image that was started once passes its key on to every host made from it. */
 static bool
-needs_new_key(const struct conf *c, const struct options *o)
+needs_new_key(const struct conf *c, bool is_clone)
 {
 	char path[KEY_FILE_SIZE];
 
@@ -119,7 +119,7 @@ needs_new_key(const struct conf *c, const struct options *o)
 		return false;
 	snprintf(path, sizeof(path), KEY_FILE, c->interface);
 	return c->init ||
-	       (o->is_clone &&
+	       (is_clone &&
 		   (c->invitation.is_new ||
 		       c->invitation.ticket.sig.kind == RECORD_TICKET)) ||
 	       (access(path, F_OK) == -1 && errno == ENOENT);
@@ -196,7 +196,7 @@ sign_with_ticket(
 }
 
 int
-this_host_prove_invitation(struct conf *c, const struct options *o)
+this_host_prove_invitation(struct conf *c, bool is_clone)
 {
 	struct conf_invitation *i = &c->invitation;
 	uint8_t priv[WG_KEY_LEN];
@@ -206,7 +206,7 @@ this_host_prove_invitation(struct conf *c, const struct options *o)
 
 	if (check_host_name(name) == -1)
 		return -1;
-	if (needs_new_key(c, o))
+	if (needs_new_key(c, is_clone))
 		priv_files_new_key(PRIV_DIR, c->interface);
 	if ((ret = read_wireguard_keys(c->interface, priv, id.wireguard)) ==
 	    0) {
