@@ -4,10 +4,13 @@
  * lines through a pipe, one write(2) for each line, and never trusts their
  * form.
  */
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +19,8 @@
 
 #include "common/log_int.h"
 #include "common/sys/sys.h"
+
+#define OUTPUT_SIZE (LOG_LINE_MAX + 128) /* a line with its time and tag */
 
 static enum log_dest dest = LOG_D_PLAIN;
 static enum log_level maxlevel = LOG_L_WARN;
@@ -30,6 +35,12 @@ static const int syslog_priority[] = {
     3, 4, 6, 7}; /* the priorities of syslog(3) */
 static bool is_rate_limited;
 static struct repeat repeat;
+
+static bool never_blocks;
+/* A terminal or socket may take a part of a line, so the rest has to wait. */
+static char unsent[OUTPUT_SIZE];
+static size_t unsent_len;
+static unsigned long lost_lines;
 
 /* JOURNAL_STREAM identifies the journal's stream, but fd may have been
  * redirected since. */
@@ -82,6 +93,32 @@ log_level_name(enum log_level level)
 	return level_names[level];
 }
 
+void
+log_never_block(void)
+{
+	never_blocks = true;
+}
+
+/* Returns true if no part of a line remains. */
+static bool
+flush_unsent(void)
+{
+	struct pollfd pf = {.fd = STDERR_FILENO, .events = POLLOUT};
+	ssize_t n;
+
+	if (unsent_len == 0)
+		return true;
+	n = send(pf.fd, unsent, unsent_len, MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (n == -1 && errno == ENOTSOCK &&
+	    ((fcntl(pf.fd, F_GETFL) & O_NONBLOCK) || poll(&pf, 1, 0) == 1))
+		n = write(pf.fd, unsent, unsent_len);
+	if (n > 0) {
+		unsent_len -= (size_t)n;
+		memmove(unsent, unsent + n, unsent_len);
+	}
+	return unsent_len == 0;
+}
+
 /*
  * Write a line with one write(2). dprintf(3) would examine the descriptor,
  * which the sandbox forbids. If the pipe is full, the line is lost instead of
@@ -90,7 +127,7 @@ log_level_name(enum log_level level)
 static void __attribute__((format(printf, 2, 3)))
 write_line(int fd, const char *fmt, ...)
 {
-	char buf[LOG_LINE_MAX + 128];
+	char buf[OUTPUT_SIZE];
 	va_list ap;
 	int n;
 
@@ -99,8 +136,17 @@ write_line(int fd, const char *fmt, ...)
 	va_end(ap);
 	if (n >= (int)sizeof(buf))
 		n = sizeof(buf) - 1;
-	if (n > 0 && write(fd, buf, (size_t)n) == -1)
+	if (n <= 0)
 		return;
+	if (!never_blocks || dest == LOG_D_PIPE)
+		(void)!write(fd, buf, (size_t)n);
+	else if (unsent_len > 0)
+		lost_lines++;
+	else {
+		unsent_len = (size_t)n;
+		memcpy(unsent, buf, unsent_len);
+		(void)flush_unsent();
+	}
 }
 
 static void
@@ -126,12 +172,26 @@ write_stderr(enum log_level level, const char *as, const char *line)
 	    (long)tv.tv_usec / 1000, as, level_names[level], line);
 }
 
+static void
+resume_stderr(void)
+{
+	char line[80];
+
+	if (!flush_unsent() || lost_lines == 0)
+		return;
+	snprintf(line, sizeof(line),
+	    "%lu lines were lost while the log took no input", lost_lines);
+	lost_lines = 0;
+	write_stderr(LOG_L_WARN, tag, line);
+}
+
 void
 log_line(enum log_level level, const char *as, const char *line)
 {
 	switch (dest) {
 	case LOG_D_STDERR:
 	case LOG_D_PLAIN:
+		resume_stderr();
 		write_stderr(level, as, line);
 		break;
 	case LOG_D_PIPE:
@@ -169,6 +229,7 @@ log_tick(void)
 	int64_t now = clock_now() / US_PER_MS;
 	unsigned lines;
 
+	resume_stderr();
 	repeat_tick(&repeat, now, report_repeats);
 	if ((lines = repeat_flood(&repeat, now)) > 0)
 		log_from(NULL, (enum log_level)repeat.flood_level,

@@ -51,6 +51,12 @@ void log_from(const void *site, enum log_level level, const char *fmt, ...)
  * the level debug are never limited. Call this before entering a sandbox.
  */
 void log_limit(void);
+/*
+ * Drop the lines for which the reader of standard error has no room, and log
+ * their number when it reads again. A pipe or terminal should have O_NONBLOCK:
+ * without it, a write can still block after poll(2) has reported room.
+ */
+void log_never_block(void);
 /* Log the counts of suppressed lines whose minute is over, and event=held after
  * a flood. Call this every few seconds. */
 void log_tick(void);

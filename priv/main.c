@@ -93,6 +93,7 @@ take_over(void)
 	    (enum log_level)pol->log_level,
 	    pol->foreground ? "wesher-priv" : "wesher", -1);
 	log_limit();
+	log_never_block();
 	daemon_use(handover_fd(&given, HANDOVER_FD_FRONT),
 	    pol->foreground ? -1 : HANDOVER_FD_NULL);
 	syslog_use(handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET);

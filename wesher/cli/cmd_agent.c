@@ -13,6 +13,8 @@ agent_main(struct conf *c, const struct options *o)
 
 	service_place(&at);
 	c->foreground = service_needs_foreground(environ, &at);
+	if (c->foreground || c->debug)
+		background_unblock_log();
 	log_level_set((enum log_level)c->log_level);
 	/* The terminals of a desktop run in units, too. */
 	if (service_is_unit(environ) && !isatty(STDERR_FILENO))

@@ -5,6 +5,7 @@
  */
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 
@@ -83,6 +84,29 @@ background_signals(void)
 	    (fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) == -1)
 		fatal("signals");
 	return fd;
+}
+
+/*
+ * O_NONBLOCK on the inherited descriptor would also affect the shell or
+ * supervisor that shares it, so the pipe or terminal is opened again. A socket
+ * needs no flag, and a file must keep its offset.
+ */
+void
+background_unblock_log(void)
+{
+	struct stat st;
+	int fd;
+
+	log_never_block();
+	if (fstat(STDERR_FILENO, &st) == -1 ||
+	    (!S_ISFIFO(st.st_mode) && !isatty(STDERR_FILENO)))
+		return;
+	fd = open(
+	    "/proc/self/fd/2", O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	if (fd == -1)
+		return;
+	(void)dup2(fd, STDERR_FILENO);
+	close(fd);
 }
 
 int

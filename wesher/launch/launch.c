@@ -334,6 +334,7 @@ launch_prepare(const struct conf *c, const struct launch *from)
 	} else if (l.on_ready != NULL)
 		pass_fd(&h, HANDOVER_FD_FRONT,
 		    background_when_ready(l.on_ready, c));
+	background_unblock_log();
 	pass_fd(&h, HANDOVER_FD_NOTIFY, background_notify(l.notify));
 	pass_fd(&h, HANDOVER_FD_SIGNALS, background_signals());
 	start_gossip(&h, c, &l);

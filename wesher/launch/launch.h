@@ -14,6 +14,12 @@
 #include "common/signed/signed.h"
 #include "common/values/values.h"
 
+/* background.c */
+
+/* Keep this process, and the daemon that it becomes, from waiting for the
+ * reader of standard error. */
+void background_unblock_log(void);
+
 /* exec_priv.c */
 
 /* Access rules and the secret of --psk-file. Zeros: there are none. */
