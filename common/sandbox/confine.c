@@ -9,6 +9,7 @@
 #include <linux/capability.h>
 #include <linux/seccomp.h>
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/sandbox/sandbox.h"
@@ -23,7 +24,11 @@ confine(struct confinement *c, int ruleset)
 	struct __user_cap_header_struct head = {_LINUX_CAPABILITY_VERSION_3, 0};
 	struct __user_cap_data_struct caps[2] = {{c->caps, c->caps, 0}};
 	const struct sock_fprog filter = {c->nfilter, c->filter};
+	/* scudo initializes itself at its first use, with calls that the filter
+	 * forbids. Without volatile the compiler would remove the allocation. */
+	void *volatile first_allocation = malloc(1);
 
+	free(first_allocation);
 	/* If the command lacked CAP_SETPCAP, uid 0 has regained all
 	 * capabilities at the exec. */
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == -1 ||

@@ -359,7 +359,7 @@ gossip_sandbox_limits(void)
 	    rlimit_set(RLIMIT_FSIZE, GOSSIP_FILE_SIZE))
 		return -1;
 #ifndef SANDBOX_NO
-	if (rlimit_set(RLIMIT_AS, GOSSIP_MEMORY) == -1)
+	if (rlimit_memory(GOSSIP_MEMORY) == -1)
 		return -1;
 #endif
 	layers.limited = true;

@@ -32,6 +32,10 @@ static const char *const common_calls[] = {
     "rt_sigreturn", "sigreturn", "exit_group",
     /* memory; see common_filter() for mmap and mprotect */
     "brk", "munmap", "mremap", "madvise",
+    /* clocks, where the vDSO has none; scudo reads them in free(3) */
+    "clock_gettime", "clock_gettime64", "gettimeofday", "time",
+    /* scudo records the thread for a random sample of the allocations */
+    "gettid",
     /* libc and libsodium may call these; qsort(3) calls sysinfo */
     "futex", "futex_time64", "getrandom", "rt_sigprocmask", "sysinfo",
     /* open sockets and files; musl's pwrite(3) calls pwritev2 */
@@ -41,8 +45,6 @@ static const char *const common_calls[] = {
 static const char *const priv_calls[] = {
     /* waiting, also for both children */
     "poll", "ppoll", "ppoll_time64", "wait4",
-    /* clocks, where the vDSO has none */
-    "clock_gettime", "clock_gettime64", "gettimeofday", "time",
     /* netlink and the boundary */
     "recvmsg",
     /* the log, musl's stdio, detaching from the terminal */

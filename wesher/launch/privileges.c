@@ -14,6 +14,7 @@
 
 #include "common/log.h"
 #include "wesher/launch/launch_int.h"
+#include "wesher/lib/lib.h"
 
 #define PRIV_USER "_wesher-priv"
 
@@ -97,6 +98,7 @@ privileges_limit(unsigned descriptors)
 	}
 #ifndef SANDBOX_NO /* Sanitizers need address space and threads. */
 	set_limit(RLIMIT_NPROC, 0);
-	set_limit(RLIMIT_AS, MEMORY_MAX);
+	if (rlimit_memory(MEMORY_MAX) == -1)
+		fatal("RLIMIT_DATA or RLIMIT_AS");
 #endif
 }
