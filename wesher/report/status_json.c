@@ -452,7 +452,9 @@ write_host(FILE *out, struct mesh *m)
 	    "problems", problems_json(&m->problems),
 	    "mesh", member_counts_json(m));
 	/* clang-format on */
-	ok = json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
+	ok = json_object_set_new(
+		 doc, "userspace", json_boolean(m->self.userspace)) == 0 &&
+	     json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 	json_decref(doc);
 	return ok;
 }

@@ -319,6 +319,8 @@ void
 print_summary(FILE *out, const json_t *doc, bool verbose)
 {
 	print_host(out, doc);
+	if (reply_is_true(doc, "userspace"))
+		fputs("WireGuard runs in user space\n", out);
 	print_access(out, doc);
 	print_warnings(out, doc);
 	if (verbose)
