@@ -4,6 +4,7 @@
  * environment, descriptors and signal mask that the gossip process must not
  * have.
  */
+#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -53,20 +54,27 @@ place_fds(const struct child *c)
 static void
 drop_root(const struct child *c)
 {
+	const uint64_t kept = CAP_BIT(CAP_SYS_CHROOT);
 	struct stat st;
 
 	if (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == -1 ||
-	    caps_reduce_bounding_set(CAP_BIT(CAP_SYS_CHROOT)) == -1 ||
+	    caps_reduce_bounding_set(kept) == -1 ||
 	    runas_set_ids(&c->user) == -1)
 		die("change of user");
-	if (caps_set_ambient(
-		CAP_BIT(CAP_SYS_CHROOT), CAP_BIT(CAP_SYS_CHROOT)) == -1)
+	if (caps_set_ambient(kept | CAP_BIT(CAP_SETUID), kept) == -1)
 		die("CAP_SYS_CHROOT");
 	/* Enter the directory only now, so that the user's own rights are
 	 * checked. */
 	if (fstat(c->dir, &st) == -1 || st.st_uid != c->user.uid ||
 	    fchdir(c->dir) == -1)
 		die("state directory");
+	/* A strict umask leaves a program that only root may run. execve(2)
+	 * checks the file system uid, and then resets it to the user's. */
+	if (fstat(c->exe, &st) == 0 && st.st_uid == 0 &&
+	    !(st.st_mode & S_IXOTH))
+		(void)setfsuid(0);
+	if (caps_set(kept) == -1)
+		die("CAP_SYS_CHROOT");
 }
 
 /*

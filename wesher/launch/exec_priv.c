@@ -8,6 +8,7 @@
  * to root, or to the owner of wesher itself, and nobody else may write to it.
  * With --priv this holds for every directory above it, too.
  */
+#include <sys/fsuid.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -221,8 +222,16 @@ exec_priv_with(enum exec_priv what, const struct conf *c,
 	else
 		launch_remove(c, l->priv);
 	execve(l->priv, argv, env);
-	snprintf(err, errlen, "cannot run %s: %s; install wesher again",
-	    l->priv, strerror(errno));
+	/* Without CAP_DAC_OVERRIDE, as under systemd, only the file system uid
+	 * 0 can run a program that is root's alone. execve(2) resets that uid. */
+	if (errno == EACCES) {
+		(void)setfsuid(0);
+		execve(l->priv, argv, env);
+	}
+	snprintf(err, errlen, "cannot run %s: %s; %s", l->priv, strerror(errno),
+	    errno == EACCES || errno == EPERM
+		? "check its mode, noexec, and any allow-list of programs"
+		: "install wesher again");
 	return -1;
 }
 

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <errno.h>
+#include <grp.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -33,12 +34,23 @@ find_program(const char *priv, char path[PATH_MAX])
 	       (st.st_uid == 0 || st.st_uid == checked.st_uid);
 }
 
+/* Without CAP_CHOWN, only a member of a group can give it to a new file. */
+static void
+join_group_of(const char *file)
+{
+	struct stat st;
+
+	if (fstatat(HOSTS_FD_DIR, file, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    st.st_gid != getegid())
+		(void)setgroups(1, &st.st_gid);
+}
+
 /* The command has reserved the low descriptor numbers, so dup2(2) overwrites
  * nothing that is needed. */
 static _Noreturn void
-exec_hosts(char *path, const int fds[HOSTS_FD_END], char *interface)
+exec_hosts(char *path, const int fds[HOSTS_FD_END], struct hosts_setup *s)
 {
-	char name[] = PROGRAM, *argv[] = {name, interface, NULL};
+	char name[] = PROGRAM, *argv[] = {name, s->interface, NULL};
 	const int null = open("/dev/null", O_RDWR);
 	int fd;
 
@@ -48,6 +60,7 @@ exec_hosts(char *path, const int fds[HOSTS_FD_END], char *interface)
 			_exit(1);
 	closefrom(HOSTS_FD_END);
 	(void)setsid();
+	join_group_of(s->file);
 	(void)privileges_drop(&(struct runas){0, 0}, 0);
 	privileges_limit(HOSTS_FD_END + SPARE_FDS);
 	execve(path, argv, argv + 2);
@@ -93,7 +106,7 @@ hosts_process_start(const struct policy *pol, const char *priv, int out[2])
 			  "same owner for all programs, or try --no-etc-hosts",
 		    path, strerror(errno));
 	else if (fork() == 0)
-		exec_hosts(path, fds, setup.interface);
+		exec_hosts(path, fds, &setup);
 	for (fd = HOSTS_FD_SOCKET; fd < HOSTS_FD_END; fd++)
 		if (fd != HOSTS_FD_TABLE)
 			close(fds[fd]);

@@ -277,6 +277,24 @@ resolve(const char *name, FILE *hosts, struct resolver_answer *a)
 	drop_overlay_addrs(a, &f);
 }
 
+/* The C library silently skips a file that it may not read. */
+static void
+blame_unreadable_file(struct resolver_answer *a)
+{
+	static const char *const files[] = {
+	    "/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/hosts"};
+	size_t i;
+
+	for (i = 0; i < COUNT(files); i++)
+		if (access(files[i], R_OK) == -1 && errno == EACCES) {
+			snprintf(a->why, sizeof(a->why),
+			    "not found, and --user cannot read %s (try chmod "
+			    "a+r)",
+			    files[i]);
+			return;
+		}
+}
+
 static void
 send_fork_error(int sock, const struct resolver_question *q, int error)
 {
@@ -300,6 +318,8 @@ lookup_main(int sock, const struct resolver_question *q)
 		_exit(1);
 	}
 	resolve(q->name, fopen("/etc/hosts", "re"), &a);
+	if (a.n == 0)
+		blame_unreadable_file(&a);
 	(void)send(sock, &a, sizeof(a), MSG_NOSIGNAL);
 	_exit(0);
 }
