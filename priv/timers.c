@@ -7,12 +7,12 @@
 #include "priv/priv.h"
 
 /* The order of addresses in NET: those of the uplinks, others, those of tunnels,
- * deprecated ones. -1: it is left out. */
+ * deprecated and temporary ones. -1: it is left out. */
 static int
 addr_rank(const struct rtnl_host *h, const struct rtnl_own *o)
 {
 	if (o->hidden)
-		return o->deprecated ? 3 : -1;
+		return o->deprecated || o->temporary ? 3 : -1;
 	return rtnl_is_uplink(h, o->ifindex) ? 0 : 1 + o->tunnel;
 }
 

@@ -516,8 +516,8 @@ struct priv_net {
 	/* The first nuplink addresses are on interfaces with a default
 	 * route. */
 	uint16_t nuplink;
-	/* Number of deprecated addresses, which follow the first naddr. Packets
-	 * to them are still answered. */
+	/* Number of deprecated and temporary addresses, which follow the first
+	 * naddr. They are not announced, but packets to them are answered. */
 	uint16_t ndeprecated;
 	uint8_t wide_lan; /* 1: a LAN contains the whole overlay network */
 	uint8_t hosts_fails; /* 1: /etc/hosts is not kept up to date */

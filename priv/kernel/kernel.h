@@ -165,6 +165,7 @@ struct rtnl_own {
 	 * temporary (RFC 8981) or deprecated, or its link is down. */
 	bool hidden;
 	bool deprecated; /* deprecated, tentative or duplicate (RFC 4862) */
+	bool temporary; /* a privacy address (RFC 8981) */
 	bool tunnel; /* its link is a tunnel */
 };
 

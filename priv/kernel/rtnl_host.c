@@ -184,10 +184,10 @@ own_cb(const struct nlmsghdr *nlh, void *arg)
 	o->net.bits = ifa->ifa_prefixlen;
 	o->ifindex = ifa->ifa_index;
 	o->deprecated = a.len == 16 && (ifa->ifa_flags & unusable);
+	o->temporary = a.len == 16 && (ifa->ifa_flags & IFA_F_TEMPORARY);
 	o->hidden = ifa->ifa_index == LOOPBACK_IFINDEX ||
 		    ipaddr_is_loopback(&a) || ipaddr_is_linklocal(&a) ||
-		    o->deprecated ||
-		    (a.len == 16 && (ifa->ifa_flags & IFA_F_TEMPORARY));
+		    o->deprecated || o->temporary;
 	return MNL_CB_OK;
 }
 

@@ -73,6 +73,9 @@ void underlay_accept_tunnels(struct addrs *addrs);
 void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
 /* Is there a known or saved member that does not support hosts behind NAT? */
 bool underlay_has_legacy_member(const struct addrs *addrs);
+/* Returns the address that this host has chosen among its own in the family
+ * whose addresses have `len` bytes, or len 0. */
+struct ipaddr underlay_own_addr(const struct addrs *addrs, unsigned len);
 /* Returns the address for members that lack the announced family, or len 0. */
 struct ipaddr underlay_other_addr(const struct addrs *addrs);
 /* Returns the address at which members reach this host, if they can. */

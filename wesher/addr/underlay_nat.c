@@ -26,6 +26,14 @@ underlay_reachable_addr(const struct addrs *addrs)
 }
 
 struct ipaddr
+underlay_own_addr(const struct addrs *addrs, unsigned len)
+{
+	const struct underlay *u = &addrs->underlay;
+
+	return u->announced.len == len ? u->announced : u->other;
+}
+
+struct ipaddr
 underlay_lan_addr(const struct addrs *addrs)
 {
 	const struct underlay *u = &addrs->underlay;

@@ -413,6 +413,19 @@ nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *observed)
 	return d.behind_nat ? DIAL_BACK_BEHIND_NAT : DIAL_BACK_SENT;
 }
 
+/* Streams leave from a temporary IPv6 address if there is one. That is no sign
+ * of NAT, so the test counts for the stable address. */
+static struct ipaddr
+stable_addr(const struct nat *nat, const struct ipaddr *observed)
+{
+	const struct ipaddr own = underlay_own_addr(nat->addrs, observed->len);
+
+	if (own.len != 0 &&
+	    local_addr_is_transient(&nat->addrs->underlay.net, observed))
+		return own;
+	return *observed;
+}
+
 static bool
 shows_nat(const struct nat *nat, const struct nat_test *t)
 {
@@ -539,7 +552,7 @@ nat_detect_reply(struct nat *nat, int64_t now, uint32_t id, const uint8_t *body,
 	if (why == NULL && !t->is_for_join)
 		clear_unanswered(&nat->detect);
 	if (answer == DIAL_BACK_SENT) {
-		t->observed = observed;
+		t->observed = stable_addr(nat, &observed);
 		mapping_note_source(nat, &observed);
 		evaluate_test(nat, now, t, true);
 		return answer;
@@ -565,7 +578,7 @@ nat_detect_packet(
 		return false;
 	if (!t->udp) {
 		t->udp = true;
-		t->observed = observed;
+		t->observed = stable_addr(nat, &observed);
 		evaluate_test(nat, now, t, t->wait_until != NEVER);
 	}
 	return true;

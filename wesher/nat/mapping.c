@@ -129,6 +129,7 @@ announce_best_endpoint(struct nat *nat)
 	if (!self->behind_nat &&
 	    (!nat->detect.reached_by_ipv4 || best.ip.len == 0 ||
 		ipaddr_is_private(&best.ip) || is_own_addr(nat, &best.ip) ||
+		local_addr_is_transient(&nat->addrs->underlay.net, &best.ip) ||
 		(announced->len == best.ip.len &&
 		    !ipaddr_is_private(announced))))
 		best = (struct ipport){.port = 0};

@@ -121,7 +121,9 @@ add_own_port(const struct nat *nat, json_t *ports,
 	else if (tcp && h->at.port != port)
 		add_port(ports, protocol, port, "self", "unknown",
 		    "the sandbox of %s may allow no TCP to this port", h->name);
-	else if (local_addr_is_own(&nat->addrs->underlay.net, &h->observed))
+	else if (local_addr_is_own(&nat->addrs->underlay.net, &h->observed) ||
+		 local_addr_is_transient(
+		     &nat->addrs->underlay.net, &h->observed))
 		add_port(ports, protocol, port, "self", "closed",
 		    "open %s %u in the firewall of this host",
 		    tcp ? "TCP" : "UDP", port);

@@ -145,16 +145,29 @@ local_addr_pick(const struct conf *conf, const struct priv_net *net,
 	return out->len != 0;
 }
 
-bool
-local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip)
+static bool
+is_listed(const struct priv_net *net, unsigned first, unsigned n,
+    const struct ipaddr *ip)
 {
 	struct ipaddr a;
 	unsigned i;
 
-	for (i = 0; i < net->naddr && i < PRIV_NET_ADDRS; i++)
+	for (i = first; i < first + n && i < PRIV_NET_ADDRS; i++)
 		if (priv_ip_from(&a, &net->addr[i]) && ipaddr_eq(&a, ip))
 			return true;
 	return false;
+}
+
+bool
+local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip)
+{
+	return is_listed(net, 0, net->naddr, ip);
+}
+
+bool
+local_addr_is_transient(const struct priv_net *net, const struct ipaddr *ip)
+{
+	return is_listed(net, net->naddr, net->ndeprecated, ip);
 }
 
 bool

@@ -320,6 +320,10 @@ bool local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
 
 /* Is ip assigned to an interface of this host? */
 bool local_addr_is_own(const struct priv_net *net, const struct ipaddr *ip);
+/* Is ip a temporary or deprecated IPv6 address of this host? Those are not
+ * announced, and local_addr_is_own() does not count them. */
+bool
+local_addr_is_transient(const struct priv_net *net, const struct ipaddr *ip);
 
 /* Is the address routable unicast, and of a family that reaches() accepts? */
 bool local_addr_is_usable(
