@@ -286,6 +286,9 @@ scope_of_member(
 		*at = joined;
 	else
 		other_family_to(nat->self, at);
+	/* Behind NAT64, only the address of the join leads to the member. */
+	if (joined.ip.len != 0 && !self_reaches(nat->self, &at->ip))
+		*at = joined;
 	if (!self_reaches(nat->self, &at->ip))
 		return SCOPE_NONE;
 	if (is_in_lan(nat, &at->ip))

@@ -98,11 +98,17 @@ peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
 	struct peer *p = m->udata;
 
 	ps->now = now;
-	if (p == NULL || !p->wanted ||
+	if (p == NULL || (!p->wanted && p->why != PEER_NO_FAMILY) ||
 	    (p->path == NULL && ipport_cmp(at, &m->at) == 0) ||
 	    path_get_or_alloc(p) == NULL)
 		return;
 	p->path->candidates.joined_addr = *at;
+	/* The join went through NAT64, so the tunnel can too. If the member is a
+	 * relay, other members of its family come within reach. */
+	if (!p->wanted)
+		peers_update(ps, now, p->m, PEERS_JOIN_REPLY);
+	if (!p->wanted)
+		return;
 	path_candidates_update(ps, p);
 	/* The member announces a private address, which is useless from outside
 	 * of its LAN. */

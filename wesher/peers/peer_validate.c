@@ -66,6 +66,17 @@ fill_wanted_tunnel(const struct peers_config *cfg, const struct member *m,
 	want->attempt = meta->has_ext ? meta->attempt : 0;
 }
 
+/* Behind NAT64, a join reaches an IPv4 member at an IPv6 address. */
+static bool
+reaches_member(const struct peers_config *cfg, const struct member *m,
+    const struct tunnel *want)
+{
+	const struct ipport joined = peers_joined_addr(m);
+
+	return cfg->ops->reaches(cfg->arg, &want->endpoint.ip) ||
+	       (joined.ip.len != 0 && cfg->ops->reaches(cfg->arg, &joined.ip));
+}
+
 enum peer_why
 peer_validate(
     const struct peers_config *cfg, const struct member *m, struct tunnel *want)
@@ -95,7 +106,7 @@ peer_validate(
 		return PEER_PENDING;
 	if (!check_endpoint(&want->endpoint))
 		return PEER_BAD_ENDPOINT;
-	if (!cfg->ops->reaches(cfg->arg, &want->endpoint.ip) &&
+	if (!reaches_member(cfg, m, want) &&
 	    !(want->supports_paths &&
 		(cfg->seen_relay || (meta.caps & META_DUAL_STACK))))
 		return PEER_NO_FAMILY;
