@@ -24,6 +24,8 @@ own_caps(const struct mesh *m)
 		caps |= META_SUPPORTS_NAT | META_PATHS;
 	if (m->self.behind_nat && !m->self.tunnel_only)
 		caps |= META_SHIELDED;
+	if (m->nat.inbound.is_partial)
+		caps |= META_PARTLY_REACHABLE;
 	if (m->self.has4 && m->self.has6 && m->conf->advertise_addr.len != 0)
 		caps |= META_DUAL_STACK;
 	if (m->conf->admins.n > 0)

@@ -7,7 +7,8 @@
  * member answers. A member that understands it replies with the source address
  * that it observed. It then dials back to that address at the cluster port: by
  * TCP, and by UDP from a port to which this host has never sent. A router with
- * NAT or a firewall drops these dial-backs.
+ * NAT or a firewall drops these dial-backs. inbound.c knows whether other
+ * members come in nevertheless.
  *
  * The other side holds the key but may be hostile. It can make this host
  * believe either result. This host dials back only to the source of the TCP
@@ -57,6 +58,7 @@ apply_result(struct nat *nat, int64_t now, bool reachable)
 {
 	nat->detect.state = reachable ? REACH_REACHABLE : REACH_BEHIND_NAT;
 	underlay_set_behind_nat(nat->addrs, now, !reachable);
+	inbound_publish(nat, now);
 	mapping_publish(nat);
 }
 
@@ -81,6 +83,8 @@ nat_detect_restore(struct nat *nat, int64_t now)
 	u->was_tunnel_only = s->reach == SAVED_REACH_BEHIND_NAT;
 	if (same)
 		mapping_note_source(nat, &s->observed);
+	if (s->reach == SAVED_REACH_OPEN)
+		inbound_restore(nat, now, s->observed.len == 16 ? 16 : 4);
 	apply_result(nat, now, s->reach == SAVED_REACH_OPEN);
 }
 
@@ -92,8 +96,12 @@ nat_detect_save(struct nat *nat)
 	s->observed = nat->addrs->underlay.observed;
 	s->reach = nat->self->tunnel_only ? SAVED_REACH_BEHIND_NAT
 					  : SAVED_REACH_OPEN;
-	if (!nat->self->behind_nat && !nat->detect.reached_by_ipv4 &&
-	    nat->detect.scope <= SCOPE_LAN)
+	if (nat->self->behind_nat || nat->detect.reached_by_ipv4 ||
+	    nat->detect.scope > SCOPE_LAN)
+		return;
+	if (nat->inbound.family[1].was_reached)
+		s->observed = nat->inbound.family[1].own;
+	else
 		s->reach = SAVED_REACH_UNKNOWN;
 }
 
@@ -137,6 +145,7 @@ start_test(struct nat *nat, int64_t now, const struct ipport *to, bool joins)
 	       r->ntests % NAT_TESTS_MAX != 0);
 	*t = (struct nat_test){
 	    .id = self_stream_id(nat->self, STREAM_NAT_DETECT),
+	    .tester = to->ip,
 	    .seqno = random_u32(),
 	    .asked_at = r->asked_at = now,
 	    .wait_until = NEVER,
@@ -192,6 +201,7 @@ nat_detect_again(struct nat *nat, int64_t now)
 		memset(r->tests, 0, sizeof(r->tests));
 	r->scope = r->asked_scope = SCOPE_NONE;
 	r->reached_by_ipv4 = false;
+	inbound_net_changed(nat);
 	r->retest_interval = 0;
 	r->ask_at = NEVER;
 	clear_unanswered(r);
@@ -206,6 +216,38 @@ has_forwarded_ports(const struct nat *nat)
 
 	return nat->detect.state == REACH_REACHABLE && u->observed.len != 0 &&
 	       !local_addr_is_own(&u->net, &u->observed);
+}
+
+/* Can the result change without a change of this host's addresses? */
+static bool
+needs_retests(const struct nat *nat)
+{
+	return nat->self->behind_nat || nat->inbound.is_partial ||
+	       has_forwarded_ports(nat);
+}
+
+/*
+ * If members reach this host although a test has failed, make it count as
+ * reachable and return true. An observed address is kept only if a dial-back has
+ * come there: it may be the address of outgoing connections only.
+ */
+static bool
+apply_inbound_evidence(struct nat *nat, int64_t now)
+{
+	struct underlay *u = &nat->addrs->underlay;
+	const bool by_ipv4 = inbound_is_open(nat, now, 4);
+
+	if (!by_ipv4 && !inbound_is_open(nat, now, 16))
+		return false;
+	if (!by_ipv4)
+		u->observed = underlay_own_addr(nat->addrs, 16);
+	else if (nat->self->behind_nat || u->observed.len != 4)
+		u->observed = underlay_own_addr(nat->addrs, 4);
+	nat->detect.reached_by_ipv4 = by_ipv4;
+	apply_result(nat, now, true);
+	self_save(nat->self, SAVE_SOON);
+	schedule_retest(nat, now);
+	return true;
 }
 
 void
@@ -240,7 +282,8 @@ nat_detect_assume_nat(struct nat *nat, int64_t now)
 	struct nat_detect *r = &nat->detect;
 
 	if (r->scope > SCOPE_LAN || r->reached_by_ipv4 ||
-	    nat->self->behind_nat || nat->mapping.router_addr.len == 0)
+	    nat->self->behind_nat || nat->mapping.router_addr.len == 0 ||
+	    inbound_is_open(nat, now, 16))
 		return;
 	r->scope = SCOPE_IPV6;
 	nat->addrs->underlay.observed = nat->mapping.router_addr;
@@ -348,7 +391,8 @@ enum rating {
 	TESTER_SILENT, /* the last request went there, without an answer */
 	TESTER_DOUBTFUL,
 	TESTER_IPV6,
-	TESTER_IPV4
+	TESTER_IPV4,
+	TESTER_DECISIVE /* its last result is in question */
 };
 
 static enum rating
@@ -363,6 +407,13 @@ rate_tester(const struct nat *nat, const struct member *by,
 	 * hairpinning. */
 	if (ipaddr_eq(&at->ip, &nat->mapping.router_addr) || !by->answered)
 		return TESTER_DOUBTFUL;
+	/* After a failure, ask the member that came in before. Otherwise ask the
+	 * member that did not, since the ports may have been opened for it. */
+	if (nat->detect.failed_tests > 0
+		? inbound_was_tested_by(nat, &at->ip, true)
+		: nat->inbound.is_partial &&
+		      inbound_was_tested_by(nat, &at->ip, false))
+		return TESTER_DECISIVE;
 	return v == SCOPE_IPV4 ? TESTER_IPV4 : TESTER_IPV6;
 }
 
@@ -377,7 +428,7 @@ ask_best_tester(struct nat *nat, int64_t now)
 	struct ipport at, to;
 	const struct member *by;
 
-	for (i = 0; i < t->n && best_rating != TESTER_IPV4; i++) {
+	for (i = 0; i < t->n && best_rating != TESTER_DECISIVE; i++) {
 		by = t->list[(from + i) % t->n];
 		v = scope_of_member(nat, by, &at);
 		if ((rating = rate_tester(nat, by, &at, v)) > best_rating) {
@@ -395,7 +446,7 @@ ask_best_tester(struct nat *nat, int64_t now)
 	if (best > r->asked_scope)
 		r->asked_scope = best;
 	if (best == SCOPE_NONE) {
-		if (nat->self->behind_nat || has_forwarded_ports(nat))
+		if (needs_retests(nat))
 			schedule_retest(nat, now);
 		return;
 	}
@@ -485,8 +536,16 @@ finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 		t->id = 0;
 	if (t->observed.len == 16)
 		nat->addrs->underlay.reached_by_ipv6 = reached;
+	if (v > SCOPE_LAN)
+		inbound_note_test(nat, t, reached);
 	if (!may_change_result(nat, t, v)) {
-		if (nat->self->behind_nat || has_forwarded_ports(nat))
+		/* IPv6 may be open although IPv4 is not. */
+		if (reached && v == SCOPE_IPV6 && !r->reached_by_ipv4) {
+			r->failed_tests = 0;
+			if (apply_inbound_evidence(nat, now))
+				return;
+		}
+		if (needs_retests(nat))
 			schedule_retest(nat, now);
 		return;
 	}
@@ -498,12 +557,15 @@ finish_test(struct nat *nat, int64_t now, struct nat_test *t)
 	}
 	r->failed_tests = 0;
 	r->scope = v;
+	if (!reached && !nat->self->behind_nat &&
+	    apply_inbound_evidence(nat, now))
+		return;
 	if (v == SCOPE_IPV4)
 		r->reached_by_ipv4 = reached;
 	nat->addrs->underlay.observed = t->observed;
 	apply_result(nat, now, reached);
 	kept_addr_apply_nat_result(nat->addrs, now, reached);
-	if (!reached || has_forwarded_ports(nat))
+	if (needs_retests(nat))
 		schedule_retest(nat, now);
 }
 
@@ -603,6 +665,16 @@ dial_back(struct nat *nat, const struct ipport *to, uint32_t seqno,
 		nat->self->ops.stream(id, to, msg, (size_t)n);
 }
 
+/* A host that has tested itself in vain is reachable after all if a member
+ * connects from outside. */
+static void
+note_arrival(struct nat *nat, int64_t now, const struct ipaddr *from)
+{
+	if (inbound_note_stream(nat, now, from) && nat->self->behind_nat &&
+	    !nat->self->leaving && apply_inbound_evidence(nat, now))
+		nat_detect_soon(nat, now);
+}
+
 bool
 nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
@@ -618,8 +690,10 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 	ssize_t n;
 
 	if (type != MSG_PING || msg_get_ping(body, len, &p) == -1 ||
-	    p.node.len != 0)
+	    p.node.len != 0) {
+		note_arrival(nat, now, &from->ip);
 		return false;
+	}
 	if (p.src_port == 0) {
 		if ((t = find_test(nat, 0, p.seqno)) != NULL) {
 			t->tcp = true;
@@ -627,6 +701,7 @@ nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
 		}
 		return false; /* swim/ answers the ping */
 	}
+	note_arrival(nat, now, &from->ip);
 	if ((*reply = malloc(MSG_PLAIN_MAX)) == NULL)
 		return false;
 	a.seqno = p.seqno;

@@ -48,6 +48,7 @@ enum test_scope {
 /* One test: a request that a member connect back to this host (a dial-back). */
 struct nat_test {
 	uint32_t id; /* the id of the request's stream; 0: a free entry */
+	struct ipaddr tester; /* the address that was asked */
 	uint32_t seqno; /* identifies the dial-backs of this test */
 	int64_t asked_at;
 	int64_t wait_until; /* when the wait for dial-backs ends; or NEVER */
@@ -122,6 +123,28 @@ bool nat_detect_packet(
 bool nat_detect_request(struct nat *nat, int64_t now, const struct ipport *from,
     uint8_t type, const uint8_t *body, size_t len, uint8_t **reply,
     size_t *replylen);
+
+/* inbound.c */
+
+/* The evidence that members outside of the LAN reach this host by one address
+ * family. An address of len 0 stands for none. */
+struct inbound_family {
+	struct ipaddr own; /* this host's address when it was last reached */
+	struct ipaddr reached_by; /* the last tester whose dial-back came */
+	struct ipaddr missed_by; /* the last tester whose dial-back did not */
+	bool was_reached; /* in this run or the last */
+	/* A member has connected in this run, and no tester has lost its way in
+	 * since then. */
+	bool is_confirmed;
+	bool lacks_udp; /* the last test passed the NAT router by TCP only */
+	/* Until this time, members are given time to bring up their tunnels. */
+	int64_t grace_until;
+};
+
+struct inbound {
+	struct inbound_family family[2]; /* IPv4 and IPv6 */
+	bool is_partial; /* this host is reachable, but not for all members */
+};
 
 /* mapping.c */
 
@@ -305,6 +328,7 @@ struct nat {
 	struct addrs *addrs;
 
 	struct nat_detect detect;
+	struct inbound inbound;
 	struct mapping mapping;
 	struct relaying relaying;
 	struct tcp_paths tcp;

@@ -29,6 +29,26 @@ nat_detect_read_ack(const struct msg_ack *a, struct ipaddr *observed);
 void nat_detect_tick(struct nat *nat, int64_t now);
 int64_t nat_detect_deadline(const struct nat *nat);
 
+/* inbound.c: `len` selects a family by the length of its addresses. */
+
+/* The last run was reachable by this family, at the same address. */
+void inbound_restore(struct nat *nat, int64_t now, unsigned len);
+/* Forget the evidence of each family in which this host has a new address. */
+void inbound_net_changed(struct nat *nat);
+/* A member has opened a stream that is not a dial-back. Returns true if that
+ * shows this host to be reachable from outside. */
+bool
+inbound_note_stream(struct nat *nat, int64_t now, const struct ipaddr *from);
+/* A test from outside of the LAN has ended. */
+void inbound_note_test(struct nat *nat, const struct nat_test *t, bool reached);
+/* Do members reach this host by this family, although a test has failed? */
+bool inbound_is_open(struct nat *nat, int64_t now, unsigned len);
+/* Has this tester reached this host, or with !reached, failed to? */
+bool inbound_was_tested_by(
+    const struct nat *nat, const struct ipaddr *tester, bool reached);
+/* Tell peers/ and the members whether this host is only partly reachable. */
+void inbound_publish(struct nat *nat, int64_t now);
+
 /* mapping.c */
 
 /* A member has seen a stream of this host come from that address. */

@@ -415,14 +415,15 @@ may_need_nat_mapping(const struct peers *ps, const struct peer *p)
 bool
 path_is_needed(const struct peers *ps, const struct peer *p)
 {
-	if (p->want.behind_nat ||
+	if (p->want.behind_nat || p->want.partly_reachable ||
 	    !ps->cfg.ops->reaches(ps->cfg.arg, &p->want.endpoint.ip))
 		return true;
 	/* Probes must use a tunnel that may depend on a NAT mapping. */
 	if (p->handshake != 0 && may_need_nat_mapping(ps, p))
 		return true;
 	return ps->cfg.tunnel_only ||
-	       (ps->cfg.behind_nat && p->want.supports_paths);
+	       ((ps->cfg.behind_nat || ps->cfg.partly_reachable) &&
+		   p->want.supports_paths);
 }
 
 void
@@ -461,7 +462,7 @@ path_update(struct peers *ps, struct peer *p, const struct peer *old,
 bool
 path_needs_keepalive(const struct peers *ps, const struct peer *p)
 {
-	return ps->cfg.behind_nat ||
+	return ps->cfg.behind_nat || ps->cfg.partly_reachable ||
 	       (!p->want.behind_nat && (path_bypasses_announced_addr(p) ||
 					   may_need_nat_mapping(ps, p)));
 }

@@ -22,6 +22,13 @@ peers_connected(const struct member *m)
 	return p->has_stat && p->handshake != 0;
 }
 
+/* May gossip to the member's announced address be lost? */
+static bool
+needs_tunnel(const struct peer *p)
+{
+	return p->want.partly_reachable || path_bypasses_announced_addr(p);
+}
+
 const struct ipaddr *
 peers_gossip_addr(const struct member *m)
 {
@@ -31,16 +38,13 @@ peers_gossip_addr(const struct member *m)
 	    p->want.refuses_tunnel_gossip)
 		return NULL;
 	/* With keepalives, only the tunnel is sure to pass this host's NAT. */
-	return p->req.keepalive || path_bypasses_announced_addr(p)
-		   ? &p->have.addr
-		   : NULL;
+	return p->req.keepalive || needs_tunnel(p) ? &p->have.addr : NULL;
 }
 
 bool
 peers_gossip_needs_tunnel(const struct member *m)
 {
-	return peers_gossip_addr(m) != NULL &&
-	       path_bypasses_announced_addr(m->udata);
+	return peers_gossip_addr(m) != NULL && needs_tunnel(m->udata);
 }
 
 struct ipport

@@ -49,6 +49,8 @@ fill_wanted_tunnel(const struct peers_config *cfg, const struct member *m,
 	want->supports_paths = cfg->supports_paths && (meta->caps & META_PATHS);
 	want->behind_nat = m->tunnel_only || (want->supports_paths &&
 						 (meta->caps & META_SHIELDED));
+	want->partly_reachable = want->supports_paths &&
+				 (meta->caps & META_PARTLY_REACHABLE);
 	want->refuses_tunnel_gossip = meta->caps & META_BOUND_GOSSIP;
 	want->relays = !want->behind_nat && (meta->caps & META_RELAYS);
 	want->accepts_tcp = want->relays && want->supports_paths &&

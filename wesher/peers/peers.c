@@ -297,6 +297,13 @@ peers_set_behind_nat(
 }
 
 void
+peers_set_partly_reachable(struct peers *ps, int64_t now, bool partly)
+{
+	ps->cfg.partly_reachable = partly;
+	peers_recheck(ps, now);
+}
+
+void
 peers_set_self_key(struct peers *ps, int64_t now, const uint8_t key[WG_KEY_LEN])
 {
 	memcpy(ps->cfg.self_key, key, WG_KEY_LEN);

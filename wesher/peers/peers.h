@@ -131,6 +131,7 @@ struct peers_config {
 	 * relayed. */
 	bool from_saved_endpoints;
 	bool behind_nat; /* no member can reach this host */
+	bool partly_reachable; /* some members cannot reach this host */
 	/* This host announces its overlay address for gossip, so members reach
 	 * it only through tunnels. */
 	bool tunnel_only;
@@ -191,6 +192,9 @@ void peers_update(
  * support for NAT get no tunnel. */
 void peers_set_behind_nat(
     struct peers *ps, int64_t now, bool behind_nat, bool tunnel_only);
+/* Set whether only some members reach this host, which then keeps its tunnels
+ * open for the others. */
+void peers_set_partly_reachable(struct peers *ps, int64_t now, bool partly);
 /* This host's overlay address has changed. */
 void
 peers_set_self_addr(struct peers *ps, int64_t now, const struct ipaddr *self);

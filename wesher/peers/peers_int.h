@@ -30,6 +30,7 @@ struct tunnel {
 	/* Unix time that the member announces for a timed hole punch. */
 	uint32_t punch_at;
 	bool behind_nat; /* the member is not publicly reachable */
+	bool partly_reachable; /* this host may reach it only by the tunnel */
 	bool
 	    refuses_tunnel_gossip; /* the member accepts no gossip from tunnels */
 	bool supports_paths; /* both ends understand path messages */

@@ -417,6 +417,8 @@ enum meta_dialect {
 #define META_LOCAL_RULES  0x1000 /* has a --rules-file */
 #define META_DEFAULT_DENY 0x2000 /* denies traffic until newer rules come */
 #define META_UPGRADED	  0x4000 /* got its name before letter case was checked */
+/* The member is publicly reachable, but not for all members. */
+#define META_PARTLY_REACHABLE 0x8000
 
 /* The public WireGuard endpoint of a member behind NAT, as others see it. */
 struct outer {

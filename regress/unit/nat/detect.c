@@ -402,7 +402,7 @@ test_odd_calls(void **state)
 static void
 test_odd_streams(void **state)
 {
-	struct ipport from = at("192.0.2.2", 7946);
+	struct ipport from = at("192.168.1.7", 7946);
 	struct msg_ping p = {0};
 	uint32_t n;
 
@@ -619,16 +619,114 @@ test_an_answer_from_outside_overrules_the_lan(void **state)
 	assert_true(is_behind_nat());
 }
 
-/* More members have IPv4. */
+static bool
+is_partly_reachable(void)
+{
+	struct meta meta;
+
+	own_meta(&meta);
+	return !is_behind_nat() && !meta.has_wgport &&
+	       (meta.caps & META_PARTLY_REACHABLE);
+}
+
+/* A host connects from this address, as it does to join. */
 static void
-test_ipv6_does_not_overrule_ipv4(void **state)
+arrives_from(const char *ip)
+{
+	const struct ipport from = at(ip, 40000);
+
+	assert_true(request(&from, &asks, NULL));
+}
+
+/* The ports are forwarded at a different address than the one that is seen. */
+static void
+test_an_arrival_outweighs_a_failed_test(void **state)
+{
+	(void)state;
+	ask_at("192.168.1.1");
+	arrives_from("203.0.113.7");
+	miss("198.51.100.1");
+	live_for(3 * US_PER_S);
+	assert_true(is_partly_reachable());
+	assert_announced("192.168.1.1");
+}
+
+static void
+test_an_arrival_without_a_tunnel_expires(void **state)
+{
+	const int64_t end = w.now + 200 * US_PER_S;
+
+	(void)state;
+	go_behind_nat();
+	arrives_from("203.0.113.7");
+	live_for(3 * US_PER_S);
+	assert_false(w.mesh->self.behind_nat);
+	while (w.now < end && !w.mesh->self.behind_nat) {
+		(void)next_question();
+		miss("198.51.100.1");
+	}
+	assert_true(w.mesh->self.behind_nat);
+}
+
+static void
+test_an_arrival_lasts_while_a_tunnel_works(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	go_behind_nat();
+	tunnel_works(2, at("192.0.2.2", 51820));
+	arrives_from("192.0.2.2");
+	for (i = 0; i < 8; i++) {
+		(void)next_question();
+		miss("198.51.100.1");
+	}
+	assert_true(is_partly_reachable());
+}
+
+/* The second neighbour comes by hairpinning. */
+static void
+test_neighbours_prove_nothing(void **state)
+{
+	(void)state;
+	go_behind_nat();
+	arrives_from("192.168.1.7");
+	arrives_from("198.51.100.1");
+	assert_true(w.mesh->self.behind_nat);
+}
+
+static void
+test_an_arrival_does_not_make_up_for_udp(void **state)
+{
+	(void)state;
+	ask();
+	call_tcp("192.0.2.2", number(question(0)));
+	miss("198.51.100.1");
+	arrives_from("203.0.113.7");
+	assert_true(w.mesh->self.behind_nat);
+}
+
+static void
+test_closed_ipv4_does_not_overrule_ipv6(void **state)
+{
+	(void)state;
+	w.six = true;
+	ask_both("192.168.1.1");
+	net("192.168.1.1", "2001:db8::1");
+	answer_both("2001:db8::1", true, "198.51.100.1", false);
+	assert_true(is_partly_reachable());
+}
+
+static void
+test_ipv6_counts_after_closed_ipv4(void **state)
 {
 	(void)state;
 	w.six = true;
 	ask_both("192.168.1.1");
 	net("192.168.1.1", "2001:db8::1");
 	answer_both("198.51.100.1", false, "2001:db8::1", true);
-	assert_true(is_behind_nat());
+	live_for(33 * US_PER_S);
+	assert_true(is_partly_reachable());
 }
 
 /* TCP repeats a lost SYN after a second. */
@@ -842,7 +940,13 @@ main(void)
 	    TEST(test_the_lan_does_not_overrule_a_router),
 	    TEST(test_the_lan_does_not_overrule_a_forwarded_port),
 	    TEST(test_an_answer_from_outside_overrules_the_lan),
-	    TEST(test_ipv6_does_not_overrule_ipv4),
+	    TEST(test_an_arrival_outweighs_a_failed_test),
+	    TEST(test_an_arrival_without_a_tunnel_expires),
+	    TEST(test_an_arrival_lasts_while_a_tunnel_works),
+	    TEST(test_neighbours_prove_nothing),
+	    TEST(test_an_arrival_does_not_make_up_for_udp),
+	    TEST(test_closed_ipv4_does_not_overrule_ipv6),
+	    TEST(test_ipv6_counts_after_closed_ipv4),
 	    TEST(test_a_late_dial_back_counts),
 	    TEST(test_an_answer_from_before_a_move_does_not_count),
 	    TEST(test_a_forwarded_host_follows_its_router),
