@@ -33,6 +33,7 @@ dispatch_probe(struct swim *s, const struct via *v, uint8_t type,
 		conflict_ack(s, ack.seqno);
 		earlier_run_ack(s, ack.seqno);
 		duplicate_name_ack(s, ack.seqno);
+		sweep_ack(s, &v->src, ack.seqno);
 		behind_nat_ack(s, &v->src, &ack);
 		return 0;
 	case MSG_NACK:

@@ -10,7 +10,10 @@ gossip_heard(struct swim *s, const struct ipport *from)
 {
 	struct member *m = member_find_addr(&s->t, from);
 
-	if (m == NULL || m->heard)
+	if (m == NULL)
+		return;
+	sweep_clear(m);
+	if (m->heard)
 		return;
 	m->heard = true;
 	evict_reclassify(s, m);
@@ -27,6 +30,18 @@ wants_gossip(const struct swim *s, const struct member *m)
 	       (m->state < MEMBER_DEAD ||
 		   (m->state == MEMBER_DEAD &&
 		       s->now - m->since <= s->prof->gossip_to_dead));
+}
+
+static bool
+is_responsive_target(const struct swim *s, const struct member *m)
+{
+	return m->misses == 0 && wants_gossip(s, m);
+}
+
+static bool
+is_silent_target(const struct swim *s, const struct member *m)
+{
+	return m->misses > 0 && wants_gossip(s, m);
 }
 
 static bool
@@ -73,7 +88,7 @@ gossip_send_piggyback(
 
 	msg_compound_init(&c, buf, sizeof(buf));
 	if (s->queue.n == 0 || s->mode > SWIM_LEAVING || m == NULL ||
-	    !m->heard || msg_compound_add(&c, msg, len) == -1)
+	    !m->heard || m->misses > 0 || msg_compound_add(&c, msg, len) == -1)
 		gossip_send(s, to, msg, len);
 	else
 		send_with_broadcasts(s, to, &c);
@@ -203,7 +218,9 @@ gossip_round(struct swim *s)
 	struct msg_compound c;
 	unsigned i, k, fanout = s->prof->gossip_fanout;
 
-	k = pick_members(s, fanout, wants_gossip, NULL, to);
+	/* After a mass failure, news would die out among the silent members. */
+	k = pick_members(s, fanout, is_responsive_target, NULL, to);
+	k += pick_members(s, fanout - k, is_silent_target, NULL, to + k);
 	for (i = 0; i < k && s->queue.n > 0; i++) {
 		msg_compound_init(&c, buf, sizeof(buf));
 		send_with_broadcasts(s, &to[i]->at, &c);

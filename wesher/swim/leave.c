@@ -186,6 +186,7 @@ swim_woke(struct swim *s, int64_t now, int64_t slept)
 
 	swim_set_now(s, now);
 	s->probe.m = NULL; /* an ack would have been lost */
+	sweep_stop(s);
 	if (s->mode == SWIM_RUN &&
 	    slept >= suspect_min(p->suspicion_mult, s->t.n, p->probe_interval))
 		announce_return(s);

@@ -397,6 +397,7 @@ member_mark_answered(struct swim *s, struct member *m)
 	bool first = !m->answered;
 
 	m->answered = m->heard = true;
+	sweep_clear(m);
 	evict_reclassify(s, m);
 	if (first)
 		swim_emit(s, SWIM_EV_ANSWERED, m, NULL, true);

@@ -246,6 +246,7 @@ alive_apply(struct swim *s, struct member *m, const struct msg_alive *a,
 	if (changed && member_set_meta(m, a->meta.p, a->meta.len) == -1)
 		return;
 	suspect_stop(&s->suspects, m);
+	sweep_clear(m);
 	/* The new address is not verified yet. */
 	if (moved)
 		m->answered = m->heard = false;

@@ -16,7 +16,7 @@ pick_is_alive(const struct swim *s, const struct member *m)
 bool
 pick_is_heard(const struct swim *s, const struct member *m)
 {
-	return pick_is_alive(s, m) && m->heard;
+	return pick_is_alive(s, m) && m->heard && m->misses == 0;
 }
 
 /* Reservoir sampling over the whole of a small table. */

@@ -159,16 +159,16 @@ probe_start(struct swim *s)
 		gossip_send_piggyback(s, &m->at, msg, len);
 }
 
-/* Ask `via` to probe m. */
-static void
-probe_ask(struct swim *s, const struct member *via, const struct member *m)
+void
+probe_send_indirect(struct swim *s, const struct member *via,
+    const struct member *m, uint32_t seqno, bool wants_nack)
 {
 	uint8_t target[16], source[16], msg[MESSAGE_MAX];
-	struct msg_indirect r = {.seqno = s->probe.seqno,
+	struct msg_indirect r = {.seqno = seqno,
 	    .target = {target, member_raw_addr(m, target)},
 	    .port = m->at.port,
 	    .node = swim_str(m->name),
-	    .nack = via->vsn[1] >= VERSION_NACK && !s->prof->no_awareness,
+	    .nack = wants_nack,
 	    .src_addr = {source, member_raw_addr(s->self, source)},
 	    .src_port = s->self->at.port,
 	    .src_node = swim_str(s->self->name)};
@@ -185,10 +185,19 @@ probe_ask(struct swim *s, const struct member *via, const struct member *m)
 	if (s->ntunnel_only > 0 && m->state == MEMBER_SUSPECT)
 		gossip_send_accuse(s, &via->at, m, MSG_SUSPECT, m->incarnation);
 	s->count.indirect++;
-	if (r.nack)
-		s->probe.asked++;
-	s->probe.has_public_helper |= r.nack && !via->tunnel_only;
 	gossip_send_piggyback(s, &via->at, msg, (size_t)n);
+}
+
+/* Ask `via` to help with the current probe of m. */
+static void
+probe_ask(struct swim *s, const struct member *via, const struct member *m)
+{
+	const bool wants_nack = via->vsn[1] >= VERSION_NACK &&
+				!s->prof->no_awareness;
+
+	s->probe.asked += wants_nack;
+	s->probe.has_public_helper |= wants_nack && !via->tunnel_only;
+	probe_send_indirect(s, via, m, s->probe.seqno, wants_nack);
 }
 
 /*
@@ -263,7 +272,12 @@ probe_failed(struct swim *s)
 
 	p->m = NULL;
 	s->count.probes_failed++;
-	/* Missing nacks show that this host is the one without a network. */
+	/*
+	 * Nacks are missing if this host has no network, or if the helpers have
+	 * failed too. A sweep tells the two apart.
+	 */
+	if (2 * p->nacks < p->asked)
+		sweep_start(s);
 	health_adjust(
 	    &s->aware, p->asked == 0 ? 1 : (int)(p->asked - p->nacks));
 	if (!cannot_judge)

@@ -98,6 +98,15 @@ suspect_confirm(struct suspicions *s, struct suspicion *sp, uint64_t from)
 }
 
 void
+suspect_shorten(struct suspicions *s, struct suspicion *sp)
+{
+	remove_suspicion(s, sp);
+	sp->max = sp->min;
+	sp->deadline = sp->start + sp->min;
+	insert_suspicion(s, sp);
+}
+
+void
 suspect_stop(struct suspicions *s, struct member *m)
 {
 	struct suspicion *sp = m->suspicion;

@@ -24,6 +24,7 @@
  * This implementation differs from memberlist; the protocol stays the same:
  * - Sequence numbers are random, so that an old ack cannot be replayed.
  * - Nacks are sent early enough to be of use (indirect_probe.c).
+ * - When many members fail at once, the others ping them all (sweep.c).
  * - Only online members can suspect others (accusation.c).
  * - What others say about the end, key or address of an online member waits for
  *   its refutation (unconfirmed.c).
@@ -162,6 +163,7 @@ void
 swim_stop_timers(struct swim *s)
 {
 	s->probe.m = NULL;
+	sweep_stop(s);
 	s->newcomers.n = 0;
 	s->probe.next_at = s->pushpull.next_at = NEVER;
 	s->pushpull.digest.until = NEVER;
@@ -326,6 +328,7 @@ swim_tick(struct swim *s, int64_t now)
 	swim_set_now(s, now);
 	indirect_probe_run_timers(s);
 	probe_run(s);
+	sweep_run(s);
 	merge_suspects_run(s);
 	unconfirmed_run(s);
 	conflict_run(s);
@@ -364,7 +367,7 @@ swim_deadline(const struct swim *s)
 	    s->mode <= SWIM_LEAVING ? suspect_deadline(&s->suspects) : NEVER,
 	    unconfirmed_deadline(s), conflict_deadline(s), feed_deadline(s),
 	    newcomers_deadline(s), s->leave.end, s->leave.return_at,
-	    s->earlier.until, gossip_deadline(s),
+	    s->earlier.until, s->sweep.step_at, gossip_deadline(s),
 	    s->mode == SWIM_RUN ? earliest(running, NELEM(running)) : NEVER};
 
 	return earliest(all, NELEM(all));

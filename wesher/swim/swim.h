@@ -63,6 +63,8 @@ struct member {
 	bool yields_name : 1;
 	bool heard : 1; /* a packet or stream came from its address */
 	bool answered : 1; /* an ack or a push/pull came from its address */
+	uint8_t sweep : 2; /* enum sweep_state */
+	uint8_t misses : 2; /* unanswered passes of a sweep, in a row */
 	uint16_t rtt; /* see member_rtt() */
 	uint8_t state; /* enum member_state */
 
@@ -170,8 +172,9 @@ struct swim_profile {
 	unsigned suspicion_mult, suspicion_max_mult;
 	unsigned awareness_max; /* exclusive upper bound of the health score */
 	/*
-	 * Switches for experiments. no_awareness: the probe interval is fixed
-	 * and no nacks are requested. no_suspicion_scaling: every suspicion has
+	 * Switches for experiments. no_awareness: the probe interval is fixed,
+	 * and there are no nacks and no sweeps.
+	 * no_suspicion_scaling: every suspicion has
 	 * the minimum timeout. no_buddy: a ping does not tell a suspect about
 	 * the suspicion. no_unconfirmed: second-hand reports of a death apply
 	 * at once.

@@ -697,7 +697,10 @@ unsigned pick_members(struct swim *s, unsigned k,
 unsigned pick_alive(struct swim *s, unsigned k, const struct member *except,
     struct member **out);
 bool pick_is_alive(const struct swim *s, const struct member *m);
-/* Alive and heard: wesher-protocol(7) says why other members get few packets. */
+/*
+ * Alive, heard, and not silent in a sweep: wesher-protocol(7) says why other
+ * members get few packets.
+ */
 bool pick_is_heard(const struct swim *s, const struct member *m);
 
 /* probe.c */
@@ -738,6 +741,9 @@ void probe_nack(struct swim *s, uint32_t seqno);
 void
 probe_ping(struct swim *s, const struct ipport *from, const struct msg_ping *p);
 void probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno);
+/* Ask `via` to ping m and to forward the ack. */
+void probe_send_indirect(struct swim *s, const struct member *via,
+    const struct member *m, uint32_t seqno, bool wants_nack);
 /* Encode a ping for m. Returns its length. */
 size_t probe_encode_ping(const struct swim *s, uint32_t seqno,
     const struct member *m, uint8_t buf[MESSAGE_MAX]);
@@ -926,6 +932,8 @@ int suspect_start(struct suspicions *s, struct member *m, uint64_t from,
     unsigned k, int64_t min, int64_t max, int64_t now);
 /* True when a new accuser brought the deadline nearer. */
 bool suspect_confirm(struct suspicions *s, struct suspicion *sp, uint64_t from);
+/* Give the suspicion its minimum time, as if it were fully confirmed. */
+void suspect_shorten(struct suspicions *s, struct suspicion *sp);
 /* End m's suspicion, if any. */
 void suspect_stop(struct suspicions *s, struct member *m);
 
@@ -934,6 +942,29 @@ int64_t suspect_deadline(const struct suspicions *s);
 /* The suspect whose time is over at now, or NULL. */
 struct member *suspect_due(const struct suspicions *s, int64_t now);
 void suspect_free(struct suspicions *s);
+
+/* sweep.c */
+
+/* member.sweep: has the member been pinged in this pass, and has it answered? */
+enum sweep_state { SWEEP_IDLE, SWEEP_DUE, SWEEP_WAITING };
+
+struct sweep {
+	int64_t step_at; /* the next pings; NEVER: no sweep is under way */
+	int64_t pass_end;
+	int64_t allowed_at; /* the earliest start of the next sweep */
+	uint32_t seqno; /* of the pings to the witness in this pass */
+	struct ipport witness; /* the member that answered last */
+	unsigned pinged, witness_pings, witness_acks; /* in this pass */
+	unsigned passes, void_passes; /* with and without a reliable witness */
+};
+
+/* Many members may have failed: ping all, unless that has just been done. */
+void sweep_start(struct swim *s);
+void sweep_stop(struct swim *s);
+/* m has shown that it is running. */
+void sweep_clear(struct member *m);
+void sweep_ack(struct swim *s, const struct ipport *from, uint32_t seqno);
+void sweep_run(struct swim *s);
 
 /* unconfirmed.c */
 
@@ -1051,6 +1082,7 @@ struct swim {
 	struct refute refute;
 	struct streams streams;
 	struct suspicions suspects;
+	struct sweep sweep;
 	struct duplicate_name duplicate_name;
 	struct unconfirmed_list unconfirmed;
 };

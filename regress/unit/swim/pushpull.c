@@ -1260,6 +1260,7 @@ many_returning_members_cause_an_exchange(void **state)
 		snprintf(name, sizeof(name), "x%u", i);
 		feed_alive(r, name, "10.7.0.1", 1);
 		rig_run(r, SEC / 3);
+		r->nmsgs = 0; /* The pings of sweeps would fill the log. */
 	}
 	/* This includes the regular push/pulls. */
 	assert_true(exchanges() <= 4);
