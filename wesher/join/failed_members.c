@@ -1,7 +1,8 @@
 /*
  * When to try the members that failed, in the gossip process. A member chooses
  * its name and address. They were checked when they arrived, and a member is
- * added only if it once answered from its address.
+ * tried only if it once answered from its address. The others are unverified:
+ * they are kept for the status, and never displace or delay a target.
  *
  * The members of one partition share the tries without any message: see
  * failed_weight(). The interval depends on the age of the failure, not on the
@@ -35,7 +36,7 @@
 #define RETRIED_MEMBERS_MAX 3
 
 struct entry {
-	struct state_node node; /* without metadata */
+	struct state_node node; /* its metadata hold the admission */
 	int64_t failed; /* when it failed, by the monotonic clock */
 	/* The time of its last turn, or when it was added. */
 	int64_t last_turn_at;
@@ -48,8 +49,9 @@ struct failed_members {
 	struct join *join;
 	char self[NAME_MAX_LEN + 1];
 	int64_t forget_after;
-	struct entry *e[FAILED_MAX]; /* the oldest failure first */
-	unsigned n;
+	/* The unverified members, then the targets; each the oldest first. */
+	struct entry *e[FAILED_MAX];
+	unsigned n, nunverified;
 	int64_t next; /* no turn is due before this time; 0: unknown */
 };
 
@@ -104,6 +106,7 @@ static void
 entry_free(struct entry *e)
 {
 	free(e->node.name);
+	free(e->node.meta);
 	free(e);
 }
 
@@ -120,6 +123,7 @@ failed_free(struct failed_members *f)
 static void
 remove_entry(struct failed_members *f, unsigned i)
 {
+	f->nunverified -= f->e[i]->node.is_unverified;
 	entry_free(f->e[i]);
 	f->next = 0;
 	f->n--;
@@ -167,7 +171,7 @@ make_room(struct failed_members *f, const struct ipaddr *ip)
 	for (i = 0; i < f->n; i++)
 		if (ipaddr_eq(&f->e[i]->node.addr.ip, ip))
 			break;
-	remove_entry(f, i < f->n ? i : 0);
+	remove_entry(f, i < f->n && f->nunverified == 0 ? i : 0);
 }
 
 static int64_t
@@ -175,7 +179,7 @@ retry_interval(const struct failed_members *f, unsigned i)
 {
 	int64_t each = failed_backoff(f->e[i]->last_turn_at - f->e[i]->failed);
 	/* Add a quarter for the jitter and for the tries of recent failures. */
-	int64_t all = f->n * US_PER_S * 5 / 4;
+	int64_t all = (f->n - f->nunverified) * US_PER_S * 5 / 4;
 
 	return f->n - i <= RECENT_FAILURES_MAX || each > all ? each : all;
 }
@@ -191,6 +195,8 @@ due_at(const struct failed_members *f, unsigned i)
 {
 	const struct entry *e = f->e[i];
 
+	if (e->node.is_unverified)
+		return e->failed + f->forget_after;
 	/* When memory is short, the end of a join may never be reported. */
 	if (is_joining(e))
 		return e->last_turn_at + JOIN_TIMEOUT;
@@ -200,13 +206,36 @@ due_at(const struct failed_members *f, unsigned i)
 static void
 insert_entry(struct failed_members *f, struct entry *e)
 {
-	unsigned i = f->n;
+	const unsigned first = e->node.is_unverified ? 0 : f->nunverified;
+	unsigned i = e->node.is_unverified ? f->nunverified : f->n;
 
-	while (i > 0 && f->e[i - 1]->failed > e->failed)
+	while (i > first && f->e[i - 1]->failed > e->failed)
 		i--;
 	memmove(&f->e[i + 1], &f->e[i], (f->n - i) * sizeof(f->e[0]));
 	f->e[i] = e;
 	f->n++;
+	f->nunverified += e->node.is_unverified;
+}
+
+/* Returns NULL when out of memory. */
+static struct entry *
+entry_new(const struct state_node *n)
+{
+	struct entry *e = calloc(1, sizeof(*e));
+
+	if (e == NULL)
+		return NULL;
+	e->node = *n;
+	e->node.name = strdup(n->name);
+	e->node.meta = n->metalen == 0 ? NULL : malloc(n->metalen);
+	if (e->node.meta != NULL)
+		memcpy(e->node.meta, n->meta, n->metalen);
+	else
+		e->node.metalen = 0;
+	if (e->node.name != NULL)
+		return e;
+	entry_free(e);
+	return NULL;
 }
 
 bool
@@ -220,15 +249,9 @@ failed_add(struct failed_members *f, int64_t now, int64_t wall,
 	if (age >= f->forget_after / US_PER_S || strcmp(n->name, f->self) == 0)
 		return false;
 	(void)failed_drop(f, n->name);
-	if ((e = calloc(1, sizeof(*e))) == NULL)
+	if ((n->is_unverified && failed_count_targets(f) == FAILED_MAX) ||
+	    (e = entry_new(n)) == NULL)
 		return false;
-	e->node = *n;
-	e->node.meta = NULL;
-	e->node.metalen = 0;
-	if ((e->node.name = strdup(n->name)) == NULL) {
-		free(e);
-		return false;
-	}
 	make_room(f, &n->addr.ip);
 	e->failed = now - age * US_PER_S;
 	e->last_turn_at = now + 1;
@@ -243,6 +266,19 @@ size_t
 failed_count(const struct failed_members *f)
 {
 	return f->n;
+}
+
+size_t
+failed_count_targets(const struct failed_members *f)
+{
+	return f->n - f->nunverified;
+}
+
+const struct state_node *
+failed_at(const struct failed_members *f, size_t i, int64_t *since)
+{
+	*since = f->e[i]->failed;
+	return &f->e[i]->node;
 }
 
 void
@@ -392,7 +428,7 @@ failed_retry_now(struct failed_members *f, int64_t now)
 	struct entry *e;
 	unsigned i, k, retried = 0;
 
-	for (i = f->n; i-- > 0 && retried < RETRIED_MEMBERS_MAX;) {
+	for (i = f->n; i-- > f->nunverified && retried < RETRIED_MEMBERS_MAX;) {
 		e = f->e[i];
 		if (ipaddr_eq(&e->node.addr.ip, &e->node.overlay))
 			continue;

@@ -276,7 +276,8 @@ bool
 join_expects_members(const struct join *join)
 {
 	return seeds_count_join_hosts(join->seeds) > 0 ||
-	       join->state->nnodes > 0 || failed_count(join->failed) > 0;
+	       join->state->nnodes > 0 ||
+	       failed_count_targets(join->failed) > 0;
 }
 
 static void

@@ -121,6 +121,14 @@ bool reconnect_all_back(struct join *join);
 /* Count the saved members that are not back as failed. */
 void reconnect_fail_missing(struct join *join);
 
+/*
+ * Iterate over the failed members that the member table no longer holds. *i
+ * starts at 0, and *since is set as by failed_at(). Returns NULL after the last.
+ */
+const struct state_node *
+reconnect_next_absent(const struct join *join, size_t *i, int64_t *since);
+unsigned reconnect_count_absent(const struct join *join);
+
 /* Stop trying a saved or failed member. Returns false if none has that name. */
 bool reconnect_forget(struct join *join, const char *name);
 /* Is this the overlay address of a member behind NAT, known or saved? */
@@ -241,10 +249,14 @@ void seeds_restart(struct seeds *s, int64_t now, bool alone);
  */
 
 size_t failed_count(const struct failed_members *f);
+/* Returns member i of failed_count(), and in *since when it failed, like `now`. */
+const struct state_node *
+failed_at(const struct failed_members *f, size_t i, int64_t *since);
 /* Returns NULL if the member is not in the list. */
 const struct state_node *
 failed_find(const struct failed_members *f, const char *name);
-/* Copy all members to out, the newest first. The list still owns the names. */
+/* Copy all members to out, the newest first. The list still owns the names
+ * and the metadata. */
 void failed_save(const struct failed_members *f, int64_t now, int64_t wall,
     struct state_node *out);
 

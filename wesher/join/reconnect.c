@@ -221,7 +221,7 @@ reconnect_fail_missing(struct join *join)
 	struct state *state = join->state;
 	int64_t failed = state->saved != 0 ? state->saved
 					   : self_wall(join->self);
-	const struct state_node *n = state->nodes;
+	const struct state_node *n = state->nodes, *known;
 	const struct member *mb;
 	size_t i;
 
@@ -230,10 +230,37 @@ reconnect_fail_missing(struct join *join)
 	for (i = 0; i < state->nnodes; i++, n++) {
 		mb = member_find(
 		    swim_members(join->self->swim), n->name, strlen(n->name));
+		known = failed_find(join->failed, n->name);
 		if (n->answered && (mb == NULL || mb->state == MEMBER_DEAD) &&
-		    failed_find(join->failed, n->name) == NULL)
+		    (known == NULL || known->is_unverified))
 			add_failed(join, n, failed);
 	}
+}
+
+const struct state_node *
+reconnect_next_absent(const struct join *join, size_t *i, int64_t *since)
+{
+	const struct state_node *n;
+
+	while (join->failed != NULL && *i < failed_count(join->failed)) {
+		n = failed_at(join->failed, (*i)++, since);
+		if (!n->has_left && member_find(swim_members(join->self->swim),
+					n->name, strlen(n->name)) == NULL)
+			return n;
+	}
+	return NULL;
+}
+
+unsigned
+reconnect_count_absent(const struct join *join)
+{
+	unsigned n = 0;
+	int64_t since;
+	size_t i = 0;
+
+	while (reconnect_next_absent(join, &i, &since) != NULL)
+		n++;
+	return n;
 }
 
 static bool
@@ -243,7 +270,8 @@ drop_failed(struct join *join, const char *name)
 
 	if (n == NULL)
 		return false;
-	drop_seeds(join, n);
+	if (!n->is_unverified)
+		drop_seeds(join, n);
 	return failed_drop(join->failed, name);
 }
 
@@ -289,7 +317,7 @@ member_left(struct join *join, const char *name)
 }
 
 /*
- * A member may claim any address, so keep it only if it answered from there.
+ * A member may claim any address, so try it only if it answered from there.
  * The exception is a home server behind a port forwarding, which answers
  * outsiders only at its NAT router's address.
  */
@@ -299,12 +327,26 @@ member_failed(struct join *join, const struct member *mb)
 	struct state_node n;
 	struct peer_view v;
 
-	if (!mb->answered && !(peers_joined_addr(mb).ip.len != 0 &&
-				 ipaddr_is_private(&mb->at.ip)))
-		return;
 	tunnel_to_node(join->self, mb, &v, &n);
+	n.is_unverified = !mb->answered &&
+			  !(peers_joined_addr(mb).ip.len != 0 &&
+			      ipaddr_is_private(&mb->at.ip));
+	/* It may be invented, so it owns no overlay address after a restart. */
+	if (n.is_unverified)
+		n.since = 0;
+	n.has_left = mb->state == MEMBER_LEFT;
 	n.failed = self_wall(join->self);
 	(void)failed_add(join->failed, join->self->now, n.failed, &n);
+}
+
+/* Returns true if the member was being tried. */
+static bool
+end_failure(struct join *join, const char *name)
+{
+	const struct state_node *n = failed_find(join->failed, name);
+	const bool was_tried = n != NULL && !n->is_unverified;
+
+	return n != NULL && failed_drop(join->failed, name) && was_tried;
 }
 
 bool
@@ -327,7 +369,7 @@ reconnect_member_event(struct join *join, const struct swim_event *ev)
 	if (ev->type == SWIM_EV_FAILED || was_last)
 		member_failed(join, ev->m);
 	else if (ev->type == SWIM_EV_JOIN || ev->type == SWIM_EV_LEFT)
-		return failed_drop(join->failed, ev->m->name) &&
+		return end_failure(join, ev->m->name) &&
 		       ev->type == SWIM_EV_JOIN;
 	return false;
 }
@@ -392,7 +434,8 @@ reconnect_moved(struct join *join, int64_t now)
 static void
 log_alone(struct join *join, int64_t now)
 {
-	size_t n = failed_count(join->failed) + seeds_count_saved(join->seeds);
+	size_t n = failed_count_targets(join->failed) +
+		   seeds_count_saved(join->seeds);
 	unsigned names = seeds_count_join_hosts(join->seeds);
 
 	join->reconnect.warn_alone_at = now + ALONE_WARN_INTERVAL;
@@ -415,7 +458,7 @@ fast_retry(struct join *join, int64_t now)
 			   swim_online(join->self->swim) *
 			       FAST_RETRY_INTERVAL_PER_MEMBER;
 	if (r->fast_retry_at - r->cut_off_at > FAST_RETRY_DURATION ||
-	    failed_count(join->failed) == 0)
+	    failed_count_targets(join->failed) == 0)
 		r->cut_off_at = r->fast_retry_at = NEVER;
 }
 

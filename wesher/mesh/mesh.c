@@ -332,9 +332,10 @@ send_alive(struct mesh *m, int64_t now)
 	m->alive_at = now + ALIVE_INTERVAL;
 	save_update_usage(m, now);
 	if (m->self.swim != NULL) {
-		n = swim_members(m->self.swim)->n;
+		failed = reconnect_count_absent(&m->join);
+		n = swim_members(m->self.swim)->n + failed;
 		alive = swim_online(m->self.swim);
-		failed = swim_failed(m->self.swim);
+		failed += swim_failed(m->self.swim);
 		add_missing_peers(m);
 		key_rotation_expire(&m->trust);
 	}

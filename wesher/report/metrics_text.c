@@ -16,6 +16,7 @@ enum column {
 	COL_TX,
 	COL_RTT,
 	COL_PSK,
+	COL_FAILED,
 	COLUMN_COUNT
 };
 
@@ -279,10 +280,10 @@ put_relay_counters(const struct relaying *r, FILE *out)
 }
 
 static void
-put_member_states(const struct member_table *t, FILE *out)
+put_member_states(const struct member_table *t, unsigned absent, FILE *out)
 {
 	static const char name[] = "wesher_members";
-	unsigned i, n[4] = {0};
+	unsigned i, n[4] = {[MEMBER_DEAD] = absent};
 
 	for (i = 0; i < t->n; i++)
 		n[t->list[i]->state]++;
@@ -307,9 +308,24 @@ member_row(const struct mesh *m, const struct member *mb)
 		[COL_RX] = stat ? (int64_t)v.rx : -1,
 		[COL_TX] = stat ? (int64_t)v.tx : -1,
 		[COL_RTT] = member_rtt(mb),
+		[COL_FAILED] = mb->state == MEMBER_DEAD
+				   ? (m->self.now - mb->since) / US_PER_S
+				   : -1,
 		[COL_PSK] = stat && m->conf->psk_id != 0
 				? v.has_psk && v.meta.psk_id == m->conf->psk_id
 				: -1}};
+}
+
+static struct row
+absent_row(const struct mesh *m, const char *name, int64_t since)
+{
+	struct row r = {.name = name};
+	unsigned c;
+
+	for (c = 0; c < COLUMN_COUNT; c++)
+		r.value[c] = -1;
+	r.value[COL_FAILED] = (m->self.now - since) / US_PER_S;
+	return r;
 }
 
 static void
@@ -342,6 +358,8 @@ put_columns(FILE *out, const struct row *rows, unsigned n)
 		"Smoothed round-trip time of pings to the member."},
 	    [COL_PSK] = {"wesher_peer_psk", "gauge",
 		"1 if the tunnel has a preshared key."},
+	    [COL_FAILED] = {"wesher_peer_failed_seconds", "gauge",
+		"Time since the member failed."},
 	};
 	unsigned c, i;
 
@@ -356,7 +374,11 @@ static int
 put_members(const struct mesh *m, FILE *out)
 {
 	const struct member_table *t = swim_members(m->self.swim);
-	struct row *rows = calloc(t->n + 1, sizeof(*rows));
+	struct row *rows = calloc(
+	    t->n + failed_count(m->join.failed), sizeof(*rows));
+	const struct state_node *absent;
+	int64_t since;
+	size_t next = 0;
 	unsigned i, n = 0;
 
 	if (rows == NULL)
@@ -364,7 +386,10 @@ put_members(const struct mesh *m, FILE *out)
 	for (i = 0; i < t->n; i++)
 		if (!t->list[i]->is_self)
 			rows[n++] = member_row(m, t->list[i]);
-	put_member_states(t, out);
+	while (
+	    (absent = reconnect_next_absent(&m->join, &next, &since)) != NULL)
+		rows[n++] = absent_row(m, absent->name, since);
+	put_member_states(t, reconnect_count_absent(&m->join), out);
 	put_paths(out, rows, n);
 	put_columns(out, rows, n);
 	free(rows);
@@ -423,6 +448,33 @@ put_problems(const struct problems *list, FILE *out)
 		    problems_count(list, code));
 }
 
+/* A host without --admin-key has no samples, so that no alert fires for it. */
+static void
+put_admission(const struct trust *trust, FILE *out)
+{
+	static const char admitted[] = "wesher_admitted";
+	static const char expiry[] = "wesher_ticket_expiry_timestamp_seconds";
+	const struct record_set *s = &trust->mesh->records;
+	char id[TICKET_ID_TEXT];
+	size_t i;
+
+	prom_family(out, admitted, "gauge", "1 if this host is admitted.");
+	if (trust->admins.n > 0)
+		prom_count(out, admitted, NULL,
+		    admit_own_status(trust) == HOST_ADMITTED);
+	prom_family(out, expiry, "gauge",
+	    "When the ticket expires, in seconds since 1970.");
+	for (i = 0; trust->admins.n > 0 && i < s->n; i++) {
+		const struct record *r = s->v[i];
+
+		if (r->sig.kind != RECORD_TICKET)
+			continue;
+		ticket_id_str(ticket_id(r->subject.signing), id);
+		prom_count(out, expiry,
+		    PROM_LABELS("ticket", id, "names", r->name), r->sig.number);
+	}
+}
+
 char *
 report_metrics(struct mesh *m, size_t *len)
 {
@@ -443,6 +495,7 @@ report_metrics(struct mesh *m, size_t *len)
 		    m->self.behind_nat);
 		put_relay_counters(&m->nat.relaying, out);
 		put_routes(m, out);
+		put_admission(&m->trust, out);
 		put_metric(out, "wesher_rules_version", "gauge",
 		    "Version of the signed access rules, 0 without any.",
 		    m->ruleset.own.stamp.version);

@@ -135,6 +135,23 @@ why_no_tunnel(const struct mesh *m, const struct peer_view *v)
 							  : NULL;
 }
 
+/* peers/ knows nothing of a member that the member table no longer holds. */
+static void
+view_from_saved(const struct mesh *m, const char *name, struct peer_view *v)
+{
+	const struct state_node *n = failed_find(m->join.failed, name);
+
+	if (n == NULL)
+		return;
+	/* Release 1.0.0 saved the address and the key, but no metadata. */
+	v->decoded = meta_decode(n->meta, n->metalen, &v->meta) == 0 ||
+		     n->has_pubkey;
+	v->meta.overlay = n->overlay;
+	v->meta.has_pubkey = n->has_pubkey;
+	memcpy(v->meta.pubkey, n->pubkey, WG_KEY_LEN);
+	strlcpy(v->detail, "it failed or left", sizeof(v->detail));
+}
+
 static json_t *
 member_json(const struct mesh *m, const struct member *mb)
 {
@@ -145,6 +162,8 @@ member_json(const struct mesh *m, const struct member *mb)
 	int64_t age;
 
 	peers_view(m->self.peers, mb, &v);
+	if (mb->state == MEMBER_DEAD && mb->udata == NULL)
+		view_from_saved(m, mb->name, &v);
 	relay = v.relay;
 	age = tunnel_handshake_age(&m->self, &v);
 	/* clang-format off */
@@ -161,7 +180,7 @@ member_json(const struct mesh *m, const struct member *mb)
 	    "rx", (json_int_t)v.rx,
 	    "tx", (json_int_t)v.tx,
 	    "rtt", rtt < 0 ? json_null() : json_real((double)rtt / US_PER_MS),
-	    "dialect", dialect_name(&v),
+	    "dialect", mb->metalen == 0 ? "none" : dialect_name(&v),
 	    "why", json_text_or_null(why_no_tunnel(m, &v)),
 	    "conflict", conflict_or_null(m, mb),
 	    "note", json_text_or_null(format_note(m, mb, &mb->at, &v, buf)),
@@ -180,12 +199,41 @@ member_json(const struct mesh *m, const struct member *mb)
 	/* clang-format on */
 }
 
+/* A member of the table, or else a failed member that only join/ remembers. */
+struct listed_member {
+	const char *name;
+	const struct member *member;
+	const struct state_node *absent;
+	int64_t failed_at;
+};
+
+/* A temporary entry gives an absent member the same keys as all others. */
+static json_t *
+absent_member_json(const struct mesh *m, const struct listed_member *l)
+{
+	const struct state_node *n = l->absent;
+	char name_and_meta[NAME_MAX_LEN + 1 + MSG_META_MAX];
+	const struct member mb = {.name = name_and_meta,
+	    .namelen = (uint8_t)strlen(n->name),
+	    .metalen = (uint16_t)n->metalen,
+	    .at = n->addr,
+	    .tunnel_only = ipaddr_eq(&n->addr.ip, &n->overlay),
+	    .state = MEMBER_DEAD,
+	    .since = l->failed_at,
+	    .id = MEMBER_IDS + 2}; /* No name conflict has this id. */
+
+	memcpy(name_and_meta, n->name, mb.namelen + 1u);
+	if (n->metalen > 0)
+		memcpy(name_and_meta + mb.namelen + 1, n->meta, n->metalen);
+	return member_json(m, &mb);
+}
+
 static int
 compare_names(const void *a, const void *b)
 {
-	const struct member *const *x = a, *const *y = b;
+	const struct listed_member *x = a, *y = b;
 
-	return strcmp((*x)->name, (*y)->name);
+	return strcmp(x->name, y->name);
 }
 
 /*
@@ -196,19 +244,30 @@ static bool
 write_members(FILE *out, const struct mesh *m)
 {
 	const struct member_table *t = swim_members(m->self.swim);
-	struct member **sorted = calloc(t->n, sizeof(struct member *));
+	struct listed_member *sorted = calloc(
+	    t->n + failed_count(m->join.failed), sizeof(*sorted));
+	const struct state_node *absent;
+	int64_t since;
+	size_t next = 0;
 	bool ok = sorted != NULL;
 	unsigned i, n = 0;
 	char *text;
 
 	for (i = 0; ok && i < t->n; i++)
 		if (!t->list[i]->is_self)
-			sorted[n++] = t->list[i];
+			sorted[n++] = (struct listed_member){
+			    .name = t->list[i]->name, .member = t->list[i]};
+	while (ok && (absent = reconnect_next_absent(
+			  &m->join, &next, &since)) != NULL)
+		sorted[n++] = (struct listed_member){
+		    absent->name, NULL, absent, since};
 	if (ok)
-		qsort(sorted, n, sizeof(struct member *), compare_names);
+		qsort(sorted, n, sizeof(*sorted), compare_names);
 	for (i = 0; ok && i < n; i++) {
 		/* json_dumpf() is slower: it calls fwrite() for each token. */
-		text = report_dump(member_json(m, sorted[i]));
+		text = report_dump(sorted[i].member != NULL
+				       ? member_json(m, sorted[i].member)
+				       : absent_member_json(m, &sorted[i]));
 		ok = text != NULL && (i == 0 || fputc(',', out) != EOF) &&
 		     fputs(text, out) != EOF;
 		free(text);
@@ -220,15 +279,17 @@ write_members(FILE *out, const struct mesh *m)
 static json_t *
 member_counts_json(const struct mesh *m)
 {
-	int count[4] = {0};
+	const int absent = (int)reconnect_count_absent(&m->join);
+	int count[4] = {[MEMBER_DEAD] = absent};
 	unsigned i;
 
 	for (i = 0; m->self.swim != NULL && i < swim_members(m->self.swim)->n;
 	     i++)
 		count[swim_members(m->self.swim)->list[i]->state & 3]++;
-	return json_pack("{s:i, s:i, s:i, s:i, s:i}", "members", (int)i,
-	    "alive", count[MEMBER_ALIVE], "suspect", count[MEMBER_SUSPECT],
-	    "failed", count[MEMBER_DEAD], "left", count[MEMBER_LEFT]);
+	return json_pack("{s:i, s:i, s:i, s:i, s:i}", "members",
+	    (int)i + absent, "alive", count[MEMBER_ALIVE], "suspect",
+	    count[MEMBER_SUSPECT], "failed", count[MEMBER_DEAD], "left",
+	    count[MEMBER_LEFT]);
 }
 
 static json_t *

@@ -226,6 +226,8 @@ get_node(const json_t *j, struct state_node *n)
 	n->addr.port = (uint16_t)get_number(j, "Port", UINT16_MAX);
 	n->since = get_number(j, "Since", INT64_MAX);
 	n->answered = json_is_true(json_object_get(j, "Answered"));
+	n->is_unverified = json_is_true(json_object_get(j, "Unverified"));
+	n->has_left = json_is_true(json_object_get(j, "Left"));
 	get_ipport(json_object_get(j, "Endpoint"), &n->endpoint);
 	get_extra_addrs(json_object_get(j, "Also"), n->also);
 	get_meta(json_object_get(j, "Meta"), n);

@@ -282,6 +282,10 @@ struct state_node {
 	int64_t since;
 	int64_t failed; /* when the member failed; 0: it was alive */
 	bool answered; /* the member has answered from addr */
+	/* A failed member that is listed but not tried: addr may be a stranger's. */
+	bool is_unverified;
+	/* The member is tried like a failed one, but has left and is not listed. */
+	bool has_left;
 	/* The last direct WireGuard endpoint of a member behind NAT. */
 	struct ipport endpoint; /* ip.len 0: none */
 	/* Further addresses at which a publicly reachable member can be joined. */

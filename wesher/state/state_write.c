@@ -91,7 +91,8 @@ static json_t *
 put_node(const struct state_node *n)
 {
 	return json_pack(
-	    "{s:s, s:o, s:o*, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}",
+	    "{s:s, s:o, s:o*, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, "
+	    "s:o*, s:o*}",
 	    "Name", n->name, "Addr", put_ip(&n->addr.ip), "Port",
 	    put_number(n->addr.port), "Meta",
 	    state_put_bytes(n->meta, n->meta == NULL ? 0 : n->metalen),
@@ -99,7 +100,9 @@ put_node(const struct state_node *n)
 	    state_put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
 	    "Since", put_time(n->since), "FailedAt", put_time(n->failed),
 	    "Answered", n->answered ? json_true() : NULL, "Endpoint",
-	    put_ipport(&n->endpoint), "Also", put_extra_addrs(n->also));
+	    put_ipport(&n->endpoint), "Also", put_extra_addrs(n->also),
+	    "Unverified", n->is_unverified ? json_true() : NULL, "Left",
+	    n->has_left ? json_true() : NULL);
 }
 
 /* JSON can hold only names that are valid UTF-8. */

@@ -149,7 +149,7 @@ note_host_to_remove(void *arg, const struct known_host *h)
 	s = admission_status_of(d->trust, &claim);
 	if (admission_allows_member(d->trust, s))
 		return;
-	if (h->member == NULL &&
+	if (h->member == NULL && s != HOST_TICKET_ENDED &&
 	    (s != HOST_EXPELLED ||
 		(r != NULL && r->sig.kind != RECORD_EXPULSION)))
 		return;

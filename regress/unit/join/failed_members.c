@@ -230,6 +230,32 @@ assert_between(unsigned n, unsigned low, unsigned high)
 }
 
 static void
+test_unverified_are_only_listed(void **state)
+{
+	char name[32];
+	const struct state_node e = {
+	    .name = name, .failed = WALL, .addr = at(0), .is_unverified = true};
+	struct failed_members *f;
+	unsigned i;
+
+	(void)state;
+	half(1, 72 * HOUR);
+	f = w.node[0].r;
+	assert_true(fail_at(&w.node[0], 0, WALL - 1));
+	for (i = 0; i < 2 * FAILED_MAX; i++) {
+		snprintf(name, sizeof(name), "invented%u", i);
+		assert_true(failed_add(f, w.now, wall(), &e));
+	}
+	assert_int_equal(failed_count(f), FAILED_MAX);
+	assert_true(failed_drop(f, "t0"));
+	failed_hurry(f, w.now);
+	failed_retry_now(f, w.now);
+	(void)run(73 * HOUR);
+	assert_int_equal(w.node[0].tries, 0);
+	assert_int_equal(failed_count(f), 0);
+}
+
+static void
 test_backoff(void **state)
 {
 	int64_t age, b, last = 0;
@@ -634,6 +660,7 @@ main(void)
 	    T(test_further_addresses),
 	    T(test_a_call_does_not_wait_for_other_addresses),
 	    T(test_hurry),
+	    T(test_unverified_are_only_listed),
 	};
 
 	return cmocka_run_group_tests_name("failed members", tests, NULL, NULL);

@@ -15,7 +15,7 @@ run_minutes(unsigned n)
 	}
 }
 
-/* Only members that answered once and then failed are remembered, not those
+/* Only members that answered once and then failed are tried again, not those
  * that left or that others only reported. */
 static void
 test_failed_are_remembered(void **state)

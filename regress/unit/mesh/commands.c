@@ -165,7 +165,7 @@ test_forget_a_failed_member(void **state)
 	assert_true(w.to2 > 0);
 	assert_true(forget("node2"));
 	assert_false(knows("node2"));
-	(void)forget("node3"); /* it may have been forgotten already */
+	assert_true(forget("node3")); /* It was listed, but never tried. */
 	run_for(5 * US_PER_S, true);
 	assert_int_equal(w.saved_nodes + w.saved_failed, 0);
 	assert_false(forget("node3"));

@@ -311,6 +311,9 @@ on_save(const struct state *s)
 			w.saved_nodes++;
 			continue;
 		}
+		/* Only the failed members that are tried again count. */
+		if (n->is_unverified)
+			continue;
 		w.saved_failed++;
 		w.failed_at = n->failed;
 		w.failed_since = n->since;
