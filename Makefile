@@ -361,7 +361,7 @@ install: all
 	install -m 644 dist/systemd/userspace.conf dist/systemd/low-port.conf \
 	    dist/systemd/credential.conf dist/systemd/networkd.network \
 	    dist/networkmanager.conf dist/grafana/wesher.json \
-	    $(DESTDIR)$(DATADIR)
+	    dist/prometheus/alerts.yml $(DESTDIR)$(DATADIR)
 	@for f in openrc/wesher openrc/wesher.confd runit/wesher/run \
 	    runit/wesher/finish runit/wesher/log/run apparmor/wesher \
 	    apparmor/wesher-priv apparmor/apparmor.conf; do \

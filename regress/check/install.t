@@ -13,7 +13,7 @@ for f in share/man/man8/wesher.8 share/man/man8/wesher-priv.8 \
     share/man/man7/wesher-protocol.7 share/man/man7/wesher-messages.7 \
     lib/systemd/system/wesher.service \
     lib/systemd/system/wesher@.service lib/sysusers.d/wesher.conf \
-    lib/tmpfiles.d/wesher.conf share/wesher/wesher.json \
+    lib/tmpfiles.d/wesher.conf share/wesher/wesher.json share/wesher/alerts.yml \
     share/bash-completion/completions/wesher \
     share/zsh/site-functions/_wesher \
     share/fish/vendor_completions.d/wesher.fish; do
