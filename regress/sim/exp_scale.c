@@ -99,21 +99,23 @@ main(int argc, char **argv)
 	struct sim_options o;
 
 	sim_options(argc, argv, &o);
+	/* After a longer cut the parts have failed for each other, and only join/
+	 * reunites them: see exp_heal.c. */
 	switch (o.length) {
 	case SIM_SHORT:
 		at_rest(&o, 300, 2, 0);
-		events(&o, 300, 150, 120 * SEC, 0);
+		events(&o, 300, 150, 90 * SEC, 0);
 		break;
 	case SIM_LONG:
 	case SIM_FULL:
 		at_rest(&o, 1000, 10, 60);
-		events(&o, 1000, 500, 120 * SEC, 600);
-		events(&o, 5000, 100, 120 * SEC, 600);
+		events(&o, 1000, 500, 90 * SEC, 600);
+		events(&o, 5000, 100, 90 * SEC, 600);
 		if (o.length == SIM_FULL || !sim_fits(10000))
 			break;
 		/* Two halves would have five thousand suspicions in each
 		 * table. */
-		events(&o, 10000, 100, 120 * SEC, 3600);
+		events(&o, 10000, 100, 90 * SEC, 3600);
 		break;
 	}
 	return 0;
