@@ -290,6 +290,7 @@ host_use_ticket(struct cluster *c, unsigned i, const struct ticket *t)
 	inv->ticket = t->record;
 	*r = (struct record){
 	    .sig = {.kind = RECORD_BY_TICKET,
+		.time = (uint32_t)host_wall(n),
 		.number = ticket_id(t->record.subject.signing)},
 	    .subject = identity_of(n, inv->seed)};
 	memcpy(r->sig.signer, t->record.subject.signing, SIGNING_KEY_LEN);

@@ -412,40 +412,53 @@ alive_new(struct swim *s, const struct msg_alive *a, const struct ipport *addr,
 	alive_apply(s, m, a, addr, v);
 }
 
-void
-merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
+static void
+alive_admitted(struct swim *s, struct member *m, const struct msg_alive *a,
+    const struct ipport *addr, const struct via *v)
 {
-	struct ipport addr;
-	struct member *m;
-
-	if (!merge_alive_ok(s, a, &addr))
-		return;
-	m = member_find(&s->t, (const char *)a->node.p, a->node.len);
-	if (m == s->self) {
-		refute_alive(s, a, &addr, v);
-		return;
-	}
-	if (!check_alive_admitted(s, m, a, &addr))
-		return;
-	if (!alive_believable(s, m, a, &addr, v)) {
+	if (!alive_believable(s, m, a, addr, v)) {
 		if (m != NULL && m->has_ext && a->incarnation < INCARNATION_MAX)
 			unconfirmed_ask_incarnation(s, m);
 		return;
 	}
 	if (m == NULL) {
-		alive_new(s, a, &addr, v);
+		alive_new(s, a, addr, v);
 		return;
 	}
-	if (ipport_cmp(&m->at, &addr) != 0)
-		alive_elsewhere(s, m, a, &addr, v);
+	if (ipport_cmp(&m->at, addr) != 0)
+		alive_elsewhere(s, m, a, addr, v);
 	else if (a->incarnation <= m->incarnation &&
-		 !alive_at_ceiling(m, a, &addr, v))
-		alive_known(s, m, a, &addr, v);
+		 !alive_at_ceiling(m, a, addr, v))
+		alive_known(s, m, a, addr, v);
 	else if (m->metalen > 0 && !merge_same_meta(m, &a->meta) &&
 		 report_needs_confirmation(m, v))
 		unconfirmed_alive(s, m, a);
 	else
-		alive_apply(s, m, a, &addr, v);
+		alive_apply(s, m, a, addr, v);
+}
+
+bool
+merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
+{
+	const unsigned members = s->t.n;
+	struct ipport addr;
+	struct member *m;
+	bool is_kept;
+
+	if (!merge_alive_ok(s, a, &addr))
+		return true;
+	m = member_find(&s->t, (const char *)a->node.p, a->node.len);
+	if (m == s->self) {
+		if (!merge_same_meta(m, &a->meta))
+			(void)s->ops->admits(s->arg, &a->node, &addr, &a->meta);
+		refute_alive(s, a, &addr, v);
+		return true;
+	}
+	if (!check_alive_admitted(s, m, a, &addr))
+		return true;
+	is_kept = s->t.n == members;
+	alive_admitted(s, is_kept ? m : NULL, a, &addr, v);
+	return is_kept;
 }
 
 static struct msg_alive

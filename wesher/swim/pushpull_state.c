@@ -185,12 +185,14 @@ static void
 scan_self(const struct swim *s, const struct msg_node *n,
     const struct ipport *addr, struct scan *scan)
 {
+	const int order = s->ops->order(s->arg, s->self, &n->meta);
+
 	/*
 	 * Ignore an entry at another address if this host has signed a newer
-	 * announcement.
+	 * announcement. A tunnel-only rival has the same address.
 	 */
-	if (ipport_cmp(&s->self->at, addr) != 0 &&
-	    s->ops->order(s->arg, s->self, &n->meta) < 0)
+	if (order == SWIM_ORDER_RIVAL_YIELDS ||
+	    (order < 0 && ipport_cmp(&s->self->at, addr) != 0))
 		return;
 	scan->self = true;
 	scan->self_tunnel_only =

@@ -295,11 +295,14 @@ struct swim_ops {
 	 */
 	unsigned (*traits)(void *arg, const uint8_t *meta, size_t len,
 	    const struct ipaddr *at);
-	/* Is the host in this announcement admitted? */
+	/* Is the host in this announcement admitted? The hook may swim_expel() the member
+	 * of that name. It also sees claims of this host's name, where its result is ignored. */
 	bool (*admits)(void *arg, const struct slice *name,
 	    const struct ipport *at, const struct slice *meta);
 	/* Were these metadata signed before (< 0) or after (> 0) those of m?
 	 * 0: unknown. */
+#define SWIM_ORDER_RIVAL_YIELDS \
+	(-2) /* they are of a host that loses m's name */
 	int (*order)(
 	    void *arg, const struct member *m, const struct slice *meta);
 	/* Do these metadata have the WireGuard key of m? */

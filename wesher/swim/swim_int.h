@@ -87,7 +87,8 @@ struct via {
 	struct ipport sender; /* where a refutation goes; ip.len 0: nowhere */
 };
 
-void
+/* Returns false if the member was freed, because its name has passed to a different host. */
+bool
 merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v);
 void
 merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v);

@@ -295,9 +295,9 @@ unconfirmed_drop_outdated(struct swim *s, struct member *m)
 
 /*
  * Merge a stored report. Unless `settled` is set, it is treated as newly
- * received and may have to wait again.
+ * received and may have to wait again. Returns as merge_alive() does.
  */
-static void
+static bool
 merge_report(struct swim *s, const struct waiting *w, bool settled)
 {
 	struct via v = {.settled = settled};
@@ -307,22 +307,26 @@ merge_report(struct swim *s, const struct waiting *w, bool settled)
 	v.src.ip.len = 4; /* from another member, at no known address */
 	if (w->type == MSG_ALIVE) {
 		if (msg_get_alive(w->msg + 1, w->len - 1u, &alive) == 0)
-			merge_alive(s, &alive, &v);
+			return merge_alive(s, &alive, &v);
 	} else if (msg_get_accuse(w->msg + 1, w->len - 1u, &accuse) == 0)
 		merge_dead(s, &accuse, &v);
+	return true;
 }
 
-static void
+/* Returns false if a report has passed the name to a different host, which frees u. */
+static bool
 apply_reports(struct swim *s, struct unconfirmed *u)
 {
 	struct waiting *first = u->first, *next = u->next;
 	struct member *m = u->m;
+	bool exists = true;
 
 	u->first = u->next = NULL;
 	u->due = u->show_at = NEVER;
 	if (first != NULL)
-		merge_report(s, first, true);
-	if (next != NULL && first != NULL && m->state >= MEMBER_DEAD) {
+		exists = merge_report(s, first, true);
+	if (exists && next != NULL && first != NULL &&
+	    m->state >= MEMBER_DEAD) {
 		/*
 		 * The next report may be m's return. Delay it until m's death
 		 * or leave has been gossiped, because Go members process the
@@ -331,10 +335,11 @@ apply_reports(struct swim *s, struct unconfirmed *u)
 		u->next = next;
 		u->due = round_up_time(s->now + s->prof->gossip_interval);
 		next = NULL;
-	} else if (next != NULL)
-		merge_report(s, next, false);
+	} else if (exists && next != NULL)
+		exists = merge_report(s, next, false);
 	free(first);
 	free(next);
+	return exists;
 }
 
 void
@@ -345,9 +350,10 @@ unconfirmed_run(struct swim *s)
 	if (s->now >= s->unconfirmed.at && s->mode <= SWIM_LEAVING) {
 		s->unconfirmed.at = NEVER;
 		TAILQ_FOREACH_SAFE (u, &s->unconfirmed.list, entry, tmp) {
-			if (s->now >= u->due)
-				apply_reports(s, u);
-			else if (s->now >= u->show_at)
+			if (s->now >= u->due) {
+				if (!apply_reports(s, u))
+					continue;
+			} else if (s->now >= u->show_at)
 				show_report(s, u);
 			wake_at(s, u);
 		}

@@ -155,54 +155,27 @@ admission_status_of(const struct trust *trust, struct record *claim)
 		   : HOST_UNSIGNED;
 }
 
-/* The first host with a name keeps the name until that host leaves or is forgotten. */
-static bool
-is_name_in_use(const struct trust *trust, const struct record *claim)
-{
-	const struct member *mb = find_member(trust, claim->name);
-	const struct state_node *failed;
-	struct record holder;
-
-	if (mb != NULL) {
-		claim_of_member(mb, &holder);
-		return mb->state != MEMBER_LEFT &&
-		       !is_same_identity(&holder.subject, &claim->subject);
-	}
-	failed = failed_find(trust->join->failed, claim->name);
-	return failed != NULL && failed->has_pubkey &&
-	       memcmp(failed->pubkey, claim->subject.wireguard, WG_KEY_LEN) !=
-		   0;
-}
-
-static bool
-relies_on_ticket(const struct trust *trust, const struct record *claim,
-    enum admission_status s)
+bool
+admission_relies_on_ticket(const struct trust *trust,
+    const struct record *claim, enum admission_status s)
 {
 	return s == HOST_ADMITTED && claim->sig.kind == RECORD_BY_TICKET &&
 	       find_record(trust, claim->name) == NULL;
 }
 
-enum admission_status
-admission_status_of_announcer(const struct trust *trust, struct record *claim)
-{
-	const enum admission_status s = admission_status_of(trust, claim);
-
-	if (relies_on_ticket(trust, claim, s) && is_name_in_use(trust, claim))
-		return HOST_NAME_IN_USE;
-	return s;
-}
-
 /* A host that has the current cluster key may already be a member. Its name is checked
  * for letter-case conflicts later, by names.c, when it joins. */
 enum admission_status
-admission_status_of_newcomer(const struct trust *trust, struct record *claim)
+admission_status_of_newcomer(
+    const struct trust *trust, struct record *claim, bool was_member)
 {
-	const enum admission_status s = admission_status_of_announcer(
-	    trust, claim);
+	const enum admission_status s = admission_status_of(trust, claim);
 
-	if (relies_on_ticket(trust, claim, s) &&
-	    !message_used_current_key(trust) &&
-	    names_refuse_ticket(trust, claim))
+	if (!admission_relies_on_ticket(trust, claim, s))
+		return s;
+	if (ticket_name_is_in_use(trust, claim, was_member, NULL) ||
+	    (!message_used_current_key(trust) &&
+		names_refuse_ticket(trust, claim)))
 		return HOST_NAME_IN_USE;
 	return s;
 }

@@ -30,6 +30,8 @@ admit_compare_announcements(
 	struct meta known_meta, received_meta;
 	int64_t a, b;
 
+	if (mb->is_self && ticket_names_self_is_earlier(trust, meta))
+		return SWIM_ORDER_RIVAL_YIELDS;
 	if (trust->conf->admission != ADMISSION_REQUIRE)
 		return 0; /* an unsigned serial may be forged */
 	claim_of_member(mb, &known);
@@ -236,13 +238,23 @@ admit_announcement(struct trust *trust, const struct slice *name,
 		return true;
 	claim_of_meta(
 	    (const char *)name->p, name->len, meta->p, meta->len, &claim);
-	s = admission_status_of_announcer(trust, &claim);
+	if (strcmp(claim.name, trust->self->name) == 0) {
+		ticket_names_recv_own_name(trust, at, meta);
+		return false;
+	}
+	s = admission_status_of(trust, &claim);
+	if (admission_relies_on_ticket(trust, &claim, s) &&
+	    ticket_names_refuse_announcement(trust, &claim, at, meta))
+		s = HOST_NAME_IN_USE;
 	news.member = claim.name;
 	news.why = admission_status_reason(s);
 	if (s == HOST_ADMITTED) {
 		keep_announced_admission(trust, &claim);
-		if (announcement_valid(at, meta->p, meta->len))
+		if (announcement_valid(at, meta->p, meta->len)) {
+			if (admission_relies_on_ticket(trust, &claim, s))
+				ticket_names_remove_holder(trust, &claim, at);
 			return true;
+		}
 		news.why = "it has not signed this announcement";
 		s = HOST_UNSIGNED;
 	}

@@ -94,6 +94,11 @@ log_admission_status(const struct trust *trust, enum admission_status s)
 			  "`wesher request` to `wesher admit`"
 			  "\tevent=unadmitted member=%s",
 		    name);
+	else if (s == HOST_NAME_IN_USE && find_record(trust, name) == NULL)
+		log_warnx(
+		    "this host is not admitted: %s; it keeps trying until "
+		    "the name is free\tevent=unadmitted member=%s",
+		    admission_status_reason(s), name);
 	else
 		log_warnx(
 		    "this host is not admitted: %s; it needs a new invitation"
@@ -193,6 +198,8 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 		trust->admit.refusal = s;
 	else
 		trust->admit.refusal = HOST_ADMITTED;
+	if (s == HOST_NAME_IN_USE)
+		ticket_names_refused(trust);
 	admit_update_status(trust, trust->self->now);
 }
 

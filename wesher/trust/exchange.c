@@ -223,31 +223,34 @@ learn_records(struct trust *trust, const struct slice *list, bool successions)
 	return nnew;
 }
 
-/*
- * A former member may return with an expired ticket: it proves its membership with the
- * mesh secret (mesh->pass). A ticket dated more than CLOCK_SKEW_MAX_S ahead counts as
- * expired.
- */
+/* Only members get the current cluster key and the mesh secret (mesh->pass). */
 static bool
-has_expired_ticket(
-    struct trust *trust, const struct partner *p, const struct sync_message *m)
+sender_was_member(const struct trust *trust, const struct sync_message *m)
 {
 	const struct membership *mesh = trust->mesh;
-	const int64_t wall = self_wall(trust->self);
-	const struct record *ticket;
 	uint8_t proof[MESH_PASS_LEN];
 
-	if (p->claim.sig.kind != RECORD_BY_TICKET ||
-	    find_record(trust, p->claim.name) != NULL ||
-	    message_used_current_key(trust))
+	if (message_used_current_key(trust))
+		return true;
+	prove_mesh_secret(mesh->pass, &m->sender.subject, proof);
+	return membership_secret_matches(mesh->pass, mesh->id) &&
+	       sodium_memcmp(proof, m->pass_proof, sizeof(proof)) == 0;
+}
+
+/* A ticket dated more than CLOCK_SKEW_MAX_S ahead counts as expired. */
+static bool
+has_expired_ticket(const struct trust *trust, const struct partner *p)
+{
+	const int64_t wall = self_wall(trust->self);
+	const struct record *ticket;
+
+	/* The expiry also explains why the name of a failed host stays in use. */
+	if ((p->status != HOST_ADMITTED && p->status != HOST_NAME_IN_USE) ||
+	    !admission_relies_on_ticket(trust, &p->claim, HOST_ADMITTED))
 		return false;
 	ticket = find_ticket(trust, p->claim.sig.number);
-	if ((uint64_t)wall <= ticket->sig.number &&
-	    wall + CLOCK_SKEW_MAX_S >= ticket->sig.time)
-		return false;
-	prove_mesh_secret(mesh->pass, &p->claim.subject, proof);
-	return !membership_secret_matches(mesh->pass, mesh->id) ||
-	       sodium_memcmp(proof, m->pass_proof, sizeof(proof)) != 0;
+	return (uint64_t)wall > ticket->sig.number ||
+	       wall + CLOCK_SKEW_MAX_S < ticket->sig.time;
 }
 
 /* Store the message's records first, since they may admit or expel the sender. Accept
@@ -258,6 +261,7 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 {
 	struct membership *mesh = trust->mesh;
 	const bool by_current_key = message_used_current_key(trust);
+	bool was_member;
 
 	*p = (struct partner){.claim = m->sender, .status = HOST_OF_OTHER_MESH};
 	if (m->has_mesh && mesh->has_id &&
@@ -269,8 +273,10 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 		;
 	(void)learn_records(trust, &m->records, false);
 	records_apply_changes(trust, now);
-	p->status = admission_status_of_newcomer(trust, &p->claim);
-	if (p->status == HOST_ADMITTED && has_expired_ticket(trust, p, m))
+	was_member = sender_was_member(trust, m);
+	p->status = admission_status_of_newcomer(trust, &p->claim, was_member);
+	/* A former member may return with an expired ticket. */
+	if (!was_member && has_expired_ticket(trust, p))
 		p->status = HOST_TICKET_EXPIRED;
 	p->may_read = p->status == HOST_ADMITTED ||
 		      (by_current_key && p->status != HOST_EXPELLED &&

@@ -9,7 +9,8 @@ trust_init(struct trust *trust, struct join *join)
 	    .state = join->state,
 	    .mesh = &join->state->mesh,
 	    .join = join,
-	    .admins = join->conf->admins};
+	    .admins = join->conf->admins,
+	    .ticket_names.retry_at = NEVER};
 	records_init(trust);
 	v1_expulsions_init(trust);
 	admit_init(trust);
@@ -94,6 +95,7 @@ trust_tick(struct trust *trust, int64_t now)
 	enrolment_tick(trust, now);
 	v1_expulsions_tick(trust, now);
 	invite_tick(trust, now);
+	ticket_names_tick(trust, now);
 	confirm_answer_commands(trust, now);
 }
 
@@ -110,5 +112,6 @@ trust_deadline(const struct trust *trust)
 	d = earlier(d, enrolment_deadline(&trust->enrolment));
 	d = earlier(d, confirm_deadline(&trust->publish));
 	d = earlier(d, trust->v1_expulsions.send_at);
+	d = earlier(d, trust->ticket_names.retry_at);
 	return earlier(d, trust->invite.request_at);
 }

@@ -413,6 +413,18 @@ summaries_send_with_pushpull(struct trust *trust, const struct ipport *with);
 void summaries_recv(struct trust *trust, int64_t now,
     const struct ipport *sender, const struct summary *s);
 
+/* ticket_names.c */
+
+/* What is left to do about names that two hosts claim with tickets. Rivals can be
+ * announced at any rate, so all of it waits for one timer. */
+struct ticket_names {
+	int64_t retry_at; /* NEVER: nothing is to do */
+	bool needs_member_list; /* a refused rival may soon be acceptable */
+	bool may_have_lost_name; /* an earlier host has announced this name */
+	uint32_t rival_serial; /* this host must sign a greater one; 0: none */
+	unsigned retries; /* since this host was refused */
+};
+
 /* v1_expulsions.c */
 
 /* Expulsions that have only a version 1 signature: wesher-protocol(7), Version 1
@@ -448,6 +460,7 @@ struct trust {
 	struct key_rotation rotation;
 	struct v1_expulsions v1_expulsions;
 	struct invite invite;
+	struct ticket_names ticket_names;
 };
 
 void trust_init(struct trust *trust, struct join *join);

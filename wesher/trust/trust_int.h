@@ -56,14 +56,13 @@ void claim_of_meta(const char *name, size_t namelen, const uint8_t *meta,
 void claim_of_member(const struct member *mb, struct record *claim);
 void claim_of_self(const struct trust *trust, struct record *claim);
 
-/* As admission_status_of(), for a host that announces itself: a ticket cannot take a
- * name that is in use. */
-enum admission_status
-admission_status_of_announcer(const struct trust *trust, struct record *claim);
-/* As admission_status_of_announcer(), for an exchange of records: without the cluster key,
- * a ticket also cannot take a name that is in use in a different letter case. */
-enum admission_status
-admission_status_of_newcomer(const struct trust *trust, struct record *claim);
+/* Is a host with the status s admitted only by a ticket? */
+bool admission_relies_on_ticket(const struct trust *trust,
+    const struct record *claim, enum admission_status s);
+/* As admission_status_of(), for an exchange of records: a ticket cannot take a name that
+ * is in use. Without the cluster key, that includes a different letter case. */
+enum admission_status admission_status_of_newcomer(
+    const struct trust *trust, struct record *claim, bool was_member);
 
 /* admit.c */
 
@@ -244,6 +243,30 @@ void summaries_tell_removed(struct trust *trust, const struct member *mb);
 void summaries_plan_exchange(struct trust *trust, int64_t now,
     const struct member *mb, const uint8_t *wanted);
 void summaries_tick(struct trust *trust, int64_t now);
+
+/* ticket_names.c; each `claim` must satisfy admission_relies_on_ticket(). */
+
+/* Does a different host keep the name? is_running_member: the claim is recent, and its
+ * host has been a member. `at` is the announced address, or NULL. */
+bool
+ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
+    bool is_running_member, const struct ipport *at);
+/* The same for an announcement. After a refusal, the member list may be fetched again. */
+bool ticket_names_refuse_announcement(struct trust *trust,
+    const struct record *claim, const struct ipport *at,
+    const struct slice *meta);
+/* The claim is accepted: remove a different host that has its name, with its tunnel. */
+void ticket_names_remove_holder(
+    struct trust *trust, const struct record *claim, const struct ipport *at);
+/* Are these the metadata of a ticket host that must give the name up to this host? */
+bool ticket_names_self_is_earlier(
+    const struct trust *trust, const struct slice *meta);
+/* Handle an announcement of this host's name, which may be a rival's. */
+void ticket_names_recv_own_name(
+    struct trust *trust, const struct ipport *at, const struct slice *meta);
+/* A member has answered that this host's name is in use: keep asking. */
+void ticket_names_refused(struct trust *trust);
+void ticket_names_tick(struct trust *trust, int64_t now);
 
 /* v1_expulsions.c */
 

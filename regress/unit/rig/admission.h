@@ -64,18 +64,28 @@ make_hosts(unsigned seed, unsigned v1_hosts)
 }
 
 static inline void
-start_mesh(unsigned seed)
+admit_members(void)
 {
 	unsigned i;
 
-	make_hosts(seed, 0);
 	start_member(c, ADMIN);
 	run_for(c, SEC);
 	assert_true(host_admit(c, ADMIN));
 	for (i = 1; i < MEMBERS; i++)
 		assert_true(host_invite(c, ADMIN, i));
-	assert_true(wait_whole(c, 10 * SEC) != -1);
+	/* With routers, wait_whole() recognises only hosts with generated names. */
+	if (c->underlay != NULL)
+		run_for(c, 10 * SEC);
+	else
+		assert_true(wait_whole(c, 10 * SEC) != -1);
 	assert_true(host_ticket(c, ADMIN, 600, &ticket));
+}
+
+static inline void
+start_mesh(unsigned seed)
+{
+	make_hosts(seed, 0);
+	admit_members();
 }
 
 static inline int

@@ -33,8 +33,6 @@ a_ticket_takes_no_name_in_use(void **state)
 	crash_member(c, WEB);
 	host_reboot(c, WEB);
 	run_for(c, FORGET_AFTER * SEC);
-	assert_false(host_has_cluster_key(c, NAMESAKE));
-	run_for(c, 300 * SEC);
 	assert_true(is_member(NAMESAKE));
 }
 

@@ -1,0 +1,194 @@
+/*
+ * Two hosts that claim one name with tickets. WEB comes first, and NAMESAKE later. Each
+ * test runs with public addresses, and most also with both hosts behind NAT.
+ */
+#include "regress/sim/admin.h"
+#include "regress/unit/rig/admission.h"
+
+static int
+setup_routers(bool behind_nat)
+{
+	unsigned i;
+
+	make_hosts(1, 0);
+	for (i = 0; i < HOSTS; i++)
+		conf_of(i)->forget_after = 86400;
+	for (i = WEB; i <= NAMESAKE; i++) {
+		const unsigned router = router_new(c, NAT_RESTRICTED, INTERNET);
+
+		if (behind_nat)
+			host_behind(c, i, (int)router);
+	}
+	admit_members();
+	joins_by_ticket(WEB);
+	run_for(c, 30 * SEC);
+	return 0;
+}
+
+static int
+setup_public(void **state)
+{
+	(void)state;
+	return setup_routers(false);
+}
+
+static int
+setup_nat(void **state)
+{
+	(void)state;
+	return setup_routers(true);
+}
+
+static bool
+all_have(unsigned holder, unsigned other)
+{
+	unsigned i;
+
+	for (i = 0; i < MEMBERS; i++)
+		if (!host_reaches(c, i, holder) || host_has(c, i, other))
+			return false;
+	return admit_own_status(trust_of(holder)) == HOST_ADMITTED;
+}
+
+static void
+replace_web(void)
+{
+	host_power_off(c, WEB);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 120 * SEC);
+}
+
+static void
+a_destroyed_host_is_replaced(void **state)
+{
+	(void)state;
+	replace_web();
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+static void
+a_working_tunnel_keeps_the_name(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	crash_member(c, WEB);
+	joins_by_ticket(NAMESAKE);
+	for (i = 0; i < 100; i++) {
+		host_traffic(c, WEB, ADMIN, true);
+		run_for(c, SEC);
+	}
+	assert_int_equal(member_status(c, ADMIN, WEB), MEMBER_DEAD);
+	assert_false(host_has_cluster_key(c, NAMESAKE));
+}
+
+static void
+a_member_that_was_stopped_agrees_after_the_expiry(void **state)
+{
+	(void)state;
+	crash_member(c, APP);
+	replace_web();
+	run_for(c, 600 * SEC);
+	start_member(c, APP);
+	run_for(c, 30 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+static void
+a_member_that_was_suspended_revives_no_host(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	host_suspend(c, APP);
+	replace_web();
+	host_resume(c, APP);
+	for (i = 0; i < 180; i++) {
+		run_for(c, SEC);
+		assert_true(
+		    host_has(c, ADMIN, NAMESAKE) && host_has(c, DB, NAMESAKE));
+	}
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+static void
+the_earlier_host_wins_after_a_partition(void **state)
+{
+	(void)state;
+	set_partition(c, APP, WEB + 1, 1);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 180 * SEC);
+	assert_true(is_member(NAMESAKE));
+	heal(c);
+	run_for(c, 240 * SEC);
+	assert_true(all_have(WEB, NAMESAKE));
+	assert_int_equal(
+	    admit_own_status(trust_of(NAMESAKE)), HOST_NAME_IN_USE);
+	host_power_off(c, WEB);
+	run_for(c, 180 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+static void
+the_earlier_host_returns_with_an_old_cluster_key(void **state)
+{
+	(void)state;
+	replace_web();
+	assert_true(host_rotate(c, ADMIN, true));
+	run_for(c, 600 * SEC);
+	start_member(c, WEB);
+	run_for(c, 60 * SEC);
+	assert_true(all_have(WEB, NAMESAKE));
+}
+
+static void
+a_slow_clock_takes_no_name_in_use(void **state)
+{
+	(void)state;
+	host_clock(c, NAMESAKE, -3600);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 60 * SEC);
+	assert_true(all_have(WEB, NAMESAKE));
+}
+
+static void
+an_expired_ticket_takes_no_name(void **state)
+{
+	(void)state;
+	run_for(c, 600 * SEC);
+	replace_web();
+	assert_int_equal(
+	    admit_own_status(trust_of(NAMESAKE)), HOST_TICKET_EXPIRED);
+	assert_false(host_has(c, ADMIN, NAMESAKE));
+}
+
+static void
+a_signed_name_is_never_taken(void **state)
+{
+	(void)state;
+	assert_true(publish(new_admission(names[WEB], WEB, 1)));
+	replace_web();
+	assert_false(host_has_cluster_key(c, NAMESAKE));
+}
+
+#define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
+#define BOTH(f) \
+	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    BOTH(a_destroyed_host_is_replaced),
+	    BOTH(a_working_tunnel_keeps_the_name),
+	    BOTH(a_member_that_was_stopped_agrees_after_the_expiry),
+	    BOTH(a_member_that_was_suspended_revives_no_host),
+	    BOTH(the_earlier_host_wins_after_a_partition),
+	    BOTH(the_earlier_host_returns_with_an_old_cluster_key),
+	    PUBLIC(a_slow_clock_takes_no_name_in_use),
+	    PUBLIC(an_expired_ticket_takes_no_name),
+	    PUBLIC(a_signed_name_is_never_taken),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
