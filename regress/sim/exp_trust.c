@@ -1,7 +1,8 @@
 /*
  * Admission under random histories, and what its records cost. With -v a single history
- * is told, with -vv its logs too.
+ * is told, with -vv its logs too. HISTORIES=N runs only N histories, from the seed of -s on.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "regress/sim/history.h"
@@ -9,21 +10,28 @@
 #define TITLE "admission"
 #define STEPS 30
 
+struct totals {
+	unsigned commands, rebuilds, namesakes;
+};
+
 static bool
-run_history(uint64_t seed, unsigned verbose, unsigned *commands)
+run_history(
+    uint64_t seed, bool reuses_names, unsigned verbose, struct totals *sum)
 {
 	static struct history h;
 	const char *wrong;
 	unsigned i;
 
-	history_begin(&h, seed, verbose);
+	history_begin(&h, seed, reuses_names, verbose);
 	for (i = 0; i < STEPS; i++)
 		history_step(&h);
 	history_end(&h);
 	if ((wrong = history_verdict(&h)) != NULL)
 		fprintf(stderr, "# trust: -s %llu: %s\n",
 		    (unsigned long long)seed, wrong);
-	*commands += h.commands;
+	sum->commands += h.commands;
+	sum->rebuilds += h.rebuilds;
+	sum->namesakes += h.namesakes;
 	cluster_free(h.c);
 	return wrong == NULL;
 }
@@ -31,18 +39,21 @@ run_history(uint64_t seed, unsigned verbose, unsigned *commands)
 static void
 histories(const struct sim_options *o, unsigned n)
 {
-	/* A restart finds a tunnel to an expelled host that the state lacks. */
+	/* A restart finds a tunnel to an expelled host that the state lacks. These seeds
+	 * lead there only without the events that reuse names. */
 	static const uint64_t rare[] = {4449, 4604, 5669, 9057};
-	unsigned k, failed = 0, commands = 0, others = 0;
+	struct totals sum = {0}, others = {0};
+	unsigned k, failed = 0;
 
 	for (k = 0; o->verbose == 0 && k < sizeof(rare) / sizeof(rare[0]); k++)
-		failed += !run_history(rare[k], 0, &others);
+		failed += !run_history(rare[k], false, 0, &others);
 
 	for (k = 0; k < n; k++)
-		failed += !run_history(o->seed + k, o->verbose, &commands);
+		failed += !run_history(o->seed + k, true, o->verbose, &sum);
 	sim_row(TITLE,
-	    sim_fmt("%u histories of %d hosts, %u commands", n, HISTORY_HOSTS,
-		commands),
+	    sim_fmt("%u histories of %d hosts, %u commands, %u hosts rebuilt, "
+		    "%u namesakes",
+		n, HISTORY_HOSTS, sum.commands, sum.rebuilds, sum.namesakes),
 	    "-", sim_fmt("%u break a rule", failed), "none", failed == 0);
 }
 
@@ -184,11 +195,15 @@ main(int argc, char **argv)
 {
 	static const unsigned seeds[] = {
 	    [SIM_SHORT] = 200, [SIM_FULL] = 1000, [SIM_LONG] = 10000};
+	const char *count = getenv("HISTORIES");
 	struct sim_options o;
 
 	sim_options(argc, argv, &o);
-	histories(&o, o.verbose > 0 ? 1 : seeds[o.length]);
-	if (o.verbose > 0)
+	if (count != NULL)
+		histories(&o, (unsigned)strtoul(count, NULL, 10));
+	else
+		histories(&o, o.verbose > 0 ? 1 : seeds[o.length]);
+	if (o.verbose > 0 || count != NULL)
 		return 0;
 	at_rest(o.seed);
 	spreading(o.length == SIM_LONG ? 1000 : 100, o.seed);

@@ -1,6 +1,7 @@
 /* The events of a history, see history.h. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "regress/sim/history.h"
@@ -55,7 +56,7 @@ pick_member(struct history *h)
 	const unsigned i = pick(h, HISTORY_HOSTS);
 
 	return history_runs(h, i) && h->host[i].fate == FATE_MEMBER &&
-		       host_has_cluster_key(h->c, i)
+		       (int)i != h->namesake_of && host_has_cluster_key(h->c, i)
 		   ? (int)i
 		   : -1;
 }
@@ -143,7 +144,20 @@ use_ticket(struct history *h, unsigned by, unsigned i)
 	return true;
 }
 
-/* --keep admits the hosts that `by` knows. */
+/* --keep admits the hosts that `by` knows, which may be a destroyed host or a namesake. */
+static enum fate
+fate_after_ticket(struct history *h, unsigned by, unsigned i)
+{
+	const struct record *r = host_record_of(h->c, by, i);
+
+	if (r == NULL)
+		return FATE_OUT;
+	return memcmp(r->subject.wireguard, cluster_node(h->c, i)->host->pubkey,
+		   WG_KEY_LEN) == 0
+		   ? FATE_MEMBER
+		   : FATE_EITHER;
+}
+
 static bool
 end_ticket(struct history *h, unsigned by, unsigned other)
 {
@@ -160,9 +174,7 @@ end_ticket(struct history *h, unsigned by, unsigned other)
 
 		if (x->ticket != (int)t || x->fate != FATE_MEMBER)
 			continue;
-		signed_for(h, by, i,
-		    host_record_of(h->c, by, i) != NULL ? FATE_MEMBER
-							: FATE_OUT);
+		signed_for(h, by, i, fate_after_ticket(h, by, i));
 	}
 	return true;
 }
@@ -225,6 +237,7 @@ command(struct history *h)
 	if (by == -1 || !commands[what].run(h, (unsigned)by, i))
 		return;
 	h->commands++;
+	h->host[by].has_run_command = true;
 	note(h, "%d %s %u, whose fate is %d", by, commands[what].name, i,
 	    h->host[i].fate);
 }
@@ -321,6 +334,76 @@ set_clock(struct history *h, unsigned i)
 	    (long long)(n->host->clock - right));
 }
 
+static void
+destroy(struct history *h, unsigned i)
+{
+	stop(h, i);
+	host_reinstall(h->c, i);
+}
+
+/* The new host starts before or after the old one has failed, at its address or not. */
+static void
+rebuild(struct history *h, unsigned i)
+{
+	static const int64_t pauses[] = {SEC, 10 * SEC, 45 * SEC, 150 * SEC};
+
+	if (h->host[i].has_run_command &&
+	    !(history_runs(h, i) && has_copy(h, i)))
+		return;
+	note(h, "%u is destroyed", i);
+	if (h->namesake_of == (int)i) {
+		destroy(h, HISTORY_NAMESAKE);
+		h->namesake_of = -1;
+	}
+	destroy(h, i);
+	h->host[i].has_backup = h->host[i].has_run_command = false;
+	h->rebuilds++;
+	if (pick(h, 2) == 0)
+		host_move(h->c, i);
+	pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
+	note(h, "%u is rebuilt", i);
+	host_use_ticket(h->c, i, &h->ticket[h->host[i].ticket]);
+	start_member(h->c, i);
+}
+
+/* Host i is cut off, and so the namesake can join. Host i must have the name in the end. */
+static void
+start_namesake(struct history *h, unsigned i)
+{
+	const struct node *n = cluster_node(h->c, i);
+
+	if (!history_runs(h, i) || !host_has_cluster_key(h->c, i) ||
+	    llabs(n->host->conf.invitation.admission.sig.time -
+		  host_wall(cluster_node(h->c, 0))) > YEAR / 2)
+		return;
+	if (!h->is_cut)
+		cut(h, i);
+	pass(h, 60 * SEC);
+	note(h, "%u gets a namesake", i);
+	h->namesake_of = (int)i;
+	h->namesakes++;
+	host_rename(h->c, HISTORY_NAMESAKE, n->name);
+	host_clock(h->c, HISTORY_NAMESAKE, cluster_node(h->c, 0)->host->clock);
+	host_use_ticket(h->c, HISTORY_NAMESAKE, &h->ticket[h->host[i].ticket]);
+	start_member(h->c, HISTORY_NAMESAKE);
+}
+
+static void
+reuse_name(struct history *h)
+{
+	const unsigned i = FIRST_MEMBERS +
+			   pick(h, HISTORY_HOSTS - FIRST_MEMBERS);
+	const struct history_host *x = &h->host[i];
+
+	if (x->fate != FATE_MEMBER || x->ticket == -1 ||
+	    x->last.kind != RECORD_NONE)
+		return;
+	if (h->namesake_of == -1 && pick(h, 3) == 0)
+		start_namesake(h, i);
+	else if (h->namesake_of != (int)i || pick(h, 4) == 0)
+		rebuild(h, i);
+}
+
 /* The hosts that are off stay away for longer than --forget-after, and a week passes. */
 static void
 stay_away(struct history *h, unsigned i)
@@ -334,7 +417,7 @@ stay_away(struct history *h, unsigned i)
 	for (k = 0; k < 4; k++)
 		command(h);
 	pass(h, (HISTORY_FORGET_AFTER + 60) * SEC);
-	for (k = 0; k < HISTORY_HOSTS; k++)
+	for (k = 0; k < cluster_size(h->c); k++)
 		cluster_node(h->c, k)->host->clock += WEEK;
 }
 
@@ -354,6 +437,8 @@ history_step(struct history *h)
 			command(h);
 	else if (h->host[i].fate != FATE_UNUSED)
 		events[pick(h, sizeof(events) / sizeof(events[0]))](h, i);
+	if (h->reuses_names && pick(h, 2) == 0)
+		reuse_name(h);
 	pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
 }
 
@@ -380,7 +465,8 @@ first_members(struct history *h)
 }
 
 void
-history_begin(struct history *h, uint64_t seed, unsigned verbose)
+history_begin(
+    struct history *h, uint64_t seed, bool reuses_names, unsigned verbose)
 {
 	const struct hosts_config cfg = {.seed = seed,
 	    .admission = true,
@@ -394,15 +480,21 @@ history_begin(struct history *h, uint64_t seed, unsigned verbose)
 	    .arg = h};
 	unsigned i, k;
 
-	*h = (struct history){.verbose = verbose, .uses_v1 = seed % 3 == 0};
-	h->c = hosts_new(HISTORY_HOSTS, &cfg);
-	for (i = 0; i < HISTORY_HOSTS; i++) {
+	*h = (struct history){.verbose = verbose,
+	    .uses_v1 = seed % 3 == 0,
+	    .reuses_names = reuses_names,
+	    .namesake_of = -1};
+	h->c = hosts_new(HISTORY_HOSTS + reuses_names, &cfg);
+	for (i = 0; i < HISTORY_HOSTS; i++)
 		h->host[i].ticket = -1;
+	for (i = 0; i < cluster_size(h->c); i++) {
 		for (k = 0; k < HISTORY_ANCHORS; k++)
 			if (k != i)
 				host_join(h->c, i, cluster_node(h->c, k)->name);
 	}
 	first_members(h);
+	if (reuses_names)
+		(void)use_ticket(h, 0, FIRST_MEMBERS);
 	run_for(h->c, 15 * SEC);
 }
 

@@ -11,6 +11,8 @@
 #define HISTORY_HOSTS	9
 #define HISTORY_ANCHORS 2 /* the hosts of --join, which are never expelled */
 #define HISTORY_TICKETS 2
+/* One more host, which only ever runs under the name of a ticket host. */
+#define HISTORY_NAMESAKE HISTORY_HOSTS
 /* --forget-after is short, so that an absence can be longer. */
 #define HISTORY_FORGET_AFTER 300
 
@@ -31,17 +33,21 @@ struct history {
 		struct signature
 		    last; /* that the administrator has made for its name */
 		int ticket; /* by which it came; or -1 */
-		bool has_backup, is_off_clock;
+		bool has_backup, is_off_clock, has_run_command;
 	} host[HISTORY_HOSTS];
 	struct ticket ticket[HISTORY_TICKETS];
 	enum fate ticket_fate[HISTORY_TICKETS];
-	bool uses_v1, is_cut;
+	bool uses_v1, is_cut, reuses_names;
+	int namesake_of; /* the host whose name the running namesake has; or -1 */
+	unsigned rebuilds, namesakes;
 	unsigned commands; /* that were accepted */
 	const char *broken; /* the first rule that did not hold; or NULL */
 };
 
-/* Make a settled mesh, with version 1 signatures for one seed in three. */
-void history_begin(struct history *h, uint64_t seed, unsigned verbose);
+/* Make a settled mesh, with version 1 signatures for one seed in three. With reuses_names,
+ * ticket hosts are also destroyed and rebuilt, or get a namesake. */
+void history_begin(
+    struct history *h, uint64_t seed, bool reuses_names, unsigned verbose);
 /* One random event, and some time. */
 void history_step(struct history *h);
 /* Mend the network and the clocks, start all hosts, and let the mesh settle. */

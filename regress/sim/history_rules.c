@@ -33,9 +33,20 @@ history_watch(struct history *h)
 		}
 }
 
+/* The later host keeps the name only if commands have crossed. */
+static bool
+namesake_is_member(struct history *h)
+{
+	return h->namesake_of != -1 &&
+	       h->host[h->namesake_of].fate == FATE_EITHER &&
+	       host_has(h->c, 0, HISTORY_NAMESAKE);
+}
+
 static bool
 must_be_member(struct history *h, unsigned i)
 {
+	if ((int)i == h->namesake_of && namesake_is_member(h))
+		return false;
 	return h->host[i].fate == FATE_MEMBER ||
 	       (h->host[i].fate == FATE_EITHER &&
 		   member_status(h->c, 0, i) == MEMBER_ALIVE);
@@ -50,6 +61,9 @@ judge_member(struct history *h, unsigned i)
 		return sim_fmt("member %u has a different cluster key", i);
 	if (host_records_digest(h->c, i) != host_records_digest(h->c, 0))
 		return sim_fmt("member %u has different records", i);
+	if (h->namesake_of != -1 &&
+	    host_has(h->c, i, HISTORY_NAMESAKE) != namesake_is_member(h))
+		return sim_fmt("member %u is wrong about the namesake", i);
 	for (k = 0; k < HISTORY_HOSTS; k++) {
 		if (k == i || h->host[k].fate == FATE_UNUSED)
 			continue;

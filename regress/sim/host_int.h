@@ -105,6 +105,7 @@ void kernel_net(struct node *n);
 void kernel_links_changed(struct node *n);
 /* Remove all peers and the interface's address. */
 void kernel_wipe(struct kernel *k);
+void kernel_forget_ledger(struct kernel *k);
 /* wesher-priv handles the daemon's requests and queues its answers. */
 void kernel_take(struct node *n);
 /* Pass each record of wesher-priv to host_record(). */

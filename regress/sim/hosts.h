@@ -86,6 +86,9 @@ void host_restore(struct cluster *c, unsigned i);
 void host_reboot(struct cluster *c, unsigned i);
 /* A host that does not run gets another WireGuard key. */
 void host_rekey(struct cluster *c, unsigned i);
+/* A host that does not run is installed anew: it loses its interface, keys and files. */
+void host_reinstall(struct cluster *c, unsigned i);
+void host_rename(struct cluster *c, unsigned i, const char *name);
 /* The host has another address in the network from now on. */
 void host_move(struct cluster *c, unsigned i);
 /* A running host replaces the cluster key; at_once: refuse the old ones soon.

@@ -110,6 +110,24 @@ host_rekey(struct cluster *c, unsigned i)
 }
 
 void
+host_reinstall(struct cluster *c, unsigned i)
+{
+	host_reboot(c, i);
+	host_forget(c, i);
+	host_rekey(c, i);
+	kernel_forget_ledger(host_of(c, i)->k);
+}
+
+void
+host_rename(struct cluster *c, unsigned i, const char *name)
+{
+	struct node *n = cluster_node(c, i);
+
+	sim_assert(n->host->mesh == NULL);
+	strlcpy(n->name, name, sizeof(n->name));
+}
+
+void
 host_move(struct cluster *c, unsigned i)
 {
 	struct node *n = cluster_node(c, i);

@@ -440,6 +440,13 @@ kernel_wipe(struct kernel *k)
 }
 
 void
+kernel_forget_ledger(struct kernel *k)
+{
+	free(k->ledger);
+	k->ledger = NULL;
+}
+
+void
 kernel_free(struct kernel *k)
 {
 	kernel_wipe(k);
