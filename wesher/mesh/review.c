@@ -134,7 +134,7 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		problem_report(&m->problems, PROBLEM_NO_NETWORK, m->self.name,
 		    "it has no address to announce");
 	review_host_name(m);
-	ticket_names_find(&m->ruleset, report_ticket_name, &m->problems);
+	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);
 	if (m->save.failed)
 		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
 		    m->self.name, "it cannot save its state: %s",

@@ -187,7 +187,7 @@ const char *rules_text(const struct rules *r, size_t *len);
 /* The length of the line at the start of a text, and where the next one begins. */
 size_t rules_line(const char *text, size_t len, size_t *next);
 
-/* ticket_names.c */
+/* entitled_names.c */
 
 /* Call fn for each exact name that may send or route by these rules. */
 void rules_each_entitled_name(
@@ -196,7 +196,7 @@ void rules_each_entitled_name(
 /* where says what gives the name its rights, such as "--exit-node". */
 typedef void ticket_name_fn(void *arg, const char *name, const char *where);
 /* Call found, perhaps repeatedly, for each name with rights that only a ticket protects. */
-void
-ticket_names_find(const struct ruleset *rs, ticket_name_fn *found, void *arg);
+void entitled_names_at_risk(
+    const struct ruleset *rs, ticket_name_fn *found, void *arg);
 
 #endif
