@@ -36,7 +36,8 @@ new_wireguard(const struct conf *c)
 		warn_of_other_mesh(c->interface);
 	if (saved_admins_exist(c->interface))
 		log_warnx("%s: a new WireGuard key needs a new admission: run "
-			  "`wesher request` after the next start",
+			  "`wesher request` after the next start, unless this "
+			  "host has a ticket that has not expired",
 		    c->interface);
 	priv_files_new_key(PRIV_DIR, c->interface);
 	return 0;
