@@ -16,43 +16,44 @@
 
 /* clang-format off */
 const struct problem_kind problem_kinds[PROBLEM_CODES] = {
-    [PROBLEM_NO_NETWORK] = {"no_network",
+    [PROBLEM_NO_NETWORK] = {.name = "no_network", .remedy =
 	"Check this host's network, and --bind-addr or --bind-iface."},
-    [PROBLEM_JOIN_UNRESOLVED] = {"join_unresolved",
+    [PROBLEM_JOIN_UNRESOLVED] = {.name = "join_unresolved", .remedy =
 	"Check the spelling in --join, and this host's nameserver.",
 	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
-    [PROBLEM_JOIN_NO_ANSWER] = {"join_no_answer",
+    [PROBLEM_JOIN_NO_ANSWER] = {.name = "join_no_answer", .remedy =
 	"Check that the host is up, and open that port for TCP and UDP in its firewall.",
 	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
-    [PROBLEM_JOIN_REFUSED] = {"join_refused",
+    [PROBLEM_JOIN_REFUSED] = {.name = "join_refused", .remedy =
 	"Check that wesher runs there with that port, and that no firewall rejects it.",
 	.hidden_by = REFUSED},
-    [PROBLEM_WRONG_KEY] = {"wrong_key",
+    [PROBLEM_WRONG_KEY] = {.name = "wrong_key", .remedy =
 	"Give `wesher up` an invitation, or the key that `wesher key` prints there.",
 	.hidden_by = REFUSED, .is_permanent = true},
-    [PROBLEM_JOIN_FAILED] = {"join_failed",
+    [PROBLEM_JOIN_FAILED] = {.name = "join_failed", .remedy =
 	"Run `wesher check` with that host, and read the log there.",
 	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
-    [PROBLEM_NAME_CONFLICT] = {"name_conflict",
+    [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
 	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
-    [PROBLEM_OVERLAY_MISMATCH] = {"overlay_mismatch",
+    [PROBLEM_OVERLAY_MISMATCH] = {.name = "overlay_mismatch", .remedy =
 	"Use the same --overlay-net on all hosts; to change it, run `wesher down` first.",
 	.is_permanent = true},
-    [PROBLEM_INVITATION_ENDED] = {"invitation_ended",
+    [PROBLEM_INVITATION_ENDED] = {.name = "invitation_ended", .remedy =
 	"Run `wesher invite` again, and keep it running until this host has joined.",
 	.is_permanent = true},
-    [PROBLEM_WRONG_NAME] = {"wrong_name",
-	"Run `wesher down` and `wesher up --hostname NAME`, or get an invitation.",
+    [PROBLEM_WRONG_NAME] = {.name = "wrong_name", .remedy =
+	"Correct the name and run `wesher up`. A clone needs a ticket or an invitation.",
 	.is_permanent = true, .warns = true},
-    [PROBLEM_RENAMED] = {"renamed",
-	"Keep the member's name with `wesher set --hostname NAME`.", .warns = true},
-    [PROBLEM_TICKET_NAME] = {"ticket_name",
+    [PROBLEM_RENAMED] = {.name = "renamed", .remedy =
+	"Keep the member's name with `wesher set --hostname NAME`.",
+	.hidden_by = REFUSED, .warns = true},
+    [PROBLEM_TICKET_NAME] = {.name = "ticket_name", .remedy =
 	"Sign that name with `wesher invite --replace NAME`, or end the ticket.",
 	.warns = true},
-    [PROBLEM_NOT_ADMITTED] = {"not_admitted",
+    [PROBLEM_NOT_ADMITTED] = {.name = "not_admitted", .remedy =
 	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",
 	.hidden_by = BIT(PROBLEM_NAME_CONFLICT), .is_permanent = true},
-    [PROBLEM_STATE_NOT_SAVED] = {"state_not_saved",
+    [PROBLEM_STATE_NOT_SAVED] = {.name = "state_not_saved", .remedy =
 	"Check that the disk of /var/lib/wesher is writable and has free space."},
 };
 /* clang-format on */

@@ -254,6 +254,16 @@ changes_fixed(
 	return !value_eq(was, opt_format(id, &ch->conf));
 }
 
+/* A host has nothing to lose before its first join, or under a name that is refused. */
+static bool
+could_cut_off(enum opt_id id, unsigned saved, unsigned health)
+{
+	if (id == O_HOSTNAME && (health & HEALTH_STUCK))
+		return false;
+	return (saved & SAVED_HAS_MEMBERS) ||
+	       (health & ~HEALTH_STUCK) != HEALTH_ANSWERS;
+}
+
 static int
 refuse_fixed(const struct change *ch, enum opt_id id)
 {
@@ -328,9 +338,7 @@ change_check_running(struct change *ch, const struct settings *edits)
 	for (id = 0; id < NOPTS && !ch->leaves_first; id++) {
 		if (!changes_fixed(ch, id, edits))
 			continue;
-		/* A host that is still trying its first join cannot be cut off. */
-		if ((saved & SAVED_HAS_MEMBERS) ||
-		    (health & ~HEALTH_STUCK) != HEALTH_ANSWERS)
+		if (could_cut_off(id, saved, health))
 			return refuse_fixed(ch, id);
 		ch->leaves_first = true;
 	}

@@ -21,6 +21,7 @@
 #define STUCK_WAIT  8
 #define TUNNEL_WAIT 10
 #define OFFER_WAIT  3
+#define NAME_WAIT   90
 
 struct query {
 	struct change *change;
@@ -204,10 +205,44 @@ health_print_warnings(struct change *ch)
 	(void)ask((struct query){.change = ch, .read = print_warnings});
 }
 
+static unsigned
+has_name_conflict(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+	size_t i;
+
+	(void)q;
+	for (i = 0; i < json_array_size(problems); i++)
+		if (join_problem_kind(json_array_get(problems, i)) ==
+		    &problem_kinds[PROBLEM_NAME_CONFLICT])
+			return 1;
+	return 0;
+}
+
+/* A ticket takes the name of a destroyed host, but that host has to fail first. */
+static unsigned
+await_join_or_name(struct change *ch)
+{
+	const unsigned health = health_await(ch, HEALTH_JOINED, JOIN_WAIT / 2);
+	int remaining = JOIN_WAIT - JOIN_WAIT / 2;
+
+	if (health != HEALTH_ANSWERS)
+		return health;
+	if (ask((struct query){.change = ch, .read = has_name_conflict})) {
+		log_warnx("a different host has this name; waiting in case it "
+			  "was destroyed");
+		remaining += NAME_WAIT;
+	}
+	return health_await(ch, HEALTH_JOINED, remaining);
+}
+
 enum change_result
 health_await_join(struct change *ch)
 {
-	const unsigned health = health_await(ch, HEALTH_JOINED, JOIN_WAIT);
+	const unsigned health =
+	    ch->conf.invitation.ticket.sig.kind == RECORD_TICKET
+		? await_join_or_name(ch)
+		: health_await(ch, HEALTH_JOINED, JOIN_WAIT);
 
 	if (health & HEALTH_ALONE)
 		return CHANGE_DONE;

@@ -238,7 +238,8 @@ needs_restart(const struct change *ch)
 	const struct instance *d = &ch->daemon;
 	enum opt_id id;
 
-	if (ch->needs_start || ch->has_next || ch->owner != d->owner)
+	if (ch->needs_start || ch->has_next || ch->leaves_first ||
+	    ch->owner != d->owner)
 		return true;
 	/* An older release has not read the file at all. */
 	if (d->is_running && !d->has_record)

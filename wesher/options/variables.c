@@ -103,29 +103,43 @@ why_dropped(const char *line, const char *name, bool is_encoded)
 	return "look for an open quote or a final backslash in the lines above";
 }
 
+static size_t
+name_length(const char *s)
+{
+	size_t len = 0;
+
+	while (len < VARIABLE_NAME_MAX &&
+	       (isalnum((unsigned char)s[len]) || s[len] == '_'))
+		len++;
+	return len;
+}
+
+static bool
+is_assignment(const char *line)
+{
+	const size_t len = name_length(line);
+
+	return len > 0 && line[len + strspn(line + len, " \t")] == '=';
+}
+
 /* Only the name is shown, since the value may be a key. */
 static void
 check_line(
     const char *place, const char *line, bool is_encoded, char *const *envp)
 {
 	const char *at = strcasestr(line, ENV_PREFIX), *name;
-	const size_t before_value = strcspn(line, "=");
-	size_t len = 0;
 
-	if (at == NULL || at > line + before_value) {
-		if (line[before_value] == '\0' || line[0] == '-')
+	if (at == NULL || at > line + strcspn(line, "=")) {
+		if (!is_assignment(line))
 			log_warnx("%s: systemd does not read this line; write "
 				  "options as WESHER_NAME=VALUE",
 			    place);
 		return;
 	}
-	while (len < VARIABLE_NAME_MAX &&
-	       (isalnum((unsigned char)at[len]) || at[len] == '_'))
-		len++;
-	name = pool_copy(at, len);
+	name = pool_copy(at, name_length(at));
 	if (exec_priv_variable(envp, name) == NULL ||
 	    strncmp(line, ENV_PREFIX, strlen(ENV_PREFIX)) != 0 ||
-	    at[len + strspn(at + len, " \t")] != '=')
+	    !is_assignment(line))
 		log_warnx("%s: systemd does not read %s; %s", place, name,
 		    why_dropped(line, name, is_encoded));
 }

@@ -27,8 +27,7 @@ test_as_editors_save_it(void **state)
 	static const char *const texts[] = {"mtu 1300\ngateway\njoin a,b\n",
 	    "\357\273\277mtu 1300\r\ngateway\r\njoin a\r\njoin b",
 	    "mtu 1300\rgateway\rjoin a, b,a\r",
-	    "# caf\351\n\n \tmtu\t1300 \t# why\ngateway # why\njoin 'a,b' # "
-	    "why\n",
+	    "# caf\351\n\n \tmtu\t1300 \t# x\ngateway # y\njoin 'a,b' # z\n",
 	    "mtu=1300\ngateway = yes\njoin = \"a,b\"\n"};
 	struct config_file f;
 	size_t i;
