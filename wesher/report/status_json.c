@@ -143,7 +143,7 @@ view_from_saved(const struct mesh *m, const char *name, struct peer_view *v)
 
 	if (n == NULL)
 		return;
-	/* Release 1.0.0 saved the address and the key, but no metadata. */
+	/* Release 1.0 saved the address and the key, but no metadata. */
 	v->decoded = meta_decode(n->meta, n->metalen, &v->meta) == 0 ||
 		     n->has_pubkey;
 	v->meta.overlay = n->overlay;

@@ -42,7 +42,7 @@ uint32_t
 admission_chain_digest(const struct trust *trust, const struct record *claim);
 
 struct known_host {
-	/* Release 1.0.0 saved only the name and WireGuard key of a failed member. */
+	/* Release 1.0 saved only the name and WireGuard key of a failed member. */
 	struct record claim;
 	const struct member *member; /* NULL: not in the member table */
 	bool is_self, is_alive;
