@@ -10,7 +10,7 @@
 #include "wesher/lib/lib.h"
 
 #define BIT(code) (1u << (code))
-#define REFUSED                                                       \
+#define REFUSAL_MASK                                                  \
 	(BIT(PROBLEM_NAME_CONFLICT) | BIT(PROBLEM_INVITATION_ENDED) | \
 	    BIT(PROBLEM_WRONG_NAME) | BIT(PROBLEM_NOT_ADMITTED))
 
@@ -20,19 +20,19 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
 	"Check this host's network, and --bind-addr or --bind-iface."},
     [PROBLEM_JOIN_UNRESOLVED] = {.name = "join_unresolved", .remedy =
 	"Check the spelling in --join, and this host's nameserver.",
-	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
+	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSAL_MASK},
     [PROBLEM_JOIN_NO_ANSWER] = {.name = "join_no_answer", .remedy =
 	"Check that the host is up, and open that port for TCP and UDP in its firewall.",
-	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
+	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSAL_MASK},
     [PROBLEM_JOIN_REFUSED] = {.name = "join_refused", .remedy =
 	"Check that wesher runs there with that port, and that no firewall rejects it.",
-	.hidden_by = REFUSED},
+	.hidden_by = REFUSAL_MASK},
     [PROBLEM_WRONG_KEY] = {.name = "wrong_key", .remedy =
 	"Give `wesher up` an invitation, or the key that `wesher key` prints there.",
-	.hidden_by = REFUSED, .is_permanent = true},
+	.hidden_by = REFUSAL_MASK, .is_permanent = true},
     [PROBLEM_JOIN_FAILED] = {.name = "join_failed", .remedy =
 	"Run `wesher check` with that host, and read the log there.",
-	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSED},
+	.hidden_by = BIT(PROBLEM_NO_NETWORK) | REFUSAL_MASK},
     [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
 	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
     [PROBLEM_OVERLAY_MISMATCH] = {.name = "overlay_mismatch", .remedy =
@@ -46,7 +46,7 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
 	.is_permanent = true, .warns = true},
     [PROBLEM_RENAMED] = {.name = "renamed", .remedy =
 	"Keep the member's name with `wesher set --hostname NAME`.",
-	.hidden_by = REFUSED, .warns = true},
+	.hidden_by = REFUSAL_MASK, .warns = true},
     [PROBLEM_TICKET_NAME] = {.name = "ticket_name", .remedy =
 	"Sign that name with `wesher invite --replace NAME`, or end the ticket.",
 	.warns = true},

@@ -11,8 +11,8 @@
 #include "common/log.h"
 #include "wesher/options/options_int.h"
 
-#define UTF8_BOM "\357\273\277"
-#define BLANKS	 " \t"
+#define UTF8_BOM    "\357\273\277"
+#define BLANK_CHARS " \t"
 
 /* A line is: indentation, name, value, comment, line break. */
 struct line {
@@ -32,8 +32,8 @@ split_value(struct line *l, const char *p)
 		close = memchr(p + 1, *p, (size_t)(l->end - p - 1));
 		l->has_bad_quotes =
 		    close == NULL ||
-		    strchr("#\r\n", close[1 + strspn(close + 1, BLANKS)]) ==
-			NULL;
+		    strchr("#\r\n",
+			close[1 + strspn(close + 1, BLANK_CHARS)]) == NULL;
 		l->comment = l->has_bad_quotes ? l->end : close + 1;
 		l->value_len = l->has_bad_quotes ? 0
 						 : (size_t)(close - ++l->value);
@@ -51,7 +51,7 @@ split_value(struct line *l, const char *p)
 static bool
 split_line(const char *text, struct line *l)
 {
-	const char *p = text + strspn(text, BLANKS);
+	const char *p = text + strspn(text, BLANK_CHARS);
 
 	*l = (struct line){
 	    .start = text, .name = p, .end = text + strcspn(text, "\r\n")};
@@ -59,10 +59,10 @@ split_line(const char *text, struct line *l)
 		  (strncmp(l->end, "\r\n", 2) == 0 ? 2 : *l->end != '\0');
 	if (p == l->end || *p == '#')
 		return *text != '\0';
-	p += l->name_len = strcspn(p, BLANKS "=\r\n");
-	p += strspn(p, BLANKS);
+	p += l->name_len = strcspn(p, BLANK_CHARS "=\r\n");
+	p += strspn(p, BLANK_CHARS);
 	if (*p == '=')
-		p += 1 + strspn(p + 1, BLANKS);
+		p += 1 + strspn(p + 1, BLANK_CHARS);
 	split_value(l, p);
 	return true;
 }
