@@ -112,7 +112,7 @@ start_routes_and_table(struct priv *p, bool created)
 	const bool has_table = filters || p->table.nroutes > 0;
 	int n,
 	    err = nftables_open(pol->interface, has_table || pol->admins.n > 0);
-	const bool filtered = nftables_blocked(&p->table.blocked);
+	const bool filtered = nftables_counter(NFT_BLOCKED, &p->table.blocked);
 
 	if (pol->ranges.n > 0 || filters) {
 		p->env.adopted_self = rtnl_addr_get(p->env.ifindex);

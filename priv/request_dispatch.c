@@ -178,7 +178,7 @@ do_stats(struct priv *p, struct request *q)
 	apply_flush(p);
 	device_refresh(p);
 	if (policy_filters(&p->env))
-		(void)nftables_blocked(&p->table.blocked);
+		(void)nftables_counter(NFT_BLOCKED, &p->table.blocked);
 	p->stats = true;
 	p->stats_seq = q->m->h.seq;
 	memset(p->next_stat_key, 0, sizeof(p->next_stat_key));

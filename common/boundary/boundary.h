@@ -154,7 +154,7 @@ struct conf {
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 7
+#define HANDOVER_VERSION 8
 #define PRIV_PROGRAM	 "wesher-priv"
 #define HANDOVER_ADVICE	 "wesher(8) of the same release starts this program"
 
@@ -311,7 +311,7 @@ struct hosts_answer {
  * zeros in the fields called pad. THE BOUNDARY in wesher-priv(8) says what each
  * record does.
  */
-#define PRIV_VERSION 18
+#define PRIV_VERSION 19
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -335,7 +335,7 @@ struct hosts_answer {
 	R(RULES, 14, 776, rules)      \
 	R(FILTER, 15, 12, filter)     \
 	R(HELLO, 65, 316, hello)      \
-	R(NET, 66, 776, net)          \
+	R(NET, 66, 908, net)          \
 	R(RESULT, 67, 68, result)     \
 	R(STAT, 68, 120, stat)        \
 	R(LEAVE, 69, 8, bare)         \
@@ -528,6 +528,10 @@ struct priv_net {
 	/* For each accepted prefix: 1 if a LAN of this host equals it, 2 if a
 	 * LAN is wider and contains it. */
 	uint8_t is_local[ACCEPTED_MAX];
+	/* A bit for each advertised network to which this host has no route. */
+	uint8_t lacks_route[ADVERTISED_MAX / 8];
+	uint32_t
+	    lacks_default; /* 1: this exit node has no route to the internet */
 };
 
 struct priv_result {

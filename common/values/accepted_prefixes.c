@@ -28,3 +28,14 @@ accepted_prefix_find(
 			best = g;
 	return best;
 }
+
+const struct ipnet *
+real_network(const struct route_options *r, const struct ipnet *advertised)
+{
+	size_t i;
+
+	for (i = 0; i < r->nmapped; i++)
+		if (ipnet_cmp(&r->mapped[i].offered, advertised) == 0)
+			return &r->mapped[i].real;
+	return advertised;
+}

@@ -219,13 +219,24 @@ struct accepted_prefix {
 	char from[ROUTER_NAME_MAX + 1]; /* the subnet router; "": any member */
 };
 
+/* A LAN that is advertised under a different prefix of the same length. */
+#define MAPPED_MAX 16
+struct mapped_network {
+	struct ipnet offered, real;
+};
+
 struct route_options {
-	uint16_t n, nadvertised;
+	uint16_t n, nadvertised, nmapped;
 	bool uses_exit_node, is_exit_node, is_gateway, no_snat;
 	struct ipaddr dns; /* len 0: none */
 	struct accepted_prefix v[ACCEPTED_MAX];
-	struct ipnet advertised[ADVERTISED_MAX];
+	struct mapped_network mapped[MAPPED_MAX];
+	struct ipnet advertised[ADVERTISED_MAX]; /* as the members see them */
 };
+
+/* The addresses that the machines of an advertised network really have. */
+const struct ipnet *
+real_network(const struct route_options *r, const struct ipnet *advertised);
 
 /* The IPv4 destinations that bypass an exit node. */
 #define PRIVATE_NETS 6

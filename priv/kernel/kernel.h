@@ -23,9 +23,8 @@ int nftables_open(const char *interface, bool watch);
 int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 /* Delete the table, if there is one. */
 int nftables_delete(void);
-/* Read the count of packets that the access rules have dropped. False: the
- * table has no counter. */
-bool nftables_blocked(uint64_t *packets);
+/* Read a named counter of the table. False: there is no such counter. */
+bool nftables_counter(const char *name, uint64_t *packets);
 /* The socket for notifications, or -1. */
 int nftables_event_fd(void);
 /* Read the pending notifications. Could another program have changed the

@@ -123,13 +123,13 @@ counter_cb(const struct nlmsghdr *nlh, void *packets)
 }
 
 bool
-nftables_blocked(uint64_t *packets)
+nftables_counter(const char *name, uint64_t *packets)
 {
 	struct nft n = empty_batch;
 	bool found;
 
 	nft_message(&n, NFT_MSG_GETOBJ, NLM_F_ACK);
-	nft_str(&n, NFTA_OBJ_NAME, NFT_BLOCKED);
+	nft_str(&n, NFTA_OBJ_NAME, name);
 	nft_u32(&n, NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER);
 	found = requests.sock != NULL && !n.failed &&
 		nl_dump(&requests, (void *)n.b, counter_cb, NULL, packets) == 0;

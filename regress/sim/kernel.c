@@ -228,8 +228,9 @@ device_remove_peers(unsigned ifindex)
 }
 
 bool
-nftables_blocked(uint64_t *packets)
+nftables_counter(const char *name, uint64_t *packets)
 {
+	(void)name;
 	(void)packets;
 	return false;
 }

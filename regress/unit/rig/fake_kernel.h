@@ -458,8 +458,9 @@ nftables_delete(void)
 }
 
 bool
-nftables_blocked(uint64_t *packets)
+nftables_counter(const char *name, uint64_t *packets)
 {
+	(void)name;
 	(void)packets;
 	return false;
 }
