@@ -9,12 +9,16 @@
 
 #include "wesher/swim/swim_int.h"
 
+/* A busy member may answer late, or before it has merged the last burst. But it may also
+ * refuse some entries, so the feed ends after this many queries without progress. */
+#define STALLS_MAX 6
+
 /* A Go member that lacks more than one burst. */
 struct feed {
 	TAILQ_ENTRY(feed) entry;
 	struct ipport to;
 	int64_t at;
-	unsigned nmissing; /* entries missing at the last query; 0: unknown */
+	struct feed_progress progress;
 };
 
 bool
@@ -34,8 +38,9 @@ feed_has(const struct swim *s, const struct ipport *to)
 	return false;
 }
 
-void
-feed_add(struct swim *s, const struct ipport *to, unsigned nmissing)
+static void
+schedule_query(
+    struct swim *s, const struct ipport *to, struct feed_progress progress)
 {
 	struct feed *f;
 
@@ -44,9 +49,27 @@ feed_add(struct swim *s, const struct ipport *to, unsigned nmissing)
 		return;
 	f->to = *to;
 	f->at = s->now + BURST_GAP;
-	f->nmissing = nmissing;
+	f->progress = progress;
 	TAILQ_INSERT_TAIL(&s->feeds.list, f, entry);
 	s->feeds.n++;
+}
+
+void
+feed_add(struct swim *s, const struct ipport *to, unsigned nmissing)
+{
+	schedule_query(s, to, (struct feed_progress){nmissing, 0});
+}
+
+void
+feed_continue(struct swim *s, const struct ipport *to,
+    struct feed_progress last, unsigned nmissing)
+{
+	if (nmissing <= GO_BURST)
+		return;
+	if (last.nmissing == 0 || nmissing < last.nmissing)
+		feed_add(s, to, nmissing);
+	else if (++last.stalls < STALLS_MAX)
+		schedule_query(s, to, last);
 }
 
 static void
@@ -67,7 +90,7 @@ feed_run(struct swim *s)
 		if (s->mode == SWIM_RUN &&
 		    (st = pushpull_send(
 			 s, &f->to, USE_FEED, STATE_EMPTY, false)) != NULL)
-			st->nmissing = f->nmissing;
+			st->progress = f->progress;
 		feed_remove(s, f);
 	}
 }

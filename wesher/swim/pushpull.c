@@ -164,7 +164,7 @@ pushpull_request(struct swim *s, const struct ipport *from, const uint8_t *body,
 	s->count.asked_ok++;
 	state_merge(s, body, len, &v);
 	if (news > GO_BURST)
-		feed_add(s, &scan.sender, 0);
+		feed_add(s, &scan.sender, news);
 	return 0;
 }
 
@@ -231,13 +231,8 @@ pushpull_reply(
 	if (news > 0 && s->mode == SWIM_RUN) {
 		(void)pushpull_send(s, &st->to, USE_PERIODIC,
 		    scan.has_ext ? STATE_ALL : STATE_MISSING, false);
-		/*
-		 * Stop when there is no progress, since the member may refuse
-		 * some entries.
-		 */
-		if (news > GO_BURST && !scan.has_ext &&
-		    (st->nmissing == 0 || news < st->nmissing))
-			feed_add(s, &st->to, news);
+		if (!scan.has_ext)
+			feed_continue(s, &st->to, st->progress, news);
 	}
 	state_unmark(s);
 }

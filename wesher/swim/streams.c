@@ -115,8 +115,11 @@ swim_stream_failed(struct swim *s, int64_t now, uint32_t id, const char *why)
 	struct stream *st = stream_take(s, id);
 
 	swim_set_now(s, now);
-	if (st != NULL)
-		join_failed(s, st, why);
+	if (st == NULL)
+		return;
+	join_failed(s, st, why);
+	if (st->use == USE_FEED)
+		feed_continue(s, &st->to, st->progress, st->progress.nmissing);
 	free(st);
 }
 

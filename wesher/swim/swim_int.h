@@ -450,6 +450,11 @@ void duplicate_name_pinged(struct swim *s);
 #define BURST_GAP (2 * SEC)
 #define FEEDS_MAX 256
 
+struct feed_progress {
+	unsigned nmissing; /* entries that the member still lacks; 0: unknown */
+	unsigned stalls; /* queries since that number last fell */
+};
+
 struct feeds {
 	TAILQ_HEAD(feed_list, feed) list;
 	unsigned n;
@@ -459,6 +464,9 @@ struct feeds {
 bool feed_is_needed(const struct swim *s);
 /* Ask `to` in two seconds which entries it still lacks. */
 void feed_add(struct swim *s, const struct ipport *to, unsigned nmissing);
+/* A query has ended. Ask again, unless the feed is complete or stuck. */
+void feed_continue(struct swim *s, const struct ipport *to,
+    struct feed_progress last, unsigned nmissing);
 bool feed_has(const struct swim *s, const struct ipport *to);
 void feed_run(struct swim *s);
 int64_t feed_deadline(const struct swim *s);
@@ -612,8 +620,7 @@ struct stream {
 	enum stream_use use;
 	struct ipport to;
 	uint32_t seqno; /* USE_PING */
-	/* USE_FEED: entries that the member lacked last time */
-	unsigned nmissing;
+	struct feed_progress progress; /* USE_FEED */
 };
 
 struct streams {

@@ -959,7 +959,33 @@ portions_end_without_progress(void **state)
 		state_add(&b, "joiner", "10.5.0.1", 9, MSG_S_ALIVE, "O");
 		rig_answer(r, 0, &b);
 	}
-	assert_int_equal(looks, 2);
+	assert_in_range(looks, 2, 9);
+}
+
+/* A busy Go member answers before it has merged a burst, or not at all. */
+static void
+portions_outlast_a_busy_member(void **state)
+{
+	struct state_buf b = {0};
+	unsigned looks;
+
+	(void)state;
+	rig_populate(r, 200);
+	state_add(&b, "joiner", "10.5.0.1", 9, MSG_S_ALIVE, "O");
+	free(rig_ask(r, at("10.5.0.1", 40000), &b, true, NULL));
+	r->s->probe.next_at = r->s->pushpull.next_at = NEVER;
+	for (looks = 0; looks < 5; looks++) {
+		rig_clear(r);
+		rig_run(r, 2 * SEC);
+		assert_int_equal(r->nstreams, 1);
+		if (looks % 3 == 0) {
+			swim_stream_failed(
+			    r->s, r->now, r->streams[0].id, "timeout");
+			continue;
+		}
+		state_add(&b, "joiner", "10.5.0.1", 9, MSG_S_ALIVE, "O");
+		rig_answer(r, 0, &b);
+	}
 }
 
 static void
@@ -1360,6 +1386,7 @@ main(void)
 	    T(a_go_member_gets_no_two_portions_at_once),
 	    T(the_extension_is_recognised_behind_another_address),
 	    T(portions_end_without_progress),
+	    T(portions_outlast_a_busy_member),
 	    T(members_that_a_go_member_knows_are_not_limited),
 	    T(a_shared_address_counts_as_a_go_members),
 	    T(a_state_fits_into_a_stream),
