@@ -2,8 +2,9 @@
  * The routes of the prefixes that this host accepts: wesher-priv(8), Accepted prefixes.
  * They follow from the options and the host's own networks, and lead to the interface
  * whether or not a member routes them. So no packet for such a prefix leaves by the
- * default route.
+ * default route. Also whether this host has routes to the networks that it advertises.
  */
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include <linux/rtnetlink.h>
@@ -86,7 +87,8 @@ list_wanted_routes(const struct policy_env *e, struct rtnl_fixed *v)
 	for (i = 0; i < PRIVATE_NETS; i++)
 		v[n++] = (struct rtnl_fixed){private_nets[i], RTN_THROW, true};
 	for (i = 0; i < r->nadvertised; i++)
-		v[n++] = (struct rtnl_fixed){r->advertised[i], RTN_THROW, true};
+		v[n++] = (struct rtnl_fixed){
+		    *real_network(r, &r->advertised[i]), RTN_THROW, true};
 	v[n++] = (struct rtnl_fixed){all, RTN_UNREACHABLE, true};
 	v[n++] = (struct rtnl_fixed){all, RTN_UNICAST, true};
 	return n;
@@ -126,6 +128,73 @@ subnets_set(struct priv *p)
 	return n;
 }
 
+/* What the routes say about the advertised networks: wesher-priv(8), Advertised
+ * networks. */
+struct evidence {
+	size_t n;
+	const struct ipnet *net[ADVERTISED_MAX];
+	/* Twice the length of the closest route, plus 1 if it is usable; 0: none. */
+	uint16_t rank[ADVERTISED_MAX];
+	bool has_default;
+};
+
+static void
+weigh_route(void *arg, const struct ipnet *dst, bool is_usable)
+{
+	struct evidence *v = arg;
+	size_t i;
+
+	v->has_default |= is_usable && dst->bits < RTNL_NETWORK_BITS;
+	for (i = 0; i < v->n && dst->bits >= RTNL_NETWORK_BITS; i++)
+		if (ipnet_covers(dst, v->net[i]) ||
+		    ipnet_covers(v->net[i], dst))
+			v->rank[i] = (uint16_t)MAX(v->rank[i],
+			    2 * MIN(dst->bits, v->net[i]->bits) + is_usable);
+}
+
+static bool
+is_private(const struct ipaddr *a)
+{
+	size_t i;
+
+	for (i = 0; i < PRIVATE_NETS; i++)
+		if (ipnet_contains(&private_nets[i], a))
+			return true;
+	return a->len == 16 && (a->b[0] & 0xfe) == 0xfc; /* RFC 4193 */
+}
+
+static void
+find_lacking_routes(const struct policy_env *e, struct priv_net *n)
+{
+	static bool had_route[ADVERTISED_MAX];
+	const struct route_options *r = &e->pol->ranges;
+	const uint8_t len = e->pol->overlay.ip.len;
+	struct evidence v = {.n = r->nadvertised};
+	const struct rtnl_own *o;
+	bool is_complete, in_site = false, by_default;
+	size_t i;
+
+	for (i = 0; i < v.n; i++)
+		v.net[i] = real_network(r, &r->advertised[i]);
+	/* A part of the routes proves nothing, so then only addresses count. */
+	if (!(is_complete = rtnl_routes_walk(len, e->ifindex, weigh_route, &v)))
+		memset(v.rank, 0, sizeof(v.rank));
+	for (o = e->host.own; o < e->host.own + e->host.nown; o++) {
+		weigh_route(&v, &o->net, o->is_plugged);
+		in_site |= o->net.ip.len == len && is_private(&o->net.ip) &&
+			   rtnl_is_uplink(&e->host, o->ifindex);
+	}
+	n->lacks_default = r->is_exit_node && is_complete && !v.has_default;
+	for (i = 0; i < v.n; i++) {
+		had_route[i] |= v.rank[i] % 2;
+		by_default = v.has_default && !had_route[i] &&
+			     (in_site || !is_private(&v.net[i]->ip));
+		if (v.rank[i] != 0 ? v.rank[i] % 2 == 0
+				   : is_complete && !by_default)
+			n->lacks_route[i / 8] |= (uint8_t)(1 << i % 8);
+	}
+}
+
 void
 subnets_fill_net(struct priv *p, struct priv_net *n)
 {
@@ -140,6 +209,8 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 		set_link(p);
 	n->forwards = host_forwards(r) &&
 		      rtnl_forwards(e->pol->overlay.ip.len, 0);
+	if (r->nadvertised > 0 || r->is_exit_node)
+		find_lacking_routes(e, n);
 	for (i = 0; i < r->n; i++) {
 		if ((net = containing_lan(e, &r->v[i].net)) == NULL)
 			continue;

@@ -144,6 +144,17 @@ int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);
  */
 const struct rtnl_fixed *rtnl_gateway_routes(uint8_t family, size_t *n);
 
+#define RTNL_WALK_MAX 10000 /* routes */
+/*
+ * Call visit for each route of all tables, except those of wesher and those to
+ * interface skip. A route is usable if it delivers packets and has a carrier. Returns
+ * false if it has not visited them all. Once a host has had more than RTNL_WALK_MAX
+ * routes, they are never listed again.
+ */
+typedef void rtnl_visit(void *arg, const struct ipnet *dst, bool is_usable);
+bool
+rtnl_routes_walk(uint8_t addrlen, unsigned skip, rtnl_visit *visit, void *arg);
+
 /* The link group of the interfaces that accepted prefixes are routed to. */
 #define RTNL_GROUP RTNL_PROTOCOL
 /* Set the group of the interface, and whether IPv4 packets from it are
@@ -166,6 +177,8 @@ struct rtnl_own {
 	bool deprecated; /* deprecated, tentative or duplicate (RFC 4862) */
 	bool temporary; /* a privacy address (RFC 8981) */
 	bool tunnel; /* its link is a tunnel */
+	/* Its link has a carrier, or is a bridge that waits for its first port. */
+	bool is_plugged;
 };
 
 struct rtnl_route {

@@ -1,7 +1,7 @@
 /*
- * The fixed routes of the prefixes that this host accepts, and the forwarding
- * settings of a subnet router. The routes are recognised by wesher's protocol
- * number and two metrics of this mesh, so a later run finds them whatever its
+ * The fixed routes of the prefixes that this host accepts, and the routes and
+ * forwarding settings of a subnet router. Fixed routes are recognised by wesher's
+ * protocol number and two metrics of this mesh, so a later run finds them whatever its
  * options are.
  */
 #include <sys/socket.h>
@@ -72,6 +72,52 @@ rtnl_gateway_routes(uint8_t family, size_t *n)
 		collect_routes(family, protocols[i]);
 	*n = nfound;
 	return found;
+}
+
+struct walk {
+	uint8_t addrlen;
+	unsigned skip;
+	rtnl_visit *visit;
+	void *arg;
+};
+static size_t nwalked;
+
+/* The kernel keeps the local route of an address whose link is down, so its own
+ * routes count only if they are unicast. */
+static int
+walk_cb(const struct nlmsghdr *nlh, void *arg)
+{
+	const struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
+	const struct walk *w = arg;
+	struct ipnet dst = {{.len = w->addrlen}, rtm->rtm_dst_len};
+	struct nlattr *tb[RTA_OIF + 1];
+
+	nl_attrs(nlh, sizeof(*rtm), tb, RTA_OIF + 1);
+	(void)nl_addr(tb[RTA_DST], &dst.ip);
+	if (rtm->rtm_protocol != RTNL_PROTOCOL &&
+	    nl_u32(tb[RTA_OIF]) != w->skip && ++nwalked <= RTNL_WALK_MAX &&
+	    rtm->rtm_type != RTN_THROW &&
+	    (rtm->rtm_type == RTN_UNICAST ||
+		rtm->rtm_protocol != RTPROT_KERNEL))
+		w->visit(w->arg, &dst,
+		    rtm->rtm_type <= RTN_LOCAL &&
+			!(rtm->rtm_flags & RTNH_F_LINKDOWN));
+	return MNL_CB_OK;
+}
+
+bool
+rtnl_routes_walk(uint8_t addrlen, unsigned skip, rtnl_visit *visit, void *arg)
+{
+	const uint8_t family = addrlen == 4 ? AF_INET : AF_INET6;
+	struct nlmsghdr *nlh = route_request(
+	    RTM_GETROUTE, NLM_F_DUMP, family, 0);
+	struct walk w = {addrlen, skip, visit, arg};
+
+	if (nwalked > RTNL_WALK_MAX)
+		return false;
+	nwalked = 0;
+	return nl_dump(&rtnl_req, nlh, walk_cb, NULL, &w) == 0 &&
+	       nwalked <= RTNL_WALK_MAX;
 }
 
 /* The routes do not have link scope, or the kernel would look for gateways

@@ -107,7 +107,7 @@ rtnl_route_bits(const struct ipaddr *dst, unsigned skip)
 struct link {
 	unsigned ifindex;
 	uint32_t mtu;
-	bool tunnel;
+	bool tunnel, is_running, is_bridge, has_port;
 };
 
 struct host_scan {
@@ -134,27 +134,37 @@ link_cb(const struct nlmsghdr *nlh, void *arg)
 	const struct ifinfomsg *ifi = mnl_nlmsg_get_payload(nlh);
 	const unsigned on = IFF_UP | IFF_RUNNING;
 	struct host_scan *s = arg;
-	struct link *l = find_link(s, (unsigned)ifi->ifi_index);
-	struct nlattr *tb[IFLA_MTU + 1];
-	struct rtnl_own *o;
+	struct nlattr *tb[IFLA_LINKINFO + 1];
+	char kind[sizeof("bridge")] = "";
+	struct link *l;
 
-	if (l == NULL)
+	nl_attrs(nlh, sizeof(*ifi), tb, IFLA_LINKINFO + 1);
+	if ((l = find_link(s, nl_u32(tb[IFLA_MASTER]))) != NULL)
+		l->has_port = true;
+	if ((l = find_link(s, (unsigned)ifi->ifi_index)) == NULL)
 		return MNL_CB_OK;
-	nl_attrs(nlh, sizeof(*ifi), tb, IFLA_MTU + 1);
+	(void)nl_get(
+	    nl_nested(tb[IFLA_LINKINFO], IFLA_INFO_KIND), kind, sizeof(kind));
+	l->is_bridge = (ifi->ifi_flags & IFF_UP) &&
+		       memcmp(kind, "bridge", sizeof(kind)) == 0;
+	l->is_running = (ifi->ifi_flags & on) == on;
 	l->tunnel = ifi->ifi_type == ARPHRD_NONE;
 	l->mtu = nl_u32(tb[IFLA_MTU]);
-	for (o = s->h->own; o < s->h->own + s->h->nown; o++) {
-		if (o->ifindex != l->ifindex)
-			continue;
-		/* Addresses of a link that is down are not advertised to
-		 * members. */
-		o->hidden = o->hidden || (ifi->ifi_flags & on) != on;
-		o->tunnel = l->tunnel;
-		/* A tunnel's prefix may be wider than its network. */
-		if (o->tunnel)
-			o->net.bits = (uint8_t)(o->net.ip.len * 8);
-	}
 	return MNL_CB_OK;
+}
+
+static void
+add_link_state(struct rtnl_own *o, const struct link *l)
+{
+	if (l == NULL)
+		return;
+	/* Addresses of a link that is down are not advertised to members. */
+	o->hidden = o->hidden || !l->is_running;
+	o->is_plugged = l->is_running || (l->is_bridge && !l->has_port);
+	o->tunnel = l->tunnel;
+	/* A tunnel's prefix may be wider than its network. */
+	if (o->tunnel)
+		o->net.bits = (uint8_t)(o->net.ip.len * 8);
 }
 
 static int
@@ -344,6 +354,7 @@ rtnl_host_get(unsigned skip, struct rtnl_host *out)
 {
 	struct host_scan s = {.skip = skip, .h = out};
 	struct nlmsghdr *nlh;
+	struct rtnl_own *o;
 	int r;
 
 	memset(out, 0, sizeof(*out));
@@ -355,6 +366,8 @@ rtnl_host_get(unsigned skip, struct rtnl_host *out)
 	mnl_nlmsg_put_extra_header(nlh, sizeof(struct ifinfomsg));
 	if ((r = nl_dump(&rtnl_req, nlh, link_cb, NULL, &s)) != 0)
 		return r;
+	for (o = out->own; o < out->own + out->nown; o++)
+		add_link_state(o, find_link(&s, o->ifindex));
 	read_uplink(&s, false);
 	read_uplink(&s, true);
 	return 0;

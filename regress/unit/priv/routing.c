@@ -531,6 +531,110 @@ test_former_rules(void **state)
 	assert_int_equal(lines("ip route show table all proto 119"), 0);
 }
 
+static struct priv_net
+net_after(const char *command)
+{
+	struct priv_net n = {0};
+
+	sh(command);
+	follow();
+	subnets_fill_net(&priv, &n);
+	return n;
+}
+
+/* What a run has seen of a network is remembered, so each gets an index of its own. */
+static void
+advertise(const char *net)
+{
+	static uint16_t count;
+
+	assert_int_equal(ipnet_parse(net, &pol.ranges.advertised[count]), 0);
+	pol.ranges.nadvertised = ++count;
+}
+
+/* The kernel reports the change of a carrier with a delay. */
+static void
+expect_route(const char *command, bool wanted)
+{
+	const unsigned i = pol.ranges.nadvertised - 1U;
+	struct priv_net n = net_after(command);
+	int tries = 300;
+
+	while ((n.lacks_route[i / 8] >> i % 8 & 1) == wanted) {
+		if (--tries == 0)
+			fail_msg("wrong after: %s", command);
+		n = net_after("sleep 0.1");
+	}
+}
+
+static void
+test_advertised_lan(void **state)
+{
+	(void)state;
+	default_routes();
+	advertise("192.168.75.0/24");
+	expect_route(
+	    "ip link set vpn down; ip addr add 192.168.75.2/24 dev vpn", false);
+	expect_route("ip link set vpn up", true);
+	expect_route("ip link set xvpn down", false);
+	expect_route("ip route add 192.168.0.0/16 via 192.168.7.254", false);
+	expect_route("ip addr flush dev vpn", true);
+	expect_route("ip route del 192.168.0.0/16", false);
+	expect_route("ip route add 192.168.75.9 dev t0", false);
+	expect_route(
+	    "ip link add br0 up type bridge; ip link set vpn master br0; "
+	    "ip addr add 192.168.75.2/24 dev br0",
+	    false);
+	expect_route("ip link set vpn nomaster", true);
+	expect_route("ip link set br0 down", false);
+	advertise("172.29.1.0/24");
+	expect_route(":", true);
+	pol.ranges.mapped[pol.ranges.nmapped++] = (struct mapped_network){
+	    {ip("172.29.1.0"), 24}, {ip("192.168.75.0"), 24}};
+	expect_route(":", false);
+}
+
+static void
+test_advertised_behind_gateway(void **state)
+{
+	(void)state;
+	pol.ranges.is_exit_node = true;
+	advertise("172.20.0.0/16");
+	expect_route(":", false);
+	assert_true(net_after("ip route add unreachable default metric 999")
+			.lacks_default);
+	assert_false(net_after("ip route add default dev lan0").lacks_default);
+	expect_route(":", true);
+	expect_route("ip addr add 198.18.0.1/24 dev lan0; ip addr del "
+		     "192.168.7.1/24 dev lan0",
+	    false);
+	advertise("192.0.2.80/32");
+	expect_route(":", true);
+	advertise("192.0.2.128/26");
+	expect_route("ip route add blackhole 192.0.2.128/26 proto bird", false);
+	expect_route("ip route add 192.0.2.140 dev vpn", true);
+	expect_route("ip link set xvpn down", false);
+	assert_int_equal(ipnet_parse("fd00:1::/64", &pol.overlay), 0);
+	advertise("fd00:75::/64");
+	expect_route(":", false);
+	expect_route("ip route add fd00:75::/48 via fd00:7::fe", true);
+}
+
+/* This test ends the listing of routes for good, so it is the last. */
+static void
+test_advertised_with_many_routes(void **state)
+{
+	(void)state;
+	advertise("192.168.75.0/24");
+	expect_route(":", false);
+	expect_route(
+	    "seq 10001 | awk '{ print \"route add 198.18.\" int($1 / 256) "
+	    "\".\" $1 % 256 \" dev lan0\" }' | ip -batch -",
+	    true);
+	expect_route(
+	    "ip link set vpn down; ip addr add 192.168.75.2/24 dev vpn", false);
+}
+
 #define T(f) cmocka_unit_test_setup(f, setup)
 
 int
@@ -538,11 +642,12 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_forms_of_vpn),
 	    T(test_kill_switch), T(test_only_ports_of_join), T(test_new_port),
-	    T(test_kill_switch), T(test_only_own_packets), T(test_new_port),
-	    T(test_forms_of_default_route), T(test_members4), T(test_members6),
-	    T(test_only_members), T(test_copies), T(test_no_rivals),
-	    T(test_repair), T(test_priority_zero), T(test_foreign),
-	    T(test_former_rules)};
+	    T(test_only_own_packets), T(test_forms_of_default_route),
+	    T(test_members4), T(test_members6), T(test_only_members),
+	    T(test_copies), T(test_no_rivals), T(test_repair),
+	    T(test_priority_zero), T(test_foreign), T(test_former_rules),
+	    T(test_advertised_lan), T(test_advertised_behind_gateway),
+	    T(test_advertised_with_many_routes)};
 
 	if (geteuid() != 0 || unshare(CLONE_NEWNET) == -1) {
 		puts("1..0 # SKIP needs root and network namespaces");

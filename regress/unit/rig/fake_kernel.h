@@ -389,6 +389,16 @@ rtnl_addr_get(unsigned ifindex)
 	return fk.addr;
 }
 
+bool
+rtnl_routes_walk(uint8_t addrlen, unsigned skip, rtnl_visit *visit, void *arg)
+{
+	(void)addrlen;
+	(void)skip;
+	(void)visit;
+	(void)arg;
+	return false;
+}
+
 /* The scenarios of regress/e2e/routes try the next three on real kernels. */
 const struct rtnl_fixed *
 rtnl_gateway_routes(uint8_t family, size_t *n)
