@@ -6,10 +6,10 @@
 
 #include "wesher/proto/proto_int.h"
 
-enum { ITEM_NET = 1, ITEM_DEVICE };
+enum { ITEM_NET = 1, ITEM_DEVICE, ITEM_WITHDRAWN, ITEM_ADDR, ITEM_FLAGS };
 #define NETS_MAX (ADVERTISED_MAX + 1)
 
-_Static_assert(NETS_MAX *OFFER_NET_BYTES_MAX +
+_Static_assert((NETS_MAX + OFFER_ADDRS_MAX + 1) * OFFER_NET_BYTES_MAX +
 		       GATEWAY_DEVICES_MAX * OFFER_DEVICE_BYTES_MAX <=
 		   OFFER_BYTES_MAX,
     "the largest offer");
@@ -34,26 +34,92 @@ offer_put_device(uint8_t *b, const struct offered_device *d)
 	return bytes_put(bytes_put(b, d->key, WG_KEY_LEN), d->name, len);
 }
 
+uint8_t *
+offer_put_withdrawn(uint8_t *b, const struct ipnet *net, enum withdrawal cause)
+{
+	*b++ = ITEM_WITHDRAWN;
+	*b++ = (uint8_t)(2 + net->ip.len);
+	*b++ = (uint8_t)cause;
+	*b++ = net->bits;
+	return bytes_put(b, net->ip.b, net->ip.len);
+}
+
+uint8_t *
+offer_put_addr(uint8_t *b, const struct ipaddr *addr)
+{
+	*b++ = ITEM_ADDR;
+	*b++ = addr->len;
+	return bytes_put(b, addr->b, addr->len);
+}
+
+uint8_t *
+offer_put_flags(uint8_t *b, uint8_t flags)
+{
+	*b++ = ITEM_FLAGS;
+	*b++ = 1;
+	*b++ = flags;
+	return b;
+}
+
 bool
 device_name_is_valid(const char *name, size_t len)
 {
 	return len <= ROUTER_NAME_MAX && check_hostname(name, len);
 }
 
-/* This and get_device() skip an invalid item. They fail only for lack of memory. */
+static bool
+read_prefix(struct cursor *item, const struct offer *o, struct ipnet *net)
+{
+	*net = (struct ipnet){.bits = cursor_u8(item)};
+	return o->nnets + o->nwithdrawn < NETS_MAX &&
+	       cursor_ipaddr(item, cursor_left(item), &net->ip) &&
+	       ipnet_is_valid(net);
+}
+
+/* The get functions skip an invalid item. They fail only for lack of memory. */
 static bool
 get_net(struct cursor *item, struct offer *o)
 {
-	struct ipnet net = {.bits = cursor_u8(item)}, *v;
+	struct ipnet net, *v;
 
-	if (o->nnets == NETS_MAX ||
-	    !cursor_ipaddr(item, cursor_left(item), &net.ip) ||
-	    !ipnet_is_valid(&net))
+	if (!read_prefix(item, o, &net))
 		return true;
 	if ((v = reallocarray(o->nets, o->nnets + 1, sizeof(*v))) == NULL)
 		return false;
 	o->nets = v;
 	v[o->nnets++] = net;
+	return true;
+}
+
+static bool
+get_withdrawn(struct cursor *item, struct offer *o)
+{
+	struct withdrawn_net w = {.cause = cursor_u8(item)}, *v;
+
+	if (w.cause == WITHDRAWN_FIREWALL)
+		return get_net(item, o);
+	if (w.cause == NOT_WITHDRAWN || !read_prefix(item, o, &w.net))
+		return true;
+	if ((v = reallocarray(o->withdrawn, o->nwithdrawn + 1, sizeof(*v))) ==
+	    NULL)
+		return false;
+	o->withdrawn = v;
+	v[o->nwithdrawn++] = w;
+	return true;
+}
+
+static bool
+get_addr(struct cursor *item, struct offer *o)
+{
+	struct ipaddr addr = {0}, *v;
+
+	if (o->naddrs == OFFER_ADDRS_MAX ||
+	    !cursor_ipaddr(item, cursor_left(item), &addr) || addr.len == 0)
+		return true;
+	if ((v = reallocarray(o->addrs, o->naddrs + 1, sizeof(*v))) == NULL)
+		return false;
+	o->addrs = v;
+	v[o->naddrs++] = addr;
 	return true;
 }
 
@@ -90,6 +156,12 @@ offer_get(const uint8_t *b, size_t len, struct offer *o)
 			ok = get_net(&item, o);
 		else if (type == ITEM_DEVICE)
 			ok = get_device(&item, o);
+		else if (type == ITEM_WITHDRAWN)
+			ok = get_withdrawn(&item, o);
+		else if (type == ITEM_ADDR)
+			ok = get_addr(&item, o);
+		else if (type == ITEM_FLAGS)
+			o->flags = cursor_u8(&item);
 	}
 	if (!ok)
 		offer_free(o);
@@ -101,6 +173,8 @@ offer_free(struct offer *o)
 {
 	free(o->nets);
 	free(o->devices);
+	free(o->withdrawn);
+	free(o->addrs);
 	*o = (struct offer){0};
 }
 

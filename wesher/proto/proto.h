@@ -323,17 +323,45 @@ struct offered_device {
 	uint8_t key[WG_KEY_LEN];
 };
 
+/* Why a router does not offer a prefix. Later releases may send other numbers. */
+enum withdrawal {
+	NOT_WITHDRAWN,
+	WITHDRAWN_FORWARDING_OFF,
+	WITHDRAWN_NO_ROUTE,
+	WITHDRAWN_FIREWALL
+};
+
+struct withdrawn_net {
+	struct ipnet net;
+	uint8_t cause; /* enum withdrawal */
+};
+
+#define OFFER_NO_SNAT 0x01
+/* The router's firewall seems to drop everything, so its prefixes are a last resort. */
+#define OFFER_FIREWALLED 0x02
+#define OFFER_ADDRS_MAX	 32
+
 struct offer {
 	struct ipnet *nets; /* malloc'ed; 0.0.0.0/0 marks an exit node */
 	size_t nnets;
 	struct offered_device *devices; /* malloc'ed */
 	size_t ndevices;
+	/* malloc'ed. The prefixes with WITHDRAWN_FIREWALL are in nets instead. */
+	struct withdrawn_net *withdrawn;
+	size_t nwithdrawn;
+	struct ipaddr *addrs; /* malloc'ed; the router's own in its prefixes */
+	size_t naddrs;
+	uint8_t flags; /* OFFER_NO_SNAT, OFFER_FIREWALLED */
 };
 
 /* These write one item, and return where the next one begins. */
 uint8_t *offer_put_net(uint8_t *b, const struct ipnet *net);
 uint8_t *offer_put_device(uint8_t *b, const struct offered_device *d);
-#define OFFER_NET_BYTES_MAX    (2 + 1 + 16)
+uint8_t *
+offer_put_withdrawn(uint8_t *b, const struct ipnet *net, enum withdrawal cause);
+uint8_t *offer_put_addr(uint8_t *b, const struct ipaddr *addr);
+uint8_t *offer_put_flags(uint8_t *b, uint8_t flags);
+#define OFFER_NET_BYTES_MAX    (2 + 2 + 16)
 #define OFFER_DEVICE_BYTES_MAX (2 + 1 + WG_KEY_LEN + ROUTER_NAME_MAX)
 
 /* Skips invalid and unknown items. Returns false when out of memory. */

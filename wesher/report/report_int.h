@@ -30,6 +30,8 @@ void report_refusals(const struct mesh *m,
 /* One line of the table of routes. */
 struct route_row {
 	const struct ipnet *net;
+	const struct ipnet
+	    *real; /* of a network that this host maps, or NULL */
 	const char *state; /* as under JSON in wesher(8) */
 	const char *router, *standby; /* names of members, or NULL */
 	const char *why; /* why the route is not in use, or NULL */
@@ -45,5 +47,8 @@ void report_each_route(struct mesh *m, route_row_fn *each, void *arg);
 /* The lists "routes" and "devices" of the status. */
 json_t *report_routes(struct mesh *m);
 json_t *report_devices(const struct mesh *m);
+
+/* routers_json.c: the list "routers" of the status. */
+json_t *report_routers(const struct mesh *m);
 
 #endif

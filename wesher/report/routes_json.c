@@ -11,29 +11,36 @@
 /* At most this many offered prefixes that this host does not accept are listed. */
 #define UNACCEPTED_MAX 64
 
+static const char *
+why_not_advertised(const struct routes *routes, size_t i, char *why)
+{
+	switch (own_offer_withdrawal(routes, i)) {
+	case WITHDRAWN_FORWARDING_OFF:
+		snprintf(why, WHY_SIZE,
+		    "this host does not forward packets: set %s to 1",
+		    own_offer_missing_sysctl(routes));
+		return why;
+	case WITHDRAWN_NO_ROUTE:
+		return OWN_OFFER_NO_ROUTE;
+	default:
+		return NULL;
+	}
+}
+
 static void
 add_advertised(const struct routes *routes, route_row_fn *each, void *arg)
 {
-	const struct route_options *r = &routes->conf->ranges;
-	const char *sysctl = own_offer_missing_sysctl(routes);
-	const struct ipnet all = {.ip.len = 4};
+	struct route_row row = {.router = routes->self->name};
 	char why[WHY_SIZE];
 	size_t i;
 
-	if (sysctl != NULL)
-		snprintf(why, sizeof(why),
-		    "this host does not forward packets: set %s to 1", sysctl);
-	for (i = 0; i < (size_t)r->nadvertised + r->is_exit_node; i++) {
-		const char *cause = sysctl == NULL ? NULL : why;
-
-		if (i < r->nadvertised && routes->own.link[i] == LINK_LOST)
-			cause = OWN_OFFER_LINK_LOST;
-		each(arg,
-		    &(struct route_row){
-			.net = i < r->nadvertised ? &r->advertised[i] : &all,
-			.state = cause == NULL ? "advertised" : "none",
-			.router = routes->self->name,
-			.why = cause});
+	for (i = 0; (row.net = own_offer_prefix(routes, i)) != NULL; i++) {
+		row.real = real_network(&routes->conf->ranges, row.net);
+		if (ipnet_cmp(row.real, row.net) == 0)
+			row.real = NULL;
+		row.why = why_not_advertised(routes, i, why);
+		row.state = row.why == NULL ? "advertised" : "none";
+		each(arg, &row);
 	}
 }
 
@@ -207,13 +214,16 @@ static void
 append_row(void *list, const struct route_row *row)
 {
 	char prefix[IPNET_STRLEN];
+	json_t *obj = json_pack("{s:s, s:s, s:o, s:o, s:o}", "prefix",
+	    ipnet_str(row->net, prefix), "state", row->state, "router",
+	    json_text_or_null(row->router), "standby",
+	    json_text_or_null(row->standby), "why",
+	    json_text_or_null(row->why));
 
-	json_array_append_new(
-	    list, json_pack("{s:s, s:s, s:o, s:o, s:o}", "prefix",
-		      ipnet_str(row->net, prefix), "state", row->state,
-		      "router", json_text_or_null(row->router), "standby",
-		      json_text_or_null(row->standby), "why",
-		      json_text_or_null(row->why)));
+	if (row->real != NULL)
+		json_object_set_new(
+		    obj, "real", json_string(ipnet_str(row->real, prefix)));
+	json_array_append_new(list, obj);
 }
 
 json_t *

@@ -482,7 +482,7 @@ write_host(FILE *out, struct mesh *m)
 	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
 	/* clang-format off */
 	doc = json_pack("{so so so ss so ss ss sI si si si sI sI so "
-	    "so so so so so so so so so ss ss ss so so}",
+	    "so so so so so so so so so so ss ss ss so so}",
 	    "name", json_text(v.name),
 	    "interface", json_text(conf->interface),
 	    "overlay_addr", addr_or_null(&v.overlay),
@@ -503,6 +503,7 @@ write_host(FILE *out, struct mesh *m)
 	    "sandbox", sandbox_json(m),
 	    "refused", refusals_json(m),
 	    "routes", report_routes(m),
+	    "routers", report_routers(m),
 	    "devices", report_devices(m),
 	    "mesh_id", mesh_id_or_null(m),
 	    "rules", rules_status_json(m),

@@ -127,7 +127,8 @@ is_addr_free(const struct routes *routes, const struct offered_device *id)
 		    strcmp(vacant->v[i].name, id->name) != 0)
 			return false;
 	for (i = 0; i < r->nadvertised; i++)
-		if (ipnet_contains(&r->advertised[i], &a))
+		if (ipnet_contains(&r->advertised[i], &a) ||
+		    ipnet_contains(real_network(r, &r->advertised[i]), &a))
 			return false;
 	return check_overlay_host(&routes->conf->overlay, &a) &&
 	       accepted_prefix_find(r, &host, NULL) == NULL &&

@@ -1,7 +1,7 @@
 /*
  * Builds this host's offer: the prefixes and devices that it advertises. Runs in the
- * gossip process. No prefix is advertised while IP forwarding is off. A prefix is also
- * withdrawn when its link goes down, so that the members fail over.
+ * gossip process. A prefix that this host cannot serve is listed as withdrawn, with the
+ * cause, so that the members fail over and can say why.
  */
 #include <sys/param.h>
 
@@ -26,49 +26,103 @@ own_offer_missing_sysctl(const struct routes *routes)
 						     : NULL;
 }
 
-/* Track whether this host still has an address in each advertised network. If it never
- * had one, the network is assumed to be behind a next hop and stays advertised. */
-static void
-update_link_states(struct routes *routes)
+const struct ipnet *
+own_offer_prefix(const struct routes *routes, size_t i)
+{
+	static const struct ipnet internet = {.ip.len = 4};
+	const struct route_options *r = &routes->conf->ranges;
+
+	if (i < r->nadvertised)
+		return &r->advertised[i];
+	return i == r->nadvertised && r->is_exit_node ? &internet : NULL;
+}
+
+enum withdrawal
+own_offer_withdrawal(const struct routes *routes, size_t i)
 {
 	const struct priv_net *net = &routes->addrs->underlay.net;
-	const struct route_options *r = &routes->conf->ranges;
-	uint8_t *link = routes->own.link;
+
+	if (own_offer_missing_sysctl(routes) != NULL)
+		return WITHDRAWN_FORWARDING_OFF;
+	if (i < routes->conf->ranges.nadvertised
+		? (net->lacks_route[i / 8] >> i % 8 & 1) != 0
+		: net->lacks_default != 0)
+		return WITHDRAWN_NO_ROUTE;
+	return NOT_WITHDRAWN;
+}
+
+static void
+warn_missing_routes(struct routes *routes)
+{
+	const struct ipnet *net;
 	char buf[IPNET_STRLEN];
-	struct ipaddr a;
+	bool is_missing;
+	size_t i;
+
+	for (i = 0; (net = own_offer_prefix(routes, i)) != NULL; i++) {
+		is_missing = own_offer_withdrawal(routes, i) ==
+			     WITHDRAWN_NO_ROUTE;
+		if (is_missing && !routes->own.warned_no_route[i])
+			log_warnx("%s is not offered: " OWN_OFFER_NO_ROUTE
+				  "\tevent=no-forwarding",
+			    ipnet_str(net, buf));
+		routes->own.warned_no_route[i] = is_missing;
+	}
+}
+
+/* Translate an address of this host to the one by which the members reach it. Returns
+ * false if no prefix of the offer leads to it. */
+static bool
+to_offered_addr(const struct route_options *r, struct ipaddr *a)
+{
+	const struct ipnet *real;
 	size_t i, k;
-	bool is_up;
 
 	for (i = 0; i < r->nadvertised; i++) {
-		/* If the address list may be truncated, assume that the link is still
-		 * up. */
-		is_up = link[i] == LINK_UP && net->naddr == PRIV_NET_ADDRS;
-		for (k = 0; k < net->naddr && !is_up; k++)
-			is_up = priv_ip_from(&a, &net->addr[k]) &&
-				ipnet_contains(&r->advertised[i], &a);
-		if (!is_up && link[i] == LINK_UP)
-			log_warnx("%s is not offered: " OWN_OFFER_LINK_LOST
-				  "\tevent=no-forwarding",
-			    ipnet_str(&r->advertised[i], buf));
-		if (is_up || link[i] != LINK_NEVER_UP)
-			link[i] = is_up ? LINK_UP : LINK_LOST;
+		real = real_network(r, &r->advertised[i]);
+		if (!ipnet_contains(real, a))
+			continue;
+		for (k = 0; k < a->len; k++)
+			a->b[k] ^= real->ip.b[k] ^ r->advertised[i].ip.b[k];
+		return true;
 	}
+	for (i = 0; i < PRIVATE_NETS; i++)
+		if (ipnet_contains(&private_nets[i], a))
+			return false;
+	return r->is_exit_node && a->len == 4;
+}
+
+static uint8_t *
+put_prefixes(const struct routes *routes, uint8_t *p)
+{
+	const struct ipnet *net;
+	enum withdrawal cause;
+	size_t i;
+
+	for (i = 0; (net = own_offer_prefix(routes, i)) != NULL; i++) {
+		cause = own_offer_withdrawal(routes, i);
+		p = cause == NOT_WITHDRAWN ? offer_put_net(p, net)
+					   : offer_put_withdrawn(p, net, cause);
+	}
+	return p;
 }
 
 static size_t
 write_offer(const struct routes *routes, uint8_t *b)
 {
 	const struct route_options *r = &routes->conf->ranges;
+	const struct priv_net *net = &routes->addrs->underlay.net;
 	const struct device_list *devices = &routes->state->devices;
-	const bool forwards = own_offer_missing_sysctl(routes) == NULL;
-	uint8_t *p = b;
+	const uint8_t flags = r->no_snat ? OFFER_NO_SNAT : 0;
+	uint8_t *p = put_prefixes(routes, b);
+	struct ipaddr a;
 	size_t i;
 
-	if (forwards && r->is_exit_node)
-		p = offer_put_net(p, &(struct ipnet){.ip.len = 4});
-	for (i = 0; forwards && i < r->nadvertised; i++)
-		if (routes->own.link[i] != LINK_LOST)
-			p = offer_put_net(p, &r->advertised[i]);
+	if (flags != 0)
+		p = offer_put_flags(p, flags);
+	for (i = 0; i < MIN(net->naddr, OFFER_ADDRS_MAX); i++)
+		if (priv_ip_from(&a, &net->addr[i]) && to_offered_addr(r, &a))
+			p = offer_put_addr(p, &a);
 	for (i = 0; r->is_gateway && i < devices->n; i++)
 		p = offer_put_device(p, &devices->v[i]);
 	return (size_t)(p - b);
@@ -89,7 +143,7 @@ own_offer_update(struct routes *routes)
 			  "\tevent=no-forwarding",
 		    sysctl);
 	o->warned = sysctl != NULL;
-	update_link_states(routes);
+	warn_missing_routes(routes);
 	if (o->b == NULL && (o->b = malloc(OFFER_BYTES_MAX)) == NULL)
 		fatalx("out of memory");
 	if ((o->len = write_offer(routes, o->b)) > 0)

@@ -157,18 +157,22 @@ bool gateway_remove(
 
 /* What this host routes for the members. */
 
-/* Does this host have an address in a network that it advertises? */
-enum own_link { LINK_NEVER_UP, LINK_UP, LINK_LOST };
-#define OWN_OFFER_LINK_LOST "this host has lost its link or its address there"
+#define OWN_OFFER_NO_ROUTE \
+	"this host has lost its link or its route to that network"
 
 struct own_offer {
-	uint8_t link[ADVERTISED_MAX]; /* enum own_link */
+	/* For each prefix: it was logged that this host has no route to it. */
+	bool warned_no_route[ADVERTISED_MAX + 1];
 	uint8_t *b; /* malloc'ed */
 	size_t len; /* 0: this host offers nothing */
 	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros if len is 0 */
 	bool warned; /* it was logged that forwarding is off */
 };
 
+/* The advertised networks, then 0.0.0.0/0 on an exit node, and then NULL. */
+const struct ipnet *own_offer_prefix(const struct routes *routes, size_t i);
+/* Why own_offer_prefix() of that index is not offered. */
+enum withdrawal own_offer_withdrawal(const struct routes *routes, size_t i);
 /* Write the offer again, and announce it if it has changed. */
 void own_offer_update(struct routes *routes);
 /* The name of the sysctl that a subnet router needs, if it is off; else NULL. */

@@ -72,6 +72,11 @@ route_row(const json_t *obj, struct listing_row *r)
 	char buf[CELL_SIZE];
 
 	reply_text(obj, "prefix", r->cell[0], CELL_SIZE);
+	if (reply_has_text(obj, "real")) {
+		strlcat(r->cell[0], "=", CELL_SIZE);
+		strlcat(r->cell[0], reply_text(obj, "real", buf, sizeof(buf)),
+		    CELL_SIZE);
+	}
 	reply_text(obj, "router", r->cell[1], CELL_SIZE);
 	reply_text(obj, "state", r->cell[2], CELL_SIZE);
 	if (reply_has_text(obj, "why"))

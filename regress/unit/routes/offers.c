@@ -138,13 +138,19 @@ test_forgotten_router_leaves_nothing(void **state)
 	assert_int_equal(w.mesh->routes.routers.bytes, 0);
 }
 
+/* The routes that are missing in the next report_net(). */
+static struct priv_net missing;
+
 /* wesher-priv reports the addresses of this host, and whether it forwards. */
 static void
 report_net(const char *lan_addr, bool forwards)
 {
-	struct priv_net n = {.h.type = PRIV_NET, .forwards = forwards};
+	struct priv_net n = missing;
 	struct ipaddr addr = {4, {192, 0, 2, 1}};
 
+	missing = (struct priv_net){0};
+	n.h.type = PRIV_NET;
+	n.forwards = forwards;
 	priv_ip_to(&n.addr[n.naddr++], &addr);
 	n.def4 = n.addr[0];
 	if (ipaddr_parse(lan_addr, &addr) == 0)
@@ -221,20 +227,50 @@ test_ipv6_gateway_needs_forwarding(void **state)
 	assert_has(reply, "net.ipv6.conf.all.forwarding");
 }
 
-/* This host never had an address in the first network, which lies behind a gateway. */
 static void
 test_lost_link_is_not_offered(void **state)
 {
 	(void)state;
-	advertise(2);
+	advertise(10);
+	w.conf.ranges.is_exit_node = true;
+	w.match = "172.16.9.0/24 is not offered";
 	up(0);
-	report_net("172.16.1.1", true);
-	assert_int_equal(fetch_own_offer(), 2);
+	missing.lacks_route[1] = 0x02;
 	report_net("", true);
+	assert_int_equal(fetch_own_offer(), 10);
+	missing.lacks_route[1] = 0x02;
+	missing.lacks_default = 1;
 	report_net("", true);
-	assert_int_equal(fetch_own_offer(), 1);
-	report_net("172.16.1.9", true);
-	assert_int_equal(fetch_own_offer(), 2);
+	assert_int_equal(fetch_own_offer(), 9);
+	assert_int_equal(w.matches, 1);
+	report_net("", true);
+	assert_int_equal(fetch_own_offer(), 11);
+}
+
+static void
+test_status_lists_routers(void **state)
+{
+	struct route_options *r = &w.conf.ranges;
+	const struct ipnet lan = prefix(LAN);
+	uint8_t *p = offer_put_flags(offer.b, OFFER_NO_SNAT);
+	char *text;
+
+	(void)state;
+	advertise(1);
+	r->is_exit_node = true;
+	r->mapped[r->nmapped++] = (struct mapped_network){
+	    r->advertised[0], prefix("192.168.1.0/24")};
+	up(0);
+	report_net("192.168.1.7", true);
+	p = offer_put_withdrawn(p, &lan, WITHDRAWN_NO_ROUTE);
+	offer.len = (size_t)(p - offer.b);
+	offers(&a);
+	text = report_status(w.mesh, w.now);
+	assert_has(text, "\"real\":\"192.168.1.0/24\"");
+	assert_has(text, "[\"172.16.0.0/24\",\"0.0.0.0/0\"],\"addresses\":"
+			 "[\"192.0.2.1\",\"172.16.0.7\"],\"no_snat\":false");
+	assert_has(text, "[\"" LAN "\"],\"addresses\":[],\"no_snat\":true");
+	free(text);
 }
 
 static void
@@ -268,7 +304,7 @@ main(void)
 	    T(test_forgotten_router_leaves_nothing),
 	    T(test_own_offer_needs_forwarding),
 	    T(test_ipv6_gateway_needs_forwarding),
-	    T(test_lost_link_is_not_offered),
+	    T(test_lost_link_is_not_offered), T(test_status_lists_routers),
 	    T(test_only_probes_and_valid_requests_are_answered)};
 
 	return cmocka_run_group_tests_name("offers", tests, NULL, NULL);
