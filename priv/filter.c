@@ -7,17 +7,21 @@
 #include "common/nft/nft.h"
 #include "priv/priv.h"
 
-/* After reassembly and conntrack, and before DNAT. */
-#define HOOK_PRIORITY (-150)
-#define CHAIN_SIZE    32
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
 
-enum side { SOURCES, DESTINATIONS, OWN_DEVICES };
+/* After reassembly and conntrack, and before DNAT. */
+#define HOOK_PRIORITY	    (-150)
+#define AFTER_SNAT_PRIORITY 150
+#define CHAIN_SIZE	    32
+
+enum side { SOURCES, NAMED_PEERS, DESTINATIONS, OWN_DEVICES };
 
 struct writer {
 	struct nft *n;
 	struct priv *p;
 	const struct rules *r;
 	const char *base;
+	struct ipnet self; /* ip.len 0: not known yet */
 	char members[CHAIN_SIZE]; /* for packets to this host or its devices */
 	bool is_written[2][RULES_RECORDS_MAX]; /* indexed by [to][group] */
 };
@@ -31,6 +35,12 @@ add_group_chain(
 	nft_chain(w->n, name, NULL, 0, 0);
 }
 
+static bool
+has_self(const struct writer *w, unsigned group)
+{
+	return rules_group_has(w->r, group, w->p->name, w->p->env.pubkey);
+}
+
 /* A gateway is also a source, for what it sends to its own devices. */
 static bool
 side_has_self(const struct policy *pol, enum side side)
@@ -42,6 +52,8 @@ side_has_self(const struct policy *pol, enum side side)
 static bool
 side_has_peer(const struct peer *q, enum side side)
 {
+	if (side == NAMED_PEERS)
+		return q->is_admitted && !q->name_is_taken;
 	return side == SOURCES || (q->device && !q->remote) ||
 	       (side == DESTINATIONS && q->adopted);
 }
@@ -56,7 +68,7 @@ add_member_set(struct writer *w, enum side side, unsigned group)
 	struct peer *q;
 
 	if (side_has_self(e->pol, side) && self->len != 0 &&
-	    rules_group_has(w->r, group, w->p->name, e->pubkey)) {
+	    has_self(w, group)) {
 		nft_set(w->n, self->len, 0);
 		nft_element(w->n, self, 0);
 	}
@@ -77,19 +89,22 @@ static void
 begin_addr_rule(
     struct writer *w, const char *chain, bool to, const struct ipnet *net)
 {
-	struct ipaddr last = net ? net->ip : w->p->env.pol->overlay.ip;
-	unsigned i;
+	const struct ipaddr last = net ? ipnet_last(net)
+				       : w->p->env.pol->overlay.ip;
 
 	nft_rule(w->n, chain);
 	nft_load_addr(w->n, last.len, to);
-	if (net == NULL) {
+	if (net == NULL)
 		nft_lookup(w->n, 0);
-		return;
-	}
-	for (i = net->bits; i < last.len * 8U; i++)
-		last.b[i / 8] |= 0x80 >> i % 8;
-	nft_cmp(w->n, NFT_CMP_GTE, net->ip.b, last.len);
-	nft_cmp(w->n, NFT_CMP_LTE, last.b, last.len);
+	else
+		nft_range(w->n, net->ip.b, last.b, last.len);
+}
+
+static struct port_range
+ports_of(const struct rule *x)
+{
+	return (struct port_range){
+	    ntohs(x->pass.ports.first), ntohs(x->pass.ports.last)};
 }
 
 /* Fill the chain that accepts the members of a group as sources, or with `to` the chain
@@ -119,10 +134,8 @@ fill_chain(struct writer *w, bool to, unsigned group, const char *chain)
 			fill_chain(w, false, ntohs(x->other), from);
 			nft_rule(w->n, chain);
 			if (x->proto != 0)
-				nft_match_port(w->n, x->proto, true,
-				    (struct port_range){
-					ntohs(x->pass.ports.first),
-					ntohs(x->pass.ports.last)});
+				nft_match_port(
+				    w->n, x->proto, true, ports_of(x));
 			nft_verdict(w->n, NFT_JUMP, from);
 		}
 }
@@ -145,40 +158,116 @@ jump(struct writer *w, const char *from, const char *to)
 	nft_verdict(w->n, NFT_JUMP, to);
 }
 
-/* Filter this gateway's own packets to its devices. They do not pass the
- * prerouting hook, and a device has no filter of its own. */
+/* A device has no filter of its own, so filter all that this gateway sends to it. After
+ * SNAT, a container has the address of its host, and so its rights. */
 static void
-filter_output(struct writer *w)
+filter_to_devices(struct writer *w)
 {
 	char chain[CHAIN_SIZE];
 
 	if (!add_member_set(w, OWN_DEVICES, RULES_EVERYBODY))
 		return;
-	snprintf(chain, sizeof(chain), "%s_output", w->base);
-	nft_chain(w->n, chain, "filter", NF_INET_LOCAL_OUT, HOOK_PRIORITY);
+	snprintf(chain, sizeof(chain), "%s_devices", w->base);
+	nft_chain(
+	    w->n, chain, "filter", NF_INET_POST_ROUTING, AFTER_SNAT_PRIORITY);
 	jump(w, chain, NFT_ANSWERS_CHAIN);
 	begin_addr_rule(w, chain, true, NULL);
 	nft_verdict(w->n, NFT_JUMP, w->members);
+}
+
+/*
+ * A subnet router's own address in a network needs a rule for that network, which the base
+ * chain checks, and also one for the host. `selector` accepts all other packets.
+ */
+static void
+filter_own_addresses(struct writer *w, const char *selector, uint32_t hook)
+{
+	char chain[CHAIN_SIZE], to[CHAIN_SIZE];
+	unsigned i;
+
+	snprintf(chain, sizeof(chain), "%s_%s", w->base, selector);
+	nft_chain(w->n, chain, "filter", hook, HOOK_PRIORITY);
+	jump(w, chain, NFT_EXEMPT_CHAIN);
+	if (hook == NF_INET_PRE_ROUTING && w->self.ip.len != 0) {
+		begin_addr_rule(w, chain, true, &w->self);
+		nft_verdict(w->n, NF_ACCEPT, NULL);
+	}
+	jump(w, chain, selector);
+	for (i = 0; i < w->r->n; i++)
+		if (has_self(w, i)) {
+			add_group_chain(w, true, i, to);
+			jump(w, chain, to);
+		}
+	jump(w, chain, NFT_PING_CHAIN);
+}
+
+/*
+ * If two members send to each other from fixed UDP ports, conntrack on each takes the
+ * other's packets for replies. So a UDP reply counts only if the rules, which both share,
+ * let the request pass. Any other is judged like a new packet.
+ */
+static void
+check_udp_replies(struct writer *w)
+{
+	const char *const chain = "udp_replies";
+	char from[CHAIN_SIZE];
+	const struct rule *x;
+
+	if (!add_member_set(w, NAMED_PEERS, RULES_EVERYBODY))
+		return;
+	nft_chain(w->n, chain, NULL, 0, 0);
+	begin_addr_rule(w, w->base, true, &w->self);
+	nft_match(w->n, "meta", NFT_META_L4PROTO, IPPROTO_UDP);
+	nft_match(w->n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_REPLY);
+	nft_load_addr(w->n, w->self.ip.len, false);
+	nft_lookup(w->n, 0);
+	nft_verdict(w->n, NFT_JUMP, chain);
+	jump(w, chain, NFT_UDP_EXEMPT_CHAIN);
+	for (x = w->r->v; x < w->r->v + w->r->n; x++)
+		if (x->kind == RULE_PASS && x->proto != IPPROTO_TCP &&
+		    has_self(w, ntohs(x->other))) {
+			add_group_chain(w, false, ntohs(x->group), from);
+			fill_chain(w, false, ntohs(x->group), from);
+			nft_rule(w->n, chain);
+			nft_match_port(w->n, IPPROTO_UDP, false, ports_of(x));
+			nft_verdict(w->n, NFT_JUMP, from);
+		}
+	jump(w, chain, w->members);
+}
+
+static void
+add_networks(struct writer *w)
+{
+	const struct rule *x;
+
+	for (x = w->r->v; x < w->r->v + w->r->n; x++)
+		if (x->kind == RULE_NETWORK && has_self(w, ntohs(x->other)))
+			add_destination(w, ntohs(x->group), &x->net);
+	filter_own_addresses(w, NFT_OWN_ADDRESS_CHAIN, NF_INET_PRE_ROUTING);
+	if (w->p->env.pol->ranges.nmapped > 0)
+		filter_own_addresses(w, NFT_OWN_MAPPED_CHAIN, NF_INET_LOCAL_IN);
 }
 
 void
 filter_write(
     struct nft *n, struct priv *p, const struct rules *r, const char *base)
 {
-	const struct ipnet self = ipnet_host(policy_own_addr(&p->env));
-	struct writer w = {n, p, r, .base = base};
+	struct writer w = {
+	    n, p, r, base, .self = ipnet_host(policy_own_addr(&p->env))};
 	unsigned i;
 
 	snprintf(w.members, sizeof(w.members), "%s_members", base);
 	nft_chain(n, w.members, NULL, 0, 0);
 	nft_chain(n, base, "filter", NF_INET_PRE_ROUTING, HOOK_PRIORITY);
-	if (self.ip.len != 0) {
-		begin_addr_rule(&w, base, true, &self);
+	if (w.self.ip.len != 0) {
+		begin_addr_rule(&w, base, true, &w.self);
 		nft_verdict(n, NFT_JUMP, NFT_SELF_CHAIN);
+		if (r == &p->env.rules[RULES_SIGNED])
+			check_udp_replies(&w);
 	}
 	jump(&w, base, NFT_EXEMPT_CHAIN);
 	jump(&w, base, w.members);
-	filter_output(&w);
+	filter_to_devices(&w);
 	for (i = 0; i < r->n; i++)
 		if (ntohs(r->v[i].group) == i &&
 		    add_member_set(&w, DESTINATIONS, i))
@@ -188,10 +277,7 @@ filter_write(
 		nft_verdict(n, NFT_JUMP, NFT_PING_CHAIN);
 	}
 	jump(&w, base, NFT_TRANSIT_CHAIN);
-	for (i = 0; i < r->n && host_forwards(&p->env.pol->ranges); i++)
-		if (r->v[i].kind == RULE_NETWORK &&
-		    rules_group_has(
-			r, ntohs(r->v[i].other), p->name, p->env.pubkey))
-			add_destination(&w, ntohs(r->v[i].group), &r->v[i].net);
+	if (host_forwards(&p->env.pol->ranges) && r->n > 0)
+		add_networks(&w);
 	jump(&w, base, NFT_BLOCKED);
 }

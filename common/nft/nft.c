@@ -213,6 +213,17 @@ nft_cmp(struct nft *n, uint32_t op, const void *p, size_t len)
 	nft_data(n, NFTA_CMP_DATA, p, len);
 }
 
+/* nft(8) before 1.0.3 cannot load a saved range whose ends are equal. */
+void
+nft_range(struct nft *n, const void *first, const void *last, size_t len)
+{
+	const bool one = memcmp(first, last, len) == 0;
+
+	nft_cmp(n, one ? NFT_CMP_EQ : NFT_CMP_GTE, first, len);
+	if (!one)
+		nft_cmp(n, NFT_CMP_LTE, last, len);
+}
+
 void
 nft_lookup(struct nft *n, uint32_t flags)
 {
@@ -234,14 +245,10 @@ void
 nft_match_port(
     struct nft *n, uint8_t proto, bool destination, struct port_range ports)
 {
-	const bool one = ports.first == ports.last;
-
 	nft_match(n, "meta", NFT_META_L4PROTO, proto);
 	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, destination * 2U, 2);
-	nft_cmp(n, one ? NFT_CMP_EQ : NFT_CMP_GTE,
-	    &(uint16_t){htons(ports.first)}, 2);
-	if (!one)
-		nft_cmp(n, NFT_CMP_LTE, &(uint16_t){htons(ports.last)}, 2);
+	nft_range(n, &(uint16_t){htons(ports.first)},
+	    &(uint16_t){htons(ports.last)}, 2);
 }
 
 void

@@ -21,12 +21,15 @@
 #define NFT_OWN_CHAIN "own"
 /* The command writes these chains for the access rules: see
  * wesher/launch/filter_chains.c. */
-#define NFT_SELF_CHAIN	  "self"
-#define NFT_ANSWERS_CHAIN "answers"
-#define NFT_EXEMPT_CHAIN  "exempt"
-#define NFT_PING_CHAIN	  "ping"
-#define NFT_TRANSIT_CHAIN "transit"
-#define NFT_BLOCKED	  "blocked" /* both a chain and its counter */
+#define NFT_SELF_CHAIN	      "self"
+#define NFT_ANSWERS_CHAIN     "answers"
+#define NFT_EXEMPT_CHAIN      "exempt"
+#define NFT_PING_CHAIN	      "ping"
+#define NFT_TRANSIT_CHAIN     "transit"
+#define NFT_UDP_EXEMPT_CHAIN  "udp_exempt"
+#define NFT_OWN_ADDRESS_CHAIN "own_address"
+#define NFT_OWN_MAPPED_CHAIN  "own_mapped"
+#define NFT_BLOCKED	      "blocked" /* both a chain and its counter */
 
 /* The sets of one batch need distinct ids. The command's sets have ids up to
  * this one, and wesher-priv's start above it. */
@@ -73,6 +76,7 @@ void nft_payload(struct nft *n, uint32_t base, uint32_t offset, uint32_t len);
 /* Match the family of addrlen, and load the source or destination address. */
 void nft_load_addr(struct nft *n, uint8_t addrlen, bool destination);
 void nft_cmp(struct nft *n, uint32_t op, const void *p, size_t len);
+void nft_range(struct nft *n, const void *first, const void *last, size_t len);
 /* Match if the register is in the latest set. flags is 0 or
  * NFT_LOOKUP_F_INV. */
 void nft_lookup(struct nft *n, uint32_t flags);

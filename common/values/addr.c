@@ -156,3 +156,14 @@ ipnet_cmp(const struct ipnet *a, const struct ipnet *b)
 
 	return c != 0 ? c : a->bits - b->bits;
 }
+
+struct ipaddr
+ipnet_last(const struct ipnet *n)
+{
+	struct ipaddr last = n->ip;
+	unsigned i;
+
+	for (i = n->bits; i < last.len * 8U; i++)
+		last.b[i / 8] |= 0x80 >> i % 8;
+	return last;
+}

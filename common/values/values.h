@@ -81,8 +81,16 @@ bool ipnet_contains(const struct ipnet *n, const struct ipaddr *a);
 bool ipnet_covers(const struct ipnet *outer, const struct ipnet *inner);
 /* Is it an IPv4 or IPv6 prefix with a possible length and no host bits? */
 bool ipnet_is_valid(const struct ipnet *n);
+/* The last address of a network. n may have host bits. */
+struct ipaddr ipnet_last(const struct ipnet *n);
 /* Compare by address, then by length. */
 int ipnet_cmp(const struct ipnet *a, const struct ipnet *b);
+
+static inline bool
+ipnet_overlaps(const struct ipnet *a, const struct ipnet *b)
+{
+	return ipnet_covers(a, b) || ipnet_covers(b, a);
+}
 
 /* The /32 or /128 prefix of an address. */
 static inline struct ipnet
@@ -241,6 +249,17 @@ real_network(const struct route_options *r, const struct ipnet *advertised);
 /* The IPv4 destinations that bypass an exit node. */
 #define PRIVATE_NETS 6
 extern const struct ipnet private_nets[PRIVATE_NETS];
+
+static inline bool
+ipaddr_bypasses_exit(const struct ipaddr *a)
+{
+	size_t i;
+
+	for (i = 0; i < PRIVATE_NETS; i++)
+		if (ipnet_contains(&private_nets[i], a))
+			return true;
+	return false;
+}
 
 /* Does this host forward packets that come from the mesh? */
 static inline bool

@@ -1,7 +1,7 @@
 /*
  * The nftables chains that all access rules share: wesher-priv(8), Access
  * rules. They depend only on the options. priv/filter.c jumps to them in the
- * order of this file.
+ * order of this file. packet_verdict() must predict what they do.
  */
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
@@ -50,18 +50,30 @@ blocked_chain(struct nft *n)
 static void
 answers_chain(struct nft *n)
 {
-	const char *const c = NFT_ANSWERS_CHAIN;
-
-	nft_chain(n, c, NULL, 0, 0);
-	accept_replies(n, c);
-	accept_ct_bit(n, c, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_RELATED));
+	nft_chain(n, NFT_ANSWERS_CHAIN, NULL, 0, 0);
+	accept_answers(n, NFT_ANSWERS_CHAIN);
 }
 
 static void
-accept_answers(struct nft *n, const char *c)
+jump_to_answers(struct nft *n, const char *c)
 {
 	nft_rule(n, c);
 	nft_verdict(n, NFT_JUMP, NFT_ANSWERS_CHAIN);
+}
+
+/* A name that ends with a star stands for all names that begin like it. */
+static void
+accept_trusted(struct nft *n, const char *c, const char *name)
+{
+	const size_t len = strcspn(name, "*");
+
+	nft_rule(n, c);
+	if (name[len] == '*') {
+		nft_load(n, "meta", IIF);
+		nft_cmp(n, NFT_CMP_EQ, name, len);
+	} else
+		match_iface(n, IIF, NFT_CMP_EQ, name);
+	accept_packet(n);
 }
 
 /* Packets to this host's overlay address. A neighbour in the LAN could send
@@ -75,14 +87,10 @@ self_chain(struct nft *n, const struct conf *conf)
 	size_t i;
 
 	nft_chain(n, c, NULL, 0, 0);
-	rule_for_iface(n, c, IIF, NFT_CMP_EQ, "lo");
-	accept_packet(n);
-	for (i = 0; i < TRUSTED_IFACES_MAX && conf->trusted[i][0] != '\0';
-	     i++) {
-		rule_for_iface(n, c, IIF, NFT_CMP_EQ, conf->trusted[i]);
-		accept_packet(n);
-	}
-	accept_answers(n, c);
+	accept_trusted(n, c, "lo");
+	for (i = 0; i < TRUSTED_IFACES_MAX && conf->trusted[i][0] != '\0'; i++)
+		accept_trusted(n, c, conf->trusted[i]);
+	jump_to_answers(n, c);
 	block_the_rest(n, c);
 
 	nft_chain(n, c = NFT_SELF_CHAIN, NULL, 0, 0);
@@ -95,13 +103,27 @@ self_chain(struct nft *n, const struct conf *conf)
 	}
 }
 
+/* The UDP replies that need no rule: see check_udp_replies() in priv/filter.c. */
+static void
+udp_exempt_chain(struct nft *n, uint16_t cluster_port)
+{
+	const char *const c = NFT_UDP_EXEMPT_CHAIN;
+
+	nft_chain(n, c, NULL, 0, 0);
+	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_EXPECTED);
+	nft_rule(n, c);
+	nft_match_port(n, IPPROTO_UDP, false,
+	    (struct port_range){cluster_port, cluster_port});
+	accept_packet(n);
+}
+
 static void
 exempt_chain(struct nft *n, const char *interface)
 {
 	nft_chain(n, NFT_EXEMPT_CHAIN, NULL, 0, 0);
 	rule_for_iface(n, NFT_EXEMPT_CHAIN, IIF, NFT_CMP_NEQ, interface);
 	accept_packet(n);
-	accept_answers(n, NFT_EXEMPT_CHAIN);
+	jump_to_answers(n, NFT_EXEMPT_CHAIN);
 }
 
 /*
@@ -132,8 +154,8 @@ ping_chain(struct nft *n, bool v6)
 }
 
 /*
- * A rule for a network must give access neither to the subnet router's own
- * addresses nor to other members. A gateway forwards packets with their source
+ * A rule for a network must give access neither to broadcasts, which the subnet router
+ * would receive itself, nor to other members. A gateway forwards packets with their source
  * intact, so the receiving member applies its own rules.
  */
 static void
@@ -145,12 +167,17 @@ transit_chain(struct nft *n, const struct conf *conf)
 	nft_chain(n, c, NULL, 0, 0);
 	if (!host_forwards(&conf->ranges))
 		return;
+	/* The routes know nothing of a mapped network's offered prefix. */
+	if (conf->ranges.nmapped > 0) {
+		rule_for_mapped(n, c, &conf->ranges);
+		nft_verdict(n, NFT_RETURN, NULL);
+	}
 	nft_rule(n, c);
-	load_route(n, NFT_FIB_RESULT_ADDRTYPE);
-	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){RTN_LOCAL}, sizeof(uint32_t));
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_UNICAST);
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
 	block(n);
 	nft_rule(n, c);
-	load_route(n, NFT_FIB_RESULT_OIFNAME);
+	load_route(n, NFTA_FIB_F_DADDR, NFT_FIB_RESULT_OIFNAME);
 	strlcpy(padded, conf->interface, sizeof(padded));
 	nft_cmp(n, NFT_CMP_EQ, padded, sizeof(padded));
 	if (conf->ranges.is_gateway)
@@ -159,13 +186,42 @@ transit_chain(struct nft *n, const struct conf *conf)
 		block(n);
 }
 
+/*
+ * These two chains return only the packets from members to this host's own addresses. In a
+ * mapped network that shows only after the translation, at the input hook.
+ */
+static void
+own_address_chains(struct nft *n, const struct route_options *r)
+{
+	const char *c = NFT_OWN_ADDRESS_CHAIN;
+
+	nft_chain(n, c, NULL, 0, 0);
+	nft_rule(n, c);
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
+	accept_packet(n);
+	if (r->nmapped == 0)
+		return;
+	nft_chain(n, c = NFT_OWN_MAPPED_CHAIN, NULL, 0, 0);
+	rule_for_mapped(n, c, r);
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
+	block(n);
+	rule_for_mapped(n, c, r);
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	nft_verdict(n, NFT_RETURN, NULL);
+	nft_rule(n, c);
+	accept_packet(n);
+}
+
 void
 filter_chains(struct nft *n, const struct conf *conf)
 {
 	blocked_chain(n);
 	answers_chain(n);
 	self_chain(n, conf);
+	udp_exempt_chain(n, conf->cluster_port);
 	exempt_chain(n, conf->interface);
 	ping_chain(n, conf->overlay.ip.len == 16);
 	transit_chain(n, conf);
+	if (host_forwards(&conf->ranges))
+		own_address_chains(n, &conf->ranges);
 }

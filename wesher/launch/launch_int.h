@@ -40,17 +40,22 @@ int background_syslog(void);
  * is NULL or unusable. */
 int background_notify(const char *path);
 
-/* forwarding.c, filter_chains.c */
+/* forwarding.c, exit_chains.c, filter_chains.c */
 
 /* The nftables chains that follow from the options. */
 
 /* Write the chains for a subnet router, gateway, exit node or kill switch, if
  * any. user is the gossip process's uid. */
 void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Write the part of those chains that --exit-node needs. */
+void exit_chains(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the chains that all access rules share. */
 void filter_chains(struct nft *n, const struct conf *conf);
 
 /* chains.c */
+
+/* The priorities of hooks, as nft(8) names them. */
+enum { RAW = -300, MANGLE = -150, DSTNAT = -100, FILTER = 0, SRCNAT = 100 };
 
 /* Building blocks of rules. The key of an interface is IIF or OIF; that of
  * conntrack is NFT_CT_STATE or NFT_CT_STATUS. */
@@ -59,12 +64,32 @@ void filter_chains(struct nft *n, const struct conf *conf);
 void match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name);
 void match_ct_bit(struct nft *n, uint32_t key, uint32_t bit);
 void mask_bits(struct nft *n, const void *bits, size_t len);
-/* Load an NFT_FIB_RESULT_* of the route to the destination. */
-void load_route(struct nft *n, uint32_t result);
+/* Keep the bits `kept` of the register, and add the bits `set`. */
+void replace_bits(struct nft *n, const void *kept, const void *set, size_t len);
+/* Compare the TCP flags, masked with `mask`, with SYN. */
+void match_syn(struct nft *n, uint32_t op, uint8_t mask);
+/* Look up a route by NFTA_FIB_F_* flags, and load an NFT_FIB_RESULT_* of it. */
+void load_route(struct nft *n, uint32_t flags, uint32_t result);
+/* Compare the RTN_* type of the address NFTA_FIB_F_SADDR or NFTA_FIB_F_DADDR. */
+void match_addr_type(struct nft *n, uint32_t which, uint32_t op, uint32_t type);
+/* DNAT to the address in the register. */
+void translate_destination(struct nft *n, uint8_t addrlen);
 void accept_packet(struct nft *n);
-/* Each of these begins a rule. The last two also end it, with accept. */
+/* Make a set for the next nft_lookup(). Call this before the rule begins. */
+void set_of_nets(struct nft *n, const struct ipnet *nets, size_t count);
+
+/* Each of these begins a rule. */
 void rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
     const char *name);
+void rule_for_nets(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count);
+/* It matches connections to a mapped network, before and after the translation. */
+void rule_for_mapped(
+    struct nft *n, const char *chain, const struct route_options *r);
+
+/* Each of these adds whole rules. Answers are replies, and what is related to a connection. */
+void accept_answers(struct nft *n, const char *chain);
+void accept_own_packets(struct nft *n, const char *chain);
 void accept_replies(struct nft *n, const char *chain);
 void
 accept_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit);

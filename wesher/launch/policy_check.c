@@ -36,7 +36,8 @@ prefixes_are_valid(const struct route_options *r, const struct ipnet *overlay)
 	const struct ipnet all = {.ip.len = 4};
 	size_t i;
 
-	if (r->n > ACCEPTED_MAX || r->nadvertised > ADVERTISED_MAX)
+	if (r->n > ACCEPTED_MAX || r->nadvertised > ADVERTISED_MAX ||
+	    r->nmapped > MAPPED_MAX)
 		return false;
 	for (i = 0; i < r->n; i++)
 		if (!IS_STRING(r->v[i].from) ||
@@ -44,7 +45,9 @@ prefixes_are_valid(const struct route_options *r, const struct ipnet *overlay)
 			ipnet_cmp(&r->v[i].net, &all) != 0))
 			return false;
 	for (i = 0; i < r->nadvertised; i++)
-		if (!prefix_is_routable(&r->advertised[i], overlay))
+		if (!prefix_is_routable(&r->advertised[i], overlay) ||
+		    !prefix_is_routable(
+			real_network(r, &r->advertised[i]), overlay))
 			return false;
 	return is_addr(&r->dns);
 }

@@ -1,0 +1,313 @@
+/*
+ * The nftables chains of a host that uses an exit node: its kill switch, and the
+ * redirection of --dns. See wesher-priv(8), The table.
+ */
+#include <sys/utsname.h>
+
+#include <netinet/icmp6.h>
+#include <netinet/tcp.h>
+
+#include <string.h>
+
+#include "wesher/launch/launch_int.h"
+
+#include <linux/rtnetlink.h>
+
+#define BRIDGES_SET "bridges"
+#define TYPE_IFNAME_PAIR \
+	(41 << 6 | 41) /* nft(8) prints the elements by this type. */
+
+static const struct port_range dns_port = {53, 53}, dns_over_tls = {853, 853},
+			       dhcp_client = {68, 68};
+static const uint8_t transports[] = {IPPROTO_UDP, IPPROTO_TCP};
+
+static const struct ipnet private_nets6[] = {
+    {{16, {0xfc}}, 7}, {{16, {0xfe, 0x80}}, 10}, {{16, {0xff}}, 8}};
+
+static void
+match_user(struct nft *n, uint32_t user)
+{
+	nft_load(n, "meta", NFT_META_SKUID);
+	nft_cmp(n, NFT_CMP_EQ, &user, sizeof(user));
+}
+
+static void
+match_destination(struct nft *n, const struct ipaddr *a)
+{
+	nft_load_addr(n, a->len, true);
+	nft_cmp(n, NFT_CMP_EQ, a->b, a->len);
+}
+
+/* Match locally generated packets. This does not work at the postrouting hook: see
+ * accept_own_packets(). */
+static void
+match_local(struct nft *n)
+{
+	nft_load(n, "meta", NFT_META_IIF);
+	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
+}
+
+/* The exit node accepts only this host's address as a source, so a LAN behind
+ * this host is masqueraded. */
+static void
+masquerade_for_exit(struct nft *n, const struct policy *pol)
+{
+	struct ipnet kept[PRIVATE_NETS + 1 + ACCEPTED_MAX] = {pol->overlay};
+	const char *const c = "exit_source";
+	size_t i, count = 1 + PRIVATE_NETS;
+
+	memcpy(kept + 1, private_nets, sizeof(private_nets));
+	for (i = 0; i < pol->ranges.n; i++)
+		if (pol->ranges.v[i].net.bits != 0)
+			kept[count++] = pol->ranges.v[i].net;
+	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
+	rule_for_nets(n, c, true, kept, count);
+	accept_packet(n);
+	accept_own_packets(n, c);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	match_iface(n, IIF, NFT_CMP_NEQ, pol->interface);
+	nft_expr(n, "masq");
+}
+
+/* Reject instead of dropping, so that a program tries its next address at
+ * once. */
+static void
+refuse_chain(struct nft *n)
+{
+	nft_chain(n, "refuse", NULL, 0, 0);
+	nft_rule(n, "refuse");
+	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_TCP);
+	nft_expr(n, "reject");
+	nft_u32(n, NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST);
+	nft_rule(n, "refuse");
+	nft_expr(n, "reject");
+	nft_u32(n, NFTA_REJECT_TYPE, NFT_REJECT_ICMPX_UNREACH);
+	nft_attr(n, NFTA_REJECT_ICMP_CODE,
+	    &(uint8_t){NFT_REJECT_ICMPX_ADMIN_PROHIBITED}, 1);
+}
+
+static void
+kill_switch_dns(struct nft *n, const char *c, const struct ipaddr *dns)
+{
+	size_t i;
+
+	/*
+	 * The output hook still sees the interface from before the redirection.
+	 * A query that is addressed to a private nameserver anyway is not
+	 * redirected.
+	 */
+	if (dns->len != 0) {
+		nft_rule(n, c);
+		match_destination(n, dns);
+		if (!ipaddr_bypasses_exit(dns))
+			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+		accept_packet(n);
+	}
+	for (i = 0; i < 2 * sizeof(transports); i++) {
+		nft_rule(n, c);
+		nft_match_port(n, transports[i / 2], true,
+		    i % 2 ? dns_over_tls : dns_port);
+		nft_verdict(n, NFT_GOTO, "refuse");
+	}
+}
+
+/* Allow what keeps this host connected: DHCP, gossip, neighbour discovery and
+ * WireGuard. */
+static void
+kill_switch_exemptions(struct nft *n, const char *c, const struct policy *pol)
+{
+	const struct port_range ports[] = {
+	    dhcp_client, {pol->cluster_port, pol->cluster_port}};
+	size_t i;
+
+	for (i = 0; i < sizeof(ports) / sizeof(ports[0]); i++) {
+		nft_rule(n, c);
+		match_local(n);
+		nft_match_port(n, IPPROTO_UDP, false, ports[i]);
+		accept_packet(n);
+	}
+	nft_rule(n, c);
+	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_ICMPV6);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
+	nft_cmp(n, NFT_CMP_GTE, &(uint8_t){ND_ROUTER_SOLICIT}, 1);
+	nft_cmp(n, NFT_CMP_LTE, &(uint8_t){ND_REDIRECT}, 1);
+	accept_packet(n);
+	nft_rule(n, c);
+	match_local(n);
+	nft_verdict(n, NFT_JUMP, NFT_OWN_CHAIN);
+}
+
+static bool
+kernel_tells_link_kinds(void)
+{
+	struct utsname u;
+
+	return uname(&u) == 0 && strverscmp(u.release, "5.1") >= 0;
+}
+
+/* Begin a rule for packets from a bridge, and load that bridge's name and a second one. */
+static void
+rule_for_bridge_pair(struct nft *n, const char *c, uint32_t second)
+{
+	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
+	nft_load(n, "meta", IIF);
+	nft_expr(n, "meta");
+	nft_u32(n, NFTA_META_DREG, NFT_REG_2);
+	nft_u32(n, NFTA_META_KEY, second);
+}
+
+/*
+ * With br_netfilter, which Docker loads, the forward hook also sees the frames that a
+ * bridge passes between its ports, such as those of virtual machines. They come from and
+ * go to the same interface. nftables cannot compare two fields of a packet, so a set
+ * collects the pair (name, name) of each bridge.
+ */
+static void
+accept_bridged_frames(struct nft *n, const char *c)
+{
+	nft_message(n, NFT_MSG_NEWSET, NLM_F_CREATE);
+	nft_str(n, NFTA_SET_NAME, BRIDGES_SET);
+	nft_u32(n, NFTA_SET_ID, ++n->set);
+	nft_u32(n, NFTA_SET_FLAGS, NFT_SET_EVAL);
+	nft_u32(n, NFTA_SET_KEY_TYPE, TYPE_IFNAME_PAIR);
+	nft_u32(n, NFTA_SET_KEY_LEN, 2 * IFNAMSIZ);
+
+	rule_for_bridge_pair(n, c, IIF);
+	nft_expr(n, "dynset");
+	nft_str(n, NFTA_DYNSET_SET_NAME, BRIDGES_SET);
+	nft_u32(n, NFTA_DYNSET_OP, NFT_DYNSET_OP_ADD);
+	nft_u32(n, NFTA_DYNSET_SREG_KEY, NFT_REG_1);
+
+	rule_for_bridge_pair(n, c, OIF);
+	nft_expr(n, "lookup");
+	nft_str(n, NFTA_LOOKUP_SET, BRIDGES_SET);
+	nft_u32(n, NFTA_LOOKUP_SREG, NFT_REG_1);
+	accept_packet(n);
+}
+
+static void
+kill_switch(struct nft *n, const struct policy *pol, uid_t user)
+{
+	const struct route_options *r = &pol->ranges;
+	const char *const c = "guard";
+
+	refuse_chain(n);
+	nft_chain(n, c, NULL, 0, 0);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	accept_packet(n);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
+	accept_packet(n);
+	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
+	nft_verdict(n, host_forwards(r) ? NF_ACCEPT : NFT_CONTINUE, NULL);
+	nft_rule(n, c);
+	match_user(n, user);
+	accept_packet(n);
+	kill_switch_dns(n, c, &r->dns);
+	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
+	accept_packet(n);
+	rule_for_nets(n, c, true, private_nets6,
+	    sizeof(private_nets6) / sizeof(private_nets6[0]));
+	accept_packet(n);
+	kill_switch_exemptions(n, c, pol);
+	accept_replies(n, c);
+	/* An ssh session may have been opened before connection tracking
+	 * began. */
+	nft_rule(n, c);
+	match_syn(n, NFT_CMP_NEQ, TH_SYN | TH_ACK);
+	accept_packet(n);
+	nft_rule(n, c);
+	nft_verdict(n, NFT_GOTO, "refuse");
+	nft_chain(n, "guard_output", "filter", NF_INET_LOCAL_OUT, FILTER);
+	nft_rule(n, "guard_output");
+	nft_verdict(n, NFT_GOTO, c);
+	nft_chain(n, "guard_forward", "filter", NF_INET_FORWARD, RAW);
+	if (kernel_tells_link_kinds())
+		accept_bridged_frames(n, "guard_forward");
+	nft_rule(n, "guard_forward");
+	nft_verdict(n, NFT_GOTO, c);
+}
+
+static void
+redirect_queries(struct nft *n, const char *c, const struct ipaddr *dns)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(transports); i++) {
+		nft_rule(n, c);
+		nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV4);
+		nft_match_port(n, transports[i], true, dns_port);
+		nft_expr(n, "immediate");
+		nft_u32(n, NFTA_IMMEDIATE_DREG, NFT_REG_1);
+		nft_data(n, NFTA_IMMEDIATE_DATA, dns->b, dns->len);
+		translate_destination(n, dns->len);
+	}
+}
+
+/* The prerouting hook cannot tell that a frame is bridged. A query is taken as bridged if
+ * its nameserver is on the same bridge, or if this host has no route back to its source. */
+static void
+accept_bridged_queries(struct nft *n, const char *c)
+{
+	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
+	load_route(n, NFTA_FIB_F_DADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(uint32_t));
+	accept_packet(n);
+	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
+	load_route(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
+	accept_packet(n);
+}
+
+/* Redirect DNS queries by NAT. resolv.conf is not changed, so this works with
+ * every resolver and after a crash. */
+static void
+redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
+{
+	const struct ipaddr *dns = &pol->ranges.dns;
+	const char *c = "dns_output";
+
+	nft_chain(n, c, "nat", NF_INET_LOCAL_OUT, DSTNAT);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
+	accept_packet(n);
+	nft_rule(n, c);
+	match_user(n, user);
+	accept_packet(n);
+	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
+	match_iface(n, OIF, NFT_CMP_EQ, pol->interface);
+	accept_packet(n);
+	redirect_queries(n, c, dns);
+
+	nft_chain(
+	    n, c = "dns_forward", "nat", NF_INET_PRE_ROUTING, DSTNAT + 10);
+	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
+	accept_packet(n);
+	nft_rule(n, c);
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_EQ, RTN_LOCAL);
+	accept_packet(n);
+	if (kernel_tells_link_kinds())
+		accept_bridged_queries(n, c);
+	redirect_queries(n, c, dns);
+
+	nft_chain(n, c = "dns_source", "nat", NF_INET_POST_ROUTING, SRCNAT);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
+	match_destination(n, dns);
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	nft_expr(n, "masq");
+
+	nft_chain(n, c = "dns_guard", "filter", NF_INET_POST_ROUTING, FILTER);
+	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
+	accept_packet(n);
+	rule_for_iface(n, c, OIF, NFT_CMP_NEQ, pol->interface);
+	match_destination(n, dns);
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	nft_verdict(n, NF_DROP, NULL);
+}
+
+void
+exit_chains(struct nft *n, const struct policy *pol, uid_t user)
+{
+	masquerade_for_exit(n, pol);
+	kill_switch(n, pol, user);
+	if (pol->ranges.dns.len != 0)
+		redirect_dns(n, pol, user);
+}
