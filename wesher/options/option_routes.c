@@ -34,20 +34,55 @@ parse_net(const char *s, struct ipnet *out, char *why, size_t len)
 	return 0;
 }
 
+/* Parse PREFIX or OFFERED=REAL. */
+static int
+parse_mapping(const char *s, struct mapped_network *m, char *why, size_t len)
+{
+	const char *real = strchr(s, '=');
+	char offered[ITEM_SIZE];
+
+	snprintf(offered, sizeof(offered), "%.*s", (int)strcspn(s, "="), s);
+	if (parse_net(offered, &m->offered, why, len) == -1 ||
+	    parse_net(real != NULL ? real + 1 : s, &m->real, why, len) == -1)
+		return -1;
+	if (m->offered.ip.len != m->real.ip.len ||
+	    m->offered.bits != m->real.bits)
+		return FAIL("both prefixes need the same family and length, as "
+			    "in 172.29.1.0/24=192.168.1.0/24");
+	return 0;
+}
+
 static int
 add_advertised(const char *s, struct route_options *r, char *why, size_t len)
 {
-	struct ipnet net;
-	size_t i;
+	const struct ipnet *other;
+	struct mapped_network m;
+	char buf[IPNET_STRLEN];
+	bool is_mapped;
 
-	if (parse_net(s, &net, why, len) == -1)
+	if (parse_mapping(s, &m, why, len) == -1)
 		return -1;
-	for (i = 0; i < r->nadvertised; i++)
-		if (ipnet_cmp(&r->advertised[i], &net) == 0)
+	is_mapped = ipnet_cmp(&m.offered, &m.real) != 0;
+	for (other = r->advertised; other < r->advertised + r->nadvertised;
+	     other++) {
+		const struct ipnet *real = real_network(r, other);
+
+		if (ipnet_cmp(other, &m.offered) == 0 &&
+		    ipnet_cmp(real, &m.real) == 0)
 			return 0;
+		if ((is_mapped || real != other) &&
+		    ipnet_overlaps(other, &m.offered))
+			return FAIL("it overlaps %s; offer a mapped network "
+				    "under an unused prefix",
+			    ipnet_str(other, buf));
+	}
 	if (r->nadvertised == ADVERTISED_MAX)
 		return FAIL("more than 1,024 networks; join some of them");
-	r->advertised[r->nadvertised++] = net;
+	if (is_mapped && r->nmapped == MAPPED_MAX)
+		return FAIL("more than 16 mapped networks; join some of them");
+	if (is_mapped)
+		r->mapped[r->nmapped++] = m;
+	r->advertised[r->nadvertised++] = m.offered;
 	return 0;
 }
 
@@ -162,6 +197,9 @@ check_combinations(const struct conf *c, char *why, size_t len)
 	if (r->no_snat && r->nadvertised == 0)
 		return FAIL(
 		    "--no-snat can only be used with --advertise-routes");
+	if (r->no_snat && r->nmapped > 0)
+		return FAIL("--no-snat cannot be used with a mapped network in "
+			    "--advertise-routes");
 	if (r->dns.len != 0 && !r->uses_exit_node && !r->is_gateway)
 		return FAIL("--dns %s: it can only be used with --exit-node or "
 			    "--gateway",
@@ -192,7 +230,9 @@ route_options_check(const struct conf *c, char *err, size_t len)
 			return -1;
 	for (i = 0; i < r->nadvertised; i++)
 		if (check_net(c, "advertise-routes", "", &r->advertised[i], err,
-			len) == -1)
+			len) == -1 ||
+		    check_net(c, "advertise-routes", "",
+			real_network(r, &r->advertised[i]), err, len) == -1)
 			return -1;
 	return check_combinations(c, err, len);
 }

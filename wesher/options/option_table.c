@@ -209,7 +209,7 @@ const struct opt opts[NOPTS] = {
 	"later",
 	IN_CONF(required_rules), .min = 1, .max = UINT32_MAX},
     [O_TRUST_IFACE] = {"trust-iface", "IFACE[,IFACE]", F_REPEAT, VALUES_DEVICES,
-	"up to 16 names of network interfaces",
+	"up to 16 names of network interfaces, or patterns like br-*",
 	"with access rules, let these interfaces reach the overlay address",
 	CUSTOM},
     [O_PSK_FILE] = {"psk-file", "FILE", 0, VALUES_FILES, "the name of a file",

@@ -297,7 +297,7 @@ set_trusted_ifaces(const char *v, struct conf *c)
 		     i++)
 			continue;
 		if (i == TRUSTED_IFACES_MAX || len >= sizeof(name) ||
-		    strchr(name, '*') != NULL ||
+		    name[0] == '*' || strcspn(name, "*") + 1 < len ||
 		    set_ifname(name, c->trusted[i]) == -1)
 			return -1;
 	}
