@@ -2,7 +2,8 @@
 # The unit programs under valgrind memcheck: no invalid access, no use of what was
 # never set, no lost memory. ALL=1 (make memcheck, check-long): each of them, built
 # with SANDBOX=no, some minutes; else those of the readers of what strangers send,
-# which enter no sandbox. launch/exec_priv needs pidfd_open(2), which valgrind lacks.
+# which enter no sandbox. launch/exec_priv needs pidfd_open(2), which valgrind lacks,
+# and priv/table tests the kernel.
 . "$(dirname "$0")/lib.sh"
 need valgrind
 D=$O
@@ -15,7 +16,10 @@ if [ -n "${ALL:-}" ]; then
 	for c in regress/unit/*/*.c; do
 		name=${c#regress/unit/}
 		name=${name%.c}
-		[ "$name" = launch/exec_priv ] || names="$names $name"
+		case $name in
+		launch/exec_priv | priv/table) ;;
+		*) names="$names $name" ;;
+		esac
 	done
 fi
 [ "$D" = "$O" ] ||

@@ -15,7 +15,8 @@ use(const struct rules *r, size_t size)
 
 	must(r->len <= size);
 	must(rules_text(r, &len) + len == (const char *)rules_signature(r));
-	(void)rules_verdict(r, &q);
+	(void)rules_test(r, &q);
+	(void)rules_reach(r, &(struct reach){&q.from, .to_net = &lan});
 	(void)rules_allow_route(r, &lan, "office", r->head->signer);
 }
 

@@ -9,6 +9,7 @@
 #include "common/values/values.h"
 #include "wesher/cli/cli.h"
 #include "wesher/client/client.h"
+#include "wesher/rules/rules.h"
 
 /* cmd_admin.c */
 
@@ -46,6 +47,38 @@ bool edits_from_options(const struct options *o, struct settings *edits);
 void choose_interface(struct conf *c, const struct options *o);
 /* What a command in an advice needs in order to mean this mesh; "" for the default. */
 const char *interface_option(const struct conf *c);
+
+/* rules_path.c. A host is the status itself, or an entry of its members or devices. */
+
+struct mesh_facts {
+	const json_t *status;
+	const struct rules *signed_rules, *local_rules; /* or NULL */
+	char (*trusted)[IFNAMSIZ]; /* this host's --trust-iface, or NULL */
+	bool is_proposal; /* Assume that all members enforce signed_rules. */
+};
+
+/* These return NULL if there is no such host. */
+const json_t *path_host_at(const json_t *status, size_t i);
+const json_t *path_find_host(const json_t *status, const struct party *p);
+const json_t *path_find_name(const json_t *status, const char *name);
+/* A host's name and key, and how far the viewer believes them. */
+struct party
+path_party(const json_t *status, const json_t *host, const json_t *viewer);
+/* Get a prefix of an entry of "routers". Returns false after the last one. */
+bool path_prefix_at(const json_t *offer, size_t i, struct ipnet *net);
+/* Would members with these signed rules, which may be NULL, take the route? */
+bool path_may_route(const json_t *status, const struct rules *r,
+    const json_t *router, const struct ipnet *net);
+/* *receiver becomes the member that filters for the destination, or NULL. */
+struct verdict path_verdict(
+    const struct mesh_facts *f, const struct query *q, const json_t **receiver);
+
+/* rules_review.c */
+
+/* Warn of what the rules would do to the mesh. Does nothing without root or a daemon.
+ * It forks, so call it before the administrator's key is read. */
+void rules_review(const struct conf *c, const struct options *o,
+    const char *file, const struct rules *rules);
 
 /* command_table.c */
 

@@ -23,9 +23,11 @@ rules_check_task(struct conf *c, const struct options *o)
 	struct rules r;
 	uint8_t *b = rules_file_compile(o->words[0], &r, false);
 
-	(void)c;
+	if (b == NULL)
+		return 1;
+	rules_review(c, o, o->words[0], &r);
 	free(b);
-	return b == NULL;
+	return 0;
 }
 
 static uint8_t *
@@ -136,6 +138,7 @@ rules_apply_task(struct conf *c, const struct options *o)
 
 	if (b == NULL)
 		return 1;
+	rules_review(c, o, o->words[0], &r);
 	if ((ret = session_start(&s, c, o)) == 0 &&
 	    (ret = session_check_key(&s)) == 0)
 		ret = sign_and_send(&s, b, &r);
@@ -183,6 +186,7 @@ rules_load_task(struct conf *c, const struct options *o)
 
 	if (read_signed(o->nwords > 0 ? o->words[0] : "-", &r) == -1)
 		return 1;
+	rules_review(c, o, "the file", &r);
 	if (proxy_start(&p, c, o, true) == -1)
 		return 2;
 	ret = signed_rules_send(&p, (const uint8_t *)r.head, r.len, stdout);

@@ -319,19 +319,25 @@ run_test(struct compiler *c)
 {
 	const char *word = words_next(c->w, false);
 	const bool passes = word_is(word, "pass");
+	const struct rules_observer *o = c->w->observer;
+	struct verdict v;
 	struct query q;
-	unsigned line;
 
 	if (!passes && !word_is(word, "block"))
 		return words_unexpected(c->w, word, "pass or block");
 	if (!words_parse_query(c->w, &q))
 		return false;
-	if (((line = rules_verdict(c->compiled, &q)) != 0) == passes)
+	if (o != NULL)
+		o->test(o->arg, c->w->line, &q, passes);
+	if ((v = rules_test(c->compiled, &q)).passes == passes)
 		return true;
+	if (v.rules == NULL)
+		return words_fail(c->w, "the test fails: %s", v.why);
 	if (passes)
 		return words_fail(
 		    c->w, "the test fails: no rule lets that pass");
-	return words_fail(c->w, "the test fails: line %u lets that pass", line);
+	return words_fail(
+	    c->w, "the test fails: line %u lets that pass", v.line);
 }
 
 static bool
@@ -424,13 +430,12 @@ write_document(struct compiler *c, struct rules *r)
 	return (uint8_t *)h;
 }
 
-uint8_t *
-rules_compile(const char *text, struct rules *r, struct words *w)
+static uint8_t *
+compile(const char *text, struct rules *r, struct words *w)
 {
 	struct compiler *c = calloc(1, sizeof(*c));
 	uint8_t *b = NULL;
 
-	*w = (struct words){.error = "out of memory"};
 	if (c == NULL)
 		return NULL;
 	c->w = w;
@@ -442,6 +447,26 @@ rules_compile(const char *text, struct rules *r, struct words *w)
 	}
 	free(c);
 	return b;
+}
+
+uint8_t *
+rules_compile(const char *text, struct rules *r, struct words *w)
+{
+	*w = (struct words){.error = "out of memory"};
+	return compile(text, r, w);
+}
+
+void
+rules_observe(const struct rules *r, const struct rules_observer *o)
+{
+	struct rules again;
+	size_t len;
+	const char *text = rules_text(r, &len);
+	char *copy = strndup(text, len);
+
+	if (copy != NULL)
+		free(compile(copy, &again, &(struct words){.observer = o}));
+	free(copy);
 }
 
 void

@@ -18,12 +18,15 @@
 
 /* words.c */
 
+struct rules_observer;
+
 /* The tokenizer state for one line of access rules: wesher-rules(7). */
 struct words {
 	char *rest; /* the unread part of the line; reading changes it */
 	unsigned
 	    line; /* counted from 1; 0: the error is about the whole file */
 	char error[240];
+	const struct rules_observer *observer; /* or NULL */
 	bool
 	    has_intent; /* rules_compile() has met a `pass` or a `test` line. */
 };
@@ -34,6 +37,8 @@ struct party {
 	bool has_key;
 	uint8_t key[WG_KEY_LEN];
 	struct ipaddr addr; /* set only for a host outside the mesh */
+	/* What the filtering host doubts: wesher-priv(8), Access rules. */
+	bool is_unadmitted, name_is_taken, key_is_unproven;
 };
 
 /* A hypothetical packet to test against the rules. */
@@ -41,7 +46,7 @@ struct query {
 	struct party from, to;
 	/* The subnet router for to.addr. If its name is NULL, any router matches. */
 	struct party router;
-	uint8_t proto;
+	uint8_t proto; /* IPPROTO_ICMP stands for a ping in both families */
 	uint16_t port;
 };
 
@@ -53,7 +58,7 @@ bool words_unexpected(struct words *w, const char *word, const char *expected);
 bool words_expect(struct words *w, const char *keyword);
 bool words_end(struct words *w);
 
-/* Read "from A to B tcp|udp PORT" up to the end. The names point into the line. */
+/* Read "from A to B tcp|udp PORT" or "from A to B icmp" up to the end. The names point into the line. */
 bool words_parse_query(struct words *w, struct query *q);
 
 /* compile.c */
@@ -64,6 +69,16 @@ bool words_parse_query(struct words *w, struct query *q);
  * w has the line and the message.
  */
 uint8_t *rules_compile(const char *text, struct rules *r, struct words *w);
+/* Is told of each word that stands for members, and of each test. */
+struct rules_observer {
+	void (*word)(
+	    void *arg, unsigned line, const char *word, const struct rule *x);
+	void (*test)(
+	    void *arg, unsigned line, const struct query *q, bool passes);
+	void *arg;
+};
+/* Read the text within a document again. */
+void rules_observe(const struct rules *r, const struct rules_observer *o);
 /* Sign the document b, which r describes, with an Ed25519 secret key. */
 void rules_sign(uint8_t *b, const struct rules *r,
     const uint8_t mesh[MESH_ID_LEN], const uint8_t *secret);
@@ -182,10 +197,55 @@ uint32_t rules_load(struct ruleset *rs, char *reply, size_t len);
 /* The first line of the text that lets the packet pass; 0: there is none. */
 unsigned rules_verdict(const struct rules *r, const struct query *q);
 
+/* A class of packets, with any protocol and port. NULL in both fields of an end, or as the
+ * router, stands for anybody. 0.0.0.0/0 stands for what an exit node carries. */
+struct reach {
+	const struct party *from, *router;
+	const struct ipnet *from_net, *to_net;
+};
+/* Does any line let one of these packets pass? */
+bool rules_reach(const struct rules *r, const struct reach *reach);
+
 /* The source text within a document, which is not NUL-terminated. */
 const char *rules_text(const struct rules *r, size_t *len);
 /* The length of the line at the start of a text, and where the next one begins. */
 size_t rules_line(const char *text, size_t len, size_t *next);
+
+/* host_model.c */
+
+struct host_model {
+	struct party self;
+	uint16_t cluster_port; /* 0: not known */
+	const struct route_options *roles; /* NULL: it may route anything */
+	/* Its addresses outside of the mesh as the members see them, with netmasks. */
+	const struct ipnet *addrs;
+	size_t naddrs;
+	const struct rules *signed_rules, *local_rules; /* or NULL */
+	bool denies; /* It is default deny. */
+};
+
+/* The first packet of a connection, as one host sees it. */
+struct first_packet {
+	struct query query;
+	/* A container is masqueraded by its host, and a LAN is not. */
+	enum { FROM_TUNNEL, FROM_HOST, FROM_CONTAINER, FROM_LAN } ingress;
+	/* TO_HOST is the overlay address. TO_TUNNEL is all that a different member routes. */
+	enum { TO_HOST, TO_OWN_DEVICE, TO_TUNNEL, TO_ADDRESS } recipient;
+	bool is_trusted; /* --trust-iface names the incoming interface. */
+};
+
+struct verdict {
+	bool passes;
+	const char *why; /* NULL if a line lets it pass */
+	/* That line, or one that would if a name or key were proven; otherwise 0. */
+	unsigned line;
+	const struct rules *rules;
+};
+
+struct verdict
+packet_verdict(const struct host_model *h, const struct first_packet *p);
+/* The verdict of a receiving host of which only its rules are known. r may be NULL. */
+struct verdict rules_test(const struct rules *r, const struct query *q);
 
 /* entitled_names.c */
 

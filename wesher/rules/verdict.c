@@ -1,5 +1,4 @@
-/* Predicts whether the rules pass a packet, for `test` lines and `wesher rules
- * explain`. */
+/* Searches a document of access rules for the lines that let packets pass. */
 #include "wesher/rules/rules_int.h"
 
 static bool
@@ -51,6 +50,39 @@ rules_verdict(const struct rules *r, const struct query *q)
 			first = line;
 	}
 	return first;
+}
+
+static bool
+matches_net(const struct rule *x, const struct ipnet *net)
+{
+	if (x->kind != RULE_NETWORK || !ipnet_overlaps(&x->net, net))
+		return false;
+	return net->bits != 0 || !ipaddr_bypasses_exit(&x->net.ip);
+}
+
+bool
+rules_reach(const struct rules *r, const struct reach *reach)
+{
+	bool is_source[RULES_RECORDS_MAX] = {0},
+	     is_target[RULES_RECORDS_MAX] = {0};
+	const struct rule *x;
+
+	for (x = r->v; x < r->v + r->n; x++) {
+		is_source[ntohs(x->group)] |=
+		    reach->from != NULL ? matches_party(x, reach->from)
+					: reach->from_net == NULL ||
+					      matches_net(x, reach->from_net);
+		is_target[ntohs(x->group)] |=
+		    reach->to_net == NULL ||
+		    (matches_net(x, reach->to_net) &&
+			(reach->router == NULL ||
+			    allows_router(r, x, reach->router)));
+	}
+	for (x = r->v; x < r->v + r->n; x++)
+		if (x->kind == RULE_PASS && is_target[ntohs(x->group)] &&
+		    is_source[ntohs(x->other)])
+			return true;
+	return false;
 }
 
 const char *

@@ -105,8 +105,8 @@ parse_key_word(struct words *w, const char *word, uint8_t key[WG_KEY_LEN])
 	       words_unexpected(w, word, "key: and a WireGuard public key");
 }
 
-bool
-parse_member_word(struct words *w, const char *word, struct rule *x)
+static bool
+parse_member(struct words *w, const char *word, struct rule *x)
 {
 	const size_t len = strspn(word, NAME_LETTERS);
 	struct ipaddr addr;
@@ -134,6 +134,16 @@ parse_member_word(struct words *w, const char *word, struct rule *x)
 		return words_unexpected(w, word,
 		    "a name of up to 64 characters, perhaps with * at its end");
 	memcpy(x->name, word, len);
+	return true;
+}
+
+bool
+parse_member_word(struct words *w, const char *word, struct rule *x)
+{
+	if (!parse_member(w, word, x))
+		return false;
+	if (w->observer != NULL)
+		w->observer->word(w->observer->arg, w->line, word, x);
 	return true;
 }
 
@@ -166,18 +176,23 @@ static bool
 read_query_host(struct words *w, const char *keyword, struct party *p)
 {
 	const char *word;
+	struct rule x;
 
 	if (!words_expect(w, keyword))
 		return false;
 	word = words_next(w, false);
-	if ((p->has_key = is_key(word)))
-		return parse_key_word(w, word, p->key);
 	if (ipaddr_parse(word, &p->addr) == 0)
 		return true;
-	p->name = word;
-	return (word_is_name(word) && !word_is(word, "any")) ||
-	       words_unexpected(
-		   w, word, "the name, key or address of one host");
+	if (!is_key(word) && (!word_is_name(word) || word_is(word, "any")))
+		return words_unexpected(
+		    w, word, "the name, key or address of one host");
+	if (!parse_member_word(w, word, &x))
+		return false;
+	if ((p->has_key = x.kind == RULE_KEY))
+		memcpy(p->key, x.key, WG_KEY_LEN);
+	else
+		p->name = word;
+	return true;
 }
 
 bool
@@ -188,8 +203,12 @@ words_parse_query(struct words *w, struct query *q)
 
 	memset(q, 0, sizeof(*q));
 	if (!read_query_host(w, "from", &q->from) ||
-	    !read_query_host(w, "to", &q->to) ||
-	    !parse_protocol_word(w, words_next(w, false), &q->proto))
+	    !read_query_host(w, "to", &q->to))
+		return false;
+	q->proto = IPPROTO_ICMP;
+	if (word_is(word = words_next(w, false), "icmp"))
+		return words_end(w);
+	if (!parse_protocol_word(w, word, &q->proto))
 		return false;
 	if (!check_number(word = words_next(w, false), 1, 65535, &port))
 		return words_unexpected(w, word, "one port from 1 to 65535");

@@ -47,6 +47,15 @@ test_taken(void **state)
 	assert_true(c.ranges.uses_exit_node && o.nwarn == 0);
 	assert_int_equal(parse("--exit-node vps"), 0);
 	assert_non_null(strstr(o.warn[0], "--dns"));
+	assert_int_equal(
+	    parse(
+		"--advertise-routes "
+		"172.29.1.1=192.168.1.1,192.168.1.0/24,172.29.1.1=192.168.1.1"),
+	    0);
+	assert_true(c.ranges.nadvertised == 2 && c.ranges.nmapped == 1);
+	assert_string_equal(
+	    ipnet_str(real_network(&c.ranges, c.ranges.advertised), buf),
+	    "192.168.1.1/32");
 	assert_int_equal(parse("device add phone --full-tunnel"), 0);
 	assert_string_equal(o.name, "phone");
 }
@@ -78,6 +87,18 @@ test_refused(void **state)
 	    {"--exit-node a --dns 127.0.0.53", "--dns 127.0.0.53: expected"},
 	    {"--dns 192.0.2.53", "only be used with --exit-node or --gateway"},
 	    {"--no-snat", "only be used with --advertise-routes"},
+	    {"--advertise-routes 172.29.1.0/24=192.168.0.0/16",
+		"same family and length"},
+	    {"--advertise-routes 172.29.1.0/24=", "expected a network"},
+	    {"--advertise-routes 172.29.1.0/24=127.0.0.0/24", "not unicast"},
+	    {"--advertise-routes 172.29.1.1=192.168.1.1 --no-snat",
+		"with a mapped network"},
+	    {"--advertise-routes 172.29.1.1=192.168.1.1,172.29.0.0/16",
+		"overlaps 172.29.1.1/32"},
+	    {"--advertise-routes 172.29.1.1,172.29.1.1=192.168.1.1",
+		"overlaps 172.29.1.1/32"},
+	    {"--trust-iface *", "like br-*"},
+	    {"--trust-iface br*0", "like br-*"},
 	    {"device add", "device add: missing NAME"},
 	    {"device add my/phone", "device my/phone: expected a host name"},
 	    {"device add a b", "b: unexpected argument"},

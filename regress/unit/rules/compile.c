@@ -35,7 +35,7 @@ line_for(const char *query)
 
 	strlcpy(w.rest = text, query, sizeof(text));
 	assert_true(words_parse_query(&w, &q));
-	return rules_verdict(&r, &q);
+	return rules_test(&r, &q).line;
 }
 
 static void
@@ -142,7 +142,10 @@ errors_name_their_line(void **state)
 	    {"test pass to b tcp 1", "\"from\""},
 	    {"test pass from any to b tcp 1", "one host"},
 	    {"test pass from a to b* tcp 1", "one host"},
-	    {"test pass from a to b icmp 1", "tcp or udp"},
+	    {"test pass from a to b sctp 1", "tcp or udp"},
+	    {"test pass from a to b icmp 1", "the end of the line"},
+	    {"test block from a to b icmp", "always open"},
+	    {"test pass from a to 224.0.0.1 udp 1", "broadcast"},
 	    {"test pass from a to b tcp 1-2", "one port"},
 	    {"pass to db", "\"from\""},
 	    {"pass from a to 10.0.0.0/8", "an address"},
@@ -213,6 +216,31 @@ packets_pass_only_their_routers(void **state)
 }
 
 static void
+reach_of_networks(void **state)
+{
+	const struct ipnet lan = {{4, {10, 1}}, 16},
+			   part = {{4, {10, 1, 2}}, 24},
+			   other = {{4, {10, 2}}, 16}, all = {.ip.len = 4};
+	const struct party ci = {.name = "ci"}, a = {.name = "a"};
+
+	(void)state;
+	assert_true(compiles("network site 10.1.0.0/20 via a\n"
+			     "network outside internet\n"
+			     "pass from ci to @site tcp 22\n"
+			     "pass from @site to @outside\n"));
+	assert_true(rules_reach(&r, &(struct reach){&ci, &a, .to_net = &lan}));
+	assert_true(rules_reach(&r, &(struct reach){.to_net = &part}));
+	assert_true(
+	    rules_reach(&r, &(struct reach){.from_net = &lan, .to_net = &all}));
+	assert_false(
+	    rules_reach(&r, &(struct reach){&ci, &ci, .to_net = &lan}));
+	assert_false(rules_reach(&r, &(struct reach){&ci, .to_net = &all}));
+	assert_false(rules_reach(&r, &(struct reach){.to_net = &other}));
+	assert_false(rules_reach(&r, &(struct reach){.from_net = &other}));
+	assert_false(rules_reach(&r, &(struct reach){.from = &a}));
+}
+
+static void
 limit(void **state)
 {
 	static char text[RULES_RECORDS_MAX * 16];
@@ -249,7 +277,8 @@ main(void)
 	    cmocka_unit_test(tests_in_the_text),
 	    cmocka_unit_test(version_and_text),
 	    cmocka_unit_test(packets_pass_only_their_routers),
-	    cmocka_unit_test(limit), cmocka_unit_test(text_too_long)};
+	    cmocka_unit_test(reach_of_networks), cmocka_unit_test(limit),
+	    cmocka_unit_test(text_too_long)};
 
 	return cmocka_run_group_tests_name("rules_compile", tests, NULL, NULL);
 }
