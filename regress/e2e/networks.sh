@@ -3,7 +3,7 @@
 #	wire_add BRIDGE                  a network in sw that sw does not route
 #	plug NAME IFACE BRIDGE ADDR/LEN  a further link of a host
 #	machine_add NAME BRIDGE ADDR/LEN [GATEWAY]  a host with one link
-#	container_add NAME HOST          as Docker makes it: 172.17.0.2, port 22 at 2222
+#	container_add NAME HOST [IFACE]  as Docker makes it: 172.17.0.2, port 22 at 2222
 #	device_up NAME FILE              use the configuration that `wesher device add` printed
 #	forwarding NAME 0|1
 #	listens NAME [PORT...]           a TCP server (22) that tells clients their address
@@ -50,16 +50,18 @@ device_up() { # NAME FILE
 	    done"
 }
 
-container_add() { # NAME HOST
+container_add() { # NAME HOST [IFACE]
+	c_iface=${3:-eth9}
 	wire_add "c-$2"
 	plug "$2" eth9 "c-$2" 172.17.0.1/16
+	[ $# -lt 3 ] || on "$2" sh -c "ip link set eth9 down name $3; ip link set $3 up"
 	machine_add "$1" "c-$2" 172.17.0.2/16 172.17.0.1
 	forwarding "$2" 1
-	on "$2" nft 'add table ip docker
+	on "$2" nft "add table ip docker
 	    add chain ip docker in { type nat hook prerouting priority -100; }
 	    add chain ip docker out { type nat hook postrouting priority 100; }
-	    add rule ip docker in iifname != eth9 tcp dport 2222 dnat to 172.17.0.2:22
-	    add rule ip docker out iifname eth9 oifname != eth9 masquerade'
+	    add rule ip docker in iifname != $c_iface tcp dport 2222 dnat to 172.17.0.2:22
+	    add rule ip docker out iifname $c_iface oifname != $c_iface masquerade"
 }
 
 listens() { # NAME [PORT...]
