@@ -19,6 +19,8 @@ static struct logfwd logfwd;
 static struct awake awake;
 static bool removing, boundary_closed;
 static int64_t kill_at;
+/* Without notices of nftables, poll whenever the process is awake anyway. */
+static struct bucket table_polls = {.rate = 1, .burst = 1};
 
 void
 loop_clock(struct priv *p)
@@ -141,7 +143,8 @@ serve(struct loop *l, struct pollfd *pf)
 		pf[P_LOG].fd = -1;
 	if (pf[P_SIGNAL].revents)
 		on_signal(l);
-	if (pf[P_TABLE].revents)
+	if (pf[P_TABLE].revents ||
+	    (pf[P_TABLE].fd == -1 && bucket_take(&table_polls, p->env.now)))
 		table_handle_events(p);
 	if (pf[P_RTNL].revents)
 		on_rtnl_events(p);

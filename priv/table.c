@@ -102,8 +102,13 @@ table_try_load(struct priv *p, bool falls_back)
 	t->falls_back = falls_back;
 	if (t->nroutes > 0 || filters)
 		err = nftables_load(write_table, p);
-	else if (t->has_filter && (err = nftables_delete()) == -EPERM)
-		err = 0; /* another program owns the table */
+	else if (t->has_filter &&
+		 ((err = nftables_delete()) == -EPERM || err == -ENOENT))
+		err = 0; /* another program owns the table, or has deleted it */
+	if (err == -EMSGSIZE && err != t->error)
+		log_warnx("the access rules are too large to load: in a "
+			  "container, set net.core.wmem_max=16777216 on its "
+			  "host, and restart wesher\tevent=kernel-error");
 	if (err != 0)
 		return err;
 	if (t->is_cut)
@@ -124,7 +129,7 @@ table_load(struct priv *p)
 
 	if (err == 0)
 		return 0;
-	if (err != t->error && p->state != PS_START)
+	if (err != t->error && err != -EMSGSIZE && p->state != PS_START)
 		log_warnx(
 		    "cannot load the nftables table: %s; tried again until "
 		    "it works\tevent=kernel-error",
@@ -164,9 +169,16 @@ table_deny(struct priv *p, bool on)
 void
 table_handle_events(struct priv *p)
 {
-	if (!nftables_event_drain() ||
-	    (p->table.nroutes == 0 && !policy_filters(&p->env)))
+	if (!nftables_event_drain())
 		return;
+	/* A saved ruleset can bring back a table, or only its access rules. */
+	if (p->table.nroutes == 0 && !policy_filters(&p->env)) {
+		if (p->state != PS_START && nftables_delete() == 0)
+			log_warnx("deleted an old nftables table that a "
+				  "firewall has restored\tevent=repaired");
+		return;
+	}
+	p->table.has_filter |= nftables_counter(NFT_BLOCKED, &(uint64_t){0});
 	p->table.is_loaded = false;
 	if (!bucket_take(&p->rule_notices, p->env.now) || table_load(p) != 0)
 		schedule_net(p);

@@ -1,5 +1,5 @@
-/* The nftables table of this mesh, through netlink. No other table is read or
- * changed. The table has no owner flag, so it outlives this process. */
+/* The nftables table of this mesh, through netlink. No other table is changed.
+ * The table has no owner flag, so it outlives this process. */
 #include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -19,6 +19,10 @@ static struct nft empty_batch; /* only the name of the table */
  * Subscribe to changes by other programs. This process's own changes are
  * filtered out: they would overflow the socket, and an overflow counts as a
  * foreign change.
+ *
+ * While anybody subscribes, the kernel allocates a notice for each element of a
+ * new set (nf_tables_setelem_notify), and sends none before the last. That slows
+ * down a firewall with a large blocklist, so hosts without a table only poll.
  */
 static int
 watch_foreign_changes(void)
@@ -30,6 +34,10 @@ watch_foreign_changes(void)
 	    BPF_STMT(BPF_RET | BPF_K, UINT32_MAX)};
 	const struct sock_fprog filter = {sizeof(code) / sizeof(code[0]), code};
 
+	/* In a user namespace only the first call works, and net.core.wmem_max
+	 * limits it. */
+	(void)setsockopt(nl_fd(&requests), SOL_SOCKET, SO_SNDBUF,
+	    &(int){BATCH_BYTES_MAX}, sizeof(int));
 	(void)setsockopt(nl_fd(&requests), SOL_SOCKET, SO_SNDBUFFORCE,
 	    &(int){BATCH_BYTES_MAX}, sizeof(int));
 	if (nl_open(&events, NETLINK_NETFILTER) == -1 ||
@@ -84,13 +92,51 @@ send_batch(bool recreate, void (*write)(struct nft *, void *), void *arg)
 }
 
 /* Check for the table before deleting it, because a failed batch is slow. */
-static bool
-table_exists(void)
+static int
+find_table(void)
 {
 	struct nft n = empty_batch;
 
 	nft_message(&n, NFT_MSG_GETTABLE, NLM_F_ACK);
-	return send_and_free(&n) == 0;
+	return send_and_free(&n);
+}
+
+/* The dump has the chains of all tables. The use count of a chain is the sum of
+ * its rules and the jumps to it. */
+static int
+unused_cb(const struct nlmsghdr *nlh, void *n)
+{
+	struct nlattr *tb[NFTA_CHAIN_USE + 1];
+	char table[sizeof(empty_batch.table)] = "";
+	uint64_t handle;
+
+	nl_attrs(nlh, sizeof(struct nfgenmsg), tb, NFTA_CHAIN_USE + 1);
+	if (nl_get(
+		tb[NFTA_CHAIN_TABLE], table, strlen(empty_batch.table) + 1) &&
+	    memcmp(table, empty_batch.table, sizeof(table)) == 0 &&
+	    nl_get(tb[NFTA_CHAIN_HANDLE], &handle, sizeof(handle)) &&
+	    nl_u32(tb[NFTA_CHAIN_USE]) == 0) {
+		nft_message(n, NFT_MSG_DELCHAIN, NLM_F_NONREC);
+		nft_attr(n, NFTA_CHAIN_HANDLE, &handle, sizeof(handle));
+	}
+	return MNL_CB_OK;
+}
+
+/* A load only empties the chains of earlier options, releases and saved
+ * rulesets. If their deletion fails, the next load tries again. */
+static void
+delete_unused_chains(void)
+{
+	struct nft dump = empty_batch, n = empty_batch;
+
+	nft_message(&dump, NFT_MSG_GETCHAIN, NLM_F_DUMP);
+	nft_message(&n, NFNL_MSG_BATCH_BEGIN, 0);
+	if (!dump.failed)
+		(void)nl_dump(&requests, (void *)dump.b, unused_cb, NULL, &n);
+	free(dump.b);
+	nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_ACK);
+	nft_message(&n, NFNL_MSG_BATCH_END, 0);
+	(void)send_and_free(&n);
 }
 
 /* Keep the chains if possible: if they are recreated, a packet could miss both
@@ -100,13 +146,16 @@ nftables_load(void (*write)(struct nft *n, void *arg), void *arg)
 {
 	const int err = send_batch(false, write, arg);
 
-	return err != 0 && table_exists() ? send_batch(true, write, arg) : err;
+	if (err == 0)
+		delete_unused_chains();
+	return err != 0 && find_table() == 0 ? send_batch(true, write, arg)
+					     : err;
 }
 
 int
 nftables_delete(void)
 {
-	return table_exists() ? send_batch(true, NULL, NULL) : 0;
+	return find_table() == 0 ? send_batch(true, NULL, NULL) : -ENOENT;
 }
 
 static int
@@ -146,9 +195,13 @@ nftables_event_fd(void)
 bool
 nftables_event_drain(void)
 {
+	static int last_poll;
 	bool changed = false;
 	ssize_t n;
 
+	/* A kernel without nftables would run modprobe for each request. */
+	if (events.sock == NULL)
+		return last_poll != -EINVAL && (last_poll = find_table()) == 0;
 	while ((n = nl_receive(&events, 0)) >= 0 || n == -ENOBUFS)
 		changed |= n < 0 ||
 			   memmem(events.buf, (size_t)n, empty_batch.table,
