@@ -21,14 +21,14 @@
 int nftables_open(const char *interface, bool watch);
 /* Atomically replace all rules of the table by those that write() adds. */
 int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
-/* Delete the table, if there is one. */
+/* Delete the table. -ENOENT: there is none. */
 int nftables_delete(void);
 /* Read a named counter of the table. False: there is no such counter. */
 bool nftables_counter(const char *name, uint64_t *packets);
 /* The socket for notifications, or -1. */
 int nftables_event_fd(void);
 /* Read the pending notifications. Could another program have changed the
- * table? */
+ * table? Without `watch`: does the table exist? */
 bool nftables_event_drain(void);
 
 /* rtnl.c */

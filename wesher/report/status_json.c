@@ -399,6 +399,10 @@ why_default_deny(const struct ruleset *rs, char buf[NOTE_SIZE])
 	if (rs->filter_error == EPERM)
 		return "a different program owns wesher's nftables table: find "
 		       "it with `nft list ruleset`, and stop it";
+	if (rs->filter_error == EMSGSIZE)
+		return "the access rules are too large to load: in a "
+		       "container, set net.core.wmem_max=16777216 on its host, "
+		       "and restart wesher";
 	if (rs->filter_error != 0)
 		snprintf(buf, NOTE_SIZE,
 		    "the kernel refuses the nftables table: %s; see NFTABLES "
