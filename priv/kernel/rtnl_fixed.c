@@ -157,8 +157,7 @@ rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 
 	/* If listing fails, the routes are simply added again. */
 	nfound = 0;
-	collect_routes(AF_INET, RTNL_PROTOCOL);
-	collect_routes(AF_INET6, RTNL_PROTOCOL);
+	collect_routes(AF_UNSPEC, RTNL_PROTOCOL);
 	for (i = 0; i < n; i++)
 		if (!is_in_list(&want[i], found, nfound) &&
 		    (r = change_route(RTM_NEWROUTE, ifindex, &want[i])) != 0 &&

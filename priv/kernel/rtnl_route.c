@@ -134,6 +134,7 @@ rtnl_routes(unsigned ifindex, const struct ipaddr *src,
 }
 
 struct route_list {
+	uint8_t family;
 	uint32_t table;
 	unsigned ifindex; /* 0: unreachable routes */
 	struct rtnl_change *v;
@@ -144,7 +145,7 @@ static bool
 is_listed(const struct route_list *l, const struct rtmsg *rtm,
     struct nlattr *const *tb, const struct ipaddr *dst)
 {
-	if (nl_u32(tb[RTA_TABLE]) != l->table ||
+	if (rtm->rtm_family != l->family || nl_u32(tb[RTA_TABLE]) != l->table ||
 	    (rtm->rtm_flags & RTM_F_CLONED))
 		return false;
 	if (l->ifindex == 0)
@@ -190,7 +191,8 @@ list_restart(void *arg)
 	l->n = l->base;
 }
 
-/* Old kernels ignore the filter, so list_cb() checks again. */
+/* Old kernels ignore the filter, and one without IPv6 answers for AF_INET6 with all
+ * families, so list_cb() checks again. */
 static int
 list_family(struct route_list *l, uint8_t family)
 {
@@ -198,7 +200,7 @@ list_family(struct route_list *l, uint8_t family)
 	struct rtmsg *rtm = mnl_nlmsg_put_extra_header(nlh, sizeof(*rtm));
 	int r;
 
-	rtm->rtm_family = family;
+	rtm->rtm_family = l->family = family;
 	mnl_attr_put_u32(nlh, RTA_TABLE, l->table);
 	if (l->ifindex == 0) {
 		rtm->rtm_protocol = RTNL_PROTOCOL;
