@@ -360,6 +360,7 @@ install: all
 	    $(DESTDIR)$(TMPFILESDIR)/wesher.conf
 	install -m 644 dist/systemd/userspace.conf dist/systemd/low-port.conf \
 	    dist/systemd/credential.conf dist/systemd/networkd.network \
+	    dist/systemd/networkd.conf \
 	    dist/networkmanager.conf dist/grafana/wesher.json \
 	    dist/prometheus/alerts.yml $(DESTDIR)$(DATADIR)
 	@for f in openrc/wesher openrc/wesher.confd runit/wesher/run \
