@@ -3,6 +3,7 @@
  * They depend only on the options, so the command writes them and wesher-priv just passes
  * them to the kernel. packet_verdict() must predict what they do.
  */
+#include <netinet/ip_icmp.h>
 #include <netinet/tcp.h>
 
 #include "wesher/launch/launch_int.h"
@@ -157,6 +158,21 @@ to_mesh_chain(
 	drop_the_rest(n, c);
 }
 
+/* A gateway forwards packets to the interface that they came from, so the kernel would
+ * tell the senders of a shorter way. No sysctl of a single interface prevents that. */
+static void
+drop_redirects(struct nft *n, const char *interface)
+{
+	const char *const c = "no_redirects";
+
+	nft_chain(n, c, "filter", NF_INET_LOCAL_OUT, FILTER);
+	rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
+	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_ICMP);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
+	nft_cmp(n, NFT_CMP_EQ, &(uint8_t){ICMP_REDIRECT}, 1);
+	nft_verdict(n, NF_DROP, NULL);
+}
+
 void
 forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
@@ -173,6 +189,8 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 	}
 	if (r->is_exit_node || (r->nadvertised > 0 && !r->no_snat))
 		masquerade(n, pol->interface, r);
+	if (r->is_gateway)
+		drop_redirects(n, pol->interface);
 	if (r->nmapped > 0)
 		map_networks(n, pol->interface, r);
 	if (r->uses_exit_node)
