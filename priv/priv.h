@@ -558,8 +558,10 @@ void device_remove_peers(unsigned ifindex);
 
 /* subnets.c */
 
-/* Does this accepted prefix have routes to the interface at present? */
-bool subnets_has_route(const struct policy_env *e, const struct ipnet *prefix);
+/* The length of the shortest route of the main table that may serve this accepted
+ * prefix; 0 if the prefix has no routes to the interface at present. */
+uint8_t
+subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix);
 /* Set the routes of the accepted prefixes. Returns how many there were, or -errno
  * (logged). */
 int subnets_set(struct priv *p);

@@ -19,7 +19,7 @@
 
 #include "priv/priv.h"
 
-_Static_assert(RTNL_RULES_MAX >= 24 + 4 * CONF_PORTS + 3 * ACCEPTED_MAX,
+_Static_assert(RTNL_RULES_MAX >= 28 + 4 * CONF_PORTS + 3 * ACCEPTED_MAX,
     "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
@@ -42,7 +42,8 @@ is_bound_off_uplink(const struct policy_env *e)
 }
 
 /* Let local packets that match r bypass the VPN: they use a specific route of
- * the main table if there is one, or else the uplink's default route. */
+ * the main table if there is one, or else the uplink's default route. Its copy is
+ * the last resort, because the kernel stores a path MTU with the original route. */
 static void
 add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 {
@@ -53,7 +54,7 @@ add_bypass(struct rtnl_rules *w, struct rtnl_rule r)
 	r.dport.last -= r.dport.last == UINT16_MAX;
 	r.local = true;
 	r.table = RT_TABLE_MAIN;
-	r.min_bits = RTNL_NETWORK_BITS;
+	r.min_bits = w->uses_main_default ? 0 : RTNL_NETWORK_BITS;
 	r.skips_tunnels = w->has_prefixes;
 	w->rule[w->n++] = r;
 	r.table = rtnl_mesh_id;
@@ -170,17 +171,33 @@ add_accepted_prefix_rules(const struct policy_env *e, struct rtnl_rules *w)
 	const struct accepted_prefix *g;
 
 	for (g = r->v; g < r->v + r->n; g++)
-		if (subnets_has_route(e, &g->net)) {
+		if (subnets_route_bits(e, &g->net) != 0) {
 			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,
 			    .table = RTNL_EXIT_TABLE,
 			    .min_bits = g->net.bits};
 			w->rule[w->n] = w->rule[w->n - 1];
+			w->rule[w->n].min_bits = subnets_route_bits(e, &g->net);
 			w->rule[w->n++].table = RT_TABLE_MAIN;
 		}
 	for (g = r->v; g < r->v + r->n; g++)
-		if (subnets_has_route(e, &g->net))
+		if (subnets_route_bits(e, &g->net) != 0)
 			w->rule[w->n++] = (struct rtnl_rule){
 			    .to = g->net, .refuse = true};
+}
+
+/* Before Linux 5.13, ip_route_me_harder() routes a redirected query without its
+ * protocol and ports. Other packets for that address keep the main table. */
+static void
+add_old_kernel_dns_rules(const struct ipaddr *dns, struct rtnl_rules *w)
+{
+	static const uint8_t protos[] = {
+	    IPPROTO_TCP, IPPROTO_UDP, IPPROTO_ICMP, 0};
+	size_t i;
+
+	for (i = 0; i < sizeof(protos); i++)
+		w->rule[w->n++] = (struct rtnl_rule){.to = ipnet_host(dns),
+		    .proto = protos[i],
+		    .table = protos[i] != 0 ? RT_TABLE_MAIN : RTNL_EXIT_TABLE};
 }
 
 /* The exit node gets new connections, those from the overlay address, and forwarded
@@ -205,6 +222,8 @@ add_exit_node_rules(const struct priv *p, struct rtnl_rules *w)
 		    .table = table, .from = w->self};
 	w->rule[w->n++] = (struct rtnl_rule){
 	    .table = table, .local = true, .invert = true};
+	if (dns->len != 0 && !in_private_nets(dns))
+		add_old_kernel_dns_rules(dns, w);
 }
 
 /* Install the routing rules of one address family. Returns 0 or -errno. */
@@ -225,6 +244,7 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	w.family = v6 ? AF_INET6 : AF_INET;
 	w.self = *policy_own_addr(e);
 	w.has_prefixes = has_prefixes;
+	w.uses_main_default = has_prefixes && up->leads_main;
 	w.always_install = bypass;
 	/* Make the marked lookups of rtnl_host_get() use the main table. */
 	w.rule[0] = (struct rtnl_rule){.table = RT_TABLE_MAIN, .marked = true};
@@ -244,7 +264,7 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 		rtnl_default_clear(w.family);
 		return n < 0 ? n : 0;
 	}
-	return n < 0 ? n : rtnl_default_set(up, p->wgkey->port);
+	return n < 0 ? n : rtnl_default_set(up);
 }
 
 int

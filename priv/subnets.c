@@ -13,26 +13,33 @@
 
 #include "priv/priv.h"
 
-/* The widest network of this host that contains the prefix, or NULL. */
+/* The smallest network of this host that contains the prefix, or NULL. */
 static const struct ipnet *
 containing_lan(const struct policy_env *e, const struct ipnet *prefix)
 {
-	const struct ipnet *widest = NULL;
+	const struct ipnet *smallest = NULL;
 	const struct rtnl_own *o;
 
 	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
 		if (!o->hidden && !o->tunnel &&
 		    o->net.bits >= PREFIX_BITS_MIN &&
 		    ipnet_covers(&o->net, prefix) &&
-		    (widest == NULL || o->net.bits < widest->bits))
-			widest = &o->net;
-	return widest;
+		    (smallest == NULL || o->net.bits > smallest->bits))
+			smallest = &o->net;
+	return smallest;
 }
 
-/* The kernel prefers an equal or smaller local network by itself. For a wider local
- * network to win, the accepted prefix must have no route. */
-bool
-subnets_has_route(const struct policy_env *e, const struct ipnet *prefix)
+/* Is the prefix just the address of a gateway or a nameserver? */
+static bool
+is_needed_locally(const struct policy_env *e, const struct ipnet *prefix)
+{
+	return prefix->bits == prefix->ip.len * 8 &&
+	       (ipaddr_in(&prefix->ip, e->host.gw, e->host.ngw) ||
+		   ipaddr_in(&prefix->ip, e->dns, e->ndns));
+}
+
+uint8_t
+subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix)
 {
 	const struct route_options *r = &e->pol->ranges;
 	const struct ipnet *own = containing_lan(e, prefix);
@@ -40,8 +47,28 @@ subnets_has_route(const struct policy_env *e, const struct ipnet *prefix)
 
 	for (i = 0; i < r->nadvertised; i++)
 		if (ipnet_covers(&r->advertised[i], prefix))
-			return false;
-	return prefix->bits != 0 && (own == NULL || own->bits == prefix->bits);
+			return 0;
+	return own == NULL		      ? prefix->bits
+	       : is_needed_locally(e, prefix) ? 0
+					      : own->bits;
+}
+
+/* Add a throw route for net if it is part of an accepted prefix that wins over a
+ * LAN. Returns the number of routes. */
+static size_t
+keep_local(const struct policy_env *e, struct ipnet net, struct rtnl_fixed *v)
+{
+	const struct route_options *r = &e->pol->ranges;
+	size_t i;
+
+	for (i = net.bits; i < net.ip.len * 8U; i++)
+		net.ip.b[i / 8] &= (uint8_t) ~(0x80 >> i % 8);
+	*v = (struct rtnl_fixed){net, RTN_THROW, true};
+	for (i = 0; i < r->n; i++)
+		if (ipnet_covers(&r->v[i].net, &net) &&
+		    containing_lan(e, &r->v[i].net) != NULL)
+			return 1;
+	return 0;
 }
 
 /* A more specific route through a gateway would win over an accepted prefix in the
@@ -68,7 +95,8 @@ override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 
 /* List the wanted routes in v. An accepted prefix falls back to a throw route,
  * because an unreachable route would also fail lookups bound to an
- * interface. */
+ * interface. A prefix within a LAN stays out of the main table, where WireGuard and
+ * the addresses that are kept local must find the LAN. */
 static size_t
 list_wanted_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
@@ -76,12 +104,24 @@ list_wanted_routes(const struct policy_env *e, struct rtnl_fixed *v)
 	const struct ipnet all = {.ip.len = 4};
 	size_t i, n = r->n > 0 ? override_gateway_routes(e, v) : 0;
 
-	for (i = 0; i < r->n; i++)
-		if (subnets_has_route(e, &r->v[i].net)) {
-			v[n++] = (struct rtnl_fixed){r->v[i].net, RTN_THROW, 0};
-			v[n++] = (struct rtnl_fixed){
-			    r->v[i].net, RTN_UNICAST, 0};
-		}
+	for (i = 0; i < e->host.ngw; i++)
+		n += keep_local(e, ipnet_host(&e->host.gw[i]), v + n);
+	for (i = 0; i < e->ndns; i++)
+		n += keep_local(e, ipnet_host(&e->dns[i]), v + n);
+	for (i = 0; i < e->host.nown; i++)
+		if (!e->host.own[i].hidden)
+			n += keep_local(e, e->host.own[i].net, v + n);
+	for (i = 0; i < r->n; i++) {
+		const struct ipnet net = r->v[i].net;
+		const uint8_t bits = subnets_route_bits(e, &net);
+		const bool in_lan = bits < net.bits;
+
+		if (bits == 0)
+			continue;
+		v[n++] = (struct rtnl_fixed){
+		    net, in_lan ? RTN_UNREACHABLE : RTN_THROW, in_lan};
+		v[n++] = (struct rtnl_fixed){net, RTN_UNICAST, in_lan};
+	}
 	if (!r->uses_exit_node)
 		return n;
 	for (i = 0; i < PRIVATE_NETS; i++)
@@ -152,17 +192,6 @@ weigh_route(void *arg, const struct ipnet *dst, bool is_usable)
 			    2 * MIN(dst->bits, v->net[i]->bits) + is_usable);
 }
 
-static bool
-is_private(const struct ipaddr *a)
-{
-	size_t i;
-
-	for (i = 0; i < PRIVATE_NETS; i++)
-		if (ipnet_contains(&private_nets[i], a))
-			return true;
-	return a->len == 16 && (a->b[0] & 0xfe) == 0xfc; /* RFC 4193 */
-}
-
 static void
 find_lacking_routes(const struct policy_env *e, struct priv_net *n)
 {
@@ -181,14 +210,15 @@ find_lacking_routes(const struct policy_env *e, struct priv_net *n)
 		memset(v.rank, 0, sizeof(v.rank));
 	for (o = e->host.own; o < e->host.own + e->host.nown; o++) {
 		weigh_route(&v, &o->net, o->is_plugged);
-		in_site |= o->net.ip.len == len && is_private(&o->net.ip) &&
+		in_site |= o->net.ip.len == len &&
+			   in_private_nets(&o->net.ip) &&
 			   rtnl_is_uplink(&e->host, o->ifindex);
 	}
 	n->lacks_default = r->is_exit_node && is_complete && !v.has_default;
 	for (i = 0; i < v.n; i++) {
 		had_route[i] |= v.rank[i] % 2;
 		by_default = v.has_default && !had_route[i] &&
-			     (in_site || !is_private(&v.net[i]->ip));
+			     (in_site || !in_private_nets(&v.net[i]->ip));
 		if (v.rank[i] != 0 ? v.rank[i] % 2 == 0
 				   : is_complete && !by_default)
 			n->lacks_route[i / 8] |= (uint8_t)(1 << i % 8);
@@ -212,7 +242,9 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 	if (r->nadvertised > 0 || r->is_exit_node)
 		find_lacking_routes(e, n);
 	for (i = 0; i < r->n; i++) {
-		if ((net = containing_lan(e, &r->v[i].net)) == NULL)
+		if ((net = containing_lan(e, &r->v[i].net)) == NULL ||
+		    (net->bits < r->v[i].net.bits &&
+			subnets_route_bits(e, &r->v[i].net) != 0))
 			continue;
 		n->is_local[i] = 1 + (net->bits < r->v[i].net.bits);
 		if (n->is_local[i] == 2 && p->net.is_local[i] != 2)

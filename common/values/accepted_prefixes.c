@@ -8,6 +8,17 @@ const struct ipnet private_nets[PRIVATE_NETS] = {{{4, {10}}, 8},
     {{4, {100, 64}}, 10}, {{4, {169, 254}}, 16}, {{4, {172, 16}}, 12},
     {{4, {192, 168}}, 16}, {{4, {224}}, 3}};
 
+bool
+in_private_nets(const struct ipaddr *a)
+{
+	size_t i;
+
+	for (i = 0; i < PRIVATE_NETS; i++)
+		if (ipnet_contains(&private_nets[i], a))
+			return true;
+	return a->len == 16 && (a->b[0] & 0xfe) == 0xfc; /* RFC 4193 */
+}
+
 const struct accepted_prefix *
 accepted_prefix_find(
     const struct route_options *r, const struct ipnet *net, const char *name)

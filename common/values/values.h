@@ -249,6 +249,8 @@ real_network(const struct route_options *r, const struct ipnet *advertised);
 /* The IPv4 destinations that bypass an exit node. */
 #define PRIVATE_NETS 6
 extern const struct ipnet private_nets[PRIVATE_NETS];
+/* Is the address in one of these, or a unique local one of IPv6? */
+bool in_private_nets(const struct ipaddr *a);
 
 static inline bool
 ipaddr_bypasses_exit(const struct ipaddr *a)

@@ -133,7 +133,7 @@ struct rtnl_fixed {
 #define RTNL_OVERRIDES_MAX 256 /* gateway routes that can be overridden */
 #define RTNL_FIXED_MAX                                          \
 	(2 * ACCEPTED_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + \
-	    ADVERTISED_MAX + 2)
+	    ADVERTISED_MAX + 2 * RTNL_OWN_MAX)
 /* Make these the only fixed routes. Returns how many existed before, or
  * -errno. */
 int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);
@@ -202,6 +202,7 @@ struct rtnl_uplink {
 	struct rtnl_route path; /* zeros: there is none */
 	struct ipaddr probe_addr; /* an internet address that uses this route */
 	bool is_diverted; /* a VPN diverts the packets of this route */
+	bool leads_main; /* it is in the main table, and has no rival there */
 };
 
 /* IPv6 link-local addresses are left out, because they mean nothing without
@@ -254,7 +255,7 @@ struct rtnl_rule {
 	uint8_t pad[2];
 };
 
-#define RTNL_RULES_MAX 480
+#define RTNL_RULES_MAX 484
 
 struct rtnl_rules {
 	uint8_t family;
@@ -262,6 +263,7 @@ struct rtnl_rules {
 	/* Install the rules even if no other program's rule diverts traffic. */
 	bool always_install;
 	bool has_prefixes; /* accepted prefixes are routed to the interface */
+	bool uses_main_default; /* see rtnl_uplink.leads_main */
 	size_t n;
 	struct rtnl_rule rule[RTNL_RULES_MAX];
 };
@@ -273,12 +275,8 @@ struct rtnl_rules {
  * or -errno.
  */
 int rtnl_rules_set(const struct rtnl_rules *want);
-/*
- * Copy the uplink's route to table rtnl_mesh_id, unless packets from that UDP
- * port already use the copy. Returns -EEXIST if they still do not use it
- * afterwards.
- */
-int rtnl_default_set(const struct rtnl_uplink *up, uint16_t port);
+/* Copy the uplink's route to table rtnl_mesh_id, unless the copy is there. */
+int rtnl_default_set(const struct rtnl_uplink *up);
 void rtnl_default_clear(uint8_t family);
 
 /* wg.c */

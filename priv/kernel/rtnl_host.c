@@ -251,9 +251,10 @@ consider_default(
 /* Do ordinary packets to the internet bypass this default route? A VPN that has
  * lost its server may reject them all. */
 static bool
-is_diverted(const struct candidate *c, bool v6)
+is_diverted(const struct candidate *c, bool v6, bool in_main)
 {
-	struct rtnl_query q = {.src = c->q.src, .entry = true};
+	struct rtnl_query q = {
+	    .src = c->q.src, .marked = in_main, .entry = true};
 	struct rtnl_route l;
 	size_t i, refused = 0;
 
@@ -340,7 +341,9 @@ read_uplink(struct host_scan *s, bool v6)
 		prefer_permanent_source(h, &l.src);
 	up->probe_addr = c.q.dst;
 	memcpy(&up->path, &l, sizeof(l));
-	up->is_diverted = c.entry.is_entry && is_diverted(&c, v6);
+	up->is_diverted = c.entry.is_entry && is_diverted(&c, v6, false);
+	up->leads_main = c.entry.table == RT_TABLE_MAIN && !c.entry.by_source &&
+			 !is_diverted(&c, v6, true);
 	if (l.gw.len != 0 && !ipaddr_is_linklocal(&l.gw))
 		h->gw[h->ngw++] = l.gw;
 	link = find_link(s, l.oif);

@@ -218,12 +218,11 @@ default_request(uint16_t type, uint16_t flags, uint8_t family, uint32_t table)
 }
 
 static int
-add_default(const struct rtnl_uplink *up)
+add_default(const struct rtnl_uplink *up, uint16_t how)
 {
 	const struct rtnl_route *to = &up->path;
-	struct nlmsghdr *nlh = default_request(RTM_NEWROUTE,
-	    NLM_F_CREATE | NLM_F_REPLACE, rtnl_family(&up->probe_addr),
-	    rtnl_mesh_id);
+	struct nlmsghdr *nlh = default_request(RTM_NEWROUTE, NLM_F_CREATE | how,
+	    rtnl_family(&up->probe_addr), rtnl_mesh_id);
 	struct rtmsg *rtm = mnl_nlmsg_get_payload(nlh);
 	struct rtnl_via via = {AF_INET6, {0}};
 	struct nlattr *metrics;
@@ -244,32 +243,18 @@ add_default(const struct rtnl_uplink *up)
 	return nl_ack(&rtnl_req, nlh);
 }
 
-/* Do packets from this UDP port use a copy of the uplink's route? */
-static bool
-uses_uplink_copy(const struct rtnl_uplink *up, uint16_t port)
-{
-	struct rtnl_query q = {
-	    .dst = up->probe_addr, .port = port, .entry = true};
-	struct rtnl_route l;
-
-	if (rtnl_route_get(&q, &l) != 0 || l.table != rtnl_mesh_id)
-		return false;
-	q.entry = false;
-	return rtnl_route_get(&q, &l) == 0 && l.oif == up->path.oif &&
-	       l.mtu == up->path.mtu && ipaddr_eq(&l.gw, &up->path.gw) &&
-	       (up->path.src.len == 0 || ipaddr_eq(&l.src, &up->path.src));
-}
-
+/* An unchanged copy is not replaced, since that would wake all other meshes. */
 int
-rtnl_default_set(const struct rtnl_uplink *up, uint16_t port)
+rtnl_default_set(const struct rtnl_uplink *up)
 {
-	int err;
+	static struct rtnl_route copied[2];
+	struct rtnl_route *last = &copied[up->probe_addr.len == 16];
+	const bool is_same = memcmp(last, &up->path, sizeof(*last)) == 0;
+	const int err = add_default(up, is_same ? NLM_F_EXCL : NLM_F_REPLACE);
 
-	if (uses_uplink_copy(up, port))
-		return 0;
-	if ((err = add_default(up)) != 0)
-		return err;
-	return uses_uplink_copy(up, port) ? 0 : -EEXIST;
+	if (err == 0)
+		memcpy(last, &up->path, sizeof(*last));
+	return err == -EEXIST ? 0 : err;
 }
 
 void

@@ -199,6 +199,14 @@ check_routes(void)
 }
 
 static void
+check_walked(void *arg, const struct ipnet *dst, bool is_usable)
+{
+	(void)arg;
+	(void)is_usable;
+	must(dst->ip.len == 4 || dst->ip.len == 16);
+}
+
+static void
 check_rules(void)
 {
 	struct rtnl_rules want = {.family = AF_INET,
@@ -214,7 +222,8 @@ check_rules(void)
 	(void)rtnl_rules_set(&want);
 	rtnl_mirror_set(7, how & 64);
 	rtnl_mirror_repair(7);
-	(void)rtnl_default_set(&up, 51820);
+	(void)rtnl_default_set(&up);
+	(void)rtnl_routes_walk(4, 7, check_walked, NULL);
 }
 
 static void

@@ -531,6 +531,75 @@ test_former_rules(void **state)
 	assert_int_equal(lines("ip route show table all proto 119"), 0);
 }
 
+static void
+accept_prefix(const char *net)
+{
+	assert_int_equal(
+	    ipnet_parse(net, &pol.ranges.v[pol.ranges.n++].net), 0);
+}
+
+/* The kernel stores a path MTU with the main table's route, not with a copy. */
+static void
+test_original_default_route(void **state)
+{
+	(void)state;
+	default_routes();
+	accept_prefix("192.168.75.0/24");
+	follow();
+	assert_uplink(FAR WG);
+	assert_false(goes(FAR WG, "table"));
+	sh(HALVES);
+	follow();
+	assert_uplink(FAR WG);
+}
+
+static void
+test_prefix_within_lan(void **state)
+{
+	(void)state;
+	accept_prefix("192.168.7.128/25");
+	accept_prefix("192.168.7.10/32");
+	accept_prefix("192.168.7.53/32");
+	priv.env.dns[priv.env.ndns++] = ip("192.168.7.53");
+	priv.env.dns[priv.env.ndns++] = ip("192.168.7.153");
+	sh("ip addr add 192.168.7.193/29 dev vpn");
+	follow();
+	default_routes(); /* DHCP can add a gateway within an accepted prefix. */
+	sh("ip route add 192.168.7.10 via 192.168.7.254 proto dhcp");
+	follow();
+	assert_true(goes("192.168.7.10", "dev t0"));
+	assert_true(goes("192.168.7.130", "dev t0"));
+	assert_true(goes("192.168.7.130 " WG, "130 dev lan0"));
+	assert_uplink("192.168.7.11");
+	assert_uplink("192.168.7.53");
+	assert_uplink("192.168.7.153");
+	assert_uplink("192.168.7.254");
+	assert_vpn("192.168.7.194");
+	assert_true(is_quiet_in(follow));
+	sh("ip link del t0");
+	assert_false(goes("192.168.7.130", "dev"));
+	routing_clear();
+	assert_int_equal(lines("ip route show table all proto 119"), 0);
+}
+
+static void
+test_exit_node_exceptions(void **state)
+{
+	(void)state;
+	default_routes();
+	accept_prefix("0.0.0.0/0");
+	pol.ranges.uses_exit_node = true;
+	pol.ranges.dns = ip("203.0.113.8");
+	pol.ranges.mapped[pol.ranges.nmapped++] = (struct mapped_network){
+	    {ip("172.29.1.0"), 24}, {ip("192.0.2.0"), 24}};
+	pol.ranges.advertised[pol.ranges.nadvertised++] =
+	    pol.ranges.mapped[0].offered;
+	follow();
+	assert_uplink("192.0.2.9");
+	assert_true(goes(FAR "ipproto tcp dport 443", "dev t0"));
+	assert_uplink(FAR "from 192.168.7.1 ipproto tcp sport 22 dport 40000");
+}
+
 static struct priv_net
 net_after(const char *command)
 {
@@ -646,7 +715,9 @@ main(void)
 	    T(test_members4), T(test_members6), T(test_only_members),
 	    T(test_copies), T(test_no_rivals), T(test_repair),
 	    T(test_priority_zero), T(test_foreign), T(test_former_rules),
-	    T(test_advertised_lan), T(test_advertised_behind_gateway),
+	    T(test_original_default_route), T(test_prefix_within_lan),
+	    T(test_exit_node_exceptions), T(test_advertised_lan),
+	    T(test_advertised_behind_gateway),
 	    T(test_advertised_with_many_routes)};
 
 	if (geteuid() != 0 || unshare(CLONE_NEWNET) == -1) {

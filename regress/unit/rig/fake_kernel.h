@@ -355,9 +355,8 @@ rtnl_mirror_set(unsigned ifindex, bool on)
 }
 
 int
-rtnl_default_set(const struct rtnl_uplink *up, uint16_t port)
+rtnl_default_set(const struct rtnl_uplink *up)
 {
-	(void)port;
 	fk.bypass = up->path.oif;
 	return 0;
 }

@@ -1,0 +1,12 @@
+#!/bin/sh
+# Under Debian 11's Linux 5.10: the scenarios of routes and access rules that run in a VM.
+cd "$(dirname "$0")/../.." || exit 1
+if [ "${LENGTH:-}" != long ]; then
+	echo "1..0 # SKIP only in make check-long"
+	exit 0
+fi
+scenarios=$(regress/lib/scenarios vm-check vm-more vm-long |
+    grep -E '^-$|/(routes|rules)/') || exit 1
+# shellcheck disable=SC2086
+exec regress/vm/run -k bullseye -t $((${LIMIT:-600} * 4)) -m 1536 -j 4 \
+    $scenarios build/unit/priv/routing
