@@ -189,6 +189,8 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 	}
 	if (r->is_exit_node || (r->nadvertised > 0 && !r->no_snat))
 		masquerade(n, pol->interface, r);
+	if (r->no_snat)
+		site_chains(n, pol);
 	if (r->is_gateway)
 		drop_redirects(n, pol->interface);
 	if (r->nmapped > 0)

@@ -40,7 +40,7 @@ int background_syslog(void);
  * is NULL or unusable. */
 int background_notify(const char *path);
 
-/* forwarding.c, exit_chains.c, filter_chains.c */
+/* forwarding.c, exit_chains.c, site_chains.c, filter_chains.c */
 
 /* The nftables chains that follow from the options. */
 
@@ -49,6 +49,8 @@ int background_notify(const char *path);
 void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the part of those chains that --exit-node needs. */
 void exit_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Write the part that --no-snat needs. */
+void site_chains(struct nft *n, const struct policy *pol);
 /* Write the chains that all access rules share. */
 void filter_chains(struct nft *n, const struct conf *conf);
 
