@@ -5,8 +5,9 @@ if [ "${LENGTH:-}" != long ]; then
 	echo "1..0 # SKIP only in make check-long"
 	exit 0
 fi
+# rules/default-deny needs the table flag "owner", which this kernel lacks.
 scenarios=$(regress/lib/scenarios vm-check vm-more vm-long |
-    grep -E '^-$|/(routes|rules)/') || exit 1
+    grep -E '^-$|/(routes|rules)/' | grep -v /default-deny) || exit 1
 # shellcheck disable=SC2086
 exec regress/vm/run -k bullseye -t $((${LIMIT:-600} * 4)) -m 1536 -j 4 \
     $scenarios build/unit/priv/routing
