@@ -22,10 +22,9 @@
 	.reported = default_reported, .connects = default_allowed
 
 static inline bool
-default_admits(void *arg, const struct slice *name, const struct ipport *at,
-    const struct slice *meta)
+default_admits(void *arg, const struct swim_announcement *a)
 {
-	(void)arg, (void)name, (void)at, (void)meta;
+	(void)arg, (void)a;
 	return true;
 }
 

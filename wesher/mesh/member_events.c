@@ -232,12 +232,11 @@ on_query_entry(void *arg, const struct swim_seen *e)
 }
 
 static bool
-on_admits(void *arg, const struct slice *name, const struct ipport *at,
-    const struct slice *meta)
+on_admits(void *arg, const struct swim_announcement *a)
 {
 	struct mesh *m = arg;
 
-	return admit_announcement(&m->trust, name, at, meta);
+	return admit_announcement(&m->trust, a);
 }
 
 static int

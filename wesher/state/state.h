@@ -66,6 +66,26 @@ expelled_at(const struct expelled_hosts *x, const char *name, size_t len);
  * expulsion is in effect. */
 uint32_t expelled_checksum(const struct expelled_hosts *x);
 
+/* fingerprint_list.c */
+
+#define FINGERPRINTS_MAX 1024 /* the oldest entries are dropped first */
+
+/* A hash that identifies a host. */
+struct fingerprint {
+	uint8_t b[16];
+};
+
+struct fingerprints {
+	struct fingerprint *v; /* malloc'ed; the oldest first */
+	size_t n;
+};
+
+/* Make f the newest entry, unless memory is short. */
+void fingerprints_add(struct fingerprints *l, const struct fingerprint *f);
+void fingerprints_drop(struct fingerprints *l, const struct fingerprint *f);
+bool
+fingerprints_have(const struct fingerprints *l, const struct fingerprint *f);
+
 /* record_set.c */
 
 /*
@@ -130,6 +150,8 @@ struct membership {
 	/* Records signed by keys that are not among --admin-key. They have no effect, but
 	 * a start with a mistyped option must not lose them. */
 	struct record_set foreign_records;
+	/* The ticket hosts that have been in this host's member table. */
+	struct fingerprints ticket_hosts;
 };
 
 /* Derive the mesh secret (m->pass) and the mesh id from this cluster key. */

@@ -11,6 +11,14 @@ void device_list_from_json(const json_t *j, struct device_list *l);
 /* Returns NULL if the list is empty. */
 json_t *device_list_to_json(const struct device_list *l);
 
+/* fingerprint_list.c */
+
+void fingerprints_free(struct fingerprints *l);
+/* Read a list of the state file, which may be NULL. */
+void fingerprints_from_json(const json_t *list, struct fingerprints *l);
+/* Returns NULL if the list is empty. */
+json_t *fingerprints_to_json(const struct fingerprints *l);
+
 /* membership.c */
 
 void membership_free(struct membership *m);

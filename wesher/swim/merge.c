@@ -385,12 +385,26 @@ merge_moved(struct swim *s, struct member *m, const struct msg_alive *a)
 }
 
 static bool
+caller_admits(struct swim *s, const struct msg_alive *a,
+    const struct ipport *addr, const struct via *v)
+{
+	struct swim_announcement n = {.name = a->node,
+	    .meta = a->meta,
+	    .at = *addr,
+	    .is_first_hand = via_is_first_hand(v, addr)};
+
+	if (v->stream && !v->request)
+		n.listed_by = member_find_addr(&s->t, &v->src);
+	return s->ops->admits(s->arg, &n);
+}
+
+static bool
 check_alive_admitted(struct swim *s, const struct member *m,
-    const struct msg_alive *a, const struct ipport *addr)
+    const struct msg_alive *a, const struct ipport *addr, const struct via *v)
 {
 	if ((m != NULL && merge_same_meta(m, &a->meta) &&
 		ipport_cmp(&m->at, addr) == 0) ||
-	    s->ops->admits(s->arg, &a->node, addr, &a->meta))
+	    caller_admits(s, a, addr, v))
 		return true;
 	s->count.unadmitted++;
 	return false;
@@ -450,11 +464,11 @@ merge_alive(struct swim *s, const struct msg_alive *a, const struct via *v)
 	m = member_find(&s->t, (const char *)a->node.p, a->node.len);
 	if (m == s->self) {
 		if (!merge_same_meta(m, &a->meta))
-			(void)s->ops->admits(s->arg, &a->node, &addr, &a->meta);
+			(void)caller_admits(s, a, &addr, v);
 		refute_alive(s, a, &addr, v);
 		return true;
 	}
-	if (!check_alive_admitted(s, m, a, &addr))
+	if (!check_alive_admitted(s, m, a, &addr, v))
 		return true;
 	is_kept = s->t.n == members;
 	alive_admitted(s, is_kept ? m : NULL, a, &addr, v);

@@ -275,6 +275,15 @@ struct swim_join_result {
 #define SWIM_HAS_EXT	  0x4 /* it has a valid extension field */
 #define SWIM_DIGESTS	  0x8 /* it answers digests */
 
+/* An announcement, and how it has reached this host. */
+struct swim_announcement {
+	struct slice name, meta;
+	struct ipport at;
+	bool is_first_hand; /* it came from the announced address */
+	/* This host has connected to that member, whose answer lists it; or NULL. */
+	const struct member *listed_by;
+};
+
 /* All callbacks are required, as are those of struct swim_config. */
 struct swim_ops {
 	/* Encrypt and send one packet of at most MSG_PLAIN_MAX bytes. */
@@ -297,8 +306,7 @@ struct swim_ops {
 	    const struct ipaddr *at);
 	/* Is the host in this announcement admitted? The hook may swim_expel() the member
 	 * of that name. It also sees claims of this host's name, where its result is ignored. */
-	bool (*admits)(void *arg, const struct slice *name,
-	    const struct ipport *at, const struct slice *meta);
+	bool (*admits)(void *arg, const struct swim_announcement *a);
 	/* Were these metadata signed before (< 0) or after (> 0) those of m?
 	 * 0: unknown. */
 #define SWIM_ORDER_RIVAL_YIELDS \

@@ -227,9 +227,10 @@ keep_announced_admission(struct trust *trust, const struct record *claim)
 }
 
 bool
-admit_announcement(struct trust *trust, const struct slice *name,
-    const struct ipport *at, const struct slice *meta)
+admit_announcement(struct trust *trust, const struct swim_announcement *a)
 {
+	const struct slice *name = &a->name, *meta = &a->meta;
+	const struct ipport *at = &a->at;
 	struct event_news news = {.kind = EVENT_REFUSED, .level = LOG_L_WARN};
 	struct record claim;
 	enum admission_status s;
@@ -244,7 +245,7 @@ admit_announcement(struct trust *trust, const struct slice *name,
 	}
 	s = admission_status_of(trust, &claim);
 	if (admission_relies_on_ticket(trust, &claim, s) &&
-	    ticket_names_refuse_announcement(trust, &claim, at, meta))
+	    ticket_names_refuse_announcement(trust, &claim, a))
 		s = HOST_NAME_IN_USE;
 	news.member = claim.name;
 	news.why = admission_status_reason(s);

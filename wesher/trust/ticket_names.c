@@ -7,8 +7,8 @@
  * announcements on. So a rival replaces an online holder only if its announcement has a
  * greater serial number. A host that is running can sign one, and a destroyed host cannot.
  *
- * A host dates its own admission, so the rule settles accidents. It does not stop an
- * attacker who has both a ticket for the name and the cluster key.
+ * A hostile rival chooses its date and its address freely. So an earlier date counts only
+ * with the evidence of witness.c, and an address only if the rival sends from there.
  */
 #include "common/log.h"
 #include "wesher/lib/lib.h"
@@ -112,7 +112,7 @@ is_name_of_other_failed_host(
 
 bool
 ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
-    bool is_running_member, const struct ipport *at)
+    bool is_running_member, const struct swim_announcement *a)
 {
 	const struct member *mb = find_member(trust, claim->name);
 	struct record holder;
@@ -127,13 +127,15 @@ ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
 	if (!is_ticket_host(trust, &holder))
 		return !is_gone(mb) || admit_is_signed(trust, mb) ||
 		       came_after_expiry(trust, claim);
-	if (is_running_member && is_earlier(trust, claim, &holder))
+	if (is_running_member && is_earlier(trust, claim, &holder) &&
+	    witness_confirms(trust, claim, a != NULL ? a->listed_by : NULL))
 		return false;
 	if (came_after_expiry(trust, claim))
 		return true;
 	/* A rival at the holder's address answers the probes, so the holder never fails. */
 	return !is_gone(mb) &&
-	       !(is_running_member && at != NULL && shares_address(mb, at));
+	       !(is_running_member && a != NULL && shares_address(mb, &a->at) &&
+		   (a->is_first_hand || mb->tunnel_only));
 }
 
 static void
@@ -144,22 +146,72 @@ retry_soon(struct trust *trust)
 	t->retry_at = earlier(t->retry_at, trust->self->now + RETRY_INTERVAL);
 }
 
+/* After a start the table is empty, and a backdated rival could arrive before the holder. */
+static bool
+predates_saved_holder(const struct trust *trust, const struct record *claim)
+{
+	const struct state_node *n = trust->state->nodes;
+	struct record holder;
+	size_t i;
+
+	if (trust->join->reconnect.missing_failed)
+		return false;
+	for (i = 0; i < trust->state->nnodes; i++, n++) {
+		if (strcmp(n->name, claim->name) != 0)
+			continue;
+		claim_of_meta(
+		    n->name, strlen(n->name), n->meta, n->metalen, &holder);
+		return !is_same_identity(&holder.subject, &claim->subject) &&
+		       is_ticket_host(trust, &holder) &&
+		       is_earlier(trust, claim, &holder);
+	}
+	return false;
+}
+
+/* Plan to ask whoever can show that a refused rival is right. */
+static void
+plan_inquiry(struct trust *trust, const struct member *mb,
+    const struct record *claim, const struct swim_announcement *a)
+{
+	struct ticket_names *t = &trust->ticket_names;
+	struct record holder;
+
+	/* The holder may fail here a moment later than elsewhere, when the gossip about
+	 * the rival has already ended. */
+	if (mb->state != MEMBER_ALIVE) {
+		t->needs_member_list = true;
+		retry_soon(trust);
+	}
+	claim_of_member(mb, &holder);
+	if (!is_signed_after(&a->meta, mb) || !is_ticket_host(trust, &holder))
+		return;
+	if (is_earlier(trust, claim, &holder)) {
+		t->needs_witness = true;
+		retry_soon(trust);
+	}
+	if (shares_address(mb, &a->at) && !a->is_first_hand) {
+		t->disputed = a->at;
+		retry_soon(trust);
+	}
+}
+
 bool
 ticket_names_refuse_announcement(struct trust *trust,
-    const struct record *claim, const struct ipport *at,
-    const struct slice *meta)
+    const struct record *claim, const struct swim_announcement *a)
 {
 	const struct member *mb = find_member(trust, claim->name);
 
-	if (!ticket_name_is_in_use(
-		trust, claim, mb != NULL && is_signed_after(meta, mb), at))
-		return false;
-	/* The holder may fail here a moment later than elsewhere, when the gossip about
-	 * the rival has already ended. */
-	if (mb != NULL && mb->state != MEMBER_ALIVE) {
-		trust->ticket_names.needs_member_list = true;
+	if (predates_saved_holder(trust, claim) &&
+	    !witness_confirms(trust, claim, a->listed_by)) {
+		trust->ticket_names.needs_witness = true;
 		retry_soon(trust);
+		return true;
 	}
+	if (!ticket_name_is_in_use(
+		trust, claim, mb != NULL && is_signed_after(&a->meta, mb), a))
+		return false;
+	if (mb != NULL)
+		plan_inquiry(trust, mb, claim, a);
 	return true;
 }
 
@@ -271,6 +323,16 @@ ask_for_status(struct trust *trust, int64_t now)
 	    trust->join->seeds, now, swim_online(trust->self->swim) < 2);
 }
 
+/* Whichever host is at that address answers with its own announcement. */
+static void
+ask_disputed_address(struct trust *trust, int64_t now, const struct ipport *at)
+{
+	const struct member *mb = member_find_addr(trust_members(trust), at);
+
+	if (mb != NULL && !mb->is_self)
+		swim_exchange_with(trust->self->swim, now, mb);
+}
+
 void
 ticket_names_tick(struct trust *trust, int64_t now)
 {
@@ -287,6 +349,10 @@ ticket_names_tick(struct trust *trust, int64_t now)
 		return;
 	if (due.needs_member_list)
 		swim_exchange(trust->self->swim, now);
+	if (due.needs_witness)
+		witness_ask(trust, now);
+	if (due.disputed.ip.len != 0)
+		ask_disputed_address(trust, now, &due.disputed);
 	if (due.rival_serial != 0)
 		reclaim_name(trust, now, due.rival_serial);
 	if (due.may_have_lost_name || is_waiting)

@@ -50,6 +50,7 @@ void
 trust_member_event(struct trust *trust, const struct swim_event *ev)
 {
 	admit_refresh_tunnel(trust, ev->m);
+	witness_member_event(trust, ev);
 	if (ev->type == SWIM_EV_JOIN)
 		names_check_member(trust, ev->m);
 	if (ev->direct && ev->pushpull)

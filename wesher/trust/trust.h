@@ -59,8 +59,7 @@ void admission_each_host(const struct trust *trust,
 
 /* These three implement the admission hooks of struct swim_ops: whether to accept an
  * announcement, which of two announcements is newer, and signing this host's own. */
-bool admit_announcement(struct trust *trust, const struct slice *name,
-    const struct ipport *at, const struct slice *meta);
+bool admit_announcement(struct trust *trust, const struct swim_announcement *a);
 int admit_compare_announcements(
     struct trust *trust, const struct member *mb, const struct slice *meta);
 void admit_sign_announcement(
@@ -420,6 +419,9 @@ void summaries_recv(struct trust *trust, int64_t now,
 struct ticket_names {
 	int64_t retry_at; /* NEVER: nothing is to do */
 	bool needs_member_list; /* a refused rival may soon be acceptable */
+	bool needs_witness; /* a refused rival claims to be the earlier host */
+	/* A refused rival claims this address of its name's holder; ip.len 0: none. */
+	struct ipport disputed;
 	bool may_have_lost_name; /* an earlier host has announced this name */
 	uint32_t rival_serial; /* this host must sign a greater one; 0: none */
 	unsigned retries; /* since this host was refused */

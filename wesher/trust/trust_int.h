@@ -247,14 +247,13 @@ void summaries_tick(struct trust *trust, int64_t now);
 /* ticket_names.c; each `claim` must satisfy admission_relies_on_ticket(). */
 
 /* Does a different host keep the name? is_running_member: the claim is recent, and its
- * host has been a member. `at` is the announced address, or NULL. */
+ * host has been a member. `a` is NULL in an exchange of records. */
 bool
 ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
-    bool is_running_member, const struct ipport *at);
+    bool is_running_member, const struct swim_announcement *a);
 /* The same for an announcement. After a refusal, the member list may be fetched again. */
 bool ticket_names_refuse_announcement(struct trust *trust,
-    const struct record *claim, const struct ipport *at,
-    const struct slice *meta);
+    const struct record *claim, const struct swim_announcement *a);
 /* The claim is accepted: remove a different host that has its name, with its tunnel. */
 void ticket_names_remove_holder(
     struct trust *trust, const struct record *claim, const struct ipport *at);
@@ -283,5 +282,16 @@ void v1_expulsions_members_changed(struct trust *trust, int64_t now);
 void v1_expulsions_tick(struct trust *trust, int64_t now);
 /* Send some expulsions to this member if its list differs. */
 void v1_expulsions_send_missing(struct trust *trust, const struct member *mb);
+
+/* witness.c */
+
+/* Remember the admissions of the ticket hosts in the member table. */
+void witness_member_event(struct trust *trust, const struct swim_event *ev);
+/* Is this ticket host known to have held its name? listed_by is as in struct
+ * swim_announcement. */
+bool witness_confirms(const struct trust *trust, const struct record *claim,
+    const struct member *listed_by);
+/* Fetch the member list of a random witness. */
+void witness_ask(struct trust *trust, int64_t now);
 
 #endif

@@ -171,6 +171,103 @@ a_signed_name_is_never_taken(void **state)
 	assert_false(host_has_cluster_key(c, NAMESAKE));
 }
 
+/* The ticket host LATE is hostile. It claims WEB's name for the keys of NAMESAKE, whose
+ * clock is off by so many seconds when it signs its admission. */
+static void
+prepare_forgery(int64_t clock)
+{
+	joins_by_ticket(LATE);
+	set_partition(c, NAMESAKE, NAMESAKE + 1, 1);
+	host_clock(c, NAMESAKE, clock);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 30 * SEC);
+}
+
+static void
+send_forgery(unsigned to, struct ipport at)
+{
+	const struct member *mb = member_at(NAMESAKE, NAMESAKE);
+	const struct ipport from = member_at(LATE, LATE)->at;
+	uint8_t meta[META_MAX], b[MSG_PLAIN_MAX];
+	const struct msg_alive a = {.incarnation = mb->incarnation,
+	    .node = {(const uint8_t *)mb->name, mb->namelen},
+	    .addr = {at.ip.b, at.ip.len},
+	    .port = at.port,
+	    .meta = {meta, mb->metalen},
+	    .vsn = {mb->vsn, sizeof(mb->vsn)}};
+	ssize_t len;
+
+	memcpy(meta, member_meta(mb), mb->metalen);
+	assert_true(announcement_sign(mesh_of(NAMESAKE)->self.signing_secret,
+	    wall_time() + 1000, &at, meta, mb->metalen));
+	assert_true((len = msg_put_alive(b, sizeof(b), &a)) > 0);
+	(void)mesh_packet(mesh_of(to), now_of(to), &from, b, (size_t)len);
+	sim_rearm(host_current);
+}
+
+static void
+assert_forgery_fails(unsigned address_of)
+{
+	unsigned i;
+
+	for (i = 0; i < 30; i++) {
+		send_forgery(
+		    i % MEMBERS, member_at(address_of, address_of)->at);
+		run_for(c, SEC);
+		assert_true(all_have(WEB, NAMESAKE));
+	}
+}
+
+static void
+a_backdated_admission_takes_no_name_in_use(void **state)
+{
+	(void)state;
+	prepare_forgery(-3600);
+	assert_forgery_fails(NAMESAKE);
+	run_for(c, 600 * SEC);
+	assert_forgery_fails(NAMESAKE);
+}
+
+static void
+a_claim_of_the_holders_address_takes_no_name(void **state)
+{
+	(void)state;
+	prepare_forgery(0);
+	assert_forgery_fails(WEB);
+}
+
+static void
+a_restarting_member_believes_no_backdated_admission(void **state)
+{
+	(void)state;
+	prepare_forgery(-3600);
+	crash_member(c, DB);
+	set_partition(c, DB, DB + 1, 2);
+	start_member(c, DB);
+	run_for(c, SEC);
+	send_forgery(DB, member_at(NAMESAKE, NAMESAKE)->at);
+	assert_null(member_at(DB, WEB));
+}
+
+static void
+members_that_restarted_or_came_later_accept_the_earlier_host(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	replace_web();
+	joins_by_ticket(LATE);
+	for (i = 0; i < MEMBERS; i++) {
+		crash_member(c, i);
+		start_member(c, i);
+		run_for(c, 30 * SEC);
+	}
+	start_member(c, WEB);
+	run_for(c, 120 * SEC);
+	assert_true(all_have(WEB, NAMESAKE));
+	assert_true(host_reaches(c, LATE, WEB));
+}
+
 #define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
 #define BOTH(f) \
 	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
@@ -185,6 +282,10 @@ main(void)
 	    BOTH(a_member_that_was_suspended_revives_no_host),
 	    BOTH(the_earlier_host_wins_after_a_partition),
 	    BOTH(the_earlier_host_returns_with_an_old_cluster_key),
+	    BOTH(members_that_restarted_or_came_later_accept_the_earlier_host),
+	    BOTH(a_backdated_admission_takes_no_name_in_use),
+	    BOTH(a_claim_of_the_holders_address_takes_no_name),
+	    PUBLIC(a_restarting_member_believes_no_backdated_admission),
 	    PUBLIC(a_slow_clock_takes_no_name_in_use),
 	    PUBLIC(an_expired_ticket_takes_no_name),
 	    PUBLIC(a_signed_name_is_never_taken),
