@@ -103,6 +103,15 @@ check_digest(const uint8_t *data, size_t size)
 		must(is_written(digest_message_put(&d, out), data, size));
 }
 
+static void
+check_leaves(const uint8_t *data, size_t size)
+{
+	struct leaves_message m;
+
+	if (leaves_message_get(data, size, &m))
+		must(is_written(leaves_message_put(&m, out), data, size));
+}
+
 /* Any bytes are an offer, whose valid items survive being written again. */
 static void
 check_offer(const uint8_t *data, size_t size)
@@ -139,6 +148,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_tcp(data, size);
 	check_trust(data, size);
 	check_digest(data, size);
+	check_leaves(data, size);
 	check_offer(data, size);
 	return 0;
 }

@@ -202,6 +202,7 @@ join_init(struct join *join, struct nat *nat)
 	    .addrs = nat->addrs,
 	    .nat = nat,
 	    .rejoin.at = NEVER,
+	    .ask_leaves_at = NEVER,
 	    .reconnect = {.fail_missing_at = NEVER,
 		.warn_alone_at = NEVER,
 		.alone_logged_at = INT64_MIN / 2,
@@ -236,6 +237,7 @@ join_member_event(struct join *join, const struct swim_event *ev)
 {
 	if (ev->type == SWIM_EV_JOIN || ev->moved)
 		name_conflict_forget(join, ev->m);
+	missed_leaves_member_event(join, ev);
 	return reconnect_member_event(join, ev) || ev->back;
 }
 
@@ -261,6 +263,7 @@ join_tick(struct join *join, int64_t now)
 	rejoin_tick(join, now);
 	seeds_tick(join->seeds, now);
 	reconnect_tick(join, now);
+	missed_leaves_tick(join, now);
 }
 
 int64_t
@@ -268,7 +271,7 @@ join_deadline(const struct join *join)
 {
 	if (join->self->leaving)
 		return NEVER;
-	return earlier(join->rejoin.at,
+	return earlier(earlier(join->rejoin.at, join->ask_leaves_at),
 	    earlier(seeds_deadline(join->seeds), reconnect_deadline(join)));
 }
 

@@ -43,6 +43,12 @@ struct key_conflict {
 void key_conflict_result(
     struct join *join, int64_t now, const struct priv_result *r);
 
+/* missed_leaves.c */
+
+/* Handle a member's question which hosts have left, or its answer. */
+void missed_leaves_recv(struct join *join, const struct ipport *from,
+    const struct leaves_message *m);
+
 /* name_conflicts.c */
 
 /* Names that two hosts claim: wesher-protocol(7), ADDRESS CHANGES. */
@@ -176,6 +182,8 @@ struct join {
 	struct join_attempts attempts;
 	struct rejoin rejoin;
 	struct reconnect reconnect;
+	int64_t
+	    ask_leaves_at; /* see missed_leaves.c; NEVER: no question is due */
 	struct name_conflicts name_conflicts;
 	struct key_conflict key_conflict;
 	/* Where the inviting member answered a join; ip.len 0: nowhere. */

@@ -70,6 +70,11 @@ void failed_abandon(struct failed_members *f);
 /* The members have changed: look for one with this host's WireGuard key. */
 void key_conflict_members_changed(struct join *join, int64_t now);
 
+/* missed_leaves.c */
+
+void missed_leaves_member_event(struct join *join, const struct swim_event *ev);
+void missed_leaves_tick(struct join *join, int64_t now);
+
 /* reconnect.c */
 
 /* Move the members that failed in earlier runs from the state to the list of

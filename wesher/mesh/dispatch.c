@@ -43,6 +43,17 @@ recv_path_message(struct mesh *m, const struct packet *p)
 }
 
 static bool
+recv_leaves_message(struct mesh *m, const struct packet *p)
+{
+	struct leaves_message l;
+
+	if (!leaves_message_get(p->b, p->len, &l))
+		return false;
+	missed_leaves_recv(&m->join, &p->sender, &l);
+	return true;
+}
+
+static bool
 recv_cluster_key(struct mesh *m, const struct packet *p)
 {
 	struct key_message k;
@@ -146,6 +157,7 @@ static const struct {
     {USER_PATH, recv_path_message},
     {USER_RELAY_REQUEST, recv_relay_message},
     {USER_RELAY_REPLY, recv_relay_message},
+    {USER_LEAVES, recv_leaves_message},
     {USER_CLUSTER_KEY, recv_cluster_key},
     {USER_BOXED_KEY, recv_boxed_key},
     {USER_BOXED_LONG_KEY, recv_boxed_key},

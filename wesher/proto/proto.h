@@ -257,6 +257,7 @@ enum user_type {
 	USER_TCP_REQUEST = 'T', /* only on streams, like its reply */
 	USER_TCP_REPLY = 't',
 	USER_DIGEST = 'D',
+	USER_LEAVES = 'V',
 	USER_CLUSTER_KEY = 'K',
 	USER_BOXED_KEY = 'k',
 	USER_BOXED_LONG_KEY = 'L',
@@ -625,6 +626,28 @@ struct digest_message {
 size_t digest_message_put(
     const struct digest_message *d, uint8_t b[DIGEST_MESSAGE_LEN]);
 bool digest_message_get(const uint8_t *b, size_t len, struct digest_message *d);
+
+/* leaves_message.c */
+
+/* A hash that identifies a host. */
+struct fingerprint {
+	uint8_t b[16];
+};
+
+/* Which of these members have left? See wesher-protocol(7), Missed leaves. */
+#define LEAVES_NAMES_MAX 60
+#define LEAVES_MESSAGE_MAX \
+	(USER_HEADER_LEN + 2 + LEAVES_NAMES_MAX * sizeof(struct fingerprint))
+
+struct leaves_message {
+	bool is_reply;
+	uint8_t n;
+	struct fingerprint names[LEAVES_NAMES_MAX];
+};
+
+size_t leaves_message_put(
+    const struct leaves_message *m, uint8_t b[LEAVES_MESSAGE_MAX]);
+bool leaves_message_get(const uint8_t *b, size_t len, struct leaves_message *m);
 
 /* record_bytes.c */
 

@@ -217,6 +217,7 @@ start_state_choose_mesh(
 		membership_free(m);
 		expelled_free(&st->expelled);
 		device_list_free(&st->devices);
+		fingerprints_free(&st->left);
 		state_free_nodes(st);
 		sodium_memzero(&st->old, sizeof(st->old));
 		st->admission.time = 0;

@@ -42,6 +42,7 @@ state_clear(struct state *s)
 	state_free_nodes(s);
 	unreachable_free(&s->unreachable);
 	device_list_free(&s->devices);
+	fingerprints_free(&s->left);
 	expelled_free(&s->expelled);
 	membership_free(&s->mesh);
 	sodium_memzero(s, sizeof(*s));
@@ -397,6 +398,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	get_upgraded_as(json_object_get(j, "UpgradedAs"), s);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	device_list_from_json(json_object_get(j, "Devices"), &s->devices);
+	fingerprints_from_json(json_object_get(j, "Leaves"), &s->left);
 	if (s->has_key)
 		get_old_keys(j, &s->old);
 	(void)state_get_bytes(

@@ -70,11 +70,6 @@ uint32_t expelled_checksum(const struct expelled_hosts *x);
 
 #define FINGERPRINTS_MAX 1024 /* the oldest entries are dropped first */
 
-/* A hash that identifies a host. */
-struct fingerprint {
-	uint8_t b[16];
-};
-
 struct fingerprints {
 	struct fingerprint *v; /* malloc'ed; the oldest first */
 	size_t n;
@@ -358,6 +353,7 @@ struct state {
 	size_t nnodes;
 	struct unreachable unreachable;
 	struct device_list devices;
+	struct fingerprints left; /* the names whose leave this host has seen */
 };
 
 /* Free what s owns and wipe the keys. */

@@ -1,0 +1,87 @@
+/* What a host lists about the members that went away while it was stopped. */
+#include "regress/sim/admin.h"
+#include "regress/unit/rig/admission.h"
+
+static void
+restart(unsigned i)
+{
+	crash_member(c, i);
+	start_member(c, i);
+	run_for(c, 90 * SEC);
+}
+
+static int
+setup_left(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	make_hosts(1, 0);
+	for (i = 0; i < HOSTS; i++)
+		conf_of(i)->forget_after = 86400;
+	admit_members();
+	run_for(c, 90 * SEC);
+	self_save(&mesh_of(DB)->self, SAVE_NOW);
+	crash_member(c, DB);
+	leave(c, APP);
+	run_for(c, 600 * SEC);
+	return 0;
+}
+
+static unsigned
+failed_at_db(void)
+{
+	return reconnect_count_absent(&mesh_of(DB)->join);
+}
+
+static void
+a_member_that_left_is_not_listed(void **state)
+{
+	(void)state;
+	restart(ADMIN);
+	start_member(c, DB);
+	run_for(c, 90 * SEC);
+	assert_int_equal(failed_at_db(), 0);
+	restart(DB);
+	assert_int_equal(failed_at_db(), 0);
+}
+
+static void
+a_member_that_returned_and_failed_is_listed(void **state)
+{
+	(void)state;
+	start_member(c, APP);
+	run_for(c, 30 * SEC);
+	host_power_off(c, APP);
+	run_for(c, 600 * SEC);
+	start_member(c, DB);
+	run_for(c, 90 * SEC);
+	assert_int_equal(failed_at_db(), 1);
+}
+
+static void
+a_message_with_a_wrong_count_is_refused(void **state)
+{
+	struct leaves_message m = {.n = LEAVES_NAMES_MAX};
+	uint8_t b[LEAVES_MESSAGE_MAX + sizeof(struct fingerprint)] = {0};
+	const size_t len = leaves_message_put(&m, b);
+
+	(void)state;
+	assert_true(leaves_message_get(b, len, &m));
+	assert_false(leaves_message_get(b, len - 1, &m));
+	b[USER_HEADER_LEN + 1]++;
+	assert_false(leaves_message_get(b, sizeof(b), &m));
+}
+
+int
+main(void)
+{
+#define T(f) cmocka_unit_test_setup_teardown(f, setup_left, teardown)
+	const struct CMUnitTest tests[] = {
+	    T(a_member_that_left_is_not_listed),
+	    T(a_member_that_returned_and_failed_is_listed),
+	    cmocka_unit_test(a_message_with_a_wrong_count_is_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
