@@ -202,6 +202,7 @@ join_init(struct join *join, struct nat *nat)
 	    .addrs = nat->addrs,
 	    .nat = nat,
 	    .rejoin.at = NEVER,
+	    .clone_check_at = NEVER,
 	    .ask_leaves_at = NEVER,
 	    .reconnect = {.fail_missing_at = NEVER,
 		.warn_alone_at = NEVER,
@@ -229,6 +230,7 @@ join_start(struct join *join, int64_t now)
 	reconnect_start(join, now);
 	add_seeds(join, now);
 	check_renumbered(join, now);
+	clone_check_start(join, now);
 	overlay_probe_start(join->addrs, now, seeds_pending(join->seeds) > 0);
 }
 
@@ -260,6 +262,9 @@ join_tick(struct join *join, int64_t now)
 {
 	if (join->self->leaving)
 		return;
+	clone_check_tick(join, now);
+	if (clone_is_suspected(join))
+		return;
 	rejoin_tick(join, now);
 	seeds_tick(join->seeds, now);
 	reconnect_tick(join, now);
@@ -271,6 +276,8 @@ join_deadline(const struct join *join)
 {
 	if (join->self->leaving)
 		return NEVER;
+	if (clone_is_suspected(join))
+		return join->clone_check_at;
 	return earlier(earlier(join->rejoin.at, join->ask_leaves_at),
 	    earlier(seeds_deadline(join->seeds), reconnect_deadline(join)));
 }

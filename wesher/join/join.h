@@ -182,6 +182,7 @@ struct join {
 	struct join_attempts attempts;
 	struct rejoin rejoin;
 	struct reconnect reconnect;
+	int64_t clone_check_at; /* see clone.c; NEVER: the check is over */
 	int64_t
 	    ask_leaves_at; /* see missed_leaves.c; NEVER: no question is due */
 	struct name_conflicts name_conflicts;
@@ -247,6 +248,11 @@ void seeds_resolved(struct seeds *s, int64_t now, unsigned target,
 /* As seeds_hurry(), but also try the hosts of --join that were reached before.
  * If this host is alone, also try the members of the last run again. */
 void seeds_restart(struct seeds *s, int64_t now, bool alone);
+
+/* clone.c */
+
+/* May this host be a clone of a running member? It then joins nobody. */
+bool clone_is_suspected(const struct join *join);
 
 /* failed_members.c */
 

@@ -15,6 +15,11 @@ join_attempt_start(struct join *join, int64_t now, const struct ipport *to);
 bool join_attempt_done(
     struct join *join, const struct swim_join_result *res, uint32_t *id);
 
+/* clone.c */
+
+void clone_check_start(struct join *join, int64_t now);
+void clone_check_tick(struct join *join, int64_t now);
+
 /* failed_members.c */
 
 /*

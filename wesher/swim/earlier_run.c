@@ -45,6 +45,21 @@ probe_old_address(
 	stream_ping(s, &old_self, e->seqno);
 }
 
+/* A stream carries no gossip, so neither side learns an announcement from it. */
+void
+swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at)
+{
+	struct member other = *s->self;
+
+	swim_set_now(s, now);
+	s->earlier = (struct earlier_run){.at = *at,
+	    .seqno = s->ops->random(s->arg),
+	    .until = NEVER,
+	    .nprobes = 1};
+	other.at = *at;
+	stream_ping(s, &other, s->earlier.seqno);
+}
+
 static bool
 may_be_own(struct swim *s, const struct ipport *at, uint32_t inc,
     const struct slice *meta, const struct via *v)

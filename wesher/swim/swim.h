@@ -442,6 +442,9 @@ void swim_announce_to(struct swim *s, int64_t now, const struct member *m);
  * round-trip time is measured again.
  */
 void swim_path_found(struct swim *s, const struct member *m);
+/* Ask whether a different host has this host's name at that address. An answer causes
+ * SWIM_EV_SELF_CONFLICT. */
+void swim_ping_own_name(struct swim *s, int64_t now, const struct ipport *at);
 /* Start a push/pull with a random member at the next tick. */
 void swim_exchange(struct swim *s, int64_t now);
 /* Start a push/pull with m immediately. */
