@@ -142,8 +142,25 @@ health_get(struct change *ch)
 	return ask((struct query){.change = ch, .read = read_health});
 }
 
-unsigned
-health_await(struct change *ch, unsigned wanted, int seconds)
+static unsigned
+has_name_conflict(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+	size_t i;
+
+	(void)q;
+	for (i = 0; i < json_array_size(problems); i++)
+		if (join_problem_kind(json_array_get(problems, i)) ==
+		    &problem_kinds[PROBLEM_NAME_CONFLICT])
+			return 1;
+	return 0;
+}
+
+/* A ticket takes the name of a destroyed host, but that host has to fail first. So with
+ * may_await_name, a name conflict extends the deadline once. */
+static unsigned
+poll_health(
+    struct change *ch, unsigned wanted, int seconds, bool may_await_name)
 {
 	const int64_t start = clock_now();
 	int64_t hopeful_at = start;
@@ -153,6 +170,14 @@ health_await(struct change *ch, unsigned wanted, int seconds)
 		health = health_get(ch);
 		if (!(health & HEALTH_STUCK))
 			hopeful_at = clock_now();
+		if (may_await_name && health == HEALTH_ANSWERS &&
+		    ask((struct query){
+			.change = ch, .read = has_name_conflict})) {
+			log_warnx("a different host has this name; waiting in "
+				  "case it was destroyed");
+			seconds += NAME_WAIT;
+			may_await_name = false;
+		}
 		if ((health & wanted) == wanted || (health & HEALTH_ALONE) ||
 		    (health == 0 && !pidfile_is_held(ch->daemon.interface)) ||
 		    clock_now() - start >= seconds * US_PER_S ||
@@ -160,6 +185,12 @@ health_await(struct change *ch, unsigned wanted, int seconds)
 			return health;
 		(void)poll(NULL, 0, POLL_INTERVAL);
 	}
+}
+
+unsigned
+health_await(struct change *ch, unsigned wanted, int seconds)
+{
+	return poll_health(ch, wanted, seconds, false);
 }
 
 static unsigned
@@ -205,44 +236,11 @@ health_print_warnings(struct change *ch)
 	(void)ask((struct query){.change = ch, .read = print_warnings});
 }
 
-static unsigned
-has_name_conflict(const struct query *q, const json_t *status)
-{
-	const json_t *problems = json_object_get(status, "problems");
-	size_t i;
-
-	(void)q;
-	for (i = 0; i < json_array_size(problems); i++)
-		if (join_problem_kind(json_array_get(problems, i)) ==
-		    &problem_kinds[PROBLEM_NAME_CONFLICT])
-			return 1;
-	return 0;
-}
-
-/* A ticket takes the name of a destroyed host, but that host has to fail first. */
-static unsigned
-await_join_or_name(struct change *ch)
-{
-	const unsigned health = health_await(ch, HEALTH_JOINED, JOIN_WAIT / 2);
-	int remaining = JOIN_WAIT - JOIN_WAIT / 2;
-
-	if (health != HEALTH_ANSWERS)
-		return health;
-	if (ask((struct query){.change = ch, .read = has_name_conflict})) {
-		log_warnx("a different host has this name; waiting in case it "
-			  "was destroyed");
-		remaining += NAME_WAIT;
-	}
-	return health_await(ch, HEALTH_JOINED, remaining);
-}
-
 enum change_result
 health_await_join(struct change *ch)
 {
-	const unsigned health =
-	    ch->conf.invitation.ticket.sig.kind == RECORD_TICKET
-		? await_join_or_name(ch)
-		: health_await(ch, HEALTH_JOINED, JOIN_WAIT);
+	const unsigned health = poll_health(ch, HEALTH_JOINED, JOIN_WAIT,
+	    ch->conf.invitation.ticket.sig.kind == RECORD_TICKET);
 
 	if (health & HEALTH_ALONE)
 		return CHANGE_DONE;

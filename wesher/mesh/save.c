@@ -96,7 +96,9 @@ write_state(struct mesh *m)
 	    &m->state.unreachable, self_wall(&m->self) - m->conf->forget_after);
 	if (m->self.swim == NULL)
 		return m->self.ops.save(&m->state);
-	kept_addr_save(&m->addrs);
+	/* A clone needs its original's address at the next start too. */
+	if (!clone_is_suspected(&m->join))
+		kept_addr_save(&m->addrs);
 	nat_detect_save(&m->nat);
 	m->state.incarnation = swim_incarnation(m->self.swim);
 	nodes = list_online_members(m, &n);
