@@ -168,6 +168,22 @@ predates_saved_holder(const struct trust *trust, const struct record *claim)
 	return false;
 }
 
+/* The earlier host signs a greater serial only when it sees the holder's announcement,
+ * and the members that refuse the holder do not pass that on. */
+static void
+plan_notice(struct trust *trust, const struct record *claim,
+    const struct swim_announcement *a)
+{
+	if (member_find_addr(trust_members(trust), &a->at) != NULL ||
+	    !self_reaches(trust->self, &a->at.ip) ||
+	    !self_connects(trust->self, &a->at) ||
+	    !witness_confirms(trust, claim, a->listed_by) ||
+	    !announcement_valid(&a->at, a->meta.p, a->meta.len))
+		return;
+	trust->ticket_names.earlier_host = a->at;
+	retry_soon(trust);
+}
+
 /* Plan to ask whoever can show that a refused rival is right. */
 static void
 plan_inquiry(struct trust *trust, const struct member *mb,
@@ -183,8 +199,13 @@ plan_inquiry(struct trust *trust, const struct member *mb,
 		retry_soon(trust);
 	}
 	claim_of_member(mb, &holder);
-	if (!is_signed_after(&a->meta, mb) || !is_ticket_host(trust, &holder))
+	if (!is_ticket_host(trust, &holder))
 		return;
+	if (!is_signed_after(&a->meta, mb)) {
+		if (is_earlier(trust, claim, &holder))
+			plan_notice(trust, claim, a);
+		return;
+	}
 	if (is_earlier(trust, claim, &holder)) {
 		t->needs_witness = true;
 		retry_soon(trust);
@@ -353,6 +374,8 @@ ticket_names_tick(struct trust *trust, int64_t now)
 		witness_ask(trust, now);
 	if (due.disputed.ip.len != 0)
 		ask_disputed_address(trust, now, &due.disputed);
+	if (due.earlier_host.ip.len != 0)
+		(void)swim_join(trust->self->swim, now, &due.earlier_host, 0);
 	if (due.rival_serial != 0)
 		reclaim_name(trust, now, due.rival_serial);
 	if (due.may_have_lost_name || is_waiting)

@@ -422,6 +422,8 @@ struct ticket_names {
 	bool needs_witness; /* a refused rival claims to be the earlier host */
 	/* A refused rival claims this address of its name's holder; ip.len 0: none. */
 	struct ipport disputed;
+	/* This rival may not know that it has lost its name here; ip.len 0: none. */
+	struct ipport earlier_host;
 	bool may_have_lost_name; /* an earlier host has announced this name */
 	uint32_t rival_serial; /* this host must sign a greater one; 0: none */
 	unsigned retries; /* since this host was refused */
