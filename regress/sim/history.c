@@ -357,6 +357,7 @@ rebuild(struct history *h, unsigned i)
 	}
 	destroy(h, i);
 	h->host[i].has_backup = h->host[i].has_run_command = false;
+	h->host[i].seen_by = 0;
 	h->rebuilds++;
 	if (pick(h, 2) == 0)
 		host_move(h->c, i);

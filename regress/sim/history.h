@@ -29,6 +29,8 @@ struct history {
 	struct cluster *c;
 	unsigned verbose;
 	struct history_host {
+		unsigned
+		    seen_by; /* a bit for each host that has had a tunnel to it */
 		enum fate fate;
 		struct signature
 		    last; /* that the administrator has made for its name */

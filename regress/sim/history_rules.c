@@ -19,6 +19,9 @@ history_watch(struct history *h)
 
 	for (i = 0; i < HISTORY_HOSTS; i++)
 		for (k = 0; k < HISTORY_HOSTS && h->broken == NULL; k++) {
+			if (i != k && history_runs(h, i) &&
+			    host_has(h->c, i, k))
+				h->host[k].seen_by |= 1u << i;
 			if (!keeps_expelled(h, i, k))
 				continue;
 			run_for(h->c,
@@ -33,12 +36,26 @@ history_watch(struct history *h)
 		}
 }
 
-/* The later host keeps the name only if commands have crossed. */
+static bool
+has_witness(const struct history *h, const struct history_host *x)
+{
+	unsigned i;
+
+	for (i = 0; i < HISTORY_HOSTS; i++)
+		if ((x->seen_by & 1u << i) && h->host[i].ticket == -1 &&
+		    h->host[i].fate == FATE_MEMBER)
+			return true;
+	return false;
+}
+
+/* The later host keeps the name only if commands have crossed, or if no invited member
+ * has known the earlier host. */
 static bool
 namesake_is_member(struct history *h)
 {
 	return h->namesake_of != -1 &&
-	       h->host[h->namesake_of].fate == FATE_EITHER &&
+	       (h->host[h->namesake_of].fate == FATE_EITHER ||
+		   !has_witness(h, &h->host[h->namesake_of])) &&
 	       host_has(h->c, 0, HISTORY_NAMESAKE);
 }
 
