@@ -67,6 +67,13 @@ standby_update(struct routes *routes)
 		if ((h->has_standby || h->is_standby) && !h->had_first_probe)
 			send_probe(routes, r);
 		h->had_first_probe = h->has_standby || h->is_standby;
+		if (h->had_first_probe)
+			continue;
+		/* No probe will correct these results, so they must not decide later. */
+		if (router_is_unresponsive(h))
+			routes_changed(routes);
+		h->answered = h->unanswered = 0;
+		h->is_probed = false;
 	}
 	s->round_at =
 	    needed ? earlier(s->round_at, routes->self->now + ROUND_INTERVAL)
