@@ -422,6 +422,7 @@ struct table {
 	int64_t held_since; /* since when the inherited table is kept; or 0 */
 	int64_t at; /* when the next deferred load or retry is due; or 0 */
 	uint64_t blocked; /* dropped packets, as last read from the kernel */
+	uint64_t foreign_changes; /* notifications about any nftables table */
 	struct table_input {
 		uint16_t ports[2]; /* wanted and current WireGuard port */
 		struct ipaddr self;

@@ -186,6 +186,21 @@ do_stats(struct priv *p, struct request *q)
 }
 
 static int
+do_count(struct priv *p, struct request *q)
+{
+	static const char *const names[] = FORWARD_COUNTER_NAMES;
+	struct priv_counters c = {
+	    .h = {.type = PRIV_COUNTERS, .seq = q->m->h.seq},
+	    .ruleset_changes = p->table.foreign_changes};
+	size_t i;
+
+	for (i = 0; i < FORWARD_COUNTERS; i++)
+		(void)nftables_counter(names[i], &c.packets[i]);
+	dispatch_put(p, &c);
+	return 0;
+}
+
+static int
 do_vacant(struct priv *p, struct request *q)
 {
 	struct ipaddr a;
@@ -364,6 +379,7 @@ static const struct {
     {PRIV_SYNC, IN(UP), do_sync},
     {PRIV_ALIVE, IN(START) | IN(READY) | IN(UP) | IN(SYNCED), do_alive},
     {PRIV_STATS, IN(UP) | IN(SYNCED), do_stats},
+    {PRIV_COUNT, IN(UP) | IN(SYNCED), do_count},
     {PRIV_VACANT, IN(START) | IN(READY) | IN(UP) | IN(SYNCED), do_vacant},
     {PRIV_REKEY, IN(UP) | IN(SYNCED), do_rekey},
     {PRIV_EXPEL, IN(UP) | IN(SYNCED), do_expel},

@@ -169,6 +169,7 @@ table_deny(struct priv *p, bool on)
 void
 table_handle_events(struct priv *p)
 {
+	p->table.foreign_changes++;
 	if (!nftables_event_drain())
 		return;
 	/* A saved ruleset can bring back a table, or only its access rules. */

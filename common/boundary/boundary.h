@@ -334,13 +334,15 @@ struct hosts_answer {
 	R(ROUTE, 13, 64, route)       \
 	R(RULES, 14, 776, rules)      \
 	R(FILTER, 15, 12, filter)     \
+	R(COUNT, 16, 8, bare)         \
 	R(HELLO, 65, 316, hello)      \
 	R(NET, 66, 908, net)          \
 	R(RESULT, 67, 68, result)     \
 	R(STAT, 68, 120, stat)        \
 	R(LEAVE, 69, 8, bare)         \
 	R(STOP, 70, 8, bare)          \
-	R(KEPT, 71, 64, route)
+	R(KEPT, 71, 64, route)        \
+	R(COUNTERS, 72, 80, counters)
 #define PRIV_REQUEST_MAX (PRIV_HELLO - 1)
 
 #define PRIV_NUMBER(name, number, size, member) PRIV_##name = number,
@@ -364,7 +366,7 @@ struct priv_ep {
 	uint16_t pad;
 };
 
-/* READY, SYNC, STATS, REKEY, LEAVE, STOP: the header alone. */
+/* READY, SYNC, STATS, REKEY, COUNT, LEAVE, STOP: the header alone. */
 struct priv_bare {
 	struct priv_hdr h;
 };
@@ -558,6 +560,37 @@ struct priv_stat {
 	uint64_t blocked; /* total packets dropped by the access rules */
 };
 
+/*
+ * The counters of forwarded packets. Requests come from the mesh, and replies go back.
+ * Before other programs' chains, a packet is KNOWN if its flow has worked within
+ * FORWARD_FLOW_TIMEOUT, and else NEW. After these chains it has PASSED.
+ */
+enum forward_counter {
+	REQUESTS_KNOWN,
+	REQUESTS_NEW,
+	REQUESTS_PASSED,
+	REPLIES_KNOWN,
+	REPLIES_NEW,
+	REPLIES_PASSED,
+	PROBES_SEEN,
+	PROBES_PASSED,
+	FORWARD_COUNTERS
+};
+#define FORWARD_COUNTER_NAMES                                         \
+	{                                                             \
+		"requests_known", "requests_new", "requests_passed",  \
+		    "replies_known", "replies_new", "replies_passed", \
+		    "probes_seen", "probes_passed"                    \
+	}
+#define FORWARD_FLOW_TIMEOUT (7 * 24 * 3600) /* s */
+
+struct priv_counters {
+	struct priv_hdr h;
+	uint64_t packets[FORWARD_COUNTERS];
+	uint64_t
+	    ruleset_changes; /* rises when another program changes nftables */
+};
+
 union priv_msg {
 	struct priv_hdr h;
 	struct priv_bare bare;
@@ -576,6 +609,7 @@ union priv_msg {
 	struct priv_net net;
 	struct priv_result result;
 	struct priv_stat stat;
+	struct priv_counters counters;
 };
 
 /* The descriptors of the gossip process. Unused ones are /dev/null. */

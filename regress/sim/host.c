@@ -531,6 +531,9 @@ host_record(struct node *n, const union priv_msg *m)
 	case PRIV_RESULT:
 		mesh_result(mesh, now, &m->result);
 		break;
+	case PRIV_COUNTERS:
+		mesh_counters(mesh, now, &m->counters);
+		break;
 	case PRIV_STAT:
 		mesh_stat(mesh, now, &m->stat);
 		break;

@@ -218,6 +218,7 @@ static const struct self_ops mesh_ops = {
     .stream = net_stream,
     .resolve = resolver_ask,
     .trigger = net_trigger_handshake,
+    .probe_forwarding = net_probe_forwarding,
     .save = save_state,
     .reaches = net_reaches,
     .accept = net_filter,
@@ -261,6 +262,9 @@ on_priv_record(const union priv_msg *m)
 			control_refreshed();
 			metrics_refreshed();
 		}
+		break;
+	case PRIV_COUNTERS:
+		mesh_counters(g.mesh, now(), &m->counters);
 		break;
 	case PRIV_KEPT:
 		mesh_adopt_route(g.mesh, &m->route);

@@ -183,6 +183,7 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 	nft_chain(n, "clamp_mss", "filter", NF_INET_FORWARD, MANGLE);
 	clamp_mss(n, pol->interface, IIF);
 	clamp_mss(n, pol->interface, OIF);
+	forward_counter_chains(n, pol);
 	if (host_forwards(r)) {
 		from_mesh_chain(n, pol);
 		to_mesh_chain(n, pol->interface, r);

@@ -54,6 +54,11 @@ void site_chains(struct nft *n, const struct policy *pol);
 /* Write the chains that all access rules share. */
 void filter_chains(struct nft *n, const struct conf *conf);
 
+/* forward_counters.c */
+
+/* Write the chains that show whether a firewall drops what a router forwards. */
+void forward_counter_chains(struct nft *n, const struct policy *pol);
+
 /* chains.c */
 
 /* The priorities of hooks, as nft(8) names them. */

@@ -55,6 +55,16 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
 	.hidden_by = BIT(PROBLEM_NAME_CONFLICT), .is_permanent = true},
     [PROBLEM_STATE_NOT_SAVED] = {.name = "state_not_saved", .remedy =
 	"Check that the disk of /var/lib/wesher is writable and has free space."},
+    [PROBLEM_FORWARDING_OFF] = {.name = "forwarding_off", .remedy =
+	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1."},
+    [PROBLEM_FORWARD_FIREWALL] = {.name = "forward_firewall", .remedy =
+	"On that host, let packets from and to wesher's interface pass the chain FORWARD.",
+	.warns = true},
+    [PROBLEM_ROUTE_MISSING] = {.name = "route_missing", .remedy =
+	"On that host, check the link to that network, and `ip route`."},
+    [PROBLEM_NO_ROUTER] = {.name = "no_router", .remedy =
+	"Check its subnet router or exit node: `wesher status` gives the route's reason.",
+	.hidden_by = BIT(PROBLEM_LAST_OF_JOIN + 1) - 1},
 };
 /* clang-format on */
 

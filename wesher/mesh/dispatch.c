@@ -131,7 +131,9 @@ recv_offer_message(struct mesh *m, const struct packet *p)
 
 	if (!offer_message_get(p->b, p->len, &o))
 		return false;
-	if (o.type == USER_OFFER_REQUEST)
+	if (o.type == USER_OFFER_REQUEST && o.offset == OFFER_SEND_PROBES)
+		firewall_send_probes(&m->routes, &o);
+	else if (o.type == USER_OFFER_REQUEST)
 		own_offer_recv_request(&m->routes, p->from, &o);
 	else
 		routers_recv_reply(&m->routes, p->from, &o);

@@ -219,6 +219,19 @@ mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s)
 }
 
 void
+mesh_counters(struct mesh *m, int64_t now, const struct priv_counters *c)
+{
+	const bool was_blocked = firewall_blocks(&m->routes.firewall);
+
+	m->self.now = now;
+	if (m->self.leaving)
+		return;
+	firewall_counters(&m->routes, c);
+	if (firewall_blocks(&m->routes.firewall) != was_blocked)
+		mesh_review_problems(m, now);
+}
+
+void
 mesh_adopt_route(struct mesh *m, const struct priv_route *r)
 {
 	choice_adopt(&m->routes, r);
@@ -338,6 +351,7 @@ send_alive(struct mesh *m, int64_t now)
 		failed += swim_failed(m->self.swim);
 		add_missing_peers(m);
 		key_rotation_expire(&m->trust);
+		firewall_read(&m->routes);
 	}
 	mesh_review_problems(m, now);
 	(void)priv_alive(n, alive, failed);

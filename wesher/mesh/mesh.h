@@ -37,6 +37,7 @@ void mesh_hello(struct mesh *m, int64_t now, const struct priv_hello *h);
 void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
 void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
 void mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s);
+void mesh_counters(struct mesh *m, int64_t now, const struct priv_counters *c);
 void mesh_adopt_route(struct mesh *m, const struct priv_route *r);
 void mesh_leave(struct mesh *m, int64_t now);
 void mesh_stop(struct mesh *m, int64_t now);

@@ -133,6 +133,8 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		 m->addrs.underlay.announced.len == 0)
 		problem_report(&m->problems, PROBLEM_NO_NETWORK, m->self.name,
 		    "it has no address to announce");
+	if (m->self.swim != NULL)
+		routes_report_problems(&m->routes, &m->problems);
 	review_host_name(m);
 	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);
 	if (m->save.failed)

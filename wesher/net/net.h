@@ -101,6 +101,8 @@ void net_dial_back(const struct ipport *to, const uint8_t *plain, size_t len);
  * handshake. */
 #define DISCARD_PORT 9
 void net_trigger_handshake(const struct ipaddr *overlay);
+/* Send the FORWARD_PROBES datagrams into the tunnel of a router. */
+void net_probe_forwarding(const struct ipport *router);
 
 /* Why a packet or a stream was refused. */
 enum net_reason {
@@ -172,6 +174,7 @@ priv_request_empty(enum priv_type type)
 
 #define priv_ready() priv_request_empty(PRIV_READY)
 #define priv_sync()  priv_request_empty(PRIV_SYNC)
+#define priv_count() priv_request_empty(PRIV_COUNT)
 #define priv_stats() priv_request_empty(PRIV_STATS)
 #define priv_rekey() priv_request_empty(PRIV_REKEY)
 

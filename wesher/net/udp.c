@@ -297,6 +297,26 @@ net_trigger_handshake(const struct ipaddr *overlay)
 		    ipaddr_str(overlay, buf), strerror(errno));
 }
 
+/* The socket is new each time, so that no old conntrack entry decides where a probe goes. */
+void
+net_probe_forwarding(const struct ipport *router)
+{
+	static const uint8_t zeros[FORWARD_PROBES];
+	struct sockaddr_storage ss;
+	const socklen_t slen = ipport_to_sockaddr(router, &ss);
+	size_t len;
+	int fd;
+
+	for (len = 1; len <= FORWARD_PROBES; len++) {
+		if ((fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) ==
+		    -1)
+			return;
+		(void)sendto(
+		    fd, zeros, len, MSG_DONTWAIT, (struct sockaddr *)&ss, slen);
+		close(fd);
+	}
+}
+
 void
 net_dial_back(const struct ipport *to, const uint8_t *plain, size_t len)
 {

@@ -212,5 +212,8 @@ offer_message_get(const uint8_t *b, size_t len, struct offer_message *m)
 	m->part = cursor_rest(&c);
 	return !c.err && m->part.len <= OFFER_PART_MAX &&
 	       m->total <= OFFER_BYTES_MAX &&
-	       (m->part.len == 0 || m->offset + m->part.len <= m->total);
+	       (m->part.len == 0 ||
+		   (m->type == USER_OFFER_REQUEST &&
+		       m->offset == OFFER_SEND_PROBES) ||
+		   m->offset + m->part.len <= m->total);
 }

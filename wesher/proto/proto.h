@@ -383,7 +383,13 @@ struct offer_message {
 	struct slice part;
 };
 /* A request with this offset only tests the tunnel. */
-#define OFFER_PROBE	  UINT16_MAX
+#define OFFER_PROBE UINT16_MAX
+/* This total in such a request tells a router that the sender has chosen it. */
+#define OFFER_CHOSEN 1
+/* A request with this offset asks for forwarding probes to the overlay address in its
+ * part. They are datagrams of 1 to FORWARD_PROBES bytes. */
+#define OFFER_SEND_PROBES (UINT16_MAX - 1)
+#define FORWARD_PROBES	  6
 #define OFFER_HEAD_LEN	  (USER_HEADER_LEN + OFFER_DIGEST_LEN + 4)
 #define OFFER_MESSAGE_MAX (OFFER_HEAD_LEN + OFFER_PART_MAX)
 

@@ -40,6 +40,8 @@ struct route_row {
 	 * router.
 	 */
 	bool is_repeated;
+	bool is_own,
+	    is_in_use; /* this host advertises it, and members use it */
 };
 
 typedef void route_row_fn(void *arg, const struct route_row *row);

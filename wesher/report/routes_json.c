@@ -14,23 +14,23 @@
 static const char *
 why_not_advertised(const struct routes *routes, size_t i, char *why)
 {
-	switch (own_offer_withdrawal(routes, i)) {
-	case WITHDRAWN_FORWARDING_OFF:
+	const enum withdrawal cause = own_offer_withdrawal(routes, i);
+
+	if (cause == NOT_WITHDRAWN)
+		return NULL;
+	if (cause == WITHDRAWN_FORWARDING_OFF)
 		snprintf(why, WHY_SIZE,
 		    "this host does not forward packets: set %s to 1",
 		    own_offer_missing_sysctl(routes));
-		return why;
-	case WITHDRAWN_NO_ROUTE:
-		return OWN_OFFER_NO_ROUTE;
-	default:
-		return NULL;
-	}
+	else
+		snprintf(why, WHY_SIZE, "this host %s", withdrawal_text(cause));
+	return why;
 }
 
 static void
 add_advertised(const struct routes *routes, route_row_fn *each, void *arg)
 {
-	struct route_row row = {.router = routes->self->name};
+	struct route_row row = {.router = routes->self->name, .is_own = true};
 	char why[WHY_SIZE];
 	size_t i;
 
@@ -38,6 +38,7 @@ add_advertised(const struct routes *routes, route_row_fn *each, void *arg)
 		row.real = real_network(&routes->conf->ranges, row.net);
 		if (ipnet_cmp(row.real, row.net) == 0)
 			row.real = NULL;
+		row.is_in_use = own_offer_is_in_use(routes, i);
 		row.why = why_not_advertised(routes, i, why);
 		row.state = row.why == NULL ? "advertised" : "none";
 		each(arg, &row);
@@ -53,9 +54,55 @@ is_local(const struct routes *routes, const struct accepted_prefix *g)
 
 #define WHY_LOCAL "this host is in that network"
 
+/* Mark the groups of the signed rules to which this host, or a network that may be behind
+ * it, can send anything. */
+static void
+find_open_groups(const struct routes *routes, bool is_open[RULES_RECORDS_MAX])
+{
+	const struct rules *r = &routes->ruleset->own.rules;
+	bool is_source[RULES_RECORDS_MAX] = {0};
+	size_t i;
+
+	for (i = 0; i < r->n; i++)
+		is_source[ntohs(r->v[i].group)] |=
+		    r->v[i].kind == RULE_NETWORK ||
+		    rule_matches_member(&r->v[i], routes->self->name,
+			routes->self->id.wireguard);
+	for (i = 0; i < r->n; i++)
+		if (r->v[i].kind == RULE_PASS &&
+		    is_source[ntohs(r->v[i].other)])
+			is_open[ntohs(r->v[i].group)] = true;
+}
+
+/* An exit node leads to no private network, so a rule for a LAN does not open it. */
+static bool
+route_leads_to(const struct ipnet *route, const struct ipnet *net)
+{
+	size_t i;
+
+	for (i = 0; route->bits == 0 && i < PRIVATE_NETS; i++)
+		if (ipnet_covers(&private_nets[i], net))
+			return false;
+	return ipnet_covers(route, net) || ipnet_covers(net, route);
+}
+
+static bool
+is_closed_by_rules(
+    const struct rules *r, const bool *is_open, const struct ipnet *net)
+{
+	size_t i;
+
+	for (i = 0; i < r->n; i++)
+		if (r->v[i].kind == RULE_NETWORK &&
+		    is_open[ntohs(r->v[i].group)] &&
+		    route_leads_to(net, &r->v[i].net))
+			return false;
+	return r->head != NULL;
+}
+
 static void
 add_route(const struct routes *routes, const struct route *rt,
-    route_row_fn *each, void *arg)
+    const bool *is_open, route_row_fn *each, void *arg)
 {
 	const struct router *r = rt->router;
 	const struct router *standby = r == rt->current ? rt->best_other
@@ -76,11 +123,19 @@ add_route(const struct routes *routes, const struct route *rt,
 		    "it is kept from an earlier run, until its router answers";
 	} else if (rt->is_down) {
 		row.why = ROUTE_DOWN;
-	} else
+	} else if (router_is_firewalled(r)) {
+		row.why =
+		    "its router has a firewall that drops forwarded packets";
+	} else {
 		row.state = "active";
+		if (is_closed_by_rules(
+			&routes->ruleset->own.rules, is_open, &rt->net))
+			row.why = "the access rules let nothing pass: add a "
+				  "`network` and a `pass` line for it";
+	}
 	if (r != NULL)
 		row.router = r->member->name;
-	if (r != NULL && standby != NULL)
+	if (r != NULL && standby != NULL && !router_is_firewalled(standby))
 		row.standby = standby->member->name;
 	each(arg, &row);
 }
@@ -98,6 +153,23 @@ has_route(struct routes *routes, const struct accepted_prefix *g)
 }
 
 static const char *
+why_withdrawn(
+    const struct routes *routes, const struct accepted_prefix *g, char *why)
+{
+	const struct router *r;
+	unsigned cause;
+
+	TAILQ_FOREACH (r, &routes->routers.all, entry)
+		if ((cause = router_withdrawal(routes, r, g)) !=
+		    NOT_WITHDRAWN) {
+			snprintf(why, WHY_SIZE, "%s %s", r->member->name,
+			    withdrawal_text(cause));
+			return why;
+		}
+	return NULL;
+}
+
+static const char *
 why_unrouted(
     const struct routes *routes, const struct accepted_prefix *g, char *why)
 {
@@ -109,6 +181,8 @@ why_unrouted(
 				: "does not advertise it, or does not forward "
 				  "packets";
 
+	if (why_withdrawn(routes, g, why) != NULL)
+		return why;
 	if (g->from[0] == '\0')
 		return "no member with a tunnel advertises a part of it";
 	if (mb == NULL)
@@ -199,12 +273,14 @@ void
 report_each_route(struct mesh *m, route_row_fn *each, void *arg)
 {
 	struct routes *routes = &m->routes;
+	bool is_open[RULES_RECORDS_MAX] = {0};
 	struct route *rt;
 
 	if (m->self.swim == NULL)
 		return;
+	find_open_groups(routes, is_open);
 	for (rt = choice_first(&routes->choice); rt; rt = choice_next(rt))
-		add_route(routes, rt, each, arg);
+		add_route(routes, rt, is_open, each, arg);
 	add_unrouted(routes, each, arg);
 	add_advertised(routes, each, arg);
 	add_unaccepted(routes, each, arg);
@@ -220,6 +296,9 @@ append_row(void *list, const struct route_row *row)
 	    json_text_or_null(row->standby), "why",
 	    json_text_or_null(row->why));
 
+	if (row->is_own)
+		json_object_set_new(
+		    obj, "in_use", json_boolean(row->is_in_use));
 	if (row->real != NULL)
 		json_object_set_new(
 		    obj, "real", json_string(ipnet_str(row->real, prefix)));

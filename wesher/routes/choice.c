@@ -142,9 +142,11 @@ router_rank(const struct router *r)
 		return 0;
 	if (router_is_unresponsive(&r->health))
 		return 1;
+	if (router_is_firewalled(r))
+		return 2;
 	if (standby_can_take_over(&r->health))
-		return 4;
-	return r->member->state == MEMBER_ALIVE ? 3 : 2;
+		return 5;
+	return r->member->state == MEMBER_ALIVE ? 4 : 3;
 }
 
 /* Record r as a candidate router for the prefix. On equal rank, prefer the router
@@ -250,6 +252,9 @@ choose_router(struct choice *c, struct route *rt)
 		return rt->overlaps ? NULL : current != NULL ? current : other;
 	if (current->member->state == MEMBER_LEFT)
 		return other->member->state != MEMBER_LEFT ? other : current;
+	if (router_is_firewalled(current) && !router_is_firewalled(other) &&
+	    other->member->state != MEMBER_LEFT && other->health.answered > 0)
+		return other;
 	return router_is_unresponsive(&current->health) &&
 		       standby_can_take_over(&other->health)
 		   ? other

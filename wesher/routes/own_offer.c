@@ -11,6 +11,9 @@
 #include "common/log.h"
 #include "wesher/routes/routes_int.h"
 
+/* A member that has a standby probes its router every two seconds. */
+#define CHOSEN_TIMEOUT (7 * US_PER_S)
+
 /* An IPv4 gateway for devices needs no global sysctl, because wesher-priv can enable
  * IPv4 forwarding per interface. */
 const char *
@@ -48,7 +51,35 @@ own_offer_withdrawal(const struct routes *routes, size_t i)
 		? (net->lacks_route[i / 8] >> i % 8 & 1) != 0
 		: net->lacks_default != 0)
 		return WITHDRAWN_NO_ROUTE;
-	return NOT_WITHDRAWN;
+	return firewall_blocks(&routes->firewall) ? WITHDRAWN_FIREWALL
+						  : NOT_WITHDRAWN;
+}
+
+static bool
+has_other_router(const struct routes *routes, const struct ipnet *net)
+{
+	const struct router *r;
+	size_t i;
+
+	TAILQ_FOREACH (r, &routes->routers.all, entry) {
+		if (!is_other_online_member(r->member) || !r->tunnel.is_set ||
+		    router_is_firewalled(r))
+			continue;
+		for (i = 0; i < r->offer.nnets; i++)
+			if (ipnet_cmp(&r->offer.nets[i], net) == 0 &&
+			    choice_rules_allow(routes, r, net))
+				return true;
+	}
+	return false;
+}
+
+bool
+own_offer_is_in_use(const struct routes *routes, size_t i)
+{
+	return own_offer_withdrawal(routes, i) == NOT_WITHDRAWN &&
+	       (routes->self->now < routes->own.chosen_until ||
+		   routes->firewall.has_traffic ||
+		   !has_other_router(routes, own_offer_prefix(routes, i)));
 }
 
 static void
@@ -63,9 +94,10 @@ warn_missing_routes(struct routes *routes)
 		is_missing = own_offer_withdrawal(routes, i) ==
 			     WITHDRAWN_NO_ROUTE;
 		if (is_missing && !routes->own.warned_no_route[i])
-			log_warnx("%s is not offered: " OWN_OFFER_NO_ROUTE
-				  "\tevent=no-forwarding",
-			    ipnet_str(net, buf));
+			log_warnx("%s is not offered: this host "
+				  "%s\tevent=no-forwarding",
+			    ipnet_str(net, buf),
+			    withdrawal_text(WITHDRAWN_NO_ROUTE));
 		routes->own.warned_no_route[i] = is_missing;
 	}
 }
@@ -101,6 +133,10 @@ put_prefixes(const struct routes *routes, uint8_t *p)
 
 	for (i = 0; (net = own_offer_prefix(routes, i)) != NULL; i++) {
 		cause = own_offer_withdrawal(routes, i);
+		/* Members of 1.0 know no last resort, and would lose their only router. */
+		if (cause == WITHDRAWN_FIREWALL &&
+		    !has_other_router(routes, net))
+			cause = NOT_WITHDRAWN;
 		p = cause == NOT_WITHDRAWN ? offer_put_net(p, net)
 					   : offer_put_withdrawn(p, net, cause);
 	}
@@ -113,7 +149,9 @@ write_offer(const struct routes *routes, uint8_t *b)
 	const struct route_options *r = &routes->conf->ranges;
 	const struct priv_net *net = &routes->addrs->underlay.net;
 	const struct device_list *devices = &routes->state->devices;
-	const uint8_t flags = r->no_snat ? OFFER_NO_SNAT : 0;
+	const uint8_t flags =
+	    (r->no_snat ? OFFER_NO_SNAT : 0) |
+	    (firewall_blocks(&routes->firewall) ? OFFER_FIREWALLED : 0);
 	uint8_t *p = put_prefixes(routes, b);
 	struct ipaddr a;
 	size_t i;
@@ -164,6 +202,11 @@ own_offer_recv_request(struct routes *routes, const struct ipport *from,
 	struct offer_message m = *request;
 	uint8_t b[OFFER_MESSAGE_MAX];
 
+	if (m.offset == OFFER_PROBE && m.total == OFFER_CHOSEN)
+		routes->own.chosen_until = routes->self->now + CHOSEN_TIMEOUT;
+	/* A standby is waiting, so a firewall should be noticed soon. */
+	if (m.offset == OFFER_PROBE)
+		firewall_read(routes);
 	m.type = USER_OFFER_REPLY;
 	m.total = (uint16_t)o->len;
 	m.part = (struct slice){0};

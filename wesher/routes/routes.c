@@ -21,6 +21,7 @@ routes_init(struct routes *routes, struct addrs *addrs, struct ruleset *ruleset)
 	    .addrs = addrs,
 	    .trust = trust,
 	    .ruleset = ruleset,
+	    .firewall.read_at = NEVER,
 	    .routers.fetch_at = NEVER,
 	    .standby.round_at = NEVER,
 	    .immediate_save_limit = {.rate = 2, .burst = 16},
@@ -76,6 +77,9 @@ routes_update(struct routes *routes)
 	gateway_check_pending_add(routes);
 	choice_update(routes);
 	standby_update(routes);
+	/* What this host withdraws depends on the other routers. */
+	if (firewall_blocks(&routes->firewall))
+		own_offer_update(routes);
 }
 
 /* The devices of this gateway must be requested before SYNC removes their tunnels. */
@@ -124,6 +128,8 @@ routes_tick(struct routes *routes, int64_t now)
 		return;
 	if (now >= routes->routers.fetch_at)
 		routers_fetch(routes);
+	if (now >= routes->firewall.read_at)
+		firewall_read(routes);
 	if (now >= routes->standby.round_at)
 		standby_round(routes);
 	if (now >= routes->update_at || has_new_records(routes))
@@ -137,6 +143,6 @@ routes_deadline(const struct routes *routes)
 		return NEVER;
 	if (has_new_records(routes))
 		return routes->self->now;
-	return earlier(routes->update_at,
+	return earlier(earlier(routes->update_at, routes->firewall.read_at),
 	    earlier(routes->routers.fetch_at, routes->standby.round_at));
 }

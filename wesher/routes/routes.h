@@ -15,6 +15,7 @@
 #include "common/sys/sys.h"
 #include "common/values/values.h"
 #include "wesher/addr/addr.h"
+#include "wesher/lib/lib.h"
 #include "wesher/peers/peers.h"
 #include "wesher/proto/proto.h"
 #include "wesher/rules/rules.h"
@@ -135,6 +136,34 @@ device_gateway_name(const struct routes *routes, const struct device *d);
 /* Has an administrator admitted the device? Always false without --admin-key. */
 bool device_is_signed(const struct routes *routes, const struct device *d);
 
+/* firewall.c */
+
+/* Whether another program's firewall drops what this host forwards for the members. */
+
+struct firewall {
+	struct direction {
+		/* Until then, only drops of flows that have worked are suspicious. */
+		int64_t known_until;
+		int64_t dropped_at; /* the last suspicious drop */
+		unsigned
+		    readings_left; /* until the suspicion lapses; 0: none */
+		unsigned confirmations;
+		bool is_blocked;
+	} requests, replies;
+	struct priv_counters last;
+	bool has_traffic; /* requests passed between the last two readings */
+	int64_t asked_at;
+	int64_t read_at; /* NEVER: when the process wakes anyway */
+	unsigned next_prober; /* round-robin index into the members */
+};
+
+bool firewall_blocks(const struct firewall *f);
+/* On a router, ask wesher-priv for the counters unless that is too early. */
+void firewall_read(struct routes *routes);
+void firewall_counters(struct routes *routes, const struct priv_counters *c);
+/* A router has asked this host for forwarding probes. */
+void firewall_send_probes(struct routes *routes, const struct offer_message *m);
+
 /* gateway.c */
 
 /* This host's own devices, and the commands that change them. */
@@ -157,15 +186,13 @@ bool gateway_remove(
 
 /* What this host routes for the members. */
 
-#define OWN_OFFER_NO_ROUTE \
-	"this host has lost its link or its route to that network"
-
 struct own_offer {
 	/* For each prefix: it was logged that this host has no route to it. */
 	bool warned_no_route[ADVERTISED_MAX + 1];
 	uint8_t *b; /* malloc'ed */
 	size_t len; /* 0: this host offers nothing */
 	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros if len is 0 */
+	int64_t chosen_until; /* a member has said that it uses this router */
 	bool warned; /* it was logged that forwarding is off */
 };
 
@@ -173,6 +200,8 @@ struct own_offer {
 const struct ipnet *own_offer_prefix(const struct routes *routes, size_t i);
 /* Why own_offer_prefix() of that index is not offered. */
 enum withdrawal own_offer_withdrawal(const struct routes *routes, size_t i);
+/* Do members send the packets for that prefix to this host, and not to a standby? */
+bool own_offer_is_in_use(const struct routes *routes, size_t i);
 /* Write the offer again, and announce it if it has changed. */
 void own_offer_update(struct routes *routes);
 /* The name of the sysctl that a subnet router needs, if it is off; else NULL. */
@@ -223,7 +252,14 @@ struct router {
 	/* The tunnel was recreated since the last update, and has lost its routes. */
 	bool has_new_tunnel;
 	struct router_health health;
+	int64_t may_probe_at; /* limits the forwarding probes to this router */
 };
+
+static inline bool
+router_is_firewalled(const struct router *r)
+{
+	return r->offer.flags & OFFER_FIREWALLED;
+}
 
 struct routers {
 	TAILQ_HEAD(, router) all; /* the oldest first */
@@ -238,6 +274,15 @@ void routers_member_event(struct routes *routes, const struct swim_event *ev);
 void routers_tunnel_changed(struct routes *routes, const char *name);
 void routers_recv_reply(struct routes *routes, const struct ipport *from,
     const struct offer_message *m);
+
+/* route_problems.c */
+
+/* The words for an enum withdrawal, which follow the name of the router. */
+const char *withdrawal_text(unsigned cause);
+/* Why a router has withdrawn what this host would accept from it; or NOT_WITHDRAWN. */
+unsigned router_withdrawal(const struct routes *routes, const struct router *r,
+    const struct accepted_prefix *g);
+void routes_report_problems(struct routes *routes, struct problems *list);
 
 /* unreachable.c */
 
@@ -272,6 +317,7 @@ struct routes {
 	const struct ruleset *ruleset;
 
 	struct own_offer own;
+	struct firewall firewall;
 	struct routers routers;
 	struct choice choice;
 	struct standby standby;

@@ -38,8 +38,9 @@ standby_can_take_over(const struct router_health *h)
 static void
 send_probe(struct routes *routes, const struct router *r)
 {
-	const struct offer_message m = {
-	    .type = USER_OFFER_REQUEST, .offset = OFFER_PROBE};
+	const struct offer_message m = {.type = USER_OFFER_REQUEST,
+	    .offset = OFFER_PROBE,
+	    .total = r->health.has_standby ? OFFER_CHOSEN : 0};
 	const struct ipport to = {r->tunnel.addr, r->member->at.port};
 	uint8_t b[OFFER_MESSAGE_MAX];
 
@@ -109,7 +110,7 @@ standby_counters_read(struct routes *routes)
 {
 	struct router_health *h;
 	struct router *r;
-	bool router_missed_probe = false;
+	bool needs_standby = false;
 
 	if (!routes->standby.is_reading)
 		return;
@@ -118,15 +119,17 @@ standby_counters_read(struct routes *routes)
 		const bool was_silent = router_is_unresponsive(h = &r->health);
 
 		count_answer(h, peers_tunnel(r->member).rx);
-		router_missed_probe |= h->has_standby && h->unanswered > 0;
-		if (h->has_standby && (was_silent || router_is_unresponsive(h)))
+		needs_standby |= h->has_standby &&
+				 (h->unanswered > 0 || router_is_firewalled(r));
+		if (h->has_standby && (was_silent || router_is_firewalled(r) ||
+					  router_is_unresponsive(h)))
 			routes_changed(routes);
 	}
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		h = &r->health;
 		h->is_probed =
 		    r->tunnel.is_set &&
-		    (h->has_standby || (h->is_standby && router_missed_probe));
+		    (h->has_standby || (h->is_standby && needs_standby));
 		if (h->is_probed)
 			send_probe(routes, r);
 	}

@@ -63,6 +63,8 @@ struct self_ops {
 	void (*resolve)(unsigned target, const char *name);
 	/* Send a datagram into a tunnel, which starts a handshake. */
 	void (*trigger)(const struct ipaddr *overlay);
+	/* Send forwarding probes into a router's tunnel. May be NULL. */
+	void (*probe_forwarding)(const struct ipport *router);
 	/* Encrypt and decrypt messages with the cluster keys of this state. */
 	void (*use_keys)(const struct state *s);
 	/* The cipher_key_id() of the key that decrypted the current message. */

@@ -42,6 +42,8 @@ test_types(void **state)
 	    {PRIV_ROUTE, "ROUTE", 64},
 	    {PRIV_RULES, "RULES", 776},
 	    {PRIV_FILTER, "FILTER", 12},
+	    {PRIV_COUNT, "COUNT", 8},
+	    {PRIV_COUNTERS, "COUNTERS", 80},
 	    {PRIV_KEPT, "KEPT", 64},
 	    {PRIV_HELLO, "HELLO", sizeof(struct priv_hello)},
 	    {PRIV_NET, "NET", sizeof(struct priv_net)},
