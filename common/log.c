@@ -302,24 +302,16 @@ log_from(const void *site, enum log_level level, const char *fmt, ...)
 	va_end(ap);
 }
 
-void
-fatal(const char *fmt, ...)
-{
-	va_list ap;
+#define FATAL(name, err)                               \
+	void name(const char *fmt, ...)                \
+	{                                              \
+		va_list ap;                            \
+                                                       \
+		va_start(ap, fmt);                     \
+		vlog(LOG_L_ERROR, err, NULL, fmt, ap); \
+		va_end(ap);                            \
+		exit(1);                               \
+	}
 
-	va_start(ap, fmt);
-	vlog(LOG_L_ERROR, errno, NULL, fmt, ap);
-	va_end(ap);
-	exit(1);
-}
-
-void
-fatalx(const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	vlog(LOG_L_ERROR, LOGLINE_NO_ERRNO, NULL, fmt, ap);
-	va_end(ap);
-	exit(1);
-}
+FATAL(fatal, errno)
+FATAL(fatalx, LOGLINE_NO_ERRNO)

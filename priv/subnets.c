@@ -186,8 +186,7 @@ weigh_route(void *arg, const struct ipnet *dst, bool is_usable)
 
 	v->has_default |= is_usable && dst->bits < RTNL_NETWORK_BITS;
 	for (i = 0; i < v->n && dst->bits >= RTNL_NETWORK_BITS; i++)
-		if (ipnet_covers(dst, v->net[i]) ||
-		    ipnet_covers(v->net[i], dst))
+		if (ipnet_overlaps(dst, v->net[i]))
 			v->rank[i] = (uint16_t)MAX(v->rank[i],
 			    2 * MIN(dst->bits, v->net[i]->bits) + is_usable);
 }

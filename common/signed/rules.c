@@ -105,8 +105,7 @@ rules_allow_route(const struct rules *r, const struct ipnet *prefix,
 		    (x->net.bits == 0) != (prefix->bits == 0))
 			continue;
 		if (!rules_group_has(r, ntohs(x->other), name, key))
-			refused |= ipnet_covers(&x->net, prefix) ||
-				   ipnet_covers(prefix, &x->net);
+			refused |= ipnet_overlaps(&x->net, prefix);
 		else if (ipnet_covers(&x->net, prefix))
 			return true;
 	}

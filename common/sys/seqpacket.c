@@ -7,13 +7,6 @@
 
 #include "common/sys/sys.h"
 
-int
-seqpacket_pair(int sv[2])
-{
-	return socketpair(
-	    AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, sv);
-}
-
 ssize_t
 seqpacket_recv(int fd, void *buf, size_t cap)
 {

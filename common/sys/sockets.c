@@ -1,7 +1,7 @@
 /*
  * The IP sockets on which the gossip process listens. The command creates them
  * at the start, and the gossip process does so again if their interface is
- * recreated.
+ * recreated. Also the socket pairs between the processes.
  */
 #include <sys/socket.h>
 
@@ -80,4 +80,11 @@ sockets_bind(int fd, const struct ipport *at, int type)
 	    (type == SOCK_STREAM && listen(fd, 256) == -1))
 		return sockets_fail(fd);
 	return 0;
+}
+
+int
+seqpacket_pair(int sv[2])
+{
+	return socketpair(
+	    AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, sv);
 }

@@ -166,9 +166,6 @@ int owned_lock_pidfile(const char *rundir, const char *interface, char pid[16]);
 
 /* Records over a non-blocking SOCK_SEQPACKET socket. */
 
-/* Create a connected pair, close-on-exec. Returns 0, or -1 (errno). */
-int seqpacket_pair(int sv[2]);
-
 /*
  * Receive a record. Returns its length, which may exceed cap; 0 for an empty
  * record or a closed socket; or -1 with errno: EAGAIN if no record is waiting,
@@ -180,6 +177,9 @@ ssize_t seqpacket_recv(int fd, void *buf, size_t cap);
 int seqpacket_send(int fd, const void *buf, size_t len);
 
 /* sockets.c */
+
+/* Create a connected pair for seqpacket.c, close-on-exec. Returns 0, or -1 (errno). */
+int seqpacket_pair(int sv[2]);
 
 /* Sockets are non-blocking and close-on-exec. Functions return -1 with errno on
  * errors. */

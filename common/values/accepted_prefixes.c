@@ -27,8 +27,7 @@ accepted_prefix_find(
 	size_t i;
 
 	for (i = 0; i < r->nadvertised && net->bits != 0; i++)
-		if (ipnet_covers(net, &r->advertised[i]) ||
-		    ipnet_covers(&r->advertised[i], net))
+		if (ipnet_overlaps(net, &r->advertised[i]))
 			return NULL;
 	for (g = r->v; g < r->v + r->n; g++)
 		if (ipnet_covers(&g->net, net) &&

@@ -252,17 +252,6 @@ extern const struct ipnet private_nets[PRIVATE_NETS];
 /* Is the address in one of these, or a unique local one of IPv6? */
 bool in_private_nets(const struct ipaddr *a);
 
-static inline bool
-ipaddr_bypasses_exit(const struct ipaddr *a)
-{
-	size_t i;
-
-	for (i = 0; i < PRIVATE_NETS; i++)
-		if (ipnet_contains(&private_nets[i], a))
-			return true;
-	return false;
-}
-
 /* Does this host forward packets that come from the mesh? */
 static inline bool
 host_forwards(const struct route_options *r)

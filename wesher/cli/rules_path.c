@@ -129,7 +129,7 @@ static bool
 carries(const struct ipnet *route, const struct ipaddr *a)
 {
 	return ipnet_contains(route, a) &&
-	       (route->bits != 0 || !ipaddr_bypasses_exit(a));
+	       (route->bits != 0 || !in_private_nets(a));
 }
 
 /* The subnet router or exit node through which this host reaches an address, or NULL. */

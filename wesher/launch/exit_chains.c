@@ -99,7 +99,7 @@ kill_switch_dns(struct nft *n, const char *c, const struct ipaddr *dns)
 	if (dns->len != 0) {
 		nft_rule(n, c);
 		match_destination(n, dns);
-		if (!ipaddr_bypasses_exit(dns))
+		if (!in_private_nets(dns))
 			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
 		accept_packet(n);
 	}

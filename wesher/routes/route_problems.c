@@ -23,7 +23,7 @@ static bool
 is_wanted(const struct accepted_prefix *g, const struct ipnet *net)
 {
 	return (g->net.bits == 0) == (net->bits == 0) &&
-	       (ipnet_covers(&g->net, net) || ipnet_covers(net, &g->net));
+	       ipnet_overlaps(&g->net, net);
 }
 
 unsigned

@@ -127,7 +127,7 @@ from_tunnel_to_address(const struct host_model *h, const struct query *q)
 	if (!forwards(h) && filters(h))
 		return block("the host is no subnet router");
 	if (kind == ADDR_FOREIGN && r != NULL && forwards(h) &&
-	    !advertises(r, a) && (!r->is_exit_node || ipaddr_bypasses_exit(a)))
+	    !advertises(r, a) && (!r->is_exit_node || in_private_nets(a)))
 		return block(
 		    "the subnet router does not advertise that address");
 	v = ask_rules(h, *q);

@@ -57,7 +57,7 @@ matches_net(const struct rule *x, const struct ipnet *net)
 {
 	if (x->kind != RULE_NETWORK || !ipnet_overlaps(&x->net, net))
 		return false;
-	return net->bits != 0 || !ipaddr_bypasses_exit(&x->net.ip);
+	return net->bits != 0 || !in_private_nets(&x->net.ip);
 }
 
 bool
