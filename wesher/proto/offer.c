@@ -160,8 +160,10 @@ offer_get(const uint8_t *b, size_t len, struct offer *o)
 			ok = get_withdrawn(&item, o);
 		else if (type == ITEM_ADDR)
 			ok = get_addr(&item, o);
-		else if (type == ITEM_FLAGS)
+		else if (type == ITEM_FLAGS) {
 			o->flags = cursor_u8(&item);
+			o->has_flags = true;
+		}
 	}
 	if (!ok)
 		offer_free(o);

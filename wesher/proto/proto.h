@@ -353,6 +353,7 @@ struct offer {
 	struct ipaddr *addrs; /* malloc'ed; the router's own in its prefixes */
 	size_t naddrs;
 	uint8_t flags; /* OFFER_NO_SNAT, OFFER_FIREWALLED */
+	bool has_flags; /* Release 1.0 sends none. */
 };
 
 /* These write one item, and return where the next one begins. */

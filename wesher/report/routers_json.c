@@ -35,9 +35,10 @@ append_router(json_t *list, const char *name, const struct offer *o)
 		json_array_append_new(
 		    addrs, json_string(ipaddr_str(&o->addrs[i], buf)));
 	json_array_append_new(
-	    list, json_pack("{so so so sb}", "name", json_text_or_null(name),
+	    list, json_pack("{so so so so}", "name", json_text_or_null(name),
 		      "prefixes", prefixes, "addresses", addrs, "no_snat",
-		      (o->flags & OFFER_NO_SNAT) != 0));
+		      o->has_flags ? json_boolean(o->flags & OFFER_NO_SNAT)
+				   : json_null()));
 	return 2 + o->nnets + o->nwithdrawn + o->naddrs;
 }
 

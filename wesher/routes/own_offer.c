@@ -156,7 +156,7 @@ write_offer(const struct routes *routes, uint8_t *b)
 	struct ipaddr a;
 	size_t i;
 
-	if (flags != 0)
+	if (p != b)
 		p = offer_put_flags(p, flags);
 	for (i = 0; i < MIN(net->naddr, OFFER_ADDRS_MAX); i++)
 		if (priv_ip_from(&a, &net->addr[i]) && to_offered_addr(r, &a))

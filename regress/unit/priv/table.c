@@ -364,7 +364,7 @@ collect(int timeout)
 		while (exits[i].revents != 0 &&
 		       (n = read(exits[i].fd, b, sizeof(b))) >= 4) {
 			/* An ICMP redirect quotes a packet that the forward hook may yet drop. */
-			if (i < LINKS && n > (v6 ? 64 : 44))
+			if (i < LINKS && n > RAW_PACKET_MAX - (v6 ? 0 : 20))
 				continue;
 			memcpy(&id, b + n - sizeof(id), sizeof(id));
 			if (id - PAYLOAD_BASE < nprobes)

@@ -17,7 +17,9 @@
 
 #include <linux/if_tun.h>
 
-#define RAW_PACKET_MAX 80
+/* A shorter datagram to the cluster port would be a forwarding probe. */
+#define RAW_DATA_LEN   16
+#define RAW_PACKET_MAX (40 + 20 + RAW_DATA_LEN)
 
 static int
 tun_open(const char *name)
@@ -55,14 +57,13 @@ struct raw_packet {
 	struct ipaddr from, to;
 	uint8_t proto;
 	uint16_t id, port;
-	uint32_t payload;
+	uint32_t payload; /* the last bytes of the data */
 };
 
 static size_t
 put_transport(uint8_t *b, const struct raw_packet *p)
 {
-	const size_t len = (p->proto == IPPROTO_TCP ? 20 : 8) +
-			   sizeof(p->payload);
+	const size_t len = (p->proto == IPPROTO_TCP ? 20 : 8) + RAW_DATA_LEN;
 	size_t sum = 0, sum_at = 2;
 
 	if (p->proto == IPPROTO_TCP || p->proto == IPPROTO_UDP) {
