@@ -41,13 +41,6 @@ has_self(const struct writer *w, unsigned group)
 	return rules_group_has(w->r, group, w->p->name, w->p->env.pubkey);
 }
 
-/* A gateway is also a source, for what it sends to its own devices. */
-static bool
-side_has_self(const struct policy *pol, enum side side)
-{
-	return side == SOURCES ? pol->ranges.is_gateway : side == DESTINATIONS;
-}
-
 /* An adopted peer has no name yet, and may be a device of this host. */
 static bool
 side_has_peer(const struct peer *q, enum side side)
@@ -63,12 +56,14 @@ static bool
 add_member_set(struct writer *w, enum side side, unsigned group)
 {
 	struct policy_env *e = &w->p->env;
-	const struct ipaddr *self = policy_own_addr(e);
+	const struct ipaddr *self = &w->self.ip;
 	const uint32_t before = w->n->set;
 	struct peer *q;
 
-	if (side_has_self(e->pol, side) && self->len != 0 &&
-	    has_self(w, group)) {
+	/* A gateway is also a source, for what it sends to its own devices. */
+	if ((side == DESTINATIONS ||
+		(side == SOURCES && e->pol->ranges.is_gateway)) &&
+	    self->len != 0 && has_self(w, group)) {
 		nft_set(w->n, self->len, 0);
 		nft_element(w->n, self, 0);
 	}

@@ -559,6 +559,10 @@ void device_remove_peers(unsigned ifindex);
 
 /* subnets.c */
 
+/* The smallest network of this host that contains the prefix, or NULL. Its ip is the
+ * host's address. */
+const struct ipnet *
+subnets_lan_of(const struct policy_env *e, const struct ipnet *prefix);
 /* The length of the shortest route of the main table that may serve this accepted
  * prefix; 0 if the prefix has no routes to the interface at present. */
 uint8_t

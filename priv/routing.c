@@ -19,7 +19,7 @@
 
 #include "priv/priv.h"
 
-_Static_assert(RTNL_RULES_MAX >= 28 + 4 * CONF_PORTS + 3 * ACCEPTED_MAX,
+_Static_assert(RTNL_RULES_MAX >= 28 + 4 * CONF_PORTS + 4 * ACCEPTED_MAX,
     "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
@@ -169,7 +169,15 @@ add_accepted_prefix_rules(const struct policy_env *e, struct rtnl_rules *w)
 {
 	const struct route_options *r = &e->pol->ranges;
 	const struct accepted_prefix *g;
+	const struct ipnet *lan;
 
+	/* Answers to a neighbour stay in the LAN, even if its address is accepted. */
+	for (g = r->v; g < r->v + r->n; g++)
+		if ((lan = subnets_lan_of(e, &g->net)) &&
+		    lan->bits < g->net.bits)
+			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,
+			    .from = lan->ip,
+			    .table = RT_TABLE_MAIN};
 	for (g = r->v; g < r->v + r->n; g++)
 		if (subnets_route_bits(e, &g->net) != 0) {
 			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,

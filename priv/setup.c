@@ -170,17 +170,6 @@ setup_link(const struct policy *pol, struct wgkey *k, unsigned *ifindex,
 	return err;
 }
 
-/* Remove the peers before the interface. Deleting the interface waits an RCU
- * grace period per peer, which would exceed the stop timeout in a large
- * mesh. */
-static void
-remove_peers(const struct rtnl_link *l)
-{
-	if (strcmp(l->kind, "wireguard") == 0 &&
-	    (opened || wg_open(l->kind) == 0))
-		device_remove_peers(l->ifindex);
-}
-
 int
 setup_unlink(const struct policy *pol)
 {
@@ -188,7 +177,11 @@ setup_unlink(const struct policy *pol)
 	int err = rtnl_link_get(pol->interface, &l), rv = 0;
 
 	if (err == 0) {
-		remove_peers(&l);
+		/* Deleting the interface waits an RCU grace period per peer, which would
+		 * exceed the stop timeout in a large mesh. */
+		if (strcmp(l.kind, "wireguard") == 0 &&
+		    (opened || wg_open(l.kind) == 0))
+			device_remove_peers(l.ifindex);
 		err = wg_is_device(l.kind) ? rtnl_link_delete(pol->interface)
 					   : -EEXIST;
 	}

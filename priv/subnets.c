@@ -13,9 +13,8 @@
 
 #include "priv/priv.h"
 
-/* The smallest network of this host that contains the prefix, or NULL. */
-static const struct ipnet *
-containing_lan(const struct policy_env *e, const struct ipnet *prefix)
+const struct ipnet *
+subnets_lan_of(const struct policy_env *e, const struct ipnet *prefix)
 {
 	const struct ipnet *smallest = NULL;
 	const struct rtnl_own *o;
@@ -42,7 +41,7 @@ uint8_t
 subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix)
 {
 	const struct route_options *r = &e->pol->ranges;
-	const struct ipnet *own = containing_lan(e, prefix);
+	const struct ipnet *own = subnets_lan_of(e, prefix);
 	size_t i;
 
 	for (i = 0; i < r->nadvertised; i++)
@@ -66,7 +65,7 @@ keep_local(const struct policy_env *e, struct ipnet net, struct rtnl_fixed *v)
 	*v = (struct rtnl_fixed){net, RTN_THROW, true};
 	for (i = 0; i < r->n; i++)
 		if (ipnet_covers(&r->v[i].net, &net) &&
-		    containing_lan(e, &r->v[i].net) != NULL)
+		    subnets_lan_of(e, &r->v[i].net) != NULL)
 			return 1;
 	return 0;
 }
@@ -218,6 +217,7 @@ find_lacking_routes(const struct policy_env *e, struct priv_net *n)
 		had_route[i] |= v.rank[i] % 2;
 		by_default = v.has_default && !had_route[i] &&
 			     (in_site || !in_private_nets(&v.net[i]->ip));
+		n->assumes_route |= v.rank[i] == 0 && by_default;
 		if (v.rank[i] != 0 ? v.rank[i] % 2 == 0
 				   : is_complete && !by_default)
 			n->lacks_route[i / 8] |= (uint8_t)(1 << i % 8);
@@ -241,7 +241,7 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 	if (r->nadvertised > 0 || r->is_exit_node)
 		find_lacking_routes(e, n);
 	for (i = 0; i < r->n; i++) {
-		if ((net = containing_lan(e, &r->v[i].net)) == NULL ||
+		if ((net = subnets_lan_of(e, &r->v[i].net)) == NULL ||
 		    (net->bits < r->v[i].net.bits &&
 			subnets_route_bits(e, &r->v[i].net) != 0))
 			continue;

@@ -532,7 +532,9 @@ struct priv_net {
 	uint8_t is_local[ACCEPTED_MAX];
 	/* A bit for each advertised network to which this host has no route. */
 	uint8_t lacks_route[ADVERTISED_MAX / 8];
-	uint32_t
+	uint16_t
+	    assumes_route; /* 1: one of the others has only a default route */
+	uint16_t
 	    lacks_default; /* 1: this exit node has no route to the internet */
 };
 

@@ -255,7 +255,7 @@ struct rtnl_rule {
 	uint8_t pad[2];
 };
 
-#define RTNL_RULES_MAX 484
+#define RTNL_RULES_MAX 548
 
 struct rtnl_rules {
 	uint8_t family;

@@ -69,9 +69,15 @@ bool path_prefix_at(const json_t *offer, size_t i, struct ipnet *net);
 /* Would members with these signed rules, which may be NULL, take the route? */
 bool path_may_route(const json_t *status, const struct rules *r,
     const json_t *router, const struct ipnet *net);
-/* *receiver becomes the member that filters for the destination, or NULL. */
+
+struct path_end {
+	const json_t
+	    *host; /* the member that filters for the destination, or NULL */
+	bool is_guess; /* The source may use a different router. */
+};
+/* end must be zeroed. */
 struct verdict path_verdict(
-    const struct mesh_facts *f, const struct query *q, const json_t **receiver);
+    const struct mesh_facts *f, const struct query *q, struct path_end *end);
 
 /* rules_review.c */
 

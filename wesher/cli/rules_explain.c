@@ -65,17 +65,37 @@ warn_of_unknown(const json_t *status, const struct party *p)
 		log_warnx("no member has the name %s at present", p->name);
 }
 
+/* The verdict is that of the rules, and the router may still fail to forward. */
+static void
+warn_of_router(const json_t *status, const struct path_end *end)
+{
+	const json_t *problems = json_object_get(status, "problems"), *p;
+	const char *name = reply_raw(end->host, "name");
+	size_t i;
+
+	if (end->is_guess)
+		log_warnx(
+		    "several members route that address, and this assumes that "
+		    "the packet takes %s; to be sure, ask on the source",
+		    name);
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
+		if (reply_is(p, "subject", name))
+			log_warnx("%s: %s", name, reply_raw(p, "cause"));
+}
+
 static int
 explain(const struct mesh_facts *f, const struct query *q)
 {
-	const json_t *receiver;
-	const struct verdict v = path_verdict(f, q, &receiver);
+	struct path_end end = {0};
+	const struct verdict v = path_verdict(f, q, &end);
 
 	warn_of_unknown(f->status, &q->from);
 	warn_of_unknown(f->status, &q->to);
-	if (receiver != NULL && receiver != f->status)
-		warn_of_remote_rules(receiver,
+	if (end.host != NULL && end.host != f->status)
+		warn_of_remote_rules(end.host,
 		    f->signed_rules != NULL ? f->signed_rules->version : 0);
+	if (end.host != NULL && q->to.addr.len != 0)
+		warn_of_router(f->status, &end);
 	if (v.line == 0)
 		return print_verdict(v.passes, v.why);
 	if (v.passes)

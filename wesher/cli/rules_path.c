@@ -154,12 +154,13 @@ find_active_router(const json_t *status, const struct ipaddr *a)
 }
 
 /* Only a member itself knows which routes it accepts. So of the routers that the rules
- * allow for the address, choose the one with the longest prefix. NULL if there is none. */
+ * allow for the address, choose the one with the longest prefix, preferably this host.
+ * NULL if there is none. */
 static const json_t *
-find_router(const struct mesh_facts *f, const struct ipaddr *a)
+find_router(const struct mesh_facts *f, const struct ipaddr *a, bool *is_guess)
 {
 	const json_t *offers = json_object_get(f->status, "routers");
-	const json_t *offer, *router, *best = NULL;
+	const json_t *offer, *router, *best = NULL, *seen = NULL;
 	const struct ipnet part = ipnet_host(a);
 	struct ipnet net;
 	int bits = -1;
@@ -167,11 +168,14 @@ find_router(const struct mesh_facts *f, const struct ipaddr *a)
 
 	for (i = 0; (offer = json_array_get(offers, i)) != NULL; i++)
 		for (k = 0; path_prefix_at(offer, k, &net); k++) {
-			if (!carries(&net, a) || net.bits <= bits)
+			if (!carries(&net, a))
 				continue;
 			router = path_find_name(
 			    f->status, reply_raw(offer, "name"));
-			if (path_may_route(
+			*is_guess |= seen != NULL && seen != router;
+			seen = router;
+			if (net.bits + (router == f->status) > bits &&
+			    path_may_route(
 				f->status, f->signed_rules, router, &part) &&
 			    (net.bits != 0 ||
 				path_may_route(f->status, f->signed_rules,
@@ -306,13 +310,14 @@ ask_host(const struct mesh_facts *f, const json_t *host,
 
 /* The member at whose tunnel a party is reached: itself, its gateway or its router. */
 static const json_t *
-find_tunnel_end(
-    const struct mesh_facts *f, const json_t *host, const struct party *p)
+find_tunnel_end(const struct mesh_facts *f, const json_t *host,
+    const struct party *p, bool *is_guess)
 {
 	if (reply_has_text(host, "gateway"))
 		return path_find_name(f->status, reply_raw(host, "gateway"));
-	return host != NULL || p->addr.len == 0 ? host
-						: find_router(f, &p->addr);
+	return host != NULL || p->addr.len == 0
+		   ? host
+		   : find_router(f, &p->addr, is_guess);
 }
 
 /* For a source outside of the mesh, set the ingress, and return the host that it enters. */
@@ -340,12 +345,12 @@ enter_from_link(const struct mesh_facts *f, struct first_packet *p,
 
 struct verdict
 path_verdict(
-    const struct mesh_facts *f, const struct query *q, const json_t **receiver)
+    const struct mesh_facts *f, const struct query *q, struct path_end *end)
 {
 	const json_t *from = path_find_host(f->status, &q->from),
 		     *to = path_find_host(f->status, &q->to);
-	const json_t *first = find_tunnel_end(f, from, &q->from),
-		     *last = find_tunnel_end(f, to, &q->to);
+	const json_t *first = find_tunnel_end(f, from, &q->from, &(bool){0}),
+		     *last = find_tunnel_end(f, to, &q->to, &end->is_guess);
 	struct first_packet p = {*q,
 	    .ingress = from != NULL && from == first ? FROM_HOST : FROM_TUNNEL,
 	    .recipient = TO_TUNNEL};
@@ -354,9 +359,11 @@ path_verdict(
 
 	if (to == NULL && first == f->status && last != first &&
 	    !f->is_proposal &&
-	    (active = find_active_router(f->status, &q->to.addr)) != NULL)
+	    (active = find_active_router(f->status, &q->to.addr)) != NULL) {
 		last = active;
-	*receiver = last;
+		end->is_guess = false;
+	}
+	end->host = last;
 	if (from != NULL && from == to)
 		return (struct verdict){
 		    .passes = true, .why = "a host always reaches itself"};

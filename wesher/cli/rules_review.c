@@ -52,11 +52,11 @@ static void
 review_test(void *arg, unsigned line, const struct query *q, bool passes)
 {
 	const struct review *r = arg;
-	const json_t *receiver;
-	const struct verdict v = path_verdict(&r->mesh, q, &receiver);
+	struct path_end end = {0};
+	const struct verdict v = path_verdict(&r->mesh, q, &end);
 
-	if (v.passes == passes ||
-	    (r->mesh.signed_rules == NULL && receiver != r->mesh.status))
+	if (v.passes == passes || end.is_guess ||
+	    (r->mesh.signed_rules == NULL && end.host != r->mesh.status))
 		return;
 	log_warnx("%s:%u: in this mesh the packet of that test %s: %s", r->file,
 	    line, v.passes ? "passes" : "is blocked",

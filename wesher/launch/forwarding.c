@@ -90,9 +90,7 @@ map_networks(
 	const char *const c = "map_networks";
 	const struct mapped_network *m;
 
-	nft_chain(n, c, "nat", NF_INET_PRE_ROUTING, DSTNAT - 10);
-	rule_for_iface(n, c, IIF, NFT_CMP_NEQ, interface);
-	accept_packet(n);
+	nft_chain(n, c, NULL, 0, 0);
 	nft_rule(n, c);
 	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_EQ, RTN_LOCAL);
 	accept_packet(n);
@@ -106,6 +104,18 @@ map_networks(
 		replace_bits(n, host_bits.b, m->real.ip.b, len);
 		translate_destination(n, len);
 	}
+	nft_chain(n, "map_members", "nat", NF_INET_PRE_ROUTING, DSTNAT - 10);
+	rule_for_iface(n, "map_members", IIF, NFT_CMP_EQ, interface);
+	nft_verdict(n, NFT_GOTO, c);
+	/* This host may use the same DNS records as the members. */
+	nft_chain(n, "map_output", "nat", NF_INET_LOCAL_OUT, DSTNAT - 10);
+	nft_rule(n, "map_output");
+	nft_verdict(n, NFT_GOTO, c);
+	nft_chain(n, "map_source", "nat", NF_INET_POST_ROUTING, SRCNAT);
+	rule_for_mapped(n, "map_source", r);
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	match_iface(n, OIF, NFT_CMP_NEQ, "lo");
+	nft_expr(n, "masq");
 }
 
 static void
@@ -122,10 +132,6 @@ masquerade(struct nft *n, const char *interface, const struct route_options *r)
 	if (r->no_snat) {
 		rule_for_nets(n, c, true, r->advertised, r->nadvertised);
 		accept_packet(n);
-	}
-	if (r->nmapped > 0) {
-		rule_for_mapped(n, c, r);
-		nft_expr(n, "masq");
 	}
 	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
 	nft_rule(n, c);

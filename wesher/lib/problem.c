@@ -61,7 +61,7 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
 	"On that host, let packets from and to wesher's interface pass the chain FORWARD.",
 	.warns = true},
     [PROBLEM_ROUTE_MISSING] = {.name = "route_missing", .remedy =
-	"On that host, check the link to that network, and `ip route`."},
+	"On that host, check the link to that network, or add a route with `ip route add`."},
     [PROBLEM_NO_ROUTER] = {.name = "no_router", .remedy =
 	"Check its subnet router or exit node: `wesher status` gives the route's reason.",
 	.hidden_by = BIT(PROBLEM_LAST_OF_JOIN + 1) - 1},

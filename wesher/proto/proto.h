@@ -340,7 +340,9 @@ struct withdrawn_net {
 #define OFFER_NO_SNAT 0x01
 /* The router's firewall seems to drop everything, so its prefixes are a last resort. */
 #define OFFER_FIREWALLED 0x02
-#define OFFER_ADDRS_MAX	 32
+/* For one of its networks the router has only a default route. */
+#define OFFER_ASSUMES_ROUTE 0x04
+#define OFFER_ADDRS_MAX	    32
 
 struct offer {
 	struct ipnet *nets; /* malloc'ed; 0.0.0.0/0 marks an exit node */
@@ -352,7 +354,7 @@ struct offer {
 	size_t nwithdrawn;
 	struct ipaddr *addrs; /* malloc'ed; the router's own in its prefixes */
 	size_t naddrs;
-	uint8_t flags; /* OFFER_NO_SNAT, OFFER_FIREWALLED */
+	uint8_t flags; /* OFFER_NO_SNAT and the like */
 	bool has_flags; /* Release 1.0 sends none. */
 };
 

@@ -160,7 +160,7 @@ why_withdrawn(
 	unsigned cause;
 
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
-		if ((cause = router_withdrawal(routes, r, g)) !=
+		if ((cause = router_withdrawal(routes, r, g).cause) !=
 		    NOT_WITHDRAWN) {
 			snprintf(why, WHY_SIZE, "%s %s", r->member->name,
 			    withdrawal_text(cause));

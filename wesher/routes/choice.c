@@ -241,6 +241,35 @@ awaits_adopted_router(struct routes *routes, const struct route *rt)
 	return r != NULL && (r->offer_len == 0 || !r->tunnel.is_set);
 }
 
+static bool
+has_address_in(const struct router *r, const struct ipnet *net)
+{
+	const struct offer *o = &r->offer;
+	size_t i, k;
+
+	for (i = 0; i < o->nnets; i++)
+		for (k = 0; k < o->naddrs && o->nets[i].bits != 0 &&
+			    ipnet_covers(&o->nets[i], net);
+		     k++)
+			if (ipnet_contains(&o->nets[i], &o->addrs[k]))
+				return true;
+	return false;
+}
+
+/* A router that starts without its LAN takes that to lie behind its default gateway. Any
+ * member can claim an address, so only a standby that the options name is believed. */
+static bool
+standby_has_better_route(const struct route *rt)
+{
+	return rt->best_other != NULL &&
+	       (rt->current->offer.flags & OFFER_ASSUMES_ROUTE) &&
+	       rt->range->from[0] != '\0' &&
+	       rt->best_other->member->state != MEMBER_LEFT &&
+	       !router_is_firewalled(rt->best_other) &&
+	       !has_address_in(rt->current, &rt->net) &&
+	       has_address_in(rt->best_other, &rt->net);
+}
+
 static struct router *
 choose_router(struct choice *c, struct route *rt)
 {
@@ -255,7 +284,8 @@ choose_router(struct choice *c, struct route *rt)
 	if (router_is_firewalled(current) && !router_is_firewalled(other) &&
 	    other->member->state != MEMBER_LEFT && other->health.answered > 0)
 		return other;
-	return router_is_unresponsive(&current->health) &&
+	return (router_is_unresponsive(&current->health) ||
+		   standby_has_better_route(rt)) &&
 		       standby_can_take_over(&other->health)
 		   ? other
 		   : current;
@@ -355,6 +385,8 @@ mark_active_or_standby(
 	if (rt == NULL || rt->router == NULL || rt->noffers < 2)
 		return;
 	r->health.has_standby |= rt->router == r;
+	r->health.has_better_standby |= rt->router == r && rt->current == r &&
+					standby_has_better_route(rt);
 	r->health.is_standby |= rt->router != r;
 }
 
@@ -378,7 +410,7 @@ choice_update(struct routes *routes)
 		update_route(routes, rt);
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		r->has_new_tunnel = r->health.has_standby =
-		    r->health.is_standby = false;
+		    r->health.has_better_standby = r->health.is_standby = false;
 	each_offer(routes, mark_active_or_standby);
 }
 

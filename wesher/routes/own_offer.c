@@ -118,10 +118,7 @@ to_offered_addr(const struct route_options *r, struct ipaddr *a)
 			a->b[k] ^= real->ip.b[k] ^ r->advertised[i].ip.b[k];
 		return true;
 	}
-	for (i = 0; i < PRIVATE_NETS; i++)
-		if (ipnet_contains(&private_nets[i], a))
-			return false;
-	return r->is_exit_node && a->len == 4;
+	return r->is_exit_node && a->len == 4 && !in_private_nets(a);
 }
 
 static uint8_t *
@@ -151,6 +148,7 @@ write_offer(const struct routes *routes, uint8_t *b)
 	const struct device_list *devices = &routes->state->devices;
 	const uint8_t flags =
 	    (r->no_snat ? OFFER_NO_SNAT : 0) |
+	    (net->assumes_route ? OFFER_ASSUMES_ROUTE : 0) |
 	    (firewall_blocks(&routes->firewall) ? OFFER_FIREWALLED : 0);
 	uint8_t *p = put_prefixes(routes, b);
 	struct ipaddr a;

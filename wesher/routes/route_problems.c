@@ -10,7 +10,7 @@ withdrawal_text(unsigned cause)
 	case WITHDRAWN_FORWARDING_OFF:
 		return "does not forward packets";
 	case WITHDRAWN_NO_ROUTE:
-		return "has lost its link or its route to that network";
+		return "has no link or no route to that network";
 	case WITHDRAWN_FIREWALL:
 		return "has a firewall that drops forwarded packets";
 	default:
@@ -26,7 +26,7 @@ is_wanted(const struct accepted_prefix *g, const struct ipnet *net)
 	       ipnet_overlaps(&g->net, net);
 }
 
-unsigned
+struct withdrawn_net
 router_withdrawal(const struct routes *routes, const struct router *r,
     const struct accepted_prefix *g)
 {
@@ -35,16 +35,17 @@ router_withdrawal(const struct routes *routes, const struct router *r,
 
 	if (!is_other_online_member(r->member) || !r->tunnel.is_set ||
 	    (g->from[0] != '\0' && strcmp(g->from, r->member->name) != 0))
-		return NOT_WITHDRAWN;
+		return (struct withdrawn_net){0};
 	for (i = 0; router_is_firewalled(r) && i < o->nnets; i++)
 		if (is_wanted(g, &o->nets[i]) &&
 		    choice_rules_allow(routes, r, &o->nets[i]))
-			return WITHDRAWN_FIREWALL;
+			return (struct withdrawn_net){
+			    o->nets[i], WITHDRAWN_FIREWALL};
 	for (i = 0; i < o->nwithdrawn; i++)
 		if (is_wanted(g, &o->withdrawn[i].net) &&
 		    choice_rules_allow(routes, r, &o->withdrawn[i].net))
-			return o->withdrawn[i].cause;
-	return NOT_WITHDRAWN;
+			return o->withdrawn[i];
+	return (struct withdrawn_net){0};
 }
 
 static void
@@ -91,9 +92,11 @@ review_accepted(struct routes *routes, struct problems *list,
 	for (i = 0; (own = own_offer_prefix(routes, i)) != NULL; i++)
 		if (is_wanted(g, own) && ipnet_covers(own, &g->net))
 			return;
-	TAILQ_FOREACH (r, &routes->routers.all, entry)
-		report_withdrawal(list, r->member->name, &g->net,
-		    router_withdrawal(routes, r, g));
+	TAILQ_FOREACH (r, &routes->routers.all, entry) {
+		const struct withdrawn_net w = router_withdrawal(routes, r, g);
+
+		report_withdrawal(list, r->member->name, &w.net, w.cause);
+	}
 	/* A prefix without a name is a permission, which nobody has to use. */
 	if (g->from[0] != '\0' && !has_working_route(routes, g) &&
 	    routes->self->now - routes->self->started >= OFFERS_GRACE_PERIOD)

@@ -216,6 +216,8 @@ void own_offer_recv_request(struct routes *routes, const struct ipport *from,
 
 struct router_health {
 	bool has_standby; /* active router of a prefix that has a standby */
+	bool
+	    has_better_standby; /* that standby has an address in the network */
 	bool is_standby; /* standby for another router's prefix */
 	bool had_first_probe;
 	/* The router's daemon has answered a probe through the tunnel. */
@@ -279,9 +281,9 @@ void routers_recv_reply(struct routes *routes, const struct ipport *from,
 
 /* The words for an enum withdrawal, which follow the name of the router. */
 const char *withdrawal_text(unsigned cause);
-/* Why a router has withdrawn what this host would accept from it; or NOT_WITHDRAWN. */
-unsigned router_withdrawal(const struct routes *routes, const struct router *r,
-    const struct accepted_prefix *g);
+/* What a router has withdrawn of an accepted prefix. The cause may be NOT_WITHDRAWN. */
+struct withdrawn_net router_withdrawal(const struct routes *routes,
+    const struct router *r, const struct accepted_prefix *g);
 void routes_report_problems(struct routes *routes, struct problems *list);
 
 /* unreachable.c */

@@ -117,12 +117,14 @@ standby_counters_read(struct routes *routes)
 	routes->standby.is_reading = false;
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
 		const bool was_silent = router_is_unresponsive(h = &r->health);
+		const bool is_last_resort = router_is_firewalled(r) ||
+					    h->has_better_standby;
 
 		count_answer(h, peers_tunnel(r->member).rx);
 		needs_standby |= h->has_standby &&
-				 (h->unanswered > 0 || router_is_firewalled(r));
-		if (h->has_standby && (was_silent || router_is_firewalled(r) ||
-					  router_is_unresponsive(h)))
+				 (h->unanswered > 0 || is_last_resort);
+		if (h->has_standby &&
+		    (was_silent || is_last_resort || router_is_unresponsive(h)))
 			routes_changed(routes);
 	}
 	TAILQ_FOREACH (r, &routes->routers.all, entry) {
