@@ -237,7 +237,7 @@ try_set_flags(void)
 
 /* ---- the table: one test each */
 
-enum layer { NEEDED, FILTER, LANDLOCK, LIMIT, CAPS };
+enum layer { NEEDED, SECCOMP, LANDLOCK, LIMIT, CAPS };
 
 struct row {
 	const char *name;
@@ -250,9 +250,9 @@ struct row {
 };
 
 #define KILLED INSIDE_SIGNAL(SIGSYS)
-#define KILLS_IN(programs, text, f)                         \
-	{                                                   \
-		text, FILTER, enter, f, KILLED, 0, programs \
+#define KILLS_IN(programs, text, f)                          \
+	{                                                    \
+		text, SECCOMP, enter, f, KILLED, 0, programs \
 	}
 #define KILLS(text, f) KILLS_IN(BOTH, text, f)
 #define BOXED(text, f, e)                             \
@@ -378,7 +378,7 @@ static struct row rows[] = {
     KILLS("memfd_create", try_memfd),
 
     {"RLIMIT_NOFILE", LIMIT, enter, try_many_descriptors, EMFILE, 0, HOSTS},
-    {"RLIMIT_AS", FILTER, enter, try_much_memory, ENOMEM, 0, BOTH},
+    {"RLIMIT_AS", SECCOMP, enter, try_much_memory, ENOMEM, 0, BOTH},
     {"RLIMIT_FSIZE", LIMIT, enter_silent, try_large_file, EFBIG, 0, HOSTS},
 
     {"capset, without a filter", CAPS, enter_caps, try_capset, EPERM, 0, PRIV},
@@ -426,7 +426,7 @@ test_row(void **state)
 	const struct row *r = *state;
 
 	need_root();
-	if (r->layer == FILTER || r->layer == LANDLOCK)
+	if (r->layer == SECCOMP || r->layer == LANDLOCK)
 		need_filter();
 	if (r->layer == LANDLOCK && abi < r->abi) {
 		print_message(
