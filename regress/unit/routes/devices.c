@@ -266,6 +266,8 @@ offers_anything(void)
 static void
 test_add_and_remove(void **state)
 {
+	uint8_t without[OFFER_DIGEST_LEN];
+
 	(void)state;
 	accept_range("a", "0.0.0.0/0");
 	accept_range("", "172.16.0.0/12");
@@ -273,13 +275,14 @@ test_add_and_remove(void **state)
 	    "192.168.1.0/24");
 	ipaddr_parse("192.168.1.53", &w.conf.ranges.dns);
 	start_gateway();
+	memcpy(without, our_meta().offer, sizeof(without));
 	assert_true(passes_check("split phone"));
 	assert_true(adds("phone", PHONE));
 	assert_has(done.doc,
 	    "[\"10.0.0.0/8\", \"172.16.0.0/12\", \"192.168.1.0/24\"]");
 	assert_has(done.doc, "\"dns\": \"192.168.1.53\"");
 	assert_int_equal(played.peer[PHONE].signing_key[0], SELF_KEY);
-	assert_true(offers_anything());
+	assert_memory_not_equal(our_meta().offer, without, sizeof(without));
 	send_counters(0);
 	assert_int_equal(
 	    devices_find(&w.mesh->routes, "phone")->handshake, w.wall);
@@ -287,7 +290,7 @@ test_add_and_remove(void **state)
 	assert_true(passes_check("split phone"));
 	settle();
 	assert_int_equal(played.peer[PHONE].namelen, 0);
-	assert_false(offers_anything());
+	assert_memory_equal(our_meta().offer, without, sizeof(without));
 	assert_false(removes("phone"));
 }
 
