@@ -208,6 +208,19 @@ const char *hostname_error(
 void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
     unsigned attempt, struct ipaddr *out);
 
+/* The IPv6 address of a host in an IPv4 mesh: fd77:6573:6865::/96, followed by its overlay
+ * address. */
+struct ipaddr overlay_ipv6(const struct ipaddr *a);
+
+/* Where exit nodes and gateways answer DNS queries, in a mesh with addresses of that
+ * length. Both addresses are from the ranges for benchmarks, which nobody routes. */
+static inline struct ipaddr
+dns_service_addr(uint8_t len)
+{
+	return len == 4 ? (struct ipaddr){4, {198, 19, 0, 53}}
+			: (struct ipaddr){16, {0x20, 1, 0, 2, [15] = 0x53}};
+}
+
 /* accepted_prefixes.c */
 
 /*

@@ -1,4 +1,6 @@
 /* Building blocks of the nftables rules that the command writes. */
+#include <sys/utsname.h>
+
 #include <netinet/tcp.h>
 
 #include <stdlib.h>
@@ -198,4 +200,19 @@ rule_for_mapped(struct nft *n, const char *chain, const struct route_options *r)
 	    n, "ct", offered[0].ip.len == 4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
 	nft_attr(n, NFTA_CT_DIRECTION, &(uint8_t){IP_CT_DIR_ORIGINAL}, 1);
 	nft_lookup(n, 0);
+}
+
+void
+match_user(struct nft *n, uint32_t user)
+{
+	nft_load(n, "meta", NFT_META_SKUID);
+	nft_cmp(n, NFT_CMP_EQ, &user, sizeof(user));
+}
+
+bool
+kernel_tells_link_kinds(void)
+{
+	struct utsname u;
+
+	return uname(&u) == 0 && strverscmp(u.release, "5.1") >= 0;
 }

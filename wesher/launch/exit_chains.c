@@ -1,9 +1,4 @@
-/*
- * The nftables chains of a host that uses an exit node: its kill switch, and the
- * redirection of --dns. See wesher-priv(8), The table.
- */
-#include <sys/utsname.h>
-
+/* The kill switch of a host that uses an exit node: wesher-priv(8), The table. */
 #include <netinet/icmp6.h>
 #include <netinet/tcp.h>
 
@@ -17,26 +12,10 @@
 #define TYPE_IFNAME_PAIR \
 	(41 << 6 | 41) /* nft(8) prints the elements by this type. */
 
-static const struct port_range dns_port = {53, 53}, dns_over_tls = {853, 853},
-			       dhcp_client = {68, 68};
-static const uint8_t transports[] = {IPPROTO_UDP, IPPROTO_TCP};
+static const struct port_range dhcp_client = {68, 68};
 
 static const struct ipnet private_nets6[] = {
     {{16, {0xfc}}, 7}, {{16, {0xfe, 0x80}}, 10}, {{16, {0xff}}, 8}};
-
-static void
-match_user(struct nft *n, uint32_t user)
-{
-	nft_load(n, "meta", NFT_META_SKUID);
-	nft_cmp(n, NFT_CMP_EQ, &user, sizeof(user));
-}
-
-static void
-match_destination(struct nft *n, const struct ipaddr *a)
-{
-	nft_load_addr(n, a->len, true);
-	nft_cmp(n, NFT_CMP_EQ, a->b, a->len);
-}
 
 /* Match locally generated packets. This does not work at the postrouting hook: see
  * accept_own_packets(). */
@@ -86,31 +65,6 @@ refuse_chain(struct nft *n)
 	    &(uint8_t){NFT_REJECT_ICMPX_ADMIN_PROHIBITED}, 1);
 }
 
-static void
-kill_switch_dns(struct nft *n, const char *c, const struct ipaddr *dns)
-{
-	size_t i;
-
-	/*
-	 * The output hook still sees the interface from before the redirection.
-	 * A query that is addressed to a private nameserver anyway is not
-	 * redirected.
-	 */
-	if (dns->len != 0) {
-		nft_rule(n, c);
-		match_destination(n, dns);
-		if (!in_private_nets(dns))
-			match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-		accept_packet(n);
-	}
-	for (i = 0; i < 2 * sizeof(transports); i++) {
-		nft_rule(n, c);
-		nft_match_port(n, transports[i / 2], true,
-		    i % 2 ? dns_over_tls : dns_port);
-		nft_verdict(n, NFT_GOTO, "refuse");
-	}
-}
-
 /* Allow what keeps this host connected: DHCP, gossip, neighbour discovery and
  * WireGuard. */
 static void
@@ -135,14 +89,6 @@ kill_switch_exemptions(struct nft *n, const char *c, const struct policy *pol)
 	nft_rule(n, c);
 	match_local(n);
 	nft_verdict(n, NFT_JUMP, NFT_OWN_CHAIN);
-}
-
-static bool
-kernel_tells_link_kinds(void)
-{
-	struct utsname u;
-
-	return uname(&u) == 0 && strverscmp(u.release, "5.1") >= 0;
 }
 
 /* Begin a rule for packets from a bridge, and load that bridge's name and a second one. */
@@ -202,7 +148,7 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	nft_rule(n, c);
 	match_user(n, user);
 	accept_packet(n);
-	kill_switch_dns(n, c, &r->dns);
+	kill_switch_dns(n, c, pol);
 	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
 	accept_packet(n);
 	rule_for_nets(n, c, true, private_nets6,
@@ -227,87 +173,9 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	nft_verdict(n, NFT_GOTO, c);
 }
 
-static void
-redirect_queries(struct nft *n, const char *c, const struct ipaddr *dns)
-{
-	size_t i;
-
-	for (i = 0; i < sizeof(transports); i++) {
-		nft_rule(n, c);
-		nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV4);
-		nft_match_port(n, transports[i], true, dns_port);
-		nft_expr(n, "immediate");
-		nft_u32(n, NFTA_IMMEDIATE_DREG, NFT_REG_1);
-		nft_data(n, NFTA_IMMEDIATE_DATA, dns->b, dns->len);
-		translate_destination(n, dns->len);
-	}
-}
-
-/* The prerouting hook cannot tell that a frame is bridged. A query is taken as bridged if
- * its nameserver is on the same bridge, or if this host has no route back to its source. */
-static void
-accept_bridged_queries(struct nft *n, const char *c)
-{
-	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
-	load_route(n, NFTA_FIB_F_DADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF);
-	nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(uint32_t));
-	accept_packet(n);
-	rule_for_iface(n, c, NFT_META_IIFKIND, NFT_CMP_EQ, "bridge");
-	load_route(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_IIF, NFT_FIB_RESULT_OIF);
-	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
-	accept_packet(n);
-}
-
-/* Redirect DNS queries by NAT. resolv.conf is not changed, so this works with
- * every resolver and after a crash. */
-static void
-redirect_dns(struct nft *n, const struct policy *pol, uid_t user)
-{
-	const struct ipaddr *dns = &pol->ranges.dns;
-	const char *c = "dns_output";
-
-	nft_chain(n, c, "nat", NF_INET_LOCAL_OUT, DSTNAT);
-	rule_for_iface(n, c, OIF, NFT_CMP_EQ, "lo");
-	accept_packet(n);
-	nft_rule(n, c);
-	match_user(n, user);
-	accept_packet(n);
-	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
-	match_iface(n, OIF, NFT_CMP_EQ, pol->interface);
-	accept_packet(n);
-	redirect_queries(n, c, dns);
-
-	nft_chain(
-	    n, c = "dns_forward", "nat", NF_INET_PRE_ROUTING, DSTNAT + 10);
-	rule_for_iface(n, c, IIF, NFT_CMP_EQ, pol->interface);
-	accept_packet(n);
-	nft_rule(n, c);
-	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_EQ, RTN_LOCAL);
-	accept_packet(n);
-	if (kernel_tells_link_kinds())
-		accept_bridged_queries(n, c);
-	redirect_queries(n, c, dns);
-
-	nft_chain(n, c = "dns_source", "nat", NF_INET_POST_ROUTING, SRCNAT);
-	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
-	match_destination(n, dns);
-	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-	nft_expr(n, "masq");
-
-	nft_chain(n, c = "dns_guard", "filter", NF_INET_POST_ROUTING, FILTER);
-	rule_for_nets(n, c, true, private_nets, PRIVATE_NETS);
-	accept_packet(n);
-	rule_for_iface(n, c, OIF, NFT_CMP_NEQ, pol->interface);
-	match_destination(n, dns);
-	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-	nft_verdict(n, NF_DROP, NULL);
-}
-
 void
 exit_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
 	masquerade_for_exit(n, pol);
 	kill_switch(n, pol, user);
-	if (pol->ranges.dns.len != 0)
-		redirect_dns(n, pol, user);
 }

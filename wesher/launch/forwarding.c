@@ -204,4 +204,5 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 		map_networks(n, pol->interface, r);
 	if (r->uses_exit_node)
 		exit_chains(n, pol, user);
+	dns_chains(n, pol, user);
 }

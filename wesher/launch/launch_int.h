@@ -49,6 +49,10 @@ int background_notify(const char *path);
 void forwarding_chains(struct nft *n, const struct policy *pol, uid_t user);
 /* Write the part of those chains that --exit-node needs. */
 void exit_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Write the part that redirects DNS queries. */
+void dns_chains(struct nft *n, const struct policy *pol, uid_t user);
+/* Append the kill switch's rules about DNS to its chain. */
+void kill_switch_dns(struct nft *n, const char *c, const struct policy *pol);
 /* Write the part that --no-snat needs. */
 void site_chains(struct nft *n, const struct policy *pol);
 /* Write the chains that all access rules share. */
@@ -82,6 +86,8 @@ void match_addr_type(struct nft *n, uint32_t which, uint32_t op, uint32_t type);
 /* DNAT to the address in the register. */
 void translate_destination(struct nft *n, uint8_t addrlen);
 void accept_packet(struct nft *n);
+void match_user(struct nft *n, uint32_t user);
+bool kernel_tells_link_kinds(void);
 /* Make a set for the next nft_lookup(). Call this before the rule begins. */
 void set_of_nets(struct nft *n, const struct ipnet *nets, size_t count);
 

@@ -342,7 +342,9 @@ struct withdrawn_net {
 #define OFFER_FIREWALLED 0x02
 /* For one of its networks the router has only a default route. */
 #define OFFER_ASSUMES_ROUTE 0x04
-#define OFFER_ADDRS_MAX	    32
+/* The exit node answers DNS queries at dns_service_addr(). */
+#define OFFER_DNS	0x08
+#define OFFER_ADDRS_MAX 32
 
 struct offer {
 	struct ipnet *nets; /* malloc'ed; 0.0.0.0/0 marks an exit node */
