@@ -43,7 +43,9 @@ device_up() { # NAME FILE
 	    wait_until 10 on "$1" wireguard-go mesh
 	grep -vE '^(Address|MTU|DNS)' "$2" >"$DIR/$1/etc/mesh.wg"
 	on "$1" sh -ec "wg setconf mesh /etc/mesh.wg
-	    ip addr add $(sed -n 's/^Address = //p' "$2") dev mesh
+	    for addr in $(sed -n 's/,//g; s/^Address = //p' "$2"); do
+		ip addr add \$addr dev mesh
+	    done
 	    ip link set mesh mtu $(sed -n 's/^MTU = //p' "$2") up
 	    for net in $(sed -n 's/,//g; s/ ::.0//; s/^AllowedIPs = //p' "$2"); do
 		ip route replace \$net dev mesh
