@@ -25,7 +25,7 @@
 TOP=$(cd "$E2E/../.." && pwd)
 : "${O:=build}"
 case $O in /*) ;; *) O=$TOP/$O ;; esac
-PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
+PATH=$TOP/regress/lib/fakes:$PATH:/usr/local/sbin:/usr/sbin:/sbin
 export WG_COLOR_MODE=never LC_ALL=C
 : "${WESHER:=$(command -v wesher || echo "$O/wesher")}"
 IF=wgoverlay
