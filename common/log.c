@@ -5,7 +5,6 @@
  * form.
  */
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/time.h>
 
 #include <errno.h>
@@ -22,82 +21,19 @@
 
 #define OUTPUT_SIZE (LOG_LINE_MAX + 128) /* a line with its time and tag */
 
-static enum log_dest dest = LOG_D_PLAIN;
-static enum log_level maxlevel = LOG_L_WARN;
-static const char *tag = "wesher";
-static int pipefd = -1;
-static void (*sink)(enum log_level, const char *, const char *);
+struct log_settings log_settings = {
+    .dest = LOG_D_PLAIN, .level = LOG_L_WARN, .tag = "wesher"};
 
-static const char *const level_names[] = {"error", "warn", "info", "debug"};
-/* Stderr is the journal, which adds timestamps and expects priorities. */
-static bool uses_journal;
+const char *const log_level_names[] = {"error", "warn", "info", "debug"};
 static const int syslog_priority[] = {
     3, 4, 6, 7}; /* the priorities of syslog(3) */
 static bool is_rate_limited;
-static struct repeat repeat;
+struct repeat log_repeat;
 
-static bool never_blocks;
 /* A terminal or socket may take a part of a line, so the rest has to wait. */
 static char unsent[OUTPUT_SIZE];
 static size_t unsent_len;
 static unsigned long lost_lines;
-
-/* JOURNAL_STREAM identifies the journal's stream, but fd may have been
- * redirected since. */
-static bool
-is_journal(int fd)
-{
-	const char *stream = getenv("JOURNAL_STREAM");
-	char own[48];
-	struct stat st;
-
-	if (stream == NULL || fstat(fd, &st) == -1)
-		return false;
-	snprintf(own, sizeof(own), "%ju:%ju", (uintmax_t)st.st_dev,
-	    (uintmax_t)st.st_ino);
-	return strcmp(own, stream) == 0;
-}
-
-void
-log_init(enum log_dest d, enum log_level level, const char *t, int fd)
-{
-	dest = d;
-	maxlevel = level;
-	tag = t;
-	pipefd = fd;
-	if (d == LOG_D_STDERR || d == LOG_D_PLAIN)
-		uses_journal = is_journal(STDERR_FILENO);
-}
-
-void
-log_sink(void (*fn)(enum log_level, const char *, const char *))
-{
-	sink = fn;
-}
-
-enum log_level
-log_level_get(void)
-{
-	return maxlevel;
-}
-
-void
-log_level_set(enum log_level level)
-{
-	maxlevel = level;
-}
-
-const char *
-log_level_name(enum log_level level)
-{
-	return level_names[level];
-}
-
-void
-log_never_block(void)
-{
-	never_blocks = true;
-}
 
 /* Returns true if no part of a line remains. */
 static bool
@@ -138,7 +74,7 @@ write_line(int fd, const char *fmt, ...)
 		n = sizeof(buf) - 1;
 	if (n <= 0)
 		return;
-	if (!never_blocks || dest == LOG_D_PIPE)
+	if (!log_settings.never_blocks || log_settings.dest == LOG_D_PIPE)
 		(void)!write(fd, buf, (size_t)n);
 	else if (unsent_len > 0)
 		lost_lines++;
@@ -156,12 +92,12 @@ write_stderr(enum log_level level, const char *as, const char *line)
 	struct tm tm;
 	char when[32] = "";
 
-	if (uses_journal) {
+	if (log_settings.uses_journal) {
 		write_line(STDERR_FILENO, "<%d>%s: %s\n",
 		    syslog_priority[level], as, line);
 		return;
 	}
-	if (dest == LOG_D_PLAIN) {
+	if (log_settings.dest == LOG_D_PLAIN) {
 		write_line(STDERR_FILENO, "%s: %s\n", as, line);
 		return;
 	}
@@ -169,7 +105,7 @@ write_stderr(enum log_level level, const char *as, const char *line)
 	if (localtime_r(&tv.tv_sec, &tm) != NULL)
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%S", &tm);
 	write_line(STDERR_FILENO, "%s.%03ld %s %s: %s\n", when,
-	    (long)tv.tv_usec / 1000, as, level_names[level], line);
+	    (long)tv.tv_usec / 1000, as, log_level_names[level], line);
 }
 
 static void
@@ -182,24 +118,25 @@ resume_stderr(void)
 	snprintf(line, sizeof(line),
 	    "%lu lines were lost while the log took no input", lost_lines);
 	lost_lines = 0;
-	write_stderr(LOG_L_WARN, tag, line);
+	write_stderr(LOG_L_WARN, log_settings.tag, line);
 }
 
 void
 log_line(enum log_level level, const char *as, const char *line)
 {
-	switch (dest) {
+	switch (log_settings.dest) {
 	case LOG_D_STDERR:
 	case LOG_D_PLAIN:
 		resume_stderr();
 		write_stderr(level, as, line);
 		break;
 	case LOG_D_PIPE:
-		write_line(pipefd, "<%d>%s\n", syslog_priority[level], line);
+		write_line(log_settings.pipefd, "<%d>%s\n",
+		    syslog_priority[level], line);
 		break;
 	case LOG_D_SINK:
-		if (sink != NULL)
-			sink(level, as, line);
+		if (log_settings.sink != NULL)
+			log_settings.sink(level, as, line);
 		break;
 	}
 }
@@ -213,13 +150,13 @@ report_repeats(
 	snprintf(line, sizeof(line),
 	    "%u more in %lld s, the last %lld s ago: %s", held,
 	    (long long)seconds, (long long)ago, text);
-	log_line((enum log_level)level, tag, line);
+	log_line((enum log_level)level, log_settings.tag, line);
 }
 
 void
 log_limit(void)
 {
-	repeat_init(&repeat);
+	repeat_init(&log_repeat);
 	is_rate_limited = true;
 }
 
@@ -230,17 +167,11 @@ log_tick(void)
 	unsigned lines;
 
 	resume_stderr();
-	repeat_tick(&repeat, now, report_repeats);
-	if ((lines = repeat_flood(&repeat, now)) > 0)
-		log_from(NULL, (enum log_level)repeat.flood_level,
+	repeat_tick(&log_repeat, now, report_repeats);
+	if ((lines = repeat_flood(&log_repeat, now)) > 0)
+		log_from(NULL, (enum log_level)log_repeat.flood_level,
 		    "%u more lines were held back\tevent=held lines=%u", lines,
 		    lines);
-}
-
-uint64_t
-log_suppressed_count(void)
-{
-	return repeat.held;
 }
 
 static bool
@@ -253,10 +184,10 @@ is_within_limit(const void *site, enum log_level level, const struct logline *l)
 	    .text = l->text,
 	    .sentence = l->sentence};
 
-	if (!is_rate_limited || maxlevel == LOG_L_DEBUG)
+	if (!is_rate_limited || log_settings.level == LOG_L_DEBUG)
 		return true;
 	candidate.now = clock_now() / US_PER_MS;
-	return repeat_allows(&repeat, &candidate, report_repeats);
+	return repeat_allows(&log_repeat, &candidate, report_repeats);
 }
 
 /* site is the call site for rate limiting; with NULL the line is always
@@ -267,11 +198,11 @@ static void __attribute__((format(printf, 4, 0))) vlog(enum log_level level,
 	struct logline l;
 	int saved = errno;
 
-	if (level > maxlevel)
+	if (level > log_settings.level)
 		return;
-	logline_make(&l, err, dest == LOG_D_PLAIN, fmt, ap);
+	logline_make(&l, err, log_settings.dest == LOG_D_PLAIN, fmt, ap);
 	if (site == NULL || is_within_limit(site, level, &l))
-		log_line(level, tag, l.text);
+		log_line(level, log_settings.tag, l.text);
 	errno = saved;
 }
 

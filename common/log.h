@@ -2,6 +2,7 @@
 #define COMMON_LOG_H
 
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,6 +21,17 @@ enum log_dest {
 	LOG_D_PIPE, /* "<4>text\n" in one write(2) to an inherited pipe */
 	LOG_D_SINK /* handed to a function (wesher-priv's syslog socket) */
 };
+
+extern struct log_settings {
+	enum log_dest dest;
+	enum log_level level;
+	const char *tag;
+	int pipefd;
+	/* Stderr is the journal, which adds timestamps and expects priorities. */
+	bool uses_journal;
+	bool never_blocks;
+	void (*sink)(enum log_level, const char *tag, const char *line);
+} log_settings;
 
 /* Set destination, level and (for LOG_D_PIPE) descriptor. tag is not copied. */
 void

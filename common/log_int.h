@@ -38,12 +38,6 @@ struct logline {
 void logline_make(struct logline *l, int err, bool keep_equals, const char *fmt,
     va_list ap) __attribute__((format(printf, 4, 0)));
 
-/* Escape the character at src if necessary; n must not be 0. Returns the bytes
- * written to out, without NUL, and stores the bytes consumed in *consumed. */
-#define LOG_VIS_CHAR_MAX 8
-size_t log_vis_char(
-    char out[LOG_VIS_CHAR_MAX], const void *src, size_t n, size_t *consumed);
-
 /* repeat.c */
 
 /*
@@ -111,5 +105,10 @@ void repeat_tick(struct repeat *r, int64_t now, repeat_report_fn *report);
 /* The number of flood lines since the last report; 0 if there are none, or if
  * that report is less than a minute old. r->flood_level is their level. */
 unsigned repeat_flood(struct repeat *r, int64_t now);
+
+/* log.c */
+
+extern const char *const log_level_names[];
+extern struct repeat log_repeat;
 
 #endif

@@ -44,7 +44,7 @@ forward(struct logfwd *l, int64_t now)
 	enum log_level level = level_of(&text, &len);
 	struct bucket *bucket;
 
-	bucket = level > log_level_get() ? &l->extra : &l->bucket;
+	bucket = level > log_settings.level ? &l->extra : &l->bucket;
 	if (!bucket_take(bucket, now)) {
 		l->dropped++;
 		return;

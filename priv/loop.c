@@ -66,8 +66,9 @@ detach(struct loop *l)
 	notify_send("READY=1");
 	if ((r = daemon_ready()) == 0)
 		return;
-	log_init(LOG_D_SINK, log_level_get(), "wesher-priv", -1);
-	log_sink(syslog_send);
+	log_settings.dest = LOG_D_SINK;
+	log_settings.tag = "wesher-priv";
+	log_settings.sink = syslog_send;
 	if (r == -1) /* the waiting command was interrupted */
 		begin_shutdown(l, SIGINT);
 }
@@ -180,7 +181,7 @@ loop_run(struct loop *l)
 	    [P_WG] = {.fd = wg_event_fd(), .events = POLLIN},
 	    [P_HOSTS] = {.events = POLLIN},
 	};
-	const bool chatty = log_level_get() == LOG_L_DEBUG;
+	const bool chatty = log_settings.level == LOG_L_DEBUG;
 
 	logfwd_init(&logfwd, l->logfd, chatty ? 1000 : 50, chatty ? 1000 : 200);
 	loop_clock(p);

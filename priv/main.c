@@ -89,11 +89,13 @@ take_over(void)
 	wg_own_key = wgkey.pub;
 	uapi_use(handover_fd(&given, HANDOVER_FD_UAPI));
 	hosts_use(handover_fd(&given, HANDOVER_FD_HOSTS), HANDOVER_FD_NAMES);
-	log_init(pol->foreground ? LOG_D_STDERR : LOG_D_PLAIN,
-	    (enum log_level)pol->log_level,
-	    pol->foreground ? "wesher-priv" : "wesher", -1);
+	log_settings.dest = pol->foreground ? LOG_D_STDERR : LOG_D_PLAIN;
+	log_settings.tag = pol->foreground ? "wesher-priv" : "wesher";
+	log_settings.level = (enum log_level)pol->log_level;
+	/* The command passes this variable only if it describes standard error. */
+	log_settings.uses_journal = getenv("JOURNAL_STREAM") != NULL;
 	log_limit();
-	log_never_block();
+	log_settings.never_blocks = true;
 	daemon_use(handover_fd(&given, HANDOVER_FD_FRONT),
 	    pol->foreground ? -1 : HANDOVER_FD_NULL);
 	syslog_use(handover_fd(&given, HANDOVER_FD_SYSLOG), SYSLOG_SOCKET);
@@ -225,7 +227,6 @@ run(struct priv *p, const struct policy *pol)
 int
 main(int argc, char *argv[])
 {
-	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
 	if (runas_elevated())
 		fatalx("set-user-ID and file capabilities are refused: run "
 		       "wesher as root");

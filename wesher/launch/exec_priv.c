@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/launch/launch_int.h"
 
@@ -171,7 +172,9 @@ exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE])
 
 	out[n++] = path;
 	for (i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
-		if ((out[n] = find_variable(envp, kept[i])) != NULL)
+		if ((out[n] = find_variable(envp, kept[i])) != NULL &&
+		    (log_settings.uses_journal ||
+			strcmp(kept[i], "JOURNAL_STREAM") != 0))
 			bytes += strlen(out[n++]) + 1;
 	out[n] = NULL;
 	return bytes <= ENVIRON_BYTES_MAX ? 0 : -1;

@@ -30,6 +30,7 @@
 #include "wesher/cli/cli.h"
 #include "wesher/client/client.h"
 #include "wesher/gossip/gossip_int.h"
+#include "common/log.h"
 #include "wesher/launch/launch_int.h"
 #include "wesher/options/options.h"
 
@@ -128,6 +129,10 @@ test_environ(void **state)
 	char *v[PRIV_ENVIRON_SIZE];
 
 	(void)state;
+	log_settings.uses_journal = false;
+	assert_int_equal(exec_priv_environ(envp, v), 0);
+	assert_null(strstr(joined(v), "JOURNAL_STREAM"));
+	log_settings.uses_journal = true;
 	assert_int_equal(exec_priv_environ(envp, v), 0);
 	assert_string_equal(joined(v),
 	    "PATH=/usr/sbin:/usr/bin:/sbin:/bin TZ=Europe/Berlin "
