@@ -3,17 +3,11 @@
  * this. wesher-priv and the gossip process check in advance, to report the
  * names that get no entry.
  */
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
 #include "common/values/values.h"
-
-static bool
-is_alnum(unsigned char c)
-{
-	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
-	       (c >= 'A' && c <= 'Z');
-}
 
 /* A label of RFC 1123 section 2.1, or with underscores. */
 static bool
@@ -24,8 +18,8 @@ is_label(const char *s, size_t len)
 	if (len == 0 || len > 63 || s[0] == '-' || s[len - 1] == '-')
 		return false;
 	for (i = 0; i < len; i++)
-		if (!is_alnum((unsigned char)s[i]) && s[i] != '-' &&
-		    s[i] != '_')
+		if (!(isascii(s[i]) && isalnum((unsigned char)s[i])) &&
+		    s[i] != '-' && s[i] != '_')
 			return false;
 	return true;
 }

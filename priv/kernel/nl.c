@@ -117,15 +117,13 @@ nl_receive(struct nl *nl, int timeout)
 	struct pollfd pfd = {.fd = nl_fd(nl), .events = POLLIN};
 	struct iovec iov = {.iov_base = nl->buf, .iov_len = nl->bufsize};
 	struct sockaddr_nl from;
-	struct msghdr msg;
+	struct msghdr msg = {.msg_name = &from,
+	    .msg_namelen = sizeof(from),
+	    .msg_iov = &iov,
+	    .msg_iovlen = 1};
 	ssize_t len;
 
 	for (;;) {
-		memset(&msg, 0, sizeof(msg));
-		msg.msg_name = &from;
-		msg.msg_namelen = sizeof(from);
-		msg.msg_iov = &iov;
-		msg.msg_iovlen = 1;
 		len = recvmsg(pfd.fd, &msg, MSG_DONTWAIT);
 		if (len > 0)
 			note_used(nl, (size_t)len);
