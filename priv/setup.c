@@ -12,13 +12,15 @@ static bool opened; /* wg_open() has succeeded and is not repeated */
 void
 setup_key(struct wgkey *k, int fd)
 {
-	char text[WGKEY_TEXT_LEN];
-	const ssize_t len = pread(fd, text, sizeof(text), 0);
+	char text[WGKEY_TEXT_LEN - 1];
 
 	k->fd = fd;
 	if ((k->priv = sodium_malloc(WG_KEY_LEN)) == NULL)
 		fatal("locked memory");
-	if (len == -1 || wgkey_parse(text, (size_t)len, k->priv) != 0 ||
+	/* priv_files_key() has checked the text. */
+	if (pread(fd, text, sizeof(text), 0) != sizeof(text) ||
+	    sodium_base642bin(k->priv, WG_KEY_LEN, text, sizeof(text), NULL,
+		NULL, NULL, BASE64) != 0 ||
 	    crypto_scalarmult_base(k->pub, k->priv) != 0 ||
 	    sodium_mprotect_noaccess(k->priv) != 0)
 		fatalx("cannot read the WireGuard key");

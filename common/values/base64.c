@@ -15,3 +15,13 @@ base64_decode(void *out, size_t cap, const char *text, size_t len, int variant)
 		return -1;
 	return (ssize_t)n;
 }
+
+int
+wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN])
+{
+	if (len > 0 && text[len - 1] == '\n')
+		len--;
+	return base64_decode(key, WG_KEY_LEN, text, len, BASE64) == WG_KEY_LEN
+		   ? 0
+		   : -1;
+}

@@ -23,18 +23,15 @@ check_name(const char *name, size_t len)
 }
 
 bool
-check_number(const char *s, uint32_t min, uint32_t max, uint32_t *out)
+check_uint64(const char *s, uint64_t max, uint64_t *out)
 {
-	const char *bad;
-	long long n;
+	const char *p = s;
 
-	/* strtonum(3) would accept a sign or blanks. */
-	if (s[0] == '\0' || s[strspn(s, "0123456789")] != '\0')
-		return false;
-	n = strtonum(s, min, max, &bad);
-	if (bad == NULL)
-		*out = (uint32_t)n;
-	return bad == NULL;
+	for (*out = 0; *p >= '0' && *p <= '9'; p++)
+		if (__builtin_mul_overflow(*out, 10U, out) ||
+		    __builtin_add_overflow(*out, (unsigned)(*p - '0'), out))
+			return false;
+	return p != s && *p == '\0' && *out <= max;
 }
 
 bool

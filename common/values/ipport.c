@@ -14,12 +14,12 @@ ipport_parse(const char *s, struct ipport *out)
 	char ip[IPADDR_STRLEN];
 	size_t n = colon == NULL ? 0 : (size_t)(colon - s);
 	bool v6 = n > 2 && s[0] == '[' && s[n - 1] == ']';
-	uint32_t port;
+	uint64_t port;
 
 	memset(out, 0, sizeof(*out));
 	n = v6 ? n - 1 : n + 1;
 	if (colon == NULL || n > sizeof(ip) ||
-	    !check_number(colon + 1, 0, 65535, &port))
+	    !check_uint64(colon + 1, 65535, &port))
 		return -1;
 	strlcpy(ip, s + v6, n);
 	out->port = (uint16_t)port;

@@ -128,3 +128,14 @@ check_ifname(const char *name)
 	}
 	return true;
 }
+
+bool
+check_number(const char *s, uint32_t min, uint32_t max, uint32_t *out)
+{
+	uint64_t n;
+
+	if (!check_uint64(s, max, &n) || n < min)
+		return false;
+	*out = (uint32_t)n;
+	return true;
+}

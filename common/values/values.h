@@ -159,6 +159,8 @@ bool check_ifname(const char *name);
 /* Parse decimal digits, without sign or blanks. False, and *out is unchanged,
  * unless min <= n <= max. */
 bool check_number(const char *s, uint32_t min, uint32_t max, uint32_t *out);
+/* The same without a minimum, but *out is also changed on failure. */
+bool check_uint64(const char *s, uint64_t max, uint64_t *out);
 
 /* Are all bytes zero? Takes constant time. */
 bool check_is_zero(const void *p, size_t len);

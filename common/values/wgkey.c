@@ -20,16 +20,6 @@ wgkey_text(const uint8_t key[WG_KEY_LEN], char text[WGKEY_TEXT_LEN])
 	text[WGKEY_TEXT_LEN - 1] = '\n';
 }
 
-int
-wgkey_parse(const char *text, size_t len, uint8_t key[WG_KEY_LEN])
-{
-	if (len > 0 && text[len - 1] == '\n')
-		len--;
-	return base64_decode(key, WG_KEY_LEN, text, len, BASE64) == WG_KEY_LEN
-		   ? 0
-		   : -1;
-}
-
 /* A list is used, because testing by scalar multiplication would double the
  * cost of a new peer. */
 bool

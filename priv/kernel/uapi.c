@@ -10,18 +10,17 @@
  * each exchange.
  */
 #include <sys/socket.h>
+#include <sys/time.h>
 
 #include <errno.h>
-#include <poll.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
-#include "common/sys/sys.h"
 #include "priv/kernel/kernel_int.h"
 
 #define BUFFER_SIZE	 4096
@@ -30,17 +29,6 @@
 #define PROGRESS_TIMEOUT 5000 /* ms */
 /* A peer has at most 346 bytes, see put_peer(), so 11 fit into BUFFER_SIZE. */
 #define PEERS_BATCH 11
-
-/* Parse a number of only decimal digits that is at most max. */
-static bool
-parse_number(const char *s, uint64_t max, uint64_t *out)
-{
-	if (s[0] == '\0' || s[strspn(s, "0123456789")] != '\0')
-		return false;
-	errno = 0;
-	*out = strtoull(s, NULL, 10);
-	return errno == 0 && *out <= max;
-}
 
 static bool
 parse_key(const char *s, uint8_t key[WG_KEY_LEN])
@@ -53,14 +41,6 @@ parse_key(const char *s, uint8_t key[WG_KEY_LEN])
 	       len == WG_KEY_LEN;
 }
 
-/* wesher never sets an endpoint with a zone; leave it unknown. */
-static bool
-parse_endpoint(const char *s, struct ipport *out)
-{
-	memset(out, 0, sizeof(*out));
-	return strchr(s, '%') != NULL || ipport_parse(s, out) == 0;
-}
-
 static int
 parse_allowed(char *value, struct wg_dump *s)
 {
@@ -68,7 +48,7 @@ parse_allowed(char *value, struct wg_dump *s)
 	uint64_t bits;
 
 	if (ipaddr_parse(strsep(&value, "/"), &net.ip) == -1 || value == NULL ||
-	    !parse_number(value, 128, &bits))
+	    !check_uint64(value, 128, &bits))
 		return -EPROTO;
 	net.bits = (uint8_t)bits;
 	return wg_dump_allowed(s, &net) ? 0 : -ENOMEM;
@@ -85,18 +65,19 @@ parse_peer_line(struct wg_peer *p, const char *key, char *value)
 		wg_dump_psk(p, psk);
 		sodium_memzero(psk, sizeof(psk));
 	}
-	if (strcmp(key, "endpoint") == 0)
-		return parse_endpoint(value, &p->endpoint);
+	/* wesher never sets an endpoint with a zone; leave it unknown. */
+	if (strcmp(key, "endpoint") == 0 && strchr(value, '%') == NULL)
+		return ipport_parse(value, &p->endpoint) == 0;
 	if (strcmp(key, "rx_bytes") == 0)
-		return parse_number(value, UINT64_MAX, &p->rx);
+		return check_uint64(value, UINT64_MAX, &p->rx);
 	if (strcmp(key, "tx_bytes") == 0)
-		return parse_number(value, UINT64_MAX, &p->tx);
+		return check_uint64(value, UINT64_MAX, &p->tx);
 	if (strcmp(key, "last_handshake_time_sec") == 0) {
-		if (!parse_number(value, INT64_MAX, &n))
+		if (!check_uint64(value, INT64_MAX, &n))
 			return false;
 		p->handshake = (int64_t)n;
 	} else if (strcmp(key, "persistent_keepalive_interval") == 0) {
-		if (!parse_number(value, UINT16_MAX, &n))
+		if (!check_uint64(value, UINT16_MAX, &n))
 			return false;
 		p->keepalive = (uint16_t)n;
 	}
@@ -119,7 +100,7 @@ parse_device_line(struct wg_device *d, const char *key, const char *value)
 		sodium_memzero(priv, sizeof(priv));
 		sodium_stackzero(WG_STACK_WIPED);
 	} else if (strcmp(key, "listen_port") == 0) {
-		ok = parse_number(value, UINT16_MAX, &n);
+		ok = check_uint64(value, UINT16_MAX, &n);
 		d->port = (uint16_t)n;
 	}
 	return ok;
@@ -143,7 +124,7 @@ parse_line(struct wg_dump *s, struct wg_peer **p, char *line, int *error)
 	*value++ = '\0';
 	if (strcmp(line, "errno") == 0) {
 		value += *value == '-'; /* wireguard-go reports negative ones */
-		ok = *error == 1 && parse_number(value, 4095, &n);
+		ok = *error == 1 && check_uint64(value, 4095, &n);
 		if (ok)
 			*error = -(int)n;
 	} else if (s == NULL || *error != 1) {
@@ -181,7 +162,13 @@ static struct {
 void
 uapi_use(int fd)
 {
+	const struct timeval limit = {.tv_sec = PROGRESS_TIMEOUT / 1000};
+
 	sock = fd;
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) ==
+		0 &&
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0)
+		(void)fcntl(fd, F_SETFL, 0);
 	/* Keep the keys out of the swap, if possible. */
 	(void)sodium_mlock(&req, sizeof(req));
 	(void)sodium_mlock(&in, sizeof(in));
@@ -202,32 +189,12 @@ uapi_alive(void)
 	       errno == EAGAIN;
 }
 
-/* Wait until the socket is ready for events, or closed. Returns 0 or -errno. */
-static int
-wait_ready(short events)
-{
-	struct pollfd pf = {.fd = sock, .events = events};
-	const int64_t end = clock_now() + PROGRESS_TIMEOUT * US_PER_MS;
-	int64_t left;
-	int r;
-
-	if (sock == -1)
-		return -ENODEV;
-	do {
-		left = (end - clock_now()) / US_PER_MS;
-		r = poll(&pf, 1, left > 0 ? (int)left : 0);
-	} while (r == -1 && errno == EINTR);
-	if (r == -1)
-		return -errno;
-	return r == 0 ? -ETIMEDOUT : 0;
-}
-
 static int
 socket_error(void)
 {
-	return errno == EPIPE || errno == ECONNRESET || errno == ENOTCONN
-		   ? -ENODEV
-		   : -errno;
+	if (errno == EPIPE || errno == ECONNRESET || errno == ENOTCONN)
+		return -ENODEV;
+	return errno == EAGAIN ? -ETIMEDOUT : -errno;
 }
 
 static int
@@ -235,62 +202,53 @@ send_request(void)
 {
 	size_t at = 0;
 	ssize_t n;
-	int r = 0;
 
 	if (req.full)
 		return -EMSGSIZE;
-	while (at < req.len && (r = wait_ready(POLLOUT)) == 0) {
+	while (at < req.len) {
 		n = send(sock, req.text + at, req.len - at, MSG_NOSIGNAL);
 		if (n > 0)
 			at += (size_t)n;
-		else if (n == -1 && errno != EAGAIN && errno != EINTR)
+		else if (errno != EINTR)
 			return socket_error();
 	}
-	return r;
+	return 0;
 }
 
 static int
 fill_buffer(void)
 {
 	ssize_t n;
-	int r;
 
 	in.pos = in.len = 0;
 	if (in.total >= ANSWER_MAX)
 		return -EMSGSIZE;
-	do {
-		if ((r = wait_ready(POLLIN)) != 0)
-			return r;
-		n = recv(sock, in.buf, sizeof(in.buf), 0);
-	} while (n == -1 && (errno == EAGAIN || errno == EINTR));
-	if (n <= 0)
-		return n == 0 ? -ENODEV : socket_error();
+	while ((n = recv(sock, in.buf, sizeof(in.buf), 0)) == -1)
+		if (errno != EINTR)
+			return socket_error();
 	in.len = (size_t)n;
 	in.total += in.len;
-	return 0;
+	return n == 0 ? -ENODEV : 0;
 }
 
 /* Read the next line into in.line, without its end. 0 or -errno. */
 static int
 get_line(void)
 {
-	const char *end = NULL;
-	size_t n, len;
+	char *c;
 	int r;
 
-	for (n = 0; end == NULL; n += len, in.pos += len) {
+	for (c = in.line; c < in.line + LINE_SIZE; c++) {
 		if (in.pos == in.len && (r = fill_buffer()) != 0)
 			return r;
-		end = memchr(in.buf + in.pos, '\n', in.len - in.pos);
-		len = (end == NULL ? in.len : (size_t)(end + 1 - in.buf)) -
-		      in.pos;
-		if (n + len + (end == NULL) > LINE_SIZE ||
-		    memchr(in.buf + in.pos, '\0', len) != NULL)
-			return -EPROTO;
-		memcpy(in.line + n, in.buf + in.pos, len);
+		if ((*c = in.buf[in.pos++]) == '\0')
+			break;
+		if (*c == '\n') {
+			*c = '\0';
+			return 0;
+		}
 	}
-	in.line[n - 1] = '\0';
-	return 0;
+	return -EPROTO;
 }
 
 /* Read up to the empty line. *error is the errno in the answer. */
