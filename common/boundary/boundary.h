@@ -167,6 +167,7 @@ struct policy {
 	uint16_t cluster_port, wireguard_port;
 	struct port_range relay; /* the ports of the relay process */
 	uint16_t fallback_port; /* UDP port of the TCP fallback; 0: none */
+	uint16_t dns_port; /* port of the DNS forwarder; 0: none */
 	struct conf_ports connect;
 	uint32_t mtu; /* 0: follow the default route */
 	uint32_t keepalive;
@@ -625,6 +626,8 @@ enum priv_fd {
 	PRIV_FD_LOG = 9,
 	PRIV_FD_GO_STATE = 10,
 	PRIV_FD_FALLBACK = 11, /* loopback UDP socket of the TCP fallback */
+	PRIV_FD_DNS_UDP = 12,
+	PRIV_FD_DNS_TCP = 13,
 	PRIV_FD_NEXT
 };
 

@@ -250,7 +250,7 @@ struct mapped_network {
 
 struct route_options {
 	uint16_t n, nadvertised, nmapped;
-	bool uses_exit_node, is_exit_node, is_gateway, no_snat;
+	bool uses_exit_node, is_exit_node, is_gateway, no_snat, no_dns;
 	struct ipaddr dns; /* len 0: none */
 	struct accepted_prefix v[ACCEPTED_MAX];
 	struct mapped_network mapped[MAPPED_MAX];

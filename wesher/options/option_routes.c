@@ -200,9 +200,15 @@ check_combinations(const struct conf *c, char *why, size_t len)
 	if (r->no_snat && r->nmapped > 0)
 		return FAIL("--no-snat cannot be used with a mapped network in "
 			    "--advertise-routes");
-	if (r->dns.len != 0 && !r->uses_exit_node && !r->is_gateway)
+	if (r->dns.len != 0 && !r->uses_exit_node && !r->is_gateway &&
+	    !r->is_exit_node)
 		return FAIL("--dns %s: it can only be used with --exit-node or "
-			    "--gateway",
+			    "--gateway, or on an exit node",
+		    ipaddr_str(&r->dns, dns));
+	if (r->uses_exit_node && ipaddr_is_loopback(&r->dns))
+		return FAIL("--dns %s: expected a different host, since "
+			    "--exit-node redirects a local nameserver's "
+			    "queries too",
 		    ipaddr_str(&r->dns, dns));
 	if (r->dns.len == 16 && r->uses_exit_node)
 		return FAIL("--dns %s: an exit node carries only IPv4",

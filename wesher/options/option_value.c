@@ -85,6 +85,17 @@ value_advertise_addr(const char *s, struct ipaddr *out)
 	return 0;
 }
 
+static int
+value_dns(const char *s, struct route_options *r)
+{
+	r->dns = (struct ipaddr){0};
+	r->no_dns = strcmp(s, "none") == 0;
+	if (r->no_dns ||
+	    (ipaddr_parse(s, &r->dns) == 0 && ipaddr_is_loopback(&r->dns)))
+		return 0;
+	return value_advertise_addr(s, &r->dns);
+}
+
 int
 value_overlay(const char *s, struct ipnet *out)
 {
@@ -400,7 +411,7 @@ set_custom(enum opt_id id, const char *s, struct conf *c, struct options *o)
 	case O_RELAY:
 		return value_ports(s, &c->relay.first, &c->relay.last);
 	case O_DNS:
-		return value_advertise_addr(s, &c->ranges.dns);
+		return value_dns(s, &c->ranges);
 	case O_TRUST_IFACE:
 		return set_trusted_ifaces(s, c);
 	case O_METRICS:

@@ -163,10 +163,10 @@ check_values(struct resolution *p)
 		    "--bind-addr %s: a name, so gossip uses all addresses; try "
 		    "an address",
 		    bind);
-	if (c->ranges.uses_exit_node && c->ranges.dns.len == 0)
+	if (c->ranges.uses_exit_node && c->ranges.no_dns)
 		options_warn(p->o,
 		    "--exit-node: nameservers outside of the tunnels are "
-		    "refused; if names do not resolve, give --dns");
+		    "refused; if names do not resolve, omit --dns none");
 	warn_if_in_overlay(p, O_BIND_ADDR, &c->bind_addr);
 	warn_if_in_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
 	return 0;
@@ -216,7 +216,8 @@ apply_sources(struct resolution *p)
 	}
 	/* The file keeps the nameserver while the exit node is turned off. */
 	if (sources_origin(s, O_DNS) == SOURCE_FILE &&
-	    !routes->uses_exit_node && !routes->is_gateway)
+	    !routes->uses_exit_node && !routes->is_gateway &&
+	    !routes->is_exit_node)
 		memset(&routes->dns, 0, sizeof(routes->dns));
 	return options_check_exclusions(p->o, p->err, p->errlen);
 }

@@ -148,6 +148,7 @@ write_offer(const struct routes *routes, uint8_t *b)
 	const struct device_list *devices = &routes->state->devices;
 	const uint8_t flags =
 	    (r->no_snat ? OFFER_NO_SNAT : 0) |
+	    (r->is_exit_node && !r->no_dns ? OFFER_DNS : 0) |
 	    (net->assumes_route ? OFFER_ASSUMES_ROUTE : 0) |
 	    (firewall_blocks(&routes->firewall) ? OFFER_FIREWALLED : 0);
 	uint8_t *p = put_prefixes(routes, b);

@@ -45,7 +45,10 @@ test_taken(void **state)
 	assert_string_equal(ipnet_str(&c.ranges.v[2].net, buf), "192.0.2.7/32");
 	assert_string_equal(c.ranges.v[4].from, "vps2");
 	assert_true(c.ranges.uses_exit_node && o.nwarn == 0);
+	assert_int_equal(parse("--advertise-exit-node --dns 127.0.0.1"), 0);
 	assert_int_equal(parse("--exit-node vps"), 0);
+	assert_int_equal(o.nwarn, 0);
+	assert_int_equal(parse("--exit-node vps --dns none"), 0);
 	assert_non_null(strstr(o.warn[0], "--dns"));
 	assert_int_equal(
 	    parse(
