@@ -10,10 +10,10 @@
 #include "wesher/cli/cli.h"
 #include "wesher/client/client.h"
 #include "wesher/rules/rules.h"
+#include "wesher/sign/sign.h"
 
 /* cmd_admin.c */
 
-struct admin_key;
 /* Create the key of --admin-file. Returns 0, or -1 after logging the error. */
 int admin_create(struct admin_key *k, const struct options *o);
 
@@ -47,6 +47,23 @@ bool edits_from_options(const struct options *o, struct settings *edits);
 void choose_interface(struct conf *c, const struct options *o);
 /* What a command in an advice needs in order to mean this mesh; "" for the default. */
 const char *interface_option(const struct conf *c);
+
+/* device_config.c */
+
+struct new_device {
+	uint8_t secret[WG_KEY_LEN];
+	struct identity id; /* the device's key and this gateway's key */
+	char host[CONF_JOINLEN];
+	uint16_t port; /* 0 means this host's WireGuard port. */
+	bool full_tunnel;
+	struct device_report report;
+};
+
+/* These return false if the output has failed. */
+bool device_config_print(const struct new_device *d, FILE *out);
+bool device_config_show_qr(const struct new_device *d);
+/* Would wg-quick route the tunnel's own packets into the tunnel? */
+bool device_config_routes_endpoint(const struct new_device *d);
 
 /* rules_path.c. A host is the status itself, or an entry of its members or devices. */
 

@@ -1,12 +1,7 @@
 /*
  * wesher device adds or removes a plain WireGuard client. It generates the device's
- * key and keeps no copy. wg-quick(8) runs commands from a configuration, so no text
- * from the daemon may get into one: the proxy reduces the daemon's answer to
- * addresses.
+ * key and keeps no copy.
  */
-#include <sys/wait.h>
-
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,18 +14,6 @@
 #include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/sign/sign.h"
-
-/* The minimum MTU of IPv6, which passes mobile networks and a second tunnel. */
-#define DEVICE_MTU	 1280
-#define DEVICE_KEEPALIVE 25
-
-struct new_device {
-	uint8_t secret[WG_KEY_LEN];
-	struct identity id; /* the device's key and this gateway's key */
-	char host[CONF_JOINLEN];
-	uint16_t port; /* 0 means this host's WireGuard port. */
-	struct device_report report;
-};
 
 /* Choose the first public address at which members reach this host, or else the first
  * private address. */
@@ -79,90 +62,6 @@ sign_admission(struct session *s, const struct new_device *d)
 	return session_publish(s, NULL);
 }
 
-static void
-print_allowed_ips(FILE *out, const struct device_report *r)
-{
-	char buf[IPNET_STRLEN];
-	size_t i, k, n = 0;
-
-	for (i = 0; i < r->nnets; i++) {
-		for (k = 0; k < i && !ipnet_covers(&r->nets[k], &r->nets[i]);
-		     k++)
-			continue;
-		if (k == i)
-			fprintf(out, "%s%s", n++ > 0 ? ", " : "",
-			    ipnet_str(&r->nets[i], buf));
-	}
-}
-
-static bool
-print_configuration(FILE *out, const struct new_device *d, bool full_tunnel)
-{
-	const struct device_report *r = &d->report;
-	const bool is_v6 = strchr(d->host, ':') != NULL;
-	char key[BASE64_SIZE(WG_KEY_LEN)], buf[IPNET_STRLEN];
-
-	/* The buffer of stdio is neither locked nor wiped. */
-	(void)setvbuf(out, NULL, _IONBF, 0);
-	fprintf(out, "[Interface]\nPrivateKey = %s\nAddress = %s\nMTU = %d\n",
-	    sodium_bin2base64(key, sizeof(key), d->secret, WG_KEY_LEN, BASE64),
-	    ipnet_str(&r->addr, buf), DEVICE_MTU);
-	if (r->dns.ip.len != 0)
-		fprintf(out, "DNS = %s\n", ipaddr_str(&r->dns.ip, buf));
-	fprintf(out,
-	    "\n[Peer]\nPublicKey = %s\nEndpoint = %s%s%s:%u\nAllowedIPs = ",
-	    sodium_bin2base64(
-		key, sizeof(key), d->id.signing, WG_KEY_LEN, BASE64),
-	    is_v6 ? "[" : "", d->host, is_v6 ? "]" : "",
-	    d->port != 0 ? d->port : r->port);
-	/* Route IPv6 into the tunnel too, where it is dropped, so that it cannot
-	 * bypass the tunnel. */
-	if (full_tunnel)
-		fputs("0.0.0.0/0, ::/0", out);
-	else
-		print_allowed_ips(out, r);
-	fprintf(out, "\nPersistentKeepalive = %d\n", DEVICE_KEEPALIVE);
-	return fflush(out) != EOF && !ferror(out);
-}
-
-/* The key goes through a pipe, since every user can read the arguments of a process. */
-static bool
-show_qr_code(const struct new_device *d, bool full_tunnel)
-{
-	int fds[2], status;
-	FILE *out;
-	pid_t pid;
-
-	if (pipe2(fds, O_CLOEXEC) == -1 || (pid = fork()) == -1)
-		return false;
-	if (pid == 0) {
-		if (dup2(fds[0], STDIN_FILENO) != -1) {
-			closefrom(STDERR_FILENO + 1);
-			execlp("qrencode", "qrencode", "-t", "ansiutf8", NULL);
-		}
-		_exit(127);
-	}
-	close(fds[0]);
-	if ((out = fdopen(fds[1], "w")) != NULL) {
-		(void)print_configuration(out, d, full_tunnel);
-		(void)fclose(out);
-	} else
-		close(fds[1]);
-	return waitpid(pid, &status, 0) == pid && status == 0;
-}
-
-static bool
-allowed_ips_cover_endpoint(const struct new_device *d)
-{
-	struct ipaddr a;
-	size_t i;
-
-	for (i = 0; i < d->report.nnets && ipaddr_parse(d->host, &a) == 0; i++)
-		if (ipnet_contains(&d->report.nets[i], &a))
-			return true;
-	return false;
-}
-
 /* If the configuration cannot be printed, nobody has the key, so the device is removed
  * again. */
 static int
@@ -172,7 +71,7 @@ deliver_configuration(const struct session *s, const struct new_device *d)
 	char line[CONTROL_LINE_MAX];
 
 	(void)signal(SIGPIPE, SIG_IGN);
-	if (!print_configuration(stdout, d, o->full_tunnel)) {
+	if (!device_config_print(d, stdout)) {
 		log_error("cannot write to standard output");
 		snprintf(line, sizeof(line), "device-remove %s", o->name);
 		(void)proxy_command(&s->proxy, line, stderr);
@@ -187,12 +86,12 @@ deliver_configuration(const struct session *s, const struct new_device *d)
 		log_warnx(
 		    "the device may not reach its nameserver through the "
 		    "tunnel: add a line DNS, or start the gateway with --dns");
-	if (!o->full_tunnel && allowed_ips_cover_endpoint(d))
+	if (device_config_routes_endpoint(d))
 		log_warnx(
 		    "AllowedIPs contains the endpoint %s, so wg-quick would "
 		    "send the tunnel into itself: narrow that line",
 		    d->host);
-	if (isatty(STDOUT_FILENO) == 1 && !show_qr_code(d, o->full_tunnel))
+	if (isatty(STDOUT_FILENO) == 1 && !device_config_show_qr(d))
 		log_warnx("cannot show the QR code: install qrencode");
 	return 0;
 }
@@ -230,7 +129,7 @@ add_device(struct session *s, struct new_device *d, bool signs)
 int
 device_main(struct conf *c, const struct options *o)
 {
-	struct new_device d = {0};
+	struct new_device d = {.full_tunnel = o->full_tunnel};
 	struct session s = {.o = o, .proxy.fd = -1};
 	char line[CONTROL_LINE_MAX], interface[IFNAMSIZ];
 	bool signs;

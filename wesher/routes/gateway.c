@@ -98,10 +98,11 @@ gateway_check(struct routes *routes, const char *text, char *reply, size_t len)
 		return REFUSE(reply, len, "expected full or split, and a name");
 	if (!check_name_is_free(routes, name + 1, reply, len))
 		return false;
-	if (full_tunnel && !routes->conf->ranges.is_exit_node)
+	if (full_tunnel && !routes->conf->ranges.is_exit_node &&
+	    !routes->conf->ranges.uses_exit_node)
 		return REFUSE(reply, len,
-		    "--full-tunnel needs an exit node: start wesher "
-		    "with --advertise-exit-node");
+		    "--full-tunnel needs an exit node: run `wesher set "
+		    "--advertise-exit-node`, or `wesher set --exit-node NAME`");
 	if (sysctl != NULL &&
 	    (full_tunnel || routes->conf->overlay.ip.len == 16))
 		return REFUSE(reply, len,
@@ -186,10 +187,11 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 	return g->command = self_command_id(routes->self);
 }
 
-/* The overlay network, and the networks that this host routes or accepts. */
+/* The overlay network, the networks that this host routes or accepts, and the DNS forwarder. */
 static json_t *
-reachable_nets(const struct conf *c)
+reachable_nets(const struct conf *c, const struct ipaddr *dns)
 {
+	const struct ipnet forwarder = ipnet_host(dns);
 	const struct route_options *r = &c->ranges;
 	json_t *list = json_array();
 	char buf[IPNET_STRLEN];
@@ -203,6 +205,9 @@ reachable_nets(const struct conf *c)
 			json_array_append_new(
 			    list, json_string(ipnet_str(net, buf)));
 	}
+	if (!r->no_dns)
+		json_array_append_new(
+		    list, json_string(ipnet_str(&forwarder, buf)));
 	return list;
 }
 
@@ -211,12 +216,13 @@ reachable_nets(const struct conf *c)
 static void
 reply_device_added(struct routes *routes, const struct device *d)
 {
-	const struct ipaddr *dns = &routes->conf->ranges.dns;
+	const struct ipaddr dns = dns_service_addr(d->addr.len);
 	char addr[IPADDR_STRLEN], server[IPADDR_STRLEN];
 	json_t *doc = json_pack("{s:s, s:i, s:s?, s:o}", "address",
 	    ipaddr_str(&d->addr, addr), "port", routes->conf->wireguard_port,
-	    "dns", dns->len != 0 ? ipaddr_str(dns, server) : NULL, "nets",
-	    reachable_nets(routes->conf));
+	    "dns",
+	    routes->conf->ranges.no_dns ? NULL : ipaddr_str(&dns, server),
+	    "nets", reachable_nets(routes->conf, &dns));
 	char *line = json_dumps(doc, 0);
 
 	routes->self->ops.command_done(routes->gateway.command, line);

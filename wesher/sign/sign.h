@@ -215,7 +215,7 @@ struct invited_report {
 };
 
 /* What the configuration of a new device needs. */
-#define DEVICE_NETS_MAX (1 + ACCEPTED_MAX + ADVERTISED_MAX)
+#define DEVICE_NETS_MAX (2 + ACCEPTED_MAX + ADVERTISED_MAX)
 struct device_report {
 	struct ipnet addr, dns; /* dns.ip.len is 0 if there is no nameserver. */
 	uint16_t port, nnets;

@@ -278,9 +278,9 @@ test_add_and_remove(void **state)
 	memcpy(without, our_meta().offer, sizeof(without));
 	assert_true(passes_check("split phone"));
 	assert_true(adds("phone", PHONE));
-	assert_has(done.doc,
-	    "[\"10.0.0.0/8\", \"172.16.0.0/12\", \"192.168.1.0/24\"]");
-	assert_has(done.doc, "\"dns\": \"192.168.1.53\"");
+	assert_has(done.doc, "[\"10.0.0.0/8\", \"172.16.0.0/12\", "
+			     "\"192.168.1.0/24\", \"198.19.0.53/32\"]");
+	assert_has(done.doc, "\"dns\": \"198.19.0.53\"");
 	assert_int_equal(played.peer[PHONE].signing_key[0], SELF_KEY);
 	assert_memory_not_equal(our_meta().offer, without, sizeof(without));
 	send_counters(0);
@@ -292,6 +292,9 @@ test_add_and_remove(void **state)
 	assert_int_equal(played.peer[PHONE].namelen, 0);
 	assert_memory_equal(our_meta().offer, without, sizeof(without));
 	assert_false(removes("phone"));
+	w.conf.ranges.no_dns = true;
+	assert_true(adds("phone", PHONE));
+	assert_null(strstr(done.doc, "198.19.0.53"));
 }
 
 static void
@@ -316,6 +319,8 @@ test_names_that_are_refused(void **state)
 		assert_false(passes_check(wrong[i][0]));
 		assert_has(reply, wrong[i][1]);
 	}
+	w.conf.ranges.uses_exit_node = true;
+	assert_true(passes_check("full phone"));
 	w.conf.ranges.is_exit_node = true;
 	assert_true(passes_check("split phone"));
 	assert_false(passes_check("full phone"));
