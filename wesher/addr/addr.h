@@ -71,6 +71,8 @@ void underlay_update_filter(struct addrs *addrs);
 void underlay_accept_tunnels(struct addrs *addrs);
 /* Apply the result of NAT detection. */
 void underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat);
+/* Move WireGuard to its port for NAT or back, if that is due. */
+void underlay_choose_wgport(struct addrs *addrs, int64_t now);
 /* Is there a known or saved member that does not support hosts behind NAT? */
 bool underlay_has_legacy_member(const struct addrs *addrs);
 /* Returns the address that this host has chosen among its own in the family

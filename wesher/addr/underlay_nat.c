@@ -169,14 +169,16 @@ log_reachability(const struct addrs *addrs)
 }
 
 /* Hosts behind one NAT router need different WireGuard ports. But keep a port
- * that the operator chose: the router may forward it. */
-static void
-choose_wgport(struct addrs *addrs, int64_t now)
+ * that the operator chose or that devices call: the router may forward it. */
+void
+underlay_choose_wgport(struct addrs *addrs, int64_t now)
 {
 	struct self *self = addrs->self;
 	uint16_t port = addrs->conf->wireguard_port;
 
-	if (self->tunnel_only && port == DEF_WIREGUARD_PORT)
+	if (self->tunnel_only && port == DEF_WIREGUARD_PORT &&
+	    (!addrs->conf->ranges.is_gateway ||
+		addrs->state->devices.uses_nat_port))
 		port = priv_nat_port(self->id.wireguard);
 	if (port == self->wgport_requested)
 		return;
@@ -210,7 +212,7 @@ underlay_set_behind_nat(struct addrs *addrs, int64_t now, bool behind_nat)
 	    (u->prefers_ipv4 || !underlay_has_legacy_member(addrs));
 	if (behind_nat)
 		underlay_accept_tunnels(addrs);
-	choose_wgport(addrs, now);
+	underlay_choose_wgport(addrs, now);
 	u->announced_other = underlay_other_addr(addrs);
 	u->announced_lan = underlay_lan_addr(addrs);
 	if (changed || (!tunnel_only && !ipaddr_eq(&lan, &u->announced_lan)) ||

@@ -37,6 +37,7 @@ device_list_remove(struct device_list *l, const char *name)
 	if (i == l->n)
 		return false;
 	memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof(*l->v));
+	l->uses_nat_port &= l->n > 0;
 	l->unsaved = true;
 	return true;
 }
@@ -71,6 +72,8 @@ device_list_from_json(const json_t *list, struct device_list *l)
 			continue;
 		strlcpy(d.name, json_string_value(name), sizeof(d.name));
 		(void)device_list_add(l, &d);
+		l->uses_nat_port = !json_is_true(
+		    json_object_get(j, "FixedPort"));
 	}
 	l->unsaved = false;
 }
@@ -82,9 +85,10 @@ device_list_to_json(const struct device_list *l)
 	size_t i;
 
 	for (i = 0; i < l->n; i++)
-		(void)json_array_append_new(
-		    list, json_pack("{s:s, s:i, s:o}", "Name", l->v[i].name,
-			      "Attempt", l->v[i].attempt, "PubKey",
-			      state_put_bytes(l->v[i].key, WG_KEY_LEN)));
+		(void)json_array_append_new(list,
+		    json_pack("{s:s, s:i, s:o, s:b}", "Name", l->v[i].name,
+			"Attempt", l->v[i].attempt, "PubKey",
+			state_put_bytes(l->v[i].key, WG_KEY_LEN), "FixedPort",
+			!l->uses_nat_port));
 	return list;
 }

@@ -398,6 +398,7 @@ get_state(const json_t *j, struct state *s, char *why, size_t whylen)
 	get_upgraded_as(json_object_get(j, "UpgradedAs"), s);
 	get_unreachable(json_object_get(j, "Vacant"), &s->unreachable);
 	device_list_from_json(json_object_get(j, "Devices"), &s->devices);
+	s->devices.uses_nat_port &= s->reach == SAVED_REACH_BEHIND_NAT;
 	fingerprints_from_json(json_object_get(j, "Leaves"), &s->left);
 	if (s->has_key)
 		get_old_keys(j, &s->old);

@@ -25,6 +25,9 @@ struct device_list {
 	struct offered_device *v; /* malloc'ed */
 	size_t n;
 	bool unsaved; /* the list has changed since the state was written */
+	/* Behind NAT, a gateway of 1.0 moved to its port for NAT. The router may forward
+	 * these devices to that port, so it stays until the last of them is removed. */
+	bool uses_nat_port;
 };
 
 /* Returns false if the list is full, or memory is short. */
