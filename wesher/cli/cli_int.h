@@ -43,10 +43,23 @@ int monitor(int fd, bool json, FILE *out, char *err, size_t errlen);
 
 /* Get the settings that set or up were given. Returns whether there are any. */
 bool edits_from_options(const struct options *o, struct settings *edits);
+/* Do the work of `wesher set`. Returns its exit status. */
+int set_settings(const char *interface, const struct settings *edits);
+/* May a different command change this setting? Only if the operator has not set it, and
+ * wesher can restart the daemon without applying any other edit. */
+bool may_set_implicitly(const char *interface, enum opt_id setting);
 /* Choose the only running daemon, unless the interface was given or has ever been used. */
 void choose_interface(struct conf *c, const struct options *o);
 /* What a command in an advice needs in order to mean this mesh; "" for the default. */
 const char *interface_option(const struct conf *c);
+
+/* device_admission.c */
+
+/* Is the administrator's key on a different machine? */
+bool device_signs_offline(const struct options *o);
+/* Publish an admission for the device of the command line. The caller has set s->o and
+ * s->proxy. Returns an exit status. */
+int device_admit(struct session *s, const struct identity *id);
 
 /* device_config.c */
 

@@ -12,6 +12,7 @@
 #include "wesher/client/client.h"
 #include "wesher/gossip/gossip.h"
 #include "wesher/lib/lib.h"
+#include "wesher/manage/manage.h"
 #include "wesher/net/net.h"
 #include "wesher/sign/sign.h"
 
@@ -34,8 +35,8 @@ find_endpoint(const struct session *s, struct new_device *d)
 	if (best.len == 0) {
 		log_errorx(
 		    "this host is behind NAT, so a device cannot reach it: "
-		    "forward its ports, or use a different gateway, or "
-		    "give --endpoint HOST:PORT");
+		    "forward its WireGuard port and give the router's public "
+		    "name with --endpoint, or use a different gateway");
 		return 1;
 	}
 	(void)ipaddr_str(&best, d->host);
@@ -46,20 +47,20 @@ find_endpoint(const struct session *s, struct new_device *d)
 	return 0;
 }
 
-static int
-sign_admission(struct session *s, const struct new_device *d)
+static void
+warn_of_nat(const struct new_device *d)
 {
-	int ret;
+	const struct device_report *r = &d->report;
 
-	if (!s->host.admitted && s->host.is_alone &&
-	    (ret = session_admit_self(s)) != 0)
-		return ret;
-	if ((ret = session_load_snapshot(s, s->o->name)) != 0)
-		return ret;
-	if (plan_admit(&s->plan, s->o->name, &d->id) == -1)
-		return 1;
-	plan_show(&s->plan, stderr);
-	return session_publish(s, NULL);
+	if (r->listen_port == 0)
+		log_warnx(
+		    "this host is behind NAT, so WireGuard may listen at a "
+		    "different port than the device calls: forward the ports, "
+		    "and restart wesher");
+	else
+		log_warnx("this host is behind NAT: its router must forward "
+			  "UDP port %u to port %u of this host",
+		    d->port != 0 ? d->port : r->port, r->listen_port);
 }
 
 /* If the configuration cannot be printed, nobody has the key, so the device is removed
@@ -78,10 +79,7 @@ deliver_configuration(const struct session *s, const struct new_device *d)
 		return 1;
 	}
 	if (s->host.nown_addrs == 0)
-		log_warnx(
-		    "this host is behind NAT, so WireGuard may listen at a "
-		    "different port than the device calls: forward the ports, "
-		    "and restart wesher");
+		warn_of_nat(d);
 	if (o->full_tunnel && d->report.dns.ip.len == 0)
 		log_warnx(
 		    "the device may not reach its nameserver through the "
@@ -96,60 +94,122 @@ deliver_configuration(const struct session *s, const struct new_device *d)
 	return 0;
 }
 
+/* Ask whether the device could be added, and choose its endpoint if it has none. */
 static int
-add_device(struct session *s, struct new_device *d, bool signs)
+check_device(const struct conf *c, const struct options *o,
+    struct new_device *d, bool enables_gateway)
 {
-	const struct options *o = s->o;
-	char line[CONTROL_LINE_MAX], key[BASE64_SIZE(WG_KEY_LEN)];
+	struct session s = {.o = o, .proxy.fd = -1};
+	char line[CONTROL_LINE_MAX];
 	int ret;
 
-	snprintf(line, sizeof(line), "device-check %s %s",
-	    o->full_tunnel ? "full" : "split", o->name);
-	if ((ret = proxy_command(&s->proxy, line, NULL)) != 0 ||
-	    (ret = find_endpoint(s, d)) != 0)
-		return ret;
-	if (this_host_key(s->proxy.interface, d->id.signing) == -1)
-		return 1;
+	snprintf(line, sizeof(line), "device-check %s%s %s",
+	    enables_gateway ? "first " : "", o->full_tunnel ? "full" : "split",
+	    o->name);
+	if (proxy_start(&s.proxy, c, o, true) == -1)
+		return 2;
+	if ((ret = proxy_host(&s.proxy, &s.host)) == 0 &&
+	    (ret = proxy_command(&s.proxy, line, NULL)) == 0 &&
+	    d->host[0] == '\0')
+		ret = find_endpoint(&s, d);
+	session_end(&s);
+	return ret;
+}
+
+static int
+make_keys(const char *interface, struct new_device *d)
+{
 	randombytes_buf(d->secret, WG_KEY_LEN);
 	/* Clamp the key, as wg-genkey(8) does. */
 	d->secret[0] &= 248;
 	d->secret[WG_KEY_LEN - 1] = (d->secret[WG_KEY_LEN - 1] & 127) | 64;
 	(void)crypto_scalarmult_base(d->id.wireguard, d->secret);
-	if (signs && ((ret = session_check_key(s)) != 0 ||
-			 (ret = sign_admission(s, d)) != 0))
+	return this_host_key(interface, d->id.signing);
+}
+
+static int
+create_device(struct session *s, struct new_device *d)
+{
+	char line[CONTROL_LINE_MAX], key[BASE64_SIZE(WG_KEY_LEN)];
+	int ret;
+
+	if (make_keys(s->proxy.interface, d) == -1)
+		return 1;
+	ret = saved_admins_exist(s->proxy.interface)
+		  ? device_admit(s, &d->id)
+		  : proxy_host(&s->proxy, &s->host);
+	if (ret != 0)
 		return ret;
 	snprintf(line, sizeof(line), "device-add %s %s",
 	    sodium_bin2base64(
 		key, sizeof(key), d->id.wireguard, WG_KEY_LEN, BASE64),
-	    o->name);
+	    s->o->name);
 	ret = proxy_device(&s->proxy, line, &d->report);
 	return ret != 0 ? ret : deliver_configuration(s, d);
+}
+
+/* The restart and the proxy are forks of this process, so the device's key is made after both. */
+static int
+add_device(const struct conf *c, const struct options *o)
+{
+	const bool enables_gateway = may_set_implicitly(
+	    c->interface, O_GATEWAY);
+	struct new_device d = {.full_tunnel = o->full_tunnel};
+	struct session s = {.o = o, .proxy.fd = -1};
+	int ret;
+
+	if ((ret = check_device(c, o, &d, enables_gateway)) != 0)
+		return ret;
+	if (enables_gateway) {
+		fprintf(stderr,
+		    "making this host a gateway, as `wesher set --gateway%s` "
+		    "does\n",
+		    interface_option(c));
+		if (set_settings(c->interface,
+			&(struct settings){.value[O_GATEWAY] = "true"}) ==
+		    CHANGE_FAILED)
+			return 1;
+		/* Only a gateway knows whether it lacks a sysctl. */
+		if ((ret = check_device(c, o, &d, false)) != 0)
+			return ret;
+	}
+	if (proxy_start(&s.proxy, c, o, true) == -1)
+		return 2;
+	ret = create_device(&s, &d);
+	session_end(&s);
+	sodium_memzero(&d, sizeof(d));
+	return ret;
+}
+
+/* An expulsion needs the passphrase and replaces the cluster key, so it is only advised. */
+static int
+remove_device(const struct conf *c, const struct options *o)
+{
+	/* Look at the files first, since the request to the daemon drops root. */
+	const bool has_admission = saved_admins_exist(c->interface);
+	const bool is_offline = device_signs_offline(o);
+	char line[CONTROL_LINE_MAX];
+	int ret;
+
+	snprintf(line, sizeof(line), "device-remove %s", o->name);
+	if ((ret = daemon_command(c, o, line)) == 0 && has_admission)
+		log_warnx("the admission of %s stays valid for this gateway: "
+			  "end it with `wesher expel %s%s`%s",
+		    o->name, o->name, interface_option(c),
+		    is_offline ? " on the member that has the administrator's "
+				 "key, or see --expel in `wesher help admit`"
+			       : "");
+	return ret;
 }
 
 int
 device_main(struct conf *c, const struct options *o)
 {
-	struct new_device d = {.full_tunnel = o->full_tunnel};
-	struct session s = {.o = o, .proxy.fd = -1};
-	char line[CONTROL_LINE_MAX], interface[IFNAMSIZ];
-	bool signs;
-	int ret;
+	char interface[IFNAMSIZ];
 
-	if (strcmp(o->operand, "remove") == 0) {
-		snprintf(line, sizeof(line), "device-remove %s", o->name);
-		return daemon_command(c, o, line);
-	}
 	if (daemon_interface(c, o, interface) == -1)
 		return 2;
-	if ((signs = saved_admins_exist(interface)))
-		ret = session_start(&s, c, o);
-	else if (proxy_start(&s.proxy, c, o, true) == -1)
-		ret = 2;
-	else
-		ret = proxy_host(&s.proxy, &s.host);
-	if (ret == 0)
-		ret = add_device(&s, &d, signs);
-	session_end(&s);
-	sodium_memzero(&d, sizeof(d));
-	return ret;
+	strlcpy(c->interface, interface, sizeof(c->interface));
+	return strcmp(o->operand, "remove") == 0 ? remove_device(c, o)
+						 : add_device(c, o);
 }

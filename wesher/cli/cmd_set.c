@@ -48,21 +48,48 @@ check_and_apply(struct change *ch, const struct settings *edits)
 }
 
 int
-set_main(struct conf *c, const struct options *o)
+set_settings(const char *interface, const struct settings *edits)
 {
 	struct change ch = {0};
-	struct settings edits;
 	int ret = CHANGE_FAILED;
 
-	choose_interface(c, o);
-	if (!edits_from_options(o, &edits))
-		log_errorx("set: missing a setting, such as --mtu 1380; see "
-			   "wesher help set");
-	else if (change_begin(&ch, c->interface, false) == 0 &&
-		 change_read(&ch) == 0 && change_edit(&ch, &edits) == 0)
-		ret = check_and_apply(&ch, &edits);
+	if (change_begin(&ch, interface, false) == 0 && change_read(&ch) == 0 &&
+	    change_edit(&ch, edits) == 0)
+		ret = check_and_apply(&ch, edits);
 	sodium_memzero(&ch, sizeof(ch));
 	return ret;
+}
+
+bool
+may_set_implicitly(const char *interface, enum opt_id setting)
+{
+	struct instance d;
+	struct sources next;
+	enum opt_id id;
+
+	if (instance_find(&d, interface) == -1 || !d.has_record ||
+	    d.owner == OWNER_OTHER ||
+	    instance_next_sources(&d, d.owner, &next) != NULL ||
+	    config_parse(&next.file) != NULL)
+		return false;
+	for (id = 0; id < NOPTS; id++)
+		if (instance_is_pending(&d, &next, id))
+			return false;
+	return value_eq(sources_value(&next, setting), "") &&
+	       config_why_read_only(&next.file) == NULL;
+}
+
+int
+set_main(struct conf *c, const struct options *o)
+{
+	struct settings edits;
+
+	choose_interface(c, o);
+	if (edits_from_options(o, &edits))
+		return set_settings(c->interface, &edits);
+	log_errorx("set: missing a setting, such as --mtu 1380; see "
+		   "wesher help set");
+	return CHANGE_FAILED;
 }
 
 int

@@ -226,7 +226,7 @@ const struct command commands[] = {
 	.summary = "add or remove a phone with plain WireGuard",
 	.description = "The TASK add prints a configuration for wg-quick or the "
 	    "WireGuard app, and on a terminal its QR code. The device then reaches "
-	    "the mesh through this host, which must run with --gateway. remove "
+	    "the mesh through this host, which becomes its gateway. remove "
 	    "deletes the device.",
 	.example = "wesher device add phone"},
     {.name = "log-level", .group = "Change", .run = control_main, .root = true,

@@ -11,11 +11,17 @@
 #include "common/signed/signed.h"
 #include "wesher/routes/routes_int.h"
 
+#define NO_GATEWAY "this host is no gateway: run `wesher set --gateway`"
+
+/* With this word, the command says that it is about to turn --gateway on. */
+#define FIRST_DEVICE "first "
+
 /* Returns false if the list could not be saved. */
 static bool
 save_device_list(struct routes *routes)
 {
 	self_save(routes->self, SAVE_NOW);
+	underlay_choose_wgport(routes->addrs, routes->self->now);
 	own_offer_update(routes);
 	routes_changed(routes);
 	return !routes->state->devices.unsaved;
@@ -56,10 +62,6 @@ check_name_is_free(
 	const char *why = hostname_error(name, strlen(name), routes->self->name,
 	    routes->conf->hosts_domains);
 
-	if (!routes->conf->ranges.is_gateway)
-		return REFUSE(reply, len,
-		    "this host is no gateway: start wesher with "
-		    "--gateway");
 	if (!device_name_is_valid(name, strlen(name)) || why != NULL)
 		return REFUSE(reply, len, "cannot add %s: %s", name,
 		    why != NULL ? why : "its name has more than 64 characters");
@@ -91,9 +93,16 @@ bool
 gateway_check(struct routes *routes, const char *text, char *reply, size_t len)
 {
 	const char *sysctl = own_offer_missing_sysctl(routes);
-	const char *name = strchr(text, ' ');
-	const bool full_tunnel = strncmp(text, "full ", 5) == 0;
+	const bool is_first =
+	    strncmp(text, FIRST_DEVICE, strlen(FIRST_DEVICE)) == 0;
+	const char *mode = is_first ? text + strlen(FIRST_DEVICE) : text;
+	const char *name = strchr(mode, ' ');
+	const bool full_tunnel = strncmp(mode, "full ", 5) == 0;
 
+	/* Saved devices must not get their tunnels back as a side effect. */
+	if (!routes->conf->ranges.is_gateway &&
+	    (!is_first || routes->state->devices.n > 0))
+		return REFUSE(reply, len, NO_GATEWAY);
 	if (name == NULL)
 		return REFUSE(reply, len, "expected full or split, and a name");
 	if (!check_name_is_free(routes, name + 1, reply, len))
@@ -168,6 +177,8 @@ gateway_add(struct routes *routes, const char *text, char *reply, size_t len)
 
 	if (name == NULL || *name++ != ' ')
 		return REFUSE(reply, len, "expected a public key and a name");
+	if (!routes->conf->ranges.is_gateway)
+		return REFUSE(reply, len, NO_GATEWAY);
 	if (g->command != 0)
 		return REFUSE(
 		    reply, len, "a different device is being added: try again");
@@ -211,16 +222,14 @@ reachable_nets(const struct conf *c, const struct ipaddr *dns)
 	return list;
 }
 
-/* A device connects to the configured port. Behind NAT, WireGuard uses that port only once
- * the NAT router forwards it. */
 static void
 reply_device_added(struct routes *routes, const struct device *d)
 {
 	const struct ipaddr dns = dns_service_addr(d->addr.len);
 	char addr[IPADDR_STRLEN], server[IPADDR_STRLEN];
-	json_t *doc = json_pack("{s:s, s:i, s:s?, s:o}", "address",
+	json_t *doc = json_pack("{s:s, s:i, s:i, s:s?, s:o}", "address",
 	    ipaddr_str(&d->addr, addr), "port", routes->conf->wireguard_port,
-	    "dns",
+	    "listen_port", routes->self->wgport, "dns",
 	    routes->conf->ranges.no_dns ? NULL : ipaddr_str(&dns, server),
 	    "nets", reachable_nets(routes->conf, &dns));
 	char *line = json_dumps(doc, 0);

@@ -107,6 +107,7 @@ parse_device(const json_t *doc, struct device_report *r)
 	if (ipaddr_parse(reply_raw(doc, "dns"), &a) == 0)
 		r->dns = ipnet_host(&a);
 	r->port = (uint16_t)reply_number(doc, "port");
+	r->listen_port = (uint16_t)reply_number(doc, "listen_port");
 	for (i = 0; i < json_array_size(nets) && r->nnets < DEVICE_NETS_MAX;
 	     i++)
 		if ((s = json_string_value(json_array_get(nets, i))) != NULL)

@@ -219,6 +219,7 @@ struct invited_report {
 struct device_report {
 	struct ipnet addr, dns; /* dns.ip.len is 0 if there is no nameserver. */
 	uint16_t port, nnets;
+	uint16_t listen_port; /* A daemon of 1.0 reports none. */
 	struct ipnet nets[DEVICE_NETS_MAX];
 };
 

@@ -330,6 +330,20 @@ test_names_that_are_refused(void **state)
 }
 
 static void
+test_first_device_revives_no_other(void **state)
+{
+	(void)state;
+	up(0);
+	assert_true(passes_check("first split phone"));
+	assert_false(passes_check("first full phone"));
+	w.conf.ranges.is_gateway = true;
+	assert_true(adds("phone", PHONE));
+	w.conf.ranges.is_gateway = false;
+	assert_false(passes_check("first split tablet"));
+	assert_has(reply, "wesher set --gateway");
+}
+
+static void
 test_keys_that_are_refused(void **state)
 {
 	(void)state;
@@ -504,6 +518,7 @@ main(void)
 	    T(test_device_yields_its_address_after_a_while),
 	    T(test_admission_binds_a_device_to_its_gateway),
 	    T(test_add_and_remove), T(test_names_that_are_refused),
+	    T(test_first_device_revives_no_other),
 	    T(test_keys_that_are_refused), T(test_limit_of_devices),
 	    T(test_one_addition_at_a_time), T(test_device_removed_while_added),
 	    T(test_addresses_in_use_are_skipped),
