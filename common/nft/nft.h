@@ -19,6 +19,8 @@
 #define NFT_TABLE_PREFIX "wesher-"
 /* wesher-priv fills this chain, since only it knows this host's port and address. */
 #define NFT_OWN_CHAIN "own"
+/* On an exit node, it accepts IPv6 unless the destination is in a LAN of the host. */
+#define NFT_EXIT_IPV6_CHAIN "exit_ipv6"
 /* The command writes these chains for the access rules: see
  * wesher/launch/filter_chains.c. */
 #define NFT_SELF_CHAIN	      "self"

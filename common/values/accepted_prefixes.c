@@ -8,6 +8,16 @@ const struct ipnet private_nets[PRIVATE_NETS] = {{{4, {10}}, 8},
     {{4, {100, 64}}, 10}, {{4, {169, 254}}, 16}, {{4, {172, 16}}, 12},
     {{4, {192, 168}}, 16}, {{4, {224}}, 3}};
 
+const struct ipnet global_unicast = {{16, {0x20}}, 3};
+
+bool
+is_overlay_ipv6(const struct ipaddr *a)
+{
+	const struct ipnet all = overlay_ipv6_net(&(struct ipnet){0});
+
+	return ipnet_contains(&all, a);
+}
+
 bool
 in_private_nets(const struct ipaddr *a)
 {
@@ -30,8 +40,8 @@ accepted_prefix_find(
 		if (ipnet_overlaps(net, &r->advertised[i]))
 			return NULL;
 	for (g = r->v; g < r->v + r->n; g++)
-		if (ipnet_covers(&g->net, net) &&
-		    (g->net.bits != 0 || net->bits == 0) &&
+		if ((g->net.bits == 0 ? net->bits == 0
+				      : ipnet_covers(&g->net, net)) &&
 		    (name == NULL || g->from[0] == '\0' ||
 			strcmp(g->from, name) == 0) &&
 		    (best == NULL || g->net.bits > best->net.bits))

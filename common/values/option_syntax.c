@@ -80,10 +80,15 @@ base64_take(void *out, size_t n, const char *text)
 bool
 prefix_is_routable(const struct ipnet *net, const struct ipnet *overlay)
 {
-	return net->ip.len == overlay->ip.len && ipnet_is_valid(net) &&
-	       net->bits >= PREFIX_BITS_MIN && !ipnet_covers(net, overlay) &&
-	       !ipaddr_is_any(&net->ip) && !ipaddr_is_loopback(&net->ip) &&
-	       !ipaddr_is_multicast(&net->ip);
+	const struct ipnet reserved = overlay_ipv6_net(&(struct ipnet){0});
+
+	if (net->ip.len != overlay->ip.len &&
+	    (net->ip.len != 16 || ipnet_overlaps(net, &reserved) ||
+		ipaddr_is_linklocal(&net->ip)))
+		return false;
+	return ipnet_is_valid(net) && net->bits >= PREFIX_BITS_MIN &&
+	       !ipnet_covers(net, overlay) && !ipaddr_is_any(&net->ip) &&
+	       !ipaddr_is_loopback(&net->ip) && !ipaddr_is_multicast(&net->ip);
 }
 
 int

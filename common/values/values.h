@@ -251,6 +251,7 @@ struct mapped_network {
 struct route_options {
 	uint16_t n, nadvertised, nmapped;
 	bool uses_exit_node, is_exit_node, is_gateway, no_snat, no_dns;
+	bool has_ipv6_prefix; /* among the advertised or accepted ones */
 	struct ipaddr dns; /* len 0: none */
 	struct accepted_prefix v[ACCEPTED_MAX];
 	struct mapped_network mapped[MAPPED_MAX];
@@ -272,6 +273,28 @@ static inline bool
 host_forwards(const struct route_options *r)
 {
 	return r->nadvertised > 0 || r->is_exit_node || r->is_gateway;
+}
+
+/* The IPv6 destinations that an exit node serves: 2000::/3. */
+extern const struct ipnet global_unicast;
+
+/* The network that contains overlay_ipv6() of every host in an IPv4 network. */
+static inline struct ipnet
+overlay_ipv6_net(const struct ipnet *net)
+{
+	return (struct ipnet){
+	    overlay_ipv6(&net->ip), (uint8_t)(96 + net->bits)};
+}
+
+/* Is it overlay_ipv6() of any address? */
+bool is_overlay_ipv6(const struct ipaddr *a);
+
+/* Does this host of an IPv4 mesh need IPv6 in its tunnels? */
+static inline bool
+is_dual_stack(const struct route_options *r, const struct ipnet *overlay)
+{
+	return overlay->ip.len == 4 &&
+	       (r->has_ipv6_prefix || r->uses_exit_node || r->is_exit_node);
 }
 
 /* May this network be advertised or accepted? */

@@ -177,6 +177,31 @@ rule_for_nets(struct nft *n, const char *chain, bool destination,
 	nft_lookup(n, 0);
 }
 
+bool
+rule_for_family(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count, uint8_t addrlen)
+{
+	struct ipnet v[ADVERTISED_MAX];
+	size_t i, found = 0;
+
+	for (i = 0; i < count; i++)
+		if (nets[i].ip.len == addrlen)
+			v[found++] = nets[i];
+	if (found > 0)
+		rule_for_nets(n, chain, destination, v, found);
+	return found > 0;
+}
+
+void
+accept_nets(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count)
+{
+	if (rule_for_family(n, chain, destination, nets, count, 4))
+		accept_packet(n);
+	if (rule_for_family(n, chain, destination, nets, count, 16))
+		accept_packet(n);
+}
+
 void
 match_syn(struct nft *n, uint32_t op, uint8_t mask)
 {
@@ -186,20 +211,24 @@ match_syn(struct nft *n, uint32_t op, uint8_t mask)
 	nft_cmp(n, op, &(uint8_t){TH_SYN}, 1);
 }
 
-void
-rule_for_mapped(struct nft *n, const char *chain, const struct route_options *r)
+bool
+rule_for_mapped(struct nft *n, const char *chain, const struct route_options *r,
+    uint8_t addrlen)
 {
 	struct ipnet offered[MAPPED_MAX] = {0};
-	size_t i;
+	size_t i, count = 0;
 
 	for (i = 0; i < r->nmapped; i++)
-		offered[i] = r->mapped[i].offered;
-	set_of_nets(n, offered, r->nmapped);
+		if (r->mapped[i].offered.ip.len == addrlen)
+			offered[count++] = r->mapped[i].offered;
+	if (count == 0)
+		return false;
+	set_of_nets(n, offered, count);
 	nft_rule(n, chain);
-	nft_load(
-	    n, "ct", offered[0].ip.len == 4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
+	nft_load(n, "ct", addrlen == 4 ? NFT_CT_DST_IP : NFT_CT_DST_IP6);
 	nft_attr(n, NFTA_CT_DIRECTION, &(uint8_t){IP_CT_DIR_ORIGINAL}, 1);
 	nft_lookup(n, 0);
+	return true;
 }
 
 void
@@ -210,9 +239,15 @@ match_user(struct nft *n, uint32_t user)
 }
 
 bool
-kernel_tells_link_kinds(void)
+kernel_is_at_least(const char *release)
 {
 	struct utsname u;
 
-	return uname(&u) == 0 && strverscmp(u.release, "5.1") >= 0;
+	return uname(&u) == 0 && strverscmp(u.release, release) >= 0;
+}
+
+bool
+kernel_tells_link_kinds(void)
+{
+	return kernel_is_at_least("5.1");
 }

@@ -40,29 +40,13 @@ masquerade_for_exit(struct nft *n, const struct policy *pol)
 		if (pol->ranges.v[i].net.bits != 0)
 			kept[count++] = pol->ranges.v[i].net;
 	nft_chain(n, c, "nat", NF_INET_POST_ROUTING, SRCNAT);
-	rule_for_nets(n, c, true, kept, count);
-	accept_packet(n);
+	accept_nets(n, c, true, kept, count);
+	accept_nets(n, c, true, private_nets6,
+	    sizeof(private_nets6) / sizeof(private_nets6[0]));
 	accept_own_packets(n, c);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
 	match_iface(n, IIF, NFT_CMP_NEQ, pol->interface);
 	nft_expr(n, "masq");
-}
-
-/* Reject instead of dropping, so that a program tries its next address at
- * once. */
-static void
-refuse_chain(struct nft *n)
-{
-	nft_chain(n, "refuse", NULL, 0, 0);
-	nft_rule(n, "refuse");
-	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_TCP);
-	nft_expr(n, "reject");
-	nft_u32(n, NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST);
-	nft_rule(n, "refuse");
-	nft_expr(n, "reject");
-	nft_u32(n, NFTA_REJECT_TYPE, NFT_REJECT_ICMPX_UNREACH);
-	nft_attr(n, NFTA_REJECT_ICMP_CODE,
-	    &(uint8_t){NFT_REJECT_ICMPX_ADMIN_PROHIBITED}, 1);
 }
 
 /* Allow what keeps this host connected: DHCP, gossip, neighbour discovery and
@@ -135,9 +119,9 @@ static void
 kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 {
 	const struct route_options *r = &pol->ranges;
+	const struct ipnet overlay6 = overlay_ipv6_net(&pol->overlay);
 	const char *const c = "guard";
 
-	refuse_chain(n);
 	nft_chain(n, c, NULL, 0, 0);
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
 	accept_packet(n);
@@ -154,8 +138,17 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	rule_for_nets(n, c, true, private_nets6,
 	    sizeof(private_nets6) / sizeof(private_nets6[0]));
 	accept_packet(n);
+	/* When the exit node stops carrying IPv6, open connections find the default route:
+ * those from the overlay address, and further down the forwarded ones. */
+	rule_for_nets(n, c, false, &overlay6, 1);
+	nft_verdict(n, NFT_GOTO, "refuse");
 	kill_switch_exemptions(n, c, pol);
 	accept_replies(n, c);
+	nft_rule(n, c);
+	nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV6);
+	nft_load(n, "meta", NFT_META_IIF);
+	nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(uint32_t));
+	nft_verdict(n, NFT_GOTO, "refuse");
 	/* An ssh session may have been opened before connection tracking
 	 * began. */
 	nft_rule(n, c);

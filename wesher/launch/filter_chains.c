@@ -163,15 +163,15 @@ transit_chain(struct nft *n, const struct conf *conf)
 {
 	const char *const c = NFT_TRANSIT_CHAIN;
 	char padded[IFNAMSIZ] = "";
+	uint8_t len;
 
 	nft_chain(n, c, NULL, 0, 0);
 	if (!host_forwards(&conf->ranges))
 		return;
 	/* The routes know nothing of a mapped network's offered prefix. */
-	if (conf->ranges.nmapped > 0) {
-		rule_for_mapped(n, c, &conf->ranges);
-		nft_verdict(n, NFT_RETURN, NULL);
-	}
+	for (len = 4; len <= 16; len += 12)
+		if (rule_for_mapped(n, c, &conf->ranges, len))
+			nft_verdict(n, NFT_RETURN, NULL);
 	nft_rule(n, c);
 	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_UNICAST);
 	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
@@ -194,6 +194,7 @@ static void
 own_address_chains(struct nft *n, const struct route_options *r)
 {
 	const char *c = NFT_OWN_ADDRESS_CHAIN;
+	uint8_t len;
 
 	nft_chain(n, c, NULL, 0, 0);
 	nft_rule(n, c);
@@ -202,12 +203,15 @@ own_address_chains(struct nft *n, const struct route_options *r)
 	if (r->nmapped == 0)
 		return;
 	nft_chain(n, c = NFT_OWN_MAPPED_CHAIN, NULL, 0, 0);
-	rule_for_mapped(n, c, r);
-	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
-	block(n);
-	rule_for_mapped(n, c, r);
-	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-	nft_verdict(n, NFT_RETURN, NULL);
+	for (len = 4; len <= 16; len += 12) {
+		if (!rule_for_mapped(n, c, r, len))
+			continue;
+		match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
+		block(n);
+		(void)rule_for_mapped(n, c, r, len);
+		match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+		nft_verdict(n, NFT_RETURN, NULL);
+	}
 	nft_rule(n, c);
 	accept_packet(n);
 }

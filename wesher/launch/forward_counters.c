@@ -124,17 +124,21 @@ match_probe(struct nft *n, const struct policy *pol, uint32_t op, unsigned len)
 /* The probes go to different networks and addresses, since any of them may be blocked,
  * unreachable or this host's own. */
 static struct ipaddr
-probe_target(const struct route_options *r, unsigned i)
+probe_target(const struct policy *pol, unsigned i)
 {
 	static const struct ipnet test_net_2 = {{4, {198, 51, 100}}, 24};
-	const unsigned last = r->nadvertised + r->is_exit_node - 1U;
-	const unsigned k = i / 2 * last / (FORWARD_PROBES / 2 - 1);
-	const struct ipnet *net = k < r->nadvertised
-				      ? real_network(r, &r->advertised[k])
-				      : &test_net_2;
-	struct ipaddr a = net->ip;
-	unsigned bit;
+	const struct route_options *r = &pol->ranges;
+	const struct ipnet *nets[ADVERTISED_MAX + 1], *net;
+	struct ipaddr a;
+	unsigned bit, k, n = 0;
 
+	for (k = 0; k < r->nadvertised; k++)
+		if (r->advertised[k].ip.len == pol->overlay.ip.len)
+			nets[n++] = real_network(r, &r->advertised[k]);
+	if (r->is_exit_node || n == 0)
+		nets[n++] = &test_net_2;
+	net = nets[i / 2 * (n - 1) / (FORWARD_PROBES / 2 - 1)];
+	a = net->ip;
 	for (bit = net->bits + i % 2; bit < a.len * 8U; bit += 2)
 		a.b[bit / 8] |= (uint8_t)(0x80 >> bit % 8);
 	return a;
@@ -151,7 +155,7 @@ redirect_probes(struct nft *n, const struct policy *pol)
 
 	nft_chain(n, c, NULL, 0, 0);
 	for (i = 0; i < FORWARD_PROBES; i++) {
-		a = probe_target(&pol->ranges, i);
+		a = probe_target(pol, i);
 		nft_rule(n, c);
 		match_probe(n, pol, NFT_CMP_EQ, i + 1);
 		nft_expr(n, "immediate");
@@ -189,6 +193,12 @@ skip_unrouted(
 	uint8_t mask[16];
 	size_t i, k;
 
+	/* A firewall that drops only IPv6 must not cost the members their IPv4 routes. */
+	if (is_dual_stack(&pol->ranges, &pol->overlay)) {
+		nft_rule(n, c);
+		nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV6);
+		accept_packet(n);
+	}
 	if (!is_reply) {
 		rule_for_iface(n, c, OIF, NFT_CMP_EQ, pol->interface);
 		accept_packet(n);
@@ -197,6 +207,8 @@ skip_unrouted(
 	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
 	for (i = 0; i < pol->ranges.nmapped; i++) {
 		net = &pol->ranges.mapped[i].real;
+		if (net->ip.len != pol->overlay.ip.len)
+			continue;
 		memset(mask, 0, sizeof(mask));
 		for (k = 0; k < net->bits; k++)
 			mask[k / 8] |= (uint8_t)(0x80 >> k % 8);

@@ -3,6 +3,7 @@
  * They depend only on the options, so the command writes them and wesher-priv just passes
  * them to the kernel. packet_verdict() must predict what they do.
  */
+#include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
 #include <netinet/tcp.h>
 
@@ -15,6 +16,52 @@ drop_the_rest(struct nft *n, const char *chain)
 {
 	nft_rule(n, chain);
 	nft_verdict(n, NF_DROP, NULL);
+}
+
+/* Reject instead of dropping, so that a program tries its next address at
+ * once. */
+static void
+refuse_chain(struct nft *n)
+{
+	nft_chain(n, "refuse", NULL, 0, 0);
+	nft_rule(n, "refuse");
+	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_TCP);
+	nft_expr(n, "reject");
+	nft_u32(n, NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST);
+	nft_rule(n, "refuse");
+	nft_expr(n, "reject");
+	nft_u32(n, NFTA_REJECT_TYPE, NFT_REJECT_ICMPX_UNREACH);
+	nft_attr(n, NFTA_REJECT_ICMP_CODE,
+	    &(uint8_t){NFT_REJECT_ICMPX_ADMIN_PROHIBITED}, 1);
+}
+
+/* Do members or devices send IPv6 to this host without knowing whether it can pass? */
+static bool
+refuses_ipv6(const struct policy *pol)
+{
+	const struct route_options *r = &pol->ranges;
+
+	return is_dual_stack(r, &pol->overlay) &&
+	       (r->is_exit_node || r->is_gateway);
+}
+
+/* The kernel's own ICMPv6 errors are limited to one per second, which would delay a
+ * device's programs. An old kernel cannot reject at this hook. */
+static void
+refuse_unroutable_ipv6(struct nft *n, const char *interface)
+{
+	const char *const c = "unroutable_ipv6";
+
+	if (!kernel_is_at_least("5.10"))
+		return;
+	nft_chain(n, c, "filter", NF_INET_PRE_ROUTING, FILTER);
+	rule_for_iface(n, c, IIF, NFT_CMP_EQ, interface);
+	nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV6);
+	match_ct_bit(n, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_NEW));
+	match_addr_type(n, NFTA_FIB_F_DADDR, NFT_CMP_NEQ, RTN_LOCAL);
+	load_route(n, NFTA_FIB_F_DADDR | NFTA_FIB_F_MARK, NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_EQ, &(uint32_t){0}, sizeof(uint32_t));
+	nft_verdict(n, NFT_GOTO, "refuse");
 }
 
 /* Clamp the TCP MSS, because hosts outside the mesh may never get the ICMP
@@ -46,27 +93,30 @@ from_mesh_chain(struct nft *n, const struct policy *pol)
 {
 	const char *const c = "from_mesh", *const interface = pol->interface;
 	const struct route_options *r = &pol->ranges;
+	uint8_t len;
 
 	nft_chain(n, c, "filter", NF_INET_FORWARD, RAW);
 	/* to_mesh trusts this host's addresses, and Linux checks them only for IPv4. */
-	if (pol->overlay.ip.len == 16) {
+	if (pol->overlay.ip.len == 16 || is_dual_stack(r, &pol->overlay)) {
 		rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
+		nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV6);
 		match_addr_type(n, NFTA_FIB_F_SADDR, NFT_CMP_EQ, RTN_LOCAL);
 		nft_verdict(n, NF_DROP, NULL);
 	}
 	rule_for_iface(n, c, IIF, NFT_CMP_NEQ, interface);
 	accept_packet(n);
 	/* The real prefix of a mapped network may contain a member's address. */
-	if (r->nmapped > 0) {
-		rule_for_mapped(n, c, r);
-		match_iface(n, OIF, NFT_CMP_EQ, interface);
-		nft_verdict(n, NF_DROP, NULL);
-	}
-	if (r->nadvertised > 0) {
-		rule_for_nets(n, c, true, r->advertised, r->nadvertised);
-		match_iface(n, OIF, NFT_CMP_NEQ, interface);
-		accept_packet(n);
-	}
+	for (len = 4; len <= 16; len += 12)
+		if (rule_for_mapped(n, c, r, len)) {
+			match_iface(n, OIF, NFT_CMP_EQ, interface);
+			nft_verdict(n, NF_DROP, NULL);
+		}
+	for (len = 4; len <= 16; len += 12)
+		if (rule_for_family(
+			n, c, true, r->advertised, r->nadvertised, len)) {
+			match_iface(n, OIF, NFT_CMP_NEQ, interface);
+			accept_packet(n);
+		}
 	accept_answers(n, c);
 	/* A published port may lead to a container, or to a pod of a different member. */
 	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
@@ -78,8 +128,26 @@ from_mesh_chain(struct nft *n, const struct policy *pol)
 		nft_load_addr(n, 4, true);
 		nft_lookup(n, NFT_LOOKUP_F_INV);
 		accept_packet(n);
+		nft_chain(n, NFT_EXIT_IPV6_CHAIN, NULL, 0, 0);
+		rule_for_nets(n, c, true, &global_unicast, 1);
+		nft_verdict(n, NFT_JUMP, NFT_EXIT_IPV6_CHAIN);
+	}
+	if (refuses_ipv6(pol)) {
+		nft_rule(n, c);
+		nft_match(n, "meta", NFT_META_NFPROTO, NFPROTO_IPV6);
+		nft_verdict(n, NFT_GOTO, "refuse");
 	}
 	drop_the_rest(n, c);
+}
+
+static void
+masquerade_mapped(struct nft *n, const struct route_options *r, uint8_t addrlen)
+{
+	if (!rule_for_mapped(n, "map_source", r, addrlen))
+		return;
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	match_iface(n, OIF, NFT_CMP_NEQ, "lo");
+	nft_expr(n, "masq");
 }
 
 /* Translate each offered prefix to the real one, and keep the host bits. */
@@ -112,10 +180,8 @@ map_networks(
 	nft_rule(n, "map_output");
 	nft_verdict(n, NFT_GOTO, c);
 	nft_chain(n, "map_source", "nat", NF_INET_POST_ROUTING, SRCNAT);
-	rule_for_mapped(n, "map_source", r);
-	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
-	match_iface(n, OIF, NFT_CMP_NEQ, "lo");
-	nft_expr(n, "masq");
+	masquerade_mapped(n, r, 4);
+	masquerade_mapped(n, r, 16);
 }
 
 static void
@@ -129,10 +195,8 @@ masquerade(struct nft *n, const char *interface, const struct route_options *r)
 	rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
 	accept_packet(n);
 	accept_own_packets(n, c);
-	if (r->no_snat) {
-		rule_for_nets(n, c, true, r->advertised, r->nadvertised);
-		accept_packet(n);
-	}
+	if (r->no_snat)
+		accept_nets(n, c, true, r->advertised, r->nadvertised);
 	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_DST_NAT);
 	nft_rule(n, c);
 	nft_expr(n, "masq");
@@ -157,10 +221,8 @@ to_mesh_chain(
 	rule_for_iface(n, c, IIF, NFT_CMP_EQ, interface);
 	accept_packet(n);
 	accept_ct_bit(n, c, NFT_CT_STATUS, IPS_SRC_NAT);
-	if (r->no_snat) {
-		rule_for_nets(n, c, false, r->advertised, r->nadvertised);
-		accept_packet(n);
-	}
+	if (r->no_snat)
+		accept_nets(n, c, false, r->advertised, r->nadvertised);
 	drop_the_rest(n, c);
 }
 
@@ -169,14 +231,19 @@ to_mesh_chain(
 static void
 drop_redirects(struct nft *n, const char *interface)
 {
+	static const uint8_t protos[] = {IPPROTO_ICMP, IPPROTO_ICMPV6};
+	static const uint8_t types[] = {ICMP_REDIRECT, ND_REDIRECT};
 	const char *const c = "no_redirects";
+	size_t i;
 
 	nft_chain(n, c, "filter", NF_INET_LOCAL_OUT, FILTER);
-	rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
-	nft_match(n, "meta", NFT_META_L4PROTO, IPPROTO_ICMP);
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
-	nft_cmp(n, NFT_CMP_EQ, &(uint8_t){ICMP_REDIRECT}, 1);
-	nft_verdict(n, NF_DROP, NULL);
+	for (i = 0; i < sizeof(protos); i++) {
+		rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
+		nft_match(n, "meta", NFT_META_L4PROTO, protos[i]);
+		nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
+		nft_cmp(n, NFT_CMP_EQ, &types[i], 1);
+		nft_verdict(n, NF_DROP, NULL);
+	}
 }
 
 void
@@ -190,6 +257,10 @@ forwarding_chains(struct nft *n, const struct policy *pol, uid_t user)
 	clamp_mss(n, pol->interface, IIF);
 	clamp_mss(n, pol->interface, OIF);
 	forward_counter_chains(n, pol);
+	if (r->uses_exit_node || refuses_ipv6(pol))
+		refuse_chain(n);
+	if (r->is_gateway && refuses_ipv6(pol))
+		refuse_unroutable_ipv6(n, pol->interface);
 	if (host_forwards(r)) {
 		from_mesh_chain(n, pol);
 		to_mesh_chain(n, pol->interface, r);

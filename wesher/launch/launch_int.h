@@ -88,6 +88,7 @@ void translate_destination(struct nft *n, uint8_t addrlen);
 void accept_packet(struct nft *n);
 void match_user(struct nft *n, uint32_t user);
 bool kernel_tells_link_kinds(void);
+bool kernel_is_at_least(const char *release);
 /* Make a set for the next nft_lookup(). Call this before the rule begins. */
 void set_of_nets(struct nft *n, const struct ipnet *nets, size_t count);
 
@@ -96,13 +97,19 @@ void rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
     const char *name);
 void rule_for_nets(struct nft *n, const char *chain, bool destination,
     const struct ipnet *nets, size_t count);
+/* A rule matches one address family. These two begin none, and return false, if no
+ * network has addresses of that length. */
+bool rule_for_family(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count, uint8_t addrlen);
 /* It matches connections to a mapped network, before and after the translation. */
-void rule_for_mapped(
-    struct nft *n, const char *chain, const struct route_options *r);
+bool rule_for_mapped(struct nft *n, const char *chain,
+    const struct route_options *r, uint8_t addrlen);
 
 /* Each of these adds whole rules. Answers are replies, and what is related to a connection. */
 void accept_answers(struct nft *n, const char *chain);
 void accept_own_packets(struct nft *n, const char *chain);
+void accept_nets(struct nft *n, const char *chain, bool destination,
+    const struct ipnet *nets, size_t count);
 void accept_replies(struct nft *n, const char *chain);
 void
 accept_ct_bit(struct nft *n, const char *chain, uint32_t key, uint32_t bit);

@@ -51,9 +51,9 @@ learn_members(struct nft *n, const struct policy *pol, const char *set)
 		nft_u32(n, NFTA_DYNSET_SREG_KEY, NFT_REG_1);
 	}
 	nft_chain(n, "site_input", "filter", NF_INET_LOCAL_IN, FILTER);
-	rule_for_nets(n, "site_input", false, pol->ranges.advertised,
-	    pol->ranges.nadvertised);
-	nft_verdict(n, NFT_GOTO, c);
+	if (rule_for_family(n, "site_input", false, pol->ranges.advertised,
+		pol->ranges.nadvertised, pol->overlay.ip.len))
+		nft_verdict(n, NFT_GOTO, c);
 }
 
 void

@@ -83,6 +83,7 @@ add_advertised(const char *s, struct route_options *r, char *why, size_t len)
 	if (is_mapped)
 		r->mapped[r->nmapped++] = m;
 	r->advertised[r->nadvertised++] = m.offered;
+	r->has_ipv6_prefix |= m.offered.ip.len == 16;
 	return 0;
 }
 
@@ -99,6 +100,7 @@ add_accepted_prefix(struct route_options *r, const struct accepted_prefix *g,
 		return FAIL("more than 64 accepted prefixes and exit nodes; "
 			    "one prefix accepts all networks within it");
 	r->v[r->n++] = *g;
+	r->has_ipv6_prefix |= g->net.ip.len == 16;
 	return 0;
 }
 
@@ -167,19 +169,25 @@ static int
 check_net(const struct conf *c, const char *option, const char *from,
     const struct ipnet *net, char *why, size_t len)
 {
+	const struct ipnet reserved = overlay_ipv6_net(&(struct ipnet){0});
+	const bool is_second_family = net->ip.len > c->overlay.ip.len;
 	char text[IPNET_STRLEN], overlay[IPNET_STRLEN];
 	const char *fault = "it is shorter than /8, or not unicast; give a "
 			    "network outside of";
 
 	if (prefix_is_routable(net, &c->overlay))
 		return 0;
-	if (net->ip.len != c->overlay.ip.len)
+	if (net->ip.len < c->overlay.ip.len)
 		fault = "a tunnel carries only the address family of";
+	else if (is_second_family && ipnet_overlaps(net, &reserved))
+		fault = "give a network that does not overlap";
+	else if (is_second_family && ipaddr_is_linklocal(&net->ip))
+		fault = "it is link-local; give a routable network outside of";
 	else if (ipnet_covers(net, &c->overlay))
 		fault = "give a network that does not contain";
 	return FAIL("--%s %s%s%s: %s the overlay network %s", option, from,
 	    from[0] != '\0' ? "=" : "", ipnet_str(net, text), fault,
-	    ipnet_str(&c->overlay, overlay));
+	    ipnet_str(is_second_family ? &reserved : &c->overlay, overlay));
 }
 
 static int
@@ -211,7 +219,9 @@ check_combinations(const struct conf *c, char *why, size_t len)
 			    "queries too",
 		    ipaddr_str(&r->dns, dns));
 	if (r->dns.len == 16 && r->uses_exit_node)
-		return FAIL("--dns %s: an exit node carries only IPv4",
+		return FAIL(
+		    "--dns %s: give an IPv4 address, since some exit nodes "
+		    "carry only IPv4",
 		    ipaddr_str(&r->dns, dns));
 	return 0;
 }
