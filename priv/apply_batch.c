@@ -30,11 +30,26 @@ next_entry(const struct batch *b, size_t *used)
 }
 
 void
+apply_ipv6(struct priv *p, const uint8_t *key, struct ipnet net)
+{
+	struct wg_change c = {
+	    WG_ALLOW, {.addr = overlay_ipv6(&net.ip), .bits = 128}};
+
+	memcpy(c.peer.key, key, WG_KEY_LEN);
+	if (policy_adds_ipv6(&p->env, &net))
+		p->batch.wg[next_entry(&p->batch, &p->batch.nwg)] = c;
+}
+
+/* The IPv4 address comes first, since every release identifies a peer by it. */
+void
 apply_wg(struct priv *p, enum wg_op op, const struct wg_peer *w)
 {
 	struct batch *b = &p->batch;
 
 	b->wg[next_entry(b, &b->nwg)] = (struct wg_change){op, *w};
+	if (op == WG_ADD || op == WG_ALLOW)
+		apply_ipv6(p, w->key,
+		    (struct ipnet){w->addr, op == WG_ADD ? 32 : w->bits});
 }
 
 void
@@ -146,4 +161,5 @@ apply_flush(struct priv *p)
 	for (i = 0; i < b->npend; i++)
 		answer(p, &b->pend[i]);
 	b->nwg = b->ndel = b->nadd = b->npend = 0;
+	subnets_follow_exit_node(p);
 }

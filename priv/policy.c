@@ -257,6 +257,13 @@ policy_keeps_prefix(
 		   ipnet_contains(&e->pol->overlay, &net->ip));
 }
 
+bool
+policy_adds_ipv6(const struct policy_env *e, const struct ipnet *net)
+{
+	return policy_is_dual_stack(e) && net->bits == 32 &&
+	       ipnet_contains(&e->pol->overlay, &net->ip);
+}
+
 int
 policy_peer(struct policy_env *e, struct want *w)
 {

@@ -198,6 +198,7 @@ struct peer {
 	bool remote;
 	unsigned nprefixes;
 	unsigned nseen; /* prefixes that the running repair has found */
+	unsigned nipv6; /* those of them that need a second one for IPv6 */
 	int64_t until; /* a removed peer's address is reserved until then */
 };
 RB_HEAD(tree_key, peer);
@@ -281,6 +282,8 @@ struct policy_env {
 	struct vacants vacants;
 	struct expelled expelled;
 	struct rules rules[2]; /* indexed by RULES_SIGNED and RULES_LOCAL */
+	bool has_ipv6; /* the interface has overlay_ipv6() of its address */
+	bool lacks_ipv6_exit; /* no peer had ::/0 at the last apply_flush() */
 	bool denies; /* the last FILTER request asked for default deny */
 	int64_t now, wall; /* ms, monotonic; seconds since 1970 */
 	struct ledger ledger; /* placed last: most pages stay untouched */
@@ -361,6 +364,13 @@ policy_own_addr(const struct policy_env *e)
 {
 	return e->self.len != 0 ? &e->self : &e->adopted_self;
 }
+static inline bool
+policy_is_dual_stack(const struct policy_env *e)
+{
+	return is_dual_stack(&e->pol->ranges, &e->pol->overlay);
+}
+/* Does the peer that has this allowed IP also get its overlay_ipv6()? */
+bool policy_adds_ipv6(const struct policy_env *e, const struct ipnet *net);
 /* Check only the endpoint. 0 or -errno. */
 int policy_endpoint(struct policy_env *e, const struct want *w);
 /* Check whether an address may have an unreachable route. 0 or -errno. */
@@ -403,7 +413,7 @@ struct pend {
 #define BATCH 512
 /* Queue entries that apply_reserve() guarantees. The worst case is a PEER_SET
  * that replaces two devices of other members and takes over a prefix. */
-#define BATCH_STEP_MAX 8
+#define BATCH_STEP_MAX 12
 /* Kernel updates that are queued until apply_flush(). */
 struct batch {
 	size_t withheld; /* the fuzzer shortens the queues by so many entries */
@@ -426,7 +436,10 @@ struct table {
 	struct table_input {
 		uint16_t ports[2]; /* wanted and current WireGuard port */
 		struct ipaddr self;
-		uint8_t pad;
+		bool knows_lans;
+		uint16_t nlans;
+		struct ipnet
+		    lans[RTNL_OWN_MAX]; /* public IPv6, of an exit node */
 	} input; /* a change of these values forces a reload */
 	bool is_loaded;
 	/* The table of an earlier run is deleted when the start has succeeded. */
@@ -570,6 +583,8 @@ subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix);
 /* Set the routes of the accepted prefixes. Returns how many there were, or -errno
  * (logged). */
 int subnets_set(struct priv *p);
+/* Call subnets_set() if a peer has gained or lost ::/0. */
+void subnets_follow_exit_node(struct priv *p);
 /* Fill in a NET record: whether this host forwards packets, and which accepted
  * prefixes lie within its local networks. */
 void subnets_fill_net(struct priv *p, struct priv_net *n);
@@ -599,6 +614,9 @@ void table_handle_events(struct priv *p);
 
 /* Ensure BATCH_STEP_MAX free entries in each queue, flushing if necessary. */
 void apply_reserve(struct priv *p);
+/* Queue overlay_ipv6() of a peer's allowed IP, if policy_adds_ipv6(). apply_wg() does so
+ * by itself. */
+void apply_ipv6(struct priv *p, const uint8_t *key, struct ipnet net);
 /* Queue single changes, after apply_reserve(). */
 void apply_wg(struct priv *p, enum wg_op op, const struct wg_peer *w);
 void apply_route(struct priv *p, const struct rtnl_change *c);

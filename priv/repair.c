@@ -9,6 +9,21 @@
 
 #include "priv/priv.h"
 
+/* The peer that should have this allowed IP after its first one, or NULL. */
+static struct peer *
+prefix_owner(struct policy_env *e, struct ipnet net)
+{
+	struct ipnet v4 = {{.len = 4}, (uint8_t)(net.bits - 96)};
+	const struct prefix *x;
+	bool is_derived;
+
+	memcpy(v4.ip.b, net.ip.b + 12, 4);
+	is_derived = is_overlay_ipv6(&net.ip) && policy_adds_ipv6(e, &v4);
+	if ((x = prefix_find(&e->peers, is_derived ? &v4 : &net)) != NULL)
+		return x->peer;
+	return is_derived ? peers_by_addr(&e->peers, &v4.ip) : NULL;
+}
+
 static void
 adopt_prefixes(struct priv *p, const struct wg_device *d)
 {
@@ -19,10 +34,13 @@ adopt_prefixes(struct priv *p, const struct wg_device *d)
 	     x++) {
 		apply_reserve(p);
 		q = peers_by_key(&p->env.peers, d->peers[x->peer].key);
-		if (q != NULL &&
-		    (!policy_keeps_prefix(&p->env, &x->net, q) ||
-			prefix_store(&p->env.peers, &x->net, q) != 0))
+		if (q == NULL || q == prefix_owner(&p->env, x->net))
+			continue;
+		if (!policy_keeps_prefix(&p->env, &x->net, q) ||
+		    prefix_store(&p->env.peers, &x->net, q) != 0)
 			prefix_revoke(p, &x->net);
+		else
+			apply_ipv6(p, q->w.key, x->net);
 	}
 }
 
@@ -42,9 +60,10 @@ repair_adopt(struct priv *p)
 		q = NULL;
 		if (ipnet_contains(net, &k->addr) && p->env.peers.n < MAX_PEERS)
 			q = peers_add(&p->env.peers, k, NULL, 0);
-		if (q != NULL)
+		if (q != NULL) {
 			device_cache_peer(p, q, k);
-		else
+			apply_ipv6(p, k->key, ipnet_host(&k->addr));
+		} else
 			apply_wg(p, WG_DEL, k);
 	}
 	if (err != 0)
@@ -68,7 +87,7 @@ repair_adopt(struct priv *p)
 static size_t
 repair_peers(struct priv *p, const struct wg_device *d)
 {
-	const struct prefix *x;
+	const struct wg_prefix *x;
 	struct wg_peer w;
 	struct peer *q;
 	size_t i, n = 0;
@@ -80,18 +99,21 @@ repair_peers(struct priv *p, const struct wg_device *d)
 			apply_wg(p, WG_DEL, &d->peers[i]);
 			n++;
 		}
-	for (i = 0; i < d->nprefixes; i++)
-		if ((x = prefix_find(&p->env.peers, &d->prefixes[i].net)))
-			x->peer->nseen += memcmp(x->peer->w.key,
-					      d->peers[d->prefixes[i].peer].key,
-					      WG_KEY_LEN) == 0;
+	for (i = 0, x = d->prefixes; i < d->nprefixes; i++, x++)
+		if ((q = prefix_owner(&p->env, x->net)) != NULL &&
+		    memcmp(q->w.key, d->peers[x->peer].key, WG_KEY_LEN) == 0) {
+			q->nseen++;
+			q->nipv6 += policy_adds_ipv6(&p->env, &x->net);
+		}
 	for (q = peers_from(&p->env.peers, NULL); q; q = peers_next(q)) {
 		const bool ep = q->seen && q->k.endpoint.ip.len != 0;
-		const bool allowed = q->nseen == q->nprefixes &&
-				     q->k.nallowed == 1 + q->nprefixes &&
+		const unsigned wanted = q->nprefixes + q->nipv6 +
+					policy_is_dual_stack(&p->env);
+		const bool allowed = q->nseen == wanted &&
+				     q->k.nallowed == 1 + wanted &&
 				     ipaddr_eq(&q->k.addr, &q->w.addr);
 
-		q->nseen = 0;
+		q->nseen = q->nipv6 = 0;
 		if (q->remote ||
 		    (q->seen && allowed &&
 			(q->adopted || q->k.psk == q->w.psk) &&

@@ -19,7 +19,7 @@
 
 #include "priv/priv.h"
 
-_Static_assert(RTNL_RULES_MAX >= 28 + 4 * CONF_PORTS + 4 * ACCEPTED_MAX,
+_Static_assert(RTNL_RULES_MAX >= 32 + 4 * CONF_PORTS + 4 * ACCEPTED_MAX,
     "repair_family()");
 
 /* Does the operator want the mesh to use an interface that is not the uplink? */
@@ -122,8 +122,8 @@ add_outbound_bypass(const struct priv *p, const struct rtnl_uplink *up,
 	 */
 	r.uid = 0;
 	r.proto = IPPROTO_TCP;
-	r.from = bound->len == 4 && !ipaddr_is_any(bound) ? *bound
-							  : up->path.src;
+	r.from = ipnet_host(
+	    bound->len == 4 && !ipaddr_is_any(bound) ? bound : &up->path.src);
 	add_bypass(w, r);
 }
 
@@ -170,16 +170,19 @@ add_accepted_prefix_rules(const struct policy_env *e, struct rtnl_rules *w)
 	const struct route_options *r = &e->pol->ranges;
 	const struct accepted_prefix *g;
 	const struct ipnet *lan;
+	const uint8_t len = w->family == AF_INET ? 4 : 16;
 
 	/* Answers to a neighbour stay in the LAN, even if its address is accepted. */
 	for (g = r->v; g < r->v + r->n; g++)
-		if ((lan = subnets_lan_of(e, &g->net)) &&
+		if (g->net.ip.len == len &&
+		    (lan = subnets_lan_of(e, &g->net)) &&
 		    lan->bits < g->net.bits)
 			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,
-			    .from = lan->ip,
+			    .from = ipnet_host(&lan->ip),
 			    .table = RT_TABLE_MAIN};
 	for (g = r->v; g < r->v + r->n; g++)
-		if (subnets_route_bits(e, &g->net) != 0) {
+		if (g->net.ip.len == len &&
+		    subnets_route_bits(e, &g->net) != 0) {
 			w->rule[w->n++] = (struct rtnl_rule){.to = g->net,
 			    .table = RTNL_EXIT_TABLE,
 			    .min_bits = g->net.bits};
@@ -188,7 +191,7 @@ add_accepted_prefix_rules(const struct policy_env *e, struct rtnl_rules *w)
 			w->rule[w->n++].table = RT_TABLE_MAIN;
 		}
 	for (g = r->v; g < r->v + r->n; g++)
-		if (subnets_route_bits(e, &g->net) != 0)
+		if (g->net.ip.len == len && subnets_route_bits(e, &g->net) != 0)
 			w->rule[w->n++] = (struct rtnl_rule){
 			    .to = g->net, .refuse = true};
 }
@@ -224,14 +227,56 @@ add_exit_node_rules(const struct priv *p, struct rtnl_rules *w)
 		w->rule[w->n++] = (struct rtnl_rule){
 		    .table = table, .to = ipnet_host(dns), .dport = {53, 53}};
 	w->rule[w->n++] = (struct rtnl_rule){
-	    .table = table, .local = true, .from = {.len = 4}};
+	    .table = table, .local = true, .from = {{.len = 4}, 32}};
 	if (w->self.len != 0)
 		w->rule[w->n++] = (struct rtnl_rule){
-		    .table = table, .from = w->self};
+		    .table = table, .from = ipnet_host(&w->self)};
 	w->rule[w->n++] = (struct rtnl_rule){
 	    .table = table, .local = true, .invert = true};
 	if (dns->len != 0 && !in_private_nets(dns))
 		add_old_kernel_dns_rules(dns, w);
+}
+
+/* IPv6 has no rule for packets without a source address, so the last two rules exclude
+ * the unique local and the public ones. */
+static void
+add_exit_node_ipv6_rules(const struct priv *p, struct rtnl_rules *w)
+{
+	const uint32_t table = RTNL_EXIT_TABLE;
+	const struct rtnl_rule rules[] = {{.table = RT_TABLE_MAIN,
+					      .local = true,
+					      .has_uid = true,
+					      .uid = p->user},
+	    {.table = table, .from = overlay_ipv6_net(&p->env.pol->overlay)},
+	    {.table = table, .local = true, .invert = true},
+	    {.table = RT_TABLE_MAIN,
+		.from = {{16, {0xfc}}, 7},
+		.to = global_unicast},
+	    {.table = table, .from = global_unicast, .invert = true}};
+
+	memcpy(w->rule + w->n, rules, sizeof(rules));
+	w->n += sizeof(rules) / sizeof(rules[0]);
+}
+
+/* Without forwarding, the kernel would drop the IPv6 packets of devices silently. So a
+ * gateway then refuses all overlay sources but its own. */
+static void
+add_overlay_ipv6_rules(const struct policy_env *e, struct rtnl_rules *w)
+{
+	const struct ipnet members = overlay_ipv6_net(&e->pol->overlay);
+	const struct ipnet self = ipnet_host(&w->self);
+
+	w->rule[w->n++] = (struct rtnl_rule){
+	    .table = RT_TABLE_MAIN, .to = members, .min_bits = members.bits};
+	if (!e->pol->ranges.is_gateway || rtnl_forwards(16, 0))
+		return;
+	w->always_install = true;
+	w->rule[w->n++] = (struct rtnl_rule){
+	    .table = RTNL_EXIT_TABLE, .from = self};
+	w->rule[w->n++] = (struct rtnl_rule){.table = RT_TABLE_MAIN,
+	    .from = self,
+	    .min_bits = RTNL_NETWORK_BITS};
+	w->rule[w->n++] = (struct rtnl_rule){.from = members, .refuse = true};
 }
 
 /* Install the routing rules of one address family. Returns 0 or -errno. */
@@ -241,8 +286,10 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	const struct policy_env *e = &p->env;
 	const struct rtnl_uplink *up = &e->host.up[v6];
 	const bool members = (e->pol->overlay.ip.len == 16) == v6;
-	const bool has_prefixes = members && e->pol->ranges.n > 0;
-	const bool has_exit = members && e->pol->ranges.uses_exit_node;
+	const bool is_second = v6 && policy_is_dual_stack(e);
+	const bool has_prefixes = (members || is_second) &&
+				  e->pol->ranges.n > 0;
+	const bool has_exit = e->pol->ranges.uses_exit_node;
 	const bool bypass = has_exit ||
 			    (by_uplink && (up->is_diverted || has_prefixes));
 	/* Static and not cleared, so that the pages of unused rules stay untouched. */
@@ -250,7 +297,8 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	int n;
 
 	w.family = v6 ? AF_INET6 : AF_INET;
-	w.self = *policy_own_addr(e);
+	w.self = is_second ? overlay_ipv6(policy_own_addr(e))
+			   : *policy_own_addr(e);
 	w.has_prefixes = has_prefixes;
 	w.uses_main_default = has_prefixes && up->leads_main;
 	w.always_install = bypass;
@@ -259,13 +307,19 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	w.n = 1;
 	if (members)
 		add_overlay_rule(e, &w);
+	if (is_second)
+		add_overlay_ipv6_rules(e, &w);
 	if (bypass)
 		add_bypass_rules(p, up, &w);
 	if (has_prefixes)
 		add_accepted_prefix_rules(e, &w);
-	if (has_exit)
+	if (has_exit && v6)
+		add_exit_node_ipv6_rules(p, &w);
+	else if (has_exit)
 		add_exit_node_rules(p, &w);
 	n = rtnl_rules_set(&w); /* after an error some rules may be there */
+	if (is_second && n == -EOPNOTSUPP && !e->has_ipv6)
+		return 0;
 	if (members && !e->pol->exclusive_net)
 		rtnl_mirror_set(e->ifindex, n != 0);
 	if (!bypass || up->probe_addr.len == 0) {

@@ -52,6 +52,16 @@ subnets_route_bits(const struct policy_env *e, const struct ipnet *prefix)
 					      : own->bits;
 }
 
+static struct rtnl_fixed
+throw_route(struct ipnet net)
+{
+	size_t i;
+
+	for (i = net.bits; i < net.ip.len * 8U; i++)
+		net.ip.b[i / 8] &= (uint8_t) ~(0x80 >> i % 8);
+	return (struct rtnl_fixed){net, RTN_THROW, true};
+}
+
 /* Add a throw route for net if it is part of an accepted prefix that wins over a
  * LAN. Returns the number of routes. */
 static size_t
@@ -60,9 +70,7 @@ keep_local(const struct policy_env *e, struct ipnet net, struct rtnl_fixed *v)
 	const struct route_options *r = &e->pol->ranges;
 	size_t i;
 
-	for (i = net.bits; i < net.ip.len * 8U; i++)
-		net.ip.b[i / 8] &= (uint8_t) ~(0x80 >> i % 8);
-	*v = (struct rtnl_fixed){net, RTN_THROW, true};
+	*v = throw_route(net);
 	for (i = 0; i < r->n; i++)
 		if (ipnet_covers(&r->v[i].net, &net) &&
 		    subnets_lan_of(e, &r->v[i].net) != NULL)
@@ -76,8 +84,7 @@ static size_t
 override_gateway_routes(const struct policy_env *e, struct rtnl_fixed *v)
 {
 	size_t i, k, count, n = 0;
-	const struct rtnl_fixed *f = rtnl_gateway_routes(
-	    e->pol->overlay.ip.len == 4 ? AF_INET : AF_INET6, &count);
+	const struct rtnl_fixed *f = rtnl_gateway_routes(AF_UNSPEC, &count);
 
 	for (i = 0; i < count && n < RTNL_OVERRIDES_MAX; i++, f++) {
 		for (k = 0; k < e->host.nown &&
@@ -133,6 +140,31 @@ list_wanted_routes(const struct policy_env *e, struct rtnl_fixed *v)
 	return n;
 }
 
+/* Complete the n routes of a dual-stack host. Unless the exit node carries IPv6, such
+ * packets keep their route, on which the kill switch refuses them at once. */
+static size_t
+add_ipv6_routes(const struct policy_env *e, struct rtnl_fixed *v, size_t n)
+{
+	const struct ipnet members = overlay_ipv6_net(&e->pol->overlay);
+	size_t i;
+
+	v[n++] = (struct rtnl_fixed){members, RTN_UNREACHABLE, false};
+	if (e->has_ipv6)
+		v[n++] = (struct rtnl_fixed){members, RTN_UNICAST, false};
+	if (e->pol->ranges.uses_exit_node && e->has_ipv6 &&
+	    !e->lacks_ipv6_exit) {
+		for (i = 0; i < e->host.nown; i++)
+			if (ipnet_covers(&global_unicast, &e->host.own[i].net))
+				v[n++] = throw_route(e->host.own[i].net);
+		v[n++] = (struct rtnl_fixed){global_unicast, RTN_UNICAST, true};
+	}
+	/* The kernel takes no IPv6 route to an interface without IPv6. */
+	for (i = 0; !e->has_ipv6 && i < n; i++)
+		if (v[i].dst.ip.len == 16 && v[i].type == RTN_UNICAST)
+			v[i].type = v[i].for_exit ? RTN_UNREACHABLE : RTN_THROW;
+	return n;
+}
+
 /* Set the interface's link group and forwarding. The group also tells the next
  * run that wesher may have enabled forwarding. */
 static void
@@ -155,16 +187,34 @@ int
 subnets_set(struct priv *p)
 {
 	static struct rtnl_fixed want[RTNL_FIXED_MAX];
+	struct policy_env *e = &p->env;
+	const struct ipaddr *self = policy_own_addr(e);
+	size_t count = list_wanted_routes(e, want);
 	int n;
 
 	set_link(p);
-	n = rtnl_fixed_set(
-	    p->env.ifindex, want, list_wanted_routes(&p->env, want));
+	e->has_ipv6 = self->len == 4 && rtnl_addr_set_ipv6(e->ifindex, self,
+					    policy_is_dual_stack(e));
+	if (policy_is_dual_stack(e))
+		count = add_ipv6_routes(e, want, count);
+	n = rtnl_fixed_set(e->ifindex, want, count);
 	if (n < 0 && bucket_take(&p->log_limit, p->env.now))
 		log_warnx("cannot add the routes of --accept-routes and "
 			  "--exit-node: %s\tevent=kernel-error",
 		    strerror(-n));
 	return n;
+}
+
+void
+subnets_follow_exit_node(struct priv *p)
+{
+	struct policy_env *e = &p->env;
+	const bool lacked = e->lacks_ipv6_exit;
+
+	e->lacks_ipv6_exit = !prefix_find(
+	    &e->peers, &(struct ipnet){.ip.len = 16});
+	if (e->pol->ranges.uses_exit_node && lacked != e->lacks_ipv6_exit)
+		(void)subnets_set(p);
 }
 
 /* What the routes say about the advertised networks: wesher-priv(8), Advertised
@@ -191,11 +241,10 @@ weigh_route(void *arg, const struct ipnet *dst, bool is_usable)
 }
 
 static void
-find_lacking_routes(const struct policy_env *e, struct priv_net *n)
+find_lacking_routes(const struct policy_env *e, uint8_t len, struct priv_net *n)
 {
 	static bool had_route[ADVERTISED_MAX];
 	const struct route_options *r = &e->pol->ranges;
-	const uint8_t len = e->pol->overlay.ip.len;
 	struct evidence v = {.n = r->nadvertised};
 	const struct rtnl_own *o;
 	bool is_complete, in_site = false, by_default;
@@ -212,8 +261,11 @@ find_lacking_routes(const struct policy_env *e, struct priv_net *n)
 			   in_private_nets(&o->net.ip) &&
 			   rtnl_is_uplink(&e->host, o->ifindex);
 	}
-	n->lacks_default = r->is_exit_node && is_complete && !v.has_default;
+	n->lacks_default |= len == 4 && r->is_exit_node && is_complete &&
+			    !v.has_default;
 	for (i = 0; i < v.n; i++) {
+		if (v.net[i]->ip.len != len)
+			continue;
 		had_route[i] |= v.rank[i] % 2;
 		by_default = v.has_default && !had_route[i] &&
 			     (in_site || !in_private_nets(&v.net[i]->ip));
@@ -239,7 +291,14 @@ subnets_fill_net(struct priv *p, struct priv_net *n)
 	n->forwards = host_forwards(r) &&
 		      rtnl_forwards(e->pol->overlay.ip.len, 0);
 	if (r->nadvertised > 0 || r->is_exit_node)
-		find_lacking_routes(e, n);
+		find_lacking_routes(e, e->pol->overlay.ip.len, n);
+	if (policy_is_dual_stack(e)) {
+		n->forwards_ipv6 = rtnl_forwards(16, 0);
+		n->has_ipv6_uplink = e->host.up[1].path.src.len != 0;
+		n->lacks_ipv6 = e->self.len != 0 && !e->has_ipv6;
+		if (r->nadvertised > 0 && r->has_ipv6_prefix)
+			find_lacking_routes(e, 16, n);
+	}
 	for (i = 0; i < r->n; i++) {
 		if ((net = subnets_lan_of(e, &r->v[i].net)) == NULL ||
 		    (net->bits < r->v[i].net.bits &&

@@ -6,6 +6,10 @@
  * A host that has access rules, or knows of them, is never left unfiltered: it enforces
  * them, or else it is default deny, or else it has no tunnels.
  */
+#include <sys/param.h>
+
+#include <netinet/ip6.h>
+
 #include <errno.h>
 #include <string.h>
 
@@ -37,6 +41,39 @@ write_kill_switch(struct nft *n, const struct table_input *in)
 	nft_verdict(n, NF_DROP, NULL);
 }
 
+/* A LAN has public IPv6 addresses too, which an exit node must not open. DHCPv6 assigns
+ * them as /128, so at least the /64 counts. */
+static void
+list_ipv6_lans(const struct rtnl_host *h, struct table_input *in)
+{
+	const struct rtnl_own *o;
+	struct ipnet *lan;
+
+	in->knows_lans = h->nown > 0;
+	for (o = h->own; o < h->own + h->nown; o++)
+		if (ipnet_contains(&global_unicast, &o->net.ip)) {
+			lan = &in->lans[in->nlans++];
+			lan->bits = (uint8_t)MAX(8, MIN(o->net.bits, 64));
+			memcpy(lan->ip.b, o->net.ip.b, lan->bits / 8);
+		}
+}
+
+static void
+write_exit_ipv6(struct nft *n, const struct table_input *in)
+{
+	const struct ipnet *lan;
+
+	for (lan = in->lans; lan < in->lans + in->nlans; lan++) {
+		nft_rule(n, NFT_EXIT_IPV6_CHAIN);
+		nft_payload(n, NFT_PAYLOAD_NETWORK_HEADER,
+		    offsetof(struct ip6_hdr, ip6_dst), lan->bits / 8);
+		nft_cmp(n, NFT_CMP_EQ, lan->ip.b, lan->bits / 8);
+		nft_verdict(n, NFT_RETURN, NULL);
+	}
+	nft_rule(n, NFT_EXIT_IPV6_CHAIN);
+	nft_verdict(n, in->knows_lans ? NF_ACCEPT : NF_DROP, NULL);
+}
+
 static void
 write_table(struct nft *n, void *arg)
 {
@@ -49,6 +86,10 @@ write_table(struct nft *n, void *arg)
 	if (p->table.has_filter && !policy_filters(&p->env)) {
 		nft_message(n, NFT_MSG_DELTABLE, 0);
 		nft_message(n, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+	}
+	if (p->env.pol->ranges.is_exit_node) {
+		nft_chain(n, NFT_EXIT_IPV6_CHAIN, NULL, 0, 0);
+		write_exit_ipv6(n, &p->table.input);
 	}
 	if (p->env.pol->ranges.uses_exit_node) {
 		nft_chain(n, NFT_OWN_CHAIN, NULL, 0, 0);
@@ -78,9 +119,11 @@ int
 table_set(struct priv *p)
 {
 	struct table *t = &p->table;
-	const struct table_input in = {{p->wgkey->port, p->wgkey->listening},
-	    *policy_own_addr(&p->env), 0};
+	struct table_input in = {.ports = {p->wgkey->port, p->wgkey->listening},
+	    .self = *policy_own_addr(&p->env)};
 
+	if (p->env.pol->ranges.is_exit_node)
+		list_ipv6_lans(&p->env.host, &in);
 	t->is_loaded &= memcmp(&in, &t->input, sizeof(in)) == 0;
 	t->input = in;
 	if (t->held_since != 0)

@@ -111,7 +111,7 @@ timers_read_net(struct priv *p)
 		apply_flush(p);
 		(void)subnets_set(p);
 		routing = routing_set(p);
-	} else if (e->pol->ranges.n > 0)
+	} else if (e->pol->ranges.n > 0 || policy_is_dual_stack(e))
 		(void)subnets_set(p);
 	routing_report(p, routing);
 	warn_wide_lan(p, &n);

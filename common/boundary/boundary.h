@@ -527,7 +527,11 @@ struct priv_net {
 	uint32_t bind_ifindex; /* index of --bind-iface; 0: it is missing */
 	struct priv_ip addr[PRIV_NET_ADDRS];
 	struct priv_ip def4, def6; /* source addresses of the default routes */
-	uint32_t forwards; /* 1: forwarding is on in the overlay's family */
+	uint8_t forwards; /* 1: forwarding is on in the overlay's family */
+	/* The next three are 0 unless is_dual_stack(). */
+	uint8_t forwards_ipv6;
+	uint8_t has_ipv6_uplink; /* 1: a default route with a source address */
+	uint8_t lacks_ipv6; /* 1: the interface takes no IPv6 address */
 	/* For each accepted prefix: 1 if a LAN of this host equals it, 2 if a
 	 * LAN is wider and contains it. */
 	uint8_t is_local[ACCEPTED_MAX];

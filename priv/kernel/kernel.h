@@ -63,9 +63,12 @@ int rtnl_link_up(unsigned ifindex, uint32_t mtu);
 
 /*
  * Make addr, with /32 or /128 and no prefix route, the only global address of
- * the interface. The kernel deletes routes whose preferred source is removed.
+ * the interface besides its overlay_ipv6(). The kernel deletes routes
+ * whose preferred source is removed.
  */
 int rtnl_addr_set(unsigned ifindex, const struct ipaddr *addr);
+/* Add or delete overlay_ipv6(addr). Returns true if the interface then has it. */
+bool rtnl_addr_set_ipv6(unsigned ifindex, const struct ipaddr *addr, bool on);
 /* 1 if the interface has addr, 0 if not, or -errno. */
 int rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr);
 /* Get an address of the interface; len 0: it has none. */
@@ -133,7 +136,7 @@ struct rtnl_fixed {
 #define RTNL_OVERRIDES_MAX 256 /* gateway routes that can be overridden */
 #define RTNL_FIXED_MAX                                          \
 	(2 * ACCEPTED_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + \
-	    ADVERTISED_MAX + 2 * RTNL_OWN_MAX)
+	    ADVERTISED_MAX + 3 * RTNL_OWN_MAX)
 /* Make these the only fixed routes. Returns how many existed before, or
  * -errno. */
 int rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n);
@@ -244,7 +247,7 @@ struct rtnl_rule {
 	uint32_t uid;
 	struct port_range sport, dport;
 	struct ipnet to;
-	struct ipaddr from;
+	struct ipnet from;
 	uint8_t proto;
 	bool local; /* iif lo: locally sent packets and reverse path checks */
 	bool has_uid;
@@ -252,10 +255,10 @@ struct rtnl_rule {
 	bool skips_tunnels; /* ignore a route to an interface of RTNL_GROUP */
 	bool refuse; /* with table 0: the destination is unreachable */
 	bool invert; /* matches the packets that the fields above do not */
-	uint8_t pad[2];
+	uint8_t pad;
 };
 
-#define RTNL_RULES_MAX 548
+#define RTNL_RULES_MAX 552
 
 struct rtnl_rules {
 	uint8_t family;

@@ -155,6 +155,7 @@ addr_cb(const struct nlmsghdr *nlh, void *arg)
 	struct addr_scan *s = arg;
 	struct nlattr *tb[IFA_LOCAL + 1];
 	struct link_addr a = {.bits = ifa->ifa_prefixlen};
+	const struct ipaddr second = overlay_ipv6(s->want);
 
 	nl_attrs(nlh, sizeof(*ifa), tb, IFA_LOCAL + 1);
 	if (ifa->ifa_index != s->ifindex || ifa->ifa_scope >= RT_SCOPE_LINK ||
@@ -165,7 +166,8 @@ addr_cb(const struct nlmsghdr *nlh, void *arg)
 	if (ipaddr_eq(&a.local, s->want) && ipaddr_eq(&a.peer, s->want) &&
 	    a.bits == a.local.len * 8 && ifa->ifa_scope == RT_SCOPE_UNIVERSE)
 		s->found = true;
-	else if (!ipaddr_is_linklocal(&a.local) && s->n < ADDRS_BATCH)
+	else if (!ipaddr_is_linklocal(&a.local) &&
+		 !ipaddr_eq(&a.local, &second) && s->n < ADDRS_BATCH)
 		s->other[s->n++] = a;
 	return MNL_CB_OK;
 }
@@ -231,6 +233,17 @@ rtnl_addr_set(unsigned ifindex, const struct ipaddr *addr)
 		return 0;
 	return addr_change(
 	    RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, ifindex, &a);
+}
+
+bool
+rtnl_addr_set_ipv6(unsigned ifindex, const struct ipaddr *addr, bool on)
+{
+	const struct link_addr a = {
+	    128, overlay_ipv6(addr), overlay_ipv6(addr)};
+	const int r = addr_change(
+	    on ? RTM_NEWADDR : RTM_DELADDR, 0, ifindex, &a);
+
+	return on && (r == 0 || r == -EEXIST);
 }
 
 int

@@ -158,10 +158,12 @@ rtnl_fixed_set(unsigned ifindex, const struct rtnl_fixed *want, size_t n)
 	/* If listing fails, the routes are simply added again. */
 	nfound = 0;
 	collect_routes(AF_UNSPEC, RTNL_PROTOCOL);
+	/* A kernel without IPv6 has no such routes, and no such packets to leak. */
 	for (i = 0; i < n; i++)
 		if (!is_in_list(&want[i], found, nfound) &&
 		    (r = change_route(RTM_NEWROUTE, ifindex, &want[i])) != 0 &&
-		    r != -EEXIST && r != -ENETDOWN)
+		    r != -EEXIST && r != -ENETDOWN &&
+		    (r != -EOPNOTSUPP || want[i].dst.ip.len == 4))
 			err = r;
 	for (i = 0; i < nfound; i++)
 		if (!is_in_list(&found[i], want, n))

@@ -333,7 +333,7 @@ read_uplink(struct host_scan *s, bool v6)
 	}
 	c.q.entry = false;
 	if (rtnl_route_get(&c.q, &l) != 0 || l.oif == s->skip ||
-	    ipaddr_is_linklocal(&l.src))
+	    ipaddr_is_linklocal(&l.src) || is_overlay_ipv6(&l.src))
 		return;
 	if (c.q.src.len != 0)
 		l.src = c.q.src;

@@ -41,12 +41,11 @@ static bool
 is_competing(const struct rule_scan *f, const struct fib_rule_hdr *h,
     const struct rtnl_rule *r, bool has_iif)
 {
-	const struct ipnet from = {r->from, h->src_len};
-
 	return (h->action == FR_ACT_GOTO || r->table != 0) &&
 	       ((h->flags & FIB_RULE_INVERT) ||
 		   ((!has_iif || r->local) &&
-		       (from.bits == 0 || ipnet_contains(&from, f->self))));
+		       (r->from.bits == 0 ||
+			   ipnet_contains(&r->from, f->self))));
 }
 
 static int
@@ -68,7 +67,8 @@ rule_cb(const struct nlmsghdr *nlh, void *arg)
 	r.table = nl_u32(tb[FRA_TABLE]);
 	r.local = nl_get(tb[FRA_IIFNAME], iif, 3) && memcmp(iif, "lo", 3) == 0;
 	(void)nl_get(tb[FRA_PROTOCOL], &protocol, 1);
-	(void)nl_addr(tb[FRA_SRC], &r.from);
+	(void)nl_addr(tb[FRA_SRC], &r.from.ip);
+	r.from.bits = h->src_len;
 	/* This host's addresses must be looked up first, so rules before the
 	 * one for the local table do not compete. */
 	if (r.table == RT_TABLE_LOCAL && !f->has_local) {
@@ -141,7 +141,7 @@ add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 		    : r->refuse	  ? FR_ACT_UNREACHABLE
 				  : FR_ACT_NOP;
 	h->flags = r->invert ? FIB_RULE_INVERT : 0;
-	h->src_len = (uint8_t)(r->from.len * 8);
+	h->src_len = r->from.bits;
 	h->dst_len = r->to.bits;
 	mnl_attr_put_u32(nlh, FRA_TABLE, r->table);
 	mnl_attr_put_u32(nlh, FRA_SUPPRESS_PREFIXLEN, r->min_bits - 1);
@@ -156,8 +156,8 @@ add_rule(uint8_t family, uint32_t priority, const struct rtnl_rule *r)
 		mnl_attr_put(nlh, FRA_SPORT_RANGE, sizeof(r->sport), &r->sport);
 	if (r->dport.first != 0)
 		mnl_attr_put(nlh, FRA_DPORT_RANGE, sizeof(r->dport), &r->dport);
-	if (r->from.len != 0)
-		mnl_attr_put(nlh, FRA_SRC, r->from.len, r->from.b);
+	if (r->from.bits != 0)
+		mnl_attr_put(nlh, FRA_SRC, r->from.ip.len, r->from.ip.b);
 	if (r->to.bits != 0)
 		mnl_attr_put(nlh, FRA_DST, r->to.ip.len, r->to.ip.b);
 	return nl_ack(&rtnl_req, nlh);

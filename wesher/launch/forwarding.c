@@ -128,7 +128,6 @@ from_mesh_chain(struct nft *n, const struct policy *pol)
 		nft_load_addr(n, 4, true);
 		nft_lookup(n, NFT_LOOKUP_F_INV);
 		accept_packet(n);
-		nft_chain(n, NFT_EXIT_IPV6_CHAIN, NULL, 0, 0);
 		rule_for_nets(n, c, true, &global_unicast, 1);
 		nft_verdict(n, NFT_JUMP, NFT_EXIT_IPV6_CHAIN);
 	}

@@ -230,6 +230,14 @@ rtnl_addr_set(unsigned ifindex, const struct ipaddr *addr)
 	return FK_DONE(fails);
 }
 
+bool
+rtnl_addr_set_ipv6(unsigned ifindex, const struct ipaddr *addr, bool on)
+{
+	(void)ifindex;
+	(void)addr;
+	return on;
+}
+
 int
 rtnl_addr_has(unsigned ifindex, const struct ipaddr *addr)
 {
