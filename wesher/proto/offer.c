@@ -7,7 +7,7 @@
 #include "wesher/proto/proto_int.h"
 
 enum { ITEM_NET = 1, ITEM_DEVICE, ITEM_WITHDRAWN, ITEM_ADDR, ITEM_FLAGS };
-#define NETS_MAX (ADVERTISED_MAX + 1)
+#define NETS_MAX (ADVERTISED_MAX + 2)
 
 _Static_assert((NETS_MAX + OFFER_ADDRS_MAX + 1) * OFFER_NET_BYTES_MAX +
 		       GATEWAY_DEVICES_MAX * OFFER_DEVICE_BYTES_MAX <=

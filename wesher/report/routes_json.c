@@ -18,7 +18,12 @@ why_not_advertised(const struct routes *routes, size_t i, char *why)
 
 	if (cause == NOT_WITHDRAWN)
 		return NULL;
-	if (cause == WITHDRAWN_FORWARDING_OFF)
+	if (cause == WITHDRAWN_FORWARDING_OFF &&
+	    own_offer_prefix(routes, i)->ip.len == 16)
+		snprintf(why, WHY_SIZE,
+		    "this host does not forward packets: %s",
+		    IPV6_FORWARDING_ADVICE);
+	else if (cause == WITHDRAWN_FORWARDING_OFF)
 		snprintf(why, WHY_SIZE,
 		    "this host does not forward packets: set %s to 1",
 		    own_offer_missing_sysctl(routes));
@@ -80,6 +85,8 @@ route_leads_to(const struct ipnet *route, const struct ipnet *net)
 {
 	size_t i;
 
+	if (route->bits == 0 && route->ip.len == 16)
+		return net->bits == 0 || ipnet_overlaps(net, &global_unicast);
 	for (i = 0; route->bits == 0 && i < PRIVATE_NETS; i++)
 		if (ipnet_covers(&private_nets[i], net))
 			return false;
@@ -108,10 +115,17 @@ add_route(const struct routes *routes, const struct route *rt,
 	const struct router *standby = r == rt->current ? rt->best_other
 							: rt->current;
 	struct route_row row = {.net = &rt->net, .state = "none"};
+	const bool lacks_ipv6 = rt->net.ip.len == 16 &&
+				routes->addrs->underlay.net.lacks_ipv6;
 
+	/* An exit node without IPv6 is no fault. */
+	if (lacks_ipv6 && rt->net.bits == 0)
+		return;
 	if (is_local(routes, rt->range)) {
 		row.state = "local";
 		row.why = WHY_LOCAL;
+	} else if (lacks_ipv6) {
+		row.why = "this host " WHY_NO_IPV6;
 	} else if (rt->overlaps) {
 		row.why =
 		    "it overlaps a prefix that a different member offered "

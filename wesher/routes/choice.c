@@ -291,6 +291,23 @@ choose_router(struct choice *c, struct route *rt)
 		   : current;
 }
 
+/* IPv6 leaves at the same exit node as IPv4 or not at all, so that web sites see one
+ * location. The tree has the IPv4 routes first, so that choice is already made. */
+static struct router *
+follow_ipv4_exit_node(struct choice *c, struct route *rt)
+{
+	const struct route *v4 = find_route(c, &(struct ipnet){.ip.len = 4});
+	struct router *r = v4 != NULL ? v4->router : NULL;
+	size_t i;
+
+	rt->current = rt->best_other = NULL;
+	for (i = 0; r != NULL && i < r->offer.nnets; i++)
+		if (ipnet_cmp(&r->offer.nets[i], &rt->net) == 0)
+			rt->current = r;
+	rt->noffers = rt->current != NULL;
+	return rt->current;
+}
+
 static void
 report_route(const struct route *rt, enum log_level level, const char *why)
 {
@@ -366,7 +383,10 @@ update_route(struct routes *routes, struct route *rt)
 		return;
 	c->nadopted -= rt->is_adopted;
 	rt->is_adopted = false;
-	if ((rt->router = choose_router(c, rt)) != NULL) {
+	rt->router = rt->net.bits == 0 && rt->net.ip.len == 16
+			 ? follow_ipv4_exit_node(c, rt)
+			 : choose_router(c, rt);
+	if (rt->router != NULL) {
 		request_route(routes, rt);
 		report_health_change(rt);
 		return;

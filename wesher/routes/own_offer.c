@@ -20,32 +20,50 @@ const char *
 own_offer_missing_sysctl(const struct routes *routes)
 {
 	const struct route_options *r = &routes->conf->ranges;
+	bool routes_ipv4 = r->is_exit_node;
+	size_t i;
 
 	if (!host_forwards(r) || routes->addrs->underlay.net.forwards)
 		return NULL;
 	if (routes->conf->overlay.ip.len == 16)
 		return "net.ipv6.conf.all.forwarding";
-	return r->nadvertised > 0 || r->is_exit_node ? "net.ipv4.ip_forward"
-						     : NULL;
+	for (i = 0; i < r->nadvertised && !routes_ipv4; i++)
+		routes_ipv4 = r->advertised[i].ip.len == 4;
+	return routes_ipv4 ? "net.ipv4.ip_forward" : NULL;
+}
+
+static bool
+exit_carries_ipv6(const struct routes *routes)
+{
+	const struct priv_net *net = &routes->addrs->underlay.net;
+
+	return net->forwards && !net->lacks_default && net->forwards_ipv6 &&
+	       net->has_ipv6_uplink && !net->lacks_ipv6;
 }
 
 const struct ipnet *
 own_offer_prefix(const struct routes *routes, size_t i)
 {
-	static const struct ipnet internet = {.ip.len = 4};
+	static const struct ipnet internet[] = {{.ip.len = 4}, {.ip.len = 16}};
 	const struct route_options *r = &routes->conf->ranges;
 
 	if (i < r->nadvertised)
 		return &r->advertised[i];
-	return i == r->nadvertised && r->is_exit_node ? &internet : NULL;
+	i -= r->nadvertised;
+	return r->is_exit_node && i <= exit_carries_ipv6(routes) ? &internet[i]
+								 : NULL;
 }
 
 enum withdrawal
 own_offer_withdrawal(const struct routes *routes, size_t i)
 {
 	const struct priv_net *net = &routes->addrs->underlay.net;
+	const bool is_second_family = own_offer_prefix(routes, i)->ip.len !=
+				      routes->conf->overlay.ip.len;
 
-	if (own_offer_missing_sysctl(routes) != NULL)
+	if (is_second_family && net->lacks_ipv6)
+		return WITHDRAWN_NO_IPV6;
+	if (is_second_family ? !net->forwards_ipv6 : !net->forwards)
 		return WITHDRAWN_FORWARDING_OFF;
 	if (i < routes->conf->ranges.nadvertised
 		? (net->lacks_route[i / 8] >> i % 8 & 1) != 0
@@ -102,6 +120,34 @@ warn_missing_routes(struct routes *routes)
 	}
 }
 
+/* An exit node works without IPv6, so only a prefix in the options is worth a warning. */
+static void
+warn_ipv6_forwarding(struct routes *routes)
+{
+	const struct route_options *r = &routes->conf->ranges;
+	const struct priv_net *net = &routes->addrs->underlay.net;
+	const bool is_off = is_dual_stack(r, &routes->conf->overlay) &&
+			    !net->forwards_ipv6;
+	bool is_needed = r->is_gateway && r->has_ipv6_prefix;
+	size_t i;
+
+	routes->own.warned_ipv6 &= is_off;
+	if (!is_off || routes->own.warned_ipv6)
+		return;
+	for (i = 0; i < r->nadvertised; i++)
+		is_needed |= r->advertised[i].ip.len == 16;
+	if (is_needed)
+		log_warnx("this host routes no IPv6 networks: %s"
+			  "\tevent=no-forwarding",
+		    IPV6_FORWARDING_ADVICE);
+	else if (r->is_exit_node && net->has_ipv6_uplink)
+		log_info("this exit node carries only IPv4: for IPv6, %s",
+		    IPV6_FORWARDING_ADVICE);
+	else
+		return;
+	routes->own.warned_ipv6 = true;
+}
+
 /* Translate an address of this host to the one by which the members reach it. Returns
  * false if no prefix of the offer leads to it. */
 static bool
@@ -118,7 +164,9 @@ to_offered_addr(const struct route_options *r, struct ipaddr *a)
 			a->b[k] ^= real->ip.b[k] ^ r->advertised[i].ip.b[k];
 		return true;
 	}
-	return r->is_exit_node && a->len == 4 && !in_private_nets(a);
+	return r->is_exit_node &&
+	       (a->len == 4 ? !in_private_nets(a)
+			    : ipnet_contains(&global_unicast, a));
 }
 
 static uint8_t *
@@ -180,6 +228,7 @@ own_offer_update(struct routes *routes)
 			  "\tevent=no-forwarding",
 		    sysctl);
 	o->warned = sysctl != NULL;
+	warn_ipv6_forwarding(routes);
 	warn_missing_routes(routes);
 	if (o->b == NULL && (o->b = malloc(OFFER_BYTES_MAX)) == NULL)
 		fatalx("out of memory");

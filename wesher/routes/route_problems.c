@@ -13,6 +13,8 @@ withdrawal_text(unsigned cause)
 		return "has no link or no route to that network";
 	case WITHDRAWN_FIREWALL:
 		return "has a firewall that drops forwarded packets";
+	case WITHDRAWN_NO_IPV6:
+		return WHY_NO_IPV6;
 	default:
 		return "has withdrawn the route";
 	}
@@ -60,9 +62,13 @@ report_withdrawal(struct problems *list, const char *router,
 	else if (cause == WITHDRAWN_FIREWALL)
 		problem_report(list, PROBLEM_FORWARD_FIREWALL, router,
 		    "its firewall drops forwarded packets");
+	else if (cause == WITHDRAWN_NO_IPV6)
+		problem_report(
+		    list, PROBLEM_ROUTE_MISSING, router, "it %s", WHY_NO_IPV6);
 	else if (cause == WITHDRAWN_FORWARDING_OFF)
 		problem_report(list, PROBLEM_FORWARDING_OFF, router,
-		    "it does not forward packets");
+		    "it does not forward packets%s",
+		    net->ip.len == 16 ? " of IPv6" : "");
 }
 
 static bool

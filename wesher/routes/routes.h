@@ -186,17 +186,25 @@ bool gateway_remove(
 
 /* What this host routes for the members. */
 
+/* Forwarding makes an interface with accept_ra=1 lose its default route. */
+#define IPV6_FORWARDING_ADVICE                                         \
+	"set net.ipv6.conf.all.forwarding to 1, but first change the " \
+	"uplink's accept_ra to 2 if it is 1"
+#define WHY_NO_IPV6 "has IPv6 disabled on the interface, or an MTU below 1280"
+
 struct own_offer {
 	/* For each prefix: it was logged that this host has no route to it. */
-	bool warned_no_route[ADVERTISED_MAX + 1];
+	bool warned_no_route[ADVERTISED_MAX + 2];
 	uint8_t *b; /* malloc'ed */
 	size_t len; /* 0: this host offers nothing */
 	uint8_t digest[OFFER_DIGEST_LEN]; /* zeros if len is 0 */
 	int64_t chosen_until; /* a member has said that it uses this router */
 	bool warned; /* it was logged that forwarding is off */
+	bool warned_ipv6; /* the same for IPv6 in an IPv4 mesh */
 };
 
-/* The advertised networks, then 0.0.0.0/0 on an exit node, and then NULL. */
+/* The advertised networks, then 0.0.0.0/0 on an exit node, ::/0 if that can carry
+ * IPv6, and then NULL. */
 const struct ipnet *own_offer_prefix(const struct routes *routes, size_t i);
 /* Why own_offer_prefix() of that index is not offered. */
 enum withdrawal own_offer_withdrawal(const struct routes *routes, size_t i);
