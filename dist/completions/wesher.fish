@@ -141,7 +141,7 @@ complete -c wesher -n '__wesher_is up agent set' -l no-snat -d 'do not masquerad
 complete -c wesher -n '__wesher_is up agent set' -l accept-routes -x -d 'accept the routes within NAME=CIDR from that member, or within CIDR from any'
 complete -c wesher -n '__wesher_is up agent set' -l advertise-exit-node -d 'forward the packets of members to the internet'
 complete -c wesher -n '__wesher_is up agent set' -l exit-node -x -a '(__wesher_members)' -d 'reach the internet through one of these members, or not at all'
-complete -c wesher -n '__wesher_is up agent set' -l dns -x -d 'nameserver for --exit-node, and for the devices of --gateway'
+complete -c wesher -n '__wesher_is up agent set' -l dns -x -d 'nameserver for exit nodes, their users and devices; or none'
 complete -c wesher -n '__wesher_is up agent set' -l gateway -d 'forward the traffic of devices without wesher (wesher device)'
 complete -c wesher -n '__wesher_is up agent set' -l rules-file -r -F -d 'access rules for this host alone, without a signature'
 complete -c wesher -n '__wesher_is up agent set' -l require-rules -x -d 'use default deny until this host has signed rules of version N or later'
