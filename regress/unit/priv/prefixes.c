@@ -149,7 +149,8 @@ test_options_decide(void **state)
 	assert_int_equal(route("192.168.0.0/15", OFFICE), ERANGE);
 	assert_int_equal(route("0.0.0.0/0", OFFICE), ERANGE);
 	assert_int_equal(route("128.0.0.0/1", EXIT), ERANGE);
-	assert_int_equal(route("::/0", EXIT), ERANGE);
+	assert_int_equal(route("::/0", OFFICE), ERANGE);
+	assert_int_equal(route("2000::/3", EXIT), ERANGE);
 	assert_int_equal(route("172.16.5.128/25", OTHER), ERANGE);
 	assert_int_equal(route("172.16.0.0/16", OTHER), ERANGE);
 	assert_int_equal(route("172.18.0.0/16", PHONE), ENOENT);
@@ -357,6 +358,44 @@ test_repair(void **state)
 }
 
 static bool
+has_ipv6_of(unsigned host, unsigned k)
+{
+	const struct ipnet v4 = addr_of(host);
+
+	return has(overlay_ipv6_net(&v4), k);
+}
+
+/* Access rules trust these sources, so none of them may fall to the peer with ::/0. */
+static void
+test_second_allowed_ip(void **state)
+{
+	const struct ipnet phone = addr_of(PHONE);
+	struct wg_change theft = {
+	    WG_ALLOW, {.addr = overlay_ipv6(&phone.ip), .bits = 128}};
+	unsigned k;
+
+	(void)state;
+	assert_int_equal(set_device(PHONE, h.keys[OTHER]), 0);
+	end();
+	pol.ranges.has_ipv6_prefix = true;
+	start();
+	for (k = OFFICE; k <= OTHER; k++) {
+		assert_true(has_ipv6_of(k, k));
+		assert_int_equal(set_member(k), 0);
+	}
+	memcpy(theft.peer.key, h.keys[EXIT], WG_KEY_LEN);
+	fk_change(&theft);
+	repair(p);
+	assert_true(has_ipv6_of(PHONE, OTHER) && fk.nprefixes == 5);
+	assert_int_equal(set_device(PHONE, h.keys[OFFICE]), 0);
+	assert_true(has_ipv6_of(PHONE, OFFICE));
+	end();
+	pol.ranges.has_ipv6_prefix = false;
+	start();
+	assert_true(has(phone, OFFICE) && fk.nprefixes == 1);
+}
+
+static bool
 is_within(const char *prefix, const struct ipnet *n)
 {
 	const struct ipnet r = net(prefix);
@@ -450,7 +489,7 @@ main(void)
 	    T(test_one_change_among_many), T(test_changes_of_the_peer),
 	    T(test_devices), T(test_signed_device),
 	    T(test_largest_request_fits), T(test_restart), T(test_repair),
-	    T(test_hostile)};
+	    T(test_second_allowed_ip), T(test_hostile)};
 
 	if (sodium_init() == -1)
 		return 1;

@@ -75,6 +75,23 @@ test_exit_node_gets_only_the_default_route(void **state)
 }
 
 static void
+test_both_families_share_the_exit_node(void **state)
+{
+	(void)state;
+	accept_range("a", "0.0.0.0/0");
+	accept_range("b", "0.0.0.0/0");
+	up(0);
+	offers_net(&a, "0.0.0.0/0");
+	add_net((struct ipnet){.ip.len = 16});
+	offers_net(&b, "0.0.0.0/0");
+	assert_int_equal(kernel_router("::/0"), 0);
+	offers_nothing(&a);
+	assert_int_equal(kernel_router("::/0"), b.k);
+	offers_net(&b, "0.0.0.0/0");
+	assert_int_equal(kernel_router("::/0"), 0);
+}
+
+static void
 test_kernel_follows_changing_offers(void **state)
 {
 	bool is_offered[128];
@@ -444,6 +461,7 @@ main(void)
 	    T(test_one_change), T(test_one_router_may_nest_its_prefixes),
 	    T(test_exit_node_gets_only_the_default_route),
 	    T(test_kernel_follows_changing_offers),
+	    T(test_both_families_share_the_exit_node),
 	    T(test_refused_route_is_requested_again),
 	    T(test_route_without_memory_is_requested_again),
 	    T(test_rules_name_the_routers), T(test_via_needs_an_admitted_name),
