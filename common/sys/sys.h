@@ -107,6 +107,16 @@ int file_replace(
 /* Sync a directory. This succeeds on file systems that cannot do that. */
 int file_sync_dir(int dirfd);
 
+/* mesh_number.c */
+
+/* The routing protocol number that marks routes and rules as wesher's: see
+ * wesher-priv(8), Unreachable routes. */
+#define RTNL_PROTOCOL 119
+
+/* The number of the mesh on that interface, and the routing table of its exit node. */
+uint32_t mesh_number(const char *interface);
+#define EXIT_TABLE(number) ((number)-1)
+
 /* netns.c */
 
 /*

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "common/nft/nft.h"
+#include "common/sys/sys.h"
 #include "common/values/values.h"
 
 /* nftables.c */
@@ -90,10 +91,6 @@ struct rtnl_notices rtnl_event_drain(unsigned ifindex);
 
 /* rtnl_route.c */
 
-/* The routing protocol number that marks routes and rules as wesher's: see
- * wesher-priv(8), Unreachable routes. */
-#define RTNL_PROTOCOL 119
-
 struct rtnl_change {
 	bool del;
 	bool unreachable;
@@ -132,7 +129,7 @@ struct rtnl_fixed {
 	uint8_t type; /* RTN_UNICAST to the interface, or a different RTN_* */
 	bool for_exit; /* in RTNL_EXIT_TABLE, not in the main table */
 };
-#define RTNL_EXIT_TABLE	   (rtnl_mesh_id - 1)
+#define RTNL_EXIT_TABLE	   EXIT_TABLE(rtnl_mesh_id)
 #define RTNL_OVERRIDES_MAX 256 /* gateway routes that can be overridden */
 #define RTNL_FIXED_MAX                                          \
 	(2 * ACCEPTED_MAX + RTNL_OVERRIDES_MAX + PRIVATE_NETS + \

@@ -106,8 +106,6 @@ struct rtnl_via {
  * routes to it, are gone. */
 #define RTNL_BACKSTOP_METRIC (rtnl_mesh_id - 1)
 
-/* Derive rtnl_mesh_id from the name of the interface. */
-void rtnl_mesh_id_init(const char *interface);
 /* Is this a route to the interface, or any other route of this mesh? */
 bool rtnl_route_is_ours(const struct nlmsghdr *nlh, unsigned ifindex);
 

@@ -33,7 +33,7 @@ rtnl_open(const char *interface)
 	size_t i, n = sizeof(groups) / sizeof(groups[0]);
 	int g, saved;
 
-	rtnl_mesh_id_init(interface);
+	rtnl_mesh_id = mesh_number(interface);
 	if (nl_open(&rtnl_req, NETLINK_ROUTE) == -1)
 		return -errno;
 	if (nl_open(&events, NETLINK_ROUTE) == 0) {

@@ -19,18 +19,6 @@
 uint32_t rtnl_mesh_id;
 static bool mirrored; /* the mesh's table has copies of the routes */
 
-/* Each interface has its own number, because two meshes may need a route to the
- * same address. */
-void
-rtnl_mesh_id_init(const char *interface)
-{
-	uint32_t h = 2166136261; /* FNV-1a */
-
-	for (; *interface != '\0'; interface++)
-		h = (h ^ (uint8_t)*interface) * 16777619;
-	rtnl_mesh_id = h | 1U << 31; /* above the usual metrics and tables */
-}
-
 static bool
 is_unreachable_of_ours(const struct rtmsg *rtm, struct nlattr *const *tb)
 {

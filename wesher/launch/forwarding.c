@@ -20,7 +20,7 @@ drop_the_rest(struct nft *n, const char *chain)
 
 /* Reject instead of dropping, so that a program tries its next address at
  * once. */
-static void
+void
 refuse_chain(struct nft *n)
 {
 	nft_chain(n, "refuse", NULL, 0, 0);

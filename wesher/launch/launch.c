@@ -251,6 +251,7 @@ write_handover(
 	append_rules(&file, &a->local);
 	h->at[HANDOVER_FORWARDING_CHAINS] = (uint32_t)file.len;
 	forwarding_chains(&file, &h->pol, h->user);
+	exit_off_chains(&file, h->pol.interface);
 	h->at[HANDOVER_FILTER_CHAINS] = (uint32_t)file.len;
 	filter_chains(&file, c);
 	h->at[HANDOVER_PARTS] = (uint32_t)file.len;
@@ -270,6 +271,7 @@ static void
 hand_over(struct handover *h, const struct conf *c,
     const struct launch_access *a, const struct runas *as)
 {
+	exit_off_prepare(&h->pol);
 	h->sandbox.caps = CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_KILL);
 	/* The kernel binds WireGuard's port again whenever the link goes up. */
 	if (h->child != 0 && h->pol.wireguard_port < 1024)
@@ -303,6 +305,7 @@ launch_remove(const struct conf *c, const char *priv)
 	int fd;
 
 	begin_handover(&h, c);
+	h.pol.ranges.uses_exit_node = false;
 	if ((fd = owned_lock_pidfile(RUN_DIR, c->interface, pid)) == -1)
 		fatalx(PIDFILE_LOCKED_MESSAGE, c->interface, pid, c->interface);
 	pass_fd(&h, HANDOVER_FD_LOCK, fd);

@@ -58,6 +58,12 @@ int exec_priv(enum exec_priv what, const struct conf *c,
 /* The value of a variable in envp, or NULL. */
 const char *exec_priv_variable(char *const *envp, const char *name);
 
+/* exit_off.c */
+
+/* If that mesh uses an exit node, end the connections through it and refuse new ones. */
+void exit_off_block(const char *interface);
+void exit_off_unblock(const char *interface);
+
 /* pidfile.c */
 
 enum pidfile_state {

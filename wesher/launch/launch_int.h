@@ -58,6 +58,9 @@ void site_chains(struct nft *n, const struct policy *pol);
 /* Write the chains that all access rules share. */
 void filter_chains(struct nft *n, const struct conf *conf);
 
+/* Add the chain "refuse", which answers with a reset or an ICMP error. */
+void refuse_chain(struct nft *n);
+
 /* forward_counters.c */
 
 /* Write the chains that show whether a firewall drops what a router forwards. */
@@ -223,6 +226,65 @@ int find_priv(const char *explicit, int self_fd, char path[PATH_MAX], char *err,
  */
 int find_priv_check(
     const char *canonical, const uid_t *also_owner, char *err, size_t errlen);
+
+/* netlink.c */
+
+struct netlink_request {
+	struct nlmsghdr head;
+	uint8_t body[512];
+};
+
+/* A part of an answer; it is empty if an attribute is missing. */
+struct netlink_data {
+	const uint8_t *p;
+	size_t len;
+};
+
+void netlink_begin(struct netlink_request *r, uint16_t type, uint16_t flags,
+    const void *head, size_t len);
+struct nlattr *netlink_put(
+    struct netlink_request *r, uint16_t type, const void *p, size_t len);
+struct nlattr *netlink_begin_nest(struct netlink_request *r, uint16_t type);
+void netlink_end_nest(struct netlink_request *r, struct nlattr *nest);
+/* Send a request, and pass each answer to visit(), which may be NULL. 0 or -errno. */
+typedef void netlink_visit(struct netlink_data answer, void *arg);
+int netlink_send(
+    int bus, const struct netlink_request *r, netlink_visit *visit, void *arg);
+/* Take a header off the front. */
+bool netlink_take(struct netlink_data *d, void *out, size_t len);
+struct netlink_data netlink_find(struct netlink_data d, uint16_t type);
+/* Copy an attribute, or zeros if it is missing or too short. */
+void netlink_get(struct netlink_data d, uint16_t type, void *out, size_t len);
+
+/* exit_flows.c */
+
+/* What the kernel shows of an exit node's use. */
+struct exit_path {
+	uint32_t table;
+	bool is_routed; /* the table has a default route */
+	bool has_address; /* the interface still has its address */
+	struct ipaddr own[2]; /* this host's addresses in the tunnel */
+	struct ipnet
+	    *kept; /* destinations that bypass the exit node; malloc'ed */
+	size_t nown, nkept;
+};
+
+struct exit_survivors {
+	int error; /* -errno if sockets could not be listed or closed */
+	bool
+	    has_bound_socket; /* UDP is sent from the tunnel's address, unconnected */
+};
+
+struct exit_survivors
+exit_flows_end(const struct exit_path *path, bool forwarded_too);
+
+/* exit_off.c */
+
+/* If an earlier run used an exit node and pol has none, end the connections through it. New
+ * ones fail until wesher-priv has set its routes. */
+void exit_off_prepare(const struct policy *pol);
+/* Keep the sockets that have survived exit_off_prepare() off the local network. */
+void exit_off_chains(struct nft *n, const char *interface);
 
 /* hosts_process.c */
 

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -137,7 +138,11 @@ instance_end(const char *interface, int signal)
 		log_error("cannot find the daemon's process by %s", path);
 		return -1;
 	default:
+		if (signal == SIGINT)
+			exit_off_block(interface);
 		ret = signal_and_wait(pidfd, signal);
+		if (signal == SIGINT)
+			exit_off_unblock(interface);
 		close(pidfd);
 		return ret;
 	}
