@@ -91,17 +91,21 @@ rules_group_has(
 }
 
 /* Either one network that contains the prefix allows the route, or every
- * network that overlaps it must. */
+ * network that overlaps it must. 0.0.0.0/0 decides about both families of an exit node. */
 bool
 rules_allow_route(const struct rules *r, const struct ipnet *prefix,
     const char *name, const uint8_t *key)
 {
+	static const struct ipnet default_route = {.ip.len = 4};
 	const struct rule *x = r->v;
 	bool refused = false;
 	size_t i;
 
+	if (prefix->bits == 0)
+		prefix = &default_route;
 	for (i = 0; i < r->n; i++, x++) {
 		if (x->kind != RULE_NETWORK || x->other == RULES_EVERYBODY ||
+		    x->proto == RULE_INTERNET6 ||
 		    (x->net.bits == 0) != (prefix->bits == 0))
 			continue;
 		if (!rules_group_has(r, ntohs(x->other), name, key))

@@ -264,6 +264,10 @@ enum rule_kind {
 	RULE_PASS
 };
 
+/* The proto of the RULE_NETWORK that is the IPv6 part of `internet`. A LAN has public IPv6
+ * addresses too, so this record matches no network that its router advertises. */
+#define RULE_INTERNET6 1
+
 /* The records of a group are adjacent: first its members, then the rules that
  * allow traffic to them. */
 struct rule {

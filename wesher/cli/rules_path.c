@@ -75,10 +75,13 @@ has_key_or_addr(const json_t *status, const json_t *host, const struct party *p)
 	if (p->has_key)
 		return known.has_key &&
 		       memcmp(known.key, p->key, WG_KEY_LEN) == 0;
-	return ipaddr_parse(
-		   reply_raw(host, host == status ? "overlay_addr" : "overlay"),
-		   &addr) == 0 &&
-	       ipaddr_eq(&addr, &p->addr);
+	if (ipaddr_parse(
+		reply_raw(host, host == status ? "overlay_addr" : "overlay"),
+		&addr) == -1)
+		return false;
+	if (addr.len < p->addr.len)
+		addr = overlay_ipv6(&addr);
+	return ipaddr_eq(&addr, &p->addr);
 }
 
 const json_t *
@@ -129,7 +132,7 @@ static bool
 carries(const struct ipnet *route, const struct ipaddr *a)
 {
 	return ipnet_contains(route, a) &&
-	       (route->bits != 0 || !in_private_nets(a));
+	       (route->bits != 0 || is_internet_addr(a));
 }
 
 /* The subnet router or exit node through which this host reaches an address, or NULL. */
@@ -361,6 +364,11 @@ path_verdict(
 	    !f->is_proposal &&
 	    (active = find_active_router(f->status, &q->to.addr)) != NULL) {
 		last = active;
+		end->is_guess = false;
+	}
+	if (reply_has_text(from, "gateway") && query_is_for_dns_service(q)) {
+		last = first;
+		p.is_from_own_device = true;
 		end->is_guess = false;
 	}
 	end->host = last;

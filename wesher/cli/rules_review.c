@@ -14,7 +14,6 @@
 #include "wesher/gossip/gossip.h"
 
 #define TEXT_SIZE 600
-#define DNS_PORT  53
 
 struct review {
 	const char *file;
@@ -94,6 +93,36 @@ review_users(const struct review *r, const json_t *router, struct reach reach,
 		log_warnx("%s closes %s to some hosts%s", r->file, route, text);
 }
 
+/* A rule that opens only some ports of the internet easily forgets the names. */
+static void
+review_exit_dns(
+    const struct review *r, const json_t *router, struct reach reach)
+{
+	struct query q = {.to.addr = dns_service_addr(4),
+	    .router = *reach.router,
+	    .proto = IPPROTO_UDP,
+	    .port = DNS_PORT};
+	struct name_list losers = {0};
+	char text[TEXT_SIZE] = "";
+	const json_t *host;
+	size_t i;
+
+	reach.from = &q.from;
+	for (i = 0; (host = path_host_at(r->mesh.status, i)) != NULL; i++) {
+		q.from = path_party(r->mesh.status, host, router);
+		if (!reply_is(router, "name", q.from.name) &&
+		    !reply_has_text(host, "gateway") &&
+		    rules_reach(r->rules, &reach) &&
+		    rules_verdict(r->rules, &q) == 0)
+			name_list_add(&losers, q.from.name);
+	}
+	name_list_append(text, sizeof(text),
+	    "let these pass to udp and tcp 53 of `internet`", &losers);
+	if (losers.n > 0)
+		log_warnx("%s closes the nameserver of the exit node %s%s",
+		    r->file, q.router.name, text);
+}
+
 static void
 review_route(
     const struct review *r, const json_t *offer, const struct ipnet *net)
@@ -121,6 +150,8 @@ review_route(
 		    r->file, route, prefix, by.name);
 	else
 		review_users(r, router, inward, route);
+	if (net->bits == 0)
+		review_exit_dns(r, router, inward);
 	if (net->bits != 0 && r->mesh.signed_rules != NULL &&
 	    reply_is_true(offer, "no_snat") &&
 	    is_lost(r, &(struct reach){.from_net = net}))
@@ -148,9 +179,11 @@ review_device(const struct review *r, const json_t *device)
 		    r->file, name, name, dns.to.name);
 	else if (rules_verdict(r->rules, &dns) == 0 &&
 		 (r->present == NULL || rules_verdict(r->present, &dns) != 0))
-		log_warnx("%s cuts off the DNS of the device %s if its gateway "
-			  "is its nameserver; to keep it, add \"pass from %s "
-			  "to %s udp 53\"",
+		log_warnx(
+		    "%s cuts off the DNS of the device %s if its configuration "
+		    "names the gateway's overlay address as nameserver; to "
+		    "keep it, add \"pass from %s "
+		    "to %s udp 53\"",
 		    r->file, name, name, dns.to.name);
 }
 
@@ -167,7 +200,8 @@ review(struct review *r, const json_t *status)
 	    r->rules, &(struct rules_observer){review_word, review_test, r});
 	for (i = 0; (x = json_array_get(offers, i)) != NULL; i++)
 		for (k = 0; path_prefix_at(x, k, &net); k++)
-			review_route(r, x, &net);
+			if (net.bits != 0 || net.ip.len == 4)
+				review_route(r, x, &net);
 	for (i = 0; (x = json_array_get(devices, i)) != NULL; i++)
 		review_device(r, x);
 }

@@ -1,7 +1,7 @@
 /*
  * The nftables chains that all access rules share: wesher-priv(8), Access
- * rules. They depend only on the options. priv/filter.c jumps to them in the
- * order of this file. packet_verdict() must predict what they do.
+ * rules. They depend only on the options. priv/filter.c jumps to them.
+ * packet_verdict() must predict what they do.
  */
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
@@ -10,6 +10,7 @@
 
 #include "wesher/launch/launch_int.h"
 #include "wesher/net/net.h"
+#include "wesher/rules/rules.h"
 
 #include <linux/rtnetlink.h>
 
@@ -28,6 +29,14 @@ block_the_rest(struct nft *n, const char *c)
 	block(n);
 }
 
+static void
+count_blocked(struct nft *n)
+{
+	nft_expr(n, "objref");
+	nft_u32(n, NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER);
+	nft_str(n, NFTA_OBJREF_IMM_NAME, NFT_BLOCKED);
+}
+
 /* The chain that counts and drops. A named counter survives a change of the
  * rules. */
 static void
@@ -39,9 +48,7 @@ blocked_chain(struct nft *n)
 	nft_attr(n, NFTA_OBJ_DATA | NLA_F_NESTED, "", 0);
 	nft_chain(n, NFT_BLOCKED, NULL, 0, 0);
 	nft_rule(n, NFT_BLOCKED);
-	nft_expr(n, "objref");
-	nft_u32(n, NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER);
-	nft_str(n, NFTA_OBJREF_IMM_NAME, NFT_BLOCKED);
+	count_blocked(n);
 	nft_verdict(n, NF_DROP, NULL);
 }
 
@@ -126,24 +133,47 @@ exempt_chain(struct nft *n, const char *interface)
 	jump_to_answers(n, NFT_EXEMPT_CHAIN);
 }
 
+static void
+accept_icmp(struct nft *n, const char *c, uint8_t proto, uint8_t type)
+{
+	nft_rule(n, c);
+	nft_match(n, "meta", NFT_META_L4PROTO, proto);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
+	nft_cmp(n, NFT_CMP_EQ, &type, 1);
+	accept_packet(n);
+}
+
+/* Give a verdict on the queries for this host's DNS service, if it has one. */
+static void
+judge_dns_queries(
+    struct nft *n, const char *c, const struct conf *conf, int32_t verdict)
+{
+	const struct ipaddr a = dns_service_addr(conf->overlay.ip.len);
+	size_t i;
+
+	for (i = 0; i < 2 && host_serves_dns(&conf->ranges); i++) {
+		nft_rule(n, c);
+		nft_load_addr(n, a.len, true);
+		nft_cmp(n, NFT_CMP_EQ, a.b, a.len);
+		nft_match_port(n, i ? IPPROTO_UDP : IPPROTO_TCP, true,
+		    (struct port_range){DNS_PORT, DNS_PORT});
+		nft_verdict(n, verdict, NULL);
+	}
+}
+
 /*
  * Packets to a member that no rule allows: only ping is accepted. wesher's own
  * one-byte datagram, which only triggers a handshake, is dropped without being
  * counted.
  */
 static void
-ping_chain(struct nft *n, bool v6)
+ping_chain(struct nft *n)
 {
 	const char *const c = NFT_PING_CHAIN;
 
 	nft_chain(n, c, NULL, 0, 0);
-	nft_rule(n, c);
-	nft_match(
-	    n, "meta", NFT_META_L4PROTO, v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
-	nft_cmp(
-	    n, NFT_CMP_EQ, &(uint8_t){v6 ? ICMP6_ECHO_REQUEST : ICMP_ECHO}, 1);
-	accept_packet(n);
+	accept_icmp(n, c, IPPROTO_ICMP, ICMP_ECHO);
+	accept_icmp(n, c, IPPROTO_ICMPV6, ICMP6_ECHO_REQUEST);
 	nft_rule(n, c);
 	nft_match_port(n, IPPROTO_UDP, true,
 	    (struct port_range){DISCARD_PORT, DISCARD_PORT});
@@ -168,7 +198,8 @@ transit_chain(struct nft *n, const struct conf *conf)
 	nft_chain(n, c, NULL, 0, 0);
 	if (!host_forwards(&conf->ranges))
 		return;
-	/* The routes know nothing of a mapped network's offered prefix. */
+	/* The routes know nothing of the DNS service, or of a mapped network's offered prefix. */
+	judge_dns_queries(n, c, conf, NFT_RETURN);
 	for (len = 4; len <= 16; len += 12)
 		if (rule_for_mapped(n, c, &conf->ranges, len))
 			nft_verdict(n, NFT_RETURN, NULL);
@@ -184,6 +215,34 @@ transit_chain(struct nft *n, const struct conf *conf)
 		accept_packet(n);
 	else
 		block(n);
+}
+
+/* Keep the rules for `internet` from opening a LAN that has public IPv6 addresses. */
+static void
+advertised_chain(struct nft *n, const struct route_options *r)
+{
+	const char *const c = NFT_ADVERTISED_CHAIN;
+
+	nft_chain(n, c, NULL, 0, 0);
+	if (rule_for_family(n, c, true, r->advertised, r->nadvertised, 16))
+		block(n);
+}
+
+/* Rules that release 1.0 has signed open only the IPv4 internet. So refuse IPv6 instead
+ * of dropping it, and programs go on to IPv4 at once. An old kernel cannot reject at this
+ * hook. */
+static void
+no_rule_chain(struct nft *n, const struct route_options *r)
+{
+	const char *const c = NFT_NO_RULE_CHAIN;
+
+	nft_chain(n, c, NULL, 0, 0);
+	if (r->is_exit_node && kernel_is_at_least("5.10")) {
+		rule_for_nets(n, c, true, &global_unicast, 1);
+		count_blocked(n);
+		nft_verdict(n, NFT_GOTO, "refuse");
+	}
+	block_the_rest(n, c);
 }
 
 /*
@@ -224,8 +283,13 @@ filter_chains(struct nft *n, const struct conf *conf)
 	self_chain(n, conf);
 	udp_exempt_chain(n, conf->cluster_port);
 	exempt_chain(n, conf->interface);
-	ping_chain(n, conf->overlay.ip.len == 16);
+	nft_chain(n, NFT_DNS_CHAIN, NULL, 0, 0);
+	judge_dns_queries(n, NFT_DNS_CHAIN, conf, NF_ACCEPT);
+	ping_chain(n);
 	transit_chain(n, conf);
-	if (host_forwards(&conf->ranges))
-		own_address_chains(n, &conf->ranges);
+	no_rule_chain(n, &conf->ranges);
+	if (!host_forwards(&conf->ranges))
+		return;
+	advertised_chain(n, &conf->ranges);
+	own_address_chains(n, &conf->ranges);
 }

@@ -207,8 +207,13 @@ add_network(struct compiler *c, uint16_t group, char *word)
 	char buf[IPNET_STRLEN];
 	struct ipaddr written;
 
-	if (word_is(word, "internet"))
-		return add_public_parts(c, group, (struct ipnet){.ip.len = 4});
+	if (word_is(word, "internet")) {
+		x.proto = RULE_INTERNET6;
+		x.net = global_unicast;
+		return add_public_parts(
+			   c, group, (struct ipnet){.ip.len = 4}) &&
+		       add_member(c, group, x);
+	}
 	if (ipaddr_parse(word, &written) == 0)
 		x.net = ipnet_host(&written);
 	else if (ipnet_parse(word, &x.net) == -1)

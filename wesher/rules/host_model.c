@@ -114,10 +114,47 @@ ask_rules_for_host(const struct host_model *h, struct query q)
 	return ask_rules(h, q);
 }
 
-static struct verdict
-from_tunnel_to_address(const struct host_model *h, const struct query *q)
+bool
+is_internet_addr(const struct ipaddr *a)
 {
-	const struct ipaddr *a = &q->to.addr;
+	return a->len == 4 ? !in_private_nets(a)
+			   : ipnet_contains(&global_unicast, a);
+}
+
+/* An exit node keeps its own IPv6 LANs closed. Each of them is at least a /64. */
+static bool
+exit_node_carries(const struct host_model *h, const struct ipaddr *a)
+{
+	struct ipnet lan;
+	size_t i;
+
+	for (i = 0; a->len == 16 && i < h->naddrs; i++) {
+		lan = h->addrs[i];
+		lan.bits = lan.bits < 64 ? lan.bits : 64;
+		if (ipnet_contains(&lan, a))
+			return false;
+	}
+	return h->roles->is_exit_node && is_internet_addr(a);
+}
+
+bool
+host_serves_dns(const struct route_options *r)
+{
+	return (r->is_exit_node || r->is_gateway) && !r->no_dns;
+}
+
+bool
+query_is_for_dns_service(const struct query *q)
+{
+	const struct ipaddr service = dns_service_addr(q->to.addr.len);
+
+	return ipaddr_eq(&q->to.addr, &service) && q->port == DNS_PORT;
+}
+
+static struct verdict
+from_tunnel_to_address(const struct host_model *h, struct query q)
+{
+	const struct ipaddr *a = &q.to.addr;
 	const enum addr_kind kind = kind_of(h, a);
 	const struct route_options *r = h->roles;
 	struct verdict v;
@@ -127,11 +164,12 @@ from_tunnel_to_address(const struct host_model *h, const struct query *q)
 	if (!forwards(h) && filters(h))
 		return block("the host is no subnet router");
 	if (kind == ADDR_FOREIGN && r != NULL && forwards(h) &&
-	    !advertises(r, a) && (!r->is_exit_node || in_private_nets(a)))
+	    !advertises(r, a) && !exit_node_carries(h, a))
 		return block(
 		    "the subnet router does not advertise that address");
-	v = ask_rules(h, *q);
-	if (v.passes && kind == ADDR_OWN && !ask_rules_for_host(h, *q).passes)
+	q.to.is_advertised = r != NULL && advertises(r, a);
+	v = ask_rules(h, q);
+	if (v.passes && kind == ADDR_OWN && !ask_rules_for_host(h, q).passes)
 		return block(
 		    "it is an address of the subnet router or exit node "
 		    "itself, which also needs a line for that host's name");
@@ -155,7 +193,13 @@ from_tunnel(const struct host_model *h, const struct first_packet *p)
 			return pass("the next host applies its own rules");
 		return block("only a gateway forwards between tunnels");
 	default:
-		return from_tunnel_to_address(h, &p->query);
+		if (h->roles == NULL || !host_serves_dns(h->roles) ||
+		    !query_is_for_dns_service(&p->query))
+			return from_tunnel_to_address(h, p->query);
+		return p->is_from_own_device
+			   ? pass("a device always reaches the nameserver of "
+				  "its gateway")
+			   : ask_rules(h, p->query);
 	}
 }
 

@@ -37,6 +37,7 @@ struct party {
 	bool has_key;
 	uint8_t key[WG_KEY_LEN];
 	struct ipaddr addr; /* set only for a host outside the mesh */
+	bool is_advertised; /* by the filtering host */
 	/* What the filtering host doubts: wesher-priv(8), Access rules. */
 	bool is_unadmitted, name_is_taken, key_is_unproven;
 };
@@ -198,7 +199,7 @@ uint32_t rules_load(struct ruleset *rs, char *reply, size_t len);
 unsigned rules_verdict(const struct rules *r, const struct query *q);
 
 /* A class of packets, with any protocol and port. NULL in both fields of an end, or as the
- * router, stands for anybody. 0.0.0.0/0 stands for what an exit node carries. */
+ * router, stands for anybody. A default route stands for what an exit node carries. */
 struct reach {
 	const struct party *from, *router;
 	const struct ipnet *from_net, *to_net;
@@ -232,7 +233,17 @@ struct first_packet {
 	/* TO_HOST is the overlay address. TO_TUNNEL is all that a different member routes. */
 	enum { TO_HOST, TO_OWN_DEVICE, TO_TUNNEL, TO_ADDRESS } recipient;
 	bool is_trusted; /* --trust-iface names the incoming interface. */
+	bool is_from_own_device;
 };
+
+#define DNS_PORT 53
+
+/* Is the address one that an exit node gets from its clients? */
+bool is_internet_addr(const struct ipaddr *a);
+/* Does a host with these roles answer queries at dns_service_addr()? */
+bool host_serves_dns(const struct route_options *r);
+/* Is the packet such a query? */
+bool query_is_for_dns_service(const struct query *q);
 
 struct verdict {
 	bool passes;

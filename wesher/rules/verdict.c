@@ -6,7 +6,8 @@ matches_party(const struct rule *x, const struct party *p)
 {
 	if (p->addr.len != 0)
 		return x->kind == RULE_NETWORK &&
-		       ipnet_contains(&x->net, &p->addr);
+		       ipnet_contains(&x->net, &p->addr) &&
+		       (x->proto != RULE_INTERNET6 || !p->is_advertised);
 	return rule_matches_member(x, p->name, p->has_key ? p->key : NULL);
 }
 
@@ -57,7 +58,8 @@ matches_net(const struct rule *x, const struct ipnet *net)
 {
 	if (x->kind != RULE_NETWORK || !ipnet_overlaps(&x->net, net))
 		return false;
-	return net->bits != 0 || !in_private_nets(&x->net.ip);
+	return net->bits != 0 ? x->proto != RULE_INTERNET6
+			      : !in_private_nets(&x->net.ip);
 }
 
 bool

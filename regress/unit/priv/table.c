@@ -31,12 +31,13 @@
 #define PICK(v)	     (v)[(size_t)random() % COUNT(v)]
 #define PAYLOAD_BASE 0x77650000U
 #define PROBES_MAX   4096
+#define DNS_SERVICE  "198.19.0.53"
 #define BRIDGE	     "br-0123456789ab"
 
 enum link { TUNNEL, LAN, CONTAINERS, UPLINK, LINKS, NO_LINK };
 static const char *const link_names[LINKS] = {"wg0", "lan0", BRIDGE, "eth0"};
 
-/* In an IPv6 mesh, each address has the prefix fd77::/96 in front. */
+/* addr_text() gives the addresses of these places in IPv6. */
 static const struct place {
 	const char *addr, *name;
 	int recipient;
@@ -54,6 +55,7 @@ static const struct place {
     {"10.0.0.1", NULL, TO_HOST, LAN}, /* a neighbour that forges its source */
     {"172.17.0.2", NULL, TO_ADDRESS, CONTAINERS},
     {"203.0.113.9", NULL, TO_ADDRESS, UPLINK},
+    {"198.51.100.9", NULL, TO_ADDRESS, NO_LINK},
     {"192.168.75.1", NULL, TO_ADDRESS, NO_LINK},
     {"192.168.75.255", NULL, TO_ADDRESS, NO_LINK},
     {"172.29.1.1", NULL, TO_ADDRESS, NO_LINK},
@@ -78,7 +80,9 @@ static const struct service {
     {IPPROTO_ICMP, 0}};
 
 /* The rest is the state of one host, which has a process of its own. */
-static bool v6, trusts[NO_LINK + 1];
+static bool v6; /* the family of the probes */
+static bool dual; /* They are IPv6, and the mesh is IPv4. */
+static bool trusts[NO_LINK + 1];
 static struct conf conf = {.interface = "wg0", .cluster_port = 7946};
 static struct policy pol = {.interface = "wg0", .cluster_port = 7946};
 static struct priv priv;
@@ -102,18 +106,35 @@ one_in(long n)
 	return random() % n == 0;
 }
 
+/* The length of the prefix that stands in front of an IPv4 address. */
+static int
+prefix_bits(const char *v4)
+{
+	return !v6 ? 0 : dual && strncmp(v4, "10.", 3) != 0 ? 40 : 96;
+}
+
+/* With both families, each link is a /64, and all but 172.0.0.0/8 are public. */
 static const char *
 addr_text(const char *v4)
 {
 	const uint32_t a = ntohl(inet_addr(v4));
 
-	return v6 ? pool_printf("fd77::%x:%x", a >> 16, a & 0xffff) : v4;
+	if (!v6)
+		return v4;
+	if (prefix_bits(v4) == 40)
+		return pool_printf(
+		    "%s:%x:%x:%x::", a >> 24 == 172 ? "fd77:0" : "2001:db8",
+		    a >> 24, a >> 8 & 0xffff, (a & 0xff) << 8);
+	if (strcmp(v4, DNS_SERVICE) == 0)
+		return "2001:2::53";
+	return pool_printf(
+	    "fd77%s::%x:%x", dual ? ":6573:6865" : "", a >> 16, a & 0xffff);
 }
 
 static const char *
 net_text(const char *v4, int bits)
 {
-	return pool_printf("%s/%d", addr_text(v4), bits + (v6 ? 96 : 0));
+	return pool_printf("%s/%d", addr_text(v4), bits + prefix_bits(v4));
 }
 
 static struct ipaddr
@@ -139,7 +160,14 @@ set_option(enum opt_id id, const char *value)
 static void
 choose_roles(void)
 {
-	set_option(O_OVERLAY_NET, net_text("10.0.0.0", 8));
+	set_option(
+	    O_OVERLAY_NET, dual ? "10.0.0.0/8" : net_text("10.0.0.0", 8));
+	/* Prefixes of the other family must make no difference. */
+	if (dual || (!v6 && one_in(2)))
+		set_option(O_ACCEPT_ROUTES, "fd00:99::/64");
+	if (dual == v6 && one_in(4))
+		set_option(O_ADVERTISE_ROUTES,
+		    v6 ? "192.168.98.0/24" : "fd00:98::/64");
 	if (one_in(2))
 		set_option(O_ADVERTISE_ROUTES,
 		    net_text("192.168.75.0", one_in(3) ? 25 : 24));
@@ -151,7 +179,7 @@ choose_roles(void)
 		set_option(O_ADVERTISE_ROUTES,
 		    pool_printf("%s=%s", net_text("172.29.1.0", 24),
 			net_text("192.168.75.0", 24)));
-	if (!v6 && one_in(2))
+	if (dual == v6 && one_in(2))
 		set_option(O_ADVERTISE_EXIT_NODE, "true");
 	if (one_in(2))
 		set_option(O_GATEWAY, "true");
@@ -236,6 +264,8 @@ add_party(size_t i)
 		p->addr = w.addr;
 		return;
 	}
+	if (dual)
+		assert_int_equal(ipaddr_parse(x->addr, &w.addr), 0);
 	*p = (struct party){x->name, true, .key = {w.key[0]}};
 	if (x->recipient == TO_HOST) {
 		strlcpy(priv.name, x->name, sizeof(priv.name));
@@ -292,7 +322,7 @@ make_network(void)
 	    0);
 	/* Linux adds the local route of an IPv6 address in the background. */
 	for (i = 0; v6 && system("[ $(ip -6 route show table local | grep -c "
-				 "'local fd77') = 4 ]") != 0;
+				 "'local [f2][d0]') = 4 ]") != 0;
 	     i++)
 		assert_in_range(i, 0, 10000);
 }
@@ -300,10 +330,12 @@ make_network(void)
 static void
 load_table(void)
 {
+	static struct wgkey key;
 	struct nft forwarding, filter;
 
 	pol.overlay = conf.overlay;
 	pol.ranges = conf.ranges;
+	pol.dns_port = host_serves_dns(&conf.ranges) ? 5300 : 0;
 	priv.env.pol = &pol;
 	nft_init(&forwarding, conf.interface);
 	forwarding_chains(&forwarding, &pol, 0);
@@ -313,7 +345,9 @@ load_table(void)
 	priv.table = (struct table){
 	    forwarding.b, filter.b, forwarding.len, .nrules = filter.len};
 	assert_int_equal(nftables_open(conf.interface, true), 0);
-	assert_int_equal(table_try_load(&priv, false), 0);
+	priv.wgkey = &key;
+	assert_int_equal(table_set(&priv), 0);
+	assert_int_equal(priv.table.error, 0);
 	/* A firewall that saves and restores the ruleset must not change its meaning. */
 	if (one_in(4))
 		assert_int_equal(system("saved=$(nft list ruleset) && echo "
@@ -329,7 +363,10 @@ make_host(void)
 
 	choose_roles();
 	for (i = 0; i < COUNT(addrs); i++)
-		addrs[i] = (struct ipnet){addr_of(own_addrs[i]), v6 ? 120 : 24};
+		addrs[i] = (struct ipnet){
+		    addr_of(own_addrs[i]), 24 + prefix_bits(own_addrs[i])};
+	for (i = 0; i < LINKS - 1; i++)
+		priv.env.host.own[priv.env.host.nown++].net = addrs[i];
 	model = (struct host_model){.cluster_port = conf.cluster_port,
 	    .roles = &conf.ranges,
 	    .addrs = addrs,
@@ -383,7 +420,8 @@ send_probe(size_t from, size_t to, struct service s)
 	    : link == NO_LINK	 ? FROM_HOST
 	    : link == CONTAINERS ? FROM_CONTAINER
 				 : FROM_LAN,
-	    places[to].recipient, trusts[link]};
+	    places[to].recipient, trusts[link],
+	    places[from].recipient == TO_OWN_DEVICE};
 	const struct raw_packet raw = {addr_of(places[from].addr),
 	    addr_of(places[to].addr),
 	    v6 && s.proto == IPPROTO_ICMP ? IPPROTO_ICMPV6 : s.proto,
@@ -456,7 +494,8 @@ run_host(unsigned seed)
 	assert_return_code(unshare(CLONE_NEWNET), errno);
 	story = open_memstream(&text, &len);
 	srandom(seed);
-	v6 = one_in(3);
+	v6 = !one_in(3);
+	dual = v6 && !one_in(3);
 	make_host();
 	if (kernel_agrees())
 		_exit(0);
@@ -478,7 +517,7 @@ the_model_predicts_the_kernel(void **state)
 {
 	const unsigned first = number_from("WESHER_TEST_SEED", 1);
 	const unsigned n = number_from(
-	    "WESHER_TEST_HOSTS", getenv("LENGTH") != NULL ? 2000 : 40);
+	    "WESHER_TEST_HOSTS", getenv("LENGTH") != NULL ? 2000 : 60);
 	unsigned seed;
 	int status;
 
