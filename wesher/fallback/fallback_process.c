@@ -58,7 +58,7 @@ make_filter(uint32_t arch, const void *unused)
 int
 fallback_confine(void)
 {
-	return subprocess_confine(make_filter, FALLBACK_SLOTS + OTHER_FDS);
+	return subprocess_confine(make_filter, FALLBACK_SLOTS + OTHER_FDS, 0);
 }
 
 #define PARENT_FD SUBPROCESS_PARENT_FD

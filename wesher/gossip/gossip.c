@@ -76,6 +76,7 @@ rearm(void)
 		event_base_loopbreak(g.base);
 		return;
 	}
+	dns_feed_update(g.mesh);
 	d = mesh_deadline(g.mesh);
 	if (d == g.timer_deadline)
 		return;
@@ -339,6 +340,8 @@ start_subprocesses(void)
 	    errno != ENOTSOCK)
 		log_warn("no tunnel of this host can use TCP: cannot start the "
 			 "TCP fallback process");
+	/* This comes last, so that the others do not inherit its shared memory. */
+	dns_feed_fork();
 }
 
 static void
@@ -397,6 +400,7 @@ start_before_sandbox(void)
 	g.timer_deadline = TIMER_OFF;
 	if (timer_init(&g.tick, g.base, on_tick) == -1)
 		fatal("timerfd");
+	dns_feed_start(g.base);
 	/* /dev/null replaces standard output once the key is printed. */
 	g.null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (g.null_fd == -1)
@@ -474,6 +478,7 @@ gossip_main(void)
 	resolver_stop();
 	relay_stop();
 	fallback_stop();
+	dns_feed_stop();
 	mesh_free(g.mesh);
 	cipher_free(g.cipher);
 	timer_stop(&g.tick);

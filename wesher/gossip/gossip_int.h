@@ -213,4 +213,13 @@ bool gossip_sandbox_connects(uint16_t port);
  * frees, or NULL when out of memory. arch is as for filter_new(). */
 struct filter *gossip_sandbox_filter(uint32_t arch, const void *sandbox);
 
+/* dns_feed.c */
+
+/* Call the first before the keys are read, and the second before the sandbox is entered. */
+void dns_feed_fork(void);
+void dns_feed_start(struct event_base *base);
+/* The mesh may have changed. */
+void dns_feed_update(struct mesh *m);
+void dns_feed_stop(void);
+
 #endif

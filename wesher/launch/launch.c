@@ -155,6 +155,8 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	child.fds[PRIV_FD_CONTROL] = listen_control(RUN_DIR, c);
 	child.fds[PRIV_FD_METRICS] = listen_metrics(c, c->hostname);
 	child.fds[PRIV_FD_FALLBACK] = listen_fallback(c, &h->pol.fallback_port);
+	h->pol.dns_port = listen_dns(
+	    c, &child.fds[PRIV_FD_DNS_UDP], &child.fds[PRIV_FD_DNS_TCP]);
 	/* The log pipe is non-blocking too, so that a full pipe cannot stall
 	 * the gossip process. */
 	if (seqpacket_pair(sv) == -1 ||

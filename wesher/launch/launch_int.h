@@ -312,6 +312,9 @@ int listen_unix(const char *path, const char *group);
 /* The UDP socket of the TCP fallback, on a free port of every loopback address.
  * Returns -1 after a warning; the daemon then runs without the fallback. */
 int listen_fallback(const struct conf *c, uint16_t *port);
+/* Bind the sockets of the DNS forwarder, and return their port. If this host runs no
+ * forwarder, the port is 0 and the sockets are -1. */
+uint16_t listen_dns(const struct conf *c, int *udp, int *tcp);
 
 /* These end the process with a message when they fail. */
 

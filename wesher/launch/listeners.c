@@ -16,6 +16,9 @@
 #include "wesher/launch/launch_int.h"
 
 #define FALLBACK_BIND_TRIES 16
+/* The ports of the DNS forwarder lie below the ephemeral ones. */
+#define DNS_PORT_FIRST 25300
+#define DNS_PORT_COUNT 100
 
 /* The socket gets its group at creation. Changing the group later needs
  * CAP_CHOWN, which a container may lack. */
@@ -133,6 +136,58 @@ listen_fallback(const struct conf *c, uint16_t *port)
 	log_warn("no tunnel of this host can use TCP: cannot bind a UDP port "
 		 "on loopback");
 	return -1;
+}
+
+/* Before Linux 5.7, only root can bind a socket to the tunnel. */
+static bool
+runs_dns_forwarder(const struct route_options *r)
+{
+	if (r->no_dns ||
+	    !(r->uses_exit_node || r->is_exit_node || r->is_gateway))
+		return false;
+	if (kernel_is_at_least("5.7"))
+		return true;
+	if (r->uses_exit_node && r->dns.len == 0)
+		log_warnx("--exit-node: the DNS forwarder needs Linux 5.7; if "
+			  "names do not resolve, give --dns");
+	return !r->uses_exit_node;
+}
+
+static int
+listen_any(uint16_t port, int type)
+{
+	struct ipport at = {.port = port};
+	const int fd = sockets_open(&at.ip, type, "");
+
+	return fd == -1 || sockets_bind(fd, &at, type) == -1 ? -1 : fd;
+}
+
+/* The port follows from the interface's name, so that it survives a restart, as the
+ * table does, and differs between the meshes of a host. */
+uint16_t
+listen_dns(const struct conf *c, int *udp, int *tcp)
+{
+	unsigned i, hash = 0;
+	uint16_t port;
+
+	*udp = *tcp = -1;
+	if (!runs_dns_forwarder(&c->ranges))
+		return 0;
+	for (i = 0; c->interface[i] != '\0'; i++)
+		hash = (hash * 31 + (uint8_t)c->interface[i]) % DNS_PORT_COUNT;
+	for (i = 0; i < DNS_PORT_COUNT; i++) {
+		port = (uint16_t)(DNS_PORT_FIRST + (hash + i) % DNS_PORT_COUNT);
+		errno = EADDRINUSE;
+		if (is_reserved_port(c, port) ||
+		    (*udp = listen_any(port, SOCK_DGRAM)) == -1)
+			continue;
+		if ((*tcp = listen_any(port, SOCK_STREAM)) != -1)
+			return port;
+		close(*udp);
+	}
+	fatal("cannot bind a port from %d to %d for the DNS forwarder (--dns "
+	      "none turns it off)",
+	    DNS_PORT_FIRST, DNS_PORT_FIRST + DNS_PORT_COUNT - 1);
 }
 
 int

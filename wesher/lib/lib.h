@@ -156,6 +156,10 @@ enum problem_code {
 	PROBLEM_FORWARD_FIREWALL,
 	PROBLEM_ROUTE_MISSING,
 	PROBLEM_NO_ROUTER,
+	PROBLEM_DNS_NOT_OFFERED,
+	PROBLEM_DNS_BLOCKED,
+	PROBLEM_DNS_NO_ANSWER,
+	PROBLEM_DNS_STOPPED,
 	PROBLEM_CODES
 };
 #define PROBLEM_LAST_OF_JOIN  PROBLEM_NOT_ADMITTED
@@ -267,16 +271,19 @@ void secret_free(void *p);
 
 /*
  * Set the title, end with the parent, and close all descriptors but sock and
- * extra (-1: none), which get the numbers above. Ends the process on an error.
+ * the extra ones, which must ascend. They get the numbers above and the following ones.
+ * Ends the process on an error.
  */
-void subprocess_detach(const char *title, pid_t parent, int sock, int extra);
+void subprocess_detach(
+    const char *title, pid_t parent, int sock, const int *extra, int nextra);
 
 /*
  * Drop all capabilities and file access, and allow only the system calls of
- * rules(). New descriptors must have numbers below `files`. Returns 0, or -1.
+ * rules(). New descriptors must have numbers below `files`. TCP can connect only
+ * to `port` (0: to none). Returns 0, or -1.
  */
-int subprocess_confine(
-    struct filter *(*rules)(uint32_t arch, const void *arg), unsigned files);
+int subprocess_confine(struct filter *(*rules)(uint32_t arch, const void *arg),
+    unsigned files, uint16_t port);
 
 /* text_encoding.c */
 

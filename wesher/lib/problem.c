@@ -65,6 +65,18 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
     [PROBLEM_NO_ROUTER] = {.name = "no_router", .remedy =
 	"Check its subnet router or exit node: `wesher status` gives the route's reason.",
 	.hidden_by = BIT(PROBLEM_LAST_OF_JOIN + 1) - 1},
+    [PROBLEM_DNS_NOT_OFFERED] = {.name = "dns_not_offered", .remedy =
+	"Upgrade that host, or choose a nameserver here with `wesher set --dns ADDR`.",
+	.warns = true},
+    [PROBLEM_DNS_BLOCKED] = {.name = "dns_blocked", .remedy =
+	"On that host, accept input from wesher's interface, and check the access rules.",
+	.warns = true},
+    [PROBLEM_DNS_NO_ANSWER] = {.name = "dns_no_answer", .remedy =
+	"Check that nameserver, or choose a different one with `wesher set --dns ADDR`.",
+	.warns = true},
+    [PROBLEM_DNS_STOPPED] = {.name = "dns_stopped", .remedy =
+	"Restart wesher, and look for a killed process in the kernel's log.",
+	.warns = true},
 };
 /* clang-format on */
 

@@ -170,4 +170,9 @@ uint32_t mesh_rules_load(
 /* Bring the list of problems up to date. The mesh also does so every few seconds. */
 void mesh_review_problems(struct mesh *m, int64_t now);
 
+/* dns_view.c */
+
+/* Give the DNS forwarder, which must have been started, the hosts and the exit node. */
+void mesh_publish_dns(struct mesh *m);
+
 #endif

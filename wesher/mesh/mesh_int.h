@@ -86,6 +86,7 @@ struct mesh {
 	bool peer_missing; /* a member's peer could not be allocated */
 	/* When SYNC stops waiting for the saved members. */
 	int64_t sync_deadline;
+	bool has_dns; /* this host runs the DNS forwarder */
 	bool finished; /* the process may exit */
 	bool is_monitored; /* `wesher monitor` follows events */
 	bool forgetting; /* `wesher forget` is removing a member */
@@ -120,5 +121,8 @@ void save_hook(void *arg, enum save_when when);
 /* Count the encrypted messages. Schedule a save if the saved count or the saved
  * list of members is old. */
 void save_update_usage(struct mesh *m, int64_t now);
+
+/* dns_view.c */
+void dns_view_report_problems(struct mesh *m);
 
 #endif

@@ -163,6 +163,9 @@ struct subprocess {
  * socket, and the descriptor extra (-1: none).
  */
 pid_t subprocess_fork(const char *title, int extra, int *sock);
+/* The same with several descriptors, in ascending order. */
+pid_t subprocess_fork_with(
+    const char *title, const int *extra, int nextra, int *sock);
 /* Watch the socket in the event loop. Returns 0, or -1 and sets errno. */
 int subprocess_watch(struct subprocess *c, struct event_base *base, int sock);
 /* Close the socket, which makes the child exit. */

@@ -39,7 +39,7 @@ make_filter(uint32_t arch, const void *unused)
 int
 relay_confine(void)
 {
-	return subprocess_confine(make_filter, 0);
+	return subprocess_confine(make_filter, 0, 0);
 }
 
 #define PARENT_FD	SUBPROCESS_PARENT_FD

@@ -12,6 +12,12 @@
 pid_t
 subprocess_fork(const char *title, int extra, int *sock)
 {
+	return subprocess_fork_with(title, &extra, extra != -1, sock);
+}
+
+pid_t
+subprocess_fork_with(const char *title, const int *extra, int nextra, int *sock)
+{
 	const pid_t parent = getpid();
 	pid_t pid;
 	int sv[2];
@@ -19,7 +25,7 @@ subprocess_fork(const char *title, int extra, int *sock)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sv) == -1)
 		return -1;
 	if ((pid = fork()) == 0) {
-		subprocess_detach(title, parent, sv[1], extra);
+		subprocess_detach(title, parent, sv[1], extra, nextra);
 		return 0;
 	}
 	close(sv[1]);
