@@ -134,6 +134,7 @@ member_start(struct member_stub *m, int exe, const char *dir, int log)
 	c.fds[PRIV_FD_CONTROL] = listen_unix(path, LISTEN_GROUP);
 	c.fds[PRIV_FD_METRICS] = c.fds[PRIV_FD_GO_STATE] = -1;
 	c.fds[PRIV_FD_FALLBACK] = -1;
+	c.fds[PRIV_FD_DNS_UDP] = c.fds[PRIV_FD_DNS_TCP] = -1;
 	c.fds[PRIV_FD_LOG] = log;
 	if ((m->pid = child_start(&c)) == -1)
 		err(1, "fork");

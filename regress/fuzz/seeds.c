@@ -399,6 +399,11 @@ tcp_paths(void)
 
 	seed("own_messages", "\10wT", 3, keys, sizeof(keys));
 	TEXT("own_messages", "\10wt\2");
+	TEXT("dns", "id\1\0\0\1\0\0\0\0\0\1\3nas\10internal\0\0\1\0\1"
+		    "\0\0\51\4\0\0\0\0\0\0\0");
+	TEXT("dns", "id\1\0\0\1\0\0\0\0\0\0\0011\0010\0010\00210"
+		    "\7in-addr\4arpa\0\0\14\0\1");
+	TEXT("dns", "nameserver 2001:db8::1%1\n");
 	seed("carrier", "\4", 1, frames, sizeof(frames));
 	seed("carrier", "\21", 1, frames, sizeof(frames));
 }
