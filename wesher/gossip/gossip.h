@@ -58,11 +58,11 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],
  *   admitted KEY TIME SIGNATURE, expel TIME SIGNATURE NAME,
  *   invite TIME SIGNATURE NAME, stage RECORD, publish [replace] RECORD,
- *   device-check full|split NAME, device-remove NAME,
+ *   device-check [first] full|split NAME, device-remove NAME,
  *   rules-part OFFSET BASE64, rules-load
  * 	      {"ok": sentence} or {"error": sentence}; see wesher(8).
  *   device-add KEY NAME
- * 	      {"address", "port", "dns", "nets": [prefix, ...]}, or an error.
+ * 	      {"address", "port", "listen_port", "dns", "nets": [prefix, ...]}, or an error.
  *
  * Root can connect, and so can the group `wesher` if it exists. control_ops.c
  * says which commands are only for root. The client's uid at the time of
