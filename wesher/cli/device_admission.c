@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -38,13 +39,14 @@ sign_here(struct session *s, const struct identity *id)
 	return session_publish(s, NULL);
 }
 
-/* The instructions are comments, so `wesher admit` accepts a paste that includes them. */
+/* `wesher admit` does not wait for the last line of a paste if that lacks its newline. So
+ * the operator is asked to copy a comment too. */
 static void
 print_request(const struct request *q)
 {
 	fprintf(stderr,
-	    "# Run `wesher admit %s` where the administrator's key is, and "
-	    "paste this:\n",
+	    "# Run `wesher admit %s` where the administrator's key is.\n"
+	    "# Paste all these lines there, including the last comment.\n",
 	    q->name);
 	request_write(q, false, stderr);
 	fputs("# Then paste its answer here.\n", stderr);
@@ -58,8 +60,14 @@ read_admission(const struct request *q, struct record *r)
 	char buf[2 * RECORD_BASE64], *rest, *line;
 
 	while ((rest = fgets(buf, sizeof(buf), stdin)) != NULL) {
-		if ((line = request_next_line(&rest)) == NULL ||
-		    strncmp(line, RECORD_LINE_HEAD, headlen) != 0)
+		if ((line = request_next_line(&rest)) == NULL)
+			continue;
+		/* A request without its second line gets a version 1 signature. */
+		if (base64_take(&r->subject, sizeof(r->subject), line) != NULL)
+			log_warnx(
+			    "that is not the answer to the whole request: give "
+			    "all its lines to `wesher admit`");
+		if (strncmp(line, RECORD_LINE_HEAD, headlen) != 0)
 			continue;
 		if (!record_parse(line + headlen, r))
 			log_warnx(
@@ -102,6 +110,8 @@ sign_offline(struct session *s, const struct identity *id)
 	print_request(&q);
 	if (!read_admission(&q, &admission))
 		return 1;
+	/* The rest of a paste must not reach the shell. */
+	(void)tcflush(STDIN_FILENO, TCIFLUSH);
 	return records_publish(&s->proxy, &admission, 1, false, NULL);
 }
 
