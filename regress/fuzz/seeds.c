@@ -442,6 +442,8 @@ main(int argc, char **argv)
 	tcp_paths();
 	texts();
 	http_requests();
+	TEXT("direct_lookup", "\0\0\x81\x80\0\1\0\1\0\0\0\0\1h\0\0\1\0\1"
+			      "\xc0\x0c\0\1\0\1\0\0\0\0\0\4\xc0\0\2\1");
 	netlinks();
 	events();
 	return 0;

@@ -438,6 +438,7 @@ start_in_sandbox(void)
 	if (g.rules != NULL)
 		mesh_restore_rules(g.mesh, g.rules, g.conf.rules_len);
 	free(g.rules);
+	resolver_set_routes(&g.conf.ranges);
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||
 	    resolver_start(g.base, g.resolver, on_resolved) == -1 ||
 	    (g.relay != -1 && relay_start(g.base, g.relay, on_relay) == -1) ||

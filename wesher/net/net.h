@@ -362,6 +362,8 @@ typedef void resolver_fn(
 /* Pass the resolver's answers to fn. Returns 0, or -1 (errno). */
 int resolver_start(struct event_base *base, int sock, resolver_fn *fn);
 void resolver_stop(void);
+/* With an exit node, names that fail are also looked up outside the tunnel. */
+void resolver_set_routes(const struct route_options *r);
 
 /* Resolve a name or a literal address. fn is called later with this target. It
  * is never called if memory is short or the lookup times out. */

@@ -54,6 +54,8 @@ size_t resolved_parse(const char *reply, struct ipaddr *out, size_t max);
 struct resolver_question {
 	unsigned target;
 	char name[256];
+	bool has_kill_switch;
+	struct ipaddr nameserver; /* --dns; len 0: none */
 };
 
 struct resolver_answer {
@@ -62,6 +64,25 @@ struct resolver_answer {
 	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
 	char why[80]; /* the reason, if n is 0 */
 };
+
+/* direct_lookup.c */
+
+/* Add the addresses of a name to a, from the nameservers behind the local stub resolver and
+ * from `nameserver`. This blocks for a few seconds. */
+void direct_lookup(const char *name, const struct ipaddr *nameserver,
+    struct resolver_answer *a);
+
+struct direct_query {
+	uint8_t addrlen, b[512];
+	size_t len;
+};
+
+/* Make a query with id 0 for addresses of that length; false for an invalid name. */
+bool
+direct_query_make(struct direct_query *q, const char *name, uint8_t addrlen);
+/* Add the addresses of a reply to a. Returns false for an error or any other message. */
+bool direct_reply_parse(const struct direct_query *q, const uint8_t *b,
+    size_t len, struct resolver_answer *a);
 
 /* stream_limit.c */
 

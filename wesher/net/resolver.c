@@ -10,6 +10,7 @@
 
 static struct event_base *event_base;
 static resolver_fn *answer_to;
+static struct resolver_question defaults;
 static void on_answer(void);
 static struct subprocess resolver = {.sock = -1, .receive = on_answer};
 
@@ -44,12 +45,13 @@ on_local_answer(evutil_socket_t fd, short what, void *arg)
 void
 resolver_ask(unsigned target, const char *name)
 {
-	struct resolver_question q = {.target = target};
+	struct resolver_question q = defaults;
 	struct resolver_answer *a;
 	struct timeval zero = {0};
 	struct ipaddr ip;
 	bool is_literal = ipaddr_parse(name, &ip) == 0;
 
+	q.target = target;
 	strlcpy(q.name, name, sizeof(q.name));
 	if (!is_literal &&
 	    send(resolver.sock, &q, sizeof(q), MSG_DONTWAIT | MSG_NOSIGNAL) ==
@@ -79,4 +81,11 @@ void
 resolver_stop(void)
 {
 	subprocess_close(&resolver);
+}
+
+void
+resolver_set_routes(const struct route_options *r)
+{
+	defaults.has_kill_switch = r->uses_exit_node;
+	defaults.nameserver = r->dns;
 }

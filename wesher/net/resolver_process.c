@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -32,6 +33,8 @@
 
 #define COUNT(a)	 (sizeof(a) / sizeof((a)[0]))
 #define LOOKUP_TIMEOUT_S 100 /* the time for one lookup */
+#define STUB_TIMEOUT_S	 20 /* the same behind a kill switch */
+#define STUB_WAIT_MS	 2000 /* until a name is also asked outside the tunnel */
 #define PROCESSES_MAX	 200 /* RLIMIT_NPROC, which counts the whole uid */
 
 #ifndef SANDBOX_NO
@@ -305,21 +308,59 @@ send_fork_error(int sock, const struct resolver_question *q, int error)
 	(void)send(sock, &a, sizeof(a), MSG_NOSIGNAL);
 }
 
-static _Noreturn void
-lookup_main(int sock, const struct resolver_question *q)
+static void
+begin_lookup(int sock, const struct resolver_question *q)
 {
-	struct resolver_answer a = {.target = q->target};
 	int err;
 
-	(void)alarm(LOOKUP_TIMEOUT_S);
 	(void)rlimit_set(RLIMIT_NPROC, 0);
 	if ((err = confine_lookup()) != 0) {
 		send_fork_error(sock, q, -err);
 		_exit(1);
 	}
+}
+
+static _Noreturn void
+lookup_main(int sock, const struct resolver_question *q)
+{
+	struct resolver_answer a = {.target = q->target};
+
+	begin_lookup(sock, q);
+	(void)alarm(q->has_kill_switch ? STUB_TIMEOUT_S : LOOKUP_TIMEOUT_S);
 	resolve(q->name, fopen("/etc/hosts", "re"), &a);
 	if (a.n == 0)
 		blame_unreadable_file(&a);
+	(void)send(sock, &a, sizeof(a), MSG_NOSIGNAL);
+	_exit(0);
+}
+
+/* Behind the kill switch, a stub resolver can take minutes to fail. So the ordinary lookup
+ * runs in a child, and the direct one does not wait for its end. */
+static _Noreturn void
+lookup_with_fallback_main(int sock, const struct resolver_question *q)
+{
+	struct resolver_answer a = {
+	    .target = q->target, .why = "no nameserver answers"};
+	struct pollfd child = {.events = POLLIN};
+	int sv[2];
+	pid_t pid;
+
+	if (seqpacket_pair(sv) == -1 || (pid = fork()) == -1)
+		lookup_main(sock, q);
+	if (pid == 0) {
+		close(sock);
+		lookup_main(sv[1], q);
+	}
+	close(sv[1]);
+	child.fd = sv[0];
+	begin_lookup(sock, q);
+	(void)alarm(LOOKUP_TIMEOUT_S);
+	if (poll(&child, 1, STUB_WAIT_MS) == 1)
+		(void)recv(child.fd, &a, sizeof(a), 0);
+	if (a.n == 0)
+		direct_lookup(q->name, &q->nameserver, &a);
+	if (a.n == 0 && poll(&child, 1, -1) == 1)
+		(void)recv(child.fd, &a, sizeof(a), 0);
 	(void)send(sock, &a, sizeof(a), MSG_NOSIGNAL);
 	_exit(0);
 }
@@ -335,7 +376,9 @@ serve_questions(int sock)
 		return;
 	while (recv(sock, &q, sizeof(q), 0) == (ssize_t)sizeof(q)) {
 		q.name[sizeof(q.name) - 1] = '\0';
-		if ((pid = fork()) == 0)
+		if ((pid = fork()) == 0 && q.has_kill_switch)
+			lookup_with_fallback_main(sock, &q);
+		if (pid == 0)
 			lookup_main(sock, &q);
 		if (pid == -1)
 			send_fork_error(sock, &q, errno);
