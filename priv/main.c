@@ -116,7 +116,7 @@ start_routes_and_table(struct priv *p, bool created)
 	    err = nftables_open(pol->interface, has_table || pol->admins.n > 0);
 	const bool filtered = nftables_counter(NFT_BLOCKED, &p->table.blocked);
 
-	if (pol->ranges.n > 0 || filters) {
+	if (pol->ranges.n > 0 || filters || policy_is_dual_stack(&p->env)) {
 		p->env.adopted_self = rtnl_addr_get(p->env.ifindex);
 		(void)rtnl_host_get(p->env.ifindex, &p->env.host);
 	}
