@@ -28,7 +28,7 @@ enforce() { # VERSION NAME...
 address_of() { # HOST|ADDR
 	case $1 in
 	*[.:]*) echo "$1" ;;
-	*) on "$1" ip -o addr show dev $IF scope global | sed 's/.*inet6\? \([^/]*\).*/\1/' ;;
+	*) on "$1" ip -o addr show dev $IF scope global | sed 's/.*inet6\? \([^/]*\).*/\1/; q' ;;
 	esac
 }
 

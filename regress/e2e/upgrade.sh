@@ -105,7 +105,7 @@ stored() { # NAME
 	on "$1" "$WESHER" key
 	on "$1" wg show $IF public-key
 	on "$1" wg show $IF allowed-ips | sort
-	on "$1" ip -o addr show $IF | awk '/scope global/ { print $4 }'
+	on "$1" ip -o addr show $IF | awk '/scope global/ { print $4; exit }'
 	on "$1" ip -o link show $IF | grep -o 'mtu [0-9]*'
 	sort "$DIR/$1/etc/hosts"
 	status_of "$1" "$STORED"' , .addr, .overlay_addr, .attempt,

@@ -187,6 +187,10 @@ static void
 routers(void **state)
 {
 	(void)state;
+	assert_true(compiles("network all 0.0.0.0/0 internet via a\n"));
+	assert_true(routes("a", "::/0"));
+	assert_false(routes("b", "::/0"));
+	assert_true(routes("b", "2001:db8:75::/64"));
 	assert_true(compiles("network site 10.1.0.0/16 via a\n"
 			     "network site 10.1.5.0/24 via b, c\n"
 			     "network all 0.0.0.0/0 via vps\n"));
