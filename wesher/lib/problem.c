@@ -56,7 +56,8 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
     [PROBLEM_STATE_NOT_SAVED] = {.name = "state_not_saved", .remedy =
 	"Check that the disk of /var/lib/wesher is writable and has free space."},
     [PROBLEM_FORWARDING_OFF] = {.name = "forwarding_off", .remedy =
-	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1."},
+	"On that host, set net.ipv4.ip_forward (or net.ipv6.conf.all.forwarding) to 1. "
+	"For IPv6, first change accept_ra from 1 to 2."},
     [PROBLEM_FORWARD_FIREWALL] = {.name = "forward_firewall", .remedy =
 	"On that host, let packets from and to wesher's interface pass the chain FORWARD.",
 	.warns = true},
