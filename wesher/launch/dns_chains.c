@@ -199,7 +199,8 @@ static bool
 has_direct_nameserver(const struct policy *pol)
 {
 	return pol->ranges.dns.len == pol->overlay.ip.len &&
-	       !ipaddr_is_loopback(&pol->ranges.dns) && can_clear_flags();
+	       !ipaddr_is_loopback(&pol->ranges.dns) &&
+	       (pol->dns_port == 0 || can_clear_flags());
 }
 
 static void
@@ -222,7 +223,8 @@ bypass_stopped_forwarder(struct nft *n, const struct policy *pol)
 
 	for (i = 0; i < sizeof(transports); i++) {
 		rule_for_service(n, pol, transports[i]);
-		match_flag(n, READY_SET, false);
+		if (pol->dns_port != 0)
+			match_flag(n, READY_SET, false);
 		load_value(n, NFT_REG_1, to->b, to->len);
 		translate_destination(n, to->len);
 	}
@@ -244,7 +246,7 @@ serve_members(struct nft *n, const struct policy *pol)
 	nft_chain(n, "dns_service", "nat", NF_INET_PRE_ROUTING, DSTNAT - 20);
 	if (has_direct_nameserver(pol))
 		bypass_stopped_forwarder(n, pol);
-	for (i = 0; i < sizeof(transports); i++) {
+	for (i = 0; pol->dns_port != 0 && i < sizeof(transports); i++) {
 		rule_for_service(n, pol, transports[i]);
 		load_value(n, NFT_REG_1, &(uint16_t){htons(pol->dns_port)}, 2);
 		nft_expr(n, "redir");
@@ -444,9 +446,10 @@ dns_chains(struct nft *n, const struct policy *pol, uid_t user)
 	if (pol->dns_port != 0 &&
 	    (r->uses_exit_node || has_direct_nameserver(pol)))
 		track_readiness(n, pol, user);
-	if (pol->dns_port != 0 && (r->is_exit_node || r->is_gateway)) {
+	if ((pol->dns_port != 0 || r->dns.len != 0) &&
+	    (r->is_exit_node || r->is_gateway)) {
 		serve_members(n, pol);
-		if (can_clear_flags())
+		if (pol->dns_port != 0 && can_clear_flags())
 			detect_firewall(n, pol, user);
 	}
 	if (r->uses_exit_node && (pol->dns_port != 0 || r->dns.len != 0))
