@@ -148,6 +148,20 @@ warn_ipv6_forwarding(struct routes *routes)
 	routes->own.warned_ipv6 = true;
 }
 
+/* The kernel discards such packets before nftables could refuse them. */
+static void
+warn_gateway_without_ipv6(struct routes *routes)
+{
+	const bool drops = routes->state->devices.n > 0 &&
+			   routes->addrs->underlay.net.lacks_ipv6;
+
+	if (drops && !routes->own.warned_no_ipv6)
+		log_warnx(
+		    "IPv6 connections of devices time out: this gateway %s",
+		    WHY_NO_IPV6);
+	routes->own.warned_no_ipv6 = drops;
+}
+
 /* Translate an address of this host to the one by which the members reach it. Returns
  * false if no prefix of the offer leads to it. */
 static bool
@@ -229,6 +243,7 @@ own_offer_update(struct routes *routes)
 		    sysctl);
 	o->warned = sysctl != NULL;
 	warn_ipv6_forwarding(routes);
+	warn_gateway_without_ipv6(routes);
 	warn_missing_routes(routes);
 	if (o->b == NULL && (o->b = malloc(OFFER_BYTES_MAX)) == NULL)
 		fatalx("out of memory");

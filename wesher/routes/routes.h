@@ -201,6 +201,7 @@ struct own_offer {
 	int64_t chosen_until; /* a member has said that it uses this router */
 	bool warned; /* it was logged that forwarding is off */
 	bool warned_ipv6; /* the same for IPv6 in an IPv4 mesh */
+	bool warned_no_ipv6; /* and for a gateway without IPv6 */
 };
 
 /* The advertised networks, then 0.0.0.0/0 on an exit node, ::/0 if that can carry
