@@ -625,3 +625,10 @@ kernel_route(
 	memcpy(key, q->w.key, WG_KEY_LEN);
 	return true;
 }
+
+/* No simulated host uses an exit node. */
+void
+subnets_follow_exit_node(struct priv *priv)
+{
+	(void)priv;
+}
