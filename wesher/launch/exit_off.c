@@ -22,7 +22,7 @@ static size_t nguarded;
 static void
 keep(struct exit_path *p, struct ipnet net)
 {
-	if (net.bits == 0)
+	if (net.bits <= global_unicast.bits)
 		return;
 	if ((p->kept = reallocarray(p->kept, p->nkept + 1, sizeof(net))) ==
 	    NULL)
@@ -91,7 +91,7 @@ find_path(const char *interface, struct ipaddr expected)
 	return p;
 }
 
-/* Add or delete a default route of the exit node's table in both families: the one to
+/* Add or delete the exit node's route to the internet in both families: the one to
  * ifindex, or with 0 the blocking one. */
 static void
 change_default(const char *interface, uint16_t type, uint32_t ifindex)
@@ -105,9 +105,13 @@ change_default(const char *interface, uint16_t type, uint32_t ifindex)
 
 	for (i = 0; i < sizeof(families); i++) {
 		m.rtm_family = families[i];
+		m.rtm_dst_len = m.rtm_family == AF_INET6 ? global_unicast.bits
+							 : 0;
 		netlink_begin(&r, type, type == RTM_NEWROUTE ? NLM_F_CREATE : 0,
 		    &m, sizeof(m));
 		netlink_put(&r, RTA_TABLE, &table, sizeof(table));
+		if (m.rtm_family == AF_INET6)
+			netlink_put(&r, RTA_DST, global_unicast.ip.b, 16);
 		if (ifindex != 0)
 			netlink_put(&r, RTA_OIF, &ifindex, sizeof(ifindex));
 		else
