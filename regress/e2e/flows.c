@@ -74,9 +74,9 @@ host_named(const char *name)
 static void
 open_socket(int i)
 {
-	const struct sockaddr_in at = {.sin_family = AF_INET,
-	    .sin_port = htons(i < PORTS ? FIRST_PORT + i : 0)};
-	const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+	const struct sockaddr_in6 at = {.sin6_family = AF_INET6,
+	    .sin6_port = htons(i < PORTS ? FIRST_PORT + i : 0)};
+	const int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_NONBLOCK, 0);
 
 	if (fd == -1 ||
 	    bind(fd, (const struct sockaddr *)&at, sizeof(at)) == -1)
@@ -88,19 +88,21 @@ static void
 send_round(const char *targets, int fd)
 {
 	struct datagram d = {.sent = now()};
-	struct sockaddr_in to = {.sin_family = AF_INET};
+	struct sockaddr_in6 to = {.sin6_family = AF_INET6};
 	FILE *in = fopen(targets, "r");
-	char addr[INET_ADDRSTRLEN];
+	char addr[INET6_ADDRSTRLEN], mapped[2 * INET6_ADDRSTRLEN];
 
 	if (in == NULL)
 		return;
 	memset(d.mark, MARK, sizeof(d.mark));
 	(void)snprintf(d.from, sizeof(d.from), "%s", self);
-	while (fscanf(in, "%15s %15s", d.to, addr) == 2) {
-		if (inet_pton(AF_INET, addr, &to.sin_addr) != 1)
-			errx(1, "%s is no IPv4 address", addr);
+	while (fscanf(in, "%15s %45s", d.to, addr) == 2) {
+		(void)snprintf(mapped, sizeof(mapped), "%s%s",
+		    strchr(addr, ':') != NULL ? "" : "::ffff:", addr);
+		if (inet_pton(AF_INET6, mapped, &to.sin6_addr) != 1)
+			errx(1, "%s is no address", addr);
 		for (d.port = 0; d.port < PORTS; d.port++) {
-			to.sin_port = htons(FIRST_PORT + d.port);
+			to.sin6_port = htons(FIRST_PORT + d.port);
 			(void)sendto(fd, &d, sizeof(d), 0,
 			    (struct sockaddr *)&to, sizeof(to));
 		}
@@ -111,7 +113,7 @@ send_round(const char *targets, int fd)
 static void
 receive(int i)
 {
-	struct sockaddr_in from;
+	struct sockaddr_in6 from;
 	socklen_t len = sizeof(from);
 	struct datagram d;
 

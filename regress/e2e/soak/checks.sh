@@ -59,7 +59,7 @@ holds() { # DESC COMMAND...
 
 # The marked datagrams are rightly readable in the LAN, and between an exit node and the site.
 # A router that lacks its table does not masquerade. The answers of nas then go to box, which
-# drops them.
+# drops them. No DNS query may reach a router from its LAN.
 sniffers_begin() {
 	for sb_gateway in $GATEWAYS; do
 		on "$sb_gateway" nft -f - <<END
@@ -68,6 +68,7 @@ table ip sniffer {
 	chain in {
 		type filter hook prerouting priority -300
 		ip saddr $NAS ip daddr 10.0.0.0/8 drop
+		iifname eth1 udp dport 53 add @readable { ip saddr . ip daddr }
 		ip saddr { $SITE, $NAS } accept
 		iifname { br0, beyond } ip daddr $SITE accept
 		ip saddr $LAN ip daddr $NAS accept
@@ -147,7 +148,7 @@ note_usage() {
 
 has_all_names() { # NAME
 	while read -r han_name _; do
-		case " nas site $EXPELLED" in *" $han_name "*) continue ;; esac
+		case " nas nas6 site site6 $EXPELLED" in *" $han_name "*) continue ;; esac
 		has_hosts_line "$1" "$han_name" || return
 	done <"$DIR/$1.targets"
 }

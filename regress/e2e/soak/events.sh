@@ -133,12 +133,12 @@ event_rules() { # NAME
 	cat >"$DIR/mesh.rules" <<END
 version $VERSION
 group staff pub1 pub2 laptop old phone
-network lan $LAN via home
+network lan $LAN $LAN6 via home
 network outside internet
 pass from any to any udp 7001
 pass from $CHOSEN to any udp 7003
 pass from @staff to @lan udp 7001
-pass from laptop to @outside udp 7001
+pass from laptop to @outside udp 53,7001
 END
 	signs_at "$1" rules apply "$DIR/mesh.rules" >>"$DIR/commands.log"
 }

@@ -18,15 +18,17 @@ function has(list, word) {
 function is_allowed(from, to, port) {
 	if (has(expelled, from) || has(expelled, to))
 		return 0
-	if (to == "nas")
+	if (to == "names")
+		return 1
+	if (to ~ /^nas/)
 		return port == 7001 && from !~ /^web-/
-	if (to == "site")
+	if (to ~ /^site/)
 		return port == 7001
 	return port == 7001 || (port == 7003 && from == chosen)
 }
 
 function is_reachable(from, to) {
-	if (has(away, from) || has(away, to) || (to == "nas" && has(away, "home")))
+	if (has(away, from) || has(away, to) || (to ~ /^nas/ && has(away, "home")))
 		return 0
 	return !((from == "phone" || to == "phone") && has(away, "pub2"))
 }
@@ -37,6 +39,10 @@ function is_excused(from, to, port) {
 	if (port == 7003 && has(unsettled, from ":7003"))
 		return 1
 	return port != 7002 && (has(unsettled, from) || has(unsettled, to))
+}
+
+BEGIN {
+	flows["laptop names 53"] = flows["phone names 53"] = 1
 }
 
 FILENAME ~ /\.targets$/ {

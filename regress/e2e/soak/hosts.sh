@@ -9,6 +9,7 @@
 MEMBERS="pub1 pub2 home laptop old web-1 web"
 GATEWAYS="sw box cafe hotel cell office cloud"
 LAN=192.168.11.0/24 NAS=192.168.11.10 SITE=192.0.2.80
+LAN6=fd00:11::/64 NAS6=fd00:11::10 SITE6=2001:db8:2::80
 LAPTOP_AT=12 # the network of a router
 OLD_RUNS=$INSTALLED # the program of the host old, which is upgraded and goes back
 WEB_NUMBER=2 # the machine web is built anew, as web-3 and so on
@@ -22,9 +23,16 @@ network_begin() {
 	router_add office 15 $SUBNET.15 restricted
 	router_add cloud 16 $SUBNET.16 symmetric
 	wire_add beyond # the other side of a partition
-	lan_add br1 192.0.2.254/24
+	lan_add br1 192.0.2.254/24 2001:db8:2::fe/64
+	addr_add sw br0 2001:db8::fe/64
 	machine_add site br1 $SITE/24 192.0.2.254
+	addr_add site eth0 $SITE6/64
+	gateway site 2001:db8:2::fe
+	echo "site.example $SITE" >"$DIR/zone"
+	on_exec site "$O/e2e/names" $SITE "$DIR/zone" >/dev/null 2>&1 &
+	PIDS="$PIDS $!"
 	inner_add nas 11 10
+	addr_add nas eth0 $NAS6/64
 	inner_add phone 14 2
 	# sw answers ARP on both sides, and a host must not keep a wrong answer.
 	on sw ip link set br0 address 02:00:00:00:00:fe
@@ -49,6 +57,16 @@ place_of() { # MACHINE
 	esac
 }
 
+routes_both_families() { # NAME IPV6-ADDR/LEN
+	addr_add "$1" eth0 "$2"
+	forwarding "$1" 1
+	on "$1" sh -c 'echo 1 >/proc/sys/net/ipv6/conf/all/forwarding'
+}
+
+set_nameserver() { # NAME ADDR
+	printf '%s\n' "nameserver $2" "options timeout:2 attempts:1" >"$DIR/$1/etc/resolv.conf"
+}
+
 # A machine keeps its Ethernet address, which its neighbours remember.
 connect() { # NAME
 	place_of "$1"
@@ -58,7 +76,13 @@ connect() { # NAME
 	    ip addr add $NET.$NUMBER/24 dev eth0
 	    ip route add default via $NET.254
 	    hostname $NAME"
-	case $1 in pub? | home) forwarding "$1" 1 ;; esac
+	case $1 in
+	pub?)
+		routes_both_families "$1" 2001:db8::$NUMBER/64
+		gateway "$1" 2001:db8::fe
+		;;
+	home) routes_both_families home fd00:11::2/64 ;;
+	esac
 	firewall_load "$1"
 }
 
@@ -73,6 +97,7 @@ table inet filter {
 		iifname { lo, $IF } accept
 		udp dport { 7946, 51820, 51900-51949, 61000-65499 } accept
 		tcp dport 7946 accept
+		icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
 	}
 }
 END
@@ -86,6 +111,10 @@ machine_new() { # NAME
 	ln -s disk/etc disk/lib "$DIR/$1"
 	ns_add "$1"
 	connect "$1"
+	case $1 in
+	pub?) set_nameserver "$1" $SITE ;;
+	laptop) set_nameserver laptop 192.0.2.53 ;; # Nothing is there.
+	esac
 	install -m 600 "$DIR/mesh.psk" "$DIR/$1/etc/"
 }
 
@@ -124,10 +153,10 @@ daemon_start() { # NAME
 	pub1) set -- "$1" --relay 51900-51949 --advertise-exit-node "$ADMIN_KEY" ;;
 	pub2)
 		set -- "$1" --relay 51900-51949 --advertise-exit-node --gateway \
-		    --accept-routes home=$LAN
+		    --accept-routes home=$LAN,home=$LAN6
 		;;
-	home) set -- "$1" --advertise-routes $LAN ;;
-	laptop) set -- "$1" --accept-routes home=$LAN --exit-node pub1,pub2 ;;
+	home) set -- "$1" --advertise-routes $LAN,$LAN6 ;;
+	laptop) set -- "$1" --accept-routes home=$LAN,home=$LAN6 --exit-node pub1,pub2 ;;
 	*) set -- "$1" --accept-routes $LAN ;;
 	esac
 	[ "$1" = pub1 ] || set -- "$@" --invitation-file /etc/token
@@ -141,6 +170,10 @@ flows_start() { # NAME
 	name_of "$1"
 	on_exec "$1" "$O/e2e/flows" "$NAME" "$DIR/$1.targets" "$DIR/$1.flows" \
 	    "$FLOW_INTERVAL" 2>>"$DIR/flows.log" &
+	PIDS="$PIDS $!"
+	case $1 in laptop | phone) ;; *) return 0 ;; esac
+	on_exec "$1" sh "$E2E/soak/lookups.sh" "$1" "$DIR/$1-names.flows" \
+	    site.example $SITE pub2.internal "$(sed -n 's/^pub2 //p' "$DIR/targets")" &
 	PIDS="$PIDS $!"
 }
 
@@ -156,7 +189,8 @@ write_targets() {
 		{
 			grep -v "^$NAME " "$DIR/targets"
 			case $wt_host in pub1 | home) ;; *) echo "nas $NAS" ;; esac
-			[ "$wt_host" != laptop ] || echo "site $SITE"
+			case $wt_host in pub2 | laptop | phone) echo "nas6 $NAS6" ;; esac
+			[ "$wt_host" != laptop ] || printf '%s\n' "site $SITE" "site6 $SITE6"
 		} >"$DIR/targets.new"
 		mv "$DIR/targets.new" "$DIR/$wt_host.targets"
 	done
@@ -176,7 +210,8 @@ all_know() { # NAME: each other member has its name, and it has theirs
 
 phone_begin() {
 	signs_at pub2 device add phone >"$DIR/phone.conf" || return
-	PHONE=$(sed -n 's,^Address = \(.*\)/32,\1,p' "$DIR/phone.conf")
+	PHONE=$(sed -n 's,^Address = \(.*\)/32.*,\1,p' "$DIR/phone.conf")
+	set_nameserver phone "$(sed -n 's/^DNS = \([^,]*\).*/\1/p' "$DIR/phone.conf")"
 	device_up phone "$DIR/phone.conf"
 }
 
