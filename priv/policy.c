@@ -33,7 +33,7 @@ is_or_was_peer_addr(struct policy_env *e, const struct ipaddr *a)
 
 /* Does the host need the address outside of the overlay? */
 static int
-check_host(struct policy_env *e, const struct ipaddr *a)
+check_host(struct policy_env *e, const struct ipaddr *a, bool may_be_nameserver)
 {
 	const struct rtnl_host *h = &e->host;
 	bool near = false;
@@ -47,7 +47,8 @@ check_host(struct policy_env *e, const struct ipaddr *a)
 		near = near || (h->own[i].net.bits > e->pol->overlay.bits &&
 				   ipnet_contains(&h->own[i].net, a));
 	}
-	if (ipaddr_in(a, h->gw, h->ngw) || ipaddr_in(a, e->dns, e->ndns) ||
+	if (ipaddr_in(a, h->gw, h->ngw) ||
+	    (!may_be_nameserver && ipaddr_in(a, e->dns, e->ndns)) ||
 	    peers_by_endpoint(&e->peers, a) != NULL)
 		return -ENOTUNIQ;
 	/* A member keeps its address even if a LAN later overlaps it. Otherwise
@@ -90,7 +91,7 @@ policy_self(struct policy_env *e, const char *name, size_t len,
 	 * gossip process repeats SELF just to change the port. */
 	if (ipaddr_eq(out, &e->self))
 		return 0;
-	err = check_host(e, out);
+	err = check_host(e, out, false);
 	host = ipnet_host(out);
 	/* The address would hide a host in an accepted prefix from the members. */
 	if (err == 0 && e->pol->overlay_addr.len == 0 &&
@@ -104,12 +105,17 @@ policy_vacant(struct policy_env *e, const struct ipaddr *a)
 {
 	if (!check_overlay_host(&e->pol->overlay, a))
 		return -EADDRNOTAVAIL;
-	return ipaddr_eq(a, &e->self) ? -EEXIST : check_host(e, a);
+	return ipaddr_eq(a, &e->self) ? -EEXIST : check_host(e, a, false);
 }
 
 static int
 check_addr(struct policy_env *e, struct want *w)
 {
+	/* Nobody can aim at an address that follows from a name of the administrator's choice. */
+	const bool is_signed = w->is_admitted &&
+			       w->chain.admission.kind != RECORD_BY_TICKET &&
+			       w->w.addr.len == 0 && w->attempt == 0;
+
 	if (w->w.addr.len != 0 && !e->pol->allow_static)
 		return -EPERM;
 	if (!resolve_overlay_addr(
@@ -117,7 +123,7 @@ check_addr(struct policy_env *e, struct want *w)
 		return -EADDRNOTAVAIL;
 	if (ipaddr_eq(&w->w.addr, &e->self))
 		return -EEXIST;
-	return check_host(e, &w->w.addr);
+	return check_host(e, &w->w.addr, is_signed);
 }
 
 /* An adopted peer has no name yet, so it matches any name. */

@@ -61,7 +61,8 @@ priv_reason(int err)
 	    {EADDRINUSE, "another key holds the address"},
 	    {ESTALE, "the key to be replaced is another name's"},
 	    {EAGAIN, "the address changed hands less than 180 s ago"},
-	    {ENOTUNIQ, "this host uses the address itself"},
+	    {ENOTUNIQ, "this host uses the address itself, or as its gateway "
+		       "or nameserver"},
 	    {EXDEV, "this host reaches the address by another interface"},
 	    {EKEYREJECTED, "the key is zero, invalid or that of this host"},
 	    {EDESTADDRREQ, "the endpoint is not a usable address"},

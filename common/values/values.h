@@ -214,6 +214,8 @@ void overlay_addr(const struct ipnet *net, const char *name, size_t namelen,
  * address. */
 struct ipaddr overlay_ipv6(const struct ipaddr *a);
 
+#define DNS_PORT 53
+
 /* Where exit nodes and gateways answer DNS queries, in a mesh with addresses of that
  * length. Both addresses are from the ranges for benchmarks, which nobody routes. */
 static inline struct ipaddr

@@ -10,8 +10,6 @@
 
 #include "common/values/values.h"
 
-#define DNS_PORT 53
-
 /* dns.c: the side of the gossip process. */
 
 struct dns_config {
@@ -30,7 +28,8 @@ enum dns_fault {
 	DNS_SERVICE_SILENT =
 	    0x02, /* the exit node's forwarder does not answer */
 	DNS_UPSTREAM_SILENT = 0x04, /* no nameserver answers */
-	DNS_FIREWALLED = 0x08 /* a firewall here drops the members' queries */
+	DNS_FIREWALLED = 0x08, /* a firewall here drops the members' queries */
+	DNS_LOOP = 0x10 /* the nameserver sends its own queries here */
 };
 
 /* Start the processes, and close the sockets. Returns 0, or -1 and sets errno. */

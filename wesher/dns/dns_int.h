@@ -101,6 +101,7 @@ struct dns_upstream {
 	int64_t host_expires;
 	struct ipaddr last_good; /* the one of them that has answered last */
 	unsigned failures; /* consecutive queries without any answer */
+	bool has_loop; /* since the last answer */
 	int probe; /* the socket of the last probe, or -1 */
 	unsigned lost_probes;
 	int64_t probe_at, tick_at;

@@ -177,9 +177,12 @@ ask_next_server(struct slot *s)
 
 	while (x->asked < x->servers.n) {
 		to = &x->servers.v[x->asked++];
-		if (ask_server(s, to,
-			x->asked < x->servers.n ? SERVER_TIMEOUT
-						: LAST_SERVER_TIMEOUT))
+		/* A query must not return to the member that it came from. */
+		if (ipaddr_eq(&to->addr, &s->from) && !conf->uses_exit_node)
+			upstream.has_loop = true;
+		else if (ask_server(s, to,
+			     x->asked < x->servers.n ? SERVER_TIMEOUT
+						     : LAST_SERVER_TIMEOUT))
 			return;
 	}
 	if (x->held_len > 0) {

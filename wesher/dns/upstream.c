@@ -124,6 +124,7 @@ void
 dns_upstream_answered(struct dns_upstream *u, const struct dns_server *s)
 {
 	u->failures = 0;
+	u->has_loop = false;
 	if (dns_is_service(s))
 		u->lost_probes = 0;
 	else
@@ -181,6 +182,7 @@ dns_upstream_tick(struct dns_upstream *u, int64_t now)
 	}
 	*u->shared->faults =
 	    (service_is_silent(u) ? DNS_SERVICE_SILENT : 0) |
+	    (u->has_loop ? DNS_LOOP : 0) |
 	    (u->failures == FAILURES_MAX ? DNS_UPSTREAM_SILENT : 0);
 	return u->tick_at;
 }

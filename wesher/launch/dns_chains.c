@@ -2,6 +2,8 @@
  * The nftables chains that redirect DNS queries: man/dns.md, How it works. resolv.conf is
  * not changed, so this works with every resolver and leaves nothing to undo after a crash.
  */
+#include <string.h>
+
 #include "wesher/dns/dns.h"
 #include "wesher/launch/launch_int.h"
 
@@ -14,6 +16,7 @@
 #define DROPPED_TIMEOUT_MS (120 * 1000)
 #define TYPE_NFPROTO	   2 /* nft(8) prints the elements by this type. */
 
+#define CONTAINERS_CHAIN  "dns_containers"
 #define AFTER_FIREWALLS	  1000000
 #define UDP_LENGTH_OFFSET 4
 #define UDP_HEADER_LEN	  8
@@ -32,12 +35,54 @@ match_destination(struct nft *n, const struct ipaddr *a)
 	nft_cmp(n, NFT_CMP_EQ, a->b, a->len);
 }
 
+static void
+accept_links_named(struct nft *n, const char *c, const char *prefix)
+{
+	nft_rule(n, c);
+	nft_load(n, "meta", OIF);
+	nft_cmp(n, NFT_CMP_EQ, prefix, strlen(prefix));
+	accept_packet(n);
+}
+
+/* Accept queries for this host's containers. An uplink can be a bridge too, so a network of
+ * Docker Compose needs both its usual name, "br-" and a hexadecimal id, and its usual addresses. */
+static void
+containers_chain(struct nft *n)
+{
+	static const struct ipnet docker_pool = {{4, {172, 16}}, 12};
+	const char *digit;
+
+	nft_chain(n, "dns_compose", NULL, 0, 0);
+	for (digit = "0123456789abcdef"; *digit != '\0'; digit++)
+		accept_links_named(
+		    n, "dns_compose", (char[]){'b', 'r', '-', *digit, '\0'});
+	nft_chain(n, CONTAINERS_CHAIN, NULL, 0, 0);
+	accept_links_named(n, CONTAINERS_CHAIN, "docker");
+	accept_links_named(n, CONTAINERS_CHAIN, "podman");
+	rule_for_nets(n, CONTAINERS_CHAIN, true, &docker_pool, 1);
+	nft_verdict(n, NFT_JUMP, "dns_compose");
+}
+
+static void
+accept_container_queries(struct nft *n, const char *c)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof(transports); i++) {
+		nft_rule(n, c);
+		nft_match_port(n, transports[i], true, dns_port);
+		nft_verdict(n, NFT_JUMP, CONTAINERS_CHAIN);
+	}
+}
+
 void
 kill_switch_dns(struct nft *n, const char *c, const struct policy *pol)
 {
 	const struct ipaddr *dns = &pol->ranges.dns;
 	size_t i;
 
+	containers_chain(n);
+	accept_container_queries(n, c);
 	/*
 	 * The output hook still sees the interface from before the redirection.
 	 * A query that is addressed to a private nameserver anyway is not
@@ -336,6 +381,7 @@ redirect_own_queries(struct nft *n, const struct policy *pol, uid_t user)
 	match_user(n, user);
 	accept_packet(n);
 	accept_mesh_queries(n, c, pol, true);
+	accept_container_queries(n, c);
 	if (pol->ranges.dns.len != 0) {
 		nft_rule(n, c);
 		if (pol->dns_port != 0)
@@ -380,8 +426,8 @@ redirect_forwarded_queries(struct nft *n, const struct policy *pol)
 	accept_packet(n);
 	if (kernel_tells_link_kinds())
 		accept_bridged_queries(n, c);
+	accept_mesh_queries(n, c, pol, false);
 	if (pol->ranges.dns.len == 0) {
-		accept_mesh_queries(n, c, pol, false);
 		nft_rule(n, c);
 		match_flag(n, READY_SET, false);
 		accept_packet(n);

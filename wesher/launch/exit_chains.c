@@ -139,7 +139,7 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	    sizeof(private_nets6) / sizeof(private_nets6[0]));
 	accept_packet(n);
 	/* When the exit node stops carrying IPv6, open connections find the default route:
- * those from the overlay address, and further down the forwarded ones. */
+	 * those from the overlay address, and further down the forwarded ones. */
 	rule_for_nets(n, c, false, &overlay6, 1);
 	nft_verdict(n, NFT_GOTO, "refuse");
 	kill_switch_exemptions(n, c, pol);

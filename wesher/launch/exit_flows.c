@@ -266,21 +266,52 @@ end_flow(struct netlink_data d, void *arg)
 		s->survivors.has_bound_socket = true;
 }
 
+static void
+each_flow(void (*visit)(struct netlink_data, void *), void *arg)
+{
+	struct netlink_request r;
+
+	netlink_begin(&r, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET,
+	    NLM_F_DUMP, &(struct nfgenmsg){0}, sizeof(struct nfgenmsg));
+	(void)netlink_send(NETLINK_NETFILTER, &r, visit, arg);
+}
+
+static void
+forget_dns_flow(struct netlink_data d, void *unused)
+{
+	struct netlink_request r;
+	struct nfgenmsg head;
+	struct tuple t;
+
+	(void)unused;
+	if (!netlink_take(&d, &head, sizeof(head)))
+		return;
+	t = parse_tuple(
+	    netlink_find(d, CTA_TUPLE_ORIG), head.nfgen_family == AF_INET6);
+	if (t.protocol != IPPROTO_UDP || ntohs(t.to_port) != DNS_PORT)
+		return;
+	begin_flow_request(&r, IPCTNL_MSG_CT_DELETE, 0, &t);
+	(void)netlink_send(NETLINK_NETFILTER, &r, NULL, NULL);
+}
+
+void
+exit_flows_forget_dns(void)
+{
+	each_flow(forget_dns_flow, NULL);
+}
+
 struct exit_survivors
 exit_flows_end(const struct exit_path *path, bool forwarded_too)
 {
 	struct sweep s = {.path = path};
-	struct netlink_request r;
 
 	end_sockets(&s, AF_INET, IPPROTO_TCP);
 	end_sockets(&s, AF_INET6, IPPROTO_TCP);
 	end_sockets(&s, AF_INET, IPPROTO_UDP);
 	end_sockets(&s, AF_INET6, IPPROTO_UDP);
 	if (forwarded_too) {
-		netlink_begin(&r,
-		    NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET, NLM_F_DUMP,
-		    &(struct nfgenmsg){0}, sizeof(struct nfgenmsg));
-		(void)netlink_send(NETLINK_NETFILTER, &r, end_flow, &s);
+		exit_flows_forget_dns();
+		each_flow(end_flow, &s);
 	}
 	return s.survivors;
 }

@@ -182,7 +182,9 @@ end_previous_run(const struct policy *pol)
 void
 exit_off_prepare(const struct policy *pol)
 {
-	if (!pol->ranges.uses_exit_node)
+	if (pol->ranges.uses_exit_node)
+		exit_flows_forget_dns();
+	else
 		end_previous_run(pol);
 	/* An interrupted `wesher down` may have left the blocking route, too. */
 	exit_off_unblock(pol->interface);

@@ -277,6 +277,9 @@ struct exit_survivors {
 
 struct exit_survivors
 exit_flows_end(const struct exit_path *path, bool forwarded_too);
+/* Delete the conntrack entries of DNS queries. A resolver with a fixed source port would
+ * keep its entry alive, and with it the former way of its queries. */
+void exit_flows_forget_dns(void);
 
 /* exit_off.c */
 

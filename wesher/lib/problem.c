@@ -75,6 +75,9 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
     [PROBLEM_DNS_NO_ANSWER] = {.name = "dns_no_answer", .remedy =
 	"Check that nameserver, or choose a different one with `wesher set --dns ADDR`.",
 	.warns = true},
+    [PROBLEM_DNS_LOOP] = {.name = "dns_loop", .remedy =
+	"On the nameserver's host, choose a public one with `wesher set --dns ADDR`.",
+	.warns = true},
     [PROBLEM_DNS_STOPPED] = {.name = "dns_stopped", .remedy =
 	"Restart wesher, and look for a killed process in the kernel's log.",
 	.warns = true},

@@ -85,7 +85,10 @@ dns_view_report_problems(struct mesh *m)
 		else if (r != NULL && (faults & DNS_SERVICE_SILENT))
 			report_blocked(
 			    m, r->member->name, "it answers no DNS queries");
-	} else if (faults & DNS_UPSTREAM_SILENT)
+	} else if (faults & DNS_LOOP)
+		problem_report(&m->problems, PROBLEM_DNS_LOOP, m->self.name,
+		    "its nameserver is a member that uses it as exit node");
+	else if (faults & DNS_UPSTREAM_SILENT)
 		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
 		    m->self.name, "its nameserver %s does not answer",
 		    o->dns.len != 0 ? ipaddr_str(&o->dns, addr)

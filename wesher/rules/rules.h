@@ -236,8 +236,6 @@ struct first_packet {
 	bool is_from_own_device;
 };
 
-#define DNS_PORT 53
-
 /* Is the address one that an exit node gets from its clients? */
 bool is_internet_addr(const struct ipaddr *a);
 /* Does a host with these roles answer queries at dns_service_addr()? */
