@@ -161,6 +161,31 @@ enum problem_code {
 	PROBLEM_DNS_NO_ANSWER,
 	PROBLEM_DNS_LOOP,
 	PROBLEM_DNS_STOPPED,
+	PROBLEM_CLOCK_SKEW,
+	PROBLEM_FILTERED,
+	PROBLEM_HOST_FIREWALL,
+	PROBLEM_MTU,
+	PROBLEM_PSK_MISMATCH,
+	PROBLEM_NO_RELAY,
+	PROBLEM_RELAY_SILENT,
+	PROBLEM_RELAY_REFUSED,
+	PROBLEM_NO_UDP,
+	PROBLEM_NO_FAMILY,
+	PROBLEM_NO_HELPER,
+	PROBLEM_OLDER_RELEASE,
+	PROBLEM_UNKNOWN,
+	PROBLEM_ROUTE_CONFLICT,
+	PROBLEM_NAME_LOOKUP,
+	PROBLEM_STOPPED,
+	PROBLEM_CONNTRACK_FULL,
+	PROBLEM_OVERLAP,
+	PROBLEM_RULES_MISSING,
+	PROBLEM_RULES_BLOCK,
+	PROBLEM_GATEWAY_OFF,
+	PROBLEM_NO_RETURN_ROUTE,
+	PROBLEM_ROUTE_NOT_ACCEPTED,
+	PROBLEM_NOT_LISTENING,
+	PROBLEM_DEVICE_SILENT,
 	PROBLEM_CODES
 };
 #define PROBLEM_LAST_OF_JOIN  PROBLEM_NOT_ADMITTED
@@ -168,7 +193,7 @@ enum problem_code {
 
 struct problem_kind {
 	const char *name, *remedy;
-	uint32_t hidden_by; /* a bit for each code that takes precedence */
+	uint64_t hidden_by; /* a bit for each code that takes precedence */
 	bool warns; /* No module logs a warning of its own. */
 	bool is_permanent; /* Waiting does not help. */
 };

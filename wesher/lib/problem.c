@@ -9,7 +9,7 @@
 
 #include "wesher/lib/lib.h"
 
-#define BIT(code) (1u << (code))
+#define BIT(code) (UINT64_C(1) << (code))
 #define REFUSAL_MASK                                                  \
 	(BIT(PROBLEM_NAME_CONFLICT) | BIT(PROBLEM_INVITATION_ENDED) | \
 	    BIT(PROBLEM_WRONG_NAME) | BIT(PROBLEM_NOT_ADMITTED))
@@ -81,6 +81,56 @@ const struct problem_kind problem_kinds[PROBLEM_CODES] = {
     [PROBLEM_DNS_STOPPED] = {.name = "dns_stopped", .remedy =
 	"Restart wesher, and look for a killed process in the kernel's log.",
 	.warns = true},
+    [PROBLEM_CLOCK_SKEW] = {.name = "clock_skew", .remedy =
+	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`."},
+    [PROBLEM_FILTERED] = {.name = "filtered", .remedy =
+	"Open WireGuard's UDP port in the firewalls of both hosts and of their providers."},
+    [PROBLEM_HOST_FIREWALL] = {.name = "host_firewall", .remedy =
+	"On that host, let packets from and to wesher's interface pass the firewall."},
+    [PROBLEM_MTU] = {.name = "mtu", .remedy =
+	"Lower the MTU on both hosts with `wesher set --mtu`."},
+    [PROBLEM_PSK_MISMATCH] = {.name = "psk_mismatch", .remedy =
+	"Give both hosts the same secret with `wesher set --psk-file FILE`."},
+    [PROBLEM_NO_RELAY] = {.name = "no_relay", .remedy =
+	"On a member with a public address, run `wesher set --relay 51900-51949`."},
+    [PROBLEM_RELAY_SILENT] = {.name = "relay_silent", .remedy =
+	"Open the UDP ports of --relay in the relay's firewall."},
+    [PROBLEM_RELAY_REFUSED] = {.name = "relay_refused", .remedy =
+	"Give the relay more ports with --relay, or add a second relay."},
+    [PROBLEM_NO_UDP] = {.name = "no_udp", .remedy =
+	"Let UDP pass, or give a member with a public address --relay."},
+    [PROBLEM_NO_FAMILY] = {.name = "no_family", .remedy =
+	"Give both hosts IPv4 or both IPv6, or let a member with both relay."},
+    [PROBLEM_NO_HELPER] = {.name = "no_helper", .remedy =
+	"Add a member with a public address, or forward the ports to one of the hosts."},
+    [PROBLEM_OLDER_RELEASE] = {.name = "older_release", .remedy =
+	"Upgrade that host."},
+    [PROBLEM_UNKNOWN] = {.name = "unknown", .remedy =
+	"Run `wesher doctor` on that host, and read the logs of both."},
+    [PROBLEM_ROUTE_CONFLICT] = {.name = "route_conflict", .remedy =
+	"Exclude the overlay network from the other VPN or route: see `ip rule` and `ip route`."},
+    [PROBLEM_NAME_LOOKUP] = {.name = "name_lookup", .remedy =
+	"Make /etc/hosts writable, remove other entries for that name, and check nsswitch.conf."},
+    [PROBLEM_STOPPED] = {.name = "stopped", .remedy =
+	"Start wesher with `wesher up`, or remove what is left with `wesher down`."},
+    [PROBLEM_CONNTRACK_FULL] = {.name = "conntrack_full", .remedy =
+	"Raise the sysctl net.netfilter.nf_conntrack_max."},
+    [PROBLEM_OVERLAP] = {.name = "overlap", .remedy =
+	"Remove that address, or give the mesh a different --overlay-net."},
+    [PROBLEM_RULES_MISSING] = {.name = "rules_missing", .remedy =
+	"Let this host reach a member that has the rules, or run `wesher rules apply`."},
+    [PROBLEM_RULES_BLOCK] = {.name = "rules_block", .remedy =
+	"Add a pass line to the access rules; `wesher rules explain` there shows why."},
+    [PROBLEM_GATEWAY_OFF] = {.name = "gateway_off", .remedy =
+	"Run `wesher set --gateway`, or remove the device."},
+    [PROBLEM_NO_RETURN_ROUTE] = {.name = "no_return_route", .remedy =
+	"Give that machine a route to the overlay network, or remove --no-snat."},
+    [PROBLEM_ROUTE_NOT_ACCEPTED] = {.name = "route_not_accepted", .remedy =
+	"Add that prefix to --accept-routes with `wesher set`."},
+    [PROBLEM_NOT_LISTENING] = {.name = "not_listening", .remedy =
+	"Start the service, and let it listen on that address."},
+    [PROBLEM_DEVICE_SILENT] = {.name = "device_silent", .remedy =
+	"Turn the device's tunnel on, and check that it reaches its gateway's WireGuard port."},
 };
 /* clang-format on */
 
@@ -147,7 +197,7 @@ void
 problems_end_review(struct problems *list, int64_t wall)
 {
 	unsigned i, kept = 0;
-	uint32_t reported = 0;
+	uint64_t reported = 0;
 
 	for (i = 0; i < list->n; i++)
 		if (list->v[i].is_reported)
