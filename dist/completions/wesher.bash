@@ -7,6 +7,7 @@ declare -gA _wesher_options=(
 	[agent]=' --cluster-key --cluster-key-file --invitation-file --join --init --hostname --bind-addr --bind-iface --advertise-addr --cluster-port --wireguard-port --overlay-net --exclusive-net --overlay-addr --interface --mtu --keepalive --hold-down --forget-after --keep-interface --no-etc-hosts --hosts-domain --allow-static --admin-key --admission --relay --relay-rate --advertise-routes --no-snat --accept-routes --advertise-exit-node --exit-node --dns --gateway --rules-file --require-rules --trust-iface --psk-file --require-psk --metrics --log-level --debug --user --priv --config-file --check-config --version --help'
 	[leave]=' --interface --no-etc-hosts --priv --help'
 	[status]=' --graph --json --verbose --watch --interface --user --help'
+	[doctor]=' --json --interface --user --help'
 	[config]=' --json --interface --help'
 	[members]=' --json --interface --user --help'
 	[monitor]=' --json --interface --user --help'
@@ -30,6 +31,7 @@ declare -gA _wesher_options=(
 )
 declare -gA _wesher_values=(
 	[status]='@members'
+	[doctor]='@members'
 	[check]='@hosts'
 	[join]='@hosts'
 	[forget]='@members'

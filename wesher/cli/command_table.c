@@ -154,6 +154,17 @@ const struct command commands[] = {
 	    "every alive member has a tunnel that had a handshake, 1 if not, and "
 	    "2 if no daemon answers.",
 	.example = "wesher status host2"},
+    {.name = "doctor", .group = "Inspect", .run = doctor_main,
+	.operand = {"TARGET", true, operand_host, HOST_PORT_FORMS,
+	    VALUES_MEMBERS},
+	.options = OPTIONS(CLIENT_OPTIONS, O_JSON),
+	.summary = "find out why traffic does not pass",
+	.description = "Test tunnels, routes and names, and print the cause "
+	    "and the remedy of each problem. With TARGET, follow one connection "
+	    "to a member, a device or an address, with an optional TCP port. "
+	    "The exit status is 0 if no problem is found, 1 if one is, and 2 if "
+	    "the test cannot run.",
+	.example = "wesher doctor db:5432"},
     {.name = "config", .group = "Inspect", .run = config_main, .root = true,
 	.options = OPTIONS(O_INTERFACE, O_JSON),
 	.summary = "show the settings and their sources",

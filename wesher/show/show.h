@@ -62,6 +62,11 @@ void show_admissions(FILE *out, const json_t *doc);
  * packets are dropped. */
 bool show_checks(FILE *out, const json_t *doc, bool as_json);
 
+/* diagnosis.c */
+
+/* Print the steps, problems, notes and drops of `wesher doctor`. */
+void show_diagnosis(FILE *out, const json_t *report);
+
 /* event.c */
 
 /* Print one event, given as len bytes without the newline. Returns 0, or -1 with err. */
