@@ -12,6 +12,8 @@
 #include "wesher/nat/nat.h"
 #include "wesher/show/show.h"
 
+#define PING_TIMEOUT 10000 /* ms */
+
 static json_t *
 size_or_null(unsigned size)
 {
@@ -92,7 +94,7 @@ check_sizes(json_t *checks, const struct icmp_echo *echo)
 			set_result(check, &untested, "unknown",
 			    "cannot send ping; try as root");
 	}
-	icmp_echo_search(echo, targets, n);
+	icmp_echo_search(echo, targets, n, PING_TIMEOUT);
 	for (i = 0; i < n; i++)
 		check_size_result(tested[i], &targets[i]);
 }

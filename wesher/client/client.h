@@ -79,12 +79,24 @@ void icmp_echo_open(struct icmp_echo *e, const char *interface);
 void icmp_echo_close(struct icmp_echo *e);
 /* Is there a socket that can send to this address? */
 bool icmp_echo_can_send(const struct icmp_echo *e, const struct ipaddr *to);
-/* Run the searches in parallel until each has a result, for at most 6 s. */
-void icmp_echo_search(
-    const struct icmp_echo *e, struct icmp_target *targets, size_t n);
+/* Run the searches in parallel until each has a result, for at most timeout ms. */
+void icmp_echo_search(const struct icmp_echo *e, struct icmp_target *targets,
+    size_t n, int timeout);
 /* Send one round of echoes. Returns whether any target answers within timeout ms. */
 bool icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets,
     size_t n, int timeout);
+
+/* probe.c */
+
+/* Have the daemon at the new connection fd probe one member, or all if member is NULL.
+ * Returns its answer, which the caller frees, or NULL with a printable message in err. */
+json_t *probe_ask(int fd, const char *member, char *err, size_t errlen);
+/* Ping the wanted "members" of that answer for at most timeout ms. If this user may ping,
+ * each gains "ping" (pass, limited, silent or lossy) and "mtu", the largest size answered. */
+void probe_ping(json_t *members, bool (*is_wanted)(const json_t *member),
+    const struct icmp_echo *echo, int timeout);
+/* Do both, and ping the members of older releases. Returns NULL after logging an error. */
+json_t *probe_run(int fd, const char *member, const struct icmp_echo *echo);
 
 /* reply.c */
 

@@ -197,13 +197,14 @@ begin_search(const struct icmp_echo *e, struct icmp_target *targets, size_t n)
 }
 
 void
-icmp_echo_search(
-    const struct icmp_echo *e, struct icmp_target *targets, size_t n)
+icmp_echo_search(const struct icmp_echo *e, struct icmp_target *targets,
+    size_t n, int timeout)
 {
+	const int64_t end = clock_now() + timeout * US_PER_MS;
 	const struct echo_head h = begin_search(e, targets, n);
 	size_t i, running;
 
-	for (;;) {
+	while (clock_now() < end) {
 		for (i = running = 0; i < n; i++)
 			if (size_search_result(&targets[i].search) ==
 			    SIZE_SEARCHING) {
