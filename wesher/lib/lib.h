@@ -133,7 +133,7 @@ struct nearest {
 /* Make the word n->best if it is nearer to n->typed than the earlier ones. */
 void nearest_consider(struct nearest *n, const char *word);
 
-/* problem.c */
+/* problem_kinds.c */
 
 /* What is wrong with this host: wesher(8), PROBLEMS. */
 enum problem_code {
@@ -186,18 +186,46 @@ enum problem_code {
 	PROBLEM_ROUTE_NOT_ACCEPTED,
 	PROBLEM_NOT_LISTENING,
 	PROBLEM_DEVICE_SILENT,
-	PROBLEM_CODES
+	PROBLEM_FILTER_FAILED,
+	PROBLEM_MEMBER_REFUSED,
+	PROBLEM_CODES,
+	/* Any code can be a note, but the following ones are never problems. */
+	NOTE_UNADMITTED = PROBLEM_CODES,
+	NOTE_NAME_CLAIMED,
+	NOTE_NAME_CASE,
+	NOTE_KEY_MISSING,
+	NOTE_SIGNER_RETIRED,
+	NOTE_MEMBERS_UNFILTERED,
+	NOTE_RULES_DIFFER,
+	NOTE_NO_TUNNEL,
+	NOTE_MISSED_ANSWERS,
+	NOTE_HOSTS_NOT_WRITTEN,
+	NOTE_PRIV_IS_ROOT,
+	NOTE_SANDBOX_INCOMPLETE,
+	NOTE_MEMBER_ABSENT,
+	NOTE_RELAYED,
+	NOTE_TCP_FALLBACK,
+	NOTE_ROUTE_LOCAL,
+	PROBLEM_KINDS
 };
 #define PROBLEM_LAST_OF_JOIN  PROBLEM_NOT_ADMITTED
 #define PROBLEMS_PER_CODE_MAX 8
 
 struct problem_kind {
 	const char *name, *remedy;
-	uint64_t hidden_by; /* a bit for each code that takes precedence */
-	bool warns; /* No module logs a warning of its own. */
+	/* The log warns of this problem, or `wesher status` of this note. */
+	bool warns;
 	bool is_permanent; /* Waiting does not help. */
 };
-extern const struct problem_kind problem_kinds[PROBLEM_CODES];
+extern const struct problem_kind problem_kinds[PROBLEM_KINDS];
+
+/* Returns PROBLEM_KINDS for an unknown name. */
+enum problem_code problem_code_named(const char *name);
+/* Does a problem with the code `cause` explain an entry with the code `effect`? */
+bool problem_hides(
+    enum problem_code cause, enum problem_code effect, bool is_same_subject);
+
+/* problem.c */
 
 struct problem {
 	enum problem_code code;
@@ -205,22 +233,29 @@ struct problem {
 	char cause[256];
 	int64_t since; /* seconds since 1970 */
 	bool is_reported; /* in the review that is under way */
-	bool is_announced; /* Its event was sent. */
+	bool is_hidden; /* A different problem explains it. */
+	bool is_announced; /* An earlier review has listed it. */
 };
 
 struct problems {
-	struct problem *v;
-	unsigned n;
+	struct problem *v, *notes;
+	unsigned n, nnotes;
 };
 
 /* Report a problem during a review. The format gives its cause. */
 void problem_report(struct problems *list, enum problem_code code,
     const char *subject, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-/* Drop the problems that were not reported or are hidden, and send an event for each
+/* The same for a note, which changes no exit status and sends no event. */
+void
+problem_note(struct problems *list, enum problem_code code, const char *subject,
+    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Drop the entries that were not reported or are hidden, and send an event for each
  * change. wall is in seconds since 1970. */
 void problems_end_review(struct problems *list, int64_t wall);
 unsigned problems_count(const struct problems *list, enum problem_code code);
+unsigned
+problems_count_notes(const struct problems *list, enum problem_code code);
 void problems_free(struct problems *list);
 
 /* prometheus.c */

@@ -446,13 +446,13 @@ rules_status_json(const struct mesh *m)
 }
 
 static json_t *
-problems_json(const struct problems *list)
+problems_json(const struct problem *v, unsigned n)
 {
 	json_t *array = json_array();
 	unsigned i;
 
-	for (i = 0; i < list->n; i++) {
-		const struct problem *p = &list->v[i];
+	for (i = 0; i < n; i++) {
+		const struct problem *p = &v[i];
 
 		json_array_append_new(array,
 		    json_pack("{ss so sI so ss}", "code",
@@ -486,7 +486,7 @@ write_host(FILE *out, struct mesh *m)
 	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
 	/* clang-format off */
 	doc = json_pack("{so so so ss so ss ss sI si si si sI sI so "
-	    "so so so so so so so so so so ss ss ss so so}",
+	    "so so so so so so so so so so ss ss ss so so so}",
 	    "name", json_text(v.name),
 	    "interface", json_text(conf->interface),
 	    "overlay_addr", addr_or_null(&v.overlay),
@@ -515,7 +515,8 @@ write_host(FILE *out, struct mesh *m)
 	    "etc_hosts", conf->no_etc_hosts ? "off" :
 		m->addrs.underlay.net.hosts_fails ? "failing" : "ok",
 	    "join", progress_names[m->progress],
-	    "problems", problems_json(&m->problems),
+	    "problems", problems_json(m->problems.v, m->problems.n),
+	    "notes", problems_json(m->problems.notes, m->problems.nnotes),
 	    "mesh", member_counts_json(m));
 	/* clang-format on */
 	ok = json_object_set_new(
