@@ -135,6 +135,7 @@ struct conf {
 	char metrics[CONF_METRICS_SIZE]; /* see check_metrics(); "": none */
 	uint32_t required_rules; /* minimum version of signed rules; 0: none */
 	uint32_t rules_len; /* bytes of signed rules after this struct */
+	uint32_t local_rules_len; /* bytes of --rules-file after those */
 	bool has_local_rules;
 	/* The names that have rights in --rules-file, as many as fit. Each ends with a NUL. */
 	char local_rule_names[2048];

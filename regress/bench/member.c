@@ -128,7 +128,8 @@ member_start(struct member_stub *m, int exe, const char *dir, int log)
 	c.dir = folder(dir);
 	snprintf(path, sizeof(path), "%s/control", dir);
 	c.fds[PRIV_FD_BOUNDARY] = pair[1];
-	c.fds[PRIV_FD_CONF] = exec_priv_memfd(&m->conf, &(struct rules){0});
+	c.fds[PRIV_FD_CONF] = exec_priv_memfd(
+	    &m->conf, &(struct launch_access){0});
 	c.fds[PRIV_FD_UDP] = bound(&m->conf, SOCK_DGRAM);
 	c.fds[PRIV_FD_TCP] = bound(&m->conf, SOCK_STREAM);
 	c.fds[PRIV_FD_CONTROL] = listen_unix(path, LISTEN_GROUP);

@@ -5,7 +5,7 @@
 #include "regress/fuzz/fuzz.h"
 #include "wesher/proto/proto.h"
 
-static uint8_t out[1024];
+static uint8_t out[MSG_PLAIN_MAX];
 
 static bool
 is_written(size_t n, const uint8_t *data, size_t size)
@@ -140,6 +140,22 @@ check_offer(const uint8_t *data, size_t size)
 	offer_free(&o2);
 }
 
+/* A reply has the length of the message as it is written again, and must not amplify. */
+static void
+check_question(const uint8_t *data, size_t size)
+{
+	uint8_t first[MSG_PLAIN_MAX];
+	struct question_message m;
+	size_t n;
+
+	if (!question_message_get(data, size, &m))
+		return;
+	must((n = question_message_put(&m, first)) <= size);
+	must(!question_message_get(first, n - 1, &m));
+	must(question_message_get(first, n, &m));
+	must(is_written(question_message_put(&m, out), first, n));
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -150,5 +166,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_digest(data, size);
 	check_leaves(data, size);
 	check_offer(data, size);
+	check_question(data, size);
 	return 0;
 }

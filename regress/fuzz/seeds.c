@@ -282,6 +282,21 @@ user_messages(void)
 	TEXT("own_messages", "wE\xca\x6c\xc0\0\2\1");
 }
 
+static void
+question_for(const char *to)
+{
+	struct question_message m = {.kind = QUESTION_ASKS,
+	    .from = "node2",
+	    .question = {.wants_counters = true, .to.ip.len = 4}};
+	uint8_t b[MSG_PLAIN_MAX];
+	size_t len;
+
+	strlcpy(m.to, to, sizeof(m.to));
+	len = question_message_put(&m, b);
+	seed("own_messages", "", 0, b, len);
+	seed("mesh", (char[]){0, (char)(len - 2)}, 2, b + 2, len - 2);
+}
+
 /* One record in each form that carries it. */
 static void
 record_messages(enum record_kind kind, const char *name)
@@ -437,6 +452,8 @@ main(int argc, char **argv)
 	TEXT("meta", "X\1\1\1\5\2\2\xca\x6c\3\0\4\4\0\0\0\1");
 	behind_nat_member();
 	user_messages();
+	question_for("self");
+	question_for("node3");
 	records();
 	path_messages();
 	tcp_paths();

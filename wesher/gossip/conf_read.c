@@ -75,6 +75,7 @@ conf_read(struct conf *conf, uint8_t **rules)
 	const int seals = F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW;
 	struct stat st;
 	void *keys;
+	size_t len;
 	int have;
 
 	lock_memory(conf);
@@ -85,15 +86,16 @@ conf_read(struct conf *conf, uint8_t **rules)
 	if (have == -1 || (have & seals) != seals ||
 	    fstat(PRIV_FD_CONF, &st) == -1 ||
 	    !conf_read_fd(PRIV_FD_CONF, conf, keys) ||
-	    st.st_size - conf->rules_len != (off_t)sizeof(*conf))
+	    st.st_size - conf->rules_len - conf->local_rules_len !=
+		(off_t)sizeof(*conf))
 		fatalx("--gossip: only the daemon may use this option: "
 		       "nothing valid on descriptor %d",
 		    PRIV_FD_CONF);
 	*rules = NULL;
-	if (conf->rules_len > 0 &&
-	    ((*rules = malloc(conf->rules_len)) == NULL ||
-		pread(PRIV_FD_CONF, *rules, conf->rules_len, sizeof(*conf)) ==
-		    -1))
+	len = (size_t)st.st_size - sizeof(*conf);
+	if (len > 0 &&
+	    ((*rules = malloc(len)) == NULL ||
+		pread(PRIV_FD_CONF, *rules, len, sizeof(*conf)) == -1))
 		fatalx("out of memory");
 	close(PRIV_FD_CONF);
 	return keys;

@@ -126,6 +126,8 @@ const struct control_command control_commands[] = {
     {"status", NULL, false, .document = report_status, .counters = true},
     {"candidates", "NAME", false, .about = report_candidates},
     {"graph", NULL, false, .document = report_graph, .counters = true},
+    {"doctor-ask", "MEMBER tcp|icmp ADDR PORT", false,
+	.start = mesh_doctor_ask},
     {"monitor", NULL, false, .document = hello_event, .events = true},
     {"check", "[HOST[:PORT]]", false, .start = mesh_check},
     {"forget", "NAME", true, .change = mesh_forget},

@@ -435,8 +435,11 @@ start_in_sandbox(void)
 	sodium_free(st);
 	if (g.mesh == NULL)
 		fatalx("out of memory");
-	if (g.rules != NULL)
+	if (g.conf.rules_len > 0)
 		mesh_restore_rules(g.mesh, g.rules, g.conf.rules_len);
+	if (g.conf.local_rules_len > 0)
+		mesh_keep_local_rules(
+		    g.mesh, g.rules + g.conf.rules_len, g.conf.local_rules_len);
 	free(g.rules);
 	resolver_set_routes(&g.conf.ranges);
 	if (priv_client_start(g.base, PRIV_FD_BOUNDARY, &ph) == -1 ||

@@ -48,6 +48,9 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  * 	      "reports": [{"from", "age" (s), "alive": [name, ...]}]}
  * 	      The reports are the last push/pulls of up to 64 members, with up to
  * 	      256 names each.
+ *   doctor-ask MEMBER tcp|icmp ADDR PORT
+ * 	      {"answered", "rules": "pass|block|unknown", "problems": [code, ...],
+ * 	      "no_snat"}: that member's view of this host's packet, within 2 s.
  *   invited  {"invited": [{"name", "key", "proof"}]}: hosts that ask for their
  * 	      admission
  *   members  see JSON in wesher(8).

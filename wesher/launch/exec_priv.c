@@ -180,8 +180,15 @@ exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE])
 	return bytes <= ENVIRON_BYTES_MAX ? 0 : -1;
 }
 
+static bool
+write_rules(int fd, const struct rules *r, size_t offset)
+{
+	return r->len == 0 ||
+	       pwrite(fd, r->head, r->len, (off_t)offset) == (ssize_t)r->len;
+}
+
 int
-exec_priv_memfd(const struct conf *c, const struct rules *r)
+exec_priv_memfd(const struct conf *c, const struct launch_access *a)
 {
 	const int seals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE |
 			  F_SEAL_SEAL;
@@ -191,8 +198,8 @@ exec_priv_memfd(const struct conf *c, const struct rules *r)
 	if (fd == -1)
 		return -1;
 	if ((saved = -file_overwrite(fd, c, sizeof(*c))) == 0 &&
-	    ((r->len > 0 &&
-		 pwrite(fd, r->head, r->len, sizeof(*c)) != (ssize_t)r->len) ||
+	    (!write_rules(fd, &a->signed_rules, sizeof(*c)) ||
+		!write_rules(fd, &a->local, sizeof(*c) + a->signed_rules.len) ||
 		fcntl(fd, F_ADD_SEALS, seals) == -1))
 		saved = errno;
 	if (saved == 0)
@@ -271,7 +278,7 @@ exec_priv(enum exec_priv what, const struct conf *c,
 	if (params->access != NULL)
 		l.access = *params->access;
 	if (what == EXEC_START &&
-	    (l.conf_fd = exec_priv_memfd(c, &l.access.signed_rules)) == -1) {
+	    (l.conf_fd = exec_priv_memfd(c, &l.access)) == -1) {
 		snprintf(err, errlen,
 		    "cannot pass on the options: %s; memfd_create(2) requires "
 		    "Linux 3.17 and some free memory",

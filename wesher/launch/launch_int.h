@@ -205,9 +205,9 @@ int exec_priv_with(enum exec_priv what, const struct conf *c,
  * variables, but no key. Returns 0, or -1 if it is too long. */
 #define PRIV_ENVIRON_SIZE 5 /* four variables and NULL */
 int exec_priv_environ(char *const *envp, char *out[PRIV_ENVIRON_SIZE]);
-/* Write c and r into a sealed memfd, close-on-exec. Returns the descriptor, or
+/* Write c and the rules into a sealed memfd, close-on-exec. Returns the descriptor, or
  * -1 (errno). */
-int exec_priv_memfd(const struct conf *c, const struct rules *r);
+int exec_priv_memfd(const struct conf *c, const struct launch_access *a);
 
 /*
  * Find wesher-priv, and store its canonical path. An explicit path (--priv) and

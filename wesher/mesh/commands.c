@@ -216,6 +216,15 @@ mesh_device_remove(
 	       gateway_remove(&m->routes, name, reply, len);
 }
 
+uint32_t
+mesh_doctor_ask(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len)
+{
+	if (!begin_command(m, now, reply, len))
+		return 0;
+	return ask_command_start(&m->asks, &m->questions, text, reply, len);
+}
+
 bool
 mesh_rules_part(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len)

@@ -151,6 +151,18 @@ recv_rules_notice(struct mesh *m, const struct packet *p)
 	return true;
 }
 
+static bool
+recv_question(struct mesh *m, const struct packet *p)
+{
+	struct question_message q;
+
+	if (!question_message_get(p->b, p->len, &q))
+		return false;
+	if (!m->self.leaving)
+		questions_recv(&m->questions, p->from, &q);
+	return true;
+}
+
 /* A handler returns false if the message is malformed. */
 static const struct {
 	enum user_type type;
@@ -168,6 +180,7 @@ static const struct {
     {USER_OFFER_REQUEST, recv_offer_message},
     {USER_OFFER_REPLY, recv_offer_message},
     {USER_RULES_NOTICE, recv_rules_notice},
+    {USER_QUESTION, recv_question},
     {USER_INVITE_REQUEST, recv_invite_request},
     {USER_INVITE_REPLY, recv_invite_reply},
 };

@@ -47,6 +47,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	trust_init(&m->trust, &m->join);
 	ruleset_init(&m->ruleset, &m->trust);
 	routes_init(&m->routes, &m->addrs, &m->ruleset);
+	questions_init(&m->questions, &m->routes, &m->problems);
 	m->alive_at = m->sync_deadline = m->save.at = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
@@ -58,6 +59,7 @@ mesh_free(struct mesh *m)
 	if (m == NULL)
 		return;
 	problems_free(&m->problems);
+	questions_free(&m->questions);
 	routes_free(&m->routes);
 	ruleset_free(&m->ruleset);
 	trust_free(&m->trust);
@@ -244,6 +246,12 @@ mesh_restore_rules(struct mesh *m, const uint8_t *b, size_t len)
 }
 
 void
+mesh_keep_local_rules(struct mesh *m, const uint8_t *b, size_t len)
+{
+	ruleset_keep_local(&m->ruleset, b, len);
+}
+
+void
 mesh_leave(struct mesh *m, int64_t now)
 {
 	m->self.now = now;
@@ -373,6 +381,8 @@ mesh_tick(struct mesh *m, int64_t now)
 	join_tick(&m->join, now);
 	ruleset_tick(&m->ruleset, now);
 	routes_tick(&m->routes, now);
+	questions_tick(&m->questions, now);
+	ask_commands_tick(&m->asks, now);
 	mesh_follow_up(m, now);
 	if (now >= m->save.at)
 		self_save(&m->self, SAVE_NOW);
@@ -410,6 +420,8 @@ mesh_deadline(const struct mesh *m)
 	d = earlier(d, join_deadline(&m->join));
 	d = earlier(d, ruleset_deadline(&m->ruleset));
 	d = earlier(d, routes_deadline(&m->routes));
+	d = earlier(d, questions_deadline(&m->questions));
+	d = earlier(d, ask_commands_deadline(&m->asks));
 	if (!m->self.leaving) {
 		d = earlier(d, m->self.announce_at);
 		if (m->self.members_changed)

@@ -30,6 +30,8 @@ void mesh_free(struct mesh *m);
 
 /* Restore the signed access rules that wesher-priv has loaded. Call this first. */
 void mesh_restore_rules(struct mesh *m, const uint8_t *b, size_t len);
+/* The same for the compiled --rules-file. */
+void mesh_keep_local_rules(struct mesh *m, const uint8_t *b, size_t len);
 /* Before READY: request the unreachable routes for the addresses of earlier runs. */
 void mesh_prepare(struct mesh *m);
 /* One handler for each record that wesher-priv sends. */
@@ -149,6 +151,9 @@ uint32_t mesh_check(
 /* Could this device be added? text is "full NAME" or "split NAME", for a full
  * or a split tunnel. */
 bool mesh_device_check(
+    struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
+/* Ask about a packet: "MEMBER tcp|icmp ADDR PORT". Returns as mesh_rotate(). */
+uint32_t mesh_doctor_ask(
     struct mesh *m, int64_t now, const char *text, char *reply, size_t len);
 /* Add the device "KEY NAME" to this gateway. Returns as mesh_rotate(). */
 uint32_t mesh_device_add(

@@ -3,6 +3,7 @@
 
 #include "common/sys/sys.h"
 #include "wesher/addr/addr.h"
+#include "wesher/doctor/doctor.h"
 #include "wesher/join/join.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/nat/nat.h"
@@ -67,6 +68,8 @@ struct mesh {
 	struct trust trust;
 	struct ruleset ruleset;
 	struct routes routes;
+	struct questions questions;
+	struct ask_commands asks;
 
 	struct own_meta meta;
 	struct save save;

@@ -245,6 +245,7 @@ saved_rules_start(
 	if (c->has_local_rules &&
 	    realpath(o->rules_file, a->local_file) == NULL)
 		a->local_file[0] = '\0';
+	c->local_rules_len = (uint32_t)a->local.len;
 	rules_each_entitled_name(&a->local, add_local_rule_name, c);
 	load_signed_rules(c, o, a);
 	if (!pidfile_is_held(c->interface))

@@ -438,6 +438,13 @@ peers_read_counters(struct peers *ps, int64_t now)
 	(void)peer_stats_fresh(ps, now);
 }
 
+bool
+peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since)
+{
+	ps->now = now;
+	return peer_stats_fresh(ps, since);
+}
+
 void
 peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
 {

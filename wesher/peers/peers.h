@@ -216,6 +216,8 @@ int64_t peers_deadline(const struct peers *ps);
 
 /* Request WireGuard's peer counters, unless that was done a moment ago. */
 void peers_read_counters(struct peers *ps, int64_t now);
+/* Were they read at that time or later? If not, they are requested. */
+bool peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since);
 /* Request m's tunnel again, since wesher-priv may have removed it. */
 void peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m);
 /* Repeat the request for m's tunnel without disturbing it, because m's

@@ -266,6 +266,7 @@ enum user_type {
 	USER_OFFER_REQUEST = 'O',
 	USER_OFFER_REPLY = 'o',
 	USER_RULES_NOTICE = 'R',
+	USER_QUESTION = 'Q',
 	USER_INVITE_REQUEST = 'I',
 	USER_INVITE_REPLY = 'i',
 	USER_SYNC_REQUEST = 'S', /* this and all below: only on streams */
@@ -460,6 +461,7 @@ enum meta_dialect {
 #define META_UPGRADED	  0x4000 /* got its name before letter case was checked */
 /* The member is publicly reachable, but not for all members. */
 #define META_PARTLY_REACHABLE 0x8000
+#define META_QUESTIONS	      0x10000 /* answers the questions of `wesher doctor` */
 
 /* The public WireGuard endpoint of a member behind NAT, as others see it. */
 struct outer {
@@ -901,6 +903,58 @@ enum tcp_answer {
 size_t tcp_reply_put(enum tcp_answer answer, uint8_t b[TCP_REPLY_LEN]);
 bool
 tcp_reply_get(uint8_t type, const uint8_t *body, size_t len, uint8_t *answer);
+
+/* question_message.c */
+
+/* What `wesher doctor` asks another member: wesher-protocol(7), QUESTIONS. */
+struct doctor_question {
+	bool wants_counters; /* The member first reads WireGuard's counters. */
+	bool wants_probe; /* It also sends its answer through the tunnel. */
+	/* The asker's packets that the rules should judge. ip.len 0: none. */
+	struct ipnet to;
+	uint8_t proto; /* 0: any packet to that prefix */
+	uint16_t port;
+	/* In a tunnel, question and answer are padded to this length before
+	 * encryption, up to MSG_PLAIN_MAX. */
+	uint16_t size;
+};
+
+/* The numbers of the following enums are part of the protocol. */
+enum refusal { REFUSES_NOTHING, REFUSES_UNADMITTED, REFUSES_PSK, REFUSALS };
+enum rules_answer { RULES_UNKNOWN, RULES_PASS, RULES_BLOCK, RULES_ANSWERS };
+enum question_kind { QUESTION_ASKS = 1, QUESTION_CHALLENGES, QUESTION_ANSWERS };
+
+struct doctor_answer {
+	enum refusal refusal;
+	int64_t time; /* s since 1970, from 0 to 2^40 */
+	bool has_details; /* If false, all of the following are zero. */
+	bool has_counters; /* rx and tx were read after the question came. */
+	bool no_snat;
+	enum rules_answer rules;
+	uint32_t problems; /* see answer_has_problem() */
+	/* A running count of the asker's questions that came through the tunnel. */
+	uint32_t tunnel_questions;
+	uint64_t rx, tx; /* bytes from and to the asker */
+};
+
+struct question_message {
+	enum question_kind kind;
+	bool is_forwarded;
+	char from[NAME_MAX_LEN + 1], to[NAME_MAX_LEN + 1];
+	uint64_t id, challenge;
+	struct doctor_question question;
+	struct doctor_answer answer;
+	uint8_t signature[crypto_sign_BYTES]; /* zeros without a signing key */
+};
+
+size_t question_message_put(
+    const struct question_message *m, uint8_t b[MSG_PLAIN_MAX]);
+bool
+question_message_get(const uint8_t *b, size_t len, struct question_message *m);
+void question_message_sign(
+    struct question_message *m, const uint8_t secret[SIGNING_SECRET_LEN]);
+bool question_message_is_signed_by(
+    const struct question_message *m, const uint8_t key[SIGNING_KEY_LEN]);
 
 /* replay.c */
 

@@ -183,6 +183,21 @@ to_offered_addr(const struct route_options *r, struct ipaddr *a)
 			    : ipnet_contains(&global_unicast, a));
 }
 
+bool
+own_offer_has_addr(const struct routes *routes, const struct ipaddr *addr)
+{
+	const struct priv_net *net = &routes->addrs->underlay.net;
+	struct ipaddr a;
+	size_t i;
+
+	for (i = 0; i < net->naddr; i++)
+		if (priv_ip_from(&a, &net->addr[i]) &&
+		    to_offered_addr(&routes->conf->ranges, &a) &&
+		    ipaddr_eq(&a, addr))
+			return true;
+	return false;
+}
+
 static uint8_t *
 put_prefixes(const struct routes *routes, uint8_t *p)
 {

@@ -211,6 +211,8 @@ const struct ipnet *own_offer_prefix(const struct routes *routes, size_t i);
 enum withdrawal own_offer_withdrawal(const struct routes *routes, size_t i);
 /* Do members send the packets for that prefix to this host, and not to a standby? */
 bool own_offer_is_in_use(const struct routes *routes, size_t i);
+/* Do the members reach this host itself at that address of its prefixes? */
+bool own_offer_has_addr(const struct routes *routes, const struct ipaddr *addr);
 /* Write the offer again, and announce it if it has changed. */
 void own_offer_update(struct routes *routes);
 /* The name of the sysctl that a subnet router needs, if it is off; else NULL. */

@@ -109,6 +109,7 @@ struct ruleset {
 	struct self *self;
 	struct trust *trust;
 	struct document own; /* the document that wesher-priv enforces */
+	struct document local; /* --rules-file, for answers to members */
 	struct document pending; /* wesher-priv has not answered yet */
 	/* The sequence number of the request that carried the last chunk of `pending`. */
 	uint32_t pending_seq;
@@ -145,6 +146,7 @@ void ruleset_init(struct ruleset *rs, struct trust *trust);
 void ruleset_free(struct ruleset *rs);
 /* Keep the document with which wesher-priv has started. */
 void ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len);
+void ruleset_keep_local(struct ruleset *rs, const uint8_t *b, size_t len);
 /* Were this host's rules signed by a key that has lost its administrator status? */
 bool ruleset_signer_is_retired(const struct ruleset *rs);
 /* Does this host know that signed rules exist? */

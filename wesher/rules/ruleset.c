@@ -38,6 +38,7 @@ ruleset_free(struct ruleset *rs)
 {
 	document_free(&rs->own);
 	document_free(&rs->pending);
+	document_free(&rs->local);
 	free(rs->command.staged);
 }
 
@@ -81,6 +82,13 @@ ruleset_restore(struct ruleset *rs, const uint8_t *b, size_t len)
 {
 	if (!document_copy(&rs->own, b, len))
 		fatalx("cannot keep the access rules: out of memory");
+}
+
+void
+ruleset_keep_local(struct ruleset *rs, const uint8_t *b, size_t len)
+{
+	if (!document_copy(&rs->local, b, len))
+		fatalx("cannot keep --rules-file: out of memory");
 }
 
 bool

@@ -153,7 +153,7 @@ test_memfd(void **state)
 
 	(void)state;
 	conf_of(4, argv);
-	fd = exec_priv_memfd(&c, &(struct rules){0});
+	fd = exec_priv_memfd(&c, &(struct launch_access){0});
 	assert_true(fd != -1);
 	assert_int_equal(fcntl(fd, F_GETFD) & FD_CLOEXEC, FD_CLOEXEC);
 	map = mmap(NULL, sizeof(c), PROT_READ, MAP_SHARED, fd, 0);
@@ -187,7 +187,7 @@ test_conf_read_fd(void **state)
 	in.njoin = CONF_JOIN;
 	in.ranges.n = ACCEPTED_MAX;
 	in.ranges.nadvertised = ADVERTISED_MAX;
-	fd = exec_priv_memfd(&in, &(struct rules){0});
+	fd = exec_priv_memfd(&in, &(struct launch_access){0});
 	memset(&out, 0x5a, sizeof(out)); /* for its padding */
 	memset(&out, 0,
 	    offsetof(struct conf, ranges.advertised) +
@@ -201,7 +201,7 @@ test_conf_read_fd(void **state)
 	assert_memory_equal(out.join, in.join, sizeof(in.join));
 	close(fd);
 	in.size--;
-	fd = exec_priv_memfd(&in, &(struct rules){0});
+	fd = exec_priv_memfd(&in, &(struct launch_access){0});
 	assert_false(conf_read_fd(fd, &out, keys));
 	close(fd);
 }
