@@ -62,6 +62,11 @@ while read -r test; do
 	    "regress/$test"
 done <"$OUT/tests"
 
+sed -n 's/.*\.name = "\([a-z_0-9]*\)".*/\1/p' wesher/lib/problem*.c | sort >"$OUT/codes"
+sed -n 's/^| `\([a-z_0-9]*\)`.*/\1/p' man/troubleshooting.md | sort >"$OUT/explained"
+check "there are codes of problems" grep -qx wrong_key "$OUT/codes"
+check "troubleshooting.md explains each" diff "$OUT/codes" "$OUT/explained"
+
 # What a compromised gossip process can ask for: every request of the boundary.
 sed -n '/^### A compromised gossip process/,/^### /s/^| \([A-Z_, ]*\) |.*/\1/p' \
     man/security.md | tr -s ', ' '\n\n' | sort >"$OUT/said"

@@ -7,7 +7,7 @@
 # has to be in its output, line by line; numbers may differ, and " ..." at the
 # end stands for the rest of a line. A command that shows nothing has to end
 # with 0.
-: "${PAGE:=$TOP/man/troubleshooting.md}"
+: "${PAGE:=$TOP/man/firewalls.md}"
 
 # "HOST COMMAND" for a line behind a prompt, "> LINE" for what it shows.
 block_lines() { # NAME

@@ -86,7 +86,7 @@ connect() { # NAME
 	firewall_load "$1"
 }
 
-# The ports are those of troubleshooting.md. Debian's nftables.conf begins with such a flush.
+# The ports are those of firewalls.md. Debian's nftables.conf begins with such a flush.
 firewall_load() { # NAME
 	on "$1" nft -f - <<END
 flush ruleset
