@@ -90,13 +90,13 @@ bool icmp_echo_any(const struct icmp_echo *e, struct icmp_target *targets,
 
 /* Have the daemon at the new connection fd probe one member, or all if member is NULL.
  * Returns its answer, which the caller frees, or NULL with a printable message in err. */
-json_t *probe_ask(int fd, const char *member, char *err, size_t errlen);
+json_t *probes_ask(int fd, const char *member, char *err, size_t errlen);
 /* Ping the wanted "members" of that answer for at most timeout ms. If this user may ping,
  * each gains "ping" (pass, limited, silent or lossy) and "mtu", the largest size answered. */
-void probe_ping(json_t *members, bool (*is_wanted)(const json_t *member),
+void probes_ping(json_t *members, bool (*is_wanted)(const json_t *member),
     const struct icmp_echo *echo, int timeout);
 /* Do both, and ping the members of older releases. Returns NULL after logging an error. */
-json_t *probe_run(int fd, const char *member, const struct icmp_echo *echo);
+json_t *probes_run(int fd, const char *member, const struct icmp_echo *echo);
 
 /* reply.c */
 

@@ -15,7 +15,7 @@
 #define PING_TIMEOUT 3000
 
 json_t *
-probe_ask(int fd, const char *member, char *err, size_t errlen)
+probes_ask(int fd, const char *member, char *err, size_t errlen)
 {
 	char line[CONTROL_LINE_MAX], *answer;
 	json_t *doc;
@@ -35,7 +35,7 @@ probe_ask(int fd, const char *member, char *err, size_t errlen)
 }
 
 void
-probe_ping(json_t *members, bool (*is_wanted)(const json_t *member),
+probes_ping(json_t *members, bool (*is_wanted)(const json_t *member),
     const struct icmp_echo *echo, int timeout)
 {
 	static const char *const results[] = {[SIZE_SEARCHING] = "lossy",
@@ -72,15 +72,15 @@ is_older(const json_t *member)
 }
 
 json_t *
-probe_run(int fd, const char *member, const struct icmp_echo *echo)
+probes_run(int fd, const char *member, const struct icmp_echo *echo)
 {
 	char err[CONTROL_WORDS * 4 + 32];
-	json_t *doc = probe_ask(fd, member, err, sizeof(err));
+	json_t *doc = probes_ask(fd, member, err, sizeof(err));
 
 	if (doc == NULL)
 		log_errorx("%s", err);
 	else
-		probe_ping(json_object_get(doc, "members"), is_older, echo,
+		probes_ping(json_object_get(doc, "members"), is_older, echo,
 		    PING_TIMEOUT);
 	return doc;
 }
