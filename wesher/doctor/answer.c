@@ -143,7 +143,6 @@ send_answer(struct questions *qs, const struct ipport *to,
 	const struct member *mb = question_member(qs, reply->to);
 	const struct conf *conf = qs->self->conf;
 	struct doctor_answer *a = &reply->answer;
-	struct peers_tunnel tunnel;
 	struct peer_view v;
 
 	if (mb == NULL)
@@ -159,14 +158,9 @@ send_answer(struct questions *qs, const struct ipport *to,
 	a->problems = problems_for(qs, mb);
 	a->no_snat = conf->ranges.no_snat;
 	a->rules = own_verdict(qs->routes, mb, &reply->question);
+	if (reply->question.wants_probe && question_can_use_tunnel(qs, mb))
+		a->probe = probe_send_back(qs->self, mb, reply->question.token);
 	question_send(qs, to, reply);
-
-	tunnel = peers_tunnel(mb);
-	if (reply->question.wants_probe && tunnel.is_set &&
-	    question_can_use_tunnel(qs, mb) &&
-	    !ipaddr_eq(&to->ip, &tunnel.addr))
-		question_send(
-		    qs, &(struct ipport){tunnel.addr, mb->at.port}, reply);
 }
 
 void

@@ -87,4 +87,111 @@ uint32_t ask_command_start(struct ask_commands *all, struct questions *qs,
 void ask_commands_tick(struct ask_commands *all, int64_t now);
 int64_t ask_commands_deadline(const struct ask_commands *all);
 
+/* tunnel_probe.c */
+
+/* What the probes of one tunnel have shown. */
+struct evidence {
+	bool is_probed; /* Probes go into the tunnel. */
+	bool is_older; /* One end cannot answer such probes. */
+	/* What became of the last probe of this host, and of the member. */
+	enum probe_result sent, sent_back;
+	struct size_search search; /* of the probes that reached the member */
+	/* The member's probes: those that it sent, and those that came. */
+	unsigned backs_sent, small_backs, full_backs;
+	unsigned outside_acks;
+	/* The rounds in which the member answered a question or an outside ping. */
+	unsigned rounds_heard;
+	bool is_heard_directly;
+	int64_t heard_at;
+	enum refusal refusal;
+	bool lacks_admission; /* That is true of this host. */
+	bool
+	    is_unknown_there; /* The member does not list or trust this host. */
+	/* How many bytes WireGuard has received meanwhile, here and there. */
+	struct byte_count {
+		bool has_baseline;
+		uint64_t last, increase;
+	} rx, far_rx;
+};
+
+struct tunnel_probe {
+	struct questions *questions;
+	char name[NAME_MAX_LEN + 1];
+	/* The sequence number of each probe is this random number plus its size. */
+	uint32_t token;
+	bool is_automatic, is_done, is_heard_in_round, has_outside_answer;
+	unsigned rounds;
+	int64_t started, rtt;
+	struct evidence evidence;
+};
+
+/* Returns NULL if the member was forgotten meanwhile. */
+const struct member *tunnel_probe_member(const struct tunnel_probe *t);
+/* Send the next round of probes, or set is_done. */
+void tunnel_probe_round(struct tunnel_probe *t);
+void tunnel_probe_ack(
+    struct tunnel_probe *t, const struct ipport *from, uint32_t seqno);
+/* Send a small probe and one of full size to a member that has asked for them. */
+enum probe_result
+probe_send_back(struct self *self, const struct member *asker, uint32_t token);
+
+/* verdict.c */
+
+enum tunnel_health { TUNNEL_OK, TUNNEL_SILENT, TUNNEL_ABSENT, TUNNEL_OLDER };
+
+struct tunnel_verdict {
+	enum tunnel_health health;
+	bool has_code;
+	enum problem_code code;
+	bool blames_self; /* The subject is this host, not the member. */
+	char cause[160]; /* may be set without a code */
+};
+
+/* Can further probes no longer change the verdict? */
+bool evidence_is_complete(const struct evidence *e);
+struct tunnel_verdict tunnel_verdict_of(
+    const struct self *self, const struct member *mb, const struct evidence *e);
+
+/* findings.c */
+
+/* The verdicts that are in the list of problems, one at most for a member. */
+LIST_HEAD(findings, finding);
+
+/* Replace the member's finding. A verdict without a code only removes it. */
+void findings_set(struct findings *all, const struct self *self,
+    const struct member *mb, const struct tunnel_verdict *v);
+bool findings_have(const struct findings *all, const struct member *mb);
+/* Drop the findings that are outdated, and report the others. */
+void findings_report(
+    struct findings *all, const struct self *self, struct problems *list);
+void findings_free(struct findings *all);
+
+/* probe_run.c */
+
+struct probe_runs {
+	struct questions *questions;
+	LIST_HEAD(, probe_run) list;
+	unsigned n;
+	struct findings findings;
+	/* The next look for tunnels under suspicion. */
+	int64_t watch_at;
+	/* The earliest time for an automatic run, and its growing interval. */
+	int64_t automatic_at, automatic_interval;
+};
+
+void probe_runs_free(struct probe_runs *all);
+/* Probe the member of that name, or many if it is NULL. Returns the id of the
+ * command, or 0 with the reason in reply. */
+uint32_t probe_run_start(
+    struct probe_runs *all, const char *name, char *reply, size_t len);
+/* Call this periodically. It starts a run for the tunnels under suspicion. */
+void probe_runs_watch(struct probe_runs *all);
+/* Look for answers in a packet. Other handlers still get it. */
+void probe_runs_packet(struct probe_runs *all, const struct ipport *from,
+    const uint8_t *plain, size_t len);
+/* Returns true if a run has ended. While `waits` is true, commands are answered
+ * only at their time limit. */
+bool probe_runs_tick(struct probe_runs *all, bool waits);
+int64_t probe_runs_deadline(const struct probe_runs *all);
+
 #endif

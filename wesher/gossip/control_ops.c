@@ -129,6 +129,7 @@ const struct control_command control_commands[] = {
     {"doctor-ask", "MEMBER tcp|icmp ADDR PORT", false,
 	.start = mesh_doctor_ask},
     {"monitor", NULL, false, .document = hello_event, .events = true},
+    {"doctor", "[NAME]", false, .start = mesh_doctor},
     {"check", "[HOST[:PORT]]", false, .start = mesh_check},
     {"forget", "NAME", true, .change = mesh_forget},
     {"join", "HOST[:PORT]", true, .change = mesh_join_now},

@@ -56,6 +56,12 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  *   members  see JSON in wesher(8).
  *   records [NAME]
  * 	      what a command needs to sign; see report/records_json.c.
+ *   doctor [NAME]
+ * 	      probes the tunnels and updates the problems, within 6 s:
+ * 	      {"members": [{"name", "tunnel" (ok, silent, absent, or older if it
+ * 	      cannot be probed), "outside", "rtt_us", "mtu" (the largest packet
+ * 	      that passes), "overlay", "addr", "port", "code", "cause"}],
+ * 	      "skipped", "mtu"}
  *   check [HOST[:PORT]]
  * 	      see JSON in wesher(8); the answer takes up to 8 s.
  *   forget NAME, join HOST[:PORT], log-level LEVEL, rotate-key [now],

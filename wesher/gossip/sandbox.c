@@ -159,6 +159,8 @@ getsockopt_rules(struct filter *f)
 	    {IPPROTO_IPV6, IPV6_V6ONLY},
 	    {IPPROTO_IPV6, IPV6_2292PKTOPTIONS},
 	    {IPPROTO_IP, IP_PKTOPTIONS},
+	    {IPPROTO_IP, IP_MTU},
+	    {IPPROTO_IPV6, IPV6_MTU},
 	};
 	unsigned i;
 

@@ -136,6 +136,17 @@ mesh_check(
 }
 
 uint32_t
+mesh_doctor(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len)
+{
+	if (!begin_command(m, now, reply, len))
+		return 0;
+	if (m->save.failed)
+		self_save(&m->self, SAVE_NOW);
+	return probe_run_start(&m->probes, name, reply, len);
+}
+
+uint32_t
 mesh_rotate(struct mesh *m, int64_t now, bool at_once, char *reply, size_t len)
 {
 	if (!begin_command(m, now, reply, len))

@@ -212,6 +212,7 @@ mesh_packet(struct mesh *m, int64_t now, const struct ipport *from,
 	 * The dial-back packets of the NAT and port tests are memberlist acks.
 	 * Handle them even while this host ignores other traffic.
 	 */
+	probe_runs_packet(&m->probes, from, plain, len);
 	portcheck_packet(&m->nat, plain, len);
 	if (!nat_detect_packet(&m->nat, now, plain, len)) {
 		if (overlay_probe_mutes_replies(&m->addrs, now))

@@ -48,6 +48,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	ruleset_init(&m->ruleset, &m->trust);
 	routes_init(&m->routes, &m->addrs, &m->ruleset);
 	questions_init(&m->questions, &m->routes, &m->problems);
+	m->probes.questions = &m->questions;
 	m->alive_at = m->sync_deadline = m->save.at = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
@@ -59,6 +60,7 @@ mesh_free(struct mesh *m)
 	if (m == NULL)
 		return;
 	problems_free(&m->problems);
+	probe_runs_free(&m->probes);
 	questions_free(&m->questions);
 	routes_free(&m->routes);
 	ruleset_free(&m->ruleset);
@@ -359,6 +361,7 @@ send_alive(struct mesh *m, int64_t now)
 		failed += swim_failed(m->self.swim);
 		add_missing_peers(m);
 		key_rotation_expire(&m->trust);
+		probe_runs_watch(&m->probes);
 		firewall_read(&m->routes);
 	}
 	mesh_review_problems(m, now);
@@ -382,6 +385,8 @@ mesh_tick(struct mesh *m, int64_t now)
 	ruleset_tick(&m->ruleset, now);
 	routes_tick(&m->routes, now);
 	questions_tick(&m->questions, now);
+	if (probe_runs_tick(&m->probes, false))
+		mesh_review_problems(m, now);
 	ask_commands_tick(&m->asks, now);
 	mesh_follow_up(m, now);
 	if (now >= m->save.at)
@@ -420,6 +425,7 @@ mesh_deadline(const struct mesh *m)
 	d = earlier(d, join_deadline(&m->join));
 	d = earlier(d, ruleset_deadline(&m->ruleset));
 	d = earlier(d, routes_deadline(&m->routes));
+	d = earlier(d, probe_runs_deadline(&m->probes));
 	d = earlier(d, questions_deadline(&m->questions));
 	d = earlier(d, ask_commands_deadline(&m->asks));
 	if (!m->self.leaving) {

@@ -148,6 +148,9 @@ bool mesh_invite(
  * Returns as mesh_rotate(). */
 uint32_t mesh_check(
     struct mesh *m, int64_t now, const char *host, char *reply, size_t len);
+/* Probe the tunnel to that member, or many if name is NULL. Returns as mesh_rotate(). */
+uint32_t mesh_doctor(
+    struct mesh *m, int64_t now, const char *name, char *reply, size_t len);
 /* Could this device be added? text is "full NAME" or "split NAME", for a full
  * or a split tunnel. */
 bool mesh_device_check(

@@ -69,6 +69,7 @@ struct mesh {
 	struct ruleset ruleset;
 	struct routes routes;
 	struct questions questions;
+	struct probe_runs probes;
 	struct ask_commands asks;
 
 	struct own_meta meta;

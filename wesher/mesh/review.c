@@ -135,6 +135,7 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		    "it has no address to announce");
 	if (m->self.swim != NULL)
 		routes_report_problems(&m->routes, &m->problems);
+	findings_report(&m->probes.findings, &m->self, &m->problems);
 	if (m->has_dns)
 		dns_view_report_problems(m);
 	review_host_name(m);

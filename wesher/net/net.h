@@ -97,6 +97,13 @@ void net_send(const struct ipport *to, const uint8_t *plain, size_t len);
  * other hosts, so that no NAT mapping lets it in. */
 void net_dial_back(const struct ipport *to, const uint8_t *plain, size_t len);
 
+/* Get the source address and the MTU of the route to an address. Returns 0, or an errno. */
+int net_route(const struct ipport *to, struct ipaddr *source, unsigned *mtu);
+/* Pad a message with zeros to an IP packet of `size` bytes, and encrypt it. It is sent
+ * from a new port, so that no firewall takes it for a reply. Returns 0, or an errno. */
+int net_probe(
+    const struct ipport *to, const uint8_t *plain, size_t len, unsigned size);
+
 /* Send one byte to DISCARD_PORT of an overlay address, so that WireGuard starts a
  * handshake. */
 #define DISCARD_PORT 9

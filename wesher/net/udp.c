@@ -8,8 +8,12 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <netinet/in.h>
+#include <netinet/ip.h>
+#include <netinet/ip6.h>
+#include <netinet/udp.h>
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -315,6 +319,69 @@ net_probe_forwarding(const struct ipport *router)
 		    fd, zeros, len, MSG_DONTWAIT, (struct sockaddr *)&ss, slen);
 		close(fd);
 	}
+}
+
+static int
+connect_udp(const struct ipport *to)
+{
+	struct sockaddr_storage ss;
+	const socklen_t slen = ipport_to_sockaddr(to, &ss);
+	const int fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd != -1 && connect(fd, (struct sockaddr *)&ss, slen) == -1)
+		return sockets_fail(fd);
+	return fd;
+}
+
+int
+net_route(const struct ipport *to, struct ipaddr *source, unsigned *mtu)
+{
+	const bool is_v4 = to->ip.len == 4;
+	const int fd = connect_udp(to);
+	struct sockaddr_storage ss;
+	socklen_t slen = sizeof(ss), len = sizeof(*mtu);
+	struct ipport own;
+	int err = 0;
+
+	if (fd == -1)
+		return errno;
+	if (getsockopt(fd, is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
+		is_v4 ? IP_MTU : IPV6_MTU, mtu, &len) == -1 ||
+	    getsockname(fd, (struct sockaddr *)&ss, &slen) == -1 ||
+	    ipport_from_sockaddr((struct sockaddr *)&ss, slen, &own) == -1)
+		err = EIO;
+	else
+		*source = own.ip;
+	close(fd);
+	return err;
+}
+
+int
+net_probe(
+    const struct ipport *to, const uint8_t *plain, size_t len, unsigned size)
+{
+	const size_t overhead =
+	    CIPHER_OVERHEAD + sizeof(struct udphdr) +
+	    (to->ip.len == 4 ? sizeof(struct ip) : sizeof(struct ip6_hdr));
+	const size_t padded = size > len + overhead ? size - overhead : len;
+	uint8_t *b = calloc(2, padded + CIPHER_OVERHEAD);
+	int fd = -1, err = 0;
+	ssize_t n;
+
+	if (b == NULL)
+		return ENOMEM;
+	memcpy(b, plain, len);
+	n = cipher_encrypt(use_key_for(to), b, padded, NULL, 0, b + padded,
+	    padded + CIPHER_OVERHEAD);
+	if (n == -1)
+		err = EMSGSIZE;
+	else if ((fd = connect_udp(to)) == -1 ||
+		 sendto(fd, b + padded, (size_t)n, MSG_DONTWAIT, NULL, 0) == -1)
+		err = errno;
+	if (fd != -1)
+		close(fd);
+	free(b);
+	return err;
 }
 
 void

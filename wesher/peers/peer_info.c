@@ -22,6 +22,22 @@ peers_connected(const struct member *m)
 	return p->has_stat && p->handshake != 0;
 }
 
+bool
+peers_has_session(const struct peers *ps, const struct member *m)
+{
+	const struct peer *p = m->udata;
+
+	return p != NULL && p->applied && p->handshake != 0 &&
+	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <=
+		   PEER_SESSION_LIFETIME;
+}
+
+const struct ipaddr *
+peers_self_addr(const struct peers *ps)
+{
+	return &ps->cfg.self_addr;
+}
+
 /* May gossip to the member's announced address be lost? */
 static bool
 needs_tunnel(const struct peer *p)

@@ -239,6 +239,9 @@ bool peers_marked_answered(const struct peers *ps);
 
 /* Does the member's tunnel work, as far as this host knows? */
 bool peers_connected(const struct member *m);
+/* Is the last handshake young enough for its session to be valid? */
+bool peers_has_session(const struct peers *ps, const struct member *m);
+const struct ipaddr *peers_self_addr(const struct peers *ps);
 /* The member's overlay address if gossip should use the tunnel, else NULL. */
 const struct ipaddr *peers_gossip_addr(const struct member *m);
 /* Is the tunnel the only known route to the member? Then TCP streams use the
@@ -337,6 +340,13 @@ struct peers_outage {
  * minute. */
 bool peers_outage(const struct peers *ps, int64_t now, const struct member *m,
     struct peers_outage *o);
+/* Since when the member has had no tunnel; NEVER if it has one. */
+int64_t peers_down_since(const struct member *m);
+bool peers_has_had_path(const struct member *m);
+/* Compare each tunnel's counters with those at the last call, and request new ones. */
+void peers_sample_traffic(struct peers *ps, int64_t now);
+/* Did the tunnel send between the last two samples, and get only keepalives back? */
+bool peers_is_unanswered(const struct member *m);
 
 /* tunnel_events.c */
 

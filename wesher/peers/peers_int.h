@@ -714,6 +714,9 @@ struct tunnel_events {
 	/* Counts polls, starting at 1 when the tunnel sends with an expired
 	 * session; 0 until then. */
 	uint8_t polls;
+	/* See peers_sample_traffic(). The low bits of the counters suffice. */
+	bool is_unanswered;
+	uint32_t sampled_rx, sampled_tx;
 };
 
 /* The polling of WireGuard's counters while a client subscribes to events. */

@@ -909,7 +909,8 @@ tcp_reply_get(uint8_t type, const uint8_t *body, size_t len, uint8_t *answer);
 /* What `wesher doctor` asks another member: wesher-protocol(7), QUESTIONS. */
 struct doctor_question {
 	bool wants_counters; /* The member first reads WireGuard's counters. */
-	bool wants_probe; /* It also sends its answer through the tunnel. */
+	bool wants_probe; /* It also sends probes through the tunnel. */
+	uint32_t token; /* the first sequence number of those probes */
 	/* The asker's packets that the rules should judge. ip.len 0: none. */
 	struct ipnet to;
 	uint8_t proto; /* 0: any packet to that prefix */
@@ -922,6 +923,13 @@ struct doctor_question {
 /* The numbers of the following enums are part of the protocol. */
 enum refusal { REFUSES_NOTHING, REFUSES_UNADMITTED, REFUSES_PSK, REFUSALS };
 enum rules_answer { RULES_UNKNOWN, RULES_PASS, RULES_BLOCK, RULES_ANSWERS };
+enum probe_result {
+	PROBE_FAILED, /* for an unknown reason, or none was wanted */
+	PROBE_SENT,
+	PROBE_DENIED, /* by the sender's firewall */
+	PROBE_MISROUTED, /* The sender's route does not lead into the tunnel. */
+	PROBE_RESULTS
+};
 enum question_kind { QUESTION_ASKS = 1, QUESTION_CHALLENGES, QUESTION_ANSWERS };
 
 struct doctor_answer {
@@ -931,6 +939,7 @@ struct doctor_answer {
 	bool has_counters; /* rx and tx were read after the question came. */
 	bool no_snat;
 	enum rules_answer rules;
+	enum probe_result probe;
 	uint32_t problems; /* see answer_has_problem() */
 	/* A running count of the asker's questions that came through the tunnel. */
 	uint32_t tunnel_questions;

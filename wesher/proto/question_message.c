@@ -38,10 +38,12 @@ put_signed_fields(uint8_t *p, const struct question_message *m)
 	*p++ = q->to.bits;
 	*p++ = q->proto;
 	p = number_put(p, q->port, 2);
+	p = number_put(p, q->token, 4);
 	p = number_put(p, q->size, 2);
 
 	*p++ = (uint8_t)a->refusal;
 	*p++ = (uint8_t)a->rules;
+	*p++ = (uint8_t)a->probe;
 	p = number_put(p, (uint64_t)a->time, 5);
 	p = number_put(p, a->problems, 4);
 	p = number_put(p, a->tunnel_questions, 4);
@@ -82,6 +84,7 @@ get_question(struct cursor *c, uint8_t flags, struct doctor_question *q)
 	q->to.bits = cursor_u8(c);
 	q->proto = cursor_u8(c);
 	q->port = cursor_u16(c);
+	q->token = cursor_u32(c);
 	q->size = cursor_u16(c);
 	c->err |= len != 0 && !ipnet_is_valid(&q->to);
 }
@@ -94,12 +97,14 @@ get_answer(struct cursor *c, uint8_t flags, struct doctor_answer *a)
 	a->no_snat = flags & F_NO_SNAT;
 	a->refusal = (enum refusal)cursor_u8(c);
 	a->rules = (enum rules_answer)cursor_u8(c);
+	a->probe = (enum probe_result)cursor_u8(c);
 	a->time = (int64_t)cursor_number(c, 5);
 	a->problems = cursor_u32(c);
 	a->tunnel_questions = cursor_u32(c);
 	a->rx = cursor_number(c, 8);
 	a->tx = cursor_number(c, 8);
-	c->err |= a->refusal >= REFUSALS || a->rules >= RULES_ANSWERS;
+	c->err |= a->refusal >= REFUSALS || a->rules >= RULES_ANSWERS ||
+		  a->probe >= PROBE_RESULTS;
 }
 
 bool

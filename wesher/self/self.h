@@ -65,6 +65,11 @@ struct self_ops {
 	void (*trigger)(const struct ipaddr *overlay);
 	/* Send forwarding probes into a router's tunnel. May be NULL. */
 	void (*probe_forwarding)(const struct ipport *router);
+	/* See net_route() and net_probe(). Both may be NULL. */
+	int (*route)(
+	    const struct ipport *to, struct ipaddr *source, unsigned *mtu);
+	int (*probe)(const struct ipport *to, const uint8_t *plain, size_t len,
+	    unsigned size);
 	/* Encrypt and decrypt messages with the cluster keys of this state. */
 	void (*use_keys)(const struct state *s);
 	/* The cipher_key_id() of the key that decrypted the current message. */

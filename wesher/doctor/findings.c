@@ -1,0 +1,115 @@
+/*
+ * Keeps the verdicts of probe runs in the list of problems, in the gossip process, until the
+ * next run, a sign of recovery, or their expiry.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "wesher/doctor/doctor.h"
+
+#define FINDING_LIFETIME (300 * US_PER_S)
+
+struct finding {
+	LIST_ENTRY(finding) entry;
+	char name[NAME_MAX_LEN + 1];
+	struct tunnel_verdict verdict;
+	int64_t found_at;
+	/* The tunnel at that time. */
+	int64_t handshake;
+	bool was_connected;
+};
+
+static struct finding *
+find(const struct findings *all, const struct member *mb)
+{
+	struct finding *f;
+
+	LIST_FOREACH (f, all, entry)
+		if (strcmp(f->name, mb->name) == 0)
+			break;
+	return f;
+}
+
+static void
+remove_finding(struct finding *f)
+{
+	LIST_REMOVE(f, entry);
+	free(f);
+}
+
+void
+findings_set(struct findings *all, const struct self *self,
+    const struct member *mb, const struct tunnel_verdict *v)
+{
+	struct finding *f = find(all, mb);
+	struct peer_view view;
+
+	if (f != NULL)
+		remove_finding(f);
+	/* The review of the membership knows better why this host is refused. */
+	if (!v->has_code || v->code == PROBLEM_NOT_ADMITTED ||
+	    (f = malloc(sizeof(*f))) == NULL)
+		return;
+	peers_view(self->peers, mb, &view);
+	*f = (struct finding){.verdict = *v,
+	    .found_at = self->now,
+	    .handshake = view.handshake,
+	    .was_connected = peers_connected(mb)};
+	strlcpy(f->name, mb->name, sizeof(f->name));
+	LIST_INSERT_HEAD(all, f, entry);
+}
+
+bool
+findings_have(const struct findings *all, const struct member *mb)
+{
+	return find(all, mb) != NULL;
+}
+
+static bool
+is_outdated(const struct self *self, const struct finding *f)
+{
+	const struct member *mb = member_find(
+	    swim_members(self->swim), f->name, strlen(f->name));
+	const enum problem_code code = f->verdict.code;
+	struct peer_view view;
+
+	if (mb == NULL || self->now - f->found_at >= FINDING_LIFETIME ||
+	    (mb->state >= MEMBER_DEAD && mb->since > f->found_at))
+		return true;
+	/* Handshakes succeed in spite of these faults. */
+	if (code == PROBLEM_HOST_FIREWALL || code == PROBLEM_MTU ||
+	    code == PROBLEM_ROUTE_CONFLICT)
+		return false;
+	peers_view(self->peers, mb, &view);
+	return peers_connected(mb) &&
+	       (!f->was_connected || view.handshake > f->handshake);
+}
+
+void
+findings_report(
+    struct findings *all, const struct self *self, struct problems *list)
+{
+	struct finding *f, *next;
+
+	for (f = LIST_FIRST(all); f != NULL; f = next) {
+		next = LIST_NEXT(f, entry);
+		if (is_outdated(self, f))
+			remove_finding(f);
+		else
+			problem_report(list, f->verdict.code,
+			    f->verdict.blames_self ? self->name : f->name, "%s",
+			    f->verdict.cause);
+	}
+}
+
+void
+findings_free(struct findings *all)
+{
+	struct finding *f, *next;
+
+	for (f = LIST_FIRST(all); f != NULL; f = next) {
+		next = LIST_NEXT(f, entry);
+		free(f);
+	}
+	LIST_INIT(all);
+}
