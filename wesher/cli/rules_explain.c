@@ -70,6 +70,7 @@ static void
 warn_of_router(const json_t *status, const struct path_end *end)
 {
 	const json_t *problems = json_object_get(status, "problems"), *p;
+	const json_t *notes = json_object_get(status, "notes");
 	const char *name = reply_raw(end->host, "name");
 	size_t i;
 
@@ -80,6 +81,10 @@ warn_of_router(const json_t *status, const struct path_end *end)
 		    name);
 	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
 		if (reply_is(p, "subject", name))
+			log_warnx("%s: %s", name, reply_raw(p, "cause"));
+	for (i = 0; (p = json_array_get(notes, i)) != NULL; i++)
+		if (reply_is(p, "subject", name) &&
+		    reply_is(p, "code", "route_missing"))
 			log_warnx("%s: %s", name, reply_raw(p, "cause"));
 }
 

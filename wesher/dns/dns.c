@@ -30,6 +30,7 @@ dns_fork(const struct dns_config *c)
 	shared.conf = *c;
 	if (getsockname(c->udp, (struct sockaddr *)&bound, &len) == 0 &&
 	    (shared.view = map_shared(sizeof(*shared.view))) != NULL &&
+	    (shared.tests_done = map_shared(sizeof(atomic_uint))) != NULL &&
 	    (shared.faults = map_shared(sizeof(*shared.faults))) != NULL)
 		pid = subprocess_fork_with(
 		    "dns monitor", (int[]){c->udp, c->tcp}, 2, &monitor);
@@ -83,6 +84,21 @@ dns_commit(enum dns_exit exit_node)
 	v->generation += v->generation % 2;
 	v->exit_node = exit_node;
 	nadded = 0;
+}
+
+void
+dns_test_nameserver(void)
+{
+	if (monitor == -1)
+		return;
+	shared.view->tests_wanted++;
+	(void)dns_signal(&shared.conf, shared.conf.addrlen, DNS_SIGNAL_WAKE);
+}
+
+bool
+dns_is_testing(void)
+{
+	return monitor != -1 && *shared.tests_done != shared.view->tests_wanted;
 }
 
 /* One test could coincide with a query that is on its way through the firewall. */

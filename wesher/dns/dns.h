@@ -42,6 +42,10 @@ void dns_add_host(const char *name, const struct ipaddr *addr);
 void dns_commit(enum dns_exit exit_node);
 /* Returns the bits of enum dns_fault that apply. */
 unsigned dns_faults(void);
+/* Let the forwarder query the nameserver of --dns, or one that has been silent. The result is
+ * in dns_faults() within five seconds. */
+void dns_test_nameserver(void);
+bool dns_is_testing(void);
 
 /* table_signal.c */
 
@@ -54,7 +58,8 @@ enum dns_signal {
 	DNS_SIGNAL_READY = 1,
 	DNS_SIGNAL_NOT_READY,
 	/* The table drops this one if a firewall has dropped the last query. */
-	DNS_SIGNAL_FIREWALL_TEST
+	DNS_SIGNAL_FIREWALL_TEST,
+	DNS_SIGNAL_WAKE /* no chain acts on it, but it wakes the forwarder */
 };
 #define DNS_READY_TIMEOUT_MS 3000
 

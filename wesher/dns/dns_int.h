@@ -84,6 +84,7 @@ void dns_signal_ready(const struct dns_config *c, bool is_ready);
 struct dns_view {
 	atomic_uint exit_node; /* enum dns_exit */
 	atomic_uint generation; /* odd while the hosts are being changed */
+	atomic_uint tests_wanted;
 	struct dns_hosts hosts;
 };
 
@@ -91,6 +92,7 @@ struct dns_shared {
 	struct dns_config conf;
 	struct dns_view *view;
 	atomic_uint *faults; /* written by the monitor and the forwarder */
+	atomic_uint *tests_done; /* follows view->tests_wanted */
 };
 
 /* upstream.c */
@@ -105,6 +107,9 @@ struct dns_upstream {
 	int probe; /* the socket of the last probe, or -1 */
 	unsigned lost_probes;
 	int64_t probe_at, tick_at;
+	int test; /* the socket of the doctor's query, or -1 */
+	unsigned test_polls;
+	int64_t test_poll_at;
 };
 
 /* List the nameservers for a query, in the order in which to ask them. */

@@ -442,7 +442,8 @@ dns_forwarder_main(const struct dns_shared *shared)
 	if (streams == NULL || exchanges == NULL || hosts == NULL)
 		_exit(1);
 	conf = &shared->conf;
-	upstream = (struct dns_upstream){.shared = shared, .probe = -1};
+	upstream = (struct dns_upstream){
+	    .shared = shared, .probe = -1, .test = -1};
 	for (i = 0; i < SLOTS; i++)
 		slots[i] = (struct slot){.client = -1,
 		    .server = -1,

@@ -12,6 +12,12 @@
 #define PROBE_INTERVAL	     (15 * US_PER_S)
 #define LOST_PROBES_MAX	     6
 #define FAILURES_MAX	     5
+#define TEST_POLL_INTERVAL   (100 * US_PER_MS)
+#define TEST_POLLS	     45
+#define TEST_POLLS_PER_QUERY 10
+
+/* Probes ask for a name that is reserved for private use. */
+static const char query[] = "\0\0\1\0\0\1\0\0\0\0\0\0\10internal\0\0\1\0\1";
 
 bool
 dns_is_service(const struct dns_server *s)
@@ -142,8 +148,6 @@ dns_upstream_failed(struct dns_upstream *u)
 static void
 probe_service(struct dns_upstream *u, int64_t now)
 {
-	static const char query[] =
-	    "\0\0\1\0\0\1\0\0\0\0\0\0\10internal\0\0\1\0\1";
 	const struct dns_server s = service(u);
 	char byte;
 
@@ -164,10 +168,56 @@ probe_service(struct dns_upstream *u, int64_t now)
 		(void)send(u->probe, query, sizeof(query) - 1, 0);
 }
 
+/* An exit node need not have a nameserver, so one from resolv.conf is tested only to end an
+ * earlier fault. Returns false if no answer is to be awaited. */
+static bool
+begin_test(struct dns_upstream *u, int64_t now)
+{
+	const struct dns_config *c = &u->shared->conf;
+	struct dns_servers servers;
+
+	u->probe_at = u->test_poll_at = u->test_polls = 0;
+	if (c->nameserver.len == 0 && u->failures < FAILURES_MAX)
+		return false;
+	dns_upstream_list(u, now, &servers);
+	if (servers.n > 0)
+		u->test = dns_upstream_connect(c, &servers.v[0], SOCK_DGRAM);
+	if (u->test == -1)
+		u->failures = FAILURES_MAX;
+	return u->test != -1;
+}
+
+/* Any reply shows that the nameserver is alive. Returns false once the test is over. */
+static bool
+continue_test(struct dns_upstream *u, int64_t now)
+{
+	bool is_answered;
+	char byte;
+
+	if (u->test == -1 && !begin_test(u, now))
+		return false;
+	if (now < u->test_poll_at)
+		return true;
+	is_answered = recv(u->test, &byte, 1, 0) == 1;
+	if (is_answered || u->test_polls == TEST_POLLS) {
+		u->failures = is_answered ? 0 : FAILURES_MAX;
+		close(u->test);
+		u->test = -1;
+		return false;
+	}
+	if (u->test_polls++ % TEST_POLLS_PER_QUERY == 0)
+		(void)send(u->test, query, sizeof(query) - 1, 0);
+	u->test_poll_at = now + TEST_POLL_INTERVAL;
+	return true;
+}
+
 int64_t
 dns_upstream_tick(struct dns_upstream *u, int64_t now)
 {
 	const struct dns_config *c = &u->shared->conf;
+	const unsigned wanted = u->shared->view->tests_wanted;
+	const bool is_testing = wanted != *u->shared->tests_done &&
+				continue_test(u, now);
 
 	if (!c->uses_exit_node && c->nameserver.len == 0)
 		u->tick_at = NEVER;
@@ -184,5 +234,8 @@ dns_upstream_tick(struct dns_upstream *u, int64_t now)
 	    (service_is_silent(u) ? DNS_SERVICE_SILENT : 0) |
 	    (u->has_loop ? DNS_LOOP : 0) |
 	    (u->failures == FAILURES_MAX ? DNS_UPSTREAM_SILENT : 0);
+	if (is_testing)
+		return earlier(u->tick_at, u->test_poll_at);
+	*u->shared->tests_done = wanted;
 	return u->tick_at;
 }

@@ -207,7 +207,7 @@ answer_member(struct questions *qs, const struct origin *o,
 		return;
 	/* The asker may suspect this router's firewall. */
 	if (reply->question.to.ip.len != 0)
-		firewall_read(qs->routes);
+		firewall_test(qs->routes);
 	if (reply->question.wants_counters && r->ndelayed < DELAYED_MAX) {
 		r->delayed[r->ndelayed++] = (struct delayed){
 		    *reply, o->at, now};

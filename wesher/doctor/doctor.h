@@ -66,6 +66,27 @@ void questions_tick(struct questions *qs, int64_t now);
 bool answer_has_problem(const struct doctor_answer *a, enum problem_code code);
 int64_t questions_deadline(const struct questions *qs);
 
+/* route_probes.c */
+
+#define ROUTE_PROBES_MAX 16
+
+struct route_probes {
+	struct questions *questions;
+	bool is_running; /* for about five seconds at most */
+	int64_t round_at;
+	unsigned rounds, n;
+	struct route_probe {
+		struct ipnet net;
+		uint64_t rx; /* of its router's tunnel, early in the run */
+		bool is_answered, is_done;
+	} v[ROUTE_PROBES_MAX];
+};
+
+/* Concurrent runs of the doctor share the probes that are under way. */
+void route_probes_start(struct route_probes *all, struct questions *qs);
+void route_probes_tick(struct route_probes *all, int64_t now);
+int64_t route_probes_deadline(const struct route_probes *all);
+
 /* ask_command.c */
 
 #define ASK_COMMANDS_MAX 8

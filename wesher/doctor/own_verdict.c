@@ -84,10 +84,12 @@ own_verdict(const struct routes *routes, const struct member *from,
 	p.query.from = party_of(
 	    names_is_denied_rights(routes->trust, from) ? "" : from->name,
 	    tunnel.key);
+	if (q->proto == 0 && !any_packet_passes(&h, &p.query.from, &q->to))
+		return RULES_BLOCK;
+	/* The asker then repeats its question until the test has a result. */
 	if (q->proto == 0)
-		return any_packet_passes(&h, &p.query.from, &q->to)
-			   ? RULES_PASS
-			   : RULES_BLOCK;
+		return firewall_is_testing(&routes->firewall) ? RULES_UNKNOWN
+							      : RULES_PASS;
 	h.naddrs = own_offer_has_addr(routes, &q->to.ip);
 	find_recipient(routes, &q->to.ip, &p);
 	return packet_verdict(&h, &p).passes ? RULES_PASS : RULES_BLOCK;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "wesher/dns/dns.h"
 #include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"
 
@@ -143,6 +144,10 @@ mesh_doctor(
 		return 0;
 	if (m->save.failed)
 		self_save(&m->self, SAVE_NOW);
+	if (name == NULL) {
+		route_probes_start(&m->route_probes, &m->questions);
+		dns_test_nameserver();
+	}
 	return probe_run_start(&m->probes, name, reply, len);
 }
 

@@ -62,13 +62,36 @@ report_blocked(struct mesh *m, const char *host, const char *what)
 	    what, m->conf->interface, m->conf->interface);
 }
 
+/* via is the exit node in use, or NULL. */
+static void
+report_silent_nameserver(struct mesh *m, const struct router *via)
+{
+	const struct ipaddr *server = &m->conf->ranges.dns;
+	char addr[IPADDR_STRLEN];
+
+	if (server->len == 0)
+		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
+		    m->self.name,
+		    "its nameserver in resolv.conf does not answer");
+	else if (via == NULL)
+		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
+		    ipaddr_str(server, addr),
+		    "this nameserver does not answer");
+	else if (!tunnel_has_problem(
+		     &m->routes, &m->problems, via->member->name))
+		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
+		    ipaddr_str(server, addr),
+		    "this nameserver does not answer, or the exit node %s "
+		    "cannot reach it",
+		    via->member->name);
+}
+
 void
 dns_view_report_problems(struct mesh *m)
 {
 	const struct route_options *o = &m->conf->ranges;
 	const struct router *r = exit_node(m);
 	const unsigned faults = dns_faults();
-	char addr[IPADDR_STRLEN];
 
 	if (faults & DNS_NOT_RUNNING)
 		problem_report(&m->problems, PROBLEM_DNS_STOPPED, m->self.name,
@@ -89,8 +112,5 @@ dns_view_report_problems(struct mesh *m)
 		problem_report(&m->problems, PROBLEM_DNS_LOOP, m->self.name,
 		    "its nameserver is a member that uses it as exit node");
 	else if (faults & DNS_UPSTREAM_SILENT)
-		problem_report(&m->problems, PROBLEM_DNS_NO_ANSWER,
-		    m->self.name, "its nameserver %s does not answer",
-		    o->dns.len != 0 ? ipaddr_str(&o->dns, addr)
-				    : "in resolv.conf");
+		report_silent_nameserver(m, r);
 }

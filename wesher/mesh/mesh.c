@@ -11,6 +11,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "wesher/dns/dns.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/relay/relay.h"
 
@@ -385,9 +386,11 @@ mesh_tick(struct mesh *m, int64_t now)
 	ruleset_tick(&m->ruleset, now);
 	routes_tick(&m->routes, now);
 	questions_tick(&m->questions, now);
-	if (probe_runs_tick(&m->probes, false))
+	if (probe_runs_tick(
+		&m->probes, m->route_probes.is_running || dns_is_testing()))
 		mesh_review_problems(m, now);
 	ask_commands_tick(&m->asks, now);
+	route_probes_tick(&m->route_probes, now);
 	mesh_follow_up(m, now);
 	if (now >= m->save.at)
 		self_save(&m->self, SAVE_NOW);
@@ -428,6 +431,7 @@ mesh_deadline(const struct mesh *m)
 	d = earlier(d, probe_runs_deadline(&m->probes));
 	d = earlier(d, questions_deadline(&m->questions));
 	d = earlier(d, ask_commands_deadline(&m->asks));
+	d = earlier(d, route_probes_deadline(&m->route_probes));
 	if (!m->self.leaving) {
 		d = earlier(d, m->self.announce_at);
 		if (m->self.members_changed)

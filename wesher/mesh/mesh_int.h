@@ -71,6 +71,7 @@ struct mesh {
 	struct questions questions;
 	struct probe_runs probes;
 	struct ask_commands asks;
+	struct route_probes route_probes;
 
 	struct own_meta meta;
 	struct save save;

@@ -133,9 +133,9 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		 m->addrs.underlay.announced.len == 0)
 		problem_report(&m->problems, PROBLEM_NO_NETWORK, m->self.name,
 		    "it has no address to announce");
+	findings_report(&m->probes.findings, &m->self, &m->problems);
 	if (m->self.swim != NULL)
 		routes_report_problems(&m->routes, &m->problems);
-	findings_report(&m->probes.findings, &m->self, &m->problems);
 	if (m->has_dns)
 		dns_view_report_problems(m);
 	review_host_name(m);

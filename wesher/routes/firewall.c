@@ -19,6 +19,8 @@
 #define PROBERS_PER_READING    3
 /* No probe can test replies, and iptables-legacy reports no changes. */
 #define REPLIES_RETRY_INTERVAL (300 * US_PER_S)
+/* The repeated questions of one doctor cause only one test. */
+#define TEST_INTERVAL (6 * US_PER_S)
 
 bool
 firewall_blocks(const struct firewall *f)
@@ -39,6 +41,27 @@ firewall_read(struct routes *routes)
 	f->asked_at = now;
 	f->read_at = NEVER;
 	(void)priv_count();
+}
+
+void
+firewall_test(struct routes *routes)
+{
+	struct firewall *f = &routes->firewall;
+	const int64_t now = routes->self->now;
+
+	if (own_offer_prefix(routes, 0) == NULL || now < f->may_test_at)
+		return;
+	f->may_test_at = now + TEST_INTERVAL;
+	f->wants_test = true;
+	f->read_at = f->asked_at + SUSPICION_INTERVAL;
+	firewall_read(routes);
+}
+
+bool
+firewall_is_testing(const struct firewall *f)
+{
+	return f->wants_test ||
+	       (f->requests.readings_left > 0 && !firewall_blocks(f));
 }
 
 /* Members take turns, since a firewall may block some, and those of 1.0 send no probes. */
@@ -135,6 +158,32 @@ judge(struct firewall *f, int64_t now, const uint64_t *n, bool ruleset_changed)
 		clear_suspicion(&f->replies);
 }
 
+/* One reading can span both a connection that worked and a later one that was dropped. */
+static void
+note_doubt(struct firewall *f, int64_t now, const uint64_t *n)
+{
+	if (n[REQUESTS_PASSED] > 0)
+		f->passed_at = now;
+	if (n[REQUESTS_PASSED] + n[PROBES_PASSED] > 0)
+		f->has_doubt = false;
+	f->has_doubt |= n[REQUESTS_KNOWN] > n[REPLIES_KNOWN] ||
+			(n[REQUESTS_NEW] > 0 && f->changed_at > f->passed_at);
+}
+
+/* The user has stopped trying by now, so no further drops will confirm a suspicion. */
+static void
+begin_test(struct firewall *f, int64_t now)
+{
+	const int64_t dropped_at = f->replies.dropped_at;
+
+	f->wants_test = false;
+	if (f->has_doubt)
+		f->requests.readings_left = SUSPICION_READINGS_MAX;
+	if (dropped_at != 0 && dropped_at >= f->changed_at &&
+	    now < dropped_at + REPLIES_RETRY_INTERVAL)
+		f->replies.is_blocked = true;
+}
+
 void
 firewall_counters(struct routes *routes, const struct priv_counters *c)
 {
@@ -153,6 +202,11 @@ firewall_counters(struct routes *routes, const struct priv_counters *c)
 	for (i = 0; i < FORWARD_COUNTERS; i++)
 		n[i] = c->packets[i] - (is_reset ? 0 : f->last.packets[i]);
 	judge(f, now, n, c->ruleset_changes != f->last.ruleset_changes);
+	if (c->ruleset_changes != f->last.ruleset_changes)
+		f->changed_at = now;
+	note_doubt(f, now, n);
+	if (f->wants_test)
+		begin_test(f, now);
 	/* The first reading may have the packets of an earlier run. */
 	f->has_traffic = f->last.h.type != 0 && n[REQUESTS_PASSED] > 0;
 	f->last = *c;

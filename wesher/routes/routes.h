@@ -63,6 +63,9 @@ struct route {
 	bool is_down; /* the router is offline, and no standby takes over */
 	/* The prefix overlaps one that a different router had first. */
 	bool overlaps;
+	/* The router has told the doctor that its rules let nothing pass. */
+	int64_t closed_until;
+	uint64_t closed_by; /* its router_fingerprint() at that time */
 
 	/* choice_update() recomputes the following fields. */
 	unsigned noffers;
@@ -152,6 +155,12 @@ struct firewall {
 	} requests, replies;
 	struct priv_counters last;
 	bool has_traffic; /* requests passed between the last two readings */
+	/* The last requests may have been dropped, which only the doctor looks into. */
+	bool has_doubt;
+	bool wants_test; /* at the next reading */
+	int64_t may_test_at;
+	/* The last readings with a change of any table, and with a passed request. */
+	int64_t changed_at, passed_at;
 	int64_t asked_at;
 	int64_t read_at; /* NEVER: when the process wakes anyway */
 	unsigned next_prober; /* round-robin index into the members */
@@ -160,6 +169,9 @@ struct firewall {
 bool firewall_blocks(const struct firewall *f);
 /* On a router, ask wesher-priv for the counters unless that is too early. */
 void firewall_read(struct routes *routes);
+/* For the doctor: read the counters soon, and probe on weaker evidence than usual. */
+void firewall_test(struct routes *routes);
+bool firewall_is_testing(const struct firewall *f);
 void firewall_counters(struct routes *routes, const struct priv_counters *c);
 /* A router has asked this host for forwarding probes. */
 void firewall_send_probes(struct routes *routes, const struct offer_message *m);
@@ -266,6 +278,9 @@ struct router {
 	bool has_new_tunnel;
 	struct router_health health;
 	int64_t may_probe_at; /* limits the forwarding probes to this router */
+	/* It has not answered the doctor, which counts while rx stays the same. */
+	int64_t silent_until;
+	uint64_t silent_rx;
 };
 
 static inline bool
@@ -295,6 +310,13 @@ const char *withdrawal_text(unsigned cause);
 /* What a router has withdrawn of an accepted prefix. The cause may be NOT_WITHDRAWN. */
 struct withdrawn_net router_withdrawal(const struct routes *routes,
     const struct router *r, const struct accepted_prefix *g);
+/* A hash that changes when the router restarts or gets new signed rules. */
+uint64_t
+router_fingerprint(const struct routes *routes, const struct router *r);
+/* Does a problem of the current review explain why nothing passes that member's tunnel? */
+bool tunnel_has_problem(
+    const struct routes *routes, const struct problems *list, const char *name);
+/* Call this after the problems of the tunnels are reported. */
 void routes_report_problems(struct routes *routes, struct problems *list);
 
 /* unreachable.c */

@@ -55,6 +55,31 @@ test_only_total_loss_withdraws(void **state)
 	assert_true(w.mesh->problems.n == 0);
 }
 
+static bool
+doctor_withdraws(void)
+{
+	w.now += 10 * US_PER_S;
+	firewall_test(&w.mesh->routes);
+	return withdraws(4, UP(PROBES_SEEN));
+}
+
+static void
+test_doctor_needs_one_lost_packet(void **state)
+{
+	const unsigned request = UP(REQUESTS_KNOWN) | UP(REQUESTS_PASSED);
+
+	(void)state;
+	start_router();
+	assert_false(doctor_withdraws());
+	assert_false(
+	    withdraws(1, request | UP(REPLIES_KNOWN) | UP(REPLIES_PASSED)));
+	assert_false(doctor_withdraws());
+	assert_false(withdraws(1, request));
+	assert_true(doctor_withdraws());
+	assert_false(withdraws(1, UP(PROBES_PASSED) | UP(REPLIES_KNOWN)));
+	assert_true(doctor_withdraws());
+}
+
 static void
 test_flush_forgets_flows(void **state)
 {
@@ -130,7 +155,7 @@ test_member_says_why(void **state)
 	up(0);
 	pass_time(20 * US_PER_S);
 	withdraw_lan(WITHDRAWN_FORWARDING_OFF, "forwarding_off");
-	withdraw_lan(WITHDRAWN_NO_ROUTE, "route_missing");
+	withdraw_lan(WITHDRAWN_NO_ROUTE, "its router a has no route to");
 	withdraw_lan((enum withdrawal)200, "no_router");
 	assert_null(router_of(LAN));
 	withdraw_lan(WITHDRAWN_FIREWALL, "forward_firewall");
@@ -218,7 +243,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_only_total_loss_withdraws),
-	    T(test_flush_forgets_flows), T(test_replies_get_another_trial),
+	    T(test_doctor_needs_one_lost_packet), T(test_flush_forgets_flows),
+	    T(test_replies_get_another_trial),
 	    T(test_idle_router_reads_with_alive),
 	    T(test_sole_router_keeps_older_members), T(test_member_says_why),
 	    T(test_probes_go_only_to_routers), T(test_rules_close_a_route)};
