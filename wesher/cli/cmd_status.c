@@ -62,19 +62,30 @@ ask_candidates(int fd, const char *name)
 }
 
 static int
+explain_no_answer(const struct conf *c, const struct options *o)
+{
+	json_t *stopped = host_find_stopped(c, o);
+
+	if (stopped != NULL)
+		show_problem(stderr, "", stopped);
+	json_decref(stopped);
+	return STATUS_NONE;
+}
+
+static int
 status_once(const struct conf *c, const struct options *o)
 {
 	const char *command = o->graph ? "graph" : "status";
 	char *answer;
 	size_t len;
 	json_t *more = NULL;
-	int candidates_fd = -1, ret = STATUS_NONE;
+	int candidates_fd = -1, ret;
 
 	/* Each command needs its own connection, and connecting may need root, so open
 	 * the second one first. */
 	if (o->operand != NULL &&
 	    (candidates_fd = daemon_connect_as_root(c, o)) == -1)
-		return STATUS_NONE;
+		return explain_no_answer(c, o);
 	if (daemon_ask(c, o, command, &answer, &len) == 0) {
 		if (candidates_fd != -1)
 			more = ask_candidates(candidates_fd, o->operand);
@@ -82,7 +93,8 @@ status_once(const struct conf *c, const struct options *o)
 		    answer, len, json_object_get(more, "candidates"), o);
 		json_decref(more);
 		free(answer);
-	}
+	} else
+		ret = explain_no_answer(c, o);
 	if (candidates_fd != -1)
 		close(candidates_fd);
 	return ret;

@@ -48,6 +48,9 @@ int client_send(int fd, const char *command);
  * caller frees *answer. Returns 0, or -1 with errno, such as ETIMEDOUT or EMSGSIZE. */
 int client_ask(int fd, const char *command, size_t max, int timeout,
     char **answer, size_t *len);
+/* The same with a deadline of clock_now(). */
+int client_ask_until(int fd, const char *command, size_t max, int64_t deadline,
+    char **answer, size_t *len);
 
 /* Log the error that the interface's daemon runs in another network namespace. */
 void log_other_netns(const char *interface);
@@ -96,7 +99,8 @@ json_t *probes_ask(int fd, const char *member, char *err, size_t errlen);
 void probes_ping(json_t *members, bool (*is_wanted)(const json_t *member),
     const struct icmp_echo *echo, int timeout);
 /* Do both, and ping the members of older releases. Returns NULL after logging an error. */
-json_t *probes_run(int fd, const char *member, const struct icmp_echo *echo);
+json_t *probes_run(
+    int fd, const char *member, const struct icmp_echo *echo, int64_t deadline);
 
 /* reply.c */
 

@@ -85,7 +85,14 @@ int
 client_ask(int fd, const char *command, size_t max, int timeout, char **answer,
     size_t *len)
 {
-	int64_t deadline = clock_now() + timeout * US_PER_S;
+	return client_ask_until(
+	    fd, command, max, clock_now() + timeout * US_PER_S, answer, len);
+}
+
+int
+client_ask_until(int fd, const char *command, size_t max, int64_t deadline,
+    char **answer, size_t *len)
+{
 	/* The unused pages of a large buffer cost no memory. */
 	char *buf = malloc(max + 1);
 	ssize_t n = buf == NULL ? -1 : client_send(fd, command);

@@ -11,8 +11,6 @@
 #include "wesher/gossip/gossip.h"
 
 #define PINGED_MEMBERS_MAX 64
-/* In ms. With the daemon's probes, a diagnosis must end within ten seconds. */
-#define PING_TIMEOUT 3000
 
 json_t *
 probes_ask(int fd, const char *member, char *err, size_t errlen)
@@ -72,7 +70,8 @@ is_older(const json_t *member)
 }
 
 json_t *
-probes_run(int fd, const char *member, const struct icmp_echo *echo)
+probes_run(
+    int fd, const char *member, const struct icmp_echo *echo, int64_t deadline)
 {
 	char err[CONTROL_WORDS * 4 + 32];
 	json_t *doc = probes_ask(fd, member, err, sizeof(err));
@@ -81,6 +80,6 @@ probes_run(int fd, const char *member, const struct icmp_echo *echo)
 		log_errorx("%s", err);
 	else
 		probes_ping(json_object_get(doc, "members"), is_older, echo,
-		    PING_TIMEOUT);
+		    (int)((deadline - clock_now()) / US_PER_MS));
 	return doc;
 }

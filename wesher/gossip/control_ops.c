@@ -133,6 +133,7 @@ const struct control_command control_commands[] = {
     {"check", "[HOST[:PORT]]", false, .start = mesh_check},
     {"forget", "NAME", true, .change = mesh_forget},
     {"join", "HOST[:PORT]", true, .change = mesh_join_now},
+    {"doctor-found", "JSON", true, .change = mesh_doctor_found},
     {"log-level", "LEVEL", true, .change = set_log_level},
     {"rotate-key", "[now]", true, .start = rotate_key},
     {"admitted", "KEY TIME SIGNATURE", true, .change = mesh_admitted},

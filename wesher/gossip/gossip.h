@@ -70,6 +70,8 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  *   device-check [first] full|split NAME, device-remove NAME,
  *   rules-part OFFSET BASE64, rules-load
  * 	      {"ok": sentence} or {"error": sentence}; see wesher(8).
+ *   doctor-found [[code, subject, cause], ...]
+ * 	      the same; replaces the command's findings in the list of problems.
  *   device-add KEY NAME
  * 	      {"address", "port", "listen_port", "dns", "nets": [prefix, ...]}, or an error.
  *

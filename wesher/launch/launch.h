@@ -64,6 +64,26 @@ const char *exec_priv_variable(char *const *envp, const char *name);
 void exit_off_block(const char *interface);
 void exit_off_unblock(const char *interface);
 
+/* kernel_view.c */
+
+struct kernel_route {
+	char interface[IFNAMSIZ]; /* empty if the packets are discarded */
+	uint32_t table;
+	bool is_local; /* The address is this host's. */
+	bool is_on_link; /* It is in a network of this host. */
+};
+
+/* Where would a packet of that user go? */
+struct kernel_route kernel_route_to(const struct ipaddr *to, uint32_t uid);
+
+#define LEFTOVER_INTERFACE   0x01
+#define LEFTOVER_ROUTES	     0x02
+#define LEFTOVER_TABLE	     0x04 /* of nftables, which only root can see */
+#define LEFTOVER_KILL_SWITCH 0x08
+
+/* Returns these bits for what the kernel has of that mesh. */
+unsigned kernel_leftovers(const char *interface);
+
 /* pidfile.c */
 
 enum pidfile_state {

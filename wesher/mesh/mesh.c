@@ -60,6 +60,7 @@ mesh_free(struct mesh *m)
 {
 	if (m == NULL)
 		return;
+	json_decref(m->findings);
 	problems_free(&m->problems);
 	probe_runs_free(&m->probes);
 	questions_free(&m->questions);

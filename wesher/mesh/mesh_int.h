@@ -77,6 +77,8 @@ struct mesh {
 	struct save save;
 	struct problems problems;
 	enum join_progress progress; /* as of the last review of problems */
+	json_t *findings; /* of the last `wesher doctor`, or NULL */
+	int64_t findings_expire;
 	struct member_view views[MEMBER_VIEWS_MAX];
 	/* Failed requests to wesher-priv by errno. Slot 0 counts all other
 	 * values. */
@@ -126,6 +128,9 @@ void save_hook(void *arg, enum save_when when);
 /* Count the encrypted messages. Schedule a save if the saved count or the saved
  * list of members is old. */
 void save_update_usage(struct mesh *m, int64_t now);
+
+/* findings.c */
+void findings_report_problems(struct mesh *m);
 
 /* dns_view.c */
 void dns_view_report_problems(struct mesh *m);

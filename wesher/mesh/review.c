@@ -144,5 +144,6 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,
 		    m->self.name, "it cannot save its state: %s",
 		    strerror(m->save.error));
+	findings_report_problems(m);
 	problems_end_review(&m->problems, self_wall(&m->self));
 }
