@@ -8,19 +8,6 @@
 
 #include "priv/priv.h"
 
-const struct ipnet *
-policy_wide_lan(const struct policy_env *e)
-{
-	const struct ipnet *net = &e->pol->overlay;
-	const struct rtnl_own *o;
-
-	for (o = e->host.own; o < e->host.own + e->host.nown; o++)
-		if (o->net.bits != 0 && o->net.bits <= net->bits &&
-		    ipnet_contains(&o->net, &net->ip))
-			return &o->net;
-	return NULL;
-}
-
 /* Does a peer have the address, or did one have it before it became vacant? */
 static bool
 is_or_was_peer_addr(struct policy_env *e, const struct ipaddr *a)

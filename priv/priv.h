@@ -375,9 +375,6 @@ bool policy_adds_ipv6(const struct policy_env *e, const struct ipnet *net);
 int policy_endpoint(struct policy_env *e, const struct want *w);
 /* Check whether an address may have an unreachable route. 0 or -errno. */
 int policy_vacant(struct policy_env *e, const struct ipaddr *a);
-/* A network of this host that equals or contains the overlay network, or NULL.
- * Its ip is the address of the host. */
-const struct ipnet *policy_wide_lan(const struct policy_env *e);
 /* The prefix length for the unreachable route to a: /32 or /128, except that
  * with --exclusive-net the network address stands for the whole overlay. */
 uint8_t

@@ -4,6 +4,8 @@
  * request that the policy refuses is answered, counted and logged. No length in
  * a record leads to an allocation, and nothing blocks.
  */
+#include <sys/param.h>
+
 #include <errno.h>
 #include <string.h>
 
@@ -202,6 +204,47 @@ do_count(struct priv *p, struct request *q)
 	return 0;
 }
 
+/* A stream is cut short rather than take the room of other answers in the queue. */
+static void
+put_dump(struct priv *p, uint16_t stream, const uint8_t *b, size_t len)
+{
+	struct priv_dump d = {.h.type = PRIV_DUMP, .stream = stream};
+
+	for (; len > 0 && p->nout < OUTQ_MAX / 2; b += d.len, len -= d.len) {
+		d.len = (uint16_t)MIN(len, sizeof(d.b));
+		memcpy(d.b, b, d.len);
+		dispatch_put(p, &d);
+	}
+}
+
+static int
+put_netfilter(const struct nlmsghdr *nlh, void *p)
+{
+	put_dump(p, DUMP_NETFILTER, (const void *)nlh, nlh->nlmsg_len);
+	return 0;
+}
+
+static int
+do_inspect(struct priv *p, struct request *q)
+{
+	static const char *const sets[] = DROP_SET_NAMES;
+	const struct rtnl_host *h = &p->env.host;
+	struct ipnet own[RTNL_OWN_MAX];
+	size_t i, n = 0;
+
+	for (i = 0; i < h->nown; i++)
+		if (ipnet_overlaps(&p->env.pol->overlay, &h->own[i].net))
+			own[n++] = h->own[i].net;
+	put_dump(p, DUMP_ADDRESSES, (const void *)own, n * sizeof(*own));
+	conntrack_dump_usage(put_netfilter, p);
+	if (q->m->inspect.wants_drops && policy_filters(&p->env))
+		for (i = 0; i < DROP_SETS; i++)
+			nftables_dump_set(sets[i], put_netfilter, p);
+	dispatch_put(p, &(struct priv_dump){
+			    {PRIV_DUMP, 0, q->m->h.seq}, .stream = DUMP_END});
+	return 0;
+}
+
 static int
 do_vacant(struct priv *p, struct request *q)
 {
@@ -382,6 +425,7 @@ static const struct {
     {PRIV_ALIVE, IN(START) | IN(READY) | IN(UP) | IN(SYNCED), do_alive},
     {PRIV_STATS, IN(UP) | IN(SYNCED), do_stats},
     {PRIV_COUNT, IN(UP) | IN(SYNCED), do_count},
+    {PRIV_INSPECT, IN(UP) | IN(SYNCED), do_inspect},
     {PRIV_VACANT, IN(START) | IN(READY) | IN(UP) | IN(SYNCED), do_vacant},
     {PRIV_REKEY, IN(UP) | IN(SYNCED), do_rekey},
     {PRIV_EXPEL, IN(UP) | IN(SYNCED), do_expel},

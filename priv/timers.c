@@ -60,24 +60,6 @@ update_auto_mtu(const struct policy_env *e)
 		log_info("%s: the MTU is %u", e->pol->interface, mtu);
 }
 
-/* Warn once whenever the host joins a LAN that contains the overlay network. */
-static void
-warn_wide_lan(const struct priv *p, struct priv_net *n)
-{
-	const struct policy_env *e = &p->env;
-	const struct ipnet *lan = policy_wide_lan(e);
-	char own[IPNET_STRLEN], net[IPNET_STRLEN];
-
-	n->wide_lan = lan != NULL;
-	if (lan != NULL && !p->net.wide_lan)
-		log_warnx(
-		    "the local network of %s covers the overlay network "
-		    "%s: tunnels hide local hosts that have a member's "
-		    "address; if this host stays here, choose a different "
-		    "--overlay-net\tevent=overlap",
-		    ipnet_str(lan, own), ipnet_str(&e->pol->overlay, net));
-}
-
 void
 timers_read_net(struct priv *p)
 {
@@ -114,7 +96,6 @@ timers_read_net(struct priv *p)
 	} else if (e->pol->ranges.n > 0 || policy_is_dual_stack(e))
 		(void)subnets_set(p);
 	routing_report(p, routing);
-	warn_wide_lan(p, &n);
 	subnets_fill_net(p, &n);
 	update_auto_mtu(e);
 	net_addrs(p, &n);

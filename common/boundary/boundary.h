@@ -313,7 +313,7 @@ struct hosts_answer {
  * zeros in the fields called pad. THE BOUNDARY in wesher-priv(8) says what each
  * record does.
  */
-#define PRIV_VERSION 19
+#define PRIV_VERSION 20
 
 /*
  * Every record: its name, its number, its size in bytes, and its member of
@@ -337,6 +337,7 @@ struct hosts_answer {
 	R(RULES, 14, 776, rules)      \
 	R(FILTER, 15, 12, filter)     \
 	R(COUNT, 16, 8, bare)         \
+	R(INSPECT, 17, 12, inspect)   \
 	R(HELLO, 65, 316, hello)      \
 	R(NET, 66, 908, net)          \
 	R(RESULT, 67, 68, result)     \
@@ -344,7 +345,8 @@ struct hosts_answer {
 	R(LEAVE, 69, 8, bare)         \
 	R(STOP, 70, 8, bare)          \
 	R(KEPT, 71, 64, route)        \
-	R(COUNTERS, 72, 80, counters)
+	R(COUNTERS, 72, 80, counters) \
+	R(DUMP, 73, 908, dump)
 #define PRIV_REQUEST_MAX (PRIV_HELLO - 1)
 
 #define PRIV_NUMBER(name, number, size, member) PRIV_##name = number,
@@ -523,7 +525,7 @@ struct priv_net {
 	/* Number of deprecated and temporary addresses, which follow the first
 	 * naddr. They are not announced, but packets to them are answered. */
 	uint16_t ndeprecated;
-	uint8_t wide_lan; /* 1: a LAN contains the whole overlay network */
+	uint8_t pad;
 	uint8_t hosts_fails; /* 1: /etc/hosts is not kept up to date */
 	uint32_t bind_ifindex; /* index of --bind-iface; 0: it is missing */
 	struct priv_ip addr[PRIV_NET_ADDRS];
@@ -599,6 +601,35 @@ struct priv_counters {
 	    ruleset_changes; /* rises when another program changes nftables */
 };
 
+struct priv_inspect {
+	struct priv_hdr h;
+	uint32_t wants_drops;
+};
+
+/* The sets of dropped packets. A key has the source, the destination, the protocol and, in
+ * the first two sets, the port. Each field is padded to a multiple of four bytes. */
+#define DROP_SET_NAMES                                                \
+	{                                                             \
+		"dropped_ports4", "dropped_ports6", "dropped_other4", \
+		    "dropped_other6"                                  \
+	}
+#define DROP_SETS    4
+#define DROPS_MAX    256 /* elements of each set */
+#define DROP_TIMEOUT 600 /* s */
+
+enum dump_stream {
+	DUMP_NETFILTER, /* the kernel's netlink messages */
+	DUMP_ADDRESSES, /* struct ipnet: local addresses whose networks overlap the overlay */
+	DUMP_END
+};
+
+/* The answer to INSPECT consists of byte streams, which are cut into these records. */
+struct priv_dump {
+	struct priv_hdr h;
+	uint16_t stream, len;
+	uint8_t b[896];
+};
+
 union priv_msg {
 	struct priv_hdr h;
 	struct priv_bare bare;
@@ -618,6 +649,8 @@ union priv_msg {
 	struct priv_result result;
 	struct priv_stat stat;
 	struct priv_counters counters;
+	struct priv_inspect inspect;
+	struct priv_dump dump;
 };
 
 /* The descriptors of the gossip process. Unused ones are /dev/null. */

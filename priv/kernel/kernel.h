@@ -26,6 +26,10 @@ int nftables_load(void (*write)(struct nft *n, void *arg), void *arg);
 int nftables_delete(void);
 /* Read a named counter of the table. False: there is no such counter. */
 bool nftables_counter(const char *name, uint64_t *packets);
+/* These two pass the kernel's answers to cb, and nothing after an error. */
+typedef int netfilter_cb(const struct nlmsghdr *nlh, void *arg);
+void nftables_dump_set(const char *name, netfilter_cb *cb, void *arg);
+void conntrack_dump_usage(netfilter_cb *cb, void *arg);
 /* The socket for notifications, or -1. */
 int nftables_event_fd(void);
 /* Read the pending notifications. Could another program have changed the

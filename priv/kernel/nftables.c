@@ -9,6 +9,7 @@
 
 #include <linux/filter.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
 
 #define BATCH_BYTES_MAX (32 << 20) /* a batch has to be one write */
 
@@ -67,6 +68,16 @@ send_and_free(struct nft *n)
 
 	free(n->b);
 	return err;
+}
+
+static bool
+query_and_free(struct nft *n, mnl_cb_t cb, void *arg)
+{
+	const bool ok = requests.sock != NULL && !n->failed &&
+			nl_dump(&requests, (void *)n->b, cb, NULL, arg) == 0;
+
+	free(n->b);
+	return ok;
 }
 
 /* Send one batch, which first deletes the table if `recreate` is set. The
@@ -131,9 +142,7 @@ delete_unused_chains(void)
 
 	nft_message(&dump, NFT_MSG_GETCHAIN, NLM_F_DUMP);
 	nft_message(&n, NFNL_MSG_BATCH_BEGIN, 0);
-	if (!dump.failed)
-		(void)nl_dump(&requests, (void *)dump.b, unused_cb, NULL, &n);
-	free(dump.b);
+	(void)query_and_free(&dump, unused_cb, &n);
 	nft_message(&n, NFT_MSG_NEWTABLE, NLM_F_ACK);
 	nft_message(&n, NFNL_MSG_BATCH_END, 0);
 	(void)send_and_free(&n);
@@ -175,15 +184,37 @@ bool
 nftables_counter(const char *name, uint64_t *packets)
 {
 	struct nft n = empty_batch;
-	bool found;
 
 	nft_message(&n, NFT_MSG_GETOBJ, NLM_F_ACK);
 	nft_str(&n, NFTA_OBJ_NAME, name);
 	nft_u32(&n, NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER);
-	found = requests.sock != NULL && !n.failed &&
-		nl_dump(&requests, (void *)n.b, counter_cb, NULL, packets) == 0;
-	free(n.b);
-	return found;
+	return query_and_free(&n, counter_cb, packets);
+}
+
+void
+nftables_dump_set(const char *name, netfilter_cb *cb, void *arg)
+{
+	struct nft n = empty_batch;
+
+	nft_message(&n, NFT_MSG_GETSETELEM, NLM_F_DUMP);
+	nft_str(&n, NFTA_SET_ELEM_LIST_SET, name);
+	(void)query_and_free(&n, cb, arg);
+}
+
+/* The systemd unit hides /proc/sys, so netlink is the only source. */
+void
+conntrack_dump_usage(netfilter_cb *cb, void *arg)
+{
+	static bool
+	    is_missing; /* The kernel would run modprobe for each request. */
+	struct nlmsghdr *nlh;
+
+	if (requests.sock == NULL || is_missing)
+		return;
+	nlh = nl_request(&requests,
+	    NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_GET_STATS, NLM_F_ACK);
+	mnl_nlmsg_put_extra_header(nlh, sizeof(struct nfgenmsg));
+	is_missing = nl_dump(&requests, nlh, cb, NULL, arg) == -EINVAL;
 }
 
 int

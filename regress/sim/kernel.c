@@ -227,6 +227,21 @@ device_remove_peers(unsigned ifindex)
 	sim_assert(!"the table of this kernel always loads");
 }
 
+void
+nftables_dump_set(const char *name, netfilter_cb *cb, void *arg)
+{
+	(void)name;
+	(void)cb;
+	(void)arg;
+}
+
+void
+conntrack_dump_usage(netfilter_cb *cb, void *arg)
+{
+	(void)cb;
+	(void)arg;
+}
+
 bool
 nftables_counter(const char *name, uint64_t *packets)
 {

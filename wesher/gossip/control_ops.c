@@ -28,6 +28,8 @@ static void
 refresh(void)
 {
 	mesh_review_problems(ops.mesh, ops.now());
+	/* wesher-priv answers in order, so the drops arrive before the last STAT. */
+	mesh_inspect(ops.mesh, true);
 	if (!mesh_may_request_stats(ops.mesh) || priv_stats() == 0)
 		control_refreshed();
 }

@@ -223,6 +223,7 @@ static const struct self_ops mesh_ops = {
     .route = net_route,
     .probe = net_probe,
     .save = save_state,
+    .inspect = priv_inspect,
     .reaches = net_reaches,
     .accept = net_filter,
     .connects = connects,
@@ -268,6 +269,9 @@ on_priv_record(const union priv_msg *m)
 		break;
 	case PRIV_COUNTERS:
 		mesh_counters(g.mesh, now(), &m->counters);
+		break;
+	case PRIV_DUMP:
+		mesh_dump(g.mesh, now(), &m->dump);
 		break;
 	case PRIV_KEPT:
 		mesh_adopt_route(g.mesh, &m->route);

@@ -37,6 +37,41 @@ count_blocked(struct nft *n)
 	nft_str(n, NFTA_OBJREF_IMM_NAME, NFT_BLOCKED);
 }
 
+/*
+ * These rules have no verdict, so a full set cannot let a packet pass. Only well-known
+ * protocols are recorded: nft(8) lists a protocol by its name in /etc/protocols but cannot
+ * read all of those names, so one odd packet would spoil a saved ruleset.
+ */
+static void
+record_drops(struct nft *n, uint8_t addrlen)
+{
+	static const char *const names[] = DROP_SET_NAMES;
+	static const struct flow_limits limits = {DROPS_MAX, DROP_TIMEOUT, 60};
+	const bool v6 = addrlen == 16;
+	const char *const ports = names[v6], *const other = names[2 + v6];
+	const uint8_t protocols[] = {IPPROTO_TCP, IPPROTO_UDP,
+	    v6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP, IPPROTO_IPIP, IPPROTO_GRE,
+	    IPPROTO_ESP, IPPROTO_SCTP};
+	size_t i;
+
+	flow_set(n, ports, &limits, addrlen, true);
+	flow_counter(n, NFTA_SET_EXPR);
+	flow_set(n, other, &limits, addrlen, false);
+	flow_counter(n, NFTA_SET_EXPR);
+	for (i = 0; i < sizeof(protocols); i++) {
+		const bool has_port = protocols[i] == IPPROTO_TCP ||
+				      protocols[i] == IPPROTO_UDP;
+
+		nft_rule(n, NFT_BLOCKED);
+		nft_match(n, "meta", NFT_META_L4PROTO, protocols[i]);
+		nft_load_addr(n, addrlen, false);
+		flow_load_addr(n, addrlen, true);
+		flow_load_service(n, addrlen, has_port, true);
+		flow_update(n, has_port ? ports : other);
+		flow_counter(n, NFTA_DYNSET_EXPR);
+	}
+}
+
 /* The chain that counts and drops. A named counter survives a change of the
  * rules. */
 static void
@@ -47,6 +82,11 @@ blocked_chain(struct nft *n)
 	nft_u32(n, NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER);
 	nft_attr(n, NFTA_OBJ_DATA | NLA_F_NESTED, "", 0);
 	nft_chain(n, NFT_BLOCKED, NULL, 0, 0);
+	/* An older kernel might refuse the sets, and with them the whole table. */
+	if (kernel_is_at_least("5.10")) {
+		record_drops(n, 4);
+		record_drops(n, 16);
+	}
 	nft_rule(n, NFT_BLOCKED);
 	count_blocked(n);
 	nft_verdict(n, NF_DROP, NULL);

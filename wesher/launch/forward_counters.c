@@ -19,14 +19,6 @@
 
 #define UDP_HEADER_LEN 8
 #define FLOWS_MAX      256
-/* nft(8) prints a set's key by these types, which have six bits each. */
-enum {
-	TYPE_IPV4 = 7,
-	TYPE_IPV6 = 8,
-	TYPE_PROTOCOL = 12,
-	TYPE_PORT = 13,
-	TYPE_BITS = 6
-};
 
 static const char *const counter_names[] = FORWARD_COUNTER_NAMES;
 
@@ -38,47 +30,11 @@ count(struct nft *n, enum forward_counter counter)
 	nft_str(n, NFTA_OBJREF_IMM_NAME, counter_names[counter]);
 }
 
+/* These sets have the flows that have worked, with the server as the first address. */
 static const char *
 flow_set_name(bool has_port)
 {
 	return has_port ? "answered_ports" : "answered_pings";
-}
-
-/* A set of the flows that have worked: server, client, protocol and perhaps port. */
-static void
-flow_set(struct nft *n, uint8_t addrlen, bool has_port)
-{
-	const uint32_t addr = addrlen == 4 ? TYPE_IPV4 : TYPE_IPV6;
-	const uint32_t type = (addr << TYPE_BITS | addr) << TYPE_BITS |
-			      TYPE_PROTOCOL;
-	const uint32_t timeout_ms[2] = {0, htonl(FORWARD_FLOW_TIMEOUT * 1000)};
-	const struct {
-		struct nlattr head;
-		uint32_t value;
-	} size = {{sizeof(size), NFTA_SET_DESC_SIZE}, htonl(FLOWS_MAX)};
-
-	nft_message(n, NFT_MSG_NEWSET, NLM_F_CREATE);
-	nft_str(n, NFTA_SET_NAME, flow_set_name(has_port));
-	nft_u32(n, NFTA_SET_ID, ++n->set);
-	nft_u32(n, NFTA_SET_FLAGS, NFT_SET_TIMEOUT | NFT_SET_EVAL);
-	nft_u32(n, NFTA_SET_KEY_TYPE,
-	    has_port ? type << TYPE_BITS | TYPE_PORT : type);
-	nft_u32(n, NFTA_SET_KEY_LEN, 2U * addrlen + (has_port ? 8 : 4));
-	nft_attr(n, NFTA_SET_TIMEOUT, timeout_ms, sizeof(timeout_ms));
-	/* By default the kernel would scan the set every second. */
-	nft_u32(n, NFTA_SET_GC_INTERVAL, 3600 * 1000);
-	nft_attr(n, NFTA_SET_DESC | NLA_F_NESTED, &size, sizeof(size));
-}
-
-static void
-load_field(
-    struct nft *n, uint32_t reg, uint32_t base, uint32_t offset, uint32_t len)
-{
-	nft_expr(n, "payload");
-	nft_u32(n, NFTA_PAYLOAD_DREG, reg);
-	nft_u32(n, NFTA_PAYLOAD_BASE, base);
-	nft_u32(n, NFTA_PAYLOAD_OFFSET, offset);
-	nft_u32(n, NFTA_PAYLOAD_LEN, len);
 }
 
 /* Match the protocol, and load the key of the packet's flow. Returns the name of its set. */
@@ -86,8 +42,6 @@ static const char *
 load_flow(struct nft *n, const struct policy *pol, uint8_t proto, bool is_reply)
 {
 	const uint8_t len = pol->overlay.ip.len;
-	const uint32_t client = NFT_REG32_00 + len / 4U,
-		       protocol = client + len / 4U;
 	const bool has_port = proto != IPPROTO_ICMP;
 
 	nft_match(n, "meta", NFT_META_L4PROTO,
@@ -96,14 +50,8 @@ load_flow(struct nft *n, const struct policy *pol, uint8_t proto, bool is_reply)
 	/* An exit node must not keep a list of the sites that members visit. */
 	if (pol->ranges.is_exit_node && len == 4)
 		mask_bits(n, (uint8_t[]){0, 0, 0, 0xff}, len);
-	load_field(n, client, NFT_PAYLOAD_NETWORK_HEADER,
-	    (len == 4 ? 12U : 8U) + is_reply * len, len);
-	nft_expr(n, "meta");
-	nft_u32(n, NFTA_META_DREG, protocol);
-	nft_u32(n, NFTA_META_KEY, NFT_META_L4PROTO);
-	if (has_port)
-		load_field(n, protocol + 1, NFT_PAYLOAD_TRANSPORT_HEADER,
-		    is_reply ? 0 : 2, 2);
+	flow_load_addr(n, len, is_reply);
+	flow_load_service(n, len, has_port, !is_reply);
 	return flow_set_name(has_port);
 }
 
@@ -268,10 +216,7 @@ remember_flows(struct nft *n, const char *c, const struct policy *pol)
 		match_ct_bit(
 		    n, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_ESTABLISHED));
 		set = load_flow(n, pol, flow_protocols[i], true);
-		nft_expr(n, "dynset");
-		nft_str(n, NFTA_DYNSET_SET_NAME, set);
-		nft_u32(n, NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE);
-		nft_u32(n, NFTA_DYNSET_SREG_KEY, NFT_REG_1);
+		flow_update(n, set);
 	}
 }
 
@@ -301,6 +246,8 @@ forward_counter_chains(struct nft *n, const struct policy *pol)
 	static const char *const before[] = {
 	    "requests_before", "replies_before"};
 	static const char *const after[] = {"requests_after", "replies_after"};
+	static const struct flow_limits limits = {
+	    FLOWS_MAX, FORWARD_FLOW_TIMEOUT, 3600};
 	size_t i;
 
 	if (pol->ranges.nadvertised == 0 && !pol->ranges.is_exit_node)
@@ -311,8 +258,8 @@ forward_counter_chains(struct nft *n, const struct policy *pol)
 		nft_u32(n, NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER);
 		nft_attr(n, NFTA_OBJ_DATA | NLA_F_NESTED, "", 0);
 	}
-	flow_set(n, pol->overlay.ip.len, true);
-	flow_set(n, pol->overlay.ip.len, false);
+	flow_set(n, flow_set_name(true), &limits, pol->overlay.ip.len, true);
+	flow_set(n, flow_set_name(false), &limits, pol->overlay.ip.len, false);
 	redirect_probes(n, pol);
 	nft_chain(
 	    n, "before_firewalls", "filter", NF_INET_FORWARD, PRIORITY_BEFORE);

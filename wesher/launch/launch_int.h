@@ -10,6 +10,7 @@
 #include "common/nft/nft.h"
 #include "common/sandbox/sandbox.h"
 #include "wesher/launch/launch.h"
+#include "wesher/lib/lib.h"
 
 /* background.c */
 
@@ -65,6 +66,26 @@ void refuse_chain(struct nft *n);
 
 /* Write the chains that show whether a firewall drops what a router forwards. */
 void forward_counter_chains(struct nft *n, const struct policy *pol);
+
+/* flow_sets.c */
+
+struct flow_limits {
+	uint32_t size;
+	uint32_t timeout, gc_interval; /* s */
+};
+
+/* Add a set whose key has two addresses, a protocol and perhaps a port. */
+void flow_set(struct nft *n, const char *name, const struct flow_limits *limits,
+    uint8_t addrlen, bool has_port);
+/* nft_load_addr() loads the first address of a key, and these two load the rest. */
+void flow_load_addr(struct nft *n, uint8_t addrlen, bool destination);
+void flow_load_service(
+    struct nft *n, uint8_t addrlen, bool has_port, bool destination);
+/* Add the key to the set, or renew it. If the set is full, the rule ends here. */
+void flow_update(struct nft *n, const char *set);
+/* Count the packets of each key. Call this after flow_update() with NFTA_DYNSET_EXPR, and
+ * after flow_set() with NFTA_SET_EXPR, without which nft 0.9.8 crashes on a saved ruleset. */
+void flow_counter(struct nft *n, uint16_t type);
 
 /* chains.c */
 
@@ -234,12 +255,6 @@ struct netlink_request {
 	uint8_t body[512];
 };
 
-/* A part of an answer; it is empty if an attribute is missing. */
-struct netlink_data {
-	const uint8_t *p;
-	size_t len;
-};
-
 void netlink_begin(struct netlink_request *r, uint16_t type, uint16_t flags,
     const void *head, size_t len);
 struct nlattr *netlink_put(
@@ -250,11 +265,6 @@ void netlink_end_nest(struct netlink_request *r, struct nlattr *nest);
 typedef void netlink_visit(struct netlink_data answer, void *arg);
 int netlink_send(
     int bus, const struct netlink_request *r, netlink_visit *visit, void *arg);
-/* Take a header off the front. */
-bool netlink_take(struct netlink_data *d, void *out, size_t len);
-struct netlink_data netlink_find(struct netlink_data d, uint16_t type);
-/* Copy an attribute, or zeros if it is missing or too short. */
-void netlink_get(struct netlink_data d, uint16_t type, void *out, size_t len);
 
 /* exit_flows.c */
 

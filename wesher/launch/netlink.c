@@ -55,69 +55,23 @@ netlink_end_nest(struct netlink_request *r, struct nlattr *nest)
 	    (uint16_t)((uint8_t *)r + r->head.nlmsg_len - (uint8_t *)nest);
 }
 
-static void
-skip(struct netlink_data *d, size_t len)
-{
-	len = NLMSG_ALIGN(len) < d->len ? NLMSG_ALIGN(len) : d->len;
-	d->p += len;
-	d->len -= len;
-}
-
-bool
-netlink_take(struct netlink_data *d, void *out, size_t len)
-{
-	if (d->len < len)
-		return false;
-	memcpy(out, d->p, len);
-	skip(d, len);
-	return true;
-}
-
-struct netlink_data
-netlink_find(struct netlink_data d, uint16_t type)
-{
-	struct nlattr a;
-
-	while (
-	    netlink_take(&d, &a, sizeof(a)) && a.nla_len - sizeof(a) <= d.len) {
-		if ((a.nla_type & NLA_TYPE_MASK) == type)
-			return (struct netlink_data){
-			    d.p, a.nla_len - sizeof(a)};
-		skip(&d, a.nla_len - sizeof(a));
-	}
-	return (struct netlink_data){d.p, 0};
-}
-
-void
-netlink_get(struct netlink_data d, uint16_t type, void *out, size_t len)
-{
-	d = netlink_find(d, type);
-	if (!netlink_take(&d, out, len))
-		memset(out, 0, len);
-}
-
 static int
 read_answers(int fd, netlink_visit *visit, void *arg)
 {
 	uint8_t buf[ANSWER_SIZE];
-	struct nlmsghdr h;
 	ssize_t n;
-	int err;
+	int err, type;
 
 	while ((n = recv(fd, buf, sizeof(buf), 0)) > 0) {
-		struct netlink_data d = {buf, (size_t)n};
+		struct netlink_data d = {buf, (size_t)n}, body;
 
-		while (netlink_take(&d, &h, sizeof(h)) &&
-		       h.nlmsg_len - sizeof(h) <= d.len) {
-			if (h.nlmsg_type == NLMSG_ERROR ||
-			    h.nlmsg_type == NLMSG_DONE)
-				return netlink_take(&d, &err, sizeof(err)) ? err
-									   : 0;
+		while ((type = netlink_take_message(&d, &body)) != -1) {
+			if (type == NLMSG_ERROR || type == NLMSG_DONE)
+				return netlink_take(&body, &err, sizeof(err))
+					   ? err
+					   : 0;
 			if (visit != NULL)
-				visit((struct netlink_data){d.p,
-					  h.nlmsg_len - sizeof(h)},
-				    arg);
-			skip(&d, h.nlmsg_len - sizeof(h));
+				visit(body, arg);
 		}
 	}
 	return -errno;

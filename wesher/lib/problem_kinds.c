@@ -98,9 +98,11 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_STOPPED] = {.name = "stopped", .remedy =
 	"Start wesher with `wesher up`, or remove what is left with `wesher down`."},
     [PROBLEM_CONNTRACK_FULL] = {.name = "conntrack_full", .remedy =
-	"Raise the sysctl net.netfilter.nf_conntrack_max."},
+	"Raise the sysctl net.netfilter.nf_conntrack_max.",
+	.warns = true},
     [PROBLEM_OVERLAP] = {.name = "overlap", .remedy =
-	"Remove that address, or give the mesh a different --overlay-net."},
+	"Remove that address, or give the mesh a different --overlay-net.",
+	.warns = true},
     [PROBLEM_RULES_MISSING] = {.name = "rules_missing", .remedy =
 	"Let this host reach a member that has the rules, or run `wesher rules apply`."},
     [PROBLEM_RULES_BLOCK] = {.name = "rules_block", .remedy =

@@ -71,6 +71,7 @@ mesh_free(struct mesh *m)
 	nat_free(&m->nat);
 	addrs_free(&m->addrs);
 	self_free(&m->self);
+	inspection_free(&m->inspection);
 	state_clear(&m->state);
 	sodium_free(m);
 }
@@ -166,6 +167,7 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 	forward_underlay_requests(m, now);
 	own_offer_update(&m->routes);
 	mesh_start_if_ready(m, now);
+	mesh_inspect(m, false);
 }
 
 void
@@ -365,6 +367,7 @@ send_alive(struct mesh *m, int64_t now)
 		key_rotation_expire(&m->trust);
 		probe_runs_watch(&m->probes);
 		firewall_read(&m->routes);
+		mesh_inspect(m, false);
 	}
 	mesh_review_problems(m, now);
 	(void)priv_alive(n, alive, failed);

@@ -40,6 +40,7 @@ void mesh_net(struct mesh *m, int64_t now, const struct priv_net *n);
 void mesh_result(struct mesh *m, int64_t now, const struct priv_result *r);
 void mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s);
 void mesh_counters(struct mesh *m, int64_t now, const struct priv_counters *c);
+void mesh_dump(struct mesh *m, int64_t now, const struct priv_dump *d);
 void mesh_adopt_route(struct mesh *m, const struct priv_route *r);
 void mesh_leave(struct mesh *m, int64_t now);
 void mesh_stop(struct mesh *m, int64_t now);
@@ -83,6 +84,8 @@ void mesh_view(struct mesh *m, struct mesh_view *v);
  * request comes too early.
  */
 bool mesh_may_request_stats(const struct mesh *m);
+/* Send PRIV_INSPECT if that is allowed yet. mesh_dump() gets the answer. */
+void mesh_inspect(struct mesh *m, bool wants_drops);
 
 /* `wesher monitor` has started or ended. While it runs, the tunnels are polled
  * for its events. */

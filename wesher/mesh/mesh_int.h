@@ -50,6 +50,37 @@ struct member_view {
 	uint8_t alive[MEMBER_IDS / 8]; /* a bit for each member's id */
 };
 
+/* The packets of one flow that the access rules have dropped. */
+struct drop {
+	struct ipaddr from, to;
+	uint8_t protocol;
+	bool has_port;
+	uint16_t port;
+	int age_ms; /* of the last packet */
+	uint64_t packets;
+};
+
+/* What wesher-priv has answered to INSPECT. All arrays are malloc'ed. */
+struct inspection {
+	struct dump_buffer {
+		uint8_t *b;
+		size_t len;
+		bool is_cut;
+	} streams[DUMP_END];
+	uint32_t drops_seq; /* the last request that asked for drops */
+	struct netfilter {
+		struct drop *drops; /* the latest first */
+		size_t ndrops;
+		uint32_t conntrack_max;
+		bool conntrack_is_full;
+	} netfilter;
+	struct overlap {
+		struct ipnet *v;
+		size_t n;
+		bool is_known;
+	} overlap;
+};
+
 enum join_progress {
 	JOIN_PROGRESS_JOINING,
 	JOIN_PROGRESS_JOINED, /* an online member accepts this host */
@@ -74,6 +105,7 @@ struct mesh {
 	struct route_probes route_probes;
 
 	struct own_meta meta;
+	struct inspection inspection;
 	struct save save;
 	struct problems problems;
 	enum join_progress progress; /* as of the last review of problems */
@@ -108,6 +140,17 @@ void mesh_follow_up(struct mesh *m, int64_t now);
 /* start.c: start the mesh once the key and both addresses of this host are
  * known. */
 void mesh_start_if_ready(struct mesh *m, int64_t now);
+
+/* inspection.c */
+void inspection_report_problems(struct mesh *m);
+void inspection_free(struct inspection *x);
+
+/* netfilter.c: add what these netlink messages say. */
+void netfilter_read(struct netfilter *f, struct netlink_data messages);
+
+/* overlap.c: store the addresses and log the new ones. Returns true after a change. */
+bool overlap_update(struct mesh *m, const struct ipnet *v, size_t n);
+void overlap_report_problems(struct mesh *m);
 
 /* member_events.c */
 extern const struct swim_ops member_events_ops;

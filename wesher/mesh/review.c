@@ -139,6 +139,7 @@ mesh_review_problems(struct mesh *m, int64_t now)
 	if (m->has_dns)
 		dns_view_report_problems(m);
 	review_host_name(m);
+	inspection_report_problems(m);
 	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);
 	if (m->save.failed)
 		problem_report(&m->problems, PROBLEM_STATE_NOT_SAVED,

@@ -171,25 +171,6 @@ first_incarnation(const struct mesh *m)
 	return saved >= secs && saved < UINT32_MAX ? saved + 1 : secs;
 }
 
-/*
- * Warn if the automatically chosen underlay address lies inside the overlay
- * network.
- */
-static void
-warn_addr_in_overlay(const struct mesh *m)
-{
-	char addr[IPADDR_STRLEN], net[IPNET_STRLEN];
-
-	if (m->conf->advertise_addr.len == 0 && m->conf->bind_addr.len == 0 &&
-	    !m->addrs.underlay.net.wide_lan &&
-	    ipnet_contains(&m->conf->overlay, &m->addrs.underlay.announced))
-		log_warnx("announced at %s, which lies inside the overlay "
-			  "network %s: tunnels may hide hosts beyond this "
-			  "network, another --overlay-net avoids that",
-		    ipaddr_str(&m->addrs.underlay.announced, addr),
-		    ipnet_str(&m->conf->overlay, net));
-}
-
 static void
 log_families(const struct mesh *m)
 {
@@ -293,7 +274,6 @@ log_start(const struct mesh *m)
 	    m->self.name, ipaddr_str(&m->addrs.overlay.addr, overlay),
 	    ipaddr_str(&m->addrs.underlay.announced, addr), m->self.name,
 	    overlay, addr);
-	warn_addr_in_overlay(m);
 	log_families(m);
 }
 
@@ -315,6 +295,7 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	if (m->is_monitored)
 		peers_watch_tunnels(m->self.peers, now, true);
 	log_start(m);
+	mesh_inspect(m, false);
 	underlay_update_filter(&m->addrs);
 	m->self.sync_without_waiting |= m->self.adopted.tunnels == 0;
 	m->sync_deadline = now + SYNC_TIMEOUT;

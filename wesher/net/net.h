@@ -186,6 +186,14 @@ priv_request_empty(enum priv_type type)
 #define priv_rekey() priv_request_empty(PRIV_REKEY)
 
 static inline uint32_t
+priv_inspect(bool wants_drops)
+{
+	union priv_msg m = {.inspect.wants_drops = wants_drops};
+
+	return priv_request(&m, PRIV_INSPECT);
+}
+
+static inline uint32_t
 priv_self(uint8_t attempt, bool own_port)
 {
 	union priv_msg m = {.self = {.attempt = attempt, .own_port = own_port}};

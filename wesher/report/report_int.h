@@ -18,6 +18,9 @@ report_dump(json_t *doc)
 	return text;
 }
 
+/* drops_json.c: the list "drops" of the status. */
+json_t *report_drops(const struct mesh *m);
+
 /* members_json.c: the object "admission" of the status. */
 json_t *report_admission(const struct mesh *m);
 

@@ -521,6 +521,7 @@ write_host(FILE *out, struct mesh *m)
 	/* clang-format on */
 	ok = json_object_set_new(
 		 doc, "userspace", json_boolean(m->self.userspace)) == 0 &&
+	     json_object_set_new(doc, "drops", report_drops(m)) == 0 &&
 	     json_dumpf(doc, out, JSON_COMPACT | JSON_EMBED) == 0;
 	json_decref(doc);
 	return ok;

@@ -44,6 +44,8 @@ test_types(void **state)
 	    {PRIV_FILTER, "FILTER", 12},
 	    {PRIV_COUNT, "COUNT", 8},
 	    {PRIV_COUNTERS, "COUNTERS", 80},
+	    {PRIV_INSPECT, "INSPECT", 12},
+	    {PRIV_DUMP, "DUMP", 908},
 	    {PRIV_KEPT, "KEPT", 64},
 	    {PRIV_HELLO, "HELLO", sizeof(struct priv_hello)},
 	    {PRIV_NET, "NET", sizeof(struct priv_net)},

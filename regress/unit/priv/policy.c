@@ -322,7 +322,6 @@ wide_lan(const char *overlay, const char *addr, uint8_t bits)
 	arrive(addr, bits);
 	assert_int_equal(policy_self(&e, "new", 3, 0, &a), 0);
 	assert_int_equal(verdict(), 0);
-	assert_ptr_equal(policy_wide_lan(&e), &e.host.own[0].net);
 
 	e.host.ngw = e.ndns = 1;
 	for (i = 0; i < sizeof(needed) / sizeof(needed[0]); i++) {
@@ -358,10 +357,8 @@ test_narrow_lan(void **state)
 	(void)state;
 	arrive("10.128.0.9", 9); /* test1 derives 10.171.249.28 */
 	assert_int_equal(verdict(), -EXDEV);
-	assert_null(policy_wide_lan(&e));
 	arrive("11.0.0.9", 8);
 	assert_int_equal(verdict(), 0);
-	assert_null(policy_wide_lan(&e));
 }
 
 /* The host arrives in a small network that has a member's address. */

@@ -1429,6 +1429,23 @@ test_hosts(void **state)
 	assert_string_not_equal(fk.hosts[0], fk.hosts[1]);
 }
 
+/* One read of requests can ask for far more than the queue holds. */
+static void
+test_inspect_leaves_room(void **state)
+{
+	struct priv_inspect ask = {{.type = PRIV_INSPECT}, .wants_drops = 1};
+
+	(void)state;
+	begin(PS_UP);
+	p->env.denies = true;
+	while (ask.h.seq++ < DISPATCH_READ_MAX)
+		assert_int_equal(say(&ask, sizeof(ask)), 0);
+	assert_in_range(
+	    p->nout, OUTQ_MAX / 2, OUTQ_MAX / 2 + DISPATCH_READ_MAX);
+	assert_int_equal(p->out[p->nout - 1].dump.stream, DUMP_END);
+	assert_int_equal(p->out[p->nout - 1].h.seq, DISPATCH_READ_MAX);
+}
+
 static void
 test_stats(void **state)
 {
@@ -2134,6 +2151,7 @@ main(void)
 	    T(test_sync_removes_adopted),
 	    T(test_hosts),
 	    T(test_stats),
+	    T(test_inspect_leaves_room),
 	    T(test_net),
 	    T(test_net_settles),
 	    T(test_net_look_that_fails),

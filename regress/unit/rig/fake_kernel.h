@@ -474,6 +474,23 @@ nftables_delete(void)
 	return 0;
 }
 
+void
+nftables_dump_set(const char *name, netfilter_cb *cb, void *arg)
+{
+	static const struct nlmsghdr large[2048] = {
+	    {.nlmsg_len = sizeof(large)}};
+
+	(void)name;
+	(void)cb(large, arg);
+}
+
+void
+conntrack_dump_usage(netfilter_cb *cb, void *arg)
+{
+	(void)cb;
+	(void)arg;
+}
+
 bool
 nftables_counter(const char *name, uint64_t *packets)
 {
