@@ -21,15 +21,21 @@ int admin_create(struct admin_key *k, const struct options *o);
 /* cmd_check.c */
 
 /*
- * Test the size of packets, and print the result together with the daemon's answer to
+ * Probe the tunnels through probe_fd, and print the result with the daemon's answer to
  * `check`. Returns 0 if all needed ports are open and large packets pass; 1 if not, or
  * if the answer is an error; 2 if the answer has no result, or out cannot be written.
  */
-int check_print(const char *answer, size_t len, const struct icmp_echo *echo,
-    bool json, FILE *out);
+int check_print(const char *answer, size_t len, int probe_fd,
+    const struct icmp_echo *echo, const struct options *o, FILE *out);
 
-/* Add the result of a search to a check, as the field "packets". */
-void check_size_result(json_t *check, const struct icmp_target *t);
+/* check_tunnels.c */
+
+/* Returns the WireGuard port among the ports of a check, or NULL. */
+json_t *check_tunnel_port(const json_t *check);
+/* Correct the checks by the answer of probes_ask(), which may be NULL, and add the field
+ * "packets". The tunnels about which that answer is not conclusive are pinged. */
+void check_tunnels(json_t *checks, const json_t *probes,
+    const struct icmp_echo *echo, bool is_whole_mesh);
 
 /* cmd_doctor.c */
 

@@ -17,7 +17,7 @@
 #define ROOT_MONITORS_MAX    2 /* additional monitors that only root gets */
 #define MONITOR_QUEUE_MAX    131072 /* bytes of events queued for one monitor */
 #define MONITOR_TIMEOUT_S    30 /* seconds that a monitor may go without reading */
-#define CLIENT_TIMEOUT_S     10 /* seconds for a whole connection */
+#define CLIENT_TIMEOUT_S     10 /* seconds for a request, and for a slow answer */
 #define REFRESH_INTERVAL_MIN (200 * US_PER_MS)
 
 struct client {
@@ -188,9 +188,11 @@ run_change(
 		c->id = cmd->start(
 		    ops->mesh, ops->now(), operand, reply, sizeof(reply));
 	ops->changed();
-	if (c->id != 0)
+	if (c->id != 0) {
 		c->waiting = cmd;
-	else
+		/* A command opens all its connections early, while it is root. */
+		(void)server_set_deadline(&c->conn);
+	} else
 		send_sentence(c, ok, reply);
 }
 

@@ -149,6 +149,8 @@ int server_start(struct server *s, int fd);
 void server_stop(struct server *s);
 /* Allocate a zeroed client of size bytes. On failure, close fd and return NULL. */
 void *server_add_client(struct server *s, int fd, size_t size);
+/* Give the client client_ms from now. Returns 0 or -1. */
+int server_set_deadline(struct server_client *c);
 void server_free_client(struct server_client *c);
 /* Start the timeout for the counters. Returns false if it is running already. */
 bool server_await_counters(struct server *s);

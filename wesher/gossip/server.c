@@ -20,11 +20,19 @@ on_deadline(evutil_socket_t fd, short what, void *arg)
 	c->server->disconnect(c);
 }
 
+int
+server_set_deadline(struct server_client *c)
+{
+	const unsigned ms = c->server->client_ms;
+	const struct timeval tv = {
+	    .tv_sec = ms / 1000, .tv_usec = (suseconds_t)(ms % 1000) * 1000};
+
+	return evtimer_add(&c->deadline, &tv);
+}
+
 void *
 server_add_client(struct server *s, int fd, size_t size)
 {
-	const struct timeval tv = {.tv_sec = s->client_ms / 1000,
-	    .tv_usec = (suseconds_t)(s->client_ms % 1000) * 1000};
 	struct server_client *c = calloc(1, size);
 
 	if (c == NULL ||
@@ -38,7 +46,7 @@ server_add_client(struct server *s, int fd, size_t size)
 	TAILQ_INSERT_TAIL(&s->clients, c, entry);
 	s->nclients++;
 	(void)evtimer_assign(&c->deadline, s->base, on_deadline, c);
-	if (evtimer_add(&c->deadline, &tv) == 0)
+	if (server_set_deadline(c) == 0)
 		return c;
 	server_free_client(c);
 	return NULL;

@@ -133,6 +133,12 @@ mesh_check(
 {
 	if (!begin_command(m, now, reply, len))
 		return 0;
+	if (host == NULL && swim_online(m->self.swim) == 1 &&
+	    join_expects_members(&m->join)) {
+		strlcpy(
+		    reply, "this host knows no other member: name a HOST", len);
+		return 0;
+	}
 	return portcheck_start(&m->nat, now, host, reply, len);
 }
 

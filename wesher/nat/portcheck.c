@@ -212,15 +212,15 @@ add_random_members(struct nat *nat, struct portcheck *c, bool tunnel_only)
 	}
 }
 
-/* Add some members at random, those behind NAT only if there are no others.
- * Returns NULL, or the error. */
-static const char *
+/* Add some members at random, those behind NAT only if there are no others. */
+static void
 add_members(struct nat *nat, struct portcheck *c)
 {
 	add_random_members(nat, c, false);
 	if (c->n == 0)
 		add_random_members(nat, c, true);
-	return c->n > 0 ? NULL : "this host knows no other member: name a HOST";
+	if (c->n == 0)
+		c->end_at = nat->self->now;
 }
 
 /* Add the member or host of that name. Returns NULL, or the error. */
@@ -273,8 +273,10 @@ portcheck_start(
 		c->id = self_stream_id(nat->self, STREAM_PORTCHECK);
 		c->end_at = now + CHECK_TIMEOUT;
 		c->ping_at = NEVER;
-		why = host == NULL ? add_members(nat, c)
-				   : add_named(nat, c, host);
+		if (host == NULL)
+			add_members(nat, c);
+		else
+			why = add_named(nat, c, host);
 	}
 	if (why != NULL) {
 		free(c);

@@ -204,9 +204,7 @@ add_tunnel(const struct nat *nat, json_t *ports, const struct member *mb,
 		    v->relay != NULL ? v->relay->name : "");
 	else if (cause == PEERS_CAUSE_NONE || cause == PEERS_CAUSE_FILTERED)
 		add_port(ports, "udp", port, "tunnel", "closed",
-		    "no handshake: open UDP %u in the firewall of %s, and UDP "
-		    "%u in that of this host",
-		    port, mb->name, nat->self->wgport);
+		    "no handshake; `wesher doctor` looks for the cause");
 	else
 		add_port(ports, "udp", port, "tunnel", "closed",
 		    "no path: %s; %s", peers_advice(cause)->why,
@@ -246,12 +244,13 @@ is_needed(const struct nat *nat, const struct portcheck_host *h,
 }
 
 /*
- * Mark the closed ports that the working tunnel does not need. If the tunnel
- * uses TCP, the network in between is the likely cause, and advice on firewalls
- * would mislead.
+ * Mark the closed ports that the working tunnel does not need, and those that
+ * the other host cannot test. If the tunnel uses TCP, the network in between is
+ * the likely cause, and advice on firewalls would mislead.
  */
 static void
-mark_unneeded(const struct nat *nat, json_t *ports, const struct peer_view *v)
+mark_unneeded(const struct nat *nat, json_t *ports,
+    const struct portcheck_host *h, const struct peer_view *v)
 {
 	const bool by_tcp = uses_tcp_fallback(nat, v);
 	json_t *port;
@@ -260,9 +259,12 @@ mark_unneeded(const struct nat *nat, json_t *ports, const struct peer_view *v)
 	json_array_foreach(ports, i, port)
 	{
 		const bool own = has_value(port, "at", "self");
+		const bool is_untestable = h->answer != DIAL_BACK_NO_ANSWER &&
+					   has_value(port, "state", "unknown");
 
 		if (has_value(port, "state", "open") ||
-		    !(by_tcp || (own && nat->self->behind_nat)))
+		    !(by_tcp ||
+			(own && (nat->self->behind_nat || is_untestable))))
 			continue;
 		json_object_set_new(port, "needed", json_false());
 		if (!by_tcp)
@@ -304,7 +306,7 @@ host_to_json(const struct nat *nat, const struct portcheck_host *h)
 			overlay = ipaddr_str(&v.meta.overlay, buf);
 	}
 	if (mb != NULL && tunnel_works(nat, &v))
-		mark_unneeded(nat, ports, &v);
+		mark_unneeded(nat, ports, h, &v);
 	return json_pack("{s:o, s:s?, s:o, s:o, s:b, s:s?}", "host",
 	    json_text(h->name), "addr",
 	    h->at.ip.len == 0 ? NULL : ipport_str(&h->at, at), "note",

@@ -105,6 +105,10 @@ show_checks(FILE *out, const json_t *doc, bool as_json)
 		json_dumpf(doc, out, JSON_INDENT(2) | JSON_ENSURE_ASCII);
 		fputc('\n', out);
 	}
+	if (!as_json && json_array_size(json_object_get(doc, "checks")) == 0)
+		fputs("this host is the only member, so there is nothing to "
+		      "test\n",
+		    out);
 	json_array_foreach(json_object_get(doc, "checks"), i, check)
 	{
 		if (!as_json)

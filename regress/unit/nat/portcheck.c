@@ -22,6 +22,7 @@ static struct {
 } c;
 
 static const struct icmp_echo no_echo = {.fd = {-1, -1}};
+static const struct options no_options;
 
 static void
 on_checked(uint32_t id, const char *doc)
@@ -517,8 +518,7 @@ test_member(void **state)
 	run_for(3 * US_PER_S, true);
 	counted(w.wall - 1000, 0);
 	run_for(US_PER_S, true);
-	is("udp", "tunnel", "closed",
-	    "no handshake: open UDP 51820 in the firewall of node2");
+	is("udp", "tunnel", "closed", "no handshake; `wesher doctor`");
 	assert_true(begin_check("self") != 0);
 	run_for(4 * US_PER_S, true);
 	note_is("that is this host");
@@ -608,7 +608,7 @@ test_hostile_name(void **state)
 	is("tcp", "host", "closed", "%s%n");
 	text = json_dumps(c.doc, 0);
 	assert_int_equal(
-	    check_print(text, strlen(text), &no_echo, false, f), 1);
+	    check_print(text, strlen(text), -1, &no_echo, &no_options, f), 1);
 	fclose(f);
 	assert_non_null(strstr(out, "%s%n"));
 	assert_null(strpbrk(out, "\033\302\233\377"));
@@ -622,7 +622,8 @@ printed(const char *answer, const char *line)
 	char *out;
 	size_t len;
 	FILE *f = open_memstream(&out, &len);
-	int ret = check_print(answer, strlen(answer), &no_echo, false, f);
+	int ret = check_print(
+	    answer, strlen(answer), -1, &no_echo, &no_options, f);
 
 	fclose(f);
 	if (strstr(out, line) == NULL)
@@ -704,6 +705,13 @@ test_no_member(void **state)
 {
 	(void)state;
 	up(0);
+	w.mesh->self.ops.command_done = on_checked;
+	assert_true(begin_check(NULL) != 0);
+	run_for(US_PER_S, true);
+	assert_int_equal(c.results, 1);
+	assert_int_equal(printed("{\"checks\": []}", "the only member"), 0);
+	assert_true(mesh_join_now(
+	    w.mesh, w.now, "192.0.2.9", c.words, sizeof(c.words)));
 	refused(NULL, "knows no other member");
 }
 

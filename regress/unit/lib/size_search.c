@@ -1,6 +1,6 @@
 /*
- * The search of `wesher check` for the largest packet, on paths that the test
- * plays: limits, loss, delay, rate limits and filters. And the advice for each.
+ * The search for the largest packet, on paths that the test
+ * plays: limits, loss, delay, rate limits and filters.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,8 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/cli/cli_int.h"
-#include "wesher/client/client.h"
+#include "wesher/lib/lib.h"
 
 #define DELAY_MAX 8
 
@@ -101,42 +100,6 @@ test_loss_is_no_limit(void **state)
 	assert_true(lossy > 0);
 }
 
-static void
-advice_is(
-    const char *overlay, unsigned limit, const char *state, const char *why)
-{
-	json_t *packets, *check = json_object();
-	struct icmp_target t;
-
-	assert_int_equal(ipaddr_parse(overlay, &t.overlay), 0);
-	search(&t.search, 1420, (struct path){.limit = limit});
-	check_size_result(check, &t);
-	packets = json_object_get(check, "packets");
-	assert_true(reply_is(packets, "state", state));
-	assert_true(why == NULL ? json_is_null(json_object_get(packets, "why"))
-				: reply_is(packets, "why", why));
-	json_decref(check);
-}
-
-static void
-test_advice(void **state)
-{
-	(void)state;
-	advice_is("10.0.0.1", 1420, "pass", NULL);
-	advice_is("10.0.0.1", 1220, "dropped",
-	    "only 1216 bytes pass; set --mtu 1216 on both hosts");
-	advice_is("fd00::1", 1280, "dropped",
-	    "only 1280 bytes pass; set --mtu 1280 on both hosts");
-	advice_is("fd00::1", 1220, "dropped",
-	    "only 1216 bytes pass, and --mtu must be at least 1280; use an "
-	    "IPv4 --overlay-net");
-	advice_is("10.0.0.1", 512, "dropped",
-	    "only 512 bytes pass, and --mtu must be at least 576; repair the "
-	    "network");
-	advice_is("10.0.0.1", 0, "unknown",
-	    "no answer to ping through the tunnel; a firewall may drop it");
-}
-
 int
 main(void)
 {
@@ -144,7 +107,6 @@ main(void)
 	    cmocka_unit_test(test_full_size),
 	    cmocka_unit_test(test_finds_each_limit),
 	    cmocka_unit_test(test_loss_is_no_limit),
-	    cmocka_unit_test(test_advice),
 	};
 
 	return cmocka_run_group_tests_name("size_search", tests, NULL, NULL);
