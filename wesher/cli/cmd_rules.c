@@ -118,14 +118,15 @@ sign_and_send(struct session *s, uint8_t *b, const struct rules *r)
 	return signed_rules_send(&s->proxy, b, r->len, stdout);
 }
 
-/* New rules may give rights to a name that only a ticket protects. */
+/* New rules may give rights to a name that only a ticket protects. Other problems may still
+ * be those of the previous rules. */
 static void
 print_warnings(const struct conf *c, const struct proxy *p)
 {
 	struct change ch = {.conf = *c};
 
 	strlcpy(ch.daemon.interface, p->interface, sizeof(ch.daemon.interface));
-	health_print_warnings(&ch);
+	health_print_ticket_names(&ch);
 }
 
 static int

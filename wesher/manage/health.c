@@ -236,6 +236,25 @@ health_print_warnings(struct change *ch)
 	(void)ask((struct query){.change = ch, .read = print_warnings});
 }
 
+static unsigned
+print_ticket_names(const struct query *q, const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems"), *p;
+	size_t i;
+
+	(void)q;
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++)
+		if (reply_is(p, "code", "ticket_name"))
+			show_problem(stderr, "warning: ", p);
+	return 0;
+}
+
+void
+health_print_ticket_names(struct change *ch)
+{
+	(void)ask((struct query){.change = ch, .read = print_ticket_names});
+}
+
 enum change_result
 health_await_join(struct change *ch)
 {

@@ -147,6 +147,8 @@ unsigned health_get(struct change *ch);
 enum change_result health_await_join(struct change *ch);
 /* Print the problems that do not keep the host from joining. */
 void health_print_warnings(struct change *ch);
+/* Print only the problems ticket_name. */
+void health_print_ticket_names(struct change *ch);
 /* Print this host's name and address, and the number of members. */
 void health_print_summary(struct change *ch);
 
