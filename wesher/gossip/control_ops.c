@@ -27,11 +27,18 @@ event_time(void)
 static void
 refresh(void)
 {
-	mesh_review_problems(ops.mesh, ops.now());
 	/* wesher-priv answers in order, so the drops arrive before the last STAT. */
 	mesh_inspect(ops.mesh, true);
 	if (!mesh_may_request_stats(ops.mesh) || priv_stats() == 0)
 		control_refreshed();
+}
+
+/* The review follows the refresh, since old counters would hide a handshake. */
+static char *
+reviewed_status(struct mesh *m, int64_t now)
+{
+	mesh_review_problems(m, now);
+	return report_status(m, now);
 }
 
 /* Serialize doc as one line, and free it. Returns NULL when out of memory. */
@@ -125,7 +132,7 @@ set_log_level(
 }
 
 const struct control_command control_commands[] = {
-    {"status", NULL, false, .document = report_status, .counters = true},
+    {"status", NULL, false, .document = reviewed_status, .counters = true},
     {"candidates", "NAME", false, .about = report_candidates},
     {"graph", NULL, false, .document = report_graph, .counters = true},
     {"doctor-ask", "MEMBER tcp|icmp ADDR PORT", false,

@@ -315,8 +315,12 @@ report_seed(void *list, const char *host, uint16_t port, bool is_resolved,
 void
 join_report_problems(const struct join *join, struct problems *list)
 {
-	if (name_conflict_find(join, NULL) != NULL)
+	const struct name_conflict *c = name_conflict_find(join, NULL);
+	char at[IPPORT_STRLEN];
+
+	if (c != NULL)
 		problem_report(list, PROBLEM_NAME_CONFLICT, join->self->name,
-		    "a different host in the mesh has this name");
+		    "a different host in the mesh has this name, seen at %s",
+		    ipport_str(&c->at, at));
 	seeds_each_failure(join->seeds, join->self->now, report_seed, list);
 }

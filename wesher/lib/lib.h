@@ -164,6 +164,7 @@ enum problem_code {
 	PROBLEM_OVERLAY_MISMATCH,
 	PROBLEM_INVITATION_ENDED,
 	PROBLEM_WRONG_NAME,
+	PROBLEM_CLOCK_SKEW,
 	PROBLEM_NOT_ADMITTED,
 	/* The codes above keep a host from joining, and those below do not. */
 	PROBLEM_RENAMED,
@@ -178,7 +179,6 @@ enum problem_code {
 	PROBLEM_DNS_NO_ANSWER,
 	PROBLEM_DNS_LOOP,
 	PROBLEM_DNS_STOPPED,
-	PROBLEM_CLOCK_SKEW,
 	PROBLEM_FILTERED,
 	PROBLEM_HOST_FIREWALL,
 	PROBLEM_MTU,
@@ -211,6 +211,7 @@ enum problem_code {
 	NOTE_NAME_CLAIMED,
 	NOTE_NAME_CASE,
 	NOTE_KEY_MISSING,
+	NOTE_DEFAULT_DENY,
 	NOTE_SIGNER_RETIRED,
 	NOTE_MEMBERS_UNFILTERED,
 	NOTE_RULES_DIFFER,
@@ -226,6 +227,7 @@ enum problem_code {
 	PROBLEM_KINDS
 };
 #define PROBLEM_LAST_OF_JOIN  PROBLEM_NOT_ADMITTED
+#define PROBLEM_CAUSE_SIZE    256
 #define PROBLEMS_PER_CODE_MAX 8
 
 struct problem_kind {
@@ -238,6 +240,8 @@ extern const struct problem_kind problem_kinds[PROBLEM_KINDS];
 
 /* Returns PROBLEM_KINDS for an unknown name. */
 enum problem_code problem_code_named(const char *name);
+/* Does the problem mean that the mesh refuses this host? */
+bool problem_is_refusal(enum problem_code code);
 /* Does a problem with the code `cause` explain an entry with the code `effect`? */
 bool problem_hides(
     enum problem_code cause, enum problem_code effect, bool is_same_subject);
@@ -247,7 +251,7 @@ bool problem_hides(
 struct problem {
 	enum problem_code code;
 	char subject[NAME_MAX_LEN + 1]; /* the host concerned; may be hostile */
-	char cause[256];
+	char cause[PROBLEM_CAUSE_SIZE];
 	int64_t since; /* seconds since 1970 */
 	bool is_reported; /* in the review that is under way */
 	bool is_hidden; /* A different problem explains it. */
@@ -271,8 +275,6 @@ problem_note(struct problems *list, enum problem_code code, const char *subject,
  * change. wall is in seconds since 1970. */
 void problems_end_review(struct problems *list, int64_t wall);
 unsigned problems_count(const struct problems *list, enum problem_code code);
-unsigned
-problems_count_notes(const struct problems *list, enum problem_code code);
 void problems_free(struct problems *list);
 
 /* prometheus.c */

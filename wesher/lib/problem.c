@@ -153,12 +153,6 @@ problems_count(const struct problems *list, enum problem_code code)
 	return count(list->v, list->n, code);
 }
 
-unsigned
-problems_count_notes(const struct problems *list, enum problem_code code)
-{
-	return count(list->notes, list->nnotes, code);
-}
-
 void
 problems_free(struct problems *list)
 {

@@ -66,7 +66,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Restart wesher, and look for a killed process in the kernel's log.",
 	.warns = true},
     [PROBLEM_CLOCK_SKEW] = {.name = "clock_skew", .remedy =
-	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`."},
+	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`.",
+	.is_permanent = true},
     [PROBLEM_FILTERED] = {.name = "filtered", .remedy =
 	"Open WireGuard's UDP port in the firewalls of both hosts and of their providers."},
     [PROBLEM_HOST_FIREWALL] = {.name = "host_firewall", .remedy =
@@ -123,7 +124,7 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"See `wesher status NAME`, and look the reason up in wesher-messages(7)."},
 
     [NOTE_UNADMITTED] = {.name = "unadmitted", .remedy =
-	"Get a new invitation, or see `wesher help request`.",
+	"Get an invitation, or see `wesher help request`.",
 	.warns = true},
     [NOTE_NAME_CLAIMED] = {.name = "name_claimed", .remedy =
 	"Rename one of the two hosts.",
@@ -133,6 +134,9 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	.warns = true},
     [NOTE_KEY_MISSING] = {.name = "key_missing", .remedy =
 	"Wait for the key to spread, or upgrade those members.",
+	.warns = true},
+    [NOTE_DEFAULT_DENY] = {.name = "default_deny", .remedy =
+	"Wait until this host has joined and fetched the access rules.",
 	.warns = true},
     [NOTE_SIGNER_RETIRED] = {.name = "signer_retired", .remedy =
 	"Run `wesher rules apply`.",
@@ -225,12 +229,13 @@ static const struct {
     [PROBLEM_NO_ROUTER] =	{CUT_OFF | P(FILTER_FAILED) | P(FORWARDING_OFF) |
 				    P(FORWARD_FIREWALL) | P(OVERLAY_MISMATCH), 0},
     [PROBLEM_DNS_NOT_OFFERED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN},
-    [PROBLEM_DNS_BLOCKED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN & ~P(HOST_FIREWALL)},
+    [PROBLEM_DNS_BLOCKED] =	{CUT_OFF | NOT_ROUTED, TUNNEL_DOWN},
     [PROBLEM_DNS_NO_ANSWER] =	{CUT_OFF | NOT_ROUTED | P(DNS_LOOP) | P(DNS_STOPPED), 0},
     [PROBLEM_DEVICE_SILENT] =	{0, P(GATEWAY_OFF)},
 
     [NOTE_UNADMITTED] =		{NO_CONTACT | (REFUSED & ~P(NAME_CONFLICT) & ~P(WRONG_NAME)), 0},
     [NOTE_NAME_CLAIMED] =	{0, P(NAME_CONFLICT)},
+    [NOTE_DEFAULT_DENY] =	{P(RULES_MISSING) | P(FILTER_FAILED), 0},
     [NOTE_NO_TUNNEL] =		{CUT_OFF | P(FILTER_FAILED), TUNNEL_DOWN | P(UNKNOWN)},
     [NOTE_MISSED_ANSWERS] =	{CUT_OFF, 0},
     [NOTE_RELAYED] =		{0, TUNNEL_DOWN},
@@ -247,6 +252,12 @@ problem_code_named(const char *name)
 	    code < PROBLEM_KINDS && strcmp(problem_kinds[code].name, name) != 0)
 		code++;
 	return code;
+}
+
+bool
+problem_is_refusal(enum problem_code code)
+{
+	return code < PROBLEM_CODES && (REFUSED >> code & 1) != 0;
 }
 
 bool

@@ -50,12 +50,24 @@ report_admission(struct mesh *m, enum admission_status s)
 	if (invite_is_pending(&m->trust)) {
 		if (m->self.now - m->self.started >= INVITATION_GRACE_PERIOD)
 			problem_report(&m->problems, PROBLEM_INVITATION_ENDED,
-			    name, INVITE_UNANSWERED);
+			    name, "%s",
+			    s == HOST_HAS_V1_SIGNATURE
+				? admission_status_reason(s)
+				: INVITE_UNANSWERED);
 		return;
 	}
 	if (own->sig.kind != RECORD_NONE && strcmp(own->name, name) != 0) {
 		problem_report(&m->problems, PROBLEM_WRONG_NAME, name,
 		    "its admission is for the name %s", own->name);
+		return;
+	}
+	if (s == HOST_TICKET_EXPIRED &&
+	    admit_own_ticket_is_current(&m->trust)) {
+		problem_report(&m->problems, PROBLEM_CLOCK_SKEW,
+		    m->trust.admit.refused_by,
+		    "it says that the ticket has expired, but by this host's "
+		    "clock the ticket is valid; one of the two clocks is "
+		    "wrong");
 		return;
 	}
 	problem_report(&m->problems,
@@ -64,6 +76,28 @@ report_admission(struct mesh *m, enum admission_status s)
 	    : s == HOST_NAME_IN_USE ? PROBLEM_NAME_CONFLICT
 				    : PROBLEM_NOT_ADMITTED,
 	    name, "%s", admission_status_reason(s));
+}
+
+static void
+note_unadmitted(struct mesh *m, enum admission_status s)
+{
+	problem_note(&m->problems, NOTE_UNADMITTED, m->self.name, "%s%s",
+	    admit_own_reason(&m->trust, s),
+	    m->trust.mesh->has_id ? ""
+				  : "; on the first host run `wesher invite`");
+}
+
+static void
+note_name_claim(struct mesh *m)
+{
+	const struct name_conflict *c = name_conflict_find(&m->join, NULL);
+	char at[IPPORT_STRLEN];
+
+	if (c != NULL)
+		problem_note(&m->problems, NOTE_NAME_CLAIMED, m->self.name,
+		    "a different host with this name was seen at %s %llds ago",
+		    ipport_str(&c->at, at),
+		    (long long)((m->self.now - c->last_at) / US_PER_S));
 }
 
 static enum join_progress
@@ -79,6 +113,9 @@ review_membership(struct mesh *m)
 				invite_is_pending(trust);
 	const bool is_alone = swim_online(m->self.swim) == 1;
 
+	m->is_admitted = own == HOST_ADMITTED;
+	if (trust->admins.n > 0 && own != HOST_ADMITTED)
+		note_unadmitted(m, own);
 	if (s.has_partner && !is_invited)
 		return JOIN_PROGRESS_JOINED;
 	if (s.mismatched != NULL)
@@ -86,14 +123,14 @@ review_membership(struct mesh *m)
 		    s.mismatched->name,
 		    "its overlay address does not fit this host's overlay "
 		    "network");
+	if (is_alone && join_expects_members(&m->join))
+		join_report_problems(&m->join, &m->problems);
 	if (own != HOST_ADMITTED && (s.refuses != NULL || s.has_partner ||
 					trust->enrolment.was_answered ||
 					(own != HOST_UNSIGNED && !is_invited)))
 		report_admission(m, own);
 	if (is_alone && !join_expects_members(&m->join))
 		return JOIN_PROGRESS_ALONE;
-	if (is_alone)
-		join_report_problems(&m->join, &m->problems);
 	return JOIN_PROGRESS_JOINING;
 }
 
@@ -121,6 +158,20 @@ report_ticket_name(void *list, const char *name, const char *where)
 	    where);
 }
 
+/* At every start, wesher-priv needs a moment to report the addresses. */
+static void
+report_no_network(struct mesh *m)
+{
+	static const char why[] = "it has no address to announce";
+
+	if (m->self.now - m->self.started >= US_PER_S)
+		problem_report(
+		    &m->problems, PROBLEM_NO_NETWORK, m->self.name, "%s", why);
+	else
+		problem_note(
+		    &m->problems, PROBLEM_NO_NETWORK, m->self.name, "%s", why);
+}
+
 void
 mesh_review_problems(struct mesh *m, int64_t now)
 {
@@ -129,15 +180,17 @@ mesh_review_problems(struct mesh *m, int64_t now)
 		return;
 	if (m->self.swim != NULL)
 		m->progress = review_membership(m);
-	else if (now - m->self.started >= US_PER_S &&
-		 m->addrs.underlay.announced.len == 0)
-		problem_report(&m->problems, PROBLEM_NO_NETWORK, m->self.name,
-		    "it has no address to announce");
+	else if (m->addrs.underlay.announced.len == 0)
+		report_no_network(m);
+	if (m->self.swim != NULL)
+		review_members(m);
 	findings_report(&m->probes.findings, &m->self, &m->problems);
 	if (m->self.swim != NULL)
 		routes_report_problems(&m->routes, &m->problems);
 	if (m->has_dns)
 		dns_view_report_problems(m);
+	review_host(m);
+	note_name_claim(m);
 	review_host_name(m);
 	inspection_report_problems(m);
 	entitled_names_at_risk(&m->ruleset, report_ticket_name, &m->problems);

@@ -106,9 +106,7 @@ report_admission(const struct mesh *m)
 	return json_pack("{s:s, s:b, s:s?, s:o, s:I, s:o, s:o, s:b, s:o}",
 	    "mode", modes[m->conf->admission],
 	    "admitted", s == HOST_ADMITTED,
-	    "why", s == HOST_ADMITTED ? NULL :
-		invite_is_pending(trust) && s != HOST_HAS_V1_SIGNATURE ?
-		INVITE_UNANSWERED : admission_status_reason(s),
+	    "why", s == HOST_ADMITTED ? NULL : admit_own_reason(trust, s),
 	    "keys", admin_keys(trust),
 	    "expelled", (json_int_t)count_expelled(trust),
 	    "identity", trust->admins.n > 0 ?

@@ -119,7 +119,7 @@ outage_or_null(const struct mesh *m, const struct member *mb)
 {
 	struct peers_outage o;
 
-	if (!peers_outage(m->self.peers, m->self.now, mb, &o))
+	if (!review_outage(m, mb, &o))
 		return json_null();
 	return json_pack("{s:I, s:s, s:o, s:s}", "age", (json_int_t)o.age,
 	    "cause", o.advice.cause, "why", json_text(o.advice.why), "help",
@@ -390,48 +390,11 @@ filter_state_name(const struct ruleset *rs)
 		   : "unfiltered";
 }
 
-/* Returns why this host is default deny or has no tunnels; or NULL. */
-static const char *
-why_default_deny(const struct ruleset *rs, char buf[NOTE_SIZE])
-{
-	if (!(rs->filter & PRIV_FILTER_DENIES))
-		return NULL;
-	if (rs->filter_error == EPERM)
-		return "a different program owns wesher's nftables table: find "
-		       "it with `nft list ruleset`, and stop it";
-	if (rs->filter_error == EMSGSIZE)
-		return "the access rules are too large to load: in a "
-		       "container, set net.core.wmem_max=16777216 on its host, "
-		       "and restart wesher";
-	if (rs->filter_error != 0)
-		snprintf(buf, NOTE_SIZE,
-		    "the kernel refuses the nftables table: %s; see NFTABLES "
-		    "in wesher(8)",
-		    strerror(rs->filter_error));
-	else if (!ruleset_knows_rules_exist(rs))
-		return "the mesh may have access rules, which this host has "
-		       "not "
-		       "verified yet; if this lasts, run `wesher rules apply`";
-	else if (rs->own.b == NULL && rs->retired.version != 0)
-		return "a retired key has signed the access rules: run `wesher "
-		       "rules apply`";
-	else if (rs->is_refused)
-		return "the kernel refuses the signed access rules: see "
-		       "NFTABLES "
-		       "in wesher(8)";
-	else
-		snprintf(buf, NOTE_SIZE,
-		    "this host has no intact copy of the signed access rules, "
-		    "version %u or later, and waits for a member to send one",
-		    ruleset_required_version(rs));
-	return buf;
-}
-
 static json_t *
 rules_status_json(const struct mesh *m)
 {
 	const struct ruleset *rs = &m->ruleset;
-	char buf[NOTE_SIZE];
+	char buf[PROBLEM_CAUSE_SIZE];
 
 	/* clang-format off */
 	return json_pack("{sI sI sb sb sI ss ss?}",
@@ -441,7 +404,7 @@ rules_status_json(const struct mesh *m)
 	    "signer_retired", m->self.swim != NULL && ruleset_signer_is_retired(rs),
 	    "dropped", (json_int_t)rs->blocked,
 	    "filter", filter_state_name(rs),
-	    "reason", why_default_deny(rs, buf));
+	    "reason", review_why_default_deny(rs, buf));
 	/* clang-format on */
 }
 

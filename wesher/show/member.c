@@ -183,8 +183,10 @@ status_member(const char *json, size_t len, const char *name,
 	if (doc == NULL)
 		return STATUS_NONE;
 	m = find_member(doc, name);
-	ret = m == NULL || member_lacks_tunnel(m) ? STATUS_PARTIAL
-						  : STATUS_WHOLE;
+	ret = m == NULL || member_lacks_tunnel(m) ||
+		      (m == doc && is_locked_out(doc))
+		  ? STATUS_PARTIAL
+		  : STATUS_WHOLE;
 	if (m == doc)
 		json_object_del(doc, "members");
 	else if (json_is_array(candidates))

@@ -29,23 +29,16 @@ const char *format_rtt(const json_t *member, char *buf, size_t buflen);
 /* A member's path: "direct", "LAN", "by NAME", "TCP", "TCP by NAME", "none" or "-". */
 const char *format_path(const json_t *member, char *buf, size_t buflen);
 
-/* access.c: the lines and the warnings about access rules and preshared keys. */
+/* access.c: the lines about access rules and preshared keys. */
 
 void print_access(FILE *out, const json_t *doc);
-void warn_access(FILE *out, const json_t *doc);
-
-/* member_warnings.c */
-
-void warn_outages(FILE *out, const json_t *members);
-/* Warn about names that differ only in letter case. */
-void warn_name_case(FILE *out, const json_t *doc);
 
 /* problems.c */
 
-/* Returns true if this host cannot contact a member, so that an invitation would not help. */
-bool warn_problems(FILE *out, const json_t *doc);
-/* Was this host renamed, so that its next start ends its admission? */
-bool would_lose_admission(const json_t *doc);
+/* Print the problems and the notes that need attention, or with verbose all notes. */
+void print_warnings(FILE *out, const json_t *doc, bool verbose);
+/* Does the mesh refuse this host, or will it after a rename? */
+bool is_locked_out(const json_t *doc);
 
 /* summary.c */
 

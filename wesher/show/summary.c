@@ -75,34 +75,17 @@ static const struct {
 
 #define SANDBOX_LAYER_COUNT (sizeof(sandbox_layers) / sizeof(sandbox_layers[0]))
 
-static bool
-sandbox_is_complete(const json_t *sandbox)
-{
-	size_t i;
-
-	for (i = 0; i < SANDBOX_LAYER_COUNT; i++)
-		if (json_is_false(
-			json_object_get(sandbox, sandbox_layers[i].key)))
-			return false;
-	return reply_number(sandbox, "landlock") > 0;
-}
-
-/* An incomplete sandbox is a warning. Only verbose shows the layers in force. */
 static void
-print_sandbox(FILE *out, const json_t *doc, const char *program, bool verbose)
+print_sandbox(FILE *out, const json_t *doc, const char *program)
 {
 	const json_t *sandbox = json_object_get(
 	    json_object_get(doc, "sandbox"), program);
 	long long abi = reply_number(sandbox, "landlock");
 	size_t i, col;
 
-	if (!json_is_object(sandbox) ||
-	    (!verbose && sandbox_is_complete(sandbox)))
+	if (!json_is_object(sandbox))
 		return;
-	if (!verbose)
-		col = (size_t)fprintf(
-		    out, "warning: the sandbox of %s is incomplete", program);
-	else if (json_object_get(sandbox, "uid") == NULL)
+	if (json_object_get(sandbox, "uid") == NULL)
 		col = (size_t)fprintf(out, "sandbox of %s: %s", program,
 		    reply_is_true(sandbox, "own_user") ? "own user" : "root");
 	else
@@ -112,14 +95,14 @@ print_sandbox(FILE *out, const json_t *doc, const char *program, bool verbose)
 		const json_t *on = json_object_get(
 		    sandbox, sandbox_layers[i].key);
 
-		if (json_is_false(on) || (verbose && json_is_true(on)))
+		if (json_is_boolean(on))
 			append_item(out, &col, "%s%s",
 			    json_is_true(on) ? "" : "NO ",
 			    sandbox_layers[i].name);
 	}
 	if (abi <= 0)
 		append_item(out, &col, "NO Landlock");
-	else if (verbose)
+	else
 		append_item(out, &col, "Landlock ABI %lld", abi);
 	fputc('\n', out);
 }
@@ -130,100 +113,6 @@ key_was_rotated(const json_t *key)
 {
 	return reply_number(key, "old") != 0 &&
 	       reply_number(key, "replaced") != 0;
-}
-
-static void
-warn_missing_key(FILE *out, const json_t *key)
-{
-	const json_t *lacking = json_object_get(key, "lacking");
-	char buf[CELL_SIZE];
-	size_t i, col;
-
-	if (!key_was_rotated(key) || json_array_size(lacking) == 0)
-		return;
-	col = (size_t)fprintf(out,
-	    "warning: the new cluster key is missing at %s",
-	    reply_string(json_array_get(lacking, 0), buf, sizeof(buf)));
-	for (i = 1; i < json_array_size(lacking); i++)
-		append_item(out, &col, "%s",
-		    reply_string(json_array_get(lacking, i), buf, sizeof(buf)));
-	fputc('\n', out);
-}
-
-static void
-warn_conflict(FILE *out, const json_t *other)
-{
-	char buf[CELL_SIZE], age[32];
-
-	if (!json_is_object(other))
-		return;
-	fprintf(out,
-	    "warning: CONFLICT: a different host has this host's name\n"
-	    "  (seen at %s %s ago); change one with hostname(1)\n",
-	    reply_text(other, "addr", buf, sizeof(buf)),
-	    format_age(reply_number(other, "age"), age, sizeof(age)));
-}
-
-static void
-warn_priv(FILE *out, const json_t *doc)
-{
-	const json_t *sandbox = json_object_get(
-	    json_object_get(doc, "sandbox"), "wesher-priv");
-
-	if (reply_is(doc, "etc_hosts", "failing"))
-		fputs("warning: /etc/hosts is not kept up to date; the log has "
-		      "the cause\n",
-		    out);
-	if (json_is_false(json_object_get(sandbox, "own_user")))
-		fputs("warning: wesher-priv runs as root, since its user is "
-		      "missing; run `useradd\n  --system --no-create-home "
-		      "--shell /usr/sbin/nologin _wesher-priv` and restart\n",
-		    out);
-}
-
-static void
-print_warnings(FILE *out, const json_t *doc)
-{
-	const json_t *admission = json_object_get(doc, "admission");
-	const json_t *why = json_object_get(admission, "why");
-	const json_t *mesh = json_object_get(doc, "mesh");
-	char buf[CELL_SIZE];
-	/* The health score says nothing about this host unless another member answers. */
-	bool answered = reply_number(mesh, "alive") > 1;
-	const bool lacks_contact = warn_problems(out, doc);
-
-	if (json_is_null(json_object_get(doc, "addr")))
-		fputs(
-		    "warning: this host has no address to announce; check its "
-		    "network\n",
-		    out);
-	if (json_is_false(json_object_get(admission, "admitted")) &&
-	    !lacks_contact)
-		fprintf(out,
-		    "warning: NOT ADMITTED: members with --admission require "
-		    "ignore this host;\n  %s%s%s, or see `wesher help "
-		    "request`\n",
-		    json_is_string(why) ? reply_string(why, buf, sizeof(buf))
-					: "",
-		    json_is_string(why) ? "; " : "",
-		    json_is_null(json_object_get(doc, "mesh_id"))
-			? "on the first host run `wesher invite`; else get an "
-			  "invitation"
-			: "get a new invitation");
-	warn_conflict(out, json_object_get(doc, "conflict"));
-	warn_name_case(out, doc);
-	warn_missing_key(out, json_object_get(doc, "cluster_key"));
-	warn_access(out, doc);
-	warn_outages(out, json_object_get(doc, "members"));
-	if (answered && reply_number(doc, "health") > 0)
-		fprintf(out,
-		    "warning: this host misses answers (health %lld); check "
-		    "its load and network,\n  unless a member has just been "
-		    "down\n",
-		    reply_number(doc, "health"));
-	warn_priv(out, doc);
-	print_sandbox(out, doc, "wesher", false);
-	print_sandbox(out, doc, "wesher-priv", false);
 }
 
 static void
@@ -306,8 +195,8 @@ print_details(FILE *out, const json_t *doc)
 	print_nat_advice(out, json_object_get(doc, "reach"));
 	print_keys(out, doc);
 	print_refused(out, json_object_get(doc, "refused"));
-	print_sandbox(out, doc, "wesher", true);
-	print_sandbox(out, doc, "wesher-priv", true);
+	print_sandbox(out, doc, "wesher");
+	print_sandbox(out, doc, "wesher-priv");
 	fprintf(out,
 	    "%lld member%s: %lld alive, %lld suspect, %lld failed, %lld left\n",
 	    members, members == 1 ? "" : "s", reply_number(mesh, "alive"),
@@ -322,7 +211,7 @@ print_summary(FILE *out, const json_t *doc, bool verbose)
 	if (reply_is_true(doc, "userspace"))
 		fputs("WireGuard runs in user space\n", out);
 	print_access(out, doc);
-	print_warnings(out, doc);
+	print_warnings(out, doc, verbose);
 	if (verbose)
 		print_details(out, doc);
 }

@@ -63,6 +63,29 @@ admit_own_status(const struct trust *trust)
 	return s;
 }
 
+const char *
+admit_own_reason(const struct trust *trust, enum admission_status s)
+{
+	if (!invite_is_pending(trust) || s == HOST_HAS_V1_SIGNATURE)
+		return admission_status_reason(s);
+	if (trust->enrolment.was_answered ||
+	    (trust->self->swim != NULL && swim_online(trust->self->swim) > 1))
+		return INVITE_UNANSWERED;
+	return "it has an invitation, but has not reached a member yet";
+}
+
+bool
+admit_own_ticket_is_current(const struct trust *trust)
+{
+	const struct signature *own = &trust->mesh->own.sig;
+	const struct record *ticket = own->kind == RECORD_BY_TICKET
+					  ? find_ticket(trust, own->number)
+					  : NULL;
+
+	return ticket != NULL && ticket->sig.kind == RECORD_TICKET &&
+	       (uint64_t)self_wall(trust->self) <= ticket->sig.number;
+}
+
 bool
 admit_self_is_signed(const struct trust *trust)
 {
@@ -198,6 +221,8 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 		trust->admit.refusal = s;
 	else
 		trust->admit.refusal = HOST_ADMITTED;
+	strlcpy(trust->admit.refused_by, reply->sender.name,
+	    sizeof(trust->admit.refused_by));
 	if (s == HOST_NAME_IN_USE)
 		ticket_names_refused(trust);
 	admit_update_status(trust, trust->self->now);

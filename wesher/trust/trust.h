@@ -80,6 +80,7 @@ struct admit {
 	/* Why a member refused this host, for reasons that the local records cannot
 	 * show, such as an expired ticket. HOST_ADMITTED: no such refusal. */
 	enum admission_status refusal;
+	char refused_by[NAME_MAX_LEN + 1]; /* the member that said so */
 	/* Since the start, a member has answered that this host is admitted. */
 	bool was_accepted;
 	/* According to the last member asked, a different online host has this name. */
@@ -90,6 +91,11 @@ struct admit {
 
 /* Without --admin-key this host is always admitted. */
 enum admission_status admit_own_status(const struct trust *trust);
+/* Returns why this host, whose status is s, is not admitted. */
+const char *
+admit_own_reason(const struct trust *trust, enum admission_status s);
+/* Has this host a ticket that has not expired by its own clock? */
+bool admit_own_ticket_is_current(const struct trust *trust);
 /* Does this host have an admission to announce, valid or not? */
 bool admit_has_admission(const struct trust *trust);
 /* Handle `wesher admitted`, which installs this host's admission; see mesh_admitted(). */

@@ -71,7 +71,7 @@ test_a_members_fault_hides_only_its_own_tunnel(void **state)
 	assert_int_equal(list.n, 2);
 	assert_string_equal(list.v[1].subject, "b");
 	assert_int_equal(list.nnotes, 1);
-	assert_int_equal(problems_count_notes(&list, PROBLEM_CLOCK_SKEW), 1);
+	assert_int_equal(list.notes[0].code, PROBLEM_CLOCK_SKEW);
 	problems_free(&list);
 }
 

@@ -44,6 +44,23 @@ candidate(const char *name)
 	return first_of(report_candidates(w.mesh, name), "candidates");
 }
 
+/* Returns the cause of the entry with that code, or "". */
+static const char *
+cause_in(const char *list, const char *code)
+{
+	const json_t *entry;
+	size_t i;
+
+	mesh_review_problems(w.mesh, w.now);
+	first_of(report_status(w.mesh, w.now), list);
+	json_array_foreach(json_object_get(doc, list), i, entry)
+	{
+		if (reply_is(entry, "code", code))
+			return reply_raw(entry, "cause");
+	}
+	return "";
+}
+
 /* Let the time pass, while the member answers gossip. */
 static void
 pass(int seconds)
@@ -85,6 +102,37 @@ test_refused(void **state)
 	assert_true(
 	    reply_is(outage(), "help", "start this host with --allow-static"));
 	assert_null(candidate("node2"));
+	assert_non_null(
+	    strstr(cause_in("problems", "member_refused"), "--allow-static"));
+}
+
+static void
+test_refusal_is_no_firewall(void **state)
+{
+	(void)state;
+	up(0);
+	w.caps[two[0].k] = META_ADMITS | META_REQUIRES;
+	alive(&two[0]);
+	pass(65);
+	assert_string_not_equal(cause_in("problems", "not_admitted"), "");
+	assert_int_equal(w.mesh->problems.n, 1);
+	assert_string_equal(cause_in("notes", "no_tunnel"), "");
+	assert_true(reply_is(outage(), "cause", "refused"));
+}
+
+static void
+test_notes(void **state)
+{
+	(void)state;
+	up(0);
+	alive(&two[0]);
+	assert_string_equal(cause_in("notes", "sandbox_incomplete"),
+	    "the sandbox of wesher is incomplete, NO chroot, NO capabilities "
+	    "dropped, NO no_new_privs, NO limits");
+	assert_string_equal(cause_in("notes", "member_absent"), "");
+	fails(&two[0]);
+	assert_string_not_equal(cause_in("notes", "member_absent"), "");
+	assert_int_equal(w.mesh->problems.n, 0);
 }
 
 /* The search of a path logs the warning, once. */
@@ -159,6 +207,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    T(test_silent_wireguard),
 	    T(test_refused),
+	    T(test_refusal_is_no_firewall),
+	    T(test_notes),
 	    T(test_logged),
 	    T(test_candidates),
 	    T(test_outer_address),

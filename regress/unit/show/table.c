@@ -18,7 +18,7 @@
 	"\"overlay_addr\":\"10.59.76.237\",\"overlay_net\":\"10.0.0.0/8\","   \
 	"\"addr\":\"192.0.2.1:7946\",\"pubkey\":\"x\",\"version\":\"0.1.0\"," \
 	"\"health\":0,\"queue\":0,\"mesh\":{\"members\":3,\"alive\":2,"       \
-	"\"suspect\":0,\"failed\":1,\"left\":0},\"members\":["
+	"\"suspect\":0,\"failed\":1,\"left\":0},\"notes\":[],\"members\":["
 #define TAIL "]}"
 #define SELF                                                                  \
 	"{\"name\":\"web1\",\"state\":\"alive\",\"addr\":\"192.0.2.1:7946\"," \
@@ -74,6 +74,10 @@ test_table(void **state)
 	assert_string_equal(err, "");
 }
 
+#define ENTRY(list, code)                                                \
+	"\"" list "\":[{\"code\":\"" code "\",\"subject\":\"s\\u001b\"," \
+	"\"cause\":\"c\\u0007\",\"remedy\":\"r\"}]"
+
 static void
 test_verdict(void **state)
 {
@@ -87,6 +91,11 @@ test_verdict(void **state)
 	assert_non_null(strstr(out, "  no tunnel: its key is bad\n"));
 	assert_int_equal(
 	    run(HEAD SELF "," OTHER("\"web2\"", "alive", "null", "\"x\"") TAIL,
+		status_json),
+	    STATUS_PARTIAL);
+	/* A host that the mesh refuses sees no members. */
+	assert_int_equal(
+	    run(HEAD "]," ENTRY("problems", "invitation_ended") "}",
 		status_json),
 	    STATUS_PARTIAL);
 	/* A failed member needs no tunnel. */
@@ -116,10 +125,6 @@ test_sandbox(void **state)
 	(void)state;
 	run(HEAD SELF "]" BOXES("true", "7"), status_table);
 	assert_memory_equal(out, TITLE, strlen(TITLE));
-	run(HEAD SELF "]" BOXES("false", "0"), status_table);
-	assert_non_null(strstr(out,
-	    ":7946\nwarning: the sandbox of wesher is incomplete, NO seccomp, "
-	    "NO Landlock\n\nNAME"));
 	run(HEAD SELF "]" BOXES("true", "7"), status_verbose);
 	assert_non_null(strstr(out,
 	    "health 0 (good), queue 0\npublic key x\n"
@@ -180,24 +185,17 @@ test_warnings(void **state)
 	    {"\"reach\":{\"state\":\"open\",\"seen\":\"b\",\"wireguard\":"
 	     "\"b:1\"},\"addr\":\"a\"",
 		"on -, reachable at a, from outside at b\n\n"},
-	    {"\"addr\":null", "on -\nwarning: this host has no address"},
 	    {"\"admission\":{\"admitted\":false}", "\nwarning: NOT ADMITTED"},
 	    {"\"admission\":{\"admitted\":true}", "on -\n\n"},
-	    {"\"conflict\":{\"addr\":\"c\",\"age\":5}",
-		"name\n  (seen at c 5s ago)"},
-	    {"\"cluster_key\":{\"old\":1,\"replaced\":9,\"lacking\":["
-	     "\"a\\u001b\",7,\"b\"]}",
-		"\nwarning: the new cluster key is missing at a\\033, -, b\n"},
-	    {"\"devices\":[{\"name\":\"a\\u001b\"},{\"name\":\"B\"},{\"name\":"
-	     "\"A\\u001b\"}]",
-		"\nwarning: the names A\\033 and a\\033 differ only in letter "
-		"case"},
-	    {"\"cluster_key\":{\"old\":1,\"replaced\":9,\"lacking\":[]}",
-		"on -\n\n"},
-	    {"\"health\":2,\"mesh\":{\"alive\":2}",
-		"\nwarning: this host misses answers (health 2)"},
-	    {"\"health\":2,\"mesh\":{\"alive\":1}", "on -\n\n"},
-	    {"\"health\":1,\"mesh\":{\"alive\":1,\"suspect\":1}", "on -\n\n"},
+	    {"\"version\":\"1.0.0\"", "\nthe daemon is older"},
+	    {ENTRY("problems", "mtu"), "\nwarning: s\\033: c\\a (mtu)\n  r\n"},
+	    {ENTRY("problems", "later"), "\nwarning: s\\033: c\\a (later)\n"},
+	    {ENTRY("problems", "rules_missing"), "\nwarning: CLOSED"},
+	    {ENTRY("notes", "unadmitted"), "\nwarning: NOT ADMITTED"},
+	    {ENTRY("notes", "name_case"), "\nwarning: c\\a (name_case)\n"},
+	    {ENTRY("notes", "clock_skew"), "on -\n\n"},
+	    {ENTRY("notes", "relayed"), "on -\n\n"},
+	    {ENTRY("notes", "later"), "on -\n\n"},
 	};
 	char json[256];
 	size_t i;
@@ -305,27 +303,12 @@ test_candidates(void **state)
 	",{\"name\":\"" name "\",\"outage\":{\"age\":" #age ",\"why\":\"" why \
 	"\",\"help\":\"do it\"}}"
 
-/* Members with the same cause share a warning, and the warnings are few. */
 static void
 test_outages(void **state)
 {
-	/* clang-format off */
-	static const char doc[] = HEAD BUSY
-	    OUTAGE("a", 300, "one") OUTAGE("b\\u001b", 61, "two\\u0007")
-	    OUTAGE("c", 200, "one") OUTAGE("d", 300, "one")
-	    OUTAGE("e", 300, "one") OUTAGE("f", 60, "3") OUTAGE("g", 60, "4")
-	    OUTAGE("h", 60, "5") OUTAGE("i", 60, "6") OUTAGE("j", 300, "one")
-	    ",{\"outage\":7}" TAIL;
-	/* clang-format on */
+	static const char doc[] = HEAD BUSY OUTAGE("c", 200, "one") TAIL;
 
 	(void)state;
-	run(doc, status_table);
-	assert_non_null(strstr(out,
-	    ":7946\nwarning: no tunnel for 3m with a, c, d and 2 more:\n"
-	    "  one;\n  do it\n"
-	    "warning: no tunnel for 61s with b\\033:\n  two\\a;\n  do it\n"));
-	assert_non_null(strstr(out, "with h:\n  5;\n  do it\nwarning: no "
-				    "tunnel with 1 more for other"));
 	run_member(doc, "c", false);
 	assert_non_null(strstr(out, "  warning         no tunnel for 3m\n"
 				    "  cause           one\n"
