@@ -89,17 +89,20 @@ judge_size(const struct evidence *e)
 	return v;
 }
 
-/* Most reasons to refuse a member are its own fault, and no problem of this host. */
 static struct tunnel_verdict
 judge_refused(const struct peer_view *view)
 {
-	struct tunnel_verdict v = fault(view->why == PEER_NO_FAMILY
-					    ? PROBLEM_NO_FAMILY
-					    : PROBLEM_OLDER_RELEASE,
-	    view->detail);
+	struct tunnel_verdict v = fault(PROBLEM_MEMBER_REFUSED, view->detail);
 
-	v.has_code = view->why == PEER_NO_FAMILY ||
-		     view->why == PEER_NO_NAT_SUPPORT;
+	if (view->why == PEER_NO_FAMILY)
+		v.code = PROBLEM_NO_FAMILY;
+	else if (view->why == PEER_NO_NAT_SUPPORT)
+		v.code = PROBLEM_OLDER_RELEASE;
+	else if (view->why == PEER_OUTSIDE_OVERLAY ||
+		 view->why == PEER_NOT_DERIVED)
+		v.code = PROBLEM_OVERLAY_MISMATCH;
+	/* Every new member passes through these two states. */
+	v.has_code = view->why != PEER_PENDING && view->why != PEER_NO_META;
 	return v;
 }
 
