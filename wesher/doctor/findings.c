@@ -74,7 +74,8 @@ is_outdated(const struct self *self, const struct finding *f)
 	struct peer_view view;
 
 	if (mb == NULL || self->now - f->found_at >= FINDING_LIFETIME ||
-	    (mb->state >= MEMBER_DEAD && mb->since > f->found_at))
+	    mb->state == MEMBER_LEFT ||
+	    (mb->state == MEMBER_DEAD && !peers_tunnel(mb).is_set))
 		return true;
 	/* Handshakes succeed in spite of these faults. */
 	if (code == PROBLEM_HOST_FIREWALL || code == PROBLEM_MTU ||

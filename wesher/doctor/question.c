@@ -182,9 +182,11 @@ find_destinations(struct questions *qs, const struct member *mb,
 	other_family_to(qs->self, &to[0]);
 	if (peers_joined_addr(mb).ip.len != 0)
 		peers_search_addr(mb, &to[0]);
-	n = way == ASK_OUTSIDE && !mb->tunnel_only &&
+	n = way == ASK_OUTSIDE &&
+	    (!mb->tunnel_only ||
+		swim_nat_mapping(qs->self->swim, mb, &to[0])) &&
 	    self_reaches(qs->self, &to[0].ip);
-	if (n == 0 || peers_gossip_needs_tunnel(mb) ||
+	if (n == 0 || mb->tunnel_only || peers_gossip_needs_tunnel(mb) ||
 	    (caps_of(mb) & (META_SHIELDED | META_PARTLY_REACHABLE)))
 		n += find_helper(qs, mb, &to[n]);
 	return n;

@@ -10,7 +10,7 @@
 
 /* It fits into every MTU, and stands out against handshakes in the counters. */
 #define SMALL_BACK_SIZE 512
-#define PROBE_TEXT_MAX	(NAME_MAX_LEN + 64)
+#define PROBE_TEXT_MAX	(2 * NAME_MAX_LEN + 64)
 
 /* These stand in the place of a size in a sequence number. */
 enum { SEQ_SMALL_BACK, SEQ_FULL_BACK, SEQ_OUTSIDE };
@@ -99,9 +99,10 @@ ping_inside(struct tunnel_probe *t, const struct member *mb)
 static void
 ping_outside(const struct tunnel_probe *t, const struct member *mb)
 {
-	const struct msg_ping ping = {.seqno = t->token + SEQ_OUTSIDE,
-	    .node = {(const uint8_t *)mb->name, mb->namelen}};
 	struct self *self = t->questions->self;
+	const struct msg_ping ping = {.seqno = t->token + SEQ_OUTSIDE,
+	    .node = {(const uint8_t *)mb->name, mb->namelen},
+	    .src_node = {(const uint8_t *)self->name, strlen(self->name)}};
 	struct ipport to = peers_joined_addr(mb);
 	uint8_t b[PROBE_TEXT_MAX];
 	const ssize_t n = msg_put_ping(b, sizeof(b), &ping);
@@ -195,7 +196,8 @@ tunnel_probe_round(struct tunnel_probe *t)
 	}
 	tunnel = peers_tunnel(mb);
 	/* A handshake at the wrong moment would delay the search for a path. */
-	may_send = tunnel.is_set && (!t->is_automatic || peers_connected(mb));
+	may_send = tunnel.is_set && (!t->is_automatic || peers_connected(mb) ||
+					peers_has_session(self->peers, mb));
 	e->is_older = !question_is_understood(mb) ||
 		      !question_can_use_tunnel(t->questions, mb);
 	e->is_probed = may_send && !e->is_older;

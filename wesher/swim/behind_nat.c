@@ -8,6 +8,8 @@
  * that it is suspected.
  */
 #define SUSPICION_SENDERS_MEAN 8
+/* RFC 4787 has a NAT router keep an idle mapping for this long. */
+#define MAPPING_LIFETIME (120 * US_PER_S)
 
 /* The magic "wX", and 32 capability bits. The lowest means NAT support. */
 static const uint8_t nat_mark[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
@@ -139,4 +141,34 @@ behind_nat_ack(
 	if (ack->payload.len > 0)
 		s->ops->got_observation(
 		    s->arg, m, ack->payload.p, ack->payload.len);
+}
+
+void
+behind_nat_note_ping(
+    struct swim *s, const struct ipport *from, const struct msg_ping *p)
+{
+	const struct member *m;
+
+	if (s->ntunnel_only == 0 || p->src_node.len == 0 ||
+	    member_find_addr(&s->t, from) != NULL)
+		return;
+	m = member_find(&s->t, (const char *)p->src_node.p, p->src_node.len);
+	if (m != NULL && m->tunnel_only)
+		s->mappings[m->name_hash % GOSSIP_MAPPINGS] =
+		    (struct gossip_mapping){
+			m->name_hash, *from, s->now + MAPPING_LIFETIME};
+}
+
+bool
+swim_nat_mapping(
+    const struct swim *s, const struct member *m, struct ipport *at)
+{
+	const struct gossip_mapping *e =
+	    &s->mappings[m->name_hash % GOSSIP_MAPPINGS];
+
+	if (!m->tunnel_only || e->name_hash != m->name_hash ||
+	    s->now >= e->expires)
+		return false;
+	*at = e->at;
+	return true;
 }

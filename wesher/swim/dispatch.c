@@ -18,6 +18,7 @@ dispatch_probe(struct swim *s, const struct via *v, uint8_t type,
 	case MSG_PING:
 		if (msg_get_ping(body, len, &ping) == -1)
 			return -1;
+		behind_nat_note_ping(s, &v->src, &ping);
 		probe_ping(s, &v->src, &ping);
 		return 0;
 	case MSG_INDIRECT_PING:

@@ -488,6 +488,10 @@ bool swim_drop(struct swim *s, int64_t now, struct member *m);
 /* Forget a member that ops->admits refuses, whatever its state. */
 void swim_expel(struct swim *s, int64_t now, struct member *m);
 
+/* Get the address from which a tunnel-only member has recently pinged this host outside
+ * its tunnel. Any member can forge that, so it serves only for diagnosis. Reentrant. */
+bool swim_nat_mapping(
+    const struct swim *s, const struct member *m, struct ipport *at);
 /* This host's incarnation, to be saved. Reentrant. */
 uint32_t swim_incarnation(const struct swim *s);
 /* Health score, 0 = healthy. Reentrant. */

@@ -264,6 +264,12 @@ void state_report(struct swim *s, const uint8_t *body, size_t len);
 
 /* behind_nat.c */
 
+#define GOSSIP_MAPPINGS 16
+
+/* Remember the source of a tunnel-only member's ping from outside its tunnel. */
+void behind_nat_note_ping(
+    struct swim *s, const struct ipport *from, const struct msg_ping *p);
+
 /*
  * Only tunnels reach the address of a tunnel-only member: wesher-protocol(7),
  * MEMBERS BEHIND NAT. Members without NAT support would declare it dead, so
@@ -1058,6 +1064,12 @@ struct swim {
 	unsigned ntunnel_only; /* tunnel-only members, including this host */
 	uint32_t
 	    hello_secret; /* a secret for the seqno of behind_nat_hello() */
+	/* See swim_nat_mapping(). The hash of a name selects the entry. */
+	struct gossip_mapping {
+		uint32_t name_hash;
+		struct ipport at;
+		int64_t expires;
+	} mappings[GOSSIP_MAPPINGS];
 	struct bucket spread; /* rate limit of behind_nat_forward_alive() */
 	struct msg_scratch *scratch;
 
