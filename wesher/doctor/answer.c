@@ -19,7 +19,6 @@ struct responder {
 	struct asker {
 		uint64_t name_hash;
 		struct bucket limit;
-		uint32_t tunnel_questions;
 	} askers[ASKERS_MAX];
 	struct challenge {
 		uint64_t nonce;
@@ -154,7 +153,6 @@ send_answer(struct questions *qs, const struct ipport *to,
 	a->has_counters &= v.has_stat;
 	a->rx = v.rx;
 	a->tx = v.tx;
-	a->tunnel_questions = find_asker(qs, mb)->tunnel_questions;
 	a->problems = problems_for(qs, mb);
 	a->no_snat = conf->ranges.no_snat;
 	a->rules = own_verdict(qs->routes, mb, &reply->question);
@@ -202,7 +200,6 @@ answer_member(struct questions *qs, const struct origin *o,
 	struct responder *r = qs->responder;
 	const int64_t now = qs->self->now;
 
-	asker->tunnel_questions += o->way == ASK_IN_TUNNEL;
 	if (!bucket_take(&asker->limit, now / US_PER_MS))
 		return;
 	/* The asker may suspect this router's firewall. */

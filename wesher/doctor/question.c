@@ -3,8 +3,6 @@
  * of the cluster key can send a message in any member's name, so an admitted member's
  * messages count only with its signature.
  */
-#include <sys/param.h>
-
 #include <stdlib.h>
 
 #include "wesher/doctor/doctor_int.h"
@@ -211,8 +209,6 @@ question_ask(struct questions *qs, const struct member *mb,
 	    .fn = fn,
 	    .arg = arg,
 	    .tag = tag};
-	k->question.size = way == ASK_IN_TUNNEL ? MIN(q->size, MSG_PLAIN_MAX)
-						: 0;
 	memcpy(k->name, mb->name, mb->namelen + 1U);
 	TAILQ_INSERT_TAIL(&qs->open, k, entry);
 	qs->nopen++;

@@ -915,9 +915,6 @@ struct doctor_question {
 	struct ipnet to;
 	uint8_t proto; /* 0: any packet to that prefix */
 	uint16_t port;
-	/* In a tunnel, question and answer are padded to this length before
-	 * encryption, up to MSG_PLAIN_MAX. */
-	uint16_t size;
 };
 
 /* The numbers of the following enums are part of the protocol. */
@@ -941,8 +938,6 @@ struct doctor_answer {
 	enum rules_answer rules;
 	enum probe_result probe;
 	uint32_t problems; /* see answer_has_problem() */
-	/* A running count of the asker's questions that came through the tunnel. */
-	uint32_t tunnel_questions;
 	uint64_t rx, tx; /* bytes from and to the asker */
 };
 

@@ -39,14 +39,12 @@ put_signed_fields(uint8_t *p, const struct question_message *m)
 	*p++ = q->proto;
 	p = number_put(p, q->port, 2);
 	p = number_put(p, q->token, 4);
-	p = number_put(p, q->size, 2);
 
 	*p++ = (uint8_t)a->refusal;
 	*p++ = (uint8_t)a->rules;
 	*p++ = (uint8_t)a->probe;
 	p = number_put(p, (uint64_t)a->time, 5);
 	p = number_put(p, a->problems, 4);
-	p = number_put(p, a->tunnel_questions, 4);
 	return number_put(number_put(p, a->rx, 8), a->tx, 8);
 }
 
@@ -58,8 +56,6 @@ question_message_put(const struct question_message *m, uint8_t b[MSG_PLAIN_MAX])
 	*p++ = m->is_forwarded;
 	p = put_signed_fields(p, m);
 	p = bytes_put(p, m->signature, sizeof(m->signature));
-	while (p - b < m->question.size && p - b < MSG_PLAIN_MAX)
-		*p++ = 0;
 	return (size_t)(p - b);
 }
 
@@ -85,7 +81,6 @@ get_question(struct cursor *c, uint8_t flags, struct doctor_question *q)
 	q->proto = cursor_u8(c);
 	q->port = cursor_u16(c);
 	q->token = cursor_u32(c);
-	q->size = cursor_u16(c);
 	c->err |= len != 0 && !ipnet_is_valid(&q->to);
 }
 
@@ -100,7 +95,6 @@ get_answer(struct cursor *c, uint8_t flags, struct doctor_answer *a)
 	a->probe = (enum probe_result)cursor_u8(c);
 	a->time = (int64_t)cursor_number(c, 5);
 	a->problems = cursor_u32(c);
-	a->tunnel_questions = cursor_u32(c);
 	a->rx = cursor_number(c, 8);
 	a->tx = cursor_number(c, 8);
 	c->err |= a->refusal >= REFUSALS || a->rules >= RULES_ANSWERS ||
@@ -127,8 +121,7 @@ question_message_get(const uint8_t *b, size_t len, struct question_message *m)
 	get_answer(&c, flags, &m->answer);
 	cursor_copy(&c, m->signature, sizeof(m->signature));
 	return !c.err && m->kind >= QUESTION_ASKS &&
-	       m->kind <= QUESTION_ANSWERS && m->question.size <= len &&
-	       m->question.size <= MSG_PLAIN_MAX;
+	       m->kind <= QUESTION_ANSWERS;
 }
 
 static size_t
