@@ -109,7 +109,6 @@ struct mesh {
 	struct save save;
 	struct problems problems;
 	enum join_progress progress; /* as of the last review of problems */
-	bool is_admitted; /* the same; false for a host without any admission */
 	json_t *findings; /* of the last `wesher doctor`, or NULL */
 	int64_t findings_expire;
 	struct member_view views[MEMBER_VIEWS_MAX];
@@ -184,9 +183,6 @@ review_why_default_deny(const struct ruleset *rs, char buf[PROBLEM_CAUSE_SIZE]);
 
 /* review_members.c */
 void review_members(struct mesh *m);
-/* Like peers_outage(), which does not know that the member may refuse this host. */
-bool review_outage(
-    const struct mesh *m, const struct member *mb, struct peers_outage *o);
 
 /* dns_view.c */
 void dns_view_report_problems(struct mesh *m);

@@ -113,7 +113,7 @@ review_membership(struct mesh *m)
 				invite_is_pending(trust);
 	const bool is_alone = swim_online(m->self.swim) == 1;
 
-	m->is_admitted = own == HOST_ADMITTED;
+	peers_set_admitted(m->self.peers, own == HOST_ADMITTED);
 	if (trust->admins.n > 0 && own != HOST_ADMITTED)
 		note_unadmitted(m, own);
 	if (s.has_partner && !is_invited)

@@ -21,23 +21,6 @@ struct groups {
 	struct name_list without_key, unfiltered, other_rules;
 };
 
-bool
-review_outage(
-    const struct mesh *m, const struct member *mb, struct peers_outage *o)
-{
-	struct peer_view v;
-
-	if (!peers_outage(m->self.peers, m->self.now, mb, o))
-		return false;
-	peers_view(m->self.peers, mb, &v);
-	if (v.why == PEER_OK && (v.meta.caps & META_REQUIRES) &&
-	    !m->is_admitted)
-		o->advice = (struct peers_advice){"refused",
-		    "the member requires an admission, and this host has none",
-		    "get an invitation with `wesher invite`"};
-	return true;
-}
-
 /* Returns PROBLEM_CODES unless this host refuses the member a tunnel. */
 static enum problem_code
 refusal_code(enum peer_why why)
@@ -67,7 +50,7 @@ review_tunnel(
 	const enum problem_code code = refusal_code(v->why);
 	struct problems *list = &m->problems;
 	struct peers_outage o;
-	const bool is_out = review_outage(m, mb, &o);
+	const bool is_out = peers_outage(m->self.peers, m->self.now, mb, &o);
 
 	if (is_out && code != PROBLEM_CODES)
 		problem_report(

@@ -125,6 +125,26 @@ peers_is_unanswered(const struct member *m)
 	return p != NULL && p->ev.is_unanswered;
 }
 
+void
+peers_set_admitted(struct peers *ps, bool is_admitted)
+{
+	ps->cfg.lacks_admission = !is_admitted;
+}
+
+static struct peers_advice
+advice_for_silence(const struct peers *ps, const struct member *m)
+{
+	struct meta meta;
+
+	if (ps->cfg.lacks_admission &&
+	    meta_decode(member_meta(m), m->metalen, &meta) == 0 &&
+	    (meta.caps & META_REQUIRES))
+		return (struct peers_advice){"refused",
+		    "the member requires an admission, and this host has none",
+		    "get an invitation with `wesher invite`"};
+	return causes[peers_cause(ps, m)];
+}
+
 bool
 peers_outage(const struct peers *ps, int64_t now, const struct member *m,
     struct peers_outage *o)
@@ -136,7 +156,7 @@ peers_outage(const struct peers *ps, int64_t now, const struct member *m,
 		return false;
 	o->age = (now - down_since(p)) / US_PER_S;
 	if (p->why == PEER_OK) {
-		o->advice = causes[peers_cause(ps, m)];
+		o->advice = advice_for_silence(ps, m);
 		return true;
 	}
 	peer_why_str(ps, p, o->detail, sizeof(o->detail));

@@ -139,6 +139,7 @@ struct peers_config {
 	bool
 	    refuses_tunnel_gossip; /* this host accepts no gossip from tunnels */
 	bool seen_relay; /* set by peers/ once a member offers to relay */
+	bool lacks_admission; /* members that require one refuse this host */
 	bool allow_static; /* accept --overlay-addr of others */
 	uint32_t psk_id; /* identifies the key in --psk-file; 0: none */
 	bool writes_hosts; /* write /etc/hosts */
@@ -340,6 +341,8 @@ struct peers_outage {
  * minute. */
 bool peers_outage(const struct peers *ps, int64_t now, const struct member *m,
     struct peers_outage *o);
+/* Say whether this host has an admission, since its lack explains outages. */
+void peers_set_admitted(struct peers *ps, bool is_admitted);
 /* Since when the member has had no tunnel; NEVER if it has one. */
 int64_t peers_down_since(const struct member *m);
 bool peers_has_had_path(const struct member *m);

@@ -119,7 +119,7 @@ outage_or_null(const struct mesh *m, const struct member *mb)
 {
 	struct peers_outage o;
 
-	if (!review_outage(m, mb, &o))
+	if (!peers_outage(m->self.peers, m->self.now, mb, &o))
 		return json_null();
 	return json_pack("{s:I, s:s, s:o, s:s}", "age", (json_int_t)o.age,
 	    "cause", o.advice.cause, "why", json_text(o.advice.why), "help",

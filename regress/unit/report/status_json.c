@@ -111,9 +111,16 @@ test_refusal_is_no_firewall(void **state)
 {
 	(void)state;
 	up(0);
-	w.caps[two[0].k] = META_ADMITS | META_REQUIRES;
+	w.stats = true;
+	w.caps[two[0].k] = META_ADMITS | META_REQUIRES | META_PATHS |
+			   META_SUPPORTS_NAT;
 	alive(&two[0]);
-	pass(65);
+	pass(1);
+	peers_member_reached_indirectly(w.mesh->self.peers, w.now,
+	    member_find(swim_members(w.mesh->self.swim), "node2", 5));
+	w.match = "for a minute: the member requires an admission";
+	pass(255);
+	assert_int_equal(w.matches, 1);
 	assert_string_not_equal(cause_in("problems", "not_admitted"), "");
 	assert_int_equal(w.mesh->problems.n, 1);
 	assert_string_equal(cause_in("notes", "no_tunnel"), "");
