@@ -185,7 +185,9 @@ is_conclusive(const struct run *r, const json_t *probes)
 	const struct attempt *a = &r->attempt;
 
 	if (r->is_trace && a->outcome == OUTCOME_UNTRIED &&
-	    (a->host == NULL || a->is_device))
+	    a->host != r->checkup.status &&
+	    (a->host != a->via || a->via == NULL ||
+		!reply_is(a->probe, "tunnel", "ok")))
 		log_errorx("cannot ping %s through the mesh; add a TCP port to "
 			   "the target",
 		    a->name);
@@ -213,6 +215,12 @@ examine(struct run *r, json_t *report)
 	found = r->is_trace ? json_array() : test_host(r);
 	probes = task_finish(prober, r->started + PROBE_DEADLINE);
 	judge_pings(probes, found, json_object_get(report, "notes"));
+	if (!r->is_trace && reply_number(probes, "skipped") > 0)
+		json_array_append_new(json_object_get(report, "notes"),
+		    finding_new(NOTE_NOT_PROBED,
+			reply_raw(r->checkup.status, "name"),
+			"%lld of its tunnels were not probed",
+			reply_number(probes, "skipped")));
 	if ((ret = collect(r, found, report)) == 0 && r->is_trace) {
 		r->attempt.probe = json_array_get(
 		    json_object_get(probes, "members"), 0);

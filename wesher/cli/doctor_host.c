@@ -20,6 +20,7 @@ json_t *
 host_find_stopped(const struct conf *c, const struct options *o)
 {
 	char interface[IFNAMSIZ], text[256] = "";
+	bool has_socket;
 	unsigned left;
 	int fd;
 
@@ -29,8 +30,12 @@ host_find_stopped(const struct conf *c, const struct options *o)
 		close(fd);
 		return NULL;
 	}
-	if ((errno != ENOENT && errno != ECONNREFUSED) ||
+	has_socket = errno == ECONNREFUSED;
+	if ((errno != ENOENT && !has_socket) ||
 	    (left = kernel_leftovers(interface)) == 0)
+		return NULL;
+	/* Without any other trace, the interface may be that of Go wesher. */
+	if (left == LEFTOVER_INTERFACE && !has_socket)
 		return NULL;
 	if (left & LEFTOVER_INTERFACE)
 		strlcat(text, ", the interface with its tunnels", sizeof(text));

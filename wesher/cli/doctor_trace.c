@@ -218,6 +218,9 @@ judge_tunnel(struct trace *t)
 		 reply_is_true(a->probe, "outside"))
 		fail(t, finding_new(PROBLEM_UNKNOWN, t->via,
 			    "it answers, but not through the tunnel"));
+	else if (member_has_tunnel(a->via) && !a->can_ping &&
+		 (a->probe == NULL || reply_is(a->probe, "tunnel", "older")))
+		record(t, "unknown", "cannot ping %s; try as root", t->via);
 	else
 		fail(t, finding_new(PROBLEM_UNKNOWN, t->via,
 			    "it does not answer: it is off or asleep, or a "

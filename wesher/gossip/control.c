@@ -224,7 +224,7 @@ handle_line(struct client *c, const char *line)
 	} else if (cmd->root && !c->root) {
 		snprintf(reply, sizeof(reply),
 		    "`%s` requires root; group wesher may only use status, "
-		    "members, monitor and check",
+		    "members, monitor, check and doctor",
 		    cmd->word);
 		send_sentence(c, false, reply);
 	} else if (cmd->operand != NULL && cmd->operand[0] != '[' &&

@@ -92,8 +92,7 @@ kernel_leftovers(const char *interface)
 	(void)netlink_send(NETLINK_ROUTE, &r, note_leftover_route, &s);
 	if (has_table(interface))
 		s.found |= LEFTOVER_TABLE;
-	/* An interface without any of these belongs to a different program. */
-	if (s.found != 0 && if_nametoindex(interface) != 0)
+	if (if_nametoindex(interface) != 0)
 		s.found |= LEFTOVER_INTERFACE;
 	return s.found;
 }

@@ -169,6 +169,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"For a direct path, forward the ports to one of the two hosts."},
     [NOTE_TCP_FALLBACK] = {.name = "tcp_fallback", .remedy =
 	"For a faster tunnel, let UDP pass."},
+    [NOTE_NOT_PROBED] = {.name = "not_probed", .remedy =
+	"Test a particular member with `wesher doctor NAME`."},
     [NOTE_ROUTE_LOCAL] = {.name = "route_local", .remedy =
 	"If this is a different network with the same addresses, renumber or map one."},
 };

@@ -497,6 +497,39 @@ test_counters_beside_status(void **state)
 	assert_int_equal(count(PRIV_STATS), asked + 1);
 }
 
+static bool
+found(const char *json)
+{
+	return mesh_doctor_found(
+	    w.mesh, w.now, json, told.words, sizeof(told.words));
+}
+
+static unsigned
+findings_after(int64_t seconds)
+{
+	mesh_review_problems(w.mesh, w.now + seconds * US_PER_S);
+	return problems_count(&w.mesh->problems, PROBLEM_NAME_LOOKUP);
+}
+
+static void
+test_findings(void **state)
+{
+	const char *one = "[[\"name_lookup\", \"node2\", \"%s%n\"]]";
+
+	(void)state;
+	up_with(two, 1);
+	assert_true(found(one));
+	assert_false(found("{}"));
+	assert_false(found("[[\"name_lookup\", \"node2\"]]"));
+	assert_false(found("[[\"wrong_key\", \"node2\", \"\"]]"));
+	assert_int_equal(findings_after(0), 1);
+	assert_true(found("[]"));
+	assert_int_equal(findings_after(0), 0);
+	assert_true(found(one));
+	assert_int_equal(findings_after(299), 1);
+	assert_int_equal(findings_after(300), 0);
+}
+
 int
 main(void)
 {
@@ -510,6 +543,7 @@ main(void)
 	    T(test_forget_a_saved_member),
 	    T(test_join),
 	    T(test_join_confined),
+	    T(test_findings),
 	    T(test_graph),
 	    T(test_forged_reports),
 	    T(test_tunnels),
