@@ -177,6 +177,16 @@ lacks_admission(const struct trust *trust)
 				    : admit_own_status(trust) != HOST_ADMITTED;
 }
 
+static bool
+awaits_path(const struct self *self, const struct member *mb)
+{
+	struct peer_view view;
+
+	peers_view(self->peers, mb, &view);
+	return view.path == PEERS_PATH_NONE &&
+	       !peers_has_session(self->peers, mb);
+}
+
 void
 tunnel_probe_round(struct tunnel_probe *t)
 {
@@ -196,8 +206,8 @@ tunnel_probe_round(struct tunnel_probe *t)
 	}
 	tunnel = peers_tunnel(mb);
 	/* A handshake at the wrong moment would delay the search for a path. */
-	may_send = tunnel.is_set && (!t->is_automatic || peers_connected(mb) ||
-					peers_has_session(self->peers, mb));
+	may_send = tunnel.is_set &&
+		   (!t->is_automatic || !awaits_path(self, mb));
 	e->is_older = !question_is_understood(mb) ||
 		      !question_can_use_tunnel(t->questions, mb);
 	e->is_probed = may_send && !e->is_older;
