@@ -62,9 +62,8 @@ dispatch_hello(struct priv *p)
 static void
 put_stat(struct priv *p)
 {
-	struct priv_stat st = {
-	    .h = {.type = PRIV_STAT, .seq = p->adopting ? 0 : p->stats_seq},
-	    .blocked = p->table.blocked};
+	struct priv_stat st = {.blocked = p->table.blocked,
+	    .h = {.type = PRIV_STAT, .seq = p->adopting ? 0 : p->stats_seq}};
 	struct peer *q = peers_from(&p->env.peers, p->next_stat_key),
 		    *next = NULL;
 

@@ -534,7 +534,9 @@ refuse(struct priv *p, struct request *q, int err)
 {
 	p->refused++;
 	q->r.error = -err;
-	if (bucket_take(&p->log_limit, p->env.now))
+	/* Two readings of the counters may overlap, which is harmless. */
+	if (q->m->h.type != PRIV_STATS &&
+	    bucket_take(&p->log_limit, p->env.now))
 		log_refusal(q);
 	dispatch_put(p, &q->r);
 }
