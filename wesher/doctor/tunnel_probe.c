@@ -184,7 +184,7 @@ awaits_path(const struct self *self, const struct member *mb)
 
 	peers_view(self->peers, mb, &view);
 	return view.path == PEERS_PATH_NONE &&
-	       !peers_has_session(self->peers, mb);
+	       !peers_session_is_valid(self->peers, mb);
 }
 
 void
@@ -200,7 +200,7 @@ tunnel_probe_round(struct tunnel_probe *t)
 	    (mb->state == MEMBER_DEAD && !peers_tunnel(mb).is_set) ||
 	    evidence_is_complete(e) ||
 	    (e->is_older && e->rounds_heard > 0 &&
-		peers_has_session(self->peers, mb))) {
+		peers_session_is_valid(self->peers, mb))) {
 		t->is_done = true;
 		return;
 	}

@@ -163,7 +163,7 @@ judge_loss(const struct self *self, const struct member *mb,
 	static const char output[] =
 	    "its firewall drops packets that leave by wesher's interface";
 	const bool has_session = e->is_probed &&
-				 peers_has_session(self->peers, mb);
+				 peers_session_is_valid(self->peers, mb);
 
 	if (e->sent == PROBE_MISROUTED)
 		return fault(PROBLEM_ROUTE_CONFLICT,
@@ -231,7 +231,7 @@ tunnel_verdict_of(
 		    "it does not have the preshared key "
 		    "that this host requires");
 	if (e->is_older && peers_connected(mb) &&
-	    peers_has_session(self->peers, mb))
+	    peers_session_is_valid(self->peers, mb))
 		return (struct tunnel_verdict){.health = TUNNEL_OLDER};
 	if (e->sent == PROBE_MISROUTED || e->sent == PROBE_DENIED)
 		return judge_loss(self, mb, &view, e);

@@ -23,7 +23,7 @@ peers_connected(const struct member *m)
 }
 
 bool
-peers_has_session(const struct peers *ps, const struct member *m)
+peers_session_is_valid(const struct peers *ps, const struct member *m)
 {
 	const struct peer *p = m->udata;
 

@@ -241,7 +241,7 @@ bool peers_marked_answered(const struct peers *ps);
 /* Does the member's tunnel work, as far as this host knows? */
 bool peers_connected(const struct member *m);
 /* Is the last handshake young enough for its session to be valid? */
-bool peers_has_session(const struct peers *ps, const struct member *m);
+bool peers_session_is_valid(const struct peers *ps, const struct member *m);
 const struct ipaddr *peers_self_addr(const struct peers *ps);
 /* The member's overlay address if gossip should use the tunnel, else NULL. */
 const struct ipaddr *peers_gossip_addr(const struct member *m);
