@@ -124,14 +124,25 @@ fail_without_route(struct trace *t, const char *subject, const json_t *row)
 			    reply_raw(row, "why")));
 }
 
-/* No accepted prefix has the address. */
+/* No accepted prefix has the address, or a local network takes precedence. */
 static void
 judge_unrouted(struct trace *t)
 {
 	const struct attempt *a = t->a;
 	struct ipnet overlay;
 
-	if (t->was_reached || (a->kernel.is_on_link && !a->is_in_mesh))
+	if (a->route != NULL && !t->was_reached && !a->answers_ping &&
+	    a->outcome != OUTCOME_REJECTED)
+		fail(t,
+		    finding_with_remedy(
+			finding_new(PROBLEM_ROUTE_CONFLICT,
+			    reply_raw(a->route, "prefix"),
+			    "the local network on %s has the same addresses: "
+			    "it hides the remote one, or that machine is off",
+			    a->kernel.interface),
+			"Unless both are one network, renumber the local one, "
+			"or map the remote one with --advertise-routes."));
+	else if (t->was_reached || (a->kernel.is_on_link && !a->is_in_mesh))
 		record(t, "ok", "through %s%s", a->kernel.interface,
 		    a->is_in_mesh ? "" : ", outside the mesh");
 	else if (a->offer != NULL && !a->is_exit_offer)

@@ -69,7 +69,7 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`.",
 	.is_permanent = true},
     [PROBLEM_FILTERED] = {.name = "filtered", .remedy =
-	"Open WireGuard's UDP port in the firewalls of both hosts and of their providers."},
+	"Open WireGuard's UDP port, by default 51820, on both hosts and at their providers."},
     [PROBLEM_HOST_FIREWALL] = {.name = "host_firewall", .remedy =
 	"On that host, let packets from and to wesher's interface pass the firewall."},
     [PROBLEM_MTU] = {.name = "mtu", .remedy =
@@ -115,7 +115,7 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_ROUTE_NOT_ACCEPTED] = {.name = "route_not_accepted", .remedy =
 	"Add that prefix to --accept-routes with `wesher set`."},
     [PROBLEM_NOT_LISTENING] = {.name = "not_listening", .remedy =
-	"Start the service, and let it listen on that address."},
+	"Start the service, and let it listen on that address, not only on 127.0.0.1."},
     [PROBLEM_DEVICE_SILENT] = {.name = "device_silent", .remedy =
 	"Turn the device's tunnel on, and check that it reaches its gateway's WireGuard port."},
     [PROBLEM_FILTER_FAILED] = {.name = "filter_failed", .remedy =

@@ -67,8 +67,9 @@ report_withdrawal(struct problems *list, const char *router,
 		    list, PROBLEM_ROUTE_MISSING, router, "it %s", WHY_NO_IPV6);
 	else if (cause == WITHDRAWN_FORWARDING_OFF)
 		problem_report(list, PROBLEM_FORWARDING_OFF, router,
-		    "it does not forward packets%s",
-		    net->ip.len == 16 ? " of IPv6" : "");
+		    "its %s is 0, so its routes are withdrawn",
+		    net->ip.len == 16 ? "net.ipv6.conf.all.forwarding"
+				      : "net.ipv4.ip_forward");
 }
 
 uint64_t
