@@ -60,7 +60,7 @@ firewall_test(struct routes *routes)
 bool
 firewall_is_testing(const struct firewall *f)
 {
-	return f->wants_test ||
+	return f->wants_test || f->tests_recovery ||
 	       (f->requests.readings_left > 0 && !firewall_blocks(f));
 }
 
@@ -205,6 +205,7 @@ firewall_counters(struct routes *routes, const struct priv_counters *c)
 	if (c->ruleset_changes != f->last.ruleset_changes)
 		f->changed_at = now;
 	note_doubt(f, now, n);
+	f->tests_recovery = f->wants_test && f->requests.is_blocked;
 	if (f->wants_test)
 		begin_test(f, now);
 	/* The first reading may have the packets of an earlier run. */

@@ -158,6 +158,7 @@ struct firewall {
 	/* The last requests may have been dropped, which only the doctor looks into. */
 	bool has_doubt;
 	bool wants_test; /* at the next reading */
+	bool tests_recovery; /* until the next reading has counted new probes */
 	int64_t may_test_at;
 	/* The last readings with a change of any table, and with a passed request. */
 	int64_t changed_at, passed_at;

@@ -81,6 +81,19 @@ test_doctor_needs_one_lost_packet(void **state)
 }
 
 static void
+test_doctor_waits_for_recovery(void **state)
+{
+	(void)state;
+	start_router();
+	assert_true(withdraws(3, UP(REQUESTS_NEW) | UP(PROBES_SEEN)));
+	firewall_test(&w.mesh->routes);
+	assert_true(withdraws(1, UP(PROBES_SEEN)));
+	assert_true(firewall_is_testing(&w.mesh->routes.firewall));
+	assert_false(withdraws(1, UP(PROBES_PASSED)));
+	assert_false(firewall_is_testing(&w.mesh->routes.firewall));
+}
+
+static void
 test_flush_forgets_flows(void **state)
 {
 	(void)state;
@@ -243,7 +256,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {T(test_only_total_loss_withdraws),
-	    T(test_doctor_needs_one_lost_packet), T(test_flush_forgets_flows),
+	    T(test_doctor_needs_one_lost_packet),
+	    T(test_doctor_waits_for_recovery), T(test_flush_forgets_flows),
 	    T(test_replies_get_another_trial),
 	    T(test_idle_router_reads_with_alive),
 	    T(test_sole_router_keeps_older_members), T(test_member_says_why),
