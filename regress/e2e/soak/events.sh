@@ -289,6 +289,7 @@ one_round() {
 		return
 	fi
 	"${FAULT}_begin" "$VICTIM"
+	within $OUTAGE_TIME "$WHAT: the doctor is right" fault_is_named
 	or_story=$WHAT
 	some_event
 	or_story="$or_story, $WHAT"
