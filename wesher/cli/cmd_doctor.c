@@ -110,6 +110,49 @@ judge_pings(const json_t *probes, json_t *found, json_t *notes)
 				       "release cannot say why"));
 }
 
+static bool
+answers_ping(const json_t *member)
+{
+	return reply_has_text(member, "ping") &&
+	       reply_number(member, "mtu") > 0;
+}
+
+/* A firewall that lets ping pass filters on purpose. Such a finding has no cause: it
+ * turns the daemon's problem into a note. */
+static void
+judge_firewalls(const json_t *probes, json_t *found, json_t *notes)
+{
+	const json_t *members = json_object_get(probes, "members"), *m;
+	size_t i;
+
+	for (i = 0; (m = json_array_get(members, i)) != NULL; i++)
+		if (answers_ping(m) && reply_has_text(m, "firewall"))
+			json_array_append_new(
+			    found, finding_new(PROBLEM_HOST_FIREWALL,
+				       reply_raw(m, "firewall"), "%s", ""));
+		else if (reply_is_true(m, "gossip_blocked") ||
+			 (answers_ping(m) && reply_is(m, "tunnel", "absent")))
+			json_array_append_new(
+			    notes, finding_new(NOTE_GOSSIP_BLOCKED,
+				       reply_raw(m, "name"),
+				       "its tunnel works, but gossip to %s "
+				       "gets no answer over UDP",
+				       reply_raw(m, "addr")));
+}
+
+static bool
+is_excused(const json_t *problem, const json_t *found)
+{
+	const json_t *f;
+	size_t i;
+
+	for (i = 0; (f = json_array_get(found, i)) != NULL; i++)
+		if (finding_code(f) == PROBLEM_HOST_FIREWALL &&
+		    reply_is(f, "subject", reply_raw(problem, "subject")))
+			return finding_code(problem) == PROBLEM_HOST_FIREWALL;
+	return false;
+}
+
 /* Give the daemon as many findings as fit a line. It accepts them only from root. */
 static bool
 hand_over(const struct run *r, const json_t *found)
@@ -151,12 +194,15 @@ collect(const struct run *r, const json_t *found, json_t *report)
 		    (p = json_array_get(
 			 json_object_get(status, "problems"), i)) != NULL;
 	     i++)
-		if (!has_old_findings ||
-		    (finding_code(p) != PROBLEM_ROUTE_CONFLICT &&
-			finding_code(p) != PROBLEM_NAME_LOOKUP))
+		if (is_excused(p, found))
+			json_array_append(json_object_get(report, "notes"), p);
+		else if (!has_old_findings ||
+			 (finding_code(p) != PROBLEM_ROUTE_CONFLICT &&
+			     finding_code(p) != PROBLEM_NAME_LOOKUP))
 			json_array_append(problems, p);
 	for (i = 0; (p = json_array_get(found, i)) != NULL; i++)
-		finding_merge(problems, p);
+		if (finding_code(p) != PROBLEM_HOST_FIREWALL)
+			finding_merge(problems, p);
 	json_array_extend(
 	    json_object_get(report, "notes"), json_object_get(status, "notes"));
 	json_array_extend(
@@ -215,6 +261,7 @@ examine(struct run *r, json_t *report)
 	found = r->is_trace ? json_array() : test_host(r);
 	probes = task_finish(prober, r->started + PROBE_DEADLINE);
 	judge_pings(probes, found, json_object_get(report, "notes"));
+	judge_firewalls(probes, found, json_object_get(report, "notes"));
 	if (!r->is_trace && reply_number(probes, "skipped") > 0)
 		json_array_append_new(json_object_get(report, "notes"),
 		    finding_new(NOTE_NOT_PROBED,

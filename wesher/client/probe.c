@@ -64,9 +64,11 @@ probes_ping(json_t *members, bool (*is_wanted)(const json_t *member),
 }
 
 static bool
-is_older(const json_t *member)
+needs_ping(const json_t *member)
 {
-	return reply_is(member, "tunnel", "older");
+	return reply_is(member, "tunnel", "older") ||
+	       reply_is(member, "tunnel", "absent") ||
+	       reply_has_text(member, "firewall");
 }
 
 json_t *
@@ -79,7 +81,7 @@ probes_run(
 	if (doc == NULL)
 		log_errorx("%s", err);
 	else
-		probes_ping(json_object_get(doc, "members"), is_older, echo,
+		probes_ping(json_object_get(doc, "members"), needs_ping, echo,
 		    (int)((deadline - clock_now()) / US_PER_MS));
 	return doc;
 }

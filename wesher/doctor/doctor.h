@@ -120,6 +120,7 @@ struct evidence {
 	/* The member's probes: those that it sent, and those that came. */
 	unsigned backs_sent, small_backs, full_backs;
 	unsigned outside_acks;
+	bool expects_outside_acks; /* Gossip does not depend on the tunnel. */
 	/* The rounds in which the member answered a question or an outside ping. */
 	unsigned rounds_heard;
 	bool is_heard_directly;
@@ -165,6 +166,9 @@ struct tunnel_verdict {
 	bool has_code;
 	enum problem_code code;
 	bool blames_self; /* The subject is this host, not the member. */
+	/* A ping from this host would meet the firewall that drops the probes. */
+	bool ping_decides;
+	bool is_gossip_blocked; /* outside a tunnel that works */
 	char cause[160]; /* may be set without a code */
 };
 
@@ -182,6 +186,10 @@ LIST_HEAD(findings, finding);
 void findings_set(struct findings *all, const struct self *self,
     const struct member *mb, const struct tunnel_verdict *v);
 bool findings_have(const struct findings *all, const struct member *mb);
+/* Ping passes the firewall of that host, so its findings become notes. With NULL, all
+ * become problems again. */
+void findings_excuse(
+    struct findings *all, const struct self *self, const char *host);
 /* Drop the findings that are outdated, and report the others. */
 void findings_report(
     struct findings *all, const struct self *self, struct problems *list);

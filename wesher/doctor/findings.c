@@ -14,6 +14,7 @@ struct finding {
 	char name[NAME_MAX_LEN + 1];
 	struct tunnel_verdict verdict;
 	int64_t found_at;
+	bool is_excused; /* see findings_excuse() */
 	/* The tunnel at that time. */
 	int64_t handshake;
 	bool was_connected;
@@ -42,6 +43,8 @@ findings_set(struct findings *all, const struct self *self,
     const struct member *mb, const struct tunnel_verdict *v)
 {
 	struct finding *f = find(all, mb);
+	const bool is_excused = f != NULL && f->is_excused && v->ping_decides &&
+				v->blames_self == f->verdict.blames_self;
 	struct peer_view view;
 
 	if (f != NULL)
@@ -52,6 +55,7 @@ findings_set(struct findings *all, const struct self *self,
 		return;
 	peers_view(self->peers, mb, &view);
 	*f = (struct finding){.verdict = *v,
+	    .is_excused = is_excused,
 	    .found_at = self->now,
 	    .handshake = view.handshake,
 	    .was_connected = peers_connected(mb)};
@@ -62,7 +66,25 @@ findings_set(struct findings *all, const struct self *self,
 bool
 findings_have(const struct findings *all, const struct member *mb)
 {
-	return find(all, mb) != NULL;
+	const struct finding *f = find(all, mb);
+
+	return f != NULL && !f->is_excused;
+}
+
+static const char *
+subject_of(const struct self *self, const struct finding *f)
+{
+	return f->verdict.blames_self ? self->name : f->name;
+}
+
+void
+findings_excuse(struct findings *all, const struct self *self, const char *host)
+{
+	struct finding *f;
+
+	LIST_FOREACH (f, all, entry)
+		if (host == NULL || strcmp(host, subject_of(self, f)) == 0)
+			f->is_excused = host != NULL && f->verdict.ping_decides;
 }
 
 static bool
@@ -96,10 +118,13 @@ findings_report(
 		next = LIST_NEXT(f, entry);
 		if (is_outdated(self, f))
 			remove_finding(f);
+		else if (f->is_excused)
+			problem_note(list, f->verdict.code, subject_of(self, f),
+			    "its firewall lets ping pass the tunnel, but not "
+			    "wesher's probes");
 		else
 			problem_report(list, f->verdict.code,
-			    f->verdict.blames_self ? self->name : f->name, "%s",
-			    f->verdict.cause);
+			    subject_of(self, f), "%s", f->verdict.cause);
 	}
 }
 

@@ -251,7 +251,7 @@ member_json(const struct tunnel_probe *t, const struct member *mb,
 
 	peers_view(self->peers, mb, &view);
 	/* clang-format off */
-	return json_pack("{s:o, s:s, s:b, s:o, s:o, s:s?, s:s, s:i, s:s?, s:o}",
+	return json_pack("{s:o, s:s, s:b, s:o, s:o, s:s?, s:s, s:i, s:s?, s:o, s:o, s:b}",
 	    "name", json_text(mb->name),
 	    "tunnel", healths[v->health],
 	    "outside", v->health != TUNNEL_ABSENT && t->evidence.rounds_heard > 0,
@@ -262,7 +262,10 @@ member_json(const struct tunnel_probe *t, const struct member *mb,
 	    "port", view.meta.has_wgport ? view.meta.wgport
 		: view.meta.has_ext ? DEF_WIREGUARD_PORT : self->wgport,
 	    "code", v->has_code ? problem_kinds[v->code].name : NULL,
-	    "cause", json_text_or_null(v->cause[0] != '\0' ? v->cause : NULL));
+	    "cause", json_text_or_null(v->cause[0] != '\0' ? v->cause : NULL),
+	    "firewall", json_text_or_null(!v->ping_decides ? NULL
+		: v->blames_self ? self->name : mb->name),
+	    "gossip_blocked", v->is_gossip_blocked);
 	/* clang-format on */
 }
 

@@ -214,6 +214,8 @@ tunnel_probe_round(struct tunnel_probe *t)
 	if (t->rounds == 0)
 		e->lacks_admission = lacks_admission(
 		    t->questions->routes->trust);
+	e->expects_outside_acks = !mb->tunnel_only && !self->behind_nat &&
+				  peers_gossip_addr(mb) == NULL;
 	t->is_heard_in_round = false;
 	if (peers_counters_are_fresh(self->peers, self->now, t->started))
 		count_bytes(&e->rx, tunnel.rx);

@@ -66,7 +66,8 @@ evidence_is_complete(const struct evidence *e)
 	if (e->refusal != REFUSES_NOTHING || e->is_unknown_there)
 		return e->rounds_heard >= ROUNDS_NEEDED;
 	return e->search.largest == e->search.mtu && e->full_backs > 0 &&
-	       e->rounds_heard > 0;
+	       (e->expects_outside_acks ? e->outside_acks : e->rounds_heard) >
+		   0;
 }
 
 static struct tunnel_verdict
@@ -86,6 +87,8 @@ judge_size(const struct evidence *e)
 		    "its large packets do not arrive; `wesher "
 		    "doctor` there finds the size that passes");
 	v.health = TUNNEL_OK;
+	v.is_gossip_blocked = e->expects_outside_acks && e->outside_acks == 0 &&
+			      e->rounds_heard >= ROUNDS_NEEDED;
 	return v;
 }
 
@@ -153,15 +156,30 @@ cause_in_network(const struct self *self, const struct member *mb,
 	}
 }
 
+enum firewall_place { OWN_OUTPUT, FAR_INPUT, FAR_OUTPUT, OWN_INPUT };
+
+/* Probes cannot tell a forgotten interface from one with a list of allowed ports. */
+static struct tunnel_verdict
+firewall_fault(
+    const struct self *self, const struct member *mb, enum firewall_place at)
+{
+	struct tunnel_verdict v = fault(PROBLEM_HOST_FIREWALL, "");
+
+	v.blames_self = at == OWN_OUTPUT || at == OWN_INPUT;
+	v.ping_decides = at == OWN_OUTPUT || at == FAR_INPUT;
+	snprintf(v.cause, sizeof(v.cause),
+	    "its firewall drops %s probes to UDP port %u on wesher's "
+	    "interface: it blocks all traffic there, or allows only some",
+	    at == OWN_INPUT || at == FAR_INPUT ? "incoming" : "outgoing",
+	    v.ping_decides ? mb->at.port : self->conf->cluster_port);
+	return v;
+}
+
 /* Follow the lost probes from one socket, past both WireGuard counters, to the other. */
 static struct tunnel_verdict
 judge_loss(const struct self *self, const struct member *mb,
     const struct peer_view *view, const struct evidence *e)
 {
-	static const char input[] =
-	    "its firewall drops packets that arrive on wesher's interface";
-	static const char output[] =
-	    "its firewall drops packets that leave by wesher's interface";
 	const bool has_session = e->is_probed &&
 				 peers_session_is_valid(self->peers, mb);
 
@@ -170,20 +188,20 @@ judge_loss(const struct self *self, const struct member *mb,
 		    "this host does not route its "
 		    "overlay address into the tunnel");
 	if (e->sent == PROBE_DENIED)
-		return own_fault(PROBLEM_HOST_FIREWALL, output);
+		return firewall_fault(self, mb, OWN_OUTPUT);
 	if (e->sent_back == PROBE_MISROUTED)
 		return fault(PROBLEM_ROUTE_CONFLICT,
 		    "it does not route this host's "
 		    "overlay address into the tunnel");
 	if (e->sent_back == PROBE_DENIED)
-		return fault(PROBLEM_HOST_FIREWALL, output);
+		return firewall_fault(self, mb, FAR_OUTPUT);
 	if (has_session && e->small_backs == 0 &&
 	    e->backs_sent >= ROUNDS_NEEDED && e->rx.increase >= PROBE_BYTES_MIN)
-		return own_fault(PROBLEM_HOST_FIREWALL, input);
+		return firewall_fault(self, mb, OWN_INPUT);
 	if (has_session && e->search.largest == 0 &&
 	    e->far_rx.increase >= PROBE_BYTES_MIN &&
 	    (e->small_backs > 0 || e->outside_acks > 0))
-		return fault(PROBLEM_HOST_FIREWALL, input);
+		return firewall_fault(self, mb, FAR_INPUT);
 	return outage(cause_in_network(self, mb, view, e));
 }
 

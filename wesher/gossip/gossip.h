@@ -60,7 +60,9 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  * 	      probes the tunnels and updates the problems, within 6 s:
  * 	      {"members": [{"name", "tunnel" (ok, silent, absent, or older if it
  * 	      cannot be probed), "outside", "rtt_us", "mtu" (the largest packet
- * 	      that passes), "overlay", "addr", "port", "code", "cause"}],
+ * 	      that passes), "overlay", "addr", "port", "code", "cause",
+ * 	      "firewall" (the host whose firewall a ping would test),
+ * 	      "gossip_blocked"}],
  * 	      "skipped", "mtu"}
  *   check [HOST[:PORT]]
  * 	      see JSON in wesher(8); the answer takes up to 8 s.
@@ -72,6 +74,7 @@ void conf_ports(const struct conf *conf, struct conf_ports *out);
  * 	      {"ok": sentence} or {"error": sentence}; see wesher(8).
  *   doctor-found [[code, subject, cause], ...]
  * 	      the same; replaces the command's findings in the list of problems.
+ * 	      host_firewall means that ping passes, which makes it a note.
  *   device-add KEY NAME
  * 	      {"address", "port", "listen_port", "dns", "nets": [prefix, ...]}, or an error.
  *

@@ -71,7 +71,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_FILTERED] = {.name = "filtered", .remedy =
 	"Open WireGuard's UDP port, by default 51820, on both hosts and at their providers."},
     [PROBLEM_HOST_FIREWALL] = {.name = "host_firewall", .remedy =
-	"On that host, let packets from and to wesher's interface pass the firewall."},
+	"On that host, let packets from and to wesher's interface pass the firewall. "
+	"If it filters on purpose, allowing the gossip port (UDP) there is enough."},
     [PROBLEM_MTU] = {.name = "mtu", .remedy =
 	"Lower the MTU on both hosts with `wesher set --mtu`."},
     [PROBLEM_PSK_MISMATCH] = {.name = "psk_mismatch", .remedy =
@@ -167,6 +168,8 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"If it is gone for good, run `wesher forget NAME`."},
     [NOTE_RELAYED] = {.name = "relayed", .remedy =
 	"For a direct path, forward the ports to one of the two hosts."},
+    [NOTE_GOSSIP_BLOCKED] = {.name = "gossip_blocked", .remedy =
+	"Check that wesher runs there, and open the gossip port for UDP on both hosts."},
     [NOTE_TCP_FALLBACK] = {.name = "tcp_fallback", .remedy =
 	"For a faster tunnel, let UDP pass."},
     [NOTE_NOT_PROBED] = {.name = "not_probed", .remedy =

@@ -19,7 +19,7 @@ parse_finding(json_t *entry, const char **subject, const char **cause)
 		return PROBLEM_KINDS;
 	code = problem_code_named(name);
 	return code == PROBLEM_ROUTE_CONFLICT || code == PROBLEM_NAME_LOOKUP ||
-		       code == PROBLEM_MTU
+		       code == PROBLEM_MTU || code == PROBLEM_HOST_FIREWALL
 		   ? code
 		   : PROBLEM_KINDS;
 }
@@ -42,6 +42,11 @@ mesh_doctor_found(
 		    reply, len, "expected a list of [code, subject, cause]");
 		return false;
 	}
+	findings_excuse(&m->probes.findings, &m->self, NULL);
+	for (i = 0; i < json_array_size(list); i++)
+		if (parse_finding(json_array_get(list, i), &subject, &cause) ==
+		    PROBLEM_HOST_FIREWALL)
+			findings_excuse(&m->probes.findings, &m->self, subject);
 	json_decref(m->findings);
 	m->findings = list;
 	m->findings_expire = now + FINDINGS_LIFETIME;
@@ -61,7 +66,8 @@ findings_report_problems(struct mesh *m)
 		return;
 	for (i = 0; i < json_array_size(m->findings); i++)
 		if ((code = parse_finding(json_array_get(m->findings, i),
-			 &subject, &cause)) != PROBLEM_KINDS)
+			 &subject, &cause)) != PROBLEM_KINDS &&
+		    code != PROBLEM_HOST_FIREWALL)
 			problem_report(
 			    &m->problems, code, subject, "%s", cause);
 }
