@@ -35,7 +35,7 @@
 #define LOOKUP_TIMEOUT_S 100 /* the time for one lookup */
 #define STUB_TIMEOUT_S	 20 /* the same behind a kill switch */
 #define STUB_WAIT_MS	 2000 /* until a name is also asked outside the tunnel */
-#define PROCESSES_MAX	 200 /* RLIMIT_NPROC, which counts the whole uid */
+#define PROCESSES_MAX	 1024 /* RLIMIT_NPROC, which counts the whole uid */
 
 #ifndef SANDBOX_NO
 struct readable_path {
