@@ -131,8 +131,7 @@ judge_unrouted(struct trace *t)
 	const struct attempt *a = t->a;
 	struct ipnet overlay;
 
-	if (a->route != NULL && !t->was_reached && !a->answers_ping &&
-	    a->outcome != OUTCOME_REJECTED)
+	if (a->route != NULL && !t->was_reached && !a->answers_ping)
 		fail(t,
 		    finding_with_remedy(
 			finding_new(PROBLEM_ROUTE_CONFLICT,
