@@ -1321,8 +1321,8 @@ test_quiet_when_well(void **state)
 	assert_int_equal(w.lines, 0);
 }
 
-/* The overlay network contains this host's address. That is logged once, unless
- * wesher-priv has told the operator. */
+/* The overlay network contains this host's address. That is logged once, when wesher-priv
+ * has listed the local networks. */
 static void
 test_announced_inside_the_overlay(void **state)
 {
@@ -1331,8 +1331,10 @@ test_announced_inside_the_overlay(void **state)
 	hello(0);
 	net("10.1.1.1", "");
 	answer(0);
+	(void)overlap_update(w.mesh, NULL, 0);
 	assert_int_equal(w.lines, 1);
 	net("10.1.1.2", "");
+	(void)overlap_update(w.mesh, NULL, 0);
 	run_for(60 * US_PER_S, true);
 	assert_int_equal(w.lines, 1);
 	mesh_free(w.mesh);
@@ -1341,6 +1343,7 @@ test_announced_inside_the_overlay(void **state)
 	hello(0);
 	net("10.1.1.1", "");
 	answer(0);
+	(void)overlap_update(w.mesh, NULL, 0);
 	assert_int_equal(w.lines, 1);
 }
 
