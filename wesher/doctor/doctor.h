@@ -159,9 +159,14 @@ probe_send_back(struct self *self, const struct member *asker, uint32_t token);
 
 /* verdict.c */
 
+/* Returns PROBLEM_CODES unless this host refuses the member a tunnel. */
+enum problem_code refusal_code(enum peer_why why);
+
 enum tunnel_health { TUNNEL_OK, TUNNEL_SILENT, TUNNEL_ABSENT, TUNNEL_OLDER };
 
 struct tunnel_verdict {
+	bool
+	    lacks_full_size; /* In one direction, no packet of the full size has passed. */
 	enum tunnel_health health;
 	bool has_code;
 	enum problem_code code;

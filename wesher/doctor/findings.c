@@ -1,6 +1,6 @@
 /*
- * Keeps the verdicts of probe runs in the list of problems, in the gossip process, until the
- * next run, a sign of recovery, or their expiry.
+ * Keeps the verdicts of probe runs in the list of problems, in the gossip process, until a
+ * different verdict, a sign of recovery, or their expiry.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +38,17 @@ remove_finding(struct finding *f)
 	free(f);
 }
 
+/* A run on a busy host may gather too little evidence, which is no sign of recovery. */
+static bool
+is_inconclusive(const struct finding *f, const struct member *mb,
+    const struct tunnel_verdict *v)
+{
+	if (v->has_code || mb->state != MEMBER_ALIVE)
+		return false;
+	return v->health == TUNNEL_SILENT || v->health == TUNNEL_ABSENT ||
+	       (f->verdict.code == PROBLEM_MTU && v->lacks_full_size);
+}
+
 void
 findings_set(struct findings *all, const struct self *self,
     const struct member *mb, const struct tunnel_verdict *v)
@@ -47,6 +58,8 @@ findings_set(struct findings *all, const struct self *self,
 				v->blames_self == f->verdict.blames_self;
 	struct peer_view view;
 
+	if (f != NULL && is_inconclusive(f, mb, v))
+		return;
 	if (f != NULL)
 		remove_finding(f);
 	/* The review of the membership knows better why this host is refused. */

@@ -87,25 +87,40 @@ judge_size(const struct evidence *e)
 		    "its large packets do not arrive; `wesher "
 		    "doctor` there finds the size that passes");
 	v.health = TUNNEL_OK;
+	v.lacks_full_size = e->search.largest != e->search.mtu ||
+			    (e->small_backs > 0 && e->full_backs == 0);
 	v.is_gossip_blocked = e->expects_outside_acks && e->outside_acks == 0 &&
 			      e->rounds_heard >= ROUNDS_NEEDED;
 	return v;
 }
 
+enum problem_code
+refusal_code(enum peer_why why)
+{
+	switch (why) {
+	case PEER_OK:
+	case PEER_PENDING:
+	case PEER_GONE:
+	case PEER_NO_META:
+		return PROBLEM_CODES;
+	case PEER_OUTSIDE_OVERLAY:
+	case PEER_NOT_DERIVED:
+		return PROBLEM_OVERLAY_MISMATCH;
+	case PEER_NO_FAMILY:
+		return PROBLEM_NO_FAMILY;
+	case PEER_NO_NAT_SUPPORT:
+		return PROBLEM_OLDER_RELEASE;
+	default:
+		return PROBLEM_MEMBER_REFUSED;
+	}
+}
+
 static struct tunnel_verdict
 judge_refused(const struct peer_view *view)
 {
-	struct tunnel_verdict v = fault(PROBLEM_MEMBER_REFUSED, view->detail);
+	struct tunnel_verdict v = fault(refusal_code(view->why), view->detail);
 
-	if (view->why == PEER_NO_FAMILY)
-		v.code = PROBLEM_NO_FAMILY;
-	else if (view->why == PEER_NO_NAT_SUPPORT)
-		v.code = PROBLEM_OLDER_RELEASE;
-	else if (view->why == PEER_OUTSIDE_OVERLAY ||
-		 view->why == PEER_NOT_DERIVED)
-		v.code = PROBLEM_OVERLAY_MISMATCH;
-	/* Every new member passes through these two states. */
-	v.has_code = view->why != PEER_PENDING && view->why != PEER_NO_META;
+	v.has_code = v.code != PROBLEM_CODES;
 	return v;
 }
 

@@ -21,28 +21,6 @@ struct groups {
 	struct name_list without_key, unfiltered, other_rules;
 };
 
-/* Returns PROBLEM_CODES unless this host refuses the member a tunnel. */
-static enum problem_code
-refusal_code(enum peer_why why)
-{
-	switch (why) {
-	case PEER_OK:
-	case PEER_PENDING:
-	case PEER_GONE:
-	case PEER_NO_META:
-		return PROBLEM_CODES;
-	case PEER_OUTSIDE_OVERLAY:
-	case PEER_NOT_DERIVED:
-		return PROBLEM_OVERLAY_MISMATCH;
-	case PEER_NO_FAMILY:
-		return PROBLEM_NO_FAMILY;
-	case PEER_NO_NAT_SUPPORT:
-		return PROBLEM_OLDER_RELEASE;
-	default:
-		return PROBLEM_MEMBER_REFUSED;
-	}
-}
-
 static void
 review_tunnel(
     struct mesh *m, const struct member *mb, const struct peer_view *v)

@@ -55,11 +55,14 @@ test_silence_has_other_explanations(void **state)
 	asleep.heard_at -= 3 * US_PER_S;
 	refused.refusal = REFUSES_UNADMITTED;
 	unknown.is_unknown_there = true;
-	assert_string_equal(listed(&closed), "filtered");
 	assert_string_equal(listed(&stalled), "");
 	assert_string_equal(listed(&asleep), "");
 	assert_string_equal(listed(&refused), "");
 	assert_string_equal(listed(&unknown), "");
+	assert_string_equal(listed(&closed), "filtered");
+	/* Nor does silence prove a recovery. */
+	assert_string_equal(listed(&stalled), "filtered");
+	assert_string_equal(listed(&refused), "");
 }
 
 static void
