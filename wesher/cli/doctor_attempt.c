@@ -110,6 +110,10 @@ attempt_locate(struct attempt *a, const struct checkup *k)
 		a->offer = find_route(status, &a->to.ip, true, &bits);
 		a->is_exit_offer = bits == 0;
 		a->via = path_find_name(status, reply_raw(a->route, "router"));
+	} else {
+		a->route = find_route(status, &a->to.ip, false, &bits);
+		if (!reply_is(a->route, "state", "local"))
+			a->route = NULL;
 	}
 	if (a->via == status)
 		a->via = NULL;
