@@ -139,13 +139,12 @@ static void
 mark_failed(json_t *port, const json_t *member)
 {
 	const bool was_open = reply_is(port, "state", "open");
+	const enum problem_code code = finding_code(member);
 	json_t *why = NULL;
-	size_t code;
 
-	for (code = 0; code < PROBLEM_CODES; code++)
-		if (has_problem(member, code))
-			why = json_sprintf("%s. %s", reply_raw(member, "cause"),
-			    problem_kinds[code].remedy);
+	if (code < PROBLEM_CODES)
+		why = json_sprintf("%s. %s", reply_raw(member, "cause"),
+		    problem_kinds[code].remedy);
 	if (why == NULL && was_open && reply_has_text(member, "cause"))
 		why = json_string(reply_raw(member, "cause"));
 	if (why == NULL && was_open)

@@ -102,8 +102,7 @@ static void
 print_allowed_ips(const struct new_device *d, FILE *out)
 {
 	const struct device_report *r = &d->report;
-	const struct ipnet members = {
-	    overlay_ipv6(&(struct ipaddr){.len = 4}), 96};
+	const struct ipnet members = overlay_ipv6_net(&(struct ipnet){0});
 	struct allowed_ips list = {.out = out, .separator = ""};
 	struct ipaddr endpoint;
 	size_t i;

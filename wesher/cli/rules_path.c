@@ -79,9 +79,7 @@ has_key_or_addr(const json_t *status, const json_t *host, const struct party *p)
 		reply_raw(host, host == status ? "overlay_addr" : "overlay"),
 		&addr) == -1)
 		return false;
-	if (addr.len < p->addr.len)
-		addr = overlay_ipv6(&addr);
-	return ipaddr_eq(&addr, &p->addr);
+	return is_addr_of(&p->addr, addr);
 }
 
 const json_t *

@@ -93,7 +93,7 @@ review_users(const struct review *r, const json_t *router, struct reach reach,
 		log_warnx("%s closes %s to some hosts%s", r->file, route, text);
 }
 
-/* A rule that opens only some ports of the internet easily forgets the names. */
+/* An administrator who opens only some ports of the internet easily forgets DNS. */
 static void
 review_exit_dns(
     const struct review *r, const json_t *router, struct reach reach)

@@ -13,7 +13,7 @@
 #include "wesher/dns/dns_int.h"
 #include "wesher/relay/relay.h"
 
-#define SLOTS	   (DNS_UDP_SLOTS + DNS_TCP_SLOTS)
+#define SLOT_COUNT (DNS_UDP_SLOTS + DNS_TCP_SLOTS)
 #define LENGTH_LEN 2 /* On TCP, each message follows its length. */
 
 #define SERVER_TIMEOUT	    (2 * US_PER_S)
@@ -53,7 +53,7 @@ struct exchange {
 static const struct dns_config *conf;
 static struct dns_upstream upstream;
 static struct dns_hosts *hosts;
-static struct slot slots[SLOTS];
+static struct slot slots[SLOT_COUNT];
 static int64_t now;
 
 /* Copy the hosts if they have changed. This is the reader of a sequence lock. */
@@ -387,21 +387,22 @@ on_connection(void)
 }
 
 static void
-wait_for_events(struct pollfd fds[SLOTS + 2])
+wait_for_events(struct pollfd fds[SLOT_COUNT + 2])
 {
 	int64_t deadline = dns_upstream_tick(&upstream, now);
 	const struct slot *s;
 
-	for (s = slots; s < slots + SLOTS; s++) {
+	for (s = slots; s < slots + SLOT_COUNT; s++) {
 		fds[s - slots] = (struct pollfd){
 		    .fd = waits_for_server(s) ? s->server : s->client,
 		    .events = is_sending(s) ? POLLOUT : POLLIN};
 		if (s->step != UNUSED)
 			deadline = MIN(deadline, s->deadline);
 	}
-	fds[SLOTS] = (struct pollfd){.fd = conf->udp, .events = POLLIN};
-	fds[SLOTS + 1] = (struct pollfd){.fd = conf->tcp, .events = POLLIN};
-	if (poll(fds, SLOTS + 2,
+	fds[SLOT_COUNT] = (struct pollfd){.fd = conf->udp, .events = POLLIN};
+	fds[SLOT_COUNT + 1] = (struct pollfd){
+	    .fd = conf->tcp, .events = POLLIN};
+	if (poll(fds, SLOT_COUNT + 2,
 		deadline == NEVER
 		    ? -1
 		    : (int)(MAX(deadline - now, 0) / US_PER_MS) + 1) == -1 &&
@@ -411,11 +412,11 @@ wait_for_events(struct pollfd fds[SLOTS + 2])
 }
 
 static void
-handle_events(const struct pollfd fds[SLOTS + 2])
+handle_events(const struct pollfd fds[SLOT_COUNT + 2])
 {
 	struct slot *s;
 
-	for (s = slots; s < slots + SLOTS; s++) {
+	for (s = slots; s < slots + SLOT_COUNT; s++) {
 		if (fds[s - slots].revents != 0 && s->stream != NULL)
 			on_stream(s, fds[s - slots].fd);
 		else if (fds[s - slots].revents != 0)
@@ -423,9 +424,9 @@ handle_events(const struct pollfd fds[SLOTS + 2])
 		if (s->step != UNUSED && now >= s->deadline)
 			fail_step(s);
 	}
-	if (fds[SLOTS].revents != 0)
+	if (fds[SLOT_COUNT].revents != 0)
 		on_client_datagrams();
-	if (fds[SLOTS + 1].revents != 0)
+	if (fds[SLOT_COUNT + 1].revents != 0)
 		on_connection();
 }
 
@@ -434,8 +435,8 @@ dns_forwarder_main(const struct dns_shared *shared)
 {
 	uint8_t(*streams)[LENGTH_LEN + DNS_MESSAGE_MAX] = calloc(
 	    DNS_TCP_SLOTS, sizeof(*streams));
-	struct exchange *exchanges = calloc(SLOTS, sizeof(*exchanges));
-	struct pollfd fds[SLOTS + 2];
+	struct exchange *exchanges = calloc(SLOT_COUNT, sizeof(*exchanges));
+	struct pollfd fds[SLOT_COUNT + 2];
 	size_t i;
 
 	hosts = calloc(1, sizeof(*hosts));
@@ -444,7 +445,7 @@ dns_forwarder_main(const struct dns_shared *shared)
 	conf = &shared->conf;
 	upstream = (struct dns_upstream){
 	    .shared = shared, .probe = -1, .test = -1};
-	for (i = 0; i < SLOTS; i++)
+	for (i = 0; i < SLOT_COUNT; i++)
 		slots[i] = (struct slot){.client = -1,
 		    .server = -1,
 		    .x = &exchanges[i],

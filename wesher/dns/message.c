@@ -4,7 +4,7 @@
 
 #include "wesher/dns/dns_int.h"
 
-#define ZONE		    "internal"
+#define MESH_DOMAIN	    "internal"
 #define TTL_S		    10
 #define LABEL_MAX	    63
 #define WIRE_NAME_MAX	    255
@@ -113,7 +113,7 @@ bool
 dns_is_public_name(const char *name)
 {
 	return strchr(name, '.') != NULL &&
-	       name[length_before(name, "." ZONE)] == '\0';
+	       name[length_before(name, "." MESH_DOMAIN)] == '\0';
 }
 
 const struct dns_host *
@@ -175,7 +175,7 @@ answer_reverse(
 	size_t at, label;
 
 	if (h == NULL || h->name[0] == '\0' ||
-	    snprintf(wire, sizeof(wire), ".%s." ZONE, h->name) >=
+	    snprintf(wire, sizeof(wire), ".%s." MESH_DOMAIN, h->name) >=
 		(int)sizeof(wire))
 		return 0;
 	for (at = 0; wire[at] != '\0'; at += 1 + label) {
@@ -189,7 +189,7 @@ size_t
 dns_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
     const struct dns_hosts *hosts)
 {
-	const size_t len = length_before(q->name, "." ZONE);
+	const size_t len = length_before(q->name, "." MESH_DOMAIN);
 	const struct dns_host *h = NULL;
 	struct ipaddr a;
 
@@ -198,7 +198,7 @@ dns_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
 	if (q->type == TYPE_PTR && parse_reverse_name(q->name, &a))
 		return answer_reverse(b, q, dns_host_at(hosts, &a));
 	/* The users of an exit node ask this to test its forwarder. */
-	if (q->type == TYPE_A && strcmp(q->name, ZONE) == 0)
+	if (q->type == TYPE_A && strcmp(q->name, MESH_DOMAIN) == 0)
 		return dns_empty_answer(b, q, DNS_NOERROR);
 	/* A member named "dev" must not hide the other records of that top-level domain. */
 	if (q->type == TYPE_A || q->type == TYPE_AAAA)

@@ -184,6 +184,9 @@ struct tunnel_verdict tunnel_verdict_of(
 
 /* findings.c */
 
+/* How long the result of any test stays in the list of problems. */
+#define FINDING_LIFETIME (300 * US_PER_S)
+
 /* The verdicts that are in the list of problems, one at most for a member. */
 LIST_HEAD(findings, finding);
 

@@ -7,8 +7,6 @@
 
 #include "wesher/doctor/doctor.h"
 
-#define FINDING_LIFETIME (300 * US_PER_S)
-
 struct finding {
 	LIST_ENTRY(finding) entry;
 	char name[NAME_MAX_LEN + 1];

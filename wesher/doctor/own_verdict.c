@@ -13,15 +13,6 @@ party_of(const char *name, const uint8_t key[WG_KEY_LEN])
 	return p;
 }
 
-/* In an IPv4 mesh, each host also has an IPv6 address. */
-static bool
-is_addr_of(const struct ipaddr *a, struct ipaddr overlay)
-{
-	if (overlay.len < a->len)
-		overlay = overlay_ipv6(&overlay);
-	return ipaddr_eq(a, &overlay);
-}
-
 static void
 find_recipient(
     const struct routes *routes, const struct ipaddr *a, struct first_packet *p)

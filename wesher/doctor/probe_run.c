@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "wesher/doctor/doctor.h"
+#include "wesher/doctor/doctor_int.h"
 
 #define RUNS_MAX	      8
 #define RUN_MEMBERS_MAX	      64
@@ -146,12 +146,10 @@ probe_run_start(
 {
 	struct self *self = all->questions->self;
 	const struct member *mb =
-	    name == NULL
-		? NULL
-		: member_find(swim_members(self->swim), name, strlen(name));
+	    name == NULL ? NULL : question_member(all->questions, name);
 	struct probe_run *r;
 
-	if (name != NULL && (mb == NULL || mb->is_self))
+	if (name != NULL && mb == NULL)
 		return REFUSE(reply, len,
 		    "no other member has that name: see `wesher status`");
 	if (all->n >= RUNS_MAX)

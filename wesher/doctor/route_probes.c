@@ -5,9 +5,8 @@
 #include "wesher/doctor/doctor_int.h"
 
 #define ROUND_INTERVAL	 (100 * US_PER_MS)
-#define ROUNDS		 52
+#define PROBE_ROUNDS_MAX 52
 #define ROUNDS_PER_TRY	 4
-#define FINDING_LIFETIME (300 * US_PER_S)
 
 /* Returns NULL if the prefix has no router to ask. */
 static struct route *
@@ -82,7 +81,7 @@ probe_route(struct route_probes *all, struct route_probe *p, struct router *r)
 	/* The counter of the first try may be old. */
 	if (tries == 1)
 		p->rx = rx;
-	if (all->rounds < ROUNDS) {
+	if (all->rounds < PROBE_ROUNDS_MAX) {
 		peers_read_counters(qs->self->peers, qs->self->now);
 		(void)question_ask(qs, r->member,
 		    uses_tunnel ? ASK_IN_TUNNEL : ASK_OUTSIDE,
@@ -111,7 +110,7 @@ route_probes_tick(struct route_probes *all, int64_t now)
 		if (all->rounds % ROUNDS_PER_TRY == 0)
 			probe_route(all, p, rt->router);
 	}
-	all->is_running = waits && all->rounds++ < ROUNDS;
+	all->is_running = waits && all->rounds++ < PROBE_ROUNDS_MAX;
 	/* Short delays must not add up, and a long one must not use up the tries. */
 	all->round_at += ROUND_INTERVAL;
 	if (all->round_at <= now)

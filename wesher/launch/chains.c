@@ -251,3 +251,18 @@ kernel_tells_link_kinds(void)
 {
 	return kernel_is_at_least("5.1");
 }
+
+void
+match_destination(struct nft *n, const struct ipaddr *a)
+{
+	nft_load_addr(n, a->len, true);
+	nft_cmp(n, NFT_CMP_EQ, a->b, a->len);
+}
+
+void
+match_icmp(struct nft *n, uint8_t proto, uint8_t type)
+{
+	nft_match(n, "meta", NFT_META_L4PROTO, proto);
+	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
+	nft_cmp(n, NFT_CMP_EQ, &type, 1);
+}

@@ -29,13 +29,6 @@ static const uint8_t transports[] = {IPPROTO_UDP, IPPROTO_TCP};
 static const struct ipnet unique_local = {{16, {0xfc}}, 7};
 
 static void
-match_destination(struct nft *n, const struct ipaddr *a)
-{
-	nft_load_addr(n, a->len, true);
-	nft_cmp(n, NFT_CMP_EQ, a->b, a->len);
-}
-
-static void
 accept_links_named(struct nft *n, const char *c, const char *prefix)
 {
 	nft_rule(n, c);

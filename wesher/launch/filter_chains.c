@@ -177,9 +177,7 @@ static void
 accept_icmp(struct nft *n, const char *c, uint8_t proto, uint8_t type)
 {
 	nft_rule(n, c);
-	nft_match(n, "meta", NFT_META_L4PROTO, proto);
-	nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
-	nft_cmp(n, NFT_CMP_EQ, &type, 1);
+	match_icmp(n, proto, type);
 	accept_packet(n);
 }
 
@@ -193,8 +191,7 @@ judge_dns_queries(
 
 	for (i = 0; i < 2 && host_serves_dns(&conf->ranges); i++) {
 		nft_rule(n, c);
-		nft_load_addr(n, a.len, true);
-		nft_cmp(n, NFT_CMP_EQ, a.b, a.len);
+		match_destination(n, &a);
 		nft_match_port(n, i ? IPPROTO_UDP : IPPROTO_TCP, true,
 		    (struct port_range){DNS_PORT, DNS_PORT});
 		nft_verdict(n, verdict, NULL);

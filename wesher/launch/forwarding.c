@@ -238,9 +238,7 @@ drop_redirects(struct nft *n, const char *interface)
 	nft_chain(n, c, "filter", NF_INET_LOCAL_OUT, FILTER);
 	for (i = 0; i < sizeof(protos); i++) {
 		rule_for_iface(n, c, OIF, NFT_CMP_EQ, interface);
-		nft_match(n, "meta", NFT_META_L4PROTO, protos[i]);
-		nft_payload(n, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1);
-		nft_cmp(n, NFT_CMP_EQ, &types[i], 1);
+		match_icmp(n, protos[i], types[i]);
 		nft_verdict(n, NF_DROP, NULL);
 	}
 }

@@ -110,6 +110,8 @@ void match_addr_type(struct nft *n, uint32_t which, uint32_t op, uint32_t type);
 /* DNAT to the address in the register. */
 void translate_destination(struct nft *n, uint8_t addrlen);
 void accept_packet(struct nft *n);
+void match_destination(struct nft *n, const struct ipaddr *a);
+void match_icmp(struct nft *n, uint8_t proto, uint8_t type);
 void match_user(struct nft *n, uint32_t user);
 bool kernel_tells_link_kinds(void);
 bool kernel_is_at_least(const char *release);

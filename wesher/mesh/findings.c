@@ -6,8 +6,6 @@
 
 #include "wesher/mesh/mesh_int.h"
 
-#define FINDINGS_LIFETIME (300 * US_PER_S)
-
 /* Returns PROBLEM_KINDS unless the entry is valid. */
 static enum problem_code
 parse_finding(json_t *entry, const char **subject, const char **cause)
@@ -49,7 +47,7 @@ mesh_doctor_found(
 			findings_excuse(&m->probes.findings, &m->self, subject);
 	json_decref(m->findings);
 	m->findings = list;
-	m->findings_expire = now + FINDINGS_LIFETIME;
+	m->findings_expire = now + FINDING_LIFETIME;
 	mesh_review_problems(m, now);
 	snprintf(reply, len, "the findings are listed");
 	return true;

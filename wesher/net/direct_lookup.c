@@ -20,12 +20,12 @@
 #include "common/sys/sys.h"
 #include "wesher/net/net_int.h"
 
-#define SERVERS_MAX    8
-#define ROUNDS	       3
-#define ROUND_TIMEOUT  (2 * US_PER_S)
-#define FLAG_RESPONSE  0x80
-#define FLAG_RECURSION 0x01
-#define RCODE_MASK     0x0f
+#define SERVERS_MAX	 8
+#define QUERY_ROUNDS_MAX 3
+#define ROUND_TIMEOUT	 (2 * US_PER_S)
+#define FLAG_RESPONSE	 0x80
+#define FLAG_RECURSION	 0x01
+#define RCODE_MASK	 0x0f
 
 struct servers {
 	nfds_t n;
@@ -183,7 +183,7 @@ direct_lookup(const char *name, const struct ipaddr *nameserver,
 	if (nameserver->len != 0)
 		add_server(&s, ipaddr_str(nameserver, text));
 	add_listed_servers(&s);
-	for (i = 0; i < ROUNDS && s.n > 0 && a->n == 0; i++)
+	for (i = 0; i < QUERY_ROUNDS_MAX && s.n > 0 && a->n == 0; i++)
 		ask_all(&s, q, a);
 	while (s.n > 0)
 		close(s.v[--s.n].fd);

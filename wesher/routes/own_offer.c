@@ -178,9 +178,7 @@ to_offered_addr(const struct route_options *r, struct ipaddr *a)
 			a->b[k] ^= real->ip.b[k] ^ r->advertised[i].ip.b[k];
 		return true;
 	}
-	return r->is_exit_node &&
-	       (a->len == 4 ? !in_private_nets(a)
-			    : ipnet_contains(&global_unicast, a));
+	return r->is_exit_node && is_internet_addr(a);
 }
 
 bool

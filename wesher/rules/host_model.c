@@ -115,6 +115,14 @@ ask_rules_for_host(const struct host_model *h, struct query q)
 }
 
 bool
+is_addr_of(const struct ipaddr *a, struct ipaddr overlay)
+{
+	if (overlay.len < a->len)
+		overlay = overlay_ipv6(&overlay);
+	return ipaddr_eq(a, &overlay);
+}
+
+bool
 is_internet_addr(const struct ipaddr *a)
 {
 	return a->len == 4 ? !in_private_nets(a)

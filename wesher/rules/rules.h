@@ -238,6 +238,8 @@ struct first_packet {
 	bool is_from_own_device;
 };
 
+/* Is a that overlay address, or the IPv6 address that an IPv4 mesh derives from it? */
+bool is_addr_of(const struct ipaddr *a, struct ipaddr overlay);
 /* Is the address one that an exit node gets from its clients? */
 bool is_internet_addr(const struct ipaddr *a);
 /* Does a host with these roles answer queries at dns_service_addr()? */
