@@ -77,7 +77,7 @@ struct route_probes {
 	unsigned rounds, n;
 	struct route_probe {
 		struct ipnet net;
-		uint64_t rx; /* of its router's tunnel, early in the run */
+		int64_t since; /* later bytes from its router are an answer */
 		bool is_answered, is_done;
 	} v[ROUTE_PROBES_MAX];
 };
@@ -211,7 +211,8 @@ struct probe_runs {
 	unsigned n;
 	struct findings findings;
 	/* The next look for tunnels under suspicion. */
-	int64_t watch_at;
+	int64_t watched_at,
+	    watched_before; /* the last two looks at the tunnels */
 	/* The earliest time for an automatic run, and its growing interval. */
 	int64_t automatic_at, automatic_interval;
 };

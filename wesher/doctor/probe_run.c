@@ -97,12 +97,14 @@ add_member(
 
 /* A member that has never answered may be invented, to direct probes at a stranger. */
 static bool
-is_suspect(const struct self *self, const struct member *mb)
+is_suspect(const struct probe_runs *all, const struct member *mb)
 {
+	const struct self *self = all->questions->self;
+
 	return mb->state == MEMBER_ALIVE && (mb->answered || mb->tunnel_only) &&
 	       peers_tunnel(mb).is_set &&
 	       (peers_down_since(mb) <= self->now - PATH_GRACE_PERIOD ||
-		   peers_is_unanswered(mb));
+		   peers_is_unanswered(mb, all->watched_before));
 }
 
 static enum rank
@@ -114,7 +116,7 @@ rank_of(const struct probe_runs *all, const struct member *mb)
 		return RANK_FOUND;
 	if (mb->state == MEMBER_DEAD)
 		return RANK_ABSENT;
-	if (is_suspect(all->questions->self, mb))
+	if (is_suspect(all, mb))
 		return RANK_SUSPECT;
 	return peers_has_offer(mb) ? RANK_ROUTER : RANK_ONLINE;
 }
@@ -174,10 +176,11 @@ probe_runs_watch(struct probe_runs *all)
 	unsigned i;
 
 	if (self->ops.probe == NULL || self->leaving || t->n == 1 ||
-	    self->now < all->watch_at)
+	    self->now < all->watched_at + t->n * WATCH_INTERVAL_PER_MEMBER)
 		return;
-	all->watch_at = self->now + t->n * WATCH_INTERVAL_PER_MEMBER;
-	peers_sample_traffic(self->peers, self->now);
+	all->watched_before = all->watched_at;
+	all->watched_at = self->now;
+	peers_read_counters(self->peers, self->now);
 	for (i = 0; i < t->n && !is_needed; i++)
 		is_needed = rank_of(all, t->list[i]) <= RANK_FOUND;
 	if (!is_needed) {

@@ -73,23 +73,23 @@ static void
 probe_route(struct route_probes *all, struct route_probe *p, struct router *r)
 {
 	struct questions *qs = all->questions;
-	const uint64_t rx = peers_tunnel(r->member).rx;
 	const unsigned tries = all->rounds / ROUNDS_PER_TRY;
 	const bool uses_tunnel = tries % 2 == 0 &&
 				 question_can_use_tunnel(qs, r->member);
 
 	/* The counter of the first try may be old. */
 	if (tries == 1)
-		p->rx = rx;
+		p->since = qs->self->now;
 	if (all->rounds < PROBE_ROUNDS_MAX) {
 		peers_read_counters(qs->self->peers, qs->self->now);
 		(void)question_ask(qs, r->member,
 		    uses_tunnel ? ASK_IN_TUNNEL : ASK_OUTSIDE,
 		    &(struct doctor_question){.to = p->net}, on_answer, all,
 		    (unsigned)(p - all->v));
-	} else if (!p->is_answered && rx == p->rx) {
+	} else if (!p->is_answered &&
+		   peers_tunnel(r->member).received_at <= p->since) {
+		r->silent_since = p->since;
 		r->silent_until = qs->self->now + FINDING_LIFETIME;
-		r->silent_rx = rx;
 	}
 }
 

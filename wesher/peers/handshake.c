@@ -18,7 +18,10 @@
 #include "wesher/peers/peers_int.h"
 
 /* The longest time that an answer through a tunnel is expected to take. */
-#define ANSWER_TIMEOUT (1 * US_PER_S)
+#define ANSWER_TIMEOUT	   (1 * US_PER_S)
+#define ANSWER_TIMEOUT_MIN (250 * US_PER_MS)
+/* Tunnels to Go members are checked this long after a change of the membership. */
+#define GO_CHECK_DURATION (4 * US_PER_S)
 
 /* The other end has this long to initiate or answer before this end acts. */
 #define TURN_TIMEOUT (2 * US_PER_S)
@@ -162,7 +165,7 @@ handshake_news(struct peers *ps, struct peer *p, enum peers_news news)
 		on_peer_ready(ps, p);
 		return;
 	}
-	if (!p->applied || news != PEERS_DIRECT || h->move_step != MOVED_NONE)
+	if (!p->applied || news != PEERS_DIRECT)
 		return;
 	/*
 	 * The member may have lost its session. It cannot start a new one if
@@ -184,8 +187,12 @@ handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 	if (fresh && p->want.supports_paths && p->hs.path_search_at == NEVER)
 		peer_schedule(ps, p, &p->hs.path_search_at,
 		    ps->now + PATH_SEARCH_DELAY + 2 * ps->n * SPREAD_PER_PEER);
-	p->hs.move_step = moved && !fresh ? MOVED_SEND : MOVED_NONE;
-	p->hs.awaits_keepalive = p->hs.go_check_sent = false;
+	if (moved && !fresh)
+		handshake_verify(ps, p, true);
+	else if (fresh && !p->have.is_go)
+		p->hs.check_at = NEVER;
+	else if (fresh)
+		p->hs.check = CHECK_SEND;
 	if (p->hs.passive && p->hs.will_initiate) {
 		become_initiator(ps, p);
 		return;
@@ -202,113 +209,14 @@ handshake_restart(struct peer *p, enum peers_news news)
 	p->hs.news = news;
 	p->hs.passive = news != PEERS_DIRECT && p->m->has_ext;
 	p->hs.retrigger = p->hs.will_initiate = false;
-	p->hs.rx = 0;
 	p->hs.step_at = NEVER;
-}
-
-void
-handshake_verify(struct peers *ps, struct peer *p)
-{
-	p->hs.awaits_keepalive = true;
-	p->hs.move_step = MOVED_SEND;
-	p->hs.attempts = 0;
-	peer_schedule(ps, p, &p->hs.step_at, ps->now);
 }
 
 void
 handshake_cancel(struct peer *p)
 {
-	p->hs.step_at = p->hs.go_check_at = p->hs.path_search_at = NEVER;
-	p->hs.move_step = MOVED_NONE;
+	p->hs.step_at = p->hs.check_at = p->hs.path_search_at = NEVER;
 	p->hs.passive = p->hs.announced = p->hs.will_initiate = false;
-}
-
-void
-handshake_stats_done(struct peers *ps)
-{
-	struct peer *p;
-
-	TAILQ_FOREACH (p, &ps->all, all)
-		if (p->hs.step_at == p->hs.stats_at)
-			peer_schedule(ps, p, &p->hs.step_at, ps->now);
-}
-
-void
-peers_self_moved(struct peers *ps, int64_t now, bool move_is_certain)
-{
-	struct handshake *h;
-	struct peer *p;
-
-	ps->now = now;
-	TAILQ_FOREACH (p, &ps->all, all) {
-		if (!p->applied || !p->wanted)
-			continue;
-		if (path_is_active(p->path)) {
-			path_self_moved(ps, p, move_is_certain);
-			continue;
-		}
-		h = &p->hs;
-		h->awaits_keepalive =
-		    !move_is_certain &&
-		    (h->awaits_keepalive || h->move_step == MOVED_NONE);
-		h->move_step = MOVED_SEND;
-		h->attempts = 0;
-		peer_schedule(ps, p, &h->step_at, now);
-		if (ps->n > LARGE_MESH_THRESHOLD)
-			h->step_at += jitter(
-			    ps, (int64_t)ps->n * US_PER_MS / 2);
-	}
-	peer_send_requests(ps);
-}
-
-/* Reset the peer if nothing was received since the last trigger. */
-static void
-handshake_reset_if_silent(struct peers *ps, struct peer *p)
-{
-	if (p->rx != p->hs.rx)
-		return;
-	log_debug("no answer in the tunnel to %s: re-adding the peer", p->name);
-	p->hs.news = PEERS_DIRECT;
-	peer_reset(ps, p);
-}
-
-/*
- * Check a tunnel after one of its ends has moved. The first trigger shows the
- * other end where this host is. The second should be answered, usually by ICMP.
- * If it is not, WireGuard may still be sending from an address that is gone, as
- * userspace WireGuard does for 15 s. A firewall may drop the ICMP, so if the
- * move is uncertain the check waits for WireGuard's keepalive.
- */
-static void
-verify_after_move(struct peers *ps, struct peer *p)
-{
-	struct handshake *h = &p->hs;
-
-	if (h->move_step != MOVED_SEND && !peer_stats_fresh(ps, h->sent_at)) {
-		h->step_at = peer_stats_due(ps);
-		return;
-	}
-	if (h->move_step == MOVED_AWAIT_REPLY) {
-		h->move_step = MOVED_NONE;
-		h->step_at = NEVER;
-		handshake_reset_if_silent(ps, p);
-		return;
-	}
-	handshake_trigger(ps, p);
-	h->rx = p->rx;
-	if (h->move_step == MOVED_SEND) {
-		h->move_step = MOVED_READ_COUNTERS;
-		h->step_at = ps->now + ANSWER_TIMEOUT;
-	} else {
-		h->move_step = p->handshake != 0 ? MOVED_AWAIT_REPLY
-						 : MOVED_NONE;
-		h->step_at =
-		    ps->now +
-		    (h->awaits_keepalive ? KEEPALIVE_TIMEOUT : TURN_TIMEOUT) +
-		    (peer_goes_first(ps, p) ? 0 : TURN_TIMEOUT);
-	}
-	h->sent_at = h->step_at; /* the next step needs newer counters */
-	h->attempts = 1;
 }
 
 static void
@@ -355,9 +263,10 @@ on_passive_timeout(struct peers *ps, struct peer *p)
 		h->stats_at = h->step_at = peer_stats_due(ps);
 		return;
 	}
-	if (p->handshake == 0 && !h->will_initiate && p->rx != h->rx) {
+	if (p->handshake == 0 && !h->will_initiate &&
+	    p->live.received_at > h->sent_at) {
 		/* A handshake is under way on a slow path. */
-		h->rx = p->rx;
+		h->sent_at = ps->now;
 		h->step_at = ps->now + next_step_delay(ps, p);
 		return;
 	}
@@ -371,52 +280,45 @@ static void
 run_next_step(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
-	bool moved = h->move_step != MOVED_NONE;
 
 	if (!p->applied) {
 		h->step_at = NEVER;
-	} else if (h->passive && !moved) {
+	} else if (h->passive) {
 		on_passive_timeout(ps, p);
-	} else if (h->retrigger && !moved) {
+	} else if (h->retrigger) {
 		h->retrigger = false;
 		h->step_at = NEVER;
 		handshake_trigger(ps, p);
-	} else if (!moved && ((p->has_stat && p->handshake != 0) ||
-				 h->attempts >= ATTEMPTS_MAX)) {
+	} else if ((p->has_stat && p->handshake != 0) ||
+		   h->attempts >= ATTEMPTS_MAX) {
 		h->step_at = NEVER;
 	} else if (!news_is_direct(p) && !p->m->answered) {
 		h->step_at = ps->now + US_PER_S - ps->now % US_PER_S;
-	} else if (moved) {
-		verify_after_move(ps, p);
 	} else {
 		trigger_new_tunnel(ps, p);
 	}
 }
 
-/* Without a handshake by this time, let path.c search: the announced address
- * may lead nowhere although the member is online. */
-static void
-start_path_if_silent(struct peers *ps, struct peer *p)
-{
-	if (p->handshake == 0 &&
-	    !peer_stats_fresh(ps, ps->now - STATS_AGE_MAX)) {
-		p->hs.path_search_at = peer_stats_due(ps);
-		return;
-	}
-	p->hs.path_search_at = NEVER;
-	if (p->handshake == 0 && p->applied)
-		(void)path_start(ps, p, true);
-}
-
 /*
- * Go wesher replaces all its peers shortly after any change of the membership,
- * which ends the sessions at its end only. So after each change this host sends
- * into the tunnels to Go members, and resets those that do not answer.
+ * After a move, WireGuard may still be sending from an address that is gone, as
+ * userspace WireGuard does for 15 s. A firewall may drop the ICMP that answers a
+ * trigger, so if the move is uncertain the check waits for WireGuard's keepalive.
  */
+void
+handshake_verify(struct peers *ps, struct peer *p, bool move_is_certain)
+{
+	struct handshake *h = &p->hs;
+	int64_t at = ps->now;
 
-#define ANSWER_TIMEOUT_MIN (250 * US_PER_MS)
-/* The tunnels are checked for this long after a change of the membership. */
-#define GO_CHECK_DURATION (4 * US_PER_S)
+	if (move_is_certain || h->check_at == NEVER)
+		h->check_timeout =
+		    (move_is_certain ? TURN_TIMEOUT : KEEPALIVE_TIMEOUT) +
+		    (peer_goes_first(ps, p) ? 0 : TURN_TIMEOUT);
+	if (ps->n > LARGE_MESH_THRESHOLD)
+		at += jitter(ps, (int64_t)ps->n * US_PER_MS / 2);
+	h->check = CHECK_ROAM;
+	peer_schedule(ps, p, &h->check_at, at);
+}
 
 /* How long an answer from the member may take. */
 static int64_t
@@ -441,58 +343,69 @@ peers_members_changed(struct peers *ps, int64_t now)
 		if (!p->applied || !p->wanted || !p->have.is_go ||
 		    p->hold.state == HOLD_ACTIVE)
 			continue;
-		p->hs.go_check_until = now + GO_CHECK_DURATION;
-		if (p->hs.go_check_at != NEVER)
+		p->hs.check_until = now + GO_CHECK_DURATION;
+		p->hs.check_timeout = (int32_t)answer_timeout(p);
+		if (p->hs.check_at <= now + ANSWER_TIMEOUT)
 			continue;
-		p->hs.go_check_sent = false;
-		p->hs.go_check_due = now + answer_timeout(p);
-		peer_schedule(ps, p, &p->hs.go_check_at, p->hs.go_check_due);
+		p->hs.check = CHECK_SEND;
+		p->hs.check_due = now + p->hs.check_timeout;
+		peer_schedule(ps, p, &p->hs.check_at, p->hs.check_due);
 	}
 }
 
-/* Check whether a Go member has dropped the session, and reset the peer if
- * so. */
-static void
-go_session_check(struct peers *ps, struct peer *p)
+/*
+ * Send a trigger, and reset the peer if nothing comes back. After a move, an
+ * earlier trigger shows the other end where this host is. Returns the time of
+ * the next step.
+ */
+static int64_t
+check_session(struct peers *ps, struct peer *p)
 {
 	struct handshake *h = &p->hs;
 
-	h->go_check_at = NEVER;
-	if (!p->applied)
-		return;
-	if (!peer_stats_fresh(ps, h->go_check_due)) {
-		h->go_check_at = peer_stats_due(ps);
-		return;
+	if (h->check != CHECK_AWAIT && !p->m->answered &&
+	    (h->check == CHECK_ROAM ? !news_is_direct(p)
+				    : p->have.is_go && p->handshake == 0)) {
+		if (p->have.is_go)
+			h->check_until = ps->now + GO_CHECK_DURATION;
+		return ps->now + ANSWER_TIMEOUT;
 	}
-	if (!h->go_check_sent && !p->m->answered && p->handshake == 0) {
-		h->go_check_at = h->go_check_due = ps->now + ANSWER_TIMEOUT;
-		h->go_check_until = ps->now + GO_CHECK_DURATION;
-		return;
+	if (h->check == CHECK_ROAM) {
+		handshake_trigger(ps, p);
+		h->check = CHECK_SEND;
+		return ps->now + ANSWER_TIMEOUT;
 	}
-	if (h->go_check_sent)
-		handshake_reset_if_silent(ps, p);
-	h->go_check_sent = ps->now < h->go_check_until;
-	if (!h->go_check_sent)
-		return;
-	/* A reset peer starts with zero counters, and handshake_applied()
-	 * schedules its handshake. */
-	h->rx = p->req.reset ? 0 : p->rx;
+	if (h->check == CHECK_AWAIT &&
+	    p->live.received_at <= h->check_sent_at) {
+		log_debug("no answer in the tunnel to %s: re-adding the peer",
+		    p->name);
+		h->news = PEERS_DIRECT;
+		peer_reset(ps, p);
+	}
+	if ((h->check == CHECK_AWAIT || p->handshake == 0) &&
+	    ps->now >= h->check_until)
+		return NEVER;
+	/* handshake_applied() schedules the handshake of a reset peer. */
 	if (!p->req.reset)
 		handshake_trigger(ps, p);
-	h->go_check_at = h->go_check_due = ps->now + answer_timeout(p);
+	h->check = CHECK_AWAIT;
+	h->check_sent_at = ps->now;
+	return ps->now + h->check_timeout;
 }
 
 void
 handshake_tick(struct peers *ps, struct peer *p)
 {
-	if (p->m == NULL || !p->wanted || path_is_active(p->path)) {
-		handshake_cancel(p);
-		return;
-	}
-	if (p->hs.path_search_at <= ps->now)
-		start_path_if_silent(ps, p);
-	if (p->hs.step_at <= ps->now)
+	struct handshake *h = &p->hs;
+
+	if (h->step_at <= ps->now)
 		run_next_step(ps, p);
-	if (p->hs.go_check_at <= ps->now)
-		go_session_check(ps, p);
+	if (h->check_at > ps->now)
+		return;
+	if (!p->applied)
+		h->check_at = NEVER;
+	else if (h->check != CHECK_ROAM && !peer_stats_fresh(ps, h->check_due))
+		h->check_at = peer_stats_due(ps);
+	else
+		h->check_at = h->check_due = check_session(ps, p);
 }

@@ -63,11 +63,8 @@ start_hold(struct peers *ps, struct peer *p, enum peers_news news)
 	    .left = has_left(p),
 	    .announced_leave = has_left(p) && news == PEERS_DIRECT,
 	    .since = ps->now,
-	    .rx_increased_at = ps->now,
 	    .counters_due = ps->now};
-	handshake_cancel(p);
-	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE)
-		path_lost(ps, p); /* search again after the hold-down */
+	tunnel_hold(ps, p);
 	peer_schedule(ps, p, &p->hold.check_at, ps->now);
 }
 
@@ -123,9 +120,10 @@ may_accept_announcement(
 	    ipaddr_eq(&want.addr, &p->have.addr) &&
 	    (path_is_active(p->path) || want.behind_nat))
 		return true;
-	return h->has_rx && (ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
-				(h->left && !h->rx_increased &&
-				    ps->now - h->since >= MOVE_TIMEOUT));
+	return h->has_counters &&
+	       (ipaddr_eq(&want.endpoint.ip, &p->endpoint.ip) ||
+		   (h->left && !h->rx_increased &&
+		       ps->now - h->since >= MOVE_TIMEOUT));
 }
 
 enum peer_why
@@ -180,33 +178,21 @@ has_expired(const struct peers *ps, const struct peer *p)
 	if (held >= ps->cfg.hold_down &&
 	    (!h->left || held >= LEFT_IDLE_TIMEOUT))
 		return true;
-	if (ps->now - h->rx_increased_at >= timeout)
+	if ((h->rx_increased ? ps->now - p->live.received_at : held) >= timeout)
 		return true;
-	return !h->left &&
-	       (p->handshake == 0 ||
-		   ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake >=
-		       PEER_SESSION_LIFETIME);
+	return !h->left && !liveness_session_is_valid(ps, p);
 }
 
-/* Compare the received bytes with those of the last check. */
 static void
-compare_rx(struct peers *ps, struct peer *p)
+note_counters(struct peers *ps, struct peer *p)
 {
-	struct hold_down *h = &p->hold;
-
-	if (!h->has_rx) {
-		/* Provoke an answer, usually ICMP, from the other end's
-		 * kernel. */
-		if (p->handshake != 0)
-			ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
-	} else if (p->rx != h->rx) {
-		h->rx_increased = true;
-		h->rx_increased_at = ps->now;
-		if (p->m != NULL)
-			p->m->connected = is_gone(p);
-	}
-	h->has_rx = true;
-	h->rx = p->rx;
+	/* Provoke an answer, usually ICMP, from the other end's kernel. */
+	if (!p->hold.has_counters && p->handshake != 0)
+		ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
+	p->hold.has_counters = true;
+	p->hold.rx_increased = p->live.received_after >= p->hold.since;
+	if (p->hold.rx_increased && p->m != NULL)
+		p->m->connected = is_gone(p);
 }
 
 bool
@@ -217,7 +203,7 @@ hold_down_tick(struct peers *ps, struct peer *p)
 	if (h->state != HOLD_ACTIVE || ps->now < h->check_at)
 		return false;
 	if (peer_stats_fresh(ps, h->counters_due)) {
-		compare_rx(ps, p);
+		note_counters(ps, p);
 	} else if (ps->now - h->counters_due < STATS_TIMEOUT) {
 		h->check_at = peer_stats_due(ps);
 		return false;
@@ -232,26 +218,4 @@ hold_down_tick(struct peers *ps, struct peer *p)
 	/* The new counters may make an online member's announcement
 	 * acceptable. */
 	return !is_gone(p);
-}
-
-void
-hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news)
-{
-	if (path_is_active(p->path)) {
-		if (p->path->type == PEERS_PATH_NONE)
-			path_restart(ps, p, news == PEERS_JOIN_REPLY);
-		else if (p->hold.announced_leave || !p->hold.rx_increased)
-			path_verify(ps, p);
-		return;
-	}
-	if (!p->wanted || !p->applied || !tunnel_eq(&p->want, &p->have) ||
-	    tunnel_lost_session(&p->want, &p->have))
-		return;
-	if (p->hold.announced_leave) {
-		/* The member was restarted and has no session. */
-		handshake_restart(p, news);
-		peer_reset(ps, p);
-	} else if (!p->hold.rx_increased) {
-		handshake_verify(ps, p);
-	}
 }

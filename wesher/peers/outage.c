@@ -9,8 +9,6 @@
 
 /* A shorter outage is no reason for a warning. */
 #define OUTAGE_WARN_AFTER (60 * US_PER_S)
-/* Keepalives alone add less than this to a counter between two samples. */
-#define TRAFFIC_BYTES_MIN 80
 
 static const struct peers_advice causes[PEERS_CAUSES] = {
     [PEERS_CAUSE_NONE] = {"unknown", "the cause is unknown",
@@ -96,33 +94,6 @@ peers_has_had_path(const struct member *m)
 	const struct peer *p = m->udata;
 
 	return p != NULL && (p->handshake != 0 || p->ev.lost_at != 0);
-}
-
-void
-peers_sample_traffic(struct peers *ps, int64_t now)
-{
-	struct peer *p;
-
-	TAILQ_FOREACH (p, &ps->all, all) {
-		const uint32_t sent = (uint32_t)p->tx - p->ev.sampled_tx;
-		const uint32_t received = (uint32_t)p->rx - p->ev.sampled_rx;
-
-		/* path_watch.c watches the tunnels that send keepalives. */
-		p->ev.is_unanswered = sent >= TRAFFIC_BYTES_MIN &&
-				      received < TRAFFIC_BYTES_MIN &&
-				      !p->req.keepalive;
-		p->ev.sampled_tx = (uint32_t)p->tx;
-		p->ev.sampled_rx = (uint32_t)p->rx;
-	}
-	peers_read_counters(ps, now);
-}
-
-bool
-peers_is_unanswered(const struct member *m)
-{
-	const struct peer *p = m->udata;
-
-	return p != NULL && p->ev.is_unanswered;
 }
 
 void

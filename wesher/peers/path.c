@@ -35,7 +35,7 @@
 void
 paths_init(struct paths *all)
 {
-	all->poll_at = all->skip_backoff_at = NEVER;
+	all->skip_backoff_at = NEVER;
 	all->skipped_backoff_at = INT64_MIN / 2;
 	all->own_limit = (struct bucket){
 	    .rate = MESSAGE_RATE, .burst = MESSAGE_BURST};
@@ -45,10 +45,8 @@ paths_init(struct paths *all)
 bool
 path_has_session(const struct peers *ps, const struct peer *p)
 {
-	return p->handshake != 0 && !p->req.reset && !p->path->reset_pending &&
-	       !p->path->session_is_stale &&
-	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <
-		   PEER_SESSION_LIFETIME;
+	return liveness_session_is_valid(ps, p) && !p->req.reset &&
+	       !p->path->reset_pending && !p->path->session_is_stale;
 }
 
 int64_t
@@ -472,7 +470,6 @@ paths_tick(struct peers *ps)
 {
 	struct peer *p;
 
-	path_watch_tick(ps);
 	if (ps->paths.skip_backoff_at > ps->now)
 		return;
 	ps->paths.skip_backoff_at = NEVER;

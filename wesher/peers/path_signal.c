@@ -345,7 +345,7 @@ peers_recv_path(struct peers *ps, int64_t now, const struct ipport *from,
 		handle_message(ps, p, from, m);
 	/* The message may have come from a new endpoint. */
 	if (ipaddr_eq(&from->ip, &p->want.addr) || m->kind > PATH_SYNC)
-		path_watch_poll_soon(ps);
+		liveness_poll_in(ps, COUNTERS_AGE_MAX);
 	peer_send_requests(ps);
 }
 

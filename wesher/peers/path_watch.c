@@ -1,9 +1,7 @@
 /*
- * Watching the tunnels that have a path, in the gossip process. WireGuard has
- * no events, so this file reads its counters: each second while there is
- * traffic, and rarely otherwise. They show that a search has succeeded, which
- * path a tunnel takes, and when it falls silent. One-way traffic is silent too,
- * so silence only starts a check.
+ * What the counters mean for a path, in the gossip process. They show that a
+ * search has succeeded, which path a tunnel takes, and when it falls silent.
+ * One-way traffic is silent too, so silence only starts a check.
  */
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
@@ -12,55 +10,25 @@
 #define POLL_INTERVAL_IDLE (5 * US_PER_S)
 /* Each reading lists all peers, so a large table is read less often. */
 #define INTERVAL_PER_PEER (5 * US_PER_MS)
-/* wesher-priv answers from counters that are up to 20 ms old. */
-#define COUNTERS_AGE_MAX  (25 * US_PER_MS)
 #define PATH_STABLE_AFTER (3 * US_PER_S)
-#define KEEPALIVE_BYTES	  32
+#define SILENCE_MAX	  (950 * US_PER_MS)
 /* Keepalives hold NAT mappings open, so one must arrive within this time. */
 #define KEEPALIVE_TIMEOUT (40 * US_PER_S)
-
-static void
-poll_in(struct peers *ps, int64_t wait)
-{
-	ps->paths.poll_at = earlier(ps->paths.poll_at, ps->now + wait);
-}
-
-void
-path_watch_poll_soon(struct peers *ps)
-{
-	poll_in(ps, COUNTERS_AGE_MAX);
-}
-
-void
-path_watch_tick(struct peers *ps)
-{
-	if (ps->paths.poll_at > ps->now)
-		return;
-	ps->paths.poll_at = NEVER;
-	/* The answer schedules the next reading, but may get lost. */
-	if (peer_stats_fresh(ps, ps->now))
-		poll_in(ps, POLL_INTERVAL_BUSY);
-	else
-		ps->paths.poll_at = peer_stats_due(ps);
-}
 
 void
 path_watch_reset(struct peers *ps, struct peer *p)
 {
 	p->path->session_is_stale = false;
-	p->path->watch = (struct path_watch){
-	    .has_baseline = !ps->cfg.adopted || p->path->endpoint_pending,
-	    .since = ps->now};
+	p->path->watch = (struct path_watch){.since = ps->now};
 	p->path->counters_due = MAX(p->path->counters_due, ps->now);
-	poll_in(ps, POLL_INTERVAL_BUSY);
+	liveness_poll_in(ps, POLL_INTERVAL_BUSY);
 }
 
 void
 path_watch_new_baseline(struct peers *ps, struct peer *p)
 {
-	p->path->watch.has_baseline = false;
 	p->path->watch.since = ps->now;
-	poll_in(ps, 0);
+	liveness_poll_in(ps, 0);
 }
 
 /* Has the direct path lasted? A trial of the other end may move the endpoint
@@ -204,10 +172,9 @@ path_watch_up(struct peers *ps, struct peer *p)
 {
 	struct path_watch *w = &p->path->watch;
 
-	w->since = w->received_at = ps->now;
-	w->busy_readings = 0;
-	w->unanswered = w->endpoint_was_read = false;
-	path_watch_poll_soon(ps);
+	w->since = w->up_at = w->busy_since = ps->now;
+	w->endpoint_was_read = false;
+	liveness_poll_in(ps, COUNTERS_AGE_MAX);
 }
 
 /* Has the expected traffic or keepalive failed to arrive? */
@@ -215,10 +182,12 @@ static bool
 is_silent(const struct peers *ps, const struct peer *p)
 {
 	const struct path_watch *w = &p->path->watch;
-	const int64_t quiet = ps->now - w->received_at;
+	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
+	const int64_t quiet = ps->now - heard_at;
 
-	if (w->unanswered || w->busy_readings > 1 || p->handshake == 0)
-		return quiet > POLL_INTERVAL_BUSY * 3 / 4;
+	if (p->live.sent_at > heard_at || p->handshake == 0 ||
+	    p->live.traffic_at - POLL_INTERVAL_BUSY * 3 / 2 > w->busy_since)
+		return quiet > SILENCE_MAX;
 	return quiet > KEEPALIVE_TIMEOUT &&
 	       (p->want.behind_nat
 		       ? ps->cfg.behind_nat || !path_is_direct(p->path)
@@ -233,91 +202,49 @@ check_silence(struct peers *ps, struct peer *p)
 	p->path->waits_for_keepalive = !p->path->pings_pass;
 }
 
-/* Compare the counters with the last ones. Returns true if there is traffic. */
-static bool
-compare_counters(struct peers *ps, struct peer *p)
+/* Returns the time until the tunnel needs the next reading. */
+static int64_t
+watch_working_path(struct peers *ps, struct peer *p)
 {
 	struct path_watch *w = &p->path->watch;
-	const int64_t quiet = ps->now - w->received_at;
-	const bool sent = w->has_baseline && p->tx - w->tx > KEEPALIVE_BYTES;
-	const bool received = w->has_baseline &&
-			      p->rx - w->rx > KEEPALIVE_BYTES;
+	const int64_t used_at = MAX(p->live.traffic_at, p->live.sent_at);
 
-	if (w->has_baseline && p->rx != w->rx) {
-		if (!received || quiet > 2 * POLL_INTERVAL_BUSY)
-			w->busy_readings = 0;
-		else if (quiet > POLL_INTERVAL_BUSY / 2)
-			w->busy_readings++;
-		w->received_at = ps->now;
-		w->unanswered = false;
-	} else if (sent) {
-		w->unanswered = true;
-	}
-	w->has_baseline = true;
-	w->rx = p->rx;
-	w->tx = p->tx;
-	return sent || received || w->unanswered || w->busy_readings > 1;
-}
-
-/* Returns true if the tunnel needs the next reading soon. */
-static bool
-evaluate_counters(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-	const bool received = t->watch.has_baseline && p->rx != t->watch.rx &&
-			      p->handshake != 0;
-	bool busy;
-
-	if (t->needs_counters && t->counters_due <= ps->req.stats_at)
-		peer_schedule(ps, p, &t->step_at, ps->now);
-	if (!p->applied || !p->has_stat || t->endpoint_pending ||
-	    ps->req.stats_at < t->watch.since) {
-		if (t->state == PATH_UP && p->applied && p->has_stat)
-			path_watch_poll_soon(ps);
-		return p->applied;
-	}
-	busy = compare_counters(ps, p);
-	if (received && path_is_searching(t))
-		path_traffic_received(ps, p);
-	else if (t->state != PATH_UP)
-		return t->state != PATH_WAITING;
-	else if (is_silent(ps, p))
+	if (ps->now - p->live.traffic_at > SILENCE_MAX && !is_silent(ps, p))
+		w->busy_since = NEVER;
+	else if (w->busy_since == NEVER)
+		w->busy_since = ps->now;
+	if (is_silent(ps, p))
 		check_silence(ps, p);
-	else if (p->handshake == 0)
-		return true;
-	else
+	else if (p->handshake != 0)
 		follow_endpoint(ps, p);
-	return busy;
-}
-
-/* Could the tunnel break unnoticed, while SWIM's probes of the announced
- * address still pass? */
-static bool
-may_break_unnoticed(const struct peers *ps, const struct peer *p)
-{
-	return p->wanted && p->applied && p->has_stat && p->handshake != 0 &&
-	       p->m != NULL && p->hold.state == HOLD_NONE &&
-	       path_can_ping(ps, p) &&
-	       (path_is_needed(ps, p) ||
-		   p->endpoint.ip.len != p->want.endpoint.ip.len);
+	return p->handshake == 0 || ps->now - used_at <= SILENCE_MAX
+		   ? POLL_INTERVAL_BUSY
+		   : POLL_INTERVAL_IDLE;
 }
 
 void
-path_watch_stats_done(struct peers *ps)
+path_watch_counters_read(struct peers *ps, struct peer *p)
 {
-	const int64_t least = ps->n * INTERVAL_PER_PEER;
-	int64_t wait = NEVER;
-	struct peer *p;
+	struct path *t = p->path;
+	const bool received = p->live.received_after >= t->watch.since &&
+			      p->handshake != 0;
+	int64_t wait = POLL_INTERVAL_BUSY;
 
-	if (ps->paths.poll_at > ps->now + COUNTERS_AGE_MAX)
-		ps->paths.poll_at = NEVER;
-	TAILQ_FOREACH (p, &ps->all, all)
-		if (path_is_active(p->path))
-			wait = earlier(wait, evaluate_counters(ps, p)
-						 ? POLL_INTERVAL_BUSY
-						 : POLL_INTERVAL_IDLE);
-		else if (may_break_unnoticed(ps, p))
-			(void)path_start(ps, p, false);
-	if (wait != NEVER)
-		poll_in(ps, MAX(wait, least));
+	if (t->needs_counters && t->counters_due <= ps->req.stats_at)
+		peer_schedule(ps, p, &t->step_at, ps->now);
+	if (!p->applied)
+		return;
+	if (p->has_stat && !t->endpoint_pending &&
+	    ps->req.stats_at >= t->watch.since) {
+		t->watch.since = ps->req.stats_at;
+		if (received && path_is_searching(t))
+			path_traffic_received(ps, p);
+		else if (t->state == PATH_UP)
+			wait = watch_working_path(ps, p);
+		else if (t->state == PATH_WAITING)
+			wait = POLL_INTERVAL_IDLE;
+	} else if (t->state == PATH_UP && p->has_stat) {
+		liveness_poll_in(ps, COUNTERS_AGE_MAX);
+	}
+	liveness_poll_in(ps, MAX(wait, ps->n * INTERVAL_PER_PEER));
 }

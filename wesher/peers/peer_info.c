@@ -27,9 +27,7 @@ peers_session_is_valid(const struct peers *ps, const struct member *m)
 {
 	const struct peer *p = m->udata;
 
-	return p != NULL && p->applied && p->handshake != 0 &&
-	       ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S - p->handshake <=
-		   PEER_SESSION_LIFETIME;
+	return p != NULL && p->applied && liveness_session_is_valid(ps, p);
 }
 
 const struct ipaddr *
@@ -160,7 +158,8 @@ peers_tunnel(const struct member *m)
 
 	if (p == NULL || !p->applied)
 		return t;
-	t = (struct peers_tunnel){true, .addr = p->have.addr, .rx = p->rx};
+	t = (struct peers_tunnel){true, .addr = p->have.addr, .rx = p->rx,
+	    .received_at = p->live.received_at};
 	memcpy(t.key, p->have.key, WG_KEY_LEN);
 	return t;
 }

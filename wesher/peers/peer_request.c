@@ -12,24 +12,13 @@
 
 #define IN_FLIGHT_MAX	256
 #define RETRY_DELAY_MAX (60 * US_PER_S)
-/* A step that waits for counters runs again after this time. */
-#define STATS_POLL_INTERVAL (250 * US_PER_MS)
-/* An unanswered request for counters is repeated after this time. */
-#define STATS_TIMEOUT (1 * US_PER_S)
-/*
- * Each peer above the threshold lengthens the interval between requests for
- * counters. The maximum must stay below the 5 s that hold_down.c waits.
- */
-#define STATS_PACING_THRESHOLD	500
-#define STATS_INTERVAL_PER_PEER (2 * US_PER_MS)
-#define STATS_INTERVAL_MAX	(4 * US_PER_S)
 
 void
 peer_requests_init(struct peer_requests *r)
 {
 	TAILQ_INIT(&r->queue);
 	TAILQ_INIT(&r->in_flight);
-	r->stats_at = r->stats_done_at = INT64_MIN / 2;
+	r->stats_at = r->stats_done_at = LONG_AGO;
 }
 
 /* An active path state machine detects a lost session by itself. */
@@ -71,26 +60,6 @@ old_key_is_reused(struct peers *ps, const struct peer *p)
 		   memcmp(q->req.sent->key, p->have.key, WG_KEY_LEN) == 0);
 }
 
-static void
-fill_endpoint(const struct peers *ps, struct peer *p, struct priv_peer_set *m)
-{
-	const bool on = path_is_active(p->path);
-	const struct ipport *at = on ? &p->path->endpoint : &p->want.endpoint;
-
-	priv_ep_to(&m->endpoint, at);
-	if (at->ip.len == 0 || p->hs.passive)
-		m->flags |= PRIV_PEER_PASSIVE;
-	if ((p->req.keepalive = path_needs_keepalive(ps, p)))
-		m->flags |= PRIV_PEER_KEEPALIVE;
-	if (p->req.renew)
-		m->flags |= PRIV_PEER_RENEW;
-	p->req.renew = false;
-	if (on && p->path->reset_pending) {
-		p->req.reset = true;
-		p->path->reset_pending = false;
-	}
-}
-
 /* Returns the sequence number of the request, or 0 when out of memory. */
 static uint32_t
 send_set(struct peers *ps, struct peer *p)
@@ -108,7 +77,7 @@ send_set(struct peers *ps, struct peer *p)
 		m.flags |= PRIV_PEER_HOSTS;
 	if (p->want.shares_psk)
 		m.flags |= PRIV_PEER_PSK;
-	fill_endpoint(ps, p, &m);
+	tunnel_fill_endpoint(ps, p, &m);
 	if (p->want.is_static)
 		priv_ip_to(&m.addr, &p->want.addr);
 	memcpy(m.key, p->want.key, WG_KEY_LEN);
@@ -285,18 +254,12 @@ handle_del_result(struct peers *ps, struct peer *p, int error)
 	    p->forgotten_by_operator ? PEERS_ADDR_FREE : PEERS_ADDR_VACANT);
 }
 
-/* A new tunnel has no counters yet, and its address is now in use. */
 static void
 init_new_tunnel(struct peers *ps, struct peer *p)
 {
 	const char *why = peer_hosts_entry_error(&ps->cfg, p);
 
 	ps->cfg.ops->addr(ps->cfg.arg, p->name, &p->have.addr, PEERS_ADDR_USED);
-	if (p->handshake != 0)
-		p->ev.lost_at = ps->now;
-	p->has_stat = false;
-	p->handshake = 0;
-	p->rx = p->tx = 0;
 	if (why == NULL || p->hosts_entry_warned)
 		return;
 	p->hosts_entry_warned = true;
@@ -316,6 +279,8 @@ handle_set_result(struct peers *ps, struct peer *p, const struct tunnel *sent)
 	if (p->applied && !same_addr)
 		ps->cfg.ops->addr(
 		    ps->cfg.arg, p->name, &old.addr, PEERS_ADDR_VACANT);
+	if (fresh)
+		liveness_reset(ps, p, !ps->cfg.adopted || p->req.reset);
 	p->applied = p->was_applied = true;
 	p->have = *sent;
 	if (p->have.link_id == 0)
@@ -326,11 +291,8 @@ handle_set_result(struct peers *ps, struct peer *p, const struct tunnel *sent)
 		p->why = PEER_OK;
 	if (fresh)
 		init_new_tunnel(ps, p);
-	if (path_is_active(p->path))
-		path_applied(ps, p, fresh);
-	else
-		handshake_applied(ps, p, fresh,
-		    ipport_cmp(&old.endpoint, &p->have.endpoint) != 0);
+	tunnel_applied(
+	    ps, p, fresh, ipport_cmp(&old.endpoint, &p->have.endpoint) != 0);
 }
 
 void
@@ -382,98 +344,4 @@ bool
 peers_marked_answered(const struct peers *ps)
 {
 	return ps->req.marked == 0;
-}
-
-/* The kernel always reports all peers, so a large table is read less often. */
-static int64_t
-next_stats_time(const struct peers *ps)
-{
-	int64_t gap = ps->n > STATS_PACING_THRESHOLD
-			  ? (ps->n - STATS_PACING_THRESHOLD) *
-				STATS_INTERVAL_PER_PEER
-			  : 0;
-
-	return ps->req.stats_at + MIN(gap, STATS_INTERVAL_MAX);
-}
-
-int64_t
-peer_stats_due(const struct peers *ps)
-{
-	const bool answered = ps->req.stats_done_at >= ps->req.stats_at;
-
-	return answered && next_stats_time(ps) > ps->now
-		   ? next_stats_time(ps)
-		   : ps->now + STATS_POLL_INTERVAL;
-}
-
-static void
-request_stats(struct peers *ps)
-{
-	struct peer_requests *r = &ps->req;
-
-	r->stats_at = ps->now;
-	r->stats_done_at = INT64_MIN;
-	r->stats_refused = false;
-	r->stats_seq = ps->cfg.ops->stats(ps->cfg.arg);
-}
-
-bool
-peer_stats_fresh(struct peers *ps, int64_t since)
-{
-	struct peer_requests *r = &ps->req;
-	bool answered = r->stats_done_at >= r->stats_at;
-
-	if (answered && r->stats_at >= since)
-		return true;
-	if (ps->now >=
-	    (answered ? next_stats_time(ps) : r->stats_at + STATS_TIMEOUT))
-		request_stats(ps);
-	return false;
-}
-
-void
-peers_read_counters(struct peers *ps, int64_t now)
-{
-	ps->now = now;
-	(void)peer_stats_fresh(ps, now);
-}
-
-bool
-peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since)
-{
-	ps->now = now;
-	return peer_stats_fresh(ps, since);
-}
-
-void
-peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s)
-{
-	bool last = (s->flags & PRIV_STAT_LAST) &&
-		    s->h.seq == ps->req.stats_seq;
-	struct peer *p = peer_by_key(ps, s->key);
-
-	ps->now = now;
-	if (p != NULL && p->applied &&
-	    memcmp(p->have.key, s->key, WG_KEY_LEN) == 0) {
-		const struct ipport was = p->endpoint;
-
-		tunnel_events_stat(ps, p, s);
-		p->has_stat = priv_ep_from(&p->endpoint, &s->endpoint);
-		p->has_psk = s->flags & PRIV_STAT_PSK;
-		p->handshake = s->handshake;
-		p->rx = s->rx;
-		p->tx = s->tx;
-		if (p->m != NULL && !path_is_active(p->path) &&
-		    was.ip.len != 0 && ipport_cmp(&was, &p->endpoint) != 0)
-			ps->cfg.ops->roamed(ps->cfg.arg, p->m);
-	}
-	if ((s->flags & PRIV_STAT_LAST) && ps->req.stats_refused)
-		request_stats(ps);
-	if (!last)
-		return;
-	ps->req.stats_done_at = now;
-	handshake_stats_done(ps);
-	tunnel_events_stats_done(ps);
-	path_watch_stats_done(ps);
-	peer_send_requests(ps);
 }

@@ -40,7 +40,8 @@ peer_new(struct peers *ps, struct member *m)
 	p->owner.owned_at = INT64_MIN;
 	p->req.backoff = RETRY_DELAY_MIN;
 	p->req.retry_at = p->hold.check_at = p->tombstone_until = NEVER;
-	p->hs.step_at = p->hs.go_check_at = p->hs.path_search_at = NEVER;
+	handshake_cancel(p);
+	liveness_reset(ps, p, false);
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;
 	m->udata = p;

@@ -10,8 +10,7 @@
  * - peer_validate.c: may the member have a tunnel with what it announces?
  * - addr_owner.c: does a different member own its address or key?
  * - peer_request.c: ask wesher-priv for what is wanted.
- * - handshake.c: trigger a handshake in the new tunnel.
- * - path.c: find a path, where the announced address does not work.
+ * - tunnel.c: bring the tunnel up, and keep it working.
  */
 #include <stdlib.h>
 
@@ -36,7 +35,7 @@ peers_new(const struct peers_config *cfg)
 	if (ps == NULL)
 		return NULL;
 	ps->cfg = *cfg;
-	ps->unblock_at = ps->watch.at = NEVER;
+	ps->unblock_at = ps->poll_at = NEVER;
 	ps->unblocked_at = ps->ticked_at = INT64_MIN / 2;
 	TAILQ_INIT(&ps->all);
 	TAILQ_INIT(&ps->tombstones);
@@ -230,7 +229,7 @@ apply_news(struct peers *ps, struct peer *p, enum peers_news news,
 	}
 	handshake_news(ps, p, last);
 	if (held && p->hold.state == HOLD_NONE) {
-		hold_down_resumed(ps, p, last);
+		tunnel_resume(ps, p, last);
 		released = true; /* its address can be contested again */
 	}
 	peer_enqueue(ps, p);
@@ -364,10 +363,8 @@ peers_forget(
 static int64_t
 next_deadline(const struct peers *ps, const struct peer *p)
 {
-	int64_t at = earlier(earlier(p->hold.check_at, p->req.retry_at),
-	    earlier(p->hs.step_at, p->hs.go_check_at));
+	const int64_t at = earlier(p->hold.check_at, p->req.retry_at);
 
-	at = earlier(at, earlier(p->hs.path_search_at, path_deadline(p)));
 	return p->tombstone_until > ps->now ? earlier(at, p->tombstone_until)
 					    : at;
 }
@@ -382,8 +379,7 @@ tick_peer(struct peers *ps, struct peer *p)
 		peer_retry(ps, p);
 	if (hold_down_tick(ps, p))
 		released = apply_news(ps, p, PEERS_GOSSIP, p->hold.news);
-	handshake_tick(ps, p);
-	path_tick(ps, p);
+	peer_timer_set(&ps->timers, p, tunnel_tick(ps, p));
 	peer_timer_set(&ps->timers, p, next_deadline(ps, p));
 	peer_expire_tombstone(ps, p);
 	return released;
@@ -401,7 +397,7 @@ peers_tick(struct peers *ps, int64_t now)
 		return;
 	ps->now = ps->ticked_at = now;
 	released = ps->unblock_at <= now;
-	tunnel_events_tick(ps);
+	liveness_tick(ps);
 	paths_tick(ps);
 	while (left-- > 0 && (p = peer_timers_take(&ps->timers, now)) != NULL)
 		released = tick_peer(ps, p) || released;
@@ -414,8 +410,8 @@ int64_t
 peers_deadline(const struct peers *ps)
 {
 	const int64_t next = earlier(peer_timers_first(&ps->timers),
-	    earlier(earlier(ps->unblock_at, ps->watch.at),
-		earlier(ps->paths.poll_at, ps->paths.skip_backoff_at)));
+	    earlier(earlier(ps->unblock_at, ps->poll_at),
+		ps->paths.skip_backoff_at));
 
 	/* With many peers, ticks are rarer and each serves more of them. */
 	if (ps->n > LARGE_MESH_THRESHOLD &&

@@ -215,10 +215,6 @@ int64_t peers_deadline(const struct peers *ps);
 
 /* peer_request.c */
 
-/* Request WireGuard's peer counters, unless that was done a moment ago. */
-void peers_read_counters(struct peers *ps, int64_t now);
-/* Were they read at that time or later? If not, they are requested. */
-bool peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since);
 /* Request m's tunnel again, since wesher-priv may have removed it. */
 void peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m);
 /* Repeat the request for m's tunnel without disturbing it, because m's
@@ -226,7 +222,6 @@ void peers_renew_tunnel(struct peers *ps, int64_t now, const struct member *m);
 void peers_resend(struct peers *ps, int64_t now, const struct member *m);
 /* Answers of wesher-priv. */
 void peers_result(struct peers *ps, int64_t now, const struct priv_result *r);
-void peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s);
 /* No request is queued or unanswered. */
 bool peers_settled(const struct peers *ps);
 /*
@@ -235,6 +230,16 @@ bool peers_settled(const struct peers *ps);
  */
 void peers_mark_requests(struct peers *ps);
 bool peers_marked_answered(const struct peers *ps);
+
+/* liveness.c */
+
+/* Request WireGuard's peer counters, unless that was done a moment ago. */
+void peers_read_counters(struct peers *ps, int64_t now);
+/* Were they read at that time or later? If not, they are requested. */
+bool peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since);
+void peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s);
+/* Has the tunnel sent since then, and got only keepalives back? */
+bool peers_is_unanswered(const struct member *m, int64_t since);
 
 /* peer_info.c */
 
@@ -272,6 +277,7 @@ struct peers_tunnel {
 	uint8_t key[WG_KEY_LEN];
 	struct ipaddr addr;
 	uint64_t rx; /* bytes received, at the last reading */
+	int64_t received_at; /* when a reading last showed new bytes */
 };
 struct peers_tunnel peers_tunnel(const struct member *m);
 /*
@@ -346,10 +352,6 @@ void peers_set_admitted(struct peers *ps, bool is_admitted);
 /* Since when the member has had no tunnel; NEVER if it has one. */
 int64_t peers_down_since(const struct member *m);
 bool peers_has_had_path(const struct member *m);
-/* Compare each tunnel's counters with those at the last call, and request new ones. */
-void peers_sample_traffic(struct peers *ps, int64_t now);
-/* Did the tunnel send between the last two samples, and get only keepalives back? */
-bool peers_is_unanswered(const struct member *m);
 
 /* tunnel_events.c */
 
@@ -366,6 +368,9 @@ void peers_watch_tunnels(struct peers *ps, int64_t now, bool on);
  * replaces all its peers and loses their sessions.
  */
 void peers_members_changed(struct peers *ps, int64_t now);
+
+/* tunnel.c */
+
 /*
  * This host's underlay address has changed, or may have (!move_is_certain).
  * Send into each tunnel, so that the other ends learn the address by

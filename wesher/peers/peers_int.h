@@ -15,6 +15,8 @@
 
 #include "wesher/peers/peers.h"
 
+#define LONG_AGO (INT64_MIN / 2)
+
 struct peer;
 struct saved_owners;
 
@@ -107,13 +109,11 @@ struct hold_down {
 	enum peers_news news : 8;
 	bool announced_leave; /* the member itself announced its leave */
 	bool left; /* the member left; false: it failed */
-	bool has_rx; /* rx is valid */
+	bool has_counters; /* they were read during the hold-down */
 	bool rx_increased; /* bytes were received during the hold-down */
 	int64_t since; /* us: the start of the hold-down */
-	int64_t rx_increased_at; /* us: when received bytes last rose */
 	int64_t check_at; /* the next check; NEVER: none */
 	int64_t counters_due; /* the check needs counters newer than this */
-	uint64_t rx;
 };
 
 /*
@@ -129,9 +129,6 @@ hold_down_check(struct peers *ps, struct peer *p, enum peers_news news);
  * must check p again.
  */
 bool hold_down_tick(struct peers *ps, struct peer *p);
-
-/* The member is alive, and its tunnel is no longer held. */
-void hold_down_resumed(struct peers *ps, struct peer *p, enum peers_news news);
 
 /* peer_request.c */
 
@@ -182,21 +179,54 @@ void peer_send_requests(struct peers *ps);
 /* Have wesher-priv remove the peer and add it in one step. */
 void peer_reset(struct peers *ps, struct peer *p);
 
+/* liveness.c */
+
+/* wesher-priv answers from counters that are up to 20 ms old. */
+#define COUNTERS_AGE_MAX (25 * US_PER_MS)
+
+/* What the counters of a tunnel have shown. Traffic is more than keepalives. */
+struct liveness {
+	int64_t read_at; /* when the latest counters were requested */
+	/* The latest bytes have arrived between these times. */
+	int64_t received_after, received_at;
+	int64_t traffic_at, sent_at; /* traffic was last received, and sent */
+};
+
+/* Start afresh. is_unused means that the kernel's counters are zero. */
+void liveness_reset(const struct peers *ps, struct peer *p, bool is_unused);
+bool liveness_session_is_valid(const struct peers *ps, const struct peer *p);
+/* Read the counters after `wait` at the latest. */
+void liveness_poll_in(struct peers *ps, int64_t wait);
+void liveness_tick(struct peers *ps);
 /* Were the counters requested at `since` or later? If not, request them. */
 bool peer_stats_fresh(struct peers *ps, int64_t since);
 /* When to call peer_stats_fresh() again after it has returned false. */
 int64_t peer_stats_due(const struct peers *ps);
+
+/* tunnel.c */
+
+/* Put the endpoint and the keepalive into a request for p. */
+void tunnel_fill_endpoint(
+    const struct peers *ps, struct peer *p, struct priv_peer_set *m);
+/* The kernel has set the tunnel. fresh means that it has no session, moved that
+ * its announced endpoint has changed. */
+void tunnel_applied(struct peers *ps, struct peer *p, bool fresh, bool moved);
+/* A hold-down begins, or ends with the member alive. */
+void tunnel_hold(struct peers *ps, struct peer *p);
+void tunnel_resume(struct peers *ps, struct peer *p, enum peers_news news);
+void tunnel_counters_read(struct peers *ps, struct peer *p);
+/* Do what is due. Returns the next deadline. */
+int64_t tunnel_tick(struct peers *ps, struct peer *p);
 
 /* handshake.c */
 
 struct handshake {
 	int64_t step_at; /* the next step; NEVER: none is planned */
 	int64_t stats_at; /* equals step_at while a step awaits counters */
-	int64_t sent_at; /* when the last trigger was sent */
+	int64_t sent_at; /* of the last trigger, or answer as passive end */
 	/* path.c takes over at this time if there is no handshake yet. */
 	int64_t path_search_at;
 	int64_t created_at; /* when the kernel got this tunnel */
-	uint64_t rx; /* bytes received before the last trigger */
 	enum peers_news news; /* how the latest news arrived */
 	uint16_t attempts; /* triggers sent for this handshake */
 	/* Send one trigger packet, even if a handshake has completed. */
@@ -205,42 +235,24 @@ struct handshake {
 	bool announced; /* this host has announced itself to the member */
 	bool will_initiate; /* this passive end is about to initiate */
 
-	/*
-	 * The steps after this host or the member has moved: send a trigger,
-	 * read the counters and send a second one, then expect an answer.
-	 */
-	enum {
-		MOVED_NONE,
-		MOVED_SEND,
-		MOVED_READ_COUNTERS,
-		MOVED_AWAIT_REPLY
-	} move_step : 8;
-	/* The address may be unchanged, so wait for a keepalive before a
-	 * reset. */
-	bool awaits_keepalive;
-
-	/* The check of whether Go wesher has dropped the session. */
-	bool go_check_sent; /* the check has sent a trigger */
-	int64_t go_check_at; /* the next check; NEVER: none is planned */
-	int64_t go_check_due; /* the check needs counters newer than this */
-	int64_t go_check_until;
+	/* The check of whether the session still works. */
+	enum { CHECK_ROAM, CHECK_SEND, CHECK_AWAIT } check : 8;
+	int32_t check_timeout;
+	int64_t check_at; /* its next step; NEVER: none is planned */
+	int64_t check_due; /* that step needs counters newer than this */
+	int64_t check_sent_at;
+	int64_t check_until; /* it is repeated until then */
 };
 
 /* Decide which end initiates, after news about the member. */
 void handshake_news(struct peers *ps, struct peer *p, enum peers_news news);
-/*
- * The kernel has set p's tunnel. fresh means that it has no session, moved that
- * its endpoint has changed.
- */
 void
 handshake_applied(struct peers *ps, struct peer *p, bool fresh, bool moved);
 /* The session is about to end: choose the passive end for the next one. */
 void handshake_restart(struct peer *p, enum peers_news news);
 /* The session may be dead: reset the peer if a trigger gets no answer. */
-void handshake_verify(struct peers *ps, struct peer *p);
+void handshake_verify(struct peers *ps, struct peer *p, bool move_is_certain);
 void handshake_cancel(struct peer *p);
-/* wesher-priv has sent all counters: run the steps that waited for them. */
-void handshake_stats_done(struct peers *ps);
 void handshake_tick(struct peers *ps, struct peer *p);
 
 /* path_candidates.c */
@@ -445,15 +457,12 @@ int64_t path_reply_rtt(const struct peers *ps, const struct path_message *m);
 
 /* path_watch.c */
 
-/* What the counters of one tunnel have shown. */
 struct path_watch {
-	bool has_baseline; /* rx and tx are valid */
-	uint64_t rx, tx;
-	int64_t since; /* older readings of the counters are ignored */
-	int64_t received_at; /* when received bytes last rose */
-	unsigned busy_readings; /* readings in a row with received traffic */
+	int64_t since; /* bytes that have arrived earlier are ignored */
+	int64_t up_at; /* when the tunnel was last found to work */
+	/* Since when traffic has come each second; NEVER: it has not. */
+	int64_t busy_since;
 	bool endpoint_was_read; /* good_endpoint is up to date */
-	bool unanswered; /* traffic was sent since received_at */
 	struct ipport reported; /* the endpoint last reported to the member */
 };
 
@@ -465,11 +474,8 @@ void path_watch_new_baseline(struct peers *ps, struct peer *p);
 void path_watch_up(struct peers *ps, struct peer *p);
 /* Record and report a change of the path. */
 void path_set_type(struct peers *ps, struct peer *p, enum peers_path type);
-/* Read the counters in a moment. */
-void path_watch_poll_soon(struct peers *ps);
-void path_watch_tick(struct peers *ps);
-/* wesher-priv has sent all counters. */
-void path_watch_stats_done(struct peers *ps);
+/* Act on new counters, and plan the next reading. */
+void path_watch_counters_read(struct peers *ps, struct peer *p);
 
 /* path.c */
 
@@ -550,7 +556,6 @@ struct paths {
 	struct endpoints own;
 	struct outer outer; /* the public endpoint in this host's metadata */
 	bool was_observed; /* a member has seen this host's WireGuard packets */
-	int64_t poll_at; /* the next reading of the counters; NEVER: none */
 	/* When to cut short the backoff of all paths in PATH_WAITING; NEVER:
 	 * not requested. */
 	int64_t skip_backoff_at;
@@ -711,12 +716,7 @@ struct tunnel_events {
 	int64_t warn_at; /* the earliest time for the next warning */
 	int64_t lost_at; /* when the tunnel last lost its session or peer */
 	bool up; /* the tunnel had a handshake and is not stale */
-	/* Counts polls, starting at 1 when the tunnel sends with an expired
-	 * session; 0 until then. */
-	uint8_t polls;
-	/* See peers_sample_traffic(). The low bits of the counters suffice. */
-	bool is_unanswered;
-	uint32_t sampled_rx, sampled_tx;
+	int64_t stale_at; /* unless a handshake comes first; 0: not expected */
 };
 
 /* The polling of WireGuard's counters while a client subscribes to events. */
@@ -724,8 +724,6 @@ struct tunnel_watch {
 	/* The first poll is the baseline: it reports no tunnel as new. */
 	enum { WATCH_OFF, WATCH_BASELINE, WATCH_ON } state;
 	int64_t since; /* when the polling started */
-	int64_t at; /* the next poll; NEVER: none */
-	uint32_t seq; /* the sequence number of the last poll */
 };
 
 /* Report why p has no tunnel. Warnings in the log are rate-limited. */
@@ -734,10 +732,8 @@ void tunnel_report_refusal(struct peers *ps, struct peer *p);
 void tunnel_report_path(const struct peers *ps, const struct peer *p);
 /* Warn once if p's search for a path has failed for a minute (outage.c). */
 void tunnel_report_outage(struct peers *ps, struct peer *p);
-void tunnel_events_tick(struct peers *ps);
-/* Compare new counters with those in p. Call it before p is updated. */
-void tunnel_events_stat(
-    struct peers *ps, struct peer *p, const struct priv_stat *st);
+/* p's counters were read. */
+void tunnel_events_stat(struct peers *ps, struct peer *p);
 /* wesher-priv has sent all counters. */
 void tunnel_events_stats_done(struct peers *ps);
 
@@ -767,6 +763,7 @@ struct peer {
 	int64_t handshake; /* s since 1970; 0: none */
 	uint64_t rx, tx;
 
+	struct liveness live;
 	struct tunnel_events ev;
 	struct addr_owner owner;
 	struct hold_down hold;
@@ -796,6 +793,7 @@ struct peers {
 	struct peer_list blocked; /* other peers own their address or key */
 	unsigned n, ntombstones, nblocked;
 	struct peer_requests req;
+	int64_t poll_at; /* the next reading of the counters; NEVER: none */
 	struct tunnel_watch watch;
 	struct paths paths;
 	/* Address owners from the last run; NULL: none left. */

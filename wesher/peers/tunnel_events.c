@@ -1,12 +1,9 @@
 /*
  * Events about tunnels, in the gossip process: why a member gets no tunnel and,
  * while events are being followed, which tunnels come up or grow stale.
- * WireGuard reports neither change, so this file polls its counters and
- * compares them.
  *
  * An idle tunnel makes no handshakes, which is no fault. A tunnel is stale if
- * its session has expired, it still sends, and two more polls find no
- * handshake.
+ * its session has expired, it still sends, and no handshake follows.
  */
 #include <stdio.h>
 
@@ -46,18 +43,9 @@ void
 peers_watch_tunnels(struct peers *ps, int64_t now, bool on)
 {
 	ps->watch.state = on ? WATCH_BASELINE : WATCH_OFF;
-	ps->watch.at = on ? now : NEVER;
-	ps->watch.since = now;
-}
-
-void
-tunnel_events_tick(struct peers *ps)
-{
-	if (ps->watch.at <= ps->now) {
-		(void)peer_stats_fresh(ps, ps->now);
-		ps->watch.seq = ps->req.stats_seq;
-		ps->watch.at = ps->now + POLL_INTERVAL;
-	}
+	ps->now = ps->watch.since = now;
+	if (on)
+		liveness_poll_in(ps, 0);
 }
 
 static struct event_news
@@ -113,46 +101,29 @@ report_stale(const struct peer *p, int64_t age)
 	event_sayf(&ev, "the tunnel to %s is stale", p->name);
 }
 
-/*
- * Is this tunnel, whose session has expired, stale? Only this file's polls are
- * counted, since other code reads the counters at irregular intervals.
- */
-static bool
-is_stale(const struct peers *ps, struct peer *p, const struct priv_stat *st)
-{
-	if (p->ev.polls == 0 && st->tx > p->tx)
-		p->ev.polls = 1;
-	if (p->ev.polls == 0 || st->h.seq != ps->watch.seq)
-		return false;
-	return p->ev.polls++ == 2;
-}
-
 void
-tunnel_events_stat(struct peers *ps, struct peer *p, const struct priv_stat *st)
+tunnel_events_stat(struct peers *ps, struct peer *p)
 {
-	bool reports = ps->watch.state == WATCH_ON && p->m != NULL;
-	bool was_up = p->ev.up;
-	int64_t age;
+	const bool reports = ps->watch.state == WATCH_ON && p->m != NULL;
+	const bool was_up = p->ev.up;
 
-	if (p->handshake != 0 && st->handshake == 0)
-		p->ev.lost_at = ps->now;
 	if (ps->watch.state == WATCH_OFF)
 		return;
-	age = ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S -
-	      (int64_t)st->handshake;
-	if (st->handshake == 0 || age <= PEER_SESSION_LIFETIME) {
-		p->ev.polls = 0;
-		p->ev.up = st->handshake != 0;
+	if (p->handshake == 0 || liveness_session_is_valid(ps, p)) {
+		p->ev.stale_at = 0;
+		p->ev.up = p->handshake != 0;
 		if (reports && p->ev.up && !was_up)
 			report_up(p);
-		return;
+	} else if (was_up && p->ev.stale_at == 0) {
+		if (p->live.sent_at == ps->now)
+			p->ev.stale_at = ps->now + POLL_INTERVAL;
+	} else if (was_up && p->ev.stale_at <= ps->now) {
+		p->ev.up = false;
+		if (reports && p->m->state < MEMBER_DEAD)
+			report_stale(
+			    p, ps->cfg.ops->wall(ps->cfg.arg) / US_PER_S -
+				   p->handshake);
 	}
-	if (!p->ev.up || !is_stale(ps, p, st))
-		return;
-	p->ev.up = false;
-	p->ev.polls = 0;
-	if (reports && p->m->state < MEMBER_DEAD)
-		report_stale(p, age);
 }
 
 void
@@ -161,4 +132,6 @@ tunnel_events_stats_done(struct peers *ps)
 	if (ps->watch.state == WATCH_BASELINE &&
 	    ps->req.stats_at >= ps->watch.since)
 		ps->watch.state = WATCH_ON;
+	if (ps->watch.state != WATCH_OFF)
+		liveness_poll_in(ps, POLL_INTERVAL);
 }

@@ -123,7 +123,7 @@ coverage_of(struct routes *routes, const struct accepted_prefix *g)
 			continue;
 		if (rt->is_down ||
 		    (now < r->silent_until &&
-			peers_tunnel(r->member).rx == r->silent_rx))
+			peers_tunnel(r->member).received_at <= r->silent_since))
 			c.down = rt;
 		else if (now < rt->closed_until &&
 			 rt->closed_by == router_fingerprint(routes, r))

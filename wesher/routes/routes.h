@@ -247,7 +247,7 @@ struct router_health {
 	/* The router's daemon has answered a probe through the tunnel. */
 	bool answers_probes;
 	bool is_probed; /* a probe was sent since the counters were read */
-	uint64_t rx; /* the tunnel's received bytes at the last reading */
+	int64_t received_at; /* that of the tunnel, in the last round */
 	unsigned unanswered, answered; /* counts of consecutive probes */
 };
 
@@ -279,9 +279,8 @@ struct router {
 	bool has_new_tunnel;
 	struct router_health health;
 	int64_t may_probe_at; /* limits the forwarding probes to this router */
-	/* It has not answered the doctor, which counts while rx stays the same. */
-	int64_t silent_until;
-	uint64_t silent_rx;
+	/* It has not answered the doctor, which counts until its tunnel receives. */
+	int64_t silent_since, silent_until;
 };
 
 static inline bool

@@ -90,11 +90,11 @@ standby_round(struct routes *routes)
 }
 
 static void
-count_answer(struct router_health *h, uint64_t rx)
+count_answer(struct router_health *h, int64_t received_at)
 {
 	if (!h->is_probed) {
 		h->unanswered = h->answered = 0;
-	} else if (rx > h->rx) {
+	} else if (received_at > h->received_at) {
 		h->unanswered = 0;
 		h->answered++;
 	} else {
@@ -102,7 +102,7 @@ count_answer(struct router_health *h, uint64_t rx)
 		if (h->answers_probes || router_is_unresponsive(h))
 			h->answered = 0;
 	}
-	h->rx = rx;
+	h->received_at = received_at;
 }
 
 void
@@ -120,7 +120,7 @@ standby_counters_read(struct routes *routes)
 		const bool is_last_resort = router_is_firewalled(r) ||
 					    h->has_better_standby;
 
-		count_answer(h, peers_tunnel(r->member).rx);
+		count_answer(h, peers_tunnel(r->member).received_at);
 		needs_standby |= h->has_standby &&
 				 (h->unanswered > 0 || is_last_resort);
 		if (h->has_standby &&
