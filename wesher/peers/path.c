@@ -36,7 +36,7 @@ void
 paths_init(struct paths *all)
 {
 	all->skip_backoff_at = NEVER;
-	all->skipped_backoff_at = INT64_MIN / 2;
+	all->skipped_backoff_at = all->readdressed_at = LONG_AGO;
 	all->own_limit = (struct bucket){
 	    .rate = MESSAGE_RATE, .burst = MESSAGE_BURST};
 	all->reply_limit = all->own_limit;

@@ -57,6 +57,8 @@ peers_set_endpoints(struct peers *ps, int64_t now, const struct endpoints *own,
 	struct peer *p;
 
 	ps->now = now;
+	if (lost)
+		ps->paths.readdressed_at = now;
 	ps->paths.own = *own;
 	ps->paths.was_observed = observed;
 	ps->paths.outer = *outer;

@@ -70,6 +70,8 @@ step_checking(struct peers *ps, struct peer *p)
 		return US_PER_S;
 	}
 	if (p->handshake != 0 && t->steps < CHECK_PINGS) {
+		if (t->steps == CHECK_PINGS - 1)
+			path_watch_stalled(ps, p);
 		path_send_ping(ps, p, 0);
 		return REPLY_TIMEOUT_MARGIN +
 		       (t->steps + 1 < CHECK_PINGS ? rtt / 4 : rtt + rtt / 2);

@@ -6,8 +6,12 @@
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
-#define POLL_INTERVAL_BUSY (1 * US_PER_S)
-#define POLL_INTERVAL_IDLE (5 * US_PER_S)
+/* A stream begins with traffic in several readings in a row, at this interval. */
+#define POLL_INTERVAL_STREAM (150 * US_PER_MS)
+#define STREAM_READINGS_MIN  4
+#define STREAM_PAUSE_MAX     (500 * US_PER_MS)
+#define POLL_INTERVAL_BUSY   (1 * US_PER_S)
+#define POLL_INTERVAL_IDLE   (5 * US_PER_S)
 /* Each reading lists all peers, so a large table is read less often. */
 #define INTERVAL_PER_PEER (5 * US_PER_MS)
 #define PATH_STABLE_AFTER (3 * US_PER_S)
@@ -194,12 +198,66 @@ is_silent(const struct peers *ps, const struct peer *p)
 		       : p->path->type == PEERS_PATH_RELAYED);
 }
 
+static bool
+is_cut_off(const struct peers *ps, const struct peer *p)
+{
+	return p->want.behind_nat && p->path->type == PEERS_PATH_DIRECT &&
+	       p->path->watch.stalled_at > p->live.received_at &&
+	       ps->now - MIN(ps->paths.readdressed_at,
+			     p->path->watch.stalled_at) <
+		   POLL_INTERVAL_BUSY;
+}
+
+/* Any reachable member answers a ping from a new endpoint with a report. */
+void
+path_watch_stalled(struct peers *ps, struct peer *p)
+{
+	struct peer *q;
+
+	p->path->watch.stalled_at = ps->now;
+	if (!ps->cfg.behind_nat || !p->want.behind_nat ||
+	    ps->now - ps->paths.asked_endpoint_at < POLL_INTERVAL_BUSY)
+		return;
+	ps->paths.asked_endpoint_at = ps->now;
+	if (p->path->type == PEERS_PATH_RELAYED)
+		q = peer_by_key(ps, p->path->relay.port.key);
+	else
+		TAILQ_FOREACH (q, &ps->all, all)
+			if (peer_is_reachable(q) && q->path != NULL &&
+			    q->path->type == PEERS_PATH_DIRECT &&
+			    q->endpoint.ip.len == p->endpoint.ip.len)
+				break;
+	if (q != NULL && peer_is_reachable(q) && path_is_active(q->path))
+		path_send_ping(ps, q, 0);
+}
+
 /* Unless pings are known to pass, the only answer may be a keepalive. */
 static void
 check_silence(struct peers *ps, struct peer *p)
 {
 	path_enter(ps, p, PATH_CHECKING);
 	p->path->waits_for_keepalive = !p->path->pings_pass;
+}
+
+/*
+ * Follow a stream closely, so that the tunnel can leave for a relay as soon as
+ * its NAT router has a new address. A pause alone is no reason to leave, and
+ * neither is a member's report alone. Returns true while the stream lasts.
+ */
+static bool
+watch_stream(struct peers *ps, struct peer *p)
+{
+	struct path_watch *w = &p->path->watch;
+	const int64_t pause = ps->now - p->live.traffic_at;
+
+	if (pause < POLL_INTERVAL_STREAM)
+		w->stream_readings += p->live.traffic_at >= ps->req.stats_at;
+	else if (w->stream_readings < STREAM_READINGS_MIN ||
+		 pause > STREAM_PAUSE_MAX)
+		w->stream_readings = 0;
+	else
+		path_watch_stalled(ps, p);
+	return w->stream_readings > 1 && p->path->type != PEERS_PATH_LAN;
 }
 
 /* Returns the time until the tunnel needs the next reading. */
@@ -243,6 +301,10 @@ path_watch_counters_read(struct peers *ps, struct peer *p)
 			wait = watch_working_path(ps, p);
 		else if (t->state == PATH_WAITING)
 			wait = POLL_INTERVAL_IDLE;
+		if (watch_stream(ps, p))
+			wait = POLL_INTERVAL_STREAM;
+		if (is_cut_off(ps, p))
+			path_lost(ps, p);
 	} else if (t->state == PATH_UP && p->has_stat) {
 		liveness_poll_in(ps, COUNTERS_AGE_MAX);
 	}

@@ -462,6 +462,8 @@ struct path_watch {
 	int64_t up_at; /* when the tunnel was last found to work */
 	/* Since when traffic has come each second; NEVER: it has not. */
 	int64_t busy_since;
+	unsigned stream_readings; /* readings in a row with received traffic */
+	int64_t stalled_at; /* when expected packets last failed to come */
 	bool endpoint_was_read; /* good_endpoint is up to date */
 	struct ipport reported; /* the endpoint last reported to the member */
 };
@@ -474,6 +476,8 @@ void path_watch_new_baseline(struct peers *ps, struct peer *p);
 void path_watch_up(struct peers *ps, struct peer *p);
 /* Record and report a change of the path. */
 void path_set_type(struct peers *ps, struct peer *p, enum peers_path type);
+/* Expected packets are late: find out whether this host has a new endpoint. */
+void path_watch_stalled(struct peers *ps, struct peer *p);
 /* Act on new counters, and plan the next reading. */
 void path_watch_counters_read(struct peers *ps, struct peer *p);
 
@@ -556,6 +560,8 @@ struct paths {
 	struct endpoints own;
 	struct outer outer; /* the public endpoint in this host's metadata */
 	bool was_observed; /* a member has seen this host's WireGuard packets */
+	/* When this host last asked for its public endpoint, and last lost one. */
+	int64_t asked_endpoint_at, readdressed_at;
 	/* When to cut short the backoff of all paths in PATH_WAITING; NEVER:
 	 * not requested. */
 	int64_t skip_backoff_at;

@@ -557,6 +557,54 @@ test_silence_leads_to_the_relay(void **state)
 	}
 }
 
+static struct remote *
+streaming_remote(void)
+{
+	struct remote *r = direct_despite_relay();
+
+	r->uploads = r->downloads = true;
+	run(10 * S);
+	return r;
+}
+
+static void
+report_new_address(void)
+{
+	const struct endpoints own = {
+	    1, {{{{4, {203, 0, 113, 250}}, 61000}, true}}};
+
+	peers_set_endpoints(w.peers, w.now, &own, true, &outer);
+}
+
+static void
+test_a_new_public_address_leads_to_the_relay_at_once(void **state)
+{
+	struct remote *r = streaming_remote();
+	const unsigned *asked = &net.remote[0].received[PATH_ECHO];
+	const unsigned before = *asked;
+
+	(void)state;
+	r->open = r->punches = false;
+	run(350 * MS);
+	assert_int_equal(*asked, before + 1);
+	report_new_address();
+	assert_true(works_within(300 * MS, r, PEERS_PATH_RELAYED));
+}
+
+static void
+test_a_pause_or_a_report_alone_leaves_the_path(void **state)
+{
+	struct remote *r = streaming_remote();
+
+	(void)state;
+	r->uploads = r->downloads = false;
+	assert_undisturbed(r, 5 * S);
+	r->uploads = r->downloads = true;
+	run(10 * S);
+	report_new_address();
+	assert_undisturbed(r, 5 * S);
+}
+
 static void
 test_a_member_that_lost_its_session(void **state)
 {
@@ -923,6 +971,8 @@ main(void)
 	    TEST(test_one_way_traffic_is_no_failure),
 	    TEST(test_a_filtered_overlay_is_no_failure),
 	    TEST(test_silence_leads_to_the_relay),
+	    TEST(test_a_new_public_address_leads_to_the_relay_at_once),
+	    TEST(test_a_pause_or_a_report_alone_leaves_the_path),
 	    TEST(test_a_member_that_lost_its_session),
 	    TEST(test_new_metadata_leaves_a_working_tunnel),
 	    TEST(test_follows_a_member_that_roams),
