@@ -60,11 +60,16 @@ path_rtt(const struct peer *p)
 int64_t
 path_timeout(const struct path *t, int64_t rtt, unsigned trips)
 {
+	/* A punch has just measured the round trip. It must end before the other
+	 * end's turn, or their initiations may cross. */
+	const unsigned failures = t->state == PATH_PUNCHING && t->punch.answered
+				      ? 0
+				      : t->failed_searches;
 	/* The last round trip may be that of a much shorter path. */
-	const int64_t trip = t->failed_searches > 0 ? MAX(rtt, RTT_GUESS) : rtt;
+	const int64_t trip = failures > 0 ? MAX(rtt, RTT_GUESS) : rtt;
 	const int64_t once = trip * trips + REPLY_TIMEOUT_MARGIN;
 
-	return earlier(once << MIN(t->failed_searches, t->rtt != 0 ? 2u : 4u),
+	return earlier(once << MIN(failures, t->rtt != 0 ? 2u : 4u),
 	    MAX(once, TIMEOUT_MAX));
 }
 
