@@ -50,7 +50,7 @@
 
 struct conf_relay {
 	uint16_t first, last; /* port range; 0: this host is no relay */
-	uint32_t rate; /* Mbit/s, for all relayed traffic together */
+	uint32_t rate; /* Mbit/s of all relayed traffic; 0: no limit */
 };
 
 /*

@@ -137,7 +137,7 @@ complete -c wesher -n '__wesher_is up agent set' -l allow-static -d 'accept memb
 complete -c wesher -n '__wesher_is up agent set admit' -l admin-key -x -d 'public keys of the administrators'
 complete -c wesher -n '__wesher_is up agent set' -l admission -x -a 'off warn require' -d 'off, warn or require: how to treat hosts that are not admitted (require with --admin-key, else off)'
 complete -c wesher -n '__wesher_is up agent set' -l relay -x -d 'UDP ports at which to relay tunnels that find no direct path, like 51900-51949 (off)'
-complete -c wesher -n '__wesher_is up agent set' -l relay-rate -x -d 'limit of all relayed tunnels, in Mbit/s (100)'
+complete -c wesher -n '__wesher_is up agent set' -l relay-rate -x -d 'limit of all relayed tunnels, in Mbit/s, or 0 for none (100)'
 complete -c wesher -n '__wesher_is up agent set' -l advertise-routes -x -d 'networks to which this host forwards the packets of members'
 complete -c wesher -n '__wesher_is up agent set' -l no-snat -d 'do not masquerade, and let those networks open connections'
 complete -c wesher -n '__wesher_is up agent set' -l accept-routes -x -d 'accept the routes within NAME=CIDR from that member, or within CIDR from any'

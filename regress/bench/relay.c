@@ -68,7 +68,7 @@ static void
 serve(char **arg)
 {
 	const struct relay_config c = {(uint16_t)atoi(arg[0]),
-	    (uint16_t)atoi(arg[1]), UINT32_MAX, UINT32_MAX};
+	    (uint16_t)atoi(arg[1]), 0};
 	struct ipaddr a, b;
 	char why[128];
 	unsigned port;

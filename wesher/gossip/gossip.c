@@ -320,10 +320,7 @@ start_relay(const struct conf_relay *conf)
 	g.relay = -1;
 	if (conf->first == 0)
 		return;
-	c = (struct relay_config){.first = conf->first,
-	    .last = conf->last,
-	    .pair_rate = relay_pair_rate(conf->rate * MBIT),
-	    .total_rate = conf->rate * MBIT};
+	c = (struct relay_config){conf->first, conf->last, conf->rate * MBIT};
 	if ((g.relay = relay_fork(&c, why, sizeof(why))) == -1)
 		fatalx("--relay: %s", why);
 }

@@ -15,10 +15,6 @@
  *
  * An initiation often arrives just before the first message of the other side.
  * WireGuard would repeat it only after 5 s, so the relay holds it for a moment.
- *
- * A pair always gets an equal share of the total rate. Up to its own limit it
- * also gets what other pairs do not use. Busy pairs slow each other down, but
- * no pair is starved.
  */
 #include <sys/param.h>
 
@@ -34,12 +30,6 @@
 /* Messages that were under way from a side's former port arrive in this time. */
 #define REOPEN_GRACE  US_PER_S
 #define HOLD_DURATION US_PER_S
-/*
- * A token bucket holds what its rate allows in this time. TCP stops for a
- * retransmission timeout when a bucket runs empty, which is 200 ms plus a round
- * trip. The tokens of that time must not be lost.
- */
-#define BURST_DURATION (US_PER_S / 2)
 
 #define TUNNEL_MTU_MIN 576
 
@@ -211,42 +201,6 @@ record_handshake(struct relay_side *from, struct relay_side *to,
 		if (receiver_index(msg) == sender_index(to->held))
 			to->held_until = 0;
 	}
-}
-
-/*
- * Refill the bucket and return whether it has tokens. A message may overdraw
- * it, since at a low rate no message would pass otherwise.
- */
-static bool
-refill_bucket(struct relay_bucket *b, uint32_t rate, int64_t now)
-{
-	const int64_t us = now - b->at < 1000 * US_PER_S ? now - b->at
-							 : 1000 * US_PER_S;
-
-	b->tokens += us * rate;
-	if (b->tokens > BURST_DURATION * rate)
-		b->tokens = BURST_DURATION * rate;
-	b->at = now;
-	return b->tokens > 0;
-}
-
-bool
-relay_within_limits(
-    struct relay_limits *l, struct relay_pair *p, size_t len, int64_t now)
-{
-	const int64_t cost = (int64_t)len * US_PER_S;
-	const bool own = refill_bucket(&p->own, l->pair_rate, now);
-	const bool total = refill_bucket(&l->total, l->total_rate, now);
-	const bool share = refill_bucket(
-	    &p->share, l->total_rate / l->pairs, now);
-
-	if (!own || !(share || total))
-		return false;
-	p->own.tokens -= cost;
-	l->total.tokens -= cost;
-	if (share)
-		p->share.tokens -= cost;
-	return true;
 }
 
 /* A side keeps its indexes, since a session outlives a change of address. */

@@ -23,19 +23,8 @@ struct event_base;
 
 struct relay_config {
 	uint16_t first, last; /* the ports, at most RELAY_PORTS_MAX */
-	/* Bytes per second of one pair and of all together. */
-	uint32_t pair_rate, total_rate;
+	uint32_t rate; /* bytes per second of all pairs; 0: no limit */
 };
-
-/*
- * One pair gets 55% of the total rate. That leaves half of the total for the
- * payload of TCP, after the headers of WireGuard, IP and TCP, and the ACKs.
- */
-static inline uint32_t
-relay_pair_rate(uint32_t total_rate)
-{
-	return total_rate / 100 * 55;
-}
 
 /*
  * Start the relay process and wait until it has bound all ports. Call this
@@ -51,7 +40,7 @@ int relay_fork(const struct relay_config *c, char *why, size_t whylen);
  */
 struct relay_counters {
 	uint64_t bytes, packets; /* forwarded */
-	uint64_t dropped; /* packets above a rate limit */
+	uint64_t dropped; /* packets above the rate limit */
 	uint64_t refused; /* packets, for the reasons above */
 	uint32_t npairs;
 	struct {

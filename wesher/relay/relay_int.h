@@ -11,17 +11,20 @@
  */
 int batch_socket(uint16_t port);
 
-/* pair.c */
+/* limit.c */
 
-/*
- * In pair.c, `now` is CLOCK_MONOTONIC in us and rates are in bytes per second.
- *
- * A token bucket. A byte costs US_PER_S tokens; `at` is the time of the last
- * refill.
- */
-struct relay_bucket {
-	int64_t tokens, at;
+struct relay_limit {
+	uint32_t rate; /* bytes per second; 0: no limit */
+	unsigned ports, debtors;
+	int64_t paid_at;
+	int64_t total_debt, debt[RELAY_PORTS_MAX]; /* in millionths of a byte */
 };
+
+/* May the pair at the i-th port send len more bytes? If so, it is charged. */
+bool
+relay_within_limit(struct relay_limit *l, unsigned i, size_t len, int64_t now);
+
+/* pair.c */
 
 #define RELAY_INITIATION_LEN 148
 #define RELAY_ANSWERED_MAX   2
@@ -52,16 +55,6 @@ struct relay_pair {
 	/* Keep an initiation until the other side appears. */
 	bool holds_initiations;
 	int64_t reopened_at, paused_until;
-	/* The pair's own rate limit, and its guaranteed share of the total
-	 * rate. */
-	struct relay_bucket own, share;
-};
-
-/* The rate limits, and the bucket that all pairs share. */
-struct relay_limits {
-	uint32_t pair_rate, total_rate;
-	unsigned pairs;
-	struct relay_bucket total;
 };
 
 void relay_pair_apply(
@@ -83,10 +76,6 @@ bool relay_can_forward(const struct relay_pair *p, int to, int64_t now);
  */
 const uint8_t *
 relay_held_initiation(const struct relay_pair *p, int sender, int64_t now);
-
-/* May the pair send len more bytes? If so, they are charged to the buckets. */
-bool relay_within_limits(
-    struct relay_limits *l, struct relay_pair *p, size_t len, int64_t now);
 
 /* relay_process.c */
 

@@ -55,7 +55,7 @@ struct port {
 static struct {
 	struct relay_config c;
 	struct port ports[RELAY_PORTS_MAX];
-	struct relay_limits limits;
+	struct relay_limit limit;
 	struct relay_counters count;
 	struct gso_buffer out[BATCH_MAX];
 	unsigned nout;
@@ -63,11 +63,12 @@ static struct {
 	int64_t report_at; /* the time of the next report */
 } relay;
 
-/* Charge a message to the limits and count it. Returns whether it may pass. */
+/* Charge a message to the limit and count it. Returns whether it may pass. */
 static bool
 charge_message(struct port *p, size_t len, int64_t now)
 {
-	if (!relay_within_limits(&relay.limits, &p->pair, len, now)) {
+	if (!relay_within_limit(
+		&relay.limit, (unsigned)(p - relay.ports), len, now)) {
 		relay.count.dropped++;
 		return false;
 	}
@@ -192,9 +193,7 @@ on_request(void)
 	    req.port > relay.c.last || req.verb > RELAY_NEW_NO_HOLD)
 		_exit(0);
 	p = &relay.ports[req.port - relay.c.first];
-	relay.limits.pairs -= has_pair(p);
 	relay_pair_apply(&p->pair, &req, clock_now());
-	relay.limits.pairs += has_pair(p);
 	punch(p, &req.side[0], req.punch[0]);
 	punch(p, &req.side[1], req.punch[1]);
 	relay.changed = true;
@@ -291,8 +290,8 @@ relay_main(const struct relay_config *c)
 	int ep;
 
 	relay.c = *c;
-	relay.limits.pair_rate = c->pair_rate;
-	relay.limits.total_rate = c->total_rate;
+	relay.limit.rate = c->rate;
+	relay.limit.ports = c->last - c->first + 1u;
 	ep = open_ports(why);
 	if (why[0] == '\0' && relay_confine() == -1)
 		strlcpy(why, "cannot enter its sandbox", sizeof(why));

@@ -1,7 +1,4 @@
-/*
- * Who may send through a port of the relay, and how much: with a clock of the
- * test's own.
- */
+/* Who may send through a port of the relay, in virtual time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -393,103 +390,6 @@ test_unanswered_initiations(void **state)
 	assert_int_equal(says(&ip[1], 22, RESPONSE, 201, 101), 1);
 }
 
-/* ---- limits */
-
-#define PAIRS 10
-#define LEN   1452
-
-/* Each pair offers so many bytes a second, for 20 s. What passed is in got. */
-static uint64_t
-offer(struct relay_limits *l, const uint32_t rate[PAIRS], uint64_t got[PAIRS])
-{
-	struct relay_pair pairs[PAIRS] = {0};
-	uint64_t sent[PAIRS] = {0}, sum = 0;
-	int64_t us;
-	unsigned i;
-
-	l->pairs = PAIRS;
-	memset(got, 0, PAIRS * sizeof(got[0]));
-	/* Always in the same order, as a busy relay may find them. */
-	for (us = 0; us < 20 * US_PER_S; us += 100)
-		for (i = 0; i < PAIRS; i++)
-			while (sent[i] * US_PER_S < (uint64_t)us * rate[i]) {
-				sent[i] += LEN;
-				if (relay_within_limits(
-					l, &pairs[i], LEN, now + us))
-					got[i] += LEN;
-			}
-	for (i = 0; i < PAIRS; i++)
-		sum += got[i];
-	now += us;
-	return sum;
-}
-
-/* Of so many bytes a second in 20 s, with the burst at the start. */
-static void
-assert_rate(uint64_t bytes, double rate)
-{
-	assert_in_range(
-	    bytes, (uint64_t)(rate * 19.9), (uint64_t)(rate * 20.6));
-}
-
-static void
-test_limits(void **state)
-{
-	struct relay_limits l = {.pair_rate = 300000, .total_rate = 1000000};
-	uint32_t rate[PAIRS] = {9000000, 20000};
-	uint64_t got[PAIRS];
-	unsigned i;
-
-	(void)state;
-	/* One busy pair has its own rate, and the other is not disturbed. */
-	(void)offer(&l, rate, got);
-	assert_rate(got[0], 300000);
-	assert_rate(got[1], 20000);
-	/* Many share the total, and the modest one still gets all it wants. */
-	for (i = 0; i < PAIRS - 1; i++)
-		rate[i] = 9000000;
-	rate[PAIRS - 1] = 50000;
-	assert_rate(offer(&l, rate, got), 1000000);
-	for (i = 0; i < PAIRS - 1; i++)
-		assert_in_range(got[i], 100000 * 19, 300000 * 21);
-	assert_rate(got[PAIRS - 1], 50000);
-	/* A rate that is less than a packet a second still lets some pass. */
-	l = (struct relay_limits){.pair_rate = 500, .total_rate = 1000000};
-	(void)offer(&l, rate, got);
-	assert_in_range(got[0], 500 * 18, 500 * 22 + LEN);
-}
-
-/*
- * The Mbit/s of payload that a minute of TCP gets at the default rate. The
- * sender is faster than the limit, and each loss stops it for `timeout`.
- */
-static unsigned
-tcp_payload(int64_t timeout)
-{
-	enum { PAYLOAD = 1368, ACK_LEN = 96, TOTAL = 100 * 1000000 / 8 };
-	struct relay_limits l = {.pair_rate = relay_pair_rate(TOTAL),
-	    .total_rate = TOTAL,
-	    .pairs = 1};
-	const int64_t end = now + 60 * US_PER_S;
-	uint64_t segments = 0;
-
-	for (; now < end; now += 50)
-		if (!relay_within_limits(&l, &p, LEN, now) ||
-		    (++segments % 2 == 0 &&
-			!relay_within_limits(&l, &p, ACK_LEN, now)))
-			now += timeout;
-	return (unsigned)(segments * PAYLOAD * 8 / 60 / 1000000);
-}
-
-/* Linux's timeout is 200 ms plus the round trip. */
-static void
-test_tcp_gets_half(void **state)
-{
-	(void)state;
-	assert_in_range(tcp_payload(200 * US_PER_MS), 49, 51);
-	assert_in_range(tcp_payload(400 * US_PER_MS), 49, 51);
-}
-
 /* ---- whatever comes */
 
 static void
@@ -545,8 +445,6 @@ main(void)
 	    cmocka_unit_test_setup(test_held_initiation, begin),
 	    cmocka_unit_test_setup(test_no_hold, begin),
 	    cmocka_unit_test_setup(test_unanswered_initiations, begin),
-	    cmocka_unit_test_setup(test_limits, begin),
-	    cmocka_unit_test_setup(test_tcp_gets_half, begin),
 	    cmocka_unit_test_setup(test_any_messages, begin),
 	};
 

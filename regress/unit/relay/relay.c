@@ -84,7 +84,7 @@ port_of(int fd)
 
 /* On any free port. */
 static void
-start(uint32_t pair_rate)
+start(uint32_t rate)
 {
 	char why[128];
 	unsigned i;
@@ -92,8 +92,7 @@ start(uint32_t pair_rate)
 
 	for (i = 0, sock = -1; sock == -1 && i < 20; i++) {
 		fd = host("::", 0);
-		conf = (struct relay_config){
-		    port_of(fd), port_of(fd), pair_rate, UINT32_MAX};
+		conf = (struct relay_config){port_of(fd), port_of(fd), rate};
 		close(fd);
 		sock = relay_fork(&conf, why, sizeof(why));
 	}
@@ -188,7 +187,7 @@ test_forwards(void **state)
 	int a, b;
 
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	for (i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
 		a = host(hosts[i][0], 0);
 		b = host(hosts[i][1], 0);
@@ -217,7 +216,7 @@ test_opens_its_firewall_for_ipv6(void **state)
 	char byte;
 
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	request(&(struct relay_request){.port = conf.first,
 	    .side = {addr("127.0.0.1"), addr("::1")},
 	    .punch = {port_of(a), port_of(b)}});
@@ -237,7 +236,7 @@ test_pause_and_reopen(void **state)
 	int restarted = host("127.0.0.2", 0);
 
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	pair("127.0.0.1", "::1");
 	say(b, DATA, 0, 1, 1);
 	say(a, DATA, 0, 2, 2);
@@ -271,7 +270,7 @@ test_keeps_its_address(void **state)
 	struct pollfd p = {a, POLLIN, 0};
 
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	pair("127.0.0.1", "127.0.0.2");
 	to.port = conf.first;
 	len = ipport_to_sockaddr(&to, &ss);
@@ -316,7 +315,7 @@ test_hostile(void **state)
 	unsigned i;
 
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	pair("127.0.0.1", "127.0.0.2");
 	say(b, INITIATION, 2, 0, 1);
 	say(a, INITIATION, 1, 0, 2);
@@ -396,7 +395,7 @@ test_ports(void **state)
 {
 	int fd = host("::", 0);
 	const uint16_t port = port_of(fd);
-	struct relay_config c = {port, port, 1, 1};
+	struct relay_config c = {port, port, 1};
 	char why[128], want[128];
 
 	(void)state;
@@ -407,7 +406,7 @@ test_ports(void **state)
 	c.last = (uint16_t)(c.first - 1);
 	assert_int_equal(relay_fork(&c, why, sizeof(why)), -1);
 	assert_string_equal(why, "expected 1 to 1000 ports");
-	c = (struct relay_config){20000, 21000, 1, 1};
+	c = (struct relay_config){20000, 21000, 1};
 	assert_int_equal(relay_fork(&c, why, sizeof(why)), -1);
 	assert_string_equal(why, "expected 1 to 1000 ports");
 	close(fd);
@@ -418,7 +417,7 @@ static void
 test_end(void **state)
 {
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	conf.first++;
 	pair("127.0.0.1", "127.0.0.2");
 	while (ends == 0)
@@ -443,7 +442,7 @@ test_anything(void **state)
 	ssize_t n;
 
 	(void)state;
-	start(UINT32_MAX);
+	start(0);
 	for (k = 0; k < 4; k++)
 		fd[k] = host(ips[k], 0);
 	for (i = 0; i < 50000; i++) {
@@ -529,7 +528,7 @@ test_small_mtu(void **state)
 	    0);
 	a = host("127.0.0.1", 0);
 	b = host("127.0.0.2", 0);
-	start(UINT32_MAX);
+	start(0);
 	pair("127.0.0.1", "127.0.0.2");
 	say(b, INITIATION, 2, 0, 1);
 	train(a, b);
