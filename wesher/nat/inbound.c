@@ -154,6 +154,9 @@ inbound_is_open(struct nat *nat, int64_t now, unsigned len)
 
 	if (!f->was_reached || f->lacks_udp)
 		return false;
+	/* Only a tester has come in, which has turned out to be a neighbour. */
+	if (f->grace_until == 0 && is_at_same_site(nat, &f->reached_by))
+		return false;
 	if (now < f->grace_until ||
 	    (f->missed_by.len == 0 && is_outside(nat, &f->reached_by)))
 		return true;
