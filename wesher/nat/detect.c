@@ -171,12 +171,14 @@ schedule_test(struct nat *nat, int64_t at)
 static void
 schedule_retest(struct nat *nat, int64_t now)
 {
+	/* A test costs a kilobyte, and a host behind NAT works without it. */
+	const int growth = nat->self->behind_nat ? 4 : 2;
 	struct nat_detect *r = &nat->detect;
 
 	r->retest_interval =
 	    r->retest_interval == 0
 		? RETEST_INTERVAL_MIN
-		: earlier(r->retest_interval * 2, RETEST_INTERVAL_MAX);
+		: earlier(r->retest_interval * growth, RETEST_INTERVAL_MAX);
 	schedule_test(nat, now + r->retest_interval);
 }
 

@@ -326,7 +326,7 @@ test_a_nat_host_becomes_reachable(void **state)
 	(void)state;
 	go_behind_nat();
 	last = next_question();
-	for (i = 0; i < 4; i++, last = pause) {
+	for (i = 0; i < 3; i++, last = pause) {
 		miss("198.51.100.1");
 		pause = next_question();
 		assert_true(pause > last);
