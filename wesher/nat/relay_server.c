@@ -24,6 +24,7 @@ struct relayed_pair {
 	struct ipport at[2];
 	uint32_t end[2]; /* the name hashes of both ends */
 	int64_t until;
+	uint32_t renewed_by; /* the end whose renewal came last, or 0 */
 	bool paused; /* the port may be reassigned if no other port is free */
 };
 
@@ -207,16 +208,16 @@ send_to_end(struct nat *nat, const struct pair_ends *e, unsigned to,
 	peers_send_path(nat->self->peers, nat->self->now, e->m[to], at, m);
 }
 
-/* Tell the other end the port, so that it punches a hole towards it. */
+/* Tell an end the port, so that it punches a hole towards it. */
 static void
-send_relay_notice(
-    struct nat *nat, const struct pair_ends *e, uint16_t port, uint8_t flags)
+send_relay_notice(struct nat *nat, const struct pair_ends *e, unsigned to,
+    uint16_t port, uint8_t flags)
 {
 	struct path_message m = {
 	    .kind = PATH_RELAY_NOTICE, .flags = flags, .number = port};
 
-	if (port != 0 && (e->meta[1].caps & META_PATHS))
-		send_to_end(nat, e, 1, NULL, &m);
+	if (port != 0 && (e->meta[to].caps & META_PATHS))
+		send_to_end(nat, e, to, NULL, &m);
 }
 
 void
@@ -228,7 +229,7 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	struct ipaddr source = from->ip;
 	struct ipport observed;
 	struct relayed_pair *p;
-	bool authentic;
+	bool authentic, both_renew;
 	struct pair_ends e;
 
 	if (nat->relaying.n == 0 ||
@@ -257,9 +258,16 @@ relay_server_recv(struct nat *nat, const struct ipport *from,
 	 * member will repeat its request. */
 	if (source.len == 0 && !read_endpoint(nat, by, &observed))
 		return;
+	/* If the other end knows the port, the notice goes back instead: packets without
+	 * an answer would make their senders check the tunnels. */
+	both_renew = renews && (p = find_pair(&nat->relaying, &e)) != NULL &&
+		     p->renewed_by == e.m[1]->name_hash;
 	reply.kind = PATH_RELAY_REPLY;
 	reply.number = allocate_port(nat, &e, &source, authentic && !renews);
-	send_relay_notice(nat, &e, reply.number, m->flags & PATH_F_RENEW);
+	send_relay_notice(
+	    nat, &e, both_renew ? 0 : 1, reply.number, m->flags & PATH_F_RENEW);
+	if (renews && (p = find_pair(&nat->relaying, &e)) != NULL)
+		p->renewed_by = by->name_hash;
 	if (!renews)
 		send_to_end(nat, &e, 0, from, &reply);
 }
@@ -276,7 +284,7 @@ relay_server_recv_old(struct nat *nat, const struct member *by,
 		return;
 	reply.is_reply = true;
 	reply.port = allocate_port(nat, &e, &(struct ipaddr){.len = 0}, false);
-	send_relay_notice(nat, &e, reply.port, 0);
+	send_relay_notice(nat, &e, 1, reply.port, 0);
 	self_send(nat->self, &by->at, b, relay_message_put(&reply, b));
 }
 

@@ -129,7 +129,7 @@ asks(uint8_t by, uint8_t about)
 	return asks_from(tunnel_of(by), by, about);
 }
 
-/* A renewal gets no answer. Unless it is refused, the other end gets a notice. */
+/* A renewal gets no answer. Unless it is refused, one end gets a notice. */
 static void
 renews(uint8_t by, uint8_t about)
 {
