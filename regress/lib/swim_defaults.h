@@ -14,6 +14,7 @@
 	.same_key = default_same_key, .is_local = default_is_local, \
 	.sign = default_sign, .may_list_members = default_allowed,  \
 	.has_tunnel = default_has_tunnel,                           \
+	.tunnel_received = default_tunnel_received,                 \
 	.put_observation = default_put_observation,                 \
 	.got_observation = default_got_observation, .digest = default_digest
 
@@ -80,6 +81,13 @@ default_has_tunnel(void *arg, const struct member *m)
 {
 	(void)arg, (void)m;
 	return true;
+}
+
+static inline bool
+default_tunnel_received(const struct member *m, int64_t since)
+{
+	(void)m, (void)since;
+	return false;
 }
 
 static inline size_t

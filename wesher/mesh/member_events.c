@@ -339,6 +339,7 @@ const struct swim_ops member_events_ops = {
     .may_list_members = may_list_members,
     .digest = on_digest,
     .has_tunnel = has_tunnel,
+    .tunnel_received = peers_path_received,
     .put_observation = put_observed,
     .got_observation = on_observed,
     .random = self_random,

@@ -248,6 +248,27 @@ record_observation(
 	return true;
 }
 
+/* Acks are rare in an idle mesh, but a member reports each change. So its report holds
+ * while its tunnel works in that family. */
+static void
+renew_observation(const struct self *self, struct observation *o)
+{
+	const struct member_table *t = swim_members(self->swim);
+	struct peer_view v;
+	unsigned i;
+
+	for (i = 0; i < t->n; i++) {
+		if (t->list[i]->name_hash != o->reporter ||
+		    !peers_path_received(
+			t->list[i], self->now - SWIM_REKEY_SILENCE_MAX))
+			continue;
+		peers_view(self->peers, t->list[i], &v);
+		if (v.path == PEERS_PATH_DIRECT &&
+		    v.endpoint.ip.len == o->at.ip.len)
+			o->addr_reported_at = o->port_reported_at = self->now;
+	}
+}
+
 void
 mapping_recv_observed(
     struct nat *nat, const struct member *by, const struct ipport *at)
@@ -256,9 +277,12 @@ mapping_recv_observed(
 	struct mapping *s = &nat->mapping;
 	struct ipport best;
 	bool changed;
+	unsigned i;
 
 	if (!check_endpoint(at) || (self->behind_nat && by->tunnel_only))
 		return;
+	for (i = 0; i < s->nseen && self->tunnel_only; i++)
+		renew_observation(self, &s->seen[i]);
 	changed = record_observation(s, self->now, by->name_hash, at);
 	best = best_observation(nat);
 	if (changed ||

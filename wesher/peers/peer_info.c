@@ -30,6 +30,15 @@ peers_session_is_valid(const struct peers *ps, const struct member *m)
 	return p != NULL && p->applied && liveness_session_is_valid(ps, p);
 }
 
+bool
+peers_path_received(const struct member *m, int64_t since)
+{
+	const struct peer *p = m->udata;
+
+	return p != NULL && p->path != NULL && p->path->state == PATH_UP &&
+	       p->live.received_at >= since;
+}
+
 const struct ipaddr *
 peers_self_addr(const struct peers *ps)
 {

@@ -245,6 +245,8 @@ bool peers_is_unanswered(const struct member *m, int64_t since);
 
 /* Does the member's tunnel work, as far as this host knows? */
 bool peers_connected(const struct member *m);
+/* Is the member's path up, and has its tunnel received anything since then? */
+bool peers_path_received(const struct member *m, int64_t since);
 /* Is the last handshake young enough for its session to be valid? */
 bool peers_session_is_valid(const struct peers *ps, const struct member *m);
 const struct ipaddr *peers_self_addr(const struct peers *ps);

@@ -10,6 +10,10 @@
 #define SUSPICION_SENDERS_MEAN 8
 /* RFC 4787 has a NAT router keep an idle mapping for this long. */
 #define MAPPING_LIFETIME (120 * US_PER_S)
+/* Keepalives come every 15 s, and the counters are read every 5 s. */
+#define KEEPALIVE_SILENCE_MAX (22 * US_PER_S)
+/* For each publicly reachable member: the more there are, the less each matters. */
+#define PUBLIC_SILENCE_MAX (40 * US_PER_S)
 
 /* The magic "wX", and 32 capability bits. The lowest means NAT support. */
 static const uint8_t nat_mark[NAT_MARK_LEN] = {'w', 'X', 0, 0, 0, 1};
@@ -40,6 +44,23 @@ bool
 behind_nat_is_reachable(const struct swim *s, const struct member *m)
 {
 	return !m->tunnel_only || s->ops->has_tunnel(s->arg, m);
+}
+
+/*
+ * Only a publicly reachable host can count on keepalives. It sends none itself, and of
+ * two hosts behind NAT one may send them all, so peers/ checks those tunnels.
+ */
+bool
+behind_nat_host_is_up(const struct swim *s, const struct member *m)
+{
+	int64_t silence = s->self->tunnel_only ? SWIM_REKEY_SILENCE_MAX
+					       : KEEPALIVE_SILENCE_MAX;
+
+	if (!m->tunnel_only)
+		silence = earlier(
+		    silence, (s->t.n - s->ntunnel_only) * PUBLIC_SILENCE_MAX);
+	return (s->self->tunnel_only || m->tunnel_only) &&
+	       s->ops->tunnel_received(m, s->now - silence);
 }
 
 /*

@@ -9,6 +9,10 @@
 #include "wesher/swim/swim_int.h"
 
 #define SWIM_OBSERVATION_MAX 32
+/* While its host is known to be up, a daemon is probed in one of so many rounds. */
+#define IDLE_ROUNDS 12
+/* A member that has just joined or refuted is probed in every round. */
+#define IDLE_AFTER (45 * SEC)
 
 /* The score is bounded, so that a probe always ends. */
 void
@@ -67,6 +71,7 @@ begin_round(struct swim *s)
 	for (i = t->n; i > 1; i--)
 		member_swap(t, i - 1, swim_random(s, i));
 	s->probe.index = 0;
+	s->probe.round++;
 }
 
 static struct member *
@@ -131,16 +136,26 @@ probe_send_suspect(
 	s->ops->send(s->arg, &m->at, out, len);
 }
 
-static void
-probe_start(struct swim *s)
+/*
+ * Hosts behind NAT often pay for their traffic. But probes also carry news, confirm
+ * suspicions, restore this host's health and measure new paths.
+ */
+static bool
+may_skip(const struct swim *s, const struct member *m)
+{
+	return s->queue.n == 0 && s->suspects.n == 0 && s->aware.score == 0 &&
+	       m->rtt != 0 && s->now - m->since >= IDLE_AFTER &&
+	       (s->probe.round + m->name_hash) % IDLE_ROUNDS != 0 &&
+	       behind_nat_host_is_up(s, m);
+}
+
+void
+probe_start(struct swim *s, struct member *m)
 {
 	struct probe *p = &s->probe;
-	struct member *m = probe_pick(s);
 	uint8_t msg[MESSAGE_MAX];
 	size_t len;
 
-	if (m == NULL)
-		return;
 	p->m = m;
 	p->seqno = s->ops->random(s->arg);
 	p->incarnation = m->incarnation;
@@ -288,6 +303,7 @@ void
 probe_run(struct swim *s)
 {
 	struct probe *p = &s->probe;
+	struct member *m;
 
 	if (p->m != NULL && !p->indirect && s->now >= p->indirect_at &&
 	    s->now < p->end)
@@ -299,7 +315,8 @@ probe_run(struct swim *s)
 	p->next_at += s->prof->probe_interval;
 	if (p->next_at <= s->now)
 		p->next_at = s->now + s->prof->probe_interval;
-	probe_start(s);
+	if ((m = probe_pick(s)) != NULL && !may_skip(s, m))
+		probe_start(s, m);
 	if (s->t.n < 2)
 		p->next_at = NEVER;
 }

@@ -169,11 +169,16 @@ void
 digest_run(struct swim *s)
 {
 	struct digest *d = &s->pushpull.digest;
-	const struct member *m;
+	struct member *m;
 
 	if (s->now < d->until)
 		return;
 	d->until = NEVER;
-	if ((m = member_find_addr(&s->t, &d->to)) != NULL && !m->is_self)
-		pushpull_start(s, m, false);
+	if ((m = member_find_addr(&s->t, &d->to)) == NULL || m->is_self)
+		return;
+	pushpull_start(s, m, false);
+	/* The daemon may have died and left its tunnel, and is rarely probed then. */
+	if (s->probe.m == NULL && m->state == MEMBER_ALIVE &&
+	    behind_nat_host_is_up(s, m))
+		probe_start(s, m);
 }

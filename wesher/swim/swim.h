@@ -284,6 +284,9 @@ struct swim_announcement {
 	const struct member *listed_by;
 };
 
+/* A tunnel with keepalives has a handshake within this time. */
+#define SWIM_REKEY_SILENCE_MAX 150000000 /* us */
+
 /* All callbacks are required, as are those of struct swim_config. */
 struct swim_ops {
 	/* Encrypt and send one packet of at most MSG_PLAIN_MAX bytes. */
@@ -333,6 +336,8 @@ struct swim_ops {
 	void (*seen)(void *arg, const struct swim_seen *e);
 	/* Is there a tunnel to this tunnel-only member? */
 	bool (*has_tunnel)(void *arg, const struct member *m);
+	/* Is the path to m up, and has its tunnel received anything since then? */
+	bool (*tunnel_received)(const struct member *m, int64_t since);
 	/*
 	 * Write the payload of an ack to a tunnel-only member: the endpoint at
 	 * which this host sees it. Returns the length, at most

@@ -283,6 +283,8 @@ void member_update_traits(struct swim *s, struct member *m);
 /* May messages about m be sent to the member at `to`? */
 bool behind_nat_may_tell(
     const struct swim *s, const struct ipport *to, const struct member *m);
+/* Does a tunnel through NAT show that m's host is running? */
+bool behind_nat_host_is_up(const struct swim *s, const struct member *m);
 /* Can this host send to m? */
 bool behind_nat_is_reachable(const struct swim *s, const struct member *m);
 /*
@@ -742,10 +744,13 @@ struct probe {
 	bool rerouted; /* the path has changed: measure no round trip */
 	bool has_public_helper; /* one of the helpers is publicly reachable */
 	unsigned asked, nacks; /* nacks expected and received */
+	unsigned round;
 	unsigned index; /* of the next target, in the table's order */
 	int64_t next_at;
 };
 
+/* Probe m. No other probe may be under way. */
+void probe_start(struct swim *s, struct member *m);
 void probe_run(struct swim *s);
 int64_t probe_deadline(const struct swim *s);
 /* Complete the current probe if seqno matches. */

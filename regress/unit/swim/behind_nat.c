@@ -28,6 +28,15 @@ has_tunnel(void *arg, const struct member *m)
 	return !apart;
 }
 
+static int64_t silence; /* how long each tunnel has received nothing */
+
+static bool
+tunnel_received(const struct member *m, int64_t since)
+{
+	(void)m;
+	return r->now - since >= silence;
+}
+
 static bool
 same_key(void *arg, const struct member *m, const struct slice *meta)
 {
@@ -45,6 +54,8 @@ setup_at(const char *addr, const char *meta)
 	behind_nat_ops = rig_ops;
 	behind_nat_ops.traits = traits;
 	behind_nat_ops.has_tunnel = has_tunnel;
+	behind_nat_ops.tunnel_received = tunnel_received;
+	silence = NEVER;
 	apart = false;
 	r = rig_start(&swim_wan, &behind_nat_ops, addr, meta, 16384);
 	return 0;
@@ -345,6 +356,78 @@ test_probes_through_public_members(void **state)
 		open += sent_to(MSG_INDIRECT_PING, mixed[i].addr);
 	assert_true(open >= 3);
 	assert_int_equal(rig_count(r, MSG_INDIRECT_PING), open);
+}
+
+static unsigned
+probes_in_a_minute(void)
+{
+	const uint64_t before = r->s->count.pings;
+	unsigned i;
+
+	for (i = 0; i < 60; i++) {
+		rig_run(r, SEC);
+		rig_answer_probes(r);
+	}
+	return (unsigned)(r->s->count.pings - before);
+}
+
+static void
+settle_with(const char *name, const char *addr, const char *meta)
+{
+	silence = 0;
+	announces(name, addr, 1, meta);
+	assert_in_range(probes_in_a_minute(), 9, 12);
+}
+
+static void
+test_keepalives_replace_most_probes(void **state)
+{
+	(void)state;
+	settle_with("inner1", "100.64.0.2", "XI");
+	silence = 20 * SEC;
+	assert_int_equal(probes_in_a_minute(), 1);
+	silence = 25 * SEC;
+	assert_int_equal(probes_in_a_minute(), 12);
+}
+
+static void
+test_public_members_skip_no_probes_of_each_other(void **state)
+{
+	(void)state;
+	settle_with("sees1", "10.1.0.1", "XS");
+	assert_int_equal(probes_in_a_minute(), 12);
+}
+
+static void
+test_the_only_public_member_is_probed_when_silent(void **state)
+{
+	(void)state;
+	settle_with("sees1", "10.1.0.1", "XS");
+	silence = 35 * SEC;
+	assert_int_equal(probes_in_a_minute(), 1);
+	silence = 45 * SEC;
+	assert_int_equal(probes_in_a_minute(), 12);
+}
+
+static void
+test_a_new_path_is_probed_in_the_next_round(void **state)
+{
+	(void)state;
+	settle_with("inner1", "100.64.0.2", "XI");
+	(void)rig_next_ping(r, NULL);
+	rig_answer_probes(r);
+	swim_path_found(r->s, rig_member(r, "inner1"));
+	rig_run(r, 6 * SEC);
+	assert_int_equal(rig_count(r, MSG_PING), 1);
+}
+
+static void
+test_a_dead_daemon_fails_despite_keepalives(void **state)
+{
+	(void)state;
+	settle_with("inner1", "100.64.0.2", "XI");
+	rig_run(r, 96 * SEC);
+	assert_int_equal(rig_evs(r, SWIM_EV_FAILED), 1);
 }
 
 /* Nothing answers by UDP, not even with a nack. */
@@ -684,6 +767,11 @@ main(void)
 	    OPEN(test_a_member_says_itself_where_it_has_moved),
 	    OPEN(test_others_say_where_a_member_has_moved),
 	    OPEN(test_probes_through_a_tunnel_only_member),
+	    OPEN(test_keepalives_replace_most_probes),
+	    OPEN(test_public_members_skip_no_probes_of_each_other),
+	    INSIDE(test_the_only_public_member_is_probed_when_silent),
+	    OPEN(test_a_new_path_is_probed_in_the_next_round),
+	    OPEN(test_a_dead_daemon_fails_despite_keepalives),
 	    OPEN(test_probes_in_a_large_mesh),
 	    OPEN(test_sends_nothing_without_a_tunnel),
 	    INSIDE(test_a_tunnel_only_host_refutes_where_it_is_seen),
