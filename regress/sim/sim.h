@@ -76,6 +76,16 @@ struct cluster_config {
 	void *arg; /* for the hooks: cluster_arg() */
 };
 
+enum traffic_kind {
+	TRAFFIC_PROBE,
+	TRAFFIC_DIGEST,
+	TRAFFIC_PATH,
+	TRAFFIC_KEEPALIVE,
+	TRAFFIC_HANDSHAKE,
+	TRAFFIC_OTHER,
+	TRAFFIC_KINDS
+};
+
 struct node {
 	struct cluster *c;
 	unsigned i;
@@ -100,6 +110,8 @@ struct node {
 	/* sent; bytes of IP packets */
 	uint64_t packets, bytes, streams, stream_bytes;
 	uint64_t sent; /* with routers: all packets, WireGuard's too */
+	/* With routers: the bytes of the IPv4 packets that it sent and received. */
+	uint64_t traffic[TRAFFIC_KINDS];
 };
 
 /* Start n members that know nobody, or everybody (cfg->warm). */

@@ -1,6 +1,9 @@
-/* One line for each packet of a cluster with routers, when it arrives or is lost. */
+/* Count and print each packet of a cluster with routers, when it arrives or is lost. */
 #include "regress/sim/underlay.h"
 #include "wesher/proto/proto.h"
+
+#define UDP_HEADERS 28 /* IPv4 and UDP */
+#define SYN_BYTES   60
 
 static const char *
 gossip_name(const struct parcel *p)
@@ -10,8 +13,8 @@ gossip_name(const struct parcel *p)
 	    "compressed", "encrypted", "nack"};
 	const uint8_t type = p->small[0];
 
-	if (type == MSG_USER && p->len > 1)
-		return sim_fmt("message '%c'", p->small[1]);
+	if (type == MSG_USER && p->len > 2)
+		return sim_fmt("message '%c'", p->small[2]);
 	return type < sizeof(names) / sizeof(names[0]) ? names[type] : "gossip";
 }
 
@@ -34,6 +37,42 @@ wireguard_name(const struct cluster *c, const struct parcel *p)
 	    "WireGuard %u>%u #%u %s", h->sender, h->peer, h->id, what);
 }
 
+static enum traffic_kind
+traffic_kind(const struct parcel *p)
+{
+	if (p->kind == P_WIREGUARD && p->head.type != WG_DATA)
+		return TRAFFIC_HANDSHAKE;
+	if (p->kind == P_WIREGUARD && p->head.inner != INNER_GOSSIP)
+		return p->head.inner == INNER_NONE ? TRAFFIC_KEEPALIVE
+						   : TRAFFIC_OTHER;
+	if (p->kind == P_SYN)
+		return TRAFFIC_OTHER;
+	if (p->small[0] <= MSG_ACK)
+		return TRAFFIC_PROBE;
+	if (p->small[0] == MSG_USER && p->small[2] == USER_DIGEST)
+		return TRAFFIC_DIGEST;
+	if (p->small[0] == MSG_USER && p->small[2] == USER_PATH)
+		return TRAFFIC_PATH;
+	return TRAFFIC_OTHER;
+}
+
+/* A packet of the TCP fallback counts as the datagram that it carries. */
+static unsigned
+ip_length(const struct parcel *p)
+{
+	unsigned len = p->len;
+
+	if (p->kind == P_SYN)
+		return SYN_BYTES;
+	if (p->kind == P_PACKET || (len > 0 && p->head.inner == INNER_GOSSIP))
+		len += UDP_HEADERS + CIPHER_OVERHEAD;
+	if (p->kind == P_PACKET)
+		return len;
+	/* WireGuard pads its payload to a multiple of 16 bytes. */
+	return UDP_HEADERS + tunnel_overhead[p->head.type] +
+	       (len + 15) / 16 * 16;
+}
+
 void
 trace_packet(
     const struct cluster *c, const struct parcel *p, int to, int router)
@@ -41,6 +80,9 @@ trace_packet(
 	char src[IPPORT_STRLEN], dst[IPPORT_STRLEN];
 	const char *what = "SYN", *end = "lost";
 
+	c->node[p->from].traffic[traffic_kind(p)] += ip_length(p);
+	if (to != NOBODY)
+		c->node[to].traffic[traffic_kind(p)] += ip_length(p);
 	if (c->trace == NULL)
 		return;
 	if (p->kind != P_SYN)

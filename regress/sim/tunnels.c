@@ -21,7 +21,7 @@
 #define JITTER		  (SEC / 3)
 #define STAGED_MAX	  8
 
-static const unsigned bytes[] = {148, 92, 32};
+const unsigned tunnel_overhead[] = {148, 92, 32};
 
 struct session {
 	uint32_t id; /* 0: none */
@@ -153,7 +153,7 @@ put(struct cluster *c, unsigned i, unsigned j, uint32_t what, unsigned type)
 	p->head.peer = j;
 	p->src = (struct ipport){.port = kernel_port(c->node[i].host->k)};
 	p->dst = q->endpoint;
-	q->tx += bytes[type] + p->len;
+	q->tx += tunnel_overhead[type] + p->len;
 	underlay_send(&c->node[i], what);
 }
 
@@ -445,7 +445,7 @@ tunnel_arrive(struct cluster *c, uint32_t what)
 		       : p->head.type == WG_RESPONSE ? take_response(c, i, p)
 						     : take_data(c, i, p);
 	if (good) {
-		q->rx += bytes[p->head.type] + p->len;
+		q->rx += tunnel_overhead[p->head.type] + p->len;
 		q->silence = NEVER;
 		any_packet_traversal(c, q);
 		gossip = p->head.type == WG_DATA && deliver(c, i, what);

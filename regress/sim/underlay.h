@@ -84,6 +84,8 @@ bool relay_leads(
     const struct node *n, const struct nat_packet *p, struct ipport *to);
 
 enum tunnel_type { WG_INITIATION, WG_RESPONSE, WG_DATA };
+/* The bytes of each type, without a payload. */
+extern const unsigned tunnel_overhead[];
 
 /* What a tunnel carries. */
 enum inner {

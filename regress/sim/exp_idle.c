@@ -1,0 +1,134 @@
+/*
+ * What an idle host behind NAT sends and receives, by kind of packet, and how soon
+ * an idle mesh notices a failure although it saves probes.
+ */
+#include <string.h>
+
+#include "regress/sim/places.h"
+
+#define MINUTES 10
+#define GIVE_UP (900 * SEC)
+
+static const struct setup {
+	const char *what;
+	unsigned n, public;
+	enum place place; /* of the other hosts */
+	bool admission, no_udp;
+	double mark; /* kB a minute */
+} setups[] = {
+    {"3 members", 3, 1, AT_RESTRICTED, .mark = 3},
+    {"10 members, 2 public", 10, 2, AT_RESTRICTED, .mark = 9},
+    {"10 members, 9 public", 10, 9, AT_RESTRICTED, .mark = 6},
+    {"3 members, admission", 3, 1, AT_RESTRICTED, .admission = true, .mark = 3},
+    {"3 members, relayed", 3, 1, AT_SYMMETRIC, .mark = 5.5},
+    {"4 members, two relays", 4, 2, AT_SYMMETRIC, .mark = 6},
+    {"3 members, no UDP", 3, 1, AT_RESTRICTED, .no_udp = true, .mark = 9},
+    {"100 members, 3 public", 100, 3, AT_RESTRICTED, .mark = 90},
+};
+
+/* The last host is behind NAT. */
+static struct cluster *
+idle_mesh(const struct setup *s, uint64_t seed)
+{
+	struct hosts_config cfg = {.seed = seed, .admission = s->admission};
+	struct cluster *c = hosts_new(s->n, &cfg);
+	int router = INTERNET;
+	unsigned i;
+
+	host_dns(c, "seed", 0);
+	for (i = 0; i < s->n; i++) {
+		host_join(c, i, "seed");
+		router = place_host(c, i, i < s->public ? AT_PUBLIC : s->place);
+	}
+	for (i = 0; i < s->public; i++)
+		host_relays(c, i);
+	router_config(c, router)->no_udp = s->no_udp;
+	hosts_start(c, 0, s->n, s->n * SEC);
+	run_for(c, 900 * SEC + cluster_random_of(c, 120 * SEC));
+	return c;
+}
+
+static void
+measure_bytes(const struct sim_options *o, const struct setup *s)
+{
+	static const char *const names[TRAFFIC_KINDS] = {"probes", "digests",
+	    "path messages", "keepalives", "handshakes", "other"};
+	struct cluster *c = idle_mesh(s, o->seed);
+	struct node *host = cluster_node(c, s->n - 1);
+	double total = 0, kb;
+	char text[256];
+	size_t len = 0;
+	unsigned k;
+
+	memset(host->traffic, 0, sizeof(host->traffic));
+	host->stream_bytes = 0;
+	if (o->verbose > 0)
+		hosts_trace(c, stdout);
+	run_for(c, MINUTES * 60 * SEC);
+	/* An answer is about as long as its request. */
+	host->traffic[TRAFFIC_OTHER] += 2 * host->stream_bytes;
+	for (k = 0; k < TRAFFIC_KINDS; k++) {
+		kb = (double)host->traffic[k] / 1000 / MINUTES;
+		total += kb;
+		len += (size_t)snprintf(text + len, sizeof(text) - len,
+		    "%c %s %.1f", k == 0 ? ':' : ',', names[k], kb);
+	}
+	sim_row("idle", sim_fmt("a host behind NAT, %s", s->what), "-",
+	    sim_fmt("%.1f kB a minute%s", total, text),
+	    sim_fmt("<= %g kB", s->mark), total <= s->mark && hosts_whole(c));
+	cluster_free(c);
+}
+
+static const struct failure {
+	const char *what;
+	void (*apply)(struct cluster *c, unsigned i);
+	bool is_public;
+	unsigned mark; /* s */
+} failures[] = {
+    {"a host behind NAT loses power", host_power_off, false, 120},
+    {"a public host loses power", host_power_off, true, 120},
+    {"a daemon behind NAT dies", crash_member, false, 180},
+    {"a public daemon dies", crash_member, true, 180},
+};
+
+static void
+measure_detection(
+    const struct sim_options *o, const struct setup *s, const struct failure *f)
+{
+	const unsigned runs = o->length == SIM_SHORT ? 3 : 50;
+	const unsigned victim = f->is_public ? 0 : s->n - 1;
+	int64_t took, sum = 0, worst = 0;
+	struct cluster *c;
+	unsigned k;
+
+	for (k = 0; k < runs; k++) {
+		c = idle_mesh(s, o->seed + k);
+		f->apply(c, victim);
+		took = wait_status_everywhere(c, victim, MEMBER_DEAD, GIVE_UP);
+		took = took == -1 ? GIVE_UP : took;
+		sum += took;
+		worst = took > worst ? took : worst;
+		cluster_free(c);
+	}
+	sim_row("idle", sim_fmt("%s, %s", f->what, s->what), "-",
+	    sim_fmt("failed everywhere, mean and worst: %.0f, %.0f s",
+		(double)sum / runs / SEC, (double)worst / SEC),
+	    sim_fmt("<= %u s", f->mark), worst <= f->mark * SEC);
+}
+
+int
+main(int argc, char **argv)
+{
+	struct sim_options o;
+	unsigned i;
+
+	sim_options(argc, argv, &o);
+	for (i = 0; i < sizeof(setups) / sizeof(setups[0]); i++)
+		if (o.length != SIM_SHORT || setups[i].n <= 10)
+			measure_bytes(&o, &setups[i]);
+	for (i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
+		measure_detection(&o, &setups[0], &failures[i]);
+		measure_detection(&o, &setups[1], &failures[i]);
+	}
+	return 0;
+}
