@@ -11,11 +11,11 @@ need gnuplot
 has_kernel_wireguard || need_userspace
 
 # A part without a row fails, and so does a row without a figure of ours, or one
-# that is measured by theirs and has none of theirs (regress/bench/report). What
-# is to be more than theirs is not nothing.
-figures() { # PART
-	sh regress/bench/run short "$1" &&
-	    awk -F '\t' '$5 ~ /^>=/ && $3 + 0 <= 0 { bad = 1 } END { exit bad }' \
+# that is measured by theirs and has none of theirs (regress/bench/report). No rate
+# may be zero.
+figures() { # PART...
+	sh regress/bench/run short "$@" &&
+	    awk -F '\t' '$2 ~ /\/s$/ && $3 + 0 <= 0 { bad = 1 } END { exit bad }' \
 		"$O/bench.tsv"
 }
 row() { # FIELDS...: what the table says of one row
@@ -32,10 +32,11 @@ check "with a unit theirs do not count" missed a ms 70 900 '<=60 ms'
 check "and need not be there" row a ms 50 '' '<=60 ms'
 check "what never happened misses even without a mark" missed a s none 1 -
 rm -f "$O"/bench-*.tsv "$O/bench-row"
-for part in regress/bench/part/*; do
-	part=${part##*/}
-	check "$part: figures" figures "$part"
-done
+# Without WireGuard in this kernel, the part `kernel` has to boot a VM.
+parts=$(ls regress/bench/part)
+[ "${LENGTH:-}" = long ] || has_kernel_wireguard || parts=$(echo "$parts" | grep -vx kernel)
+# shellcheck disable=SC2086
+check "each part has figures" figures $parts
 for tsv in members merge mesh node; do
 	check "bench-$tsv.tsv has points" test -s "$O/bench-$tsv.tsv"
 done

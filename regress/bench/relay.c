@@ -67,8 +67,8 @@ on_end(evutil_socket_t fd, short what, void *arg)
 static void
 serve(char **arg)
 {
-	const struct relay_config c = {(uint16_t)atoi(arg[0]),
-	    (uint16_t)atoi(arg[1]), 0};
+	const struct relay_config c = {
+	    (uint16_t)atoi(arg[0]), (uint16_t)atoi(arg[1]), 0};
 	struct ipaddr a, b;
 	char why[128];
 	unsigned port;

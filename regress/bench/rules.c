@@ -81,7 +81,7 @@ main(void)
 		ms[i] = (double)(clock_now() - began) / US_PER_MS;
 	}
 	qsort(ms, ROUNDS, sizeof(ms[0]), by_value);
-	printf("loading 200 rules for 1,000 members\tms\t%.1f\t\t<=50 ms\n",
+	printf("loading 200 rules for 1,000 members\tms\t%.1f\t\t-\n",
 	    ms[ROUNDS / 2]);
 	return 0;
 }

@@ -1,4 +1,4 @@
-# wesher in a trial, with its defaults.
+# wesher in a trial, with its defaults unless RELAY_RATE is set.
 
 PROCESSES='wesher|wireguard-go'
 
@@ -12,7 +12,7 @@ vpn_start() { # HOST
 		vs_options="$vs_options --join $(public_addr "$1" "$vs")"
 	done
 	if is_public "$1" && [ "$RELAYS" = yes ]; then
-		vs_options="$vs_options --relay 51900-51909"
+		vs_options="$vs_options --relay 51900-51909 ${RELAY_RATE:+--relay-rate $RELAY_RATE}"
 	fi
 	# shellcheck disable=SC2086
 	start "$1" --cluster-key "$KEY" --log-level debug $vs_options
