@@ -54,6 +54,17 @@ recv_leaves_message(struct mesh *m, const struct packet *p)
 }
 
 static bool
+recv_predecessors(struct mesh *m, const struct packet *p)
+{
+	struct predecessors_message n;
+
+	if (!predecessors_message_get(p->b, p->len, &n))
+		return false;
+	predecessors_recv(&m->trust, &p->sender, &n);
+	return true;
+}
+
+static bool
 recv_cluster_key(struct mesh *m, const struct packet *p)
 {
 	struct key_message k;
@@ -172,6 +183,7 @@ static const struct {
     {USER_RELAY_REQUEST, recv_relay_message},
     {USER_RELAY_REPLY, recv_relay_message},
     {USER_LEAVES, recv_leaves_message},
+    {USER_PREDECESSORS, recv_predecessors},
     {USER_CLUSTER_KEY, recv_cluster_key},
     {USER_BOXED_KEY, recv_boxed_key},
     {USER_BOXED_LONG_KEY, recv_boxed_key},

@@ -11,9 +11,8 @@ fingerprints_free(struct fingerprints *l)
 	*l = (struct fingerprints){0};
 }
 
-/* Returns the index, or l->n if the fingerprint is not in the list. */
-static size_t
-find_entry(const struct fingerprints *l, const struct fingerprint *f)
+size_t
+fingerprints_find(const struct fingerprints *l, const struct fingerprint *f)
 {
 	size_t i = 0;
 
@@ -31,13 +30,13 @@ remove_entry(struct fingerprints *l, size_t i)
 bool
 fingerprints_have(const struct fingerprints *l, const struct fingerprint *f)
 {
-	return find_entry(l, f) < l->n;
+	return fingerprints_find(l, f) < l->n;
 }
 
 void
 fingerprints_drop(struct fingerprints *l, const struct fingerprint *f)
 {
-	const size_t i = find_entry(l, f);
+	const size_t i = fingerprints_find(l, f);
 
 	if (i < l->n)
 		remove_entry(l, i);

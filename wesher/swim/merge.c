@@ -388,13 +388,12 @@ static bool
 caller_admits(struct swim *s, const struct msg_alive *a,
     const struct ipport *addr, const struct via *v)
 {
-	struct swim_announcement n = {.name = a->node,
+	const struct swim_announcement n = {.name = a->node,
 	    .meta = a->meta,
 	    .at = *addr,
-	    .is_first_hand = via_is_first_hand(v, addr)};
+	    .is_own_answer = v->stream && !v->request &&
+			     via_is_first_hand(v, addr)};
 
-	if (v->stream && !v->request)
-		n.listed_by = member_find_addr(&s->t, &v->src);
 	return s->ops->admits(s->arg, &n);
 }
 

@@ -279,9 +279,8 @@ struct swim_join_result {
 struct swim_announcement {
 	struct slice name, meta;
 	struct ipport at;
-	bool is_first_hand; /* it came from the announced address */
-	/* This host has connected to that member, whose answer lists it; or NULL. */
-	const struct member *listed_by;
+	/* This host has connected to the announced address, and this is the answer. */
+	bool is_own_answer;
 };
 
 /* A tunnel with keepalives has a handshake within this time. */

@@ -8,7 +8,7 @@
  * greater serial number. A host that is running can sign one, and a destroyed host cannot.
  *
  * A hostile rival chooses its date and its address freely. So an earlier date counts only
- * with the evidence of witness.c, and an address only if the rival sends from there.
+ * with the evidence of predecessors.c, and an address only if the rival answers there.
  */
 #include "common/log.h"
 #include "wesher/lib/lib.h"
@@ -128,14 +128,14 @@ ticket_name_is_in_use(const struct trust *trust, const struct record *claim,
 		return !is_gone(mb) || admit_is_signed(trust, mb) ||
 		       came_after_expiry(trust, claim);
 	if (is_running_member && is_earlier(trust, claim, &holder) &&
-	    witness_confirms(trust, claim, a != NULL ? a->listed_by : NULL))
+	    is_predecessor(trust, claim, &holder))
 		return false;
 	if (came_after_expiry(trust, claim))
 		return true;
 	/* A rival at the holder's address answers the probes, so the holder never fails. */
 	return !is_gone(mb) &&
 	       !(is_running_member && a != NULL && shares_address(mb, &a->at) &&
-		   (a->is_first_hand || mb->tunnel_only));
+		   (a->is_own_answer || mb->tunnel_only));
 }
 
 static void
@@ -144,6 +144,13 @@ retry_soon(struct trust *trust)
 	struct ticket_names *t = &trust->ticket_names;
 
 	t->retry_at = earlier(t->retry_at, trust->self->now + RETRY_INTERVAL);
+}
+
+void
+ticket_names_fetch_members(struct trust *trust)
+{
+	trust->ticket_names.needs_member_list = true;
+	retry_soon(trust);
 }
 
 /* After a start the table is empty, and a backdated rival could arrive before the holder. */
@@ -163,7 +170,8 @@ predates_saved_holder(const struct trust *trust, const struct record *claim)
 		    n->name, strlen(n->name), n->meta, n->metalen, &holder);
 		return !is_same_identity(&holder.subject, &claim->subject) &&
 		       is_ticket_host(trust, &holder) &&
-		       is_earlier(trust, claim, &holder);
+		       is_earlier(trust, claim, &holder) &&
+		       !is_predecessor(trust, claim, &holder);
 	}
 	return false;
 }
@@ -171,13 +179,11 @@ predates_saved_holder(const struct trust *trust, const struct record *claim)
 /* The earlier host signs a greater serial only when it sees the holder's announcement,
  * and the members that refuse the holder do not pass that on. */
 static void
-plan_notice(struct trust *trust, const struct record *claim,
-    const struct swim_announcement *a)
+plan_notice(struct trust *trust, const struct swim_announcement *a)
 {
 	if (member_find_addr(trust_members(trust), &a->at) != NULL ||
 	    !self_reaches(trust->self, &a->at.ip) ||
 	    !self_connects(trust->self, &a->at) ||
-	    !witness_confirms(trust, claim, a->listed_by) ||
 	    !announcement_valid(&a->at, a->meta.p, a->meta.len))
 		return;
 	trust->ticket_names.earlier_host = a->at;
@@ -194,24 +200,18 @@ plan_inquiry(struct trust *trust, const struct member *mb,
 
 	/* The holder may fail here a moment later than elsewhere, when the gossip about
 	 * the rival has already ended. */
-	if (mb->state != MEMBER_ALIVE) {
-		t->needs_member_list = true;
-		retry_soon(trust);
-	}
+	if (mb->state != MEMBER_ALIVE)
+		ticket_names_fetch_members(trust);
 	claim_of_member(mb, &holder);
 	if (!is_ticket_host(trust, &holder))
 		return;
-	if (!is_signed_after(&a->meta, mb)) {
-		if (is_earlier(trust, claim, &holder))
-			plan_notice(trust, claim, a);
-		return;
-	}
-	if (is_earlier(trust, claim, &holder)) {
-		t->needs_witness = true;
-		retry_soon(trust);
-	}
-	if (shares_address(mb, &a->at) && !a->is_first_hand) {
-		t->disputed = a->at;
+	if (is_earlier(trust, claim, &holder) &&
+	    is_predecessor(trust, claim, &holder))
+		plan_notice(trust, a);
+	else if (is_earlier(trust, claim, &holder) ||
+		 (is_signed_after(&a->meta, mb) && shares_address(mb, &a->at) &&
+		     !a->is_own_answer)) {
+		t->disputed = mb->at;
 		retry_soon(trust);
 	}
 }
@@ -222,10 +222,8 @@ ticket_names_refuse_announcement(struct trust *trust,
 {
 	const struct member *mb = find_member(trust, claim->name);
 
-	if (predates_saved_holder(trust, claim) &&
-	    !witness_confirms(trust, claim, a->listed_by)) {
-		trust->ticket_names.needs_witness = true;
-		retry_soon(trust);
+	if (predates_saved_holder(trust, claim)) {
+		ticket_names_fetch_members(trust);
 		return true;
 	}
 	if (!ticket_name_is_in_use(
@@ -344,14 +342,19 @@ ask_for_status(struct trust *trust, int64_t now)
 	    trust->join->seeds, now, swim_online(trust->self->swim) < 2);
 }
 
-/* Whichever host is at that address answers with its own announcement. */
+/* Whichever host is at that address answers with its own announcement, and the holder
+ * also with its predecessors. */
 static void
 ask_disputed_address(struct trust *trust, int64_t now, const struct ipport *at)
 {
 	const struct member *mb = member_find_addr(trust_members(trust), at);
+	struct record holder;
 
-	if (mb != NULL && !mb->is_self)
-		swim_exchange_with(trust->self->swim, now, mb);
+	if (mb == NULL || mb->is_self)
+		return;
+	claim_of_member(mb, &holder);
+	predecessors_ask(trust, mb, &holder);
+	swim_exchange_with(trust->self->swim, now, mb);
 }
 
 void
@@ -370,8 +373,6 @@ ticket_names_tick(struct trust *trust, int64_t now)
 		return;
 	if (due.needs_member_list)
 		swim_exchange(trust->self->swim, now);
-	if (due.needs_witness)
-		witness_ask(trust, now);
 	if (due.disputed.ip.len != 0)
 		ask_disputed_address(trust, now, &due.disputed);
 	if (due.earlier_host.ip.len != 0)

@@ -10,6 +10,7 @@ trust_init(struct trust *trust, struct join *join)
 	    .mesh = &join->state->mesh,
 	    .join = join,
 	    .admins = join->conf->admins,
+	    .predecessors.ask_at = NEVER,
 	    .ticket_names.retry_at = NEVER};
 	records_init(trust);
 	v1_expulsions_init(trust);
@@ -50,7 +51,7 @@ void
 trust_member_event(struct trust *trust, const struct swim_event *ev)
 {
 	admit_refresh_tunnel(trust, ev->m);
-	witness_member_event(trust, ev);
+	predecessors_member_event(trust, ev);
 	if (ev->type == SWIM_EV_JOIN)
 		names_check_member(trust, ev->m);
 	if (ev->direct && ev->pushpull)
@@ -96,6 +97,7 @@ trust_tick(struct trust *trust, int64_t now)
 	enrolment_tick(trust, now);
 	v1_expulsions_tick(trust, now);
 	invite_tick(trust, now);
+	predecessors_tick(trust, now);
 	ticket_names_tick(trust, now);
 	confirm_answer_commands(trust, now);
 }
@@ -114,5 +116,6 @@ trust_deadline(const struct trust *trust)
 	d = earlier(d, confirm_deadline(&trust->publish));
 	d = earlier(d, trust->v1_expulsions.send_at);
 	d = earlier(d, trust->ticket_names.retry_at);
+	d = earlier(d, trust->predecessors.ask_at);
 	return earlier(d, trust->invite.request_at);
 }

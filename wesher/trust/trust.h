@@ -310,6 +310,17 @@ const char *names_taken_by(const struct trust *trust, const char *name);
  * that name in a different letter case? */
 bool names_is_denied_rights(const struct trust *trust, const struct member *mb);
 
+/* predecessors.c */
+
+/* A ticket host's questions to the witnesses that have not answered yet. */
+struct predecessors {
+	int64_t ask_at, ask_interval;
+	unsigned next_member; /* round-robin index into the member table */
+};
+
+void predecessors_recv(struct trust *trust, const struct ipport *from,
+    const struct predecessors_message *m);
+
 /* records.c */
 
 /*
@@ -425,8 +436,7 @@ void summaries_recv(struct trust *trust, int64_t now,
 struct ticket_names {
 	int64_t retry_at; /* NEVER: nothing is to do */
 	bool needs_member_list; /* a refused rival may soon be acceptable */
-	bool needs_witness; /* a refused rival claims to be the earlier host */
-	/* A refused rival claims this address of its name's holder; ip.len 0: none. */
+	/* The holder at this address can confirm a refused rival; ip.len 0: none. */
 	struct ipport disputed;
 	/* This rival may not know that it has lost its name here; ip.len 0: none. */
 	struct ipport earlier_host;
@@ -470,6 +480,7 @@ struct trust {
 	struct key_rotation rotation;
 	struct v1_expulsions v1_expulsions;
 	struct invite invite;
+	struct predecessors predecessors;
 	struct ticket_names ticket_names;
 };
 

@@ -201,6 +201,19 @@ void names_check_member(struct trust *trust, struct member *mb);
 /* Give names back to members once the conflicting spelling is forgotten. */
 void names_members_changed(struct trust *trust);
 
+/* predecessors.c */
+
+/* Remember the order in which ticket hosts enter the member table. */
+void
+predecessors_member_event(struct trust *trust, const struct swim_event *ev);
+/* Is this ticket host known to have had the name before the holder? */
+bool is_predecessor(const struct trust *trust, const struct record *claim,
+    const struct record *holder);
+/* Ask mb for the holder's predecessors. The holder must be mb or this host. */
+void predecessors_ask(
+    struct trust *trust, const struct member *mb, const struct record *holder);
+void predecessors_tick(struct trust *trust, int64_t now);
+
 /* publish.c */
 
 void publish_free(struct publish *p);
@@ -265,6 +278,8 @@ void ticket_names_recv_own_name(
     struct trust *trust, const struct ipport *at, const struct slice *meta);
 /* A member has answered that this host's name is in use: keep asking. */
 void ticket_names_refused(struct trust *trust);
+/* Fetch a member list soon, since a refused rival may have become acceptable. */
+void ticket_names_fetch_members(struct trust *trust);
 void ticket_names_tick(struct trust *trust, int64_t now);
 
 /* v1_expulsions.c */
@@ -282,16 +297,5 @@ void v1_expulsions_members_changed(struct trust *trust, int64_t now);
 void v1_expulsions_tick(struct trust *trust, int64_t now);
 /* Send some expulsions to this member if its list differs. */
 void v1_expulsions_send_missing(struct trust *trust, const struct member *mb);
-
-/* witness.c */
-
-/* Remember the admissions of the ticket hosts in the member table. */
-void witness_member_event(struct trust *trust, const struct swim_event *ev);
-/* Is this ticket host known to have held its name? listed_by is as in struct
- * swim_announcement. */
-bool witness_confirms(const struct trust *trust, const struct record *claim,
-    const struct member *listed_by);
-/* Fetch the member list of a random witness. */
-void witness_ask(struct trust *trust, int64_t now);
 
 #endif

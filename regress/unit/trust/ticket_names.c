@@ -5,8 +5,8 @@
 #include "regress/sim/admin.h"
 #include "regress/unit/rig/admission.h"
 
-static int
-setup_routers(bool behind_nat)
+static void
+start_members(bool behind_nat)
 {
 	unsigned i;
 
@@ -20,6 +20,12 @@ setup_routers(bool behind_nat)
 			host_behind(c, i, (int)router);
 	}
 	admit_members();
+}
+
+static int
+setup_routers(bool behind_nat)
+{
+	start_members(behind_nat);
 	joins_by_ticket(WEB);
 	run_for(c, 30 * SEC);
 	return 0;
@@ -184,10 +190,10 @@ prepare_forgery(int64_t clock)
 }
 
 static void
-send_forgery(unsigned to, struct ipport at)
+send_forgery(unsigned sender, unsigned to, struct ipport at)
 {
 	const struct member *mb = member_at(NAMESAKE, NAMESAKE);
-	const struct ipport from = member_at(LATE, LATE)->at;
+	const struct ipport from = member_at(sender, sender)->at;
 	uint8_t meta[META_MAX], b[MSG_PLAIN_MAX];
 	const struct msg_alive a = {.incarnation = mb->incarnation,
 	    .node = {(const uint8_t *)mb->name, mb->namelen},
@@ -212,7 +218,7 @@ assert_forgery_fails(unsigned address_of)
 
 	for (i = 0; i < 30; i++) {
 		send_forgery(
-		    i % MEMBERS, member_at(address_of, address_of)->at);
+		    LATE, i % MEMBERS, member_at(address_of, address_of)->at);
 		run_for(c, SEC);
 		assert_true(all_have(WEB, NAMESAKE));
 	}
@@ -245,7 +251,7 @@ a_restarting_member_believes_no_backdated_admission(void **state)
 	set_partition(c, DB, DB + 1, 2);
 	start_member(c, DB);
 	run_for(c, SEC);
-	send_forgery(DB, member_at(NAMESAKE, NAMESAKE)->at);
+	send_forgery(LATE, DB, member_at(NAMESAKE, NAMESAKE)->at);
 	assert_null(member_at(DB, WEB));
 }
 
@@ -268,6 +274,158 @@ members_that_restarted_or_came_later_accept_the_earlier_host(void **state)
 	assert_true(host_reaches(c, LATE, WEB));
 }
 
+static void
+a_forged_source_address_takes_no_name(void **state)
+{
+	(void)state;
+	prepare_forgery(-3600);
+	send_forgery(WEB, DB, member_at(WEB, WEB)->at);
+	assert_memory_equal(member_meta(member_at(DB, WEB)),
+	    member_meta(member_at(WEB, WEB)), member_at(WEB, WEB)->metalen);
+}
+
+static void
+assert_web_stays(void)
+{
+	unsigned i;
+
+	for (i = 0; i < 240; i++) {
+		run_for(c, SEC);
+		assert_true(host_has(c, ADMIN, WEB) && host_has(c, DB, WEB));
+	}
+	assert_true(is_member(WEB));
+}
+
+/* The member loses contact with WEB, and accepts a backdated NAMESAKE. */
+static void
+deceive(unsigned member)
+{
+	set_partition(c, member, member + 1, 1);
+	set_partition(c, NAMESAKE, NAMESAKE + 1, 1);
+	host_join(c, NAMESAKE, names[member]);
+	host_clock(c, NAMESAKE, -3600);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 300 * SEC);
+	assert_true(host_has(c, member, NAMESAKE));
+}
+
+static void
+a_deceived_invited_member_convinces_nobody(void **state)
+{
+	(void)state;
+	deceive(APP);
+	heal(c);
+	assert_web_stays();
+}
+
+/* The member then states that NAMESAKE came first, also to a WEB that has restarted. */
+static void
+assert_lie_fails(unsigned member)
+{
+	struct fingerprints *known = &trust_of(member)->mesh->ticket_hosts;
+
+	deceive(member);
+	known->v[0] = known->v[known->n - 1];
+	known->n = 1;
+	crash_member(c, WEB);
+	start_member(c, WEB);
+	heal(c);
+	assert_web_stays();
+}
+
+static void
+an_invited_member_cannot_change_its_word(void **state)
+{
+	(void)state;
+	assert_lie_fails(APP);
+}
+
+static void
+a_member_that_was_invited_later_has_no_say(void **state)
+{
+	(void)state;
+	crash_member(c, WEB);
+	assert_true(host_invite(c, ADMIN, LATE));
+	run_for(c, 30 * SEC);
+	set_partition(c, LATE, LATE + 1, 1);
+	start_member(c, WEB);
+	assert_lie_fails(LATE);
+}
+
+static void
+a_host_that_had_the_name_in_between_cannot_backdate(void **state)
+{
+	(void)state;
+	host_clock(c, NAMESAKE, -3600);
+	replace_web();
+	assert_true(all_have(NAMESAKE, WEB));
+	host_power_off(c, NAMESAKE);
+	start_member(c, WEB);
+	run_for(c, 180 * SEC);
+	start_member(c, NAMESAKE);
+	assert_web_stays();
+}
+
+static void
+a_host_that_has_left_has_given_up_its_name(void **state)
+{
+	(void)state;
+	leave(c, WEB);
+	run_for(c, 30 * SEC);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 30 * SEC);
+	start_member(c, WEB);
+	run_for(c, 120 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+/* Only APP knows WEB, and only the other two know NAMESAKE. */
+static void
+join_on_both_sides(bool behind_nat)
+{
+	start_members(behind_nat);
+	run_for(c, 10 * SEC);
+	set_partition(c, APP, WEB + 1, 1);
+	host_join(c, WEB, names[APP]);
+	joins_by_ticket(WEB);
+	run_for(c, 120 * SEC);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 120 * SEC);
+	assert_true(host_has(c, APP, WEB) && is_member(NAMESAKE));
+	heal(c);
+	run_for(c, 300 * SEC);
+	assert_true(all_have(WEB, NAMESAKE));
+	cluster_free(c);
+}
+
+static void
+the_earlier_host_wins_if_both_joined_in_a_partition(void **state)
+{
+	(void)state;
+	join_on_both_sides(false);
+	join_on_both_sides(true);
+}
+
+static void
+only_the_holder_names_its_predecessors(void **state)
+{
+	struct predecessors_message m = {.is_reply = true, .n = 1};
+	const struct fingerprints *known = &trust_of(DB)->mesh->ticket_hosts;
+	const struct ipport web = member_at(DB, WEB)->at,
+			    app = member_at(DB, APP)->at;
+
+	(void)state;
+	m.hosts[0] = m.holder = known->v[0];
+	m.hosts[0].b[sizeof(m.holder) - 1] ^= 1;
+	predecessors_message_sign(&m, mesh_of(APP)->self.signing_secret);
+	predecessors_recv(trust_of(DB), &app, &m);
+	predecessors_recv(trust_of(DB), &web, &m);
+	assert_int_equal(known->n, 1);
+	predecessors_message_sign(&m, mesh_of(WEB)->self.signing_secret);
+	predecessors_recv(trust_of(DB), &web, &m);
+	assert_memory_equal(known->v, m.hosts, sizeof(m.holder));
+}
+
 #define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
 #define BOTH(f) \
 	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
@@ -286,6 +444,15 @@ main(void)
 	    BOTH(a_backdated_admission_takes_no_name_in_use),
 	    BOTH(a_claim_of_the_holders_address_takes_no_name),
 	    PUBLIC(a_restarting_member_believes_no_backdated_admission),
+	    BOTH(a_deceived_invited_member_convinces_nobody),
+	    BOTH(a_host_that_had_the_name_in_between_cannot_backdate),
+	    BOTH(a_host_that_has_left_has_given_up_its_name),
+	    PUBLIC(an_invited_member_cannot_change_its_word),
+	    PUBLIC(a_member_that_was_invited_later_has_no_say),
+	    PUBLIC(a_forged_source_address_takes_no_name),
+	    cmocka_unit_test(
+		the_earlier_host_wins_if_both_joined_in_a_partition),
+	    PUBLIC(only_the_holder_names_its_predecessors),
 	    PUBLIC(a_slow_clock_takes_no_name_in_use),
 	    PUBLIC(an_expired_ticket_takes_no_name),
 	    PUBLIC(a_signed_name_is_never_taken),
