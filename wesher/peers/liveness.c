@@ -121,9 +121,9 @@ peers_is_unanswered(const struct member *m, int64_t since)
 {
 	const struct peer *p = m->udata;
 
-	/* path_watch.c checks the tunnels that send keepalives. */
-	return p != NULL && !p->req.keepalive && p->live.sent_at >= since &&
-	       p->live.traffic_at < since;
+	/* path_watch.c checks the tunnels that carry keepalives. */
+	return p != NULL && !p->req.keepalive && !p->want.behind_nat &&
+	       p->live.sent_at >= since && p->live.traffic_at < since;
 }
 
 static void

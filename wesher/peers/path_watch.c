@@ -260,6 +260,24 @@ watch_stream(struct peers *ps, struct peer *p)
 	return w->stream_readings > 1 && p->path->type != PEERS_PATH_LAN;
 }
 
+/* A check of an idle tunnel would cost more than its other traffic. So first wait a round
+ * trip for the answer to what was sent, or to a single ping. */
+static bool
+awaits_answer(struct peers *ps, struct peer *p)
+{
+	struct path_watch *w = &p->path->watch;
+	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
+
+	if (p->handshake == 0 || ps->now - heard_at < 2 * POLL_INTERVAL_BUSY)
+		return false;
+	if (w->silent_at <= heard_at) {
+		w->silent_at = ps->now;
+		if (p->live.sent_at <= heard_at)
+			path_send_ping(ps, p, 0);
+	}
+	return ps->now - w->silent_at < path_timeout(p->path, path_rtt(p), 1);
+}
+
 /* Returns the time until the tunnel needs the next reading. */
 static int64_t
 watch_working_path(struct peers *ps, struct peer *p)
@@ -267,6 +285,8 @@ watch_working_path(struct peers *ps, struct peer *p)
 	struct path_watch *w = &p->path->watch;
 	const int64_t used_at = MAX(p->live.traffic_at, p->live.sent_at);
 
+	if (is_silent(ps, p) && awaits_answer(ps, p))
+		return path_timeout(p->path, path_rtt(p), 1);
 	if (ps->now - p->live.traffic_at > SILENCE_MAX && !is_silent(ps, p))
 		w->busy_since = NEVER;
 	else if (w->busy_since == NEVER)

@@ -463,6 +463,7 @@ struct path_watch {
 	/* Since when traffic has come each second; NEVER: it has not. */
 	int64_t busy_since;
 	unsigned stream_readings; /* readings in a row with received traffic */
+	int64_t silent_at; /* when the idle tunnel was last found silent */
 	int64_t stalled_at; /* when expected packets last failed to come */
 	bool endpoint_was_read; /* good_endpoint is up to date */
 	struct ipport reported; /* the endpoint last reported to the member */

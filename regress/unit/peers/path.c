@@ -510,6 +510,43 @@ test_an_idle_tunnel_costs_little(void **state)
 }
 
 static void
+test_a_reading_before_an_answer_starts_no_check(void **state)
+{
+	struct remote *r = direct_despite_relay();
+
+	(void)state;
+	run(30 * S);
+	(void)receive(r, &r->via, KEEPALIVE_LEN);
+	run(10 * S);
+	r->received[PATH_ECHO] = 0;
+	assert_true(transmit(r, DATA_LEN));
+	(void)expect(r, A_DATA, &r->via);
+	peers_read_counters(w.peers, w.now);
+	run(5 * S);
+	assert_int_equal(r->received[PATH_ECHO], 0);
+}
+
+/* The doctor would send full-sized probes to a host that may pay for them. */
+static void
+test_a_member_behind_nat_is_not_left_to_the_doctor(void **state)
+{
+	struct remote *r;
+
+	(void)state;
+	start_host(false, false);
+	r = behind_nat_remote(GREATER, META_PATHS);
+	r->open = true;
+	publish(r, PEERS_JOIN_REQUEST);
+	run(S);
+	complete_handshake(r, &r->at);
+	run(30 * S);
+	assert_true(transmit(r, DATA_LEN));
+	peers_read_counters(w.peers, w.now);
+	run(MS);
+	assert_false(peers_is_unanswered(r->m, w.now - S));
+}
+
+static void
 test_one_way_traffic_is_no_failure(void **state)
 {
 	struct remote *r = direct_despite_relay();
@@ -968,6 +1005,8 @@ main(void)
 	    TEST(test_an_echo_from_before_the_session_proves_nothing),
 	    TEST(test_asks_again_for_counters_that_were_refused),
 	    TEST(test_an_idle_tunnel_costs_little),
+	    TEST(test_a_reading_before_an_answer_starts_no_check),
+	    TEST(test_a_member_behind_nat_is_not_left_to_the_doctor),
 	    TEST(test_one_way_traffic_is_no_failure),
 	    TEST(test_a_filtered_overlay_is_no_failure),
 	    TEST(test_silence_leads_to_the_relay),
