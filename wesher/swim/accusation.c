@@ -29,7 +29,7 @@ correct_accuser(struct swim *s, const struct member *m,
 
 	if (s->ntunnel_only > 0 && m->state == MEMBER_ALIVE && by != NULL &&
 	    by != m && by->answered && via_is_first_hand(v, &by->at) &&
-	    limit_correction(s))
+	    limit_take(s, &s->limits.corrections))
 		gossip_send_alive(s, &by->at, m);
 }
 

@@ -70,11 +70,8 @@ takeover_set(struct takeover *t, const struct msg_alive *a)
 static void
 probe_old(struct swim *s, const struct takeover *t)
 {
-	uint8_t msg[MESSAGE_MAX];
-	size_t len = probe_encode_ping(s, t->seqno, t->m, msg);
-
 	s->count.pings++;
-	gossip_send(s, &t->m->at, msg, len);
+	probe_send_ping(s, t->m, t->seqno, false);
 	stream_ping(s, t->m, t->seqno);
 }
 

@@ -112,10 +112,7 @@ burst_run(struct swim *s)
 		    left++ >= budget)
 			continue;
 		m->announce = ANNOUNCE_NO;
-		if (s->self->tunnel_only)
-			behind_nat_hello(s, m);
-		else
-			gossip_send_alive(s, &m->at, s->self);
+		swim_announce_to(s, s->now, m);
 	}
 	if (left > budget)
 		s->announce.at = s->now + (go ? BURST_GAP : ANNOUNCE_BURST_GAP);
@@ -142,12 +139,6 @@ announce_to(struct swim *s, bool everybody)
 	}
 	if (any && s->announce.at == NEVER)
 		burst_run(s);
-}
-
-void
-announce_to_all(struct swim *s)
-{
-	announce_to(s, true);
 }
 
 void

@@ -132,7 +132,7 @@ hello_seqno(const struct swim *s, const struct member *m)
 void
 behind_nat_hello(struct swim *s, const struct member *m)
 {
-	uint8_t pkt[MSG_PLAIN_MAX], msg[MESSAGE_MAX], *out;
+	uint8_t pkt[MSG_PLAIN_MAX], msg[MESSAGE_MAX];
 	ssize_t n = gossip_encode_alive(s->self, msg, sizeof(msg));
 	struct msg_compound c;
 	size_t len;
@@ -143,9 +143,7 @@ behind_nat_hello(struct swim *s, const struct member *m)
 	(void)msg_compound_add(&c, msg, (size_t)n);
 	len = probe_encode_ping(s, hello_seqno(s, m), m, msg);
 	(void)msg_compound_add(&c, msg, len);
-	swim_count_all(&s->count.out, &c);
-	len = msg_compound_finish(&c, &out);
-	s->ops->send(s->arg, &m->at, out, len);
+	gossip_send_compound(s, &m->at, &c);
 }
 
 void

@@ -23,7 +23,6 @@ probe_old_address(
 {
 	struct earlier_run *e = &s->earlier;
 	struct member old_self = *s->self;
-	uint8_t msg[MESSAGE_MAX];
 
 	e->at = old_self.at = *at;
 	e->seqno = s->ops->random(s->arg);
@@ -41,7 +40,7 @@ probe_old_address(
 		return;
 	}
 	s->count.pings++;
-	gossip_send(s, at, msg, probe_encode_ping(s, e->seqno, &old_self, msg));
+	probe_send_ping(s, &old_self, e->seqno, false);
 	stream_ping(s, &old_self, e->seqno);
 }
 

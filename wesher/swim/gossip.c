@@ -59,21 +59,27 @@ gossip_send(
 	s->ops->send(s->arg, to, msg, len);
 }
 
-/* Add broadcasts and send, unless there is nothing to send. */
+void
+gossip_send_compound(
+    struct swim *s, const struct ipport *to, struct msg_compound *c)
+{
+	uint8_t *msg = c->buf;
+	size_t i, len;
+
+	for (i = 0; i < c->n; msg += c->lens[i++])
+		swim_count(&s->count.out, msg[0], c->lens[i]);
+	if ((len = msg_compound_finish(c, &msg)) > 0)
+		s->ops->send(s->arg, to, msg, len);
+}
+
 static void
 send_with_broadcasts(
     struct swim *s, const struct ipport *to, struct msg_compound *c)
 {
-	uint8_t *out;
-	size_t len;
-
 	(void)bcast_fill(&s->queue,
 	    bcast_limit(s->prof->retransmit_mult, s->t.n),
 	    s->ntunnel_only == 0 || behind_nat_supported_at(s, to), c);
-	swim_count_all(&s->count.out, c);
-	len = msg_compound_finish(c, &out);
-	if (len > 0)
-		s->ops->send(s->arg, to, out, len);
+	gossip_send_compound(s, to, c);
 	if (s->mode == SWIM_LEAVING && s->self->bcast == NULL)
 		leave_end(s);
 }
@@ -98,7 +104,7 @@ void
 gossip_answer(
     struct swim *s, const struct ipport *to, const void *msg, size_t len)
 {
-	if (limit_piggyback(s))
+	if (limit_take(s, &s->limits.piggyback))
 		gossip_send_piggyback(s, to, msg, len);
 	else
 		gossip_send(s, to, msg, len);
@@ -225,7 +231,8 @@ gossip_round(struct swim *s)
 		msg_compound_init(&c, buf, sizeof(buf));
 		send_with_broadcasts(s, &to[i]->at, &c);
 	}
-	if (k == fanout || s->queue.n == 0 || !limit_unheard(s) ||
+	if (k == fanout || s->queue.n == 0 ||
+	    !limit_take(s, &s->limits.unheard) ||
 	    pick_members(s, 1, wants_first_gossip, NULL, to) == 0)
 		return k;
 	msg_compound_init(&c, buf, unheard_bytes(s));

@@ -102,8 +102,6 @@ indirect_request(
 	struct member *m = find_target(s, req);
 	struct indirect_probe *r;
 	struct ipport to;
-	uint8_t msg[MESSAGE_MAX];
-	size_t len;
 
 	if (!limit_indirect(s, from))
 		return;
@@ -121,8 +119,7 @@ indirect_request(
 	r->to = to;
 	r->nack = req->nack;
 	s->count.relayed++;
-	len = probe_encode_ping(s, r->seqno, m, msg);
-	gossip_send_piggyback(s, &m->at, msg, len);
+	probe_send_ping(s, m, r->seqno, true);
 }
 
 void

@@ -153,7 +153,7 @@ announce_return(struct swim *s)
 {
 	announce_renew(s, next_incarnation(s->inc));
 	swim_start_timers(s);
-	announce_to_all(s);
+	swim_announce_all(s, s->now);
 	announce_schedule_check(s, LISTED_CHECK_DELAY);
 	/*
 	 * Ask several members, since some may have moved or failed meanwhile.

@@ -115,25 +115,35 @@ probe_encode_ping(const struct swim *s, uint32_t seqno, const struct member *m,
 	return n == -1 ? 0 : (size_t)n;
 }
 
+void
+probe_send_ping(
+    struct swim *s, const struct member *m, uint32_t seqno, bool with_news)
+{
+	uint8_t msg[MESSAGE_MAX];
+	const size_t len = probe_encode_ping(s, seqno, m, msg);
+
+	if (with_news)
+		gossip_send_piggyback(s, &m->at, msg, len);
+	else
+		gossip_send(s, &m->at, msg, len);
+}
+
 /* A suspect hears of the suspicion in the packet that probes it. */
 static void
-probe_send_suspect(
-    struct swim *s, const struct member *m, const uint8_t *ping, size_t len)
+probe_send_suspect(struct swim *s, const struct member *m, uint32_t seqno)
 {
-	uint8_t pkt[MSG_PLAIN_MAX], msg[MESSAGE_MAX], *out;
+	uint8_t pkt[MSG_PLAIN_MAX], msg[MESSAGE_MAX];
 	struct msg_compound c;
 	struct msg_accuse a = {.incarnation = m->incarnation,
 	    .node = swim_str(m->name),
 	    .from = swim_str(s->self->name)};
-	ssize_t n = msg_put_accuse(msg, sizeof(msg), MSG_SUSPECT, &a);
+	ssize_t n;
 
 	msg_compound_init(&c, pkt, sizeof(pkt));
-	(void)msg_compound_add(&c, ping, len);
-	if (n != -1)
+	(void)msg_compound_add(&c, msg, probe_encode_ping(s, seqno, m, msg));
+	if ((n = msg_put_accuse(msg, sizeof(msg), MSG_SUSPECT, &a)) != -1)
 		(void)msg_compound_add(&c, msg, (size_t)n);
-	swim_count_all(&s->count.out, &c);
-	len = msg_compound_finish(&c, &out);
-	s->ops->send(s->arg, &m->at, out, len);
+	gossip_send_compound(s, &m->at, &c);
 }
 
 /*
@@ -153,8 +163,6 @@ void
 probe_start(struct swim *s, struct member *m)
 {
 	struct probe *p = &s->probe;
-	uint8_t msg[MESSAGE_MAX];
-	size_t len;
 
 	p->m = m;
 	p->seqno = s->ops->random(s->arg);
@@ -167,11 +175,10 @@ probe_start(struct swim *s, struct member *m)
 	p->asked = p->nacks = 0;
 	s->count.pings++;
 	s->refute.health_penalized = false;
-	len = probe_encode_ping(s, p->seqno, m, msg);
 	if (m->state == MEMBER_SUSPECT && !s->prof->no_buddy)
-		probe_send_suspect(s, m, msg, len);
+		probe_send_suspect(s, m, p->seqno);
 	else
-		gossip_send_piggyback(s, &m->at, msg, len);
+		probe_send_ping(s, m, p->seqno, true);
 }
 
 void
@@ -255,15 +262,13 @@ void
 swim_path_found(struct swim *s, const struct member *m)
 {
 	struct probe *p = &s->probe;
-	uint8_t msg[MESSAGE_MAX];
 
 	member_find(&s->t, m->name, strlen(m->name))->rtt = 0;
 	if (m->state == MEMBER_SUSPECT)
 		gossip_send_accuse(s, &m->at, m, MSG_SUSPECT, m->incarnation);
 	p->rerouted |= p->m == m;
 	if (p->m == m)
-		gossip_send_piggyback(
-		    s, &m->at, msg, probe_encode_ping(s, p->seqno, m, msg));
+		probe_send_ping(s, m, p->seqno, true);
 	else if (p->m != NULL && p->indirect && m->state == MEMBER_ALIVE &&
 		 p->nacks == 0 && p->asked <= s->prof->indirect_checks)
 		probe_ask(s, m, p->m);
@@ -328,8 +333,7 @@ probe_deadline(const struct swim *s)
 
 	if (p->m == NULL)
 		return s->mode == SWIM_RUN ? p->next_at : NEVER;
-	return !p->indirect && p->indirect_at < p->end ? p->indirect_at
-						       : p->end;
+	return p->indirect ? p->end : earlier(p->indirect_at, p->end);
 }
 
 void

@@ -161,7 +161,7 @@ digest_recv(
 		return;
 	if (d->is_reply)
 		recv_reply(s, m, d);
-	else if (limit_digest(s))
+	else if (limit_take(s, &s->limits.digests))
 		recv_request(s, m, d);
 }
 

@@ -20,7 +20,7 @@ void
 limit_init(struct limits *l)
 {
 	set_rate(&l->stranger, LIMIT_STRANGER, 2 * LIMIT_STRANGER);
-	set_rate(&l->filled, LIMIT_PIGGYBACK, 4 * LIMIT_PIGGYBACK);
+	set_rate(&l->piggyback, LIMIT_PIGGYBACK, 4 * LIMIT_PIGGYBACK);
 	set_rate(&l->relays, LIMIT_INDIRECT, 4 * LIMIT_INDIRECT);
 	set_rate(&l->unheard, LIMIT_UNHEARD_RATE, 4 * LIMIT_UNHEARD_RATE);
 	set_rate(&l->digests, LIMIT_DIGESTS, 4 * LIMIT_DIGESTS);
@@ -34,8 +34,8 @@ limit_free(struct limits *l)
 	free(l->asker);
 }
 
-static bool
-take_token(const struct swim *s, struct bucket *b)
+bool
+limit_take(const struct swim *s, struct bucket *b)
 {
 	return bucket_take(b, s->now / 1000);
 }
@@ -52,7 +52,7 @@ take_token_for(const struct swim *s, struct bucket **slots, int64_t rate,
 		return false;
 	b = *slots + member_hash(&s->t, a->ip.b, a->ip.len) % LIMIT_SLOTS;
 	set_rate(b, rate, 4 * rate);
-	return take_token(s, b);
+	return limit_take(s, b);
 }
 
 bool
@@ -62,36 +62,12 @@ limit_answer(struct swim *s, const struct ipport *from, const struct ipport *to)
 		return take_token_for(
 		    s, &s->limits.claimed, LIMIT_REDIRECTED, to);
 	return member_find_addr(&s->t, to) != NULL ||
-	       take_token(s, &s->limits.stranger);
-}
-
-bool
-limit_piggyback(struct swim *s)
-{
-	return take_token(s, &s->limits.filled);
+	       limit_take(s, &s->limits.stranger);
 }
 
 bool
 limit_indirect(struct swim *s, const struct ipport *from)
 {
 	return take_token_for(s, &s->limits.asker, LIMIT_PER_REQUESTER, from) &&
-	       take_token(s, &s->limits.relays);
-}
-
-bool
-limit_unheard(struct swim *s)
-{
-	return take_token(s, &s->limits.unheard);
-}
-
-bool
-limit_digest(struct swim *s)
-{
-	return take_token(s, &s->limits.digests);
-}
-
-bool
-limit_correction(struct swim *s)
-{
-	return take_token(s, &s->limits.corrections);
+	       limit_take(s, &s->limits.relays);
 }

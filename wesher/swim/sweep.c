@@ -114,22 +114,12 @@ sweep_stop(struct swim *s)
 }
 
 static void
-send_ping(struct swim *s, const struct member *m, uint32_t seqno)
-{
-	uint8_t msg[MESSAGE_MAX];
-	const size_t len = probe_encode_ping(s, seqno, m, msg);
-
-	if (len > 0)
-		gossip_send(s, &m->at, msg, len);
-}
-
-static void
 ping_member(struct swim *s, struct member *m)
 {
 	struct member *via;
 
 	m->sweep = SWEEP_WAITING;
-	send_ping(s, m, seqno_of(s, m));
+	probe_send_ping(s, m, seqno_of(s, m), false);
 	/* Perhaps only the direct path is broken. */
 	if (m->misses > 0 && m->misses < MISSES_TO_SUSPECT &&
 	    pick_alive(s, 1, m, &via) == 1)
@@ -152,7 +142,7 @@ send_step(struct swim *s)
 	if (n > 0 && w->pass_end < s->now + s->prof->probe_timeout)
 		w->pass_end = s->now + s->prof->probe_timeout;
 	if (witness != NULL) {
-		send_ping(s, witness, w->seqno);
+		probe_send_ping(s, witness, w->seqno, false);
 		w->witness_pings++;
 	}
 	w->step_at = s->now + s->prof->gossip_interval;

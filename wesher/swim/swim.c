@@ -373,16 +373,6 @@ swim_deadline(const struct swim *s)
 	return earliest(all, NELEM(all));
 }
 
-void
-swim_count_all(struct swim_traffic *t, const struct msg_compound *c)
-{
-	const uint8_t *msg = c->buf;
-	unsigned i;
-
-	for (i = 0; i < c->n; msg += c->lens[i++])
-		swim_count(t, msg[0], c->lens[i]);
-}
-
 bool
 swim_drop(struct swim *s, int64_t now, struct member *m)
 {

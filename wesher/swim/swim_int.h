@@ -186,8 +186,6 @@ enum announce_state { ANNOUNCE_NO, ANNOUNCE_LEARNED, ANNOUNCE_DUE };
 uint32_t next_incarnation(uint32_t inc);
 /* Broadcast this host's alive with a new incarnation. */
 void announce_renew(struct swim *s, uint32_t inc);
-/* Send this host's alive to every online member, in bursts. */
-void announce_to_all(struct swim *s);
 /* Another member has shown that it lists this host. */
 void announce_mark_listed(struct swim *s);
 /* Start a push/pull in `in` us, unless a member lists this host by then. */
@@ -538,6 +536,9 @@ struct gossip {
 /* Send one message. */
 void gossip_send(
     struct swim *s, const struct ipport *to, const void *msg, size_t len);
+/* Finish c, and send it unless it is empty. */
+void gossip_send_compound(
+    struct swim *s, const struct ipport *to, struct msg_compound *c);
 /*
  * Send one message, and piggyback queued broadcasts if the member at `to` has
  * been heard from.
@@ -763,6 +764,9 @@ void probe_send_ack(struct swim *s, const struct ipport *to, uint32_t seqno);
 /* Ask `via` to ping m and to forward the ack. */
 void probe_send_indirect(struct swim *s, const struct member *via,
     const struct member *m, uint32_t seqno, bool wants_nack);
+/* Ping m. with_news: piggyback queued broadcasts. */
+void probe_send_ping(
+    struct swim *s, const struct member *m, uint32_t seqno, bool with_news);
 /* Encode a ping for m. Returns its length. */
 size_t probe_encode_ping(const struct swim *s, uint32_t seqno,
     const struct member *m, uint8_t buf[MESSAGE_MAX]);
@@ -862,7 +866,8 @@ int64_t newcomers_deadline(const struct swim *s);
 #define LIMIT_CORRECTIONS   16 /* answers to outdated accusations */
 
 struct limits {
-	struct bucket stranger, filled, relays, unheard, digests, corrections;
+	struct bucket stranger, piggyback, relays, unheard, digests,
+	    corrections;
 	/* Arrays of LIMIT_SLOTS buckets, allocated on first use. */
 	struct bucket *claimed, *asker;
 };
@@ -872,16 +877,10 @@ void limit_free(struct limits *l);
 /* May a ping seen from `from` be answered to `to`? */
 bool limit_answer(
     struct swim *s, const struct ipport *from, const struct ipport *to);
-/* May the answer carry broadcasts? */
-bool limit_piggyback(struct swim *s);
 /* May this host probe a member for `from`? */
 bool limit_indirect(struct swim *s, const struct ipport *from);
-/* May a member that was never heard get gossip? */
-bool limit_unheard(struct swim *s);
-/* May a digest be answered? */
-bool limit_digest(struct swim *s);
-/* May an outdated accusation be answered? */
-bool limit_correction(struct swim *s);
+/* Take a token from a bucket. Returns false if it is empty. */
+bool limit_take(const struct swim *s, struct bucket *b);
 
 /* refute.c */
 
@@ -1144,7 +1143,5 @@ swim_count(struct swim_traffic *t, uint8_t type, size_t len)
 		t->bytes[type] += len;
 	}
 }
-/* Count the messages in c, which must not be finished yet. */
-void swim_count_all(struct swim_traffic *t, const struct msg_compound *c);
 
 #endif
