@@ -193,9 +193,7 @@ is_silent(const struct peers *ps, const struct peer *p)
 	    p->live.traffic_at - POLL_INTERVAL_BUSY * 3 / 2 > w->busy_since)
 		return quiet > SILENCE_MAX;
 	return quiet > KEEPALIVE_TIMEOUT &&
-	       (p->want.behind_nat
-		       ? ps->cfg.behind_nat || !path_is_direct(p->path)
-		       : p->path->type == PEERS_PATH_RELAYED);
+	       (p->want.behind_nat || p->path->type == PEERS_PATH_RELAYED);
 }
 
 static bool
@@ -268,7 +266,8 @@ awaits_answer(struct peers *ps, struct peer *p)
 	struct path_watch *w = &p->path->watch;
 	const int64_t heard_at = MAX(p->live.received_at, w->up_at);
 
-	if (p->handshake == 0 || ps->now - heard_at < 2 * POLL_INTERVAL_BUSY)
+	if (p->handshake == 0 || ps->now - MAX(p->live.traffic_at, w->up_at) <
+				     2 * POLL_INTERVAL_BUSY)
 		return false;
 	if (w->silent_at <= heard_at) {
 		w->silent_at = ps->now;

@@ -517,7 +517,8 @@ test_a_reading_before_an_answer_starts_no_check(void **state)
 	(void)state;
 	run(30 * S);
 	(void)receive(r, &r->via, KEEPALIVE_LEN);
-	run(10 * S);
+	peers_read_counters(w.peers, w.now);
+	run(S);
 	r->received[PATH_ECHO] = 0;
 	assert_true(transmit(r, DATA_LEN));
 	(void)expect(r, A_DATA, &r->via);
