@@ -65,6 +65,9 @@ read_handover(void)
 	    (file = mmap(NULL, given.at[HANDOVER_PARTS], PROT_READ, MAP_PRIVATE,
 		 HANDOVER_FD_STRUCT, 0)) == MAP_FAILED)
 		fatal("--start");
+	/* Free the file's copy of the struct; only the parts after it are used. */
+	(void)fallocate(HANDOVER_FD_STRUCT,
+	    FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, sizeof(given));
 	close(HANDOVER_FD_STRUCT);
 	return file;
 }

@@ -1,7 +1,6 @@
 /* Reads the host's nameservers from resolv.conf, which only root or a system
  * service writes. Unusable lines are skipped. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -148,6 +148,7 @@ table_try_load(struct priv *p, bool falls_back)
 	else if (t->has_filter &&
 		 ((err = nftables_delete()) == -EPERM || err == -ENOENT))
 		err = 0; /* another program owns the table, or has deleted it */
+	heap_trim(); /* The batch is by far the largest allocation. */
 	if (err == -EMSGSIZE && err != t->error)
 		log_warnx("the access rules are too large to load: in a "
 			  "container, set net.core.wmem_max=16777216 on its "

@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <malloc.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -35,6 +36,15 @@ bucket_take(struct bucket *b, int64_t now)
 		return false;
 	b->millitokens -= 1000;
 	return true;
+}
+
+/* Return the free pages of the heap to the kernel. Only glibc keeps them. */
+static inline void
+heap_trim(void)
+{
+#ifdef __GLIBC__
+	(void)malloc_trim(0);
+#endif
 }
 
 /* clock.c */

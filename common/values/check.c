@@ -1,6 +1,5 @@
 /* Checks of values that cross a trust boundary. Both programs use them, so the
  * gossip process knows what wesher-priv would refuse. */
-#include <string.h>
 
 #include <sodium.h>
 

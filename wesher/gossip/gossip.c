@@ -90,12 +90,20 @@ rearm(void)
 	timer_in(&g.tick, d);
 }
 
+#define TRIM_INTERVAL (5 * US_PER_S)
+
 static void
 on_tick(void)
 {
+	static int64_t trim_at;
+
 	g.timer_deadline = TIMER_OFF;
 	mesh_tick(g.mesh, now());
 	log_tick();
+	if (clock_now() >= trim_at) {
+		heap_trim();
+		trim_at = clock_now() + TRIM_INTERVAL;
+	}
 	rearm();
 }
 

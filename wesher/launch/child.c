@@ -98,13 +98,15 @@ child_main(const struct child *c, pid_t parent)
 {
 	char wesher[] = "wesher", role[] = "--gossip", tz[128];
 	char path[] = "PATH=/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin";
-	char *argv[] = {wesher, role, NULL}, *env[] = {path, NULL, NULL};
+	/* The chunks in this cache would keep heap_trim() from freeing pages. */
+	char heap[] = "GLIBC_TUNABLES=glibc.malloc.tcache_count=0";
+	char *argv[] = {wesher, role, NULL}, *env[] = {path, heap, NULL, NULL};
 	sigset_t none;
 
 	log_init(LOG_D_PIPE, LOG_L_INFO, "wesher", c->fds[PRIV_FD_LOG]);
 	if (getenv("TZ") != NULL &&
 	    snprintf(tz, sizeof(tz), "TZ=%s", getenv("TZ")) < (int)sizeof(tz))
-		env[1] = tz;
+		env[2] = tz;
 	sigemptyset(&none);
 	if (setsid() == -1 || sigprocmask(SIG_SETMASK, &none, NULL) == -1)
 		die("session");

@@ -7,9 +7,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
 #include "common/log.h"
 #include "wesher/mesh/mesh_int.h"
@@ -125,13 +122,6 @@ write_state(struct mesh *m)
 	m->state.nodes = kept;
 	m->state.nnodes = nkept;
 	free(nodes);
-#ifdef __GLIBC__
-	/*
-	 * Return the memory that serializing a large mesh used to the kernel.
-	 */
-	if (n > NODES_KEPT_MAX)
-		(void)malloc_trim(0);
-#endif
 	return rc;
 }
 

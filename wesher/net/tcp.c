@@ -7,6 +7,7 @@
  * timeouts. A stream gets no answer if its block cannot be decrypted or is a
  * replay. One block at a time is decompressed, handled and freed.
  */
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <netinet/in.h>
 
@@ -120,14 +121,19 @@ enforce_limits(struct conn *c, const char *why)
 static int
 queue_block(struct conn *c, uint32_t key, const uint8_t *msg, size_t len)
 {
-	static struct lzw_encoder lzw;
+	/* Unlike free(3), munmap(2) returns the table's pages to the kernel. */
+	struct lzw_encoder *lzw = mmap(NULL, sizeof(*lzw),
+	    PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	uint8_t *block;
 	size_t n;
 	int r;
 
+	if (lzw == MAP_FAILED)
+		return -1;
 	cipher_use_key(streams.cfg.cipher, key);
-	if ((block = frame_encrypt(streams.cfg.cipher, &lzw, msg, len, &n)) ==
-	    NULL)
+	block = frame_encrypt(streams.cfg.cipher, lzw, msg, len, &n);
+	(void)munmap(lzw, sizeof(*lzw));
+	if (block == NULL)
 		return -1;
 	r = bufferevent_write(c->bev, block, n);
 	free(block);

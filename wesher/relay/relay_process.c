@@ -47,20 +47,21 @@ relay_confine(void)
 #define ERROR_LEN	128
 
 struct port {
-	int fd;
 	struct relay_pair pair;
 	struct udp_end end[2]; /* the addresses of the two sides */
 };
 
 static struct {
 	struct relay_config c;
-	struct port ports[RELAY_PORTS_MAX];
+	int fd[RELAY_PORTS_MAX];
 	struct relay_limit limit;
 	struct relay_counters count;
 	struct gso_buffer out[BATCH_MAX];
 	unsigned nout;
 	bool changed; /* the counters changed since the last report */
 	int64_t report_at; /* the time of the next report */
+	/* The pages of ports that were never used stay untouched. */
+	struct port ports[RELAY_PORTS_MAX];
 } relay;
 
 /* Charge a message to the limit and count it. Returns whether it may pass. */
@@ -86,7 +87,7 @@ send_held_initiation(struct port *p, int to, int64_t now)
 	    RELAY_INITIATION_LEN};
 
 	if (held.data != NULL && charge_message(p, held.len, now))
-		batch_send(p->fd, &held, 1);
+		batch_send(relay.fd[p - relay.ports], &held, 1);
 }
 
 /* Count a message and return the side that gets it, or -1 to drop it. */
@@ -110,7 +111,7 @@ choose_receiver(struct port *p, const struct udp_end *source,
 static void
 flush_output(const struct port *p)
 {
-	batch_send(p->fd, relay.out, relay.nout);
+	batch_send(relay.fd[p - relay.ports], relay.out, relay.nout);
 	relay.nout = 0;
 }
 
@@ -149,18 +150,12 @@ on_packets(struct port *p)
 {
 	struct gso_buffer in[BATCH_MAX];
 	const int64_t now = clock_now();
-	unsigned i, n = batch_receive(p->fd, in);
+	unsigned i, n = batch_receive(relay.fd[p - relay.ports], in);
 
 	for (i = 0; i < n; i++)
 		forward_buffer(p, &in[i], now);
 	flush_output(p);
 	relay.changed = true;
-}
-
-static bool
-has_pair(const struct port *p)
-{
-	return p->pair.side[0].ip.len != 0;
 }
 
 static void
@@ -173,7 +168,8 @@ punch(const struct port *p, const struct ipaddr *ip, uint16_t port)
 	if (port == 0 || ip->len != sizeof(to.name.sin6_addr))
 		return;
 	memcpy(&to.name.sin6_addr, ip->b, ip->len);
-	batch_send(p->fd, &(struct gso_buffer){.end = &to}, 1);
+	batch_send(
+	    relay.fd[p - relay.ports], &(struct gso_buffer){.end = &to}, 1);
 }
 
 /*
@@ -208,9 +204,9 @@ send_counters(int64_t now)
 
 	c->npairs = 0;
 	for (i = 0; i <= (unsigned)(relay.c.last - relay.c.first); i++) {
-		if (!has_pair(&relay.ports[i]))
-			continue;
 		s = relay.ports[i].pair.side;
+		if (s[0].ip.len == 0)
+			continue;
 		c->pair[c->npairs].port = (uint16_t)(relay.c.first + i);
 		for (k = 0; k < 2; k++)
 			c->pair[c->npairs].silent[k] =
@@ -274,9 +270,8 @@ open_ports(char *why)
 	    watch_fd(ep, PARENT_FD, RELAY_PORTS_MAX) == -1)
 		snprintf(why, ERROR_LEN, "epoll: %s", strerror(errno));
 	for (i = 0; why[0] == '\0' && i < n; i++) {
-		relay.ports[i].fd = batch_socket((uint16_t)(relay.c.first + i));
-		if (relay.ports[i].fd == -1 ||
-		    watch_fd(ep, relay.ports[i].fd, i) == -1)
+		relay.fd[i] = batch_socket((uint16_t)(relay.c.first + i));
+		if (relay.fd[i] == -1 || watch_fd(ep, relay.fd[i], i) == -1)
 			snprintf(why, ERROR_LEN, "UDP port %u: %s",
 			    relay.c.first + i, strerror(errno));
 	}

@@ -86,7 +86,8 @@ check_start(char *envp[])
 	MUST(sigaction(SIGTERM, NULL, &sa) == 0 && sa.sa_handler == SIG_IGN);
 	MUST(status_line("SigBlk:\t0000000000000000\n"));
 	MUST(strncmp(envp[0], "PATH=", 5) == 0);
-	MUST(envp[1] == NULL || strncmp(envp[1], "TZ=", 3) == 0);
+	MUST(strncmp(envp[1], "GLIBC_TUNABLES=", 15) == 0);
+	MUST(envp[2] == NULL || strncmp(envp[2], "TZ=", 3) == 0);
 	MUST(stat(".", &st) == 0 && st.st_uid == UID);
 	MUST(umask(0) == 077);
 	MUST((dir = opendir("/proc/self/fd")) != NULL);
