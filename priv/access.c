@@ -30,8 +30,7 @@ access_save(struct priv *p)
 	p->env.ledger.head.has_rules = 1;
 	errno = ENOSPC; /* a short write does not set errno */
 	a->is_unsaved = ledger_save_head(&p->env.ledger) != 0;
-	if (r->head != NULL && !save_document(a, r))
-		a->is_unsaved = true;
+	a->is_unsaved |= r->head != NULL && !save_document(a, r);
 	if (a->is_unsaved)
 		log_warnx(
 		    "cannot save the access rules: %s; earlier ones may apply "
@@ -48,7 +47,6 @@ enforce(struct priv *p, const struct rules *r)
 	struct peer *q;
 	int err;
 
-	apply_flush(p);
 	*present = *r;
 	if ((err = table_try_load(p, false)) != 0) {
 		*present = before;
@@ -83,6 +81,7 @@ access_receive_chunk(struct priv *p, const struct priv_rules_part *m)
 {
 	const struct admins by = trust_admins(&p->env);
 	const size_t len = (size_t)m->offset + m->len;
+	const bool was_asked_to_deny = p->env.denies;
 	uint8_t *b = p->access.document[p->access.slot];
 	struct rules r;
 	int err;
@@ -101,14 +100,15 @@ access_receive_chunk(struct priv *p, const struct priv_rules_part *m)
 	    memcmp(r.head->mesh, p->env.ledger.head.mesh, MESH_ID_LEN) != 0 ||
 	    !rules_is_signed(&r))
 		return -EACCES;
+	apply_flush(p);
 	err = !admins_have(&by, r.head->signer) ? -EKEYREVOKED
 	      : is_later(&p->env, &r, &by)	? enforce(p, &r)
 						: -EALREADY;
 	/* Even rules that are not applied prove that the mesh uses rules. */
 	if (!p->env.ledger.head.has_rules) {
-		apply_flush(p);
 		if (table_deny(p, true))
 			access_save(p);
+		p->env.denies &= was_asked_to_deny;
 	}
 	return err;
 }

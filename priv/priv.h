@@ -341,14 +341,14 @@ bool policy_keeps_prefix(
 const char *policy_proven_name(
     const struct policy_env *e, const struct rules *r, const struct peer *q);
 const uint8_t *policy_proven_key(const struct peer *q);
-/* Are required signed rules still missing? Default deny applies meanwhile. */
+/* May current signed rules still be missing? Default deny applies meanwhile. */
 static inline bool
 policy_awaits_rules(const struct policy_env *e)
 {
 	const struct rules *r = &e->rules[RULES_SIGNED];
 
-	return r->version < e->pol->required_rules ||
-	       (r->head == NULL && (e->ledger.head.has_rules || e->denies));
+	return e->denies || r->version < e->pol->required_rules ||
+	       (r->head == NULL && e->ledger.head.has_rules);
 }
 /* Does this host have access rules, or wait for them? */
 static inline bool

@@ -475,7 +475,7 @@ struct priv_rules_part {
 
 struct priv_filter {
 	struct priv_hdr h;
-	/* 1 asks for default deny while this host has no signed rules. */
+	/* 1 asks for default deny, whichever rules this host has. */
 	uint32_t denies;
 };
 

@@ -334,6 +334,8 @@ tell(struct node *n)
 	k->nout = k->capout = 0;
 }
 
+static void tell_net(struct node *n);
+
 /* Change the port, and greet all peers, as repair() does. */
 static void
 set_port(struct node *n)
@@ -370,8 +372,10 @@ kernel_take(struct node *n)
 	free(k->in);
 	k->in = NULL;
 	k->capin = 0;
-	if (k->port != k->key.port)
+	if (k->port != k->key.port) {
 		set_port(n);
+		tell_net(n);
+	}
 	tell(n);
 }
 
@@ -524,7 +528,9 @@ list_links(const struct node *n, struct priv_net *net)
 static void
 tell_net(struct node *n)
 {
-	struct priv_net net = {.h.type = PRIV_NET, .ifindex = SIM_IFINDEX};
+	struct priv_net net = {.h.type = PRIV_NET,
+	    .ifindex = SIM_IFINDEX,
+	    .wgport = n->host->k->port};
 	struct priv *p = n->host->k->p;
 	unsigned i;
 

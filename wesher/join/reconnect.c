@@ -305,15 +305,17 @@ reconnect_forget(struct join *join, const char *name)
 	return drop_saved(join, name) || failed;
 }
 
-/* A member that has left must not count as missing. */
+/* A member that has left must not count as missing, nor get a saved tunnel. */
 static void
 member_left(struct join *join, const char *name)
 {
 	size_t i;
 
 	for (i = 0; i < join->state->nnodes; i++)
-		if (strcmp(join->state->nodes[i].name, name) == 0)
+		if (strcmp(join->state->nodes[i].name, name) == 0) {
 			join->state->nodes[i].answered = false;
+			join->state->nodes[i].since = 0;
+		}
 }
 
 /*

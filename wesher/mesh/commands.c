@@ -57,6 +57,12 @@ why_not_forgettable(const struct mesh *m, const struct member *mb)
 			   : NULL;
 }
 
+static bool
+has_other_name(const void *name, const struct member *mb)
+{
+	return strcmp(name, mb->name) != 0;
+}
+
 bool
 mesh_forget(
     struct mesh *m, int64_t now, const char *name, char *reply, size_t len)
@@ -75,6 +81,7 @@ mesh_forget(
 	if (mb != NULL && (why = why_not_forgettable(m, mb)) != NULL)
 		return set_reply(false, reply, len, why);
 	known = reconnect_forget(&m->join, name);
+	peers_drop_saved(m->self.peers, now, has_other_name, name);
 	if (mb != NULL) {
 		seeds_drop(m->join.seeds, &mb->at);
 		m->forgetting = true;

@@ -138,7 +138,6 @@ on_change(struct mesh *m, const struct swim_event *ev)
 		precaution_member_joined(&m->ruleset, ev->m);
 	has_returned = join_member_event(&m->join, ev);
 	addrs_member_event(&m->addrs, ev, has_returned);
-	saved_endpoints_remove_conflict(&m->nat, ev->m);
 	peers_update(m->self.peers, m->self.now, ev->m, event_source(ev));
 	m->peer_missing |= ev->m->udata == NULL;
 	m->join.key_conflict.detected |= peers_has_self_key(ev->m);

@@ -6,6 +6,7 @@
  * wesher-priv's answers, and only then announce this host to them. A member
  * that hears of this host sends into its tunnel, so this end must be ready.
  */
+#include <errno.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -50,7 +51,7 @@ mesh_new(const struct conf *conf, const struct self_ops *ops, struct state *st)
 	routes_init(&m->routes, &m->addrs, &m->ruleset);
 	questions_init(&m->questions, &m->routes, &m->problems);
 	m->probes.questions = &m->questions;
-	m->alive_at = m->sync_deadline = m->save.at = NEVER;
+	m->alive_at = m->sync_deadline = m->save.at = m->restore.until = NEVER;
 	m->changed_at = INT64_MIN / 2;
 	return m;
 }
@@ -150,7 +151,9 @@ mesh_follow_up(struct mesh *m, int64_t now)
 		swim_announce(m->self.swim, now);
 	}
 	sync_tunnels(m, now);
-	precaution_end_if_unneeded(&m->ruleset);
+	restore_follow_up(m, now);
+	if (!m->restore.is_pending)
+		precaution_end_if_unneeded(&m->ruleset);
 	underlay_follow_up(&m->addrs, now);
 	forward_underlay_requests(m, now);
 	if (m->self.members_changed && now >= m->changed_at)
@@ -167,23 +170,25 @@ mesh_net(struct mesh *m, int64_t now, const struct priv_net *net)
 	forward_underlay_requests(m, now);
 	own_offer_update(&m->routes);
 	mesh_start_if_ready(m, now);
+	if (m->restore.is_pending)
+		restore_follow_up(m, now);
 	mesh_inspect(m, false);
 }
 
 void
 mesh_result(struct mesh *m, int64_t now, const struct priv_result *r)
 {
-	const struct ipport *restored;
-
 	m->self.now = now;
 	if (r->request == PRIV_FILTER && r->h.seq == 0) {
 		ruleset_filter_changed(&m->ruleset, r);
 		mesh_follow_up(m, now);
 		return;
 	}
-	if (r->request == PRIV_PEER_SET &&
-	    (restored = saved_endpoints_result(&m->nat, r)) != NULL)
-		seeds_try_now(m->join.seeds, restored, now);
+	if (r->request == PRIV_PEER_SET && r->error == 0 &&
+	    m->self.peers != NULL)
+		restore_tunnel_is_set(m, r);
+	if (r->request == PRIV_FILTER && r->error == EBUSY)
+		precaution_send(&m->ruleset);
 	if (r->error != 0)
 		m->errors[r->error > 0 && r->error < MESH_ERRNO_SLOTS ? r->error
 								      : 0]++;
@@ -438,6 +443,7 @@ mesh_deadline(const struct mesh *m)
 	d = earlier(d, route_probes_deadline(&m->route_probes));
 	if (!m->self.leaving) {
 		d = earlier(d, m->self.announce_at);
+		d = earlier(d, m->restore.until);
 		if (m->self.members_changed)
 			d = earlier(d, m->changed_at);
 	}

@@ -125,6 +125,12 @@ struct mesh {
 	bool peer_missing; /* a member's peer could not be allocated */
 	/* When SYNC stops waiting for the saved members. */
 	int64_t sync_deadline;
+	struct restore {
+		bool is_enabled, is_pending, was_behind_nat;
+		/* At its new address this host may be a clone, or behind NAT. */
+		bool is_elsewhere;
+		int64_t until; /* when the unclaimed tunnels are removed */
+	} restore;
 	bool has_dns; /* this host runs the DNS forwarder */
 	bool finished; /* the process may exit */
 	bool is_monitored; /* `wesher monitor` follows events */
@@ -140,6 +146,11 @@ void mesh_follow_up(struct mesh *m, int64_t now);
 /* start.c: start the mesh once the key and both addresses of this host are
  * known. */
 void mesh_start_if_ready(struct mesh *m, int64_t now);
+
+/* restore.c */
+void restore_prepare(struct mesh *m);
+void restore_follow_up(struct mesh *m, int64_t now);
+void restore_tunnel_is_set(struct mesh *m, const struct priv_result *r);
 
 /* inspection.c */
 void inspection_report_problems(struct mesh *m);

@@ -32,6 +32,8 @@ own_caps(const struct mesh *m)
 		caps |= META_ADMITS | META_RULES;
 	if (ruleset_denies_by_default(&m->ruleset))
 		caps |= META_DEFAULT_DENY;
+	if (m->restore.is_enabled && !m->restore.is_elsewhere)
+		caps |= META_RESTORES;
 	if (m->conf->has_local_rules)
 		caps |= META_LOCAL_RULES;
 	if (m->conf->admission == ADMISSION_REQUIRE)

@@ -25,6 +25,11 @@ review_why_default_deny(const struct ruleset *rs, char buf[PROBLEM_CAUSE_SIZE])
 		    "the kernel refuses the nftables table: %s; see NFTABLES "
 		    "in wesher(8)",
 		    strerror(rs->filter_error));
+	else if (rs->precaution.awaits_records &&
+		 !ruleset_denies_by_default(rs))
+		return "this host may have missed expulsions or access rules, "
+		       "and waits for a member to send them; use `wesher "
+		       "forget` for members that are gone";
 	else if (!ruleset_knows_rules_exist(rs))
 		return "the mesh may have access rules, which this host has "
 		       "not verified yet; if this lasts, run `wesher rules "

@@ -150,18 +150,6 @@ may_connect(void *arg, const struct ipport *to)
 }
 
 static uint32_t
-on_saved_endpoint(
-    void *arg, const struct state_node *n, const struct priv_peer_set *p)
-{
-	struct mesh *m = arg;
-
-	if (!admit_allows_saved_member(&m->trust, n))
-		return 0;
-	precaution_saved_tunnel(&m->ruleset);
-	return on_peer_set(arg, p);
-}
-
-static uint32_t
 first_incarnation(const struct mesh *m)
 {
 	int64_t t = self_wall(&m->self);
@@ -223,9 +211,7 @@ start_peers(struct mesh *m)
 	    .self_addr = m->addrs.overlay.addr,
 	    .self_name = m->self.name,
 	    .wgport = m->conf->wireguard_port,
-	    .adopted = m->self.adopted.tunnels > 0 ||
-		       m->nat.saved_endpoints.n > 0,
-	    .from_saved_endpoints = m->nat.saved_endpoints.n > 0,
+	    .adopted = m->self.adopted.tunnels > 0,
 	    .supports_paths = m->conf->bind_iface[0] == '\0',
 	    .refuses_tunnel_gossip = m->conf->bind_addr.len != 0,
 	    .allow_static = m->conf->allow_static,
@@ -284,7 +270,7 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	    m->addrs.underlay.announced.len == 0)
 		return;
 	trust_prepare(&m->trust);
-	saved_endpoints_start(&m->nat, now, on_saved_endpoint, m);
+	restore_prepare(m);
 	m->self.peers = start_peers(m);
 	m->self.swim = start_swim(m, now);
 	if (m->self.peers == NULL || m->self.swim == NULL)
@@ -303,6 +289,7 @@ mesh_start_if_ready(struct mesh *m, int64_t now)
 	mapping_publish(&m->nat);
 	nat_detect_restore(&m->nat, now);
 	join_start(&m->join, now);
+	restore_follow_up(m, now);
 }
 
 void

@@ -26,7 +26,6 @@ nat_free(struct nat *nat)
 {
 	portcheck_free(&nat->portchecks);
 	tcp_path_free(nat);
-	free(nat->saved_endpoints.v);
 	free(nat->relaying.pair);
 }
 
@@ -226,7 +225,6 @@ nat_tick(struct nat *nat, int64_t now)
 	nat_detect_tick(nat, now);
 	portcheck_tick(nat, now);
 	tcp_path_tick(nat);
-	saved_endpoints_tick(nat, now);
 }
 
 int64_t
@@ -238,6 +236,5 @@ nat_deadline(const struct nat *nat)
 	    nat->needs_ipv4_observer || nat->rejoin.ip.len != 0)
 		return nat->self->now;
 	d = earlier(d, portcheck_deadline(nat));
-	d = earlier(d, tcp_path_deadline(nat));
-	return earlier(d, saved_endpoints_deadline(nat));
+	return earlier(d, tcp_path_deadline(nat));
 }

@@ -242,39 +242,6 @@ struct relaying {
 /* The relay process has sent its counters. c is NULL if it has ended. */
 void relay_server_report(struct nat *nat, const struct relay_counters *c);
 
-/* saved_endpoints.c */
-
-/* A tunnel that was set from the state file, until peers/ takes it over. */
-struct saved_tunnel {
-	uint8_t key[WG_KEY_LEN];
-	struct ipport addr; /* the member's overlay address, for a join */
-	uint32_t seq; /* the sequence number of the request */
-};
-
-struct saved_endpoints {
-	struct saved_tunnel *v;
-	unsigned n;
-	int64_t until; /* when the remaining tunnels are removed */
-};
-
-/* A callback that sends the request to wesher-priv if the member may have a
- * tunnel. Returns the sequence number, or 0. */
-typedef uint32_t saved_endpoint_request(
-    void *arg, const struct state_node *n, const struct priv_peer_set *p);
-/* Request the tunnels of the saved members behind NAT. */
-void saved_endpoints_start(
-    struct nat *nat, int64_t now, saved_endpoint_request *request, void *arg);
-/*
- * Call this with each result of a PEER_SET request. If the result confirms a
- * tunnel to a saved endpoint, it returns the address at which to join that
- * member, otherwise NULL.
- */
-const struct ipport *
-saved_endpoints_result(struct nat *nat, const struct priv_result *r);
-/* Remove a tunnel that has the member's overlay address and a different key.
- * Call it before peers/ learns of the member. */
-void saved_endpoints_remove_conflict(struct nat *nat, const struct member *mb);
-
 /* tcp_path.c */
 
 /*
@@ -346,7 +313,6 @@ struct nat {
 	/* The earliest time for the next state exchange (push/pull) to fetch an
 	 * unknown member. */
 	int64_t exchange_at;
-	struct saved_endpoints saved_endpoints;
 };
 
 /* Returns false when out of memory. */

@@ -123,13 +123,6 @@ void relay_server_recv_old(struct nat *nat, const struct member *by,
 /* Follow a member whose packets come from a new endpoint. */
 void relay_server_roamed(struct nat *nat, const struct member *m);
 
-/* saved_endpoints.c */
-
-/* At most this many tunnels are set from saved endpoints. */
-#define SAVED_ENDPOINTS_MAX 256
-void saved_endpoints_tick(struct nat *nat, int64_t now);
-int64_t saved_endpoints_deadline(const struct nat *nat);
-
 /* tcp_path.c */
 
 /* The limit of accepted connections. The remaining slots of the TCP fallback

@@ -121,7 +121,9 @@ static void
 become_initiator(struct peers *ps, struct peer *p)
 {
 	p->hs.will_initiate = true;
-	peer_schedule(ps, p, &p->hs.step_at, ps->now);
+	/* WireGuard drops an initiation within 20 ms of the last one. */
+	peer_schedule(ps, p, &p->hs.step_at,
+	    ps->now + (p->hs.was_saved ? ANNOUNCE_DELAY : 0));
 }
 
 /*
@@ -215,8 +217,10 @@ handshake_restart(struct peer *p, enum peers_news news)
 void
 handshake_cancel(struct peer *p)
 {
-	p->hs.step_at = p->hs.check_at = p->hs.path_search_at = NEVER;
-	p->hs.passive = p->hs.announced = p->hs.will_initiate = false;
+	p->hs.step_at = p->hs.check_at = p->hs.path_search_at =
+	    p->hs.return_check_at = NEVER;
+	p->hs.passive = p->hs.announced = p->hs.will_initiate =
+	    p->hs.was_saved = false;
 }
 
 static void
@@ -270,10 +274,12 @@ on_passive_timeout(struct peers *ps, struct peer *p)
 		h->step_at = ps->now + next_step_delay(ps, p);
 		return;
 	}
-	h->passive = h->will_initiate = false;
+	/* A member of 1.0 ends a saved tunnel's session, and then announces itself. */
+	if (p->handshake == 0 || (h->was_saved && h->will_initiate))
+		p->req.reset = true;
+	h->passive = h->will_initiate = h->was_saved = false;
 	h->step_at = NEVER;
-	if (p->handshake == 0)
-		peer_reset(ps, p);
+	peer_enqueue(ps, p);
 }
 
 static void

@@ -292,8 +292,7 @@ peers_relay_answered(struct peers *ps, int64_t now, const struct member *by,
 static bool
 has_adopted_endpoint(const struct peers *ps, const struct peer *p)
 {
-	return ps->cfg.adopted && !ps->cfg.from_saved_endpoints &&
-	       p->path->changed_at == 0;
+	return ps->cfg.adopted && p->path->changed_at == 0;
 }
 
 /* After a restart, only the address shows which member is the relay. */

@@ -64,6 +64,7 @@ old_key_is_reused(struct peers *ps, const struct peer *p)
 static uint32_t
 send_set(struct peers *ps, struct peer *p)
 {
+	const struct member *mb = p->m != NULL ? p->m : p->saved;
 	struct priv_peer_set m = {0};
 	struct meta meta;
 
@@ -87,8 +88,8 @@ send_set(struct peers *ps, struct peer *p)
 	if (p->was_applied && !old_key_is_reused(ps, p) &&
 	    (p->req.reset || memcmp(p->have.key, p->want.key, WG_KEY_LEN) != 0))
 		memcpy(m.oldkey, p->have.key, WG_KEY_LEN);
-	if (p->m != NULL &&
-	    meta_decode(member_meta(p->m), p->m->metalen, &meta) == 0) {
+	if (mb != NULL &&
+	    meta_decode(member_meta(mb), mb->metalen, &meta) == 0) {
 		m.chain.admission = meta_admission(&meta);
 		memcpy(m.signing_key, meta.signing_key, SIGNING_KEY_LEN);
 	}

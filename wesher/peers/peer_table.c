@@ -42,6 +42,7 @@ peer_new(struct peers *ps, struct member *m)
 	p->req.retry_at = p->hold.check_at = p->tombstone_until = NEVER;
 	handshake_cancel(p);
 	liveness_reset(ps, p, false);
+	p->hs.return_check_at = NEVER;
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;
 	m->udata = p;
@@ -55,6 +56,7 @@ peer_free(struct peers *ps, struct peer *p)
 	ps->n--;
 	peer_timer_stop(&ps->timers, p);
 	free(p->req.sent);
+	free(p->saved);
 	free(p->path);
 	free(p);
 }

@@ -63,6 +63,7 @@ fill_wanted_tunnel(const struct peers_config *cfg, const struct member *m,
 	memcpy(want->key, meta->pubkey, WG_KEY_LEN);
 	want->addr = meta->overlay;
 	want->is_static = meta->has_ext && meta->is_static;
+	want->restores = meta->caps & META_RESTORES;
 	want->link_id = meta->link;
 	want->is_go = !meta->has_ext;
 	want->attempt = meta->has_ext ? meta->attempt : 0;

@@ -16,10 +16,7 @@
 
 #include "wesher/peers/peers_int.h"
 
-/* wesher-priv reserves an address for its old key until that key's sessions
- * have expired. */
-#define TOMBSTONE_LIFETIME (PEER_SESSION_LIFETIME * US_PER_S)
-#define TOMBSTONES_MAX	   1024
+#define TOMBSTONES_MAX 1024
 /* More blocked peers than this are checked only once a second. */
 #define BLOCKED_THRESHOLD 64
 /* When an address or key changes owner, the new owner waits this long for the
@@ -80,6 +77,8 @@ find_or_add_peer(struct peers *ps, struct member *m)
 	p->forgotten_by_operator = false;
 	p->m = m;
 	m->udata = p;
+	if (p->saved != NULL)
+		saved_take_over(ps, p);
 	return p;
 }
 
@@ -154,7 +153,8 @@ check_former_owners(
 static bool
 check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 {
-	enum peer_why why = hold_down_check(ps, p, news);
+	enum peer_why why = p->saved != NULL ? PEER_OK
+					     : hold_down_check(ps, p, news);
 	const struct peer old = *p;
 	struct peer *lost[2];
 
@@ -169,11 +169,14 @@ check_peer(struct peers *ps, struct peer *p, enum peers_news news)
 	if (why != PEER_GONE)
 		why = peer_validate(&ps->cfg, p->m, &p->want);
 	addr_owner_claim(ps, p, &old, why);
+	if (ps->nsaved > 0 && p->owner.claims)
+		saved_make_way(ps, p);
 	p->why = addr_owner_decide(ps, p, why, lost);
 	p->wanted = p->why == PEER_PENDING;
 	if (p->wanted && p->applied && tunnel_eq(&p->want, &p->have))
 		p->why = PEER_OK;
 	path_update(ps, p, &old, news);
+	saved_note_return(ps, p, news);
 	update_retry(p, &old);
 	if (is_blocked(p)) {
 		ps->nblocked++;

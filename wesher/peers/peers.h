@@ -127,9 +127,6 @@ struct peers_config {
 	uint8_t self_key[WG_KEY_LEN];
 	uint16_t wgport;
 	bool adopted; /* the interface had peers when this host started */
-	/* The adopted peers were set from saved endpoints, so none is
-	 * relayed. */
-	bool from_saved_endpoints;
 	bool behind_nat; /* no member can reach this host */
 	bool partly_reachable; /* some members cannot reach this host */
 	/* This host announces its overlay address for gossip, so members reach
@@ -240,6 +237,21 @@ bool peers_counters_are_fresh(struct peers *ps, int64_t now, int64_t since);
 void peers_stat(struct peers *ps, int64_t now, const struct priv_stat *s);
 /* Has the tunnel sent since then, and got only keepalives back? */
 bool peers_is_unanswered(const struct member *m, int64_t since);
+
+/* saved.c */
+
+/* Set the tunnel to a member of the last run. A NULL endpoint stands for the
+ * announced one, and an empty endpoint makes this end passive. */
+void peers_restore(struct peers *ps, int64_t now, const struct member *was,
+    const uint8_t *meta, const struct ipport *endpoint);
+/* The following concern the saved tunnels that no member has taken over. */
+unsigned peers_count_saved(const struct peers *ps);
+/* Returns NULL unless the tunnel with this key has an endpoint. */
+const struct member *
+peers_saved_member(const struct peers *ps, const uint8_t key[WG_KEY_LEN]);
+/* Remove those that `keeps` rejects, or all if it is NULL. */
+void peers_drop_saved(struct peers *ps, int64_t now,
+    bool (*keeps)(const void *arg, const struct member *m), const void *arg);
 
 /* peer_info.c */
 

@@ -41,6 +41,7 @@ struct tunnel {
 	bool relays, accepts_tcp;
 	bool has_offer; /* the member offers subnet routes or devices */
 	bool shares_psk; /* both ends have the same --psk-file */
+	bool restores; /* see META_RESTORES */
 	bool is_go; /* the member runs Go wesher */
 	bool is_static; /* addr is from --overlay-addr, not from the name */
 };
@@ -226,6 +227,7 @@ struct handshake {
 	int64_t sent_at; /* of the last trigger, or answer as passive end */
 	/* path.c takes over at this time if there is no handshake yet. */
 	int64_t path_search_at;
+	int64_t return_check_at; /* see saved_note_return(); NEVER: none */
 	int64_t created_at; /* when the kernel got this tunnel */
 	enum peers_news news; /* how the latest news arrived */
 	uint16_t attempts; /* triggers sent for this handshake */
@@ -233,6 +235,7 @@ struct handshake {
 	bool retrigger;
 	bool passive; /* this end waits for the other to initiate */
 	bool announced; /* this host has announced itself to the member */
+	bool was_saved; /* passive, but perhaps with a saved tunnel's session */
 	bool will_initiate; /* this passive end is about to initiate */
 
 	/* The check of whether the session still works. */
@@ -717,6 +720,17 @@ int64_t peer_timers_first(const struct peer_timers *t);
 /* Stop the first timer and return its peer, or NULL if no peer is due. */
 struct peer *peer_timers_take(struct peer_timers *t, int64_t now);
 
+/* saved.c */
+
+/* Remove the saved tunnels that have the address or key that p claims. */
+void saved_make_way(struct peers *ps, const struct peer *p);
+/* The member of a saved tunnel has appeared. */
+void saved_take_over(struct peers *ps, struct peer *p);
+/* A member with a new interface may have a new session already. Then the peer is
+ * reset only if saved_check_return(), which returns its deadline, finds none. */
+void saved_note_return(struct peers *ps, struct peer *p, enum peers_news news);
+int64_t saved_check_return(struct peers *ps, struct peer *p);
+
 /* tunnel_events.c */
 
 struct tunnel_events {
@@ -748,6 +762,9 @@ void tunnel_events_stats_done(struct peers *ps);
 
 /* With more peers than this, work is spread in time and batched. */
 #define LARGE_MESH_THRESHOLD 64
+/* wesher-priv reserves an address for its old key until that key's sessions
+ * have expired. */
+#define TOMBSTONE_LIFETIME (PEER_SESSION_LIFETIME * US_PER_S)
 
 /*
  * The WireGuard peer of one member. It outlives a forgotten member as a
@@ -782,6 +799,7 @@ struct peer {
 	/* `subset` links the list `tombstones` or `blocked`. */
 	TAILQ_ENTRY(peer) all, subset;
 	struct member *m; /* NULL in a tombstone */
+	struct member *saved; /* from the last run, until m is known */
 	int64_t tombstone_until; /* until then the old key may have a session */
 	enum peer_why why : 8;
 	/* The lack of an /etc/hosts entry was logged. */
@@ -798,7 +816,7 @@ struct peers {
 	struct peer_table table;
 	struct peer_list all, tombstones;
 	struct peer_list blocked; /* other peers own their address or key */
-	unsigned n, ntombstones, nblocked;
+	unsigned n, ntombstones, nblocked, nsaved;
 	struct peer_requests req;
 	int64_t poll_at; /* the next reading of the counters; NEVER: none */
 	struct tunnel_watch watch;

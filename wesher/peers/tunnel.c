@@ -30,10 +30,14 @@ tunnel_fill_endpoint(
 void
 tunnel_applied(struct peers *ps, struct peer *p, bool fresh, bool moved)
 {
+	/* Initiate before this host announces itself, or the handshakes may cross. */
+	if (fresh && (p->saved != NULL || p->hs.was_saved) &&
+	    p->have.endpoint.ip.len != 0)
+		ps->cfg.ops->trigger(ps->cfg.arg, &p->have.addr);
 	if (path_is_active(p->path))
 		path_applied(ps, p, fresh);
-	else
-		handshake_applied(ps, p, fresh, moved);
+	else if (p->saved == NULL)
+		handshake_applied(ps, p, fresh || p->hs.was_saved, moved);
 }
 
 void
@@ -102,6 +106,8 @@ tunnel_counters_read(struct peers *ps, struct peer *p)
 		path_watch_counters_read(ps, p);
 	else if (may_break_unnoticed(ps, p))
 		(void)path_start(ps, p, false);
+	else if (p->hs.return_check_at <= ps->now)
+		peer_timer_set(&ps->timers, p, ps->now);
 	else if (p->hs.step_at == p->hs.stats_at)
 		peer_schedule(ps, p, &p->hs.step_at, ps->now);
 }
@@ -131,6 +137,7 @@ tunnel_tick(struct peers *ps, struct peer *p)
 		path_tick(ps, p);
 		return path_deadline(p);
 	}
+	peer_timer_set(&ps->timers, p, saved_check_return(ps, p));
 	handshake_tick(ps, p);
 	return earlier(
 	    p->hs.path_search_at, earlier(p->hs.step_at, p->hs.check_at));

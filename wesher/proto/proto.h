@@ -463,6 +463,7 @@ enum meta_dialect {
 /* The member is publicly reachable, but not for all members. */
 #define META_PARTLY_REACHABLE 0x8000
 #define META_QUESTIONS	      0x10000 /* answers the questions of `wesher doctor` */
+#define META_RESTORES	      0x80000 /* has set its saved tunnels before its join */
 
 /* The public WireGuard endpoint of a member behind NAT, as others see it. */
 struct outer {

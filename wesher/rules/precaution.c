@@ -6,7 +6,7 @@
  *
  * Metadata may lie. Without a signature nothing is saved, and no single member can keep
  * this host default deny. A mesh in which nobody announces rules is affected only while a host
- * sets tunnels to saved endpoints.
+ * with saved tunnels waits for the records that it has missed.
  */
 #include "common/log.h"
 #include "wesher/net/net.h"
@@ -21,15 +21,21 @@ may_lack_rules(const struct ruleset *rs)
 	       !ruleset_knows_rules_exist(rs);
 }
 
+void
+precaution_send(const struct ruleset *rs)
+{
+	/* If this request were lost, tunnels created afterwards would be unfiltered. */
+	if (priv_filter(rs->precaution.is_on) == 0)
+		fatalx("cannot set the access rules: out of memory");
+}
+
 static void
 request_default_deny(struct ruleset *rs, bool on)
 {
 	if (on == rs->precaution.is_on)
 		return;
-	/* If this request were lost, tunnels created afterwards would be unfiltered. */
-	if (priv_filter(on) == 0)
-		fatalx("cannot set the access rules: out of memory");
 	rs->precaution.is_on = on;
+	precaution_send(rs);
 }
 
 static bool
@@ -54,11 +60,11 @@ await_signed_rules(struct ruleset *rs)
 }
 
 void
-precaution_saved_tunnel(struct ruleset *rs)
+precaution_await_records(struct ruleset *rs)
 {
-	if (!may_lack_rules(rs))
-		return;
-	rs->precaution.has_saved_tunnels = true;
+	catch_up_begin(rs->trust);
+	rs->precaution.awaits_records = true;
+	rs->precaution.fetch_until = NEVER;
 	request_default_deny(rs, true);
 }
 
@@ -148,6 +154,38 @@ end_wait_for_rules(struct ruleset *rs)
 		  "`wesher status`\tevent=rules");
 }
 
+static bool
+member_has_later_rules(const struct ruleset *rs)
+{
+	const struct member_table *t = swim_members(rs->self->swim);
+	struct rules_stamp s;
+	unsigned i;
+
+	for (i = 0; i < t->n; i++)
+		if (is_other_online_member(t->list[i]) &&
+		    member_rules_stamp(t->list[i], &s) && ruleset_wants(rs, &s))
+			return true;
+	return false;
+}
+
+static bool
+has_caught_up(struct ruleset *rs)
+{
+	const struct self *self = rs->self;
+
+	/* The removal of an expelled member's tunnel may still be queued. */
+	if (!peers_settled(self->peers))
+		return false;
+	if (swim_online(self->swim) < 2)
+		return peers_count_saved(self->peers) == 0;
+	if (rs->trust->catch_up.is_waiting)
+		return false;
+	rs->precaution.fetch_until = earlier(
+	    rs->precaution.fetch_until, self->now + RULES_PROOF_TIMEOUT);
+	return self->now >= rs->precaution.fetch_until ||
+	       !member_has_later_rules(rs);
+}
+
 void
 precaution_end_if_unneeded(struct ruleset *rs)
 {
@@ -157,9 +195,11 @@ precaution_end_if_unneeded(struct ruleset *rs)
 		rs->precaution.until = NEVER;
 	else if (rs->self->now >= rs->precaution.until)
 		end_wait_for_rules(rs);
-	if (rs->self->has_met_member ||
-	    rs->trust->join->nat->saved_endpoints.n == 0)
-		rs->precaution.has_saved_tunnels = false;
-	request_default_deny(rs,
-	    rs->precaution.has_saved_tunnels || rs->precaution.until != NEVER);
+	if (rs->precaution.awaits_records && has_caught_up(rs)) {
+		rs->precaution.awaits_records = rs->trust->catch_up.is_waiting =
+		    false;
+		log_info("the wait for current records is over\tevent=rules");
+	}
+	request_default_deny(
+	    rs, rs->precaution.awaits_records || rs->precaution.until != NEVER);
 }

@@ -124,8 +124,9 @@ struct ruleset {
 	 * precaution.c. */
 	struct {
 		bool is_on; /* as requested from wesher-priv */
-		/* Tunnels use saved endpoints, and no member has answered yet. */
-		bool has_saved_tunnels;
+		/* This host has returned, and may have missed records or rules. */
+		bool awaits_records;
+		int64_t fetch_until; /* end of its wait for later rules */
 		bool had_false_claim; /* announced rules have never arrived */
 		int64_t until; /* end of the wait for signed rules, or NEVER */
 	} precaution;
@@ -179,11 +180,13 @@ void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
 
 /* The next three may turn on default deny, so call them before requesting tunnels to
  * the hosts concerned. */
-void precaution_saved_tunnel(struct ruleset *rs);
+void precaution_await_records(struct ruleset *rs);
 /* A stream has brought this message, which may be a list of members. */
 void precaution_scan_member_list(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len);
 void precaution_member_joined(struct ruleset *rs, const struct member *mb);
+/* Request the current state, also after wesher-priv was too busy for it. */
+void precaution_send(const struct ruleset *rs);
 /* End the temporary default deny once it is not needed. */
 void precaution_end_if_unneeded(struct ruleset *rs);
 

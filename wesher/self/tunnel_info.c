@@ -70,7 +70,8 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 		n->has_pubkey = v->meta.has_pubkey;
 		memcpy(n->pubkey, v->meta.pubkey, sizeof(n->pubkey));
 	}
-	n->since = v->since;
+	/* A saved tunnel would give it the name that it has yielded. */
+	n->since = mb->yields_name ? 0 : v->since;
 	n->answered = mb->answered;
 	n->also[0] = peers_joined_addr(mb);
 	if (v->decoded && !mb->tunnel_only && v->meta.lan.len != 0)
@@ -80,6 +81,9 @@ tunnel_to_node(const struct self *self, const struct member *mb,
 		add_public_addr(n, &v->meta.outer.at.ip);
 		add_other_family(n, &v->meta.other);
 	}
-	if (mb->tunnel_only && v->why == PEER_OK && v->path <= PEERS_PATH_LAN)
+	if (v->why == PEER_OK && v->path <= PEERS_PATH_LAN &&
+	    (mb->tunnel_only ||
+		(v->handshake != 0 && !(v->meta.caps & META_SHIELDED) &&
+		    !ipaddr_eq(&v->endpoint.ip, &n->addr.ip))))
 		n->endpoint = v->endpoint;
 }

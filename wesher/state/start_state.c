@@ -210,6 +210,7 @@ start_state_choose_mesh(
     const struct conf *conf, const uint8_t *key, struct state *st)
 {
 	struct membership *m = &st->mesh;
+	size_t i;
 
 	if (is_other_mesh(conf, key, st)) {
 		log_info("the saved members and records are of a different "
@@ -224,9 +225,12 @@ start_state_choose_mesh(
 		st->has_key = false;
 	}
 	/* With a new cluster key this host is in a different mesh, so drop a
-	 * provisional id. */
-	if (!m->has_id && key != NULL && !is_known_cluster_key(st, key))
+	 * provisional id, and the members' claims to saved tunnels. */
+	if (!m->has_id && key != NULL && !is_known_cluster_key(st, key)) {
 		membership_free(m);
+		for (i = 0; i < st->nnodes; i++)
+			st->nodes[i].since = 0;
+	}
 	if (!check_is_zero(conf->mesh, MESH_ID_LEN)) {
 		m->needs_key |= conf->invitation.is_set &&
 				(!st->has_key || !m->has_id);

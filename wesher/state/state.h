@@ -311,7 +311,7 @@ struct state_node {
 	bool is_unverified;
 	/* The member is tried like a failed one, but has left and is not listed. */
 	bool has_left;
-	/* The last direct WireGuard endpoint of a member behind NAT. */
+	/* The last direct WireGuard endpoint, unless it is at the announced address. */
 	struct ipport endpoint; /* ip.len 0: none */
 	/* Further addresses at which a publicly reachable member can be joined. */
 	struct ipport also[STATE_EXTRA_ADDRS_MAX]; /* ip.len 0: none */

@@ -130,6 +130,16 @@ prune_adopted_tunnels(const struct trust *trust)
 			drop_adopted_tunnel(trust, n->pubkey);
 }
 
+static bool
+allows_saved_tunnel(const void *trust, const struct member *mb)
+{
+	struct record claim;
+
+	claim_of_member(mb, &claim);
+	return admission_allows_member(
+	    trust, admission_status_of(trust, &claim));
+}
+
 struct hosts_to_remove {
 	const struct trust *trust;
 	char **names;
@@ -197,6 +207,7 @@ admit_prune(struct trust *trust, int64_t now)
 	}
 	free(d.names);
 	prune_adopted_tunnels(trust);
+	peers_drop_saved(trust->self->peers, now, allows_saved_tunnel, trust);
 	/* If the join went through an expelled host, no member was reached: join again. */
 	if (removes && trust->join->seeds != NULL &&
 	    swim_online(trust->self->swim) < 2)

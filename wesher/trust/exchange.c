@@ -362,6 +362,10 @@ exchange_continue(struct trust *trust, int64_t now,
 
 	process_message(trust, now, reply, &p);
 	admit_recv_status(trust, reply);
+	/* A host that is refused gets only the records about itself. */
+	if (p.may_read && reply->boxed &&
+	    (reply->status == HOST_ADMITTED || message_used_current_key(trust)))
+		catch_up_answered(trust, &p.claim);
 	if ((lacked = copy_ids(&reply->ids, NULL, &lacked_list)) != NULL &&
 	    (records = pick_records(
 		 trust, &p, &lacked_list, true, &m.records)) != NULL &&

@@ -95,6 +95,7 @@ trust_tick(struct trust *trust, int64_t now)
 	key_rotation_tick(trust, now);
 	summaries_tick(trust, now);
 	enrolment_tick(trust, now);
+	catch_up_tick(trust, now);
 	v1_expulsions_tick(trust, now);
 	invite_tick(trust, now);
 	predecessors_tick(trust, now);
@@ -113,6 +114,7 @@ trust_deadline(const struct trust *trust)
 	d = earlier(d, trust->summaries.send_at);
 	d = earlier(d, trust->summaries.exchange_at);
 	d = earlier(d, enrolment_deadline(&trust->enrolment));
+	d = earlier(d, catch_up_deadline(trust));
 	d = earlier(d, confirm_deadline(&trust->publish));
 	d = earlier(d, trust->v1_expulsions.send_at);
 	d = earlier(d, trust->ticket_names.retry_at);

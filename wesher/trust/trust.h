@@ -102,6 +102,19 @@ bool admit_has_admission(const struct trust *trust);
 bool admit_command(struct trust *trust, int64_t now, const char *text,
     char *reply, size_t len);
 
+/* catch_up.c */
+
+struct catch_up {
+	bool is_waiting; /* This host may have missed records. */
+	bool needs_second; /* The last run knew more than one member. */
+	struct record first; /* the member that has answered first */
+	int64_t
+	    until; /* ends the wait for a second answer; NEVER before the first */
+	int64_t ask_at;
+};
+
+void catch_up_begin(struct trust *trust);
+
 /* enrolment.c */
 
 /*
@@ -472,6 +485,7 @@ struct trust {
 	/* The value of records.changes when the tunnels were last updated. */
 	unsigned records_seen;
 	struct admit admit;
+	struct catch_up catch_up;
 	struct summaries summaries;
 	struct enrolment enrolment;
 	struct exchange exchange;

@@ -100,6 +100,12 @@ const char *admission_parse(const char *text, struct admission *a);
  * online member. */
 bool admit_name_is_free(struct trust *trust, char *reply, size_t len);
 
+/* catch_up.c */
+
+void catch_up_answered(struct trust *trust, const struct record *by);
+void catch_up_tick(struct trust *trust, int64_t now);
+int64_t catch_up_deadline(const struct trust *trust);
+
 /* confirm.c */
 
 /* Answer the commands that the members have confirmed, or that have timed out. */

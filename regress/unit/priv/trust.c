@@ -782,6 +782,10 @@ rules_of_a_retired_key_prove_that_rules_exist(void **state)
 	assert_int_equal(filter_state(), AWAITS_RULES);
 	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), 0);
 	assert_int_equal(filter_state(), PRIV_FILTER_HAS_RULES);
+	/* A request for default deny also overrides rules, old and new. */
+	assert_int_equal(denies(true), 0);
+	assert_int_equal(loads(rules_by(NEXT_ADMIN, 2, "")), 0);
+	assert_int_equal(filter_state(), AWAITS_RULES);
 }
 
 static void

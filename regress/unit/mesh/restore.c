@@ -1,9 +1,8 @@
 /*
- * After a reboot, a host sets the tunnels of the saved members behind NAT before
+ * After a reboot, a host sets the tunnels of the saved members before
  * it knows any member, and removes those that no member claims.
  */
 #include "regress/unit/rig/nat.h"
-#include "wesher/nat/nat_int.h"
 #include "wesher/join/join_int.h"
 
 static const struct node node4 = {"node4", 4, 1, 5, MSG_S_ALIVE},
@@ -16,12 +15,12 @@ save(const struct node *of)
 	struct state_node *n;
 
 	if (w.st.nodes == NULL)
-		w.st.nodes = calloc(
-		    SAVED_ENDPOINTS_MAX + 1, sizeof(*w.st.nodes));
+		w.st.nodes = calloc(2, sizeof(*w.st.nodes));
 	n = &w.st.nodes[w.st.nnodes++];
 	w.caps[of->k] = SEES;
 	w.st.saved = w.wall - 60;
 	n->name = strdup(of->name);
+	n->since = w.st.saved;
 	n->addr.ip = n->overlay = overlay_of(of->name);
 	n->meta = malloc(META_MAX);
 	n->metalen = node_meta(of, n->meta);
@@ -53,7 +52,7 @@ start(void)
 }
 
 static void
-test_unclaimed_tunnel_is_removed(void **state)
+test_tunnel_stays_without_gossip(void **state)
 {
 	(void)state;
 	w.watched = save(&node4)->overlay;
@@ -61,13 +60,9 @@ test_unclaimed_tunnel_is_removed(void **state)
 	assert_int_equal(count(PRIV_PEER_SET), 1);
 	assert_int_equal(w.asked[last(PRIV_PEER_SET, 4) - 1].port, 40004);
 	assert_true(w.mesh->addrs.underlay.accepts_via_tunnel);
-	run_for(9 * US_PER_S, true);
-	assert_int_equal(count(PRIV_PEER_DEL), 0);
-	run_for(2 * US_PER_S, true);
-	assert_true(last(PRIV_PEER_DEL, 4) != 0);
 	run_for(60 * US_PER_S, true);
 	assert_int_equal(count(PRIV_PEER_SET), 1);
-	assert_int_equal(count(PRIV_PEER_DEL), 1);
+	assert_int_equal(count(PRIV_PEER_DEL), 0);
 	assert_int_equal(w.triggers, 1);
 }
 
@@ -105,9 +100,11 @@ test_claim_at_the_last_moment(void **state)
 	(void)state;
 	save(&node4);
 	up(0);
-	run_for(10 * US_PER_S - 1, true);
+	w.caps[5] = SEES;
+	alive_behind_nat(&node5);
+	live_for(9 * US_PER_S);
 	alive_behind_nat(&node4);
-	run_for(US_PER_S / 2, false);
+	run_for(2 * US_PER_S, false);
 	live_for(5 * US_PER_S);
 	assert_int_equal(count(PRIV_PEER_DEL), 0);
 }
@@ -120,22 +117,21 @@ test_tunnel_makes_way_for_a_new_key(void **state)
 	up(0);
 	w.caps[6] = SEES;
 	alive_behind_nat(&(struct node){"node4", 6, 1, 9, MSG_S_ALIVE});
-	assert_true(last(PRIV_PEER_DEL, 4) != 0);
-	assert_true(last(PRIV_PEER_DEL, 4) < last(PRIV_PEER_SET, 6));
 	live_for(20 * US_PER_S);
-	assert_int_equal(count(PRIV_PEER_DEL), 1);
+	assert_true(last(PRIV_PEER_SET, 6) != 0);
+	assert_int_equal(why_of("node4"), PEER_OK);
+	assert_int_equal(count(PRIV_PEER_DEL), 0);
 }
 
 static void
-test_refused_tunnel_is_forgotten(void **state)
+test_refused_tunnel_is_retried(void **state)
 {
 	(void)state;
 	save(&node4);
 	start();
 	answer(ELOOP);
 	run_for(20 * US_PER_S, true);
-	assert_int_equal(w.triggers, 0);
-	assert_int_equal(count(PRIV_PEER_DEL), 0);
+	assert_true(count(PRIV_PEER_SET) > 1);
 }
 
 /* The member is tried when its tunnel exists, without waiting for --join. */
@@ -186,18 +182,20 @@ test_join_that_came_too_early_is_repeated(void **state)
 }
 
 static void
-test_no_tunnel(void **state)
+test_no_handshake(void **state)
 {
 	enum {
-		ADOPTED,
 		BEHIND_NAT,
-		TOO_OLD,
-		FAILED,
 		NO_ENDPOINT,
 		LOOPBACK,
 		NO_FAMILY,
+		/* The cases above get a passive tunnel, and the others none. */
+		ADOPTED,
+		TOO_OLD,
+		FAILED,
 		NO_META,
 		OPEN,
+		NO_CLAIM,
 		OTHER_NETWORK,
 		CASES
 	};
@@ -208,6 +206,7 @@ test_no_tunnel(void **state)
 		teardown(state);
 		setup(state);
 		n = save(&node4);
+		w.watched = n->overlay;
 		if (c == BEHIND_NAT)
 			w.st.reach = SAVED_REACH_BEHIND_NAT;
 		else if (c == TOO_OLD)
@@ -222,28 +221,16 @@ test_no_tunnel(void **state)
 			n->endpoint = at("2001:db8::4", 40000);
 		else if (c == NO_META)
 			n->metalen = 0;
+		else if (c == NO_CLAIM)
+			n->since = 0;
 		else if (c == OPEN)
 			n->addr = at("192.0.2.4", 0);
 		else if (c == OTHER_NETWORK)
 			ipnet_parse("100.64.0.0/10", &w.conf.overlay);
 		up(c == ADOPTED);
-		assert_int_equal(count(PRIV_PEER_SET), 0);
+		assert_int_equal(count(PRIV_PEER_SET), c < ADOPTED);
+		assert_int_equal(w.triggers, 0);
 	}
-}
-
-static void
-test_number_is_limited(void **state)
-{
-	char name[16];
-	unsigned i;
-
-	(void)state;
-	for (i = 0; i <= SAVED_ENDPOINTS_MAX; i++) {
-		snprintf(name, sizeof(name), "n%u", i);
-		save(&(struct node){name, 4, 1, 5, MSG_S_ALIVE});
-	}
-	start();
-	assert_int_equal(count(PRIV_PEER_SET), SAVED_ENDPOINTS_MAX);
 }
 
 int
@@ -251,19 +238,17 @@ main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-	    T(test_unclaimed_tunnel_is_removed),
+	    T(test_tunnel_stays_without_gossip),
 	    T(test_claimed_tunnel_stays),
 	    T(test_state_is_saved_at_the_end),
 	    T(test_claim_at_the_last_moment),
 	    T(test_tunnel_makes_way_for_a_new_key),
-	    T(test_refused_tunnel_is_forgotten),
+	    T(test_refused_tunnel_is_retried),
 	    T(test_join_follows_at_once),
 	    T(test_join_although_another_member_answered),
 	    T(test_join_that_came_too_early_is_repeated),
-	    T(test_no_tunnel),
-	    T(test_number_is_limited),
+	    T(test_no_handshake),
 	};
 
-	return cmocka_run_group_tests_name(
-	    "saved_endpoints", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("restore", tests, NULL, NULL);
 }
