@@ -360,8 +360,14 @@ restored_tunnels_need_admission(void **state)
 		n->metalen = node_meta(&all[i], n->meta);
 		overlay_addr(&w.conf.overlay, n->name, 5, 0, &n->addr.ip);
 		ipport_parse("198.51.100.4:40000", &n->endpoint);
+		n->since = w.wall;
 	}
 	up(0);
+	/* No tunnel is set before wesher-priv has confirmed default deny. */
+	assert_int_equal(count(PRIV_PEER_SET), 0);
+	mesh_result(w.mesh, w.now,
+	    &(struct priv_result){
+		.request = PRIV_FILTER, .filter = PRIV_FILTER_DENIES});
 	assert_int_equal(count(PRIV_PEER_SET), 1);
 	for (i = 0; w.asked[i].type != PRIV_PEER_SET; i++)
 		;
