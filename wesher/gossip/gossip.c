@@ -225,6 +225,7 @@ static const struct self_ops mesh_ops = {
     .fallback_end = fallback_remove,
     .fallback_set_wgport = fallback_set_wireguard,
     .stream = net_stream,
+    .preconnect = net_preconnect,
     .resolve = resolver_ask,
     .trigger = net_trigger_handshake,
     .probe_forwarding = net_probe_forwarding,

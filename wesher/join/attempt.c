@@ -99,6 +99,13 @@ join_attempt_start(struct join *join, int64_t now, const struct ipport *to)
 		return 0;
 	}
 	o->id = o->probe_id != 0 ? o->probe_id : nat_test_id;
+	/* Only once: a member under load may close a stream that is idle. */
+	if (!join->attempts.has_preconnected &&
+	    join->self->ops.preconnect != NULL &&
+	    !ipaddr_same_lan(&join->addrs->underlay.announced, &to->ip)) {
+		join->attempts.has_preconnected = true;
+		join->self->ops.preconnect(o->id);
+	}
 	TAILQ_INSERT_TAIL(&join->attempts.list, o, entry);
 	return o->id;
 }

@@ -21,6 +21,7 @@ struct seeds;
 /* The joins in progress. */
 struct join_attempts {
 	TAILQ_HEAD(, join_attempt) list;
+	bool has_preconnected;
 };
 
 /* The dial-back request `id` has ended. If it has failed, `why` gives the

@@ -134,6 +134,9 @@ const struct net_counters *net_counters(void);
 
 /* tcp.c */
 
+/* Another stream to the same address will follow the reply to this one. Connect
+ * for it while the reply is under way, which saves a round trip. */
+void net_preconnect(uint32_t id);
 /* Connect, send msg, and report the reply or failure with this id. */
 void net_stream(
     uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len);

@@ -28,6 +28,9 @@
 /* Each phase of a stream may take this long, and the whole stream half as long
  * again. */
 #define PHASE_TIMEOUT_MS 30000
+/* A spare connection is worth opening from this round-trip time on. */
+#define SPARE_RTT_MIN	(20 * US_PER_MS)
+#define SPARE_TIMEOUT_S 2
 
 struct conn {
 	struct limited_stream usage; /* must be first */
@@ -51,6 +54,10 @@ static struct {
 	struct replay seen_nonces;
 	int handled_fd; /* the socket whose message is being handled, or -1 */
 	bool shared; /* net_share_stream() has returned that socket */
+	/* A connection for the next stream to spare_to; port 0: none. */
+	struct event spare;
+	struct ipport spare_to;
+	uint32_t spare_after; /* the id that net_preconnect() was given */
 } streams;
 
 static void
@@ -289,6 +296,72 @@ on_write(struct bufferevent *bev, void *arg)
 		conn_free(c);
 }
 
+/* Returns a socket for an outgoing stream, bound to --bind-addr if that is set. */
+static int
+client_socket(const struct ipport *to)
+{
+	struct sockaddr_storage ss;
+	struct ipport src = {.ip = streams.cfg.bind_addr};
+	socklen_t slen;
+	int fd;
+
+	fd = socket(to->ip.len == 4 ? AF_INET : AF_INET6,
+	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd == -1)
+		return -1;
+	if (streams.cfg.bind_iface[0] != '\0' &&
+	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, streams.cfg.bind_iface,
+		(socklen_t)strlen(streams.cfg.bind_iface)) == -1)
+		log_debug("SO_BINDTODEVICE: %s", strerror(errno));
+	if (src.ip.len == to->ip.len && !ipaddr_is_any(&src.ip) &&
+	    !ipnet_contains(&streams.cfg.overlay, &to->ip)) {
+		slen = ipport_to_sockaddr(&src, &ss);
+		if (bind(fd, (struct sockaddr *)&ss, slen) == -1)
+			log_debug("bind: %s", strerror(errno));
+	}
+	return fd;
+}
+
+static int
+take_spare(void)
+{
+	streams.spare_to.port = 0;
+	event_del(&streams.spare);
+	return event_get_fd(&streams.spare);
+}
+
+static void
+on_spare_ended(evutil_socket_t fd, short what, void *arg)
+{
+	(void)fd;
+	(void)what;
+	(void)arg;
+	close(take_spare());
+}
+
+static void
+open_spare(const struct ipport *to)
+{
+	struct sockaddr_storage ss;
+	const socklen_t slen = ipport_to_sockaddr(to, &ss);
+	int fd;
+
+	if (streams.spare_to.port != 0 || (fd = client_socket(to)) == -1)
+		return;
+	/* A failure makes the socket readable, as a close by the peer does. */
+	(void)connect(fd, (struct sockaddr *)&ss, slen);
+	streams.spare_to = *to;
+	(void)event_assign(&streams.spare, streams.cfg.base, fd, EV_READ,
+	    on_spare_ended, NULL);
+	event_add(&streams.spare, &(struct timeval){.tv_sec = SPARE_TIMEOUT_S});
+}
+
+void
+net_preconnect(uint32_t id)
+{
+	streams.spare_after = id;
+}
+
 static void
 on_event(struct bufferevent *bev, short what, void *arg)
 {
@@ -299,6 +372,9 @@ on_event(struct bufferevent *bev, short what, void *arg)
 	if (what & BEV_EVENT_CONNECTED) {
 		c->connected = true;
 		start_phase(c);
+		if (c->id == streams.spare_after && c->id != 0 &&
+		    clock_now() - c->started_at >= SPARE_RTT_MIN)
+			open_spare(&c->peer);
 		/* Reading earlier would consume the error of connect(2). */
 		bufferevent_enable(c->bev, EV_READ);
 		return;
@@ -379,43 +455,18 @@ on_accept(void *arg, int s, const struct sockaddr *sa, socklen_t len)
 		bufferevent_enable(c->bev, EV_READ);
 }
 
-/* Returns a socket for an outgoing stream, bound to --bind-addr if that is set. */
-static int
-client_socket(const struct ipport *to)
-{
-	struct sockaddr_storage ss;
-	struct ipport src = {.ip = streams.cfg.bind_addr};
-	socklen_t slen;
-	int fd;
-
-	fd = socket(to->ip.len == 4 ? AF_INET : AF_INET6,
-	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd == -1)
-		return -1;
-	if (streams.cfg.bind_iface[0] != '\0' &&
-	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, streams.cfg.bind_iface,
-		(socklen_t)strlen(streams.cfg.bind_iface)) == -1)
-		log_debug("SO_BINDTODEVICE: %s", strerror(errno));
-	if (src.ip.len == to->ip.len && !ipaddr_is_any(&src.ip) &&
-	    !ipnet_contains(&streams.cfg.overlay, &to->ip)) {
-		slen = ipport_to_sockaddr(&src, &ss);
-		if (bind(fd, (struct sockaddr *)&ss, slen) == -1)
-			log_debug("bind: %s", strerror(errno));
-	}
-	return fd;
-}
-
 /* Queue the message and connect. Returns NULL, or the reason for a failure. */
 static const char *
-try_connect(struct conn *c, int fd, const uint8_t *msg, size_t len)
+try_connect(
+    struct conn *c, int fd, bool is_spare, const uint8_t *msg, size_t len)
 {
 	struct sockaddr_storage ss;
 	socklen_t slen = ipport_to_sockaddr(&c->peer, &ss);
 	uint32_t key = streams.cfg.key == NULL ? 0 : streams.cfg.key(&c->peer);
 
 	if (fd == -1 || queue_block(c, key, msg, len) == -1 ||
-	    bufferevent_socket_connect(
-		c->bev, (struct sockaddr *)&ss, (int)slen) == -1)
+	    bufferevent_socket_connect(c->bev,
+		is_spare ? NULL : (struct sockaddr *)&ss, (int)slen) == -1)
 		return strerror(errno);
 	return NULL;
 }
@@ -434,11 +485,13 @@ net_stream(uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len)
 	struct timeval zero = {0};
 	struct conn *c;
 	int fd = -1;
+	const bool is_spare = to->port != 0 &&
+			      ipport_cmp(to, &streams.spare_to) == 0;
 	bool is_allowed = streams.cfg.connects == NULL ||
 			  streams.cfg.connects(to);
 
 	if (is_allowed) {
-		fd = client_socket(to);
+		fd = is_spare ? take_spare() : client_socket(to);
 		streams.count->streams_out++;
 	}
 	if ((c = conn_new(fd, to, false)) == NULL) {
@@ -449,7 +502,7 @@ net_stream(uint32_t id, const struct ipport *to, const uint8_t *msg, size_t len)
 		return;
 	}
 	c->id = id;
-	c->why = is_allowed ? try_connect(c, fd, msg, len)
+	c->why = is_allowed ? try_connect(c, fd, is_spare, msg, len)
 			    : "refused by the sandbox: name the port in --join";
 	if (c->why != NULL) /* the event loop reports the failure later */
 		evtimer_add(&c->deadline, &zero);
@@ -485,6 +538,8 @@ tcp_stop(void)
 	struct limited_stream *u;
 
 	listener_stop(&streams.listener);
+	if (streams.spare_to.port != 0)
+		close(take_spare());
 	while ((u = TAILQ_FIRST(&streams.limit.list)) != NULL)
 		conn_free((struct conn *)u);
 }

@@ -46,6 +46,7 @@ struct self_ops {
 	/* Send msg by TCP. mesh_reply() or mesh_failed() gets the result. */
 	void (*stream)(uint32_t id, const struct ipport *to, const uint8_t *msg,
 	    size_t len);
+	void (*preconnect)(uint32_t id); /* net_preconnect(), or NULL */
 	/* Send a request to the relay process. Returns 0, or -1. */
 	int (*relay)(const struct relay_request *r);
 	/* The UDP port of the TCP fallback process (fallback/). If it is 0,
