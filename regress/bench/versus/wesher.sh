@@ -7,7 +7,7 @@ vpn_configure() { # HOST...
 }
 
 vpn_start() { # HOST
-	vs_options=
+	vs_options=${OPTIONS:-}
 	for vs in $(contacts "$1"); do
 		vs_options="$vs_options --join $(public_addr "$1" "$vs")"
 	done
