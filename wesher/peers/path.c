@@ -137,6 +137,7 @@ path_tick(struct peers *ps, struct peer *p)
 		return;
 	path_relay_tick(ps, p);
 	path_punch_tick(ps, p);
+	path_tcp_tick(ps, p);
 	if (t->step_at > ps->now)
 		return;
 	if (t->needs_counters && !peer_stats_fresh(ps, t->counters_due))
@@ -152,8 +153,8 @@ path_deadline(const struct peer *p)
 
 	if (!path_is_active(t) || !p->applied || t->endpoint_pending)
 		return NEVER;
-	return earlier(
-	    t->step_at, earlier(t->relay.renew_at, t->punch.timed_punch_at));
+	return earlier(earlier(t->step_at, t->race_at),
+	    earlier(t->relay.renew_at, t->punch.timed_punch_at));
 }
 
 void
@@ -222,6 +223,7 @@ path_up(struct peers *ps, struct peer *p)
 		t->nonce = ps->cfg.ops->random(ps->cfg.arg);
 	if (t->type == PEERS_PATH_NONE && !p->want.behind_nat)
 		paths_skip_backoff(ps);
+	path_tcp_cancel_race(ps, p);
 	path_enter(ps, p, PATH_UP);
 	path_watch_up(ps, p);
 }
@@ -347,7 +349,7 @@ path_start(struct peers *ps, struct peer *p, bool goes_first)
 		return t != NULL;
 	handshake_cancel(p);
 	t->lost_at = ps->now;
-	t->relay.renew_at = NEVER;
+	t->relay.renew_at = t->race_at = NEVER;
 	t->nonce = ps->cfg.ops->random(ps->cfg.arg);
 	path_restart(ps, p, goes_first);
 	path_candidates_update(ps, p);

@@ -136,6 +136,8 @@ peers_member_answered(struct peers *ps, int64_t now, const struct member *m)
 	peer_send_requests(ps);
 	if (!path_is_active(p->path))
 		return;
+	if (p->path->state != PATH_CONNECTING)
+		path_tcp_cancel_race(ps, p);
 	if (p->path->state == PATH_GREETING && p->path->steps > 0)
 		path_schedule(ps, p, PEER_SETUP_DELAY);
 	else
@@ -196,18 +198,4 @@ peers_seek_ipv4_observer(struct peers *ps, int64_t now)
 			path_switch(ps, p, &c->at);
 			return;
 		}
-}
-
-void
-peers_tcp_changed(struct peers *ps, int64_t now, const struct member *relay)
-{
-	struct peer *p = relay->udata;
-
-	ps->now = now;
-	if (p == NULL || !path_is_active(p->path))
-		return;
-	if (p->path->state == PATH_CONNECTING && !p->path->endpoint_pending)
-		path_schedule(ps, p, 0);
-	else if (p->path->type == PEERS_PATH_TCP)
-		path_verify(ps, p);
 }

@@ -17,9 +17,6 @@
 #define PING_REQUIRED_SEARCHES_MAX 3
 /* A silent session is kept this long, since the outage may pass. */
 #define SILENT_SESSION_TIMEOUT (60 * US_PER_S)
-/* A member that has never answered is contacted in at most this many
- * searches. */
-#define UNANSWERED_SEARCHES_MAX 4
 /* The counters are read soon after a tunnel has come up. */
 #define COUNTERS_DELAY (100 * US_PER_MS)
 #define CHECK_PINGS    4
@@ -64,6 +61,10 @@ step_checking(struct peers *ps, struct peer *p)
 	struct path *t = p->path;
 	const int64_t rtt = path_rtt(p);
 
+	/* The connections of an earlier run have ended with it. */
+	if (ps->cfg.adopted && t->type == PEERS_PATH_NONE &&
+	    ipaddr_is_loopback(&p->endpoint.ip))
+		return 0;
 	if (p->handshake != 0 && t->waits_for_keepalive &&
 	    t->steps < KEEPALIVE_WAIT_PINGS) {
 		path_send_ping(ps, p, 0);
@@ -110,6 +111,7 @@ step_greeting(struct peers *ps, struct peer *p)
 		ps->cfg.ops->lost(ps->cfg.arg, p->m, t->failed_searches <= 1);
 	if (!ps->cfg.behind_nat || p->want.behind_nat)
 		return 0;
+	path_tcp_start_race(ps, p);
 	if (p->m->answered || t->failed_searches < UNANSWERED_SEARCHES_MAX)
 		ps->cfg.ops->announce(ps->cfg.arg, p->m);
 	return peer_addr_is_verified(p) ? PEER_SETUP_DELAY
@@ -171,44 +173,6 @@ step_punching(struct peers *ps, struct peer *p)
 	path_candidates_select(
 	    ps, p, path_has_session(ps, p) ? SELECT_ALL : SELECT_BEST);
 	return try_next_candidate(ps, p, true);
-}
-
-/*
- * Try the TCP fallback to a member that is a relay. Connecting to the member
- * itself is better than reaching it over TCP through a different relay, and
- * lets it relay for this host too.
- */
-static int64_t
-step_connecting(struct peers *ps, struct peer *p)
-{
-	struct path *t = p->path;
-	const bool improves = t->type == PEERS_PATH_RELAYED &&
-			      ipaddr_is_loopback(&t->good_endpoint.ip);
-	const int64_t timeout = path_timeout(t, path_rtt(p), 3);
-	struct ipport at;
-
-	if (!p->want.accepts_tcp || (t->type != PEERS_PATH_NONE && !improves))
-		return 0;
-	if (!ps->cfg.ops->tcp_endpoint(
-		ps->cfg.arg, p->m, p->want.endpoint.port, &at)) {
-		if (t->steps > 0)
-			ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
-		if (!(improves || peer_addr_is_verified(p) ||
-			t->punch.answered_recent_offer ||
-			t->failed_searches < UNANSWERED_SEARCHES_MAX) ||
-		    !path_nth_gossip_addr(p, t->steps, &at))
-			return 0;
-		ps->cfg.ops->tcp_open(ps->cfg.arg, p->m, &at);
-		return timeout;
-	}
-	if (improves) {
-		path_switch(ps, p, &at);
-		return 0;
-	}
-	if (t->steps == 0 || ipport_cmp(&t->endpoint, &at) != 0)
-		return path_set_endpoint(ps, p, &at, 0, timeout);
-	ps->cfg.ops->tcp_close(ps->cfg.arg, p->m);
-	return 0;
 }
 
 /*
@@ -337,7 +301,7 @@ static const struct {
     [PATH_OFFERING] = {"offering", path_punch_offer, PATH_CONNECTING},
     [PATH_SYNCING] = {"syncing", step_syncing, PATH_PUNCHING},
     [PATH_PUNCHING] = {"punching", step_punching, PATH_CONNECTING},
-    [PATH_CONNECTING] = {"connecting", step_connecting, PATH_FAILED},
+    [PATH_CONNECTING] = {"connecting", path_tcp_connect, PATH_FAILED},
     [PATH_FAILED] = {"failed", step_failed, PATH_WAITING},
     [PATH_SETTLING] = {"settling", step_settling, PATH_PAUSING},
     [PATH_PAUSING] = {"pausing", path_relay_pause, PATH_SWITCHING},

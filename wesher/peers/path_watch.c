@@ -125,7 +125,9 @@ relay_path_changed(struct peers *ps, const struct peer *relay)
 		if (t->type != PEERS_PATH_RELAYED ||
 		    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) != 0)
 			continue;
-		if (!tcp && ipaddr_is_loopback(&t->good_endpoint.ip))
+		if (ipaddr_is_loopback(&t->good_endpoint.ip) &&
+		    (!tcp || !ipaddr_eq(&relay->endpoint.ip,
+				 &relay->path->good_endpoint.ip)))
 			path_lost(ps, p);
 		else
 			path_verify(ps, p);
@@ -320,6 +322,9 @@ path_watch_counters_read(struct peers *ps, struct peer *p)
 			wait = watch_working_path(ps, p);
 		else if (t->state == PATH_WAITING)
 			wait = POLL_INTERVAL_IDLE;
+		else if (t->state == PATH_CONNECTING &&
+			 ipaddr_is_loopback(&t->endpoint.ip))
+			wait = 2 * COUNTERS_AGE_MAX;
 		if (watch_stream(ps, p))
 			wait = POLL_INTERVAL_STREAM;
 		if (is_cut_off(ps, p))

@@ -428,6 +428,15 @@ const struct peer *path_relay_of(const struct peers *ps, const struct peer *p);
 bool path_relay_exists(const struct peers *ps, const struct peer *p);
 void path_relay_tick(struct peers *ps, struct peer *p);
 
+/* path_tcp.c */
+
+/* The step of PATH_CONNECTING. */
+int64_t path_tcp_connect(struct peers *ps, struct peer *p);
+/* A search begins behind NAT: connect at once if UDP may be blocked. */
+void path_tcp_start_race(struct peers *ps, struct peer *p);
+void path_tcp_cancel_race(struct peers *ps, struct peer *p);
+void path_tcp_tick(struct peers *ps, struct peer *p);
+
 /* path_signal.c */
 
 /* Do both ends accept gossip through the tunnel? Only then can they ping each
@@ -492,6 +501,9 @@ void path_watch_counters_read(struct peers *ps, struct peer *p);
 #define PEER_SETUP_DELAY (15 * US_PER_MS)
 /* A timeout allows this much processing time in addition to the round trips. */
 #define REPLY_TIMEOUT_MARGIN (100 * US_PER_MS)
+/* A member that has never answered is contacted in at most this many
+ * searches. */
+#define UNANSWERED_SEARCHES_MAX 4
 
 /* The states of a path. The table in path_steps.c has their order. */
 enum path_state {
@@ -552,6 +564,8 @@ struct path {
 	 * member's, since it last searched. */
 	unsigned yields;
 	uint32_t nonce; /* identifies the answers to the current search */
+	unsigned race_rounds;
+	int64_t race_at; /* the next round of TCP's race; NEVER: no race */
 
 	struct path_candidates candidates;
 	struct path_relay relay;
@@ -563,6 +577,7 @@ struct path {
 struct paths {
 	struct endpoints own;
 	struct outer outer; /* the public endpoint in this host's metadata */
+	bool has_raced; /* TCP has raced against UDP to some relay */
 	bool was_observed; /* a member has seen this host's WireGuard packets */
 	/* When this host last asked for its public endpoint, and last lost one. */
 	int64_t asked_endpoint_at, readdressed_at;

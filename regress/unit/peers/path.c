@@ -418,6 +418,62 @@ test_goes_on_to_tcp_without_an_offer(void **state)
 	assert_true(works_within(1200 * MS, r, PEERS_PATH_TCP));
 }
 
+/* A relay that has not answered by UDP. */
+static struct remote *
+silent_relay(uint8_t k)
+{
+	struct remote *r = open_remote(k, RELAY | META_ACCEPTS_TCP);
+
+	r->m->answered = false;
+	w.peers->paths.was_observed = false;
+	publish(r, PEERS_JOIN_REPLY);
+	return r;
+}
+
+static void
+test_tcp_races_to_few_relays(void **state)
+{
+	struct remote *a = silent_relay(2), *b = silent_relay(3);
+
+	(void)state;
+	net.no_udp = true;
+	run(250 * MS);
+	assert_int_equal(a->connected + b->connected, 1);
+	assert_true(
+	    works_within(250 * MS, a->connected ? a : b, PEERS_PATH_TCP));
+}
+
+static void
+test_udp_wins_the_race(void **state)
+{
+	struct remote *r = silent_relay(2);
+
+	(void)state;
+	peers_joined_at(w.peers, w.now, r->m, &r->m->at);
+	run(RTT + 10 * MS);
+	assert_true(r->connected);
+	assert_true(works_within(300 * MS, r, PEERS_PATH_DIRECT));
+	assert_false(r->connected);
+}
+
+static void
+test_reconnects_when_the_relay_is_back(void **state)
+{
+	struct remote *r = silent_relay(2);
+
+	(void)state;
+	net.no_udp = true;
+	run(5 * S);
+	r->connected = false;
+	r->down = true;
+	peers_tcp_changed(w.peers, w.now, r->m);
+	run(200 * MS);
+	r->down = false;
+	run(250 * MS);
+	assert_true(r->connected);
+	assert_true(works_within(250 * MS, r, PEERS_PATH_TCP));
+}
+
 /* The echo of a trial waits for a handshake, which then comes by the relay. */
 static void
 test_an_echo_from_before_the_session_proves_nothing(void **state)
@@ -757,6 +813,22 @@ test_adopted_sessions_are_kept(void **state)
 }
 
 static void
+test_a_restart_returns_to_tcp_at_once(void **state)
+{
+	struct remote *r = silent_relay(2);
+
+	(void)state;
+	net.no_udp = true;
+	run(5 * S);
+	r->connected = false;
+	r->resets = 0;
+	start_host(true, true);
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(500 * MS, r, PEERS_PATH_TCP));
+	assert_int_equal(r->resets, 0);
+}
+
+static void
 test_a_dead_adopted_session_is_replaced(void **state)
 {
 	struct remote *r = joined_remote(2, HELPER);
@@ -1002,6 +1074,9 @@ main(void)
 	    TEST(test_shows_that_relays_refuse),
 	    TEST(test_leaves_a_relay_that_dies),
 	    TEST(test_takes_tcp_while_no_udp_passes),
+	    TEST(test_tcp_races_to_few_relays),
+	    TEST(test_udp_wins_the_race),
+	    TEST(test_reconnects_when_the_relay_is_back),
 	    TEST(test_goes_on_to_tcp_without_an_offer),
 	    TEST(test_an_echo_from_before_the_session_proves_nothing),
 	    TEST(test_asks_again_for_counters_that_were_refused),
@@ -1020,6 +1095,7 @@ main(void)
 	    TEST(test_this_host_moves),
 	    TEST(test_packets_one_way_end_no_search_after_a_move),
 	    TEST(test_adopted_sessions_are_kept),
+	    TEST(test_a_restart_returns_to_tcp_at_once),
 	    TEST(test_a_dead_adopted_session_is_replaced),
 	    TEST(test_punches_for_an_older_member),
 	    TEST(test_older_members_and_relays),
