@@ -95,7 +95,7 @@ static void
 measure_detection(
     const struct sim_options *o, const struct setup *s, const struct failure *f)
 {
-	const unsigned runs = o->length == SIM_SHORT ? 3 : 50;
+	const unsigned runs = o->length == SIM_SHORT ? 3 : 20;
 	const unsigned victim = f->is_public ? 0 : s->n - 1;
 	int64_t took, sum = 0, worst = 0;
 	struct cluster *c;

@@ -10,8 +10,9 @@
 #define SUSPICION_SENDERS_MEAN 8
 /* RFC 4787 has a NAT router keep an idle mapping for this long. */
 #define MAPPING_LIFETIME (120 * US_PER_S)
-/* Keepalives come every 15 s, and the counters are read every 5 s. */
-#define KEEPALIVE_SILENCE_MAX (22 * US_PER_S)
+/* A keepalive comes 15 s after any packet, also after this host's passive one at 10 s.
+ * The counters are read every 5 s. */
+#define KEEPALIVE_SILENCE_MAX (32 * US_PER_S)
 /* For each publicly reachable member: the more there are, the less each matters. */
 #define PUBLIC_SILENCE_MAX (40 * US_PER_S)
 

@@ -384,9 +384,9 @@ test_keepalives_replace_most_probes(void **state)
 {
 	(void)state;
 	settle_with("inner1", "100.64.0.2", "XI");
-	silence = 20 * SEC;
+	silence = 30 * SEC;
 	assert_int_equal(probes_in_a_minute(), 1);
-	silence = 25 * SEC;
+	silence = 35 * SEC;
 	assert_int_equal(probes_in_a_minute(), 12);
 }
 
