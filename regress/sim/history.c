@@ -470,6 +470,7 @@ history_begin(
     struct history *h, uint64_t seed, bool reuses_names, unsigned verbose)
 {
 	const struct hosts_config cfg = {.seed = seed,
+	    .tunnels_carry_gossip = true,
 	    .admission = true,
 	    .unadmitted_from = seed % 3 == 0 ? FIRST_MEMBERS : 0,
 	    .has_unadmitted = true,

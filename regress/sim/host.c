@@ -79,7 +79,14 @@ on_wall(void)
 static void
 on_send(const struct ipport *to, const uint8_t *plain, size_t len)
 {
-	node_send(host_current, to, plain, len);
+	struct node *n = host_current;
+	int peer;
+
+	if (n->c->hosts->cfg.tunnels_carry_gossip &&
+	    (peer = host_route(n->c, n->i, &to->ip)) != -1 &&
+	    host_reaches(n->c, n->i, (unsigned)peer))
+		to = &cluster_node(n->c, (unsigned)peer)->addr;
+	node_send(n, to, plain, len);
 }
 
 static void

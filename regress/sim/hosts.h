@@ -31,6 +31,8 @@ struct hosts_config {
 	 * file is written, and the counters of a tunnel that once worked grow
 	 * unless it is cut. */
 	bool lean;
+	/* Without routers, gossip that is sent into a tunnel is lost unless this is set. */
+	bool tunnels_carry_gossip;
 	bool admission; /* all require it, and have it from the start */
 	/* With admission: the hosts from this one on have none. The others have one in
 	 * the old format. */
