@@ -151,7 +151,7 @@ take_reading(struct peers *ps, struct peer *p, const struct priv_stat *s)
 	const struct ipport was = p->endpoint;
 
 	/* An earlier request may show the peer as it was before its reset. */
-	if (s->h.seq != ps->req.stats_seq ||
+	if (s->h.seq == 0 || s->h.seq != ps->req.stats_seq ||
 	    ps->req.stats_at >= p->live.read_at)
 		compare_counters(ps, p, s);
 	if (p->handshake != 0 && s->handshake == 0)

@@ -42,7 +42,6 @@ peer_new(struct peers *ps, struct member *m)
 	p->req.retry_at = p->hold.check_at = p->tombstone_until = NEVER;
 	handshake_cancel(p);
 	liveness_reset(ps, p, false);
-	p->hs.return_check_at = NEVER;
 	TAILQ_INSERT_TAIL(&ps->all, p, all);
 	ps->n++;
 	m->udata = p;

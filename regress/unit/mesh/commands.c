@@ -434,8 +434,9 @@ test_tunnels(void **state)
 	assert_int_equal(stales(), 1);
 	look(1, 1200);
 	assert_int_equal(ups(), 2);
-	/* Without monitors the kernel is not asked. */
+	/* Without monitors no reading follows the one that is planned. */
 	mesh_set_monitored(w.mesh, w.now, false);
+	look(6, 1200);
 	asked = count(PRIV_STATS);
 	run_for(20 * US_PER_S, true);
 	assert_int_equal(count(PRIV_STATS), asked);
