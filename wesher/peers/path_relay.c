@@ -126,6 +126,7 @@ path_relay_request(struct peers *ps, struct peer *p)
 	    (relay = nearest_relay(ps, p, r->ntried)) == NULL)
 		return 0;
 	memcpy(r->asked_key, relay->want.key, WG_KEY_LEN);
+	r->asked_second &= t->steps > 0;
 	send_request(ps, p, relay, 0);
 	return path_timeout(t, path_rtt(relay), 1);
 }
@@ -135,9 +136,13 @@ path_relay_try_port(struct peers *ps, struct peer *p)
 {
 	struct path *t = p->path;
 	const bool session = path_has_session(ps, p);
+	const bool waits = !session && t->relay.asked_second;
 	const int64_t rtt = 2 * t->relay.rtt;
 
-	if (t->steps >= (session ? PORT_TRIALS_MAX : 1))
+	/* Initiations that cross both fail, so the end that asked second waits. */
+	if (t->steps == 0 && waits)
+		return path_timeout(t, rtt, 2);
+	if (t->steps >= (session || waits ? PORT_TRIALS_MAX : 1))
 		return 0;
 	return path_set_endpoint(ps, p, &t->relay.port.at, 0,
 	    path_timeout(t, MAX(rtt, path_rtt(p)), 2 - session));
@@ -253,6 +258,8 @@ recv_notice(struct peers *ps, struct peer *p, const struct peer *relay,
 	    !peer_goes_first(ps, p) ||
 	    memcmp(t->relay.asked_key, relay->want.key, WG_KEY_LEN) != 0)
 		path_yield(ps, p);
+	else
+		t->relay.asked_second = true;
 }
 
 void

@@ -229,7 +229,9 @@ step_failed(struct peers *ps, struct peer *p)
 		path_up(ps, p);
 		/* A trial that passed in one direction may have made the other
 		 * end roam. A ping brings it back. */
-		if (!t->endpoint_pending)
+		if (t->endpoint_pending)
+			t->ping_wait = COUNTERS_DELAY;
+		else
 			path_send_ping(ps, p, 0);
 		return 0;
 	}

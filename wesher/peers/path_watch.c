@@ -6,9 +6,9 @@
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 
-/* A stream begins with traffic in several readings in a row, at this interval. */
+/* A stream begins with traffic in each reading at this interval. */
 #define POLL_INTERVAL_STREAM (150 * US_PER_MS)
-#define STREAM_READINGS_MIN  4
+#define STREAM_DURATION_MIN  (1500 * US_PER_MS)
 #define STREAM_PAUSE_MAX     (500 * US_PER_MS)
 #define POLL_INTERVAL_BUSY   (1 * US_PER_S)
 #define POLL_INTERVAL_IDLE   (5 * US_PER_S)
@@ -23,7 +23,8 @@ void
 path_watch_reset(struct peers *ps, struct peer *p)
 {
 	p->path->session_is_stale = false;
-	p->path->watch = (struct path_watch){.since = ps->now};
+	p->path->watch = (struct path_watch){
+	    .since = ps->now, .stream_since = NEVER};
 	p->path->counters_due = MAX(p->path->counters_due, ps->now);
 	liveness_poll_in(ps, POLL_INTERVAL_BUSY);
 }
@@ -251,13 +252,14 @@ watch_stream(struct peers *ps, struct peer *p)
 	const int64_t pause = ps->now - p->live.traffic_at;
 
 	if (pause < POLL_INTERVAL_STREAM)
-		w->stream_readings += p->live.traffic_at >= ps->req.stats_at;
-	else if (w->stream_readings < STREAM_READINGS_MIN ||
-		 pause > STREAM_PAUSE_MAX)
-		w->stream_readings = 0;
+		w->stream_since = earlier(w->stream_since, ps->now);
+	else if (pause > STREAM_PAUSE_MAX ||
+		 w->stream_since > p->live.traffic_at - STREAM_DURATION_MIN)
+		w->stream_since = NEVER;
 	else
 		path_watch_stalled(ps, p);
-	return w->stream_readings > 1 && p->path->type != PEERS_PATH_LAN;
+	return p->live.traffic_at > w->stream_since &&
+	       p->path->type != PEERS_PATH_LAN;
 }
 
 /* A check of an idle tunnel would cost more than its other traffic. So first wait a round

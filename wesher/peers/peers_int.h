@@ -406,6 +406,8 @@ struct path_relay {
 	 */
 	struct relay_port former, noticed;
 	int64_t renew_at; /* NEVER: the tunnel is not relayed */
+	bool
+	    asked_second; /* the other end's request has reached the relay first */
 	bool refused; /* the last answer was a refusal */
 };
 
@@ -474,7 +476,7 @@ struct path_watch {
 	int64_t up_at; /* when the tunnel was last found to work */
 	/* Since when traffic has come each second; NEVER: it has not. */
 	int64_t busy_since;
-	unsigned stream_readings; /* readings in a row with received traffic */
+	int64_t stream_since; /* the same for each reading */
 	int64_t silent_at; /* when the idle tunnel was last found silent */
 	int64_t stalled_at; /* when expected packets last failed to come */
 	bool endpoint_was_read; /* good_endpoint is up to date */

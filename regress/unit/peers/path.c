@@ -236,6 +236,24 @@ test_takes_a_relay_first_and_leaves_it(void **state)
 	assert_int_equal(r->resets, 0);
 }
 
+static void
+test_the_second_to_ask_a_relay_initiates_later(void **state)
+{
+	struct remote *relay = joined_remote(2, RELAY);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
+	struct path_message m = message_of(relay, PATH_RELAY_NOTICE);
+
+	(void)state;
+	publish(r, PEERS_JOIN_REPLY);
+	run(RTT / 2);
+	memcpy(m.about, r->meta.pubkey, WG_KEY_LEN);
+	m.number = RELAY_PORT;
+	deliver(&relay->meta.overlay, &m);
+	run(4 * RTT);
+	assert_int_equal(r->k.tx, 0);
+	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+}
+
 /* The other end has asked the relay. */
 static void
 test_follows_the_notice_of_a_relay(void **state)
@@ -1065,6 +1083,7 @@ main(void)
 	    TEST(test_answers_an_offer_and_follows),
 	    TEST(test_is_silent_between_punches),
 	    TEST(test_takes_a_relay_first_and_leaves_it),
+	    TEST(test_the_second_to_ask_a_relay_initiates_later),
 	    TEST(test_follows_the_notice_of_a_relay),
 	    TEST(test_a_lost_notice_is_replaced),
 	    TEST(test_probes_that_a_firewall_drops_are_no_failure),
