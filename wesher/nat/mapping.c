@@ -250,14 +250,14 @@ record_observation(
 
 /* Acks are rare in an idle mesh, but a member reports each change. So its report holds
  * while its tunnel works in that family. */
-static void
-renew_observation(const struct self *self, struct observation *o)
+static bool
+report_holds(const struct self *self, const struct observation *o)
 {
 	const struct member_table *t = swim_members(self->swim);
 	struct peer_view v;
 	unsigned i;
 
-	for (i = 0; i < t->n; i++) {
+	for (i = 0; i < t->n && self->tunnel_only; i++) {
 		if (t->list[i]->name_hash != o->reporter ||
 		    !peers_path_received(
 			t->list[i], self->now - SWIM_REKEY_SILENCE_MAX))
@@ -265,8 +265,9 @@ renew_observation(const struct self *self, struct observation *o)
 		peers_view(self->peers, t->list[i], &v);
 		if (v.path == PEERS_PATH_DIRECT &&
 		    v.endpoint.ip.len == o->at.ip.len)
-			o->addr_reported_at = o->port_reported_at = self->now;
+			return true;
 	}
+	return false;
 }
 
 void
@@ -276,13 +277,14 @@ mapping_recv_observed(
 	const struct self *self = nat->self;
 	struct mapping *s = &nat->mapping;
 	struct ipport best;
+	struct observation *o;
 	bool changed;
-	unsigned i;
 
 	if (!check_endpoint(at) || (self->behind_nat && by->tunnel_only))
 		return;
-	for (i = 0; i < s->nseen && self->tunnel_only; i++)
-		renew_observation(self, &s->seen[i]);
+	for (o = s->seen; o < s->seen + s->nseen; o++)
+		if (report_holds(self, o))
+			o->addr_reported_at = o->port_reported_at = self->now;
 	changed = record_observation(s, self->now, by->name_hash, at);
 	best = best_observation(nat);
 	if (changed ||
@@ -399,8 +401,9 @@ mapping_is_unconfirmed(const struct nat *nat)
 
 	for (o = s->seen; o < s->seen + s->nseen; o++)
 		if (o->at.ip.len == 4 && !ipaddr_is_private(&o->at.ip) &&
-		    nat->self->now - o->addr_reported_at <
-			OBSERVATION_LIFETIME &&
+		    (nat->self->now - o->addr_reported_at <
+			    OBSERVATION_LIFETIME ||
+			report_holds(nat->self, o)) &&
 		    (s->source[0].len == 0 ||
 			ipaddr_eq(&o->at.ip, &s->source[0])))
 			return false;
