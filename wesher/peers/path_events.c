@@ -117,8 +117,12 @@ peers_joined_at(struct peers *ps, int64_t now, const struct member *m,
 	if (p->want.supports_paths && ipaddr_is_private(&p->want.endpoint.ip) &&
 	    !ipaddr_is_private(&at->ip))
 		(void)path_start(ps, p, true);
+	/* A relay that has refused the TCP fallback knows this host from the join. */
 	if (path_is_active(p->path) && p->path->type == PEERS_PATH_NONE &&
-	    (p->path->state == PATH_WAITING || p->path->state == PATH_GREETING))
+	    (p->path->state == PATH_WAITING ||
+		p->path->state == PATH_GREETING ||
+		(p->path->state == PATH_CONNECTING && p->path->steps > 1 &&
+		    !ipaddr_is_loopback(&p->path->endpoint.ip))))
 		path_lost(ps, p);
 	peer_enqueue(ps, p);
 	peer_send_requests(ps);
