@@ -171,6 +171,28 @@ merge_dead(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	    via_is_first_hand(v, &m->at));
 }
 
+/*
+ * Where some pairs have no path, gossip can miss this host. So ask before a
+ * suspect is declared failed. An outdated accusation serves as the question: it
+ * confirms nothing, and correct_accuser() answers it.
+ */
+static bool
+asks_for_refutation(struct swim *s, struct member *m)
+{
+	struct member *via[PICK_MAX];
+	unsigned n;
+
+	if (s->ntunnel_only == 0 || m->suspicion->is_extended ||
+	    m->incarnation == 0 || !limit_take(s, &s->limits.corrections) ||
+	    (n = pick_members(s, PICK_MAX, pick_is_heard, m, via)) == 0)
+		return false;
+	while (n-- > 0)
+		gossip_send_accuse(
+		    s, &via[n]->at, m, MSG_SUSPECT, m->incarnation - 1);
+	suspect_extend(&s->suspects, m->suspicion, s->now + SEC);
+	return true;
+}
+
 void
 merge_suspects_run(struct swim *s)
 {
@@ -181,6 +203,8 @@ merge_suspects_run(struct swim *s)
 	if (s->mode > SWIM_LEAVING)
 		return;
 	while ((m = suspect_due(&s->suspects, s->now)) != NULL) {
+		if (asks_for_refutation(s, m))
+			continue;
 		a.incarnation = m->incarnation;
 		a.node = swim_str(m->name);
 		merge_dead(s, &a, &v);

@@ -56,10 +56,12 @@ behind_nat_host_is_up(const struct swim *s, const struct member *m)
 {
 	int64_t silence = s->self->tunnel_only ? SWIM_REKEY_SILENCE_MAX
 					       : KEEPALIVE_SILENCE_MAX;
+	/* Failed members behind NAT make this too small, which is the safe side. */
+	const int64_t reachable = (int64_t)swim_online(s) - s->ntunnel_only;
 
 	if (!m->tunnel_only)
-		silence = earlier(
-		    silence, (s->t.n - s->ntunnel_only) * PUBLIC_SILENCE_MAX);
+		silence = earlier(silence,
+		    (reachable > 1 ? reachable : 1) * PUBLIC_SILENCE_MAX);
 	return (s->self->tunnel_only || m->tunnel_only) &&
 	       s->ops->tunnel_received(m, s->now - silence);
 }

@@ -107,6 +107,16 @@ suspect_shorten(struct suspicions *s, struct suspicion *sp)
 }
 
 void
+suspect_extend(struct suspicions *s, struct suspicion *sp, int64_t until)
+{
+	remove_suspicion(s, sp);
+	sp->is_extended = true;
+	sp->deadline = until;
+	sp->min = sp->max = until - sp->start;
+	insert_suspicion(s, sp);
+}
+
+void
 suspect_stop(struct suspicions *s, struct member *m)
 {
 	struct suspicion *sp = m->suspicion;

@@ -927,6 +927,7 @@ struct suspicion {
 	struct member *m;
 	int64_t start, min, max, deadline; /* us */
 	unsigned k, c; /* confirmations wanted and seen */
+	bool is_extended; /* once, to ask for a missed refutation */
 	uint64_t from[]; /* hashes of the accusers, c + 1 of them */
 };
 
@@ -952,6 +953,7 @@ int suspect_start(struct suspicions *s, struct member *m, uint64_t from,
 bool suspect_confirm(struct suspicions *s, struct suspicion *sp, uint64_t from);
 /* Give the suspicion its minimum time, as if it were fully confirmed. */
 void suspect_shorten(struct suspicions *s, struct suspicion *sp);
+void suspect_extend(struct suspicions *s, struct suspicion *sp, int64_t until);
 /* End m's suspicion, if any. */
 void suspect_stop(struct suspicions *s, struct member *m);
 

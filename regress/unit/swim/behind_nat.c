@@ -410,6 +410,17 @@ test_the_only_public_member_is_probed_when_silent(void **state)
 }
 
 static void
+test_a_public_member_that_has_left_does_not_count(void **state)
+{
+	(void)state;
+	announces("sees2", "10.1.0.2", 1, "XS");
+	feed_accuse(r, MSG_DEAD, "sees2", "sees2", 1);
+	settle_with("sees1", "10.1.0.1", "XS");
+	silence = 45 * SEC;
+	assert_false(behind_nat_host_is_up(r->s, rig_member(r, "sees1")));
+}
+
+static void
 test_a_new_path_is_probed_in_the_next_round(void **state)
 {
 	(void)state;
@@ -466,6 +477,26 @@ test_an_outdated_suspicion_is_corrected(void **state)
 	assert_int_equal(sent_to(MSG_ALIVE, "10.1.0.1"), 0);
 	feed_accuse_from(r, &accuser, MSG_SUSPECT, "inner1", "sees1", 1);
 	assert_int_equal(sent_to(MSG_ALIVE, "10.1.0.1"), 1);
+}
+
+static void
+test_a_missed_refutation_is_asked_for(void **state)
+{
+	const struct member *m;
+
+	(void)state;
+	populate();
+	announces("inner1", "100.64.0.2", 5, "XI");
+	rig_member(r, "sees1")->heard = true;
+	feed_accuse(r, MSG_SUSPECT, "inner1", "sees1", 5);
+	m = rig_member(r, "inner1");
+	rig_clear(r);
+	r->s->now = r->now = m->suspicion->deadline;
+	merge_suspects_run(r->s);
+	assert_int_equal(m->state, MEMBER_SUSPECT);
+	assert_int_equal(sent_to(MSG_SUSPECT, "10.1.0.1"), 1);
+	rig_run(r, 2 * SEC);
+	assert_int_equal(m->state, MEMBER_DEAD);
 }
 
 /* The source can be forged, and an alive is much longer than a suspicion. */
@@ -763,6 +794,7 @@ main(void)
 	    INSIDE(
 		test_a_tunnel_only_host_without_udp_accuses_no_tunnel_only_member),
 	    OPEN(test_an_outdated_suspicion_is_corrected),
+	    OPEN(test_a_missed_refutation_is_asked_for),
 	    OPEN(test_corrections_are_limited),
 	    OPEN(test_a_member_says_itself_where_it_has_moved),
 	    OPEN(test_others_say_where_a_member_has_moved),
@@ -770,6 +802,7 @@ main(void)
 	    OPEN(test_keepalives_replace_most_probes),
 	    OPEN(test_public_members_skip_no_probes_of_each_other),
 	    INSIDE(test_the_only_public_member_is_probed_when_silent),
+	    INSIDE(test_a_public_member_that_has_left_does_not_count),
 	    OPEN(test_a_new_path_is_probed_in_the_next_round),
 	    OPEN(test_a_dead_daemon_fails_despite_keepalives),
 	    OPEN(test_probes_in_a_large_mesh),
