@@ -11,7 +11,7 @@ saved_port(const char *name)
 }
 
 static void
-test_only_direct_endpoints_behind_nat(void **state)
+test_only_direct_endpoints_that_are_not_announced(void **state)
 {
 	const struct ipport router = at("198.51.100.4", 40000),
 			    local = at("127.0.0.1", 40001);
@@ -27,6 +27,8 @@ test_only_direct_endpoints_behind_nat(void **state)
 	tunnel_works(4, local);
 	assert_int_equal(saved_port("node4"), 0);
 	tunnel_works(2, router);
+	assert_int_equal(saved_port("node2"), 40000);
+	tunnel_works(2, (struct ipport){member_named("node2")->at.ip, 51820});
 	assert_int_equal(saved_port("node2"), 0);
 }
 
@@ -35,7 +37,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_setup_teardown(
-		test_only_direct_endpoints_behind_nat, setup, teardown),
+		test_only_direct_endpoints_that_are_not_announced, setup,
+		teardown),
 	};
 
 	return cmocka_run_group_tests_name("tunnel info", tests, NULL, NULL);
