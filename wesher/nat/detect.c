@@ -379,6 +379,10 @@ nat_detect_member_event(struct nat *nat, int64_t now, const struct member *by)
 	struct ipport at;
 	enum test_scope v;
 
+	/* The news may show that only a neighbour has come in. */
+	if (nat->inbound.is_partial && !r->reached_by_ipv4 &&
+	    !inbound_is_open(nat, now, 16))
+		nat_detect_soon(nat, now);
 	if (r->scope == SCOPE_IPV4)
 		return;
 	v = scope_of_member(nat, by, &at);

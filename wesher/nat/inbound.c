@@ -29,6 +29,7 @@ mark_reached(struct nat *nat, unsigned len)
 
 	f->own = underlay_own_addr(nat->addrs, len);
 	f->was_reached = true;
+	f->only_source.len = 0;
 	return f;
 }
 
@@ -87,12 +88,17 @@ is_at_same_site(const struct nat *nat, const struct ipaddr *ip)
 static bool
 is_outside(const struct nat *nat, const struct ipaddr *ip)
 {
-	const struct ipaddr own6 = underlay_own_addr(nat->addrs, 16);
+	const struct priv_net *net = &nat->addrs->underlay.net;
+	struct ipaddr own;
+	unsigned i;
 
+	for (i = 0; ip->len == 16 && i < net->naddr && i < PRIV_NET_ADDRS; i++)
+		if (priv_ip_from(&own, &net->addr[i]) &&
+		    ipaddr_same_lan(&own, ip))
+			return false;
 	return local_addr_is_public(nat->conf, ip) &&
-	       !ipaddr_same_lan(&own6, ip) &&
-	       !local_addr_is_own(&nat->addrs->underlay.net, ip) &&
-	       !ipaddr_is_loopback(ip) && !ipaddr_is_linklocal(ip) &&
+	       !local_addr_is_own(net, ip) && !ipaddr_is_loopback(ip) &&
+	       !ipaddr_is_linklocal(ip) &&
 	       !ipaddr_eq(ip, &nat->mapping.source[0]) &&
 	       !ipaddr_eq(ip, &nat->mapping.router_addr) &&
 	       !is_at_same_site(nat, ip);
@@ -102,12 +108,16 @@ bool
 inbound_note_stream(struct nat *nat, int64_t now, const struct ipaddr *from)
 {
 	struct inbound_family *f = family_of(nat, from->len);
+	const bool is_only = !f->was_reached ||
+			     ipaddr_eq(from, &f->only_source);
 
 	if (f->lacks_udp || !is_outside(nat, from))
 		return false;
 	if (!f->was_reached)
 		self_save(nat->self, SAVE_SOON);
 	mark_reached(nat, from->len)->is_confirmed = true;
+	if (is_only)
+		f->only_source = *from;
 	f->grace_until = now + TUNNEL_GRACE_PERIOD;
 	return true;
 }
@@ -154,8 +164,9 @@ inbound_is_open(struct nat *nat, int64_t now, unsigned len)
 
 	if (!f->was_reached || f->lacks_udp)
 		return false;
-	/* Only a tester has come in, which has turned out to be a neighbour. */
-	if (f->grace_until == 0 && is_at_same_site(nat, &f->reached_by))
+	/* The member that has come in has turned out to be a neighbour. */
+	if (is_at_same_site(
+		nat, f->grace_until == 0 ? &f->reached_by : &f->only_source))
 		return false;
 	if (now < f->grace_until ||
 	    (f->missed_by.len == 0 && is_outside(nat, &f->reached_by)))

@@ -132,6 +132,7 @@ struct inbound_family {
 	struct ipaddr own; /* this host's address when it was last reached */
 	struct ipaddr reached_by; /* the last tester whose dial-back came */
 	struct ipaddr missed_by; /* the last tester whose dial-back did not */
+	struct ipaddr only_source; /* of streams, if nobody else has come in */
 	bool was_reached; /* in this run or the last */
 	/* A member has connected in this run, and no tester has lost its way in
 	 * since then. */
