@@ -267,6 +267,24 @@ share_server(const struct world *w, const struct facts *t,
 	return best;
 }
 
+/* A host with open IPv6 keeps the default port. If its router forwards that port to a
+ * different host, it may choose another one for each destination. */
+static bool
+port_collides(const struct world *w, unsigned i)
+{
+	const struct model_chain v4 = uplink(w, i, V4), v6 = uplink(w, i, V6);
+	const struct side s = side(w, i, &v6, V6, false);
+	unsigned k;
+	int to;
+
+	for (k = 0; k < v4.n && v6.n > 0 && s.open; k++)
+		if ((to = router_config(w->c, v4.router[k])->forward[V4]) >=
+			0 &&
+		    to != (int)i)
+			return true;
+	return false;
+}
+
 /* Can both open their routers for each other? *trap: the first try may fail. */
 static bool
 can_punch(const struct world *w, const struct facts *t, unsigned a, unsigned b,
@@ -279,6 +297,8 @@ can_punch(const struct world *w, const struct facts *t, unsigned a, unsigned b,
 	*trap = false;
 	if ((s[0].cone && t->known[f][a]) || (s[1].cone && t->known[f][b]))
 		return true;
+	if (f == V4 && (port_collides(w, a) || port_collides(w, b)))
+		return false;
 	*trap = s[0].trap || s[1].trap;
 	return t->known[f][a] && t->known[f][b] && !s[0].symmetric &&
 	       !s[1].symmetric;
