@@ -52,18 +52,21 @@ static const uint8_t *
 read_handover(void)
 {
 	static const uint8_t zeros[PSK_LEN];
-	const uint8_t *file;
+	size_t i, len = (size_t)lseek(HANDOVER_FD_STRUCT, 0, SEEK_END);
+	const uint8_t *file = mmap(
+	    NULL, len, PROT_READ, MAP_PRIVATE, HANDOVER_FD_STRUCT, 0);
 
 	(void)mlock(given.psk, PSK_LEN);
-	if (pread(HANDOVER_FD_STRUCT, &given, sizeof(given), 0) !=
-		sizeof(given) ||
-	    given.version != HANDOVER_VERSION || given.size != sizeof(given))
+	/* Skip the zeros, so that the pages of unused options take no memory. */
+	if (file != MAP_FAILED && len >= sizeof(given))
+		for (i = 0; i < sizeof(given); i++)
+			if (file[i] != 0)
+				((uint8_t *)&given)[i] = file[i];
+	if (given.version != HANDOVER_VERSION || given.size != sizeof(given))
 		fatalx("--start: invalid version; " HANDOVER_ADVICE);
 	/* Wipe the PSK in the file, whose mapping could be swapped out. */
 	if (pwrite(HANDOVER_FD_STRUCT, zeros, PSK_LEN,
-		offsetof(struct handover, psk)) != PSK_LEN ||
-	    (file = mmap(NULL, given.at[HANDOVER_PARTS], PROT_READ, MAP_PRIVATE,
-		 HANDOVER_FD_STRUCT, 0)) == MAP_FAILED)
+		offsetof(struct handover, psk)) != PSK_LEN)
 		fatal("--start");
 	/* Free the file's copy of the struct; only the parts after it are used. */
 	(void)fallocate(HANDOVER_FD_STRUCT,

@@ -53,18 +53,15 @@ protect_secrets(void)
 	json_set_alloc_funcs(malloc, secret_free);
 }
 
-int
-main(int argc, char **argv)
+/* If inlined, this large frame would cost each daemon process a page of stack. */
+static __attribute__((noinline)) int
+command_main(int argc, char **argv)
 {
 	struct conf conf;
 	struct options o;
 	char err[OPT_LINE];
 	int ret;
 
-	if (argc >= 2 && strcmp(argv[1], "--gossip") == 0) {
-		setproctitle_init(argc, argv, environ);
-		return gossip_main();
-	}
 	log_init(LOG_D_PLAIN, LOG_L_WARN, "wesher", -1);
 	protect_secrets();
 	if (standard_fds() == -1)
@@ -85,4 +82,14 @@ main(int argc, char **argv)
 	sodium_memzero(&conf, sizeof(conf));
 	sodium_memzero(&o, sizeof(o));
 	return ret;
+}
+
+int
+main(int argc, char **argv)
+{
+	if (argc >= 2 && strcmp(argv[1], "--gossip") == 0) {
+		setproctitle_init(argc, argv, environ);
+		return gossip_main();
+	}
+	return command_main(argc, argv);
 }

@@ -47,7 +47,7 @@ ipaddr_str(const struct ipaddr *a, char buf[IPADDR_STRLEN])
 
 	if ((a->len != 4 && a->len != 16) ||
 	    inet_ntop(af, a->b, buf, IPADDR_STRLEN) == NULL)
-		strlcpy(buf, "none", IPADDR_STRLEN);
+		snprintf(buf, IPADDR_STRLEN, "none");
 	return buf;
 }
 

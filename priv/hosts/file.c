@@ -133,20 +133,16 @@ finish_write(struct hosts *h)
 static void
 copy_xattrs(int from, int to)
 {
-	char *names = malloc(XATTR_LIST_MAX), *value = malloc(XATTR_SIZE_MAX);
-	ssize_t len = -1, n;
+	static char names[XATTR_LIST_MAX], value[XATTR_SIZE_MAX];
+	ssize_t len = flistxattr(from, names, XATTR_LIST_MAX), n;
 	const char *s;
 
-	if (names != NULL && value != NULL)
-		len = flistxattr(from, names, XATTR_LIST_MAX);
 	/* The new file may have inherited an ACL from the directory. */
 	if (len != -1)
 		(void)fremovexattr(to, ACL_XATTR);
 	for (s = names; len > 0 && s < names + len; s += strlen(s) + 1)
 		if ((n = fgetxattr(from, s, value, XATTR_SIZE_MAX)) != -1)
 			(void)fsetxattr(to, s, value, (size_t)n, 0);
-	free(names);
-	free(value);
 }
 
 /* Give the new file the attributes of the old one. *lost is set if the owner
@@ -257,8 +253,9 @@ hosts_open(int dirfd, const char *name, const char *interface, int lockfd)
 		return NULL;
 	h->dirfd = dirfd;
 	h->lockfd = lockfd;
-	strlcpy(h->name, name, sizeof(h->name));
-	strlcpy(h->interface, interface, sizeof(h->interface));
+	/* strlcpy(3) would be the only reason to load libbsd. */
+	snprintf(h->name, sizeof(h->name), "%s", name);
+	snprintf(h->interface, sizeof(h->interface), "%s", interface);
 	snprintf(h->tmp_name, sizeof(h->tmp_name), "hosts.wesher-new.%s",
 	    h->interface);
 	/* If another mesh is writing, the next write does this recovery. */

@@ -33,8 +33,7 @@ nl_open(struct nl *nl, int bus)
 {
 	int on = 1, size = NL_RCVBUF, saved;
 
-	memset(nl, 0, sizeof(*nl));
-	nl->bufsize = NL_BUFSIZE;
+	*nl = (struct nl){.bufsize = NL_BUFSIZE};
 	nl->buf = mmap(NULL, NL_BUFSIZE, PROT_READ | PROT_WRITE,
 	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (nl->buf == MAP_FAILED) {

@@ -168,13 +168,13 @@ rtnl_rules_set(const struct rtnl_rules *want)
 {
 	struct nlmsghdr *nlh = nl_request(&rtnl_req, RTM_GETRULE, NLM_F_DUMP);
 	struct fib_rule_hdr *h = mnl_nlmsg_put_extra_header(nlh, sizeof(*h));
-	const uint8_t family = want->family;
-	struct rule_scan f; /* not cleared: most of its pages stay untouched */
+	/* Not cleared, so that most of its pages stay untouched. */
+	static struct rule_scan f;
 	uint32_t priority;
 	size_t i, n = want->n;
 	int err;
 
-	h->family = family;
+	h->family = want->family;
 	f.self = &want->self;
 	scan_restart(&f);
 	/* Old kernels ignore ports: a rule would match all packets. */
@@ -196,9 +196,9 @@ rtnl_rules_set(const struct rtnl_rules *want)
 	/* Add the new rules before deleting the old ones, so that there is no
 	 * moment without rules. */
 	for (i = 0; i < n && err == 0; i++)
-		err = add_rule(family, priority, &want->rule[i]);
+		err = add_rule(want->family, priority, &want->rule[i]);
 	for (i = 0; i < f.n; i++)
-		(void)nl_ack(&rtnl_req, rule_request(RTM_DELRULE, family,
+		(void)nl_ack(&rtnl_req, rule_request(RTM_DELRULE, want->family,
 					    f.priority[i], f.mark[i], 0));
 	return err != 0 ? err : n > 0 && f.competitor == 0 ? -EEXIST : (int)n;
 }

@@ -21,7 +21,8 @@
 #define RECHECK_TIMEOUT	    (500 * US_PER_MS)
 #define CLIENT_TIMEOUT	    (10 * US_PER_S)
 
-/* A UDP query, or a TCP connection with its current query. */
+/* A UDP query, or a TCP connection with its current query. Only take_slot() initializes
+ * a slot, so that those which were never needed take no memory. */
 struct slot {
 	enum step {
 		UNUSED,
@@ -54,6 +55,8 @@ static const struct dns_config *conf;
 static struct dns_upstream upstream;
 static struct dns_hosts *hosts;
 static struct slot slots[SLOT_COUNT];
+static struct exchange *exchanges;
+static uint8_t (*streams)[LENGTH_LEN + DNS_MESSAGE_MAX];
 static int64_t now;
 
 /* Copy the hosts if they have changed. This is the reader of a sequence lock. */
@@ -112,9 +115,13 @@ take_slot(struct slot *v, size_t n, const struct ipaddr *from)
 	s = unused != NULL		   ? unused
 	    : own != NULL && nown >= n / 2 ? own
 					   : oldest;
-	release(s);
-	s->from = *from;
-	s->started = now;
+	if (s->step != UNUSED)
+		release(s);
+	*s = (struct slot){.client = -1,
+	    .server = -1,
+	    .from = *from,
+	    .started = now,
+	    .x = &exchanges[s - slots]};
 	return s;
 }
 
@@ -383,6 +390,7 @@ on_connection(void)
 	}
 	s = take_slot(slots + DNS_UDP_SLOTS, DNS_TCP_SLOTS, &from);
 	s->client = fd;
+	s->stream = streams[s - slots - DNS_UDP_SLOTS];
 	begin_step(s, READ_QUERY, CLIENT_TIMEOUT);
 }
 
@@ -396,7 +404,9 @@ wait_for_events(struct pollfd fds[SLOT_COUNT + 2])
 		fds[s - slots] = (struct pollfd){
 		    .fd = waits_for_server(s) ? s->server : s->client,
 		    .events = is_sending(s) ? POLLOUT : POLLIN};
-		if (s->step != UNUSED)
+		if (s->step == UNUSED)
+			fds[s - slots].fd = -1;
+		else
 			deadline = MIN(deadline, s->deadline);
 	}
 	fds[SLOT_COUNT] = (struct pollfd){.fd = conf->udp, .events = POLLIN};
@@ -433,24 +443,16 @@ handle_events(const struct pollfd fds[SLOT_COUNT + 2])
 _Noreturn void
 dns_forwarder_main(const struct dns_shared *shared)
 {
-	uint8_t(*streams)[LENGTH_LEN + DNS_MESSAGE_MAX] = calloc(
-	    DNS_TCP_SLOTS, sizeof(*streams));
-	struct exchange *exchanges = calloc(SLOT_COUNT, sizeof(*exchanges));
 	struct pollfd fds[SLOT_COUNT + 2];
-	size_t i;
 
+	streams = calloc(DNS_TCP_SLOTS, sizeof(*streams));
+	exchanges = calloc(SLOT_COUNT, sizeof(*exchanges));
 	hosts = calloc(1, sizeof(*hosts));
 	if (streams == NULL || exchanges == NULL || hosts == NULL)
 		_exit(1);
 	conf = &shared->conf;
 	upstream = (struct dns_upstream){
 	    .shared = shared, .probe = -1, .test = -1};
-	for (i = 0; i < SLOT_COUNT; i++)
-		slots[i] = (struct slot){.client = -1,
-		    .server = -1,
-		    .x = &exchanges[i],
-		    .stream = i < DNS_UDP_SLOTS ? NULL
-						: streams[i - DNS_UDP_SLOTS]};
 	if (dns_confine_forwarder() == -1)
 		_exit(1);
 	for (now = clock_now();;) {

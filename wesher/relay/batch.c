@@ -20,6 +20,12 @@
  * The kernel limits this size to net.core.rmem_max.
  */
 #define RECEIVE_BUFFER (1 << 20)
+/*
+ * A buffer takes memory from its first use on. So batches are small until
+ * BACKLOG_BATCHES in a row were full, which light traffic does not cause.
+ */
+#define SMALL_BATCH	2
+#define BACKLOG_BATCHES 16
 
 /* Room for the control messages: a local address and a segment length. */
 union control {
@@ -107,6 +113,8 @@ batch_receive(int fd, struct gso_buffer in[BATCH_MAX])
 {
 	static uint8_t data[BATCH_MAX][GSO_BUFFER_MAX];
 	static struct udp_end from[BATCH_MAX];
+	static unsigned nfull;
+	const bool is_busy = nfull == BACKLOG_BATCHES;
 	union control control[BATCH_MAX];
 	struct iovec iov[BATCH_MAX];
 	struct mmsghdr m[BATCH_MAX];
@@ -121,7 +129,10 @@ batch_receive(int fd, struct gso_buffer in[BATCH_MAX])
 		    .msg_control = &control[i],
 		    .msg_controllen = sizeof(control[i])};
 	}
-	n = recvmmsg(fd, m, BATCH_MAX, MSG_DONTWAIT, NULL);
+	n = recvmmsg(
+	    fd, m, is_busy ? BATCH_MAX : SMALL_BATCH, MSG_DONTWAIT, NULL);
+	if (!is_busy)
+		nfull = n == SMALL_BATCH ? nfull + 1 : 0;
 	for (i = 0; i < n; i++) {
 		in[i] = (struct gso_buffer){
 		    &from[i], data[i], m[i].msg_len, m[i].msg_len};

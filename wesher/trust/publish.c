@@ -493,7 +493,7 @@ publish_staged(
 	bool ok;
 
 	if (p->waiting == NULL)
-		p->waiting = calloc(PUBLISH_WAITING_MAX, sizeof(*p->waiting));
+		p->waiting = malloc(PUBLISH_WAITING_MAX * sizeof(*p->waiting));
 	if (p->waiting == NULL || p->nwaiting == PUBLISH_WAITING_MAX)
 		ok = REFUSE(
 		    reply, len, "too many commands are waiting; try again");
