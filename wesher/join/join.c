@@ -227,6 +227,9 @@ join_start(struct join *join, int64_t now)
 	if ((join->seeds = seeds_new(
 		 &seeds_ops, join, join->conf->cluster_port)) == NULL)
 		fatalx("cannot start the mesh: out of memory");
+	/* A member that starts later cannot call a host behind NAT. */
+	if (join->self->tunnel_only)
+		seeds_be_eager(join->seeds, now);
 	reconnect_start(join, now);
 	add_seeds(join, now);
 	check_renumbered(join, now);

@@ -126,6 +126,8 @@ struct seeds_ops {
 };
 
 struct seeds *seeds_new(const struct seeds_ops *ops, void *arg, uint16_t port);
+/* Keep the back-off short for some minutes, until a join succeeds. */
+void seeds_be_eager(struct seeds *s, int64_t now);
 void seeds_free(struct seeds *s);
 
 void seeds_tick(struct seeds *s, int64_t now);

@@ -15,8 +15,10 @@
 #include "wesher/join/join_int.h"
 #include "wesher/lib/lib.h"
 
-#define BACKOFF_MIN (1 * US_PER_S)
-#define BACKOFF_MAX (60 * US_PER_S)
+#define BACKOFF_MIN	  (1 * US_PER_S)
+#define BACKOFF_MAX	  (60 * US_PER_S)
+#define EAGER_BACKOFF_MAX (4 * US_PER_S)
+#define EAGER_DURATION	  (600 * US_PER_S)
 /* At most this many addresses of one target are tried at a time. */
 #define TARGET_JOINS_MAX 8
 /* At most this many members of the last run are tried at a time. */
@@ -64,6 +66,7 @@ struct seeds {
 	struct target *targets;
 	unsigned n;
 	bool any_reached;
+	int64_t eager_until;
 };
 
 /* Returns the end of the targets. C does not allow adding 0 to NULL. */
@@ -211,6 +214,8 @@ next_try_at(const struct seeds *s, struct target *t, int64_t now)
 				       : t->backoff;
 	int64_t jitter = s->ops.random(s->arg) % 1000;
 
+	if (now < s->eager_until && !s->any_reached)
+		wait = earlier(wait, EAGER_BACKOFF_MAX);
 	wait = scale_interval(s, wait);
 	t->backoff *= 2;
 	if (t->backoff > BACKOFF_MAX)
@@ -480,6 +485,12 @@ seeds_pending(const struct seeds *s)
 	for (i = 0; i < s->n; i++)
 		n += s->targets[i].state != TARGET_DONE;
 	return n;
+}
+
+void
+seeds_be_eager(struct seeds *s, int64_t now)
+{
+	s->eager_until = now + EAGER_DURATION;
 }
 
 void

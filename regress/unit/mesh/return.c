@@ -51,6 +51,27 @@ begin(unsigned how, uint64_t seed)
 }
 
 static void
+a_host_behind_nat_finds_a_server_that_starts_later(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		begin(BEHIND_NAT, i);
+		host_power_off(c, BACK);
+		run_for(c, 300 * SEC);
+		crash_member(c, SERVER);
+		crash_member(c, OTHER);
+		start_member(c, BACK);
+		run_for(c, 90 * SEC);
+		start_member(c, SERVER);
+		run_for(c, 6 * SEC);
+		assert_true(host_reaches(c, BACK, SERVER));
+		cluster_free(c);
+	}
+}
+
+static void
 tunnels_work_without_gossip(void **state)
 {
 	unsigned how;
@@ -155,6 +176,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(
+		a_host_behind_nat_finds_a_server_that_starts_later),
 	    cmocka_unit_test(tunnels_work_without_gossip),
 	    cmocka_unit_test(the_first_session_survives_the_join),
 	    cmocka_unit_test(a_clock_that_is_behind),
