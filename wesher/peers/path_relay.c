@@ -7,9 +7,10 @@
  */
 #include "wesher/peers/peers_int.h"
 
-#define RELAYS_MAX	4 /* in one search */
-#define REQUESTS_MAX	3 /* to each relay */
-#define PORT_TRIALS_MAX 2
+#define RELAYS_MAX	   4 /* in one search */
+#define REQUESTS_MAX	   3 /* to each relay */
+#define PORT_TRIALS_MAX	   2
+#define NEW_MEMBER_AGE_MAX (1 * US_PER_S)
 /* A relay keeps a port for 65 s. */
 #define RENEW_INTERVAL (20 * US_PER_S)
 
@@ -209,6 +210,10 @@ recv_reply(struct peers *ps, struct peer *p, const struct peer *relay,
 
 	if (p->path->state != PATH_REQUESTING || p->path->steps == 0 ||
 	    memcmp(r->asked_key, relay->want.key, WG_KEY_LEN) != 0)
+		return;
+	/* The relay may not have its own tunnel to a new member yet: ask again. */
+	if (port == 0 && p->path->steps < REQUESTS_MAX &&
+	    ps->now - p->m->since < NEW_MEMBER_AGE_MAX)
 		return;
 	r->ntried++;
 	r->rtt = rtt;
