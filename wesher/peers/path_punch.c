@@ -29,10 +29,8 @@
 #define ROLE_SWAP_DELAY		(1 * US_PER_S)
 #define PUNCH_BACKOFF_MIN	(38 * US_PER_S)
 #define PUNCH_BACKOFF_DOUBLINGS 3
-/* While the TCP fallback works, a trial of UDP spoils nothing, but costs traffic. */
-#define UDP_RETRY_INTERVAL     (15 * US_PER_S)
-#define UDP_RETRY_INTERVAL_MAX (60 * US_PER_S)
-#define QUICK_UDP_RETRIES_MAX  8
+/* While the TCP fallback works, UDP can be tried often without harm. */
+#define UDP_RETRY_INTERVAL (15 * US_PER_S)
 /* A member can make this end punch a few times at once, then only rarely. */
 #define REQUESTED_PUNCH_INTERVAL (10 * US_PER_S)
 #define REQUESTED_PUNCH_BURST	 4
@@ -115,9 +113,7 @@ static int64_t
 punch_backoff(const struct peer *p)
 {
 	if (p->path->type == PEERS_PATH_TCP && !p->want.behind_nat)
-		return p->path->punch.failed_rounds < QUICK_UDP_RETRIES_MAX
-			   ? UDP_RETRY_INTERVAL
-			   : UDP_RETRY_INTERVAL_MAX;
+		return UDP_RETRY_INTERVAL;
 	/* Do not back off further: there is no working tunnel to disturb. */
 	if (p->path->type == PEERS_PATH_NONE)
 		return PUNCH_BACKOFF_MIN;

@@ -269,21 +269,6 @@ test_a_relay_gets_time_to_meet_a_new_member(void **state)
 	assert_true(works_within(500 * MS, r, PEERS_PATH_RELAYED));
 }
 
-static void
-test_udp_is_tried_less_often_after_minutes_on_tcp(void **state)
-{
-	struct remote *r = open_remote(2, RELAY | META_ACCEPTS_TCP);
-
-	(void)state;
-	net.no_udp = true;
-	publish(r, PEERS_JOIN_REPLY);
-	assert_true(works_within(10 * S, r, PEERS_PATH_TCP));
-	run(200 * S);
-	r->moves = 0;
-	run(600 * S);
-	assert_in_range(r->moves, 2 * 9, 2 * 11);
-}
-
 /* The other end has asked the relay. */
 static void
 test_follows_the_notice_of_a_relay(void **state)
@@ -1115,7 +1100,6 @@ main(void)
 	    TEST(test_takes_a_relay_first_and_leaves_it),
 	    TEST(test_the_second_to_ask_a_relay_initiates_later),
 	    TEST(test_a_relay_gets_time_to_meet_a_new_member),
-	    TEST(test_udp_is_tried_less_often_after_minutes_on_tcp),
 	    TEST(test_follows_the_notice_of_a_relay),
 	    TEST(test_a_lost_notice_is_replaced),
 	    TEST(test_probes_that_a_firewall_drops_are_no_failure),
