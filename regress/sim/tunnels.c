@@ -623,6 +623,11 @@ tunnel_way(struct cluster *c, unsigned i, unsigned j)
 	if (!is_young(c, &a->current) && !is_young(c, &b->current) &&
 	    a->keepalive == 0 && b->keepalive == 0)
 		return better(ab, ba);
+	/* So it does if a session has expired between two keepalives. */
+	if (a->current.id != 0 && a->current.id == b->current.id &&
+	    !is_young(c, &a->current) &&
+	    c->now - a->current.born < REJECT_AFTER_TIME + PRIV_KEEPALIVE * SEC)
+		return worse(ab, ba);
 	if (!knows(c, a, b) || !knows(c, b, a))
 		return WAY_NONE;
 	return worse(ab, ba);
