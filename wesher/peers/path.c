@@ -414,7 +414,8 @@ may_need_nat_mapping(const struct peers *ps, const struct peer *p)
 	if (p->handshake != 0 && p->want.endpoint.ip.len != p->m->at.ip.len)
 		return true;
 	return ps->paths.own.n > 0 && ps->paths.own.e[0].observed &&
-	       (p->m->answered || p->req.keepalive || ps->cfg.adopted);
+	       (p->m->answered || p->handshake != 0 || p->req.keepalive ||
+		   ps->cfg.adopted);
 }
 
 bool

@@ -170,12 +170,14 @@ path_relay_pause(struct peers *ps, struct peer *p)
 }
 
 /* Get the endpoint of a port at the relay. It is reached like the relay's own
- * WireGuard: at the same address, or by TCP once that has won its race. */
+ * WireGuard: at the same address, or by TCP unless UDP is racing or has won. */
 static bool
 relay_endpoint(const struct peers *ps, const struct peer *relay, uint16_t port,
     struct ipport *at)
 {
-	if ((!path_is_active(relay->path) || relay->path->race_at == NEVER) &&
+	if ((!path_is_active(relay->path) ||
+		(relay->path->race_at == NEVER &&
+		    !path_is_direct(relay->path))) &&
 	    ps->cfg.ops->tcp_endpoint(ps->cfg.arg, relay->m, port, at))
 		return true;
 	path_gossip_addr(relay, at);

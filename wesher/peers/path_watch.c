@@ -126,6 +126,8 @@ relay_path_changed(struct peers *ps, const struct peer *relay)
 		if (t->type != PEERS_PATH_RELAYED ||
 		    memcmp(t->relay.port.key, relay->want.key, WG_KEY_LEN) != 0)
 			continue;
+		if (!tcp && ipaddr_is_loopback(&t->good_endpoint.ip))
+			path_punch_reset(ps, p);
 		if (ipaddr_is_loopback(&t->good_endpoint.ip) &&
 		    (!tcp || !ipaddr_eq(&relay->endpoint.ip,
 				 &relay->path->good_endpoint.ip)))

@@ -441,6 +441,23 @@ test_takes_tcp_while_no_udp_passes(void **state)
 }
 
 static void
+test_relayed_tunnels_leave_tcp_with_their_relay(void **state)
+{
+	struct remote *relay = open_remote(2, RELAY | META_ACCEPTS_TCP);
+	struct remote *r = behind_nat_remote(GREATER, META_PATHS);
+
+	(void)state;
+	net.no_udp = true;
+	publish(relay, PEERS_JOIN_REPLY);
+	assert_true(works_within(10 * S, relay, PEERS_PATH_TCP));
+	net.no_udp = false;
+	assert_true(works_within(60 * S, relay, PEERS_PATH_DIRECT));
+	publish(r, PEERS_JOIN_REPLY);
+	assert_true(works_within(S, r, PEERS_PATH_RELAYED));
+	assert_true(ipaddr_eq(&r->k.endpoint.ip, &relay->at.ip));
+}
+
+static void
 test_goes_on_to_tcp_without_an_offer(void **state)
 {
 	struct remote *r = open_remote(2, RELAY | META_ACCEPTS_TCP);
@@ -1112,6 +1129,7 @@ main(void)
 	    TEST(test_tcp_races_to_few_relays),
 	    TEST(test_udp_wins_the_race),
 	    TEST(test_reconnects_when_the_relay_is_back),
+	    TEST(test_relayed_tunnels_leave_tcp_with_their_relay),
 	    TEST(test_goes_on_to_tcp_without_an_offer),
 	    TEST(test_an_echo_from_before_the_session_proves_nothing),
 	    TEST(test_asks_again_for_counters_that_were_refused),
