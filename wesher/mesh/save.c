@@ -122,6 +122,8 @@ write_state(struct mesh *m)
 	m->state.nodes = kept;
 	m->state.nnodes = nkept;
 	free(nodes);
+	if (n > NODES_KEPT_MAX)
+		heap_trim();
 	return rc;
 }
 
