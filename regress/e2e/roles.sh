@@ -58,6 +58,7 @@ masquerading_start() {
 	roles_start --advertise-routes 192.168.75.0/24 --advertise-exit-node --gateway
 	on "$ROUTER" "$WESHER" device add phone >"$DIR/phone.conf" 2>"$DIR/device.log"
 	device_up phone "$DIR/phone.conf"
+	must "the phone has a name" wait_until 30 has_hosts_line "$ROUTER" phone
 	passes office "$ROUTER" 22
 }
 
