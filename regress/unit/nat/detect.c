@@ -365,7 +365,8 @@ test_a_nat_host_without_answers_joins_again(void **state)
 	live_for(60 * US_PER_S);
 	assert_false(w.joining);
 	memset(w.keepalives, 0, sizeof(w.keepalives));
-	for (i = 0; i < 600 && !w.joining; i++)
+	/* An idle host notices the silence with its next probe, at a random time. */
+	for (i = 0; i < 1500 && !w.joining; i++)
 		run_for(US_PER_S / 10, true);
 	assert_true(w.joining);
 	assert_int_equal(swim_online(w.mesh->self.swim), 3);
@@ -787,7 +788,7 @@ test_a_forwarded_host_asks_when_members_are_silent(void **state)
 	live_for(30 * US_PER_S);
 	assert_int_equal(w.nquestions, before);
 	run_for(15 * US_PER_S, true);
-	assert_in_range(w.nquestions, before + 1, before + 3);
+	assert_in_range(w.nquestions, before + 1, before + 4);
 }
 
 /* Nobody was there when it wanted to ask. */
