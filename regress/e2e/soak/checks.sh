@@ -185,6 +185,7 @@ strict_again() {
 check_all() { # WHAT SECONDS
 	traffic_returns "$1" "$2"
 	within "$OUTAGE_TIME" "$1: the members agree" members_agree
+	within "$OUTAGE_TIME" "$1: TCP transfers work" tcp_works
 	within "$OUTAGE_TIME" "$1: no doctor finds a fault" no_fault_is_left
 	within 30 "$1: memory and descriptors have not grown" usage_is_steady
 	usage_of "$SPARED"

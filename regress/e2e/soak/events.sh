@@ -2,7 +2,7 @@
 # lasts from its _begin to its _end, and events happen meanwhile. Each sets WHAT to its
 # description.
 
-EVENTS="kill restart reboot upgrade move move expel rotate rules
+EVENTS="kill restart reboot upgrade move move expel rotate rules set set
     flush_routes flush_protection flush_tables"
 FAULTS="none none none none power daemon cable partition disk"
 EVENT_TIME=30 OUTAGE_TIME=90 # the seconds that operations.md gives for a recovery
@@ -43,27 +43,33 @@ pick_member() { # EXCEPT...
 	pick $pm_hosts
 }
 
-kill_daemon() { # NAME
-	send_signal "$1" KILL
-	ended "$1" 25
-}
-
 event_kill() { # NAME
 	pick wesher-priv gossip
 	WHAT="kill -9 of $PICK on $1"
-	if [ "$PICK" = gossip ]; then
-		on "$1" kill -9 "$(child_in "$1" | head -n 1)"
-		ended "$1" 25
-	else
-		kill_daemon "$1"
-	fi
+	ek_pid=$(daemon_pid "$1")
+	[ "$PICK" != gossip ] ||
+	    ek_pid=$(on "$1" cut -d ' ' -f 1 "/proc/$ek_pid/task/$ek_pid/children")
+	daemon_end_by KILL "$1" "$ek_pid"
 	daemon_start "$1"
 }
 
 event_restart() { # NAME
 	WHAT="$1 restarts"
-	stop "$1"
+	daemon_end_by TERM "$1"
 	daemon_start "$1"
+}
+
+# A host that a partition cuts off meanwhile rightly rolls the change back.
+event_set() { # NAME
+	pick 1280 1380 1420
+	es_mtu=$PICK
+	pick 15 20 25
+	WHAT="$1 sets the MTU to $es_mtu and the keepalive to $PICK"
+	if at "$1" set --mtu "$es_mtu" --keepalive "$PICK" >"$DIR/wrong" 2>&1; then
+		on "$1" ip -o link show $IF | grep -q " mtu $es_mtu "
+	else
+		[ "$FAULT" = partition ] && wait_until 60 answers "$1"
+	fi
 }
 
 event_upgrade() {
@@ -83,8 +89,8 @@ boot() { # NAME
 }
 
 event_reboot() { # NAME
-	WHAT="$1 reboots"
-	stop "$1"
+	WHAT="$1 reboots" REBOOTED=$1
+	daemon_end_by TERM "$1"
 	power_off "$1"
 	boot "$1"
 }
@@ -136,9 +142,12 @@ group staff pub1 pub2 laptop old phone
 network lan $LAN $LAN6 via home
 network outside internet
 pass from any to any udp 7001
+pass from any to any tcp 7001
 pass from $CHOSEN to any udp 7003
 pass from @staff to @lan udp 7001
+pass from @staff to @lan tcp 7001
 pass from laptop to @outside udp 53,7001
+pass from laptop to @outside tcp 7001
 END
 	signs_at "$1" rules apply "$DIR/mesh.rules" >>"$DIR/commands.log"
 }
@@ -201,7 +210,7 @@ power_end() { # NAME
 daemon_begin() { # NAME
 	WHAT="the daemon of $1 is dead"
 	mark_away "$1"
-	kill_daemon "$1"
+	daemon_end_by KILL "$1"
 }
 
 daemon_end() { # NAME
@@ -264,6 +273,7 @@ some_event() {
 		[ "$FAULT" != disk ] || PICK=$VICTIM
 		;;
 	upgrade) [ "$VICTIM" != old ] || se_event=move ;;
+	set) pick_member "$VICTIM" "$SPARED" pub1 old web-1 web ;;
 	expel) pick_member "$VICTIM" web ;;
 	*) pick_member "$VICTIM" ;;
 	esac
@@ -284,8 +294,10 @@ one_round() {
 	case $FAULT in none | partition) VICTIM=none ;; esac
 	note "$(date +%T): round $ROUND"
 	if [ "$FAULT" = none ]; then
+		connections_begin
 		some_event
 		check_all "$WHAT" $EVENT_TIME
+		holds "$WHAT: TCP connections have survived" connections_survived
 		return
 	fi
 	"${FAULT}_begin" "$VICTIM"

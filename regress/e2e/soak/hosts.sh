@@ -3,10 +3,12 @@
 #	network_begin, mesh_begin    make them all
 #	power_on NAME, power_off NAME
 #	daemon_start NAME            with the options of that host
+#	daemon_end_by SIGNAL NAME [PID]
 #	flows_start NAME             as a service that waits for wesher
 #	at NAME COMMAND...           run wesher there, in that host's release
 
 MEMBERS="pub1 pub2 home laptop old web-1 web"
+BACKGROUND="pub2 home laptop"
 GATEWAYS="sw box cafe hotel cell office cloud"
 LAN=192.168.11.0/24 NAS=192.168.11.10 SITE=192.0.2.80
 LAN6=fd00:11::/64 NAS6=fd00:11::10 SITE6=2001:db8:2::80
@@ -67,6 +69,10 @@ set_nameserver() { # NAME ADDR
 	printf '%s\n' "nameserver $2" "options timeout:2 attempts:1" >"$DIR/$1/etc/resolv.conf"
 }
 
+runs_in_background() { # NAME
+	case " $BACKGROUND " in *" $1 "*) ;; *) false ;; esac
+}
+
 # A machine keeps its Ethernet address, which its neighbours remember.
 connect() { # NAME
 	place_of "$1"
@@ -84,6 +90,19 @@ connect() { # NAME
 	home) routes_both_families home fd00:11::2/64 ;;
 	esac
 	firewall_load "$1"
+	! runs_in_background "$1" || syslog_start "$1"
+}
+
+# The host gets a /dev of its own, so that /dev/log is not that of the machine.
+syslog_start() { # NAME
+	on "$1" sh -ec 'mkdir -p /run/dev/net
+	    for node in null urandom net/tun; do
+		[ ! -e /dev/$node ] || { : >/run/dev/$node; mount --bind /dev/$node /run/dev/$node; }
+	    done
+	    mount --rbind /run/dev /dev'
+	on_exec "$1" busybox syslogd -n -O - >>"$DIR/$1.log" 2>&1 &
+	PIDS="$PIDS $!"
+	wait_until 20 on "$1" test -S /dev/log
 }
 
 # The ports are those of firewalls.md. Debian's nftables.conf begins with such a flush.
@@ -115,6 +134,10 @@ machine_new() { # NAME
 	pub?) set_nameserver "$1" $SITE ;;
 	laptop) set_nameserver laptop 192.0.2.53 ;; # Nothing is there.
 	esac
+	if runs_in_background "$1"; then
+		mkdir "$DIR/$1/etc/wesher"
+		echo "log-level debug" >"$DIR/$1/etc/wesher/$IF.conf"
+	fi
 	install -m 600 "$DIR/mesh.psk" "$DIR/$1/etc/"
 }
 
@@ -162,11 +185,29 @@ daemon_start() { # NAME
 	[ "$1" = pub1 ] || set -- "$@" --invitation-file /etc/token
 	PROGRAM=
 	[ "$1" != old ] || PROGRAM="$OLD_RUNS -d"
+	! runs_in_background "$1" || PROGRAM=$WESHER
 	start "$@" --keep-interface --psk-file /etc/mesh.psk --require-psk
 	wait_until 60 answers "$1" || must "$1 starts" false
 }
 
+# After `wesher set`, only the pid file knows the daemon.
+daemon_pid() { # NAME
+	if runs_in_background "$1"; then
+		cat "$DIR/$1/run/wesher/$IF.pid"
+	else
+		pid_in "$1"
+	fi
+}
+
+# The signal goes to PID, or else to wesher-priv.
+daemon_end_by() { # SIGNAL NAME [PID]
+	de_pid=$(daemon_pid "$2")
+	on "$2" kill "-$1" "${3:-$de_pid}" && ended "$2" 25 &&
+	    wait_until 25 on "$2" test ! -e "/proc/$de_pid"
+}
+
 flows_start() { # NAME
+	listens "$1" 7001
 	name_of "$1"
 	on_exec "$1" "$O/e2e/flows" "$NAME" "$DIR/$1.targets" "$DIR/$1.flows" \
 	    "$FLOW_INTERVAL" 2>>"$DIR/flows.log" &
