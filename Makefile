@@ -32,7 +32,10 @@ HARDEN_C = -fPIE -fstack-protector-strong -fno-common
 HARDEN_L = -pie -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed
 ifeq ($(strip $(foreach flag,-fsanitize -O0 _FORTIFY_SOURCE, \
 	$(findstring $(flag),$(CFLAGS) $(CPPFLAGS)))),)
-HARDEN_P = -D_FORTIFY_SOURCE=2
+# Some distributions build a level of their own into the compiler.
+FORTIFY = $(call once,FORTIFY,$(shell $(CC) $(CPPFLAGS) $(CFLAGS) -dM -E -x c /dev/null \
+	2>/dev/null | grep -qw _FORTIFY_SOURCE || echo -D_FORTIFY_SOURCE=2))
+HARDEN_P = $(FORTIFY)
 endif
 ifeq ($(SANDBOX),no)
 HARDEN_P += -DSANDBOX_NO
@@ -325,6 +328,14 @@ INSTANCE = sed -e 's|wgoverlay|%i|g' -e 's|a mesh of|the mesh %i of|' \
 	-e 's|--keep-interface$$|& --interface %i|' \
 	-e 's|^EnvironmentFile=.*|&\nEnvironmentFile=-$(SYSCONFDIR)/wesher/%i.env|'
 
+DOCS = README.md $(wildcard man/*.md man/diagrams/*.svg regress/bench/svg/*.svg)
+# These files of dist/ go to DATADIR. Templates keep their directories there.
+DATA = systemd/userspace.conf systemd/low-port.conf systemd/credential.conf \
+	systemd/networkd.network systemd/networkd.conf networkmanager.conf \
+	grafana/wesher.json prometheus/alerts.yml
+TEMPLATES = openrc/wesher openrc/wesher.confd runit/wesher/run runit/wesher/finish \
+	runit/wesher/log/run apparmor/wesher apparmor/wesher-priv apparmor/apparmor.conf
+
 ifeq ($(SANDBOX),no)
 install:
 	@echo "install: a build with SANDBOX=no is for tests alone" >&2; exit 1
@@ -344,8 +355,7 @@ install: all
 	install -m 644 man/*.7 $(DESTDIR)$(MANDIR)/man7
 	install -m 644 man/*.5 $(DESTDIR)$(MANDIR)/man5
 	install -d $(DESTDIR)$(DOCDIR)
-	install -m 644 README.md man/*.md man/diagrams/*.svg \
-	    regress/bench/svg/*.svg $(DESTDIR)$(DOCDIR)
+	install -m 644 $(DOCS) $(DESTDIR)$(DOCDIR)
 	sed -i -E -e 's%\[([^]]*)\]\([^)]*\.[578]\)%\1%g' \
 	    -e 's%\]\((\.\./)?(man/|diagrams/|regress/bench/svg/|)([^/:()]*\))%](\3%g' \
 	    $(DESTDIR)$(DOCDIR)/*.md
@@ -358,14 +368,8 @@ install: all
 	    $(DESTDIR)$(SYSUSERSDIR)/wesher.conf
 	install -m 644 dist/systemd/tmpfiles.conf \
 	    $(DESTDIR)$(TMPFILESDIR)/wesher.conf
-	install -m 644 dist/systemd/userspace.conf dist/systemd/low-port.conf \
-	    dist/systemd/credential.conf dist/systemd/networkd.network \
-	    dist/systemd/networkd.conf \
-	    dist/networkmanager.conf dist/grafana/wesher.json \
-	    dist/prometheus/alerts.yml $(DESTDIR)$(DATADIR)
-	@for f in openrc/wesher openrc/wesher.confd runit/wesher/run \
-	    runit/wesher/finish runit/wesher/log/run apparmor/wesher \
-	    apparmor/wesher-priv apparmor/apparmor.conf; do \
+	install -m 644 $(DATA:%=dist/%) $(DESTDIR)$(DATADIR)
+	@for f in $(TEMPLATES); do \
 		mode=$$(test -x dist/$$f && echo 755 || echo 644); \
 		install -D -m $$mode dist/$$f $(DESTDIR)$(DATADIR)/$$f && \
 		$(SUBST_PATHS) dist/$$f >$(DESTDIR)$(DATADIR)/$$f || exit 1; \
@@ -375,6 +379,24 @@ install: all
 	install -D -m 644 dist/completions/wesher.fish \
 	    $(DESTDIR)$(FISHDIR)/wesher.fish
 endif
+
+# Settings, keys and state stay. So does Go wesher, which has the path of our command
+# on a host that went back to it.
+uninstall:
+	! grep -qs wesher-priv $(DESTDIR)$(SBINDIR)/wesher || \
+	    rm -f $(DESTDIR)$(SBINDIR)/wesher
+	rm -f $(addprefix $(DESTDIR), \
+	    $(LIBEXECDIR)/wesher-priv $(LIBEXECDIR)/wesher-hosts \
+	    $(foreach n,5 7 8,$(patsubst man/%,$(MANDIR)/man$(n)/%,$(wildcard man/*.$(n)))) \
+	    $(addprefix $(DOCDIR)/,$(notdir $(DOCS))) \
+	    $(addprefix $(DATADIR)/,$(notdir $(DATA)) $(TEMPLATES)) \
+	    $(UNITDIR)/wesher.service $(UNITDIR)/wesher@.service \
+	    $(SYSUSERSDIR)/wesher.conf $(TMPFILESDIR)/wesher.conf \
+	    $(BASHDIR)/wesher $(ZSHDIR)/_wesher $(FISHDIR)/wesher.fish)
+	for dir in $(filter %/wesher,$(DOCDIR) $(DATADIR) $(LIBEXECDIR)); do \
+		test ! -d $(DESTDIR)$$dir || \
+		    find $(DESTDIR)$$dir -type d -empty -delete || exit 1; \
+	done
 
 # The committed tree as a tarball, the same bytes each time.
 DIST = wesher-$(VERSION)
@@ -416,4 +438,5 @@ clean:
 
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
 	sim-programs core-programs deps check check-more check-long fuzz cov memcheck bench sim \
-	cov-branches cross demo completions install dist spec deb format format-check tidy clean
+	cov-branches cross demo completions install uninstall dist spec deb format \
+	format-check tidy clean

@@ -1,5 +1,6 @@
 #!/bin/sh
-# make install with DESTDIR and PREFIX; SANDBOX=no is refused.
+# make install and uninstall with DESTDIR and PREFIX, and the flags of distributions;
+# SANDBOX=no is refused.
 . "$(dirname "$0")/lib.sh"
 root=$OUT/root
 check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
@@ -61,6 +62,31 @@ if [ "$(id -u)" = 0 ]; then
 	    "$OUT/lib/usr/bin/wesher" "$OUT/lib/usr/lib/wesher/wesher-priv"
 fi
 check "nothing lies outside of the prefix" test "$(ls "$root")" = usr
+
+staged() { # MAKE-ARGUMENT...
+	"$MAKE" -s DESTDIR="$OUT/staged" PREFIX=/usr LIBEXECDIR=/usr/lib/wesher "$@"
+}
+removes_all() {
+	staged install && staged uninstall O="$OUT/unbuilt" &&
+	    ! find "$OUT/staged" ! -type d -o -name '*wesher*' | grep .
+}
+check "make uninstall removes all that was installed" removes_all
+check "it can be repeated" staged uninstall
+spares() { # FILE
+	install -D /dev/null "$OUT/staged/$1" && staged uninstall && test -e "$OUT/staged/$1"
+}
+check "it spares the settings" spares etc/wesher/wgoverlay.conf
+check "a file that the administrator added" spares usr/share/wesher/openrc/local
+check "and a different program named wesher" spares usr/sbin/wesher
+
+# With -E the object is the list of macros. CI=true makes a redefinition an error.
+fortify_level_is() { # LEVEL COMPILER-OPTIONS
+	"$MAKE" -s -B CI=true O="$OUT/macros" CC="cc -U_FORTIFY_SOURCE $2" CPPFLAGS= \
+	    CFLAGS="-O2 -dM -E" "$OUT/macros/obj/wesher/main.o" &&
+	    grep -x "#define _FORTIFY_SOURCE $1" "$OUT/macros/obj/wesher/main.o"
+}
+check "_FORTIFY_SOURCE is 2 by default" fortify_level_is 2 ""
+check "a compiler that predefines it keeps its level" fortify_level_is 1 -D_FORTIFY_SOURCE=1
 
 check "SANDBOX=no is refused" not "$MAKE" -s install SANDBOX=no \
     O="$OUT/unbuilt" DESTDIR="$OUT/no"
