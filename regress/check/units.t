@@ -44,6 +44,20 @@ verify() {
 	return 0
 }
 check "no complaint about them" verify
+
+# At level debug systemd prints the unit with its specifiers expanded.
+names_credential() { # UNIT
+	install -D -m 644 -t "$units/$1.d" "$root/usr/share/wesher/credential.conf"
+	with_private_run env SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no \
+	    --recursive-errors=no --root="$root" "$1" >"$OUT/dump" 2>&1
+	grep -F "WESHER_CLUSTER_KEY_FILE=/run/credentials/$1/cluster-key" "$OUT/dump"
+}
+for unit in wesher.service wesher@wg1.service; do
+	check "$unit: credential.conf names its credential" names_credential $unit
+done
+check "nothing uses %d, which the systemd of Ubuntu 22.04 lacks" \
+    not grep -r '^[^#]*%d' "$units" "$root"/usr/share/wesher/*.conf
+
 users() {
 	systemd-sysusers --dry-run "$PWD/dist/systemd/sysusers.conf" 2>&1 |
 	    tee "$OUT/users"
