@@ -3,6 +3,7 @@
 # what lintian says of it. Its life on hosts: regress/vm/systemd.t, which uses
 # the same one.
 . "$(dirname "$0")/lib.sh"
+. regress/check/contents.sh
 need dpkg-buildpackage
 need dh
 need lintian
@@ -19,15 +20,12 @@ clean() {
 	lintian --fail-on error,warning --allow-root "$deb"
 }
 check "lintian has no error and no warning" clean
-dpkg-deb -c "$deb" | awk '{ print $1, $6 }' >"$OUT/list"
-for f in usr/sbin/wesher usr/libexec/wesher-priv etc/default/wesher \
-    usr/libexec/wesher-hosts usr/share/man/man8/wesher-hosts.8.gz \
-    lib/systemd/system/wesher.service lib/systemd/system/wesher@.service \
-    usr/lib/sysusers.d/wesher.conf usr/lib/tmpfiles.d/wesher.conf \
-    usr/share/man/man8/wesher.8.gz; do
-	check "$f is there" grep -q " \./$f\$" "$OUT/list"
+dpkg-deb -x "$deb" "$OUT/x"
+check_contents Debian "$OUT/x" usr/libexec lib/systemd/system/wesher.service
+for f in etc/default/wesher lib/systemd/system/wesher@.service \
+    usr/lib/sysusers.d/wesher.conf usr/lib/tmpfiles.d/wesher.conf; do
+	check "$f is there" test -s "$OUT/x/$f"
 done
-check "nothing has special bits" not grep -q '^-[^ ]*[sStT]' "$OUT/list"
 check "options are the administrator's" sh -c \
     'dpkg-deb --ctrl-tarfile "$1" | tar -xO ./conffiles |
     grep -qx /etc/default/wesher' sh "$deb"
@@ -36,11 +34,7 @@ users_come_first() {
 	    sed '/deb-systemd-invoke restart/,$d' | grep -q '^[^#]*systemd-sysusers'
 }
 check "an upgrade creates the users before the restart" users_come_first
-no_default() {
-	mkdir -p "$OUT/x"
-	dpkg-deb -x "$deb" "$OUT/x" && ! grep -qv '^#' "$OUT/x/etc/default/wesher"
-}
-check "none is set" no_default
+check "no option is set" not grep -v '^#' "$OUT/x/etc/default/wesher"
 
 # prerm runs with stubs that record their calls. No daemon has locked the pid file.
 mkdir "$OUT/run" "$OUT/stubs"

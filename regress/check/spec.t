@@ -4,6 +4,7 @@
 # the macros of systemd that Debian lacks; of Alpine's and Arch's the shell
 # functions are run, without their tools and libraries.
 . "$(dirname "$0")/lib.sh"
+. regress/check/contents.sh
 need git
 need rpmlint
 need rpmbuild
@@ -119,15 +120,10 @@ build_rpm() {
 	tail -n 20 "$OUT/rpm.log"
 	return 1
 }
-packs() { # LIST: what every package has
-	for f in bin/wesher '/wesher-priv$' '/wesher-hosts$' man8/wesher.8 \
-	    man8/wesher-hosts.8 systemd/system/wesher.service completions/wesher; do
-		grep -q "$f" "$1" || ! echo "no $f" || return 1
-	done
-}
 check "rpmbuild builds it" build_rpm
-rpm -qlp "$OUT"/rpm/RPMS/*/wesher-*.rpm >"$OUT/rpm.list" 2>/dev/null
-check "it packs what it should" packs "$OUT/rpm.list"
+mkdir "$OUT/rpm.root"
+cat "$OUT"/rpm/RPMS/*/wesher-"$version"-*.rpm | rpm2archive - | tar -xzp -C "$OUT/rpm.root"
+check_contents rpm "$OUT/rpm.root" usr/libexec usr/lib/systemd/system/wesher.service
 
 # What makes users stands in the package: a macro is expanded before there are
 # sources to read.
@@ -158,16 +154,12 @@ run() { # SHELL FILE FUNCTION...
 		    >"$OUT/$file.log" 2>&1 || ! tail -n 20 "$OUT/$file.log" ||
 		    return 1
 	done
-	(cd "$OUT/$file.root" && find . -type f) >"$OUT/$file.list"
 }
 check "APKBUILD builds and packs" run sh APKBUILD build package
-check "with OpenRC's service" grep -q '^./etc/init.d/wesher$' \
-    "$OUT/APKBUILD.list"
-check "and wesher-hosts" grep -q '^./usr/libexec/wesher-hosts$' "$OUT/APKBUILD.list"
-check "and nothing of systemd's" not grep -q /systemd/ "$OUT/APKBUILD.list"
+check_contents Alpine "$OUT/APKBUILD.root" usr/libexec etc/init.d/wesher
+check "Alpine: its service is executable" test -x "$OUT/APKBUILD.root/etc/init.d/wesher"
+check "Alpine: it has no units" test -z "$(find "$OUT/APKBUILD.root" -name systemd)"
 # Of the same build.
 check "PKGBUILD packs" run bash PKGBUILD package
-check "it packs what it should" packs "$OUT/PKGBUILD.list"
-check "with its program where it looks for it" \
-    grep -q '^./usr/lib/wesher/wesher-priv$' "$OUT/PKGBUILD.list"
+check_contents Arch "$OUT/PKGBUILD.root" usr/lib/wesher usr/lib/systemd/system/wesher.service
 done_testing
