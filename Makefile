@@ -417,6 +417,10 @@ spec: dist
 deb:
 	@O=$(O) VERSION=$(VERSION) sh dist/debian/make
 
+# A container image: see man/containers.md.
+image: all
+	@CC="$(CC)" sh dist/container/make $(O) $(O)/wesher-image.tar
+
 format:
 	@$(CLANG_FORMAT) -i $(C_FILES)
 
@@ -438,5 +442,5 @@ clean:
 
 .PHONY: all unit-programs e2e-programs fuzz-programs test-programs bench-programs \
 	sim-programs core-programs deps check check-more check-long fuzz cov memcheck bench sim \
-	cov-branches cross demo completions install uninstall dist spec deb format \
+	cov-branches cross demo completions install uninstall dist spec deb image format \
 	format-check tidy clean

@@ -33,10 +33,10 @@ no_git() {
 	    "$MAKE" -s dist) >"$OUT/said" 2>&1 && grep -q 'commit' "$OUT/said"
 }
 check "no commit, no tarball: it says so" no_git
-# The table of releases names the one that first has a feature.
+# The page about upgrades names releases, and the OCI image layout has a version of its own.
 elsewhere() {
-	git grep -nwF "$version" -- . ':!regress' ':!man/operations.md' |
-	    grep -v '^Makefile:[0-9]*:VERSION ='
+	git grep -nwF "$version" -- . ':!regress' ':!man/upgrade.md' |
+	    grep -v -e '^Makefile:[0-9]*:VERSION =' -e imageLayoutVersion
 }
 check "the version is written in one place" not elsewhere
 done_testing
