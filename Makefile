@@ -334,7 +334,8 @@ DATA = systemd/userspace.conf systemd/low-port.conf systemd/credential.conf \
 	systemd/networkd.network systemd/networkd.conf networkmanager.conf \
 	grafana/wesher.json prometheus/alerts.yml
 TEMPLATES = openrc/wesher openrc/wesher.confd runit/wesher/run runit/wesher/finish \
-	runit/wesher/log/run apparmor/wesher apparmor/wesher-priv apparmor/apparmor.conf
+	runit/wesher/log/run apparmor/wesher apparmor/wesher-priv apparmor/apparmor.conf \
+	$(patsubst dist/%,%,$(wildcard dist/ansible/* dist/recipes/*))
 
 ifeq ($(SANDBOX),no)
 install:

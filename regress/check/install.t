@@ -4,7 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 root=$OUT/root
 check "make install" "$MAKE" -s install DESTDIR="$root" PREFIX=/usr
-for f in sbin/wesher libexec/wesher-priv libexec/wesher-hosts; do
+for f in sbin/wesher libexec/wesher-priv libexec/wesher-hosts \
+    share/wesher/recipes/wesher-hook; do
 	check "$f is executable" test -x "$root/usr/$f"
 	check "$f has no special bits" not test -u "$root/usr/$f" -o \
 	    -g "$root/usr/$f"
@@ -15,6 +16,7 @@ for f in share/man/man8/wesher.8 share/man/man8/wesher-priv.8 \
     lib/systemd/system/wesher.service \
     lib/systemd/system/wesher@.service lib/sysusers.d/wesher.conf \
     lib/tmpfiles.d/wesher.conf share/wesher/wesher.json share/wesher/alerts.yml \
+    share/wesher/ansible/wesher.yml \
     share/bash-completion/completions/wesher \
     share/zsh/site-functions/_wesher \
     share/fish/vendor_completions.d/wesher.fish; do
