@@ -411,7 +411,8 @@ may_need_nat_mapping(const struct peers *ps, const struct peer *p)
 	if (ps->n > LARGE_MESH_THRESHOLD || !p->want.supports_paths ||
 	    p->m == NULL)
 		return false;
-	if (p->handshake != 0 && p->want.endpoint.ip.len != p->m->at.ip.len)
+	if (p->handshake != 0 &&
+	    (p->shares_router || p->want.endpoint.ip.len != p->m->at.ip.len))
 		return true;
 	return ps->paths.own.n > 0 && ps->paths.own.e[0].observed &&
 	       (p->m->answered || p->handshake != 0 || p->req.keepalive ||
