@@ -17,12 +17,13 @@ while read -r name; do
 	    "^[[:space:]]*block $name( |\$)|^for round in .*$name( |;)" regress/e2e regress/vm
 done <"$OUT/blocks"
 
-check "the README has 130 lines at most" [ "$(wc -l <README.md)" -le 130 ]
+check "the README has 140 lines at most" [ "$(wc -l <README.md)" -le 140 ]
 is_on_first_screen() { # COMMAND
 	head -n 24 README.md | grep -qF "\$ $1"
 }
 check "its first screen has make demo" is_on_first_screen "make demo"
 check "and make check" is_on_first_screen "make check"
+check "and wesher up" sh -c 'head -n 24 README.md | grep -q "# *wesher up"'
 
 # What is linked to is there, seen from the page that links to it; so is each
 # file of the tree that a page names.
