@@ -61,7 +61,8 @@ note_leftover_route(struct netlink_data d, void *arg)
 		return;
 	netlink_get(d, RTA_TABLE, &table, sizeof(table));
 	netlink_get(d, RTA_PRIORITY, &metric, sizeof(metric));
-	if (table == EXIT_TABLE(s->mesh))
+	/* Accepted prefixes can have routes in that table too. */
+	if (table == EXIT_TABLE(s->mesh) && m.rtm_dst_len == 0)
 		s->found |= LEFTOVER_KILL_SWITCH;
 	else if (table == s->mesh || s->mesh - metric < METRICS_PER_MESH)
 		s->found |= LEFTOVER_ROUTES;
