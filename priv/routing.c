@@ -302,7 +302,7 @@ repair_family(struct priv *p, bool v6, bool by_uplink)
 	w.has_prefixes = has_prefixes;
 	w.uses_main_default = has_prefixes && up->leads_main;
 	w.always_install = bypass;
-	/* Make the marked lookups of rtnl_host_get() use the main table. */
+	/* The lookups of rtnl_host_get() and the replies of published ports are marked. */
 	w.rule[0] = (struct rtnl_rule){.table = RT_TABLE_MAIN, .marked = true};
 	w.n = 1;
 	if (members)

@@ -32,6 +32,14 @@ rule_for_iface(struct nft *n, const char *chain, uint32_t key, uint32_t op,
 }
 
 void
+load_value(struct nft *n, uint32_t reg, const void *p, size_t len)
+{
+	nft_expr(n, "immediate");
+	nft_u32(n, NFTA_IMMEDIATE_DREG, reg);
+	nft_data(n, NFTA_IMMEDIATE_DATA, p, len);
+}
+
+void
 replace_bits(struct nft *n, const void *kept, const void *set, size_t len)
 {
 	nft_expr(n, "bitwise");

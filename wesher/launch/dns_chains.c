@@ -17,7 +17,6 @@
 #define TYPE_NFPROTO	   2 /* nft(8) prints the elements by this type. */
 
 #define CONTAINERS_CHAIN  "dns_containers"
-#define AFTER_FIREWALLS	  1000000
 #define UDP_LENGTH_OFFSET 4
 #define UDP_HEADER_LEN	  8
 #define DNS_FLAGS_OFFSET  (UDP_HEADER_LEN + 2)
@@ -142,14 +141,6 @@ match_flag(struct nft *n, const char *set, bool on)
 	nft_str(n, NFTA_LOOKUP_SET, set);
 	nft_u32(n, NFTA_LOOKUP_SREG, NFT_REG_1);
 	nft_u32(n, NFTA_LOOKUP_FLAGS, on ? 0 : NFT_LOOKUP_F_INV);
-}
-
-static void
-load_value(struct nft *n, uint32_t reg, const void *p, size_t len)
-{
-	nft_expr(n, "immediate");
-	nft_u32(n, NFTA_IMMEDIATE_DREG, reg);
-	nft_data(n, NFTA_IMMEDIATE_DATA, p, len);
 }
 
 static struct port_range

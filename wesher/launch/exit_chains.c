@@ -4,13 +4,17 @@
 
 #include <string.h>
 
+#include "common/sys/sys.h"
 #include "wesher/launch/launch_int.h"
 
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
 #include <linux/rtnetlink.h>
 
 #define BRIDGES_SET "bridges"
 #define TYPE_IFNAME_PAIR \
 	(41 << 6 | 41) /* nft(8) prints the elements by this type. */
+
+enum mark_owner { PACKET, CONNECTION };
 
 static const struct port_range dhcp_client = {68, 68};
 
@@ -166,9 +170,83 @@ kill_switch(struct nft *n, const struct policy *pol, uid_t user)
 	nft_verdict(n, NFT_GOTO, c);
 }
 
+static void
+match_mark(struct nft *n, enum mark_owner of, uint32_t mark)
+{
+	if (of == PACKET)
+		nft_load(n, "meta", NFT_META_MARK);
+	else
+		nft_load(n, "ct", NFT_CT_MARK);
+	nft_cmp(n, NFT_CMP_EQ, &mark, sizeof(mark));
+}
+
+/* Comparing first leaves the marks of other programs alone. */
+static void
+replace_mark(struct nft *n, enum mark_owner of, uint32_t old, uint32_t new)
+{
+	match_mark(n, of, old);
+	load_value(n, NFT_REG_1, &new, sizeof(new));
+	if (of == PACKET) {
+		nft_expr(n, "meta");
+		nft_u32(n, NFTA_META_KEY, NFT_META_MARK);
+		nft_u32(n, NFTA_META_SREG, NFT_REG_1);
+	} else {
+		nft_expr(n, "ct");
+		nft_u32(n, NFTA_CT_KEY, NFT_CT_MARK);
+		nft_u32(n, NFTA_CT_SREG, NFT_REG_1);
+	}
+}
+
+/* Mark the connection of a public client, but only if the main table leads back to the
+ * interface that it came from. Otherwise its replies could bypass a different VPN. */
+static void
+mark_public_clients(struct nft *n, const char *c, uint32_t mark)
+{
+	nft_chain(n, c, NULL, 0, 0);
+	accept_nets(n, c, false, private_nets, PRIVATE_NETS);
+	accept_nets(n, c, false, private_nets6,
+	    sizeof(private_nets6) / sizeof(private_nets6[0]));
+	nft_rule(n, c);
+	replace_mark(n, PACKET, 0, mark);
+	load_route(n, NFTA_FIB_F_SADDR | NFTA_FIB_F_MARK | NFTA_FIB_F_IIF,
+	    NFT_FIB_RESULT_OIF);
+	nft_cmp(n, NFT_CMP_NEQ, &(uint32_t){0}, sizeof(uint32_t));
+	replace_mark(n, CONNECTION, 0, mark);
+	nft_rule(n, c);
+	replace_mark(n, PACKET, mark, 0);
+}
+
+/*
+ * The replies of a published port are forwarded packets, which would go to the exit node.
+ * The mesh's mark selects the main table instead. A packet has it only while it is routed,
+ * because single bits of it mean something to other programs, such as kube-proxy.
+ */
+static void
+route_published_ports(struct nft *n, const char *interface)
+{
+	const uint32_t mark = mesh_number(interface);
+	const char *c = "published_mark";
+
+	mark_public_clients(n, "published_new", mark);
+	nft_chain(n, c, "filter", NF_INET_PRE_ROUTING, AFTER_FIREWALLS);
+	rule_for_iface(n, c, IIF, NFT_CMP_NEQ, interface);
+	match_ct_bit(n, NFT_CT_STATE, NF_CT_STATE_BIT(IP_CT_NEW));
+	match_ct_bit(n, NFT_CT_STATUS, IPS_DST_NAT);
+	nft_verdict(n, NFT_GOTO, "published_new");
+	nft_rule(n, c);
+	match_mark(n, CONNECTION, mark);
+	nft_match(n, "ct", NFT_CT_DIRECTION, IP_CT_DIR_REPLY);
+	replace_mark(n, PACKET, 0, mark);
+
+	nft_chain(n, c = "published_unmark", "filter", NF_INET_FORWARD, RAW);
+	nft_rule(n, c);
+	replace_mark(n, PACKET, mark, 0);
+}
+
 void
 exit_chains(struct nft *n, const struct policy *pol, uid_t user)
 {
 	masquerade_for_exit(n, pol);
+	route_published_ports(n, pol->interface);
 	kill_switch(n, pol, user);
 }

@@ -13,7 +13,6 @@
 
 /* wesher's own filters run first, so that their drops are never counted. */
 #define PRIORITY_BEFORE (RAW + 10)
-#define PRIORITY_AFTER	1000000
 /* Probes are redirected after the access rules, and before any other DNAT. */
 #define PRIORITY_REDIRECT (DSTNAT - 20)
 
@@ -106,9 +105,7 @@ redirect_probes(struct nft *n, const struct policy *pol)
 		a = probe_target(pol, i);
 		nft_rule(n, c);
 		match_probe(n, pol, NFT_CMP_EQ, i + 1);
-		nft_expr(n, "immediate");
-		nft_u32(n, NFTA_IMMEDIATE_DREG, NFT_REG_1);
-		nft_data(n, NFTA_IMMEDIATE_DATA, a.b, a.len);
+		load_value(n, NFT_REG_1, a.b, a.len);
 		translate_destination(n, a.len);
 	}
 	nft_chain(
@@ -264,7 +261,7 @@ forward_counter_chains(struct nft *n, const struct policy *pol)
 	nft_chain(
 	    n, "before_firewalls", "filter", NF_INET_FORWARD, PRIORITY_BEFORE);
 	nft_chain(
-	    n, "after_firewalls", "filter", NF_INET_FORWARD, PRIORITY_AFTER);
+	    n, "after_firewalls", "filter", NF_INET_FORWARD, AFTER_FIREWALLS);
 	/* The start of a connection is evidence enough, so bulk traffic is spared. */
 	accept_ct_bit(n, "before_firewalls", NFT_CT_STATUS, IPS_ASSURED);
 	for (i = 0; i < 2; i++) {

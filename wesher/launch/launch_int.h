@@ -91,6 +91,7 @@ void flow_counter(struct nft *n, uint16_t type);
 
 /* The priorities of hooks, as nft(8) names them. */
 enum { RAW = -300, MANGLE = -150, DSTNAT = -100, FILTER = 0, SRCNAT = 100 };
+#define AFTER_FIREWALLS 1000000
 
 /* Building blocks of rules. The key of an interface is IIF or OIF; that of
  * conntrack is NFT_CT_STATE or NFT_CT_STATUS. */
@@ -98,6 +99,7 @@ enum { RAW = -300, MANGLE = -150, DSTNAT = -100, FILTER = 0, SRCNAT = 100 };
 #define OIF NFT_META_OIFNAME
 void match_iface(struct nft *n, uint32_t key, uint32_t op, const char *name);
 void match_ct_bit(struct nft *n, uint32_t key, uint32_t bit);
+void load_value(struct nft *n, uint32_t reg, const void *p, size_t len);
 void mask_bits(struct nft *n, const void *bits, size_t len);
 /* Keep the bits `kept` of the register, and add the bits `set`. */
 void replace_bits(struct nft *n, const void *kept, const void *set, size_t len);
