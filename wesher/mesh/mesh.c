@@ -225,7 +225,7 @@ mesh_stat(struct mesh *m, int64_t now, const struct priv_stat *s)
 		peers_stat(m->self.peers, now, s);
 		routes_stat(&m->routes, s);
 	} else if ((s->flags & PRIV_STAT_ADOPTED) &&
-		   !device_list_has_key(&m->state.devices, s->key) &&
+		   device_list_find(&m->state.devices, s->key) == NULL &&
 		   a->nends < sizeof(a->ends) / sizeof(a->ends[0]) &&
 		   priv_ep_from(&end, &s->endpoint) && check_endpoint(&end))
 		a->ends[a->nends++] = end.ip;

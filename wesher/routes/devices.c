@@ -4,6 +4,7 @@
  * keys, and may be hostile. So in a conflict, members and previously known devices
  * win.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -247,6 +248,24 @@ release_device(struct routes *routes, struct device *d)
 	peers_retry(peers, routes->self->now);
 }
 
+/* An idle device does not notice that its gateway has rebooted, so the gateway must be
+ * able to begin the handshake. Once there was one, WireGuard knows the endpoint better. */
+static void
+add_saved_endpoint(
+    const struct routes *routes, struct device *d, struct priv_peer_set *p)
+{
+	const struct saved_device *saved = device_list_find(
+	    &routes->state->devices, d->id.key);
+
+	d->tries_endpoint = d->is_own && d->handshake == 0 &&
+			    d->request.error == 0 && saved != NULL &&
+			    saved->endpoint.ip.len != 0;
+	if (d->tries_endpoint) {
+		priv_ep_to(&p->endpoint, &saved->endpoint);
+		p->flags &= (uint8_t)~PRIV_PEER_PASSIVE;
+	}
+}
+
 static void
 request_device(struct routes *routes, struct device *d)
 {
@@ -270,6 +289,7 @@ request_device(struct routes *routes, struct device *d)
 		memcpy(p.name, d->id.name, p.namelen);
 		memcpy(p.key, d->id.key, WG_KEY_LEN);
 		memcpy(p.signing_key, gateway_key(routes, d), SIGNING_KEY_LEN);
+		add_saved_endpoint(routes, d, &p);
 		admission_fill_chain(routes->trust, &p);
 		route_request_sent(&d->request, now, priv_peer_set(&p));
 	}
@@ -288,7 +308,7 @@ mark_offered_devices(struct routes *routes)
 	TAILQ_FOREACH (d, &routes->devices.all, entry)
 		d->is_offered = false;
 	for (i = 0; routes->conf->ranges.is_gateway && i < own->n; i++)
-		mark_device_offered(routes, NULL, &own->v[i]);
+		mark_device_offered(routes, NULL, &own->v[i].id);
 	TAILQ_FOREACH (r, &routes->routers.all, entry)
 		for (i = 0; i < r->offer.ndevices; i++)
 			mark_device_offered(routes, r, &r->offer.devices[i]);
@@ -335,6 +355,13 @@ devices_result(struct routes *routes, const struct priv_result *r)
 	if (d == NULL)
 		return false;
 	is_news = route_request_answered(&d->request, r);
+	/* The saved endpoint may have become unusable: ask again without it. */
+	if (d->tries_endpoint &&
+	    (r->error == ELOOP || r->error == EDESTADDRREQ)) {
+		d->request.retry_at = routes->self->now;
+		routes_update_at(routes, d->request.retry_at);
+		return true;
+	}
 	if (r->error != 0)
 		routes_update_at(routes, d->request.retry_at);
 	else

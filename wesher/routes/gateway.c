@@ -16,6 +16,8 @@
 /* With this word, the command says that it is about to turn --gateway on. */
 #define FIRST_DEVICE "first "
 
+#define ENDPOINT_POLL_INTERVAL (30 * US_PER_S)
+
 /* Returns false if the list could not be saved. */
 static bool
 save_device_list(struct routes *routes)
@@ -322,13 +324,41 @@ gateway_remove(struct routes *routes, const char *name, char *reply, size_t len)
 	    d->id.name, device_gateway_name(routes, d), d->id.name);
 }
 
+int64_t
+gateway_poll_time(const struct routes *routes)
+{
+	return routes->conf->ranges.is_gateway &&
+		       routes->state->devices.n > 0 &&
+		       routes->self->peers != NULL
+		   ? routes->gateway.polled_at + ENDPOINT_POLL_INTERVAL
+		   : NEVER;
+}
+
+void
+gateway_poll(struct routes *routes)
+{
+	routes->gateway.polled_at = routes->self->now;
+	peers_read_counters(routes->self->peers, routes->self->now);
+}
+
 void
 gateway_stat(struct routes *routes, const struct priv_stat *s)
 {
+	struct saved_device *saved = device_list_find(
+	    &routes->state->devices, s->key);
+	struct ipport at;
 	struct device *d;
 
-	if (routes->state->devices.n == 0)
+	if (saved == NULL)
 		return;
+	/* wesher-priv gives no member the address of an endpoint, so a device could
+	 * lock a member out with an endpoint in the overlay network. */
+	if (priv_ep_from(&at, &s->endpoint) && check_endpoint(&at) &&
+	    !ipnet_contains(&routes->conf->overlay, &at.ip) &&
+	    ipport_cmp(&at, &saved->endpoint) != 0) {
+		saved->endpoint = at;
+		self_save(routes->self, SAVE_SOON);
+	}
 	TAILQ_FOREACH (d, &routes->devices.all, entry)
 		if (d->is_own && memcmp(d->id.key, s->key, WG_KEY_LEN) == 0)
 			d->handshake = s->handshake;
@@ -342,7 +372,7 @@ gateway_drop_expelled(struct routes *routes)
 	size_t i;
 
 	for (i = l->n; i > 0; i--) {
-		const struct offered_device id = l->v[i - 1];
+		const struct offered_device id = l->v[i - 1].id;
 
 		if (device_admission_status(routes, &id,
 			routes->self->id.wireguard) == HOST_EXPELLED)

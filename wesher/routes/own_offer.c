@@ -236,7 +236,7 @@ write_offer(const struct routes *routes, uint8_t *b)
 		if (priv_ip_from(&a, &net->addr[i]) && to_offered_addr(r, &a))
 			p = offer_put_addr(p, &a);
 	for (i = 0; r->is_gateway && i < devices->n; i++)
-		p = offer_put_device(p, &devices->v[i]);
+		p = offer_put_device(p, &devices->v[i].id);
 	return (size_t)(p - b);
 }
 

@@ -238,6 +238,6 @@ routes_report_problems(struct routes *routes, struct problems *list)
 			review_accepted(routes, list, &r->v[i]);
 	for (i = 0; !r->is_gateway && i < routes->state->devices.n; i++)
 		problem_report(list, PROBLEM_GATEWAY_OFF,
-		    routes->state->devices.v[i].name,
+		    routes->state->devices.v[i].id.name,
 		    "its gateway, this host, runs without --gateway");
 }

@@ -132,6 +132,8 @@ routes_tick(struct routes *routes, int64_t now)
 		firewall_read(routes);
 	if (now >= routes->standby.round_at)
 		standby_round(routes);
+	if (now >= gateway_poll_time(routes))
+		gateway_poll(routes);
 	if (now >= routes->update_at || has_new_records(routes))
 		routes_update(routes);
 }
@@ -144,5 +146,6 @@ routes_deadline(const struct routes *routes)
 	if (has_new_records(routes))
 		return routes->self->now;
 	return earlier(earlier(routes->update_at, routes->firewall.read_at),
-	    earlier(routes->routers.fetch_at, routes->standby.round_at));
+	    earlier(gateway_poll_time(routes),
+		earlier(routes->routers.fetch_at, routes->standby.round_at)));
 }

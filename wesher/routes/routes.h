@@ -121,6 +121,7 @@ struct device {
 	 * conflict. */
 	int64_t addr_conflict_deadline;
 	bool is_reported; /* it was logged as reachable */
+	bool tries_endpoint; /* the last request had its saved endpoint */
 	/* The last handshake of this host's own device, in s since 1970; 0: none. */
 	int64_t handshake;
 };
@@ -185,6 +186,7 @@ void firewall_send_probes(struct routes *routes, const struct offer_message *m);
 struct gateway {
 	uint32_t command; /* the waiting command's id, or 0 */
 	struct offered_device adding;
+	int64_t polled_at;
 };
 
 /* These implement mesh_device_check(), mesh_device_add() and mesh_device_remove(). */

@@ -15,14 +15,14 @@ device_list_free(struct device_list *l)
 bool
 device_list_add(struct device_list *l, const struct offered_device *d)
 {
-	struct offered_device *v;
+	struct saved_device *v;
 
 	if (l->n == GATEWAY_DEVICES_MAX ||
 	    (v = state_check_alloc(reallocarray(l->v, l->n + 1, sizeof(*v)))) ==
 		NULL)
 		return false;
 	l->v = v;
-	v[l->n++] = *d;
+	v[l->n++] = (struct saved_device){.id = *d};
 	l->unsaved = true;
 	return true;
 }
@@ -32,7 +32,7 @@ device_list_remove(struct device_list *l, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < l->n && strcasecmp(l->v[i].name, name) != 0; i++)
+	for (i = 0; i < l->n && strcasecmp(l->v[i].id.name, name) != 0; i++)
 		continue;
 	if (i == l->n)
 		return false;
@@ -42,15 +42,15 @@ device_list_remove(struct device_list *l, const char *name)
 	return true;
 }
 
-bool
-device_list_has_key(const struct device_list *l, const uint8_t key[WG_KEY_LEN])
+struct saved_device *
+device_list_find(const struct device_list *l, const uint8_t key[WG_KEY_LEN])
 {
 	size_t i;
 
 	for (i = 0; i < l->n; i++)
-		if (memcmp(l->v[i].key, key, WG_KEY_LEN) == 0)
-			return true;
-	return false;
+		if (memcmp(l->v[i].id.key, key, WG_KEY_LEN) == 0)
+			return &l->v[i];
+	return NULL;
 }
 
 void
@@ -71,7 +71,9 @@ device_list_from_json(const json_t *list, struct device_list *l)
 		    !state_get_bytes(j, "PubKey", d.key, WG_KEY_LEN))
 			continue;
 		strlcpy(d.name, json_string_value(name), sizeof(d.name));
-		(void)device_list_add(l, &d);
+		if (device_list_add(l, &d))
+			state_get_ipport(json_object_get(j, "Endpoint"),
+			    &l->v[l->n - 1].endpoint);
 		l->uses_nat_port = !json_is_true(
 		    json_object_get(j, "FixedPort"));
 	}
@@ -86,9 +88,10 @@ device_list_to_json(const struct device_list *l)
 
 	for (i = 0; i < l->n; i++)
 		(void)json_array_append_new(list,
-		    json_pack("{s:s, s:i, s:o, s:b}", "Name", l->v[i].name,
-			"Attempt", l->v[i].attempt, "PubKey",
-			state_put_bytes(l->v[i].key, WG_KEY_LEN), "FixedPort",
-			!l->uses_nat_port));
+		    json_pack("{s:s, s:i, s:o, s:b, s:o*}", "Name",
+			l->v[i].id.name, "Attempt", l->v[i].id.attempt,
+			"PubKey", state_put_bytes(l->v[i].id.key, WG_KEY_LEN),
+			"FixedPort", !l->uses_nat_port, "Endpoint",
+			state_put_ipport(&l->v[i].endpoint)));
 	return list;
 }

@@ -164,9 +164,8 @@ get_name(const json_t *o)
 	return text;
 }
 
-/* Anything but ADDRESS:PORT gives ip.len 0. */
-static void
-get_ipport(const json_t *j, struct ipport *out)
+void
+state_get_ipport(const json_t *j, struct ipport *out)
 {
 	const char *text = json_string_value(j);
 
@@ -181,7 +180,7 @@ get_extra_addrs(const json_t *list, struct ipport also[STATE_EXTRA_ADDRS_MAX])
 
 	for (i = 0; i < json_array_size(list) && n < STATE_EXTRA_ADDRS_MAX;
 	     i++) {
-		get_ipport(json_array_get(list, i), &also[n]);
+		state_get_ipport(json_array_get(list, i), &also[n]);
 		n += also[n].ip.len != 0;
 	}
 }
@@ -229,7 +228,7 @@ get_node(const json_t *j, struct state_node *n)
 	n->answered = json_is_true(json_object_get(j, "Answered"));
 	n->is_unverified = json_is_true(json_object_get(j, "Unverified"));
 	n->has_left = json_is_true(json_object_get(j, "Left"));
-	get_ipport(json_object_get(j, "Endpoint"), &n->endpoint);
+	state_get_ipport(json_object_get(j, "Endpoint"), &n->endpoint);
 	get_extra_addrs(json_object_get(j, "Also"), n->also);
 	get_meta(json_object_get(j, "Meta"), n);
 	get_ip(json_object_get(j, "OverlayAddr"), &n->overlay);

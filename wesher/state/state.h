@@ -20,9 +20,14 @@ struct state;
 
 /* device_list.c */
 
+struct saved_device {
+	struct offered_device id;
+	struct ipport endpoint; /* where it was last seen; ip.len 0: nowhere */
+};
+
 /* The devices that `wesher device add` has given to this gateway. */
 struct device_list {
-	struct offered_device *v; /* malloc'ed */
+	struct saved_device *v; /* malloc'ed */
 	size_t n;
 	bool unsaved; /* the list has changed since the state was written */
 	/* Behind NAT, a gateway of 1.0 moved to its port for NAT. The router may forward
@@ -34,8 +39,9 @@ struct device_list {
 bool device_list_add(struct device_list *l, const struct offered_device *d);
 /* Returns false if no device has that name. */
 bool device_list_remove(struct device_list *l, const char *name);
-bool
-device_list_has_key(const struct device_list *l, const uint8_t key[WG_KEY_LEN]);
+/* Returns NULL if no device has that key. */
+struct saved_device *
+device_list_find(const struct device_list *l, const uint8_t key[WG_KEY_LEN]);
 
 /* expelled_list.c */
 

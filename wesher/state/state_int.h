@@ -78,6 +78,8 @@ void state_set_allocator(void);
  * other value. */
 bool
 state_get_bytes(const json_t *o, const char *key, uint8_t *out, size_t len);
+/* Anything but ADDRESS:PORT gives ip.len 0. */
+void state_get_ipport(const json_t *j, struct ipport *out);
 
 /* state_file.c */
 
@@ -96,6 +98,8 @@ state_rename_bad_file(int dirfd, const char *name, char *why, size_t whylen);
 char *state_format(const struct state *s, size_t *len);
 /* Returns the bytes as a string in base64. */
 json_t *state_put_bytes(const uint8_t *p, size_t len);
+/* Returns NULL if ip.len is 0. */
+json_t *state_put_ipport(const struct ipport *a);
 
 /* unreachable_list.c */
 

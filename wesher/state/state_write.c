@@ -62,8 +62,8 @@ put_time(int64_t t)
 }
 
 /* Returns NULL if there is no address. */
-static json_t *
-put_ipport(const struct ipport *a)
+json_t *
+state_put_ipport(const struct ipport *a)
 {
 	char text[IPPORT_STRLEN];
 
@@ -82,7 +82,7 @@ put_extra_addrs(const struct ipport also[STATE_EXTRA_ADDRS_MAX])
 			continue;
 		if (list == NULL)
 			list = json_array();
-		append(list, put_ipport(&also[i]));
+		append(list, state_put_ipport(&also[i]));
 	}
 	return list;
 }
@@ -100,7 +100,7 @@ put_node(const struct state_node *n)
 	    state_put_bytes(n->pubkey, n->has_pubkey ? sizeof(n->pubkey) : 0),
 	    "Since", put_time(n->since), "FailedAt", put_time(n->failed),
 	    "Answered", n->answered ? json_true() : NULL, "Endpoint",
-	    put_ipport(&n->endpoint), "Also", put_extra_addrs(n->also),
+	    state_put_ipport(&n->endpoint), "Also", put_extra_addrs(n->also),
 	    "Unverified", n->is_unverified ? json_true() : NULL, "Left",
 	    n->has_left ? json_true() : NULL);
 }

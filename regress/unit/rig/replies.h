@@ -31,6 +31,7 @@ static struct {
 	/* The rest of the kernel, by the byte that each key consists of. */
 	struct priv_peer_set peer[256]; /* namelen 0: there is none */
 	uint64_t rx[256];
+	struct priv_ep endpoint[256];
 	uint8_t rules[4096];
 	size_t rules_len;
 	bool denies; /* the last request for default deny */
@@ -141,6 +142,7 @@ send_counters(uint32_t seq)
 			continue;
 		memset(s.key, (int)k, sizeof(s.key));
 		s.rx = played.rx[k];
+		s.endpoint = played.endpoint[k];
 		mesh_stat(w.mesh, w.now, &s);
 	}
 	mesh_stat(w.mesh, w.now,

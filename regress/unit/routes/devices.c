@@ -378,6 +378,51 @@ test_limit_of_devices(void **state)
 	assert_has(reply, "limit");
 }
 
+static bool
+saves_endpoint(const char *text)
+{
+	struct ipport at;
+
+	assert_int_equal(ipport_parse(text, &at), 0);
+	priv_ep_to(&played.endpoint[PHONE], &at);
+	pass_time(31 * US_PER_S);
+	return ipport_cmp(&w.mesh->state.devices.v[0].endpoint, &at) == 0;
+}
+
+static void
+test_endpoint_is_followed(void **state)
+{
+	(void)state;
+	start_gateway();
+	assert_true(adds("phone", PHONE));
+	assert_true(saves_endpoint("192.0.2.7:4000"));
+	assert_true(saves_endpoint("[2001:db8::7]:4001"));
+	assert_false(saves_endpoint("10.0.0.7:4000"));
+	assert_false(saves_endpoint("127.0.0.1:4000"));
+}
+
+static void
+test_refused_endpoint_is_left_out(void **state)
+{
+	struct device *d;
+
+	(void)state;
+	start_gateway();
+	assert_true(adds("phone", PHONE));
+	assert_true(saves_endpoint("192.0.2.7:4000"));
+	/* This is the device after a reboot. */
+	d = devices_find(&w.mesh->routes, "phone");
+	d->handshake = 0;
+	d->request = (struct route_request){0};
+	refuse_next(1, PRIV_PEER_SET, ELOOP);
+	routes_members_changed(&w.mesh->routes);
+	settle();
+	assert_true(is_reached("phone"));
+	assert_int_equal(played.refusals, 0);
+	assert_true(played.peer[PHONE].flags & PRIV_PEER_PASSIVE);
+	assert_int_equal(events[EVENT_DEVICE].n, 1);
+}
+
 static void
 test_one_addition_at_a_time(void **state)
 {
@@ -520,6 +565,7 @@ main(void)
 	    T(test_add_and_remove), T(test_names_that_are_refused),
 	    T(test_first_device_revives_no_other),
 	    T(test_keys_that_are_refused), T(test_limit_of_devices),
+	    T(test_endpoint_is_followed), T(test_refused_endpoint_is_left_out),
 	    T(test_one_addition_at_a_time), T(test_device_removed_while_added),
 	    T(test_addresses_in_use_are_skipped),
 	    T(test_addresses_of_members_and_devices_are_skipped),
