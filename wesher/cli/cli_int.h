@@ -219,6 +219,7 @@ struct verdict path_verdict(
  * It forks, so call it before the administrator's key is read. */
 void rules_review(const struct conf *c, const struct options *o,
     const char *file, const struct rules *rules);
+bool rules_have_same_text(const struct rules *a, const struct rules *b);
 
 /* command_table.c */
 

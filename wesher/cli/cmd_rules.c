@@ -84,14 +84,9 @@ static bool
 is_in_force(
     const struct session *s, const struct rules *present, const struct rules *r)
 {
-	size_t len, present_len;
-	const char *text = rules_text(r, &len), *present_text;
-
-	if (present->head == NULL ||
-	    !admins_have(&s->plan.trusted, present->head->signer))
-		return false;
-	present_text = rules_text(present, &present_len);
-	return len == present_len && memcmp(text, present_text, len) == 0;
+	return present->head != NULL &&
+	       admins_have(&s->plan.trusted, present->head->signer) &&
+	       rules_have_same_text(r, present);
 }
 
 static int

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -34,6 +35,8 @@ review_word(void *arg, unsigned line, const char *word, const struct rule *x)
 	for (i = 0; (host = path_host_at(r->mesh.status, i)) != NULL; i++) {
 		const struct party p = path_party(r->mesh.status, host, host);
 
+		if (reply_is(host, "state", "left"))
+			continue;
 		if (rule_matches_member(x, p.name, p.has_key ? p.key : NULL))
 			return;
 		nearest_consider(&near, p.name);
@@ -134,7 +137,8 @@ review_route(
 	char buf[IPNET_STRLEN], route[TEXT_SIZE];
 	const char *prefix = net->bits == 0 ? "internet" : ipnet_str(net, buf);
 
-	if (r->mesh.signed_rules == NULL && router != status)
+	if ((r->mesh.signed_rules == NULL && router != status) ||
+	    reply_is(router, "state", "left"))
 		return;
 	if (net->bits == 0)
 		snprintf(route, sizeof(route), "the exit node %s", by.name);
@@ -180,10 +184,9 @@ review_device(const struct review *r, const json_t *device)
 	else if (rules_verdict(r->rules, &dns) == 0 &&
 		 (r->present == NULL || rules_verdict(r->present, &dns) != 0))
 		log_warnx(
-		    "%s cuts off the DNS of the device %s if its configuration "
-		    "names the gateway's overlay address as nameserver; to "
-		    "keep it, add \"pass from %s "
-		    "to %s udp 53\"",
+		    "%s cuts off the DNS of the device %s, but only if you "
+		    "added it with the gateway's overlay address as --dns; in "
+		    "that case, add \"pass from %s to %s udp 53\"",
 		    r->file, name, name, dns.to.name);
 }
 
@@ -224,6 +227,27 @@ ask_and_review(struct review *r, int fd, const char *user)
 	_exit(0);
 }
 
+bool
+rules_have_same_text(const struct rules *a, const struct rules *b)
+{
+	size_t a_len, b_len;
+	const char *a_text = rules_text(a, &a_len);
+	const char *b_text = rules_text(b, &b_len);
+
+	return a_len == b_len && memcmp(a_text, b_text, a_len) == 0;
+}
+
+static void
+review_version(const struct review *r)
+{
+	if (r->present != NULL && r->mesh.signed_rules != NULL &&
+	    r->rules->version <= r->present->version &&
+	    !rules_have_same_text(r->rules, r->present))
+		log_warnx("%s differs from the rules in force; raise its "
+			  "version above %u",
+		    r->file, r->present->version);
+}
+
 void
 rules_review(const struct conf *c, const struct options *o, const char *file,
     const struct rules *rules)
@@ -249,6 +273,7 @@ rules_review(const struct conf *c, const struct options *o, const char *file,
 	}
 	if (r.present->head == NULL)
 		r.present = NULL;
+	review_version(&r);
 	if ((pid = fork()) == 0)
 		ask_and_review(&r, fd, c->user);
 	close(fd);
