@@ -276,6 +276,9 @@ refuse_fixed(const struct change *ch, enum opt_id id)
 		    "its name with "
 		    "`wesher set --hostname %s`, or run `wesher down` first",
 		    was, next, was);
+	else if (id == O_HOSTNAME)
+		log_errorx("--hostname: under a new name this host is a new "
+			   "member; see \"Renaming a host\" in operations.md");
 	else
 		log_errorx("--%s: a change to %s could cut this host off; run "
 			   "`wesher down` first",

@@ -197,15 +197,21 @@ static unsigned
 print_problems(const struct query *q, const json_t *status)
 {
 	const json_t *problems = json_object_get(status, "problems");
+	const json_t *p;
+	bool knows_cause = false;
 	size_t i;
 
 	(void)q;
-	for (i = 0; i < json_array_size(problems); i++)
-		show_problem(stderr, "", json_array_get(problems, i));
-	if (i == 0 && count_others_alive(status) <= 0)
+	for (i = 0; (p = json_array_get(problems, i)) != NULL; i++) {
+		show_problem(stderr, "", p);
+		knows_cause |= join_problem_kind(p) != NULL;
+	}
+	if (!knows_cause && count_others_alive(status) <= 0)
 		fputs("none of the known members answers\n"
 		      "  Check that one of them is up, and this host's "
-		      "network.\n",
+		      "network.\n"
+		      "  If this host has a new address, run `wesher join "
+		      "ADDRESS` on a member.\n",
 		    stderr);
 	return 0;
 }
