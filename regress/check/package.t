@@ -45,7 +45,8 @@ done
 printf '#!/bin/sh\n[ "$1" != show ] || echo "{ path=$PROGRAM ; }"\n' >"$OUT/stubs/systemctl"
 chmod +x "$OUT"/stubs/*
 sed -e "s,/run/wesher,$OUT/run,g" -e "s,/run/systemd/system,$OUT/run," \
-    -e "s,^PATH=,&$OUT/stubs:," dist/debian/wesher.prerm >"$OUT/prerm"
+    -e "s,/run/openrc,$OUT/no-openrc," -e "s,^PATH=,&$OUT/stubs:," \
+    dist/debian/wesher.prerm >"$OUT/prerm"
 removal_calls() { # PROGRAM CALL...: when wesher.service runs that program
 	: >"$OUT/calls"
 	PROGRAM=$1 PATH=$OUT/stubs:$PATH sh "$OUT/prerm" remove || return 1
