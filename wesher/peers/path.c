@@ -398,6 +398,13 @@ path_uses_relay_or_tcp(const struct peer *p)
 	return t->type == PEERS_PATH_RELAYED || t->type == PEERS_PATH_TCP;
 }
 
+/* A host lists its router's address first. */
+static bool
+lists_nat_router(const struct endpoints *list)
+{
+	return list->n > 0 && list->e[0].observed;
+}
+
 /*
  * Does a tunnel between two publicly reachable hosts depend on a NAT mapping? A
  * router that forwards ports may still change the source port of outgoing
@@ -411,10 +418,18 @@ may_need_nat_mapping(const struct peers *ps, const struct peer *p)
 	if (ps->n > LARGE_MESH_THRESHOLD || !p->want.supports_paths ||
 	    p->m == NULL)
 		return false;
-	if (p->handshake != 0 &&
-	    (p->shares_router || p->want.endpoint.ip.len != p->m->at.ip.len))
+	if (p->handshake != 0 && p->want.endpoint.ip.len != p->m->at.ip.len)
 		return true;
-	return ps->paths.own.n > 0 && ps->paths.own.e[0].observed &&
+	/*
+	 * A second host behind the member's router may have sent from the
+	 * forwarded cluster port. The router then takes this host's gossip for
+	 * replies to that host, for as long as the gossip keeps coming.
+	 */
+	if (p->handshake != 0 && p->path != NULL &&
+	    p->path->candidates.listed_via_tunnel &&
+	    lists_nat_router(&p->path->candidates.listed))
+		return true;
+	return lists_nat_router(&ps->paths.own) &&
 	       (p->m->answered || p->handshake != 0 || p->req.keepalive ||
 		   ps->cfg.adopted);
 }

@@ -137,24 +137,6 @@ relay_path_changed(struct peers *ps, const struct peer *relay)
 	}
 }
 
-/*
- * A member behind NAT sends its first gossip from the cluster port, which its
- * router may forward to a server. The router then takes this host's gossip for
- * that server as replies, for as long as they keep coming. Only the server's
- * tunnel is sure to reach it.
- */
-static void
-mark_shared_router(struct peers *ps, const struct ipaddr *router)
-{
-	struct peer *p;
-
-	if (ps->n > LARGE_MESH_THRESHOLD)
-		return;
-	TAILQ_FOREACH (p, &ps->all, all)
-		p->shares_router |= !p->want.behind_nat &&
-				    ipaddr_eq(&p->want.endpoint.ip, router);
-}
-
 /* Update the path of a working tunnel from the endpoint that the kernel
  * reports. */
 static void
@@ -167,8 +149,6 @@ follow_endpoint(struct peers *ps, struct peer *p)
 
 	if (changed && p->want.relays)
 		relay_path_changed(ps, p);
-	if (p->want.behind_nat && type == PEERS_PATH_DIRECT)
-		mark_shared_router(ps, &p->endpoint.ip);
 	t->good_endpoint = p->endpoint;
 	t->watch.endpoint_was_read = true;
 	path_candidates_worked(&t->candidates, &t->good_endpoint);

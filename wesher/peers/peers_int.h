@@ -796,7 +796,6 @@ struct peer {
 	bool wanted;
 	bool applied; /* the kernel has the tunnel */
 	bool was_applied; /* the kernel had have.key at some time */
-	bool shares_router; /* a member behind NAT has its public address */
 
 	/* The kernel's counters, valid if has_stat. */
 	bool has_psk; /* the peer has a preshared key */
