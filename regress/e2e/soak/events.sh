@@ -149,6 +149,12 @@ pass from @staff to @lan tcp 7001
 pass from laptop to @outside udp 53,7001
 pass from laptop to @outside tcp 7001
 END
+	# In rules that 1.0 signs, `internet` covers only IPv4.
+	[ "$1" != old ] || cat >>"$DIR/mesh.rules" <<END
+network site6 $SITE6/128
+pass from laptop to @site6 udp 7001
+pass from laptop to @site6 tcp 7001
+END
 	signs_at "$1" rules apply "$DIR/mesh.rules" >>"$DIR/commands.log"
 }
 
@@ -164,7 +170,7 @@ is_protected() { # NAME route|rule
 	esac
 }
 
-# What only these routes or rules protect can leak until they are back: limits.md.
+# What only these routes or rules protect can leak until they are back: security.md.
 event_flush_protection() { # NAME
 	pick route rule
 	WHAT="wesher's own ${PICK}s of $1 are flushed"
