@@ -144,8 +144,9 @@ add_route(const struct routes *routes, const struct route *rt,
 		row.state = "active";
 		if (is_closed_by_rules(
 			&routes->ruleset->own.rules, is_open, &rt->net))
-			row.why = "the access rules let nothing pass: add a "
-				  "`network` and a `pass` line for it";
+			row.why = "the access rules let nothing pass from this "
+				  "host: add a `network` and a `pass` line "
+				  "for it";
 	}
 	if (r != NULL)
 		row.router = r->member->name;
