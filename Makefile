@@ -1,6 +1,6 @@
 # wesher: see README.md. Everything is built below $(O).
 
-VERSION = 1.0.0
+VERSION = 1.1.0
 O ?= build
 PREFIX ?= /usr/local
 SBINDIR ?= $(PREFIX)/sbin
