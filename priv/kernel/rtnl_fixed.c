@@ -94,7 +94,7 @@ walk_cb(const struct nlmsghdr *nlh, void *arg)
 
 	nl_attrs(nlh, sizeof(*rtm), tb, RTA_OIF + 1);
 	(void)nl_addr(tb[RTA_DST], &dst.ip);
-	if (rtm->rtm_protocol != RTNL_PROTOCOL &&
+	if (dst.ip.len == w->addrlen && rtm->rtm_protocol != RTNL_PROTOCOL &&
 	    nl_u32(tb[RTA_OIF]) != w->skip && ++nwalked <= RTNL_WALK_MAX &&
 	    rtm->rtm_type != RTN_THROW &&
 	    (rtm->rtm_type == RTN_UNICAST ||
