@@ -148,6 +148,10 @@ net_allows(const struct ipport *from, const struct arrival *at)
 	if (local_filter_accepts(
 		&net.filter, &at->ip, at->ifindex, at->stream, &why))
 		return true;
+	/* During a restart, members keep gossiping through the adopted tunnels. */
+	if (net.filter.overlay.len == 0 && at->ifindex != 0 &&
+	    at->ifindex == net.filter.ifindex)
+		return false;
 	net.count.refused[NET_WRONG_ADDR]++;
 	net_log_refusal(from, at->stream ? "stream" : "packet", why);
 	return false;

@@ -503,6 +503,11 @@ test_only_announced_addresses_accept(void **state)
 	a.ifindex = 1; /* lo */
 	net_filter(&a);
 	assert_string_equal(answer_from("127.0.0.2", false), "");
+	/* That is no fault until this host knows its overlay address. */
+	assert_int_equal(net_counters()->refused[NET_WRONG_ADDR], strays);
+	ipaddr_parse("10.0.0.1", &a.overlay);
+	net_filter(&a);
+	assert_string_equal(answer_from("127.0.0.2", false), "");
 	assert_true(is_closed("127.0.0.2", true));
 	assert_int_equal(net_counters()->refused[NET_WRONG_ADDR], strays + 2);
 	memset(&a, 0, sizeof(a));
