@@ -31,6 +31,8 @@ check "nothing of theirs is no figure" missed a 1/s 100 0 '>=3'
 check "with a unit theirs do not count" missed a ms 70 900 '<=60 ms'
 check "and need not be there" row a ms 50 '' '<=60 ms'
 check "what never happened misses even without a mark" missed a s none 1 -
+check "a difference may be negative" row a kB -56 432 -
+check "but then reaches no mark" missed a kB -56 432 '<=60 kB'
 rm -f "$O"/bench-*.tsv "$O/bench-row"
 # Without WireGuard in this kernel, the part `kernel` has to boot a VM.
 parts=$(ls regress/bench/part)
