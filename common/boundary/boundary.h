@@ -117,6 +117,8 @@ struct conf {
 	struct conf_relay relay;
 	uint32_t admission; /* enum conf_admission */
 	bool admission_is_given; /* --admission was set explicitly */
+	bool
+	    founds_mesh; /* `wesher up --new-mesh` is about to admit this host */
 	struct admins admins;
 	/* The mesh id from root's ledger or the invitation; zeros: unknown. */
 	uint8_t mesh[MESH_ID_LEN];

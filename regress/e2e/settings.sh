@@ -10,6 +10,18 @@ exits() { # STATUS NAME ARGUMENT...: wesher, as typed there; it reads $INPUT
 	[ $? = "$e_want" ]
 }
 
+# Writes $DIR/NAME.syslog. A private /dev keeps the lines off this machine's syslog.
+syslog_start() { # NAME
+	must "$1 has a private /dev" on "$1" sh -ec 'mkdir -p /run/dev/net
+	    for node in /dev/null /dev/urandom /dev/net/tun; do
+		[ ! -e $node ] || { touch /run$node; mount --bind $node /run$node; }
+	    done
+	    mount --rbind /run/dev /dev'
+	on_exec "$1" busybox syslogd -n -O "$DIR/$1.syslog" >/dev/null 2>&1 &
+	PIDS="$PIDS $!"
+	must "and busybox's syslogd" wait_until 60 on "$1" test -S /dev/log
+}
+
 daemon_of() { # NAME [INTERFACE]: its pid, if it runs
 	d_file=$DIR/$1/run/wesher/${2:-$IF}.pid
 	[ -e "$d_file" ] && ! flock -n -s "$d_file" true && cat "$d_file"

@@ -239,7 +239,8 @@ apply_next_start(struct resolution *p)
 	if (o->next.keys[0] != '\0' &&
 	    apply(p, O_CLUSTER_KEY, o->next.keys) == -1)
 		return -1;
-	if (o->next.admins[0] != '\0' && !o->given[O_ADMIN_KEY])
+	p->c->founds_mesh = o->next.admins[0] != '\0';
+	if (p->c->founds_mesh && !o->given[O_ADMIN_KEY])
 		return apply(p, O_ADMIN_KEY, o->next.admins);
 	return 0;
 }

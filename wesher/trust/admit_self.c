@@ -140,7 +140,8 @@ admit_prepare(struct trust *trust)
 		log_warnx("this host was admitted to a mesh, but runs without "
 			  "admission: any host with the cluster key gets a "
 			  "tunnel; give --admin-key, or --admission off");
-	if (s != HOST_ADMITTED && !invite_is_pending(trust))
+	if (s != HOST_ADMITTED && !invite_is_pending(trust) &&
+	    !trust->conf->founds_mesh)
 		log_admission_status(trust, s);
 }
 
