@@ -21,7 +21,7 @@ finding_new(enum problem_code code, const char *subject, const char *fmt, ...)
 json_t *
 finding_with_remedy(json_t *finding, const char *remedy)
 {
-	json_object_set_new(finding, "remedy", json_string(remedy));
+	json_object_set_new(finding, "remedy", json_text(remedy));
 	return finding;
 }
 

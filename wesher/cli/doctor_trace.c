@@ -245,6 +245,25 @@ has_rules(const json_t *member)
 	       reply_is_true(member, "rules_closed");
 }
 
+/* A line for an address needs the name of a network, which only the rules know. */
+static json_t *
+rules_block_finding(const struct trace *t)
+{
+	const char *self = reply_raw(t->status, "name");
+	json_t *finding = finding_new(PROBLEM_RULES_BLOCK, t->via,
+	    "its access rules block %s from %s to %s", t->service, self,
+	    t->target);
+	char remedy[512];
+
+	if (t->a->to.port == 0)
+		return finding;
+	snprintf(remedy, sizeof(remedy),
+	    "Add `pass from %s to %s tcp %u` to the access rules, or run "
+	    "`wesher rules explain` there.",
+	    self, t->a->host != NULL ? t->target : "@NETWORK", t->a->to.port);
+	return finding_with_remedy(finding, remedy);
+}
+
 static void
 judge_rules(struct trace *t)
 {
@@ -255,10 +274,7 @@ judge_rules(struct trace *t)
 	if (reply_is(a->answer, "rules", "block")) {
 		if (!fail_if_answered(t, PROBLEM_RULES_MISSING,
 			"it is default deny until it has the access rules"))
-			fail(t, finding_new(PROBLEM_RULES_BLOCK, t->via,
-				    "its access rules block %s from %s to %s",
-				    t->service, reply_raw(t->status, "name"),
-				    t->target));
+			fail(t, rules_block_finding(t));
 	} else if (t->was_reached || reply_is(a->answer, "rules", "pass") ||
 		   !has_rules(a->via))
 		record(t, "ok", "%s lets %s pass", t->via, t->service);
