@@ -7,7 +7,7 @@ unset MAKEFLAGS MFLAGS MAKELEVEL
 BUILD="gcc make pkgconf libc6-dev libevent-dev libsodium-dev libmnl-dev libbsd-dev
     libseccomp-dev libjansson-dev libssl3"
 HOSTS="iproute2 iputils-ping nftables wireguard-tools procps util-linux bsdutils"
-VM="qemu-system-x86 busybox-static cpio kmod dash libc-bin netbase"
+VM="qemu-system-x86 busybox-static cpio kmod dash libc-bin netbase xz-utils"
 
 # ---- what is installed
 
@@ -43,6 +43,10 @@ if [ -c /dev/net/tun ]; then
 fi
 check "only a different user gets qemu" \
     installs 1000 wireguard "in the VM" "$BUILD $HOSTS $VM"
+stub stubs/dpkg-query "echo 'install ok installed libssl3t64 libssl3 (= 3.5.1-1), other'
+    echo 'deinstall ok config-files nftables '"
+check "a package that is installed under a new name is not installed again" \
+    installs 0 wireguard here "${BUILD% libssl3} $HOSTS"
 
 # ---- that it is enough
 

@@ -51,7 +51,7 @@ nftables_start() { # NAME
 
 containers_install() { # NAME
 	must "the container tools are unpacked" "$TOP/regress/lib/unpacked" \
-	    "$O/containers" docker.io containerd runc crun libyajl2 \
+	    "$O/containers" docker.io '[docker-cli]' containerd runc crun libyajl2 \
 	    containernetworking-plugins
 	iptables_install "$1" "$O/containers/usr"
 }
