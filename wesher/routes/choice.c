@@ -145,7 +145,7 @@ router_rank(const struct router *r)
 	if (router_is_firewalled(r))
 		return 2;
 	if (standby_can_take_over(&r->health))
-		return 5;
+		return r->member->state == MEMBER_DEAD ? 5 : 6;
 	return r->member->state == MEMBER_ALIVE ? 4 : 3;
 }
 
@@ -261,13 +261,27 @@ has_address_in(const struct router *r, const struct ipnet *net)
 static bool
 standby_has_better_route(const struct route *rt)
 {
-	return rt->best_other != NULL &&
-	       (rt->current->offer.flags & OFFER_ASSUMES_ROUTE) &&
+	return (rt->current->offer.flags & OFFER_ASSUMES_ROUTE) &&
 	       rt->range->from[0] != '\0' &&
 	       rt->best_other->member->state != MEMBER_LEFT &&
-	       !router_is_firewalled(rt->best_other) &&
 	       !has_address_in(rt->current, &rt->net) &&
 	       has_address_in(rt->best_other, &rt->net);
+}
+
+/* The kernel of an exit node keeps forwarding without the daemon, but DNS stops. */
+static bool
+standby_restores_dns(const struct route *rt)
+{
+	return rt->net.bits == 0 && rt->current->member->state == MEMBER_DEAD &&
+	       is_other_online_member(rt->best_other->member);
+}
+
+static bool
+standby_is_better(const struct route *rt)
+{
+	return rt->best_other != NULL &&
+	       !router_is_firewalled(rt->best_other) &&
+	       (standby_has_better_route(rt) || standby_restores_dns(rt));
 }
 
 static struct router *
@@ -285,7 +299,7 @@ choose_router(struct choice *c, struct route *rt)
 	    other->member->state != MEMBER_LEFT && other->health.answered > 0)
 		return other;
 	return (router_is_unresponsive(&current->health) ||
-		   standby_has_better_route(rt)) &&
+		   standby_is_better(rt)) &&
 		       standby_can_take_over(&other->health)
 		   ? other
 		   : current;
@@ -406,7 +420,7 @@ mark_active_or_standby(
 		return;
 	r->health.has_standby |= rt->router == r;
 	r->health.has_better_standby |= rt->router == r && rt->current == r &&
-					standby_has_better_route(rt);
+					standby_is_better(rt);
 	r->health.is_standby |= rt->router != r;
 }
 

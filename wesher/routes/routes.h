@@ -242,8 +242,7 @@ void own_offer_recv_request(struct routes *routes, const struct ipport *from,
 
 struct router_health {
 	bool has_standby; /* active router of a prefix that has a standby */
-	bool
-	    has_better_standby; /* that standby has an address in the network */
+	bool has_better_standby; /* even while this router answers */
 	bool is_standby; /* standby for another router's prefix */
 	bool had_first_probe;
 	/* The router's daemon has answered a probe through the tunnel. */

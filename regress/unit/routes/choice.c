@@ -1,7 +1,8 @@
 /* Which subnet router gets a prefix, and when its standby takes over. */
 #include "regress/unit/rig/offers.h"
 
-#define LAN "172.16.1.0/24"
+#define LAN	 "172.16.1.0/24"
+#define INTERNET "0.0.0.0/0"
 
 static void
 test_accepted_prefixes(void **state)
@@ -13,7 +14,7 @@ test_accepted_prefixes(void **state)
 	up(0);
 	add_net(prefix("172.17.0.0/16"));
 	add_net(prefix("192.168.1.0/24"));
-	add_net(prefix("0.0.0.0/0"));
+	add_net(prefix(INTERNET));
 	offers(&a);
 	add_net(prefix("172.17.8.0/24"));
 	add_net(prefix("172.17.9.0/24"));
@@ -21,7 +22,7 @@ test_accepted_prefixes(void **state)
 	offers(&b);
 	assert_string_equal(router_of("172.17.0.0/16"), "a");
 	assert_string_equal(router_of("192.168.1.7/32"), "a");
-	assert_null(router_of("0.0.0.0/0"));
+	assert_null(router_of(INTERNET));
 	assert_string_equal(router_of("172.17.8.0/24"), "");
 	assert_string_equal(router_of("172.16.0.0/15"), "");
 	assert_string_equal(router_of("172.17.9.0/24"), "b");
@@ -64,13 +65,13 @@ static void
 test_exit_node_gets_only_the_default_route(void **state)
 {
 	(void)state;
-	accept_range("a", "0.0.0.0/0");
+	accept_range("a", INTERNET);
 	accept_range("", LAN);
 	up(0);
-	offers_net(&b, "0.0.0.0/0");
+	offers_net(&b, INTERNET);
 	assert_int_equal(count(PRIV_ROUTE), 0);
-	offers_net(&a, "0.0.0.0/0");
-	assert_int_equal(kernel_router("0.0.0.0/0"), a.k);
+	offers_net(&a, INTERNET);
+	assert_int_equal(kernel_router(INTERNET), a.k);
 	assert_int_equal(kernel_router(LAN), 0);
 }
 
@@ -78,16 +79,16 @@ static void
 test_both_families_share_the_exit_node(void **state)
 {
 	(void)state;
-	accept_range("a", "0.0.0.0/0");
-	accept_range("b", "0.0.0.0/0");
+	accept_range("a", INTERNET);
+	accept_range("b", INTERNET);
 	up(0);
-	offers_net(&a, "0.0.0.0/0");
+	offers_net(&a, INTERNET);
 	add_net((struct ipnet){.ip.len = 16});
-	offers_net(&b, "0.0.0.0/0");
+	offers_net(&b, INTERNET);
 	assert_int_equal(kernel_router("::/0"), 0);
 	offers_nothing(&a);
 	assert_int_equal(kernel_router("::/0"), b.k);
-	offers_net(&b, "0.0.0.0/0");
+	offers_net(&b, INTERNET);
 	assert_int_equal(kernel_router("::/0"), 0);
 }
 
@@ -311,6 +312,7 @@ start_two_routers(bool echo)
 {
 	memset(tunnel, 0, sizeof(tunnel));
 	routers_echo = echo;
+	w.conf.hold_down = 120;
 	w.on_user = on_probe;
 	accept_range("", LAN);
 	up(0);
@@ -399,6 +401,51 @@ test_router_that_leaves_is_replaced_at_once(void **state)
 	assert_int_equal(kernel_router(LAN), 0);
 }
 
+/* The daemon is dead, but traffic keeps all tunnels up. */
+static void
+lose_daemon(const struct node *n)
+{
+	int i;
+
+	fails(n);
+	for (i = 0; i < 20; i++) {
+		played.rx[a.k]++;
+		played.rx[b.k]++;
+		played.rx[c.k]++;
+		watch(1);
+	}
+}
+
+static void
+test_subnet_router_without_daemon_stays(void **state)
+{
+	(void)state;
+	start_two_routers(true);
+	lose_daemon(&a);
+	assert_int_equal(kernel_router(LAN), a.k);
+}
+
+static void
+test_exit_node_without_daemon_is_replaced(void **state)
+{
+	(void)state;
+	accept_range("a", INTERNET);
+	accept_range("b", INTERNET);
+	accept_range("c", INTERNET);
+	start_two_routers(true);
+	offers_net(&a, INTERNET);
+	offers_net(&b, INTERNET);
+	offers_net(&c, INTERNET);
+	watch(5);
+	assert_int_equal(kernel_router(INTERNET), a.k);
+	lose_daemon(&a);
+	assert_int_equal(kernel_router(INTERNET), b.k);
+	lose_daemon(&b);
+	assert_int_equal(kernel_router(INTERNET), c.k);
+	lose_daemon(&c);
+	assert_int_equal(kernel_router(INTERNET), c.k);
+}
+
 static void
 test_withdrawal_ends_the_probes(void **state)
 {
@@ -472,6 +519,8 @@ main(void)
 	    T(test_own_outage_is_no_failover),
 	    T(test_failover_skips_a_silent_standby),
 	    T(test_router_that_leaves_is_replaced_at_once),
+	    T(test_subnet_router_without_daemon_stays),
+	    T(test_exit_node_without_daemon_is_replaced),
 	    T(test_withdrawal_ends_the_probes),
 	    T(test_order_of_the_options_decides),
 	    T(test_bound_socket_probes_by_a_datagram)};
