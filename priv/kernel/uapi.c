@@ -1,7 +1,7 @@
 /*
  * Configures a userspace WireGuard over its socket. That program runs as root,
  * but its answers are treated as hostile: lines of at most 512 bytes, numbers
- * within bounds, at most 64 MiB, and progress within 5 s. After a violation the
+ * within bounds, at most 64 MiB, and progress within 20 s. After a violation the
  * rest of an answer cannot be parsed, so the connection is shut down. The
  * command has opened the connection, and it is never reopened.
  *
@@ -22,10 +22,11 @@
 
 #include "priv/kernel/kernel_int.h"
 
-#define BUFFER_SIZE	 4096
-#define LINE_SIZE	 512 /* the longest known line has 80 bytes */
-#define ANSWER_MAX	 (64 << 20)
-#define PROGRESS_TIMEOUT 5000 /* ms */
+#define BUFFER_SIZE 4096
+#define LINE_SIZE   512 /* the longest known line has 80 bytes */
+#define ANSWER_MAX  (64 << 20)
+/* wireguard-go can block for 3 s per peer while ARP gets no answer. */
+#define PROGRESS_TIMEOUT 20000 /* ms */
 /* A peer has at most 346 bytes, see put_peer(), so 11 fit into BUFFER_SIZE. */
 #define PEERS_BATCH 11
 
