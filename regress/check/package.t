@@ -21,6 +21,7 @@ clean() {
 }
 check "lintian has no error and no warning" clean
 dpkg-deb -x "$deb" "$OUT/x"
+[ -e "$OUT/x/lib" ] || ln -s usr/lib "$OUT/x/lib"
 check_contents Debian "$OUT/x" usr/libexec lib/systemd/system/wesher.service
 for f in etc/default/wesher lib/systemd/system/wesher@.service \
     usr/lib/sysusers.d/wesher.conf usr/lib/tmpfiles.d/wesher.conf; do

@@ -687,7 +687,7 @@ test_long(void **state)
 
 	(void)state;
 	for (i = 0; i < 64; i++)
-		snprintf(join + strlen(join), 16, "%shost%d", i ? "," : "", i);
+		snprintf(join + strlen(join), 20, "%shost%d", i ? "," : "", i);
 	assert_int_equal(parse(argv, NULL), 0);
 	assert_int_equal(c.njoin, CONF_JOIN);
 	assert_string_equal(c.join[63], "host63");
