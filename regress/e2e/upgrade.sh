@@ -149,6 +149,10 @@ change_to() { # NAME old|new
 	check "$1: its status is good" wait_until 30 status_is_good "$1"
 }
 
-warnings_since_change() { # NAME
-	tail -n "+$((mark + 1))" "$DIR/$1.log" | grep -E ' (warn|error): '
+# 1.0 warns of gossip that arrives through an adopted tunnel during its start.
+warnings_since_change() { # NAME old|new
+	tail -n "+$((mark + 1))" "$DIR/$1.log" | awk -v release="$2" '
+	    /event=started/ { has_started = 1 }
+	    release == "old" && !has_started && /received through a tunnel/ { next }
+	    / (warn|error): /'
 }
