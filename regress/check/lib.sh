@@ -36,6 +36,14 @@ with_private_run() { # COMMAND...
 	fi
 }
 
+# Print how many lines the C files named on standard input have, without comments and
+# blank lines. A string may contain what looks like the start of a comment.
+lines_of_code() {
+	perl -ne 'chomp; local $/; open my $f, "<", $_ or die "$_: $!\n"; $_ = <$f>;
+	    s{("(?:[^"\\\n]|\\.)*"|\x27(?:[^\x27\\\n]|\\.)*\x27)|/\*.*?\*/}{$1 // ""}gse;
+	    $n += grep { /\S/ } split /\n/; END { print $n + 0 }'
+}
+
 # A missing tool fails in CI and is a reason to skip elsewhere.
 need() { # COMMAND
 	command -v "$1" >/dev/null && return

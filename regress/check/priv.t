@@ -12,8 +12,7 @@ sources() { # PROGRAM
 	    sed -n 's/.*DW_AT_name.*: \(.*\.c\)$/\1/p' | sort -u
 }
 few_lines() { # PROGRAM MAX
-	n=$(sources "$1" | xargs perl -0777 -ne 's{/\*.*?\*/}{}gs;
-	    $n += grep { /\S/ } split /\n/; END { print $n }')
+	n=$(sources "$1" | lines_of_code)
 	echo "$(sources "$1" | wc -l) files, $n lines"
 	[ "$n" -gt 500 ] && [ "$n" -le "$2" ]
 }
