@@ -112,15 +112,6 @@ check_leaves(const uint8_t *data, size_t size)
 		must(is_written(leaves_message_put(&m, out), data, size));
 }
 
-static void
-check_predecessors(const uint8_t *data, size_t size)
-{
-	struct predecessors_message m;
-
-	if (predecessors_message_get(data, size, &m))
-		must(is_written(predecessors_message_put(&m, out), data, size));
-}
-
 /* Any bytes are an offer, whose valid items survive being written again. */
 static void
 check_offer(const uint8_t *data, size_t size)
@@ -174,7 +165,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_trust(data, size);
 	check_digest(data, size);
 	check_leaves(data, size);
-	check_predecessors(data, size);
 	check_offer(data, size);
 	check_question(data, size);
 	return 0;

@@ -33,7 +33,7 @@ on_attempt(void *arg, const struct ipport *to)
 	struct self *self = join->self;
 	char buf[IPPORT_STRLEN];
 
-	if (self->leaving)
+	if (self->leaving || self->is_dormant)
 		return 0;
 	log_debug("joining through %s", ipport_str(to, buf));
 	if (join->enrolment.request != NULL && join->state->mesh.needs_key &&
@@ -263,7 +263,7 @@ join_hurry(struct join *join, int64_t now)
 void
 join_tick(struct join *join, int64_t now)
 {
-	if (join->self->leaving)
+	if (join->self->leaving || join->self->is_dormant)
 		return;
 	clone_check_tick(join, now);
 	if (clone_is_suspected(join))
@@ -277,7 +277,7 @@ join_tick(struct join *join, int64_t now)
 int64_t
 join_deadline(const struct join *join)
 {
-	if (join->self->leaving)
+	if (join->self->leaving || join->self->is_dormant)
 		return NEVER;
 	if (clone_is_suspected(join))
 		return join->clone_check_at;

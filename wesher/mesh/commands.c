@@ -114,6 +114,10 @@ mesh_join_now(
 
 	if (!begin_command(m, now, reply, len))
 		return false;
+	if (m->self.is_dormant)
+		return set_reply(false, reply, len,
+		    "the mesh refuses this host, so it has stopped joining: "
+		    "see `wesher status`");
 	if (!host_port_parse(where, host, sizeof(host), &port))
 		return set_reply(false, reply, len, "HOST is " HOST_PORT_FORMS);
 	if (port != 0)

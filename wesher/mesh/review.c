@@ -75,7 +75,7 @@ report_admission(struct mesh *m, enum admission_status s)
 		? PROBLEM_INVITATION_ENDED
 	    : s == HOST_NAME_IN_USE ? PROBLEM_NAME_CONFLICT
 				    : PROBLEM_NOT_ADMITTED,
-	    name, "%s", admission_status_reason(s));
+	    name, "%s", admit_own_reason(&m->trust, s));
 }
 
 static void
@@ -123,7 +123,7 @@ review_membership(struct mesh *m)
 		    s.mismatched->name,
 		    "its overlay address does not fit this host's overlay "
 		    "network");
-	if (is_alone && join_expects_members(&m->join))
+	if (is_alone && join_expects_members(&m->join) && !m->self.is_dormant)
 		join_report_problems(&m->join, &m->problems);
 	if (own != HOST_ADMITTED && (s.refuses != NULL || s.has_partner ||
 					trust->enrolment.was_answered ||

@@ -152,6 +152,7 @@ struct self {
 	bool sync_without_waiting;
 	bool members_changed; /* the modules have yet to hear of a change */
 	bool leaving;
+	bool is_dormant; /* the mesh refuses this host: see trust/dormancy.c */
 
 	struct other_family *other_family_cache; /* allocated on first use */
 	uint32_t last_stream_id; /* the number of stream ids given out */

@@ -11,7 +11,8 @@ fingerprints_free(struct fingerprints *l)
 	*l = (struct fingerprints){0};
 }
 
-size_t
+/* Returns the index, or l->n if the fingerprint is not in the list. */
+static size_t
 fingerprints_find(const struct fingerprints *l, const struct fingerprint *f)
 {
 	size_t i = 0;

@@ -22,8 +22,6 @@ membership_free(struct membership *m)
 {
 	record_set_free(&m->records);
 	record_set_free(&m->foreign_records);
-	fingerprints_free(&m->ticket_hosts);
-	fingerprints_free(&m->witnesses);
 	sodium_memzero(m, sizeof(*m));
 }
 
@@ -81,9 +79,6 @@ membership_from_json(const json_t *j, struct membership *m)
 		memset(&m->own, 0, sizeof(m->own));
 	get_records(json_object_get(j, "Records"), &m->records);
 	get_records(json_object_get(j, "Aside"), &m->foreign_records);
-	fingerprints_from_json(
-	    json_object_get(j, "TicketHosts"), &m->ticket_hosts);
-	fingerprints_from_json(json_object_get(j, "Witnesses"), &m->witnesses);
 }
 
 static json_t *
@@ -111,13 +106,10 @@ membership_to_json(const struct membership *m)
 {
 	if (check_is_zero(m->id, MESH_ID_LEN))
 		return NULL;
-	return json_pack(
-	    "{s:o, s:b, s:o, s:b, s:b, s:o*, s:o*, s:o*, s:o*, s:o*}", "Id",
+	return json_pack("{s:o, s:b, s:o, s:b, s:b, s:o*, s:o*, s:o*}", "Id",
 	    state_put_bytes(m->id, MESH_ID_LEN), "Fixed", m->has_id, "Pass",
 	    state_put_bytes(m->pass, MESH_PASS_LEN), "OldFormatEnded",
 	    m->v1_ended, "NeedsKey", m->needs_key, "Own", put_record(&m->own),
 	    "Records", put_records(&m->records), "Aside",
-	    put_records(&m->foreign_records), "TicketHosts",
-	    fingerprints_to_json(&m->ticket_hosts), "Witnesses",
-	    fingerprints_to_json(&m->witnesses));
+	    put_records(&m->foreign_records));
 }

@@ -87,9 +87,6 @@ struct fingerprints {
 /* Make f the newest entry, unless memory is short. */
 void fingerprints_add(struct fingerprints *l, const struct fingerprint *f);
 void fingerprints_drop(struct fingerprints *l, const struct fingerprint *f);
-/* Returns the index, or l->n if the fingerprint is not in the list. */
-size_t
-fingerprints_find(const struct fingerprints *l, const struct fingerprint *f);
 bool
 fingerprints_have(const struct fingerprints *l, const struct fingerprint *f);
 
@@ -157,10 +154,6 @@ struct membership {
 	/* Records signed by keys that are not among --admin-key. They have no effect, but
 	 * a start with a mistyped option must not lose them. */
 	struct record_set foreign_records;
-	/* The ticket hosts that this host knows of, in the order in which they came. */
-	struct fingerprints ticket_hosts;
-	/* The members that have told this ticket host who had its name before. */
-	struct fingerprints witnesses;
 };
 
 /* Derive the mesh secret (m->pass) and the mesh id from this cluster key. */

@@ -185,14 +185,12 @@ static void
 scan_self(const struct swim *s, const struct msg_node *n,
     const struct ipport *addr, struct scan *scan)
 {
-	const int order = s->ops->order(s->arg, s->self, &n->meta);
-
 	/*
 	 * Ignore an entry at another address if this host has signed a newer
-	 * announcement. A tunnel-only rival has the same address.
+	 * announcement.
 	 */
-	if (order == SWIM_ORDER_RIVAL_YIELDS ||
-	    (order < 0 && ipport_cmp(&s->self->at, addr) != 0))
+	if (s->ops->order(s->arg, s->self, &n->meta) < 0 &&
+	    ipport_cmp(&s->self->at, addr) != 0)
 		return;
 	scan->self = true;
 	scan->self_tunnel_only =

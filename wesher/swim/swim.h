@@ -311,8 +311,6 @@ struct swim_ops {
 	bool (*admits)(void *arg, const struct swim_announcement *a);
 	/* Were these metadata signed before (< 0) or after (> 0) those of m?
 	 * 0: unknown. */
-#define SWIM_ORDER_RIVAL_YIELDS \
-	(-2) /* they are of a host that loses m's name */
 	int (*order)(
 	    void *arg, const struct member *m, const struct slice *meta);
 	/* Do these metadata have the WireGuard key of m? */

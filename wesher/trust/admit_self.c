@@ -66,6 +66,9 @@ admit_own_status(const struct trust *trust)
 const char *
 admit_own_reason(const struct trust *trust, enum admission_status s)
 {
+	if (dormancy_has_given_up(trust))
+		return "its name was in use for 5 minutes, so it has given up "
+		       "until wesher is restarted";
 	if (!invite_is_pending(trust) || s == HOST_HAS_V1_SIGNATURE)
 		return admission_status_reason(s);
 	if (trust->enrolment.was_answered ||
@@ -118,9 +121,9 @@ log_admission_status(const struct trust *trust, enum admission_status s)
 			  "\tevent=unadmitted member=%s",
 		    name);
 	else if (s == HOST_NAME_IN_USE && find_record(trust, name) == NULL)
-		log_warnx(
-		    "this host is not admitted: %s; it keeps trying until "
-		    "the name is free\tevent=unadmitted member=%s",
+		log_warnx("this host is not admitted: %s; it waits up to 5 "
+			  "minutes for the name to become "
+			  "free\tevent=unadmitted member=%s",
 		    admission_status_reason(s), name);
 	else
 		log_warnx(
@@ -135,6 +138,7 @@ admit_prepare(struct trust *trust)
 	const enum admission_status s = admit_own_status(trust);
 
 	trust->admit.logged_status = s;
+	dormancy_status_changed(trust, s);
 	if (trust->admins.n == 0 && admit_has_admission(trust) &&
 	    !trust->conf->admission_is_given)
 		log_warnx("this host was admitted to a mesh, but runs without "
@@ -153,6 +157,7 @@ admit_update_status(struct trust *trust, int64_t now)
 	if (s == trust->admit.logged_status)
 		return;
 	trust->admit.logged_status = s;
+	dormancy_status_changed(trust, s);
 	if (s == HOST_ADMITTED || !invite_is_pending(trust))
 		log_admission_status(trust, s);
 	if (s != HOST_ADMITTED || trust->mesh->needs_key)
@@ -206,6 +211,8 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 {
 	const enum admission_status s = reply->status;
 
+	if (dormancy_has_given_up(trust))
+		return;
 	trust->admit.duplicate_name_online = reply->name_alive;
 	trust->admit.was_accepted |= s == HOST_ADMITTED;
 	/*
@@ -227,6 +234,7 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 	if (s == HOST_NAME_IN_USE)
 		ticket_names_refused(trust);
 	admit_update_status(trust, trust->self->now);
+	dormancy_answered(trust);
 }
 
 void

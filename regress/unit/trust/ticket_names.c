@@ -96,7 +96,7 @@ a_member_that_was_stopped_agrees_after_the_expiry(void **state)
 	replace_web();
 	run_for(c, 600 * SEC);
 	start_member(c, APP);
-	run_for(c, 30 * SEC);
+	run_for(c, 90 * SEC);
 	assert_true(all_have(NAMESAKE, WEB));
 }
 
@@ -117,34 +117,120 @@ a_member_that_was_suspended_revives_no_host(void **state)
 	assert_true(all_have(NAMESAKE, WEB));
 }
 
-static void
-the_earlier_host_wins_after_a_partition(void **state)
+static bool
+has_given_up(unsigned i)
 {
-	(void)state;
-	set_partition(c, APP, WEB + 1, 1);
-	joins_by_ticket(NAMESAKE);
-	run_for(c, 180 * SEC);
-	assert_true(is_member(NAMESAKE));
-	heal(c);
-	run_for(c, 240 * SEC);
-	assert_true(all_have(WEB, NAMESAKE));
-	assert_int_equal(
-	    admit_own_status(trust_of(NAMESAKE)), HOST_NAME_IN_USE);
-	host_power_off(c, WEB);
-	run_for(c, 180 * SEC);
-	assert_true(all_have(NAMESAKE, WEB));
+	return dormancy_has_given_up(trust_of(i));
 }
 
 static void
-the_earlier_host_returns_with_an_old_cluster_key(void **state)
+assert_name_stays(unsigned holder, unsigned other, unsigned seconds)
+{
+	while (seconds-- > 0) {
+		run_for(c, SEC);
+		assert_true(all_have(holder, other));
+	}
+}
+
+static void
+an_old_snapshot_takes_no_name(void **state)
+{
+	(void)state;
+	replace_web();
+	start_member(c, WEB);
+	assert_name_stays(NAMESAKE, WEB, 280);
+	assert_false(has_given_up(WEB));
+	assert_name_stays(NAMESAKE, WEB, 40);
+	assert_true(has_given_up(WEB));
+	assert_contains(warnings[WEB], "giving up");
+}
+
+static void
+an_old_snapshot_with_an_old_cluster_key_takes_no_name(void **state)
 {
 	(void)state;
 	replace_web();
 	assert_true(host_rotate(c, ADMIN, true));
 	run_for(c, 600 * SEC);
 	start_member(c, WEB);
-	run_for(c, 60 * SEC);
+	assert_name_stays(NAMESAKE, WEB, 320);
+	assert_true(has_given_up(WEB));
+}
+
+static void
+a_host_that_has_given_up_is_silent_until_its_restart(void **state)
+{
+	const struct node *web = cluster_node(c, WEB);
+	uint64_t sent;
+
+	(void)state;
+	replace_web();
+	start_member(c, WEB);
+	run_for(c, 330 * SEC);
+	sent = web->packets + web->streams;
+	host_power_off(c, NAMESAKE);
+	run_for(c, 900 * SEC);
+	assert_int_equal(web->packets + web->streams, sent);
+	start_member(c, NAMESAKE);
+	run_for(c, 30 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+
+	host_power_off(c, NAMESAKE);
+	crash_member(c, WEB);
+	start_member(c, WEB);
+	run_for(c, 180 * SEC);
 	assert_true(all_have(WEB, NAMESAKE));
+}
+
+static void
+a_holder_that_restarts_keeps_its_name(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	replace_web();
+	start_member(c, WEB);
+	for (i = 0; i < 5; i++) {
+		run_for(c, 31 * SEC);
+		leave(c, NAMESAKE);
+		run_for(c, 3 * SEC);
+		start_member(c, NAMESAKE);
+	}
+	run_for(c, 30 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+static void
+members_that_restart_keep_the_holder(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	replace_web();
+	start_member(c, WEB);
+	host_suspend(c, NAMESAKE);
+	for (i = 0; i < MEMBERS; i++)
+		crash_member(c, i);
+	for (i = 0; i < MEMBERS; i++)
+		start_member(c, i);
+	run_for(c, 30 * SEC);
+	host_resume(c, NAMESAKE);
+	run_for(c, 120 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+}
+
+static void
+a_lone_member_that_restarts_accepts_a_rebuilt_host(void **state)
+{
+	unsigned i;
+
+	(void)state;
+	for (i = ADMIN; i <= WEB; i++)
+		host_power_off(c, i);
+	start_member(c, ADMIN);
+	joins_by_ticket(NAMESAKE);
+	run_for(c, 180 * SEC);
+	assert_true(host_reaches(c, ADMIN, NAMESAKE));
 }
 
 static void
@@ -256,25 +342,6 @@ a_restarting_member_believes_no_backdated_admission(void **state)
 }
 
 static void
-members_that_restarted_or_came_later_accept_the_earlier_host(void **state)
-{
-	unsigned i;
-
-	(void)state;
-	replace_web();
-	joins_by_ticket(LATE);
-	for (i = 0; i < MEMBERS; i++) {
-		crash_member(c, i);
-		start_member(c, i);
-		run_for(c, 30 * SEC);
-	}
-	start_member(c, WEB);
-	run_for(c, 120 * SEC);
-	assert_true(all_have(WEB, NAMESAKE));
-	assert_true(host_reaches(c, LATE, WEB));
-}
-
-static void
 a_forged_source_address_takes_no_name(void **state)
 {
 	(void)state;
@@ -318,40 +385,6 @@ a_deceived_invited_member_convinces_nobody(void **state)
 	assert_web_stays();
 }
 
-/* The member then states that NAMESAKE came first, also to a WEB that has restarted. */
-static void
-assert_lie_fails(unsigned member)
-{
-	struct fingerprints *known = &trust_of(member)->mesh->ticket_hosts;
-
-	deceive(member);
-	known->v[0] = known->v[known->n - 1];
-	known->n = 1;
-	crash_member(c, WEB);
-	start_member(c, WEB);
-	heal(c);
-	assert_web_stays();
-}
-
-static void
-an_invited_member_cannot_change_its_word(void **state)
-{
-	(void)state;
-	assert_lie_fails(APP);
-}
-
-static void
-a_member_that_was_invited_later_has_no_say(void **state)
-{
-	(void)state;
-	crash_member(c, WEB);
-	assert_true(host_invite(c, ADMIN, LATE));
-	run_for(c, 30 * SEC);
-	set_partition(c, LATE, LATE + 1, 1);
-	start_member(c, WEB);
-	assert_lie_fails(LATE);
-}
-
 static void
 a_host_that_had_the_name_in_between_cannot_backdate(void **state)
 {
@@ -381,7 +414,7 @@ a_host_that_has_left_has_given_up_its_name(void **state)
 
 /* Only APP knows WEB, and only the other two know NAMESAKE. */
 static void
-join_on_both_sides(bool behind_nat)
+split_the_members(bool behind_nat)
 {
 	start_members(behind_nat);
 	run_for(c, 10 * SEC);
@@ -394,36 +427,26 @@ join_on_both_sides(bool behind_nat)
 	assert_true(host_has(c, APP, WEB) && is_member(NAMESAKE));
 	heal(c);
 	run_for(c, 300 * SEC);
-	assert_true(all_have(WEB, NAMESAKE));
+}
+
+static void
+stop_one_of_two_holders(bool behind_nat, unsigned stopped, unsigned other)
+{
+	split_the_members(behind_nat);
+	host_power_off(c, stopped);
+	run_for(c, 240 * SEC);
+	assert_true(all_have(other, stopped));
 	cluster_free(c);
 }
 
 static void
-the_earlier_host_wins_if_both_joined_in_a_partition(void **state)
+a_split_ends_when_either_host_stops(void **state)
 {
 	(void)state;
-	join_on_both_sides(false);
-	join_on_both_sides(true);
-}
-
-static void
-only_the_holder_names_its_predecessors(void **state)
-{
-	struct predecessors_message m = {.is_reply = true, .n = 1};
-	const struct fingerprints *known = &trust_of(DB)->mesh->ticket_hosts;
-	const struct ipport web = member_at(DB, WEB)->at,
-			    app = member_at(DB, APP)->at;
-
-	(void)state;
-	m.hosts[0] = m.holder = known->v[0];
-	m.hosts[0].b[sizeof(m.holder) - 1] ^= 1;
-	predecessors_message_sign(&m, mesh_of(APP)->self.signing_secret);
-	predecessors_recv(trust_of(DB), &app, &m);
-	predecessors_recv(trust_of(DB), &web, &m);
-	assert_int_equal(known->n, 1);
-	predecessors_message_sign(&m, mesh_of(WEB)->self.signing_secret);
-	predecessors_recv(trust_of(DB), &web, &m);
-	assert_memory_equal(known->v, m.hosts, sizeof(m.holder));
+	stop_one_of_two_holders(false, WEB, NAMESAKE);
+	stop_one_of_two_holders(false, NAMESAKE, WEB);
+	stop_one_of_two_holders(true, WEB, NAMESAKE);
+	stop_one_of_two_holders(true, NAMESAKE, WEB);
 }
 
 #define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
@@ -438,21 +461,20 @@ main(void)
 	    BOTH(a_working_tunnel_keeps_the_name),
 	    BOTH(a_member_that_was_stopped_agrees_after_the_expiry),
 	    BOTH(a_member_that_was_suspended_revives_no_host),
-	    BOTH(the_earlier_host_wins_after_a_partition),
-	    BOTH(the_earlier_host_returns_with_an_old_cluster_key),
-	    BOTH(members_that_restarted_or_came_later_accept_the_earlier_host),
+	    BOTH(an_old_snapshot_takes_no_name),
+	    BOTH(an_old_snapshot_with_an_old_cluster_key_takes_no_name),
+	    BOTH(a_host_that_has_given_up_is_silent_until_its_restart),
+	    BOTH(a_holder_that_restarts_keeps_its_name),
+	    BOTH(members_that_restart_keep_the_holder),
+	    BOTH(a_lone_member_that_restarts_accepts_a_rebuilt_host),
 	    BOTH(a_backdated_admission_takes_no_name_in_use),
 	    BOTH(a_claim_of_the_holders_address_takes_no_name),
 	    PUBLIC(a_restarting_member_believes_no_backdated_admission),
 	    BOTH(a_deceived_invited_member_convinces_nobody),
 	    BOTH(a_host_that_had_the_name_in_between_cannot_backdate),
 	    BOTH(a_host_that_has_left_has_given_up_its_name),
-	    PUBLIC(an_invited_member_cannot_change_its_word),
-	    PUBLIC(a_member_that_was_invited_later_has_no_say),
 	    PUBLIC(a_forged_source_address_takes_no_name),
-	    cmocka_unit_test(
-		the_earlier_host_wins_if_both_joined_in_a_partition),
-	    PUBLIC(only_the_holder_names_its_predecessors),
+	    cmocka_unit_test(a_split_ends_when_either_host_stops),
 	    PUBLIC(a_slow_clock_takes_no_name_in_use),
 	    PUBLIC(an_expired_ticket_takes_no_name),
 	    PUBLIC(a_signed_name_is_never_taken),
