@@ -59,7 +59,8 @@ rules_may_replace(
 	if (present->head == NULL)
 		return true;
 	if (!admins_have(by, present->head->signer))
-		return r->version >= present->version;
+		return r->version >= present->version ||
+		       rules_version_is_exhausted(present->version);
 	if (r->version != present->version)
 		return r->version > present->version;
 	return memcmp(rules_signature(r), rules_signature(present),

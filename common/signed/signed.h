@@ -100,6 +100,16 @@ enum record_kind {
  */
 #define RECORD_EXPULSIONS(number) ((uint32_t)((number) >> 32))
 
+/* No administrator counts this far in either half. A higher number goes back to a thief who
+ * leaves no room for a later record, so the key's successor does not continue from it. */
+#define RECORD_COUNT_MAX (1U << 30)
+
+static inline bool
+record_number_exceeds(uint64_t number, uint32_t max)
+{
+	return RECORD_EXPULSIONS(number) > max || (uint32_t)number > max;
+}
+
 struct signature {
 	uint64_t number;
 	uint32_t time; /* s since 1970; orders only version 1 signatures */
@@ -305,6 +315,13 @@ static inline const uint8_t *
 rules_signature(const struct rules *r)
 {
 	return (const uint8_t *)r->head + r->len - ADMIN_SIG_LEN;
+}
+
+/* A thief may leave no room above a version, too. Versions that are dates stay below this. */
+static inline bool
+rules_version_is_exhausted(uint32_t version)
+{
+	return version > INT32_MAX;
 }
 
 /* Parse and validate the document at the start of b, which must be aligned for

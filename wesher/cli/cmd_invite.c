@@ -39,7 +39,9 @@ prepare_invitation(
 	host_report_add_join_addrs(&s->host, s->snapshot);
 	t->admins = s->plan.trusted;
 	saved_rules_read(s->proxy.interface, &rules);
-	t->required_rules = rules.signed_rules.version;
+	/* The successor of a retired key may sign a lower version. */
+	t->required_rules =
+	    rules.signer_is_retired ? 1 : rules.signed_rules.version;
 	/* This host may know of rules without having them. */
 	if (t->required_rules == 0 && s->plan.ledger != NULL)
 		t->required_rules = s->plan.ledger->head.has_rules;

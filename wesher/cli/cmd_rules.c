@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
@@ -81,12 +82,10 @@ rules_sign_task(struct conf *c, const struct options *o)
 
 /* If a second administrator applies the same text, nothing needs to be signed. */
 static bool
-is_in_force(
-    const struct session *s, const struct rules *present, const struct rules *r)
+is_in_force(const struct saved_rules *saved, const struct rules *r)
 {
-	return present->head != NULL &&
-	       admins_have(&s->plan.trusted, present->head->signer) &&
-	       rules_have_same_text(r, present);
+	return saved->signed_rules.len == r->len && !saved->signer_is_retired &&
+	       rules_have_same_text(r, &saved->signed_rules);
 }
 
 static int
@@ -102,8 +101,7 @@ sign_and_send(struct session *s, uint8_t *b, const struct rules *r)
 		return 1;
 	}
 	saved_rules_read(s->proxy.interface, &saved);
-	if (is_in_force(s, &saved.signed_rules, r) &&
-	    saved.signed_rules.len == r->len)
+	if (is_in_force(&saved, r))
 		memcpy(b, saved.signed_rules.head, r->len);
 	else if (session_unlock(s) == 0)
 		rules_sign(b, r, l->head.mesh, s->key.secret);
@@ -204,17 +202,23 @@ rules_show_task(struct conf *c, const struct options *o)
 	if (daemon_interface(c, o, interface) == -1)
 		return 2;
 	saved_rules_read(interface, &s);
-	if (!saved_admins_exist(interface))
-		s.signed_rules.head = NULL;
 	r = s.signed_rules.head != NULL ? &s.signed_rules : &s.local;
 	if (r->head == NULL) {
-		log_errorx("this host has no access rules");
+		log_errorx("this host has no access rules%s",
+		    s.is_foreign
+			? " that an administrator of this mesh has signed"
+			: "");
 		return 1;
 	}
 	if (r != &s.local && s.local.head != NULL)
 		log_warnx("the rules of --rules-file apply to this host, too");
+	/* A file or a pipe gets the signed bytes, which can be applied again. */
 	text = rules_text(r, &len);
-	return fwrite(text, 1, len, stdout) != len || fflush(stdout) == EOF;
+	if (isatty(STDOUT_FILENO))
+		signed_rules_show(r, "", stdout);
+	else
+		(void)fwrite(text, 1, len, stdout);
+	return fflush(stdout) == EOF || ferror(stdout);
 }
 
 int

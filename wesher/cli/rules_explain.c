@@ -149,7 +149,7 @@ rules_explain(struct conf *c, const struct options *o)
 	if (daemon_interface(c, o, interface) == -1)
 		return 2;
 	saved_rules_read(interface, &s);
-	if (s.signed_rules.head != NULL && saved_admins_exist(interface))
+	if (s.signed_rules.head != NULL)
 		f.signed_rules = &s.signed_rules;
 	if (s.local.head != NULL)
 		f.local_rules = &s.local;

@@ -507,10 +507,18 @@ struct saved_rules {
 	struct rules local; /* from --rules-file at the last start */
 	uint32_t required; /* the minimum version that an invitation demands */
 	bool free_slot; /* index of the file's slot for the next signed rules */
-	bool is_damaged;
+	bool signer_is_retired;
+	bool
+	    is_damaged; /* The file is in use, but has no valid signed rules. */
+	bool
+	    is_foreign; /* It has rules that a stranger signed, or for a different mesh. */
 };
 
-/* Read root's files of access rules. The documents stay valid until the next call. */
+/*
+ * Read root's files of access rules. Signed rules must be for this mesh, and by an
+ * administrator or a former one. The documents stay valid until the next call. This also
+ * reloads the result of saved_ledger().
+ */
 void saved_rules_read(const char *interface, struct saved_rules *s);
 /* Before a start and after saved_admins_update(), put the access rules into c and a.
  * Exits on an error. */

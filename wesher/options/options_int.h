@@ -34,6 +34,25 @@ void root_file_store(const char *interface, const char *suffix,
 /* Returns what ledger_open() returns. After an error the ledger is empty. */
 int root_ledger_open(struct ledger *l, const char *interface, bool writable);
 
+/* saved_signers.c */
+
+/* What root's files say about the keys whose signatures count. */
+struct signers {
+	const char *interface;
+	const struct ledger *ledger; /* empty if it is unreadable */
+	struct admins at_last_start, present;
+};
+
+/* Is the key an administrator, or a former one whose successor is? */
+bool signers_have(const struct signers *s, const uint8_t key[ADMIN_KEY_LEN]);
+/* List the former administrators. A start does so before it saves the present ones. */
+void signers_save(const struct signers *s);
+
+/* saved_admins.c */
+
+/* The ledger in the result is valid until the next call of saved_ledger(). */
+struct signers saved_admins_signers(const char *interface);
+
 /* service.c */
 
 /* Explain why opening a file failed with that errno, and what to do about it. */

@@ -116,6 +116,8 @@ update_files(const struct conf *c, struct admins_file *s, bool is_new_mesh)
 {
 	char path[ROOT_PATH_SIZE];
 
+	signers_save(
+	    &(struct signers){c->interface, &ledger, s->admins, c->admins});
 	if (s->admission != c->admission ||
 	    memcmp(&s->admins, &c->admins, sizeof(s->admins)) != 0)
 		store(c);
@@ -229,14 +231,21 @@ saved_ledger(const char *interface)
 								: NULL;
 }
 
+struct signers
+saved_admins_signers(const char *interface)
+{
+	const struct admins saved = load(interface).admins;
+	struct signers s = {interface, &ledger, saved, saved};
+
+	(void)saved_ledger(interface);
+	ledger_update_admins(&ledger, &s.present);
+	return s;
+}
+
 bool
 saved_admins_read(const char *interface, struct admins *out)
 {
-	const struct ledger *l = saved_ledger(interface);
-
-	*out = load(interface).admins;
-	if (l != NULL)
-		ledger_update_admins(l, out);
+	*out = saved_admins_signers(interface).present;
 	return out->n > 0;
 }
 

@@ -1,5 +1,8 @@
 /*
- * Loads the access rules that a start hands to wesher-priv; see wesher-priv(8), FILES.
+ * Loads the saved access rules, for a start and for the commands; see wesher-priv(8), FILES.
+ * wesher-priv writes the file, so rules count only if an administrator of this mesh has
+ * signed them; all others are treated as missing.
+ *
  * A host that had rules and cannot read them uses default deny until a member sends it
  * rules. The ledger records that the host had rules, since the rules file may be empty
  * or missing.
@@ -56,11 +59,33 @@ rules_file_compile(const char *file, struct rules *r, bool allows_empty)
 	return NULL;
 }
 
+static bool
+has_authority(const struct signers *by, const struct rules *r)
+{
+	const uint8_t *mesh = by->ledger->head.mesh;
+
+	return !check_is_zero(mesh, MESH_ID_LEN) &&
+	       memcmp(r->head->mesh, mesh, MESH_ID_LEN) == 0 &&
+	       signers_have(by, r->head->signer);
+}
+
+/* A successor may have continued with a lower version than the retired key. */
+static bool
+is_preferred(
+    const struct saved_rules *s, const struct rules *r, bool is_retired)
+{
+	if (s->signed_rules.head != NULL && is_retired != s->signer_is_retired)
+		return !is_retired;
+	return r->version >= s->signed_rules.version;
+}
+
 /* After a crash both slots may be in use, or one may be half written. */
 static void
-read_slots(const char *file, size_t len, struct saved_rules *s)
+read_slots(const struct signers *by, const char *file, size_t len,
+    struct saved_rules *s)
 {
 	struct rules r;
+	bool is_retired;
 	size_t at;
 	int slot;
 
@@ -68,14 +93,27 @@ read_slots(const char *file, size_t len, struct saved_rules *s)
 		if ((at = RULES_SLOT((size_t)slot)) >= len || file[at] == '\0')
 			continue;
 		s->is_damaged = true;
-		if (rules_parse(&r, file + at, len - at) &&
-		    rules_is_signed(&r) &&
-		    r.version >= s->signed_rules.version) {
+		if (!rules_parse(&r, file + at, len - at) ||
+		    !rules_is_signed(&r))
+			continue;
+		is_retired = !admins_have(&by->present, r.head->signer);
+		if (!has_authority(by, &r))
+			s->is_foreign = true;
+		else if (is_preferred(s, &r, is_retired)) {
 			s->signed_rules = r;
+			s->signer_is_retired = is_retired;
 			s->free_slot = !slot;
 		}
 	}
-	s->is_damaged &= s->signed_rules.head == NULL;
+	if (s->signed_rules.head != NULL)
+		s->is_damaged = s->is_foreign = false;
+}
+
+/* The successor of a stolen key begins with a lower version than an exhausted one. */
+static uint32_t
+attainable_version(uint32_t required)
+{
+	return rules_version_is_exhausted(required) ? 1 : required;
 }
 
 /* If the header is corrupt, require version 1: a garbage number would require a
@@ -88,13 +126,13 @@ read_required_version(const char *file, size_t len, struct saved_rules *s)
 	if (len < size)
 		return;
 	memcpy(&s->required, file, size);
-	s->required = ntohl(s->required);
+	s->required = attainable_version(ntohl(s->required));
 	if (!check_is_zero(file + size, MIN(len, RULES_SLOT(0)) - size))
 		s->required = 1;
 }
 
-void
-saved_rules_read(const char *interface, struct saved_rules *s)
+static void
+read_files(const struct signers *by, struct saved_rules *s)
 {
 	static char *slots, *local;
 	char path[ROOT_PATH_SIZE];
@@ -105,18 +143,26 @@ saved_rules_read(const char *interface, struct saved_rules *s)
 	free(local);
 	*s = (struct saved_rules){0};
 	slots = file_read(AT_FDCWD,
-	    root_file_path(interface, RULES_SUFFIX, path), RULES_SLOT(2), &len,
-	    &st);
+	    root_file_path(by->interface, RULES_SUFFIX, path), RULES_SLOT(2),
+	    &len, &st);
 	if (slots != NULL) {
-		read_slots(slots, len, s);
+		read_slots(by, slots, len, s);
 		read_required_version(slots, len, s);
 	} else
 		s->is_damaged = errno != ENOENT;
 	local = file_read(AT_FDCWD,
-	    root_file_path(interface, LOCAL_SUFFIX, path), RULES_BYTES_MAX,
+	    root_file_path(by->interface, LOCAL_SUFFIX, path), RULES_BYTES_MAX,
 	    &len, &st);
 	if (local != NULL && !rules_parse(&s->local, local, len))
 		s->local = (struct rules){0};
+}
+
+void
+saved_rules_read(const char *interface, struct saved_rules *s)
+{
+	const struct signers by = saved_admins_signers(interface);
+
+	read_files(&by, s);
 }
 
 /* Save the required version, because the invitation may be deleted before a member is
@@ -175,15 +221,19 @@ static void
 load_signed_rules(
     struct conf *c, const struct options *o, struct launch_access *a)
 {
-	const struct ledger *l = saved_ledger(c->interface);
-	const bool ledger_has_rules = l != NULL && l->head.has_rules;
+	struct signers by = saved_admins_signers(c->interface);
+	const bool ledger_has_rules = by.ledger->head.has_rules;
+	const uint32_t invited = attainable_version(o->invited_rules);
 	struct saved_rules s;
 
-	saved_rules_read(c->interface, &s);
+	/* The options count even if this start could not save them. */
+	by.present = c->admins;
+	read_files(&by, &s);
 	if (c->admission == ADMISSION_OFF) {
 		if (c->required_rules != 0)
 			fatalx(RULES_NEED_KEY);
-		if (s.signed_rules.head != NULL || ledger_has_rules)
+		if (s.signed_rules.head != NULL || s.is_foreign ||
+		    ledger_has_rules)
 			log_warnx(
 			    "without admission this host does not enforce "
 			    "the signed access rules");
@@ -191,14 +241,25 @@ load_signed_rules(
 	}
 	s.is_damaged |= ledger_has_rules && s.signed_rules.head == NULL &&
 			s.required == 0;
-	if (s.is_damaged)
+	if (s.is_foreign)
+		log_warnx(PRIV_DIR "/%s" RULES_SUFFIX
+				   ": no administrator of this mesh has signed "
+				   "these rules: this host is "
+				   "default deny until a member gives it valid "
+				   "ones; if the key was "
+				   "changed, run `wesher rules apply`",
+		    c->interface);
+	else if (s.is_damaged)
 		log_warnx(PRIV_DIR
 		    "/%s" RULES_SUFFIX
 		    ": damaged, or without the mesh's rules: this host is "
 		    "default deny until a member gives it the rules",
 		    c->interface);
-	if (c->invitation.is_new && o->invited_rules > s.required) {
-		s.required = o->invited_rules;
+	/* A required version has no more authority than the key that signed it. */
+	if (s.is_foreign && s.required != 0 && !pidfile_is_held(c->interface))
+		save_required_version(c->interface, s.required = 0);
+	if (c->invitation.is_new && invited > s.required) {
+		s.required = invited;
 		if (!pidfile_is_held(c->interface))
 			save_required_version(c->interface, s.required);
 	}

@@ -332,6 +332,9 @@ int invitation_print(const struct conf *t);
 
 /* Print a document as text, with the prefix before each line. */
 void signed_rules_print(const struct rules *r, const char *prefix, FILE *out);
+/* Print the source text for a person to read. Control characters are escaped, because
+ * they could hide a line. */
+void signed_rules_show(const struct rules *r, const char *prefix, FILE *out);
 /*
  * Find that text among other lines, also if it is quoted or a comment. Of several, take the
  * highest version. r is valid until the next

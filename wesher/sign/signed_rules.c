@@ -120,25 +120,41 @@ signed_rules_send(
 	return 1;
 }
 
-/* A control character could hide a line from the operator. */
-static void
-show_text(char *text)
+static char *
+copy_text(const struct rules *r)
 {
+	size_t len;
+	const char *text = rules_text(r, &len);
+	char *copy = strndup(text, len);
+
+	if (copy == NULL)
+		fatalx("out of memory");
+	return copy;
+}
+
+void
+signed_rules_show(const struct rules *r, const char *prefix, FILE *out)
+{
+	char *text = copy_text(r), *line = text, *tab;
 	const size_t size = 4 * strlen(text) + 1;
-	char *line, *tab, *shown = malloc(size);
+	char *shown = malloc(size);
+	size_t len;
 
 	if (shown == NULL)
 		fatalx("out of memory");
+	for (tab = text; (tab = strchr(tab, '\t')) != NULL;)
+		*tab = ' ';
 	/* The compiler also treats a carriage return as the end of a line, and thus of
 	 * a comment. */
-	while ((line = strsep(&text, "\r\n")) != NULL) {
-		while ((tab = strchr(line, '\t')) != NULL)
-			*tab = ' ';
-		if (*line != '\0')
-			fprintf(stderr, "    %s\n",
-			    log_vis(shown, size, line, strlen(line)));
+	while (*line != '\0') {
+		len = strcspn(line, "\r\n");
+		fprintf(out, "%s%s\n", prefix, log_vis(shown, size, line, len));
+		line += len;
+		line += *line == '\r';
+		line += *line == '\n';
 	}
 	free(shown);
+	free(text);
 }
 
 /*
@@ -150,19 +166,15 @@ static bool
 compile_again(struct rules_renewal *n, const struct rules *r)
 {
 	struct words w;
-	size_t len;
-	const char *signed_text = rules_text(r, &len);
-	char *text = strndup(signed_text, len);
+	char *text = copy_text(r);
 
-	if (text == NULL)
-		fatalx("out of memory");
 	n->b = rules_compile(text, &n->rules, &w);
 	if (n->b != NULL && n->rules.version == r->version) {
 		fprintf(stderr,
 		    "signing version %u of the access rules, which `wesher "
 		    "rules apply` can change afterwards:\n",
 		    r->version);
-		show_text(text);
+		signed_rules_show(&n->rules, "    ", stderr);
 	} else {
 		free(n->b);
 		n->b = NULL;
@@ -200,6 +212,9 @@ prepare_renewal(struct rules_renewal *n, const struct signing_plan *p,
 		return NULL; /* Their signer remains an administrator. */
 	if (!signer_is_predecessor(p, successor, r))
 		return "a different key has signed them";
+	if (rules_version_is_exhausted(r->version))
+		return "their version is above 2,147,483,647, as a thief would "
+		       "choose it";
 	return compile_again(n, r) ? NULL : "their text does not compile";
 }
 
@@ -237,7 +252,8 @@ rules_renewal_load(const struct proxy *p, const struct rules *r)
 	struct saved_rules saved;
 
 	saved_rules_read(p->interface, &saved);
-	if (saved.signed_rules.version > r->version)
+	if (saved.signed_rules.version > r->version &&
+	    !rules_version_is_exhausted(saved.signed_rules.version))
 		log_warnx(
 		    "not loading version %u of the access rules: this host "
 		    "has version %u; " ADVICE_APPLY,

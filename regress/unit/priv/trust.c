@@ -525,6 +525,19 @@ a_successor_ends_the_rules_of_a_thief(void **state)
 	assert_int_equal(loads(rules_by(NEXT_ADMIN, 1, "")), EALREADY);
 }
 
+/* A host that was off may get only the rules that a second administrator signed later. */
+static void
+any_administrator_ends_an_exhausted_version(void **state)
+{
+	(void)state;
+	memcpy(
+	    pol.admins.key[pol.admins.n++], key_of(OTHER).pub, ADMIN_KEY_LEN);
+	assert_int_equal(loads(rules_by(ADMIN, UINT32_MAX, "")), 0);
+	assert_int_equal(loads(rules_by(OTHER, 3, "")), EALREADY);
+	retire_admin();
+	assert_int_equal(loads(rules_by(OTHER, 3, "")), 0);
+}
+
 static bool
 slot_has(int fd, int slot, const struct signed_document *d)
 {
@@ -834,6 +847,7 @@ main(void)
 	    T(root_takes_no_succession_on_trust),
 	    T(only_later_rules_of_this_mesh),
 	    T(a_successor_ends_the_rules_of_a_thief),
+	    T(any_administrator_ends_an_exhausted_version),
 	    T(rules_are_saved_when_the_disk_works_again),
 	    T(the_table_comes_between_two_keys),
 	    T(no_tunnels_without_the_table),

@@ -78,13 +78,46 @@ records_follow_the_text(void **state)
 	assert_memory_equal(&renewal.rules.v[i], &honest, sizeof(honest));
 }
 
+static void
+an_exhausted_version_is_not_signed_again(void **state)
+{
+	struct words w;
+
+	(void)state;
+	free(document);
+	document = rules_compile(
+	    "version 4294967295\npass from any to any\n", &offered, &w);
+	assert_false(is_renewed(ADMIN, 1));
+}
+
+static void
+no_control_character_is_shown(void **state)
+{
+	struct words w;
+	size_t len;
+	char *text;
+	FILE *out = open_memstream(&text, &len);
+
+	(void)state;
+	free(document);
+	document = rules_compile(
+	    "version 1\t# \033[2K\r\n\n#\rpass from a to b", &offered, &w);
+	signed_rules_show(&offered, "", out);
+	assert_int_equal(fclose(out), 0);
+	assert_string_equal(
+	    text, "version 1 # \\033[2K\n\n#\npass from a to b\n");
+	free(text);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {
-	    T(only_the_retired_keys_rules), T(records_follow_the_text)};
+	const struct CMUnitTest tests[] = {T(only_the_retired_keys_rules),
+	    T(records_follow_the_text),
+	    T(an_exhausted_version_is_not_signed_again),
+	    T(no_control_character_is_shown)};
 
 	if (sodium_init() == -1)
 		return 1;
