@@ -48,11 +48,17 @@ check_version(
 {
 	const uint32_t present = rs->own.stamp.version;
 
+	if (present == UINT32_MAX && !ruleset_signer_is_retired(rs))
+		return REFUSE(reply, len,
+		    "the mesh has the highest possible version, as after a "
+		    "theft of "
+		    "the administrator's key: run `wesher admin replace` "
+		    "first");
 	if (version <= present && !ruleset_signer_is_retired(rs))
 		return REFUSE(reply, len,
 		    "the mesh has version %u, with different rules: "
-		    "compare with `wesher rules show`, and write version %llu",
-		    present, present + 1ULL);
+		    "compare with `wesher rules show`, and write version %u",
+		    present, present + 1);
 	if (present != 0 && version > present &&
 	    version - present > VERSION_STEP_MAX)
 		return REFUSE(reply, len,

@@ -200,18 +200,28 @@ static int
 add_for_name(struct signing_plan *p, enum record_kind kind, const char *name,
     const struct name_history *h, const struct identity *id)
 {
+	const uint64_t last = last_number(p, h, name);
+	char buf[ESCAPED_NAME_SIZE];
 	struct record *r;
 
 	if (h->unverified != NULL &&
 	    h->unverified->sig.number > UNVERIFIED_NUMBER_MAX)
 		return refuse_unverified(h->unverified);
+	if (next_number(last, kind) < last) {
+		log_errorx("%s has the highest possible sequence number, as "
+			   "after a theft "
+			   "of the administrator's key: run `wesher admin "
+			   "replace` first",
+		    escape_name(name, buf));
+		return -1;
+	}
 	r = add_record(p, kind, name);
 	r->subject = *id;
 	r->sig.time = next_time(p, h);
 	r->sig.has_v1_sig = p->snapshot->uses_v1 ||
 			    !snapshot_has_mesh(p->snapshot);
 	if (snapshot_has_mesh(p->snapshot))
-		r->sig.number = next_number(last_number(p, h, name), kind);
+		r->sig.number = next_number(last, kind);
 	else
 		r->sig.kind = kind == RECORD_ADMISSION ? RECORD_V1_ADMISSION
 						       : RECORD_V1_EXPULSION;
@@ -414,18 +424,52 @@ copy_record(struct signing_plan *p, const struct record *r,
 	again->sig.number = number;
 }
 
+/* `retired` is NULL if no key is replaced. */
+static bool
+is_by_retired_key(const struct record *r, const uint8_t *retired)
+{
+	return retired != NULL &&
+	       memcmp(r->sig.signer, retired, ADMIN_KEY_LEN) == 0;
+}
+
 /* Sign a record again if it has a version 1 signature, or if its signer is the retired
- * key, which may be NULL. */
+ * key. */
 static void
 sign_again(
     struct signing_plan *p, const struct record *r, const uint8_t *retired)
 {
 	if (ticket_is_ended_in_ledger(p, r))
 		copy_record(p, r, RECORD_TICKET_END, r->sig.number);
-	else if (r->sig.has_v1_sig ||
-		 (retired != NULL &&
-		     memcmp(r->sig.signer, retired, ADMIN_KEY_LEN) == 0))
+	else if (r->sig.has_v1_sig || is_by_retired_key(r, retired))
 		copy_record(p, r, r->sig.kind, r->sig.number);
+}
+
+static void
+expel_with_number(struct signing_plan *p, const char *name,
+    const struct name_history *h, uint64_t number)
+{
+	struct record *r = add_record(p, RECORD_EXPULSION, name);
+
+	r->subject = last_identity(h);
+	r->sig.number = number;
+}
+
+/*
+ * The administrator may have counted on from a thief's number that was just below
+ * RECORD_COUNT_MAX, so that host stays. Only a thief can have signed twice as much.
+ */
+static void
+restart_numbers(struct signing_plan *p, const char *name,
+    const struct name_history *h, uint64_t number)
+{
+	const uint64_t first = next_number(0, RECORD_EXPULSION);
+
+	if (number == number_in_snapshot(h) &&
+	    h->last->sig.kind == RECORD_ADMISSION &&
+	    !record_number_exceeds(number, INT32_MAX))
+		copy_record(p, h->last, RECORD_ADMISSION, first + 1);
+	else
+		expel_with_number(p, name, h, first);
 }
 
 /* Sign the effective record of a name again. The choice follows
@@ -442,16 +486,16 @@ upgrade_name(struct signing_plan *p, const char *name,
 
 	if (h->unverified != NULL)
 		return refuse_unverified(h->unverified);
-	if (is_outdated && is_expulsion(number)) {
-		struct record *r = add_record(p, RECORD_EXPULSION, name);
-
-		r->subject = last_identity(h);
-		r->sig.number = number;
-	} else if (!is_outdated && v1_admission != NULL &&
-		   v1_admission->sig.time > expelled &&
-		   (last == NULL ||
-		       (v1_admission->sig.time > last->sig.time &&
-			   identity_is_admissible(&last->subject))))
+	if (retired != NULL &&
+	    record_number_exceeds(number, RECORD_COUNT_MAX) &&
+	    (is_outdated || is_by_retired_key(last, retired)))
+		restart_numbers(p, name, h, number);
+	else if (is_outdated && is_expulsion(number))
+		expel_with_number(p, name, h, number);
+	else if (!is_outdated && v1_admission != NULL &&
+		 v1_admission->sig.time > expelled &&
+		 (last == NULL || (v1_admission->sig.time > last->sig.time &&
+				      identity_is_admissible(&last->subject))))
 		copy_record(p, v1_admission, RECORD_ADMISSION, number + 1);
 	else if (last != NULL && !is_outdated &&
 		 (last->sig.kind == RECORD_EXPULSION || expelled == 0 ||
@@ -502,6 +546,18 @@ for_each_name(struct signing_plan *p, const uint8_t *retired,
 	return ret;
 }
 
+/* Members replace the cluster key only for a count that they have not had before. So the
+ * time takes the place of a thief's. */
+static uint64_t
+last_upgrade_number(const struct signing_plan *p, const struct record *r,
+    const uint8_t *retired)
+{
+	if (is_by_retired_key(r, retired) &&
+	    record_number_exceeds(r->sig.number, RECORD_COUNT_MAX))
+		return p->now % RECORD_COUNT_MAX;
+	return r->sig.number;
+}
+
 int
 plan_upgrade(struct signing_plan *p, const uint8_t *successor)
 {
@@ -538,7 +594,7 @@ plan_upgrade(struct signing_plan *p, const uint8_t *successor)
 		if (is_ticket(e))
 			sign_again(p, &e->record, retired);
 		else
-			upgrades = e->record.sig.number;
+			upgrades = last_upgrade_number(p, &e->record, retired);
 	}
 	add_record(p, RECORD_UPGRADE, "")->sig.number = upgrades + 1;
 	memcpy(p->signer, signer, sizeof(signer));

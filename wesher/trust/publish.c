@@ -277,16 +277,26 @@ check_admission(struct command_check *c)
 }
 
 static bool
-check_ticket_end(struct command_check *c)
+is_staged(
+    const struct command_check *c, enum record_kind kind, const char *name)
 {
 	const struct publish *p = &c->trust->publish;
-	const struct signature *own = &c->trust->mesh->own.sig;
 	size_t i;
 
 	for (i = 0; i < p->nstaged; i++)
-		if (p->staged[i].sig.kind == RECORD_ADMISSION &&
-		    strcmp(p->staged[i].name, c->trust->self->name) == 0)
+		if (p->staged[i].sig.kind == kind &&
+		    strcmp(p->staged[i].name, name) == 0)
 			return true;
+	return false;
+}
+
+static bool
+check_ticket_end(struct command_check *c)
+{
+	const struct signature *own = &c->trust->mesh->own.sig;
+
+	if (is_staged(c, RECORD_ADMISSION, c->trust->self->name))
+		return true;
 	if (own->kind == RECORD_BY_TICKET &&
 	    own->number == ticket_id(c->r->subject.signing))
 		return refuse(c,
@@ -300,13 +310,17 @@ note_v1_only_member(void *arg, const struct known_host *h)
 {
 	struct command_check *c = arg;
 
-	if (h->is_alive && h->knows_only_v1 && (h->caps & META_ADMITS))
+	if (h->is_alive && h->knows_only_v1 && (h->caps & META_ADMITS) &&
+	    !is_staged(c, RECORD_EXPULSION, h->claim.name))
 		strlcpy(c->member_name, h->claim.name, sizeof(c->member_name));
 }
 
 static bool
 check_upgrade(struct command_check *c)
 {
+	if (is_staged(c, RECORD_EXPULSION, c->trust->self->name))
+		return refuse(c, "that would expel this host: run the command "
+				 "on another member");
 	admission_each_host(c->trust, note_v1_only_member, c);
 	if (c->member_name[0] != '\0')
 		return refuse(c,
@@ -314,6 +328,24 @@ check_upgrade(struct command_check *c)
 		    "upgrade wesher there first, or expel it",
 		    c->member_name);
 	return true;
+}
+
+/* Does the stored record of the same slot beat the command's record? */
+static bool
+is_outdated(const struct command_check *c, const struct record *rival)
+{
+	const struct signature *sig = &c->r->sig;
+
+	if (!c->restates_records)
+		return !record_supersedes(c->r, rival);
+	/* A record that is signed again may equal the stored record. */
+	if (rival->sig.number == sig->number)
+		return rival->sig.kind > sig->kind;
+	/* A retired key cannot hold back its successor with a thief's number. */
+	if (record_number_exceeds(rival->sig.number, RECORD_COUNT_MAX) &&
+	    !admins_have(&c->admins, rival->sig.signer))
+		return false;
+	return rival->sig.number > sig->number;
 }
 
 static bool
@@ -343,13 +375,7 @@ check_signature(struct command_check *c)
 	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&c->admins, r)))
 		return refuse(c, "no key of --admin-key has signed it, or that "
 				 "key was replaced");
-	/* A record that is signed again may equal the stored record, but must not be
-	 * older. */
-	if (rival != NULL &&
-	    (c->restates_records ? rival->sig.number > r->sig.number ||
-				       (rival->sig.number == r->sig.number &&
-					   rival->sig.kind > r->sig.kind)
-				 : !record_supersedes(r, rival)))
+	if (rival != NULL && is_outdated(c, rival))
 		return refuse(c,
 		    "the mesh has a later record%s%s: sign a new request",
 		    r->name[0] != '\0' ? " for " : "", r->name);

@@ -277,6 +277,35 @@ requests_of_several_hosts(void **state)
 	free(text);
 }
 
+/* Otherwise a thief could make a later replacement expel a host that was invited since. */
+static void
+a_host_just_beyond_the_limit_stays(void **state)
+{
+	(void)state;
+	lists(record_by(
+	    ADMIN, RECORD_ADMISSION, "db", HOST, RECORD_COUNT_MAX + 1));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	assert_int_equal(p.records[0].sig.kind, RECORD_ADMISSION);
+	assert_int_equal(p.records[0].sig.number, EXPULSION(1) + 1);
+}
+
+/* The record of a different administrator stays, so a lower number would be refused. */
+static void
+a_successor_restarts_only_the_retired_keys_numbers(void **state)
+{
+	(void)state;
+	memcpy(p.trusted.key[p.trusted.n++], key_of(OTHER).pub, ADMIN_KEY_LEN);
+	lists(record_by(ADMIN, RECORD_ADMISSION, "db", HOST, UINT32_MAX));
+	lists(record_by(OTHER, RECORD_ADMISSION, "web", HOST, UINT64_MAX));
+	lists(record_by(OTHER, RECORD_UPGRADE, "", 0, UINT32_MAX));
+	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
+	assert_int_equal(p.nrecords, 3);
+	assert_string_equal(p.records[0].name, "db");
+	assert_int_equal(p.records[0].sig.kind, RECORD_EXPULSION);
+	assert_int_equal(p.records[0].sig.number, EXPULSION(1));
+	assert_int_equal(p.records[1].sig.number, UINT32_MAX + 1ULL);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int
@@ -291,6 +320,8 @@ main(void)
 	    T(an_upgrade_restates_what_counts),
 	    T(a_successor_signs_nothing_invented),
 	    T(keep_admits_only_hosts_of_the_ticket),
+	    T(a_successor_restarts_only_the_retired_keys_numbers),
+	    T(a_host_just_beyond_the_limit_stays),
 	    T(requests_of_several_hosts)};
 
 	if (sodium_init() == -1)
