@@ -197,6 +197,16 @@ record_set_succession(
 	return find_slot(s, (struct slot){SLOT_SUCCESSION, key, ADMIN_KEY_LEN});
 }
 
+size_t
+record_set_count_successions(const struct record_set *s)
+{
+	size_t n = 0;
+
+	while (n < s->n && s->v[n]->sig.kind == RECORD_SUCCESSION)
+		n++;
+	return n;
+}
+
 const uint8_t *
 record_set_digest(struct record_set *s)
 {

@@ -126,9 +126,11 @@ record_set_name(const struct record_set *s, const char *name);
 const struct record *record_set_ticket(const struct record_set *s, uint64_t id);
 const struct record *record_set_succession(
     const struct record_set *s, const uint8_t key[ADMIN_KEY_LEN]);
+/* The successions are the first records of a set. */
+size_t record_set_count_successions(const struct record_set *s);
 
-/* Returns the digest of all records. Successions are left out, since a host that was
- * given only the administrator's new key does not get them. */
+/* Returns the digest of all records. Successions are left out, since a host of 1.1 that
+ * was given only the administrator's new key does not keep them. */
 const uint8_t *record_set_digest(struct record_set *s);
 /* Compute the digest of all removals, or zeros if there were none. Records that also have
  * a version 1 signature count only if with_v1_sigs is set. */
@@ -152,7 +154,8 @@ struct membership {
 	struct record own; /* this host's admission, or RECORD_NONE */
 	struct record_set records;
 	/* Records signed by keys that are not among --admin-key. They have no effect, but
-	 * a start with a mistyped option must not lose them. */
+	 * a start with a mistyped option must not lose them, and other hosts need the
+	 * successions among them. */
 	struct record_set foreign_records;
 };
 

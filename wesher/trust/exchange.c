@@ -35,23 +35,29 @@ exchange_rate_allows(struct trust *trust, int64_t now)
 	return trust->admins.n > 0 && bucket_take(limit, now / US_PER_MS);
 }
 
-/* An exchange covers the record set and the version 1 expulsions, indexed in that
- * order. */
+/* An exchange covers the record set, the earlier successions and the version 1 expulsions,
+ * indexed in that order. */
 static size_t
 count_records(const struct trust *trust)
 {
-	return trust->mesh->records.n + trust->state->expelled.n;
+	return trust->mesh->records.n +
+	       record_set_count_successions(&trust->mesh->foreign_records) +
+	       trust->state->expelled.n;
 }
 
 static const struct record *
 record_at(const struct trust *trust, size_t i, struct record *buf)
 {
-	const struct record_set *s = &trust->mesh->records;
+	const struct record_set *s = &trust->mesh->records,
+				*foreign = &trust->mesh->foreign_records;
+	const size_t nearlier = record_set_count_successions(foreign);
 	const struct expelled_host *e;
 
 	if (i < s->n)
 		return s->v[i];
-	e = &trust->state->expelled.v[i - s->n];
+	if (i < s->n + nearlier)
+		return foreign->v[i - s->n];
+	e = &trust->state->expelled.v[i - s->n - nearlier];
 	record_from_v1(buf, &e->by, &identity_none, e->name, strlen(e->name));
 	return e->is_foreign ? NULL : buf;
 }
@@ -201,12 +207,28 @@ exchange_begin(struct trust *trust, size_t *len)
 	return msg;
 }
 
-/* Returns the number of new records. It stops at the first forged record, because
- * verifying signatures is slow. */
-static unsigned
-learn_records(struct trust *trust, const struct slice *list, bool successions)
+static enum learn_result
+learn_succession(struct trust *trust, const struct record *r)
 {
-	const bool may_set_mesh_id = message_used_current_key(trust);
+	if (r->sig.kind != RECORD_SUCCESSION)
+		return LEARNED_KNOWN;
+	return records_learn(trust, r, message_used_current_key(trust));
+}
+
+static enum learn_result
+learn_other_record(struct trust *trust, const struct record *r)
+{
+	if (r->sig.kind == RECORD_SUCCESSION)
+		return LEARNED_KNOWN;
+	return records_learn(trust, r, message_used_current_key(trust));
+}
+
+/* Returns whether a record was new. It stops at the first forged record, because
+ * verifying signatures is slow. */
+static bool
+learn_records(struct trust *trust, const struct slice *list,
+    enum learn_result (*learn)(struct trust *, const struct record *))
+{
 	enum learn_result result = LEARNED_KNOWN;
 	struct record r;
 	unsigned nnew = 0;
@@ -215,12 +237,10 @@ learn_records(struct trust *trust, const struct slice *list, bool successions)
 	while (result != LEARNED_FORGED &&
 	       (n = record_get(list->p + at, list->len - at, &r)) != 0) {
 		at += n;
-		if ((r.sig.kind == RECORD_SUCCESSION) != successions)
-			continue;
-		result = records_learn(trust, &r, may_set_mesh_id);
+		result = learn(trust, &r);
 		nnew += result == LEARNED_NEW;
 	}
-	return nnew;
+	return nnew > 0;
 }
 
 /* Only members get the current cluster key and the mesh secret (mesh->pass). */
@@ -269,9 +289,9 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 		return;
 	/* Repeat, because a later record of the list may introduce the signer of an
 	 * earlier one. */
-	while (learn_records(trust, &m->records, true) > 0)
+	while (learn_records(trust, &m->records, learn_succession))
 		;
-	(void)learn_records(trust, &m->records, false);
+	(void)learn_records(trust, &m->records, learn_other_record);
 	records_apply_changes(trust, now);
 	was_member = sender_was_member(trust, m);
 	p->status = admission_status_of_newcomer(trust, &p->claim, was_member);
@@ -283,6 +303,10 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 			  p->status != HOST_TICKET_ENDED);
 	if (!p->may_read || !m->boxed)
 		return;
+	/* Anybody can make such a succession, so only a member may fill their room. */
+	while (p->status == HOST_ADMITTED &&
+	       learn_records(trust, &m->records, successions_keep_earlier))
+		;
 	if (!m->has_mesh)
 		records_agree_on_id(trust, m->mesh, m->pass);
 	if (!membership_secret_matches(mesh->pass, mesh->id) &&

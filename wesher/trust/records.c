@@ -6,49 +6,18 @@
 #include "wesher/net/net.h"
 #include "wesher/trust/trust_int.h"
 
-/* Replace each retired administrator's key in `a` with its successor. With
- * notify_priv, also send each succession record to wesher-priv. */
-static void
-follow_successions(
-    const struct record_set *s, struct admins *a, bool notify_priv)
-{
-	const struct record *r;
-	unsigned steps = 0;
-	uint32_t i = 0;
-
-	while (i < a->n && steps < SUCCESSIONS_MAX) {
-		if ((r = record_set_succession(s, a->key[i++])) == NULL)
-			continue;
-		(void)admins_replace(a, r->sig.signer, r->subject.signing);
-		if (notify_priv)
-			(void)priv_record(r);
-		steps++;
-		i = 0;
-	}
-}
-
-/*
- * A record applies while its signer is an administrator. A succession (key
- * replacement) always applies, because a host that was offline needs it to trust the
- * new key.
- */
-static bool
-is_in_effect(const struct trust *trust, const struct record *r)
-{
-	return r->sig.kind == RECORD_SUCCESSION ||
-	       admins_have(&trust->admins, r->sig.signer);
-}
-
-/* Move the records for which is_in_effect() equals `in_effect`. If `to` is NULL, they
- * are dropped. */
+/* Move the records whose signer is an administrator, or else the others. If `to` is NULL,
+ * they are dropped. Successions stay, because a host that was offline needs them. */
 static void
 move_records(const struct trust *trust, struct record_set *from,
-    struct record_set *to, bool in_effect)
+    struct record_set *to, bool by_admin)
 {
+	const size_t first = record_set_count_successions(from);
 	size_t i = from->n;
 
-	while (i-- > 0)
-		if (is_in_effect(trust, from->v[i]) == in_effect) {
+	while (i-- > first)
+		if (admins_have(&trust->admins, from->v[i]->sig.signer) ==
+		    by_admin) {
 			if (to != NULL)
 				(void)record_set_put(to, from->v[i]);
 			record_set_remove(from, i);
@@ -77,7 +46,7 @@ records_init(struct trust *trust)
 	use_enrolment_key(trust);
 	if (trust->admins.n == 0)
 		return;
-	follow_successions(&m->records, &trust->admins, false);
+	successions_init(trust);
 	move_records(trust, &m->records, &m->foreign_records, false);
 	move_records(trust, &m->foreign_records, &m->records, true);
 }
@@ -95,14 +64,13 @@ void
 records_send_to_priv(struct trust *trust)
 {
 	const struct record_set *s = &trust->mesh->records;
-	struct admins given = trust->conf->admins;
 	bool first = true; /* always send one record, for its mesh id */
 	size_t i;
 
 	if (trust->admins.n == 0)
 		return;
 	trust->records.priv_is_ready = true;
-	follow_successions(s, &given, true);
+	successions_send_to_priv(trust);
 	for (i = 0; i < s->n; i++)
 		if (s->v[i]->sig.kind != RECORD_SUCCESSION &&
 		    (first || priv_needs_record(trust, s->v[i]))) {
@@ -128,24 +96,20 @@ records_agree_on_id(struct trust *trust, const uint8_t id[MESH_ID_LEN],
 }
 
 void
-records_digest(struct trust *trust, uint8_t digest[RECORDS_DIGEST_LEN])
+records_digest(struct trust *trust, const struct member *mb,
+    uint8_t digest[RECORDS_DIGEST_LEN])
 {
 	const uint8_t *of_set = record_set_digest(&trust->mesh->records);
+	struct meta meta;
 	size_t i;
 
 	for (i = 0; i < RECORDS_DIGEST_LEN; i++)
 		digest[i] = of_set[i] ^ trust->mesh->id[i];
-}
-
-static bool
-is_valid_succession(const struct trust *trust, const struct record *r)
-{
-	const struct record_set *s = &trust->mesh->records;
-
-	return memcmp(r->sig.signer, r->subject.signing, ADMIN_KEY_LEN) != 0 &&
-	       record_set_succession(s, r->subject.signing) == NULL &&
-	       (s->n < SUCCESSIONS_MAX ||
-		   s->v[SUCCESSIONS_MAX - 1]->sig.kind != RECORD_SUCCESSION);
+	/* Only the number of successions counts, since two full chains may differ for good. */
+	if (mb != NULL &&
+	    meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
+	    (meta.caps & META_SUCCESSIONS))
+		digest[0] ^= (uint8_t)successions_count(trust);
 }
 
 static void
@@ -247,8 +211,9 @@ store_record(struct trust *trust, const struct record *r)
 	return true;
 }
 
-enum learn_result
-records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
+static enum learn_result
+verify_and_store(
+    struct trust *trust, const struct record *r, bool may_set_mesh_id)
 {
 	const struct membership *m = trust->mesh;
 
@@ -265,12 +230,27 @@ records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 	    (r->sig.has_v1_sig && !record_v1_sig_is_valid(&trust->admins, r)))
 		return LEARNED_FORGED;
 	if ((r->sig.kind == RECORD_SUCCESSION &&
-		!is_valid_succession(trust, r)) ||
+		!succession_is_acceptable(trust, r)) ||
 	    !store_record(trust, r))
 		return LEARNED_NO_ROOM;
 	trust->records.nnew++;
 	trust->records.last_new = *r;
 	return LEARNED_NEW;
+}
+
+enum learn_result
+records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
+{
+	const enum learn_result result = verify_and_store(
+	    trust, r, may_set_mesh_id);
+	enum learn_result step = result;
+	struct record next = *r;
+
+	/* With several administrators, this host may know already who has replaced the new key. */
+	while (step == LEARNED_NEW && next.sig.kind == RECORD_SUCCESSION &&
+	       successions_take_earlier(trust, next.subject.signing, &next))
+		step = verify_and_store(trust, &next, false);
+	return result;
 }
 
 void

@@ -37,7 +37,7 @@ summaries_digest_for(struct trust *trust, const struct member *mb)
 	uint64_t first;
 
 	if (trust->admins.n > 0 && member_supports_records(mb))
-		records_digest(trust, digest);
+		records_digest(trust, mb, digest);
 	memcpy(&first, digest, sizeof(first));
 	return first;
 }
@@ -51,7 +51,7 @@ send_summary(struct trust *trust, const struct member *mb,
 
 	if (!is_other_online_member(mb) || !member_supports_records(mb))
 		return;
-	records_digest(trust, s.digest);
+	records_digest(trust, mb, s.digest);
 	if (r != NULL)
 		s.record = *r;
 	self_send(trust->self, &mb->at, b, summary_put(&s, b));
@@ -109,11 +109,11 @@ summaries_plan_exchange(struct trust *trust, int64_t now,
 }
 
 static bool
-has_digest(struct trust *trust, const uint8_t *digest)
+has_digest(struct trust *trust, const struct member *mb, const uint8_t *digest)
 {
 	uint8_t own[RECORDS_DIGEST_LEN];
 
-	records_digest(trust, own);
+	records_digest(trust, mb, own);
 	return memcmp(digest, own, sizeof(own)) == 0;
 }
 
@@ -128,7 +128,7 @@ answer_non_member(struct trust *trust, const struct ipport *to)
 	struct summary s = {.is_reply = true};
 	uint8_t b[SUMMARY_MAX];
 
-	records_digest(trust, s.digest);
+	records_digest(trust, NULL, s.digest);
 	self_send(trust->self, to, b, summary_put(&s, b));
 }
 
@@ -145,11 +145,11 @@ summaries_recv(struct trust *trust, int64_t now, const struct ipport *sender,
 		    trust, &s->record, message_used_current_key(trust));
 	records_apply_changes(trust, now);
 	mb = member_find_addr(trust_members(trust), sender);
-	if (mb == NULL && !s->is_reply && !has_digest(trust, s->digest))
+	if (mb == NULL && !s->is_reply && !has_digest(trust, mb, s->digest))
 		answer_non_member(trust, sender);
 	if (mb == NULL || mb->is_self)
 		return;
-	if (!has_digest(trust, s->digest))
+	if (!has_digest(trust, mb, s->digest))
 		summaries_plan_exchange(trust, now, mb, s->digest);
 	if (s->asks)
 		swim_announce_to(trust->self->swim, now, mb);
@@ -175,6 +175,7 @@ void
 summaries_tick(struct trust *trust, int64_t now)
 {
 	struct summaries *s = &trust->summaries;
+	const struct member *mb;
 
 	if (s->send_at <= now) {
 		send_round(trust);
@@ -184,7 +185,8 @@ summaries_tick(struct trust *trust, int64_t now)
 	if (s->exchange_at > now)
 		return;
 	s->exchange_at = NEVER;
-	if (has_digest(trust, s->wanted_digest))
+	mb = member_find_addr(trust_members(trust), &s->exchange_with);
+	if (has_digest(trust, mb, s->wanted_digest))
 		return;
 	s->last_exchange_at = now;
 	enrolment_begin(trust, &s->exchange_with, false);
