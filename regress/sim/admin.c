@@ -1,6 +1,8 @@
 /* The administrator of a simulated mesh, with real signatures. */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
@@ -322,20 +324,147 @@ host_upgrade(struct cluster *c, unsigned by)
 	       publish(c, by, &p);
 }
 
+static uint8_t *
+sign_rules(struct cluster *c, unsigned by, const char *text, struct rules *r)
+{
+	struct words w;
+	uint8_t *b = rules_compile(text, r, &w);
+
+	sim_assert(b != NULL);
+	rules_sign(b, r, peek_state(mesh_of(c, by))->mesh.id,
+	    admin_key(c->admin_keys).secret);
+	return b;
+}
+
+static bool
+load_rules(struct cluster *c, unsigned by, const uint8_t *b, size_t len)
+{
+	enum { PART = 720 };
+	struct mesh *m = mesh_of(c, by);
+	struct node *n = cluster_node(c, by);
+	char line[1024], letters[BASE64_SIZE(PART)], reply[768];
+	size_t at;
+	bool ok;
+
+	for (at = 0; at < len; at += PART) {
+		snprintf(line, sizeof(line), "%zu %s", at,
+		    sodium_bin2base64(letters, sizeof(letters), b + at,
+			len - at < PART ? len - at : PART, BASE64));
+		sim_assert(mesh_rules_part(
+		    m, host_now(n), line, reply, sizeof(reply)));
+	}
+	n->host->answer[0] = '\0';
+	ok = mesh_rules_load(m, host_now(n), NULL, reply, sizeof(reply)) != 0;
+	sim_rearm(n);
+	return ok;
+}
+
+/* These two take the place of root's files and of the control socket. */
+void
+saved_rules_read(const char *interface, struct saved_rules *s)
+{
+	(void)interface;
+	*s = (struct saved_rules){0};
+	if (host_current->c->keeps_rules)
+		s->signed_rules = *kernel_rules(host_current->host->k);
+}
+
+int
+proxy_command(const struct proxy *p, const char *line, FILE *out)
+{
+	(void)p;
+	(void)out;
+	(void)line;
+	return 2;
+}
+
+/* The command prints the rules for the operator, which would bury a test's output. */
+static void
+plan_renewal(struct rules_renewal *n, const struct signing_plan *p,
+    const struct key *next)
+{
+	const int saved = dup(STDERR_FILENO),
+		  null = open("/dev/null", O_WRONLY);
+
+	sim_assert(dup2(null, STDERR_FILENO) != -1);
+	rules_renewal_plan(n, p, next->pub, "sim", NULL);
+	sim_assert(dup2(saved, STDERR_FILENO) != -1);
+	close(saved);
+	close(null);
+	if (n->b != NULL)
+		rules_sign(n->b, &n->rules, p->snapshot->mesh, next->secret);
+}
+
 bool
 host_replace_admin(struct cluster *c, unsigned by)
 {
 	const struct key next = admin_key(c->admin_keys + 1);
+	struct rules_renewal renewal;
 	struct signing_plan p;
+	bool is_replaced;
 
 	if (!begin_plan(c, by, NULL, &p) || plan_upgrade(&p, next.pub) == -1)
 		return false;
+	plan_renewal(&renewal, &p, &next);
 	plan_sign(&p, next.secret);
 	(void)publish(c, by, &p);
-	if (!admins_have(peek_admins(mesh_of(c, by)), next.pub))
-		return false;
-	c->admin_keys++;
-	return true;
+	is_replaced = admins_have(peek_admins(mesh_of(c, by)), next.pub);
+	c->admin_keys += is_replaced;
+	if (is_replaced && renewal.b != NULL)
+		(void)load_rules(c, by, renewal.b, renewal.rules.len);
+	free(renewal.b);
+	return is_replaced;
+}
+
+void
+host_restart_with_admin_key(struct cluster *c, unsigned i)
+{
+	struct admins *a = &cluster_node(c, i)->host->conf.admins;
+
+	crash_member(c, i);
+	host_reboot(c, i);
+	*a = (struct admins){.n = 1};
+	memcpy(a->key[0], admin_key(c->admin_keys).pub, ADMIN_KEY_LEN);
+	start_member(c, i);
+}
+
+bool
+host_trusts_only_admin_key(struct cluster *c, unsigned i)
+{
+	const struct admins *a = peek_admins(mesh_of(c, i));
+
+	return a->n == 1 && admins_have(a, admin_key(c->admin_keys).pub);
+}
+
+void
+host_inject_record(struct cluster *c, unsigned by, struct record r)
+{
+	const struct key key = admin_key(c->admin_keys);
+	struct mesh *m = mesh_of(c, by);
+
+	memcpy(r.mesh, peek_state(m)->mesh.id, MESH_ID_LEN);
+	memcpy(r.sig.signer, key.pub, ADMIN_KEY_LEN);
+	r.sig.time = UINT32_MAX;
+	record_sign(&r, key.secret);
+	peek_learn(m, host_now(host_current), &r);
+	sim_rearm(host_current);
+}
+
+void
+host_inject_rules(struct cluster *c, unsigned by, const char *text)
+{
+	struct rules r;
+	uint8_t *b = sign_rules(c, by, text, &r);
+
+	peek_submit_rules(mesh_of(c, by), b, r.len);
+	free(b);
+	sim_rearm(host_current);
+}
+
+bool
+host_gave_up_name(struct cluster *c, unsigned i)
+{
+	return peek_gave_up_name(mesh_of(c, i));
 }
 
 const struct record *
@@ -390,31 +519,21 @@ host_answer(struct cluster *c, unsigned i)
 bool
 host_apply_rules(struct cluster *c, unsigned by, const char *text)
 {
-	enum { PART = 720 };
-	struct mesh *m = mesh_of(c, by);
-	struct node *n = cluster_node(c, by);
-	char line[1024], letters[BASE64_SIZE(PART)], reply[768];
-	struct words w;
 	struct rules r;
-	uint8_t *b = rules_compile(text, &r, &w);
-	size_t at;
-	bool ok;
+	uint8_t *b = sign_rules(c, by, text, &r);
+	const bool ok = load_rules(c, by, b, r.len);
 
-	sim_assert(b != NULL);
-	rules_sign(b, &r, kernel_ledger(n->host->k)->head.mesh,
-	    admin_key(c->admin_keys).secret);
-	for (at = 0; at < r.len; at += PART) {
-		snprintf(line, sizeof(line), "%zu %s", at,
-		    sodium_bin2base64(letters, sizeof(letters), b + at,
-			r.len - at < PART ? r.len - at : PART, BASE64));
-		sim_assert(mesh_rules_part(
-		    m, host_now(n), line, reply, sizeof(reply)));
-	}
 	free(b);
-	n->host->answer[0] = '\0';
-	ok = mesh_rules_load(m, host_now(n), NULL, reply, sizeof(reply)) != 0;
-	sim_rearm(n);
 	return ok;
+}
+
+bool
+host_rules_are_current(struct cluster *c, unsigned i)
+{
+	const struct rules *r = host_rules(c, i);
+
+	return r->head != NULL &&
+	       admins_have(peek_admins(mesh_of(c, i)), r->head->signer);
 }
 
 const struct rules *

@@ -34,6 +34,16 @@ bool host_end_ticket(
 /* `wesher admin upgrade` and `wesher admin replace`. */
 bool host_upgrade(struct cluster *c, unsigned by);
 bool host_replace_admin(struct cluster *c, unsigned by);
+/* Reboot a running host with the administrator's present key as its only --admin-key. */
+void host_restart_with_admin_key(struct cluster *c, unsigned i);
+bool host_trusts_only_admin_key(struct cluster *c, unsigned i);
+/* Sign with the present key and hand that to a member, past all checks of the commands. */
+void host_inject_record(struct cluster *c, unsigned by, struct record r);
+void host_inject_rules(struct cluster *c, unsigned by, const char *text);
+/* Has a running host stopped asking for its name? */
+bool host_gave_up_name(struct cluster *c, unsigned i);
+/* Does a running host enforce rules whose signer it takes for an administrator? */
+bool host_rules_are_current(struct cluster *c, unsigned i);
 /* `wesher rules apply`. */
 bool host_apply_rules(struct cluster *c, unsigned by, const char *text);
 /* The signed rules that wesher-priv of a running host enforces. */

@@ -11,18 +11,18 @@
 #define STEPS 30
 
 struct totals {
-	unsigned commands, rebuilds, namesakes;
+	unsigned commands, rebuilds, namesakes, restarts, thefts;
 };
 
 static bool
 run_history(
-    uint64_t seed, bool reuses_names, unsigned verbose, struct totals *sum)
+    uint64_t seed, bool has_attacks, unsigned verbose, struct totals *sum)
 {
 	static struct history h;
 	const char *wrong;
 	unsigned i;
 
-	history_begin(&h, seed, reuses_names, verbose);
+	history_begin(&h, seed, has_attacks, verbose);
 	for (i = 0; i < STEPS; i++)
 		history_step(&h);
 	history_end(&h);
@@ -32,6 +32,8 @@ run_history(
 	sum->commands += h.commands;
 	sum->rebuilds += h.rebuilds;
 	sum->namesakes += h.namesakes;
+	sum->restarts += h.restarts;
+	sum->thefts += h.thefts;
 	cluster_free(h.c);
 	return wrong == NULL;
 }
@@ -40,23 +42,21 @@ static void
 histories(const struct sim_options *o, unsigned n)
 {
 	/* A restart finds a tunnel to an expelled host that the state lacks. These seeds
-	 * lead there only without the events that reuse names. */
+	 * lead there only without namesakes and thefts. */
 	static const uint64_t rare[] = {4449, 4604, 5669, 9057};
 	struct totals sum = {0}, others = {0};
 	unsigned k, failed = 0;
 
 	for (k = 0; o->verbose == 0 && k < sizeof(rare) / sizeof(rare[0]); k++)
 		failed += !run_history(rare[k], false, 0, &others);
-	/* Only one member accepts a namesake, so gossip does not tell the earlier host. */
-	if (o->verbose == 0)
-		failed += !run_history(956, true, 0, &others);
 
 	for (k = 0; k < n; k++)
 		failed += !run_history(o->seed + k, true, o->verbose, &sum);
 	sim_row(TITLE,
 	    sim_fmt("%u histories of %d hosts, %u commands, %u hosts rebuilt, "
-		    "%u namesakes",
-		n, HISTORY_HOSTS, sum.commands, sum.rebuilds, sum.namesakes),
+		    "%u namesakes, %u restarts after giving up, %u stolen keys",
+		n, HISTORY_HOSTS, sum.commands, sum.rebuilds, sum.namesakes,
+		sum.restarts, sum.thefts),
 	    "-", sim_fmt("%u break a rule", failed), "none", failed == 0);
 }
 

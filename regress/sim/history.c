@@ -4,15 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "regress/sim/history.h"
-#include "regress/sim/host_int.h"
+#include "regress/sim/history_int.h"
 
 #define FIRST_MEMBERS 5
 #define YEAR	      (365 * 86400)
 #define WEEK	      (7 * 86400)
 
-static void __attribute__((format(printf, 2, 3)))
-note(const struct history *h, const char *fmt, ...)
+void
+history_note(const struct history *h, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -36,22 +35,15 @@ on_log(struct cluster *c, unsigned i, enum log_level level, const char *line)
 		    (int)strcspn(line, "\t"), line);
 }
 
-static unsigned
-pick(struct history *h, unsigned n)
-{
-	return cluster_random_of(h->c, n);
-}
-
-static void
-pass(struct history *h, int64_t us)
+void
+history_pass(struct history *h, int64_t us)
 {
 	run_for(h->c, us);
 	history_watch(h);
 }
 
-/* A running host that the administrator has good reason to take for a member; or -1. */
-static int
-pick_member(struct history *h)
+int
+history_pick_member(struct history *h)
 {
 	const unsigned i = pick(h, HISTORY_HOSTS);
 
@@ -72,8 +64,8 @@ knows(struct history *h, unsigned by, unsigned i)
 	       (r != NULL && memcmp(&r->sig, last, sizeof(*last)) == 0);
 }
 
-static void
-signed_for(struct history *h, unsigned by, unsigned i, enum fate fate)
+void
+history_signed_for(struct history *h, unsigned by, unsigned i, enum fate fate)
 {
 	const struct record *r = host_record_of(h->c, by, i);
 
@@ -89,8 +81,8 @@ stop(struct history *h, unsigned i)
 		crash_member(h->c, i);
 }
 
-static bool
-invite(struct history *h, unsigned by, unsigned i)
+bool
+history_invite(struct history *h, unsigned by, unsigned i)
 {
 	struct history_host *x = &h->host[i];
 	const bool sure = x->fate != FATE_EITHER && knows(h, by, i);
@@ -107,7 +99,7 @@ invite(struct history *h, unsigned by, unsigned i)
 		return false;
 	}
 	x->ticket = -1;
-	signed_for(h, by, i, sure ? FATE_MEMBER : FATE_EITHER);
+	history_signed_for(h, by, i, sure ? FATE_MEMBER : FATE_EITHER);
 	return true;
 }
 
@@ -121,7 +113,7 @@ expel(struct history *h, unsigned by, unsigned i)
 	if (i < HISTORY_ANCHORS || i == by || x->fate == FATE_UNUSED ||
 	    !host_expel(h->c, by, i))
 		return false;
-	signed_for(h, by, i, sure ? FATE_OUT : FATE_EITHER);
+	history_signed_for(h, by, i, sure ? FATE_OUT : FATE_EITHER);
 	return true;
 }
 
@@ -174,16 +166,15 @@ end_ticket(struct history *h, unsigned by, unsigned other)
 
 		if (x->ticket != (int)t || x->fate != FATE_MEMBER)
 			continue;
-		signed_for(h, by, i, fate_after_ticket(h, by, i));
+		history_signed_for(h, by, i, fate_after_ticket(h, by, i));
 	}
 	return true;
 }
 
 /* What the host of the command does not know is not signed again. */
-static bool
-sign_again(struct history *h, unsigned by, unsigned other)
+bool
+history_sign_again(struct history *h, unsigned by, bool replace)
 {
-	const bool replace = !h->uses_v1 || other % 2 == 0;
 	bool known[HISTORY_HOSTS], ticket_known[HISTORY_TICKETS];
 	const struct record *r;
 	unsigned i;
@@ -210,12 +201,22 @@ sign_again(struct history *h, unsigned by, unsigned other)
 		const struct history_host *x = &h->host[i];
 
 		if (x->fate != FATE_UNUSED)
-			signed_for(h, by, i,
+			history_signed_for(h, by, i,
 			    known[i] &&
 				    (x->ticket == -1 || ticket_known[x->ticket])
 				? x->fate
 				: FATE_EITHER);
 	}
+	return true;
+}
+
+static bool
+sign_again(struct history *h, unsigned by, unsigned other)
+{
+	if (!history_sign_again(h, by, !h->uses_v1 || other % 2 == 0))
+		return false;
+	if (h->rules_version != 0)
+		history_review_rules(h, by);
 	return true;
 }
 
@@ -225,21 +226,21 @@ command(struct history *h)
 	static const struct {
 		const char *name;
 		bool (*run)(struct history *h, unsigned by, unsigned i);
-	} commands[] = {{"invites", invite}, {"invites", invite},
-	    {"expels", expel}, {"expels", expel},
+	} commands[] = {{"invites", history_invite},
+	    {"invites", history_invite}, {"expels", expel}, {"expels", expel},
 	    {"gives a ticket to", use_ticket},
 	    {"gives a ticket to", use_ticket}, {"ends a ticket,", end_ticket},
 	    {"signs again,", sign_again}};
 	const unsigned what = pick(h, sizeof(commands) / sizeof(commands[0]));
 	const unsigned i = pick(h, HISTORY_HOSTS);
-	const int by = pick_member(h);
+	const int by = history_pick_member(h);
 
 	if (by == -1 || !commands[what].run(h, (unsigned)by, i))
 		return;
 	h->commands++;
 	h->host[by].has_run_command = true;
-	note(h, "%d %s %u, whose fate is %d", by, commands[what].name, i,
-	    h->host[i].fate);
+	history_note(h, "%d %s %u, whose fate is %d", by, commands[what].name,
+	    i, h->host[i].fate);
 }
 
 /* An expelled host tries that, too. */
@@ -247,7 +248,7 @@ static void
 rotate(struct history *h, unsigned i)
 {
 	if (history_runs(h, i) && host_rotate(h->c, i, pick(h, 4) == 0))
-		note(h, "%u replaces the cluster key", i);
+		history_note(h, "%u replaces the cluster key", i);
 }
 
 static void
@@ -260,21 +261,21 @@ cut(struct history *h, unsigned i)
 	for (k = 0; h->is_cut && k < HISTORY_HOSTS; k++)
 		if (k == i || pick(h, 3) == 0) {
 			set_partition(h->c, k, k + 1, 1);
-			note(h, "%u is cut off", k);
+			history_note(h, "%u is cut off", k);
 		}
 	if (!h->is_cut)
-		note(h, "the network is whole");
+		history_note(h, "the network is whole");
 }
 
 static void
 switch_power(struct history *h, unsigned i)
 {
 	if (!history_runs(h, i)) {
-		note(h, "%u starts", i);
+		history_note(h, "%u starts", i);
 		start_member(h->c, i);
 		return;
 	}
-	note(h, "%u stops", i);
+	history_note(h, "%u stops", i);
 	crash_member(h->c, i);
 	if (pick(h, 2) == 0)
 		host_reboot(h->c, i);
@@ -283,7 +284,7 @@ switch_power(struct history *h, unsigned i)
 static void
 restart(struct history *h, unsigned i)
 {
-	note(h, "%u restarts", i);
+	history_note(h, "%u restarts", i);
 	stop(h, i);
 	start_member(h->c, i);
 }
@@ -307,7 +308,7 @@ back_up(struct history *h, unsigned i)
 {
 	if (!history_runs(h, i) || !has_copy(h, i))
 		return;
-	note(
+	history_note(
 	    h, h->host[i].has_backup ? "%u is restored" : "%u is backed up", i);
 	crash_member(h->c, i);
 	if (h->host[i].has_backup)
@@ -330,7 +331,7 @@ set_clock(struct history *h, unsigned i)
 		n->host->clock += pick(h, 2) == 0 ? YEAR : 1000 - host_wall(n);
 	else
 		n->host->clock = right;
-	note(h, "the clock of %u is off by %lld s", i,
+	history_note(h, "the clock of %u is off by %lld s", i,
 	    (long long)(n->host->clock - right));
 }
 
@@ -350,24 +351,23 @@ rebuild(struct history *h, unsigned i)
 	if (h->host[i].has_run_command &&
 	    !(history_runs(h, i) && has_copy(h, i)))
 		return;
-	note(h, "%u is destroyed", i);
+	history_note(h, "%u is destroyed", i);
 	if (h->namesake_of == (int)i) {
 		destroy(h, HISTORY_NAMESAKE);
 		h->namesake_of = -1;
 	}
 	destroy(h, i);
 	h->host[i].has_backup = h->host[i].has_run_command = false;
-	h->host[i].seen_by = 0;
 	h->rebuilds++;
 	if (pick(h, 2) == 0)
 		host_move(h->c, i);
-	pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
-	note(h, "%u is rebuilt", i);
+	history_pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
+	history_note(h, "%u is rebuilt", i);
 	host_use_ticket(h->c, i, &h->ticket[h->host[i].ticket]);
 	start_member(h->c, i);
 }
 
-/* Host i is cut off, and so the namesake can join. Host i must have the name in the end. */
+/* Host i is cut off, and so the namesake can join. */
 static void
 start_namesake(struct history *h, unsigned i)
 {
@@ -379,8 +379,8 @@ start_namesake(struct history *h, unsigned i)
 		return;
 	if (!h->is_cut)
 		cut(h, i);
-	pass(h, 60 * SEC);
-	note(h, "%u gets a namesake", i);
+	history_pass(h, 60 * SEC);
+	history_note(h, "%u gets a namesake", i);
 	h->namesake_of = (int)i;
 	h->namesakes++;
 	host_rename(h->c, HISTORY_NAMESAKE, n->name);
@@ -411,15 +411,36 @@ stay_away(struct history *h, unsigned i)
 {
 	unsigned k;
 
-	note(h, "%u stays away", i);
+	history_note(h, "%u stays away", i);
 	stop(h, i);
 	host_reboot(h->c, i);
-	pass(h, 20 * SEC);
+	history_pass(h, 20 * SEC);
 	for (k = 0; k < 4; k++)
 		command(h);
-	pass(h, (HISTORY_FORGET_AFTER + 60) * SEC);
+	history_pass(h, (HISTORY_FORGET_AFTER + 60) * SEC);
 	for (k = 0; k < cluster_size(h->c); k++)
 		cluster_node(h->c, k)->host->clock += WEEK;
+}
+
+static void
+pause_at_random(struct history *h)
+{
+	static const int64_t pauses[] = {
+	    SEC / 100, SEC / 2, 3 * SEC, 20 * SEC, 90 * SEC};
+
+	history_pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
+}
+
+void
+history_mishap(struct history *h)
+{
+	static void (*const events[])(struct history *, unsigned) = {
+	    rotate, cut, cut, switch_power, switch_power, restart};
+	const unsigned i = pick(h, HISTORY_HOSTS);
+
+	if (h->host[i].fate != FATE_UNUSED)
+		events[pick(h, sizeof(events) / sizeof(events[0]))](h, i);
+	pause_at_random(h);
 }
 
 void
@@ -428,8 +449,6 @@ history_step(struct history *h)
 	static void (*const events[])(struct history *, unsigned) = {rotate,
 	    rotate, cut, cut, switch_power, switch_power, restart, back_up,
 	    back_up, set_clock, stay_away};
-	static const int64_t pauses[] = {
-	    SEC / 100, SEC / 2, 3 * SEC, 20 * SEC, 90 * SEC};
 	const unsigned i = pick(h, HISTORY_HOSTS);
 	unsigned k;
 
@@ -438,9 +457,11 @@ history_step(struct history *h)
 			command(h);
 	else if (h->host[i].fate != FATE_UNUSED)
 		events[pick(h, sizeof(events) / sizeof(events[0]))](h, i);
-	if (h->reuses_names && pick(h, 2) == 0)
+	if (h->has_attacks && pick(h, 2) == 0)
 		reuse_name(h);
-	pass(h, pauses[pick(h, sizeof(pauses) / sizeof(pauses[0]))]);
+	if (h->has_attacks && h->thefts == 0 && pick(h, 10) == 0)
+		history_theft(h);
+	pause_at_random(h);
 }
 
 static void
@@ -452,14 +473,14 @@ first_members(struct history *h)
 	run_for(h->c, SEC);
 	if (!h->uses_v1) {
 		sim_assert(host_admit(h->c, 0));
-		signed_for(h, 0, 0, FATE_MEMBER);
+		history_signed_for(h, 0, 0, FATE_MEMBER);
 	}
 	h->host[0].fate = FATE_MEMBER;
 	for (i = 1; i < FIRST_MEMBERS; i++) {
 		if (h->uses_v1)
 			start_member(h->c, i);
 		else
-			sim_assert(invite(h, 0, i));
+			sim_assert(history_invite(h, 0, i));
 		h->host[i].fate = FATE_MEMBER;
 	}
 	sim_assert(wait_whole(h->c, 120 * SEC) != -1);
@@ -467,11 +488,12 @@ first_members(struct history *h)
 
 void
 history_begin(
-    struct history *h, uint64_t seed, bool reuses_names, unsigned verbose)
+    struct history *h, uint64_t seed, bool has_attacks, unsigned verbose)
 {
 	const struct hosts_config cfg = {.seed = seed,
 	    .tunnels_carry_gossip = true,
 	    .admission = true,
+	    .keeps_rules = true,
 	    .unadmitted_from = seed % 3 == 0 ? FIRST_MEMBERS : 0,
 	    .has_unadmitted = true,
 	    .forget_after = HISTORY_FORGET_AFTER,
@@ -484,9 +506,10 @@ history_begin(
 
 	*h = (struct history){.verbose = verbose,
 	    .uses_v1 = seed % 3 == 0,
-	    .reuses_names = reuses_names,
-	    .namesake_of = -1};
-	h->c = hosts_new(HISTORY_HOSTS + reuses_names, &cfg);
+	    .has_attacks = has_attacks,
+	    .namesake_of = -1,
+	    .gone = -1};
+	h->c = hosts_new(HISTORY_HOSTS + has_attacks, &cfg);
 	for (i = 0; i < HISTORY_HOSTS; i++)
 		h->host[i].ticket = -1;
 	for (i = 0; i < cluster_size(h->c); i++) {
@@ -495,7 +518,7 @@ history_begin(
 				host_join(h->c, i, cluster_node(h->c, k)->name);
 	}
 	first_members(h);
-	if (reuses_names)
+	if (has_attacks)
 		(void)use_ticket(h, 0, FIRST_MEMBERS);
 	run_for(h->c, 15 * SEC);
 }
@@ -508,20 +531,73 @@ has_settled(struct cluster *c, void *arg)
 }
 
 void
-history_end(struct history *h)
+history_mend(struct history *h)
 {
 	unsigned i;
 
-	note(h, "the end");
 	heal(h->c);
+	h->is_cut = false;
 	for (i = 0; i < HISTORY_HOSTS; i++) {
 		if (h->host[i].is_off_clock)
 			set_clock(h, i);
 		if (h->host[i].fate != FATE_UNUSED && !history_runs(h, i))
 			start_member(h->c, i);
 	}
+}
+
+/* Members may disagree while two hosts run under one name, so either is destroyed. */
+static void
+destroy_one_claimant(struct history *h)
+{
+	const struct history_host *x = &h->host[h->namesake_of];
+	const bool is_ticket_name = x->fate == FATE_MEMBER &&
+				    x->last.kind == RECORD_NONE;
+	unsigned i = HISTORY_NAMESAKE;
+
+	if (is_ticket_name && pick(h, 2) == 0) {
+		h->gone = h->namesake_of;
+		i = (unsigned)h->gone;
+	}
+	history_note(h, "%u is destroyed", i);
+	destroy(h, i);
+	history_pass(h, 120 * SEC);
+}
+
+/* As its status advises. No other host may need a restart. */
+static void
+restart_hosts_that_gave_up(struct history *h)
+{
+	unsigned i;
+
+	for (i = 0; i < cluster_size(h->c); i++)
+		if (history_runs(h, i) && host_gave_up_name(h->c, i)) {
+			h->restarts++;
+			restart(h, i);
+		}
+}
+
+static void
+settle(struct history *h)
+{
 	/* The first time that all is well may be before the last record has arrived. */
-	pass(h, 120 * SEC);
+	history_pass(h, 120 * SEC);
 	(void)run_until(h->c, 5 * SEC, 900 * SEC, has_settled, h);
 	history_watch(h);
+}
+
+void
+history_end(struct history *h)
+{
+	history_note(h, "the end");
+	history_mend(h);
+	if (h->namesake_of != -1) {
+		history_pass(h, (1 + pick(h, 400)) * SEC);
+		destroy_one_claimant(h);
+	}
+	restart_hosts_that_gave_up(h);
+	settle(h);
+	if (h->has_attacks && history_verdict(h) == NULL && pick(h, 4) == 0) {
+		history_takeover(h);
+		settle(h);
+	}
 }

@@ -15,6 +15,8 @@
 #define HISTORY_NAMESAKE HISTORY_HOSTS
 /* --forget-after is short, so that an absence can be longer. */
 #define HISTORY_FORGET_AFTER 300
+/* The administrator's access rules, without their version. */
+#define HISTORY_RULES "pass from any to any tcp 22"
 
 enum fate {
 	FATE_UNUSED, /* it was never started */
@@ -29,8 +31,6 @@ struct history {
 	struct cluster *c;
 	unsigned verbose;
 	struct history_host {
-		unsigned
-		    seen_by; /* a bit for each host that has had a tunnel to it */
 		enum fate fate;
 		struct signature
 		    last; /* that the administrator has made for its name */
@@ -39,23 +39,29 @@ struct history {
 	} host[HISTORY_HOSTS];
 	struct ticket ticket[HISTORY_TICKETS];
 	enum fate ticket_fate[HISTORY_TICKETS];
-	bool uses_v1, is_cut, reuses_names;
+	bool uses_v1, is_cut, has_attacks;
 	int namesake_of; /* the host whose name the running namesake has; or -1 */
-	unsigned rebuilds, namesakes;
+	int gone; /* the host that was destroyed in favour of its namesake; or -1 */
+	uint32_t
+	    rules_version; /* that the administrator has applied last; 0: none */
+	unsigned rebuilds, namesakes, thefts;
+	unsigned restarts; /* of hosts that had given up their name */
 	unsigned commands; /* that were accepted */
 	const char *broken; /* the first rule that did not hold; or NULL */
 };
 
-/* Make a settled mesh, with version 1 signatures for one seed in three. With reuses_names,
- * ticket hosts are also destroyed and rebuilt, or get a namesake. */
+/* Make a settled mesh, with version 1 signatures for one seed in three. With has_attacks,
+ * ticket hosts are also rebuilt or get a namesake, and the administrator's key is stolen. */
 void history_begin(
-    struct history *h, uint64_t seed, bool reuses_names, unsigned verbose);
+    struct history *h, uint64_t seed, bool has_attacks, unsigned verbose);
 /* One random event, and some time. */
 void history_step(struct history *h);
 /* Mend the network and the clocks, start all hosts, and let the mesh settle. */
 void history_end(struct history *h);
 /* history_rules.c: check what must hold at any moment. */
 void history_watch(struct history *h);
+/* Does the host enforce the rules that the administrator has applied last? */
+bool history_has_rules(struct history *h, unsigned i);
 /* Returns NULL if the mesh has settled as it must, or else what is wrong. */
 const char *history_verdict(struct history *h);
 

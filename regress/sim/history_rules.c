@@ -1,5 +1,8 @@
 /* What must hold in a history, see history.h. */
+#include <string.h>
+
 #include "regress/sim/history.h"
+#include "wesher/rules/rules.h"
 
 /* Once a host knows an expulsion that holds, its kernel has no tunnel to that host. */
 static bool
@@ -19,9 +22,6 @@ history_watch(struct history *h)
 
 	for (i = 0; i < HISTORY_HOSTS; i++)
 		for (k = 0; k < HISTORY_HOSTS && h->broken == NULL; k++) {
-			if (i != k && history_runs(h, i) &&
-			    host_has(h->c, i, k))
-				h->host[k].seen_by |= 1u << i;
 			if (!keeps_expelled(h, i, k))
 				continue;
 			run_for(h->c,
@@ -36,33 +36,24 @@ history_watch(struct history *h)
 		}
 }
 
-static bool
-has_witness(const struct history *h, const struct history_host *x)
+bool
+history_has_rules(struct history *h, unsigned i)
 {
-	unsigned i;
+	const struct rules *r = host_rules(h->c, i);
+	const char *text;
+	size_t len;
 
-	for (i = 0; i < HISTORY_HOSTS; i++)
-		if ((x->seen_by & 1u << i) && h->host[i].ticket == -1 &&
-		    h->host[i].fate == FATE_MEMBER)
-			return true;
-	return false;
-}
-
-/* The later host keeps the name only if commands have crossed, or if no invited member
- * has known the earlier host. */
-static bool
-namesake_is_member(struct history *h)
-{
-	return h->namesake_of != -1 &&
-	       (h->host[h->namesake_of].fate == FATE_EITHER ||
-		   !has_witness(h, &h->host[h->namesake_of])) &&
-	       host_has(h->c, 0, HISTORY_NAMESAKE);
+	if (r->head == NULL)
+		return false;
+	text = rules_text(r, &len);
+	return r->version == h->rules_version &&
+	       memmem(text, len, HISTORY_RULES, strlen(HISTORY_RULES)) != NULL;
 }
 
 static bool
 must_be_member(struct history *h, unsigned i)
 {
-	if ((int)i == h->namesake_of && namesake_is_member(h))
+	if ((int)i == h->gone)
 		return false;
 	return h->host[i].fate == FATE_MEMBER ||
 	       (h->host[i].fate == FATE_EITHER &&
@@ -78,9 +69,15 @@ judge_member(struct history *h, unsigned i)
 		return sim_fmt("member %u has a different cluster key", i);
 	if (host_records_digest(h->c, i) != host_records_digest(h->c, 0))
 		return sim_fmt("member %u has different records", i);
-	if (h->namesake_of != -1 &&
-	    host_has(h->c, i, HISTORY_NAMESAKE) != namesake_is_member(h))
+	if (h->namesakes > 0 &&
+	    host_has(h->c, i, HISTORY_NAMESAKE) != (h->gone != -1))
 		return sim_fmt("member %u is wrong about the namesake", i);
+	if (h->gone != -1 && !host_reaches(h->c, i, HISTORY_NAMESAKE))
+		return sim_fmt("member %u does not reach the namesake", i);
+	if (!host_trusts_only_admin_key(h->c, i))
+		return sim_fmt("member %u trusts a replaced key", i);
+	if (h->rules_version != 0 && !history_has_rules(h, i))
+		return sim_fmt("member %u lacks the administrator's rules", i);
 	for (k = 0; k < HISTORY_HOSTS; k++) {
 		if (k == i || h->host[k].fate == FATE_UNUSED)
 			continue;
@@ -103,7 +100,7 @@ history_verdict(struct history *h)
 	unsigned i;
 
 	for (i = 0; i < HISTORY_HOSTS && wrong == NULL; i++) {
-		if (h->host[i].fate == FATE_UNUSED)
+		if (h->host[i].fate == FATE_UNUSED || (int)i == h->gone)
 			continue;
 		if (!history_runs(h, i))
 			wrong = sim_fmt("%u does not start", i);

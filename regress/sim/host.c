@@ -716,6 +716,7 @@ hosts_new(unsigned n, const struct hosts_config *cfg)
 	sim_assert(c->hosts != NULL);
 	c->hosts->cfg = *cfg;
 	c->lean = cfg->lean;
+	c->keeps_rules = cfg->keeps_rules;
 	sim_assert(
 	    ipnet_parse(cfg->overlay != NULL ? cfg->overlay : "100.64.0.0/10",
 		&c->hosts->overlay) == 0);

@@ -38,6 +38,7 @@ struct hosts_config {
 	 * the old format. */
 	bool has_unadmitted;
 	unsigned unadmitted_from;
+	bool keeps_rules; /* a restart keeps the signed access rules */
 	uint32_t forget_after; /* seconds, 0: the default */
 	uint32_t hold_down; /* seconds, 0: the default */
 	enum log_level level; /* the least severe level that is logged */

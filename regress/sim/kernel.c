@@ -25,6 +25,8 @@
 
 struct kernel {
 	struct ledger *ledger; /* as wesher-priv has left it; or NULL */
+	uint8_t *rules; /* the same for the signed rules */
+	size_t rules_len;
 	struct host *h;
 	struct policy pol;
 	struct priv *p;
@@ -434,6 +436,32 @@ kernel_filters(const struct kernel *k)
 }
 
 static void
+save_rules(struct kernel *k, const struct rules *r)
+{
+	free(k->rules);
+	sim_assert((k->rules = malloc(r->len)) != NULL);
+	memcpy(k->rules, r->head, k->rules_len = r->len);
+}
+
+/* Root's files are not modelled, so this only imitates the check of saved_rules_read(). */
+static void
+restore_rules(struct kernel *k, struct priv *p)
+{
+	uint8_t *b = p->access.document[!p->access.slot];
+	struct admins heir = {.n = 1};
+	struct rules r;
+
+	memcpy(b, k->rules, k->rules_len);
+	sim_assert(rules_parse(&r, b, k->rules_len));
+	memcpy(heir.key[0], r.head->signer, ADMIN_KEY_LEN);
+	ledger_update_admins(&p->env.ledger, &heir);
+	if (!admins_have(&k->pol.admins, heir.key[0]))
+		return;
+	p->env.rules[RULES_SIGNED] = r;
+	mesh_restore_rules(k->h->mesh, b, r.len);
+}
+
+static void
 kernel_drop(struct kernel *k)
 {
 	if (k->p == NULL)
@@ -444,6 +472,8 @@ kernel_drop(struct kernel *k)
 					1, sizeof(*k->ledger))) != NULL);
 		copy_ledger(k->ledger, &k->p->env.ledger);
 	}
+	if (k->h->n->c->keeps_rules && kernel_rules(k)->head != NULL)
+		save_rules(k, kernel_rules(k));
 	tables_clear(&k->p->env);
 	(void)munmap(k->p, sizeof(*k->p));
 	k->p = NULL;
@@ -463,14 +493,16 @@ void
 kernel_forget_ledger(struct kernel *k)
 {
 	free(k->ledger);
+	free(k->rules);
 	k->ledger = NULL;
+	k->rules = NULL;
 }
 
 void
 kernel_free(struct kernel *k)
 {
 	kernel_wipe(k);
-	free(k->ledger);
+	kernel_forget_ledger(k);
 	free(k->in);
 	free(k->out);
 	free(k);
@@ -600,6 +632,8 @@ kernel_start(struct node *n)
 	strlcpy(p->name, n->name, sizeof(p->name));
 	adopt(n, p, k->p);
 	kernel_drop(k);
+	if (k->rules != NULL)
+		restore_rules(k, p);
 	k->p = p;
 	k->nin = k->nout = 0;
 	set_clock(k);

@@ -37,3 +37,24 @@ peek_claim_rules(struct mesh *m, uint32_t version)
 	m->ruleset.own.stamp.version = version;
 	self_announce(&m->self);
 }
+
+void
+peek_learn(struct mesh *m, int64_t now, const struct record *r)
+{
+	m->self.now = now;
+	(void)records_learn(&m->trust, r, false);
+	records_apply_changes(&m->trust, now);
+}
+
+void
+peek_submit_rules(struct mesh *m, const uint8_t *b, size_t len)
+{
+	rules_recv_reply(&m->ruleset, b, len);
+}
+
+bool
+peek_gave_up_name(const struct mesh *m)
+{
+	return m->self.is_dormant &&
+	       admit_own_status(&m->trust) == HOST_NAME_IN_USE;
+}

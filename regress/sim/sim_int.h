@@ -17,6 +17,7 @@ struct cluster {
 	unsigned
 	    admin_keys; /* how often the administrator's key was replaced */
 	bool lean; /* see hosts.h */
+	bool keeps_rules; /* see hosts_config */
 	int64_t now;
 	unsigned n;
 	struct cluster_config cfg;

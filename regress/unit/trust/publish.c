@@ -222,6 +222,59 @@ expel_names_members_that_only_warn(void **state)
 	assert_false(host_has(c, ADMIN, APP) || host_has(c, DB, APP));
 }
 
+static void
+thief_signs(enum record_kind kind, unsigned i, uint64_t number)
+{
+	struct record r = new_admission(names[i], i, number);
+
+	r.sig.kind = (uint8_t)kind;
+	assert_int_equal(learn(APP, signed_by(ADMIN_KEY, r)), LEARNED_NEW);
+	run_for(c, 10 * SEC);
+}
+
+static void
+a_successor_expels_a_name_whose_numbers_are_used_up(void **state)
+{
+	(void)state;
+	thief_signs(RECORD_ADMISSION, APP, UINT64_MAX);
+	assert_false(host_expel(c, ADMIN, APP));
+	assert_contains(warnings[ADMIN], "run `wesher admin replace` first");
+	assert_true(host_replace_admin(c, ADMIN));
+	run_for(c, 10 * SEC);
+	assert_false(host_has(c, DB, APP));
+	assert_false(host_had_key(c, APP, host_cluster_key(c, DB)));
+	crash_member(c, APP);
+	assert_true(host_invite(c, ADMIN, APP));
+	run_for(c, 10 * SEC);
+	assert_true(is_member(APP));
+}
+
+static void
+a_successor_does_not_expel_its_own_host(void **state)
+{
+	(void)state;
+	thief_signs(RECORD_ADMISSION, ADMIN, UINT64_MAX);
+	assert_false(host_replace_admin(c, ADMIN));
+	assert_contains(
+	    host_answer(c, ADMIN), "run the command on another member");
+	assert_true(host_replace_admin(c, DB));
+}
+
+static void
+a_thiefs_upgrade_does_not_prevent_the_replacement(void **state)
+{
+	uint32_t key;
+
+	(void)state;
+	learn(APP, new_record(RECORD_UPGRADE, "", 0, UINT64_MAX));
+	run_for(c, 30 * SEC);
+	key = host_cluster_key(c, DB);
+	assert_true(host_replace_admin(c, ADMIN));
+	run_for(c, 10 * SEC);
+	assert_true(host_trusts_only_admin_key(c, DB));
+	assert_int_not_equal(host_cluster_key(c, DB), key);
+}
+
 int
 main(void)
 {
@@ -236,6 +289,9 @@ main(void)
 	    TEST(a_cloned_key_is_refused),
 	    TEST(a_host_cannot_end_its_own_ticket),
 	    TEST(few_commands_wait),
+	    TEST(a_successor_expels_a_name_whose_numbers_are_used_up),
+	    TEST(a_successor_does_not_expel_its_own_host),
+	    TEST(a_thiefs_upgrade_does_not_prevent_the_replacement),
 	    TEST(a_superseded_command_fails),
 	    TEST(expel_names_members_that_only_warn),
 	};
