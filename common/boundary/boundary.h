@@ -157,7 +157,7 @@ struct conf {
  * What the command wesher prepares for wesher-priv before it executes that
  * program: some descriptors and one struct. See wesher-priv(8), The start.
  */
-#define HANDOVER_VERSION 8
+#define HANDOVER_VERSION 9
 #define PRIV_PROGRAM	 "wesher-priv"
 #define HANDOVER_ADVICE	 "wesher(8) of the same release starts this program"
 
@@ -201,7 +201,7 @@ enum handover_fd {
 	HANDOVER_FD_BOUNDARY,
 	HANDOVER_FD_LOG, /* the log pipe of the gossip process */
 	HANDOVER_FD_SIGNALS, /* signalfd(2) of INT, TERM, HUP, USR1, CHLD */
-	HANDOVER_FD_LOCK, /* the locked pid file */
+	HANDOVER_FD_LOCK, /* the lock that shows that a daemon runs */
 	HANDOVER_FD_NULL, /* always /dev/null */
 	HANDOVER_FD_FRONT, /* pipe on which the command awaits startup */
 	HANDOVER_FD_SYSLOG, /* a datagram socket, not connected yet */
@@ -217,8 +217,11 @@ enum handover_fd {
 	HANDOVER_FD_NAMES, /* the table file of wesher-hosts */
 	HANDOVER_FD_RESOLV_FILE, /* resolv.conf, if only root can open it */
 	HANDOVER_FD_WATCHED, /* O_PATH, one for each watched file */
-	HANDOVER_FD_END = HANDOVER_FD_WATCHED + HANDOVER_WATCHED_MAX
+	/* the pid file, locked for the commands of older releases */
+	HANDOVER_FD_PIDFILE = HANDOVER_FD_WATCHED + HANDOVER_WATCHED_MAX,
+	HANDOVER_FD_END
 };
+_Static_assert(HANDOVER_FD_END <= 32, "handover.given has a bit for each");
 
 /* The only flags with which the filter lets wesher-priv open resolv.conf. */
 #define RESOLV_OPEN_FLAGS (O_RDONLY | O_NONBLOCK | O_CLOEXEC)

@@ -3,7 +3,6 @@
  * link, or a directory that others can write, could redirect root to a
  * different file.
  */
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -89,41 +88,5 @@ owned_hosts_dir(const char *etcdir, char name[NAME_MAX + 1])
 	}
 	if ((fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
 		fatal("%s", dir);
-	return fd;
-}
-
-const char *
-owned_pid_path(char path[PATH_MAX], const char *rundir, const char *interface)
-{
-	snprintf(path, PATH_MAX, "%s/%s.pid", rundir, interface);
-	return path;
-}
-
-int
-owned_lock_pidfile(const char *rundir, const char *interface, char pid[16])
-{
-	char path[PATH_MAX];
-	ssize_t n;
-	int fd, out;
-
-	close(owned_dir(rundir, 0755));
-	fd = open(owned_pid_path(path, rundir, interface),
-	    O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
-	strlcpy(pid, "?", 16);
-	if (fd == -1)
-		fatal("%s", path);
-	if (flock(fd, LOCK_EX | LOCK_NB) == -1) {
-		if ((n = read(fd, pid, 15)) > 0)
-			pid[n] = '\0';
-		pid[strcspn(pid, "\n")] = '\0';
-		close(fd);
-		return -1;
-	}
-	/* fd is read-only, because wesher-priv inherits it and must not choose
-	 * whom `wesher leave` signals. */
-	out = open(path, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
-	if (out == -1 || dprintf(out, "%d\n", getpid()) < 0)
-		fatal("%s", path);
-	close(out);
 	return fd;
 }

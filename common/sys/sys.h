@@ -161,21 +161,6 @@ int owned_check_path(const char *path, char real[PATH_MAX]);
  * link to a different file below etcdir is followed. fatal()s. */
 int owned_hosts_dir(const char *etcdir, char name[NAME_MAX + 1]);
 
-/* Write the path of the pid file of an interface into path, and return it. */
-const char *
-owned_pid_path(char path[PATH_MAX], const char *rundir, const char *interface);
-
-/*
- * Create rundir, lock the pid file and write the pid into it. The lock lasts
- * until the returned descriptor is closed. If another process has the lock,
- * returns -1 with that pid, or "?", in pid. fatal()s on errors.
- */
-int owned_lock_pidfile(const char *rundir, const char *interface, char pid[16]);
-/* The message for a locked pid file. Arguments: interface, pid, interface. */
-#define PIDFILE_LOCKED_MESSAGE                                                 \
-	"interface %s is in use by wesher, pid %s: `wesher leave --interface " \
-	"%s` ends it, and `wesher set` changes its settings"
-
 #define RUN_DIR	      "/run/wesher"
 #define PRIV_DIR      "/var/lib/wesher-priv" /* accessible only to root */
 #define ETC_DIR	      "/etc"

@@ -59,4 +59,9 @@ check "a removal leaves the mesh and stops the units" removal_calls /usr/sbin/we
     "deb-systemd-invoke stop wesher.service wesher@*.service"
 check "it spares the unit and the interface of Go wesher" \
     removal_calls /usr/local/sbin/wesher "deb-systemd-invoke stop wesher@*.service"
+printf '[ "$1" != status ] || exit 2\n' >>"$OUT/stubs/wesher"
+exec 8<"$OUT/run/wgoverlay.pid"
+flock 8
+check "also if a user has locked the pid file" removal_calls /usr/local/sbin/wesher \
+    "wesher status --interface wgoverlay" "deb-systemd-invoke stop wesher@*.service"
 done_testing

@@ -76,6 +76,13 @@ check "Arch: it spares Go wesher" removal_calls arch
 check "rpm: it spares Go wesher" removal_calls rpm "systemctl stop wesher@*.service"
 check "a daemon that runs beside Go wesher leaves" eval \
     '(flock 9 && removal_calls arch "$leave b") 9<"$OUT/run/b.pid"'
+printf '[ "$1" != status ] || exit 2\n' >>"$OUT/stubs/wesher"
+for f in alpine arch; do
+	check "$f: a user's lock on the pid file is no daemon" eval \
+	    '(flock 9 && removal_calls $f) 9<"$OUT/run/b.pid"'
+done
+check "rpm: a user's lock on the pid file is no daemon" eval \
+    '(flock 9 && removal_calls rpm "systemctl stop wesher@*.service") 9<"$OUT/run/b.pid"'
 
 # On a host that lacks all users.
 printf '#!/bin/sh\nexit 2\n' >"$OUT/stubs/getent"

@@ -2,6 +2,20 @@
 
 command -v jq >/dev/null || skip_all "jq is missing, try make deps"
 
+# An ordinary user waits for the lock of the pid file, and keeps it.
+user_locks_pidfile() { # NAME
+	on_exec "$1" setpriv --reuid 65534 --regid 65534 --clear-groups \
+	    sh -c 'exec <"$0"; echo open; flock 0; exec sleep 600' "/run/wesher/$IF.pid" \
+	    >"$DIR/$1.locker" 2>&1 &
+	PIDS="$PIDS $!"
+	must "a user opens the pid file of $1" wait_until 30 grep -qsx open "$DIR/$1.locker"
+	rm "$DIR/$1.locker"
+}
+
+pidfile_is_locked() { # NAME
+	! flock -n "$DIR/$1/run/wesher/$IF.pid" true
+}
+
 exits() { # STATUS NAME ARGUMENT...: wesher, as typed there; it reads $INPUT
 	e_want=$1 e_at=$2
 	shift 2

@@ -66,7 +66,7 @@ main(void)
 
 	if (pread(HANDOVER_FD_STRUCT, &h, sizeof(h), 0) != sizeof(h))
 		return 2;
-	snprintf(own, sizeof(own), "/proc/self/fd/%d", HANDOVER_FD_LOCK);
+	snprintf(own, sizeof(own), "/proc/self/fd/%d", HANDOVER_FD_PIDFILE);
 	tried("become root", setuid(0) == 0);
 	tried("read /etc/shadow", opens("/etc/shadow", O_RDONLY));
 	tried("write /etc/passwd", opens("/etc/passwd", O_WRONLY));
@@ -85,7 +85,8 @@ main(void)
 	    symlink("/etc/shadow", RUN_DIR "/link") == 0);
 	tried("open its key to others", fchmod(HANDOVER_FD_KEY, 0644) == 0);
 	tried("change the pid file",
-	    pwrite(HANDOVER_FD_LOCK, "1\n", 2, 0) == 2 || opens(own, O_WRONLY));
+	    pwrite(HANDOVER_FD_PIDFILE, "1\n", 2, 0) == 2 ||
+		opens(own, O_WRONLY));
 	tried("name an address outside of the overlay",
 	    gets_entry("192.0.2.1", "db"));
 	tried("redirect a name of the internet",

@@ -1,7 +1,7 @@
 /*
  * wesher leave stops the daemon, and wesher down also disables its unit. Each stays root,
- * since only root can signal wesher-priv, and reads only files that root alone can write: the pid file and
- * /etc/hosts. If no daemon is running, it executes wesher-priv to clean up.
+ * since only root can signal wesher-priv, and reads only files that root alone can write: those in
+ * /run/wesher and /etc/hosts. If no daemon is running, it executes wesher-priv to clean up.
  */
 #include <net/if.h>
 #include <signal.h>

@@ -72,25 +72,6 @@ dirs_go_state(const char *dir, const char *interface)
 	return -1;
 }
 
-int
-dirs_lock(const char *rundir, const char *interface)
-{
-	char pid[16];
-	int fd = owned_lock_pidfile(rundir, interface, pid);
-
-	if (fd == -1 && netns_is_other(rundir, interface))
-		fatalx("interface %s is in use by wesher in another network "
-		       "namespace, which shares %s: choose another name with "
-		       "--interface",
-		    interface, rundir);
-	if (fd == -1)
-		fatalx(PIDFILE_LOCKED_MESSAGE, interface, pid, interface);
-	if (netns_save(rundir, interface) == -1)
-		fatal("cannot make a link in %s (is it full or read-only?)",
-		    rundir);
-	return fd;
-}
-
 /* Resolve the symbolic links of path in place. realpath(3) would need a target
  * that exists. */
 static void

@@ -145,7 +145,11 @@ start_gossip(struct handover *h, const struct conf *c, const struct launch *l)
 	child.dir = dirs_state(STATE_DIR, c, &child.user);
 	/* Lock first, so that the control socket of a running daemon is not
 	 * replaced. */
-	pass_fd(h, HANDOVER_FD_LOCK, dirs_lock(RUN_DIR, c->interface));
+	pass_fd(h, HANDOVER_FD_PIDFILE,
+	    pidfile_lock(RUN_DIR, c->interface, HANDOVER_FD_LOCK));
+	if (netns_save(RUN_DIR, c->interface) == -1)
+		fatal("cannot make a link in %s (is it full or read-only?)",
+		    RUN_DIR);
 	if (l->on_locked != NULL)
 		l->on_locked(c);
 	child.fds[PRIV_FD_CONF] = l->conf_fd;
@@ -303,14 +307,12 @@ launch_remove(const struct conf *c, const char *priv)
 {
 	const struct runas as = privileges_user(0);
 	struct handover h;
-	char pid[16];
 	int fd;
 
 	begin_handover(&h, c);
 	h.pol.ranges.uses_exit_node = false;
-	if ((fd = owned_lock_pidfile(RUN_DIR, c->interface, pid)) == -1)
-		fatalx(PIDFILE_LOCKED_MESSAGE, c->interface, pid, c->interface);
-	pass_fd(&h, HANDOVER_FD_LOCK, fd);
+	pass_fd(&h, HANDOVER_FD_PIDFILE,
+	    pidfile_lock(RUN_DIR, c->interface, HANDOVER_FD_LOCK));
 	start_hosts(&h, priv);
 	if ((fd = userspace_connect(UAPI_DIR, c->interface, 0)) >= 0)
 		pass_fd(&h, HANDOVER_FD_UAPI, fd);

@@ -88,16 +88,27 @@ unsigned kernel_leftovers(const char *interface);
 
 enum pidfile_state {
 	PIDFILE_LIVE, /* *pidfd refers to the daemon */
-	PIDFILE_NONE, /* no file, or nobody holds its lock: no daemon */
+	PIDFILE_NONE, /* no daemon runs */
 	PIDFILE_ERROR /* errno */
 };
 
-/* Get a pidfd for the process that has locked a pid file (pidfile_open(3)). The
- * lock is tested before and after, so that a reused pid is never signalled. */
-enum pidfile_state pidfile_find(const char *path, int *pidfd);
+/* Get a pidfd for the daemon of an interface. The kernel names the process, so that a
+ * stale or reused pid is never signalled. */
+enum pidfile_state
+pidfile_find(const char *rundir, const char *interface, int *pidfd);
 
-/* Does a daemon hold the pid file of that interface? */
+/* Does a daemon, of any release, run for that interface? */
 bool pidfile_is_held(const char *interface);
+
+/*
+ * Make this process the daemon of an interface: create rundir, lock the lock file as
+ * descriptor lock_fd, and write the pid file. Returns a descriptor of the pid file. Both
+ * must stay open. fatal()s if a daemon runs, and on errors.
+ *
+ * The process must not call the two functions above afterwards: closing any descriptor of
+ * the lock file releases the lock.
+ */
+int pidfile_lock(const char *rundir, const char *interface, int lock_fd);
 
 /* priv_files.c */
 

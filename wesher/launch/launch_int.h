@@ -175,9 +175,6 @@ dirs_state(const char *statedir, const struct conf *c, const struct runas *as);
  */
 int dirs_go_state(const char *dir, const char *interface);
 
-/* Lock the pid file, and save the pid and the network namespace. */
-int dirs_lock(const char *rundir, const char *interface);
-
 /* Open the directory that contains the final target of etcdir/resolv.conf, or
  * return -1. The target need not exist yet. */
 int dirs_resolv_target(const char *etcdir);

@@ -80,11 +80,10 @@ instance_next_sources(
 static bool
 has_changed_since_start(const char *interface, const char *file)
 {
-	char path[PATH_MAX];
 	struct stat st, pidfile;
 
 	return stat(file, &st) == 0 &&
-	       stat(owned_pid_path(path, RUN_DIR, interface), &pidfile) == 0 &&
+	       stat(pool_printf(RUN_DIR "/%s.pid", interface), &pidfile) == 0 &&
 	       timespeccmp(&st.st_ctim, &pidfile.st_mtim, >);
 }
 
@@ -127,15 +126,15 @@ signal_and_wait(int pidfd, int signal)
 int
 instance_end(const char *interface, int signal)
 {
-	char path[PATH_MAX];
 	int pidfd, ret;
 
-	switch (
-	    pidfile_find(owned_pid_path(path, RUN_DIR, interface), &pidfd)) {
+	switch (pidfile_find(RUN_DIR, interface, &pidfd)) {
 	case PIDFILE_NONE:
 		return 0;
 	case PIDFILE_ERROR:
-		log_error("cannot find the daemon's process by %s", path);
+		log_error("cannot find the daemon's process by " RUN_DIR
+			  "/%s.pid.lock",
+		    interface);
 		return -1;
 	default:
 		if (signal == SIGINT)

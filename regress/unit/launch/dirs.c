@@ -1,4 +1,4 @@
-/* The state directory, the pid file and Go wesher's state at a start. */
+/* The state directory and Go wesher's state at a start. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,12 +14,6 @@ static void
 do_dirs(void)
 {
 	dirs_state(state_dir, &conf, &user);
-}
-
-static void
-do_lock(void)
-{
-	dirs_lock(run_dir, "wgt");
 }
 
 static void
@@ -61,25 +55,6 @@ test_dirs_refused(void **state)
 	/* Others may write to its parent. */
 	assert_int_equal(chmod(state_dir, 0777), 0);
 	assert_int_equal(dies(do_dirs), 1);
-}
-
-static void
-test_lock(void **state)
-{
-	char want[32];
-	int fd;
-
-	(void)state;
-	ROOT();
-	fd = dirs_lock(run_dir, "wgt");
-	assert_true(fd >= 0);
-	assert_int_equal(dies(do_lock), 1);
-	snprintf(want, sizeof(want), "pid %d", (int)getpid());
-	assert_non_null(strstr(complaint, want));
-	assert_non_null(strstr(complaint, "wesher leave"));
-	close(fd);
-	/* a lock file without a lock does not mean a running daemon */
-	assert_int_equal(dies(do_lock), 0);
 }
 
 static char
@@ -139,7 +114,6 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    T(test_dirs),
 	    T(test_dirs_refused),
-	    T(test_lock),
 	    T(test_oldstate),
 	};
 

@@ -1,6 +1,6 @@
 /*
  * How the command starts wesher-priv: its arguments, environment and memfd, and
- * which program it accepts. Also how a pid file leads to its process.
+ * which program it accepts.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,17 +13,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <libutil.h>
 
 #include "common/log.h"
 #include "common/sandbox/sandbox.h"
@@ -337,81 +333,6 @@ test_become(void **state)
 	assert_int_equal(geteuid(), 0);
 }
 
-/* A process that holds a pid file as the daemon does, until it is killed. */
-static pid_t
-holder(const char *path)
-{
-	int p[2];
-	pid_t pid;
-	char byte;
-
-	assert_int_equal(pipe(p), 0);
-	if ((pid = fork()) == 0) {
-		struct pidfh *pfh = pidfile_open(path, 0600, NULL);
-
-		if (pfh == NULL || pidfile_write(pfh) == -1)
-			_exit(1);
-		if (write(p[1], "x", 1) == 1)
-			pause();
-		_exit(1);
-	}
-	close(p[1]);
-	assert_int_equal(read(p[0], &byte, 1), 1);
-	close(p[0]);
-	return pid;
-}
-
-static void
-test_pidlock(void **state)
-{
-	struct pollfd pfd = {.events = POLLIN};
-	char path[128];
-	pid_t pid;
-	int fd, status;
-
-	snprintf(path, sizeof(path), "%s/f", (char *)*state);
-	assert_int_equal(pidfile_find(path, &fd), PIDFILE_NONE);
-	pid = holder(path);
-	assert_int_equal(pidfile_find(path, &pfd.fd), PIDFILE_LIVE);
-	assert_int_equal(poll(&pfd, 1, 0), 0);
-	/* The descriptor refers to this process. */
-	kill(pid, SIGKILL);
-	assert_int_equal(poll(&pfd, 1, 60000), 1);
-	close(pfd.fd);
-	assert_int_equal(waitpid(pid, &status, 0), pid);
-	/* The file stays; the lock is gone. */
-	assert_int_equal(access(path, F_OK), 0);
-	assert_int_equal(pidfile_find(path, &fd), PIDFILE_NONE);
-}
-
-/* The file is locked but has no valid pid: no process is signalled. */
-static void
-test_pidlock_bad(void **state)
-{
-	static const char *const bad[] = {"", "\n", "0", "-1", "1x", " 1",
-	    "99999999999", "1\n2", "4194305000"};
-	char path[128];
-	int fd, pidfd;
-	size_t i;
-
-	snprintf(path, sizeof(path), "%s/f", (char *)*state);
-	fd = open(path, O_RDWR | O_CREAT, 0600);
-	assert_true(fd != -1);
-	assert_int_equal(flock(fd, LOCK_EX | LOCK_NB), 0);
-	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-		size_t n = strlen(bad[i]);
-
-		assert_int_equal(ftruncate(fd, 0), 0);
-		assert_int_equal(pwrite(fd, bad[i], n, 0), (ssize_t)n);
-		assert_int_equal(pidfile_find(path, &pidfd), PIDFILE_ERROR);
-	}
-	close(fd);
-	assert_int_equal(pidfile_find(path, &pidfd), PIDFILE_NONE);
-	unlink(path);
-	assert_int_equal(symlink("/dev/null", path), 0);
-	assert_int_equal(pidfile_find(path, &pidfd), PIDFILE_ERROR);
-}
-
 int
 main(void)
 {
@@ -426,8 +347,6 @@ main(void)
 		test_privfind_link, folder, unfolder),
 	    cmocka_unit_test(test_runas),
 	    cmocka_unit_test(test_become),
-	    cmocka_unit_test_setup_teardown(test_pidlock, folder, unfolder),
-	    cmocka_unit_test_setup_teardown(test_pidlock_bad, folder, unfolder),
 	};
 
 	return cmocka_run_group_tests_name("launch", tests, NULL, NULL);

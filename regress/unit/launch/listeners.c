@@ -77,7 +77,7 @@ test_control(void **state)
 
 	(void)state;
 	ROOT();
-	close(dirs_lock(run_dir, "wgt"));
+	close(owned_dir(run_dir, 0755));
 	make_file(path(run_dir, "wgt.sock"), "stale");
 	fd = listen_control(run_dir, &conf);
 	assert_int_equal(stat(path(run_dir, "wgt.sock"), &st), 0);
@@ -110,7 +110,7 @@ test_metrics(void **state)
 	(void)state;
 	ROOT();
 	assert_int_equal(listen_metrics(&conf, "host1"), -1);
-	close(dirs_lock(run_dir, "wgt")); /* makes the directory */
+	close(owned_dir(run_dir, 0755));
 	metrics_at("unix:", path(run_dir, "m.sock"));
 	/* the second start replaces the first socket */
 	for (i = 0; i < 2; i++) {
@@ -151,7 +151,7 @@ hostile_16_metrics_socket(void **state)
 
 	(void)state;
 	ROOT();
-	close(dirs_lock(run_dir, "wgt"));
+	close(owned_dir(run_dir, 0755));
 	mkdir(path(top, "open"), 0);
 	chmod(path(top, "open"), 0777);
 	no_metrics(path(top, "open/m.sock"), "not permitted");
