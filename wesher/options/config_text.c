@@ -18,7 +18,7 @@
 struct line {
 	const char *start, *name, *value, *comment, *end, *next;
 	size_t name_len, value_len;
-	bool has_bad_quotes;
+	bool has_equals_sign, has_quotes, has_bad_quotes;
 };
 
 /* Find the value, which may be in quotes, and the blanks and comment behind it. */
@@ -28,7 +28,8 @@ split_value(struct line *l, const char *p)
 	const char *close;
 
 	l->value = p;
-	if (*p == '"' || *p == '\'') {
+	l->has_quotes = *p == '"' || *p == '\'';
+	if (l->has_quotes) {
 		close = memchr(p + 1, *p, (size_t)(l->end - p - 1));
 		l->has_bad_quotes =
 		    close == NULL ||
@@ -61,7 +62,8 @@ split_line(const char *text, struct line *l)
 		return *text != '\0';
 	p += l->name_len = strcspn(p, BLANK_CHARS "=\r\n");
 	p += strspn(p, BLANK_CHARS);
-	if (*p == '=')
+	l->has_equals_sign = *p == '=';
+	if (l->has_equals_sign)
 		p += 1 + strspn(p + 1, BLANK_CHARS);
 	split_value(l, p);
 	return true;
@@ -140,8 +142,9 @@ parse_line(struct config_file *f, const struct line *l, unsigned number,
 		return pool_printf(
 		    "%s: expected one pair of quotes around the whole value",
 		    opts[id].name);
+	/* Only the bare name means on: a template writes an empty value for an unset variable. */
 	if (value[0] == '\0' && (opts[id].flags & F_BOOL))
-		value = "true";
+		value = l->has_equals_sign || l->has_quotes ? "false" : "true";
 	if ((error = check_value(id, value, scratch)) != NULL)
 		return error;
 	settings_add(&f->settings, id, value);

@@ -27,6 +27,8 @@ value_bool(const char *s, bool *out)
 	static const char *const no[] = {"0", "false", "no", "off", "f"};
 	size_t i;
 
+	if (s[0] == '\0')
+		s = "false";
 	for (i = 0; i < sizeof(yes) / sizeof(yes[0]); i++) {
 		if (strcasecmp(s, yes[i]) == 0) {
 			*out = true;

@@ -265,7 +265,7 @@ enum opt_id opt_find_env(const char *var, size_t n);
 /* Parse the value of an option into its field. --cluster-key and the lists of routes
  * have more detailed errors, and use value_keys() and route_option_add() instead. */
 int opt_set(enum opt_id id, const char *s, struct conf *c, struct options *o);
-/* Accepts true/false, yes/no, on/off, t/f and 1/0, in any letter case. */
+/* Accepts true/false, yes/no, on/off, t/f and 1/0, in any letter case. "" is false. */
 int value_bool(const char *s, bool *out);
 /* Parse an enum log_level by its name here or in Go wesher, in any letter case. */
 int value_level(const char *s, int *out);

@@ -187,6 +187,9 @@ static const struct good goods[] = {
     {{"--init"}, {NULL}, "init", "1"},
     {{"--init=true"}, {NULL}, "init", "1"},
     {{"--init=false"}, {NULL}, "init", "0"},
+    {{"--init="}, {"WESHER_INIT=1"}, "init", "0"},
+    {{"--init", ""}, {NULL}, "init", "0"},
+    {{NULL}, {"WESHER_INIT=\"\""}, "init", "0"},
     {{NULL}, {"WESHER_INIT=1"}, "init", "1"},
     {{NULL}, {"WESHER_INIT=yes"}, "init", "1"},
     {{NULL}, {"WESHER_INIT=TRUE"}, "init", "1"},
@@ -526,7 +529,6 @@ static const struct bad bads[] = {
 	"--hosts-domain: not an option of wesher status"},
     /* booleans */
     {{"--init=maybe"}, {NULL}, "--init=maybe: expected true or false"},
-    {{"--init="}, {NULL}, "--init=: expected true or false"},
     {{NULL}, {"WESHER_INIT=2"}, "WESHER_INIT=2: expected true or false"},
     /* addresses and interfaces */
     {{"--bind-addr", "192.0.2.1:7946"}, {NULL},

@@ -46,6 +46,44 @@ test_as_editors_save_it(void **state)
 	assert_string_equal(f.settings.value[O_JOIN], "a");
 }
 
+static void
+expect_switch(enum opt_id id, const char *rest, const char *value)
+{
+	struct config_file f = file_of(
+	    pool_printf("%s%s", opts[id].name, rest));
+
+	assert_null(config_parse(&f));
+	assert_string_equal(f.settings.value[id], value);
+	/* `wesher set` turns the switch on, or removes its line. */
+	assert_null(config_edit(&f, id, "true"));
+	assert_null(config_parse(&f));
+	assert_string_equal(f.settings.value[id], "true");
+	f = file_of(pool_printf("%s%s", opts[id].name, rest));
+	assert_null(config_edit(&f, id, ""));
+	assert_int_equal(f.len, 0);
+}
+
+/* A template writes an empty value for a variable that is not set. */
+static void
+test_an_empty_value_turns_a_switch_off(void **state)
+{
+	static const char *const empty[] = {
+	    "=", " = \r\n", " = # x", " \"\"", " ''", " = \"\" # x"};
+	static const char *const bare[] = {"", " \t\r\n", " # x = ''"};
+	enum opt_id id;
+	size_t i;
+
+	(void)state;
+	for (id = 0; id < NOPTS; id++) {
+		if (!opt_is_setting(id) || !(opts[id].flags & F_BOOL))
+			continue;
+		for (i = 0; i < COUNT(empty); i++)
+			expect_switch(id, empty[i], "false");
+		for (i = 0; i < COUNT(bare); i++)
+			expect_switch(id, bare[i], "true");
+	}
+}
+
 /* Returns the error of a start with this file, or "". */
 static const char *
 error_of(const char *text)
@@ -172,6 +210,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_as_editors_save_it),
+	    cmocka_unit_test(test_an_empty_value_turns_a_switch_off),
 	    cmocka_unit_test(test_mistakes_name_their_line),
 	    cmocka_unit_test(test_edits_keep_the_rest),
 	    cmocka_unit_test(test_random_values_stay_values),
