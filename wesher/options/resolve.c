@@ -3,7 +3,11 @@
  * values fit together. A start, `wesher -n` and `wesher set` all come through here, so a
  * check finds what the start would find.
  */
+#include <sys/stat.h>
+
+#include <libgen.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -100,6 +104,28 @@ warn_if_in_overlay(struct resolution *p, enum opt_id id, const struct ipaddr *a)
 		    ipnet_str(&p->c->overlay, net));
 }
 
+/* Whoever can write such a file chooses this host's access rules or keys. */
+static void
+warn_if_writable(struct options *o, enum opt_id id, const char *file)
+{
+	char real[PATH_MAX], shown[80];
+	struct stat st;
+
+	if (file == NULL || realpath(file, real) == NULL ||
+	    stat(real, &st) == -1 || !S_ISREG(st.st_mode))
+		return;
+	value_for_error(file, shown, sizeof(shown));
+	if (st.st_mode & S_IWOTH)
+		options_warn(o, "--%s %s: writable by everybody; try chmod o-w",
+		    opts[id].name, shown);
+	else if (stat(dirname(real), &st) == 0 && (st.st_mode & S_IWOTH) &&
+		 !(st.st_mode & S_ISVTX))
+		options_warn(o,
+		    "--%s %s: its directory is writable by everybody; move the "
+		    "file to " DEF_ADMIN_DIR,
+		    opts[id].name, shown);
+}
+
 static int
 check_overlay_addr(struct resolution *p)
 {
@@ -169,6 +195,10 @@ check_values(struct resolution *p)
 		    "refused; if names do not resolve, omit --dns none");
 	warn_if_in_overlay(p, O_BIND_ADDR, &c->bind_addr);
 	warn_if_in_overlay(p, O_ADVERTISE_ADDR, &c->advertise_addr);
+	warn_if_writable(p->o, O_RULES_FILE, p->o->rules_file);
+	warn_if_writable(p->o, O_CLUSTER_KEY_FILE, p->o->key_file);
+	warn_if_writable(p->o, O_PSK_FILE, p->o->psk_file);
+	warn_if_writable(p->o, O_INVITATION_FILE, p->o->invitation_file);
 	return 0;
 }
 

@@ -164,6 +164,38 @@ test_readable_by_all(void **state)
 	assert_non_null(strstr(o.warn[0], "readable by everybody"));
 }
 
+static unsigned
+warnings_of_rules_file(mode_t dir_mode, mode_t file_mode)
+{
+	char dir[] = "/tmp/wesher-test-rules.XXXXXX", path[64];
+	char a0[] = "wesher", a1[] = "--rules-file";
+	char *argv[] = {a0, a1, path, NULL};
+
+	assert_non_null(mkdtemp(dir));
+	snprintf(path, sizeof(path), "%s/rules", dir);
+	fclose(fopen(path, "w"));
+	assert_int_equal(chmod(path, file_mode), 0);
+	assert_int_equal(chmod(dir, dir_mode), 0);
+	assert_int_equal(
+	    options_parse(3, argv, NULL, &c, &o, err, sizeof(err)), 0);
+	unlink(path);
+	rmdir(dir);
+	return o.nwarn;
+}
+
+static void
+test_writable_by_all(void **state)
+{
+	(void)state;
+	assert_int_equal(with_file(KEY_A, strlen(KEY_A), 0602), 0);
+	assert_int_equal(o.nwarn, 1);
+	assert_int_equal(warnings_of_rules_file(0755, 0666), 1);
+	assert_non_null(strstr(o.warn[0], "writable by everybody"));
+	assert_int_equal(warnings_of_rules_file(0777, 0644), 1);
+	assert_non_null(strstr(o.warn[0], "its directory"));
+	assert_int_equal(warnings_of_rules_file(01777, 0664), 0);
+}
+
 static void
 test_stdin(void **state)
 {
@@ -199,6 +231,7 @@ main(void)
 	    cmocka_unit_test(test_one_key),
 	    cmocka_unit_test(test_refused),
 	    cmocka_unit_test(test_readable_by_all),
+	    cmocka_unit_test(test_writable_by_all),
 	    cmocka_unit_test(test_stdin),
 	};
 
