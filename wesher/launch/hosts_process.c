@@ -1,5 +1,5 @@
 /* Starts wesher-hosts(8). It keeps uid 0, so it must inherit no capability,
- * variable or terminal, and only the descriptors of enum hosts_fd. */
+ * group, variable or terminal, and only the descriptors of enum hosts_fd. */
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -60,6 +60,7 @@ exec_hosts(char *path, const int fds[HOSTS_FD_END], struct hosts_setup *s)
 			_exit(1);
 	closefrom(HOSTS_FD_END);
 	(void)setsid();
+	privileges_drop_groups();
 	join_group_of(s->file);
 	(void)privileges_drop(&(struct runas){0, 0}, 0);
 	privileges_limit(HOSTS_FD_END + SPARE_FDS);

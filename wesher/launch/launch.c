@@ -284,6 +284,8 @@ hand_over(struct handover *h, const struct conf *c,
 		h->sandbox.caps |= CAP_BIT(CAP_NET_BIND_SERVICE);
 	if (as->uid != 0)
 		h->layers |= PRIV_LAYER_USER;
+	else
+		privileges_drop_groups();
 	if (privileges_drop(as, h->sandbox.caps))
 		h->layers |= PRIV_LAYER_BOUND;
 	write_handover(h, c, a);

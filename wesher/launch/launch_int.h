@@ -389,6 +389,9 @@ struct runas privileges_user(uid_t gossip_user);
 /* fatal()s if privileges_drop() will lack a capability. */
 void privileges_check(void);
 
+/* For a process that keeps uid 0: exchange the caller's groups for group 0 alone. */
+void privileges_drop_groups(void);
+
 /*
  * Switch to the user, unless its uid is 0, and leave the next program only the
  * capabilities in caps. Returns whether the bounding set and the securebits are

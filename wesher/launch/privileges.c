@@ -51,6 +51,14 @@ privileges_check(void)
 		fatalx(CANNOT_DROP ": %s", strerror(EPERM));
 }
 
+/* This fails only without CAP_SETGID or in a user namespace that forbids it. No daemon
+ * starts there, and a removal must go on. */
+void
+privileges_drop_groups(void)
+{
+	(void)runas_set_ids(&(struct runas){0, 0});
+}
+
 /* The other capabilities are kept until the exec, which may need them to reach
  * the program file. */
 bool

@@ -2,7 +2,7 @@
  * Finds and starts a userspace WireGuard if the kernel has none, and connects
  * to it for wesher-priv. The program runs as root and outlives the start. So
  * only root may be able to replace it, and it inherits no descriptor (one leads
- * to the cluster key), variable or terminal.
+ * to the cluster key), variable, group or terminal.
  */
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
@@ -153,6 +153,7 @@ exec_program(const char *path, const char *name)
 	    sigprocmask(SIG_SETMASK, &none, NULL) == -1)
 		_exit(126);
 	closefrom(3);
+	privileges_drop_groups();
 	execve(path, argv, envp);
 	_exit(127);
 }
