@@ -201,6 +201,12 @@ int sockets_bind(int fd, const struct ipport *at, int type);
 /* Close fd and return -1, preserving errno. */
 int sockets_fail(int fd);
 
+/* sync_parent.c */
+
+/* Sync the directory that contains path, so that a new name survives a crash. Returns
+ * 0 or -errno. */
+int file_sync_parent(const char *path);
+
 /* uapi_socket.c */
 
 /* The directory of the configuration sockets of userspace WireGuard. */

@@ -67,7 +67,7 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
 	if (fd != -1)
 		close(fd);
-	if (r == 0)
+	if (r == 0 && (r = file_sync_parent(file)) == 0)
 		return 0;
 	if (fd != -1)
 		(void)unlink(file);
@@ -163,6 +163,7 @@ admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
 {
 	char path[PATH_MAX], next[PATH_MAX + 8];
 	struct stat st;
+	int err;
 
 	if (realpath(k->file, path) == NULL || stat(path, &st) == -1) {
 		log_error("%s", k->file);
@@ -171,13 +172,18 @@ admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
 	snprintf(next, sizeof(next), "%s.tmp", path);
 	if (write_key(k, next, passphrase) == -1)
 		return -1;
-	if ((st.st_uid == geteuid() ||
-		lchown(next, st.st_uid, st.st_gid) == 0) &&
-	    rename(next, path) == 0)
-		return 0;
-	log_error("cannot replace %s", path);
-	(void)unlink(next);
-	return -1;
+	if ((st.st_uid != geteuid() &&
+		lchown(next, st.st_uid, st.st_gid) == -1) ||
+	    rename(next, path) == -1) {
+		log_error("cannot replace %s", path);
+		(void)unlink(next);
+		return -1;
+	}
+	if ((err = file_sync_parent(path)) != 0)
+		log_warnx("cannot sync the directory of %s: %s; a crash may "
+			  "bring back the old passphrase",
+		    path, strerror(-err));
+	return 0;
 }
 
 int
