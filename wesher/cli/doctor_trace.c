@@ -17,7 +17,7 @@
 	(P(FORWARDING_OFF) | P(FORWARD_FIREWALL) | P(ROUTE_MISSING))
 #define TUNNEL_FAULTS                                                     \
 	(~(DNS_FAULTS | ROUTER_FAULTS | P(RULES_BLOCK) | P(NAME_LOOKUP) | \
-	    P(TICKET_NAME)))
+	    P(TICKET_NAME) | P(NAME_SHARED)))
 
 struct trace {
 	const struct attempt *a;

@@ -20,6 +20,9 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	"Run `wesher check` with that host, and read the log there."},
     [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
 	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
+    [PROBLEM_GAVE_UP] = {.name = "gave_up", .remedy =
+	"Stop the other host and restart wesher here, or give this host a different name.",
+	.is_permanent = true},
     [PROBLEM_OVERLAY_MISMATCH] = {.name = "overlay_mismatch", .remedy =
 	"Use the same --overlay-net on all hosts; to change it, run `wesher down` first.",
 	.is_permanent = true},
@@ -34,6 +37,9 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
 	.warns = true},
     [PROBLEM_TICKET_NAME] = {.name = "ticket_name", .remedy =
 	"Sign that name with `wesher invite --replace NAME`, or end the ticket.",
+	.warns = true},
+    [PROBLEM_NAME_SHARED] = {.name = "name_shared", .remedy =
+	"Run `wesher down` on one of the two. `wesher status --json` there shows its key.",
 	.warns = true},
     [PROBLEM_NOT_ADMITTED] = {.name = "not_admitted", .remedy =
 	"Get an invitation with `wesher invite`, and run `wesher up --invitation-file -`.",
@@ -185,7 +191,7 @@ _Static_assert(PROBLEM_CODES <= 64, "a set of problems must fit 64 bits");
 #define NO_CONTACT (P(NO_NETWORK) | P(JOIN_UNRESOLVED) | P(JOIN_NO_ANSWER) | P(JOIN_REFUSED))
 /* The mesh refuses this host. */
 #define HOST_REFUSED (P(NAME_CONFLICT) | P(INVITATION_ENDED) | P(WRONG_NAME) | P(NOT_ADMITTED) | \
-	P(CLOCK_SKEW))
+	P(CLOCK_SKEW) | P(GAVE_UP))
 /* This host can have no tunnel at all. */
 #define CUT_OFF (NO_CONTACT | HOST_REFUSED | P(WRONG_KEY) | P(JOIN_FAILED) | P(STOPPED))
 /* The settings rule out a tunnel with one member. */
@@ -241,7 +247,7 @@ static const struct {
     [PROBLEM_DEVICE_SILENT] =	{0, P(GATEWAY_OFF)},
 
     [NOTE_UNADMITTED] =		{NO_CONTACT | (HOST_REFUSED & ~P(NAME_CONFLICT) & ~P(WRONG_NAME)), 0},
-    [NOTE_NAME_CLAIMED] =	{0, P(NAME_CONFLICT)},
+    [NOTE_NAME_CLAIMED] =	{0, P(NAME_CONFLICT) | P(GAVE_UP)},
     [NOTE_DEFAULT_DENY] =	{P(RULES_MISSING) | P(FILTER_FAILED), 0},
     [NOTE_NO_TUNNEL] =		{CUT_OFF | P(FILTER_FAILED), TUNNEL_DOWN | P(UNKNOWN)},
     [NOTE_MISSED_ANSWERS] =	{CUT_OFF, 0},

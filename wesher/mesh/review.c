@@ -56,6 +56,11 @@ report_admission(struct mesh *m, enum admission_status s)
 				: INVITE_UNANSWERED);
 		return;
 	}
+	if (dormancy_has_given_up(&m->trust)) {
+		problem_report(&m->problems, PROBLEM_GAVE_UP, name, "%s",
+		    admit_own_reason(&m->trust, s));
+		return;
+	}
 	if (own->sig.kind != RECORD_NONE && strcmp(own->name, name) != 0) {
 		problem_report(&m->problems, PROBLEM_WRONG_NAME, name,
 		    "its admission is for the name %s", own->name);
@@ -75,7 +80,7 @@ report_admission(struct mesh *m, enum admission_status s)
 		? PROBLEM_INVITATION_ENDED
 	    : s == HOST_NAME_IN_USE ? PROBLEM_NAME_CONFLICT
 				    : PROBLEM_NOT_ADMITTED,
-	    name, "%s", admit_own_reason(&m->trust, s));
+	    name, "%s", admission_status_reason(s));
 }
 
 static void

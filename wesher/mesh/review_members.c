@@ -215,6 +215,7 @@ review_members(struct mesh *m)
 	if (alive > 1 && health > 0)
 		problem_note(&m->problems, NOTE_MISSED_ANSWERS, m->self.name,
 		    "this host misses answers (health %u)", health);
+	refusals_report_problems(&m->trust, &m->problems);
 	review_name_case(m);
 	note_unused_routes(m);
 	note_silent_hosts(m);

@@ -42,6 +42,7 @@ headline(const json_t *doc, enum problem_code code)
 		return "NOT ADMITTED: members with --admission require ignore "
 		       "this host;";
 	case PROBLEM_NAME_CONFLICT:
+	case PROBLEM_GAVE_UP:
 	case NOTE_NAME_CLAIMED:
 		return "CONFLICT: a different host has this host's name";
 	case PROBLEM_FILTER_FAILED:

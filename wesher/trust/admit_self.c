@@ -232,7 +232,7 @@ admit_recv_status(struct trust *trust, const struct sync_message *reply)
 	strlcpy(trust->admit.refused_by, reply->sender.name,
 	    sizeof(trust->admit.refused_by));
 	if (s == HOST_NAME_IN_USE)
-		ticket_names_refused(trust);
+		ticket_names_retry_soon(trust);
 	admit_update_status(trust, trust->self->now);
 	dormancy_answered(trust);
 }

@@ -56,6 +56,39 @@ all_have(unsigned holder, unsigned other)
 	return admit_own_status(trust_of(holder)) == HOST_ADMITTED;
 }
 
+/* Returns the cause of a host's problem, or "". */
+static const char *
+problem_of(unsigned i, enum problem_code code)
+{
+	const struct problems *list = &mesh_of(i)->problems;
+	unsigned k;
+
+	for (k = 0; k < list->n; k++)
+		if (list->v[k].code == code)
+			return list->v[k].cause;
+	return "";
+}
+
+static void
+assert_names_host(const char *cause, unsigned i)
+{
+	char at[IPPORT_STRLEN], key[BASE64_SIZE(WG_KEY_LEN)];
+
+	sodium_bin2base64(key, sizeof(key),
+	    peek_identity(mesh_of(i))->wireguard, WG_KEY_LEN, BASE64);
+	assert_contains(cause, key);
+	assert_contains(cause, ipport_str(&member_at(i, i)->at, at));
+}
+
+static void
+assert_no_member_has_warned(void)
+{
+	unsigned i;
+
+	for (i = 0; i < MEMBERS; i++)
+		assert_null(strstr(warnings[i], "must be stopped"));
+}
+
 static void
 replace_web(void)
 {
@@ -70,6 +103,7 @@ a_destroyed_host_is_replaced(void **state)
 	(void)state;
 	replace_web();
 	assert_true(all_have(NAMESAKE, WEB));
+	assert_no_member_has_warned();
 }
 
 static void
@@ -115,6 +149,7 @@ a_member_that_was_suspended_revives_no_host(void **state)
 		    host_has(c, ADMIN, NAMESAKE) && host_has(c, DB, NAMESAKE));
 	}
 	assert_true(all_have(NAMESAKE, WEB));
+	assert_no_member_has_warned();
 }
 
 static bool
@@ -143,6 +178,7 @@ an_old_snapshot_takes_no_name(void **state)
 	assert_name_stays(NAMESAKE, WEB, 40);
 	assert_true(has_given_up(WEB));
 	assert_contains(warnings[WEB], "giving up");
+	assert_contains(problem_of(WEB, PROBLEM_GAVE_UP), "restarted");
 }
 
 static void
@@ -231,6 +267,34 @@ a_lone_member_that_restarts_accepts_a_rebuilt_host(void **state)
 	joins_by_ticket(NAMESAKE);
 	run_for(c, 180 * SEC);
 	assert_true(host_reaches(c, ADMIN, NAMESAKE));
+}
+
+static void
+restart_with_new_ticket(void)
+{
+	unsigned i;
+
+	assert_true(host_ticket(c, ADMIN, 900, &ticket));
+	run_for(c, 3 * SEC);
+	host_use_ticket(c, WEB, &ticket);
+	start_member(c, WEB);
+	for (i = 0; i < 30; i++) {
+		host_traffic(c, WEB, ADMIN, true);
+		run_for(c, SEC);
+	}
+	assert_true(all_have(WEB, NAMESAKE));
+	assert_memory_equal(member_meta(member_at(ADMIN, WEB)),
+	    member_meta(member_at(WEB, WEB)), member_at(WEB, WEB)->metalen);
+}
+
+static void
+a_host_that_renews_its_ticket_keeps_its_name(void **state)
+{
+	(void)state;
+	leave(c, WEB);
+	restart_with_new_ticket();
+	crash_member(c, WEB);
+	restart_with_new_ticket();
 }
 
 static void
@@ -432,15 +496,24 @@ split_the_members(bool behind_nat)
 static void
 stop_one_of_two_holders(bool behind_nat, unsigned stopped, unsigned other)
 {
+	unsigned i;
+
 	split_the_members(behind_nat);
+	for (i = 0; i < MEMBERS; i++) {
+		assert_names_host(problem_of(i, PROBLEM_NAME_SHARED), WEB);
+		assert_names_host(problem_of(i, PROBLEM_NAME_SHARED), NAMESAKE);
+	}
 	host_power_off(c, stopped);
 	run_for(c, 240 * SEC);
 	assert_true(all_have(other, stopped));
+	run_for(c, 180 * SEC);
+	for (i = 0; i < MEMBERS; i++)
+		assert_string_equal(problem_of(i, PROBLEM_NAME_SHARED), "");
 	cluster_free(c);
 }
 
 static void
-a_split_ends_when_either_host_stops(void **state)
+a_split_is_reported_until_either_host_stops(void **state)
 {
 	(void)state;
 	stop_one_of_two_holders(false, WEB, NAMESAKE);
@@ -467,6 +540,7 @@ main(void)
 	    BOTH(a_holder_that_restarts_keeps_its_name),
 	    BOTH(members_that_restart_keep_the_holder),
 	    BOTH(a_lone_member_that_restarts_accepts_a_rebuilt_host),
+	    BOTH(a_host_that_renews_its_ticket_keeps_its_name),
 	    BOTH(a_backdated_admission_takes_no_name_in_use),
 	    BOTH(a_claim_of_the_holders_address_takes_no_name),
 	    PUBLIC(a_restarting_member_believes_no_backdated_admission),
@@ -474,7 +548,7 @@ main(void)
 	    BOTH(a_host_that_had_the_name_in_between_cannot_backdate),
 	    BOTH(a_host_that_has_left_has_given_up_its_name),
 	    PUBLIC(a_forged_source_address_takes_no_name),
-	    cmocka_unit_test(a_split_ends_when_either_host_stops),
+	    cmocka_unit_test(a_split_is_reported_until_either_host_stops),
 	    PUBLIC(a_slow_clock_takes_no_name_in_use),
 	    PUBLIC(an_expired_ticket_takes_no_name),
 	    PUBLIC(a_signed_name_is_never_taken),
