@@ -77,7 +77,6 @@ suspect_begin(struct swim *s, struct member *m, const struct msg_accuse *a)
 		s->now) == -1)
 		return;
 	m->incarnation = a->incarnation;
-	s->count.suspicions++;
 	swim_set_state(s, m, MEMBER_SUSPECT);
 	gossip_accuse(s, m, MSG_SUSPECT, a->incarnation, a->from);
 	behind_nat_warn_suspect(s, m);
@@ -102,6 +101,7 @@ void
 merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
 {
 	struct member *m = find_accused(s, a, v);
+	bool was_alive;
 
 	if (m == NULL)
 		return;
@@ -111,18 +111,25 @@ merge_suspect(struct swim *s, const struct msg_accuse *a, const struct via *v)
 	}
 	if (!accuser_counts(s, a))
 		return;
-	if (m->suspicion != NULL) {
+	if (m->suspicion != NULL && a->incarnation == m->incarnation) {
 		if (suspect_confirm(&s->suspects, m->suspicion,
 			member_hash(&s->t, a->from.p, a->from.len)))
 			gossip_accuse(
 			    s, m, MSG_SUSPECT, a->incarnation, a->from);
 		return;
 	}
-	if (m->state != MEMBER_ALIVE)
+	if (m->state >= MEMBER_DEAD)
 		return;
+	/*
+	 * A suspicion belongs to one incarnation. A higher one proves that a
+	 * suspect has refuted the earlier suspicion, so its timeout starts again.
+	 */
+	was_alive = m->state == MEMBER_ALIVE;
 	suspect_begin(s, m, a);
-	if (m->state == MEMBER_SUSPECT)
+	if (was_alive && m->state == MEMBER_SUSPECT) {
+		s->count.suspicions++;
 		swim_emit(s, SWIM_EV_SUSPECT, m, v, false);
+	}
 }
 
 void

@@ -65,6 +65,8 @@ suspect_start(struct suspicions *s, struct member *m, uint64_t from, unsigned k,
 	sp = calloc(1, sizeof(*sp) + (k + 1) * sizeof(sp->from[0]));
 	if (sp == NULL)
 		return -1;
+	/* An earlier suspicion ends only here, so that a suspect always has one. */
+	suspect_stop(s, m);
 	sp->id = s->next_id++;
 	sp->m = m;
 	sp->start = now;

@@ -207,6 +207,30 @@ confirmations_shorten_and_spread(void **state)
 	    rig_member(r, "m1")->suspicion->deadline - start < 32 * SEC);
 }
 
+/* The higher incarnation proves that this host has missed a refutation. */
+static void
+a_newer_suspicion_starts_again(void **state)
+{
+	(void)state;
+	no_probes();
+	feed_accuse(r, MSG_SUSPECT, "m1", "m2", 1);
+	feed_accuse(r, MSG_SUSPECT, "m1", "m3", 1);
+	feed_accuse(r, MSG_SUSPECT, "m1", "m4", 1);
+	rig_run(r, 65 * SEC);
+	feed_accuse(r, MSG_SUSPECT, "m1", "m5", 3);
+	/* The old suspicion can neither be confirmed nor refuted any more. */
+	feed_accuse(r, MSG_SUSPECT, "m1", "m6", 1);
+	feed_alive(r, "m1", "10.1.0.2", 2);
+	rig_run(r, 187 * SEC);
+	assert_int_equal(rig_state(r, "m1"), MEMBER_SUSPECT);
+	assert_int_equal(rig_evs(r, SWIM_EV_SUSPECT), 1);
+	assert_int_equal(r->s->suspects.n, 1);
+	rig_clear(r);
+	rig_run(r, 2 * SEC);
+	assert_int_equal(rig_state(r, "m1"), MEMBER_DEAD);
+	assert_int_equal(accuse_in(rig_msg(r, MSG_DEAD, 0)).incarnation, 3);
+}
+
 static void
 an_unrefuted_suspicion_is_death(void **state)
 {
@@ -1074,6 +1098,7 @@ main(void)
 	    T(suspect_does_not_wake_the_dead),
 	    T(unknown_names_insert_nothing),
 	    T(confirmations_shorten_and_spread),
+	    T(a_newer_suspicion_starts_again),
 	    T(an_unrefuted_suspicion_is_death),
 	    T(few_members_have_no_confirmations),
 	    T(dead_of_equal_incarnation_kills),
