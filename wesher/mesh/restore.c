@@ -45,14 +45,18 @@ restore_tunnel(struct mesh *m, const struct state_node *n, int64_t now)
 void
 restore_prepare(struct mesh *m)
 {
+	const bool has_lost_tunnels = m->self.adopted.tunnels == 0 &&
+				      m->state.nnodes > 0;
+
 	m->restore.was_behind_nat = m->state.reach == SAVED_REACH_BEHIND_NAT;
 	m->restore.is_elsewhere =
 	    !m->restore.was_behind_nat &&
 	    !ipaddr_eq(&m->state.announced, &m->addrs.underlay.announced);
 	m->restore.is_enabled = m->restore.is_pending =
-	    m->self.adopted.tunnels == 0 && m->state.nnodes > 0 &&
+	    has_lost_tunnels &&
 	    self_wall(&m->self) - m->state.saved <= m->conf->forget_after;
-	if (m->restore.is_enabled && m->trust.admins.n > 0)
+	/* Even without saved tunnels, an expelled member may be the first to answer. */
+	if (has_lost_tunnels && m->trust.admins.n > 0)
 		precaution_await_records(&m->ruleset);
 }
 

@@ -13,9 +13,10 @@
 static uint32_t
 on_peer_set(void *arg, const struct priv_peer_set *p)
 {
-	const struct mesh *m = arg;
+	struct mesh *m = arg;
 	struct priv_peer_set signed_set = *p;
 
+	precaution_before_tunnel(&m->ruleset);
 	admission_fill_chain(&m->trust, &signed_set);
 	return priv_peer_set(&signed_set);
 }

@@ -6,7 +6,7 @@
  *
  * Metadata may lie. Without a signature nothing is saved, and no single member can keep
  * this host default deny. A mesh in which nobody announces rules is affected only while a host
- * with saved tunnels waits for the records that it has missed.
+ * that has started without its tunnels waits for the records that it has missed.
  */
 #include "common/log.h"
 #include "wesher/net/net.h"
@@ -66,6 +66,13 @@ precaution_await_records(struct ruleset *rs)
 	rs->precaution.awaits_records = true;
 	rs->precaution.fetch_until = NEVER;
 	request_default_deny(rs, true);
+}
+
+void
+precaution_before_tunnel(struct ruleset *rs)
+{
+	if (rs->precaution.awaits_records)
+		request_default_deny(rs, true);
 }
 
 /* Scan a received member list for announced rules before any tunnel is created.
@@ -176,9 +183,7 @@ has_caught_up(struct ruleset *rs)
 	/* The removal of an expelled member's tunnel may still be queued. */
 	if (!peers_settled(self->peers))
 		return false;
-	if (swim_online(self->swim) < 2)
-		return peers_count_saved(self->peers) == 0;
-	if (rs->trust->catch_up.is_waiting)
+	if (swim_online(self->swim) < 2 || rs->trust->catch_up.is_waiting)
 		return false;
 	rs->precaution.fetch_until = earlier(
 	    rs->precaution.fetch_until, self->now + RULES_PROOF_TIMEOUT);
@@ -186,10 +191,20 @@ has_caught_up(struct ruleset *rs)
 	       !member_has_later_rules(rs);
 }
 
+static bool
+needs_default_deny(const struct ruleset *rs)
+{
+	if (rs->precaution.until != NEVER)
+		return true;
+	/* Without a tunnel to a member, it would only lock out a gateway's devices. */
+	return rs->precaution.awaits_records &&
+	       peers_have_tunnel(rs->self->peers);
+}
+
 void
 precaution_end_if_unneeded(struct ruleset *rs)
 {
-	if (!rs->precaution.is_on)
+	if (!rs->precaution.is_on && !rs->precaution.awaits_records)
 		return;
 	if (ruleset_knows_rules_exist(rs))
 		rs->precaution.until = NEVER;
@@ -200,6 +215,5 @@ precaution_end_if_unneeded(struct ruleset *rs)
 		    false;
 		log_info("the wait for current records is over\tevent=rules");
 	}
-	request_default_deny(
-	    rs, rs->precaution.awaits_records || rs->precaution.until != NEVER);
+	request_default_deny(rs, needs_default_deny(rs));
 }

@@ -178,9 +178,10 @@ void rules_recv_reply(struct ruleset *rs, const uint8_t *b, size_t len);
 
 /* precaution.c */
 
-/* The next three may turn on default deny, so call them before requesting tunnels to
+/* The next four may turn on default deny, so call them before requesting tunnels to
  * the hosts concerned. */
 void precaution_await_records(struct ruleset *rs);
+void precaution_before_tunnel(struct ruleset *rs);
 /* A stream has brought this message, which may be a list of members. */
 void precaution_scan_member_list(
     struct ruleset *rs, uint8_t type, const uint8_t *body, size_t len);

@@ -1,7 +1,8 @@
 /*
  * Whole daemons in the simulator: a host that lacks the mesh's access rules filters before
  * its kernel gets a peer, and a claim without a signature does not keep it default deny.
- * Host 0 is the administrator's.
+ * A host that boots also filters until it has the current records. Host 0 is the
+ * administrator's.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,6 +16,8 @@
 #include "regress/sim/peek.h"
 
 enum { ADMIN, APP, DB, MEMBERS, WEB = MEMBERS, HOSTS };
+
+#define FORGET_AFTER 1800 /* seconds */
 
 static const char *const names[] = {"admin", "app", "db", "web-1"};
 static struct cluster *c;
@@ -37,6 +40,7 @@ begin(bool behind_nat)
 	    .admission = true,
 	    .has_unadmitted = true,
 	    .hold_down = 10,
+	    .forget_after = FORGET_AFTER,
 	    .change = on_change};
 	unsigned i;
 
@@ -158,6 +162,65 @@ saved_endpoints_in_a_mesh_without_rules(void **state)
 	assert_false(host_filters(c, DB));
 }
 
+static bool
+app_has_changed_a_peer(struct cluster *in, void *arg)
+{
+	(void)in;
+	(void)arg;
+	return unfiltered[APP] + filtered[APP] > 0;
+}
+
+/* APP boots while it reaches nobody. Without tunnels it must not filter, since that would
+ * lock out a gateway's devices. Its wait for records must still cover the first tunnel. */
+static void
+boots_alone_and_waits_for_records(void)
+{
+	set_partition(c, APP, APP + 1, 1);
+	start_member(c, APP);
+	run_for(c, 60 * SEC);
+	assert_false(host_has(c, APP, ADMIN) || host_has(c, APP, DB));
+	assert_false(host_filters(c, APP));
+	count_from_here(APP);
+	set_partition(c, APP, APP + 1, 0);
+	assert_true(run_until(c, US_PER_MS, 600 * SEC, app_has_changed_a_peer,
+			NULL) != -1);
+	assert_int_equal(unfiltered[APP], 0);
+	run_for(c, 60 * SEC);
+	assert_true(host_reaches(c, APP, ADMIN));
+	assert_false(host_filters(c, APP));
+}
+
+static void
+a_boot_after_a_long_absence(void **state)
+{
+	(void)state;
+	begin(false);
+	host_power_off(c, APP);
+	run_for(c, (FORGET_AFTER + 60) * SEC);
+	boots_alone_and_waits_for_records();
+}
+
+static void
+a_boot_at_a_new_address(void **state)
+{
+	(void)state;
+	begin(false);
+	host_power_off(c, APP);
+	host_move(c, APP);
+	boots_alone_and_waits_for_records();
+}
+
+static void
+a_boot_after_all_members_have_failed(void **state)
+{
+	(void)state;
+	begin(false);
+	set_partition(c, APP, APP + 1, 1);
+	run_for(c, 300 * SEC);
+	host_power_off(c, APP);
+	boots_alone_and_waits_for_records();
+}
+
 /* A host with a ticket learns of the key's replacement before it meets a member. */
 static void
 rules_of_a_retired_key(void **state)
@@ -256,7 +319,8 @@ main(void)
 	    T(a_host_that_was_off), T(a_host_that_was_cut_off),
 	    T(a_host_whose_members_are_behind_nat),
 	    T(saved_endpoints_in_a_mesh_without_rules),
-	    T(rules_of_a_retired_key),
+	    T(a_boot_after_a_long_absence), T(a_boot_at_a_new_address),
+	    T(a_boot_after_all_members_have_failed), T(rules_of_a_retired_key),
 	    T(rules_of_a_key_that_the_host_never_knew),
 	    T(a_mesh_without_rules_never_filters), T(a_false_claim_ends),
 	    T(a_liar_that_returns_counts_once)};
