@@ -150,7 +150,7 @@ pass from laptop to @outside udp 53,7001
 pass from laptop to @outside tcp 7001
 END
 	# In rules that 1.0 signs, `internet` covers only IPv4.
-	[ "$1" != old ] || cat >>"$DIR/mesh.rules" <<END
+	! runs_1_0 "$1" || cat >>"$DIR/mesh.rules" <<END
 network site6 $SITE6/128
 pass from laptop to @site6 udp 7001
 pass from laptop to @site6 tcp 7001
