@@ -1,44 +1,45 @@
 #!/bin/sh
-# Another libc: every source of the two programs is read with the headers of
-# musl, where a function or constant that only glibc has is an error. Debian
-# has no libraries built for musl, so that nothing can be linked; their headers
-# are the same.
+# The programs are built with musl, where a function or constant that only glibc has is an
+# error. Scenarios then show whether the sandboxes allow the system calls that musl makes.
+# Debian has no libraries built for musl, so its own are linked, with glibc_names.c.
 . "$(dirname "$0")/../check/lib.sh"
+. regress/e2e/needs
 need musl-gcc
+need_userspace
 multi=$(dpkg-architecture -qDEB_HOST_MULTIARCH)
-mkdir "$OUT/include"
-for h in bsd event2 libmnl linux sodium asm-generic sodium.h seccomp.h \
-    seccomp-syscalls.h jansson.h jansson_config.h asm; do
-	for d in "/usr/include/$multi" /usr/include; do
-		if [ -e "$d/$h" ]; then
-			ln -s "$d/$h" "$OUT/include/$h"
-			break
-		fi
+lib=/usr/lib/$multi
+case $O in /*) musl=$O/musl ;; *) musl=$PWD/$O/musl ;; esac
+
+# Only the headers of the kernel and of the libraries are visible, not those of glibc.
+rm -rf "$musl/include"
+mkdir -p "$musl/include/event2"
+for d in /usr/include "/usr/include/$multi"; do
+	for h in bsd libmnl linux sodium asm-generic sodium.h seccomp.h \
+	    seccomp-syscalls.h jansson.h jansson_config.h asm; do
+		[ ! -e "$d/$h" ] || ln -sfn "$d/$h" "$musl/include/$h"
 	done
-done
-# event2 is in two places.
-rm -f "$OUT/include/event2"
-mkdir "$OUT/include/event2"
-for d in "/usr/include/$multi" /usr/include; do
-	[ ! -d "$d/event2" ] || ln -sf "$d"/event2/* "$OUT/include/event2"
+	# event2 is in both places.
+	[ ! -d "$d/event2" ] || ln -sf "$d"/event2/* "$musl/include/event2"
 done
 
-cat >"$OUT/read" <<'END'
-include=$1
-shift
-exec musl-gcc -std=c11 -iquote . -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
-    -DLIBBSD_OVERLAY \
-    -DWESHER_VERSION='""' -DWESHER_LIBEXECDIR='""' -Wall -Wextra -Werror \
-    -isystem "$include/bsd" -isystem "$include" -fsyntax-only "$@"
-END
-# shellcheck disable=SC2016
-for room in common priv wesher; do
-	check "$room: nothing that only glibc has" sh -c \
-	    'find "$1" -name "*.c" | xargs -n 16 -P "$(nproc)" sh "$2/read" "$2/include"' \
-	    sh "$room" "$OUT"
+# Debian has libmnl only as a shared library, which finds glibc's names in the program.
+build() {
+	common="$musl/glibc_names.o $lib/libbsd.a $lib/libmd.a $lib/libsodium.a"
+	musl-gcc -D_GNU_SOURCE -fPIE -c -o "$musl/glibc_names.o" regress/cross/glibc_names.c &&
+	    env -u MAKEFLAGS -u MFLAGS -u CPPFLAGS -u LDFLAGS -u SANDBOX \
+		"$MAKE" -s -j"$(nproc)" CI=true O="$musl" CC=musl-gcc CFLAGS=-O0 \
+		PC_CFLAGS="-DLIBBSD_OVERLAY -isystem $musl/include/bsd -isystem $musl/include" \
+		LD_PRIV="$common $lib/libmnl.so -Wl,--allow-shlib-undefined,-E,-rpath,$lib" \
+		LD_WESHER="$common $lib/libseccomp.a $lib/libevent_core.a $lib/libjansson.a" all
+}
+check "the programs build without a warning" build
+[ "$FAILED" -eq 0 ] || done_testing
+check "wesher uses musl" sh -c 'readelf -l "$1" | grep ld-musl' sh "$musl/wesher"
+
+scenarios=priv/child-processes
+[ "${LENGTH:-}" != long ] ||
+    scenarios="$scenarios dns/phone names/hosts-file rules/signed"
+for scenario in $scenarios; do
+	check "$scenario" env WESHER_TEST_USERSPACE=1 WESHER="$musl/wesher" "regress/e2e/$scenario"
 done
-echo '#include <malloc.h>
-int f(void);
-int f(void) { return malloc_trim(0); }' >"$OUT/glibc.c"
-check "which would be noticed" not sh "$OUT/read" "$OUT/include" "$OUT/glibc.c"
 done_testing

@@ -46,6 +46,8 @@ make_filter(uint32_t arch, const void *unused)
 	/* TCP's fast open could connect a socket whose connection has ended. */
 	FILTER_IF(f, "sendto", ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));
 	FILTER_IF(f, "sendmmsg", ALLOW, FILTER_MASKED(3, MSG_FASTOPEN, 0));
+	/* musl implements sendmmsg(3) with this call. */
+	FILTER_IF(f, "sendmsg", ALLOW, FILTER_MASKED(2, MSG_FASTOPEN, 0));
 	/* SO_BINDTODEVICE, which keeps the UDP socket on loopback, is not here. */
 	FILTER_IF(f, "setsockopt", ALLOW, FILTER_EQ(1, SOL_SOCKET),
 	    FILTER_EQ(2, SO_KEEPALIVE));

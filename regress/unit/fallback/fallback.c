@@ -337,6 +337,8 @@ try_confined(unsigned which)
 	if (pid == 0) {
 		if (fallback_confine() == -1)
 			_exit(1);
+		/* musl's sendmmsg(3) calls sendmsg(2). */
+		(void)sendmsg(fd, &(struct msghdr){0}, MSG_NOSIGNAL);
 		if (which == 0)
 			(void)setsockopt(
 			    fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
@@ -346,6 +348,8 @@ try_confined(unsigned which)
 		else if (which == 2)
 			(void)sendto(fd, "", 0, MSG_FASTOPEN, NULL, 0);
 		else if (which == 3)
+			(void)sendmsg(fd, &(struct msghdr){0}, MSG_FASTOPEN);
+		else if (which == 4)
 			(void)socket(AF_INET, SOCK_DGRAM, 0);
 		else
 			(void)open("/dev/null", O_RDONLY);
@@ -363,7 +367,7 @@ test_sandbox(void **state)
 
 	(void)state;
 	assert_int_equal(try_confined(0), 0);
-	for (i = 1; i <= 4; i++)
+	for (i = 1; i <= 5; i++)
 		assert_int_equal(WTERMSIG(try_confined(i)), SIGSYS);
 }
 #endif
