@@ -385,6 +385,11 @@ hosts_process_in() { # ID
 	    cat "/proc/$hi/task/$hi/children" 2>/dev/null | awk '{ print $2 }'
 }
 
+# A child of the gossip process, by its title.
+pid_of_helper() { # NAME TITLE
+	on "$1" pgrep -f "^wesher: $2 *\$"
+}
+
 has_child() {
 	[ -n "$(child_in "$1")" ]
 }

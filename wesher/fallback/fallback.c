@@ -13,7 +13,8 @@
 static uint16_t udp_port; /* 0 if there is no fallback process */
 static fallback_fn *report_to;
 static void on_report(void);
-static struct subprocess fallback = {.sock = -1, .receive = on_report};
+static struct subprocess fallback = {
+    .name = "TCP fallback", .sock = -1, .receive = on_report};
 
 /*
  * This does not wait for the fallback process. If that process cannot enter its
@@ -46,7 +47,8 @@ on_report(void)
 	if (n == -1 && errno == EAGAIN)
 		return;
 	if (n != sizeof(conn) || conn == 0) {
-		fallback_stop();
+		subprocess_lost(&fallback);
+		udp_port = 0;
 		conn = 0;
 	}
 	report_to(conn);

@@ -71,6 +71,9 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_DNS_STOPPED] = {.name = "dns_stopped", .remedy =
 	"Restart wesher, and look for a killed process in the kernel's log.",
 	.warns = true},
+    [PROBLEM_PROCESS_STOPPED] = {.name = "process_stopped", .remedy =
+	"Restart wesher, and look for a killed process in the kernel's log.",
+	.warns = true},
     [PROBLEM_CLOCK_SKEW] = {.name = "clock_skew", .remedy =
 	"Set the clocks of both hosts, for example with `timedatectl set-ntp true`.",
 	.is_permanent = true},

@@ -1,9 +1,10 @@
-/* The part of the review that concerns this host's filter, sandbox and /etc/hosts. */
+/* The part of the review that concerns this host's filter, processes and /etc/hosts. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "wesher/mesh/mesh_int.h"
+#include "wesher/relay/relay.h"
 
 /* A host that has just started needs a moment to fetch the access rules. */
 #define RULES_GRACE_PERIOD (5 * US_PER_S)
@@ -110,6 +111,11 @@ review_sandboxes(struct mesh *m)
 void
 review_host(struct mesh *m)
 {
+	const char *lost = subprocess_lost_names();
+
+	if (lost != NULL)
+		problem_report(&m->problems, PROBLEM_PROCESS_STOPPED,
+		    m->self.name, "a child process has ended: %s", lost);
 	review_filter(m);
 	if (m->self.swim != NULL && ruleset_signer_is_retired(&m->ruleset))
 		problem_note(&m->problems, NOTE_SIGNER_RETIRED, m->self.name,

@@ -53,8 +53,7 @@ relay_server_report(struct nat *nat, const struct relay_counters *c)
 		r->refused = c->refused;
 		return;
 	}
-	log_warnx("the relay process has ended: this host relays nothing until "
-		  "it is restarted");
+	/* The relay process has ended. */
 	r->n = 0;
 	if (nat->self->swim != NULL)
 		self_announce(nat->self);

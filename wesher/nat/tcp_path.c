@@ -285,11 +285,8 @@ tcp_path_ended(struct nat *nat, uint32_t conn)
 		else
 			c->state = CONN_LOST;
 	}
-	if (conn != 0)
-		return;
-	log_warnx("the TCP fallback process has ended: no tunnel of this host "
-		  "can use TCP until it is restarted");
-	if (nat->relaying.n > 0 && nat->self->swim != NULL)
+	/* Without the TCP fallback process, a relay no longer offers TCP. */
+	if (conn == 0 && nat->relaying.n > 0 && nat->self->swim != NULL)
 		self_announce(nat->self);
 }
 

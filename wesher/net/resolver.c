@@ -12,7 +12,8 @@ static struct event_base *event_base;
 static resolver_fn *answer_to;
 static struct resolver_question defaults;
 static void on_answer(void);
-static struct subprocess resolver = {.sock = -1, .receive = on_answer};
+static struct subprocess resolver = {
+    .name = "resolver", .sock = -1, .receive = on_answer};
 
 static void
 on_answer(void)
@@ -23,11 +24,8 @@ on_answer(void)
 	if (n == sizeof(a) && a.n <= RESOLVER_ADDRS_MAX) {
 		a.why[sizeof(a.why) - 1] = '\0';
 		answer_to(a.target, a.addrs, a.n, a.n == 0 ? a.why : NULL);
-	} else if (n == 0) {
-		log_warnx("the resolver process has ended: names of --join are "
-			  "tried again after a restart");
-		resolver_stop();
-	}
+	} else if (n == 0)
+		subprocess_lost(&resolver);
 }
 
 /* Literal addresses and errors are reported from the event loop too. */

@@ -7,7 +7,8 @@
 
 static relay_fn *report_to;
 static void on_report(void);
-static struct subprocess relay = {.sock = -1, .receive = on_report};
+static struct subprocess relay = {
+    .name = "relay", .sock = -1, .receive = on_report};
 
 static void
 on_report(void)
@@ -23,7 +24,7 @@ on_report(void)
 		report_to(&c);
 		return;
 	}
-	relay_stop();
+	subprocess_lost(&relay);
 	report_to(NULL);
 }
 

@@ -141,6 +141,7 @@ void batch_send(int fd, const struct gso_buffer *out, unsigned n);
 /* The socket to a child of the gossip process. The resolver and the TCP fallback
  * use it too. */
 struct subprocess {
+	const char *name; /* for messages */
 	int sock; /* -1 if there is no such process */
 	void (*receive)(void); /* called when sock is readable */
 	struct event *readable;
@@ -159,5 +160,10 @@ pid_t subprocess_fork_with(
 int subprocess_watch(struct subprocess *c, struct event_base *base, int sock);
 /* Close the socket, which makes the child exit. */
 void subprocess_close(struct subprocess *c);
+/* The child has exited or misbehaved: close the socket, and remember its name. The
+ * gossip process cannot start a child again, since it has keys and a sandbox by then. */
+void subprocess_lost(struct subprocess *c);
+/* The names of the lost children, separated by commas, or NULL if there are none. */
+const char *subprocess_lost_names(void);
 
 #endif

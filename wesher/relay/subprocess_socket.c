@@ -9,6 +9,8 @@
 #include "wesher/lib/lib.h"
 #include "wesher/relay/relay.h"
 
+static struct name_list lost;
+
 pid_t
 subprocess_fork(const char *title, int extra, int *sock)
 {
@@ -63,4 +65,18 @@ subprocess_close(struct subprocess *c)
 		close(c->sock);
 	c->readable = NULL;
 	c->sock = -1;
+}
+
+void
+subprocess_lost(struct subprocess *c)
+{
+	log_debug("the %s process has ended", c->name);
+	name_list_add(&lost, c->name);
+	subprocess_close(c);
+}
+
+const char *
+subprocess_lost_names(void)
+{
+	return lost.n > 0 ? lost.text : NULL;
 }

@@ -351,7 +351,6 @@ test_fallback_ends(void **state)
 	(void)connect_as(3);
 	fallback.port = 0;
 	mesh_fallback_closed(w.mesh, w.now, 0);
-	assert_non_null(strstr(w.line, "the TCP fallback process has ended"));
 	assert_false(offers());
 	assert_string_equal(endpoint_at_node2(), "none");
 	mesh_tick(w.mesh, w.now);
