@@ -18,8 +18,7 @@ print_public(const struct admin_key *k)
 {
 	char text[BASE64_SIZE(ADMIN_KEY_LEN)];
 
-	printf("%s\n", sodium_bin2base64(
-			   text, sizeof(text), k->pub, sizeof(k->pub), BASE64));
+	printf("%s\n", pubkey_str(k->pub, text));
 	return fflush(stdout) == EOF;
 }
 

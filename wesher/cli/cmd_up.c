@@ -146,8 +146,7 @@ prepare_admin_key(struct change *ch, const struct options *o)
 	    !admins_have(&ch->conf.admins, k->pub))
 		return refuse("--admin-key lacks the key of --admin-file; add "
 			      "it, or give --admin-key=");
-	sodium_bin2base64(
-	    n->admins, sizeof(n->admins), k->pub, sizeof(k->pub), BASE64);
+	pubkey_str(k->pub, n->admins);
 	return 0;
 }
 

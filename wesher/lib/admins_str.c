@@ -2,14 +2,19 @@
 #include "wesher/lib/lib.h"
 
 const char *
+pubkey_str(const uint8_t key[WG_KEY_LEN], char text[PUBKEY_TEXT])
+{
+	return sodium_bin2base64(text, PUBKEY_TEXT, key, WG_KEY_LEN, BASE64);
+}
+
+const char *
 admins_str(const struct admins *a, char text[ADMINS_TEXT])
 {
 	uint32_t i;
 
 	text[0] = '\0';
 	for (i = 0; i < a->n; i++) {
-		sodium_bin2base64(
-		    text + i * 45, 45, a->key[i], ADMIN_KEY_LEN, BASE64);
+		pubkey_str(a->key[i], text + i * 45);
 		if (i + 1 < a->n)
 			text[i * 45 + 44] = ',';
 	}

@@ -99,8 +99,7 @@ pubkey_or_null(const struct peer_view *v)
 
 	if (!v->decoded || !v->meta.has_pubkey)
 		return json_null();
-	return json_string(sodium_bin2base64(
-	    key, sizeof(key), v->meta.pubkey, WG_KEY_LEN, BASE64));
+	return json_string(pubkey_str(v->meta.pubkey, key));
 }
 
 static json_t *
@@ -446,7 +445,7 @@ write_host(FILE *out, struct mesh *m)
 	bool ok;
 
 	mesh_view(m, &v);
-	sodium_bin2base64(key, sizeof(key), v.pubkey, sizeof(v.pubkey), BASE64);
+	pubkey_str(v.pubkey, key);
 	/* clang-format off */
 	doc = json_pack("{so so so ss so ss ss sI si si si sI sI so "
 	    "so so so so so so so so so so ss ss ss so so so}",

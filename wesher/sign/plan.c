@@ -96,9 +96,7 @@ refuse_unverified(const struct record *r)
 	log_errorx(
 	    "cannot check the last record for %s: %s has signed it; if that is "
 	    "an administrator of this mesh, give it with --admin-key",
-	    escape_name(r->name, name),
-	    sodium_bin2base64(
-		key, sizeof(key), r->sig.signer, ADMIN_KEY_LEN, BASE64));
+	    escape_name(r->name, name), pubkey_str(r->sig.signer, key));
 	return -1;
 }
 

@@ -17,10 +17,9 @@ show_subject(const struct record *r, FILE *out)
 
 	(void)log_vis(name, sizeof(name), r->name, strlen(r->name));
 	(void)ticket_id_str(ticket_id(r->subject.signing), id);
-	sodium_bin2base64(key, sizeof(key),
-	    r->sig.kind == RECORD_SUCCESSION ? r->subject.signing
-					     : r->subject.wireguard,
-	    WG_KEY_LEN, BASE64);
+	pubkey_str(r->sig.kind == RECORD_SUCCESSION ? r->subject.signing
+						    : r->subject.wireguard,
+	    key);
 	switch (r->sig.kind) {
 	case RECORD_ADMISSION:
 	case RECORD_V1_ADMISSION:

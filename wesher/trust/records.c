@@ -119,8 +119,7 @@ retire_admin_key(struct trust *trust, const struct record *r)
 
 	(void)admins_replace(&trust->admins, r->sig.signer, r->subject.signing);
 	move_records(trust, &trust->mesh->records, NULL, false);
-	sodium_bin2base64(
-	    key, sizeof(key), r->subject.signing, ADMIN_KEY_LEN, BASE64);
+	pubkey_str(r->subject.signing, key);
 	key[8] = '\0'; /* as `wesher members` abbreviates it */
 	log_warnx("the administrator's key was replaced by one that begins "
 		  "with %s: see `wesher members`"
