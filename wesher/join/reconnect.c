@@ -280,19 +280,16 @@ static bool
 drop_saved(struct join *join, const char *name)
 {
 	struct state *state = join->state;
-	struct state_node *nodes = state->nodes;
+	struct state_node *n = state_find_node(state, name);
 	size_t i;
 
-	for (i = 0; i < state->nnodes; i++)
-		if (strcmp(nodes[i].name, name) == 0)
-			break;
-	if (i == state->nnodes)
+	if (n == NULL)
 		return false;
-	drop_seeds(join, &nodes[i]);
-	free(nodes[i].name);
-	free(nodes[i].meta);
-	memmove(
-	    &nodes[i], &nodes[i + 1], (--state->nnodes - i) * sizeof(*nodes));
+	i = (size_t)(n - state->nodes);
+	drop_seeds(join, n);
+	free(n->name);
+	free(n->meta);
+	memmove(n, n + 1, (--state->nnodes - i) * sizeof(*n));
 	join->reconnect.nback -= i < join->reconnect.nback;
 	return true;
 }
@@ -309,13 +306,12 @@ reconnect_forget(struct join *join, const char *name)
 static void
 member_left(struct join *join, const char *name)
 {
-	size_t i;
+	struct state_node *n = state_find_node(join->state, name);
 
-	for (i = 0; i < join->state->nnodes; i++)
-		if (strcmp(join->state->nodes[i].name, name) == 0) {
-			join->state->nodes[i].answered = false;
-			join->state->nodes[i].since = 0;
-		}
+	if (n != NULL) {
+		n->answered = false;
+		n->since = 0;
+	}
 }
 
 /*

@@ -25,6 +25,17 @@
 /* A real state file has up to 14 values for each member, and one for each record. */
 #define JSON_VALUES_MAX (16 * MAX_PEERS + 2 * RECORDS_TOTAL_MAX)
 
+struct state_node *
+state_find_node(const struct state *s, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < s->nnodes; i++)
+		if (strcmp(s->nodes[i].name, name) == 0)
+			return &s->nodes[i];
+	return NULL;
+}
+
 void
 state_free_nodes(struct state *s)
 {

@@ -368,6 +368,8 @@ struct state {
 
 /* Free what s owns and wipe the keys. */
 void state_clear(struct state *s);
+/* Returns the saved member of that name, or NULL. */
+struct state_node *state_find_node(const struct state *s, const char *name);
 void state_free_nodes(struct state *s);
 
 /* state_file.c */

@@ -166,14 +166,13 @@ admission_relies_on_ticket(const struct trust *trust,
 /* A host that has the current cluster key may already be a member. Its name is checked
  * for letter-case conflicts later, by names.c, when it joins. */
 enum admission_status
-admission_status_of_newcomer(
-    const struct trust *trust, struct record *claim, bool was_member)
+admission_status_of_newcomer(const struct trust *trust, struct record *claim)
 {
 	const enum admission_status s = admission_status_of(trust, claim);
 
 	if (!admission_relies_on_ticket(trust, claim, s))
 		return s;
-	if (ticket_name_is_in_use(trust, claim, was_member, NULL) ||
+	if (ticket_name_is_in_use(trust, claim, NULL) ||
 	    (!message_used_current_key(trust) &&
 		names_refuse_ticket(trust, claim)))
 		return HOST_NAME_IN_USE;
@@ -262,17 +261,6 @@ describe_host(
 	claim_of_decoded(name, strlen(name), &x, &h->claim);
 }
 
-static bool
-is_saved_member(const struct state *state, const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < state->nnodes; i++)
-		if (strcmp(state->nodes[i].name, name) == 0)
-			return true;
-	return false;
-}
-
 static void
 visit_absent_host(const struct trust *trust, const struct state_node *n,
     void (*visit)(void *arg, const struct known_host *h), void *arg)
@@ -314,7 +302,7 @@ admission_each_host(const struct trust *trust,
 		failed_save(
 		    f, trust->self->now, self_wall(trust->self), failed);
 	for (i = 0; failed != NULL && i < nfailed; i++)
-		if (!is_saved_member(trust->state, failed[i].name))
+		if (state_find_node(trust->state, failed[i].name) == NULL)
 			visit_absent_host(trust, &failed[i], visit, arg);
 	free(failed);
 }

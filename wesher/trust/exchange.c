@@ -281,7 +281,6 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 {
 	struct membership *mesh = trust->mesh;
 	const bool by_current_key = message_used_current_key(trust);
-	bool was_member;
 
 	*p = (struct partner){.claim = m->sender, .status = HOST_OF_OTHER_MESH};
 	if (m->has_mesh && mesh->has_id &&
@@ -293,10 +292,9 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 		;
 	(void)learn_records(trust, &m->records, learn_other_record);
 	records_apply_changes(trust, now);
-	was_member = sender_was_member(trust, m);
-	p->status = admission_status_of_newcomer(trust, &p->claim, was_member);
+	p->status = admission_status_of_newcomer(trust, &p->claim);
 	/* A former member may return with an expired ticket. */
-	if (!was_member && has_expired_ticket(trust, p))
+	if (!sender_was_member(trust, m) && has_expired_ticket(trust, p))
 		p->status = HOST_TICKET_EXPIRED;
 	p->may_read = p->status == HOST_ADMITTED ||
 		      (by_current_key && p->status != HOST_EXPELLED &&
