@@ -59,7 +59,8 @@ struct name_conflict {
 	uint32_t id; /* the member's id; 0: this host */
 	struct ipport at; /* the other host; ip.len 0: a free entry */
 	int64_t first_at, last_at; /* the first and the last claim */
-	bool confirmed; /* false: the member itself may have restarted there */
+	uint8_t key[WG_KEY_LEN]; /* of a rival with a ticket; else zeros */
+	bool confirmed; /* false: the claim may be a restart, or stale */
 };
 
 struct name_conflicts {
@@ -72,10 +73,13 @@ struct name_conflicts {
  * host if mb is NULL. joining is true if that kept this host from joining. */
 void name_conflict_record(struct join *join, const struct member *mb,
     const struct ipport *other, bool joining);
-/* Record a claim that has the member's WireGuard key. It counts only if it
- * is repeated for the same address, because the member may have restarted there. */
-void name_conflict_suspect(
-    struct join *join, const struct member *mb, const struct ipport *other);
+/*
+ * Record a claim that counts only if it is repeated for the same address. With a NULL key it has
+ * the member's WireGuard key, so the member may have restarted there. Otherwise it is a ticket
+ * host's, which may have been destroyed.
+ */
+void name_conflict_suspect(struct join *join, const struct member *mb,
+    const struct ipport *other, const uint8_t *key);
 /* Returns the last confirmed claim within ten minutes, or NULL. */
 const struct name_conflict *
 name_conflict_find(const struct join *join, const struct member *mb);

@@ -3,6 +3,8 @@
  * gossip process. Any holder of the key can make such claims, so only the last
  * few are kept, for ten minutes, and nothing depends on them.
  */
+#include <string.h>
+
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/join/join_int.h"
@@ -11,6 +13,8 @@
 #define CONFLICT_LIFETIME (600 * US_PER_S)
 /* A member that has restarted is back within this time. */
 #define RESTART_GRACE_PERIOD (10 * US_PER_S)
+/* A member that was offline announces a destroyed host only until it suspects that host. */
+#define STALE_GRACE_PERIOD (30 * US_PER_S)
 /* A clone repeats its join within this time, which is twice the longest backoff. */
 #define CLAIM_REPEAT_TIMEOUT (120 * US_PER_S)
 #define LOG_INTERVAL	     (60 * US_PER_S)
@@ -95,13 +99,16 @@ is_expired(const struct name_conflict *c, int64_t now)
 static bool
 has_lasted(const struct name_conflict *c, const struct ipport *at, int64_t now)
 {
-	return ipport_cmp(&c->at, at) == 0 &&
-	       now - c->first_at >= RESTART_GRACE_PERIOD;
+	const int64_t grace = check_is_zero(c->key, WG_KEY_LEN)
+				  ? RESTART_GRACE_PERIOD
+				  : STALE_GRACE_PERIOD;
+
+	return ipport_cmp(&c->at, at) == 0 && now - c->first_at >= grace;
 }
 
 void
-name_conflict_suspect(
-    struct join *join, const struct member *mb, const struct ipport *other)
+name_conflict_suspect(struct join *join, const struct member *mb,
+    const struct ipport *other, const uint8_t *key)
 {
 	struct self *self = join->self;
 	struct name_conflict *c = find_conflict_slot(
@@ -116,6 +123,8 @@ name_conflict_suspect(
 		swim_count_conflict(self->swim);
 		name_conflict_record(join, mb, other, false);
 	}
+	if (key != NULL && ipport_cmp(&c->at, other) == 0)
+		memcpy(c->key, key, WG_KEY_LEN);
 }
 
 const struct name_conflict *

@@ -189,7 +189,7 @@ on_event(void *arg, const struct swim_event *ev)
 	case SWIM_EV_CONFLICT:
 	case SWIM_EV_SELF_CONFLICT:
 		if (ev->same_key)
-			name_conflict_suspect(&m->join, ev->m, ev->addr);
+			name_conflict_suspect(&m->join, ev->m, ev->addr, NULL);
 		else
 			name_conflict_record(&m->join, ev->m, ev->addr, false);
 		break;

@@ -192,6 +192,24 @@ note_silent_hosts(struct mesh *m)
 			    "it is idle or off, or cannot reach its gateway");
 }
 
+static void
+review_shared_name(struct mesh *m, const struct member *mb)
+{
+	const struct name_conflict *c = name_conflict_find(&m->join, mb);
+	char at[2][IPPORT_STRLEN], key[2][PUBKEY_TEXT];
+	struct meta meta;
+
+	if (c == NULL || check_is_zero(c->key, WG_KEY_LEN) ||
+	    mb->state != MEMBER_ALIVE)
+		return;
+	(void)meta_decode(member_meta(mb), mb->metalen, &meta);
+	problem_report(&m->problems, PROBLEM_NAME_SHARED, mb->name,
+	    "two hosts have this name, %s with key %s and %s with key %s; one "
+	    "must be stopped",
+	    ipport_str(&mb->at, at[0]), pubkey_str(meta.pubkey, key[0]),
+	    ipport_str(&c->at, at[1]), pubkey_str(c->key, key[1]));
+}
+
 void
 review_members(struct mesh *m)
 {
@@ -202,6 +220,7 @@ review_members(struct mesh *m)
 
 	for (i = 0; i < t->n; i++) {
 		review_member(m, t->list[i], &g);
+		review_shared_name(m, t->list[i]);
 		alive += t->list[i]->state == MEMBER_ALIVE;
 	}
 	note_group(m, NOTE_KEY_MISSING, "the new cluster key is missing at",
@@ -215,7 +234,6 @@ review_members(struct mesh *m)
 	if (alive > 1 && health > 0)
 		problem_note(&m->problems, NOTE_MISSED_ANSWERS, m->self.name,
 		    "this host misses answers (health %u)", health);
-	refusals_report_problems(&m->trust, &m->problems);
 	review_name_case(m);
 	note_unused_routes(m);
 	note_silent_hosts(m);

@@ -506,7 +506,7 @@ stop_one_of_two_holders(bool behind_nat, unsigned stopped, unsigned other)
 	host_power_off(c, stopped);
 	run_for(c, 240 * SEC);
 	assert_true(all_have(other, stopped));
-	run_for(c, 180 * SEC);
+	run_for(c, 480 * SEC);
 	for (i = 0; i < MEMBERS; i++)
 		assert_string_equal(problem_of(i, PROBLEM_NAME_SHARED), "");
 	cluster_free(c);
