@@ -208,19 +208,16 @@ exchange_begin(struct trust *trust, size_t *len)
 }
 
 static enum learn_result
-learn_succession(struct trust *trust, const struct record *r)
+learn_any(struct trust *trust, const struct record *r)
 {
-	if (r->sig.kind != RECORD_SUCCESSION)
-		return LEARNED_KNOWN;
 	return records_learn(trust, r, message_used_current_key(trust));
 }
 
 static enum learn_result
-learn_other_record(struct trust *trust, const struct record *r)
+learn_succession(struct trust *trust, const struct record *r)
 {
-	if (r->sig.kind == RECORD_SUCCESSION)
-		return LEARNED_KNOWN;
-	return records_learn(trust, r, message_used_current_key(trust));
+	return r->sig.kind == RECORD_SUCCESSION ? learn_any(trust, r)
+						: LEARNED_KNOWN;
 }
 
 /* Returns whether a record was new. It stops at the first forged record, because
@@ -290,7 +287,7 @@ process_message(struct trust *trust, int64_t now, const struct sync_message *m,
 	 * earlier one. */
 	while (learn_records(trust, &m->records, learn_succession))
 		;
-	(void)learn_records(trust, &m->records, learn_other_record);
+	(void)learn_records(trust, &m->records, learn_any);
 	records_apply_changes(trust, now);
 	p->status = admission_status_of_newcomer(trust, &p->claim);
 	/* A former member may return with an expired ticket. */

@@ -46,7 +46,7 @@ records_init(struct trust *trust)
 	use_enrolment_key(trust);
 	if (trust->admins.n == 0)
 		return;
-	successions_init(trust);
+	successions_follow(trust, &trust->admins);
 	move_records(trust, &m->records, &m->foreign_records, false);
 	move_records(trust, &m->foreign_records, &m->records, true);
 }
@@ -64,13 +64,14 @@ void
 records_send_to_priv(struct trust *trust)
 {
 	const struct record_set *s = &trust->mesh->records;
+	struct admins given = trust->conf->admins;
 	bool first = true; /* always send one record, for its mesh id */
 	size_t i;
 
 	if (trust->admins.n == 0)
 		return;
 	trust->records.priv_is_ready = true;
-	successions_send_to_priv(trust);
+	successions_follow(trust, &given);
 	for (i = 0; i < s->n; i++)
 		if (s->v[i]->sig.kind != RECORD_SUCCESSION &&
 		    (first || priv_needs_record(trust, s->v[i]))) {
@@ -118,6 +119,8 @@ retire_admin_key(struct trust *trust, const struct record *r)
 	char key[BASE64_SIZE(ADMIN_KEY_LEN)];
 
 	(void)admins_replace(&trust->admins, r->sig.signer, r->subject.signing);
+	/* With several administrators, the new key's own succession may be known already. */
+	successions_follow(trust, &trust->admins);
 	move_records(trust, &trust->mesh->records, NULL, false);
 	pubkey_str(r->subject.signing, key);
 	key[8] = '\0'; /* as `wesher members` abbreviates it */
@@ -210,9 +213,8 @@ store_record(struct trust *trust, const struct record *r)
 	return true;
 }
 
-static enum learn_result
-verify_and_store(
-    struct trust *trust, const struct record *r, bool may_set_mesh_id)
+enum learn_result
+records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
 {
 	const struct membership *m = trust->mesh;
 
@@ -235,21 +237,6 @@ verify_and_store(
 	trust->records.nnew++;
 	trust->records.last_new = *r;
 	return LEARNED_NEW;
-}
-
-enum learn_result
-records_learn(struct trust *trust, const struct record *r, bool may_set_mesh_id)
-{
-	const enum learn_result result = verify_and_store(
-	    trust, r, may_set_mesh_id);
-	enum learn_result step = result;
-	struct record next = *r;
-
-	/* With several administrators, this host may know already who has replaced the new key. */
-	while (step == LEARNED_NEW && next.sig.kind == RECORD_SUCCESSION &&
-	       successions_take_earlier(trust, next.subject.signing, &next))
-		step = verify_and_store(trust, &next, false);
-	return result;
 }
 
 void

@@ -23,12 +23,13 @@ find_succession(const struct trust *trust, const uint8_t key[ADMIN_KEY_LEN])
 }
 
 static bool
-leads_to_admin(const struct trust *trust, const struct record *r)
+leads_to(const struct trust *trust, const struct record *r,
+    const struct admins *keys)
 {
 	unsigned steps;
 
 	for (steps = 0; r != NULL && steps < SUCCESSIONS_MAX; steps++) {
-		if (admins_have(&trust->admins, r->subject.signing))
+		if (admins_have(keys, r->subject.signing))
 			return true;
 		r = find_succession(trust, r->subject.signing);
 	}
@@ -43,7 +44,7 @@ count_in(const struct trust *trust, const struct record_set *s)
 	size_t i;
 
 	for (i = 0; i < n; i++)
-		count += leads_to_admin(trust, s->v[i]);
+		count += leads_to(trust, s->v[i], &trust->admins);
 	return count;
 }
 
@@ -66,7 +67,7 @@ successions_keep_earlier(struct trust *trust, const struct record *r)
 		return LEARNED_KNOWN;
 	if (admins_have(&trust->admins, r->sig.signer) ||
 	    memcmp(r->mesh, m->id, MESH_ID_LEN) != 0 ||
-	    !leads_to_admin(trust, r))
+	    !leads_to(trust, r, &trust->admins))
 		return LEARNED_FOREIGN;
 	if (successions_count(trust) == SUCCESSIONS_MAX)
 		return LEARNED_NO_ROOM;
@@ -79,67 +80,33 @@ successions_keep_earlier(struct trust *trust, const struct record *r)
 	return LEARNED_NEW;
 }
 
-bool
-successions_take_earlier(
-    struct trust *trust, const uint8_t key[ADMIN_KEY_LEN], struct record *r)
-{
-	struct record_set *s = &trust->mesh->foreign_records;
-	const size_t n = record_set_count_successions(s);
-	size_t i;
-
-	for (i = 0; i < n; i++)
-		if (memcmp(s->v[i]->sig.signer, key, ADMIN_KEY_LEN) == 0) {
-			*r = *s->v[i];
-			record_set_remove(s, i);
-			return true;
-		}
-	return false;
-}
-
+/* A retired key never returns. */
 bool
 succession_is_acceptable(const struct trust *trust, const struct record *r)
 {
 	const struct record_set *s = &trust->mesh->records;
+	struct admins signer = {.n = 1};
 
-	return memcmp(r->sig.signer, r->subject.signing, ADMIN_KEY_LEN) != 0 &&
+	memcpy(signer.key[0], r->sig.signer, ADMIN_KEY_LEN);
+	return !leads_to(trust, r, &signer) &&
 	       record_set_succession(s, r->subject.signing) == NULL &&
 	       record_set_count_successions(s) < SUCCESSIONS_MAX;
 }
 
-/* Replace each retired key in `a` with its successor. With notify_priv, also send each
- * succession to wesher-priv. */
-static void
-follow(struct trust *trust, struct admins *a, bool notify_priv)
+void
+successions_follow(const struct trust *trust, struct admins *a)
 {
-	struct record_set *s = &trust->mesh->records;
 	const struct record *r;
-	struct record earlier;
 	unsigned steps = 0;
 	uint32_t i = 0;
 
 	while (i < a->n && steps < SUCCESSIONS_MAX) {
-		if (successions_take_earlier(trust, a->key[i], &earlier))
-			(void)record_set_put(s, &earlier);
-		if ((r = record_set_succession(s, a->key[i++])) == NULL)
+		if ((r = find_succession(trust, a->key[i++])) == NULL)
 			continue;
 		(void)admins_replace(a, r->sig.signer, r->subject.signing);
-		if (notify_priv)
+		if (trust->records.priv_is_ready)
 			(void)priv_record(r);
 		steps++;
 		i = 0;
 	}
-}
-
-void
-successions_init(struct trust *trust)
-{
-	follow(trust, &trust->admins, false);
-}
-
-void
-successions_send_to_priv(struct trust *trust)
-{
-	struct admins given = trust->conf->admins;
-
-	follow(trust, &given, true);
 }

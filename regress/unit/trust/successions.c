@@ -192,6 +192,17 @@ a_kept_succession_counts_once_its_signer_is_trusted(void **state)
 	assert_true(admins_have(&trust_of(DB)->admins, key_of(OTHER_KEY).pub));
 }
 
+/* The older members refuse it, so the mesh would split. */
+static void
+a_later_member_refuses_the_return_of_a_retired_key(void **state)
+{
+	(void)state;
+	replace_key();
+	invite_late_member();
+	assert_int_equal(
+	    learn(LATE, succession(NEXT_KEY, ADMIN_KEY)), LEARNED_NO_ROOM);
+}
+
 /* Its options have a key from before it was invited. */
 static void
 a_start_follows_the_kept_chain(void **state)
@@ -220,6 +231,7 @@ main(void)
 	    TEST(a_host_without_admission_cannot_add_to_the_chain),
 	    TEST(claims_are_bounded_and_block_no_replacement),
 	    TEST(a_kept_succession_counts_once_its_signer_is_trusted),
+	    TEST(a_later_member_refuses_the_return_of_a_retired_key),
 	    TEST(a_start_follows_the_kept_chain),
 	};
 
