@@ -387,7 +387,7 @@ plan_renewal(struct rules_renewal *n, const struct signing_plan *p,
 		  null = open("/dev/null", O_WRONLY);
 
 	sim_assert(dup2(null, STDERR_FILENO) != -1);
-	rules_renewal_plan(n, p, next->pub, "sim", NULL);
+	rules_renewal_plan(n, p, "sim", NULL);
 	sim_assert(dup2(saved, STDERR_FILENO) != -1);
 	close(saved);
 	close(null);

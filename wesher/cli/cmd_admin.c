@@ -80,8 +80,7 @@ sign_again(struct session *s, const struct admin_key *successor)
 		return 1;
 	plan_show(&s->plan, stderr);
 	if (successor != NULL) {
-		rules_renewal_plan(
-		    &rules, &s->plan, successor->pub, s->proxy.interface, NULL);
+		rules_renewal_plan(&rules, &s->plan, s->proxy.interface, NULL);
 		plan_sign(&s->plan, successor->secret);
 	}
 	ret = session_publish(s, stdout);

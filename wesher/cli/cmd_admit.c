@@ -268,7 +268,7 @@ sign_requests(struct signing *s)
 		return -1;
 	plan_show(&s->plan, stderr);
 	if (s->successor.is_unlocked)
-		rules_renewal_plan(&s->renewal, &s->plan, s->successor.pub,
+		rules_renewal_plan(&s->renewal, &s->plan,
 		    s->interface[0] != '\0' ? s->interface : NULL, &rules);
 	if (admin_key_unlock(&s->key, "passphrase-file", NULL) == -1)
 		return -1;

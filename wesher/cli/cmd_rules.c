@@ -204,10 +204,7 @@ rules_show_task(struct conf *c, const struct options *o)
 	saved_rules_read(interface, &s);
 	r = s.signed_rules.head != NULL ? &s.signed_rules : &s.local;
 	if (r->head == NULL) {
-		log_errorx("this host has no access rules%s",
-		    s.is_foreign
-			? " that an administrator of this mesh has signed"
-			: "");
+		log_errorx("this host has no access rules");
 		return 1;
 	}
 	if (r != &s.local && s.local.head != NULL)

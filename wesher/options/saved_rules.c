@@ -241,19 +241,12 @@ load_signed_rules(
 	}
 	s.is_damaged |= ledger_has_rules && s.signed_rules.head == NULL &&
 			s.required == 0;
-	if (s.is_foreign)
+	if (s.is_damaged)
 		log_warnx(PRIV_DIR "/%s" RULES_SUFFIX
-				   ": no administrator of this mesh has signed "
-				   "these rules: this host is "
-				   "default deny until a member gives it valid "
-				   "ones; if the key was "
-				   "changed, run `wesher rules apply`",
-		    c->interface);
-	else if (s.is_damaged)
-		log_warnx(PRIV_DIR
-		    "/%s" RULES_SUFFIX
-		    ": damaged, or without the mesh's rules: this host is "
-		    "default deny until a member gives it the rules",
+				   ": damaged, or without the mesh's rules by "
+				   "an administrator: "
+				   "this host is default deny until a member "
+				   "gives it the rules",
 		    c->interface);
 	/* A required version has no more authority than the key that signed it. */
 	if (s.is_foreign && s.required != 0 && !pidfile_is_held(c->interface))

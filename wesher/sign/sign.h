@@ -355,12 +355,11 @@ struct rules_renewal {
 
 /*
  * Choose the newer of the rules saved for the interface and the rules of a request;
- * either argument may be NULL. If the signing plan retires their signer, show them and
+ * either argument may be NULL. If their signer is retired, or will be by the plan, show them and
  * prepare them for signing. Rules that cannot be signed again cause a warning.
  */
 void rules_renewal_plan(struct rules_renewal *n, const struct signing_plan *p,
-    const uint8_t successor[ADMIN_KEY_LEN], const char *interface,
-    const struct rules *requested);
+    const char *interface, const struct rules *requested);
 /* Load the rules that the successor has signed, unless this host has a later version.
  * The key is replaced by then, so a failure only gets a warning. */
 void rules_renewal_load(const struct proxy *p, const struct rules *r);

@@ -183,25 +183,10 @@ compile_again(struct rules_renewal *n, const struct rules *r)
 	return n->b != NULL;
 }
 
-/* Does the chain of successions lead from the rules' signer to this replacement? An
- * earlier replacement, or an earlier run of this one, may have retired that signer. */
-static bool
-signer_is_predecessor(const struct signing_plan *p, const uint8_t *successor,
-    const struct rules *r)
-{
-	struct admins successors = {.n = 1};
-
-	memcpy(successors.key[0], r->head->signer, ADMIN_KEY_LEN);
-	if (p->ledger != NULL)
-		ledger_update_admins(p->ledger, &successors);
-	return admins_have(&successors, p->signer) ||
-	       admins_have(&successors, successor);
-}
-
 /* Returns NULL, or the reason why the rules keep the signature of a retired key. */
 static const char *
 prepare_renewal(struct rules_renewal *n, const struct signing_plan *p,
-    const uint8_t *successor, const struct rules *r)
+    const struct rules *r)
 {
 	const uint8_t *signer = r->head->signer;
 
@@ -210,8 +195,6 @@ prepare_renewal(struct rules_renewal *n, const struct signing_plan *p,
 	if (admins_have(&p->trusted, signer) &&
 	    memcmp(signer, p->signer, ADMIN_KEY_LEN) != 0)
 		return NULL; /* Their signer remains an administrator. */
-	if (!signer_is_predecessor(p, successor, r))
-		return "a different key has signed them";
 	if (rules_version_is_exhausted(r->version))
 		return "their version is above 2,147,483,647, as a thief would "
 		       "choose it";
@@ -220,8 +203,7 @@ prepare_renewal(struct rules_renewal *n, const struct signing_plan *p,
 
 void
 rules_renewal_plan(struct rules_renewal *n, const struct signing_plan *p,
-    const uint8_t successor[ADMIN_KEY_LEN], const char *interface,
-    const struct rules *requested)
+    const char *interface, const struct rules *requested)
 {
 	struct saved_rules saved = {0};
 	const struct rules *r = &saved.signed_rules;
@@ -239,7 +221,7 @@ rules_renewal_plan(struct rules_renewal *n, const struct signing_plan *p,
 	    (r->head == NULL && saved.is_damaged))
 		why = "this host does not have their last version";
 	if (why == NULL && r->head != NULL)
-		why = prepare_renewal(n, p, successor, r);
+		why = prepare_renewal(n, p, r);
 	if (why != NULL)
 		log_warnx(
 		    "not signing the access rules again: %s; " ADVICE_APPLY,

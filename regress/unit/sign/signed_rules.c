@@ -46,8 +46,7 @@ is_renewed(uint8_t signer, uint8_t mesh)
 {
 	rules_sign(document, &offered, (uint8_t[MESH_ID_LEN]){mesh},
 	    key_of(signer).secret);
-	rules_renewal_plan(
-	    &renewal, &p, key_of(NEXT_ADMIN).pub, NULL, &offered);
+	rules_renewal_plan(&renewal, &p, NULL, &offered);
 	return renewal.b != NULL;
 }
 
