@@ -316,6 +316,9 @@ records_need_v1(const struct trust *trust)
 
 	if (trust->mesh->v1_ended)
 		return false;
+	/* Its invitation would have ended them, and it may not have met a member yet. */
+	if (invite_is_pending(trust))
+		return true;
 	admission_each_host(trust, note_signature_version, &f);
 	return f.has_v1 ||
 	       (!f.has_records &&

@@ -222,6 +222,16 @@ expel_names_members_that_only_warn(void **state)
 	assert_false(host_has(c, ADMIN, APP) || host_has(c, DB, APP));
 }
 
+/* A ticket ends version 1 signatures, and would lock all members out. */
+static void
+an_invitee_makes_no_ticket_in_a_mesh_of_version_1(void **state)
+{
+	(void)state;
+	assert_true(host_invite(c, ADMIN, LATE));
+	assert_true(invite_is_pending(trust_of(LATE)));
+	assert_false(host_ticket(c, LATE, 600, &ticket));
+}
+
 static void
 thief_signs(enum record_kind kind, unsigned i, uint64_t number)
 {
@@ -289,6 +299,7 @@ main(void)
 	    TEST(a_cloned_key_is_refused),
 	    TEST(a_host_cannot_end_its_own_ticket),
 	    TEST(few_commands_wait),
+	    TEST_V1(an_invitee_makes_no_ticket_in_a_mesh_of_version_1),
 	    TEST(a_successor_expels_a_name_whose_numbers_are_used_up),
 	    TEST(a_successor_does_not_expel_its_own_host),
 	    TEST(a_thiefs_upgrade_does_not_prevent_the_replacement),
