@@ -10,6 +10,7 @@
 #include "wesher/swim/swim_int.h"
 #include "regress/fuzz/fuzz.h"
 #include "regress/lib/swim_defaults.h"
+#include "regress/lib/swim_lan.h"
 
 #define ME	     "me"
 #define CORE_PORT    7946

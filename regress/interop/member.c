@@ -35,6 +35,7 @@
 #include "wesher/proto/proto.h"
 #include "wesher/swim/swim_int.h"
 #include "regress/lib/swim_defaults.h"
+#include "regress/lib/swim_lan.h"
 
 struct options {
 	const char *name, *key, *meta, *overlay;

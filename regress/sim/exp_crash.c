@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "regress/lib/swim_lan.h"
 #include "regress/sim/model.h"
 #include "regress/sim/sim_int.h"
 

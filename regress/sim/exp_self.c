@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "regress/lib/swim_lan.h"
 #include "regress/sim/sim_int.h"
 
 static unsigned tests, failures;

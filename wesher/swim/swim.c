@@ -63,22 +63,6 @@ const struct swim_profile swim_wan = {
     .awareness_max = 8,
 };
 
-const struct swim_profile swim_lan = {
-    .probe_interval = SEC,
-    .probe_timeout = SEC / 2,
-    .nack_delay = SEC / 4,
-    .gossip_interval = SEC / 5,
-    .gossip_to_dead = 30 * SEC,
-    .pushpull_interval = 30 * SEC,
-    .stream_timeout = 10 * SEC,
-    .gossip_fanout = 3,
-    .indirect_checks = 3,
-    .retransmit_mult = 4,
-    .suspicion_mult = 4,
-    .suspicion_max_mult = 6,
-    .awareness_max = 8,
-};
-
 /* The versions that this host announces. */
 static const uint8_t own_vsn[6] = {1, 5, 2, 0, 0, 0};
 

@@ -182,7 +182,7 @@ struct swim_profile {
 	bool no_awareness, no_suspicion_scaling, no_buddy, no_unconfirmed;
 };
 
-extern const struct swim_profile swim_wan, swim_lan;
+extern const struct swim_profile swim_wan;
 
 enum swim_event_type {
 	SWIM_EV_JOIN, /* new, or back from dead or left */

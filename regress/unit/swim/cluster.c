@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "regress/lib/swim_lan.h"
 #include "regress/sim/hosts.h"
 #include "regress/sim/sim_int.h"
 

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "regress/lib/swim_lan.h"
 #include "regress/sim/sim.h"
 #include "regress/unit/rig/oom.h"
 
