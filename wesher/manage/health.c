@@ -27,7 +27,6 @@ struct query {
 	struct change *change;
 	unsigned (*read)(const struct query *q, const json_t *status);
 	const char *exit_nodes; /* a list with commas */
-	enum problem_code problem; /* for lists_problem() */
 	bool explains; /* Log why an exit node is refused. */
 	struct icmp_echo echo;
 };
@@ -144,23 +143,17 @@ health_get(struct change *ch)
 }
 
 static unsigned
-lists_problem(const struct query *q, const json_t *status)
+has_name_conflict(const struct query *q, const json_t *status)
 {
 	const json_t *problems = json_object_get(status, "problems");
 	size_t i;
 
+	(void)q;
 	for (i = 0; i < json_array_size(problems); i++)
 		if (join_problem_kind(json_array_get(problems, i)) ==
-		    &problem_kinds[q->problem])
+		    &problem_kinds[PROBLEM_NAME_CONFLICT])
 			return 1;
 	return 0;
-}
-
-static bool
-has_problem(struct change *ch, enum problem_code code)
-{
-	return ask((struct query){
-		   .change = ch, .read = lists_problem, .problem = code}) != 0;
 }
 
 /* A ticket takes the name of a destroyed host, but that host has to fail first. So with
@@ -178,7 +171,8 @@ poll_health(
 		if (!(health & HEALTH_STUCK))
 			hopeful_at = clock_now();
 		if (may_await_name && health == HEALTH_ANSWERS &&
-		    has_problem(ch, PROBLEM_NAME_CONFLICT)) {
+		    ask((struct query){
+			.change = ch, .read = has_name_conflict})) {
 			log_warnx("a different host has this name; waiting in "
 				  "case it was destroyed");
 			seconds += NAME_WAIT;
@@ -267,16 +261,6 @@ health_print_ticket_names(struct change *ch)
 	(void)ask((struct query){.change = ch, .read = print_ticket_names});
 }
 
-static const char *
-why_not_joined(struct change *ch, unsigned health)
-{
-	if (!(health & HEALTH_ANSWERS))
-		return "the daemon does not answer; see its log";
-	if (has_problem(ch, PROBLEM_GAVE_UP))
-		return "this host has given up joining";
-	return "this host has not joined yet; the daemon keeps trying";
-}
-
 enum change_result
 health_await_join(struct change *ch)
 {
@@ -287,7 +271,9 @@ health_await_join(struct change *ch)
 		return CHANGE_DONE;
 	if (!(health & HEALTH_JOINED)) {
 		log_errorx("the settings are saved, but %s",
-		    why_not_joined(ch, health));
+		    health & HEALTH_ANSWERS
+			? "this host has not joined"
+			: "the daemon does not answer; see its log");
 		health_print_problems(ch);
 		return CHANGE_UNFINISHED;
 	}

@@ -5,9 +5,7 @@
  */
 #include <sys/stat.h>
 
-#include <libgen.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -108,22 +106,15 @@ warn_if_in_overlay(struct resolution *p, enum opt_id id, const struct ipaddr *a)
 static void
 warn_if_writable(struct options *o, enum opt_id id, const char *file)
 {
-	char real[PATH_MAX], shown[80];
+	char shown[80];
 	struct stat st;
 
-	if (file == NULL || realpath(file, real) == NULL ||
-	    stat(real, &st) == -1 || !S_ISREG(st.st_mode))
+	if (file == NULL || stat(file, &st) == -1 || !S_ISREG(st.st_mode) ||
+	    !(st.st_mode & S_IWOTH))
 		return;
 	value_for_error(file, shown, sizeof(shown));
-	if (st.st_mode & S_IWOTH)
-		options_warn(o, "--%s %s: writable by everybody; try chmod o-w",
-		    opts[id].name, shown);
-	else if (stat(dirname(real), &st) == 0 && (st.st_mode & S_IWOTH) &&
-		 !(st.st_mode & S_ISVTX))
-		options_warn(o,
-		    "--%s %s: its directory is writable by everybody; move the "
-		    "file to " DEF_ADMIN_DIR,
-		    opts[id].name, shown);
+	options_warn(o, "--%s %s: writable by everybody; try chmod o-w",
+	    opts[id].name, shown);
 }
 
 static int

@@ -165,7 +165,7 @@ test_readable_by_all(void **state)
 }
 
 static unsigned
-warnings_of_rules_file(mode_t dir_mode, mode_t file_mode)
+warnings_of_rules_file(mode_t file_mode)
 {
 	char dir[] = "/tmp/wesher-test-rules.XXXXXX", path[64];
 	char a0[] = "wesher", a1[] = "--rules-file";
@@ -175,7 +175,6 @@ warnings_of_rules_file(mode_t dir_mode, mode_t file_mode)
 	snprintf(path, sizeof(path), "%s/rules", dir);
 	fclose(fopen(path, "w"));
 	assert_int_equal(chmod(path, file_mode), 0);
-	assert_int_equal(chmod(dir, dir_mode), 0);
 	assert_int_equal(
 	    options_parse(3, argv, NULL, &c, &o, err, sizeof(err)), 0);
 	unlink(path);
@@ -189,11 +188,9 @@ test_writable_by_all(void **state)
 	(void)state;
 	assert_int_equal(with_file(KEY_A, strlen(KEY_A), 0602), 0);
 	assert_int_equal(o.nwarn, 1);
-	assert_int_equal(warnings_of_rules_file(0755, 0666), 1);
+	assert_int_equal(warnings_of_rules_file(0666), 1);
 	assert_non_null(strstr(o.warn[0], "writable by everybody"));
-	assert_int_equal(warnings_of_rules_file(0777, 0644), 1);
-	assert_non_null(strstr(o.warn[0], "its directory"));
-	assert_int_equal(warnings_of_rules_file(01777, 0664), 0);
+	assert_int_equal(warnings_of_rules_file(0664), 0);
 }
 
 static void
