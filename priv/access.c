@@ -68,12 +68,17 @@ is_later(
 	const struct rules *present = &e->rules[RULES_SIGNED];
 	struct admins heir = {.n = 1};
 
-	if (rules_may_replace(r, present, by))
+	if (present->head == NULL || r->version > present->version)
 		return true;
+	if (admins_have(by, present->head->signer))
+		return r->version == present->version &&
+		       memcmp(rules_signature(r), rules_signature(present),
+			   ADMIN_SIG_LEN) > 0;
 	memcpy(heir.key[0], present->head->signer, ADMIN_KEY_LEN);
 	ledger_update_admins(&e->ledger, &heir);
-	return !admins_have(by, present->head->signer) &&
-	       admins_have(&heir, r->head->signer);
+	return r->version == present->version ||
+	       admins_have(&heir, r->head->signer) ||
+	       rules_version_is_exhausted(present->version);
 }
 
 int

@@ -53,21 +53,6 @@ rules_is_signed(const struct rules *r)
 }
 
 bool
-rules_may_replace(
-    const struct rules *r, const struct rules *present, const struct admins *by)
-{
-	if (present->head == NULL)
-		return true;
-	if (!admins_have(by, present->head->signer))
-		return r->version >= present->version ||
-		       rules_version_is_exhausted(present->version);
-	if (r->version != present->version)
-		return r->version > present->version;
-	return memcmp(rules_signature(r), rules_signature(present),
-		   ADMIN_SIG_LEN) > 0;
-}
-
-bool
 rule_matches_member(const struct rule *x, const char *name, const uint8_t *key)
 {
 	if (x->kind == RULE_KEY)

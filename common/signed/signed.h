@@ -329,9 +329,6 @@ rules_version_is_exhausted(uint32_t version)
 bool rules_parse(struct rules *r, const void *b, size_t len);
 /* Is the signature valid for the signer that the header names? */
 bool rules_is_signed(const struct rules *r);
-/* May r, which one of these keys has signed, replace the current document? */
-bool rules_may_replace(const struct rules *r, const struct rules *present,
-    const struct admins *by);
 
 /* Does record x match this member? name or key is NULL if it is unknown. */
 bool
