@@ -225,6 +225,7 @@ load_signed_rules(
 	const bool ledger_has_rules = by.ledger->head.has_rules;
 	const uint32_t invited = attainable_version(o->invited_rules);
 	struct saved_rules s;
+	uint32_t was_required;
 
 	/* The options count even if this start could not save them. */
 	by.present = c->admins;
@@ -248,19 +249,16 @@ load_signed_rules(
 				   "this host is default deny until a member "
 				   "gives it the rules",
 		    c->interface);
-	/* A required version has no more authority than the key that signed it. */
-	if (s.is_foreign && s.required != 0 && !pidfile_is_held(c->interface))
-		save_required_version(c->interface, s.required = 0);
-	if (c->invitation.is_new && invited > s.required) {
-		s.required = invited;
-		if (!pidfile_is_held(c->interface))
-			save_required_version(c->interface, s.required);
-	}
 	/* Once this host has the required version, wesher-priv refuses older versions
-	 * anyway. */
-	if (s.signed_rules.version >= s.required && s.required != 0 &&
-	    !pidfile_is_held(c->interface))
-		save_required_version(c->interface, s.required = 0);
+	 * anyway. And a version has no more authority than the key that signed it. */
+	was_required = s.required;
+	if (s.signed_rules.version >= s.required || s.is_foreign)
+		s.required = 0;
+	if (c->invitation.is_new &&
+	    invited > MAX(s.required, s.signed_rules.version))
+		s.required = invited;
+	if (s.required != was_required && !pidfile_is_held(c->interface))
+		save_required_version(c->interface, s.required);
 	if (!ledger_has_rules && !pidfile_is_held(c->interface) &&
 	    (s.signed_rules.head != NULL || s.required != 0 || s.is_damaged))
 		mark_rules_in_ledger(c->interface);
