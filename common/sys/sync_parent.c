@@ -3,22 +3,19 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/log.h"
 #include "common/sys/sys.h"
 
-int
+void
 file_sync_parent(const char *path)
 {
 	char copy[PATH_MAX];
-	int dir, r;
+	int dir;
 
 	strlcpy(copy, path, sizeof(copy));
 	dir = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	/* A directory may be writable but not readable. */
-	if (dir == -1) {
-		sync();
-		return 0;
-	}
-	r = file_sync_dir(dir);
+	if (dir == -1 || file_sync_dir(dir) != 0)
+		log_warn(
+		    "cannot sync the directory of %s, so run sync(1)", path);
 	close(dir);
-	return r;
 }

@@ -203,9 +203,9 @@ int sockets_fail(int fd);
 
 /* sync_parent.c */
 
-/* Sync the directory that contains path, so that a new name survives a crash. Returns
- * 0 or -errno. */
-int file_sync_parent(const char *path);
+/* Sync the directory that contains path, so that a new name survives a crash. A
+ * failure gets a warning. */
+void file_sync_parent(const char *path);
 
 /* uapi_socket.c */
 

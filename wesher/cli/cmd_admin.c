@@ -37,7 +37,7 @@ admin_create(struct admin_key *k, const struct options *o)
 {
 	if (strcmp(o->admin_file, DEF_ADMIN_FILE) == 0 &&
 	    mkdir(DEF_ADMIN_DIR, 0755) == 0)
-		(void)file_sync_parent(DEF_ADMIN_DIR);
+		file_sync_parent(DEF_ADMIN_DIR);
 	if (admin_key_create(
 		k, o->admin_file, "passphrase-file", o->pass_file) == -1)
 		return -1;
@@ -104,7 +104,6 @@ install_new_key_file(const char *file, const char *next)
 {
 	char old[PATH_MAX + 16];
 	unsigned n = 0;
-	int err;
 
 	snprintf(old, sizeof(old), "%s.old", file);
 	while (access(old, F_OK) == 0)
@@ -114,10 +113,7 @@ install_new_key_file(const char *file, const char *next)
 		    next, file);
 		return 1;
 	}
-	if ((err = file_sync_parent(file)) != 0)
-		log_warnx("cannot sync the directory of %s: %s; after a crash "
-			  "the new key may be in %s",
-		    file, strerror(-err), next);
+	file_sync_parent(file);
 	fprintf(stderr, "the retired key is in %s\n", old);
 	advise_backup(file);
 	return 0;

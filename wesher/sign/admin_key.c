@@ -67,8 +67,10 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 	r = fd == -1 ? -errno : file_overwrite(fd, line, (size_t)len);
 	if (fd != -1)
 		close(fd);
-	if (r == 0 && (r = file_sync_parent(file)) == 0)
+	if (r == 0) {
+		file_sync_parent(file);
 		return 0;
+	}
 	if (fd != -1)
 		(void)unlink(file);
 	log_errorx("%s: %s%s", file, strerror(-r),
@@ -163,7 +165,6 @@ admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
 {
 	char path[PATH_MAX], next[PATH_MAX + 8];
 	struct stat st;
-	int err;
 
 	if (realpath(k->file, path) == NULL || stat(path, &st) == -1) {
 		log_error("%s", k->file);
@@ -179,10 +180,7 @@ admin_key_change_passphrase(struct admin_key *k, const char *passphrase)
 		(void)unlink(next);
 		return -1;
 	}
-	if ((err = file_sync_parent(path)) != 0)
-		log_warnx("cannot sync the directory of %s: %s; a crash may "
-			  "bring back the old passphrase",
-		    path, strerror(-err));
+	file_sync_parent(path);
 	return 0;
 }
 
