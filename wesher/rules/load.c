@@ -131,15 +131,6 @@ rules_load_failed(struct ruleset *rs, const char *why)
 	answer_command(rs, false, text);
 }
 
-static bool
-is_default_deny(const struct member *mb)
-{
-	struct meta meta;
-
-	return meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
-	       (meta.caps & META_DEFAULT_DENY);
-}
-
 static void
 poll_rules_confirmations(struct ruleset *rs, struct name_list *lacking,
     struct name_list *unfiltered, struct name_list *denying)
@@ -158,7 +149,7 @@ poll_rules_confirmations(struct ruleset *rs, struct name_list *lacking,
 		else if (rules_stamp_cmp(&s, &rs->own.stamp) != 0) {
 			name_list_add(lacking, mb->name);
 			rules_notify(rs, mb, true);
-		} else if (is_default_deny(mb))
+		} else if (member_has_caps(mb, META_DEFAULT_DENY))
 			name_list_add(denying, mb->name);
 	}
 }

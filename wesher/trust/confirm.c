@@ -45,7 +45,6 @@ count_confirmations(
 {
 	const struct member_table *t = trust_members(trust);
 	const bool exposed = cluster_key_is_exposed(trust);
-	struct meta meta;
 	unsigned i;
 
 	memset(tally, 0, sizeof(*tally));
@@ -56,12 +55,12 @@ count_confirmations(
 
 		if (!is_other_online_member(mb))
 			continue;
-		(void)meta_decode(member_meta(mb), mb->metalen, &meta);
-		if (!(meta.caps & META_ADMITS)) {
+		if (!member_has_caps(mb, META_ADMITS)) {
 			name_list_add(&tally->without_admission, mb->name);
 			continue;
 		}
-		if ((meta.caps & META_RECORDS) && !(meta.caps & META_REQUIRES))
+		if (member_supports_records(mb) &&
+		    !member_has_caps(mb, META_REQUIRES))
 			name_list_add(&tally->only_warn, mb->name);
 		if (!exposed && !member_lacks_current_key(trust, mb)) {
 			tally->confirmed++;

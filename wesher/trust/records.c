@@ -101,15 +101,12 @@ records_digest(struct trust *trust, const struct member *mb,
     uint8_t digest[RECORDS_DIGEST_LEN])
 {
 	const uint8_t *of_set = record_set_digest(&trust->mesh->records);
-	struct meta meta;
 	size_t i;
 
 	for (i = 0; i < RECORDS_DIGEST_LEN; i++)
 		digest[i] = of_set[i] ^ trust->mesh->id[i];
 	/* Only the number of successions counts, since two full chains may differ for good. */
-	if (mb != NULL &&
-	    meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
-	    (meta.caps & META_SUCCESSIONS))
+	if (mb != NULL && member_has_caps(mb, META_SUCCESSIONS))
 		digest[0] ^= (uint8_t)successions_count(trust);
 }
 

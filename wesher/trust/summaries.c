@@ -21,15 +21,6 @@ summaries_init(struct summaries *s)
 	s->last_exchange_at = INT64_MIN / 2;
 }
 
-bool
-member_supports_records(const struct member *mb)
-{
-	struct meta meta;
-
-	return meta_decode_ext(member_meta(mb), mb->metalen, &meta) &&
-	       (meta.caps & META_RECORDS) && (meta.caps & META_ADMITS);
-}
-
 uint64_t
 summaries_digest_for(struct trust *trust, const struct member *mb)
 {
