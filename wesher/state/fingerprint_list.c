@@ -22,12 +22,6 @@ fingerprints_find(const struct fingerprints *l, const struct fingerprint *f)
 	return i;
 }
 
-static void
-remove_entry(struct fingerprints *l, size_t i)
-{
-	memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof(*l->v));
-}
-
 bool
 fingerprints_have(const struct fingerprints *l, const struct fingerprint *f)
 {
@@ -40,7 +34,7 @@ fingerprints_drop(struct fingerprints *l, const struct fingerprint *f)
 	const size_t i = fingerprints_find(l, f);
 
 	if (i < l->n)
-		remove_entry(l, i);
+		memmove(&l->v[i], &l->v[i + 1], (--l->n - i) * sizeof(*f));
 }
 
 void
@@ -50,7 +44,7 @@ fingerprints_add(struct fingerprints *l, const struct fingerprint *f)
 
 	fingerprints_drop(l, f);
 	if (l->n == FINGERPRINTS_MAX)
-		remove_entry(l, 0);
+		fingerprints_drop(l, &l->v[0]);
 	v = state_check_alloc(reallocarray(l->v, l->n + 1, sizeof(*v)));
 	if (v == NULL)
 		return;

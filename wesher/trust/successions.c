@@ -36,24 +36,17 @@ leads_to(const struct trust *trust, const struct record *r,
 	return false;
 }
 
-static unsigned
-count_in(const struct trust *trust, const struct record_set *s)
-{
-	const size_t n = record_set_count_successions(s);
-	unsigned count = 0;
-	size_t i;
-
-	for (i = 0; i < n; i++)
-		count += leads_to(trust, s->v[i], &trust->admins);
-	return count;
-}
-
 unsigned
 successions_count(const struct trust *trust)
 {
-	const unsigned n = count_in(trust, &trust->mesh->records) +
-			   count_in(trust, &trust->mesh->foreign_records);
+	const struct record_set *own = &trust->mesh->records,
+				*foreign = &trust->mesh->foreign_records;
+	unsigned i, n = 0;
 
+	for (i = 0; i < record_set_count_successions(own); i++)
+		n += leads_to(trust, own->v[i], &trust->admins);
+	for (i = 0; i < record_set_count_successions(foreign); i++)
+		n += leads_to(trust, foreign->v[i], &trust->admins);
 	return n < SUCCESSIONS_MAX ? n : SUCCESSIONS_MAX;
 }
 
