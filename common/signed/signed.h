@@ -102,7 +102,7 @@ enum record_kind {
 
 /* No administrator counts this far in either half. A higher number goes back to a thief who
  * leaves no room for a later record, so the key's successor does not continue from it. */
-#define RECORD_COUNT_MAX (1U << 30)
+#define RECORD_SEQUENCE_MAX (1U << 30)
 
 static inline bool
 record_number_exceeds(uint64_t number, uint32_t max)

@@ -243,11 +243,11 @@ load_signed_rules(
 	s.is_damaged |= ledger_has_rules && s.signed_rules.head == NULL &&
 			s.required == 0;
 	if (s.is_damaged)
-		log_warnx(PRIV_DIR "/%s" RULES_SUFFIX
-				   ": damaged, or without the mesh's rules by "
-				   "an administrator: "
-				   "this host is default deny until a member "
-				   "gives it the rules",
+		log_warnx(PRIV_DIR
+		    "/%s" RULES_SUFFIX
+		    ": damaged, or without the mesh's rules by an administrator"
+		    ": this host is default deny until a member gives it the "
+		    "rules",
 		    c->interface);
 	/* Once this host has the required version, wesher-priv refuses older versions
 	 * anyway. And a version has no more authority than the key that signed it. */

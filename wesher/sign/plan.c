@@ -207,9 +207,8 @@ add_for_name(struct signing_plan *p, enum record_kind kind, const char *name,
 		return refuse_unverified(h->unverified);
 	if (next_number(last, kind) < last) {
 		log_errorx("%s has the highest possible sequence number, as "
-			   "after a theft "
-			   "of the administrator's key: run `wesher admin "
-			   "replace` first",
+			   "after a theft of the administrator's key: run "
+			   "`wesher admin replace` first",
 		    escape_name(name, buf));
 		return -1;
 	}
@@ -453,8 +452,8 @@ expel_with_number(struct signing_plan *p, const char *name,
 }
 
 /*
- * The administrator may have counted on from a thief's number that was just below
- * RECORD_COUNT_MAX, so that host stays. Only a thief can have signed twice as much.
+ * A thief may have stopped just short of RECORD_SEQUENCE_MAX, so that the administrator's next
+ * admission crossed it. Such a host stays. A number far beyond the limit is the thief's own.
  */
 static void
 restart_numbers(struct signing_plan *p, const char *name,
@@ -485,7 +484,7 @@ upgrade_name(struct signing_plan *p, const char *name,
 	if (h->unverified != NULL)
 		return refuse_unverified(h->unverified);
 	if (retired != NULL &&
-	    record_number_exceeds(number, RECORD_COUNT_MAX) &&
+	    record_number_exceeds(number, RECORD_SEQUENCE_MAX) &&
 	    (is_outdated || is_by_retired_key(last, retired)))
 		restart_numbers(p, name, h, number);
 	else if (is_outdated && is_expulsion(number))
@@ -551,8 +550,8 @@ last_upgrade_number(const struct signing_plan *p, const struct record *r,
     const uint8_t *retired)
 {
 	if (is_by_retired_key(r, retired) &&
-	    record_number_exceeds(r->sig.number, RECORD_COUNT_MAX))
-		return p->now % RECORD_COUNT_MAX;
+	    record_number_exceeds(r->sig.number, RECORD_SEQUENCE_MAX))
+		return p->now % RECORD_SEQUENCE_MAX;
 	return r->sig.number;
 }
 

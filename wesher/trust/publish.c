@@ -342,7 +342,7 @@ is_outdated(const struct command_check *c, const struct record *rival)
 	if (rival->sig.number == sig->number)
 		return rival->sig.kind > sig->kind;
 	/* A retired key cannot hold back its successor with a thief's number. */
-	if (record_number_exceeds(rival->sig.number, RECORD_COUNT_MAX) &&
+	if (record_number_exceeds(rival->sig.number, RECORD_SEQUENCE_MAX) &&
 	    !admins_have(&c->admins, rival->sig.signer))
 		return false;
 	return rival->sig.number > sig->number;

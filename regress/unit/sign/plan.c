@@ -283,7 +283,7 @@ a_host_just_beyond_the_limit_stays(void **state)
 {
 	(void)state;
 	lists(record_by(
-	    ADMIN, RECORD_ADMISSION, "db", HOST, RECORD_COUNT_MAX + 1));
+	    ADMIN, RECORD_ADMISSION, "db", HOST, RECORD_SEQUENCE_MAX + 1));
 	assert_int_equal(plan_upgrade(&p, key_of(NEXT_ADMIN).pub), 0);
 	assert_int_equal(p.records[0].sig.kind, RECORD_ADMISSION);
 	assert_int_equal(p.records[0].sig.number, EXPULSION(1) + 1);
