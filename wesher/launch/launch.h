@@ -41,7 +41,7 @@ struct exec_params {
 	const char *priv; /* the path that --priv gives */
 	const struct launch_access *access;
 	const char *config_file; /* an absolute path */
-	/* Runs as root in the daemon's process, once that has locked the pid file. */
+	/* Runs as root in the daemon's process, once that has taken the lock. */
 	void (*on_locked)(const struct conf *c);
 	void (*on_ready)(const struct conf *c);
 };

@@ -27,7 +27,7 @@ root_file_replace(const char *interface, const char *suffix, const char *text);
 /*
  * The same during a start. On failure a warning
  * names the option that the next start will need. Nothing is written while a daemon holds
- * the pid file: this start is going to fail, and must not change that daemon's files.
+ * its lock: this start is going to fail, and must not change that daemon's files.
  */
 void root_file_store(const char *interface, const char *suffix,
     const char *text, const char *option);
