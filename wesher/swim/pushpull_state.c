@@ -214,6 +214,7 @@ scan_node(struct swim *s, const struct msg_node *n, const struct via *v,
 
 	if (scan->entries++ == 0) {
 		scan->first = n->name;
+		scan->first_meta = n->meta;
 		scan->first_state = n->state;
 	}
 	if (ipaddr_from_bytes(n->addr.p, n->addr.len, &addr.ip) == -1)

@@ -233,7 +233,7 @@ struct scan {
 	 * The name in the first entry. If supports_nat is set, this is the
 	 * sender's name.
 	 */
-	struct slice first;
+	struct slice first, first_meta;
 	uint8_t first_state;
 	bool self; /* an entry has this host's name */
 	bool self_here; /* that entry has this host's address */

@@ -522,6 +522,22 @@ a_split_is_reported_until_either_host_stops(void **state)
 	stop_one_of_two_holders(true, NAMESAKE, WEB);
 }
 
+/* The rival would answer the probes that go to the address of a join. */
+static void
+a_join_at_the_rival_does_not_keep_the_holder_alive(void **state)
+{
+	(void)state;
+	split_the_members(false);
+	assert_true(swim_join(mesh_of(APP)->self.swim, now_of(APP),
+			&member_at(DB, NAMESAKE)->at, 0) != 0);
+	sim_rearm(host_current);
+	run_for(c, 5 * SEC);
+	host_power_off(c, WEB);
+	run_for(c, 240 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+	cluster_free(c);
+}
+
 #define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
 #define BOTH(f) \
 	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
@@ -548,6 +564,8 @@ main(void)
 	    BOTH(a_host_that_had_the_name_in_between_cannot_backdate),
 	    BOTH(a_host_that_has_left_has_given_up_its_name),
 	    PUBLIC(a_forged_source_address_takes_no_name),
+	    cmocka_unit_test(
+		a_join_at_the_rival_does_not_keep_the_holder_alive),
 	    cmocka_unit_test(a_split_is_reported_until_either_host_stops),
 	    PUBLIC(a_slow_clock_takes_no_name_in_use),
 	    PUBLIC(an_expired_ticket_takes_no_name),
