@@ -172,7 +172,6 @@ join_merge(struct swim *s, const struct stream *st, const uint8_t *body,
 		    &s->t, (const char *)scan->first.p, scan->first.len);
 		/* A rival that was refused must not pass for the member of its name. */
 		if (res->by != NULL &&
-		    !merge_same_meta(res->by, &scan->first_meta) &&
 		    !s->ops->same_key(s->arg, res->by, &scan->first_meta))
 			res->by = NULL;
 		res->moving = scan->first_state == MSG_S_LEFT;

@@ -66,15 +66,18 @@ dormancy_has_given_up(const struct trust *trust)
 	return trust->self->is_dormant && trust->dormancy.ask_at == NEVER;
 }
 
-/* Only a refusal ends the wait, so that a host does not give up for lack of a network. */
+/* Only unbroken refusals end the wait, so that a host does not give up for lack of a network. */
 void
 dormancy_answered(struct trust *trust)
 {
 	struct dormancy *d = &trust->dormancy;
+	const int64_t now = trust->self->now;
 
-	d->was_answered = true;
+	if (now - d->answered_at > DORMANT_ASK_INTERVAL)
+		d->since = now;
+	d->answered_at = now;
 	if (!ticket_names_is_waiting(trust) ||
-	    trust->self->now - d->since < NAME_WAIT_TIMEOUT)
+	    now - d->since < NAME_WAIT_TIMEOUT)
 		return;
 	log_warnx("giving up: the name %s has been in use for 5 minutes; stop "
 		  "the other host or rename this one, then restart wesher"
@@ -89,10 +92,12 @@ choose_member(struct trust *trust)
 {
 	const struct state *s = trust->state;
 	struct dormancy *d = &trust->dormancy;
+	const bool is_silent = trust->self->now - d->answered_at >
+			       DORMANT_ASK_INTERVAL;
 	struct ipport at;
 	size_t i;
 
-	for (i = 0; !d->was_answered && i < s->nnodes; i++) {
+	for (i = 0; is_silent && i < s->nnodes; i++) {
 		at = reconnect_addr(
 		    trust->join, &s->nodes[d->next_saved++ % s->nnodes]);
 		if (!reconnect_is_behind_nat_at(trust->join, &at))
@@ -118,7 +123,6 @@ dormancy_tick(struct trust *trust, int64_t now)
 		become_dormant(trust);
 	}
 	at = choose_member(trust);
-	d->was_answered = false;
 	if (at.ip.len != 0)
 		enrolment_begin(trust, &at, true);
 }

@@ -522,6 +522,24 @@ a_split_is_reported_until_either_host_stops(void **state)
 	stop_one_of_two_holders(true, NAMESAKE, WEB);
 }
 
+/* The first answer after the outage may be a refusal that would end a minute later. */
+static void
+an_outage_does_not_count_as_refused_time(void **state)
+{
+	(void)state;
+	start_members(false);
+	joins_by_ticket(WEB);
+	joins_by_ticket(NAMESAKE);
+	set_partition(c, NAMESAKE, NAMESAKE + 1, 1);
+	run_for(c, 400 * SEC);
+	heal(c);
+	run_for(c, 60 * SEC);
+	host_power_off(c, WEB);
+	run_for(c, 180 * SEC);
+	assert_true(all_have(NAMESAKE, WEB));
+	cluster_free(c);
+}
+
 /* The rival would answer the probes that go to the address of a join. */
 static void
 a_join_at_the_rival_does_not_keep_the_holder_alive(void **state)
@@ -566,6 +584,7 @@ main(void)
 	    PUBLIC(a_forged_source_address_takes_no_name),
 	    cmocka_unit_test(
 		a_join_at_the_rival_does_not_keep_the_holder_alive),
+	    cmocka_unit_test(an_outage_does_not_count_as_refused_time),
 	    cmocka_unit_test(a_split_is_reported_until_either_host_stops),
 	    PUBLIC(a_slow_clock_takes_no_name_in_use),
 	    PUBLIC(an_expired_ticket_takes_no_name),
