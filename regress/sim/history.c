@@ -89,6 +89,9 @@ history_invite(struct history *h, unsigned by, unsigned i)
 
 	if (x->fate == FATE_MEMBER || x->fate == FATE_EITHER)
 		return false;
+	/* A command that has just run on that host takes a moment to reach its kernel. */
+	if (h->has_attacks && x->has_run_command)
+		history_pass(h, SEC / 100);
 	stop(h, i);
 	x->has_backup = false;
 	if (!host_invite(h->c, by, i)) {

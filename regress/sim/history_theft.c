@@ -9,7 +9,9 @@
 
 #define PICK(h, array) ((array)[pick(h, sizeof(array) / sizeof((array)[0]))])
 #define ACTS_MAX       5
-#define RECOVERY_TRIES 20
+/* After so many tries at random members, the administrator mends the network. */
+#define TRIES_BEFORE_MENDING 20
+#define TRIES_MAX	     200
 
 /* The highest ones, and those on both sides of each threshold. */
 static const uint64_t numbers[] = {UINT64_MAX, UINT64_MAX - 1,
@@ -147,14 +149,14 @@ replace_key(struct history *h)
 	unsigned tries;
 	int by;
 
-	for (tries = 0; tries < 2 * RECOVERY_TRIES; tries++) {
+	for (tries = 0; tries < TRIES_MAX; tries++) {
 		if ((by = history_pick_member(h)) != -1 &&
 		    history_sign_again(h, (unsigned)by, true)) {
 			history_note(h, "%d replaces the stolen key", by);
 			h->host[by].has_run_command = true;
 			return by;
 		}
-		if (tries >= RECOVERY_TRIES) {
+		if (tries >= TRIES_BEFORE_MENDING) {
 			history_mend(h);
 			history_pass(h, 20 * SEC);
 		}
