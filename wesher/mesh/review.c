@@ -56,11 +56,6 @@ report_admission(struct mesh *m, enum admission_status s)
 				: INVITE_UNANSWERED);
 		return;
 	}
-	if (dormancy_has_given_up(&m->trust)) {
-		problem_report(&m->problems, PROBLEM_GAVE_UP, name, "%s",
-		    admit_own_reason(&m->trust, s));
-		return;
-	}
 	if (own->sig.kind != RECORD_NONE && strcmp(own->name, name) != 0) {
 		problem_report(&m->problems, PROBLEM_WRONG_NAME, name,
 		    "its admission is for the name %s", own->name);
@@ -121,6 +116,11 @@ review_membership(struct mesh *m)
 	peers_set_admitted(m->self.peers, own == HOST_ADMITTED);
 	if (trust->admins.n > 0 && own != HOST_ADMITTED)
 		note_unadmitted(m, own);
+	if (dormancy_has_given_up(trust)) {
+		problem_report(&m->problems, PROBLEM_GAVE_UP, m->self.name,
+		    "%s", admit_own_reason(trust, own));
+		return JOIN_PROGRESS_JOINING;
+	}
 	if (s.has_partner && !is_invited)
 		return JOIN_PROGRESS_JOINED;
 	if (s.mismatched != NULL)

@@ -4,8 +4,8 @@
  * members stay for the next start.
  *
  * A host that the administrator has removed asks once a minute whether it is admitted
- * again. A ticket host whose name is in use does not ask at all. Otherwise a forgotten
- * machine would take the name at the holder's next reboot.
+ * again. A ticket host or a clone whose name is in use does not ask at all. Otherwise a
+ * forgotten machine would take the name at the holder's next reboot.
  */
 #include "common/log.h"
 #include "wesher/peers/peers.h"
@@ -66,6 +66,16 @@ dormancy_has_given_up(const struct trust *trust)
 	return trust->self->is_dormant && trust->dormancy.ask_at == NEVER;
 }
 
+static void
+give_up(struct trust *trust)
+{
+	log_warnx("giving up: the name %s has been in use for 5 minutes; stop "
+		  "the other host or rename this one, then restart wesher"
+		  "\tevent=gave-up member=%s",
+	    trust->self->name, trust->self->name);
+	become_dormant(trust);
+}
+
 /* Only unbroken refusals end the wait, so that a host does not give up for lack of a network. */
 void
 dormancy_answered(struct trust *trust)
@@ -76,14 +86,9 @@ dormancy_answered(struct trust *trust)
 	if (now - d->answered_at > DORMANT_ASK_INTERVAL)
 		d->since = now;
 	d->answered_at = now;
-	if (!ticket_names_is_waiting(trust) ||
-	    now - d->since < NAME_WAIT_TIMEOUT)
-		return;
-	log_warnx("giving up: the name %s has been in use for 5 minutes; stop "
-		  "the other host or rename this one, then restart wesher"
-		  "\tevent=gave-up member=%s",
-	    trust->self->name, trust->self->name);
-	become_dormant(trust);
+	if (ticket_names_is_waiting(trust) &&
+	    now - d->since >= NAME_WAIT_TIMEOUT)
+		give_up(trust);
 }
 
 /* Ask the member that has answered last. If it is silent, try the saved members in turn. */
@@ -109,9 +114,16 @@ choose_member(struct trust *trust)
 void
 dormancy_tick(struct trust *trust, int64_t now)
 {
+	const struct name_conflict *claim = name_conflict_find(
+	    trust->join, NULL);
 	struct dormancy *d = &trust->dormancy;
 	struct ipport at;
 
+	/* A clone asks no member, so the answers of its original count. */
+	if (!trust->self->is_dormant && clone_is_suspected(trust->join) &&
+	    claim != NULL &&
+	    claim->last_at - trust->self->started >= NAME_WAIT_TIMEOUT)
+		give_up(trust);
 	if (now < d->ask_at)
 		return;
 	d->ask_at = now + DORMANT_ASK_INTERVAL;

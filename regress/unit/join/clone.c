@@ -40,7 +40,7 @@ a_clone_waits_while_its_original_runs(void **state)
 {
 	(void)state;
 	start_clone();
-	run_for(c, 900 * SEC);
+	run_for(c, 280 * SEC);
 	assert_listed_at(WEB);
 	assert_contains(warnings[NAMESAKE], "uses the same name");
 	crash_member(c, NAMESAKE);
@@ -53,6 +53,25 @@ a_clone_waits_while_its_original_runs(void **state)
 	run_for(c, 90 * SEC);
 	assert_listed_at(NAMESAKE);
 	assert_null(name_conflict_find(&mesh_of(NAMESAKE)->join, NULL));
+}
+
+static void
+a_forgotten_clone_does_not_take_over(void **state)
+{
+	(void)state;
+	start_clone();
+	run_for(c, 320 * SEC);
+	assert_contains(problem_of(NAMESAKE, PROBLEM_GAVE_UP), "restarted");
+	host_power_off(c, WEB);
+	run_for(c, 600 * SEC);
+	start_member(c, WEB);
+	run_for(c, 30 * SEC);
+	assert_listed_at(WEB);
+	host_power_off(c, WEB);
+	crash_member(c, NAMESAKE);
+	start_member(c, NAMESAKE);
+	run_for(c, 30 * SEC);
+	assert_listed_at(NAMESAKE);
 }
 
 static void
@@ -72,6 +91,7 @@ main(void)
 #define T(f) cmocka_unit_test_setup_teardown(f, setup_web, teardown)
 	const struct CMUnitTest tests[] = {
 	    T(a_clone_waits_while_its_original_runs),
+	    T(a_forgotten_clone_does_not_take_over),
 	    T(a_host_that_has_moved_is_back_promptly),
 	};
 

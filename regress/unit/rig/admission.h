@@ -139,6 +139,19 @@ trust_of(unsigned i)
 	return &mesh_of(i)->trust;
 }
 
+/* Returns the cause of a host's problem, or "". */
+static inline const char *
+problem_of(unsigned i, enum problem_code code)
+{
+	const struct problems *list = &mesh_of(i)->problems;
+	unsigned k;
+
+	for (k = 0; k < list->n; k++)
+		if (list->v[k].code == code)
+			return list->v[k].cause;
+	return "";
+}
+
 static inline int64_t
 now_of(unsigned i)
 {

@@ -56,19 +56,6 @@ all_have(unsigned holder, unsigned other)
 	return admit_own_status(trust_of(holder)) == HOST_ADMITTED;
 }
 
-/* Returns the cause of a host's problem, or "". */
-static const char *
-problem_of(unsigned i, enum problem_code code)
-{
-	const struct problems *list = &mesh_of(i)->problems;
-	unsigned k;
-
-	for (k = 0; k < list->n; k++)
-		if (list->v[k].code == code)
-			return list->v[k].cause;
-	return "";
-}
-
 static void
 assert_names_host(const char *cause, unsigned i)
 {
