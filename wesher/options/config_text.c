@@ -18,7 +18,8 @@
 struct line {
 	const char *start, *name, *value, *comment, *end, *next;
 	size_t name_len, value_len;
-	bool has_equals_sign, has_quotes, has_bad_quotes;
+	bool has_value; /* also an empty one, behind `=` or in quotes */
+	bool has_bad_quotes;
 };
 
 /* Find the value, which may be in quotes, and the blanks and comment behind it. */
@@ -28,8 +29,7 @@ split_value(struct line *l, const char *p)
 	const char *close;
 
 	l->value = p;
-	l->has_quotes = *p == '"' || *p == '\'';
-	if (l->has_quotes) {
+	if (*p == '"' || *p == '\'') {
 		close = memchr(p + 1, *p, (size_t)(l->end - p - 1));
 		l->has_bad_quotes =
 		    close == NULL ||
@@ -62,8 +62,8 @@ split_line(const char *text, struct line *l)
 		return *text != '\0';
 	p += l->name_len = strcspn(p, BLANK_CHARS "=\r\n");
 	p += strspn(p, BLANK_CHARS);
-	l->has_equals_sign = *p == '=';
-	if (l->has_equals_sign)
+	l->has_value = strchr("#\r\n", *p) == NULL;
+	if (*p == '=')
 		p += 1 + strspn(p + 1, BLANK_CHARS);
 	split_value(l, p);
 	return true;
@@ -142,9 +142,11 @@ parse_line(struct config_file *f, const struct line *l, unsigned number,
 		return pool_printf(
 		    "%s: expected one pair of quotes around the whole value",
 		    opts[id].name);
-	/* Only the bare name means on: a template writes an empty value for an unset variable. */
+	/* A template writes an empty value for an unset variable. Only a bare name means on. */
 	if (value[0] == '\0' && (opts[id].flags & F_BOOL))
-		value = l->has_equals_sign || l->has_quotes ? "false" : "true";
+		value = l->has_value ? "false" : "true";
+	else if (value[0] == '\0' && l->has_value)
+		return NULL;
 	if ((error = check_value(id, value, scratch)) != NULL)
 		return error;
 	settings_add(&f->settings, id, value);

@@ -63,9 +63,19 @@ expect_switch(enum opt_id id, const char *rest, const char *value)
 	assert_int_equal(f.len, 0);
 }
 
+static void
+expect_unset(enum opt_id id, const char *rest)
+{
+	struct config_file f = file_of(
+	    pool_printf("%s%s", opts[id].name, rest));
+
+	assert_null(config_parse(&f));
+	assert_null(f.settings.value[id]);
+}
+
 /* A template writes an empty value for a variable that is not set. */
 static void
-test_an_empty_value_turns_a_switch_off(void **state)
+test_an_empty_value_means_off(void **state)
 {
 	static const char *const empty[] = {
 	    "=", " = \r\n", " = # x", " \"\"", " ''", " = \"\" # x"};
@@ -75,11 +85,16 @@ test_an_empty_value_turns_a_switch_off(void **state)
 
 	(void)state;
 	for (id = 0; id < NOPTS; id++) {
-		if (!opt_is_setting(id) || !(opts[id].flags & F_BOOL))
+		const bool is_switch = opts[id].flags & F_BOOL;
+
+		if (!opt_is_setting(id) || id == O_CLUSTER_KEY)
 			continue;
 		for (i = 0; i < COUNT(empty); i++)
-			expect_switch(id, empty[i], "false");
-		for (i = 0; i < COUNT(bare); i++)
+			if (is_switch)
+				expect_switch(id, empty[i], "false");
+			else
+				expect_unset(id, empty[i]);
+		for (i = 0; is_switch && i < COUNT(bare); i++)
 			expect_switch(id, bare[i], "true");
 	}
 }
@@ -210,7 +225,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_as_editors_save_it),
-	    cmocka_unit_test(test_an_empty_value_turns_a_switch_off),
+	    cmocka_unit_test(test_an_empty_value_means_off),
 	    cmocka_unit_test(test_mistakes_name_their_line),
 	    cmocka_unit_test(test_edits_keep_the_rest),
 	    cmocka_unit_test(test_random_values_stay_values),
