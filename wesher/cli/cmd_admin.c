@@ -18,7 +18,7 @@ print_public(const struct admin_key *k)
 {
 	char text[BASE64_SIZE(ADMIN_KEY_LEN)];
 
-	printf("%s\n", pubkey_str(k->pub, text));
+	printf("%s\n", key_str(k->pub, text));
 	return fflush(stdout) == EOF;
 }
 

@@ -141,7 +141,7 @@ create_device(struct session *s, struct new_device *d)
 	if (ret != 0)
 		return ret;
 	snprintf(line, sizeof(line), "device-add %s %s",
-	    pubkey_str(d->id.wireguard, key), s->o->name);
+	    key_str(d->id.wireguard, key), s->o->name);
 	ret = proxy_device(&s->proxy, line, &d->report);
 	return ret != 0 ? ret : deliver_configuration(s, d);
 }

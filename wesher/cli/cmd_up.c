@@ -146,7 +146,7 @@ prepare_admin_key(struct change *ch, const struct options *o)
 	    !admins_have(&ch->conf.admins, k->pub))
 		return refuse("--admin-key lacks the key of --admin-file; add "
 			      "it, or give --admin-key=");
-	pubkey_str(k->pub, n->admins);
+	key_str(k->pub, n->admins);
 	return 0;
 }
 

@@ -148,12 +148,11 @@ device_config_print(const struct new_device *d, FILE *out)
 
 	/* The buffer of stdio is neither locked nor wiped. */
 	(void)setvbuf(out, NULL, _IONBF, 0);
-	fprintf(
-	    out, "[Interface]\nPrivateKey = %s\n", pubkey_str(d->secret, key));
+	fprintf(out, "[Interface]\nPrivateKey = %s\n", key_str(d->secret, key));
 	print_ip_settings(d, out);
 	fprintf(out,
 	    "\n[Peer]\nPublicKey = %s\nEndpoint = %s%s%s:%u\nAllowedIPs = ",
-	    pubkey_str(d->id.signing, key), is_v6 ? "[" : "", d->host,
+	    key_str(d->id.signing, key), is_v6 ? "[" : "", d->host,
 	    is_v6 ? "]" : "", d->port != 0 ? d->port : d->report.port);
 	/* IPv6 must not bypass the tunnel, even if the gateway cannot carry it. */
 	if (d->full_tunnel)

@@ -2,9 +2,9 @@
 #include "wesher/lib/lib.h"
 
 const char *
-pubkey_str(const uint8_t key[WG_KEY_LEN], char text[PUBKEY_TEXT])
+key_str(const uint8_t key[WG_KEY_LEN], char text[KEY_STRLEN])
 {
-	return sodium_bin2base64(text, PUBKEY_TEXT, key, WG_KEY_LEN, BASE64);
+	return sodium_bin2base64(text, KEY_STRLEN, key, WG_KEY_LEN, BASE64);
 }
 
 const char *
@@ -14,7 +14,7 @@ admins_str(const struct admins *a, char text[ADMINS_TEXT])
 
 	text[0] = '\0';
 	for (i = 0; i < a->n; i++) {
-		pubkey_str(a->key[i], text + i * 45);
+		key_str(a->key[i], text + i * 45);
 		if (i + 1 < a->n)
 			text[i * 45 + 44] = ',';
 	}

@@ -26,9 +26,9 @@ struct filter;
 
 /* admins_str.c */
 
-/* Write a public key of WireGuard or of an administrator in base64. Returns text. */
-#define PUBKEY_TEXT BASE64_SIZE(WG_KEY_LEN)
-const char *pubkey_str(const uint8_t key[WG_KEY_LEN], char text[PUBKEY_TEXT]);
+/* Write a key of WireGuard or an administrator's public key in base64. Returns text. */
+#define KEY_STRLEN BASE64_SIZE(WG_KEY_LEN)
+const char *key_str(const uint8_t key[WG_KEY_LEN], char text[KEY_STRLEN]);
 /* Write the keys in the form that admins_parse() reads. Returns text. */
 const char *admins_str(const struct admins *a, char text[ADMINS_TEXT]);
 

@@ -21,7 +21,7 @@ const struct problem_kind problem_kinds[PROBLEM_KINDS] = {
     [PROBLEM_NAME_CONFLICT] = {.name = "name_conflict", .remedy =
 	"Unless that host is dead, run `wesher down` and `wesher up --hostname NAME`."},
     [PROBLEM_GAVE_UP] = {.name = "gave_up", .remedy =
-	"Stop the other host and restart wesher here, or give this host a different name.",
+	"Stop the other host and run `wesher reload` here, or rename this host.",
 	.is_permanent = true},
     [PROBLEM_OVERLAY_MISMATCH] = {.name = "overlay_mismatch", .remedy =
 	"Use the same --overlay-net on all hosts; to change it, run `wesher down` first.",

@@ -196,7 +196,7 @@ static void
 review_shared_name(struct mesh *m, const struct member *mb)
 {
 	const struct name_conflict *c = name_conflict_find(&m->join, mb);
-	char at[2][IPPORT_STRLEN], key[2][PUBKEY_TEXT];
+	char at[2][IPPORT_STRLEN], key[2][KEY_STRLEN];
 	struct meta meta;
 
 	if (c == NULL || check_is_zero(c->key, WG_KEY_LEN) ||
@@ -206,8 +206,8 @@ review_shared_name(struct mesh *m, const struct member *mb)
 	problem_report(&m->problems, PROBLEM_NAME_SHARED, mb->name,
 	    "two hosts have this name, %s with key %s and %s with key %s; one "
 	    "must be stopped",
-	    ipport_str(&mb->at, at[0]), pubkey_str(meta.pubkey, key[0]),
-	    ipport_str(&c->at, at[1]), pubkey_str(c->key, key[1]));
+	    ipport_str(&mb->at, at[0]), key_str(meta.pubkey, key[0]),
+	    ipport_str(&c->at, at[1]), key_str(c->key, key[1]));
 }
 
 void

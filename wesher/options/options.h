@@ -508,10 +508,10 @@ struct saved_rules {
 	uint32_t required; /* the minimum version that an invitation demands */
 	bool free_slot; /* index of the file's slot for the next signed rules */
 	bool signer_is_retired;
-	bool
-	    is_damaged; /* The file is in use, but has no valid signed rules. */
-	bool
-	    is_foreign; /* It has rules that a stranger signed, or for a different mesh. */
+	/* The file is in use, but has no valid signed rules. */
+	bool is_damaged;
+	/* It has rules that a stranger signed, or for a different mesh. */
+	bool is_foreign;
 };
 
 /*

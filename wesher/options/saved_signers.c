@@ -14,19 +14,19 @@
 
 #define RETIRED_SUFFIX ".retired"
 #define RETIRED_HEAD   "# former administrators\n"
-#define RETIRED_SIZE   (sizeof(RETIRED_HEAD) + SUCCESSIONS_MAX * PUBKEY_TEXT)
+#define RETIRED_SIZE   (sizeof(RETIRED_HEAD) + SUCCESSIONS_MAX * KEY_STRLEN)
 
 /* Releases before 1.2 kept no list, so their ledger is believed until the first start. */
 static bool
 is_listed(const char *interface, const uint8_t key[ADMIN_KEY_LEN])
 {
 	char *list = root_file_load(interface, RETIRED_SUFFIX, RETIRED_SIZE);
-	char text[PUBKEY_TEXT];
+	char text[KEY_STRLEN];
 	bool is_found;
 
 	if (list == NULL)
 		return errno == ENOENT;
-	is_found = strstr(list, pubkey_str(key, text)) != NULL;
+	is_found = strstr(list, key_str(key, text)) != NULL;
 	free(list);
 	return is_found;
 }
@@ -67,13 +67,13 @@ signers_save(const struct signers *s)
 	const struct ledger_head *h = &s->ledger->head;
 	char *saved = root_file_load(
 	    s->interface, RETIRED_SUFFIX, RETIRED_SIZE);
-	char list[RETIRED_SIZE] = RETIRED_HEAD, text[PUBKEY_TEXT];
+	char list[RETIRED_SIZE] = RETIRED_HEAD, text[KEY_STRLEN];
 	unsigned i;
 	int err = 0;
 
 	for (i = 0; i < h->nretired; i++)
 		if (signers_have(s, h->retired[i].key)) {
-			strlcat(list, pubkey_str(h->retired[i].key, text),
+			strlcat(list, key_str(h->retired[i].key, text),
 			    sizeof(list));
 			strlcat(list, "\n", sizeof(list));
 		}

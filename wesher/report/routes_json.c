@@ -343,7 +343,7 @@ report_devices(const struct mesh *m)
 		    "name", d->id.name,
 		    "overlay", ipaddr_str(&d->addr, addr),
 		    "gateway", json_text_or_null(device_gateway_name(&m->routes, d)),
-		    "pubkey", pubkey_str(d->id.key, key),
+		    "pubkey", key_str(d->id.key, key),
 		    "handshake", d->handshake == 0 ? json_null() :
 			json_integer(wall > d->handshake ? wall - d->handshake : 0),
 		    "why", device_unreachable_reason(d),

@@ -99,7 +99,7 @@ pubkey_or_null(const struct peer_view *v)
 
 	if (!v->decoded || !v->meta.has_pubkey)
 		return json_null();
-	return json_string(pubkey_str(v->meta.pubkey, key));
+	return json_string(key_str(v->meta.pubkey, key));
 }
 
 static json_t *
@@ -445,7 +445,7 @@ write_host(FILE *out, struct mesh *m)
 	bool ok;
 
 	mesh_view(m, &v);
-	pubkey_str(v.pubkey, key);
+	key_str(v.pubkey, key);
 	/* clang-format off */
 	doc = json_pack("{so so so ss so ss ss sI si si si sI sI so "
 	    "so so so so so so so so so so ss ss ss so so so}",

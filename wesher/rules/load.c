@@ -51,9 +51,8 @@ check_version(
 	if (present == UINT32_MAX && !ruleset_signer_is_retired(rs))
 		return REFUSE(reply, len,
 		    "the mesh has the highest possible version, as after a "
-		    "theft of "
-		    "the administrator's key: run `wesher admin replace` "
-		    "first");
+		    "theft of the administrator's key: run `wesher admin "
+		    "replace` first");
 	if (version <= present && !ruleset_signer_is_retired(rs))
 		return REFUSE(reply, len,
 		    "the mesh has version %u, with different rules: "

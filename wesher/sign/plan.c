@@ -96,7 +96,7 @@ refuse_unverified(const struct record *r)
 	log_errorx(
 	    "cannot check the last record for %s: %s has signed it; if that is "
 	    "an administrator of this mesh, give it with --admin-key",
-	    escape_name(r->name, name), pubkey_str(r->sig.signer, key));
+	    escape_name(r->name, name), key_str(r->sig.signer, key));
 	return -1;
 }
 

@@ -17,8 +17,8 @@ show_subject(const struct record *r, FILE *out)
 
 	(void)log_vis(name, sizeof(name), r->name, strlen(r->name));
 	(void)ticket_id_str(ticket_id(r->subject.signing), id);
-	pubkey_str(r->sig.kind == RECORD_SUCCESSION ? r->subject.signing
-						    : r->subject.wireguard,
+	key_str(r->sig.kind == RECORD_SUCCESSION ? r->subject.signing
+						 : r->subject.wireguard,
 	    key);
 	switch (r->sig.kind) {
 	case RECORD_ADMISSION:

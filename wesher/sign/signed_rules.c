@@ -120,29 +120,15 @@ signed_rules_send(
 	return 1;
 }
 
-static char *
-copy_text(const struct rules *r)
-{
-	size_t len;
-	const char *text = rules_text(r, &len);
-	char *copy = strndup(text, len);
-
-	if (copy == NULL)
-		fatalx("out of memory");
-	return copy;
-}
-
 void
 signed_rules_show(const struct rules *r, const char *prefix, FILE *out)
 {
-	char *text = copy_text(r), *line = text, *tab;
-	const size_t size = 4 * strlen(text) + 1;
-	char *shown = malloc(size);
 	size_t len;
+	const char *text = rules_text(r, &len);
+	const size_t size = 4 * len + 1;
+	char *line = pool_copy(text, len), *shown = pool_alloc(size), *tab;
 
-	if (shown == NULL)
-		fatalx("out of memory");
-	for (tab = text; (tab = strchr(tab, '\t')) != NULL;)
+	for (tab = line; (tab = strchr(tab, '\t')) != NULL;)
 		*tab = ' ';
 	/* The compiler also treats a carriage return as the end of a line, and thus of
 	 * a comment. */
@@ -153,8 +139,6 @@ signed_rules_show(const struct rules *r, const char *prefix, FILE *out)
 		line += *line == '\r';
 		line += *line == '\n';
 	}
-	free(shown);
-	free(text);
 }
 
 /*
@@ -166,9 +150,10 @@ static bool
 compile_again(struct rules_renewal *n, const struct rules *r)
 {
 	struct words w;
-	char *text = copy_text(r);
+	size_t len;
+	const char *text = rules_text(r, &len);
 
-	n->b = rules_compile(text, &n->rules, &w);
+	n->b = rules_compile(pool_copy(text, len), &n->rules, &w);
 	if (n->b != NULL && n->rules.version == r->version) {
 		fprintf(stderr,
 		    "signing version %u of the access rules, which `wesher "
@@ -179,7 +164,6 @@ compile_again(struct rules_renewal *n, const struct rules *r)
 		free(n->b);
 		n->b = NULL;
 	}
-	free(text);
 	return n->b != NULL;
 }
 

@@ -119,7 +119,7 @@ retire_admin_key(struct trust *trust, const struct record *r)
 	/* With several administrators, the new key's own succession may be known already. */
 	successions_follow(trust, &trust->admins);
 	move_records(trust, &trust->mesh->records, NULL, false);
-	pubkey_str(r->subject.signing, key);
+	key_str(r->subject.signing, key);
 	key[8] = '\0'; /* as `wesher members` abbreviates it */
 	log_warnx("the administrator's key was replaced by one that begins "
 		  "with %s: see `wesher members`"
