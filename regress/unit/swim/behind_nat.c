@@ -750,6 +750,7 @@ test_a_join_tells_which_member_answered(void **state)
 	int marked;
 
 	(void)state;
+	behind_nat_ops.same_key = same_key;
 	/* The third time that member is changing its address. */
 	for (marked = 0; marked < 3; marked++) {
 		const struct msg_pushpull head = {
