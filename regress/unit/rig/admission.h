@@ -119,6 +119,11 @@ teardown(void **state)
 #define TEST(f)	   cmocka_unit_test_setup_teardown(f, setup, teardown)
 #define TEST_V1(f) cmocka_unit_test_setup_teardown(f, setup_v1, teardown)
 
+/* A test program that uses these two defines setup_public() and setup_nat(). */
+#define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
+#define BOTH(f) \
+	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
+
 static inline struct conf *
 conf_of(unsigned i)
 {

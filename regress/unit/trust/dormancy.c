@@ -149,10 +149,6 @@ a_member_warns_once_of_a_refused_host(void **state)
 	assert_in_range(host_lines(c, DB, LOG_L_WARN) - warned, 0, 1);
 }
 
-#define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
-#define BOTH(f) \
-	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
-
 int
 main(void)
 {

@@ -543,10 +543,6 @@ a_join_at_the_rival_does_not_keep_the_holder_alive(void **state)
 	cluster_free(c);
 }
 
-#define PUBLIC(f) cmocka_unit_test_setup_teardown(f, setup_public, teardown)
-#define BOTH(f) \
-	PUBLIC(f), cmocka_unit_test_setup_teardown(f, setup_nat, teardown)
-
 int
 main(void)
 {
