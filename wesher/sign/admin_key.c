@@ -58,7 +58,7 @@ write_key(struct admin_key *k, const char *file, const char *passphrase)
 	crypto_secretbox_easy(
 	    s->box, k->secret, sizeof(k->secret), s->nonce, key);
 	sodium_memzero(key, sizeof(key));
-	sodium_bin2base64(pub, sizeof(pub), k->pub, ADMIN_KEY_LEN, BASE64);
+	key_str(k->pub, pub);
 	sodium_bin2base64(
 	    encrypted, sizeof(encrypted), (uint8_t *)s, sizeof(*s), BASE64);
 	len = snprintf(
