@@ -114,14 +114,13 @@ choose_member(struct trust *trust)
 void
 dormancy_tick(struct trust *trust, int64_t now)
 {
-	const struct name_conflict *claim = name_conflict_find(
-	    trust->join, NULL);
+	const struct name_conflict *claim;
 	struct dormancy *d = &trust->dormancy;
 	struct ipport at;
 
 	/* A clone asks no member, so the answers of its original count. */
 	if (!trust->self->is_dormant && clone_is_suspected(trust->join) &&
-	    claim != NULL &&
+	    (claim = name_conflict_find(trust->join, NULL)) != NULL &&
 	    claim->last_at - trust->self->started >= NAME_WAIT_TIMEOUT)
 		give_up(trust);
 	if (now < d->ask_at)
