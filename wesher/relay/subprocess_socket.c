@@ -70,7 +70,7 @@ subprocess_close(struct subprocess *c)
 void
 subprocess_lost(struct subprocess *c)
 {
-	log_warnx("the %s process has ended", c->name);
+	log_warnx("the %s process has ended; restart wesher", c->name);
 	name_list_add(&lost, c->name);
 	subprocess_close(c);
 }
