@@ -22,6 +22,7 @@
 #include <event2/event.h>
 
 #include "common/sys/sys.h"
+#include "wesher/children/children.h"
 #include "wesher/relay/relay.h"
 
 #define PACKET 1392 /* with IP and UDP as long as the MTU of a tunnel */

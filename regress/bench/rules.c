@@ -10,6 +10,7 @@
 #include "common/sys/sys.h"
 #include "priv/kernel/kernel.h"
 #include "priv/priv.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/launch/launch_int.h"
 #include "wesher/rules/rules.h"
 

@@ -1,5 +1,6 @@
 /* Access rules: any bytes as a text, and as a document that both programs use. */
 #include "regress/fuzz/fuzz.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/proto/proto.h"
 #include "wesher/rules/rules.h"
 

@@ -9,6 +9,7 @@
 
 #include "regress/unit/rig/vec.h"
 
+#include "wesher/compiler/compiler.h"
 #include "wesher/proto/proto.h"
 #include "wesher/rules/rules.h"
 #include "regress/fuzz/fuzz.h"

@@ -7,6 +7,7 @@
 #include "regress/sim/admin.h"
 #include "regress/sim/host_int.h"
 #include "regress/sim/peek.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/report/report.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign_int.h"

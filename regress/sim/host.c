@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/values/values.h"
+#include "wesher/gossip/gossip_int.h"
 #include "wesher/lib/lib.h"
 #include "wesher/proto/proto.h"
 #include "wesher/state/state_int.h"

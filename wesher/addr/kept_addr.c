@@ -10,6 +10,7 @@
  * would be announced otherwise.
  */
 #include "wesher/addr/addr_int.h"
+#include "wesher/lib/lib.h"
 
 static bool
 has_public_members(const struct addrs *addrs)

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/sys/sys.h"
 #include "wesher/cli/cli_int.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"
 

@@ -9,7 +9,8 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
-#include "wesher/proto/proto.h"
+#include "wesher/compiler/compiler.h"
+#include "wesher/formats/formats.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"
 

@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/show/show.h"
 
 /* Returns the daemon's probes of the tunnels in question, or NULL if there are none. */

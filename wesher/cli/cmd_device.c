@@ -10,10 +10,9 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/lib/lib.h"
 #include "wesher/manage/manage.h"
-#include "wesher/net/net.h"
 #include "wesher/sign/sign.h"
 
 /* Choose the first public address at which members reach this host, or else the first

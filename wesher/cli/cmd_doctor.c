@@ -8,7 +8,7 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/show/show.h"
 
 /* These count from the start, so that the command ends within ten seconds. */

@@ -13,8 +13,8 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign.h"
-#include "wesher/trust/trust.h"
 
 #define POLL_INTERVAL 250 /* ms */
 

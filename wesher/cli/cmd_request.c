@@ -10,8 +10,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign.h"
 
 /* A daemon that has just started learns the mesh id from its first member. */

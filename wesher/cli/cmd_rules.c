@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/manage/manage.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"

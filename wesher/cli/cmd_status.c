@@ -13,7 +13,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/show/show.h"
 
 #define WATCH_INTERVAL 2 /* seconds */

@@ -10,9 +10,8 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/lib/lib.h"
-#include "wesher/proto/proto.h"
 
 #define OPTIONS(...)   ((const enum opt_id[]){__VA_ARGS__, NOPTS})
 #define CLIENT_OPTIONS O_INTERFACE, O_USER

@@ -10,7 +10,7 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 
 bool
 device_signs_offline(const struct options *o)

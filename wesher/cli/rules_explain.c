@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
 #include "wesher/client/client.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/rules/rules.h"
 
 #define SHOWN_MAX 400

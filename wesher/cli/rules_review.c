@@ -12,7 +12,8 @@
 
 #include "common/log.h"
 #include "wesher/cli/cli_int.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/compiler/compiler.h"
+#include "wesher/formats/formats.h"
 
 #define TEXT_SIZE 600
 

@@ -19,7 +19,7 @@
 #include "common/sandbox/sandbox.h"
 #include "common/sys/sys.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/lib/lib.h"
 
 int

@@ -8,7 +8,7 @@
 
 #include "common/log.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 
 #define PINGED_MEMBERS_MAX 64
 

@@ -8,9 +8,10 @@
  */
 #include <net/if.h>
 
-#include "common/values/values.h"
+#include <stdatomic.h>
 
-/* dns.c: the side of the gossip process. */
+#include "common/values/values.h"
+#include "wesher/formats/formats.h"
 
 struct dns_config {
 	int udp, tcp; /* the listening sockets */
@@ -32,35 +33,41 @@ enum dns_fault {
 	DNS_LOOP = 0x10 /* the nameserver sends its own queries here */
 };
 
-/* Start the processes, and close the sockets. Returns 0, or -1 and sets errno. */
-int dns_fork(const struct dns_config *c);
-/* End the processes, and wait until their port is free. */
-void dns_stop(void);
-/* Replace the list of hosts: add each one, and then commit. A host whose name is empty
- * may ask, but has no records. */
-void dns_add_host(const char *name, const struct ipaddr *addr);
-void dns_commit(enum dns_exit exit_node);
-/* Returns the bits of enum dns_fault that apply. */
-unsigned dns_faults(void);
-/* Let the forwarder query the nameserver of --dns, or one that has been silent. The result is
- * in dns_faults() within five seconds. */
-void dns_test_nameserver(void);
-bool dns_is_testing(void);
+#define DNS_HOSTS_MAX (1 + MAX_PEERS + PREFIXES_MAX)
+
+struct dns_host {
+	struct ipaddr addr;
+	char name[NAME_MAX_LEN + 1];
+};
+
+struct dns_hosts {
+	uint32_t n;
+	struct dns_host v[DNS_HOSTS_MAX];
+};
+
+/* Only the gossip process can write this memory. */
+struct dns_view {
+	atomic_uint exit_node; /* enum dns_exit */
+	atomic_uint generation; /* odd while the hosts are being changed */
+	atomic_uint tests_wanted;
+	struct dns_hosts hosts;
+};
+
+struct dns_shared {
+	struct dns_config conf;
+	struct dns_view *view;
+	atomic_uint *faults; /* written by the monitor and the forwarder */
+	atomic_uint *tests_done; /* follows view->tests_wanted */
+};
+
+/* monitor.c */
+
+_Noreturn void dns_monitor_main(const struct dns_shared *shared);
 
 /* table_signal.c */
 
-/*
- * Without privileges, only a packet can change or read a set of the nftables table. A
- * signal is a datagram of this many bytes to the forwarder's port on loopback, on which
- * the chains of launch/dns_chains.c act.
- */
-enum dns_signal {
-	DNS_SIGNAL_READY = 1,
-	DNS_SIGNAL_NOT_READY,
-	/* The table drops this one if a firewall has dropped the last query. */
-	DNS_SIGNAL_FIREWALL_TEST,
-	DNS_SIGNAL_WAKE /* no chain acts on it, but it wakes the forwarder */
-};
-#define DNS_READY_TIMEOUT_MS 3000
+/* Returns false if a chain has dropped the signal. */
+bool
+dns_signal(const struct dns_config *c, uint8_t addrlen, enum dns_signal what);
 
 #endif

@@ -1,8 +1,6 @@
 #ifndef WESHER_DNS_DNS_INT_H
 #define WESHER_DNS_DNS_INT_H
 
-#include <stdatomic.h>
-
 #include "common/sys/sys.h"
 #include "wesher/dns/dns.h"
 
@@ -12,23 +10,12 @@
 #define DNS_MESSAGE_MAX 65535
 /* A longer query is dropped. The forwarder's own answers are always shorter. */
 #define DNS_QUERY_MAX 1500
-#define DNS_HOSTS_MAX (1 + MAX_PEERS + PREFIXES_MAX)
 
 enum dns_rcode {
 	DNS_NOERROR = 0,
 	DNS_SERVFAIL = 2,
 	DNS_NXDOMAIN = 3,
 	DNS_REFUSED = 5
-};
-
-struct dns_host {
-	struct ipaddr addr;
-	char name[NAME_MAX_LEN + 1];
-};
-
-struct dns_hosts {
-	uint32_t n;
-	struct dns_host v[DNS_HOSTS_MAX];
 };
 
 struct dns_question {
@@ -73,27 +60,7 @@ void dns_servers_read(struct dns_servers *s, bool only_public);
 
 /* table_signal.c */
 
-/* Returns false if a chain has dropped the signal. */
-bool
-dns_signal(const struct dns_config *c, uint8_t addrlen, enum dns_signal what);
 void dns_signal_ready(const struct dns_config *c, bool is_ready);
-
-/* dns.c */
-
-/* Only the gossip process can write this memory. */
-struct dns_view {
-	atomic_uint exit_node; /* enum dns_exit */
-	atomic_uint generation; /* odd while the hosts are being changed */
-	atomic_uint tests_wanted;
-	struct dns_hosts hosts;
-};
-
-struct dns_shared {
-	struct dns_config conf;
-	struct dns_view *view;
-	atomic_uint *faults; /* written by the monitor and the forwarder */
-	atomic_uint *tests_done; /* follows view->tests_wanted */
-};
 
 /* upstream.c */
 
@@ -135,9 +102,5 @@ _Noreturn void dns_forwarder_main(const struct dns_shared *shared);
 
 int dns_confine_monitor(void);
 int dns_confine_forwarder(void);
-
-/* monitor.c */
-
-_Noreturn void dns_monitor_main(const struct dns_shared *shared);
 
 #endif

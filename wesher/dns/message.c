@@ -11,7 +11,7 @@
 #define EDNS_UDP_MAX	    1232
 #define POINTER_TO_QUESTION (0xc000 | DNS_HEADER_LEN)
 
-enum { AT_FLAGS = 2, AT_QDCOUNT = 4, AT_ANCOUNT = 6, AT_ARCOUNT = 10 };
+enum { FLAGS_AT = 2, QDCOUNT_AT = 4, ANCOUNT_AT = 6, ARCOUNT_AT = 10 };
 enum {
 	QR = 0x8000,
 	OPCODE = 0x7800,
@@ -43,7 +43,7 @@ dns_parse_query(const uint8_t *b, size_t len, struct dns_question *q)
 	size_t at = DNS_HEADER_LEN, n = 0, label;
 
 	if (len <= DNS_HEADER_LEN || len > DNS_QUERY_MAX ||
-	    (get16(b + AT_FLAGS) & QR) || get16(b + AT_QDCOUNT) != 1)
+	    (get16(b + FLAGS_AT) & QR) || get16(b + QDCOUNT_AT) != 1)
 		return false;
 	while ((label = b[at++]) != 0) {
 		if (label > LABEL_MAX || at + label >= len ||
@@ -74,18 +74,18 @@ write_answer(uint8_t *b, const struct dns_question *q, unsigned flags,
 {
 	uint8_t *p = b + q->end;
 
-	put16(b + AT_FLAGS,
-	    QR | RA | flags | (get16(b + AT_FLAGS) & (OPCODE | RD)));
-	memset(b + AT_ANCOUNT, 0, DNS_HEADER_LEN - AT_ANCOUNT);
+	put16(b + FLAGS_AT,
+	    QR | RA | flags | (get16(b + FLAGS_AT) & (OPCODE | RD)));
+	memset(b + ANCOUNT_AT, 0, DNS_HEADER_LEN - ANCOUNT_AT);
 	if (len > 0) {
-		put16(b + AT_ANCOUNT, 1);
+		put16(b + ANCOUNT_AT, 1);
 		p = put16(p, POINTER_TO_QUESTION);
 		p = put16(put16(p, q->type), CLASS_IN);
 		p = put16(put16(p, 0), TTL_S);
 		p = mempcpy(put16(p, len), data, len);
 	}
 	if (q->has_edns) {
-		put16(b + AT_ARCOUNT, 1);
+		put16(b + ARCOUNT_AT, 1);
 		memset(p, 0, OPT_LEN);
 		put16(put16(p + 1, TYPE_OPT), EDNS_UDP_MAX);
 		p += OPT_LEN;
@@ -193,7 +193,7 @@ dns_answer(uint8_t b[DNS_QUERY_MAX], const struct dns_question *q,
 	const struct dns_host *h = NULL;
 	struct ipaddr a;
 
-	if (q->class != CLASS_IN || (get16(b + AT_FLAGS) & OPCODE))
+	if (q->class != CLASS_IN || (get16(b + FLAGS_AT) & OPCODE))
 		return 0;
 	if (q->type == TYPE_PTR && parse_reverse_name(q->name, &a))
 		return answer_reverse(b, q, dns_host_at(hosts, &a));
@@ -216,7 +216,7 @@ int
 dns_reply_code(const uint8_t *query, const uint8_t *reply, size_t len)
 {
 	if (len < DNS_HEADER_LEN || get16(query) != get16(reply) ||
-	    !(get16(reply + AT_FLAGS) & QR))
+	    !(get16(reply + FLAGS_AT) & QR))
 		return -1;
-	return get16(reply + AT_FLAGS) & RCODE;
+	return get16(reply + FLAGS_AT) & RCODE;
 }

@@ -3,6 +3,7 @@
  * that asks, and no socket is looked at, so the verdict says nothing about a service.
  */
 #include "wesher/doctor/doctor_int.h"
+#include "wesher/ruleset/ruleset.h"
 
 static struct party
 party_of(const char *name, const uint8_t key[WG_KEY_LEN])

@@ -10,8 +10,6 @@
  */
 #include "common/values/values.h"
 
-struct event_base;
-
 /*
  * A connection's number has 24 bits: a slot from 1 to FALLBACK_SLOTS, and a serial
  * number that tells it from earlier connections in that slot. The slot is the
@@ -38,30 +36,28 @@ fallback_remote_addr(uint32_t conn, uint16_t port)
 }
 
 /*
- * Start the fallback process with the socket udp, which is closed here. Clients
- * may reach the ports of `relay`. Call this before the calling process holds
- * any secret. Returns 0, or -1 and sets errno.
+ * The gossip process sends requests. The fallback process sends only the number
+ * of each connection that has ended, as a uint32_t.
  */
-int fallback_fork(int udp, struct port_range relay);
+enum fallback_op {
+	FALLBACK_DIALLED, /* these two come with a descriptor */
+	FALLBACK_ACCEPTED,
+	FALLBACK_REMOVE,
+	FALLBACK_WIREGUARD
+};
 
-/* A connection has closed. conn is 0 if the process has exited, closing all. */
-typedef void fallback_fn(uint32_t conn);
+struct fallback_request {
+	uint32_t op; /* enum fallback_op */
+	uint32_t value; /* a connection, or the port of FALLBACK_WIREGUARD */
+};
 
-/* Pass the process's reports to fn. Returns 0, or -1 and sets errno. */
-int fallback_start(struct event_base *base, fallback_fn *fn);
-void fallback_stop(void);
+/* Room for the control message with one descriptor. */
+union fallback_control {
+	struct cmsghdr align;
+	uint8_t b[CMSG_SPACE(sizeof(int))];
+};
 
-/* Returns the UDP port of the fallback process, or 0 if there is no such
- * process. */
-uint16_t fallback_port(void);
-/*
- * Give the process a copy of a connected socket, in place of the connection
- * that had the slot. Returns 0, or -1 and sets errno.
- */
-int fallback_add(uint32_t conn, bool accepted, int fd);
-/* Close a connection. This is not reported back. */
-void fallback_remove(uint32_t conn);
-/* Tell the process the port of this host's WireGuard. */
-void fallback_set_wireguard(uint16_t port);
+/* Run the fallback process. Its descriptors are those of subprocess_detach(). */
+_Noreturn void fallback_main(struct port_range relay);
 
 #endif

@@ -65,30 +65,6 @@ size_t link_make_room(struct link *l);
 
 /* fallback_process.c */
 
-/*
- * The gossip process sends requests. The fallback process sends only the number
- * of each connection that has ended, as a uint32_t.
- */
-enum fallback_op {
-	FALLBACK_DIALLED, /* these two come with a descriptor */
-	FALLBACK_ACCEPTED,
-	FALLBACK_REMOVE,
-	FALLBACK_WIREGUARD
-};
-
-struct fallback_request {
-	uint32_t op; /* enum fallback_op */
-	uint32_t value; /* a connection, or the port of FALLBACK_WIREGUARD */
-};
-
-/* Room for the control message with one descriptor. */
-union fallback_control {
-	struct cmsghdr align;
-	uint8_t b[CMSG_SPACE(sizeof(int))];
-};
-
-/* Run the fallback process. Its descriptors are those of subprocess_detach(). */
-_Noreturn void fallback_main(struct port_range relay);
 /* Enter the sandbox of the fallback process. Returns 0, or -1. */
 int fallback_confine(void);
 

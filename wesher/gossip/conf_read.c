@@ -100,31 +100,3 @@ conf_read(struct conf *conf, uint8_t **rules)
 	close(PRIV_FD_CONF);
 	return keys;
 }
-
-static void
-add_port(struct conf_ports *to, uint16_t port)
-{
-	size_t i;
-
-	for (i = 0; i < to->n; i++)
-		if (to->port[i] == port)
-			return;
-	if (port != 0 && to->n < CONF_PORTS)
-		to->port[to->n++] = port;
-}
-
-void
-conf_ports(const struct conf *conf, struct conf_ports *out)
-{
-	char host[CONF_JOINLEN];
-	uint16_t port;
-	uint32_t i;
-
-	memset(out, 0, sizeof(*out));
-	add_port(out, conf->cluster_port);
-	for (i = 0; i < conf->njoin && i < CONF_JOIN; i++)
-		if (host_port_parse(conf->join[i], host, sizeof(host), &port))
-			add_port(out, port);
-	for (i = 0; i < CONF_SAVED_PORTS; i++)
-		add_port(out, conf->saved_ports[i]);
-}

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "wesher/children/children.h"
 #include "wesher/dns/dns.h"
 #include "wesher/gossip/gossip_int.h"
 #include "wesher/net/net.h"

@@ -22,6 +22,7 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
+#include "wesher/children/children.h"
 #include "wesher/fallback/fallback.h"
 #include "wesher/gossip/gossip_int.h"
 #include "wesher/lib/lib.h"

@@ -10,6 +10,7 @@
 #include "wesher/gossip/gossip.h"
 #include "wesher/mesh/mesh.h"
 #include "wesher/net/net.h"
+#include "wesher/state/state.h"
 
 struct filter;
 
@@ -223,5 +224,25 @@ void dns_feed_start(struct event_base *base);
 /* The mesh may have changed. */
 void dns_feed_update(struct mesh *m);
 void dns_feed_stop(void);
+
+/* start_state.c */
+
+/* Read the files and addresses that the sandbox will hide. */
+void start_state_prepare(const struct conf *conf);
+/*
+ * Load the saved state into *st. Call it inside the sandbox; root is a
+ * descriptor of the state directory. If neither the options nor the state have
+ * a cluster key, it generates one and sets keys[0] and conf->nkeys. It ends the
+ * process instead if there is a mesh to return to or to join.
+ */
+void start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN],
+    int root, struct state *st);
+/*
+ * Discard the saved members, records and keys if conf names a different mesh. key is
+ * the first cluster key of the options, or NULL. Returns true if this host must wait
+ * for a cluster key from a member.
+ */
+bool start_state_choose_mesh(
+    const struct conf *conf, const uint8_t *key, struct state *st);
 
 #endif

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "wesher/dns/dns.h"
+#include "wesher/formats/formats.h"
 #include "wesher/launch/launch_int.h"
 
 #include <linux/netfilter/nf_conntrack_tuple_common.h>

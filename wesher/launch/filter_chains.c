@@ -8,8 +8,8 @@
 
 #include <string.h>
 
+#include "wesher/formats/formats.h"
 #include "wesher/launch/launch_int.h"
-#include "wesher/net/net.h"
 #include "wesher/rules/rules.h"
 
 #include <linux/rtnetlink.h>

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
+#include "wesher/formats/formats.h"
 #include "wesher/launch/launch_int.h"
-#include "wesher/proto/proto.h"
 
 #include <linux/netfilter/nf_conntrack_tuple_common.h>
 #include <linux/rtnetlink.h>

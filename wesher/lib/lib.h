@@ -17,6 +17,7 @@
 
 #include <jansson.h>
 
+#include "common/boundary/boundary.h"
 #include "common/log.h"
 #include "common/signed/signed.h"
 #include "common/sys/sys.h"
@@ -101,6 +102,28 @@ event_follow(void (*fn)(const struct event_news *ev, void *arg), void *arg);
  */
 bool host_port_parse(const char *s, char *host, size_t cap, uint16_t *port);
 
+/* Collect the TCP ports that the gossip process may connect to. The sandbox and
+ * the routing rules that bypass another VPN need them. */
+void conf_ports(const struct conf *conf, struct conf_ports *out);
+
+/* hosts_lookup.c */
+
+#define RESOLVER_ADDRS_MAX 64
+
+/* The addresses that a hosts file lists for one name. */
+struct hosts_found {
+	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
+	size_t n;
+	/* From the entries that wesher wrote: overlay addresses, which a join
+	 * must not use. */
+	struct ipaddr managed[8];
+	size_t nmanaged;
+};
+
+void hosts_lookup(FILE *in, const char *name, struct hosts_found *f);
+/* Does an /etc/hosts entry that wesher wrote have one of these addresses? */
+bool hosts_has_overlay_addr(FILE *in, const struct ipaddr *addrs, size_t n);
+
 /* json_text.c */
 
 /*
@@ -152,6 +175,11 @@ void netlink_get(struct netlink_data d, uint16_t type, void *out, size_t len);
 /* Take a message or an attribute off the front. They return its type, or -1 at the end. */
 int netlink_take_message(struct netlink_data *d, struct netlink_data *body);
 int netlink_take_attr(struct netlink_data *d, struct netlink_data *body);
+
+/* private_addr.c */
+
+/* Is the address in RFC 1918, RFC 6598 (carrier-grade NAT) or fc00::/7? */
+bool ipaddr_is_private(const struct ipaddr *a);
 
 /* problem_kinds.c */
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/sys/sys.h"
 #include "wesher/manage/manage_int.h"
 
 /* Log the error unless it is NULL. Returns 0 or -1. */

@@ -10,7 +10,7 @@
 
 #include "common/log.h"
 #include "wesher/client/client.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/manage/manage_int.h"
 #include "wesher/show/show.h"
 

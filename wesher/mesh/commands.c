@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "wesher/children/children.h"
 #include "wesher/dns/dns.h"
 #include "wesher/lib/lib.h"
 #include "wesher/mesh/mesh_int.h"

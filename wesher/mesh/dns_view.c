@@ -1,6 +1,7 @@
 /* What the DNS forwarder must know of the mesh, and what its faults mean for this host. */
 #include <stdio.h>
 
+#include "wesher/children/children.h"
 #include "wesher/dns/dns.h"
 #include "wesher/mesh/mesh_int.h"
 

@@ -12,6 +12,7 @@
 #include <sodium.h>
 
 #include "common/log.h"
+#include "wesher/children/children.h"
 #include "wesher/dns/dns.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/relay/relay.h"

@@ -11,7 +11,7 @@
 #include "wesher/peers/peers.h"
 #include "wesher/proto/proto.h"
 #include "wesher/routes/routes.h"
-#include "wesher/rules/rules.h"
+#include "wesher/ruleset/ruleset.h"
 #include "wesher/swim/swim.h"
 #include "wesher/trust/trust.h"
 

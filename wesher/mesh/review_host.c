@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "wesher/children/children.h"
 #include "wesher/mesh/mesh_int.h"
 #include "wesher/relay/relay.h"
 

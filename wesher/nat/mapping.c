@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
 #include "wesher/nat/nat_int.h"
 
 #define CHANGE_INTERVAL (5 * US_PER_S)

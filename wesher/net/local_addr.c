@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "wesher/lib/lib.h"
 #include "wesher/net/net_int.h"
 
 static void
@@ -188,17 +189,6 @@ local_addr_keep(const struct ipaddr *announced, const struct ipaddr *pick,
 	       is.len == 0 || ipaddr_eq(&is, announced) ||
 	       !priv_ip_from(&was, v4 ? &before->def4 : &before->def6) ||
 	       !ipaddr_eq(&was, announced);
-}
-
-bool
-ipaddr_is_private(const struct ipaddr *a)
-{
-	if (a->len == 4)
-		return a->b[0] == 10 ||
-		       (a->b[0] == 172 && (a->b[1] & 0xf0) == 16) ||
-		       (a->b[0] == 192 && a->b[1] == 168) ||
-		       (a->b[0] == 100 && (a->b[1] & 0xc0) == 64);
-	return a->len == 16 && (a->b[0] & 0xfe) == 0xfc;
 }
 
 bool

@@ -21,6 +21,7 @@
 #include "common/boundary/boundary.h"
 #include "common/signed/signed.h"
 #include "common/values/values.h"
+#include "wesher/formats/formats.h"
 
 struct cipher;
 struct local_filter;
@@ -106,7 +107,6 @@ int net_probe(
 
 /* Send one byte to DISCARD_PORT of an overlay address, so that WireGuard starts a
  * handshake. */
-#define DISCARD_PORT 9
 void net_trigger_handshake(const struct ipaddr *overlay);
 /* Send the FORWARD_PROBES datagrams into the tunnel of a router. */
 void net_probe_forwarding(const struct ipport *router);
@@ -352,56 +352,8 @@ bool local_addr_is_usable(
 /* Is the address neither private nor in the overlay network? */
 bool local_addr_is_public(const struct conf *conf, const struct ipaddr *a);
 
-/* Is the address in RFC 1918, RFC 6598 (carrier-grade NAT) or fc00::/7? */
-bool ipaddr_is_private(const struct ipaddr *a);
-
 /* Are both in one /24, or one /64? Most local networks have that size. */
 bool ipaddr_same_lan(const struct ipaddr *a, const struct ipaddr *b);
-
-/* resolver.c */
-
-/*
- * The names of --join are resolved by the C library, with its hosts file,
- * nameservers and NSS modules. That opens files and loads libraries, which the
- * sandbox of the gossip process forbids, so a child process does it. A forged
- * answer does no harm: the host at that address still needs the cluster key.
- */
-
-/*
- * Fork the resolver process, before this process holds any secret. Waits until
- * the resolver is in its sandbox, and returns the socket to it, or -1 (errno).
- */
-int resolver_fork(void);
-
-/* If the name does not resolve, n is 0 and `why` gives the reason. */
-typedef void resolver_fn(
-    unsigned target, const struct ipaddr *addrs, size_t n, const char *why);
-
-/* Pass the resolver's answers to fn. Returns 0, or -1 (errno). */
-int resolver_start(struct event_base *base, int sock, resolver_fn *fn);
-void resolver_stop(void);
-/* With an exit node, names that fail are also looked up outside the tunnel. */
-void resolver_set_routes(const struct route_options *r);
-
-/* Resolve a name or a literal address. fn is called later with this target. It
- * is never called if memory is short or the lookup times out. */
-void resolver_ask(unsigned target, const char *name);
-
-/* hosts_lookup.c */
-
-#define RESOLVER_ADDRS_MAX 64
-
-/* The addresses that a hosts file lists for one name. */
-struct hosts_found {
-	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
-	size_t n;
-	/* From the entries that wesher wrote: overlay addresses, which a join
-	 * must not use. */
-	struct ipaddr managed[8];
-	size_t nmanaged;
-};
-
-void hosts_lookup(FILE *in, const char *name, struct hosts_found *f);
 
 /* timer.c */
 

@@ -6,11 +6,6 @@
 #include "wesher/net/net.h"
 #include "wesher/proto/proto.h"
 
-/* hosts_lookup.c */
-
-/* Does an /etc/hosts entry that wesher wrote have one of these addresses? */
-bool hosts_has_overlay_addr(FILE *in, const struct ipaddr *addrs, size_t n);
-
 /* local_addr.c */
 
 /* Is a packet or stream accepted that arrived at the address `local` on the
@@ -35,54 +30,6 @@ struct arrival {
 void pktinfo_read(struct msghdr *m, struct arrival *at);
 /* Fill in *at for an accepted stream. */
 void pktinfo_of_stream(int fd, struct arrival *at);
-
-/* resolved.c */
-
-/*
- * Ask systemd-resolved for the addresses of a name, ignoring the hosts file.
- * This blocks. Returns the number of addresses in out, at most max. That is 0
- * if the service is not running, is older than systemd 248, or finds none.
- */
-size_t resolved_lookup(const char *name, struct ipaddr *out, size_t max);
-
-/* Parse the JSON reply of systemd-resolved. Returns as resolved_lookup(). */
-size_t resolved_parse(const char *reply, struct ipaddr *out, size_t max);
-
-/* resolver.c, resolver_process.c */
-
-/* The records between the gossip process and the resolver. */
-struct resolver_question {
-	unsigned target;
-	char name[256];
-	bool has_kill_switch;
-	struct ipaddr nameserver; /* --dns; len 0: none */
-};
-
-struct resolver_answer {
-	unsigned target;
-	unsigned n;
-	struct ipaddr addrs[RESOLVER_ADDRS_MAX];
-	char why[80]; /* the reason, if n is 0 */
-};
-
-/* direct_lookup.c */
-
-/* Add the addresses of a name to a, from the nameservers behind the local stub resolver and
- * from `nameserver`. This blocks for a few seconds. */
-void direct_lookup(const char *name, const struct ipaddr *nameserver,
-    struct resolver_answer *a);
-
-struct direct_query {
-	uint8_t addrlen, b[512];
-	size_t len;
-};
-
-/* Make a query with id 0 for addresses of that length; false for an invalid name. */
-bool
-direct_query_make(struct direct_query *q, const char *name, uint8_t addrlen);
-/* Add the addresses of a reply to a. Returns false for an error or any other message. */
-bool direct_reply_parse(const struct direct_query *q, const uint8_t *b,
-    size_t len, struct resolver_answer *a);
 
 /* stream_limit.c */
 

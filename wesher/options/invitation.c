@@ -8,9 +8,9 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "wesher/formats/formats.h"
 #include "wesher/lib/lib.h"
 #include "wesher/options/options_int.h"
-#include "wesher/proto/proto.h"
 
 #define URL64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define URL64_ALPHABET \

@@ -10,7 +10,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
+#include "wesher/lib/lib.h"
 #include "wesher/options/options_int.h"
 
 #define PORTS_SUFFIX ".ports"

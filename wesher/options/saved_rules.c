@@ -17,6 +17,7 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/options/options_int.h"
 #include "wesher/rules/rules.h"
 

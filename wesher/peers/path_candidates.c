@@ -4,6 +4,7 @@
  * one address is listed at most twice, and a silent address is tried again only
  * while the member answers offers.
  */
+#include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 

@@ -2,6 +2,7 @@
  * What other events mean for the paths, in the gossip process: changes of this
  * host's network, joins, and the results of probes.
  */
+#include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 

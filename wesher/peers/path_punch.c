@@ -12,6 +12,7 @@
  * The other end then has a turn of its own: behind symmetric NAT, only the end
  * that initiates can reveal its port.
  */
+#include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 

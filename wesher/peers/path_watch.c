@@ -3,6 +3,7 @@
  * search has succeeded, which path a tunnel takes, and when it falls silent.
  * One-way traffic is silent too, so silence only starts a check.
  */
+#include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 

@@ -1,4 +1,5 @@
 /* Queries about peers for the rest of the gossip process. */
+#include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/peers/peers_int.h"
 

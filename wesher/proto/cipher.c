@@ -239,20 +239,6 @@ cipher_backend(void)
 	return backend;
 }
 
-uint32_t
-cipher_key_id(const uint8_t key[CLUSTER_KEY_LEN])
-{
-	static const uint8_t what[] = "wesher key id";
-	uint8_t hash[crypto_generichash_BYTES];
-	uint32_t id;
-
-	(void)crypto_generichash(
-	    hash, sizeof(hash), what, sizeof(what), key, CLUSTER_KEY_LEN);
-	id = (uint32_t)hash[0] << 24 | (uint32_t)hash[1] << 16 |
-	     (uint32_t)hash[2] << 8 | hash[3];
-	return id == 0 ? 1 : id;
-}
-
 void
 cipher_set_keys(
     struct cipher *s, const uint8_t keys[][CLUSTER_KEY_LEN], unsigned nkeys)

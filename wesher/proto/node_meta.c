@@ -23,33 +23,6 @@ enum field {
 	F_INVALID
 };
 
-int
-meta_key_parse(const char *s, size_t len, uint8_t key[32])
-{
-	char b[KEY_TEXT];
-	uint8_t bytes[KEY_TEXT / 4 * 3];
-	size_t i, n = 0;
-
-	for (i = 0; i < len; i++) {
-		if (s[i] == '\r' || s[i] == '\n')
-			continue;
-		if (n == sizeof(b))
-			return -1;
-		b[n++] = s[i];
-	}
-	if (n != sizeof(b) || b[n - 1] != '=')
-		return -1;
-	/*
-	 * Go ignores the two unused bits of the last digit, but libsodium
-	 * refuses them. With a digit for the padding they land in a 33rd byte.
-	 */
-	b[n - 1] = 'A';
-	if (base64_decode(bytes, sizeof(bytes), b, n, BASE64) != sizeof(bytes))
-		return -1;
-	memcpy(key, bytes, sizeof(bytes) - 1);
-	return 0;
-}
-
 static bool
 has_name(const struct gob_field *f, const char *name)
 {

@@ -61,12 +61,6 @@ offer_put_flags(uint8_t *b, uint8_t flags)
 	return b;
 }
 
-bool
-device_name_is_valid(const char *name, size_t len)
-{
-	return len <= ROUTER_NAME_MAX && check_hostname(name, len);
-}
-
 static bool
 read_prefix(struct cursor *item, const struct offer *o, struct ipnet *net)
 {

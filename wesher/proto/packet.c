@@ -331,3 +331,20 @@ msg_compound_finish(struct msg_compound *c, uint8_t **out)
 		(void)number_put(c->buf + 2 + 2 * i, c->lens[i], 2);
 	return header + c->len;
 }
+
+enum user_type
+user_packet_begin(struct cursor *c, const uint8_t *b, size_t len)
+{
+	cursor_init(c, b, len);
+	(void)cursor_take(c, USER_HEADER_LEN);
+	return user_type(b, len);
+}
+
+enum user_type
+user_stream_begin(
+    struct cursor *c, uint8_t type, const uint8_t *body, size_t len)
+{
+	cursor_init(c, body, len);
+	(void)cursor_take(c, USER_BODY_HEADER_LEN);
+	return user_stream_type(type, body, len);
+}

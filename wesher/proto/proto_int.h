@@ -4,79 +4,6 @@
 
 #include "wesher/proto/proto.h"
 
-/*
- * Writing. The caller provides enough room. Each function returns the position
- * of the next byte. Numbers are big-endian, in `width` bytes.
- */
-
-static inline uint8_t *
-bytes_put(uint8_t *p, const void *data, size_t len)
-{
-	if (len > 0)
-		memcpy(p, data, len);
-	return p + len;
-}
-
-static inline uint8_t *
-number_put(uint8_t *p, uint64_t n, unsigned width)
-{
-	while (width-- > 0)
-		*p++ = (uint8_t)(n >> 8 * width);
-	return p;
-}
-
-/*
- * Reading. A read past the end sets c->err. That read and all later ones return
- * zero or NULL and copy nothing, so a decoder checks c->err once, at its end.
- */
-
-static inline size_t
-cursor_left(const struct cursor *c)
-{
-	return c->err ? 0 : (size_t)(c->end - c->p);
-}
-
-/* Has all input been read, without an error? */
-static inline bool
-cursor_is_done(const struct cursor *c)
-{
-	return !c->err && c->p == c->end;
-}
-
-/* Step over n bytes, and return where they begin. */
-static inline const uint8_t *
-cursor_take(struct cursor *c, uint64_t n)
-{
-	if (c->err || n > cursor_left(c)) {
-		c->err = true;
-		return NULL;
-	}
-	c->p += n;
-	return c->p - n;
-}
-
-/* cursor.c */
-
-void cursor_copy(struct cursor *c, void *to, size_t len);
-uint64_t cursor_number(struct cursor *c, unsigned width);
-#define cursor_u8(c)  ((uint8_t)cursor_number(c, 1))
-#define cursor_u16(c) ((uint16_t)cursor_number(c, 2))
-#define cursor_u32(c) ((uint32_t)cursor_number(c, 4))
-/* A byte other than 0 or 1 is an error. */
-bool cursor_bool(struct cursor *c);
-/* Read an address of len bytes. Returns false unless len is 4 or 16. */
-bool cursor_ipaddr(struct cursor *c, size_t len, struct ipaddr *ip);
-/* Read [type][length][value], and point `item` at the value. */
-bool cursor_item(struct cursor *c, uint8_t *type, struct cursor *item);
-/* The bytes that have not been read. */
-#define cursor_rest(c) ((struct slice){(c)->p, cursor_left(c)})
-
-/* Like user_type() and user_stream_type(), but also point c behind the header. */
-enum user_type
-user_packet_begin(struct cursor *c, const uint8_t *b, size_t len);
-enum user_type user_stream_begin(
-    struct cursor *c, uint8_t type, const uint8_t *body, size_t len);
-
 /* lzw.c */
 
 enum lzw_status {
@@ -152,6 +79,12 @@ void mp_put_bool(struct mp_out *out, bool v);
 int msg_get_compress(const void *b, size_t len, struct slice *lzw);
 
 /* packet.c */
+
+/* Like user_type() and user_stream_type(), but also point c behind the header. */
+enum user_type
+user_packet_begin(struct cursor *c, const uint8_t *b, size_t len);
+enum user_type user_stream_begin(
+    struct cursor *c, uint8_t type, const uint8_t *body, size_t len);
 
 /* CRC-32 of IEEE 802.3. */
 uint32_t crc32_ieee(const uint8_t *p, size_t len);
@@ -301,8 +234,6 @@ int gob_bytes(struct gob *g, struct slice *out);
 int gob_skip(struct gob *g, int32_t id);
 
 /* node_meta.c and node_meta_write.c */
-
-#define KEY_TEXT 44 /* the length of a WireGuard key in base64 */
 
 /* The extension is the gob field X: wesher-protocol(7), The extension field. */
 #define X_VERSION 1

@@ -15,9 +15,7 @@
 
 #include "common/values/values.h"
 
-struct event_base;
-
-/* relay.c */
+/* relay_process.c */
 
 #define RELAY_PORTS_MAX 1000
 
@@ -25,13 +23,6 @@ struct relay_config {
 	uint16_t first, last; /* the ports, at most RELAY_PORTS_MAX */
 	uint32_t rate; /* bytes per second of all pairs; 0: no limit */
 };
-
-/*
- * Start the relay process and wait until it has bound all ports. Call this
- * before the calling process holds any secret. Returns the socket to the relay,
- * or -1 with the reason in why.
- */
-int relay_fork(const struct relay_config *c, char *why, size_t whylen);
 
 /*
  * Counters since the start of the relay. A packet is refused if it is no
@@ -48,16 +39,6 @@ struct relay_counters {
 		uint32_t silent[2]; /* seconds since each side's last packet */
 	} pair[RELAY_PORTS_MAX];
 };
-
-/*
- * The callback runs every 10 s while there are pairs or the counters change. It
- * runs once with NULL if the relay process has ended.
- */
-typedef void relay_fn(const struct relay_counters *c);
-
-/* Pass the relay's reports to fn. Returns 0, or -1 and sets errno. */
-int relay_start(struct event_base *base, int sock, relay_fn *fn);
-void relay_stop(void);
 
 enum relay_verb {
 	/* A new pair replaces the former one. Empty addresses free the port. */
@@ -95,8 +76,10 @@ struct relay_request {
 	uint16_t punch[2];
 };
 
-/* Returns 0, or -1 and sets errno if the relay process is busy or has ended. */
-int relay_send_request(const struct relay_request *r);
+#define RELAY_ERROR_LEN 128
+
+/* Run the relay process. Its first record is a text: empty, or why it cannot run. */
+_Noreturn void relay_main(const struct relay_config *c);
 
 /* pair.c */
 
@@ -135,35 +118,5 @@ struct gso_buffer {
 unsigned batch_receive(int fd, struct gso_buffer in[BATCH_MAX]);
 /* Send up to BATCH_MAX buffers. Those that the kernel refuses are dropped. */
 void batch_send(int fd, const struct gso_buffer *out, unsigned n);
-
-/* subprocess_socket.c */
-
-/* The socket to a child of the gossip process. The resolver and the TCP fallback
- * use it too. */
-struct subprocess {
-	const char *name; /* for messages */
-	int sock; /* -1 if there is no such process */
-	void (*receive)(void); /* called when sock is readable */
-	struct event *readable;
-};
-
-/*
- * Fork a child with that process title, and return as fork(2) does. The parent
- * gets the socket to the child in *sock. The child keeps only its end of the
- * socket, and the descriptor extra (-1: none).
- */
-pid_t subprocess_fork(const char *title, int extra, int *sock);
-/* The same with several descriptors, in ascending order. */
-pid_t subprocess_fork_with(
-    const char *title, const int *extra, int nextra, int *sock);
-/* Watch the socket in the event loop. Returns 0, or -1 and sets errno. */
-int subprocess_watch(struct subprocess *c, struct event_base *base, int sock);
-/* Close the socket, which makes the child exit. */
-void subprocess_close(struct subprocess *c);
-/* The child has exited or misbehaved: close the socket, and remember its name. The
- * gossip process cannot start a child again, since it has keys and a sandbox by then. */
-void subprocess_lost(struct subprocess *c);
-/* The names of the lost children, separated by commas, or NULL if there are none. */
-const char *subprocess_lost_names(void);
 
 #endif

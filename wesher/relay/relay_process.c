@@ -44,7 +44,6 @@ relay_confine(void)
 
 #define PARENT_FD	SUBPROCESS_PARENT_FD
 #define REPORT_INTERVAL (10 * US_PER_S)
-#define ERROR_LEN	128
 
 struct port {
 	struct relay_pair pair;
@@ -261,27 +260,27 @@ open_ports(char *why)
 
 	if (relay.c.first == 0 || relay.c.last < relay.c.first ||
 	    n > RELAY_PORTS_MAX) {
-		snprintf(
-		    why, ERROR_LEN, "expected 1 to %d ports", RELAY_PORTS_MAX);
+		snprintf(why, RELAY_ERROR_LEN, "expected 1 to %d ports",
+		    RELAY_PORTS_MAX);
 		return -1;
 	}
 	if (rlimit_set(RLIMIT_NOFILE, PARENT_FD + n + 10) == -1 ||
 	    (ep = epoll_create1(EPOLL_CLOEXEC)) == -1 ||
 	    watch_fd(ep, PARENT_FD, RELAY_PORTS_MAX) == -1)
-		snprintf(why, ERROR_LEN, "epoll: %s", strerror(errno));
+		snprintf(why, RELAY_ERROR_LEN, "epoll: %s", strerror(errno));
 	for (i = 0; why[0] == '\0' && i < n; i++) {
 		relay.fd[i] = batch_socket((uint16_t)(relay.c.first + i));
 		if (relay.fd[i] == -1 || watch_fd(ep, relay.fd[i], i) == -1)
-			snprintf(why, ERROR_LEN, "UDP port %u: %s",
+			snprintf(why, RELAY_ERROR_LEN, "UDP port %u: %s",
 			    relay.c.first + i, strerror(errno));
 	}
 	return ep;
 }
 
-static _Noreturn void
+void
 relay_main(const struct relay_config *c)
 {
-	char why[ERROR_LEN] = "";
+	char why[RELAY_ERROR_LEN] = "";
 	int ep;
 
 	relay.c = *c;
@@ -294,25 +293,4 @@ relay_main(const struct relay_config *c)
 	    why[0] != '\0')
 		_exit(1);
 	event_loop(ep);
-}
-
-int
-relay_fork(const struct relay_config *c, char *why, size_t whylen)
-{
-	char answer[ERROR_LEN] = "it has ended";
-	int sock;
-	const pid_t pid = subprocess_fork("relay", -1, &sock);
-
-	if (pid == 0)
-		relay_main(c);
-	if (pid == -1) {
-		strlcpy(why, strerror(errno), whylen);
-		return -1;
-	}
-	(void)recv(sock, answer, sizeof(answer), 0);
-	if (answer[0] == '\0')
-		return sock;
-	strlcpy(why, answer, whylen);
-	close(sock);
-	return -1;
 }

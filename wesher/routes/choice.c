@@ -11,6 +11,7 @@
 #include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 #include "wesher/routes/routes_int.h"
+#include "wesher/ruleset/ruleset.h"
 
 /* Track more prefixes than wesher-priv installs, so that the excess can be reported as
  * refused. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "wesher/routes/routes_int.h"
+#include "wesher/ruleset/ruleset.h"
 
 /* An update scans all routes, so changes within this interval are batched. */
 #define UPDATE_INTERVAL_MIN (50 * US_PER_MS)

@@ -3,7 +3,7 @@
  * `wesher rules explain`, `test` lines and the review of new rules all ask packet_verdict().
  * regress/unit/priv/table.c compares it with the kernel.
  */
-#include "wesher/rules/rules_int.h"
+#include "wesher/rules/rules.h"
 
 /* What an address outside of the mesh is to a host. */
 enum addr_kind { ADDR_FOREIGN, ADDR_OWN, ADDR_BROADCAST };

@@ -1,5 +1,5 @@
 /* Searches a document of access rules for the lines that let packets pass. */
-#include "wesher/rules/rules_int.h"
+#include "wesher/rules/rules.h"
 
 static bool
 matches_party(const struct rule *x, const struct party *p)
@@ -105,4 +105,22 @@ rules_line(const char *text, size_t len, size_t *next)
 	if (*next < len && text[n] == '\r' && text[*next] == '\n')
 		(*next)++;
 	return n;
+}
+
+void
+rules_each_entitled_name(
+    const struct rules *r, void (*fn)(void *, const char *), void *arg)
+{
+	bool is_entitled[RULES_RECORDS_MAX] = {0};
+	size_t i;
+
+	for (i = 0; i < r->n; i++)
+		if ((r->v[i].kind == RULE_PASS ||
+			r->v[i].kind == RULE_NETWORK) &&
+		    ntohs(r->v[i].other) < r->n)
+			is_entitled[ntohs(r->v[i].other)] = true;
+	for (i = 0; i < r->n; i++)
+		if (r->v[i].kind == RULE_NAME &&
+		    is_entitled[ntohs(r->v[i].group)])
+			fn(arg, r->v[i].name);
 }

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "wesher/lib/lib.h"
 #include "wesher/self/self.h"
 
 const char *const tunnel_path_names[] = {[PEERS_PATH_DIRECT] = "direct",

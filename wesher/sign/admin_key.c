@@ -18,6 +18,7 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
+#include "wesher/lib/lib.h"
 #include "wesher/sign/sign_int.h"
 
 #define KEY_FILE_HEAD "wesher-admin-key-1"

@@ -9,7 +9,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
+#include "wesher/lib/lib.h"
 #include "wesher/sign/sign_int.h"
 
 /*

@@ -6,7 +6,7 @@
 
 #include "common/log.h"
 #include "wesher/client/client.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign_int.h"
 
 static void

@@ -13,7 +13,7 @@
 #include <time.h>
 
 #include "common/log.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign_int.h"
 
 /* The full snapshot of the largest mesh has about 12 MB. */

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "common/log.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign_int.h"
 
 int

@@ -18,9 +18,9 @@
 #include "common/boundary/boundary.h"
 #include "common/signed/signed.h"
 #include "common/values/values.h"
+#include "wesher/formats/formats.h"
 #include "wesher/options/options.h"
 #include "wesher/state/state.h"
-#include "wesher/trust/trust.h"
 
 /* passphrase.c */
 

@@ -1,7 +1,7 @@
 #ifndef WESHER_SIGN_SIGN_INT_H
 #define WESHER_SIGN_SIGN_INT_H
 
-#include "wesher/gossip/gossip.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign.h"
 
 /* passphrase.c */

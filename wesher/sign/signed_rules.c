@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign_int.h"
 

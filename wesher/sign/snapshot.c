@@ -7,7 +7,7 @@
 
 #include "common/log.h"
 #include "wesher/client/client.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 #include "wesher/sign/sign_int.h"
 
 #define HEAD_SIZE offsetof(struct snapshot, entry)

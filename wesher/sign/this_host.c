@@ -14,8 +14,8 @@
 
 #include "common/log.h"
 #include "common/sys/sys.h"
+#include "wesher/formats/formats.h"
 #include "wesher/launch/launch.h"
-#include "wesher/proto/proto.h"
 #include "wesher/sign/sign_int.h"
 
 #define KEY_FILE      PRIV_DIR "/%s.key"

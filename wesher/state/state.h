@@ -14,7 +14,7 @@
 #include "common/boundary/boundary.h"
 #include "common/signed/signed.h"
 #include "common/values/values.h"
-#include "wesher/proto/proto.h"
+#include "wesher/formats/formats.h"
 
 struct state;
 
@@ -42,6 +42,7 @@ bool device_list_remove(struct device_list *l, const char *name);
 /* Returns NULL if no device has that key. */
 struct saved_device *
 device_list_find(const struct device_list *l, const uint8_t key[WG_KEY_LEN]);
+void device_list_free(struct device_list *l);
 
 /* expelled_list.c */
 
@@ -89,6 +90,7 @@ void fingerprints_add(struct fingerprints *l, const struct fingerprint *f);
 void fingerprints_drop(struct fingerprints *l, const struct fingerprint *f);
 bool
 fingerprints_have(const struct fingerprints *l, const struct fingerprint *f);
+void fingerprints_free(struct fingerprints *l);
 
 /* record_set.c */
 
@@ -169,6 +171,7 @@ bool membership_secret_matches(
  * this host has no mesh id. */
 bool membership_enrolment_key(
     const struct membership *m, uint8_t key[CLUSTER_KEY_LEN]);
+void membership_free(struct membership *m);
 
 /* old_keys.c */
 
@@ -235,6 +238,11 @@ struct key_usage {
 /* Count n more messages that this host has encrypted. `members` is the number of
  * online members, including this host. */
 void key_usage_add(struct key_usage *u, uint64_t n, unsigned members);
+
+/* Apply the n keys of the options at a start; they replace the saved keys. Returns false
+ * and changes nothing if the members have already replaced the first of them. */
+bool old_keys_apply_options(
+    struct state *s, const uint8_t (*keys)[CLUSTER_KEY_LEN], unsigned n);
 
 /* unreachable_list.c */
 
@@ -374,6 +382,9 @@ void state_free_nodes(struct state *s);
 
 /* state_file.c */
 
+/* The size of a buffer for the reason of an error. */
+#define STATE_WHY_SIZE 160
+
 enum state_error {
 	STATE_OK = 0,
 	STATE_NONE = 1, /* no such file, or a device */
@@ -391,17 +402,12 @@ int state_load_fd(int fd, struct state *s, char *why, size_t whylen);
  */
 int state_save(int dirfd, const char *name, const struct state *s);
 
-/* start_state.c */
-
-/* Read the files and addresses that the sandbox will hide. */
-void start_state_prepare(const struct conf *conf);
-/*
- * Load the saved state into *st. Call it inside the sandbox; root is a
- * descriptor of the state directory. If neither the options nor the state have
- * a cluster key, it generates one and sets keys[0] and conf->nkeys. It ends the
- * process instead if there is a mesh to return to or to join.
- */
-void start_state_load(struct conf *conf, uint8_t (*keys)[CLUSTER_KEY_LEN],
-    int root, struct state *st);
+/* As state_load_fd(), for a file in the directory dirfd. */
+int state_load(
+    int dirfd, const char *name, struct state *s, char *why, size_t whylen);
+/* Rename a file that is STATE_BAD to NAME.bad, so that the next start does not
+ * read it again. Appends the result to why. */
+void
+state_rename_bad_file(int dirfd, const char *name, char *why, size_t whylen);
 
 #endif

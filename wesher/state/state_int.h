@@ -5,7 +5,6 @@
 
 /* device_list.c */
 
-void device_list_free(struct device_list *l);
 /* Read the list "Devices" of the state file, which may be NULL. */
 void device_list_from_json(const json_t *j, struct device_list *l);
 /* Returns NULL if the list is empty. */
@@ -13,7 +12,6 @@ json_t *device_list_to_json(const struct device_list *l);
 
 /* fingerprint_list.c */
 
-void fingerprints_free(struct fingerprints *l);
 /* Read a list of the state file, which may be NULL. */
 void fingerprints_from_json(const json_t *list, struct fingerprints *l);
 /* Returns NULL if the list is empty. */
@@ -21,7 +19,6 @@ json_t *fingerprints_to_json(const struct fingerprints *l);
 
 /* membership.c */
 
-void membership_free(struct membership *m);
 /* Read the object "Mesh" of the state file, which may be NULL. */
 void membership_from_json(const json_t *j, struct membership *m);
 /* Returns NULL if there is nothing to save. */
@@ -33,29 +30,11 @@ json_t *membership_to_json(const struct membership *m);
  * messages, and assumes that every other member has encrypted as many. */
 #define KEY_USAGE_MAX (UINT64_C(1) << 32)
 
-/* Apply the n keys of the options at a start; they replace the saved keys. Returns false
- * and changes nothing if the members have already replaced the first of them. */
-bool old_keys_apply_options(
-    struct state *s, const uint8_t (*keys)[CLUSTER_KEY_LEN], unsigned n);
-
 /* record_set.c */
 
 void record_set_free(struct record_set *s);
 
-/* start_state.c */
-
-/*
- * Discard the saved members, records and keys if conf names a different mesh. key is
- * the first cluster key of the options, or NULL. Returns true if this host must wait
- * for a cluster key from a member.
- */
-bool start_state_choose_mesh(
-    const struct conf *conf, const uint8_t *key, struct state *st);
-
 /* state.c */
-
-/* The size of a buffer for the reason of an error. */
-#define STATE_WHY_SIZE 160
 
 /*
  * Parse the text. Unusable nodes are skipped, and unusable details of a node
@@ -80,16 +59,6 @@ bool
 state_get_bytes(const json_t *o, const char *key, uint8_t *out, size_t len);
 /* Anything but ADDRESS:PORT gives ip.len 0. */
 void state_get_ipport(const json_t *j, struct ipport *out);
-
-/* state_file.c */
-
-/* As state_load_fd(), for a file in the directory dirfd. */
-int state_load(
-    int dirfd, const char *name, struct state *s, char *why, size_t whylen);
-/* Rename a file that is STATE_BAD to NAME.bad, so that the next start does not
- * read it again. Appends the result to why. */
-void
-state_rename_bad_file(int dirfd, const char *name, char *why, size_t whylen);
 
 /* state_write.c */
 

@@ -18,30 +18,6 @@
 #define REQUEST_INTERVAL      (1 * US_PER_S)
 #define REQUEST_INTERVAL_LATE (10 * US_PER_S)
 
-void
-invite_mac(const uint8_t secret[INVITE_SECRET_LEN], const struct identity *id,
-    const char *name, uint8_t mac[INVITE_MAC_LEN])
-{
-	crypto_generichash_state s;
-
-	(void)crypto_generichash_init(
-	    &s, secret, INVITE_SECRET_LEN, INVITE_MAC_LEN);
-	(void)crypto_generichash_update(&s, (const uint8_t *)id, sizeof(*id));
-	(void)crypto_generichash_update(
-	    &s, (const uint8_t *)name, strlen(name));
-	(void)crypto_generichash_final(&s, mac, INVITE_MAC_LEN);
-}
-
-void
-invite_signing_key(
-    const struct conf_invitation *i, uint8_t key[SIGNING_KEY_LEN])
-{
-	uint8_t secret[SIGNING_SECRET_LEN];
-
-	(void)crypto_sign_seed_keypair(key, secret, i->seed);
-	sodium_memzero(secret, sizeof(secret));
-}
-
 /*
  * Returns the public keys for which the invitation requests an admission. They may
  * differ from self->id, because this host keeps its saved signing key until it is

@@ -14,6 +14,7 @@
 #include <sys/un.h>
 
 #include "common/values/values.h"
+#include "wesher/lib/lib.h"
 #include "wesher/net/net.h"
 
 static struct ipaddr

@@ -23,6 +23,7 @@
 #include <event2/event.h>
 
 #include "regress/unit/rig/wireguard_msg.h"
+#include "wesher/children/children.h"
 #include "wesher/fallback/fallback_int.h"
 #include "wesher/launch/launch_int.h"
 

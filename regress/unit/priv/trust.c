@@ -15,6 +15,7 @@
 #include "common/log.h"
 #include "priv/kernel/kernel.h"
 #include "priv/priv.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/rules/rules.h"
 /* This program has a kernel that can refuse some tables and take others. */
 #define nftables_load fk_nftables_load

@@ -26,6 +26,7 @@
 #include <event2/event.h>
 
 #include "common/sys/sys.h"
+#include "wesher/children/children.h"
 #include "wesher/relay/relay_int.h"
 #include "regress/unit/rig/inside.h"
 #include "regress/unit/rig/wireguard_msg.h"

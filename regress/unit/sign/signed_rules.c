@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/log.h"
+#include "wesher/compiler/compiler.h"
 #include "wesher/rules/rules.h"
 #include "wesher/sign/sign.h"
 
